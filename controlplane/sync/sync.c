@@ -470,8 +470,8 @@ static void hear_early(struct cn_sync *s, uint32_t node)
 /** Relaxed: figures, which the control thread reads. */
 static void count(struct cn_sync_count *c, bool own)
 {
-	__atomic_store_n(&c->rx, c->rx + 1, __ATOMIC_RELAXED);
-	__atomic_store_n(&c->tx, c->tx + own, __ATOMIC_RELAXED);
+	CN_FIGURE_ADD(c->rx, 1);
+	CN_FIGURE_ADD(c->tx, own);
 }
 
 static void take_service(struct cn_sync *s, const struct cn_pack_body *body, const struct cn_msg *m)

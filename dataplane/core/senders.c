@@ -61,6 +61,6 @@ void cn_senders_count(struct cn_senders *s, uint32_t node, uint32_t len)
 		s->last = at;
 		e = &s->of[at];
 	}
-	__atomic_store_n(&e->messages, e->messages + 1, __ATOMIC_RELAXED); /* figures */
-	__atomic_store_n(&e->bytes, e->bytes + len, __ATOMIC_RELAXED);
+	CN_FIGURE_ADD(e->messages, 1);
+	CN_FIGURE_ADD(e->bytes, len);
 }

@@ -59,7 +59,7 @@ void cn_reply_post(struct cn_reply_slot *slot, uint32_t *sleeping, uint32_t *cou
 	if (len != 0) {
 		memcpy(slot->data, data, len);
 	}
-	(*count)++;
+	CN_FIGURE_ADD(*count, 1);
 	/* Pairs with the acquire in answered(). */
 	__atomic_store_n(&slot->seq, *count, __ATOMIC_RELEASE);
 	/*

@@ -197,11 +197,11 @@ static void open_client(struct cn_desk *d, struct cn_client *c)
 	if (c->opened) {
 		c->active_ns = d->now;
 		cn_list_add_tail(&d->hot, &c->hot);
-		d->stats->opened++;
-		d->stats->clients++;
+		CN_FIGURE_ADD(d->stats->opened, 1);
+		CN_FIGURE_ADD(d->stats->clients, 1);
 	} else {
 		cn_flow_close(&c->flow, &d->pool);
-		d->stats->refused++;
+		CN_FIGURE_ADD(d->stats->refused, 1);
 	}
 	c->due |= CN_DESK_DUE_OPENED;
 	cn_list_add_tail(&d->owing, &c->owing);
@@ -253,8 +253,8 @@ static void release(struct cn_desk *d, struct cn_client *c)
 	cn_assert(d->cur != c && c->gone);
 	if (c->opened) {
 		c->ops->closed(c->svc, c);
-		d->stats->closed++;
-		d->stats->clients--;
+		CN_FIGURE_ADD(d->stats->closed, 1);
+		CN_FIGURE_SET(d->stats->clients, d->stats->clients - 1);
 	}
 	cn_flow_close(&c->flow, &d->pool);
 	if (!cn_list_empty(&c->tight)) {
@@ -290,7 +290,7 @@ void cn_desk_cut(struct cn_desk *d, struct cn_client *c, enum cn_desk_cut why)
 		return;
 	}
 	c->cut = (uint8_t)why;
-	(*counters[why])++;
+	CN_FIGURE_ADD(*counters[why], 1);
 	c->cut_backlog = c->flow.backlog;
 	cn_flow_close(&c->flow, &d->pool);
 	c->due |= CN_DESK_DUE_CUT;
@@ -302,7 +302,7 @@ void cn_desk_cut(struct cn_desk *d, struct cn_client *c, enum cn_desk_cut why)
 void cn_desk_drop(struct cn_desk *d, struct cn_client *c)
 {
 	c->deaf = true;
-	c->waiting = false;
+	CN_FIGURE_SET(c->waiting, false);
 	if (d->cur != c) {
 		d->to_send -= cn_intake_backlog(c);
 		c->send = c->scan;
@@ -383,12 +383,12 @@ static void event_commit(struct cn_client *c)
 	struct cn_desk *d = c->desk;
 	uint64_t backlog;
 
-	d->stats->events++;
-	d->stats->event_bytes += c->flow.claim_len;
-	d->stats->buffered += !c->flow.claim_ring;
+	CN_FIGURE_ADD(d->stats->events, 1);
+	CN_FIGURE_ADD(d->stats->event_bytes, c->flow.claim_len);
+	CN_FIGURE_ADD(d->stats->buffered, !c->flow.claim_ring);
 	cn_flow_commit(&c->flow, &d->pool);
 	backlog = c->flow.backlog;
-	d->stats->backlog_peak = CN_MAX(d->stats->backlog_peak, backlog);
+	CN_FIGURE_SET(d->stats->backlog_peak, CN_MAX(d->stats->backlog_peak, backlog));
 	if (backlog > d->conf.backlog) {
 		cn_desk_cut(d, c, CN_DESK_CUT_BACKLOG);
 		return;
@@ -423,8 +423,8 @@ static void reply(struct cn_client *c, uint32_t error, const void *data, uint32_
 	show_all(c->desk);
 	cn_reply_post(&c->shared->reply[CN_SHARED_DATA], &c->shared->sleeping[CN_SHARED_DATA].word,
 		&c->replies, error, data, len);
-	c->refused += error == CN_CS_TRY_AGAIN;
-	c->desk->stats->replies++;
+	CN_FIGURE_ADD(c->refused, error == CN_CS_TRY_AGAIN);
+	CN_FIGURE_ADD(c->desk->stats->replies, 1);
 }
 
 static uint32_t pid_of(const struct cn_client *c)

@@ -49,7 +49,7 @@ static void take_rung(struct cn_desk *d)
 		struct cn_client *c = slot < d->conf.n_clients ? d->slots[slot] : NULL;
 
 		if (c != NULL && c->id == ev[i].data.u64) {
-			d->stats->wakes++;
+			CN_FIGURE_ADD(d->stats->wakes, 1);
 			if (c->idle_idx != CN_DESK_AWAKE) {
 				cn_desk_wake(d, c);
 			}
@@ -130,8 +130,8 @@ uint32_t cn_desk_poll(void *desk, cn_ns now)
 		work += relieve(d, c);
 		backlog += c->flow.backlog;
 	}
-	d->stats->backlog = backlog;
-	d->stats->slowed += d->slow != 0;
+	CN_FIGURE_SET(d->stats->backlog, backlog);
+	CN_FIGURE_ADD(d->stats->slowed, d->slow != 0);
 	work += show_some(d, UINT32_MAX);
 	cn_desk_settle(d);
 	supply(d);
@@ -158,7 +158,7 @@ static uint32_t serve(struct cn_desk *d, struct cn_client *c)
 	}
 	if (n > 0) {
 		c->active_ns = d->now;
-		d->stats->requests += (uint32_t)n;
+		CN_FIGURE_ADD(d->stats->requests, (uint32_t)n);
 	}
 	if (c->gone) {
 		cn_desk_finish(d, c);
@@ -192,7 +192,7 @@ static void park(struct cn_desk *d, struct cn_client *c)
 	c->idle_idx = d->n_parked;
 	d->parked[d->n_parked++] = (struct cn_desk_parked){
 		.published = &c->shared->submit.published, .seen = c->scan, .c = c};
-	d->stats->parks++;
+	CN_FIGURE_ADD(d->stats->parks, 1);
 }
 
 /* Moves a slow client's events on, and looks at how slow it is. */
@@ -233,7 +233,7 @@ void cn_desk_show_client(struct cn_desk *d, struct cn_client *c)
 	if (!c->flow.closed && cn_bell_ring(&c->shared->deliver.armed, published)) {
 		/* It fails only for a client that lets its socket run full, or is gone. */
 		(void)send(c->fd, "", 1, MSG_DONTWAIT | MSG_NOSIGNAL);
-		d->stats->bells++;
+		CN_FIGURE_ADD(d->stats->bells, 1);
 	}
 }
 

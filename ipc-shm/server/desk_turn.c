@@ -98,7 +98,7 @@ static const struct cn_out *offer(struct cn_desk *d, struct cn_client *c, uint32
 	out = c->ops->outgoing(c->svc, c, &req);
 	if (out == NULL) {
 		pass(d, c);
-		d->stats->dropped++;
+		CN_FIGURE_ADD(d->stats->dropped, 1);
 		(*budget)--;
 		return NULL;
 	}
@@ -122,8 +122,8 @@ void cn_desk_sent(void *desk)
 		cn_port_sent(d->conf.port);
 		return;
 	}
-	d->stats->messages++;
-	d->stats->message_bytes += bytes;
+	CN_FIGURE_ADD(d->stats->messages, 1);
+	CN_FIGURE_ADD(d->stats->message_bytes, bytes);
 	if (d->cur_last) {
 		d->cur_last = false;
 		cn_desk_finish(d, c);

@@ -35,7 +35,7 @@ void cn_flow_close(struct cn_flow *f, struct cn_flow_pool *pool)
 	cn_spsc_var_abort(&f->ring);
 	f->last = NULL;
 	f->backlog = 0;
-	f->waiting = 0;
+	CN_FIGURE_SET(f->waiting, 0);
 	f->claim = NULL;
 	f->closed = true;
 }
@@ -63,7 +63,7 @@ int cn_flow_claim(
 	cn_assert(f->claim != NULL);
 	f->claim_len = len;
 	f->claim_type = type;
-	f->count++;
+	CN_FIGURE_ADD(f->count, 1);
 	*ret = f->claim;
 	return 0;
 }
@@ -87,7 +87,7 @@ void cn_flow_commit(struct cn_flow *f, struct cn_flow_pool *pool)
 	}
 	if (!f->claim_ring) {
 		f->backlog += bytes;
-		f->waiting++;
+		CN_FIGURE_ADD(f->waiting, 1);
 	}
 	f->claim = NULL;
 }
@@ -111,7 +111,7 @@ int cn_flow_move(struct cn_flow *f, struct cn_flow_pool *pool)
 		take(f, pool, NULL,
 			(uint32_t)CN_SPSC_VAR_BYTES(hdr.len) - hdr.len - (uint32_t)sizeof hdr);
 		f->backlog -= CN_SPSC_VAR_BYTES(hdr.len);
-		f->waiting--;
+		CN_FIGURE_SET(f->waiting, f->waiting - 1);
 		cn_spsc_var_commit(&f->ring, hdr.len, hdr.type, 0);
 		n++;
 	}

@@ -56,7 +56,7 @@ static bool decided(struct cn_client *c, enum cn_take take, uint64_t at)
 		(void)skipped(c, at, true); /* what it was before: a bit is clear here */
 	} else if (take == CN_TAKE_WAIT) {
 		c->scan = at;
-		c->waiting = true;
+		CN_FIGURE_SET(c->waiting, true);
 	} else if (take == CN_TAKE_SEND && c->copy == NULL) { /* copies are not sent */
 		c->kept++;
 	} else {
@@ -72,7 +72,7 @@ int cn_intake_scan(struct cn_client *c, uint32_t max)
 	int err = 0;
 	int n = 0;
 
-	c->waiting = false;
+	CN_FIGURE_SET(c->waiting, false);
 	while ((uint32_t)n < max && !c->deaf && c->scan < c->stop) {
 		struct cn_spsc_var_rec rec;
 		struct cn_request req;
@@ -98,7 +98,7 @@ int cn_intake_scan(struct cn_client *c, uint32_t max)
 			break;
 		}
 		if (c->waiting) {
-			c->holds += !held;
+			CN_FIGURE_ADD(c->holds, !held);
 			break;
 		}
 		held = false;

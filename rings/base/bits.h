@@ -34,6 +34,11 @@
  * a C++ exception or a cancelled thread. */
 #define CN_CLEANUP(fn) __attribute__((cleanup(fn)))
 
+/** Change a figure that one thread writes and others may read at any time, by a relaxed load. They
+ * cost what a plain store costs, and order nothing. CN_FIGURE_ADD evaluates x twice. */
+#define CN_FIGURE_SET(x, v) __atomic_store_n(&(x), (v), __ATOMIC_RELAXED)
+#define CN_FIGURE_ADD(x, n) CN_FIGURE_SET(x, (x) + (n))
+
 /** Branch hints, for paths that a measurement has shown to need them. */
 #define CN_LIKELY(x)   __builtin_expect(!!(x), 1)
 #define CN_UNLIKELY(x) __builtin_expect(!!(x), 0)

@@ -393,12 +393,6 @@ void cn_nic_tick(struct cn_dpdk_port *p)
 
 /* Receiving and sleeping: the thread's that drives the device. */
 
-/** Others read the counters while they grow. */
-static void count(uint64_t *counter, uint64_t n)
-{
-	__atomic_store_n(counter, *counter + n, __ATOMIC_RELAXED);
-}
-
 /** The token behind what was sent before it, which lies in the other queue by now. A queue that
  * does not become empty is no ring's: then the token goes first. */
 static uint32_t poll_two(struct cn_dpdk_port *p, struct rte_mbuf **ret, uint32_t max)
@@ -429,7 +423,7 @@ uint32_t cn_nic_poll(struct cn_dpdk_port *p, struct rte_mbuf **ret, uint32_t max
 	uint32_t n = 0;
 
 	if (p->polled_tsc != 0 && tsc - p->polled_tsc > p->late_len) {
-		count(&p->polled.late, 1);
+		CN_FIGURE_ADD(p->polled.late, 1);
 	}
 	if (p->intr_armed) {
 		cn_nic_wait_end(p);
@@ -443,10 +437,10 @@ uint32_t cn_nic_poll(struct cn_dpdk_port *p, struct rte_mbuf **ret, uint32_t max
 	} else {
 		n = poll_two(p, ret, max);
 	}
-	count(&p->polled.polls, 1);
-	count(&p->polled.busy, n != 0);
+	CN_FIGURE_ADD(p->polled.polls, 1);
+	CN_FIGURE_ADD(p->polled.busy, n != 0);
 	p->polled_tsc = rte_rdtsc();
-	count(&p->polled.tsc, p->polled_tsc - tsc);
+	CN_FIGURE_ADD(p->polled.tsc, p->polled_tsc - tsc);
 	return n;
 }
 
@@ -502,7 +496,7 @@ bool cn_nic_wait_arm(struct cn_dpdk_port *p)
 		p->intr_armed = false;
 		return false;
 	}
-	count(&p->polled.sleeps, 1);
+	CN_FIGURE_ADD(p->polled.sleeps, 1);
 	return true;
 }
 

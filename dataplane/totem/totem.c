@@ -201,7 +201,7 @@ static enum cn_verdict on_mcast(struct cn_totem *t, struct cn_frame *f, cn_ns no
 	return CN_OK;
 }
 
-/** "I am the representative of this ring." Our own says nothing new. */
+/** "I am a member of this ring." Our own says nothing new. */
 static enum cn_verdict on_merge(struct cn_totem *t, struct cn_frame *f)
 {
 	struct cn_merge_detect m;
@@ -442,6 +442,7 @@ bool cn_totem_sync_done(struct cn_totem *t, const struct cn_limits *limits)
 	l->max_messages = CN_MIN(CN_MAX(limits->max_messages, 1u), l->window_size);
 	t->sync_active = false;
 	t->announced = true;
+	t->stats.msg_interrupted += t->tx[CN_OUT_NORMAL].off != 0;
 	if ((l->features & CN_FEATURE_RESTART) != 0) {
 		cn_pack_tx_restart(&t->tx[CN_OUT_NORMAL]);
 		cn_pack_rx_clear(&t->rx, CN_OUT_NORMAL);

@@ -123,6 +123,7 @@ struct cn_totem_ops {
 	X(msg_delivered, "messages delivered")                                                   \
 	X(safe_delivered, "SAFE messages delivered as stable")                                   \
 	X(frag_dropped, "packets dropped because the beginning of a message was missing")        \
+	X(msg_interrupted, "own messages that were half sent when the ring changed")             \
 	X(window_full, "frames dropped because the window was full")                             \
 	X(tx_nobuf, "visits that sent less because no frame was free")                           \
 	X(token_late, "tokens that came later than the warning time")                            \

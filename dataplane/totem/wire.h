@@ -65,7 +65,7 @@ struct cn_mcast_hdr {
 	bool foreign;           /**< header and packing header are of the other byte order */
 };
 
-/** "I am the representative of this ring": lets two rings find each other. */
+/** "I am a member of this ring": lets two rings find each other. */
 struct cn_merge_detect {
 	uint32_t nodeid;
 	uint32_t system_from;

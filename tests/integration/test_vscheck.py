@@ -54,6 +54,9 @@ E 30 dead
 """,
 }
 
+# The end of the third trace if its node was only cut off.
+ALONE = "C 4000000 3.13|1.11.3,2.12.3|\nT 4000001 3 8 3\nE 4000002 dead"
+
 # name: (rule that must be reported, trace, text there, text instead of it). The text "" instead
 # takes the line away.
 BROKEN = {
@@ -76,6 +79,10 @@ BROKEN = {
                                             "M 5011 1 11 2 100 0 1\nM 5012 2 12 2 100 0 1\nC 5020"),
     "an own message that does not come back": ("self", "b", "M 23 2 12 1 100 0 1\n", ""),
     "a SAFE message that a survivor lacks": ("safe", "b", "M 22 3 13 1 100 1 1\n", ""),
+    "a SAFE message only at the last to join, which crashes": (
+        "safe", "c", "E 30 dead", "S 24 2 100 1\nM 25 3 13 2 100 1 1\nE 30 dead"),
+    "a SAFE message only here, after the fault and before the token is missed": (
+        "safe", "c", "E 30 dead", "S 24 2 100 1\nM 1001 3 13 2 100 1 1\n" + ALONE),
     "a member out of nowhere": ("members", "a", "C 5000 1.11,2.12|3.13.3|",
                                 "C 5000 1.11,2.12,9.9|3.13.3|"),
     "members out of order": ("members", "a", "C 12 1.11,2.12|", "C 12 2.12,1.11|"),
@@ -95,9 +102,9 @@ FINE = {
     "nothing": ("a", "", "", {}),
     # Whoever crashes may have seen what the others never get, if it was not SAFE.
     "the crashed node saw more": ("c", "E 30 dead", "M 25 3 13 2 100 0 1\nE 30 dead", {}),
-    # After the fault began it may have been delivered in the transitional configuration.
-    "a SAFE message only here, after the fault": (
-        "c", "E 30 dead", "S 24 2 100 1\nM 25 3 13 2 100 1 1\nE 30 dead", {"faults": [0.000024]}),
+    # Once the token was missed it may have been delivered in the transitional configuration.
+    "a SAFE message only here, after the ring stood still": (
+        "c", "E 30 dead", "S 24 2 100 1\nM 2000000 3 13 2 100 1 1\n" + ALONE, {}),
     # Nor can one tell if the ring ended without a fault, unless it stood still behind the message.
     "a SAFE message only here, no fault": (
         "c", "E 30 dead", "S 24 2 100 1\nM 25 3 13 2 100 1 1\nC 40 3.13|1.11.3,2.12.3|\n"

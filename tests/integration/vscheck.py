@@ -44,9 +44,10 @@ Ring = collections.namedtuple("Ring", "rep seq members")
 class Section:
     """What one client saw in one ring."""
 
-    def __init__(self, ring, events, joined_here):
+    def __init__(self, ring, begin_t, joined_here):
         self.ring = ring
-        self.events = events
+        self.begin_t = begin_t
+        self.events = []
         self.joined_here = joined_here  # begins with the client's own join
         self.next = None                # the ring behind it; None: the trace ends here
         self.end_t = None               # when that was told
@@ -116,7 +117,7 @@ class Log:
         for e in self.events:
             if e.kind != "T":
                 if current is None:
-                    current = Section(None, [], True)
+                    current = Section(None, e.t, True)
                 if e.kind == "C" and any(j[:2] == self.me for j in e.key.joined):
                     # Nothing of the group comes before the own join, only rings.
                     current.joined_here = True
@@ -128,7 +129,7 @@ class Log:
                 if current is not None:
                     current.next = e.key
                     current.end_t = e.t
-                current = Section(e.key, [], False)
+                current = Section(e.key, e.t, False)
                 result.append(current)
         return result
 
@@ -348,10 +349,7 @@ class Check:
             in_group = not b.joined_here
             for n, e in enumerate(a.events):
                 if e.kind == "C":
-                    if any(x[:2] == b_log.me for x in e.key.joined):
-                        in_group = True
-                    if any(x[:2] == b_log.me for x in e.key.left):
-                        in_group = False
+                    in_group = b_log.me in e.key.members
                 elif in_group and e.safe and e.key not in have and self.is_regular(a, n):
                     self.report("safe", f"{a_log.name} saw {e.key} in ring {ring.rep}.{ring.seq}, "
                                         f"{b_log.name} did not")
@@ -368,7 +366,15 @@ class Check:
         first = next((f for f in self.faults if begin <= f <= section.end_t), None)
         if first is not None and t < first:
             return True
-        times = [e.t for e in section.events[n:] if e.kind == "M"]
+        behind = [e.t for e in section.events[n:] if e.kind == "M"]
+        # Silence up to the next ring counts if it is the first: a later one may be that of a
+        # synchronisation, which follows the transitional configuration.
+        if not self.stood_still([section.begin_t, *(e.t for e in section.events[:n + 1])]):
+            behind.append(section.end_t)
+        return self.stood_still(behind)
+
+    def stood_still(self, times):
+        """True if nearly a token timeout lies between two neighbours of these times."""
         return any(y - x > self.gap_us for x, y in zip(times, times[1:]))
 
 

@@ -16,22 +16,31 @@ import vsrun
 FULL_SECONDS = 15
 QUICK_SECONDS = 1.6
 FULL_NODES = (3, 4, 5)
+# A saturated ring: clients offer more than the links carry, so nearly every visit of the token ends
+# in the middle of a message. Slow links keep the traces short.
+SATURATED_RATE = 1500
+SATURATED_LINK = "100mbit"
+SATURATED_TOTEM = {"max_messages": 40}
 
 
 class Part:
-    """A run of one fault: how many nodes, what happens while the clients send."""
+    """A run of one fault: how many nodes, what happens while the clients send. saturated: the
+    ring is, and the fault must change it between two fragments of a message."""
 
-    def __init__(self, name, act, nodes=3):
-        self.name, self.act, self.nodes = name, act, nodes
+    def __init__(self, name, act, nodes=3, saturated=False):
+        self.name, self.act, self.nodes, self.saturated = name, act, nodes, saturated
 
     def with_nodes(self, nodes):
         """The same, named after its number of nodes."""
-        return Part(f"{self.name}, {nodes} nodes", self.act, nodes)
+        return Part(f"{self.name}, {nodes} nodes", self.act, nodes, self.saturated)
 
     def __call__(self, args):
         seconds = FULL_SECONDS if args.full else QUICK_SECONDS
-        with vsrun.Run(args.build, self.nodes, quick=not args.full, seed=args.seed) as run:
-            run.rate = args.rate
+        totem = SATURATED_TOTEM if self.saturated else None
+        with vsrun.Run(args.build, self.nodes, totem, quick=not args.full, seed=args.seed) as run:
+            run.rate = SATURATED_RATE if self.saturated else args.rate
+            if self.saturated:
+                run.cluster.rate(SATURATED_LINK)
             run.up()
             for i in run.nodes:
                 run.client(i, "--rate", run.rate)
@@ -44,8 +53,16 @@ class Part:
             time.sleep(0.5)
             run.finish(timeout=150)
             text = run.verdict(least=500)
+            interrupted = total(run, "srp.msg_interrupted")
+            if self.saturated and interrupted == 0:
+                raise vsrun.Failed(f"no change came between two fragments: {text}")
             run.stop()
-            return text
+            return f"{text}; {interrupted} interrupted by a change"
+
+
+def total(run, counter):
+    """The sum of a counter over all daemons."""
+    return sum(run.figures(node)[counter] for node in run.nodes)
 
 
 def no_fault(run, seconds, _rng):
@@ -53,10 +70,16 @@ def no_fault(run, seconds, _rng):
 
 
 def loss(percent):
+    """Random loss, through which every client goes on getting messages."""
     def act(run, seconds, _rng):
         run.fault()
         run.cluster.loss(percent)
-        time.sleep(2 * seconds)
+        time.sleep(seconds)
+        halfway = max(c.got() for c in run.clients)
+        time.sleep(seconds)
+        run.clients_have(halfway + 1, 120)
+        if total(run, "srp.mcast_retx") == 0:
+            raise vsrun.Failed("no frame had to be sent again")
     return act
 
 
@@ -175,12 +198,12 @@ PARTS = [
     Part("loss of 1 %", loss(1)),
     Part("loss of 5 %", loss(5)),
     Part("loss of 20 %", loss(20)),
-    Part("partition and merge", partition, nodes=4),
-    Part("SIGKILL and restart", kill_and_restart),
+    Part("partition and merge", partition, nodes=4, saturated=True),
+    Part("SIGKILL and restart", kill_and_restart, saturated=True),
     Part("SIGKILL of all but one", kill_all_but_one),
     Part("SIGTERM and restart", leave_and_return),
-    Part("SIGSTOP and SIGCONT", pause),
-    Part("one-way deafness", deaf),
+    Part("SIGSTOP and SIGCONT", pause, saturated=True),
+    Part("one-way deafness", deaf, saturated=True),
     Part("everything at random", random_walk, nodes=4),
 ]
 

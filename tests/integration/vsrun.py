@@ -149,6 +149,12 @@ class Run:
             wait_for(lambda c=c: c.got() >= count or c.proc.poll() is not None, seconds,
                      lambda c=c: f"client of node {c.nodeid} has {c.got()} of {count} messages")
 
+    def figures(self, nodeid):
+        """{name: value} of what `coronet stats` shows at a node."""
+        program = os.path.join(self.build, "apps", "coronet", "coronet")
+        lines = self.cluster.run(nodeid, [program, "stats"]).stdout.splitlines()
+        return {w[0]: int(w[1]) for w in map(str.split, lines) if len(w) > 1 and w[1].isdigit()}
+
     # --- the end -------------------------------------------------------------------------------
 
     def finish(self, timeout=70):

@@ -84,7 +84,7 @@ def lies(t):
             liar.commit(1, [1, 2, 3], t.ring_seq + 4, claimed=380)],
         "a commit token with 50000 bytes behind it": [
             liar.join(3, [1, 2, 3], [], t.ring_seq),
-            liar.commit(1, [1, 2, 3], t.ring_seq + 4) + b"\1" * 1300],
+            liar.commit(1, [1, 2, 3], t.ring_seq + 4) + b"\1" * 50000],
         "a hold cancel of nobody": [liar.hold_cancel(77, *ring)] * 50,
         # The last one: the ring's number cannot be counted on from there.
         "a JOIN with the last ring number there is": [liar.join(3, [1, 2, 3], [], FOREVER)],
@@ -158,20 +158,13 @@ class Stage:
             wire.close()
 
 
-def figures(run, node):
-    """The counters of a node."""
-    program = os.path.join(run.build, "apps", "coronet", "coronet")
-    lines = run.cluster.run(node, [program, "stats"]).stdout.splitlines()
-    return {w[0]: int(w[1]) for w in map(str.split, lines) if len(w) > 1 and w[1].isdigit()}
-
-
 def full_visits(run):
     """Frames that node 1 sends at a visit of the token when a client gives it all it takes. How
     fast that is depends on who else wants the processors; this does not."""
     bench = os.path.join(run.build, "apps", "bench", "coronet-bench")
-    before = figures(run, 1)
+    before = run.figures(1)
     run.cluster.run(1, [bench, "throughput", "-s", "1300", "-d", "0.5"])
-    after = figures(run, 1)
+    after = run.figures(1)
     frames, visits = (after[k] - before[k] for k in ("srp.mcast_tx", "srp.rotations"))
     return frames / max(visits, 1)
 
@@ -200,6 +193,7 @@ def count_of_nobody(args):
                 text = check_visits(run, before, "a token that lies")
                 if stage.token().ring_seq == t.ring_seq:
                     stage.close()
+                    run.stop()
                     return text
             # It came too late for a node: the ring has gone on, or forms anew.
             stage.mark()
@@ -220,21 +214,21 @@ def sentences(args):
         def excused():
             """Membership changes so far that no lie has to answer for: two for a node that was kept
             from the processors for long, which is given up and comes back."""
-            return 2 * sum(figures(run, i)["core.pauses"] for i in (1, 2))
+            return 2 * sum(run.figures(i)["core.pauses"] for i in (1, 2))
 
         def turned(since, before):
             """True once the lie has done what it does: a message that is missing ends the ring
             after 50 rotations."""
             return stage.rings() > before or all(
-                figures(run, i)["srp.rotations"] > since[i] + 100 for i in (1, 2))
+                run.figures(i)["srp.rotations"] > since[i] + 100 for i in (1, 2))
         visits = full_visits(run)
         for source in (3, 2) if args.full else (3,):
             for name in lies(stage.token()):
                 before, were = stage.rings(), excused()
-                lost = figures(run, 2)["memb.commit_token_lost"] if name == COMMITS else 0
+                lost = run.figures(2)["memb.commit_token_lost"] if name == COMMITS else 0
                 for data in lies(stage.token())[name]:
                     stage.send(data, source)
-                since = {i: figures(run, i)["srp.rotations"] for i in (1, 2)}
+                since = {i: run.figures(i)["srp.rotations"] for i in (1, 2)}
                 vsrun.wait_for(lambda s=since, b=before: turned(s, b), limit,
                                f"after {name} (from node {source}) no token goes round")
                 stage.mark()
@@ -251,12 +245,14 @@ def sentences(args):
                                    [f"node {i}:", *run.cluster.log_text(i).splitlines()[-8:]]))
                 # What comes from its own address, node 2's kernel drops.
                 if name == COMMITS and source != 2 and \
-                        figures(run, 2)["memb.commit_token_lost"] == lost:
+                        run.figures(2)["memb.commit_token_lost"] == lost:
                     raise vsrun.Failed(f"{name} (from node {source}): node 2 was never in COMMIT")
                 names.append(name)
         text = check_visits(run, visits, "all lies")
+        text = f"{len(names)} lies, {stage.rings()} rings; {text}"
         stage.close()
-        return f"{len(names)} lies, {stage.rings()} rings; {text}"
+        run.stop()
+        return text
 
 
 def broken(rng, t):
@@ -301,7 +297,7 @@ DROPS = ("srp.rx_drop_short", "srp.rx_drop_long", "srp.rx_drop_magic", "srp.rx_d
 
 def drops(run, node):
     """{cause: packets that the node has dropped for it}"""
-    count = figures(run, node)
+    count = run.figures(node)
     # A commit token is not looked at further by a ring that stands.
     count["srp.rx_drop_short"] += count["srp.rx_drop_state"]
     return {name: count[name] for name in DROPS}
@@ -335,7 +331,7 @@ def failing(args):
             raise vsrun.Failed(f"{stage.rings() - rings} membership changes")
         run.finish()
         text = run.verdict(least=200)
-        run.cluster.stop(1, 2)
+        run.stop()
         return f"{counted} of {count} counted; {text}"
 
 
@@ -366,7 +362,8 @@ def flood(args):
         for sent in range(count):
             if sent % 2000 == 0:
                 corpus = corpus_of(stage)
-            stage.wires[1 + sent % 2].send(mutant(rng, corpus), rng.choice((1, 2, 3, 3)))
+            node = 1 + sent % 2  # its kernel would drop what comes from its own address
+            stage.wires[node].send(mutant(rng, corpus), rng.choice((3, 3 - node)))
             if sent == count // 4:
                 memory = {i: run.cluster.memory(i) for i in (1, 2)}
                 log = sum(os.path.getsize(run.cluster.nodes[i].log) for i in (1, 2))
@@ -384,7 +381,9 @@ def flood(args):
             raise vsrun.Failed(f"a daemon has grown by {grown >> 10} KiB in three quarters of it")
         if logged > count // 2:
             raise vsrun.Failed(f"{logged} bytes of log for {count * 3 // 4} packets")
-        return f"{count} packets, {rate:.0f}/s; grown by {grown >> 10} KiB, {stage.rings()} rings"
+        text = f"{count} packets, {rate:.0f}/s; grown by {grown >> 10} KiB, {stage.rings()} rings"
+        run.stop()  # LeakSanitizer looks at a daemon's end
+        return text
 
 
 def corpus_of(stage):

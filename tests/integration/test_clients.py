@@ -113,11 +113,10 @@ def stopped_too_long(args):
         stopped = time.monotonic()
         before = rate(watcher, stopped - 2, stopped)
         receiver.proc.send_signal(signal.SIGSTOP)
-        time.sleep(pause)
-        vsrun.wait_for(lambda: counter(run, 3, "cut_slow") == 1, patience / 1000 + 20,
-                       "the receiver was not cut off")
+        run.cluster.wait_log(3, rf"process {receiver.proc.pid}, is cut off: it took too little",
+                             pause if args.full else 60)
         cut = time.monotonic()
-        time.sleep(2.5)
+        time.sleep(max(2.5, stopped + pause - cut))
         # The best of some pieces: a shared machine is never the same for a second. At full speed
         # within one: with --full the last piece ends there. Otherwise it has as long as others may
         # keep the processors.
@@ -134,12 +133,13 @@ def stopped_too_long(args):
         receiver.killed = True
         if after < before * (0.8 if args.full else 0.5):
             raise vsrun.Failed(f"{before:.0f} messages/s before, {after:.0f} after the cut")
-        run.cluster.wait_log(3, rf"process {receiver.proc.pid}, is cut off: it took too little")
+        if counter(run, 3, "cut_slow") != 1:
+            raise vsrun.Failed("the cut is not counted")
         if counter(run, 3, "cut_backlog") + counter(run, 2, "cut_slow") != 0:
             raise vsrun.Failed("somebody else was cut off, too")
         run.finish()
         run.stop()
-        return f"{before:.0f} messages/s before, {after:.0f} after the cut"
+        return f"cut after {cut - stopped:.1f} s; {before:.0f} messages/s before, {after:.0f} after"
 
 
 def idle_handles(args):
@@ -148,7 +148,7 @@ def idle_handles(args):
     # The machine is slower now and faster then: the best of some short runs is what the daemon can
     # do, and alone and beside them are measured in turns; in the short form in more of them if
     # somebody else was at work in most.
-    turns, most = (7, 1.05) if args.full else (3, 2)
+    turns, most = (21, 1.05) if args.full else (3, 2)
     turns_max = turns if args.full else 15
 
     def latency(run):

@@ -9,6 +9,7 @@ client is told. What must hold here, judged from what the clients wrote down:
   - in a ring of coronetd alone nothing is missing in equal views, and vscheck.py's rules all hold;
   - beside corosync: of a coronetd's sender at most one message is missing at who joins, at each
     merge: the one that it was in the middle of, which its old members must get as it is;
+  - without a merge a coronetd misses nothing, and nothing of its senders is missing;
   - nobody gets a message twice, damaged, or in another order than the others.
 
 What is missing of corosync's own senders is counted and printed: it is theirs.
@@ -36,6 +37,8 @@ CLIENTS = {True: (("--min", 2000, "--max", 60000, "--rate", 0, "--safe", 0),
                   ("--min", 24, "--max", 400, "--rate", 500, "--safe", 0)),
            False: (("--min", 24, "--max", 60000, "--rate", 80, "--safe", 0),
                    ("--min", 24, "--max", 400, "--rate", 2000, "--safe", 0))}
+# There it is the links that make the backlog.
+MIXED_LINK = "50mbit"
 MERGES = {False: 3, True: 20}
 
 Loss = collections.namedtuple("Loss", "sender receiver ring seqs")
@@ -94,6 +97,29 @@ def rules_beside_corosync(check):
     return [f"{rule}: {text}" for rule, texts in check.found.items() for text in texts[:5]]
 
 
+def has_merged(log, node, ring):
+    """True if a client begins a ring with no message of a node since their nodes came together."""
+    merged = False
+    for e in log.events:
+        if e.kind == "T" and e.key == ring:
+            return merged
+        if e.kind == "C" and any(x[0] == node and x[2] == vscheck.NODEUP for x in e.key.joined):
+            merged = True
+        elif e.kind == "M" and e.key[0] == node:
+            merged = False
+    return False
+
+
+def is_allowed(loss, logs, kind):
+    """True for a loss that Corosync's way with fragments explains."""
+    if kind[loss.sender] == kind[loss.receiver] == "c":
+        return True
+    return (any(kind[n] == "c" for n in loss.ring.members)
+            and (kind[loss.sender] == "c" or len(loss.seqs) == 1)
+            and any(has_merged(log, loss.sender, loss.ring)
+                    for log in logs if log.me[0] == loss.receiver))
+
+
 def judge(run, logs, letters):
     """Lines of text on what must not be, and one of what was counted."""
     kind = dict(zip(NODES, letters))
@@ -103,7 +129,7 @@ def judge(run, logs, letters):
     for loss in losses(check.logs):
         way = kind[loss.sender] + kind[loss.receiver]
         count[way] += len(loss.seqs)
-        if kind[loss.sender] == "r" and len(loss.seqs) > ("c" in letters):
+        if not is_allowed(loss, check.logs, kind):
             bad.append(f"node {loss.receiver}, {NAMES[way[1]]}, misses {len(loss.seqs)} messages "
                        f"of node {loss.sender}, {NAMES[way[0]]}, in ring "
                        f"{loss.ring.rep}.{loss.ring.seq}: {loss.seqs[:8]}")
@@ -147,6 +173,8 @@ def part(letters, transport):
             for n, letter in zip(NODES, letters):
                 if letter == "c":
                     run.cluster.nodes[n].kind = netns.Corosync()
+            if "c" in letters:
+                run.cluster.rate(MIXED_LINK)
             run.up()
             for n in NODES:
                 for client in CLIENTS[letters == "rrr"]:

@@ -24,7 +24,7 @@ import vsrun  # noqa: E402
 from test_dpdk import has_dpdk  # noqa: E402
 
 NODES = (1, 2, 3)
-MIXES = {"two corosync, one coronetd": "ccr", "one corosync, two coronetd": "crr"}
+MIXES = {"two corosync, one coronetd": "ccr", "one corosync, two coronetd": "rrc"}
 
 # All that a healthy corosync says in such a run; whatever else there is in its log fails the test.
 EXPECTED = re.compile("|".join((
@@ -130,12 +130,6 @@ def part(transport, letters, first):
     return act
 
 
-def counter(run, node, name):
-    """A counter of a coronetd's statistics page."""
-    program = os.path.join(run.build, "apps", "coronet", "coronet")
-    return int(run.cluster.run(node, [program, "stats", name]).stdout.split()[-1])
-
-
 def bypass(args):
     """Two corosync and a coronetd over DPDK, node 1. A corosync is killed under load while frames
     are lost, so that recovery sends full ones again, which are longer than a packet and go as two
@@ -152,7 +146,7 @@ def bypass(args):
         for n in NODES:
             client(n)
         kills = 0
-        while kills < 2 or (kills < 12 and not counter(run, 1, "dpdk.0.tx_fragmented")):
+        while kills < 2 or (kills < 12 and not run.figures(1)["dpdk.0.tx_fragmented"]):
             victim = NODES[1 + kills % 2]
             run.cluster.loss(5)
             have = run.clients[0].got()
@@ -165,7 +159,7 @@ def bypass(args):
             run.wait(list(NODES))
             client(victim)
             kills += 1
-        cut = counter(run, 1, "dpdk.0.tx_fragmented")
+        cut = run.figures(1)["dpdk.0.tx_fragmented"]
         run.finish()
         bad, text = merge.judge(run, [vscheck.Log(c.path) for c in run.clients], "rcc")
         if bad:
@@ -186,7 +180,7 @@ def fragments(args):
                    seed=args.seed, kind=kinds, transport="udpu", family=6) as run:
         run.up()
         all_send(run, COUNT[args.full] // 4)
-        cut, joined = (counter(run, 1, f"dpdk.0.{name}") for name in ("tx_fragmented", "rx_joined"))
+        cut, joined = (run.figures(1)[f"dpdk.0.{name}"] for name in ("tx_fragmented", "rx_joined"))
         if not cut or not joined:
             raise vsrun.Failed(f"packets sent in fragments: {cut}, put together: {joined}")
         check_logs(run, "rcc")

@@ -6,7 +6,7 @@ Three nodes run Debian's corosync. One after the other is stopped in order and s
 with the same corosync.conf and the same state directory; when all three are, the same way back.
 What must hold:
 
-  - after each step there is one ring of three;
+  - after each step there is one ring of three, with SAFE delivery only if all are coronetd;
   - at the clients of the nodes that a step does not touch nothing is lost: neither the connection,
     nor the membership, nor the quorum, nor a message, and messages never stop for a token timeout;
   - all traces together satisfy what test_corosync_merge.py demands beside a corosync.
@@ -75,6 +75,18 @@ class Move:
         if len(running) != len(CLIENTS) * len(NODES):
             raise vsrun.Failed("a client did not notice that its daemon had ended")
         self.steps.append(Step(nodeid, begin * 1e6, time.monotonic() * 1e6, others))
+        self.check_safe()
+
+    def check_safe(self):
+        """Failed unless each coronetd says whether SAFE is in effect: only among its like."""
+        cluster = self.run.cluster
+        ours = [n for n in NODES if isinstance(cluster.nodes[n].kind, netns.Coronet)]
+        wanted = f"runtime.coronet.safe (u8) = {int(len(ours) == len(NODES))}"
+        for n in ours:
+            said = cluster.run(n, ["corosync-cmapctl", "-g", "runtime.coronet.safe"],
+                               env=cluster.nodes[n].kind.load_env()).stdout.strip()
+            if said != wanted:
+                raise vsrun.Failed(f"node {n} says '{said}', not '{wanted}'")
 
     def judge(self):
         """Failed with what must not be; else a line on what was seen."""

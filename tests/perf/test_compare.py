@@ -1,8 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Coronet is ahead of Debian's Corosync over udpu in every row of perf/compare that is a rate, a
-median or processor time, and moves 64-byte messages at least five times as fast. Its p99 with one
-message in flight is as good as Corosync's: docs/decisions/009 says why it is not ahead there.
+latency up to p99 or processor time, and moves 64-byte messages at least five times as fast.
 
 Called by tests/run --full: test_compare.py --build DIR [--full]. A run takes minutes; without
 --full one run of short rows is made, whose figures are only as good as that.
@@ -20,8 +19,6 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 SKIPPED = 77
 PAIR = "coronet-udpu/corosync-udpu"
 AT_LEAST_64_B = 5.0
-# Medians of five runs vary by this much between series, and "as good" is no less than that.
-AS_GOOD = 0.8
 
 
 def wanted(name):
@@ -30,11 +27,11 @@ def wanted(name):
         return None
     if name.startswith("64 B,") and "CPU" not in name:
         return AT_LEAST_64_B
-    return AS_GOOD if name.endswith(": p99") else 1.0
+    return 1.0
 
 
 def judge(rows):
-    """What is wrong with the rows, one text each. Prints which of the others are not ahead."""
+    """What is wrong with the rows, one text each."""
     wrong = []
     for row in rows:
         least = wanted(row["name"])
@@ -43,8 +40,6 @@ def judge(rows):
             wrong.append(f"{row['name']}: void")
         elif least is not None and ratio < least:
             wrong.append(f"{row['name']}: {ratio:.2f} times as good, at least {least:g} wanted")
-        elif ratio < 1:
-            print(f"not ahead: {row['name']}: {ratio:.2f} times as good")
     return wrong if rows else ["no rows"]
 
 
@@ -70,6 +65,8 @@ def main():
             return 1
         with open(result, encoding="utf-8") as f:
             wrong = judge(json.load(f)["rows"])
+    if done.returncode != 0:
+        wrong.append(f"compare ended with {done.returncode}: some row is void")
     for line in wrong:
         print("wrong:", line)
     print(f"{len(wrong)} rows are not as they should be" if wrong else "every row holds")

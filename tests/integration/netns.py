@@ -137,13 +137,13 @@ class Coronet(Kind):
         return {"LD_LIBRARY_PATH": self.libdir, "CORONET_RUNTIME_DIR": node.run_dir}
 
     def load_env(self):
-        # A library that is built with AddressSanitizer wants the sanitizer's to be there first.
+        # A library that is built with a sanitizer wants the sanitizer's to be there first.
         for folder in self.libdir.split(":"):
             library = os.path.join(folder, "libcpg.so.4")
             if os.path.exists(library):
                 out = subprocess.run(["ldd", library], capture_output=True, text=True, check=False)
                 for line in out.stdout.splitlines():
-                    if "libasan" in line:
+                    if "libasan" in line or "libtsan" in line:
                         # An interpreter's own leaks are not the question.
                         return {"LD_PRELOAD": line.split()[2], "ASAN_OPTIONS": "detect_leaks=0"}
         return {}

@@ -610,7 +610,8 @@ class Cluster:
     # --- end -----------------------------------------------------------------------------------
 
     def close(self):
-        """Kills every daemon and client of the cluster and takes its network down."""
+        """Kills every daemon and client of the cluster and takes its network down. NetnsError if a
+        sanitizer has ended a daemon: a test that kills daemons may not have noticed."""
         for proc in self.processes:
             if proc.poll() is None:
                 proc.kill()
@@ -635,6 +636,11 @@ class Cluster:
             self.router = None
         for bridge in (BRIDGE, BRIDGE2, BRIDGE3):
             subprocess.run(["ip", "link", "del", bridge], check=False, stderr=subprocess.DEVNULL)
+        for nodeid in self.nodes:
+            report = re.search(r"^.*((WARNING|ERROR): \w+Sanitizer|runtime error:)(.*\n){0,30}",
+                               self.log_text(nodeid), re.M)
+            if report:
+                raise NetnsError(f"node {nodeid}: {report[0]}")
 
     # --- helpers -------------------------------------------------------------------------------
 

@@ -31,8 +31,8 @@
 #define CN_MUST_CHECK __attribute__((warn_unused_result))
 
 /** fn gets the variable's address when its scope is left, in files built with -fexceptions also by
- * a C++ exception or a cancelled thread. */
-#define CN_CLEANUP(fn) __attribute__((cleanup(fn)))
+ * a C++ exception or a cancelled thread. That is use enough, which clang 14 has to be told. */
+#define CN_CLEANUP(fn) __attribute__((cleanup(fn), unused))
 
 /** Change a figure that one thread writes and others may read at any time, by a relaxed load. They
  * cost what a plain store costs, and order nothing. CN_FIGURE_ADD evaluates x twice. */

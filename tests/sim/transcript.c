@@ -97,6 +97,14 @@ static void print_frame(const struct cn_trace *t, const struct cn_trace_rec *r, 
 	}
 }
 
+static void print_release(const struct cn_trace *t, const struct cn_trace_rec *r, FILE *out)
+{
+	fprintf(out, "gives up ring ");
+	print_ring(t->ring.at[r->ring].id, out);
+	fprintf(out, " for reason %" PRIu32 ", freed up to %" PRIu32 ", stable up to %" PRIu32,
+		r->c, r->a, r->b);
+}
+
 static void print_install(const struct cn_trace *t, const struct cn_trace_rec *r, FILE *out)
 {
 	const struct cn_trace_install *in = &t->install.at[r->a];
@@ -160,11 +168,7 @@ static void print_what(const struct cn_trace *t, const struct cn_trace_rec *r, F
 		print_ring(t->ring.at[r->ring].id, out);
 		break;
 	case CN_TR_RELEASE:
-		fprintf(out, "gives up ring ");
-		print_ring(t->ring.at[r->ring].id, out);
-		fprintf(out,
-			" for reason %" PRIu32 ", freed up to %" PRIu32 ", stable up to %" PRIu32,
-			r->c, r->a, r->b);
+		print_release(t, r, out);
 		break;
 	case CN_TR_INSTALL:
 		print_install(t, r, out);

@@ -276,8 +276,6 @@ def signals(args):
 
 def no_memory(args):
     """A node that cannot have the memory for a larger ring says so and leaves; the others go on."""
-    if vsrun.sanitized(args.build):
-        return "left out: a sanitizer does not bear the limit"
     with vsrun.Run(args.build, 4, seed=args.seed) as run:
         run.up(1)
         daemon = run.cluster.nodes[1].daemon
@@ -381,6 +379,8 @@ def hung(args):
 
 def main():
     args = vsrun.arguments(__doc__)
+    # A sanitizer does not bear a limit on the address space.
+    limited = [] if vsrun.sanitized(args.build) else [("no memory", no_memory)]
     vsrun.parts(args, [
         ("exit statuses", statuses),
         ("an address that comes late", late_address),
@@ -390,7 +390,7 @@ def main():
         ("without privileges", unprivileged),
         ("poll cores that never sleep", awake),
         ("real-time", real_time),
-        ("no memory", no_memory),
+        *limited,
         ("a log that hangs", log_hangs),
         ("in the background", in_background),
         ("under a strict umask", strict_umask),

@@ -174,8 +174,8 @@ def main():
         print("strace is not installed")
         sys.exit(77)
     if vsrun.sanitized(args.build):
-        print("left out: a sanitizer makes calls and allocates itself; see the plain build")
-        return
+        print("a sanitizer makes calls and allocates itself")
+        raise SystemExit(77)
     vsrun.parts(args, [
         ("the ban on allocations", watched),
         ("shared memory", spin({1: "net_vhost0,iface=SOCKET", 2: "virtio_user0,path=SOCKET"},

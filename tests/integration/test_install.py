@@ -328,7 +328,7 @@ def alone(tree, folder):
 
 def install(args):
     if vsrun.sanitized(args.build):
-        return "left out: sanitized libraries do not stand alone"
+        raise vsrun.NotRun("sanitized libraries do not stand alone")
     folder = isolate.directory()
     tree = Tree(args.build)
     files(tree)

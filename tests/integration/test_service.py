@@ -138,7 +138,7 @@ class Host:
 
 def service(args):
     if vsrun.sanitized(args.build):
-        return "left out: sanitized libraries do not stand alone"
+        raise vsrun.NotRun("sanitized libraries do not stand alone")
     folder = isolate.directory()
     tree = test_install.Tree(args.build)
     host = Host(tree, folder)

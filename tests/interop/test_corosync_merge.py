@@ -141,10 +141,21 @@ def judge(run, logs, letters):
 NAMES = {"r": "coronetd", "c": "corosync"}
 
 
-def disturb(run, merges, rng):
-    """Splits the ring in all ways and heals it; now and then before it has settled. Returns how
+def splits_of(letters, transport):
+    """The ways to split a ring: each node from the others, and all apart.
+
+    Not all apart where two corosyncs use multicast. They may then form a ring without the third
+    node, and one's next JOIN may reach the other in RECOVERY while it handles the token: it aborts
+    in orf_token_rtr() (docs/operations.md)."""
+    splits = [[[n], [m for m in NODES if m != n]] for n in NODES]
+    if transport == "udp" and letters.count("c") > 1:
+        return splits
+    return splits + [[[n] for n in NODES]]
+
+
+def disturb(run, splits, merges, rng):
+    """Splits the ring in these ways and heals it; now and then before it has settled. Returns how
     often one ring of all came of it."""
-    splits = [[[n], [m for m in NODES if m != n]] for n in NODES] + [[[n] for n in NODES]]
     whole = 0
     for turn in range(merges):
         split = splits[turn % len(splits)]
@@ -180,7 +191,8 @@ def part(letters, transport):
                 for client in CLIENTS[letters == "rrr"]:
                     run.client(n, *client)
             time.sleep(0.5)
-            whole = disturb(run, MERGES[args.full], random.Random(args.seed))
+            whole = disturb(run, splits_of(letters, transport), MERGES[args.full],
+                            random.Random(args.seed))
             time.sleep(1)
             run.finish()
             logs = [vscheck.Log(c.path) for c in run.clients]

@@ -387,6 +387,14 @@ static int explain_stdin(void)
 	return 0;
 }
 
+static const char *explain_lines(const char *const *lines, unsigned n)
+{
+	for (n_lines = 0; n_lines < n; n_lines++) {
+		(void)strcpy(scenario[n_lines], lines[n_lines]); /* they are short */
+	}
+	return explain();
+}
+
 /** Node 4 comes back to nodes that expect fewer votes by now, and has heard so before it speaks. */
 static void explain__node_back_heard_others_first__order(void **state)
 {
@@ -400,10 +408,32 @@ static void explain__node_back_heard_others_first__order(void **state)
 	};
 
 	(void)state;
-	for (n_lines = 0; n_lines < CN_ARRAY_LEN(lines); n_lines++) {
-		(void)strcpy(scenario[n_lines], lines[n_lines]); /* they are short */
-	}
-	assert_string_equal(explain(), "order");
+	assert_string_equal(explain_lines(lines, CN_ARRAY_LEN(lines)), "order");
+}
+
+/** Node 2 learns that it need not wait for all only after it has counted for the last time. */
+static void explain__node_back_heard_others_last__order(void **state)
+{
+	static const char *const lines[] = {
+		"conf 3 two_node=1 wait_for_all=1",
+		"start : 1,2,3=111",
+		"split 1 : 1=1 2,3=11",
+		"down 2 : 1=1 3=1",
+		"split 3 : 1=1 3=1",
+		"up 2 : 1,2=10 3=1",
+	};
+
+	(void)state;
+	assert_string_equal(explain_lines(lines, CN_ARRAY_LEN(lines)), "order");
+}
+
+/** No order makes a minority quorate: the search does not explain just anything. */
+static void explain__quorate_minority__nothing(void **state)
+{
+	static const char *const lines[] = {"conf 3", "start : 1,2,3=111", "split 1 : 1=1 2,3=11"};
+
+	(void)state;
+	assert_string_equal(explain_lines(lines, CN_ARRAY_LEN(lines)), "nothing");
 }
 
 int main(int argc, char **argv)
@@ -414,6 +444,8 @@ int main(int argc, char **argv)
 		cmocka_unit_test(histories__device__never_two_quorate),
 		cmocka_unit_test(histories__two_nodes_cut__both_quorate),
 		cmocka_unit_test(explain__node_back_heard_others_first__order),
+		cmocka_unit_test(explain__node_back_heard_others_last__order),
+		cmocka_unit_test(explain__quorate_minority__nothing),
 	};
 
 	if (argc > 1) {

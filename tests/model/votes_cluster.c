@@ -129,12 +129,27 @@ static void activate(struct cn_votes_cluster *c, const uint32_t *ids, uint32_t n
 	}
 }
 
+/** Who of n speaks when: by id, but the simulator's processes overtake each other at times. */
+static void take_turns(struct cn_votes_cluster *c, uint32_t n, uint32_t *ret_speaker)
+{
+	bool race = c->orders != NULL && cn_rnd_below(c->orders, 4) == 0;
+
+	for (uint32_t k = 0; k < n; k++) {
+		uint32_t turn = race ? cn_rnd_below(c->orders, k + 1) : k;
+
+		memmove(&ret_speaker[turn + 1], &ret_speaker[turn],
+			(k - turn) * sizeof *ret_speaker);
+		ret_speaker[turn] = k;
+	}
+}
+
 /** All that a synchronisation does, and what comes some time after. */
 static void synchronise_once(struct cn_votes_cluster *c, uint32_t part)
 {
 	struct cn_vote_info info[MAX];
 	uint32_t ids[MAX];
 	uint32_t when[MAX];
+	uint32_t speaker[MAX] = {0};
 	bool window[MAX] = {false};
 	uint32_t n = 0;
 	/* Each says how it stands by then, and not how it stood when the view came. */
@@ -155,8 +170,11 @@ static void synchronise_once(struct cn_votes_cluster *c, uint32_t part)
 		info[k] = info_of(v, 0);
 		when[k] = c->orders == NULL ? n : cn_rnd_below(c->orders, n + 1);
 	}
-	for (uint32_t k = 0; k < n; k++) {
-		activate(c, ids, n, when, k);
+	take_turns(c, n, speaker);
+	for (uint32_t turn = 0; turn < n; turn++) {
+		uint32_t k = speaker[turn];
+
+		activate(c, ids, n, when, turn);
 		if (late) {
 			info[k] = info_of(&c->node[ids[k] - 1].vote, 0);
 		}

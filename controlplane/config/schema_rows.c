@@ -116,7 +116,7 @@ const struct cn_schema_row cn_schema_rows[] = {
 	{"totem.token_retransmit", U32, RUNTIME, .unit = "ms", .min = 30, .max = UINT32_MAX,
 		.deflt_doc = "token / (token_retransmits_before_loss_const + 0.2)",
 		CONF(totem.token_retransmit_ms), FLAGS(ZERO),
-		.help = "Time after which the token is sent again."},
+		.help = "Time after which the token is sent again; less after a recent loss."},
 	{"totem.hold", U32, RUNTIME, .unit = "ms", .min = 14, .max = UINT32_MAX,
 		.deflt_doc = "0.8 * token_retransmit - 10", CONF(totem.hold_ms), FLAGS(ZERO),
 		.help = "How long the representative holds the token of an idle ring."},

@@ -53,8 +53,9 @@ struct cn_totem {
 	uint32_t count_left; /**< by how much it still exceeded the frames sent */
 	uint32_t count_renewed; /**< corrections in a row that somebody undid */
 	uint32_t count_odd;     /**< visits in a row at which it exceeded them */
-	uint64_t count_dups;    /**< messages dropped as seen before, at the last visit */
+	bool got_twice;         /**< a frame that we had has come again since the last visit */
 	cn_ns visit_at;         /**< last token visit; 0: none on this ring */
+	cn_ns lossy_until;      /**< tokens are repeated early until then */
 	cn_ns seen_at;          /**< last sign of life of the ring: a new frame, or the token */
 	uint32_t seen_from;     /**< whose it was */
 	cn_ns silence;          /**< longest gap between two of them since our last visit */

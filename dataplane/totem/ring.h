@@ -89,6 +89,7 @@ struct cn_ring {
 
 	uint8_t token[CN_TOKEN_MAX]; /**< last token we sent or kept, as sent */
 	uint32_t token_len;          /**< bytes of it; 0: none yet */
+	cn_ns retransmit_wait;       /**< from its last copy to the next, at most */
 
 	cn_ns token_loss_at; /**< CN_NEVER: not running; so for all of them */
 	cn_ns retransmit_at;

@@ -40,6 +40,13 @@
 /** How long the representative keeps a token that nobody can use yet. */
 #define PAUSE CN_MS(1)
 
+/**
+ * A network that has lost a token is likely to lose more. For LOSSY_FOR, a token is then repeated
+ * after REPEAT_EARLY, and after twice as long each time, up to the retransmit timeout.
+ */
+#define LOSSY_FOR    CN_SEC(60)
+#define REPEAT_EARLY CN_MS(10)
+
 #define FIELD(name) offsetof(struct cn_wire_layout_mcast, name)
 
 /** What one visit did. */
@@ -208,6 +215,12 @@ static uint32_t slowness(const struct cn_totem *t)
 	return CN_MAX(slow, CN_MIN(undelivered, CN_SLOW_ALL));
 }
 
+/** Does anybody ask for frames, or has one been repeated since our last visit? */
+static bool frames_repeated(const struct cn_totem *t, const struct cn_token *tok)
+{
+	return tok->n_rtr != 0 || t->got_twice;
+}
+
 /** Corrects the token's count of frames before anything depends on it. */
 static void mend_count(struct cn_totem *t, struct cn_token *tok, cn_ns now)
 {
@@ -215,10 +228,8 @@ static void mend_count(struct cn_totem *t, struct cn_token *tok, cn_ns now)
 	uint32_t fresh = r->token_len != 0 ? tok->seq - r->sent_seq : 0;
 	uint32_t others =
 		cn_flow_others(tok->fcc, r->trc, fresh, r->limits.window_size + r->n_members);
-	uint64_t dups = t->stats.verdict[CN_DROP_DUP];
-	bool odd = others != fresh && tok->n_rtr == 0 && dups == t->count_dups;
+	bool odd = others != fresh && !frames_repeated(t, tok);
 
-	t->count_dups = dups;
 	t->count_odd = odd ? t->count_odd + 1 : 0;
 	if (r->rep && t->count_odd > COUNT_SURE &&
 		now - t->count_at >= COUNT_DOUBT << t->count_renewed) {
@@ -275,16 +286,18 @@ static void flush(struct cn_totem *t)
 	}
 }
 
-/** Gives the stored token to the transport. */
-static void send_token(struct cn_totem *t)
+/** Sends the stored token; it is repeated after `wait` at the latest. */
+static void send_token(struct cn_totem *t, cn_ns wait, cn_ns now)
 {
 	struct cn_ring *r = t->ring;
 	struct cn_frame *f = t->ops->alloc(t->env, r->token_len, true);
 
+	r->retransmit_wait = cn_ns_min(wait, t->conf.retransmit_ns);
+	r->retransmit_at = cn_ns_min(r->retransmit_at, now + r->retransmit_wait);
 	if (f == NULL) {
 		/* The reserve is empty, too: try again much sooner than the ring would be lost. */
 		t->stats.tx_nobuf++;
-		r->retransmit_at -= t->conf.retransmit_ns - t->conf.retransmit_ns / 16;
+		r->retransmit_at = cn_ns_min(r->retransmit_at, now + t->conf.retransmit_ns / 16);
 		return;
 	}
 	cn_assert(f->len == r->token_len && f->next == NULL);
@@ -304,9 +317,10 @@ static void store(struct cn_totem *t, struct cn_token *tok, bool forward, cn_ns 
 	r->sent_seq = tok->seq;
 	r->sent_aru = tok->aru;
 	r->token_loss_at = now + t->conf.token_ns;
-	r->retransmit_at = now + t->conf.retransmit_ns;
+	r->retransmit_wait = t->conf.retransmit_ns;
+	r->retransmit_at = now + r->retransmit_wait;
 	if (forward) {
-		cn_token_pass(t);
+		cn_token_pass(t, now);
 	}
 }
 
@@ -445,6 +459,15 @@ static void note_late(struct cn_totem *t)
 	}
 }
 
+/** A token that had to be repeated shows a lossy network; repeated frames, that it still is one. */
+static void note_loss(struct cn_totem *t, const struct cn_token *tok, cn_ns now)
+{
+	if (t->stats.rotation_ns > t->conf.retransmit_ns ||
+		(now < t->lossy_until && frames_repeated(t, tok))) {
+		t->lossy_until = now + LOSSY_FOR;
+	}
+}
+
 /** The token has come round: notes how long that took, and which member holds the ring up. */
 static void note_visit(struct cn_totem *t, const struct cn_token *tok, cn_ns now)
 {
@@ -454,6 +477,7 @@ static void note_visit(struct cn_totem *t, const struct cn_token *tok, cn_ns now
 		t->stats.rotation_ns = now - t->visit_at;
 		cn_instance_seen(t, t->ring->me, now);
 		note_late(t);
+		note_loss(t, tok, now);
 	}
 	t->seen_at = now;
 	t->seen_from = t->ring->me;
@@ -494,6 +518,7 @@ enum cn_verdict cn_token_receive(struct cn_totem *t, const struct cn_frame *f, c
 	}
 	v.unchanged = note_rest(t, &tok, now);
 	visit(t, &tok, &v, now);
+	t->got_twice = false;
 	return CN_OK;
 }
 
@@ -515,18 +540,49 @@ void cn_token_first(struct cn_totem *t, bool retrans_flg, cn_ns now)
 	store(t, &tok, true, now);
 }
 
-void cn_token_pass(struct cn_totem *t)
+/**
+ * How long a token that leaves now may stay away. Corosync counts copies of a token as idle
+ * rotations: its representative would hold the token before the others know that they have to ask
+ * for it. So it gets early copies only while a ring forms and nobody knows what the members are,
+ * each with a HOLD CANCEL, which sets the count back.
+ */
+static cn_ns first_wait(const struct cn_totem *t, cn_ns now)
+{
+	bool forming = t->conf.recovery || t->sync_active;
+	bool early = now < t->lossy_until && (forming || t->ring->limits.features != 0);
+
+	return early ? REPEAT_EARLY : t->conf.retransmit_ns;
+}
+
+void cn_token_pass(struct cn_totem *t, cn_ns now)
 {
 	if (t->ring->token_len == 0) {
 		return;
 	}
-	send_token(t);
+	send_token(t, first_wait(t, now), now);
 	flush(t);
 	if (t->unsent != 0) {
 		t->stats.mcast_behind += t->unsent;
 		send_unsent(t, 0);
 		flush(t);
 	}
+}
+
+void cn_token_repeat(struct cn_totem *t, cn_ns now)
+{
+	struct cn_ring *r = t->ring;
+	bool early = r->retransmit_wait < t->conf.retransmit_ns;
+
+	r->retransmit_at = now + t->conf.retransmit_ns;
+	if (r->token_len == 0) {
+		return;
+	}
+	t->stats.token_retx++;
+	send_token(t, 2 * r->retransmit_wait, now);
+	if (early && r->limits.features == 0 && !r->rep && r->next == r->members[0]) {
+		cn_token_hold_cancel(t);
+	}
+	flush(t);
 }
 
 void cn_token_release(struct cn_totem *t, cn_ns now)
@@ -537,7 +593,7 @@ void cn_token_release(struct cn_totem *t, cn_ns now)
 		r->held = false;
 		r->hold_at = CN_NEVER;
 		r->retransmit_at = now + t->conf.retransmit_ns;
-		cn_token_pass(t);
+		cn_token_pass(t, now);
 	}
 }
 

@@ -29,10 +29,13 @@ CN_MUST_CHECK enum cn_verdict cn_token_receive(
 void cn_token_first(struct cn_totem *t, bool retrans_flg, cn_ns now);
 
 /**
- * Passes the stored token, if any, to the next member, for the first time or again, and then sends
- * the frames that were to follow it. @role owner of t
+ * Passes the stored token, if any, to the next member, and then sends the frames that were to
+ * follow it. @role owner of t
  */
-void cn_token_pass(struct cn_totem *t);
+void cn_token_pass(struct cn_totem *t, cn_ns now);
+
+/** The retransmit timer has come: sends the stored token, if any, again. @role owner of t */
+void cn_token_repeat(struct cn_totem *t, cn_ns now);
 
 /** As representative: sends a token that we keep, at once. @role owner of t */
 void cn_token_release(struct cn_totem *t, cn_ns now);

@@ -189,7 +189,9 @@ static enum cn_verdict on_mcast(struct cn_totem *t, struct cn_frame *f, cn_ns no
 	v = cn_window_put(&r->win, h.seq, f);
 	if (v != CN_OK) {
 		t->stats.window_full += v == CN_DROP_FULL;
-		return v == CN_DROP_BOUNDS && cn_seq_lte(h.seq, r->win.low) ? CN_DROP_DUP : v;
+		v = v == CN_DROP_BOUNDS && cn_seq_lte(h.seq, r->win.low) ? CN_DROP_DUP : v;
+		t->got_twice |= v == CN_DROP_DUP;
+		return v;
 	}
 	if (cn_seq_lt(r->high_seq, h.seq)) {
 		r->high_seq = h.seq;
@@ -370,14 +372,12 @@ static void run_timers(struct cn_totem *t, cn_ns now)
 		return;
 	}
 	if (r->retransmit_at <= now) {
-		r->retransmit_at = now + t->conf.retransmit_ns;
-		t->stats.token_retx += r->token_len != 0;
-		cn_token_pass(t);
+		cn_token_repeat(t, now);
 	}
 	if (r->hold_at <= now) {
 		r->hold_at = CN_NEVER;
 		r->held = false;
-		cn_token_pass(t);
+		cn_token_pass(t, now);
 	}
 	if (r->merge_at <= now) {
 		r->merge_at = CN_NEVER;

@@ -4,5 +4,5 @@ test('sim_check', executable('test_check', 'test_check.c',
   dependencies: [dep_unit, dep_sim_check]), suite: 'unit')
 test('sim_trace', executable('test_trace', 'test_trace.c', dependencies: [dep_unit, dep_sim]),
   suite: 'unit')
-test('sim_wrapped', executable('test_wrapped', 'test_wrapped.c', dependencies: [dep_unit, dep_sim]),
+test('sim_lossy', executable('test_lossy', 'test_lossy.c', dependencies: [dep_unit, dep_sim]),
   suite: 'unit')

@@ -366,11 +366,12 @@ static void token__count_of_nobody__fades(void **state)
 	fx.conf.seqno_unchanged = 1000;
 	open_with(3);
 	t.fcc = 50;
-	while (t.fcc != 0) { /* the others pass on what they get */
+	while (t.fcc != 0 && visits < 1000) { /* the others pass on what they get */
 		uint32_t before = t.fcc;
 		t.token_seq += 3;
 		assert_int_equal(sscanf(give(1, t), "T 2 0/%*u/0/0/0/%u/0", &t.fcc), 1);
 		assert_true(before - t.fcc <= 1);
+		assert_int_equal(cluster_token(&fx.c, 1, t), CN_DROP_DUP); /* no repeated frame */
 		fx.c.now += CN_MS(10);
 		visits++;
 	}

@@ -178,6 +178,77 @@ static void token__no_answer__sent_again_then_lost(void **state)
 	assert_int_equal(cn_totem_stats(fx.c.node[0].t)->token_retx, 4);
 }
 
+/** A ring of three with these features, in which node 2 has waited for a repeated token. */
+static struct cn_totem *open_after_loss(uint64_t features)
+{
+	open_with(3);
+	cluster_sync_done(&fx.c, &(struct cn_limits){50, 17, features});
+	(void)give(2, tok(0, 0, 0, 0));
+	fx.c.now += fx.conf.retransmit_ns + 1;
+	(void)give(2, tok(0, 3, 0, 0));
+	return fx.c.node[1].t;
+}
+
+static void token__after_a_lost_one__sent_again_early(void **state)
+{
+	static const uint32_t wait_ms[] = {10, 20, 40, 80, 160, 320, 640, 869, 869};
+	struct cn_totem *t = open_after_loss(CN_FEATURE_SAFE);
+
+	(void)state;
+	for (uint32_t i = 0; i < CN_ARRAY_LEN(wait_ms); i++) {
+		fx.c.now += CN_MS(wait_ms[i]);
+		assert_int_equal(cn_totem_deadline(t), fx.c.now);
+		cn_totem_on_time(t, fx.c.now);
+		assert_string_equal(sent(), "T 3 0/4/0/0/0/0/0\n");
+	}
+}
+
+static void token__a_minute_after_a_lost_one__not_sent_again_early(void **state)
+{
+	struct cn_totem *t = open_after_loss(CN_FEATURE_SAFE);
+
+	(void)state;
+	for (uint32_t i = 1; i <= 120; i++) {
+		assert_int_equal(cn_totem_deadline(t), fx.c.now + CN_MS(10));
+		fx.c.now += CN_MS(500);
+		(void)give(2, tok(0, 3 + 3 * i, 0, 0));
+	}
+	assert_int_equal(cn_totem_deadline(t), fx.c.now + CN_MS(869));
+}
+
+static void token__frames_go_on_being_lost__still_sent_again_early(void **state)
+{
+	struct cn_totem *t = open_after_loss(CN_FEATURE_SAFE);
+
+	(void)state;
+	for (uint32_t seq = 1; seq <= 200; seq++) {
+		fx.c.now += CN_MS(500);
+		assert_int_equal(cluster_mcast(&fx.c, 2, 1, seq), CN_OK);
+		assert_int_equal(cluster_mcast(&fx.c, 2, 1, seq), CN_DROP_DUP);
+		(void)give(2, tok(seq, 3 + 3 * seq, seq, 0));
+	}
+	assert_int_equal(cn_totem_deadline(t), fx.c.now + CN_MS(10));
+}
+
+static void token__early_copy_to_unknown_representative__hold_cancel_follows(void **state)
+{
+	(void)state;
+	open_with(3);
+	(void)give(3, tok(0, 1, 0, 0));
+	fx.c.now += fx.conf.retransmit_ns + 1;
+	(void)give(3, tok(0, 4, 0, 0));
+	cn_totem_on_time(fx.c.node[2].t, fx.c.now + CN_MS(10));
+	assert_string_equal(sent(), "T 1 0/5/0/0/0/0/0\nH\n");
+}
+
+static void token__lost_beside_corosync__not_sent_again_early(void **state)
+{
+	struct cn_totem *t = open_after_loss(0);
+
+	(void)state;
+	assert_int_equal(cn_totem_deadline(t), fx.c.now + CN_MS(869));
+}
+
 static void token__later_than_the_warning_time__counted(void **state)
 {
 	const struct cn_totem_stats *s;
@@ -267,6 +338,11 @@ int main(void)
 		TEST(token__what_waits_may_not_be_sent__kept_for_a_millisecond),
 		TEST(token__requests_of_others__member_sends_hold_cancel),
 		TEST(token__no_answer__sent_again_then_lost),
+		TEST(token__after_a_lost_one__sent_again_early),
+		TEST(token__a_minute_after_a_lost_one__not_sent_again_early),
+		TEST(token__frames_go_on_being_lost__still_sent_again_early),
+		TEST(token__early_copy_to_unknown_representative__hold_cancel_follows),
+		TEST(token__lost_beside_corosync__not_sent_again_early),
 		TEST(token__later_than_the_warning_time__counted),
 		TEST(token__a_member_misses_frames_again_and_again__named),
 		cmocka_unit_test_setup(

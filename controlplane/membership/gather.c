@@ -272,8 +272,11 @@ static enum cn_verdict down_by_join(struct cn_memb *m, const struct cn_memb_even
 	return v;
 }
 
-static enum cn_verdict down_by_foreign(struct cn_memb *m, uint32_t from, enum cn_memb_cause cause)
+static enum cn_verdict down_by_foreign(
+	struct cn_memb *m, uint32_t from, uint64_t ring_seq, enum cn_memb_cause cause)
 {
+	m->foreign = from;
+	m->foreign_seq = ring_seq;
 	(void)add_foreign(m, from); /* known or not, the ring is down */
 	cn_gather_enter(m, cause, from);
 	return CN_OK;
@@ -303,6 +306,7 @@ enum cn_verdict cn_gather_ring_down(struct cn_memb *m, const struct cn_memb_even
 	cn_assert(ev->ring != NULL && m->old == NULL);
 	cn_assert(cn_ring_id_equal(&ev->ring->id, &m->old_id));
 	m->old = ev->ring;
+	m->foreign = 0;
 	cn_memb_saw_seq(m, m->old->seen_ring_seq);
 	suspects_add(m);
 	cn_hearing_begin(&m->hearing);
@@ -317,10 +321,12 @@ enum cn_verdict cn_gather_ring_down(struct cn_memb *m, const struct cn_memb_even
 		cn_gather_enter(m, CN_CAUSE_HOLE, 0);
 		return CN_OK;
 	case CN_DOWN_FOREIGN_MCAST:
-		return down_by_foreign(m, m->in.mcast.system_from, CN_CAUSE_FOREIGN);
+		return down_by_foreign(
+			m, m->in.mcast.system_from, m->in.mcast.ring.seq, CN_CAUSE_FOREIGN);
 	case CN_DOWN_MERGE_DETECT:
 		cn_hearing_merge(&m->hearing, m->in.merge.system_from);
-		return down_by_foreign(m, m->in.merge.system_from, CN_CAUSE_MERGE);
+		return down_by_foreign(
+			m, m->in.merge.system_from, m->in.merge.ring.seq, CN_CAUSE_MERGE);
 	case CN_DOWN_JOIN:
 		return down_by_join(m, ev);
 	case CN_DOWN_ORDER:
@@ -339,6 +345,19 @@ static void propose_alone(struct cn_memb *m)
 	cn_assert(fits);
 }
 
+/*
+ * Does the JOIN give us up, although its sender has formed a ring since? The first frame of that
+ * ring has overtaken it. If we gave the sender up in return, both would end alone at the same
+ * moment, and their last JOINs could be overtaken again, round after round.
+ */
+static bool is_overtaken(const struct cn_memb *m)
+{
+	const struct cn_join *j = &m->in.join;
+
+	return m->foreign != 0 && j->system_from == m->foreign && j->ring_seq < m->foreign_seq &&
+	       cn_proc_set_has(&m->in.failed, m->conf.totem.me);
+}
+
 enum cn_verdict cn_gather_join(struct cn_memb *m, const struct cn_memb_event *ev)
 {
 	enum cn_verdict v = cn_gather_look(m, ev);
@@ -346,6 +365,9 @@ enum cn_verdict cn_gather_join(struct cn_memb *m, const struct cn_memb_event *ev
 
 	if (v != CN_OK || m->disk_late) {
 		return v; /* they give us up meanwhile, and we do not hold it against them */
+	}
+	if (is_overtaken(m)) {
+		return CN_DROP_STALE;
 	}
 	switch (cn_gather_apply(m)) {
 	case CN_GATHER_NOTHING:

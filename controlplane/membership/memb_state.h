@@ -94,6 +94,10 @@ struct cn_memb {
 	bool failed_to_recv;         /**< we gave ourselves up */
 	struct cn_hearing hearing;   /**< who does not hear whom; only for the status page */
 
+	uint32_t foreign; /**< whose frame of another ring ended our last one; 0: it ended otherwise
+			   */
+	uint64_t foreign_seq; /**< seq of that other ring */
+
 	struct cn_ring_id ring_id; /**< the ring that we are in, or last tried to form */
 	struct cn_ring_id old_id;  /**< the ring that we were last operational in */
 	uint64_t seen_seq;         /**< highest ring seq known */

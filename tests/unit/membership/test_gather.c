@@ -322,6 +322,22 @@ static void ring_down__merge_detect__its_sender_is_proposed(void **state)
 	assert_lists("23", "");
 }
 
+static void gather_join__overtaken_by_its_senders_ring__not_held_against_it(void **state)
+{
+	struct cn_merge_detect d = {.nodeid = 3, .system_from = 3, .ring = {3, 50}};
+	uint8_t buf[64];
+
+	(void)state;
+	operational();
+	down_with(CN_DOWN_MERGE_DETECT, buf, (uint32_t)cn_wire_merge_encode(&d, buf, sizeof buf));
+	assert_int_equal(join(3, 3, 46, "123", "12"), CN_DROP_STALE);
+	assert_lists("23", "");
+	assert_int_equal(join(3, 3, 1, "34", ""), CN_OK); /* it may have lost its storage */
+	assert_lists("234", "");
+	assert_int_equal(join(3, 3, 50, "234", "2"), CN_OK);
+	assert_lists("234", "3");
+}
+
 static void ring_down__reason_without_its_frame__gathers_all_the_same(void **state)
 {
 	(void)state;
@@ -455,6 +471,7 @@ int main(void)
 		CASE(ring_down__token_loss__checks_and_gathers),
 		CASE(ring_down__join__its_lists_count),
 		CASE(ring_down__merge_detect__its_sender_is_proposed),
+		CASE(gather_join__overtaken_by_its_senders_ring__not_held_against_it),
 		CASE(ring_down__reason_without_its_frame__gathers_all_the_same),
 		CASE(ring_down__fail_recv__a_ring_of_our_own),
 		CASE(ring_down__suspected_before__failed_at_once),

@@ -94,8 +94,7 @@ struct cn_memb {
 	bool failed_to_recv;         /**< we gave ourselves up */
 	struct cn_hearing hearing;   /**< who does not hear whom; only for the status page */
 
-	uint32_t foreign; /**< whose frame of another ring ended our last one; 0: it ended otherwise
-			   */
+	uint32_t foreign;     /**< whose frame of another ring ended our last one; 0: none */
 	uint64_t foreign_seq; /**< seq of that other ring */
 
 	struct cn_ring_id ring_id; /**< the ring that we are in, or last tried to form */

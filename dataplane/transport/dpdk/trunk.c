@@ -195,7 +195,8 @@ void cn_trunk_send(struct cn_transport *t, const struct cn_tx *tx, uint32_t mask
 		return;
 	}
 	tx->frame->flags |= CN_FRAME_WIRED;
-	if (tx->to != CN_TO_ALL) {
+	/* A copy must not give the link that lost the token more time. */
+	if (tx->to != CN_TO_ALL && !is_last_token(t, tx)) {
 		remember(t, tx);
 	}
 }

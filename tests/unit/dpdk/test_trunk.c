@@ -239,6 +239,20 @@ static void tx__by_what_is_known_of_the_members__link_0_one_or_all(void **state)
 	ops->links(t, CN_LINKS_FIRST);
 }
 
+/** On a lossy network Totem's copy comes about when the link would be given up. */
+static void tx__token_repeated__its_link_gets_no_more_time(void **state)
+{
+	(void)state;
+	ops->links(t, CN_LINKS_CHOSEN);
+	frame->flags = 0;
+	assert_int_equal(links_of(2), 1);
+	cn_ns since = t->trunk.links.quiet_at;
+	assert_int_equal(links_of(2), 3);
+	assert_true(t->trunk.links.waits);
+	assert_int_equal(t->trunk.links.quiet_at, since);
+	ops->links(t, CN_LINKS_FIRST);
+}
+
 static void tx__token_repeated__every_link(void **state)
 {
 	cn_ns until = cn_nic_clock(&t->port[0]) + PATIENCE;
@@ -319,6 +333,7 @@ int main(void)
 		cmocka_unit_test(caps__two_ports__two_links),
 		cmocka_unit_test(open__netmtu_of_more_than_8_fragments__cut_and_said),
 		cmocka_unit_test(tx__by_what_is_known_of_the_members__link_0_one_or_all),
+		cmocka_unit_test(tx__token_repeated__its_link_gets_no_more_time),
 		cmocka_unit_test(tx__token_repeated__every_link),
 		cmocka_unit_test(rx__by_the_second_port__its_link_and_all_links_from_then_on),
 		cmocka_unit_test(wait_arm__something_waits__a_short_sleep_or_none),

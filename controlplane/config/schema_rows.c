@@ -112,7 +112,7 @@ const struct cn_schema_row cn_schema_rows[] = {
 			"never."},
 	{"totem.token_retransmits_before_loss_const", U32, RUNTIME, .deflt = "4",
 		CONF(totem.token_retransmits), FLAGS(ZERO),
-		.help = "How often the token is sent again before it is considered lost."},
+		.help = "How many retransmit timeouts pass before the token is considered lost."},
 	{"totem.token_retransmit", U32, RUNTIME, .unit = "ms", .min = 30, .max = UINT32_MAX,
 		.deflt_doc = "token / (token_retransmits_before_loss_const + 0.2)",
 		CONF(totem.token_retransmit_ms), FLAGS(ZERO),

@@ -345,10 +345,11 @@ static void propose_alone(struct cn_memb *m)
 	cn_assert(fits);
 }
 
-/*
+/**
  * Does the JOIN give us up, although its sender has formed a ring since? The first frame of that
  * ring has overtaken it. If we gave the sender up in return, both would end alone at the same
  * moment, and their last JOINs could be overtaken again, round after round.
+ * @source a rule of our own (docs/protocol.md); seed 6110 of the simulator
  */
 static bool is_overtaken(const struct cn_memb *m)
 {

@@ -27,8 +27,7 @@ static uint32_t delivered(const struct cn_trace *t)
 	return n;
 }
 
-/** Starts all nodes, with a client each after `settle`. These send n messages in turn, 5 ms apart.
- */
+/** Starts all nodes, and after `settle` a client on each: n messages in turn, 5 ms apart. */
 static struct cn_sim *run(const struct cn_sim_options *o, cn_ns settle, uint32_t n)
 {
 	struct cn_sim *s = cn_sim_open(o);

@@ -40,6 +40,8 @@ SANITIZERS = {"ASAN_OPTIONS": "detect_leaks=1:detect_stack_use_after_return=1",
               "UBSAN_OPTIONS": "halt_on_error=1:print_stacktrace=1"}
 # The goal: a hop takes at most so many times what perftest's message takes.
 HOP_GOAL = 1.3
+HOP_TURNS = {False: 3, True: 25}
+HOP_ROUNDS = 2000
 
 
 def address(i):
@@ -362,25 +364,29 @@ def perftest(g, program, rounds):
         time.sleep(0.2)
 
 
+def microseconds(times):
+    """Their median and all of them, as text."""
+    return f"{statistics.median(times):.0f} us (each: {', '.join(f'{t:.0f}' for t in times)})"
+
+
 def hop(g, build, full):
     """A token's hop and perftest's one-way times, in turn; with `full` the goal has to be met."""
     program = os.path.join(build, "perf", "rdma-hop")
     if not os.path.exists(program):
         raise NotRun("rdma-hop is not built (-Dperf=disabled)")
-    rounds = 10000 if full else 1000
-    ours, theirs, said = [], {"ib_send_lat": [], "ib_write_lat": []}, []
-    for _ in range(5 if full else 3):
-        for name, times in theirs.items():
-            times.append(perftest(g, name, rounds))
-        text = g.run([program, address(1), address(2), str(rounds), "rdma, spin"]).text
+    ours, theirs = [], {"ib_send_lat": [], "ib_write_lat": []}
+    # A host may halve its guest's speed from one second to the next. So turns are short, and a hop
+    # is held against its own turn alone.
+    for _ in range(HOP_TURNS[full]):
+        theirs["ib_send_lat"].append(perftest(g, "ib_send_lat", HOP_ROUNDS))
+        text = g.run([program, address(1), address(2), str(HOP_ROUNDS), "rdma, spin"]).text
         ours.append(float(re.search(r"^rdma, spin +([\d.]+)", text, re.M).group(1)))
+        theirs["ib_write_lat"].append(perftest(g, "ib_write_lat", HOP_ROUNDS))
+    text = f"a hop {microseconds(ours)}"
     for name, times in theirs.items():
-        ratio = statistics.median(ours) / statistics.median(times)
-        met = "met" if ratio <= HOP_GOAL else "MISSED"
-        said.append(f"{name} {statistics.median(times):.0f} us, a hop {ratio:.2f} times that, "
-                    f"wanted {HOP_GOAL}: {met}")
-    text = (f"a hop {statistics.median(ours):.0f} us (each: "
-            + ", ".join(f"{t:.0f}" for t in ours) + "); " + "; ".join(said))
+        ratio = statistics.median(a / b for a, b in zip(ours, times))
+        text += (f"\n{name} {microseconds(times)}, a hop {ratio:.2f} times that, "
+                 f"wanted {HOP_GOAL}: {'met' if ratio <= HOP_GOAL else 'MISSED'}")
     if full and "MISSED" in text:
         raise Failed(text)
     return text

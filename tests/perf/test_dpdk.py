@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """What the DPDK transport costs a frame, in cycles and in instructions, and a token's hop between
-two processes beside kernel UDP on the same processors. The kinds of hop alternate, five times; by
-the medians one over DPDK must take a fifth of UDP's that blocks, and half of UDP's that spins.
+two processes beside kernel UDP on the same processors. The kinds of hop take turns; in the median
+turn one over DPDK must take a fifth of UDP's that blocks, and half of UDP's that spins.
 
 Called by tests/run --full: test_dpdk.py --build DIR [--full].
 """
@@ -17,7 +17,9 @@ import sys
 
 SKIPPED = 77
 GOALS = {"udp, spin": 2, "udp, block": 5}
-RUNS = 5
+# On a shared host a hop may take twice as long for half a minute. Many short turns outlast that.
+TURNS = {False: 5, True: 41}
+ROUNDS = 10000
 # Frames of a burst of dpdk-cost.
 BURST = 32
 
@@ -47,15 +49,15 @@ def instructions(build):
             print(f"{size} bytes: {function} takes {each:.0f} instructions a frame")
 
 
-def hops(build, rounds):
-    """Medians [us] of the medians of all runs, by the kind of hop."""
+def hops(build, turns):
+    """The median [us] of each turn, by the kind of hop."""
     found = {}
-    for _ in range(RUNS):
-        said = run(build, "dpdk-hop", rounds)
+    for _ in range(turns):
+        said = run(build, "dpdk-hop", str(ROUNDS))
         print(said, end="")
         for name, p50 in re.findall(r"^(\S.*?\S) {2,}([\d.]+) +[\d.]+ +[\d.]+x$", said, re.M):
             found.setdefault(name, []).append(float(p50))
-    return {name: statistics.median(values) for name, values in found.items()}
+    return found
 
 
 def main():
@@ -75,13 +77,14 @@ def main():
         return SKIPPED
     print(run(args.build, "dpdk-cost"), end="")
     instructions(args.build)
-    p50 = hops(args.build, "100000" if args.full else "10000")
+    p50 = hops(args.build, TURNS[args.full])
     missed = 0
     for name, goal in GOALS.items():
-        ratio = p50[name] / p50["dpdk, spin"]
+        ratios = [udp / dpdk for udp, dpdk in zip(p50[name], p50["dpdk, spin"])]
+        ratio = statistics.median(ratios)
         missed += ratio < goal
-        print(f"{name}: {ratio:.1f} times DPDK's, wanted {goal}: "
-              f"{'met' if ratio >= goal else 'MISSED'}")
+        print(f"{name}: {ratio:.1f} times DPDK's ({min(ratios):.1f} to {max(ratios):.1f}), "
+              f"wanted {goal}: {'met' if ratio >= goal else 'MISSED'}")
     return 1 if missed else 0
 
 

@@ -59,7 +59,7 @@ class Host:
             time.sleep(0.1)
 
     def ctl(self, *argv):
-        return self.cluster.run(1, [CTL, *argv], check=False, env=self.kind.load_env()).stdout
+        return self.cluster.run(1, [CTL, *argv], env=self.kind.load_env()).stdout
 
     def stops_tickling(self):
         self.wait(lambda: "not tickled any more" in self.cluster.log_text(1))
@@ -85,9 +85,9 @@ def well(args):
 
 
 def limit(args):
-    """Memory beyond its limit."""
+    """Memory beyond its limit, which is below zero: a large, idle host uses 0 per cent."""
     with Host(args) as h:
-        h.ctl("-s", "resources.system.memory_used.max", "str", "0")
+        h.ctl("-s", "--", "resources.system.memory_used.max", "str", "-1")
         h.stops_tickling()
         if "memory_used.state (str) = failed" not in h.ctl("resources."):
             raise vsrun.Failed("the state does not say so")

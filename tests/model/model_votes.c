@@ -427,6 +427,26 @@ static void explain__node_back_heard_others_last__order(void **state)
 	assert_string_equal(explain_lines(lines, CN_ARRAY_LEN(lines)), "order");
 }
 
+/** Node 5 has the new view before it hears of node 1, so it has forgotten that four were gone. */
+static void explain__view_before_first_word__held_and_order(void **state)
+{
+	static const char conf[] = "conf 5 wait_for_all=1 last_man_standing=1 allow_downscale=1 "
+				   "auto_tie_breaker=1 auto_tie_breaker_node=highest";
+	static const char *const lines[] = {
+		conf,
+		"start : 1,2,3,4,5=11111",
+		"split 3,5 : 1,2,4=111 3,5=00",
+		"split 3 : 1,2,4=111 3=0 5=0",
+		"join : 1,2,3,4,5=11111",
+		"split 1,2,3,4 : 1,2,3,4=1111 5=0",
+		"down 1 : 2,3,4=111 5=0",
+		"up 1 : 1,5=01 2,3,4=111",
+	};
+
+	(void)state;
+	assert_string_equal(explain_lines(lines, CN_ARRAY_LEN(lines)), "held+order");
+}
+
 /** No order makes a minority quorate: the search does not explain just anything. */
 static void explain__quorate_minority__nothing(void **state)
 {
@@ -445,6 +465,7 @@ int main(int argc, char **argv)
 		cmocka_unit_test(histories__two_nodes_cut__both_quorate),
 		cmocka_unit_test(explain__node_back_heard_others_first__order),
 		cmocka_unit_test(explain__node_back_heard_others_last__order),
+		cmocka_unit_test(explain__view_before_first_word__held_and_order),
 		cmocka_unit_test(explain__quorate_minority__nothing),
 	};
 

@@ -227,7 +227,10 @@ static void up(struct cn_votes_cluster *c, uint32_t i)
 	node->up = true;
 	cn_vote_init(&node->vote, i + 1, &c->conf[i].vote, 0);
 	info = info_of(&node->vote, 0);
-	say(c, part, &info);
+	/* In the simulator the new view may overtake a node's first word. */
+	if (c->orders == NULL || cn_rnd_below(c->orders, 2) == 0) {
+		say(c, part, &info);
+	}
 	synchronise(c, part);
 }
 

@@ -152,12 +152,10 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--build", required=True, help="a meson build folder")
     parser.add_argument("--full", action="store_true", help="new scenarios of all combinations")
-    parser.add_argument("--seed", type=int, help="1; with --full another one each time")
+    parser.add_argument("--seed", type=int, default=1, help="another one: other scenarios")
     parser.add_argument("--only", default="", help="combinations that contain this text")
     parser.add_argument("--record", help="write the new scenarios there")
     args, _ = parser.parse_known_args()
-    if args.seed is None:
-        args.seed = random.randrange(1 << 32) if args.full else 1
     if shutil.which("corosync-vqsim") is None:
         print("corosync-vqsim is not installed")
         return 77

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Shows that tests/run counts what it could not run or start: nothing vanishes from its table, and
-one program that is missing does not end the run, also among those that the full tier puts off."""
+one program that is missing does not end the run, also among those that it puts off."""
 
 import argparse
 import importlib.machinery

@@ -7,6 +7,7 @@
 #include "ipc-shm/client/aside.h"
 #include "ipc-shm/client/conn_state.h"
 #include "ipc-shm/client/lock.h"
+#include "ipc-shm/proto/request.h"
 #include "rings/base/assert.h"
 
 #include <errno.h>
@@ -19,6 +20,14 @@
 
 /** The kernel is asked whether the daemon lives if the last answer is older than this [ns]. */
 #define CHECK_NS 2000000u
+/**
+ * Room in the submit ring that only calls without a body may take [bytes]. Without a Totem ring
+ * messages stay there, and so does all behind them; 250 such calls still get through.
+ */
+#define RESERVE 2000u
+_Static_assert(2 * CN_SPSC_VAR_BYTES(sizeof(struct cn_req_cpg_partial) + CN_REQ_CPG_PAYLOAD_MAX) <=
+		       CN_SHARED_RING - RESERVE,
+	"a part of a large message is written while the one before it is sent");
 
 static cs_error_t attach(struct cn_conn *c, uint16_t service);
 static cs_error_t adopt(
@@ -200,8 +209,8 @@ static cs_error_t adopt(
 
 /* Requests. */
 
-/* Puts a request into the ring; the lock is held. */
-static cs_error_t submit(struct cn_conn *c, const struct cn_conn_req *r)
+/* Puts a request into the ring, if that leaves `spare` bytes free; the lock is held. */
+static cs_error_t submit(struct cn_conn *c, const struct cn_conn_req *r, uint32_t spare)
 {
 	uint8_t *dst;
 	int err;
@@ -212,7 +221,7 @@ static cs_error_t submit(struct cn_conn *c, const struct cn_conn_req *r)
 	if (cn_conn_is_dead(c, false)) {
 		return CS_ERR_LIBRARY;
 	}
-	err = cn_spsc_var_claim(&c->submit, r->len, &dst);
+	err = cn_spsc_var_claim(&c->submit, CN_MIN(r->len, UINT32_MAX - spare) + spare, &dst);
 	if (err != 0) {
 		/* A ring that stays full may be that of a daemon that died. */
 		if (err == -EAGAIN) {
@@ -249,7 +258,7 @@ static cs_error_t await(struct cn_conn *c, enum cn_shared_plane plane, struct cn
 cs_error_t cn_conn_call(struct cn_conn *c, const struct cn_conn_req *r, struct cn_reply_buf *ret)
 {
 	int before = cn_lock_take(&c->request_lock);
-	cs_error_t err = submit(c, r);
+	cs_error_t err = submit(c, r, r->len != 0 ? RESERVE : 0);
 
 	if (err == CS_OK) {
 		err = await(c, CN_SHARED_DATA, ret);
@@ -265,7 +274,7 @@ cs_error_t cn_conn_post(struct cn_conn *c, const struct cn_conn_req *r)
 	cs_error_t err;
 
 	(void)pthread_mutex_lock(&c->request_lock); /* a plain mutex does not fail */
-	err = submit(c, r);
+	err = submit(c, r, RESERVE);
 	if (err == CS_ERR_TRY_AGAIN) {
 		(void)cn_aside_relieve(c); /* see cn_conn_call() */
 	}

@@ -88,7 +88,8 @@ CN_MUST_CHECK bool cn_conn_is_dead(struct cn_conn *c, bool now);
 enum cn_gate cn_conn_gate(const struct cn_conn *c);
 
 /**
- * Makes a request and waits for its answer.
+ * Makes a request and waits for its answer. For requests without a body some room is kept in a ring
+ * that is full for all others.
  *
  * @param c   connection
  * @param r   request

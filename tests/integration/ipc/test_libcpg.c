@@ -532,6 +532,31 @@ static void mcast__ring_down__accepted_until_full_and_delivered_later(void **sta
 	assert_int_equal(cpg_finalize(h), CS_OK);
 }
 
+/* With its header a message takes 8 bytes more: these fill a ring to the last byte, if they may. */
+static void local_get__ring_down_and_full__answered_as_is_finalize(void **state)
+{
+	static const size_t lengths[] = {0, 56, 1016};
+	static char block[1016];
+
+	(void)state;
+	for (size_t i = 0; i < CN_ARRAY_LEN(lengths); i++) {
+		struct iovec iov = {.iov_base = block, .iov_len = lengths[i]};
+		struct cn_member s;
+		cpg_handle_t h = cn_member_join(&s, "full");
+		unsigned node;
+
+		cn_ipc_world_hold(world, true);
+		while (cpg_mcast_joined(h, CPG_TYPE_AGREED, &iov, 1) == CS_OK) {
+		}
+		for (unsigned k = 0; k < 200; k++) {
+			assert_int_equal(cpg_local_get(h, &node), CS_OK);
+		}
+		assert_int_equal(cpg_finalize(h), CS_OK);
+		cn_ipc_world_hold(world, false);
+		assert_true(cn_ipc_world_wait_clients(world, 0));
+	}
+}
+
 /* Two senders, three receivers: one order for all. */
 struct sender {
 	cpg_handle_t h;
@@ -598,6 +623,7 @@ int main(void)
 		cmocka_unit_test(zcb__buffers__sent_and_freed),
 		cmocka_unit_test(mcast__gate_closed__try_again),
 		cmocka_unit_test(mcast__ring_down__accepted_until_full_and_delivered_later),
+		cmocka_unit_test(local_get__ring_down_and_full__answered_as_is_finalize),
 		cmocka_unit_test(mcast__two_senders__one_order_for_all),
 	};
 

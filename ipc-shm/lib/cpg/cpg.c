@@ -10,12 +10,8 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
-/** A call that finds the one before it unfinished is made again so often, so far apart. */
-#define BUSY_TRIES 100u
-#define BUSY_NS    10000000L
 /** Longest message that cpg_zcb_mcast_joined() takes [bytes]. */
 #define ZCB_MAX (1024u * 1024u)
 
@@ -193,21 +189,6 @@ CN_PUBLIC cs_error_t cpg_dispatch(cpg_handle_t handle, cs_dispatch_flags_t dispa
 
 /* Groups. */
 
-/* A call that the daemon answers BUSY while the one before it is not ordered yet. */
-static cs_error_t call_patiently(struct cn_cpg *h, const struct cn_conn_req *req)
-{
-	const struct timespec nap = {.tv_nsec = BUSY_NS};
-
-	for (unsigned i = 0; i < BUSY_TRIES; i++) {
-		cs_error_t err = cn_conn_call(h->life.conn, req, NULL);
-		if (err != CS_ERR_BUSY) {
-			return err;
-		}
-		(void)nanosleep(&nap, NULL); /* a signal makes it shorter */
-	}
-	return CS_ERR_TRY_AGAIN;
-}
-
 CN_PUBLIC cs_error_t cpg_join(cpg_handle_t handle, const struct cpg_name *group)
 {
 	struct cn_req_cpg_join body = {0};
@@ -232,7 +213,7 @@ CN_PUBLIC cs_error_t cpg_join(cpg_handle_t handle, const struct cpg_name *group)
 	body.flags = h->model.flags;
 	body.pid = (uint32_t)getpid();
 	before = cn_lock_take(&h->group_lock);
-	err = call_patiently(h, &req);
+	err = cn_conn_call(h->life.conn, &req, NULL);
 	if (err == CS_OK) {
 		__atomic_store_n(&h->joined, true, __ATOMIC_RELAXED); /* the daemon decides */
 	}
@@ -262,7 +243,7 @@ CN_PUBLIC cs_error_t cpg_leave(cpg_handle_t handle, const struct cpg_name *group
 		cn_cpg_name_set(&body, group);
 	}
 	before = cn_lock_take(&h->group_lock);
-	err = call_patiently(h, &req);
+	err = cn_conn_call(h->life.conn, &req, NULL);
 	if (err == CS_OK) {
 		__atomic_store_n(&h->joined, false, __ATOMIC_RELAXED); /* the daemon decides */
 	}

@@ -177,18 +177,6 @@ static void join__leave_and_join_again__works_on_one_handle(void **state)
 	assert_int_equal(cpg_finalize(h), CS_OK);
 }
 
-static void join__busy_once__tried_again_inside(void **state)
-{
-	(void)state;
-	struct cn_member s;
-	struct cpg_name g = cn_member_name("busy");
-	cpg_handle_t h = cn_member_open(&s);
-
-	atomic_store(&cn_tiny_cpg_knobs(cn_ipc_world_cpg(world))->busy, true);
-	assert_int_equal(cpg_join(h, &g), CS_OK);
-	assert_int_equal(cpg_finalize(h), CS_OK);
-}
-
 static void join__bad_name__refused(void **state)
 {
 	(void)state;
@@ -610,7 +598,6 @@ int main(void)
 		cmocka_unit_test(fd_get__always__unix_socket_of_the_daemon),
 		cmocka_unit_test(getters__always__constants),
 		cmocka_unit_test(join__leave_and_join_again__works_on_one_handle),
-		cmocka_unit_test(join__busy_once__tried_again_inside),
 		cmocka_unit_test(join__bad_name__refused),
 		cmocka_unit_test(finalize__without_leave__others_see_procdown),
 		cmocka_unit_test(confchg__in_several_events__one_callback),

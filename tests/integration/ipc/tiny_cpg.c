@@ -267,11 +267,7 @@ static enum cn_take request(void *svc, struct cn_client *c, const struct cn_requ
 	struct cn_tiny_cpg *t = svc;
 	struct member *m = t->api->get(c);
 	const struct cn_rep_cpg_local local = {.nodeid = CN_TINY_NODE};
-	bool change_of_group = r->type == CN_REQ_CPG_JOIN || r->type == CN_REQ_CPG_LEAVE;
 
-	if (change_of_group && atomic_exchange(&t->knobs.busy, false)) {
-		return answer(t, m, CN_CS_BUSY);
-	}
 	switch ((enum cn_req_cpg)r->type) {
 	case CN_REQ_CPG_JOIN:
 		return on_join(t, m, r);
@@ -284,9 +280,6 @@ static enum cn_take request(void *svc, struct cn_client *c, const struct cn_requ
 		t->api->reply(c, CN_CS_OK, &local, sizeof local);
 		return CN_TAKE_DONE;
 	case CN_REQ_CPG_MCAST:
-		if (atomic_load(&t->knobs.wait)) {
-			return CN_TAKE_WAIT;
-		}
 		return r->len > CN_REQ_CPG_PAYLOAD_MAX ? CN_TAKE_BAD
 		       : m->joined                     ? CN_TAKE_SEND
 						       : CN_TAKE_DONE;

@@ -22,8 +22,6 @@ struct cn_tiny_cpg;
 struct cn_tiny_knobs {
 	atomic_bool interrupt;  /**< all parts except the first are answered INTERRUPT */
 	atomic_bool part_again; /**< the next part is answered TRY_AGAIN */
-	atomic_bool busy;       /**< the next join or leave is answered BUSY */
-	atomic_bool wait;       /**< multicasts cannot be looked at */
 	atomic_bool refuse;     /**< clients are refused */
 	atomic_bool split;      /**< configuration changes come in several events */
 };

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Sends messages from a buffer that the library shares with the daemon: what is written there is
- * not copied again on its way. Joins a group alone, sends, receives its own messages back and
- * checks them.
+ * Sends messages from a buffer of cpg_zcb_alloc(). Joins a group alone, sends, receives its own
+ * messages back and checks them. Corosync 3.1.7 shares such a buffer with its daemon and waits for
+ * it at each message; Coronet copies the message into the submit ring like any other, and does not.
  *
  *     zero_copy [BYTES [COUNT]]      length (default 100000, at most 1000000) and number (1000)
  *

@@ -6,7 +6,8 @@
  *
  * Every function returns CS_ERR_BAD_HANDLE for an invalid handle, CS_ERR_LIBRARY once the daemon is
  * gone, and CS_ERR_TRY_AGAIN if the same call may succeed later. A handle may be used by several
- * threads. Callbacks run inside cpg_dispatch() only and may call everything.
+ * threads; while a call waits for the ring, their requests wait too. Callbacks run inside
+ * cpg_dispatch() only and may call everything.
  */
 #ifndef COROSYNC_CPG_H_DEFINED
 #define COROSYNC_CPG_H_DEFINED
@@ -20,8 +21,8 @@
 extern "C" {
 #endif
 
-typedef uint64_t cpg_handle_t;
-typedef uint64_t cpg_iteration_handle_t;
+typedef uint64_t cpg_handle_t;           /**< a connection to the daemon */
+typedef uint64_t cpg_iteration_handle_t; /**< a snapshot of groups */
 
 /** Order in which a message is delivered. All but SAFE are delivered in agreed order. */
 typedef enum {
@@ -31,6 +32,7 @@ typedef enum {
 	CPG_TYPE_SAFE = 3 /**< delivered only once every member of the configuration has it */
 } cpg_guarantee_t;
 
+/** See cpg_flow_control_state_get(). */
 typedef enum {
 	CPG_FLOW_CONTROL_DISABLED = 0,
 	CPG_FLOW_CONTROL_ENABLED = 1
@@ -53,17 +55,19 @@ typedef enum {
 	CPG_ITERATION_ALL = 3,       /**< all processes of all groups */
 } cpg_iteration_type_t;
 
+/** Versions of what cpg_model_initialize() takes. */
 typedef enum {
 	CPG_MODEL_V1 = 1,
 } cpg_model_t;
 
+/** A process in a group. */
 struct cpg_address {
 	uint32_t nodeid;
 	uint32_t pid;
 	uint32_t reason; /**< cpg_reason_t; 0 in lists of members */
 };
 
-#define CPG_MAX_NAME_LENGTH 128
+#define CPG_MAX_NAME_LENGTH 128 /**< of a group [bytes] */
 
 /** A name is length bytes, whatever they are; a zero at the end counts if length counts it. */
 struct cpg_name {
@@ -71,8 +75,9 @@ struct cpg_name {
 	char value[CPG_MAX_NAME_LENGTH];
 };
 
-#define CPG_MEMBERS_MAX 128
+#define CPG_MEMBERS_MAX 128 /**< most that cpg_membership_get() gives */
 
+/** An entry of a snapshot; with CPG_ITERATION_NAME_ONLY both numbers are 0. */
 struct cpg_iteration_description_t {
 	struct cpg_name group;
 	uint32_t nodeid;
@@ -106,11 +111,13 @@ typedef void (*cpg_confchg_fn_t)(cpg_handle_t handle, const struct cpg_name *gro
 typedef void (*cpg_totem_confchg_fn_t)(cpg_handle_t handle, struct cpg_ring_id ring_id,
 	uint32_t member_list_entries, const uint32_t *member_list);
 
+/** What cpg_initialize() takes. */
 typedef struct {
 	cpg_deliver_fn_t cpg_deliver_fn;
 	cpg_confchg_fn_t cpg_confchg_fn;
 } cpg_callbacks_t;
 
+/** The beginning of every model's struct. */
 typedef struct {
 	cpg_model_t model;
 } cpg_model_data_t;
@@ -118,6 +125,7 @@ typedef struct {
 /** Flag: the totem callback is called once after the first configuration change of a join, too. */
 #define CPG_MODEL_V1_DELIVER_INITIAL_TOTEM_CONF 0x01
 
+/** Callbacks and flags of CPG_MODEL_V1. */
 typedef struct {
 	cpg_model_t model;
 	cpg_deliver_fn_t cpg_deliver_fn;
@@ -126,15 +134,14 @@ typedef struct {
 	unsigned int flags;
 } cpg_model_v1_data_t;
 
-/** Connects. Callbacks are copied and may be NULL. */
+/** Connects. Callbacks are copied and may be NULL. @return CS_ERR_ACCESS: not for this user */
 cs_error_t cpg_initialize(cpg_handle_t *handle, cpg_callbacks_t *callbacks);
 
-/** Connects, with the callbacks and flags of a model. */
+/** The same with a cpg_model_v1_data_t. @return CS_ERR_INVALID_PARAM: no such model or flag */
 cs_error_t cpg_model_initialize(
 	cpg_handle_t *handle, cpg_model_t model, cpg_model_data_t *model_data, void *context);
 
-/** Sends what the handle has accepted, leaves, disconnects. The handle is freed whatever the
- * result. */
+/** Frees the handle, whatever the result. The daemon sends what it has accepted, then the leave. */
 cs_error_t cpg_finalize(cpg_handle_t handle);
 
 /**
@@ -146,29 +153,42 @@ cs_error_t cpg_fd_get(cpg_handle_t handle, int *fd);
 /** Longest message that travels in one piece [bytes]. */
 cs_error_t cpg_max_atomic_msgsize_get(cpg_handle_t handle, uint32_t *size);
 
+/** Gives back and keeps a pointer of the program's; the library does not follow it. */
 cs_error_t cpg_context_get(cpg_handle_t handle, void **context);
 cs_error_t cpg_context_set(cpg_handle_t handle, void *context);
 
-/** Calls the callbacks of waiting events. */
+/** Calls back for events. @return CS_ERR_TRY_AGAIN: none, with CS_DISPATCH_ONE_NONBLOCKING */
 cs_error_t cpg_dispatch(cpg_handle_t handle, cs_dispatch_flags_t dispatch_types);
 
-/** Starts to join; done with the configuration change that has this process in its joined list. */
+/**
+ * Starts to join; done with the configuration change that has this process in its joined list.
+ *
+ * @return CS_ERR_EXIST: the handle has a group, or the process is in this one;
+ *         CS_ERR_NAME_TOO_LONG; CS_ERR_NO_RESOURCES: this node has too many members of groups
+ */
 cs_error_t cpg_join(cpg_handle_t handle, const struct cpg_name *group);
 
-/** Starts to leave; done with the configuration change that has this process in its left list. */
+/**
+ * Starts to leave the handle's group; done with the configuration change that has this process in
+ * its left list. Waits for the ring if the join is not done yet.
+ *
+ * @return CS_ERR_NOT_EXIST: it has no group, or is leaving already
+ */
 cs_error_t cpg_leave(cpg_handle_t handle, const struct cpg_name *group);
 
 /**
- * Sends to the joined group, the sender included. CS_OK: accepted; it is delivered as long as this
- * node lives. Any number of pieces and any length.
+ * Sends to the joined group, the sender included. A message longer than
+ * cpg_max_atomic_msgsize_get() goes in parts, and the call waits for the ring to order the last.
  *
- * @param iovec [iov_len] pieces, copied
+ * @param iovec [iov_len] any number of pieces of any length, copied
+ * @return CS_OK: accepted; it is delivered as long as this node lives; CS_ERR_NOT_EXIST: no group;
+ *         CS_ERR_INTERRUPT: the group changed between two parts, and nobody gets the message
  */
 cs_error_t cpg_mcast_joined(cpg_handle_t handle, cpg_guarantee_t guarantee,
 	const struct iovec *iovec, unsigned int iov_len);
 
 /**
- * Members of a group as this node knows them.
+ * Members of a group as this node knows them; none if there is no such group.
  *
  * @param member_list         [CPG_MEMBERS_MAX] filled
  * @param member_list_entries set to how many
@@ -176,17 +196,23 @@ cs_error_t cpg_mcast_joined(cpg_handle_t handle, cpg_guarantee_t guarantee,
 cs_error_t cpg_membership_get(cpg_handle_t handle, struct cpg_name *groupName,
 	struct cpg_address *member_list, int *member_list_entries);
 
-/** Own node id. Works whatever the ring's state. */
+/**
+ * Own node id. The daemon's poll thread answers in every state of the ring, so this shows that it
+ * lives; on a handle that is full of messages which cannot be sent, at least 250 times.
+ */
 cs_error_t cpg_local_get(cpg_handle_t handle, unsigned int *local_nodeid);
 
+/** Always CPG_FLOW_CONTROL_DISABLED, as with Corosync: a sender learns it by CS_ERR_TRY_AGAIN. */
 cs_error_t cpg_flow_control_state_get(
 	cpg_handle_t handle, cpg_flow_control_state_t *flow_control_enabled);
 
-/** A buffer for cpg_zcb_mcast_joined(). */
+/** A buffer of size bytes for cpg_zcb_mcast_joined(); it ends with the handle at the latest. */
 cs_error_t cpg_zcb_alloc(cpg_handle_t handle, size_t size, void **buffer);
+
+/** Frees such a buffer. @return CS_ERR_INVALID_PARAM: it is none of this handle */
 cs_error_t cpg_zcb_free(cpg_handle_t handle, void *buffer);
 
-/** Sends a message from such a buffer; CS_ERR_TOO_BIG above 1 MiB. */
+/** As cpg_mcast_joined(), with the same one copy. @return CS_ERR_TOO_BIG: above 1 MiB */
 cs_error_t cpg_zcb_mcast_joined(
 	cpg_handle_t handle, cpg_guarantee_t guarantee, void *msg, size_t msg_len);
 
@@ -198,6 +224,7 @@ cs_error_t cpg_iteration_initialize(cpg_handle_t handle, cpg_iteration_type_t it
 cs_error_t cpg_iteration_next(
 	cpg_iteration_handle_t handle, struct cpg_iteration_description_t *description);
 
+/** Frees a snapshot; cpg_finalize() frees those that are left. */
 cs_error_t cpg_iteration_finalize(cpg_iteration_handle_t handle);
 
 #ifdef __cplusplus

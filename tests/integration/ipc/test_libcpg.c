@@ -536,7 +536,7 @@ static void local_get__ring_down_and_full__answered_as_is_finalize(void **state)
 		cn_ipc_world_hold(world, true);
 		while (cpg_mcast_joined(h, CPG_TYPE_AGREED, &iov, 1) == CS_OK) {
 		}
-		for (unsigned k = 0; k < 200; k++) {
+		for (unsigned k = 0; k < 250 - 1; k++) {
 			assert_int_equal(cpg_local_get(h, &node), CS_OK);
 		}
 		assert_int_equal(cpg_finalize(h), CS_OK);

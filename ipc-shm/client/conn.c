@@ -180,7 +180,7 @@ static cs_error_t adopt(
 		err = map_one(&fds[CN_ATTACH_SUBMIT], offer->submit_cap, true, true,
 			&c->map[CN_ATTACH_SUBMIT]);
 	}
-	/* Writable: an application may change a message in place. */
+	/* Writable, as the body of a struct cn_dispatch_event is. */
 	if (err == 0) {
 		err = map_one(&fds[CN_ATTACH_DELIVER], offer->deliver_cap, true, true,
 			&c->map[CN_ATTACH_DELIVER]);

@@ -230,15 +230,37 @@ static void token__frames_go_on_being_lost__still_sent_again_early(void **state)
 	assert_int_equal(cn_totem_deadline(t), fx.c.now + CN_MS(10));
 }
 
+/* What the representative's predecessor sends so long after a token that followed a lost one. */
+static const char *copy_to_representative(cn_ns after)
+{
+	(void)give(3, tok(0, 1, 0, 0));
+	fx.c.now += fx.conf.retransmit_ns + 1;
+	(void)give(3, tok(0, 4, 0, 0));
+	cn_totem_on_time(fx.c.node[2].t, fx.c.now + after);
+	return sent();
+}
+
 static void token__early_copy_to_unknown_representative__hold_cancel_follows(void **state)
 {
 	(void)state;
 	open_with(3);
-	(void)give(3, tok(0, 1, 0, 0));
-	fx.c.now += fx.conf.retransmit_ns + 1;
-	(void)give(3, tok(0, 4, 0, 0));
-	cn_totem_on_time(fx.c.node[2].t, fx.c.now + CN_MS(10));
-	assert_string_equal(sent(), "T 1 0/5/0/0/0/0/0\nH\n");
+	assert_string_equal(copy_to_representative(CN_MS(10)), "T 1 0/5/0/0/0/0/0\nH\n");
+}
+
+static void token__early_copy_among_coronets__no_hold_cancel(void **state)
+{
+	(void)state;
+	open_with(3);
+	cluster_sync_done(&fx.c, &(struct cn_limits){50, 17, CN_FEATURE_SAFE});
+	assert_string_equal(copy_to_representative(CN_MS(10)), "T 1 0/5/0/0/0/0/0\n");
+}
+
+static void token__late_copy_beside_corosync__no_hold_cancel(void **state)
+{
+	(void)state;
+	open_with(3);
+	cluster_sync_done(&fx.c, &(struct cn_limits){50, 17, 0});
+	assert_string_equal(copy_to_representative(fx.conf.retransmit_ns), "T 1 0/5/0/0/0/0/0\n");
 }
 
 static void token__lost_beside_corosync__not_sent_again_early(void **state)
@@ -342,6 +364,8 @@ int main(void)
 		TEST(token__a_minute_after_a_lost_one__not_sent_again_early),
 		TEST(token__frames_go_on_being_lost__still_sent_again_early),
 		TEST(token__early_copy_to_unknown_representative__hold_cancel_follows),
+		TEST(token__early_copy_among_coronets__no_hold_cancel),
+		TEST(token__late_copy_beside_corosync__no_hold_cancel),
 		TEST(token__lost_beside_corosync__not_sent_again_early),
 		TEST(token__later_than_the_warning_time__counted),
 		TEST(token__a_member_misses_frames_again_and_again__named),

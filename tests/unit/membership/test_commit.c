@@ -92,6 +92,33 @@ static void commit_join__of_a_member_with_this_ring_seq__gathers(void **state)
 	assert_int_equal(cn_memb_stats(memb())->memb_commit_token_tx, tokens);
 }
 
+/* Node 1 may have installed the ring and forgotten node 3; if we did not, they would stay apart. */
+static void commit_join__without_a_node_given_up__it_is_forgiven(void **state)
+{
+	static const struct {
+		const char *proc, *failed;
+	} cases[] = {{"12", ""}, {"123", "3"}};
+	const struct cn_commit c = {.nodeid = 1,
+		.token_seq = 1,
+		.ring = {1, 24},
+		.memb_index = 1,
+		.n = 2,
+		.addr = {1, 2},
+		.memb = {{.ring = {1, 20}, .received = 1}}};
+
+	(void)state;
+	for (size_t i = 0; i < CN_ARRAY_LEN(cases); i++) {
+		gathering();
+		(void)join(3, 3, 20, "123", "2");
+		(void)join(1, 1, 20, "123", "3");
+		assert_int_equal(commit_in(&c), CN_OK);
+		assert_lists("123", "3");
+		assert_int_equal(join(1, 1, 24, cases[i].proc, cases[i].failed), CN_OK);
+		assert_set(&memb()->failed, cases[i].failed);
+		cn_memb_world_kill(&w, ME);
+	}
+}
+
 static void commit_newer__guards__as_written(void **state)
 {
 	struct cn_commit c;
@@ -172,6 +199,7 @@ int main(void)
 		CASE(commit_first__lies__refused),
 		CASE(commit_time__token_lost__repeats_then_gathers),
 		CASE(commit_join__of_a_member_with_this_ring_seq__gathers),
+		CASE(commit_join__without_a_node_given_up__it_is_forgiven),
 		CASE(commit_newer__guards__as_written),
 		CASE(commit_second__changed_entry__refused),
 		CASE(commit_second__disk_is_slow__waits_with_the_token),

@@ -176,6 +176,9 @@ def main():
         failed += [name] * bool(bad)
     print(f"ran quickstart as {' and as '.join(name for name, _ in users)}" +
           (f"; FAILED as {', '.join(failed)}" if failed else ""))
+    if not failed and args.full and os.geteuid() != 0:
+        print("the run as root needs root")
+        return 77
     return 1 if failed else 0
 
 

@@ -198,7 +198,11 @@ def part(letters, transport):
             logs = [vscheck.Log(c.path) for c in run.clients]
             bad, text = judge(run, logs, letters)
             got = sum(e.kind == "M" for log in logs for e in log.events)
-            text = f"{whole} merges, {got} messages delivered; {text}"
+            interrupted = sum(run.figures(n)["srp.msg_interrupted"]
+                              for n, letter in zip(NODES, letters) if letter == "r")
+            text = f"{whole} merges, {got} messages delivered, {interrupted} interrupted; {text}"
+            if args.full and interrupted == 0:
+                bad.append("no change came between two fragments of a coronetd")
             if bad:
                 raise vsrun.Failed("\n".join(bad[:20] + [text]))
             run.cluster.stop()

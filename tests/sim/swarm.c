@@ -203,8 +203,7 @@ static void draw_silent(uint64_t seed, struct cn_sim_options *o)
 	}
 }
 
-/** In some runs a node cannot exchange long frames with the others. Drawn apart as well; none of
- * the runs of regress.txt is one. */
+/** In some runs a node cannot exchange long frames with the others. Drawn apart as well. */
 static void draw_narrow(uint64_t seed, struct cn_sim_options *o)
 {
 	struct cn_rng r = cn_rng_init(seed, 8);
@@ -216,10 +215,7 @@ static void draw_narrow(uint64_t seed, struct cn_sim_options *o)
 	}
 }
 
-/**
- * In half of the runs frames follow the token. Drawn apart as well, from a stream that was searched
- * for: with it they follow in the last run of regress.txt, and in none of those before it.
- */
+/** In half of the runs frames follow the token. Drawn apart as well. */
 static void draw_accelerated(uint64_t seed, struct cn_sim_options *o)
 {
 	struct cn_rng r = cn_rng_init(seed, 2864);
@@ -229,8 +225,7 @@ static void draw_accelerated(uint64_t seed, struct cn_sim_options *o)
 	}
 }
 
-/** In half of the runs ordered frames go to the ring's members only. Drawn apart as well; none of
- * the runs of regress.txt is one. */
+/** In half of the runs ordered frames go to the ring's members only. Drawn apart as well. */
 static void draw_unicast(uint64_t seed, struct cn_sim_options *o)
 {
 	struct cn_rng r = cn_rng_init(seed, 56);

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Whole clusters in virtual time: many seeds with what they must have been through, every seed that
-once showed a fault (regress.txt), and that a seed is one run: the same output each time. 10,000
+once showed a fault (regress.txt), and that a seed is one run: the same output each time. 10,200
 seeds take 10 minutes on two cores at most.
 
 Called by tests/run and by people: tests/sim/test_swarm.py --build DIR [--full] [--seeds N]
@@ -16,7 +16,8 @@ import sys
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 SKIPPED = 77
-SEEDS_CI, SEEDS_FULL = 1000, 10000
+# 1,000 and 10,000 clusters of 3 to 9 nodes at least: one seed in a hundred is a larger one.
+SEEDS_CI, SEEDS_FULL = 1030, 10200
 # All of SEEDS_FULL may take so long on JOBS cores. Processor time is what counts, so that it does
 # not matter what else the machine does.
 SECONDS_FULL = 600

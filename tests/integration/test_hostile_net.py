@@ -22,6 +22,8 @@ FOREVER = (1 << 64) - 1
 TAKES_AWAY = ("a leave in the name of a member",)
 # Has node 2 wait in COMMIT for a token that never comes back.
 COMMITS = "a JOIN and a commit token, then silence"
+# How a Totem message begins, in either byte order.
+MAGICS = (b"\x70\xc0", b"\xc0\x70")
 
 
 def lies(t):
@@ -352,18 +354,22 @@ def mutant(rng, corpus):
 
 
 def flood(args):
-    """Random and mutated packets as fast as they go."""
+    """Random and mutated packets as fast as they go. Those without Totem's magic number show how
+    many arrive: the ring itself sends none."""
     count = 1000000 if args.full else 100000
     rng = random.Random(args.seed)
     with vsrun.Run(args.build, 3, quick=not args.full, seed=args.seed) as run:
         stage = Stage(run)
         started = time.monotonic()
         memory = None
+        marked = 0
         for sent in range(count):
             if sent % 2000 == 0:
                 corpus = corpus_of(stage)
             node = 1 + sent % 2  # its kernel would drop what comes from its own address
-            stage.wires[node].send(mutant(rng, corpus), rng.choice((3, 3 - node)))
+            packet = mutant(rng, corpus)
+            marked += len(packet) >= len(liar.header(0, 0)) and packet[:2] not in MAGICS
+            stage.wires[node].send(packet, rng.choice((3, 3 - node)))
             if sent == count // 4:
                 memory = {i: run.cluster.memory(i) for i in (1, 2)}
                 log = sum(os.path.getsize(run.cluster.nodes[i].log) for i in (1, 2))
@@ -376,12 +382,17 @@ def flood(args):
         grown = max(run.cluster.memory(i) - memory[i] for i in (1, 2))
         logged = sum(os.path.getsize(run.cluster.nodes[i].log) for i in (1, 2)) - log
         stage.close()
+        arrived = sum(figures[f"{plane}.rx_drop_magic"] for figures in map(run.figures, (1, 2))
+                      for plane in ("srp", "memb")) / marked
+        if arrived < 0.9:
+            raise vsrun.Failed(f"only {arrived:.0%} of the packets have reached a daemon")
         # The frames of both windows, as they are used. AddressSanitizer keeps what is freed.
         if grown > 16 << 20 and not run.kind.load_env():
             raise vsrun.Failed(f"a daemon has grown by {grown >> 10} KiB in three quarters of it")
         if logged > count // 2:
             raise vsrun.Failed(f"{logged} bytes of log for {count * 3 // 4} packets")
-        text = f"{count} packets, {rate:.0f}/s; grown by {grown >> 10} KiB, {stage.rings()} rings"
+        text = (f"{count} packets, {rate:.0f}/s, {arrived:.1%} arrived; "
+                f"grown by {grown >> 10} KiB, {stage.rings()} rings")
         run.stop()  # LeakSanitizer looks at a daemon's end
         return text
 

@@ -181,8 +181,9 @@ cs_error_t cpg_leave(cpg_handle_t handle, const struct cpg_name *group);
  * cpg_max_atomic_msgsize_get() goes in parts, and the call waits for the ring to order the last.
  *
  * @param iovec [iov_len] any number of pieces of any length, copied
- * @return CS_OK: accepted; it is delivered as long as this node lives; CS_ERR_NOT_EXIST: no group;
- *         CS_ERR_INTERRUPT: the group changed between two parts, and nobody gets the message
+ * @return CS_OK: accepted; it is delivered unless this node dies or cuts the handle off;
+ *         CS_ERR_NOT_EXIST: no group; CS_ERR_INTERRUPT: the group changed between two parts, and no
+ *         member on a Coronet node gets the message
  */
 cs_error_t cpg_mcast_joined(cpg_handle_t handle, cpg_guarantee_t guarantee,
 	const struct iovec *iovec, unsigned int iov_len);

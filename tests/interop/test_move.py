@@ -10,6 +10,9 @@ What must hold:
   - at the clients of the nodes that a step does not touch nothing is lost: neither the connection,
     nor the membership, nor the quorum, nor a message, and messages never stop for a token timeout;
   - all traces together satisfy what test_corosync_merge.py demands beside a corosync.
+
+Over multicast a corosync discards a leave that waits when the token comes. If the logs show that
+both other nodes did, they rightly wait for their timeouts: such steps are counted, and not timed.
 """
 import collections
 import os
@@ -32,8 +35,9 @@ CLIENTS = (("--max", 60000, "--rate", 80), ("--max", 400, "--rate", 200))
 ROUNDS = {False: 1, True: 5}
 PAUSE = {False: 0.7, True: 4}
 
-# A node's daemon was replaced between two times [us]; others: clients of the other nodes.
-Step = collections.namedtuple("Step", "node begin end others")
+# A node's daemon was replaced between two times [us]; others: clients of the other nodes;
+# discarded: its leave was, by all of them.
+Step = collections.namedtuple("Step", "node kind begin end others discarded")
 
 
 class Move:
@@ -59,6 +63,7 @@ class Move:
         """Ends the daemon of a node in order and starts one of this kind on the same files."""
         cluster, begin = self.run.cluster, time.monotonic()
         others = [c for c in self.run.running() if c.nodeid != nodeid]
+        logged = {n: len(cluster.log_text(n)) for n in NODES if n != nodeid}
         ended = cluster.stop(nodeid)
         if ended != {nodeid: 0}:
             raise vsrun.Failed(f"the old daemon ended with {ended[nodeid]}")
@@ -74,7 +79,10 @@ class Move:
             raise vsrun.Failed("a client of another node has lost its connection")
         if len(running) != len(CLIENTS) * len(NODES):
             raise vsrun.Failed("a client did not notice that its daemon had ended")
-        self.steps.append(Step(nodeid, begin * 1e6, time.monotonic() * 1e6, others))
+        discarded = all("Discarding LEAVE message during flush" in cluster.log_text(n)[since:]
+                        for n, since in logged.items())
+        self.steps.append(Step(nodeid, kind.name, begin * 1e6, time.monotonic() * 1e6, others,
+                               discarded))
         self.check_safe()
 
     def check_safe(self):
@@ -98,17 +106,23 @@ class Move:
                 f"{x.seqs[:8]}" for x in merge.losses(list(logs.values()))]
         bad += [text for path in self.watches for text in lost_quorum(path)]
         longest = 0
-        for step in self.steps:
+        for number, step in enumerate(self.steps, 1):
+            stop = 0
             for c in step.others:
                 events = [e for e in logs[c.path].events if step.begin <= e.t < step.end]
                 bad += [f"{logs[c.path].name}: {text}" for text in lost_members(events, step.node)]
                 times = [step.begin, *(e.t for e in events if e.kind == "M"), step.end]
-                longest = max(longest, *(b - a for a, b in zip(times, times[1:])))
-        if longest > self.run.token_ms * 1000:
-            bad.append("messages stopped for longer than a token timeout")
+                stop = max(stop, *(b - a for a, b in zip(times, times[1:])))
+            if step.discarded:
+                continue
+            longest = max(longest, stop)
+            if stop > self.run.token_ms * 1000:
+                bad.append(f"step {number}, node {step.node} becomes {step.kind}: messages stopped "
+                           f"for {stop / 1e6:.2f} s, longer than a token timeout")
         got = sum(e.kind == "M" for log in logs.values() for e in log.events)
         text = (f"{len(self.steps)} daemons replaced, {got} messages delivered; the longest time "
-                f"without one at the other nodes: {longest / 1e6:.2f} s")
+                f"without one at the other nodes: {longest / 1e6:.2f} s; "
+                f"{sum(step.discarded for step in self.steps)} leaves discarded by both corosyncs")
         if bad:
             raise vsrun.Failed("\n".join(bad[:20] + [text]))
         return text

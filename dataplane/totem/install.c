@@ -93,9 +93,8 @@ static void finish(struct cn_totem *t)
 {
 	struct cn_install *in = t->in;
 
-	if (in->old != NULL) {
-		cn_deliver_free(t, in->old, in->old->win.low + CN_WINDOW_SLOTS - 1);
-		cn_assert(in->old->win.n_held == 0);
+	while (in->old != NULL && in->old->win.n_held != 0) {
+		cn_deliver_free(t, in->old, in->old->win.low + 1);
 	}
 	t->in = NULL;
 	t->ops->installed(t->env, in);

@@ -75,15 +75,14 @@ void cn_ring_check(const struct cn_ring *r)
 	cn_assert(cn_seq_lte(r->win.low, r->aru));
 	cn_assert(cn_seq_lte(r->aru, r->high_seq));
 	cn_assert(cn_seq_lte(r->last_released, r->high_delivered) || r->high_delivered == 0);
-	for (uint32_t seq = r->win.low + 1; seq != r->win.low + CN_WINDOW_SLOTS; seq++) {
-		const struct cn_frame *f = cn_window_get(&r->win, seq);
+	for (uint32_t i = 1; i <= CN_MIN(r->high_seq - r->win.low, CN_WINDOW_SLOTS - 1); i++) {
+		const struct cn_frame *f = cn_window_get(&r->win, r->win.low + i);
 
 		if (f != NULL) {
 			held++;
-			cn_assert(cn_seq_lte(seq, r->high_seq));
 			cn_assert(f->refs != 0);
 		}
 	}
-	cn_assert(held == r->win.n_held);
+	cn_assert(held == r->win.n_held); /* so none lies above high_seq */
 	cn_assert(held <= r->win.max_held);
 }

@@ -25,15 +25,17 @@ void cn_window_init(struct cn_window *w, struct cn_window_slot *slots, uint32_t 
 	w->slots = slots;
 	w->low = 0;
 	w->n_held = 0;
+	w->missed = false;
 	w->max_held = CN_MIN(max_held, CN_WINDOW_SLOTS - 1);
 }
 
 void cn_window_reset(struct cn_window *w, uint32_t low)
 {
 	cn_assert(w->n_held == 0);
-	for (uint32_t i = 0; i < CN_WINDOW_SLOTS; i++) {
+	for (uint32_t i = 0; w->missed && i < CN_WINDOW_SLOTS; i++) {
 		w->slots[i].misses = 0;
 	}
+	w->missed = false;
 	w->low = low;
 }
 
@@ -82,6 +84,7 @@ struct cn_frame *cn_window_take(struct cn_window *w, uint32_t seq)
 uint32_t cn_window_miss(struct cn_window *w, uint32_t seq)
 {
 	cn_dassert(cn_window_in_bounds(w, seq) && slot_of(w, seq)->frame == NULL);
+	w->missed = true;
 	return ++slot_of(w, seq)->misses;
 }
 

@@ -30,6 +30,7 @@ struct cn_window {
 	uint32_t low;                 /**< everything up to this seq has been released */
 	uint32_t n_held;              /**< frames in it */
 	uint32_t max_held;            /**< totem.window_frames [frames], below CN_WINDOW_SLOTS */
+	bool missed;                  /**< a miss was counted since the last reset */
 };
 
 /**

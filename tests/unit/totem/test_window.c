@@ -114,6 +114,19 @@ static void window_advance__too_far__asserts(void **state)
 	expect_assert_failure(cn_window_advance(&w, CN_WINDOW_SLOTS));
 }
 
+static void window_reset__misses_were_counted__forgotten(void **state)
+{
+	struct cn_window w;
+
+	(void)state;
+	cn_window_init(&w, slots, 10);
+	for (uint32_t round = 0; round < 3; round++) {
+		assert_int_equal(cn_window_miss(&w, 5), 1);
+		assert_int_equal(cn_window_miss(&w, 5), 2);
+		cn_window_reset(&w, round);
+	}
+}
+
 static void window_reset__holds_frames__asserts(void **state)
 {
 	struct cn_window w;
@@ -133,6 +146,7 @@ int main(void)
 		cmocka_unit_test(window_miss__counts__until_it_is_there),
 		cmocka_unit_test(window_advance__reused_place__counts_from_zero),
 		cmocka_unit_test(window_advance__too_far__asserts),
+		cmocka_unit_test(window_reset__misses_were_counted__forgotten),
 		cmocka_unit_test(window_reset__holds_frames__asserts),
 	};
 

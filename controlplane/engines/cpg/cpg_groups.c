@@ -51,6 +51,7 @@ void cn_cpg_groups_init(struct cn_cpg_groups *t)
 	for (uint32_t i = 0; i < CN_CPG_PROC_BUCKETS; i++) {
 		cn_list_init(&t->procs[i]);
 	}
+	cn_list_init(&t->all);
 	cn_list_init(&t->free_groups);
 	cn_list_init(&t->free_procs);
 	cn_list_init(&t->regions);
@@ -214,6 +215,7 @@ struct cn_cpg_proc *cn_cpg_groups_add(
 	cn_list_init(&p->pending);
 	cn_list_init(&p->change);
 	cn_list_add_tail(proc_bucket(t, g, node, pid), &p->bucket);
+	cn_list_add_tail(&t->all, &p->all);
 	g->n_procs++;
 	t->node_procs[place]++;
 	t->n_procs++;
@@ -300,6 +302,7 @@ void cn_cpg_groups_remove(struct cn_cpg_groups *t, struct cn_cpg_proc *p)
 		cn_cpg_groups_leave(t, p);
 	}
 	cn_list_del(&p->bucket);
+	cn_list_del(&p->all);
 	cn_list_del(&p->pending);
 	cn_list_del(&p->change);
 	cn_list_add_tail(&t->free_procs, &p->pending);

@@ -55,6 +55,7 @@ struct cn_cpg_group {
 /** A process in a group. */
 struct cn_cpg_proc {
 	struct cn_list bucket;
+	struct cn_list all;      /**< in the tables' list of all processes */
 	struct cn_list in_group; /**< in the group's procs, if live */
 	struct cn_list pending;  /**< in the list of processes known from joinlists */
 	struct cn_list change;   /**< in the list of the running change */
@@ -71,6 +72,7 @@ struct cn_cpg_proc {
 struct cn_cpg_groups {
 	struct cn_list groups[CN_CPG_GROUP_BUCKETS];
 	struct cn_list procs[CN_CPG_PROC_BUCKETS];
+	struct cn_list all;         /**< processes: quicker to walk than the buckets */
 	struct cn_list free_groups; /**< by touched */
 	struct cn_list free_procs;  /**< by pending */
 	struct cn_list regions;     /**< memory handed over and not used up, oldest first */

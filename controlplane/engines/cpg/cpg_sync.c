@@ -38,6 +38,8 @@ bool cn_cpg_sync_is_member(const struct cn_cpg *e, uint32_t node)
 /** Forgets what joinlists have told; the marks, too, are of one synchronisation. */
 static void forget_lists(struct cn_cpg *e)
 {
+	struct cn_list *it;
+
 	while (!cn_list_empty(&e->pending)) {
 		struct cn_cpg_proc *p =
 			CN_CONTAINER_OF(e->pending.next, struct cn_cpg_proc, pending);
@@ -48,11 +50,8 @@ static void forget_lists(struct cn_cpg *e)
 			cn_cpg_groups_drop(&e->groups, g);
 		}
 	}
-	for (uint32_t i = 0; i < CN_CPG_PROC_BUCKETS; i++) {
-		struct cn_list *it;
-		CN_LIST_FOREACH (it, &e->groups.procs[i]) {
-			CN_CONTAINER_OF(it, struct cn_cpg_proc, bucket)->listed = false;
-		}
+	CN_LIST_FOREACH (it, &e->groups.all) {
+		CN_CONTAINER_OF(it, struct cn_cpg_proc, all)->listed = false;
 	}
 }
 
@@ -123,14 +122,13 @@ static const struct cn_out *send_downlist(struct cn_cpg *e)
  */
 static void collect_own(struct cn_cpg *e, struct cn_list *own)
 {
+	struct cn_list *it;
+
 	cn_list_init(own);
-	for (uint32_t i = 0; i < CN_CPG_PROC_BUCKETS; i++) {
-		struct cn_list *it;
-		CN_LIST_FOREACH (it, &e->groups.procs[i]) {
-			struct cn_cpg_proc *p = CN_CONTAINER_OF(it, struct cn_cpg_proc, bucket);
-			if (p->live && p->node == e->host->node) {
-				cn_list_add_tail(own, &p->change);
-			}
+	CN_LIST_FOREACH (it, &e->groups.all) {
+		struct cn_cpg_proc *p = CN_CONTAINER_OF(it, struct cn_cpg_proc, all);
+		if (p->live && p->node == e->host->node) {
+			cn_list_add_tail(own, &p->change);
 		}
 	}
 	cn_cpg_groups_sort(own, cn_cpg_groups_by_pid);
@@ -235,14 +233,13 @@ enum cn_verdict cn_cpg_sync_joinlist(struct cn_cpg *e, const struct cn_svc_msg *
 static void touch_groups(struct cn_cpg *e,
 	bool (*pick)(const struct cn_cpg *, const struct cn_cpg_proc *), struct cn_list *groups)
 {
+	struct cn_list *it;
+
 	cn_list_init(groups);
-	for (uint32_t i = 0; i < CN_CPG_PROC_BUCKETS; i++) {
-		struct cn_list *it;
-		CN_LIST_FOREACH (it, &e->groups.procs[i]) {
-			struct cn_cpg_proc *p = CN_CONTAINER_OF(it, struct cn_cpg_proc, bucket);
-			if (pick(e, p) && cn_list_empty(&p->group->touched)) {
-				cn_list_add_tail(groups, &p->group->touched);
-			}
+	CN_LIST_FOREACH (it, &e->groups.all) {
+		struct cn_cpg_proc *p = CN_CONTAINER_OF(it, struct cn_cpg_proc, all);
+		if (pick(e, p) && cn_list_empty(&p->group->touched)) {
+			cn_list_add_tail(groups, &p->group->touched);
 		}
 	}
 	cn_cpg_groups_sort(groups, cn_cpg_groups_by_name);

@@ -93,7 +93,8 @@ static void finish(struct cn_totem *t)
 {
 	struct cn_install *in = t->in;
 
-	while (in->old != NULL && in->old->win.n_held != 0) {
+	for (uint32_t i = 1; in->old != NULL && in->old->win.n_held != 0; i++) {
+		cn_assert(i < CN_WINDOW_SLOTS);
 		cn_deliver_free(t, in->old, in->old->win.low + 1);
 	}
 	t->in = NULL;

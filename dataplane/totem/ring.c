@@ -83,6 +83,6 @@ void cn_ring_check(const struct cn_ring *r)
 			cn_assert(f->refs != 0);
 		}
 	}
-	cn_assert(held == r->win.n_held); /* so none lies above high_seq */
+	cn_assert(held == r->win.n_held); /* so none of them lies above high_seq */
 	cn_assert(held <= r->win.max_held);
 }

@@ -22,6 +22,8 @@ FOREVER = (1 << 64) - 1
 TAKES_AWAY = ("a leave in the name of a member",)
 # Has node 2 wait in COMMIT for a token that never comes back.
 COMMITS = "a JOIN and a commit token, then silence"
+# No new ring forms in less time [s].
+RING_FORMS = 0.001
 # How a Totem message begins, in either byte order.
 MAGICS = (b"\x70\xc0", b"\xc0\x70")
 
@@ -103,6 +105,7 @@ class Stage:
         self.clients = [run.client(i, "--rate", 200) for i in (1, 2)]
         self.wires = {i: liar.Wire(i) for i in (1, 2)}
         self.begin = 0  # what came before does not count
+        self.told_twice = 0  # packets whose copies may have met two rings
         vsrun.wait_for(self.settled, 60, "no message has come at all")
         for i, wire in self.wires.items():
             while i not in wire.mac:
@@ -134,8 +137,12 @@ class Stage:
         self.begin = time.monotonic_ns() // 1000
 
     def send(self, data, source):
+        """Puts a packet in front of both nodes: at once, unless the machine is busy."""
+        times = []
         for wire in self.wires.values():
+            times.append(time.monotonic())
             wire.send(data, source)
+        self.told_twice += times[-1] - times[0] > RING_FORMS
 
     def token(self):
         """The ring's token, as fresh as possible."""
@@ -215,8 +222,9 @@ def sentences(args):
 
         def excused():
             """Membership changes so far that no lie has to answer for: two for a node that was kept
-            from the processors for long, which is given up and comes back."""
-            return 2 * sum(run.figures(i)["core.pauses"] for i in (1, 2))
+            from the processors for long, which is given up and comes back; one for a lie that came
+            to the second node so late that it was another."""
+            return 2 * sum(run.figures(i)["core.pauses"] for i in (1, 2)) + stage.told_twice
 
         def turned(since, before):
             """True once the lie has done what it does: a message that is missing ends the ring
@@ -251,7 +259,7 @@ def sentences(args):
                     raise vsrun.Failed(f"{name} (from node {source}): node 2 was never in COMMIT")
                 names.append(name)
         text = check_visits(run, visits, "all lies")
-        text = f"{len(names)} lies, {stage.rings()} rings; {text}"
+        text = f"{len(names)} lies ({stage.told_twice} told twice), {stage.rings()} rings; {text}"
         stage.close()
         run.stop()
         return text

@@ -150,12 +150,9 @@ static inline enum cn_verdict commit_in(const struct cn_commit *c)
 		&w, ME, buf, (uint32_t)cn_wire_commit_encode(c, buf, sizeof buf));
 }
 
-/* Agreed with nodes 1 and 3; what node 1 would send. */
-static inline void agreed_with_1(struct cn_commit *ret)
+/* The first round's token for a ring of nodes 1 and 2, as node 1 sends it. */
+static inline void first_round(struct cn_commit *ret)
 {
-	gathering();
-	(void)join(1, 1, 20, "1", "");
-	(void)join(1, 1, 20, "12", "");
 	*ret = (struct cn_commit){.nodeid = 1,
 		.token_seq = 1,
 		.ring = {1, 24},
@@ -163,6 +160,15 @@ static inline void agreed_with_1(struct cn_commit *ret)
 		.n = 2,
 		.addr = {1, 2},
 		.memb = {{.ring = {1, 20}, .received = 1}}};
+}
+
+/* Agreed with node 1; what it would send. */
+static inline void agreed_with_1(struct cn_commit *ret)
+{
+	gathering();
+	(void)join(1, 1, 20, "1", "");
+	(void)join(1, 1, 20, "12", "");
+	first_round(ret);
 }
 
 /* The second round's token for node 2, as node 1 sends it on. */

@@ -98,15 +98,10 @@ static void commit_join__without_a_node_given_up__it_is_forgiven(void **state)
 	static const struct {
 		const char *proc, *failed;
 	} cases[] = {{"12", ""}, {"123", "3"}};
-	const struct cn_commit c = {.nodeid = 1,
-		.token_seq = 1,
-		.ring = {1, 24},
-		.memb_index = 1,
-		.n = 2,
-		.addr = {1, 2},
-		.memb = {{.ring = {1, 20}, .received = 1}}};
+	struct cn_commit c;
 
 	(void)state;
+	first_round(&c);
 	for (size_t i = 0; i < CN_ARRAY_LEN(cases); i++) {
 		gathering();
 		(void)join(3, 3, 20, "123", "2");

@@ -5,7 +5,7 @@
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/dpdk_ports.h"
 #include "apps/coronet/pages.h"
-#include "controlplane/host/status.h"
+#include "controlplane/status/status_page.h"
 
 #include <stdbool.h>
 #include <stdio.h>

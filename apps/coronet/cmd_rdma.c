@@ -5,7 +5,7 @@
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/pages.h"
 #include "apps/coronet/rdma_status.h"
-#include "controlplane/host/status.h"
+#include "controlplane/status/status_page.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -6,7 +6,7 @@
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/pages.h"
 #include "apps/coronet/render.h"
-#include "controlplane/host/status.h"
+#include "controlplane/status/status_page.h"
 #include "rings/base/bits.h"
 
 #include <stdio.h>

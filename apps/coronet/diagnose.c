@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The rules; see diagnose.h. The lines that they look at are written by controlplane/host/report.c
- * and report_ring.c.
+ * The rules; see diagnose.h. The lines that they look at are written by
+ * controlplane/status/report.c and report_ring.c.
  */
 #include "apps/coronet/diagnose.h"
 

@@ -12,8 +12,8 @@
 struct cn_pages {
 	uint32_t n;
 	struct {
-		uint32_t
-			kind; /**< enum cn_attach_page, or a number of controlplane/host/status.h */
+		uint32_t kind; /**< enum cn_attach_page, or a number of
+				  controlplane/status/status_page.h */
 		uint32_t size; /**< [bytes] */
 		const void *mem;
 	} page[4];

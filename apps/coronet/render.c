@@ -23,7 +23,7 @@ static const char *const lists[] = {"member", "link", "missing", "unheard", "rec
 /**
  * How the lines of a list are made. A sign and a letter stand for what changes, up to the character
  * that follows them: # for a number, $ for a text, as the field of that letter. The first form that
- * fits counts. They are written by controlplane/host/report.c, report_ring.c and recent.c.
+ * fits counts. They are written by controlplane/status/report.c, report_ring.c and recent.c.
  */
 static const struct {
 	const char *list;

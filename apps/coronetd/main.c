@@ -8,7 +8,7 @@
 #include "apps/coronetd/version.h"
 #include "controlplane/config/conf_apply.h"
 #include "controlplane/host/control.h"
-#include "controlplane/host/log.h"
+#include "controlplane/log/log.h"
 #include "dataplane/transport/transport.h"
 
 #include <limits.h>

@@ -6,10 +6,10 @@
  */
 #include "controlplane/host/control.h"
 
-#include "controlplane/host/control_parts.h"
-#include "controlplane/host/log.h"
-#include "controlplane/host/notify.h"
-#include "controlplane/host/realtime.h"
+#include "controlplane/host/control_internal.h"
+#include "controlplane/host/setup/realtime.h"
+#include "controlplane/host/setup/systemd_notify.h"
+#include "controlplane/log/log.h"
 #include "controlplane/membership/hearing.h"
 #include "dataplane/core/idle.h"
 

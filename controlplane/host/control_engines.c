@@ -4,9 +4,9 @@
  * tables. An engine that waits for memory delivers nothing, so what could not be had is tried for
  * again until it is.
  */
-#include "controlplane/host/control_parts.h"
+#include "controlplane/host/control_internal.h"
 
-#include "controlplane/host/log.h"
+#include "controlplane/log/log.h"
 #include "dataplane/core/idle.h"
 
 /** Memory that an engine wants and that could not be had is tried again after so long. */

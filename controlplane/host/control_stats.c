@@ -4,7 +4,7 @@
  * server. What Corosync has too has its name and type there; the rest is stats.<name in the page>,
  * u64.
  */
-#include "controlplane/host/control_parts.h"
+#include "controlplane/host/control_internal.h"
 #include "dataplane/core/recorder.h"
 
 #include <errno.h>

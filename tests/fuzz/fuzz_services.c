@@ -6,7 +6,7 @@
  */
 #include "controlplane/engines/cfg/cfg_wire.h"
 #include "controlplane/engines/cmap/cmap_wire.h"
-#include "controlplane/host/agree.h"
+#include "controlplane/host/reload/precheck_proto.h"
 #include "rings/base/assert.h"
 #include "tests/fuzz/fuzz.h"
 

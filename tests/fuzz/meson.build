@@ -9,7 +9,7 @@ fuzz_targets = {
   'keys_wire': {'deps': [dep_keys_engine], 'mutations': 100000},
   'netwire': {'deps': [dep_dpdk_net], 'mutations': 1000000},
   'ordered': {'deps': [dep_bed, dep_sync, dep_totem], 'mutations': 4000},
-  'services': {'deps': [dep_agree, dep_cfg_wire, dep_cmap_wire], 'mutations': 100000},
+  'services': {'deps': [dep_reload, dep_cfg_wire, dep_cmap_wire], 'mutations': 100000},
   'totem': {'deps': [dep_totem], 'mutations': 20000},
   'wire': {'deps': [dep_wire_walk], 'mutations': 100000},
 }

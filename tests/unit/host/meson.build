@@ -10,7 +10,7 @@ test('host_recent', executable('test_recent', 'test_recent.c',
 test('host_status', executable('test_status', 'test_status.c',
   dependencies: [dep_unit, dep_status]), suite: 'unit')
 test('host_relay', executable('test_relay', 'test_relay.c',
-  dependencies: [dep_unit, dep_office]), suite: 'unit')
+  dependencies: [dep_unit, dep_engine_runtime]), suite: 'unit')
 office_modules = []
 foreach name, service : {'one': '7', 'two': '12'}
   office_modules += shared_module('office_' + name, 'office_engine.c',
@@ -21,7 +21,7 @@ foreach name, service : {'one': '7', 'two': '12'}
 endforeach
 test('host_office', executable('test_office', 'test_office.c',
   c_args: '-DMODULE_DIR="' + meson.current_build_dir() + '"',
-  dependencies: [dep_unit, dep_office, dep_fake_service]),
+  dependencies: [dep_unit, dep_engine_runtime, dep_fake_service]),
   depends: office_modules, suite: 'unit')
 test('host_realtime', executable('test_realtime', 'test_realtime.c', realtime_src,
   link_args: ['-Wl,--wrap=setrlimit64', '-Wl,--wrap=getrlimit64', '-Wl,--wrap=mlockall',
@@ -30,20 +30,20 @@ test('host_realtime', executable('test_realtime', 'test_realtime.c', realtime_sr
     '-Wl,--wrap=sched_getscheduler'],
   dependencies: dep_unit), suite: 'unit')
 test('host_patience', executable('test_patience', 'test_patience.c',
-  dependencies: [dep_unit, dep_patience]), suite: 'unit')
+  dependencies: [dep_unit, dep_health]), suite: 'unit')
 test('host_pulse', executable('test_pulse', 'test_pulse.c',
-  dependencies: [dep_unit, dep_pulse]), suite: 'unit')
+  dependencies: [dep_unit, dep_health]), suite: 'unit')
 test('host_agree', executable('test_agree', 'test_agree.c',
-  dependencies: [dep_unit, dep_agree]), suite: 'unit')
+  dependencies: [dep_unit, dep_reload]), suite: 'unit')
 test('host_log', executable('test_log', 'test_log.c',
   dependencies: [dep_unit, dep_log]), suite: 'unit')
 test('host_uplink', executable('test_uplink', 'test_uplink.c',
-  '../../../controlplane/host/uplink.c', dependencies: [dep_unit, dep_log]), suite: 'unit')
+  transport_setup_src, dependencies: [dep_unit, dep_log]), suite: 'unit')
 test('host_notify', executable('test_notify', 'test_notify.c',
-  '../../../controlplane/host/notify.c', dependencies: dep_unit), suite: 'unit')
+  systemd_notify_src, dependencies: dep_unit), suite: 'unit')
 # Its resolver, planes and log are the test's.
 test('host_control_names', executable('test_control_names', 'test_control_names.c',
-  '../../../controlplane/host/control_names.c', '../../../controlplane/host/control_reload.c',
+  reload_src,
   dependencies: [dep_unit, dep_cmap]), suite: 'unit')
 # Its clients and its map are the test's.
 test('host_control_stats', executable('test_control_stats', 'test_control_stats.c',

@@ -3,7 +3,7 @@
  * A question to all members: its messages there and back, cut off and lying, and whose answers
  * count.
  */
-#include "controlplane/host/agree.h"
+#include "controlplane/host/reload/precheck_proto.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

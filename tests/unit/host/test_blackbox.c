@@ -2,7 +2,7 @@
 /*
  * The blackbox file, read back word by word as libqb's reader does.
  */
-#include "controlplane/host/blackbox.h"
+#include "controlplane/log/blackbox.h"
 
 #include "controlplane/membership/membership.h"
 #include "dataplane/core/recorder.h"

@@ -3,11 +3,11 @@
  * Reloads, and the questions before them, with a resolver that answers when the test says so. The
  * planes and the log are of paper; the file, the keys and the turns of the loop are real.
  */
-#include "controlplane/host/control_names.h"
+#include "controlplane/host/reload/resolver.h"
 
 #include "controlplane/config/conf_apply.h"
-#include "controlplane/host/control_parts.h"
-#include "controlplane/host/log.h"
+#include "controlplane/host/control_internal.h"
+#include "controlplane/log/log.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

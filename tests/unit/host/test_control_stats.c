@@ -3,7 +3,7 @@
  * The clients in the map of statistics: their keys come and go with them. The clients are numbers,
  * the map counts.
  */
-#include "controlplane/host/control_parts.h"
+#include "controlplane/host/control_internal.h"
 #include "dataplane/core/recorder.h"
 
 #include <setjmp.h>

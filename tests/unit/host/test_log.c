@@ -3,7 +3,7 @@
  * The log, in files of a folder of its own: which line goes where, by subsystem and priority, and
  * what happens when it cannot be written.
  */
-#include "controlplane/host/log.h"
+#include "controlplane/log/log.h"
 
 #include "controlplane/config/conf.h"
 #include "rings/base/bits.h"

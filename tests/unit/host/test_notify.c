@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "controlplane/host/notify.h"
+#include "controlplane/host/setup/systemd_notify.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -4,7 +4,7 @@
  * synchronisation, their messages, their clients, their clocks. The test is the data plane, the
  * server and the loop.
  */
-#include "controlplane/host/office.h"
+#include "controlplane/engine_runtime/engine_runtime.h"
 
 #include "controlplane/sync/exec_wire.h"
 #include "dataplane/totem/pack_wire.h"

@@ -3,7 +3,7 @@
  * How long a synchronisation is waited for, in a table of looks: what is seen, when, and what is to
  * be done.
  */
-#include "controlplane/host/patience.h"
+#include "controlplane/host/health/sync_timeout.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

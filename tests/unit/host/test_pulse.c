@@ -2,7 +2,7 @@
 /*
  * When the poll core counts as hanging.
  */
-#include "controlplane/host/pulse.h"
+#include "controlplane/host/health/stall_detect.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

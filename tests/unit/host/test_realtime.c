@@ -3,10 +3,10 @@
  * Locked memory and real-time scheduling, on a host that allows what the case says; what is told is
  * kept here instead of logged.
  */
-#include "controlplane/host/realtime.h"
+#include "controlplane/host/setup/realtime.h"
 
 #include "controlplane/config/conf.h"
-#include "controlplane/host/log.h"
+#include "controlplane/log/log.h"
 #include "rings/base/bits.h"
 #include "rings/base/time.h"
 

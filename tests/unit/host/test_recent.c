@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "controlplane/host/recent.h"
+#include "controlplane/status/recent_errors.h"
 
 #include <string.h>
 

@@ -3,7 +3,7 @@
  * The relay: what goes in comes out, in order and unchanged; the control thread is always told; and
  * room is refused before it runs out.
  */
-#include "controlplane/host/relay.h"
+#include "controlplane/engine_runtime/event_queue.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

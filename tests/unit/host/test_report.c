@@ -2,9 +2,9 @@
 /*
  * What the daemon tells people: log lines go to a notebook here, engines are two of paper.
  */
-#include "controlplane/host/report.h"
+#include "controlplane/status/report.h"
 
-#include "controlplane/host/log.h"
+#include "controlplane/log/log.h"
 #include "controlplane/membership/hearing.h"
 #include "dataplane/core/stats.h"
 

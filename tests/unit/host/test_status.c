@@ -2,7 +2,7 @@
 /*
  * The status page: text that grows, and a reader that never takes half of it.
  */
-#include "controlplane/host/status.h"
+#include "controlplane/status/status_page.h"
 
 #include <string.h>
 

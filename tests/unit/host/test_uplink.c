@@ -2,9 +2,9 @@
 /*
  * From a configuration to a transport, which is a fake: what it says on the way.
  */
-#include "controlplane/host/uplink.h"
+#include "controlplane/host/setup/transport_setup.h"
 
-#include "controlplane/host/planes.h"
+#include "controlplane/host/setup/dataplane_setup.h"
 
 #include <errno.h>
 #include <setjmp.h>

@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * What the control loop does for the engine by which the daemon is managed: tells it the links of
+ * nodes, opens the log files anew.
+ */
+#include "controlplane/host/control_internal.h"
+#include "controlplane/log/log.h"
+#include "controlplane/status/report_ring.h"
+
+#include <string.h>
+
+/** What Corosync takes off a packet for its headers [bytes], and packets unless netmtu says. */
+#define HEADERS 90u
+#define NETMTU  1500u
+
+static const struct cn_conf_node *node_of(const struct cn_conf *conf, uint32_t node)
+{
+	for (size_t i = 0; i < conf->n_nodes; i++) {
+		if (conf->nodes[i].nodeid == node) {
+			return &conf->nodes[i];
+		}
+	}
+	return NULL;
+}
+
+static void describe_link(
+	const struct cn_control *c, const union cn_conf_sockaddr *a, struct cn_node_link *ret)
+{
+	const struct cn_conf_totem *t = &c->conf.conf->totem;
+
+	ret->up = cn_report_link_up(&c->report, ret->number);
+	ret->family = a->sa.sa_family;
+	ret->mtu = (t->netmtu != 0 ? t->netmtu : NETMTU) - HEADERS;
+	if (ret->family == AF_INET6) {
+		memcpy(ret->addr, &a->in6.sin6_addr, sizeof a->in6.sin6_addr);
+	} else {
+		memcpy(ret->addr, &a->in.sin_addr, sizeof a->in.sin_addr);
+	}
+}
+
+static uint32_t manage_links(void *env, uint32_t node, struct cn_node_link *ret, uint32_t cap)
+{
+	const struct cn_control *c = env;
+	const struct cn_conf_node *n = node_of(c->conf.conf, node);
+	uint32_t count = 0;
+
+	for (unsigned i = 0; n != NULL && i < CN_CONF_LINKS && count < cap; i++) {
+		if (n->ring[i].text != NULL) {
+			ret[count] = (struct cn_node_link){.number = (uint8_t)i};
+			describe_link(c, &n->ring[i].sa, &ret[count]);
+			count++;
+		}
+	}
+	return count;
+}
+
+/** Whatever else is under way, this is the end. */
+static void manage_die(void *env, int status)
+{
+	struct cn_control *c = env;
+
+	c->die_wanted = true;
+	c->exit_status = (enum cn_exit_status)status;
+}
+
+static int manage_reopen_logs(void *env)
+{
+	int rc = cn_log_reopen();
+
+	(void)env;
+	if (rc == 0) {
+		cn_log(CN_LOG_MAIN, LOG_NOTICE, "The log files have been opened anew.");
+	} else {
+		cn_log(CN_LOG_MAIN, LOG_ERR, "A log file cannot be opened anew: %s.",
+			strerrordesc_np(-rc));
+	}
+	return rc;
+}
+
+const struct cn_manage *cn_control_manage(struct cn_control *c)
+{
+	c->manage = (struct cn_manage){.size = sizeof c->manage,
+		.env = c,
+		.links = manage_links,
+		.die = manage_die,
+		.reopen_logs = manage_reopen_logs,
+		.reload_ask = cn_control_agree_ask,
+		.reload = cn_control_reload};
+	return &c->manage;
+}

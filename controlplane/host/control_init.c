@@ -1,0 +1,271 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Opens and closes what the control loop serves: both planes, the ring id store, membership, the
+ * pages that other processes map, the flight recorders' file, the clients' server.
+ */
+#include "controlplane/host/control_internal.h"
+
+#include "controlplane/host/setup/realtime.h"
+#include "dataplane/core/idle.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/epoll.h>
+#include <sys/resource.h>
+#include <sys/signalfd.h>
+#include <unistd.h>
+
+static int add_fd(struct cn_control *c, int fd, enum cn_control_tag tag)
+{
+	struct epoll_event ev = {.events = EPOLLIN, .data.u32 = (uint32_t)tag};
+
+	return epoll_ctl(c->epfd, EPOLL_CTL_ADD, fd, &ev) == 0 ? 0 : -errno;
+}
+
+/** Each client takes two descriptors: as many as the system allows us. */
+static void allow_descriptors(void)
+{
+	struct rlimit r;
+
+	if (getrlimit(RLIMIT_NOFILE, &r) == 0 && r.rlim_cur < r.rlim_max) {
+		r.rlim_cur = r.rlim_max;
+		(void)setrlimit(RLIMIT_NOFILE, &r); /* up to the hard limit it is always allowed */
+	}
+}
+
+static int open_descriptors(struct cn_control *c)
+{
+	sigset_t set;
+	int rc;
+
+	(void)sigemptyset(&set);
+	(void)sigaddset(&set, SIGTERM);
+	(void)sigaddset(&set, SIGINT);
+	(void)sigaddset(&set, SIGQUIT);
+	(void)sigaddset(&set, SIGUSR2);
+	(void)sigaddset(&set, SIGHUP);
+	(void)sigaddset(&set, SIGPIPE); /* a client's hang-up is seen by its socket */
+	rc = -pthread_sigmask(SIG_BLOCK, &set, NULL);
+	(void)sigdelset(&set, SIGPIPE);
+	c->epfd = epoll_create1(EPOLL_CLOEXEC);
+	c->server_epfd = epoll_create1(EPOLL_CLOEXEC);
+	c->signal_fd = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
+	if (rc == 0 && (c->epfd < 0 || c->server_epfd < 0 || c->signal_fd < 0)) {
+		rc = -errno;
+	}
+	if (rc == 0) {
+		rc = add_fd(c, c->signal_fd, CN_CONTROL_SIGNAL);
+	}
+	if (rc == 0) {
+		rc = add_fd(c, c->server_epfd, CN_CONTROL_SERVER);
+	}
+	return rc;
+}
+
+void cn_control_memb_conf(const struct cn_control *c, struct cn_memb_conf *ret)
+{
+	const struct cn_conf_totem *t = &c->conf.conf->totem;
+
+	*ret = (struct cn_memb_conf){.size = sizeof *ret,
+		.totem = c->planes.totem,
+		.join_ns = CN_MS(t->join_ms),
+		.send_join_ns = CN_MS(t->send_join_ms),
+		.consensus_ns = CN_MS(t->consensus_ms),
+		.window_frames = t->window_frames,
+		.seed = cn_idle_clock() ^ ((uint64_t)c->planes.totem.me << 32)};
+	ret->totem.token_ns = CN_MS(t->token_ms); /* an operational ring goes by silence_ms */
+}
+
+static int open_membership(struct cn_control *c, uint64_t ring_seq)
+{
+	struct cn_effects_conf ec = {
+		.size = sizeof ec, .channel = c->planes.channel, .pool = c->planes.pool_control};
+
+	cn_control_memb_conf(c, &ec.memb);
+	ec.memb.ring_seq = ring_seq;
+	return cn_effects_open(&ec, &cn_control_ring_ops, c, &c->effects);
+}
+
+static int open_server(struct cn_control *c)
+{
+	const struct cn_server_page pages[] = {
+		{.kind = CN_ATTACH_PAGE_IPC, .shm = &c->planes.ipc.shm},
+		{.kind = CN_STATUS_PAGE_TEXT, .shm = &c->status.shm},
+		{.kind = CN_STATUS_PAGE_COUNTERS, .shm = &c->planes.stats.shm},
+		{.kind = CN_STATUS_PAGE_MEMBERSHIP, .shm = &c->counters.shm}};
+	struct cn_server_conf sc = {.size = sizeof sc,
+		.n_clients = CN_SERVER_CLIENTS,
+		.dir = c->conf.runtime_dir,
+		.hugepages = cn_planes_hugepages(c->conf.conf),
+		.plain_told = cn_planes_lacks_hugepages(&c->planes),
+		.desk = c->planes.desk,
+		.own_desk = cn_office_desk(c->office),
+		.own_services = cn_office_services(c->office),
+		.pages = pages,
+		.n_pages = CN_ARRAY_LEN(pages),
+		.ops = &cn_control_clients_ops,
+		.env = c};
+
+	return cn_server_open(&sc, &c->server);
+}
+
+/** Names membership's counters. */
+static void name_counters(struct cn_stats_page *page)
+{
+	cn_stats_page_init(page);
+#define NAME(name, help)       (void)cn_stats_page_add(page, "memb.", #name); /* in this order */
+#define VERDICT(id, key, help) (void)cn_stats_page_add(page, "memb.rx_", key);
+	CN_MEMB_STATS(NAME)
+	CN_VERDICT_LIST(VERDICT)
+#undef NAME
+#undef VERDICT
+	/* It is what it is now; the others count. */
+	cn_stats_page_gauges(
+		page, offsetof(struct cn_memb_stats, continuous_gather) / sizeof(uint64_t), 1);
+}
+
+_Static_assert(sizeof(struct cn_memb_stats) % sizeof(uint64_t) == 0, "only counters");
+
+static int open_pages(struct cn_control *c)
+{
+	int rc = cn_planes_page_open("coronet-status", CN_STATUS_PAGE_SIZE, &c->status);
+
+	if (rc == 0) {
+		rc = cn_planes_page_open(
+			"coronet-memb", sizeof(struct cn_stats_page), &c->counters);
+	}
+	if (rc == 0) {
+		name_counters(c->counters.map.base);
+	}
+	return rc;
+}
+
+static int open_blackbox(struct cn_control *c)
+{
+	const struct cn_blackbox_source sources[] = {
+		{"poll", c->planes.recorder_data, CN_PLANES_RECORDS},
+		{"control", c->planes.recorder_control, CN_PLANES_RECORDS}};
+	int rc = cn_blackbox_open(c->conf.conf->state_dir, c->planes.totem.me, sources,
+		CN_ARRAY_LEN(sources), &c->blackbox);
+
+	if (rc == 0) {
+		cn_blackbox_on_crash(c->blackbox);
+	}
+	return rc;
+}
+
+/** The ring number is in Corosync's file. */
+static int open_ringid(struct cn_control *c, const char *dir, uint64_t *ret_seq)
+{
+	char name[32];
+
+	(void)snprintf(name, sizeof name, "ringid_%" PRIu32, c->planes.totem.me);
+	return cn_number_store_open(dir, name, sizeof *ret_seq, &c->store, ret_seq);
+}
+
+/** Everything that needs the planes. @return 0; -errno */
+static int open_rest(struct cn_control *c, uint64_t ring_seq)
+{
+	int rc = open_membership(c, ring_seq);
+
+	if (rc == 0) {
+		rc = open_pages(c);
+	}
+	if (rc == 0) {
+		rc = open_blackbox(c);
+	}
+	if (rc == 0) {
+		rc = add_fd(c, cn_channel_event_fd(c->planes.channel), CN_CONTROL_CHANNEL);
+	}
+	if (rc == 0) {
+		rc = add_fd(c, cn_number_store_fd(c->store), CN_CONTROL_STORE);
+	}
+	return rc;
+}
+
+enum cn_exit_status cn_control_parts_open(struct cn_control *c, char *errbuf, size_t errlen)
+{
+	const struct cn_conf *conf = c->conf.conf;
+	struct cn_planes_conf pc = {.conf = conf,
+		.engine_dir = c->conf.engine_dir,
+		.exact_bind = c->conf.exact_bind,
+		.realtime = cn_realtime_enter(conf),
+		.n_clients = CN_SERVER_CLIENTS,
+		.loader_ops = &cn_control_engines_ops,
+		.loader_env = c};
+	uint64_t ring_seq = 0;
+	enum cn_exit_status status;
+	int rc;
+
+	allow_descriptors();
+	rc = open_descriptors(c);
+	if (rc != 0) {
+		(void)snprintf(errbuf, errlen, "event loop: %s", strerrordesc_np(-rc));
+		return CN_EXIT_SERVICE;
+	}
+	rc = cn_control_office_open(c);
+	if (rc == 0) {
+		rc = cn_control_keys_open(c);
+	}
+	if (rc != 0) {
+		(void)snprintf(errbuf, errlen, "engines' office: %s", strerrordesc_np(-rc));
+		return CN_EXIT_SERVICE;
+	}
+	pc.office = c->office;
+	pc.keys = cn_cmap_store_map(c->keys);
+	pc.stats = cn_cmap_stats_map(c->stats);
+	pc.manage = cn_control_manage(c);
+	status = cn_planes_open(&pc, &c->planes, errbuf, errlen);
+	if (status != CN_EXIT_OK) {
+		return status;
+	}
+	cn_control_keys_engines(c);
+	rc = open_ringid(c, conf->state_dir, &ring_seq);
+	if (rc != 0) {
+		(void)snprintf(errbuf, errlen, "ring id file in %s: %s", conf->state_dir,
+			strerrordesc_np(-rc));
+		return CN_EXIT_RINGID;
+	}
+	rc = open_rest(c, ring_seq);
+	if (rc == 0) {
+		rc = add_fd(c, cn_office_fd(c->office), CN_CONTROL_OFFICE);
+	}
+	if (rc != 0) {
+		(void)snprintf(errbuf, errlen, "control plane: %s", strerrordesc_np(-rc));
+		return CN_EXIT_SERVICE;
+	}
+	rc = open_server(c); /* last: from here on clients may connect */
+	if (rc != 0) {
+		(void)snprintf(errbuf, errlen, "clients' socket in %s: %s", c->conf.runtime_dir,
+			rc == -EADDRINUSE ? "another daemon serves there" : strerrordesc_np(-rc));
+		return CN_EXIT_LOCKED;
+	}
+	return CN_EXIT_OK;
+}
+
+void cn_control_parts_close(struct cn_control *c)
+{
+	int *fds[] = {&c->epfd, &c->server_epfd, &c->signal_fd};
+
+	/* The desks go first, and the server hangs up only after them. */
+	cn_blackbox_close(c->blackbox);
+	cn_effects_close(c->effects);
+	cn_planes_close_desk(&c->planes);
+	cn_office_close(c->office);
+	c->office = NULL;
+	cn_server_close(c->server);
+	cn_planes_close(&c->planes);
+	cn_control_reload_fini(c);
+	cn_control_keys_close(c);
+	cn_planes_page_close(&c->status);
+	cn_planes_page_close(&c->counters);
+	cn_number_store_close(c->store);
+	for (uint32_t i = 0; i < CN_ARRAY_LEN(fds); i++) {
+		if (*fds[i] >= 0) {
+			(void)close(*fds[i]); /* nothing to be flushed */
+		}
+	}
+}

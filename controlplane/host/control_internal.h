@@ -1,0 +1,242 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The control loop's internals: what its files share. control.c is the loop and the end of the
+ * daemon, control_init.c opens and closes what the loop serves, control_membership.c answers
+ * membership, control_ipc.c the clients' server, control_engines.c the engines; control_cfg.c,
+ * precheck.c, resolver.c and reload.c carry out management requests;
+ * control_sync_timeout.c handles synchronisations that hang; control_cmap.c and control_stats.c
+ * publish keys and statistics. Nobody else includes it.
+ */
+#ifndef CN_CONTROL_INTERNAL_H
+#define CN_CONTROL_INTERNAL_H
+
+#include "controlplane/cmap/cmap_stats.h"
+#include "controlplane/cmap/cmap_store.h"
+#include "controlplane/engine_runtime/engine_runtime.h"
+#include "controlplane/engines/loader.h"
+#include "controlplane/engines/number_store.h"
+#include "controlplane/host/control.h"
+#include "controlplane/host/effects.h"
+#include "controlplane/host/health/stall_detect.h"
+#include "controlplane/host/health/sync_timeout.h"
+#include "controlplane/host/reload/precheck_proto.h"
+#include "controlplane/host/reload/resolver.h"
+#include "controlplane/host/setup/dataplane_setup.h"
+#include "controlplane/log/blackbox.h"
+#include "controlplane/status/report.h"
+#include "controlplane/status/status_page.h"
+#include "ipc-shm/server/server.h"
+#include "rings/base/limits.h"
+
+/** What a descriptor of the loop's epoll is. */
+enum cn_control_tag {
+	CN_CONTROL_CHANNEL,
+	CN_CONTROL_SIGNAL,
+	CN_CONTROL_STORE,
+	CN_CONTROL_SERVER,
+	CN_CONTROL_OFFICE,
+	CN_CONTROL_NAMES
+};
+
+/** How far the daemon has stopped. */
+enum cn_control_stage {
+	CN_CONTROL_RUNNING,
+	CN_CONTROL_STOPPING_CLIENTS,
+	CN_CONTROL_STOPPING_ENGINES,
+	CN_CONTROL_STOPPING_LEAVE,
+	CN_CONTROL_STOPPED
+};
+
+/** Memory for an engine that is on its way. */
+struct cn_control_grow {
+	size_t bytes; /**< 0: none */
+	void *mem;    /**< NULL: not allocated yet */
+};
+
+/** Who waits for the members to be asked. */
+struct cn_control_asker {
+	cn_manage_agreed fn;
+	void *arg;
+};
+
+/** Most that wait for it: the cfg engine and signals. */
+#define CN_CONTROL_ASKERS 4u
+
+/** Most keys set at run time whose values are not used; older ones are forgotten. */
+#define CN_CONTROL_REFUSED 16u
+
+/** State of reloads. */
+struct cn_control_reload {
+	uint32_t n_askers;
+	struct cn_control_asker askers[CN_CONTROL_ASKERS]; /**< [n_askers]; the first is served */
+	struct cn_agree question;                          /**< for the first */
+	cn_ns late_at;   /**< when it has taken too long; CN_NEVER: none runs */
+	bool busy;       /**< keys are changing because of a reload */
+	bool log_is_old; /**< the log could not use its new settings: the next reload tries again */
+	uint32_t n_told; /**< keys set at run time in this interval */
+	cn_ns told_until; /**< end of that interval */
+	uint32_t n_refused;
+	/** [n_refused] keys whose values are not used, the oldest first */
+	char refused[CN_CONTROL_REFUSED][CN_MAP_KEY_MAX + 1];
+	const struct cn_conf_tree *in_effect;
+	struct cn_conf_tree tree; /**< in effect since the last reload, if there was one */
+	struct cn_conf conf;
+};
+
+/** The loop. Everything in it is role control. */
+struct cn_control {
+	struct cn_control_conf conf;
+	struct cn_planes planes;
+	struct cn_effects_host *effects;
+	struct cn_number_store *store; /**< of the ring number */
+	struct cn_server *server;
+	struct cn_office *office; /**< the engines of this plane */
+	struct cn_blackbox *blackbox;
+	struct cn_planes_page status;   /**< struct cn_status_page */
+	struct cn_planes_page counters; /**< struct cn_stats_page, membership's */
+	int epfd;                       /**< our descriptors, and server_epfd */
+	int server_epfd;                /**< the server's */
+	int signal_fd;
+	enum cn_control_stage stage;
+	cn_ns stage_end; /**< when the current stage of stopping ends */
+	enum cn_exit_status exit_status;
+	bool stop_wanted; /**< the daemon is to end, with exit_status */
+	bool die_wanted;  /**< at once, without leaving */
+	struct cn_manage manage;
+	struct cn_control_reload reload;
+	struct cn_control_names names;
+	bool synced; /**< a synchronisation has been completed: clients may connect */
+	struct cn_linger linger;
+	bool more; /**< the office had work just now: there may be more */
+	cn_ns now;
+	cn_ns status_at;
+	cn_ns keys_at;                     /**< when counters among the keys are updated */
+	struct cn_cmap_store *keys;        /**< configuration and runtime keys */
+	struct cn_cmap_stats *stats;       /**< statistics */
+	struct cn_control_stats *computed; /**< their source */
+	uint32_t n_members;                /**< of the view that the engines know */
+	uint32_t members[CN_NODES_MAX];
+	cn_ns link_late_at; /**< when to report that the interface is not up; CN_NEVER: it is, or
+			       was reported */
+	struct cn_control_grow grow[CN_SERVICES_MAX]; /**< by engine: memory it waits for */
+	cn_ns grow_at;    /**< when to try for such memory again; CN_NEVER: none is missing */
+	char memory[384]; /**< description of the planes' memory */
+	struct cn_patience patience; /**< with a synchronisation that hangs */
+	struct cn_pulse pulse;       /**< the poll core's */
+	struct cn_recent recent;     /**< what has gone wrong lately */
+	struct cn_report report;
+	struct cn_report_drops drops;
+	struct cn_status_text text;
+};
+
+/** What membership asks; the environment is the loop. */
+extern const struct cn_effects_ops cn_control_ring_ops;
+/** What the clients' server asks; the environment is the loop. */
+extern const struct cn_server_ops cn_control_clients_ops;
+/** What engines ask; the environment is the loop. */
+extern const struct cn_loader_ops cn_control_engines_ops;
+
+/** Opens the office of the engines on this plane. @return 0; -errno. @role control, at start */
+CN_MUST_CHECK int cn_control_office_open(struct cn_control *c);
+
+/** Opens both maps and fills them with what is known. @return 0; -errno. @role control, at start */
+CN_MUST_CHECK int cn_control_keys_open(struct cn_control *c);
+/** Frees them. The engines are gone. @role control */
+void cn_control_keys_close(struct cn_control *c);
+/** The engines run: their keys. @role control */
+void cn_control_keys_engines(struct cn_control *c);
+/** The ring's members have changed, at this place in the order; see struct cn_office_conf. @role
+ * control */
+void cn_control_keys_change(void *env, bool transitional, const struct cn_view *v);
+/** A synchronisation has ended: its limits. @role control */
+void cn_control_keys_synced(struct cn_control *c, const struct cn_limits *l);
+/** Updates counters, and polls what is tracked. To be called once a second. @role control */
+void cn_control_keys_poll(struct cn_control *c);
+
+/** Checks whom a synchronisation waits for. To be called about once a second. @role control */
+void cn_control_patience(struct cn_control *c);
+
+/** What the map of statistics asks; the environment is the loop. */
+extern const struct cn_cmap_stats_ops cn_control_stats_ops;
+/** @return 0; -ENOMEM. @role control */
+CN_MUST_CHECK int cn_control_stats_open(struct cn_control *c);
+/** @role control */
+void cn_control_stats_close(struct cn_control *c);
+
+/** Writes the flight recorders, and logs it. @role control */
+void cn_control_blackbox(struct cn_control *c);
+
+/** @return the operations for the cfg engine, still the loop's. @role control */
+const struct cn_manage *cn_control_manage(struct cn_control *c);
+
+/**
+ * Asks the members whether a reload is possible; see struct cn_manage. The answer comes by a later
+ * cn_control_agree_poll().
+ *
+ * @role control
+ */
+void cn_control_agree_ask(void *env, cn_manage_agreed fn, void *arg);
+/** A message of that kind; see struct cn_office_conf. @return as there. @role control */
+enum cn_verdict cn_control_agree_message(void *env, const struct cn_svc_msg *m);
+/** The ring changes: a question under way starts again. @role control */
+void cn_control_agree_change(struct cn_control *c);
+/** Asks, and answers those who asked. @return true: there was something. @role control */
+bool cn_control_agree_poll(struct cn_control *c);
+/** Somebody asks for a reload by a signal. @role control */
+void cn_control_agree_signal(struct cn_control *c);
+
+/**
+ * Reads the configuration file again, with the latest names, and checks whether it can be put into
+ * effect.
+ *
+ * @param ret_text [cap] the first objection, with file and line
+ * @return 0; -EINVAL, -ENOMEM
+ * @role control
+ */
+CN_MUST_CHECK int cn_control_reload_check(struct cn_control *c, char *ret_text, size_t cap);
+/** Puts it into effect; see struct cn_manage. @role control */
+void cn_control_reload(void *env, cn_manage_reloaded fn, void *arg, uint64_t id);
+/** Lets keys take effect that are set at run time. @return 0; -errno. @role control, at start */
+CN_MUST_CHECK int cn_control_reload_track(struct cn_control *c);
+/** Logs how many more keys were set than were logged one by one. To be called once a second. @role
+ * control */
+void cn_control_reload_poll(struct cn_control *c);
+/** A requested reload does not happen: sets the keys that say so. @role control */
+void cn_control_reload_failed(struct cn_control *c);
+/** Frees what reloads have allocated. The planes are closed. @role control */
+void cn_control_reload_fini(struct cn_control *c);
+
+/** Settings of membership, from the configuration in effect. @return nothing. @role control */
+void cn_control_memb_conf(const struct cn_control *c, struct cn_memb_conf *ret);
+
+/** The daemon leaves: engines send their last messages. @role control */
+void cn_control_engines_stopping(struct cn_control *c);
+
+/**
+ * Opens both planes, the stores, the pages and the clients' server, and adds their descriptors to
+ * the loop.
+ *
+ * @param c      zeroed but for conf, descriptors -1; to be ended with cn_control_parts_close()
+ *   whatever the result
+ * @param errbuf [errlen] what was not available, on failure
+ * @return CN_EXIT_OK, or the status with which the daemon ends
+ * @role control, at start
+ */
+CN_MUST_CHECK enum cn_exit_status cn_control_parts_open(
+	struct cn_control *c, char *errbuf, size_t errlen);
+
+/** Closes what was opened. @role control, after the data thread */
+void cn_control_parts_close(struct cn_control *c);
+
+/**
+ * An engine's event: it has noted something, or wants memory.
+ *
+ * @param it CN_PLANES_EVT_NOTES or CN_PLANES_EVT_WANT
+ * @role control
+ */
+void cn_control_engines_event(struct cn_control *c, const struct cn_channel_item *it);
+
+/** Tries again for memory that could not be allocated or handed over. @role control */
+void cn_control_engines_retry(struct cn_control *c);
+
+#endif

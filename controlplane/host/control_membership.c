@@ -1,0 +1,141 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * What the control loop does for membership: executes what is not a matter of the channel, keeps
+ * what the status page tells of the ring, and passes events that are not membership's on.
+ */
+#include "controlplane/host/control_internal.h"
+
+#include "controlplane/host/setup/realtime.h"
+#include "controlplane/host/setup/systemd_notify.h"
+#include "controlplane/log/log.h"
+#include "dataplane/core/recorder.h"
+
+#include <string.h>
+
+static void op_persist(void *env, uint64_t ring_seq)
+{
+	struct cn_control *c = env;
+
+	cn_number_store_write(c->store, ring_seq);
+}
+
+static void op_trace(void *env, const struct cn_memb_trace *t)
+{
+	struct cn_control *c = env;
+
+	cn_recorder_note(
+		c->planes.recorder_control, c->now, CN_REC_STATE, t->state, t->cause, t->a);
+	cn_report_state(t);
+	cn_report_cause(&c->report, t);
+	c->status_at = c->now;
+}
+
+static void op_installing(void *env, const struct cn_install *in)
+{
+	struct cn_control *c = env;
+	struct cn_report *r = &c->report;
+
+	r->ring = in->regular.ring;
+	r->n_members = in->regular.n_members;
+	memcpy(r->members, in->regular.members, r->n_members * sizeof r->members[0]);
+	r->limits.window_size = 0; /* its synchronisation tells */
+	cn_recorder_note(c->planes.recorder_control, c->now, CN_REC_INSTALL, r->ring.rep,
+		r->n_members, r->ring.seq);
+	cn_report_ring(in);
+	cn_report_changed(r, in, c->now);
+	r->waits[0] = '\0';
+	c->status_at = c->now;
+}
+
+static void op_link_state(void *env, uint32_t state)
+{
+	static const char *const says[] = {[CN_LINK_DOWN] = "down; only this node can be reached",
+		[CN_LINK_UP] = "up",
+		[CN_LINK_FAILED] = ("gone with its device or address, and looked for; only this "
+				    "node can be reached")};
+	struct cn_control *c = env;
+	bool up = state == CN_LINK_UP;
+
+	c->link_late_at = CN_NEVER;
+	if (up != c->report.link_up) {
+		c->report.link_up = up;
+		cn_log(CN_LOG_TOTEM, up ? LOG_NOTICE : LOG_WARNING, "The network interface is %s.",
+			says[state]);
+	}
+	c->status_at = c->now;
+}
+
+/** The ring's synchronisation has ended: what holds on it, and clients may come. */
+static void synced(struct cn_control *c, const struct cn_channel_item *it)
+{
+	struct cn_limits *l = &c->report.limits;
+
+	if (!c->synced) {
+		c->synced = true;
+		cn_log(CN_LOG_MAIN, LOG_NOTICE,
+			"Completed service synchronization, ready to provide service.");
+		cn_notify_ready();
+	}
+	if ((it->v & CN_FEATURE_SAFE) != (l->features & CN_FEATURE_SAFE)) {
+		cn_log(CN_LOG_CPG, LOG_NOTICE, "SAFE messages are delivered %s.",
+			(it->v & CN_FEATURE_SAFE) != 0
+				? "only once every member has them"
+				: "as agreed: not every member can tell that it has them");
+	}
+	*l = (struct cn_limits){.window_size = it->a, .max_messages = it->b, .features = it->v};
+	cn_control_keys_synced(c, l);
+	c->status_at = c->now;
+}
+
+static void op_event(void *env, const struct cn_channel_item *it)
+{
+	struct cn_control *c = env;
+
+	if (it->kind >= CN_DESK_KIND_MIN && it->kind < CN_DESK_KIND_END) {
+		cn_server_event(c->server,
+			&(struct cn_desk_item){
+				.kind = it->kind, .a = it->a, .p = it->p, .v = it->v},
+			c->now);
+	} else if (it->kind == CN_PLANES_EVT_NOTES || it->kind == CN_PLANES_EVT_WANT) {
+		cn_control_engines_event(c, it);
+	} else if (it->kind == CN_EVT_SYNCED) {
+		synced(c, it);
+	} else if (it->kind == CN_EVT_PEERS) {
+		int rc = cn_planes_changed(&c->planes, it);
+		if (rc != 0) {
+			cn_log(CN_LOG_TOTEM, LOG_ERR,
+				"The transport does not take the list of nodes: %s.",
+				strerrordesc_np(-rc));
+		}
+	}
+}
+
+static void op_slot_idle(void *env, void *slot)
+{
+	(void)env;
+	cn_realtime_drop_memory(slot, CN_SLOT_BYTES);
+}
+
+/** Trying on would be in the others' way: they would wait for us, and for longer each time. */
+static void op_no_memory(void *env, size_t bytes)
+{
+	struct cn_control *c = env;
+
+	if (!c->stop_wanted && c->stage == CN_CONTROL_RUNNING) {
+		cn_log(CN_LOG_TOTEM, LOG_CRIT,
+			"There is no memory for the next ring (%zu KiB), so this node leaves.",
+			bytes / 1024);
+		c->stop_wanted = true;
+		c->exit_status = CN_EXIT_MEMORY;
+	}
+}
+
+const struct cn_effects_ops cn_control_ring_ops = {
+	.persist = op_persist,
+	.trace = op_trace,
+	.installing = op_installing,
+	.event = op_event,
+	.slot_idle = op_slot_idle,
+	.link_state = op_link_state,
+	.no_memory = op_no_memory,
+};

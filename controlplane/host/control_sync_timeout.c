@@ -1,0 +1,123 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * What the control loop does about members that hold a synchronisation up: says who they are, and
+ * after coronet.sync_timeout sees to it that the ring forms without them. A node that is one of
+ * them leaves: it would only come back and hold the others up again.
+ */
+#include "controlplane/host/control_internal.h"
+
+#include "controlplane/log/log.h"
+#include "controlplane/sync/sync.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/** Nodes that a line names. */
+#define NAMED 8u
+/** More than the quorum device's, which is waited for in a synchronisation [ms]. */
+#define ABOVE_DEVICE 5000u
+
+static cn_ns limit_of(const struct cn_control *c)
+{
+	struct cn_map *keys = cn_cmap_store_map(c->keys);
+	uint64_t ms = c->conf.conf->sync_timeout_ms;
+
+	if (ms == 0) {
+		return CN_NEVER;
+	}
+	if (cn_map_str(keys, "quorum.device.model") != NULL) {
+		ms = CN_MAX(ms, cn_map_u32(keys, "quorum.device.sync_timeout", 30000) +
+					(uint64_t)ABOVE_DEVICE);
+	}
+	return CN_MS(ms);
+}
+
+/** The service that is waited for, by the name of its engine. */
+static const char *service_name(const struct cn_control *c, uint64_t service)
+{
+	uint32_t idx = service < CN_SERVICES_MAX
+			       ? cn_loader_find(c->planes.loader, (uint16_t)service)
+			       : UINT32_MAX;
+
+	if (service == CN_SYNC_WAIT_LISTS) {
+		return "the lists of services";
+	}
+	return idx == UINT32_MAX ? "a service that only others have"
+				 : cn_loader_get(c->planes.loader, idx)->engine->name;
+}
+
+/** Ids of the silent members. @return how many there are */
+static uint32_t silent_nodes(
+	const struct cn_control *c, const struct cn_sync_wait *w, uint32_t ret[CN_NODES_MAX])
+{
+	uint32_t n = 0;
+
+	for (uint32_t i = 0; i < w->n_members && i < c->report.n_members; i++) {
+		if (cn_sync_wait_has(w->silent, i)) {
+			ret[n++] = c->report.members[i];
+		}
+	}
+	return n;
+}
+
+static const char *names_of(const uint32_t *nodes, uint32_t n, char *buf, size_t cap)
+{
+	size_t len = 0;
+
+	buf[0] = '\0';
+	for (uint32_t i = 0; i < CN_MIN(n, NAMED) && len < cap; i++) {
+		len += (size_t)snprintf(buf + len, cap - len, "%s%u", i == 0 ? "" : ", ", nodes[i]);
+	}
+	if (n > NAMED && len < cap) {
+		(void)snprintf(buf + len, cap - len, " and %u more", n - NAMED); /* it fits */
+	}
+	return buf;
+}
+
+static void give_up(struct cn_control *c, const uint32_t *nodes, uint32_t n)
+{
+	for (uint32_t i = 0; i < n; i++) {
+		if (nodes[i] == c->planes.totem.me) {
+			if (!c->stop_wanted && c->stage == CN_CONTROL_RUNNING) {
+				cn_log(CN_LOG_MAIN, LOG_CRIT,
+					"This node holds the synchronisation up, so it leaves.");
+				c->stop_wanted = true;
+				c->exit_status = CN_EXIT_SERVICE;
+			}
+			return;
+		}
+	}
+	cn_log(CN_LOG_MAIN, LOG_ERR,
+		"The synchronisation has been held up for too long: the ring forms without them.");
+	for (uint32_t i = 0; i < n; i++) {
+		cn_effects_suspect(c->effects, nodes[i], c->now);
+	}
+	cn_effects_reform(c->effects);
+}
+
+void cn_control_patience(struct cn_control *c)
+{
+	struct cn_sync_wait w = cn_sync_waits_for(c->planes.sync);
+	uint32_t nodes[CN_NODES_MAX];
+	char names[160];
+	uint64_t ring = c->report.state == CN_STATE_OPERATIONAL ? c->report.ring.seq : 0;
+	uint32_t n = silent_nodes(c, &w, nodes);
+
+	switch (cn_patience_look(&c->patience, &w, ring, c->now, limit_of(c))) {
+	case CN_PATIENCE_TELL:
+		cn_log(CN_LOG_MAIN, LOG_WARNING, "Synchronisation (%s) waits for node %s.",
+			service_name(c, w.service), names_of(nodes, n, names, sizeof names));
+		(void)snprintf(c->report.waits, sizeof c->report.waits, "%s waits for node %s",
+			service_name(c, w.service), names); /* it fits */
+		break;
+	case CN_PATIENCE_ENDED:
+		cn_log(CN_LOG_MAIN, LOG_NOTICE, "Synchronisation waits for them no longer.");
+		c->report.waits[0] = '\0';
+		break;
+	case CN_PATIENCE_GIVE_UP:
+		give_up(c, nodes, n);
+		break;
+	case CN_PATIENCE_NOTHING:
+		break;
+	}
+}

@@ -1,0 +1,496 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Reads the configuration file again and puts into effect what can be: timers and limits of both
+ * planes, the nodes, the log, the keys. Everything is checked first, so that a wrong file changes
+ * nothing.
+ */
+#include "controlplane/cmap/cmap_conf.h"
+#include "controlplane/cmap/cmap_runtime.h"
+#include "controlplane/config/conf_reload.h"
+#include "controlplane/host/control_internal.h"
+#include "controlplane/log/log.h"
+#include "ipc-shm/proto/codes.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#define BUSY       "config.reload_in_progress"
+#define BUSY_TOTEM "config.totemconfig_reload_in_progress"
+#define STATUS     "config.reload_status"
+
+/** Log at most TOLD_MAX run-time key changes per TOLD_INTERVAL; programs may set keys in a loop. */
+#define TOLD_MAX      20u
+#define TOLD_INTERVAL CN_SEC(60)
+
+/** A key whose value must not be logged. */
+#define SECRET "totem.key"
+/** Keys that are logged as nodes. */
+#define NODES "nodelist."
+
+static struct cn_map *keys_of(const struct cn_control *c)
+{
+	return cn_cmap_store_map(c->keys);
+}
+
+/** Publishes the result, for programs. Without memory the key is missing. */
+static void publish(struct cn_control *c, int32_t status)
+{
+	(void)cn_map_set_num(keys_of(c), STATUS, CN_MAP_I32, &status);
+}
+
+static void set_busy(struct cn_control *c, uint8_t busy)
+{
+	(void)cn_map_set_u8(keys_of(c), BUSY_TOTEM, busy);
+	(void)cn_map_set_u8(keys_of(c), BUSY, busy);
+}
+
+void cn_control_reload_failed(struct cn_control *c)
+{
+	publish(c, CN_CS_INVALID_PARAM);
+}
+
+/**
+ * Reads the file for this host as it is now, or checks the effect of one key.
+ *
+ * @param names what is known; the resolver is not asked
+ * @param key   as for cn_conf_reload_key(); NULL: the file
+ */
+static int read_conf(struct cn_control *c, struct cn_conf_names *names, const char *const key[2],
+	struct cn_conf_diags *d, struct cn_conf_reload *ret)
+{
+	struct cn_conf_running run = {
+		.file = c->conf.conf->file, .tree = c->reload.in_effect, .conf = c->conf.conf};
+	struct cn_conf_env e;
+	int rc = cn_conf_env_system(&e, d);
+
+	if (rc == 0) {
+		e.names = names;
+		e.silent = true;
+		e.nodeid = c->conf.env->nodeid;
+		e.transports = c->conf.env->transports;
+		e.runtime_dir = c->conf.env->runtime_dir;
+		rc = key == NULL ? cn_conf_reload_read(&run, &e, d, ret)
+				 : cn_conf_reload_key(&run, &e, key, d, ret);
+		cn_conf_env_fini(&e);
+	}
+	return rc;
+}
+
+/** @return why it was refused: the first error. Later ones may follow from it. */
+static const char *reason(const struct cn_conf_diags *d, int rc)
+{
+	for (size_t i = 0; i < d->n; i++) {
+		if (d->d[i].error) {
+			return d->d[i].text;
+		}
+	}
+	return strerrordesc_np(-rc);
+}
+
+int cn_control_reload_check(struct cn_control *c, char *ret_text, size_t cap)
+{
+	struct cn_conf_diags d = {0};
+	struct cn_conf_reload r;
+	int rc = read_conf(c, cn_control_names_latest(c), NULL, &d, &r);
+
+	(void)snprintf(ret_text, cap, "%s", rc == 0 ? "" : reason(&d, rc));
+	if (rc == 0) {
+		cn_conf_reload_fini(&r);
+	}
+	cn_conf_diag_fini(&d);
+	return rc;
+}
+
+/* What the log says. */
+
+static void log_findings(const struct cn_conf_diags *d)
+{
+	for (size_t i = 0; i < d->n; i++) {
+		cn_log(CN_LOG_MAIN, d->d[i].error ? LOG_ERR : LOG_WARNING, "Configuration: %s",
+			d->d[i].text);
+	}
+}
+
+static const struct cn_conf_node *find_node(const struct cn_conf *conf, uint32_t node)
+{
+	for (size_t i = 0; i < conf->n_nodes; i++) {
+		if (conf->nodes[i].nodeid == node) {
+			return &conf->nodes[i];
+		}
+	}
+	return NULL;
+}
+
+/** Logs nodes by their ids: their places in the list mean nothing to a reader. */
+static void log_nodes(const struct cn_conf *old, const struct cn_conf *now)
+{
+	char text[INET6_ADDRSTRLEN];
+
+	for (size_t i = 0; i < old->n_nodes; i++) {
+		if (find_node(now, old->nodes[i].nodeid) == NULL) {
+			cn_log(CN_LOG_TOTEM, LOG_NOTICE,
+				"Node %u is not in the list of nodes any more.",
+				old->nodes[i].nodeid);
+		}
+	}
+	for (size_t i = 0; i < now->n_nodes; i++) {
+		const struct cn_conf_node *n = &now->nodes[i];
+		if (find_node(old, n->nodeid) == NULL) {
+			cn_log(CN_LOG_TOTEM, LOG_NOTICE,
+				"Node %u with the address %s is in the list of nodes now.",
+				n->nodeid, cn_conf_addr_text(&n->ring[0].sa, text, sizeof text));
+		}
+	}
+}
+
+static void log_change(const struct cn_conf_diff_key *k)
+{
+	bool secret = strcmp(k->path, SECRET) == 0;
+	const char *from = k->from == NULL ? "(absent)" : secret ? "(secret)" : k->from;
+	const char *to = k->to == NULL ? "(absent)" : secret ? "(secret)" : k->to;
+
+	if (k->restart) {
+		cn_log(CN_LOG_MAIN, LOG_WARNING, "%s changes from %s to %s at the next start only.",
+			k->path, from, to);
+	} else if (strncmp(k->path, NODES, sizeof NODES - 1) != 0) {
+		cn_log(CN_LOG_MAIN, LOG_NOTICE, "%s changes from %s to %s.", k->path, from, to);
+	}
+}
+
+static void log_changes(const struct cn_conf_changes *ch)
+{
+	cn_log(CN_LOG_MAIN, LOG_NOTICE,
+		"The configuration has been read anew: %zu keys differ, %zu of them take a "
+		"restart.",
+		ch->n, ch->n_restart);
+	for (size_t i = 0; i < ch->n; i++) {
+		log_change(&ch->c[i]);
+	}
+}
+
+/* Putting it into effect. */
+
+static void renew_log(struct cn_control *c)
+{
+	char text[512] = "";
+
+	c->reload.log_is_old = cn_log_reconf(&c->conf.conf->logging, text, sizeof text) != 0;
+	if (c->reload.log_is_old) {
+		cn_log(CN_LOG_MAIN, LOG_ERR, "The log goes on as it was: %s.", text);
+	}
+}
+
+/** Timers, limits and nodes of both planes. tell: log a window that is not possible now. */
+static void renew_planes(struct cn_control *c, bool tell)
+{
+	struct cn_memb_conf mc;
+	int rc = cn_planes_reconf(&c->planes, c->conf.conf);
+
+	if (rc != 0) {
+		cn_log(CN_LOG_TOTEM, LOG_ERR, "The ring goes on with the old timers and nodes: %s.",
+			strerrordesc_np(-rc));
+		return;
+	}
+	if (tell && c->planes.totem.window_size < c->conf.conf->totem.window_size) {
+		cn_log(CN_LOG_TOTEM, LOG_WARNING,
+			"totem.window_size is %u from the next start on, and %u until then: the "
+			"port's queues were made for that.",
+			c->conf.conf->totem.window_size, c->planes.totem.window_size);
+	}
+	cn_control_memb_conf(c, &mc);
+	cn_effects_reconf(c->effects, &mc);
+}
+
+/** Whether a key below a section differs. */
+static bool concerns(const struct cn_conf_changes *ch, const char *section)
+{
+	for (size_t i = 0; i < ch->n; i++) {
+		if (strncmp(ch->c[i].path, section, strlen(section)) == 0) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/** The new configuration replaces the old one; only then may that be freed, and r->changes with it.
+ * tell: as above. */
+static void take_over(struct cn_control *c, struct cn_conf_reload *r, bool tell)
+{
+	struct cn_conf old_conf = c->reload.conf;
+	struct cn_conf_tree old_tree = c->reload.tree;
+
+	c->reload.conf = r->conf;
+	c->reload.tree = r->tree;
+	r->conf = (struct cn_conf){0};
+	cn_conf_tree_init(&r->tree);
+	c->conf.conf = &c->reload.conf;
+	c->reload.in_effect = &c->reload.tree;
+	c->report.conf = c->conf.conf;
+	renew_planes(c, tell);
+	cn_conf_fini(&old_conf);
+	cn_conf_tree_fini(&old_tree);
+}
+
+/** Keys last: whoever tracks one finds everything else in effect. */
+static int renew_keys(struct cn_control *c, const struct cn_conf_tree *written)
+{
+	int rc = cn_cmap_conf_renew(keys_of(c), written, c->conf.conf);
+
+	cn_cmap_runtime_conf(keys_of(c), c->conf.conf);
+	if (c->report.limits.features == 0) { /* otherwise the members have agreed on others */
+		cn_cmap_runtime_limits(
+			keys_of(c), c->planes.totem.window_size, c->planes.totem.max_messages);
+	}
+	return rc;
+}
+
+/** Reads the file with the latest names and puts it into effect. @return as for the callback */
+static int renew(struct cn_control *c)
+{
+	struct cn_conf_diags d = {0};
+	struct cn_conf_reload r;
+	int rc = read_conf(c, cn_control_names_latest(c), NULL, &d, &r);
+	bool log;
+
+	log_findings(&d);
+	cn_conf_diag_fini(&d);
+	if (rc != 0) {
+		cn_log(CN_LOG_MAIN, LOG_ERR, "The configuration stays as it is: %s.",
+			rc == -EINVAL ? "the file cannot be used" : strerrordesc_np(-rc));
+		cn_control_reload_failed(c);
+		return rc;
+	}
+	cn_control_names_keep(c);
+	log_changes(&r.changes);
+	log_nodes(c->conf.conf, &r.conf);
+	log = c->reload.log_is_old || concerns(&r.changes, "logging.");
+	set_busy(c, 1);
+	take_over(c, &r, true);
+	if (log) {
+		renew_log(c);
+	}
+	c->reload.busy = true;
+	rc = renew_keys(c, &r.written);
+	c->reload.busy = false;
+	c->reload.n_refused = 0; /* all keys are the file's */
+	if (rc != 0) {
+		cn_log(CN_LOG_MAIN, LOG_ERR, "There is no memory for some keys.");
+	}
+	publish(c, rc == 0 ? CN_CS_OK : CN_CS_NO_MEMORY);
+	set_busy(c, 0);
+	cn_conf_reload_fini(&r);
+	c->status_at = c->now;
+	return rc;
+}
+
+static void on_names(struct cn_control *c, const struct cn_control_wish *w)
+{
+	w->reloaded(w->arg, w->id, renew(c));
+}
+
+void cn_control_reload(void *env, cn_manage_reloaded fn, void *arg, uint64_t id)
+{
+	struct cn_control *c = env;
+	struct cn_control_wish w = {.fn = on_names, .reloaded = fn, .arg = arg, .id = id};
+
+	if (cn_control_names_fresh(c)) {
+		on_names(c, &w); /* so that all nodes do it at the same place in the order */
+	} else if (!cn_control_names_want(c, &w)) {
+		cn_log(CN_LOG_MAIN, LOG_ERR, "The configuration stays as it is: %s.",
+			"too many reloads wait for the resolver");
+		cn_control_reload_failed(c);
+		fn(arg, id, -EAGAIN);
+	}
+}
+
+/* Keys that act at run time. */
+
+/** A value as text of the file. @return false: a file cannot have it */
+static bool text_of(const struct cn_map_value *v, char *ret, size_t cap)
+{
+	uint64_t u = 0;
+	int64_t i = 0;
+
+	switch (v->type) {
+	case CN_MAP_U8:
+	case CN_MAP_U16:
+	case CN_MAP_U32:
+	case CN_MAP_U64:
+		memcpy(&u, v->data, v->len); /* little endian */
+		(void)snprintf(ret, cap, "%llu", (unsigned long long)u);
+		return true;
+	case CN_MAP_I32:
+		memcpy(&i, v->data, v->len);
+		(void)snprintf(ret, cap, "%d", (int)(int32_t)i);
+		return true;
+	case CN_MAP_STR:
+		(void)snprintf(ret, cap, "%.*s", (int)v->len, (const char *)v->data);
+		return v->len <= cap;
+	case CN_MAP_NONE:
+	case CN_MAP_I8:
+	case CN_MAP_I16:
+	case CN_MAP_I64:
+	case CN_MAP_FLOAT:
+	case CN_MAP_DOUBLE:
+	case CN_MAP_BIN:
+	case CN_MAP_TYPE_N:
+	default:
+		return false;
+	}
+}
+
+/** @return whether a key that was set now is worth a line; else it is counted */
+static bool is_worth_a_line(struct cn_control *c)
+{
+	struct cn_control_reload *r = &c->reload;
+
+	if (r->n_told == 0) {
+		r->told_until = c->now + TOLD_INTERVAL;
+	}
+	r->n_told++;
+	return r->n_told <= TOLD_MAX;
+}
+
+void cn_control_reload_poll(struct cn_control *c)
+{
+	struct cn_control_reload *r = &c->reload;
+
+	if (r->n_told == 0 || c->now < r->told_until) {
+		return;
+	}
+	if (r->n_told > TOLD_MAX) {
+		cn_log(CN_LOG_MAIN, LOG_WARNING,
+			"Keys that act at run time were set %u more times in the last minute.",
+			r->n_told - TOLD_MAX);
+	}
+	r->n_told = 0;
+}
+
+/**
+ * Puts the current value of one key into effect.
+ *
+ * @param tell log its changes
+ * @return 0; -EINVAL: d says why not; another -errno
+ */
+static int use_key(struct cn_control *c, const char *name, bool tell, struct cn_conf_diags *d)
+{
+	struct cn_conf_reload r;
+	struct cn_map_value v;
+	char text[CN_CONF_LINE_MAX + 1];
+	const char *key[2] = {name, NULL};
+	bool log;
+	int rc;
+
+	if (keys_of(c)->ops->get(keys_of(c), name, &v) == 0) {
+		key[1] = text_of(&v, text, sizeof text) ? text : "";
+	}
+	rc = read_conf(c, cn_control_names_known(c), key, d, &r);
+	if (rc != 0) {
+		return rc;
+	}
+	for (size_t i = 0; tell && i < r.changes.n; i++) {
+		log_change(&r.changes.c[i]);
+	}
+	/* A log that hangs would be waited for, so other keys leave it to the next reload. */
+	log = concerns(&r.changes, "logging.");
+	take_over(c, &r, tell && concerns(&r.changes, "totem.window_size"));
+	if (log) {
+		renew_log(c);
+	}
+	cn_cmap_runtime_conf(keys_of(c), c->conf.conf);
+	cn_conf_reload_fini(&r);
+	return 0;
+}
+
+static void forget_refused(struct cn_control_reload *r, uint32_t i)
+{
+	r->n_refused--;
+	memmove(r->refused + i, r->refused + i + 1, (r->n_refused - i) * sizeof r->refused[0]);
+}
+
+/** Notes whether a key that was set is used. */
+static void note_refused(struct cn_control_reload *r, const char *name, bool refused)
+{
+	for (uint32_t i = 0; i < r->n_refused; i++) {
+		if (strcmp(r->refused[i], name) == 0) {
+			forget_refused(r, i);
+			break;
+		}
+	}
+	if (refused) {
+		if (r->n_refused == CN_CONTROL_REFUSED) {
+			forget_refused(r, 0);
+		}
+		(void)snprintf(r->refused[r->n_refused++], sizeof r->refused[0], "%s", name);
+	}
+}
+
+/**
+ * A key has been set: tries others again that were refused before. Nobody would set them again: for
+ * the map the same value is no change.
+ *
+ * @source Corosync 3.1.7 exec/totemconfig.c: each change reads all timers anew
+ */
+static void try_refused(struct cn_control *c, bool tell)
+{
+	struct cn_control_reload *r = &c->reload;
+	uint32_t i = 0;
+
+	while (i < r->n_refused) {
+		struct cn_conf_diags d = {0};
+		if (use_key(c, r->refused[i], tell, &d) == 0) {
+			forget_refused(r, i);
+			i = 0; /* this one may allow others */
+		} else {
+			i++;
+		}
+		cn_conf_diag_fini(&d);
+	}
+}
+
+static void on_key(void *arg, const struct cn_map_change *k)
+{
+	struct cn_control *c = arg;
+	const struct cn_schema_row *row = cn_schema_find(k->key);
+	struct cn_conf_diags d = {0};
+	bool tell;
+	int rc;
+
+	if (c->reload.busy || c->effects == NULL || row == NULL || row->when != CN_SCHEMA_RUNTIME) {
+		return;
+	}
+	tell = is_worth_a_line(c);
+	rc = use_key(c, k->key, tell, &d);
+	note_refused(&c->reload, k->key, rc != 0);
+	if (rc == 0) {
+		try_refused(c, tell);
+	} else if (tell) {
+		cn_log(CN_LOG_MAIN, LOG_ERR, "The value that %s was set to is not used: %s.",
+			k->key, reason(&d, rc));
+	}
+	cn_conf_diag_fini(&d);
+}
+
+int cn_control_reload_track(struct cn_control *c)
+{
+	static const char *const sections[] = {"totem.", "logging."};
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < CN_ARRAY_LEN(sections); i++) {
+		struct cn_map_track t = {.key = sections[i],
+			.mask = CN_MAP_ADD | CN_MAP_MODIFY | CN_MAP_DELETE | CN_MAP_PREFIX,
+			.fn = on_key,
+			.arg = c};
+		uint64_t id; /* until the end */
+		rc = keys_of(c)->ops->track(keys_of(c), &t, &id);
+	}
+	return rc;
+}
+
+void cn_control_reload_fini(struct cn_control *c)
+{
+	cn_conf_fini(&c->reload.conf);
+	cn_conf_tree_fini(&c->reload.tree);
+	cn_control_names_fini(c);
+}

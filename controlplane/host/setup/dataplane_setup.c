@@ -1,0 +1,763 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * From a configuration to a running data plane. The order matters: memory first, then the
+ * transport, whose limits decide what this node announces to others, then the layers above it.
+ *
+ * Frames: each of two windows (the ring's, and that of a ring being recovered) may hold
+ * window_frames; more are needed for a burst that is being received, and as a reserve for tokens
+ * and membership packets. The control plane's pool holds what it sends again in a recovery, and its
+ * own packets.
+ */
+#include "controlplane/host/setup/dataplane_setup.h"
+
+#include "controlplane/config/conf_timers.h"
+#include "controlplane/engine_runtime/engine_runtime.h"
+#include "controlplane/log/log.h"
+#include "controlplane/sync/sync.h"
+#include "dataplane/core/senders.h"
+#include "ipc-shm/proto/shared.h"
+#include "ipc-shm/server/desk_item.h"
+#include "rings/base/assert.h"
+#include "rings/ring/pool.h"
+#include "rings/wake/thread.h"
+
+#include <errno.h>
+#include <sched.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/** Frames received, queued or looped at any moment beyond the windows. */
+#define FRAMES_UNDER_WAY 2048u
+/** Frames that only tokens and membership packets may take. */
+#define FRAMES_RESERVE 256u
+/** Frames of the control plane beyond what it sends again. */
+#define FRAMES_CONTROL 512u
+/** Rotations after which the ring is given up for a frame that nobody has. */
+#define HOLE_ROTATIONS 50u
+/** Corosync's limits, used with nodes that announce nothing. */
+#define COROSYNC_WINDOW   50u
+#define COROSYNC_MESSAGES 17u
+/** Frames after the token that a switch can buffer if all arrive at one port. */
+#define ACCELERATED_MULTICAST 15u
+/** How long to wait for a busy ring's next frame without sleeping; see docs/tuning.md. */
+#define LINGER CN_US(100)
+/** Real-time priority of the poll thread; the control thread has one more. */
+#define POLL_PRIORITY 98
+
+enum {
+#define COUNT(...) +1 // NOLINT(bugprone-macro-parentheses): summed up
+	N_SYNC_STATS = 0 CN_SYNC_STATS(COUNT)
+#undef COUNT
+};
+_Static_assert(CN_CONF_WINDOW_MAX == CN_TOTEM_WINDOW_MAX, "what the file may ask for is used");
+_Static_assert(sizeof(struct cn_sync_stats) == N_SYNC_STATS * sizeof(uint64_t), "only counters");
+
+/* What the data plane's modules ask of each other. */
+
+static bool delivery_ready(void *env)
+{
+	struct cn_planes *p = env;
+
+	/* The loader first: it asks for the memory that an engine may be waiting for. */
+	return cn_loader_has_room(p->loader) && cn_relay_has_room(cn_office_relay(p->office)) &&
+	       cn_sync_ready(p->sync) && cn_desk_ready(p->desk);
+}
+
+static struct cn_senders *senders_of(const struct cn_planes *p)
+{
+	return &((struct cn_senders_page *)p->stats.map.base)->senders;
+}
+
+static void delivery_message(void *env, const struct cn_msg *m)
+{
+	struct cn_planes *p = env;
+
+	cn_senders_count(senders_of(p), m->node, m->len);
+	cn_sync_message(p->sync, m);
+}
+
+static void delivery_conf(void *env, const struct cn_conf_change *c)
+{
+	struct cn_planes *p = env;
+
+	if (c->kind == CN_CONF_REGULAR) {
+		cn_senders_members(senders_of(p), c->members, c->n_members);
+	}
+	cn_sync_conf_change(p->sync, c);
+}
+
+static const struct cn_out *delivery_sync_next(void *env)
+{
+	struct cn_planes *p = env;
+
+	return cn_sync_next(p->sync);
+}
+
+static void delivery_sync_sent(void *env)
+{
+	struct cn_planes *p = env;
+
+	cn_sync_sent(p->sync);
+}
+
+static uint32_t delivery_sync_backlog(void *env)
+{
+	struct cn_planes *p = env;
+
+	return cn_sync_backlog(p->sync);
+}
+
+static void delivery_publish(void *env)
+{
+	struct cn_planes *p = env;
+
+	cn_stats_page_set(p->stats.map.base, p->sync_stats_at,
+		(const uint64_t *)cn_sync_stats(p->sync), N_SYNC_STATS);
+	if (p->transport_ops->page_publish != NULL) {
+		p->transport_ops->page_publish(p->transport, p->stats.map.base);
+	}
+}
+
+/** Commands of the modules: the desk's, and memory for an engine. */
+static void delivery_command(void *env, const struct cn_channel_item *it)
+{
+	struct cn_planes *p = env;
+
+	if (it->kind >= CN_DESK_KIND_MIN && it->kind < CN_DESK_KIND_END) {
+		cn_desk_command(
+			p->desk, &(struct cn_desk_item){
+					 .kind = it->kind, .a = it->a, .p = it->p, .v = it->v});
+	} else if (it->kind == CN_PLANES_CMD_GROW) {
+		const struct cn_loader_engine *e = cn_loader_get(p->loader, it->a);
+		e->engine->ordered->grow(e->e, it->p, it->v);
+	} else if (it->kind == CN_PLANES_CMD_LIMITS) {
+		cn_sync_limits(p->sync,
+			&(struct cn_limits){.window_size = it->a, .max_messages = (uint32_t)it->v},
+			it->b);
+	}
+}
+
+static const struct cn_delivery_ops delivery_ops = {
+	.ready = delivery_ready,
+	.message = delivery_message,
+	.conf = delivery_conf,
+	.sync_next = delivery_sync_next,
+	.sync_sent = delivery_sync_sent,
+	.sync_backlog = delivery_sync_backlog,
+	.command = delivery_command,
+	.publish = delivery_publish,
+};
+
+static const struct cn_source_ops source_ops = {
+	.poll = cn_desk_poll,
+	.show = cn_desk_show,
+	.next = cn_desk_next,
+	.sent = cn_desk_sent,
+	.backlog = cn_desk_backlog,
+	.slow = cn_desk_slow,
+	.deadline = cn_desk_deadline,
+	.arm = cn_desk_arm,
+	.disarm = cn_desk_disarm,
+	.fd = cn_desk_fd,
+};
+
+static void sync_done(void *env, const struct cn_limits *limits)
+{
+	struct cn_planes *p = env;
+
+	cn_core_sync_done(p->core, limits);
+}
+
+static void sync_gate(void *env, bool closed)
+{
+	struct cn_planes *p = env;
+
+	cn_desk_gate(p->desk, closed ? CN_GATE_SYNC : CN_GATE_OPEN);
+}
+
+static void sync_forward(void *env, const struct cn_sync_event *ev)
+{
+	struct cn_planes *p = env;
+
+	cn_relay_put(cn_office_relay(p->office), ev);
+}
+
+static const struct cn_out *sync_state(void *env, uint16_t turn, bool *ret_done)
+{
+	struct cn_planes *p = env;
+
+	return cn_office_state(p->office, turn, ret_done);
+}
+
+static void sync_state_sent(void *env)
+{
+	struct cn_planes *p = env;
+
+	cn_office_state_sent(p->office);
+}
+
+static const struct cn_sync_ops sync_ops = {
+	.done = sync_done,
+	.gate = sync_gate,
+	.forward = sync_forward,
+	.state = sync_state,
+	.state_sent = sync_state_sent,
+};
+
+static bool desk_event(void *env, const struct cn_desk_item *it)
+{
+	struct cn_planes *p = env;
+	bool sent = cn_core_event(p->core,
+		&(struct cn_channel_item){.kind = it->kind, .a = it->a, .p = it->p, .v = it->v});
+
+	if (sent && it->kind == CN_DESK_EVT_CUT) {
+		cn_recorder_note(
+			p->recorder_data, cn_core_now(p->core), CN_REC_CUT_OFF, it->a, 0, it->v);
+	}
+	return sent;
+}
+
+/* Memory. */
+
+int cn_planes_page_open(const char *name, size_t size, struct cn_planes_page *ret)
+{
+	int rc = cn_shm_create(name, size, CN_HUGEPAGES_NO, &ret->shm);
+
+	if (rc == 0) {
+		rc = cn_shm_map(&ret->shm, true, &ret->map);
+	}
+	if (rc == 0) {
+		rc = cn_shm_seal(&ret->shm); /* from here on others can only read it */
+	}
+	if (rc != 0) {
+		cn_planes_page_close(ret);
+	}
+	return rc;
+}
+
+void cn_planes_page_close(struct cn_planes_page *p)
+{
+	if (p->map.base != NULL) {
+		cn_shm_unmap(&p->map);
+		cn_shm_close(&p->shm);
+	}
+}
+
+/** Counters of the synchronisation behind those of the core. @return place of the first */
+static uint32_t name_sync_stats(struct cn_stats_page *page)
+{
+	uint32_t at = page->n;
+
+#define NAME(name, help) (void)cn_stats_page_add(page, "sync.", #name); /* one behind the other */
+	CN_SYNC_STATS(NAME)
+#undef NAME
+	return at;
+}
+
+static uint32_t frame_size_of(const struct cn_conf *conf)
+{
+	uint32_t want = conf->totem.netmtu + 64;
+
+	return want <= CN_POOL_ELEM ? CN_POOL_ELEM : CN_ALIGN_UP(want, CN_CACHE_LINE);
+}
+
+static struct cn_recorder *take_recorder(struct cn_arena *arena)
+{
+	size_t size = cn_recorder_size(CN_PLANES_RECORDS);
+
+	return cn_recorder_init(cn_arena_carve(arena, size, CN_CACHE_LINE), CN_PLANES_RECORDS);
+}
+
+static int take_memory(struct cn_planes *p, bool exact_bind, char *errbuf, size_t errlen)
+{
+	struct cn_pool_conf data = {.n = 2 * p->conf->totem.window_frames + FRAMES_UNDER_WAY,
+		.n_reserve = FRAMES_RESERVE,
+		.elem_size = frame_size_of(p->conf),
+		.home = CN_PLANE_DATA};
+	struct cn_pool_conf control = {.n = p->conf->totem.window_frames + FRAMES_CONTROL,
+		.n_reserve = 1,
+		.home = CN_PLANE_CONTROL};
+	int rc = cn_uplink_prepare(&p->uplink, p->conf,
+		&(struct cn_uplink_want){
+			.exact_bind = exact_bind, .priority = p->realtime ? POLL_PRIORITY : 0},
+		&data, errbuf, errlen);
+	size_t size;
+
+	if (rc != 0) {
+		return rc;
+	}
+	control.elem_size = data.elem_size; /* the device may carry longer packets */
+	size = cn_pool_size(&data) + cn_pool_size(&control) + cn_sync_size() +
+	       2 * cn_recorder_size(CN_PLANES_RECORDS) + 16 * CN_CACHE_LINE;
+	rc = cn_arena_open(size, cn_planes_hugepages(p->conf), &p->arena);
+	if (rc != 0) {
+		(void)snprintf(errbuf, errlen, "memory for frames: %s",
+			rc == -ENOTSUP ? "ipc.hugepages is yes, and too few hugepages are free"
+				       : strerrordesc_np(-rc));
+		return rc;
+	}
+	p->n_frames_data = data.n;
+	p->n_frames_control = control.n;
+	p->frame_size = data.elem_size;
+	p->pool_data =
+		cn_pool_init(cn_arena_carve(p->arena, cn_pool_size(&data), CN_CACHE_LINE), &data);
+	p->pool_control = cn_pool_init(
+		cn_arena_carve(p->arena, cn_pool_size(&control), CN_CACHE_LINE), &control);
+	p->recorder_data = take_recorder(p->arena);
+	p->recorder_control = take_recorder(p->arena);
+	rc = cn_planes_page_open("coronet-stats", sizeof(struct cn_senders_page), &p->stats);
+	if (rc == 0) {
+		rc = cn_planes_page_open("coronet-ipc", CN_IPC_PAGE_SIZE, &p->ipc);
+	}
+	if (rc == 0) {
+		struct cn_ipc_page *ipc = p->ipc.map.base;
+		ipc->node = p->conf->nodes[p->conf->local].nodeid;
+		ipc->size = sizeof *ipc;
+		ipc->gate = CN_GATE_SYNC;
+		cn_stats_init(p->stats.map.base);
+		p->sync_stats_at = name_sync_stats(p->stats.map.base);
+	}
+	return rc;
+}
+
+/* Transport. */
+
+static int open_transport(struct cn_planes *p, char *errbuf, size_t errlen)
+{
+	int rc = cn_uplink_open(&p->uplink, p->pool_data, &p->transport, errbuf, errlen);
+
+	p->transport_ops = p->uplink.ops;
+	if (rc == 0) {
+		p->transport_ops->caps(p->transport, &p->caps);
+		if (p->transport_ops->page_names != NULL) {
+			p->transport_ops->page_names(p->transport, p->stats.map.base);
+		}
+	}
+	return rc;
+}
+
+/* Protocol. */
+
+/** The configured window or Corosync's; after a reload it may exceed what the transport takes. */
+static uint32_t window_of(const struct cn_planes *p)
+{
+	uint32_t window = p->conf->totem.window_size;
+
+	window = window != 0 ? window : COROSYNC_WINDOW;
+	return p->caps.window != 0 ? CN_MIN(window, p->caps.window) : window;
+}
+
+/**
+ * Frames that may follow the token. If each node gets its own copy, the senders spread their copies
+ * over the receivers, and no link is overloaded for long. With multicast the packets of several
+ * senders reach each receiver at once, and wait in the switch.
+ */
+static uint32_t accelerated_of(const struct cn_planes *p)
+{
+	if (p->conf->totem.accelerated_window >= 0) {
+		return (uint32_t)p->conf->totem.accelerated_window;
+	}
+	return p->caps.multicast ? ACCELERATED_MULTICAST : UINT32_MAX;
+}
+
+static void fill_totem(struct cn_planes *p)
+{
+	const struct cn_conf_totem *t = &p->conf->totem;
+
+	p->totem = (struct cn_totem_conf){.size = sizeof p->totem,
+		.me = p->conf->nodes[p->conf->local].nodeid,
+		.token_ns = CN_MS(t->silence_ms),
+		.warn_ns = t->token_warning_percent != 0
+				   ? CN_MS(t->token_ms) / 100 * t->token_warning_percent
+				   : CN_NEVER,
+		.retransmit_ns = CN_MS(t->token_retransmit_ms),
+		.hold_ns = CN_MS(t->hold_ms),
+		.merge_ns = CN_MS(t->merge_ms),
+		.merge_busy = !p->caps.multicast,
+		.window_size = window_of(p),
+		.max_messages = t->max_messages != 0 ? t->max_messages : COROSYNC_MESSAGES,
+		.accelerated_window = accelerated_of(p),
+		.miss_count = t->miss_count,
+		.seqno_unchanged = t->seqno_unchanged_rotations,
+		.fail_recv = t->fail_recv_rotations,
+		.hole_rotations = HOLE_ROTATIONS,
+		.mcast_max = CN_MIN(p->caps.mcast_max, p->frame_size - 64)};
+}
+
+/** Which limits the configuration file sets. @return CN_SYNC_FIXED_* */
+static uint32_t limits_fixed(const struct cn_conf_totem *t)
+{
+	return (t->window_size != 0 ? CN_SYNC_FIXED_WINDOW : 0) |
+	       (t->max_messages != 0 ? CN_SYNC_FIXED_MESSAGES : 0);
+}
+
+static int open_sync(struct cn_planes *p)
+{
+	struct cn_sync_service services[CN_SERVICES_MAX];
+	uint32_t n = cn_loader_count(p->loader);
+	struct cn_sync_conf sc = {.size = sizeof sc,
+		.me = p->totem.me,
+		.corosync = {.window_size = p->totem.window_size,
+			.max_messages = p->totem.max_messages},
+		.fixed = limits_fixed(&p->conf->totem),
+		.features = CN_FEATURE_SAFE | CN_FEATURE_RESTART | CN_FEATURE_AGREE |
+			    CN_FEATURE_ACCELERATED | CN_FEATURE_OWED |
+			    (p->caps.links > 1 ? CN_FEATURE_LINKS : 0),
+		.window = CN_PLANES_WINDOW_OFFER,
+		.rx_capacity = p->caps.rx_capacity};
+	void *mem = cn_arena_carve(p->arena, cn_sync_size(), CN_CACHE_LINE);
+
+	if (mem == NULL) {
+		return -ENOMEM;
+	}
+	if (cn_loader_find(p->loader, CN_SERVICE_CORONET) != UINT32_MAX) {
+		sc.features |= CN_FEATURE_KEYS;
+	}
+	for (uint32_t i = 0; i < n; i++) {
+		const struct cn_loader_engine *e = cn_loader_get(p->loader, i);
+		services[i] = (struct cn_sync_service){.engine = e->engine, .e = e->e};
+	}
+	p->sync = cn_sync_init(mem, &sc, services, n, &sync_ops, p);
+	return 0;
+}
+
+static int open_desk(struct cn_planes *p, uint32_t n_clients)
+{
+	struct cn_desk_conf dc = {.size = sizeof dc,
+		.n_clients = n_clients,
+		.backlog = (uint64_t)p->conf->ipc.client_backlog_mib << 20,
+		.patience = CN_MS(p->conf->ipc.client_patience_ms),
+		.page = p->ipc.map.base,
+		.port = cn_office_port(p->office),
+		.event = desk_event,
+		.env = p};
+
+	return cn_desk_open(&dc, &p->desk);
+}
+
+/** Every data-plane engine with clients becomes a service of the desk. */
+static int add_services(struct cn_planes *p)
+{
+	for (uint32_t i = 0; i < cn_loader_count(p->loader); i++) {
+		const struct cn_loader_engine *e = cn_loader_get(p->loader, i);
+		int rc = 0;
+		if (e->engine->plane == CN_PLANE_DATA && e->engine->clients != NULL) {
+			rc = cn_desk_service(p->desk, e->engine->service, e->engine->clients, e->e);
+		}
+		if (rc != 0) {
+			return rc;
+		}
+	}
+	return 0;
+}
+
+static enum cn_idle idle_of(const struct cn_conf *conf)
+{
+	bool dpdk = conf->totem.transport == CN_CONF_DPDK;
+
+	switch (dpdk ? conf->dpdk.port[0].idle : conf->totem.idle) {
+	case CN_CONF_SPIN:
+		return CN_IDLE_SPIN;
+	case CN_CONF_YIELD:
+		return CN_IDLE_YIELD;
+	case CN_CONF_BLOCK:
+	default:
+		return CN_IDLE_BLOCK;
+	}
+}
+
+static int open_core(struct cn_planes *p)
+{
+	struct cn_core_conf cc = {.size = sizeof cc,
+		.totem = p->totem,
+		.transport_ops = p->transport_ops,
+		.transport = p->transport,
+		.pool = p->pool_data,
+		.channel = p->channel,
+		.delivery = &delivery_ops,
+		.delivery_env = p,
+		.source = &source_ops,
+		.source_env = p->desk,
+		.recorder = p->recorder_data,
+		.page = p->stats.map.base,
+		.idle = idle_of(p->conf),
+		/* A real-time thread that yields would leave ordinary ones nothing. */
+		.linger_ns = p->realtime ? 0 : LINGER,
+		/* The kernel takes as long to send a token as to wake all clients. */
+		.show_first = p->realtime && strcmp(p->transport_ops->name, "udp") == 0,
+		.check_ns = CN_MS(p->conf->totem.downcheck_ms)};
+
+	return cn_core_open(&cc, &p->core);
+}
+
+static int open_channel(struct cn_planes *p, uint32_t n_clients)
+{
+	struct cn_channel_conf lc = {.size = sizeof lc,
+		.n_frames = p->n_frames_data + p->n_frames_control,
+		.n_other = 4 * n_clients,
+		.wakeups = true};
+
+	return cn_channel_open(&lc, &p->channel);
+}
+
+/* Open, start, stop, close. */
+
+static enum cn_exit_status open_engines(
+	struct cn_planes *p, const struct cn_planes_conf *conf, char *errbuf, size_t errlen)
+{
+	struct cn_loader_conf lc = {.size = sizeof lc,
+		.dir = conf->engine_dir,
+		.node = p->totem.me,
+		.clients = &cn_desk_api,
+		.keys = conf->keys,
+		.stats = conf->stats,
+		.manage = conf->manage,
+		.state_dir = conf->conf->state_dir};
+
+	if (cn_loader_open(&lc, conf->loader_ops, conf->loader_env, &p->loader, errbuf, errlen) !=
+		0) {
+		return CN_EXIT_SERVICE;
+	}
+	return CN_EXIT_OK;
+}
+
+enum cn_exit_status cn_planes_open(
+	const struct cn_planes_conf *conf, struct cn_planes *ret, char *errbuf, size_t errlen)
+{
+	struct cn_planes *p = ret;
+	enum cn_exit_status status;
+	int rc;
+
+	p->conf = conf->conf;
+	p->office = conf->office;
+	p->realtime = conf->realtime;
+	rc = take_memory(p, conf->exact_bind, errbuf, errlen);
+	if (rc != 0) {
+		return CN_EXIT_TRANSPORT;
+	}
+	rc = open_channel(p, conf->n_clients);
+	if (rc == 0) {
+		rc = open_transport(p, errbuf, errlen);
+	}
+	if (rc != 0) {
+		return CN_EXIT_TRANSPORT;
+	}
+	fill_totem(p);
+	status = open_engines(p, conf, errbuf, errlen);
+	if (status != CN_EXIT_OK) {
+		return status;
+	}
+	rc = open_sync(p);
+	if (rc == 0) {
+		rc = open_desk(p, conf->n_clients);
+	}
+	if (rc == 0) {
+		rc = add_services(p);
+	}
+	if (rc == 0) {
+		rc = cn_office_engines(p->office, p->loader);
+	}
+	if (rc == 0) {
+		rc = open_core(p);
+	}
+	if (rc != 0) {
+		(void)snprintf(errbuf, errlen, "data plane: %s", strerrordesc_np(-rc));
+		return CN_EXIT_SERVICE;
+	}
+	return CN_EXIT_OK;
+}
+
+/* Another configuration. */
+
+/** Settings on their way to the data plane: both commands are answered, the list last. */
+struct cn_planes_change {
+	struct cn_totem_conf totem;
+	struct cn_peer_list list; /**< its peers follow */
+	struct cn_peer peers[];
+};
+
+static void send_change(struct cn_planes *p, struct cn_planes_change *ch)
+{
+	const struct cn_channel_item items[] = {
+		{.kind = CN_PLANES_CMD_LIMITS,
+			.a = p->totem.window_size,
+			.v = p->totem.max_messages,
+			.b = (uint16_t)limits_fixed(&p->conf->totem)},
+		{.kind = CN_CMD_RECONF, .p = &ch->totem, .v = CN_MS(p->conf->totem.downcheck_ms)},
+		{.kind = CN_CMD_PEERS, .p = &ch->list}};
+
+	p->change = ch;
+	/* Only the first may find no room; then everything is sent again later. */
+	p->change_again = !cn_channel_command(p->channel, &items[0]);
+	for (uint32_t i = 1; i < CN_ARRAY_LEN(items); i++) {
+		bool sent = cn_channel_command(p->channel, &items[i]);
+		cn_assert(sent);
+	}
+}
+
+int cn_planes_reconf(struct cn_planes *p, const struct cn_conf *conf)
+{
+	size_t n = conf->n_nodes;
+	struct cn_planes_change *ch = malloc(sizeof *ch + n * sizeof ch->peers[0]);
+
+	if (ch == NULL) {
+		return -ENOMEM;
+	}
+	p->conf = conf;
+	fill_totem(p);
+	if (p->change != NULL) {
+		free(ch);
+		p->change_again = true;
+		return 0;
+	}
+	ch->totem = p->totem;
+	ch->list = (struct cn_peer_list){.peers = ch->peers};
+	ch->list.n = cn_uplink_peers(conf, ch->peers, &ch->list.only_listed);
+	send_change(p, ch);
+	return 0;
+}
+
+int cn_planes_changed(struct cn_planes *p, const struct cn_channel_item *it)
+{
+	int rc = -(int)it->a;
+
+	cn_assert(p->change != NULL && it->p == &p->change->list);
+	free(p->change);
+	p->change = NULL;
+	if (p->change_again) {
+		int again = cn_planes_reconf(p, p->conf);
+		rc = rc != 0 ? rc : again;
+	}
+	return rc;
+}
+
+/** The poll thread. @role data */
+static void *data_main(void *arg)
+{
+	struct cn_planes *p = arg;
+
+	(void)pthread_setname_np(pthread_self(), "coronet-poll");
+	cn_core_run(p->core);
+	return NULL;
+}
+
+/** Pins the thread if configured. Lack of permission is no error; the caller tried real-time. */
+static void place_thread(struct cn_planes *p)
+{
+	int core = p->conf->totem.transport == CN_CONF_DPDK ? p->conf->dpdk.port[0].poll_core
+							    : p->conf->totem.poll_core;
+	int rc;
+
+	if (core >= 0) {
+		cpu_set_t set;
+		CPU_ZERO(&set);
+		CPU_SET((unsigned)core, &set);
+		rc = pthread_setaffinity_np(p->thread, sizeof set, &set);
+		if (rc != 0) {
+			cn_log(CN_LOG_MAIN, LOG_WARNING,
+				"The poll thread cannot be pinned to processor %d (%s).", core,
+				strerrordesc_np(rc));
+		}
+	}
+	if (p->realtime) {
+		struct sched_param sp = {.sched_priority = POLL_PRIORITY};
+		(void)pthread_setschedparam(p->thread, SCHED_RR, &sp); /* tried before */
+	}
+}
+
+int cn_planes_start(struct cn_planes *p)
+{
+	int rc = cn_thread_start(&p->thread, NULL, data_main, p);
+
+	if (rc == 0) {
+		p->running = true;
+		place_thread(p);
+	}
+	return rc;
+}
+
+void cn_planes_stop(struct cn_planes *p)
+{
+	bool sent;
+
+	if (!p->running) {
+		return;
+	}
+	sent = cn_channel_command(p->channel, &(struct cn_channel_item){.kind = CN_CMD_QUIT});
+	cn_assert(sent);
+	(void)pthread_join(p->thread, NULL);
+	p->running = false;
+}
+
+void cn_planes_close_desk(struct cn_planes *p)
+{
+	cn_assert(!p->running);
+	cn_core_close(p->core);
+	cn_desk_close(p->desk);
+	p->core = NULL;
+	p->desk = NULL;
+}
+
+void cn_planes_close(struct cn_planes *p)
+{
+	free(p->change);
+	p->change = NULL;
+	cn_planes_close_desk(p);
+	cn_loader_close(p->loader);
+	if (p->transport != NULL) {
+		p->transport_ops->close(p->transport);
+	}
+	cn_uplink_fini(&p->uplink);
+	cn_channel_close(p->channel);
+	/* Frames that were under way between the planes die with their pools. */
+	if (p->pool_data != NULL) {
+		(void)cn_pool_fini(p->pool_data);
+	}
+	if (p->pool_control != NULL) {
+		(void)cn_pool_fini(p->pool_control);
+	}
+	cn_planes_page_close(&p->stats);
+	cn_planes_page_close(&p->ipc);
+	cn_arena_close(p->arena);
+	memset(p, 0, sizeof *p);
+}
+
+void cn_planes_describe(const struct cn_planes *p, char *buf, size_t cap)
+{
+	bool elsewhere = p->uplink.memory[0] != '\0'; /* the data plane's frames */
+	uint32_t n = p->n_frames_control + (elsewhere ? 0 : p->n_frames_data);
+	char count[96];
+
+	if (elsewhere) {
+		(void)snprintf(count, sizeof count, "%u of the control plane", n);
+	} else {
+		(void)snprintf(count, sizeof count,
+			"(2 x %u of a window + %u under way + %u of the control plane)",
+			p->conf->totem.window_frames, FRAMES_UNDER_WAY, p->n_frames_control);
+	}
+	(void)snprintf(buf, cap,
+		"frames: %s x %u bytes = %zu KiB; with other buffers %zu KiB of %s%s%s", count,
+		p->frame_size, (size_t)n * p->frame_size / 1024, cn_arena_size(p->arena) / 1024,
+		cn_hugepages_name(cn_arena_kind(p->arena)), elsewhere ? "; " : "",
+		p->uplink.memory);
+}
+
+enum cn_hugepages_want cn_planes_hugepages(const struct cn_conf *conf)
+{
+	switch (conf->ipc.hugepages) {
+	case CN_CONF_HUGEPAGES_YES:
+		return CN_HUGEPAGES_YES;
+	case CN_CONF_HUGEPAGES_NO:
+		return CN_HUGEPAGES_NO;
+	case CN_CONF_HUGEPAGES_AUTO:
+	default:
+		return CN_HUGEPAGES_AUTO;
+	}
+}
+
+bool cn_planes_lacks_hugepages(const struct cn_planes *p)
+{
+	return p->conf->ipc.hugepages != CN_CONF_HUGEPAGES_NO &&
+	       cn_arena_kind(p->arena) == CN_HUGEPAGES_PLAIN;
+}

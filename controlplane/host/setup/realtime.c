@@ -1,0 +1,223 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Locked memory and real-time scheduling. Pages are locked when they are first touched
+ * (MCL_ONFAULT): most of what the daemon maps, rings and buffers, is never used.
+ */
+#include "controlplane/host/setup/realtime.h"
+
+#include "controlplane/config/conf.h"
+#include "controlplane/log/log.h"
+#include "rings/base/bits.h"
+#include "rings/base/time.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sched.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/resource.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#ifndef MADV_DONTNEED_LOCKED
+#define MADV_DONTNEED_LOCKED 24 /* Linux 5.18; not in every libc's header yet */
+#endif
+
+/** Real-time priority of the control thread; the poll thread has one less. */
+#define CONTROL_PRIORITY 99
+/** The nice values that "max" and "min" mean: the best one is the lowest. */
+#define NICE_MAX (-20)
+#define NICE_MIN 19
+/** The shortest time slice that the kernel grants; whoever runs in short ones is let run soon. */
+#define SLICE CN_US(100)
+
+/** The kernel's struct sched_attr, first version; its header has a struct sched_param that libc's
+ * has, too. */
+struct sched_attr_v0 {
+	uint32_t size;
+	uint32_t policy;
+	uint64_t flags;
+	int32_t nice;
+	uint32_t priority;
+	uint64_t runtime; /**< the slice of an ordinary thread [ns]; before Linux 6.12 ignored */
+	uint64_t deadline;
+	uint64_t period;
+};
+
+void cn_realtime_lock_memory(void)
+{
+	const struct rlimit unlimited = {.rlim_cur = RLIM_INFINITY, .rlim_max = RLIM_INFINITY};
+	struct rlimit now = {0};
+
+	/*
+	 * Under a limit, locking what is to come would have later mappings refused as soon as their
+	 * address space exceeds it: the daemon would fail in the middle of its work.
+	 */
+	if (setrlimit(RLIMIT_MEMLOCK, &unlimited) != 0 &&
+		(getrlimit(RLIMIT_MEMLOCK, &now) != 0 || now.rlim_cur != RLIM_INFINITY)) {
+		cn_log(CN_LOG_MAIN, LOG_WARNING,
+			"Memory is not locked (at most %llu KiB may be): paging may delay the "
+			"ring.",
+			(unsigned long long)(now.rlim_cur / 1024));
+		return;
+	}
+	if (mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT) != 0) {
+		cn_log(CN_LOG_MAIN, LOG_WARNING,
+			"Memory cannot be locked (%s): paging may delay the ring.",
+			strerrordesc_np(errno));
+	}
+}
+
+void cn_realtime_drop_memory(void *mem, size_t len)
+{
+	uintptr_t page = (uintptr_t)sysconf(_SC_PAGESIZE);
+	uintptr_t begin = CN_ALIGN_UP((uintptr_t)mem, page);
+	uintptr_t end = ((uintptr_t)mem + len) & ~(page - 1);
+
+	if (begin >= end) {
+		return;
+	}
+	/* A kernel that cannot do it with locked pages (before 5.18) keeps them: no harm but their
+	 * memory. */
+	if (madvise((void *)begin, end - begin, MADV_DONTNEED_LOCKED) != 0) {
+		(void)madvise((void *)begin, end - begin, MADV_DONTNEED);
+	}
+}
+
+/** The nice value that system.priority means; it was checked when the file was read. */
+static int nice_of(const char *priority)
+{
+	if (strcmp(priority, "max") == 0) {
+		return NICE_MAX;
+	}
+	return strcmp(priority, "min") == 0 ? NICE_MIN : (int)strtol(priority, NULL, 10);
+}
+
+static void set_nice(const char *priority)
+{
+	int nice = nice_of(priority);
+
+	if (setpriority(PRIO_PROCESS, 0, nice) != 0) {
+		cn_log(CN_LOG_MAIN, LOG_WARNING, "The nice value %d cannot be set (%s).", nice,
+			strerrordesc_np(errno));
+	}
+}
+
+/**
+ * Moves this thread, and so those that it makes, to the root of the control groups: in one without
+ * a real-time budget of its own real-time scheduling is refused.
+ */
+static bool leave_cgroup(void)
+{
+	static const char *const files[] = {
+		"/sys/fs/cgroup/cpu/tasks", "/sys/fs/cgroup/cgroup.procs"};
+	bool done = false;
+
+	for (size_t i = 0; i < CN_ARRAY_LEN(files) && !done; i++) {
+		int fd = open(files[i], O_WRONLY | O_CLOEXEC);
+		if (fd >= 0) {
+			done = write(fd, "0\n", 2) == 2; /* 0: whoever writes it */
+			(void)close(fd);                 /* nothing to be flushed */
+		}
+	}
+	return done;
+}
+
+/** @return 0; -errno */
+static int try_real_time(enum cn_conf_cgroup leave)
+{
+	const struct sched_param sp = {.sched_priority = CONTROL_PRIORITY};
+	int rc;
+
+	if (leave == CN_CONF_CGROUP_YES && !leave_cgroup()) {
+		cn_log(CN_LOG_MAIN, LOG_WARNING, "The control group cannot be left.");
+	}
+	if (sched_setscheduler(0, SCHED_RR, &sp) == 0) {
+		return 0;
+	}
+	rc = -errno;
+	if (leave == CN_CONF_CGROUP_AUTO && leave_cgroup() &&
+		sched_setscheduler(0, SCHED_RR, &sp) == 0) {
+		cn_log(CN_LOG_MAIN, LOG_NOTICE,
+			"The control group was left for the sake of real-time scheduling.");
+		return 0;
+	}
+	return rc;
+}
+
+/** A thread that computes for microseconds and then waits has no use for a slice of milliseconds:
+ * what it gets for a short one is to run sooner when it is woken beside threads that compute. */
+static void ask_short_slice(void)
+{
+	const struct sched_attr_v0 attr = {.size = sizeof attr,
+		.policy = SCHED_OTHER,
+		.nice = getpriority(PRIO_PROCESS, 0),
+		.runtime = SLICE};
+
+	if (sched_getscheduler(0) == SCHED_OTHER) {            /* else somebody else has decided */
+		(void)syscall(SYS_sched_setattr, 0, &attr, 0); /* refused: as it was */
+	}
+}
+
+/** A thread that never sleeps may be real-time only where nothing else wants to run. */
+static bool is_alone(const struct cn_conf *conf, enum cn_conf_idle idle, int32_t core)
+{
+	return idle == CN_CONF_BLOCK || (core >= 0 && conf->totem.poll_core_exclusive);
+}
+
+/** With DPDK each port has a poll thread, with settings of its own. */
+static bool are_alone(const struct cn_conf *conf)
+{
+	const struct cn_conf_port *p = conf->dpdk.port;
+
+	if (conf->totem.transport != CN_CONF_DPDK) {
+		return is_alone(conf, conf->totem.idle, conf->totem.poll_core);
+	}
+	for (uint32_t i = 0; i < CN_CONF_PORTS && p[i].configured; i++) {
+		if (!is_alone(conf, p[i].idle, p[i].poll_core)) {
+			return false;
+		}
+	}
+	return true;
+}
+
+/** @return true: the calling thread is real-time now */
+static bool enter(const struct cn_conf *conf)
+{
+	int rc;
+
+	if (!conf->system.sched_rr) {
+		if (conf->system.priority != NULL) {
+			set_nice(conf->system.priority);
+		}
+		return false;
+	}
+	if (!are_alone(conf)) {
+		cn_log(CN_LOG_MAIN, LOG_NOTICE,
+			"A poll thread does not sleep when idle and has no processor that is "
+			"declared exclusive: running with ordinary scheduling, so that other "
+			"programs get their share.");
+		return false;
+	}
+	rc = try_real_time(conf->system.move_to_root_cgroup);
+	if (rc != 0) {
+		cn_log(CN_LOG_MAIN, LOG_WARNING,
+			"Real-time scheduling is not allowed (%s): a loaded host may delay the "
+			"ring.",
+			strerrordesc_np(-rc));
+		(void)setpriority(PRIO_PROCESS, 0, NICE_MAX); /* better than nothing */
+		return false;
+	}
+	return true;
+}
+
+bool cn_realtime_enter(const struct cn_conf *conf)
+{
+	if (enter(conf)) {
+		return true;
+	}
+	ask_short_slice();
+	return false;
+}

@@ -1,0 +1,234 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * From a configuration to an open transport; see transport_setup.h.
+ */
+#include "controlplane/host/setup/transport_setup.h"
+
+#include "controlplane/host/setup/dataplane_setup.h"
+#include "controlplane/log/log.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <syslog.h>
+
+static struct cn_addr addr_of(const union cn_conf_sockaddr *sa)
+{
+	struct cn_addr a = {0};
+
+	if (sa->sa.sa_family == AF_INET) {
+		a.family = CN_FAMILY_IPV4;
+		a.port = ntohs(sa->in.sin_port);
+		memcpy(a.bytes, &sa->in.sin_addr, 4);
+	} else if (sa->sa.sa_family == AF_INET6) {
+		a.family = CN_FAMILY_IPV6;
+		a.port = ntohs(sa->in6.sin6_port);
+		a.scope = sa->in6.sin6_scope_id;
+		memcpy(a.bytes, &sa->in6.sin6_addr, 16);
+	}
+	return a;
+}
+
+static bool is_multicast(const struct cn_conf *conf)
+{
+	return conf->totem.transport == CN_CONF_UDP ||
+	       (conf->totem.transport == CN_CONF_DPDK && conf->dpdk.form == CN_CONF_FORM_UDP);
+}
+
+static void fill_dpdk(struct cn_uplink *u, int priority)
+{
+	static const enum cn_dpdk_idle idles[] = {
+		[CN_CONF_BLOCK] = CN_DPDK_IDLE_BLOCK,
+		[CN_CONF_YIELD] = CN_DPDK_IDLE_YIELD,
+		[CN_CONF_SPIN] = CN_DPDK_IDLE_SPIN,
+	};
+	static const enum cn_dpdk_hugepages pages[] = {
+		[CN_CONF_HUGEPAGES_AUTO] = CN_DPDK_HUGEPAGES_AUTO,
+		[CN_CONF_HUGEPAGES_YES] = CN_DPDK_HUGEPAGES_YES,
+		[CN_CONF_HUGEPAGES_NO] = CN_DPDK_HUGEPAGES_NO,
+	};
+	const struct cn_conf_dpdk *c = &u->conf->dpdk;
+
+	u->dpdk = (struct cn_dpdk_conf){.memory_mib = c->memory_mib,
+		.hugepages = pages[c->hugepages],
+		.file = u->conf->file,
+		.hugepages_line = c->hugepages_line,
+		.telemetry = c->telemetry,
+		.active = u->conf->totem.link_mode == CN_CONF_ACTIVE,
+		.switch_ns = CN_MS(c->link_switch_ms),
+		.priority = priority};
+	_Static_assert(CN_CONF_PORTS == CN_DPDK_PORTS, "ports of the file and of the transport");
+	for (uint32_t i = 0; i < CN_CONF_PORTS && c->port[i].configured; i++) {
+		const struct cn_conf_port *p = &c->port[i];
+		u->dpdk.port[u->dpdk.n_ports++] = (struct cn_dpdk_port_conf){.device = p->device,
+			.line = p->device_line,
+			.local = addr_of(&p->addr),
+			.prefix_len = p->prefix_len,
+			.gateway = addr_of(&p->gw),
+			.vlan = p->vlan,
+			.mtu = p->mtu,
+			.queues = p->queues,
+			.group = addr_of(&u->conf->link[i].mcast),
+			.idle = idles[p->idle],
+			.poll_core = p->poll_core};
+	}
+	u->tc.dpdk = &u->dpdk;
+}
+
+uint32_t cn_uplink_peers(const struct cn_conf *conf, struct cn_peer *ret, bool *ret_only_listed)
+{
+	uint32_t n = 0;
+
+	for (size_t i = 0; i < conf->n_nodes; i++) {
+		const struct cn_conf_node *node = &conf->nodes[i];
+
+		if (node->ring[0].sa.sa.sa_family != AF_UNSPEC) {
+			ret[n++] = (struct cn_peer){.node = node->nodeid,
+				.addr = addr_of(&node->ring[0].sa),
+				.second = addr_of(&node->ring[1].sa)};
+		}
+	}
+	/* A group is heard by nodes that nobody has in the list. None can pass them a token, so
+	 * that a ring with them would never form. */
+	*ret_only_listed = is_multicast(conf) || conf->totem.block_unlisted_ips;
+	return n;
+}
+
+static void fill_rdma(struct cn_uplink *u)
+{
+	static const enum cn_rdma_data data[] = {
+		[CN_CONF_DATA_AUTO] = CN_RDMA_DATA_AUTO,
+		[CN_CONF_DATA_MULTICAST] = CN_RDMA_DATA_MULTICAST,
+		[CN_CONF_DATA_RC] = CN_RDMA_DATA_RC,
+	};
+	const struct cn_conf_rdma *c = &u->conf->rdma;
+	uint32_t window = u->conf->totem.window_size;
+
+	u->rdma = (struct cn_rdma_conf){.device = c->device,
+		.port = c->port,
+		.data = data[c->data],
+		.gid_index = c->gid_index,
+		.pkey = c->pkey,
+		.service_level = c->service_level,
+		.traffic_class = c->traffic_class,
+		.ack_timeout = c->ack_timeout,
+		.retry_count = c->retry_count,
+		.block = u->conf->totem.idle == CN_CONF_BLOCK,
+		.hugepages = cn_planes_hugepages(u->conf),
+		.window = CN_MAX(window, CN_PLANES_WINDOW_OFFER)};
+	u->tc.rdma = &u->rdma;
+}
+
+static int fill(struct cn_uplink *u, const struct cn_uplink_want *want)
+{
+	const struct cn_conf *conf = u->conf;
+	bool multicast = is_multicast(conf);
+	bool only_listed;
+	uint32_t n_peers;
+
+	u->peers = calloc(conf->n_nodes, sizeof *u->peers);
+	if (u->peers == NULL) {
+		return -ENOMEM;
+	}
+	n_peers = cn_uplink_peers(conf, u->peers, &only_listed);
+	u->tc = (struct cn_transport_conf){.size = sizeof u->tc,
+		.me = conf->nodes[conf->local].nodeid,
+		.form = multicast ? CN_FORM_MULTICAST : CN_FORM_UNICAST,
+		.local = addr_of(&conf->link[0].bind),
+		.group = addr_of(&conf->link[0].mcast),
+		.broadcast = conf->link[0].broadcast,
+		.ttl = conf->link[0].ttl,
+		.only_listed = only_listed,
+		.exact_bind = want->exact_bind,
+		.offload = conf->totem.udp_offload,
+		.netmtu = conf->totem.netmtu,
+		.peers = u->peers,
+		.n_peers = n_peers};
+	if (conf->totem.transport == CN_CONF_DPDK) {
+		fill_dpdk(u, want->priority);
+	} else if (conf->totem.transport == CN_CONF_RDMA) {
+		fill_rdma(u);
+	}
+	return 0;
+}
+
+static const char *name_of(const struct cn_conf *conf)
+{
+	switch (conf->totem.transport) {
+	case CN_CONF_DPDK:
+		return "dpdk";
+	case CN_CONF_RDMA:
+		return "rdma";
+	case CN_CONF_UDP:
+		return "udp";
+	case CN_CONF_UDPU:
+	case CN_CONF_KNET: /* refused before, while it is not built in */
+	case CN_CONF_TRANSPORT_N:
+	default:
+		return "udpu";
+	}
+}
+
+/** @return true: from here on the kernel's UDP serves */
+static bool fall_back(struct cn_uplink *u, const char *why)
+{
+	if (u->conf->totem.transport != CN_CONF_DPDK ||
+		u->conf->dpdk.fallback != CN_CONF_FALLBACK_UDP || u->fell_back) {
+		return false;
+	}
+	cn_log(CN_LOG_MAIN, LOG_WARNING,
+		"DPDK cannot be had (%s): the kernel's UDP is used instead, as dpdk.fallback says.",
+		why);
+	u->fell_back = true;
+	u->tc.dpdk = NULL;
+	u->ops = cn_registry_find(is_multicast(u->conf) ? "udp" : "udpu");
+	return true;
+}
+
+int cn_uplink_prepare(struct cn_uplink *u, const struct cn_conf *conf,
+	const struct cn_uplink_want *want, struct cn_pool_conf *pool, char *errbuf, size_t errlen)
+{
+	int rc;
+
+	u->conf = conf;
+	rc = fill(u, want);
+	if (rc != 0) {
+		(void)snprintf(errbuf, errlen, "out of memory");
+		return rc;
+	}
+	u->ops = cn_registry_find(name_of(conf));
+	if (u->ops->memory != NULL) {
+		errbuf[0] = '\0';
+		rc = u->ops->memory(&u->tc, pool, errbuf, (uint32_t)errlen);
+	}
+	if (u->ops->memory != NULL && rc == 0) {
+		(void)snprintf(u->memory, sizeof u->memory, "%s", errbuf);
+	}
+	return rc != 0 && fall_back(u, errbuf) ? 0 : rc;
+}
+
+int cn_uplink_open(struct cn_uplink *u, struct cn_pool *pool, struct cn_transport **ret,
+	char *errbuf, size_t errlen)
+{
+	int rc;
+
+	u->tc.pool = pool;
+	errbuf[0] = '\0';
+	rc = u->ops->open(&u->tc, ret, errbuf, (uint32_t)errlen);
+	if (rc != 0 && fall_back(u, errbuf)) {
+		errbuf[0] = '\0';
+		rc = u->ops->open(&u->tc, ret, errbuf, (uint32_t)errlen);
+	}
+	if (rc == 0 && errbuf[0] != '\0') {
+		cn_log(CN_LOG_MAIN, LOG_WARNING, "The transport: %s.", errbuf);
+		errbuf[0] = '\0'; /* no reason for whatever ends the daemon later */
+	}
+	return rc;
+}
+
+void cn_uplink_fini(struct cn_uplink *u)
+{
+	free(u->peers);
+	u->peers = NULL;
+}

@@ -1,0 +1,315 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Writing a file in libqb's format. Its form is a ring of 32-bit words: a header for the reader's
+ * version, one for the ring, then chunks. Ours never wraps: it is as long as what is in it, in
+ * whole pages.
+ *
+ * A chunk: length, mark; then line, tags, priority, length of a function's name and the name, time,
+ * length of the text and the text. The recorder's number stands for the line, its name for the
+ * function.
+ */
+#include "controlplane/log/blackbox.h"
+
+#include "controlplane/membership/membership.h"
+#include "rings/base/assert.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <syslog.h>
+#include <time.h>
+#include <unistd.h>
+
+#define FILE_VERSION 2u
+#define RING_VERSION 1u
+#define CHUNK_MARK   0xA1A1A1A1u
+/** The reader maps the ring, so that it must be whole pages [bytes]. */
+#define RING_UNIT 65536u
+/** Longest text of a record, and longest chunk [bytes]. */
+#define TEXT_MAX  160u
+#define CHUNK_MAX 256u
+
+struct source {
+	struct cn_blackbox_source pub;
+	struct cn_record *records; /**< [pub.cap] copied for one file */
+	uint32_t n;
+};
+
+struct cn_blackbox {
+	char path[PATH_MAX];
+	char link[PATH_MAX]; /**< where Corosync's corosync-blackbox looks */
+	char next[PATH_MAX]; /**< the link on its way */
+	uint32_t n;
+	struct source source[CN_BLACKBOX_SOURCES];
+};
+
+/** Signals that end a process that has gone wrong, and what was done at them before. */
+static const int crash_signals[] = {SIGABRT, SIGSEGV, SIGBUS, SIGFPE, SIGILL};
+static struct sigaction before[CN_ARRAY_LEN(crash_signals)];
+/** The blackbox that a crash writes: signals are the process's, so there is one. */
+static struct cn_blackbox *at_crash;
+
+/* One record. */
+
+static uint32_t put(uint8_t *to, uint32_t at, const void *from, size_t n)
+{
+	memcpy(to + at, from, n);
+	return at + (uint32_t)n;
+}
+
+static uint32_t put_u32(uint8_t *to, uint32_t at, uint32_t v)
+{
+	return put(to, at, &v, sizeof v);
+}
+
+static void text_of(const struct cn_record *r, char *text)
+{
+	if (r->kind == CN_REC_STATE) {
+		(void)snprintf(text, TEXT_MAX, "STATE %s: %s (%llu)",
+			cn_memb_state_name((enum cn_memb_state)r->a),
+			cn_memb_cause_name((enum cn_memb_cause)r->b), (unsigned long long)r->v);
+	} else {
+		(void)cn_recorder_print(r, text, TEXT_MAX); /* a longer one is cut */
+	}
+}
+
+/** One chunk in whole words. @return bytes */
+static uint32_t make_chunk(
+	const struct source *s, const struct cn_record *r, int64_t to_real, uint8_t *chunk)
+{
+	int64_t real = (int64_t)r->at + to_real;
+	const struct timespec ts = {
+		.tv_sec = (time_t)(real / 1000000000), .tv_nsec = (long)(real % 1000000000)};
+	const uint8_t priority = LOG_INFO;
+	uint32_t name_len = (uint32_t)strlen(s->pub.name) + 1;
+	uint32_t at = 2 * sizeof(uint32_t);
+	uint32_t text_len;
+	char text[TEXT_MAX];
+
+	memset(chunk, 0, CHUNK_MAX);
+	text_of(r, text);
+	text_len = (uint32_t)strlen(text) + 1;
+	at = put_u32(chunk, at, r->count);
+	at = put_u32(chunk, at, 0);
+	at = put(chunk, at, &priority, sizeof priority);
+	at = put_u32(chunk, at, name_len);
+	at = put(chunk, at, s->pub.name, name_len);
+	at = put(chunk, at, &ts, sizeof ts);
+	at = put_u32(chunk, at, text_len);
+	at = put(chunk, at, text, text_len);
+	(void)put_u32(chunk, 0, at - 2 * (uint32_t)sizeof(uint32_t)); /* its place is known */
+	(void)put_u32(chunk, sizeof(uint32_t), CHUNK_MARK);
+	return CN_ALIGN_UP(at, (uint32_t)sizeof(uint32_t));
+}
+
+/* The file. */
+
+static int write_all(int fd, const void *from, size_t n)
+{
+	const uint8_t *p = from;
+
+	while (n != 0) {
+		ssize_t k = write(fd, p, n);
+		if (k < 0 && errno != EINTR) {
+			return -errno;
+		}
+		if (k > 0) {
+			p += k;
+			n -= (size_t)k;
+		}
+	}
+	return 0;
+}
+
+/** The source whose next record is the oldest; NULL: there is none. `at`: what has been taken. */
+static struct source *oldest(struct cn_blackbox *b, const uint32_t *at)
+{
+	struct source *best = NULL;
+	uint64_t best_at = UINT64_MAX;
+
+	for (uint32_t i = 0; i < b->n; i++) {
+		struct source *s = &b->source[i];
+		if (at[i] < s->n && s->records[at[i]].at < best_at) {
+			best = s;
+			best_at = s->records[at[i]].at;
+		}
+	}
+	return best;
+}
+
+/** All chunks, to a file or only counted. @param ret_bytes how long they are. @return 0; -errno */
+static int each_chunk(struct cn_blackbox *b, int fd, int64_t to_real, uint32_t *ret_bytes)
+{
+	uint32_t at[CN_BLACKBOX_SOURCES] = {0};
+	uint8_t chunk[CHUNK_MAX];
+	struct source *s;
+	uint32_t bytes = 0;
+	int rc = 0;
+
+	while (rc == 0 && (s = oldest(b, at)) != NULL) {
+		uint32_t i = (uint32_t)(s - b->source);
+		uint32_t n = make_chunk(s, &s->records[at[i]++], to_real, chunk);
+		bytes += n;
+		rc = fd >= 0 ? write_all(fd, chunk, n) : 0;
+	}
+	*ret_bytes = bytes;
+	return rc;
+}
+
+static int write_head(int fd, uint32_t used, uint32_t size)
+{
+	const uint32_t words = size / sizeof(uint32_t);
+	const uint32_t end = used / sizeof(uint32_t);
+	const uint32_t head[] = {/* for the reader */ 0, 0xCCBBCCBBu, 0xBBCCBBCCu, FILE_VERSION, 0,
+		/* of the ring: size, where to write, where to read, version, their sum */
+		words, end, 0, RING_VERSION, words + end + RING_VERSION};
+
+	return write_all(fd, head, sizeof head);
+}
+
+/** Nanoseconds from the recorders' clock to the calendar's. */
+static int64_t clock_offset(void)
+{
+	struct timespec mono;
+	struct timespec real;
+
+	(void)clock_gettime(CLOCK_MONOTONIC, &mono); /* cannot fail with these clocks */
+	(void)clock_gettime(CLOCK_REALTIME, &real);
+	return (int64_t)(real.tv_sec - mono.tv_sec) * 1000000000 + (real.tv_nsec - mono.tv_nsec);
+}
+
+/** Has the link point to our file. What is there and no link stays; without it the file is no
+ * worse. */
+static void set_link(const struct cn_blackbox *b)
+{
+	struct stat st;
+
+	if (lstat(b->link, &st) == 0 && !S_ISLNK(st.st_mode)) {
+		return;
+	}
+	(void)unlink(b->next); /* of one who died at this */
+	if (symlink(strrchr(b->path, '/') + 1, b->next) == 0) {
+		(void)rename(b->next, b->link); /* see above */
+	}
+}
+
+int cn_blackbox_write(struct cn_blackbox *b)
+{
+	static const uint8_t zeros[1024];
+	int64_t to_real = clock_offset();
+	uint32_t used;
+	uint32_t size;
+	int fd;
+	int rc;
+
+	for (uint32_t i = 0; i < b->n; i++) {
+		struct source *s = &b->source[i];
+		s->n = cn_recorder_read(s->pub.recorder, s->records, s->pub.cap);
+	}
+	fd = open(b->path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	if (fd < 0) {
+		return -errno;
+	}
+	rc = each_chunk(b, -1, to_real, &used);
+	/* A ring that is full to the last word would look empty. */
+	size = CN_ALIGN_UP(used + (uint32_t)sizeof(uint32_t), RING_UNIT);
+	if (rc == 0) {
+		rc = write_head(fd, used, size);
+	}
+	if (rc == 0) {
+		rc = each_chunk(b, fd, to_real, &used);
+	}
+	while (rc == 0 && used < size) {
+		uint32_t n = CN_MIN(size - used, (uint32_t)sizeof zeros);
+		rc = write_all(fd, zeros, n);
+		used += n;
+	}
+	if (close(fd) != 0 && rc == 0) {
+		rc = -errno;
+	}
+	set_link(b);
+	return rc;
+}
+
+/* Life. */
+
+int cn_blackbox_open(const char *dir, uint32_t node, const struct cn_blackbox_source *sources,
+	uint32_t n, struct cn_blackbox **ret)
+{
+	struct cn_blackbox *b = calloc(1, sizeof *b);
+	int rc = 0;
+
+	cn_assert(n <= CN_BLACKBOX_SOURCES);
+	if (b == NULL) {
+		return -ENOMEM;
+	}
+	if (snprintf(b->path, sizeof b->path, "%s/blackbox-%u", dir, node) >= (int)sizeof b->path) {
+		rc = -ENAMETOOLONG;
+	}
+	/* Both are shorter than that. */
+	(void)snprintf(b->link, sizeof b->link, "%s/fdata", dir);
+	(void)snprintf(b->next, sizeof b->next, "%s/fdata-new", dir);
+	for (uint32_t i = 0; rc == 0 && i < n; i++) {
+		cn_assert(strlen(sources[i].name) < 16); /* a chunk has room for it */
+		b->source[i].pub = sources[i];
+		b->source[i].records = calloc(sources[i].cap, sizeof(struct cn_record));
+		b->n++;
+		rc = b->source[i].records == NULL ? -ENOMEM : 0;
+	}
+	if (rc != 0) {
+		cn_blackbox_close(b);
+		return rc;
+	}
+	*ret = b;
+	return 0;
+}
+
+void cn_blackbox_close(struct cn_blackbox *b)
+{
+	if (b == NULL) {
+		return;
+	}
+	if (at_crash == b) {
+		at_crash = NULL; /* the signals' handler finds nothing to write */
+	}
+	for (uint32_t i = 0; i < b->n; i++) {
+		free(b->source[i].records);
+	}
+	free(b);
+}
+
+/** What was done at the signal before goes on, once this returns. */
+static void crashed(int signo)
+{
+	struct cn_blackbox *b = at_crash;
+
+	at_crash = NULL; /* a crash in here must not come back */
+	for (size_t i = 0; i < CN_ARRAY_LEN(crash_signals); i++) {
+		(void)sigaction(crash_signals[i], &before[i], NULL); /* cannot fail with these */
+	}
+	if (b != NULL) {
+		int rc = cn_blackbox_write(b);
+		(void)rc; /* there is nobody left to tell */
+	}
+	(void)raise(signo); /* blocked until the return */
+}
+
+void cn_blackbox_on_crash(struct cn_blackbox *b)
+{
+	const struct sigaction sa = {.sa_handler = crashed};
+
+	at_crash = b;
+	for (size_t i = 0; i < CN_ARRAY_LEN(crash_signals); i++) {
+		(void)sigaction(crash_signals[i], &sa, &before[i]); /* cannot fail with these */
+	}
+}
+
+const char *cn_blackbox_path(const struct cn_blackbox *b)
+{
+	return b->path;
+}

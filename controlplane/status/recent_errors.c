@@ -1,0 +1,105 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Counters that a sound cluster leaves alone; see recent_errors.h.
+ */
+#include "controlplane/status/recent_errors.h"
+
+#include "rings/base/bits.h"
+
+#include <stddef.h>
+#include <string.h>
+
+/** A counter, where it is, and what it means. */
+static const struct {
+	const char *kind;
+	const char *name; /**< in the data plane's page, or of `srp.` with membership's `memb.` */
+	size_t ipc;       /**< without a name: offset in the clients' counters */
+	const char *text;
+} rows[] = {
+#define PACKETS(name, text)                          \
+	{                                            \
+		"dropped", name, 0, "packets: " text \
+	}
+#define CLIENTS(kind, field, text)                                     \
+	{                                                              \
+		kind, NULL, offsetof(struct cn_ipc_stats, field), text \
+	}
+	PACKETS("srp.rx_drop_short", "shorter than they say"),
+	PACKETS("srp.rx_drop_long", "longer than their kind may be"),
+	PACKETS("srp.rx_drop_magic", "of another protocol"),
+	PACKETS("srp.rx_drop_version", "of another version of the protocol"),
+	PACKETS("srp.rx_drop_type", "of an unknown kind"),
+	PACKETS("srp.rx_drop_count", "with a list that is too long"),
+	PACKETS("srp.rx_drop_field", "with a value that cannot be"),
+	PACKETS("srp.rx_drop_nobuf", "there was no memory for them"),
+	PACKETS("srp.rx_drop_pack", "with messages that cannot be taken apart"),
+	PACKETS("transport.rx_drop_source", "from addresses that are not configured"),
+	PACKETS("transport.rx_drop_nobuf", "no receive buffer was free"),
+	PACKETS("transport.rx_drop_trunc", "longer than a message may be"),
+	PACKETS("core.tx_dropped", "not sent, as the interface took too little"),
+	PACKETS("core.to_control_dropped", "the control thread was behind"),
+	PACKETS("transport.tx_errors", "the system could not send them"),
+	{"late", "srp.token_late", 0, "tokens came later than totem.token_warning allows"},
+	{"paused", "core.pauses", 0, "times this node did not run for a token timeout"},
+	{"broken", "memb.operational_token_lost", 0, "rings ended because the token was lost"},
+	CLIENTS("clients", cut_slow, "clients were cut off: they took too little"),
+	CLIENTS("clients", cut_backlog, "clients were cut off at the bound of ipc.client_backlog"),
+	CLIENTS("clients", cut_memory, "clients were cut off: no memory for what waited for them"),
+	CLIENTS("clients", cut_protocol, "clients were cut off: they broke the rules"),
+	CLIENTS("clients", slowed, "times slow clients near their bound slowed the ring"),
+#undef PACKETS
+#undef CLIENTS
+};
+#define N_ROWS CN_ARRAY_LEN(rows)
+
+_Static_assert(N_ROWS <= CN_RECENT_CAP, "each has its place");
+
+static uint64_t value(const struct cn_stats_page *p, const char *name)
+{
+	const struct cn_stat *s = cn_stats_page_find(p, name);
+
+	/* Relaxed: each is a figure of its own. */
+	return s == NULL ? 0 : __atomic_load_n(&s->value, __ATOMIC_RELAXED);
+}
+
+static uint64_t total(size_t row, const struct cn_stats_page *data,
+	const struct cn_stats_page *memb, const struct cn_ipc_stats *ipc)
+{
+	const char *name = rows[row].name;
+	char other[CN_STATS_NAME_MAX] = "memb.";
+
+	if (name == NULL) {
+		const uint64_t *at = (const uint64_t *)ipc + rows[row].ipc / sizeof *at;
+		return __atomic_load_n(at, __ATOMIC_RELAXED);
+	}
+	if (strncmp(name, "srp.", 4) != 0) {
+		return value(data, name) + value(memb, name);
+	}
+	memcpy(other + 5, name + 4, strlen(name + 4) + 1);
+	return value(data, name) + value(memb, other);
+}
+
+void cn_recent_look(struct cn_recent *r, const struct cn_stats_page *data,
+	const struct cn_stats_page *memb, const struct cn_ipc_stats *ipc, cn_ns now)
+{
+	for (size_t i = 0; i < N_ROWS; i++) {
+		r->now[i] = total(i, data, memb, ipc);
+	}
+	if (!r->looked || now >= r->next) {
+		/* At first nothing lies before: what has happened since the start counts. */
+		memcpy(r->before, r->last, sizeof r->before);
+		memcpy(r->last, r->looked ? r->now : r->last, sizeof r->last);
+		r->looked = true;
+		r->next = now + CN_RECENT_WINDOW;
+	}
+}
+
+void cn_recent_lines(const struct cn_recent *r, struct cn_status_text *t)
+{
+	for (size_t i = 0; i < N_ROWS; i++) {
+		if (r->now[i] > r->before[i]) {
+			cn_status_line(t, "recent: %s %llu %s", rows[i].kind,
+				(unsigned long long)(r->now[i] - r->before[i]), rows[i].text);
+		}
+	}
+}

@@ -2,8 +2,8 @@
 /*
  * The one table of configuration keys: name, type, unit, default, range, when a change takes
  * effect, help. It drives the check of a file, the plain values of conf.h, the types in the
- * key-value store, the diff of a reload and docs/configuration.md. A key is added by adding its
- * row.
+ * key-value store, the diff of a reload and docs/reference/configuration.md. A key is added by
+ * adding its row.
  */
 #ifndef CN_SCHEMA_H
 #define CN_SCHEMA_H
@@ -219,7 +219,7 @@ bool cn_schema_nearest(
 void cn_schema_check(const struct cn_conf_tree *t, struct cn_conf_diags *d);
 
 /**
- * Prints docs/configuration.md.
+ * Prints docs/reference/configuration.md.
  *
  * @param out stream
  * @return 0, -EIO

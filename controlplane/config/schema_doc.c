@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * docs/configuration.md, printed from the table of keys. Called by `coronet conf doc` and by the
- * check that the committed page is fresh.
+ * docs/reference/configuration.md, printed from the table of keys. Called by `coronet conf doc` and
+ * by the check that the committed page is fresh.
  */
 #include "controlplane/config/schema.h"
 

@@ -352,7 +352,7 @@ const struct cn_schema_row cn_schema_rows[] = {
 		.deflt = "hires",
 		.help = "Put the time before each line; `hires`: with milliseconds."},
 	{"logging.fileline", BOOL(OFF_ON), RUNTIME, CONF(logging.fileline), .deflt = "off",
-		FLAGS(IDLE), .help = "No effect: docs/operations.md lists every message."},
+		FLAGS(IDLE), .help = "No effect: the manual lists every log message."},
 	{"logging.function_name", BOOL(OFF_ON), RUNTIME, CONF(logging.function_name),
 		.deflt = "off", FLAGS(IDLE),
 		.help = "No effect, for the same reason as `fileline`."},

@@ -349,7 +349,7 @@ static void propose_alone(struct cn_memb *m)
  * Does the JOIN give us up, although its sender has formed a ring since? The first frame of that
  * ring has overtaken it. If we gave the sender up in return, both would end alone at the same
  * moment, and their last JOINs could be overtaken again, round after round.
- * @source a rule of our own (docs/protocol.md); seed 6110 of the simulator
+ * @source a rule of our own (docs/internals/protocol.md); seed 6110 of the simulator
  */
 static bool is_overtaken(const struct cn_memb *m)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The state table of membership: which handler answers which event in which state, and where a
- * state may lead. Nothing else depends on the state. Printed into docs/protocol.md.
+ * state may lead. Nothing else depends on the state. Printed into docs/internals/protocol.md.
  */
 #ifndef CN_STATE_TABLE_H
 #define CN_STATE_TABLE_H

@@ -9,7 +9,7 @@
  * Everything happens at a message's place in the order, so it runs on the data plane (role data).
  * No I/O.
  *
- * @source Corosync 3 exec/sync.c (behaviour); facts on the wire in docs/protocol.md
+ * @source Corosync 3 exec/sync.c (behaviour); facts on the wire in docs/internals/protocol.md
  */
 #ifndef CN_SYNC_H
 #define CN_SYNC_H

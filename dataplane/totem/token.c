@@ -461,7 +461,7 @@ static void note_late(struct cn_totem *t)
 
 /**
  * A token that had to be repeated shows a lossy network; repeated frames, that it still is one.
- * @source docs/decisions/023-early-repeat.md
+ * @source docs/internals/decisions/023-early-repeat.md
  */
 static void note_loss(struct cn_totem *t, const struct cn_token *tok, cn_ns now)
 {
@@ -547,7 +547,7 @@ void cn_token_first(struct cn_totem *t, bool retrans_flg, cn_ns now)
  * How long a token that leaves now may stay away. Corosync counts copies of a token as idle
  * rotations: its representative would hold the token before the others know that they have to ask
  * for it. So it gets early copies only while a ring forms and nobody knows what the members are.
- * @source docs/decisions/023-early-repeat.md
+ * @source docs/internals/decisions/023-early-repeat.md
  */
 static cn_ns first_wait(const struct cn_totem *t, cn_ns now)
 {

@@ -1,5 +1,5 @@
 # Manual pages. Those of the libraries are made from the public headers, that of the configuration
-# file from docs/configuration.md.
+# file from docs/reference/configuration.md.
 man_pages = files('coronet-bench.1', 'coronet.8', 'coronet_libraries.7', 'coronetd.8')
 install_man(man_pages)
 man_made = []
@@ -21,7 +21,7 @@ foreach library, header : {
     install_dir: get_option('mandir') / 'man3')
 endforeach
 man_made += custom_target('coronet.conf.5',
-  input: ['conf_man.py', '../configuration.md', 'header_man.py'],
+  input: ['conf_man.py', '../reference/configuration.md', 'header_man.py'],
   output: 'coronet.conf.5',
   command: [find_program('python3'), '@INPUT0@', '@INPUT1@', '@OUTPUT@'],
   install: true,

@@ -3,7 +3,7 @@
 """The tables of quorum, beside Debian's simulator of votes, corosync-vqsim: every combination of
 the options, 1 to 8 nodes, that come, go, part and meet. Each step must come to the same in the
 pure arithmetic (tests/model/model_votes.c), or differ for a reason that
-docs/decisions/016-quorum.md explains.
+docs/internals/decisions/016-quorum.md explains.
 
 Without --full a few scenarios of tests/data/quorum/recorded.txt are played anew, so that the
 record is known to be true. With it, new ones of all combinations. --record FILE writes them."""

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Checks that docs/configuration.md is what the table of keys prints now.
+"""Checks that docs/reference/configuration.md is what the table of keys prints now.
 
 usage: conf_doc.py CORONET PAGE [--write]
 """

@@ -2,9 +2,9 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The documents tell the truth, as far as a script can know:
   - links between them lead somewhere, to headings too;
-  - the tables of statistics and of build options in docs/operations.md are what the source says
+  - the tables of statistics and of build options are what the source says
     (docs.py --write renews them);
-  - each log message of the daemon stands in docs/operations.md;
+  - each log message of the daemon stands in docs/reference/log-messages.md;
   - no file speaks of the place where it was written: machine paths, trackers, package mirrors."""
 
 import os
@@ -13,7 +13,9 @@ import sys
 
 import tree
 
-OPERATIONS = "docs/operations.md"
+STATISTICS_PAGE = "docs/reference/statistics.md"
+OPTIONS_PAGE = "docs/install.md"
+MESSAGES_PAGE = "docs/reference/log-messages.md"
 OURS = ("apps", "controlplane", "dataplane", "ipc-shm", "rings")
 
 # (file, macro, what comes before each name in `coronet stats`)
@@ -149,29 +151,34 @@ def log_messages(root):
     return found
 
 
-def check_operations(root, write):
+def check_table(root, page, title, table, write):
+    """Problems of one generated table; with `write`, a stale table is regenerated instead."""
+    text = tree.read(root, page)
+    fresh = fill(text, title, table)
+    if fresh is None:
+        return [f"{page}: no place for the table of {title}"]
+    if fresh == text:
+        return []
+    if not write:
+        return [f"{page}: a generated table is stale: run docs.py --write"]
+    with open(os.path.join(root, page), "w", encoding="utf-8") as f:
+        f.write(fresh)
+    return []
+
+
+def check_reference(root, write):
     """Problems of the generated tables and of the list of messages."""
+    missing = [f"{page} is not there" for page in (STATISTICS_PAGE, OPTIONS_PAGE, MESSAGES_PAGE)
+               if not os.path.exists(os.path.join(root, page))]
+    if missing:
+        return missing
     table, problems = statistics_table(root)
-    path = os.path.join(root, OPERATIONS)
-    if not os.path.exists(path):
-        return problems + [f"{OPERATIONS} is not there"]
-    text = fresh = tree.read(root, OPERATIONS)
-    for title, part in (("statistics", table), ("build options", options_table(root))):
-        filled = fill(fresh, title, part)
-        if filled is None:
-            problems.append(f"{OPERATIONS}: no place for the table of {title}")
-        else:
-            fresh = filled
-    if fresh != text:
-        if write:
-            with open(path, "w", encoding="utf-8") as f:
-                f.write(fresh)
-        else:
-            problems.append(f"{OPERATIONS}: a generated table is stale: run docs.py --write")
-    words = re.sub(r"\s+", " ", fresh)
+    problems += check_table(root, STATISTICS_PAGE, "statistics", table, write)
+    problems += check_table(root, OPTIONS_PAGE, "build options", options_table(root), write)
+    words = re.sub(r"\s+", " ", tree.read(root, MESSAGES_PAGE))
     for source, message in log_messages(root):
         if re.sub(r"\s+", " ", message).strip() not in words:
-            problems.append(f"{source}: log message not in {OPERATIONS}: {message}")
+            problems.append(f"{source}: log message not in {MESSAGES_PAGE}: {message}")
     return problems
 
 
@@ -199,7 +206,7 @@ def main():
     parser = tree.root_option("documents")
     parser.add_argument("--write", action="store_true", help="renew the generated tables")
     args = parser.parse_args()
-    problems = check_operations(args.root, args.write)
+    problems = check_reference(args.root, args.write)
     pages = tree.files(args.root, ".md", all_files=True)
     for path in pages:
         problems += check_links(args.root, path, tree.read(args.root, path))

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Direction of #include: apps -> controlplane -> {dataplane, ipc-shm} -> rings, and finer. The
-picture is in docs/architecture.md. A folder that is not in LAYERS may include nothing of ours, so
-a new folder starts by being entered here."""
+picture is in docs/internals/architecture.md. A folder that is not in LAYERS may include nothing of
+ours, so a new folder starts by being entered here."""
 
 import posixpath
 import re

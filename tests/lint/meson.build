@@ -17,7 +17,7 @@ test('lint_pure', files('pure.sh'),
   args: [totem_lib, membership_lib, sync_lib, cpg_wire_lib, cpg_engine_lib], suite: 'lint')
 
 test('conf_doc', python,
-  args: [files('conf_doc.py'), coronet_exe, lint_root / 'docs/configuration.md'],
+  args: [files('conf_doc.py'), coronet_exe, lint_root / 'docs/reference/configuration.md'],
   suite: 'lint')
 
 foreach name : ['contracts.py', 'docs.py', 'format.sh', 'headers.sh', 'layers.py', 'pure.sh',

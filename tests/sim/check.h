@@ -4,7 +4,8 @@
  * predicate. They know the predicates and the trace, but not the code that made the trace.
  *
  * 1.1 to 7.2 are the specifications of extended virtual synchrony, X1 to X10 properties of our
- * implementation, L1 to L3 progress once faults have ended. docs/testing.md lists them all.
+ * implementation, L1 to L3 progress once faults have ended. docs/internals/testing.md lists them
+ * all.
  *
  * @source Moser, Amir, Melliar-Smith, Agarwal: Extended Virtual Synchrony, ICDCS 1994
  */

@@ -148,9 +148,10 @@ static void check_rest(struct cn_sim *s)
 }
 
 /**
- * The limits of docs/decisions/008-announcement.md: a configured value always holds. Without one
- * they are Corosync's 50 and 17. Once all members have announced themselves, the window may be half
- * of a receive buffer, and a visit may use half of the window. All nodes have the same settings.
+ * The limits of docs/internals/decisions/008-announcement.md: a configured value always holds.
+ * Without one they are Corosync's 50 and 17. Once all members have announced themselves, the window
+ * may be half of a receive buffer, and a visit may use half of the window. All nodes have the same
+ * settings.
  */
 static struct cn_check_limits limits_of(const struct cn_sim_options *o)
 {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A run as text: one line per record, in order of time. docs/testing.md says how to read it.
+ * A run as text: one line per record, in order of time. docs/internals/testing.md says how to read
+ * it.
  */
 #ifndef CN_TRANSCRIPT_H
 #define CN_TRANSCRIPT_H

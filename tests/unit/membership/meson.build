@@ -11,7 +11,7 @@ test('membership_hearing', executable('test_hearing', 'test_hearing.c',
   dependencies: [dep_unit, dep_membership]), suite: 'unit')
 test('membership_state_table', executable('test_state_table', 'test_state_table.c',
   dependencies: [dep_unit, dep_membership]), suite: 'unit',
-  args: [meson.project_source_root() / 'docs/protocol.md'])
+  args: [meson.project_source_root() / 'docs/internals/protocol.md'])
 
 foreach name : ['commit', 'disk', 'evs', 'gather', 'nomem', 'recovery', 'ring_seq', 'timeline']
   test('membership_' + name, executable('test_' + name, 'test_' + name + '.c',

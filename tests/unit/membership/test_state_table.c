@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The state table: complete, sane, and the same as in docs/protocol.md. With --print it prints the
- * part of that page instead of testing.
+ * The state table: complete, sane, and the same as in docs/internals/protocol.md. With --print it
+ * prints the part of that page instead of testing.
  */
 #include "controlplane/membership/state_table.h"
 
@@ -20,7 +20,7 @@
 #define BEGIN "<!-- membership state table: begin -->\n"
 #define END   "<!-- membership state table: end -->\n"
 
-static const char *page; /* path of docs/protocol.md */
+static const char *page; /* path of docs/internals/protocol.md */
 
 static void state_table__every_cell__has_a_named_handler(void **state)
 {

@@ -1,6 +1,6 @@
 # Checks of the tree itself: seconds, with no code of ours but the tools. Each is also run on a
-# small tree that is wrong on purpose (bad/), to show that it can fail. clang-tidy takes minutes
-# and is run by `tests/run --full`; the form of the rest is `LINT --root DIR`.
+# small tree that is wrong on purpose (bad/), to show that it can fail. clang-tidy on the whole
+# tree takes minutes and is run by `tests/run --full`; the form of the rest is `LINT --root DIR`.
 python = find_program('python3')
 lint_root = meson.project_source_root()
 
@@ -13,6 +13,10 @@ foreach name : ['format', 'headers']
   test('lint_' + name, files(name + '.sh'), args: lint_root, suite: 'lint', timeout: 120)
 endforeach
 
+test('lint_new_files', python,
+  args: [files('new_files.py'), '--root', lint_root, '--build', meson.project_build_root()],
+  suite: 'lint', timeout: 600, priority: 1)
+
 test('lint_pure', files('pure.sh'),
   args: [totem_lib, membership_lib, sync_lib, cpg_wire_lib, cpg_engine_lib], suite: 'lint')
 
@@ -20,8 +24,8 @@ test('conf_doc', python,
   args: [files('conf_doc.py'), coronet_exe, lint_root / 'docs/reference/configuration.md'],
   suite: 'lint')
 
-foreach name : ['contracts.py', 'docs.py', 'format.sh', 'headers.sh', 'layers.py', 'pure.sh',
-  'roles.py', 'size.py', 'spdx.py', 'tidy.sh']
+foreach name : ['contracts.py', 'docs.py', 'format.sh', 'headers.sh', 'layers.py',
+  'new_files.py', 'pure.sh', 'roles.py', 'size.py', 'spdx.py', 'tidy.sh']
   test('can_fail_' + name.split('.')[0], python, args: [files('selftest.py'), name],
     suite: 'lint', timeout: 120)
 endforeach

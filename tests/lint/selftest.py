@@ -46,6 +46,16 @@ def prepare_tidy(tree):
                 f'"file": "careless.c"}}]\n')
 
 
+def prepare_new_files(tree):
+    """The rules of the real tree, and an exempt list with a file that was not released."""
+    prepare_tidy(tree)
+    for path in (".flake8", ".mypy.ini", "tests/.clang-tidy"):
+        shutil.copy(os.path.join(ROOT, path), os.path.join(tree, path))
+    os.makedirs(os.path.join(tree, "tests/lint"))
+    with open(os.path.join(tree, "tests/lint/exempt.txt"), "w", encoding="utf-8") as f:
+        f.write("tests/added.py\n")
+
+
 # lint: arguments after the program ({} is the bad tree), preparation, what it must say.
 CASES = {
     "layers.py": (["--root", "{}", "--keep-unused"], None, [
@@ -63,6 +73,11 @@ CASES = {
     "headers.sh": (["{}"], None, ["uint32_t", "only_c.h"]),
     "format.sh": (["{}"], prepare_format, ["rings/crooked.c"]),
     "tidy.sh": (["{}"], prepare_tidy, ["core.NullDereference"]),
+    "new_files.py": (["--root", "{}", "--build", "{}"], prepare_new_files, [
+        "careless.c:.*core.NullDereference", "macro.h:.*bugprone-macro-parentheses",
+        "unbuilt.c:.*bugprone-suspicious-string-compare", "style.py:.*F401",
+        "mistyped:.*Incompatible types", "unquoted:.*SC2086",
+        "the first column is not the list of release", "new files: 7 problems"]),
     "spdx.py": (["--root", "{}"], None, [
         "free.c: no license line", "mute.h: no paragraph", "terse.h: the first paragraph"]),
     "contracts.py": (["--root", "{}"], None, [

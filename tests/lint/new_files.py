@@ -1,0 +1,167 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""Lints every source file that is newer than release 0.1.0, tracked by git or not.
+
+clang-tidy checks C files and headers, flake8 Python, mypy the Python outside tests/, and shellcheck
+shell scripts. A file without a suffix is classified by its #! line. The files of the release are
+listed in exempt.txt and are skipped, also when named.
+
+Exit status: 0 clean, 1 findings, 77 a linter is not installed.
+"""
+
+import argparse
+import concurrent.futures
+import json
+import os
+import re
+import shlex
+import shutil
+import subprocess
+import sys
+import tempfile
+
+import exempt
+import tree
+
+SKIPPED = 77
+LINTERS = ("clang-tidy", "flake8", "mypy", "shellcheck")
+SUFFIXES = {".c": "c", ".h": "c", ".py": "python", ".sh": "shell", ".bash": "shell"}
+# The inputs of selftest.py are faulty on purpose.
+FIXTURES = "tests/lint/bad/"
+
+
+def tree_files(root):
+    """Every file that git does not ignore; without git, every file outside build directories."""
+    listed = exempt.git(root, "ls-files", "-z", "--cached", "--others", "--exclude-standard")
+    if listed:
+        return sorted(set(listed.split("\0")) - {""})
+    found = []
+    for base, dirs, names in os.walk(root):
+        if "build.ninja" in names or os.path.relpath(base, root) in (".git", "out"):
+            dirs.clear()
+        else:
+            found += [os.path.relpath(os.path.join(base, name), root) for name in names]
+    return sorted(found)
+
+
+def language(root, path):
+    """The language of a file: c, python or shell; None for any other."""
+    if path.startswith(FIXTURES) or not os.path.isfile(os.path.join(root, path)):
+        return None
+    suffix = os.path.splitext(path)[1]
+    if suffix in SUFFIXES:
+        return SUFFIXES[suffix]
+    with open(os.path.join(root, path), "rb") as f:
+        first = f.readline(200)
+    if re.match(rb"#!.*\bpython", first):
+        return "python"
+    return "shell" if re.match(rb"#!.*\b(ba|da)?sh\b", first) else None
+
+
+class CompileFlags:
+    """Preprocessor flags for clang-tidy, from the compilation database of a gcc or clang build."""
+
+    def __init__(self, root, build):
+        database = os.path.join(build, "compile_commands.json")
+        if not os.path.exists(database):
+            raise SystemExit(f"{database} is missing: run `meson setup {build}`, or pass --build")
+        self.root = root
+        with open(database, encoding="utf-8") as f:
+            self.entries = {
+                os.path.relpath(os.path.realpath(os.path.join(e["directory"], e["file"])), root): e
+                for e in json.load(f) if e["file"].endswith(".c")}
+
+    def _entry(self, path):
+        """The file's own entry; for a header that of a file which includes it; else None."""
+        if not path.endswith(".h"):
+            return self.entries.get(path)
+        for source, entry in self.entries.items():
+            if (os.path.isfile(os.path.join(self.root, source))
+                    and f'#include "{path}"' in tree.read(self.root, source)):
+                return entry
+        return None
+
+    def of(self, path):
+        """Flags for one file. A file in no build gets those of a program outside the tree."""
+        flags = ["-xc", "-std=gnu17", "-w", "-D_GNU_SOURCE"]
+        entry = self._entry(path)
+        words = iter(shlex.split(entry["command"]) if entry else [])
+        for word in words:
+            if word.startswith("-I"):
+                flags.append("-I" + os.path.join(entry["directory"], word[2:]))
+            elif word in ("-include", "-isystem"):
+                flags += [word, next(words)]
+            elif word.startswith(("-D", "-U", "-isystem", "-m")):
+                flags.append(word)
+        return flags + ["-I" + self.root, "-I" + os.path.join(self.root, "ipc-shm/include")]
+
+
+def commands(args, files, cache):
+    """(linter, path, command) for each check of the files, which map paths to languages."""
+    flags = None
+    for path, kind in files.items():
+        if kind == "c" and "clang-tidy" in args.linter:
+            flags = flags or CompileFlags(args.root, args.build)
+            # A new header is checked as a file of its own, an old one not at all.
+            yield "clang-tidy", path, ["--quiet", "--header-filter=^$", path, "--", *flags.of(path)]
+        if kind == "python" and "flake8" in args.linter:
+            yield "flake8", path, [path]
+        if kind == "python" and "mypy" in args.linter and not path.startswith("tests/"):
+            yield "mypy", path, ["--cache-dir", os.path.join(cache, path), path]
+        if kind == "shell" and "shellcheck" in args.linter:
+            yield "shellcheck", path, ["--external-sources", "--format=gcc", path]
+
+
+def lint(root, linter, path, arguments):
+    """The findings of one linter in one file, or None."""
+    done = subprocess.run([linter, *arguments], cwd=root, stdin=subprocess.DEVNULL, check=False,
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+    if done.returncode == 0:
+        return None
+    return f"{path}: refused by {linter}\n{done.stdout.decode(errors='replace').rstrip()}"
+
+
+def options():
+    """The command line, with absolute paths."""
+    parser = tree.root_option(__doc__)
+    parser.formatter_class = argparse.RawDescriptionHelpFormatter
+    parser.add_argument("files", nargs="*", metavar="FILE", help="default: the whole tree")
+    parser.add_argument("--build", help="a configured build directory (default: out/gcc)")
+    parser.add_argument("--linter", action="append", choices=LINTERS, help="run only this one")
+    parser.add_argument("--record-moves", action="store_true",
+                        help="add the renames that git detects to exempt.txt, and exit")
+    args = parser.parse_args()
+    for path in args.files:
+        if not os.path.isfile(path):
+            parser.error(f"{path}: no such file")
+    args.root = os.path.realpath(args.root)
+    args.files = [os.path.relpath(os.path.realpath(path), args.root) for path in args.files]
+    args.build = os.path.abspath(args.build or os.path.join(args.root, "out", "gcc"))
+    args.linter = args.linter or LINTERS
+    return args
+
+
+def main():
+    """Exit status as in the text at the top."""
+    args = options()
+    if args.record_moves:
+        exempt.record_moves(args.root)
+        return 0
+    missing = [linter for linter in args.linter if shutil.which(linter) is None]
+    if missing:
+        print("not installed: " + ", ".join(missing))
+        return SKIPPED
+    released = exempt.read(args.root)
+    problems = exempt.problems(args.root, released)
+    new = sorted(set(args.files or tree_files(args.root)) - set(released.values()))
+    files = {path: language(args.root, path) for path in new}
+    with tempfile.TemporaryDirectory() as cache, \
+            concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
+        checks = list(commands(args, files, cache))
+        problems += filter(None, pool.map(lambda check: lint(args.root, *check), checks))
+    counts = [f"{linter} {sum(check[0] == linter for check in checks)}" for linter in args.linter]
+    return tree.finish("new files", problems, ", ".join(counts))
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -315,16 +315,17 @@ static void take_desk_event(struct cn_office *o, const struct cn_desk_item *it)
 	struct cn_desk_item cmd = {.kind = CN_DESK_CMD_STARVED};
 
 	if (it->kind == CN_DESK_EVT_CHUNK) {
-		cn_flow_chunk_free(it->p);
+		cn_flow_chunk_free(it->chunk);
 		return;
 	}
 	if (it->kind != CN_DESK_EVT_WANT) {
 		o->conf.event(o->conf.env, it);
 		return;
 	}
-	for (cmd.a = it->a; cmd.a != 0; cmd.a--) {
-		struct cn_desk_item chunk = {.kind = CN_DESK_CMD_CHUNK, .p = cn_flow_chunk_alloc()};
-		if (chunk.p == NULL) {
+	for (cmd.n_chunks = it->n_chunks; cmd.n_chunks != 0; cmd.n_chunks--) {
+		struct cn_desk_item chunk = {
+			.kind = CN_DESK_CMD_CHUNK, .chunk = cn_flow_chunk_alloc()};
+		if (chunk.chunk == NULL) {
 			cn_desk_command(o->desk, &cmd);
 			return;
 		}

@@ -19,12 +19,13 @@
 static void give_memory(struct cn_control *c, uint32_t idx)
 {
 	struct cn_control_grow *g = &c->grow[idx];
-	struct cn_channel_item it = {.kind = CN_PLANES_CMD_GROW, .a = idx, .v = g->bytes};
+	struct cn_channel_item it = {
+		.kind = CN_PLANES_CMD_GROW, .grow = {.engine = idx, .bytes = g->bytes}};
 
 	if (g->mem == NULL) {
 		g->mem = cn_loader_alloc(c->planes.loader, idx, g->bytes);
 	}
-	it.p = g->mem;
+	it.grow.mem = g->mem;
 	if (g->mem != NULL && cn_channel_command(c->planes.channel, &it)) {
 		*g = (struct cn_control_grow){0};
 		return;
@@ -43,8 +44,8 @@ void cn_control_engines_event(struct cn_control *c, const struct cn_channel_item
 	if (it->kind == CN_PLANES_EVT_NOTES) {
 		cn_loader_drain(c->planes.loader);
 	} else {
-		c->grow[it->a].bytes = it->v;
-		give_memory(c, it->a);
+		c->grow[it->grow.engine].bytes = it->grow.bytes;
+		give_memory(c, it->grow.engine);
 	}
 }
 
@@ -77,8 +78,8 @@ static bool engine_want(void *env, uint32_t idx, size_t bytes)
 {
 	struct cn_control *c = env;
 
-	return cn_core_event(c->planes.core,
-		&(struct cn_channel_item){.kind = CN_PLANES_EVT_WANT, .a = idx, .v = bytes});
+	return cn_core_event(c->planes.core, &(struct cn_channel_item){.kind = CN_PLANES_EVT_WANT,
+						     .grow = {.engine = idx, .bytes = bytes}});
 }
 
 static void engine_reply(void *env, uint64_t client, uint32_t error, const void *data, uint32_t len)

@@ -99,7 +99,7 @@ static int open_server(struct cn_control *c)
 	struct cn_server_conf sc = {.size = sizeof sc,
 		.n_clients = CN_SERVER_CLIENTS,
 		.dir = c->conf.runtime_dir,
-		.hugepages = cn_planes_hugepages(c->conf.conf),
+		.hugepages = cn_uplink_hugepages(c->conf.conf),
 		.plain_told = cn_planes_lacks_hugepages(&c->planes),
 		.desk = c->planes.desk,
 		.own_desk = cn_office_desk(c->office),

@@ -30,9 +30,9 @@ static void op_unwatch(void *env, int fd)
 static bool op_command(void *env, const struct cn_desk_item *it)
 {
 	struct cn_control *c = env;
+	struct cn_channel_item command = cn_planes_ipc_wrap(CN_PLANES_CMD_IPC, it);
 
-	return cn_channel_command(c->planes.channel,
-		&(struct cn_channel_item){.kind = it->kind, .a = it->a, .p = it->p, .v = it->v});
+	return cn_channel_command(c->planes.channel, &command);
 }
 
 static enum cn_cs op_admit(void *env, uint16_t service)

@@ -66,7 +66,7 @@ static void op_link_state(void *env, uint32_t state)
 }
 
 /** The ring's synchronisation has ended: what holds on it, and clients may come. */
-static void synced(struct cn_control *c, const struct cn_channel_item *it)
+static void synced(struct cn_control *c, const struct cn_limits *agreed)
 {
 	struct cn_limits *l = &c->report.limits;
 
@@ -76,13 +76,13 @@ static void synced(struct cn_control *c, const struct cn_channel_item *it)
 			"Completed service synchronization, ready to provide service.");
 		cn_notify_ready();
 	}
-	if ((it->v & CN_FEATURE_SAFE) != (l->features & CN_FEATURE_SAFE)) {
+	if ((agreed->features & CN_FEATURE_SAFE) != (l->features & CN_FEATURE_SAFE)) {
 		cn_log(CN_LOG_CPG, LOG_NOTICE, "SAFE messages are delivered %s.",
-			(it->v & CN_FEATURE_SAFE) != 0
+			(agreed->features & CN_FEATURE_SAFE) != 0
 				? "only once every member has them"
 				: "as agreed: not every member can tell that it has them");
 	}
-	*l = (struct cn_limits){.window_size = it->a, .max_messages = it->b, .features = it->v};
+	*l = *agreed;
 	cn_control_keys_synced(c, l);
 	c->status_at = c->now;
 }
@@ -91,15 +91,13 @@ static void op_event(void *env, const struct cn_channel_item *it)
 {
 	struct cn_control *c = env;
 
-	if (it->kind >= CN_DESK_KIND_MIN && it->kind < CN_DESK_KIND_END) {
-		cn_server_event(c->server,
-			&(struct cn_desk_item){
-				.kind = it->kind, .a = it->a, .p = it->p, .v = it->v},
-			c->now);
+	if (it->kind == CN_PLANES_EVT_IPC) {
+		struct cn_desk_item ipc = cn_planes_ipc_unwrap(it);
+		cn_server_event(c->server, &ipc, c->now);
 	} else if (it->kind == CN_PLANES_EVT_NOTES || it->kind == CN_PLANES_EVT_WANT) {
 		cn_control_engines_event(c, it);
 	} else if (it->kind == CN_EVT_SYNCED) {
-		synced(c, it);
+		synced(c, &it->synced);
 	} else if (it->kind == CN_EVT_PEERS) {
 		int rc = cn_planes_changed(&c->planes, it);
 		if (rc != 0) {

@@ -194,12 +194,12 @@ static void command(struct cn_effects_host *h, const struct cn_channel_item *it)
 /** A frame goes home through the data plane: whatever was lent before it has been sent by then. */
 static void put_frame(struct cn_effects_host *h, struct cn_frame *f)
 {
-	command(h, &(struct cn_channel_item){.kind = CN_CMD_PUT, .p = f});
+	command(h, &(struct cn_channel_item){.kind = CN_CMD_PUT, .frame = f});
 }
 
 static void execute_one(struct cn_effects_host *h, const struct cn_effect *e)
 {
-	struct cn_channel_item it = {.p = e->frame, .a = e->to};
+	struct cn_channel_item it = {.send = {.frame = e->frame, .to = e->to}};
 
 	switch (e->kind) {
 	case CN_EF_SEND:
@@ -217,7 +217,8 @@ static void execute_one(struct cn_effects_host *h, const struct cn_effect *e)
 	case CN_EF_INSTALL:
 		h->ops->installing(h->env, e->install);
 		h->n_given += e->install->n_slots;
-		command(h, &(struct cn_channel_item){.kind = CN_CMD_INSTALL, .p = e->install});
+		command(h,
+			&(struct cn_channel_item){.kind = CN_CMD_INSTALL, .install = e->install});
 		break;
 	case CN_EF_CHECK:
 		command(h, &(struct cn_channel_item){.kind = CN_CMD_CHECK});
@@ -271,10 +272,12 @@ static void finish_leave(struct cn_effects_host *h, cn_ns now)
 
 static void event_down(struct cn_effects_host *h, const struct cn_channel_item *it, cn_ns now)
 {
-	struct cn_memb_event ev = {
-		.kind = CN_EV_RING_DOWN, .ring = it->p, .why = (enum cn_down)it->a, .frame = it->q};
+	struct cn_memb_event ev = {.kind = CN_EV_RING_DOWN,
+		.ring = it->down.ring,
+		.why = it->down.why,
+		.frame = it->down.trigger};
 
-	if (it->p != NULL) {
+	if (ev.ring != NULL) {
 		step(h, &ev, now);
 	}
 	if (h->leaving) {
@@ -284,11 +287,12 @@ static void event_down(struct cn_effects_host *h, const struct cn_channel_item *
 
 static void event_frame(struct cn_effects_host *h, const struct cn_channel_item *it, cn_ns now)
 {
-	struct cn_memb_event ev = {
-		.kind = CN_EV_FRAME, .frame = it->p, .waited = now - CN_MIN(it->v, now)};
+	struct cn_memb_event ev = {.kind = CN_EV_FRAME,
+		.frame = it->received.frame,
+		.waited = now - CN_MIN(it->received.at, now)};
 
 	if (cn_memb_state(h->memb) == CN_STATE_OPERATIONAL) {
-		command(h, &(struct cn_channel_item){.kind = CN_CMD_FRAME, .p = it->p});
+		command(h, &(struct cn_channel_item){.kind = CN_CMD_FRAME, .frame = ev.frame});
 		return;
 	}
 	step(h, &ev, now);
@@ -326,22 +330,23 @@ static void take_event(struct cn_effects_host *h, const struct cn_channel_item *
 		event_frame(h, it, now);
 		break;
 	case CN_EVT_PUT:
-		cn_pool_put(h->conf.pool, it->p);
+		cn_pool_put(h->conf.pool, it->frame);
 		break;
 	case CN_EVT_INSTALLED:
-		step(h, &(struct cn_memb_event){.kind = CN_EV_INSTALLED, .install = it->p}, now);
+		step(h, &(struct cn_memb_event){.kind = CN_EV_INSTALLED, .install = it->install},
+			now);
 		break;
 	case CN_EVT_LINK:
-		event_link(h, it->a, now);
+		event_link(h, it->link, now);
 		break;
 	case CN_EVT_SUSPECT:
-		event_suspect(h, it->a, now);
+		event_suspect(h, it->suspect, now);
 		break;
 	case CN_EVT_SLOT:
 		if (h->ops->slot_idle != NULL) {
-			h->ops->slot_idle(h->env, it->p);
+			h->ops->slot_idle(h->env, it->slot);
 		}
-		command(h, &(struct cn_channel_item){.kind = CN_CMD_SLOT, .p = it->p});
+		command(h, &(struct cn_channel_item){.kind = CN_CMD_SLOT, .slot = it->slot});
 		break;
 	default:
 		h->ops->event(h->env, it);
@@ -392,7 +397,8 @@ void cn_effects_persisted(struct cn_effects_host *h, uint64_t ring_seq, cn_ns no
 void cn_effects_reform(struct cn_effects_host *h)
 {
 	if (cn_memb_state(h->memb) == CN_STATE_OPERATIONAL) {
-		command(h, &(struct cn_channel_item){.kind = CN_CMD_DOWN, .a = CN_DOWN_ORDER});
+		command(h, &(struct cn_channel_item){
+				   .kind = CN_CMD_DOWN, .down = {.why = CN_DOWN_ORDER}});
 	}
 }
 
@@ -409,7 +415,8 @@ void cn_effects_leave(struct cn_effects_host *h, cn_ns now)
 	}
 	h->leaving = true;
 	if (cn_memb_state(h->memb) == CN_STATE_OPERATIONAL) {
-		command(h, &(struct cn_channel_item){.kind = CN_CMD_DOWN, .a = CN_DOWN_ORDER});
+		command(h, &(struct cn_channel_item){
+				   .kind = CN_CMD_DOWN, .down = {.why = CN_DOWN_ORDER}});
 	} else {
 		finish_leave(h, now);
 	}

@@ -12,6 +12,7 @@
 #define CN_CHANNEL_H
 
 #include "dataplane/totem/ring.h"
+#include "dataplane/transport/transport.h"
 #include "rings/base/bits.h"
 #include "rings/base/frame.h"
 #include "rings/base/time.h"
@@ -21,50 +22,92 @@
 #include <stdint.h>
 
 struct cn_channel;
-struct cn_peer;
+struct cn_totem_conf;
 
-/** Commands. Kinds from CN_CMD_OTHER on are not the core's: they go to its `command` operation. */
+/**
+ * Commands; each names the member of struct cn_channel_item that it carries. Kinds from
+ * CN_CMD_OTHER on are not the core's: they go to its `command` operation.
+ */
 enum cn_cmd_kind {
-	CN_CMD_SEND,      /**< send frame p to node a; lent */
-	CN_CMD_SEND_LAST, /**< send frame p to node a, then put it back home */
-	CN_CMD_PUT,       /**< frame p goes home */
-	CN_CMD_INSTALL,   /**< install object p */
-	CN_CMD_FRAME,     /**< frame p arrived before the install; now it is the core's to handle */
-	CN_CMD_CHECK,     /**< look at the interface; a != 0: rebuild the sockets */
-	CN_CMD_DOWN,      /**< give up the ring, if any (enum cn_down a), by EVT_DOWN */
-	CN_CMD_RECONF,    /**< struct cn_totem_conf p, back by EVT_RECONF; v: check_ns */
-	CN_CMD_PEERS,     /**< node list p (struct cn_peer_list), back by EVT_PEERS */
-	CN_CMD_SLOT,      /**< assembly buffer p comes back, its pages released */
+	CN_CMD_SEND,      /**< `send`: transmit a frame, which is lent */
+	CN_CMD_SEND_LAST, /**< `send`: transmit a frame, then return it to its pool */
+	CN_CMD_PUT,       /**< `frame` returns to its pool */
+	CN_CMD_INSTALL,   /**< `install`: run a new ring */
+	CN_CMD_FRAME,     /**< `frame` arrived before the install; the core handles it now */
+	CN_CMD_CHECK,     /**< `rebuild`: check the interface */
+	CN_CMD_DOWN,      /**< `down.why`: hand the ring over, if there is one, by CN_EVT_DOWN */
+	CN_CMD_RECONF,    /**< `reconf`: new settings, returned by CN_EVT_RECONF */
+	CN_CMD_PEERS,     /**< `peers.list`: a new node list, returned by CN_EVT_PEERS */
+	CN_CMD_SLOT,      /**< `slot` returns, with its pages released */
 	CN_CMD_QUIT,      /**< leave the poll loop */
 	CN_CMD_OTHER = 64
 };
 
-/** Events. Kinds from CN_EVT_OTHER on come from the modules on the data plane. */
+/** Events, likewise. Kinds from CN_EVT_OTHER on come from the modules on the data plane. */
 enum cn_evt_kind {
-	CN_EVT_DOWN,      /**< ring p (or NULL) is given up for reason a, by frame q (or NULL) */
-	CN_EVT_FRAME,     /**< frame p arrived at time v while the control plane owns the ring */
-	CN_EVT_PUT,       /**< frame p, of the control plane's pool, comes home */
-	CN_EVT_INSTALLED, /**< install object p has been worked off */
-	CN_EVT_LINK,      /**< the interface is now in state a (enum cn_link_state) */
-	CN_EVT_RECONF,    /**< p is the sender's again */
-	CN_EVT_PEERS,     /**< p is the sender's again; a: errno of the transport, or 0 */
-	CN_EVT_SYNCED,  /**< a synchronisation has ended: v features, a window, b frames a visit */
-	CN_EVT_SLOT,    /**< assembly buffer p is idle; comes back by CMD_SLOT. One at a time */
-	CN_EVT_SUSPECT, /**< the transport found node a to be gone; may be lost */
-	CN_EVT_CALL,    /**< a module's ring has something for its other half; one at a time each */
-	CN_EVT_QUIT,    /**< the loop has ended */
+	CN_EVT_DOWN,      /**< `down`: the control plane owns the ring now */
+	CN_EVT_FRAME,     /**< `received` while the control plane owns the ring */
+	CN_EVT_PUT,       /**< `frame` returns to the control plane's pool */
+	CN_EVT_INSTALLED, /**< `install` has been processed */
+	CN_EVT_LINK,      /**< `link`: the new state of the interface */
+	CN_EVT_RECONF,    /**< `reconf.conf` is the sender's again */
+	CN_EVT_PEERS,     /**< `peers`: the list is the sender's again */
+	CN_EVT_SYNCED,    /**< `synced`: a synchronisation has ended with these limits */
+	CN_EVT_SLOT,      /**< `slot` is idle; returned by CN_CMD_SLOT. One at a time */
+	CN_EVT_SUSPECT,   /**< `suspect`: the transport found this node gone; may be lost */
+	CN_EVT_CALL,      /**< a module has queued data for its other half; one at a time each */
+	CN_EVT_QUIT,      /**< the loop has ended */
 	CN_EVT_OTHER = 64
 };
 
-/** One command or event, by value. */
+/** One command or event, by value. Only the member that its kind names is set. */
 struct cn_channel_item {
 	uint16_t kind; /**< enum cn_cmd_kind or enum cn_evt_kind */
-	uint16_t b;
-	uint32_t a;
-	void *p;
-	void *q;
-	uint64_t v;
+	union {
+		struct cn_frame *frame;
+		struct cn_install *install;
+		uint8_t *slot; /**< an assembly buffer */
+		bool rebuild;  /**< open the sockets again, whatever their state */
+		enum cn_link_state link;
+		uint32_t suspect; /**< node id */
+		struct cn_limits synced;
+		struct {
+			struct cn_frame *frame;
+			uint32_t to; /**< node id, or CN_TO_ALL */
+		} send;
+		struct {
+			struct cn_frame *frame;
+			cn_ns at;
+		} received;
+		struct {
+			struct cn_ring *ring;     /**< NULL: the data plane had none */
+			struct cn_frame *trigger; /**< frame that ended the ring, or NULL */
+			enum cn_down why;
+		} down;
+		struct {
+			const struct cn_totem_conf *conf;
+			cn_ns check_ns; /**< interval between checks of the interface */
+		} reconf;
+		struct {
+			const struct cn_peer_list *list;
+			int rc; /**< of the transport: 0 or -errno */
+		} peers;
+
+		/* For kinds from CN_CMD_OTHER and CN_EVT_OTHER on; the core reads none of these. */
+		struct {
+			void *mem;
+			size_t bytes;
+			uint32_t engine; /**< index in the loader */
+		} grow;
+		struct {
+			struct cn_limits offer;
+			uint32_t fixed; /**< see cn_sync_limits() */
+		} limits;
+		uint8_t ipc[24]; /**< a message of the IPC server, whose type this layer lacks */
+	};
 };
+
+_Static_assert(sizeof(struct cn_channel_item) <= 32, "two items fit a cache line");
 
 /** Node list that crosses by CN_CMD_PEERS. */
 struct cn_peer_list {

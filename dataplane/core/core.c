@@ -89,7 +89,7 @@ static void frame_put(struct cn_core *c, struct cn_frame *f)
 	if (f->home == CN_PLANE_DATA) {
 		cn_pool_put(c->conf.pool, f);
 	} else {
-		send_event(c, &(struct cn_channel_item){.kind = CN_EVT_PUT, .p = f});
+		send_event(c, &(struct cn_channel_item){.kind = CN_EVT_PUT, .frame = f});
 	}
 }
 
@@ -297,7 +297,7 @@ static void op_installed(void *env, struct cn_install *in)
 	struct cn_core *c = env;
 
 	c->stats.installs++;
-	send_event(c, &(struct cn_channel_item){.kind = CN_EVT_INSTALLED, .p = in});
+	send_event(c, &(struct cn_channel_item){.kind = CN_EVT_INSTALLED, .install = in});
 }
 
 /** Tells the transport what the members do with several links. */
@@ -319,8 +319,8 @@ static void op_down(void *env, struct cn_ring *r, enum cn_down why, struct cn_fr
 	tell_links(c, CN_LINKS_EVERY);
 	c->stats.handovers++;
 	cn_recorder_note(c->conf.recorder, c->now, CN_REC_DOWN, why, r->n_members, r->id.seq);
-	send_event(c, &(struct cn_channel_item){
-			      .kind = CN_EVT_DOWN, .a = (uint32_t)why, .p = r, .q = trigger});
+	send_event(c, &(struct cn_channel_item){.kind = CN_EVT_DOWN,
+			      .down = {.ring = r, .trigger = trigger, .why = why}});
 }
 
 static const struct cn_totem_ops totem_ops = {
@@ -343,8 +343,8 @@ static const struct cn_totem_ops totem_ops = {
 static void frame_to_control(struct cn_core *c, struct cn_frame *f)
 {
 	c->stats.to_control++;
-	if (!cn_channel_event(c->conf.channel,
-		    &(struct cn_channel_item){.kind = CN_EVT_FRAME, .p = f, .v = c->now})) {
+	if (!cn_channel_event(c->conf.channel, &(struct cn_channel_item){.kind = CN_EVT_FRAME,
+						       .received = {.frame = f, .at = c->now}})) {
 		c->stats.to_control_dropped++;
 		frame_put(c, f);
 	}
@@ -396,8 +396,9 @@ static void report_lost(struct cn_core *c)
 	}
 	for (uint32_t i = 0; i < n; i++) {
 		cn_recorder_note(c->conf.recorder, c->now, CN_REC_SUSPECT, node[i], 0, 0);
-		if (!cn_channel_event(c->conf.channel,
-			    &(struct cn_channel_item){.kind = CN_EVT_SUSPECT, .a = node[i]})) {
+		if (!cn_channel_event(
+			    c->conf.channel, &(struct cn_channel_item){
+						     .kind = CN_EVT_SUSPECT, .suspect = node[i]})) {
 			return; /* the token timeout will find out, too */
 		}
 	}
@@ -442,7 +443,7 @@ static void check_link(struct cn_core *c, bool rebuild)
 	if (up != c->link_up || rebuild) {
 		c->link_up = up;
 		cn_recorder_note(c->conf.recorder, c->now, CN_REC_LINK, (uint32_t)s, 0, 0);
-		send_event(c, &(struct cn_channel_item){.kind = CN_EVT_LINK, .a = (uint32_t)s});
+		send_event(c, &(struct cn_channel_item){.kind = CN_EVT_LINK, .link = s});
 	}
 }
 
@@ -451,16 +452,16 @@ static void command_down(struct cn_core *c, enum cn_down why)
 	if (cn_totem_ring(c->totem) != NULL) {
 		cn_totem_order_down(c->totem, why);
 	} else {
-		send_event(c, &(struct cn_channel_item){.kind = CN_EVT_DOWN, .a = (uint32_t)why});
+		send_event(c, &(struct cn_channel_item){.kind = CN_EVT_DOWN, .down = {.why = why}});
 	}
 }
 
 static void command_reconf(struct cn_core *c, const struct cn_channel_item *it)
 {
-	c->conf.check_ns = it->v;
+	c->conf.check_ns = it->reconf.check_ns;
 	c->check_at = cn_ns_min(c->check_at, c->now + c->conf.check_ns);
-	set_totem(c, it->p);
-	send_event(c, &(struct cn_channel_item){.kind = CN_EVT_RECONF, .p = it->p});
+	set_totem(c, it->reconf.conf);
+	send_event(c, &(struct cn_channel_item){.kind = CN_EVT_RECONF, .reconf = it->reconf});
 }
 
 static void command_install(struct cn_core *c, struct cn_install *in)
@@ -469,7 +470,7 @@ static void command_install(struct cn_core *c, struct cn_install *in)
 	cn_totem_install(c->totem, in, c->now);
 }
 
-static void command_peers(struct cn_core *c, struct cn_peer_list *list)
+static void command_peers(struct cn_core *c, const struct cn_peer_list *list)
 {
 	const struct cn_transport_ops *ops = c->conf.transport_ops;
 	const struct cn_ring *r = cn_totem_ring(c->totem);
@@ -481,46 +482,46 @@ static void command_peers(struct cn_core *c, struct cn_peer_list *list)
 	if (ops->listed_set != NULL) {
 		ops->listed_set(c->conf.transport, list->only_listed);
 	}
-	send_event(
-		c, &(struct cn_channel_item){.kind = CN_EVT_PEERS, .p = list, .a = (uint32_t)-rc});
+	send_event(c,
+		&(struct cn_channel_item){.kind = CN_EVT_PEERS, .peers = {.list = list, .rc = rc}});
 }
 
 static void take_command(struct cn_core *c, const struct cn_channel_item *it)
 {
 	switch (it->kind) {
 	case CN_CMD_SEND:
-		send_lent(c, it->p, it->a);
+		send_lent(c, it->send.frame, it->send.to);
 		break;
 	case CN_CMD_SEND_LAST:
-		send_lent(c, it->p, it->a);
-		((struct cn_frame *)it->p)->refs = 1;
-		frame_put(c, it->p);
+		send_lent(c, it->send.frame, it->send.to);
+		it->send.frame->refs = 1;
+		frame_put(c, it->send.frame);
 		break;
 	case CN_CMD_PUT:
-		((struct cn_frame *)it->p)->refs = 1;
-		frame_put(c, it->p);
+		it->frame->refs = 1;
+		frame_put(c, it->frame);
 		break;
 	case CN_CMD_INSTALL:
-		command_install(c, it->p);
+		command_install(c, it->install);
 		break;
 	case CN_CMD_FRAME:
-		((struct cn_frame *)it->p)->refs = 1;
-		take_frame(c, it->p);
+		it->frame->refs = 1;
+		take_frame(c, it->frame);
 		break;
 	case CN_CMD_CHECK:
-		check_link(c, it->a != 0);
+		check_link(c, it->rebuild);
 		break;
 	case CN_CMD_DOWN:
-		command_down(c, (enum cn_down)it->a);
+		command_down(c, it->down.why);
 		break;
 	case CN_CMD_RECONF:
 		command_reconf(c, it);
 		break;
 	case CN_CMD_PEERS:
-		command_peers(c, it->p);
+		command_peers(c, it->peers.list);
 		break;
 	case CN_CMD_SLOT:
-		cn_totem_slot_return(c->totem, it->p);
+		cn_totem_slot_return(c->totem, it->slot);
 		c->slot_at = c->now + SLOT_INTERVAL;
 		break;
 	case CN_CMD_QUIT:
@@ -586,7 +587,7 @@ static void lend_slot(struct cn_core *c)
 
 	c->slot_at = slot != NULL ? CN_NEVER : c->now + SLOT_INTERVAL;
 	if (slot != NULL) {
-		send_event(c, &(struct cn_channel_item){.kind = CN_EVT_SLOT, .p = slot});
+		send_event(c, &(struct cn_channel_item){.kind = CN_EVT_SLOT, .slot = slot});
 	}
 }
 
@@ -745,10 +746,7 @@ void cn_core_sync_done(struct cn_core *c, const struct cn_limits *limits)
 	tell_links(
 		c, (limits->features & CN_FEATURE_LINKS) != 0 ? CN_LINKS_CHOSEN : CN_LINKS_FIRST);
 	/* Once per ring, so there is always room: the next ring needs this event's reader. */
-	send_event(c, &(struct cn_channel_item){.kind = CN_EVT_SYNCED,
-			      .a = limits->window_size,
-			      .b = (uint16_t)CN_MIN(limits->max_messages, UINT16_MAX),
-			      .v = limits->features});
+	send_event(c, &(struct cn_channel_item){.kind = CN_EVT_SYNCED, .synced = *limits});
 }
 
 bool cn_core_event(struct cn_core *c, const struct cn_channel_item *it)

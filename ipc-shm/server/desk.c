@@ -131,21 +131,21 @@ void cn_desk_command(struct cn_desk *d, const struct cn_desk_item *it)
 {
 	switch ((enum cn_desk_cmd)it->kind) {
 	case CN_DESK_CMD_OPEN:
-		open_client(d, it->p);
+		open_client(d, it->client);
 		break;
 	case CN_DESK_CMD_GONE:
-		client_gone(d, it->p);
+		client_gone(d, it->client);
 		break;
 	case CN_DESK_CMD_CHUNK:
-		cn_flow_pool_put(&d->pool, it->p);
+		cn_flow_pool_put(&d->pool, it->chunk);
 		d->asked -= CN_MIN(d->asked, 1u);
 		break;
 	case CN_DESK_CMD_STARVED:
-		starved(d, it->a);
+		starved(d, it->n_chunks);
 		break;
 	case CN_DESK_CMD_LIMITS:
-		d->conf.backlog = it->v;
-		d->conf.patience = CN_MS(it->a);
+		d->conf.backlog = it->backlog;
+		d->conf.patience = CN_MS(it->patience_ms);
 		break;
 	default:
 		cn_never("a command of the desk");
@@ -320,16 +320,16 @@ void cn_desk_settle(struct cn_desk *d)
 		struct cn_client *c = CN_CONTAINER_OF(l, struct cn_client, owing);
 
 		for (uint8_t due; (due = c->due) != 0;) {
-			struct cn_desk_item it = {.p = c};
+			struct cn_desk_item it = {.client = c};
 			uint8_t bit = (uint8_t)(due & -due);
 
 			if (bit == CN_DESK_DUE_OPENED) {
 				it.kind = CN_DESK_EVT_OPENED;
-				it.a = (uint32_t)-c->refusal;
+				it.refusal = -c->refusal;
 			} else if (bit == CN_DESK_DUE_CUT) {
 				it.kind = CN_DESK_EVT_CUT;
-				it.a = c->cut;
-				it.v = c->cut_backlog;
+				it.why = c->cut;
+				it.backlog = c->cut_backlog;
 			} else {
 				it.kind = CN_DESK_EVT_RELEASED;
 			}

@@ -2,7 +2,7 @@
 /*
  * What crosses between the two halves of the server: the desk (desk.h, role data) and the control
  * half (server.h, role control). The daemon carries the items over its channel of commands and
- * events, whose own kinds end below CN_DESK_KIND_MIN; neither half knows that channel.
+ * events; neither half knows that channel.
  *
  * A client belongs to the desk from CN_DESK_CMD_OPEN to CN_DESK_EVT_RELEASED. Every client that was
  * opened gets exactly one CN_DESK_CMD_GONE, and RELEASED comes only after it.
@@ -12,26 +12,25 @@
 
 #include <stdint.h>
 
-/** First kind of command and of event that is the desk's, and the first after them. */
-#define CN_DESK_KIND_MIN 96u
-#define CN_DESK_KIND_END 112u
+struct cn_client;
+struct cn_flow_chunk;
 
-/** Control half to desk. */
+/** Control half to desk; each names the members of struct cn_desk_item that it carries. */
 enum cn_desk_cmd {
-	CN_DESK_CMD_OPEN = CN_DESK_KIND_MIN, /**< client p is ready: the desk's now */
-	CN_DESK_CMD_GONE,    /**< client p has hung up or is cut off: send what it committed */
-	CN_DESK_CMD_CHUNK,   /**< chunk p: the desk's now */
-	CN_DESK_CMD_STARVED, /**< a of the requested chunks are not available */
-	CN_DESK_CMD_LIMITS   /**< backlog v [bytes], patience a [ms] from now on */
+	CN_DESK_CMD_OPEN,    /**< `client` is ready: the desk's now */
+	CN_DESK_CMD_GONE,    /**< `client` has hung up or is cut off: send what it committed */
+	CN_DESK_CMD_CHUNK,   /**< `chunk`: the desk's now */
+	CN_DESK_CMD_STARVED, /**< `n_chunks` of those requested are not available */
+	CN_DESK_CMD_LIMITS   /**< `backlog` and `patience_ms` from now on */
 };
 
 /** Desk to control half. */
 enum cn_desk_evt {
-	CN_DESK_EVT_OPENED = CN_DESK_KIND_MIN, /**< client p; a: 0, or errno of a refusal */
-	CN_DESK_EVT_CUT, /**< client p is to be cut off; a: enum cn_desk_cut, v: bytes buffered */
-	CN_DESK_EVT_RELEASED, /**< client p is the control half's again */
-	CN_DESK_EVT_WANT,     /**< a chunks are wanted */
-	CN_DESK_EVT_CHUNK     /**< chunk p is the control half's again */
+	CN_DESK_EVT_OPENED,   /**< `client`, and `refusal` */
+	CN_DESK_EVT_CUT,      /**< `client` is to be cut off: `why`, and its `backlog` */
+	CN_DESK_EVT_RELEASED, /**< `client` is the control half's again */
+	CN_DESK_EVT_WANT,     /**< `n_chunks` are wanted */
+	CN_DESK_EVT_CHUNK     /**< `chunk` is the control half's again */
 };
 
 /** Why a client is cut off. */
@@ -47,9 +46,17 @@ enum cn_desk_cut {
 /** One command or event, by value. */
 struct cn_desk_item {
 	uint16_t kind; /**< enum cn_desk_cmd or enum cn_desk_evt */
-	uint32_t a;
-	void *p;
-	uint64_t v;
+	union {
+		int refusal; /**< errno; 0: the client is admitted */
+		enum cn_desk_cut why;
+		uint32_t n_chunks;
+		uint32_t patience_ms;
+	};
+	union {
+		struct cn_client *client;
+		struct cn_flow_chunk *chunk;
+	};
+	uint64_t backlog; /**< [bytes] */
 };
 
 #endif

@@ -269,15 +269,15 @@ static void supply(struct cn_desk *d)
 
 	if (have < want) {
 		it.kind = CN_DESK_EVT_WANT;
-		it.a = want - have;
+		it.n_chunks = want - have;
 		if (d->conf.event(d->conf.env, &it)) {
-			d->asked += it.a;
+			d->asked += it.n_chunks;
 		}
 	} else if (d->pool.n_free > 2 * want) {
 		it.kind = CN_DESK_EVT_CHUNK;
-		it.p = cn_flow_pool_get(&d->pool);
+		it.chunk = cn_flow_pool_get(&d->pool);
 		if (!d->conf.event(d->conf.env, &it)) {
-			cn_flow_pool_put(&d->pool, it.p);
+			cn_flow_pool_put(&d->pool, it.chunk);
 		}
 	}
 }

@@ -263,7 +263,7 @@ static struct cn_desk *desk_of(const struct cn_server *s, const struct cn_sessio
 /** A command about this session's client. @return false: no room now */
 static bool command(struct cn_server *s, struct cn_session *ss, enum cn_desk_cmd kind)
 {
-	struct cn_desk_item it = {.kind = (uint16_t)kind, .p = ss->client};
+	struct cn_desk_item it = {.kind = (uint16_t)kind, .client = ss->client};
 
 	if (is_own(s, ss)) {
 		cn_desk_command(s->conf.own_desk, &it);
@@ -566,7 +566,7 @@ static void on_asks(struct cn_server *s, struct cn_session *ss, cn_ns now)
 		}
 		memcpy(&hdr, ss->in, sizeof hdr);
 		if (hdr.len > CN_ASK_MAX || hdr.zero != 0 || s->conf.ops->ask == NULL) {
-			struct cn_desk_item it = {.a = CN_DESK_CUT_PROTOCOL};
+			struct cn_desk_item it = {.why = CN_DESK_CUT_PROTOCOL};
 			cut_off(s, ss, &it, now);
 			return;
 		}
@@ -658,8 +658,8 @@ static void cut_off(
 	}
 	cn_report(&s->report, LOG_WARNING,
 		"client of service %u, process %u, is cut off: %s (%llu bytes waited)", ss->service,
-		ss->pid, it->a < CN_DESK_CUT_N && why[it->a] ? why[it->a] : "?",
-		(unsigned long long)it->v);
+		ss->pid, it->why < CN_DESK_CUT_N && why[it->why] ? why[it->why] : "?",
+		(unsigned long long)it->backlog);
 	hang_up(s, ss, now);
 }
 
@@ -667,11 +667,11 @@ static void cut_off(
 
 void cn_server_event(struct cn_server *s, const struct cn_desk_item *it, cn_ns now)
 {
-	const struct cn_client *c = it->p;
+	const struct cn_client *c = it->client;
 
 	switch ((enum cn_desk_evt)it->kind) {
 	case CN_DESK_EVT_OPENED:
-		opened(s, s->slots[c->slot], (int)it->a, now);
+		opened(s, s->slots[c->slot], it->refusal, now);
 		break;
 	case CN_DESK_EVT_CUT:
 		cut_off(s, s->slots[c->slot], it, now);
@@ -680,11 +680,11 @@ void cn_server_event(struct cn_server *s, const struct cn_desk_item *it, cn_ns n
 		forget(s, s->slots[c->slot]);
 		break;
 	case CN_DESK_EVT_WANT:
-		s->chunks_due += it->a;
+		s->chunks_due += it->n_chunks;
 		work_off(s, now);
 		break;
 	case CN_DESK_EVT_CHUNK:
-		cn_flow_chunk_free(it->p);
+		cn_flow_chunk_free(it->chunk);
 		break;
 	default:
 		cn_never("an event of the desk");
@@ -695,20 +695,21 @@ void cn_server_event(struct cn_server *s, const struct cn_desk_item *it, cn_ns n
 static bool supply(struct cn_server *s)
 {
 	while (s->chunks_due != 0) {
-		struct cn_desk_item it = {.kind = CN_DESK_CMD_CHUNK, .p = cn_flow_chunk_alloc()};
+		struct cn_desk_item it = {
+			.kind = CN_DESK_CMD_CHUNK, .chunk = cn_flow_chunk_alloc()};
 
-		if (it.p == NULL) {
+		if (it.chunk == NULL) {
 			s->starved_due += s->chunks_due;
 			s->chunks_due = 0;
 		} else if (!s->conf.ops->command(s->conf.env, &it)) {
-			cn_flow_chunk_free(it.p);
+			cn_flow_chunk_free(it.chunk);
 			return false;
 		} else {
 			s->chunks_due--;
 		}
 	}
 	if (s->starved_due != 0) {
-		struct cn_desk_item it = {.kind = CN_DESK_CMD_STARVED, .a = s->starved_due};
+		struct cn_desk_item it = {.kind = CN_DESK_CMD_STARVED, .n_chunks = s->starved_due};
 
 		if (!s->conf.ops->command(s->conf.env, &it)) {
 			return false;

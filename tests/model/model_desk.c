@@ -59,10 +59,15 @@ static bool event(void *env, const struct cn_desk_item *it)
 	return true;
 }
 
-static void command(enum cn_desk_cmd kind, void *p, uint32_t a)
+static void command(enum cn_desk_cmd kind, void *p, uint32_t n_chunks)
 {
-	struct cn_desk_item it = {.kind = (uint16_t)kind, .p = p, .a = a};
+	struct cn_desk_item it = {.kind = (uint16_t)kind, .n_chunks = n_chunks};
 
+	if (kind == CN_DESK_CMD_CHUNK) {
+		it.chunk = p;
+	} else {
+		it.client = p;
+	}
 	cn_desk_command(desk, &it);
 }
 
@@ -86,15 +91,15 @@ static void do_control(void)
 	it = queue[0];
 	memmove(queue, queue + 1, --n_queue * sizeof queue[0]);
 	if (it.kind == CN_DESK_EVT_WANT) {
-		for (uint32_t i = 0; i < it.a; i++) {
+		for (uint32_t i = 0; i < it.n_chunks; i++) {
 			command(CN_DESK_CMD_CHUNK, cn_flow_chunk_alloc(), 0);
 		}
 	} else if (it.kind == CN_DESK_EVT_CHUNK) {
-		cn_flow_chunk_free(it.p);
+		cn_flow_chunk_free(it.chunk);
 	} else {
-		struct twin *c = &t[((struct cn_client *)it.p)->slot];
+		struct twin *c = &t[it.client->slot];
 
-		assert_ptr_equal(c->f.c, it.p);
+		assert_ptr_equal(c->f.c, it.client);
 		if (it.kind == CN_DESK_EVT_CUT) {
 			assert_true(c->liar);
 			n_cut++;

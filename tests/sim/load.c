@@ -215,22 +215,22 @@ void cn_load_control(struct cn_load *l)
 	if (l->wanted == 0) {
 		return;
 	}
-	it.p = malloc(l->wanted);
-	it.v = l->wanted;
-	cn_assert(it.p != NULL);
+	it.grow.mem = malloc(l->wanted);
+	it.grow.bytes = l->wanted;
+	cn_assert(it.grow.mem != NULL);
 	if (!cn_channel_command(l->node->channel, &it)) {
-		free(it.p); /* no room: the next turn tries again */
+		free(it.grow.mem); /* no room: the next turn tries again */
 		cn_node_wake(l->node, CN_PLANE_CONTROL);
 		return;
 	}
-	*CN_TRACE_PUSH(&l->memory) = it.p;
+	*CN_TRACE_PUSH(&l->memory) = it.grow.mem;
 	l->wanted = 0;
 }
 
 void cn_load_command(struct cn_load *l, const struct cn_channel_item *it)
 {
 	if (it->kind == CMD_GROW) {
-		l->engine.ordered->grow(l->e, it->p, it->v);
+		l->engine.ordered->grow(l->e, it->grow.mem, it->grow.bytes);
 	}
 }
 

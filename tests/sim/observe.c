@@ -514,14 +514,14 @@ bool __wrap_cn_channel_command(struct cn_channel *ch, const struct cn_channel_it
 
 bool __wrap_cn_channel_event(struct cn_channel *ch, const struct cn_channel_item *it)
 {
-	if (running != NULL && it->kind == CN_EVT_DOWN && it->p != NULL) {
-		const struct cn_ring *ring = it->p;
+	if (running != NULL && it->kind == CN_EVT_DOWN && it->down.ring != NULL) {
+		const struct cn_ring *ring = it->down.ring;
 		struct cn_trace_rec *r =
 			cn_trace_add(&running->sim->trace, CN_TR_RELEASE, running->proc);
 		r->ring = cn_trace_ring(&running->sim->trace, ring->id);
 		r->a = ring->last_released;
 		r->b = ring->stable;
-		r->c = it->a;
+		r->c = it->down.why;
 		running->ring = ring->id;
 		if (running->sim->n_events % CHECK_EVERY == 0) {
 			cn_ring_check(ring);

@@ -124,17 +124,14 @@ static void delivery_command(void *env, const struct cn_channel_item *it)
 {
 	struct cn_planes *p = env;
 
-	if (it->kind >= CN_DESK_KIND_MIN && it->kind < CN_DESK_KIND_END) {
-		cn_desk_command(
-			p->desk, &(struct cn_desk_item){
-					 .kind = it->kind, .a = it->a, .p = it->p, .v = it->v});
+	if (it->kind == CN_PLANES_CMD_IPC) {
+		struct cn_desk_item ipc = cn_planes_ipc_unwrap(it);
+		cn_desk_command(p->desk, &ipc);
 	} else if (it->kind == CN_PLANES_CMD_GROW) {
-		const struct cn_loader_engine *e = cn_loader_get(p->loader, it->a);
-		e->engine->ordered->grow(e->e, it->p, it->v);
+		const struct cn_loader_engine *e = cn_loader_get(p->loader, it->grow.engine);
+		e->engine->ordered->grow(e->e, it->grow.mem, it->grow.bytes);
 	} else if (it->kind == CN_PLANES_CMD_LIMITS) {
-		cn_sync_limits(p->sync,
-			&(struct cn_limits){.window_size = it->a, .max_messages = (uint32_t)it->v},
-			it->b);
+		cn_sync_limits(p->sync, &it->limits.offer, it->limits.fixed);
 	}
 }
 
@@ -208,12 +205,12 @@ static const struct cn_sync_ops sync_ops = {
 static bool desk_event(void *env, const struct cn_desk_item *it)
 {
 	struct cn_planes *p = env;
-	bool sent = cn_core_event(p->core,
-		&(struct cn_channel_item){.kind = it->kind, .a = it->a, .p = it->p, .v = it->v});
+	struct cn_channel_item event = cn_planes_ipc_wrap(CN_PLANES_EVT_IPC, it);
+	bool sent = cn_core_event(p->core, &event);
 
 	if (sent && it->kind == CN_DESK_EVT_CUT) {
-		cn_recorder_note(
-			p->recorder_data, cn_core_now(p->core), CN_REC_CUT_OFF, it->a, 0, it->v);
+		cn_recorder_note(p->recorder_data, cn_core_now(p->core), CN_REC_CUT_OFF, it->why, 0,
+			it->backlog);
 	}
 	return sent;
 }
@@ -290,7 +287,7 @@ static int take_memory(struct cn_planes *p, bool exact_bind, char *errbuf, size_
 	control.elem_size = data.elem_size; /* the device may carry longer packets */
 	size = cn_pool_size(&data) + cn_pool_size(&control) + cn_sync_size() +
 	       2 * cn_recorder_size(CN_PLANES_RECORDS) + 16 * CN_CACHE_LINE;
-	rc = cn_arena_open(size, cn_planes_hugepages(p->conf), &p->arena);
+	rc = cn_arena_open(size, cn_uplink_hugepages(p->conf), &p->arena);
 	if (rc != 0) {
 		(void)snprintf(errbuf, errlen, "memory for frames: %s",
 			rc == -ENOTSUP ? "ipc.hugepages is yes, and too few hugepages are free"
@@ -581,11 +578,13 @@ static void send_change(struct cn_planes *p, struct cn_planes_change *ch)
 {
 	const struct cn_channel_item items[] = {
 		{.kind = CN_PLANES_CMD_LIMITS,
-			.a = p->totem.window_size,
-			.v = p->totem.max_messages,
-			.b = (uint16_t)limits_fixed(&p->conf->totem)},
-		{.kind = CN_CMD_RECONF, .p = &ch->totem, .v = CN_MS(p->conf->totem.downcheck_ms)},
-		{.kind = CN_CMD_PEERS, .p = &ch->list}};
+			.limits = {.offer = {.window_size = p->totem.window_size,
+					   .max_messages = p->totem.max_messages},
+				.fixed = limits_fixed(&p->conf->totem)}},
+		{.kind = CN_CMD_RECONF,
+			.reconf = {.conf = &ch->totem,
+				.check_ns = CN_MS(p->conf->totem.downcheck_ms)}},
+		{.kind = CN_CMD_PEERS, .peers = {.list = &ch->list}}};
 
 	p->change = ch;
 	/* Only the first may find no room; then everything is sent again later. */
@@ -620,9 +619,9 @@ int cn_planes_reconf(struct cn_planes *p, const struct cn_conf *conf)
 
 int cn_planes_changed(struct cn_planes *p, const struct cn_channel_item *it)
 {
-	int rc = -(int)it->a;
+	int rc = it->peers.rc;
 
-	cn_assert(p->change != NULL && it->p == &p->change->list);
+	cn_assert(p->change != NULL && it->peers.list == &p->change->list);
 	free(p->change);
 	p->change = NULL;
 	if (p->change_again) {
@@ -741,19 +740,6 @@ void cn_planes_describe(const struct cn_planes *p, char *buf, size_t cap)
 		p->frame_size, (size_t)n * p->frame_size / 1024, cn_arena_size(p->arena) / 1024,
 		cn_hugepages_name(cn_arena_kind(p->arena)), elsewhere ? "; " : "",
 		p->uplink.memory);
-}
-
-enum cn_hugepages_want cn_planes_hugepages(const struct cn_conf *conf)
-{
-	switch (conf->ipc.hugepages) {
-	case CN_CONF_HUGEPAGES_YES:
-		return CN_HUGEPAGES_YES;
-	case CN_CONF_HUGEPAGES_NO:
-		return CN_HUGEPAGES_NO;
-	case CN_CONF_HUGEPAGES_AUTO:
-	default:
-		return CN_HUGEPAGES_AUTO;
-	}
 }
 
 bool cn_planes_lacks_hugepages(const struct cn_planes *p)

@@ -20,23 +20,43 @@
 #include "rings/base/stats_page.h"
 
 #include <pthread.h>
+#include <string.h>
 
 struct cn_office;
 struct cn_sync;
 
-/** Commands and events of the planes' modules that are not the desk's. */
+/** Commands and events of the data plane's modules, with their member of cn_channel_item. */
 enum cn_planes_kind {
-	CN_PLANES_CMD_GROW = CN_CMD_OTHER, /**< memory p of v bytes for engine a */
-	CN_PLANES_CMD_LIMITS, /**< window a, messages v, CN_SYNC_FIXED_* b; see cn_sync_limits() */
-	CN_PLANES_EVT_WANT = CN_EVT_OTHER, /**< engine a wants v bytes */
+	CN_PLANES_CMD_GROW = CN_CMD_OTHER, /**< `grow`: memory for an engine */
+	CN_PLANES_CMD_LIMITS,              /**< `limits` for cn_sync_limits() */
+	CN_PLANES_CMD_IPC,                 /**< `ipc`: a command for the client poller */
+	CN_PLANES_EVT_WANT = CN_EVT_OTHER, /**< `grow`, without mem: an engine needs memory */
+	CN_PLANES_EVT_IPC,                 /**< `ipc`: an event of the client poller */
 	CN_PLANES_EVT_NOTES = CN_EVT_CALL  /**< engines have noted something */
 };
 
+/** @return a message of the IPC server as a channel item of this kind. @role any */
+static inline struct cn_channel_item cn_planes_ipc_wrap(
+	enum cn_planes_kind kind, const struct cn_desk_item *ipc)
+{
+	struct cn_channel_item it = {.kind = (uint16_t)kind};
+
+	_Static_assert(sizeof *ipc <= sizeof it.ipc, "an IPC message fits a channel item");
+	memcpy(it.ipc, ipc, sizeof *ipc);
+	return it;
+}
+
+/** @return the message that cn_planes_ipc_wrap() has put into an item. @role any */
+static inline struct cn_desk_item cn_planes_ipc_unwrap(const struct cn_channel_item *it)
+{
+	struct cn_desk_item ipc;
+
+	memcpy(&ipc, it->ipc, sizeof ipc);
+	return ipc;
+}
+
 /** Records of each flight recorder. */
 #define CN_PLANES_RECORDS 4096u
-
-/** Window that a node offers when its receive buffer would take more [frames]. */
-#define CN_PLANES_WINDOW_OFFER 512u
 
 /** What the data plane is built from. Pointers live for the call, but for `conf`. */
 struct cn_planes_conf {
@@ -135,9 +155,6 @@ void cn_planes_close(struct cn_planes *p);
 
 /** Describes the memory that was allocated, and its kind. @role control */
 void cn_planes_describe(const struct cn_planes *p, char *buf, size_t cap);
-
-/** @return what ipc.hugepages asks of memory. @role any */
-enum cn_hugepages_want cn_planes_hugepages(const struct cn_conf *conf);
 
 /** @return true if hugepages would have been used but there were none. @role control */
 bool cn_planes_lacks_hugepages(const struct cn_planes *p);

@@ -4,7 +4,6 @@
  */
 #include "controlplane/host/setup/transport_setup.h"
 
-#include "controlplane/host/setup/dataplane_setup.h"
 #include "controlplane/log/log.h"
 
 #include <errno.h>
@@ -115,7 +114,7 @@ static void fill_rdma(struct cn_uplink *u)
 		.ack_timeout = c->ack_timeout,
 		.retry_count = c->retry_count,
 		.block = u->conf->totem.idle == CN_CONF_BLOCK,
-		.hugepages = cn_planes_hugepages(u->conf),
+		.hugepages = cn_uplink_hugepages(u->conf),
 		.window = CN_MAX(window, CN_PLANES_WINDOW_OFFER)};
 	u->tc.rdma = &u->rdma;
 }
@@ -231,4 +230,17 @@ void cn_uplink_fini(struct cn_uplink *u)
 {
 	free(u->peers);
 	u->peers = NULL;
+}
+
+enum cn_hugepages_want cn_uplink_hugepages(const struct cn_conf *conf)
+{
+	switch (conf->ipc.hugepages) {
+	case CN_CONF_HUGEPAGES_YES:
+		return CN_HUGEPAGES_YES;
+	case CN_CONF_HUGEPAGES_NO:
+		return CN_HUGEPAGES_NO;
+	case CN_CONF_HUGEPAGES_AUTO:
+	default:
+		return CN_HUGEPAGES_AUTO;
+	}
 }

@@ -10,7 +10,11 @@
 #include "dataplane/transport/dpdk/dpdk_conf.h"
 #include "dataplane/transport/rdma/rdma_conf.h"
 #include "dataplane/transport/transport.h"
+#include "rings/arena/shm.h"
 #include "rings/ring/pool.h"
+
+/** Window that a node offers when its receive buffer would take more [frames]. */
+#define CN_PLANES_WINDOW_OFFER 512u
 
 /** A transport that is being opened. Zeroed at first. */
 struct cn_uplink {
@@ -66,6 +70,9 @@ CN_MUST_CHECK int cn_uplink_open(struct cn_uplink *u, struct cn_pool *pool,
  * @role control
  */
 uint32_t cn_uplink_peers(const struct cn_conf *conf, struct cn_peer *ret, bool *ret_only_listed);
+
+/** @return what ipc.hugepages asks of memory. @role any */
+enum cn_hugepages_want cn_uplink_hugepages(const struct cn_conf *conf);
 
 /** Frees what is its own; a zeroed one is fine. @role control */
 void cn_uplink_fini(struct cn_uplink *u);

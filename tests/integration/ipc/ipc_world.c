@@ -380,12 +380,12 @@ void cn_ipc_world_close(struct cn_ipc_world *w)
 	/* Chunks on their way belong to nobody any more. */
 	while (cn_spsc_dequeue(w->commands.ring, &it, 1) == 1) {
 		if (it.kind == CN_DESK_CMD_CHUNK) {
-			(void)munmap(it.p, 256 * 1024);
+			(void)munmap(it.chunk, 256 * 1024);
 		}
 	}
 	while (cn_spsc_dequeue(w->events.ring, &it, 1) == 1) {
 		if (it.kind == CN_DESK_EVT_CHUNK) {
-			(void)munmap(it.p, 256 * 1024);
+			(void)munmap(it.chunk, 256 * 1024);
 		}
 	}
 	cn_desk_close(w->desk);

@@ -73,22 +73,16 @@ static void channel__items_of_both_ways__by_value_and_in_order(void **state)
 		struct cn_channel_item got[8];
 		for (uint32_t i = 0; i < 5; i++) {
 			struct cn_channel_item it = {.kind = directions[d].must_not,
-				.a = i,
-				.b = 7,
-				.p = ch,
-				.q = &got,
-				.v = UINT64_MAX - i};
+				.grow = {.mem = ch, .bytes = SIZE_MAX - i, .engine = i}};
 			assert_true(directions[d].put(ch, &it));
 		}
 		assert_int_equal(directions[d].take(ch, got, 3), 3);
 		assert_int_equal(directions[d].take(ch, got + 3, 5), 2);
 		assert_int_equal(directions[d].take(ch, got, 0), 0);
 		for (uint32_t i = 0; i < 5; i++) {
-			assert_int_equal(got[i].a, i);
-			assert_int_equal(got[i].b, 7);
-			assert_ptr_equal(got[i].p, ch);
-			assert_ptr_equal(got[i].q, &got);
-			assert_true(got[i].v == UINT64_MAX - i);
+			assert_ptr_equal(got[i].grow.mem, ch);
+			assert_true(got[i].grow.bytes == SIZE_MAX - i);
+			assert_int_equal(got[i].grow.engine, i);
 		}
 	}
 }

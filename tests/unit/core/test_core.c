@@ -193,7 +193,7 @@ static void core_step__transport_lost_nodes__each_told_once(void **state)
 	while ((n = cn_channel_events(w.channel, items, 64)) != 0) {
 		for (uint32_t i = 0; i < n; i++) {
 			if (items[i].kind == CN_EVT_SUSPECT) {
-				assert_int_equal(items[i].a, 100 + told);
+				assert_int_equal(items[i].suspect, 100 + told);
 				told++;
 			}
 		}
@@ -301,12 +301,9 @@ static struct cn_frame *control_frame(uint8_t byte)
 	return f;
 }
 
-static void command(uint16_t kind, void *p, uint32_t a)
-{
-	struct cn_channel_item it = {.kind = kind, .p = p, .a = a};
-
-	assert_true(cn_channel_command(w.channel, &it));
-}
+/** Queues a command; the arguments initialise its struct cn_channel_item. */
+#define COMMAND(...) \
+	assert_true(cn_channel_command(w.channel, &(struct cn_channel_item){.kind = __VA_ARGS__}))
 
 /** Steps, and takes the events of one kind; others are skipped. @return how many */
 static uint32_t step_events(uint16_t kind, struct cn_channel_item *last)
@@ -332,17 +329,17 @@ static void core_command__send__lent_until_put(void **state)
 	(void)state;
 	world_open(&w, &(struct world_want){.no_effects = true});
 	f = control_frame(7);
-	command(CN_CMD_SEND, f, 5);
-	command(CN_CMD_SEND, f, CN_TO_ALL);
+	COMMAND(CN_CMD_SEND, .send = {.frame = f, .to = 5});
+	COMMAND(CN_CMD_SEND, .send = {.frame = f, .to = CN_TO_ALL});
 	assert_int_equal(step_events(CN_EVT_PUT, &it), 0);
 	assert_int_equal(w.net->n_sent, 2);
 	assert_int_equal(w.net->sent[0].to, 5);
 	assert_int_equal(w.net->sent[1].to, CN_TO_ALL);
 	assert_true(w.net->sent[1].loop); /* membership hears itself */
 	assert_int_equal(w.net->sent[1].head[31], 7);
-	command(CN_CMD_PUT, f, 0);
+	COMMAND(CN_CMD_PUT, .frame = f);
 	assert_int_equal(step_events(CN_EVT_PUT, &it), 1);
-	assert_ptr_equal(it.p, f);
+	assert_ptr_equal(it.frame, f);
 	cn_pool_put(w.pool[CN_PLANE_CONTROL], f);
 	assert_int_equal(world_used(&w, CN_PLANE_CONTROL), 0);
 	world_close(&w);
@@ -356,12 +353,12 @@ static void core_command__send_last__sent_and_home(void **state)
 	(void)state;
 	world_open(&w, &(struct world_want){.no_effects = true});
 	f = control_frame(8);
-	command(CN_CMD_SEND_LAST, f, 5);
+	COMMAND(CN_CMD_SEND_LAST, .send = {.frame = f, .to = 5});
 	assert_int_equal(step_events(CN_EVT_PUT, &it), 1);
-	assert_ptr_equal(it.p, f);
+	assert_ptr_equal(it.frame, f);
 	assert_int_equal(w.net->n_sent, 1);
 	w.net->take = 0; /* no room: lost as on a wire, but still returned */
-	command(CN_CMD_SEND_LAST, f, 5);
+	COMMAND(CN_CMD_SEND_LAST, .send = {.frame = f, .to = 5});
 	assert_int_equal(step_events(CN_EVT_PUT, &it), 1);
 	assert_int_equal(w.net->n_sent, 1);
 	assert_int_equal(cn_core_stats(w.core)->tx_dropped, 1);
@@ -383,8 +380,8 @@ static void core_step__no_ring__frames_cross_in_order_and_come_home_by_put(void 
 	for (uint8_t i = 0; i < 5;) {
 		assert_int_equal(cn_channel_events(w.channel, &it, 1), 1);
 		if (it.kind == CN_EVT_FRAME) {
-			assert_int_equal(((struct cn_frame *)it.p)->data[0], i++);
-			command(CN_CMD_PUT, it.p, 0);
+			assert_int_equal(it.received.frame->data[0], i++);
+			COMMAND(CN_CMD_PUT, .frame = it.received.frame);
 		}
 	}
 	assert_int_equal(world_used(&w, CN_PLANE_DATA), 5);
@@ -412,11 +409,11 @@ static void core_step__control_plane_asleep__frames_dropped_not_leaked(void **st
 	}
 	assert_true(cn_core_stats(w.core)->to_control > 1000);
 	/* Whatever must not be lost still finds room. */
-	command(CN_CMD_DOWN, NULL, CN_DOWN_ORDER);
+	COMMAND(CN_CMD_DOWN, .down = {.why = CN_DOWN_ORDER});
 	(void)cn_core_step(w.core, w.now);
 	while (cn_channel_events(w.channel, &it, 1) == 1) {
 		if (it.kind == CN_EVT_FRAME) {
-			command(CN_CMD_PUT, it.p, 0);
+			COMMAND(CN_CMD_PUT, .frame = it.received.frame);
 			held++;
 		}
 	}
@@ -438,10 +435,10 @@ static void core_command__frame_without_a_ring__goes_back_to_control(void **stat
 	(void)state;
 	world_open(&w, &(struct world_want){.no_effects = true});
 	f = cn_pool_alloc(w.pool[CN_PLANE_DATA], 10, CN_POOL_NORMAL);
-	command(CN_CMD_FRAME, f, 0);
+	COMMAND(CN_CMD_FRAME, .frame = f);
 	assert_int_equal(step_events(CN_EVT_FRAME, &it), 1);
-	assert_ptr_equal(it.p, f);
-	command(CN_CMD_PUT, f, 0);
+	assert_ptr_equal(it.received.frame, f);
+	COMMAND(CN_CMD_PUT, .frame = f);
 	(void)cn_core_step(w.core, w.now);
 	assert_int_equal(world_used(&w, CN_PLANE_DATA), 0);
 	world_close(&w);
@@ -457,32 +454,32 @@ static void core_command__the_rest__done_and_answered(void **state)
 	(void)state;
 	world_open(&w, &(struct world_want){.no_effects = true});
 	assert_int_equal(step_events(CN_EVT_LINK, &it), 1);
-	assert_int_equal(it.a, CN_LINK_UP);
-	command(CN_CMD_CHECK, NULL, 0);
+	assert_int_equal(it.link, CN_LINK_UP);
+	COMMAND(CN_CMD_CHECK, .rebuild = false);
 	assert_int_equal(step_events(CN_EVT_LINK, &it), 0); /* nothing new */
-	command(CN_CMD_CHECK, NULL, 1);
+	COMMAND(CN_CMD_CHECK, .rebuild = true);
 	assert_int_equal(step_events(CN_EVT_LINK, &it), 1);
 	assert_int_equal(w.net->n_rebuilds, 1);
-	command(CN_CMD_DOWN, NULL, CN_DOWN_ORDER);
+	COMMAND(CN_CMD_DOWN, .down = {.why = CN_DOWN_ORDER});
 	assert_int_equal(step_events(CN_EVT_DOWN, &it), 1);
-	assert_null(it.p);
-	assert_null(it.q);
-	assert_int_equal(it.a, CN_DOWN_ORDER);
+	assert_null(it.down.ring);
+	assert_null(it.down.trigger);
+	assert_int_equal(it.down.why, CN_DOWN_ORDER);
 	cn_totem_conf_default(&conf);
 	conf.me = 1;
-	command(CN_CMD_RECONF, &conf, 0);
+	COMMAND(CN_CMD_RECONF, .reconf = {.conf = &conf});
 	assert_int_equal(step_events(CN_EVT_RECONF, &it), 1);
-	assert_ptr_equal(it.p, &conf);
-	command(CN_CMD_PEERS, &list, 0);
+	assert_ptr_equal(it.reconf.conf, &conf);
+	COMMAND(CN_CMD_PEERS, .peers = {.list = &list});
 	assert_int_equal(step_events(CN_EVT_PEERS, &it), 1);
-	assert_ptr_equal(it.p, &list);
-	assert_int_equal(it.a, 0);
+	assert_ptr_equal(it.peers.list, &list);
+	assert_int_equal(it.peers.rc, 0);
 	assert_int_equal(w.net->n_peers, 2);
-	command(CN_CMD_OTHER + 3, &w, 9);
+	COMMAND(CN_CMD_OTHER + 3, .grow = {.engine = 9});
 	(void)cn_core_step(w.core, w.now);
 	assert_int_equal(w.n_commands, 1);
 	assert_int_equal(w.command.kind, CN_CMD_OTHER + 3);
-	assert_int_equal(w.command.a, 9);
+	assert_int_equal(w.command.grow.engine, 9);
 	assert_true(cn_core_event(w.core, &(struct cn_channel_item){.kind = CN_EVT_OTHER + 1}));
 	assert_int_equal(cn_channel_events(w.channel, &it, 1), 1);
 	assert_int_equal(it.kind, CN_EVT_OTHER + 1);
@@ -499,8 +496,9 @@ static uint32_t looks_every(cn_ns check)
 	cn_totem_conf_default(&conf);
 	conf.me = 1;
 	conf.token_ns = CN_SEC(1000);
-	assert_true(cn_channel_command(w.channel,
-		&(struct cn_channel_item){.kind = CN_CMD_RECONF, .p = &conf, .v = check}));
+	assert_true(cn_channel_command(
+		w.channel, &(struct cn_channel_item){.kind = CN_CMD_RECONF,
+				   .reconf = {.conf = &conf, .check_ns = check}}));
 	(void)cn_core_step(w.core, w.now); /* takes it */
 	before = w.net->n_checks;
 	world_run(&w, CN_SEC(10));
@@ -538,13 +536,13 @@ static void core_run__quit__ends_and_says_so(void **state)
 	(void)state;
 	world_open(&w, &(struct world_want){.no_effects = true, .wakeups = true});
 	f = control_frame(1);
-	command(CN_CMD_SEND_LAST, f, 2);
-	command(CN_CMD_QUIT, NULL, 0);
+	COMMAND(CN_CMD_SEND_LAST, .send = {.frame = f, .to = 2});
+	COMMAND(CN_CMD_QUIT);
 	cn_core_run(w.core);
 	assert_int_equal(w.net->n_sent, 1);
 	while (cn_channel_events(w.channel, &it, 1) == 1) {
 		if (it.kind == CN_EVT_PUT) {
-			cn_pool_put(w.pool[CN_PLANE_CONTROL], it.p);
+			cn_pool_put(w.pool[CN_PLANE_CONTROL], it.frame);
 		}
 	}
 	assert_int_equal(it.kind, CN_EVT_QUIT); /* the last one */
@@ -605,11 +603,11 @@ static void core_step__ring_given_up_with_a_full_outbox__frames_have_one_holder(
 	w.body_len = 3000;
 	world_run(&w, CN_MS(100));
 	assert_true(cn_core_stats(w.core)->tx_again > 0);
-	command(CN_CMD_DOWN, NULL, CN_DOWN_ORDER);
+	COMMAND(CN_CMD_DOWN, .down = {.why = CN_DOWN_ORDER});
 	(void)cn_core_step(w.core, w.now);
 	n = cn_channel_events(w.channel, it, 64);
 	for (uint32_t i = 0; i < n; i++) {
-		n_frames += it[i].kind == CN_EVT_DOWN ? check_single_holders(it[i].p) : 0;
+		n_frames += it[i].kind == CN_EVT_DOWN ? check_single_holders(it[i].down.ring) : 0;
 		assert_true(
 			cn_channel_event(w.channel, &it[i])); /* for membership, as if untouched */
 	}
@@ -644,9 +642,9 @@ static void core_sync_done__of_this_ring__control_plane_learns_its_limits(void *
 	world_form(&w);
 	assert_int_equal(w.n_events, 1);
 	assert_int_equal(w.event.kind, CN_EVT_SYNCED);
-	assert_int_equal(w.event.a, 100);
-	assert_int_equal(w.event.b, 50);
-	assert_int_equal(w.event.v, 0);
+	assert_int_equal(w.event.synced.window_size, 100);
+	assert_int_equal(w.event.synced.max_messages, 50);
+	assert_int_equal(w.event.synced.features, 0);
 	world_close(&w);
 }
 
@@ -698,8 +696,8 @@ static void core_step__no_ring_and_not_scheduled_for_long__what_waits_is_thrown_
 	assert_int_equal(cn_core_stats(w.core)->flushed, 1);
 	fake_push(w.net, "new", 3);
 	assert_int_equal(step_events(CN_EVT_FRAME, &it), 1);
-	assert_int_equal(it.v, w.now);
-	command(CN_CMD_PUT, it.p, 0);
+	assert_int_equal(it.received.at, w.now);
+	COMMAND(CN_CMD_PUT, .frame = it.received.frame);
 	(void)cn_core_step(w.core, w.now); /* takes it home */
 	world_close(&w);
 }

@@ -45,7 +45,7 @@ struct loop {
 
 static void answer(struct loop *lp, uint32_t what)
 {
-	struct cn_channel_item it = {.kind = CN_EVT_OTHER, .a = what};
+	struct cn_channel_item it = {.kind = CN_EVT_OTHER, .grow = {.engine = what}};
 
 	if (!cn_core_event(lp->core, &it)) {
 		abort();
@@ -54,7 +54,7 @@ static void answer(struct loop *lp, uint32_t what)
 
 static void dl_command(void *env, const struct cn_channel_item *it)
 {
-	answer(env, it->a);
+	answer(env, it->grow.engine);
 }
 
 static const struct cn_out *dl_sync_next(void *env)
@@ -222,12 +222,12 @@ static void loop_close(struct loop *lp)
 /** Asks by the command ring. */
 static void ask_channel(struct loop *lp, uint32_t n)
 {
-	struct cn_channel_item it = {.kind = CN_CMD_OTHER, .a = n};
+	struct cn_channel_item it = {.kind = CN_CMD_OTHER, .grow = {.engine = n}};
 
 	assert_true(cn_channel_command(lp->channel, &it));
 	it = next_event(lp);
 	assert_int_equal(it.kind, CN_EVT_OTHER);
-	assert_int_equal(it.a, n);
+	assert_int_equal(it.grow.engine, n);
 }
 
 /** Asks by the doorbell. */
@@ -239,7 +239,7 @@ static void ask_bell(struct loop *lp, uint32_t n)
 	(void)cn_wake_ring(&lp->bell); /* whether it slept does not matter */
 	it = next_event(lp);
 	assert_int_equal(it.kind, CN_EVT_OTHER);
-	assert_int_equal(it.a, n);
+	assert_int_equal(it.grow.engine, n);
 }
 
 static void ask_all(enum cn_idle idle, uint32_t turns)

@@ -18,10 +18,9 @@
 
 static struct world w;
 
-static void command(uint16_t kind, void *p)
+static void command(struct cn_channel_item it)
 {
-	assert_true(cn_channel_command(
-		w.channel, &(struct cn_channel_item){.kind = kind, .p = p, .a = 1}));
+	assert_true(cn_channel_command(w.channel, &it));
 	(void)cn_core_step(w.core, w.now); /* the amount of work does not matter here */
 }
 
@@ -35,7 +34,7 @@ static void core_step__ring_of_one__its_frames_marked_and_members_told(void **st
 	world_open(&w, &(struct world_want){0});
 	world_form(&w);
 	assert_int_equal(w.net->n_members, 1);
-	command(CN_CMD_PEERS, &list);
+	command((struct cn_channel_item){.kind = CN_CMD_PEERS, .peers = {.list = &list}});
 	assert_int_equal(w.net->n_peers, 1);
 	assert_int_equal(w.net->n_members, 1); /* told again */
 	w.n_waiting = 20;
@@ -71,7 +70,8 @@ static void core_command__send_commit_token__names_the_members(void **state)
 		for (struct cn_frame *p = f; p != NULL; off += p->len, p = p->next) {
 			memcpy(p->data, bytes + off, p->len);
 		}
-		command(CN_CMD_SEND, f);
+		command((struct cn_channel_item){
+			.kind = CN_CMD_SEND, .send = {.frame = f, .to = 1}});
 		assert_int_equal(w.net->n_members, sizes[i]);
 		cn_pool_put(w.pool[CN_PLANE_CONTROL], f);
 	}

@@ -100,7 +100,7 @@ static void effects__frame_crosses_the_install__goes_back_to_the_data_plane(void
 	assert_non_null(f);
 	memset(f->data, 0, 20);
 	f->refs = 1;
-	it.p = f;
+	it.received.frame = f;
 	assert_true(cn_channel_event(w.channel, &it)); /* as if it had come before the install */
 	assert_int_equal(cn_effects_poll(w.effects, w.now, 64), 1);
 	assert_int_equal(world_used(&w, CN_PLANE_DATA), idle + 1);
@@ -123,11 +123,12 @@ static void effects__join_waited_between_the_planes__not_believed(void **state)
 	stats = cn_memb_stats(cn_effects_memb(w.effects));
 	for (uint64_t waited = 0; waited <= 2; waited += 2) {
 		uint64_t stale = stats->verdict[CN_DROP_STALE];
-		struct cn_channel_item it = {.kind = CN_EVT_FRAME, .v = w.now - CN_SEC(waited)};
+		struct cn_channel_item it = {
+			.kind = CN_EVT_FRAME, .received = {.at = w.now - CN_SEC(waited)}};
 		struct cn_frame *f = cn_pool_alloc(w.pool[CN_PLANE_DATA], 64, CN_POOL_NORMAL);
 		assert_non_null(f);
 		f->len = f->total = (uint32_t)cn_wire_join_encode(&j, f->data, 64);
-		it.p = f;
+		it.received.frame = f;
 		assert_true(cn_channel_event(w.channel, &it));
 		assert_int_equal(cn_effects_poll(w.effects, w.now, 1), 1);
 		assert_int_equal(stats->verdict[CN_DROP_STALE] - stale, waited != 0);
@@ -367,7 +368,7 @@ static void effects__command_ring_full__sends_are_lost_as_on_a_wire(void **state
 
 static void effects__events_of_modules__passed_on(void **state)
 {
-	struct cn_channel_item it = {.kind = CN_EVT_OTHER + 5, .a = 7};
+	struct cn_channel_item it = {.kind = CN_EVT_OTHER + 5, .grow = {.engine = 7}};
 
 	(void)state;
 	world_open(&w, &(struct world_want){0});
@@ -377,7 +378,7 @@ static void effects__events_of_modules__passed_on(void **state)
 	assert_int_equal(cn_effects_poll(w.effects, w.now, 1), 1); /* no more than asked for */
 	assert_int_equal(w.n_events, 1);
 	assert_int_equal(w.event.kind, CN_EVT_OTHER + 5);
-	assert_int_equal(w.event.a, 7);
+	assert_int_equal(w.event.grow.engine, 7);
 	assert_int_equal(cn_effects_poll(w.effects, w.now, 9), 1);
 	assert_int_equal(w.event.kind, CN_EVT_QUIT);
 	world_close(&w);

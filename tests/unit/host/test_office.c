@@ -313,20 +313,20 @@ static void attach(void)
 	assert_int_equal(
 		cn_desk_doorbell_add(cn_office_desk(office), cn_wake_fd(&f.c->doorbell), f.c->id),
 		0);
-	cn_desk_command(
-		cn_office_desk(office), &(struct cn_desk_item){.kind = CN_DESK_CMD_OPEN, .p = f.c});
+	cn_desk_command(cn_office_desk(office),
+		&(struct cn_desk_item){.kind = CN_DESK_CMD_OPEN, .client = f.c});
 	assert_int_equal(n_events, 0); /* not from within the server's call */
 	poll_all();
 	assert_int_equal(n_events, 1);
 	assert_int_equal(events[0].kind, CN_DESK_EVT_OPENED);
-	assert_int_equal(events[0].a, 0);
+	assert_int_equal(events[0].refusal, 0);
 	assert_int_equal(cn_office_stats(office)->clients, 1);
 }
 
 static void detach(void)
 {
-	cn_desk_command(
-		cn_office_desk(office), &(struct cn_desk_item){.kind = CN_DESK_CMD_GONE, .p = f.c});
+	cn_desk_command(cn_office_desk(office),
+		&(struct cn_desk_item){.kind = CN_DESK_CMD_GONE, .client = f.c});
 	poll_all();
 	assert_int_equal(events[n_events - 1].kind, CN_DESK_EVT_RELEASED);
 	cn_fake_client_close(&f);
@@ -396,7 +396,7 @@ static void office__clients_flood__each_call_ends_in_time_and_all_have_their_tur
 	for (unsigned i = 0; i < CN_ARRAY_LEN(k); i++) {
 		cn_fake_client_open(&k[i], (i + 2ull) << 32 | (i + 1), 7);
 		cn_desk_command(cn_office_desk(office),
-			&(struct cn_desk_item){.kind = CN_DESK_CMD_OPEN, .p = k[i].c});
+			&(struct cn_desk_item){.kind = CN_DESK_CMD_OPEN, .client = k[i].c});
 	}
 	poll_all();
 	for (unsigned i = 0; i < 500 * CN_ARRAY_LEN(k); i++) {
@@ -420,7 +420,7 @@ static void office__clients_flood__each_call_ends_in_time_and_all_have_their_tur
 	for (unsigned i = 0; i < CN_ARRAY_LEN(k); i++) {
 		assert_int_equal(answers_of(&k[i]), 500);
 		cn_desk_command(cn_office_desk(office),
-			&(struct cn_desk_item){.kind = CN_DESK_CMD_GONE, .p = k[i].c});
+			&(struct cn_desk_item){.kind = CN_DESK_CMD_GONE, .client = k[i].c});
 		poll_all();
 		cn_fake_client_close(&k[i]);
 	}
@@ -446,7 +446,7 @@ static void office__request_too_long_or_to_be_sent__client_is_cut_off(void **sta
 		assert_true(cn_fake_client_put(&f, i == 0 ? 1 : 6, body, i == 0 ? sizeof body : 1));
 		poll_all();
 		assert_int_equal(events[1].kind, CN_DESK_EVT_CUT);
-		assert_int_equal(events[1].a, CN_DESK_CUT_PROTOCOL);
+		assert_int_equal(events[1].why, CN_DESK_CUT_PROTOCOL);
 		assert_int_equal(n_answers(), 0);
 		detach();
 	}

@@ -4,8 +4,6 @@
  */
 #include "controlplane/host/setup/transport_setup.h"
 
-#include "controlplane/host/setup/dataplane_setup.h"
-
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -33,12 +31,6 @@ const struct cn_transport_ops *cn_registry_find(const char *name)
 
 	assert_string_equal(name, "udpu");
 	return &ops;
-}
-
-enum cn_hugepages_want cn_planes_hugepages(const struct cn_conf *conf)
-{
-	(void)conf;
-	return CN_HUGEPAGES_NO;
 }
 
 /** Opens it. text: [64] what is left as the reason of a failure. */

@@ -44,17 +44,22 @@ static bool event(void *env, const struct cn_desk_item *it)
 		return false;
 	}
 	if (it->kind == CN_DESK_EVT_CHUNK) {
-		cn_flow_chunk_free(it->p);
+		cn_flow_chunk_free(it->chunk);
 	}
 	assert_true(n_events < N_EVENTS);
 	events[n_events++] = *it;
 	return true;
 }
 
-static void command(enum cn_desk_cmd kind, void *p, uint32_t a)
+static void command(enum cn_desk_cmd kind, void *p, uint32_t n_chunks)
 {
-	struct cn_desk_item it = {.kind = (uint16_t)kind, .p = p, .a = a};
+	struct cn_desk_item it = {.kind = (uint16_t)kind, .n_chunks = n_chunks};
 
+	if (kind == CN_DESK_CMD_CHUNK) {
+		it.chunk = p;
+	} else {
+		it.client = p;
+	}
 	cn_desk_command(desk, &it);
 }
 
@@ -65,7 +70,8 @@ static uint32_t poll_desk(void)
 
 	cn_desk_check(desk);
 	for (unsigned i = 0; i < n_events; i++) {
-		for (; events[i].kind == CN_DESK_EVT_WANT && events[i].a != 0; events[i].a--) {
+		for (; events[i].kind == CN_DESK_EVT_WANT && events[i].n_chunks != 0;
+			events[i].n_chunks--) {
 			command(CN_DESK_CMD_CHUNK, cn_flow_chunk_alloc(), 0);
 		}
 	}
@@ -184,16 +190,16 @@ static void open_client__taken_or_refused__told(void **state)
 	struct cn_fake_client *c = attach();
 
 	assert_int_equal(seen(CN_DESK_EVT_OPENED, &it), 1);
-	assert_ptr_equal(it.p, c->c);
-	assert_int_equal(it.a, 0);
+	assert_ptr_equal(it.client, c->c);
+	assert_int_equal(it.refusal, 0);
 	assert_int_equal(page.stats.clients, 1);
 	svc.refuse = -ENOMEM;
 	c = attach();
 	assert_int_equal(seen(CN_DESK_EVT_OPENED, &it), 2);
-	assert_int_equal(it.a, ENOMEM);
+	assert_int_equal(it.refusal, ENOMEM);
 	command(CN_DESK_CMD_GONE, c->c, 0);
 	assert_int_equal(seen(CN_DESK_EVT_RELEASED, &it), 1);
-	assert_ptr_equal(it.p, c->c);
+	assert_ptr_equal(it.client, c->c);
 	assert_int_equal(svc.n_closed, 0); /* it was never opened */
 }
 
@@ -241,7 +247,7 @@ static void client_gone__while_its_message_is_half_sent__waits_for_it(void **sta
 	c->c->shared->submit.published = 3; /* and it broke the rules */
 	(void)poll_desk();
 	assert_int_equal(seen(CN_DESK_EVT_CUT, &it), 1);
-	assert_int_equal(it.a, CN_DESK_CUT_PROTOCOL);
+	assert_int_equal(it.why, CN_DESK_CUT_PROTOCOL);
 	command(CN_DESK_CMD_GONE, c->c, 0);
 	(void)poll_desk();
 	assert_ptr_equal(cn_desk_next(desk), out);
@@ -273,7 +279,7 @@ static void client_gone__another_always_has_a_message__ends_all_the_same(void **
 	assert_int_equal(svc.n_closed, 1);
 	(void)poll_desk();
 	assert_int_equal(seen(CN_DESK_EVT_RELEASED, &it), 1);
-	assert_ptr_equal(it.p, b->c);
+	assert_ptr_equal(it.client, b->c);
 	assert_int_equal(send_one(), 'a');
 }
 
@@ -545,8 +551,8 @@ static void slow_client__takes_nothing__slows_then_cut(void **state)
 		(void)poll_desk();
 	}
 	assert_true(now - begin >= PATIENCE - CN_MS(10) && now - begin <= PATIENCE + CN_MS(20));
-	assert_int_equal(it.a, CN_DESK_CUT_SLOW);
-	assert_true(it.v > BACKLOG / 2);
+	assert_int_equal(it.why, CN_DESK_CUT_SLOW);
+	assert_true(it.backlog > BACKLOG / 2);
 	(void)poll_desk();
 	assert_int_equal(cn_desk_slow(desk), 0);
 	assert_int_equal(page.stats.backlog, 0);
@@ -614,7 +620,8 @@ static void slow_client__more_slow_near_the_bound__monotone(void **state)
 static void limits__without_patience__cut_at_the_bound(void **state)
 {
 	(void)state;
-	struct cn_desk_item limits = {.kind = CN_DESK_CMD_LIMITS, .v = 1u << 20, .a = 0};
+	struct cn_desk_item limits = {
+		.kind = CN_DESK_CMD_LIMITS, .backlog = 1u << 20, .patience_ms = 0};
 	struct cn_fake_client *c = attach();
 
 	cn_desk_command(desk, &limits);
@@ -642,8 +649,8 @@ static void ready__no_chunks_come__waits_then_the_slowest_pays(void **state)
 	command(CN_DESK_CMD_STARVED, NULL, 1000);
 	(void)cn_desk_poll(desk, now);
 	assert_int_equal(seen(CN_DESK_EVT_CUT, &it), 1);
-	assert_ptr_equal(it.p, a->c);
-	assert_int_equal(it.a, CN_DESK_CUT_MEMORY);
+	assert_ptr_equal(it.client, a->c);
+	assert_int_equal(it.why, CN_DESK_CUT_MEMORY);
 	assert_true(cn_desk_ready(desk));
 	(void)b;
 }
@@ -688,7 +695,7 @@ static void event_claim__client_lies__cut(void **state)
 	}
 	(void)poll_desk();
 	assert_int_equal(seen(CN_DESK_EVT_CUT, &it), 1);
-	assert_int_equal(it.a, CN_DESK_CUT_PROTOCOL);
+	assert_int_equal(it.why, CN_DESK_CUT_PROTOCOL);
 }
 
 static void gate__set__in_the_page(void **state)

@@ -281,10 +281,17 @@ static uint32_t verdict_of(int fd)
 	return ready.status;
 }
 
-static void event(enum cn_desk_evt kind, struct cn_client *c, uint32_t a)
+static void event(enum cn_desk_evt kind, struct cn_client *c, uint32_t detail)
 {
-	struct cn_desk_item it = {.kind = (uint16_t)kind, .p = c, .a = a};
+	struct cn_desk_item it = {.kind = (uint16_t)kind, .client = c};
 
+	if (kind == CN_DESK_EVT_OPENED) {
+		it.refusal = (int)detail;
+	} else if (kind == CN_DESK_EVT_CUT) {
+		it.why = (enum cn_desk_cut)detail;
+	} else {
+		it.n_chunks = detail;
+	}
 	cn_server_event(server, &it, now);
 }
 
@@ -293,7 +300,7 @@ static struct cn_client *last(enum cn_desk_cmd kind)
 {
 	assert_true(n_items != 0);
 	assert_int_equal(items[n_items - 1].kind, kind);
-	return items[n_items - 1].p;
+	return items[n_items - 1].client;
 }
 
 static int attach(struct cn_client **ret)
@@ -507,7 +514,7 @@ static void want__chunks__given_now_or_later(void **state)
 	cn_server_on_time(server, now);
 	assert_int_equal(n_items, 5);
 	for (unsigned i = 0; i < n_items; i++) {
-		struct cn_desk_item it = {.kind = CN_DESK_EVT_CHUNK, .p = items[i].p};
+		struct cn_desk_item it = {.kind = CN_DESK_EVT_CHUNK, .chunk = items[i].chunk};
 		assert_int_equal(items[i].kind, CN_DESK_CMD_CHUNK);
 		cn_server_event(server, &it, now);
 	}

@@ -1,0 +1,189 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""The JSON keys, metrics and cmap keys of release 0.1.0 are all still there, with their types.
+
+A cluster of each version goes through the same faults, because many keys appear only then. What
+the release shows in each state is what today's version must show in it.
+"""
+
+import json
+import os
+import subprocess
+import sys
+
+import release
+import surface
+
+import netns
+import vsrun
+
+# Arrays whose elements a busy machine may add in any state. Their keys are compared over all states
+# together, and one state or another provokes each kind of element.
+INCIDENTAL = (".recent[]", ".unheard[]", ".findings[]")
+SHORT_PACKET = ("import socket, sys; "
+                "socket.socket(type=socket.SOCK_DGRAM).sendto(b'x', (sys.argv[1], 5405))")
+ALL_OPTIONS = """
+quorum {
+    provider: corosync_votequorum
+    expected_votes_tracking: 1
+    wait_for_all: 1
+}
+resources {
+    system {
+        memory_used {
+            max: 100
+        }
+        load_15min {
+            max: 10000
+        }
+    }
+}
+"""
+
+
+class Observer:
+    """Collects the facts of one version."""
+
+    def __init__(self, tree, source):
+        self.tree, self.source = tree, source
+        self.facts = {}
+        self.documents = {"status": [], "diagnose": []}
+
+    def coronet(self, cluster, *args):
+        """Output of a command on node 1."""
+        return cluster.run(1, [self.tree.program("coronet"), *args], check=False).stdout
+
+    def state(self, cluster, name, reached, findings=(), **values):
+        """Waits until reached(status) holds, the status has these values and `diagnose` has these
+        kinds of findings. Then records the keys of both."""
+        seen = {}
+
+        def there():
+            for command in self.documents:
+                seen[command] = json.loads(self.coronet(cluster, command, "--json") or "{}")
+            kinds = {finding.get("kind") for finding in seen["diagnose"].get("findings", [])}
+            return (seen["diagnose"] and values.items() <= seen["status"].items() and
+                    kinds >= set(findings) and reached(seen["status"]))
+
+        vsrun.wait_for(there, release.PATIENCE,
+                       lambda: f"{self.tree.name} does not show the state '{name}' ({values}, "
+                               f"findings {list(findings)}), but {json.dumps(seen)}")
+        for command, document in seen.items():
+            self.documents[command].append(document)
+            keys = {path: kind for path, kind in surface.json_types(document).items()
+                    if not path.startswith(INCIDENTAL)}
+            self.facts.update(surface.labelled(f"{name}: {command} --json", keys))
+
+    def names(self, cluster, name):
+        """Records the metrics and the keys of both maps."""
+        found = {"stats": surface.counters(self.coronet(cluster, "stats")),
+                 "metric": surface.metrics(self.coronet(cluster, "stats", "--prometheus"))}
+        for which in ("icmap", "stats"):
+            listed = cluster.run(1, ["corosync-cmapctl", "-m", which]).stdout
+            found[f"cmap ({which})"] = {key: kind for key, kind in surface.cmap_keys(listed).items()
+                                        if not key.startswith("stats.schedmiss.")}
+        for label, facts in found.items():
+            if not facts:
+                raise vsrun.Failed(f"{self.tree.name} shows nothing for {label}")
+            self.facts.update(surface.labelled(f"{name}: {label}", facts))
+
+    def all_facts(self):
+        """The facts of each state, and the JSON keys of all states together."""
+        facts = dict(self.facts)
+        for command, documents in self.documents.items():
+            facts.update(surface.labelled(f"{command} --json", surface.json_types(*documents)))
+        return facts
+
+
+def settled(status):
+    """True once a ring has finished its synchronisation, and the status has no transient key."""
+    return (status.get("state") == "OPERATIONAL" and status.get("safe_delivery") == 1 and
+            "synchronisation" not in status)
+
+
+def faults(seen):
+    """Three nodes that count votes: healthy, then with one fault after the other."""
+    kinds = dict.fromkeys((1, 2, 3), seen.tree.kind())
+    with netns.Cluster(kinds, totem=vsrun.QUICK, extra=ALL_OPTIONS) as c:
+        c.start()
+        c.wait_ring([1, 2, 3])
+        c.popen(1, [seen.tree.program("coronet-bench"), "receive", "-m", "2", "-g", "watched",
+                    "--timeout", "600"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        vsrun.wait_for(lambda: "watched node 1 pid " in seen.coronet(c, "groups"), release.PATIENCE,
+                       f"{seen.tree.name} does not list the group")
+        seen.state(c, "healthy", settled, members=3, quorum="yes", interface="up")
+        vsrun.wait_for(lambda: c.run(1, ["corosync-cmapctl", "resources.system."]).stdout
+                       .count(".last_updated ") == 2, release.PATIENCE, "no resource is measured")
+        seen.names(c, "healthy")
+        c.run(2, [sys.executable, "-c", SHORT_PACKET, c.nodes[1].addr])
+        seen.state(c, "dropped packet", settled, ["dropped"], members=3)
+        c.kill(3)
+        seen.state(c, "missing node", settled, ["missing", "broken"], members=2, quorum="yes")
+        c.kill(2)
+        seen.state(c, "no quorum", settled, ["quorum"], members=1, quorum="no")
+        seen.names(c, "no quorum")
+        c.nodes[1].ip("link", "set", "eth0", "down")
+        seen.state(c, "interface down", settled, ["interface"], interface="down")
+
+
+def one_way_link(seen):
+    """Node 1 does not hear node 3. No quorum provider, so one engine is not configured."""
+    with netns.Cluster(dict.fromkeys((1, 2, 3), seen.tree.kind()), totem=vsrun.QUICK) as c:
+        c.start()
+        c.wait_ring([1, 2, 3])
+        seen.state(c, "no provider", settled, members=3, quorum="yes, nobody counts votes")
+        seen.names(c, "no provider")
+        c.cut(3, 1)
+        seen.state(c, "one-way link", lambda status: settled(status) and status.get("unheard"),
+                   ["link"])
+
+
+def stuck_synchronisation(seen):
+    """An engine on node 2 never finishes its synchronisation."""
+    stuck = seen.tree.compile_engine(os.path.join(seen.source, "tests/integration/stuck.c"))
+    with netns.Cluster({1: seen.tree.kind(), 2: seen.tree.kind(stuck)}) as c:
+        c.start()
+        seen.state(c, "stuck", lambda status: "synchronisation" in status, ["synchronisation"])
+
+
+def beside_corosync(seen):
+    """A ring with a Corosync node has no safe delivery."""
+    with netns.Cluster({1: seen.tree.kind(), 2: netns.Corosync()}, totem=vsrun.QUICK) as c:
+        c.start()
+        c.wait_ring([1, 2])
+        seen.state(c, "mixed", lambda status: "synchronisation" not in status, members=2,
+                   state="OPERATIONAL", safe_delivery=0)
+
+
+def dpdk_port(seen):
+    """The DPDK transport has metrics of its own."""
+    if "transport dpdk: no" in seen.tree.run("coronetd", "--version").stdout:
+        raise vsrun.NotRun(f"{seen.tree.name} is built without DPDK")
+    with netns.Cluster({1: seen.tree.kind(cls=netns.CoronetDpdk)}, totem={"idle": "block"}) as c:
+        c.start()
+        seen.state(c, "dpdk", settled, members=1)
+        seen.names(c, "dpdk")
+
+
+def compared(*scenarios):
+    """A part that takes both versions through the scenarios."""
+    def part(args):
+        old, new = Observer(args.old, args.source), Observer(args.new, args.source)
+        for scenario in scenarios:
+            scenario(old)
+            scenario(new)
+        release.require(surface.compare(old.all_facts(), new.all_facts()))
+        return f"{len(old.all_facts())} names and types"
+    return part
+
+
+def main():
+    args = release.arguments(__doc__)
+    vsrun.need_corosync()
+    vsrun.parts(args, [("udp", compared(faults, one_way_link, stuck_synchronisation,
+                                        beside_corosync)),
+                       ("dpdk", compared(dpdk_port))])
+
+
+if __name__ == "__main__":
+    main()

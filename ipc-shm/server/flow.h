@@ -6,8 +6,8 @@
  *
  * An event is claimed, filled and committed at once. It reaches the client with cn_flow_publish().
  */
-#ifndef CN_FLOW_H
-#define CN_FLOW_H
+#ifndef CN_SERVER_FLOW_H
+#define CN_SERVER_FLOW_H
 
 #include "ipc-shm/proto/request.h"
 #include "rings/base/bits.h"

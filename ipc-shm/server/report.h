@@ -3,8 +3,8 @@
  * What the server writes to the daemon's log. Anybody on this machine can connect to the socket, so
  * there is at most one line a second on clients that are turned away; it counts those left out.
  */
-#ifndef CN_REPORT_H
-#define CN_REPORT_H
+#ifndef CN_SERVER_REPORT_H
+#define CN_SERVER_REPORT_H
 
 #include "rings/base/time.h"
 

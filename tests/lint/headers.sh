@@ -4,6 +4,7 @@
 #
 # Each header compiles as the only include of a file, so that none leans on what happened to come
 # before it: all of ours in C; in C++ the installed ones and rings/, which benchmarks include.
+# No two share an include guard: a file that includes both would silently lose the second.
 set -eu
 
 root=${1:-$(cd "$(dirname "$0")/../.." && pwd)}
@@ -37,6 +38,11 @@ find $dirs -path '*/bad/*' -prune -o -path 'tests/*' -prune -o -name '*.h' -prin
 	done >"$tmp/c"
 grep -E '^(ipc-shm/include|rings)/' "$tmp/c" >"$tmp/cxx" || true
 
+for guard in $(xargs grep -h -m 1 '^#ifndef ' <"$tmp/c" | cut -d ' ' -f 2 | sort | uniq -d); do
+	echo "the guard $guard is used by:" $(xargs grep -l "^#ifndef $guard\$" <"$tmp/c")
+	touch "$tmp/clash"
+done
+
 touch "$tmp/errors"
 compile c "${CC:-gcc}" -std=gnu17 <"$tmp/c"
 compile cc "${CXX:-g++}" -std=gnu++17 <"$tmp/cxx"
@@ -45,4 +51,5 @@ if [ -s "$tmp/failed" ]; then
 	echo "headers: some do not compile alone"
 	exit 1
 fi
+[ ! -e "$tmp/clash" ] || exit 1
 echo "headers: $(wc -l <"$tmp/c") alone in C, $(wc -l <"$tmp/cxx") in C++"

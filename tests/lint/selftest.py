@@ -70,7 +70,7 @@ CASES = {
         "big.c:cn_big_long: function-lines 72", r"big.c:\d+: 10\d columns",
         r"big.c: lines 8\d\d", "big.h: lines 251", "gone.c: not needed any more",
         "more than \\d+ entries|size: "]),
-    "headers.sh": (["{}"], None, ["uint32_t", "only_c.h"]),
+    "headers.sh": (["{}"], None, ["uint32_t", "only_c.h", "guard CN_LEANS_H is used by"]),
     "format.sh": (["{}"], prepare_format, ["rings/crooked.c"]),
     "tidy.sh": (["{}"], prepare_tidy, ["core.NullDereference"]),
     "new_files.py": (["--root", "{}", "--build", "{}"], prepare_new_files, [

@@ -5,6 +5,7 @@
 #include "controlplane/cmap/cmap_index.h"
 
 #include "rings/base/assert.h"
+#include "rings/base/hash.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -15,12 +16,7 @@
 
 static uint32_t hash_of(const char *key, size_t len)
 {
-	uint64_t h = 0xcbf29ce484222325ull;
-
-	for (size_t i = 0; i < len; i++) {
-		h = (h ^ (uint8_t)key[i]) * 0x100000001b3ull;
-	}
-	return (uint32_t)(h ^ h >> 32);
+	return cn_hash32(key, len);
 }
 
 void cn_cmap_index_init(struct cn_cmap_index *ix)

@@ -5,18 +5,17 @@
 #include "dataplane/core/copies.h"
 
 #include "rings/base/assert.h"
+#include "rings/base/hash.h"
 
 #include <string.h>
 
 /** FNV-1a: such messages are few and short. */
 static uint64_t hash_of(const struct cn_frame *f)
 {
-	uint64_t h = 0xcbf29ce484222325u;
+	uint64_t h = CN_HASH_INIT;
 
 	for (; f != NULL; f = f->next) {
-		for (uint32_t i = 0; i < f->len; i++) {
-			h = (h ^ f->data[i]) * 0x100000001b3u;
-		}
+		h = cn_hash(h, f->data, f->len);
 	}
 	return h;
 }

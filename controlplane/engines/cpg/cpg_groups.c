@@ -7,6 +7,7 @@
 
 #include "rings/base/assert.h"
 #include "rings/base/bits.h"
+#include "rings/base/hash.h"
 
 #include <string.h>
 
@@ -20,12 +21,7 @@ _Static_assert(sizeof(struct region) <= CN_CPG_GROUPS_REGION, "the header fits")
 
 static uint32_t hash_name(const struct cn_cpg_wire_name *name)
 {
-	uint32_t h = 2166136261u; /* FNV-1a */
-
-	for (uint32_t i = 0; i < name->len; i++) {
-		h = (h ^ name->value[i]) * 16777619u;
-	}
-	return h;
+	return cn_hash32(name->value, name->len);
 }
 
 static bool same_name(const struct cn_cpg_wire_name *a, const struct cn_cpg_wire_name *b)

@@ -57,8 +57,8 @@ static uint32_t put(enum kind kind, const struct cn_keys_version *version, const
 	put_u64(&w, 0); /* the checksum */
 	cn_wr_copy(&w, key, key_len);
 	cn_wr_copy(&w, v->data, v->len);
-	sum = cn_keys_hash(CN_KEYS_HASH_START, dst, SUMMED);
-	sum = cn_keys_hash_mix(cn_keys_hash(sum, dst + HEAD, key_len + v->len));
+	sum = cn_hash(CN_HASH_INIT, dst, SUMMED);
+	sum = cn_keys_hash_mix(cn_hash(sum, dst + HEAD, key_len + v->len));
 	memcpy(dst + SUMMED, &sum, sizeof sum);
 	return (uint32_t)(w.p - dst);
 }
@@ -128,8 +128,7 @@ static bool take(struct cn_rd *r, struct record *ret)
 		return false;
 	}
 	body = cn_rd_take(r, len);
-	if (sum != cn_keys_hash_mix(cn_keys_hash(
-			   cn_keys_hash(CN_KEYS_HASH_START, head, SUMMED), body, len))) {
+	if (sum != cn_keys_hash_mix(cn_hash(cn_hash(CN_HASH_INIT, head, SUMMED), body, len))) {
 		return false;
 	}
 	memcpy(ret->key, body, key_len);

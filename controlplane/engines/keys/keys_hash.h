@@ -8,24 +8,11 @@
 #define CN_KEYS_HASH_H
 
 #include "controlplane/engines/map.h"
+#include "rings/base/hash.h"
 
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
-
-/** What a hash begins with. */
-#define CN_KEYS_HASH_START 0xcbf29ce484222325ull
-
-/** @return h continued over len bytes. @role any */
-static inline uint64_t cn_keys_hash(uint64_t h, const void *data, size_t len)
-{
-	const uint8_t *p = data;
-
-	for (size_t i = 0; i < len; i++) {
-		h = (h ^ p[i]) * 0x100000001b3ull;
-	}
-	return h;
-}
 
 /** @return h with each bit spread over all others. @role any */
 static inline uint64_t cn_keys_hash_mix(uint64_t h)
@@ -48,20 +35,20 @@ static inline uint64_t cn_keys_hash_num(uint64_t h, const struct cn_map_value *v
 		bytes[v->len - 1 - i] = b;
 	}
 #endif
-	return cn_keys_hash(h, bytes, v->len);
+	return cn_hash(h, bytes, v->len);
 }
 
 /** @return hash of a key and its value. @role any */
 static inline uint64_t cn_keys_hash_entry(const char *key, const struct cn_map_value *v)
 {
 	uint8_t type = (uint8_t)v->type;
-	uint64_t h = cn_keys_hash(CN_KEYS_HASH_START, key, strlen(key) + 1);
+	uint64_t h = cn_hash(CN_HASH_INIT, key, strlen(key) + 1);
 
-	h = cn_keys_hash(h, &type, 1);
+	h = cn_hash(h, &type, 1);
 	if (v->len != 0 && v->len == cn_map_width(v->type)) {
 		h = cn_keys_hash_num(h, v);
 	} else {
-		h = cn_keys_hash(h, v->data, v->len);
+		h = cn_hash(h, v->data, v->len);
 	}
 	return cn_keys_hash_mix(h);
 }

@@ -249,7 +249,7 @@ static void hash_entry__any_bit__other_hash(void **state)
 	v = text("valuf");
 	assert_true(h != cn_keys_hash_entry("shared.a", &v));
 	assert_true(cn_keys_hash_num(1, &(struct cn_map_value){CN_MAP_U64, 8, &n}) !=
-		    cn_keys_hash(1, &n, 7));
+		    cn_hash(1, &n, 7));
 	assert_true(cn_keys_hash_mix(1) != cn_keys_hash_mix(2));
 }
 

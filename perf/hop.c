@@ -7,6 +7,7 @@
 #include "dataplane/core/core.h"
 #include "dataplane/core/idle.h"
 #include "rings/base/assert.h"
+#include "rings/base/clock.h"
 #include "rings/ring/pool.h"
 
 #include <errno.h>
@@ -134,7 +135,7 @@ static void send_token(struct side *s, uint8_t kind)
 static int wait_token(struct side *s, cn_ns deadline)
 {
 	for (;;) {
-		cn_ns now = cn_idle_clock();
+		cn_ns now = cn_clock_now();
 		struct cn_frame *f[4];
 		uint32_t n = s->ops->rx(s->t, f, 4);
 		if (n != 0) {
@@ -156,7 +157,7 @@ static _Noreturn void pong(struct side *s)
 {
 	int kind;
 
-	while ((kind = wait_token(s, cn_idle_clock() + PATIENCE)) >= 0 && kind != (int)STOP) {
+	while ((kind = wait_token(s, cn_clock_now() + PATIENCE)) >= 0 && kind != (int)STOP) {
 		send_token(s, 0);
 	}
 	_exit(kind < 0 ? 1 : 0);
@@ -165,10 +166,10 @@ static _Noreturn void pong(struct side *s)
 /** One round trip. @return how long it took [ns]; 0: something was lost */
 static uint64_t round_trip(struct side *s)
 {
-	cn_ns at = cn_idle_clock();
+	cn_ns at = cn_clock_now();
 
 	send_token(s, 0);
-	return wait_token(s, at + AGAIN) < 0 ? 0 : cn_idle_clock() - at;
+	return wait_token(s, at + AGAIN) < 0 ? 0 : cn_clock_now() - at;
 }
 
 static int compare(const void *a, const void *b)
@@ -182,16 +183,16 @@ static int compare(const void *a, const void *b)
 static _Noreturn void ping(struct side *s, uint32_t rounds, int out)
 {
 	uint64_t *v = calloc(rounds, sizeof *v);
-	cn_ns until = cn_idle_clock() + PATIENCE;
+	cn_ns until = cn_clock_now() + PATIENCE;
 	uint32_t p50 = rounds / 2;
 	uint32_t p99 = (uint32_t)((uint64_t)rounds * 99 / 100);
 	struct hop_figures ret;
 	uint32_t n = 0;
 
-	while (v != NULL && n < s->program->warmup + rounds && cn_idle_clock() < until + PATIENCE) {
+	while (v != NULL && n < s->program->warmup + rounds && cn_clock_now() < until + PATIENCE) {
 		uint64_t took = round_trip(s);
 		if (took != 0) {
-			until = cn_idle_clock();
+			until = cn_clock_now();
 			if (n >= s->program->warmup) {
 				v[n - s->program->warmup] = took;
 			}

@@ -8,6 +8,7 @@
 
 #include "apps/bench/load_modes.h"
 #include "rings/base/assert.h"
+#include "rings/base/clock.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -147,10 +148,7 @@ enum cn_load_sent cn_load_session_send(
 
 cn_ns cn_load_session_now(void)
 {
-	struct timespec ts;
-
-	clock_gettime(CLOCK_MONOTONIC, &ts);
-	return CN_SEC(ts.tv_sec) + (cn_ns)ts.tv_nsec;
+	return cn_clock_now();
 }
 
 static void sleep_ns(cn_ns ns)

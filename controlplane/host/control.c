@@ -12,6 +12,7 @@
 #include "controlplane/log/log.h"
 #include "controlplane/membership/hearing.h"
 #include "dataplane/core/idle.h"
+#include "rings/base/clock.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -266,12 +267,12 @@ static void turn(struct cn_control *c)
 {
 	struct epoll_event ev[READY_BURST];
 	bool idle = cn_channel_event_arm(c->planes.channel) && cn_office_arm(c->office) && !c->more;
-	int n = epoll_wait(c->epfd, ev, READY_BURST, idle ? timeout_ms(c, cn_idle_clock()) : 0);
+	int n = epoll_wait(c->epfd, ev, READY_BURST, idle ? timeout_ms(c, cn_clock_now()) : 0);
 
 	cn_channel_event_disarm(c->planes.channel);
 	cn_office_disarm(c->office);
 	c->more = false;
-	c->now = cn_idle_clock();
+	c->now = cn_clock_now();
 	(void)cn_effects_poll(
 		c->effects, c->now, EVENT_BURST); /* the rest waits for the next turn */
 	for (int i = 0; i < n; i++) {
@@ -320,7 +321,7 @@ static bool linger(struct cn_control *c)
 	bool worked = false;
 
 	while (cn_linger_turn(&c->linger, c->now, limit)) {
-		c->now = cn_linger_clock();
+		c->now = cn_clock_now();
 		if (cn_effects_poll(c->effects, c->now, EVENT_BURST) != 0 || c->now >= until) {
 			return true;
 		}
@@ -337,7 +338,7 @@ enum cn_exit_status cn_control_run(struct cn_control *c)
 {
 	int rc;
 
-	c->now = cn_idle_clock();
+	c->now = cn_clock_now();
 	rc = cn_planes_start(&c->planes);
 	if (rc != 0) {
 		cn_log(CN_LOG_MAIN, LOG_CRIT, "The poll thread cannot be started: %s",

@@ -8,6 +8,7 @@
 
 #include "controlplane/log/log.h"
 #include "dataplane/core/idle.h"
+#include "rings/base/clock.h"
 
 /** Memory that an engine wants and that could not be had is tried again after so long. */
 #define GROW_RETRY CN_MS(100)
@@ -159,7 +160,7 @@ static void office_event(void *env, const struct cn_desk_item *it)
 static cn_ns office_clock(void *env)
 {
 	(void)env;
-	return cn_idle_clock();
+	return cn_clock_now();
 }
 
 int cn_control_office_open(struct cn_control *c)

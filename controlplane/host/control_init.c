@@ -7,6 +7,7 @@
 
 #include "controlplane/host/setup/realtime.h"
 #include "dataplane/core/idle.h"
+#include "rings/base/clock.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -75,7 +76,7 @@ void cn_control_memb_conf(const struct cn_control *c, struct cn_memb_conf *ret)
 		.send_join_ns = CN_MS(t->send_join_ms),
 		.consensus_ns = CN_MS(t->consensus_ms),
 		.window_frames = t->window_frames,
-		.seed = cn_idle_clock() ^ ((uint64_t)c->planes.totem.me << 32)};
+		.seed = cn_clock_now() ^ ((uint64_t)c->planes.totem.me << 32)};
 	ret->totem.token_ns = CN_MS(t->token_ms); /* an operational ring goes by silence_ms */
 }
 

@@ -6,6 +6,7 @@
  */
 #include "controlplane/log/log_writer.h"
 
+#include "rings/base/clock.h"
 #include "rings/base/time.h"
 #include "rings/ring/spsc.h"
 #include "rings/wake/thread.h"
@@ -32,14 +33,6 @@ static struct {
 	bool quit;
 } w;
 
-static cn_ns now(void)
-{
-	struct timespec ts;
-
-	(void)clock_gettime(CLOCK_MONOTONIC, &ts); /* cannot fail with this clock */
-	return CN_SEC((uint64_t)ts.tv_sec) + (uint64_t)ts.tv_nsec;
-}
-
 static void *writer_main(void *arg)
 {
 	struct cn_log_writer_line line;
@@ -52,7 +45,7 @@ static void *writer_main(void *arg)
 			/* interrupted */
 		}
 		while (cn_spsc_dequeue(w.lines, &line, 1) == 1) {
-			line.late_ms = (uint32_t)((now() - line.queued) / CN_MS(1));
+			line.late_ms = (uint32_t)((cn_clock_now() - line.queued) / CN_MS(1));
 			w.write(&line);
 			/* Releases what the call has done to libqb; see cn_log_writer_settle(). */
 			__atomic_store_n(&w.written, w.written + 1, __ATOMIC_RELEASE);
@@ -88,7 +81,7 @@ int cn_log_writer_start(void (*write)(const struct cn_log_writer_line *line))
 void cn_log_writer_put(uint32_t subsys, int priority, const char *fmt, va_list ap)
 {
 	struct cn_log_writer_line line = {
-		.subsys = subsys, .priority = priority, .lost = w.lost, .queued = now()};
+		.subsys = subsys, .priority = priority, .lost = w.lost, .queued = cn_clock_now()};
 
 	if (!w.runs) {
 		return;
@@ -106,10 +99,10 @@ void cn_log_writer_put(uint32_t subsys, int priority, const char *fmt, va_list a
 bool cn_log_writer_settle(uint32_t ms)
 {
 	const struct timespec nap = {.tv_nsec = 1000000};
-	cn_ns end = now() + CN_MS(ms);
+	cn_ns end = cn_clock_now() + CN_MS(ms);
 
 	while (__atomic_load_n(&w.written, __ATOMIC_ACQUIRE) != w.queued) {
-		if (now() >= end) {
+		if (cn_clock_now() >= end) {
 			return false;
 		}
 		(void)nanosleep(&nap, NULL); /* a signal makes it shorter */

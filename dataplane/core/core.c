@@ -17,6 +17,7 @@
 #include "dataplane/totem/wire_layout.h"
 #include "dataplane/transport/vital.h"
 #include "rings/base/assert.h"
+#include "rings/base/clock.h"
 #include "rings/ring/pool.h"
 
 #include <errno.h>
@@ -684,9 +685,9 @@ void cn_core_run(struct cn_core *c)
 {
 	struct cn_idle_waiter waiter = {0};
 
-	cn_recorder_note(c->conf.recorder, cn_idle_clock(), CN_REC_START, c->conf.totem.me, 0, 0);
+	cn_recorder_note(c->conf.recorder, cn_clock_now(), CN_REC_START, c->conf.totem.me, 0, 0);
 	while (!c->quit) {
-		cn_ns now = cn_idle_clock();
+		cn_ns now = cn_clock_now();
 		if (cn_core_step(c, now) != 0) {
 			cn_idle_worked(&waiter);
 		} else if (!c->quit) {
@@ -695,7 +696,7 @@ void cn_core_run(struct cn_core *c)
 		}
 	}
 	(void)flush_outbox(c); /* a last attempt */
-	cn_recorder_note(c->conf.recorder, cn_idle_clock(), CN_REC_QUIT, 0, 0, 0);
+	cn_recorder_note(c->conf.recorder, cn_clock_now(), CN_REC_QUIT, 0, 0, 0);
 	send_event(c, &(struct cn_channel_item){.kind = CN_EVT_QUIT});
 }
 

@@ -26,11 +26,6 @@ static inline void cpu_relax(void)
 #endif
 }
 
-cn_ns cn_idle_clock(void)
-{
-	return cn_linger_clock();
-}
-
 /** Who has rung. To know it saves a call to each of the others at every wake-up. */
 struct rung {
 	bool channel;

@@ -27,9 +27,6 @@ static inline void cn_idle_worked(struct cn_idle_waiter *w)
 	cn_linger_worked(&w->linger);
 }
 
-/** @return monotonic time [ns]; no system call where the vDSO has the clock. @role any */
-cn_ns cn_idle_clock(void);
-
 /**
  * Waits until something may have happened or deadline has come, as the strategy says.
  *

@@ -7,6 +7,7 @@
 #include "ipc-shm/client/aside.h"
 #include "ipc-shm/client/conn_state.h"
 #include "ipc-shm/client/lock.h"
+#include "rings/base/clock.h"
 #include "rings/wake/bell.h"
 
 #include <errno.h>
@@ -170,7 +171,7 @@ static bool look_on(struct cn_conn *c)
 {
 	cn_linger_worked(&c->waiter);
 	while (!more(c, c->cursor)) {
-		if (cn_conn_is_shut(c) || !cn_linger_turn(&c->waiter, cn_linger_clock(), LINGER)) {
+		if (cn_conn_is_shut(c) || !cn_linger_turn(&c->waiter, cn_clock_now(), LINGER)) {
 			return false;
 		}
 	}

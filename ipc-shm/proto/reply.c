@@ -5,6 +5,7 @@
 #include "ipc-shm/proto/reply.h"
 
 #include "rings/base/assert.h"
+#include "rings/base/clock.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -84,7 +85,7 @@ int cn_reply_wait(const struct cn_reply_slot *slot, uint32_t *sleeping, uint32_t
 	if (idle->linger != NULL) {
 		cn_linger_worked(idle->linger);
 		while (!answered(slot, count) &&
-			cn_linger_turn(idle->linger, cn_linger_clock(), LINGER)) {
+			cn_linger_turn(idle->linger, cn_clock_now(), LINGER)) {
 		}
 	}
 	while (!answered(slot, count)) {

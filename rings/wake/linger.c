@@ -4,8 +4,9 @@
  */
 #include "rings/wake/linger.h"
 
+#include "rings/base/clock.h"
+
 #include <sched.h>
-#include <time.h>
 
 /** A yield that takes longer has lost the processor. */
 #define LATE CN_US(500)
@@ -18,14 +19,6 @@
 #define ALONE_MAX CN_SEC(1)
 /** A loss so soon after that means that they are still there. */
 #define ALONE_AGAIN CN_SEC(1)
-
-cn_ns cn_linger_clock(void)
-{
-	struct timespec ts;
-
-	(void)clock_gettime(CLOCK_MONOTONIC, &ts); /* cannot fail with this clock */
-	return CN_SEC(ts.tv_sec) + (cn_ns)ts.tv_nsec;
-}
 
 void cn_linger_yielded(struct cn_linger *l, cn_ns from, cn_ns to)
 {
@@ -51,6 +44,6 @@ bool cn_linger_turn(struct cn_linger *l, cn_ns now, cn_ns limit)
 		return false;
 	}
 	(void)sched_yield(); /* cannot fail on Linux */
-	cn_linger_yielded(l, now, cn_linger_clock());
+	cn_linger_yielded(l, now, cn_clock_now());
 	return true;
 }

@@ -26,9 +26,6 @@ struct cn_linger {
 	cn_ns alone_at;  /**< when that ends [ns] */
 };
 
-/** @return monotonic time [ns]; no system call where the vDSO has the clock. @role any */
-cn_ns cn_linger_clock(void);
-
 /** Says that there was work: the next wait begins anew. @role any */
 static inline void cn_linger_worked(struct cn_linger *l)
 {

@@ -7,6 +7,7 @@
 
 #include "dataplane/transport/rdma/rdma_cm.h"
 #include "dataplane/transport/rdma/rdma_note.h"
+#include "rings/base/clock.h"
 #include "rings/wake/thread.h"
 
 #include <poll.h>
@@ -15,14 +16,6 @@
 
 /** The longest sleep: a bound for what no descriptor tells. */
 #define SLEEP_MAX CN_MS(500)
-
-static cn_ns clock_now(void)
-{
-	struct timespec ts;
-
-	(void)clock_gettime(CLOCK_MONOTONIC, &ts); /* cannot fail with this clock */
-	return CN_SEC(ts.tv_sec) + (cn_ns)ts.tv_nsec;
-}
 
 static void *cm_main(void *arg)
 {
@@ -34,11 +27,11 @@ static void *cm_main(void *arg)
 	};
 
 	while (!__atomic_load_n(&t->quit, __ATOMIC_ACQUIRE)) {
-		cn_ns now = clock_now();
+		cn_ns now = cn_clock_now();
 		cn_ns at = cn_ns_min(cn_rdma_cm_step(&t->cm, now), now + SLEEP_MAX);
 		struct timespec ts;
 		cn_ns left;
-		now = clock_now();
+		now = cn_clock_now();
 		left = at > now ? at - now : 0;
 		ts = (struct timespec){
 			.tv_sec = (time_t)(left / CN_SEC(1)), .tv_nsec = (long)(left % CN_SEC(1))};

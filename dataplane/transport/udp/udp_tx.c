@@ -7,23 +7,15 @@
 #include "dataplane/transport/udp/udp.h"
 
 #include "rings/base/assert.h"
+#include "rings/base/clock.h"
 
 #include <errno.h>
 #include <netinet/udp.h>
 #include <string.h>
-#include <time.h>
 
 /** How long offload stays off if a path takes less than its link: as long as Linux remembers a
  * path's MTU (net.ipv4.route.mtu_expires). */
 #define GSO_PAUSE CN_SEC(600)
-
-static cn_ns clock_now(void)
-{
-	struct timespec ts;
-
-	(void)clock_gettime(CLOCK_MONOTONIC, &ts); /* cannot fail with this clock */
-	return CN_SEC(ts.tv_sec) + (cn_ns)ts.tv_nsec;
-}
 
 static uint32_t pieces(const struct cn_frame *f)
 {
@@ -182,7 +174,7 @@ static uint32_t flush_sends(struct cn_transport *t)
 			if (t->tx_frames[at] > 1 && cannot_segment(errno)) {
 				/* From now on one by one; for good if it is the device. */
 				t->gso_max = 0;
-				t->gso_at = errno == EIO ? CN_NEVER : clock_now() + GSO_PAUSE;
+				t->gso_at = errno == EIO ? CN_NEVER : cn_clock_now() + GSO_PAUSE;
 				send_apart(t, fd, at);
 			}
 			at++;
@@ -323,7 +315,7 @@ uint32_t cn_udp_tx(struct cn_transport *t, const struct cn_tx *tx, uint32_t n)
 {
 	uint32_t at = 0;
 
-	if (t->gso_at != CN_NEVER && clock_now() >= t->gso_at) {
+	if (t->gso_at != CN_NEVER && cn_clock_now() >= t->gso_at) {
 		cn_udp_sock_gso(t);
 	}
 	if (n == 0) {

@@ -6,6 +6,7 @@
 #include "ipc-shm/lib/sam/sam_parent.h"
 
 #include "ipc-shm/lib/sam/sam_link.h"
+#include "rings/base/clock.h"
 #include "rings/base/time.h"
 
 #include <errno.h>
@@ -15,7 +16,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/pidfd.h>
-#include <time.h>
 #include <unistd.h>
 
 /** One child. */
@@ -31,14 +31,6 @@ struct watch {
 	enum cn_sam_parent_end end;
 	cn_ns heard; /**< time of the last event */
 };
-
-static cn_ns now(void)
-{
-	struct timespec t;
-
-	(void)clock_gettime(CLOCK_MONOTONIC, &t);
-	return (cn_ns)t.tv_sec * CN_MS(1000) + (cn_ns)t.tv_nsec;
-}
 
 static void stop_with(struct watch *w, enum cn_sam_parent_end why)
 {
@@ -244,7 +236,7 @@ static void strike(struct watch *w)
 
 static void begin(struct watch *w)
 {
-	cs_error_t err = tell_updated(w->s, now());
+	cs_error_t err = tell_updated(w->s, cn_clock_now());
 
 	if (err == CS_OK) {
 		err = tell_state(w->s, "running");
@@ -295,7 +287,7 @@ static void take_ask(struct watch *w, const struct cn_sam_link_ask *ask)
 		ask_stop(w);
 		break;
 	case CN_SAM_LINK_BEAT:
-		(void)tell_updated(w->s, now()); /* the next one tells */
+		(void)tell_updated(w->s, cn_clock_now()); /* the next one tells */
 		break;
 	case CN_SAM_LINK_STORE:
 		ask_store(w, ask->len);
@@ -360,7 +352,8 @@ static bool hear_quorum(struct watch *w)
 		begin(w);
 	} else if (w->started && !w->s->quorate && w->until == CN_NEVER) {
 		strike(w); /* signs of life put off the end no longer */
-		w->until = w->s->interval_ms != 0 ? now() + CN_MS(w->s->interval_ms) : CN_NEVER;
+		w->until = w->s->interval_ms != 0 ? cn_clock_now() + CN_MS(w->s->interval_ms)
+						  : CN_NEVER;
 	}
 	return true;
 }
@@ -369,7 +362,7 @@ static bool hear_quorum(struct watch *w)
 static int patience(const struct watch *w)
 {
 	cn_ns until = CN_MIN(w->heard + CN_MS(w->s->interval_ms), w->until);
-	cn_ns t = now();
+	cn_ns t = cn_clock_now();
 
 	if (!w->started || w->s->interval_ms == 0) {
 		return -1;
@@ -386,7 +379,8 @@ static void close_process(const int *fd)
 
 enum cn_sam_parent_end cn_sam_parent_run(struct cn_sam *s, int fd, pid_t child)
 {
-	struct watch w = {.s = s, .fd = fd, .child = child, .until = CN_NEVER, .heard = now()};
+	struct watch w = {
+		.s = s, .fd = fd, .child = child, .until = CN_NEVER, .heard = cn_clock_now()};
 	/* A program that the child has started may hold its end of the socket, so its process is
 	 * watched as well; without a descriptor for that the socket has to do. */
 	int process CN_CLEANUP(close_process) = pidfd_open(child, 0);
@@ -405,7 +399,7 @@ enum cn_sam_parent_end cn_sam_parent_run(struct cn_sam *s, int fd, pid_t child)
 			strike(&w);
 		}
 		if (n >= 0) {
-			w.heard = now();
+			w.heard = cn_clock_now();
 		}
 		if (n > 0 && p[0].revents != 0) {
 			hear_child(&w); /* its last words, if it has ended */

@@ -7,6 +7,7 @@
 #include "dataplane/core/idle.h"
 
 #include "dataplane/core/core.h"
+#include "rings/base/clock.h"
 #include "rings/ring/pool.h"
 #include "rings/wake/wake.h"
 #include "tests/unit/support/fake_transport.h"
@@ -178,7 +179,7 @@ static void loop_make(struct loop *lp, enum cn_idle idle)
 	conf.channel = lp->channel;
 	lp->conf = conf;
 	assert_int_equal(cn_core_open(&conf, &lp->core), 0);
-	(void)cn_core_step(lp->core, cn_idle_clock()); /* the report of the interface */
+	(void)cn_core_step(lp->core, cn_clock_now()); /* the report of the interface */
 	assert_int_equal(cn_channel_events(lp->channel, &it, 1), 1);
 }
 
@@ -251,7 +252,7 @@ static void ask_all(enum cn_idle idle, uint32_t turns)
 		ask_channel(&lp, 2 * i);
 		/* From at once to long after it sleeps. */
 		for (uint32_t pause = i * 37 % 1021; pause != 0; pause--) {
-			(void)cn_idle_clock(); /* to pass the time */
+			(void)cn_clock_now(); /* to pass the time */
 		}
 		ask_bell(&lp, 2 * i + 1);
 	}
@@ -280,7 +281,7 @@ static void idle_wait__lingering__sleeps_while_others_want_the_processor(void **
 	(void)state;
 	loop_make(&lp, CN_IDLE_BLOCK);
 	lp.conf.linger_ns = CN_SEC(1000);
-	now = cn_idle_clock();
+	now = cn_clock_now();
 	assert_false(cn_idle_wait(&w, &lp.conf, now, now + CN_MS(1)));
 	w.linger.alone_at = now + CN_SEC(1000);
 	assert_true(cn_idle_wait(&w, &lp.conf, now, now + CN_MS(1)));
@@ -292,22 +293,12 @@ static void idle_wait__lingering__sleeps_while_others_want_the_processor(void **
 	loop_close(&lp);
 }
 
-static void idle_clock__twice__does_not_go_back(void **state)
-{
-	cn_ns a = cn_idle_clock();
-
-	(void)state;
-	assert_true(cn_idle_clock() >= a);
-	assert_true(a != 0);
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(idle_wait__block__no_wakeup_is_lost),
 		cmocka_unit_test(idle_wait__yield_and_spin__answered_too),
 		cmocka_unit_test(idle_wait__lingering__sleeps_while_others_want_the_processor),
-		cmocka_unit_test(idle_clock__twice__does_not_go_back),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -36,15 +36,6 @@ static void linger_turn__others_want_the_processor__sleep(void **state)
 	assert_true(cn_linger_turn(&l, CN_SEC(6), CN_SEC(2)));
 }
 
-static void linger_clock__twice__does_not_go_back(void **state)
-{
-	cn_ns a = cn_linger_clock();
-
-	(void)state;
-	assert_true(cn_linger_clock() >= a);
-	assert_true(a != 0);
-}
-
 static void linger_yielded__late_ones_in_close_succession__sleep_at_once_for_a_while(void **state)
 {
 	struct cn_linger w = {0};
@@ -101,7 +92,6 @@ int main(void)
 		cmocka_unit_test(
 			linger_yielded__late_ones_in_close_succession__sleep_at_once_for_a_while),
 		cmocka_unit_test(linger_yielded__lost_again_and_again__sleeps_for_longer),
-		cmocka_unit_test(linger_clock__twice__does_not_go_back),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The inside of one ordering core, shared by the files that make it up: totem.c (public calls),
- * token.c (a token's visit), retransmit.c, deliver.c, install.c. Nobody else includes this.
+ * token.c (a token's visit) and the other files of this folder. Nobody else includes this.
  */
 #ifndef CN_INSTANCE_H
 #define CN_INSTANCE_H
@@ -43,25 +43,28 @@ struct cn_totem {
 	bool gap;                  /**< CN_INSTALL_REST: a frame was missing */
 	struct cn_ring_id prev_id; /**< ring before this one; rep 0: none */
 
-	uint32_t this_seqno; /**< frames that we have sent for the first time */
-	uint32_t unsent;     /**< our newest frames, numbered but not sent yet; 0 between calls */
-	uint32_t due_seq;    /**< seq of the token two visits ago: everybody should have these */
-	uint32_t slow;       /**< part of the window that we pretend to send */
-	uint32_t hole_seq;   /**< first frame that we miss */
-	uint32_t hole_count; /**< visits in a row at which a request for it came back */
-	cn_ns count_at;      /**< last correction of the token's count (fcc) */
-	uint32_t count_left; /**< by how much it still exceeded the frames sent */
-	uint32_t count_renewed; /**< corrections in a row that somebody undid */
-	uint32_t count_odd;     /**< visits in a row at which it exceeded them */
-	bool got_twice;         /**< a frame that we had has come again since the last visit */
-	cn_ns visit_at;         /**< last token visit; 0: none on this ring */
-	cn_ns lossy_until;      /**< tokens are repeated early until then */
-	cn_ns seen_at;          /**< last sign of life of the ring: a new frame, or the token */
-	uint32_t seen_from;     /**< whose it was */
-	cn_ns silence;          /**< longest gap between two of them since our last visit */
-	uint32_t silent_after;  /**< whose was the one before that gap */
-	uint32_t aru_suspect;   /**< member that may be slow; see token.c */
-	uint32_t aru_score;     /**< how sure that is */
+	uint32_t this_seqno;   /**< frames that we have sent for the first time */
+	uint32_t unsent;       /**< our newest frames, numbered but not sent yet; 0 between calls */
+	uint32_t due_seq;      /**< seq of the token two visits ago: everybody should have these */
+	uint32_t slow;         /**< part of the window that we pretend to send */
+	uint32_t hole_seq;     /**< first frame that we miss */
+	uint32_t hole_count;   /**< visits in a row at which a request for it came back */
+	bool got_twice;        /**< a frame that we had has come again since the last visit */
+	cn_ns visit_at;        /**< last token visit; 0: none on this ring */
+	cn_ns lossy_until;     /**< tokens are repeated early until then */
+	cn_ns seen_at;         /**< last sign of life of the ring: a new frame, or the token */
+	uint32_t seen_from;    /**< whose it was */
+	cn_ns silence;         /**< longest gap between two of them since our last visit */
+	uint32_t silent_after; /**< whose was the one before that gap */
+	uint32_t aru_suspect;  /**< member that may be slow; see token_stats.c */
+	uint32_t aru_score;    /**< how sure that is */
+	struct {
+		cn_ns repaired_at; /**< last decrement of the token's fcc; see fcc.c */
+		uint32_t excess;   /**< by how much fcc still exceeded the frames sent then */
+		uint32_t backoff;  /**< decrements in a row that a member undid */
+		uint32_t
+			excess_visits; /**< visits in a row at which fcc exceeded the frames sent */
+	} fcc;
 
 	uint8_t head[CN_WIRE_MCAST_LEN]; /**< header of our frames here, but for the numbers */
 	struct cn_pack_tx tx[CN_PACK_SETS];
@@ -119,6 +122,12 @@ static inline void cn_instance_seen(struct cn_totem *t, uint32_t from, cn_ns now
 	}
 	t->seen_at = now;
 	t->seen_from = from;
+}
+
+/** @return true if the token requests frames, or one was retransmitted since our last visit. */
+static inline bool cn_instance_retransmitting(const struct cn_totem *t, const struct cn_token *tok)
+{
+	return tok->n_rtr != 0 || t->got_twice;
 }
 
 /** Notes that the ring is to be given up; the first reason stays. trigger is taken; NULL: none. */

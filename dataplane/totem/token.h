@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The token: one visit in its fixed order, and the token that we keep, send again or release.
- * Called by the dispatch of frames and timers in totem.c.
+ * The token's visit, in its fixed order. Called by the dispatch of frames in totem.c.
  */
 #ifndef CN_TOKEN_H
 #define CN_TOKEN_H
@@ -11,8 +10,6 @@
 #include "rings/base/frame.h"
 #include "rings/base/time.h"
 #include "rings/base/verdict.h"
-
-#include <stdbool.h>
 
 /**
  * A token arrived.
@@ -24,23 +21,5 @@
  */
 CN_MUST_CHECK enum cn_verdict cn_token_receive(
 	struct cn_totem *t, const struct cn_frame *f, cn_ns now);
-
-/** The representative makes the ring's first token and sends it. @role owner of t */
-void cn_token_first(struct cn_totem *t, bool retrans_flg, cn_ns now);
-
-/**
- * Passes the stored token, if any, to the next member, and then sends the frames that were to
- * follow it. @role owner of t
- */
-void cn_token_pass(struct cn_totem *t, cn_ns now);
-
-/** The retransmit timer has come: sends the stored token, if any, again. @role owner of t */
-void cn_token_repeat(struct cn_totem *t, cn_ns now);
-
-/** As representative: sends a token that we keep, at once. @role owner of t */
-void cn_token_release(struct cn_totem *t, cn_ns now);
-
-/** Tells the representative, as another member, not to keep the token. @role owner of t */
-void cn_token_hold_cancel(struct cn_totem *t);
 
 #endif

@@ -15,6 +15,7 @@
 #include "dataplane/totem/mutant.h"
 #include "dataplane/totem/seq.h"
 #include "dataplane/totem/token.h"
+#include "dataplane/totem/token_forward.h"
 #include "dataplane/totem/wire.h"
 #include "rings/base/assert.h"
 

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * This node's part in fcc, the token's count of the frames sent in the last rotation: repair of a
+ * wrong count, and backpressure by an inflated one. The arithmetic is in flow.h.
+ */
+#ifndef CN_FCC_H
+#define CN_FCC_H
+
+#include "dataplane/totem/totem.h"
+#include "dataplane/totem/wire.h"
+
+/** Frames that a visit may repeat even if flow control allows none: a node that slows the ring to a
+ * stop must not keep others from getting what they miss. */
+#define CN_FCC_RETRANSMIT_MIN 4u
+
+/** Corrects tok->fcc where it cannot be true; called before anything depends on it. @role owner of
+ * t */
+void cn_fcc_repair(struct cn_totem *t, struct cn_token *tok, cn_ns now);
+
+/**
+ * This visit's contribution to fcc: the frames sent, and more while this node applies backpressure.
+ * While frames are requested some of the window stays free, because Corosync nodes retransmit only
+ * what fits it.
+ *
+ * @return at least sent [frames]
+ * @role owner of t
+ */
+uint32_t cn_fcc_share(const struct cn_totem *t, const struct cn_token *tok, uint32_t sent);
+
+#endif

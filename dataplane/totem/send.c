@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Builds and numbers the frames that this node originates, from client messages or, in recovery,
+ * from the frames of the old ring.
+ */
+#include "dataplane/totem/send.h"
+
+#include "dataplane/totem/instance.h"
+#include "dataplane/totem/pack_wire.h"
+#include "rings/base/assert.h"
+
+#include <string.h>
+
+#define FIELD(name) offsetof(struct cn_wire_layout_mcast, name)
+
+/** The set that is sent now. */
+static enum cn_out_set set_now(const struct cn_totem *t)
+{
+	return t->sync_active ? CN_OUT_SYNC : CN_OUT_NORMAL;
+}
+
+uint32_t cn_send_backlog(struct cn_totem *t)
+{
+	uint32_t payload = t->conf.mcast_max - CN_WIRE_MCAST_LEN - CN_PACK_WIRE_HEADER_LEN - 2;
+	uint32_t bytes;
+
+	if (t->conf.recovery) {
+		return t->ops->recovery_backlog(t->env);
+	}
+	bytes = t->in == NULL ? t->ops->backlog(t->env, set_now(t)) : 0;
+	return bytes / payload + (bytes % payload != 0);
+}
+
+/** A new frame with its packet, complete but for the number; NULL: nothing waits, or no memory. */
+static struct cn_frame *next_frame(struct cn_totem *t)
+{
+	struct cn_pack_source src = {.ops = t->ops, .env = t->env, .set = set_now(t)};
+	struct cn_pack_filled filled;
+	struct cn_frame *f;
+	uint32_t guarantee;
+
+	if (t->ops->next(t->env, src.set) == NULL) {
+		return NULL;
+	}
+	f = t->ops->alloc(t->env, t->conf.mcast_max, false);
+	if (f == NULL) {
+		t->stats.tx_nobuf++;
+		return NULL;
+	}
+	cn_assert(f->next == NULL && f->len >= t->conf.mcast_max);
+	cn_pack_fill(&t->tx[src.set], &src, f->data + CN_WIRE_MCAST_LEN,
+		t->conf.mcast_max - CN_WIRE_MCAST_LEN, &filled);
+	if (filled.len == 0) {
+		t->ops->put(t->env, f);
+		return NULL;
+	}
+	guarantee = filled.safe;
+	memcpy(f->data, t->head, sizeof t->head);
+	memcpy(f->data + FIELD(guarantee), &guarantee, sizeof guarantee);
+	f->len = CN_WIRE_MCAST_LEN + filled.len;
+	f->total = f->len;
+	t->stats.msg_tx += filled.n_done;
+	return f;
+}
+
+/** Writes what only the token gives: a frame's number, and how many we have sent before it. */
+static void number(struct cn_totem *t, struct cn_frame *f, uint32_t seq)
+{
+	cn_assert(f->len >= CN_WIRE_MCAST_LEN);
+	memcpy(f->data + FIELD(seq), &seq, sizeof seq);
+	memcpy(f->data + FIELD(this_seqno), &t->this_seqno, sizeof t->this_seqno);
+	t->this_seqno++;
+}
+
+/** May messages be put into the order now? */
+static bool may_send(const struct cn_totem *t, uint32_t seq)
+{
+	if (t->conf.recovery) {
+		return true;
+	}
+	if (t->in != NULL) {
+		return false;
+	}
+	/*
+	 * While the synchronisation runs, only once everything before has been delivered here: then
+	 * we know whether its end is among it, and receivers look for our fragments in the same
+	 * set.
+	 */
+	return !t->sync_active || t->ring->high_delivered == seq;
+}
+
+/**
+ * How many of our newest frames may go out behind the token, so that the next member sends while
+ * they are on their way. The first of a visit never does, nor one with SAFE messages: whoever waits
+ * for just that message would wait longer.
+ *
+ * @param f the newest frame, the one behind `sent` others of this visit
+ * @source Babay and Amir, "Fast Total Ordering for Modern Data Centers", ICDCS 2016
+ */
+static uint32_t n_behind_token(const struct cn_totem *t, const struct cn_frame *f, uint32_t sent)
+{
+	uint32_t guarantee;
+
+	if ((t->ring->limits.features & CN_FEATURE_ACCELERATED) == 0 || sent == 0) {
+		return 0;
+	}
+	memcpy(&guarantee, f->data + FIELD(guarantee), sizeof guarantee);
+	return guarantee != 0 ? 0 : t->conf.accelerated_window;
+}
+
+void cn_send_unsent(struct cn_totem *t, uint32_t keep)
+{
+	const struct cn_ring *r = t->ring;
+
+	while (t->unsent > keep) {
+		t->unsent--;
+		t->ops->tx(t->env, cn_window_get(&r->win, r->high_seq - t->unsent), CN_TO_ALL);
+	}
+}
+
+uint32_t cn_send_new(struct cn_totem *t, struct cn_token *tok, uint32_t room)
+{
+	struct cn_ring *r = t->ring;
+	uint32_t sent = 0;
+
+	if (!may_send(t, tok->seq)) {
+		return 0;
+	}
+	while (sent < room) {
+		struct cn_frame *f;
+		enum cn_verdict v;
+
+		f = t->conf.recovery ? t->ops->recovery_next(t->env) : next_frame(t);
+		if (f == NULL) {
+			break;
+		}
+		tok->seq++;
+		number(t, f, tok->seq);
+		v = cn_window_put(&r->win, tok->seq, f);
+		cn_assert(v == CN_OK);
+		r->high_seq = tok->seq;
+		t->unsent++;
+		cn_send_unsent(t, n_behind_token(t, f, sent));
+		t->stats.mcast_tx++;
+		sent++;
+	}
+	while (r->aru != r->high_seq && cn_window_get(&r->win, r->aru + 1) != NULL) {
+		r->aru++;
+	}
+	return sent;
+}

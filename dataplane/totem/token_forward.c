@@ -1,0 +1,157 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Forwards, retransmits and releases the stored token, and asks the representative to release it.
+ */
+#include "dataplane/totem/token_forward.h"
+
+#include "dataplane/totem/instance.h"
+#include "dataplane/totem/send.h"
+#include "rings/base/assert.h"
+
+#include <string.h>
+
+/**
+ * A network that has lost a token is likely to lose more. While it counts as lossy, a token is
+ * retransmitted after REPEAT_EARLY, and after twice as long each time, up to the retransmit
+ * timeout.
+ */
+#define REPEAT_EARLY CN_MS(10)
+
+/** Sends what the transport has been given. */
+static void flush(struct cn_totem *t)
+{
+	if (t->ops->flush != NULL) {
+		t->ops->flush(t->env);
+	}
+}
+
+/** Sends the stored token; it is repeated after `wait` at the latest. */
+static void send_token(struct cn_totem *t, cn_ns wait, cn_ns now)
+{
+	struct cn_ring *r = t->ring;
+	struct cn_frame *f = t->ops->alloc(t->env, r->token_len, true);
+
+	r->retransmit_wait = cn_ns_min(wait, t->conf.retransmit_ns);
+	r->retransmit_at = cn_ns_min(r->retransmit_at, now + r->retransmit_wait);
+	if (f == NULL) {
+		/* The reserve is empty, too: try again much sooner than the ring would be lost. */
+		t->stats.tx_nobuf++;
+		r->retransmit_at = cn_ns_min(r->retransmit_at, now + t->conf.retransmit_ns / 16);
+		return;
+	}
+	cn_assert(f->len == r->token_len && f->next == NULL);
+	memcpy(f->data, r->token, r->token_len);
+	t->ops->tx(t->env, f, r->next);
+	t->ops->put(t->env, f);
+	t->stats.orf_token_tx++;
+}
+
+void cn_token_store(struct cn_totem *t, struct cn_token *tok, bool forward, cn_ns now)
+{
+	struct cn_ring *r = t->ring;
+
+	tok->nodeid = r->me;
+	r->token_len = (uint32_t)cn_wire_token_encode(tok, r->token, sizeof r->token);
+	r->sent_seq = tok->seq;
+	r->sent_aru = tok->aru;
+	r->token_loss_at = now + t->conf.token_ns;
+	r->retransmit_wait = t->conf.retransmit_ns;
+	r->retransmit_at = now + r->retransmit_wait;
+	if (forward) {
+		cn_token_pass(t, now);
+	}
+}
+
+void cn_token_first(struct cn_totem *t, bool retrans_flg, cn_ns now)
+{
+	struct cn_ring *r = t->ring;
+	struct cn_token tok;
+
+	cn_assert(r->rep && r->token_len == 0);
+	tok.seq = r->high_seq;
+	tok.token_seq = r->token_seq + 1;
+	tok.aru = r->high_seq - 1;
+	tok.aru_addr = r->me;
+	tok.ring = r->id;
+	tok.backlog = 0;
+	tok.fcc = 0;
+	tok.retrans_flg = retrans_flg;
+	tok.n_rtr = 0;
+	cn_token_store(t, &tok, true, now);
+}
+
+/**
+ * How long a token that leaves now may stay away. Corosync counts copies of a token as idle
+ * rotations: its representative would hold the token before the others know that they have to ask
+ * for it. So it gets early copies only while a ring forms and nobody knows what the members are.
+ * @source docs/internals/decisions/023-early-repeat.md
+ */
+static cn_ns first_wait(const struct cn_totem *t, cn_ns now)
+{
+	bool forming = t->conf.recovery || t->sync_active;
+	bool early = now < t->lossy_until && (forming || t->ring->limits.features != 0);
+
+	return early ? REPEAT_EARLY : t->conf.retransmit_ns;
+}
+
+void cn_token_pass(struct cn_totem *t, cn_ns now)
+{
+	if (t->ring->token_len == 0) {
+		return;
+	}
+	send_token(t, first_wait(t, now), now);
+	flush(t);
+	if (t->unsent != 0) {
+		t->stats.mcast_behind += t->unsent;
+		cn_send_unsent(t, 0);
+		flush(t);
+	}
+}
+
+void cn_token_repeat(struct cn_totem *t, cn_ns now)
+{
+	struct cn_ring *r = t->ring;
+	bool early = r->retransmit_wait < t->conf.retransmit_ns;
+
+	r->retransmit_at = now + t->conf.retransmit_ns;
+	if (r->token_len == 0) {
+		return;
+	}
+	t->stats.token_retx++;
+	send_token(t, 2 * r->retransmit_wait, now);
+	/* The representative may be a Corosync: this sets its count of idle rotations back. */
+	if (early && r->limits.features == 0 && !r->rep && r->next == r->members[0]) {
+		cn_token_hold_cancel(t);
+	}
+	flush(t);
+}
+
+void cn_token_release(struct cn_totem *t, cn_ns now)
+{
+	struct cn_ring *r = t->ring;
+
+	if (r->held) {
+		r->held = false;
+		r->hold_at = CN_NEVER;
+		r->retransmit_at = now + t->conf.retransmit_ns;
+		cn_token_pass(t, now);
+	}
+}
+
+void cn_token_hold_cancel(struct cn_totem *t)
+{
+	struct cn_ring *r = t->ring;
+	struct cn_hold_cancel m = {.nodeid = r->me, .ring = r->id};
+	struct cn_frame *f = t->ops->alloc(t->env, CN_WIRE_HOLD_CANCEL_LEN, true);
+
+	r->held = false;
+	r->seq_unchanged = 0;
+	if (f == NULL) {
+		t->stats.tx_nobuf++;
+		return;
+	}
+	(void)cn_wire_hold_cancel_encode(&m, f->data, f->len); /* its length is known */
+	t->ops->tx(t->env, f, CN_TO_ALL);
+	t->ops->put(t->env, f);
+	t->stats.token_hold_cancel_tx++;
+}

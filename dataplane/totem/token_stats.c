@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Statistics taken at each visit of the token. Only the loss detection affects the protocol: it
+ * shortens the retransmission timer of the token.
+ */
+#include "dataplane/totem/token_stats.h"
+
+#include "dataplane/totem/instance.h"
+#include "dataplane/totem/seq.h"
+#include "rings/base/bits.h"
+
+/** Score from which a member counts as slow, and the highest, which bounds how long it does. */
+#define ARU_SCORE_SURE 60u
+#define ARU_SCORE_MAX  300u
+
+/** How long a network counts as lossy after it has lost a token; see token_forward.c. */
+#define LOSSY_FOR CN_SEC(60)
+
+/**
+ * Finds a member that keeps missing frames. A visit at which it does adds 3 to its score, any other
+ * takes 1 off, so the score grows if that is more than one visit in four. At 0 another member may
+ * become the suspect.
+ */
+static void note_laggard(struct cn_totem *t, const struct cn_token *tok)
+{
+	bool follow = (t->ring->limits.features & CN_FEATURE_ACCELERATED) != 0;
+	bool held = tok->aru_addr != 0 && cn_seq_lt(tok->aru, follow ? t->due_seq : tok->seq);
+
+	t->due_seq = t->ring->last_seq;
+	t->stats.aru_held += held;
+	if (held && t->aru_score == 0) {
+		t->aru_suspect = tok->aru_addr;
+	}
+	if (held && tok->aru_addr == t->aru_suspect) {
+		t->aru_score = CN_MIN(t->aru_score + 3u, ARU_SCORE_MAX);
+	} else if (t->aru_score != 0) {
+		t->aru_score--;
+	}
+	t->stats.aru_node = t->aru_score >= ARU_SCORE_SURE ? t->aru_suspect : 0;
+}
+
+/**
+ * A late token was held up by the node that sent last before the ring fell silent, or by a member
+ * after it: those before it had passed the token on, and those that sent later got it later.
+ */
+static void note_late(struct cn_totem *t)
+{
+	if (t->stats.rotation_ns > t->conf.warn_ns) {
+		t->stats.token_late++;
+		t->stats.late_behind = cn_ring_has(t->ring, t->silent_after) ? t->silent_after : 0;
+	}
+}
+
+/**
+ * A token that had to be repeated shows a lossy network; repeated frames, that it still is one.
+ * @source docs/internals/decisions/023-early-repeat.md
+ */
+static void note_loss(struct cn_totem *t, const struct cn_token *tok, cn_ns now)
+{
+	if (t->stats.rotation_ns > t->conf.retransmit_ns ||
+		(now < t->lossy_until && cn_instance_retransmitting(t, tok))) {
+		t->lossy_until = now + LOSSY_FOR;
+	}
+}
+
+void cn_token_stats_visit(struct cn_totem *t, const struct cn_token *tok, cn_ns now)
+{
+	t->stats.orf_token_rx++;
+	t->stats.rotations++;
+	if (t->visit_at != 0) {
+		t->stats.rotation_ns = now - t->visit_at;
+		cn_instance_seen(t, t->ring->me, now);
+		note_late(t);
+		note_loss(t, tok, now);
+	}
+	t->seen_at = now;
+	t->seen_from = t->ring->me;
+	t->silence = 0;
+	t->visit_at = now;
+	note_laggard(t, tok);
+}

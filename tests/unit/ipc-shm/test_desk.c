@@ -311,7 +311,7 @@ static void event__no_room__sent_later_in_order(void **state)
 static void command__unknown__asserts(void **state)
 {
 	(void)state;
-	struct cn_desk_item it = {.kind = 1};
+	struct cn_desk_item it = {.kind = UINT16_MAX};
 
 	expect_assert_failure(cn_desk_command(desk, &it));
 }

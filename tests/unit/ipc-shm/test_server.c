@@ -518,7 +518,7 @@ static void want__chunks__given_now_or_later(void **state)
 		assert_int_equal(items[i].kind, CN_DESK_CMD_CHUNK);
 		cn_server_event(server, &it, now);
 	}
-	expect_assert_failure(event((enum cn_desk_evt)1, NULL, 0));
+	expect_assert_failure(event((enum cn_desk_evt)UINT16_MAX, NULL, 0));
 }
 
 static void cut__by_the_desk__logged_hung_up_and_gone(void **state)

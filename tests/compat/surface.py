@@ -61,6 +61,25 @@ def symbols(text):
     return {name.replace("@@", "@"): "exported" for name in names}
 
 
+def layouts(text):
+    """Struct sizes, member offsets and enumerators from `readelf --debug-dump=info`."""
+    entries = [(tag, offset, dict(re.findall(r"DW_AT_(\w+) *: (?:\(.*\): )?(\S+)", body)))
+               for offset, tag, body in re.findall(
+                   r"<\d+><(\w+)>: Abbrev Number: \d+ \(DW_TAG_(\w+)\)((?:\n {4}.*)*)", text)]
+    typedefs = {at.get("type"): at["name"] for tag, _, at in entries if tag == "typedef"}
+    facts, struct = {}, None
+    for tag, offset, at in entries:
+        if tag in ("structure_type", "union_type"):
+            struct = at.get("name") or typedefs.get(f"<0x{offset}>")
+            if struct and "byte_size" in at:
+                facts[f"sizeof {struct}"] = at["byte_size"]
+        elif tag == "member" and struct and "name" in at:
+            facts[f"{struct}.{at['name']}"] = f"at offset {at.get('data_member_location', 0)}"
+        elif tag == "enumerator":
+            facts[at["name"]] = at["const_value"]
+    return facts
+
+
 def conf_keys(text):
     """{(section, key): allowed values} from the tables of `coronet conf doc`."""
     keys, section = {}, None

@@ -1,0 +1,62 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""The ring id, shared keys and expected votes that release 0.1.0 stored open whole today, and what
+today's daemon stores opens in the release."""
+
+import json
+import sys
+import tempfile
+
+import release
+import stored_state
+
+import vsrun
+
+
+def expected_in(folder):
+    with open(f"{folder}/expected.json", encoding="ascii") as f:
+        return json.load(f)
+
+
+def opens(reader, folder):
+    expected = expected_in(folder)
+    for node in stored_state.NODES:
+        found = stored_state.open_state(reader, folder, node)
+        release.require([f"node {node}: {line}" for line in stored_state.losses(expected, found)])
+    return (f"{len(expected['keys'])} keys, ring {expected['ring']}, "
+            f"{expected['expected votes']} expected votes")
+
+
+def recorded(args):
+    if sys.byteorder != "little":
+        raise vsrun.NotRun("the recorded state is little-endian")
+    return opens(args.new, stored_state.RECORDED)
+
+
+def handed_over(writer, reader):
+    folder = tempfile.mkdtemp()
+    stored_state.write(writer, folder)
+    return opens(reader, folder)
+
+
+def control(args):
+    """A node without the files must show all three losses, or the other parts prove nothing."""
+    lost = stored_state.losses(expected_in(stored_state.RECORDED),
+                               stored_state.open_state(args.new, None, 1))
+    for what in ("shared.", "ring id", "expected votes"):
+        if not any(line.startswith(what) for line in lost):
+            raise vsrun.Failed(f"no loss of {what} is noticed: {lost}")
+    return f"{len(lost)} losses noticed"
+
+
+def main():
+    args = release.arguments(__doc__)
+    vsrun.need_corosync()
+    vsrun.parts(args, [("recorded state of the release", recorded),
+                       ("fresh state of the release", lambda a: handed_over(a.old, a.new)),
+                       ("today's state in the release", lambda a: handed_over(a.new, a.old)),
+                       ("no state", control)])
+
+
+if __name__ == "__main__":
+    main()

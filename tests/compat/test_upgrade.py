@@ -1,0 +1,131 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""Three nodes go from release 0.1.0 to today's version one by one, and back, under load.
+
+Every node sends messages throughout, and vscheck.py judges their order. Shared keys are written
+while each node is replaced, and no acknowledged write may be lost.
+"""
+
+import concurrent.futures
+import os
+import shutil
+import sys
+import threading
+import time
+
+import release
+import shared_keys
+import surface
+
+import vsrun
+
+# Messages that each client must get from each node in every mix of versions.
+MESSAGES = 30
+
+
+def write_until(stop, writer, prefix):
+    """Sets new keys until `stop` is set; returns those that were acknowledged."""
+    written = {}
+    while not (stop.is_set() and written):
+        key = f"{prefix}.{len(written)}"
+        writer.call("set", key, key)
+        written[key] = shared_keys.fact(shared_keys.STRING, key.encode() + b"\0")
+        time.sleep(0.02)
+    writer.close()
+    return written
+
+
+def replace(run, nodeid, tree, crash):
+    """Ends a node's daemon and starts that of `tree` on the same state."""
+    node = run.cluster.nodes[nodeid]
+    if crash:
+        run.kill(nodeid)
+    else:
+        run.fault()
+        if run.cluster.stop(nodeid) != {nodeid: 0}:
+            raise vsrun.Failed(f"node {nodeid} fails to stop:\n{run.cluster.log_text(nodeid)}")
+    run.wait()
+    shutil.rmtree(os.path.join(node.dir, "engines"))  # links to the other version's engines
+    node.kind = tree.kind()
+    run.up(nodeid)
+    if not os.path.samefile(f"/proc/{node.daemon.pid}/exe", tree.daemon):
+        raise vsrun.Failed(f"node {nodeid} does not run {tree.daemon}")
+
+
+def replace_while_writing(run, step, nodeid, tree, crash):
+    """replace(), while the other nodes write keys; returns these keys."""
+    stop = threading.Event()
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        jobs = [pool.submit(write_until, stop, shared_keys.Writer(run.cluster, other),
+                            f"shared.step{step}.node{other}")
+                for other in run.nodes if other != nodeid]
+        try:
+            replace(run, nodeid, tree, crash)
+        finally:
+            stop.set()
+    return {key: value for job in jobs for key, value in job.result().items()}
+
+
+def wait_for_traffic(run):
+    """Waits until every client has got more messages from every node."""
+    def got(client):
+        senders = [line.split()[2] for line in client.lines()
+                   if line.startswith("M ") and line.endswith("\n")]
+        return [senders.count(str(node)) for node in run.nodes]
+
+    for client, before in [(c, got(c)) for c in run.running() if c.daemon.poll() is None]:
+        vsrun.wait_for(
+            lambda c=client, b=before: all(n >= m + MESSAGES for n, m in zip(got(c), b)),
+            release.PATIENCE, f"the client of node {client.nodeid} does not hear all nodes")
+
+
+def check_features(run):
+    """A ring of both versions must not fall back to what a ring with Corosync does."""
+    for nodeid in run.nodes:
+        vsrun.wait_for(
+            lambda n=nodeid: run.cluster.run(n, ["corosync-cmapctl", "-g", "runtime.coronet.safe"],
+                                             check=False).stdout.endswith("= 1\n"),
+            release.PATIENCE, f"node {nodeid} has no safe delivery")
+
+
+def rolling(args, transport="udpu", crash=False, loss=0):
+    steps = [(n, args.new) for n in (1, 2, 3)] + [(n, args.old) for n in (1, 2, 3)]
+    with vsrun.Run(args.build, 3, seed=args.seed, kind=args.old.kind(), transport=transport,
+                   extra=release.VOTEQUORUM) as run:
+        run.program = args.old.compile(f"{release.ROOT}/tests/integration/vsclient.c", ["libcpg"])
+        run.up()
+        if loss:
+            run.cluster.loss(loss)
+        for nodeid in run.nodes:
+            run.client(nodeid, "--rate", args.rate)
+        run.joined()
+        written, total = {}, 0
+        for step, (nodeid, tree) in enumerate(steps):
+            written.update(replace_while_writing(run, step, nodeid, tree, crash))
+            run.client(nodeid, "--rate", args.rate)
+            run.joined()
+            check_features(run)
+            total += shared_keys.contend(run.cluster, run.nodes, f"step{step}.", 15)
+            written["shared.sum"] = shared_keys.fact(shared_keys.UINT32,
+                                                     total.to_bytes(4, sys.byteorder))
+            wait_for_traffic(run)
+            release.require(surface.compare(written, shared_keys.agreed(run.cluster, *run.nodes)))
+        run.finish()
+        verdict = run.verdict(least=len(steps) * MESSAGES)
+        run.stop()
+    return f"{len(steps)} replacements, {len(written)} keys; {verdict}"
+
+
+def main():
+    args = release.arguments(__doc__)
+    vsrun.need_corosync()
+    parts = [("upgrade and back", rolling)]
+    if args.full:
+        parts += [("after crashes", lambda a: rolling(a, crash=True)),
+                  ("with packet loss", lambda a: rolling(a, loss=2)),
+                  ("by multicast", lambda a: rolling(a, transport="udp"))]
+    vsrun.parts(args, parts)
+
+
+if __name__ == "__main__":
+    main()

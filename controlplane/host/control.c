@@ -190,7 +190,7 @@ static void take_signal(struct cn_control *c)
 			continue;
 		}
 		if (si.ssi_signo == SIGHUP) {
-			cn_control_agree_signal(c);
+			cn_control_reload_signal(c);
 			continue;
 		}
 		cn_log(CN_LOG_MAIN, LOG_NOTICE, "Node was shut down by a signal (%u).",
@@ -241,7 +241,7 @@ static void serve(struct cn_control *c, enum cn_control_tag tag)
 		serve_clients(c);
 		break;
 	case CN_CONTROL_NAMES:
-		c->names.at = c->now;
+		c->reload.resolver.at = c->now;
 		break;
 	}
 }
@@ -252,7 +252,7 @@ static int timeout_ms(const struct cn_control *c, cn_ns now)
 
 	at = cn_ns_min(at, cn_office_deadline(c->office));
 	at = cn_ns_min(at, cn_ns_min(c->status_at, c->grow_at));
-	at = cn_ns_min(at, cn_ns_min(c->reload.late_at, c->names.at));
+	at = cn_ns_min(at, cn_ns_min(c->precheck.late_at, c->reload.resolver.at));
 	if (c->stage != CN_CONTROL_RUNNING) {
 		at = cn_ns_min(at, c->stage_end);
 	}
@@ -288,10 +288,7 @@ static void turn(struct cn_control *c)
 		cn_linger_worked(&c->linger);
 		c->more = true;
 	}
-	if (c->now >= c->names.at) {
-		cn_control_names_on_time(c);
-	}
-	c->more = cn_control_agree_poll(c) || c->more;
+	c->more = cn_control_reload_poll(c) || c->more;
 	if (c->die_wanted) {
 		c->stage = CN_CONTROL_STOPPED;
 	} else if (c->stop_wanted && c->stage == CN_CONTROL_RUNNING) {
@@ -375,14 +372,12 @@ enum cn_exit_status cn_control_open(
 	c->server_epfd = -1;
 	c->signal_fd = -1;
 	c->grow_at = CN_NEVER;
-	c->reload.late_at = CN_NEVER;
-	c->names.at = CN_NEVER;
-	c->reload.in_effect = conf->tree;
 	status = cn_control_parts_open(c, errbuf, errlen);
 	if (status != CN_EXIT_OK) {
 		cn_control_close(c);
 		return status;
 	}
+	cn_control_reload_start(c);
 	begin_report(c);
 	*ret = c;
 	return CN_EXIT_OK;

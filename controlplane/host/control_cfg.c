@@ -77,6 +77,20 @@ static int manage_reopen_logs(void *env)
 	return rc;
 }
 
+static void manage_reload_ask(void *env, cn_manage_agreed fn, void *arg)
+{
+	struct cn_control *c = env;
+
+	cn_precheck_ask(&c->precheck, fn, arg);
+}
+
+static void manage_reload(void *env, cn_manage_reloaded fn, void *arg, uint64_t id)
+{
+	struct cn_control *c = env;
+
+	cn_reload_run(&c->reload, fn, arg, id);
+}
+
 const struct cn_manage *cn_control_manage(struct cn_control *c)
 {
 	c->manage = (struct cn_manage){.size = sizeof c->manage,
@@ -84,7 +98,7 @@ const struct cn_manage *cn_control_manage(struct cn_control *c)
 		.links = manage_links,
 		.die = manage_die,
 		.reopen_logs = manage_reopen_logs,
-		.reload_ask = cn_control_agree_ask,
-		.reload = cn_control_reload};
+		.reload_ask = manage_reload_ask,
+		.reload = manage_reload};
 	return &c->manage;
 }

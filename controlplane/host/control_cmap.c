@@ -89,7 +89,7 @@ int cn_control_keys_open(struct cn_control *c)
 		rc = add_question(c, FORCE_GATHER, on_force_gather);
 	}
 	if (rc == 0) {
-		rc = cn_control_reload_track(c);
+		rc = cn_control_reload_open(c);
 	}
 	if (rc == 0) {
 		cn_cmap_runtime_conf(keys_of(c), c->conf.conf);
@@ -156,7 +156,7 @@ void cn_control_keys_change(void *env, bool transitional, const struct cn_view *
 			cn_cmap_runtime_joined(keys_of(c), c->conf.conf, v->members[i]);
 		}
 	}
-	cn_control_agree_change(c);
+	cn_precheck_change(&c->precheck);
 	c->n_members = v->n_members;
 	memcpy(c->members, v->members, v->n_members * sizeof v->members[0]);
 }
@@ -172,5 +172,5 @@ void cn_control_keys_poll(struct cn_control *c)
 {
 	publish_counts(c);
 	cn_cmap_stats_poll(c->stats);
-	cn_control_reload_poll(c);
+	cn_reload_poll(&c->reload);
 }

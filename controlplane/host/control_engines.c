@@ -163,6 +163,13 @@ static cn_ns office_clock(void *env)
 	return cn_clock_now();
 }
 
+static enum cn_verdict precheck_message(void *env, const struct cn_svc_msg *m)
+{
+	struct cn_control *c = env;
+
+	return cn_precheck_message(&c->precheck, m);
+}
+
 int cn_control_office_open(struct cn_control *c)
 {
 	const struct cn_conf *conf = c->conf.conf;
@@ -174,7 +181,7 @@ int cn_control_office_open(struct cn_control *c)
 		.clock = office_clock,
 		.event = office_event,
 		.change = cn_control_keys_change,
-		.agree = cn_control_agree_message,
+		.agree = precheck_message,
 		.env = c};
 
 	return cn_office_open(&oc, &c->office);

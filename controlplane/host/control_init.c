@@ -259,7 +259,7 @@ void cn_control_parts_close(struct cn_control *c)
 	c->office = NULL;
 	cn_server_close(c->server);
 	cn_planes_close(&c->planes);
-	cn_control_reload_fini(c);
+	cn_reload_fini(&c->reload);
 	cn_control_keys_close(c);
 	cn_planes_page_close(&c->status);
 	cn_planes_page_close(&c->counters);

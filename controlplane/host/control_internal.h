@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The control loop's internals: what its files share. control.c is the loop and the end of the
- * daemon, control_init.c opens and closes what the loop serves, control_membership.c answers
- * membership, control_ipc.c the clients' server, control_engines.c the engines; control_cfg.c,
- * precheck.c, resolver.c and reload.c carry out management requests;
- * control_sync_timeout.c handles synchronisations that hang; control_cmap.c and control_stats.c
- * publish keys and statistics. Nobody else includes it.
+ * The state of the control loop, shared by the files of this folder and by nobody else. control.c
+ * is the loop and the end of the daemon; control_init.c opens and closes what the loop serves; each
+ * other control_*.c connects one part of the daemon to it.
  */
 #ifndef CN_CONTROL_INTERNAL_H
 #define CN_CONTROL_INTERNAL_H
@@ -19,8 +16,8 @@
 #include "controlplane/host/effects.h"
 #include "controlplane/host/health/stall_detect.h"
 #include "controlplane/host/health/sync_timeout.h"
-#include "controlplane/host/reload/precheck_proto.h"
-#include "controlplane/host/reload/resolver.h"
+#include "controlplane/host/reload/precheck.h"
+#include "controlplane/host/reload/reload.h"
 #include "controlplane/host/setup/dataplane_setup.h"
 #include "controlplane/log/blackbox.h"
 #include "controlplane/status/report.h"
@@ -53,36 +50,6 @@ struct cn_control_grow {
 	void *mem;    /**< NULL: not allocated yet */
 };
 
-/** Who waits for the members to be asked. */
-struct cn_control_asker {
-	cn_manage_agreed fn;
-	void *arg;
-};
-
-/** Most that wait for it: the cfg engine and signals. */
-#define CN_CONTROL_ASKERS 4u
-
-/** Most keys set at run time whose values are not used; older ones are forgotten. */
-#define CN_CONTROL_REFUSED 16u
-
-/** State of reloads. */
-struct cn_control_reload {
-	uint32_t n_askers;
-	struct cn_control_asker askers[CN_CONTROL_ASKERS]; /**< [n_askers]; the first is served */
-	struct cn_agree question;                          /**< for the first */
-	cn_ns late_at;   /**< when it has taken too long; CN_NEVER: none runs */
-	bool busy;       /**< keys are changing because of a reload */
-	bool log_is_old; /**< the log could not use its new settings: the next reload tries again */
-	uint32_t n_told; /**< keys set at run time in this interval */
-	cn_ns told_until; /**< end of that interval */
-	uint32_t n_refused;
-	/** [n_refused] keys whose values are not used, the oldest first */
-	char refused[CN_CONTROL_REFUSED][CN_MAP_KEY_MAX + 1];
-	const struct cn_conf_tree *in_effect;
-	struct cn_conf_tree tree; /**< in effect since the last reload, if there was one */
-	struct cn_conf conf;
-};
-
 /** The loop. Everything in it is role control. */
 struct cn_control {
 	struct cn_control_conf conf;
@@ -103,8 +70,8 @@ struct cn_control {
 	bool stop_wanted; /**< the daemon is to end, with exit_status */
 	bool die_wanted;  /**< at once, without leaving */
 	struct cn_manage manage;
-	struct cn_control_reload reload;
-	struct cn_control_names names;
+	struct cn_reload reload;
+	struct cn_precheck precheck;
 	bool synced; /**< a synchronisation has been completed: clients may connect */
 	struct cn_linger linger;
 	bool more; /**< the office had work just now: there may be more */
@@ -169,42 +136,14 @@ void cn_control_blackbox(struct cn_control *c);
 /** @return the operations for the cfg engine, still the loop's. @role control */
 const struct cn_manage *cn_control_manage(struct cn_control *c);
 
-/**
- * Asks the members whether a reload is possible; see struct cn_manage. The answer comes by a later
- * cn_control_agree_poll().
- *
- * @role control
- */
-void cn_control_agree_ask(void *env, cn_manage_agreed fn, void *arg);
-/** A message of that kind; see struct cn_office_conf. @return as there. @role control */
-enum cn_verdict cn_control_agree_message(void *env, const struct cn_svc_msg *m);
-/** The ring changes: a question under way starts again. @role control */
-void cn_control_agree_change(struct cn_control *c);
-/** Asks, and answers those who asked. @return true: there was something. @role control */
-bool cn_control_agree_poll(struct cn_control *c);
-/** Somebody asks for a reload by a signal. @role control */
-void cn_control_agree_signal(struct cn_control *c);
-
-/**
- * Reads the configuration file again, with the latest names, and checks whether it can be put into
- * effect.
- *
- * @param ret_text [cap] the first objection, with file and line
- * @return 0; -EINVAL, -ENOMEM
- * @role control
- */
-CN_MUST_CHECK int cn_control_reload_check(struct cn_control *c, char *ret_text, size_t cap);
-/** Puts it into effect; see struct cn_manage. @role control */
-void cn_control_reload(void *env, cn_manage_reloaded fn, void *arg, uint64_t id);
-/** Lets keys take effect that are set at run time. @return 0; -errno. @role control, at start */
-CN_MUST_CHECK int cn_control_reload_track(struct cn_control *c);
-/** Logs how many more keys were set than were logged one by one. To be called once a second. @role
- * control */
-void cn_control_reload_poll(struct cn_control *c);
-/** A requested reload does not happen: sets the keys that say so. @role control */
-void cn_control_reload_failed(struct cn_control *c);
-/** Frees what reloads have allocated. The planes are closed. @role control */
-void cn_control_reload_fini(struct cn_control *c);
+/** Prepares reloads, once the keys exist. @return 0; -errno. @role control, at start */
+CN_MUST_CHECK int cn_control_reload_open(struct cn_control *c);
+/** Allows reloads, once both planes exist. @role control, at start */
+void cn_control_reload_start(struct cn_control *c);
+/** Continues reloads and pre-checks that wait. @return true: there was work. @role control */
+bool cn_control_reload_poll(struct cn_control *c);
+/** SIGHUP: reloads the configuration on all nodes. @role control */
+void cn_control_reload_signal(struct cn_control *c);
 
 /** Settings of membership, from the configuration in effect. @return nothing. @role control */
 void cn_control_memb_conf(const struct cn_control *c, struct cn_memb_conf *ret);

@@ -47,7 +47,15 @@ LAYERS = {
     "controlplane/status": ["controlplane/config", "controlplane/engines", "controlplane/log",
                             "controlplane/membership", "dataplane/core", "dataplane/totem",
                             "ipc-shm/proto"],
-    "controlplane/host": ["controlplane/cmap", "controlplane/config", "controlplane/engines",
+    "controlplane/host/health": ["controlplane/sync"],
+    "controlplane/host/reload": ["controlplane/cmap", "controlplane/config", "controlplane/engines",
+                                 "controlplane/log", "controlplane/sync", "dataplane/totem",
+                                 "ipc-shm/proto"],
+    "controlplane/host/setup": ["controlplane/config", "controlplane/engine_runtime",
+                                "controlplane/engines", "controlplane/log", "controlplane/sync",
+                                "dataplane", "ipc-shm/proto", "ipc-shm/server", "rings"],
+    "controlplane/host": ["controlplane/host",
+                          "controlplane/cmap", "controlplane/config", "controlplane/engines",
                           "controlplane/engine_runtime", "controlplane/log", "controlplane/status",
                           "controlplane/membership", "controlplane/sync", "dataplane/core",
                           "dataplane/totem", "dataplane/transport", "ipc-shm/proto",
@@ -90,6 +98,7 @@ PURE = ("rings/base", "dataplane/totem", "controlplane/membership", "controlplan
 PURE_SYSTEM = {"stdint.h", "stddef.h", "stdbool.h", "string.h", "limits.h", "inttypes.h"}
 # (file, system header, reason)
 PURE_EXCEPTIONS = [
+    ("rings/base/clock.h", "time.h", "the one clock; pure.sh refuses protocol code that reads it"),
     ("controlplane/engines/cpg/cpg.c", "errno.h", "the engine interface returns -errno"),
     ("controlplane/engines/cpg/cpg_clients.c", "errno.h", "same"),
     ("controlplane/engines/cpg/cpg.c", "stdlib.h", "memory is taken at the start of the engine"),

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Before a reload every member is asked whether its own file can be put into effect, so that a bad
- * file on one node changes nothing anywhere. That works where all members are Coronet nodes that
- * have announced it; beside others a reload goes out without a question, as with Corosync.
+ * Asks the members before a reload, answers their questions, and starts the reload that SIGHUP asks
+ * for.
  */
-#include "controlplane/host/control_internal.h"
+#include "controlplane/host/reload/precheck.h"
+
 #include "controlplane/log/log.h"
 #include "controlplane/sync/exec_wire.h"
 #include "controlplane/sync/sync_wire.h"
@@ -23,95 +23,95 @@
 #define FN_RELOAD  3u
 #define RELOAD_LEN 16u
 
-void cn_control_agree_ask(void *env, cn_manage_agreed fn, void *arg)
+void cn_precheck_init(struct cn_precheck *c, const struct cn_precheck_conf *conf)
 {
-	struct cn_control *c = env;
-	struct cn_control_reload *r = &c->reload;
+	*c = (struct cn_precheck){.conf = *conf, .late_at = CN_NEVER};
+}
 
-	cn_assert(r->n_askers < CN_CONTROL_ASKERS); /* each has one question under way */
-	r->askers[r->n_askers++] = (struct cn_control_asker){.fn = fn, .arg = arg};
+void cn_precheck_ask(struct cn_precheck *c, cn_manage_agreed fn, void *arg)
+{
+
+	cn_assert(c->n_callers < CN_PRECHECK_CALLERS); /* each has one question under way */
+	c->callers[c->n_callers++] = (struct cn_precheck_caller){.fn = fn, .arg = arg};
 }
 
 /** The first who asks has its answer. */
-static void answer(struct cn_control *c, int rc)
+static void answer(struct cn_precheck *c, int rc)
 {
-	struct cn_control_reload *r = &c->reload;
-	struct cn_control_asker a = r->askers[0];
+	struct cn_precheck_caller a = c->callers[0];
 
-	r->question.running = false;
-	r->late_at = CN_NEVER;
-	r->n_askers--;
-	memmove(&r->askers[0], &r->askers[1], r->n_askers * sizeof r->askers[0]);
+	c->question.running = false;
+	c->late_at = CN_NEVER;
+	c->n_callers--;
+	memmove(&c->callers[0], &c->callers[1], c->n_callers * sizeof c->callers[0]);
 	if (rc != 0) {
-		cn_control_reload_failed(c);
+		cn_reload_failed(c->conf.reload);
 	}
 	a.fn(a.arg, rc);
 }
 
-static bool send_message(struct cn_control *c, const struct cn_agree_msg *m)
+static bool send_message(struct cn_precheck *c, const struct cn_agree_msg *m)
 {
 	uint8_t body[CN_AGREE_BODY_MAX];
 
-	return cn_office_send(c->office, &(struct cn_loader_msg){.service = CN_EXEC_CORONET,
+	return c->conf.send(c->conf.env, &(struct cn_loader_msg){.service = CN_EXEC_CORONET,
 						 .function = CN_SYNC_WIRE_FN_AGREE,
 						 .body = body,
 						 .len = cn_agree_encode(m, body)});
 }
 
 /** Puts the question, where all can be asked. */
-static void begin(struct cn_control *c)
+static void begin(struct cn_precheck *c, const struct cn_precheck_ring *ring, cn_ns now)
 {
-	struct cn_control_reload *r = &c->reload;
-	struct cn_agree_msg m = {.kind = CN_AGREE_ASK, .node = c->planes.totem.me};
+	struct cn_agree_msg m = {.kind = CN_AGREE_ASK, .node = c->conf.me};
 
-	if ((c->report.limits.features & CN_FEATURE_AGREE) == 0) {
+	if ((ring->limits->features & CN_FEATURE_AGREE) == 0) {
 		answer(c, 0);
 		return;
 	}
-	cn_agree_begin(&r->question, c->members, c->n_members);
-	m.round = r->question.round;
+	cn_agree_begin(&c->question, ring->members, ring->n_members);
+	m.round = c->question.round;
 	if (!send_message(c, &m)) {
 		answer(c, -EAGAIN);
 		return;
 	}
-	r->late_at = c->now + PATIENCE;
+	c->late_at = now + PATIENCE;
 }
 
-bool cn_control_agree_poll(struct cn_control *c)
+bool cn_precheck_poll(struct cn_precheck *c, const struct cn_precheck_ring *ring, cn_ns now)
 {
-	struct cn_control_reload *r = &c->reload;
 
-	if (r->n_askers == 0) {
+	if (c->n_callers == 0) {
 		return false;
 	}
-	if (!r->question.running) {
-		if (c->report.limits.window_size == 0) {
+	if (!c->question.running) {
+		if (ring->limits->window_size == 0) {
 			return false; /* a synchronisation tells who the members are */
 		}
-		begin(c);
+		begin(c, ring, now);
 		return true;
 	}
-	if (cn_agree_complete(&r->question)) {
-		answer(c, r->question.refused ? -EINVAL : 0);
+	if (cn_agree_complete(&c->question)) {
+		answer(c, c->question.refused ? -EINVAL : 0);
 		return true;
 	}
-	if (c->now < r->late_at) {
+	if (now < c->late_at) {
 		return false;
 	}
 	cn_log(CN_LOG_MAIN, LOG_ERR,
 		"Nothing is read anew: node %u does not say whether it can read its file.",
-		cn_agree_missing(&r->question));
+		cn_agree_missing(&c->question));
 	answer(c, -ETIMEDOUT);
 	return true;
 }
 
-void cn_control_agree_change(struct cn_control *c)
+void cn_precheck_change(struct cn_precheck *c)
 {
-	c->reload.question.running = false;
-	c->reload.late_at = CN_NEVER;
+	c->question.running = false;
+	c->late_at = CN_NEVER;
 }
 
-static void send_answer(struct cn_control *c, const struct cn_agree_msg *m)
+static void send_answer(struct cn_precheck *c, const struct cn_agree_msg *m)
 {
 	if (!send_message(c, m)) {
 		cn_log(CN_LOG_MAIN, LOG_WARNING,
@@ -121,32 +121,33 @@ static void send_answer(struct cn_control *c, const struct cn_agree_msg *m)
 }
 
 /** The names in the file are known. */
-static void look_at_file(struct cn_control *c, const struct cn_control_wish *w)
+static void look_at_file(const struct cn_resolver_request *w)
 {
+	struct cn_precheck *c = w->owner;
 	struct cn_agree_msg m = {.kind = CN_AGREE_ANSWER, .node = w->node, .round = w->id};
 
-	m.refused = cn_control_reload_check(c, m.text, sizeof m.text) != 0;
+	m.refused = cn_reload_check(c->conf.reload, m.text, sizeof m.text) != 0;
 	send_answer(c, &m);
 }
 
 /** A member wants to know. */
-static void take_question(struct cn_control *c, const struct cn_agree_msg *asked)
+static void take_question(struct cn_precheck *c, const struct cn_agree_msg *asked)
 {
-	struct cn_control_wish w = {.fn = look_at_file, .node = asked->node, .id = asked->round};
+	struct cn_resolver_request w = {
+		.fn = look_at_file, .owner = c, .node = asked->node, .id = asked->round};
 	struct cn_agree_msg m = {.kind = CN_AGREE_ANSWER,
 		.node = asked->node,
 		.round = asked->round,
 		.refused = 1,
 		.text = "too many questions wait for the resolver"};
 
-	if (!cn_control_names_want(c, &w)) {
+	if (!cn_resolver_request(&c->conf.reload->resolver, &w)) {
 		send_answer(c, &m);
 	}
 }
 
-enum cn_verdict cn_control_agree_message(void *env, const struct cn_svc_msg *m)
+enum cn_verdict cn_precheck_message(struct cn_precheck *c, const struct cn_svc_msg *m)
 {
-	struct cn_control *c = env;
 	struct cn_agree_msg msg;
 	enum cn_verdict v = cn_agree_decode(m->data, m->len, m->swapped, &msg);
 
@@ -155,8 +156,8 @@ enum cn_verdict cn_control_agree_message(void *env, const struct cn_svc_msg *m)
 	}
 	if (msg.kind == CN_AGREE_ASK && msg.node == m->node) {
 		take_question(c, &msg);
-	} else if (msg.kind == CN_AGREE_ANSWER && msg.node == c->planes.totem.me &&
-		   cn_agree_answer(&c->reload.question, m->node, msg.round, msg.refused != 0) &&
+	} else if (msg.kind == CN_AGREE_ANSWER && msg.node == c->conf.me &&
+		   cn_agree_answer(&c->question, m->node, msg.round, msg.refused != 0) &&
 		   msg.refused != 0) {
 		cn_log(CN_LOG_MAIN, LOG_ERR,
 			"Nothing is read anew: node %u cannot use its file: %s", m->node, msg.text);
@@ -168,7 +169,7 @@ enum cn_verdict cn_control_agree_message(void *env, const struct cn_svc_msg *m)
 
 static void signal_agreed(void *arg, int rc)
 {
-	struct cn_control *c = arg;
+	struct cn_precheck *c = arg;
 	uint8_t body[RELOAD_LEN];
 	struct cn_wr w = cn_wr_init(body, sizeof body);
 	struct cn_loader_msg m = {.service = CN_EXEC_CFG,
@@ -177,9 +178,9 @@ static void signal_agreed(void *arg, int rc)
 		.len = sizeof body,
 		.safe = true};
 
-	cn_wr_u32(&w, c->planes.totem.me);
+	cn_wr_u32(&w, c->conf.me);
 	cn_wr_zero(&w, 12); /* no client waits for it */
-	if (rc == 0 && !cn_office_send(c->office, &m)) {
+	if (rc == 0 && !c->conf.send(c->conf.env, &m)) {
 		rc = -EAGAIN;
 	}
 	if (rc != 0) {
@@ -188,18 +189,13 @@ static void signal_agreed(void *arg, int rc)
 	}
 }
 
-void cn_control_agree_signal(struct cn_control *c)
+void cn_precheck_signal(struct cn_precheck *c)
 {
-	if (cn_loader_find(c->planes.loader, CN_EXEC_CFG) == UINT32_MAX) {
-		cn_log(CN_LOG_MAIN, LOG_ERR,
-			"A signal asks for a reload, but the engine cfg is not loaded.");
-		return;
-	}
-	for (uint32_t i = 0; i < c->reload.n_askers; i++) {
-		if (c->reload.askers[i].fn == signal_agreed) {
+	for (uint32_t i = 0; i < c->n_callers; i++) {
+		if (c->callers[i].fn == signal_agreed) {
 			return; /* one is under way */
 		}
 	}
 	cn_log(CN_LOG_MAIN, LOG_NOTICE, "A signal asks for a reload on all nodes.");
-	cn_control_agree_ask(c, signal_agreed, c);
+	cn_precheck_ask(c, signal_agreed, c);
 }

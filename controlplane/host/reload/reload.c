@@ -4,10 +4,11 @@
  * planes, the nodes, the log, the keys. Everything is checked first, so that a wrong file changes
  * nothing.
  */
+#include "controlplane/host/reload/reload.h"
+
 #include "controlplane/cmap/cmap_conf.h"
 #include "controlplane/cmap/cmap_runtime.h"
 #include "controlplane/config/conf_reload.h"
-#include "controlplane/host/control_internal.h"
 #include "controlplane/log/log.h"
 #include "ipc-shm/proto/codes.h"
 
@@ -28,24 +29,19 @@
 /** Keys that are logged as nodes. */
 #define NODES "nodelist."
 
-static struct cn_map *keys_of(const struct cn_control *c)
-{
-	return cn_cmap_store_map(c->keys);
-}
-
 /** Publishes the result, for programs. Without memory the key is missing. */
-static void publish(struct cn_control *c, int32_t status)
+static void publish(struct cn_reload *c, int32_t status)
 {
-	(void)cn_map_set_num(keys_of(c), STATUS, CN_MAP_I32, &status);
+	(void)cn_map_set_num(c->conf.keys, STATUS, CN_MAP_I32, &status);
 }
 
-static void set_busy(struct cn_control *c, uint8_t busy)
+static void set_busy(struct cn_reload *c, uint8_t busy)
 {
-	(void)cn_map_set_u8(keys_of(c), BUSY_TOTEM, busy);
-	(void)cn_map_set_u8(keys_of(c), BUSY, busy);
+	(void)cn_map_set_u8(c->conf.keys, BUSY_TOTEM, busy);
+	(void)cn_map_set_u8(c->conf.keys, BUSY, busy);
 }
 
-void cn_control_reload_failed(struct cn_control *c)
+void cn_reload_failed(struct cn_reload *c)
 {
 	publish(c, CN_CS_INVALID_PARAM);
 }
@@ -56,20 +52,20 @@ void cn_control_reload_failed(struct cn_control *c)
  * @param names what is known; the resolver is not asked
  * @param key   as for cn_conf_reload_key(); NULL: the file
  */
-static int read_conf(struct cn_control *c, struct cn_conf_names *names, const char *const key[2],
+static int read_conf(struct cn_reload *c, struct cn_conf_names *names, const char *const key[2],
 	struct cn_conf_diags *d, struct cn_conf_reload *ret)
 {
 	struct cn_conf_running run = {
-		.file = c->conf.conf->file, .tree = c->reload.in_effect, .conf = c->conf.conf};
+		.file = c->conf.conf->file, .tree = c->conf.tree, .conf = c->conf.conf};
 	struct cn_conf_env e;
 	int rc = cn_conf_env_system(&e, d);
 
 	if (rc == 0) {
 		e.names = names;
 		e.silent = true;
-		e.nodeid = c->conf.env->nodeid;
-		e.transports = c->conf.env->transports;
-		e.runtime_dir = c->conf.env->runtime_dir;
+		e.nodeid = c->resolver.conf.host->nodeid;
+		e.transports = c->resolver.conf.host->transports;
+		e.runtime_dir = c->resolver.conf.host->runtime_dir;
 		rc = key == NULL ? cn_conf_reload_read(&run, &e, d, ret)
 				 : cn_conf_reload_key(&run, &e, key, d, ret);
 		cn_conf_env_fini(&e);
@@ -88,11 +84,11 @@ static const char *reason(const struct cn_conf_diags *d, int rc)
 	return strerrordesc_np(-rc);
 }
 
-int cn_control_reload_check(struct cn_control *c, char *ret_text, size_t cap)
+int cn_reload_check(struct cn_reload *c, char *ret_text, size_t cap)
 {
 	struct cn_conf_diags d = {0};
 	struct cn_conf_reload r;
-	int rc = read_conf(c, cn_control_names_latest(c), NULL, &d, &r);
+	int rc = read_conf(c, cn_resolver_latest(&c->resolver), NULL, &d, &r);
 
 	(void)snprintf(ret_text, cap, "%s", rc == 0 ? "" : reason(&d, rc));
 	if (rc == 0) {
@@ -171,35 +167,14 @@ static void log_changes(const struct cn_conf_changes *ch)
 
 /* Putting it into effect. */
 
-static void renew_log(struct cn_control *c)
+static void renew_log(struct cn_reload *c)
 {
 	char text[512] = "";
 
-	c->reload.log_is_old = cn_log_reconf(&c->conf.conf->logging, text, sizeof text) != 0;
-	if (c->reload.log_is_old) {
+	c->log_is_old = cn_log_reconf(&c->conf.conf->logging, text, sizeof text) != 0;
+	if (c->log_is_old) {
 		cn_log(CN_LOG_MAIN, LOG_ERR, "The log goes on as it was: %s.", text);
 	}
-}
-
-/** Timers, limits and nodes of both planes. tell: log a window that is not possible now. */
-static void renew_planes(struct cn_control *c, bool tell)
-{
-	struct cn_memb_conf mc;
-	int rc = cn_planes_reconf(&c->planes, c->conf.conf);
-
-	if (rc != 0) {
-		cn_log(CN_LOG_TOTEM, LOG_ERR, "The ring goes on with the old timers and nodes: %s.",
-			strerrordesc_np(-rc));
-		return;
-	}
-	if (tell && c->planes.totem.window_size < c->conf.conf->totem.window_size) {
-		cn_log(CN_LOG_TOTEM, LOG_WARNING,
-			"totem.window_size is %u from the next start on, and %u until then: the "
-			"port's queues were made for that.",
-			c->conf.conf->totem.window_size, c->planes.totem.window_size);
-	}
-	cn_control_memb_conf(c, &mc);
-	cn_effects_reconf(c->effects, &mc);
 }
 
 /** Whether a key below a section differs. */
@@ -214,43 +189,39 @@ static bool concerns(const struct cn_conf_changes *ch, const char *section)
 }
 
 /** The new configuration replaces the old one; only then may that be freed, and r->changes with it.
- * tell: as above. */
-static void take_over(struct cn_control *c, struct cn_conf_reload *r, bool tell)
+ * tell: for apply(). */
+static void take_over(struct cn_reload *c, struct cn_conf_reload *r, bool tell)
 {
-	struct cn_conf old_conf = c->reload.conf;
-	struct cn_conf_tree old_tree = c->reload.tree;
+	struct cn_conf old_conf = c->own_conf;
+	struct cn_conf_tree old_tree = c->own_tree;
 
-	c->reload.conf = r->conf;
-	c->reload.tree = r->tree;
+	c->own_conf = r->conf;
+	c->own_tree = r->tree;
 	r->conf = (struct cn_conf){0};
 	cn_conf_tree_init(&r->tree);
-	c->conf.conf = &c->reload.conf;
-	c->reload.in_effect = &c->reload.tree;
-	c->report.conf = c->conf.conf;
-	renew_planes(c, tell);
+	c->conf.conf = &c->own_conf;
+	c->conf.tree = &c->own_tree;
+	c->conf.ops->apply(c->conf.env, c->conf.conf, tell);
 	cn_conf_fini(&old_conf);
 	cn_conf_tree_fini(&old_tree);
 }
 
 /** Keys last: whoever tracks one finds everything else in effect. */
-static int renew_keys(struct cn_control *c, const struct cn_conf_tree *written)
+static int renew_keys(struct cn_reload *c, const struct cn_conf_tree *written)
 {
-	int rc = cn_cmap_conf_renew(keys_of(c), written, c->conf.conf);
+	int rc = cn_cmap_conf_renew(c->conf.keys, written, c->conf.conf);
 
-	cn_cmap_runtime_conf(keys_of(c), c->conf.conf);
-	if (c->report.limits.features == 0) { /* otherwise the members have agreed on others */
-		cn_cmap_runtime_limits(
-			keys_of(c), c->planes.totem.window_size, c->planes.totem.max_messages);
-	}
+	cn_cmap_runtime_conf(c->conf.keys, c->conf.conf);
+	c->conf.ops->keys_renewed(c->conf.env);
 	return rc;
 }
 
 /** Reads the file with the latest names and puts it into effect. @return as for the callback */
-static int renew(struct cn_control *c)
+static int renew(struct cn_reload *c)
 {
 	struct cn_conf_diags d = {0};
 	struct cn_conf_reload r;
-	int rc = read_conf(c, cn_control_names_latest(c), NULL, &d, &r);
+	int rc = read_conf(c, cn_resolver_latest(&c->resolver), NULL, &d, &r);
 	bool log;
 
 	log_findings(&d);
@@ -258,48 +229,47 @@ static int renew(struct cn_control *c)
 	if (rc != 0) {
 		cn_log(CN_LOG_MAIN, LOG_ERR, "The configuration stays as it is: %s.",
 			rc == -EINVAL ? "the file cannot be used" : strerrordesc_np(-rc));
-		cn_control_reload_failed(c);
+		cn_reload_failed(c);
 		return rc;
 	}
-	cn_control_names_keep(c);
+	cn_resolver_keep(&c->resolver);
 	log_changes(&r.changes);
 	log_nodes(c->conf.conf, &r.conf);
-	log = c->reload.log_is_old || concerns(&r.changes, "logging.");
+	log = c->log_is_old || concerns(&r.changes, "logging.");
 	set_busy(c, 1);
 	take_over(c, &r, true);
 	if (log) {
 		renew_log(c);
 	}
-	c->reload.busy = true;
+	c->busy = true;
 	rc = renew_keys(c, &r.written);
-	c->reload.busy = false;
-	c->reload.n_refused = 0; /* all keys are the file's */
+	c->busy = false;
+	c->n_refused = 0; /* all keys are the file's */
 	if (rc != 0) {
 		cn_log(CN_LOG_MAIN, LOG_ERR, "There is no memory for some keys.");
 	}
 	publish(c, rc == 0 ? CN_CS_OK : CN_CS_NO_MEMORY);
 	set_busy(c, 0);
 	cn_conf_reload_fini(&r);
-	c->status_at = c->now;
 	return rc;
 }
 
-static void on_names(struct cn_control *c, const struct cn_control_wish *w)
+static void on_names(const struct cn_resolver_request *w)
 {
-	w->reloaded(w->arg, w->id, renew(c));
+	w->reloaded(w->arg, w->id, renew(w->owner));
 }
 
-void cn_control_reload(void *env, cn_manage_reloaded fn, void *arg, uint64_t id)
+void cn_reload_run(struct cn_reload *c, cn_manage_reloaded fn, void *arg, uint64_t id)
 {
-	struct cn_control *c = env;
-	struct cn_control_wish w = {.fn = on_names, .reloaded = fn, .arg = arg, .id = id};
+	struct cn_resolver_request w = {
+		.fn = on_names, .owner = c, .reloaded = fn, .arg = arg, .id = id};
 
-	if (cn_control_names_fresh(c)) {
-		on_names(c, &w); /* so that all nodes do it at the same place in the order */
-	} else if (!cn_control_names_want(c, &w)) {
+	if (cn_resolver_fresh(&c->resolver)) {
+		on_names(&w); /* so that all nodes do it at the same place in the order */
+	} else if (!cn_resolver_request(&c->resolver, &w)) {
 		cn_log(CN_LOG_MAIN, LOG_ERR, "The configuration stays as it is: %s.",
 			"too many reloads wait for the resolver");
-		cn_control_reload_failed(c);
+		cn_reload_failed(c);
 		fn(arg, id, -EAGAIN);
 	}
 }
@@ -341,30 +311,26 @@ static bool text_of(const struct cn_map_value *v, char *ret, size_t cap)
 }
 
 /** @return whether a key that was set now is worth a line; else it is counted */
-static bool is_worth_a_line(struct cn_control *c)
+static bool is_worth_a_line(struct cn_reload *c)
 {
-	struct cn_control_reload *r = &c->reload;
-
-	if (r->n_told == 0) {
-		r->told_until = c->now + TOLD_INTERVAL;
+	if (c->n_told == 0) {
+		c->told_until = *c->resolver.conf.now + TOLD_INTERVAL;
 	}
-	r->n_told++;
-	return r->n_told <= TOLD_MAX;
+	c->n_told++;
+	return c->n_told <= TOLD_MAX;
 }
 
-void cn_control_reload_poll(struct cn_control *c)
+void cn_reload_poll(struct cn_reload *c)
 {
-	struct cn_control_reload *r = &c->reload;
-
-	if (r->n_told == 0 || c->now < r->told_until) {
+	if (c->n_told == 0 || *c->resolver.conf.now < c->told_until) {
 		return;
 	}
-	if (r->n_told > TOLD_MAX) {
+	if (c->n_told > TOLD_MAX) {
 		cn_log(CN_LOG_MAIN, LOG_WARNING,
 			"Keys that act at run time were set %u more times in the last minute.",
-			r->n_told - TOLD_MAX);
+			c->n_told - TOLD_MAX);
 	}
-	r->n_told = 0;
+	c->n_told = 0;
 }
 
 /**
@@ -373,7 +339,7 @@ void cn_control_reload_poll(struct cn_control *c)
  * @param tell log its changes
  * @return 0; -EINVAL: d says why not; another -errno
  */
-static int use_key(struct cn_control *c, const char *name, bool tell, struct cn_conf_diags *d)
+static int use_key(struct cn_reload *c, const char *name, bool tell, struct cn_conf_diags *d)
 {
 	struct cn_conf_reload r;
 	struct cn_map_value v;
@@ -382,10 +348,10 @@ static int use_key(struct cn_control *c, const char *name, bool tell, struct cn_
 	bool log;
 	int rc;
 
-	if (keys_of(c)->ops->get(keys_of(c), name, &v) == 0) {
+	if (c->conf.keys->ops->get(c->conf.keys, name, &v) == 0) {
 		key[1] = text_of(&v, text, sizeof text) ? text : "";
 	}
-	rc = read_conf(c, cn_control_names_known(c), key, d, &r);
+	rc = read_conf(c, cn_resolver_known(&c->resolver), key, d, &r);
 	if (rc != 0) {
 		return rc;
 	}
@@ -398,31 +364,31 @@ static int use_key(struct cn_control *c, const char *name, bool tell, struct cn_
 	if (log) {
 		renew_log(c);
 	}
-	cn_cmap_runtime_conf(keys_of(c), c->conf.conf);
+	cn_cmap_runtime_conf(c->conf.keys, c->conf.conf);
 	cn_conf_reload_fini(&r);
 	return 0;
 }
 
-static void forget_refused(struct cn_control_reload *r, uint32_t i)
+static void forget_refused(struct cn_reload *c, uint32_t i)
 {
-	r->n_refused--;
-	memmove(r->refused + i, r->refused + i + 1, (r->n_refused - i) * sizeof r->refused[0]);
+	c->n_refused--;
+	memmove(c->refused + i, c->refused + i + 1, (c->n_refused - i) * sizeof c->refused[0]);
 }
 
 /** Notes whether a key that was set is used. */
-static void note_refused(struct cn_control_reload *r, const char *name, bool refused)
+static void note_refused(struct cn_reload *c, const char *name, bool refused)
 {
-	for (uint32_t i = 0; i < r->n_refused; i++) {
-		if (strcmp(r->refused[i], name) == 0) {
-			forget_refused(r, i);
+	for (uint32_t i = 0; i < c->n_refused; i++) {
+		if (strcmp(c->refused[i], name) == 0) {
+			forget_refused(c, i);
 			break;
 		}
 	}
 	if (refused) {
-		if (r->n_refused == CN_CONTROL_REFUSED) {
-			forget_refused(r, 0);
+		if (c->n_refused == CN_RELOAD_REFUSED) {
+			forget_refused(c, 0);
 		}
-		(void)snprintf(r->refused[r->n_refused++], sizeof r->refused[0], "%s", name);
+		(void)snprintf(c->refused[c->n_refused++], sizeof c->refused[0], "%s", name);
 	}
 }
 
@@ -432,15 +398,14 @@ static void note_refused(struct cn_control_reload *r, const char *name, bool ref
  *
  * @source Corosync 3.1.7 exec/totemconfig.c: each change reads all timers anew
  */
-static void try_refused(struct cn_control *c, bool tell)
+static void try_refused(struct cn_reload *c, bool tell)
 {
-	struct cn_control_reload *r = &c->reload;
 	uint32_t i = 0;
 
-	while (i < r->n_refused) {
+	while (i < c->n_refused) {
 		struct cn_conf_diags d = {0};
-		if (use_key(c, r->refused[i], tell, &d) == 0) {
-			forget_refused(r, i);
+		if (use_key(c, c->refused[i], tell, &d) == 0) {
+			forget_refused(c, i);
 			i = 0; /* this one may allow others */
 		} else {
 			i++;
@@ -451,18 +416,18 @@ static void try_refused(struct cn_control *c, bool tell)
 
 static void on_key(void *arg, const struct cn_map_change *k)
 {
-	struct cn_control *c = arg;
+	struct cn_reload *c = arg;
 	const struct cn_schema_row *row = cn_schema_find(k->key);
 	struct cn_conf_diags d = {0};
 	bool tell;
 	int rc;
 
-	if (c->reload.busy || c->effects == NULL || row == NULL || row->when != CN_SCHEMA_RUNTIME) {
+	if (c->busy || !c->started || row == NULL || row->when != CN_SCHEMA_RUNTIME) {
 		return;
 	}
 	tell = is_worth_a_line(c);
 	rc = use_key(c, k->key, tell, &d);
-	note_refused(&c->reload, k->key, rc != 0);
+	note_refused(c, k->key, rc != 0);
 	if (rc == 0) {
 		try_refused(c, tell);
 	} else if (tell) {
@@ -472,25 +437,32 @@ static void on_key(void *arg, const struct cn_map_change *k)
 	cn_conf_diag_fini(&d);
 }
 
-int cn_control_reload_track(struct cn_control *c)
+int cn_reload_init(struct cn_reload *c, const struct cn_reload_conf *conf)
 {
 	static const char *const sections[] = {"totem.", "logging."};
 	int rc = 0;
 
+	c->conf = *conf;
+	cn_resolver_init(&c->resolver, &conf->resolver);
 	for (size_t i = 0; rc == 0 && i < CN_ARRAY_LEN(sections); i++) {
 		struct cn_map_track t = {.key = sections[i],
 			.mask = CN_MAP_ADD | CN_MAP_MODIFY | CN_MAP_DELETE | CN_MAP_PREFIX,
 			.fn = on_key,
 			.arg = c};
 		uint64_t id; /* until the end */
-		rc = keys_of(c)->ops->track(keys_of(c), &t, &id);
+		rc = c->conf.keys->ops->track(c->conf.keys, &t, &id);
 	}
 	return rc;
 }
 
-void cn_control_reload_fini(struct cn_control *c)
+void cn_reload_start(struct cn_reload *c)
 {
-	cn_conf_fini(&c->reload.conf);
-	cn_conf_tree_fini(&c->reload.tree);
-	cn_control_names_fini(c);
+	c->started = true;
+}
+
+void cn_reload_fini(struct cn_reload *c)
+{
+	cn_conf_fini(&c->own_conf);
+	cn_conf_tree_fini(&c->own_tree);
+	cn_resolver_fini(&c->resolver);
 }

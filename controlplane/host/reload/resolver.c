@@ -5,7 +5,6 @@
  */
 #include "controlplane/host/reload/resolver.h"
 
-#include "controlplane/host/control_internal.h"
 #include "controlplane/log/log.h"
 
 #include <string.h>
@@ -17,25 +16,28 @@
  * long to answer it. */
 #define FRESH CN_SEC(10)
 
-struct cn_conf_names *cn_control_names_known(struct cn_control *c)
+void cn_resolver_init(struct cn_resolver *n, const struct cn_resolver_conf *conf)
 {
-	return c->names.known.n != 0 ? &c->names.known : c->conf.env->names;
+	*n = (struct cn_resolver){.conf = *conf, .at = CN_NEVER};
 }
 
-bool cn_control_names_fresh(const struct cn_control *c)
+struct cn_conf_names *cn_resolver_known(struct cn_resolver *n)
 {
-	return c->now < c->names.fresh_until;
+	return n->known.n != 0 ? &n->known : n->conf.host->names;
 }
 
-struct cn_conf_names *cn_control_names_latest(struct cn_control *c)
+bool cn_resolver_fresh(const struct cn_resolver *n)
 {
-	return c->names.fresh.n != 0 ? &c->names.fresh : cn_control_names_known(c);
+	return *n->conf.now < n->fresh_until;
 }
 
-void cn_control_names_keep(struct cn_control *c)
+struct cn_conf_names *cn_resolver_latest(struct cn_resolver *n)
 {
-	struct cn_control_names *n = &c->names;
+	return n->fresh.n != 0 ? &n->fresh : cn_resolver_known(n);
+}
 
+void cn_resolver_keep(struct cn_resolver *n)
+{
 	if (n->fresh.n != 0) {
 		cn_conf_names_fini(&n->known);
 		n->known = n->fresh;
@@ -43,55 +45,48 @@ void cn_control_names_keep(struct cn_control *c)
 	}
 }
 
-bool cn_control_names_want(struct cn_control *c, const struct cn_control_wish *w)
+bool cn_resolver_request(struct cn_resolver *n, const struct cn_resolver_request *w)
 {
-	struct cn_control_names *n = &c->names;
-
-	if (n->n_wishes == CN_CONTROL_WISHES) {
+	if (n->n_requests == CN_RESOLVER_REQUESTS) {
 		return false;
 	}
-	n->wishes[n->n_wishes] = *w;
-	n->wishes[n->n_wishes++].until = c->now + PATIENCE;
-	n->at = c->now; /* the next turn looks at it */
+	n->requests[n->n_requests] = *w;
+	n->requests[n->n_requests++].until = *n->conf.now + PATIENCE;
+	n->at = *n->conf.now; /* the next turn looks at it */
 	return true;
 }
 
 /** The first of those who wait go on, with the names that there are. */
-static void serve(struct cn_control *c, uint32_t count)
+static void serve(struct cn_resolver *n, uint32_t count)
 {
-	struct cn_control_names *n = &c->names;
-
 	for (; count != 0; count--) {
-		struct cn_control_wish w = n->wishes[0];
-		n->n_wishes--;
+		struct cn_resolver_request w = n->requests[0];
+		n->n_requests--;
 		n->n_asked -= CN_MIN(n->n_asked, 1u);
-		memmove(&n->wishes[0], &n->wishes[1], n->n_wishes * sizeof w);
+		memmove(&n->requests[0], &n->requests[1], n->n_requests * sizeof w);
 		if (w.reloaded == NULL) {
-			n->fresh_until = c->now + FRESH;
+			n->fresh_until = *n->conf.now + FRESH;
 		}
-		w.fn(c, &w);
+		w.fn(&w);
 	}
 }
 
 /** Takes what was learned, with what was known before, and serves those who wanted it. */
-static void take(struct cn_control *c)
+static void take(struct cn_resolver *n)
 {
-	struct cn_control_names *n = &c->names;
-
 	cn_conf_names_fini(&n->fresh);
-	cn_conf_names_copy(cn_control_names_known(c), &n->fresh);
+	cn_conf_names_copy(cn_resolver_known(n), &n->fresh);
 	(void)cn_conf_learn_end(n->learn, &n->fresh); /* it is done */
 	n->learn = NULL;
-	serve(c, n->n_asked);
+	serve(n, n->n_asked);
 }
 
 /** Those who have waited for too long go on. */
-static void give_up(struct cn_control *c)
+static void give_up(struct cn_resolver *n)
 {
-	const struct cn_control_names *n = &c->names;
 	uint32_t late = 0;
 
-	while (late < n->n_wishes && c->now >= n->wishes[late].until) {
+	while (late < n->n_requests && *n->conf.now >= n->requests[late].until) {
 		late++;
 	}
 	if (late != 0) {
@@ -99,48 +94,45 @@ static void give_up(struct cn_control *c)
 			"The resolver gives no answer for the names in %s yet: those that the "
 			"daemon knows keep their addresses, others have none. What it says later "
 			"is for the next reload.",
-			c->conf.conf->file);
-		serve(c, late);
+			n->conf.file);
+		serve(n, late);
 	}
 }
 
 /** Asks for all who wait now: for who comes later the file may be another one. */
-static void begin(struct cn_control *c)
+static void begin(struct cn_resolver *n)
 {
-	struct cn_control_names *n = &c->names;
-	struct epoll_event ev = {.events = EPOLLIN, .data.u32 = CN_CONTROL_NAMES};
-	int rc = cn_conf_learn_begin(c->conf.conf->file, c->conf.env, &n->learn);
+	struct epoll_event ev = {.events = EPOLLIN, .data.u32 = n->conf.tag};
+	int rc = cn_conf_learn_begin(n->conf.file, n->conf.host, &n->learn);
 
 	if (rc != 0) {
 		cn_log(CN_LOG_MAIN, LOG_ERR,
 			"The resolver cannot be asked for the names in %s (%s): those that the "
 			"daemon knows keep their addresses, others have none.",
-			c->conf.conf->file, strerrordesc_np(-rc));
-		serve(c, n->n_wishes);
+			n->conf.file, strerrordesc_np(-rc));
+		serve(n, n->n_requests);
 		return;
 	}
-	n->n_asked = n->n_wishes;
+	n->n_asked = n->n_requests;
 	/* Without the event it is looked at when their time is over. */
-	(void)epoll_ctl(c->epfd, EPOLL_CTL_ADD, cn_conf_learn_fd(n->learn), &ev);
+	(void)epoll_ctl(n->conf.epfd, EPOLL_CTL_ADD, cn_conf_learn_fd(n->learn), &ev);
 }
 
-void cn_control_names_on_time(struct cn_control *c)
+void cn_resolver_on_time(struct cn_resolver *n)
 {
-	struct cn_control_names *n = &c->names;
-
 	if (n->learn != NULL && cn_conf_learn_done(n->learn)) {
-		take(c);
+		take(n);
 	}
-	give_up(c);
-	if (n->learn == NULL && n->n_wishes != 0) {
-		begin(c);
+	give_up(n);
+	if (n->learn == NULL && n->n_requests != 0) {
+		begin(n);
 	}
-	n->at = n->n_wishes != 0 ? n->wishes[0].until : CN_NEVER;
+	n->at = n->n_requests != 0 ? n->requests[0].until : CN_NEVER;
 }
 
-void cn_control_names_fini(struct cn_control *c)
+void cn_resolver_fini(struct cn_resolver *n)
 {
-	(void)cn_conf_learn_end(c->names.learn, &c->names.fresh); /* nobody wants it */
-	cn_conf_names_fini(&c->names.fresh);
-	cn_conf_names_fini(&c->names.known);
+	(void)cn_conf_learn_end(n->learn, &n->fresh); /* nobody wants it */
+	cn_conf_names_fini(&n->fresh);
+	cn_conf_names_fini(&n->known);
 }

@@ -5,8 +5,9 @@
  */
 #include "controlplane/host/reload/resolver.h"
 
+#include "controlplane/cmap/cmap_store.h"
 #include "controlplane/config/conf_apply.h"
-#include "controlplane/host/control_internal.h"
+#include "controlplane/host/reload/reload.h"
 #include "controlplane/log/log.h"
 
 #include <arpa/inet.h>
@@ -24,6 +25,7 @@
 /* after the four that it wants before it */
 #include <cmocka.h>
 
+#define TAG 5u
 #define FILE_HEAD                                                                           \
 	"totem {\nversion: 2\ntransport: udpu\n}\nnodelist {\nnode {\nnodeid: 1\nname: a\n" \
 	"ring0_addr: 127.0.0.1\n}\n"
@@ -43,8 +45,10 @@ static char path[] = "/tmp/coronet-test-XXXXXX";
 static struct cn_conf_env host;
 static struct cn_conf_tree tree;
 static struct cn_conf conf;
-static struct cn_control c;
-static uint64_t membership; /**< its place; nobody looks inside */
+static struct cn_reload c;
+static struct cn_cmap_store *keys;
+static int epfd;
+static cn_ns now;
 static char lines[8192];
 static unsigned n_log_reconf;
 static int log_reconf;
@@ -131,23 +135,19 @@ int cn_log_reconf(const struct cn_conf_logging *l, char *errbuf, size_t errlen)
 	return log_reconf;
 }
 
-int cn_planes_reconf(struct cn_planes *p, const struct cn_conf *now)
+static void apply(void *env, const struct cn_conf *in_effect, bool warn)
 {
-	p->totem.window_size = now->totem.window_size;
-	return 0;
+	(void)env;
+	(void)warn;
+	assert_ptr_equal(in_effect, c.conf.conf);
 }
 
-void cn_control_memb_conf(const struct cn_control *of, struct cn_memb_conf *ret)
+static void keys_renewed(void *env)
 {
-	(void)of;
-	(void)ret;
+	(void)env;
 }
 
-void cn_effects_reconf(struct cn_effects_host *h, const struct cn_memb_conf *mc)
-{
-	(void)h;
-	(void)mc;
-}
+static const struct cn_reload_ops ops = {.apply = apply, .keys_renewed = keys_renewed};
 
 /** A file with a second node of this name; NULL: without one. */
 static void write_file(const char *name)
@@ -178,14 +178,17 @@ static int setup(void **state)
 	cn_conf_tree_init(&tree);
 	assert_int_equal(cn_conf_load(path, &host, &d, &tree, &conf), 0);
 	cn_conf_diag_fini(&d);
-	c = (struct cn_control){.conf = {.conf = &conf, .tree = &tree, .env = &host},
-		.effects = (void *)&membership,
-		.epfd = epoll_create1(EPOLL_CLOEXEC),
-		.now = CN_SEC(100),
-		.names.at = CN_NEVER,
-		.reload.in_effect = &tree};
-	assert_int_equal(cn_cmap_store_open(&c.keys), 0);
-	assert_int_equal(cn_control_reload_track(&c), 0);
+	epfd = epoll_create1(EPOLL_CLOEXEC);
+	now = CN_SEC(100);
+	c = (struct cn_reload){0};
+	assert_int_equal(cn_cmap_store_open(&keys), 0);
+	struct cn_reload_conf rc = {.conf = &conf,
+		.tree = &tree,
+		.keys = cn_cmap_store_map(keys),
+		.resolver = {.file = path, .host = &host, .now = &now, .epfd = epfd, .tag = TAG},
+		.ops = &ops};
+	assert_int_equal(cn_reload_init(&c, &rc), 0);
+	cn_reload_start(&c);
 	lines[0] = '\0';
 	n_questions = n_log_reconf = n_reloaded = n_looked = 0;
 	no_question = log_reconf = 0;
@@ -195,9 +198,9 @@ static int setup(void **state)
 static int teardown(void **state)
 {
 	(void)state;
-	cn_control_reload_fini(&c);
-	cn_cmap_store_close(c.keys);
-	(void)close(c.epfd);
+	cn_reload_fini(&c);
+	cn_cmap_store_close(keys);
+	(void)close(epfd);
 	cn_conf_fini(&conf);
 	cn_conf_tree_fini(&tree);
 	cn_conf_env_fini(&host);
@@ -212,13 +215,13 @@ static void turn(cn_ns later)
 {
 	struct epoll_event ev;
 
-	c.now += later;
-	if (epoll_wait(c.epfd, &ev, 1, 0) == 1) {
-		assert_int_equal(ev.data.u32, CN_CONTROL_NAMES);
-		c.names.at = c.now;
+	now += later;
+	if (epoll_wait(epfd, &ev, 1, 0) == 1) {
+		assert_int_equal(ev.data.u32, TAG);
+		c.resolver.at = now;
 	}
-	if (c.now >= c.names.at) {
-		cn_control_names_on_time(&c);
+	if (now >= c.resolver.at) {
+		cn_resolver_on_time(&c.resolver);
 	}
 }
 
@@ -232,28 +235,28 @@ static void on_reloaded(void *arg, uint64_t id, int rc)
 
 static void reload(void)
 {
-	cn_control_reload(&c, on_reloaded, NULL, 7);
+	cn_reload_run(&c, on_reloaded, NULL, 7);
 }
 
 /** As a member's question does. */
-static void look(struct cn_control *of, const struct cn_control_wish *w)
+static void look(const struct cn_resolver_request *w)
 {
 	char text[256];
 
 	assert_int_equal(w->id, 9);
 	n_looked++;
-	looked = cn_control_reload_check(of, text, sizeof text);
+	looked = cn_reload_check(&c, text, sizeof text);
 }
 
 static void question(void)
 {
-	struct cn_control_wish w = {.fn = look, .id = 9};
+	struct cn_resolver_request w = {.fn = look, .id = 9};
 
-	assert_true(cn_control_names_want(&c, &w));
+	assert_true(cn_resolver_request(&c.resolver, &w));
 	turn(0);
 }
 
-static void cn_control_reload__after_questions__done_before_it_returns(void **state)
+static void reload_run__after_questions__done_before_it_returns(void **state)
 {
 	(void)state;
 	write_file("new");
@@ -275,7 +278,7 @@ static void cn_control_reload__after_questions__done_before_it_returns(void **st
 	assert_int_equal(n_questions, 2);
 }
 
-static void cn_control_reload__without_a_question__done_once_there_is_an_answer(void **state)
+static void reload_run__without_a_question__done_once_there_is_an_answer(void **state)
 {
 	(void)state;
 	write_file("new");
@@ -301,7 +304,7 @@ static void cn_control_reload__without_a_question__done_once_there_is_an_answer(
 	assert_non_null(asked); /* still, at the end of the daemon */
 }
 
-static void cn_control_reload__with_a_question_that_comes_later__both_served(void **state)
+static void reload_run__with_a_question_that_comes_later__both_served(void **state)
 {
 	(void)state;
 	write_file("new");
@@ -315,10 +318,10 @@ static void cn_control_reload__with_a_question_that_comes_later__both_served(voi
 	assert_int_equal(n_reloaded, 2);
 }
 
-static void cn_control_reload__too_many_wait__refused_at_once(void **state)
+static void reload_run__too_many_wait__refused_at_once(void **state)
 {
 	(void)state;
-	for (unsigned i = 0; i < CN_CONTROL_WISHES; i++) {
+	for (unsigned i = 0; i < CN_RESOLVER_REQUESTS; i++) {
 		reload();
 	}
 	assert_int_equal(n_reloaded, 0);
@@ -328,11 +331,11 @@ static void cn_control_reload__too_many_wait__refused_at_once(void **state)
 	turn(0);
 	answer(NULL);
 	turn(0);
-	assert_int_equal(n_reloaded, 1 + CN_CONTROL_WISHES);
+	assert_int_equal(n_reloaded, 1 + CN_RESOLVER_REQUESTS);
 	assert_int_equal(reloaded, 0);
 }
 
-static void cn_control_names_on_time__answer_comes_late__serves_the_next(void **state)
+static void cn_resolver_on_time__answer_comes_late__serves_the_next(void **state)
 {
 	(void)state;
 	write_file("slow");
@@ -343,7 +346,7 @@ static void cn_control_names_on_time__answer_comes_late__serves_the_next(void **
 	assert_int_equal(n_looked, 1);
 	assert_int_equal(looked, -EINVAL);
 	assert_non_null(strstr(lines, "The resolver gives no answer for the names in /tmp/"));
-	assert_int_equal(c.names.at, CN_NEVER);
+	assert_int_equal(c.resolver.at, CN_NEVER);
 	turn(CN_SEC(1));
 	answer("slow");
 	turn(0); /* woken by the answer alone */
@@ -361,7 +364,7 @@ static void cn_control_names_on_time__answer_comes_late__serves_the_next(void **
 	assert_int_equal(c.conf.conf->n_nodes, 2);
 }
 
-static void cn_control_names_on_time__a_question_runs__no_second_one_begins(void **state)
+static void cn_resolver_on_time__a_question_runs__no_second_one_begins(void **state)
 {
 	(void)state;
 	write_file("old");
@@ -387,7 +390,7 @@ static void cn_control_names_on_time__a_question_runs__no_second_one_begins(void
 	assert_int_equal(reloaded, 0);
 }
 
-static void cn_control_names_on_time__no_thread__says_so_and_goes_on(void **state)
+static void cn_resolver_on_time__no_thread__says_so_and_goes_on(void **state)
 {
 	(void)state;
 	no_question = -EMFILE;
@@ -397,15 +400,15 @@ static void cn_control_names_on_time__no_thread__says_so_and_goes_on(void **stat
 	assert_int_equal(reloaded, 0); /* there is no name in the file */
 	assert_non_null(strstr(lines, "(Too many open files)"));
 	assert_null(strstr(lines, "gives no answer"));
-	assert_int_equal(c.names.at, CN_NEVER);
+	assert_int_equal(c.resolver.at, CN_NEVER);
 }
 
 static void set_key(const char *key, const char *value)
 {
-	assert_int_equal(cn_map_set_str(cn_cmap_store_map(c.keys), key, value), 0);
+	assert_int_equal(cn_map_set_str(cn_cmap_store_map(keys), key, value), 0);
 }
 
-static void cn_control_reload_track__log_hangs__only_its_own_keys_wait_for_it(void **state)
+static void reload_init__log_hangs__only_its_own_keys_wait_for_it(void **state)
 {
 	(void)state;
 	log_reconf = -ETIMEDOUT;
@@ -425,7 +428,7 @@ static void cn_control_reload_track__log_hangs__only_its_own_keys_wait_for_it(vo
 	}
 }
 
-static void cn_control_reload_track__refused_by_what_follows_too__first_error_is_told(void **state)
+static void reload_init__refused_by_what_follows_too__first_error_is_told(void **state)
 {
 	(void)state;
 	set_key("totem.token", "1"); /* and so consensus would be less than join */
@@ -434,7 +437,7 @@ static void cn_control_reload_track__refused_by_what_follows_too__first_error_is
 	assert_null(strstr(lines, "consensus"));
 }
 
-static void cn_control_reload_track__refused_before__used_once_another_key_allows_it(void **state)
+static void reload_init__refused_before__used_once_another_key_allows_it(void **state)
 {
 	char key[64];
 
@@ -449,7 +452,7 @@ static void cn_control_reload_track__refused_before__used_once_another_key_allow
 	assert_non_null(strstr(lines, "totem.join changes from (absent) to 4000."));
 	/* One that is gone stands against nothing, and the oldest of many are forgotten. */
 	set_key("totem.consensus", "60");
-	for (unsigned i = 0; i < CN_CONTROL_REFUSED; i++) {
+	for (unsigned i = 0; i < CN_RELOAD_REFUSED; i++) {
 		(void)snprintf(key, sizeof key, "logging.logger_subsys.%u.debug", i);
 		set_key(key, "perhaps");
 	}
@@ -466,7 +469,7 @@ static void cn_control_reload_track__refused_before__used_once_another_key_allow
 	assert_int_equal(reloaded, 0);
 	set_key("totem.merge", "400");
 	assert_int_equal(c.conf.conf->totem.join_ms, 50);
-	assert_int_equal(c.reload.n_refused, 0);
+	assert_int_equal(c.n_refused, 0);
 }
 
 #define CASE(fn) cmocka_unit_test_setup_teardown(fn, setup, teardown)
@@ -474,16 +477,16 @@ static void cn_control_reload_track__refused_before__used_once_another_key_allow
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		CASE(cn_control_reload__after_questions__done_before_it_returns),
-		CASE(cn_control_reload__without_a_question__done_once_there_is_an_answer),
-		CASE(cn_control_reload__with_a_question_that_comes_later__both_served),
-		CASE(cn_control_reload__too_many_wait__refused_at_once),
-		CASE(cn_control_names_on_time__answer_comes_late__serves_the_next),
-		CASE(cn_control_names_on_time__a_question_runs__no_second_one_begins),
-		CASE(cn_control_names_on_time__no_thread__says_so_and_goes_on),
-		CASE(cn_control_reload_track__log_hangs__only_its_own_keys_wait_for_it),
-		CASE(cn_control_reload_track__refused_by_what_follows_too__first_error_is_told),
-		CASE(cn_control_reload_track__refused_before__used_once_another_key_allows_it),
+		CASE(reload_run__after_questions__done_before_it_returns),
+		CASE(reload_run__without_a_question__done_once_there_is_an_answer),
+		CASE(reload_run__with_a_question_that_comes_later__both_served),
+		CASE(reload_run__too_many_wait__refused_at_once),
+		CASE(cn_resolver_on_time__answer_comes_late__serves_the_next),
+		CASE(cn_resolver_on_time__a_question_runs__no_second_one_begins),
+		CASE(cn_resolver_on_time__no_thread__says_so_and_goes_on),
+		CASE(reload_init__log_hangs__only_its_own_keys_wait_for_it),
+		CASE(reload_init__refused_by_what_follows_too__first_error_is_told),
+		CASE(reload_init__refused_before__used_once_another_key_allows_it),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

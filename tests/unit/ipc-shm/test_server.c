@@ -283,15 +283,8 @@ static uint32_t verdict_of(int fd)
 
 static void event(enum cn_desk_evt kind, struct cn_client *c, uint32_t detail)
 {
-	struct cn_desk_item it = {.kind = (uint16_t)kind, .client = c};
+	struct cn_desk_item it = {.kind = (uint16_t)kind, .client = c, .n_chunks = detail};
 
-	if (kind == CN_DESK_EVT_OPENED) {
-		it.refusal = (int)detail;
-	} else if (kind == CN_DESK_EVT_CUT) {
-		it.why = (enum cn_desk_cut)detail;
-	} else {
-		it.n_chunks = detail;
-	}
 	cn_server_event(server, &it, now);
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The transport interface: frames in, frames out. Kernel UDP, knet, DPDK, RDMA and the simulated
- * network implement exactly this; nothing above it knows which one it has.
+ * The transport interface: frames in, frames out. Kernel UDP, DPDK, RDMA and the simulated network
+ * implement exactly this; nothing above it knows which one it has.
  *
  * Threads: everything but open and close belongs to the poll core that drives the transport (role
  * data). Nothing here blocks. One frame is exactly one Totem message, with nothing around it.

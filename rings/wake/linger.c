@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Waiting before a sleep; see linger.h. docs/internals/decisions/009 has the figures.
+ * Waiting before a sleep; see linger.h. docs/internals/decisions/009 gives the reasons.
  */
 #include "rings/wake/linger.h"
 

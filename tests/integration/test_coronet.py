@@ -24,15 +24,15 @@ def coronet(run, *argv, node=1):
 
 
 def readme(run):
-    """What the README shows of status and top has the lines that they have."""
-    with open(os.path.join(ROOT, "README.md"), encoding="utf-8") as f:
+    """What the manual shows of status and top has the lines that they have."""
+    with open(os.path.join(ROOT, "docs/operations.md"), encoding="utf-8") as f:
         status, top = f.read().split("    $ coronet status")[1].split("    $ coronet top\n")
     for command, shown, key in ((["status"], status, r"([a-z][^:\n]*): "),
                                 (["top", "--count", "1"], top, r"([a-z]+(?: [a-z]+)*)(?::|  )")):
         there = set(re.findall(rf"^    {key}", shown.split("\n## ")[0], re.M))
         real = set(re.findall(rf"^{key}", coronet(run, *command), re.M)) - SOMETIMES
         if there != real:
-            raise vsrun.Failed(f"README.md: {command[0]} differs from its output: {there ^ real}")
+            raise vsrun.Failed(f"operations.md: {command[0]} is not its output: {there ^ real}")
 
 
 def prometheus(run):

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The documents tell the truth, as far as a script can know:
   - links between them lead somewhere, to headings too;
+  - a source file that a page names exists, and so does a page that a source file names;
   - the tables of statistics and of build options are what the source says
     (docs.py --write renews them);
   - each log message of the daemon stands in docs/reference/log-messages.md;
@@ -51,7 +52,9 @@ FORBIDDEN_IN_DOCS = [(re.compile(r"\b[Ss]essions?\b"), "a word of how it was wri
 # The patterns above, and what self-tests plant.
 SPEAKS_OF_IT = {"tests/lint/docs.py"}
 
-LINK = re.compile(r"(?<!!)\[[^\]\n]*\]\(([^)\s]+)\)")
+LINK = re.compile(r"\[[^\]\n]*\]\(([^)\s]+)\)")
+SOURCE_NAME = re.compile(r"`([a-z0-9_/-]+\.(?:c|h|cc|py|sh))`")
+PAGE_NAME = re.compile(r"\bdocs/[\w/-]+\.md")
 X_ROW = re.compile(r'X\((?:\w+, )?"?(\w+)"?(?:, *"((?:[^"\\]|\\.)*)")?\)')
 
 
@@ -80,6 +83,17 @@ def check_links(root, path, text):
         elif part and full.endswith(".md") and part not in anchors(tree.read(root, full)):
             problems.append(f"{path}: {target}: no such heading")
     return problems
+
+
+def check_names(root, pages):
+    """Problems with file names that are not links. A source file may be named by a path suffix."""
+    sources = tree.files(root, (".c", ".h", ".cc", ".py", ".sh", ".build", ".conf"), all_files=True)
+    problems = [f"{page}: there is no file {name}"
+                for page in pages for name in SOURCE_NAME.findall(tree.read(root, page))
+                if not any(f"/{source}".endswith(f"/{name}") for source in sources)]
+    return problems + [f"{source}: there is no page {name}"
+                       for source in sources for name in PAGE_NAME.findall(tree.read(root, source))
+                       if name not in pages]
 
 
 def x_rows(text, macro):
@@ -210,7 +224,7 @@ def main():
     pages = tree.files(args.root, ".md", all_files=True)
     for path in pages:
         problems += check_links(args.root, path, tree.read(args.root, path))
-    problems += check_words(args.root)
+    problems += check_names(args.root, pages) + check_words(args.root)
     return tree.finish("docs", problems, f"{len(pages)} pages")
 
 

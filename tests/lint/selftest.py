@@ -94,7 +94,8 @@ CASES = {
     "docs.py": (["--root", "{}"], None, [
         "nowhere.md leads nowhere", "#none: no such heading", "a path of one machine",
         "a word of how it was written", "core.mystery has no help text",
-        "a generated table is stale", "the ring of %u nodes is on fire"]),
+        "a generated table is stale", "the ring of %u nodes is on fire",
+        "there is no file d/gone.c", "main.c: there is no page"]),
 }
 
 

@@ -5,3 +5,4 @@ int main(void)
 	cn_log(0, LOG_ERR, "the ring of %u nodes is on fire", 3);
 	return 0;
 }
+/* See docs/gone.md. */

@@ -394,6 +394,13 @@ void cn_effects_persisted(struct cn_effects_host *h, uint64_t ring_seq, cn_ns no
 	step(h, &(struct cn_memb_event){.kind = CN_EV_PERSISTED, .ring_seq = ring_seq}, now);
 }
 
+void cn_effects_persist_failed(struct cn_effects_host *h, uint64_t start_number, cn_ns now)
+{
+	cn_assert(start_number != 0);
+	step(h, &(struct cn_memb_event){.kind = CN_EV_PERSISTED, .start_number = start_number},
+		now);
+}
+
 void cn_effects_reform(struct cn_effects_host *h)
 {
 	if (cn_memb_state(h->memb) == CN_STATE_OPERATIONAL) {

@@ -59,6 +59,15 @@ cn_ns cn_effects_deadline(const struct cn_effects_host *h);
 void cn_effects_start(struct cn_effects_host *h, cn_ns now);
 /** ring_seq is on disk. @role control */
 void cn_effects_persisted(struct cn_effects_host *h, uint64_t ring_seq, cn_ns now);
+
+/**
+ * A ring number cannot be written: rings do not wait for the disk until cn_effects_persisted().
+ *
+ * @param start_number not 0; on disk, and never the same for two starts of this node's daemon
+ * @return nothing
+ * @role control
+ */
+void cn_effects_persist_failed(struct cn_effects_host *h, uint64_t start_number, cn_ns now);
 /** Takes the ring back, if it is up, so that it forms again. @role control */
 void cn_effects_reform(struct cn_effects_host *h);
 /** Timers and limits change, from now on. @role control */

@@ -10,6 +10,7 @@
 #include "controlplane/membership/gather.h"
 #include "controlplane/membership/memb_out.h"
 #include "controlplane/membership/recovery.h"
+#include "controlplane/membership/ring_seq.h"
 #include "dataplane/totem/seq.h"
 #include "rings/base/assert.h"
 
@@ -42,15 +43,6 @@ static void fill_entry(struct cn_memb *m)
 	c->memb_index++;
 }
 
-/* Has a number written that will do for many rings, before the last one written is used up. */
-static void write_ahead(struct cn_memb *m)
-{
-	if (m->persisting < m->ring_id.seq + CN_MEMB_SEQ_AHEAD / 2) {
-		m->persisting = m->ring_id.seq + CN_MEMB_SEQ_AHEAD;
-		cn_memb_out_add(m, CN_EF_PERSIST)->ring_seq = m->persisting;
-	}
-}
-
 /* m->commit is ready but for our entry. */
 static void enter(struct cn_memb *m, enum cn_memb_cause cause, uint32_t a)
 {
@@ -68,7 +60,7 @@ static void enter(struct cn_memb *m, enum cn_memb_cause cause, uint32_t a)
 	m->seen_seq = c->ring.seq;
 	bool ok = cn_proc_set_from(&m->fresh, c->addr, c->n);
 	cn_assert(ok);
-	write_ahead(m);
+	cn_ring_seq_write_ahead(m);
 	m->stats.commit_entered++;
 	cn_memb_move(m, CN_STATE_COMMIT, cause, a);
 }
@@ -79,7 +71,7 @@ void cn_commit_create(struct cn_memb *m, const struct cn_proc_set *wanted)
 
 	memset(c, 0, sizeof *c);
 	c->ring.rep = m->conf.totem.me;
-	c->ring.seq = m->seen_seq + CN_MEMB_SEQ_STEP;
+	c->ring.seq = cn_ring_seq_choose(m);
 	c->n = wanted->n;
 	memcpy(c->addr, wanted->id, wanted->n * sizeof wanted->id[0]);
 	enter(m, CN_CAUSE_CONSENSUS, m->conf.totem.me);
@@ -98,15 +90,6 @@ void cn_commit_send(struct cn_memb *m)
 	m->stats.memb_commit_token_tx++;
 	cn_memb_out_send(m, f, m->next);
 	cn_memb_out_put(m, f);
-}
-
-bool cn_commit_persisted(struct cn_memb *m, uint64_t seq)
-{
-	bool late = m->disk_late;
-
-	m->persisted = CN_MAX(m->persisted, seq);
-	m->disk_late = late && m->persisted < m->ring_id.seq;
-	return late && !m->disk_late;
 }
 
 bool cn_commit_newer(const struct cn_memb *m)
@@ -206,6 +189,10 @@ enum cn_verdict cn_commit_second(struct cn_memb *m, const struct cn_memb_event *
 	}
 	if (!entries_kept(m) || !entries_sane(m, c, c->n)) {
 		return CN_DROP_FIELD;
+	}
+	if (m->disk_failed && !cn_ring_seq_usable(m)) {
+		cn_gather_enter(m, CN_CAUSE_DISK_FAILED, 0); /* to choose a private number */
+		return CN_OK;
 	}
 	return cn_recovery_enter(m);
 }

@@ -27,14 +27,6 @@ void cn_commit_create(struct cn_memb *m, const struct cn_proc_set *wanted);
 void cn_commit_send(struct cn_memb *m);
 
 /**
- * Notes that a ring number is on disk.
- *
- * @return true if that is what was waited for
- * @role control
- */
-bool cn_commit_persisted(struct cn_memb *m, uint64_t seq);
-
-/**
  * Tells whether the commit token in m->in is of our ring and later than the one that we sent last.
  * In a ring of one it is our own, which has come back.
  *

@@ -10,6 +10,7 @@
 #include "controlplane/membership/evs.h"
 #include "controlplane/membership/memb_in.h"
 #include "controlplane/membership/memb_out.h"
+#include "controlplane/membership/ring_seq.h"
 #include "dataplane/totem/mutant.h"
 #include "rings/base/assert.h"
 #include "rings/base/bits.h"
@@ -243,7 +244,7 @@ enum cn_verdict cn_gather_iface(struct cn_memb *m, const struct cn_memb_event *e
 	(void)ev;
 	/* One further than what is stored: a ring of ours with the stored number may still be
 	 * known. */
-	uint64_t seq = CN_MUTANT(ring_id_reused) ? 1 : m->conf.ring_seq + 1;
+	uint64_t seq = CN_MUTANT(ring_id_reused) ? 1 : cn_ring_seq_ordinary(m->conf.ring_seq + 1);
 
 	m->ring_id = (struct cn_ring_id){.rep = m->conf.totem.me, .seq = seq};
 	m->old_id = m->ring_id;
@@ -487,9 +488,11 @@ enum cn_verdict cn_gather_time(struct cn_memb *m, const struct cn_memb_event *ev
 
 enum cn_verdict cn_gather_persisted(struct cn_memb *m, const struct cn_memb_event *ev)
 {
-	if (cn_commit_persisted(m, ev->ring_seq)) {
+	cn_ring_seq_written(m, ev);
+	if (m->disk_late && (m->disk_failed || cn_ring_seq_usable(m))) {
+		m->disk_late = false;
 		propose_alone(m);
-		cn_gather_enter(m, CN_CAUSE_DISK_DONE, 0);
+		cn_gather_enter(m, m->disk_failed ? CN_CAUSE_DISK_FAILED : CN_CAUSE_DISK_DONE, 0);
 	}
 	return CN_OK;
 }

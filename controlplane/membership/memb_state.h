@@ -102,6 +102,8 @@ struct cn_memb {
 	uint64_t seen_seq;         /**< highest ring seq known */
 	uint64_t persisted;        /**< highest ring seq on disk */
 	uint64_t persisting;       /**< highest that is being written */
+	bool disk_failed;          /**< the last write has failed, or hangs */
+	uint64_t start_number;     /**< of this daemon; known once a write has failed */
 	struct cn_ring
 		*old; /**< frames and counters of old_id; NULL: in OPERATIONAL, or at first */
 	struct cn_proc_set owed; /**< senders whose frames of old_id are owed past a hole; evs.h */

@@ -209,6 +209,7 @@ const char *cn_memb_cause_name(enum cn_memb_cause c)
 		[CN_CAUSE_LEAVE] = "this node leaves",
 		[CN_CAUSE_DISK_LATE] = "the ring id is not on this node's disk yet",
 		[CN_CAUSE_DISK_DONE] = "the ring id is on this node's disk",
+		[CN_CAUSE_DISK_FAILED] = "this node's disk cannot store the ring id",
 	};
 	const char *name = (size_t)c < CN_ARRAY_LEN(names) ? names[c] : NULL;
 
@@ -228,6 +229,11 @@ const struct cn_hearing *cn_memb_hearing(const struct cn_memb *m)
 uint64_t cn_memb_ring_seq(const struct cn_memb *m)
 {
 	return m->seen_seq;
+}
+
+bool cn_memb_waits_for_disk(const struct cn_memb *m)
+{
+	return m->disk_late;
 }
 
 void cn_memb_check(const struct cn_memb *m)
@@ -250,7 +256,7 @@ void cn_memb_check(const struct cn_memb *m)
 	cn_assert((ring != NULL) == (m->state == CN_STATE_RECOVERY));
 	cn_assert((m->r.install != NULL) == (m->state == CN_STATE_RECOVERY));
 	cn_assert(!m->disk_late || gathering || m->state == CN_STATE_RECOVERY);
-	cn_assert(!m->disk_late || m->persisted < m->ring_id.seq);
+	cn_assert(!m->disk_late || (m->persisted < m->ring_id.seq && !m->disk_failed));
 	cn_assert(m->persisted <= m->persisting);
 	if (gathering) {
 		cn_assert(cn_proc_set_has(&m->proc, m->conf.totem.me));

@@ -40,7 +40,7 @@ enum cn_memb_event_kind {
 	CN_EV_RING_DOWN, /**< the data plane gives the ring up: ring, why, frame */
 	CN_EV_FRAME,     /**< a frame arrived while we own the ring: frame */
 	CN_EV_TIME,      /**< cn_memb_deadline() has come */
-	CN_EV_PERSISTED, /**< the ring seq of the last CN_EF_PERSIST is on disk */
+	CN_EV_PERSISTED, /**< a CN_EF_PERSIST is on disk: ring_seq; or has failed: start_number */
 	CN_EV_INSTALLED, /**< the data plane gave an install object back: install */
 	CN_EV_SUSPECT,   /**< the transport is sure that node is gone: node */
 	CN_EV_LEAVE,     /**< this node leaves; the ring has been taken back before */
@@ -54,6 +54,7 @@ struct cn_memb_event {
 	enum cn_down why;           /**< CN_EV_RING_DOWN */
 	struct cn_install *install; /**< CN_EV_INSTALLED */
 	uint64_t ring_seq;          /**< CN_EV_PERSISTED */
+	uint64_t start_number;      /**< CN_EV_PERSISTED: 0 unless the write has failed */
 	uint32_t node;              /**< CN_EV_SUSPECT */
 	cn_ns waited;               /**< CN_EV_FRAME: since it was received */
 };
@@ -100,8 +101,9 @@ enum cn_memb_cause {
 	CN_CAUSE_COMMIT_TOKEN = 20,
 	CN_CAUSE_RECOVERED = 21,
 	CN_CAUSE_LEAVE = 22,
-	CN_CAUSE_DISK_LATE = 23, /**< a ring failed because our disk had not written its number */
-	CN_CAUSE_DISK_DONE = 24  /**< now it has */
+	CN_CAUSE_DISK_LATE = 23,  /**< a ring failed because our disk had not written its number */
+	CN_CAUSE_DISK_DONE = 24,  /**< now it has */
+	CN_CAUSE_DISK_FAILED = 25 /**< it cannot: the next ring does not wait for it */
 };
 
 struct cn_effect {
@@ -230,6 +232,9 @@ const struct cn_memb_stats *cn_memb_stats(const struct cn_memb *m);
 
 /** @return highest ring sequence number known; the next ring's is higher. @role control */
 uint64_t cn_memb_ring_seq(const struct cn_memb *m);
+
+/** @return whether a ring, or this node's return, waits for the disk. @role control */
+bool cn_memb_waits_for_disk(const struct cn_memb *m);
 
 /** Asserts every invariant. @role control */
 void cn_memb_check(const struct cn_memb *m);

@@ -9,6 +9,7 @@ membership_lib = static_library('membership',
   'membership.c',
   'proc_set.c',
   'recovery.c',
+  'ring_seq.c',
   'state_table.c',
   include_directories: root_inc,
   dependencies: [dep_totem])

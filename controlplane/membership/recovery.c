@@ -13,6 +13,7 @@
 #include "controlplane/membership/evs.h"
 #include "controlplane/membership/gather.h"
 #include "controlplane/membership/memb_out.h"
+#include "controlplane/membership/ring_seq.h"
 #include "dataplane/totem/deliver.h"
 #include "dataplane/totem/seq.h"
 #include "rings/base/assert.h"
@@ -73,7 +74,7 @@ enum cn_verdict cn_recovery_enter(struct cn_memb *m)
 	cn_evs_transitional(m, c, &m->r.trans);
 	m->r.safe = cn_evs_safe(m, c, &m->r.trans);
 	plan(m);
-	m->disk_late = m->persisted < c->ring.seq;
+	m->disk_late = !cn_ring_seq_usable(m);
 	if (!m->disk_late) {
 		cn_commit_send(m);
 	} else {
@@ -626,8 +627,14 @@ enum cn_verdict cn_recovery_time(struct cn_memb *m, const struct cn_memb_event *
 
 enum cn_verdict cn_recovery_persisted(struct cn_memb *m, const struct cn_memb_event *ev)
 {
-	if (cn_commit_persisted(m, ev->ring_seq)) {
+	cn_ring_seq_written(m, ev);
+	if (m->disk_late && cn_ring_seq_usable(m)) {
+		m->disk_late = false;
 		cn_commit_send(m);
+	} else if (m->disk_late && m->disk_failed) {
+		m->disk_late = false;
+		abandon(m, cn_totem_release(m->rec));
+		cn_gather_enter(m, CN_CAUSE_DISK_FAILED, 0); /* to choose a private number */
 	}
 	return CN_OK;
 }

@@ -76,4 +76,18 @@
 #define CN_MUTANT_IS_ring_id_reused 0
 #endif
 
+#ifdef CN_MUTANT_UNSTORED_SEQ_USED
+#define CN_MUTANT_IS_unstored_seq_used 1 /* uses an ordinary ring sequence that is not on disk */
+#else
+#define CN_MUTANT_IS_unstored_seq_used 0
+#endif
+
+#ifdef CN_MUTANT_START_NUMBER_IGNORED
+#define CN_MUTANT_IS_start_number_ignored                      \
+	1 /* has the same private ring sequences at each start \
+	   */
+#else
+#define CN_MUTANT_IS_start_number_ignored 0
+#endif
+
 #endif

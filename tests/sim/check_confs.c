@@ -154,7 +154,10 @@ static void check_names(const struct cn_spans *s, struct cn_check *ret)
 	cn_trace_map_fini(&first);
 }
 
-/** X2: the number grows at each process, restarts included; other storage, other process. */
+/**
+ * X2: the number grows at each process, restarts included; other storage, other process. After a
+ * failed write, a restart need only stay above the number on disk.
+ */
 static void check_growth(const struct cn_spans *s, struct cn_check *ret)
 {
 	uint64_t *last = calloc(s->t->proc.n + 1u, sizeof *last);
@@ -162,6 +165,10 @@ static void check_growth(const struct cn_spans *s, struct cn_check *ret)
 	cn_assert(last != NULL);
 	for (uint32_t i = 0; i < s->span.n; i++) {
 		const struct cn_span *sp = &s->span.at[i];
+		const struct cn_trace_rec *r = &s->t->rec.at[sp->rec];
+		if (r->kind == CN_TR_START && r->b != 0 && r->hash < last[sp->proc]) {
+			last[sp->proc] = r->hash;
+		}
 		if (sp->conf == CN_TRACE_NONE || cn_spans_is_trans(s, sp)) {
 			continue;
 		}

@@ -36,6 +36,7 @@
 	X(SUSPECT, "a node that is said to be gone")      \
 	X(DRIFT, "clock drift")                           \
 	X(SLOW_DISK, "slow disk")                         \
+	X(BAD_DISK, "disk that fails")                    \
 	X(TINY, "tiny windows and queues")                \
 	X(WRAP, "sequence numbers near wrap")             \
 	X(MIXED_MTU, "mixed netmtu")                      \

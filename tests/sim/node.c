@@ -78,11 +78,7 @@ static void control_turn(struct cn_node *n)
 	uint32_t burst = CONTROL_BURST;
 	cn_ns at;
 
-	if (n->persisted != 0) {
-		uint64_t seq = n->persisted;
-		n->persisted = 0;
-		cn_effects_persisted(n->effects, seq, now);
-	}
+	cn_disk_report(n, now);
 	if (!n->sim->opt.steady) {
 		burst = (uint32_t)cn_rng_range(&n->rng, 1, CONTROL_BURST);
 	}
@@ -149,42 +145,6 @@ void cn_node_wake(struct cn_node *n, enum cn_plane plane)
 
 /* What the control plane asks of the host. */
 
-/** A write has ended. arg: which start of the node it belongs to, and the number. */
-struct disk_write {
-	struct cn_node *n;
-	uint64_t ring_seq;
-	uint32_t born;
-};
-
-static void disk_done(void *env, uint64_t arg)
-{
-	struct disk_write *w = env;
-
-	(void)arg;
-	if (w->n->up && w->n->born == w->born) {
-		w->n->stored = w->ring_seq;
-		w->n->persisted = w->ring_seq;
-		cn_node_wake(w->n, CN_PLANE_CONTROL);
-	}
-	free(w);
-}
-
-static void op_persist(void *env, uint64_t ring_seq)
-{
-	struct cn_node *n = env;
-	struct cn_sim *s = n->sim;
-	struct disk_write *w = malloc(sizeof *w);
-	bool healed = s->opt.mode != CN_SIM_SAFETY && s->now >= s->opt.heal_at;
-	cn_ns longest = healed ? s->opt.token / 50 : s->opt.disk_delay;
-
-	cn_assert(w != NULL);
-	s->cover.fault[CN_FAULT_SLOW_DISK] += longest > s->opt.token / 4;
-	*w = (struct disk_write){.n = n, .ring_seq = ring_seq, .born = n->born};
-	n->disk_free =
-		CN_MAX(n->disk_free, s->now) + CN_US(10) + cn_rng_below(&n->rng, longest + 1);
-	cn_sim_at(s, n->disk_free, disk_done, w, 0);
-}
-
 static void op_trace(void *env, const struct cn_memb_trace *t)
 {
 	cn_observe_state(env, t);
@@ -209,7 +169,7 @@ static void op_link_state(void *env, uint32_t state)
 }
 
 static const struct cn_effects_ops effects_ops = {
-	.persist = op_persist,
+	.persist = cn_disk_write,
 	.trace = op_trace,
 	.installing = op_installing,
 	.event = op_event,
@@ -391,7 +351,7 @@ static void memb_conf(
 
 	cn_memb_conf_default(ret);
 	ret->totem = *t;
-	ret->ring_seq = n->stored;
+	ret->ring_seq = n->disk.stored;
 	ret->join_ns = o->join;
 	ret->send_join_ns = o->send_join;
 	ret->consensus_ns = o->consensus;
@@ -504,14 +464,13 @@ static void start(void *env, uint64_t arg)
 	n->cut = false;
 	n->cut_ends = false;
 	n->outdated = false;
-	n->persisted = 0;
-	n->disk_free = n->sim->now;
 	n->step_at[CN_PLANE_DATA] = CN_NEVER;
 	n->step_at[CN_PLANE_CONTROL] = CN_NEVER;
 	n->proc = cn_trace_proc(&n->sim->trace, n->id, n->life);
 	cn_trace_start(&n->sim->trace, n->proc);
+	cn_disk_start(n);
 	cn_trace_note(&n->sim->trace, n->proc, "starts; ring number on disk: %lu",
-		(unsigned long)n->stored);
+		(unsigned long)n->disk.stored);
 	cn_observe_enter(n);
 	open_daemon(n);
 	cn_effects_start(n->effects, cn_node_clock(n));
@@ -571,7 +530,7 @@ void cn_node_crash(struct cn_node *n)
 void cn_node_lose_storage(struct cn_node *n)
 {
 	cn_assert(!n->up);
-	n->stored = 0;
+	n->disk = (struct cn_disk){0};
 	n->life++;
 	n->sim->trace.storage_lost = true;
 	cn_observe_storage_lost(n->sim, n->id);

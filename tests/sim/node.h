@@ -12,6 +12,7 @@
 #include "dataplane/core/core.h"
 #include "rings/base/frame.h"
 #include "rings/base/time.h"
+#include "tests/sim/disk.h"
 #include "tests/sim/rng.h"
 #include "tests/sim/trace.h"
 
@@ -41,9 +42,7 @@ struct cn_node {
 	cn_ns paused_until;
 	cn_ns step_at[2]; /**< by plane: when its next turn is; CN_NEVER: nobody asked for one */
 
-	uint64_t stored;    /**< ring number on its disk */
-	cn_ns disk_free;    /**< when the disk has finished its writes */
-	uint64_t persisted; /**< written but not reported yet; 0: nothing */
+	struct cn_disk disk;
 
 	/* the daemon */
 	struct cn_pool *pool[2]; /**< by plane */

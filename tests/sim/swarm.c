@@ -7,6 +7,7 @@
 #include "tests/sim/swarm.h"
 
 #include "rings/base/bits.h"
+#include "tests/sim/disk.h"
 
 #include <string.h>
 
@@ -69,6 +70,9 @@ static void draw_faults(struct cn_rng *r, struct cn_sim_options *o)
 	if ((o->faults & (1u << CN_FAULT_PARTITION | 1u << CN_FAULT_CRASH |
 				 1u << CN_FAULT_LEAVE)) == 0) {
 		enable(o, half(r) ? CN_FAULT_PARTITION : CN_FAULT_CRASH);
+	}
+	if (cn_disk_fails_in_run(o->seed)) {
+		enable(o, CN_FAULT_BAD_DISK);
 	}
 }
 

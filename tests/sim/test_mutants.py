@@ -33,6 +33,8 @@ MUTANTS = {
     "dup_token": ("X7", "a token is accepted twice"),
     "seq_wrap": ("L1", "numbers are compared as plain integers, wrong where they wrap"),
     "ring_id_reused": ("X2", "the stored ring number is forgotten at a restart"),
+    "unstored_seq_used": ("X2", "an ordinary ring number is used although the disk has failed"),
+    "start_number_ignored": ("X2", "every start of a daemon has the same private ring numbers"),
 }
 
 

@@ -21,11 +21,12 @@
 
 /** Kinds of records. The first six are the events of extended virtual synchrony. */
 enum cn_trace_kind {
-	CN_TR_START,    /**< proc begins to run (first time, or again with its storage) */
-	CN_TR_CONF,     /**< proc delivers configuration conf */
-	CN_TR_SEND,     /**< the last fragment of msg got its number at proc */
-	CN_TR_DELIVER,  /**< proc delivers msg, which ended in frame a of its ring */
-	CN_TR_FAIL,     /**< proc crashed, or left (b = 1) */
+	CN_TR_START,   /**< proc begins to run, with ring number hash on disk; b: a write had failed
+			*/
+	CN_TR_CONF,    /**< proc delivers configuration conf */
+	CN_TR_SEND,    /**< the last fragment of msg got its number at proc */
+	CN_TR_DELIVER, /**< proc delivers msg, which ended in frame a of its ring */
+	CN_TR_FAIL,    /**< proc crashed, or left (b = 1) */
 	CN_TR_ACTIVATE, /**< proc's groups take the view that has been synchronised */
 
 	CN_TR_SYNCED, /**< proc's synchronisation has ended: window a, b a visit, features in hash;

@@ -188,7 +188,7 @@ static void memb_names__all__have_one(void **state)
 	for (uint32_t s = 0; s < CN_STATE_N; s++) {
 		assert_true(strlen(cn_memb_state_name((enum cn_memb_state)s)) > 1);
 	}
-	for (uint32_t c = 0; c <= CN_CAUSE_DISK_DONE; c++) {
+	for (uint32_t c = 0; c <= CN_CAUSE_DISK_FAILED; c++) {
 		assert_non_null(cn_memb_cause_name((enum cn_memb_cause)c));
 		assert_true(c == 1 || strlen(cn_memb_cause_name((enum cn_memb_cause)c)) > 1);
 	}

@@ -21,6 +21,7 @@ static const char *const protected[] = {
 	"runtime.services.",
 	"runtime.config.",
 	"runtime.totem.",
+	"runtime.write_errors.",
 	"uidgid.config.",
 	"system.",
 	"nodelist.",

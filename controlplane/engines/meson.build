@@ -8,11 +8,15 @@ loader_lib = static_library('loader',
 dep_loader = declare_dependency(link_with: loader_lib, include_directories: root_inc,
   dependencies: [dep_rings, cc.find_library('dl', required: false)])
 
-# A number that outlives the daemon; for engines and for the host.
-number_store_lib = static_library('number_store', 'number_store.c', include_directories: root_inc,
-  dependencies: dep_threads, pic: true)
-dep_number_store = declare_dependency(link_with: number_store_lib, include_directories: root_inc,
+# Files that outlive the daemon, and reports of those that cannot be written; for engines and for
+# the host.
+state_files_lib = static_library('state_files', 'durable_file.c', 'file_health.c', 'number_store.c',
+  include_directories: root_inc, dependencies: dep_threads, pic: true,
+  gnu_symbol_visibility: 'hidden')
+dep_state_files = declare_dependency(link_with: state_files_lib, include_directories: root_inc,
   dependencies: dep_threads)
+# A thread that hangs in a write outlives its engine, whose code must then stay loaded.
+state_files_link_args = ['-Wl,-z,nodelete']
 
 # For engines that are built elsewhere.
 install_headers('engine.h', 'manage.h', 'map.h', subdir: 'coronet/controlplane/engines')

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * One helper thread behind a mutex and a condition; the control thread only sets a number and looks
- * at a result. The file is replaced as a whole: written beside, synced, renamed.
+ * at a result. The file is replaced as a whole: written beside, synced, renamed; on a full disk it
+ * is overwritten in place.
  */
 #include "controlplane/engines/number_store.h"
+#include "controlplane/engines/durable_file.h"
 #include "rings/base/assert.h"
 #include "rings/wake/thread.h"
 
@@ -18,11 +20,12 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+/** The last write may take this long when the store is closed [s]. */
+#define CLOSE_SECONDS 5u
+
 struct cn_number_store {
 	char path[PATH_MAX];
-	char temp[PATH_MAX + 8];
 	uint32_t size; /**< of the number in the file [bytes] */
-	int dirfd;
 	int eventfd;
 	pthread_t thread;
 	pthread_mutex_t lock;
@@ -34,34 +37,24 @@ struct cn_number_store {
 	bool has_result;
 	uint64_t result;
 	int result_rc;
+	int full_rc; /**< see cn_number_store_full() */
 };
 
-static int write_file(const struct cn_number_store *s, uint64_t v)
+/** The lock is not held. */
+static int write_file(struct cn_number_store *s, uint64_t v)
 {
 	uint32_t small = (uint32_t)v;
 	const void *data = s->size == sizeof small ? (const void *)&small : &v;
-	int fd = open(s->temp, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-	ssize_t n;
-	int rc = 0;
+	int rc = cn_durable_file_replace(s->path, data, s->size);
+	int full_rc = cn_durable_file_is_full(rc) ? rc : 0;
 
-	if (fd < 0) {
-		return -errno;
+	if (full_rc != 0) {
+		rc = cn_durable_file_overwrite(s->path, data, s->size);
+		rc = rc == -ENOENT ? full_rc : rc;
 	}
-	n = write(fd, data, s->size);
-	if (n != (ssize_t)s->size) {
-		rc = n < 0 ? -errno : -EIO;
-	} else if (fdatasync(fd) != 0) {
-		rc = -errno;
-	}
-	if (close(fd) != 0 && rc == 0) {
-		rc = -errno;
-	}
-	if (rc == 0 && rename(s->temp, s->path) != 0) {
-		rc = -errno;
-	}
-	if (rc == 0 && fsync(s->dirfd) != 0) {
-		rc = -errno;
-	}
+	(void)pthread_mutex_lock(&s->lock);
+	s->full_rc = full_rc;
+	(void)pthread_mutex_unlock(&s->lock);
 	return rc;
 }
 
@@ -93,7 +86,7 @@ static void *store_main(void *arg)
 	return NULL;
 }
 
-static int load(const struct cn_number_store *s, uint64_t *ret)
+static int load(struct cn_number_store *s, uint64_t *ret)
 {
 	int fd = open(s->path, O_RDONLY | O_CLOEXEC);
 	uint32_t small = 0;
@@ -114,8 +107,9 @@ static int load(const struct cn_number_store *s, uint64_t *ret)
 		}
 	}
 	if (n != (ssize_t)s->size) {
+		int rc = write_file(s, 0);
 		*ret = 0;
-		return write_file(s, 0);
+		return cn_durable_file_is_disk_fault(rc) ? 0 : rc;
 	}
 	*ret = v + small; /* one of them is 0 */
 	return 0;
@@ -137,19 +131,14 @@ int cn_number_store_open(const char *dir, const char *name, uint32_t size,
 		free(s);
 		return -ENAMETOOLONG;
 	}
-	(void)snprintf(s->temp, sizeof s->temp, "%s.new", s->path); /* fits by its size */
 	(void)pthread_mutex_init(&s->lock, NULL);
 	(void)pthread_cond_init(&s->wanted, NULL);
 	s->eventfd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-	s->dirfd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	rc = s->eventfd < 0 || s->dirfd < 0 ? -errno : load(s, &v);
+	rc = s->eventfd < 0 ? -errno : load(s, &v);
 	if (rc == 0) {
 		rc = cn_thread_start(&s->thread, NULL, store_main, s);
 	}
 	if (rc != 0) {
-		if (s->dirfd >= 0) {
-			(void)close(s->dirfd);
-		}
 		if (s->eventfd >= 0) {
 			(void)close(s->eventfd);
 		}
@@ -170,8 +159,9 @@ void cn_number_store_close(struct cn_number_store *s)
 	s->stop = true;
 	(void)pthread_cond_signal(&s->wanted);
 	(void)pthread_mutex_unlock(&s->lock);
-	(void)pthread_join(s->thread, NULL);
-	(void)close(s->dirfd);
+	if (!cn_durable_file_join(s->thread, CLOSE_SECONDS)) {
+		return;
+	}
 	(void)close(s->eventfd);
 	(void)pthread_cond_destroy(&s->wanted);
 	(void)pthread_mutex_destroy(&s->lock);
@@ -185,6 +175,21 @@ void cn_number_store_write(struct cn_number_store *s, uint64_t v)
 	s->has_want = true;
 	(void)pthread_cond_signal(&s->wanted);
 	(void)pthread_mutex_unlock(&s->lock);
+}
+
+int cn_number_store_write_now(struct cn_number_store *s, uint64_t v)
+{
+	return write_file(s, v);
+}
+
+int cn_number_store_full(struct cn_number_store *s)
+{
+	int rc;
+
+	(void)pthread_mutex_lock(&s->lock);
+	rc = s->full_rc;
+	(void)pthread_mutex_unlock(&s->lock);
+	return rc;
 }
 
 int cn_number_store_fd(const struct cn_number_store *s)

@@ -14,7 +14,8 @@
 struct cn_number_store;
 
 /**
- * Reads the number and starts the thread. A missing or short file counts as 0 and is created.
+ * Reads the number and starts the thread. A missing or short file counts as 0 and is created,
+ * unless the disk is full, read-only or failing.
  *
  * @param dir       state directory; must exist
  * @param name      of the file in it
@@ -27,7 +28,7 @@ struct cn_number_store;
 CN_MUST_CHECK int cn_number_store_open(const char *dir, const char *name, uint32_t size,
 	struct cn_number_store **ret, uint64_t *ret_value);
 
-/** Waits for the write under way, ends the thread. NULL is fine. @role control */
+/** Waits up to 5 s for the write under way, ends the thread. NULL is fine. @role control */
 void cn_number_store_close(struct cn_number_store *s);
 
 /**
@@ -37,13 +38,24 @@ void cn_number_store_close(struct cn_number_store *s);
  */
 void cn_number_store_write(struct cn_number_store *s, uint64_t v);
 
+/**
+ * Writes a number and waits for the disk. Only before the first cn_number_store_write().
+ *
+ * @return 0; -errno
+ * @role control, at start
+ */
+CN_MUST_CHECK int cn_number_store_write_now(struct cn_number_store *s, uint64_t v);
+
+/** @return 0; -ENOSPC, -EDQUOT: the last write had to overwrite the file in place. @role control */
+int cn_number_store_full(struct cn_number_store *s);
+
 /** Readable when a write has ended. @return a descriptor, still the store's. @role control */
 int cn_number_store_fd(const struct cn_number_store *s);
 
 /**
  * Takes the result of the last write.
  *
- * @param ret_value number that is on disk now
+ * @param ret_value the number of that write
  * @return 0; -EAGAIN: nothing new; other -errno: writing failed, it is not on disk
  * @role control
  */

@@ -121,6 +121,7 @@ static void publish_status(struct cn_control *c)
 	if (c->now >= c->keys_at) { /* the page is renewed more often */
 		tell_alive(c);
 		cn_control_keys_poll(c);
+		cn_control_files_poll(c);
 		c->keys_at = c->now + STATUS_INTERVAL;
 	}
 	cn_control_patience(c);
@@ -171,15 +172,6 @@ static void go_on_stopping(struct cn_control *c)
 	}
 }
 
-void cn_control_blackbox(struct cn_control *c)
-{
-	int rc = cn_blackbox_write(c->blackbox);
-
-	cn_log(CN_LOG_MAIN, rc == 0 ? LOG_NOTICE : LOG_ERR, "Flight recorders written to %s: %s.",
-		cn_blackbox_path(c->blackbox),
-		rc == 0 ? "read it with qb-blackbox" : strerrordesc_np(-rc));
-}
-
 static void take_signal(struct cn_control *c)
 {
 	struct signalfd_siginfo si;
@@ -196,22 +188,6 @@ static void take_signal(struct cn_control *c)
 		cn_log(CN_LOG_MAIN, LOG_NOTICE, "Node was shut down by a signal (%u).",
 			si.ssi_signo);
 		begin_stop(c, CN_EXIT_OK);
-	}
-}
-
-static void take_store(struct cn_control *c)
-{
-	uint64_t seq = 0;
-	int rc = cn_number_store_result(c->store, &seq);
-
-	if (rc == 0) {
-		cn_effects_persisted(c->effects, seq, c->now);
-	} else if (rc != -EAGAIN) {
-		cn_log(CN_LOG_MAIN, LOG_CRIT,
-			"The ring id cannot be written to %s: %s. Without it a restart could "
-			"repeat a ring id, so this node leaves.",
-			c->conf.conf->state_dir, strerrordesc_np(-rc));
-		begin_stop(c, CN_EXIT_RINGID);
 	}
 }
 
@@ -235,7 +211,7 @@ static void serve(struct cn_control *c, enum cn_control_tag tag)
 		take_signal(c);
 		break;
 	case CN_CONTROL_STORE:
-		take_store(c);
+		cn_control_ring_id_poll(c);
 		break;
 	case CN_CONTROL_SERVER:
 		serve_clients(c);
@@ -251,6 +227,7 @@ static int timeout_ms(const struct cn_control *c, cn_ns now)
 	cn_ns at = cn_ns_min(cn_effects_deadline(c->effects), cn_server_deadline(c->server));
 
 	at = cn_ns_min(at, cn_office_deadline(c->office));
+	at = cn_ns_min(at, cn_ring_id_store_deadline(c->store));
 	at = cn_ns_min(at, cn_ns_min(c->status_at, c->grow_at));
 	at = cn_ns_min(at, cn_ns_min(c->precheck.late_at, c->reload.resolver.at));
 	if (c->stage != CN_CONTROL_RUNNING) {
@@ -280,6 +257,9 @@ static void turn(struct cn_control *c)
 	}
 	if (c->now >= cn_server_deadline(c->server)) {
 		cn_server_on_time(c->server, c->now);
+	}
+	if (c->now >= cn_ring_id_store_deadline(c->store)) {
+		cn_control_ring_id_poll(c);
 	}
 	if (c->now >= c->grow_at) {
 		cn_control_engines_retry(c);

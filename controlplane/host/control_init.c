@@ -10,7 +10,6 @@
 #include "rings/base/clock.h"
 
 #include <errno.h>
-#include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -158,15 +157,6 @@ static int open_blackbox(struct cn_control *c)
 	return rc;
 }
 
-/** The ring number is in Corosync's file. */
-static int open_ringid(struct cn_control *c, const char *dir, uint64_t *ret_seq)
-{
-	char name[32];
-
-	(void)snprintf(name, sizeof name, "ringid_%" PRIu32, c->planes.totem.me);
-	return cn_number_store_open(dir, name, sizeof *ret_seq, &c->store, ret_seq);
-}
-
 /** Everything that needs the planes. @return 0; -errno */
 static int open_rest(struct cn_control *c, uint64_t ring_seq)
 {
@@ -182,7 +172,7 @@ static int open_rest(struct cn_control *c, uint64_t ring_seq)
 		rc = add_fd(c, cn_channel_event_fd(c->planes.channel), CN_CONTROL_CHANNEL);
 	}
 	if (rc == 0) {
-		rc = add_fd(c, cn_number_store_fd(c->store), CN_CONTROL_STORE);
+		rc = add_fd(c, cn_ring_id_store_fd(c->store), CN_CONTROL_STORE);
 	}
 	return rc;
 }
@@ -224,10 +214,11 @@ enum cn_exit_status cn_control_parts_open(struct cn_control *c, char *errbuf, si
 		return status;
 	}
 	cn_control_keys_engines(c);
-	rc = open_ringid(c, conf->state_dir, &ring_seq);
-	if (rc != 0) {
-		(void)snprintf(errbuf, errlen, "ring id file in %s: %s", conf->state_dir,
-			strerrordesc_np(-rc));
+	c->store = cn_ring_id_store_open(
+		&(struct cn_ring_id_store_conf){
+			.dir = conf->state_dir, .node = c->planes.totem.me, .keys = pc.keys},
+		&ring_seq, errbuf, errlen);
+	if (c->store == NULL) {
 		return CN_EXIT_RINGID;
 	}
 	rc = open_rest(c, ring_seq);
@@ -263,7 +254,7 @@ void cn_control_parts_close(struct cn_control *c)
 	cn_control_keys_close(c);
 	cn_planes_page_close(&c->status);
 	cn_planes_page_close(&c->counters);
-	cn_number_store_close(c->store);
+	cn_ring_id_store_close(c->store);
 	for (uint32_t i = 0; i < CN_ARRAY_LEN(fds); i++) {
 		if (*fds[i] >= 0) {
 			(void)close(*fds[i]); /* nothing to be flushed */

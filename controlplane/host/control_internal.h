@@ -10,16 +10,18 @@
 #include "controlplane/cmap/cmap_stats.h"
 #include "controlplane/cmap/cmap_store.h"
 #include "controlplane/engine_runtime/engine_runtime.h"
+#include "controlplane/engines/file_health.h"
 #include "controlplane/engines/loader.h"
-#include "controlplane/engines/number_store.h"
 #include "controlplane/host/control.h"
 #include "controlplane/host/effects.h"
 #include "controlplane/host/health/stall_detect.h"
 #include "controlplane/host/health/sync_timeout.h"
 #include "controlplane/host/reload/precheck.h"
 #include "controlplane/host/reload/reload.h"
+#include "controlplane/host/ring_id_store.h"
 #include "controlplane/host/setup/dataplane_setup.h"
 #include "controlplane/log/blackbox.h"
+#include "controlplane/log/log.h"
 #include "controlplane/status/report.h"
 #include "controlplane/status/status_page.h"
 #include "ipc-shm/server/server.h"
@@ -55,7 +57,8 @@ struct cn_control {
 	struct cn_control_conf conf;
 	struct cn_planes planes;
 	struct cn_effects_host *effects;
-	struct cn_number_store *store; /**< of the ring number */
+	struct cn_ring_id_store *store;
+	struct cn_file_health log_health[CN_LOG_SUBSYS_N]; /**< by log file */
 	struct cn_server *server;
 	struct cn_office *office; /**< the engines of this plane */
 	struct cn_blackbox *blackbox;
@@ -132,6 +135,10 @@ void cn_control_stats_close(struct cn_control *c);
 
 /** Writes the flight recorders, and logs it. @role control */
 void cn_control_blackbox(struct cn_control *c);
+/** Gives membership what has become of the ring number's write. @role control */
+void cn_control_ring_id_poll(struct cn_control *c);
+/** Reports log files and dumps that fail. To be called once a second. @role control */
+void cn_control_files_poll(struct cn_control *c);
 
 /** @return the operations for the cfg engine, still the loop's. @role control */
 const struct cn_manage *cn_control_manage(struct cn_control *c);

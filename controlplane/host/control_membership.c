@@ -16,7 +16,7 @@ static void op_persist(void *env, uint64_t ring_seq)
 {
 	struct cn_control *c = env;
 
-	cn_number_store_write(c->store, ring_seq);
+	cn_ring_id_store_write(c->store, ring_seq, c->now);
 }
 
 static void op_trace(void *env, const struct cn_memb_trace *t)

@@ -11,19 +11,21 @@ effects_lib = static_library('effects',
 dep_effects = declare_dependency(link_with: effects_lib, include_directories: root_inc,
   dependencies: [dep_core, dep_membership])
 
-host_deps = [dep_blackbox, dep_cmap, dep_effects, dep_health, dep_number_store, dep_reload,
+host_deps = [dep_blackbox, dep_cmap, dep_effects, dep_health, dep_state_files, dep_reload,
   dep_report, dep_setup]
 host_lib = static_library('host',
   'control.c',
   'control_cfg.c',
   'control_cmap.c',
   'control_engines.c',
+  'control_files.c',
   'control_init.c',
   'control_ipc.c',
   'control_membership.c',
   'control_reload.c',
   'control_stats.c',
   'control_sync_timeout.c',
+  'ring_id_store.c',
   include_directories: root_inc,
   dependencies: host_deps)
 dep_host = declare_dependency(link_with: host_lib, include_directories: root_inc,

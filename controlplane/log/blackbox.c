@@ -10,8 +10,10 @@
  */
 #include "controlplane/log/blackbox.h"
 
+#include "controlplane/engines/durable_file.h"
 #include "controlplane/membership/membership.h"
 #include "rings/base/assert.h"
+#include "rings/wake/thread.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -33,6 +35,9 @@
 /** Longest text of a record, and longest chunk [bytes]. */
 #define TEXT_MAX  160u
 #define CHUNK_MAX 256u
+/** How long a request, and a crash, wait for the disk [s]. */
+#define DUMP_SECONDS  1u
+#define CRASH_SECONDS 10u
 
 struct source {
 	struct cn_blackbox_source pub;
@@ -46,6 +51,9 @@ struct cn_blackbox {
 	char next[PATH_MAX]; /**< the link on its way */
 	uint32_t n;
 	struct source source[CN_BLACKBOX_SOURCES];
+	bool dumping; /**< the thread has been started and not joined */
+	pthread_t thread;
+	int dump_rc; /**< the thread's until it is joined */
 };
 
 /** Signals that end a process that has gone wrong, and what was done at them before. */
@@ -109,23 +117,6 @@ static uint32_t make_chunk(
 
 /* The file. */
 
-static int write_all(int fd, const void *from, size_t n)
-{
-	const uint8_t *p = from;
-
-	while (n != 0) {
-		ssize_t k = write(fd, p, n);
-		if (k < 0 && errno != EINTR) {
-			return -errno;
-		}
-		if (k > 0) {
-			p += k;
-			n -= (size_t)k;
-		}
-	}
-	return 0;
-}
-
 /** The source whose next record is the oldest; NULL: there is none. `at`: what has been taken. */
 static struct source *oldest(struct cn_blackbox *b, const uint32_t *at)
 {
@@ -155,7 +146,7 @@ static int each_chunk(struct cn_blackbox *b, int fd, int64_t to_real, uint32_t *
 		uint32_t i = (uint32_t)(s - b->source);
 		uint32_t n = make_chunk(s, &s->records[at[i]++], to_real, chunk);
 		bytes += n;
-		rc = fd >= 0 ? write_all(fd, chunk, n) : 0;
+		rc = fd >= 0 ? cn_durable_file_write_all(fd, chunk, n) : 0;
 	}
 	*ret_bytes = bytes;
 	return rc;
@@ -169,7 +160,7 @@ static int write_head(int fd, uint32_t used, uint32_t size)
 		/* of the ring: size, where to write, where to read, version, their sum */
 		words, end, 0, RING_VERSION, words + end + RING_VERSION};
 
-	return write_all(fd, head, sizeof head);
+	return cn_durable_file_write_all(fd, head, sizeof head);
 }
 
 /** Nanoseconds from the recorders' clock to the calendar's. */
@@ -193,31 +184,29 @@ static void set_link(const struct cn_blackbox *b)
 		return;
 	}
 	(void)unlink(b->next); /* of one who died at this */
-	if (symlink(strrchr(b->path, '/') + 1, b->next) == 0) {
-		(void)rename(b->next, b->link); /* see above */
+	if (symlink(strrchr(b->path, '/') + 1, b->next) == 0 && rename(b->next, b->link) != 0) {
+		(void)unlink(b->next); /* see above */
 	}
 }
 
-int cn_blackbox_write(struct cn_blackbox *b)
+static void copy_records(struct cn_blackbox *b)
 {
-	static const uint8_t zeros[1024];
-	int64_t to_real = clock_offset();
-	uint32_t used;
-	uint32_t size;
-	int fd;
-	int rc;
-
 	for (uint32_t i = 0; i < b->n; i++) {
 		struct source *s = &b->source[i];
 		s->n = cn_recorder_read(s->pub.recorder, s->records, s->pub.cap);
 	}
-	fd = open(b->path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-	if (fd < 0) {
-		return -errno;
-	}
-	rc = each_chunk(b, -1, to_real, &used);
+}
+
+static int fill_file(int fd, void *arg)
+{
+	static const uint8_t zeros[1024];
+	struct cn_blackbox *b = arg;
+	int64_t to_real = clock_offset();
+	uint32_t used;
+	int rc = each_chunk(b, -1, to_real, &used);
 	/* A ring that is full to the last word would look empty. */
-	size = CN_ALIGN_UP(used + (uint32_t)sizeof(uint32_t), RING_UNIT);
+	uint32_t size = CN_ALIGN_UP(used + (uint32_t)sizeof(uint32_t), RING_UNIT);
+
 	if (rc == 0) {
 		rc = write_head(fd, used, size);
 	}
@@ -226,14 +215,66 @@ int cn_blackbox_write(struct cn_blackbox *b)
 	}
 	while (rc == 0 && used < size) {
 		uint32_t n = CN_MIN(size - used, (uint32_t)sizeof zeros);
-		rc = write_all(fd, zeros, n);
+		rc = cn_durable_file_write_all(fd, zeros, n);
 		used += n;
 	}
-	if (close(fd) != 0 && rc == 0) {
-		rc = -errno;
-	}
-	set_link(b);
 	return rc;
+}
+
+static int write_copied(struct cn_blackbox *b)
+{
+	int rc = cn_durable_file_replace_with(b->path, fill_file, b);
+
+	if (rc == 0) {
+		set_link(b);
+	}
+	return rc;
+}
+
+int cn_blackbox_write(struct cn_blackbox *b)
+{
+	copy_records(b);
+	return write_copied(b);
+}
+
+static void *dump_main(void *arg)
+{
+	struct cn_blackbox *b = arg;
+
+	b->dump_rc = write_copied(b);
+	return NULL;
+}
+
+/** @return the thread's result; -EAGAIN: there is none, or it has not ended in time */
+static int join_dump(struct cn_blackbox *b, unsigned seconds)
+{
+	if (!b->dumping || !cn_durable_file_join(b->thread, seconds)) {
+		return -EAGAIN;
+	}
+	b->dumping = false;
+	return b->dump_rc;
+}
+
+int cn_blackbox_dump(struct cn_blackbox *b)
+{
+	int rc;
+
+	if (join_dump(b, 0) == -EAGAIN && b->dumping) {
+		return -ETIMEDOUT;
+	}
+	copy_records(b);
+	rc = cn_thread_start(&b->thread, NULL, dump_main, b);
+	if (rc != 0) {
+		return rc;
+	}
+	b->dumping = true;
+	rc = join_dump(b, DUMP_SECONDS);
+	return b->dumping ? -ETIMEDOUT : rc;
+}
+
+int cn_blackbox_late_result(struct cn_blackbox *b)
+{
+	return join_dump(b, 0);
 }
 
 /* Life. */
@@ -277,6 +318,9 @@ void cn_blackbox_close(struct cn_blackbox *b)
 	if (at_crash == b) {
 		at_crash = NULL; /* the signals' handler finds nothing to write */
 	}
+	if (join_dump(b, DUMP_SECONDS) == -EAGAIN && b->dumping) {
+		return; /* the thread still uses it */
+	}
 	for (uint32_t i = 0; i < b->n; i++) {
 		free(b->source[i].records);
 	}
@@ -293,6 +337,7 @@ static void crashed(int signo)
 		(void)sigaction(crash_signals[i], &before[i], NULL); /* cannot fail with these */
 	}
 	if (b != NULL) {
+		(void)alarm(CRASH_SECONDS); /* ends the process if the disk hangs */
 		int rc = cn_blackbox_write(b);
 		(void)rc; /* there is nobody left to tell */
 	}

@@ -47,9 +47,20 @@ void cn_blackbox_on_crash(struct cn_blackbox *b);
  * Writes all records, oldest first, in place of the file's old content, and makes the symbolic link
  * "fdata" beside it point to it.
  *
- * @return 0; -errno: the file is missing or incomplete. @role any, one at a time
+ * @return 0; -errno: the old content stays. @role any, one at a time
  */
 CN_MUST_CHECK int cn_blackbox_write(struct cn_blackbox *b);
+
+/**
+ * As cn_blackbox_write(), but on a thread for which it waits at most a second.
+ *
+ * @return 0; -errno; -ETIMEDOUT: this dump, or the previous one, is still being written
+ * @role control
+ */
+CN_MUST_CHECK int cn_blackbox_dump(struct cn_blackbox *b);
+
+/** @return the result of a dump that had timed out, once; otherwise -EAGAIN. @role control */
+CN_MUST_CHECK int cn_blackbox_late_result(struct cn_blackbox *b);
 
 /** @return path of the file. @role any */
 const char *cn_blackbox_path(const struct cn_blackbox *b);

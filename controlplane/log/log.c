@@ -7,6 +7,7 @@
 #include "controlplane/log/log.h"
 
 #include "controlplane/config/conf.h"
+#include "controlplane/log/log_file.h"
 #include "controlplane/log/log_writer.h"
 
 #include <errno.h>
@@ -23,11 +24,13 @@
 #define CLOSE_MS  2000u
 /** A line that was written later than this says so [ms]. */
 #define LATE_MS 1000u
+/** In place of a subsystem: no line, but the request to retry the files that have failed. */
+#define RETRY_FILES CN_LOG_SUBSYS_N
 
 static const char *const names[CN_LOG_SUBSYS_N] = {"MAIN", "SERV", "TOTEM", "SYNC", "CPG", "QB"};
 
 /** Targets that are files. */
-static int32_t files[CN_LOG_SUBSYS_N];
+static struct cn_log_file files[CN_LOG_SUBSYS_N];
 static uint32_t n_files;
 
 /** The daemon stays on the terminal. */
@@ -136,28 +139,28 @@ static void open_stderr(const struct cn_conf_logging *conf, bool always)
 }
 
 /** The target of a file; several subsystems may write to one. @return target; -errno */
-static int32_t open_file(const struct cn_conf_logging *conf, const char *path,
-	const char *const *paths, const int32_t *targets, uint32_t n)
+static int32_t open_file(const struct cn_conf_logging *conf, const char *path)
 {
-	int32_t target;
+	struct cn_log_file *f = &files[n_files];
+	int rc;
 
-	for (uint32_t i = 0; i < n; i++) {
-		if (paths[i] != NULL && strcmp(paths[i], path) == 0) {
-			return targets[i];
+	for (uint32_t i = 0; i < n_files; i++) {
+		if (strcmp(files[i].path, path) == 0) {
+			return files[i].target;
 		}
 	}
-	target = qb_log_file_open(path);
-	if (target >= 0) {
-		set_format(conf, target, true);
-		(void)qb_log_ctl(target, QB_LOG_CONF_ENABLED, QB_TRUE);
-		files[n_files++] = target;
+	rc = cn_log_file_open(f, path);
+	if (rc != 0) {
+		return rc;
 	}
-	return target;
+	set_format(conf, f->target, true);
+	(void)qb_log_ctl(f->target, QB_LOG_CONF_ENABLED, QB_TRUE);
+	n_files++;
+	return f->target;
 }
 
 static int open_files(const struct cn_conf_logging *conf, char *errbuf, size_t errlen)
 {
-	const char *paths[CN_LOG_SUBSYS_N] = {NULL};
 	int32_t targets[CN_LOG_SUBSYS_N];
 
 	for (uint32_t s = 0; s < CN_LOG_SUBSYS_N; s++) {
@@ -165,13 +168,12 @@ static int open_files(const struct cn_conf_logging *conf, char *errbuf, size_t e
 		if (!l->to_logfile || l->logfile == NULL) {
 			continue;
 		}
-		targets[s] = open_file(conf, l->logfile, paths, targets, s);
+		targets[s] = open_file(conf, l->logfile);
 		if (targets[s] < 0) {
 			(void)snprintf(errbuf, errlen, "log file %s: %s", l->logfile,
 				strerrordesc_np(-targets[s]));
 			return targets[s];
 		}
-		paths[s] = l->logfile;
 		take_subsys(targets[s], (enum cn_log_subsys)s, level_of(l, l->logfile_priority));
 	}
 	return 0;
@@ -199,7 +201,11 @@ static void write_line(const struct cn_log_writer_line *line)
 			"%u lines are missing here: the log could not be written fast enough.",
 			line->lost);
 	}
-	if (line->late_ms >= LATE_MS) {
+	if (line->subsys == RETRY_FILES) {
+		for (uint32_t i = 0; i < n_files; i++) {
+			cn_log_file_retry(&files[i]);
+		}
+	} else if (line->late_ms >= LATE_MS) {
 		write_now(
 			line->subsys, line->priority, "(%u ms ago) %s", line->late_ms, line->text);
 	} else {
@@ -223,6 +229,7 @@ static int open_targets(
 	open_stderr(conf, foreground);
 	rc = open_files(conf, errbuf, errlen);
 	if (rc != 0) {
+		n_files = 0;
 		qb_log_fini();
 	}
 	return rc;
@@ -247,18 +254,16 @@ static int try_files(const struct cn_conf_logging *conf, char *errbuf, size_t er
 {
 	for (uint32_t s = 0; s < CN_LOG_SUBSYS_N; s++) {
 		const struct cn_conf_log *l = log_of(conf, (enum cn_log_subsys)s);
-		FILE *f;
+		int rc;
 		if (!l->to_logfile || l->logfile == NULL) {
 			continue;
 		}
-		f = fopen(l->logfile, "a+e");
-		if (f == NULL) {
-			int rc = -errno;
+		rc = cn_log_file_check(l->logfile);
+		if (rc != 0) {
 			(void)snprintf(errbuf, errlen, "log file %s: %s", l->logfile,
 				strerrordesc_np(-rc));
 			return rc;
 		}
-		(void)fclose(f);
 	}
 	return 0;
 }
@@ -288,8 +293,23 @@ int cn_log_reopen(void)
 	int rc = cn_log_writer_settle(SETTLE_MS) ? 0 : -ETIMEDOUT;
 
 	for (uint32_t i = 0; i < n_files && rc != -ETIMEDOUT; i++) {
-		int err = qb_log_file_reopen(files[i], NULL);
+		int err = cn_log_file_reopen(&files[i]);
 		rc = rc == 0 ? err : rc;
+	}
+	return rc;
+}
+
+int cn_log_poll_file(uint32_t idx, cn_ns now, const char **ret_path)
+{
+	int rc;
+
+	if (idx >= n_files) {
+		return 0;
+	}
+	*ret_path = files[idx].path;
+	rc = cn_log_file_result(&files[idx], now);
+	if (rc != 0 && rc != -ETIMEDOUT) {
+		cn_log(RETRY_FILES, LOG_DEBUG, "%s", "");
 	}
 	return rc;
 }
@@ -316,4 +336,10 @@ void cn_log(enum cn_log_subsys subsys, int priority, const char *fmt, ...)
 	va_start(ap, fmt);
 	cn_log_writer_put((uint32_t)subsys, priority, fmt, ap);
 	va_end(ap);
+}
+
+void cn_log_text(void *env, int priority, const char *text)
+{
+	(void)env;
+	cn_log(CN_LOG_MAIN, priority, "%s", text);
 }

@@ -8,6 +8,7 @@
 #define CN_LOG_H
 
 #include "rings/base/bits.h"
+#include "rings/base/time.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -28,7 +29,8 @@ enum cn_log_subsys {
 
 /**
  * Starts logging. To be called before the control thread becomes real-time, which the writing
- * thread must not be.
+ * thread must not be. A file on a full, read-only or failing disk is no failure: see
+ * cn_log_poll_file().
  *
  * @param conf       logging section; each subsystem goes where its own part says
  * @param foreground the daemon stays in the foreground: stderr is used whatever the section says.
@@ -59,6 +61,16 @@ int cn_log_reopen(void);
 CN_MUST_CHECK int cn_log_reconf(const struct cn_conf_logging *conf, char *errbuf, size_t errlen);
 
 /**
+ * Checks a log file, and has it tried again if it has failed. To be called about once a second.
+ *
+ * @param idx      below CN_LOG_SUBSYS_N
+ * @param ret_path the file's, valid until the settings change; untouched if there are fewer files
+ * @return 0; -errno of its last write; -ETIMEDOUT: a write hangs
+ * @role control
+ */
+int cn_log_poll_file(uint32_t idx, cn_ns now, const char **ret_path);
+
+/**
  * Waits until everything is written, but at most a second.
  *
  * @return false: something is not
@@ -83,5 +95,8 @@ bool cn_log_close(void);
  */
 void cn_log(enum cn_log_subsys subsys, int priority, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
+
+/** Logs a finished line of CN_LOG_MAIN; a callback that ignores env. @role control */
+void cn_log_text(void *env, int priority, const char *text);
 
 #endif

@@ -249,7 +249,6 @@ static enum cn_verdict take_write(
 	struct cn_keys *k, const struct cn_svc_msg *svc, const struct cn_keys_wire *m)
 {
 	struct pending *p = svc->node == k->host->node ? find_pending(k, m->id) : NULL;
-	uint64_t ticket = 0;
 	int rc;
 
 	if (!of_this_ring(k, m)) {
@@ -271,13 +270,15 @@ static enum cn_verdict take_write(
 	}
 	if (rc == 0) {
 		count(k);
-		ticket = cn_keys_log_change(k, m->write.key);
+	}
+	if (rc == 0 && p == NULL) {
+		cn_keys_log_background(k, m->write.key);
 	}
 	if (p != NULL && rc != 0) {
 		finish(p, rc);
 	} else if (p != NULL) {
 		p->stage = k->trans ? STAGE_UNSTABLE : STAGE_DISK;
-		p->ticket = ticket;
+		p->ticket = cn_keys_log_change(k, m->write.key);
 	}
 	return CN_OK;
 }
@@ -289,7 +290,7 @@ static enum cn_verdict take_mark(struct cn_keys *k, const struct cn_keys_wire *m
 	}
 	if (k->table.version.ring_seq != k->ring_seq) {
 		count(k);
-		(void)cn_keys_log_change(k, NULL); /* nobody waits for it */
+		cn_keys_log_background(k, NULL);
 	}
 	if (!k->trans) {
 		settle(k);

@@ -8,6 +8,7 @@
 #define CN_KEYS_ENGINE_H
 
 #include "controlplane/engines/engine.h"
+#include "controlplane/engines/file_health.h"
 #include "controlplane/engines/keys/keys_store.h"
 #include "controlplane/engines/keys/keys_table.h"
 #include "controlplane/engines/keys/keys_wire.h"
@@ -71,7 +72,10 @@ struct cn_keys {
 	uint64_t base_ticket; /**< of the last whole table */
 	bool broken;          /**< the file must be replaced */
 	bool no_memory;       /**< a whole table could not be handed over */
-	bool logged_broken;
+	bool never_used;      /**< no table with a key or a version has been written or read */
+	struct cn_file_health health;
+	uint64_t done;       /**< last ticket that the store has finished */
+	cn_ns hangs_at;      /**< when the next one has taken too long; CN_NEVER: there is none */
 	cn_ns again_at;      /**< not before this is a broken file tried again */
 	uint64_t since_base; /**< bytes appended behind the last base */
 	uint64_t base;       /**< bytes of it */
@@ -99,9 +103,17 @@ CN_MUST_CHECK int cn_keys_log_open(struct cn_keys *k, const char *dir);
 void cn_keys_log_close(struct cn_keys *k);
 /** A key, or the version (NULL), has changed. @return its ticket. @role control */
 uint64_t cn_keys_log_change(struct cn_keys *k, const char *key);
+/** As cn_keys_log_change(), if no client of this node waits. @return nothing. @role control */
+void cn_keys_log_background(struct cn_keys *k, const char *key);
 /** The whole table has changed. @return its ticket. @role control */
 uint64_t cn_keys_log_all(struct cn_keys *k);
-/** Polls the disk. @param ret_rc of the last write @return the last ticket done. @role control */
+/**
+ * Polls the disk. While a write hangs, all tickets count as done and failed.
+ *
+ * @param ret_rc result of the last write
+ * @return the last ticket done
+ * @role control
+ */
 uint64_t cn_keys_log_poll(struct cn_keys *k, int *ret_rc);
 
 /** Hooks of struct cn_engine_ordered. @return nothing. @role control */

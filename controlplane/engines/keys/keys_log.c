@@ -7,6 +7,7 @@
 #include "controlplane/engines/keys/keys_engine.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <syslog.h>
@@ -15,12 +16,15 @@
 #define SLACK (4u << 20)
 /** So often at most a file that is broken is begun anew without a change. */
 #define AGAIN CN_MS(5000)
+/** Poll interval while a write hangs. */
+#define HANG_POLL CN_SEC(1)
 
 uint64_t cn_keys_log_all(struct cn_keys *k)
 {
 	size_t len;
 	uint8_t *data = cn_keys_disk_base(&k->table, &len);
 
+	k->never_used = k->never_used && k->table.n == 0 && k->table.version.ring_seq == 0;
 	k->ticket++;
 	k->base_ticket = k->ticket;
 	k->no_memory = data == NULL;
@@ -40,6 +44,7 @@ uint64_t cn_keys_log_change(struct cn_keys *k, const char *key)
 	uint8_t buf[CN_KEYS_DISK_RECORD_MAX];
 	uint32_t len = cn_keys_disk_record(&k->table, key, buf);
 
+	k->never_used = false;
 	if (k->broken || k->since_base + len > k->base + SLACK) {
 		return cn_keys_log_all(k);
 	}
@@ -52,10 +57,20 @@ uint64_t cn_keys_log_change(struct cn_keys *k, const char *key)
 }
 
 /** Is the file broken, and is there anything to make it good with? A table of no version is empty,
- * or a part of another node's. */
+ * or a part of another node's: it may replace only a file that has never held a key. */
 static bool is_due(const struct cn_keys *k)
 {
-	return k->broken && k->table.version.ring_seq != 0;
+	return k->broken && (k->table.version.ring_seq != 0 || (k->never_used && k->table.n == 0));
+}
+
+void cn_keys_log_background(struct cn_keys *k, const char *key)
+{
+	/* Otherwise each change in the cluster would have the whole table encoded, in vain. */
+	if (is_due(k)) {
+		cn_keys_wake(k);
+	} else {
+		(void)cn_keys_log_change(k, key); /* nobody waits for it */
+	}
 }
 
 /** A broken file does not wait for the next change: that may never come. */
@@ -70,8 +85,21 @@ static void mend(struct cn_keys *k)
 	k->wake_at = cn_ns_min(k->wake_at, k->again_at);
 }
 
+/** Has the store finished nothing for too long, although it has work? */
+static bool hangs(struct cn_keys *k, uint64_t done, cn_ns now)
+{
+	if (done == k->ticket) {
+		k->hangs_at = CN_NEVER;
+	} else if (done != k->done || k->hangs_at == CN_NEVER) {
+		k->hangs_at = now + CN_FILE_HEALTH_HANG;
+	}
+	k->done = done;
+	return now >= k->hangs_at;
+}
+
 uint64_t cn_keys_log_poll(struct cn_keys *k, int *ret_rc)
 {
+	cn_ns now = k->host->now(k->host->env);
 	uint64_t done;
 	int rc = cn_keys_store_done(k->store, &done);
 
@@ -79,19 +107,18 @@ uint64_t cn_keys_log_poll(struct cn_keys *k, int *ret_rc)
 		done = k->ticket; /* the last could not even be handed over */
 		rc = -ENOMEM;
 	}
-	if (rc != 0) {
-		/* A whole table that is under way makes good what has failed before it. */
-		k->broken = k->broken || done >= k->base_ticket;
-		if (!k->logged_broken) {
-			cn_keys_say(k, LOG_ERR,
-				"Keys below " CN_KEYS_PREFIX " cannot be written to disk: %s.",
-				strerrordesc_np(-rc));
-		}
-		k->logged_broken = true;
-	} else if (k->logged_broken && done >= k->base_ticket) {
-		cn_keys_say(
-			k, LOG_NOTICE, "Keys below " CN_KEYS_PREFIX " are written to disk again.");
-		k->logged_broken = false;
+	if (hangs(k, done, now)) {
+		cn_file_health_report(&k->health, -ETIMEDOUT, now);
+		k->wake_at = cn_ns_min(k->wake_at, now + HANG_POLL);
+		*ret_rc = -ETIMEDOUT;
+		return k->ticket;
+	}
+	/* A whole table that is under way makes good what has failed before it. */
+	if (done >= k->base_ticket) {
+		k->broken = k->broken || rc != 0;
+	}
+	if (rc != 0 || done >= k->base_ticket) {
+		cn_file_health_report(&k->health, rc, now);
 	}
 	if (is_due(k)) {
 		mend(k);
@@ -138,6 +165,16 @@ int cn_keys_log_open(struct cn_keys *k, const char *dir)
 		cn_keys_log_close(k);
 		return rc;
 	}
+	k->never_used = true;
+	k->hangs_at = CN_NEVER;
+	k->health = (struct cn_file_health){.keys = k->table.map,
+		.log = k->host->log,
+		.env = k->host->env,
+		.name = "shared_keys",
+		.effect = "Changes of shared keys take effect, but this node's clients get "
+			  "CS_ERR_FAILED_OPERATION for theirs."};
+	(void)snprintf(
+		k->health.path, sizeof k->health.path, "%s/shared_keys_%u", dir, k->host->node);
 	(void)cn_keys_log_all(k); /* nobody waits for it */
 	return 0;
 }

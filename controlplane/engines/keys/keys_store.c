@@ -5,6 +5,7 @@
  */
 #include "controlplane/engines/keys/keys_store.h"
 
+#include "controlplane/engines/durable_file.h"
 #include "rings/wake/thread.h"
 
 #include <errno.h>
@@ -21,8 +22,8 @@
 
 /** A longer file is none of ours [bytes]. */
 #define FILE_MAX (1u << 30)
-/** Left on the disk for others [bytes]: a node that cannot write the ring's number leaves. */
-#define SPARE (1u << 20)
+/** The last writes may take this long when the store is closed [s]. */
+#define CLOSE_SECONDS 10u
 
 struct buffer {
 	uint8_t *data;
@@ -32,9 +33,8 @@ struct buffer {
 
 struct cn_keys_store {
 	char path[PATH_MAX];
-	char temp[PATH_MAX + 8];
 	int dirfd;
-	int fd; /**< the file, for appending; the thread's; -1: it must be replaced */
+	int file_rc; /**< the thread's; not 0: why the file must be replaced before an append */
 	pthread_t thread;
 	pthread_mutex_t lock;
 	pthread_cond_t wanted;
@@ -48,90 +48,16 @@ struct cn_keys_store {
 	int done_rc;
 };
 
-static int write_all(int fd, const uint8_t *data, size_t len)
-{
-	while (len != 0) {
-		ssize_t n = write(fd, data, len);
-		if (n < 0 && errno != EINTR) {
-			return -errno;
-		}
-		if (n > 0) {
-			data += n;
-			len -= (size_t)n;
-		}
-	}
-	return 0;
-}
-
-static void close_file(struct cn_keys_store *s)
-{
-	if (s->fd >= 0) {
-		(void)close(s->fd); /* what counts was synced */
-	}
-	s->fd = -1;
-}
-
-/** Is there room for so many bytes more? @return 0; -ENOSPC */
+/** Keeps an attempt that cannot succeed from filling the disk for others. @return 0; -ENOSPC */
 static int look_for_room(const struct cn_keys_store *s, size_t len)
 {
 	struct statvfs disk;
 
-	if (fstatvfs(s->dirfd, &disk) != 0) {
+	if (fstatvfs(s->dirfd, &disk) != 0 || disk.f_blocks == 0 ||
+		(disk.f_flag & ST_RDONLY) != 0) {
 		return 0; /* writing will tell */
 	}
-	return (uint64_t)disk.f_bavail * disk.f_frsize < len + SPARE ? -ENOSPC : 0;
-}
-
-static int write_new(struct cn_keys_store *s, const uint8_t *data, size_t len)
-{
-	int rc = look_for_room(s, len);
-
-	if (rc != 0) {
-		return rc;
-	}
-	s->fd = open(s->temp, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-	rc = s->fd < 0 ? -errno : write_all(s->fd, data, len);
-	if (rc == 0 && fsync(s->fd) != 0) {
-		rc = -errno;
-	}
-	if (rc == 0 && rename(s->temp, s->path) != 0) {
-		rc = -errno;
-	}
-	return rc;
-}
-
-static int replace(struct cn_keys_store *s, const uint8_t *data, size_t len)
-{
-	int rc;
-
-	close_file(s);
-	rc = write_new(s, data, len);
-	if (rc != 0) {
-		(void)unlink(s->temp); /* what there is of it may fill the disk */
-	} else if (fsync(s->dirfd) != 0) {
-		rc = -errno;
-	}
-	if (rc != 0) {
-		close_file(s);
-	}
-	return rc;
-}
-
-static int append(struct cn_keys_store *s, const struct buffer *b)
-{
-	off_t end = s->fd < 0 ? 0 : lseek(s->fd, 0, SEEK_CUR);
-	int rc = s->fd < 0 ? -EIO : write_all(s->fd, b->data, b->len);
-
-	if (rc == 0 && fdatasync(s->fd) != 0) {
-		rc = -errno;
-	}
-	if (rc != 0 && s->fd >= 0) {
-		(void)!ftruncate(s->fd, end); /* same; a part of a record is passed over anyway */
-	}
-	if (rc != 0) {
-		close_file(s);
-	}
-	return rc;
+	return (uint64_t)disk.f_bavail * disk.f_frsize < len ? -ENOSPC : 0;
 }
 
 /** Writes what was handed over. The lock is held before and after. */
@@ -141,17 +67,19 @@ static void work(struct cn_keys_store *s)
 	size_t whole_len = s->whole_len;
 	struct buffer more = s->more;
 	uint64_t ticket = s->ticket;
-	int rc = 0;
+	int rc = s->file_rc;
 
 	s->whole = NULL;
 	s->more = (struct buffer){0};
 	(void)pthread_mutex_unlock(&s->lock); /* cannot fail: a normal mutex of ours */
 	if (whole != NULL) {
-		rc = replace(s, whole, whole_len);
+		rc = look_for_room(s, whole_len);
+		rc = rc != 0 ? rc : cn_durable_file_replace(s->path, whole, whole_len);
 	}
 	if (rc == 0 && more.len != 0) {
-		rc = append(s, &more);
+		rc = cn_durable_file_append(s->path, more.data, more.len);
 	}
+	s->file_rc = rc;
 	free(whole);
 	free(more.data);
 	(void)pthread_mutex_lock(&s->lock);
@@ -221,13 +149,12 @@ int cn_keys_store_open(const char *dir, uint32_t node, struct cn_keys_store **re
 	if (s == NULL) {
 		return -ENOMEM;
 	}
-	s->fd = -1;
+	s->file_rc = -EIO; /* it may end in a partial record */
 	if (snprintf(s->path, sizeof s->path, "%s/shared_keys_%u", dir, node) >=
 		(int)sizeof s->path) {
 		free(s);
 		return -ENAMETOOLONG;
 	}
-	(void)snprintf(s->temp, sizeof s->temp, "%s.new", s->path); /* fits by its size */
 	s->dirfd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	rc = s->dirfd < 0 ? -errno : load(s, ret_data, ret_len);
 	if (rc == 0) {
@@ -259,8 +186,9 @@ void cn_keys_store_close(struct cn_keys_store *s)
 	s->stop = true;
 	(void)pthread_cond_signal(&s->wanted);
 	(void)pthread_mutex_unlock(&s->lock);
-	(void)pthread_join(s->thread, NULL);
-	close_file(s);
+	if (!cn_durable_file_join(s->thread, CLOSE_SECONDS)) {
+		return;
+	}
 	(void)close(s->dirfd);
 	(void)pthread_cond_destroy(&s->wanted);
 	(void)pthread_mutex_destroy(&s->lock);

@@ -28,7 +28,7 @@ struct cn_keys_store;
 CN_MUST_CHECK int cn_keys_store_open(const char *dir, uint32_t node, struct cn_keys_store **ret,
 	uint8_t **ret_data, size_t *ret_len);
 
-/** Writes what is there, ends the thread. NULL is fine. @role control, at the end */
+/** Waits up to 10 s for what is there, ends the thread. NULL is fine. @role control, at the end */
 void cn_keys_store_close(struct cn_keys_store *s);
 
 /**

@@ -6,16 +6,16 @@ vq_engine_lib = static_library('votequorum_engine',
   'vq_clients.c',
   'vq_conf.c',
   include_directories: root_inc,
-  dependencies: [dep_vote, dep_number_store],
+  dependencies: [dep_vote, dep_state_files],
   pic: true)
 votequorum_engine = shared_module('votequorum', '../engine_assert.c',
   name_prefix: '',
   link_whole: vq_engine_lib,
-  dependencies: [dep_vote, dep_number_store],
+  dependencies: [dep_vote, dep_state_files],
   include_directories: root_inc,
   gnu_symbol_visibility: 'hidden',
-  link_args: ['-Wl,-z,defs', '-Wl,-z,now', '-Wl,--exclude-libs,libvote.a:libnumber_store.a'],
+  link_args: ['-Wl,-z,defs', '-Wl,-z,now', '-Wl,--exclude-libs,libvote.a'] + state_files_link_args,
   install: true,
   install_dir: engine_dir)
 dep_vq_engine = declare_dependency(link_with: vq_engine_lib, include_directories: root_inc,
-  dependencies: [dep_vote, dep_number_store])
+  dependencies: [dep_vote, dep_state_files])

@@ -94,13 +94,19 @@ static void say_quorum(const struct cn_vq *e)
 	cn_vq_tell_quorum(e);
 }
 
+static void begin_store(struct cn_vq *e, cn_ns now)
+{
+	cn_number_store_write(e->store, e->stored);
+	e->stored_at = now + DISK;
+	e->store_hangs_at = now + CN_FILE_HEALTH_HANG;
+}
+
 /** The highest expected votes outlive the daemon. */
 static void store_tracked(struct cn_vq *e)
 {
 	if (e->store != NULL && e->vote.tracked != e->stored) {
 		e->stored = e->vote.tracked;
-		cn_number_store_write(e->store, e->stored);
-		e->stored_at = e->host->now(e->host->env) + DISK;
+		begin_store(e, e->host->now(e->host->env));
 	}
 }
 
@@ -108,23 +114,18 @@ static void look_at_store(struct cn_vq *e, cn_ns now)
 {
 	uint64_t done = e->stored;
 	int rc = cn_number_store_result(e->store, &done);
-	char text[160];
 
-	if (done != e->stored) {
-		rc = -EAGAIN; /* a newer one is under way */
-	}
-	e->stored_at = rc == 0 ? CN_NEVER : now + DISK;
-	if (rc == 0 || rc == -EAGAIN) {
-		e->store_failed = e->store_failed && rc != 0;
+	if (rc == -EAGAIN || done != e->stored) { /* the latest one is under way */
+		e->stored_at = now + DISK;
+		if (now >= e->store_hangs_at) {
+			cn_file_health_report(&e->store_health, -ETIMEDOUT, now);
+		}
 		return;
 	}
-	cn_number_store_write(e->store, e->stored); /* until it succeeds */
-	if (!e->store_failed) {
-		e->store_failed = true;
-		(void)snprintf(text, sizeof text,
-			"The highest expected votes (%u) cannot be written to disk: %s.", e->stored,
-			strerrordesc_np(-rc));
-		cn_vq_log(e, LOG_ERR, text);
+	cn_file_health_report(&e->store_health, rc, now);
+	e->stored_at = CN_NEVER;
+	if (rc != 0) {
+		begin_store(e, now); /* until it succeeds */
 	}
 }
 
@@ -573,18 +574,26 @@ static void engine_exit(void *env)
 /** Begins with what was tracked before the daemon was started. */
 static int init_vote(struct cn_vq *e)
 {
-	char text[160];
+	char text[PATH_MAX + 160];
 	uint64_t stored = 0;
 	int rc = 0;
 
 	if (e->conf.vote.tracking) { /* in Corosync's file */
+		e->store_health = (struct cn_file_health){.keys = e->host->keys,
+			.log = e->host->log,
+			.env = e->host->env,
+			.name = "ev_tracking",
+			.effect = "A restart would forget the highest expected votes."};
+		(void)snprintf(e->store_health.path, sizeof e->store_health.path, "%s/ev_tracking",
+			e->host->state_dir);
 		rc = cn_number_store_open(
 			e->host->state_dir, "ev_tracking", sizeof e->stored, &e->store, &stored);
 	}
 	e->stored = (uint32_t)stored;
 	if (rc != 0) {
-		(void)snprintf(text, sizeof text, "The highest expected votes cannot be read: %s.",
-			strerrordesc_np(-rc));
+		(void)snprintf(text, sizeof text,
+			"The highest expected votes cannot be read from %s: %s.",
+			e->store_health.path, strerrordesc_np(-rc));
 		cn_vq_log(e, LOG_CRIT, text);
 		return rc;
 	}

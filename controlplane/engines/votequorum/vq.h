@@ -7,6 +7,7 @@
 #define CN_VQ_H
 
 #include "controlplane/engines/engine.h"
+#include "controlplane/engines/file_health.h"
 #include "controlplane/engines/number_store.h"
 #include "controlplane/engines/votequorum/vote.h"
 #include "controlplane/engines/votequorum/vq_conf.h"
@@ -37,10 +38,11 @@ struct cn_vq {
 	cn_ns window_at; /**< of last_man_standing; CN_NEVER */
 	cn_ns reread_at; /**< when to read the changed configuration; CN_NEVER */
 	struct cn_number_store
-		*store;    /**< of the highest expected votes; NULL: they are not tracked */
-	uint32_t stored;   /**< last value given to it */
-	cn_ns stored_at;   /**< when to check whether that has worked; CN_NEVER */
-	bool store_failed; /**< it has not, and the log says so */
+		*store;       /**< of the highest expected votes; NULL: they are not tracked */
+	uint32_t stored;      /**< last value given to it */
+	cn_ns stored_at;      /**< when to check whether that has worked; CN_NEVER */
+	cn_ns store_hangs_at; /**< when that write has taken too long */
+	struct cn_file_health store_health;
 	uint64_t tracker[3];
 };
 

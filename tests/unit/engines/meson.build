@@ -32,5 +32,7 @@ test('engine_assert', executable('test_engine_assert', 'test_engine_assert.c',
   '../../../controlplane/engines/engine_assert.c', link_args: '-Wl,--wrap=alarm',
   dependencies: dep_unit), suite: 'unit')
 
+test('engines_file_health', executable('test_file_health', 'test_file_health.c',
+  dependencies: [dep_unit, dep_cmap, dep_state_files]), suite: 'unit')
 test('engines_number_store', executable('test_number_store', 'test_number_store.c',
-  dependencies: [dep_unit, dep_number_store]), suite: 'unit')
+  dependencies: [dep_unit, dep_state_files]), suite: 'unit')

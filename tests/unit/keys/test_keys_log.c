@@ -222,12 +222,66 @@ static void log__table_of_no_version__not_tried_again(void **state)
 	assert_int_equal(disk.n_whole, 0);
 }
 
+static void log__write_hangs__changes_fail_until_it_ends(void **state)
+{
+	uint64_t ticket = add("shared.a");
+
+	(void)state;
+	assert_int_equal(look(ticket), -EBUSY);
+	now += CN_FILE_HEALTH_HANG - 1;
+	assert_int_equal(look(ticket), -EBUSY);
+	now += 1;
+	assert_int_equal(look(ticket), -ETIMEDOUT);
+	assert_int_equal(look(add("shared.b")), -ETIMEDOUT);
+	assert_true(k.wake_at != CN_NEVER);
+	written(0);
+	ticket = add("shared.c");
+	assert_int_equal(look(ticket), -EBUSY);
+	written(0);
+	assert_int_equal(look(ticket), 0);
+	assert_int_equal(n_said, 2);
+}
+
+static void log__other_nodes_write_while_the_disk_fails__no_table_for_each(void **state)
+{
+	(void)state;
+	(void)add("shared.a");
+	for (unsigned i = 0; i < 2; i++) {
+		written(-ENOSPC);
+		(void)look(0);
+	}
+	disk.n_whole = 0;
+	for (unsigned i = 0; i < 100; i++) {
+		cn_keys_log_background(&k, "shared.a");
+		written(-ENOSPC);
+		(void)look(0);
+	}
+	assert_int_equal(disk.n_whole, 0);
+	now += CN_SEC(5);
+	(void)look(0);
+	assert_int_equal(disk.n_whole, 1);
+}
+
+static void log__first_empty_file_fails__tried_again(void **state)
+{
+	(void)state;
+	written(-ENOSPC);
+	assert_int_equal(look(0), -ENOSPC);
+	written(0);
+	assert_int_equal(look(0), 0);
+	assert_int_equal(disk.n_whole, 2);
+	assert_int_equal(n_said, 2);
+}
+
 int main(void)
 {
 #define CASE(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 	const struct CMUnitTest tests[] = {
 		CASE(log__disk_fails_and_works_slowly__next_change_waits_for_its_own_end),
 		CASE(log__disk_fails_and_no_more_changes__tried_again_now_and_then),
+		CASE(log__write_hangs__changes_fail_until_it_ends),
+		CASE(log__other_nodes_write_while_the_disk_fails__no_table_for_each),
+		CASE(log__first_empty_file_fails__tried_again),
 		CASE(close__file_is_broken__written_once_more),
 		CASE(log__table_of_no_version__not_tried_again),
 	};

@@ -37,6 +37,7 @@ int __wrap_fstatvfs64(int fd, struct statvfs *ret)
 
 	if (disk_free != 0) {
 		ret->f_frsize = 1;
+		ret->f_blocks = 1000;
 		ret->f_bavail = disk_free;
 	}
 	return rc;
@@ -130,7 +131,7 @@ static void store__file_cannot_be_written__told_until_it_is_replaced(void **stat
 	cn_keys_store_replace(s, copy_of("base"), 4, 1);
 	assert_int_equal(wait_for(s, 1), -EISDIR);
 	assert_int_equal(cn_keys_store_append(s, "one", 3, 2), 0);
-	assert_int_equal(wait_for(s, 2), -EIO);
+	assert_int_equal(wait_for(s, 2), -EISDIR); /* the cause, not its consequence */
 	assert_int_equal(rmdir(temp), 0);
 	cn_keys_store_replace(s, copy_of("base"), 4, 3);
 	assert_int_equal(wait_for(s, 3), 0);
@@ -139,7 +140,6 @@ static void store__file_cannot_be_written__told_until_it_is_replaced(void **stat
 	cn_keys_store_close(s);
 }
 
-/* A full disk would take the node out of the ring. */
 static void store__disk_is_nearly_full__nothing_is_left_on_it(void **state)
 {
 	static const struct rlimit few = {.rlim_cur = 1000, .rlim_max = RLIM_INFINITY};
@@ -163,7 +163,7 @@ static void store__disk_is_nearly_full__nothing_is_left_on_it(void **state)
 	assert_int_equal(wait_for(s, 3), -EFBIG);
 	assert_int_equal(setrlimit(RLIMIT_FSIZE, &any), 0);
 	assert_int_equal(access(temp, F_OK), -1);
-	disk_free = 1u << 20;
+	disk_free = 2;
 	cn_keys_store_replace(s, copy_of("new"), 3, 4);
 	assert_int_equal(wait_for(s, 4), -ENOSPC);
 	disk_free = 0;

@@ -330,13 +330,13 @@ static void init__expected_votes_are_tracked__the_highest_outlives_the_daemon(vo
 	assert_int_equal(n_logged, 2);
 	/* It is written as soon as it can be. */
 	assert_int_equal(rmdir(path), 0);
-	for (unsigned i = 0; i < 100000 && stored(path) != 7; i++) {
+	for (unsigned i = 0; i < 100000 && n_logged == 2; i++) {
 		now += CN_SEC(1);
 		engine->control->on_time(e, now);
 		(void)usleep(100);
 	}
 	assert_int_equal(stored(path), 7);
-	assert_int_equal(n_logged, 2);
+	assert_int_equal(n_logged, 3);
 	engine->exit(e);
 	(void)unlink(path);
 	(void)snprintf(path, sizeof path, "%s/ev_tracking.new", dir);

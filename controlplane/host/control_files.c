@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * What the control loop does about the files that it has written for it: passes the ring number's
+ * results to membership, and reports log files and flight recorder dumps that fail.
+ */
+#include "controlplane/host/control_internal.h"
+
+#include "controlplane/log/log.h"
+
+#include <stdio.h>
+
+void cn_control_ring_id_poll(struct cn_control *c)
+{
+	struct cn_ring_id_result r = cn_ring_id_store_poll(c->store, c->now);
+
+	if (r.kind == CN_RING_ID_WRITTEN) {
+		cn_effects_persisted(c->effects, r.ring_seq, c->now);
+	} else if (r.kind == CN_RING_ID_FAILED && r.start_number != 0) {
+		cn_effects_persist_failed(c->effects, r.start_number, c->now);
+	} else if (r.kind == CN_RING_ID_FAILED && !c->stop_wanted &&
+		   cn_memb_waits_for_disk(cn_effects_memb(c->effects))) {
+		/* Staying outside every ring would leave clients believing in their last quorum. */
+		cn_log(CN_LOG_MAIN, LOG_CRIT,
+			"Neither the ring id nor the start number can be written to %s. A restart "
+			"could repeat a ring id, so this node leaves.",
+			c->conf.conf->state_dir);
+		c->stop_wanted = true;
+		c->exit_status = CN_EXIT_RINGID;
+	}
+}
+
+static void log_dump_result(const struct cn_control *c, int rc)
+{
+	const char *path = cn_blackbox_path(c->blackbox);
+
+	if (rc == 0) {
+		cn_log(CN_LOG_MAIN, LOG_NOTICE, "Flight recorders written to %s: %s.", path,
+			"read it with qb-blackbox");
+	} else {
+		cn_log(CN_LOG_MAIN, LOG_ERR,
+			"Cannot write the flight recorders to %s: %s. An earlier dump is kept. %s",
+			path, cn_file_health_cause(-rc), cn_file_health_remedy(-rc));
+	}
+}
+
+void cn_control_blackbox(struct cn_control *c)
+{
+	log_dump_result(c, cn_blackbox_dump(c->blackbox));
+}
+
+static void poll_log_files(struct cn_control *c)
+{
+	static const char *const names[CN_LOG_SUBSYS_N] = {
+		"log0", "log1", "log2", "log3", "log4", "log5"};
+
+	for (uint32_t i = 0; i < CN_LOG_SUBSYS_N; i++) {
+		struct cn_file_health *h = &c->log_health[i];
+		const char *path = "";
+		int rc = cn_log_poll_file(i, c->now, &path);
+		if (strcmp(path, h->path) != 0) { /* at the start, and after a reload */
+			cn_file_health_forget(h);
+			*h = (struct cn_file_health){.keys = cn_cmap_store_map(c->keys),
+				.log = cn_log_text,
+				.name = names[i],
+				.effect = "Log lines are missing from this file."};
+			(void)snprintf(h->path, sizeof h->path, "%s", path);
+		}
+		cn_file_health_report(h, rc, c->now);
+	}
+}
+
+void cn_control_files_poll(struct cn_control *c)
+{
+	int rc = cn_blackbox_late_result(c->blackbox);
+
+	if (rc != -EAGAIN) {
+		log_dump_result(c, rc);
+	}
+	poll_log_files(c);
+}

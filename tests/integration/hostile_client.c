@@ -5,7 +5,9 @@
  * socket, or comes and goes without end. Run by test_hostile_client.py inside a node, beside honest
  * clients. Uses the client side of the IPC, but no client library.
  *
- *     hostile_client ATTACK [--seconds S] [--seed N]
+ *     hostile_client ATTACK [--seconds S] [--seed N] [--hold FD]
+ *
+ * --hold repeats the attack after its time until the pipe FD is closed.
  *
  * Attacks: see the table at the end. Exit status 0: the attack has been made, whatever the daemon
  * said; 1: the daemon did not answer, or let something pass that it must not.
@@ -17,6 +19,7 @@
 #include "ipc-shm/proto/shared.h"
 
 #include <fcntl.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -354,6 +357,7 @@ int main(int argc, char **argv)
 {
 	const struct attack *a = argc > 1 ? attack_named(argv[1]) : NULL;
 	struct rlimit files;
+	struct pollfd hold = {.fd = -1};
 	double seconds = 2;
 	unsigned n = 0;
 
@@ -362,11 +366,14 @@ int main(int argc, char **argv)
 			seconds = strtod(argv[i + 1], NULL);
 		} else if (strcmp(argv[i], "--seed") == 0) {
 			hostile_seed += strtoull(argv[i + 1], NULL, 0);
+		} else if (strcmp(argv[i], "--hold") == 0) {
+			hold.fd = (int)strtol(argv[i + 1], NULL, 10);
 		}
 	}
 	if (a == NULL) {
-		(void)fputs(
-			"usage: hostile_client ATTACK [--seconds S] [--seed N]; attacks:", stderr);
+		(void)fputs("usage: hostile_client ATTACK [--seconds S] [--seed N] [--hold FD]; "
+			    "attacks:",
+			stderr);
 		for (size_t i = 0; i < ATTACKS; i++) {
 			(void)fprintf(stderr, " %s", attacks[i].name);
 		}
@@ -380,6 +387,11 @@ int main(int argc, char **argv)
 	hostile_service = a->service;
 	hostile_end = hostile_now_ns() + (uint64_t)(seconds * 1e9);
 	while (a->rounds != 0 ? n < a->rounds : hostile_now_ns() < hostile_end) {
+		a->round();
+		n++;
+	}
+	while (hold.fd >= 0 && poll(&hold, 1, 0) == 0) {
+		hostile_end = hostile_now_ns() + (uint64_t)(seconds * 1e8);
 		a->round();
 		n++;
 	}

@@ -110,14 +110,15 @@ def clean_leave(args):
             run.client(i, "--rate", 100)
         run.clients_have(100, 60)
         gone = run.clients[2].proc.pid
+        timeouts = [run.timeouts(i) for i in (1, 2)]
         told = time.monotonic()
         if run.cluster.stop(3) != {3: 0}:
             raise vsrun.Failed("the daemon that left did not end with 0")
         ended = time.monotonic() - told
         run.wait([1, 2])
         formed = time.monotonic() - told
-        if formed > 15:
-            raise vsrun.Failed(f"the others' ring comes after {formed:.0f} s only")
+        if [run.timeouts(i) for i in (1, 2)] != timeouts:
+            raise vsrun.Failed("the others have waited for a timeout")
         vsrun.wait_for(lambda: run.clients[2].proc.poll() == 3, 60, "its client does not notice")
         time.sleep(0.3)
         run.finish()

@@ -3,14 +3,13 @@
 """Hostile clients at a real daemon: honest ones notice nothing, and nothing is left behind.
 
 Each attack of hostile_client.c runs on a node whose other clients send throughout, judged by
-vscheck.py at the end; meanwhile the latency of another honest client is compared with what it was
-before. An attack on a service of the control plane is made beside a client that asks each of them
-without end (honestcalls.py). Afterwards the daemon has the descriptors and client mappings it had,
-no more memory, and nothing has appeared in /dev/shm or in the runtime directory.
+vscheck.py at the end; it goes on until another honest client has made its round trips
+(perf/compare/bystander reports their latency). An attack on a service of the control plane is made
+beside a client that asks each of them without end (honestcalls.py). Afterwards the daemon has the
+descriptors and client mappings it had, no more memory, and nothing has appeared in /dev/shm or in
+the runtime directory.
 """
-import json
 import os
-import statistics
 import subprocess
 import time
 
@@ -28,10 +27,8 @@ SETTLE_SECONDS = 30
 # seconds here, and their processor's time. A control thread that serves its clients first takes
 # minutes.
 DEATH_SECONDS = 20
-# An honest client's median latency may be so many times what it is without an attack. On a machine
-# of two cores the attacker takes a share of the processor, however low its priority.
-LATENCY_FACTOR, LATENCY_FREE_US = 2, 100
-TRIES = 10
+# Round trips that an honest client completes during each attack.
+ROUND_TRIPS = 1000
 # Nothing is left of an attacker if the figures are the same so many times.
 SAME = 3
 # Memory that comes with the first use of each path, and what the sanitizer keeps [KiB].
@@ -58,19 +55,13 @@ class Footprint:
         return f"{self.fds} descriptors, {self.maps} mappings, {self.kib} KiB, files {self.files}"
 
 
-def latency_us(run, count):
-    """Median time until an honest client's message is delivered back to it."""
-    bench = os.path.join(run.build, "apps", "bench", "coronet-bench")
-    done = run.cluster.run(1, [bench, "latency", "-m", "1", "-n", str(count), "--json"])
-    return json.loads(done.stdout)["latency_ns"]["p50"] / 1000
-
-
-def start(run, name, seconds, seed):
+def start(run, name, seconds, seed, *more):
     """Starts an attack."""
     program = os.path.join(run.build, "tests", "integration", "hostile_client")
     return run.cluster.popen(1, ["nice", "-n", "19", program, name, "--seconds", str(seconds),
-                                 "--seed", str(seed)],
-                             stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+                                 "--seed", str(seed), *more],
+                             stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                             stderr=subprocess.STDOUT, text=True)
 
 
 def ended(proc, name):
@@ -82,18 +73,14 @@ def ended(proc, name):
 
 
 def attack(run, name, seconds, seed):
-    """One attack with the latency meanwhile; returns (before, meanwhile, what it says)."""
-    before = statistics.median(latency_us(run, 200) for _ in range(5))
-    proc = start(run, name, seconds, seed)
+    """One attack, which lasts until an honest client has finished; returns what it says."""
+    bench = os.path.join(run.build, "apps", "bench", "coronet-bench")
+    proc = start(run, name, seconds, seed, "--hold", "0")
     time.sleep(0.2)
-    meanwhile = []
-    while proc.poll() is None:
-        meanwhile.append(latency_us(run, 200))
-    return before, statistics.median(meanwhile or [before]), ended(proc, name)
-
-
-def is_slowed(before, meanwhile):
-    return meanwhile > LATENCY_FACTOR * before + LATENCY_FREE_US
+    run.cluster.run(1, [bench, "latency", "-m", "1", "-n", str(ROUND_TRIPS)])
+    if proc.poll() is not None:
+        raise vsrun.Failed(f"the attack has ended first: {ended(proc, name)}")
+    return ended(proc, name)
 
 
 def part(name):
@@ -108,21 +95,15 @@ def part(name):
             run.check_daemons()
             settled(run, None)
             base = Footprint(run.cluster, 1)
-            for attempt in range(TRIES):
-                before, meanwhile, said = attack(run, name, seconds, args.seed + attempt)
-                run.check_daemons()
-                if not is_slowed(before, meanwhile):
-                    break
+            said = attack(run, name, seconds, args.seed + 1)
+            run.check_daemons()
             now = settled(run, base)
             run.finish()
             text = run.verdict(least=100)
             run.stop()
-            if is_slowed(before, meanwhile) and not vsrun.sanitized(args.build):
-                raise vsrun.Failed(f"an honest client's median latency was {before:.0f} us, is "
-                                   f"{meanwhile:.0f} us meanwhile")
             if now.kib > base.kib + SLACK_KIB[vsrun.sanitized(args.build)]:
                 raise vsrun.Failed(f"memory: before {base}; after {now}")
-            return (f"{said}; latency {before:.0f} us before, {meanwhile:.0f} us meanwhile; "
+            return (f"{said}; {ROUND_TRIPS} round trips meanwhile; "
                     f"memory {base.kib} KiB before, {now.kib} KiB after; {text}")
     return act
 

@@ -8,11 +8,11 @@ What must hold:
 
   - after each step there is one ring of three, with SAFE delivery only if all are coronetd;
   - at the clients of the nodes that a step does not touch nothing is lost: neither the connection,
-    nor the membership, nor the quorum, nor a message, and messages never stop for a token timeout;
+    nor the membership, nor the quorum, nor a message, and no timeout is waited for;
   - all traces together satisfy what test_corosync_merge.py demands beside a corosync.
 
 Over multicast a corosync discards a leave that waits when the token comes. If the logs show that
-both other nodes did, they rightly wait for their timeouts: such steps are counted, and not timed.
+both other nodes did, they rightly wait for their timeouts: such steps are counted and excused.
 """
 import collections
 import os
@@ -37,7 +37,7 @@ PAUSE = {False: 0.7, True: 4}
 
 # A node's daemon was replaced between two times [us]; others: clients of the other nodes;
 # discarded: its leave was, by all of them.
-Step = collections.namedtuple("Step", "node kind begin end others discarded")
+Step = collections.namedtuple("Step", "node kind begin end others discarded timeouts")
 
 
 class Move:
@@ -64,6 +64,7 @@ class Move:
         cluster, begin = self.run.cluster, time.monotonic()
         others = [c for c in self.run.running() if c.nodeid != nodeid]
         logged = {n: len(cluster.log_text(n)) for n in NODES if n != nodeid}
+        timeouts = sum(map(self.run.timeouts, logged))
         ended = cluster.stop(nodeid)
         if ended != {nodeid: 0}:
             raise vsrun.Failed(f"the old daemon ended with {ended[nodeid]}")
@@ -82,7 +83,7 @@ class Move:
         discarded = all("Discarding LEAVE message during flush" in cluster.log_text(n)[since:]
                         for n, since in logged.items())
         self.steps.append(Step(nodeid, kind.name, begin * 1e6, time.monotonic() * 1e6, others,
-                               discarded))
+                               discarded, sum(map(self.run.timeouts, logged)) - timeouts))
         self.check_safe()
 
     def check_safe(self):
@@ -116,9 +117,9 @@ class Move:
             if step.discarded:
                 continue
             longest = max(longest, stop)
-            if stop > self.run.token_ms * 1000:
+            if step.timeouts:
                 bad.append(f"step {number}, node {step.node} becomes {step.kind}: messages stopped "
-                           f"for {stop / 1e6:.2f} s, longer than a token timeout")
+                           f"for {stop / 1e6:.2f} s, {step.timeouts} timeouts were waited for")
         got = sum(e.kind == "M" for log in logs.values() for e in log.events)
         text = (f"{len(self.steps)} daemons replaced, {got} messages delivered; the longest time "
                 f"without one at the other nodes: {longest / 1e6:.2f} s; "

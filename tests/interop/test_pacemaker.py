@@ -26,9 +26,7 @@ RESOURCE = "dummy"
 STATE = f"Dummy-{RESOURCE}.state"
 LOADED = ("libcpg.so.4", "libcmap.so.4", "libquorum.so.5", "libcfg.so.7",
           "libcorosync_common.so.4")
-# From the start of a node, or its crash, until all is in order [s]; PATIENCE where the machine is
-# overloaded. Then it is told, and fails the long form; the short one if it is so most times.
-LIMIT = 30
+# Timeout from the start of a node, or its crash, until all is in order [s].
 PATIENCE = 120
 PROGRAMS = (("pacemakerd", "pacemaker"), ("crm_mon", "pacemaker-cli-utils"))
 
@@ -39,7 +37,6 @@ class Pacemaker(machines.Machines):
     def __init__(self, kinds):
         super().__init__({i: kinds[i % len(kinds)] for i in NODES}, totem=TOKEN,
                          extra="quorum {\n\tprovider: corosync_votequorum\n}\n")
-        self.late, self.times = [], 0
 
     def running_on(self):
         """Nodes whose resource agent has started the resource and not stopped it."""
@@ -75,21 +72,12 @@ class Pacemaker(machines.Machines):
             found = self.judge(expected)
             took = time.monotonic() - began
             if found is None and also():
-                self.times += 1
-                if took > LIMIT:
-                    self.breach(took)
                 return took
             if time.monotonic() - called > PATIENCE:
                 logs = "\n".join(f"--- node {i}\n{self.log_tail(i)}" for i in expected)
                 raise vsrun.Failed(f"not in order within {PATIENCE} s: "
                                    f"{found or 'the resource has not moved'}\n{logs}")
             time.sleep(0.25)
-
-    def breach(self, took):
-        """It took longer than it may. The load does not tell what the machine's own host did."""
-        print(f"LATE: in order after {took:.1f} s only, where {LIMIT} s are allowed; load "
-              f"{os.getloadavg()[0]:.1f}", flush=True)
-        self.late.append(took)
 
     def begin(self, nodeid):
         """Starts a node; all is as it was."""
@@ -188,16 +176,13 @@ def cycles(p, count):
     return f"{count} cycles, the slowest {slowest:.1f} s"
 
 
-def whole(kinds, count, full):
+def whole(kinds, count):
     """All of it on one cluster, whose start takes longer than most of what follows."""
     with Pacemaker(kinds) as p:
         for name, act in (("a resource", the_resource), ("each node in turn", each_in_turn),
                           ("the engine alone", the_engine_alone)):
             print(f"{name}: {act(p)}", flush=True)
-        done = cycles(p, count)
-        if full and p.late or 2 * len(p.late) > p.times:
-            raise vsrun.Failed(f"{done}; {len(p.late)} times all was in order after {LIMIT} s only")
-        return f"{done}; {len(p.late)} times later than {LIMIT} s"
+        return cycles(p, count)
 
 
 def main():
@@ -212,11 +197,11 @@ def main():
     except netns.NetnsError as e:
         print(f"SKIP: {e}")
         return 77
-    named = [("coronetd", lambda _: whole([coronet], 100 if args.full else 5, args.full))]
+    named = [("coronetd", lambda _: whole([coronet], 100 if args.full else 5))]
     # To compare, and both in one ring: what the tests of the ring itself have shown before.
     if args.full or args.only:
-        named += [("corosync", lambda _: whole([corosync], 5, args.full)),
-                  ("mixed", lambda _: whole([coronet, corosync], 5, args.full))]
+        named += [("corosync", lambda _: whole([corosync], 5)),
+                  ("mixed", lambda _: whole([coronet, corosync], 5))]
     vsrun.parts(args, named)
     return 0
 

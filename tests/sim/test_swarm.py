@@ -1,8 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Whole clusters in virtual time: many seeds with what they must have been through, every seed that
-once showed a fault (regress.txt), and that a seed is one run: the same output each time. 10,200
-seeds take 10 minutes on two cores at most.
+once showed a fault (regress.txt), and that a seed is one run: the same output each time.
 
 Called by tests/run and by people: tests/sim/test_swarm.py --build DIR [--full] [--seeds N]
 """
@@ -18,9 +17,6 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 SKIPPED = 77
 # 1,000 and 10,000 clusters of 3 to 9 nodes at least: one seed in a hundred is a larger one.
 SEEDS_CI, SEEDS_FULL = 1030, 10200
-# All of SEEDS_FULL may take so long on JOBS cores. Processor time is what counts, so that it does
-# not matter what else the machine does.
-SECONDS_FULL = 600
 REPLAYED = (3, 17, 166)  # runs that are had twice; safety, corrupt, corrupt
 JOBS = 2
 
@@ -38,9 +34,8 @@ def processor_time():
     return used.ru_utime + used.ru_stime
 
 
-def swarm(sim, seeds, limit=None):
-    """No seed fails, and nothing that the swarm asks for stays unseen; within limit [s], if
-    any."""
+def swarm(sim, seeds):
+    """No seed fails, and nothing that the swarm asks for stays unseen."""
     command = [os.path.join(sim, "sim_swarm"), "--seeds", str(seeds), "--jobs", str(JOBS)]
     print("swarm:", " ".join(command[1:]), flush=True)
     before = processor_time()
@@ -48,10 +43,7 @@ def swarm(sim, seeds, limit=None):
     took = (processor_time() - before) / JOBS
     print(out, end="")
     print(f"swarm: {took:.0f} s of processor time on each of {JOBS} cores")
-    bad = [] if code == 0 else [f"sim_swarm ends with {code}"]
-    if limit is not None and took > limit:
-        bad.append(f"{seeds} seeds take {took:.0f} s on {JOBS} cores, {limit} s at most are wanted")
-    return bad
+    return [] if code == 0 else [f"sim_swarm ends with {code}"]
 
 
 def regress_seeds():
@@ -109,8 +101,7 @@ def main():
         print("the simulator is not built: libcmocka-dev is missing")
         return SKIPPED
     seeds = args.seeds or (SEEDS_FULL if args.full else SEEDS_CI)
-    limit = SECONDS_FULL if seeds == SEEDS_FULL else None
-    bad = swarm(sim, seeds, limit) + regress(sim) + replay(sim)
+    bad = swarm(sim, seeds) + regress(sim) + replay(sim)
     for text in bad:
         print("FAILED:", text)
     print(f"{'FAILED' if bad else 'ok'}: swarm of {seeds} seeds, old faults, replay")

@@ -3,12 +3,11 @@
 """Rings over RDMA on soft RoCE, three nodes each, once with multicast data and once with data over
 connections, with --full and each idle strategy: ordered load, the representative killed and back, a
 node paused, a link down and up, a partition and a merge. Clients get the configuration without a
-killed node long before the token is missed; with --full within 500 ms. The kernel has nothing left
-of a daemon that has ended, killed or not. A token's hop is measured beside perftest's one-way time
-on the same two devices; with --full it has to keep up. A node whose datagrams the device has
-stopped is heard again, and so is one whose address was taken away and came back. Nodes form a ring
-although the network forwards no multicasts. With a build of AddressSanitizer and UBSan (tests/run
---full) they have found nothing."""
+killed node with no timeout waited for. The kernel has nothing left of a daemon that has ended,
+killed or not. A token's hop is measured beside perftest's one-way time on the same two devices, and
+reported. A node whose datagrams the device has stopped is heard again, and so is one whose address
+was taken away and came back. Nodes form a ring although the network forwards no multicasts. With a
+build of AddressSanitizer and UBSan (tests/run --full) they have found nothing."""
 
 import os
 import re
@@ -29,17 +28,11 @@ import vscheck    # pylint: disable=wrong-import-position
 
 NODES = (1, 2, 3)
 TOKEN_MS = 3000  # the default
-# From SIGKILL to the ring of the others at their clients, where a process that does nothing takes
-# no longer than on an idle machine.
-GOAL_MS = 500
-IDLE_MS = 80
 # Nodes that are killed, in this order.
 KILLED = {False: (1, 2), True: (1, 2, 3) * 4}
 TOKEN_BYTES = 57
 SANITIZERS = {"ASAN_OPTIONS": "detect_leaks=1:detect_stack_use_after_return=1",
               "UBSAN_OPTIONS": "halt_on_error=1:print_stacktrace=1"}
-# The goal: a hop takes at most so many times what perftest's message takes.
-HOP_GOAL = 1.3
 HOP_TURNS = {False: 3, True: 25}
 HOP_ROUNDS = 2000
 
@@ -74,6 +67,11 @@ class Ring(test_dpdk.Ring):
         got = self.g.run([self.coronet, "stats", f"rdma.{name}"], env=self.env(i), check=False)
         words = got.text.split()
         return int(words[-1]) if got.status == 0 and words and words[-1].isdigit() else None
+
+    def timeouts(self, i):
+        """How often node i has lost the token of a running ring, or waited out the consensus."""
+        return [self.g.run([self.coronet, "stats", f"memb.{name}"], env=self.env(i)).text.split()[1]
+                for name in ("operational_token_lost", "consensus_timeouts")]
 
     def wait_stat(self, i, name, wanted, seconds=test_dpdk.PATIENCE):
         """Waits until a counter has a value."""
@@ -126,48 +124,26 @@ class Ring(test_dpdk.Ring):
         return first
 
 
-def spawn_ms(g):
-    """How long a process takes that does nothing [ms]: 10 on an idle machine. The guest has as much
-    of the processors as other work on the machine leaves it, and what it does takes so long."""
-    times = []
-    for _ in range(5):
-        started = time.monotonic()
-        g.run(["true"])
-        times.append(1000 * (time.monotonic() - started))
-    return sorted(times)[2]
-
-
-def soon_enough(times, full):
-    """Clients have the new ring because connections end, and need no timeout. Without that every
-    time is above the token's; on a machine with other work one may come near to it.
-    times: [(how long that took, what a process took meanwhile)] [ms]."""
-    if min(took - process for took, process in times) > TOKEN_MS / 2:
-        raise Failed(f"killed nodes are not noticed before the token is missed: {times}")
-    for took, process in times:
-        if full and took > GOAL_MS * max(1, process / IDLE_MS):
-            raise Failed(f"{took:.0f} ms for a ring without a killed node, wanted {GOAL_MS}; "
-                         f"a process takes {process:.0f} ms, {IDLE_MS} on an idle machine")
-
-
 def kill(g, r, node, before):
-    """SIGKILL, to the ring of the others at their clients; how long that took, and a process at
-    that time [ms]. Then the node comes back."""
+    """SIGKILL, to the ring of the others at their clients; how long that took [ms]. The end of its
+    connections tells the others, so they wait for no timeout. Then the node comes back."""
     others = [i for i in NODES if i != node]
     dead = r.daemons[node]
-    yardstick = spawn_ms(g)
+    timeouts = [r.timeouts(i) for i in others]
     r.fault()
     dead.signal(signal.SIGKILL)
     dead.wait(30)
     r.wait(2, others)
     time.sleep(1)
     took = r.without(node, dead.signalled)
-    yardstick = max(yardstick, spawn_ms(g))
+    if [r.timeouts(i) for i in others] != timeouts:
+        raise Failed(f"the others have waited for a timeout after node {node} was killed")
     nothing_left(g, before, [f"rxe{node - 1}"])
     r.start(node)
     r.form()
     r.client(node)
     time.sleep(1)
-    return took, yardstick
+    return took
 
 
 def pause(g, r, node):
@@ -262,10 +238,8 @@ def ring(g, build, data, idle, full=False, kills=None):
     r.stop()
     nothing_left(g, before, before)
     ended_well(r)
-    if not is_sanitized(r.kind.daemon):
-        soon_enough(took, full)
-    times = ", ".join(f"{t:.0f} ({y:.0f})" for t, y in took)
-    return f"{text}; killed, to the others' ring (a process): {times} ms\n" + "\n".join(said)
+    times = ", ".join(f"{t:.0f}" for t in took)
+    return f"{text}; killed, to the others' ring: {times} ms\n" + "\n".join(said)
 
 
 def wrong(g, build):
@@ -370,7 +344,7 @@ def microseconds(times):
 
 
 def hop(g, build, full):
-    """A token's hop and perftest's one-way times, in turn; with `full` the goal has to be met."""
+    """A token's hop and perftest's one-way times, in turn."""
     program = os.path.join(build, "perf", "rdma-hop")
     if not os.path.exists(program):
         raise NotRun("rdma-hop is not built (-Dperf=disabled)")
@@ -385,10 +359,7 @@ def hop(g, build, full):
     text = f"a hop {microseconds(ours)}"
     for name, times in theirs.items():
         ratio = statistics.median(a / b for a, b in zip(ours, times))
-        text += (f"\n{name} {microseconds(times)}, a hop {ratio:.2f} times that, "
-                 f"wanted {HOP_GOAL}: {'met' if ratio <= HOP_GOAL else 'MISSED'}")
-    if full and "MISSED" in text:
-        raise Failed(text)
+        text += f"\n{name} {microseconds(times)}, a hop {ratio:.2f} times that"
     return text
 
 

@@ -18,14 +18,12 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <time.h>
 #include <unistd.h>
 /* after the four that it wants before it */
 #include <cmocka.h>
 
-/** Short for a call that waits for a daemon that is gone, long for one that others keep from the
- * processors [ms]. */
-#define AT_ONCE_MS 10000
+/** Ends the test if a call waits for a daemon that is gone [s]. */
+#define HANG_TIMEOUT 10
 
 static struct cn_ipc_world *world;
 
@@ -254,10 +252,17 @@ static void port__beside_clients__sent(void **state)
 {
 	(void)state;
 	char msg[100] = "";
+	uint64_t sent = cn_ipc_world_port_sent(world);
+	uint64_t accepted = 0;
 
-	while (cn_ipc_world_port_sent(world) < 50) {
-		(void)cn_ipc_world_port(world, msg, sizeof msg); /* a full one is tried again */
+	for (int i = 0; i < 50; i++) {
+		accepted += cn_ipc_world_port(world, msg, sizeof msg);
 	}
+	assert_int_equal(accepted, 50);
+	for (int i = 0; i < 60000 && cn_ipc_world_port_sent(world) < sent + accepted; i++) {
+		(void)usleep(1000);
+	}
+	assert_int_equal(cn_ipc_world_port_sent(world), sent + accepted);
 }
 
 static void *die_soon(void *arg)
@@ -265,14 +270,6 @@ static void *die_soon(void *arg)
 	(void)usleep(20000);
 	cn_ipc_world_close(arg);
 	return NULL;
-}
-
-static uint64_t now_ms(void)
-{
-	struct timespec ts;
-
-	(void)clock_gettime(CLOCK_MONOTONIC, &ts);
-	return (uint64_t)ts.tv_sec * 1000 + (uint64_t)ts.tv_nsec / 1000000;
 }
 
 static void daemon_dies__in_every_call__library_at_once(void **state)
@@ -284,25 +281,24 @@ static void daemon_dies__in_every_call__library_at_once(void **state)
 	cpg_handle_t h[3];
 	pthread_t killer;
 	unsigned node;
-	uint64_t begin;
 
 	w = cn_ipc_world_open(&(struct cn_ipc_world_conf){.n_clients = 4});
 	for (int i = 0; i < 3; i++) {
 		h[i] = cn_member_join(&s[i], i == 0 ? "a" : "b");
 	}
-	begin = now_ms();
+	(void)alarm(HANG_TIMEOUT);
 	assert_int_equal(pthread_create(&killer, NULL, die_soon, w), 0);
 	assert_int_equal(cpg_dispatch(h[0], CS_DISPATCH_BLOCKING), CS_ERR_LIBRARY);
 	(void)pthread_join(killer, NULL);
-	assert_true(now_ms() - begin < AT_ONCE_MS);
+	(void)alarm(0);
 	assert_int_equal(cpg_fd_get(h[0], &p.fd), CS_OK);
 	assert_int_equal(poll(&p, 1, 0), 1);
 	assert_int_equal(p.revents, POLLIN | POLLHUP);
 	assert_int_equal(cpg_dispatch(h[0], CS_DISPATCH_ALL), CS_ERR_LIBRARY);
-	begin = now_ms();
+	(void)alarm(HANG_TIMEOUT);
 	assert_int_equal(cpg_local_get(h[1], &node), CS_ERR_LIBRARY);
 	assert_int_equal(cn_member_send(h[1], "x"), CS_ERR_LIBRARY);
-	assert_true(now_ms() - begin < AT_ONCE_MS);
+	(void)alarm(0);
 	while (cpg_dispatch(h[2], CS_DISPATCH_ONE) == CS_OK) {
 	}
 	assert_int_equal(cpg_dispatch(h[2], CS_DISPATCH_ONE), CS_ERR_LIBRARY);

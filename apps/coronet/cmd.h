@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The sub-commands of `coronet`. Each stands in a file of its own, takes its own arguments and
- * returns the exit status; main.c holds the table, and prints how a command is used.
+ * The sub-commands of `coronet`. Each takes its own arguments and returns the exit status;
+ * main.c holds the table, and prints how a command is used.
  */
 #ifndef CN_CMD_H
 #define CN_CMD_H

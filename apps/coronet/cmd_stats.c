@@ -1,15 +1,18 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * `coronet stats`: every counter of the data plane, of membership and of the clients' rings, one a
- * line, or in Prometheus's text format.
+ * line, or in Prometheus's text format together with the gauges of the status.
  */
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/pages.h"
 #include "apps/coronet/render.h"
+#include "apps/coronet/status_metrics.h"
 #include "controlplane/status/status_page.h"
 #include "ipc-shm/proto/attach.h"
+#include "rings/base/clock.h"
 #include "rings/base/stats_page.h"
 
+#include <getopt.h>
 #include <inttypes.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -86,17 +89,47 @@ static void print_ipc(const struct cn_ipc_page *p, const struct form *f)
 	}
 }
 
+static void print_gauge(void *form, const char *name, uint64_t value)
+{
+	print_value(form, name, CN_RENDER_GAUGE, value);
+}
+
+/** A status that cannot be read is no failure: the counters of every version can. */
+static void print_status(const struct cn_pages *pages, struct form *f)
+{
+	static struct cn_status status;
+	char errbuf[256];
+
+	if (cn_pages_read_status(pages, &status, errbuf, sizeof errbuf) == 0) {
+		cn_status_metrics(&status, cn_clock_now(), print_gauge, f);
+	} else {
+		(void)fprintf(stderr, "coronet stats: no coronet_status_ metrics: %s\n", errbuf);
+	}
+}
+
+static bool parse_options(int argc, char **argv, struct form *ret)
+{
+	static const struct option options[] = {{"prometheus", no_argument, NULL, 'p'}, {0}};
+	int opt;
+
+	*ret = (struct form){0};
+	// NOLINTNEXTLINE(concurrency-mt-unsafe): the program has one thread
+	while ((opt = getopt_long(argc, argv, ":", options, NULL)) == 'p') {
+		ret->prometheus = true;
+	}
+	ret->prefix = argv[optind];
+	return opt == -1 && argc - optind <= 1;
+}
+
 int cn_cmd_stats(int argc, char **argv)
 {
-	bool prometheus = argc > 1 && strcmp(argv[1], "--prometheus") == 0;
-	int at = prometheus ? 2 : 1;
-	struct form f = {.prefix = argc > at ? argv[at] : NULL, .prometheus = prometheus};
+	struct form f;
 	char errbuf[256];
 	struct cn_pages pages;
 	static const uint32_t kinds[] = {CN_STATUS_PAGE_COUNTERS, CN_STATUS_PAGE_MEMBERSHIP};
 	const struct cn_ipc_page *ipc;
 
-	if (argc > at + 1 || (f.prefix != NULL && *f.prefix == '-')) {
+	if (!parse_options(argc, argv, &f)) {
 		return CN_CMD_USAGE;
 	}
 	if (cn_pages_open(&pages, errbuf, sizeof errbuf) != 0) {
@@ -109,6 +142,9 @@ int cn_cmd_stats(int argc, char **argv)
 	}
 	if (ipc != NULL) {
 		print_ipc(ipc, &f);
+	}
+	if (f.prometheus) {
+		print_status(&pages, &f);
 	}
 	cn_pages_close(&pages);
 	return CN_CMD_OK;

@@ -1,111 +1,101 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * `coronet status`, `coronet engines` and `coronet members`: how the daemon stands, as its control
- * thread wrote it down.
+ * The commands that read the daemon's status once: `status`, `diagnose`, `members` and `engines`.
  */
 #include "apps/coronet/cmd.h"
+#include "apps/coronet/diagnose.h"
 #include "apps/coronet/pages.h"
-#include "apps/coronet/render.h"
-#include "controlplane/status/status_page.h"
-#include "rings/base/bits.h"
+#include "apps/coronet/status_json.h"
+#include "apps/coronet/status_text.h"
+#include "rings/base/clock.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
+#include <getopt.h>
 
-/** Reads the daemon's text. @return enum cn_cmd_status; told if there is none */
-static int read_status(const char *command, struct cn_status_text *ret)
+static struct cn_status status; /* too large for the stack */
+
+/** Parses the arguments of a command that takes --json alone. @return false: they are wrong */
+static bool parse_json_option(int argc, char **argv, bool *ret_json)
+{
+	static const struct option options[] = {{"json", no_argument, NULL, 'j'}, {0}};
+	int opt;
+
+	*ret_json = false;
+	// NOLINTNEXTLINE(concurrency-mt-unsafe): the program has one thread
+	while ((opt = getopt_long(argc, argv, ":", options, NULL)) == 'j') {
+		*ret_json = true;
+	}
+	return opt == -1 && optind == argc;
+}
+
+static int fail(const char *command, const char *why)
+{
+	(void)fprintf(stderr, "coronet %s: %s\n", command, why);
+	return CN_CMD_FAILED;
+}
+
+/** Fills `status`. @return CN_CMD_OK; CN_CMD_FAILED, after a message */
+static int read_status(const char *command)
 {
 	char errbuf[256];
 	struct cn_pages pages;
-	const struct cn_status_page *page;
-	int status = CN_CMD_FAILED;
+	int rc = cn_pages_open(&pages, errbuf, sizeof errbuf);
 
-	if (cn_pages_open(&pages, errbuf, sizeof errbuf) != 0) {
-		(void)fprintf(stderr, "coronet %s: %s\n", command, errbuf);
-		return CN_CMD_FAILED;
+	if (rc == 0) {
+		rc = cn_pages_read_status(&pages, &status, errbuf, sizeof errbuf);
+		cn_pages_close(&pages);
 	}
-	ret->len = 0;
-	page = cn_pages_find(&pages, CN_STATUS_PAGE_TEXT, sizeof *page);
-	if (page != NULL) {
-		status = CN_CMD_OK;
-		if (!cn_status_read(page, ret)) {
-			(void)fprintf(stderr,
-				"coronet %s: the daemon has not written its status yet\n", command);
-		}
-	}
-	cn_pages_close(&pages);
-	return status;
-}
-
-/** Prints it as it is, but for when it was written: that is a time since the host's start. */
-static void print_text(const struct cn_status_text *t)
-{
-	static const char written[] = "written at ms: ";
-	const char *at = memmem(t->text, t->len, written, sizeof written - 1);
-	const char *end = t->text + t->len;
-	const char *rest = at == NULL ? NULL : memchr(at, '\n', (size_t)(end - at));
-
-	if (rest == NULL) {
-		(void)fwrite(t->text, 1, t->len, stdout);
-		return;
-	}
-	uint64_t ms = strtoull(at + sizeof written - 1, NULL, 10); /* ends at the line's */
-	uint64_t now = cn_pages_now_ms();
-	(void)fwrite(t->text, 1, (size_t)(at - t->text), stdout);
-	(void)printf("written: %.1f s ago", (double)(now - CN_MIN(ms, now)) / 1000);
-	(void)fwrite(rest, 1, (size_t)(end - rest), stdout);
+	return rc == 0 ? CN_CMD_OK : fail(command, errbuf);
 }
 
 int cn_cmd_status(int argc, char **argv)
 {
-	static struct cn_status_text text;
-	bool json = argc == 2 && strcmp(argv[1], "--json") == 0;
-	int status;
+	bool json;
+	int rc = parse_json_option(argc, argv, &json) ? read_status(argv[0]) : CN_CMD_USAGE;
 
-	if (argc > 1 && !json) {
-		return CN_CMD_USAGE;
+	if (rc != CN_CMD_OK) {
+		return rc;
 	}
-	status = read_status("status", &text);
-	if (status == CN_CMD_OK && json) {
-		cn_render_json(text.text, text.len, stdout);
-	} else if (status == CN_CMD_OK) {
-		print_text(&text);
+	if (json) {
+		cn_json_print(cn_status_json(&status), stdout);
+	} else {
+		cn_status_text_print(&status, cn_clock_now(), stdout);
 	}
-	return status;
+	return CN_CMD_OK;
 }
 
-/** Prints what stands behind `what` in each line that begins with it. */
-static int print_lines(int argc, const char *command, const char *what)
+int cn_cmd_diagnose(int argc, char **argv)
 {
-	static struct cn_status_text text;
-	size_t skip = strlen(what);
-	size_t len;
-	int status;
+	char errbuf[256];
+	uint32_t n;
+	bool json;
+	int rc = parse_json_option(argc, argv, &json) ? read_status(argv[0]) : CN_CMD_USAGE;
 
-	if (argc > 1) {
-		return CN_CMD_USAGE;
+	if (rc != CN_CMD_OK) {
+		return rc;
 	}
-	status = read_status(command, &text);
-	for (size_t at = 0; status == CN_CMD_OK && at < text.len; at += len + 1) {
-		const char *line = text.text + at;
-		const char *end = memchr(line, '\n', text.len - at);
-		len = end == NULL ? text.len - at : (size_t)(end - line);
-		if (len > skip && memcmp(line, what, skip) == 0) {
-			(void)printf("%.*s\n", (int)(len - skip), line + skip);
-		}
+	if (!cn_diagnose_is_current(&status, cn_clock_now(), errbuf, sizeof errbuf)) {
+		return fail(argv[0], errbuf);
 	}
-	return status;
-}
-
-int cn_cmd_engines(int argc, char **argv)
-{
-	(void)argv;
-	return print_lines(argc, "engines", "engine: ");
+	n = json ? cn_diagnose_print_json(&status, stdout) : cn_diagnose_print(&status, stdout);
+	return n == 0 ? CN_CMD_OK : CN_CMD_FOUND;
 }
 
 int cn_cmd_members(int argc, char **argv)
 {
-	(void)argv;
-	return print_lines(argc, "members", "member: ");
+	int rc = argc == 1 ? read_status(argv[0]) : CN_CMD_USAGE;
+
+	for (uint32_t i = 0; rc == CN_CMD_OK && i < status.members.n; i++) {
+		(void)puts(cn_status_text_member(&status, status.members.id[i]).text);
+	}
+	return rc;
+}
+
+int cn_cmd_engines(int argc, char **argv)
+{
+	int rc = argc == 1 ? read_status(argv[0]) : CN_CMD_USAGE;
+
+	for (uint32_t i = 0; rc == CN_CMD_OK && i < status.n_engines; i++) {
+		(void)puts(cn_status_text_engine(&status, &status.engine[i]).text);
+	}
+	return rc;
 }

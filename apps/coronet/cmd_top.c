@@ -6,14 +6,15 @@
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/pages.h"
 #include "apps/coronet/render.h"
+#include "apps/coronet/status_text.h"
 #include "controlplane/status/status_page.h"
 #include "dataplane/core/senders.h"
 #include "ipc-shm/proto/attach.h"
 
+#include <getopt.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -28,22 +29,24 @@ struct options {
 
 static bool take_options(int argc, char **argv, struct options *ret)
 {
+	static const struct option options[] = {{"interval", required_argument, NULL, 'i'},
+		{"count", required_argument, NULL, 'c'}, {0}};
+	int opt;
+
 	*ret = (struct options){.interval_s = 1};
-	for (int i = 1; i < argc; i++) {
-		char *end = argv[i];
-		if (i + 1 < argc && strcmp(argv[i], "--interval") == 0) {
-			ret->interval_s = strtod(argv[++i], &end);
-		} else if (i + 1 < argc && strcmp(argv[i], "--count") == 0) {
-			ret->count = strtoul(argv[++i], &end, 10);
-			if (ret->count == 0) {
-				return false;
-			}
+	// NOLINTNEXTLINE(concurrency-mt-unsafe): the program has one thread
+	while ((opt = getopt_long(argc, argv, ":", options, NULL)) != -1) {
+		char *end = optarg;
+		if (opt == 'i') {
+			ret->interval_s = strtod(optarg, &end);
+		} else if (opt == 'c') {
+			ret->count = strtoul(optarg, &end, 10);
 		}
-		if (end == argv[i] || *end != '\0') {
+		if (end == optarg || *end != '\0' || (opt == 'c' && ret->count == 0)) {
 			return false;
 		}
 	}
-	return ret->interval_s >= 0.1 && ret->interval_s <= 3600;
+	return optind == argc && ret->interval_s >= 0.1 && ret->interval_s <= 3600;
 }
 
 static uint64_t clock_ns(void)
@@ -97,57 +100,16 @@ static bool look(const struct cn_pages *pages, struct sight *ret)
 	return ret->all.ns < written + SILENT_NS && is_served();
 }
 
-/** The next line of the status that begins so, as a string without that. @param at where to look
- * from; behind the line afterwards. @return false: there is none */
-static bool next_line(
-	const struct cn_status_text *t, const char *what, size_t *at, char *ret, size_t cap)
-{
-	while (*at < t->len) {
-		const char *line = t->text + *at;
-		const char *end = memchr(line, '\n', t->len - *at);
-		size_t len = end == NULL ? t->len - *at : (size_t)(end - line);
-		size_t skip = strlen(what);
-		*at += len + 1;
-		if (len >= skip && memcmp(line, what, skip) == 0) {
-			(void)snprintf(ret, cap, "%.*s", (int)(len - skip), line + skip);
-			return true;
-		}
-	}
-	return false;
-}
-
-static void print_line(const struct cn_status_text *t, const char *what)
-{
-	char value[64];
-	size_t at = 0;
-
-	if (next_line(t, what, &at, value, sizeof value)) {
-		(void)printf("%s%s\n", what, value);
-	}
-}
-
 /** Each member, and what it sends. */
 static void print_members(
-	const struct cn_status_text *t, const struct sight *from, const struct sight *to)
+	const struct cn_status *s, const struct sight *from, const struct sight *to)
 {
-	char member[64];
-	size_t at = 0;
-
-	while (next_line(t, "member: ", &at, member, sizeof member)) {
-		struct cn_render_flow f = cn_render_flow(&from->senders, &to->senders,
-			(uint32_t)strtoul(member, NULL, 10), to->all.ns - from->all.ns);
-		(void)printf(
-			"member: %-22s%6.0f /s   %14.2f MB/s\n", member, f.messages, f.bytes / 1e6);
+	for (const uint32_t *id = s->members.id; id < s->members.id + s->members.n; id++) {
+		struct cn_render_flow f = cn_render_flow(
+			&from->senders, &to->senders, *id, to->all.ns - from->all.ns);
+		(void)printf("member: %-22s%6.0f /s   %14.2f MB/s\n",
+			cn_status_text_member(s, *id).text, f.messages, f.bytes / 1e6);
 	}
-}
-
-/** A number that the status tells; 0: it does not. */
-static unsigned long number_of(const struct cn_status_text *t, const char *what)
-{
-	char value[32];
-	size_t at = 0;
-
-	return next_line(t, what, &at, value, sizeof value) ? strtoul(value, NULL, 10) : 0;
 }
 
 static void print_rates(const struct cn_render_sample *from, const struct cn_render_sample *to)
@@ -166,21 +128,23 @@ static void print_rates(const struct cn_render_sample *from, const struct cn_ren
 		(unsigned long long)to->clients, (double)to->backlog / 1e6);
 }
 
+/** The rates come from the counters, so they are shown for a daemon of any version. */
 static void show(const struct cn_pages *pages, const struct sight *from, const struct sight *to)
 {
-	static struct cn_status_text text;
-	const struct cn_status_page *page = cn_pages_find(pages, CN_STATUS_PAGE_TEXT, sizeof *page);
+	static struct cn_status s;
+	char errbuf[256];
 
-	if (page == NULL || !cn_status_read(page, &text)) {
-		text.len = 0;
+	if (cn_pages_read_status(pages, &s, errbuf, sizeof errbuf) != 0) {
+		(void)printf("no status: %s\n", errbuf);
+		print_rates(&from->all, &to->all);
+		return;
 	}
-	print_line(&text, "state: ");
-	print_line(&text, "ring: ");
-	print_members(&text, from, to);
+	(void)printf("state: %s\n", cn_status_text_state(&s));
+	(void)printf("ring: %s\n", cn_status_text_ring(&s).text);
+	print_members(&s, from, to);
 	print_rates(&from->all, &to->all);
-	(void)printf("%-22s%14lu %%    %14lu %% from a client; the fullest\n", "ring to a client",
-		number_of(&text, "fullest ring to a client (%): "),
-		number_of(&text, "fullest ring from a client (%): "));
+	(void)printf("%-22s%14u %%    %14u %% from a client; the fullest\n", "ring to a client",
+		s.delivery_fill, s.submit_fill);
 }
 
 int cn_cmd_top(int argc, char **argv)

@@ -1,251 +1,234 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The rules; see diagnose.h. The lines that they look at are written by
- * controlplane/status/report.c and report_ring.c.
+ * The rules of `coronet diagnose`. A rule is a function that tests typed fields of the status and
+ * calls report(); strings of the status only ever go into a finding's sentence. To add a rule,
+ * write the function and enter it in `rules`.
  */
 #include "apps/coronet/diagnose.h"
 
-#include "apps/coronet/render.h"
-#include "rings/base/bits.h"
+#include "apps/coronet/status_text.h"
+#include "controlplane/membership/membership.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
-#include <stdlib.h>
-#include <string.h>
 
-/** Longest line that is looked at [bytes]. */
-#define LINE_MAX_BYTES 1024
 /** A direction counts as broken once it was seen so often: one loss may have any cause. */
-#define UNHEARD_TIMES 2u
-/** And if that was not longer ago than this [s]. */
-#define UNHEARD_AGE_S 120u
-/** Bytes that wait for clients and are no accident. */
+#define ONE_WAY_TIMES 2u
+/** It no longer counts once the last observation is older than this [s]. */
+#define ONE_WAY_AGE_S 120u
+/** A backlog of clients that a short burst does not explain [bytes]. */
 #define BACKLOG_BYTES (1024u * 1024u)
+/** Bytes of a sentence: a phrase and the words around it. */
+#define SENTENCE_CAP (sizeof(struct cn_phrase) + 256)
 
-static void add(struct cn_diagnose *d, const char *kind, const char *fmt, ...)
-	__attribute__((format(printf, 3, 4)));
-
-static void add(struct cn_diagnose *d, const char *kind, const char *fmt, ...)
-{
-	struct cn_diagnose_finding *f = &d->found[d->n];
-	va_list ap;
-
-	if (d->n == CN_DIAGNOSE_MAX) {
-		return;
-	}
-	f->kind = kind;
-	va_start(ap, fmt);
-	(void)vsnprintf(f->text, sizeof f->text, fmt, ap); /* a longer one is cut */
-	va_end(ap);
-	d->n++;
-}
-
-/* Rules, each for a line of one key. */
-
-static void look_written(
-	const struct cn_diagnose_facts *facts, struct cn_diagnose *d, const char *v)
-{
-	uint64_t at = strtoull(v, NULL, 10);
-	uint64_t age = facts->now_ms > at ? facts->now_ms - at : 0;
-
-	d->known = age <= CN_DIAGNOSE_STALE_MS;
-	if (!d->known) {
-		(void)snprintf(d->why, sizeof d->why,
-			"The daemon has not written its status for %" PRIu64
-			" s: its control thread hangs.",
-			age / 1000);
-	}
-}
-
-static void look_state(const struct cn_diagnose_facts *facts, struct cn_diagnose *d, const char *v)
-{
-	(void)facts;
-	if (strcmp(v, "OPERATIONAL") != 0) {
-		add(d, "forming", "The ring is being formed anew (%s): no message is delivered.",
-			v);
-	}
-}
-
-static void look_interface(
-	const struct cn_diagnose_facts *facts, struct cn_diagnose *d, const char *v)
-{
-	(void)facts;
-	if (strcmp(v, "up") != 0) {
-		add(d, "interface", "The network interface of this node is down.");
-	}
-}
-
-/** "1 of this node at 10.0.0.1: down"; links to other nodes are found by `missing` and `unheard`.
- */
-static void look_link(const struct cn_diagnose_facts *facts, struct cn_diagnose *d, const char *v)
-{
-	const char *state = strrchr(v, ' ');
-	bool told = d->n != 0 && strcmp(d->found[0].kind, "interface") == 0; /* all of them */
-
-	(void)facts;
-	if (!told && strstr(v, " of this node at ") != NULL && strcmp(state, " up") != 0) {
-		add(d, "link", "Link %.*s is%s.", (int)(state - v - 1), v, state);
-	}
-}
-
-static void look_quorum(const struct cn_diagnose_facts *facts, struct cn_diagnose *d, const char *v)
-{
-	(void)facts;
-	if (strcmp(v, "no") == 0) {
-		add(d, "quorum", "This part of the cluster has no quorum.");
-	}
-}
-
-static void look_change(const struct cn_diagnose_facts *facts, struct cn_diagnose *d, const char *v)
-{
-	(void)facts;
-	(void)snprintf(d->change, sizeof d->change, "The ring changed last %s.", v);
-}
-
-static void look_missing(
-	const struct cn_diagnose_facts *facts, struct cn_diagnose *d, const char *v)
-{
-	(void)facts;
-	add(d, "missing", "Node %s is configured and not in the ring.", v);
-}
-
-static void look_unheard(
-	const struct cn_diagnose_facts *facts, struct cn_diagnose *d, const char *v)
-{
-	unsigned deaf;
-	unsigned mute;
-	unsigned times;
-	unsigned age;
-
-	(void)facts;
-	// NOLINTNEXTLINE(cert-err34-c): the daemon writes no other numbers
-	if (sscanf(v, "node %u does not hear node %u, seen %u times, %u s ago", &deaf, &mute,
-		    &times, &age) == 4 &&
-		times >= UNHEARD_TIMES && age <= UNHEARD_AGE_S) {
-		add(d, "link",
-			"Node %u does not hear node %u, although node %u is there "
-			"(seen %u times, last %u s ago): look at the network from %u to %u.",
-			deaf, mute, mute, times, age, mute, deaf);
-	}
-}
-
-static void look_sync(const struct cn_diagnose_facts *facts, struct cn_diagnose *d, const char *v)
-{
-	(void)facts;
-	add(d, "synchronisation", "The synchronisation of %s.", v);
-}
-
-static void look_recent(const struct cn_diagnose_facts *facts, struct cn_diagnose *d, const char *v)
-{
-	static const struct {
-		const char *kind;
-		const char *form; /**< the sentence around number and text */
-	} kinds[] = {
-		{"dropped", "Packets are dropped"},
-		{"late", "The token is late"},
-		{"paused", "This node was held up"},
-		{"broken", "The ring broke"},
-		{"clients", "Clients do not keep up"},
-	};
-
-	for (size_t i = 0; i < CN_ARRAY_LEN(kinds); i++) {
-		size_t n = strlen(kinds[i].kind);
-		if (strncmp(v, kinds[i].kind, n) == 0 && v[n] == ' ') {
-			add(d, kinds[i].kind, "%s: within the last two minutes %s.", kinds[i].form,
-				v + n + 1);
-		}
-	}
-	if (strncmp(v, "late ", 5) == 0 && facts->late_behind != 0) {
-		add(d, "late",
-			"When the token last came late, node %" PRIu64 " had sent last before the "
-			"silence: it, or a node behind it in the order of ids, was held up.",
-			facts->late_behind);
-	}
-}
-
-static const struct {
-	const char *key;
-	void (*look)(const struct cn_diagnose_facts *facts, struct cn_diagnose *d, const char *v);
-} rules[] = {
-	{"written at ms", look_written},
-	{"state", look_state},
-	{"interface", look_interface}, /* the first line of all these */
-	{"link", look_link},
-	{"quorum", look_quorum},
-	{"missing", look_missing},
-	{"change", look_change},
-	{"unheard", look_unheard},
-	{"synchronisation", look_sync},
-	{"recent", look_recent},
+/** Where findings go; their number has no limit. */
+struct findings {
+	uint32_t n;
+	json_t *array; /**< NULL: they are printed to out */
+	FILE *out;
 };
 
-static void look_line(
-	const struct cn_diagnose_facts *facts, struct cn_diagnose *d, const char *line)
+/** Adds a finding. @param kind one word for programs, which never changes once released */
+__attribute__((format(printf, 3, 4))) static void report(
+	struct findings *f, const char *kind, const char *fmt, ...)
 {
-	const char *colon = strstr(line, ": ");
-	size_t n = colon == NULL ? 0 : (size_t)(colon - line);
+	char sentence[SENTENCE_CAP];
+	va_list ap;
 
-	for (size_t i = 0; colon != NULL && i < CN_ARRAY_LEN(rules); i++) {
-		if (strlen(rules[i].key) == n && memcmp(rules[i].key, line, n) == 0) {
-			rules[i].look(facts, d, colon + 2);
+	va_start(ap, fmt);
+	(void)vsnprintf(sentence, sizeof sentence, fmt, ap);
+	va_end(ap);
+	if (f->array != NULL) {
+		json_array_append_new(f->array,
+			json_pack("{s:s, s:o}", "kind", kind, "text", cn_json_string(sentence)));
+	} else {
+		(void)fprintf(f->out, "%s\n", sentence);
+	}
+	f->n++;
+}
+
+static void check_interface(const struct cn_status *s, struct findings *f)
+{
+	if (!s->interface_up) {
+		report(f, "interface", "The network interface of this node is down.");
+	}
+}
+
+static void check_state(const struct cn_status *s, struct findings *f)
+{
+	if (s->state != CN_STATE_OPERATIONAL) {
+		report(f, "forming", "The ring is being formed anew (%s): no message is delivered.",
+			cn_status_text_state(s));
+	}
+}
+
+static void check_quorum(const struct cn_status *s, struct findings *f)
+{
+	if (s->quorum == CN_STATUS_QUORUM_NO) {
+		report(f, "quorum", "This part of the cluster has no quorum.");
+	}
+}
+
+/** If all links are down, check_interface() has said so. */
+static void check_local_links(const struct cn_status *s, struct findings *f)
+{
+	const struct cn_status_node *me = cn_status_find_node(s, s->node_id);
+
+	for (uint32_t i = 0; me != NULL && s->interface_up && i < CN_STATUS_LINKS; i++) {
+		const struct cn_status_link *l = &me->link[i];
+
+		if (l->state != CN_STATUS_LINK_NONE && l->state != CN_STATUS_LINK_UP) {
+			report(f, "link", "Link %u of this node at %s is %s.", i,
+				cn_status_str(s, l->address), cn_status_text_link(s, me, i));
 		}
 	}
 }
 
-/** What stands in no line. */
-static void look_counters(const struct cn_diagnose_facts *facts, struct cn_diagnose *d)
+static void check_missing(const struct cn_status *s, struct findings *f)
 {
-	if (facts->laggard != 0 && facts->window != 0) {
-		add(d, "slow",
-			"Node %" PRIu64 " is slow, or loses packets: the others wait for what it "
-			"misses at more than every fourth visit of the token.",
-			facts->laggard);
-	}
-	if (facts->backlog >= BACKLOG_BYTES) {
-		add(d, "clients", "Clients do not keep up: %" PRIu64 " bytes wait for them.",
-			facts->backlog);
+	for (const struct cn_status_node *n = s->node; n < s->node + s->n_nodes; n++) {
+		if (!n->is_member) {
+			report(f, "missing", "Node %u %s is configured and not in the ring.", n->id,
+				cn_status_str(s, n->name));
+		}
 	}
 }
 
-void cn_diagnose(const struct cn_diagnose_facts *facts, struct cn_diagnose *ret)
+static void check_one_way(const struct cn_status *s, struct findings *f)
 {
-	size_t n;
+	for (const struct cn_status_one_way *w = s->one_way; w < s->one_way + s->n_one_way; w++) {
+		uint64_t age_s = cn_status_seconds_since(s, w->last_ns);
 
-	memset(ret, 0, sizeof *ret);
-	(void)snprintf(ret->why, sizeof ret->why, "The daemon does not say when it wrote this.");
-	for (size_t at = 0; at < facts->len; at += n + 1) {
-		const char *end = memchr(facts->text + at, '\n', facts->len - at);
-		char line[LINE_MAX_BYTES];
-		n = end == NULL ? facts->len - at : (size_t)(end - (facts->text + at));
-		(void)snprintf(line, sizeof line, "%.*s", (int)n, facts->text + at);
-		look_line(facts, ret, line);
+		if (w->times >= ONE_WAY_TIMES && age_s <= ONE_WAY_AGE_S) {
+			report(f, "link",
+				"Node %u does not hear node %u, although node %u is there "
+				"(seen %" PRIu64 " times, last %" PRIu64 " s ago): "
+				"look at the network from %u to %u.",
+				w->receiver, w->sender, w->sender, w->times, age_s, w->sender,
+				w->receiver);
+		}
 	}
-	look_counters(facts, ret);
 }
 
-void cn_diagnose_print(const struct cn_diagnose *d, FILE *out)
+static void check_sync(const struct cn_status *s, struct findings *f)
 {
-	for (uint32_t i = 0; i < d->n; i++) {
-		(void)fprintf(out, "%s\n", d->found[i].text);
+	if (s->sync_waits_for.n != 0) {
+		report(f, "synchronisation", "The synchronisation of %s.",
+			cn_status_text_sync(s).text);
 	}
-	if (d->n == 0) {
+}
+
+static void check_recent(const struct cn_status *s, struct findings *f)
+{
+	static const char *const subjects[CN_STATUS_ERROR_N] = {
+		[CN_STATUS_ERROR_DROPPED] = "Packets are dropped",
+		[CN_STATUS_ERROR_LATE] = "The token is late",
+		[CN_STATUS_ERROR_PAUSED] = "This node was held up",
+		[CN_STATUS_ERROR_BROKEN] = "The ring broke",
+		[CN_STATUS_ERROR_CLIENTS] = "Clients do not keep up",
+	};
+
+	for (const struct cn_status_recent *r = s->recent; r < s->recent + s->n_recent; r++) {
+		report(f, cn_status_error_name(r->kind),
+			"%s: within the last two minutes %" PRIu64 " %s.", subjects[r->kind],
+			r->count, cn_status_str(s, r->description));
+		if (r->kind == CN_STATUS_ERROR_LATE && s->late_behind != 0) {
+			report(f, "late",
+				"When the token last came late, node %u had sent last before the "
+				"silence: it, or a node behind it in the order of ids, was held "
+				"up.",
+				s->late_behind);
+		}
+	}
+}
+
+static void check_slow_node(const struct cn_status *s, struct findings *f)
+{
+	if (s->slow_node != 0) {
+		report(f, "slow",
+			"Node %u is slow, or loses packets: the others wait for what it misses at "
+			"more than every fourth visit of the token.",
+			s->slow_node);
+	}
+}
+
+static void check_backlog(const struct cn_status *s, struct findings *f)
+{
+	if (s->client_backlog >= BACKLOG_BYTES) {
+		report(f, "clients", "Clients do not keep up: %" PRIu64 " bytes wait for them.",
+			s->client_backlog);
+	}
+}
+
+/** In the order of their findings. */
+static void (*const rules[])(const struct cn_status *s, struct findings *f) = {
+	check_interface,
+	check_state,
+	check_quorum,
+	check_local_links,
+	check_missing,
+	check_one_way,
+	check_sync,
+	check_recent,
+	check_slow_node,
+	check_backlog,
+};
+
+static uint32_t apply_rules(const struct cn_status *s, struct findings f)
+{
+	for (size_t i = 0; i < CN_ARRAY_LEN(rules); i++) {
+		rules[i](s, &f);
+	}
+	return f.n;
+}
+
+/** The sentence that follows the findings; empty if the ring has never changed. */
+static void describe_change(const struct cn_status *s, char ret[SENTENCE_CAP])
+{
+	ret[0] = '\0';
+	if (s->change.at_ns != 0) {
+		(void)snprintf(ret, SENTENCE_CAP, "The ring changed last %s.",
+			cn_status_text_change(s).text);
+	}
+}
+
+bool cn_diagnose_is_current(const struct cn_status *s, cn_ns now, char *errbuf, size_t errlen)
+{
+	cn_ns age = now - CN_MIN(s->written_ns, now);
+
+	if (age > CN_DIAGNOSE_STALE) {
+		(void)snprintf(errbuf, errlen,
+			"The daemon has not written its status for %" PRIu64
+			" s: its control thread hangs.",
+			age / CN_SEC(1));
+	}
+	return age <= CN_DIAGNOSE_STALE;
+}
+
+uint32_t cn_diagnose_print(const struct cn_status *s, FILE *out)
+{
+	uint32_t n = apply_rules(s, (struct findings){.out = out});
+	char change[SENTENCE_CAP];
+
+	if (n == 0) {
 		(void)fputs("Nothing is wrong as far as this node can tell.\n", out);
 	}
-	if (d->change[0] != '\0') {
-		(void)fprintf(out, "%s\n", d->change);
+	describe_change(s, change);
+	if (change[0] != '\0') {
+		(void)fprintf(out, "%s\n", change);
 	}
+	return n;
 }
 
-void cn_diagnose_json(const struct cn_diagnose *d, FILE *out)
+uint32_t cn_diagnose_print_json(const struct cn_status *s, FILE *out)
 {
-	(void)fprintf(out, "{\n  \"healthy\": %s,\n  \"change\": ", d->n == 0 ? "true" : "false");
-	cn_render_text(d->change, strlen(d->change), out);
-	(void)fputs(",\n  \"findings\": [", out);
-	for (uint32_t i = 0; i < d->n; i++) {
-		(void)fprintf(out, "%s\n    {\"kind\": \"%s\", \"text\": ", i == 0 ? "" : ",",
-			d->found[i].kind);
-		cn_render_text(d->found[i].text, strlen(d->found[i].text), out);
-		(void)fputc('}', out);
-	}
-	(void)fputs("]\n}\n", out);
+	json_t *array = json_array();
+	uint32_t n = apply_rules(s, (struct findings){.array = array});
+	char change[SENTENCE_CAP];
+
+	describe_change(s, change);
+	cn_json_print(json_pack("{s:b, s:o, s:o}", "healthy", n == 0, "change",
+			      cn_json_string(change), "findings", array),
+		out);
+	return n;
 }

@@ -4,6 +4,7 @@
  * no other logic.
  */
 #include "apps/coronet/cmd.h"
+#include "apps/coronet/json.h"
 #include "controlplane/config/conf_apply.h"
 #include "rings/base/bits.h"
 
@@ -118,6 +119,7 @@ static int run(const struct command *c, int argc, char **argv)
 		(void)fputs(c->usage, stdout);
 		return flushed(CN_CMD_OK);
 	}
+	cn_json_init();
 	status = c->run(argc, argv);
 	if (status != CN_CMD_USAGE) {
 		return flushed(status);

@@ -1,16 +1,25 @@
 # The command line.
 coronet_cmd_conf = files('cmd_conf.c')
-coronet_diagnose = files('diagnose.c')
 coronet_doctor = files('cmd_doctor.c', 'doctor.c')
 coronet_dpdk_ports = files('dpdk_ports.c')
 coronet_rdma_status = files('rdma_status.c')
 coronet_render = files('render.c')
-coronet_exe = executable('coronet', 'main.c', coronet_cmd_conf, coronet_diagnose, coronet_doctor,
+
+# What is made of a struct cn_status: text, JSON, metrics and findings.
+dep_jansson = dependency('jansson', version: '>=2.11')
+coronet_status_lib = static_library('coronet_status',
+  'diagnose.c', 'json.c', 'status_json.c', 'status_metrics.c', 'status_text.c',
+  dependencies: [dep_jansson, dep_status])
+dep_coronet_status = declare_dependency(link_with: coronet_status_lib,
+  dependencies: [dep_jansson, dep_status])
+
+coronet_exe = executable('coronet', 'main.c', coronet_cmd_conf, coronet_doctor,
   coronet_dpdk_ports, coronet_rdma_status, coronet_render,
-  'cmd_config.c', 'cmd_diagnose.c', 'cmd_dpdk.c', 'cmd_enable.c', 'cmd_groups.c', 'cmd_rdma.c',
+  'cmd_config.c', 'cmd_dpdk.c', 'cmd_enable.c', 'cmd_groups.c', 'cmd_rdma.c',
   'cmd_stats.c', 'cmd_status.c', 'cmd_top.c', 'pages.c',
   c_args: ['-DCN_VERSION="' + meson.project_version() + '"',
     '-DCN_UNIT_DIR="' + unit_dir + '"', '-DCN_SHARE_DIR="' + share_dir + '"'],
-  dependencies: [dep_assert_abort, dep_config, dep_ipc_proto, dep_libcmap, dep_libcpg, dep_status],
+  dependencies: [dep_assert_abort, dep_config, dep_coronet_status, dep_ipc_proto, dep_libcmap,
+    dep_libcpg],
   install: true,
   install_rpath: get_option('prefix') / get_option('libdir') / 'coronet')

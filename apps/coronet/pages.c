@@ -14,11 +14,12 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/time.h>
-#include <time.h>
 #include <unistd.h>
 
 /** A daemon that takes longer to answer hangs [s]. */
 #define ANSWER_S 5
+/** Attempts to read the status, a millisecond apart: the writer may have been preempted. */
+#define STATUS_TRIES 2000u
 
 /** Connects to the daemon; a daemon that hangs is waited for ANSWER_S. @return descriptor, -errno
  */
@@ -107,10 +108,23 @@ const void *cn_pages_find(const struct cn_pages *p, uint32_t kind, uint32_t size
 	return NULL;
 }
 
-uint64_t cn_pages_now_ms(void)
+int cn_pages_read_status(
+	const struct cn_pages *p, struct cn_status *ret, char *errbuf, size_t errlen)
 {
-	struct timespec ts;
+	const void *page = NULL;
+	size_t len = 0;
+	int rc;
 
-	(void)clock_gettime(CLOCK_MONOTONIC, &ts); /* there is one */
-	return (uint64_t)ts.tv_sec * 1000u + (uint64_t)ts.tv_nsec / 1000000u;
+	for (uint32_t i = 0; i < p->n; i++) {
+		if (p->page[i].kind == CN_STATUS_PAGE_STATUS) {
+			page = p->page[i].mem;
+			len = p->page[i].size;
+		}
+	}
+	rc = cn_status_page_read(page, len, ret, errbuf, errlen);
+	for (uint32_t tries = 1; rc == -EAGAIN && tries < STATUS_TRIES; tries++) {
+		(void)usleep(1000);
+		rc = cn_status_page_read(page, len, ret, errbuf, errlen);
+	}
+	return rc;
 }

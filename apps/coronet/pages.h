@@ -5,6 +5,8 @@
 #ifndef CN_PAGES_H
 #define CN_PAGES_H
 
+#include "controlplane/status/status_page.h"
+
 #include <stddef.h>
 #include <stdint.h>
 
@@ -34,7 +36,14 @@ void cn_pages_close(struct cn_pages *p);
 /** @return the page of a kind, at least size bytes; NULL: the daemon has none. @role any */
 const void *cn_pages_find(const struct cn_pages *p, uint32_t kind, uint32_t size);
 
-/** @return the clock by which the daemon dates its pages [ms]. @role any */
-uint64_t cn_pages_now_ms(void);
+/**
+ * Copies the daemon's status. Waits up to two seconds for a daemon that is writing it.
+ *
+ * @param errbuf [errlen] what is wrong, on failure
+ * @return as cn_status_page_read()
+ * @role any
+ */
+CN_MUST_CHECK int cn_pages_read_status(
+	const struct cn_pages *p, struct cn_status *ret, char *errbuf, size_t errlen);
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Other forms of what the daemon shows: its status as JSON, its counters as Prometheus text, and
- * the rates between two looks at them. No input and no output but what is given.
+ * Other forms of the daemon's counters: Prometheus text, and the rates between two samples. No
+ * input and no output but what is given.
  */
 #ifndef CN_RENDER_H
 #define CN_RENDER_H
@@ -12,20 +12,6 @@
 
 struct cn_senders;
 struct cn_stats_page;
-
-/**
- * Prints lines of the form `key: value` as one JSON object. A key's blanks become underscores; what
- * stands in brackets behind it is left out. Values of digits are numbers, others texts; `member`,
- * `link`, `missing`, `unheard`, `recent` and `engine` are always arrays, of objects.
- *
- * @param text [len] lines
- * @return nothing
- * @role any
- */
-void cn_render_json(const char *text, size_t len, FILE *out);
-
-/** Prints text as a JSON string, quotes included. @param s [len] @return nothing. @role any */
-void cn_render_text(const char *s, size_t len, FILE *out);
 
 /** How a value of the page is to be read. */
 enum cn_render_kind {

@@ -10,7 +10,6 @@
 #include "controlplane/host/setup/realtime.h"
 #include "controlplane/host/setup/systemd_notify.h"
 #include "controlplane/log/log.h"
-#include "controlplane/membership/hearing.h"
 #include "dataplane/core/idle.h"
 #include "rings/base/clock.h"
 
@@ -50,11 +49,17 @@ static void begin_report(struct cn_control *c)
 	const char *provider = cn_map_str(cn_cmap_store_map(c->keys), "quorum.provider");
 
 	cn_planes_describe(&c->planes, c->memory, sizeof c->memory);
-	c->report = (struct cn_report){.conf = c->conf.conf,
+	c->report = (struct cn_status_source){.conf = c->conf.conf,
+		.engines = c->planes.loader,
+		.keys = cn_cmap_store_map(c->keys),
+		.counters = c->planes.stats.map.base,
+		.ipc = &((const struct cn_ipc_page *)c->planes.ipc.map.base)->stats,
+		.hearing = cn_memb_hearing(cn_effects_memb(c->effects)),
+		.recent = &c->recent,
 		.version = c->conf.version,
 		.memory = c->memory,
 		.me = c->planes.totem.me,
-		.votes = provider != NULL && provider[0] != '\0',
+		.counts_votes = provider != NULL && provider[0] != '\0',
 		.rx_capacity = c->planes.caps.rx_capacity,
 		.window_offer = CN_PLANES_WINDOW_OFFER};
 	cn_log(CN_LOG_MAIN, LOG_NOTICE, "%s", c->memory);
@@ -87,37 +92,29 @@ static void tell_alive(struct cn_control *c)
 
 static void look_at_client(void *env, const struct cn_server_client *client)
 {
-	struct cn_report *r = env;
+	struct cn_status_source *r = env;
 
-	r->fill_to = CN_MAX(r->fill_to, client->to_it);
-	r->fill_from = CN_MAX(r->fill_from, client->from_it);
+	r->delivery_fill = CN_MAX(r->delivery_fill, client->to_it);
+	r->submit_fill = CN_MAX(r->submit_fill, client->from_it);
 }
 
 static void publish_status(struct cn_control *c)
 {
 	const struct cn_memb_stats *memb = cn_memb_stats(cn_effects_memb(c->effects));
 	struct cn_stats_page *counters = c->counters.map.base;
-	const struct cn_quorum *q = cn_loader_quorum(c->planes.loader);
 
 	c->report.state = cn_memb_state(cn_effects_memb(c->effects));
 	c->report.n_clients = cn_server_clients(c->server);
-	c->report.fill_to = 0;
-	c->report.fill_from = 0;
+	c->report.delivery_fill = 0;
+	c->report.submit_fill = 0;
 	cn_server_each(c->server, look_at_client, &c->report);
-	c->report.now = c->now;
-	c->report.quorate = q->quorate && q->view.n_members != 0; /* it has spoken */
-	c->report.hearing = cn_memb_hearing(cn_effects_memb(c->effects));
-	c->report.recent = &c->recent;
-	c->report.counters = c->planes.stats.map.base;
-	cn_recent_look(&c->recent, c->planes.stats.map.base, counters,
-		&((const struct cn_ipc_page *)c->planes.ipc.map.base)->stats, c->now);
-	cn_report_status(&c->report, c->planes.loader, &c->text);
-	cn_status_publish(c->status.map.base, &c->text);
+	cn_recent_look(&c->recent, c->report.counters, counters, c->report.ipc, c->now);
+	cn_status_collect(&c->report, c->now, &c->collected);
+	cn_status_page_write(c->status.map.base, &c->collected);
 	cn_stats_page_set(
 		counters, 0, (const uint64_t *)memb, (uint32_t)(sizeof *memb / sizeof(uint64_t)));
 	__atomic_store_n(&counters->updated_ns, c->now, __ATOMIC_RELEASE);
-	(void)cn_report_drops(
-		&c->drops, c->planes.stats.map.base, memb, c->now); /* however many there were */
+	(void)cn_drop_log_poll(&c->drops, c->report.counters, memb, c->now);
 	if (c->now >= c->keys_at) { /* the page is renewed more often */
 		tell_alive(c);
 		cn_control_keys_poll(c);

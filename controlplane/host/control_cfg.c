@@ -5,7 +5,7 @@
  */
 #include "controlplane/host/control_internal.h"
 #include "controlplane/log/log.h"
-#include "controlplane/status/report_ring.h"
+#include "controlplane/status/status_collect.h"
 
 #include <string.h>
 
@@ -28,7 +28,7 @@ static void describe_link(
 {
 	const struct cn_conf_totem *t = &c->conf.conf->totem;
 
-	ret->up = cn_report_link_up(&c->report, ret->number);
+	ret->up = cn_status_collect_link_up(&c->report, ret->number);
 	ret->family = a->sa.sa_family;
 	ret->mtu = (t->netmtu != 0 ? t->netmtu : NETMTU) - HEADERS;
 	if (ret->family == AF_INET6) {

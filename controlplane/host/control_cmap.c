@@ -9,6 +9,7 @@
 #include "controlplane/cmap/cmap_conf.h"
 #include "controlplane/cmap/cmap_runtime.h"
 #include "controlplane/log/log.h"
+#include "controlplane/status/membership_log.h"
 #include "controlplane/sync/sync.h"
 
 #include <string.h>
@@ -35,7 +36,7 @@ static void on_dump_state(void *arg, const struct cn_map_change *k)
 	const struct cn_control *c = arg;
 
 	if (asks(k)) {
-		cn_log(CN_LOG_MAIN, LOG_NOTICE, "State: %.*s", (int)c->text.len, c->text.text);
+		cn_membership_log_status(&c->collected);
 	}
 }
 

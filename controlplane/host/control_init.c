@@ -93,7 +93,7 @@ static int open_server(struct cn_control *c)
 {
 	const struct cn_server_page pages[] = {
 		{.kind = CN_ATTACH_PAGE_IPC, .shm = &c->planes.ipc.shm},
-		{.kind = CN_STATUS_PAGE_TEXT, .shm = &c->status.shm},
+		{.kind = CN_STATUS_PAGE_STATUS, .shm = &c->status.shm},
 		{.kind = CN_STATUS_PAGE_COUNTERS, .shm = &c->planes.stats.shm},
 		{.kind = CN_STATUS_PAGE_MEMBERSHIP, .shm = &c->counters.shm}};
 	struct cn_server_conf sc = {.size = sizeof sc,
@@ -131,13 +131,14 @@ _Static_assert(sizeof(struct cn_memb_stats) % sizeof(uint64_t) == 0, "only count
 
 static int open_pages(struct cn_control *c)
 {
-	int rc = cn_planes_page_open("coronet-status", CN_STATUS_PAGE_SIZE, &c->status);
+	int rc = cn_planes_page_open("coronet-status", sizeof(struct cn_status_page), &c->status);
 
 	if (rc == 0) {
 		rc = cn_planes_page_open(
 			"coronet-memb", sizeof(struct cn_stats_page), &c->counters);
 	}
 	if (rc == 0) {
+		cn_status_page_init(c->status.map.base);
 		name_counters(c->counters.map.base);
 	}
 	return rc;

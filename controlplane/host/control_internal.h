@@ -22,7 +22,8 @@
 #include "controlplane/host/setup/dataplane_setup.h"
 #include "controlplane/log/blackbox.h"
 #include "controlplane/log/log.h"
-#include "controlplane/status/report.h"
+#include "controlplane/status/drop_log.h"
+#include "controlplane/status/status_collect.h"
 #include "controlplane/status/status_page.h"
 #include "ipc-shm/server/server.h"
 #include "rings/base/limits.h"
@@ -94,9 +95,9 @@ struct cn_control {
 	struct cn_patience patience; /**< with a synchronisation that hangs */
 	struct cn_pulse pulse;       /**< the poll core's */
 	struct cn_recent recent;     /**< what has gone wrong lately */
-	struct cn_report report;
-	struct cn_report_drops drops;
-	struct cn_status_text text;
+	struct cn_status_source report;
+	struct cn_drop_log drops;
+	struct cn_status collected; /**< the next content of the status page */
 };
 
 /** What membership asks; the environment is the loop. */

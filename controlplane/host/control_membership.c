@@ -8,9 +8,8 @@
 #include "controlplane/host/setup/realtime.h"
 #include "controlplane/host/setup/systemd_notify.h"
 #include "controlplane/log/log.h"
+#include "controlplane/status/membership_log.h"
 #include "dataplane/core/recorder.h"
-
-#include <string.h>
 
 static void op_persist(void *env, uint64_t ring_seq)
 {
@@ -25,25 +24,20 @@ static void op_trace(void *env, const struct cn_memb_trace *t)
 
 	cn_recorder_note(
 		c->planes.recorder_control, c->now, CN_REC_STATE, t->state, t->cause, t->a);
-	cn_report_state(t);
-	cn_report_cause(&c->report, t);
+	cn_membership_log_state(t);
+	cn_status_collect_cause(&c->report, t);
 	c->status_at = c->now;
 }
 
 static void op_installing(void *env, const struct cn_install *in)
 {
 	struct cn_control *c = env;
-	struct cn_report *r = &c->report;
+	struct cn_status_source *r = &c->report;
 
-	r->ring = in->regular.ring;
-	r->n_members = in->regular.n_members;
-	memcpy(r->members, in->regular.members, r->n_members * sizeof r->members[0]);
-	r->limits.window_size = 0; /* its synchronisation tells */
+	cn_status_collect_ring(r, in, c->now);
 	cn_recorder_note(c->planes.recorder_control, c->now, CN_REC_INSTALL, r->ring.rep,
 		r->n_members, r->ring.seq);
-	cn_report_ring(in);
-	cn_report_changed(r, in, c->now);
-	r->waits[0] = '\0';
+	cn_membership_log_ring(in);
 	c->status_at = c->now;
 }
 

@@ -107,12 +107,12 @@ void cn_control_patience(struct cn_control *c)
 	case CN_PATIENCE_TELL:
 		cn_log(CN_LOG_MAIN, LOG_WARNING, "Synchronisation (%s) waits for node %s.",
 			service_name(c, w.service), names_of(nodes, n, names, sizeof names));
-		(void)snprintf(c->report.waits, sizeof c->report.waits, "%s waits for node %s",
-			service_name(c, w.service), names); /* it fits */
+		c->report.sync_service = service_name(c, w.service);
+		c->report.sync_waits_for.n = silent_nodes(c, &w, c->report.sync_waits_for.id);
 		break;
 	case CN_PATIENCE_ENDED:
 		cn_log(CN_LOG_MAIN, LOG_NOTICE, "Synchronisation waits for them no longer.");
-		c->report.waits[0] = '\0';
+		c->report.sync_waits_for.n = 0;
 		break;
 	case CN_PATIENCE_GIVE_UP:
 		give_up(c, nodes, n);

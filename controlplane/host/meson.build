@@ -12,7 +12,7 @@ dep_effects = declare_dependency(link_with: effects_lib, include_directories: ro
   dependencies: [dep_core, dep_membership])
 
 host_deps = [dep_blackbox, dep_cmap, dep_effects, dep_health, dep_state_files, dep_reload,
-  dep_report, dep_setup]
+  dep_setup, dep_status_collect]
 host_lib = static_library('host',
   'control.c',
   'control_cfg.c',

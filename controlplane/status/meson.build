@@ -1,9 +1,15 @@
-# The status page that the daemon publishes, and the code that fills it.
-status_lib = static_library('status', 'status_page.c', include_directories: root_inc)
-dep_status = declare_dependency(link_with: status_lib, include_directories: root_inc)
+# The status as data and the page that shares it: all that `coronet` links of this folder.
+status_lib = static_library('status', 'status.c', 'status_page.c', include_directories: root_inc)
+dep_status = declare_dependency(link_with: status_lib, include_directories: root_inc,
+  dependencies: dep_membership) # for the names of states and causes
 
-report_src = files('recent_errors.c', 'report.c', 'report_ring.c') # a test has its own log
-report_lib = static_library('report', report_src, include_directories: root_inc,
-  dependencies: [dep_config, dep_loader, dep_log, dep_membership, dep_status])
-dep_report = declare_dependency(link_with: report_lib, include_directories: root_inc,
-  dependencies: [dep_config, dep_loader, dep_log, dep_membership, dep_status])
+# The daemon's side. Unit tests compile the sources with a log and a loader of their own.
+status_collect_src = files('recent_errors.c', 'status_collect.c')
+status_log_src = files('drop_log.c', 'membership_log.c')
+status_collect_deps = [dep_config, dep_loader, dep_log, dep_status]
+status_collect_lib = static_library('status_collect', status_collect_src, status_log_src,
+  include_directories: root_inc,
+  dependencies: status_collect_deps)
+dep_status_collect = declare_dependency(link_with: status_collect_lib,
+  include_directories: root_inc,
+  dependencies: status_collect_deps)

@@ -11,18 +11,18 @@
 
 /** A counter, where it is, and what it means. */
 static const struct {
-	const char *kind;
+	enum cn_status_error kind;
 	const char *name; /**< in the data plane's page, or of `srp.` with membership's `memb.` */
-	size_t ipc;       /**< without a name: offset in the clients' counters */
+	size_t ipc;       /**< of a name with `ipc.`: offset in the clients' counters */
 	const char *text;
 } rows[] = {
-#define PACKETS(name, text)                          \
-	{                                            \
-		"dropped", name, 0, "packets: " text \
+#define PACKETS(name, text)                                        \
+	{                                                          \
+		CN_STATUS_ERROR_DROPPED, name, 0, "packets: " text \
 	}
-#define CLIENTS(kind, field, text)                                     \
-	{                                                              \
-		kind, NULL, offsetof(struct cn_ipc_stats, field), text \
+#define CLIENTS(field, text)                                                                       \
+	{                                                                                          \
+		CN_STATUS_ERROR_CLIENTS, "ipc." #field, offsetof(struct cn_ipc_stats, field), text \
 	}
 	PACKETS("srp.rx_drop_short", "shorter than they say"),
 	PACKETS("srp.rx_drop_long", "longer than their kind may be"),
@@ -39,20 +39,23 @@ static const struct {
 	PACKETS("core.tx_dropped", "not sent, as the interface took too little"),
 	PACKETS("core.to_control_dropped", "the control thread was behind"),
 	PACKETS("transport.tx_errors", "the system could not send them"),
-	{"late", "srp.token_late", 0, "tokens came later than totem.token_warning allows"},
-	{"paused", "core.pauses", 0, "times this node did not run for a token timeout"},
-	{"broken", "memb.operational_token_lost", 0, "rings ended because the token was lost"},
-	CLIENTS("clients", cut_slow, "clients were cut off: they took too little"),
-	CLIENTS("clients", cut_backlog, "clients were cut off at the bound of ipc.client_backlog"),
-	CLIENTS("clients", cut_memory, "clients were cut off: no memory for what waited for them"),
-	CLIENTS("clients", cut_protocol, "clients were cut off: they broke the rules"),
-	CLIENTS("clients", slowed, "times slow clients near their bound slowed the ring"),
+	{CN_STATUS_ERROR_LATE, "srp.token_late", 0,
+		"tokens came later than totem.token_warning allows"},
+	{CN_STATUS_ERROR_PAUSED, "core.pauses", 0,
+		"times this node did not run for a token timeout"},
+	{CN_STATUS_ERROR_BROKEN, "memb.operational_token_lost", 0,
+		"rings ended because the token was lost"},
+	CLIENTS(cut_slow, "clients were cut off: they took too little"),
+	CLIENTS(cut_backlog, "clients were cut off at the bound of ipc.client_backlog"),
+	CLIENTS(cut_memory, "clients were cut off: no memory for what waited for them"),
+	CLIENTS(cut_protocol, "clients were cut off: they broke the rules"),
+	CLIENTS(slowed, "times slow clients near their bound slowed the ring"),
 #undef PACKETS
 #undef CLIENTS
 };
 #define N_ROWS CN_ARRAY_LEN(rows)
 
-_Static_assert(N_ROWS <= CN_RECENT_CAP, "each has its place");
+_Static_assert(N_ROWS <= CN_RECENT_CAP && N_ROWS <= CN_STATUS_RECENT_CAP, "each has its place");
 
 static uint64_t value(const struct cn_stats_page *p, const char *name)
 {
@@ -68,7 +71,7 @@ static uint64_t total(size_t row, const struct cn_stats_page *data,
 	const char *name = rows[row].name;
 	char other[CN_STATS_NAME_MAX] = "memb.";
 
-	if (name == NULL) {
+	if (strncmp(name, "ipc.", 4) == 0) {
 		const uint64_t *at = (const uint64_t *)ipc + rows[row].ipc / sizeof *at;
 		return __atomic_load_n(at, __ATOMIC_RELAXED);
 	}
@@ -94,12 +97,15 @@ void cn_recent_look(struct cn_recent *r, const struct cn_stats_page *data,
 	}
 }
 
-void cn_recent_lines(const struct cn_recent *r, struct cn_status_text *t)
+void cn_recent_collect(const struct cn_recent *r, struct cn_status *s)
 {
 	for (size_t i = 0; i < N_ROWS; i++) {
 		if (r->now[i] > r->before[i]) {
-			cn_status_line(t, "recent: %s %llu %s", rows[i].kind,
-				(unsigned long long)(r->now[i] - r->before[i]), rows[i].text);
+			s->recent[s->n_recent++] =
+				(struct cn_status_recent){.count = r->now[i] - r->before[i],
+					.kind = rows[i].kind,
+					.counter = cn_status_add_str(s, rows[i].name),
+					.description = cn_status_add_str(s, rows[i].text)};
 		}
 	}
 }

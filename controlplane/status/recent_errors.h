@@ -7,7 +7,7 @@
 #ifndef CN_RECENT_ERRORS_H
 #define CN_RECENT_ERRORS_H
 
-#include "controlplane/status/status_page.h"
+#include "controlplane/status/status.h"
 #include "ipc-shm/proto/shared.h"
 #include "rings/base/stats_page.h"
 #include "rings/base/time.h"
@@ -38,8 +38,7 @@ struct cn_recent {
 void cn_recent_look(struct cn_recent *r, const struct cn_stats_page *data,
 	const struct cn_stats_page *memb, const struct cn_ipc_stats *ipc, cn_ns now);
 
-/** Writes a line `recent: KIND COUNT TEXT` for each value that has grown. @return nothing. @role
- * control */
-void cn_recent_lines(const struct cn_recent *r, struct cn_status_text *t);
+/** Adds each counter that has grown to s->recent. @role control */
+void cn_recent_collect(const struct cn_recent *r, struct cn_status *s);
 
 #endif

@@ -1,65 +1,111 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Writing and reading the status page: a sequence number around the text.
+ * The seqlock of the status page, and the reader's checks of version and size.
  */
 #include "controlplane/status/status_page.h"
 
-#include <stdarg.h>
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
-/** A reader gives up after so many tries; the writer needs microseconds. */
-#define READ_TRIES 1000u
+/** Bytes of the page of 0.1.0, whose `coronet` maps no smaller one. */
+#define TEXT_PAGE_SIZE 65536u
+#define STRINGS        offsetof(struct cn_status, strings)
+#define STATUS         offsetof(struct cn_status_page, status)
 
-void cn_status_line(struct cn_status_text *t, const char *fmt, ...)
+_Static_assert(sizeof(struct cn_status_page) > TEXT_PAGE_SIZE, "0.1.0 can read the notice");
+_Static_assert(STATUS == 256 && STRINGS % sizeof(uint64_t) == 0, "copied in words");
+
+/**
+ * Copies the words that hold bytes [begin, end). Each is released after the writer's odd sequence
+ * number and acquired before the reader loads the number again, so a reader that sees any new word
+ * also sees that the number has changed.
+ */
+static void copy(struct cn_status *to, const struct cn_status *from, size_t begin, size_t end)
 {
-	size_t room = sizeof t->text - t->len;
-	va_list ap;
-	int n;
+	uint64_t *dst = (uint64_t *)to;
+	const uint64_t *src = (const uint64_t *)from;
 
-	va_start(ap, fmt);
-	n = vsnprintf(t->text + t->len, room, fmt, ap);
-	va_end(ap);
-	if (n >= 0 && (size_t)n + 1 < room) {
-		t->len += (size_t)n;
-		t->text[t->len++] = '\n';
+	for (size_t i = begin / sizeof *src; i * sizeof *src < end; i++) {
+		__atomic_store_n(
+			&dst[i], __atomic_load_n(&src[i], __ATOMIC_ACQUIRE), __ATOMIC_RELEASE);
 	}
 }
 
-void cn_status_publish(struct cn_status_page *p, const struct cn_status_text *t)
+void cn_status_page_init(struct cn_status_page *p)
+{
+	static const char notice[] =
+		"error: this coronet is version 0.1.0 and cannot read the "
+		"status of a newer daemon; use the coronet that came with it\n";
+
+	_Static_assert(sizeof notice <= sizeof p->notice.text, "the notice fits");
+	memcpy(p->notice.text, notice, sizeof notice);
+	p->notice.len = sizeof notice - 1;
+	p->magic = CN_STATUS_PAGE_MAGIC;
+}
+
+void cn_status_page_write(struct cn_status_page *p, const struct cn_status *s)
 {
 	uint32_t seq = p->seq;
 
-	/* Each word is released after the odd number and acquired before the number is looked at
-	 * again: a reader that sees any new word sees that the number has changed. Pairs with
-	 * cn_status_read(). */
 	__atomic_store_n(&p->seq, seq + 1, __ATOMIC_RELAXED);
-	for (size_t i = 0; i * sizeof t->words[0] < t->len; i++) {
-		__atomic_store_n(&p->text[i], t->words[i], __ATOMIC_RELEASE);
-	}
-	__atomic_store_n(&p->len, (uint32_t)t->len, __ATOMIC_RELEASE);
-	__atomic_store_n(&p->seq, seq + 2, __ATOMIC_RELEASE);
+	copy(&p->status, s, 0, STRINGS + s->strings_len);
+	copy(&p->status, s, CN_STATUS_FIELDS, sizeof *s);
+	/* Pairs with the first load in cn_status_page_read(). The number skips 0 when it wraps. */
+	__atomic_store_n(&p->seq, CN_MAX(seq + 2, 2u), __ATOMIC_RELEASE);
 }
 
-/** One attempt. @return false: it was being written */
-static bool try_read(const struct cn_status_page *p, struct cn_status_text *t)
+/** Copies as much as the header announces, but never beyond len bytes or the end of ret. */
+static void copy_out(const struct cn_status *shared, size_t len, struct cn_status *ret)
 {
-	uint32_t before = __atomic_load_n(&p->seq, __ATOMIC_ACQUIRE);
-	uint32_t len = __atomic_load_n(&p->len, __ATOMIC_ACQUIRE);
-
-	t->len = CN_MIN(len, sizeof t->text);
-	for (size_t i = 0; i * sizeof t->words[0] < t->len; i++) {
-		t->words[i] = __atomic_load_n(&p->text[i], __ATOMIC_ACQUIRE);
-	}
-	return (before & 1) == 0 && __atomic_load_n(&p->seq, __ATOMIC_RELAXED) == before;
+	len = CN_MIN(len, sizeof *ret) / sizeof(uint64_t) * sizeof(uint64_t);
+	cn_status_init(ret);
+	copy(ret, shared, 0, STRINGS);
+	copy(ret, shared, STRINGS, CN_MIN(STRINGS + (size_t)ret->strings_len, len));
+	copy(ret, shared, CN_STATUS_FIELDS, CN_MIN(ret->size, len));
 }
 
-bool cn_status_read(const struct cn_status_page *p, struct cn_status_text *ret)
+/** @param len bytes that the page has for the status */
+static int validate(const struct cn_status *s, size_t len, char *errbuf, size_t errlen)
 {
-	for (uint32_t i = 0; i < READ_TRIES; i++) {
-		if (try_read(p, ret)) {
-			return ret->len != 0;
-		}
+	const char *field = "size";
+
+	if (s->version != CN_STATUS_VERSION || (s->size > sizeof *s && s->size <= len)) {
+		(void)snprintf(errbuf, errlen,
+			"the daemon's status has version %u (%u bytes), and this coronet reads "
+			"version %u (%zu bytes): use the coronet that came with the running daemon",
+			s->version, s->size, CN_STATUS_VERSION, sizeof *s);
+		return -EPROTO;
 	}
-	return false;
+	if (s->size >= CN_STATUS_SIZE_MIN && s->size <= len) {
+		field = cn_status_check(s);
+	}
+	if (field != NULL) {
+		(void)snprintf(errbuf, errlen, "the daemon's status is corrupt: bad %s", field);
+		return -EBADMSG;
+	}
+	return 0;
+}
+
+int cn_status_page_read(
+	const void *page, size_t len, struct cn_status *ret, char *errbuf, size_t errlen)
+{
+	const struct cn_status_page *p = page;
+	uint32_t seq;
+
+	if (len < STATUS + STRINGS || p->magic != CN_STATUS_PAGE_MAGIC) {
+		(void)snprintf(errbuf, errlen, "%s",
+			len == TEXT_PAGE_SIZE
+				? "the running daemon is version 0.1.0, whose status this coronet "
+				  "cannot read: restart the daemon, or use the coronet of 0.1.0"
+				: "the daemon's status page has an unknown format");
+		return -EPROTO;
+	}
+	seq = __atomic_load_n(&p->seq, __ATOMIC_ACQUIRE); /* pairs with cn_status_page_write() */
+	copy_out(&p->status, len - STATUS, ret);
+	if (seq == 0 || seq % 2 != 0 || __atomic_load_n(&p->seq, __ATOMIC_RELAXED) != seq) {
+		(void)snprintf(errbuf, errlen, "the daemon has not written its status yet");
+		return -EAGAIN;
+	}
+	return validate(ret, len - STATUS, errbuf, errlen);
 }

@@ -1,60 +1,51 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The status page: a daemon's state as text, in memory that `coronet status` maps read-only. One
- * writer, the control thread; a reader that finds it being written tries again.
+ * The status page: a struct cn_status under a seqlock, in memory that `coronet` maps read-only.
+ * The control thread is the only writer and never waits for a reader.
  */
 #ifndef CN_STATUS_PAGE_H
 #define CN_STATUS_PAGE_H
 
-#include "rings/base/bits.h"
-
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
+#include "controlplane/status/status.h"
 
 /** Numbers of the daemon's pages in an offer; see enum cn_attach_page. */
-#define CN_STATUS_PAGE_TEXT       2u /**< this one */
+#define CN_STATUS_PAGE_STATUS     2u /**< this one */
 #define CN_STATUS_PAGE_COUNTERS   3u /**< struct cn_senders_page, the data plane's */
 #define CN_STATUS_PAGE_MEMBERSHIP 4u /**< struct cn_stats_page, membership's */
 
-/** Bytes of the page. */
-#define CN_STATUS_PAGE_SIZE 65536u
-/** Words of its text. */
-#define CN_STATUS_WORDS (CN_STATUS_PAGE_SIZE / 8u - 1u)
+/** Its zero byte keeps it from occurring in the text that a daemon of 0.1.0 has on this page. */
+#define CN_STATUS_PAGE_MAGIC 0x53004e43u
 
-/** The page. */
+/** The page. All up to status.size is the same in every version. */
 struct cn_status_page {
-	uint32_t seq;                   /**< odd while it is being written */
-	uint32_t len;                   /**< bytes of text, without a final zero */
-	uint64_t text[CN_STATUS_WORDS]; /**< the text, eight bytes a word */
+	/** What the `coronet` of 0.1.0 takes for the status: a line that says it is too old. */
+	struct {
+		uint32_t seq;
+		uint32_t len;
+		char text[240];
+	} notice;
+	uint32_t magic;
+	uint32_t seq; /**< odd during a write; 0: nothing has been written */
+	struct cn_status status;
 };
 
-_Static_assert(sizeof(struct cn_status_page) == CN_STATUS_PAGE_SIZE, "whole pages");
+/** Prepares a zeroed page, before it has readers. @role control, at start */
+void cn_status_page_init(struct cn_status_page *p);
 
-/** Text that grows line by line, cut where the room ends. */
-struct cn_status_text {
-	size_t len;
-	union {
-		char text[CN_STATUS_WORDS * 8u];
-		uint64_t words[CN_STATUS_WORDS]; /**< the same, as it is published */
-	};
-};
-
-/** Appends a line, as printf would; a newline is added. @role control */
-void cn_status_line(struct cn_status_text *t, const char *fmt, ...)
-	__attribute__((format(printf, 2, 3)));
-
-/** Replaces the page's text. @role control */
-void cn_status_publish(struct cn_status_page *p, const struct cn_status_text *t);
+/** Replaces the status on the page. @role control */
+void cn_status_page_write(struct cn_status_page *p, const struct cn_status *s);
 
 /**
- * Reads the text of another process's page.
+ * Copies and validates the status on another process's page. Fields that an older daemon lacks
+ * read as zero. A status with fields unknown here is refused: they might report a fault.
  *
- * @param p   the page, mapped for reading
- * @param ret the text; ret->len bytes, no final zero
- * @return true; false: nothing has been written yet, or each try found it being written
+ * @param page   [len] mapped for reading; any content
+ * @param ret    passes cn_status_check(); undefined on failure
+ * @param errbuf [errlen] the cause and the remedy, on failure
+ * @return 0; -EAGAIN: being written, or never written; -EPROTO: of another version; -EBADMSG
  * @role any
  */
-CN_MUST_CHECK bool cn_status_read(const struct cn_status_page *p, struct cn_status_text *ret);
+CN_MUST_CHECK int cn_status_page_read(
+	const void *page, size_t len, struct cn_status *ret, char *errbuf, size_t errlen);
 
 #endif

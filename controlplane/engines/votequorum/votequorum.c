@@ -17,6 +17,8 @@
 #define DISK CN_MS(500)
 
 #define KEY(name) "runtime.votequorum." name
+/** Prefix of the vote counts that the daemon's status reads. Corosync has no such keys. */
+#define VOTES "runtime.coronet.votes."
 
 void cn_vq_log(const struct cn_vq *e, int priority, const char *text)
 {
@@ -133,7 +135,11 @@ void cn_vq_publish(struct cn_vq *e)
 {
 	const struct cn_vote *v = &e->vote;
 	uint32_t events = cn_vote_take(&e->vote);
+	struct cn_vote_sums sums = cn_vote_sum(v, cn_vote_self(v));
 
+	put_u32(e, VOTES "total", sums.total);
+	put_u32(e, VOTES "expected", sums.highest);
+	put_u32(e, VOTES "quorum", v->quorum);
 	if ((events & CN_VOTE_EV_RANGE) != 0) {
 		put_u32(e, KEY("lowest_node_id"), v->lowest);
 		put_u32(e, KEY("highest_node_id"), v->highest);
@@ -553,7 +559,7 @@ static int watch(struct cn_vq *e)
 	for (unsigned i = 0; rc == 0 && i < CN_ARRAY_LEN(protected); i++) {
 		rc = keys->ops->protect(keys, protected[i], false);
 	}
-	return rc;
+	return rc == 0 ? keys->ops->protect(keys, VOTES, true) : rc;
 }
 
 static void engine_exit(void *env)

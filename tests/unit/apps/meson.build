@@ -6,8 +6,10 @@ endforeach
 test('apps_cmd_conf', executable('test_cmd_conf', 'test_cmd_conf.c', coronet_cmd_conf,
   dependencies: [dep_unit, dep_config]), suite: 'unit')
 
-test('apps_diagnose', executable('test_diagnose', 'test_diagnose.c', coronet_diagnose,
-  coronet_render, dependencies: [dep_unit, dep_rings]), suite: 'unit')
+foreach name : ['diagnose', 'status_output']
+  test('apps_' + name, executable('test_' + name, 'test_' + name + '.c',
+    dependencies: [dep_unit, dep_coronet_status]), suite: 'unit')
+endforeach
 test('apps_doctor', executable('test_doctor', 'test_doctor.c', coronet_doctor,
   dependencies: [dep_unit, dep_config]), suite: 'unit')
 test('apps_dpdk_ports', executable('test_dpdk_ports', 'test_dpdk_ports.c', coronet_dpdk_ports,

@@ -1,189 +1,197 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The rules of `coronet diagnose`: lines and figures in, findings out.
+ * The rules of `coronet diagnose`: a struct cn_status in, findings out.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "apps/coronet/diagnose.h"
+#include "tests/unit/apps/status_fixture.h"
 
 #include <string.h>
 
-static struct cn_diagnose found;
-static char said[4096];
+#include <setjmp.h>
+#include <stdarg.h>
 
-/** Looks at a sound status with more lines, 1 s after it was written. */
-static void look(const char *more)
+#include <cmocka.h>
+
+#define HEALTHY "Nothing is wrong as far as this node can tell.\n"
+
+/** Leaves the text in `output`. @return the number of findings */
+static uint32_t diagnose(void)
 {
-	static char text[2048];
-	int n = snprintf(text, sizeof text,
-		"written at ms: 5000\nstate: OPERATIONAL\ninterface: up\nquorum: yes\n%s", more);
-	struct cn_diagnose_facts f = {.text = text, .len = (size_t)n, .now_ms = 6000};
+	FILE *out = capture();
+	uint32_t n = cn_diagnose_print(&s, out);
 
-	cn_diagnose(&f, &found);
+	assert_int_equal(fclose(out), 0);
+	return n;
 }
 
-static void assert_only(const char *kind, const char *text)
+static json_t *diagnose_json(uint32_t n_findings)
 {
-	assert_true(found.known);
-	assert_int_equal(found.n, 1);
-	assert_string_equal(found.found[0].kind, kind);
-	assert_non_null(strstr(found.found[0].text, text));
+	FILE *out = capture();
+	json_t *doc;
+
+	assert_int_equal(cn_diagnose_print_json(&s, out), n_findings);
+	assert_int_equal(fclose(out), 0);
+	doc = json_loads(output, 0, NULL);
+	assert_true(json_is_boolean(json_object_get(doc, "healthy")));
+	assert_int_equal(json_is_true(json_object_get(doc, "healthy")), n_findings == 0);
+	assert_int_equal(json_array_size(json_object_get(doc, "findings")), n_findings);
+	return doc;
 }
 
-static void diagnose__sound_status__nothing(void **state)
+/** Expects one finding, in both forms. The status is healthy again afterwards. */
+static void expect_only(const char *kind, const char *text)
 {
-	(void)state;
-	look("change: 7 s ago: join; joined: 2 3\nnonsense\nunknown: key\n");
-	assert_true(found.known);
-	assert_int_equal(found.n, 0);
-	assert_string_equal(found.change, "The ring changed last 7 s ago: join; joined: 2 3.");
+	json_t *doc = diagnose_json(1);
+	json_t *finding = json_array_get(json_object_get(doc, "findings"), 0);
+
+	assert_string_equal(json_string_value(json_object_get(finding, "kind")), kind);
+	assert_string_equal(json_string_value(json_object_get(finding, "text")), text);
+	json_decref(doc);
+	assert_int_equal(diagnose(), 1);
+	output[strcspn(output, "\n")] = '\0';
+	assert_string_equal(output, text);
+	setup_healthy(NULL);
 }
 
-static void diagnose__old_or_no_time__not_known(void **state)
+static void diagnose__healthy__nothing_but_the_last_change(void **state)
 {
-	struct cn_diagnose_facts f = {
-		.text = "written at ms: 5000\n", .len = 20, .now_ms = 5000 + CN_DIAGNOSE_STALE_MS};
-
-	(void)state;
-	cn_diagnose(&f, &found);
-	assert_true(found.known);
-	f.now_ms++;
-	cn_diagnose(&f, &found);
-	assert_false(found.known);
-	assert_non_null(strstr(found.why, "for 10 s"));
-	f.len = 0;
-	cn_diagnose(&f, &found);
-	assert_false(found.known);
-}
-
-static void diagnose__one_line_each__its_finding(void **state)
-{
-	static const struct {
-		const char *line;
-		const char *kind;
-		const char *text;
-	} cases[] = {
-		{"state: GATHER\n", "forming", "(GATHER)"},
-		{"interface: down\n", "interface", "is down"},
-		{"link: 0 of this node at 10.0.0.1: up\nlink: 1 of this node at fd00::1: down\n"
-		 "link: 1 to node 2 at fd00::2: down\n",
-			"link", "Link 1 of this node at fd00::1 is down."},
-		{"link: 1 of this node at 10.0.0.1: silent\n", "link", "is silent."},
-		{"interface: down\nlink: 0 of this node at 10.0.0.1: down\n", "interface", ""},
-		{"quorum: no\n", "quorum", "no quorum"},
-		{"missing: 3 berta\n", "missing", "Node 3 berta is configured"},
-		{"synchronisation: cpg waits for node 2, 3\n", "synchronisation",
-			"The synchronisation of cpg waits for node 2, 3."},
-		{"recent: dropped 4 packets: of an unknown kind\n", "dropped",
-			"two minutes 4 packets: of an unknown kind."},
-		{"recent: late 1 tokens came late\n", "late", "The token is late"},
-		{"recent: paused 1 times\n", "paused", "held up"},
-		{"recent: broken 1 rings\n", "broken", "The ring broke"},
-		{"recent: clients 2 clients were cut off\n", "clients", "2 clients were cut off"},
-	};
+	json_t *doc;
 
 	(void)state;
-	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-		look(cases[i].line);
-		assert_only(cases[i].kind, cases[i].text);
+	assert_int_equal(diagnose(), 0);
+	assert_string_equal(output, HEALTHY);
+	s.quorum = CN_STATUS_QUORUM_UNCOUNTED;
+	s.change = (struct cn_status_change){
+		.at_ns = CN_SEC(493), .cause = CN_CAUSE_TOKEN_LOST, .joined = {2, {2, 3}}};
+	assert_int_equal(diagnose(), 0);
+	assert_string_equal(
+		output, HEALTHY "The ring changed last 7 s ago: token lost; joined: 2 3.\n");
+	doc = diagnose_json(0);
+	assert_string_equal(json_string_value(json_object_get(doc, "change")),
+		"The ring changed last 7 s ago: token lost; joined: 2 3.");
+	json_decref(doc);
+}
+
+static void diagnose__quorum_lost__found_without_any_string(void **state)
+{
+	(void)state;
+	memset(s.strings, 0, s.strings_len);
+	s.quorum = CN_STATUS_QUORUM_NO;
+	expect_only("quorum", "This part of the cluster has no quorum.");
+}
+
+static void diagnose__empty_status__not_healthy(void **state)
+{
+	(void)state;
+	cn_status_init(&s);
+	assert_int_equal(diagnose(), 3); /* interface, forming, quorum */
+}
+
+static void is_current__by_age__until_stale(void **state)
+{
+	char why[128];
+
+	(void)state;
+	assert_true(cn_diagnose_is_current(&s, s.written_ns + CN_DIAGNOSE_STALE, why, sizeof why));
+	assert_false(
+		cn_diagnose_is_current(&s, s.written_ns + CN_DIAGNOSE_STALE + 1, why, sizeof why));
+	assert_non_null(strstr(why, "for 10 s"));
+}
+
+static void diagnose__ring_faults__one_finding_each(void **state)
+{
+	(void)state;
+	s.state = CN_STATE_GATHER;
+	expect_only("forming", "The ring is being formed anew (GATHER): no message is delivered.");
+	add_node(3, "clara", false);
+	expect_only("missing", "Node 3 clara is configured and not in the ring.");
+	s.sync_service = cn_status_add_str(&s, "cpg");
+	s.sync_waits_for = (struct cn_status_ids){2, {2, 3}};
+	expect_only("synchronisation", "The synchronisation of cpg waits for node 2, 3.");
+	s.slow_node = 7;
+	expect_only("slow", "Node 7 is slow, or loses packets: the others wait for what it misses "
+			    "at more than every fourth visit of the token.");
+	s.client_backlog = 1024 * 1024 - 1;
+	assert_int_equal(diagnose(), 0);
+	s.client_backlog++;
+	expect_only("clients", "Clients do not keep up: 1048576 bytes wait for them.");
+}
+
+static void diagnose__links__only_the_local_ones(void **state)
+{
+	(void)state;
+	s.node[0].link[1] =
+		(struct cn_status_link){CN_STATUS_LINK_DOWN, cn_status_add_str(&s, "fd00::1")};
+	s.node[1].link[1] = s.node[0].link[1];
+	expect_only("link", "Link 1 of this node at fd00::1 is down.");
+	s.node[0].link[0].state = CN_STATUS_LINK_SILENT;
+	expect_only("link", "Link 0 of this node at 10.0.0.1 is silent.");
+	s.node[0].link[0].state = CN_STATUS_LINK_DOWN;
+	s.interface_up = 0;
+	expect_only("interface", "The network interface of this node is down.");
+}
+
+static void diagnose__one_way_link__if_often_and_lately(void **state)
+{
+	(void)state;
+	s.n_one_way = 1;
+	s.one_way[0] = (struct cn_status_one_way){
+		.receiver = 2, .sender = 1, .times = 1, .last_ns = s.written_ns};
+	assert_int_equal(diagnose(), 0);
+	s.one_way[0].times = 2;
+	s.one_way[0].last_ns -= CN_SEC(121);
+	assert_int_equal(diagnose(), 0);
+	s.one_way[0].last_ns += CN_SEC(1);
+	expect_only("link", "Node 2 does not hear node 1, although node 1 is there (seen 2 times, "
+			    "last 120 s ago): look at the network from 1 to 2.");
+}
+
+static void diagnose__recent_errors__by_kind(void **state)
+{
+	(void)state;
+	add_recent(CN_STATUS_ERROR_DROPPED, 4, "x");
+	s.late_behind = 4; /* of no interest unless a token was late */
+	expect_only("dropped", "Packets are dropped: within the last two minutes 4 x.");
+	add_recent(CN_STATUS_ERROR_LATE, 1, "x");
+	expect_only("late", "The token is late: within the last two minutes 1 x.");
+	add_recent(CN_STATUS_ERROR_PAUSED, 1, "x");
+	expect_only("paused", "This node was held up: within the last two minutes 1 x.");
+	add_recent(CN_STATUS_ERROR_BROKEN, 1, "x");
+	expect_only("broken", "The ring broke: within the last two minutes 1 x.");
+	add_recent(CN_STATUS_ERROR_CLIENTS, 2, "x");
+	expect_only("clients", "Clients do not keep up: within the last two minutes 2 x.");
+	add_recent(CN_STATUS_ERROR_LATE, 2, "x");
+	s.late_behind = 4;
+	assert_int_equal(diagnose(), 2);
+	assert_non_null(strstr(output, "node 4 had sent last before"));
+}
+
+static void diagnose__largest_cluster_missing__every_node_and_later_rules(void **state)
+{
+	(void)state;
+	for (uint32_t id = 3; id <= CN_NODES_MAX; id++) {
+		add_node(id, "\xff", false);
 	}
-}
-
-static void diagnose__unheard__pair_if_often_and_lately(void **state)
-{
-	(void)state;
-	look("unheard: node 2 does not hear node 1, seen 2 times, 120 s ago\n");
-	assert_only("link", "Node 2 does not hear node 1");
-	assert_non_null(strstr(found.found[0].text, "from 1 to 2"));
-	look("unheard: node 2 does not hear node 1, seen 1 times, 3 s ago\n");
-	assert_int_equal(found.n, 0);
-	look("unheard: node 2 does not hear node 1, seen 9 times, 121 s ago\n");
-	assert_int_equal(found.n, 0);
-	look("unheard: of something else\n");
-	assert_int_equal(found.n, 0);
-}
-
-static void diagnose__figures__slow_member_and_backlog(void **state)
-{
-	struct cn_diagnose_facts f = {
-		.text = "written at ms: 1\n", .len = 17, .now_ms = 1, .laggard = 7, .window = 50};
-
-	(void)state;
-	cn_diagnose(&f, &found);
-	assert_only("slow", "Node 7 is slow");
-	f.window = 0; /* without a ring the figure is of the one before */
-	cn_diagnose(&f, &found);
-	assert_int_equal(found.n, 0);
-	f.backlog = 1024 * 1024;
-	cn_diagnose(&f, &found);
-	assert_only("clients", "1048576 bytes wait");
-}
-
-static void diagnose__late__behind_whom(void **state)
-{
-	static const char text[] = "written at ms: 1\nrecent: late 2 tokens\n";
-	struct cn_diagnose_facts f = {
-		.text = text, .len = sizeof text - 1, .now_ms = 1, .late_behind = 4};
-
-	(void)state;
-	cn_diagnose(&f, &found);
-	assert_int_equal(found.n, 2);
-	assert_non_null(strstr(found.found[1].text, "node 4 had sent last before"));
-}
-
-static void diagnose__more_than_there_is_room_for__left_out(void **state)
-{
-	static char lines[CN_DIAGNOSE_MAX * 16 * 2];
-
-	(void)state;
-	for (uint32_t i = 0; i <= CN_DIAGNOSE_MAX; i++) {
-		(void)strcat(lines, "missing: 1 a\n");
-	}
-	look(lines);
-	assert_int_equal(found.n, CN_DIAGNOSE_MAX);
-}
-
-static void print_and_json__findings__both_forms(void **state)
-{
-	FILE *f = fmemopen(said, sizeof said, "w");
-
-	(void)state;
-	look("quorum: no\nchange: 1 s ago: join\n");
-	cn_diagnose_print(&found, f);
-	(void)fclose(f);
-	assert_string_equal(said, "This part of the cluster has no quorum.\n"
-				  "The ring changed last 1 s ago: join.\n");
-	f = fmemopen(said, sizeof said, "w");
-	cn_diagnose_json(&found, f);
-	(void)fclose(f);
-	assert_string_equal(said,
-		"{\n  \"healthy\": false,\n"
-		"  \"change\": \"The ring changed last 1 s ago: join.\",\n  \"findings\": [\n"
-		"    {\"kind\": \"quorum\", \"text\": \"This part of the cluster has no quorum.\"}"
-		"]\n}\n");
-	look("");
-	f = fmemopen(said, sizeof said, "w");
-	cn_diagnose_print(&found, f);
-	(void)fclose(f);
-	assert_string_equal(said, "Nothing is wrong as far as this node can tell.\n");
+	s.slow_node = 2;
+	json_decref(diagnose_json(CN_NODES_MAX - 1));
+	assert_int_equal(diagnose(), CN_NODES_MAX - 1);
+	assert_non_null(
+		strstr(output, "Node 384 \xff is configured and not in the ring.\nNode 2 is"));
 }
 
 int main(void)
 {
+#define CASE(f) cmocka_unit_test_setup(f, setup_healthy)
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(diagnose__sound_status__nothing),
-		cmocka_unit_test(diagnose__old_or_no_time__not_known),
-		cmocka_unit_test(diagnose__one_line_each__its_finding),
-		cmocka_unit_test(diagnose__unheard__pair_if_often_and_lately),
-		cmocka_unit_test(diagnose__figures__slow_member_and_backlog),
-		cmocka_unit_test(diagnose__late__behind_whom),
-		cmocka_unit_test(diagnose__more_than_there_is_room_for__left_out),
-		cmocka_unit_test(print_and_json__findings__both_forms),
+		CASE(diagnose__healthy__nothing_but_the_last_change),
+		CASE(diagnose__quorum_lost__found_without_any_string),
+		CASE(diagnose__empty_status__not_healthy),
+		CASE(is_current__by_age__until_stale),
+		CASE(diagnose__ring_faults__one_finding_each),
+		CASE(diagnose__links__only_the_local_ones),
+		CASE(diagnose__one_way_link__if_often_and_lately),
+		CASE(diagnose__recent_errors__by_kind),
+		CASE(diagnose__largest_cluster_missing__every_node_and_later_rules),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Other forms of what the daemon shows: JSON, Prometheus's text, rates.
+ * Other forms of the daemon's counters: Prometheus's text, rates.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -14,84 +14,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-
-/** The lists behind `member`, empty. */
-#define NO_OTHERS                                                                      \
-	"  \"link\": [],\n  \"missing\": [],\n  \"unheard\": [],\n  \"recent\": [],\n" \
-	"  \"engine\": []\n}\n"
-
-static void expect_json(const char *text, const char *want)
-{
-	char *got = NULL;
-	size_t len = 0;
-	FILE *out = open_memstream(&got, &len);
-
-	assert_non_null(out);
-	cn_render_json(text, strlen(text), out);
-	assert_int_equal(fclose(out), 0);
-	assert_string_equal(got, want);
-	free(got);
-}
-
-static void render_json__lines__one_object(void **state)
-{
-	(void)state;
-	expect_json("version: Coronet 1\nnode: 3\nmember: 1 a \"b\"\nmember: 3 c\n"
-		    "safe delivery (runtime.coronet.safe): 1\nno colon\nlast: 007",
-		"{\n  \"version\": \"Coronet 1\",\n  \"node\": 3,\n  \"safe_delivery\": 1,\n"
-		"  \"last\": \"007\",\n"
-		"  \"member\": [\n"
-		"    {\"node\": 1, \"name\": \"a \\\"b\\\"\", \"local\": false},\n"
-		"    {\"node\": 3, \"name\": \"c\", \"local\": false}],\n" NO_OTHERS);
-	expect_json("", "{\n  \"member\": [],\n" NO_OTHERS);
-	expect_json("a: \xc3\xa9 \xe2\x82\xac \xe9t\xe9\n",
-		"{\n  \"a\": \"\xc3\xa9 \xe2\x82\xac \\u00e9t\\u00e9\",\n  \"member\": "
-		"[],\n" NO_OTHERS);
-	expect_json("a: \x01\\\n", "{\n  \"a\": \"\\u0001\\\\\",\n  \"member\": [],\n" NO_OTHERS);
-}
-
-/** One entry of a list, as an object. */
-static void expect_entry(const char *line, const char *want)
-{
-	char *got = NULL;
-	size_t len = 0;
-	FILE *out = open_memstream(&got, &len);
-
-	assert_non_null(out);
-	cn_render_json(line, strlen(line), out);
-	assert_int_equal(fclose(out), 0);
-	if (strstr(got, want) == NULL) {
-		fail_msg("%s is not in %s", want, got);
-	}
-	free(got);
-}
-
-static void render_json__lists__objects_with_fields(void **state)
-{
-	(void)state;
-	expect_entry(
-		"member: 2 7 (local)", "[\n    {\"node\": 2, \"name\": \"7\", \"local\": true}]");
-	expect_entry("link: 0 of this node at fe80::1: up",
-		"{\"link\": 0, \"address\": \"fe80::1\", \"state\": \"up\", \"local\": true}");
-	expect_entry("link: 1 to node 3 at 10.0.0.3: not in the ring",
-		"{\"link\": 1, \"node\": 3, \"address\": \"10.0.0.3\", "
-		"\"state\": \"not in the ring\", \"local\": false}");
-	expect_entry("missing: 3 c", "{\"node\": 3, \"name\": \"c\"}");
-	expect_entry("unheard: node 2 does not hear node 1, seen 3 times, 29 s ago",
-		"{\"node\": 2, \"unheard\": 1, \"times\": 3, \"seconds_ago\": 29}");
-	expect_entry("recent: dropped 4 packets: of another protocol",
-		"{\"kind\": \"dropped\", \"count\": 4, \"text\": \"packets: of another "
-		"protocol\"}");
-	expect_entry("engine: cpg (service 2, data plane): 1 groups",
-		"{\"name\": \"cpg\", \"service\": 2, \"plane\": \"data\", "
-		"\"state\": \"1 groups\", \"configured\": true}");
-	expect_entry(
-		"engine: mon (service 6, control plane)", "\"state\": \"\", \"configured\": true}");
-	expect_entry("engine: wd (service 7, control plane) is not configured",
-		"{\"name\": \"wd\", \"service\": 7, \"plane\": \"control\", \"configured\": "
-		"false}");
-	expect_entry("link: of another time", "{\"text\": \"of another time\"}");
-}
 
 static void expect_sample(
 	const char *name, enum cn_render_kind kind, uint64_t value, const char *want)
@@ -178,8 +100,6 @@ static void render_flow__member__what_it_sends(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(render_json__lines__one_object),
-		cmocka_unit_test(render_json__lists__objects_with_fields),
 		cmocka_unit_test(render_prometheus__counter_and_gauge__type_and_sample),
 		cmocka_unit_test(render_sample__page__values_by_name),
 		cmocka_unit_test(render_rates__two_samples__per_second),

@@ -3,12 +3,6 @@ test('host_effects', executable('test_effects', 'test_effects.c',
   dependencies: dep_world), suite: 'unit')
 test('host_blackbox', executable('test_blackbox', 'test_blackbox.c',
   dependencies: [dep_unit, dep_blackbox]), suite: 'unit')
-test('host_report', executable('test_report', 'test_report.c', report_src,
-  dependencies: [dep_unit, dep_membership, dep_status, dep_core]), suite: 'unit')
-test('host_recent', executable('test_recent', 'test_recent.c',
-  dependencies: [dep_unit, dep_report]), suite: 'unit')
-test('host_status', executable('test_status', 'test_status.c',
-  dependencies: [dep_unit, dep_status]), suite: 'unit')
 test('host_relay', executable('test_relay', 'test_relay.c',
   dependencies: [dep_unit, dep_engine_runtime]), suite: 'unit')
 office_modules = []

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What has gone wrong lately: counters at different times in, lines out.
+ * What has gone wrong lately: counters at different times in, entries of the status out.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -11,13 +11,16 @@
 
 #include "controlplane/status/recent_errors.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 static struct cn_recent r;
 static struct cn_stats_page data;
 static struct cn_stats_page memb;
 static struct cn_ipc_stats ipc;
-static struct cn_status_text text;
+static struct cn_status status;
+static char text[1024];
 
 static int begin(void **state)
 {
@@ -34,13 +37,21 @@ static int begin(void **state)
 	return 0;
 }
 
+/** The entries at a time [s], a line each. */
 static const char *at(uint64_t s)
 {
 	cn_recent_look(&r, &data, &memb, &ipc, CN_SEC(s));
-	text.len = 0;
-	cn_recent_lines(&r, &text);
-	text.text[text.len] = '\0';
-	return text.text;
+	cn_status_init(&status);
+	cn_recent_collect(&r, &status);
+	text[0] = '\0';
+	for (const struct cn_status_recent *e = status.recent; e < status.recent + status.n_recent;
+		e++) {
+		(void)snprintf(text + strlen(text), sizeof text - strlen(text),
+			"%s: %s %" PRIu64 " %s\n", cn_status_str(&status, e->counter),
+			cn_status_error_name(e->kind), e->count,
+			cn_status_str(&status, e->description));
+	}
+	return text;
 }
 
 static void recent__nothing_grows__no_line(void **state)
@@ -57,14 +68,16 @@ static void recent__both_pages_and_clients__summed(void **state)
 	data.stat[0].value = 2;
 	memb.stat[0].value = 3;
 	ipc.cut_backlog = 1;
-	assert_string_equal(at(1), "recent: dropped 5 packets: of an unknown kind\n"
-				   "recent: clients 1 clients were cut off at the bound of "
-				   "ipc.client_backlog\n");
+	assert_string_equal(at(1),
+		"srp.rx_drop_type: dropped 5 packets: of an unknown kind\n"
+		"ipc.cut_backlog: clients 1 clients were cut off at the bound of "
+		"ipc.client_backlog\n");
 }
 
 static void recent__time_passes__forgotten_after_one_to_two_windows(void **state)
 {
-	const char *line = "recent: paused 1 times this node did not run for a token timeout\n";
+	const char *line =
+		"core.pauses: paused 1 times this node did not run for a token timeout\n";
 
 	(void)state;
 	assert_string_equal(at(1), "");

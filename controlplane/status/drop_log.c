@@ -1,0 +1,117 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Turns the growth of drop counters into log lines, so that the data path never logs.
+ */
+#include "controlplane/status/drop_log.h"
+
+#include "controlplane/log/log.h"
+#include "rings/base/bits.h"
+
+/** Verdicts that a sound network of sound peers does not bring about. */
+static const bool is_fault[CN_VERDICT_N] = {
+	[CN_DROP_SHORT] = true,
+	[CN_DROP_LONG] = true,
+	[CN_DROP_MAGIC] = true,
+	[CN_DROP_VERSION] = true,
+	[CN_DROP_TYPE] = true,
+	[CN_DROP_COUNT] = true,
+	[CN_DROP_FIELD] = true,
+	[CN_DROP_NOBUF] = true,
+	[CN_DROP_PACK] = true,
+};
+
+static const char *const helps[CN_VERDICT_N] = {
+#define HELP(name, key, help) help,
+	CN_VERDICT_LIST(HELP)
+#undef HELP
+};
+
+static uint64_t value(const struct cn_stat *s)
+{
+	return __atomic_load_n(&s->value, __ATOMIC_RELAXED); /* alone it means nothing */
+}
+
+/** How many there have been since that was told. */
+static uint64_t news(uint64_t now, uint64_t *told)
+{
+	uint64_t n = now - *told;
+
+	*told = now;
+	return n;
+}
+
+static uint32_t tell(uint64_t now, uint64_t *told, const char *why)
+{
+	uint64_t n = news(now, told);
+
+	if (n == 0) {
+		return 0;
+	}
+	cn_log(CN_LOG_TOTEM, LOG_WARNING, "%llu packets were dropped: %s.", (unsigned long long)n,
+		why);
+	return 1;
+}
+
+static uint32_t tell_late(uint64_t now, uint64_t *told)
+{
+	uint64_t n = news(now, told);
+
+	if (n == 0) {
+		return 0;
+	}
+	cn_log(CN_LOG_TOTEM, LOG_WARNING,
+		"The token came late %llu times: a node, or the network, was held up.",
+		(unsigned long long)n);
+	return 1;
+}
+
+/** Only the DPDK transport can know: otherwise the kernel has the address. */
+static uint32_t tell_claims(const struct cn_stats_page *page, uint64_t *told)
+{
+	const struct cn_stat *ports[] = {cn_stats_page_find(page, "dpdk.0.arp_claimed"),
+		cn_stats_page_find(page, "dpdk.1.arp_claimed")};
+	uint64_t now = 0;
+	uint64_t n;
+
+	for (size_t i = 0; i < CN_ARRAY_LEN(ports); i++) {
+		now += ports[i] != NULL ? value(ports[i]) : 0;
+	}
+	n = news(now, told);
+	if (n == 0) {
+		return 0;
+	}
+	cn_log(CN_LOG_TOTEM, LOG_WARNING,
+		"Another station claimed an address of this node %llu times: two hosts have it.",
+		(unsigned long long)n);
+	return 1;
+}
+
+uint32_t cn_drop_log_poll(struct cn_drop_log *d, const struct cn_stats_page *page,
+	const struct cn_memb_stats *memb, cn_ns now)
+{
+	const struct cn_stat *verdicts =
+		cn_stats_page_find(page, "srp.rx_ok"); /* the others follow it */
+	const struct cn_stat *source = cn_stats_page_find(page, "transport.rx_drop_source");
+	const struct cn_stat *late = cn_stats_page_find(page, "srp.token_late");
+	uint32_t n = 0;
+
+	if (now < d->next) {
+		return 0;
+	}
+	for (uint32_t i = 0; verdicts != NULL && i < CN_VERDICT_N; i++) {
+		if (is_fault[i]) {
+			n += tell(value(&verdicts[i]) + memb->verdict[i], &d->told[i], helps[i]);
+		}
+	}
+	if (source != NULL) {
+		n += tell(value(source), &d->told_source, helps[CN_DROP_SOURCE]);
+	}
+	if (late != NULL) {
+		n += tell_late(value(late), &d->told_late);
+	}
+	n += tell_claims(page, &d->told_claims);
+	if (n != 0) {
+		d->next = now + CN_DROP_LOG_INTERVAL;
+	}
+	return n;
+}

@@ -1,0 +1,211 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The status of a daemon as data. status_collect.c fills it, status_page.c shares it, and every
+ * output of `coronet` is made from it. Strings are names or text for people; nobody parses them.
+ *
+ * To add a field, append it to struct cn_status so that zero means "nothing to report", fill it in
+ * status_collect.c, and check its counts and enums in status.c. Any other change of the layout, or
+ * of the meaning of a value, needs a new CN_STATUS_VERSION.
+ */
+#ifndef CN_STATUS_H
+#define CN_STATUS_H
+
+#include "rings/base/bits.h"
+#include "rings/base/limits.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#define CN_STATUS_VERSION 1u
+/** Bytes for all strings together; enough for 680 a node in the largest cluster. */
+#define CN_STATUS_STRINGS_CAP (256u * 1024u)
+/** Links of a node. */
+#define CN_STATUS_LINKS 8u
+/** Most one-way links. */
+#define CN_STATUS_ONE_WAY_CAP 16u
+/** Most error counters that have grown. */
+#define CN_STATUS_RECENT_CAP 64u
+
+/** A string in cn_status.strings; read it with cn_status_str(). Zeroed: the empty string. */
+struct cn_status_str {
+	uint32_t offset;
+};
+
+/** A list of nodes. */
+struct cn_status_ids {
+	uint32_t n;
+	uint32_t id[CN_NODES_MAX]; /**< [n] */
+};
+
+enum cn_status_quorum {
+	CN_STATUS_QUORUM_NO,
+	CN_STATUS_QUORUM_YES,
+	CN_STATUS_QUORUM_UNCOUNTED, /**< no quorum provider is configured: always quorate */
+	CN_STATUS_QUORUM_N
+};
+
+/** What limits the window. */
+enum cn_status_bound {
+	CN_STATUS_BOUND_PENDING,  /**< the members have not agreed on a window yet */
+	CN_STATUS_BOUND_CONFIG,   /**< totem.window_size */
+	CN_STATUS_BOUND_COROSYNC, /**< Corosync's default, as a member has announced nothing */
+	CN_STATUS_BOUND_OFFER,    /**< the largest window that this node offers */
+	CN_STATUS_BOUND_BUFFER,   /**< the smallest receive buffer of a member */
+	CN_STATUS_BOUND_N
+};
+
+/** A link of a node, as far as the local node can tell. */
+enum cn_status_link_state {
+	CN_STATUS_LINK_NONE,    /**< the node has no address on this link */
+	CN_STATUS_LINK_UP,      /**< the local port works, and the node is local or a member */
+	CN_STATUS_LINK_DOWN,    /**< the local port is down */
+	CN_STATUS_LINK_SILENT,  /**< peers answer on another link, but not on this one */
+	CN_STATUS_LINK_NO_PEER, /**< the node is not a member of the ring */
+	CN_STATUS_LINK_N
+};
+
+/** What an error counter indicates. */
+enum cn_status_error {
+	CN_STATUS_ERROR_DROPPED,
+	CN_STATUS_ERROR_LATE,
+	CN_STATUS_ERROR_PAUSED,
+	CN_STATUS_ERROR_BROKEN,
+	CN_STATUS_ERROR_CLIENTS,
+	CN_STATUS_ERROR_N
+};
+
+/** A node of the node list. */
+struct cn_status_node {
+	uint32_t id;
+	uint32_t is_member;
+	struct cn_status_str name; /**< its first address, if it has no name */
+	struct cn_status_link {
+		uint32_t state; /**< enum cn_status_link_state */
+		struct cn_status_str address;
+	} link[CN_STATUS_LINKS];
+};
+
+/** The last change of membership. */
+struct cn_status_change {
+	uint64_t at_ns; /**< 0: there has been none */
+	uint32_t cause; /**< enum cn_memb_cause */
+	uint32_t node;  /**< the node that the cause names; 0: none */
+	struct cn_status_ids joined;
+	struct cn_status_ids left;
+};
+
+/** A receiver does not hear a sender that other nodes hear. */
+struct cn_status_one_way {
+	uint64_t last_ns;
+	uint64_t times; /**< how often that was seen */
+	uint32_t receiver;
+	uint32_t sender;
+};
+
+/** An error counter that has grown within the last one to two minutes. */
+struct cn_status_recent {
+	uint64_t count;                   /**< by how much */
+	uint32_t kind;                    /**< enum cn_status_error */
+	struct cn_status_str counter;     /**< its name in `coronet stats` */
+	struct cn_status_str description; /**< for people; it follows the count in a sentence */
+	uint32_t unused;
+};
+
+struct cn_status_engine {
+	uint32_t service;
+	uint32_t on_data_plane;
+	uint32_t is_configured;
+	struct cn_status_str name;
+	struct cn_status_str state; /**< for people: the first line that the engine reports */
+};
+
+/** Times are CLOCK_MONOTONIC. Flags are 0 or 1 in integers, which any byte is a valid value of. */
+struct cn_status {
+	uint32_t version;           /**< CN_STATUS_VERSION */
+	uint32_t size;              /**< sizeof this struct in the daemon */
+	uint32_t strings_len;       /**< bytes of `strings` in use */
+	uint32_t n_strings_omitted; /**< strings that did not fit; each reads as "?" */
+	char strings[CN_STATUS_STRINGS_CAP];
+
+	uint64_t written_ns;
+	struct cn_status_str daemon_version;
+	struct cn_status_str memory; /**< for people: what was allocated at the start */
+	uint32_t node_id;
+	uint32_t interface_up; /**< at least one link is */
+	uint32_t state;        /**< enum cn_memb_state */
+	uint32_t ring_rep;
+	uint64_t ring_seq;
+
+	uint32_t quorum;         /**< enum cn_status_quorum */
+	uint32_t votes;          /**< of the members and the quorum device */
+	uint32_t expected_votes; /**< 0: no engine reports votes */
+	uint32_t quorum_votes;   /**< needed for quorum */
+
+	uint32_t safe_delivery;
+	uint32_t window_bound; /**< enum cn_status_bound */
+	uint32_t window_size;  /**< [frames a rotation] */
+	uint32_t max_messages; /**< [frames a visit] */
+	uint32_t rx_capacity;  /**< of the receive buffer [frames] */
+	uint32_t slow_node;    /**< the member whose missing frames the ring waits for; 0: none */
+	uint32_t late_behind;  /**< the last sender before the last late token; 0: none */
+
+	uint32_t n_clients;
+	uint32_t delivery_fill;  /**< of the fullest queue to a client [%] */
+	uint32_t submit_fill;    /**< of the fullest queue from a client [%] */
+	uint64_t client_backlog; /**< waiting for slow clients [bytes] */
+
+	struct cn_status_change change;
+	struct cn_status_ids members;
+	struct cn_status_ids sync_waits_for; /**< members that hold up a synchronisation */
+	struct cn_status_str sync_service;   /**< the step that they hold up */
+
+	uint32_t n_nodes;
+	uint32_t n_engines;
+	uint32_t n_one_way;
+	uint32_t n_recent;
+	uint32_t unused;
+	struct cn_status_node node[CN_NODES_MAX];                /**< [n_nodes] */
+	struct cn_status_engine engine[CN_SERVICES_MAX];         /**< [n_engines] */
+	struct cn_status_one_way one_way[CN_STATUS_ONE_WAY_CAP]; /**< [n_one_way] */
+	struct cn_status_recent recent[CN_STATUS_RECENT_CAP];    /**< [n_recent] */
+};
+
+/** Where the fields behind the strings begin. */
+#define CN_STATUS_FIELDS offsetof(struct cn_status, written_ns)
+/** The size of the first struct of this version. */
+#define CN_STATUS_SIZE_MIN 300848u
+
+_Static_assert(offsetof(struct cn_status, recent) +
+			       CN_STATUS_RECENT_CAP * sizeof(struct cn_status_recent) ==
+		       CN_STATUS_SIZE_MIN,
+	"append new fields, or raise CN_STATUS_VERSION");
+
+/** Makes an empty status: no ring, no quorum, no strings. @role owner */
+void cn_status_init(struct cn_status *s);
+
+/** Copies a string into s. @return the copy; "?" if `strings` is full. @role owner */
+struct cn_status_str cn_status_add_str(struct cn_status *s, const char *text);
+
+/** @return the string, which lives as long as s; "?" if it is not in s. @role any */
+const char *cn_status_str(const struct cn_status *s, struct cn_status_str str);
+
+/**
+ * Checks a status that came from another process. If it passes, counts may bound loops and enums
+ * may index tables.
+ *
+ * @return NULL; or the name of the first field that is out of range
+ * @role any
+ */
+CN_MUST_CHECK const char *cn_status_check(const struct cn_status *s);
+
+/** @return the node with that id; NULL: it is not in the node list. @role any */
+const struct cn_status_node *cn_status_find_node(const struct cn_status *s, uint32_t id);
+
+/** @return whole seconds from a time in s until s was written. @role any */
+uint64_t cn_status_seconds_since(const struct cn_status *s, uint64_t at_ns);
+
+/** @return the word for a kind of error in JSON and text. @role any */
+const char *cn_status_error_name(enum cn_status_error kind);
+
+#endif

@@ -1,0 +1,255 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Fills the status, one function for each subject. Values are copied as they are: what they mean
+ * for the cluster's health is decided by the rules in apps/coronet/diagnose.c.
+ */
+#include "controlplane/status/status_collect.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/** Bytes that an engine may write about its state, with the final zero. */
+#define ENGINE_STATE_CAP 512u
+
+_Static_assert(CN_CONF_LINKS <= CN_STATUS_LINKS, "every link has a place");
+_Static_assert(CN_HEARING_PAIRS <= CN_STATUS_ONE_WAY_CAP, "every pair has a place");
+
+static void set_ids(struct cn_status_ids *ids, const uint32_t *id, uint32_t n)
+{
+	ids->n = n;
+	memcpy(ids->id, id, n * sizeof id[0]);
+}
+
+/** A value of the data plane; `missing` if its transport has no such value. */
+static uint64_t counter(const struct cn_status_source *src, const char *name, uint64_t missing)
+{
+	const struct cn_stat *s = cn_stats_page_find(src->counters, name);
+
+	return s == NULL ? missing : __atomic_load_n(&s->value, __ATOMIC_RELAXED);
+}
+
+static bool link_flag(
+	const struct cn_status_source *src, unsigned link, const char *flag, bool missing)
+{
+	char name[CN_STATS_NAME_MAX];
+
+	(void)snprintf(name, sizeof name, "dpdk.%u.%s", link, flag);
+	return counter(src, name, missing) != 0;
+}
+
+static void collect_ring(const struct cn_status_source *src, struct cn_status *s)
+{
+	s->interface_up = src->link_up;
+	s->state = src->state;
+	s->ring_rep = src->ring.rep;
+	s->ring_seq = src->ring.seq;
+	set_ids(&s->members, src->members, src->n_members);
+	s->change = src->change;
+	s->safe_delivery = (src->limits.features & CN_FEATURE_SAFE) != 0;
+	s->late_behind = (uint32_t)counter(src, "srp.late_behind", 0);
+	/* Between two rings srp.aru_node still names a member of the old one. */
+	if (counter(src, "ring.window_size", 0) != 0) {
+		s->slow_node = (uint32_t)counter(src, "srp.aru_node", 0);
+	}
+	if (src->sync_waits_for.n != 0) {
+		s->sync_waits_for = src->sync_waits_for;
+		s->sync_service = cn_status_add_str(s, src->sync_service);
+	}
+}
+
+static void collect_quorum(const struct cn_status_source *src, struct cn_status *s)
+{
+	const struct cn_quorum *q = cn_loader_quorum(src->engines);
+
+	if (!src->counts_votes) {
+		s->quorum = CN_STATUS_QUORUM_UNCOUNTED;
+		return;
+	}
+	/* The view is empty until the provider has decided for the first time. */
+	s->quorum =
+		q->quorate && q->view.n_members != 0 ? CN_STATUS_QUORUM_YES : CN_STATUS_QUORUM_NO;
+	s->votes = cn_map_u32(src->keys, "runtime.coronet.votes.total", 0);
+	s->expected_votes = cn_map_u32(src->keys, "runtime.coronet.votes.expected", 0);
+	s->quorum_votes = cn_map_u32(src->keys, "runtime.coronet.votes.quorum", 0);
+}
+
+static enum cn_status_bound window_bound(const struct cn_status_source *src)
+{
+	if (src->limits.window_size == 0) {
+		return CN_STATUS_BOUND_PENDING;
+	}
+	if (src->conf->totem.window_size != 0) {
+		return CN_STATUS_BOUND_CONFIG;
+	}
+	if (src->limits.features == 0) {
+		return CN_STATUS_BOUND_COROSYNC;
+	}
+	return src->limits.window_size == src->window_offer ? CN_STATUS_BOUND_OFFER
+							    : CN_STATUS_BOUND_BUFFER;
+}
+
+static void collect_window(const struct cn_status_source *src, struct cn_status *s)
+{
+	s->window_bound = window_bound(src);
+	s->window_size = src->limits.window_size;
+	s->max_messages = s->window_size == 0 ? 0 : src->limits.max_messages;
+	s->rx_capacity = src->rx_capacity;
+}
+
+static void collect_clients(const struct cn_status_source *src, struct cn_status *s)
+{
+	s->n_clients = src->n_clients;
+	s->delivery_fill = src->delivery_fill;
+	s->submit_fill = src->submit_fill;
+	s->client_backlog = __atomic_load_n(&src->ipc->backlog, __ATOMIC_RELAXED);
+}
+
+static void collect_one_way(const struct cn_status_source *src, struct cn_status *s)
+{
+	for (size_t i = 0; i < CN_HEARING_PAIRS; i++) {
+		const struct cn_hearing_pair *p = &src->hearing->pair[i];
+
+		if (p->times != 0 && s->written_ns <= p->at + CN_HEARING_FORGET) {
+			s->one_way[s->n_one_way++] = (struct cn_status_one_way){.last_ns = p->at,
+				.times = p->times,
+				.receiver = p->deaf,
+				.sender = p->mute};
+		}
+	}
+}
+
+/** @param running the engine's instance; NULL: the engine is not configured */
+static void add_engine(
+	struct cn_status *s, const struct cn_engine *e, const struct cn_loader_engine *running)
+{
+	char state[ENGINE_STATE_CAP];
+	size_t len = 0;
+
+	if (running != NULL && e->control != NULL && e->control->status != NULL) {
+		len = e->control->status(running->e, state, sizeof state - 1);
+	}
+	state[CN_MIN(len, sizeof state - 1)] = '\0';
+	state[strcspn(state, "\n")] = '\0';
+	cn_assert(s->n_engines < CN_SERVICES_MAX); /* the loader takes no more */
+	s->engine[s->n_engines++] = (struct cn_status_engine){.service = e->service,
+		.on_data_plane = e->plane == CN_PLANE_DATA,
+		.is_configured = running != NULL,
+		.name = cn_status_add_str(s, e->name),
+		.state = cn_status_add_str(s, state)};
+}
+
+static void collect_engines(const struct cn_status_source *src, struct cn_status *s)
+{
+	const struct cn_engine *idle;
+
+	for (uint32_t i = 0; i < cn_loader_count(src->engines); i++) {
+		const struct cn_loader_engine *running = cn_loader_get(src->engines, i);
+
+		add_engine(s, running->engine, running);
+	}
+	for (uint32_t i = 0; (idle = cn_loader_idle(src->engines, i)) != NULL; i++) {
+		add_engine(s, idle, NULL);
+	}
+}
+
+static bool is_member(const struct cn_status_source *src, uint32_t node)
+{
+	for (uint32_t i = 0; i < src->n_members; i++) {
+		if (src->members[i] == node) {
+			return true;
+		}
+	}
+	return false;
+}
+
+static enum cn_status_link_state port_state(const struct cn_status_source *src, unsigned link)
+{
+	if (!cn_status_collect_link_up(src, link)) {
+		return CN_STATUS_LINK_DOWN;
+	}
+	return link_flag(src, link, "link_silent", false) ? CN_STATUS_LINK_SILENT
+							  : CN_STATUS_LINK_UP;
+}
+
+/** @param port [CN_CONF_LINKS] the state of the local node's ports */
+static void add_node(const struct cn_status_source *src, const struct cn_conf_node *conf,
+	const enum cn_status_link_state *port, struct cn_status *s)
+{
+	struct cn_status_node *n = &s->node[s->n_nodes++];
+
+	n->id = conf->nodeid;
+	n->is_member = is_member(src, n->id);
+	if (conf->name != NULL) {
+		n->name = cn_status_add_str(s, conf->name);
+	}
+	for (unsigned i = 0; i < CN_CONF_LINKS; i++) {
+		if (conf->ring[i].text == NULL) {
+			continue;
+		}
+		n->link[i].state =
+			n->is_member || n->id == src->me ? port[i] : CN_STATUS_LINK_NO_PEER;
+		n->link[i].address = cn_status_add_str(s, conf->ring[i].text);
+		if (n->name.offset == 0) {
+			n->name = n->link[i].address;
+		}
+	}
+}
+
+static void collect_nodes(const struct cn_status_source *src, struct cn_status *s)
+{
+	enum cn_status_link_state port[CN_CONF_LINKS];
+
+	for (unsigned i = 0; i < CN_CONF_LINKS; i++) {
+		port[i] = port_state(src, i);
+	}
+	cn_assert(src->conf->n_nodes <= CN_NODES_MAX); /* the parser takes no more */
+	for (size_t i = 0; i < src->conf->n_nodes; i++) {
+		add_node(src, &src->conf->nodes[i], port, s);
+	}
+}
+
+void cn_status_collect(const struct cn_status_source *src, cn_ns now, struct cn_status *ret)
+{
+	cn_status_init(ret);
+	ret->written_ns = now;
+	ret->node_id = src->me;
+	ret->daemon_version = cn_status_add_str(ret, src->version);
+	ret->memory = cn_status_add_str(ret, src->memory);
+	collect_ring(src, ret);
+	collect_quorum(src, ret);
+	collect_window(src, ret);
+	collect_clients(src, ret);
+	collect_one_way(src, ret);
+	cn_recent_collect(src->recent, ret);
+	collect_engines(src, ret);
+	collect_nodes(src, ret); /* last, as only its strings can exceed the capacity */
+}
+
+void cn_status_collect_cause(struct cn_status_source *src, const struct cn_memb_trace *t)
+{
+	bool first = t->from == CN_STATE_OPERATIONAL || t->from == CN_STATE_START;
+
+	if (first && t->state == CN_STATE_GATHER) {
+		src->cause = (enum cn_memb_cause)t->cause;
+		src->cause_node = t->a;
+	}
+}
+
+void cn_status_collect_ring(struct cn_status_source *src, const struct cn_install *in, cn_ns now)
+{
+	src->ring = in->regular.ring;
+	src->n_members = in->regular.n_members;
+	memcpy(src->members, in->regular.members, src->n_members * sizeof src->members[0]);
+	src->limits.window_size = 0; /* until the new ring's synchronisation has ended */
+	src->sync_waits_for.n = 0;
+	src->change.at_ns = now;
+	src->change.cause = src->cause;
+	src->change.node = src->cause_node;
+	set_ids(&src->change.joined, in->regular.joined, in->regular.n_joined);
+	set_ids(&src->change.left, in->trans.left, in->trans.n_left);
+}
+
+bool cn_status_collect_link_up(const struct cn_status_source *src, unsigned link)
+{
+	return link_flag(src, link, "link_up", src->link_up);
+}

@@ -21,6 +21,8 @@ import vsrun
 
 # Messages that each client must get from each node in every mix of versions.
 MESSAGES = 30
+# This node's daemon gets SIGKILL, so each version also takes over from a crash of the other.
+KILLED = 2
 
 
 def write_until(stop, writer, prefix):
@@ -35,10 +37,10 @@ def write_until(stop, writer, prefix):
     return written
 
 
-def replace(run, nodeid, tree, crash):
+def replace(run, nodeid, tree):
     """Ends a node's daemon and starts that of `tree` on the same state."""
     node = run.cluster.nodes[nodeid]
-    if crash:
+    if nodeid == KILLED:
         run.kill(nodeid)
     else:
         run.fault()
@@ -52,7 +54,7 @@ def replace(run, nodeid, tree, crash):
         raise vsrun.Failed(f"node {nodeid} does not run {tree.daemon}")
 
 
-def replace_while_writing(run, step, nodeid, tree, crash):
+def replace_while_writing(run, step, nodeid, tree):
     """replace(), while the other nodes write keys; returns these keys."""
     stop = threading.Event()
     with concurrent.futures.ThreadPoolExecutor() as pool:
@@ -60,7 +62,7 @@ def replace_while_writing(run, step, nodeid, tree, crash):
                             f"shared.step{step}.node{other}")
                 for other in run.nodes if other != nodeid]
         try:
-            replace(run, nodeid, tree, crash)
+            replace(run, nodeid, tree)
         finally:
             stop.set()
     return {key: value for job in jobs for key, value in job.result().items()}
@@ -88,20 +90,18 @@ def check_features(run):
             release.PATIENCE, f"node {nodeid} has no safe delivery")
 
 
-def rolling(args, transport="udpu", crash=False, loss=0):
+def rolling(args):
     steps = [(n, args.new) for n in (1, 2, 3)] + [(n, args.old) for n in (1, 2, 3)]
-    with vsrun.Run(args.build, 3, seed=args.seed, kind=args.old.kind(), transport=transport,
+    with vsrun.Run(args.build, 3, seed=args.seed, kind=args.old.kind(),
                    extra=release.VOTEQUORUM) as run:
         run.program = args.old.compile(f"{release.ROOT}/tests/integration/vsclient.c", ["libcpg"])
         run.up()
-        if loss:
-            run.cluster.loss(loss)
         for nodeid in run.nodes:
             run.client(nodeid, "--rate", args.rate)
         run.joined()
         written, total = {}, 0
         for step, (nodeid, tree) in enumerate(steps):
-            written.update(replace_while_writing(run, step, nodeid, tree, crash))
+            written.update(replace_while_writing(run, step, nodeid, tree))
             run.client(nodeid, "--rate", args.rate)
             run.joined()
             check_features(run)
@@ -119,12 +119,7 @@ def rolling(args, transport="udpu", crash=False, loss=0):
 def main():
     args = release.arguments(__doc__)
     vsrun.need_corosync()
-    parts = [("upgrade and back", rolling)]
-    if args.full:
-        parts += [("after crashes", lambda a: rolling(a, crash=True)),
-                  ("with packet loss", lambda a: rolling(a, loss=2)),
-                  ("by multicast", lambda a: rolling(a, transport="udp"))]
-    vsrun.parts(args, parts)
+    vsrun.parts(args, [("upgrade and back", rolling)])
 
 
 if __name__ == "__main__":

@@ -163,6 +163,36 @@ def faults(args):
         return text
 
 
+def quorum(args):
+    """JSON, metrics and diagnose follow the votes of a cluster that loses one of its two nodes."""
+    with vsrun.Run(args.build, 2, quick=True, seed=args.seed,
+                   extra="quorum {\n\tprovider: corosync_votequorum\n}\n") as run:
+        def status():
+            return json.loads(coronet(run, "status", "--json"))
+
+        def expect(**values):
+            vsrun.wait_for(lambda: values.items() <= status().items(), 60,
+                           lambda: f"status --json lacks {values}: {status()}")
+
+        run.up()
+        expect(quorate=True, quorum="yes", votes=2, expected_votes=2, quorum_votes=2)
+        run.cluster.kill(2)
+        expect(quorate=False, quorum="no", votes=1, expected_votes=2, quorum_votes=2,
+               missing=[{"node": 2, "name": "node2"}])
+        metrics = coronet(run, "stats", "--prometheus", "status.")
+        for sample in ("quorate 0", "votes 1", "missing_nodes 1"):
+            if f"\ncoronet_status_{sample}\n" not in metrics:
+                raise vsrun.Failed(f"stats --prometheus lacks {sample}: {metrics}")
+        code, kinds = diagnose(run, 1)
+        if code != 1 or "quorum" not in kinds:
+            raise vsrun.Failed(f"diagnose without quorum: {code}, {kinds}")
+        forged = run.cluster.run(1, ["corosync-cmapctl", "-s", "runtime.coronet.votes.total", "u32",
+                                     "9"], env=run.kind.load_env(), check=False)
+        if "CS_ERR_ACCESS" not in forged.stderr:
+            raise vsrun.Failed(f"a client may write the votes: {forged}")
+        return kinds["quorum"][0]
+
+
 def cleared(args):
     """Pauses that were cleared before anybody looked at them do not come back."""
     with vsrun.Run(args.build, 1, quick=True, seed=args.seed) as run:
@@ -204,7 +234,7 @@ def gone(args):
 
 def main():
     args = vsrun.arguments(__doc__)
-    vsrun.parts(args, [("forms", forms), ("faults", faults),
+    vsrun.parts(args, [("forms", forms), ("faults", faults), ("quorum", quorum),
                        ("cleared pauses", cleared), ("daemon gone", gone)])
 
 

@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Events put aside; see aside.h. A record that breaks the ring's rules is left where it is: the
- * next dispatch finds it.
+ * Events put aside; see aside.h. The backlog is a copy of the deliver ring's bytes from `cursor` to
+ * `aside_end`, and those two shared positions are all of its state. What a position holds never
+ * changes, so a chunk on the heap stays valid in every process that inherits it. From the first
+ * fork() on, new bytes go to the spill file, from which each process reads chunks of its own.
  */
 #include "ipc-shm/client/aside.h"
 
 #include "ipc-shm/client/conn_state.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -15,81 +18,169 @@
 /** Otherwise: as long as it likes. */
 #define QUIET_NS 1000000000
 
-struct cn_aside_rec {
+/** Position 0 of the ring in the spill file [bytes]. */
+#define SPILL_BASE CN_ASSEMBLY_SPILL_END
+/** Read from the spill file at once: enough for the largest event [bytes]. */
+#define READ_AHEAD CN_SPSC_VAR_BYTES(CN_EVENT_MAX)
+
+/** The ring's bytes from one position to another. It may end in the middle of a record. */
+struct chunk {
 	struct cn_list node;
-	uint32_t len; /**< body [bytes] */
-	uint16_t type;
-	uint8_t body[] __attribute__((aligned(16)));
+	uint64_t begin;
+	uint64_t end;
+	uint8_t bytes[] __attribute__((aligned(16)));
 };
 
-/* Copies the event at the cursor. False: there is none, or no memory for it. */
-static bool move_one(struct cn_conn *c)
+static struct chunk *chunk_alloc(uint64_t begin, uint64_t len)
 {
-	struct cn_spsc_var_rec rec;
-	struct cn_aside_rec *r;
-	uint64_t cursor = c->cursor;
+	struct chunk *k = malloc(sizeof *k + len);
 
-	if (cn_spsc_var_next(&c->deliver, &cursor, &rec) != 1 ||
-		c->aside_bytes + sizeof *r + rec.len > CN_ASIDE_MAX) {
-		return false;
+	if (k != NULL) {
+		k->begin = begin;
+		k->end = begin + len;
 	}
-	r = malloc(sizeof *r + rec.len);
-	if (r == NULL) {
-		return false;
-	}
-	r->type = rec.type;
-	r->len = rec.len;
-	memcpy(r->body, rec.data, r->len);
-	c->aside_bytes += sizeof *r + r->len;
-	cn_list_add_tail(&c->aside, &r->node);
-	c->cursor = cursor;
-	return true;
+	return k;
 }
 
-int64_t cn_aside_relieve(void *conn)
+static void add_chunk(struct cn_conn *c, struct chunk *k)
 {
-	struct cn_conn *c = conn;
-	bool moved = false;
-
-	if (pthread_mutex_trylock(&c->dispatch_lock) != 0) {
-		return QUIET_NS; /* somebody dispatches */
-	}
-	if (cn_spsc_var_pending(&c->deliver, c->cursor) > c->deliver.cap / 2) {
-		while (move_one(c)) {
-			moved = true;
-		}
-		cn_spsc_var_release(&c->deliver, c->cursor);
-	}
-	(void)pthread_mutex_unlock(&c->dispatch_lock);
-	return moved ? BUSY_NS : QUIET_NS;
+	cn_fork_lock(CN_FORK_LISTS);
+	cn_list_add_tail(&c->aside, &k->node);
+	cn_fork_unlock(CN_FORK_LISTS);
 }
 
-struct cn_aside_rec *cn_aside_take(struct cn_conn *c, struct cn_dispatch_event *ev)
-{
-	struct cn_aside_rec *r;
-
-	if (cn_list_empty(&c->aside)) {
-		return NULL;
-	}
-	r = CN_CONTAINER_OF(c->aside.next, struct cn_aside_rec, node);
-	cn_list_del(&r->node);
-	c->aside_bytes -= sizeof *r + r->len;
-	*ev = (struct cn_dispatch_event){.type = r->type, .len = r->len, .body = r->body};
-	return r;
-}
-
-void cn_aside_put(struct cn_aside_rec *rec)
-{
-	free(rec);
-}
-
-void cn_aside_free(struct cn_conn *c)
+/* Frees this process's chunks that end at or before a position. */
+static void drop_chunks(struct cn_conn *c, uint64_t pos)
 {
 	struct cn_list *l;
 	struct cn_list *tmp;
 
 	CN_LIST_FOREACH_SAFE (l, tmp, &c->aside) {
+		struct chunk *k = CN_CONTAINER_OF(l, struct chunk, node);
+
+		if (k->end > pos) {
+			break;
+		}
+		cn_fork_lock(CN_FORK_LISTS);
 		cn_list_del(l);
-		free(CN_CONTAINER_OF(l, struct cn_aside_rec, node));
+		cn_fork_unlock(CN_FORK_LISTS);
+		free(k);
 	}
+}
+
+/* Copies len bytes of the ring from a position. False: there is no memory for them. */
+static bool store(struct cn_conn *c, uint64_t pos, uint64_t len)
+{
+	const uint8_t *bytes = cn_spsc_var_at(&c->common->deliver, pos);
+	struct chunk *k;
+
+	if (c->spill.in_use) {
+		return cn_spill_write(&c->spill, SPILL_BASE + pos, bytes, len);
+	}
+	k = chunk_alloc(pos, len);
+	if (k != NULL) {
+		memcpy(k->bytes, bytes, len);
+		add_chunk(c, k);
+	}
+	return k != NULL;
+}
+
+int64_t cn_aside_relieve(void *conn)
+{
+	struct cn_conn *c = conn;
+	struct cn_conn_common *s = c->common;
+	int rc = cn_lock_try(&s->dispatch_lock);
+	uint64_t pos;
+	uint64_t len;
+	bool moved;
+
+	if (rc == -EBUSY) {
+		return QUIET_NS; /* somebody dispatches */
+	}
+	if (rc == -EOWNERDEAD) {
+		cn_dispatch_repair(c);
+	}
+	pos = CN_MAX(s->cursor, s->aside_end);
+	len = cn_spsc_var_pending(&s->deliver, pos);
+	moved = len > s->deliver.cap / 2 && pos + len - s->cursor <= CN_ASIDE_MAX &&
+		store(c, pos, len);
+	if (moved) {
+		s->aside_end = pos + len;
+		cn_spsc_var_release(&s->deliver, s->aside_end);
+	}
+	cn_lock_release(&s->dispatch_lock);
+	return moved ? BUSY_NS : QUIET_NS;
+}
+
+/* The record at a position, if this process's first chunk holds all of it. */
+static bool find(const struct cn_conn *c, uint64_t *pos, struct cn_spsc_var_rec *ret)
+{
+	const struct chunk *k;
+	const uint8_t *at;
+	struct cn_spsc_var_hdr hdr;
+
+	if (cn_list_empty(&c->aside)) {
+		return false;
+	}
+	k = CN_CONTAINER_OF(c->aside.next, struct chunk, node);
+	if (*pos < k->begin || *pos >= k->end) {
+		return false;
+	}
+	at = k->bytes + (*pos - k->begin);
+	memcpy(&hdr, at, sizeof hdr);
+	if (CN_SPSC_VAR_BYTES(hdr.len) > k->end - *pos) {
+		return false;
+	}
+	*ret = (struct cn_spsc_var_rec){
+		.data = at + sizeof hdr, .len = hdr.len, .type = hdr.type, .flags = hdr.flags};
+	*pos += CN_SPSC_VAR_BYTES(hdr.len);
+	return true;
+}
+
+/* Replaces this process's chunks by one from the spill file that begins at a position. */
+static int load(struct cn_conn *c, uint64_t pos)
+{
+	uint64_t len = CN_MIN(c->common->aside_end - pos, READ_AHEAD);
+	struct chunk *k = chunk_alloc(pos, len);
+
+	if (k == NULL) {
+		return -ENOMEM;
+	}
+	if (!cn_spill_read(&c->spill, SPILL_BASE + pos, len, k->bytes)) {
+		free(k);
+		return -EPROTO;
+	}
+	drop_chunks(c, UINT64_MAX);
+	add_chunk(c, k);
+	cn_spill_discard(&c->spill, SPILL_BASE, pos);
+	return 0;
+}
+
+int cn_aside_next(struct cn_conn *c, uint64_t *cursor, struct cn_spsc_var_rec *ret)
+{
+	int err;
+
+	if (find(c, cursor, ret)) {
+		return 1;
+	}
+	drop_chunks(c, *cursor);
+	if (find(c, cursor, ret)) {
+		return 1;
+	}
+	err = load(c, *cursor);
+	if (err != 0) {
+		return err;
+	}
+	return find(c, cursor, ret) ? 1 : -EPROTO;
+}
+
+void cn_aside_drained(struct cn_conn *c)
+{
+	drop_chunks(c, UINT64_MAX);
+	cn_spill_discard(&c->spill, SPILL_BASE, c->common->aside_end);
+}
+
+void cn_aside_free(struct cn_conn *c)
+{
+	drop_chunks(c, UINT64_MAX);
 }

@@ -9,12 +9,11 @@
 #ifndef CN_ASIDE_H
 #define CN_ASIDE_H
 
-#include "ipc-shm/client/dispatch.h"
+#include "rings/ring/spsc_var.h"
 
 #include <stdint.h>
 
 struct cn_conn;
-struct cn_aside_rec;
 
 /** Most that is put aside [bytes]; beyond that the daemon buffers and slows the ring. */
 #define CN_ASIDE_MAX (256u << 20)
@@ -29,26 +28,27 @@ struct cn_aside_rec;
 int64_t cn_aside_relieve(void *conn);
 
 /**
- * Takes the oldest event that was put aside. The dispatch lock is held.
+ * Reads the oldest event that was put aside. There is one, and the dispatch lock is held.
  *
- * @param c  connection
- * @param ev set if there is one; its body lives until cn_aside_put()
- * @return the event's memory, the caller's; NULL: there is none
+ * @param c      connection
+ * @param cursor the event's position; moved behind it if 1 is returned
+ * @param ret    set if 1 is returned; valid while the lock is held
+ * @return 1; -ENOMEM: it stays the next one; -EPROTO: it breaks the ring's rules
  * @role any
  */
-struct cn_aside_rec *cn_aside_take(struct cn_conn *c, struct cn_dispatch_event *ev);
+CN_MUST_CHECK int cn_aside_next(struct cn_conn *c, uint64_t *cursor, struct cn_spsc_var_rec *ret);
 
 /**
- * Frees an event's memory.
+ * Frees the memory of the events put aside, once the last is taken. The dispatch lock is held.
  *
- * @param rec as taken; NULL is fine
+ * @param c connection
  * @return nothing
  * @role any
  */
-void cn_aside_put(struct cn_aside_rec *rec);
+void cn_aside_drained(struct cn_conn *c);
 
 /**
- * Drops all that was put aside. Nobody uses the connection any longer.
+ * Frees this process's copy of what was put aside. No thread uses the connection any longer.
  *
  * @param c connection
  * @return nothing

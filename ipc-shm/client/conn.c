@@ -35,19 +35,51 @@ static cs_error_t adopt(
 
 /* Life. */
 
-cs_error_t cn_conn_open(uint16_t service, struct cn_conn **ret)
+/* Runs before the first fork(): from then on other processes may use the connection. */
+static void share(void *env)
+{
+	struct cn_conn *c = env;
+	struct cn_conn_common *s = c->common;
+
+	cn_lock_share(&s->submit_lock);
+	cn_lock_share(&s->dispatch_lock);
+	(void)cn_lock_acquire(&s->dispatch_lock); /* no other process has had it yet */
+	cn_spill_open(&c->spill);
+	cn_assembly_share(&s->assemblies);
+	cn_lock_release(&s->dispatch_lock);
+}
+
+struct cn_conn *cn_conn_alloc(void)
 {
 	struct cn_conn *c = calloc(1, sizeof *c);
+	struct cn_conn_common *s = cn_fork_map(sizeof *s);
+
+	if (c == NULL || s == NULL) {
+		cn_fork_unmap(s, sizeof *s);
+		free(c);
+		return NULL;
+	}
+	c->fd = -1;
+	c->doorbell.fd = -1;
+	c->common = s;
+	cn_list_init(&c->aside);
+	s->assemblies.spill = &c->spill;
+	cn_lock_init(&s->submit_lock);
+	cn_lock_init(&s->dispatch_lock);
+	cn_lock_init_shared(&s->call_lock);
+	c->first_fork = (struct cn_fork_hook){.fn = share, .env = c};
+	cn_fork_hook_add(&c->first_fork);
+	return c;
+}
+
+cs_error_t cn_conn_open(uint16_t service, struct cn_conn **ret)
+{
+	struct cn_conn *c = cn_conn_alloc();
 	cs_error_t err;
 
 	if (c == NULL) {
 		return CS_ERR_NO_MEMORY;
 	}
-	c->fd = -1;
-	c->doorbell.fd = -1;
-	cn_list_init(&c->aside);
-	(void)pthread_mutex_init(&c->request_lock, NULL);  /* cannot fail on Linux */
-	(void)pthread_mutex_init(&c->dispatch_lock, NULL); /* cannot fail on Linux */
 	err = attach(c, service);
 	if (err != CS_OK) {
 		cn_conn_free(c);
@@ -61,7 +93,10 @@ void cn_conn_shut(struct cn_conn *c)
 {
 	/* relaxed: who waits is woken by the hang-up, who comes later may come too late */
 	__atomic_store_n(&c->shut, true, __ATOMIC_RELAXED);
-	(void)shutdown(c->fd, SHUT_RDWR); /* the daemon may have been quicker */
+	/* It fails in a child that has closed its descriptors, and then the others carry on. */
+	if (shutdown(c->fd, SHUT_RDWR) == 0) {
+		__atomic_store_n(&c->common->dead, true, __ATOMIC_RELAXED); /* for good */
+	}
 }
 
 void cn_conn_free(struct cn_conn *c)
@@ -69,6 +104,7 @@ void cn_conn_free(struct cn_conn *c)
 	if (c == NULL) {
 		return;
 	}
+	cn_fork_hook_remove(&c->first_fork);
 	if (c->fd >= 0) {
 		(void)close(c->fd); /* nothing to flush */
 	}
@@ -78,8 +114,11 @@ void cn_conn_free(struct cn_conn *c)
 	}
 	cn_shm_unmap(&c->page_map);
 	cn_aside_free(c);
-	(void)pthread_mutex_destroy(&c->request_lock);  /* nobody holds it */
-	(void)pthread_mutex_destroy(&c->dispatch_lock); /* nobody holds it */
+	if (!c->spill.in_use) {
+		cn_assembly_drop_all(&c->common->assemblies); /* they are on our heap */
+	}
+	cn_spill_close(&c->spill);
+	cn_fork_unmap(c->common, sizeof *c->common);
 	free(c);
 }
 
@@ -100,7 +139,7 @@ bool cn_conn_is_dead(struct cn_conn *c, bool now)
 	struct timespec ts;
 	uint64_t at;
 
-	if (__atomic_load_n(&c->dead, __ATOMIC_RELAXED)) {
+	if (__atomic_load_n(&c->common->dead, __ATOMIC_RELAXED)) {
 		return true;
 	}
 	(void)clock_gettime(CLOCK_MONOTONIC_COARSE, &ts); /* cannot fail with this clock */
@@ -113,7 +152,7 @@ bool cn_conn_is_dead(struct cn_conn *c, bool now)
 		cn_cancel_on(before);
 		__atomic_store_n(&c->checked_ns, at, __ATOMIC_RELAXED);
 		if (n > 0 && (p.revents & (POLLHUP | POLLERR)) != 0) {
-			__atomic_store_n(&c->dead, true, __ATOMIC_RELAXED); /* for good */
+			__atomic_store_n(&c->common->dead, true, __ATOMIC_RELAXED); /* for good */
 			return true;
 		}
 	}
@@ -198,10 +237,10 @@ static cs_error_t adopt(
 		return err == -ENOMEM ? CS_ERR_NO_MEMORY : CS_ERR_LIBRARY;
 	}
 	c->shared = c->map[CN_ATTACH_SHARED].base;
-	cn_spsc_var_prod_init(
-		&c->submit, &c->shared->submit, c->map[CN_ATTACH_SUBMIT].base, offer->submit_cap);
-	cn_spsc_var_cons_init(&c->deliver, &c->shared->deliver, c->map[CN_ATTACH_DELIVER].base,
-		offer->deliver_cap);
+	cn_spsc_var_prod_init(&c->common->submit, &c->shared->submit, c->map[CN_ATTACH_SUBMIT].base,
+		offer->submit_cap);
+	cn_spsc_var_cons_init(&c->common->deliver, &c->shared->deliver,
+		c->map[CN_ATTACH_DELIVER].base, offer->deliver_cap);
 	cn_wake_adopt(&c->doorbell, &c->shared->submit.armed, fds[CN_ATTACH_DOORBELL]);
 	fds[CN_ATTACH_DOORBELL] = -1; /* the doorbell's now */
 	return CS_OK;
@@ -209,9 +248,33 @@ static cs_error_t adopt(
 
 /* Requests. */
 
-/* Puts a request into the ring, if that leaves `spare` bytes free; the lock is held. */
-static cs_error_t submit(struct cn_conn *c, const struct cn_conn_req *r, uint32_t spare)
+/* A process has died in submit(): its request is in the ring whole or not at all. */
+static void repair_submit(struct cn_conn *c)
 {
+	struct cn_conn_common *s = c->common;
+
+	if (cn_spsc_var_prod_resume(&s->submit) <= s->call_pos) {
+		/* relaxed: no request is under way, so the daemon does not write it */
+		s->answers[CN_SHARED_DATA] =
+			__atomic_load_n(&c->shared->reply[CN_SHARED_DATA].seq, __ATOMIC_RELAXED);
+	}
+	/* It may have taken the right to wake the daemon without using it. */
+	cn_wake_arm(&c->doorbell);
+	(void)cn_wake_ring(&c->doorbell);
+}
+
+static void lock_submit(struct cn_conn *c)
+{
+	if (cn_lock_acquire(&c->common->submit_lock)) {
+		repair_submit(c);
+	}
+}
+
+/* Puts a request into the ring, if that leaves `spare` bytes free; the submit lock is held. */
+static inline __attribute__((always_inline)) cs_error_t submit(
+	struct cn_conn *c, const struct cn_conn_req *r, uint32_t spare, bool answered)
+{
+	struct cn_conn_common *s = c->common;
 	uint8_t *dst;
 	int err;
 
@@ -221,7 +284,7 @@ static cs_error_t submit(struct cn_conn *c, const struct cn_conn_req *r, uint32_
 	if (cn_conn_is_dead(c, false)) {
 		return CS_ERR_LIBRARY;
 	}
-	err = cn_spsc_var_claim(&c->submit, CN_MIN(r->len, UINT32_MAX - spare) + spare, &dst);
+	err = cn_spsc_var_claim(&s->submit, CN_MIN(r->len, UINT32_MAX - spare) + spare, &dst);
 	if (err != 0) {
 		/* A ring that stays full may be that of a daemon that died. */
 		if (err == -EAGAIN) {
@@ -235,37 +298,95 @@ static cs_error_t submit(struct cn_conn *c, const struct cn_conn_req *r, uint32_
 			dst += r->iov[i].iov_len;
 		}
 	}
-	cn_spsc_var_commit(&c->submit, r->len, r->type, r->flags);
-	(void)cn_spsc_var_publish(&c->submit); /* the index: the wake-up does not want it */
+	if (answered) {
+		s->call_pos = cn_spsc_var_publish(&s->submit); /* nothing new: where we begin */
+		cn_lock_order();
+		s->answers[CN_SHARED_DATA]++;
+	}
+	cn_spsc_var_commit(&s->submit, r->len, r->type, r->flags);
+	(void)cn_spsc_var_publish(&s->submit); /* the index: the wake-up does not want it */
 	(void)cn_wake_ring(&c->doorbell);      /* whether the daemon slept */
 	return CS_OK;
 }
 
-/* Waits for the next answer of a plane; the lock is held. */
-static cs_error_t await(struct cn_conn *c, enum cn_shared_plane plane, struct cn_reply_buf *ret)
+/* Waits for the last answer that a plane owes; the call lock is held. @return as cn_reply_wait() */
+static int await(struct cn_conn *c, enum cn_shared_plane plane, struct cn_reply_buf *ret)
 {
 	const struct cn_reply_idle idle = {.fn = cn_aside_relieve, .env = c, .linger = &c->linger};
-	int err = cn_reply_wait(&c->shared->reply[plane], &c->shared->sleeping[plane].word,
-		++c->answers[plane], c->fd, ret, &idle);
+
+	return cn_reply_wait(&c->shared->reply[plane], &c->shared->sleeping[plane].word,
+		c->common->answers[plane], c->fd, ret, &idle);
+}
+
+static cs_error_t disconnected(struct cn_conn *c)
+{
+	bool dead = cn_conn_is_dead(c, true); /* so that the next call fails at once */
+
+	(void)dead;
+	return cn_conn_is_shut(c) ? CS_ERR_BAD_HANDLE : CS_ERR_LIBRARY;
+}
+
+/* Takes back the count of an ask that did not get into the socket. */
+static void cancel_unsent_ask(struct cn_conn *c)
+{
+	if (c->common->ask.msg_len == 0) {
+		/* relaxed: no ask is under way, so the daemon does not write it */
+		c->common->answers[CN_SHARED_CONTROL] =
+			__atomic_load_n(&c->shared->reply[CN_SHARED_CONTROL].seq, __ATOMIC_RELAXED);
+	}
+}
+
+/*
+ * Starts a call; the call lock is held. If the previous caller died before it had read its answer,
+ * waits for that answer and discards it, so that it cannot pass for ours.
+ */
+static cs_error_t begin_call(struct cn_conn *c)
+{
+	struct cn_conn_common *s = c->common;
+
+	if (s->calling) {
+		lock_submit(c);
+		cn_lock_release(&s->submit_lock);
+		cancel_unsent_ask(c);
+		if (await(c, CN_SHARED_DATA, NULL) < 0 || await(c, CN_SHARED_CONTROL, NULL) < 0) {
+			return disconnected(c);
+		}
+	}
+	s->calling = true;
+	cn_lock_order();
+	return CS_OK;
+}
+
+/* Reads the answer to a request that is under way; the call lock is held. */
+static cs_error_t end_call(struct cn_conn *c, enum cn_shared_plane plane, struct cn_reply_buf *ret)
+{
+	int err = await(c, plane, ret);
 
 	if (err < 0) {
-		__atomic_store_n(&c->dead, true, __ATOMIC_RELAXED); /* for good */
-		return cn_conn_is_shut(c) ? CS_ERR_BAD_HANDLE : CS_ERR_LIBRARY;
+		return disconnected(c);
 	}
+	c->common->calling = false;
 	return (cs_error_t)err;
 }
 
 cs_error_t cn_conn_call(struct cn_conn *c, const struct cn_conn_req *r, struct cn_reply_buf *ret)
 {
-	int before = cn_lock_take(&c->request_lock);
-	cs_error_t err = submit(c, r, r->len != 0 ? RESERVE : 0);
+	struct cn_conn_common *s = c->common;
+	int before = cn_lock_take(&s->call_lock);
+	cs_error_t err = begin_call(c);
 
 	if (err == CS_OK) {
-		err = await(c, CN_SHARED_DATA, ret);
+		lock_submit(c);
+		err = submit(c, r, r->len != 0 ? RESERVE : 0, true);
+		cn_lock_release(&s->submit_lock);
+		s->calling = err == CS_OK;
+	}
+	if (err == CS_OK) {
+		err = end_call(c, CN_SHARED_DATA, ret);
 	} else if (err == CS_ERR_TRY_AGAIN) {
 		(void)cn_aside_relieve(c); /* the caller comes again, when is his to say */
 	}
-	cn_lock_drop(&c->request_lock, before);
+	cn_lock_drop(&s->call_lock, before);
 	return err;
 }
 
@@ -273,13 +394,28 @@ cs_error_t cn_conn_post(struct cn_conn *c, const struct cn_conn_req *r)
 {
 	cs_error_t err;
 
-	(void)pthread_mutex_lock(&c->request_lock); /* a plain mutex does not fail */
-	err = submit(c, r, RESERVE);
+	lock_submit(c);
+	err = submit(c, r, RESERVE, false);
+	cn_lock_release(&c->common->submit_lock);
 	if (err == CS_ERR_TRY_AGAIN) {
 		(void)cn_aside_relieve(c); /* see cn_conn_call() */
 	}
-	(void)pthread_mutex_unlock(&c->request_lock);
 	return err;
+}
+
+/*
+ * Sends an ask; the call lock is held. sendmmsg() stores the length that it has sent in shared
+ * memory, so a successor knows whether an answer is due even if we die before the call returns.
+ */
+static bool send_ask(struct cn_conn *c, struct iovec *iov)
+{
+	struct cn_conn_common *s = c->common;
+
+	s->ask = (struct mmsghdr){.msg_hdr = {.msg_iov = iov, .msg_iovlen = 1}};
+	cn_lock_order();
+	s->answers[CN_SHARED_CONTROL]++;
+	(void)sendmmsg(c->fd, &s->ask, 1, MSG_NOSIGNAL | MSG_DONTWAIT); /* msg_len has the result */
+	return s->ask.msg_len == iov->iov_len;
 }
 
 cs_error_t cn_conn_ask(
@@ -287,21 +423,22 @@ cs_error_t cn_conn_ask(
 {
 	struct cn_ask_hdr hdr = {.len = len, .type = type};
 	uint8_t msg[sizeof hdr + CN_ASK_MAX];
-	cs_error_t err = CS_OK;
+	struct iovec iov = {.iov_base = msg, .iov_len = sizeof hdr + len};
+	cs_error_t err;
 	int before;
 
 	cn_assert(len <= CN_ASK_MAX);
 	memcpy(msg, &hdr, sizeof hdr);
 	memcpy(msg + sizeof hdr, body, len);
-	before = cn_lock_take(&c->request_lock);
-	if (cn_conn_is_shut(c)) {
-		err = CS_ERR_BAD_HANDLE;
-	} else if (__atomic_load_n(&c->dead, __ATOMIC_RELAXED) ||
-		   cn_attach_send(c->fd, msg, sizeof hdr + len, NULL, 0) != 0) {
-		err = CS_ERR_LIBRARY;
+	before = cn_lock_take(&c->common->call_lock);
+	if (cn_conn_is_shut(c) || __atomic_load_n(&c->common->dead, __ATOMIC_RELAXED)) {
+		err = disconnected(c);
 	} else {
-		err = await(c, CN_SHARED_CONTROL, ret);
+		err = begin_call(c);
 	}
-	cn_lock_drop(&c->request_lock, before);
+	if (err == CS_OK) {
+		err = send_ask(c, &iov) ? end_call(c, CN_SHARED_CONTROL, ret) : disconnected(c);
+	}
+	cn_lock_drop(&c->common->call_lock, before);
 	return err;
 }

@@ -6,6 +6,9 @@
  *
  * Any thread may call anything at any time until cn_conn_free(). Requests are serialised. Once the
  * daemon is gone, or has cut the client off, every call returns CS_ERR_LIBRARY.
+ *
+ * The children of fork() use a connection as further threads would (fork.h). A process may die in
+ * any call: the next caller repairs the rings, and discards an answer that is still due.
  */
 #ifndef CN_CONN_H
 #define CN_CONN_H
@@ -42,7 +45,7 @@ struct cn_conn_req {
 CN_MUST_CHECK cs_error_t cn_conn_open(uint16_t service, struct cn_conn **ret);
 
 /**
- * Hangs up. Threads that wait in a call return.
+ * Hangs up, for every process that holds the connection. Threads that wait in a call return.
  *
  * @param c connection; may be shut already
  * @return nothing
@@ -51,7 +54,7 @@ CN_MUST_CHECK cs_error_t cn_conn_open(uint16_t service, struct cn_conn **ret);
 void cn_conn_shut(struct cn_conn *c);
 
 /**
- * Frees it. Nobody uses it any longer.
+ * Frees it in this process, where nobody uses it any longer.
  *
  * @param c connection; NULL and half-built are fine
  * @return nothing
@@ -60,7 +63,7 @@ void cn_conn_shut(struct cn_conn *c);
 void cn_conn_free(struct cn_conn *c);
 
 /**
- * Whether somebody has shut it.
+ * Whether this process has shut it.
  *
  * @param c connection
  * @return true after cn_conn_shut()

@@ -14,6 +14,7 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 
 /** A thread that waits for an event looks on for so long before it sleeps. */
@@ -37,7 +38,6 @@ struct in_hand {
 	uint8_t *body;   /**< [SHORT] on the stack */
 	uint8_t *memory; /**< [cap] for a longer body; kept for the next one */
 	uint32_t cap;
-	struct cn_aside_rec *rec; /**< its memory, if it had been put aside; else NULL */
 };
 
 /** What a turn under the lock has come to. */
@@ -58,7 +58,7 @@ static bool more(void *env, uint64_t pos)
 {
 	struct cn_conn *c = env;
 
-	return cn_spsc_var_pending(&c->deliver, pos) != 0;
+	return cn_spsc_var_pending(&c->common->deliver, pos) != 0;
 }
 
 /* Waits for the bell's byte. It is there, or the daemon is about to send it. */
@@ -105,24 +105,16 @@ static uint8_t *room_for(struct in_hand *h, uint32_t len)
 	return h->memory;
 }
 
-/* Drops the event in hand. What is kept for the next one stays. */
-static void put_down(struct in_hand *h)
-{
-	cn_aside_put(h->rec);
-	h->rec = NULL;
-}
-
 /* Also if a callback does not come back. */
 static void end_hand(struct in_hand *h)
 {
-	put_down(h);
 	free(h->memory);
 }
 
 /* What the library makes of an event in its turn. */
 static cs_error_t collect(struct cn_conn *c, struct cn_dispatch_event *ev)
 {
-	return c->collect == NULL ? CS_OK : c->collect(c->collect_env, ev);
+	return c->collect == NULL ? CS_OK : c->collect(&c->common->assemblies, ev);
 }
 
 /*
@@ -131,26 +123,20 @@ static cs_error_t collect(struct cn_conn *c, struct cn_dispatch_event *ev)
  */
 static enum turn take(struct cn_conn *c, struct in_hand *h, struct cn_dispatch_event *ev)
 {
+	struct cn_conn_common *s = c->common;
 	struct cn_spsc_var_rec rec;
-	uint64_t cursor = c->cursor;
+	uint64_t cursor = s->cursor;
+	bool aside = cursor < s->aside_end;
+	int got = CN_UNLIKELY(aside) ? cn_aside_next(c, &cursor, &rec)
+				     : cn_spsc_var_next(&s->deliver, &cursor, &rec);
 	uint8_t *to;
-	int got;
 
-	h->rec = cn_aside_take(c, ev);
-	if (h->rec != NULL) {
-		h->err = collect(c, ev);
-		return TURN_EVENT;
-	}
-	got = cn_spsc_var_next(&c->deliver, &cursor, &rec);
-	if (got == 0) {
-		return TURN_EMPTY;
-	}
-	if (got < 0) {
-		return TURN_BROKEN;
+	if (got <= 0) {
+		h->err = CS_ERR_NO_MEMORY; /* read only if this turn counts as an event */
+		return got == 0 ? TURN_EMPTY : got == -ENOMEM ? TURN_EVENT : TURN_BROKEN;
 	}
 	*ev = (struct cn_dispatch_event){.type = rec.type, .len = rec.len};
-	ev->body = (uint8_t *)c->map[CN_ATTACH_DELIVER].base +
-		   (rec.data - (const uint8_t *)c->map[CN_ATTACH_DELIVER].base);
+	memcpy(&ev->body, &rec.data, sizeof ev->body); /* the ring and the backlog are writable */
 	h->err = collect(c, ev);
 	to = h->err == CS_OK ? room_for(h, ev->len) : h->body;
 	if (to == NULL) {
@@ -161,8 +147,12 @@ static enum turn take(struct cn_conn *c, struct in_hand *h, struct cn_dispatch_e
 		memcpy(to, ev->body, ev->len);
 		ev->body = to;
 	}
-	c->cursor = cursor;
-	cn_spsc_var_release(&c->deliver, cursor);
+	s->cursor = cursor;
+	if (CN_LIKELY(!aside)) {
+		cn_spsc_var_release(&s->deliver, cursor);
+	} else if (cursor == s->aside_end) {
+		cn_aside_drained(c);
+	}
 	return TURN_EVENT;
 }
 
@@ -170,7 +160,7 @@ static enum turn take(struct cn_conn *c, struct in_hand *h, struct cn_dispatch_e
 static bool look_on(struct cn_conn *c)
 {
 	cn_linger_worked(&c->waiter);
-	while (!more(c, c->cursor)) {
+	while (!more(c, c->common->cursor)) {
 		if (cn_conn_is_shut(c) || !cn_linger_turn(&c->waiter, cn_clock_now(), LINGER)) {
 			return false;
 		}
@@ -178,12 +168,32 @@ static bool look_on(struct cn_conn *c)
 	return true;
 }
 
+/*
+ * A process that died in cn_bell_rest() may have armed the word and left its byte in the socket. A
+ * byte that is there while the word is still armed is such a one: the daemon clears the word first.
+ */
+static void drop_stray_bytes(struct cn_conn *c)
+{
+	int n = 0;
+
+	/* Pairs with the daemon's exchange in cn_bell_ring_step(). */
+	if (ioctl(c->fd, FIONREAD, &n) == 0 &&
+		__atomic_load_n(&c->shared->deliver.armed, __ATOMIC_ACQUIRE) != 0) {
+		while (n > 0 && take_byte(c) == 0) {
+			n--;
+		}
+	}
+}
+
 /* Goes to rest if the ring is empty. True: there is more. */
 static bool rest(struct cn_conn *c, enum turn *ret)
 {
 	static const struct cn_bell_ops ops = {.more = more, .take = take_byte};
-	int err = cn_bell_rest(&c->shared->deliver.armed, c->cursor, &ops, c);
+	int err = cn_bell_rest(&c->shared->deliver.armed, c->common->cursor, &ops, c);
 
+	if (err == 0 && c->common->stray_bytes) {
+		drop_stray_bytes(c);
+	}
 	*ret = err < 0 ? TURN_BROKEN : TURN_EMPTY;
 	return err == 1;
 }
@@ -193,23 +203,38 @@ static void settle(struct cn_conn *c)
 {
 	enum turn turn;
 
-	if (cn_list_empty(&c->aside) && !more(c, c->cursor)) {
+	if (c->common->cursor >= c->common->aside_end && !more(c, c->common->cursor)) {
 		(void)rest(c, &turn); /* what came meanwhile keeps it readable */
 	}
 }
 
-void cn_dispatch_collect(struct cn_conn *c, cn_dispatch_collect_fn fn, void *env)
+void cn_dispatch_repair(struct cn_conn *c)
+{
+	struct cn_conn_common *s = c->common;
+
+	s->stray_bytes = true; /* for good: the daemon may be about to send such a byte */
+	cn_spsc_var_cons_resume(&s->deliver);
+	cn_spsc_var_release(&s->deliver, CN_MAX(s->cursor, s->aside_end));
+}
+
+static inline void lock_dispatch(struct cn_conn *c)
+{
+	if (cn_lock_acquire(&c->common->dispatch_lock)) {
+		cn_dispatch_repair(c);
+	}
+}
+
+void cn_dispatch_collect(struct cn_conn *c, cn_dispatch_collect_fn fn)
 {
 	c->collect = fn;
-	c->collect_env = env;
 }
 
 int cn_dispatch_fd(struct cn_conn *c)
 {
-	(void)pthread_mutex_lock(&c->dispatch_lock); /* a plain mutex does not fail */
-	c->watched = true;
+	lock_dispatch(c);
+	c->common->watched = true;
 	settle(c);
-	(void)pthread_mutex_unlock(&c->dispatch_lock);
+	cn_lock_release(&c->common->dispatch_lock);
 	return c->fd;
 }
 
@@ -225,11 +250,10 @@ static enum turn next(
 	bool again = want != WANT_NONE;
 	bool rests;
 
-	put_down(h);
-	(void)pthread_mutex_lock(&c->dispatch_lock); /* a plain mutex does not fail */
-	h->watched = c->watched;
-	rests = c->watched || want == WANT_SOON;
-	if (want == WANT_NONE && c->watched) {
+	lock_dispatch(c);
+	h->watched = c->common->watched;
+	rests = c->common->watched || want == WANT_SOON;
+	if (want == WANT_NONE && c->common->watched) {
 		settle(c);
 	}
 	while (again) {
@@ -237,7 +261,7 @@ static enum turn next(
 		again = turn == TURN_EMPTY &&
 			((want == WANT_SOON && look_on(c)) || (rests && rest(c, &turn)));
 	}
-	(void)pthread_mutex_unlock(&c->dispatch_lock);
+	cn_lock_release(&c->common->dispatch_lock);
 	return turn;
 }
 
@@ -247,7 +271,7 @@ static void wait_readable(struct cn_conn *c)
 	struct pollfd p = {.fd = c->fd, .events = POLLIN};
 
 	if (poll(&p, 1, -1) > 0 && (p.revents & (POLLHUP | POLLERR)) != 0) {
-		__atomic_store_n(&c->dead, true, __ATOMIC_RELAXED); /* for good */
+		__atomic_store_n(&c->common->dead, true, __ATOMIC_RELAXED); /* for good */
 	}
 }
 

@@ -7,12 +7,13 @@
  *
  * While a callback runs, no lock is held and no room in the ring is blocked; it may call
  * everything, dispatch included, and need not return: an exception may pass, the thread may be
- * cancelled. Several threads may dispatch one connection: each event goes to one of them. What
- * consists of several events is collected in their order (cn_dispatch_collect()).
+ * cancelled. Several threads or processes may dispatch one connection: each event goes to one of
+ * them. What consists of several events is collected in their order (cn_dispatch_collect()).
  */
 #ifndef CN_DISPATCH_H
 #define CN_DISPATCH_H
 
+#include "ipc-shm/client/assembly.h"
 #include "ipc-shm/client/conn.h"
 
 /** One event. */
@@ -30,10 +31,12 @@ struct cn_dispatch_event {
  * If there is no memory for a body above 2 KiB, the same event comes again later. So of such a body
  * keep nothing, or take it over and lower `len` to what is still to be handled.
  *
- * @param ev the event; whole may be set, and len lowered
+ * @param table where to keep what is collected: another process may get the next event
+ * @param ev    the event; whole may be set, and len lowered
  * @return CS_OK; an error ends the dispatch with it: nobody handles the event
  */
-typedef cs_error_t (*cn_dispatch_collect_fn)(void *env, struct cn_dispatch_event *ev);
+typedef cs_error_t (*cn_dispatch_collect_fn)(
+	struct cn_assembly_table *table, struct cn_dispatch_event *ev);
 
 /**
  * Handles one event.
@@ -63,13 +66,12 @@ CN_MUST_CHECK cs_error_t cn_dispatch(
 /**
  * Sets a function that sees all events in order, before they are handled.
  *
- * @param c   connection, which nobody dispatches yet
- * @param fn  sees them
- * @param env handed to fn
+ * @param c  connection, which nobody dispatches yet
+ * @param fn sees them
  * @return nothing
  * @role any
  */
-void cn_dispatch_collect(struct cn_conn *c, cn_dispatch_collect_fn fn, void *env);
+void cn_dispatch_collect(struct cn_conn *c, cn_dispatch_collect_fn fn);
 
 /**
  * The descriptor that is readable exactly while events wait, from now on.

@@ -8,6 +8,7 @@
  */
 #include "ipc-shm/client/handle.h"
 
+#include "ipc-shm/client/fork.h"
 #include "rings/base/assert.h"
 
 #include <errno.h>
@@ -86,9 +87,9 @@ int cn_handle_add(struct cn_handle_table *t, void *obj, uint64_t *ret)
 	uint64_t check = random_check();
 	struct cn_handle_slot *s;
 
-	(void)pthread_mutex_lock(&t->lock); /* a plain mutex does not fail */
+	cn_fork_lock(CN_FORK_TABLES);
 	s = new_slot(t);
-	(void)pthread_mutex_unlock(&t->lock);
+	cn_fork_unlock(CN_FORK_TABLES);
 	if (s == NULL) {
 		return -ENOMEM;
 	}
@@ -129,10 +130,10 @@ static void put(struct cn_handle_table *t, struct cn_handle_slot *s)
 	cn_assert(CHECK(word) == 0);
 	t->destroy(s->obj);
 	s->obj = NULL;
-	(void)pthread_mutex_lock(&t->lock); /* a plain mutex does not fail */
+	cn_fork_lock(CN_FORK_TABLES);
 	s->next = t->free;
 	t->free = s;
-	(void)pthread_mutex_unlock(&t->lock);
+	cn_fork_unlock(CN_FORK_TABLES);
 }
 
 void cn_handle_put(struct cn_handle_table *t, uint64_t h)

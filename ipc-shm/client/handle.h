@@ -5,13 +5,13 @@
  * object lives until the last one that uses it has put it back.
  *
  * The lower half of a handle is a place in the table, the upper half a random positive number.
+ * A child of fork() gets a copy of the table. Only adding and freeing places takes a lock.
  */
 #ifndef CN_HANDLE_H
 #define CN_HANDLE_H
 
 #include "rings/base/bits.h"
 
-#include <pthread.h>
 #include <stdint.h>
 
 /** Pieces of a table; each is twice as large as the one before. */
@@ -23,7 +23,6 @@ struct cn_handle_slot;
 
 /** A table. Treat the fields as private; make one with CN_HANDLE_TABLE(). It is never freed. */
 struct cn_handle_table {
-	pthread_mutex_t lock; /**< adding and freeing places; looking up takes no lock */
 	void (*destroy)(void *obj);
 	struct cn_handle_slot *pieces[CN_HANDLE_PIECES];
 	struct cn_handle_slot *free;
@@ -31,9 +30,9 @@ struct cn_handle_table {
 };
 
 /** An empty table. fn frees an object, in the thread that puts it back last. */
-#define CN_HANDLE_TABLE(fn)                                        \
-	{                                                          \
-		.lock = PTHREAD_MUTEX_INITIALIZER, .destroy = (fn) \
+#define CN_HANDLE_TABLE(fn)     \
+	{                       \
+		.destroy = (fn) \
 	}
 
 /**

@@ -32,6 +32,15 @@ void cn_spsc_var_prod_init(
 	*p = (struct cn_spsc_var_prod){.ctl = ctl, .data = data, .cap = cap};
 }
 
+uint64_t cn_spsc_var_prod_resume(struct cn_spsc_var_prod *p)
+{
+	/* relaxed: our predecessor wrote it, and the caller's lock orders that */
+	p->published = __atomic_load_n(&p->ctl->published, __ATOMIC_RELAXED);
+	p->head = p->published;
+	p->open = false;
+	return p->published;
+}
+
 int cn_spsc_var_claim(struct cn_spsc_var_prod *p, uint32_t len, uint8_t **ret)
 {
 	uint64_t need = CN_SPSC_VAR_BYTES(len);
@@ -100,6 +109,14 @@ void cn_spsc_var_cons_init(
 	cn_assert(CN_IS_POW2(cap) && cap >= CN_SPSC_VAR_CAP_MIN && cap <= CN_SPSC_VAR_CAP_MAX);
 	cn_assert((uintptr_t)data % CN_SPSC_VAR_ALIGN == 0);
 	*c = (struct cn_spsc_var_cons){.ctl = ctl, .data = data, .cap = cap};
+}
+
+void cn_spsc_var_cons_resume(struct cn_spsc_var_cons *c)
+{
+	/* relaxed: our predecessor wrote it, and the caller's lock orders that */
+	c->released = __atomic_load_n(&c->ctl->released, __ATOMIC_RELAXED);
+	c->published = c->released;
+	(void)look_published(c); /* a bad index shows at the next read */
 }
 
 int cn_spsc_var_next(struct cn_spsc_var_cons *c, uint64_t *cursor, struct cn_spsc_var_rec *ret)

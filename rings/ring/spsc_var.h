@@ -99,6 +99,15 @@ void cn_spsc_var_prod_init(
 	struct cn_spsc_var_prod *p, struct cn_spsc_var_ctl *ctl, void *data, uint32_t cap);
 
 /**
+ * Takes over from a producer that died at any instruction: what it had not published is forgotten.
+ *
+ * @param p the state that it left behind
+ * @return the published index [bytes since the start]
+ * @role any (the producer)
+ */
+uint64_t cn_spsc_var_prod_resume(struct cn_spsc_var_prod *p);
+
+/**
  * Takes room for one record. At most one claim is open at a time.
  *
  * @param p   producer
@@ -163,6 +172,15 @@ void cn_spsc_var_cons_init(
 	struct cn_spsc_var_cons *c, struct cn_spsc_var_ctl *ctl, const void *data, uint32_t cap);
 
 /**
+ * Takes over from a consumer that died at any instruction. Its cursors stay valid.
+ *
+ * @param c the state that it left behind
+ * @return nothing
+ * @role any (the consumer)
+ */
+void cn_spsc_var_cons_resume(struct cn_spsc_var_cons *c);
+
+/**
  * Reads the record at a cursor and moves the cursor behind it. The consumer may read ahead of what
  * it has released, and may keep more than one cursor; a new one starts at cn_spsc_var_released().
  *
@@ -205,6 +223,12 @@ uint64_t cn_spsc_var_pending(struct cn_spsc_var_cons *c, uint64_t cursor);
 static inline uint64_t cn_spsc_var_released(const struct cn_spsc_var_cons *c)
 {
 	return c->released;
+}
+
+/** @return the pending bytes at a cursor, contiguous and unchecked. @role any (the consumer) */
+static inline const uint8_t *cn_spsc_var_at(const struct cn_spsc_var_cons *c, uint64_t cursor)
+{
+	return c->data + (cursor & (c->cap - 1));
 }
 
 #endif

@@ -3,7 +3,8 @@
  * libcoronet: what Coronet offers beyond Corosync's libraries. Link with -lcoronet. Errors are
  * those of corosync/corotypes.h.
  *
- * Any thread may call anything at any time. A child of fork() may not use its parent's handles.
+ * Any thread may call anything at any time. A child of fork() shares its parent's handles: see
+ * coronet_libraries(7).
  */
 #ifndef CORONET_H_DEFINED
 #define CORONET_H_DEFINED

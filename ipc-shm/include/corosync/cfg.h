@@ -7,6 +7,9 @@
  * Every function returns CS_ERR_BAD_HANDLE for an invalid handle and CS_ERR_LIBRARY once the daemon
  * is gone. A handle may be used by several threads; callbacks run inside corosync_cfg_dispatch()
  * only and may call everything.
+ *
+ * A child of fork() shares its parent's handles, and may use them after it or at the same time.
+ * Finalizing a handle disconnects it in every process. See coronet_libraries(7).
  */
 #ifndef COROSYNC_CFG_H_DEFINED
 #define COROSYNC_CFG_H_DEFINED

@@ -6,6 +6,10 @@
  * Every function returns CS_ERR_BAD_HANDLE for an invalid handle and CS_ERR_LIBRARY once the daemon
  * is gone. A handle may be used by several threads. Callbacks run inside cmap_dispatch() only and
  * may call everything.
+ *
+ * A child of fork() shares its parent's handles, and may use them after it or at the same time.
+ * Iterators and events are shared; a tracker is known only where it was added or inherited.
+ * Finalizing a handle disconnects it in every process. See coronet_libraries(7).
  */
 #ifndef COROSYNC_CMAP_H_DEFINED
 #define COROSYNC_CMAP_H_DEFINED

@@ -8,6 +8,10 @@
  * gone, and CS_ERR_TRY_AGAIN if the same call may succeed later. A handle may be used by several
  * threads; while a call waits for the ring, their requests wait too. Callbacks run inside
  * cpg_dispatch() only and may call everything.
+ *
+ * A child of fork() shares its parent's handles, and may use them after it or at the same time.
+ * Membership, iterations and events are shared; the member keeps the pid that joined. Finalizing a
+ * handle disconnects it in every process. See coronet_libraries(7).
  */
 #ifndef COROSYNC_CPG_H_DEFINED
 #define COROSYNC_CPG_H_DEFINED

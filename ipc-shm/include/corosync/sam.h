@@ -4,8 +4,11 @@
  * supervisor and does not return; its child continues, and if that ends or falls silent the policy
  * says what happens. Compatible with Corosync's library of this name.
  *
- * A process can supervise one program. Calls in the wrong order return CS_ERR_BAD_HANDLE. What was
- * opened before sam_register() (other libraries' handles, threads) is not usable in the child.
+ * A process can supervise one program. Calls in the wrong order return CS_ERR_BAD_HANDLE. Every
+ * child can use the handles of other libraries that were opened before sam_register(); threads do
+ * not cross it. A process that the child forks may make the calls below, but has its own copy of
+ * the stored data and no callback thread; if it is killed in a call that waits for the supervisor,
+ * later calls return CS_ERR_LIBRARY. See coronet_libraries(7).
  */
 #ifndef COROSYNC_SAM_H_DEFINED
 #define COROSYNC_SAM_H_DEFINED
@@ -17,7 +20,7 @@
 extern "C" {
 #endif
 
-/** What happens when the child ends after sam_start(), or is silent for too long. */
+/** What happens when the child ends in or after sam_start(), or is silent for too long. */
 typedef enum {
 	SAM_RECOVERY_POLICY_QUIT = 1,    /**< the supervisor ends with the child's status */
 	SAM_RECOVERY_POLICY_RESTART = 2, /**< a new child returns from sam_register() */

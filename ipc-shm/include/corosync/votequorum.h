@@ -7,6 +7,9 @@
  * Every function returns CS_ERR_BAD_HANDLE for an invalid handle and CS_ERR_LIBRARY once the daemon
  * is gone. A handle may be used by several threads. Callbacks run inside votequorum_dispatch() only
  * and may call everything; what they are given lives for the call.
+ *
+ * A child of fork() shares its parent's handles, and may use them after it or at the same time.
+ * Finalizing a handle disconnects it in every process. See coronet_libraries(7).
  */
 #ifndef COROSYNC_VOTEQUORUM_H_DEFINED
 #define COROSYNC_VOTEQUORUM_H_DEFINED

@@ -4,6 +4,7 @@
  * and its callbacks; every answer is the daemon's.
  */
 #include "ipc-shm/proto/cfg.h"
+#include "ipc-shm/client/fork.h"
 #include "ipc-shm/client/life.h"
 
 #include <corosync/cfg.h>
@@ -17,7 +18,8 @@
 struct cfg {
 	struct cn_life life;
 	corosync_cfg_callbacks_t callbacks;
-	uint32_t round; /**< the last shutdown heard of; one thread may dispatch, another answer */
+	/** The last shutdown heard of. One thread or process may dispatch, and another answer. */
+	uint32_t *round;
 };
 
 static void destroy(void *obj);
@@ -32,6 +34,7 @@ static void destroy(void *obj)
 	struct cfg *h = obj;
 
 	cn_conn_free(h->life.conn);
+	cn_fork_unmap(h->round, sizeof *h->round);
 	free(h);
 }
 
@@ -114,7 +117,8 @@ CN_PUBLIC cs_error_t corosync_cfg_initialize(
 	if (cfg_callbacks != NULL) {
 		h->callbacks = *cfg_callbacks;
 	}
-	err = cn_conn_open(CN_SERVICE_CFG, &h->life.conn);
+	h->round = cn_fork_map(sizeof *h->round);
+	err = h->round == NULL ? CS_ERR_NO_MEMORY : cn_conn_open(CN_SERVICE_CFG, &h->life.conn);
 	if (err == CS_OK) {
 		err = cn_life_begin(&handles, &h->life);
 	}
@@ -146,7 +150,7 @@ static cs_error_t on_event(void *env, const struct cn_dispatch_event *ev)
 	}
 	memcpy(&s, ev->body, sizeof s);
 	/* relaxed: whoever answers has been told by the callback */
-	__atomic_store_n(&h->round, s.round, __ATOMIC_RELAXED);
+	__atomic_store_n(h->round, s.round, __ATOMIC_RELAXED);
 	if (h->callbacks.corosync_cfg_shutdown_callback != NULL) {
 		h->callbacks.corosync_cfg_shutdown_callback(
 			h->life.handle, (corosync_cfg_shutdown_flags_t)s.flags);
@@ -362,7 +366,7 @@ CN_PUBLIC cs_error_t corosync_cfg_replyto_shutdown(
 	if (h == NULL) {
 		return CS_ERR_BAD_HANDLE;
 	}
-	req.round = __atomic_load_n(&h->round, __ATOMIC_RELAXED); /* see on_event() */
+	req.round = __atomic_load_n(h->round, __ATOMIC_RELAXED); /* see on_event() */
 	err = ask_conn(
 		h, &(struct question){.type = CN_REQ_CFG_REPLY, .body = &req, .len = sizeof req});
 	put(h);

@@ -6,6 +6,9 @@
  */
 #include "ipc-shm/lib/cmap/cmap_handle.h"
 
+#include "ipc-shm/client/fork.h"
+#include "ipc-shm/client/lock.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -16,14 +19,23 @@ struct tracker {
 	void *user_data;
 };
 
-struct iterator {
-	struct cn_list node;
-	cmap_iter_handle_t id;
+/** Where an iterator stands, for all processes that hold it (ipc-shm/client/fork.h). */
+struct position {
+	struct cn_lock lock; /**< guards what follows */
+	bool finalized;
+	bool moving; /**< found set: a process died meanwhile, and the position is lost */
 	char prefix[CMAP_KEYNAME_MAXLEN + 1];
 	char last[CMAP_KEYNAME_MAXLEN + 1]; /**< last key given out; "": none yet */
 	uint32_t len;                       /**< of the batch [bytes] */
 	uint32_t at;                        /**< next entry in it */
 	uint8_t batch[CN_REPLY_MAX];
+};
+
+struct iterator {
+	struct cn_list node;
+	cmap_iter_handle_t id;
+	unsigned users; /**< the list, and each thread that is in a call with it */
+	struct position *pos;
 };
 
 static void destroy(void *obj);
@@ -42,14 +54,16 @@ void cn_cmap_put(const struct cn_cmap *h)
 	cn_handle_put(&handles, h->life.handle);
 }
 
-static void lock(struct cn_cmap *h)
+/** An id is never 0, and never used twice: an event names its tracker in every process. */
+static uint64_t new_id(struct cn_cmap *h)
 {
-	(void)pthread_mutex_lock(&h->lock); /* a plain mutex does not fail */
+	return __atomic_add_fetch(h->last_id, 1, __ATOMIC_RELAXED); /* only unique */
 }
 
-static void unlock(struct cn_cmap *h)
+static void free_iterator(struct iterator *it)
 {
-	(void)pthread_mutex_unlock(&h->lock);
+	cn_fork_unmap(it->pos, sizeof *it->pos);
+	free(it);
 }
 
 /* Requests. */
@@ -95,10 +109,10 @@ static void destroy(void *obj)
 	while (!cn_list_empty(&h->iterators)) {
 		struct iterator *it = CN_CONTAINER_OF(h->iterators.next, struct iterator, node);
 		cn_list_del(&it->node);
-		free(it);
+		free_iterator(it);
 	}
 	cn_conn_free(h->life.conn);
-	(void)pthread_mutex_destroy(&h->lock); /* nobody holds it */
+	cn_fork_unmap(h->last_id, sizeof *h->last_id);
 	free(h);
 }
 
@@ -122,8 +136,8 @@ CN_PUBLIC cs_error_t cmap_initialize_map(cmap_handle_t *handle, cmap_map_t map)
 	}
 	cn_list_init(&h->trackers);
 	cn_list_init(&h->iterators);
-	(void)pthread_mutex_init(&h->lock, NULL); /* cannot fail on Linux */
-	err = cn_conn_open(CN_SERVICE_CMAP, &h->life.conn);
+	h->last_id = cn_fork_map(sizeof *h->last_id);
+	err = h->last_id == NULL ? CS_ERR_NO_MEMORY : cn_conn_open(CN_SERVICE_CMAP, &h->life.conn);
 	if (err == CS_OK && map != CMAP_MAP_DEFAULT) {
 		err = cn_cmap_call(h, &req, NULL);
 	}
@@ -184,12 +198,12 @@ static bool drop_tracker(struct cn_cmap *h, cmap_track_handle_t id)
 {
 	struct tracker *t;
 
-	lock(h);
+	cn_fork_lock(CN_FORK_LISTS);
 	t = find_tracker(h, id);
 	if (t != NULL) {
 		cn_list_del(&t->node);
 	}
-	unlock(h);
+	cn_fork_unlock(CN_FORK_LISTS);
 	free(t);
 	return t != NULL;
 }
@@ -206,11 +220,11 @@ static cs_error_t add_tracker(struct cn_cmap *h, const char *key, int32_t mask,
 	}
 	*t = *what;
 	/* It is there before the daemon knows it: its first event may be dispatched at once. */
-	lock(h);
-	t->id = ++h->next_id;
+	cn_fork_lock(CN_FORK_LISTS);
+	t->id = new_id(h);
 	req.id = t->id;
 	cn_list_add_tail(&h->trackers, &t->node);
-	unlock(h);
+	cn_fork_unlock(CN_FORK_LISTS);
 	*ret = req.id;
 	err = cn_cmap_call(h, &req, NULL);
 	if (err != CS_OK) {
@@ -304,12 +318,12 @@ static cs_error_t on_event(void *env, const struct cn_dispatch_event *ev)
 	if (ev->type != CN_EVENT_CMAP_NOTIFY || !split(ev, &n, &key, v)) {
 		return CS_ERR_LIBRARY;
 	}
-	lock(h);
+	cn_fork_lock(CN_FORK_LISTS);
 	t = find_tracker(h, n.id);
 	if (t != NULL) {
 		found = *t;
 	}
-	unlock(h);
+	cn_fork_unlock(CN_FORK_LISTS);
 	if (found.fn != NULL) { /* it may have been deleted meanwhile */
 		found.fn(h->life.handle, found.id, (int32_t)n.event, key, v[0], v[1],
 			found.user_data);
@@ -324,17 +338,58 @@ CN_PUBLIC cs_error_t cmap_dispatch(cmap_handle_t handle, cs_dispatch_flags_t dis
 
 /* Iteration. */
 
-static struct iterator *find_iterator(struct cn_cmap *h, cmap_iter_handle_t id)
+/** @param unlink it is being finalized @return the iterator, until put_iterator(); or NULL */
+static struct iterator *get_iterator(struct cn_cmap *h, cmap_iter_handle_t id, bool unlink)
 {
+	struct iterator *found = NULL;
 	struct cn_list *l;
 
+	cn_fork_lock(CN_FORK_LISTS);
 	CN_LIST_FOREACH (l, &h->iterators) {
 		struct iterator *it = CN_CONTAINER_OF(l, struct iterator, node);
 		if (it->id == id) {
-			return it;
+			found = it;
+			break;
 		}
 	}
-	return NULL;
+	if (found != NULL && unlink) {
+		cn_list_del(&found->node); /* the list's use becomes the caller's */
+	} else if (found != NULL) {
+		found->users++;
+	}
+	cn_fork_unlock(CN_FORK_LISTS);
+	return found;
+}
+
+static void put_iterator(struct iterator *it)
+{
+	bool last;
+
+	cn_fork_lock(CN_FORK_LISTS);
+	last = --it->users == 0;
+	cn_fork_unlock(CN_FORK_LISTS);
+	if (last) {
+		free_iterator(it);
+	}
+}
+
+/** @param prefix not too long @return NULL: there is no memory */
+static struct iterator *alloc_iterator(const char *prefix)
+{
+	struct iterator *it = calloc(1, sizeof *it);
+
+	if (it == NULL) {
+		return NULL;
+	}
+	it->pos = cn_fork_map(sizeof *it->pos);
+	if (it->pos == NULL) {
+		free(it);
+		return NULL;
+	}
+	it->users = 1;
+	cn_lock_init_shared(&it->pos->lock);
+	(void)strcpy(it->pos->prefix, prefix);
+	return it;
 }
 
 CN_PUBLIC cs_error_t cmap_iter_init(
@@ -355,23 +410,22 @@ CN_PUBLIC cs_error_t cmap_iter_init(
 	} else if (cn_conn_is_dead(h->life.conn, true)) {
 		err = CS_ERR_LIBRARY;
 	} else {
-		it = calloc(1, sizeof *it);
+		it = alloc_iterator(prefix == NULL ? "" : prefix);
 		err = it == NULL ? CS_ERR_NO_MEMORY : CS_OK;
 	}
 	if (err == CS_OK) {
-		(void)strcpy(it->prefix, prefix == NULL ? "" : prefix); /* it fits, see above */
-		lock(h);
-		it->id = ++h->next_id;
+		cn_fork_lock(CN_FORK_LISTS);
+		it->id = new_id(h);
 		cn_list_add_tail(&h->iterators, &it->node);
 		*cmap_iter_handle = it->id;
-		unlock(h);
+		cn_fork_unlock(CN_FORK_LISTS);
 	}
 	cn_cmap_put(h);
 	return err;
 }
 
 /** Asks for the keys behind the last one. The iterator is nobody else's meanwhile. */
-static cs_error_t fill(struct cn_cmap *h, struct iterator *it)
+static cs_error_t fill(struct cn_cmap *h, struct position *it)
 {
 	struct cn_cmap_req req = {.type = CN_REQ_CMAP_NEXT,
 		.key = it->prefix,
@@ -386,7 +440,7 @@ static cs_error_t fill(struct cn_cmap *h, struct iterator *it)
 }
 
 /** Takes one entry out of the batch, and all of it if that makes no sense. */
-static cs_error_t take_key(struct iterator *it, struct cn_rep_cmap_key *ret)
+static cs_error_t take_key(struct position *it, struct cn_rep_cmap_key *ret)
 {
 	if (it->len - it->at < sizeof *ret) {
 		it->at = it->len;
@@ -404,13 +458,37 @@ static cs_error_t take_key(struct iterator *it, struct cn_rep_cmap_key *ret)
 	return CS_OK;
 }
 
+/** Moves to the next key and copies its name, for which the caller has the space. */
+static cs_error_t advance(
+	struct cn_cmap *h, struct position *p, char *ret_name, struct cn_rep_cmap_key *ret)
+{
+	int before = cn_lock_take(&p->lock);
+	cs_error_t err = p->finalized ? CS_ERR_BAD_HANDLE : CS_ERR_LIBRARY;
+
+	if (!p->finalized && !p->moving) {
+		p->moving = true;
+		cn_lock_order();
+		err = p->at == p->len ? fill(h, p) : CS_OK;
+		if (err == CS_OK) {
+			err = take_key(p, ret);
+		}
+		if (err == CS_OK) {
+			(void)strcpy(ret_name, p->last);
+		}
+		cn_lock_order();
+		p->moving = false;
+	}
+	cn_lock_drop(&p->lock, before);
+	return err;
+}
+
 CN_PUBLIC cs_error_t cmap_iter_next(cmap_handle_t handle, cmap_iter_handle_t cmap_iter_handle,
 	char key_name[], size_t *value_len, cmap_value_types_t *type)
 {
 	struct cn_cmap *h = cn_cmap_get(handle);
 	struct cn_rep_cmap_key e;
 	struct iterator *it;
-	cs_error_t err = CS_OK;
+	cs_error_t err;
 
 	if (h == NULL) {
 		return CS_ERR_BAD_HANDLE;
@@ -419,25 +497,13 @@ CN_PUBLIC cs_error_t cmap_iter_next(cmap_handle_t handle, cmap_iter_handle_t cma
 		cn_cmap_put(h);
 		return CS_ERR_INVALID_PARAM;
 	}
-	/* Out of the list while it is asked for: another thread that uses it finds none. */
-	lock(h);
-	it = find_iterator(h, cmap_iter_handle);
-	if (it != NULL) {
-		cn_list_del(&it->node);
-	}
-	unlock(h);
+	it = get_iterator(h, cmap_iter_handle, false);
 	if (it == NULL) {
 		cn_cmap_put(h);
 		return CS_ERR_BAD_HANDLE;
 	}
-	if (it->at == it->len) {
-		err = fill(h, it);
-	}
+	err = advance(h, it->pos, key_name, &e);
 	if (err == CS_OK) {
-		err = take_key(it, &e);
-	}
-	if (err == CS_OK) {
-		(void)strcpy(key_name, it->last); /* the caller has the room */
 		if (value_len != NULL) {
 			*value_len = e.len;
 		}
@@ -445,9 +511,7 @@ CN_PUBLIC cs_error_t cmap_iter_next(cmap_handle_t handle, cmap_iter_handle_t cma
 			*type = (cmap_value_types_t)e.type;
 		}
 	}
-	lock(h);
-	cn_list_add_tail(&h->iterators, &it->node);
-	unlock(h);
+	put_iterator(it);
 	cn_cmap_put(h);
 	return err;
 }
@@ -455,18 +519,21 @@ CN_PUBLIC cs_error_t cmap_iter_next(cmap_handle_t handle, cmap_iter_handle_t cma
 CN_PUBLIC cs_error_t cmap_iter_finalize(cmap_handle_t handle, cmap_iter_handle_t cmap_iter_handle)
 {
 	struct cn_cmap *h = cn_cmap_get(handle);
+	cs_error_t err = CS_ERR_BAD_HANDLE;
 	struct iterator *it;
 
 	if (h == NULL) {
 		return CS_ERR_BAD_HANDLE;
 	}
-	lock(h);
-	it = find_iterator(h, cmap_iter_handle);
+	it = get_iterator(h, cmap_iter_handle, true);
 	if (it != NULL) {
-		cn_list_del(&it->node);
+		int before = cn_lock_take(&it->pos->lock);
+
+		err = it->pos->finalized ? CS_ERR_BAD_HANDLE : CS_OK; /* by another process */
+		it->pos->finalized = true;
+		cn_lock_drop(&it->pos->lock, before);
+		put_iterator(it);
 	}
-	unlock(h);
-	free(it);
 	cn_cmap_put(h);
-	return it == NULL ? CS_ERR_BAD_HANDLE : CS_OK;
+	return err;
 }

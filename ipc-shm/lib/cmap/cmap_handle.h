@@ -11,7 +11,6 @@
 #include "rings/base/list.h"
 
 #include <corosync/cmap.h>
-#include <pthread.h>
 
 /** Makes a function of the library visible; the version script has the last word. */
 #define CN_PUBLIC __attribute__((visibility("default")))
@@ -20,9 +19,10 @@
 struct cn_cmap {
 	struct cn_life life;
 
-	/** Guards all below. Not held while a callback runs. */
-	pthread_mutex_t lock;
-	uint64_t next_id; /**< of trackers and iterators; never 0, never used twice */
+	/** The last id of a tracker or iterator in any process that holds the handle; atomic. */
+	uint64_t *last_id;
+
+	/* Guarded by CN_FORK_LISTS, which is not held while a callback runs. */
 	struct cn_list trackers;
 	struct cn_list iterators;
 };

@@ -6,7 +6,7 @@
 #include "ipc-shm/lib/cpg/cpg_handle.h"
 
 #include "ipc-shm/client/aside.h"
-#include "ipc-shm/client/lock.h"
+#include "ipc-shm/client/fork.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -46,17 +46,13 @@ static void destroy(void *obj)
 	struct cn_cpg *h = obj;
 
 	cn_cpg_iterations_free(h);
-	cn_cpg_large_cut(h);
-	cn_cpg_change_free(h);
 	while (!cn_list_empty(&h->buffers)) {
 		struct buffer *b = CN_CONTAINER_OF(h->buffers.next, struct buffer, node);
 		cn_list_del(&b->node);
 		free(b);
 	}
 	cn_conn_free(h->life.conn);
-	(void)pthread_mutex_destroy(&h->lock);       /* nobody holds it */
-	(void)pthread_mutex_destroy(&h->large_lock); /* nobody holds it */
-	(void)pthread_mutex_destroy(&h->group_lock); /* nobody holds it */
+	cn_fork_unmap(h->common, sizeof *h->common);
 	free(h);
 }
 
@@ -68,17 +64,20 @@ static cs_error_t open_handle(const cpg_model_v1_data_t *model, void *context, c
 	if (h == NULL) {
 		return CS_ERR_NO_MEMORY;
 	}
+	h->common = cn_fork_map(sizeof *h->common);
+	if (h->common == NULL) {
+		free(h);
+		return CS_ERR_NO_MEMORY;
+	}
 	h->model = *model;
 	h->life.context = context;
-	cn_list_init(&h->assemblies);
 	cn_list_init(&h->iterations);
 	cn_list_init(&h->buffers);
-	(void)pthread_mutex_init(&h->lock, NULL);       /* cannot fail on Linux */
-	(void)pthread_mutex_init(&h->large_lock, NULL); /* cannot fail on Linux */
-	(void)pthread_mutex_init(&h->group_lock, NULL); /* cannot fail on Linux */
+	cn_lock_init_shared(&h->common->group_lock);
+	cn_lock_init_shared(&h->common->large_lock);
 	err = cn_conn_open(CN_SERVICE_CPG, &h->life.conn);
 	if (err == CS_OK) {
-		cn_dispatch_collect(h->life.conn, cn_cpg_collect, h);
+		cn_dispatch_collect(h->life.conn, cn_cpg_collect);
 		err = cn_life_begin(&cn_cpg_handles, &h->life);
 	}
 	if (err != CS_OK) {
@@ -189,6 +188,56 @@ CN_PUBLIC cs_error_t cpg_dispatch(cpg_handle_t handle, cs_dispatch_flags_t dispa
 
 /* Groups. */
 
+static enum cn_cpg_membership membership(const struct cn_cpg *h)
+{
+	return __atomic_load_n(&h->common->membership, __ATOMIC_RELAXED); /* the daemon decides */
+}
+
+static void set_membership(struct cn_cpg *h, enum cn_cpg_membership m)
+{
+	__atomic_store_n(&h->common->membership, m, __ATOMIC_RELAXED); /* the daemon decides */
+}
+
+/*
+ * A process that died in a join or leave has taken the answer with it. Leaves the group, so that
+ * library and daemon agree again. The group lock is held.
+ */
+static cs_error_t repair_membership(struct cn_cpg *h)
+{
+	struct cn_ipc_cpg_name body = {0};
+	struct iovec iov = {.iov_base = &body, .iov_len = sizeof body};
+	struct cn_conn_req req = {
+		.type = CN_REQ_CPG_LEAVE, .iov = &iov, .n_iov = 1, .len = sizeof body};
+	cs_error_t err;
+
+	if (membership(h) != CN_CPG_CHANGING) {
+		return CS_OK;
+	}
+	err = cn_conn_call(h->life.conn, &req, NULL);
+	if (err != CS_OK && err != CS_ERR_NOT_EXIST) {
+		return err;
+	}
+	set_membership(h, CN_CPG_OUTSIDE);
+	return CS_OK;
+}
+
+/* Makes a join or leave request, after which the handle is `then` if the daemon accepts it. */
+static cs_error_t change_membership(
+	struct cn_cpg *h, const struct cn_conn_req *req, enum cn_cpg_membership then)
+{
+	int before = cn_lock_take(&h->common->group_lock);
+	cs_error_t err = repair_membership(h);
+	enum cn_cpg_membership was = membership(h);
+
+	if (err == CS_OK) {
+		set_membership(h, was == then ? was : CN_CPG_CHANGING);
+		err = cn_conn_call(h->life.conn, req, NULL);
+		set_membership(h, err == CS_OK ? then : was);
+	}
+	cn_lock_drop(&h->common->group_lock, before);
+	return err;
+}
+
 CN_PUBLIC cs_error_t cpg_join(cpg_handle_t handle, const struct cpg_name *group)
 {
 	struct cn_req_cpg_join body = {0};
@@ -197,7 +246,6 @@ CN_PUBLIC cs_error_t cpg_join(cpg_handle_t handle, const struct cpg_name *group)
 		.type = CN_REQ_CPG_JOIN, .iov = &iov, .n_iov = 1, .len = sizeof body};
 	struct cn_cpg *h;
 	cs_error_t err;
-	int before;
 
 	if (group == NULL) {
 		return CS_ERR_INVALID_PARAM;
@@ -212,12 +260,7 @@ CN_PUBLIC cs_error_t cpg_join(cpg_handle_t handle, const struct cpg_name *group)
 	cn_cpg_name_set(&body.group, group);
 	body.flags = h->model.flags;
 	body.pid = (uint32_t)getpid();
-	before = cn_lock_take(&h->group_lock);
-	err = cn_conn_call(h->life.conn, &req, NULL);
-	if (err == CS_OK) {
-		__atomic_store_n(&h->joined, true, __ATOMIC_RELAXED); /* the daemon decides */
-	}
-	cn_lock_drop(&h->group_lock, before);
+	err = change_membership(h, &req, CN_CPG_MEMBER);
 	put(h);
 	return err;
 }
@@ -230,7 +273,6 @@ CN_PUBLIC cs_error_t cpg_leave(cpg_handle_t handle, const struct cpg_name *group
 		.type = CN_REQ_CPG_LEAVE, .iov = &iov, .n_iov = 1, .len = sizeof body};
 	struct cn_cpg *h;
 	cs_error_t err;
-	int before;
 
 	if (group != NULL && group->length > CPG_MAX_NAME_LENGTH) {
 		return CS_ERR_NAME_TOO_LONG;
@@ -242,12 +284,7 @@ CN_PUBLIC cs_error_t cpg_leave(cpg_handle_t handle, const struct cpg_name *group
 	if (group != NULL) {
 		cn_cpg_name_set(&body, group);
 	}
-	before = cn_lock_take(&h->group_lock);
-	err = cn_conn_call(h->life.conn, &req, NULL);
-	if (err == CS_OK) {
-		__atomic_store_n(&h->joined, false, __ATOMIC_RELAXED); /* the daemon decides */
-	}
-	cn_lock_drop(&h->group_lock, before);
+	err = change_membership(h, &req, CN_CPG_OUTSIDE);
 	put(h);
 	return err;
 }
@@ -304,16 +341,16 @@ CN_PUBLIC cs_error_t cpg_local_get(cpg_handle_t handle, unsigned int *local_node
 /* Sending. */
 
 /* A thread that dispatches may see a join, and send, before its answer is here: it waits for it. */
-static bool is_joined(struct cn_cpg *h)
+static cs_error_t await_membership(struct cn_cpg *h)
 {
-	bool joined = __atomic_load_n(&h->joined, __ATOMIC_RELAXED); /* the daemon decides */
+	int before = cn_lock_take(&h->common->group_lock);
+	cs_error_t err = repair_membership(h);
 
-	if (!joined) {
-		int before = cn_lock_take(&h->group_lock);
-		joined = __atomic_load_n(&h->joined, __ATOMIC_RELAXED); /* as above */
-		cn_lock_drop(&h->group_lock, before);
+	if (err == CS_OK && membership(h) != CN_CPG_MEMBER) {
+		err = CS_ERR_NOT_EXIST;
 	}
-	return joined;
+	cn_lock_drop(&h->common->group_lock, before);
+	return err;
 }
 
 static cs_error_t mcast(
@@ -331,8 +368,12 @@ static cs_error_t mcast(
 		}
 		len += iov[i].iov_len;
 	}
-	if (!is_joined(h)) {
-		return CS_ERR_NOT_EXIST;
+	if (membership(h) != CN_CPG_MEMBER) {
+		cs_error_t err = await_membership(h);
+
+		if (err != CS_OK) {
+			return err;
+		}
 	}
 	if (len > CN_REQ_CPG_PAYLOAD_MAX) {
 		return cn_cpg_large_send(h, guarantee, iov, n_iov, len);
@@ -374,9 +415,9 @@ CN_PUBLIC cs_error_t cpg_zcb_alloc(cpg_handle_t handle, size_t size, void **buff
 	}
 	b = size > SIZE_MAX - sizeof *b ? NULL : malloc(sizeof *b + size);
 	if (b != NULL) {
-		(void)pthread_mutex_lock(&h->lock); /* a plain mutex does not fail */
+		cn_fork_lock(CN_FORK_LISTS);
 		cn_list_add_tail(&h->buffers, &b->node);
-		(void)pthread_mutex_unlock(&h->lock);
+		cn_fork_unlock(CN_FORK_LISTS);
 		*buffer = b + 1;
 	}
 	put(h);
@@ -392,7 +433,7 @@ CN_PUBLIC cs_error_t cpg_zcb_free(cpg_handle_t handle, void *buffer)
 	if (h == NULL) {
 		return CS_ERR_BAD_HANDLE;
 	}
-	(void)pthread_mutex_lock(&h->lock); /* a plain mutex does not fail */
+	cn_fork_lock(CN_FORK_LISTS);
 	CN_LIST_FOREACH (l, &h->buffers) {
 		struct buffer *b = CN_CONTAINER_OF(l, struct buffer, node);
 		if ((void *)(b + 1) == buffer) {
@@ -401,7 +442,7 @@ CN_PUBLIC cs_error_t cpg_zcb_free(cpg_handle_t handle, void *buffer)
 			break;
 		}
 	}
-	(void)pthread_mutex_unlock(&h->lock);
+	cn_fork_unlock(CN_FORK_LISTS);
 	free(found);
 	put(h);
 	return found != NULL ? CS_OK : CS_ERR_INVALID_PARAM;

@@ -6,15 +6,12 @@
 #include "ipc-shm/lib/cpg/cpg_handle.h"
 
 #include <stdlib.h>
-#include <string.h>
 
-/** A configuration change of which not all events have come. */
-struct cn_cpg_change {
-	struct cn_event_cpg_confchg head;
-	uint64_t want; /**< addresses in all */
-	uint64_t have;
-	struct cn_ipc_cpg_address addresses[];
-};
+/**
+ * The key under which a configuration change in several events is assembled, to the layout of a
+ * single one. No message is assembled meanwhile.
+ */
+#define CHANGE_KEY UINT64_C(0)
 
 /* The bytes behind an event's fixed part; both layouts are the same. */
 static const struct cpg_name *name_of(const struct cn_ipc_cpg_name *n)
@@ -96,10 +93,10 @@ static cs_error_t on_confchg(struct cn_cpg *h, const struct cn_dispatch_event *e
 static cs_error_t on_confchg_more(struct cn_cpg *h, const struct cn_dispatch_event *ev)
 {
 	void *whole CN_CLEANUP(free_whole) = ev->whole;
-	const struct cn_cpg_change *change = whole;
+	const struct cn_event_cpg_confchg *change = whole;
 
 	if (change != NULL) {
-		call_confchg(h, &change->head, change->addresses);
+		call_confchg(h, change, (const void *)(change + 1));
 	}
 	return CS_OK;
 }
@@ -121,13 +118,7 @@ static cs_error_t on_totem(struct cn_cpg *h, const struct cn_dispatch_event *ev)
 
 /* What comes in several events. */
 
-void cn_cpg_change_free(struct cn_cpg *h)
-{
-	free(h->change);
-	h->change = NULL;
-}
-
-static cs_error_t collect_part(struct cn_cpg *h, struct cn_dispatch_event *ev)
+static cs_error_t collect_part(struct cn_assembly_table *t, struct cn_dispatch_event *ev)
 {
 	const struct cn_event_cpg_partial *p = ev->body;
 	uint32_t len = ev->len - (uint32_t)sizeof *p;
@@ -136,67 +127,69 @@ static cs_error_t collect_part(struct cn_cpg *h, struct cn_dispatch_event *ev)
 		return CS_ERR_LIBRARY;
 	}
 	ev->len = sizeof *p;
-	return cn_cpg_large_part(h, p, p + 1, len, &ev->whole);
+	return cn_cpg_large_part(t, p, p + 1, len, &ev->whole);
 }
 
-static cs_error_t collect_change(struct cn_cpg *h, struct cn_dispatch_event *ev)
+static cs_error_t collect_change(struct cn_assembly_table *t, struct cn_dispatch_event *ev)
 {
 	const struct cn_event_cpg_confchg *c = ev->body;
-	struct cn_cpg_change *change;
+	const size_t entry = sizeof(struct cn_ipc_cpg_address);
+	struct cn_assembly *change = NULL;
+	uint32_t len;
 
 	if (ev->len < sizeof *c || c->group.len > CPG_MAX_NAME_LENGTH) {
 		return CS_ERR_LIBRARY;
 	}
-	cn_cpg_large_cut(h);
+	/* Every member drops the messages of which only a part has come, and their senders know. */
+	cn_assembly_drop_all(t);
 	if (had(ev) >= wanted(c)) {
 		return CS_OK;
 	}
-	change = malloc(sizeof *change + wanted(c) * sizeof change->addresses[0]);
+	if (wanted(c) <= (UINT32_MAX - sizeof *c) / entry) {
+		change =
+			cn_assembly_start(t, CHANGE_KEY, (uint32_t)(sizeof *c + wanted(c) * entry));
+	}
 	if (change == NULL) {
 		return CS_ERR_NO_MEMORY;
 	}
-	change->head = *c;
-	change->want = wanted(c);
-	change->have = had(ev);
-	memcpy(change->addresses, c + 1, change->have * sizeof change->addresses[0]);
-	cn_cpg_change_free(h);
-	h->change = change;
+	len = (uint32_t)(sizeof *c + had(ev) * entry);
 	ev->len = sizeof *c;
-	return CS_OK;
+	return cn_assembly_append(t, change, c, len);
 }
 
-static cs_error_t collect_more(struct cn_cpg *h, struct cn_dispatch_event *ev)
+static cs_error_t collect_more(struct cn_assembly_table *t, struct cn_dispatch_event *ev)
 {
 	const struct cn_event_cpg_more *m = ev->body;
-	struct cn_cpg_change *change = h->change;
+	struct cn_assembly *change = cn_assembly_find(t, CHANGE_KEY);
+	uint32_t len;
+	cs_error_t err;
 
 	if (ev->len < sizeof *m ||
 		m->n > (ev->len - sizeof *m) / sizeof(struct cn_ipc_cpg_address)) {
 		return CS_ERR_LIBRARY;
 	}
-	if (change == NULL || m->n > change->want - change->have) {
-		cn_cpg_change_free(h);
+	len = m->n * (uint32_t)sizeof(struct cn_ipc_cpg_address);
+	if (change == NULL || len > change->total - change->have) {
+		cn_assembly_drop_all(t);
 		return CS_ERR_LIBRARY;
 	}
-	memcpy(change->addresses + change->have, m + 1, m->n * sizeof change->addresses[0]);
-	change->have += m->n;
 	ev->len = sizeof *m;
-	if (change->have == change->want) {
-		ev->whole = change;
-		h->change = NULL;
+	err = cn_assembly_append(t, change, m + 1, len);
+	if (err == CS_OK && change->have == change->total) {
+		err = cn_assembly_finish(t, change, &ev->whole);
 	}
-	return CS_OK;
+	return err;
 }
 
-cs_error_t cn_cpg_collect(void *env, struct cn_dispatch_event *ev)
+cs_error_t cn_cpg_collect(struct cn_assembly_table *t, struct cn_dispatch_event *ev)
 {
 	switch ((enum cn_event_cpg)ev->type) {
 	case CN_EVENT_CPG_PARTIAL_DELIVER:
-		return collect_part(env, ev);
+		return collect_part(t, ev);
 	case CN_EVENT_CPG_CONFCHG:
-		return collect_change(env, ev);
+		return collect_change(t, ev);
 	case CN_EVENT_CPG_CONFCHG_MORE:
-		return collect_more(env, ev);
+		return collect_more(t, ev);
 	case CN_EVENT_CPG_DELIVER:
 	case CN_EVENT_CPG_TOTEM_CONFCHG:
 	default:

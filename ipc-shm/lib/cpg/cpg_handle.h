@@ -8,36 +8,41 @@
 #define CN_CPG_HANDLE_H
 
 #include "ipc-shm/client/life.h"
+#include "ipc-shm/client/lock.h"
 #include "ipc-shm/proto/request.h"
 #include "rings/base/list.h"
 
 #include <corosync/cpg.h>
-#include <pthread.h>
-
-struct cn_cpg_change;
 
 /** Makes a function of the library visible; the version script has the last word. */
 #define CN_PUBLIC __attribute__((visibility("default")))
+
+/** Whether a handle is in a group. */
+enum cn_cpg_membership {
+	CN_CPG_OUTSIDE,
+	CN_CPG_MEMBER,  /**< a join was accepted, and no leave since */
+	CN_CPG_CHANGING /**< a join or leave is under way, or its process has died */
+};
+
+/** What the processes that hold a handle have in common (ipc-shm/client/fork.h). */
+struct cn_cpg_common {
+	/** One join or leave at a time: `membership` follows the order of the daemon's answers. */
+	struct cn_lock group_lock;
+	enum cn_cpg_membership membership; /**< atomic */
+
+	/** One large message at a time. */
+	struct cn_lock large_lock;
+};
 
 /** What is behind a handle. */
 struct cn_cpg {
 	struct cn_life life;
 	cpg_model_v1_data_t model;
-	/** One join or leave at a time: `joined` follows the order of the daemon's answers. */
-	pthread_mutex_t group_lock;
-	bool joined; /**< a join was accepted, and no leave since; atomic */
+	struct cn_cpg_common *common;
 
-	/** One large message at a time. */
-	pthread_mutex_t large_lock;
-
-	/** Guards the next two. Not held while a callback runs. */
-	pthread_mutex_t lock;
+	/* Guarded by CN_FORK_LISTS. */
 	struct cn_list iterations;
 	struct cn_list buffers; /**< of cpg_zcb_alloc() */
-
-	/* What comes in several events: cn_cpg_collect()'s. */
-	struct cn_list assemblies;    /**< messages of which parts have come */
-	struct cn_cpg_change *change; /**< a configuration change, or NULL */
 };
 
 /** All handles of the process. */
@@ -46,12 +51,12 @@ extern struct cn_handle_table cn_cpg_handles;
 /**
  * Assembles what comes in several events, in order.
  *
- * @param env the struct cn_cpg
- * @param ev  the event; whole is set if it is the last one of them
+ * @param t  the connection's assemblies
+ * @param ev the event; whole is set if it is the last one of them
  * @return CS_OK; CS_ERR_LIBRARY: the event contradicts itself; CS_ERR_NO_MEMORY
  * @role any
  */
-cs_error_t cn_cpg_collect(void *env, struct cn_dispatch_event *ev);
+cs_error_t cn_cpg_collect(struct cn_assembly_table *t, struct cn_dispatch_event *ev);
 
 /**
  * Handles one event that has been collected: calls the application back.
@@ -64,18 +69,9 @@ cs_error_t cn_cpg_collect(void *env, struct cn_dispatch_event *ev);
 cs_error_t cn_cpg_on_event(void *env, const struct cn_dispatch_event *ev);
 
 /**
- * Forgets the received part of a change in several events.
- *
- * @param h what is behind the handle, while events are collected or nobody else is there
- * @return nothing
- * @role any
- */
-void cn_cpg_change_free(struct cn_cpg *h);
-
-/**
  * Takes a part of a large message.
  *
- * @param h    what is behind the handle, while events are collected
+ * @param t    the connection's assemblies
  * @param part checked against data's length
  * @param data [len bytes]
  * @param ret  set to the whole message [part->msg_len bytes], to be freed by the caller; unset:
@@ -83,18 +79,8 @@ void cn_cpg_change_free(struct cn_cpg *h);
  * @return CS_OK, CS_ERR_NO_MEMORY
  * @role any
  */
-CN_MUST_CHECK cs_error_t cn_cpg_large_part(struct cn_cpg *h,
+CN_MUST_CHECK cs_error_t cn_cpg_large_part(struct cn_assembly_table *t,
 	const struct cn_event_cpg_partial *part, const void *data, uint32_t len, void **ret);
-
-/**
- * The group has changed: drops messages of which only a part has come, as every other member does,
- * and as their senders know.
- *
- * @param h what is behind the handle, while events are collected or nobody else is there
- * @return nothing
- * @role any
- */
-void cn_cpg_large_cut(struct cn_cpg *h);
 
 /**
  * Sends a message in parts.

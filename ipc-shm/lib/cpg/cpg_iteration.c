@@ -5,19 +5,27 @@
  */
 #include "ipc-shm/lib/cpg/cpg_handle.h"
 
+#include "ipc-shm/client/fork.h"
+
 #include <stdlib.h>
 #include <string.h>
 
+/** Where an iteration stands, for all processes that hold it (ipc-shm/client/fork.h). */
+struct position {
+	struct cn_lock lock; /**< guards what follows */
+	bool finalized;
+	bool fetching; /**< found set: a process died meanwhile, and a batch may be lost */
+	uint32_t next; /**< entry of the batch */
+	struct cn_rep_cpg_iter_next batch;
+};
+
 /** What is behind an iteration handle. */
 struct iteration {
-	struct cn_list node; /**< in its cpg handle's list; guarded by that one's lock */
+	struct cn_list node; /**< in its cpg handle's list; guarded by CN_FORK_LISTS */
 	cpg_handle_t cpg;
 	cpg_iteration_handle_t handle;
 	uint64_t id; /**< the daemon's name for the snapshot */
-
-	pthread_mutex_t lock; /**< guards what follows */
-	uint32_t next;        /**< entry of the batch */
-	struct cn_rep_cpg_iter_next batch;
+	struct position *pos;
 };
 
 _Static_assert(sizeof(struct cpg_iteration_description_t) == sizeof(struct cn_ipc_cpg_entry),
@@ -31,8 +39,10 @@ static void destroy(void *obj)
 {
 	struct iteration *it = obj;
 
-	(void)pthread_mutex_destroy(&it->lock); /* nobody holds it */
-	free(it);
+	if (it != NULL) {
+		cn_fork_unmap(it->pos, sizeof *it->pos);
+		free(it);
+	}
 }
 
 static struct cn_handle_table iterations = CN_HANDLE_TABLE(destroy);
@@ -46,6 +56,11 @@ static cs_error_t begin(struct cn_cpg *h, cpg_iteration_type_t type, const struc
 	struct cn_reply_buf buf = {.data = &rep, .cap = sizeof rep};
 	cs_error_t err;
 
+	it->pos = cn_fork_map(sizeof *it->pos);
+	if (it->pos == NULL) {
+		return CS_ERR_NO_MEMORY;
+	}
+	cn_lock_init_shared(&it->pos->lock);
 	if (group != NULL) {
 		cn_cpg_name_set(&ask.group, group);
 	}
@@ -78,18 +93,17 @@ CN_PUBLIC cs_error_t cpg_iteration_initialize(cpg_handle_t handle,
 	err = it == NULL ? CS_ERR_NO_MEMORY : begin(h, iteration_type, group, it);
 	if (err == CS_OK) {
 		it->cpg = handle;
-		(void)pthread_mutex_init(&it->lock, NULL); /* cannot fail on Linux */
-		(void)pthread_mutex_lock(&h->lock);        /* a plain mutex does not fail */
+		cn_fork_lock(CN_FORK_LISTS);
 		if (cn_handle_add(&iterations, it, &it->handle) != 0) {
 			err = CS_ERR_NO_MEMORY;
 		} else {
 			cn_list_add_tail(&h->iterations, &it->node);
 			*cpg_iteration_handle = it->handle;
 		}
-		(void)pthread_mutex_unlock(&h->lock);
+		cn_fork_unlock(CN_FORK_LISTS);
 	}
 	if (err != CS_OK) {
-		free(it);
+		destroy(it);
 	}
 	cn_handle_put(&cn_cpg_handles, handle);
 	return err;
@@ -99,24 +113,32 @@ CN_PUBLIC cs_error_t cpg_iteration_initialize(cpg_handle_t handle,
 static cs_error_t take(
 	struct cn_cpg *h, struct iteration *it, struct cpg_iteration_description_t *ret)
 {
-	if (it->next == it->batch.n) {
+	struct position *p = it->pos;
+
+	if (p->finalized || p->fetching) {
+		return p->finalized ? CS_ERR_BAD_HANDLE : CS_ERR_LIBRARY;
+	}
+	if (p->next == p->batch.n) {
 		struct cn_ask_cpg_iter ask = {.id = it->id};
-		struct cn_reply_buf buf = {.data = &it->batch, .cap = sizeof it->batch};
+		struct cn_reply_buf buf = {.data = &p->batch, .cap = sizeof p->batch};
 		cs_error_t err;
 
-		it->next = 0;
-		it->batch.n = 0;
+		p->fetching = true;
+		cn_lock_order();
+		p->next = 0;
+		p->batch.n = 0;
 		err = cn_conn_ask(h->life.conn, CN_ASK_CPG_ITER_NEXT, &ask, sizeof ask, &buf);
+		p->batch.n = err == CS_OK ? CN_MIN(p->batch.n, CN_ASK_CPG_ENTRIES_MAX) : 0;
+		cn_lock_order();
+		p->fetching = false;
 		if (err != CS_OK) {
-			it->batch.n = 0;
 			return err;
 		}
-		it->batch.n = CN_MIN(it->batch.n, CN_ASK_CPG_ENTRIES_MAX);
 	}
-	if (it->next == it->batch.n) {
+	if (p->next == p->batch.n) {
 		return CS_ERR_NO_SECTIONS;
 	}
-	memcpy(ret, &it->batch.entries[it->next++], sizeof *ret);
+	memcpy(ret, &p->batch.entries[p->next++], sizeof *ret);
 	return CS_OK;
 }
 
@@ -136,9 +158,10 @@ CN_PUBLIC cs_error_t cpg_iteration_next(
 	}
 	h = cn_handle_get(&cn_cpg_handles, it->cpg);
 	if (h != NULL) {
-		(void)pthread_mutex_lock(&it->lock); /* a plain mutex does not fail */
+		int before = cn_lock_take(&it->pos->lock);
+
 		err = take(h, it, description);
-		(void)pthread_mutex_unlock(&it->lock);
+		cn_lock_drop(&it->pos->lock, before);
 		cn_handle_put(&cn_cpg_handles, h->life.handle);
 	}
 	cn_handle_put(&iterations, handle);
@@ -157,13 +180,17 @@ CN_PUBLIC cs_error_t cpg_iteration_finalize(cpg_iteration_handle_t handle)
 	}
 	h = cn_handle_get(&cn_cpg_handles, it->cpg);
 	if (h != NULL) {
-		(void)pthread_mutex_lock(&h->lock); /* a plain mutex does not fail */
+		cn_fork_lock(CN_FORK_LISTS);
 		if (cn_handle_remove(&iterations, handle) == 0) {
 			cn_list_del(&it->node);
 			err = CS_OK;
 		}
-		(void)pthread_mutex_unlock(&h->lock);
+		cn_fork_unlock(CN_FORK_LISTS);
 		if (err == CS_OK) {
+			int before = cn_lock_take(&it->pos->lock);
+
+			it->pos->finalized = true;
+			cn_lock_drop(&it->pos->lock, before);
 			ask.id = it->id;
 			err = cn_conn_ask(
 				h->life.conn, CN_ASK_CPG_ITER_FINALIZE, &ask, sizeof ask, NULL);
@@ -176,7 +203,7 @@ CN_PUBLIC cs_error_t cpg_iteration_finalize(cpg_iteration_handle_t handle)
 
 void cn_cpg_iterations_free(struct cn_cpg *h)
 {
-	(void)pthread_mutex_lock(&h->lock); /* a plain mutex does not fail */
+	cn_fork_lock(CN_FORK_LISTS);
 	while (!cn_list_empty(&h->iterations)) {
 		struct iteration *it = CN_CONTAINER_OF(h->iterations.next, struct iteration, node);
 
@@ -185,5 +212,5 @@ void cn_cpg_iterations_free(struct cn_cpg *h)
 			continue; /* it is being finalized; whoever does that has it */
 		}
 	}
-	(void)pthread_mutex_unlock(&h->lock);
+	cn_fork_unlock(CN_FORK_LISTS);
 }

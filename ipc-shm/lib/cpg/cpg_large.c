@@ -9,117 +9,35 @@
 #include "ipc-shm/client/lock.h"
 
 #include <stdlib.h>
-#include <string.h>
 #include <time.h>
 
 /** A part that cannot be sent now is tried again so often, so far apart. */
 #define TRIES  100u
 #define NAP_NS 10000000L
-/** Memory for a message grows by at least this much [bytes]. */
-#define STEP (4u * CN_REQ_CPG_PAYLOAD_MAX)
 
-/** A message of which parts have come. */
-struct assembly {
-	struct cn_list node;
-	uint32_t nodeid;
-	uint32_t pid;
-	uint32_t msg_len; /**< as its first part said */
-	uint32_t have;    /**< [bytes] */
-	size_t cap;
-	uint8_t *data;
-};
-
-static void drop(struct assembly *a)
-{
-	cn_list_del(&a->node);
-	free(a->data);
-	free(a);
-}
-
-static struct assembly *find(struct cn_cpg *h, uint32_t nodeid, uint32_t pid)
-{
-	struct cn_list *l;
-
-	CN_LIST_FOREACH (l, &h->assemblies) {
-		struct assembly *a = CN_CONTAINER_OF(l, struct assembly, node);
-		// NOLINTNEXTLINE(clang-analyzer-unix.Malloc): what is freed has left the list
-		if (a->nodeid == nodeid && a->pid == pid) {
-			return a;
-		}
-	}
-	return NULL;
-}
-
-/* Room for len more bytes. Memory follows what has come, not what the sender promised. */
-static bool reserve(struct assembly *a, uint32_t len)
-{
-	size_t need = (size_t)a->have + len;
-	size_t cap = CN_MIN(CN_MAX(need, a->cap * 2 + STEP), (size_t)a->msg_len);
-	uint8_t *data;
-
-	if (need <= a->cap) {
-		return true;
-	}
-	data = realloc(a->data, cap);
-	if (data == NULL) {
-		return false;
-	}
-	a->data = data;
-	a->cap = cap;
-	return true;
-}
-
-cs_error_t cn_cpg_large_part(struct cn_cpg *h, const struct cn_event_cpg_partial *part,
+cs_error_t cn_cpg_large_part(struct cn_assembly_table *t, const struct cn_event_cpg_partial *part,
 	const void *data, uint32_t len, void **ret)
 {
-	struct assembly *a = find(h, part->nodeid, part->pid);
+	uint64_t sender = (uint64_t)part->nodeid << 32 | part->pid;
+	struct cn_assembly *a = cn_assembly_find(t, sender);
+	cs_error_t err;
 
-	if (part->part == CN_IPC_CPG_FIRST) {
-		if (a != NULL) {
-			drop(a); /* its sender has given it up */
-		}
-		a = calloc(1, sizeof *a);
+	if (part->part == CN_IPC_CPG_FIRST && part->msg_len != 0) {
+		a = cn_assembly_start(t, sender, part->msg_len);
 		if (a == NULL) {
 			return CS_ERR_NO_MEMORY;
 		}
-		a->nodeid = part->nodeid;
-		a->pid = part->pid;
-		a->msg_len = part->msg_len;
-		cn_list_add_tail(&h->assemblies, &a->node);
 	}
 	if (a == NULL) {
 		return CS_OK; /* we joined in the middle of it */
 	}
-	if (part->msg_len != a->msg_len || len > a->msg_len - a->have) {
-		drop(a);
+	if (part->msg_len != a->total || len > a->total - a->have ||
+		(part->part == CN_IPC_CPG_LAST && len != a->total - a->have)) {
+		cn_assembly_drop(t, a);
 		return CS_OK;
 	}
-	if (!reserve(a, len)) {
-		drop(a);
-		return CS_ERR_NO_MEMORY;
-	}
-	if (len != 0) {
-		memcpy(a->data + a->have, data, len);
-		a->have += len;
-	}
-	if (part->part == CN_IPC_CPG_LAST) {
-		if (a->have != a->msg_len) {
-			drop(a);
-			return CS_OK;
-		}
-		*ret = a->data;
-		a->data = NULL;
-		drop(a);
-	}
-	return CS_OK;
-}
-
-void cn_cpg_large_cut(struct cn_cpg *h)
-{
-	while (!cn_list_empty(&h->assemblies)) {
-		// NOLINTNEXTLINE(clang-analyzer-unix.Malloc): what is freed has left the list
-		drop(CN_CONTAINER_OF(h->assemblies.next, struct assembly, node));
-	}
+	err = cn_assembly_append(t, a, data, len);
+	return err == CS_OK && part->part == CN_IPC_CPG_LAST ? cn_assembly_finish(t, a, ret) : err;
 }
 
 /* Sends one part, patiently. */
@@ -175,7 +93,7 @@ cs_error_t cn_cpg_large_send(struct cn_cpg *h, cpg_guarantee_t guarantee, const 
 		return CS_ERR_NO_MEMORY;
 	}
 	cut[0] = (struct iovec){.iov_base = &head, .iov_len = sizeof head};
-	before = cn_lock_take(&h->large_lock);
+	before = cn_lock_take(&h->common->large_lock);
 	while (err == CS_OK && sent < len) {
 		size_t k = CN_MIN(len - sent, (size_t)CN_REQ_CPG_PAYLOAD_MAX);
 		struct cn_conn_req req = {.type = CN_REQ_CPG_PARTIAL_MCAST,
@@ -190,7 +108,7 @@ cs_error_t cn_cpg_large_send(struct cn_cpg *h, cpg_guarantee_t guarantee, const 
 		err = send_part(h, &req);
 		sent += k;
 	}
-	cn_lock_drop(&h->large_lock, before);
+	cn_lock_drop(&h->common->large_lock, before);
 	free(cut);
 	return err;
 }

@@ -4,6 +4,8 @@
  * promise. Before sam_register() everything is done here; behind it this is the child, and what
  * concerns the supervisor too is asked of it (sam_link.h).
  */
+#include "ipc-shm/client/fork.h"
+#include "ipc-shm/client/lock.h"
 #include "ipc-shm/lib/sam/sam_link.h"
 #include "ipc-shm/lib/sam/sam_parent.h"
 #include "rings/base/time.h"
@@ -26,6 +28,12 @@
 
 enum state { STATE_NONE, STATE_INITIALIZED, STATE_REGISTERED, STATE_STARTED, STATE_FINALIZED };
 
+/** The use of the socket to the supervisor, by the child and the processes that it forks. */
+struct link {
+	struct cn_lock lock;
+	bool calling; /**< found set: a process died in a request, and the stream is out of step */
+};
+
 /** The one program of this process. */
 static struct {
 	pthread_mutex_t lock; /**< of all below; not held while the callback runs */
@@ -33,6 +41,7 @@ static struct {
 	enum state state;
 	struct cn_sam s;
 	int fd; /**< to the supervisor */
+	struct link *link;
 	unsigned instance;
 	sam_hc_callback_t callback;
 	bool has_thread;
@@ -59,16 +68,33 @@ static bool is_live(void)
 	return self.state == STATE_INITIALIZED || is_child();
 }
 
+static cs_error_t request(const struct cn_sam_link_ask *ask, const void *data)
+{
+	int before = cn_lock_take(&self.link->lock);
+	cs_error_t err = CS_ERR_LIBRARY;
+
+	if (!self.link->calling) {
+		self.link->calling = true;
+		err = cn_sam_link_call(self.fd, ask, data);
+		self.link->calling = false;
+	}
+	cn_lock_drop(&self.link->lock, before);
+	return err;
+}
+
 static cs_error_t call(enum cn_sam_link_kind kind)
 {
-	return cn_sam_link_call(self.fd, &(struct cn_sam_link_ask){.kind = kind}, NULL);
+	return request(&(struct cn_sam_link_ask){.kind = kind}, NULL);
 }
 
 static cs_error_t tell(enum cn_sam_link_kind kind)
 {
 	struct cn_sam_link_ask ask = {.kind = kind};
+	int before = cn_lock_take(&self.link->lock);
+	bool sent = !self.link->calling && cn_sam_link_write(self.fd, &ask, sizeof ask) == 0;
 
-	return cn_sam_link_write(self.fd, &ask, sizeof ask) == 0 ? CS_OK : CS_ERR_LIBRARY;
+	cn_lock_drop(&self.link->lock, before);
+	return sent ? CS_OK : CS_ERR_LIBRARY;
 }
 
 /* Life. */
@@ -99,8 +125,8 @@ CN_PUBLIC cs_error_t sam_initialize(int time_interval, sam_recovery_policy_t rec
 	return err;
 }
 
-/** What the child begins with. */
-static void become_child(int fd)
+/** Only the forking thread lives on in a child: the others may have held the lock, or waited. */
+static void reset_threads(void)
 {
 	pthread_condattr_t attr;
 
@@ -109,6 +135,18 @@ static void become_child(int fd)
 	(void)pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
 	(void)pthread_cond_init(&self.changed, &attr);
 	(void)pthread_condattr_destroy(&attr);
+	self.has_thread = false;
+}
+
+__attribute__((constructor)) static void register_fork_handler(void)
+{
+	(void)pthread_atfork(NULL, NULL, reset_threads); /* a constructor cannot report */
+}
+
+/** What the child begins with. */
+static void become_child(int fd)
+{
+	lock(); /* again, after reset_threads() */
 	self.fd = fd;
 	self.state = STATE_REGISTERED;
 }
@@ -134,9 +172,12 @@ static bool one_child(cs_error_t *ret)
 	pid_t child;
 
 	*ret = CS_ERR_LIBRARY;
-	if (socketpair(AF_UNIX, SOCK_STREAM, 0, pair) != 0) {
+	cn_fork_unmap(self.link, sizeof *self.link); /* the previous child's */
+	self.link = cn_fork_map(sizeof *self.link);
+	if (self.link == NULL || socketpair(AF_UNIX, SOCK_STREAM, 0, pair) != 0) {
 		return true;
 	}
+	cn_lock_init_shared(&self.link->lock);
 	self.instance++;
 	child = fork();
 	if (child == 0) {
@@ -250,7 +291,7 @@ CN_PUBLIC cs_error_t sam_warn_signal_set(int warn_signal)
 	if (!is_live()) {
 		err = CS_ERR_BAD_HANDLE;
 	} else if (is_child()) {
-		err = cn_sam_link_call(self.fd, &ask, NULL);
+		err = request(&ask, NULL);
 	}
 	if (err == CS_OK) {
 		self.s.warn_signal = warn_signal;
@@ -412,10 +453,12 @@ CN_PUBLIC cs_error_t sam_data_store(const void *data, size_t size)
 	if (!is_live()) {
 		err = CS_ERR_BAD_HANDLE;
 	} else if (is_child()) {
-		err = cn_sam_link_call(self.fd, &ask, data);
+		err = request(&ask, data);
 	}
 	if (err == CS_OK) {
+		cn_fork_lock(CN_FORK_LISTS); /* no child gets the new bytes with the old length */
 		err = cn_sam_parent_store(&self.s, data, size);
+		cn_fork_unlock(CN_FORK_LISTS);
 	}
 	unlock();
 	return err;

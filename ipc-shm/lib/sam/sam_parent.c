@@ -307,7 +307,7 @@ static void take_ask(struct watch *w, const struct cn_sam_link_ask *ask)
 
 static void child_ended(struct watch *w)
 {
-	stop_with(w, w->started ? CN_SAM_PARENT_FAILED : CN_SAM_PARENT_QUIT);
+	stop_with(w, w->started || w->waits ? CN_SAM_PARENT_FAILED : CN_SAM_PARENT_QUIT);
 }
 
 static void hear_child(struct watch *w)

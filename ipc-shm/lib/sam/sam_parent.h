@@ -37,7 +37,7 @@ struct cn_sam {
 /** Why the supervision of a child has ended. */
 enum cn_sam_parent_end {
 	CN_SAM_PARENT_QUIT,   /**< it has ended and was not started */
-	CN_SAM_PARENT_FAILED, /**< it has ended or was killed, and was started */
+	CN_SAM_PARENT_FAILED, /**< it has ended or was killed, in or after sam_start() */
 	CN_SAM_PARENT_MARKED, /**< it has called sam_mark_failed() */
 	CN_SAM_PARENT_ERROR   /**< the supervisor cannot continue */
 };

@@ -33,13 +33,10 @@ cs_error_t __wrap_cn_conn_post(struct cn_conn *c, const struct cn_conn_req *r);
 
 cs_error_t __wrap_cn_conn_open(uint16_t service, struct cn_conn **ret)
 {
-	struct cn_conn *c = calloc(1, sizeof *c);
+	struct cn_conn *c = cn_conn_alloc();
 
 	assert_non_null(c);
 	assert_int_equal(service, CN_SERVICE_CPG);
-	c->fd = -1;
-	c->doorbell.fd = -1;
-	cn_list_init(&c->aside);
 	*ret = c;
 	return CS_OK;
 }
@@ -187,23 +184,23 @@ static void collect__parts__heads_are_left(void **state)
 	} part = {.head = {.part = CN_IPC_CPG_FIRST, .msg_len = 2000000}};
 	struct cn_dispatch_event ev = {
 		.type = CN_EVENT_CPG_CONFCHG, .len = sizeof change, .body = &change};
-	struct cn_cpg h = {.change = NULL};
+	static const struct cn_spill spill;
+	static struct cn_assembly_table table = {.spill = &spill};
 
-	cn_list_init(&h.assemblies);
-	assert_int_equal(cn_cpg_collect(&h, &ev), CS_OK);
+	assert_int_equal(cn_cpg_collect(&table, &ev), CS_OK);
 	assert_int_equal(ev.len, sizeof change.head);
 	assert_null(ev.whole);
 	ev = (struct cn_dispatch_event){
 		.type = CN_EVENT_CPG_CONFCHG_MORE, .len = sizeof more, .body = &more};
-	assert_int_equal(cn_cpg_collect(&h, &ev), CS_OK);
+	assert_int_equal(cn_cpg_collect(&table, &ev), CS_OK);
 	assert_int_equal(ev.len, sizeof more.head);
 	assert_non_null(ev.whole);
 	free(ev.whole);
 	ev = (struct cn_dispatch_event){
 		.type = CN_EVENT_CPG_PARTIAL_DELIVER, .len = sizeof part, .body = &part};
-	assert_int_equal(cn_cpg_collect(&h, &ev), CS_OK);
+	assert_int_equal(cn_cpg_collect(&table, &ev), CS_OK);
 	assert_int_equal(ev.len, sizeof part.head);
-	cn_cpg_large_cut(&h);
+	cn_assembly_drop_all(&table);
 }
 
 int main(void)

@@ -78,7 +78,7 @@ static int setup(void **state)
 	quiet = false;
 	answer = CS_OK;
 	hook = NULL;
-	conn = calloc(1, sizeof *conn);
+	conn = cn_conn_alloc();
 	assert_non_null(conn);
 	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, sock), 0);
 	map_one(CN_ATTACH_SHARED, CN_SHARED_SIZE, false);
@@ -97,12 +97,9 @@ static int setup(void **state)
 	conn->fd = sock[1];
 	conn->shared = conn->map[CN_ATTACH_SHARED].base;
 	conn->page = &page;
-	cn_list_init(&conn->aside);
-	(void)pthread_mutex_init(&conn->request_lock, NULL);
-	(void)pthread_mutex_init(&conn->dispatch_lock, NULL);
-	cn_spsc_var_prod_init(&conn->submit, &conn->shared->submit,
+	cn_spsc_var_prod_init(&conn->common->submit, &conn->shared->submit,
 		conn->map[CN_ATTACH_SUBMIT].base, CN_SHARED_RING);
-	cn_spsc_var_cons_init(&conn->deliver, &conn->shared->deliver,
+	cn_spsc_var_cons_init(&conn->common->deliver, &conn->shared->deliver,
 		conn->map[CN_ATTACH_DELIVER].base, CN_SHARED_RING);
 	cn_wake_adopt(&conn->doorbell, &conn->shared->submit.armed, dup(d.doorbell.fd));
 	return 0;
@@ -274,11 +271,11 @@ static void dispatch__library_says_no__ends_with_it(void **state)
 	assert_true(readable());
 }
 
-static cs_error_t collect(void *env, struct cn_dispatch_event *ev)
+static cs_error_t collect(struct cn_assembly_table *table, struct cn_dispatch_event *ev)
 {
-	assert_ptr_equal(env, &n_seen);
+	assert_ptr_equal(table, &conn->common->assemblies);
 	/* Nobody else can take the next one meanwhile. */
-	assert_int_equal(pthread_mutex_trylock(&conn->dispatch_lock), EBUSY);
+	assert_int_equal(cn_lock_try(&conn->common->dispatch_lock), -EBUSY);
 	assert_null(ev->whole);
 	return ev->type == 3 ? CS_ERR_NO_MEMORY : CS_OK;
 }
@@ -286,7 +283,7 @@ static cs_error_t collect(void *env, struct cn_dispatch_event *ev)
 static void collect__each_event__in_order_and_before_it_is_dealt_with(void **state)
 {
 	(void)state;
-	cn_dispatch_collect(conn, collect, &n_seen);
+	cn_dispatch_collect(conn, collect);
 	for (uint16_t i = 1; i <= 4; i++) {
 		give(i);
 	}
@@ -605,16 +602,18 @@ static void *cancelled(void *arg)
 /* A thread ends in a call, and leaves the connection usable. */
 static void cancel_in(void (*call)(void))
 {
+	struct cn_conn_common *s = conn->common;
+	struct cn_lock *locks[] = {&s->call_lock, &s->submit_lock, &s->dispatch_lock};
 	pthread_t thread;
 	void *ret;
 
 	assert_int_equal(pthread_create(&thread, NULL, cancelled, &call), 0);
 	assert_int_equal(pthread_join(thread, &ret), 0);
 	assert_ptr_equal(ret, PTHREAD_CANCELED);
-	assert_int_equal(pthread_mutex_trylock(&conn->request_lock), 0);
-	assert_int_equal(pthread_mutex_trylock(&conn->dispatch_lock), 0);
-	(void)pthread_mutex_unlock(&conn->request_lock);
-	(void)pthread_mutex_unlock(&conn->dispatch_lock);
+	for (unsigned i = 0; i < CN_ARRAY_LEN(locks); i++) {
+		assert_int_equal(cn_lock_try(locks[i]), 0);
+		cn_lock_release(locks[i]);
+	}
 }
 
 static void requests__thread_cancelled__lock_given_back(void **state)

@@ -5,6 +5,7 @@
 #include "ipc-shm/client/handle.h"
 
 #include <errno.h>
+#include <pthread.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdatomic.h>

@@ -9,7 +9,9 @@
 #include <errno.h>
 #include <pthread.h>
 #include <sched.h>
+#include <signal.h>
 #include <string.h>
+#include <sys/mman.h>
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -183,6 +185,33 @@ static void add_str__no_space__counted_and_shown_as_question_mark(void **state)
 	assert_null(cn_status_check(&status));
 }
 
+/** A read-only destination: the reader's first store into it raises SIGSEGV. */
+static struct cn_status *trap;
+
+static void complete_a_write(int signo)
+{
+	(void)signo;
+	page->seq += 2;
+	(void)mprotect(trap, sizeof *trap, PROT_READ | PROT_WRITE);
+}
+
+static void read__whole_write_during_the_copy__try_again(void **state)
+{
+	struct sigaction before;
+
+	(void)state;
+	cn_status_page_write(page, &status);
+	trap = mmap(NULL, sizeof *trap, PROT_READ, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	assert_true(trap != MAP_FAILED);
+	assert_int_equal(
+		sigaction(SIGSEGV, &(struct sigaction){.sa_handler = complete_a_write}, &before),
+		0);
+	assert_int_equal(cn_status_page_read(page, sizeof *page, trap, why, sizeof why), -EAGAIN);
+	assert_int_equal(cn_status_page_read(page, sizeof *page, trap, why, sizeof why), 0);
+	assert_int_equal(sigaction(SIGSEGV, &before, NULL), 0);
+	assert_int_equal(munmap(trap, sizeof *trap), 0);
+}
+
 static void *write_rounds(void *unused)
 {
 	for (uint32_t round = 1; round <= ROUNDS; round++) {
@@ -227,6 +256,7 @@ int main(void)
 		CASE(init__as_0_1_0_reads_it__a_notice_without_a_time),
 		CASE(read__field_out_of_range__named),
 		CASE(add_str__no_space__counted_and_shown_as_question_mark),
+		CASE(read__whole_write_during_the_copy__try_again),
 		CASE(read__beside_a_writer__never_a_mix_of_two),
 	};
 

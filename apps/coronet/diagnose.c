@@ -160,6 +160,17 @@ static void check_backlog(const struct cn_status *s, struct findings *f)
 	}
 }
 
+static void check_write_errors(const struct cn_status *s, struct findings *f)
+{
+	for (uint32_t i = 0; i < s->n_write_errors; i++) {
+		const struct cn_status_write_error *w = &s->write_error[i];
+
+		report(f, "disk", "Cannot write %s: %s. %s %s", cn_status_str(s, w->path),
+			cn_status_str(s, w->cause), cn_status_str(s, w->effect),
+			cn_status_str(s, w->remedy));
+	}
+}
+
 /** In the order of their findings. */
 static void (*const rules[])(const struct cn_status *s, struct findings *f) = {
 	check_interface,
@@ -172,6 +183,7 @@ static void (*const rules[])(const struct cn_status *s, struct findings *f) = {
 	check_recent,
 	check_slow_node,
 	check_backlog,
+	check_write_errors,
 };
 
 static uint32_t apply_rules(const struct cn_status *s, struct findings f)

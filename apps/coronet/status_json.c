@@ -213,6 +213,20 @@ static void add_recent(json_t *doc, const struct cn_status *s)
 	}
 }
 
+static void add_write_errors(json_t *doc, const struct cn_status *s)
+{
+	json_t *array = set_child(doc, "unwritable", json_array());
+
+	for (uint32_t i = 0; i < s->n_write_errors; i++) {
+		const struct cn_status_write_error *w = &s->write_error[i];
+		json_t *entry = add_entry(array);
+
+		cn_json_set_string(entry, "path", cn_status_str(s, w->path));
+		cn_json_set_number(entry, "errno", w->error);
+		cn_json_set_string(entry, "text", cn_status_str(s, w->cause));
+	}
+}
+
 static void add_engines(json_t *doc, const struct cn_status *s)
 {
 	json_t *array = set_child(doc, "engine", json_array());
@@ -244,6 +258,7 @@ json_t *cn_status_json(const struct cn_status *s)
 	add_nodes(doc, s);
 	add_one_way(doc, s);
 	add_recent(doc, s);
+	add_write_errors(doc, s);
 	add_engines(doc, s);
 	return doc;
 }

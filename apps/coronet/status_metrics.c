@@ -24,6 +24,7 @@ void cn_status_metrics(
 	fn(env, "status.operational", s->state == CN_STATE_OPERATIONAL);
 	fn(env, "status.missing_nodes", count_missing(s));
 	fn(env, "status.quorate", s->quorum != CN_STATUS_QUORUM_NO);
+	fn(env, "status.unwritable_files", s->n_write_errors);
 	if (s->expected_votes != 0) {
 		fn(env, "status.votes", s->votes);
 		fn(env, "status.expected_votes", s->expected_votes);

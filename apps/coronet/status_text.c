@@ -76,6 +76,10 @@ static void print_faults(const struct cn_status *s, FILE *out)
 		(void)fprintf(out, "recent: %s %" PRIu64 " %s\n", cn_status_error_name(r->kind),
 			r->count, cn_status_str(s, r->description));
 	}
+	for (uint32_t i = 0; i < s->n_write_errors; i++) {
+		(void)fprintf(out, "unwritable: %s: %s\n", cn_status_str(s, s->write_error[i].path),
+			cn_status_str(s, s->write_error[i].cause));
+	}
 	if (s->n_strings_omitted != 0) {
 		(void)fprintf(out, "omitted: %u names and addresses beyond %u KiB, shown as ?\n",
 			s->n_strings_omitted, CN_STATUS_STRINGS_CAP / 1024);

@@ -20,8 +20,6 @@
 /** At most CN_FILE_HEALTH_LINES failures of one file are logged in CN_FILE_HEALTH_INTERVAL. */
 #define CN_FILE_HEALTH_LINES    6U
 #define CN_FILE_HEALTH_INTERVAL CN_SEC(600)
-/** More files than the daemon writes. */
-#define CN_FILE_FAULTS_MAX 12U
 
 /** One file. Its owner sets the members down to `path` and zeroes the rest. */
 struct cn_file_health {

@@ -67,6 +67,7 @@ static const char *check_scalars(const struct cn_status *s)
 		AT_MOST(n_engines, CN_SERVICES_MAX),
 		AT_MOST(n_one_way, CN_STATUS_ONE_WAY_CAP),
 		AT_MOST(n_recent, CN_STATUS_RECENT_CAP),
+		AT_MOST(n_write_errors, CN_STATUS_WRITE_ERRORS_CAP),
 	};
 #undef AT_MOST
 

@@ -26,6 +26,8 @@
 #define CN_STATUS_ONE_WAY_CAP 16u
 /** Most error counters that have grown. */
 #define CN_STATUS_RECENT_CAP 64u
+/** Most files that cannot be written; more than the daemon has. */
+#define CN_STATUS_WRITE_ERRORS_CAP 12u
 
 /** A string in cn_status.strings; read it with cn_status_str(). Zeroed: the empty string. */
 struct cn_status_str {
@@ -112,6 +114,15 @@ struct cn_status_recent {
 	uint32_t unused;
 };
 
+/** A file that the daemon cannot write. */
+struct cn_status_write_error {
+	uint32_t error; /**< errno; ETIMEDOUT: the write hangs */
+	struct cn_status_str path;
+	struct cn_status_str cause;  /**< for people: the errno in words */
+	struct cn_status_str effect; /**< for people: a sentence */
+	struct cn_status_str remedy; /**< for people: a sentence */
+};
+
 struct cn_status_engine {
 	uint32_t service;
 	uint32_t on_data_plane;
@@ -169,6 +180,10 @@ struct cn_status {
 	struct cn_status_engine engine[CN_SERVICES_MAX];         /**< [n_engines] */
 	struct cn_status_one_way one_way[CN_STATUS_ONE_WAY_CAP]; /**< [n_one_way] */
 	struct cn_status_recent recent[CN_STATUS_RECENT_CAP];    /**< [n_recent] */
+
+	uint32_t n_write_errors;
+	struct cn_status_write_error
+		write_error[CN_STATUS_WRITE_ERRORS_CAP]; /**< [n_write_errors] */
 };
 
 /** Where the fields behind the strings begin. */

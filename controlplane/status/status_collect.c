@@ -5,6 +5,7 @@
  */
 #include "controlplane/status/status_collect.h"
 
+#include "controlplane/engines/file_health.h"
 #include <stdio.h>
 #include <string.h>
 
@@ -208,6 +209,22 @@ static void collect_nodes(const struct cn_status_source *src, struct cn_status *
 	}
 }
 
+static void collect_write_errors(const struct cn_status_source *src, struct cn_status *s)
+{
+	struct cn_file_fault faults[CN_STATUS_WRITE_ERRORS_CAP];
+
+	s->n_write_errors = cn_file_health_faults(src->keys, faults, CN_ARRAY_LEN(faults));
+	for (uint32_t i = 0; i < s->n_write_errors; i++) {
+		struct cn_status_write_error *w = &s->write_error[i];
+
+		w->error = (uint32_t)faults[i].error;
+		w->path = cn_status_add_str(s, faults[i].path);
+		w->cause = cn_status_add_str(s, cn_file_health_cause(faults[i].error));
+		w->effect = cn_status_add_str(s, faults[i].effect);
+		w->remedy = cn_status_add_str(s, cn_file_health_remedy(faults[i].error));
+	}
+}
+
 void cn_status_collect(const struct cn_status_source *src, cn_ns now, struct cn_status *ret)
 {
 	cn_status_init(ret);
@@ -221,6 +238,7 @@ void cn_status_collect(const struct cn_status_source *src, cn_ns now, struct cn_
 	collect_clients(src, ret);
 	collect_one_way(src, ret);
 	cn_recent_collect(src->recent, ret);
+	collect_write_errors(src, ret);
 	collect_engines(src, ret);
 	collect_nodes(src, ret); /* last, as only its strings can exceed the capacity */
 }

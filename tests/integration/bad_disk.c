@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A failing disk for test_bad_disk.py, preloaded into a daemon. Calls on files below the directory
+ * A failing disk for disks.py, preloaded into a daemon. Calls on files below the directory
  * in CORONET_TEST_DISK go wrong as the symbolic link "DIRECTORY.fault" says at that moment:
  * "write", "fsync" and "rename" fail with EIO, "short" writes three bytes at a time, and "hang"
  * blocks all of them until the link changes.

@@ -6,7 +6,7 @@ executable('hostile_client', 'hostile.c', 'hostile_client.c', 'hostile_services.
 executable('send_frames', 'send_frames.c', dependencies: [dep_assert_abort, dep_transport])
 # Preloaded into a daemon by test_dpdk_silence.py and, in the guest, by tests/vm/test_dpdk.py.
 shared_library('no_malloc', 'no_malloc.c')
-# Preloaded into a daemon by test_bad_disk.py.
+# Preloaded into a daemon by disks.py.
 shared_library('bad_disk', 'bad_disk.c')
 shared_module('stuck', 'stuck.c', name_prefix: '', include_directories: root_inc,
   gnu_symbol_visibility: 'hidden')

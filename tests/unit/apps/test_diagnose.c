@@ -115,6 +115,12 @@ static void diagnose__ring_faults__one_finding_each(void **state)
 	assert_int_equal(diagnose(), 0);
 	s.client_backlog++;
 	expect_only("clients", "Clients do not keep up: 1048576 bytes wait for them.");
+	s.n_write_errors = 1;
+	s.write_error[0] = (struct cn_status_write_error){.path = cn_status_add_str(&s, "/a"),
+		.cause = cn_status_add_str(&s, "Cause"),
+		.effect = cn_status_add_str(&s, "Effect."),
+		.remedy = cn_status_add_str(&s, "Remedy.")};
+	expect_only("disk", "Cannot write /a: Cause. Effect. Remedy.");
 }
 
 static void diagnose__links__only_the_local_ones(void **state)

@@ -76,6 +76,10 @@ static void add_everything(void)
 	s.sync_service = cn_status_add_str(&s, "cpg");
 	s.sync_waits_for = (struct cn_status_ids){2, {2, 77}};
 	add_recent(CN_STATUS_ERROR_DROPPED, 4, "packets: of another protocol");
+	s.n_write_errors = 1;
+	s.write_error[0] = (struct cn_status_write_error){.error = 5,
+		.path = cn_status_add_str(&s, "/state/a"),
+		.cause = cn_status_add_str(&s, "Input/output error")};
 	s.window_bound = CN_STATUS_BOUND_OFFER;
 	s.window_size = 512;
 	s.max_messages = 256;
@@ -112,6 +116,7 @@ static void text__everything__the_lines_of_0_1_0(void **state)
 		"unheard: node 2 does not hear node 1, seen 3 times, 29 s ago\n"
 		"synchronisation: cpg waits for node 2, 77\n"
 		"recent: dropped 4 packets: of another protocol\n"
+		"unwritable: /state/a: Input/output error\n"
 		"window: 512 frames a rotation, 256 a visit; bounded by what this node offers at "
 		"most\n"
 		"receive buffer: 900 frames\nmemory: much\nclients: 3\n"
@@ -148,6 +153,7 @@ static void json__everything__the_keys_of_0_1_0(void **state)
 		"'unheard': [{'node': 2, 'unheard': 1, 'times': 3, 'seconds_ago': 29}],"
 		"'recent': [{'kind': 'dropped', 'counter': 'some.counter', 'count': 4,"
 		" 'text': 'packets: of another protocol'}],"
+		"'unwritable': [{'path': '/state/a', 'errno': 5, 'text': 'Input/output error'}],"
 		"'engine': ["
 		" {'name': 'cpg', 'service': 2, 'plane': 'data', 'state': '1 groups',"
 		"  'configured': true},"
@@ -181,7 +187,7 @@ static void json__nothing_known__null_and_empty_lists(void **state)
 	expect_json("'quorum': 'yes, nobody counts votes', 'quorate': true, 'votes': null,"
 		    "'window': 'being agreed on', 'window_size': null, 'window_bound': 'pending',"
 		    "'last_change': null, 'slow_node': null, 'sync_waits_for': [], 'missing': [],"
-		    "'unheard': [], 'recent': [], 'engine': []");
+		    "'unheard': [], 'recent': [], 'unwritable': [], 'engine': []");
 }
 
 static void json__names_that_are_not_utf8__those_bytes_as_latin1(void **state)
@@ -231,12 +237,14 @@ static const char *metrics(void)
 static void metrics__with_and_without_votes__gauges(void **state)
 {
 	(void)state;
-	assert_string_equal(metrics(), "status.age_seconds=7 status.operational=1 "
-				       "status.missing_nodes=0 status.quorate=1 ");
+	assert_string_equal(metrics(),
+		"status.age_seconds=7 status.operational=1 "
+		"status.missing_nodes=0 status.quorate=1 status.unwritable_files=0 ");
 	add_everything();
 	s.state = CN_STATE_GATHER;
 	assert_string_equal(metrics(),
 		"status.age_seconds=7 status.operational=0 status.missing_nodes=1 status.quorate=0 "
+		"status.unwritable_files=1 "
 		"status.votes=2 status.expected_votes=5 status.quorum_votes=3 ");
 }
 

@@ -17,7 +17,7 @@
 
 static struct cn_cmap_store *store;
 static struct cn_file_health file;
-static struct cn_file_fault faults[CN_FILE_FAULTS_MAX];
+static struct cn_file_fault faults[4];
 static char line[512];
 static unsigned n_lines;
 
@@ -31,7 +31,7 @@ static void take_line(void *env, int priority, const char *text)
 
 static uint32_t list_faults(void)
 {
-	return cn_file_health_faults(file.keys, faults, CN_FILE_FAULTS_MAX);
+	return cn_file_health_faults(file.keys, faults, CN_ARRAY_LEN(faults));
 }
 
 static int setup(void **state)

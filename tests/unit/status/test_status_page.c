@@ -156,6 +156,7 @@ static void read__field_out_of_range__named(void **state)
 		BAD(node[0].is_member, 2, "node"),
 		BAD(node[0].link[7].state, CN_STATUS_LINK_N, "node"),
 		BAD(engine[0].is_configured, 2, "engine"),
+		BAD(n_write_errors, CN_STATUS_WRITE_ERRORS_CAP + 1, "n_write_errors"),
 		BAD(recent[0].kind, CN_STATUS_ERROR_N, "recent"),
 	};
 #undef BAD

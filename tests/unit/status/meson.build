@@ -4,7 +4,8 @@ test('status_recent_errors', executable('test_recent_errors', 'test_recent_error
   dependencies: [dep_unit, dep_status_collect]), suite: 'unit')
 # The loader is the test's.
 test('status_collect', executable('test_status_collect', 'test_status_collect.c',
-  status_collect_src, dependencies: [dep_unit, dep_cmap, dep_state_files, dep_status]), suite: 'unit')
+  status_collect_src, dependencies: [dep_unit, dep_cmap, dep_state_files, dep_status]),
+  suite: 'unit')
 # The log is the test's.
 test('status_logs', executable('test_logs', 'test_logs.c', status_log_src,
   dependencies: [dep_unit, dep_core, dep_membership]), suite: 'unit')

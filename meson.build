@@ -16,7 +16,8 @@ add_project_arguments(cc.get_supported_arguments([
   '-fstack-protector-strong', '-fno-strict-aliasing',
 ]), language: 'c')
 add_project_arguments('-D_GNU_SOURCE', language: 'c')
-if get_option('dassert') == 'on' or (get_option('dassert') == 'auto' and get_option('buildtype') == 'debug')
+finds_bugs = get_option('buildtype') == 'debug' or get_option('fuzz') or get_option('mutant') != ''
+if get_option('dassert') == 'on' or (get_option('dassert') == 'auto' and finds_bugs)
   add_project_arguments('-DCN_DASSERT=1', language: 'c')
 endif
 if get_option('fuzz')

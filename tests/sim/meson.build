@@ -31,3 +31,5 @@ sim_scenario = executable('sim_scenario', 'sim_scenario.c', 'scenario.c', 'scena
 test('sim_scenarios', sim_scenario, args: ['--compare', meson.current_source_dir() / 'golden'],
   suite: 'sim')
 sim_swarm = executable('sim_swarm', 'sim_swarm.c', dependencies: dep_sim)
+# Not a meson test: it fails in a build without -Ddassert=on. tests/run and test_mutants.py run it.
+executable('sim_dassert', 'sim_dassert.c', dependencies: dep_totem)

@@ -539,6 +539,9 @@ enum cn_verdict __wrap_cn_totem_on_frame(struct cn_totem *t, struct cn_frame *f,
 {
 	struct cn_token tok;
 
+	if (running != NULL && running->sim->n_events % CHECK_EVERY == 0) {
+		cn_totem_check(t);
+	}
 	if (running != NULL && f->next == NULL && f->len > 3 && f->data[3] == CN_WIRE_TOKEN &&
 		cn_wire_token_decode(f->data, f->len, &tok) == CN_OK) {
 		struct cn_trace *trace = &running->sim->trace;

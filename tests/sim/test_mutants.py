@@ -51,8 +51,9 @@ def build(path, name):
              "-Doptimization=1"]
     if os.path.exists(os.path.join(path, "build.ninja")):
         setup.append("--reconfigure")
-    ninja = ["ninja", "-C", path, "-j", str(JOBS), "tests/sim/sim_swarm", "tests/sim/sim_run"]
-    for step in (setup, ninja):
+    ninja = ["ninja", "-C", path, "-j", str(JOBS), "tests/sim/sim_swarm", "tests/sim/sim_run",
+             "tests/sim/sim_dassert"]
+    for step in (setup, ninja, [os.path.join(path, "tests", "sim", "sim_dassert")]):
         code, out = call(step)
         if code != 0:
             return " ".join(step) + "\n" + out

@@ -2,15 +2,16 @@
 # line below: its dependencies and how many mutated inputs an ordinary test run makes of the corpus.
 # In every build the corpus and the mutations run as a test (replay.c). With
 #   CC=clang meson setup DIR -Dfuzz=true -Db_sanitize=address,undefined -Db_lundef=false
-# there is also the libFuzzer program: DIR/tests/fuzz/fuzz_NAME tests/fuzz/corpus/NAME
+# there is also the libFuzzer program DIR/tests/fuzz/fuzz_NAME, and a test that runs it on 'runs'
+# inputs (default: 'mutations'), which should take a few seconds.
 fuzz_targets = {
-  'conf': {'deps': [dep_config, dep_fake_host], 'mutations': 100000},
+  'conf': {'deps': [dep_config, dep_fake_host], 'mutations': 100000, 'runs': 4000},
   'cpg_wire': {'deps': [dep_wire_walk], 'mutations': 100000},
   'keys_wire': {'deps': [dep_keys_engine], 'mutations': 100000},
-  'netwire': {'deps': [dep_dpdk_net], 'mutations': 1000000},
-  'ordered': {'deps': [dep_bed, dep_sync, dep_totem], 'mutations': 4000},
+  'netwire': {'deps': [dep_dpdk_net], 'mutations': 1000000, 'runs': 400000},
+  'ordered': {'deps': [dep_bed, dep_sync, dep_totem], 'mutations': 4000, 'runs': 200},
   'services': {'deps': [dep_reload, dep_cfg_wire, dep_cmap_wire], 'mutations': 100000},
-  'totem': {'deps': [dep_totem], 'mutations': 20000},
+  'totem': {'deps': [dep_totem], 'mutations': 20000, 'runs': 1500},
   'wire': {'deps': [dep_wire_walk], 'mutations': 100000},
 }
 
@@ -24,9 +25,15 @@ foreach name, target : fuzz_targets
     suite: 'fuzz',
     timeout: 300)
   if get_option('fuzz')
-    executable('fuzz_' + name, 'fuzz_' + name + '.c', 'assert_fail.c',
+    fuzz_exe = executable('fuzz_' + name, 'fuzz_' + name + '.c', 'assert_fail.c',
       include_directories: root_inc,
       link_args: '-fsanitize=fuzzer',
       dependencies: target['deps'])
+    test('libfuzzer_' + name, files('libfuzzer.sh'),
+      args: [fuzz_exe, meson.current_source_dir() / 'corpus' / name,
+        target.get('runs', target['mutations']).to_string()],
+      depends: fuzz_exe,
+      suite: 'libfuzzer',
+      timeout: 300)
   endif
 endforeach

@@ -1,0 +1,132 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Installs the Debian packages that the tests lack, builds below out/, runs the tests and prints a
+report. docs/internals/testing.md describes the suites and how to add a test.
+
+The exit status is 0 if nothing failed. With --full, or with CI=true in the environment, a check
+that could not run also makes it 1.
+"""
+
+import argparse
+import datetime
+import os
+import platform
+import signal
+import subprocess
+import sys
+import time
+
+import suites
+from builds import ROOT
+from report import FAILED, NOT_RUN, PASSED, Report
+from session import Session
+
+OTHER_TIERS = ("tests/run is the default tier, --slow adds the rest of CI, --full the long forms; "
+               "--list names the suites.")
+
+
+def options():
+    """The command line."""
+    parser = argparse.ArgumentParser(prog="tests/run", description=__doc__,
+                                     formatter_class=argparse.RawDescriptionHelpFormatter)
+    which = parser.add_mutually_exclusive_group()
+    which.add_argument("--slow", action="store_true",
+                       help="the suites that CI runs after the default ones")
+    which.add_argument("--suite", action="append", choices=list(suites.SUITES), metavar="NAME",
+                       help="only this suite; may be repeated")
+    parser.add_argument("--full", action="store_true",
+                        help="the long forms; of every suite, unless some are selected")
+    parser.add_argument("--list", action="store_true", help="list the suites and exit")
+    parser.add_argument("--no-install", action="store_true", help="do not install packages")
+    parser.add_argument("--out", default=os.path.join(ROOT, "out"),
+                        help="directory for builds and logs (default: out)")
+    parser.add_argument("--jobs", type=int, default=len(os.sched_getaffinity(0)),
+                        help="CPUs to use (default: all)")
+    args = parser.parse_args()
+    if args.jobs < 1:
+        parser.error("--jobs must be at least 1")
+    args.out = os.path.abspath(args.out)
+    return args
+
+
+def selection(args):
+    """The title of the run and its suites."""
+    if args.suite:
+        return "selected suites", [s for s in suites.SUITES.values() if s.name in args.suite]
+    if args.full and not args.slow:
+        return "full tier", list(suites.SUITES.values())
+    tier = "slow" if args.slow else "default"
+    return f"{tier} tier", [s for s in suites.SUITES.values() if s.tier == tier]
+
+
+def install_packages(selected, full):
+    """Installs what these suites need; exits if that fails."""
+    groups = sorted({"build", "extra", "test"}.union(
+        *(s.packages + (s.packages_full if full else ()) for s in selected)))
+    if subprocess.run([os.path.join(ROOT, "tests", "install_packages.sh"), *groups],
+                      check=False).returncode != 0:
+        sys.exit("tests/run: packages are missing; --no-install runs the tests without them")
+
+
+def circumstances():
+    """When and on what the run takes place."""
+    try:
+        tree = subprocess.run(["git", "-C", ROOT, "describe", "--always", "--dirty"],
+                              capture_output=True, text=True, check=False).stdout.strip()
+    except FileNotFoundError:
+        tree = ""
+    now = datetime.datetime.now(datetime.timezone.utc)
+    return (f"{now:%Y-%m-%d %H:%M UTC}, tree {tree or 'unknown'}, {os.cpu_count()} CPUs, "
+            f"Linux {platform.release()}, {'root' if os.geteuid() == 0 else 'ordinary user'}")
+
+
+def run(args, title, selected, report):
+    """Runs the suites and writes the report; returns the exit status."""
+    report.write(f"Coronet tests, {title}, {'long' if args.full else 'short'} forms: "
+                 + ", ".join(s.name for s in selected))
+    report.write(circumstances())
+    started = time.monotonic()
+    session = Session(report, args.out, args.jobs, args.full)
+    try:
+        suites.run(session, selected)
+    finally:
+        session.close()
+    report.write_summary(["build", *suites.SUITES])
+    report.write(f"{time.monotonic() - started:.0f} s in all; the report is in {report.file.name}")
+    report.write(f"This run: {title}. {OTHER_TIERS}")
+    passed, failed, not_run = (report.count(state) for state in (PASSED, FAILED, NOT_RUN))
+    strict = args.full or os.environ.get("CI") == "true"
+    if not_run and strict:
+        report.write("What did not run counts as a failure of this run.")
+    report.write(f"{passed} passed, {failed} failed" + (f", {not_run} skipped" if not_run else ""))
+    return 1 if failed or (not_run and strict) or not passed else 0
+
+
+def main():
+    """Exit status as in the text at the top."""
+    args = options()
+    if args.list:
+        for suite in suites.SUITES.values():
+            print(f"{suite.name:<13}{suite.tier:<9}{suite.summary}")
+        return 0
+    title, selected = selection(args)
+    if not args.no_install:
+        install_packages(selected, args.full)
+    # Debian keeps ip, nft and the cluster's programs in sbin, which a user's PATH lacks.
+    os.environ["PATH"] += ":/usr/sbin:/sbin"
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    path = os.path.join(args.out, "report-slow.txt" if args.slow else "report.txt")
+    try:
+        os.makedirs(args.out, exist_ok=True)
+        file = open(path, "w", encoding="utf-8")
+    except OSError as e:
+        sys.exit(f"tests/run: cannot write {path}: {e.strerror}; name another directory with --out")
+    with file:
+        try:
+            return run(args, title, selected, Report(file))
+        except KeyboardInterrupt:
+            print("tests/run: interrupted", file=sys.stderr)
+            return 130
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,85 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The builds that the tests use, and what meson knows about them."""
+
+import dataclasses
+import json
+import os
+import platform
+import re
+import subprocess
+
+ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+# The meson tests in which two threads take part. ThreadSanitizer sees nothing between processes.
+THREADED = re.compile(r"rings_|stress_rings|ipc_(?!processes)|core_|link|planes|host_|"
+                      r"model_(spsc|bell|pool)|(keys|number)_store|conf_names|rdma_parts")
+
+
+@dataclasses.dataclass(frozen=True)
+class Build:
+    """A configuration of the tree."""
+
+    name: str
+    compiler: str
+    options: tuple
+    slowdown: int = 1  # multiplies the timeouts of its meson tests
+    only: re.Pattern = None  # compile only what the meson tests with a matching name need
+    folder: str = None  # below --out; by default the name
+    # The runtimes of gcc 12's ThreadSanitizer and clang 14's AddressSanitizer crash at start where
+    # the kernel randomizes more than 28 address bits.
+    needs_fixed_addresses: bool = False
+
+    def prefix(self):
+        """The words to put before a command that runs programs of this build."""
+        if not self.needs_fixed_addresses:
+            return []
+        setarch = ["setarch", platform.machine(), "-R"]
+        permitted = subprocess.run([*setarch, "true"], check=False, stderr=subprocess.DEVNULL)
+        return setarch if permitted.returncode == 0 else []
+
+
+CHECKED = ("-Dbuildtype=debugoptimized", "-Dwerror=true", "-Ddassert=on")
+OPTIMIZED = ("-Dbuildtype=release", "-Dwerror=true")
+# -O1 -g1 halves the time to compile and adds a tenth to the time to run.
+SANITIZED = ("-Doptimization=1", "-Ddebug=true", "-Dc_args=-g1", "-Ddassert=on",
+             "-Db_sanitize=address,undefined")
+
+GCC = Build("gcc", "gcc", CHECKED)
+ASAN = Build("asan", "gcc", SANITIZED, slowdown=4)
+TSAN = Build("tsan", "gcc", (*CHECKED, "-Db_sanitize=thread"), slowdown=10,
+             needs_fixed_addresses=True)
+LIBFUZZER = Build("libfuzzer", "clang", (*SANITIZED, "-Dfuzz=true", "-Db_lundef=false"),
+                  only=re.compile("^libfuzzer_"), needs_fixed_addresses=True)
+CLANG = Build("clang", "clang", ("-Dbuildtype=debugoptimized", "-Dwerror=true"))
+RELEASE = Build("release", "gcc", OPTIMIZED)
+CLANG_RELEASE = Build("clang-release", "clang", OPTIMIZED)
+
+
+def introspect(path, what):
+    """The answer of `meson introspect`."""
+    done = subprocess.run(["meson", "introspect", "--" + what, path], stdout=subprocess.PIPE,
+                          check=True)
+    return json.loads(done.stdout)
+
+
+def test_names(path, suite, only):
+    """The meson tests of a suite; with `only`, those whose name matches it."""
+    return [t["name"] for t in introspect(path, "tests")
+            if any(s.split(":")[-1] == suite for s in t["suite"])
+            and (only is None or only.search(t["name"]))]
+
+
+def test_targets(path, only):
+    """The ninja targets that the tests with a matching name run or load."""
+    tests = [t for t in introspect(path, "tests") if only.search(t["name"])]
+    files = {t["id"]: t["filename"] for t in introspect(path, "targets")}
+    needed = {t["cmd"][0] for t in tests}
+    needed.update(f for t in tests for target in t["depends"] for f in files.get(target, []))
+    return sorted(os.path.relpath(p, path) for p in needed if p.startswith(path + os.sep))
+
+
+def optional_parts():
+    """The feature options that leave code out. `knet` has no code to leave out."""
+    options = introspect(os.path.join(ROOT, "meson.build"), "buildoptions")
+    return sorted(o["name"] for o in options if o["section"] == "user"
+                  and "disabled" in o.get("choices", ()) and o["name"] != "knet")

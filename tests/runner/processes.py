@@ -1,0 +1,79 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Starts the commands of a test run, each in a session of its own, and stops them on demand."""
+
+import contextlib
+import os
+import signal
+import subprocess
+import threading
+
+from builds import ROOT
+
+NICE = 5
+# A command that was told to stop gets this long to remove its namespaces and files [s].
+GRACE = 10
+
+
+def _signal_group(process, signum):
+    with contextlib.suppress(ProcessLookupError):
+        os.killpg(process.pid, signum)
+
+
+def _lower_priority(process):
+    """With autogroup scheduling the kernel weighs sessions, whatever their processes' niceness."""
+    with contextlib.suppress(OSError), \
+            open(f"/proc/{process.pid}/autogroup", "w", encoding="ascii") as f:
+        f.write(str(NICE))
+
+
+def _stop(process):
+    """Ends a command and its process group; returns its output."""
+    for signum in (signal.SIGTERM, signal.SIGKILL):
+        _signal_group(process, signum)
+        try:
+            return process.communicate(timeout=GRACE)[0]
+        except subprocess.TimeoutExpired as e:
+            output = e.output or b""  # a process outside the group still holds the pipe
+    return output
+
+
+class Processes:
+    """The commands that are running. Any thread may call run()."""
+
+    def __init__(self):
+        self._running = set()
+        self._stopped = False
+        self._lock = threading.Lock()
+
+    def run(self, command, env, timeout, nice=False):
+        """(exit status, output) of a command; the status is None if it did not start or end.
+        nice: leave the CPUs to the daemons of other tests, whose protocol has timeouts."""
+        if nice:
+            command = ["nice", "-n", str(NICE), *command]
+        with self._lock:
+            if self._stopped:
+                return None, "the run was interrupted"
+            try:
+                process = subprocess.Popen(command, env=env, cwd=ROOT, stdin=subprocess.DEVNULL,
+                                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                                           start_new_session=True)
+            except OSError as e:
+                return None, f"cannot be started: {e}"
+            self._running.add(process)
+        if nice:
+            _lower_priority(process)
+        try:
+            output = process.communicate(timeout=timeout)[0]
+            status = process.returncode
+        except subprocess.TimeoutExpired:
+            status, output = None, _stop(process) + f"\ntimed out after {timeout} s".encode()
+        with self._lock:
+            self._running.remove(process)
+        return status, output.decode(errors="replace")
+
+    def stop_all(self):
+        """Terminates what is running and refuses new commands: ^C does not reach other sessions."""
+        with self._lock:
+            self._stopped = True
+            for process in self._running:
+                _signal_group(process, signal.SIGTERM)

@@ -1,0 +1,78 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The results of a test run, and the report that goes to the terminal and to a file."""
+
+import collections
+import dataclasses
+import threading
+
+PASSED, FAILED, NOT_RUN = "passed", "failed", "not run"
+SHOWN_LINES = 40
+
+
+@dataclasses.dataclass
+class Result:
+    """One check. `text` is its output or, if it could not run, the reason."""
+
+    suite: str
+    build: str
+    name: str
+    state: str
+    seconds: float = 0.0
+    text: str = ""
+
+    def __post_init__(self):
+        if self.state == NOT_RUN:
+            self.text = (self.text.strip().splitlines() or ["no reason given"])[-1]
+
+    def describe(self, last=0):
+        """A title line and the last lines of the text; all of them for 0."""
+        title = (f"  {self.state.upper()} {self.suite}/{self.build}: {self.name} "
+                 f"({self.seconds:.0f} s)")
+        return "\n    | ".join([title, *self.text.strip().splitlines()[-last:]])
+
+
+class Report:
+    """Collects results from any thread."""
+
+    def __init__(self, file):
+        self.file = file
+        self.results = []
+        self._lock = threading.Lock()
+
+    def write(self, text="", terminal=True):
+        """Appends lines to the report."""
+        with self._lock:
+            if terminal:
+                print(text, flush=True)
+            print(text, file=self.file, flush=True)
+
+    def add(self, result):
+        """Records a result, and prints it at once unless it passed."""
+        self.results.append(result)
+        if result.state != PASSED:
+            self.write(result.describe(SHOWN_LINES))
+
+    def count(self, state):
+        """Number of results in this state."""
+        return sum(r.state == state for r in self.results)
+
+    def write_summary(self, order):
+        """A table with a row per suite and build, then the checks that did not pass."""
+        groups = {}
+        for r in sorted(self.results, key=lambda r: order.index(r.suite)):
+            groups.setdefault((r.suite, r.build), []).append(r)
+        row = "{:<14}{:<16}{:>8}{:>8}{:>9}{:>8}"
+        self.write()
+        self.write(row.format("suite", "build", PASSED, FAILED, NOT_RUN, "s"))
+        for (suite, build), results in groups.items():
+            n = collections.Counter(r.state for r in results)
+            self.write(row.format(suite, build, n[PASSED], n[FAILED], n[NOT_RUN],
+                                  round(sum(r.seconds for r in results))))
+        slowest = sorted(self.results, key=lambda r: -r.seconds)[:12]
+        self.write("slowest: " + ", ".join(f"{r.suite}/{r.name} {r.seconds:.0f} s"
+                                           for r in slowest))
+        for r in self.results:
+            if r.state == FAILED:
+                self.write(f"FAILED {r.suite}/{r.build} {r.name}")
+            elif r.state == NOT_RUN:
+                self.write(f"NOT RUN {r.suite}/{r.build} {r.name}: {r.text}")

@@ -1,0 +1,81 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The executable tests/FOLDER/test_*.py: to which suite each belongs and how it is scheduled.
+
+A script needs no entry here. By default it belongs to the suite that its folder names.
+"""
+
+import glob
+import os
+
+from builds import ROOT
+from session import When
+
+FOLDERS = {"sim": When.NOW_NICE, "integration": When.POOL, "interop": When.POOL,
+           "compat": When.POOL, "vm": When.ALONE, "perf": When.ALONE}
+
+# Too slow for the default tier, or in need of packages that it does not install.
+OTHER_SUITE = {
+    "sim/test_mutants.py": "mutants",
+    "integration/test_dpdk.py": "dpdk",
+    "integration/test_dpdk_silence.py": "dpdk",
+    "integration/test_hostile_client.py": "hostile",
+    "integration/test_hostile_net.py": "hostile",
+    "integration/test_hugepages.py": "system",
+    "integration/test_install.py": "system",
+    "integration/test_service.py": "system",
+    "integration/test_quickstart.py": "quickstart",
+}
+
+OTHER_SCHEDULE = {
+    # Traces the system calls of a polling thread, which needs a CPU to itself.
+    "integration/test_dpdk_silence.py": When.ALONE,
+    # Takes all hugepages of the host, which other daemons would map.
+    "integration/test_hugepages.py": When.ALONE,
+    # Uses the host's loopback ports, as ./quickstart does, so the two must not overlap.
+    "integration/test_quickstart.py": When.NOW,
+}
+
+# These start first, in this order, so that no long script runs by itself at the end.
+LONGEST = (
+    "interop/test_corosync_merge.py",
+    "compat/test_upgrade.py",  # the first script of compat also builds the release
+    "interop/test_corosync_ring.py",
+    "integration/test_hostile_client.py",
+    "integration/test_dpdk.py",
+    "interop/test_quorum.py",
+    "interop/test_cfg.py",
+    "interop/test_pacemaker.py",
+    "integration/test_hostile_net.py",
+    "integration/test_ring.py",
+    "integration/test_udp_forms.py",
+    "integration/test_shared_keys.py",
+    "integration/test_stuck.py",
+)
+
+
+def find():
+    """All scripts as FOLDER/NAME, in the order in which to start them."""
+    tests = os.path.join(ROOT, "tests")
+    found = [os.path.relpath(path, tests) for folder in FOLDERS
+             for path in sorted(glob.glob(os.path.join(tests, folder, "test_*.py")))]
+    return [s for s in LONGEST if s in found] + [s for s in found if s not in LONGEST]
+
+
+def suite_of(script):
+    """Name of the suite to which a script belongs."""
+    return OTHER_SUITE.get(script, os.path.dirname(script))
+
+
+def schedule_of(script):
+    """How a script is scheduled."""
+    return OTHER_SCHEDULE.get(script, FOLDERS[os.path.dirname(script)])
+
+
+def start(session, suite, build, script, long=True):
+    """Schedules a script on a build. long: with --full, in its long form."""
+    name = os.path.basename(script)
+    path = session.require(suite, build, name)
+    if path is not None:
+        command = [os.path.join(ROOT, "tests", script), "--build", path]
+        session.check(suite, build, name, command + ["--full"] * (session.full and long),
+                      schedule_of(script))

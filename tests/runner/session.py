@@ -1,0 +1,182 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""One test run: makes builds on demand, schedules checks and turns their outcome into results.
+
+A check runs in one of three ways. Whatever computes runs in the calling thread, one command after
+the other, each on all CPUs. Scripts with real daemons mostly wait, so a pool runs several of them
+meanwhile. Checks that need the machine to themselves run last.
+"""
+
+import concurrent.futures
+import enum
+import functools
+import json
+import os
+import re
+import shutil
+import time
+
+import builds
+from processes import Processes
+from report import FAILED, NOT_RUN, PASSED, Result
+
+SKIPPED = 77
+# Limit of one command [s]; it only ends a hang.
+TIMEOUT, TIMEOUT_FULL = 1200, 7200
+SANITIZER_ENV = {
+    "ASAN_OPTIONS": "detect_leaks=1:strict_string_checks=1:detect_stack_use_after_return=1",
+    "UBSAN_OPTIONS": "halt_on_error=1:print_stacktrace=1",
+    "TSAN_OPTIONS": "halt_on_error=1:second_deadlock_stack=1",
+}
+
+
+class When(enum.Enum):
+    """How a check is scheduled."""
+
+    NOW = "in the calling thread"
+    NOW_NICE = "in the calling thread, at a lower priority than the pool"
+    POOL = "beside other checks"
+    ALONE = "after all others"
+
+
+def _meson_result(suite, build, row):
+    """A row of meson's JSON log as a Result."""
+    state = {"OK": PASSED, "EXPECTEDFAIL": PASSED, "SKIP": NOT_RUN}.get(row["result"], FAILED)
+    text = (row.get("stdout") or "") + (row.get("stderr") or "")
+    skipped = re.findall(r"^\[  SKIPPED \] (\w+)$", text, re.M)
+    if state == PASSED and skipped:
+        state, text = NOT_RUN, "cases that cannot run here: " + ", ".join(sorted(set(skipped)))
+    if row["result"] == "TIMEOUT":
+        text += "\ntimed out"
+    return Result(suite, build.name, row["name"].split(" / ")[-1], state, row["duration"], text)
+
+
+class Session:
+    """The options and the state of one run."""
+
+    def __init__(self, report, out, jobs, full):
+        self.report, self.out, self.jobs, self.full = report, out, jobs, full
+        self.built = {}  # name of a build: its path, or None if it failed
+        self._processes = Processes()
+        self._pool = concurrent.futures.ThreadPoolExecutor(jobs + 1)
+        self._futures = []
+        self._alone = []
+
+    def _execute(self, command, long=False, nice=False, **variables):
+        """(exit status or None, output) of a command in the environment of the tests."""
+        env = {"CORONET_VM_CACHE": os.path.join(self.out, "vm"),
+               "CORONET_COMPAT_CACHE": os.path.join(self.out, "compat"),
+               **SANITIZER_ENV, **os.environ, **variables}
+        env.pop("CORONET_TEST_FULL", None)
+        if long:
+            env["CORONET_TEST_FULL"] = "1"
+        # With the pool idle, a low priority would only starve the run on a busy machine.
+        nice = nice and not all(future.done() for future in self._futures)
+        return self._processes.run(command, env, TIMEOUT_FULL if self.full else TIMEOUT, nice)
+
+    def build(self, build):
+        """Path of a build, which the first call makes; None if that failed."""
+        if build.name in self.built:
+            return self.built[build.name]
+        path = os.path.join(self.out, build.folder or build.name)
+        self.report.write(f"  building {os.path.relpath(path)} ...")
+        started = time.monotonic()
+        state, text = self._compile(build, path)
+        self.built[build.name] = path if state == PASSED else None
+        self.report.add(Result("build", build.name, build.name, state, time.monotonic() - started,
+                               text))
+        return self.built[build.name]
+
+    def _compile(self, build, path):
+        """Configures and compiles; (state, output of the step that failed)."""
+        if shutil.which(build.compiler) is None:
+            return NOT_RUN, f"{build.compiler} is not installed"
+        compilers = {"CC": build.compiler, "CXX": {"gcc": "g++"}.get(build.compiler, "clang++")}
+        command = ["meson", "setup", path, builds.ROOT, *build.options]
+        if os.path.exists(os.path.join(path, "build.ninja")):
+            command.append("--reconfigure")
+        elif os.path.isdir(path):
+            shutil.rmtree(path)  # an earlier setup was interrupted
+        status, output = self._execute(command, nice=True, **compilers)
+        if status == 0:
+            targets = builds.test_targets(path, build.only) if build.only else []
+            command = ["ninja", "-C", path, "--quiet", "-j", str(self.jobs), *targets]
+            status, output = self._execute(command, nice=True, **compilers)
+        return (PASSED, "") if status == 0 else (FAILED, " ".join(command) + "\n" + output)
+
+    def require(self, suite, build, name):
+        """As build(); if the build is missing, the named check is recorded as not run."""
+        path = self.build(build)
+        if path is None:
+            self.report.add(Result(suite, build.name, name, NOT_RUN,
+                                   text=f"the {build.name} build is missing"))
+        return path
+
+    def meson(self, suite, build, meson_suite, only=None, long=True):
+        """Runs a suite of meson tests now. only: a pattern for their names. long: with --full, in
+        their long form."""
+        path = self.require(suite, build, f"all of {meson_suite}")
+        if path is None:
+            return
+        names = builds.test_names(path, meson_suite, only)
+        if not names:
+            self.report.add(Result(suite, build.name, f"all of {meson_suite}", NOT_RUN,
+                                   text="they are not built: libcmocka-dev is missing"))
+            return
+        self.report.write(f"  {suite}/{build.name}: {len(names)} {meson_suite} tests ...")
+        base = f"run-{suite}-{meson_suite}"
+        log = os.path.join(path, "meson-logs", base + ".json")
+        if os.path.exists(log):
+            os.remove(log)
+        scale = build.slowdown * (10 if self.full else 3)
+        _, output = self._execute(
+            [*build.prefix(), "meson", "test", "-C", path, "--no-rebuild", "--logbase", base,
+             "-t", str(scale), "--num-processes", str(self.jobs), "--suite", meson_suite, *names],
+            long=self.full and long)
+        rows = []
+        if os.path.exists(log):
+            with open(log, encoding="utf-8", errors="replace") as f:
+                rows = [json.loads(line) for line in f if line.strip()]
+        for row in rows:
+            self.report.add(_meson_result(suite, build, row))
+        if len(rows) < len(names):
+            self.report.add(Result(suite, build.name,
+                                   f"{len(names) - len(rows)} tests left no result", FAILED,
+                                   text=output))
+
+    def check(self, suite, build, name, command, when=When.NOW):
+        """Schedules a command as one check: exit status 0 is passed, 77 not run, all else failed.
+        A command with the argument --full is a long form."""
+        run = functools.partial(self._check, suite, build, name, command, when is When.NOW_NICE)
+        if when is When.ALONE:
+            self._alone.append(run)
+        elif when is When.POOL:
+            self._futures.append(self._pool.submit(run))
+        else:
+            run()
+
+    def _check(self, suite, build, name, command, nice):
+        self.report.write(f"  {suite}/{build.name}: {name} ...")
+        started = time.monotonic()
+        status, output = self._execute([*build.prefix(), *command], "--full" in command, nice)
+        with open(os.path.join(self.out, f"{suite}-{build.name}-{name}.log"), "w",
+                  encoding="utf-8") as f:
+            f.write(output)
+        state = {0: PASSED, SKIPPED: NOT_RUN}.get(status, FAILED)
+        result = Result(suite, build.name, name, state, time.monotonic() - started, output)
+        if state == PASSED:
+            self.report.write(result.describe() if self.full else result.describe().split("\n")[0],
+                              terminal=False)
+        self.report.add(result)
+
+    def finish(self):
+        """Waits for the pool, then runs the checks that must be alone."""
+        for future in self._futures:
+            future.result()
+        for run in self._alone:
+            run()
+
+    def close(self):
+        """Ends whatever still runs or waits for its turn."""
+        self._pool.shutdown(wait=False, cancel_futures=True)
+        self._processes.stop_all()
+        self._pool.shutdown()

@@ -1,0 +1,172 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The suites: their tier, the packages they need, and what each runs besides its scripts."""
+
+import dataclasses
+import os
+
+import builds
+import scripts
+from builds import ASAN, CLANG, CLANG_RELEASE, GCC, LIBFUZZER, RELEASE, ROOT, THREADED, TSAN, Build
+from report import NOT_RUN, Result
+from session import When
+
+# Not for a sanitizer's build: these install it, count its system calls, or use nothing of it.
+PLAIN_ONLY = ("test_install.py", "test_service.py", "test_dpdk_silence.py", "test_quickstart.py",
+              "test_vscheck.py")
+# In its long form under AddressSanitizer too: only there a leak of a few bytes shows.
+LONG_UNDER_ASAN = ("integration/test_hostile_net.py",)
+# The planes hand the ring over under faults, report statistics, reload and store keys.
+TSAN_SCRIPTS = ("integration/test_ring.py", "integration/test_coronet.py", "interop/test_cfg.py",
+                "integration/test_shared_keys.py")
+
+
+def meson_suite(name):
+    """A step that runs the meson tests of this suite in the gcc build."""
+    return lambda session: session.meson(name, GCC, name)
+
+
+def run_sim(session):
+    """The scenarios, and the proof that the simulator has the per-packet assertions."""
+    session.meson("sim", GCC, "sim")
+    path = session.require("sim", GCC, "sim_dassert")
+    if path is not None:
+        session.check("sim", GCC, "sim_dassert", [os.path.join(path, "tests/sim/sim_dassert")])
+
+
+def run_fuzz(session):
+    """Blind mutations of the corpora, then coverage-guided ones."""
+    session.meson("fuzz", GCC, "fuzz")
+    session.meson("fuzz", LIBFUZZER, "libfuzzer")
+
+
+def run_asan(session):
+    """What a sanitizer finds lies in what is done, not in how often: most forms stay short."""
+    for suite in ("unit", "model", "fuzz", "sim", "integration"):
+        session.meson("asan", ASAN, suite, long=suite == "fuzz")
+    path = session.require("asan", ASAN, "sim_swarm")
+    if path is not None:
+        session.check("asan", ASAN, "sim_swarm",
+                      [os.path.join(path, "tests/sim/sim_swarm"), "--no-coverage",
+                       "--jobs", str(session.jobs), "--seeds", "1000" if session.full else "100"],
+                      When.NOW_NICE)
+    if not session.full:
+        return
+    for script in scripts.find():
+        folder, name = os.path.split(script)
+        if folder == "integration" and name not in PLAIN_ONLY:
+            scripts.start(session, "asan", ASAN, script, long=script in LONG_UNDER_ASAN)
+    scripts.start(session, "asan", ASAN, "vm/test_rdma.py", long=False)
+
+
+def run_tsan(session):
+    """Without --full no daemon runs, so only the threaded tests are compiled."""
+    build = TSAN if session.full else dataclasses.replace(TSAN, only=THREADED)
+    for suite in ("unit", "model", "integration"):
+        session.meson("tsan", build, suite, only=THREADED)
+    if session.full:
+        for script in TSAN_SCRIPTS:
+            scripts.start(session, "tsan", build, script, long=False)
+
+
+def run_quickstart(session):
+    """./quickstart makes a build of its own."""
+    session.check("quickstart", Build("own", "gcc", ()), "quickstart",
+                  [os.path.join(ROOT, "quickstart")])
+
+
+def run_clang(session):
+    """A second compiler, and clang-tidy on the whole tree."""
+    session.meson("clang", CLANG, "unit")
+    path = session.require("clang", CLANG, "tidy")
+    if path is not None:
+        session.check("clang", CLANG, "tidy", [os.path.join(ROOT, "tests/lint/tidy.sh"), path],
+                      When.NOW_NICE)
+
+
+def run_options(session):
+    """Release builds with both compilers; then without each optional part, and without all."""
+    for build in (RELEASE, CLANG_RELEASE):
+        session.meson("options", build, "unit")
+    parts = builds.optional_parts()
+    for left_out in parts:
+        # The question is whether it compiles and links. So it is not optimized, and one directory
+        # serves all: only what the option changes is compiled again.
+        choice = [f"-D{part}={'disabled' if part == left_out else 'auto'}" for part in parts]
+        session.build(Build("no-" + left_out, "gcc",
+                            ("-Dbuildtype=plain", "-Dwerror=true", *choice), folder="all-but-one"))
+    bare = Build("no-options", "gcc", ("-Dwerror=true", *(f"-D{part}=disabled" for part in parts)))
+    path = session.require("options", bare, "version")
+    if path is not None:
+        only_udp_and_udpu = 'test "$("$0" --version | grep -c ": yes$")" = 2'
+        session.check("options", bare, "version",
+                      ["sh", "-c", only_udp_and_udpu, os.path.join(path, "apps/coronetd/coronetd")])
+
+
+@dataclasses.dataclass(frozen=True)
+class Suite:
+    """A set of checks that can be run by itself."""
+
+    name: str
+    tier: str  # default, slow or full
+    summary: str
+    packages: tuple = ()  # groups of tests/packages.txt, besides build and test
+    step: object = None  # a function of the session that runs what is not a script
+    build: Build = GCC  # for its scripts
+    packages_full: tuple = ()  # further groups that its long form needs
+
+
+CLUSTER = ("cluster",)
+
+# The steps run in this order.
+SUITES = {suite.name: suite for suite in (
+    Suite("lint", "default", "rules of the source tree, and linters on new files", ("lint",),
+          meson_suite("lint")),
+    Suite("unit", "default", "one unit at a time, against fakes", (), meson_suite("unit")),
+    Suite("model", "default", "random operations against naive implementations", (),
+          meson_suite("model")),
+    Suite("sim", "default", "whole clusters in virtual time, with checkers", (), run_sim),
+    Suite("integration", "default", "real daemons in network namespaces; the IPC as a whole",
+          CLUSTER, meson_suite("integration")),
+    Suite("mutants", "slow", "the simulator must find deliberate protocol faults"),
+    Suite("fuzz", "slow", "the corpora with blind mutations, and libFuzzer", ("clang",), run_fuzz),
+    Suite("asan", "slow", "unit, model, fuzz, sim and IPC with AddressSanitizer and UBSan", (),
+          run_asan, packages_full=(*CLUSTER, "vm")),
+    Suite("tsan", "slow", "rings, IPC and the two planes with ThreadSanitizer", (), run_tsan,
+          packages_full=CLUSTER),
+    Suite("hostile", "slow", "real daemons against hostile clients and packets", CLUSTER),
+    Suite("dpdk", "slow", "real daemons on DPDK's virtual devices", CLUSTER),
+    Suite("system", "slow", "installation, the systemd unit, hugepages", (*CLUSTER, "system")),
+    Suite("interop", "slow", "with Debian's Corosync, its tools and Pacemaker",
+          (*CLUSTER, "interop")),
+    Suite("compat", "slow", "programs, state and daemons of release 0.1.0", CLUSTER),
+    Suite("quickstart", "slow", "./quickstart, as root and as an ordinary user", (),
+          run_quickstart),
+    Suite("vm", "slow", "network drivers, soft RoCE and dlm in a QEMU guest", (*CLUSTER, "vm")),
+    Suite("clang", "full", "a clang build, its unit tests, clang-tidy on the whole tree",
+          ("clang", "lint"), run_clang),
+    Suite("options", "full", "release builds; builds without the optional parts", ("clang",),
+          run_options),
+    Suite("perf", "full", "the benchmarks, on a release build", (*CLUSTER, "perf"),
+          build=RELEASE),
+)}
+
+
+def run(session, selected):
+    """Runs these suites to their end."""
+    names = [suite.name for suite in selected]
+    chosen = [(SUITES[scripts.suite_of(s)], s) for s in scripts.find()
+              if scripts.suite_of(s) in names]
+    # The pool is filled first, so that it works while the steps compute.
+    for suite, script in chosen:
+        if scripts.schedule_of(script) is When.POOL:
+            scripts.start(session, suite.name, suite.build, script)
+    for suite in selected:
+        if suite.step:
+            suite.step(session)
+        for owner, script in chosen:
+            if owner is suite and scripts.schedule_of(script) is not When.POOL:
+                scripts.start(session, suite.name, suite.build, script)
+    session.finish()
+    for name in names:
+        if all(r.suite != name for r in session.report.results):
+            session.report.add(Result(name, "none", "all", NOT_RUN, text="the suite has no checks"))

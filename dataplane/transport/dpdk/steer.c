@@ -50,8 +50,8 @@ static void fill(struct rule *r, const struct cn_dpdk_port_conf *conf, bool grou
 		memset(&r->ip4_mask.hdr.dst_addr, 0xff, 4);
 		add(r, RTE_FLOW_ITEM_TYPE_IPV4, &r->ip4, &r->ip4_mask);
 	} else {
-		memcpy(r->ip6.hdr.dst_addr, conf->local.bytes, 16);
-		memset(r->ip6_mask.hdr.dst_addr, 0xff, 16);
+		memcpy(&r->ip6.hdr.dst_addr, conf->local.bytes, 16);
+		memset(&r->ip6_mask.hdr.dst_addr, 0xff, 16);
 		add(r, RTE_FLOW_ITEM_TYPE_IPV6, &r->ip6, &r->ip6_mask);
 	}
 	r->udp.hdr.dst_port = rte_cpu_to_be_16(conf->local.port);

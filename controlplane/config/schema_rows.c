@@ -410,11 +410,12 @@ const struct cn_schema_row cn_schema_rows[] = {
 	{"ipc.client_backlog", U32, RESTART, .unit = "MiB", .min = 2, .max = 65536, .deflt = "64",
 		CONF(ipc.client_backlog_mib),
 		.help = "Undelivered data that is kept for one slow client. When half of this "
-			"is used, the client's node begins to slow the ring."},
+			"is used, the senders of its group are slowed; beside Corosync or "
+			"Coronet 0.1.0, the whole ring."},
 	{"ipc.client_patience", U32, RESTART, .unit = "ms", .deflt = "10000",
 		CONF(ipc.client_patience_ms),
-		.help = "A client that slows the ring is cut off if it takes less than 512 KiB "
-			"in this time. 0: it never slows the ring, and is cut off when "
+		.help = "A client that slows senders is cut off if it takes less than 512 KiB "
+			"in this time. 0: it never slows anybody, and is cut off when "
 			"`client_backlog` is full."},
 	{"coronet.sync_timeout", U32, RESTART, .unit = "ms", .deflt = "30000",
 		CONF(sync_timeout_ms),

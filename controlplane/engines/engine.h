@@ -188,6 +188,8 @@ struct cn_engine_control {
 	void (*quorum)(void *e, const struct cn_quorum *q);
 };
 
+struct cn_engine_backpressure;
+
 /** The table an engine exports. Const; lives as long as the module. */
 struct cn_engine {
 	uint32_t abi;  /**< CN_ENGINE_ABI */
@@ -222,6 +224,10 @@ struct cn_engine {
 	 */
 	const struct cn_client_ops *clients;
 	const struct cn_engine_control *control; /**< or NULL */
+
+	/* Members from here on are missing in older modules: `size` says which exist. */
+
+	const struct cn_engine_backpressure *backpressure; /**< cpg only; others: NULL */
 };
 
 /** The one symbol of a module. */

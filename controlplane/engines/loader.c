@@ -197,6 +197,17 @@ const struct cn_quorum *cn_loader_quorum(const struct cn_loader *l)
 	return &l->quorum;
 }
 
+uint32_t cn_loader_slow_readers(const struct cn_loader *l, struct cn_slow_reader *ret, uint32_t cap)
+{
+	uint32_t idx = cn_loader_find(l, CN_SERVICE_CPG);
+	const struct cn_loader_engine *cpg = idx != UINT32_MAX ? cn_loader_get(l, idx) : NULL;
+
+	if (cpg == NULL || cn_engine_backpressure(cpg->engine) == NULL) {
+		return 0;
+	}
+	return cpg->engine->backpressure->slow_readers(cpg->e, ret, cap);
+}
+
 void cn_loader_drain(struct cn_loader *l)
 {
 	uint64_t lost = __atomic_load_n(&l->n_lost, __ATOMIC_RELAXED);
@@ -259,7 +270,7 @@ static const char *check_engine(const struct cn_loader *l, const struct cn_engin
 	if (e == NULL) {
 		return "exports no cn_engine_v1";
 	}
-	if (e->abi != CN_ENGINE_ABI || e->size < sizeof *e) {
+	if (e->abi != CN_ENGINE_ABI || e->size < offsetof(struct cn_engine, backpressure)) {
 		return "was built against another version of engine.h";
 	}
 	if (e->name == NULL || e->init == NULL || e->exit == NULL) {

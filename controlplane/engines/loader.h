@@ -6,6 +6,7 @@
 #ifndef CN_LOADER_H
 #define CN_LOADER_H
 
+#include "controlplane/engines/backpressure.h"
 #include "controlplane/engines/engine.h"
 #include "rings/base/bits.h"
 
@@ -90,6 +91,16 @@ uint64_t cn_loader_refused(const struct cn_loader *l);
 
 /** @return what the provider of quorum said last. @role control */
 const struct cn_quorum *cn_loader_quorum(const struct cn_loader *l);
+
+/**
+ * Lists the clients, of all nodes, that slow the senders of their groups.
+ *
+ * @param ret [cap] the first of them, by group, node and pid
+ * @return how many there are; may be more than cap
+ * @role control
+ */
+uint32_t cn_loader_slow_readers(
+	const struct cn_loader *l, struct cn_slow_reader *ret, uint32_t cap);
 
 /** Hands all notes made so far to the control halves. @role control */
 void cn_loader_drain(struct cn_loader *l);

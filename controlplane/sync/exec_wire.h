@@ -32,6 +32,12 @@ enum cn_exec_service {
 	CN_EXEC_CORONET = 40
 };
 
+/**
+ * Function of CN_EXEC_CORONET for the cpg engine's backpressure. A message may be sent in the ring
+ * after the one that it was made for, and Corosync would log an unknown function of cpg.
+ */
+#define CN_EXEC_FN_BACKPRESSURE 3u
+
 /** The header in host order. */
 struct cn_exec_header {
 	uint32_t service;  /**< 0..CN_SERVICES_MAX - 1; need not be known */

@@ -16,6 +16,7 @@
  */
 #include "controlplane/sync/sync.h"
 
+#include "controlplane/engines/backpressure.h"
 #include "controlplane/sync/exec_wire.h"
 #include "controlplane/sync/sync_wire.h"
 #include "dataplane/totem/mutant.h"
@@ -484,6 +485,7 @@ static void take_service(struct cn_sync *s, const struct cn_pack_body *body, con
 		.swapped = m->swapped,
 		.safe = m->safe};
 	enum cn_verdict v = CN_OK;
+	bool backpressure;
 
 	if (cn_exec_wire_decode(body->data, body->len, m->swapped, &h) != CN_OK) {
 		s->stats.malformed++;
@@ -500,18 +502,21 @@ static void take_service(struct cn_sync *s, const struct cn_pack_body *body, con
 				   .msg = &msg});
 		return;
 	}
-	svc = service_of(s, h.service);
-	if (svc == NULL) {
+	backpressure = h.service == CN_EXEC_CORONET && h.function == CN_EXEC_FN_BACKPRESSURE;
+	svc = service_of(s, backpressure ? CN_EXEC_CPG : h.service);
+	if (svc == NULL || (backpressure && cn_engine_backpressure(svc->engine) == NULL)) {
 		s->stats.unknown_service++;
 		return;
 	}
-	if (h.service == CN_SERVICE_CORONET) {
+	if (h.service == CN_SERVICE_CORONET && !backpressure) {
 		hear_early(s, m->node);
 	}
 	if (h.function < CN_SYNC_FUNCTIONS) {
 		count(&s->counts[h.service][h.function], m->node == s->conf.me);
 	}
-	if (on_this_plane(svc)) {
+	if (backpressure) {
+		v = svc->engine->backpressure->message(svc->e, &msg);
+	} else if (on_this_plane(svc)) {
 		v = svc->engine->ordered->message(svc->e, &msg);
 	} else {
 		forward(s, &(struct cn_sync_event){.kind = CN_SYNC_EV_MESSAGE,

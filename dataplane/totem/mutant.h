@@ -70,6 +70,24 @@
 #define CN_MUTANT_IS_trans_off_by_one 0
 #endif
 
+#ifdef CN_MUTANT_CREDIT_IGNORED
+#define CN_MUTANT_IS_credit_ignored 1 /* sends to a slow reader's group without credit */
+#else
+#define CN_MUTANT_IS_credit_ignored 0
+#endif
+
+#ifdef CN_MUTANT_HOLDS_ALL_GROUPS
+#define CN_MUTANT_IS_holds_all_groups 1 /* holds the senders of groups without a slow reader */
+#else
+#define CN_MUTANT_IS_holds_all_groups 0
+#endif
+
+#ifdef CN_MUTANT_HELD_FOREVER
+#define CN_MUTANT_IS_held_forever 1 /* senders stay held when the slow reader is gone */
+#else
+#define CN_MUTANT_IS_held_forever 0
+#endif
+
 #ifdef CN_MUTANT_RING_ID_REUSED
 #define CN_MUTANT_IS_ring_id_reused 1 /* forgets the stored ring sequence at a restart */
 #else

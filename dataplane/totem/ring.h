@@ -46,6 +46,8 @@ struct cn_limits {
 #define CN_FEATURE_ACCELERATED 0x20u
 /** All members tell each other in recovery whose frames they owe. */
 #define CN_FEATURE_OWED 0x40u
+/** All members hold back their senders to a group that has a slow reader. */
+#define CN_FEATURE_BACKPRESSURE 0x80u
 
 /** Why the data plane gave its ring up. */
 enum cn_down {

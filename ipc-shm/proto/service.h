@@ -46,7 +46,8 @@ struct cn_client_ops {
 	 * A request that was CN_TAKE_SEND is first in its ring now: the message to send. The client
 	 * may have changed it since (the memory is the client's), so check it again.
 	 *
-	 * @return valid until sent(); NULL: nothing to send, the request is dropped
+	 * @return valid until sent(); NULL: nothing to send, the request is dropped unless the
+	 *   service has called hold()
 	 */
 	const struct cn_out *(*outgoing)(
 		void *svc, struct cn_client *c, const struct cn_request *r);
@@ -59,6 +60,27 @@ struct cn_client_ops {
 	const struct cn_out *(*farewell)(void *svc, struct cn_client *c);
 	/** Forget the client. */
 	void (*closed)(void *svc, struct cn_client *c);
+};
+
+/** How far a client is behind with its events; ipc-shm/server/watermark.h has the thresholds. */
+enum cn_lag {
+	CN_LAG_NONE,   /**< it keeps up, or is gone */
+	CN_LAG_BEHIND, /**< it was full and has not caught up, but can take a little more */
+	CN_LAG_FULL    /**< its backlog is above the high watermark */
+};
+
+/** For a service that slows the senders to a slow client itself, sparing the rest of the ring. */
+struct cn_backpressure_ops {
+	/** All members of the ring take part, from now until the next synchronisation. */
+	void (*start)(void *svc);
+	/**
+	 * Called after a client's lag has changed, after start() for each client that lags, and
+	 * after schedule_report().
+	 *
+	 * @return a message that goes ahead of all clients' messages, valid until the next call;
+	 *   NULL: none
+	 */
+	const struct cn_out *(*report)(void *svc, struct cn_client *c, enum cn_lag lag);
 };
 
 /** State that a client's library looks at before it sends. */
@@ -90,6 +112,17 @@ struct cn_client_api {
 	void (*set)(struct cn_client *c, void *priv);
 	/** True once the client has hung up or died; what it has committed is still sent. */
 	bool (*gone)(const struct cn_client *c);
+
+	/* For a service with struct cn_backpressure_ops, once its start() has been called. */
+
+	/**
+	 * From outgoing(), which then returns NULL: the request stays first in the submit queue,
+	 * and nothing of this client is sent until resume(). Its requests are still answered.
+	 */
+	void (*hold)(struct cn_client *c);
+	void (*resume)(struct cn_client *c);
+	/** Asks for a call of report() when this node can send next. */
+	void (*schedule_report)(struct cn_client *c);
 };
 
 #endif

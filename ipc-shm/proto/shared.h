@@ -47,29 +47,31 @@ _Static_assert(sizeof(struct cn_shared) == 14 * CN_CACHE_LINE + 2 * 17408, "layo
 _Static_assert(sizeof(struct cn_shared) <= CN_SHARED_SIZE, "fits");
 
 /** Counters of the IPC, written by the data plane. name, help */
-#define CN_IPC_STATS(X)                                               \
-	X(clients, "clients now")                                     \
-	X(opened, "clients ever")                                     \
-	X(closed, "clients that are gone")                            \
-	X(refused, "clients that a service refused")                  \
-	X(requests, "requests looked at")                             \
-	X(messages, "messages taken from clients")                    \
-	X(message_bytes, "bytes of these")                            \
-	X(dropped, "requests that turned out to be no message")       \
-	X(replies, "answers given by the data plane")                 \
-	X(events, "events given to clients")                          \
-	X(event_bytes, "bytes of these")                              \
-	X(buffered, "events that did not fit into a client's ring")   \
-	X(backlog, "bytes buffered now")                              \
-	X(backlog_peak, "most bytes ever buffered for one client")    \
-	X(bells, "bytes sent to wake clients")                        \
-	X(wakes, "doorbells that clients rang")                       \
-	X(parks, "clients that fell idle")                            \
-	X(slowed, "polls at which slow clients slowed the ring")      \
-	X(cut_slow, "clients cut off because they took too little")   \
-	X(cut_backlog, "clients cut off at the bound of the backlog") \
-	X(cut_memory, "clients cut off because there was no memory")  \
-	X(cut_protocol, "clients cut off because they broke the rules")
+#define CN_IPC_STATS(X)                                                        \
+	X(clients, "clients now")                                              \
+	X(opened, "clients ever")                                              \
+	X(closed, "clients that are gone")                                     \
+	X(refused, "clients that a service refused")                           \
+	X(requests, "requests looked at")                                      \
+	X(messages, "messages taken from clients")                             \
+	X(message_bytes, "bytes of these")                                     \
+	X(dropped, "requests that turned out to be no message")                \
+	X(replies, "answers given by the data plane")                          \
+	X(events, "events given to clients")                                   \
+	X(event_bytes, "bytes of these")                                       \
+	X(buffered, "events that did not fit into a client's ring")            \
+	X(backlog, "bytes buffered now")                                       \
+	X(backlog_peak, "most bytes ever buffered for one client")             \
+	X(bells, "bytes sent to wake clients")                                 \
+	X(wakes, "doorbells that clients rang")                                \
+	X(parks, "clients that fell idle")                                     \
+	X(slowed, "polls at which slow clients slowed the ring")               \
+	X(cut_slow, "clients cut off because they took too little")            \
+	X(cut_backlog, "clients cut off at the bound of the backlog")          \
+	X(cut_memory, "clients cut off because there was no memory")           \
+	X(cut_protocol, "clients cut off because they broke the rules")        \
+	X(held, "times a sender was held back for a slow reader of its group") \
+	X(lag_reports, "messages sent to the ring about slow readers on this node")
 
 /** Those of them that are current values, not counters. */
 #define CN_IPC_GAUGES(X) X(clients) X(backlog) X(backlog_peak)

@@ -9,6 +9,7 @@
 #include "ipc-shm/server/desk_state.h"
 #include "ipc-shm/server/intake.h"
 #include "ipc-shm/server/port.h"
+#include "ipc-shm/server/watermark.h"
 #include "rings/base/assert.h"
 #include "rings/wake/bell.h"
 
@@ -49,6 +50,7 @@ int cn_desk_open(const struct cn_desk_conf *conf, struct cn_desk **ret)
 	cn_list_init(&d->tight);
 	cn_list_init(&d->owing);
 	cn_list_init(&d->leaving);
+	cn_list_init(&d->reports);
 	d->parked = calloc(conf->n_clients, sizeof *d->parked);
 	d->slots = calloc(conf->n_clients, sizeof *d->slots);
 	d->pool.staging = aligned_alloc(
@@ -184,6 +186,7 @@ static void open_client(struct cn_desk *d, struct cn_client *c)
 	cn_list_init(&c->tight);
 	cn_list_init(&c->owing);
 	cn_list_init(&c->leaving);
+	cn_list_init(&c->report);
 	cn_intake_init(c);
 	cn_flow_init(&c->flow, &c->shared->deliver, c->deliver_data, c->ring_cap);
 	cn_bell_init(&c->shared->deliver.armed);
@@ -265,6 +268,7 @@ static void release(struct cn_desk *d, struct cn_client *c)
 	cn_list_del(&c->dirty);
 	cn_list_del(&c->tight);
 	cn_list_del(&c->leaving);
+	cn_list_del(&c->report);
 	cn_assert(c->idle_idx == CN_DESK_AWAKE);
 	d->slots[c->slot] = NULL;
 	c->due |= CN_DESK_DUE_RELEASED;
@@ -304,7 +308,7 @@ void cn_desk_drop(struct cn_desk *d, struct cn_client *c)
 	c->deaf = true;
 	CN_FIGURE_SET(c->waiting, false);
 	if (d->cur != c) {
-		d->to_send -= cn_intake_backlog(c);
+		d->to_send -= cn_desk_sendable(c);
 		c->send = c->scan;
 		c->kept = 0;
 		cn_list_del(&c->ready);
@@ -393,6 +397,9 @@ static void event_commit(struct cn_client *c)
 		cn_desk_cut(d, c, CN_DESK_CUT_BACKLOG);
 		return;
 	}
+	if (backlog != 0) {
+		(void)cn_desk_update_lag(d, c); /* the delivery counts as work already */
+	}
 	if (cn_list_empty(&c->tight) && cn_flow_tight(&c->flow)) {
 		cn_list_add_tail(&d->tight, &c->tight);
 		d->n_tight++;
@@ -447,6 +454,31 @@ static bool is_gone(const struct cn_client *c)
 	return c->gone;
 }
 
+static void hold(struct cn_client *c)
+{
+	c->desk->to_send -= cn_desk_sendable(c);
+	c->held = true;
+	cn_list_del(&c->ready);
+	CN_FIGURE_ADD(c->desk->stats->held, 1);
+}
+
+static void resume(struct cn_client *c)
+{
+	cn_assert(c->held);
+	c->held = false;
+	c->desk->to_send += cn_desk_sendable(c);
+	if (cn_desk_sendable(c) != 0) {
+		cn_list_add_tail(&c->desk->ready, &c->ready);
+	}
+}
+
+static void schedule_report(struct cn_client *c)
+{
+	if (cn_list_empty(&c->report)) {
+		cn_list_add_tail(&c->desk->reports, &c->report);
+	}
+}
+
 const struct cn_client_api cn_desk_api = {
 	.size = sizeof(struct cn_client_api),
 	.event_claim = event_claim,
@@ -456,10 +488,43 @@ const struct cn_client_api cn_desk_api = {
 	.get = priv_get,
 	.set = priv_set,
 	.gone = is_gone,
+	.hold = hold,
+	.resume = resume,
+	.schedule_report = schedule_report,
 };
+
+bool cn_desk_update_lag(struct cn_desk *d, struct cn_client *c)
+{
+	enum cn_lag before = c->lag;
+
+	if (d->conf.backpressure == NULL || c->service != CN_SERVICE_CPG) {
+		return false;
+	}
+	c->lag = d->conf.patience != 0 ? cn_watermark_lag(before, c->flow.backlog, d->conf.backlog)
+				       : CN_LAG_NONE;
+	if (c->lag != before) {
+		schedule_report(c);
+	}
+	return c->lag != before;
+}
+
+void cn_desk_backpressure_start(struct cn_desk *d)
+{
+	struct cn_list *l;
+
+	d->backpressure = true;
+	d->conf.backpressure->start(d->services[CN_SERVICE_CPG].svc);
+	CN_LIST_FOREACH (l, &d->tight) {
+		struct cn_client *c = CN_CONTAINER_OF(l, struct cn_client, tight);
+		if (c->lag != CN_LAG_NONE) {
+			schedule_report(c);
+		}
+	}
+}
 
 void cn_desk_gate(struct cn_desk *d, enum cn_gate gate)
 {
+	d->backpressure = d->backpressure && gate == CN_GATE_OPEN;
 	/* A hint: what is accepted beside it is kept all the same. */
 	__atomic_store_n(&d->conf.page->gate, (uint32_t)gate, __ATOMIC_RELEASE);
 }
@@ -483,8 +548,9 @@ void cn_desk_check(const struct cn_desk *d)
 		}
 		cn_assert(c->send <= c->scan && c->slot == i && c->desk == d);
 		cn_assert((c->idle_idx == CN_DESK_AWAKE) == !cn_list_empty(&c->hot));
-		cn_assert(cn_intake_backlog(c) == 0 || !cn_list_empty(&c->ready));
-		to_send += cn_intake_backlog(c);
+		cn_assert(cn_desk_sendable(c) == 0 || !cn_list_empty(&c->ready));
+		cn_assert(!c->held || cn_list_empty(&c->ready));
+		to_send += cn_desk_sendable(c);
 		tight += !cn_list_empty(&c->tight);
 		parked += c->idle_idx != CN_DESK_AWAKE;
 	}

@@ -35,11 +35,13 @@ struct cn_desk_conf {
 	uint32_t size;            /**< sizeof this struct */
 	uint32_t n_clients;       /**< slots for clients */
 	uint64_t backlog;         /**< bytes buffered for a slow client */
-	cn_ns patience;           /**< 0: never slow the ring, cut off at the bound */
+	cn_ns patience;           /**< 0: never slow senders, cut off at the bound */
 	struct cn_ipc_page *page; /**< gate and counters; the desk writes them */
 	struct cn_port *port;     /**< the control plane's own way to the ring, or NULL */
 	uint32_t copy_max; /**< services get copies of requests, up to this many bytes; 0: they read
 			      the client's memory */
+	/** Of service CN_SERVICE_CPG; NULL: slow clients slow the whole ring. */
+	const struct cn_backpressure_ops *backpressure;
 	/** An event to the control half. @return false: no room, it is tried again. @role owner */
 	bool (*event)(void *env, const struct cn_desk_item *it);
 	/** Whether requests have had enough time: the next poll continues with the next client.
@@ -91,6 +93,14 @@ void cn_desk_command(struct cn_desk *d, const struct cn_desk_item *it);
 
 /** Sets what the libraries do with multicasts from now on. @role owner */
 void cn_desk_gate(struct cn_desk *d, enum cn_gate gate);
+
+/**
+ * Lets conf.backpressure, which must be set, deal with its slow clients until the gate closes.
+ * Meanwhile they slow the whole ring only as a last resort; see watermark.h.
+ *
+ * @role owner
+ */
+void cn_desk_backpressure_start(struct cn_desk *d);
 
 /**
  * Whether every client that lags could take the largest event now; see struct cn_delivery_ops.

@@ -53,19 +53,22 @@ struct cn_client {
 	struct cn_list tight;   /**< in the list of clients whose ring is nearly full */
 	struct cn_list owing;   /**< in the list of clients with due events */
 	struct cn_list leaving; /**< in the list of clients that are gone and wait to end */
+	struct cn_list report;  /**< in the list of clients whose lag is to be reported */
 	uint32_t idle_idx;      /**< place in the array of idle clients, or CN_DESK_AWAKE */
 	cn_ns active_ns;        /**< last request */
 
 	struct cn_spsc_var_cons submit;
-	uint64_t scan;        /**< cursor: all before it has been looked at */
-	uint64_t send;        /**< cursor: all before it has been sent or dropped */
-	uint32_t kept;        /**< messages between the two, at the time of the scan */
-	uint64_t stop;        /**< once gone: nothing behind it is looked at */
-	int64_t credit;       /**< bytes that it may send before others have their turn */
-	uint32_t replies;     /**< answers given */
-	uint32_t refused;     /**< of them, those that say "try again" */
-	uint32_t holds;       /**< times that a request had to wait */
-	bool waiting;         /**< the request at `scan` cannot be looked at now */
+	uint64_t scan;    /**< cursor: all before it has been looked at */
+	uint64_t send;    /**< cursor: all before it has been sent or dropped */
+	uint32_t kept;    /**< messages between the two, at the time of the scan */
+	uint64_t stop;    /**< once gone: nothing behind it is looked at */
+	int64_t credit;   /**< bytes that it may send before others have their turn */
+	uint32_t replies; /**< answers given */
+	uint32_t refused; /**< of them, those that say "try again" */
+	uint32_t holds;   /**< times that a request had to wait */
+	bool waiting;     /**< the request at `scan` cannot be looked at now */
+	bool held;        /**< its service holds its messages back */
+	enum cn_lag lag;
 	bool opened;          /**< the service has taken it */
 	bool gone;            /**< the control half says so */
 	bool deaf;            /**< its requests are no longer handled */

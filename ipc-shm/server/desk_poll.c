@@ -8,6 +8,7 @@
 #include "ipc-shm/server/desk_state.h"
 #include "ipc-shm/server/intake.h"
 #include "ipc-shm/server/port.h"
+#include "ipc-shm/server/watermark.h"
 #include "rings/base/assert.h"
 #include "rings/wake/bell.h"
 
@@ -142,13 +143,13 @@ uint32_t cn_desk_poll(void *desk, cn_ns now)
 /* Looks at a hot client's requests. */
 static uint32_t serve(struct cn_desk *d, struct cn_client *c)
 {
-	uint64_t before = cn_intake_backlog(c);
+	uint64_t before = cn_desk_sendable(c);
 	int n = 0;
 
 	if (c->waiting || cn_intake_more(c)) {
 		n = cn_intake_scan(c, d->conf.enough == NULL ? SCAN_MAX : SCAN_TIMED);
-		d->to_send += cn_intake_backlog(c) - before;
-		if (cn_intake_backlog(c) != 0 && cn_list_empty(&c->ready)) {
+		d->to_send += cn_desk_sendable(c) - before;
+		if (cn_desk_sendable(c) != 0 && cn_list_empty(&c->ready)) {
 			cn_list_add_tail(&d->ready, &c->ready);
 		}
 	}
@@ -207,14 +208,10 @@ static uint32_t relieve(struct cn_desk *d, struct cn_client *c)
 		n = 0;
 	} else if (d->conf.patience != 0 && pace >= d->conf.patience) {
 		cn_desk_cut(d, c, CN_DESK_CUT_SLOW);
-	} else if (d->conf.patience != 0 && c->flow.backlog > half) {
-		/* Cubic: gentle above the half. The ring stands still at three quarters only: a
-		 * client may be waiting for its own message to get through. The last quarter is
-		 * for what is under way then. */
-		uint64_t all = CN_SLOW_ALL;
-		uint64_t span = CN_MAX(half / 2, 1u);
-		uint64_t part = CN_MIN(c->flow.backlog - half, span) * all / span;
-		d->slow = CN_MAX(d->slow, (uint32_t)(part * part * part / (all * all)));
+	} else if (d->conf.patience != 0) {
+		bool backpressure = d->backpressure && c->service == CN_SERVICE_CPG;
+		d->slow = CN_MAX(d->slow,
+			cn_watermark_ring_share(c->flow.backlog, d->conf.backlog, backpressure));
 	}
 	if (n > 0 && cn_list_empty(&c->dirty)) {
 		cn_list_add_tail(&d->dirty, &c->dirty);
@@ -223,7 +220,7 @@ static uint32_t relieve(struct cn_desk *d, struct cn_client *c)
 		cn_list_del(&c->tight);
 		d->n_tight--;
 	}
-	return (uint32_t)n;
+	return (uint32_t)n + cn_desk_update_lag(d, c); /* a report has to wake an idle ring */
 }
 
 void cn_desk_show_client(struct cn_desk *d, struct cn_client *c)

@@ -9,6 +9,7 @@
 
 #include "ipc-shm/server/desk.h"
 #include "ipc-shm/server/desk_client.h"
+#include "ipc-shm/server/intake.h"
 #include "rings/base/limits.h"
 
 /** Chunks kept for clients that become slow. */
@@ -30,7 +31,8 @@ struct cn_desk {
 	bool rung; /**< the doorbells are to be looked at */
 	cn_ns now; /**< of the running poll */
 	uint32_t slow;
-	uint64_t to_send; /**< bytes of clients' messages that wait */
+	bool backpressure; /**< conf.backpressure is in effect */
+	uint64_t to_send;  /**< bytes of clients' messages that wait and are not held */
 
 	struct cn_list hot;
 	struct cn_list ready;
@@ -38,6 +40,7 @@ struct cn_desk {
 	struct cn_list tight;
 	struct cn_list owing;
 	struct cn_list leaving;
+	struct cn_list reports;
 	uint32_t n_tight;
 	struct cn_desk_parked *parked; /**< [conf.n_clients] */
 	uint32_t n_parked;
@@ -53,7 +56,8 @@ struct cn_desk {
 	const struct cn_out *out;
 	struct cn_client *cur; /**< whose; NULL: the port's */
 	struct cn_spsc_var_rec cur_rec;
-	bool cur_last; /**< it is the farewell of `cur` */
+	bool cur_last;   /**< it is the farewell of `cur` */
+	bool cur_report; /**< it is a report of a client's lag; `cur` is NULL */
 
 	struct {
 		const struct cn_client_ops *ops;
@@ -61,6 +65,19 @@ struct cn_desk {
 	} services[CN_SERVICES_MAX];
 };
 
+/** @return a client's part of `to_send` [bytes]. @role owner */
+static inline uint64_t cn_desk_sendable(const struct cn_client *c)
+{
+	return c->held ? 0 : cn_intake_backlog(c);
+}
+
+/**
+ * Updates a client's lag from its backlog, and schedules a report if that has changed.
+ *
+ * @return true if it has changed
+ * @role owner
+ */
+bool cn_desk_update_lag(struct cn_desk *d, struct cn_client *c);
 /**
  * Handles a client that is gone and has sent everything: offers its farewell as the next message,
  * or releases it. Not before an offered message has been sent, because a service has one at a time.

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Whose message is sent next; see desk.h. The control plane's port comes first, then the clients in
- * turn, by bytes. What was offered stays first until it has been sent: parts of it may be in
- * frames.
+ * Whose message is sent next; see desk.h. Reports of slow clients come first, then the control
+ * plane's port, then the clients in turn, by bytes. What was offered stays first until it has been
+ * sent: parts of it may be in frames.
  */
 #include "ipc-shm/server/desk_state.h"
 #include "ipc-shm/server/intake.h"
@@ -14,6 +14,8 @@
 /** Bytes that a client sends before the next has its turn, and the most that it may owe. */
 #define QUANTUM  (64 * 1024)
 #define DEBT_MAX (16 * QUANTUM)
+/** What reports that are not built yet count for in the backlog [bytes]: one frame. */
+#define REPORT_BYTES 256u
 
 static const struct cn_out *offer(struct cn_desk *d, struct cn_client *c, uint32_t *budget);
 
@@ -28,6 +30,18 @@ static void finish_leaving(struct cn_desk *d)
 	}
 }
 
+/** Offers the next report that the service has a message for. */
+static void offer_report(struct cn_desk *d)
+{
+	while (d->out == NULL && !cn_list_empty(&d->reports)) {
+		struct cn_client *c = CN_CONTAINER_OF(d->reports.next, struct cn_client, report);
+
+		cn_list_del(&c->report);
+		d->out = d->conf.backpressure->report(c->svc, c, c->lag);
+		d->cur_report = d->out != NULL;
+	}
+}
+
 const struct cn_out *cn_desk_next(void *desk)
 {
 	struct cn_desk *d = desk;
@@ -36,6 +50,7 @@ const struct cn_out *cn_desk_next(void *desk)
 	if (d->out != NULL) {
 		return d->out;
 	}
+	offer_report(d);
 	finish_leaving(d);
 	if (d->out == NULL && d->conf.port != NULL) {
 		d->out = cn_port_next(d->conf.port);
@@ -96,6 +111,9 @@ static const struct cn_out *offer(struct cn_desk *d, struct cn_client *c, uint32
 	}
 	req = request_of(&d->cur_rec);
 	out = c->ops->outgoing(c->svc, c, &req);
+	if (c->held) {
+		return NULL;
+	}
 	if (out == NULL) {
 		pass(d, c);
 		CN_FIGURE_ADD(d->stats->dropped, 1);
@@ -118,6 +136,11 @@ void cn_desk_sent(void *desk)
 	bytes = (uint64_t)d->out->head_len + d->out->body_len;
 	d->out = NULL;
 	d->cur = NULL;
+	if (d->cur_report) {
+		d->cur_report = false;
+		CN_FIGURE_ADD(d->stats->lag_reports, 1);
+		return;
+	}
 	if (c == NULL) {
 		cn_port_sent(d->conf.port);
 		return;
@@ -145,6 +168,9 @@ uint32_t cn_desk_backlog(void *desk)
 
 	if (d->cur_last) {
 		bytes += (uint64_t)d->out->head_len + d->out->body_len;
+	}
+	if (d->cur_report || !cn_list_empty(&d->reports)) {
+		bytes += REPORT_BYTES;
 	}
 	if (d->conf.port != NULL) {
 		bytes += cn_port_backlog(d->conf.port);

@@ -31,8 +31,10 @@ struct world {
 
 static void core_done(void *env, const struct cn_limits *l)
 {
-	(void)env;
+	struct world *w = env;
+
 	(void)l;
+	w->b.engine->backpressure->clients->start(w->b.e);
 }
 
 static void core_gate(void *env, bool closed)
@@ -173,6 +175,17 @@ static void cpg_message(struct world *w, uint32_t from, uint8_t what, uint8_t g,
 	deliver(w, from, buf, (uint32_t)at);
 }
 
+/** A message about a slow reader; also of kinds that do not exist. */
+static void lag_message(struct world *w, uint32_t from, uint8_t g, uint8_t pid)
+{
+	struct cn_cpg_wire_lag lag = {.group = group(g), .pid = pid % 8u, .kind = pid / 8u % 5u};
+	uint8_t buf[CN_CPG_PREFIX + CN_CPG_WIRE_LAG_LEN];
+	size_t at = cn_pack_wire_group_encode(buf, CN_PACK_GROUP_A);
+
+	at += cn_cpg_wire_lag_encode(&lag, buf + at, sizeof buf - at);
+	deliver(w, from, buf, (uint32_t)at);
+}
+
 /** A client of ours comes, goes, joins, leaves or sends; what it sends comes in the order. */
 static void client(struct world *w, uint8_t what, uint8_t g)
 {
@@ -196,8 +209,11 @@ static void client(struct world *w, uint8_t what, uint8_t g)
 	case 3:
 		(void)bed_leave(*c, &m); /* likewise */
 		break;
+	case 7:
+		m = bed_report(*c, (enum cn_lag)(g % 3));
+		break;
 	default:
-		m = bed_mcast(*c, "x");
+		m = (*c)->held ? m : bed_mcast(*c, "x");
 		break;
 	}
 	if (m.data != NULL) {
@@ -248,6 +264,9 @@ static bool step(struct world *w, struct cn_rd *r)
 	case 9:
 	case 10:
 		client(w, a, b);
+		break;
+	case 15:
+		lag_message(w, from, b, c);
 		break;
 	default:
 		cpg_message(w, from, (uint8_t)(what / 16u * 16u + a / 8u % 16u), b, c);

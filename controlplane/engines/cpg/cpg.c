@@ -6,6 +6,7 @@
  */
 #include "controlplane/engines/cpg/cpg.h"
 
+#include "controlplane/engines/cpg/cpg_backpressure.h"
 #include "ipc-shm/proto/request.h"
 #include "rings/base/assert.h"
 
@@ -55,8 +56,8 @@ static bool tell_all(struct cn_cpg *e)
 		CN_LIST_FOREACH (it, &e->groups.procs[e->copy_bucket]) {
 			const struct cn_cpg_proc *p =
 				CN_CONTAINER_OF(it, struct cn_cpg_proc, bucket);
-			if (p->live &&
-				!note(e, CN_CPG_COPY_ADD, &p->group->name, p->node, p->pid)) {
+			enum cn_cpg_copy_op op = p->slow ? CN_CPG_COPY_SLOW : CN_CPG_COPY_ADD;
+			if (p->live && !note(e, op, &p->group->name, p->node, p->pid)) {
 				return false; /* this bucket again: who is known is not added */
 			}
 		}
@@ -130,6 +131,7 @@ static enum cn_verdict take_leave(struct cn_cpg *e, const struct cn_svc_msg *m)
 	if (p == NULL) {
 		return CN_DROP_STATE;
 	}
+	cn_cpg_backpressure_remove(e, p);
 	if (p->live) {
 		p->reason = w.reason == CN_CPG_REASON_LEAVE ? CN_CPG_REASON_LEAVE
 							    : CN_CPG_REASON_PROCDOWN;
@@ -161,6 +163,9 @@ static enum cn_verdict take_mcast(struct cn_cpg *e, const struct cn_svc_msg *m)
 		return CN_DROP_LONG;
 	}
 	g = cn_cpg_groups_find(&e->groups, &w.group);
+	if (g != NULL && g->n_slow != 0) {
+		cn_cpg_backpressure_delivered(e, g, w.len);
+	}
 	if (g == NULL || cn_list_empty(&g->locals)) {
 		return CN_OK;
 	}
@@ -221,6 +226,9 @@ static void sync_running(void *env, bool running)
 	struct cn_cpg *e = env;
 
 	e->syncing = running;
+	if (running) {
+		cn_cpg_backpressure_stop(e);
+	}
 }
 
 /* Control half. */
@@ -252,6 +260,13 @@ static size_t control_status(void *env, char *buf, size_t cap)
 	struct cn_cpg *e = env;
 
 	return cn_cpg_copy_status(e->copy, buf, cap);
+}
+
+static uint32_t slow_readers(void *env, struct cn_slow_reader *ret, uint32_t cap)
+{
+	struct cn_cpg *e = env;
+
+	return cn_cpg_copy_slow_readers(e->copy, ret, cap);
 }
 
 /* The module. */
@@ -318,6 +333,12 @@ static const struct cn_engine_control control = {
 	.status = control_status,
 };
 
+static const struct cn_engine_backpressure backpressure = {
+	.clients = &cn_cpg_backpressure_ops,
+	.message = cn_cpg_backpressure_message,
+	.slow_readers = slow_readers,
+};
+
 __attribute__((visibility("default"))) const struct cn_engine cn_engine_v1 = {
 	.abi = CN_ENGINE_ABI,
 	.size = sizeof(struct cn_engine),
@@ -332,4 +353,5 @@ __attribute__((visibility("default"))) const struct cn_engine cn_engine_v1 = {
 	.ordered = &ordered,
 	.clients = &cn_cpg_client_ops,
 	.control = &control,
+	.backpressure = &backpressure,
 };

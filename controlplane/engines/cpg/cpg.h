@@ -2,8 +2,8 @@
 /*
  * The cpg engine's data half: its state and the parts it is made of. cpg.c is the module and the
  * ordered messages; cpg_clients.c what local clients ask for and are told; cpg_sync.c the exchange
- * of lists after a configuration change; cpg_groups.c the tables. cpg_copy.c is the control half,
- * which knows nothing of this.
+ * of lists after a configuration change; cpg_groups.c the tables; cpg_backpressure.c slow
+ * readers. cpg_copy.c is the control half, which knows nothing of this.
  *
  * Everything here is role data.
  *
@@ -37,6 +37,7 @@ enum cn_cpg_join_state {
 struct cn_cpg_client {
 	struct cn_list all;       /**< in the engine's clients, or in its free list */
 	struct cn_list in_group;  /**< in the group's locals while JOINED or LEAVE_STARTED */
+	struct cn_list in_held;   /**< in a group's held clients while it waits for credit */
 	struct cn_client *client; /**< NULL: it is gone, but its join is still under way */
 	enum cn_cpg_join_state state;
 	struct cn_cpg_group *group; /**< while in its locals */
@@ -52,6 +53,9 @@ struct cn_cpg_client {
 	bool chain_waits;     /**< its last part is on its way; answered when that comes back */
 	uint64_t chain_start; /**< confchgs when its first part was accepted */
 	uint64_t chain_seen;  /**< confchgs when its first part came back */
+	uint32_t n_unsent;    /**< messages and parts that are accepted and not yet offered */
+	enum cn_lag lag;      /**< as last reported by the IPC server */
+	bool lag_in_flight;   /**< a LAG message about it is sent and not yet delivered */
 	struct cn_out out;
 	uint8_t head[CN_CPG_PREFIX +
 		     CN_CPG_WIRE_PARTIAL_LEN]; /**< of the message that is being sent */
@@ -89,6 +93,11 @@ struct cn_cpg {
 	struct cn_out out;
 	uint8_t *list;     /**< room for the longest own list, prefix included */
 	void *first_chunk; /**< memory that the tables begin with */
+
+	bool backpressure; /**< all members of the ring take part in it */
+	uint32_t n_slow;   /**< slow readers of all groups and nodes */
+	struct cn_out lag_out;
+	uint8_t lag_head[CN_CPG_PREFIX + CN_CPG_WIRE_LAG_LEN]; /**< the LAG message being sent */
 
 	struct cn_cpg_copy *copy; /**< control half; told of missed notes here */
 	bool copy_behind;  /**< it missed a note, and is told everything before the next delivery */

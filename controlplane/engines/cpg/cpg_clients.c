@@ -6,6 +6,7 @@
  */
 #include "controlplane/engines/cpg/cpg.h"
 
+#include "controlplane/engines/cpg/cpg_backpressure.h"
 #include "ipc-shm/proto/request.h"
 #include "rings/base/assert.h"
 
@@ -51,6 +52,7 @@ static int opened(void *svc, struct cn_client *client)
 	memset(c, 0, sizeof *c);
 	c->client = client;
 	cn_list_init(&c->in_group);
+	cn_list_init(&c->in_held);
 	cn_list_init(&c->all);
 	cn_list_add_tail(&e->clients, &c->all);
 	e->host->clients->set(client, c);
@@ -89,6 +91,7 @@ static void closed(void *svc, struct cn_client *client)
 
 	e->host->clients->set(client, NULL);
 	c->client = NULL;
+	cn_list_del(&c->in_held);
 	if (c->state == CN_CPG_JOIN_STARTED && c->join_sent) {
 		/* It becomes the first, as its join comes back ahead of that of the process's next.
 		 */
@@ -249,7 +252,14 @@ static enum cn_take request_part(
 	if (!read_part(r, &part)) {
 		return CN_TAKE_BAD;
 	}
+	if (e->backpressure && c->n_unsent != 0 && part.part != CN_IPC_CPG_LAST &&
+		!e->host->clients->gone(c->client)) {
+		/* Once answered, the library writes the next part. It abandons the message if the
+		 * submit queue stays full for a second, as that of a held client may. */
+		return CN_TAKE_WAIT;
+	}
 	cs = e->syncing ? CN_CS_TRY_AGAIN : try_part(c, &part);
+	c->n_unsent += cs == CN_CS_OK;
 	if (cs == CN_CS_OK && part.part == CN_IPC_CPG_LAST) {
 		c->chain_waits = true; /* its place in the order decides; see chain_back() */
 		return CN_TAKE_SEND;
@@ -269,6 +279,7 @@ static enum cn_take request(void *svc, struct cn_client *client, const struct cn
 		if (r->len > CN_CPG_PAYLOAD_MAX) {
 			return CN_TAKE_BAD;
 		}
+		c->n_unsent += may_send(c);
 		return may_send(c) ? CN_TAKE_SEND : CN_TAKE_DONE;
 	case CN_REQ_CPG_PARTIAL_MCAST:
 		return request_part(e, c, r);
@@ -313,8 +324,13 @@ static const struct cn_out *send_payload(struct cn_cpg *e, struct cn_cpg_client 
 		.part = part != NULL ? part->part : 0,
 		.msg_len = part != NULL ? part->msg_len : r->len,
 		.len = r->len - skip};
-	size_t len = cn_pack_wire_group_encode(c->head, CN_PACK_GROUP_A);
+	size_t len;
 
+	if (e->n_slow != 0 && !cn_cpg_backpressure_admit(e, c, w.len)) {
+		return NULL;
+	}
+	c->n_unsent -= c->n_unsent != 0; /* a client may have rewritten another request to this */
+	len = cn_pack_wire_group_encode(c->head, CN_PACK_GROUP_A);
 	len += cn_cpg_wire_mcast_encode(&w, c->head + len, sizeof c->head - len);
 	c->out = (struct cn_out){.head = c->head,
 		.head_len = (uint32_t)len,
@@ -429,11 +445,11 @@ struct cn_cpg_client *cn_cpg_clients_joining(
 
 void cn_cpg_clients_enter(struct cn_cpg *e, struct cn_cpg_client *c, struct cn_cpg_group *g)
 {
-	(void)e;
 	cn_assert(c->state == CN_CPG_JOIN_STARTED);
 	c->state = CN_CPG_JOINED;
 	c->group = g;
 	cn_list_add_tail(&g->locals, &c->in_group);
+	cn_cpg_backpressure_joined(e, c);
 }
 
 void cn_cpg_clients_left(struct cn_cpg *e, struct cn_cpg_group *g, uint32_t pid)

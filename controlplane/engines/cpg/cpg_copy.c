@@ -16,11 +16,14 @@
 
 /** Iterations that one client may have open. */
 #define ITERATIONS_MAX 64u
+/** Least time between two log lines about slow readers [ns]. */
+#define SLOW_LOG_INTERVAL CN_SEC(1)
 
 struct entry {
 	struct cn_cpg_wire_name group;
 	uint32_t node;
 	uint32_t pid;
+	cn_ns slow_until; /**< listed as a slow reader before this time; CN_NEVER while it is one */
 };
 
 struct iteration {
@@ -37,9 +40,10 @@ struct cn_cpg_copy {
 	struct entry *entries; /**< [n] ascending */
 	uint32_t n;
 	uint32_t cap;
-	uint64_t n_lost; /**< processes that there was no memory for */
-	uint32_t missed; /**< times that notes were missed; written by role data, atomic */
-	uint32_t whole;  /**< times that all has been told again since */
+	uint64_t n_lost;   /**< processes that there was no memory for */
+	uint32_t missed;   /**< times that notes were missed; written by role data, atomic */
+	uint32_t whole;    /**< times that all has been told again since */
+	cn_ns slow_log_at; /**< no slow reader is logged before this time */
 	uint64_t next_id;
 	struct iteration *iterations;
 };
@@ -124,6 +128,42 @@ static bool make_room(struct cn_cpg_copy *c)
 	return true;
 }
 
+/** A group's name is any bytes, and ends up in logs and on terminals. */
+static struct cn_slow_reader slow_reader_of(const struct entry *e)
+{
+	struct cn_slow_reader r = {.node = e->node, .pid = e->pid};
+	uint32_t len = e->group.len;
+
+	_Static_assert(sizeof r.group > CN_CPG_NAME_MAX, "the terminator fits");
+	if (len != 0 && e->group.value[len - 1] == 0) {
+		len--; /* Pacemaker counts the terminator */
+	}
+	for (uint32_t i = 0; i < len; i++) {
+		uint8_t byte = e->group.value[i];
+		r.group[i] = (char)(byte >= ' ' && byte <= '~' ? byte : '?');
+	}
+	return r;
+}
+
+static void mark_slow(struct cn_cpg_copy *c, struct entry *e)
+{
+	cn_ns now = c->host->now(c->host->env);
+	struct cn_slow_reader r = slow_reader_of(e);
+	bool listed = now < e->slow_until;
+	char text[384];
+
+	e->slow_until = CN_NEVER;
+	if (listed || now < c->slow_log_at) {
+		return;
+	}
+	c->slow_log_at = now + SLOW_LOG_INTERVAL;
+	(void)snprintf(text, sizeof text,
+		"cpg: process %u on node %u reads group \"%s\" too slowly: the group's senders are "
+		"slowed to its pace. Make it dispatch faster, or stop it.",
+		r.pid, r.node, r.group); /* it fits */
+	c->host->log(c->host->env, LOG_WARNING, text);
+}
+
 void cn_cpg_copy_note(struct cn_cpg_copy *c, const void *data, uint32_t len)
 {
 	struct cn_cpg_copy_note note;
@@ -136,10 +176,11 @@ void cn_cpg_copy_note(struct cn_cpg_copy *c, const void *data, uint32_t len)
 	e = (struct entry){.group = note.group, .node = note.node, .pid = note.pid};
 	at = lower_bound(c, &e);
 	known = at < c->n && compare(&c->entries[at], &e) == 0;
-	if (note.op == CN_CPG_COPY_ADD && !known && make_room(c)) {
+	if ((note.op == CN_CPG_COPY_ADD || note.op == CN_CPG_COPY_SLOW) && !known && make_room(c)) {
 		memmove(&c->entries[at + 1], &c->entries[at], (c->n - at) * sizeof e);
 		c->entries[at] = e;
 		c->n++;
+		known = true;
 	} else if (note.op == CN_CPG_COPY_REMOVE && known) {
 		c->n--;
 		memmove(&c->entries[at], &c->entries[at + 1], (c->n - at) * sizeof e);
@@ -147,6 +188,11 @@ void cn_cpg_copy_note(struct cn_cpg_copy *c, const void *data, uint32_t len)
 		c->n = 0;
 	} else if (note.op == CN_CPG_COPY_WHOLE) {
 		c->whole++;
+	} else if (note.op == CN_CPG_COPY_CAUGHT_UP && known) {
+		c->entries[at].slow_until = c->host->now(c->host->env) + CN_CPG_COPY_SLOW_MEMORY;
+	}
+	if (note.op == CN_CPG_COPY_SLOW && known) {
+		mark_slow(c, &c->entries[at]);
 	}
 }
 
@@ -371,4 +417,22 @@ size_t cn_cpg_copy_status(const struct cn_cpg_copy *c, char *buf, size_t cap)
 	}
 	n = snprintf(buf, cap, "%u groups, %u processes\n", groups, c->n);
 	return n < 0 ? 0 : CN_MIN((size_t)n, cap);
+}
+
+uint32_t cn_cpg_copy_slow_readers(
+	const struct cn_cpg_copy *c, struct cn_slow_reader *ret, uint32_t cap)
+{
+	cn_ns now = c->host->now(c->host->env);
+	uint32_t n = 0;
+
+	for (uint32_t i = 0; i < c->n; i++) {
+		if (now >= c->entries[i].slow_until) {
+			continue;
+		}
+		if (n < cap) {
+			ret[n] = slow_reader_of(&c->entries[i]);
+		}
+		n++;
+	}
+	return n;
 }

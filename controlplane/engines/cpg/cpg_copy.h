@@ -10,6 +10,7 @@
 #ifndef CN_CPG_COPY_H
 #define CN_CPG_COPY_H
 
+#include "controlplane/engines/backpressure.h"
 #include "controlplane/engines/cpg/cpg_wire.h"
 #include "controlplane/engines/engine.h"
 
@@ -18,12 +19,20 @@
 
 struct cn_cpg_copy;
 
+/**
+ * How long a slow reader stays listed after it has caught up [ns]. This bridges synchronisations,
+ * and readers that fall behind again and again.
+ */
+#define CN_CPG_COPY_SLOW_MEMORY CN_SEC(10)
+
 /** What a note says. */
 enum cn_cpg_copy_op {
-	CN_CPG_COPY_ADD,    /**< a process is in a group */
-	CN_CPG_COPY_REMOVE, /**< it no longer is */
-	CN_CPG_COPY_CLEAR,  /**< forget everything, all of it is told again */
-	CN_CPG_COPY_WHOLE   /**< all have been told again */
+	CN_CPG_COPY_ADD,      /**< a process is in a group */
+	CN_CPG_COPY_REMOVE,   /**< it no longer is */
+	CN_CPG_COPY_CLEAR,    /**< forget everything, all of it is told again */
+	CN_CPG_COPY_WHOLE,    /**< all have been told again */
+	CN_CPG_COPY_SLOW,     /**< a process is in a group, and is a slow reader of it */
+	CN_CPG_COPY_CAUGHT_UP /**< it is no slow reader any more */
 };
 
 /** One note, as it crosses. */
@@ -59,5 +68,14 @@ void cn_cpg_copy_closed(struct cn_cpg_copy *c, uint64_t client);
  * @role control
  */
 size_t cn_cpg_copy_status(const struct cn_cpg_copy *c, char *buf, size_t cap);
+/**
+ * Lists the members that are slow readers, or were within CN_CPG_COPY_SLOW_MEMORY.
+ *
+ * @param ret [cap] the first of them
+ * @return how many there are
+ * @role control
+ */
+uint32_t cn_cpg_copy_slow_readers(
+	const struct cn_cpg_copy *c, struct cn_slow_reader *ret, uint32_t cap);
 
 #endif

@@ -128,6 +128,7 @@ struct cn_cpg_group *cn_cpg_groups_get(struct cn_cpg_groups *t, const struct cn_
 	cn_list_init(&g->locals);
 	cn_list_init(&g->touched);
 	cn_list_init(&g->news);
+	cn_list_init(&g->held);
 	cn_list_add_tail(&t->groups[g->hash % CN_CPG_GROUP_BUCKETS], &g->bucket);
 	return g;
 }

@@ -50,6 +50,14 @@ struct cn_cpg_group {
 	uint32_t hash;
 	uint32_t n_procs;
 	uint64_t present[CN_NODES_MAX / 64]; /**< by node place: has a process here */
+
+	/* Backpressure; see cpg_backpressure.h. */
+	uint32_t n_slow;     /**< slow readers; 0: the group sends freely */
+	uint32_t n_ready;    /**< those of them that have asked for the next round */
+	uint32_t round;      /**< number of the current round; wraps */
+	uint32_t delivered;  /**< bytes in this round, counted until they reach one node's credit */
+	uint32_t credit;     /**< bytes that this node may still send in this round */
+	struct cn_list held; /**< clients of this node that wait for credit, by in_held */
 };
 
 /** A process in a group. */
@@ -62,10 +70,12 @@ struct cn_cpg_proc {
 	struct cn_cpg_group *group;
 	uint32_t node;
 	uint32_t pid;
-	uint32_t place;  /**< of the node */
-	uint32_t reason; /**< of the running change */
-	bool live;       /**< in the group; else only announced */
-	bool listed;     /**< in its node's joinlist of this synchronisation */
+	uint32_t place;     /**< of the node */
+	uint32_t reason;    /**< of the running change */
+	bool live;          /**< in the group; else only announced */
+	bool listed;        /**< in its node's joinlist of this synchronisation */
+	bool slow;          /**< its node has announced it as a slow reader */
+	uint32_t ready_for; /**< if slow: the last round that it has asked for or was slow in */
 };
 
 /** The tables. Treat as private. */

@@ -218,6 +218,31 @@ enum cn_verdict cn_cpg_wire_downlist_decode(
 	return CN_OK;
 }
 
+enum cn_verdict cn_cpg_wire_lag_decode(
+	const void *msg, size_t len, bool foreign, struct cn_cpg_wire_lag *ret)
+{
+	struct cn_rd r = cn_rd_init(msg, len, foreign);
+	struct cn_exec_header h;
+	struct cn_cpg_wire_lag m;
+
+	if (len != CN_CPG_WIRE_LAG_LEN || cn_exec_wire_decode(msg, len, foreign, &h) != CN_OK ||
+		h.service != CN_EXEC_CORONET || h.function != CN_EXEC_FN_BACKPRESSURE) {
+		return CN_DROP_BODY;
+	}
+	cn_rd_skip(&r, CN_EXEC_WIRE_LEN);
+	if (!rd_name(&r, &m.group)) {
+		return CN_DROP_BODY;
+	}
+	m.pid = rd_word(&r);
+	m.kind = rd_word(&r);
+	cn_assert(cn_rd_ok(&r) && cn_rd_left(&r) == 0);
+	if (m.kind < CN_CPG_LAG_SLOW || m.kind > CN_CPG_LAG_CAUGHT_UP) {
+		return CN_DROP_BODY;
+	}
+	*ret = m;
+	return CN_OK;
+}
+
 size_t cn_cpg_wire_proc_encode(
 	enum cn_cpg_fn fn, const struct cn_cpg_wire_proc *m, void *dst, size_t cap)
 {
@@ -269,6 +294,17 @@ size_t cn_cpg_wire_downlist_encode(const struct cn_cpg_wire_downlist *m, void *d
 	}
 	cn_wr_zero(&w, (size_t)4 * (CN_CPG_DOWNLIST_MAX - m->count));
 	return CN_CPG_WIRE_DOWNLIST_LEN;
+}
+
+size_t cn_cpg_wire_lag_encode(const struct cn_cpg_wire_lag *m, void *dst, size_t cap)
+{
+	struct cn_wr w = cn_wr_init(dst, cap);
+
+	cn_exec_wire_put(&w, CN_EXEC_CORONET, CN_EXEC_FN_BACKPRESSURE, CN_CPG_WIRE_LAG_LEN);
+	wr_name(&w, &m->group);
+	wr_word(&w, m->pid);
+	wr_word(&w, m->kind);
+	return CN_CPG_WIRE_LAG_LEN;
 }
 
 size_t cn_cpg_wire_joinlist_encode(uint32_t count, void *dst, size_t cap)

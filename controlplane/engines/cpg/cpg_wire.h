@@ -30,6 +30,7 @@
 #define CN_CPG_WIRE_MCAST_LEN    184u /**< header; the payload follows */
 #define CN_CPG_WIRE_DOWNLIST_LEN 1568u
 #define CN_CPG_WIRE_PARTIAL_LEN  200u /**< header; the part follows */
+#define CN_CPG_WIRE_LAG_LEN      168u
 
 /** Functions of service cpg. */
 enum cn_cpg_fn {
@@ -55,6 +56,9 @@ enum cn_cpg_reason {
 /** Which part of a long message a PARTIAL_MCAST carries. */
 enum cn_cpg_part { CN_CPG_PART_FIRST = 1, CN_CPG_PART_CONTINUED = 2, CN_CPG_PART_LAST = 3 };
 
+/** What a LAG message says of a reader; see cpg_backpressure.h. */
+enum cn_cpg_lag_kind { CN_CPG_LAG_SLOW = 1, CN_CPG_LAG_READY = 2, CN_CPG_LAG_CAUGHT_UP = 3 };
+
 /** Name of a group. Two are equal if len and value are; bytes behind len are zero. */
 struct cn_cpg_wire_name {
 	uint32_t len;                   /**< [bytes] at most CN_CPG_NAME_MAX */
@@ -66,6 +70,13 @@ struct cn_cpg_wire_proc {
 	struct cn_cpg_wire_name group;
 	uint32_t pid;
 	uint32_t reason; /**< as sent; a receiver of PROCJOIN ignores it */
+};
+
+/** LAG, Coronet's own message about a slow reader on the sending node. */
+struct cn_cpg_wire_lag {
+	struct cn_cpg_wire_name group;
+	uint32_t pid;
+	uint32_t kind; /**< enum cn_cpg_lag_kind */
 };
 
 /** A JOINLIST whose names have been checked; entries are taken with cn_cpg_wire_entry(). */
@@ -125,6 +136,9 @@ CN_MUST_CHECK enum cn_verdict cn_cpg_wire_partial_decode(
 /** As above. @return CN_OK or CN_DROP_BODY @role any */
 CN_MUST_CHECK enum cn_verdict cn_cpg_wire_downlist_decode(
 	const void *msg, size_t len, bool foreign, struct cn_cpg_wire_downlist *ret);
+/** As above. @return CN_OK or CN_DROP_BODY @role any */
+CN_MUST_CHECK enum cn_verdict cn_cpg_wire_lag_decode(
+	const void *msg, size_t len, bool foreign, struct cn_cpg_wire_lag *ret);
 
 /**
  * One entry of a decoded joinlist.
@@ -155,6 +169,8 @@ size_t cn_cpg_wire_proc_encode(
 size_t cn_cpg_wire_mcast_encode(const struct cn_cpg_wire_mcast *m, void *dst, size_t cap);
 /** As above, without fn. @return [bytes] written @role any */
 size_t cn_cpg_wire_downlist_encode(const struct cn_cpg_wire_downlist *m, void *dst, size_t cap);
+/** As above, without fn. @return [bytes] written @role any */
+size_t cn_cpg_wire_lag_encode(const struct cn_cpg_wire_lag *m, void *dst, size_t cap);
 
 /**
  * Writes the header of a joinlist; count entries follow.

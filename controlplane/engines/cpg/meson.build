@@ -10,6 +10,7 @@ dep_cpg_wire = declare_dependency(link_with: cpg_wire_lib, dependencies: dep_syn
 # The engine itself: a module of the daemon, and a static library for the simulator and unit tests.
 cpg_engine_lib = static_library('cpg_engine',
   'cpg.c',
+  'cpg_backpressure.c',
   'cpg_clients.c',
   'cpg_copy.c',
   'cpg_groups.c',

@@ -164,6 +164,9 @@ static void sync_done(void *env, const struct cn_limits *limits)
 	struct cn_planes *p = env;
 
 	cn_core_sync_done(p->core, limits);
+	if ((limits->features & CN_FEATURE_BACKPRESSURE) != 0) {
+		cn_desk_backpressure_start(p->desk);
+	}
 }
 
 static void sync_gate(void *env, bool closed)
@@ -389,6 +392,15 @@ static uint32_t limits_fixed(const struct cn_conf_totem *t)
 	       (t->max_messages != 0 ? CN_SYNC_FIXED_MESSAGES : 0);
 }
 
+/** The cpg engine's backpressure per group; NULL: no such engine, or one built without it. */
+static const struct cn_engine_backpressure *backpressure_of(const struct cn_planes *p)
+{
+	uint32_t idx = cn_loader_find(p->loader, CN_SERVICE_CPG);
+
+	return idx != UINT32_MAX ? cn_engine_backpressure(cn_loader_get(p->loader, idx)->engine)
+				 : NULL;
+}
+
 static int open_sync(struct cn_planes *p)
 {
 	struct cn_sync_service services[CN_SERVICES_MAX];
@@ -411,6 +423,9 @@ static int open_sync(struct cn_planes *p)
 	if (cn_loader_find(p->loader, CN_SERVICE_CORONET) != UINT32_MAX) {
 		sc.features |= CN_FEATURE_KEYS;
 	}
+	if (backpressure_of(p) != NULL) {
+		sc.features |= CN_FEATURE_BACKPRESSURE;
+	}
 	for (uint32_t i = 0; i < n; i++) {
 		const struct cn_loader_engine *e = cn_loader_get(p->loader, i);
 		services[i] = (struct cn_sync_service){.engine = e->engine, .e = e->e};
@@ -427,6 +442,7 @@ static int open_desk(struct cn_planes *p, uint32_t n_clients)
 		.patience = CN_MS(p->conf->ipc.client_patience_ms),
 		.page = p->ipc.map.base,
 		.port = cn_office_port(p->office),
+		.backpressure = backpressure_of(p) != NULL ? backpressure_of(p)->clients : NULL,
 		.event = desk_event,
 		.env = p};
 

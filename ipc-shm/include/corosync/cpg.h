@@ -183,6 +183,7 @@ cs_error_t cpg_leave(cpg_handle_t handle, const struct cpg_name *group);
 /**
  * Sends to the joined group, the sender included. A message longer than
  * cpg_max_atomic_msgsize_get() goes in parts, and the call waits for the ring to order the last.
+ * A member that reads slowly sets the pace of the group's senders, who then get CS_ERR_TRY_AGAIN.
  *
  * @param iovec [iov_len] any number of pieces of any length, copied
  * @return CS_OK: accepted; it is delivered unless this node dies or cuts the handle off;

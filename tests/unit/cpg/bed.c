@@ -192,6 +192,23 @@ static bool client_gone(const struct cn_client *c)
 	return c->gone;
 }
 
+static void client_hold(struct cn_client *c)
+{
+	assert_false(c->held);
+	c->held = true;
+}
+
+static void client_resume(struct cn_client *c)
+{
+	assert_true(c->held);
+	c->held = false;
+}
+
+static void client_schedule_report(struct cn_client *c)
+{
+	c->report = true;
+}
+
 static const struct cn_client_api client_api = {
 	.size = sizeof(struct cn_client_api),
 	.event_claim = event_claim,
@@ -201,6 +218,9 @@ static const struct cn_client_api client_api = {
 	.get = client_get,
 	.set = client_set,
 	.gone = client_gone,
+	.hold = client_hold,
+	.resume = client_resume,
+	.schedule_report = client_schedule_report,
 };
 
 /* The host. */
@@ -247,8 +267,13 @@ static void host_log(void *env, int priority, const char *text)
 	struct bed_node *b = env;
 
 	(void)priority;
-	(void)text;
+	(void)snprintf(b->logged, sizeof b->logged, "%s", text);
 	b->n_logged++;
+}
+
+static cn_ns host_now(void *env)
+{
+	return ((struct bed_node *)env)->now;
 }
 
 void bed_ready(struct bed_node *b)
@@ -277,7 +302,8 @@ void bed_open(struct bed_node *b, uint32_t id)
 		.note = host_note,
 		.want = host_want,
 		.reply = host_reply,
-		.log = host_log};
+		.log = host_log,
+		.now = host_now};
 	assert_int_equal(b->engine->init(&b->host, &b->e), 0);
 	bed_ready(b);
 }
@@ -360,6 +386,13 @@ struct bed_msg bed_outgoing(
 	return m;
 }
 
+struct bed_msg bed_report(struct cn_client *c, enum cn_lag lag)
+{
+	c->report = false;
+	return copy_out(
+		c->node, c->node->engine->backpressure->clients->report(c->node->e, c, lag));
+}
+
 struct cn_ipc_cpg_name bed_name(const char *s)
 {
 	struct cn_ipc_cpg_name n = {.len = (uint32_t)strlen(s)};
@@ -437,7 +470,7 @@ enum cn_verdict bed_deliver(struct bed_node *b, const struct bed_msg *m)
 	bed_ready(b);
 	assert_int_equal(cn_pack_wire_group_decode(m->data, m->len, false, &body), CN_OK);
 	assert_int_equal(cn_exec_wire_decode(body.data, body.len, false, &h), CN_OK);
-	assert_int_equal(h.service, CN_EXEC_CPG);
+	assert_true(h.service == CN_EXEC_CPG || h.service == CN_EXEC_CORONET);
 	copy = malloc(body.len); /* exactly that long: a read behind it is seen */
 	assert_non_null(copy);
 	memcpy(copy, body.data, body.len);
@@ -446,7 +479,8 @@ enum cn_verdict bed_deliver(struct bed_node *b, const struct bed_msg *m)
 		.node = m->from,
 		.function = (uint16_t)h.function,
 		.safe = m->safe};
-	v = b->engine->ordered->message(b->e, &msg);
+	v = h.service == CN_EXEC_CPG ? b->engine->ordered->message(b->e, &msg)
+				     : b->engine->backpressure->message(b->e, &msg);
 	free(copy);
 	return v;
 }

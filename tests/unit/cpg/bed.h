@@ -28,6 +28,8 @@ struct cn_client {
 	void *priv;
 	bool gone;   /**< has died, and is not closed yet */
 	bool deaf;   /**< is being cut off: event_claim() yields NULL */
+	bool held;   /**< the engine holds its messages back */
+	bool report; /**< the engine has scheduled a report of its lag */
 	void *event; /**< claimed and not committed */
 	uint16_t event_type;
 	uint32_t event_len;
@@ -57,6 +59,8 @@ struct bed_node {
 	uint32_t answer_len;
 	uint8_t answer_data[CN_REPLY_MAX];
 	uint32_t n_logged;
+	char logged[400]; /**< the last line */
+	cn_ns now;
 };
 
 /** A message on its way, in the order. */
@@ -90,6 +94,9 @@ uint32_t bed_join(struct cn_client *c, const char *group, uint32_t flags, struct
 uint32_t bed_leave(struct cn_client *c, struct bed_msg *ret);
 /** Sends text. @return no message: it was not taken */
 struct bed_msg bed_mcast(struct cn_client *c, const char *text);
+
+/** Asks the engine what it has to say of a client with this lag. @return no message: nothing */
+struct bed_msg bed_report(struct cn_client *c, enum cn_lag lag);
 
 /** Delivers the message at one node; it stays the caller's. */
 enum cn_verdict bed_deliver(struct bed_node *b, const struct bed_msg *m);

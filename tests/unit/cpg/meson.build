@@ -14,3 +14,5 @@ test('cpg_sync', executable('test_cpg_sync', 'test_cpg_sync.c',
   dependencies: dep_bed), suite: 'unit')
 test('cpg_copy', executable('test_cpg_copy', 'test_cpg_copy.c',
   dependencies: [dep_unit, dep_cpg_engine]), suite: 'unit')
+test('cpg_backpressure', executable('test_cpg_backpressure', 'test_cpg_backpressure.c',
+  dependencies: dep_bed), suite: 'unit')

@@ -12,6 +12,9 @@
 #ifndef MODULE_ABI
 #define MODULE_ABI CN_ENGINE_ABI
 #endif
+#ifndef MODULE_SIZE
+#define MODULE_SIZE sizeof(struct cn_engine)
+#endif
 #ifndef MODULE_PRIORITY
 #define MODULE_PRIORITY 1
 #endif
@@ -97,7 +100,7 @@ extern const struct cn_engine cn_engine_none;
 
 __attribute__((visibility("default"))) const struct cn_engine MODULE_SYMBOL = {
 	.abi = MODULE_ABI,
-	.size = sizeof(struct cn_engine),
+	.size = MODULE_SIZE,
 	.name = MODULE_NAME,
 	.service = MODULE_SERVICE,
 	.priority = MODULE_PRIORITY,

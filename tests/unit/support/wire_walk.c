@@ -205,6 +205,7 @@ static enum cn_verdict body_once(const struct cn_pack_body *b, bool foreign, uin
 	struct cn_exec_header h;
 	struct cn_sync_msg sync;
 	struct cn_announce a;
+	struct cn_cpg_wire_lag lag;
 	enum cn_verdict v;
 
 	*ret_len = 0;
@@ -225,6 +226,11 @@ static enum cn_verdict body_once(const struct cn_pack_body *b, bool foreign, uin
 	ret->function = h.function;
 	if (h.service == CN_EXEC_CPG) {
 		return cpg_once(&h, b->data, foreign, dst, ret_len);
+	}
+	if (h.service == CN_EXEC_CORONET && h.function == CN_EXEC_FN_BACKPRESSURE) {
+		v = cn_cpg_wire_lag_decode(b->data, b->len, foreign, &lag);
+		*ret_len = v == CN_OK ? cn_cpg_wire_lag_encode(&lag, dst, CN_WIRE_WALK_MAX) : 0;
+		return v;
 	}
 	v = cn_sync_wire_announce_decode(b->data, b->len, foreign, &a);
 	*ret_len = v == CN_OK ? cn_sync_wire_announce_encode(&a, dst, CN_WIRE_WALK_MAX) : 0;
@@ -381,6 +387,8 @@ void cn_wire_walk_swap_message(uint8_t *msg, size_t len)
 		} else if ((id & 0xffffu) == CN_CPG_FN_DOWNLIST) {
 			p = swap_times(p, "4", CN_CPG_DOWNLIST_MAX);
 		}
+	} else if (id == (CN_EXEC_CORONET << 16 | CN_EXEC_FN_BACKPRESSURE)) {
+		p = swap_fields(body, "4P4P4PN4P4P");
 	} else if (id >> 16 == CN_EXEC_CORONET) {
 		p = swap_fields(body, "4P4P4P844");
 	} else {

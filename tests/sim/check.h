@@ -4,8 +4,8 @@
  * predicate. They know the predicates and the trace, but not the code that made the trace.
  *
  * 1.1 to 7.2 are the specifications of extended virtual synchrony, X1 to X10 properties of our
- * implementation, L1 to L3 progress once faults have ended. docs/internals/testing.md lists them
- * all.
+ * implementation, L1 to L3 progress once faults have ended, B1 to B4 backpressure.
+ * docs/internals/testing.md lists them all.
  *
  * @source Moser, Amir, Melliar-Smith, Agarwal: Extended Virtual Synchrony, ICDCS 1994
  */
@@ -57,6 +57,15 @@ struct cn_check_goal {
 	bool damaged;  /**< contents were damaged on the way: messages are not compared */
 };
 
+/** What is demanded beside slow readers. */
+struct cn_check_readers {
+	uint32_t slow_group; /**< the only group that has them */
+	uint64_t bound;      /**< of a backlog [bytes] */
+	uint64_t high;       /**< backlog at which its senders are to be stopped [bytes] */
+	uint64_t overshoot;  /**< what may still arrive then [bytes] */
+	cn_ns latency;       /**< longest that a message to another group may take */
+};
+
 /** Notes a violation. */
 void cn_check_fail(struct cn_check *c, const char *id, uint32_t rec, const char *fmt, ...)
 	__attribute__((format(printf, 4, 5)));
@@ -80,5 +89,14 @@ void cn_check_cpg(const struct cn_trace *t, struct cn_check *ret);
 /** 2.1 and L1 to L3. */
 void cn_check_live(
 	const struct cn_trace *t, const struct cn_check_goal *goal, struct cn_check *ret);
+
+/**
+ * B1: backlogs are bounded. B2: other groups are not delayed. B3: every submitted message is
+ * delivered. B4: no reader stays announced as slow.
+ *
+ * @param goal NULL: faults never end, and only the bound of B1 is checked
+ */
+void cn_check_backpressure(const struct cn_trace *t, const struct cn_check_readers *limits,
+	const struct cn_check_goal *goal, struct cn_check *ret);
 
 #endif

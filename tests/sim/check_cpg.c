@@ -384,6 +384,8 @@ static void on_record(
 	case CN_TR_CUT:
 		cn_trace_map_set(&s->cut, r->a, 0);
 		break;
+	case CN_TR_SUBMIT:
+	case CN_TR_BACKLOG:
 	case CN_TR_SEND:
 	case CN_TR_SYNCED:
 	case CN_TR_TOKEN:

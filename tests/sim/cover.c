@@ -69,6 +69,9 @@ static void count_delivery(struct cn_cover *c, const struct cn_trace *t,
 	c->mark[CN_MARK_DELIVERY]++;
 	c->mark[at->trans ? (m->safe ? CN_MARK_SAFE_TRANS : CN_MARK_AGREED_TRANS)
 			  : (m->safe ? CN_MARK_SAFE : CN_MARK_AGREED)]++;
+	c->mark[CN_MARK_SLOW] += m->lag == CN_TRACE_SLOW;
+	c->mark[CN_MARK_READY] += m->lag == CN_TRACE_READY;
+	c->mark[CN_MARK_CAUGHT_UP] += m->lag == CN_TRACE_CAUGHT_UP;
 	if (m->what == CN_TRACE_MCAST) {
 		c->mark[CN_MARK_LARGE] += m->len > LARGE;
 		c->mark[CN_MARK_EMPTY] += m->len == 0;

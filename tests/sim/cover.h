@@ -75,6 +75,13 @@ enum cn_cover_fault {
 	X(EMPTY, "messages of 0 bytes delivered")                                    \
 	X(GROUP_VIEW, "changes of groups told to clients")                           \
 	X(CLIENT_DEATH, "deaths of clients")                                         \
+	X(SLOW, "slow readers announced")                                            \
+	X(READY, "rounds that slow readers asked for")                               \
+	X(CAUGHT_UP, "slow readers that caught up")                                  \
+	X(SLOW_DEATH, "deaths of slow readers")                                      \
+	X(SLOW_SYNC, "slow readers across a synchronisation")                        \
+	X(SENDER_HELD, "senders held for a slow reader")                             \
+	X(RING_SLOWED, "polls at which a reader slowed the ring")                    \
 	X(WRAPPED, "rings whose numbers wrapped")                                    \
 	X(SILENT, "synchronisations with a member that announces nothing")
 

@@ -2,7 +2,7 @@
 /*
  * Simulated clients. They come, join a group, send bursts, leave or die, as the run's options say.
  * Between them and the engine stands what the daemon's IPC server does: a queue of requests a
- * client, one source of messages for the core, events out.
+ * client, events out, and in load_source.c one source of messages for the core.
  */
 #include "tests/sim/load.h"
 
@@ -10,8 +10,10 @@
 #include "ipc-shm/proto/request.h"
 #include "rings/base/assert.h"
 #include "rings/base/list.h"
+#include "tests/sim/load_state.h"
 #include "tests/sim/node.h"
 #include "tests/sim/observe.h"
+#include "tests/sim/reader.h"
 #include "tests/sim/sim.h"
 
 #include <stdlib.h>
@@ -26,32 +28,8 @@
 #define EVENT_MAX (CN_EVENT_MAX)
 /** Requests of one client that may wait. */
 #define QUEUE_MAX 64u
-
-/** One request that a client has made. */
-struct pending {
-	struct cn_list all;
-	struct cn_request req;
-	bool looked; /**< the engine has looked at it */
-	uint8_t body[];
-};
-
-/** A client handle. */
-struct cn_client {
-	struct cn_list all;
-	struct cn_list requests; /**< struct pending, oldest first */
-	struct cn_load *load;
-	uint32_t pid;
-	uint32_t group;
-	uint32_t n_waiting;
-	bool joined;  /**< the engine accepted its join */
-	bool asked;   /**< a join is under way */
-	bool leaving; /**< a leave has been asked for */
-	bool dead;    /**< hung up: its requests are sent, then it is forgotten */
-	void *priv;
-	uint16_t ev_type;
-	uint32_t ev_len;
-	uint8_t *ev; /**< room of the open claim */
-};
+/** Most messages that a client sends to the slow readers' group at once. */
+#define FLOOD_MAX 20u
 
 /** What the engine's data half told its control half. */
 struct note {
@@ -59,45 +37,6 @@ struct note {
 	uint32_t len;
 	uint8_t data[];
 };
-
-struct cn_load {
-	struct cn_node *node;
-	struct cn_sim *sim;
-	struct cn_rng rng;
-	uint32_t born;
-	bool gate; /**< closed: multicasts would be told to try again */
-	struct cn_list clients;
-	struct cn_client *turn; /**< whose message is being sent; its first request stays */
-	bool farewell;          /**< that message is its leave */
-	struct cn_host host;
-	struct cn_client_api api;
-	struct cn_engine engine; /**< the daemon's, with the hooks below */
-	struct cn_engine_ordered ordered;
-	void *e;
-	size_t wanted;
-	struct cn_list notes;
-	CN_TRACE_VEC(void *) memory; /**< given to the engine */
-};
-
-static struct cn_client *client_at(struct cn_list *it)
-{
-	return CN_CONTAINER_OF(it, struct cn_client, all);
-}
-
-static struct pending *first_request(struct cn_client *c)
-{
-	return cn_list_empty(&c->requests) ? NULL
-					   : CN_CONTAINER_OF(c->requests.next, struct pending, all);
-}
-
-static void drop_first(struct cn_client *c)
-{
-	struct pending *p = first_request(c);
-
-	cn_list_del(&p->all);
-	c->n_waiting--;
-	free(p);
-}
 
 /* What the engine may ask of a client's rings. */
 
@@ -118,6 +57,7 @@ static void api_commit(struct cn_client *c)
 {
 	cn_assert(c->ev != NULL);
 	cn_observe_event(c->load->node, c->pid, c->ev_type, c->ev, c->ev_len);
+	c->report |= cn_reader_event(&c->reader, c->ev_len);
 	free(c->ev);
 	c->ev = NULL;
 }
@@ -155,7 +95,28 @@ static void api_set(struct cn_client *c, void *priv)
 	c->priv = priv;
 }
 
+static void api_hold(struct cn_client *c)
+{
+	c->held = true;
+	c->load->sim->cover.mark[CN_MARK_SENDER_HELD]++;
+}
+
+static void api_resume(struct cn_client *c)
+{
+	c->held = false;
+}
+
+static void api_schedule_report(struct cn_client *c)
+{
+	c->report = true;
+}
+
 /* What the engine may ask of the daemon. */
+
+static cn_ns host_now(void *env)
+{
+	return cn_node_clock(((struct cn_load *)env)->node);
+}
 
 static bool host_note(void *env, const void *data, uint32_t len)
 {
@@ -270,6 +231,7 @@ static struct cn_client *open_client(struct cn_load *l, uint32_t group)
 	c->load = l;
 	c->pid = ++l->sim->n_pids;
 	c->group = group;
+	c->reader = (struct cn_reader){.node = l->node, .pid = c->pid};
 	cn_list_init(&c->all);
 	cn_list_init(&c->requests);
 	cn_list_add_tail(&l->clients, &c->all);
@@ -296,6 +258,12 @@ static void send_message(struct cn_client *c, uint32_t len, bool safe)
 	if (len >= sizeof id) {
 		memcpy(data, &id, sizeof id);
 	}
+	if (c->load->sim->opt.slow_readers) {
+		struct cn_trace_rec *r =
+			cn_trace_add(&c->load->sim->trace, CN_TR_SUBMIT, c->load->node->proc);
+		r->a = c->pid;
+		r->c = c->group;
+	}
 	ask(c, CN_REQ_CPG_MCAST, safe ? GUARANTEE_SAFE : GUARANTEE_AGREED, data, len);
 	free(data);
 }
@@ -305,6 +273,8 @@ static void die(struct cn_client *c)
 	struct cn_load *l = c->load;
 
 	c->dead = true;
+	l->sim->cover.mark[CN_MARK_SLOW_DEATH] += c->reader.lag != CN_LAG_NONE;
+	c->report |= cn_reader_clear(&c->reader);
 	l->sim->cover.mark[CN_MARK_CLIENT_DEATH]++;
 	cn_trace_add(&l->sim->trace, CN_TR_CUT, l->node->proc)->a = c->pid;
 	cn_node_wake(l->node, CN_PLANE_DATA);
@@ -357,11 +327,16 @@ static uint32_t draw_length(struct cn_load *l)
 
 static void burst(struct cn_load *l, struct cn_client *c)
 {
-	uint64_t n = cn_rng_scale(&l->rng, l->sim->opt.burst_max);
+	bool flood = l->sim->opt.slow_readers && c->group == CN_READER_GROUP;
+	uint64_t n = flood ? cn_rng_range(&l->rng, 1, FLOOD_MAX)
+			   : cn_rng_scale(&l->rng, l->sim->opt.burst_max);
 
 	while (n-- != 0 && l->sim->budget != 0 && c->n_waiting < QUEUE_MAX) {
+		bool safe = cn_rng_chance(&l->rng, l->sim->opt.safe_ppm);
+		uint32_t len = flood ? (uint32_t)cn_rng_below(&l->rng, CN_READER_PAYLOAD_MAX)
+				     : draw_length(l);
 		l->sim->budget--;
-		send_message(c, draw_length(l), cn_rng_chance(&l->rng, l->sim->opt.safe_ppm));
+		send_message(c, len, safe);
 	}
 }
 
@@ -393,13 +368,35 @@ static void act(struct cn_load *l)
 	}
 }
 
+/** Lets the clients of the slow readers' group read; in the end they all catch up. */
+static void step_readers(struct cn_load *l)
+{
+	bool quiet = l->sim->now >= l->sim->opt.quiet_at;
+	struct cn_list *it;
+
+	CN_LIST_FOREACH (it, &l->clients) {
+		struct cn_client *c = client_at(it);
+		if (c->group == CN_READER_GROUP && !c->dead) {
+			c->report |= quiet ? cn_reader_clear(&c->reader)
+					   : cn_reader_step(&c->reader, &l->rng);
+		}
+	}
+	cn_node_wake(l->node, CN_PLANE_DATA);
+}
+
 /** Something happens among the clients. arg: which start of the node this is of. */
 static void load_event(void *env, uint64_t arg)
 {
 	struct cn_node *n = env;
 	struct cn_sim *s = n->sim;
 
-	if (s->closing || !n->up || n->born != arg || s->now >= s->opt.quiet_at) {
+	if (s->closing || !n->up || n->born != arg) {
+		return;
+	}
+	if (s->opt.slow_readers) {
+		step_readers(n->load);
+	}
+	if (s->now >= s->opt.quiet_at) {
 		return;
 	}
 	if (n->paused_until <= s->now) {
@@ -410,186 +407,6 @@ static void load_event(void *env, uint64_t arg)
 	cn_sim_at(s, s->now + 1 + cn_rng_below(&n->load->rng, 2 * s->opt.load_period), load_event,
 		n, arg);
 }
-
-/* The core's source of messages. */
-
-/** Hands new requests to the engine, in each client's order. */
-static uint32_t look(struct cn_load *l, struct cn_client *c)
-{
-	uint32_t work = 0;
-	struct cn_list *it;
-	struct cn_list *tmp;
-
-	CN_LIST_FOREACH_SAFE (it, tmp, &c->requests) {
-		struct pending *p = CN_CONTAINER_OF(it, struct pending, all);
-		if (p->looked) {
-			continue;
-		}
-		enum cn_take take = l->engine.clients->request(l->e, c, &p->req);
-		if (take == CN_TAKE_WAIT) {
-			break;
-		}
-		cn_assert(take != CN_TAKE_BAD);
-		work++;
-		p->looked = true;
-		if (take == CN_TAKE_DONE) {
-			cn_list_del(&p->all);
-			c->n_waiting--;
-			free(p);
-		}
-	}
-	return work;
-}
-
-static void forget(struct cn_load *l, struct cn_client *c)
-{
-	l->engine.clients->closed(l->e, c);
-	cn_list_del(&c->all);
-	free(c->ev);
-	free(c);
-}
-
-static uint32_t src_poll(void *env, cn_ns now)
-{
-	struct cn_load *l = env;
-	uint32_t work = 0;
-	struct cn_list *it;
-
-	(void)now;
-	CN_LIST_FOREACH (it, &l->clients) {
-		work += look(l, client_at(it));
-	}
-	return work;
-}
-
-/** The first message of this client, or NULL; sets whether it is its leave. */
-static const struct cn_out *first_of(struct cn_load *l, struct cn_client *c)
-{
-	struct pending *p;
-
-	while ((p = first_request(c)) != NULL) {
-		if (!p->looked) {
-			return NULL;
-		}
-		const struct cn_out *out = l->engine.clients->outgoing(l->e, c, &p->req);
-		if (out != NULL) {
-			l->farewell = false;
-			return out;
-		}
-		drop_first(c);
-	}
-	if (!c->dead) {
-		return NULL;
-	}
-	l->farewell = true;
-	return l->engine.clients->farewell(l->e, c);
-}
-
-static const struct cn_out *src_next(void *env)
-{
-	struct cn_load *l = env;
-	struct cn_list *it;
-	struct cn_list *tmp;
-
-	if (l->node->out[CN_OUT_NORMAL] != NULL) {
-		return l->node->out[CN_OUT_NORMAL];
-	}
-	CN_LIST_FOREACH_SAFE (it, tmp, &l->clients) {
-		struct cn_client *c = client_at(it);
-		const struct cn_out *out = first_of(l, c);
-		if (out != NULL) {
-			l->turn = c;
-			l->node->out[CN_OUT_NORMAL] = out;
-			return out;
-		}
-		if (c->dead && cn_list_empty(&c->requests)) {
-			forget(l, c);
-		}
-	}
-	return NULL;
-}
-
-static void src_sent(void *env)
-{
-	struct cn_load *l = env;
-	struct cn_client *c = l->turn;
-
-	cn_assert(c != NULL);
-	cn_observe_sent(l->node, l->node->out[CN_OUT_NORMAL]);
-	l->node->out[CN_OUT_NORMAL] = NULL;
-	l->turn = NULL;
-	if (!l->farewell) {
-		l->engine.clients->sent(l->e, c, &first_request(c)->req);
-		drop_first(c);
-	}
-	cn_list_del(&c->all); /* the others first */
-	cn_list_add_tail(&l->clients, &c->all);
-}
-
-static uint32_t src_backlog(void *env)
-{
-	struct cn_load *l = env;
-	uint32_t bytes = 0;
-	struct cn_list *it;
-	struct cn_list *rit;
-
-	CN_LIST_FOREACH (it, &l->clients) {
-		struct cn_client *c = client_at(it);
-		CN_LIST_FOREACH (rit, &c->requests) {
-			bytes += CN_CONTAINER_OF(rit, struct pending, all)->req.len + 200;
-		}
-		bytes += c->dead ? 200 : 0;
-	}
-	return bytes;
-}
-
-static uint32_t src_slow(void *env)
-{
-	(void)env;
-	return 0;
-}
-
-static cn_ns src_deadline(void *env)
-{
-	(void)env;
-	return CN_NEVER;
-}
-
-static bool src_arm(void *env)
-{
-	return src_backlog(env) == 0;
-}
-
-static void src_show(void *env, uint32_t max)
-{
-	(void)env;
-	(void)max;
-}
-
-static void src_disarm(void *env, bool rung)
-{
-	(void)env;
-	(void)rung;
-}
-
-static int src_fd(void *env)
-{
-	(void)env;
-	return -1;
-}
-
-const struct cn_source_ops cn_load_source = {
-	.poll = src_poll,
-	.show = src_show,
-	.next = src_next,
-	.sent = src_sent,
-	.backlog = src_backlog,
-	.slow = src_slow,
-	.deadline = src_deadline,
-	.arm = src_arm,
-	.disarm = src_disarm,
-	.fd = src_fd,
-};
 
 /* Open and close. */
 
@@ -614,7 +431,10 @@ struct cn_load *cn_load_open(struct cn_node *node)
 		.pid = api_pid,
 		.get = api_get,
 		.set = api_set,
-		.gone = api_gone};
+		.gone = api_gone,
+		.hold = api_hold,
+		.resume = api_resume,
+		.schedule_report = api_schedule_report};
 	l->host = (struct cn_host){.size = sizeof l->host,
 		.abi = CN_ENGINE_ABI,
 		.node = node->id,
@@ -623,7 +443,8 @@ struct cn_load *cn_load_open(struct cn_node *node)
 		.note = host_note,
 		.want = host_want,
 		.reply = host_reply,
-		.log = host_log};
+		.log = host_log,
+		.now = host_now};
 	l->engine = cn_engine_v1;
 	l->ordered = *cn_engine_v1.ordered;
 	l->ordered.sync_activate = hook_activate;
@@ -668,6 +489,20 @@ uint32_t cn_load_service(struct cn_load *l, struct cn_sync_service *ret)
 void cn_load_gate(struct cn_load *l, bool closed)
 {
 	l->gate = closed;
+	l->backpressure = l->backpressure && !closed;
+}
+
+void cn_load_backpressure_start(struct cn_load *l)
+{
+	struct cn_list *it;
+
+	l->backpressure = true;
+	l->engine.backpressure->clients->start(l->e);
+	CN_LIST_FOREACH (it, &l->clients) {
+		bool lags = client_at(it)->reader.lag != CN_LAG_NONE;
+		client_at(it)->report |= lags;
+		l->sim->cover.mark[CN_MARK_SLOW_SYNC] += lags;
+	}
 }
 
 uint32_t cn_load_waiting(const struct cn_load *l)

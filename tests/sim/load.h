@@ -33,6 +33,9 @@ void cn_load_command(struct cn_load *l, const struct cn_channel_item *it);
 /** Synchronisation begins or has ended. */
 void cn_load_gate(struct cn_load *l, bool closed);
 
+/** All members of the ring take part in backpressure, until the next synchronisation. */
+void cn_load_backpressure_start(struct cn_load *l);
+
 /** Requests that wait to be sent, of all clients. */
 uint32_t cn_load_waiting(const struct cn_load *l);
 

@@ -3,7 +3,7 @@
 sim_check_lib = static_library('sim_check',
   'trace.c', 'check.c', 'spans.c', 'check_evs.c', 'check_graph.c', 'check_order.c', 'check_confs.c',
   'check_prefix.c', 'check_token.c', 'check_cpg.c', 'check_missing.c',
-  'check_live.c',
+  'check_live.c', 'check_backpressure.c',
   include_directories: root_inc)
 dep_sim_check = declare_dependency(link_with: sim_check_lib, include_directories: root_inc)
 
@@ -17,13 +17,14 @@ endforeach
 sim_lib = static_library('sim',
   'sim.c', 'net.c', 'node.c', 'load.c', 'faults.c', 'swarm.c', 'observe.c', 'cover.c',
   'disk.c', 'packets.c', 'transcript.c',
+  'reader.c', 'load_source.c',
   include_directories: root_inc,
   dependencies: [dep_rings, dep_totem, dep_core, dep_membership, dep_effects, dep_sync,
-    dep_cpg_engine, dep_fault])
+    dep_cpg_engine, dep_ipc_server, dep_fault])
 dep_sim = declare_dependency(link_with: [sim_lib, sim_check_lib], link_args: sim_wrap,
   include_directories: root_inc,
   dependencies: [dep_rings, dep_totem, dep_core, dep_membership, dep_effects, dep_sync,
-    dep_cpg_engine, dep_fault])
+    dep_cpg_engine, dep_ipc_server, dep_fault])
 
 sim_run = executable('sim_run', 'sim_run.c', dependencies: dep_sim)
 sim_scenario = executable('sim_scenario', 'sim_scenario.c', 'scenario.c', 'scenario_ring.c',

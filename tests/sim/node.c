@@ -278,6 +278,9 @@ static void sync_op_done(void *env, const struct cn_limits *limits)
 	r->hash = limits->features;
 	n->sim->cover.mark[CN_MARK_SILENT] += !n->announced;
 	cn_core_sync_done(n->core, limits);
+	if ((limits->features & CN_FEATURE_BACKPRESSURE) != 0) {
+		cn_load_backpressure_start(n->load);
+	}
 }
 
 static void sync_op_gate(void *env, bool closed)
@@ -368,7 +371,7 @@ static void open_sync(struct cn_node *n, const struct cn_totem_conf *t)
 		.fixed = (o->window_size != 0 ? CN_SYNC_FIXED_WINDOW : 0) |
 			 (o->max_messages != 0 ? CN_SYNC_FIXED_MESSAGES : 0),
 		.features = CN_FEATURE_SAFE | CN_FEATURE_RESTART | CN_FEATURE_ACCELERATED |
-			    CN_FEATURE_OWED,
+			    CN_FEATURE_OWED | CN_FEATURE_BACKPRESSURE,
 		.window = o->rx_queue / 2,
 		.rx_capacity = o->rx_queue};
 	struct cn_sync_service service;

@@ -232,6 +232,21 @@ static bool read_cpg(struct cn_sim *s, const struct cn_pack_body *body, uint32_t
 	return false;
 }
 
+/** Reads a message about a slow reader, if it is one. */
+static void read_lag(const struct cn_pack_body *body, struct cn_trace_msg *ret)
+{
+	static const uint8_t kinds[] = {[CN_CPG_LAG_SLOW] = CN_TRACE_SLOW,
+		[CN_CPG_LAG_READY] = CN_TRACE_READY,
+		[CN_CPG_LAG_CAUGHT_UP] = CN_TRACE_CAUGHT_UP};
+	struct cn_cpg_wire_lag lag;
+
+	if (cn_cpg_wire_lag_decode(body->data, body->len, false, &lag) == CN_OK) {
+		ret->lag = kinds[lag.kind];
+		ret->group = group_number(&lag.group);
+		ret->pid = lag.pid;
+	}
+}
+
 /** Index of a message in the trace. like: how often its contents have occurred in this
  * configuration. */
 static uint32_t message_index(struct cn_node *n, const uint8_t *data, uint32_t len, uint32_t sender,
@@ -248,9 +263,9 @@ static uint32_t message_index(struct cn_node *n, const uint8_t *data, uint32_t l
 	msg.id = cn_trace_mix(cn_trace_bytes(0, data, len), sender);
 	if (cn_pack_wire_group_decode(data, len, false, &body) == CN_OK &&
 		(body.groups & CN_PACK_GROUP_A) != 0 &&
-		cn_exec_wire_decode(body.data, body.len, false, &h) == CN_OK &&
-		h.service == CN_EXEC_CPG) {
-		unique = read_cpg(n->sim, &body, h.function, &msg);
+		cn_exec_wire_decode(body.data, body.len, false, &h) == CN_OK) {
+		unique = h.service == CN_EXEC_CPG && read_cpg(n->sim, &body, h.function, &msg);
+		read_lag(&body, &msg);
 	}
 	if (!unique) {
 		uint32_t conf = t->last_conf[n->proc];

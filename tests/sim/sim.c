@@ -4,12 +4,15 @@
  */
 #include "tests/sim/sim.h"
 
+#include "controlplane/engines/cpg/cpg_backpressure.h"
+#include "ipc-shm/server/watermark.h"
 #include "rings/base/assert.h"
 #include "rings/base/bits.h"
 #include "tests/sim/faults.h"
 #include "tests/sim/load.h"
 #include "tests/sim/net.h"
 #include "tests/sim/node.h"
+#include "tests/sim/reader.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -170,9 +173,24 @@ static struct cn_check_limits limits_of(const struct cn_sim_options *o)
 	return (struct cn_check_limits){.plain = plain, .raised = raised};
 }
 
+/**
+ * Beyond the watermark a reader may get what three rotations carry until every node knows of it,
+ * and two rounds from each node. A token timeout is at least ten rotations.
+ */
+static struct cn_check_readers reader_limits_of(const struct cn_sim_options *o)
+{
+	return (struct cn_check_readers){.slow_group = CN_READER_GROUP,
+		.bound = CN_READER_BOUND,
+		.high = cn_watermark_high(CN_READER_BOUND),
+		.overshoot = 3 * o->window_size * o->mtu[0] +
+			     2 * o->n_nodes * (CN_CPG_ROUND_CREDIT + CN_READER_PAYLOAD_MAX),
+		.latency = 2 * o->token};
+}
+
 void cn_sim_check(struct cn_sim *s)
 {
 	struct cn_check_limits limits = limits_of(&s->opt);
+	struct cn_check_readers readers = reader_limits_of(&s->opt);
 	struct cn_check_goal goal = {.core = s->core,
 		.n_core = s->n_core,
 		.healed = s->opt.heal_at,
@@ -191,6 +209,10 @@ void cn_sim_check(struct cn_sim *s)
 		cn_check_graph(&s->trace, &s->check);
 		cn_check_order(&s->trace, &limits, &s->check);
 		cn_check_cpg(&s->trace, &s->check);
+	}
+	if (s->opt.slow_readers) {
+		cn_check_backpressure(&s->trace, &readers,
+			s->opt.mode == CN_SIM_LIVENESS ? &goal : NULL, &s->check);
 	}
 	if (s->opt.mode != CN_SIM_SAFETY) {
 		check_rest(s);

@@ -8,7 +8,8 @@
  *   swarm.c   what a seed means: which faults, how bad, which settings
  *   net.c     the network: a transport of the daemon's kind
  *   node.c    one node: pools, channel, core, synchronisation, cpg engine, membership, put together
- *   load.c    clients of a node
+ *   load.c    clients of a node; load_source.c gives their messages to the core
+ *   reader.c  clients that read slowly
  *   faults.c  partitions, crashes, pauses, and their end
  *   observe.c hooks on calls between the daemon's parts: they write the trace
  *   trace.c, spans.c, check_*.c   what happened, and whether it may
@@ -89,6 +90,7 @@ struct cn_sim_options {
 	uint32_t churn_ppm; /**< an action is a join, leave or death of a client */
 	uint32_t n_groups;
 	uint32_t n_clients; /**< a node */
+	bool slow_readers;  /**< one group is flooded and has slow readers; see reader.h */
 };
 
 /** Something to be done at a time. */

@@ -22,6 +22,9 @@ const char *cn_swarm_mode(enum cn_sim_mode mode)
 #define SILENT_SHARE 80000u
 /** Runs with narrow paths [ppm]. */
 #define NARROW_SHARE 80000u
+/** Safety runs and liveness runs with slow readers [ppm]. */
+#define SLOW_SHARE_SAFETY   30000u
+#define SLOW_SHARE_LIVENESS 200000u
 
 static bool half(struct cn_rng *r)
 {
@@ -237,6 +240,37 @@ static void draw_unicast(uint64_t seed, struct cn_sim_options *o)
 	o->unicast = half(&r);
 }
 
+/**
+ * Some small clusters have a flooded group with slow readers beside a quiet one. Frames and window
+ * are fixed, so that what is in flight has a tight bound. Drawn apart as well.
+ */
+static void draw_slow_readers(uint64_t seed, struct cn_sim_options *o)
+{
+	struct cn_rng r = cn_rng_init(seed, 18);
+
+	if (o->mode == CN_SIM_CORRUPT || o->n_nodes > 6 ||
+		!cn_rng_chance(
+			&r, o->mode == CN_SIM_SAFETY ? SLOW_SHARE_SAFETY : SLOW_SHARE_LIVENESS)) {
+		return;
+	}
+	o->slow_readers = true;
+	o->faults &= ~(1u << CN_FAULT_TINY | 1u << CN_FAULT_MIXED_MTU);
+	o->window_size = 40;
+	o->max_messages = 17;
+	o->window_frames = CN_MAX(o->window_frames, 200u);
+	o->rx_queue = CN_MAX(o->rx_queue, 128u);
+	for (uint32_t i = 0; i < o->n_nodes; i++) {
+		o->mtu[i] = 1427;
+	}
+	o->load_budget = UINT32_MAX;
+	o->load_period = times(o->token, 1, 2);
+	o->load_max = 400;
+	o->burst_max = 3;
+	o->churn_ppm /= 3;
+	o->n_groups = 2;
+	o->n_clients = 3;
+}
+
 void cn_swarm_draw(uint64_t seed, const struct cn_swarm_wish *wish, struct cn_sim_options *ret)
 {
 	struct cn_rng r = cn_rng_init(seed, 0);
@@ -259,6 +293,7 @@ void cn_swarm_draw(uint64_t seed, const struct cn_swarm_wish *wish, struct cn_si
 	draw_narrow(seed, o);
 	draw_accelerated(seed, o);
 	draw_unicast(seed, o);
+	draw_slow_readers(seed, o);
 	turns = o->n_nodes > 9 ? 24 : cn_rng_range(&r, 45, 75);
 	o->end = o->token * turns;
 	o->quiet_at = o->end;

@@ -35,6 +35,9 @@ MUTANTS = {
     "ring_id_reused": ("X2", "the stored ring number is forgotten at a restart"),
     "unstored_seq_used": ("X2", "an ordinary ring number is used although the disk has failed"),
     "start_number_ignored": ("X2", "every start of a daemon has the same private ring numbers"),
+    "credit_ignored": ("B1", "a slow reader's group is sent to without credit"),
+    "holds_all_groups": ("B2", "a slow reader holds the senders of other groups"),
+    "held_forever": ("B3", "senders stay held when the slow reader is gone"),
 }
 
 

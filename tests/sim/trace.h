@@ -41,6 +41,8 @@ enum cn_trace_kind {
 	CN_TR_VIEW, /**< a client of proc (a: pid) is told of a change: struct cn_trace_view, b */
 	CN_TR_RECEIVE, /**< a client of proc (a: pid) in group c receives msg (b != 0: damaged) */
 	CN_TR_CUT,     /**< client a of proc is gone: what it no longer sees is no error */
+	CN_TR_SUBMIT,  /**< client a of proc submits a message to group c; runs with slow readers */
+	CN_TR_BACKLOG, /**< b bytes wait for client a of proc */
 
 	CN_TR_STATE,  /**< proc's membership goes from state a to b for cause c */
 	CN_TR_NOTE,   /**< text a: what the simulator did */
@@ -91,6 +93,9 @@ enum cn_trace_what {
 	CN_TRACE_MCAST  /**< to group */
 };
 
+/** What a message says of slow reader pid; its `what` is CN_TRACE_OTHER. */
+enum cn_trace_lag { CN_TRACE_NO_LAG, CN_TRACE_SLOW, CN_TRACE_READY, CN_TRACE_CAUGHT_UP };
+
 /** One message. */
 struct cn_trace_msg {
 	uint64_t id;     /**< unique */
@@ -99,6 +104,7 @@ struct cn_trace_msg {
 	bool safe;
 	bool cut;     /**< cut in two by a change, with a silent member: joined nodes may lack it */
 	uint8_t what; /**< enum cn_trace_what */
+	uint8_t lag;  /**< enum cn_trace_lag */
 	uint32_t group;
 	uint32_t pid;
 	struct cn_trace_list list;

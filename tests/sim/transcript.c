@@ -54,13 +54,15 @@ static void print_conf(const struct cn_trace *t, const struct cn_trace_rec *r, F
 static void print_msg(const struct cn_trace *t, uint32_t msg, FILE *out)
 {
 	static const char *const what[] = {"sync", "join", "leave", "list", "message"};
+	static const char *const lag[] = {NULL, "slow", "ready", "caught up"};
 	const struct cn_trace_msg *m = &t->msg.at[msg];
 
-	fprintf(out, "#%" PRIu32 " (%s%s of %" PRIu32, msg, m->safe ? "SAFE " : "", what[m->what],
-		m->sender);
+	fprintf(out, "#%" PRIu32 " (%s%s of %" PRIu32, msg, m->safe ? "SAFE " : "",
+		m->lag != CN_TRACE_NO_LAG ? lag[m->lag] : what[m->what], m->sender);
 	if (m->what == CN_TRACE_MCAST) {
 		fprintf(out, ":%" PRIu32 " to group %" PRIu32, m->pid, m->group);
-	} else if (m->what == CN_TRACE_JOIN || m->what == CN_TRACE_LEAVE) {
+	} else if (m->what == CN_TRACE_JOIN || m->what == CN_TRACE_LEAVE ||
+		   m->lag != CN_TRACE_NO_LAG) {
 		fprintf(out, ":%" PRIu32 ", group %" PRIu32, m->pid, m->group);
 	}
 	fprintf(out, ", %" PRIu32 " bytes)", m->len);
@@ -126,6 +128,20 @@ static void print_view(const struct cn_trace *t, const struct cn_trace_rec *r, F
 	print_pairs(t, "joined", v->joined, out);
 }
 
+static void print_client(const struct cn_trace_rec *r, FILE *out)
+{
+	fprintf(out, "client %" PRIu32 " ", r->a);
+	if (r->kind == CN_TR_RECEIVE) {
+		fprintf(out, "receives #%" PRIu32, r->msg);
+	} else if (r->kind == CN_TR_SUBMIT) {
+		fprintf(out, "submits to group %" PRIu32, r->c);
+	} else if (r->kind == CN_TR_BACKLOG) {
+		fprintf(out, "has a backlog of %" PRIu32 " bytes", r->b);
+	} else {
+		fprintf(out, "is gone");
+	}
+}
+
 static void print_what(const struct cn_trace *t, const struct cn_trace_rec *r, FILE *out)
 {
 	switch ((enum cn_trace_kind)r->kind) {
@@ -177,10 +193,10 @@ static void print_what(const struct cn_trace *t, const struct cn_trace_rec *r, F
 		print_view(t, r, out);
 		break;
 	case CN_TR_RECEIVE:
-		fprintf(out, "client %" PRIu32 " receives #%" PRIu32, r->a, r->msg);
-		break;
 	case CN_TR_CUT:
-		fprintf(out, "client %" PRIu32 " is gone", r->a);
+	case CN_TR_SUBMIT:
+	case CN_TR_BACKLOG:
+		print_client(r, out);
 		break;
 	case CN_TR_STATE:
 		fprintf(out, "%s -> %s (%s)", cn_memb_state_name((enum cn_memb_state)r->a),

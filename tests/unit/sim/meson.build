@@ -6,3 +6,5 @@ test('sim_trace', executable('test_trace', 'test_trace.c', dependencies: [dep_un
   suite: 'unit')
 test('sim_lossy', executable('test_lossy', 'test_lossy.c', dependencies: [dep_unit, dep_sim]),
   suite: 'unit')
+test('sim_check_backpressure', executable('test_check_backpressure', 'test_check_backpressure.c',
+  dependencies: [dep_unit, dep_sim_check]), suite: 'unit')

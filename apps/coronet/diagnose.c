@@ -152,6 +152,22 @@ static void check_slow_node(const struct cn_status *s, struct findings *f)
 	}
 }
 
+static void check_slow_readers(const struct cn_status *s, struct findings *f)
+{
+	for (uint32_t i = 0; i < s->n_slow_readers; i++) {
+		const struct cn_status_slow_reader *r = &s->slow_reader[i];
+
+		report(f, "clients",
+			"Process %u on node %u reads group \"%s\" too slowly: the group's senders "
+			"are slowed to its pace. Make it dispatch faster, or stop it.",
+			r->pid, r->node, cn_status_str(s, r->group));
+	}
+	if (s->n_slow_readers_omitted != 0) {
+		report(f, "clients", "%u more processes read their groups too slowly.",
+			s->n_slow_readers_omitted);
+	}
+}
+
 static void check_backlog(const struct cn_status *s, struct findings *f)
 {
 	if (s->client_backlog >= BACKLOG_BYTES) {
@@ -182,6 +198,7 @@ static void (*const rules[])(const struct cn_status *s, struct findings *f) = {
 	check_sync,
 	check_recent,
 	check_slow_node,
+	check_slow_readers,
 	check_backlog,
 	check_write_errors,
 };

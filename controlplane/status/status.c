@@ -68,6 +68,7 @@ static const char *check_scalars(const struct cn_status *s)
 		AT_MOST(n_one_way, CN_STATUS_ONE_WAY_CAP),
 		AT_MOST(n_recent, CN_STATUS_RECENT_CAP),
 		AT_MOST(n_write_errors, CN_STATUS_WRITE_ERRORS_CAP),
+		AT_MOST(n_slow_readers, CN_STATUS_SLOW_READERS_CAP),
 	};
 #undef AT_MOST
 

@@ -28,6 +28,8 @@
 #define CN_STATUS_RECENT_CAP 64u
 /** Most files that cannot be written; more than the daemon has. */
 #define CN_STATUS_WRITE_ERRORS_CAP 12u
+/** Most slow readers that are named. */
+#define CN_STATUS_SLOW_READERS_CAP 16u
 
 /** A string in cn_status.strings; read it with cn_status_str(). Zeroed: the empty string. */
 struct cn_status_str {
@@ -123,6 +125,13 @@ struct cn_status_write_error {
 	struct cn_status_str remedy; /**< for people: a sentence */
 };
 
+/** A client, on any node, that slows the senders of its group. */
+struct cn_status_slow_reader {
+	uint32_t node;
+	uint32_t pid;
+	struct cn_status_str group;
+};
+
 struct cn_status_engine {
 	uint32_t service;
 	uint32_t on_data_plane;
@@ -184,6 +193,10 @@ struct cn_status {
 	uint32_t n_write_errors;
 	struct cn_status_write_error
 		write_error[CN_STATUS_WRITE_ERRORS_CAP]; /**< [n_write_errors] */
+
+	uint32_t n_slow_readers;
+	uint32_t n_slow_readers_omitted; /**< those beyond the capacity */
+	struct cn_status_slow_reader slow_reader[CN_STATUS_SLOW_READERS_CAP];
 };
 
 /** Where the fields behind the strings begin. */

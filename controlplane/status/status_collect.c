@@ -105,6 +105,20 @@ static void collect_clients(const struct cn_status_source *src, struct cn_status
 	s->client_backlog = __atomic_load_n(&src->ipc->backlog, __ATOMIC_RELAXED);
 }
 
+static void collect_slow_readers(const struct cn_status_source *src, struct cn_status *s)
+{
+	struct cn_slow_reader readers[CN_STATUS_SLOW_READERS_CAP];
+	uint32_t n = cn_loader_slow_readers(src->engines, readers, CN_STATUS_SLOW_READERS_CAP);
+
+	s->n_slow_readers = CN_MIN(n, CN_STATUS_SLOW_READERS_CAP);
+	s->n_slow_readers_omitted = n - s->n_slow_readers;
+	for (uint32_t i = 0; i < s->n_slow_readers; i++) {
+		s->slow_reader[i] = (struct cn_status_slow_reader){.node = readers[i].node,
+			.pid = readers[i].pid,
+			.group = cn_status_add_str(s, readers[i].group)};
+	}
+}
+
 static void collect_one_way(const struct cn_status_source *src, struct cn_status *s)
 {
 	for (size_t i = 0; i < CN_HEARING_PAIRS; i++) {
@@ -236,6 +250,7 @@ void cn_status_collect(const struct cn_status_source *src, cn_ns now, struct cn_
 	collect_quorum(src, ret);
 	collect_window(src, ret);
 	collect_clients(src, ret);
+	collect_slow_readers(src, ret);
 	collect_one_way(src, ret);
 	cn_recent_collect(src->recent, ret);
 	collect_write_errors(src, ret);

@@ -121,6 +121,13 @@ static void diagnose__ring_faults__one_finding_each(void **state)
 		.effect = cn_status_add_str(&s, "Effect."),
 		.remedy = cn_status_add_str(&s, "Remedy.")};
 	expect_only("disk", "Cannot write /a: Cause. Effect. Remedy.");
+	s.n_slow_readers = 1;
+	s.slow_reader[0] = (struct cn_status_slow_reader){3, 4711, cn_status_add_str(&s, "locks")};
+	expect_only("clients",
+		"Process 4711 on node 3 reads group \"locks\" too slowly: the group's "
+		"senders are slowed to its pace. Make it dispatch faster, or stop it.");
+	s.n_slow_readers_omitted = 2;
+	expect_only("clients", "2 more processes read their groups too slowly.");
 }
 
 static void diagnose__links__only_the_local_ones(void **state)

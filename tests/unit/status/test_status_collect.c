@@ -59,6 +59,16 @@ const struct cn_engine *cn_loader_idle(const struct cn_loader *l, uint32_t n)
 	return n == 0 ? &engines[2] : NULL;
 }
 
+/** One more than there is space for. */
+uint32_t cn_loader_slow_readers(const struct cn_loader *l, struct cn_slow_reader *ret, uint32_t cap)
+{
+	(void)l;
+	for (uint32_t i = 0; i < cap; i++) {
+		ret[i] = (struct cn_slow_reader){.node = 3, .pid = 100 + i, .group = "locks"};
+	}
+	return cap + 1;
+}
+
 const struct cn_quorum *cn_loader_quorum(const struct cn_loader *l)
 {
 	(void)l;
@@ -129,6 +139,10 @@ static void collect__a_ring__its_values(void **state)
 	assert_true(s.window_size == 450 && s.max_messages == 225 && s.rx_capacity == 900);
 	assert_true(s.n_clients == 3 && s.delivery_fill == 12 && s.submit_fill == 34);
 	assert_int_equal(s.client_backlog, 5000);
+	assert_true(
+		s.n_slow_readers == CN_STATUS_SLOW_READERS_CAP && s.n_slow_readers_omitted == 1);
+	assert_true(s.slow_reader[1].node == 3 && s.slow_reader[1].pid == 101);
+	assert_string_equal(cn_status_str(&s, s.slow_reader[1].group), "locks");
 	assert_int_equal(s.n_nodes, 2);
 	assert_string_equal(cn_status_str(&s, s.node[0].name), address);
 	assert_string_equal(cn_status_str(&s, s.node[1].name), name);

@@ -153,6 +153,7 @@ static void read__field_out_of_range__named(void **state)
 		BAD(n_engines, CN_SERVICES_MAX + 1, "n_engines"),
 		BAD(n_one_way, CN_STATUS_ONE_WAY_CAP + 1, "n_one_way"),
 		BAD(n_recent, CN_STATUS_RECENT_CAP + 1, "n_recent"),
+		BAD(n_slow_readers, CN_STATUS_SLOW_READERS_CAP + 1, "n_slow_readers"),
 		BAD(node[0].is_member, 2, "node"),
 		BAD(node[0].link[7].state, CN_STATUS_LINK_N, "node"),
 		BAD(engine[0].is_configured, 2, "engine"),

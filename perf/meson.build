@@ -44,3 +44,8 @@ endif
 if not get_option('perf').disabled()
   executable('cmap-load', 'compare/cmap_load.c', dependencies: [dep_assert_abort, dep_libcmap])
 endif
+
+# A sender or reader with a set rate, for perf/compare/slow_reader.
+if not get_option('perf').disabled()
+  executable('paced-load', 'compare/paced_load.c', dependencies: [dep_assert_abort, dep_libcpg])
+endif

@@ -10,6 +10,8 @@
 
 /** Room for a device's name, its NUL included [bytes]. */
 #define CN_IPC_VOTEQUORUM_NAME 255u
+/** Longest extra information of a node [bytes]. */
+#define CN_IPC_VOTEQUORUM_EXTRA_MAX 4096u
 
 /** Requests: types of records in the submit ring. */
 enum cn_req_votequorum {
@@ -21,12 +23,15 @@ enum cn_req_votequorum {
 	/* All of these: struct cn_req_votequorum_device. */
 	CN_REQ_VOTEQUORUM_REGISTER = 6, /**< answered when it has been delivered */
 	CN_REQ_VOTEQUORUM_UNREGISTER = 7,
-	CN_REQ_VOTEQUORUM_UPDATE = 8,      /**< name, other: the new one */
-	CN_REQ_VOTEQUORUM_POLL = 9,        /**< name, value: it votes; ring id */
-	CN_REQ_VOTEQUORUM_MASTER_WINS = 10 /**< name, value: allow */
+	CN_REQ_VOTEQUORUM_UPDATE = 8,       /**< name, other: the new one */
+	CN_REQ_VOTEQUORUM_POLL = 9,         /**< name, value: it votes; ring id */
+	CN_REQ_VOTEQUORUM_MASTER_WINS = 10, /**< name, value: allow */
+	/* A node's extra information. */
+	CN_REQ_VOTEQUORUM_GET_EXTRA = 11, /**< set: node; answer: the bytes */
+	CN_REQ_VOTEQUORUM_SET_EXTRA = 12  /**< struct cn_req_votequorum_extra */
 };
 
-/** Body of GETINFO, SETEXPECTED and SETVOTES. */
+/** Body of GETINFO, SETEXPECTED, SETVOTES and GET_EXTRA. */
 struct cn_req_votequorum_set {
 	uint32_t node;
 	uint32_t value;
@@ -37,7 +42,7 @@ _Static_assert(sizeof(struct cn_req_votequorum_set) == 8, "layout");
 struct cn_req_votequorum_track {
 	uint64_t context; /**< comes back in every event */
 	uint32_t flags;   /**< enum cn_ipc_track */
-	uint32_t zero;    /**< 0 */
+	uint32_t extra;   /**< 1: EXTRA events are wanted too; 0 */
 };
 _Static_assert(sizeof(struct cn_req_votequorum_track) == 16, "layout");
 
@@ -50,6 +55,13 @@ struct cn_req_votequorum_device {
 	char other[256];
 };
 _Static_assert(sizeof(struct cn_req_votequorum_device) == 528, "layout");
+
+/** Body of SET_EXTRA. */
+struct cn_req_votequorum_extra {
+	uint32_t len; /**< [bytes]; 0 removes it */
+	uint8_t data[CN_IPC_VOTEQUORUM_EXTRA_MAX];
+};
+_Static_assert(sizeof(struct cn_req_votequorum_extra) == 4100, "layout");
 
 /** Answer to GETINFO; laid out as struct votequorum_info. */
 struct cn_rep_votequorum_info {
@@ -70,7 +82,8 @@ _Static_assert(sizeof(struct cn_rep_votequorum_info) == 292, "layout of struct v
 enum cn_event_votequorum_type {
 	CN_EVENT_VOTEQUORUM_QUORUM = 1,   /**< value: quorate; n entries of node id and state */
 	CN_EVENT_VOTEQUORUM_NODELIST = 2, /**< ring id; n node ids */
-	CN_EVENT_VOTEQUORUM_EXPECTED = 3  /**< value */
+	CN_EVENT_VOTEQUORUM_EXPECTED = 3, /**< value */
+	CN_EVENT_VOTEQUORUM_EXTRA = 4     /**< value: node id; n bytes */
 };
 
 /** Head of every event. */

@@ -6,3 +6,4 @@ executable('forkcalls', 'fork/concurrent.c', 'fork/fixture.c', 'fork/sequential.
   link_args: '-Wl,-z,now', # a call that is traced step by step holds no symbol lookup
   dependencies: [dep_libcfg, dep_libcmap, dep_libcoronet, dep_libcpg, dep_libquorum, dep_libsam,
     dep_libvotequorum, dep_threads])
+executable('extra_info', 'extra_info.c', dependencies: dep_libvotequorum)

@@ -28,7 +28,8 @@ enum cn_vote_flag {
 	CN_VOTE_REGISTERED = 16,
 	CN_VOTE_ALIVE = 32,
 	CN_VOTE_CAST = 64,
-	CN_VOTE_MASTER = 128
+	CN_VOTE_MASTER = 128,
+	CN_VOTE_EXTRA_INFO = 256 /**< see vq_extra.h */
 };
 
 /** State of a node, as clients see it. */

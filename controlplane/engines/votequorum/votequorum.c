@@ -4,6 +4,7 @@
  * the configuration, the clock and the quorum device.
  */
 #include "controlplane/engines/votequorum/vq.h"
+#include "controlplane/engines/votequorum/vq_extra.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -38,12 +39,14 @@ bool cn_vq_send(struct cn_vq *e, const struct cn_vq_wire *w)
 static struct cn_vq_wire self_info(const struct cn_vq *e)
 {
 	const struct cn_vote_node *us = cn_vote_self(&e->vote);
+	uint32_t flags = us->flags & ~(uint32_t)CN_VOTE_EXTRA_INFO;
 
+	flags |= cn_vq_extra_find(e, us->id) != NULL ? (uint32_t)CN_VOTE_EXTRA_INFO : 0;
 	return (struct cn_vq_wire){.fn = CN_VQ_WIRE_NODEINFO,
 		.node = us->id,
 		.votes = us->votes,
 		.expected = us->expected,
-		.flags = us->flags | (e->leaving ? (uint32_t)CN_VOTE_LEAVING : 0)};
+		.flags = flags | (e->leaving ? (uint32_t)CN_VOTE_LEAVING : 0)};
 }
 
 static struct cn_vq_wire device_info(const struct cn_vq *e)
@@ -243,8 +246,12 @@ static enum cn_verdict take_message(void *env, const struct cn_svc_msg *m)
 {
 	struct cn_vq *e = env;
 	struct cn_vq_wire w;
-	enum cn_verdict v = cn_vq_wire_decode(m->function, m->data, m->len, m->swapped, &w);
+	enum cn_verdict v;
 
+	if (m->function == CN_VQ_WIRE_EXTRA_INFO) {
+		return cn_vq_extra_receive(e, m);
+	}
+	v = cn_vq_wire_decode(m->function, m->data, m->len, m->swapped, &w);
 	if (v != CN_OK) {
 		return v;
 	}
@@ -260,6 +267,9 @@ static enum cn_verdict take_message(void *env, const struct cn_svc_msg *m)
 		}
 		if (w.node == e->host->node && m->node == w.node) {
 			take_own_info(e, &w);
+		}
+		if (m->node == w.node && (w.flags & CN_VOTE_EXTRA_INFO) == 0) {
+			cn_vq_extra_remove(e, w.node);
 		}
 		break;
 	case CN_VQ_WIRE_RECONFIGURE:
@@ -330,6 +340,7 @@ static void sync_process(void *env)
 		(void)strcpy(w.name, e->device); /* the same room */
 		sync_send(e, &w);
 	}
+	cn_vq_extra_sync(e);
 	cn_vq_tell_nodelist(e);
 	e->turn = true;
 	if (e->polled) {
@@ -359,6 +370,7 @@ static void sync_activate(void *env)
 	e->syncing = false;
 	e->turn = false; /* somebody may have sent our barrier in our name */
 	say_quorum(e);
+	cn_vq_notify_extras(e);
 }
 
 static void sync_abort(void *env)
@@ -567,6 +579,7 @@ static void engine_exit(void *env)
 	struct cn_vq *e = env;
 
 	cn_vq_clients_fini(e);
+	cn_vq_extra_fini(e);
 	for (unsigned i = 0; i < CN_ARRAY_LEN(e->tracker); i++) {
 		if (e->tracker[i] != 0) {
 			/* It is there. */
@@ -630,6 +643,7 @@ static int engine_init(const struct cn_host *host, void **ret)
 	e->syncing = true; /* until the first view is agreed upon */
 	e->retry_at = e->device_at = e->window_at = e->reread_at = e->stored_at = CN_NEVER;
 	cn_list_init(&e->clients);
+	cn_list_init(&e->extras);
 	why = read_conf(e, false);
 	if (why != NULL) {
 		cn_vq_log(e, LOG_CRIT, why);

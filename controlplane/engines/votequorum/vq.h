@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The votequorum engine's state, and what its files call in each other: votequorum.c (module,
- * messages, synchronisation, time), vq_clients.c (requests and events). Nobody else includes this.
+ * messages, synchronisation, time), vq_clients.c (requests and events), vq_extra.c. Nobody else
+ * includes this.
  */
 #ifndef CN_VQ_H
 #define CN_VQ_H
@@ -23,11 +24,12 @@ struct cn_vq {
 	struct cn_vote vote;
 	struct cn_vq_conf conf;
 	struct cn_list clients;
-	uint32_t rep;      /**< ring id of the last view */
-	uint64_t ring_seq; /**< same */
-	bool syncing;      /**< from sync_init() to sync_activate() */
-	bool turn;         /**< between sync_process() and sync_done() */
-	bool polled;       /**< no need to wait for the device */
+	struct cn_list extras; /**< of struct cn_vq_extra */
+	uint32_t rep;          /**< ring id of the last view */
+	uint64_t ring_seq;     /**< same */
+	bool syncing;          /**< from sync_init() to sync_activate() */
+	bool turn;             /**< between sync_process() and sync_done() */
+	bool polled;           /**< no need to wait for the device */
 	bool leaving;
 	bool device_ok;                   /**< the configuration allows one */
 	char device[CN_VQ_WIRE_NAME + 1]; /**< name; empty: none is known */
@@ -64,6 +66,10 @@ void cn_vq_tell_quorum(const struct cn_vq *e);
 void cn_vq_tell_nodelist(const struct cn_vq *e);
 /** @role control */
 void cn_vq_tell_expected(const struct cn_vq *e);
+/** Reports one node's extra information to all who track it. @role control */
+void cn_vq_notify_extra(const struct cn_vq *e, const struct cn_vq_wire_extra *w);
+/** Reports that of every node which has some. @role control */
+void cn_vq_notify_extras(const struct cn_vq *e);
 /** Calls of struct cn_client_ops. @role control */
 extern const struct cn_client_ops cn_vq_client_ops;
 /** Forgets all clients without telling them. @role control */

@@ -4,6 +4,7 @@
  * device. See ipc-shm/proto/votequorum.h for what they say.
  */
 #include "controlplane/engines/votequorum/vq.h"
+#include "controlplane/engines/votequorum/vq_extra.h"
 #include "ipc-shm/proto/votequorum.h"
 
 #include <errno.h>
@@ -11,6 +12,7 @@
 #include <string.h>
 
 _Static_assert(CN_IPC_VOTEQUORUM_NAME == CN_VQ_WIRE_NAME, "one bound");
+_Static_assert(CN_IPC_VOTEQUORUM_EXTRA_MAX == CN_VQ_WIRE_EXTRA_MAX, "one bound");
 
 /** Flags of GETINFO. @source libvotequorum's VOTEQUORUM_INFO_* */
 enum info_flag {
@@ -23,7 +25,8 @@ enum info_flag {
 	INFO_REGISTERED = 64,
 	INFO_ALIVE = 128,
 	INFO_CAST = 256,
-	INFO_MASTER = 512
+	INFO_MASTER = 512,
+	INFO_EXTRA = 1024
 };
 
 struct client {
@@ -31,6 +34,7 @@ struct client {
 	struct cn_client *c;
 	uint64_t context;
 	bool tracks;
+	bool wants_extra; /**< older libraries take the event for an error */
 };
 
 /* Events. */
@@ -85,6 +89,28 @@ static void tell_expected(const struct cn_vq *e, const struct client *k)
 	tell(e, k, CN_EVENT_VOTEQUORUM_EXPECTED, &head, NULL, 0);
 }
 
+static void notify_extra(
+	const struct cn_vq *e, const struct client *k, const struct cn_vq_wire_extra *w)
+{
+	struct cn_event_votequorum head = {.value = w->node, .n = w->len};
+
+	if (k->wants_extra) {
+		tell(e, k, CN_EVENT_VOTEQUORUM_EXTRA, &head, w->data, w->len);
+	}
+}
+
+static void notify_extras(const struct cn_vq *e, const struct client *k)
+{
+	struct cn_list *l;
+
+	CN_LIST_FOREACH (l, &e->extras) {
+		const struct cn_vq_extra *x = CN_CONTAINER_OF(l, struct cn_vq_extra, link);
+		const struct cn_vq_wire_extra w = {.node = x->node, .len = x->len, .data = x->data};
+
+		notify_extra(e, k, &w);
+	}
+}
+
 static void tell_all(const struct cn_vq *e, void (*fn)(const struct cn_vq *, const struct client *))
 {
 	struct cn_list *l;
@@ -113,6 +139,24 @@ void cn_vq_tell_expected(const struct cn_vq *e)
 	tell_all(e, tell_expected);
 }
 
+void cn_vq_notify_extra(const struct cn_vq *e, const struct cn_vq_wire_extra *w)
+{
+	struct cn_list *l;
+
+	CN_LIST_FOREACH (l, &e->clients) {
+		const struct client *k = CN_CONTAINER_OF(l, struct client, all);
+
+		if (k->tracks) {
+			notify_extra(e, k, w);
+		}
+	}
+}
+
+void cn_vq_notify_extras(const struct cn_vq *e)
+{
+	tell_all(e, notify_extras);
+}
+
 /* Questions and orders. */
 
 static uint32_t info_flags(const struct cn_vq *e, const struct cn_vote_node *n)
@@ -130,6 +174,7 @@ static uint32_t info_flags(const struct cn_vq *e, const struct cn_vote_node *n)
 	f |= (n->flags & CN_VOTE_ALIVE) != 0 ? INFO_ALIVE : 0u;
 	f |= (n->flags & CN_VOTE_CAST) != 0 ? INFO_CAST : 0u;
 	f |= (n->flags & CN_VOTE_MASTER) != 0 ? INFO_MASTER : 0u;
+	f |= cn_vq_extra_find(e, n->id) != NULL ? INFO_EXTRA : 0u;
 	return f;
 }
 
@@ -155,6 +200,29 @@ static void ask_info(const struct cn_vq *e, struct cn_client *c, uint32_t node)
 		.qdevice_votes = e->vote.device};
 	memcpy(info.qdevice_name, e->device, sizeof info.qdevice_name);
 	e->host->clients->reply(c, CN_CS_OK, &info, sizeof info);
+}
+
+static void get_extra(const struct cn_vq *e, struct cn_client *c, uint32_t node)
+{
+	const struct cn_vq_extra *x = cn_vq_extra_find(e, node == 0 ? e->host->node : node);
+
+	if (x == NULL) {
+		e->host->clients->reply(c, CN_CS_NOT_EXIST, NULL, 0);
+	} else {
+		e->host->clients->reply(c, CN_CS_OK, x->data, x->len);
+	}
+}
+
+static enum cn_take set_extra(struct cn_vq *e, struct cn_client *c, const struct cn_request *r)
+{
+	struct cn_req_votequorum_extra x;
+
+	memcpy(&x, r->body, sizeof x);
+	if (x.len > sizeof x.data) {
+		return CN_TAKE_BAD;
+	}
+	e->host->clients->reply(c, cn_vq_extra_set(e, x.data, x.len), NULL, 0);
+	return CN_TAKE_DONE;
 }
 
 static enum cn_cs order(struct cn_vq *e, uint8_t param, uint32_t node, uint32_t value)
@@ -184,9 +252,11 @@ static enum cn_cs track(const struct cn_vq *e, struct client *k, const struct cn
 
 	memcpy(&t, r->body, sizeof t);
 	once.context = t.context;
+	once.wants_extra = t.extra != 0;
 	if ((t.flags & (CN_IPC_TRACK_CURRENT | CN_IPC_TRACK_CHANGES)) != 0) {
 		tell_nodelist(e, &once);
 		tell_quorum(e, &once);
+		notify_extras(e, &once);
 	}
 	if (k->tracks) {
 		return CN_CS_EXIST;
@@ -196,6 +266,7 @@ static enum cn_cs track(const struct cn_vq *e, struct client *k, const struct cn
 	}
 	k->tracks = true;
 	k->context = t.context;
+	k->wants_extra = once.wants_extra;
 	return CN_CS_OK;
 }
 
@@ -376,7 +447,10 @@ static uint32_t body_of(uint16_t type)
 	case CN_REQ_VOTEQUORUM_GETINFO:
 	case CN_REQ_VOTEQUORUM_SETEXPECTED:
 	case CN_REQ_VOTEQUORUM_SETVOTES:
+	case CN_REQ_VOTEQUORUM_GET_EXTRA:
 		return sizeof(struct cn_req_votequorum_set);
+	case CN_REQ_VOTEQUORUM_SET_EXTRA:
+		return sizeof(struct cn_req_votequorum_extra);
 	case CN_REQ_VOTEQUORUM_TRACK:
 		return sizeof(struct cn_req_votequorum_track);
 	case CN_REQ_VOTEQUORUM_UNTRACK:
@@ -409,6 +483,11 @@ static enum cn_take request(void *env, struct cn_client *c, const struct cn_requ
 	case CN_REQ_VOTEQUORUM_GETINFO:
 		ask_info(e, c, s.node);
 		return CN_TAKE_DONE;
+	case CN_REQ_VOTEQUORUM_GET_EXTRA:
+		get_extra(e, c, s.node);
+		return CN_TAKE_DONE;
+	case CN_REQ_VOTEQUORUM_SET_EXTRA:
+		return set_extra(e, c, r);
 	case CN_REQ_VOTEQUORUM_SETEXPECTED:
 		error = cn_vote_may_expect(&e->vote, s.value)
 				? order(e, CN_VQ_WIRE_EXPECTED, e->host->node, s.value)

@@ -9,6 +9,8 @@
 
 /** The header in front of every message. */
 #define HEADER 16u
+/** The node id and the length in front of extra information. */
+#define EXTRA_HEAD (CN_VQ_WIRE_EXTRA_BODY_MAX - CN_VQ_WIRE_EXTRA_MAX)
 
 /** Bodies by function [bytes]. */
 static const uint32_t body_len[CN_VQ_WIRE_FN_N] = {16, 16, 264, 512};
@@ -96,4 +98,38 @@ enum cn_verdict cn_vq_wire_decode(
 		break;
 	}
 	return fine && cn_rd_ok(&r) ? CN_OK : CN_DROP_BODY;
+}
+
+uint32_t cn_vq_wire_extra_encode(
+	const struct cn_vq_wire_extra *m, uint8_t buf[CN_VQ_WIRE_EXTRA_BODY_MAX])
+{
+	struct cn_wr w = cn_wr_init(buf, CN_VQ_WIRE_EXTRA_BODY_MAX);
+
+	cn_assert(m->len <= CN_VQ_WIRE_EXTRA_MAX);
+	cn_wr_u32(&w, m->node);
+	cn_wr_u32(&w, m->len);
+	if (m->len != 0) {
+		cn_wr_copy(&w, m->data, m->len);
+	}
+	return EXTRA_HEAD + m->len;
+}
+
+enum cn_verdict cn_vq_wire_extra_decode(
+	const uint8_t *data, uint32_t len, bool swap, struct cn_vq_wire_extra *ret)
+{
+	struct cn_rd r = cn_rd_init(data, len, swap);
+	struct cn_vq_wire_extra m;
+
+	if (len > HEADER + CN_VQ_WIRE_EXTRA_BODY_MAX) {
+		return CN_DROP_LONG;
+	}
+	cn_rd_skip(&r, HEADER);
+	m.node = cn_rd_u32(&r);
+	m.len = cn_rd_u32(&r);
+	if (!cn_rd_ok(&r) || m.len > len - HEADER - EXTRA_HEAD) {
+		return CN_DROP_SHORT;
+	}
+	m.data = data + HEADER + EXTRA_HEAD;
+	*ret = m;
+	return CN_OK;
 }

@@ -67,4 +67,37 @@ CN_MUST_CHECK uint32_t cn_vq_wire_encode(
 CN_MUST_CHECK enum cn_verdict cn_vq_wire_decode(
 	uint16_t fn, const uint8_t *data, uint32_t len, bool swap, struct cn_vq_wire *ret);
 
+/**
+ * QDEVICE_EXTRA_NODEINFO, the function behind those of Corosync 3.1, which drops it. Its length
+ * varies, so it has a codec of its own. @source services-wire 5.5
+ */
+#define CN_VQ_WIRE_EXTRA_INFO 4u
+/** Longest extra information, and the body that carries it [bytes]. */
+#define CN_VQ_WIRE_EXTRA_MAX      4096u
+#define CN_VQ_WIRE_EXTRA_BODY_MAX (8u + CN_VQ_WIRE_EXTRA_MAX)
+
+/** A node's extra information. */
+struct cn_vq_wire_extra {
+	uint32_t node;
+	uint32_t len;     /**< [bytes] at most CN_VQ_WIRE_EXTRA_MAX; 0: it has none */
+	const void *data; /**< [len] */
+};
+
+/** Makes the body of a CN_VQ_WIRE_EXTRA_INFO. @return its length [bytes] @role any */
+CN_MUST_CHECK uint32_t cn_vq_wire_extra_encode(
+	const struct cn_vq_wire_extra *m, uint8_t buf[CN_VQ_WIRE_EXTRA_BODY_MAX]);
+
+/**
+ * Reads a CN_VQ_WIRE_EXTRA_INFO with its header. Padding behind the information is ignored.
+ *
+ * @param data [len] any alignment
+ * @param len  true length [bytes]
+ * @param swap it is in the other byte order
+ * @param ret  written on CN_OK; points into data
+ * @return CN_OK; CN_DROP_SHORT, CN_DROP_LONG
+ * @role any
+ */
+CN_MUST_CHECK enum cn_verdict cn_vq_wire_extra_decode(
+	const uint8_t *data, uint32_t len, bool swap, struct cn_vq_wire_extra *ret);
+
 #endif

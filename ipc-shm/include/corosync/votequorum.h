@@ -24,21 +24,24 @@ extern "C" {
 typedef uint64_t votequorum_handle_t;
 
 /** Flags of struct votequorum_info: what is configured, and the state of the node's device. */
-#define VOTEQUORUM_INFO_TWONODE             1
-#define VOTEQUORUM_INFO_QUORATE             2
-#define VOTEQUORUM_INFO_WAIT_FOR_ALL        4
-#define VOTEQUORUM_INFO_LAST_MAN_STANDING   8
-#define VOTEQUORUM_INFO_AUTO_TIE_BREAKER    16
-#define VOTEQUORUM_INFO_ALLOW_DOWNSCALE     32
-#define VOTEQUORUM_INFO_QDEVICE_REGISTERED  64
-#define VOTEQUORUM_INFO_QDEVICE_ALIVE       128
-#define VOTEQUORUM_INFO_QDEVICE_CAST_VOTE   256
-#define VOTEQUORUM_INFO_QDEVICE_MASTER_WINS 512
+#define VOTEQUORUM_INFO_TWONODE                1
+#define VOTEQUORUM_INFO_QUORATE                2
+#define VOTEQUORUM_INFO_WAIT_FOR_ALL           4
+#define VOTEQUORUM_INFO_LAST_MAN_STANDING      8
+#define VOTEQUORUM_INFO_AUTO_TIE_BREAKER       16
+#define VOTEQUORUM_INFO_ALLOW_DOWNSCALE        32
+#define VOTEQUORUM_INFO_QDEVICE_REGISTERED     64
+#define VOTEQUORUM_INFO_QDEVICE_ALIVE          128
+#define VOTEQUORUM_INFO_QDEVICE_CAST_VOTE      256
+#define VOTEQUORUM_INFO_QDEVICE_MASTER_WINS    512
+#define VOTEQUORUM_INFO_QDEVICE_HAS_EXTRA_INFO 1024
 
 /** Node id of the quorum device in lists. */
 #define VOTEQUORUM_QDEVICE_NODEID 0
 /** Room for a device's name, its NUL included [bytes]. */
 #define VOTEQUORUM_QDEVICE_MAX_NAME_LEN 255
+/** Longest extra information of a node [bytes]. */
+#define VOTEQUORUM_QDEVICE_EXTRA_NODEINFO_MAXSIZE 4096
 /** Silence after which a device's vote is lost, and the same while nodes come and go [ms]. */
 #define VOTEQUORUM_QDEVICE_DEFAULT_TIMEOUT      10000
 #define VOTEQUORUM_QDEVICE_DEFAULT_SYNC_TIMEOUT 30000
@@ -95,12 +98,34 @@ typedef void (*votequorum_nodelist_notification_fn_t)(votequorum_handle_t handle
 typedef void (*votequorum_expectedvotes_notification_fn_t)(
 	votequorum_handle_t handle, uint64_t context, uint32_t expected_votes);
 
+/**
+ * A node's extra information was set or removed. All that exists is also reported when tracking
+ * starts with the current state, and after each membership change.
+ *
+ * @param ei_size    [bytes]; 0: it was removed
+ * @param extra_info [ei_size]
+ */
+typedef void (*votequorum_qdevice_extra_info_fn_t)(votequorum_handle_t handle, uint64_t context,
+	uint32_t nodeid, uint32_t ei_size, void *extra_info);
+
 /** Any of them may be NULL. */
 typedef struct {
 	votequorum_quorum_notification_fn_t votequorum_quorum_notify_fn;
 	votequorum_expectedvotes_notification_fn_t votequorum_expectedvotes_notify_fn;
 	votequorum_nodelist_notification_fn_t votequorum_nodelist_notify_fn;
 } votequorum_callbacks_t;
+
+/** Versions of the callbacks for votequorum_model_initialize(). */
+typedef enum { VOTEQUORUM_MODEL_V1 = 1 } votequorum_model_t;
+
+/** The callbacks of VOTEQUORUM_MODEL_V1. Any of them may be NULL. */
+typedef struct {
+	votequorum_model_t model;
+	votequorum_quorum_notification_fn_t votequorum_quorum_notify_fn;
+	votequorum_expectedvotes_notification_fn_t votequorum_expectedvotes_notify_fn;
+	votequorum_nodelist_notification_fn_t votequorum_nodelist_notify_fn;
+	votequorum_qdevice_extra_info_fn_t votequorum_qdevice_extra_info_fn;
+} votequorum_model_v1_data_t;
 
 /**
  * Connects to the daemon of this node.
@@ -110,6 +135,15 @@ typedef struct {
  *         ready yet; CS_ERR_ACCESS
  */
 cs_error_t votequorum_initialize(votequorum_handle_t *handle, votequorum_callbacks_t *callbacks);
+
+/**
+ * Connects to the daemon of this node, with a callback for extra information too.
+ *
+ * @param model_data copied; may be NULL
+ * @return as votequorum_initialize(); CS_ERR_INVALID_PARAM: no such model
+ */
+cs_error_t votequorum_model_initialize(
+	votequorum_handle_t *handle, const votequorum_model_v1_data_t *model_data);
 
 /** Disconnects. Events that have not been dispatched are lost. */
 cs_error_t votequorum_finalize(votequorum_handle_t handle);
@@ -207,6 +241,30 @@ cs_error_t votequorum_qdevice_poll(votequorum_handle_t handle, const char *name,
  */
 cs_error_t votequorum_qdevice_master_wins(
 	votequorum_handle_t handle, const char *name, unsigned int allow);
+
+/**
+ * Publishes extra information about this node's quorum device to all members. It does not affect
+ * votes, needs no registered device, and lasts until it is replaced or the daemon ends. Nodes with
+ * Corosync 3.1 or Coronet 0.1.0 ignore it.
+ *
+ * @param ei_size    [bytes]; 0 removes it
+ * @param extra_info [ei_size]
+ * @return CS_OK; CS_ERR_TOO_BIG: above VOTEQUORUM_QDEVICE_EXTRA_NODEINFO_MAXSIZE;
+ *         CS_ERR_INVALID_PARAM; CS_ERR_TRY_AGAIN; CS_ERR_NO_MEMORY
+ */
+cs_error_t votequorum_set_qdevice_extra_info(
+	votequorum_handle_t handle, uint32_t ei_size, const void *extra_info);
+
+/**
+ * The extra information that a node has published last.
+ *
+ * @param nodeid     0: this one
+ * @param ei_size    set to its length [bytes]; not read
+ * @param extra_info [VOTEQUORUM_QDEVICE_EXTRA_NODEINFO_MAXSIZE] gets it
+ * @return CS_OK; CS_ERR_NOT_EXIST: the node is unknown or has none; CS_ERR_INVALID_PARAM
+ */
+cs_error_t votequorum_get_qdevice_extra_info(
+	votequorum_handle_t handle, unsigned int nodeid, uint32_t *ei_size, void *extra_info);
 
 #ifdef __cplusplus
 }

@@ -13,10 +13,11 @@
 _Static_assert(sizeof(struct votequorum_info) == sizeof(struct cn_rep_votequorum_info), "layout");
 _Static_assert(sizeof(votequorum_node_t) == sizeof(struct cn_ipc_votequorum_node), "layout");
 _Static_assert(VOTEQUORUM_QDEVICE_MAX_NAME_LEN == CN_IPC_VOTEQUORUM_NAME, "same room");
+_Static_assert(VOTEQUORUM_QDEVICE_EXTRA_NODEINFO_MAXSIZE == CN_IPC_VOTEQUORUM_EXTRA_MAX, "limit");
 
 struct votequorum {
 	struct cn_life life;
-	votequorum_callbacks_t callbacks;
+	votequorum_model_v1_data_t callbacks;
 };
 
 static void destroy(void *obj)
@@ -61,18 +62,32 @@ static cs_error_t call(votequorum_handle_t handle, uint16_t type, void *body, ui
 CN_PUBLIC cs_error_t votequorum_initialize(
 	votequorum_handle_t *handle, votequorum_callbacks_t *callbacks)
 {
+	votequorum_model_v1_data_t v1 = {.model = VOTEQUORUM_MODEL_V1};
+
+	if (callbacks != NULL) {
+		v1.votequorum_quorum_notify_fn = callbacks->votequorum_quorum_notify_fn;
+		v1.votequorum_expectedvotes_notify_fn =
+			callbacks->votequorum_expectedvotes_notify_fn;
+		v1.votequorum_nodelist_notify_fn = callbacks->votequorum_nodelist_notify_fn;
+	}
+	return votequorum_model_initialize(handle, &v1);
+}
+
+CN_PUBLIC cs_error_t votequorum_model_initialize(
+	votequorum_handle_t *handle, const votequorum_model_v1_data_t *model_data)
+{
 	struct votequorum *h;
 	cs_error_t err;
 
-	if (handle == NULL) {
+	if (handle == NULL || (model_data != NULL && model_data->model != VOTEQUORUM_MODEL_V1)) {
 		return CS_ERR_INVALID_PARAM;
 	}
 	h = calloc(1, sizeof *h);
 	if (h == NULL) {
 		return CS_ERR_NO_MEMORY;
 	}
-	if (callbacks != NULL) {
-		h->callbacks = *callbacks;
+	if (model_data != NULL) {
+		h->callbacks = *model_data;
 	}
 	err = cn_conn_open(CN_SERVICE_VOTEQUORUM, &h->life.conn);
 	if (err == CS_ERR_NOT_SUPPORTED) {
@@ -152,7 +167,13 @@ CN_PUBLIC cs_error_t votequorum_trackstart(
 	votequorum_handle_t handle, uint64_t context, unsigned int flags)
 {
 	struct cn_req_votequorum_track t = {.context = context, .flags = flags};
+	const struct votequorum *h = get(handle);
 
+	if (h == NULL) {
+		return CS_ERR_BAD_HANDLE;
+	}
+	t.extra = h->callbacks.votequorum_qdevice_extra_info_fn != NULL;
+	put(h);
 	return call(handle, CN_REQ_VOTEQUORUM_TRACK, &t, sizeof t, NULL);
 }
 
@@ -225,12 +246,46 @@ CN_PUBLIC cs_error_t votequorum_qdevice_master_wins(
 	return device(handle, CN_REQ_VOTEQUORUM_MASTER_WINS, &d, name, NULL);
 }
 
+CN_PUBLIC cs_error_t votequorum_set_qdevice_extra_info(
+	votequorum_handle_t handle, uint32_t ei_size, const void *extra_info)
+{
+	struct cn_req_votequorum_extra x = {.len = ei_size};
+
+	if (ei_size > sizeof x.data) {
+		return CS_ERR_TOO_BIG;
+	}
+	if (ei_size != 0) {
+		if (extra_info == NULL) {
+			return CS_ERR_INVALID_PARAM;
+		}
+		memcpy(x.data, extra_info, ei_size);
+	}
+	return call(handle, CN_REQ_VOTEQUORUM_SET_EXTRA, &x, sizeof x, NULL);
+}
+
+CN_PUBLIC cs_error_t votequorum_get_qdevice_extra_info(
+	votequorum_handle_t handle, unsigned int nodeid, uint32_t *ei_size, void *extra_info)
+{
+	struct cn_req_votequorum_set s = {.node = nodeid};
+	struct cn_reply_buf buf = {.data = extra_info, .cap = CN_IPC_VOTEQUORUM_EXTRA_MAX};
+	cs_error_t err;
+
+	if (ei_size == NULL || extra_info == NULL) {
+		return CS_ERR_INVALID_PARAM;
+	}
+	err = call(handle, CN_REQ_VOTEQUORUM_GET_EXTRA, &s, sizeof s, &buf);
+	if (err == CS_OK) {
+		*ei_size = buf.len;
+	}
+	return err;
+}
+
 /* Events. Their lengths are checked although the daemon is trusted. */
 
 static void tell(
 	struct votequorum *h, uint16_t type, const struct cn_event_votequorum *e, void *list)
 {
-	const votequorum_callbacks_t *c = &h->callbacks;
+	const votequorum_model_v1_data_t *c = &h->callbacks;
 	votequorum_ring_id_t id = {.nodeid = e->nodeid, .seq = e->seq};
 
 	if (type == CN_EVENT_VOTEQUORUM_QUORUM && c->votequorum_quorum_notify_fn != NULL) {
@@ -241,17 +296,22 @@ static void tell(
 	} else if (type == CN_EVENT_VOTEQUORUM_EXPECTED &&
 		   c->votequorum_expectedvotes_notify_fn != NULL) {
 		c->votequorum_expectedvotes_notify_fn(h->life.handle, e->context, e->value);
+	} else if (type == CN_EVENT_VOTEQUORUM_EXTRA &&
+		   c->votequorum_qdevice_extra_info_fn != NULL) {
+		c->votequorum_qdevice_extra_info_fn(
+			h->life.handle, e->context, e->value, e->n, list);
 	}
 }
 
 static cs_error_t on_event(void *env, const struct cn_dispatch_event *ev)
 {
-	size_t entry = ev->type == CN_EVENT_VOTEQUORUM_QUORUM ? sizeof(votequorum_node_t)
-							      : sizeof(uint32_t);
+	size_t entry = ev->type == CN_EVENT_VOTEQUORUM_QUORUM  ? sizeof(votequorum_node_t)
+		       : ev->type == CN_EVENT_VOTEQUORUM_EXTRA ? 1
+							       : sizeof(uint32_t);
 	struct cn_event_votequorum e;
 
 	if (ev->len < sizeof e || ev->type < CN_EVENT_VOTEQUORUM_QUORUM ||
-		ev->type > CN_EVENT_VOTEQUORUM_EXPECTED) {
+		ev->type > CN_EVENT_VOTEQUORUM_EXTRA) {
 		return CS_ERR_LIBRARY;
 	}
 	memcpy(&e, ev->body, sizeof e);

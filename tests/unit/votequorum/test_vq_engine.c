@@ -362,7 +362,7 @@ static void init__one_node_is_a_quorum__range_is_published(void **state)
 
 static void request__every_type_and_length__bad_or_answered(void **state)
 {
-	static uint64_t zeros[130]; /* 1,040 bytes */
+	static uint64_t zeros[520]; /* 4,160 bytes */
 
 	(void)state;
 	for (uint16_t type = 0; type < 40; type++) {
@@ -376,7 +376,7 @@ static void request__every_type_and_length__bad_or_answered(void **state)
 			assert_int_equal(clients[0].n_replies, before + (t == CN_TAKE_DONE));
 			taken += t == CN_TAKE_DONE;
 		}
-		assert_int_equal(taken, type >= 1 && type <= CN_REQ_VOTEQUORUM_MASTER_WINS);
+		assert_int_equal(taken, type >= 1 && type <= CN_REQ_VOTEQUORUM_SET_EXTRA);
 	}
 	assert_int_equal(raw(&clients[0], UINT16_MAX, zeros, 8), CN_TAKE_BAD);
 }
@@ -702,6 +702,34 @@ static void configuration__changes_at_run_time__told_to_the_others(void **state)
 	assert_int_equal(cn_map_u8(host.keys, "runtime.votequorum.wait_for_all_status", 9), 9);
 }
 
+static enum cn_verdict hear_extra(uint32_t sender, uint32_t node)
+{
+	static uint8_t msg[CN_SVC_HEADER + CN_VQ_WIRE_EXTRA_BODY_MAX];
+	const struct cn_vq_wire_extra w = {.node = node, .len = 1, .data = "x"};
+	struct cn_svc_msg m = {.data = msg, .node = sender, .function = CN_VQ_WIRE_EXTRA_INFO};
+
+	m.len = CN_SVC_HEADER + cn_vq_wire_extra_encode(&w, msg + CN_SVC_HEADER);
+	return engine->ordered->message(e, &m);
+}
+
+static void extra_info__forged_too_long_or_queue_full__nothing_is_kept(void **state)
+{
+	static struct cn_req_votequorum_extra x = {.len = CN_IPC_VOTEQUORUM_EXTRA_MAX + 1};
+
+	(void)state;
+	assert_int_equal(raw(&clients[0], CN_REQ_VOTEQUORUM_SET_EXTRA, &x, sizeof x), CN_TAKE_BAD);
+	x.len = 1;
+	room = 0;
+	assert_int_equal(
+		ask(&clients[0], CN_REQ_VOTEQUORUM_SET_EXTRA, &x, sizeof x), CN_CS_TRY_AGAIN);
+	assert_int_equal(set(CN_REQ_VOTEQUORUM_GET_EXTRA, 0, 0), CN_CS_NOT_EXIST);
+	assert_int_equal(hear_extra(9, 9), CN_DROP_BODY);
+	assert_int_equal(hear_extra(3, 2), CN_DROP_BODY);
+	assert_int_equal(set(CN_REQ_VOTEQUORUM_GET_EXTRA, 2, 0), CN_CS_NOT_EXIST);
+	assert_int_equal(hear_extra(2, 2), CN_OK);
+	assert_int_equal(set(CN_REQ_VOTEQUORUM_GET_EXTRA, 2, 0), CN_CS_OK);
+}
+
 int main(void)
 {
 #define T(t) cmocka_unit_test_setup_teardown(t, setup, teardown)
@@ -724,6 +752,7 @@ int main(void)
 		T(last_man__window_ends_while_members_change__no_quorum_for_a_minority),
 		T(message__of_nodes_that_lie__no_harm),
 		T(configuration__changes_at_run_time__told_to_the_others),
+		T(extra_info__forged_too_long_or_queue_full__nothing_is_kept),
 	};
 
 	return cmocka_run_group_tests_name("votequorum", tests, NULL, NULL);

@@ -109,6 +109,31 @@ static void decode__name_without_an_end__dropped(void **state)
 	assert_int_equal(strlen(got.other), 254);
 }
 
+static void extra__lengths_and_byte_orders__checked(void **state)
+{
+	static uint8_t big[CN_SVC_HEADER + CN_VQ_WIRE_EXTRA_BODY_MAX + 1];
+	const struct cn_vq_wire_extra sent = {.node = 7, .len = 3, .data = "abc"};
+	const uint32_t swapped[] = {__builtin_bswap32(7), __builtin_bswap32(3)};
+	uint32_t len = CN_SVC_HEADER + cn_vq_wire_extra_encode(&sent, big + CN_SVC_HEADER);
+	struct cn_vq_wire_extra got;
+
+	(void)state;
+	assert_int_equal(len, 24 + 3);
+	for (uint32_t n = 0; n <= sizeof big; n++) {
+		enum cn_verdict want = n < len           ? CN_DROP_SHORT
+				       : n == sizeof big ? CN_DROP_LONG
+							 : CN_OK;
+
+		assert_int_equal(cn_vq_wire_extra_decode(big, n, false, &got), want);
+	}
+	assert_int_equal(cn_vq_wire_extra_decode(big, len, true, &got), CN_DROP_SHORT);
+	memcpy(big + CN_SVC_HEADER, swapped, sizeof swapped);
+	assert_int_equal(cn_vq_wire_extra_decode(big, len, true, &got), CN_OK);
+	assert_int_equal(got.node, 7);
+	assert_int_equal(got.len, 3);
+	assert_memory_equal(got.data, "abc", 3);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -117,6 +142,7 @@ int main(void)
 		cmocka_unit_test(decode__other_byte_order__numbers_turned),
 		cmocka_unit_test(decode__every_wrong_length__dropped),
 		cmocka_unit_test(decode__name_without_an_end__dropped),
+		cmocka_unit_test(extra__lengths_and_byte_orders__checked),
 	};
 
 	return cmocka_run_group_tests_name("vq_wire", tests, NULL, NULL);

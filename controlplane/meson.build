@@ -1,6 +1,7 @@
 # What happens on change: membership, synchronization, engines, configuration.
 subdir('config')
 subdir('cmap')
+subdir('preflight')
 subdir('membership')
 subdir('sync')
 subdir('engines')

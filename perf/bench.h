@@ -45,6 +45,7 @@ extern const struct cn_bench_case cn_bench_window[];
 extern const struct cn_bench_case cn_bench_rings[];
 extern const struct cn_bench_case cn_bench_wire[];
 extern const struct cn_bench_case cn_bench_ipc[];
+extern const struct cn_bench_case cn_bench_conf[];
 
 #ifdef __cplusplus
 }

@@ -64,6 +64,7 @@ int main(int argc, char **argv)
 	add(cn_bench_rings);
 	add(cn_bench_wire);
 	add(cn_bench_ipc);
+	add(cn_bench_conf);
 	benchmark::Initialize(&argc, argv);
 	if (benchmark::ReportUnrecognizedArguments(argc, argv)) {
 		return 2;

@@ -4,13 +4,15 @@ dep_benchmark = dependency('benchmark', required: get_option('perf'))
 have_cpp = add_languages('cpp', required: get_option('perf'), native: false)
 if dep_benchmark.found() and have_cpp
   perf_lib = static_library('perf',
+    '../tests/unit/support/large_conf.c',
+    'bench_conf.c',
     'bench_ipc.c',
     'bench_rings.c',
     'bench_totem.c',
     'bench_window.c',
     'bench_wire.c',
     include_directories: root_inc,
-    dependencies: [dep_libcpg, dep_rings, dep_totem, dep_cpg_wire])
+    dependencies: [dep_libcpg, dep_preflight, dep_rings, dep_totem, dep_cpg_wire])
   executable('coronet-perf', 'bench_main.cc',
     link_with: perf_lib,
     include_directories: root_inc,

@@ -7,6 +7,7 @@
 #include "controlplane/config/conf_apply.h"
 #include "controlplane/config/conf_diff.h"
 #include "controlplane/config/conf_print.h"
+#include "controlplane/preflight/preflight.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -46,6 +47,8 @@ static int load(const char *path, uint32_t nodeid, bool print)
 
 	cn_conf_tree_init(&t);
 	int err = cn_conf_env_system(&e, &d);
+	/* Values can be printed on a host that lacks the directories. */
+	e.check = print ? cn_preflight_quorum : cn_preflight_check;
 	if (nodeid != 0) {
 		e.nodeid = nodeid;
 	}
@@ -54,7 +57,8 @@ static int load(const char *path, uint32_t nodeid, bool print)
 	}
 	print_findings(&d);
 	int status = status_of(err, &d);
-	if (err == 0 && print && cn_conf_print(stdout, &c) != 0) {
+	if (err == 0 && print &&
+		(cn_conf_print(stdout, &c) != 0 || cn_conf_print_quorum(stdout, &t) != 0)) {
 		status = CN_CMD_FAILED;
 	}
 	cn_conf_fini(&c);

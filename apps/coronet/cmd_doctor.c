@@ -5,6 +5,7 @@
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/doctor.h"
 #include "controlplane/config/conf_apply.h"
+#include "controlplane/preflight/preflight.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -89,6 +90,20 @@ static void say_why(const struct cn_conf_diags *d, int err)
 	}
 }
 
+/** Prints a FIX line for each address that cannot work. @return true if there is none */
+static bool report_addresses(const struct cn_conf_diags *d)
+{
+	bool ok = true;
+
+	for (size_t i = 0; i < d->n; i++) {
+		if (d->d[i].needs_fix) {
+			(void)printf("FIX  %s\n", d->d[i].text);
+			ok = false;
+		}
+	}
+	return ok;
+}
+
 static int run(const char *path, uint32_t nodeid)
 {
 	struct cn_conf_diags d = {0};
@@ -100,6 +115,7 @@ static int run(const char *path, uint32_t nodeid)
 
 	cn_conf_tree_init(&t);
 	e.transports |= 1u << CN_CONF_DPDK | 1u << CN_CONF_RDMA; /* the daemon's business */
+	e.check = cn_preflight_check;
 	if (nodeid != 0) {
 		e.nodeid = nodeid;
 	}
@@ -107,7 +123,8 @@ static int run(const char *path, uint32_t nodeid)
 		err = cn_conf_load(path, &e, &d, &t, &c);
 	}
 	if (err == 0) {
-		status = examine(&c);
+		bool addresses_ok = report_addresses(&d);
+		status = examine(&c) == CN_CMD_OK && addresses_ok ? CN_CMD_OK : CN_CMD_FAILED;
 	} else {
 		say_why(&d, err);
 	}

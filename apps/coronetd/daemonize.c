@@ -18,6 +18,9 @@
 /** Write end of the pipe to the waiting parent; -1: nobody waits. */
 static int ready_fd = -1;
 static int pid_fd = -1;
+/** The second pid file, while its lock is held. */
+static const char *second_path;
+static int second_fd = -1;
 
 int cn_daemonize_directory(const char *path)
 {
@@ -93,23 +96,23 @@ static int to_background(void)
 	return 0;
 }
 
-static enum cn_exit_status take_pid_file(const char *path, char *errbuf, size_t errlen)
+static enum cn_exit_status take_pid_file(const char *path, int *fd, char *errbuf, size_t errlen)
 {
 	struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
 	char text[32];
 	int n = snprintf(text, sizeof text, "%ld\n", (long)getpid());
 
-	pid_fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0640);
-	if (pid_fd < 0) {
+	*fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0640);
+	if (*fd < 0) {
 		(void)snprintf(errbuf, errlen, "pid file %s: %s", path, strerrordesc_np(errno));
 		return CN_EXIT_PIDFILE;
 	}
-	if (fcntl(pid_fd, F_SETLK, &lock) != 0) {
+	if (fcntl(*fd, F_SETLK, &lock) != 0) {
 		(void)snprintf(
 			errbuf, errlen, "pid file %s is locked: another coronetd runs", path);
 		return CN_EXIT_LOCKED;
 	}
-	if (ftruncate(pid_fd, 0) != 0 || write(pid_fd, text, (size_t)n) != n) {
+	if (ftruncate(*fd, 0) != 0 || write(*fd, text, (size_t)n) != n) {
 		(void)snprintf(errbuf, errlen, "pid file %s: %s", path, strerrordesc_np(errno));
 		return CN_EXIT_PIDFILE;
 	}
@@ -126,7 +129,15 @@ enum cn_exit_status cn_daemonize(const char *pid_file, bool foreground, char *er
 			return CN_EXIT_PIDFILE;
 		}
 	}
-	return take_pid_file(pid_file, errbuf, errlen);
+	return take_pid_file(pid_file, &pid_fd, errbuf, errlen);
+}
+
+enum cn_exit_status cn_daemonize_second_pid_file(const char *path, char *errbuf, size_t errlen)
+{
+	enum cn_exit_status status = take_pid_file(path, &second_fd, errbuf, errlen);
+
+	second_path = status == CN_EXIT_OK ? path : NULL;
+	return status;
 }
 
 void cn_daemonize_ready(void)
@@ -151,6 +162,11 @@ void cn_daemonize_ready(void)
 
 void cn_daemonize_end(const char *pid_file)
 {
+	if (second_path != NULL) {
+		(void)unlink(second_path);
+		(void)close(second_fd);
+		second_path = NULL;
+	}
 	if (pid_fd >= 0) {
 		(void)unlink(pid_file); /* ours by its lock */
 		(void)close(pid_fd);

@@ -30,6 +30,15 @@ int cn_daemonize_directory(const char *path);
 enum cn_exit_status cn_daemonize(
 	const char *pid_file, bool foreground, char *errbuf, size_t errlen);
 
+/**
+ * Locks and writes a second pid file, which cn_daemonize_end() removes too.
+ *
+ * @param path lives until cn_daemonize_end()
+ * @return as cn_daemonize()
+ * @role any
+ */
+enum cn_exit_status cn_daemonize_second_pid_file(const char *path, char *errbuf, size_t errlen);
+
 /** Tells the waiting parent that the daemon runs, so that it exits. No effect in the foreground.
  * @role any */
 void cn_daemonize_ready(void);

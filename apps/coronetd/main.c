@@ -5,12 +5,17 @@
  */
 #include "apps/coronetd/daemonize.h"
 #include "apps/coronetd/options.h"
+#include "apps/coronetd/process_name.h"
+#include "apps/coronetd/state_import.h"
 #include "apps/coronetd/version.h"
 #include "controlplane/config/conf_apply.h"
+#include "controlplane/engines/loader.h"
 #include "controlplane/host/control.h"
 #include "controlplane/log/log.h"
+#include "controlplane/preflight/preflight.h"
 #include "dataplane/transport/transport.h"
 
+#include <errno.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -26,6 +31,7 @@ struct daemon {
 	struct cn_conf_tree tree;
 	struct cn_conf conf;
 	const char *runtime_dir;
+	bool is_corosync; /**< the process has Corosync's name */
 	char pid_file[PATH_MAX];
 };
 
@@ -62,6 +68,8 @@ static enum cn_exit_status load(struct daemon *d)
 			d->env.nodeid = d->options.nodeid;
 		}
 		d->env.transports = built_in_transports();
+		d->env.is_daemon = true;
+		d->env.check = cn_preflight_check;
 		rc = cn_conf_load(d->options.file, &d->env, &d->diags, &d->tree, &d->conf);
 	}
 	print_findings(&d->diags);
@@ -70,6 +78,27 @@ static enum cn_exit_status load(struct daemon *d)
 		return CN_EXIT_CONFIG;
 	}
 	return rc == 0 ? CN_EXIT_OK : cn_conf_diag_exit_status(&d->diags);
+}
+
+static const char *engine_dir_of(const struct daemon *d)
+{
+	return d->options.engine_dir != NULL ? d->options.engine_dir : CN_ENGINE_DIR;
+}
+
+/** For -t. A file can also be checked on a host where no engine is installed. */
+static enum cn_exit_status check_engines(const struct daemon *d)
+{
+	char errbuf[1024];
+
+	if (d->options.engine_dir == NULL && access(CN_ENGINE_DIR, F_OK) != 0) {
+		return CN_EXIT_OK;
+	}
+	int rc = cn_loader_check(engine_dir_of(d), errbuf, sizeof errbuf);
+	if (rc != 0) {
+		(void)fprintf(
+			stderr, "coronetd: %s%s\n", rc == -ENODATA ? "warning: " : "", errbuf);
+	}
+	return rc == 0 || rc == -ENODATA ? CN_EXIT_OK : CN_EXIT_SERVICE;
 }
 
 /** Directories that the daemon writes to. */
@@ -102,16 +131,49 @@ static const char *pid_file_of(struct daemon *d)
 	return d->pid_file;
 }
 
+/** The steps between the opening of the log and that of the planes. */
+static enum cn_exit_status prepare(const struct daemon *d, char *errbuf, size_t errlen)
+{
+	const struct cn_conf *c = &d->conf;
+	char why[256];
+	int rc = 0;
+
+	for (size_t i = 0; i < d->diags.n; i++) {
+		cn_log(CN_LOG_MAIN, LOG_WARNING, "Configuration: %s", d->diags.d[i].text);
+	}
+	if (d->is_corosync && d->options.pid_file == NULL &&
+		cn_daemonize_second_pid_file(CN_COROSYNC_PID_FILE, why, sizeof why) != CN_EXIT_OK) {
+		cn_log(CN_LOG_MAIN, LOG_WARNING,
+			"Scripts will not find this daemon by Corosync's pid file (%s). Name "
+			"another one with -l.",
+			why);
+	}
+	if (c->builtin_state_dir != NULL) {
+		rc = cn_state_import(c->builtin_state_dir, c->state_dir, c->nodes[c->local].nodeid);
+	}
+	if (rc < 0) {
+		(void)snprintf(errbuf, errlen, "the state in %s cannot be copied to %s: %s",
+			c->builtin_state_dir, c->state_dir, strerrordesc_np(-rc));
+		return CN_EXIT_STATE_DIR;
+	}
+	if (rc > 0) {
+		cn_log(CN_LOG_MAIN, LOG_NOTICE,
+			"The state in %s was copied to %s, which STATE_DIRECTORY names.",
+			c->builtin_state_dir, c->state_dir);
+	}
+	return CN_EXIT_OK;
+}
+
 static enum cn_exit_status run(struct daemon *d, char *errbuf, size_t errlen)
 {
 	struct cn_control_conf cc = {.conf = &d->conf,
 		.tree = &d->tree,
 		.env = &d->env,
 		.runtime_dir = d->runtime_dir,
-		.engine_dir = d->options.engine_dir != NULL ? d->options.engine_dir : CN_ENGINE_DIR,
+		.engine_dir = engine_dir_of(d),
 		.version = cn_version_text(),
 		.exact_bind = d->env.nodeid != 0};
-	struct cn_control *control;
+	struct cn_control *control = NULL;
 	enum cn_exit_status status;
 
 	if (cn_log_open(&d->conf.logging, d->options.foreground, errbuf, errlen) != 0) {
@@ -119,7 +181,10 @@ static enum cn_exit_status run(struct daemon *d, char *errbuf, size_t errlen)
 	}
 	cn_log(CN_LOG_MAIN, LOG_NOTICE, "%s starting up, node %u, configuration %s",
 		cn_version_text(), d->conf.nodes[d->conf.local].nodeid, d->conf.file);
-	status = cn_control_open(&cc, &control, errbuf, errlen);
+	status = prepare(d, errbuf, errlen);
+	if (status == CN_EXIT_OK) {
+		status = cn_control_open(&cc, &control, errbuf, errlen);
+	}
 	if (status == CN_EXIT_OK) {
 		(void)cn_log_settle(); /* who has started it sees these lines, and no later ones */
 		cn_daemonize_ready();
@@ -142,8 +207,11 @@ static enum cn_exit_status start(struct daemon *d)
 	char errbuf[1024] = "";
 	enum cn_exit_status status = load(d);
 
-	if (status != CN_EXIT_OK || d->options.check) {
+	if (status != CN_EXIT_OK) {
 		return status;
+	}
+	if (d->options.check) {
+		return check_engines(d);
 	}
 	d->runtime_dir = d->env.runtime_dir != NULL ? d->env.runtime_dir : CN_CONF_RUNTIME_DIR;
 	status = make_directories(d);
@@ -173,6 +241,7 @@ int main(int argc, char **argv)
 	case CN_OPTIONS_RUN:
 		break;
 	}
+	d.is_corosync = argc > 0 && cn_process_name_adopt(argv[0]);
 	cn_conf_tree_init(&d.tree);
 	status = start(&d);
 	cn_conf_fini(&d.conf);

@@ -10,9 +10,11 @@ coronetd_exe = executable('coronetd',
   'daemonize.c',
   'main.c',
   'options.c',
+  'process_name.c',
+  'state_import.c',
   'version.c',
   c_args: coronetd_args,
-  dependencies: [dep_host, dep_jemalloc],
+  dependencies: [dep_host, dep_jemalloc, dep_preflight],
   install: true,
   install_dir: get_option('sbindir'))
 

@@ -15,13 +15,13 @@ enum { OPT_VERSION = 256, OPT_HELP };
 static void usage(FILE *to)
 {
 	(void)fprintf(to,
-		"usage: coronetd [-f] [-t] [-c FILE] [-n NODEID] [-p FILE] [-E DIR] [-v] [-h]\n"
+		"usage: coronetd [-f] [-t] [-c FILE] [-n NODEID] [-p|-l FILE] [-E DIR] [-v] [-h]\n"
 		"\n"
 		"  -c FILE        configuration (default " CN_CONF_FILE ")\n"
 		"  -n NODEID      which node of the node list this is; also by CORONET_NODEID\n"
 		"  -f             stay in the foreground, log to the terminal\n"
 		"  -t             check the configuration and exit\n"
-		"  -p FILE        pid file (default coronetd.pid in the runtime directory)\n"
+		"  -p, -l FILE    pid file (default coronetd.pid in the runtime directory)\n"
 		"  -E DIR         directory of service engines (default " CN_ENGINE_DIR ")\n"
 		"  -v, --version  say what is built in and exit\n"
 		"  -h, --help     this text\n"
@@ -36,7 +36,7 @@ enum cn_options_verdict cn_options_read(int argc, char **argv, struct cn_options
 	int opt;
 
 	*ret = (struct cn_options){.file = CN_CONF_FILE};
-	while ((opt = getopt_long(argc, argv, "c:n:ftp:E:vh", longs, NULL)) !=
+	while ((opt = getopt_long(argc, argv, "c:n:ftp:l:E:vh", longs, NULL)) !=
 		-1) { // NOLINT(concurrency-mt-unsafe): one thread yet
 		switch (opt) {
 		case 'c':
@@ -56,6 +56,7 @@ enum cn_options_verdict cn_options_read(int argc, char **argv, struct cn_options
 		case 't':
 			ret->check = true;
 			break;
+		case 'l': /* Corosync's letter */
 		case 'p':
 			ret->pid_file = optarg;
 			break;

@@ -13,7 +13,7 @@
 struct cn_options {
 	const char *file;       /**< -c */
 	const char *engine_dir; /**< -E; NULL: the installed one */
-	const char *pid_file;   /**< -p; NULL: in the runtime directory */
+	const char *pid_file;   /**< -p or -l; NULL: in the runtime directory */
 	uint32_t nodeid;        /**< -n; 0: not given */
 	bool foreground;        /**< -f */
 	bool check;             /**< -t */

@@ -54,6 +54,7 @@ static const char *const fixed[] = {
 	"totem.version",
 	"totem.threads",
 	"totem.ip_version",
+	"totem.ip_dscp",
 	"totem.rrp_mode",
 	"totem.netmtu",
 	"totem.transport",

@@ -24,6 +24,7 @@ void cn_conf_fini(struct cn_conf *c)
 	}
 	free(c->file);
 	free(c->state_dir);
+	free(c->builtin_state_dir);
 	free(c->totem.cluster_name);
 	free(c->totem.crypto_cipher);
 	free(c->totem.crypto_hash);

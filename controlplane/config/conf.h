@@ -65,6 +65,7 @@ struct cn_conf_totem {
 	uint32_t netmtu; /**< bytes; 0: not written, the transport decides */
 	uint32_t window_frames;
 	int32_t poll_core; /**< number of a CPU; -1: not pinned */
+	uint8_t ip_dscp;   /**< 0 to 63 */
 	bool poll_core_exclusive;
 	bool udp_offload;
 	bool has_config_version;
@@ -177,8 +178,9 @@ struct cn_conf_dpdk {
 
 /** A whole configuration. */
 struct cn_conf {
-	char *file;      /**< where it came from */
-	char *state_dir; /**< directory for ring id files; always set */
+	char *file;              /**< where it came from */
+	char *state_dir;         /**< directory for ring id files; always set */
+	char *builtin_state_dir; /**< the default that STATE_DIRECTORY has replaced; or NULL */
 	struct cn_conf_totem totem;
 	struct cn_conf_link link[CN_CONF_LINKS];
 	struct cn_conf_node *nodes; /**< [n_nodes], in order of the file */

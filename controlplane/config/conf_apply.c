@@ -5,6 +5,7 @@
  */
 #include "controlplane/config/conf_apply.h"
 
+#include "controlplane/config/conf_addresses.h"
 #include "controlplane/config/conf_dpdk.h"
 #include "controlplane/config/conf_job.h"
 #include "controlplane/config/conf_links.h"
@@ -16,6 +17,7 @@
 #include "rings/base/frame.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -56,6 +58,11 @@ static int scalars(struct cn_conf_job *j)
 	return err;
 }
 
+static bool has_transport(const struct cn_conf_job *j)
+{
+	return (j->e->transports & 1u << j->c->totem.transport) != 0;
+}
+
 static void check_transport(struct cn_conf_job *j)
 {
 	static const char *const names[] = {"knet", "udpu", "udp", "dpdk", "rdma"};
@@ -63,7 +70,7 @@ static void check_transport(struct cn_conf_job *j)
 	char built[64];
 	size_t at = 0;
 
-	if ((j->e->transports & 1u << t) != 0) {
+	if (has_transport(j)) {
 		return;
 	}
 	built[0] = '\0';
@@ -153,11 +160,35 @@ static int totem(struct cn_conf_job *j)
 	return crypto(j);
 }
 
+/* The file, else the first directory that systemd passes, else the built-in one. */
+static int state_dir(struct cn_conf_job *j)
+{
+	struct cn_conf *c = j->c;
+	char dir[PATH_MAX] = STATE_DIR;
+	const char *run = j->e->runtime_dir;
+	const char *passed = j->e->state_dirs != NULL ? j->e->state_dirs : "";
+	int passed_len = (int)strcspn(passed, ":");
+
+	if (c->system.state_dir != NULL) {
+		return cn_conf_string(&c->state_dir, c->system.state_dir);
+	}
+	if (run != NULL || !j->e->root) {
+		(void)snprintf(
+			dir, sizeof dir, "%s/state", run != NULL ? run : CN_CONF_RUNTIME_DIR);
+	}
+	if (passed_len != 0) {
+		int err = cn_conf_string(&c->builtin_state_dir, dir);
+		if (err != 0) {
+			return err;
+		}
+		(void)snprintf(dir, sizeof dir, "%.*s", passed_len, passed);
+	}
+	return cn_conf_string(&c->state_dir, dir);
+}
+
 static int system_section(struct cn_conf_job *j)
 {
 	struct cn_conf *c = j->c;
-	char dir[CN_CONF_LINE_MAX + 1];
-	const char *run = j->e->runtime_dir;
 
 	if (c->system.priority != NULL && strcmp(c->system.priority, "max") != 0 &&
 		strcmp(c->system.priority, "min") != 0) {
@@ -170,14 +201,7 @@ static int system_section(struct cn_conf_job *j)
 				c->system.priority);
 		}
 	}
-	if (c->system.state_dir != NULL) {
-		return cn_conf_string(&c->state_dir, c->system.state_dir);
-	}
-	if (run == NULL && j->e->root) {
-		return cn_conf_string(&c->state_dir, STATE_DIR);
-	}
-	(void)snprintf(dir, sizeof dir, "%s/state", run != NULL ? run : CN_CONF_RUNTIME_DIR);
-	return cn_conf_string(&c->state_dir, dir);
+	return state_dir(j);
 }
 
 static int add_id(uint32_t **ids, size_t *n, uint32_t id)
@@ -240,8 +264,12 @@ static int ring(struct cn_conf_job *j)
 {
 	size_t n_first = 0;
 	size_t first_link = 0;
-	int err = cn_conf_links_apply(j);
 
+	if (!has_transport(j)) {
+		return 0; /* the rules for nodes and links are the transport's: one refusal is
+			     enough */
+	}
+	int err = cn_conf_links_apply(j);
 	if (err == 0) {
 		err = cn_conf_dpdk_apply(j);
 	}
@@ -264,7 +292,7 @@ static int ring(struct cn_conf_job *j)
 	cn_conf_links_finish(j);
 	cn_conf_dpdk_finish(j);
 	cn_conf_timers_apply(j, n_first);
-	return 0;
+	return cn_conf_addresses_check(j);
 }
 
 static int all_parts(struct cn_conf_job *j)
@@ -313,9 +341,23 @@ int cn_conf_load(const char *path, const struct cn_conf_env *e, struct cn_conf_d
 	if (err != 0) {
 		return err;
 	}
+	if (t->n == 0 || t->items[0].file != t->files[0]) {
+		cn_conf_diag_error(d, CN_CONF_STAGE_PARSE, path, 0,
+			"the file is empty, or has only comments: it needs a totem section and a "
+			"nodelist");
+	}
 	cn_schema_check(t, d);
 	if (d->n_errors != 0) {
 		return -EINVAL;
 	}
-	return cn_conf_apply(t, e, d, ret);
+	err = cn_conf_apply(t, e, d, ret);
+	if (err != 0 || e->check == NULL) {
+		return err;
+	}
+	err = e->check(&(struct cn_conf_job){.t = t, .e = e, .c = ret, .d = d});
+	if (err != 0 || d->n_errors != 0) {
+		cn_conf_fini(ret);
+		return err != 0 ? err : -EINVAL;
+	}
+	return 0;
 }

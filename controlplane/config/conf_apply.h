@@ -30,7 +30,7 @@ CN_MUST_CHECK int cn_conf_apply(const struct cn_conf_tree *t, const struct cn_co
 	struct cn_conf_diags *d, struct cn_conf *ret);
 
 /**
- * Reads a file: parses it, checks it against the schema, applies it.
+ * Reads a file: parses it, checks it against the schema, applies it, and runs e->check.
  *
  * @param path file
  * @param e    this host

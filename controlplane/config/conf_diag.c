@@ -9,11 +9,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-static struct cn_conf_diag *slot(struct cn_conf_diags *d)
+static struct cn_conf_diag *slot(struct cn_conf_diags *d, bool error)
 {
 	if (d->n >= CN_CONF_DIAG_MAX) {
 		d->n_dropped++;
-		return NULL;
+		if (!error || d->n_errors > 1) {
+			return NULL;
+		}
+		free(d->d[--d->n].text); /* warnings must not hide why a file is refused */
 	}
 	if (d->n == d->cap) {
 		size_t cap = d->cap == 0 ? 8 : 2 * d->cap;
@@ -33,7 +36,7 @@ __attribute__((format(printf, 5, 0))) static void append(struct cn_conf_diags *d
 {
 	char text[CN_CONF_DIAG_TEXT];
 	int at = 0;
-	struct cn_conf_diag *e = slot(d);
+	struct cn_conf_diag *e = slot(d, error);
 
 	if (e == NULL) {
 		return;
@@ -52,6 +55,7 @@ __attribute__((format(printf, 5, 0))) static void append(struct cn_conf_diags *d
 	}
 	memcpy(e->text, text, len);
 	e->error = error;
+	e->needs_fix = false;
 	e->line = line;
 	d->n++;
 }
@@ -82,10 +86,15 @@ void cn_conf_diag_warn(
 
 enum cn_exit_status cn_conf_diag_exit_status(const struct cn_conf_diags *d)
 {
-	if (d->n_errors == 0) {
-		return CN_EXIT_OK;
-	}
-	return d->stage == CN_CONF_STAGE_LOGGING ? CN_EXIT_LOGGING : CN_EXIT_CONFIG;
+	static const enum cn_exit_status statuses[] = {
+		[CN_CONF_STAGE_PARSE] = CN_EXIT_CONFIG,
+		[CN_CONF_STAGE_LOGGING] = CN_EXIT_LOGGING,
+		[CN_CONF_STAGE_TOTEM] = CN_EXIT_CONFIG,
+		[CN_CONF_STAGE_STATE_DIR] = CN_EXIT_STATE_DIR,
+		[CN_CONF_STAGE_SERVICE] = CN_EXIT_SERVICE,
+	};
+
+	return d->n_errors == 0 ? CN_EXIT_OK : statuses[d->stage];
 }
 
 void cn_conf_diag_fini(struct cn_conf_diags *d)

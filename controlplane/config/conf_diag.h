@@ -21,13 +21,20 @@
 #define CN_CONF_DIAG_TEXT 1024u
 
 /** Where an error was found; decides the exit status when there are several. Earlier wins. */
-enum cn_conf_stage { CN_CONF_STAGE_PARSE, CN_CONF_STAGE_LOGGING, CN_CONF_STAGE_TOTEM };
+enum cn_conf_stage {
+	CN_CONF_STAGE_PARSE,
+	CN_CONF_STAGE_LOGGING,
+	CN_CONF_STAGE_TOTEM,
+	CN_CONF_STAGE_STATE_DIR,
+	CN_CONF_STAGE_SERVICE,
+};
 
 /** One finding. */
 struct cn_conf_diag {
-	bool error;    /**< false: a warning */
-	uint32_t line; /**< 0: no line of the file is to blame */
-	char *text;    /**< "FILE:LINE: what is wrong, what is allowed" */
+	bool error;     /**< false: a warning */
+	bool needs_fix; /**< some node may be unreachable until this is changed */
+	uint32_t line;  /**< 0: no line of the file is to blame */
+	char *text;     /**< "FILE:LINE: what is wrong, what is allowed" */
 };
 
 /** The list. Zero-initialised is empty. */
@@ -68,7 +75,7 @@ void cn_conf_diag_warn(struct cn_conf_diags *d, const char *file, uint32_t line,
  * Says how the daemon ends because of the errors in the list.
  *
  * @param d list
- * @return CN_EXIT_OK, CN_EXIT_CONFIG or CN_EXIT_LOGGING
+ * @return CN_EXIT_OK, or the status of the earliest stage with an error
  * @role any
  */
 enum cn_exit_status cn_conf_diag_exit_status(const struct cn_conf_diags *d);

@@ -20,7 +20,7 @@
 /* Behind cn_conf_env.priv. */
 struct host {
 	struct utsname uts;
-	union cn_conf_sockaddr *addrs;
+	union cn_conf_sockaddr *addrs; /* the addresses, and after them their netmasks */
 	struct cn_conf_names names;
 };
 
@@ -225,18 +225,19 @@ static int list_addrs(struct cn_conf_env *e, struct host *h)
 	for (struct ifaddrs *i = list; i != NULL; i = i->ifa_next) {
 		n++;
 	}
-	h->addrs = malloc((n + 1) * sizeof *h->addrs);
+	h->addrs = malloc((2 * n + 1) * sizeof *h->addrs);
 	if (h->addrs == NULL) {
 		freeifaddrs(list);
 		return -ENOMEM;
 	}
 	for (struct ifaddrs *i = list; i != NULL; i = i->ifa_next) {
 		if (copy_addr(&h->addrs[e->n_addrs], i->ifa_addr)) {
-			e->n_addrs++;
+			(void)copy_addr(&h->addrs[n + e->n_addrs++], i->ifa_netmask);
 		}
 	}
 	freeifaddrs(list);
 	e->addrs = h->addrs;
+	e->masks = h->addrs + n;
 	return 0;
 }
 
@@ -278,6 +279,7 @@ int cn_conf_env_system(struct cn_conf_env *e, struct cn_conf_diags *d)
 	*e = (struct cn_conf_env){
 		.root = geteuid() == 0,
 		.runtime_dir = secure_getenv("CORONET_RUNTIME_DIR"),
+		.state_dirs = secure_getenv("STATE_DIRECTORY"),
 		.transports = TRANSPORTS,
 		.resolve = sys_resolve,
 		.reverse = sys_reverse,

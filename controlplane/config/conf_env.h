@@ -12,15 +12,20 @@
 /** Directory of sockets and run-time files unless CORONET_RUNTIME_DIR says otherwise. */
 #define CN_CONF_RUNTIME_DIR "/run/coronet"
 
+struct cn_conf_job;
+
 /** One host. Strings live at least as long as the struct. */
 struct cn_conf_env {
 	uint32_t nodeid;         /**< local node named by -n or CORONET_NODEID; 0: find it */
 	uint32_t runs_as;        /**< local node if neither name nor address tells; 0: none */
 	const char *nodename;    /**< host name, as uname gives it */
 	const char *runtime_dir; /**< CORONET_RUNTIME_DIR, or NULL if not set */
+	const char *state_dirs;  /**< STATE_DIRECTORY, a list with colons; or NULL */
+	bool is_daemon;          /**< this process is the daemon, so its file permissions count */
 	bool root;               /**< the daemon runs as root */
 	uint32_t transports;     /**< bit (1 << enum cn_conf_transport) of each that is built in */
 	const union cn_conf_sockaddr *addrs; /**< [n_addrs] addresses of this host's interfaces */
+	const union cn_conf_sockaddr *masks; /**< [n_addrs] their netmasks; NULL: unknown */
 	size_t n_addrs;
 
 	/**
@@ -41,6 +46,11 @@ struct cn_conf_env {
 	 */
 	int (*user)(const struct cn_conf_env *e, const char *name, uint32_t *ret);
 	int (*group)(const struct cn_conf_env *e, const char *name, uint32_t *ret);
+	/**
+	 * Further checks, which cn_conf_load() runs last; NULL: none. See preflight.h.
+	 * @return 0 (also with errors appended); -ENOMEM
+	 */
+	int (*check)(const struct cn_conf_job *j);
 
 	struct cn_conf_names *names; /**< answers of this host; it is asked once for each */
 	bool silent; /**< the host is not asked: what is not in `names` does not exist */
@@ -49,7 +59,8 @@ struct cn_conf_env {
 
 /**
  * Describes the host that the program runs on: uname, getifaddrs, getaddrinfo, the user database,
- * and the variables CORONET_NODEID and CORONET_RUNTIME_DIR (both ignored in a set-id program).
+ * and the variables CORONET_NODEID, CORONET_RUNTIME_DIR and STATE_DIRECTORY (all ignored in a
+ * set-id program).
  *
  * @param e   memory of the caller; end it with cn_conf_env_fini()
  * @param d   an error is appended for a CORONET_NODEID that is no number

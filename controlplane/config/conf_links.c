@@ -153,11 +153,56 @@ static void check_knet_only(struct cn_conf_job *j)
 				"knet_link_priority is %u: with this transport only 1 is allowed",
 				l->knet_link_priority);
 		}
-		if (j->c->totem.transport != CN_CONF_KNET && i > 0 && l->configured &&
-			(j->c->totem.transport != CN_CONF_DPDK || i >= CN_CONF_PORTS)) {
-			cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, "totem.transport",
-				"link %u is configured: this transport has only link 0", i);
-		}
+	}
+}
+
+/* Corosync 2 had redundant rings over udp and udpu; Corosync 3 has several links only with knet. */
+static bool refuse_extra_links(struct cn_conf_job *j)
+{
+	enum cn_conf_transport t = j->c->totem.transport;
+	unsigned i = t == CN_CONF_KNET ? CN_CONF_LINKS : t == CN_CONF_DPDK ? CN_CONF_PORTS : 1;
+
+	while (i < CN_CONF_LINKS && !j->c->link[i].configured) {
+		i++;
+	}
+	if (i == CN_CONF_LINKS) {
+		return false;
+	}
+	cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, "totem.transport",
+		"link %u is configured: this transport has only %s. Remove ring%u_addr and the "
+		"link's interface section, or use knet, which replaces the redundant rings of "
+		"Corosync 2%s: transport: knet, link_mode instead of rrp_mode, linknumber instead "
+		"of ringnumber, and a name for each node",
+		i, t == CN_CONF_DPDK ? "links 0 and 1" : "link 0", i,
+		(j->e->transports & 1u << CN_CONF_KNET) != 0 ? "" : " (it is not built in here)");
+	return true;
+}
+
+/* An interface section for a second ring of Corosync 2 overwrites the settings of link 0. */
+static void warn_ringnumber(struct cn_conf_job *j)
+{
+	const struct cn_conf_item *item = cn_conf_tree_get(j->t, "totem.interface.0.ringnumber");
+
+	if (item != NULL && strcmp(item->value, "0") != 0 && !j->c->link[1].has_addresses) {
+		cn_conf_job_warn(j, item->path,
+			"ringnumber is %s, but the section applies to link 0, as in Corosync 3: "
+			"remove the section",
+			item->value);
+	}
+}
+
+/* Without an address on its first link the daemon has nothing to bind to. */
+static void check_own_address(struct cn_conf_job *j)
+{
+	const struct cn_conf_node *own = &j->c->nodes[j->c->local];
+	char key[CN_CONF_PATH_MAX];
+
+	if (j->d->n_errors == 0 && j->c->totem.transport != CN_CONF_KNET &&
+		own->ring[0].text == NULL) {
+		(void)snprintf(key, sizeof key, "nodelist.node.%u.%s", own->pos,
+			own->name != NULL ? "name" : "nodeid");
+		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, key,
+			"this host's node has no address: write its ring0_addr");
 	}
 }
 
@@ -202,30 +247,6 @@ static void check_counts(struct cn_conf_job *j)
 	}
 }
 
-static void check_family(struct cn_conf_job *j, unsigned link)
-{
-	const struct cn_conf_addr *first = NULL;
-	char key[CN_CONF_PATH_MAX];
-
-	for (size_t i = 0; i < j->c->n_nodes; i++) {
-		const struct cn_conf_node *n = &j->c->nodes[i];
-		const struct cn_conf_addr *a = &n->ring[link];
-		if (a->sa.sa.sa_family == 0) {
-			continue;
-		}
-		if (first == NULL) {
-			first = a;
-		} else if (a->sa.sa.sa_family != first->sa.sa.sa_family) {
-			(void)snprintf(
-				key, sizeof key, "nodelist.node.%u.ring%u_addr", n->pos, link);
-			cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, key,
-				"\"%s\" and \"%s\" of another node are one IPv4 and one IPv6: a "
-				"link must have one kind",
-				a->text, first->text);
-		}
-	}
-}
-
 static void set_ports(struct cn_conf *c, unsigned link)
 {
 	struct cn_conf_link *l = &c->link[link];
@@ -248,7 +269,6 @@ void cn_conf_links_finish(struct cn_conf_job *j)
 
 	for (unsigned i = 0; i < CN_CONF_LINKS; i++) {
 		set_ports(j->c, i);
-		check_family(j, i);
 		any = any || j->c->link[i].has_addresses;
 	}
 	if (!any) {
@@ -259,7 +279,12 @@ void cn_conf_links_finish(struct cn_conf_job *j)
 		return;
 	}
 	check_knet_only(j);
+	if (refuse_extra_links(j)) {
+		return;
+	}
 	check_counts(j);
+	check_own_address(j);
+	warn_ringnumber(j);
 	for (unsigned i = 0; i < CN_CONF_LINKS && multicasts(j->c); i++) {
 		if (i == 0 || (i < CN_CONF_PORTS && j->c->link[i].has_addresses)) {
 			set_group(j, i);

@@ -1,71 +1,130 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Answers of the resolver; see conf_names.h. A cluster has few names, so they lie in a list.
+ * Answers of the resolver and of the user database, in an array with a hash table over it: 384
+ * nodes with 8 links have 3072 names.
  */
 #include "controlplane/config/conf_names.h"
+
+#include "rings/base/hash.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+static bool is_same_question(const struct cn_conf_answer *a, const struct cn_conf_answer *b)
+{
+	if (a->what != b->what) {
+		return false;
+	}
+	return a->what == CN_CONF_ASKED_NAME
+		       ? cn_conf_addr_equal(&a->addr, &b->addr)
+		       : a->version == b->version && strcmp(a->text, b->text) == 0;
+}
+
+/** The slot of a question, or the free one where it belongs. The table is at most half full. */
+static uint32_t *slot_of(const struct cn_conf_names *names, const struct cn_conf_answer *question)
+{
+	char address[INET6_ADDRSTRLEN];
+	const char *key = question->what == CN_CONF_ASKED_NAME
+				  ? cn_conf_addr_text(&question->addr, address, sizeof address)
+				  : question->text;
+	size_t mask = 2 * names->cap - 1;
+	size_t i = cn_hash32(key, strlen(key)) & mask;
+
+	while (names->index[i] != 0 &&
+		!is_same_question(&names->a[names->index[i] - 1], question)) {
+		i = (i + 1) & mask;
+	}
+	return &names->index[i];
+}
+
+static struct cn_conf_answer *find(
+	const struct cn_conf_names *names, const struct cn_conf_answer *question)
+{
+	uint32_t at = names != NULL && names->n != 0 ? *slot_of(names, question) : 0;
+
+	return at != 0 ? &names->a[at - 1] : NULL;
+}
+
 bool cn_conf_names_addr(const struct cn_conf_names *names, const char *text,
 	enum cn_conf_ip_version version, int *ret_rc, union cn_conf_sockaddr *ret)
 {
-	for (size_t i = 0; names != NULL && i < names->n; i++) {
-		const struct cn_conf_answer *a = &names->a[i];
-		if (a->what == CN_CONF_ASKED_ADDR && a->version == version &&
-			strcmp(a->text, text) == 0) {
-			*ret_rc = a->found ? 0 : -ENOENT;
-			*ret = a->found ? a->addr : *ret;
-			return true;
-		}
+	struct cn_conf_answer question = {
+		.what = CN_CONF_ASKED_ADDR, .text = (char *)(uintptr_t)text, .version = version};
+	const struct cn_conf_answer *a = find(names, &question);
+
+	if (a != NULL) {
+		*ret_rc = a->found ? 0 : -ENOENT;
+		*ret = a->found ? a->addr : *ret;
 	}
-	return false;
+	return a != NULL;
 }
 
 bool cn_conf_names_name(const struct cn_conf_names *names, const union cn_conf_sockaddr *addr,
 	int *ret_rc, char *ret, size_t cap)
 {
-	for (size_t i = 0; names != NULL && i < names->n; i++) {
-		const struct cn_conf_answer *a = &names->a[i];
-		if (a->what == CN_CONF_ASKED_NAME && cn_conf_addr_equal(&a->addr, addr)) {
-			*ret_rc = a->found ? 0 : -ENOENT;
-			if (a->found) {
-				(void)snprintf(ret, cap, "%s", a->text);
-			}
-			return true;
-		}
+	struct cn_conf_answer question = {.what = CN_CONF_ASKED_NAME, .addr = *addr};
+	const struct cn_conf_answer *a = find(names, &question);
+
+	if (a == NULL) {
+		return false;
 	}
-	return false;
+	*ret_rc = a->found ? 0 : -ENOENT;
+	if (a->found) {
+		(void)snprintf(ret, cap, "%s", a->text);
+	}
+	return true;
 }
 
 bool cn_conf_names_id(const struct cn_conf_names *names, enum cn_conf_asked what, const char *text,
 	int *ret_rc, uint32_t *ret)
 {
-	for (size_t i = 0; names != NULL && i < names->n; i++) {
-		const struct cn_conf_answer *a = &names->a[i];
-		if (a->what == what && strcmp(a->text, text) == 0) {
-			*ret_rc = a->found ? 0 : -ENOENT;
-			*ret = a->found ? a->id : *ret;
-			return true;
-		}
+	struct cn_conf_answer question = {.what = what, .text = (char *)(uintptr_t)text};
+	const struct cn_conf_answer *a = find(names, &question);
+
+	if (a != NULL) {
+		*ret_rc = a->found ? 0 : -ENOENT;
+		*ret = a->found ? a->id : *ret;
 	}
-	return false;
+	return a != NULL;
+}
+
+/** Of two answers to one question the first counts. */
+static void index_answer(struct cn_conf_names *names, size_t at)
+{
+	uint32_t *slot = slot_of(names, &names->a[at]);
+
+	*slot = *slot != 0 ? *slot : (uint32_t)at + 1;
+}
+
+static bool grow(struct cn_conf_names *names)
+{
+	size_t cap = names->cap == 0 ? 16 : 2 * names->cap;
+	uint32_t *index = calloc(2 * cap, sizeof *index);
+	struct cn_conf_answer *grown =
+		index != NULL ? realloc(names->a, cap * sizeof *grown) : NULL;
+
+	if (grown == NULL) {
+		free(index);
+		return false;
+	}
+	free(names->index);
+	names->index = index;
+	names->a = grown;
+	names->cap = cap;
+	for (size_t i = 0; i < names->n; i++) {
+		index_answer(names, i);
+	}
+	return true;
 }
 
 static void add(struct cn_conf_names *names, const struct cn_conf_answer *what, const char *text)
 {
 	struct cn_conf_answer a = *what;
 
-	if (names->n == names->cap) {
-		size_t cap = names->cap == 0 ? 16 : 2 * names->cap;
-		struct cn_conf_answer *grown = realloc(names->a, cap * sizeof *grown);
-		if (grown == NULL) {
-			return;
-		}
-		names->a = grown;
-		names->cap = cap;
+	if (names->n == names->cap && !grow(names)) {
+		return;
 	}
 	if (text != NULL) {
 		a.text = strdup(text);
@@ -73,7 +132,8 @@ static void add(struct cn_conf_names *names, const struct cn_conf_answer *what, 
 			return;
 		}
 	}
-	names->a[names->n++] = a;
+	names->a[names->n] = a;
+	index_answer(names, names->n++);
 }
 
 void cn_conf_names_add_addr(struct cn_conf_names *names, const char *text,
@@ -110,30 +170,17 @@ static bool is_id(const struct cn_conf_answer *a)
 	return a->what == CN_CONF_ASKED_USER || a->what == CN_CONF_ASKED_GROUP;
 }
 
-static bool is_same_question(const struct cn_conf_answer *a, const struct cn_conf_answer *b)
-{
-	if (a->what != b->what) {
-		return false;
-	}
-	return a->what == CN_CONF_ASKED_NAME
-		       ? cn_conf_addr_equal(&a->addr, &b->addr)
-		       : a->version == b->version && strcmp(a->text, b->text) == 0;
-}
-
 void cn_conf_names_renew(struct cn_conf_names *names, struct cn_conf_names *fresh)
 {
 	for (size_t i = 0; i < fresh->n; i++) {
 		const struct cn_conf_answer *new = &fresh->a[i];
-		size_t at = 0;
+		struct cn_conf_answer *known = find(names, new);
 
-		while (at < names->n && !is_same_question(&names->a[at], new)) {
-			at++;
-		}
-		if (at == names->n) {
+		if (known == NULL) {
 			add(names, new, new->text);
 		} else if (new->found || is_id(new)) {
-			struct cn_conf_answer old = names->a[at];
-			names->a[at] = *new;
+			struct cn_conf_answer old = *known;
+			*known = *new;
 			fresh->a[i] = old;
 		}
 	}
@@ -153,5 +200,6 @@ void cn_conf_names_fini(struct cn_conf_names *names)
 		free(names->a[i].text);
 	}
 	free(names->a);
+	free(names->index);
 	*names = (struct cn_conf_names){0};
 }

@@ -32,6 +32,7 @@ struct cn_conf_names {
 	struct cn_conf_answer *a; /**< [n] */
 	size_t n;
 	size_t cap;
+	uint32_t *index; /**< [2 * cap] hash table by question: position in `a` plus 1, or 0 */
 };
 
 /**

@@ -4,6 +4,7 @@
  */
 #include "controlplane/config/conf_nodes.h"
 
+#include "controlplane/config/conf_text.h"
 #include "rings/base/limits.h"
 
 #include <arpa/inet.h>
@@ -105,6 +106,7 @@ static const char *version_text(enum cn_conf_ip_version v)
 static bool resolve_node(struct cn_conf_job *j, struct cn_conf_node *n)
 {
 	char key[CN_CONF_PATH_MAX];
+	char note[64];
 	bool any = false;
 
 	for (unsigned i = 0; i < CN_CONF_LINKS; i++) {
@@ -116,9 +118,11 @@ static bool resolve_node(struct cn_conf_job *j, struct cn_conf_node *n)
 		if (j->e->resolve(j->e, a->text, j->c->totem.ip_version, &a->sa) != 0) {
 			memset(&a->sa, 0, sizeof a->sa);
 			cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, ring_key(n, i, key, sizeof key),
-				"ring%u_addr is \"%s\": allowed is %s address, or a name that has "
+				"ring%u_addr is \"%s\"%s: allowed is %s address, or a name that "
+				"has "
 				"one, without a port",
-				i, a->text, version_text(j->c->totem.ip_version));
+				i, a->text, cn_conf_text_non_ascii(a->text, note, sizeof note),
+				version_text(j->c->totem.ip_version));
 		}
 	}
 	return any;
@@ -186,23 +190,6 @@ static int check_unique(struct cn_conf_job *j)
 	return 0;
 }
 
-/* Equal addresses are legal in Corosync, and never what was meant. */
-static void warn_equal_addresses(struct cn_conf_job *j)
-{
-	char key[CN_CONF_PATH_MAX];
-
-	for (size_t i = 1; i < j->c->n_nodes; i++) {
-		const struct cn_conf_addr *a = &j->c->nodes[i].ring[0];
-		for (size_t k = 0; k < i && a->sa.sa.sa_family != 0; k++) {
-			if (cn_conf_addr_equal(&a->sa, &j->c->nodes[k].ring[0].sa)) {
-				cn_conf_job_warn(j, ring_key(&j->c->nodes[i], 0, key, sizeof key),
-					"\"%s\" is the address of another node too", a->text);
-				break;
-			}
-		}
-	}
-}
-
 int cn_conf_nodes_apply(struct cn_conf_job *j)
 {
 	char key[CN_CONF_PATH_MAX];
@@ -228,7 +215,6 @@ int cn_conf_nodes_apply(struct cn_conf_job *j)
 				n->nodeid, UINT16_MAX);
 		}
 	}
-	warn_equal_addresses(j);
 	return check_unique(j);
 }
 

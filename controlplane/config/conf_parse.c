@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Text to tree. A line is looked at once, from left to right; open sections are kept on a stack of
+ * Text to tree. The scanner yields one statement at a time; open sections are kept on a stack of
  * bounded depth. Sections that occur several times (interface, node, logger_subsys ...) get their
  * number or name into the path: at their opening line if it is counted, at their closing line if
  * one of their own items holds it.
  */
 #include "controlplane/config/conf_parse.h"
 
+#include "controlplane/config/conf_normalise.h"
+#include "controlplane/config/conf_scan.h"
+#include "controlplane/config/conf_text.h"
 #include "rings/base/assert.h"
 
 #include <dirent.h>
@@ -50,6 +53,7 @@ struct frame {
 	size_t outer_len; /* bytes of path before this section */
 	size_t path_len;  /* bytes of path of this section */
 	size_t first;     /* first entry of the tree that is inside */
+	uint32_t line;    /* of its name */
 };
 
 struct parser {
@@ -79,26 +83,6 @@ static int broken(struct parser *p, const char *text)
 	return -EINVAL;
 }
 
-static bool is_blank(char c)
-{
-	return c == ' ' || c == '\t';
-}
-
-/* Cuts blanks at both ends, in place. */
-static char *trim(char *s)
-{
-	size_t len;
-
-	while (is_blank(*s)) {
-		s++;
-	}
-	len = strlen(s);
-	while (len > 0 && is_blank(s[len - 1])) {
-		s[--len] = '\0';
-	}
-	return s;
-}
-
 static int store(struct parser *p, enum cn_conf_item_kind kind, const char *path, const char *value)
 {
 	struct cn_conf_item e = {
@@ -116,11 +100,15 @@ static int store(struct parser *p, enum cn_conf_item_kind kind, const char *path
 /* Stores an item whose whole path is known; refuses one that the key-value store would refuse. */
 static int store_item(struct parser *p, const char *path, const char *value)
 {
+	char note[64];
+
 	if (!cn_conf_tree_path_ok(path)) {
 		cn_conf_diag_error(p->d, CN_CONF_STAGE_PARSE, p->file, p->line,
-			"\"%s\" cannot be a key: allowed are %u to %u characters of A-Z a-z 0-9 . "
+			"\"%s\" cannot be a key%s: allowed are %u to %u characters of A-Z a-z 0-9 "
+			". "
 			"_ - / :",
-			path, CN_CONF_PATH_MIN, CN_CONF_PATH_MAX);
+			path, cn_conf_text_non_ascii(path, note, sizeof note), CN_CONF_PATH_MIN,
+			CN_CONF_PATH_MAX);
 		p->soft_error = true;
 		return 0;
 	}
@@ -154,7 +142,7 @@ static int uidgid_item(struct parser *p, const char *key, const char *value)
 		p->soft_error = true;
 		return 0;
 	}
-	(void)snprintf(path, sizeof path, "uidgid.%u.%s", p->t->n_uidgid, key);
+	(void)snprintf(path, sizeof path, "uidgid.%u.%.3s", p->t->n_uidgid, key);
 	p->t->n_uidgid++;
 	return store_item(p, path, value);
 }
@@ -173,7 +161,15 @@ static int member_item(struct parser *p, const char *key, const char *value)
 	return plain_item(p, number, value);
 }
 
-static int on_item(struct parser *p, const char *key, const char *value)
+/* Whether the value of this key becomes part of the path of its section. */
+static bool names_section(enum frame_kind kind, const char *key)
+{
+	return (kind == FRAME_LINK && strcmp(key, "linknumber") == 0) ||
+	       ((kind == FRAME_SUBSYS || kind == FRAME_LOG_DAEMON) && strcmp(key, "subsys") == 0) ||
+	       (kind == FRAME_LOG_DAEMON && strcmp(key, "name") == 0);
+}
+
+static int on_item(struct parser *p, const char *key, char *value)
 {
 	enum frame_kind kind = p->depth == 0 ? FRAME_PLAIN : p->frames[p->depth - 1].kind;
 
@@ -187,7 +183,7 @@ static int on_item(struct parser *p, const char *key, const char *value)
 	if (kind == FRAME_MEMBER) {
 		return member_item(p, key, value);
 	}
-	return plain_item(p, key, value);
+	return plain_item(p, key, names_section(kind, key) ? cn_conf_text_bare(value) : value);
 }
 
 static enum frame_kind kind_of(const char *path)
@@ -207,8 +203,8 @@ static int on_section(struct parser *p, const char *name)
 
 	if (outer_len + name_len + 1 > CN_CONF_PATH_MAX || p->depth == CN_CONF_DEPTH_MAX) {
 		return broken(p,
-			"section name too long: with the sections around it and one key it "
-			"may have 254 characters");
+			"sections nested too deep, or a name too long: the names of a section, of "
+			"those around it and of one key may have 254 characters together");
 	}
 	if (p->scope == CN_CONF_ONLY_UIDGID && strcmp(name, "uidgid") != 0) {
 		return broken(p, "this directory takes only uidgid sections");
@@ -221,7 +217,10 @@ static int on_section(struct parser *p, const char *name)
 	}
 	p->path_len = strlen(p->path);
 	struct frame *f = &p->frames[p->depth++];
-	*f = (struct frame){.kind = kind_of(p->path), .outer_len = outer_len, .first = p->t->n};
+	*f = (struct frame){.kind = kind_of(p->path),
+		.outer_len = outer_len,
+		.first = p->t->n,
+		.line = p->line};
 	if (f->kind == FRAME_NODELIST) {
 		p->n_nodes = 0;
 	} else if (f->kind == FRAME_LINK) {
@@ -234,16 +233,20 @@ static int on_section(struct parser *p, const char *name)
 	return 0;
 }
 
+static bool is_own_item(const struct frame *f, const struct cn_conf_item *e, const char *key)
+{
+	return e->kind == CN_CONF_ITEM && e->section_len == f->path_len &&
+	       strcmp(e->path + f->path_len + 1, key) == 0;
+}
+
 /* The last item of the closing section that has this key, or NULL. */
 static struct cn_conf_item *own_item(struct parser *p, const struct frame *f, const char *key)
 {
 	struct cn_conf_item *found = NULL;
 
 	for (size_t i = f->first; i < p->t->n; i++) {
-		struct cn_conf_item *e = &p->t->items[i];
-		if (e->kind == CN_CONF_ITEM && e->section_len == f->path_len &&
-			strcmp(e->path + f->path_len + 1, key) == 0) {
-			found = e;
+		if (is_own_item(f, &p->t->items[i], key)) {
+			found = &p->t->items[i];
 		}
 	}
 	return found;
@@ -342,7 +345,7 @@ static int close_subsys(struct parser *p, const struct frame *f)
 static int close_log_daemon(struct parser *p, const struct frame *f)
 {
 	char to[CN_CONF_PATH_MAX + 2 * CN_CONF_LINE_MAX];
-	struct cn_conf_item *name = own_item(p, f, "name");
+	const struct cn_conf_item *name = own_item(p, f, "name");
 	const struct cn_conf_item *subsys = own_item(p, f, "subsys");
 
 	if (name == NULL) {
@@ -357,9 +360,9 @@ static int close_log_daemon(struct parser *p, const struct frame *f)
 	} else {
 		(void)snprintf(to, sizeof to, "logging");
 	}
-	if (strcmp(name->value, "corosync") == 0) {
-		for (; name != NULL; name = own_item(p, f, "name")) {
-			name->kind = CN_CONF_DROPPED;
+	for (size_t i = f->first; i < p->t->n && strcmp(name->value, "corosync") == 0; i++) {
+		if (is_own_item(f, &p->t->items[i], "name")) {
+			p->t->items[i].kind = CN_CONF_DROPPED;
 		}
 	}
 	return move_entries(p, f, to);
@@ -386,83 +389,71 @@ static int on_close(struct parser *p)
 	return err;
 }
 
-/* The opening line of a section: name, optional colons, brace, nothing else. */
-static int on_open_line(struct parser *p, char *s, char *brace)
+static int unclosed(struct parser *p, const struct cn_conf_scan *s)
 {
-	*brace = '\0';
-	if (*trim(brace + 1) != '\0') {
-		return broken(p, "text after the opening brace: it must end its line");
+	if (s->brace_line != 0) {
+		error_at(p, s->brace_line,
+			"the closing brace is read as part of the value, so a section stays open: "
+			"put it on a line of its own");
+	} else {
+		cn_conf_diag_error(p->d, CN_CONF_STAGE_PARSE, p->file, s->line,
+			"the file ends inside the section of line %u: a closing brace is missing",
+			p->frames[p->depth - 1].line);
 	}
-	size_t len = strlen(s);
-	while (len > 0 && (is_blank(s[len - 1]) || s[len - 1] == ':')) {
-		s[--len] = '\0';
-	}
-	if (len == 0) {
-		return broken(p, "opening brace without the name of a section before it");
-	}
-	return on_section(p, s);
+	return -EINVAL;
 }
 
-static int on_line(struct parser *p, char *s)
+static int statements(struct parser *p, struct cn_conf_scan *s)
 {
-	char *at;
+	int err = 0;
 
-	s = trim(s);
-	if (*s == '\0' || *s == '#') {
-		return 0;
+	while (err == 0) {
+		enum cn_conf_statement kind = cn_conf_scan_next(s);
+		p->line = s->line;
+		switch (kind) {
+		case CN_CONF_SCAN_OPEN:
+			err = on_section(p, s->name);
+			break;
+		case CN_CONF_SCAN_ITEM:
+			err = on_item(p, s->name, s->value);
+			break;
+		case CN_CONF_SCAN_CLOSE:
+			err = on_close(p);
+			break;
+		case CN_CONF_SCAN_ERROR:
+			return broken(p, s->value);
+		case CN_CONF_SCAN_END:
+			return p->depth != 0 ? unclosed(p, s) : 0;
+		}
 	}
-	at = strchr(s, '{');
-	if (at != NULL) {
-		return on_open_line(p, s, at);
-	}
-	at = strchr(s, ':');
-	if (at != NULL) {
-		*at = '\0';
-		return on_item(p, trim(s), trim(at + 1));
-	}
-	at = strchr(s, '}');
-	if (at == NULL) {
-		return broken(p, "neither \"key: value\" nor the start or end of a section");
-	}
-	if (s[0] != '}' || s[1] != '\0') {
-		return broken(p, "text beside the closing brace: it must stand alone on its line");
-	}
-	return on_close(p);
+	return err;
 }
 
 int cn_conf_parse_text(struct cn_conf_tree *t, struct cn_conf_diags *d, const char *name,
 	const char *text, size_t len, enum cn_conf_scope scope)
 {
 	struct parser p = {.t = t, .d = d, .scope = scope};
-	const char *end = text + len;
+	struct cn_conf_scan s;
+	size_t first = t->n;
+	char *utf8 = NULL;
 	int err = cn_conf_tree_file(t, name, &p.file);
 
-	if (len >= 3 && memcmp(text, "\xef\xbb\xbf", 3) == 0) {
-		text += 3; /* an editor's mark that this is UTF-8 */
+	if (err == 0) {
+		err = cn_conf_text_decode(text, len, &utf8, &len);
 	}
-	while (err == 0 && text != end) {
-		char line[CN_CONF_LINE_MAX + 1];
-		const char *nl = memchr(text, '\n', (size_t)(end - text));
-		size_t n = (size_t)((nl != NULL ? nl : end) - text);
-		p.line++;
-		if (n > CN_CONF_LINE_MAX) {
-			return broken(&p, "line too long: 510 characters are allowed");
-		}
-		if (memchr(text, '\0', n) != NULL) {
-			return broken(&p, "a zero byte: only text is allowed");
-		}
-		memcpy(line, text, n);
-		if (n > 0 && line[n - 1] == '\r') {
-			n--;
-		}
-		line[n] = '\0';
-		err = on_line(&p, line);
-		text = nl != NULL ? nl + 1 : end;
+	if (err != 0) {
+		return err != -EILSEQ
+			       ? err
+			       : broken(&p, "neither UTF-8 nor valid UTF-16 or UTF-32: save the "
+					    "file as UTF-8");
 	}
-	if (err == 0 && p.depth != 0) {
-		return broken(&p, "the file ends inside a section: a closing brace is missing");
+	cn_conf_scan_init(&s, utf8, len);
+	err = statements(&p, &s);
+	free(utf8);
+	if (err == 0) {
+		err = cn_conf_normalise_items(t, first, s.has_invisible);
 	}
-	return err != 0 ? err : p.soft_error ? -EINVAL : 0;
+	return err == 0 && p.soft_error ? -EINVAL : err;
 }
 
 /* True for a pipe that was handed to this process, such as bash's <(COMMAND): it is waited for. A
@@ -474,8 +465,9 @@ static bool is_handed_over(int fd, const struct stat *st, const char *path)
 	       fcntl(fd, F_SETFL, 0) == 0;
 }
 
-/* Reads a whole file. *ret is malloc'ed. -ESPIPE: it is neither a file nor a directory. */
-static int read_file(const char *path, char **ret, size_t *ret_len)
+/* Reads a whole file. *ret is malloc'ed. -ESPIPE: it is neither a file nor a directory. -EFBIG: it
+ * has more than max bytes. */
+static int read_file(const char *path, size_t max, char **ret, size_t *ret_len)
 {
 	struct stat st;
 	char *buf = NULL;
@@ -495,6 +487,10 @@ static int read_file(const char *path, char **ret, size_t *ret_len)
 		err = S_ISDIR(st.st_mode) ? -EISDIR : -ESPIPE;
 		goto out;
 	}
+	if ((uintmax_t)st.st_size > max) {
+		err = -EFBIG;
+		goto out;
+	}
 	for (;;) {
 		char *p = realloc(buf, cap);
 		if (p == NULL) {
@@ -511,7 +507,7 @@ static int read_file(const char *path, char **ret, size_t *ret_len)
 			goto out;
 		}
 		len += (size_t)n;
-		if (len > CN_CONF_FILE_MAX) {
+		if (len > max) {
 			err = -EFBIG;
 			goto out;
 		}
@@ -528,27 +524,55 @@ out:
 	return 0;
 }
 
-static int parse_one(
-	struct cn_conf_tree *t, struct cn_conf_diags *d, const char *path, enum cn_conf_scope scope)
+/* budget: bytes that may still be read; reduced by the size of the file. */
+static int parse_one(struct cn_conf_tree *t, struct cn_conf_diags *d, const char *path,
+	enum cn_conf_scope scope, size_t *budget)
 {
 	char *text = NULL;
 	size_t len = 0;
-	int err = read_file(path, &text, &len);
+	int err = read_file(path, *budget, &text, &len);
 
 	if (err == -ENOMEM) {
 		return err;
 	}
+	if (err == -EFBIG) {
+		cn_conf_diag_error(d, CN_CONF_STAGE_PARSE, path, 0, "too large: %s at most %u MiB",
+			scope == CN_CONF_ALL ? "a configuration file may have"
+					     : "the files of uidgid.d together may have",
+			CN_CONF_FILE_MAX >> 20);
+		return -EINVAL;
+	}
+	if (err != 0 && scope == CN_CONF_ONLY_UIDGID) {
+		cn_conf_diag_warn(
+			d, path, 0, "cannot be read, and is skipped: %s", strerrordesc_np(-err));
+		return 0;
+	}
 	if (err != 0) {
-		if (scope == CN_CONF_ONLY_UIDGID) {
-			return 0;
-		}
 		cn_conf_diag_error(d, CN_CONF_STAGE_PARSE, path, 0, "cannot be read: %s",
 			err == -ESPIPE ? "it is not a regular file" : strerrordesc_np(-err));
 		return -EINVAL;
 	}
+	*budget -= len;
 	err = cn_conf_parse_text(t, d, path, text, len, scope);
 	free(text);
 	return err;
+}
+
+/* Stops counting at the limit, whereas scandir() would read and sort a directory of any size. */
+static bool has_too_many_entries(const char *path)
+{
+	const size_t max = CN_CONF_UIDGID_FILES_MAX + 2; /* with "." and ".." */
+	DIR *dir = opendir(path);
+	size_t n = 0;
+
+	if (dir == NULL) {
+		return false;
+	}
+	while (n <= max && readdir(dir) != NULL) { // NOLINT(concurrency-mt-unsafe): own stream
+		n++;
+	}
+	(void)closedir(dir);
+	return n > max;
 }
 
 static int parse_uidgid_dir(struct cn_conf_tree *t, struct cn_conf_diags *d, const char *path)
@@ -557,10 +581,16 @@ static int parse_uidgid_dir(struct cn_conf_tree *t, struct cn_conf_diags *d, con
 	struct dirent **names = NULL;
 	const char *slash = strrchr(path, '/');
 	int dir_len = slash != NULL ? (int)(slash - path) + 1 : 0;
+	size_t budget = CN_CONF_FILE_MAX;
 	int err = 0;
 
 	if (snprintf(dir, sizeof dir, "%.*suidgid.d", dir_len, path) >= (int)sizeof dir) {
 		return 0;
+	}
+	if (has_too_many_entries(dir)) {
+		cn_conf_diag_error(d, CN_CONF_STAGE_PARSE, dir, 0,
+			"too many files: at most %u are allowed", CN_CONF_UIDGID_FILES_MAX);
+		return -EINVAL;
 	}
 	int n = scandir(dir, &names, NULL, alphasort);
 	for (int i = 0; i < n; i++) {
@@ -568,7 +598,7 @@ static int parse_uidgid_dir(struct cn_conf_tree *t, struct cn_conf_diags *d, con
 		struct stat st;
 		(void)snprintf(file, sizeof file, "%s/%s", dir, names[i]->d_name);
 		if (err == 0 && stat(file, &st) == 0 && S_ISREG(st.st_mode)) {
-			err = parse_one(t, d, file, CN_CONF_ONLY_UIDGID);
+			err = parse_one(t, d, file, CN_CONF_ONLY_UIDGID, &budget);
 		}
 		free(names[i]);
 	}
@@ -578,7 +608,8 @@ static int parse_uidgid_dir(struct cn_conf_tree *t, struct cn_conf_diags *d, con
 
 int cn_conf_parse_file(struct cn_conf_tree *t, struct cn_conf_diags *d, const char *path)
 {
-	int err = parse_one(t, d, path, CN_CONF_ALL);
+	size_t budget = CN_CONF_FILE_MAX;
+	int err = parse_one(t, d, path, CN_CONF_ALL, &budget);
 
 	if (err == 0) {
 		err = parse_uidgid_dir(t, d, path);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * corosync.conf as text: its grammar, the numbering of repeated sections, and the directory
- * uidgid.d beside the file. Called by cn_conf_load() and by tests. Whether a key exists or a value
- * is right is not decided here (schema.h).
+ * uidgid.d beside the file. Called by cn_conf_load() and by tests. Values get their normal
+ * spelling (conf_normalise.h); whether a key exists or a value is right is decided in schema.h.
  */
 #ifndef CN_CONF_PARSE_H
 #define CN_CONF_PARSE_H
@@ -15,8 +15,11 @@
 /** Longest line [bytes, without its end]. */
 #define CN_CONF_LINE_MAX 510u
 
-/** Largest file that is read [bytes]. */
+/** Largest file that is read; also the limit for all files of uidgid.d together [bytes]. */
 #define CN_CONF_FILE_MAX (16u << 20)
+
+/** Most entries of uidgid.d. */
+#define CN_CONF_UIDGID_FILES_MAX 4096u
 
 /** Deepest nesting of sections; each takes at least two bytes of the path. */
 #define CN_CONF_DEPTH_MAX 128u
@@ -34,7 +37,7 @@ enum cn_conf_scope { CN_CONF_ALL, CN_CONF_ONLY_UIDGID };
  * @param t     tree, not sealed by this call
  * @param d     errors are appended here
  * @param name  name of the file, for the entries and messages
- * @param text  [len bytes], no NUL needed
+ * @param text  [len bytes] in an encoding that cn_conf_text_decode() knows
  * @param len   bytes
  * @param scope CN_CONF_ONLY_UIDGID for the files of uidgid.d
  * @return 0; -EINVAL: at least one error was appended; -ENOMEM
@@ -46,7 +49,7 @@ CN_MUST_CHECK int cn_conf_parse_text(struct cn_conf_tree *t, struct cn_conf_diag
 
 /**
  * Reads and parses a file and every regular file of the directory uidgid.d beside it (unreadable
- * ones are skipped), then seals the tree.
+ * ones are skipped with a warning), then seals the tree.
  *
  * @param t    empty tree
  * @param d    errors are appended here

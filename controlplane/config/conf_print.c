@@ -175,3 +175,16 @@ int cn_conf_print(FILE *out, const struct cn_conf *c)
 	cn_conf_print_each(c, print_one, out);
 	return fflush(out) == 0 && ferror(out) == 0 ? 0 : -EIO;
 }
+
+int cn_conf_print_quorum(FILE *out, const struct cn_conf_tree *t)
+{
+	for (size_t i = 0; i < t->n_sorted; i++) {
+		const struct cn_conf_item *item = t->sorted[i];
+		const struct cn_schema_row *row =
+			strncmp(item->path, "quorum.", 7) == 0 ? cn_schema_find(item->path) : NULL;
+		if (row != NULL) {
+			print_one(out, item->path, row, item->value);
+		}
+	}
+	return fflush(out) == 0 && ferror(out) == 0 ? 0 : -EIO;
+}

@@ -44,4 +44,13 @@ void cn_conf_print_each(const struct cn_conf *c, cn_conf_print_fn fn, void *env)
  */
 CN_MUST_CHECK int cn_conf_print(FILE *out, const struct cn_conf *c);
 
+/**
+ * Prints the keys of the quorum section that are written; the engines read them from cmap, so the
+ * configuration has no fields for them.
+ *
+ * @return 0, -EIO
+ * @role any
+ */
+CN_MUST_CHECK int cn_conf_print_quorum(FILE *out, const struct cn_conf_tree *t);
+
 #endif

@@ -104,6 +104,18 @@ int cn_conf_tree_rename(struct cn_conf_tree *t, size_t idx, const char *path, si
 	return 0;
 }
 
+int cn_conf_tree_set_value(struct cn_conf_tree *t, size_t idx, const char *value)
+{
+	cn_assert(idx < t->n);
+	char *old = t->items[idx].path;
+	int err = set_text(&t->items[idx], old, value);
+
+	if (err == 0) {
+		free(old);
+	}
+	return err;
+}
+
 static int by_path(const void *a, const void *b)
 {
 	const struct cn_conf_item *x = *(struct cn_conf_item *const *)a;

@@ -102,6 +102,14 @@ CN_MUST_CHECK int cn_conf_tree_rename(
 	struct cn_conf_tree *t, size_t idx, const char *path, size_t section_len);
 
 /**
+ * Gives entry idx another value, which is copied.
+ *
+ * @return 0, -ENOMEM
+ * @role any
+ */
+CN_MUST_CHECK int cn_conf_tree_set_value(struct cn_conf_tree *t, size_t idx, const char *value);
+
+/**
  * Builds the index by path. Call it once all files are read, and again after further entries.
  *
  * @param t tree

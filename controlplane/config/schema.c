@@ -6,6 +6,9 @@
  */
 #include "controlplane/config/schema.h"
 
+#include "controlplane/config/conf_normalise.h"
+#include "controlplane/config/conf_parse.h"
+#include "controlplane/config/conf_text.h"
 #include "rings/base/assert.h"
 
 #include <ctype.h>
@@ -57,10 +60,9 @@ static bool is_rest(const char *pattern)
 	return pattern[0] == '*' && pattern[1] == '*';
 }
 
-static bool row_matches(const struct cn_schema_row *row, const char *path)
+static bool row_matches(const struct cn_schema_row *row, const char *path, const char *end)
 {
 	const char *pat = row->key;
-	const char *end = path + strlen(path);
 
 	walk(&pat, &path, end);
 	return is_rest(pat) ? path != end : *pat == '\0' && path == end;
@@ -68,8 +70,11 @@ static bool row_matches(const struct cn_schema_row *row, const char *path)
 
 const struct cn_schema_row *cn_schema_find(const char *path)
 {
+	const char *end = path + strlen(path);
+
 	for (size_t i = 0; i < cn_schema_rows_n; i++) {
-		if (row_matches(&cn_schema_rows[i], path)) {
+		if (cn_schema_rows[i].key[0] == path[0] &&
+			row_matches(&cn_schema_rows[i], path, end)) {
 			return &cn_schema_rows[i];
 		}
 	}
@@ -244,7 +249,9 @@ const char *cn_schema_allowed(const struct cn_schema_row *row, char *ret, size_t
 	if (row->words != NULL) {
 		return words_allowed(row->words, ret, cap);
 	}
-	if (row->type == CN_SCHEMA_U64) {
+	if ((row->flags & CN_SCHEMA_DSCP) != 0) {
+		(void)snprintf(ret, cap, "numbers from 0 to 63, cs0 to cs7, af11 to af43, or ef");
+	} else if (row->type == CN_SCHEMA_U64) {
 		(void)snprintf(ret, cap, "numbers from 0 to %" PRIu64 "%s%s%s", UINT64_MAX, open,
 			unit, close);
 	} else if (row->type < CN_SCHEMA_U64 && row_min(row) == row_max(row)) {
@@ -465,6 +472,15 @@ bool cn_schema_nearest(const char *path, size_t section_len, bool is_section, ch
 	return false;
 }
 
+/* Whether the name would be known in lower case. ret: [cap] the path with that name. */
+static bool is_known_in_lower_case(const struct cn_conf_item *e, char *ret, size_t cap)
+{
+	(void)snprintf(ret, cap, "%s", e->path);
+	cn_conf_text_lower(ret + CN_MIN(e->section_len, strlen(ret)));
+	return e->kind == CN_CONF_SECTION ? cn_schema_section_known(ret, strlen(ret))
+					  : cn_schema_find(ret) != NULL;
+}
+
 static void warn_unknown(const struct cn_conf_item *e, struct cn_conf_diags *d)
 {
 	char near[CN_CONF_PATH_MAX + 1];
@@ -473,8 +489,13 @@ static void warn_unknown(const struct cn_conf_item *e, struct cn_conf_diags *d)
 	const char *what = is_section ? "section" : "key";
 
 	/* The search takes its time, and a list that is full keeps no more findings. */
-	if (d->n_dropped == 0 &&
-		cn_schema_nearest(e->path, e->section_len, is_section, near, sizeof near)) {
+	if (d->n_dropped == 0 && is_known_in_lower_case(e, near, sizeof near)) {
+		cn_conf_diag_warn(d, e->file, e->line,
+			"unknown %s \"%s\" has no effect: names are case-sensitive, as in "
+			"Corosync; write \"%s\"",
+			what, name, near + (name - e->path));
+	} else if (d->n_dropped == 0 &&
+		   cn_schema_nearest(e->path, e->section_len, is_section, near, sizeof near)) {
 		cn_conf_diag_warn(d, e->file, e->line,
 			"unknown %s \"%s\" has no effect; the nearest known name is \"%s\"", what,
 			name, near);
@@ -488,18 +509,44 @@ static void warn_unknown(const struct cn_conf_item *e, struct cn_conf_diags *d)
 	}
 }
 
+/* Free text keeps comments and quotes, as in Corosync. Commands and the secret may need them. */
+static void warn_decorated(const struct cn_conf_item *e, struct cn_conf_diags *d)
+{
+	char what[64];
+
+	if (cn_conf_text_decoration(e->value, what, sizeof what) &&
+		strstr(e->path, ".heuristics.exec_") == NULL && strcmp(e->path, "totem.key") != 0) {
+		cn_conf_diag_warn(d, e->file, e->line,
+			"%s is \"%s\": %s is part of the value, as in Corosync; if that is not "
+			"meant, remove it on all nodes",
+			e->path, e->value, what);
+	}
+}
+
 static void check_value(
 	const struct cn_schema_row *row, const struct cn_conf_item *e, struct cn_conf_diags *d)
 {
 	struct cn_schema_value v;
 	char allowed[256];
+	char text[CN_CONF_LINE_MAX + 1];
 	bool logging = strncmp(e->path, "logging.", 8) == 0;
 	enum cn_schema_result r = cn_schema_value(row, e->value, &v);
 
 	if (r == CN_SCHEMA_OK) {
+		if ((row->flags & CN_SCHEMA_BARE) == 0) {
+			warn_decorated(e, d);
+		}
 		return;
 	}
 	(void)cn_schema_allowed(row, allowed, sizeof allowed);
+	if ((row->flags & CN_SCHEMA_LENIENT) != 0 &&
+		cn_conf_normalise_value(row, e->value, text, sizeof text)) {
+		cn_conf_diag_warn(d, e->file, e->line,
+			"%s is \"%s\", so the default \"%s\" holds, as in Corosync: only the exact "
+			"word counts, without a comment; write \"%s: %s\" if that is meant",
+			e->path, e->value, row->deflt, strrchr(e->path, '.') + 1, text);
+		return;
+	}
 	if ((row->flags & CN_SCHEMA_LENIENT) != 0) {
 		cn_conf_diag_warn(d, e->file, e->line,
 			"%s is \"%s\" and is passed over: the default \"%s\" holds; allowed are %s",
@@ -507,7 +554,8 @@ static void check_value(
 		return;
 	}
 	cn_conf_diag_error(d, logging ? CN_CONF_STAGE_LOGGING : CN_CONF_STAGE_PARSE, e->file,
-		e->line, "%s is \"%s\"%s: allowed %s %s", e->path, e->value,
+		e->line, "%s is \"%s\"%s%s: allowed %s %s", e->path, e->value,
+		cn_conf_text_non_ascii(e->value, text, sizeof text),
 		r == CN_SCHEMA_NOT_A_NUMBER ? ", not a number" : "",
 		row->min != 0 && row->min == row->max ? "is" : "are", allowed);
 }

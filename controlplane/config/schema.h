@@ -57,6 +57,12 @@ enum cn_schema_owner {
 #define CN_SCHEMA_NO_EFFECT 0x10u
 /** Belongs to a part that is not built in yet: parsed and kept. */
 #define CN_SCHEMA_KEPT 0x20u
+/** A text that Corosync refuses with a comment or quotes, which can therefore be removed. */
+#define CN_SCHEMA_BARE 0x40u
+/** A number that switches something on or off: yes and no stand for 1 and 0. */
+#define CN_SCHEMA_SWITCH 0x80u
+/** A DSCP, which may also be written as its name. */
+#define CN_SCHEMA_DSCP 0x100u
 
 /** One key. */
 struct cn_schema_row {
@@ -73,7 +79,7 @@ struct cn_schema_row {
 	uint8_t type;    /**< enum cn_schema_type */
 	uint8_t when;    /**< enum cn_schema_when */
 	uint8_t owner;   /**< enum cn_schema_owner */
-	uint8_t flags;   /**< CN_SCHEMA_* */
+	uint16_t flags;  /**< CN_SCHEMA_* */
 };
 
 /** A section, for the documentation. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The table of configuration keys (see schema.h), as data. Names, types, defaults and ranges of
- * Corosync's keys are those of corosync.conf(5), version 3.1.7; the others are Coronet's own.
+ * Corosync's keys are those of corosync.conf(5), version 3.1.10; the others are Coronet's own.
  */
 #include "controlplane/config/conf.h"
 #include "controlplane/config/schema.h"
@@ -36,6 +36,8 @@ _Static_assert(sizeof(struct cn_conf) <= UINT16_MAX, "offsets of fields are 16 b
 #define OLD         CN_SCHEMA_OBSOLETE
 #define IDLE        CN_SCHEMA_NO_EFFECT
 #define KEPT        CN_SCHEMA_KEPT
+#define BARE        CN_SCHEMA_BARE
+#define SWITCH      CN_SCHEMA_SWITCH
 
 #define NO_YES        "no|yes"
 #define NO_YES_OFF_ON "no|yes|off|on"
@@ -88,6 +90,9 @@ const struct cn_schema_row cn_schema_rows[] = {
 		.help = "Version of the file format."},
 	{"totem.cluster_name", STR, RESTART, CONF(totem.cluster_name),
 		.help = "Name of the cluster. `udp` makes its multicast address from it."},
+	{"totem.cluster_uuid", STR, RELOAD,
+		.help = "Identifies the cluster for pcs, which writes it. The daemon only keeps "
+			"it."},
 	{"totem.transport", WORD("knet|udpu|udp|dpdk|rdma"), RESTART, CONF(totem.transport),
 		.deflt = "knet",
 		.help = "How packets travel: `udpu` to each node separately, `udp` by "
@@ -97,8 +102,7 @@ const struct cn_schema_row cn_schema_rows[] = {
 	{"totem.config_version", U64, RUNTIME, CONF(totem.config_version), .deflt_doc = "absent",
 		.help = "Version number of this file. A node that joins with a lower number "
 			"than the others leaves again."},
-	{"totem.nodeid", U32, RESTART, FLAGS(OLD | IDLE),
-		.help = "write nodelist.node.nodeid instead; this one is not used"},
+	{"totem.nodeid", U32, RESTART, FLAGS(IDLE), .help = "No effect: the nodelist has the ids."},
 	{"totem.token", U32, RUNTIME, .unit = "ms", .deflt = "3000", CONF(totem.token_ms),
 		FLAGS(ZERO),
 		.help = "If no token comes for this time, the ring is considered lost. At "
@@ -181,6 +185,10 @@ const struct cn_schema_row cn_schema_rows[] = {
 		.deflt_doc = "`ipv4` with udp, else `ipv6-4`",
 		.help = "Which kind of address a host name is resolved to: one kind only, or "
 			"the first kind preferred."},
+	{"totem.ip_dscp", U8, RESTART, .max = 63, .deflt = "0", CONF(totem.ip_dscp),
+		FLAGS(CN_SCHEMA_DSCP),
+		.help = "DSCP of the packets that this node sends, for switches and routers that "
+			"prioritise by it. With `rdma`, `rdma.traffic_class` takes precedence."},
 	{"totem.link_mode", WORD("passive|active|rr"), RESTART, CONF(totem.link_mode),
 		.deflt = "passive", .help = "How packets are distributed over several links."},
 	{"totem.secauth", BOOL(OFF_ON), RELOAD, CONF(totem.secauth), .deflt = "off", FLAGS(LENIENT),
@@ -208,6 +216,7 @@ const struct cn_schema_row cn_schema_rows[] = {
 		.help = "No effect: a token that carries requests for missing packets is never "
 			"held."},
 	{"totem.threads", U32, RESTART, FLAGS(IDLE), .help = "No effect."},
+	{"totem.vsftype", STR, RESTART, FLAGS(IDLE), .help = "No effect."},
 	{"totem.knet_pmtud_interval", U32, RUNTIME, .unit = "s", .deflt_doc = "30", FLAGS(KEPT),
 		.help = "Time between two searches for the path MTU (knet)."},
 	{"totem.knet_mtu", U32, RUNTIME, .unit = "bytes", .deflt_doc = "0: find out", FLAGS(KEPT),
@@ -245,10 +254,14 @@ const struct cn_schema_row cn_schema_rows[] = {
 	{"totem.udp_offload", BOOL(NO_YES), RESTART, .deflt = "yes", CONF(totem.udp_offload),
 		.help = "Coronet's own. Let the kernel split and join UDP datagrams."},
 	/* Interface. */
-	{"totem.interface.#.bindnetaddr", STR, RESTART, FLAGS(OLD | IDLE),
-		.deflt_doc = "own address on the link", .help = "the nodelist has the address"},
+	{"totem.interface.#.bindnetaddr", STR, RESTART, FLAGS(IDLE),
+		.deflt_doc = "own address on the link",
+		.help = "No effect: the nodelist has the address."},
+	{"totem.interface.#.ringnumber", STR, RESTART, FLAGS(IDLE | BARE),
+		.help = "No effect since Corosync 3: `linknumber` numbers the link."},
 	{"totem.interface.#.mcastaddr", STR, RESTART, LINK(mcastaddr),
-		.deflt_doc = "derived from `cluster_name`", .help = "Multicast group (udp)."},
+		.deflt_doc = "derived from `cluster_name`", FLAGS(BARE),
+		.help = "Multicast group (udp)."},
 	{"totem.interface.#.broadcast", BOOL(NO_YES), RESTART, LINK(broadcast), .deflt = "no",
 		FLAGS(LENIENT),
 		.help = "Send to 255.255.255.255 instead of a multicast group. The default "
@@ -276,7 +289,7 @@ const struct cn_schema_row cn_schema_rows[] = {
 	{"totem.interface.#.member.#", STR, RESTART, FLAGS(OLD | IDLE),
 		.help = "the nodelist has the addresses"},
 	/* Nodelist. */
-	{"nodelist.node.#.ring#_addr", STR, RELOAD,
+	{"nodelist.node.#.ring#_addr", STR, RELOAD, FLAGS(BARE),
 		.help = "Address or host name on link N, 0 to 7, without a port."},
 	{"nodelist.node.#.nodeid", U32, RELOAD, NODE(nodeid),
 		.deflt_doc = "derived from the IPv4 address of link 0 (udp, udpu)",
@@ -288,32 +301,33 @@ const struct cn_schema_row cn_schema_rows[] = {
 		.help = "Votes of the node."},
 	/* Quorum. */
 	{"quorum.provider", STR, RESTART, .deflt_doc = "none: always quorate",
+		FLAGS(BARE | CN_SCHEMA_ANYCASE),
 		.help = "`corosync_votequorum`: votes are counted."},
 	{"quorum.expected_votes", U32, RUNTIME, .deflt_doc = "sum of quorum_votes",
 		.help = "Votes of the whole cluster."},
 	{"quorum.votes", U32, RUNTIME, .deflt_doc = "1",
 		.help = "Votes of this node, if there is no nodelist."},
-	{"quorum.two_node", U8, RUNTIME, .deflt_doc = "0",
+	{"quorum.two_node", U8, RUNTIME, .deflt_doc = "0", FLAGS(SWITCH),
 		.help = "1: of two nodes, one is enough for quorum."},
-	{"quorum.wait_for_all", U8, RESTART, .deflt_doc = "as two_node",
+	{"quorum.wait_for_all", U8, RESTART, .deflt_doc = "as two_node", FLAGS(SWITCH),
 		.help = "1: there is no quorum until all nodes have been seen at the same time "
 			"once."},
-	{"quorum.last_man_standing", U8, RESTART, .deflt_doc = "0",
+	{"quorum.last_man_standing", U8, RESTART, .deflt_doc = "0", FLAGS(SWITCH),
 		.help = "1: expected votes are reduced to the nodes that are left."},
 	{"quorum.last_man_standing_window", U32, RESTART, .unit = "ms", .deflt_doc = "10000",
 		.help = "How long `last_man_standing` waits before it does so."},
-	{"quorum.auto_tie_breaker", U8, RESTART, .deflt_doc = "0",
+	{"quorum.auto_tie_breaker", U8, RESTART, .deflt_doc = "0", FLAGS(SWITCH),
 		.help = "1: if the cluster splits into two equal halves, one of them keeps "
 			"quorum."},
 	{"quorum.auto_tie_breaker_node", STR, RESTART, .deflt_doc = "lowest",
 		.help = "The half with this node keeps quorum: `lowest`, `highest`, or a list "
 			"of node ids."},
-	{"quorum.allow_downscale", U8, RESTART, .deflt_doc = "0",
+	{"quorum.allow_downscale", U8, RESTART, .deflt_doc = "0", FLAGS(SWITCH),
 		.help = "1: nodes that leave cleanly are no longer counted."},
-	{"quorum.expected_votes_tracking", U8, RESTART, .deflt_doc = "0",
+	{"quorum.expected_votes_tracking", U8, RESTART, .deflt_doc = "0", FLAGS(SWITCH),
 		.help = "1: the highest expected votes are remembered, in `system.state_dir`."},
 	{"quorum.leaving_timeout", U32, RESTART, FLAGS(IDLE), .help = "No effect."},
-	{"quorum.cancel_wait_for_all", U8, RUNTIME,
+	{"quorum.cancel_wait_for_all", U8, RUNTIME, FLAGS(SWITCH),
 		.help = "Set to 1 at run time, it ends the wait of `wait_for_all`."},
 	{"quorum.device.model", STR, RUNTIME, .deflt_doc = "no device", .help = "Kind of device."},
 	{"quorum.device.votes", U32, RUNTIME, .deflt_doc = "nodes - 1",
@@ -322,7 +336,7 @@ const struct cn_schema_row cn_schema_rows[] = {
 		.help = "If the device does not vote for this time, it is considered dead."},
 	{"quorum.device.sync_timeout", U32, RUNTIME, .unit = "ms", .deflt_doc = "30000",
 		.help = "The same time while members change."},
-	{"quorum.device.master_wins", U8, RUNTIME, .deflt_doc = "0",
+	{"quorum.device.master_wins", U8, RUNTIME, .deflt_doc = "0", FLAGS(SWITCH),
 		.help = "For the device's program."},
 	{"quorum.device.**", STR, RUNTIME, .help = "For the device's program."},
 	/* Logging. */
@@ -382,14 +396,15 @@ const struct cn_schema_row cn_schema_rows[] = {
 		.help = "As above."},
 	{"logging.logging_daemon.**", STR, RUNTIME, .help = "Kept for that program."},
 	/* Uidgid. */
-	{"uidgid.#.uid", STR, RELOAD, .help = "User by name or number."},
-	{"uidgid.#.gid", STR, RELOAD, .help = "Group by name or number."},
+	{"uidgid.#.uid", STR, RELOAD, FLAGS(BARE), .help = "User by name or number."},
+	{"uidgid.#.gid", STR, RELOAD, FLAGS(BARE), .help = "Group by name or number."},
 	/* System. */
 	{"system.qb_ipc_type", STR, RESTART, .words = "native|shm|socket", .deflt_doc = "native",
 		FLAGS(IDLE), .help = "No effect: clients attach through shared rings."},
 	{"system.sched_rr", BOOL(NO_YES), RESTART, CONF(system.sched_rr), .deflt = "yes",
 		.help = "Real-time priority for the daemon's threads."},
 	{"system.priority", STR, RESTART, CONF(system.priority), .deflt_doc = "unchanged",
+		FLAGS(BARE | CN_SCHEMA_ANYCASE),
 		.help = "A nice value from -20 to 19, or `max` or `min`. Used if `sched_rr` is "
 			"off."},
 	{"system.move_to_root_cgroup", WORD("no|yes|auto"), RESTART,
@@ -400,9 +415,8 @@ const struct cn_schema_row cn_schema_rows[] = {
 		CONF(system.allow_knet_handle_fallback), .deflt = "no",
 		.help = "Continue with fewer privileges (knet)."},
 	{"system.state_dir", STR, RESTART, CONF(system.state_dir),
-		.deflt_doc =
-			"/var/lib/corosync; `state` in the runtime directory if that is set or "
-			"the daemon is not root",
+		.deflt_doc = "`STATE_DIRECTORY` if that is set; else /var/lib/corosync, or `state` "
+			     "in the runtime directory if that is set or the daemon is not root",
 		.help = "Directory for data that must survive the daemon's end."},
 	/* Ipc. */
 	{"ipc.hugepages", WORD("auto|yes|no"), RESTART, CONF(ipc.hugepages), .deflt = "auto",
@@ -471,14 +485,15 @@ const struct cn_schema_row cn_schema_rows[] = {
 	{"dpdk.telemetry", BOOL(NO_YES), RESTART, CONF(dpdk.telemetry), .deflt = "no",
 		.help = "Open DPDK's telemetry socket."},
 	{"dpdk.port.#.device", STR, RESTART, PORT(device), .deflt_doc = "none, must be written",
+		FLAGS(BARE),
 		.help = "A PCI address like `0000:3b:00.0`, bound to vfio-pci or "
 			"uio_pci_generic, or a virtual device with its arguments, like "
 			"`net_af_packet0,iface=eth0`."},
 	{"dpdk.port.#.address", STR, RESTART, PORT(address),
-		.deflt_doc = "the node list's, /24 or /64",
+		.deflt_doc = "the node list's, /24 or /64", FLAGS(BARE),
 		.help = "Address and prefix length, like `10.77.0.1/24`. The address "
 			"determines which node of the nodelist this host is."},
-	{"dpdk.port.#.gateway", STR, RESTART, PORT(gateway), .deflt_doc = "none",
+	{"dpdk.port.#.gateway", STR, RESTART, PORT(gateway), .deflt_doc = "none", FLAGS(BARE),
 		.help = "Router to nodes in other networks."},
 	{"dpdk.port.#.vlan", U16, RESTART, PORT(vlan), .min = 0, .max = 4094, .deflt = "0",
 		.help = "VLAN tag of all frames; 0: untagged."},
@@ -508,7 +523,7 @@ const struct cn_schema_row cn_schema_rows[] = {
 			"looked for by multicast, if the device supports it and there is a "
 			"group (`cluster_name`, `mcastaddr`)."},
 	{"rdma.device", STR, RESTART, CONF(rdma.device),
-		.deflt_doc = "the one that has the node's address",
+		.deflt_doc = "the one that has the node's address", FLAGS(BARE),
 		.help = "Name of the device, like `mlx5_0` or `rxe0`. It is an error if the "
 			"node's address is on another device."},
 	{"rdma.port", U8, RESTART, CONF(rdma.port), .min = 0, .max = 254, .deflt = "0",
@@ -526,7 +541,8 @@ const struct cn_schema_row cn_schema_rows[] = {
 		.deflt = "0", .help = "Service level of all packets. 0: the fabric chooses."},
 	{"rdma.traffic_class", U8, RESTART, CONF(rdma.traffic_class), .min = 0, .max = 255,
 		.deflt = "0",
-		.help = "Traffic class (on RoCE v2 the DSCP and ECN byte). 0: the system's."},
+		.help = "Traffic class (on RoCE v2 the DSCP and ECN byte). 0: `totem.ip_dscp` if "
+			"that is set, else the system's."},
 	{"rdma.ack_timeout", U8, RESTART, CONF(rdma.ack_timeout), .min = 8, .max = 22,
 		.deflt = "14",
 		.help = "A packet that is not acknowledged is sent again after 4.096 us * 2^n; "

@@ -16,6 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <syslog.h>
+#include <unistd.h>
 
 /** Bytes of one note. */
 #define NOTE_MAX 180u
@@ -508,6 +509,34 @@ int cn_loader_open(const struct cn_loader_conf *conf, const struct cn_loader_ops
 	}
 	*ret = l;
 	return 0;
+}
+
+int cn_loader_check(const char *dir, char *errbuf, size_t errlen)
+{
+	struct cn_loader *l = calloc(1, sizeof *l);
+
+	if (l == NULL) {
+		(void)snprintf(errbuf, errlen, "out of memory");
+		return -ENOMEM;
+	}
+	int rc = open_all(l, &(struct cn_loader_conf){.dir = dir}, errbuf, errlen);
+	if (rc == -ENOENT && access(dir, F_OK) == 0) {
+		rc = -ENODATA;
+	}
+	for (uint32_t i = 0; rc == 0 && i < l->n; i++) {
+		const char *const *name = l->slots[i]->pub.engine->needs;
+		while (name != NULL && *name != NULL && by_name(l, *name) != NULL) {
+			name++;
+		}
+		if (name != NULL && *name != NULL) {
+			(void)snprintf(errbuf, errlen,
+				"engine %s needs engine %s, which is not there", l->slots[i]->path,
+				*name);
+			rc = -ENOENT;
+		}
+	}
+	cn_loader_close(l);
+	return rc;
 }
 
 /** Whether an engine that runs needs this one. */

@@ -71,6 +71,16 @@ struct cn_loader_engine {
 CN_MUST_CHECK int cn_loader_open(const struct cn_loader_conf *conf, const struct cn_loader_ops *ops,
 	void *env, struct cn_loader **ret, char *errbuf, size_t errlen);
 
+/**
+ * Loads and unloads every module of a directory without starting its engine.
+ *
+ * @param errbuf [errlen] as for cn_loader_open()
+ * @return 0; -ENODATA: the directory holds no module; another -errno: it cannot be read, or a
+ *         module is not a valid engine or needs one that is not there
+ * @role control, before the loop runs
+ */
+CN_MUST_CHECK int cn_loader_check(const char *dir, char *errbuf, size_t errlen);
+
 /** Stops engines, each before those it needs, highest priority first. NULL is fine. @role control,
  * after the loop has ended */
 void cn_loader_close(struct cn_loader *l);

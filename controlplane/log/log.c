@@ -27,7 +27,7 @@
 /** In place of a subsystem: no line, but the request to retry the files that have failed. */
 #define RETRY_FILES CN_LOG_SUBSYS_N
 
-static const char *const names[CN_LOG_SUBSYS_N] = {"MAIN", "SERV", "TOTEM", "SYNC", "CPG", "QB"};
+static const char *const names[CN_LOG_SUBSYS_N] = CN_LOG_SUBSYS_NAMES;
 
 /** Targets that are files. */
 static struct cn_log_file files[CN_LOG_SUBSYS_N];

@@ -27,6 +27,12 @@ enum cn_log_subsys {
 	CN_LOG_SUBSYS_N
 };
 
+/** Initialiser of an array with their names. */
+#define CN_LOG_SUBSYS_NAMES                                  \
+	{                                                    \
+		"MAIN", "SERV", "TOTEM", "SYNC", "CPG", "QB" \
+	}
+
 /**
  * Starts logging. To be called before the control thread becomes real-time, which the writing
  * thread must not be. A file on a full, read-only or failing disk is no failure: see

@@ -57,6 +57,7 @@ struct cn_transport_conf {
 	struct cn_addr group;        /**< multicast group and port; CN_FORM_MULTICAST */
 	bool broadcast;              /**< the group is the limited broadcast address */
 	uint8_t ttl;                 /**< of multicasts [hops] */
+	uint8_t dscp;                /**< of every packet sent, 0 to 63 */
 	bool only_listed;            /**< drop datagrams whose source address is no peer's */
 	bool exact_bind;             /**< bind exactly `local`, several daemons on one host */
 	bool offload;                /**< use segmentation offload where the kernel has it */

@@ -34,6 +34,7 @@ exec unshare --cgroup --pid --fork --kill-child --mount --uts sh -ec '
     mount -t cgroup2 none /sys/fs/cgroup
     mount -t tmpfs none /run
     mount -t tmpfs none /var/lib
+    mount -t tmpfs none /var/log
     mount --bind "$HOST/etc/systemd/system" /etc/systemd/system
     mount --bind "$HOST/usr/local" /usr/local
     mount --bind "$HOST/etc/corosync" /etc/corosync
@@ -129,10 +130,14 @@ class Host:
 
     def systemctl(self, *args):
         """The command, on this host."""
+        return self.run("systemctl", *args)
+
+    def run(self, *argv):
+        """Any command, on this host."""
         with open(f"/proc/{self.systemd.pid}/task/{self.systemd.pid}/children",
                   encoding="ascii") as f:
             first = f.read().split()[0]
-        return subprocess.run(["nsenter", "-t", first, "-m", "-p", "systemctl", *args],
+        return subprocess.run(["nsenter", "-t", first, "-m", "-p", *argv],
                               capture_output=True, text=True, check=False, timeout=60)
 
 
@@ -155,6 +160,11 @@ def service(args):
         names = host.systemctl("show", "-P", "Names", "coronetd").stdout.split()
         if sorted(names) != ["coronetd.service", "corosync.service"]:
             raise vsrun.Failed(f"coronetd.service is known as {names}")
+        pid = host.systemctl("show", "-P", "MainPID", "coronetd").stdout
+        found = [host.run(*argv).stdout for argv in (
+            ["pgrep", "-x", "corosync"], ["pidof", "corosync"], ["cat", "/run/corosync.pid"])]
+        if found != [pid] * 3:
+            raise vsrun.Failed(f"pgrep, pidof and the pid file give {found}, not {pid}")
         host.systemctl("stop", "corosync")
         host.wait_for("ended", "the service outlives the daemon")
         result = host.systemctl("show", "-P", "Result", "-P", "ActiveState", "coronetd").stdout

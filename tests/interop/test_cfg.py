@@ -88,7 +88,8 @@ class Ring:
         """{key and type: value} of a node."""
         text = self.run(node, "corosync-cmapctl")[1]
         pairs = (line.split(" = ", 1) for line in text.splitlines() if " = " in line)
-        return {k: v for k, v in pairs if not OTHER_KEYS.match(k)}
+        return {k: v for k, v in pairs if not OTHER_KEYS.match(k) and
+                not k.startswith("config.reload_error_message")}  # newer than Debian's Corosync
 
     def edit(self, change, *nodes):
         """Replaces text in the configuration file of nodes."""
@@ -298,12 +299,12 @@ def agreed(ours):
 
 
 def log_later(ours):
-    """A log file that cannot be opened at a reload is there after the next, with the same file."""
+    """A reload is refused for a log file without a directory, and taken once that exists."""
     with Ring({1: ours}, nodes=(1,)) as r:
         folder = os.path.join(r.cluster.dir, "logs")
         r.edit(lambda t: t.replace("to_logfile: no", f"to_logfile: yes\n\tlogfile: {folder}/log"))
         r.ctl(1, "-R")
-        r.cluster.wait_log(1, r"The log goes on as it was: log file \S*/logs/log: No such file")
+        r.cluster.wait_log(1, r"cannot use its file: .*log file \S*/logs/log: No such file")
         os.mkdir(folder)
         r.ctl(1, "-R")
         if not os.path.exists(os.path.join(folder, "log")):

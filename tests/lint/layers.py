@@ -30,6 +30,8 @@ LAYERS = {
     "controlplane/membership": ["dataplane/totem"],
     "controlplane/config": ["rings/wake"],
     "controlplane/cmap": ["controlplane/config"],
+    "controlplane/preflight": ["controlplane/cmap", "controlplane/config", "controlplane/engines",
+                               "controlplane/log"],
     "controlplane/sync": ["dataplane/totem"],
     "controlplane/engines": ["rings/ring", "rings/wake"],
     "controlplane/engines/cpg": ["controlplane/engines", "ipc-shm/proto"],
@@ -93,6 +95,7 @@ EXCEPTIONS = [
     ("dataplane/transport", "dataplane/transport/dpdk/dpdk_ops.h", "same"),
     ("dataplane/transport", "dataplane/transport/rdma/rdma_ops.h", "same"),
     ("perf", "tests/unit/dpdk/segment.h", "frames from a second station, as the tests build them"),
+    ("perf", "tests/unit/support/large_conf.h", "the configuration whose cost a test counts"),
     ("perf", "tests/unit/rdma/fabric.h", "connections without a device, as the tests make them"),
 ]
 

@@ -107,11 +107,15 @@ static const char *read_device(struct cn_map *keys, struct list *l, struct cn_vq
 	uint32_t votes = 0;
 
 	if (c->last_man || c->downscale || c->tie != CN_VOTE_TIE_NONE) {
+		ret->refused_key = c->last_man    ? "quorum.last_man_standing"
+				   : c->downscale ? "quorum.allow_downscale"
+						  : "quorum.auto_tie_breaker";
 		return "A quorum device excludes last_man_standing, auto_tie_breaker and "
 		       "allow_downscale.";
 	}
 	if (cn_map_get_num(keys, "quorum.device.votes", CN_MAP_U32, &votes) != 0) {
 		if (expected || !l->equal || !l->there) {
+			ret->refused_key = "quorum.device.model";
 			return "quorum.device.votes is needed where expected_votes is set or nodes "
 			       "have other votes than 1.";
 		}
@@ -138,6 +142,7 @@ static const char *check_tie(const struct list *l, struct cn_vq_conf *ret)
 		return NULL;
 	}
 	if (c->last_man) {
+		ret->refused_key = "quorum.last_man_standing";
 		return "auto_tie_breaker with last_man_standing and an odd number of votes needs "
 		       "wait_for_all.";
 	}
@@ -194,6 +199,7 @@ const char *cn_vq_conf_read(
 	ret->device = model != NULL && model[0] != '\0';
 	c->two_node = flag(keys, "quorum.two_node");
 	if (ret->device && c->two_node) {
+		ret->refused_key = "quorum.two_node";
 		why = "two_node and a quorum device exclude each other.";
 		/* Of these two the one that is at work stays. */
 		ret->device_works = running != NULL && running->device_works;
@@ -217,9 +223,11 @@ const char *cn_vq_conf_read(
 	/* With tracking the highest that was seen counts, and at the start that is the list's. */
 	c->expected = expected == 0 || (c->tracking && l.there) ? l.sum : expected;
 	if (why == NULL && c->expected == 0) {
+		ret->refused_key = "quorum.expected_votes";
 		why = "Neither a nodelist nor quorum.expected_votes says how many votes there are.";
 	}
 	if (why == NULL && ret->device && expected != 0 && expected < c->device_votes + 2) {
+		ret->refused_key = "quorum.expected_votes";
 		why = "quorum.expected_votes leaves less than two votes beside the device.";
 	}
 	return why;

@@ -18,9 +18,10 @@ struct cn_vq_conf {
 	uint32_t sync_timeout; /**< of the device while a view is synchronised [ms] */
 	uint32_t window;       /**< of last_man_standing [ms] */
 	const char *warning;   /**< what was switched off, and why; or NULL */
-	bool wait_is_set;      /**< wait_for_all does not follow two_node */
-	bool tie_is_set;       /**< auto_tie_breaker is 1 in the file, in effect or not */
-	enum cn_vote_tie tie;  /**< as configured; vote.tie: as these votes allow */
+	const char *refused_key; /**< the key that a refusal is about */
+	bool wait_is_set;        /**< wait_for_all does not follow two_node */
+	bool tie_is_set;         /**< auto_tie_breaker is 1 in the file, in effect or not */
+	enum cn_vote_tie tie;    /**< as configured; vote.tie: as these votes allow */
 };
 
 /**

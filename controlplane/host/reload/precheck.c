@@ -45,7 +45,8 @@ static void answer(struct cn_precheck *c, int rc)
 	c->n_callers--;
 	memmove(&c->callers[0], &c->callers[1], c->n_callers * sizeof c->callers[0]);
 	if (rc != 0) {
-		cn_reload_failed(c->conf.reload);
+		cn_reload_failed(c->conf.reload,
+			rc == -EINVAL ? c->refusal : "not all nodes could be asked");
 	}
 	a.fn(a.arg, rc);
 }
@@ -161,6 +162,7 @@ enum cn_verdict cn_precheck_message(struct cn_precheck *c, const struct cn_svc_m
 		   msg.refused != 0) {
 		cn_log(CN_LOG_MAIN, LOG_ERR,
 			"Nothing is read anew: node %u cannot use its file: %s", m->node, msg.text);
+		(void)snprintf(c->refusal, sizeof c->refusal, "node %u: %s", m->node, msg.text);
 	}
 	return CN_OK;
 }

@@ -45,6 +45,7 @@ struct cn_precheck {
 		callers[CN_PRECHECK_CALLERS]; /**< [n_callers]; the first is served */
 	struct cn_agree question;             /**< for the first */
 	cn_ns late_at;                        /**< when it times out; CN_NEVER: none runs */
+	char refusal[CN_AGREE_TEXT + 32];     /**< the last one, with its node */
 };
 
 /** Makes the state, with no pre-check running. @role control */

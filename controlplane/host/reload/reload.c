@@ -19,6 +19,7 @@
 #define BUSY       "config.reload_in_progress"
 #define BUSY_TOTEM "config.totemconfig_reload_in_progress"
 #define STATUS     "config.reload_status"
+#define ERROR      "config.reload_error_message"
 
 /** Log at most TOLD_MAX run-time key changes per TOLD_INTERVAL; programs may set keys in a loop. */
 #define TOLD_MAX      20u
@@ -41,8 +42,9 @@ static void set_busy(struct cn_reload *c, uint8_t busy)
 	(void)cn_map_set_u8(c->conf.keys, BUSY, busy);
 }
 
-void cn_reload_failed(struct cn_reload *c)
+void cn_reload_failed(struct cn_reload *c, const char *why)
 {
+	(void)cn_map_set_str(c->conf.keys, ERROR, why);
 	publish(c, CN_CS_INVALID_PARAM);
 }
 
@@ -65,6 +67,8 @@ static int read_conf(struct cn_reload *c, struct cn_conf_names *names, const cha
 		e.silent = true;
 		e.nodeid = c->resolver.conf.host->nodeid;
 		e.transports = c->resolver.conf.host->transports;
+		e.is_daemon = true;
+		e.check = c->resolver.conf.host->check;
 		e.runtime_dir = c->resolver.conf.host->runtime_dir;
 		rc = key == NULL ? cn_conf_reload_read(&run, &e, d, ret)
 				 : cn_conf_reload_key(&run, &e, key, d, ret);
@@ -225,13 +229,16 @@ static int renew(struct cn_reload *c)
 	bool log;
 
 	log_findings(&d);
-	cn_conf_diag_fini(&d);
 	if (rc != 0) {
 		cn_log(CN_LOG_MAIN, LOG_ERR, "The configuration stays as it is: %s.",
 			rc == -EINVAL ? "the file cannot be used" : strerrordesc_np(-rc));
-		cn_reload_failed(c);
+		cn_reload_failed(c, reason(&d, rc));
+		cn_conf_diag_fini(&d);
 		return rc;
 	}
+	cn_conf_diag_fini(&d);
+	(void)c->conf.keys->ops->del(
+		c->conf.keys, ERROR); /* corosync-cfgtool fails while it exists */
 	cn_resolver_keep(&c->resolver);
 	log_changes(&r.changes);
 	log_nodes(c->conf.conf, &r.conf);
@@ -269,7 +276,7 @@ void cn_reload_run(struct cn_reload *c, cn_manage_reloaded fn, void *arg, uint64
 	} else if (!cn_resolver_request(&c->resolver, &w)) {
 		cn_log(CN_LOG_MAIN, LOG_ERR, "The configuration stays as it is: %s.",
 			"too many reloads wait for the resolver");
-		cn_reload_failed(c);
+		cn_reload_failed(c, "too many reloads wait for the resolver");
 		fn(arg, id, -EAGAIN);
 	}
 }

@@ -80,8 +80,8 @@ CN_MUST_CHECK int cn_reload_check(struct cn_reload *c, char *ret_text, size_t ca
 /** Reads the file and puts it into effect; see `reload` of struct cn_manage. @role control */
 void cn_reload_run(struct cn_reload *c, cn_manage_reloaded fn, void *arg, uint64_t id);
 
-/** A requested reload does not happen: sets the keys that say so. @role control */
-void cn_reload_failed(struct cn_reload *c);
+/** A requested reload does not happen: sets the keys that say so, and why. @role control */
+void cn_reload_failed(struct cn_reload *c, const char *why);
 
 /** Logs how many key changes were not logged singly. To be called once a second. @role control */
 void cn_reload_poll(struct cn_reload *c);

@@ -110,7 +110,8 @@ static void fill_rdma(struct cn_uplink *u)
 		.gid_index = c->gid_index,
 		.pkey = c->pkey,
 		.service_level = c->service_level,
-		.traffic_class = c->traffic_class,
+		.traffic_class = c->traffic_class != 0 ? c->traffic_class
+						       : (uint8_t)(u->conf->totem.ip_dscp << 2),
 		.ack_timeout = c->ack_timeout,
 		.retry_count = c->retry_count,
 		.block = u->conf->totem.idle == CN_CONF_BLOCK,
@@ -138,6 +139,7 @@ static int fill(struct cn_uplink *u, const struct cn_uplink_want *want)
 		.group = addr_of(&conf->link[0].mcast),
 		.broadcast = conf->link[0].broadcast,
 		.ttl = conf->link[0].ttl,
+		.dscp = conf->totem.ip_dscp,
 		.only_listed = only_listed,
 		.exact_bind = want->exact_bind,
 		.offload = conf->totem.udp_offload,

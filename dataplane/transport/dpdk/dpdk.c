@@ -91,6 +91,7 @@ static int open_ports(struct cn_transport *t, char *errbuf, uint32_t errlen)
 		p->number = i;
 		p->mem = t->mem;
 		p->ttl = t->conf.broadcast ? CN_DPDK_TTL : t->conf.ttl;
+		p->dscp = t->conf.dscp;
 		p->only_listed = t->conf.only_listed;
 		rc = cn_nic_open(p,
 			!multicast ? &none

@@ -148,6 +148,7 @@ struct cn_dpdk_port {
 	bool up;           /**< link state; the port's own thread reads it, too */
 	bool is_group;     /**< multicast form */
 	uint8_t ttl;       /**< of what goes to the group */
+	uint8_t dscp;      /**< of UDP packets sent */
 	bool only_listed;  /**< drop packets from other addresses */
 	uint16_t n_queues; /**< receive queues */
 	uint16_t n_rx_desc;

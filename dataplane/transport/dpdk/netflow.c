@@ -70,6 +70,7 @@ void cn_netflow_init(struct cn_netflow *f, const struct cn_netwire_self *self, u
 	if (v4) {
 		uint8_t *ip = f->hdr + f->l2_len;
 		cn_netflow_ipv4(ip, self->local.bytes, dst->bytes, CN_NETWIRE_PROTO_UDP, ttl, 0);
+		ip[1] = (uint8_t)(self->dscp << 2);
 		/* Length, fragment and checksum are each frame's own. */
 		memset(ip + 2, 0, 2);
 		memset(ip + 6, 0, 2);
@@ -78,6 +79,7 @@ void cn_netflow_init(struct cn_netflow *f, const struct cn_netwire_self *self, u
 	} else {
 		cn_netflow_ipv6(f->hdr + f->l2_len, self->local.bytes, dst->bytes,
 			CN_NETWIRE_PROTO_UDP, ttl, 0);
+		cn_netsum_put16(f->hdr + f->l2_len, 6u << 12 | (uint32_t)self->dscp << 6);
 	}
 	udp = f->hdr + f->l2_len + f->l3_len;
 	cn_netsum_put16(udp, src_port);

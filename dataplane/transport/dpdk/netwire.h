@@ -79,6 +79,7 @@ struct cn_netwire_self {
 	uint16_t vlan;        /**< 1 to 4094; 0: untagged */
 	struct cn_addr local; /**< own address and receiving port */
 	struct cn_addr group; /**< multicast group or limited broadcast with port; family NONE */
+	uint8_t dscp;         /**< of UDP packets sent, 0 to 63 */
 };
 
 /** The received IPv4 header checksum is known to be right, or no longer there. */

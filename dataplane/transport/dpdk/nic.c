@@ -190,6 +190,7 @@ static void open_host(struct cn_dpdk_port *p, const struct cn_addr *group)
 	(void)rte_eth_macaddr_get(p->id, &mac); /* the port is valid */
 	memcpy(hc.self.mac.b, mac.addr_bytes, sizeof hc.self.mac.b);
 	hc.self.vlan = p->conf->vlan;
+	hc.self.dscp = p->dscp;
 	hc.self.local = p->conf->local;
 	hc.self.group = *group;
 	p->is_group = group->family != CN_FAMILY_NONE;

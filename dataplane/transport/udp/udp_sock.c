@@ -188,6 +188,11 @@ static int bound_socket(struct cn_transport *t, const struct cn_addr *at, bool r
 	if (ss.ss_family == AF_INET6) {
 		rc = set_int(fd, IPPROTO_IPV6, IPV6_V6ONLY, 1);
 	}
+	if (rc == 0 && t->conf.dscp != 0) { /* before SO_PRIORITY, which IP_TOS overwrites */
+		rc = ss.ss_family == AF_INET6
+			     ? set_int(fd, IPPROTO_IPV6, IPV6_TCLASS, t->conf.dscp << 2)
+			     : set_int(fd, IPPROTO_IP, IP_TOS, t->conf.dscp << 2);
+	}
 	if (rc == 0 && reuse) {
 		rc = set_int(fd, SOL_SOCKET, SO_REUSEADDR, 1);
 	}

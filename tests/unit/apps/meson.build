@@ -4,14 +4,14 @@ foreach name : ['histogram', 'load_modes', 'load_options', 'load_session', 'load
 endforeach
 
 test('apps_cmd_conf', executable('test_cmd_conf', 'test_cmd_conf.c', coronet_cmd_conf,
-  dependencies: [dep_unit, dep_config]), suite: 'unit')
+  dependencies: [dep_unit, dep_preflight]), suite: 'unit')
 
 foreach name : ['diagnose', 'status_output']
   test('apps_' + name, executable('test_' + name, 'test_' + name + '.c',
     dependencies: [dep_unit, dep_coronet_status]), suite: 'unit')
 endforeach
 test('apps_doctor', executable('test_doctor', 'test_doctor.c', coronet_doctor,
-  dependencies: [dep_unit, dep_config]), suite: 'unit')
+  dependencies: [dep_unit, dep_preflight]), suite: 'unit')
 test('apps_dpdk_ports', executable('test_dpdk_ports', 'test_dpdk_ports.c', coronet_dpdk_ports,
   dependencies: [dep_unit]), suite: 'unit')
 test('apps_rdma_status', executable('test_rdma_status', 'test_rdma_status.c', coronet_rdma_status,

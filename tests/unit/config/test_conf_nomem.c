@@ -84,7 +84,7 @@ static int run(const char *path)
 	if (err == 0) {
 		cn_conf_reload_fini(&r);
 	}
-	if (err == 0 && (c.n_nodes != 2 || c.n_uids != 1 || d.n != 2)) {
+	if (err == 0 && (c.n_nodes != 2 || c.n_uids != 1 || d.n != 3)) {
 		err = -EBADMSG; /* a success that lost something */
 	}
 	cn_conf_diff_fini(&ch);

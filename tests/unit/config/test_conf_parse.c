@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The grammar of corosync.conf, one line a case. What the cases expect was seen on Corosync 3.1.7,
- * except zero bytes at the ends of a file, which it passes over and we refuse, and a byte-order
- * mark, which it takes for a part of the first name.
+ * except zero bytes at the ends of a file, which it passes over and we refuse, a byte-order mark,
+ * which it takes for a part of the first name, and the free forms of conf_scan.h, which it refuses.
  */
 #include "controlplane/config/conf_parse.h"
 
@@ -42,7 +42,8 @@ static const struct grammar_case grammar[] = {
 	{"part of one", "\xef\xbb", 1, NULL, NULL},
 	{"no newline at the end", "abc: 1", 0, "abc", "1"},
 	{"carriage return", "foo {\r\nabc: 1\r\n}\r\n", 0, "foo.abc", "1"},
-	{"only one carriage return", "foo {\r\r\n}\n", 1, NULL, NULL},
+	{"two carriage returns", "foo {\r\r\nabc: 1\r\r\n}\n", 0, "foo.abc", "1"},
+	{"carriage return in a comment", "abc: 1\n# x\rabc: 2\n", 0, "abc", "1"},
 	{"blanks at both ends", " \tfoo { \n\t abc \t:\t 1 2 \t\n } \n", 0, "foo.abc", "1 2"},
 	{"comment", " # foo {\nabc: 1\n", 0, "abc", "1"},
 	{"no comment after a value", "abc: 1 # x\n", 0, "abc", "1 # x"},
@@ -55,8 +56,13 @@ static const struct grammar_case grammar[] = {
 	{"brace at the name", "foo{\nabc: 1\n}\n", 0, "foo.abc", "1"},
 	{"no name", "abc: 1\n{\n}\n", 2, NULL, NULL},
 	{"text after opening brace", "foo { x\n}\n", 1, NULL, NULL},
-	{"comment after opening brace", "foo { # x\n}\n", 1, NULL, NULL},
-	{"section on one line", "foo { }\n", 1, NULL, NULL},
+	{"comment after opening brace", "foo { # x\n}\n", 0, NULL, NULL},
+	{"section on one line", "foo { }\n", 0, NULL, NULL},
+	{"IPv6 on one line", "foo { abc: fd00:: def:fe80::1 }\n", 0, "foo.def", "fe80::1"},
+	{"list on one line", "foo { abc: 1 2, def: 3 }\n", 0, "foo.abc", "1 2"},
+	{"whole lines after one-line sections", "foo { }\nabc: a b: c\n", 0, "abc", "a b: c"},
+	{"comment after linknumber", "totem {\ninterface {\nlinknumber: 3 # x\nttl: 2\n}\n}\n", 0,
+		"totem.interface.3.ttl", "2"},
 	{"text after closing brace", "foo {\n} x\n", 2, NULL, NULL},
 	{"text before closing brace", "foo {\nx }\n", 2, NULL, NULL},
 	{"closing brace too many", "foo {\n}\n}\n", 3, NULL, NULL},

@@ -66,6 +66,26 @@ static void write__offload__pseudo_header_sum(void **state)
 	assert_int_equal(got, want);
 }
 
+static void write__dscp__in_both_headers(void **state)
+{
+	(void)state;
+	for (uint8_t family = CN_FAMILY_IPV4; family <= CN_FAMILY_IPV6; family++) {
+		struct cn_netwire_self self = segment_self(family, 0);
+		struct cn_netwire_self peer = segment_peer(family, 0);
+		struct cn_netflow flow;
+		uint8_t f[SEGMENT_FRAME] = {0};
+		const uint8_t *ip = f + CN_NETWIRE_ETH;
+
+		self.dscp = 46;
+		cn_netflow_init(&flow, &self, 5405, &peer.local, &peer.mac, 64);
+		cn_netflow_write(&flow, f, 100, 1, CN_NETFLOW_OFFLOAD, NULL);
+		assert_int_equal(cn_netsum_get16(ip), family == CN_FAMILY_IPV4 ? 0x45b8 : 0x6b80);
+		if (family == CN_FAMILY_IPV4) {
+			assert_int_equal(cn_netsum_end(cn_netsum_bytes(ip, CN_NETWIRE_IPV4)), 0);
+		}
+	}
+}
+
 static void put__headers__read_back(void **state)
 {
 	uint8_t out[64];
@@ -109,6 +129,7 @@ int main(void)
 		cmocka_unit_test(sum__rfc1071_example__its_sum),
 		cmocka_unit_test(sum__any_pieces__same_as_whole),
 		cmocka_unit_test(write__offload__pseudo_header_sum),
+		cmocka_unit_test(write__dscp__in_both_headers),
 		cmocka_unit_test(put__headers__read_back),
 		cmocka_unit_test(write__sum_of_zero__sent_as_all_ones),
 	};

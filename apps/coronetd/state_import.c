@@ -1,0 +1,105 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Copies state files between two directories. Each copy is synced and renamed into place, and the
+ * ring id comes last, because it marks the import as done.
+ */
+#include "apps/coronetd/state_import.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/sendfile.h>
+#include <unistd.h>
+
+#define TEMP  "import.tmp"
+#define CHUNK (1u << 20)
+
+/** @return the number in a ring id file; 0 if there is none */
+static uint64_t read_ring_id(int dir, const char *name)
+{
+	uint64_t id = 0;
+	int fd = openat(dir, name, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+
+	if (fd < 0) {
+		return 0;
+	}
+	ssize_t n = read(fd, &id, sizeof id);
+	(void)close(fd);
+	return n == sizeof id ? id : 0;
+}
+
+static int write_temp(int in, int to)
+{
+	int out = openat(to, TEMP, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	ssize_t n = 1;
+
+	if (out < 0) {
+		return -errno;
+	}
+	while (n > 0) {
+		n = sendfile(out, in, NULL, CHUNK);
+	}
+	int rc = n == 0 && fsync(out) == 0 ? 0 : -errno;
+	(void)close(out);
+	return rc;
+}
+
+/** A file that `from` does not have is no error. */
+static int copy(int from, int to, const char *name)
+{
+	int in = openat(from, name, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+
+	if (in < 0) {
+		return errno == ENOENT ? 0 : -errno;
+	}
+	int rc = write_temp(in, to);
+	(void)close(in);
+	if (rc == 0 && (renameat(to, TEMP, to, name) != 0 || fsync(to) != 0)) {
+		rc = -errno;
+	}
+	if (rc != 0) {
+		(void)unlinkat(to, TEMP, 0);
+	}
+	return rc;
+}
+
+static int copy_if_missing(int from, int to, const char *name)
+{
+	return faccessat(to, name, F_OK, 0) == 0 ? 0 : copy(from, to, name);
+}
+
+static int import(int from, int to, uint32_t nodeid)
+{
+	char ring_id[32];
+	char keys[32];
+
+	(void)snprintf(ring_id, sizeof ring_id, "ringid_%u", nodeid);
+	(void)snprintf(keys, sizeof keys, "shared_keys_%u", nodeid);
+	if (read_ring_id(from, ring_id) <= read_ring_id(to, ring_id)) {
+		return 0;
+	}
+	int rc = copy_if_missing(from, to, keys);
+	if (rc == 0) {
+		rc = copy_if_missing(from, to, "ev_tracking");
+	}
+	if (rc == 0) {
+		rc = copy(from, to, ring_id);
+	}
+	return rc == 0 ? 1 : rc;
+}
+
+int cn_state_import(const char *from, const char *to, uint32_t nodeid)
+{
+	int from_fd = open(from, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	if (from_fd < 0) {
+		return 0; /* no daemon of this user has kept state there */
+	}
+	int to_fd = open(to, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	int rc = to_fd < 0 ? -errno : import(from_fd, to_fd, nodeid);
+	if (to_fd >= 0) {
+		(void)close(to_fd);
+	}
+	(void)close(from_fd);
+	return rc;
+}

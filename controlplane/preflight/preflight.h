@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The last step of reading a configuration: what the engines, the log and the state directory
+ * would refuse at the start. The start, `coronetd -t`, a reload, `coronet conf check` and
+ * `coronet doctor` all run it as cn_conf_env.check. It creates, opens and locks nothing.
+ */
+#ifndef CN_PREFLIGHT_H
+#define CN_PREFLIGHT_H
+
+#include "controlplane/config/conf_job.h"
+
+/**
+ * Checks the quorum section, and the paths of the log files and of the state directory.
+ *
+ * @param j a configuration that was applied without errors
+ * @return 0 (also with errors appended), -ENOMEM
+ * @role control
+ */
+CN_MUST_CHECK int cn_preflight_check(const struct cn_conf_job *j);
+
+/**
+ * Checks only the quorum section, which does not depend on this host.
+ *
+ * @return as cn_preflight_check()
+ * @role control
+ */
+CN_MUST_CHECK int cn_preflight_quorum(const struct cn_conf_job *j);
+
+#endif

@@ -1,0 +1,275 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""A configuration at the daemon's start: refusals, addresses, DSCP, state directory and name."""
+
+import contextlib
+import os
+import re
+import socket
+import subprocess
+import sys
+import tempfile
+
+import netns
+import vsrun
+from test_conf_files import judge
+
+VOTES = "quorum {\nprovider: corosync_votequorum\n%s\n}\n"
+DEVICE = "device {\nmodel: net\n%s\n}"
+LOG = "logging {\nto_logfile: yes\nlogfile: %s\n}\n"
+TWO = {1: "127.0.0.1", 2: "127.0.0.2"}
+
+
+class Host:
+    """Node 1 in a directory of its own, on the network of this test's namespace."""
+
+    def __init__(self, args):
+        self.dir = tempfile.mkdtemp(prefix="c")
+        self.conf, self.log = f"{self.dir}/corosync.conf", f"{self.dir}/log"
+        self.run_dir = f"{self.dir}/run"
+        kind = netns.Coronet.of_build(args.build)
+        os.mkdir(f"{self.dir}/engines")
+        for engine in kind.engines:
+            os.symlink(engine, f"{self.dir}/engines/{os.path.basename(engine)}")
+        self.argv = [kind.daemon, "-c", self.conf, "-n", "1", "-E", f"{self.dir}/engines"]
+        self.coronet = os.path.join(args.build, "apps/coronet/coronet")
+        self.env = {**os.environ, **kind.env(self)}
+        self.preload = kind.load_env()
+        self.env.pop("STATE_DIRECTORY", None)
+
+    def write(self, nodes=None, **more):
+        text = netns.conf_text(nodes or TWO, **more)
+        with open(self.conf, "w", encoding="utf-8") as f:
+            f.write(text)
+        return text
+
+    def run(self, *argv):
+        """Status, and all that a command prints."""
+        env = {**self.env, **(self.preload if argv[0].startswith("corosync-") else {})}
+        try:
+            done = subprocess.run(argv, env=env, stdout=subprocess.PIPE, text=True,
+                                  stderr=subprocess.STDOUT, timeout=30, check=False)
+        except subprocess.TimeoutExpired:
+            return None, "it does not end"
+        return done.returncode, done.stdout
+
+    def logged(self):
+        with open(self.log, encoding="utf-8") as f:
+            return f.read()
+
+    @contextlib.contextmanager
+    def daemon(self, *options, name=None, **env):
+        """Runs the daemon, from when it serves clients."""
+        with open(self.log, "w", encoding="utf-8") as log:
+            proc = subprocess.Popen([name or self.argv[0], *self.argv[1:], "-f", *options],
+                                    executable=self.argv[0], env={**self.env, **env}, stderr=log)
+        try:
+            vsrun.wait_for(lambda: proc.poll() is not None or
+                           os.path.exists(f"{self.run_dir}/ipc.sock"), 60, self.logged)
+            expect(proc.poll() is None, f"the daemon has ended: {self.logged()}")
+            yield proc
+        finally:
+            proc.terminate()
+            proc.wait(60)
+
+
+def expect(condition, text):
+    if not condition:
+        raise vsrun.Failed(text)
+
+
+def one_refusal(args):
+    """The start, -t and `conf check` refuse the same files alike, and create nothing."""
+    host = Host(args)
+    cases = [
+        (7, "logfile: /nowhere/log", "create its directory", {"extra": LOG % "/nowhere/log"}),
+        (7, "logfile: /proc", "Is a directory", {"extra": LOG % "/proc"}),
+        (7, "logfile: /nowhere/log", "No such file", {
+            "extra": "logging {\nlogger_subsys {\nsubsys: CPG\nto_logfile: yes\n"
+                     "logfile: /nowhere/log\n}\n}\n"}),
+        (16, "state_dir", "Not a directory", {"system": {"state_dir": f"{host.conf}/state"}}),
+        (16, "state_dir", "state directory", {"system": {"state_dir": "/proc/a/b"}}),
+        (20, "provider", "allowed is corosync_votequorum",
+         {"extra": "quorum {\nprovider: votequorum\n}\n"}),
+        (20, "two_node", "exclude each other", {"extra": VOTES % f"two_node: 1\n{DEVICE % ''}"}),
+        (20, "allow_downscale", "device excludes",
+         {"extra": VOTES % f"allow_downscale: 1\n{DEVICE % ''}"}),
+        (20, "model", "device.votes is needed",
+         {"extra": VOTES % f"expected_votes: 3\n{DEVICE % ''}"}),
+        (20, "expected_votes", "less than two votes",
+         {"extra": VOTES % f"expected_votes: 2\n{DEVICE % 'votes: 1'}"}),
+        (20, "last_man_standing", "needs wait_for_all", {
+            "nodes": {**TWO, 3: "127.0.0.3"},
+            "extra": VOTES % "auto_tie_breaker: 1\nlast_man_standing: 1"}),
+        (8, "uid: no-such-user", "names of users", {"extra": "uidgid {\nuid: no-such-user\n}\n"}),
+        (8, "0.0.0.0", "unspecified address", {"nodes": {**TWO, 1: "0.0.0.0"}}),
+        (8, "::1", "totem.ip_version", {"nodes": {**TWO, 2: "::1"}}),
+    ]
+    results = {}
+    for i, (status, culprit, cause, settings) in enumerate(cases):
+        text = host.write(**settings)
+        line = text.count("\n", 0, text.index(culprit)) + 1
+        got = [host.run(*host.argv, "-t"),
+               host.run(host.coronet, "conf", "check", "-n1", host.conf)]
+        if got[0][0] != 0:
+            got.append(host.run(*host.argv, "-f"))
+        right = all(s == status and re.search(f"conf:{line}: .*{cause}", out) for s, out in got)
+        results[f"{i}, {cause}"] = None if right else got
+    host.write(system={"state_dir": f"{host.dir}/new/state"}, extra=LOG % f"{host.dir}/new/log")
+    got = host.run(*host.argv, "-t")
+    results["directories that the start makes"] = None if got == (0, "") else got
+    os.unlink(f"{host.dir}/engines/mon.so")
+    got = host.run(*host.argv, "-t")
+    results["engines"] = None if got[0] == 20 and "needs engine mon" in got[1] else got
+    left = sorted(os.listdir(host.dir))
+    results["side effects"] = None if left == ["corosync.conf", "engines"] else left
+    return judge(results)
+
+
+def reload_refuses(args):
+    """A reload refuses what the next start would; -t leaves the running daemon alone."""
+    host = Host(args)
+    host.write(extra=VOTES % "two_node: Yes", totem={"transport": "UDPU # unicast"})
+    cmapctl = ["corosync-cmapctl", "-g"]
+    with host.daemon():
+        for key, value in (("totem.transport", "(str) = udpu"), ("quorum.two_node", "(u8) = 1")):
+            got = host.run(*cmapctl, key)[1]
+            expect(got == f"{key} {value}\n", f"cmap has {got}")
+        expect(host.run(*host.argv, "-t") == (0, ""), "-t fails beside the daemon")
+        for extra, cause in ((VOTES % f"two_node: 1\n{DEVICE % ''}", "exclude each other"),
+                             (LOG % "/nowhere/log", "/nowhere/log")):
+            host.write(extra=extra)
+            expect(host.run("corosync-cfgtool", "-R")[0] != 0, f"reloaded despite {cause}")
+            got = host.run(*cmapctl, "config.reload_error_message")[1]
+            expect(cause in got, f"config.reload_error_message: {got}")
+        host.write(extra=VOTES % "two_node: 1")
+        expect(host.run("corosync-cfgtool", "-R")[0] == 0, "a good file is refused")
+        expect(host.run(*cmapctl, "config.reload_error_message")[0] != 0, "the error stays")
+    return "two files refused, one taken"
+
+
+def addresses(args):
+    """-t, doctor and the log name each address that cannot work, and no other."""
+    host = Host(args)
+    hosts = f"{host.dir}/hosts"
+    with open(hosts, "w", encoding="ascii") as f:
+        f.write("127.0.0.1 localhost\n127.0.1.1 alpha\n10.77.0.2 beta\n")
+    subprocess.run(["mount", "--bind", hosts, "/etc/hosts"], check=True)
+    own = "10.77.0.1"
+    cases = [
+        ({1: own, 2: "127.0.0.2", 3: "10.77.0.3"}, "node 2 is a loopback address"),
+        ({1: own, 2: "10.77.0.2", 3: "beta"}, r"node 3 is the address of another .*node 2"),
+        ({1: own, 2: "0.0.0.0"}, "unspecified"),
+        ({1: own, 2: "239.1.1.1"}, "multicast"),
+        ({1: own, 2: "255.255.255.255"}, "broadcast"),
+        ({1: own, 2: "10.77.0.255"}, "broadcast address of a local network"),
+        ({1: own, 2: "10.77.0.0"}, "is the address of a local network"),
+        ({1: "fd00::1", 2: "::ffff:10.77.0.2"}, "IPv4-mapped"),
+        ({1: "fe80::1", 2: "fe80::2"}, "no scope.*%eth0"),
+        ({1: "fe80::1%lo", 2: "fe80::2"}, None),
+        ({1: "127.0.0.1", 2: own}, None),
+        (TWO, None),
+        ({1: "alpha", 2: "beta"}, r'"alpha" \(127.0.1.1\) of node 1 is a loopback .*/etc/hosts'),
+    ]
+    results = {}
+    for nodes, cause in cases:
+        host.write(nodes)
+        check = host.run(*host.argv, "-t")
+        doctor = host.run(host.coronet, "doctor", "-n1", host.conf)
+        if cause is None:
+            right = check == (0, "") and "ring0_addr" not in doctor[1]
+        else:
+            right = (check[0] == 0 and re.search(rf"conf:\d+: .*{cause}", check[1]) and
+                     doctor[0] == 2 and re.search(f"FIX .*{cause}", doctor[1]))
+        results[str(nodes)] = None if right else (check, doctor)
+    with host.daemon():
+        pass
+    results["log"] = None if re.search(f"MAIN.*{cause}", host.logged()) else host.logged()
+    return judge(results)
+
+
+def dscp(args):
+    """Packets carry totem.ip_dscp, given as a name or a number."""
+    host = Host(args)
+    for family, nodes, written, want in (
+            (socket.AF_INET, TWO, "ef", 46), (socket.AF_INET, TWO, "AF41", 34),
+            (socket.AF_INET6, {1: "fd00::1", 2: "::1"}, "cs6", 48), (socket.AF_INET, TWO, 5, 5)):
+        with socket.socket(family, socket.SOCK_DGRAM) as peer:
+            peer.setsockopt(*((socket.IPPROTO_IP, socket.IP_RECVTOS) if family == socket.AF_INET
+                              else (socket.IPPROTO_IPV6, socket.IPV6_RECVTCLASS)), 1)
+            peer.bind((nodes[2], 5405))
+            peer.settimeout(60)
+            host.write(nodes, totem={"ip_dscp": written})
+            with host.daemon():
+                tos = int.from_bytes(peer.recvmsg(65536, 64)[1][0][2], sys.byteorder)
+        expect(tos == want << 2, f"ip_dscp: {written} gives the TOS byte {tos:#x}")
+    return "IPv4 and IPv6"
+
+
+def state_directory(args):
+    """STATE_DIRECTORY is used, and gets what the built-in directory holds."""
+    host = Host(args)
+    old, new = f"{host.run_dir}/state", f"{host.dir}/passed"
+
+    def ring_id(folder):
+        with contextlib.suppress(FileNotFoundError), open(f"{folder}/ringid_1", "rb") as f:
+            return int.from_bytes(f.read(), sys.byteorder)
+        return 0
+
+    host.write({1: "127.0.0.1"})
+    os.makedirs(old)
+    with open(f"{old}/ringid_1", "wb") as f:
+        f.write((1 << 20).to_bytes(8, sys.byteorder))
+    with host.daemon():
+        status = host.run("corosync-cmapctl", "-s", "shared.colour", "str", "blue")
+        expect(status[0] == 0, f"no shared key: {status}")
+    before = ring_id(old)
+    with host.daemon(STATE_DIRECTORY=f"{new}:{host.dir}/second"):
+        vsrun.wait_for(lambda: ring_id(new) > before, 30, "no higher ring id in STATE_DIRECTORY")
+        got = host.run("corosync-cmapctl", "-g", "shared.colour")[1]
+        expect("blue" in got, f"the shared key is lost: {got}")
+    expect(ring_id(old) == before, "the built-in directory has changed")
+    host.write({1: "127.0.0.1"}, system={"state_dir": f"{host.dir}/written"})
+    with host.daemon(STATE_DIRECTORY=f"{host.dir}/unused"):
+        vsrun.wait_for(lambda: ring_id(f"{host.dir}/written"), 30, "system.state_dir is not used")
+    return "ring id and shared key carried over"
+
+
+def name_and_pid_file(args):
+    """Started as corosync, or by a unit with that alias, the daemon is found as Corosync is."""
+    host = Host(args)
+    host.write()
+    alias, pid_file = f"{host.dir}/corosync.service", "/run/corosync.pid"
+
+    def is_found(proc):
+        found = [host.run(*argv)[1] for argv in (["pgrep", "-x", "corosync"],
+                                                 ["pidof", "corosync"], ["cat", pid_file])]
+        return [text == f"{proc.pid}\n" for text in found]
+
+    with host.daemon(name="/usr/sbin/corosync") as proc:
+        expect(all(is_found(proc)), f"by argv[0]: {is_found(proc)}")
+        expect(os.path.exists(f"{host.run_dir}/coronetd.pid"), "coronetd.pid is missing")
+    expect(not os.path.exists(pid_file), "the pid file outlives the daemon")
+    with host.daemon("-l", f"{host.dir}/lock", CORONET_UNIT_ALIAS=alias) as proc:
+        expect(not any(is_found(proc)), "renamed without the alias")
+        expect(host.run("cat", f"{host.dir}/lock")[1] == f"{proc.pid}\n", "-l is not used")
+    os.symlink("/lib/systemd/system/coronetd.service", alias)
+    with host.daemon(CORONET_UNIT_ALIAS=alias) as proc:
+        expect(all(is_found(proc)), f"by the alias: {is_found(proc)}")
+    return "pgrep, pidof and the pid file"
+
+
+def main():
+    args = vsrun.arguments(__doc__)
+    vsrun.need_corosync()
+    for command in ("mount -t tmpfs none /run", "ip link set lo up",
+                    "ip address add fd00::1/128 dev lo", "ip link add eth0 type veth",
+                    "ip address add 10.77.0.1/24 dev eth0"):
+        subprocess.run(command.split(), check=True)
+    vsrun.parts(args, [
+        ("one refusal", one_refusal), ("reload", reload_refuses), ("addresses", addresses),
+        ("DSCP", dscp), ("state directory", state_directory), ("name", name_and_pid_file)])
+
+
+if __name__ == "__main__":
+    main()

@@ -14,7 +14,8 @@ packages()
 {
 	awk -v groups="$groups" -v mark="${1:-}" '
 		function wanted(group) { return index(groups, " " group " ") }
-		wanted($1) && ($3 != "extra" || wanted("extra")) && (mark == "" || $3 == mark) { print $2 }
+		$3 == "extra" && !wanted("extra") { next }
+		wanted($1) && (mark == "" || $3 == mark) { print $2 }
 	' "$list" | sort -u
 }
 
@@ -22,7 +23,8 @@ packages()
 missing()
 {
 	while read -r name; do
-		dpkg-query -W -f '${Status}' "$name" 2>/dev/null | grep -q "ok installed" || echo "$name"
+		dpkg-query -W -f '${Status}' "$name" 2>/dev/null | grep -q "ok installed" ||
+			echo "$name"
 	done | xargs
 }
 

@@ -29,6 +29,7 @@ foreach name : ['contracts.py', 'docs.py', 'format.sh', 'headers.sh', 'layers.py
   test('can_fail_' + name.split('.')[0], python, args: [files('selftest.py'), name],
     suite: 'lint', timeout: 120)
 endforeach
+test('can_fail_exempt', python, args: files('selftest_exempt.py'), suite: 'lint')
 test('can_fail_run', python, args: files('selftest_run.py'), suite: 'lint')
 mandoc = find_program('mandoc', required: false)
 if mandoc.found()

@@ -1,10 +1,13 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Shows that nothing vanishes from the report of tests/run: it counts what it could not run or
-start, goes on after it, and has a suite for every script and a user for every group of packages."""
+start, goes on after it, and has a suite for every script. Also checks, against fake programs, which
+packages it installs and how .ci/run adds up the tiers."""
 
 import io
 import os
+import shutil
+import subprocess
 import sys
 import tempfile
 
@@ -58,9 +61,60 @@ def tables():
     return problems
 
 
+def fake(folder, name, body):
+    """Writes a shell script that stands in for a program."""
+    path = os.path.join(folder, name)
+    os.makedirs(os.path.dirname(path), exist_ok=True)
+    with open(path, "w", encoding="utf-8") as f:
+        f.write(f"#!/bin/sh\n{body}\n")
+    os.chmod(path, 0o755)
+
+
+def installation():
+    """For an ordinary user without any package, each tier asks apt for what it needs only."""
+    problems = []
+    with tempfile.TemporaryDirectory() as tmp:
+        fake(tmp, "id", "echo 1000")
+        fake(tmp, "dpkg-query", "exit 1")
+        # Failing at the installation ends the run before it builds.
+        fake(tmp, "sudo", 'case $* in *"apt-get install"*) echo "sudo $*"; exit 1;; esac')
+        for command, wanted, unwanted in (
+                ("quickstart", {"gcc"}, {"libdpdk-dev", "corosync"}),
+                ("tests/run", {"libdpdk-dev", "corosync"}, {"pacemaker", "qemu-system-x86"}),
+                ("tests/run --slow", {"pacemaker", "qemu-system-x86"}, {"linux-image-amd64"})):
+            done = subprocess.run(["sh", "-c", "./" + command], cwd=builds.ROOT, check=False,
+                                  env={**os.environ, "PATH": f"{tmp}:{os.environ['PATH']}"},
+                                  capture_output=True, text=True)
+            asked = set(done.stdout.partition("sudo ")[2].split())
+            if done.returncode == 0 or wanted - asked or unwanted & asked:
+                problems.append(f"{command} ends with {done.returncode} and asks for {asked}")
+    return problems
+
+
+def ci_total():
+    """.ci/run adds up both tiers, and counts a skipped check and a broken run as failures."""
+    problems = []
+    for slow, wanted in (('echo "4 passed, 0 failed" >out/report-slow.txt', (0, "7 passed, 0")),
+                         ('echo "4 passed, 1 failed, 2 skipped" >out/report-slow.txt; exit 1',
+                          (1, "7 passed, 3")),
+                         ("exit 1", (1, "3 passed, 1"))):
+        with tempfile.TemporaryDirectory() as tmp:
+            shutil.copytree(os.path.join(builds.ROOT, ".ci"), os.path.join(tmp, ".ci"))
+            os.mkdir(os.path.join(tmp, "out"))
+            fake(tmp, "apt-get", "")
+            fake(tmp, "tests/run", f'if [ "$*" = --slow ]; then {slow}\n'
+                                   'else echo "3 passed, 0 failed" >out/report.txt; fi')
+            done = subprocess.run([os.path.join(tmp, ".ci", "run")], check=False,
+                                  env={**os.environ, "PATH": f"{tmp}:{os.environ['PATH']}"},
+                                  capture_output=True, text=True)
+        if done.returncode != wanted[0] or not done.stdout.endswith(f"\n{wanted[1]} failed\n"):
+            problems.append(f".ci/run ends with {done.returncode} and {done.stdout!r}")
+    return problems
+
+
 def main():
     """Exit status 0 if each case ends as it should."""
-    problems = outcomes() + tables()
+    problems = outcomes() + tables() + installation() + ci_total()
     print("\n".join(problems))
     return 1 if problems else 0
 

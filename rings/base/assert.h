@@ -2,7 +2,8 @@
 /*
  * Assertions: what this program itself guarantees. What others send is checked and counted instead
  * (verdict.h). cn_assert stays on in release builds; cn_dassert, for per-packet code, only where
- * CN_DASSERT is defined (debug, simulator and fuzz builds).
+ * CN_DASSERT is defined: in debug, fuzz and mutant builds, and with -Ddassert=on, which tests/run
+ * sets for the simulator.
  */
 #ifndef CN_ASSERT_H
 #define CN_ASSERT_H

@@ -344,6 +344,9 @@ static cs_error_t begin_call(struct cn_conn *c)
 {
 	struct cn_conn_common *s = c->common;
 
+	if (cn_conn_is_shut(c) || __atomic_load_n(&s->dead, __ATOMIC_RELAXED)) {
+		return disconnected(c);
+	}
 	if (s->calling) {
 		lock_submit(c);
 		cn_lock_release(&s->submit_lock);
@@ -431,11 +434,7 @@ cs_error_t cn_conn_ask(
 	memcpy(msg, &hdr, sizeof hdr);
 	memcpy(msg + sizeof hdr, body, len);
 	before = cn_lock_take(&c->common->call_lock);
-	if (cn_conn_is_shut(c) || __atomic_load_n(&c->common->dead, __ATOMIC_RELAXED)) {
-		err = disconnected(c);
-	} else {
-		err = begin_call(c);
-	}
+	err = begin_call(c);
 	if (err == CS_OK) {
 		err = send_ask(c, &iov) ? end_call(c, CN_SHARED_CONTROL, ret) : disconnected(c);
 	}

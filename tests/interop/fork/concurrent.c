@@ -60,7 +60,7 @@ static void churn(void)
 	CHECK_OK(cmap_iter_finalize(fx.cmap, keys));
 	CHECK_OK(cpg_iteration_initialize(fx.cpg, CPG_ITERATION_ALL, NULL, &groups));
 	CHECK_OK(cpg_iteration_finalize(groups));
-	for (unsigned i = 0; i < 200; i++) {
+	for (unsigned i = 0; i < 100; i++) {
 		CHECK_OK(cpg_zcb_alloc(fx.cpg, 16, &buffer));
 		CHECK_OK(cpg_zcb_free(fx.cpg, buffer));
 	}
@@ -97,7 +97,12 @@ static void beside_threads(void)
 {
 	void (*jobs[])(void) = {churn, exchange};
 	pthread_t threads[2];
+	void *buffer = NULL;
 
+	/* cpg_zcb_free() searches these with a lock held, which so is held at most forks. */
+	for (unsigned i = 0; i < 5000; i++) {
+		CHECK_OK(cpg_zcb_alloc(fx.cpg, 16, &buffer));
+	}
 	for (unsigned i = 0; i < 2; i++) {
 		CHECK_EQ(pthread_create(&threads[i], NULL, repeat, &jobs[i]), 0);
 	}
@@ -177,6 +182,38 @@ static void beside_waiting_call(void)
 }
 
 /* Processes that are killed. */
+
+static corosync_cfg_handle_t requester;
+
+static void wait_for_veto(void)
+{
+	(void)request_shutdown(&requester);
+}
+
+static void get_nodeid(void)
+{
+	unsigned nodeid = 0;
+
+	CHECK_OK(corosync_cfg_local_get(requester, &nodeid));
+	CHECK_EQ(nodeid, 1);
+}
+
+/* The answer to the victim, CS_ERR_BUSY, arrives while the next caller waits for its own. */
+static void killed_while_waiting(void)
+{
+	pid_t pid;
+
+	CHECK_OK(corosync_cfg_initialize(&requester, NULL));
+	CHECK_OK(corosync_cfg_trackstart(fx.cfg, 0));
+	pid = spawn(wait_for_veto);
+	CHECK_OK(corosync_cfg_dispatch(fx.cfg, CS_DISPATCH_ONE));
+	CHECK_EQ(kill(pid, SIGKILL), 0);
+	CHECK_EQ(waitpid(pid, NULL, 0), pid);
+	pid = spawn(get_nodeid);
+	(void)usleep(100000); /* a head start; the other order must work too */
+	veto();
+	reap(pid);
+}
 
 /** A call, what comes before it, and what must hold after its process was killed. */
 struct victim {
@@ -347,6 +384,7 @@ const struct scenario concurrent_scenarios[] = {
 	{"beside-threads", beside_threads},
 	{"beside-callback", beside_callback},
 	{"beside-waiting-call", beside_waiting_call},
+	{"killed-while-waiting", killed_while_waiting},
 	{"killed-in-request", killed_in_request},
 	{"killed-in-query", killed_in_query},
 	{"killed-in-send", killed_in_send},

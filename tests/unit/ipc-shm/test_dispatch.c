@@ -18,6 +18,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/wait.h>
 #include <unistd.h>
 /* after the four that it wants before it */
 #include <cmocka.h>
@@ -680,6 +681,65 @@ static void open__no_daemon__library(void **state)
 	assert_null(c);
 }
 
+/* ---- a process that dies in a call ---- */
+
+static enum { SURVIVES, DIES_BEFORE_SEND, DIES_AFTER_SEND } fate;
+
+int __real_sendmmsg(int fd, struct mmsghdr *msgs, unsigned n, int flags);
+int __wrap_sendmmsg(int fd, struct mmsghdr *msgs, unsigned n, int flags);
+
+int __wrap_sendmmsg(int fd, struct mmsghdr *msgs, unsigned n, int flags)
+{
+	int sent = fate == DIES_BEFORE_SEND ? 0 : __real_sendmmsg(fd, msgs, n, flags);
+
+	if (fate != SURVIVES) {
+		_exit(0);
+	}
+	return sent;
+}
+
+static void answer_ask(enum cn_cs error)
+{
+	struct pollfd p = {.fd = d.fd, .events = POLLIN};
+	struct cn_ask_hdr hdr;
+
+	assert_int_equal(poll(&p, 1, 20000), 1);
+	assert_int_equal(recv(d.fd, &hdr, sizeof hdr, 0), sizeof hdr);
+	assert_int_equal(poll(&p, 1, 50), 0); /* one at a time */
+	cn_reply_post(&d.shared->reply[CN_SHARED_CONTROL],
+		&d.shared->sleeping[CN_SHARED_CONTROL].word, &d.replies[CN_SHARED_CONTROL], error,
+		NULL, 0);
+}
+
+static void ask__caller_died__next_one_gets_its_own_answer(void **state)
+{
+	(void)state;
+	(void)alarm(60);
+	for (unsigned sent = 0; sent < 2; sent++) {
+		pid_t pid = fork();
+		int status = -1;
+
+		if (pid == 0) {
+			fate = sent ? DIES_AFTER_SEND : DIES_BEFORE_SEND;
+			_exit((int)cn_conn_ask(conn, 3, "", 0, NULL));
+		}
+		assert_int_equal(waitpid(pid, &status, 0), pid);
+		assert_int_equal(status, 0);
+		pid = fork();
+		if (pid == 0) {
+			(void)alarm(20);
+			_exit((int)cn_conn_ask(conn, 3, "", 0, NULL));
+		}
+		if (sent) {
+			answer_ask(CN_CS_EXIST);
+		}
+		answer_ask(CN_CS_OK);
+		assert_int_equal(waitpid(pid, &status, 0), pid);
+		assert_int_equal(WEXITSTATUS(status), CS_OK);
+	}
+	(void)alarm(0);
+}
+
 int main(void)
 {
 #define T(t) cmocka_unit_test_setup_teardown(t, setup, teardown)
@@ -705,6 +765,7 @@ int main(void)
 		T(ask__answered_by_the_other_plane__over_the_socket),
 		T(call__daemon_gone__library_for_good),
 		T(requests__thread_cancelled__lock_given_back),
+		T(ask__caller_died__next_one_gets_its_own_answer),
 		T(dispatch__thread_cancelled__lock_given_back),
 		T(dispatch__thread_cancelled_in_a_callback__others_go_on),
 		T(gate__page_or_none__what_it_says_or_open),

@@ -65,9 +65,15 @@ struct model_case {
 		name, "udp", totem, "nodeid: 1\n", NULL, "", corosync, SAME, NULL \
 	}
 #define L(name, item, corosync) R("logging " name, "logging {\n" item "\n}\n", corosync)
-#define IFACE(items)            "interface {\n" items "}\n"
-#define NODE(items)             "node {\n" items "}\n"
-#define N1                      NODE("ring0_addr: 127.0.0.1\nnodeid: 1\n")
+/* A form that Corosync refuses and we read like the plain one. */
+#define FREE(name, rest, corosync)                                        \
+	{                                                                 \
+		name, "udpu", "", "nodeid: 1\n", NULL, rest, corosync, 0, \
+			"another form of a valid line"                    \
+	}
+#define IFACE(items) "interface {\n" items "}\n"
+#define NODE(items)  "node {\n" items "}\n"
+#define N1           NODE("ring0_addr: 127.0.0.1\nnodeid: 1\n")
 
 static const struct model_case cases[] = {
 	T("plain", "", 0),
@@ -80,7 +86,7 @@ static const struct model_case cases[] = {
 	T("token +5000", "token: +5000\n", 0),
 	T("token 2^32", "token: 4294967296\n", 8),
 	T("token 2^32-1", "token: 4294967295\n", 0),
-	T("token with comment", "token: 1000 # x\n", 8),
+	FREE("token with comment", "totem {\ntoken: 1000 # x\n}\n", 8),
 	T("retransmits 100", "token_retransmits_before_loss_const: 100\n", 8),
 	T("token_retransmit 29", "token_retransmit: 29\n", 8),
 	T("hold 13", "hold: 13\n", 8),
@@ -170,7 +176,7 @@ static const struct model_case cases[] = {
 	R("short key at top level", "ab: 1\n", 8),
 	R("colons after a name", "foo:: {\nabc: 1\n}\n", 0),
 	R("text after brace", "foo { x\n}\n", 8),
-	R("section on one line", "foo { }\n", 8),
+	FREE("section on one line", "foo { }\n", 8),
 	R("text beside closing brace", "foo {\n} x\n", 8),
 	R("closing brace too many", "}\n", 8),
 	R("closing brace missing", "foo {\n", 8),
@@ -187,36 +193,36 @@ static const struct model_case cases[] = {
 	R("other key in uidgid", "uidgid {\nfoo: 1\n}\n", 8),
 	R("section in uidgid", "uidgid {\nfoo {\nuid: 1\n}\n}\n", 0),
 	R("unknown provider", "quorum {\nprovider: foo\n}\n", 0),
-	R("two_node yes", "quorum {\ntwo_node: yes\n}\n", 8),
+	FREE("two_node yes", "quorum {\ntwo_node: yes\n}\n", 8),
 	R("device votes x", "quorum {\ndevice {\nvotes: x\n}\n}\n", 8),
 	R("device net", "quorum {\ndevice {\nnet {\nhost: x\n}\n}\n}\n", 0),
 	R("qb_ipc_type foo", "system {\nqb_ipc_type: foo\n}\n", 8),
-	R("sched_rr on", "system {\nsched_rr: on\n}\n", 8),
+	FREE("sched_rr on", "system {\nsched_rr: on\n}\n", 8),
 	R("move_to_root_cgroup foo", "system {\nmove_to_root_cgroup: foo\n}\n", 8),
 	R("unknown key in system", "system {\nfoo: bar\n}\n", 0),
 	R("watchdog_timeout x", "resources {\nwatchdog_timeout: x\n}\n", 8),
 	R("nozzle", "nozzle {\nname: x\n}\n", 0),
 	R("pload", "pload {\ncount: x\n}\n", 0),
 	R("logging wrong, then an integer",
-		"logging {\ndebug: yes\n}\nquorum {\ntwo_node: yes\n}\n", 8),
+		"logging {\ndebug: foo\n}\nquorum {\ntwo_node: foo\n}\n", 8),
 	L("facility authpriv", "syslog_facility: authpriv", 0),
-	L("facility in capitals", "syslog_facility: DAEMON", 7),
+	FREE("logging facility in capitals", "logging {\nsyslog_facility: DAEMON\n}\n", 7),
 	L("facility local8", "syslog_facility: local8", 7),
 	L("priority in capitals", "syslog_priority: EMERG", 0),
 	L("priority warn", "syslog_priority: warn", 7),
 	L("priority 7", "syslog_priority: 7", 7),
 	L("to_stderr on", "to_stderr: on", 0),
-	L("to_stderr in capitals", "to_stderr: YES", 7),
+	FREE("logging to_stderr in capitals", "logging {\nto_stderr: YES\n}\n", 7),
 	L("debug trace", "debug: trace", 0),
-	L("debug yes", "debug: yes", 7),
-	L("timestamp yes", "timestamp: yes", 7),
-	L("fileline yes", "fileline: yes", 7),
+	FREE("logging debug yes", "logging {\ndebug: yes\n}\n", 7),
+	FREE("logging timestamp yes", "logging {\ntimestamp: yes\n}\n", 7),
+	FREE("logging fileline yes", "logging {\nfileline: yes\n}\n", 7),
 	L("blackbox off", "blackbox: off", 0),
 	L("to_file foo", "to_file: foo", 7),
 	L("subsystem without name", "logger_subsys {\ndebug: on\n}", 8),
 	L("unknown subsystem", "logger_subsys {\nsubsys: FOO\ndebug: on\n}", 0),
 	L("subsystem with a blank", "logger_subsys {\nsubsys: A B\ndebug: on\n}", 8),
-	L("wrong debug of subsystem", "logger_subsys {\nsubsys: TOTEM\ndebug: yes\n}", 7),
+	L("wrong debug of subsystem", "logger_subsys {\nsubsys: TOTEM\ndebug: foo\n}", 7),
 	L("timestamp of subsystem", "logger_subsys {\nsubsys: TOTEM\ntimestamp: foo\n}", 0),
 	L("daemon without name", "logging_daemon {\ndebug: on\n}", 8),
 	L("other daemon", "logging_daemon {\nname: qdevice\ndebug: foo\n}", 0),
@@ -242,7 +248,8 @@ static const struct model_case cases[] = {
 		"system {\nstate_dir: /nonexistent\n}\n", 16, 0,
 		"the daemon makes it when it starts"},
 	{"logfile cannot be opened", "udpu", "", "nodeid: 1\n", NULL,
-		"logging {\nlogfile: /nonexistent/x\n}\n", 7, 0, "the daemon opens it"},
+		"logging {\nlogfile: /nonexistent/x\n}\n", 7, 0,
+		"it is not opened without to_logfile"},
 };
 
 static void build(const struct model_case *c, char *text, size_t cap)

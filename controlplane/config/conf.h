@@ -61,6 +61,7 @@ struct cn_conf_totem {
 	uint32_t window_size;                /**< 0: not written, 50 until all agree on more */
 	uint32_t max_messages;               /**< 0: not written, 17 until all agree on more */
 	int32_t accelerated_window;          /**< -1: not written, the transport decides */
+	uint32_t pacing_mbit;                /**< 0: off */
 	uint32_t miss_count;
 	uint32_t netmtu; /**< bytes; 0: not written, the transport decides */
 	uint32_t window_frames;

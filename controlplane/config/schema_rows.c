@@ -170,6 +170,11 @@ const struct cn_schema_row cn_schema_rows[] = {
 		.help = "Coronet's own. How many packets a node may send after it has passed "
 			"the token on, so that the next node can already send. 0: the token is "
 			"sent last, as in Corosync."},
+	{"totem.pacing_rate", U32, RUNTIME, .unit = "Mbit/s", .min = 100, .max = 1600000,
+		.deflt_doc = "no pacing", CONF(totem.pacing_mbit), FLAGS(ZERO),
+		.help = "Coronet's own. Sends a visit's packets at this rate instead of back to "
+			"back, for switches whose buffers a burst overflows. Set it a little below "
+			"the slowest port of any node. Turns `accelerated_window` off."},
 	{"totem.miss_count_const", U32, RUNTIME, .deflt = "5", CONF(totem.miss_count), FLAGS(ZERO),
 		.help = "Visits of the token before a missing packet is requested."},
 	{"totem.netmtu", U32, RESTART, .unit = "bytes", .min = 100, .max = UINT32_MAX,

@@ -11,6 +11,7 @@
 
 #include "dataplane/core/copies.h"
 #include "dataplane/core/idle.h"
+#include "dataplane/core/pacer.h"
 #include "dataplane/core/recorder.h"
 #include "dataplane/core/stats.h"
 #include "dataplane/totem/wire.h"
@@ -63,6 +64,7 @@ struct cn_core {
 	bool has_links; /**< the transport has several: a message may come more than once */
 	uint32_t n_outbox;
 	struct cn_tx outbox[OUTBOX_CAP];
+	struct cn_pacer pacer;
 	struct cn_frame *rx[RX_BURST];
 	struct cn_copies copies;
 	uint32_t mcast_max; /**< longest frame that the ordering core currently makes [bytes] */
@@ -101,10 +103,10 @@ static void give_up_tx(struct cn_core *c, uint32_t n)
 	(void)c->conf.transport_ops->tx(c->conf.transport, NULL, 0); /* nothing to be taken */
 }
 
-/** Offers the outbox to the transport; what it does not take now stays. @return frames it took */
-static uint32_t flush_outbox(struct cn_core *c)
+/** Offers the first n frames of the outbox to the transport; the rest stays. @return frames taken
+ */
+static uint32_t send_outbox(struct cn_core *c, uint32_t n)
 {
-	uint32_t n = c->n_outbox;
 	uint32_t done;
 
 	if (n == 0) {
@@ -112,14 +114,29 @@ static uint32_t flush_outbox(struct cn_core *c)
 	}
 	done = c->conf.transport_ops->tx(c->conf.transport, c->outbox, n);
 	cn_assert(done <= n);
+	if (c->pacer.rate_mbit != 0) {
+		cn_pacer_sent(&c->pacer, c->outbox, done, c->now);
+	}
 	for (uint32_t i = 0; i < done; i++) {
 		frame_put(c, c->outbox[i].frame);
 	}
 	c->stats.tx_frames += done;
 	c->stats.tx_again += done < n;
-	c->n_outbox = n - done;
-	memmove(c->outbox, c->outbox + done, (n - done) * sizeof c->outbox[0]);
+	c->n_outbox -= done;
+	memmove(c->outbox, c->outbox + done, c->n_outbox * sizeof c->outbox[0]);
 	return done;
+}
+
+/** Sends as much of the outbox as pacing allows now. @return frames that the transport took */
+static uint32_t flush_outbox(struct cn_core *c)
+{
+	uint32_t n = c->n_outbox;
+
+	if (c->pacer.rate_mbit != 0) {
+		n = cn_pacer_admit(&c->pacer, c->outbox, n, c->now);
+		c->stats.tx_paced += n < c->n_outbox;
+	}
+	return send_outbox(c, n);
 }
 
 /** Drops what waits to be sent, as if it were lost on the wire. */
@@ -183,7 +200,7 @@ static void send_lent(struct cn_core *c, struct cn_frame *f, uint32_t to)
 	if (type_of(f) == CN_WIRE_COMMIT) {
 		learn_members(c, f);
 	}
-	(void)flush_outbox(c); /* what is left is looked at below */
+	(void)send_outbox(c, c->n_outbox); /* unpaced, or the frame would be lost */
 	if (c->n_outbox != 0) {
 		c->stats.tx_dropped++;
 	} else if (c->conf.transport_ops->tx(c->conf.transport, &tx, 1) != 1) {
@@ -220,7 +237,7 @@ static void op_tx(void *env, struct cn_frame *f, uint32_t to)
 	struct cn_core *c = env;
 
 	if (c->n_outbox == OUTBOX_CAP) {
-		(void)flush_outbox(c); /* what is left is looked at below */
+		(void)send_outbox(c, c->n_outbox); /* unpaced, or the frame would be lost */
 	}
 	if (c->n_outbox == OUTBOX_CAP) {
 		c->stats.tx_dropped++;
@@ -315,7 +332,7 @@ static void op_down(void *env, struct cn_ring *r, enum cn_down why, struct cn_fr
 
 	/* The ring's frames now belong to the control plane; a holder on this side would free them
 	 * while it uses them. */
-	(void)flush_outbox(c); /* what is left is dropped */
+	(void)send_outbox(c, c->n_outbox); /* unpaced; what is left is dropped */
 	drop_outbox(c);
 	tell_links(c, CN_LINKS_EVERY);
 	c->stats.handovers++;
@@ -418,6 +435,7 @@ static void set_totem(struct cn_core *c, const struct cn_totem_conf *conf)
 	fitting.mcast_max = CN_MIN(conf->mcast_max, caps.mcast_max);
 	c->conf.totem = *conf;
 	c->mcast_max = fitting.mcast_max;
+	c->pacer.rate_mbit = conf->pacing_mbit;
 	cn_totem_reconf(c->totem, &fitting);
 }
 
@@ -677,6 +695,7 @@ cn_ns cn_core_deadline(const struct cn_core *c)
 	if (c->n_outbox != 0) {
 		at = cn_ns_min(
 			at, c->now + CN_US(50)); /* the transport's buffer drains meanwhile */
+		at = cn_ns_min(at, cn_pacer_deadline(&c->pacer, c->now));
 	}
 	return at;
 }
@@ -695,7 +714,7 @@ void cn_core_run(struct cn_core *c)
 				cn_idle_wait(&waiter, &c->conf, now, cn_core_deadline(c));
 		}
 	}
-	(void)flush_outbox(c); /* a last attempt */
+	(void)send_outbox(c, c->n_outbox); /* a last attempt */
 	cn_recorder_note(c->conf.recorder, cn_clock_now(), CN_REC_QUIT, 0, 0, 0);
 	send_event(c, &(struct cn_channel_item){.kind = CN_EVT_QUIT});
 }
@@ -722,6 +741,7 @@ int cn_core_open(const struct cn_core_conf *conf, struct cn_core **ret)
 	conf->transport_ops->caps(conf->transport, &caps);
 	c->has_links = caps.links > 1;
 	c->mcast_max = conf->totem.mcast_max;
+	c->pacer.rate_mbit = conf->totem.pacing_mbit;
 	c->totem = cn_totem_init(c->totem_mem, &conf->totem, &totem_ops, c);
 	*ret = c;
 	return 0;

@@ -102,6 +102,7 @@ struct cn_core_conf {
 	X(tx_frames, "frames sent")                                       \
 	X(tx_again, "times the transport took less than offered")         \
 	X(tx_dropped, "frames dropped because of that")                   \
+	X(tx_paced, "times frames waited for totem.pacing_rate")          \
 	X(to_control, "frames handed to the control plane")               \
 	X(to_control_dropped, "frames dropped because its ring was full") \
 	X(flushed, "frames thrown away because they had waited too long") \

@@ -92,7 +92,8 @@ static bool may_send(const struct cn_totem *t, uint32_t seq)
 /**
  * How many of our newest frames may go out behind the token, so that the next member sends while
  * they are on their way. The first of a visit never does, nor one with SAFE messages: whoever waits
- * for just that message would wait longer.
+ * for just that message would wait longer. Nor do paced frames: two senders at once would exceed
+ * the rate.
  *
  * @param f the newest frame, the one behind `sent` others of this visit
  * @source Babay and Amir, "Fast Total Ordering for Modern Data Centers", ICDCS 2016
@@ -101,7 +102,8 @@ static uint32_t n_behind_token(const struct cn_totem *t, const struct cn_frame *
 {
 	uint32_t guarantee;
 
-	if ((t->ring->limits.features & CN_FEATURE_ACCELERATED) == 0 || sent == 0) {
+	if ((t->ring->limits.features & CN_FEATURE_ACCELERATED) == 0 || sent == 0 ||
+		t->conf.pacing_mbit != 0) {
 		return 0;
 	}
 	memcpy(&guarantee, f->data + FIELD(guarantee), sizeof guarantee);

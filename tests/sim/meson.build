@@ -10,13 +10,13 @@ dep_sim_check = declare_dependency(link_with: sim_check_lib, include_directories
 # Calls between the daemon's libraries that observe.c looks at.
 sim_wrap = []
 foreach name : ['cn_memb_step', 'cn_channel_command', 'cn_channel_event', 'cn_ring_init',
-    'cn_totem_on_frame']
+    'cn_totem_on_frame', 'cn_pacer_admit']
   sim_wrap += '-Wl,--wrap=' + name
 endforeach
 
 sim_lib = static_library('sim',
   'sim.c', 'net.c', 'node.c', 'load.c', 'faults.c', 'swarm.c', 'observe.c', 'cover.c',
-  'disk.c', 'packets.c', 'transcript.c',
+  'disk.c', 'switch.c', 'packets.c', 'transcript.c',
   'reader.c', 'load_source.c',
   include_directories: root_inc,
   dependencies: [dep_rings, dep_totem, dep_core, dep_membership, dep_effects, dep_sync,

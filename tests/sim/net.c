@@ -47,6 +47,8 @@ struct cn_net {
 	struct cn_transport *end[CN_SIM_NODES_MAX]; /**< NULL: nobody listens */
 	bool down[CN_SIM_NODES_MAX];
 	uint8_t block[CN_SIM_NODES_MAX][CN_SIM_NODES_MAX]; /**< [from][to] */
+	struct cn_switch_port port[CN_SIM_NODES_MAX];
+	uint64_t switch_drops;
 };
 
 static void packet_put(struct packet *p)
@@ -94,14 +96,31 @@ static void arrive(void *env, uint64_t arg)
 	free(f);
 }
 
-static void launch(struct cn_net *n, struct packet *p, uint32_t to, cn_ns delay)
+/** A copy reaches the switch, and queues for the port of its receiver. */
+static void forward(void *env, uint64_t arg)
+{
+	struct flight *f = env;
+	struct cn_net *n = f->net;
+	cn_ns queued =
+		cn_switch_egress(&n->sim->opt.net_switch, &n->port[f->to], f->p->len, n->sim->now);
+
+	if (queued != CN_NEVER && !n->sim->closing) {
+		cn_sim_at(n->sim, n->sim->now + queued, arrive, f, arg);
+		return;
+	}
+	n->switch_drops++;
+	packet_put(f->p);
+	free(f);
+}
+
+static void launch(struct cn_net *n, struct packet *p, uint32_t to, cn_ns delay, cn_sim_fn next)
 {
 	struct flight *f = malloc(sizeof *f);
 
 	cn_assert(f != NULL);
 	p->refs++;
 	*f = (struct flight){.net = n, .p = p, .to = to};
-	cn_sim_at(n->sim, n->sim->now + delay, arrive, f, 0);
+	cn_sim_at(n->sim, n->sim->now + delay, next, f, 0);
 }
 
 /** True with this chance; counts the fault. */
@@ -149,15 +168,18 @@ static bool is_stuck(struct cn_net *n, uint32_t from, uint32_t to, uint32_t len)
 	return true;
 }
 
-static void send_copy(struct cn_net *n, uint32_t from, uint32_t to, struct packet *p)
+/** @param queued how long the packet takes to leave its sender */
+static void send_copy(struct cn_net *n, uint32_t from, uint32_t to, struct packet *p, cn_ns queued)
 {
 	const struct cn_sim_options *o = &n->sim->opt;
 	bool token = p->len > 3 && p->data[3] == CN_WIRE_TOKEN;
-	cn_ns delay = o->latency + (o->jitter != 0 ? cn_rng_below(&n->rng, o->jitter) : 0);
+	cn_sim_fn next = o->net_switch.port_mbit != 0 ? forward : arrive;
+	cn_ns delay = queued + o->latency + (o->jitter != 0 ? cn_rng_below(&n->rng, o->jitter) : 0);
 	struct packet *sent = p;
 
 	if (from == to) { /* the kernel's loop: nothing happens to it but that it takes a moment */
-		launch(n, p, to, CN_US(1) + (o->steady ? 0 : cn_rng_below(&n->rng, CN_US(20))));
+		launch(n, p, to, CN_US(1) + (o->steady ? 0 : cn_rng_below(&n->rng, CN_US(20))),
+			arrive);
 		return;
 	}
 	if (n->down[from] || n->down[to] || n->block[from][to] != 0 ||
@@ -168,10 +190,10 @@ static void send_copy(struct cn_net *n, uint32_t from, uint32_t to, struct packe
 	if (strikes(n, o->reorder_ppm, CN_FAULT_REORDER)) {
 		delay += cn_rng_below(&n->rng, o->reorder_delay + 1);
 	}
-	launch(n, sent, to, delay);
+	launch(n, sent, to, delay, next);
 	if (strikes(n, o->dup_ppm, CN_FAULT_DUPLICATE)) {
 		launch(n, sent, to,
-			delay + cn_rng_below(&n->rng, o->reorder_delay + o->latency + 1));
+			delay + cn_rng_below(&n->rng, o->reorder_delay + o->latency + 1), next);
 	}
 	if (sent != p) {
 		packet_put(sent);
@@ -242,13 +264,8 @@ static struct packet *to_packet(const struct cn_frame *f)
 	return p;
 }
 
-/**
- * A full send buffer refuses tx[0..n). Frames among them have their numbers and may be delivered
- * here, though they are lost if the ring ends before the buffer has room: they are written down.
- */
-static void refuse(struct cn_transport *t, const struct cn_tx *tx, uint32_t n)
+void cn_net_held(const struct cn_transport *t, const struct cn_tx *tx, uint32_t n)
 {
-	t->stats.tx_again++;
 	for (uint32_t i = 0; i < n; i++) {
 		struct packet *p = to_packet(tx[i].frame);
 		if (p->len > 3 && p->data[3] == CN_WIRE_MCAST) {
@@ -261,17 +278,22 @@ static void refuse(struct cn_transport *t, const struct cn_tx *tx, uint32_t n)
 static uint32_t op_tx(struct cn_transport *t, const struct cn_tx *tx, uint32_t n)
 {
 	struct cn_net *net = t->net;
+	const struct cn_switch_conf *sw = &net->sim->opt.net_switch;
 
 	for (uint32_t i = 0; i < n; i++) {
 		if (strikes(net, net->sim->opt.again_ppm, CN_FAULT_TX_AGAIN)) {
-			refuse(t, tx + i, n - i);
+			t->stats.tx_again++;
+			cn_net_held(t, tx + i, n - i);
 			return i;
 		}
 		struct packet *p = to_packet(tx[i].frame);
+		cn_ns queued = sw->port_mbit == 0 ? 0
+						  : cn_switch_ingress(sw, &net->port[t->idx],
+							    p->len, net->sim->now);
 		cn_observe_tx(net->sim, t->proc, p->data, p->len);
 		for (uint32_t to = 0; to < net->sim->opt.n_nodes; to++) {
 			if (is_for(t, &tx[i], to)) {
-				send_copy(net, t->idx, to, p);
+				send_copy(net, t->idx, to, p, queued);
 				t->stats.tx_frames++;
 			}
 		}
@@ -418,8 +440,13 @@ void cn_net_forge(struct cn_net *n, uint32_t idx, const void *data, uint32_t len
 	p->refs = 1;
 	p->len = len;
 	memcpy(p->data, data, len);
-	launch(n, p, idx, n->sim->opt.latency);
+	launch(n, p, idx, n->sim->opt.latency, arrive);
 	packet_put(p);
+}
+
+uint64_t cn_net_switch_drops(const struct cn_net *n)
+{
+	return n->switch_drops;
 }
 
 uint32_t cn_net_waiting(const struct cn_net *n, uint32_t idx)

@@ -44,6 +44,15 @@ void cn_net_calm(struct cn_net *n);
 /** A datagram that no node has sent reaches node idx. */
 void cn_net_forge(struct cn_net *n, uint32_t idx, const void *data, uint32_t len);
 
+/**
+ * A full send buffer, or the pacer, holds tx[0..n) back. Frames among them have their numbers and
+ * may be delivered here, though they are lost if the ring ends first: they are written down.
+ */
+void cn_net_held(const struct cn_transport *t, const struct cn_tx *tx, uint32_t n);
+
+/** Packets that the switch has dropped because a buffer was full. */
+uint64_t cn_net_switch_drops(const struct cn_net *n);
+
 /** Frames that wait in a node's receive buffer. */
 uint32_t cn_net_waiting(const struct cn_net *n, uint32_t idx);
 

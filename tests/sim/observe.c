@@ -8,11 +8,13 @@
 #include "controlplane/engines/cpg/cpg_wire.h"
 #include "controlplane/sync/exec_wire.h"
 #include "dataplane/core/channel.h"
+#include "dataplane/core/pacer.h"
 #include "dataplane/totem/pack_wire.h"
 #include "dataplane/totem/totem.h"
 #include "dataplane/totem/wire.h"
 #include "ipc-shm/proto/request.h"
 #include "rings/base/assert.h"
+#include "tests/sim/net.h"
 #include "tests/sim/node.h"
 #include "tests/sim/packets.h"
 #include "tests/sim/sim.h"
@@ -495,6 +497,22 @@ void __real_cn_ring_init(
 	struct cn_ring *r, struct cn_ring_id id, uint32_t me, const uint32_t *members, uint32_t n);
 void __wrap_cn_ring_init(
 	struct cn_ring *r, struct cn_ring_id id, uint32_t me, const uint32_t *members, uint32_t n);
+uint32_t __real_cn_pacer_admit(
+	const struct cn_pacer *p, const struct cn_tx *tx, uint32_t n, cn_ns now);
+uint32_t __wrap_cn_pacer_admit(
+	const struct cn_pacer *p, const struct cn_tx *tx, uint32_t n, cn_ns now);
+
+uint32_t __wrap_cn_pacer_admit(
+	const struct cn_pacer *p, const struct cn_tx *tx, uint32_t n, cn_ns now)
+{
+	uint32_t admitted = __real_cn_pacer_admit(p, tx, n, now);
+
+	if (running != NULL && admitted < n) {
+		cn_net_held(
+			running->net, tx, n); /* all of them, so that the trace has them in order */
+	}
+	return admitted;
+}
 
 enum cn_verdict __wrap_cn_memb_step(
 	struct cn_memb *m, const struct cn_memb_event *ev, cn_ns now, struct cn_effects *ret)

@@ -6,7 +6,7 @@
  *
  *   sim.c     virtual time, the heap, one run from beginning to end
  *   swarm.c   what a seed means: which faults, how bad, which settings
- *   net.c     the network: a transport of the daemon's kind
+ *   net.c     the network: a transport of the daemon's kind; switch.c has its queues
  *   node.c    one node: pools, channel, core, synchronisation, cpg engine, membership, put together
  *   load.c    clients of a node; load_source.c gives their messages to the core
  *   reader.c  clients that read slowly
@@ -23,6 +23,7 @@
 #include "tests/sim/check.h"
 #include "tests/sim/cover.h"
 #include "tests/sim/rng.h"
+#include "tests/sim/switch.h"
 #include "tests/sim/trace.h"
 
 #include <stdbool.h>
@@ -65,11 +66,13 @@ struct cn_sim_options {
 	int32_t drift_ppm; /**< clocks run faster or slower by up to this */
 	cn_ns disk_delay;  /**< a write takes up to this */
 	uint32_t rx_queue; /**< frames a node's receive buffer holds */
+	struct cn_switch_conf net_switch;
 
 	cn_ns token, retransmit, hold, join, send_join, consensus, merge;
 	uint32_t window_size, max_messages; /**< 0: as the daemon's defaults, may be raised */
 	uint32_t window_frames;
 	uint32_t accelerated_window;
+	uint32_t pacing_mbit;
 	uint32_t fail_recv, seqno_unchanged, miss_count, hole_rotations;
 	uint32_t seq_base;                      /**< number before the first frame of each ring */
 	uint32_t mtu[CN_SIM_NODES_MAX];         /**< longest first-sent MCAST [bytes] */

@@ -232,6 +232,16 @@ static void draw_accelerated(uint64_t seed, struct cn_sim_options *o)
 	}
 }
 
+/** In one run of sixteen frames are paced. Drawn apart as well. */
+static void draw_pacing(uint64_t seed, struct cn_sim_options *o)
+{
+	struct cn_rng r = cn_rng_init(seed, 4711);
+
+	if (cn_rng_below(&r, 16) == 0) {
+		o->pacing_mbit = (uint32_t)cn_rng_range(&r, 1000, 10000);
+	}
+}
+
 /** In half of the runs ordered frames go to the ring's members only. Drawn apart as well. */
 static void draw_unicast(uint64_t seed, struct cn_sim_options *o)
 {
@@ -293,6 +303,7 @@ void cn_swarm_draw(uint64_t seed, const struct cn_swarm_wish *wish, struct cn_si
 	draw_narrow(seed, o);
 	draw_accelerated(seed, o);
 	draw_unicast(seed, o);
+	draw_pacing(seed, o);
 	draw_slow_readers(seed, o);
 	turns = o->n_nodes > 9 ? 24 : cn_rng_range(&r, 45, 75);
 	o->end = o->token * turns;

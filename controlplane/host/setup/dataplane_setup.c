@@ -378,6 +378,7 @@ static void fill_totem(struct cn_planes *p)
 		.window_size = window_of(p),
 		.max_messages = t->max_messages != 0 ? t->max_messages : COROSYNC_MESSAGES,
 		.accelerated_window = accelerated_of(p),
+		.pacing_mbit = p->conf->totem.pacing_mbit,
 		.miss_count = t->miss_count,
 		.seqno_unchanged = t->seqno_unchanged_rotations,
 		.fail_recv = t->fail_recv_rotations,

@@ -8,3 +8,5 @@ test('sim_lossy', executable('test_lossy', 'test_lossy.c', dependencies: [dep_un
   suite: 'unit')
 test('sim_check_backpressure', executable('test_check_backpressure', 'test_check_backpressure.c',
   dependencies: [dep_unit, dep_sim_check]), suite: 'unit')
+test('sim_pacing', executable('test_pacing', 'test_pacing.c', dependencies: [dep_unit, dep_sim]),
+  suite: 'unit')

@@ -19,14 +19,17 @@ LIBRARIES = ["libcfg", "libcmap", "libcoronet", "libcorosync_common", "libcpg", 
              "libsam", "libvotequorum"]
 # An engine states the size of its cn_engine, and the daemon owns the others: they may grow at the
 # end. A new enumerator changes the count that ends its list.
-MAY_GROW = re.compile(r"sizeof (cn_engine|cn_host|cn_manage|cn_map_ops)$|CN_\w+_N$")
+MAY_GROW = re.compile(r"sizeof cn_(engine|client_api|host|manage|map_ops)$|CN_\w+_N$")
+# Programs load a library by its soname. The file behind that link is renamed when functions are
+# added.
+MINOR_VERSION = re.compile(r"\.so\.\d+\.\d+\.\d+$")
 
 
 def files(args):
     def installed(tree):
         paths = filter(os.path.isfile, glob.glob(f"{glob.escape(tree.prefix)}/**", recursive=True))
         return {path.replace(tree.libdir, "LIBDIR").replace(tree.prefix, "PREFIX"): "installed"
-                for path in paths}
+                for path in paths if not MINOR_VERSION.search(path)}
 
     old = installed(args.old)
     release.require(surface.compare(old, installed(args.new)))
@@ -111,8 +114,11 @@ def other_command(args):
                            release.PATIENCE, f"{daemon.name} forms no ring")
             for what, key, truth in (("status", "quorum", "no"), ("diagnose", "healthy", False)):
                 done = ask(command, what)
-                refused = done.returncode > 0 and done.stderr and not done.stdout
-                if not refused and json.loads(done.stdout or "{}").get(key) != truth:
+                answer = json.loads(done.stdout or "{}")
+                # The release's `status` prints what the daemon hands it, and always exits with 0.
+                refused = key not in answer and (
+                    "error" in answer or done.returncode > 0 and done.stderr)
+                if not refused and answer.get(key) != truth:
                     raise vsrun.Failed(f"{command.name}'s command on {daemon.name}'s daemon, which "
                                        f"has no quorum: {done}")
                 outcomes.append(f"{command.name}'s {what} {'refuses' if refused else 'answers'}")

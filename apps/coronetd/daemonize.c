@@ -5,6 +5,9 @@
  */
 #include "apps/coronetd/daemonize.h"
 
+#include "controlplane/engines/durable_file.h"
+#include "controlplane/engines/file_health.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -101,6 +104,7 @@ static enum cn_exit_status take_pid_file(const char *path, int *fd, char *errbuf
 	struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
 	char text[32];
 	int n = snprintf(text, sizeof text, "%ld\n", (long)getpid());
+	int rc;
 
 	*fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0640);
 	if (*fd < 0) {
@@ -112,8 +116,13 @@ static enum cn_exit_status take_pid_file(const char *path, int *fd, char *errbuf
 			errbuf, errlen, "pid file %s is locked: another coronetd runs", path);
 		return CN_EXIT_LOCKED;
 	}
-	if (ftruncate(*fd, 0) != 0 || write(*fd, text, (size_t)n) != n) {
-		(void)snprintf(errbuf, errlen, "pid file %s: %s", path, strerrordesc_np(errno));
+	rc = ftruncate(*fd, 0) != 0 ? -errno : cn_durable_file_write_all(*fd, text, (size_t)n);
+	if (cn_durable_file_is_full(rc)) { /* the lock is what keeps a second daemon out */
+		(void)fprintf(stderr, "coronetd: warning: pid file %s stays empty: %s. %s\n", path,
+			cn_file_health_cause(-rc), cn_file_health_remedy(-rc));
+	} else if (rc != 0) {
+		(void)snprintf(errbuf, errlen, "pid file %s: %s", path, strerrordesc_np(-rc));
+		(void)unlink(path); /* ours by its lock */
 		return CN_EXIT_PIDFILE;
 	}
 	return CN_EXIT_OK;

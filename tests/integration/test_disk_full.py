@@ -64,9 +64,31 @@ def first_start(args):
     return "the other files follow later"
 
 
+def runtime_directory(args):
+    """Without blocks the pid file stays empty and still locks; without inodes there is no start."""
+    with Disks(args, 1) as c:
+        node = c.nodes[1]
+        c.run(1, ["mount", "--bind", node.state_dir, node.run_dir])
+        with open(c.path(1, "ringid_1"), "wb") as f:
+            f.write(bytes(8))
+        c.fill(1)
+        c.start()
+        c.wait_ring([1])
+        c.wait_log(1, f"pid file .* stays empty: {FULL}")
+        expect("a second daemon", c.run(1, node.kind.argv(node), check=False).returncode, 18)
+        expect("exit status", c.stop(), {1: 0})
+        c.free(1)
+        c.fill(1, inodes=True)
+        c.start()
+        expect("exit status", node.daemon.wait(60), 17)
+        c.wait_log(1, f"pid file .*: {FULL}$")
+    return "starts without blocks"
+
+
 def main():
     args = vsrun.arguments(__doc__)
-    vsrun.parts(args, [("full disk", full_disk), ("first start", first_start)])
+    vsrun.parts(args, [("full disk", full_disk), ("first start", first_start),
+                       ("runtime directory", runtime_directory)])
 
 
 if __name__ == "__main__":

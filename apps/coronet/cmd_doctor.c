@@ -49,6 +49,7 @@ static void fill_dpdk(
 		core->spins = port->idle != CN_CONF_BLOCK;
 		if (pci_of(port->device, names[i], sizeof names[i])) {
 			core->device = names[i];
+			core->devargs = port->device;
 			pci = true;
 		}
 	}

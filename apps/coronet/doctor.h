@@ -17,9 +17,10 @@
 
 /** One poll thread, as the configuration wants it. */
 struct cn_doctor_core {
-	int32_t cpu;        /**< its processor; -1: not pinned */
-	bool spins;         /**< it never sleeps */
-	const char *device; /**< its PCI address; NULL: it has no PCI device */
+	int32_t cpu;         /**< its processor; -1: not pinned */
+	bool spins;          /**< it never sleeps */
+	const char *device;  /**< its PCI address; NULL: it has no PCI device */
+	const char *devargs; /**< dpdk.port.device as written, with its arguments; or NULL */
 };
 
 /** What is looked at. */

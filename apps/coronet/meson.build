@@ -1,6 +1,7 @@
 # The command line.
 coronet_cmd_conf = files('cmd_conf.c')
-coronet_doctor = files('cmd_doctor.c', 'doctor.c')
+coronet_doctor = files('card_family.c', 'cmd_doctor.c', 'doctor.c', 'doctor_card.c',
+  'doctor_host.c', 'doctor_hugepages.c')
 coronet_dpdk_ports = files('dpdk_ports.c')
 coronet_rdma_status = files('rdma_status.c')
 coronet_render = files('render.c')

@@ -177,11 +177,95 @@ static void cn_doctor_examine__device__driver_and_iommu(void **state)
 	bind_to("uio_pci_generic");
 	(void)snprintf(path, sizeof path, "%s" PCI "/iommu_group", root);
 	assert_int_equal(unlink(path), 0);
+	assert_int_equal(examine(&p), 0);
+	bind_to("vfio-pci");
 	assert_int_equal(examine(&p), 1);
 	assert_non_null(strstr(said, "intel_iommu=on"));
 	p.core[0].device = "0000:3b:00.1";
 	assert_int_equal(examine(&p), 1);
 	assert_non_null(strstr(said, "lspci"));
+}
+
+static void cn_doctor_examine__each_family__what_it_needs(void **state)
+{
+	static const struct {
+		const char *vendor, *device, *driver, *devargs;
+		uint32_t n_fix;
+		const char *says;
+	} cases[] = {
+		{"0x15b3", "0x101d", "vfio-pci", NULL, 1, "-b mlx5_core 0000:3b:00.0"},
+		{"0x15b3", "0x1007", "vfio-pci", NULL, 1, "-b mlx4_core 0000:3b:00.0"},
+		{"0x15b3", "0x101d", "mlx5_core", NULL, 1, "modprobe -a ib_uverbs mlx5_ib"},
+		{"0x8086", "0x1592", "vfio-pci", "0000:3b:00.0", 2, "append `,rx_low_latency=1`"},
+		{"0x8086", "0x1592", "vfio-pci", "0000:3b:00.0,rx_low_latency=0", 1,
+			"needs /lib/firmware/intel/ice/ddp/ice.pkg"},
+		{"0x8086", "0x1572", "vfio-pci", NULL, 0, "family i40e; "},
+		{"0x8086", "0x10fb", "uio_pci_generic", NULL, 0, "family ixgbe\n"},
+		{"0x8086", "0x1889", "uio_pci_generic", NULL, 1,
+			"a virtual function does not work"},
+		{"0x1d0f", "0xec20", "igb_uio", NULL, 0, "wc_activate=1"},
+		{"0x1924", "0x0a03", "sfc", NULL, 1, "bound to sfc"},
+		{"0x8086", "0x100e", "vfio-pci", NULL, 0, "family unknown"},
+	};
+	struct cn_doctor_patient p = patient();
+
+	(void)state;
+	for (size_t i = 0; i < CN_ARRAY_LEN(cases); i++) {
+		put(PCI "/vendor", cases[i].vendor);
+		put(PCI "/device", cases[i].device);
+		bind_to(cases[i].driver);
+		p.core[0].devargs = cases[i].devargs;
+		if (examine(&p) != cases[i].n_fix || strstr(said, cases[i].says) == NULL) {
+			fail_msg("case %zu: %s", i, said);
+		}
+	}
+}
+
+static void cn_doctor_examine__connectx_on_its_kernel_driver__needs_no_iommu(void **state)
+{
+	struct cn_doctor_patient p = patient();
+	char path[256];
+
+	(void)state;
+	put(PCI "/vendor", "0x15b3");
+	put("/sys/class/infiniband_verbs/abi_version", "6");
+	bind_to("mlx5_core");
+	(void)snprintf(path, sizeof path, "%s" PCI "/iommu_group", root);
+	assert_int_equal(unlink(path), 0);
+	assert_int_equal(examine(&p), 0);
+	assert_non_null(strstr(said, "dpdk.port.vlan"));
+}
+
+static void cn_doctor_examine__hugepages_of_512_mib__counted_and_advised(void **state)
+{
+	struct cn_doctor_patient p = patient();
+
+	(void)state;
+	put("/proc/meminfo", "MemTotal: 1 kB\nHugepagesize:     524288 kB");
+	put("/sys/kernel/mm/hugepages/hugepages-2048kB/free_hugepages", "0");
+	put("/sys/kernel/mm/hugepages/hugepages-524288kB/nr_hugepages", "3");
+	put("/sys/kernel/mm/hugepages/hugepages-524288kB/free_hugepages", "0");
+	assert_int_equal(examine(&p), 1);
+	assert_non_null(strstr(said, "vm.nr_hugepages=4` (pages of 512 MiB)"));
+	put("/sys/kernel/mm/hugepages/hugepages-524288kB/free_hugepages", "1");
+	assert_int_equal(examine(&p), 0);
+	assert_non_null(strstr(said, "512 MiB free"));
+}
+
+static void cn_doctor_examine__intel_card_in_iwarp_mode__told_to_switch(void **state)
+{
+	struct cn_doctor_patient p = {.root = root, .rdma = true};
+
+	(void)state;
+	put("/dev/infiniband/rdma_cm", "");
+	put("/dev/infiniband/uverbs0", "");
+	put("/sys/class/infiniband/irdma0/device/vendor", "0x8086");
+	put("/sys/class/infiniband/irdma0/node_type", "1: CA");
+	assert_int_equal(examine(&p), 0);
+	assert_non_null(strstr(said, "family irdma"));
+	put("/sys/class/infiniband/irdma0/node_type", "4: RNIC");
+	assert_int_equal(examine(&p), 1);
+	assert_non_null(strstr(said, "enable_roce"));
 }
 
 static void cn_doctor_examine__poll_thread__not_pinned_or_nowhere(void **state)
@@ -309,6 +393,10 @@ int main(void)
 		ON_A_HOST(cn_doctor_examine__healthy__nothing_to_fix),
 		ON_A_HOST(cn_doctor_examine__one_thing_wrong__found_with_what_helps),
 		ON_A_HOST(cn_doctor_examine__device__driver_and_iommu),
+		ON_A_HOST(cn_doctor_examine__each_family__what_it_needs),
+		ON_A_HOST(cn_doctor_examine__connectx_on_its_kernel_driver__needs_no_iommu),
+		ON_A_HOST(cn_doctor_examine__hugepages_of_512_mib__counted_and_advised),
+		ON_A_HOST(cn_doctor_examine__intel_card_in_iwarp_mode__told_to_switch),
 		ON_A_HOST(cn_doctor_examine__poll_thread__not_pinned_or_nowhere),
 		ON_A_HOST(cn_doctor_examine__rdma__each_thing_that_is_missing),
 		cmocka_unit_test(cn_doctor_list_has__lists__as_the_kernel_writes_them),

@@ -287,6 +287,18 @@ static uint32_t stored(const char *path)
 	return votes;
 }
 
+/** Runs the engine's clock until it logs. Slowly: a write that takes 10 s of it counts as hung. */
+static void await_log_line(void)
+{
+	unsigned before = n_logged;
+
+	for (unsigned i = 0; i < 3000 && n_logged == before; i++) {
+		(void)usleep(10000);
+		now += CN_MS(20);
+		engine->control->on_time(e, now);
+	}
+}
+
 static void init__expected_votes_are_tracked__the_highest_outlives_the_daemon(void **state)
 {
 	char dir[] = "/tmp/cn_vq_XXXXXX";
@@ -322,19 +334,11 @@ static void init__expected_votes_are_tracked__the_highest_outlives_the_daemon(vo
 	assert_int_equal(mkdir(path, 0700), 0);
 	assert_int_equal(
 		hear(4, &(struct cn_vq_wire){.node = 4, .votes = 6, .expected = 3}), CN_OK);
-	for (unsigned i = 0; i < 100000 && n_logged == 1; i++) {
-		now += CN_SEC(1);
-		engine->control->on_time(e, now);
-		(void)usleep(100);
-	}
+	await_log_line();
 	assert_int_equal(n_logged, 2);
 	/* It is written as soon as it can be. */
 	assert_int_equal(rmdir(path), 0);
-	for (unsigned i = 0; i < 100000 && n_logged == 2; i++) {
-		now += CN_SEC(1);
-		engine->control->on_time(e, now);
-		(void)usleep(100);
-	}
+	await_log_line();
 	assert_int_equal(stored(path), 7);
 	assert_int_equal(n_logged, 3);
 	engine->exit(e);

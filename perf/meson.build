@@ -34,7 +34,8 @@ endif
 # between two devices.
 if dep_verbs.found() and not get_option('perf').disabled()
   executable('rdma-cost', 'rdma_cost.c', '../tests/unit/rdma/fabric.c',
-    '../tests/unit/rdma/fabric_cm.c',
+    '../tests/unit/rdma/fabric_cm.c', '../tests/unit/rdma/fabric_wire.c',
+    '../tests/unit/rdma/families.c',
     include_directories: root_inc,
     dependencies: [dep_transport, dep_verbs])
   executable('rdma-hop', 'rdma_hop.c', 'hop.c',

@@ -138,6 +138,12 @@ bool cn_rdma_status_print(const struct cn_stats_page *p, FILE *out)
 		value(p, "srq_posted"), value(p, "srq_depth"), value(p, "sq_depth"),
 		value(p, "cq_depth"), value(p, "buffers_free"), value(p, "buffers"),
 		value(p, "inline"));
+	if (value(p, "rq_depth") != 0) {
+		(void)fprintf(out,
+			"no shared receive queue: %" PRIu64 " buffers a connection, %" PRIu64
+			" posted\n",
+			value(p, "rq_depth"), value(p, "rq_posted"));
+	}
 	(void)fprintf(out, "nodes: %" PRIu64 " of %" PRIu64 " connected\n", value(p, "connected"),
 		value(p, "peers"));
 	print_peers(p, out);

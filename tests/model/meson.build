@@ -38,9 +38,8 @@ endif
 
 # The RDMA transport with its threads.
 if dep_verbs.found()
-  test('stress_rdma', executable('stress_rdma', 'stress_rdma.c', '../unit/rdma/bed.c',
-    '../unit/rdma/fabric.c', '../unit/rdma/fabric_cm.c',
-    dependencies: [dep_threads, dep_unit, dep_transport, dep_verbs]), suite: 'model', timeout: 180)
+  test('stress_rdma', executable('stress_rdma', 'stress_rdma.c', dependencies: dep_rdma_bed),
+    suite: 'model', timeout: 180)
 endif
 test('model_keys', executable('model_keys', 'model_keys.c', dependencies: dep_keys_bed),
   suite: 'model')

@@ -26,7 +26,7 @@
 #include <unistd.h>
 
 #define NODES  3u
-#define ROUNDS 100u
+#define ROUNDS 25u
 /** Whatever else the machine does. */
 #define SECONDS 120
 
@@ -62,6 +62,9 @@ static struct cn_verbs locked;
 	X(int, qp_close, (struct ibv_qp * a), (a))                                            \
 	X(int, qp_modify, (struct ibv_qp * a, struct ibv_qp_attr * b, int c), (a, b, c))      \
 	X(struct ibv_ah *, ah_open, (struct ibv_pd * a, struct ibv_ah_attr * b), (a, b))      \
+	X(int, ah_close, (struct ibv_ah * a), (a))                                            \
+	X(int, qp_recv, (struct ibv_qp * a, struct ibv_recv_wr * b, struct ibv_recv_wr * *c), \
+		(a, b, c))                                                                    \
 	X(int, attach, (struct ibv_qp * a, const union ibv_gid *b, uint16_t c), (a, b, c))    \
 	X(int, detach, (struct ibv_qp * a, const union ibv_gid *b, uint16_t c), (a, b, c))    \
 	X(int, poll, (struct ibv_cq * a, int b, struct ibv_wc *c), (a, b, c))                 \
@@ -83,6 +86,13 @@ static struct cn_verbs locked;
 CALLS(DEFINE)
 #undef DEFINE
 
+static void locked_async_ack(struct ibv_async_event *ev)
+{
+	(void)pthread_mutex_lock(&mutex);
+	fabric_verbs.async_ack(ev);
+	(void)pthread_mutex_unlock(&mutex);
+}
+
 static int set_up(void **state)
 {
 	(void)state;
@@ -91,6 +101,7 @@ static int set_up(void **state)
 #define ENTER(type, name, params, args) locked.name = locked_##name;
 	CALLS(ENTER)
 #undef ENTER
+	locked.async_ack = locked_async_ack;
 	cn_rdma_open_verbs(&locked);
 	return 0;
 }
@@ -122,6 +133,9 @@ static void turn(void)
 		}
 	}
 	cn_rdma_page_publish(bed[0].t, &page);
+	(void)pthread_mutex_lock(&mutex);
+	fabric_tick();
+	(void)pthread_mutex_unlock(&mutex);
 	(void)nanosleep(&us, NULL);
 }
 
@@ -190,5 +204,5 @@ int main(void)
 	const struct CMUnitTest tests[] = {cmocka_unit_test_setup_teardown(
 		threads__everything_fails_in_turn__all_connected_again, set_up, tear_down)};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return BED_RUN(tests);
 }

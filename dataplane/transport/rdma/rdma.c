@@ -105,7 +105,7 @@ static int open_parts(struct cn_transport *t, char *errbuf, uint32_t errlen)
 		return rc;
 	}
 	cn_rdma_link_port(t);
-	if (t->srq_posted == 0) {
+	if (t->srq_posted == 0 && t->port->srq_depth != 0) {
 		(void)snprintf(errbuf, errlen, "the device takes no receive buffers");
 		return -EIO;
 	}
@@ -146,6 +146,11 @@ static int rdma_open(const struct cn_transport_conf *conf, struct cn_transport *
 	if (rc == 0) {
 		rc = set_first_peers(t, conf, errbuf, errlen);
 	}
+	if (rc == 0 && t->port->window < t->port->conf.window) {
+		(void)snprintf(errbuf, errlen,
+			"the queues of %s limit the window to %u frames instead of %u",
+			t->port->ctx->device->name, t->port->window, t->port->conf.window);
+	}
 	if (rc == 0) {
 		cn_rdma_cm_init(t, conf->peers, conf->n_peers);
 		rc = t->port->conf.stepped ? 0 : cn_rdma_thread_start(t);
@@ -171,8 +176,8 @@ static void rdma_caps(const struct cn_transport *t, struct cn_transport_caps *re
 	*ret = (struct cn_transport_caps){.link_mtu = t->face.mtu,
 		.mcast_max = CN_MAX(payload, CN_FRAME_MCAST_MIN + CN_FRAME_ENCAPSULATION) -
 			     CN_FRAME_ENCAPSULATION,
-		.rx_capacity = p->srq_depth - CN_RDMA_RESERVE,
-		.window = p->conf.window,
+		.rx_capacity = p->rx_capacity,
+		.window = p->window,
 		.multicast = p->multicast};
 }
 
@@ -258,7 +263,7 @@ static bool rdma_wait_arm(struct cn_transport *t)
 	void *context;
 	unsigned rung = 0;
 
-	if (t->loop.n != 0 || t->n_wc != 0 || t->n_suspects != 0) {
+	if (t->loop.n != 0 || t->n_wc != 0 || t->n_suspects != 0 || cn_rdma_tx_token_due(t)) {
 		return false; /* a suspicion is work: sending finds some */
 	}
 	if (!p->conf.block) {

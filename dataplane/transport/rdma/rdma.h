@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The RDMA transport's internals; for its own files only. rdma.c implements the interface,
- * rdma_mem.c owns the buffers, rdma_port.c opens the device, rdma_sq.c posts, rdma_tx.c and
- * rdma_rx.c move frames, rdma_cm.c makes connections, rdma_thread.c runs it.
+ * rdma_mem.c owns the buffers, rdma_port.c opens the device, rdma_depth.c sizes its queues,
+ * rdma_sq.c and rdma_rq.c post, rdma_tx.c and rdma_rx.c move frames, rdma_cm.c makes connections,
+ * rdma_thread.c runs it.
  *
  * Threads. The poll thread (role data) posts and polls. All that can block or allocate
  * (connections, queue pairs, address handles, events of the device) belongs to the connection
@@ -18,7 +19,9 @@
 
 #include "dataplane/transport/loop.h"
 #include "dataplane/transport/rdma/rdma_conf.h"
+#include "dataplane/transport/rdma/rdma_note_kinds.h"
 #include "dataplane/transport/rdma/rdma_parts.h"
+#include "dataplane/transport/rdma/rdma_report.h"
 #include "dataplane/transport/rdma/rdma_stats.h"
 #include "dataplane/transport/rdma/verbs.h"
 #include "dataplane/transport/transport.h"
@@ -33,10 +36,25 @@
 /** Most address handles: one per peer, a few if its address changes, and the group's. */
 #define CN_RDMA_AHS (4u * CN_NODES_MAX)
 
-/** An address handle. Datagrams under way may name it until the end. */
+/** Longest token that can be held back [bytes]. */
+#define CN_RDMA_TOKEN_MAX 1024u
+
+/** A slot for an address handle. */
 struct cn_rdma_ah {
 	struct ibv_ah_attr attr;
-	struct ibv_ah *ah;
+	struct ibv_ah *ah; /**< NULL: the slot is free */
+	bool retiring;  /**< a newer handle has its address; the rest is the poll thread's then */
+	uint32_t after; /**< position in the datagrams' send queue behind its last use */
+	struct cn_rdma_ah *next;
+};
+
+/** The token, while it waits for datagrams; see rdma_tx.c. */
+struct cn_rdma_token {
+	uint32_t len; /**< 0: none waits */
+	uint32_t to;
+	uint32_t after;      /**< position in the datagrams' send queue that it waits for */
+	uint32_t next_after; /**< the same for the next token */
+	uint8_t bytes[CN_RDMA_TOKEN_MAX];
 };
 
 /** The device and what belongs to all connections. */
@@ -52,26 +70,34 @@ struct cn_rdma_port {
 	bool active;    /**< when it was opened */
 	bool groups;    /**< a group can be joined */
 	bool multicast; /**< data is to go to it */
+	bool shared;    /**< all queue pairs receive from srq; else each has a queue of its own */
+	bool global;    /**< InfiniBand: every address needs a global header */
 	uint32_t mtu;   /**< active path MTU [bytes] */
 	uint16_t pkey_index;
 	__be16 pkey;
 	union ibv_gid gid;
 	struct ibv_device_attr attr;
 	struct ibv_pd *pd;
+	struct ibv_td *td;
+	struct ibv_pd *lockless; /**< pd within td, for connections; NULL: the provider has none */
 	struct ibv_mr *mr;
 	struct ibv_comp_channel *bell;
 	struct ibv_cq *cq;
 	struct ibv_srq *srq;
-	struct ibv_qp *ud; /**< NULL: iWARP */
-	uint32_t ud_qpn;   /**< its number; without one, a number that no queue pair has */
-	uint32_t srq_depth;
+	struct ibv_qp *ud;    /**< NULL: iWARP */
+	uint32_t ud_qpn;      /**< its number; without one, a number that no queue pair has */
+	uint32_t window;      /**< conf.window, or as much as the device's queues hold [frames] */
+	uint32_t rx_capacity; /**< as in struct cn_transport_caps */
+	uint32_t srq_depth;   /**< of the shared receive queue, or else of the datagrams' own */
+	uint32_t rq_depth;    /**< of a connection's own receive queue; 0: shared */
+	uint32_t rq_buffers;  /**< for all of those together */
 	uint32_t sq_depth;
 	uint32_t ud_depth;
 	uint32_t cq_depth;
 	uint32_t n_qps; /**< of connections */
 	uint32_t inline_max;
 	struct cn_rdma_mem mem;
-	uint32_t n_ah;
+	uint32_t n_ah; /**< slots in use */
 	struct cn_rdma_ah ah[CN_RDMA_AHS];
 };
 
@@ -90,7 +116,9 @@ struct cn_rdma_group {
 struct cn_rdma_face {
 	uint8_t number;
 	uint8_t kind; /**< as rdma.ethernet tells it */
+	bool thread_domain;
 	uint32_t mtu; /**< [bytes] */
+	uint32_t rq_depth;
 	union ibv_gid gid;
 };
 
@@ -110,7 +138,9 @@ struct cn_rdma_cm {
 	struct sockaddr_storage local;
 	bool listening;
 	bool port_up;
-	bool halted; /**< the queue pair for datagrams has failed and is not started again yet */
+	bool halted;    /**< the queue pair for datagrams has failed and is not started again yet */
+	bool drained;   /**< the device has reported that queue pair's last receive */
+	cn_ns drain_at; /**< end of the wait for that report; 0: no wait */
 	cn_ns revive_at; /**< next attempt; CN_NEVER: the poll thread reads what it received */
 	cn_ns listen_at; /**< next attempt, if we do not listen */
 	enum cn_rdma_repair repair;
@@ -119,10 +149,12 @@ struct cn_rdma_cm {
 	cn_ns opened_at; /**< when the last one succeeded */
 	uint32_t next_serial;
 	uint32_t n_conns;
-	uint32_t n_late; /**< links whose goodbye waits */
+	uint32_t n_draining; /**< links whose last receive is awaited */
+	uint32_t n_late;     /**< links whose goodbye waits */
 	struct cn_rdma_conn conn[CN_NODES_MAX];
 	struct cn_rdma_link *link[CN_RDMA_LINKS]; /**< by serial; NULL: free */
 	struct cn_rdma_group group;
+	struct cn_rdma_report report;
 	struct cn_rdma_cm_stats stats;
 	struct cn_rdma_cm_stats shown; /**< a copy for the poll thread; atomic */
 };
@@ -145,18 +177,23 @@ struct cn_transport {
 	bool untold;        /**< a peer is to be told whether we hear it by multicast */
 	uint32_t datagram;  /**< longest that all connected peers take [bytes] */
 	struct cn_rdma_sq ud;
-	struct ibv_ah *group; /**< NULL: not joined */
+	struct ibv_ah *group;         /**< NULL: not joined */
+	struct ibv_ah *group_control; /**< for membership packets; NULL: they have no own class */
 	uint32_t group_qpn;
 	uint32_t group_qkey;
 	uint32_t n_dirty; /**< send queues with a batch */
 	struct cn_rdma_sq *dirty[CN_NODES_MAX + 1];
 	uint32_t srq_posted;
-	uint32_t n_wc; /**< receive completions not looked at yet */
+	uint32_t rq_posted;          /**< sum over the connections' own receive queues */
+	bool rq_short;               /**< one of those could not be refilled */
+	struct cn_rdma_ah *retiring; /**< list of replaced handles that datagrams still use */
+	uint32_t n_wc;               /**< receive completions not looked at yet */
 	uint32_t wc_at;
 	struct ibv_wc wc[4 * CN_RDMA_POLL];
 	uint32_t n_suspects;
 	uint32_t suspect[CN_NODES_MAX];
 	struct cn_loop loop;
+	struct cn_rdma_token token;
 	uint32_t stats_at; /**< place of the first counter on the statistics page */
 	uint32_t shown_n;  /**< places for peers there */
 

@@ -5,10 +5,13 @@
  */
 #include "dataplane/transport/rdma/rdma_cm.h"
 
+#include "dataplane/transport/rdma/rdma_ah.h"
+#include "dataplane/transport/rdma/rdma_depth.h"
 #include "dataplane/transport/rdma/rdma_group.h"
 #include "dataplane/transport/rdma/rdma_hello.h"
 #include "dataplane/transport/rdma/rdma_note.h"
 #include "dataplane/transport/rdma/rdma_port.h"
+#include "dataplane/transport/rdma/rdma_qp.h"
 #include "dataplane/transport/rdma/rdma_repair.h"
 #include "dataplane/transport/rdma/rdma_sq.h"
 #include "rings/base/assert.h"
@@ -30,10 +33,6 @@
 /** Longer than a port takes to report that it is down after it has lost its routes. */
 #define GOODBYE_WAIT CN_MS(50)
 #define BACKLOG      64
-/** Repetitions while the peer has no receive buffer: unlimited, because it may be paused. */
-#define RNR_ENDLESS 7u
-/** Time that a peer without receive buffers asks us to wait: 0.64 ms. */
-#define RNR_TIMER 12u
 
 static void note(struct cn_rdma_cm *m, enum cn_rdma_note_kind kind, void *p)
 {
@@ -94,7 +93,9 @@ static void link_done(struct cn_rdma_cm *m, struct cn_rdma_link *l, cn_ns now)
 		l->qp = NULL;
 	}
 	l->late = true;
-	l->deadline = now + GOODBYE_WAIT;
+	if (!l->shown) { /* else the wait began in stop() */
+		l->deadline = now + GOODBYE_WAIT;
+	}
 	m->n_late++;
 }
 
@@ -184,73 +185,6 @@ static void link_failed(struct cn_rdma_cm *m, struct cn_rdma_link *l, cn_ns now)
 	link_end(m, l, now);
 }
 
-/* Queue pairs. */
-
-static int modify(struct cn_rdma_cm *m, struct cn_rdma_link *l, enum ibv_qp_state state)
-{
-	struct cn_rdma_port *p = m->port;
-	struct ibv_qp_attr a = {.qp_state = state};
-	int mask = 0;
-
-	if (p->v->qp_attr(l->id, &a, &mask) != 0) {
-		return -1;
-	}
-	if (state == IBV_QPS_INIT && p->conf.pkey >= 0) {
-		a.pkey_index = p->pkey_index;
-	}
-	if (state == IBV_QPS_RTR) {
-		cn_rdma_port_address(p, &a.ah_attr);
-		a.min_rnr_timer = RNR_TIMER;
-	}
-	if (state == IBV_QPS_RTS) {
-		a.timeout = p->conf.ack_timeout;
-		a.retry_cnt = p->conf.retry_count;
-		a.rnr_retry = RNR_ENDLESS;
-	}
-	return p->v->qp_modify(l->qp, &a, mask);
-}
-
-/** The address handle of the peer. */
-static void find_ah(struct cn_rdma_cm *m, struct cn_rdma_link *l)
-{
-	struct ibv_qp_attr a = {.qp_state = IBV_QPS_RTR};
-	int mask = 0;
-
-	if (m->port->ud == NULL || m->port->v->qp_attr(l->id, &a, &mask) != 0) {
-		return;
-	}
-	cn_rdma_port_address(m->port, &a.ah_attr);
-	l->ah = cn_rdma_port_ah(m->port, &a.ah_attr);
-	m->stats.ah_failed += l->ah == NULL;
-}
-
-/** Makes the queue pair of a link. @return false: it failed, and is counted */
-static bool make_qp(struct cn_rdma_cm *m, struct cn_rdma_link *l)
-{
-	struct cn_rdma_port *p = m->port;
-
-	l->qp = cn_rdma_port_qp(p);
-	if (l->qp == NULL ||
-		cn_rdma_sq_init(&l->sq, l->qp, l->sq.serial, p->sq_depth, p->inline_max) != 0 ||
-		modify(m, l, IBV_QPS_INIT) != 0) {
-		m->stats.qp_failed++;
-		return false;
-	}
-	l->qpn = l->qp->qp_num;
-	return true;
-}
-
-/** Lets it receive and send; with iWARP the device does so itself. @return false: it cannot */
-static bool start_qp(struct cn_rdma_cm *m, struct cn_rdma_link *l)
-{
-	if (!m->port->iwarp && (modify(m, l, IBV_QPS_RTR) != 0 || modify(m, l, IBV_QPS_RTS) != 0)) {
-		m->stats.qp_failed++;
-		return false;
-	}
-	find_ah(m, l);
-	return true;
-}
-
 static void show(struct cn_rdma_cm *m, struct cn_rdma_link *l)
 {
 	l->shown = true;
@@ -266,15 +200,28 @@ static void established(struct cn_rdma_cm *m, struct cn_rdma_link *l)
 	note(m, CN_RDMA_NOTE_UP, l);
 }
 
-static struct rdma_conn_param param_of(
-	const struct cn_rdma_cm *m, const struct cn_rdma_link *l, const struct cn_rdma_hello *h)
+/** Sends the request or the acceptance of a link that can receive. */
+static void greet(struct cn_rdma_cm *m, struct cn_rdma_link *l, cn_ns now)
 {
-	return (struct rdma_conn_param){.private_data = h,
-		.private_data_len = sizeof *h,
-		.retry_count = m->port->conf.retry_count,
-		.rnr_retry_count = RNR_ENDLESS,
-		.srq = 1,
-		.qp_num = l->qp->qp_num};
+	l->stage = l->active ? CN_RDMA_REQUESTED : CN_RDMA_ACCEPTED;
+	if (!l->active) {
+		show(m, l);
+	}
+	if (!cn_rdma_qp_greet(m, l)) {
+		link_failed(m, l, now);
+	}
+}
+
+/** A link's own receive queue is filled first: iWARP ends a connection that has no buffer. */
+static void fill_and_greet(struct cn_rdma_cm *m, struct cn_rdma_link *l, cn_ns now)
+{
+	if (m->port->shared) {
+		greet(m, l, now);
+		return;
+	}
+	l->stage = CN_RDMA_FILLING;
+	l->shown = true;
+	note(m, CN_RDMA_NOTE_FILL, l);
 }
 
 /* We ask. */
@@ -284,7 +231,7 @@ static void begin(struct cn_rdma_cm *m, struct cn_rdma_conn *c, cn_ns now)
 	const struct cn_verbs *v = m->port->v;
 	struct sockaddr_storage from = m->local;
 	struct cn_rdma_link *l = link_new(m);
-	uint8_t tos = m->port->conf.traffic_class;
+	uint8_t tos = cn_rdma_qp_traffic_class(m->port);
 	uint8_t timeout = m->port->conf.ack_timeout;
 
 	c->next_at = now + BACKOFF_MAX;
@@ -318,29 +265,19 @@ static void begin(struct cn_rdma_cm *m, struct cn_rdma_conn *c, cn_ns now)
 
 static void ask(struct cn_rdma_cm *m, struct cn_rdma_link *l, cn_ns now)
 {
-	struct rdma_conn_param p;
-	struct cn_rdma_hello h;
-
-	cn_rdma_hello_write(m, &h);
-	if (!make_qp(m, l)) {
+	if (!cn_rdma_qp_make(m, l)) {
 		link_failed(m, l, now);
 		return;
 	}
-	p = param_of(m, l, &h);
-	l->stage = CN_RDMA_REQUESTED;
-	if (m->port->v->connect(l->id, &p) != 0) {
-		link_failed(m, l, now);
-	}
+	fill_and_greet(m, l, now);
 }
 
 static void answered(
 	struct cn_rdma_cm *m, struct cn_rdma_link *l, const struct rdma_conn_param *p, cn_ns now)
 {
-	uint32_t node = l->node;
-
 	if (l->stage != CN_RDMA_REQUESTED ||
-		!cn_rdma_hello_read(l, p->private_data, p->private_data_len) || l->node != node ||
-		!start_qp(m, l)) {
+		!cn_rdma_hello_read(l, p->private_data, p->private_data_len) ||
+		!cn_rdma_qp_start(m, l)) {
 		link_failed(m, l, now);
 		return;
 	}
@@ -398,8 +335,6 @@ static void asked(
 	struct cn_rdma_cm *m, struct rdma_cm_id *id, const void *data, size_t len, cn_ns now)
 {
 	struct cn_rdma_link *l = link_new(m);
-	struct rdma_conn_param p;
-	struct cn_rdma_hello h;
 
 	m->stats.cm_requests++;
 	if (l != NULL && m->repair == CN_RDMA_WORKS && cn_rdma_hello_read(l, data, len)) {
@@ -420,19 +355,13 @@ static void asked(
 	id->context = l;
 	l->id = id;
 	l->conn->link = l;
-	l->stage = CN_RDMA_ACCEPTED;
 	l->deadline = now + ATTEMPT_MAX;
-	if (!make_qp(m, l) || !start_qp(m, l)) {
+	if (!cn_rdma_qp_make(m, l) || !cn_rdma_qp_start(m, l)) {
 		(void)m->port->v->reject(id, NULL, 0); /* as above */
 		link_failed(m, l, now);
 		return;
 	}
-	show(m, l);
-	cn_rdma_hello_write(m, &h);
-	p = param_of(m, l, &h);
-	if (m->port->v->accept(l->id, &p) != 0) {
-		link_failed(m, l, now);
-	}
+	fill_and_greet(m, l, now);
 }
 
 /* Events. */
@@ -443,7 +372,7 @@ static void link_event(
 	if (l->stage == CN_RDMA_ENDED) {
 		return;
 	}
-	switch (ev->event) {
+	switch ((int)ev->event) { /* as an int: newer libraries add events */
 	case RDMA_CM_EVENT_ADDR_RESOLVED:
 		l->stage = CN_RDMA_ROUTING;
 		if (m->port->v->resolve_route(l->id, RESOLVE_MS) != 0) {
@@ -478,10 +407,6 @@ static void link_event(
 	case RDMA_CM_EVENT_ADDR_CHANGE:
 		link_end(m, l, now);
 		break;
-	case RDMA_CM_EVENT_CONNECT_REQUEST:
-	case RDMA_CM_EVENT_MULTICAST_JOIN:
-	case RDMA_CM_EVENT_MULTICAST_ERROR:
-	case RDMA_CM_EVENT_TIMEWAIT_EXIT:
 	default:
 		break; /* not of a link, or irrelevant */
 	}
@@ -534,13 +459,11 @@ static void confirm(struct cn_rdma_cm *m, struct cn_rdma_link *l)
 
 static void stop(struct cn_rdma_cm *m, struct cn_rdma_link *l, cn_ns now)
 {
-	struct ibv_qp_attr a = {.qp_state = IBV_QPS_ERR};
-
 	m->stats.cm_lost += l->stage == CN_RDMA_ESTABLISHED;
 	l->stage = CN_RDMA_ENDED;
 	conn_free(l, now);
-	(void)m->port->v->qp_modify(l->qp, &a, IBV_QP_STATE);
-	note(m, CN_RDMA_NOTE_STOPPED, l);
+	l->deadline = now + GOODBYE_WAIT;
+	cn_rdma_qp_stop(m, l);
 }
 
 static void close_qp(struct cn_rdma_cm *m, struct cn_rdma_link *l)
@@ -610,6 +533,13 @@ static void take_peers(struct cn_rdma_cm *m, cn_ns now)
 	for (uint32_t i = 0; i < t->n_new_peers; i++) {
 		conn_add(m, &t->new_peers[i]);
 	}
+	if (m->repair == CN_RDMA_WORKS && cn_rdma_depth_grow(m->port, m->n_conns) == -EAGAIN) {
+		cn_rdma_report_add(&m->report,
+			"the RDMA queues cannot grow to %u nodes: the port is reopened with larger "
+			"ones",
+			m->n_conns + 1);
+		cn_rdma_repair_begin(m, now);
+	}
 	__atomic_store_n(&t->peers_busy, false, __ATOMIC_RELEASE);
 	note(m, CN_RDMA_NOTE_TAKEN, NULL);
 }
@@ -622,6 +552,17 @@ static bool take_note(struct cn_rdma_cm *m, cn_ns now)
 		return false;
 	}
 	switch (n.kind) {
+	case CN_RDMA_NOTE_RETIRED:
+		cn_rdma_ah_close(m->port, n.p);
+		break;
+	case CN_RDMA_NOTE_ERROR:
+		cn_rdma_qp_report(m, &n);
+		break;
+	case CN_RDMA_NOTE_FILLED:
+		if (((struct cn_rdma_link *)n.p)->stage == CN_RDMA_FILLING) {
+			greet(m, n.p, now);
+		}
+		break;
 	case CN_RDMA_NOTE_PROVEN:
 		confirm(m, n.p);
 		break;
@@ -635,7 +576,7 @@ static bool take_note(struct cn_rdma_cm *m, cn_ns now)
 		link_done(m, n.p, now);
 		break;
 	case CN_RDMA_NOTE_HALT:
-		cn_rdma_group_halt(m);
+		cn_rdma_group_halt(m, now);
 		break;
 	case CN_RDMA_NOTE_REVIVE:
 		cn_rdma_group_revive(m, now);
@@ -649,6 +590,8 @@ static bool take_note(struct cn_rdma_cm *m, cn_ns now)
 	case CN_RDMA_NOTE_LEFT:
 		cn_rdma_repair_left(m, now);
 		break;
+	case CN_RDMA_NOTE_FILL:
+	case CN_RDMA_NOTE_RETIRE:
 	case CN_RDMA_NOTE_KNOWN:
 	case CN_RDMA_NOTE_UP:
 	case CN_RDMA_NOTE_LOST:
@@ -736,7 +679,7 @@ cn_ns cn_rdma_cm_step(struct cn_rdma_cm *m, cn_ns now)
 	}
 	while (take_event(m, now)) {
 	}
-	at = free_late(m, now);
+	at = cn_ns_min(cn_rdma_qp_keep(m, now), free_late(m, now));
 	at = cn_ns_min(at, cn_rdma_repair_keep(m, now));
 	if (m->repair == CN_RDMA_WORKS) {
 		at = cn_ns_min(at, cn_rdma_group_keep(m, now));
@@ -751,6 +694,7 @@ void cn_rdma_cm_init(struct cn_transport *t, const struct cn_peer *peers, uint32
 {
 	struct cn_rdma_cm *m = &t->cm;
 
+	m->report.mutex = (pthread_mutex_t)PTHREAD_MUTEX_INITIALIZER;
 	m->port = t->port;
 	m->t = t;
 	m->me = t->conf.me;

@@ -23,16 +23,18 @@ struct cn_rdma_conf {
 	const char *device; /**< as rxe0 or mlx5_0; NULL: the one that has the address */
 	uint8_t port;       /**< physical port, from 1; 0: the one that has the address */
 	enum cn_rdma_data data;
-	int32_t gid_index;     /**< index of the GID to send from; -1: the address's own */
-	int32_t pkey;          /**< partition key; -1: the network device's */
-	uint8_t service_level; /**< 0 to 15 */
-	uint8_t traffic_class; /**< 0 to 255 */
-	uint8_t ack_timeout;   /**< 4.096 us * 2^n until a packet is sent again; 1 to 31 */
-	uint8_t retry_count;   /**< repetitions until a peer counts as gone; 1 to 6 */
-	bool block;            /**< the poll thread sleeps: open a completion channel */
-	bool stepped;          /**< no thread for connections: the caller steps them (tests) */
+	int32_t gid_index;             /**< index of the GID to send from; -1: the address's own */
+	int32_t pkey;                  /**< partition key; -1: the network device's */
+	uint8_t service_level;         /**< 0 to 15 */
+	uint8_t traffic_class;         /**< 0 to 255 */
+	uint8_t control_service_level; /**< of tokens and membership packets; 0: service_level */
+	uint8_t control_traffic_class; /**< likewise; 0: traffic_class */
+	uint8_t ack_timeout;           /**< 4.096 us * 2^n until a packet is sent again; 1 to 31 */
+	uint8_t retry_count;           /**< repetitions until a peer counts as gone; 1 to 6 */
+	bool block;                    /**< the poll thread sleeps: open a completion channel */
+	bool stepped; /**< no thread for connections: the caller steps them (tests) */
 	enum cn_hugepages_want hugepages;
-	uint32_t window; /**< frames of a ring that can be in flight at a time */
+	uint32_t window; /**< frames of a ring that are to be in flight at a time */
 };
 
 #endif

@@ -6,9 +6,11 @@
  */
 #include "dataplane/transport/rdma/rdma_group.h"
 
+#include "dataplane/transport/rdma/rdma_ah.h"
 #include "dataplane/transport/rdma/rdma_cm.h"
 #include "dataplane/transport/rdma/rdma_note.h"
 #include "dataplane/transport/rdma/rdma_port.h"
+#include "dataplane/transport/rdma/rdma_qp.h"
 #include "dataplane/transport/rdma/rdma_repair.h"
 
 #include <string.h>
@@ -16,6 +18,8 @@
 /** Back-off between attempts to join, and between those to revive datagrams. */
 #define BACKOFF_MIN CN_MS(50)
 #define BACKOFF_MAX CN_SEC(5)
+/** Longest wait for the last receive of the datagrams' queue pair; see cn_rdma_qp_stop(). */
+#define DRAIN_MAX CN_MS(50)
 
 static void tell(struct cn_rdma_cm *m, const struct cn_rdma_note *n)
 {
@@ -82,7 +86,7 @@ static void joined(struct cn_rdma_cm *m, const struct rdma_ud_param *p, cn_ns no
 
 	cn_rdma_port_address(m->port, &a);
 	g->attr = a;
-	ah = cn_rdma_port_ah(m->port, &a);
+	ah = cn_rdma_ah_find(m->port, &a);
 	m->stats.ah_failed += ah == NULL;
 	if (ah == NULL || m->port->v->attach(m->port->ud, &a.grh.dgid, a.dlid) != 0) {
 		m->stats.join_failed++;
@@ -94,8 +98,12 @@ static void joined(struct cn_rdma_cm *m, const struct rdma_ud_param *p, cn_ns no
 	g->asked = false;
 	g->joined = true;
 	g->backoff = BACKOFF_MIN;
-	tell(m, &(struct cn_rdma_note){
-			.kind = CN_RDMA_NOTE_GROUP, .p = ah, .a = p->qp_num, .b = p->qkey});
+	cn_rdma_port_control_address(m->port, &a);
+	tell(m, &(struct cn_rdma_note){.kind = CN_RDMA_NOTE_GROUP,
+			.p = ah,
+			.ah = cn_rdma_ah_find(m->port, &a),
+			.a = p->qp_num,
+			.b = p->qkey});
 }
 
 void cn_rdma_group_event(struct cn_rdma_cm *m, const struct rdma_cm_event *ev, cn_ns now)
@@ -119,7 +127,7 @@ void cn_rdma_group_event(struct cn_rdma_cm *m, const struct rdma_cm_event *ev, c
 	}
 }
 
-void cn_rdma_group_halt(struct cn_rdma_cm *m)
+void cn_rdma_group_halt(struct cn_rdma_cm *m, cn_ns now)
 {
 	struct ibv_qp_attr a = {.qp_state = IBV_QPS_ERR};
 
@@ -131,7 +139,7 @@ void cn_rdma_group_halt(struct cn_rdma_cm *m)
 	m->stats.device_errors++;
 	leave(m);
 	(void)m->port->v->qp_modify(m->port->ud, &a, IBV_QP_STATE); /* it may be there already */
-	tell(m, &(struct cn_rdma_note){.kind = CN_RDMA_NOTE_HALTED});
+	m->drain_at = m->port->shared ? now + DRAIN_MAX : now;
 }
 
 void cn_rdma_group_revive(struct cn_rdma_cm *m, cn_ns now)
@@ -144,6 +152,7 @@ void cn_rdma_group_revive(struct cn_rdma_cm *m, cn_ns now)
 		return;
 	}
 	m->halted = false;
+	m->drained = false;
 	m->group.next_at = now;
 	tell(m, &(struct cn_rdma_note){.kind = CN_RDMA_NOTE_REVIVED});
 }
@@ -152,6 +161,13 @@ cn_ns cn_rdma_group_keep(struct cn_rdma_cm *m, cn_ns now)
 {
 	struct cn_rdma_group *g = &m->group;
 
+	if (m->drain_at != 0) {
+		if (!m->drained && m->drain_at > now) {
+			return m->drain_at;
+		}
+		m->drain_at = 0;
+		tell(m, &(struct cn_rdma_note){.kind = CN_RDMA_NOTE_HALTED});
+	}
 	if (m->halted && m->revive_at <= now) {
 		cn_rdma_group_revive(m, now);
 	}
@@ -190,19 +206,20 @@ static struct ibv_ah *address_of(
 	struct cn_rdma_cm *m, const struct cn_rdma_conn *c, const struct cn_rdma_note *n)
 {
 	struct ibv_ah_attr a = m->group.attr;
-	struct ibv_ah *ah;
 
 	if (m->port->ethernet) {
 		a.grh.dgid = gid_of(&c->addr);
 		a.dlid = 0;
+	} else if (m->port->global) {
+		a.grh.dgid = n->gid;
+		a.dlid = (uint16_t)n->c;
 	} else {
 		memset(&a.grh, 0, sizeof a.grh);
 		a.is_global = 0;
 		a.dlid = (uint16_t)n->c;
 	}
-	ah = cn_rdma_port_ah(m->port, &a);
-	m->stats.ah_failed += ah == NULL;
-	return ah;
+	cn_rdma_port_control_address(m->port, &a);
+	return cn_rdma_ah_renew(m, &a);
 }
 
 void cn_rdma_group_heard(struct cn_rdma_cm *m, const struct cn_rdma_note *n, cn_ns now)
@@ -254,7 +271,7 @@ static void port_changed(struct cn_rdma_cm *m, bool up, cn_ns now)
 static void queue_pair_failed(struct cn_rdma_cm *m, const struct ibv_qp *qp, cn_ns now)
 {
 	if (qp == m->port->ud) {
-		cn_rdma_group_halt(m);
+		cn_rdma_group_halt(m, now);
 	} else {
 		m->stats.device_errors++;
 		cn_rdma_cm_failed(m, qp, now);
@@ -281,6 +298,12 @@ static void port_event(struct cn_rdma_cm *m, enum ibv_event_type type, cn_ns now
 	rejoin(m, now);
 }
 
+static void report_event(struct cn_rdma_cm *m, const struct ibv_async_event *ev, const char *then)
+{
+	cn_rdma_report_add(&m->report, "%s reports \"%s\": %s; see the kernel's log",
+		m->port->ctx->device->name, ibv_event_type_str(ev->event_type), then);
+}
+
 bool cn_rdma_group_async(struct cn_rdma_cm *m, cn_ns now)
 {
 	struct ibv_async_event ev;
@@ -288,17 +311,19 @@ bool cn_rdma_group_async(struct cn_rdma_cm *m, cn_ns now)
 	if (m->port->ctx == NULL || m->port->v->async_get(m->port->ctx, &ev) != 0) {
 		return false;
 	}
-	m->port->v->async_ack(&ev); /* first: a queue pair is not closed before */
-	switch (ev.event_type) {
+	m->port->v->async_ack(&ev);   /* first: a queue pair is not closed before */
+	switch ((int)ev.event_type) { /* as an int: newer libraries add events */
 	case IBV_EVENT_DEVICE_FATAL:
 	case IBV_EVENT_CQ_ERR:
 	case IBV_EVENT_SRQ_ERR:
+		report_event(m, &ev, "the port is reopened");
 		m->stats.device_errors++;
 		cn_rdma_repair_begin(m, now);
 		break;
 	case IBV_EVENT_QP_FATAL:
 	case IBV_EVENT_QP_REQ_ERR:
 	case IBV_EVENT_QP_ACCESS_ERR:
+		report_event(m, &ev, "the queue pair is started again");
 		queue_pair_failed(m, ev.element.qp, now);
 		break;
 	case IBV_EVENT_PORT_ACTIVE:
@@ -312,13 +337,9 @@ bool cn_rdma_group_async(struct cn_rdma_cm *m, cn_ns now)
 			port_event(m, ev.event_type, now);
 		}
 		break;
-	case IBV_EVENT_COMM_EST:
-	case IBV_EVENT_SQ_DRAINED:
-	case IBV_EVENT_PATH_MIG:
-	case IBV_EVENT_PATH_MIG_ERR:
 	case IBV_EVENT_QP_LAST_WQE_REACHED:
-	case IBV_EVENT_SRQ_LIMIT_REACHED:
-	case IBV_EVENT_WQ_FATAL:
+		cn_rdma_qp_drained(m, ev.element.qp);
+		break;
 	default:
 		break; /* nothing that changes what we do */
 	}

@@ -16,7 +16,7 @@ void cn_rdma_group_event(struct cn_rdma_cm *m, const struct rdma_cm_event *ev, c
  *
  * @role helper
  */
-void cn_rdma_group_halt(struct cn_rdma_cm *m);
+void cn_rdma_group_halt(struct cn_rdma_cm *m, cn_ns now);
 /** Starts it again; the group is then joined anew. @role helper */
 void cn_rdma_group_revive(struct cn_rdma_cm *m, cn_ns now);
 /** Revives and joins if that is due. @return when to be called again. @role helper */

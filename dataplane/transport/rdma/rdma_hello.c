@@ -11,8 +11,6 @@
 
 #define MAGIC   0x434e5241u
 #define VERSION 2u
-/** Shortest piece that a peer may want: frames have CN_RDMA_PIECES_MAX at most. */
-#define ELEM_MIN 1024u
 
 void cn_rdma_hello_write(const struct cn_rdma_cm *m, struct cn_rdma_hello *ret)
 {
@@ -21,7 +19,8 @@ void cn_rdma_hello_write(const struct cn_rdma_cm *m, struct cn_rdma_hello *ret)
 		.node = htonl(m->me),
 		.ud_qpn = htonl(m->port->ud_qpn),
 		.elem = htonl(CN_MIN(m->port->mem.elem_size, CN_FRAME_MAX)),
-		.mtu = htonl(m->port->mtu)};
+		.mtu = htonl(m->port->mtu),
+		.flags = htonl(CN_RDMA_HELLO_PATH_MTU)};
 }
 
 bool cn_rdma_hello_read(struct cn_rdma_link *l, const void *data, size_t len)
@@ -32,10 +31,14 @@ bool cn_rdma_hello_read(struct cn_rdma_link *l, const void *data, size_t len)
 		return false;
 	}
 	memcpy(&h, data, sizeof h);
-	l->node = ntohl(h.node);
+	if (!l->active) {
+		l->node = ntohl(h.node);
+	}
+	l->agrees_mtu = (ntohl(h.flags) & CN_RDMA_HELLO_PATH_MTU) != 0;
 	l->ud_qpn = ntohl(h.ud_qpn);
 	l->elem = ntohl(h.elem);
 	l->mtu = ntohl(h.mtu);
-	return ntohl(h.magic) == MAGIC && ntohl(h.version) == VERSION && l->elem >= ELEM_MIN &&
-	       l->elem <= CN_FRAME_MAX && l->mtu >= CN_FRAME_HEAD_MIN && l->mtu <= CN_FRAME_MAX;
+	return ntohl(h.magic) == MAGIC && ntohl(h.version) == VERSION && ntohl(h.node) == l->node &&
+	       l->elem >= CN_RDMA_HELLO_ELEM_MIN && l->elem <= CN_FRAME_MAX &&
+	       l->mtu >= CN_FRAME_HEAD_MIN && l->mtu <= CN_FRAME_MAX;
 }

@@ -7,22 +7,33 @@
 
 #include "dataplane/transport/rdma/rdma.h"
 
+/** The sender lowers a connection's path MTU to the smaller `mtu`. 0.1.0 sends no flags. */
+#define CN_RDMA_HELLO_PATH_MTU 1u
+/** Shortest piece that a peer may want: frames have CN_RDMA_PIECES_MAX at most. */
+#define CN_RDMA_HELLO_ELEM_MIN 1024u
+
 /** In network order. At most 56 bytes. */
 struct cn_rdma_hello {
 	uint32_t magic;
 	uint32_t version;
 	uint32_t node;
 	uint32_t ud_qpn;
-	uint32_t elem; /**< longest piece [bytes] */
-	uint32_t mtu;  /**< longest datagram [bytes] */
-	uint32_t spare[2];
+	uint32_t elem;  /**< longest piece [bytes] */
+	uint32_t mtu;   /**< longest datagram [bytes] */
+	uint32_t flags; /**< CN_RDMA_HELLO_*; unknown ones are ignored */
+	uint32_t spare;
 };
 _Static_assert(sizeof(struct cn_rdma_hello) <= 56, "private data of a request over IP addresses");
 
 /** Fills in our own. @role any */
 void cn_rdma_hello_write(const struct cn_rdma_cm *m, struct cn_rdma_hello *ret);
 
-/** Checks a peer's and copies it to its link. @return false: it is none of ours. @role any */
+/**
+ * Checks a peer's and copies it to its link.
+ *
+ * @return false: it is none of ours, or the link was made for another node
+ * @role any
+ */
 CN_MUST_CHECK bool cn_rdma_hello_read(struct cn_rdma_link *l, const void *data, size_t len);
 
 #endif

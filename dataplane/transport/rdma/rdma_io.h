@@ -23,7 +23,9 @@ void cn_rdma_tx_group(struct cn_transport *t);
  */
 bool cn_rdma_rx_reap(struct cn_transport *t);
 
-/** Gives the device the receive buffers that it lacks, if they make a batch. @role data */
-void cn_rdma_rx_refill(struct cn_transport *t);
+/** @return true: a held token need not wait any longer. @role data */
+bool cn_rdma_tx_token_due(const struct cn_transport *t);
+/** Sends the held token. @role data */
+void cn_rdma_tx_token(struct cn_transport *t);
 
 #endif

@@ -4,9 +4,10 @@
  */
 #include "dataplane/transport/rdma/rdma_link.h"
 
-#include "dataplane/transport/rdma/rdma_io.h"
+#include "dataplane/transport/rdma/rdma_ah.h"
 #include "dataplane/transport/rdma/rdma_mem.h"
 #include "dataplane/transport/rdma/rdma_note.h"
+#include "dataplane/transport/rdma/rdma_rq.h"
 #include "dataplane/transport/rdma/rdma_sq.h"
 #include "rings/base/assert.h"
 
@@ -95,6 +96,7 @@ static bool end(struct cn_transport *t, struct cn_rdma_link *l)
 		p->link = NULL;
 	}
 	l->life = CN_RDMA_STOPPING;
+	l->sq.failed = true; /* no post may run beside the manager's calls */
 	cn_rdma_link_tell(t, CN_RDMA_NOTE_STOP, l);
 	return used;
 }
@@ -132,20 +134,38 @@ static void learn(struct cn_transport *t, struct cn_rdma_peer *p, const struct c
 	p->in_group = l->in_group;
 	p->mtu = l->mtu;
 	p->ud_qpn = l->ud_qpn;
-	p->ah = l->ah;
 	settle_datagram(t);
 }
 
-static void take_known(struct cn_transport *t, struct cn_rdma_link *l)
+/** Enters a connection into the tables by which completions find it. */
+static void enter(struct cn_transport *t, struct cn_rdma_link *l)
 {
 	struct cn_rdma_link **chain = &t->by_qpn[l->qpn % CN_RDMA_LINKS];
-	struct cn_rdma_peer *p = cn_rdma_link_peer(t, l->node);
 
 	cn_assert(t->link[l->sq.serial % CN_RDMA_LINKS] == NULL);
 	t->link[l->sq.serial % CN_RDMA_LINKS] = l;
 	l->next_qpn = *chain;
 	*chain = l;
 	l->life = CN_RDMA_KNOWN;
+}
+
+static void take_fill(struct cn_transport *t, struct cn_rdma_link *l)
+{
+	enter(t, l);
+	cn_rdma_rq_refill_link(t, l);
+	cn_rdma_link_tell(t, CN_RDMA_NOTE_FILLED, l);
+}
+
+static void take_known(struct cn_transport *t, struct cn_rdma_link *l)
+{
+	struct cn_rdma_peer *p = cn_rdma_link_peer(t, l->node);
+
+	if (l->rq_depth == 0) {
+		enter(t, l);
+	}
+	if (p != NULL) {
+		p->ah = l->ah; /* only now: it may be retired before the connection is up */
+	}
 	if (p != NULL && p->link == NULL) {
 		learn(t, p, l); /* until the connection is up, and if it never is */
 	}
@@ -202,6 +222,7 @@ static void take_gone(struct cn_transport *t, struct cn_rdma_link *l)
 	t->link[l->sq.serial % CN_RDMA_LINKS] = NULL;
 	drop_pieces(t, l);
 	cn_rdma_sq_drop(t, &l->sq);
+	cn_rdma_rq_reclaim_link(t, l);
 	cn_rdma_link_tell(t, CN_RDMA_NOTE_FREE, l);
 }
 
@@ -224,6 +245,7 @@ static void take_port(struct cn_transport *t, bool up, bool failed)
 static void take_shut(struct cn_transport *t)
 {
 	t->shut = true;
+	t->retiring = NULL;
 	t->halted = false;
 	t->n_stopped = 0;
 	t->n_wc = 0;
@@ -242,16 +264,17 @@ void cn_rdma_link_port(struct cn_transport *t)
 
 	t->face = (struct cn_rdma_face){.number = p->number,
 		.kind = p->iwarp ? 2 : p->ethernet,
+		.thread_domain = p->lockless != NULL,
 		.mtu = p->mtu,
+		.rq_depth = p->rq_depth,
 		.gid = p->gid};
 	settle_datagram(t);
-	cn_rdma_rx_refill(t);
+	cn_rdma_rq_refill(t);
 }
 
 static void take_opened(struct cn_transport *t)
 {
-	cn_rdma_mem_reclaim(&t->port->mem);
-	t->srq_posted = 0;
+	cn_rdma_rq_reclaim(t);
 	if (t->ud.held != NULL) {
 		cn_rdma_sq_drop(t, &t->ud);
 		t->ud.qp = t->port->ud;
@@ -275,11 +298,47 @@ static void give_peers(struct cn_transport *t)
 	cn_rdma_link_tell(t, CN_RDMA_NOTE_PEERS, NULL); /* which ends those that are not in it */
 }
 
+static void take_stopped(struct cn_transport *t, struct cn_rdma_link *l)
+{
+	cn_assert(l->life == CN_RDMA_STOPPING);
+	l->life = CN_RDMA_STOPPED;
+	t->n_stopped++;
+}
+
+static void take_group(struct cn_transport *t, const struct cn_rdma_note *n)
+{
+	t->group = n->p;
+	t->group_control = n->ah != n->p ? n->ah : NULL;
+	t->group_qpn = n->a;
+	t->group_qkey = n->b;
+	t->untold = true;
+}
+
+static void take_halted(struct cn_transport *t)
+{
+	t->ud.failed = true;
+	t->halted = true;
+	t->n_stopped++;
+}
+
+static void take_revived(struct cn_transport *t)
+{
+	cn_rdma_sq_drop(t, &t->ud);
+	cn_rdma_ah_release(t);
+	t->ud.failed = false;
+	if (!t->port->shared) {
+		cn_rdma_rq_reclaim(t);
+	}
+}
+
 static void take_note(struct cn_transport *t, const struct cn_rdma_note *n)
 {
 	struct cn_rdma_link *l = n->p;
 
 	switch (n->kind) {
+	case CN_RDMA_NOTE_FILL:
+		take_fill(t, l);
+		break;
 	case CN_RDMA_NOTE_KNOWN:
 		take_known(t, l);
 		break;
@@ -293,27 +352,19 @@ static void take_note(struct cn_transport *t, const struct cn_rdma_note *n)
 		(void)end(t, l); /* no suspicion */
 		break;
 	case CN_RDMA_NOTE_STOPPED:
-		cn_assert(l->life == CN_RDMA_STOPPING);
-		l->life = CN_RDMA_STOPPED;
-		t->n_stopped++;
+		take_stopped(t, l);
 		break;
 	case CN_RDMA_NOTE_GONE:
 		take_gone(t, l);
 		break;
 	case CN_RDMA_NOTE_GROUP:
-		t->group = n->p;
-		t->group_qpn = n->a;
-		t->group_qkey = n->b;
-		t->untold = true;
+		take_group(t, n);
 		break;
 	case CN_RDMA_NOTE_HALTED:
-		t->ud.failed = true;
-		t->halted = true;
-		t->n_stopped++;
+		take_halted(t);
 		break;
 	case CN_RDMA_NOTE_REVIVED:
-		cn_rdma_sq_drop(t, &t->ud);
-		t->ud.failed = false;
+		take_revived(t);
 		break;
 	case CN_RDMA_NOTE_PORT:
 		take_port(t, n->a != 0, n->b != 0);
@@ -330,6 +381,12 @@ static void take_note(struct cn_transport *t, const struct cn_rdma_note *n)
 	case CN_RDMA_NOTE_OPENED:
 		take_opened(t);
 		break;
+	case CN_RDMA_NOTE_RETIRE:
+		cn_rdma_ah_retire(t, n->p, n->ah);
+		break;
+	case CN_RDMA_NOTE_RETIRED:
+	case CN_RDMA_NOTE_ERROR:
+	case CN_RDMA_NOTE_FILLED:
 	case CN_RDMA_NOTE_PROVEN:
 	case CN_RDMA_NOTE_STOP:
 	case CN_RDMA_NOTE_CLOSE:

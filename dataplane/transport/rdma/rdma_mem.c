@@ -4,13 +4,15 @@
  * holds. Around it there are buffers that the device has, so that these never run dry before the
  * pool does:
  *
- *     buffers = pool + receive queue + refill batch + copies under way + send queues
+ *     buffers = pool + receive queues + refill batch + copies under way + send queues
  *
  * The last is what work requests read still when the pool has its frames back: of datagrams, and of
  * connections, for peers that are silent at the same time are sent the same frames.
  *
  * A buffer is CN_RDMA_HEAD bytes, in whose end the device writes the header of a datagram, and the
- * frame's own. Longest datagram: the path MTU.
+ * frame's own. Longest datagram: the path MTU. Received data begins on a cache line. A shared
+ * receive queue can align only datagrams or only connections' messages, and takes those that carry
+ * the data; in the second case the end of a buffer reaches into the next one's unused head.
  */
 #include "dataplane/transport/rdma/rdma_mem.h"
 
@@ -35,15 +37,7 @@ static void source_give(void *env, struct cn_frame *f)
 
 struct cn_rdma_buf *cn_rdma_mem_take(struct cn_rdma_mem *m)
 {
-	struct cn_rdma_buf *b;
-
-	if (m->n_free == 0) {
-		return NULL;
-	}
-	b = &m->buf[m->free[--m->n_free]];
-	cn_dassert(b->holds == 0);
-	b->given = false;
-	return b;
+	return m->n_free != 0 ? cn_rdma_mem_pop(m) : NULL;
 }
 
 void cn_rdma_mem_give(struct cn_rdma_mem *m, struct cn_rdma_buf *b)
@@ -52,16 +46,6 @@ void cn_rdma_mem_give(struct cn_rdma_mem *m, struct cn_rdma_buf *b)
 	b->given = true;
 	if (b->holds == 0) {
 		m->free[m->n_free++] = b->frame.idx;
-	}
-}
-
-void cn_rdma_mem_reclaim(struct cn_rdma_mem *m)
-{
-	for (uint32_t i = 0; i < m->n; i++) {
-		if (m->buf[i].posted) {
-			m->buf[i].posted = false;
-			cn_rdma_mem_give(m, &m->buf[i]);
-		}
 	}
 }
 
@@ -115,10 +99,13 @@ int cn_rdma_mem_open(
 	pool->elem_size = CN_MAX(pool->elem_size, CN_ALIGN_UP(port->mtu + 64u, CN_CACHE_LINE));
 	*m = (struct cn_rdma_mem){.source = {.take = source_take, .give = source_give, .env = m},
 		.elem_size = pool->elem_size,
-		.n = pool->n + port->srq_depth + CN_RDMA_REFILL + CN_RDMA_COPIES + port->ud_depth +
-		     port->sq_depth};
-	stride = CN_RDMA_HEAD + m->elem_size;
-	size = m->n * (stride + sizeof m->buf[0] + sizeof m->free[0]) + 4 * CN_CACHE_LINE;
+		.ud_lead = port->multicast || !port->shared ? CN_RDMA_GRH : 0,
+		.rc_lead = port->multicast && port->shared ? CN_RDMA_GRH : 0,
+		.n = pool->n + port->srq_depth + port->rq_buffers + CN_RDMA_REFILL +
+		     CN_RDMA_COPIES + port->ud_depth + port->sq_depth};
+	stride = CN_RDMA_HEAD + CN_ALIGN_UP(m->elem_size, CN_CACHE_LINE);
+	size = m->n * (stride + sizeof m->buf[0] + sizeof m->free[0]) + CN_RDMA_HEAD +
+	       4 * CN_CACHE_LINE;
 	rc = cn_arena_open(size, port->conf.hugepages, &m->arena);
 	if (rc != 0) {
 		(void)snprintf(errbuf, errlen, "memory for %u frames: %s", m->n,
@@ -128,7 +115,7 @@ int cn_rdma_mem_open(
 	}
 	m->buf = cn_arena_carve(m->arena, m->n * sizeof m->buf[0], CN_CACHE_LINE);
 	m->free = cn_arena_carve(m->arena, m->n * sizeof m->free[0], CN_CACHE_LINE);
-	lay_out(m, cn_arena_carve(m->arena, m->n * stride, CN_CACHE_LINE), stride);
+	lay_out(m, cn_arena_carve(m->arena, m->n * stride + CN_RDMA_HEAD, CN_CACHE_LINE), stride);
 	rc = cn_rdma_mem_register(port);
 	if (rc != 0) {
 		say_refused(-rc, cn_arena_size(m->arena), errbuf, errlen);

@@ -7,6 +7,7 @@
 #define CN_RDMA_MEM_H
 
 #include "dataplane/transport/rdma/rdma.h"
+#include "rings/base/assert.h"
 
 /**
  * Allocates the memory and registers it; see the formula in rdma_mem.c.
@@ -26,10 +27,17 @@ void cn_rdma_mem_close(struct cn_rdma_port *port);
 
 /** @return a buffer that nobody holds; NULL: none is left. @role data */
 struct cn_rdma_buf *cn_rdma_mem_take(struct cn_rdma_mem *m);
+/** The same if n_free is not 0. @return the buffer. @role data */
+static inline struct cn_rdma_buf *cn_rdma_mem_pop(struct cn_rdma_mem *m)
+{
+	struct cn_rdma_buf *b = &m->buf[m->free[--m->n_free]];
+
+	cn_dassert(b->holds == 0);
+	b->given = false;
+	return b;
+}
 /** Gives a buffer back; work requests that read it keep it until they end. @role data */
 void cn_rdma_mem_give(struct cn_rdma_mem *m, struct cn_rdma_buf *b);
-/** Takes back the posted receive buffers: their queue no longer exists. @role data */
-void cn_rdma_mem_reclaim(struct cn_rdma_mem *m);
 /** A work request reads it from now on. @role data */
 static inline void cn_rdma_mem_hold(struct cn_rdma_buf *b)
 {
@@ -42,12 +50,6 @@ void cn_rdma_mem_release(struct cn_rdma_mem *m, struct cn_rdma_buf *b);
 static inline struct cn_rdma_buf *cn_rdma_mem_of(struct cn_frame *f)
 {
 	return CN_CONTAINER_OF(f, struct cn_rdma_buf, frame);
-}
-
-/** @return where the device writes what it receives: the room for its header first. @role data */
-static inline uint8_t *cn_rdma_mem_rx(const struct cn_rdma_buf *b)
-{
-	return b->frame.buf - CN_RDMA_GRH;
 }
 
 #endif

@@ -93,8 +93,8 @@ void cn_rdma_page_publish(struct cn_transport *t, struct cn_stats_page *p)
 		number_of(t->face.gid.raw), number_of(t->face.gid.raw + 8),
 		t->group != NULL && port->multicast, t->n_peers, connected, port->srq_depth,
 		t->srq_posted, port->sq_depth, __atomic_load_n(&port->cq_depth, __ATOMIC_RELAXED),
-		__atomic_load_n(&port->inline_max, __ATOMIC_RELAXED), port->mem.n,
-		port->mem.n_free};
+		__atomic_load_n(&port->inline_max, __ATOMIC_RELAXED), port->mem.n, port->mem.n_free,
+		t->face.rq_depth, t->rq_posted, port->window, t->face.thread_domain};
 	cn_stats_page_set(p, at, values, N_VALUES);
 	at += N_VALUES;
 	cn_stats_page_set(p, at, (const uint64_t *)&t->rdma, N_STATS);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The parts of the RDMA transport, each with its owner: buffers, send queues, connections, peers,
- * notes. Internal; for rdma.h.
+ * The parts of the RDMA transport, each with its owner: buffers, send queues, connections, peers.
+ * Internal; for rdma.h.
  */
 #ifndef CN_RDMA_PARTS_H
 #define CN_RDMA_PARTS_H
@@ -57,12 +57,16 @@ enum cn_rdma_hears {
 /** In the id of a work request: it is a send. */
 #define CN_RDMA_WR_SEND (UINT64_C(1) << 63)
 
+/** Receive queues, as a buffer names them: none, the port's, and from here on by link slot. */
+enum { CN_RDMA_RQ_NONE, CN_RDMA_RQ_PORT, CN_RDMA_RQ_LINK };
+
 /** A buffer; the frame in it is its first member, so that a frame is its buffer. */
 struct cn_rdma_buf {
 	struct cn_frame frame;
 	uint32_t holds; /**< work requests under way that read it */
-	bool given;     /**< only they still hold it */
-	bool posted;    /**< the device has it, to receive into */
+	uint16_t queue; /**< CN_RDMA_RQ_*: where the device has it, to receive into */
+	uint8_t epoch;  /**< times that it was taken back without a completion */
+	bool given;     /**< only work requests still hold it */
 };
 
 /** Buffers that the device can reach. Role data's. */
@@ -75,20 +79,24 @@ struct cn_rdma_mem {
 	uint32_t n_free;
 	uint32_t elem_size; /**< bytes of a frame's buffer */
 	uint32_t lkey;
+	uint32_t ud_lead; /**< the device writes a datagram so far ahead of frame.buf [bytes] */
+	uint32_t rc_lead; /**< and a connection's message */
 };
 
 /** A send queue, its batch under construction, and what its work requests still read. */
 struct cn_rdma_sq {
 	struct ibv_qp *qp;
-	uint32_t serial; /**< goes into the ids of its work requests */
-	uint32_t cap;    /**< work requests; a power of two */
-	uint32_t head;   /**< work requests built so far */
-	uint32_t tail;   /**< of them, completed */
-	uint32_t silent; /**< built since one was signalled */
-	uint32_t n;      /**< in the batch */
+	uint32_t serial;   /**< goes into the ids of its work requests */
+	uint32_t cap;      /**< work requests; a power of two */
+	uint32_t head;     /**< work requests built so far */
+	uint32_t tail;     /**< of them, completed */
+	uint32_t reported; /**< head at the last posted request whose completion is to come */
+	uint32_t silent;   /**< built since one was signalled */
+	uint32_t n;        /**< in the batch */
 	uint32_t inline_max;
 	bool dirty;      /**< in the list of those with a batch */
 	bool failed;     /**< a post was refused; nothing more is posted */
+	bool holds;      /**< a request of the batch holds a buffer */
 	bool inside;     /**< in the middle of a frame of several pieces */
 	uint32_t needed; /**< a bit for each request of the batch: without it the peer misreads what
 			    follows */
@@ -111,6 +119,7 @@ enum cn_rdma_life {
 enum cn_rdma_stage {
 	CN_RDMA_RESOLVING,
 	CN_RDMA_ROUTING,
+	CN_RDMA_FILLING,   /**< the poll thread posts its first receive buffers */
 	CN_RDMA_REQUESTED, /**< we asked */
 	CN_RDMA_ACCEPTED,  /**< we accepted, and wait for the confirmation */
 	CN_RDMA_ESTABLISHED,
@@ -125,17 +134,19 @@ enum cn_rdma_stage {
 
 /** One connection, one incarnation: made and freed by the manager, lent to the poll thread. */
 struct cn_rdma_link {
-	/* Constant once the poll thread has it. */
+	/* Constant from CN_RDMA_NOTE_KNOWN on; node, qpn and rq_depth from CN_RDMA_NOTE_FILL on. */
 	uint32_t node;
 	uint32_t qpn;
+	uint32_t rq_depth; /**< of its own receive queue; 0: it uses the shared one */
 	uint32_t elem;     /**< longest piece that the peer takes [bytes] */
 	uint32_t mtu;      /**< longest datagram that it takes [bytes] */
-	struct ibv_ah *ah; /**< to it; the manager's, lives on. NULL: none */
+	struct ibv_ah *ah; /**< to it, until CN_RDMA_NOTE_RETIRE. NULL: none */
 	uint32_t ud_qpn;   /**< its queue pair for datagrams */
 
 	/* The poll thread's. */
 	enum cn_rdma_life life;
 	struct cn_rdma_sq sq;
+	uint32_t rq_posted;
 	bool in_group;           /**< the peer says that it hears us by multicast */
 	enum cn_rdma_hears told; /**< what it was told of how we hear it */
 	bool proven;             /**< a message has come before the connection was up */
@@ -150,9 +161,13 @@ struct cn_rdma_link {
 	struct cn_rdma_conn *conn; /**< NULL: the peer has a newer one, or is gone */
 	struct rdma_cm_id *id;
 	struct ibv_qp *qp;
-	bool shown;  /**< the poll thread knows it */
-	bool active; /**< we asked for it */
-	bool late;   /**< it is to be freed at its deadline, or once the port is up */
+	bool shown;      /**< the poll thread knows it */
+	bool active;     /**< we asked for it */
+	bool late;       /**< it is to be freed at its deadline, or once the port is up */
+	bool draining;   /**< stopped; the device's last receive is awaited until the deadline */
+	bool drained;    /**< the device has reported its last receive */
+	bool agrees_mtu; /**< the peer lowers the path MTU to the smaller port's, too */
+	bool one_packet; /**< it does not, and the path's is too large: pieces fit one packet */
 	cn_ns deadline;
 };
 
@@ -180,48 +195,6 @@ struct cn_rdma_conn {
 	cn_ns next_at; /**< next attempt, if there is no link */
 	cn_ns ask_at;  /**< not active: when we connect after all; 0: not waiting yet */
 	cn_ns backoff;
-};
-
-/** What a note says. First those to the poll thread, then those to the manager. */
-enum cn_rdma_note_kind {
-	CN_RDMA_NOTE_KNOWN,    /**< link p may receive */
-	CN_RDMA_NOTE_UP,       /**< link p may send */
-	CN_RDMA_NOTE_LOST,     /**< link p has ended */
-	CN_RDMA_NOTE_REPLACED, /**< link p has ended because its peer, which is alive, asks for a
-				  new one */
-	CN_RDMA_NOTE_STOPPED,  /**< link p's queue pair is stopped */
-	CN_RDMA_NOTE_GONE,     /**< link p's queue pair is destroyed */
-	CN_RDMA_NOTE_GROUP,   /**< the group is joined: address handle p (NULL: it is lost), a, b */
-	CN_RDMA_NOTE_HALTED,  /**< the queue pair for datagrams is stopped */
-	CN_RDMA_NOTE_REVIVED, /**< it works again, and has forgotten what it had to send */
-	CN_RDMA_NOTE_PORT,   /**< the port is up (a = 1) or down; b = 1: it is to be opened again */
-	CN_RDMA_NOTE_TAKEN,  /**< the list of nodes is taken: there may be another */
-	CN_RDMA_NOTE_SHUT,   /**< the port's queues have failed: let go of them */
-	CN_RDMA_NOTE_OPENED, /**< it has new ones */
-	CN_RDMA_NOTE_ADDRESS, /**< node a is reached by address handle p (NULL: not) and b */
-	CN_RDMA_NOTE_PROVEN,  /**< link p, which may not send yet, has received a message */
-	CN_RDMA_NOTE_STOP,    /**< stop link p */
-	CN_RDMA_NOTE_CLOSE,   /**< destroy link p's queue pair */
-	CN_RDMA_NOTE_FREE,    /**< link p is no longer used */
-	CN_RDMA_NOTE_HALT,    /**< the queue pair for datagrams has failed: stop it */
-	CN_RDMA_NOTE_REVIVE,  /**< all that it had received was read: start it again */
-	CN_RDMA_NOTE_PEERS,   /**< the list of nodes has changed: cn_transport.new_peers */
-	CN_RDMA_NOTE_HEARD,   /**< node a, not connected, sent a datagram from b and port c */
-	CN_RDMA_NOTE_LEFT     /**< the poll thread does not use the port until it is opened */
-};
-
-struct cn_rdma_note {
-	enum cn_rdma_note_kind kind;
-	uint32_t a;
-	uint32_t b;
-	uint32_t c;
-	void *p;
-};
-
-/** One direction between the threads. */
-struct cn_rdma_notes {
-	struct cn_spsc *ring;
-	int fd; /**< eventfd: something was put in */
 };
 
 #endif

@@ -1,20 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Opens the device; see rdma_port.h. Depths:
- *
- *     receive queue    = 2 * window + CN_RDMA_RESERVE, one for all peers: what a ring has in flight
- *                        is bounded by its window, once sent and once repeated
- *     send queue       = window + CN_RDMA_RESERVE, a power of two; with multicast a connection's
- *                        carries no data and is as deep as the reserve
- *     completion queue = receive queue + datagrams' send queue + connections * their send queue,
- *                        because a queue pair that fails completes everything
- *
- * If the device has fewer completions, connections' send queues are halved until they fit. There
- * are more connections than peers while one replaces another, and after nodes are added: the
- * completion queue has some spare room, and grows before a queue pair would not fit.
+ * Opens the device; see rdma_port.h.
  */
 #include "dataplane/transport/rdma/rdma_port.h"
 
+#include "dataplane/transport/rdma/rdma_ah.h"
+#include "dataplane/transport/rdma/rdma_depth.h"
 #include "dataplane/transport/rdma/rdma_mem.h"
 #include "rings/base/assert.h"
 
@@ -22,11 +13,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-/** Shortest send queue of a connection. */
-#define SQ_MIN 64u
-/** Connections for which the completion queue has spare room. */
-#define SPARE 4u
 
 bool cn_rdma_port_sockaddr(const struct cn_addr *a, struct sockaddr_storage *ret)
 {
@@ -57,6 +43,17 @@ void cn_rdma_port_address(const struct cn_rdma_port *p, struct ibv_ah_attr *a)
 	}
 	if (p->conf.traffic_class != 0) {
 		a->grh.traffic_class = p->conf.traffic_class;
+	}
+}
+
+void cn_rdma_port_control_address(const struct cn_rdma_port *p, struct ibv_ah_attr *a)
+{
+	cn_rdma_port_address(p, a);
+	if (p->multicast && p->conf.control_service_level != 0) {
+		a->sl = p->conf.control_service_level;
+	}
+	if (p->multicast && p->conf.control_traffic_class != 0) {
+		a->grh.traffic_class = p->conf.control_traffic_class;
 	}
 }
 
@@ -216,6 +213,7 @@ static int query(struct cn_rdma_port *p, char *errbuf, uint32_t errlen)
 	}
 	p->iwarp = p->ctx->device->transport_type == IBV_TRANSPORT_IWARP;
 	p->ethernet = a.link_layer == IBV_LINK_LAYER_ETHERNET;
+	p->global = (a.flags & IBV_QPF_GRH_REQUIRED) != 0;
 	p->active = a.state == IBV_PORT_ACTIVE;
 	p->mtu = mtu_of(p, &a);
 	if (!find_gid(p, a.gid_tbl_len)) {
@@ -276,58 +274,17 @@ static int find_device(
 	return rc == 0 ? query(p, errbuf, errlen) : rc;
 }
 
-/* Depths. */
-
-static uint32_t pow2_up(uint32_t v)
+/** Asks for a shared receive queue: the kernel may report what an older provider lacks. */
+static bool has_shared_queue(const struct cn_rdma_port *p)
 {
-	uint32_t n = 1;
+	struct ibv_srq_init_attr a = {.attr = {.max_wr = CN_RDMA_RESERVE, .max_sge = 1}};
+	struct ibv_srq *srq = p->attr.max_srq_wr != 0 ? p->v->srq_open(p->pd, &a) : NULL;
 
-	while (n < v) {
-		n *= 2;
+	if (srq == NULL) {
+		return false;
 	}
-	return n;
-}
-
-/** Most completions of n connections and everything else. */
-static uint64_t completions(const struct cn_rdma_port *p, uint32_t n)
-{
-	return (uint64_t)p->srq_depth + p->ud_depth + (uint64_t)n * p->sq_depth;
-}
-
-/** Depth of a completion queue for n connections, and some spare ones if the device allows. */
-static uint32_t cq_depth_for(const struct cn_rdma_port *p, uint32_t n)
-{
-	return (uint32_t)CN_MIN(completions(p, n + SPARE), (uint64_t)p->attr.max_cqe);
-}
-
-static int settle_depths(struct cn_rdma_port *p, uint32_t n_peers, char *errbuf, uint32_t errlen)
-{
-	uint32_t wr_max = (uint32_t)p->attr.max_qp_wr;
-
-	p->srq_depth = 2 * p->conf.window + CN_RDMA_RESERVE;
-	p->ud_depth = pow2_up(p->conf.window + CN_RDMA_RESERVE);
-	p->sq_depth = p->multicast ? CN_RDMA_RESERVE : p->ud_depth;
-	while (p->ud_depth > wr_max) {
-		p->ud_depth /= 2;
-	}
-	while (p->sq_depth > wr_max) {
-		p->sq_depth /= 2;
-	}
-	while (completions(p, n_peers) > (uint64_t)p->attr.max_cqe && p->sq_depth >= SQ_MIN) {
-		p->sq_depth /= 2;
-	}
-	p->cq_depth = cq_depth_for(p, n_peers);
-	if (p->srq_depth > (uint32_t)p->attr.max_srq_wr || p->sq_depth < SQ_MIN ||
-		p->ud_depth < SQ_MIN) {
-		(void)snprintf(errbuf, errlen,
-			"%s is too small: %u receive buffers and %u nodes are asked for, it has "
-			"queues of %d, receive queues of %d and completion queues of %d: lower "
-			"totem.window_size",
-			p->ctx->device->name, p->srq_depth, n_peers, p->attr.max_qp_wr,
-			p->attr.max_srq_wr, p->attr.max_cqe);
-		return -ENOSPC;
-	}
-	return 0;
+	(void)p->v->srq_close(srq); /* nothing uses it */
+	return true;
 }
 
 int cn_rdma_port_open(const struct cn_verbs *v, const struct cn_transport_conf *conf,
@@ -354,13 +311,14 @@ int cn_rdma_port_open(const struct cn_verbs *v, const struct cn_transport_conf *
 			rc = -ENOTSUP;
 		}
 	}
-	if (rc == 0) {
-		rc = settle_depths(p, conf->n_peers, errbuf, errlen);
-	}
 	if (rc == 0 && (p->pd = v->pd_open(p->ctx)) == NULL) {
 		rc = -cn_verbs_error();
 		(void)snprintf(errbuf, errlen, "%s: no protection domain: %s", p->ctx->device->name,
 			strerrordesc_np(-rc));
+	}
+	if (rc == 0) {
+		p->shared = has_shared_queue(p);
+		rc = cn_rdma_depth_settle(p, conf->n_peers, errbuf, errlen);
 	}
 	if (rc != 0) {
 		cn_rdma_port_close(p);
@@ -372,52 +330,54 @@ int cn_rdma_port_open(const struct cn_verbs *v, const struct cn_transport_conf *
 
 /* Its queues. */
 
-static struct ibv_qp *make_qp(struct cn_rdma_port *p, enum ibv_qp_type type, uint32_t depth)
+/**
+ * Only trying shows how much a device can send inside a work request. Any refusal may mean "less":
+ * bnxt_re leaves errno as it was.
+ */
+static struct ibv_qp *make_qp(struct cn_rdma_port *p, struct ibv_pd *pd, enum ibv_qp_type type)
 {
-	struct ibv_qp_init_attr a;
-	uint32_t want = CN_RDMA_INLINE;
-	struct ibv_qp *qp;
+	static const uint32_t inline_sizes[] = {CN_RDMA_INLINE, 128, 96, 64, 48, 32, 0};
+	bool ud = type == IBV_QPT_UD;
 
-	/* Only trying shows how much a device can send inside a work request. */
-	do {
-		a = (struct ibv_qp_init_attr){.send_cq = p->cq,
+	for (uint32_t i = 0; i < CN_ARRAY_LEN(inline_sizes); i++) {
+		struct ibv_qp_init_attr a = {.send_cq = p->cq,
 			.recv_cq = p->cq,
 			.srq = p->srq,
 			.qp_type = type,
-			.cap = {.max_send_wr = depth, .max_send_sge = 1, .max_inline_data = want}};
-		qp = p->v->qp_open(p->pd, &a);
-		want /= 2;
-	} while (qp == NULL && errno == EINVAL && want >= 32);
-	if (qp != NULL) { /* the poll thread shows it */
-		__atomic_store_n(&p->inline_max, CN_MIN(a.cap.max_inline_data, CN_RDMA_INLINE),
-			__ATOMIC_RELAXED);
-	}
-	return qp;
-}
+			.cap = {.max_send_wr = ud ? p->ud_depth : p->sq_depth,
+				.max_send_sge = 1,
+				.max_inline_data = inline_sizes[i]}};
+		struct ibv_qp *qp;
 
-/** Makes room for the completions of n connections. @return false: errno is set */
-static bool hold_completions(struct cn_rdma_port *p, uint32_t n)
-{
-	uint32_t depth = cq_depth_for(p, n);
-	int rc;
-
-	if (completions(p, n) <= p->cq_depth) {
-		return true;
+		if (!p->shared) {
+			a.cap.max_recv_wr = ud ? p->srq_depth : p->rq_depth;
+			a.cap.max_recv_sge = 1;
+		}
+		errno = 0;
+		qp = p->v->qp_open(pd, &a);
+		if (qp != NULL) { /* the poll thread shows it */
+			__atomic_store_n(&p->inline_max,
+				CN_MIN(a.cap.max_inline_data, CN_RDMA_INLINE), __ATOMIC_RELAXED);
+			return qp;
+		}
 	}
-	rc = completions(p, n) <= depth ? p->v->cq_resize(p->cq, (int)depth) : ENOSPC;
-	if (rc != 0) {
-		errno = rc;
-		return false;
-	}
-	__atomic_store_n(&p->cq_depth, depth, __ATOMIC_RELAXED); /* as above */
-	return true;
+	return NULL;
 }
 
 struct ibv_qp *cn_rdma_port_qp(struct cn_rdma_port *p)
 {
-	struct ibv_qp *qp =
-		hold_completions(p, p->n_qps + 1) ? make_qp(p, IBV_QPT_RC, p->sq_depth) : NULL;
+	struct ibv_qp *qp = NULL;
 
+	if (cn_rdma_depth_grow(p, p->n_qps + 1) != 0) {
+		errno = ENOSPC;
+		return NULL;
+	}
+	if (p->lockless != NULL) {
+		qp = make_qp(p, p->lockless, IBV_QPT_RC);
+	}
+	if (qp == NULL) {
+		qp = make_qp(p, p->pd, IBV_QPT_RC);
+	}
 	p->n_qps += qp != NULL;
 	return qp;
 }
@@ -454,6 +414,18 @@ int cn_rdma_port_revive(struct cn_rdma_port *p)
 	return rc != 0 ? -rc : -start_ud(p);
 }
 
+/**
+ * A thread domain lets the provider post to connections without a lock: the manager touches one
+ * only before the poll thread may send on it, and after it has stopped. All other queues keep their
+ * locks, because the manager uses them at any time: closing a queue pair edits the completion queue
+ * and the shared receive queue, and a device event stops the datagrams' queue pair.
+ */
+static void open_thread_domain(struct cn_rdma_port *p)
+{
+	p->td = p->shared ? p->v->td_open(p->ctx) : NULL;
+	p->lockless = p->td != NULL ? p->v->parent_open(p->pd, p->td) : NULL;
+}
+
 int cn_rdma_port_queues(struct cn_rdma_port *p, char *errbuf, uint32_t errlen)
 {
 	struct ibv_srq_init_attr sa = {.attr = {.max_wr = p->srq_depth, .max_sge = 1}};
@@ -467,58 +439,25 @@ int cn_rdma_port_queues(struct cn_rdma_port *p, char *errbuf, uint32_t errlen)
 		what = "completion queue";
 		p->cq = p->v->cq_open(p->ctx, (int)p->cq_depth, NULL, p->bell, 0);
 	}
-	if (p->cq != NULL) {
-		/* Whatever the number of peers: they share it. */
-		cn_assert(p->srq_depth >= 2 * p->conf.window + CN_RDMA_RESERVE);
+	if (p->cq != NULL && p->shared) {
 		what = "shared receive queue";
 		p->srq = p->v->srq_open(p->pd, &sa);
 	}
-	if (p->srq == NULL) {
+	if (p->cq == NULL || (p->shared && p->srq == NULL)) {
 		rc = cn_verbs_error();
 	} else if (!p->iwarp) {
 		what = "queue pair for datagrams";
-		p->ud = make_qp(p, IBV_QPT_UD, p->ud_depth);
+		p->ud = make_qp(p, p->pd, IBV_QPT_UD);
 		rc = p->ud != NULL ? start_ud(p) : cn_verbs_error();
 	}
 	p->ud_qpn = p->ud != NULL ? p->ud->qp_num : UINT32_MAX;
 	if (rc != 0) {
 		(void)snprintf(errbuf, errlen, "%s: %s: %s", p->ctx->device->name, what,
 			strerrordesc_np(rc));
+		return -rc;
 	}
-	return -rc;
-}
-
-/** The same address? Ignores padding, and the flow label, which changes with each connection. */
-static bool same_address(const struct ibv_ah_attr *a, const struct ibv_ah_attr *b)
-{
-	const struct ibv_global_route *g = &a->grh;
-	const struct ibv_global_route *h = &b->grh;
-
-	return memcmp(&g->dgid, &h->dgid, sizeof g->dgid) == 0 && g->sgid_index == h->sgid_index &&
-	       g->hop_limit == h->hop_limit && g->traffic_class == h->traffic_class &&
-	       a->dlid == b->dlid && a->sl == b->sl && a->src_path_bits == b->src_path_bits &&
-	       a->static_rate == b->static_rate && a->is_global == b->is_global &&
-	       a->port_num == b->port_num;
-}
-
-struct ibv_ah *cn_rdma_port_ah(struct cn_rdma_port *p, const struct ibv_ah_attr *a)
-{
-	struct cn_rdma_ah new = {.attr = *a};
-
-	new.attr.grh.flow_label = 0;
-	for (uint32_t i = 0; i < p->n_ah; i++) {
-		if (same_address(&p->ah[i].attr, a)) {
-			return p->ah[i].ah;
-		}
-	}
-	if (p->n_ah == CN_RDMA_AHS) {
-		return NULL;
-	}
-	new.ah = p->v->ah_open(p->pd, &new.attr);
-	if (new.ah != NULL) {
-		p->ah[p->n_ah++] = new;
-	}
-	return new.ah;
+	open_thread_domain(p);
+	return 0;
 }
 
 void cn_rdma_port_shut(struct cn_rdma_port *p)
@@ -530,8 +469,14 @@ void cn_rdma_port_shut(struct cn_rdma_port *p)
 		(void)v->qp_close(p->ud);
 		p->ud = NULL;
 	}
-	while (p->n_ah != 0) {
-		(void)v->ah_close(p->ah[--p->n_ah].ah);
+	cn_rdma_ah_close_all(p);
+	if (p->lockless != NULL) {
+		(void)v->pd_close(p->lockless);
+		p->lockless = NULL;
+	}
+	if (p->td != NULL) {
+		(void)v->td_close(p->td);
+		p->td = NULL;
 	}
 	if (p->srq != NULL) {
 		(void)v->srq_close(p->srq);
@@ -560,19 +505,22 @@ void cn_rdma_port_shut(struct cn_rdma_port *p)
 	}
 }
 
-int cn_rdma_port_reopen(struct cn_rdma_port *p, const struct cn_addr *local)
+int cn_rdma_port_reopen(struct cn_rdma_port *p, const struct cn_addr *local, uint32_t n_peers,
+	char *errbuf, uint32_t errlen)
 {
-	char why[256]; /* errors of the configuration were reported at the start */
-	int rc = find_device(p, local, why, sizeof why);
+	int rc = find_device(p, local, errbuf, errlen);
 
-	if (rc == 0 && (p->pd = p->v->pd_open(p->ctx)) == NULL) {
-		rc = -cn_verbs_error();
+	if (rc == 0) {
+		p->pd = p->v->pd_open(p->ctx);
+		rc = p->pd != NULL ? cn_rdma_mem_register(p) : -cn_verbs_error();
+		if (rc != 0) {
+			(void)snprintf(errbuf, errlen, "%s does not register the memory: %s",
+				p->ctx->device->name, strerrordesc_np(-rc));
+		}
 	}
 	if (rc == 0) {
-		rc = cn_rdma_mem_register(p);
-	}
-	if (rc == 0) {
-		rc = cn_rdma_port_queues(p, why, sizeof why);
+		cn_rdma_depth_plan(p, n_peers);
+		rc = cn_rdma_port_queues(p, errbuf, errlen);
 	}
 	if (rc != 0) {
 		cn_rdma_port_shut(p);

@@ -42,13 +42,16 @@ void cn_rdma_port_close(struct cn_rdma_port *p);
 void cn_rdma_port_shut(struct cn_rdma_port *p);
 
 /**
- * Opens a port that was shut, on the device that has the address now. Its depths stay.
+ * Opens a port that was shut, on the device that has the address now. Its window stays.
  *
  * @param local address of this node
+ * @param n_peers nodes that its queues are to have room for
+ * @param errbuf [errlen] what is wrong, on failure
  * @return 0; -errno: it is still shut
  * @role helper
  */
-CN_MUST_CHECK int cn_rdma_port_reopen(struct cn_rdma_port *p, const struct cn_addr *local);
+CN_MUST_CHECK int cn_rdma_port_reopen(struct cn_rdma_port *p, const struct cn_addr *local,
+	uint32_t n_peers, char *errbuf, uint32_t errlen);
 
 /**
  * Looks at a port that is up, after an event of it.
@@ -84,14 +87,12 @@ CN_MUST_CHECK int cn_rdma_port_revive(struct cn_rdma_port *p);
 void cn_rdma_port_address(const struct cn_rdma_port *p, struct ibv_ah_attr *a);
 
 /**
- * Finds or makes an address handle, which is kept until the port is closed. The same address has
- * the same one, whatever its flow label, which differs with each connection.
+ * The same for tokens and membership packets, which have their own level and class while data goes
+ * by multicast.
  *
- * @param a with the port's own source, service level and class: cn_rdma_port_address()
- * @return it; NULL: the device has none, or CN_RDMA_AHS different ones were asked for
  * @role helper
  */
-struct ibv_ah *cn_rdma_port_ah(struct cn_rdma_port *p, const struct ibv_ah_attr *a);
+void cn_rdma_port_control_address(const struct cn_rdma_port *p, struct ibv_ah_attr *a);
 
 /** Converts an address. @return false: it has no family. @role helper */
 bool cn_rdma_port_sockaddr(const struct cn_addr *a, struct sockaddr_storage *ret);

@@ -71,7 +71,10 @@ static bool has_links(const struct cn_rdma_cm *m)
 
 static void open_again(struct cn_rdma_cm *m, cn_ns now)
 {
-	if (cn_rdma_port_reopen(m->port, &m->t->conf.local) != 0) {
+	char why[256];
+
+	if (cn_rdma_port_reopen(m->port, &m->t->conf.local, m->n_conns, why, sizeof why) != 0) {
+		cn_rdma_report_add(&m->report, "the RDMA port cannot be reopened yet: %s", why);
 		m->stats.reopen_failed++;
 		try_later(m, now);
 		return;
@@ -80,6 +83,8 @@ static void open_again(struct cn_rdma_cm *m, cn_ns now)
 	m->repair = CN_RDMA_WORKS;
 	m->opened_at = now;
 	m->halted = false;
+	m->drained = false;
+	m->drain_at = 0;
 	m->port_up = m->port->active;
 	m->listen_at = now;
 	m->group.next_at = now;

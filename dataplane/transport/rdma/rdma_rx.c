@@ -6,9 +6,11 @@
  */
 #include "dataplane/transport/rdma/rdma_io.h"
 
+#include "dataplane/transport/rdma/rdma_ah.h"
 #include "dataplane/transport/rdma/rdma_link.h"
 #include "dataplane/transport/rdma/rdma_mem.h"
 #include "dataplane/transport/rdma/rdma_note.h"
+#include "dataplane/transport/rdma/rdma_rq.h"
 #include "dataplane/transport/rdma/rdma_sq.h"
 #include "dataplane/transport/vital.h"
 #include "rings/base/assert.h"
@@ -16,44 +18,15 @@
 #include <arpa/inet.h>
 #include <string.h>
 
-/* Receive buffers. */
-
-void cn_rdma_rx_refill(struct cn_transport *t)
+/** Passes on the first error of a queue pair. @param l its connection; NULL: datagrams */
+static void report(struct cn_transport *t, const struct ibv_wc *wc, const struct cn_rdma_link *l)
 {
-	struct cn_rdma_port *p = t->port;
-	struct ibv_recv_wr wr[CN_RDMA_REFILL];
-	struct ibv_sge sge[CN_RDMA_REFILL];
-
-	while (!t->shut && p->srq_depth - t->srq_posted >= CN_RDMA_REFILL) {
-		struct ibv_recv_wr *bad = NULL;
-		if (p->mem.n_free < CN_RDMA_REFILL) {
-			t->rdma.starved++;
-			return;
-		}
-		for (uint32_t i = 0; i < CN_RDMA_REFILL; i++) {
-			struct cn_rdma_buf *b = cn_rdma_mem_take(&p->mem);
-			cn_assert(b != NULL);
-			b->posted = true;
-			sge[i] = (struct ibv_sge){.addr = (uintptr_t)cn_rdma_mem_rx(b),
-				.length = CN_RDMA_GRH + p->mem.elem_size,
-				.lkey = p->mem.lkey};
-			wr[i] = (struct ibv_recv_wr){
-				.wr_id = b->frame.idx, .sg_list = &sge[i], .num_sge = 1};
-			wr[i].next = i + 1 < CN_RDMA_REFILL ? &wr[i + 1] : NULL;
-		}
-		if (p->v->recv(p->srq, wr, &bad) != 0) {
-			uint32_t from =
-				bad >= wr && bad < wr + CN_RDMA_REFILL ? (uint32_t)(bad - wr) : 0;
-			for (uint32_t i = from; i < CN_RDMA_REFILL; i++) {
-				p->mem.buf[wr[i].wr_id].posted = false;
-				cn_rdma_mem_give(&p->mem, &p->mem.buf[wr[i].wr_id]);
-			}
-			t->srq_posted += from;
-			t->rdma.post_errors++;
-			return;
-		}
-		t->srq_posted += CN_RDMA_REFILL;
-		t->rdma.refills++;
+	if (l != NULL ? l->life < CN_RDMA_STOPPING
+		      : wc->qp_num == t->port->ud_qpn && !t->ud.failed) {
+		cn_rdma_note_put(&t->to_cm, &(struct cn_rdma_note){.kind = CN_RDMA_NOTE_ERROR,
+						    .a = l != NULL ? l->node : 0,
+						    .b = wc->status,
+						    .c = wc->vendor_err});
 	}
 }
 
@@ -64,6 +37,7 @@ static void send_failed(struct cn_transport *t, const struct ibv_wc *wc, struct 
 	if (wc->status == IBV_WC_WR_FLUSH_ERR) {
 		t->rdma.wc_flushed++;
 	} else {
+		report(t, wc, l);
 		t->rdma.wc_send_errors++;
 		t->rdma.wc_retry += wc->status == IBV_WC_RETRY_EXC_ERR;
 		t->rdma.wc_rnr += wc->status == IBV_WC_RNR_RETRY_EXC_ERR;
@@ -86,6 +60,9 @@ static void send_done(struct cn_transport *t, const struct ibv_wc *wc)
 	}
 	if (cn_rdma_sq_done(t, q, (uint32_t)wc->wr_id) && wc->status != IBV_WC_SUCCESS) {
 		send_failed(t, wc, l);
+	}
+	if (t->retiring != NULL) {
+		cn_rdma_ah_release(t);
 	}
 }
 
@@ -154,11 +131,9 @@ static struct cn_frame *fill(struct cn_rdma_buf *b, uint8_t *data, uint32_t len)
  * or with IPv4 as that header's end. An InfiniBand port's GID tells nothing, nor does a GID index
  * that was configured.
  */
-static bool comes_from(const struct cn_transport *t, const struct ibv_wc *wc,
-	const struct cn_rdma_buf *b, const struct cn_rdma_peer *p)
+static bool comes_from(const struct cn_transport *t, const struct ibv_wc *wc, const uint8_t *head,
+	const struct cn_rdma_peer *p)
 {
-	const uint8_t *head = cn_rdma_mem_rx(b);
-
 	return !t->port->ethernet || t->port->conf.gid_index >= 0 ||
 	       (wc->wc_flags & IBV_WC_GRH) == 0 || memcmp(head + 8, p->gid, 16) == 0 ||
 	       (head[20] == 0x45 && p->gid[0] == 0 && memcmp(head + 32, p->gid + 12, 4) == 0);
@@ -168,7 +143,8 @@ static bool comes_from(const struct cn_transport *t, const struct ibv_wc *wc,
  * Datagrams of a node reach us. If it is not connected they must reach it, too, or a ring that it
  * is asked into waits for it: its first connection is yet to come, or it was started again.
  */
-static void heard(struct cn_transport *t, const struct ibv_wc *wc, struct cn_rdma_peer *p)
+static void heard(struct cn_transport *t, const struct ibv_wc *wc, const uint8_t *head,
+	struct cn_rdma_peer *p)
 {
 	bool named = !t->port->ethernet || t->port->conf.gid_index < 0; /* see comes_from() */
 
@@ -180,15 +156,19 @@ static void heard(struct cn_transport *t, const struct ibv_wc *wc, struct cn_rdm
 		return;
 	}
 	p->asked = true;
-	cn_rdma_note_put(&t->to_cm,
-		&(struct cn_rdma_note){
-			.kind = CN_RDMA_NOTE_HEARD, .a = p->node, .b = wc->src_qp, .c = wc->slid});
+	struct cn_rdma_note n = {
+		.kind = CN_RDMA_NOTE_HEARD, .a = p->node, .b = wc->src_qp, .c = wc->slid};
+	if ((wc->wc_flags & IBV_WC_GRH) != 0) {
+		memcpy(n.gid.raw, head + offsetof(struct ibv_grh, sgid), sizeof n.gid.raw);
+	}
+	cn_rdma_note_put(&t->to_cm, &n);
 }
 
 /** A datagram: the device's header first. @return frame, or NULL: dropped, counted */
 static struct cn_frame *take_datagram(
 	struct cn_transport *t, const struct ibv_wc *wc, struct cn_rdma_buf *b)
 {
+	uint8_t *head = b->frame.buf - t->port->mem.ud_lead;
 	struct cn_frame *f;
 	uint32_t from = (wc->wc_flags & IBV_WC_WITH_IMM) != 0 ? ntohl(wc->imm_data) : 0;
 	struct cn_rdma_peer *p = cn_rdma_link_peer(t, from);
@@ -198,15 +178,21 @@ static struct cn_frame *take_datagram(
 		t->rdma.rx_drop_short++;
 	} else if (from == t->conf.me) {
 		t->stats.rx_own++;
-	} else if (p == NULL || !comes_from(t, wc, b, p)) {
+	} else if (p == NULL || !comes_from(t, wc, head, p)) {
 		t->rdma.rx_drop_source++;
 	} else {
-		heard(t, wc, p);
-		f = fill(b, b->frame.buf, wc->byte_len - CN_RDMA_GRH);
+		heard(t, wc, head, p);
+		f = fill(b, head + CN_RDMA_GRH, wc->byte_len - CN_RDMA_GRH);
 		return adopt(t, f) ? f : NULL;
 	}
 	cn_rdma_mem_give(&t->port->mem, b);
 	return NULL;
+}
+
+/** Where the device has written a connection's message. */
+static uint8_t *message_in(const struct cn_transport *t, const struct cn_rdma_buf *b)
+{
+	return b->frame.buf - t->port->mem.rc_lead;
 }
 
 /** Ends a connection that does not keep to the rules; what it has sent still is not read. */
@@ -228,7 +214,7 @@ static struct cn_frame *take_word(
 	uint32_t word;
 	uint32_t value;
 
-	memcpy(&word, cn_rdma_mem_rx(b), sizeof word);
+	memcpy(&word, message_in(t, b), sizeof word);
 	word = ntohl(word);
 	value = word & CN_RDMA_WORD_VALUE;
 	if (word == (CN_RDMA_WORD_PIECES | value)) {
@@ -258,7 +244,7 @@ static struct cn_frame *take_word(
 static struct cn_frame *take_piece(struct cn_transport *t, struct cn_rdma_link *l,
 	const struct ibv_wc *wc, struct cn_rdma_buf *b)
 {
-	struct cn_frame *f = fill(b, cn_rdma_mem_rx(b), wc->byte_len);
+	struct cn_frame *f = fill(b, message_in(t, b), wc->byte_len);
 
 	if (l->first == NULL) {
 		if (f->len < CN_FRAME_HEAD_MIN) {
@@ -309,7 +295,7 @@ static struct cn_frame *take_message(
 	if (wc->byte_len == sizeof(uint32_t)) {
 		return take_word(t, l, b);
 	}
-	f = fill(b, cn_rdma_mem_rx(b), wc->byte_len);
+	f = fill(b, message_in(t, b), wc->byte_len);
 	return adopt(t, f) ? f : NULL;
 }
 
@@ -318,10 +304,17 @@ static struct cn_frame *take_receive(struct cn_transport *t, const struct ibv_wc
 	struct cn_rdma_buf *b;
 	struct cn_rdma_link *l;
 
-	cn_assert(wc->wr_id < t->port->mem.n && t->srq_posted != 0);
-	b = &t->port->mem.buf[wc->wr_id];
-	b->posted = false;
-	t->srq_posted--;
+	if (t->port->shared) {
+		cn_assert(wc->wr_id < t->port->mem.n && t->srq_posted != 0);
+		b = &t->port->mem.buf[wc->wr_id];
+		t->srq_posted--;
+	} else {
+		b = cn_rdma_rq_complete(t, wc->wr_id);
+		if (b == NULL) {
+			return NULL;
+		}
+	}
+	b->queue = CN_RDMA_RQ_NONE;
 	if (wc->status == IBV_WC_SUCCESS) {
 		return wc->qp_num == t->port->ud_qpn ? take_datagram(t, wc, b)
 						     : take_message(t, wc, b);
@@ -331,6 +324,7 @@ static struct cn_frame *take_receive(struct cn_transport *t, const struct ibv_wc
 	if (wc->status == IBV_WC_WR_FLUSH_ERR) {
 		t->rdma.wc_flushed++;
 	} else {
+		report(t, wc, l);
 		t->rdma.wc_recv_errors++;
 	}
 	if (l != NULL) {
@@ -373,9 +367,14 @@ uint32_t cn_rdma_rx(struct cn_transport *t, struct cn_frame **ret, uint32_t max)
 	if (t->untold) {
 		cn_rdma_tx_group(t);
 	}
+	if (t->token.len != 0 && cn_rdma_tx_token_due(t)) {
+		cn_rdma_tx_token(t);
+	}
 	n = cn_loop_take(&t->loop, ret, max);
-	n += hand_out(t, ret + n, max - n, true);
-	n += hand_out(t, ret + n, max - n, false);
+	if (t->n_wc != 0) {
+		n += hand_out(t, ret + n, max - n, true);
+		n += hand_out(t, ret + n, max - n, false);
+	}
 	while (t->wc_at < t->n_wc && t->wc[t->wc_at].wr_id == CN_RDMA_WR_SEND) {
 		t->wc_at++;
 	}
@@ -383,6 +382,8 @@ uint32_t cn_rdma_rx(struct cn_transport *t, struct cn_frame **ret, uint32_t max)
 		t->wc_at = 0;
 		t->n_wc = 0;
 	}
-	cn_rdma_rx_refill(t);
+	if (cn_rdma_rq_due(t)) {
+		cn_rdma_rq_refill(t);
+	}
 	return n;
 }

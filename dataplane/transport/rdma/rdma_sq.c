@@ -53,13 +53,9 @@ static struct cn_rdma_buf *copy_of(struct cn_transport *t, const struct cn_frame
 static void sign(struct cn_transport *t, struct cn_rdma_sq *q)
 {
 	struct ibv_send_wr *wr = &q->wr[q->n - 1];
-	bool holds = false;
 
-	for (uint32_t i = 1; i <= q->n; i++) {
-		holds = holds || q->held[(q->head - i) & (q->cap - 1)] != NULL;
-	}
 	wr->next = NULL;
-	if (holds || q->silent >= CN_RDMA_SIGNAL) {
+	if (q->holds || q->silent >= CN_RDMA_SIGNAL) {
 		wr->send_flags |= IBV_SEND_SIGNALED;
 		q->silent = 0;
 		t->rdma.tx_signalled++;
@@ -79,7 +75,7 @@ static void unpost(struct cn_transport *t, struct cn_rdma_sq *q, uint32_t n)
 	q->silent = CN_RDMA_SIGNAL; /* what was to be signalled may be among them */
 }
 
-static void post(struct cn_transport *t, struct cn_rdma_sq *q)
+void cn_rdma_sq_post(struct cn_transport *t, struct cn_rdma_sq *q)
 {
 	struct ibv_send_wr *bad = q->wr;
 	int rc = EIO;
@@ -100,9 +96,12 @@ static void post(struct cn_transport *t, struct cn_rdma_sq *q)
 		if (rc != ENOMEM || q->needed >> posted != 0) {
 			cn_rdma_sq_fail(t, q);
 		}
+	} else if (q->silent == 0) {
+		q->reported = q->head;
 	}
 	q->n = 0;
 	q->needed = 0;
+	q->holds = false;
 }
 
 struct ibv_send_wr *cn_rdma_sq_add(
@@ -127,7 +126,7 @@ struct ibv_send_wr *cn_rdma_sq_add(
 		cn_rdma_mem_give(&t->port->mem, b);
 	}
 	if (q->n == CN_RDMA_BATCH) {
-		post(t, q);
+		cn_rdma_sq_post(t, q);
 	}
 	if (!q->dirty) {
 		q->dirty = true;
@@ -136,6 +135,7 @@ struct ibv_send_wr *cn_rdma_sq_add(
 	i = q->n++;
 	q->needed |= (uint32_t)q->inside << i;
 	q->held[q->head++ & (q->cap - 1)] = b;
+	q->holds |= !is_inline;
 	q->silent++;
 	t->rdma.tx_inline += is_inline;
 	q->sge[i] = (struct ibv_sge){
@@ -158,7 +158,7 @@ bool cn_rdma_sq_word(struct cn_transport *t, struct cn_rdma_sq *q, uint32_t word
 	struct cn_frame f = {.len = sizeof word, .total = sizeof word, .home = CN_PLANE_CONTROL};
 
 	if (q->n == CN_RDMA_BATCH) {
-		post(t, q); /* so that the place of its bytes is free */
+		cn_rdma_sq_post(t, q); /* so that the place of its bytes is free */
 	}
 	q->word[q->n] = htonl(word);
 	f.data = (uint8_t *)&q->word[q->n];
@@ -180,9 +180,11 @@ void cn_rdma_sq_fail(struct cn_transport *t, struct cn_rdma_sq *q)
 void cn_rdma_sq_flush(struct cn_transport *t)
 {
 	/* Data that go to all leave ahead of the token that speaks of them. */
-	post(t, &t->ud);
+	if (t->ud.n != 0) {
+		cn_rdma_sq_post(t, &t->ud);
+	}
 	for (uint32_t i = 0; i < t->n_dirty; i++) {
-		post(t, t->dirty[i]);
+		cn_rdma_sq_post(t, t->dirty[i]);
 		t->dirty[i]->dirty = false;
 	}
 	t->n_dirty = 0;
@@ -207,5 +209,6 @@ void cn_rdma_sq_drop(struct cn_transport *t, struct cn_rdma_sq *q)
 {
 	q->n = 0;
 	q->needed = 0;
+	q->holds = false;
 	(void)cn_rdma_sq_done(t, q, q->head); /* none may be under way */
 }

@@ -28,6 +28,12 @@ static inline uint32_t cn_rdma_sq_room(const struct cn_rdma_sq *q)
 	return q->cap - (q->head - q->tail);
 }
 
+/** @return true: the work request that made `head` the head has not completed. @role data */
+static inline bool cn_rdma_sq_pending(const struct cn_rdma_sq *q, uint32_t head)
+{
+	return head - q->tail - 1 < q->head - q->tail;
+}
+
 /**
  * Adds a piece to the batch: inline, by reference or as a copy, whichever is possible.
  *
@@ -57,6 +63,9 @@ CN_MUST_CHECK bool cn_rdma_sq_word(struct cn_transport *t, struct cn_rdma_sq *q,
  * @role data
  */
 void cn_rdma_sq_fail(struct cn_transport *t, struct cn_rdma_sq *q);
+
+/** Posts one queue's batch. @role data */
+void cn_rdma_sq_post(struct cn_transport *t, struct cn_rdma_sq *q);
 
 /** Posts all batches, the datagrams first. @role data */
 void cn_rdma_sq_flush(struct cn_transport *t);

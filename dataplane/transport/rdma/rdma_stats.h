@@ -19,6 +19,7 @@
 	X(tx_drop_full, "frames to a node whose send queue was full")                  \
 	X(tx_drop_unreachable, "frames to a node that is not connected and not known") \
 	X(tx_drop_nobuf, "frames for whose copy no buffer was left")                   \
+	X(tx_held, "tokens that waited for the datagrams of their previous visit")     \
 	X(post_errors, "posts that the device refused")                                \
 	X(rx_rc, "messages received over connections")                                 \
 	X(rx_ud, "datagrams received")                                                 \
@@ -74,22 +75,26 @@ struct cn_rdma_cm_stats {
 };
 
 /* State of the port: name, help */
-#define CN_RDMA_VALUES(X)                                                     \
-	X(link_up, "1: the port is active")                                   \
-	X(ethernet, "0: InfiniBand; 1: RoCE; 2: iWARP")                       \
-	X(mtu, "active path MTU [bytes]")                                     \
-	X(datagram, "longest datagram that all connected nodes take [bytes]") \
-	X(gid_high, "first half of the port's GID, as a number")              \
-	X(gid_low, "second half")                                             \
-	X(group, "1: data go to the multicast group")                         \
-	X(peers, "configured nodes besides this one")                         \
-	X(connected, "of them, those with a connection")                      \
-	X(srq_depth, "receive buffers that the device is to have")            \
-	X(srq_posted, "of them, those it has")                                \
-	X(sq_depth, "work requests that a connection's send queue holds")     \
-	X(cq_depth, "completions that the completion queue holds")            \
-	X(inline, "longest piece sent inside the work request [bytes]")       \
-	X(buffers, "buffers in all")                                          \
-	X(buffers_free, "of them, those that nobody holds")
+#define CN_RDMA_VALUES(X)                                                          \
+	X(link_up, "1: the port is active")                                        \
+	X(ethernet, "0: InfiniBand; 1: RoCE; 2: iWARP")                            \
+	X(mtu, "active path MTU [bytes]")                                          \
+	X(datagram, "longest datagram that all connected nodes take [bytes]")      \
+	X(gid_high, "first half of the port's GID, as a number")                   \
+	X(gid_low, "second half")                                                  \
+	X(group, "1: data go to the multicast group")                              \
+	X(peers, "configured nodes besides this one")                              \
+	X(connected, "of them, those with a connection")                           \
+	X(srq_depth, "receive buffers that the device is to have")                 \
+	X(srq_posted, "of them, those it has")                                     \
+	X(sq_depth, "work requests that a connection's send queue holds")          \
+	X(cq_depth, "completions that the completion queue holds")                 \
+	X(inline, "longest piece sent inside the work request [bytes]")            \
+	X(buffers, "buffers in all")                                               \
+	X(buffers_free, "of them, those that nobody holds")                        \
+	X(rq_depth, "receive buffers of each connection; 0: they share one queue") \
+	X(rq_posted, "receive buffers that connections have of their own")         \
+	X(window, "largest window that the queues hold [frames]")                  \
+	X(thread_domain, "1: connections are posted to without a lock")
 
 #endif

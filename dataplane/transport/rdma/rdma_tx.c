@@ -8,6 +8,11 @@
  *
  * A node whose send queue is full has not acknowledged a whole window. It loses the frame, as on a
  * wire, so that it holds up nobody else.
+ *
+ * A device does not order its queue pairs, so the token may overtake the datagrams that it counts.
+ * Receivers tolerate that for totem.miss_count_const visits. The token therefore waits while
+ * datagrams from before its previous visit have not left: it leads by one rotation at most, and
+ * does not wait at all unless the link is the bottleneck.
  */
 #include "dataplane/transport/rdma/rdma_io.h"
 
@@ -67,7 +72,13 @@ static bool send_datagram(
 		wr->wr.ud.ah = ah;
 		wr->wr.ud.remote_qpn = qpn;
 		wr->wr.ud.remote_qkey = qkey;
-		count_sent(t, f, qpn == t->group_qpn ? &t->rdma.tx_group : &t->rdma.tx_ud);
+		if (qpn == t->group_qpn) {
+			count_sent(t, f, &t->rdma.tx_group);
+		} else {
+			t->ud.silent =
+				CN_RDMA_SIGNAL; /* its handle is closed after the completion */
+			count_sent(t, f, &t->rdma.tx_ud);
+		}
 	}
 	if (piece != f) {
 		if (wr != NULL && piece->len <= t->ud.inline_max) {
@@ -111,7 +122,7 @@ static bool send_piece(struct cn_transport *t, struct cn_rdma_link *l, struct cn
 
 static void send_connected(struct cn_transport *t, struct cn_frame *f, struct cn_rdma_link *l)
 {
-	uint32_t n = pieces_of(f, l->elem);
+	uint32_t n = f->next == NULL && f->len <= l->elem ? 1 : pieces_of(f, l->elem);
 	uint32_t need = n > 1 ? n + 1 : 1;
 	struct cn_frame *p = f;
 	bool sent;
@@ -216,8 +227,12 @@ static bool suits_group(const struct cn_transport *t, const struct cn_frame *f)
 static bool send_all(struct cn_transport *t, struct cn_frame *f)
 {
 	bool group = suits_group(t, f);
+	struct ibv_ah *ah = t->group;
 
-	if (group && !send_datagram(t, f, t->group, t->group_qpn, t->group_qkey)) {
+	if (t->group_control != NULL && cn_vital_class(f->data, f->len) == CN_POOL_RESERVE) {
+		ah = t->group_control;
+	}
+	if (group && !send_datagram(t, f, ah, t->group_qpn, t->group_qkey)) {
 		return false;
 	}
 	for (uint32_t i = 0; i < t->n_peers; i++) {
@@ -230,6 +245,57 @@ static bool send_all(struct cn_transport *t, struct cn_frame *f)
 			t->rdma.tx_drop_full++;
 		}
 	}
+	return true;
+}
+
+bool cn_rdma_tx_token_due(const struct cn_transport *t)
+{
+	return t->token.len != 0 && (t->ud.failed || !cn_rdma_sq_pending(&t->ud, t->token.after));
+}
+
+void cn_rdma_tx_token(struct cn_transport *t)
+{
+	struct cn_rdma_token *k = &t->token;
+	struct cn_frame f = {
+		.data = k->bytes, .len = k->len, .total = k->len, .home = CN_PLANE_CONTROL};
+	struct cn_rdma_peer *p = cn_rdma_link_peer(t, k->to);
+
+	k->len = 0;
+	if (!t->up) {
+		t->stats.tx_down++;
+	} else if (p == NULL) {
+		t->stats.tx_no_peer++;
+	} else if (!send_to(t, &f, p)) {
+		t->rdma.tx_drop_full++;
+	}
+	flush(t);
+}
+
+/**
+ * Holds back a frame to one node, which is a token, if it is too far ahead of the datagrams. One
+ * that is held already leaves now, so the token's retransmission bounds the wait.
+ *
+ * @return true: it is held
+ */
+static bool hold_token(struct cn_transport *t, const struct cn_frame *f, uint32_t to)
+{
+	struct cn_rdma_token *k = &t->token;
+
+	if (k->len != 0) {
+		cn_rdma_tx_token(t);
+	}
+	if (t->ud.n != 0) {
+		cn_rdma_sq_post(t, &t->ud);
+	}
+	k->after = k->next_after;
+	k->next_after = t->ud.reported;
+	if (!cn_rdma_sq_pending(&t->ud, k->after) || f->total > sizeof k->bytes) {
+		return false;
+	}
+	cn_frame_copy(f, 0, k->bytes, f->total);
+	k->len = f->total;
+	k->to = to;
+	t->rdma.tx_held++;
 	return true;
 }
 
@@ -247,9 +313,8 @@ static bool send_one(struct cn_transport *t, const struct cn_tx *tx)
 	} else if (tx->to != t->conf.me) {
 		p = cn_rdma_link_peer(t, tx->to);
 		t->stats.tx_no_peer += p == NULL;
-		if (p != NULL && !send_to(t, tx->frame, p)) {
-			return false;
-		}
+		return p == NULL || (p->link != NULL && hold_token(t, tx->frame, tx->to)) ||
+		       send_to(t, tx->frame, p);
 	}
 	if (tx->to == t->conf.me || (tx->to == CN_TO_ALL && tx->loop)) {
 		t->stats.rx_drop_nobuf += !cn_loop_put(&t->loop, t->conf.pool, tx->frame);

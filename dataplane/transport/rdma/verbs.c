@@ -71,6 +71,22 @@ static int async_get(struct ibv_context *c, struct ibv_async_event *ret)
 	return ibv_get_async_event(c, ret);
 }
 
+static struct ibv_td *td_open(struct ibv_context *c)
+{
+	return ibv_alloc_td(c, &(struct ibv_td_init_attr){0});
+}
+
+static int td_close(struct ibv_td *td)
+{
+	return ibv_dealloc_td(td);
+}
+
+static struct ibv_pd *parent_open(struct ibv_pd *pd, struct ibv_td *td)
+{
+	return ibv_alloc_parent_domain(
+		pd->context, &(struct ibv_parent_domain_init_attr){.pd = pd, .td = td});
+}
+
 static struct ibv_mr *mr_open(struct ibv_pd *pd, void *mem, size_t len, unsigned access)
 {
 	return ibv_reg_mr(pd, mem, len, access);
@@ -107,6 +123,11 @@ static int recv_wr(struct ibv_srq *s, struct ibv_recv_wr *wr, struct ibv_recv_wr
 	return ibv_post_srq_recv(s, wr, bad);
 }
 
+static int qp_recv(struct ibv_qp *qp, struct ibv_recv_wr *wr, struct ibv_recv_wr **bad)
+{
+	return ibv_post_recv(qp, wr, bad);
+}
+
 const struct cn_verbs cn_verbs_system = {
 	.channel_open = channel_open,
 	.channel_close = rdma_destroy_event_channel,
@@ -137,6 +158,9 @@ const struct cn_verbs cn_verbs_system = {
 	.async_ack = ibv_ack_async_event,
 	.pd_open = ibv_alloc_pd,
 	.pd_close = ibv_dealloc_pd,
+	.td_open = td_open,
+	.td_close = td_close,
+	.parent_open = parent_open,
 	.mr_open = mr_open,
 	.mr_close = ibv_dereg_mr,
 	.bell_open = bell_open,
@@ -159,4 +183,5 @@ const struct cn_verbs cn_verbs_system = {
 	.arm = arm,
 	.send = send_wr,
 	.recv = recv_wr,
+	.qp_recv = qp_recv,
 };

@@ -47,7 +47,10 @@ struct cn_verbs {
 	int (*async_get)(struct ibv_context *c, struct ibv_async_event *ret); /**< never blocks */
 	void (*async_ack)(struct ibv_async_event *ev);
 	struct ibv_pd *(*pd_open)(struct ibv_context *c);
-	int (*pd_close)(struct ibv_pd *pd);
+	int (*pd_close)(struct ibv_pd *pd); /**< a parent domain, too */
+	struct ibv_td *(*td_open)(struct ibv_context *c);
+	int (*td_close)(struct ibv_td *td);
+	struct ibv_pd *(*parent_open)(struct ibv_pd *pd, struct ibv_td *td);
 	struct ibv_mr *(*mr_open)(struct ibv_pd *pd, void *mem, size_t len, unsigned access);
 	int (*mr_close)(struct ibv_mr *mr);
 	struct ibv_comp_channel *(*bell_open)(struct ibv_context *c); /**< never blocks */
@@ -73,6 +76,7 @@ struct cn_verbs {
 	int (*arm)(struct ibv_cq *cq, int solicited_only);
 	int (*send)(struct ibv_qp *qp, struct ibv_send_wr *wr, struct ibv_send_wr **bad);
 	int (*recv)(struct ibv_srq *s, struct ibv_recv_wr *wr, struct ibv_recv_wr **bad);
+	int (*qp_recv)(struct ibv_qp *qp, struct ibv_recv_wr *wr, struct ibv_recv_wr **bad);
 };
 
 /** Why a call returned NULL or -1. @return errno, or EIO if that is 0. @role any */

@@ -26,6 +26,18 @@ uint32_t bed_frames;
 uint32_t bed_elem;
 char bed_errbuf[512];
 
+int bed_run(const struct CMUnitTest *tests, size_t n)
+{
+	int failed = 0;
+
+	for (uint32_t i = 0; i < FAMILY_N; i++) {
+		fabric_family = &families[i];
+		print_message("Family %s\n", fabric_family->name);
+		failed += _cmocka_run_group_tests(fabric_family->name, tests, n, NULL, NULL);
+	}
+	return failed;
+}
+
 void bed_reset(void)
 {
 	fabric_reset();
@@ -151,6 +163,7 @@ void bed_turn(uint32_t turns)
 			b->n_got += bed_ops->rx(b->t, b->got + b->n_got, BED_GOT - b->n_got);
 			b->n_lost += bed_ops->lost(b->t, b->lost + b->n_lost, BED_GOT - b->n_lost);
 		}
+		fabric_tick();
 		bed_now += CN_MS(1);
 	}
 }
@@ -202,7 +215,7 @@ void bed_nothing_leaked(uint32_t node)
 		n_given += t->port->mem.buf[t->port->mem.free[i]].given;
 	}
 	assert_int_equal(n_given, t->port->mem.n_free);
-	assert_int_equal(t->port->mem.n_free + t->srq_posted, t->port->mem.n);
+	assert_int_equal(t->port->mem.n_free + t->srq_posted + t->rq_posted, t->port->mem.n);
 }
 
 uint32_t bed_connected(uint32_t node)

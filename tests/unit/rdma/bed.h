@@ -33,6 +33,10 @@ extern uint32_t bed_frames;
 extern uint32_t bed_elem;
 extern char bed_errbuf[512];
 
+/** Runs a cmocka group once for each family of devices. @return cases that failed */
+#define BED_RUN(tests) bed_run(tests, CN_ARRAY_LEN(tests))
+struct CMUnitTest;
+int bed_run(const struct CMUnitTest *tests, size_t n);
 /** Forgets everything; the fabric too. */
 void bed_reset(void);
 /** Opens node 1 to FABRIC_HOSTS in a cluster of n. @return as open() */

@@ -19,7 +19,8 @@
 struct cn_verbs fabric_verbs;
 struct fabric fabric;
 struct host fabric_hosts[FABRIC_HOSTS];
-static struct fake_qp *qps[QPS];
+struct fake_qp *fabric_qps[QPS];
+const struct family *fabric_family = &families[FAMILY_RXE];
 
 bool fabric_fails(enum fabric_call call)
 {
@@ -50,263 +51,41 @@ void fabric_drop(void *p)
 	free(p);
 }
 
+enum ibv_mtu fabric_mtu(uint32_t host)
+{
+	return fabric.mtu[host] != 0 ? fabric.mtu[host] : IBV_MTU_1024;
+}
+
 static uint32_t host_of_context(struct ibv_context *c)
 {
 	return (uint32_t)(CN_CONTAINER_OF(c, struct host, context) - fabric_hosts);
-}
-
-/* Completions. */
-
-static void add_completion(struct fake_cq *cq, const struct ibv_wc *wc)
-{
-	uint64_t one = 1;
-
-	cn_assert(cq->n < (uint32_t)cq->cq.cqe); /* an overrun ends a real device */
-	cq->wc[cq->n++] = *wc;
-	if (cq->armed && cq->bell != NULL) {
-		ssize_t rc = write(cq->bell->channel.fd, &one, sizeof one);
-		cn_assert(rc == sizeof one);
-		cq->bell->n++;
-		cq->armed = false;
-	}
-}
-
-static void complete(struct fake_qp *q, uint64_t id, enum ibv_wc_status status)
-{
-	add_completion(q->cq, &(struct ibv_wc){.wr_id = id,
-				      .status = status,
-				      .opcode = IBV_WC_SEND,
-				      .qp_num = q->qp.qp_num});
-}
-
-static bool receives(const struct fake_qp *q)
-{
-	return q->state == IBV_QPS_RTR || q->state == IBV_QPS_RTS;
-}
-
-/** The header in front of a datagram: that of IPv4, at its end. */
-static void put_head(uint8_t *head, uint32_t from)
-{
-	memset(head, 0xee, 40);
-	head[20] = 0x45;
-	memcpy(head + 32, (uint8_t[]){10, 0, 0, (uint8_t)(from + 1)}, 4);
-}
-
-/** Puts bytes from a host into a receive buffer. @return false: there is none */
-static bool receive(struct fake_qp *q, const struct packet *p, uint32_t from)
-{
-	struct fake_srq *s = q->srq;
-	uint32_t head = q->qp.qp_type == IBV_QPT_UD ? 40 : 0;
-	uint8_t *to;
-
-	if (s->n == 0) {
-		return false;
-	}
-	cn_assert(s->sge[0].length >= head + p->len);
-	to = (uint8_t *)(uintptr_t)s->sge[0].addr; // NOLINT(performance-no-int-to-ptr)
-	if (head != 0) {
-		put_head(to, from);
-	}
-	memcpy(to + head, p->data, p->len);
-	add_completion(q->cq, &(struct ibv_wc){.wr_id = s->id[0],
-				      .opcode = IBV_WC_RECV,
-				      .byte_len = head + p->len,
-				      .qp_num = q->qp.qp_num,
-				      .src_qp = p->from_qpn,
-				      .imm_data = p->imm_data,
-				      .wc_flags = (p->imm ? (unsigned)IBV_WC_WITH_IMM : 0u) |
-						  (head != 0 ? IBV_WC_GRH : 0)});
-	s->n--;
-	memmove(s->id, s->id + 1, s->n * sizeof s->id[0]);
-	memmove(s->sge, s->sge + 1, s->n * sizeof s->sge[0]);
-	return true;
-}
-
-static struct fake_qp *find_qp(uint32_t qpn)
-{
-	return qpn >= FIRST && qpn < FIRST + QPS ? qps[qpn - FIRST] : NULL;
-}
-
-/** The queue pair has failed: all that it had to send comes back. */
-static void fail_qp(struct fake_qp *q, enum ibv_wc_status first)
-{
-	q->state = IBV_QPS_ERR;
-	while (q->first != NULL) {
-		struct packet *p = q->first;
-		q->first = p->next;
-		complete(q, p->wr_id, first);
-		first = IBV_WC_WR_FLUSH_ERR;
-		free(p);
-	}
-}
-
-static void send_datagram(struct fake_qp *q, const struct packet *p)
-{
-	for (uint32_t i = 0; i < QPS; i++) {
-		struct fake_qp *to = qps[i];
-		bool meant = to != NULL && to->qp.qp_type == IBV_QPT_UD && receives(to) &&
-			     (p->group ? to->in_group && !fabric.deaf[to->host]
-				       : to->qp.qp_num == p->to_qpn);
-		if (meant && (to == q || (!fabric.cut[q->host] && !fabric.cut[to->host]))) {
-			(void)receive(to, p, q->host); /* without a buffer it is lost */
-		}
-	}
-}
-
-/** @return false: it waits for a receive buffer, or the queue pair has failed */
-static bool send_connected(struct fake_qp *q, const struct packet *p)
-{
-	struct fake_qp *to = find_qp(q->peer_qpn);
-
-	if (to == NULL || !receives(to) || fabric.cut[q->host] || fabric.cut[to->host]) {
-		fail_qp(q, IBV_WC_RETRY_EXC_ERR);
-		return false;
-	}
-	if (receive(to, p, q->host)) {
-		return true;
-	}
-	if (fabric.rnr_fatal) {
-		fail_qp(q, IBV_WC_RNR_RETRY_EXC_ERR);
-	}
-	return false;
-}
-
-static void pump(struct fake_qp *q)
-{
-	while (q->first != NULL && q->state == IBV_QPS_RTS) {
-		struct packet *p = q->first;
-		if (q->qp.qp_type == IBV_QPT_UD) {
-			send_datagram(q, p);
-		} else if (!send_connected(q, p)) {
-			return;
-		}
-		q->first = p->next;
-		if (p->signalled) {
-			complete(q, p->wr_id, IBV_WC_SUCCESS);
-		}
-		free(p);
-	}
-	if (q->state == IBV_QPS_ERR) {
-		fail_qp(q, IBV_WC_WR_FLUSH_ERR);
-	}
-}
-
-void fabric_pump(void)
-{
-	for (uint32_t i = 0; i < QPS; i++) {
-		if (qps[i] != NULL) {
-			pump(qps[i]);
-		}
-	}
-}
-
-/* The data path. */
-
-static int do_send(struct ibv_qp *qp, struct ibv_send_wr *wr, struct ibv_send_wr **bad)
-{
-	struct fake_qp *q = CN_CONTAINER_OF(qp, struct fake_qp, qp);
-	uint32_t n = 0;
-
-	for (; wr != NULL; wr = wr->next) {
-		struct packet *p;
-		if (fabric.refuse_after != 0 && n++ == fabric.refuse_after) {
-			fabric.refuse_after = 0;
-			fabric.fail[FABRIC_SEND] = 1;
-		}
-		if (fabric_fails(FABRIC_SEND)) {
-			*bad = wr;
-			return errno;
-		}
-		p = calloc(1, sizeof *p + wr->sg_list->length);
-		cn_assert(p != NULL);
-		cn_assert(wr->opcode == IBV_WR_SEND || !fabric.iwarp);
-		*p = (struct packet){.wr_id = wr->wr_id,
-			.signalled = (wr->send_flags & IBV_SEND_SIGNALED) != 0,
-			.imm = wr->opcode == IBV_WR_SEND_WITH_IMM,
-			.imm_data = wr->imm_data,
-			.from_qpn = qp->qp_num,
-			.len = wr->sg_list->length};
-		memcpy(p->data, (const void *)(uintptr_t)wr->sg_list->addr, p->len); // NOLINT
-		if (qp->qp_type == IBV_QPT_UD) {
-			struct fake_ah *ah = CN_CONTAINER_OF(wr->wr.ud.ah, struct fake_ah, ah);
-			p->group = ah->group;
-			p->to_qpn = wr->wr.ud.remote_qpn;
-			cn_assert(p->len <= 4096);
-		}
-		if (q->first == NULL) {
-			q->first = p;
-		} else {
-			q->last->next = p;
-		}
-		q->last = p;
-	}
-	if (!fabric.hold) {
-		pump(q);
-	}
-	return 0;
-}
-
-static int do_recv(struct ibv_srq *srq, struct ibv_recv_wr *wr, struct ibv_recv_wr **bad)
-{
-	struct fake_srq *s = CN_CONTAINER_OF(srq, struct fake_srq, srq);
-
-	for (; wr != NULL; wr = wr->next) {
-		if (fabric_fails(FABRIC_RECV)) {
-			*bad = wr;
-			return errno;
-		}
-		cn_assert(s->n < RECVS);
-		s->id[s->n] = wr->wr_id;
-		s->sge[s->n++] = *wr->sg_list;
-	}
-	return 0;
-}
-
-static int do_poll(struct ibv_cq *cq, int n, struct ibv_wc *ret)
-{
-	struct fake_cq *c = CN_CONTAINER_OF(cq, struct fake_cq, cq);
-	uint32_t k = CN_MIN((uint32_t)n, c->n);
-
-	memcpy(ret, c->wc, k * sizeof *ret);
-	c->n -= k;
-	memmove(c->wc, c->wc + k, c->n * sizeof c->wc[0]);
-	return (int)k;
-}
-
-static int do_arm(struct ibv_cq *cq, int solicited)
-{
-	(void)solicited;
-	fabric.n_armed++;
-	if (fabric.pump_at_arm) {
-		fabric_pump(); /* too early for the bell: only another poll finds it */
-	}
-	CN_CONTAINER_OF(cq, struct fake_cq, cq)->armed = true;
-	return 0;
 }
 
 /* Objects. */
 
 static int device_query(struct ibv_context *c, struct ibv_device_attr *a)
 {
+	int max_wr = fabric.max_wr != 0 ? fabric.max_wr : (int)RECVS;
+
 	(void)c;
 	*a = (struct ibv_device_attr){.max_qp = 64,
-		.max_qp_wr = 4096,
-		.max_cqe = fabric.max_cqe != 0 ? fabric.max_cqe : 8192,
-		.max_srq_wr = 4096,
+		.max_qp_wr = max_wr,
+		.max_cqe = fabric.max_cqe != 0 ? fabric.max_cqe : (int)WCS,
+		.max_srq_wr = fabric_family->shared_queues ? max_wr : 0,
 		.max_mcast_grp = fabric.no_groups ? 0 : 16};
 	return 0;
 }
 
 static int port_query(struct ibv_context *c, uint8_t port, struct ibv_port_attr *a)
 {
-	enum ibv_mtu mtu = fabric.mtu[host_of_context(c)];
-
 	(void)port;
 	*a = (struct ibv_port_attr){.state = IBV_PORT_ACTIVE,
-		.active_mtu = mtu != 0 ? mtu : IBV_MTU_1024,
+		.active_mtu = fabric_mtu(host_of_context(c)),
 		.gid_tbl_len = 2,
 		.pkey_tbl_len = 1,
-		.link_layer = IBV_LINK_LAYER_ETHERNET};
+		.flags = fabric.infiniband ? IBV_QPF_GRH_REQUIRED : 0,
+		.link_layer =
+			fabric.infiniband ? IBV_LINK_LAYER_INFINIBAND : IBV_LINK_LAYER_ETHERNET};
 	return 0;
 }
 
@@ -365,14 +144,45 @@ static bool denied(char *ret, size_t cap)
 	return fabric.denied;
 }
 
+static struct ibv_pd *make_pd(struct ibv_context *c, bool lockless)
+{
+	struct fake_pd *pd = fabric_make(sizeof *pd);
+
+	pd->pd.context = c;
+	pd->lockless = lockless;
+	return &pd->pd;
+}
+
+static bool is_lockless(struct ibv_pd *pd)
+{
+	return CN_CONTAINER_OF(pd, struct fake_pd, pd)->lockless;
+}
+
 static struct ibv_pd *pd_open(struct ibv_context *c)
 {
-	struct ibv_pd *pd = fabric_fails(FABRIC_PD) ? NULL : fabric_make(sizeof *pd);
-
-	if (pd != NULL) {
-		pd->context = c;
+	if (fabric.dead[host_of_context(c)]) {
+		errno = EIO;
+		return NULL;
 	}
-	return pd;
+	return fabric_fails(FABRIC_PD) ? NULL : make_pd(c, false);
+}
+
+static struct ibv_td *td_open(struct ibv_context *c)
+{
+	(void)c;
+	errno = EOPNOTSUPP;
+	return fabric_family->thread_domains ? fabric_make(sizeof(struct ibv_td)) : NULL;
+}
+
+static int td_close(struct ibv_td *td)
+{
+	fabric_drop(td);
+	return 0;
+}
+
+static struct ibv_pd *parent_open(struct ibv_pd *pd, struct ibv_td *td)
+{
+	return fabric_fails(FABRIC_PARENT) ? NULL : make_pd(pd->context, td != NULL);
 }
 
 static int pd_close(struct ibv_pd *pd)
@@ -484,8 +294,11 @@ static struct ibv_srq *srq_open(struct ibv_pd *pd, struct ibv_srq_init_attr *a)
 {
 	struct fake_srq *s = fabric_fails(FABRIC_SRQ) ? NULL : fabric_make(sizeof *s);
 
-	(void)pd;
-	(void)a;
+	/* Closing a queue pair edits it while the poll thread posts, so it needs its lock. */
+	cn_assert(fabric_family->shared_queues && !is_lockless(pd));
+	if (s != NULL) {
+		s->cap = a->attr.max_wr;
+	}
 	return s != NULL ? &s->srq : NULL;
 }
 
@@ -495,20 +308,36 @@ static int srq_close(struct ibv_srq *s)
 	return 0;
 }
 
+static bool refuses_qp(struct ibv_pd *pd, const struct ibv_qp_init_attr *a)
+{
+	uint32_t max = fabric.inline_max != 0 ? fabric.inline_max : fabric_family->inline_max;
+	uint32_t max_wr = fabric.max_wr != 0 ? (uint32_t)fabric.max_wr : RECVS;
+
+	if (is_lockless(pd) && fabric_fails(FABRIC_LOCKLESS_QP)) {
+		return true;
+	}
+	if (fabric_fails(FABRIC_QP)) {
+		fabric.fail[FABRIC_QP] += a->cap.max_inline_data != 0 || is_lockless(pd);
+		return true;
+	}
+	if (a->cap.max_inline_data > max || a->cap.max_send_wr > max_wr ||
+		a->cap.max_recv_wr > max_wr) {
+		errno = fabric_family->keeps_errno ? errno : EINVAL;
+		return true;
+	}
+	return false;
+}
+
 static struct ibv_qp *qp_open(struct ibv_pd *pd, struct ibv_qp_init_attr *a)
 {
-	uint32_t max = fabric.inline_max != 0 ? fabric.inline_max : 512;
 	struct fake_qp *q;
 	uint32_t i = 0;
 
-	if (fabric_fails(FABRIC_QP)) {
+	if (refuses_qp(pd, a)) {
 		return NULL;
 	}
-	if (a->cap.max_inline_data > max) {
-		errno = EINVAL;
-		return NULL;
-	}
-	while (i < QPS && qps[i] != NULL) {
+	fabric.n_lockless += is_lockless(pd);
+	while (i < QPS && fabric_qps[i] != NULL) {
 		i++;
 	}
 	cn_assert(i < QPS);
@@ -518,28 +347,28 @@ static struct ibv_qp *qp_open(struct ibv_pd *pd, struct ibv_qp_init_attr *a)
 	q->qp.context = pd->context;
 	q->host = host_of_context(pd->context);
 	q->cq = CN_CONTAINER_OF(a->send_cq, struct fake_cq, cq);
-	q->srq = CN_CONTAINER_OF(a->srq, struct fake_srq, srq);
-	qps[i] = q;
+	q->srq = a->srq != NULL ? CN_CONTAINER_OF(a->srq, struct fake_srq, srq) : &q->own;
+	q->own.cap = a->cap.max_recv_wr;
+	q->inline_max = a->cap.max_inline_data;
+	fabric_qps[i] = q;
 	return &q->qp;
-}
-
-/** Drops what it had to send, without completions. */
-static void forget(struct fake_qp *q)
-{
-	while (q->first != NULL) {
-		struct packet *p = q->first;
-		q->first = p->next;
-		free(p);
-	}
 }
 
 static int qp_close(struct ibv_qp *qp)
 {
 	struct fake_qp *q = CN_CONTAINER_OF(qp, struct fake_qp, qp);
+	struct host *h = &fabric_hosts[q->host];
+	uint32_t n = 0;
 
-	cn_assert(fabric_hosts[q->host].n_unacked == 0); /* a real one waits for that */
-	forget(q);
-	qps[qp->qp_num - FIRST] = NULL;
+	cn_assert(h->n_unacked == 0); /* a real one waits for that */
+	fabric_forget(q);
+	for (uint32_t i = 0; i < h->n_async; i++) {
+		if (h->async[i].element.qp != qp) {
+			h->async[n++] = h->async[i];
+		}
+	}
+	h->n_async = n;
+	fabric_qps[qp->qp_num - FIRST] = NULL;
 	fabric_drop(q);
 	return 0;
 }
@@ -557,30 +386,33 @@ static int qp_modify(struct ibv_qp *qp, struct ibv_qp_attr *a, int mask)
 		(a->qp_state == IBV_QPS_RTR && q->state != IBV_QPS_INIT)) {
 		return EINVAL;
 	}
+	if (a->qp_state == IBV_QPS_ERR) {
+		fabric_fail_qp(q, IBV_WC_WR_FLUSH_ERR);
+	}
 	q->state = a->qp_state;
 	if ((mask & IBV_QP_PKEY_INDEX) != 0) {
 		q->pkey_index = a->pkey_index;
 	}
 	q->started += a->qp_state == IBV_QPS_RTR;
 	if (a->qp_state == IBV_QPS_RESET) {
-		forget(q);
+		fabric_forget(q);
 	}
 	if (a->qp_state == IBV_QPS_RTR && qp->qp_type == IBV_QPT_RC) {
 		q->peer_qpn = a->dest_qp_num;
 		q->peer_host = a->ah_attr.dlid;
-	}
-	if (a->qp_state == IBV_QPS_ERR) {
-		fail_qp(q, IBV_WC_WR_FLUSH_ERR);
+		q->path = a->ah_attr;
+		q->path_mtu = 128u << a->path_mtu;
 	}
 	return 0;
 }
 
 void fabric_join_qps(uint32_t qpn, uint32_t other)
 {
-	struct fake_qp *a = find_qp(qpn);
-	struct fake_qp *b = find_qp(other);
+	struct fake_qp *a = fabric_find_qp(qpn);
+	struct fake_qp *b = fabric_find_qp(other);
 
 	cn_assert(a != NULL && b != NULL);
+	cn_assert(a->srq->n != 0 && b->srq->n != 0); /* either may send at once */
 	a->state = IBV_QPS_RTS;
 	a->peer_qpn = other;
 	b->state = IBV_QPS_RTS;
@@ -589,18 +421,22 @@ void fabric_join_qps(uint32_t qpn, uint32_t other)
 
 static struct ibv_ah *ah_open(struct ibv_pd *pd, struct ibv_ah_attr *a)
 {
-	struct fake_ah *ah = fabric_fails(FABRIC_AH) ? NULL : fabric_make(sizeof *ah);
+	bool refused = fabric_fails(FABRIC_AH) || (fabric.infiniband && !a->is_global);
+	struct fake_ah *ah = refused ? NULL : fabric_make(sizeof *ah);
 
 	(void)pd;
 	if (ah != NULL) {
-		ah->host = a->dlid;
+		ah->attr = *a;
 		ah->group = a->grh.dgid.raw[0] == 0xff;
+		ah->host = (a->grh.dgid.raw[15] - 1u) % FABRIC_HOSTS;
+		ah->mac = fabric.mac[ah->host];
 	}
 	return ah != NULL ? &ah->ah : NULL;
 }
 
 static int ah_close(struct ibv_ah *ah)
 {
+	cn_assert(CN_CONTAINER_OF(ah, struct fake_ah, ah)->n_packets == 0);
 	fabric_drop(CN_CONTAINER_OF(ah, struct fake_ah, ah));
 	return 0;
 }
@@ -630,18 +466,31 @@ void fabric_kill(uint32_t host)
 {
 	fabric_hosts[host].listener = NULL;
 	for (uint32_t i = 0; i < QPS; i++) {
-		if (qps[i] != NULL && qps[i]->host == host) {
-			qps[i]->state = IBV_QPS_RESET;
-			qps[i]->in_group = false;
+		if (fabric_qps[i] != NULL && fabric_qps[i]->host == host) {
+			fabric_qps[i]->state = IBV_QPS_RESET;
+			fabric_qps[i]->in_group = false;
 		}
 	}
+}
+
+void fabric_fatal(uint32_t host)
+{
+	fabric.dead[host] = true;
+	fabric.cut[host] = true;
+	for (uint32_t i = 0; i < QPS; i++) {
+		if (fabric_qps[i] != NULL && fabric_qps[i]->host == host) {
+			fabric_forget(fabric_qps[i]);
+			fabric_qps[i]->state = IBV_QPS_RESET;
+		}
+	}
+	fabric_async(host, IBV_EVENT_DEVICE_FATAL);
 }
 
 void fabric_break(uint32_t host, enum ibv_wc_status status)
 {
 	for (uint32_t i = 0; i < QPS; i++) {
-		if (qps[i] != NULL && qps[i]->host == host) {
-			fail_qp(qps[i], status);
+		if (fabric_qps[i] != NULL && fabric_qps[i]->host == host) {
+			fabric_fail_qp(fabric_qps[i], status);
 		}
 	}
 }
@@ -654,15 +503,16 @@ static void inject(struct fake_qp *q, uint32_t from, const void *data, uint32_t 
 	cn_assert(p != NULL);
 	*p = (struct packet){.imm = has_imm, .imm_data = htonl(imm), .len = len};
 	memcpy(p->data, data, len);
-	(void)receive(q, p, from);
+	(void)fabric_receive(q, p, from);
 	free(p);
 }
 
 static struct fake_qp *first_qp(uint32_t host, enum ibv_qp_type type)
 {
 	for (uint32_t i = 0; i < QPS; i++) {
-		if (qps[i] != NULL && qps[i]->host == host && qps[i]->qp.qp_type == type) {
-			return qps[i];
+		if (fabric_qps[i] != NULL && fabric_qps[i]->host == host &&
+			fabric_qps[i]->qp.qp_type == type) {
+			return fabric_qps[i];
 		}
 	}
 	cn_assert(false);
@@ -678,6 +528,35 @@ void fabric_inject(
 void fabric_inject_rc(uint32_t host, const void *data, uint32_t len)
 {
 	inject(first_qp(host, IBV_QPT_RC), host, data, len, false, 0);
+}
+
+void fabric_half_receive(uint32_t host, enum ibv_qp_type type)
+{
+	struct fake_qp *q = first_qp(host, type);
+
+	cn_assert(!q->half && q->srq->n != 0);
+	q->half = true;
+	q->half_id = q->srq->id[--q->srq->n];
+}
+
+void fabric_lose_receives(uint32_t host, uint32_t n)
+{
+	first_qp(host, IBV_QPT_UD)->srq->n -= n;
+}
+
+uint32_t fabric_posted(uint32_t host)
+{
+	uint32_t shared = 0;
+	uint32_t n = 0;
+
+	for (uint32_t i = 0; i < QPS; i++) {
+		if (fabric_qps[i] != NULL && fabric_qps[i]->host == host) {
+			n += fabric_qps[i]->own.n + fabric_qps[i]->half;
+			shared = fabric_qps[i]->srq != &fabric_qps[i]->own ? fabric_qps[i]->srq->n
+									   : 0;
+		}
+	}
+	return n + shared;
 }
 
 uint32_t fabric_started(uint32_t host)
@@ -716,6 +595,9 @@ static const struct cn_verbs devices = {
 	.async_ack = async_ack,
 	.pd_open = pd_open,
 	.pd_close = pd_close,
+	.td_open = td_open,
+	.td_close = td_close,
+	.parent_open = parent_open,
 	.mr_open = mr_open,
 	.mr_close = mr_close,
 	.bell_open = bell_open,
@@ -734,19 +616,16 @@ static const struct cn_verbs devices = {
 	.ah_close = ah_close,
 	.attach = attach,
 	.detach = detach,
-	.poll = do_poll,
-	.arm = do_arm,
-	.send = do_send,
-	.recv = do_recv,
 };
 
 void fabric_reset(void)
 {
 	fabric_verbs = devices;
 	fabric_cm_fill(&fabric_verbs);
+	fabric_wire_fill(&fabric_verbs);
 	memset(&fabric, 0, sizeof fabric);
 	memset(fabric_hosts, 0, sizeof fabric_hosts);
-	memset(qps, 0, sizeof qps);
+	memset(fabric_qps, 0, sizeof fabric_qps);
 	for (uint32_t i = 0; i < FABRIC_HOSTS; i++) {
 		fabric_hosts[i].context.device = &fabric_hosts[i].device;
 		fabric_hosts[i].context.async_fd = -1;

@@ -8,6 +8,7 @@
 #define FABRIC_H
 
 #include "dataplane/transport/rdma/verbs.h"
+#include "tests/unit/rdma/families.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -32,7 +33,9 @@ enum fabric_call {
 	FABRIC_CQ,
 	FABRIC_CQ_RESIZE,
 	FABRIC_SRQ,
-	FABRIC_QP,
+	FABRIC_QP, /**< counts once for all attempts with less inline data */
+	FABRIC_PARENT,
+	FABRIC_LOCKLESS_QP,
 	FABRIC_MODIFY,
 	FABRIC_AH,
 	FABRIC_ATTACH,
@@ -43,29 +46,41 @@ enum fabric_call {
 
 /** What the fabric does; all zero is a fabric that works. */
 struct fabric {
-	uint32_t fail[FABRIC_CALL_N];   /**< so many of the next calls fail */
-	int error;                      /**< with this errno */
-	bool no_error;                  /**< they leave it at 0 */
-	bool cut[FABRIC_HOSTS];         /**< nothing comes from or to it; connections time out */
-	bool silent[FABRIC_HOSTS];      /**< requests to it are never answered */
-	uint32_t unconfirmed;           /**< so many of the next connections get no confirmation */
-	uint32_t refuse_after;          /**< the next post is taken so far, then it fails; once */
-	bool deaf[FABRIC_HOSTS];        /**< groups are joined, but not forwarded to it */
-	bool hold;                      /**< what is sent is delivered by fabric_pump() only */
-	bool pump_at_arm;               /**< what is held arrives as a queue is being armed */
-	bool rnr_fatal;                 /**< no receive buffer: an error at once, else waited for */
-	bool no_groups;                 /**< devices have no multicast */
-	bool iwarp;                     /**< they are iWARP: no datagrams, no immediate data */
-	bool denied;                    /**< we may not open them */
-	uint16_t pkey_index;            /**< of the network device's partition */
-	uint16_t pkey;                  /**< at every place of the table; 0: 0xffff */
+	uint32_t fail[FABRIC_CALL_N]; /**< so many of the next calls fail */
+	int error;                    /**< with this errno */
+	bool no_error;                /**< they leave it at 0 */
+	bool cut[FABRIC_HOSTS];       /**< nothing comes from or to it; connections time out */
+	bool silent[FABRIC_HOSTS];    /**< requests to it are never answered */
+	uint32_t unconfirmed;         /**< so many of the next connections get no confirmation */
+	uint32_t refuse_after;        /**< the next post is taken so far, then it fails; once */
+	bool deaf[FABRIC_HOSTS];      /**< groups are joined, but not forwarded to it */
+	bool hold;                    /**< what is sent is delivered by fabric_pump() only */
+	bool pump_at_arm;             /**< what is held arrives as a queue is being armed */
+	bool rnr_fatal;               /**< no receive buffer: an error at once, else waited for */
+	bool no_groups;               /**< devices have no multicast */
+	bool iwarp;                   /**< they are iWARP: no datagrams, no immediate data */
+	bool denied;                  /**< we may not open them */
+	uint16_t pkey_index;          /**< of the network device's partition */
+	uint16_t pkey;                /**< at every place of the table; 0: 0xffff */
+	bool infiniband;     /**< ports are InfiniBand, and need a global header in every address */
+	bool no_last_wqe;    /**< IBV_EVENT_QP_LAST_WQE_REACHED never comes */
+	bool no_hello_flags; /**< each node sees the other's hello as 0.1.0 writes it */
+	bool dead[FABRIC_HOSTS];        /**< its device is being reset, and makes nothing */
+	uint32_t mac[FABRIC_HOSTS];     /**< address handles keep the one they were made with */
+	uint32_t datagrams_a_tick;      /**< hardware sends so many, and connections pass; 0: all */
+	uint8_t last_class;             /**< traffic class of the last packet sent */
+	uint8_t last_level;             /**< its service level */
+	uint32_t n_lockless;            /**< queue pairs that were made in a thread domain */
+	int max_wr;                     /**< of any queue; 0: 4096 */
 	int max_cqe;                    /**< 0: plenty */
-	uint32_t inline_max;            /**< longest that queue pairs grant; 0: 512 */
+	uint32_t inline_max;            /**< longest that queue pairs grant; 0: the family's */
 	enum ibv_mtu mtu[FABRIC_HOSTS]; /**< 0: 1024 */
 	uint32_t n_open;                /**< objects that are open */
 	uint32_t n_armed;               /**< calls that arm a completion queue */
 };
 extern struct fabric fabric;
+/** The family of all devices; fabric_reset() keeps it. */
+extern const struct family *fabric_family;
 
 /** The table; filled by fabric_reset(). */
 extern struct cn_verbs fabric_verbs;
@@ -74,6 +89,16 @@ extern struct cn_verbs fabric_verbs;
 void fabric_reset(void);
 /** Delivers what was held, or waits for receive buffers. */
 void fabric_pump(void);
+/** Time passes: hardware sends paced datagrams, and finishes stopping queue pairs. */
+void fabric_tick(void);
+/** A host's device fails for good: it reports that, and completes and sends nothing more. */
+void fabric_fatal(uint32_t host);
+/** A message has begun to arrive at a host's first queue pair of this type, and has a buffer. */
+void fabric_half_receive(uint32_t host, enum ibv_qp_type type);
+/** The queue that a host's datagrams arrive in forgets n buffers. */
+void fabric_lose_receives(uint32_t host, uint32_t n);
+/** @return receive buffers that a host's device has */
+uint32_t fabric_posted(uint32_t host);
 /** An event of a host's port. */
 void fabric_async(uint32_t host, enum ibv_event_type type);
 /** The device of a host has gone: its listener hears of it. */

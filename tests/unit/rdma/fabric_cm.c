@@ -56,11 +56,15 @@ static void event(struct fake_id *id, enum rdma_cm_event_type type, const void *
 	e->ev.event = type;
 	if (len != 0) {
 		memcpy(e->data, data, len);
+		if (fabric.no_hello_flags && len > 24) {
+			memset(e->data + 24, 0, len - 24u);
+		}
 		e->ev.param.conn.private_data = e->data;
 		e->ev.param.conn.private_data_len = len;
 	}
 	if (type == RDMA_CM_EVENT_MULTICAST_JOIN) {
 		e->ev.param.ud.ah_attr.grh.dgid.raw[0] = 0xff;
+		e->ev.param.ud.ah_attr.is_global = 1;
 		e->ev.param.ud.qp_num = 0xffffff;
 		e->ev.param.ud.qkey = RDMA_UDP_QKEY;
 	}
@@ -202,6 +206,7 @@ static int resolve_addr(struct rdma_cm_id *i, struct sockaddr *from, struct sock
 	}
 	id->host = host_of(from);
 	id->to = host_of(to);
+	id->mtu = fabric_mtu(id->host);
 	event(id, RDMA_CM_EVENT_ADDR_RESOLVED, NULL, 0);
 	return 0;
 }
@@ -242,6 +247,7 @@ static void request(struct fake_id *id, const void *data, uint8_t len)
 	in->channel = listener->channel;
 	in->host = id->to;
 	in->to = id->host;
+	in->mtu = id->mtu;
 	in->id.verbs = &fabric_hosts[in->host].context;
 	in->peer = id;
 	id->peer = in;
@@ -340,7 +346,10 @@ static int qp_attr(struct rdma_cm_id *i, struct ibv_qp_attr *a, int *mask)
 
 	static uint32_t flow_label; /* another one for each connection, as the kernel has it */
 
-	a->ah_attr = (struct ibv_ah_attr){.dlid = (uint16_t)id->to, .grh.flow_label = ++flow_label};
+	a->ah_attr = (struct ibv_ah_attr){.dlid = (uint16_t)id->to,
+		.is_global = 1,
+		.grh = {.dgid.raw[15] = (uint8_t)(id->to + 1), .flow_label = ++flow_label}};
+	a->path_mtu = id->mtu;
 	a->dest_qp_num = id->peer != NULL ? id->peer->qpn : 0;
 	a->pkey_index = fabric.pkey_index;
 	*mask = IBV_QP_STATE | (a->qp_state == IBV_QPS_INIT ? IBV_QP_PKEY_INDEX : 0);

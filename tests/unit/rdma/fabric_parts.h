@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Internals of the fabric of fabric.h: fabric.c has the devices and their traffic, fabric_cm.c the
- * connections.
+ * Internals of the fabric of fabric.h: fabric.c has the devices, fabric_wire.c their traffic,
+ * fabric_cm.c the connections.
  */
 #ifndef FABRIC_PARTS_H
 #define FABRIC_PARTS_H
 
 #include "tests/unit/rdma/fabric.h"
 
-#define WCS    8192u
+#define WCS    16384u
 #define RECVS  4096u
 #define EVENTS 256u
 #define QPS    64u
@@ -34,6 +34,7 @@ struct fake_cq {
 
 struct fake_srq {
 	struct ibv_srq srq;
+	uint32_t cap;
 	uint32_t n;
 	uint64_t id[RECVS];
 	struct ibv_sge sge[RECVS];
@@ -49,7 +50,7 @@ struct packet {
 	uint32_t to_host;
 	uint32_t to_qpn;
 	uint32_t from_qpn;
-	bool group;
+	struct fake_ah *ah; /**< of a datagram */
 	uint32_t len;
 	uint8_t data[];
 };
@@ -58,7 +59,14 @@ struct fake_qp {
 	struct ibv_qp qp;
 	uint32_t host;
 	struct fake_cq *cq;
-	struct fake_srq *srq;
+	struct fake_srq *srq; /**< the shared one, or own */
+	struct fake_srq own;
+	uint32_t inline_max;
+	uint32_t path_mtu; /**< [bytes]; 0: any */
+	struct ibv_ah_attr path;
+	bool half; /**< a message has taken buffer half_id, and is not complete */
+	uint64_t half_id;
+	uint32_t stops_in; /**< ticks until its receives are flushed; 0: not stopping */
 	enum ibv_qp_state state;
 	uint32_t peer_host;
 	uint32_t peer_qpn;
@@ -71,8 +79,16 @@ struct fake_qp {
 
 struct fake_ah {
 	struct ibv_ah ah;
+	struct ibv_ah_attr attr;
 	uint32_t host;
+	uint32_t mac;
+	uint32_t n_packets; /**< under way with it */
 	bool group;
+};
+
+struct fake_pd {
+	struct ibv_pd pd;
+	bool lockless;
 };
 
 struct fake_event {
@@ -95,6 +111,7 @@ struct fake_id {
 	struct fake_id *peer;
 	bool confirmed; /**< it was told that the connection is established */
 	uint32_t qpn;
+	enum ibv_mtu mtu; /**< of the port that asked */
 };
 
 struct host {
@@ -103,11 +120,25 @@ struct host {
 	struct fake_id *listener;
 	uint32_t n_async;
 	uint32_t n_unacked; /**< events that were taken and not acknowledged */
-	struct ibv_async_event async[16];
+	struct ibv_async_event async[64];
 };
 
 extern struct host fabric_hosts[FABRIC_HOSTS];
 
+extern struct fake_qp *fabric_qps[QPS];
+
+/** @return the queue pair; NULL: there is none */
+struct fake_qp *fabric_find_qp(uint32_t qpn);
+/** @return MTU of a host's port */
+enum ibv_mtu fabric_mtu(uint32_t host);
+/** The queue pair fails: all that it had to send comes back, the first with this status. */
+void fabric_fail_qp(struct fake_qp *q, enum ibv_wc_status first);
+/** Drops what a queue pair had to send and to receive, without completions. */
+void fabric_forget(struct fake_qp *q);
+/** Puts bytes from a host into a receive buffer. @return false: there is none */
+bool fabric_receive(struct fake_qp *q, const struct packet *p, uint32_t from);
+/** Enters the functions of the data path into the table. */
+void fabric_wire_fill(struct cn_verbs *v);
 /** Joins two queue pairs, as iWARP devices do themselves. */
 void fabric_join_qps(uint32_t qpn, uint32_t other);
 /** @return true: this call is to fail; errno is set */

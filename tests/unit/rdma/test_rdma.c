@@ -16,6 +16,7 @@
 #include "dataplane/transport/rdma/rdma_note.h"
 #include "dataplane/transport/rdma/rdma_page.h"
 #include "dataplane/transport/rdma/rdma_port.h"
+#include "dataplane/transport/rdma/rdma_rq.h"
 #include "dataplane/transport/rdma/rdma_sq.h"
 #include "dataplane/transport/vital.h"
 #include "rings/base/stats_page.h"
@@ -391,7 +392,7 @@ static void rx__datagrams_of_strangers__dropped(void **state)
 	bed_expect(1, 64, 0);
 	/* Every buffer came back. */
 	assert_true(t->port->srq_depth - t->srq_posted < CN_RDMA_REFILL);
-	assert_int_equal(t->port->mem.n_free + t->srq_posted, t->port->mem.n);
+	assert_int_equal(t->port->mem.n_free + t->srq_posted + t->rq_posted, t->port->mem.n);
 }
 
 /** The peer of node 1 says something about what follows. */
@@ -426,7 +427,8 @@ static void rx__pieces_against_the_rules__connection_ended(void **state)
 	bed_turn(40);
 	assert_int_equal(bed_connected(1), 1);
 	assert_int_equal(bed[0].n_got, 0);
-	assert_int_equal(bed[0].t->port->mem.n_free + bed[0].t->srq_posted, bed[0].t->port->mem.n);
+	assert_int_equal(bed[0].t->port->mem.n_free + bed[0].t->srq_posted + bed[0].t->rq_posted,
+		bed[0].t->port->mem.n);
 }
 
 static void rx__words_against_the_rules__connection_ended(void **state)
@@ -446,7 +448,8 @@ static void rx__words_against_the_rules__connection_ended(void **state)
 	assert_int_equal(bed[0].t->rdma.rx_drop_long, 3);
 	assert_int_equal(bed[0].t->rdma.rx_drop_short, 2);
 	assert_int_equal(bed[0].n_got, 0);
-	assert_int_equal(bed[0].t->port->mem.n_free + bed[0].t->srq_posted, bed[0].t->port->mem.n);
+	assert_int_equal(bed[0].t->port->mem.n_free + bed[0].t->srq_posted + bed[0].t->rq_posted,
+		bed[0].t->port->mem.n);
 }
 
 static void rx__pool_full__dropped_and_given_back(void **state)
@@ -467,7 +470,8 @@ static void rx__pool_full__dropped_and_given_back(void **state)
 	while (n != 0) {
 		cn_pool_put(bed[1].pool, f[--n]);
 	}
-	assert_int_equal(bed[1].t->port->mem.n_free + bed[1].t->srq_posted, bed[1].t->port->mem.n);
+	assert_int_equal(bed[1].t->port->mem.n_free + bed[1].t->srq_posted + bed[1].t->rq_posted,
+		bed[1].t->port->mem.n);
 }
 
 static void refill__refused_or_starved__again_later(void **state)
@@ -478,17 +482,18 @@ static void refill__refused_or_starved__again_later(void **state)
 	(void)state;
 	bed_form(2, CN_RDMA_DATA_RC);
 	t = bed[0].t;
+	fabric_lose_receives(0, 64);
 	t->srq_posted -= 64;
 	fabric.fail[FABRIC_RECV] = 1;
 	fabric.error = ENOMEM;
-	cn_rdma_rx_refill(t);
+	cn_rdma_rq_refill(t);
 	assert_int_equal(t->rdma.post_errors, 1);
 	n_free = t->port->mem.n_free;
 	t->port->mem.n_free = 3;
-	cn_rdma_rx_refill(t);
+	cn_rdma_rq_refill(t);
 	assert_int_equal(t->rdma.starved, 1);
 	t->port->mem.n_free = n_free;
-	cn_rdma_rx_refill(t);
+	cn_rdma_rq_refill(t);
 	assert_true(t->port->srq_depth - t->srq_posted < CN_RDMA_REFILL);
 }
 
@@ -615,5 +620,5 @@ int main(void)
 	};
 #undef CASE
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return BED_RUN(tests);
 }

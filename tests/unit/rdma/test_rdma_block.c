@@ -258,5 +258,5 @@ int main(void)
 		CASE(wait_arm__port_opened_again__asleep_until_then),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return BED_RUN(tests);
 }

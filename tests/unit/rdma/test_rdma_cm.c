@@ -70,7 +70,8 @@ static int poll_late(struct ibv_cq *cq, int n, struct ibv_wc *ret)
 			assert_int_equal(bed_ops->rx(bed[0].t, &f, 1), 0);
 			bed_now += CN_MS(1);
 		}
-		assert_int_equal(bed_connected(1), 1);
+		/* A connection's own receive queue is filled by this thread first. */
+		assert_int_equal(bed_connected(1), fabric_family->shared_queues);
 	}
 	return poll_now(cq, n, ret);
 }
@@ -279,7 +280,8 @@ static void completion__error__connection_anew(void **state)
 		fabric.hold = false;
 		bed_turn(300);
 		assert_int_equal(bed[0].t->rdma.wc_send_errors, i + 1);
-		assert_int_equal(bed[0].t->rdma.wc_flushed, i + 1);
+		/* Receive queues of their own are flushed, too. */
+		assert_int_equal(bed[0].t->rdma.wc_flushed == i + 1, fabric_family->shared_queues);
 		assert_int_equal(bed[0].n_lost, i + 1);
 		assert_int_equal(bed_connected(1), 1);
 		bed_nothing_leaked(1);
@@ -616,18 +618,17 @@ static void peers_set__more_than_at_start__completions_fit(void **state)
 	}
 	port = bed[0].t->port;
 	/* As if it had been opened without any to spare. */
-	port->cq_depth = port->srq_depth + port->ud_depth + port->sq_depth;
+	port->cq_depth = port->srq_depth + port->ud_depth + port->sq_depth + port->rq_depth;
 	port->cq->cqe = (int)port->cq_depth;
 	at_first = port->cq_depth;
-	fabric.fail[FABRIC_CQ_RESIZE] = 1;
-	fabric.error = ENOMEM;
+
 	assert_int_equal(bed_ops->peers_set(bed[0].t, p, 4), 0);
 	for (uint32_t i = 2; i <= 4; i++) {
 		assert_int_equal(bed_open(i, 4), 0);
 	}
 	bed_turn(500);
 	assert_int_equal(bed_connected(1), 3);
-	assert_int_equal(bed[0].t->cm.stats.qp_failed, 1);
+	assert_int_equal(bed[0].t->cm.stats.reopened, 0);
 	assert_true(port->cq_depth >= at_first + 2 * port->sq_depth);
 	/* All that is under way comes back at once. */
 	fabric.hold = true;
@@ -697,5 +698,5 @@ int main(void)
 	};
 #undef CASE
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return BED_RUN(tests);
 }

@@ -10,6 +10,7 @@
 
 #include <cmocka.h>
 
+#include "dataplane/transport/rdma/rdma_ah.h"
 #include "dataplane/transport/rdma/rdma_cm.h"
 #include "dataplane/transport/rdma/rdma_group.h"
 #include "dataplane/transport/rdma/rdma_port.h"
@@ -140,7 +141,8 @@ static void port__device_is_gone__looked_for_now_and_then(void **state)
 static void port__calls_fail_when_opened_again__tried_from_the_start(void **state)
 {
 	static const enum fabric_call calls[] = {FABRIC_ID, FABRIC_BIND, FABRIC_PD, FABRIC_MR,
-		FABRIC_BELL, FABRIC_CQ, FABRIC_SRQ, FABRIC_QP, FABRIC_MODIFY};
+		FABRIC_BELL, FABRIC_CQ, FABRIC_QP, FABRIC_MODIFY, FABRIC_SRQ};
+	const uint32_t n = CN_ARRAY_LEN(calls) - !fabric_family->shared_queues;
 	const struct cn_rdma_cm *m;
 
 	(void)state;
@@ -149,7 +151,7 @@ static void port__calls_fail_when_opened_again__tried_from_the_start(void **stat
 	assert_int_equal(bed_open(1, 3), 0);
 	m = &bed[0].t->cm;
 	fabric.error = ENOMEM;
-	for (uint32_t i = 0; i < CN_ARRAY_LEN(calls); i++) {
+	for (uint32_t i = 0; i < n; i++) {
 		fabric_async(0, IBV_EVENT_CQ_ERR);
 		bed_turn(5);
 		assert_int_equal(m->repair, CN_RDMA_SHUT);
@@ -304,7 +306,7 @@ static void port__down__goodbyes_wait_until_it_is_up(void **state)
 	fabric_async(0, IBV_EVENT_PORT_ERR);
 	bed_turn(1);
 	fabric_break(0, IBV_WC_RETRY_EXC_ERR);
-	bed_turn(50);
+	bed_turn(40);
 	assert_int_equal(bed_connected(1), 0);
 	assert_int_equal(bed[0].t->cm.n_late, 1);
 	assert_int_equal(bed_connected(2), 1); /* it has heard nothing */
@@ -486,12 +488,12 @@ static void address_handle__other_padding__the_same(void **state)
 	(void)state;
 	assert_int_equal(bed_open(1, 2), 0);
 	memset(&a, 0, sizeof a);
-	ah = cn_rdma_port_ah(bed[0].t->port, &a);
+	ah = cn_rdma_ah_find(bed[0].t->port, &a);
 	assert_non_null(ah);
 	((uint8_t *)&a)[sizeof a - 1] = 1; /* behind its last member */
-	assert_ptr_equal(cn_rdma_port_ah(bed[0].t->port, &a), ah);
+	assert_ptr_equal(cn_rdma_ah_find(bed[0].t->port, &a), ah);
 	a.port_num = 1;
-	assert_ptr_not_equal(cn_rdma_port_ah(bed[0].t->port, &a), ah);
+	assert_ptr_not_equal(cn_rdma_ah_find(bed[0].t->port, &a), ah);
 }
 
 static void group__not_joined__connections_carry_data(void **state)
@@ -542,7 +544,6 @@ static void open__cannot__says_what_to_do(void **state)
 		{FABRIC_PD, ENOMEM, "protection domain"},
 		{FABRIC_MR, EINVAL, "does not take"},
 		{FABRIC_CQ, ENOMEM, "completion queue"},
-		{FABRIC_SRQ, ENOMEM, "shared receive queue"},
 		{FABRIC_QP, ENOMEM, "queue pair"},
 		{FABRIC_MODIFY, EINVAL, "queue pair"},
 		{FABRIC_RECV, ENOMEM, "receive buffers"},
@@ -566,7 +567,7 @@ static void open__cannot__says_what_to_do(void **state)
 static void open__fails_without_an_errno__fails(void **state)
 {
 	static const enum fabric_call calls[] = {FABRIC_CHANNEL, FABRIC_ID, FABRIC_BIND, FABRIC_PD,
-		FABRIC_MR, FABRIC_CQ, FABRIC_SRQ, FABRIC_QP, FABRIC_BELL};
+		FABRIC_MR, FABRIC_CQ, FABRIC_QP, FABRIC_BELL};
 
 	(void)state;
 	for (uint32_t i = 0; i < CN_ARRAY_LEN(calls); i++) {
@@ -685,9 +686,9 @@ static void inline_size__device_grants_less__that_much_used(void **state)
 	(void)state;
 	fabric.inline_max = 100;
 	bed_form(2, CN_RDMA_DATA_RC);
-	assert_int_equal(bed[0].t->port->inline_max, 64);
-	assert_int_equal(bed_send(1, 2, 70, 1), 1);
-	assert_int_equal(bed_send(1, 2, 60, 1), 1);
+	assert_int_equal(bed[0].t->port->inline_max, 96);
+	assert_int_equal(bed_send(1, 2, 97, 1), 1);
+	assert_int_equal(bed_send(1, 2, 96, 1), 1);
 	assert_int_equal(bed[0].t->rdma.tx_inline, 1);
 	bed_turn(2);
 	bed_clear(2);
@@ -727,5 +728,5 @@ int main(void)
 	};
 #undef CASE
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return BED_RUN(tests);
 }

@@ -1,0 +1,439 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The RDMA transport against what cards do and soft RoCE does not: missing features, small limits,
+ * independent queue pairs, addresses that change.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "dataplane/transport/rdma/rdma_depth.h"
+#include "tests/unit/rdma/bed.h"
+
+#include <errno.h>
+#include <string.h>
+
+static int set_up(void **state)
+{
+	(void)state;
+	bed_reset();
+	return 0;
+}
+
+static int tear_down(void **state)
+{
+	(void)state;
+	bed_end();
+	return 0;
+}
+
+static void check_arrives(uint32_t from, uint32_t to, uint32_t len)
+{
+	assert_int_equal(bed_send(from, to, len, 7), 1);
+	bed_turn(2);
+	bed_expect(to, len, 7);
+}
+
+/** The device has exactly the buffers that the transport thinks it has. */
+static void check_buffers(uint32_t node)
+{
+	const struct cn_transport *t = bed[node - 1].t;
+
+	assert_int_equal(fabric_posted(node - 1), t->srq_posted + t->rq_posted);
+	bed_nothing_leaked(node);
+}
+
+/* Receive queues. */
+
+static void receive_queues__as_the_family_has_them__many_frames_arrive(void **state)
+{
+	(void)state;
+	bed_form(3, CN_RDMA_DATA_RC);
+	for (uint32_t i = 0; i < 1000; i++) {
+		check_arrives(2, 1, 900);
+	}
+	assert_int_equal(bed[0].t->rq_posted == 0, fabric_family->shared_queues);
+	check_buffers(1);
+	bed_kill(3);
+	bed_turn(100);
+	check_buffers(1);
+}
+
+static void receive_queues__shared_one_reported_but_refused__own_ones(void **state)
+{
+	(void)state;
+	fabric.fail[FABRIC_SRQ] = UINT32_MAX;
+	fabric.error = EOPNOTSUPP;
+	bed_form(2, CN_RDMA_DATA_MULTICAST);
+	check_arrives(1, 2, 900);
+	assert_int_equal(bed[1].t->port->rq_depth, CN_RDMA_RESERVE);
+	check_buffers(2);
+}
+
+static void receive_queues__own_one_not_filled__filled_later(void **state)
+{
+	(void)state;
+	fabric.fail[FABRIC_SRQ] = UINT32_MAX;
+	assert_int_equal(bed_open(1, 2), 0);
+	assert_int_equal(bed_open(2, 2), 0);
+	fabric.fail[FABRIC_RECV] = 6;
+	bed_turn(50);
+	assert_int_equal(fabric.fail[FABRIC_RECV], 0);
+	assert_true(bed[0].t->rq_posted > bed[0].t->port->rq_depth - CN_RDMA_REFILL);
+	check_arrives(2, 1, 900);
+	check_buffers(1);
+}
+
+static void receive_queues__any_number_of_nodes__memory_bounded(void **state)
+{
+	struct cn_rdma_port *p;
+
+	(void)state;
+	fabric.fail[FABRIC_SRQ] = UINT32_MAX;
+	bed_conf.window = 512;
+	assert_int_equal(bed_open(1, 2), 0);
+	p = bed[0].t->port;
+	p->attr.max_cqe = 1 << 20;
+	for (uint32_t n = 1; n <= CN_NODES_MAX; n++) {
+		assert_int_equal(cn_rdma_depth_settle(p, n, bed_errbuf, sizeof bed_errbuf), 0);
+		assert_true(p->rq_buffers <= 16384 && n * p->rq_depth <= p->rq_buffers);
+		assert_true(p->rx_capacity < p->rq_depth);
+		assert_true(n > 8 || p->rx_capacity == 1024);
+	}
+}
+
+static void stop__message_half_received__buffer_returns(void **state)
+{
+	static const enum ibv_qp_type types[] = {IBV_QPT_RC, IBV_QPT_UD};
+
+	(void)state;
+	bed_form(2, CN_RDMA_DATA_MULTICAST);
+	for (uint32_t i = 0; i < CN_ARRAY_LEN(types); i++) {
+		fabric_half_receive(0, types[i]);
+		fabric_async_qp(0, IBV_EVENT_QP_FATAL, types[i]);
+		bed_turn(300);
+		assert_int_equal(bed_connected(1), 1);
+		check_buffers(1);
+	}
+}
+
+static void stop__last_receive_never_reported__ends_anyway(void **state)
+{
+	(void)state;
+	fabric.no_last_wqe = true;
+	bed_form(2, CN_RDMA_DATA_MULTICAST);
+	uint32_t n_open = fabric.n_open;
+	fabric_async_qp(0, IBV_EVENT_QP_FATAL, IBV_QPT_RC);
+	fabric_async_qp(0, IBV_EVENT_QP_FATAL, IBV_QPT_UD);
+	bed_turn(300);
+	assert_int_equal(fabric_started(0), 2);
+	assert_int_equal(fabric.n_open, n_open);
+	check_arrives(2, 1, 900);
+}
+
+/* Limits. */
+
+static void inline_size__limited__largest_that_fits(void **state)
+{
+	(void)state;
+	errno = 0;
+	bed_form(2, CN_RDMA_DATA_MULTICAST);
+	assert_int_equal(bed[0].t->port->inline_max, fabric_family->inline_max < 128 ? 96 : 256);
+	check_arrives(1, 2, 96);
+}
+
+static void inline_size__none__everything_from_buffers(void **state)
+{
+	(void)state;
+	fabric.inline_max = 1;
+	bed_form(2, CN_RDMA_DATA_MULTICAST);
+	check_arrives(1, 2, 70);
+	check_arrives(1, 2, 5000);
+	assert_int_equal(bed[0].t->rdma.tx_inline, 0);
+	check_buffers(1);
+}
+
+static void window__queues_are_short__follows_and_says_so(void **state)
+{
+	struct cn_transport_caps caps;
+
+	(void)state;
+	bed_conf.window = 1024;
+	fabric.max_wr = 1024;
+	bed_form(2, CN_RDMA_DATA_MULTICAST);
+	bed_ops->caps(bed[0].t, &caps);
+	assert_int_equal(caps.window, 384);
+	assert_int_equal(caps.rx_capacity, 768);
+	assert_int_equal(bed[0].t->port->srq_depth, 1024);
+	assert_non_null(strstr(bed_errbuf, "limit the window to 384 frames instead of 1024"));
+	check_arrives(1, 2, 900);
+}
+
+static void completion_queue__cannot_grow__port_reopened_with_a_larger_one(void **state)
+{
+	struct cn_peer peers[12] = {0};
+
+	(void)state;
+	fabric.fail[FABRIC_CQ_RESIZE] = UINT32_MAX;
+	fabric.error = EOPNOTSUPP;
+	bed_form(2, CN_RDMA_DATA_MULTICAST);
+	for (uint32_t i = 0; i < CN_ARRAY_LEN(peers); i++) {
+		/* The added nodes share the address of a host that does not answer. */
+		peers[i] = (struct cn_peer){.node = i + 1,
+			.addr = {.family = CN_FAMILY_IPV4,
+				.port = 5405,
+				.bytes = {10, 0, 0, (uint8_t)CN_MIN(i + 1, 3U)}}};
+	}
+	fabric.silent[2] = true;
+	assert_int_equal(bed_ops->peers_set(bed[0].t, peers, CN_ARRAY_LEN(peers)), 0);
+	bed_turn(500);
+	assert_int_equal(bed[0].t->port->n_qps, CN_ARRAY_LEN(peers) - 1);
+	assert_int_equal(bed[0].t->cm.stats.qp_failed, 0);
+	assert_int_equal(bed[0].t->cm.stats.reopened, 1);
+	check_arrives(1, 2, 900);
+}
+
+static void buffers__data_received__on_a_cache_line(void **state)
+{
+	static const enum cn_rdma_data ways[] = {CN_RDMA_DATA_MULTICAST, CN_RDMA_DATA_RC};
+
+	(void)state;
+	for (uint32_t i = 0; i < CN_ARRAY_LEN(ways); i++) {
+		bed_reset();
+		bed_form(2, ways[i]);
+		assert_int_equal(bed_send(1, CN_TO_ALL, 900, 1), 1);
+		bed_turn(1);
+		assert_int_equal(bed[1].n_got, 1);
+		assert_int_equal((uintptr_t)bed[1].got[0]->data % CN_CACHE_LINE, 0);
+		bed_end();
+	}
+}
+
+static void thread_domain__offered_or_refused__connections_work(void **state)
+{
+	static const enum fabric_call refused[] = {FABRIC_PARENT, FABRIC_LOCKLESS_QP};
+
+	(void)state;
+	bed_form(2, CN_RDMA_DATA_MULTICAST);
+	assert_int_equal(fabric.n_lockless, fabric_family->thread_domains ? 2 : 0);
+	for (uint32_t i = 0; i < CN_ARRAY_LEN(refused); i++) {
+		bed_end();
+		bed_reset();
+		fabric.fail[refused[i]] = UINT32_MAX;
+		bed_form(2, CN_RDMA_DATA_MULTICAST);
+		assert_int_equal(fabric.n_lockless, 0);
+		check_arrives(1, 2, 70);
+	}
+}
+
+/* Paths and addresses. */
+
+static void path_mtu__ports_differ__long_frames_pass_both_ways(void **state)
+{
+	(void)state;
+	for (uint32_t i = 0; i < 4; i++) {
+		bed_reset();
+		fabric.mtu[i % 2] = IBV_MTU_4096;
+		fabric.no_hello_flags = i >= 2;
+		bed_form(2, CN_RDMA_DATA_RC);
+		check_arrives(1, 2, 4000);
+		check_arrives(2, 1, 4000);
+		assert_int_equal(bed[0].n_lost + bed[1].n_lost, 0);
+		bed_end();
+	}
+}
+
+/** Ends node 1's connection and lets no other form, so that datagrams carry all. */
+static void disconnect(void)
+{
+	fabric.fail[FABRIC_CONNECT] = UINT32_MAX;
+	fabric_async_qp(0, IBV_EVENT_QP_FATAL, IBV_QPT_RC);
+	bed_turn(200);
+	assert_int_equal(bed_connected(1), 0);
+}
+
+static void address_handle__peer_has_a_new_card__datagrams_reach_it(void **state)
+{
+	(void)state;
+	bed_form(2, CN_RDMA_DATA_MULTICAST);
+	bed_kill(2);
+	bed_turn(100);
+	fabric.mac[1]++;
+	assert_int_equal(bed_open(2, 2), 0);
+	bed_turn(500);
+	assert_int_equal(bed_connected(1), 1);
+	disconnect();
+	check_arrives(1, 2, 70);
+	assert_int_equal(bed[0].t->port->n_ah, 2); /* the peer's and the group's */
+}
+
+static void address_handle__datagram_under_way__closed_after_it(void **state)
+{
+	(void)state;
+	bed_form(2, CN_RDMA_DATA_MULTICAST);
+	disconnect();
+	fabric.hold = true;
+	assert_int_equal(bed_send(1, 2, 70, 1), 1);
+	fabric.fail[FABRIC_CONNECT] = 0;
+	bed_turn(500);
+	assert_int_equal(bed_connected(1), 1);
+	assert_int_equal(bed[0].t->port->n_ah, 3);
+	fabric.hold = false;
+	fabric_pump();
+	bed_turn(3);
+	bed_expect(2, 70, 1);
+	assert_int_equal(bed[0].t->port->n_ah, 2);
+}
+
+static void address_handle__global_header_required__node_that_was_heard_is_answered(void **state)
+{
+	(void)state;
+	fabric.infiniband = true;
+	fabric.fail[FABRIC_CONNECT] = UINT32_MAX;
+	bed_conf.data = CN_RDMA_DATA_MULTICAST;
+	assert_int_equal(bed_open(1, 2), 0);
+	assert_int_equal(bed_open(2, 2), 0);
+	bed_turn(10);
+	assert_int_equal(bed_send(2, CN_TO_ALL, 70, 2), 1);
+	bed_turn(3);
+	bed_expect(1, 70, 2);
+	assert_int_equal(bed[0].t->cm.stats.ah_failed, 0);
+	check_arrives(1, 2, 70);
+}
+
+static void check_class(uint32_t from, uint32_t to, uint8_t type, uint8_t class, uint8_t level)
+{
+	assert_int_equal(bed_send(from, to, 70, type), 1);
+	assert_int_equal(fabric.last_class, class);
+	assert_int_equal(fabric.last_level, level);
+}
+
+static void classes__token_has_its_own__data_keeps_the_other(void **state)
+{
+	enum { TOKEN = 0, DATA = 1, JOIN = 3 };
+
+	(void)state;
+	for (uint32_t rc = 0; rc < 2; rc++) {
+		bed_reset();
+		bed_conf.traffic_class = 104;
+		bed_conf.service_level = 3;
+		bed_conf.control_traffic_class = 192;
+		bed_conf.control_service_level = 6;
+		bed_form(2, rc != 0 ? CN_RDMA_DATA_RC : CN_RDMA_DATA_MULTICAST);
+		for (uint32_t from = 1; from <= 2; from++) {
+			check_class(from, CN_TO_ALL, DATA, 104, 3);
+			check_class(from, 3 - from, TOKEN, rc != 0 ? 104 : 192, rc != 0 ? 3 : 6);
+			check_class(from, CN_TO_ALL, JOIN, rc != 0 ? 104 : 192, rc != 0 ? 3 : 6);
+		}
+		bed_end();
+	}
+}
+
+/* The log. */
+
+static void check_logged(const char *text)
+{
+	char line[CN_RDMA_REPORT_LEN];
+
+	assert_true(cn_rdma_report_take(&bed[0].t->cm.report, line, sizeof line));
+	if (strstr(line, text) == NULL) {
+		fail_msg("logged: %s", line);
+	}
+}
+
+static void log__device_fails__its_own_words_once(void **state)
+{
+	char line[CN_RDMA_REPORT_LEN];
+
+	(void)state;
+	bed_form(2, CN_RDMA_DATA_MULTICAST);
+	fabric.fail[FABRIC_QP] = 3;
+	fabric.error = ENOMEM;
+	fabric_bad_receive(0, IBV_WC_LOC_LEN_ERR);
+	bed_turn(500);
+	check_logged("to node 2 failed (local length error, vendor error 0x0)");
+	check_logged("fake0 cannot create a queue pair for node 2: Cannot allocate memory");
+	fabric_fatal(0);
+	bed_turn(1000);
+	check_logged("fake0 reports \"local catastrophic error\"");
+	check_logged("fake0 does not register the memory: Input/output error");
+	assert_false(cn_rdma_report_take(&bed[0].t->cm.report, line, sizeof line));
+}
+
+/* The token. */
+
+/** @return work requests that node 1 has posted to its connection */
+static uint32_t posted_to_peer(void)
+{
+	return bed[0].t->peer[0].link->sq.head;
+}
+
+/** Datagrams of node 1 are stuck, and its second token since then is held. */
+static void hold_a_token(void)
+{
+	bed_conf.block = true;
+	bed_form(2, CN_RDMA_DATA_MULTICAST);
+	uint32_t before = posted_to_peer();
+	fabric.hold = true;
+	assert_int_equal(bed_send(1, CN_TO_ALL, 900, 1), 1);
+	assert_int_equal(bed_send(1, 2, 70, 2), 1);
+	assert_int_equal(posted_to_peer(), before + 1); /* the first does not wait */
+	assert_int_equal(bed_send(1, 2, 70, 3), 1);
+	bed_turn(3);
+	assert_int_equal(posted_to_peer(), before + 1);
+}
+
+static void token__datagrams_of_the_previous_visit__waits_for_them(void **state)
+{
+	(void)state;
+	hold_a_token();
+	fabric.hold = false;
+	fabric_pump();
+	assert_false(bed_ops->wait_arm(bed[0].t));
+	assert_false(bed_ops->wait_arm(bed[0].t)); /* the completion is taken; the token is due */
+	bed_turn(1);
+	assert_int_equal(bed[1].n_got, 3);
+	assert_int_equal(bed[1].got[2]->data[0], 3);
+}
+
+static void token__datagrams_never_leave__retransmission_releases_it(void **state)
+{
+	(void)state;
+	hold_a_token();
+	uint32_t before = posted_to_peer();
+	assert_int_equal(bed_send(1, 2, 70, 3), 1);
+	assert_int_equal(posted_to_peer(), before + 1);
+}
+
+int main(void)
+{
+#define CASE(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+	const struct CMUnitTest tests[] = {
+		CASE(receive_queues__as_the_family_has_them__many_frames_arrive),
+		CASE(receive_queues__shared_one_reported_but_refused__own_ones),
+		CASE(receive_queues__own_one_not_filled__filled_later),
+		CASE(receive_queues__any_number_of_nodes__memory_bounded),
+		CASE(stop__message_half_received__buffer_returns),
+		CASE(stop__last_receive_never_reported__ends_anyway),
+		CASE(inline_size__limited__largest_that_fits),
+		CASE(inline_size__none__everything_from_buffers),
+		CASE(window__queues_are_short__follows_and_says_so),
+		CASE(completion_queue__cannot_grow__port_reopened_with_a_larger_one),
+		CASE(buffers__data_received__on_a_cache_line),
+		CASE(thread_domain__offered_or_refused__connections_work),
+		CASE(path_mtu__ports_differ__long_frames_pass_both_ways),
+		CASE(address_handle__peer_has_a_new_card__datagrams_reach_it),
+		CASE(address_handle__datagram_under_way__closed_after_it),
+		CASE(address_handle__global_header_required__node_that_was_heard_is_answered),
+		CASE(classes__token_has_its_own__data_keeps_the_other),
+		CASE(log__device_fails__its_own_words_once),
+		CASE(token__datagrams_of_the_previous_visit__waits_for_them),
+		CASE(token__datagrams_never_leave__retransmission_releases_it),
+	};
+#undef CASE
+
+	return BED_RUN(tests);
+}

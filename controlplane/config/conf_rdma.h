@@ -16,6 +16,8 @@ struct cn_conf_rdma {
 	uint8_t port; /**< 0: the same */
 	uint8_t service_level;
 	uint8_t traffic_class;
+	uint8_t control_service_level;
+	uint8_t control_dscp;
 	uint8_t ack_timeout; /**< exponent */
 	uint8_t retry_count;
 	int32_t gid_index; /**< -1: the address's */

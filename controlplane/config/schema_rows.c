@@ -548,6 +548,14 @@ const struct cn_schema_row cn_schema_rows[] = {
 		.deflt = "0",
 		.help = "Traffic class (on RoCE v2 the DSCP and ECN byte). 0: `totem.ip_dscp` if "
 			"that is set, else the system's."},
+	{"rdma.control_service_level", U8, RESTART, CONF(rdma.control_service_level), .min = 0,
+		.max = 15, .deflt = "0",
+		.help = "Service level of tokens and membership packets while data goes by "
+			"multicast. 0: that of data."},
+	{"rdma.control_dscp", U8, RESTART, CONF(rdma.control_dscp), .min = 0, .max = 63,
+		.deflt = "0", FLAGS(CN_SCHEMA_DSCP),
+		.help = "DSCP of tokens and membership packets on RoCE v2 while data goes by "
+			"multicast. 0: that of data."},
 	{"rdma.ack_timeout", U8, RESTART, CONF(rdma.ack_timeout), .min = 8, .max = 22,
 		.deflt = "14",
 		.help = "A packet that is not acknowledged is sent again after 4.096 us * 2^n; "

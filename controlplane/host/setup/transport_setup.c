@@ -112,6 +112,8 @@ static void fill_rdma(struct cn_uplink *u)
 		.service_level = c->service_level,
 		.traffic_class = c->traffic_class != 0 ? c->traffic_class
 						       : (uint8_t)(u->conf->totem.ip_dscp << 2),
+		.control_service_level = c->control_service_level,
+		.control_traffic_class = (uint8_t)(c->control_dscp << 2),
 		.ack_timeout = c->ack_timeout,
 		.retry_count = c->retry_count,
 		.block = u->conf->totem.idle == CN_CONF_BLOCK,

@@ -76,6 +76,7 @@ static void rdma__all_written__values(void **state)
 	(void)state;
 	assert_int_equal(
 		apply(RDMA("data: multicast\ndevice: rxe0\nport: 2\ngid_index: 3\npkey: 32769\n"
+			   "control_dscp: cs6\ncontrol_service_level: 6\n"
 			   "service_level: 4\ntraffic_class: 104\nack_timeout: 12\n"
 			   "retry_count: 2\n"),
 			&d, &c),
@@ -88,6 +89,8 @@ static void rdma__all_written__values(void **state)
 	assert_int_equal(c.rdma.pkey, 32769);
 	assert_int_equal(c.rdma.service_level, 4);
 	assert_int_equal(c.rdma.traffic_class, 104);
+	assert_int_equal(c.rdma.control_dscp, 48);
+	assert_int_equal(c.rdma.control_service_level, 6);
 	assert_int_equal(c.rdma.ack_timeout, 12);
 	assert_int_equal(c.rdma.retry_count, 2);
 	cn_conf_fini(&c);

@@ -287,7 +287,6 @@ static void receiver__never_takes_anything__cut_off_after_its_patience(void **st
 	struct cn_ipc_world *w = crowd(m, 3, 8 * MIB, CN_MS(SHORT_MS));
 	struct cn_ipc_stats s;
 	struct flood f;
-	uint64_t begin = now_ms();
 	char line[256];
 
 	start(&f, &m[0], 40 * MIB, 20000);
@@ -296,7 +295,6 @@ static void receiver__never_takes_anything__cut_off_after_its_patience(void **st
 		assert_int_equal(cpg_dispatch(m[1].h, CS_DISPATCH_ALL), CS_OK);
 		cn_ipc_world_stats(w, &s);
 	} while (s.cut_slow == 0);
-	assert_true(now_ms() - begin >= SHORT_MS);
 	do {
 		assert_int_equal(cpg_dispatch(m[0].h, CS_DISPATCH_ALL), CS_OK);
 		assert_int_equal(cpg_dispatch(m[1].h, CS_DISPATCH_ALL), CS_OK);

@@ -7,9 +7,11 @@
  *     hello_cpg [TEXT]...      each TEXT is sent as one message (default: hello)
  *
  * Each line of the standard input is sent, too. Ends on ^C, or at the end of the input once all
- * that it said has come back. Builds against Coronet's library and against Corosync's:
+ * that it said has come back. Builds against Corosync's library too. For Coronet's:
  *
- *     cc hello_cpg.c $(pkg-config --cflags --libs libcpg)
+ *     lib=/usr/local/lib/x86_64-linux-gnu/coronet
+ *     cc hello_cpg.c -Wl,-rpath,$lib \
+ *         $(PKG_CONFIG_PATH=$lib/pkgconfig pkg-config --cflags --libs libcpg)
  */
 #include <corosync/cpg.h>
 

@@ -6,7 +6,11 @@
  *
  *     zero_copy [BYTES [COUNT]]      length (default 100000, at most 1000000) and number (1000)
  *
- * Builds against Coronet's library and against Corosync's: cc zero_copy.c -lcpg
+ * Builds against Corosync's library too. For Coronet's:
+ *
+ *     lib=/usr/local/lib/x86_64-linux-gnu/coronet
+ *     cc zero_copy.c -Wl,-rpath,$lib \
+ *         $(PKG_CONFIG_PATH=$lib/pkgconfig pkg-config --cflags --libs libcpg)
  */
 #include <corosync/cpg.h>
 

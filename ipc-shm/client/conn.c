@@ -150,6 +150,10 @@ bool cn_conn_is_dead(struct cn_conn *c, bool now)
 		int n = poll(&p, 1, 0);
 
 		cn_cancel_on(before);
+		/* A child has closed its descriptors: it cannot wake the daemon, the others can. */
+		if (n > 0 && (p.revents & POLLNVAL) != 0) {
+			return true;
+		}
 		__atomic_store_n(&c->checked_ns, at, __ATOMIC_RELAXED);
 		if (n > 0 && (p.revents & (POLLHUP | POLLERR)) != 0) {
 			__atomic_store_n(&c->common->dead, true, __ATOMIC_RELAXED); /* for good */

@@ -72,7 +72,8 @@ void cn_conn_free(struct cn_conn *c);
 bool cn_conn_is_shut(const struct cn_conn *c);
 
 /**
- * Whether the daemon is gone or has hung up. Asks the kernel only now and then.
+ * Whether the daemon is gone or has hung up, or this process has closed the socket. Asks the kernel
+ * only now and then.
  *
  * @param c   connection
  * @param now ask in any case

@@ -56,7 +56,7 @@ void cn_fork_lock(enum cn_fork_mutex which);
 void cn_fork_unlock(enum cn_fork_mutex which);
 
 /**
- * Registers a hook.
+ * Registers a hook. Called from a fork handler of the program, it may run the hook at once.
  *
  * @param hook fn and env are set; lives until cn_fork_hook_remove()
  * @return nothing

@@ -26,7 +26,7 @@ OURS = ("large-message", "backlog", "rejoin", "send-after-leave", "trackers", "l
         "descriptors-closed-by-child", "other-programs", "file-size-limit", "at-once",
         "beside-threads", "beside-waiting-call", "killed-in-request", "killed-in-query",
         "killed-in-send", "killed-in-dispatch", "killed-in-leave", "sam-program-forks",
-        "sam-needs-quorum", "killed-while-waiting")
+        "sam-needs-quorum", "killed-while-waiting", "early-handlers")
 
 
 def run_scenarios(args, kind, names):

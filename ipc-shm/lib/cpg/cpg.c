@@ -131,7 +131,9 @@ CN_PUBLIC cs_error_t cpg_finalize(cpg_handle_t handle)
 		}
 		return CS_ERR_BAD_HANDLE;
 	}
-	err = cn_conn_call(h->life.conn, &req, NULL);
+	/* A child that has closed its descriptors must not announce the others' end. */
+	err = cn_conn_is_dead(h->life.conn, true) ? CS_ERR_LIBRARY
+						  : cn_conn_call(h->life.conn, &req, NULL);
 	cn_conn_shut(h->life.conn);
 	put(h);
 	return err;

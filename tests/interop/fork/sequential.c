@@ -6,6 +6,7 @@
 
 #include <coronet/coronet.h>
 #include <fcntl.h>
+#include <pthread.h>
 #include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -396,12 +397,17 @@ static void finalized_by_child(void)
 static void close_and_finalize(void)
 {
 	closefrom(STDERR_FILENO + 1);
+	CHECK_EQ(cpg_finalize(fx.cpg), CS_ERR_LIBRARY);
 	CHECK_OK(cmap_finalize(fx.cmap));
 }
 
 static void descriptors_closed_by_child(void)
 {
-	in_child(close_and_finalize);
+	/* The daemon is asleep in some rounds and awake in others. */
+	for (unsigned i = 0; i < 20; i++) {
+		use_all();
+		in_child(close_and_finalize);
+	}
 	use_all();
 }
 
@@ -455,6 +461,50 @@ static void file_size_limit(void)
 	use_all();
 }
 
+/* Fork handlers that are older than the libraries', as in a program that uses dlopen(). */
+
+static void (*early_handler)(void);
+
+static void run_early_handler(void)
+{
+	if (early_handler != NULL) {
+		early_handler();
+	}
+}
+
+static void register_early_handlers(void)
+{
+	CHECK_EQ(pthread_atfork(run_early_handler, run_early_handler, run_early_handler), 0);
+}
+
+static void (*const before_libraries)(void)
+	__attribute__((used, section(".preinit_array"))) = register_early_handlers;
+
+static void reconnect_cmap(void)
+{
+	static bool replaced;
+	cmap_handle_t handle;
+
+	(void)alarm(20);
+	CHECK_OK(cmap_initialize(&handle));
+	if (replaced) {
+		CHECK_OK(cmap_finalize(handle));
+		return;
+	}
+	/* The prepare handler runs first: its handle crosses the fork. */
+	CHECK_OK(cmap_finalize(fx.cmap));
+	fx.cmap = handle;
+	replaced = true;
+}
+
+static void early_handlers(void)
+{
+	early_handler = reconnect_cmap;
+	in_child(use_all);
+	early_handler = NULL;
+	use_all();
+}
+
 const struct scenario sequential_scenarios[] = {
 	{"generations", generations},
 	{"daemonized", daemonized},
@@ -475,5 +525,6 @@ const struct scenario sequential_scenarios[] = {
 	{"descriptors-closed-by-child", descriptors_closed_by_child},
 	{"other-programs", other_programs},
 	{"file-size-limit", file_size_limit},
+	{"early-handlers", early_handlers},
 	{NULL, NULL},
 };

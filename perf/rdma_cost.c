@@ -10,6 +10,7 @@
 #include "dataplane/transport/rdma/rdma_open.h"
 #include "dataplane/transport/rdma/rdma_ops.h"
 #include "rings/base/assert.h"
+#include "rings/base/clock.h"
 #include "rings/ring/pool.h"
 #include "tests/unit/rdma/fabric.h"
 
@@ -18,7 +19,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
-#include <x86intrin.h>
 
 /** Frames of a burst, and runs unless told otherwise. */
 #define BURST  32u
@@ -46,6 +46,16 @@ static struct {
 } device;
 
 static struct node nodes[2];
+
+/** The TSC on x86-64. Elsewhere a cycle is a nanosecond, as the last line of the output shows. */
+static inline uint64_t cycles(void)
+{
+#if defined(__x86_64__)
+	return __builtin_ia32_rdtsc();
+#else
+	return (uint64_t)cn_clock_now();
+#endif
+}
 
 _Noreturn void cn_assert_fail(const char *expr, const char *file, int line)
 {
@@ -240,35 +250,35 @@ static void burst(uint32_t n, uint32_t len, bool all, struct times *v, uint32_t 
 		}
 		out[i] = (struct cn_tx){.frame = p, .to = all ? CN_TO_ALL : 2};
 	}
-	at[0] = __rdtsc();
+	at[0] = cycles();
 	if (cn_rdma_ops->tx(nodes[0].t, out, n) != n) {
 		give_up("a frame was not taken");
 	}
-	at[1] = __rdtsc();
+	at[1] = cycles();
 	if (cn_rdma_ops->rx(nodes[0].t, f, BURST) != 0) {
 		give_up("a frame came out of nowhere");
 	}
-	v->done[r] = __rdtsc() - at[1];
+	v->done[r] = cycles() - at[1];
 	v->post[r] = at[1] - at[0];
 	for (uint32_t i = 0; i < n; i++) {
 		cn_pool_put(nodes[0].pool, out[i].frame);
 	}
 	arrive(n, len, all);
-	at[2] = __rdtsc();
+	at[2] = cycles();
 	if (cn_rdma_ops->rx(nodes[0].t, f, BURST) != n) {
 		give_up("a frame was lost");
 	}
-	at[3] = __rdtsc();
+	at[3] = cycles();
 	v->receive[r] = at[3] - at[2];
 	for (uint32_t i = 0; i < n; i++) {
 		cn_pool_put(nodes[0].pool, f[i]);
 	}
 	device.n_wc = n;
-	at[0] = __rdtsc();
+	at[0] = cycles();
 	if (fast_poll(NULL, BURST, wc) != (int)n) {
 		give_up("a completion was lost");
 	}
-	v->bare[r] = __rdtsc() - at[0];
+	v->bare[r] = cycles() - at[0];
 }
 
 static void measure(
@@ -285,13 +295,13 @@ static double cycles_a_microsecond(void)
 {
 	struct timespec a;
 	struct timespec b;
-	uint64_t from = __rdtsc();
+	uint64_t from = cycles();
 
 	(void)clock_gettime(CLOCK_MONOTONIC, &a); /* cannot fail with this clock */
 	do {
 		(void)clock_gettime(CLOCK_MONOTONIC, &b);
 	} while ((b.tv_sec - a.tv_sec) * 1000000000 + b.tv_nsec - a.tv_nsec < 50000000);
-	return (double)(__rdtsc() - from) / 50000;
+	return (double)(cycles() - from) / 50000;
 }
 
 int main(int argc, char **argv)

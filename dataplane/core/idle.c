@@ -7,6 +7,7 @@
 #include "dataplane/core/idle.h"
 
 #include "dataplane/core/core.h"
+#include "rings/base/cpu.h"
 
 #include <poll.h>
 #include <sched.h>
@@ -18,13 +19,6 @@
 #define YIELD_SPINS 64u
 /** A transport that can only be polled is looked at this often while nothing else happens. */
 #define NAP CN_US(50)
-
-static inline void cpu_relax(void)
-{
-#if defined(__x86_64__)
-	__builtin_ia32_pause();
-#endif
-}
 
 /** Who has rung. To know it saves a call to each of the others at every wake-up. */
 struct rung {
@@ -84,14 +78,14 @@ bool cn_idle_wait(
 	}
 	switch (conf->idle) {
 	case CN_IDLE_SPIN:
-		cpu_relax();
+		cn_cpu_relax();
 		return false;
 	case CN_IDLE_YIELD:
 		if (++w->spins > YIELD_SPINS) {
 			w->spins = 0;
 			(void)sched_yield(); /* cannot fail on Linux */
 		} else {
-			cpu_relax();
+			cn_cpu_relax();
 		}
 		return false;
 	case CN_IDLE_BLOCK:

@@ -6,6 +6,7 @@
 
 #include "rings/base/assert.h"
 #include "rings/base/clock.h"
+#include "rings/base/cpu.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -23,13 +24,6 @@
 #define LINGER CN_US(50)
 /** The daemon's death is noticed within this time, whatever the kernel tells us [ns]. */
 #define NAP_NS 50000000L
-
-static inline void cpu_relax(void)
-{
-#if defined(__x86_64__)
-	__builtin_ia32_pause();
-#endif
-}
 
 /** The shared words lie in memory mapped by two processes, so that the futex is not private. */
 static void futex(const uint32_t *word, int op, uint32_t value, const struct timespec *timeout)
@@ -80,7 +74,7 @@ int cn_reply_wait(const struct cn_reply_slot *slot, uint32_t *sleeping, uint32_t
 	uint32_t len;
 
 	for (uint32_t i = 0; i < SPINS && !answered(slot, count); i++) {
-		cpu_relax();
+		cn_cpu_relax();
 	}
 	if (idle->linger != NULL) {
 		cn_linger_worked(idle->linger);

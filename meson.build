@@ -46,8 +46,13 @@ dep_dpdk_flags = dependency('libdpdk', version: '>=22.11', required: get_option(
 dep_dpdk = dep_dpdk_flags
 if dep_dpdk_flags.found()
   dpdk_parts = []
-  foreach part : ['eal', 'ethdev', 'ip_frag', 'mbuf', 'mempool', 'log']
-    dpdk_parts += cc.find_library('rte_' + part, required: part != 'log')
+  dpdk_names = ['eal', 'ethdev', 'ip_frag', 'mbuf', 'mempool', 'timer']
+  if dep_dpdk_flags.version().version_compare('>=23.11')
+    dpdk_names += 'log'
+  endif
+  # From the prefix that the headers come from, even if the system has another DPDK.
+  foreach part : dpdk_names
+    dpdk_parts += cc.find_library('rte_' + part, dirs: dep_dpdk_flags.get_variable('libdir'))
   endforeach
   dep_dpdk = declare_dependency(
     dependencies: [dep_dpdk_flags.partial_dependency(compile_args: true, includes: true)] + dpdk_parts)

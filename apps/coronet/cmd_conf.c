@@ -48,7 +48,7 @@ static int load(const char *path, uint32_t nodeid, bool print)
 	cn_conf_tree_init(&t);
 	int err = cn_conf_env_system(&e, &d);
 	/* Values can be printed on a host that lacks the directories. */
-	e.check = print ? cn_preflight_quorum : cn_preflight_check;
+	e.check = print ? cn_preflight_quorum : cn_preflight_start;
 	if (nodeid != 0) {
 		e.nodeid = nodeid;
 	}

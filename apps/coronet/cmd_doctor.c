@@ -115,7 +115,6 @@ static int run(const char *path, uint32_t nodeid)
 	int err = cn_conf_env_system(&e, &d);
 
 	cn_conf_tree_init(&t);
-	e.transports |= 1u << CN_CONF_DPDK | 1u << CN_CONF_RDMA; /* the daemon's business */
 	e.check = cn_preflight_check;
 	if (nodeid != 0) {
 		e.nodeid = nodeid;

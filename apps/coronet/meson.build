@@ -23,4 +23,5 @@ coronet_exe = executable('coronet', 'main.c', coronet_cmd_conf, coronet_doctor,
   dependencies: [dep_assert_abort, dep_coronet_status, dep_ipc_proto, dep_libcmap, dep_libcpg,
     dep_preflight],
   install: true,
-  install_rpath: get_option('prefix') / get_option('libdir') / 'coronet')
+  build_rpath: transport_build_rpath,
+  install_rpath: get_option('prefix') / get_option('libdir') / 'coronet' + ':' + transport_dir)

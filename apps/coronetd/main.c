@@ -13,7 +13,6 @@
 #include "controlplane/host/control.h"
 #include "controlplane/log/log.h"
 #include "controlplane/preflight/preflight.h"
-#include "dataplane/transport/transport.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -35,18 +34,6 @@ struct daemon {
 	char pid_file[PATH_MAX];
 };
 
-static uint32_t built_in_transports(void)
-{
-	uint32_t bits = 0;
-
-	bits |= cn_registry_find("udpu") != NULL ? 1u << CN_CONF_UDPU : 0;
-	bits |= cn_registry_find("udp") != NULL ? 1u << CN_CONF_UDP : 0;
-	bits |= cn_registry_find("dpdk") != NULL ? 1u << CN_CONF_DPDK : 0;
-	bits |= cn_registry_find("rdma") != NULL ? 1u << CN_CONF_RDMA : 0;
-	bits |= cn_registry_find("knet") != NULL ? 1u << CN_CONF_KNET : 0;
-	return bits;
-}
-
 static void print_findings(const struct cn_conf_diags *d)
 {
 	for (size_t i = 0; i < d->n; i++) {
@@ -67,9 +54,8 @@ static enum cn_exit_status load(struct daemon *d)
 		if (d->options.nodeid != 0) {
 			d->env.nodeid = d->options.nodeid;
 		}
-		d->env.transports = built_in_transports();
 		d->env.is_daemon = true;
-		d->env.check = cn_preflight_check;
+		d->env.check = cn_preflight_start;
 		rc = cn_conf_load(d->options.file, &d->env, &d->diags, &d->tree, &d->conf);
 	}
 	print_findings(&d->diags);

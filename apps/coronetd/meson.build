@@ -15,6 +15,8 @@ coronetd_exe = executable('coronetd',
   'version.c',
   c_args: coronetd_args,
   dependencies: [dep_host, dep_jemalloc, dep_preflight],
+  build_rpath: transport_build_rpath,
+  install_rpath: transport_dir,
   install: true,
   install_dir: get_option('sbindir'))
 

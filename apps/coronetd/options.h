@@ -30,7 +30,7 @@ enum cn_options_verdict {
  * Reads the command line.
  *
  * @return what to do next
- * @role any
+ * @role control
  */
 enum cn_options_verdict cn_options_read(int argc, char **argv, struct cn_options *ret);
 

@@ -7,6 +7,8 @@
 #include "controlplane/engines/engine.h"
 #include "dataplane/transport/transport.h"
 
+#include <dlfcn.h>
+
 const char *cn_version_text(void)
 {
 	return "Coronet " CN_VERSION;
@@ -15,6 +17,17 @@ const char *cn_version_text(void)
 static const char *yes_no(const char *what)
 {
 	return cn_registry_find(what) != NULL ? "yes" : "no";
+}
+
+/** The file that a transport was loaded from, or why it cannot be loaded. */
+static void print_module(FILE *to, const char *name)
+{
+	char why[512] = "";
+	const struct cn_transport_ops *ops = cn_registry_load(name, why, sizeof why);
+	Dl_info info;
+
+	(void)fprintf(to, "module %s: %s\n", name,
+		ops != NULL && dladdr(ops, &info) != 0 ? info.dli_fname : why);
 }
 
 void cn_version_print(FILE *to)
@@ -28,4 +41,6 @@ void cn_version_print(FILE *to)
 	(void)fprintf(to, "hugepages by libhugetlbfs: %s\n", CN_HAVE_HUGETLBFS);
 	(void)fprintf(to, "jemalloc: %s\n", CN_HAVE_JEMALLOC);
 	(void)fprintf(to, "engine ABI: %u\nengines in: %s\n", CN_ENGINE_ABI, CN_ENGINE_DIR);
+	print_module(to, "dpdk");
+	print_module(to, "rdma");
 }

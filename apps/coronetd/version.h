@@ -10,7 +10,7 @@
 /** @return one line: name and version. Static text. @role any */
 const char *cn_version_text(void);
 
-/** Version, transports, optional parts; each with yes or no. @role any */
+/** Version, transports, optional parts; each with yes or no. Loads the modules. @role control */
 void cn_version_print(FILE *to);
 
 #endif

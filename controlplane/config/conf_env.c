@@ -257,18 +257,9 @@ int cn_conf_env_nodeid(const char *text, uint32_t *ret)
 	return 0;
 }
 
-/** Transports of this build: what the daemon would say of a file, others say as well. */
-#ifdef CN_CONF_HAVE_DPDK
-#define WITH_DPDK (1u << CN_CONF_DPDK)
-#else
-#define WITH_DPDK 0u
-#endif
-#ifdef CN_CONF_HAVE_RDMA
-#define WITH_RDMA (1u << CN_CONF_RDMA)
-#else
-#define WITH_RDMA 0u
-#endif
-#define TRANSPORTS (1u << CN_CONF_UDPU | 1u << CN_CONF_UDP | WITH_DPDK | WITH_RDMA)
+/** Transports of this version. Whether a module can be loaded is checked in preflight. */
+#define TRANSPORTS \
+	(1u << CN_CONF_UDPU | 1u << CN_CONF_UDP | 1u << CN_CONF_DPDK | 1u << CN_CONF_RDMA)
 
 int cn_conf_env_system(struct cn_conf_env *e, struct cn_conf_diags *d)
 {

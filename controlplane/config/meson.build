@@ -26,8 +26,6 @@ config_src = files(
   'schema_doc.c',
   'schema_rows.c')
 config_lib = static_library('config', config_src,
-  c_args: (dep_dpdk.found() ? ['-DCN_CONF_HAVE_DPDK'] : []) +
-    (dep_verbs.found() ? ['-DCN_CONF_HAVE_RDMA'] : []),
   include_directories: root_inc,
   dependencies: dep_threads)
 dep_config = declare_dependency(link_with: config_lib, include_directories: root_inc,

@@ -2,7 +2,7 @@
 /*
  * The last step of reading a configuration: what the engines, the log and the state directory
  * would refuse at the start. The start, `coronetd -t`, a reload, `coronet conf check` and
- * `coronet doctor` all run it as cn_conf_env.check. It creates, opens and locks nothing.
+ * `coronet doctor` all run it as cn_conf_env.check. It creates and locks nothing.
  */
 #ifndef CN_PREFLIGHT_H
 #define CN_PREFLIGHT_H
@@ -17,6 +17,15 @@
  * @role control
  */
 CN_MUST_CHECK int cn_preflight_check(const struct cn_conf_job *j);
+
+/**
+ * Loads the module of the configured transport, if it has one, then runs cn_preflight_check(). A
+ * module that cannot be loaded is an error, or a warning if dpdk.fallback covers it.
+ *
+ * @return as cn_preflight_check()
+ * @role control
+ */
+CN_MUST_CHECK int cn_preflight_start(const struct cn_conf_job *j);
 
 /**
  * Checks only the quorum section, which does not depend on this host.

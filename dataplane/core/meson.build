@@ -9,6 +9,6 @@ core_lib = static_library('core',
   'senders.c',
   'stats.c',
   include_directories: root_inc,
-  dependencies: [dep_rings, dep_totem, dep_transport])
+  dependencies: [dep_rings, dep_totem, dep_registry])
 dep_core = declare_dependency(link_with: core_lib, include_directories: root_inc,
-  dependencies: [dep_rings, dep_totem, dep_transport])
+  dependencies: [dep_rings, dep_totem, dep_registry])

@@ -1,13 +1,44 @@
-# Transports: the registry, and one library for each kind.
-subdir('dpdk')
-subdir('rdma')
-transport_lib = static_library('transport',
+# Transports: the registry with kernel UDP, and a module for each of the others.
+transport_dir = get_option('prefix') / get_option('libdir') / 'coronet' / 'transports'
+transport_version = '-DCN_VERSION="' + meson.project_version() + '"'
+# The run path of a program two levels below the build directory. Installing replaces it.
+transport_build_rpath = '$ORIGIN/../../dataplane/transport'
+
+registry_lib = static_library('transport',
   'registry.c',
   'udp/udp.c',
   'udp/udp_rx.c',
   'udp/udp_sock.c',
   'udp/udp_tx.c',
+  c_args: [transport_version, '-DCN_TRANSPORT_DIR="' + transport_dir + '"'],
   include_directories: root_inc,
   dependencies: [dep_rings])
-dep_transport = declare_dependency(link_with: transport_lib, include_directories: root_inc,
-  dependencies: [dep_rings, dep_dpdk_transport, dep_rdma_transport])
+# A sanitizer calls dlopen() from its own library, for which only the older DT_RPATH counts.
+dep_registry = declare_dependency(link_with: registry_lib, include_directories: root_inc,
+  link_args: get_option('b_sanitize') != 'none' ? ['-Wl,--disable-new-dtags'] : [],
+  dependencies: [dep_rings, cc.find_library('dl', required: false)])
+
+# Each adds itself to optional_transports if its libraries are there.
+optional_transports = {}
+subdir('dpdk')
+subdir('rdma')
+
+transport_modules = []
+linked_transports = []
+foreach name, dep : optional_transports
+  # --exclude-libs hides all but the entry point, so that calls within a module are direct.
+  transport_modules += shared_module('coronet-' + name,
+    'module.c', '../../controlplane/engines/engine_assert.c',
+    name_prefix: '',
+    c_args: [transport_version, '-DCN_MODULE_OPS=cn_' + name + '_ops'],
+    dependencies: dep,
+    gnu_symbol_visibility: 'hidden',
+    link_args: ['-Wl,--exclude-libs,ALL', '-Wl,-z,now'],
+    install: true,
+    install_dir: transport_dir)
+  linked_transports += dep
+endforeach
+
+# For tests and benchmarks, which call a transport's functions or load its module.
+dep_transport = declare_dependency(link_args: '-Wl,-rpath,' + meson.current_build_dir(),
+  dependencies: [dep_registry, linked_transports])

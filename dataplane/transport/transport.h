@@ -236,14 +236,15 @@ struct cn_transport_ops {
 };
 
 /**
- * Finds a transport by its name in totem.transport ("udpu" and "udp" are two forms of one).
+ * Finds a transport by its name in totem.transport ("udpu" and "udp" are two forms of one), and
+ * loads it if it is a module.
  *
- * @return ops, or NULL if it is not built in
- * @role any
+ * @param errbuf [errlen] the cause and the remedy, on failure
+ * @return ops; NULL if there is no such transport or its module cannot be loaded. @role control
  */
-const struct cn_transport_ops *cn_registry_find(const char *name);
+const struct cn_transport_ops *cn_registry_load(const char *name, char *errbuf, size_t errlen);
 
-/** @return name of the i-th transport that is built in, NULL behind the last. @role any */
-const char *cn_registry_name(uint32_t i);
+/** @return as cn_registry_load(), without the cause. @role control */
+const struct cn_transport_ops *cn_registry_find(const char *name);
 
 #endif

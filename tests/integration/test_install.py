@@ -100,6 +100,12 @@ def files(tree):
     missing = [f for f in wanted if not os.path.exists(f)]
     if missing:
         raise vsrun.Failed(f"not installed: {missing}")
+    version = run([tree.bin["coronetd"], "--version"])
+    for module in (f for f in tree.files if "/coronet/transports/" in f):
+        if f": {module}\n" not in version:
+            raise vsrun.Failed(f"the daemon does not load {module}:\n{version}")
+    if "transport dpdk: yes" in version:
+        run([tree.bin["coronet"], "conf", "check", "-n", "1", tree.examples + "/dpdk.conf"])
     astray = [f for f in tree.files if not f.startswith(tree.prefix + "/")]
     clash = [f for f in tree.files if CLASHING.search(f) and "/coronet/" not in f]
     if astray or clash:

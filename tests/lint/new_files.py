@@ -76,7 +76,8 @@ class CompileFlags:
         if not path.endswith(".h"):
             return self.entries.get(path)
         for source, entry in self.entries.items():
-            if (os.path.isfile(os.path.join(self.root, source))
+            if f"-include {path}" in entry["command"] or (
+                    os.path.isfile(os.path.join(self.root, source))
                     and f'#include "{path}"' in tree.read(self.root, source)):
                 return entry
         return None

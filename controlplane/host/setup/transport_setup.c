@@ -200,7 +200,10 @@ int cn_uplink_prepare(struct cn_uplink *u, const struct cn_conf *conf,
 		(void)snprintf(errbuf, errlen, "out of memory");
 		return rc;
 	}
-	u->ops = cn_registry_find(name_of(conf));
+	u->ops = cn_registry_load(name_of(conf), errbuf, errlen);
+	if (u->ops == NULL) {
+		return fall_back(u, errbuf) ? 0 : -ENOENT;
+	}
 	if (u->ops->memory != NULL) {
 		errbuf[0] = '\0';
 		rc = u->ops->memory(&u->tc, pool, errbuf, (uint32_t)errlen);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What the DPDK transport shows to the registry: its table, or NULL in builds without DPDK
- * (dpdk_none.c).
+ * The table of the DPDK transport, which its module exports to the registry.
  */
 #ifndef CN_DPDK_OPS_H
 #define CN_DPDK_OPS_H

@@ -29,11 +29,10 @@ if dep_dpdk.found()
     'pump.c',
     'steer.c',
     'trunk.c',
+    c_args: ['-include', 'dataplane/transport/dpdk/lcore.h'],
     include_directories: root_inc,
     dependencies: [dep_rings, dep_dpdk_net, dep_dpdk])
-else
-  dpdk_lib = static_library('dpdk', 'dpdk_none.c', include_directories: root_inc)
+  optional_transports += {'dpdk': declare_dependency(link_with: dpdk_lib,
+    dependencies: [dep_rings, dep_dpdk_net,
+      dep_dpdk.partial_dependency(links: true, link_args: true)])}
 endif
-dep_dpdk_transport = declare_dependency(link_with: dpdk_lib, include_directories: root_inc,
-  dependencies: [dep_rings, dep_dpdk_net,
-    dep_dpdk.partial_dependency(links: true, link_args: true)])

@@ -24,8 +24,6 @@ if dep_verbs.found()
     'verbs.c',
     include_directories: root_inc,
     dependencies: [dep_rings, dep_verbs, dep_threads])
-else
-  rdma_lib = static_library('rdma', 'rdma_none.c', include_directories: root_inc)
+  optional_transports += {'rdma': declare_dependency(link_with: rdma_lib,
+    dependencies: [dep_rings, dep_verbs, dep_threads])}
 endif
-dep_rdma_transport = declare_dependency(link_with: rdma_lib, include_directories: root_inc,
-  dependencies: [dep_rings, dep_verbs, dep_threads])

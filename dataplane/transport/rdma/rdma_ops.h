@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What the RDMA transport shows to the registry: its table, or NULL in builds without RDMA
- * (rdma_none.c).
+ * The table of the RDMA transport, which its module exports to the registry.
  */
 #ifndef CN_RDMA_OPS_H
 #define CN_RDMA_OPS_H

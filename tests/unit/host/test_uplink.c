@@ -33,6 +33,13 @@ const struct cn_transport_ops *cn_registry_find(const char *name)
 	return &ops;
 }
 
+const struct cn_transport_ops *cn_registry_load(const char *name, char *errbuf, size_t errlen)
+{
+	(void)errbuf;
+	(void)errlen;
+	return cn_registry_find(name);
+}
+
 /** Opens it. text: [64] what is left as the reason of a failure. */
 static int open_uplink(int rc, char *text)
 {

@@ -21,23 +21,20 @@ static void registry_find__known_and_unknown_names__table_or_null(void **state)
 	assert_null(cn_registry_find(""));
 }
 
-static void registry_name__every_index__found_again_then_null(void **state)
+static void registry_load__unknown_name__says_so(void **state)
 {
-	uint32_t n = 0;
+	char why[64] = "";
 
 	(void)state;
-	for (const char *name = cn_registry_name(0); name != NULL; name = cn_registry_name(++n)) {
-		assert_non_null(cn_registry_find(name));
-	}
-	assert_true(n >= 2);
-	assert_null(cn_registry_name(n + 1));
+	assert_null(cn_registry_load("knet", why, sizeof why));
+	assert_string_equal(why, "this version has no such transport");
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(registry_find__known_and_unknown_names__table_or_null),
-		cmocka_unit_test(registry_name__every_index__found_again_then_null),
+		cmocka_unit_test(registry_load__unknown_name__says_so),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -10,6 +10,7 @@
 #include "controlplane/status/status_page.h"
 #include "dataplane/core/senders.h"
 #include "ipc-shm/proto/attach.h"
+#include "rings/base/clock.h"
 
 #include <getopt.h>
 #include <stdbool.h>
@@ -47,14 +48,6 @@ static bool take_options(int argc, char **argv, struct options *ret)
 		}
 	}
 	return optind == argc && ret->interval_s >= 0.1 && ret->interval_s <= 3600;
-}
-
-static uint64_t clock_ns(void)
-{
-	struct timespec ts;
-
-	(void)clock_gettime(CLOCK_MONOTONIC, &ts); /* cannot fail with this clock */
-	return (uint64_t)ts.tv_sec * 1000000000u + (uint64_t)ts.tv_nsec;
 }
 
 static void nap(double s)
@@ -96,7 +89,7 @@ static bool look(const struct cn_pages *pages, struct sight *ret)
 		ret->all.clients = __atomic_load_n(&ipc->stats.clients, __ATOMIC_RELAXED);
 		ret->all.backlog = __atomic_load_n(&ipc->stats.backlog, __ATOMIC_RELAXED);
 	}
-	ret->all.ns = clock_ns();
+	ret->all.ns = cn_clock_now();
 	return ret->all.ns < written + SILENT_NS && is_served();
 }
 

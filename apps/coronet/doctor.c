@@ -4,7 +4,8 @@
  */
 #include "apps/coronet/doctor.h"
 
-#include "apps/coronet/doctor_host.h"
+#include "apps/coronet/doctor_card.h"
+#include "apps/coronet/doctor_hugepages.h"
 
 #include <ctype.h>
 #include <dirent.h>
@@ -20,26 +21,6 @@
 #define LOCKED_MIN (32u << 20)
 /** Interrupts that are named in a finding. */
 #define IRQS_NAMED 4u
-
-bool cn_doctor_list_has(const char *list, uint32_t cpu)
-{
-	while (isdigit((unsigned char)*list)) {
-		char *end;
-		unsigned long from = strtoul(list, &end, 10);
-		unsigned long to = from;
-		if (*end == '-' && isdigit((unsigned char)end[1])) {
-			to = strtoul(end + 1, &end, 10);
-		}
-		if (cpu >= from && cpu <= to) {
-			return true;
-		}
-		if (*end != ',') {
-			break;
-		}
-		list = end + 1;
-	}
-	return false;
-}
 
 /* Clock. */
 

@@ -3,9 +3,10 @@
  * The checks of a network card for DPDK. Which driver is right, and whether an IOMMU is needed,
  * depends on the card's family: ConnectX stays on its kernel driver, the others leave theirs.
  */
-#include "apps/coronet/doctor_host.h"
+#include "apps/coronet/doctor_card.h"
 
 #include "apps/coronet/card_family.h"
+#include "rings/base/bits.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -5,7 +5,9 @@
  */
 #include "apps/coronet/doctor_host.h"
 
+#include <ctype.h>
 #include <stdarg.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -63,4 +65,24 @@ bool cn_doctor_exists(const struct cn_doctor *x, const char *file)
 
 	(void)snprintf(path, sizeof path, "%s%s", x->p->root, file);
 	return access(path, F_OK) == 0;
+}
+
+bool cn_doctor_list_has(const char *list, uint32_t cpu)
+{
+	while (isdigit((unsigned char)*list)) {
+		char *end;
+		unsigned long from = strtoul(list, &end, 10);
+		unsigned long to = from;
+		if (*end == '-' && isdigit((unsigned char)end[1])) {
+			to = strtoul(end + 1, &end, 10);
+		}
+		if (cpu >= from && cpu <= to) {
+			return true;
+		}
+		if (*end != ',') {
+			break;
+		}
+		list = end + 1;
+	}
+	return false;
 }

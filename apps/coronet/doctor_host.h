@@ -6,7 +6,31 @@
 #ifndef CN_DOCTOR_HOST_H
 #define CN_DOCTOR_HOST_H
 
-#include "apps/coronet/doctor.h"
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdio.h>
+
+/** Poll threads that a patient may have. */
+#define CN_DOCTOR_CORES 4u
+
+/** One poll thread, as the configuration wants it. */
+struct cn_doctor_core {
+	int32_t cpu;         /**< its processor; -1: not pinned */
+	bool spins;          /**< it never sleeps */
+	const char *device;  /**< its PCI address; NULL: it has no PCI device */
+	const char *devargs; /**< dpdk.port.device as written, with its arguments; or NULL */
+};
+
+/** What is looked at. */
+struct cn_doctor_patient {
+	const char *root;        /**< where proc, sys and dev are: "" on a host */
+	uint32_t hugepages_mib;  /**< hugepages that are to be free [MiB]; 0: none are needed */
+	bool hugepages_required; /**< without them the daemon does not start */
+	bool rdma;               /**< the transport is rdma */
+	const char *rdma_device; /**< its device; NULL: the one that has the address */
+	uint32_t n_cores;
+	struct cn_doctor_core core[CN_DOCTOR_CORES];
+};
 
 /** Bytes of a path, and of a file's first line. */
 #define CN_DOCTOR_PATH 256u
@@ -46,11 +70,15 @@ bool cn_doctor_read_field(
 /** @return whether a file exists. @role any */
 bool cn_doctor_exists(const struct cn_doctor *x, const char *file);
 
-/** Checks that enough hugepages are free, of whatever size. @role any */
-void cn_doctor_hugepages(struct cn_doctor *x);
-
-/** Checks a poll thread's PCI device: driver, IOMMU, NUMA node, and what its family needs. @role
- * any */
-void cn_doctor_card(struct cn_doctor *x, const struct cn_doctor_core *c);
+/**
+ * Says whether a list of processors as the kernel writes it, `0-2,5`, has one of them. What is no
+ * list, as `(null)`, has none.
+ *
+ * @param list text
+ * @param cpu  number of a processor
+ * @return true if it stands in the list
+ * @role any
+ */
+bool cn_doctor_list_has(const char *list, uint32_t cpu);
 
 #endif

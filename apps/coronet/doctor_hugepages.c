@@ -4,7 +4,7 @@
  * vm.nr_hugepages counts those of the default size: 2 MiB or 1 GiB on x86, 512 MiB on arm64 with
  * pages of 64 KiB.
  */
-#include "apps/coronet/doctor_host.h"
+#include "apps/coronet/doctor_hugepages.h"
 
 #include <dirent.h>
 #include <inttypes.h>

@@ -7,26 +7,13 @@
 #ifndef CN_CONTROL_H
 #define CN_CONTROL_H
 
-#include "controlplane/config/conf.h"
-#include "controlplane/config/conf_env.h"
 #include "controlplane/config/exit_status.h"
+#include "controlplane/host/control_conf.h"
 #include "rings/base/bits.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct cn_control;
-
-/** What the loop is built from. Pointers outlive it. */
-struct cn_control_conf {
-	const struct cn_conf *conf;
-	const struct cn_conf_tree *tree; /**< what conf was made of */
-	const struct cn_conf_env *env;   /**< the host that it was made for */
-	const char *runtime_dir;         /**< directory of the clients' socket */
-	const char *engine_dir;
-	const char *version; /**< text for the status page */
-	bool exact_bind;     /**< the local node was named */
-};
 
 /**
  * Builds both planes. Logging has been started.

@@ -7,7 +7,6 @@
 
 #include "controlplane/host/setup/realtime.h"
 #include "dataplane/core/idle.h"
-#include "rings/base/clock.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -63,20 +62,6 @@ static int open_descriptors(struct cn_control *c)
 		rc = add_fd(c, c->server_epfd, CN_CONTROL_SERVER);
 	}
 	return rc;
-}
-
-void cn_control_memb_conf(const struct cn_control *c, struct cn_memb_conf *ret)
-{
-	const struct cn_conf_totem *t = &c->conf.conf->totem;
-
-	*ret = (struct cn_memb_conf){.size = sizeof *ret,
-		.totem = c->planes.totem,
-		.join_ns = CN_MS(t->join_ms),
-		.send_join_ns = CN_MS(t->send_join_ms),
-		.consensus_ns = CN_MS(t->consensus_ms),
-		.window_frames = t->window_frames,
-		.seed = cn_clock_now() ^ ((uint64_t)c->planes.totem.me << 32)};
-	ret->totem.token_ns = CN_MS(t->token_ms); /* an operational ring goes by silence_ms */
 }
 
 static int open_membership(struct cn_control *c, uint64_t ring_seq)

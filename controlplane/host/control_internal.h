@@ -12,7 +12,7 @@
 #include "controlplane/engine_runtime/engine_runtime.h"
 #include "controlplane/engines/file_health.h"
 #include "controlplane/engines/loader.h"
-#include "controlplane/host/control.h"
+#include "controlplane/host/control_conf.h"
 #include "controlplane/host/effects.h"
 #include "controlplane/host/health/stall_detect.h"
 #include "controlplane/host/health/sync_timeout.h"

@@ -8,8 +8,23 @@
 #include "controlplane/cmap/cmap_runtime.h"
 #include "controlplane/log/log.h"
 #include "controlplane/sync/exec_wire.h"
+#include "rings/base/clock.h"
 
 #include <string.h>
+
+void cn_control_memb_conf(const struct cn_control *c, struct cn_memb_conf *ret)
+{
+	const struct cn_conf_totem *t = &c->conf.conf->totem;
+
+	*ret = (struct cn_memb_conf){.size = sizeof *ret,
+		.totem = c->planes.totem,
+		.join_ns = CN_MS(t->join_ms),
+		.send_join_ns = CN_MS(t->send_join_ms),
+		.consensus_ns = CN_MS(t->consensus_ms),
+		.window_frames = t->window_frames,
+		.seed = cn_clock_now() ^ ((uint64_t)c->planes.totem.me << 32)};
+	ret->totem.token_ns = CN_MS(t->token_ms); /* an operational ring goes by silence_ms */
+}
 
 static void apply(void *env, const struct cn_conf *conf, bool warn)
 {

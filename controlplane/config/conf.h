@@ -158,8 +158,8 @@ struct cn_conf_port {
 	uint32_t device_line;    /**< where that is written; 0: nowhere */
 	char *address, *gateway; /**< as written, or NULL */
 	uint16_t vlan;           /**< 0: untagged */
-	uint8_t queues;          /**< 2: the token has one of its own */
-	uint32_t mtu;            /**< bytes */
+	uint8_t queues, control_priority; /**< receive queues; VLAN priority of control packets */
+	uint32_t mtu;                     /**< bytes */
 	int32_t poll_core;
 	enum cn_conf_idle idle;
 	union cn_conf_sockaddr addr, gw; /**< own, with the link's port; gateway, family 0: none */
@@ -173,6 +173,7 @@ struct cn_conf_dpdk {
 	enum cn_conf_hugepages hugepages;
 	uint32_t memory_mib, hugepages_line; /**< where hugepages is written; 0: nowhere */
 	uint32_t link_switch_ms;             /**< a token without an echo takes another link */
+	int32_t control_dscp; /**< of tokens and membership packets; -1: totem.ip_dscp */
 	bool telemetry;
 	struct cn_conf_port port[CN_CONF_PORTS];
 };

@@ -184,6 +184,13 @@ static void check_port(struct cn_conf_job *j, unsigned i)
 			"device as net_af_packet0,iface=eth0",
 			i);
 	}
+	if (p->control_priority != 0 && p->vlan == 0) {
+		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM,
+			port_key(i, "control_priority", key, sizeof key),
+			"port %u has a control_priority but no vlan: the priority is part of the "
+			"VLAN tag",
+			i);
+	}
 	if (p->configured && !j->c->link[i].has_addresses) {
 		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, port_key(i, "device", key, sizeof key),
 			"port %u has no nodes: each node of the node list needs a ring%u_addr", i,

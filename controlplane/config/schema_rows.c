@@ -487,12 +487,17 @@ const struct cn_schema_row cn_schema_rows[] = {
 			"node does not answer on one link for four times as long, but answers on "
 			"the other, the silent link is not used. Must be well below "
 			"`totem.token`."},
+	{"dpdk.control_dscp", I32, RESTART, CONF(dpdk.control_dscp), .min = 0, .max = 63,
+		.deflt = "-1", .deflt_doc = "totem.ip_dscp", FLAGS(CN_SCHEMA_DSCP),
+		.help = "DSCP of tokens and membership packets, so that a congested switch can "
+			"forward them before data."},
 	{"dpdk.telemetry", BOOL(NO_YES), RESTART, CONF(dpdk.telemetry), .deflt = "no",
 		.help = "Open DPDK's telemetry socket."},
 	{"dpdk.port.#.device", STR, RESTART, PORT(device), .deflt_doc = "none, must be written",
 		FLAGS(BARE),
 		.help = "A PCI address like `0000:3b:00.0`, bound to vfio-pci or "
-			"uio_pci_generic, or a virtual device with its arguments, like "
+			"uio_pci_generic (a ConnectX: to its kernel driver), or a virtual device. "
+			"Driver arguments follow after commas, as in "
 			"`net_af_packet0,iface=eth0`."},
 	{"dpdk.port.#.address", STR, RESTART, PORT(address),
 		.deflt_doc = "the node list's, /24 or /64", FLAGS(BARE),
@@ -502,6 +507,10 @@ const struct cn_schema_row cn_schema_rows[] = {
 		.help = "Router to nodes in other networks."},
 	{"dpdk.port.#.vlan", U16, RESTART, PORT(vlan), .min = 0, .max = 4094, .deflt = "0",
 		.help = "VLAN tag of all frames; 0: untagged."},
+	{"dpdk.port.#.control_priority", U8, RESTART, PORT(control_priority), .min = 0, .max = 7,
+		.deflt = "0",
+		.help = "VLAN priority (802.1p) of tokens and membership packets; other frames "
+			"have 0. Needs `vlan`."},
 	{"dpdk.port.#.mtu", U32, RESTART, PORT(mtu), .unit = "bytes", .min = 1280, .max = 9000,
 		.deflt = "1500",
 		.help = "Longest IP packet. Longer ones are sent in fragments. All nodes and "
@@ -509,8 +518,9 @@ const struct cn_schema_row cn_schema_rows[] = {
 	{"dpdk.port.#.queues", U8, RESTART, PORT(queues), .min = 1, .max = 2, .deflt = "1",
 		.help = "Receive queues. 2: the token has its own, so a burst of other frames "
 			"cannot make the port lose it. If the device cannot recognise tokens "
-			"(with `form: udp` by the address, with `udpu` by a byte of the "
-			"message), the log says so and one queue is used. With 2, `idle: "
+			"(with `form: udp` by the address, with `udpu` by the message type or "
+			"`dpdk.control_dscp`), the log says so and one queue is used. With 2, "
+			"`idle: "
 			"block` sleeps for 50 us at a time."},
 	{"dpdk.port.#.poll_core", I32, RESTART, PORT(poll_core), .min = 0, .max = 4095,
 		.deflt = "-1", .deflt_doc = "port 0: totem.poll_core; port 1: any",

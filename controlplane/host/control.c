@@ -118,6 +118,7 @@ static void publish_status(struct cn_control *c)
 	if (c->now >= c->keys_at) { /* the page is renewed more often */
 		tell_alive(c);
 		cn_control_keys_poll(c);
+		cn_uplink_log(&c->planes.uplink, c->planes.transport);
 		cn_control_files_poll(c);
 		c->keys_at = c->now + STATUS_INTERVAL;
 	}

@@ -9,6 +9,7 @@
 #ifndef CN_TRANSPORT_H
 #define CN_TRANSPORT_H
 
+#include "dataplane/transport/transport_stats.h"
 #include "rings/base/bits.h"
 #include "rings/base/frame.h"
 #include "rings/base/limits.h"
@@ -79,31 +80,6 @@ struct cn_transport_caps {
 	uint32_t window;      /**< largest window that its queues are made for [frames]; 0: any */
 	uint32_t links;       /**< ways between two nodes; 0 and 1: one */
 	bool multicast;       /**< "to all" is one datagram on the wire */
-};
-
-/** Counters; each is written by role data only. */
-#define CN_TRANSPORT_STATS(X)                                                 \
-	X(rx_frames, "frames received")                                       \
-	X(rx_bytes, "bytes received")                                         \
-	X(rx_calls, "receive system calls")                                   \
-	X(rx_drop_source, "datagrams from an address that is not configured") \
-	X(rx_drop_nobuf, "datagrams for which the pool had no buffer")        \
-	X(rx_drop_trunc, "datagrams longer than a message may be")            \
-	X(rx_own, "own multicasts that came back")                            \
-	X(rx_errors, "receive errors")                                        \
-	X(tx_frames, "frames sent; one to all counts once a destination")     \
-	X(tx_bytes, "bytes sent")                                             \
-	X(tx_calls, "send system calls")                                      \
-	X(tx_again, "sends put off because a buffer was full")                \
-	X(tx_errors, "send errors")                                           \
-	X(tx_no_peer, "frames to a node that is not configured")              \
-	X(tx_down, "frames that the interface was down for")                  \
-	X(reopened, "times the sockets were opened anew")
-
-struct cn_transport_stats {
-#define CN_TRANSPORT_STAT(name, help) uint64_t name; /**< help */
-	CN_TRANSPORT_STATS(CN_TRANSPORT_STAT)
-#undef CN_TRANSPORT_STAT
 };
 
 /** One frame to be sent. */
@@ -226,6 +202,15 @@ struct cn_transport_ops {
 
 	/** Copies the counters. @role any; a value may be a moment old */
 	void (*stats)(const struct cn_transport *t, struct cn_transport_stats *ret);
+
+	/**
+	 * Takes what the device or its driver has reported since the last call. NULL: nothing ever.
+	 *
+	 * @param ret [cap] text for the log
+	 * @return false: there is nothing
+	 * @role control
+	 */
+	bool (*next_log)(struct cn_transport *t, char *ret, uint32_t cap);
 
 	/** Adds the names of counters that only this kind has. NULL: it has none. @role control,
 	 * before the poll core runs */

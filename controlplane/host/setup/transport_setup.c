@@ -54,6 +54,8 @@ static void fill_dpdk(struct cn_uplink *u, int priority)
 		.file = u->conf->file,
 		.hugepages_line = c->hugepages_line,
 		.telemetry = c->telemetry,
+		.has_control_dscp = c->control_dscp >= 0,
+		.control_dscp = (uint8_t)CN_MAX(c->control_dscp, 0),
 		.active = u->conf->totem.link_mode == CN_CONF_ACTIVE,
 		.switch_ns = CN_MS(c->link_switch_ms),
 		.priority = priority};
@@ -66,6 +68,7 @@ static void fill_dpdk(struct cn_uplink *u, int priority)
 			.prefix_len = p->prefix_len,
 			.gateway = addr_of(&p->gw),
 			.vlan = p->vlan,
+			.control_priority = p->control_priority,
 			.mtu = p->mtu,
 			.queues = p->queues,
 			.group = addr_of(&u->conf->link[i].mcast),
@@ -231,6 +234,15 @@ int cn_uplink_open(struct cn_uplink *u, struct cn_pool *pool, struct cn_transpor
 		errbuf[0] = '\0'; /* no reason for whatever ends the daemon later */
 	}
 	return rc;
+}
+
+void cn_uplink_log(const struct cn_uplink *u, struct cn_transport *t)
+{
+	char text[512];
+
+	if (u->ops->next_log != NULL && u->ops->next_log(t, text, sizeof text)) {
+		cn_log(CN_LOG_MAIN, LOG_WARNING, "The transport: %s.", text);
+	}
 }
 
 void cn_uplink_fini(struct cn_uplink *u)

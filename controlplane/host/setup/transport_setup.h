@@ -74,6 +74,9 @@ uint32_t cn_uplink_peers(const struct cn_conf *conf, struct cn_peer *ret, bool *
 /** @return what ipc.hugepages asks of memory. @role any */
 enum cn_hugepages_want cn_uplink_hugepages(const struct cn_conf *conf);
 
+/** Logs what the device of an open transport has reported since the last call. @role control */
+void cn_uplink_log(const struct cn_uplink *u, struct cn_transport *t);
+
 /** Frees what is its own; a zeroed one is fine. @role control */
 void cn_uplink_fini(struct cn_uplink *u);
 

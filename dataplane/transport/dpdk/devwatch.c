@@ -5,16 +5,24 @@
 #include "dataplane/transport/dpdk/devwatch.h"
 
 #include "dataplane/transport/dpdk/dpdk.h"
+#include "dataplane/transport/dpdk/eal_log.h"
+#include "dataplane/transport/dpdk/ethdev.h"
 #include "rings/wake/thread.h"
 
 #include <errno.h>
 #include <poll.h>
+#include <rte_cycles.h>
+#include <rte_lcore.h>
+#include <rte_timer.h>
 #include <sched.h>
+#include <string.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
 /** Of so many questions to a device one is for its losses, the others are for its link. */
 #define LOSSES_EVERY 4u
+/** Time between two attempts to reset a device. */
+#define RESET_RETRY CN_MS(500)
 
 void cn_devwatch_ask_link(struct cn_dpdk_port *p)
 {
@@ -35,6 +43,83 @@ static void ask_losses(struct cn_dpdk_port *p)
 	CN_DEVWATCH_LOSSES(PUBLISH)
 #undef PUBLISH
 }
+
+/* Resets. */
+
+/** Runs inside the driver, which must not be called back from here. */
+static int on_reset_event(uint16_t id, enum rte_eth_event_type type, void *port, void *detail)
+{
+	struct cn_dpdk_port *p = port;
+
+	(void)id;
+	(void)type;
+	(void)detail;
+	__atomic_store_n(&p->reset.needed, true, __ATOMIC_RELAXED);
+	return 0;
+}
+
+/** A virtual function fails here for as long as its physical function is down. */
+static void try_reset(struct cn_dpdk_port *p)
+{
+	int rc;
+
+	/* This reset also answers the events raised so far. */
+	__atomic_store_n(&p->reset.needed, false, __ATOMIC_RELAXED);
+	cn_eal_log_mute(p->reset.failed);
+	rc = cn_ethdev_reset(p);
+	cn_eal_log_mute(false);
+	if (rc != 0 && !p->reset.failed) {
+		cn_eal_log_add(
+			"device %s: the reset failed (%s), and is repeated until it succeeds",
+			p->conf->device, strerrordesc_np(-rc));
+	}
+	p->reset.failed = rc != 0;
+	if (rc != 0) {
+		p->reset.retry_tsc = rte_rdtsc() + (uint64_t)((double)RESET_RETRY / p->ns_per_tsc);
+		return;
+	}
+	cn_eal_log_add("device %s: it works again after its reset", p->conf->device);
+	cn_devwatch_ask_link(p);
+	(void)__atomic_add_fetch(&p->said.resets, 1, __ATOMIC_RELEASE);
+	__atomic_store_n(&p->reset.phase, CN_RESET_DONE, __ATOMIC_RELEASE);
+}
+
+/** Takes the next step of a reset, if one is needed. @return true while the device is out of use */
+static bool advance_reset(struct cn_dpdk_port *p)
+{
+	/* Pairs with the releases in nic.c, which follow the last burst. */
+	uint32_t phase = __atomic_load_n(&p->reset.phase, __ATOMIC_ACQUIRE);
+
+	if (phase == CN_RESET_NONE && __atomic_load_n(&p->reset.needed, __ATOMIC_RELAXED)) {
+		cn_eal_log_add("device %s: its driver requests a reset", p->conf->device);
+		__atomic_store_n(&p->said.up, false, __ATOMIC_RELAXED);
+		__atomic_store_n(&p->reset.phase, CN_RESET_REQUESTED, __ATOMIC_RELAXED);
+		return true;
+	}
+	if (phase == CN_RESET_PAUSED && rte_rdtsc() >= p->reset.retry_tsc) {
+		try_reset(p);
+	}
+	return phase != CN_RESET_NONE;
+}
+
+static void run_timer(struct rte_timer *timer)
+{
+	timer->f(timer, timer->arg);
+}
+
+/** ena detects faults in a timer. It belongs to the lcore that started the device: the main one at
+ * first, ours after a reset. rte_timer_manage() would run only the latter. */
+static void run_timers(void)
+{
+	unsigned lcores[] = {rte_get_main_lcore(), rte_lcore_id()};
+
+	if (lcores[1] != LCORE_ID_ANY) {
+		/* 0 is the default set of timers. The call fails if no driver uses timers. */
+		(void)rte_timer_alt_manage(0, lcores, CN_ARRAY_LEN(lcores), run_timer);
+	}
+}
+
+/* The thread. */
 
 /** The control thread's priority, which a thread inherits, is not for who may wait busily. */
 static void be_ordinary(void)
@@ -58,15 +143,21 @@ static void *run(void *arg)
 
 	(void)pthread_setname_np(pthread_self(), "coronet-watch");
 	be_ordinary();
+	(void)rte_thread_register(); /* fails only if DPDK's 128 lcores are taken */
 	/* It may also be interrupted. */
 	for (uint32_t turn = 0; poll(&quit, 1, pause_ms) <= 0; turn++) {
 		struct cn_dpdk_port *p = &w->ports[turn % w->n];
+		run_timers();
+		if (advance_reset(p)) {
+			continue;
+		}
 		if (turn / w->n % LOSSES_EVERY == 0) {
 			ask_losses(p);
 		} else {
 			cn_devwatch_ask_link(p);
 		}
 	}
+	rte_thread_unregister();
 	return NULL;
 }
 
@@ -86,7 +177,11 @@ int cn_devwatch_start(struct cn_devwatch *w, struct cn_dpdk_port *ports, uint32_
 		return rc;
 	}
 	w->runs = true;
-	return 0;
+	for (uint32_t i = 0; i < n && rc == 0; i++) {
+		rc = rte_eth_dev_callback_register(
+			ports[i].id, RTE_ETH_EVENT_INTR_RESET, on_reset_event, &ports[i]);
+	}
+	return rc;
 }
 
 void cn_devwatch_stop(struct cn_devwatch *w)
@@ -97,5 +192,11 @@ void cn_devwatch_stop(struct cn_devwatch *w)
 	(void)eventfd_write(w->quit_fd, 1);  /* there is room for it */
 	(void)pthread_join(w->thread, NULL); /* it is ours */
 	(void)close(w->quit_fd);             /* nothing is lost */
+	for (uint32_t i = 0; i < w->n; i++) {
+		while (rte_eth_dev_callback_unregister(w->ports[i].id, RTE_ETH_EVENT_INTR_RESET,
+			       on_reset_event, &w->ports[i]) == -EAGAIN) {
+			(void)sched_yield(); /* the callback is running */
+		}
+	}
 	w->runs = false;
 }

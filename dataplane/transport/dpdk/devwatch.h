@@ -5,8 +5,12 @@
  * firmware, and a poll thread that waits holds up the ring. So the poll core only reads the last
  * answers. Used by dpdk.c.
  *
- * DPDK lets one thread ask while others receive and send, but not while the device is started,
- * stopped or closed: that happens only before this thread starts and after it has ended.
+ * The thread also runs the drivers' timers, and resets a device whose driver requests it. DPDK
+ * allows queries during a burst, but no reset. So the device changes hands, without a lock:
+ *
+ *     NONE -> REQUESTED -> PAUSED -> DONE -> NONE
+ *
+ * This thread sets REQUESTED and DONE, the thread that drives the device PAUSED and NONE.
  */
 #ifndef CN_DEVWATCH_H
 #define CN_DEVWATCH_H
@@ -28,10 +32,22 @@ struct cn_dpdk_port;
 
 /** The last answers of a device. The thread writes, the poll core reads; each is atomic. */
 struct cn_devwatch_said {
-	bool up;                                      /**< its link */
+	bool up;         /**< its link */
+	uint64_t mac;    /**< the six bytes of its MAC address come first */
+	uint64_t resets; /**< completed ones */
 #define CN_DEVWATCH_LOSS(of, name, help) uint64_t of; /**< help */
 	CN_DEVWATCH_LOSSES(CN_DEVWATCH_LOSS)
 #undef CN_DEVWATCH_LOSS
+};
+
+enum cn_reset_phase { CN_RESET_NONE, CN_RESET_REQUESTED, CN_RESET_PAUSED, CN_RESET_DONE };
+
+/** The reset of a device. */
+struct cn_devwatch_reset {
+	uint32_t phase;     /**< enum cn_reset_phase; atomic */
+	bool needed;        /**< the driver has raised the event, on a thread of its own; atomic */
+	bool failed;        /**< an attempt has failed, and that was logged */
+	uint64_t retry_tsc; /**< next attempt */
 };
 
 /** The thread. Zeroed: there is none. */
@@ -62,7 +78,8 @@ void cn_devwatch_ask_link(struct cn_dpdk_port *p);
  */
 CN_MUST_CHECK int cn_devwatch_start(struct cn_devwatch *w, struct cn_dpdk_port *ports, uint32_t n);
 
-/** Ends it; waits for one answer at most. Without a thread it does nothing. @role control */
+/** Ends it; waits for one answer or reset at most. Without a thread it does nothing. @role control
+ */
 void cn_devwatch_stop(struct cn_devwatch *w);
 
 #endif

@@ -7,6 +7,7 @@
 
 #include "dataplane/transport/dpdk/dpdk_ops.h"
 #include "dataplane/transport/dpdk/eal.h"
+#include "dataplane/transport/dpdk/eal_log.h"
 #include "dataplane/transport/dpdk/nic.h"
 #include "dataplane/transport/dpdk/pump.h"
 #include "dataplane/transport/dpdk/trunk.h"
@@ -92,6 +93,8 @@ static int open_ports(struct cn_transport *t, char *errbuf, uint32_t errlen)
 		p->mem = t->mem;
 		p->ttl = t->conf.broadcast ? CN_DPDK_TTL : t->conf.ttl;
 		p->dscp = t->conf.dscp;
+		p->control_dscp = t->dpdk.has_control_dscp ? t->dpdk.control_dscp : p->dscp;
+		p->marks_control = p->control_dscp != p->dscp || p->conf->control_priority != 0;
 		p->only_listed = t->conf.only_listed;
 		rc = cn_nic_open(p,
 			!multicast ? &none
@@ -205,11 +208,11 @@ static void dpdk_caps(const struct cn_transport *t, struct cn_transport_caps *re
 {
 	const struct cn_dpdk_port *p = &t->port[0];
 	uint32_t mtu = p->mtu;
-	uint32_t rx_desc = p->n_rx_desc;
+	uint32_t rx_capacity = p->rx_capacity;
 
 	for (uint32_t i = 1; i < t->dpdk.n_ports; i++) {
 		mtu = CN_MIN(mtu, t->port[i].mtu);
-		rx_desc = CN_MIN(rx_desc, t->port[i].n_rx_desc);
+		rx_capacity = CN_MIN(rx_capacity, t->port[i].rx_capacity);
 	}
 
 	/* A message's recovery fits into a packet, too. */
@@ -217,7 +220,7 @@ static void dpdk_caps(const struct cn_transport *t, struct cn_transport_caps *re
 		.mcast_max =
 			CN_MAX(longest_message(t), CN_FRAME_MCAST_MIN + CN_FRAME_ENCAPSULATION) -
 			CN_FRAME_ENCAPSULATION,
-		.rx_capacity = rx_desc,
+		.rx_capacity = rx_capacity,
 		.links = t->dpdk.n_ports,
 		.multicast = p->is_group};
 }
@@ -394,6 +397,12 @@ static void dpdk_stats(const struct cn_transport *t, struct cn_transport_stats *
 	}
 }
 
+static bool dpdk_next_log(struct cn_transport *t, char *ret, uint32_t cap)
+{
+	(void)t;
+	return cn_eal_log_take(ret, cap);
+}
+
 static void dpdk_page_names(struct cn_transport *t, struct cn_stats_page *p)
 {
 	for (uint32_t i = 0; i < t->dpdk.n_ports; i++) {
@@ -425,6 +434,7 @@ static const struct cn_transport_ops ops = {
 	.wait_max = cn_trunk_wait_max,
 	.links = cn_trunk_links,
 	.stats = dpdk_stats,
+	.next_log = dpdk_next_log,
 	.page_names = dpdk_page_names,
 	.page_publish = dpdk_page_publish,
 };

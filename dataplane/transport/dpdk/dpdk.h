@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The DPDK transport's internals; for its own files only. dpdk.c implements the interface,
- * mempool.c allocates memory, nic.c opens a device, nic_rx.c and nic_tx.c move its bursts,
+ * mempool.c allocates memory, ethdev.c starts a device, nic.c, nic_rx.c and nic_tx.c drive it,
  * fragment.c cuts and joins packets, trunk.c combines the ports, pump.c polls those that do not own
  * the ring, devwatch.c asks the devices for their state.
  *
@@ -13,10 +13,12 @@
 
 #include "dataplane/transport/dpdk/devwatch.h"
 #include "dataplane/transport/dpdk/dpdk_conf.h"
+#include "dataplane/transport/dpdk/drivers.h"
 #include "dataplane/transport/dpdk/linkset.h"
 #include "dataplane/transport/dpdk/mempool.h"
 #include "dataplane/transport/dpdk/netflow.h"
 #include "dataplane/transport/dpdk/nethost.h"
+#include "dataplane/transport/dpdk/nic_stats.h"
 #include "dataplane/transport/loop.h"
 #include "dataplane/transport/transport.h"
 #include "rings/base/limits.h"
@@ -30,8 +32,12 @@
 #define CN_DPDK_BURST 64u
 /** Packets built that the device has not taken yet. */
 #define CN_DPDK_TXQ 1024u
-/** Descriptors of a queue, unless the device prefers another number. */
+/** Descriptors of a transmit queue, and the fewest that are requested for a receive queue. */
 #define CN_DPDK_DESCRIPTORS 512u
+/** Most packets in a receive queue: the largest window. More would only evict the CPU's cache. */
+#define CN_DPDK_RX_PACKETS 4096u
+/** Most descriptors of a receive queue, where a packet takes several. */
+#define CN_DPDK_RX_DESCRIPTORS_MAX 32768u
 /** Mbufs that a thread caches. */
 #define CN_DPDK_CACHE 128u
 /** Fragmented packets that can be joined at a time, and their timeout. */
@@ -48,8 +54,8 @@
 /** Packets of the token's queue that are asked for at a time. A few would do, but drivers
  * that receive by vectors round the number down, to a multiple of 32 at worst, and so to none. */
 #define CN_DPDK_TOKENS 32u
-/** Most full bursts of the other queue that a token waits for. */
-#define CN_DPDK_TOKEN_WAITS 8u
+/** Most bursts of the other queue that a token waits for: two windows in bursts of 32. */
+#define CN_DPDK_TOKEN_WAITS 32u
 /** Most receive bursts of a port in one call, if nothing in them is for us. */
 #define CN_DPDK_BURSTS 16u
 /** Longest token that is repeated on another link [bytes]. */
@@ -64,53 +70,8 @@
 #define CN_DPDK_RETRY CN_US(50)
 /** Missing receive interrupts after which they are no longer relied on. */
 #define CN_DPDK_INTR_MISSES 3u
-
-/* Counters of a port: name, help */
-#define CN_DPDK_STATS(X)                                                       \
-	X(rx_packets, "frames that the device handed over")                    \
-	X(tx_packets, "frames that the device took")                           \
-	X(tx_bursts, "transmit bursts")                                        \
-	X(tx_full, "transmit bursts that the device took only a part of")      \
-	X(tx_unresolved, "frames to a node whose station is not known yet")    \
-	X(tx_no_route, "frames to a node of another network, without gateway") \
-	X(tx_nobuf, "frames for which no buffer was left")                     \
-	X(tx_given_up, "packets that a dead link has not taken, thrown away")  \
-	X(tx_copied, "frames sent as a copy")                                  \
-	X(tx_fragmented, "packets sent in fragments")                          \
-	X(rx_fragments, "fragments received")                                  \
-	X(rx_joined, "packets put together from fragments")                    \
-	X(rx_frag_dropped, "fragments dropped: late, malformed or too many")   \
-	X(link_changes, "changes of the link state")
-
-struct cn_dpdk_stats {
-#define CN_DPDK_STAT(name, help) uint64_t name; /**< help */
-	CN_DPDK_STATS(CN_DPDK_STAT)
-#undef CN_DPDK_STAT
-	uint64_t drop[CN_NETWIRE_KIND_N]; /**< by cause; of the drops only */
-};
-
-/* Counters of the thread that drives its device, and of its link: name, help */
-#define CN_DPDK_POLLS(X)                                                                \
-	X(polls, "receive bursts asked for")                                            \
-	X(polls_busy, "those that brought something")                                   \
-	X(polls_late, "those that came 100 us or more after the last, without a sleep") \
-	X(sleeps, "sleeps on the receive interrupt")                                    \
-	X(link_repeats, "tokens repeated on another link")
-
-/* State of a port: name, help */
-#define CN_DPDK_VALUES(X)                                                      \
-	X(link_up, "1: its link is up")                                        \
-	X(mac, "its station address, as a number")                             \
-	X(mtu, "longest IP packet")                                            \
-	X(queues, "receive queues")                                            \
-	X(mbufs_free, "buffers for frames that nobody holds")                  \
-	X(mbufs, "buffers for frames in all")                                  \
-	X(stations, "stations of other nodes and gateways that are known")     \
-	X(tx_waiting, "packets that the device has not taken yet")             \
-	X(link_used, "1: frames take this link")                               \
-	X(link_ready, "1: they would take it if the others failed")            \
-	X(link_silent, "1: a node that answers elsewhere does not do so here") \
-	X(cycles_per_poll, "TSC cycles of a receive burst asked for, mean since start")
+/** How often the receive interrupt is enabled again, for a driver that needs it to poll. */
+#define CN_DPDK_INTR_RENEW CN_US(10)
 
 /** One configured node as seen from a port. */
 struct cn_dpdk_peer {
@@ -134,6 +95,16 @@ struct cn_nic_polls {
 	uint64_t tsc;    /**< spent in bursts [TSC cycles] */
 };
 
+/** What a device is started with, at first and after each reset. Constant once the port is open. */
+struct cn_ethdev_settings {
+	const struct cn_dpdk_driver *driver;
+	struct cn_addr group; /**< family NONE: none */
+	uint32_t mtu;         /**< of the device; the port may use less [bytes] */
+	uint32_t kernel_mtu;  /**< of a shared port's interface before we came; 0: not shared */
+	uint64_t rx_offloads;
+	uint64_t tx_offloads;
+};
+
 /** One device. Everything but open and close belongs to its poll thread. */
 struct cn_dpdk_port {
 	const struct cn_dpdk_port_conf *conf;
@@ -143,21 +114,25 @@ struct cn_dpdk_port {
 	uint32_t number; /**< of its link */
 	uint16_t id;     /**< DPDK's number */
 	bool open;
-	bool multi_segs;   /**< sends chains */
-	bool tx_offload;   /**< computes checksums of sent packets */
-	bool up;           /**< link state; the port's own thread reads it, too */
-	bool is_group;     /**< multicast form */
-	uint8_t ttl;       /**< of what goes to the group */
-	uint8_t dscp;      /**< of UDP packets sent */
-	bool only_listed;  /**< drop packets from other addresses */
-	uint16_t n_queues; /**< receive queues */
+	bool multi_segs;      /**< sends chains */
+	bool tx_prepare;      /**< checksum offload is configured, so bursts have to be prepared */
+	bool tx_offload;      /**< and no packet was refused yet; atomic */
+	bool up;              /**< link state; the port's own thread reads it, too */
+	bool is_group;        /**< multicast form */
+	uint8_t ttl;          /**< of what goes to the group */
+	uint8_t dscp;         /**< of UDP packets sent */
+	uint8_t control_dscp; /**< of tokens and membership packets */
+	bool marks_control;   /**< their DSCP or VLAN priority differs from that of data */
+	bool only_listed;     /**< drop packets from other addresses */
+	uint16_t n_queues;    /**< receive queues */
 	uint16_t n_rx_desc;
 	uint16_t n_tx_desc;
 	uint16_t ip_id;
-	uint32_t mtu;    /**< longest IP packet [bytes] */
-	uint32_t tx_mtu; /**< longest packet sent whole; without chains it has to fit a buffer
-			    [bytes] */
-	cn_ns now;       /**< time of the last tick */
+	uint32_t rx_capacity; /**< packets that a receive queue holds */
+	uint32_t mtu;         /**< longest IP packet [bytes] */
+	uint32_t tx_mtu;      /**< longest packet sent whole; without chains it has to fit a buffer
+				 [bytes] */
+	cn_ns now;            /**< time of the last tick */
 	struct cn_devwatch_said said; /**< by the device; another thread writes it */
 	cn_ns queue_at;               /**< next look at the queue */
 	uint64_t queue_taken;         /**< packets that the device had taken by the last one */
@@ -178,7 +153,10 @@ struct cn_dpdk_port {
 	bool intr_look;  /**< the link has come up, and with it perhaps an interrupt; atomic */
 	struct rte_ip_frag_tbl *frag_table;
 	struct rte_ip_frag_death_row frag_dead;
+	struct cn_ethdev_settings dev;
+	struct cn_devwatch_reset reset;
 	/* What follows to the end belongs to the thread that drives the device. */
+	bool paused;       /**< the device is being reset, and must not be called */
 	uint32_t n_tokens; /**< packets of the token's queue that wait for what came before them */
 	struct rte_mbuf *tokens[CN_DPDK_TOKENS];
 	uint32_t token_waits; /**< bursts that they have waited for */
@@ -189,6 +167,8 @@ struct cn_dpdk_port {
 	bool intr_there;  /**< the device has one, and intr_fd waits for it */
 	int intr_fd;      /**< epoll descriptor; -1: none */
 	bool intr_armed;
+	bool intr_renew;         /**< the interrupt has to stay enabled while we poll */
+	uint64_t intr_renew_tsc; /**< when it is enabled again */
 	uint32_t intr_misses;
 	uint64_t intr_seen;
 	struct cn_nic_polls polled;

@@ -21,18 +21,19 @@ enum cn_dpdk_idle { CN_DPDK_IDLE_BLOCK, CN_DPDK_IDLE_YIELD, CN_DPDK_IDLE_SPIN };
 
 /** One port. Strings outlive the transport. */
 struct cn_dpdk_port_conf {
-	const char *device;     /**< PCI address, or virtual device with arguments */
-	uint32_t line;          /**< where it stands in the configuration file; 0: nowhere */
-	struct cn_addr local;   /**< own address and receiving port */
-	uint8_t prefix_len;     /**< of the segment [bits] */
-	struct cn_addr gateway; /**< family NONE: there is none */
-	uint16_t vlan;          /**< 0: untagged */
-	uint32_t mtu;           /**< longest IP packet [bytes] */
-	struct cn_addr group;   /**< multicast group and port; CN_FORM_MULTICAST */
-	uint8_t queues;         /**< 2: the token has a receive queue of its own; 0, 1: none */
-	enum cn_dpdk_idle idle; /**< block: use receive interrupts if there are */
-	int poll_core;          /**< processor of its poll thread, -1: any; port 0 has the poll core
-				   itself */
+	const char *device;       /**< PCI address, or virtual device with arguments */
+	uint32_t line;            /**< where it stands in the configuration file; 0: nowhere */
+	struct cn_addr local;     /**< own address and receiving port */
+	uint8_t prefix_len;       /**< of the segment [bits] */
+	struct cn_addr gateway;   /**< family NONE: there is none */
+	uint16_t vlan;            /**< 0: untagged */
+	uint8_t control_priority; /**< in the tag of tokens and membership packets, 0 to 7 */
+	uint32_t mtu;             /**< longest IP packet [bytes] */
+	struct cn_addr group;     /**< multicast group and port; CN_FORM_MULTICAST */
+	uint8_t queues;           /**< 2: the token has a receive queue of its own; 0, 1: none */
+	enum cn_dpdk_idle idle;   /**< block: use receive interrupts if there are */
+	int poll_core; /**< processor of its poll thread, -1: any; port 0 has the poll core
+			  itself */
 };
 
 /** All of it. */
@@ -45,6 +46,8 @@ struct cn_dpdk_conf {
 	bool active;             /**< link_mode: frames take every link, not one of them */
 	cn_ns switch_ns;         /**< silence after which a token takes another link; 0: default */
 	int priority;            /**< SCHED_RR of the ports' threads; 0: none */
+	bool has_control_dscp;   /**< false: tokens and membership packets have the DSCP of data */
+	uint8_t control_dscp;    /**< 0 to 63 */
 	uint32_t n_ports;
 	struct cn_dpdk_port_conf port[CN_DPDK_PORTS];
 };

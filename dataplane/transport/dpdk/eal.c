@@ -6,12 +6,16 @@
  */
 #include "dataplane/transport/dpdk/eal.h"
 
+#include "dataplane/transport/dpdk/drivers.h"
+#include "dataplane/transport/dpdk/eal_log.h"
+#include "dataplane/transport/dpdk/sysfs.h"
 #include "rings/base/assert.h"
 
 #include <ctype.h>
 #include <errno.h>
 #include <pthread.h>
 #include <signal.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,23 +23,21 @@
 
 #include <rte_eal.h>
 #include <rte_errno.h>
-#include <rte_log.h>
 
 /** Arguments at most, and bytes of one. */
 #define ARGS_MAX (12u + CN_DPDK_PORTS)
-#define ARG_LEN  512u
-/** What DPDK says first, kept for the reason of a failure [bytes]. */
-#define SAID_MAX 512u
+#define ARG_LEN  576u
+/** Longest device with its arguments: an option and a default argument have to fit too [bytes]. */
+#define DEVICE_MAX 492u
+/** Hugepages that the advice adds for the daemon's other buffers [MiB]. */
+#define HUGE_SPARE 128u
 
-#define PCI_DIR  "/sys/bus/pci/devices"
-#define HUGE_DIR "/sys/kernel/mm/hugepages"
-#define ONLINE   "/sys/devices/system/cpu/online"
+#define ONLINE "/sys/devices/system/cpu/online"
 
 /** One process has one environment. */
 static struct {
 	bool started;
 	bool hugepages;
-	char said[SAID_MAX];
 } env;
 
 struct args {
@@ -59,32 +61,6 @@ static void add(struct args *a, const char *fmt, ...)
 	a->argv[a->n] = NULL;
 }
 
-/** Keeps the first lines that DPDK writes: what comes later follows from them. */
-static ssize_t keep_log(void *cookie, const char *text, size_t len)
-{
-	size_t at = strlen(env.said);
-	size_t left = len;
-
-	(void)cookie;
-	while (left != 0 && (text[left - 1] == '\n' || text[left - 1] == ' ')) {
-		left--;
-	}
-	(void)snprintf(env.said + at, sizeof env.said - at, "%s%.*s", at != 0 ? "; " : "",
-		(int)CN_MIN(left, SAID_MAX), text);
-	return (ssize_t)len;
-}
-
-static FILE *open_log(void)
-{
-	FILE *f = fopencookie(NULL, "w", (cookie_io_functions_t){.write = keep_log});
-
-	if (f != NULL) {
-		(void)setvbuf(f, NULL, _IOLBF, 0); /* unbuffered serves as well */
-		(void)rte_openlog_stream(f);       /* always 0 */
-	}
-	return f;
-}
-
 /* Looking first. */
 
 bool cn_eal_is_pci(const char *device)
@@ -100,66 +76,29 @@ bool cn_eal_is_pci(const char *device)
 	return colons == 1 || colons == 2;
 }
 
-static uint64_t read_number(const char *path)
-{
-	unsigned long long v = 0;
-	FILE *f = fopen(path, "re");
-
-	if (f != NULL) {
-		if (fscanf(f, "%llu", &v) != 1) { // NOLINT(cert-err34-c): a number of the kernel
-			v = 0;
-		}
-		(void)fclose(f); /* only read from */
-	}
-	return v;
-}
-
-uint64_t cn_eal_free_hugepages(void)
-{
-	return 2 * read_number(HUGE_DIR "/hugepages-2048kB/free_hugepages") +
-	       1024 * read_number(HUGE_DIR "/hugepages-1048576kB/free_hugepages");
-}
-
-/** Name of the kernel driver of a PCI device; empty: none. */
-static void driver_of(const char *pci, char *ret, size_t cap)
-{
-	char path[sizeof PCI_DIR + 64];
-	char to[512];
-	ssize_t n;
-
-	ret[0] = '\0';
-	(void)snprintf(path, sizeof path, PCI_DIR "/%s/driver", pci);
-	n = readlink(path, to, sizeof to - 1);
-	if (n > 0) {
-		const char *slash;
-		to[n] = '\0';
-		slash = strrchr(to, '/');
-		(void)snprintf(ret, cap, "%.60s", slash != NULL ? slash + 1 : to);
-	}
-}
-
 static int check_pci(const char *device, char *errbuf, uint32_t errlen)
 {
-	static const char *const for_us[] = {"vfio-pci", "uio_pci_generic", "igb_uio",
-		/* These share the device with the kernel. */
-		"mlx4_core", "mlx5_core"};
-	char pci[40];
-	char path[sizeof PCI_DIR + 64];
+	static const char *const for_us[] = {"vfio-pci", "uio_pci_generic", "igb_uio"};
+	char dir[CN_SYSFS_PATH];
+	const char *pci = cn_sysfs_pci_dir(device, dir);
 	char driver[64];
-	size_t n = strcspn(device, ",");
 
-	if (n > sizeof pci - 6) {
-		n = sizeof pci - 6;
-	}
-	(void)snprintf(pci, sizeof pci, "%s%.*s",
-		strchr(device, ':') == strrchr(device, ':') ? "0000:" : "", (int)n, device);
-	(void)snprintf(path, sizeof path, PCI_DIR "/%s", pci);
-	if (access(path, F_OK) != 0) {
+	if (access(dir, F_OK) != 0) {
 		(void)snprintf(errbuf, errlen,
 			"device %s: this host has no such PCI device; `lspci -D` lists them", pci);
 		return -ENODEV;
 	}
-	driver_of(pci, driver, sizeof driver);
+	cn_sysfs_pci_driver(device, driver, sizeof driver);
+	if (cn_drivers_of_kernel(driver) != NULL) {
+		return 0;
+	}
+	if (cn_sysfs_number(dir, "vendor") == CN_DRIVERS_MELLANOX) {
+		(void)snprintf(errbuf, errlen,
+			"device %s: it is bound to %s, but a ConnectX needs its kernel driver: run "
+			"`dpdk-devbind.py -b mlx5_core %s` (mlx4_core for ConnectX-3)",
+			pci, driver[0] != '\0' ? driver : "no driver", pci);
+		return -EBUSY;
+	}
 	for (size_t i = 0; i < CN_ARRAY_LEN(for_us); i++) {
 		if (strcmp(driver, for_us[i]) == 0) {
 			return 0;
@@ -174,14 +113,16 @@ static int check_pci(const char *device, char *errbuf, uint32_t errlen)
 
 static int check_hugepages(const struct cn_dpdk_conf *conf, char *errbuf, uint32_t errlen)
 {
-	uint64_t free_mib = cn_eal_free_hugepages();
+	uint64_t free_mib = cn_sysfs_free_hugepages();
 
 	env.hugepages = conf->hugepages != CN_DPDK_HUGEPAGES_NO && free_mib >= conf->memory_mib;
 	if (conf->hugepages == CN_DPDK_HUGEPAGES_YES && !env.hugepages) {
 		(void)snprintf(errbuf, errlen,
 			"dpdk.hugepages is yes and dpdk.memory %u MiB, but only %llu MiB of "
-			"hugepages are free: reserve more by `sysctl vm.nr_hugepages=%u`",
-			conf->memory_mib, (unsigned long long)free_mib, conf->memory_mib / 2 + 64);
+			"hugepages are free: reserve more by `sysctl vm.nr_hugepages=%llu`",
+			conf->memory_mib, (unsigned long long)free_mib,
+			(unsigned long long)cn_sysfs_hugepages_for(
+				conf->memory_mib - free_mib + HUGE_SPARE));
 		return -ENOMEM;
 	}
 	return 0;
@@ -202,6 +143,16 @@ void cn_eal_processors(const char *path, char *ret, uint32_t cap)
 	if (f != NULL) {
 		(void)fclose(f); /* only read from */
 	}
+}
+
+static void add_pci(struct args *a, const char *device)
+{
+	char driver[64];
+	char devargs[ARG_LEN - 20];
+
+	cn_sysfs_pci_driver(device, driver, sizeof driver);
+	cn_drivers_devargs(cn_drivers_of_kernel(driver), device, devargs, sizeof devargs);
+	add(a, "--allow=%s", devargs);
 }
 
 static void fill_args(const struct cn_dpdk_conf *conf, struct args *a)
@@ -226,9 +177,12 @@ static void fill_args(const struct cn_dpdk_conf *conf, struct args *a)
 		add(a, "--no-telemetry");
 	}
 	for (uint32_t i = 0; i < conf->n_ports; i++) {
-		bool is_pci = cn_eal_is_pci(conf->port[i].device);
-		pci = pci || is_pci;
-		add(a, is_pci ? "--allow=%s" : "--vdev=%s", conf->port[i].device);
+		if (cn_eal_is_pci(conf->port[i].device)) {
+			pci = true;
+			add_pci(a, conf->port[i].device);
+		} else {
+			add(a, "--vdev=%s", conf->port[i].device);
+		}
 	}
 	if (!pci) {
 		add(a, "--no-pci");
@@ -256,7 +210,7 @@ static int init_quietly(struct args *a)
 
 void cn_eal_blame(const struct cn_dpdk_conf *conf, uint32_t line, char *errbuf, uint32_t errlen)
 {
-	char text[SAID_MAX + 256];
+	char text[CN_EAL_LOG_MAX + 256];
 
 	if (line != 0) {
 		(void)snprintf(text, sizeof text, "%s", errbuf);
@@ -272,7 +226,7 @@ static int look_first(const struct cn_dpdk_conf *conf, char *errbuf, uint32_t er
 
 	for (uint32_t i = 0; i < conf->n_ports && rc == 0; i++) {
 		line = conf->port[i].line;
-		if (strlen(conf->port[i].device) > ARG_LEN - 20) {
+		if (strlen(conf->port[i].device) > DEVICE_MAX) {
 			(void)snprintf(errbuf, errlen, "port %u: the device's name is too long", i);
 			rc = -ENAMETOOLONG;
 		} else if (cn_eal_is_pci(conf->port[i].device)) {
@@ -286,14 +240,14 @@ static int look_first(const struct cn_dpdk_conf *conf, char *errbuf, uint32_t er
 }
 
 /** @return line of the device that DPDK's words are about; of the only one; 0: not known */
-static uint32_t line_to_blame(const struct cn_dpdk_conf *conf)
+static uint32_t line_to_blame(const struct cn_dpdk_conf *conf, const char *error)
 {
 	for (uint32_t i = 0; i < conf->n_ports; i++) {
 		const char *device = conf->port[i].device;
 		char name[64];
 		(void)snprintf(
 			name, sizeof name, "%.*s", (int)CN_MIN(strcspn(device, ","), 63), device);
-		if (conf->n_ports == 1 || strstr(env.said, name) != NULL) {
+		if (conf->n_ports == 1 || strstr(error, name) != NULL) {
 			return conf->port[i].line;
 		}
 	}
@@ -303,24 +257,19 @@ static uint32_t line_to_blame(const struct cn_dpdk_conf *conf)
 int cn_eal_start(const struct cn_dpdk_conf *conf, char *errbuf, uint32_t errlen)
 {
 	struct args a = {0};
-	FILE *log;
 	int rc = look_first(conf, errbuf, errlen);
 
 	if (rc != 0) {
 		return rc;
 	}
 	fill_args(conf, &a);
-	log = open_log();
-	rte_log_set_global_level(RTE_LOG_ERR);
+	cn_eal_log_open();
 	rc = init_quietly(&a);
 	if (rc != 0) {
-		(void)snprintf(errbuf, errlen, "DPDK does not start: %s%s%s", strerrordesc_np(-rc),
-			env.said[0] != '\0' ? "; it says: " : "", env.said);
-		cn_eal_blame(conf, line_to_blame(conf), errbuf, errlen);
-		(void)rte_openlog_stream(NULL); /* always 0 */
-		if (log != NULL) {
-			(void)fclose(log); /* nothing is written */
-		}
+		(void)snprintf(errbuf, errlen, "DPDK does not start: %s", strerrordesc_np(-rc));
+		cn_eal_log_append(errbuf, errlen);
+		cn_eal_blame(conf, line_to_blame(conf, errbuf), errbuf, errlen);
+		cn_eal_log_close();
 		return rc;
 	}
 	env.started = true;

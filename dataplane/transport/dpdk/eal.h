@@ -50,12 +50,4 @@ bool cn_eal_has_hugepages(void);
 /** @return true if the text names a PCI device rather than a virtual one. @role any */
 bool cn_eal_is_pci(const char *device);
 
-/**
- * Bytes of hugepages that nobody uses.
- *
- * @return MiB
- * @role control
- */
-uint64_t cn_eal_free_hugepages(void);
-
 #endif

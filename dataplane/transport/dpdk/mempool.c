@@ -16,6 +16,8 @@
  * Segments are the mbufs of the longest packet: a port's mtu may be above the size of a frame.
  * Pieces are what fragments refer to messages by: one for each mbuf that a fragment has a part of.
  *
+ * Receive queues are as deep as the devices offer, or as dpdk.memory allows.
+ *
  * They lie on the NUMA node of port 0's device, which DPDK has found by now: the ring's own port. A
  * window's frames are one pool, whichever port they came by.
  */
@@ -23,18 +25,25 @@
 
 #include "dataplane/transport/dpdk/dpdk.h"
 #include "dataplane/transport/dpdk/eal.h"
-#include "dataplane/transport/dpdk/nic.h"
+#include "dataplane/transport/dpdk/ethdev.h"
 
 #include <errno.h>
 #include <rte_errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
-/** Threads that take and give mbufs: the poll thread, the one that opens, and a second port's. */
-#define THREADS (1u + CN_DPDK_PORTS)
+/** Threads that take and give mbufs: the poll thread, the one that opens, the one that resets, and
+ * a second port's. */
+#define THREADS (2u + CN_DPDK_PORTS)
 /** A cache is flushed when it holds half as much again. */
 #define CACHES (THREADS * CN_DPDK_CACHE * 3u / 2u)
 #define SPARE  64u
+/** The private area of an mbuf is padded, so that received packets begin on a cache line [bytes].
+ */
+#define FRAME_PRIV CN_ALIGN_UP(sizeof(struct cn_frame), (size_t)RTE_CACHE_LINE_SIZE)
+/** Part of dpdk.memory that deep queues leave to DPDK, the drivers and reassembly [bytes]. */
+#define MEMORY_RESERVE (24u << 20)
 /** Longest buffer: DPDK counts it in 16 bits, with the room in front [bytes]. */
 #define ELEM_MAX ((UINT16_MAX - RTE_PKTMBUF_HEADROOM) / CN_CACHE_LINE * CN_CACHE_LINE)
 
@@ -139,47 +148,83 @@ uint32_t cn_mempool_frames(const struct cn_dpdk_conf *conf, const struct cn_pool
 	       (conf->n_ports - 1) * 2 * segments * ring + CACHES + SPARE;
 }
 
+/** @return estimated memory of a pool [bytes] */
+static uint64_t bytes_of(const struct pool_want *w)
+{
+	uint64_t page = (uint64_t)sysconf(_SC_PAGESIZE);
+	uint64_t each = rte_mempool_calc_obj_size(
+		(uint32_t)sizeof(struct rte_mbuf) + w->priv + w->room, 0, NULL);
+
+	if (!w->any_page && !cn_eal_has_hugepages()) {
+		each = each < page ? page / (page / each) : CN_ALIGN_UP(each, page);
+	}
+	return (each + 2 * sizeof(void *)) * w->n; /* with its slots in the pool's ring */
+}
+
+/** @return mbufs that receive queues of `depth` descriptors take beyond cn_mempool_frames() */
+static uint32_t extra_frames(const struct cn_dpdk_conf *conf, uint32_t depth)
+{
+	uint32_t n = 0;
+
+	for (uint32_t i = 0; i < conf->n_ports; i++) {
+		const struct cn_dpdk_port_conf *port = &conf->port[i];
+		n += CN_MAX(port->queues, 1u) *
+		     (CN_MIN(depth, cn_ethdev_rx_depth(port)) - CN_DPDK_DESCRIPTORS);
+	}
+	return n;
+}
+
+/** @return the greatest depth with which the frames fit beside `others` bytes of other pools */
+static uint32_t choose_depth(
+	const struct cn_dpdk_conf *conf, const struct pool_want *least, uint64_t others)
+{
+	struct pool_want frames = *least;
+	uint32_t depth = CN_DPDK_RX_DESCRIPTORS_MAX;
+
+	for (; depth > CN_DPDK_DESCRIPTORS; depth /= 2) {
+		frames.n = least->n + extra_frames(conf, depth);
+		if (bytes_of(&frames) + others + MEMORY_RESERVE <= (uint64_t)conf->memory_mib
+									   << 20) {
+			break;
+		}
+	}
+	return depth;
+}
+
 int cn_mempool_open(const struct cn_dpdk_conf *conf, struct cn_pool_conf *pool,
 	struct cn_dpdk_memory *ret, char *errbuf, uint32_t errlen)
 {
 	uint32_t pumps = conf->n_ports - 1;
 	uint32_t ring = CN_DPDK_PUMP_RING + CN_DPDK_BURST;
 	uint32_t sent = conf->n_ports * (CN_DPDK_DESCRIPTORS + CN_DPDK_TXQ) + pumps * ring;
-	uint32_t headers = sent + CACHES + SPARE;
-	uint32_t pieces;
+	struct pool_want frames = {
+		.socket = cn_ethdev_socket(&conf->port[0]), .any_page = is_any_page(conf)};
+	struct pool_want headers = frames;
+	struct pool_want pieces = frames;
 
-	int socket = cn_nic_socket(&conf->port[0]);
-	bool any_page = is_any_page(conf);
-
-	_Static_assert(sizeof(struct cn_frame) % RTE_MBUF_PRIV_ALIGN == 0, "fits as it is");
 	pool->elem_size = CN_MIN(pool->elem_size, ELEM_MAX); /* a longer message takes two */
-	pieces = (segments_of(conf, pool) + 1) * sent + CACHES + SPARE;
+	frames.name = "frames";
+	frames.n = cn_mempool_frames(conf, pool);
+	frames.room = RTE_PKTMBUF_HEADROOM + pool->elem_size;
+	frames.priv = FRAME_PRIV;
+	headers.name = "headers";
+	headers.n = sent + CACHES + SPARE;
+	headers.room = RTE_PKTMBUF_HEADROOM + CN_DPDK_SMALL;
+	pieces.name = "pieces";
+	pieces.n = (segments_of(conf, pool) + 1) * sent + CACHES + SPARE;
 	*ret = (struct cn_dpdk_memory){
 		.source = {.take = source_take, .give = source_give, .env = ret},
 		.elem_size = pool->elem_size,
-		.n_pool = pool->n,
-		.n_frames = cn_mempool_frames(conf, pool)};
-	ret->frames = make(&(struct pool_want){.name = "frames",
-				   .n = ret->n_frames,
-				   .room = RTE_PKTMBUF_HEADROOM + pool->elem_size,
-				   .priv = sizeof(struct cn_frame),
-				   .socket = socket,
-				   .any_page = any_page},
-		errbuf, errlen);
+		.rx_depth = choose_depth(conf, &frames, bytes_of(&headers) + bytes_of(&pieces)),
+		.n_pool = pool->n};
+	frames.n += extra_frames(conf, ret->rx_depth);
+	ret->n_frames = frames.n;
+	ret->frames = make(&frames, errbuf, errlen);
 	if (ret->frames != NULL) {
-		ret->headers = make(&(struct pool_want){.name = "headers",
-					    .n = headers,
-					    .room = RTE_PKTMBUF_HEADROOM + CN_DPDK_SMALL,
-					    .socket = socket,
-					    .any_page = any_page},
-			errbuf, errlen);
+		ret->headers = make(&headers, errbuf, errlen);
 	}
 	if (ret->headers != NULL) {
-		ret->pieces = make(&(struct pool_want){.name = "pieces",
-					   .n = pieces,
-					   .socket = socket,
-					   .any_page = any_page},
-			errbuf, errlen);
+		ret->pieces = make(&pieces, errbuf, errlen);
 	}
 	if (ret->pieces == NULL) {
 		cn_mempool_close(ret);

@@ -18,12 +18,13 @@ struct cn_dpdk_memory {
 	struct rte_mempool *headers;
 	struct rte_mempool *pieces; /**< indirect mbufs: a fragment's part of a message */
 	uint32_t elem_size;
+	uint32_t rx_depth; /**< descriptors of a receive queue that there are mbufs for */
 	uint32_t n_frames; /**< mbufs in `frames` */
 	uint32_t n_pool;   /**< those that the data plane's pool may hold */
 };
 
 /**
- * Counts the mbufs for frames by that formula.
+ * Counts the mbufs for frames by that formula, for receive queues of the least depth.
  *
  * @param conf ports
  * @param pool wanted pool of frames

@@ -122,3 +122,21 @@ void cn_netflow_write(const struct cn_netflow *f, uint8_t *out, uint32_t len, ui
 	}
 	memcpy(udp + 6, &sum, sizeof sum);
 }
+
+void cn_netflow_mark(const struct cn_netflow *f, uint8_t *out, uint8_t dscp, uint8_t priority)
+{
+	uint8_t *ip = out + f->l2_len;
+	uint16_t sum;
+
+	if (f->l2_len != CN_NETWIRE_ETH) {
+		out[CN_NETWIRE_ETH] |= (uint8_t)(priority << 5);
+	}
+	if (f->family != CN_FAMILY_IPV4) {
+		cn_netsum_put16(ip, 6u << 12 | (uint32_t)dscp << 6);
+		return;
+	}
+	ip[1] = (uint8_t)(dscp << 2);
+	memset(ip + 10, 0, sizeof sum);
+	sum = cn_netsum_end(cn_netsum_bytes(ip, CN_NETWIRE_IPV4));
+	memcpy(ip + 10, &sum, sizeof sum);
+}

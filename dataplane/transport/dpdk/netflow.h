@@ -68,6 +68,17 @@ void cn_netflow_write(const struct cn_netflow *f, uint8_t *out, uint32_t len, ui
 	uint32_t flags, const struct cn_netsum *payload);
 
 /**
+ * Changes the traffic class in headers that cn_netflow_write() has written.
+ *
+ * @param f        destination
+ * @param out      [f->len bytes] the headers
+ * @param dscp     0 to 63
+ * @param priority 0 to 7; ignored without a VLAN tag
+ * @role data
+ */
+void cn_netflow_mark(const struct cn_netflow *f, uint8_t *out, uint8_t dscp, uint8_t priority);
+
+/**
  * Writes an IPv4 header without options, checksum included.
  *
  * @param out   [CN_NETWIRE_IPV4 bytes]

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * One device: opened with what it offers, its timers, its nodes, and how its poll thread may sleep.
+ * One port: its timers, its nodes, and how its poll thread may sleep.
  */
 #include "dataplane/transport/dpdk/nic.h"
 
-#include "dataplane/transport/dpdk/eal.h"
-#include "dataplane/transport/dpdk/igmp.h"
+#include "dataplane/transport/dpdk/eal_log.h"
+#include "dataplane/transport/dpdk/ethdev.h"
 #include "dataplane/transport/dpdk/steer.h"
 #include "rings/base/assert.h"
 
@@ -16,167 +16,19 @@
 #include <sys/epoll.h>
 #include <unistd.h>
 
-/** Names of devices as DPDK keeps them [bytes]. */
-#define NAME_MAX_LEN 64u
-
 /* Opening. */
 
-/** @return DPDK's number of a device; UINT16_MAX: no driver has taken it */
-static uint16_t find_device(const char *device)
+/** Takes over the device's MAC address. A reset may change that of a virtual function. */
+static void set_mac(struct cn_dpdk_port *p, struct cn_netwire_self *self)
 {
-	char name[NAME_MAX_LEN];
-	char full[NAME_MAX_LEN + 5];
-	size_t n = strcspn(device, ",");
-	uint16_t id = UINT16_MAX;
+	uint64_t mac = __atomic_load_n(&p->said.mac, __ATOMIC_RELAXED);
 
-	(void)snprintf(name, sizeof name, "%.*s", (int)CN_MIN(n, sizeof name - 1), device);
-	(void)snprintf(full, sizeof full, "0000:%s", name);
-	if (rte_eth_dev_get_port_by_name(name, &id) != 0 &&
-		(!cn_eal_is_pci(name) || rte_eth_dev_get_port_by_name(full, &id) != 0)) {
-		return UINT16_MAX;
-	}
-	return id;
-}
-
-int cn_nic_socket(const struct cn_dpdk_port_conf *conf)
-{
-	uint16_t id = find_device(conf->device);
-
-	return id == UINT16_MAX ? SOCKET_ID_ANY : rte_eth_dev_socket_id(id);
-}
-
-/** An MTU above the usual that a real device does not offer is an error; virtual ones carry more
- * than they say. */
-static int choose_mtu(struct cn_dpdk_port *p, const struct rte_eth_dev_info *info,
-	struct rte_eth_conf *conf, char *errbuf, uint32_t errlen)
-{
-	p->mtu = p->conf->mtu;
-	if (p->mtu <= CN_DPDK_MTU) {
-		return 0;
-	}
-	if (p->mtu <= info->max_mtu &&
-		p->mtu + RTE_ETHER_HDR_LEN + RTE_ETHER_CRC_LEN <= info->max_rx_pktlen) {
-		conf->rxmode.mtu = p->mtu;
-		return 0;
-	}
-	if (cn_eal_is_pci(p->conf->device)) {
-		(void)snprintf(errbuf, errlen, "device %s: it carries an mtu of %u at most, not %u",
-			p->conf->device, info->max_mtu, p->mtu);
-		return -EINVAL;
-	}
-	return 0;
-}
-
-static int configure(struct cn_dpdk_port *p, char *errbuf, uint32_t errlen)
-{
-	struct rte_eth_dev_info info;
-	struct rte_eth_conf conf = {0};
-	int rc = rte_eth_dev_info_get(p->id, &info);
-
-	if (rc == 0) {
-		rc = choose_mtu(p, &info, &conf, errbuf, errlen);
-		if (rc != 0) {
-			return rc;
-		}
-		conf.txmode.offloads =
-			info.tx_offload_capa &
-			(RTE_ETH_TX_OFFLOAD_MULTI_SEGS | RTE_ETH_TX_OFFLOAD_IPV4_CKSUM |
-				RTE_ETH_TX_OFFLOAD_UDP_CKSUM);
-		conf.rxmode.offloads = info.rx_offload_capa & (RTE_ETH_RX_OFFLOAD_IPV4_CKSUM |
-								      RTE_ETH_RX_OFFLOAD_UDP_CKSUM);
-		if (p->mtu + RTE_ETHER_HDR_LEN + CN_NETWIRE_TAG > p->mem->elem_size) {
-			conf.rxmode.offloads |= info.rx_offload_capa & RTE_ETH_RX_OFFLOAD_SCATTER;
-		}
-		/* One queue can wake us, so with two the thread naps. */
-		conf.intr_conf.rxq = p->conf->idle == CN_DPDK_IDLE_BLOCK && p->n_queues == 1;
-		p->n_queues = CN_MIN(p->n_queues, info.max_rx_queues);
-		rc = rte_eth_dev_configure(p->id, p->n_queues, 1, &conf);
-	}
-	if (rc != 0 && conf.intr_conf.rxq != 0) {
-		conf.intr_conf.rxq = 0;
-		rc = rte_eth_dev_configure(p->id, p->n_queues, 1, &conf);
-	}
-	if (rc != 0) {
-		(void)snprintf(errbuf, errlen, "device %s: it cannot be configured: %s",
-			p->conf->device, strerrordesc_np(-rc));
-		return rc;
-	}
-	p->open = true;
-	cn_nic_tx_form(p, (conf.txmode.offloads & RTE_ETH_TX_OFFLOAD_MULTI_SEGS) != 0);
-	/* A virtual device hands the sum on unfinished, and who receives it is not always told. */
-	p->tx_offload = (conf.txmode.offloads & RTE_ETH_TX_OFFLOAD_UDP_CKSUM) != 0 &&
-			cn_eal_is_pci(p->conf->device);
-	p->intr_wanted = conf.intr_conf.rxq != 0;
-	return 0;
-}
-
-static int start(struct cn_dpdk_port *p, char *errbuf, uint32_t errlen)
-{
-	unsigned socket = (unsigned)CN_MAX(rte_eth_dev_socket_id(p->id), 0);
-	int rc;
-
-	p->n_rx_desc = CN_DPDK_DESCRIPTORS;
-	p->n_tx_desc = CN_DPDK_DESCRIPTORS;
-	rc = rte_eth_dev_adjust_nb_rx_tx_desc(p->id, &p->n_rx_desc, &p->n_tx_desc);
-	for (uint16_t q = 0; q < p->n_queues && rc == 0; q++) {
-		rc = rte_eth_rx_queue_setup(p->id, q, p->n_rx_desc, socket, NULL, p->mem->frames);
-	}
-	if (rc == 0) {
-		rc = rte_eth_tx_queue_setup(p->id, 0, p->n_tx_desc, socket, NULL);
-	}
-	if (rc == 0) {
-		rc = rte_eth_dev_start(p->id);
-	}
-	if (rc != 0) {
-		(void)snprintf(errbuf, errlen, "device %s: it does not start: %s", p->conf->device,
-			strerrordesc_np(-rc));
-	}
-	return rc;
-}
-
-/** A queue of its own for the token, or one for all, which `errbuf` then tells the reason of. */
-static int start_queues(struct cn_dpdk_port *p, bool group, char *errbuf, uint32_t errlen)
-{
-	char why[128] = "it has one queue";
-	int rc;
-
-	p->n_queues = CN_MAX(p->conf->queues, 1);
-	rc = configure(p, errbuf, errlen);
-	if (rc == 0) {
-		rc = start(p, errbuf, errlen);
-	}
-	if (rc != 0 || p->conf->queues < 2 ||
-		(p->n_queues == 2 && cn_steer_token(p, group, why, sizeof why) == 0)) {
-		return rc;
-	}
-	(void)rte_eth_dev_stop(p->id); /* it has just been started */
-	p->n_queues = 1;
-	rc = configure(p, errbuf, errlen);
-	if (rc == 0) {
-		rc = start(p, errbuf, errlen);
-	}
-	if (rc == 0) {
-		(void)snprintf(errbuf, errlen,
-			"device %s: the token gets no queue of its own (%s); all frames share one",
-			p->conf->device, why);
-	}
-	return rc;
-}
-
-/** Has the device let multicasts in. Devices without a filter refuse and need not be told. */
-static void open_filter(struct cn_dpdk_port *p, const struct cn_netwire_self *self)
-{
-	struct rte_ether_addr list[CN_IGMP_GROUPS];
-	uint8_t groups[CN_IGMP_GROUPS][16];
-	uint32_t n = cn_igmp_groups(self, groups);
-
-	for (uint32_t i = 0; i < n; i++) {
-		struct cn_netwire_mac mac = cn_netwire_group_mac(self->local.family, groups[i]);
-		memcpy(list[i].addr_bytes, mac.b, sizeof mac.b);
-	}
-	if (n != 0 && rte_eth_dev_set_mc_addr_list(p->id, list, n) != 0 &&
-		rte_eth_allmulticast_enable(p->id) != 0) {
-		(void)rte_eth_promiscuous_enable(p->id); /* what is left; we filter anyway */
+	memcpy(self->mac.b, &mac, sizeof self->mac.b);
+	if (p->is_group) {
+		struct cn_netwire_mac to =
+			cn_netwire_group_mac(self->group.family, self->group.bytes);
+		cn_netflow_init(&p->group, self, (uint16_t)(self->local.port - 1), &self->group,
+			&to, p->ttl);
 	}
 }
 
@@ -184,23 +36,13 @@ static void open_host(struct cn_dpdk_port *p, const struct cn_addr *group)
 {
 	struct cn_nethost_conf hc = {
 		.prefix_len = p->conf->prefix_len, .gateway = p->conf->gateway};
-	struct rte_ether_addr mac;
-	uint16_t from = p->conf->local.port;
 
-	(void)rte_eth_macaddr_get(p->id, &mac); /* the port is valid */
-	memcpy(hc.self.mac.b, mac.addr_bytes, sizeof hc.self.mac.b);
 	hc.self.vlan = p->conf->vlan;
 	hc.self.dscp = p->dscp;
 	hc.self.local = p->conf->local;
 	hc.self.group = *group;
-	p->is_group = group->family != CN_FAMILY_NONE;
+	set_mac(p, &hc.self);
 	cn_nethost_init(&p->host, &hc, p->now);
-	if (p->is_group) {
-		struct cn_netwire_mac to = cn_netwire_group_mac(group->family, group->bytes);
-		from = (uint16_t)(from - 1);
-		cn_netflow_init(&p->group, &hc.self, from, group, &to, p->ttl);
-	}
-	open_filter(p, &hc.self);
 }
 
 /** What a dead link has not taken is old by now: it would keep us awake, and later frames out. Not
@@ -237,19 +79,11 @@ int cn_nic_open(struct cn_dpdk_port *p, const struct cn_addr *group, char *errbu
 	int rc;
 
 	p->intr_fd = -1;
-	p->id = find_device(p->conf->device);
-	if (p->id == UINT16_MAX) {
-		(void)snprintf(errbuf, errlen,
-			"device %s: no driver of DPDK has taken it; look at its arguments, and "
-			"whether the driver is installed",
-			p->conf->device);
-		return -ENODEV;
-	}
 	p->ns_per_tsc = 1e9 / (double)rte_get_tsc_hz();
 	p->tick_len = (uint64_t)((double)CN_DPDK_TICK / p->ns_per_tsc);
 	p->late_len = (uint64_t)((double)CN_DPDK_LATE / p->ns_per_tsc);
 	p->now = cn_nic_clock(p);
-	rc = start_queues(p, group->family != CN_FAMILY_NONE, errbuf, errlen);
+	rc = cn_ethdev_open(p, group, errbuf, errlen);
 	if (rc != 0) {
 		return rc;
 	}
@@ -289,9 +123,7 @@ void cn_nic_close(struct cn_dpdk_port *p)
 	if (p->intr_fd >= 0) {
 		(void)close(p->intr_fd); /* nothing was written */
 	}
-	(void)rte_eth_dev_stop(p->id);  /* what can be done about it? */
-	(void)rte_eth_dev_close(p->id); /* same */
-	p->open = false;
+	cn_ethdev_close(p);
 }
 
 /* Nodes and time. */
@@ -371,6 +203,20 @@ cn_ns cn_nic_answered(const struct cn_dpdk_port *p, uint32_t peer)
 		       : of->answer_at;
 }
 
+/** A reset may be over before the link was seen down, so the port announces itself in any case. */
+static void check_resets(struct cn_dpdk_port *p)
+{
+	/* Pairs with the release in devwatch.c, after which the MAC address is the new one. */
+	uint64_t resets = __atomic_load_n(&p->said.resets, __ATOMIC_ACQUIRE);
+
+	if (resets != p->stats.resets) {
+		p->stats.resets = resets;
+		set_mac(p, &p->host.conf.self);
+		refresh_flows(p);
+		cn_nethost_restart(&p->host, p->now);
+	}
+}
+
 void cn_nic_tick(struct cn_dpdk_port *p)
 {
 	uint8_t out[CN_NETHOST_FRAME_MAX];
@@ -378,6 +224,7 @@ void cn_nic_tick(struct cn_dpdk_port *p)
 
 	p->now = cn_nic_clock(p);
 	p->tick_tsc = rte_rdtsc() + p->tick_len;
+	check_resets(p);
 	look_at_link(p);
 	if (p->now >= p->queue_at) {
 		p->queue_at = p->now + CN_DPDK_LINK_CHECK;
@@ -395,7 +242,8 @@ void cn_nic_tick(struct cn_dpdk_port *p)
 /* Receiving and sleeping: the thread's that drives the device. */
 
 /** The token behind what was sent before it, which lies in the other queue by now. A queue that
- * does not become empty is no ring's: then the token goes first. */
+ * does not become empty is no ring's: then the token goes first. Only an empty burst shows that the
+ * queue is empty, since drivers limit the length of a burst (ixgbe to 32). */
 static uint32_t poll_two(struct cn_dpdk_port *p, struct rte_mbuf **ret, uint32_t max)
 {
 	uint32_t room = max;
@@ -410,7 +258,7 @@ static uint32_t poll_two(struct cn_dpdk_port *p, struct rte_mbuf **ret, uint32_t
 		room -= CN_MIN(max, p->n_tokens);
 	}
 	n = rte_eth_rx_burst(p->id, CN_STEER_REST, ret, (uint16_t)room);
-	k = CN_MIN(max - n, p->n_tokens);
+	k = n == 0 || p->token_waits == CN_DPDK_TOKEN_WAITS ? CN_MIN(max - n, p->n_tokens) : 0;
 	memcpy(ret + n, p->tokens, k * sizeof *ret);
 	p->n_tokens -= k;
 	memmove(p->tokens, p->tokens + k, p->n_tokens * sizeof *ret);
@@ -418,11 +266,48 @@ static uint32_t poll_two(struct cn_dpdk_port *p, struct rte_mbuf **ret, uint32_t
 	return n + k;
 }
 
+static bool is_resetting(const struct cn_dpdk_port *p)
+{
+	return __atomic_load_n(&p->reset.phase, __ATOMIC_RELAXED) != CN_RESET_NONE;
+}
+
+/** Hands the device to the watch thread for a reset, and takes it back; see devwatch.h. */
+static __attribute__((cold, noinline)) void follow_reset(struct cn_dpdk_port *p)
+{
+	/* Pairs with the release of CN_RESET_DONE in devwatch.c. */
+	uint32_t phase = __atomic_load_n(&p->reset.phase, __ATOMIC_ACQUIRE);
+
+	if (phase == CN_RESET_REQUESTED) {
+		p->paused = true;
+		p->intr_armed = false;
+		p->intr_there = false;
+		__atomic_store_n(&p->reset.phase, CN_RESET_PAUSED, __ATOMIC_RELEASE);
+	} else if (phase == CN_RESET_DONE) {
+		p->paused = false;
+		__atomic_store_n(&p->intr_look, true, __ATOMIC_RELAXED); /* its descriptor is new */
+		__atomic_store_n(&p->reset.phase, CN_RESET_NONE, __ATOMIC_RELEASE);
+	}
+}
+
+/** The card masks its interrupt each time it fires, so enabling it once would not be enough. */
+static __attribute__((noinline)) void renew_interrupt(struct cn_dpdk_port *p, uint64_t tsc)
+{
+	if (tsc >= p->intr_renew_tsc) {
+		p->intr_renew_tsc = tsc + (uint64_t)((double)CN_DPDK_INTR_RENEW / p->ns_per_tsc);
+		p->intr_renew = rte_eth_dev_rx_intr_enable(p->id, 0) == 0;
+	}
+}
+
 uint32_t cn_nic_poll(struct cn_dpdk_port *p, struct rte_mbuf **ret, uint32_t max)
 {
 	uint64_t tsc = rte_rdtsc();
 	uint32_t n = 0;
 
+	if (is_resetting(p)) {
+		follow_reset(p);
+		p->polled_tsc = 0;
+		return 0;
+	}
 	if (p->polled_tsc != 0 && tsc - p->polled_tsc > p->late_len) {
 		CN_FIGURE_ADD(p->polled.late, 1);
 	}
@@ -437,6 +322,9 @@ uint32_t cn_nic_poll(struct cn_dpdk_port *p, struct rte_mbuf **ret, uint32_t max
 		n = rte_eth_rx_burst(p->id, 0, ret, (uint16_t)max);
 	} else {
 		n = poll_two(p, ret, max);
+	}
+	if (n == 0 && p->intr_renew) {
+		renew_interrupt(p, tsc);
 	}
 	CN_FIGURE_ADD(p->polled.polls, 1);
 	CN_FIGURE_ADD(p->polled.busy, n != 0);
@@ -455,7 +343,9 @@ static void find_interrupt(struct cn_dpdk_port *p)
 	if (p->intr_fd < 0 || !__atomic_exchange_n(&p->intr_look, false, __ATOMIC_RELAXED)) {
 		return;
 	}
+	cn_eal_log_mute(true); /* many virtual devices have none */
 	fd = rte_eth_dev_rx_intr_ctl_q_get_fd(p->id, 0);
+	cn_eal_log_mute(false);
 	p->intr_there =
 		fd >= 0 && (epoll_ctl(p->intr_fd, EPOLL_CTL_ADD, fd, &ev) == 0 || errno == EEXIST);
 	p->intr_misses = 0;
@@ -470,7 +360,11 @@ bool cn_nic_wait_arm(struct cn_dpdk_port *p)
 {
 	struct epoll_event ev;
 
-	if (p->rxq_at < p->n_rxq) {
+	if (is_resetting(p)) {
+		follow_reset(p);
+		return p->paused;
+	}
+	if (p->rxq_at < p->n_rxq || p->n_tokens != 0) {
 		return false;
 	}
 	p->polled_tsc = 0;

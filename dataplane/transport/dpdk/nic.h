@@ -20,14 +20,6 @@
  */
 CN_MUST_CHECK int cn_nic_open(
 	struct cn_dpdk_port *p, const struct cn_addr *group, char *errbuf, uint32_t errlen);
-/**
- * Finds where a port's device is.
- *
- * @param conf port; DPDK is started
- * @return NUMA node; SOCKET_ID_ANY: not known, as of all virtual devices, or there is no device
- * @role control
- */
-int cn_nic_socket(const struct cn_dpdk_port_conf *conf);
 /** Stops and closes; half-open ones too. @role control, after the port has been polled */
 void cn_nic_close(struct cn_dpdk_port *p);
 /** @return time, by the processor's own clock: it costs no call. @role any */
@@ -43,7 +35,11 @@ cn_ns cn_nic_heard(const struct cn_dpdk_port *p, uint32_t peer);
 cn_ns cn_nic_answered(const struct cn_dpdk_port *p, uint32_t peer);
 /** Does what is due: link state, host, stations. @role data */
 void cn_nic_tick(struct cn_dpdk_port *p);
-/* The next four are for the thread that drives the device. */
+/** cn_nic_send() with checksum offload, in nic_tx.c. @return packets taken. @role data, or the
+ * port's own thread */
+uint32_t cn_nic_tx_prepared(struct cn_dpdk_port *p, struct rte_mbuf **m, uint32_t n);
+
+/* The next five are for the thread that drives the device. */
 
 /**
  * Receives what the device has.
@@ -55,6 +51,23 @@ void cn_nic_tick(struct cn_dpdk_port *p);
  * @role data, or the port's own thread
  */
 CN_MUST_CHECK uint32_t cn_nic_poll(struct cn_dpdk_port *p, struct rte_mbuf **ret, uint32_t max);
+/**
+ * Gives packets to the device.
+ *
+ * @param p port
+ * @param m [n] as many as the device accepts are taken, from the front
+ * @param n number
+ * @return how many it took
+ * @role data, or the port's own thread
+ */
+static inline uint32_t cn_nic_send(struct cn_dpdk_port *p, struct rte_mbuf **m, uint32_t n)
+{
+	if (p->paused) {
+		return 0;
+	}
+	return p->tx_prepare ? cn_nic_tx_prepared(p, m, n)
+			     : rte_eth_tx_burst(p->id, 0, m, (uint16_t)n);
+}
 /** Descriptor to sleep on. @return descriptor; -ENOTSUP. @role data, or the port's own thread */
 int cn_nic_wait_fd(const struct cn_dpdk_port *p);
 /** Arms the receive interrupt. @return false: something has come. @role data, or the port's own

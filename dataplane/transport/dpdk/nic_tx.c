@@ -6,6 +6,7 @@
 #include "dataplane/transport/dpdk/nic.h"
 
 #include "dataplane/transport/dpdk/pump.h"
+#include "dataplane/transport/vital.h"
 #include "rings/base/assert.h"
 
 #include <string.h>
@@ -126,6 +127,26 @@ static struct rte_mbuf *build(
 	return m;
 }
 
+/** @return true if the queue takes so many packets, after a flush if need be */
+static bool has_space(struct cn_dpdk_port *p, uint32_t packets)
+{
+	if (cn_nic_tx_room(p) >= packets) {
+		return true;
+	}
+	(void)cn_nic_tx_flush(p); /* a partial flush may be enough */
+	return cn_nic_tx_room(p) >= packets;
+}
+
+/** Gives a token or membership packet its traffic class. Not inlined: most ports never call it. */
+static __attribute__((noinline)) void mark_control(const struct cn_dpdk_port *p,
+	const struct cn_frame *f, const struct cn_netflow *flow, struct rte_mbuf *m)
+{
+	if (cn_vital_class(f->data, f->len) == CN_POOL_RESERVE) {
+		cn_netflow_mark(flow, rte_pktmbuf_mtod(m, uint8_t *), p->control_dscp,
+			p->conf->control_priority);
+	}
+}
+
 void cn_nic_tx(struct cn_dpdk_port *p, struct cn_frame *f, const struct cn_netflow *flow,
 	struct cn_netsum *sum, bool *known)
 {
@@ -133,15 +154,12 @@ void cn_nic_tx(struct cn_dpdk_port *p, struct cn_frame *f, const struct cn_netfl
 	uint32_t flags = whole ? CN_NETFLOW_DF : 0;
 	struct rte_mbuf *m;
 
-	if (cn_nic_tx_room(p) < cn_nic_tx_packets(p, f)) {
-		(void)cn_nic_tx_flush(p); /* looked at below */
-	}
-	m = cn_nic_tx_room(p) < cn_nic_tx_packets(p, f) ? NULL : build(p, f, flow);
+	m = has_space(p, cn_nic_tx_packets(p, f)) ? build(p, f, flow) : NULL;
 	if (m == NULL) {
 		p->stats.tx_nobuf++;
 		return;
 	}
-	if (whole && p->tx_offload) {
+	if (whole && __atomic_load_n(&p->tx_offload, __ATOMIC_RELAXED)) {
 		flags |= CN_NETFLOW_OFFLOAD;
 		m->l2_len = flow->l2_len & 0x7fu;
 		m->l3_len = flow->l3_len & 0x1ffu;
@@ -152,6 +170,9 @@ void cn_nic_tx(struct cn_dpdk_port *p, struct cn_frame *f, const struct cn_netfl
 		sum_of(f, sum, known);
 	}
 	cn_netflow_write(flow, rte_pktmbuf_mtod(m, uint8_t *), f->total, p->ip_id, flags, sum);
+	if (p->marks_control) {
+		mark_control(p, f, flow, m);
+	}
 	if (!whole) {
 		cn_fragment_out(p, m, flow);
 		return;
@@ -174,6 +195,55 @@ void cn_nic_tx_raw(struct cn_dpdk_port *p, const uint8_t *frame, uint32_t len)
 	p->txq[p->n_txq++] = m;
 }
 
+/** Does in software what the packet asks of the device. Its checksum field holds the sum of the
+ * pseudo header. */
+static void finish_checksum(struct rte_mbuf *m)
+{
+	uint32_t l4 = (uint32_t)(m->l2_len + m->l3_len);
+	uint8_t *udp = rte_pktmbuf_mtod_offset(m, uint8_t *, l4);
+	struct cn_netsum s = {0};
+	uint16_t sum;
+
+	cn_netsum_add(&s, udp, m->data_len - l4);
+	for (const struct rte_mbuf *seg = m->next; seg != NULL; seg = seg->next) {
+		cn_netsum_add(&s, rte_pktmbuf_mtod(seg, const uint8_t *), seg->data_len);
+	}
+	sum = cn_netsum_end(s.acc);
+	sum = sum != 0 ? sum : UINT16_MAX; /* 0 means that there is no checksum */
+	memcpy(udp + 6, &sum, sizeof sum);
+	m->ol_flags = 0;
+}
+
+/** A device may announce checksum offload and refuse it here, as ena does for IPv6. */
+static void prepare(struct cn_dpdk_port *p, struct rte_mbuf **m, uint32_t n)
+{
+	for (uint32_t at = 0; at < n; at++) {
+		at += rte_eth_tx_prepare(p->id, 0, m + at, (uint16_t)(n - at));
+		if (at < n && (m[at]->ol_flags & RTE_MBUF_F_TX_L4_MASK) != 0) {
+			finish_checksum(m[at]);
+			__atomic_store_n(&p->tx_offload, false, __ATOMIC_RELAXED);
+		}
+	}
+}
+
+uint32_t cn_nic_tx_prepared(struct cn_dpdk_port *p, struct rte_mbuf **m, uint32_t n)
+{
+	uint32_t sent = 0;
+
+	/* Burst by burst, so that little is prepared in vain if the device's queue is full. */
+	while (sent < n) {
+		uint32_t burst = CN_MIN(n - sent, CN_DPDK_BURST);
+		uint32_t taken;
+		prepare(p, m + sent, burst);
+		taken = rte_eth_tx_burst(p->id, 0, m + sent, (uint16_t)burst);
+		sent += taken;
+		if (taken < burst) {
+			break;
+		}
+	}
+	return sent;
+}
+
 bool cn_nic_tx_flush(struct cn_dpdk_port *p)
 {
 	uint32_t n;
@@ -182,7 +252,7 @@ bool cn_nic_tx_flush(struct cn_dpdk_port *p)
 		return true;
 	}
 	n = p->pump != NULL ? cn_pump_give(p->pump, p->txq, p->n_txq)
-			    : rte_eth_tx_burst(p->id, 0, p->txq, (uint16_t)p->n_txq);
+			    : cn_nic_send(p, p->txq, p->n_txq);
 	p->stats.tx_bursts++;
 	p->stats.tx_packets += n;
 	p->stats.tx_full += n < p->n_txq;

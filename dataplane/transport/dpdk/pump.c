@@ -58,7 +58,7 @@ static uint32_t send_burst(struct cn_pump *u)
 		u->n_txq = 0;
 		return 0;
 	}
-	n = rte_eth_tx_burst(u->port->id, 0, u->txq, (uint16_t)u->n_txq);
+	n = cn_nic_send(u->port, u->txq, u->n_txq);
 	u->n_txq -= n;
 	memmove(u->txq, u->txq + n, u->n_txq * sizeof u->txq[0]);
 	return n;

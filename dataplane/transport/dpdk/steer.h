@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The token's own receive queue: a rule in the device puts there what may be a token, so that a
- * burst of other frames cannot make it lose the token. Used by nic.c. Few devices can do it.
+ * Flow rules, set by ethdev.c. One gives the token its own receive queue, so that a burst of other
+ * frames cannot make the device drop it. Others separate our VLAN from the kernel's traffic on a
+ * shared port. Rules last until the device is stopped.
  */
 #ifndef CN_STEER_H
 #define CN_STEER_H
@@ -13,16 +14,34 @@
 #define CN_STEER_TOKEN 1u
 
 /**
- * Sets the rule. With multicast, whatever comes to our own address counts as a token; with unicast
- * everything does come there, and the device has to look at the type of the message.
+ * Sets the token's rule. With multicast, whatever comes to our own address counts as a token. With
+ * unicast the device has to match the type of the message, or else the DSCP of control packets.
  *
  * @param p      port, started with two receive queues
- * @param group  whether frames to all are multicast
  * @param errbuf [errlen] why not, on failure
  * @return 0; -errno: the device cannot
- * @role control
+ * @role control, or helper
  */
-CN_MUST_CHECK int cn_steer_token(
-	const struct cn_dpdk_port *p, bool group, char *errbuf, uint32_t errlen);
+CN_MUST_CHECK int cn_steer_token(const struct cn_dpdk_port *p, char *errbuf, uint32_t errlen);
+
+/**
+ * Leaves all traffic to the kernel that no rule claims.
+ *
+ * @param p port, not configured yet
+ * @return 0; -errno, with the driver's message in the buffer of eal_log.h
+ * @role control, or helper
+ */
+CN_MUST_CHECK int cn_steer_isolate(const struct cn_dpdk_port *p);
+
+/**
+ * Claims the frames of the port's VLAN that go to some MAC addresses.
+ *
+ * @param p    port, isolated and started
+ * @param macs [n]
+ * @return 0; -errno, with the driver's message in the buffer of eal_log.h
+ * @role control, or helper
+ */
+CN_MUST_CHECK int cn_steer_vlan(
+	const struct cn_dpdk_port *p, const struct rte_ether_addr *macs, uint32_t n);
 
 #endif

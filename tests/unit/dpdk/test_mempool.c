@@ -161,7 +161,6 @@ static void is_pci__names__told_apart(void **state)
 	assert_false(cn_eal_is_pci("net_af_packet0,iface=eth0"));
 	assert_false(cn_eal_is_pci("net_tap0,mac=00:11:22:33:44:55"));
 	assert_false(cn_eal_has_hugepages());
-	assert_true(cn_eal_free_hugepages() < 1u << 30);
 }
 
 int main(void)

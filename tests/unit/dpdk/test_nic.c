@@ -11,6 +11,7 @@
 
 #include "dataplane/transport/dpdk/arp.h"
 #include "dataplane/transport/dpdk/dpdk.h"
+#include "dataplane/transport/dpdk/ethdev.h"
 #include "dataplane/transport/dpdk/nic.h"
 #include "dataplane/transport/vital.h"
 #include "rings/base/stats_page.h"
@@ -731,7 +732,7 @@ static void open__token_cannot_be_told_apart__one_queue_and_a_remark(void **stat
 	(void)state;
 	assert_int_equal(t->port[0].n_queues, 1);
 	assert_non_null(strstr(port0.remark, "the token gets no queue of its own"));
-	assert_int_equal(cn_nic_socket(t->port[0].conf), rte_eth_dev_socket_id(t->port[0].id));
+	assert_int_equal(cn_ethdev_socket(t->port[0].conf), rte_eth_dev_socket_id(t->port[0].id));
 }
 
 /** The last one: a device that is stuck takes nothing, and its queue has no room for a farewell. */

@@ -74,7 +74,9 @@ static void poll__two_queues__the_token_behind_what_came_before_it(void **state)
 	/* Not while something of before may wait. */
 	assert_int_equal(cn_nic_poll(&port, m, 4), 4);
 	assert_int_equal(m[3]->pkt_len, 103);
-	assert_int_equal(cn_nic_poll(&port, m + 4, 4), 3);
+	assert_int_equal(cn_nic_poll(&port, m + 4, 4), 2);
+	assert_false(cn_nic_wait_arm(&port));
+	assert_int_equal(cn_nic_poll(&port, m + 6, 2), 1);
 	assert_int_equal(m[5]->pkt_len, 105);
 	assert_int_equal(m[6]->pkt_len, 70);
 	rte_pktmbuf_free_bulk(m, 7);

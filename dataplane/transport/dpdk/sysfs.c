@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * PCI devices and hugepages as sysfs describes them; see sysfs.h.
+ */
+#include "dataplane/transport/dpdk/sysfs.h"
+
+#include "rings/base/bits.h"
+
+#include <dirent.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define PCI_DIR     "/sys/bus/pci/devices"
+#define HUGE_DIR    "/sys/kernel/mm/hugepages"
+#define HUGE_PREFIX "hugepages-"
+/** Hugepage size if /proc/meminfo names none [KiB]. */
+#define HUGE_DEFAULT 2048u
+
+/** @return the number behind the first line of a file that begins with `key`; 0: none */
+static uint64_t read_key(const char *path, const char *key)
+{
+	char line[128];
+	uint64_t value = 0;
+	FILE *f = fopen(path, "re");
+
+	if (f == NULL) {
+		return 0;
+	}
+	while (fgets(line, sizeof line, f) != NULL) {
+		if (strncmp(line, key, strlen(key)) == 0) {
+			value = strtoull(line + strlen(key), NULL, 0);
+			break;
+		}
+	}
+	(void)fclose(f); /* only read from */
+	return value;
+}
+
+uint64_t cn_sysfs_number(const char *dir, const char *file)
+{
+	char path[2 * CN_SYSFS_PATH];
+
+	(void)snprintf(path, sizeof path, "%s/%s", dir, file);
+	return read_key(path, "");
+}
+
+const char *cn_sysfs_pci_dir(const char *device, char *ret)
+{
+	const char *root = secure_getenv("SYSFS_PCI_DEVICES");
+	size_t len = CN_MIN(strcspn(device, ","), 32u);
+	bool has_domain = memchr(device, ':', len) != memrchr(device, ':', len);
+
+	(void)snprintf(ret, CN_SYSFS_PATH, "%.400s/%s%.*s", root != NULL ? root : PCI_DIR,
+		has_domain ? "" : "0000:", (int)len, device);
+	return strrchr(ret, '/') + 1;
+}
+
+void cn_sysfs_pci_driver(const char *device, char *ret, size_t cap)
+{
+	char dir[CN_SYSFS_PATH];
+	char link[CN_SYSFS_PATH + sizeof "/driver"];
+	char target[CN_SYSFS_PATH];
+	ssize_t len;
+
+	(void)cn_sysfs_pci_dir(device, dir);
+	(void)snprintf(link, sizeof link, "%s/driver", dir);
+	len = readlink(link, target, sizeof target - 1);
+	target[CN_MAX(len, 0)] = '\0';
+	(void)snprintf(ret, cap, "%.60s", basename(target));
+}
+
+uint64_t cn_sysfs_free_hugepages(void)
+{
+	struct dirent **sizes = NULL;
+	int n = scandir(HUGE_DIR, &sizes, NULL, NULL);
+	uint64_t kib = 0;
+
+	for (int i = 0; i < n; i++) {
+		const char *name = sizes[i]->d_name;
+		if (strncmp(name, HUGE_PREFIX, strlen(HUGE_PREFIX)) == 0) {
+			char dir[CN_SYSFS_PATH];
+			(void)snprintf(dir, sizeof dir, HUGE_DIR "/%s", name);
+			kib += strtoull(name + strlen(HUGE_PREFIX), NULL, 10) *
+			       cn_sysfs_number(dir, "free_hugepages");
+		}
+		free(sizes[i]);
+	}
+	free(sizes);
+	return kib / 1024;
+}
+
+uint64_t cn_sysfs_hugepages_for(uint64_t mib)
+{
+	uint64_t kib = read_key("/proc/meminfo", "Hugepagesize:");
+
+	kib = kib != 0 ? kib : HUGE_DEFAULT;
+	return read_key("/proc/meminfo", "HugePages_Total:") + (mib * 1024 + kib - 1) / kib;
+}

@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The table of cards; see cards.h. Each row takes the hardest case of its family. Sources are below
+ * drivers/net/ of DPDK 22.11; what has no flow item is listed in doc/guides/nics/features/.
+ */
+#include "tests/unit/dpdk/cards.h"
+
+#include <stddef.h>
+#include <string.h>
+
+const struct card cards[CARDS_N] = {
+	/* ConnectX in a hardware bond. mlx5_dev_spawn(): the name. mlx5_traffic_enable(): takes the
+	 * kernel's traffic unless isolated. mlx5_dev_configure(): MTU. mlx5_rxq_new(): scatter. */
+	{.name = "mlx5",
+		.driver = "mlx5_pci",
+		.kernel_driver = "mlx5_core",
+		.port_suffix = "_mlx5_bond_0",
+		.vendor = 0x15b3,
+		.max_rx_desc = 32768,
+		.bifurcated = true,
+		.fixed_scatter = true,
+		.matches_dscp = true},
+	/* E810. ice_generic_flow.c: a raw item must be the whole pattern. ice_rxtx.h: depth. */
+	{.name = "ice",
+		.driver = "net_ice",
+		.kernel_driver = "vfio-pci",
+		.vendor = 0x8086,
+		.max_rx_desc = 4096,
+		.matches_dscp = true},
+	/* X710. i40e_dev_rx_queue_intr_disable(): no WB_ON_ITR. i40e_flow_check_raw_item(). */
+	{.name = "i40e",
+		.driver = "net_i40e",
+		.kernel_driver = "vfio-pci",
+		.vendor = 0x8086,
+		.max_rx_desc = 4096,
+		.in_fours = true,
+		.matches_dscp = true,
+		.raw = CARD_RAW_RELATIVE},
+	/* 82599. _recv_raw_pkts_vec(): 32 packets. ixgbe_parse_fdir_filter_normal(): the raw item.
+	 * ixgbevf_mbx_process(): the reset event, which only its virtual function raises. */
+	{.name = "ixgbe",
+		.driver = "net_ixgbe",
+		.kernel_driver = "vfio-pci",
+		.vendor = 0x8086,
+		.max_rx_desc = 4096,
+		.max_burst = 32,
+		.raw = CARD_RAW_ABSOLUTE,
+		.reset = CARD_RESET_EVENT},
+	/* A virtual function of X710 or E810. iavf_handle_pf_event_msg(): the reset event.
+	 * iavf_dev_init(): a random MAC address unless the host has assigned one. */
+	{.name = "iavf",
+		.driver = "net_iavf",
+		.kernel_driver = "vfio-pci",
+		.vendor = 0x8086,
+		.max_rx_desc = 4096,
+		.matches_dscp = true,
+		.reset = CARD_RESET_EVENT,
+		.reset_changes_mac = true},
+	/* EC2 without an IOMMU. ena_setup_rx_intr(), eth_ena_prep_pkts(), ena_mtu_set(), and
+	 * ena_timer_wd_callback(), which ena_start() schedules on the calling lcore. The depth
+	 * depends on the instance type. */
+	{.name = "ena",
+		.driver = "net_ena",
+		.kernel_driver = "igb_uio",
+		.vendor = 0x1d0f,
+		.max_rx_desc = 2048,
+		.mtu_by_call = true,
+		.no_interrupt = true,
+		.needs_prepare = true,
+		.no_flow = true,
+		.reset = CARD_RESET_TIMER},
+	/* Solarflare. sfc_rx_mb_pool_buf_size(), sfc_rx_check_scatter(), EFX_MAC_PDU(). */
+	{.name = "sfc",
+		.driver = "net_sfc_efx",
+		.kernel_driver = "vfio-pci",
+		.vendor = 0x1924,
+		.max_rx_desc = 4096,
+		.sfc_buffers = true},
+};
+
+const struct card *card_find(const char *name)
+{
+	for (uint32_t i = 0; i < CARDS_N; i++) {
+		if (strcmp(cards[i].name, name) == 0) {
+			return &cards[i];
+		}
+	}
+	return NULL;
+}

@@ -63,6 +63,15 @@ static long dscp_of(const char *s)
 	return strcmp(s, "ef") == 0 ? 46 : -1;
 }
 
+/** In a user, a group or the arguments of a device, a '#' within a word is part of the name. */
+static bool has_hash_in_name(const struct cn_schema_row *row, const char *text)
+{
+	const char *hash = strchr(text, '#');
+
+	return (row->flags & CN_SCHEMA_HASH) != 0 && hash != NULL && hash != text &&
+	       strchr(" \t", hash[-1]) == NULL && strchr(" \t", hash[1]) == NULL;
+}
+
 bool cn_conf_normalise_value(
 	const struct cn_schema_row *row, const char *text, char *ret, size_t cap)
 {
@@ -93,7 +102,8 @@ static int rewrite(struct cn_conf_tree *t, size_t idx, bool *has_invisible)
 	const struct cn_schema_row *row = cn_schema_find(item->path);
 	char text[CN_CONF_LINE_MAX + 1];
 
-	if (row == NULL || ((row->flags & CN_SCHEMA_BARE) == 0 && is_valid(row, item->value))) {
+	if (row == NULL || has_hash_in_name(row, item->value) ||
+		((row->flags & CN_SCHEMA_BARE) == 0 && is_valid(row, item->value))) {
 		return 0;
 	}
 	bool strict = (row->flags & CN_SCHEMA_LENIENT) == 0;

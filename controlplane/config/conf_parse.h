@@ -15,8 +15,12 @@
 /** Longest line [bytes, without its end]. */
 #define CN_CONF_LINE_MAX 510u
 
-/** Largest file that is read; also the limit for all files of uidgid.d together [bytes]. */
-#define CN_CONF_FILE_MAX (16u << 20)
+/**
+ * Largest file that is read; also the limit for all files of uidgid.d together [bytes]. It bounds
+ * the time for which a reload occupies the control thread. 384 nodes with 8 links and a long
+ * comment on each line take a quarter of it.
+ */
+#define CN_CONF_FILE_MAX (2u << 20)
 
 /** Most entries of uidgid.d. */
 #define CN_CONF_UIDGID_FILES_MAX 4096u

@@ -9,15 +9,30 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #define BLANKS     " \t"
 #define NAME_CHARS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"
+
+/** Whether the text has this word outside of comments, by the given comparison. */
+static bool has_word(
+	const char *text, const char *word, int (*compare)(const char *, const char *, size_t))
+{
+	while (*text != '\0') {
+		size_t len = strspn(text, NAME_CHARS);
+		if (len == strlen(word) && compare(text, word, len) == 0) {
+			return true;
+		}
+		text += *text == '#' ? strcspn(text, "\n") : CN_MAX(len, (size_t)1);
+	}
+	return false;
+}
 
 /* Corosync ignores a name in the wrong case, so such a name cannot be given a meaning, unless it
  * is one without which Corosync refuses the whole file. */
 static bool only_in_other_case(const char *text, const char *name)
 {
-	return strstr(text, name) == NULL && strcasestr(text, name) != NULL;
+	return !has_word(text, name, strncmp) && has_word(text, name, strncasecmp);
 }
 
 void cn_conf_scan_init(struct cn_conf_scan *s, const char *text, size_t len)

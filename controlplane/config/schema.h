@@ -63,6 +63,8 @@ enum cn_schema_owner {
 #define CN_SCHEMA_SWITCH 0x80u
 /** A DSCP, which may also be written as its name. */
 #define CN_SCHEMA_DSCP 0x100u
+/** A text that may contain '#', so only one beside a blank begins a comment. */
+#define CN_SCHEMA_HASH 0x200u
 
 /** One key. */
 struct cn_schema_row {

@@ -37,6 +37,7 @@ _Static_assert(sizeof(struct cn_conf) <= UINT16_MAX, "offsets of fields are 16 b
 #define IDLE        CN_SCHEMA_NO_EFFECT
 #define KEPT        CN_SCHEMA_KEPT
 #define BARE        CN_SCHEMA_BARE
+#define HASH        CN_SCHEMA_HASH
 #define SWITCH      CN_SCHEMA_SWITCH
 
 #define NO_YES        "no|yes"
@@ -401,8 +402,8 @@ const struct cn_schema_row cn_schema_rows[] = {
 		.help = "As above."},
 	{"logging.logging_daemon.**", STR, RUNTIME, .help = "Kept for that program."},
 	/* Uidgid. */
-	{"uidgid.#.uid", STR, RELOAD, FLAGS(BARE), .help = "User by name or number."},
-	{"uidgid.#.gid", STR, RELOAD, FLAGS(BARE), .help = "Group by name or number."},
+	{"uidgid.#.uid", STR, RELOAD, FLAGS(BARE | HASH), .help = "User by name or number."},
+	{"uidgid.#.gid", STR, RELOAD, FLAGS(BARE | HASH), .help = "Group by name or number."},
 	/* System. */
 	{"system.qb_ipc_type", STR, RESTART, .words = "native|shm|socket", .deflt_doc = "native",
 		FLAGS(IDLE), .help = "No effect: clients attach through shared rings."},
@@ -494,7 +495,7 @@ const struct cn_schema_row cn_schema_rows[] = {
 	{"dpdk.telemetry", BOOL(NO_YES), RESTART, CONF(dpdk.telemetry), .deflt = "no",
 		.help = "Open DPDK's telemetry socket."},
 	{"dpdk.port.#.device", STR, RESTART, PORT(device), .deflt_doc = "none, must be written",
-		FLAGS(BARE),
+		FLAGS(BARE | HASH),
 		.help = "A PCI address like `0000:3b:00.0`, bound to vfio-pci or "
 			"uio_pci_generic (a ConnectX: to its kernel driver), or a virtual device. "
 			"Driver arguments follow after commas, as in "

@@ -77,6 +77,8 @@ def same_result(args):
         "other spaces": sub(r"\t", "\u2003\u202f\u3000\f"),
         "upper case": sub(r"^.*", lambda m: m[0].split(":")[0].upper() + "".join(
             m[0].partition(":")[1:])),
+        "capitals, and a comment": "# totem, version 2\n" + sub("^totem", "Totem"),
+        "capitals, and a longer name": sub("version: 2", "Version: 2\nip_version: ipv6-4"),
         "upper-case values": sub(strict, lambda m: f"{m[1]}: {m[2].upper()}"),
         "trailing comments": sub(strict, r"\1: \2   # was 3"),
         "quotes": sub(strict, r'\1: "\2"'),
@@ -129,6 +131,7 @@ def refusals(args):
         (CLEAN.rstrip()[:-1], r"section of line 33: a closing brace is missing"),
         (CLEAN.encode("utf-16")[:-1], r"UTF-16.*save the file as UTF-8"),
         ("# nothing\n", r"the file is empty"),
+        (CLEAN + "uidgid {\ngid: root#ops\n}\n", r'"root#ops"'),
         (totem("ip_dscp: 64"), r":4: .*0 to 63.*af11"),
     ]
     results = {why: unless(conf(args, "check", text), 8, why) for text, why in cases}
@@ -164,15 +167,21 @@ def limits(args):
         "device": unless(conf(args, "check", path="/dev/zero"), 8, "not a regular file"),
         "FIFO": unless(conf(args, "check", path=fifo), 8, "not a regular file"),
         "directory": unless(conf(args, "check", path=folder), 8, "Is a directory"),
-        "size": unless(conf(args, "check", path=huge), 8, "at most 16 MiB"),
-        "line": unless(conf(args, "check", "x" * (8 << 20)), 8, ":1: line too long: 510"),
+        "size": unless(conf(args, "check", path=huge), 8, "at most 2 MiB"),
+        "line": unless(conf(args, "check", "x" * (1 << 20)), 8, ":1: line too long: 510"),
         "nesting": unless(conf(args, "check", "a {\n" * 100000), 8, ":128: .*nested too deep"),
     }
+    note = "  # " + "c" * 100 + "\n"
+    nodes = "".join(f"node {{\nnodeid: {n}{note}" + "".join(
+        f"ring{link}_addr: 10.{link}.{n // 200}.{n % 200 + 1}{note}" for link in range(8)) + "}\n"
+        for n in range(1, 385))
+    results["384 nodes, 8 links, comments"] = unless(conf(args, "check", (
+        "totem {\nversion: 2\ntransport: udpu\n}\nnodelist {\n" + nodes + "}\n")), 8, "link 1 is")
     os.mkdir(users)
     for name in "ab":
         with open(os.path.join(users, name), "w", encoding="ascii") as f:
-            f.write(("#" * 500 + "\n") * 18000)
-    results["uidgid.d, bytes"] = unless(conf(args, "check", CLEAN), 8, "b: .*together.*16 MiB")
+            f.write(("#" * 500 + "\n") * 2500)
+    results["uidgid.d, bytes"] = unless(conf(args, "check", CLEAN), 8, "b: .*together.*2 MiB")
     for i in range(4095):
         os.link(fifo, os.path.join(users, str(i)))
     results["uidgid.d, files"] = unless(conf(args, "check", CLEAN), 8, "at most 4096")

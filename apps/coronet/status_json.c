@@ -227,6 +227,21 @@ static void add_write_errors(json_t *doc, const struct cn_status *s)
 	}
 }
 
+static void add_slow_readers(json_t *doc, const struct cn_status *s)
+{
+	json_t *array = set_child(doc, "slow_readers", json_array());
+
+	for (uint32_t i = 0; i < s->n_slow_readers; i++) {
+		const struct cn_status_slow_reader *r = &s->slow_reader[i];
+		json_t *entry = add_entry(array);
+
+		cn_json_set_number(entry, "node", r->node);
+		cn_json_set_number(entry, "pid", r->pid);
+		cn_json_set_string(entry, "group", cn_status_str(s, r->group));
+	}
+	cn_json_set_number(doc, "slow_readers_omitted", s->n_slow_readers_omitted);
+}
+
 static void add_engines(json_t *doc, const struct cn_status *s)
 {
 	json_t *array = set_child(doc, "engine", json_array());
@@ -259,6 +274,7 @@ json_t *cn_status_json(const struct cn_status *s)
 	add_one_way(doc, s);
 	add_recent(doc, s);
 	add_write_errors(doc, s);
+	add_slow_readers(doc, s);
 	add_engines(doc, s);
 	return doc;
 }

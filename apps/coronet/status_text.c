@@ -80,6 +80,15 @@ static void print_faults(const struct cn_status *s, FILE *out)
 		(void)fprintf(out, "unwritable: %s: %s\n", cn_status_str(s, s->write_error[i].path),
 			cn_status_str(s, s->write_error[i].cause));
 	}
+	for (uint32_t i = 0; i < s->n_slow_readers; i++) {
+		const struct cn_status_slow_reader *r = &s->slow_reader[i];
+
+		(void)fprintf(out, "slow reader: process %u on node %u, group %s\n", r->pid,
+			r->node, cn_status_str(s, r->group));
+	}
+	if (s->n_slow_readers_omitted != 0) {
+		(void)fprintf(out, "slow reader: %u more\n", s->n_slow_readers_omitted);
+	}
 	if (s->n_strings_omitted != 0) {
 		(void)fprintf(out, "omitted: %u names and addresses beyond %u KiB, shown as ?\n",
 			s->n_strings_omitted, CN_STATUS_STRINGS_CAP / 1024);

@@ -174,6 +174,18 @@ static void json__everything__typed_keys(void **state)
 		    "'receive_buffer_frames': 900, 'client_backlog_bytes': 5000");
 }
 
+static void text_and_json__slow_readers__named(void **state)
+{
+	(void)state;
+	s.n_slow_readers = 1;
+	s.n_slow_readers_omitted = 2;
+	s.slow_reader[0] = (struct cn_status_slow_reader){3, 4711, cn_status_add_str(&s, "locks")};
+	expect_json("'slow_readers': [{'node': 3, 'pid': 4711, 'group': 'locks'}],"
+		    "'slow_readers_omitted': 2");
+	assert_non_null(strstr(text(), "\nslow reader: process 4711 on node 3, group locks\n"
+				       "slow reader: 2 more\n"));
+}
+
 static void json__nothing_known__null_and_empty_lists(void **state)
 {
 	json_t *doc = cn_status_json(&s);
@@ -255,6 +267,7 @@ int main(void)
 		CASE(text__everything__the_lines_of_0_1_0),
 		CASE(json__everything__the_keys_of_0_1_0),
 		CASE(json__everything__typed_keys),
+		CASE(text_and_json__slow_readers__named),
 		CASE(json__nothing_known__null_and_empty_lists),
 		CASE(json__names_that_are_not_utf8__those_bytes_as_latin1),
 		CASE(text__largest_lists__nothing_is_cut_silently),

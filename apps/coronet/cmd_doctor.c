@@ -11,6 +11,10 @@
 #include <string.h>
 #include <unistd.h>
 
+/** Hugepages for frames at the standard MTU: a fixed part, and 4 KiB per frame of the window. */
+#define FIXED_MIB             16u
+#define WINDOW_FRAMES_PER_MIB 256u
+
 /** The address of a PCI device, in full; false: it is a virtual one. */
 static bool pci_of(const char *device, char *ret, size_t cap)
 {
@@ -71,6 +75,10 @@ static int examine(const struct cn_conf *c)
 	} else {
 		p.core[p.n_cores++] = (struct cn_doctor_core){
 			.cpu = c->totem.poll_core, .spins = c->totem.idle != CN_CONF_BLOCK};
+	}
+	if (c->ipc.hugepages == CN_CONF_HUGEPAGES_YES) {
+		p.hugepages_mib += FIXED_MIB + c->totem.window_frames / WINDOW_FRAMES_PER_MIB;
+		p.hugepages_required = true;
 	}
 	return cn_doctor_examine(&p, stdout) == 0 ? CN_CMD_OK : CN_CMD_FAILED;
 }

@@ -197,6 +197,11 @@ static enum cn_exit_status start(struct daemon *d)
 		return status;
 	}
 	if (d->options.check) {
+		status = cn_preflight_state(&d->conf, &d->tree, errbuf, sizeof errbuf);
+		if (status != CN_EXIT_OK) {
+			(void)fprintf(stderr, "coronetd: %s\n", errbuf);
+			return status;
+		}
 		return check_engines(d);
 	}
 	d->runtime_dir = d->env.runtime_dir != NULL ? d->env.runtime_dir : CN_CONF_RUNTIME_DIR;

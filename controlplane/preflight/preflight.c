@@ -14,8 +14,10 @@
 #include <libgen.h>
 #include <limits.h>
 #include <linux/magic.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
 #include <unistd.h>
@@ -93,11 +95,25 @@ static bool is_ancestor(const char *dir, const char *path)
 	return strncmp(dir, path, len) == 0 && (path[len] == '/' || path[len] == '\0');
 }
 
+/** Replaces a dangling symbolic link by the path that open() would create. */
+static void follow_links(char path[PATH_MAX])
+{
+	char target[PATH_MAX];
+	ssize_t len;
+
+	for (unsigned hops = 0;
+		hops < MAXSYMLINKS && (len = readlink(path, target, sizeof target)) > 0; hops++) {
+		const char *slash = strrchr(path, '/');
+		size_t at = target[0] != '/' && slash != NULL ? (size_t)(slash - path) + 1 : 0;
+		(void)snprintf(path + at, PATH_MAX - at, "%.*s", (int)len, target);
+	}
+}
+
 /** @return 0 if the daemon can append to the file; else an errno */
 static int can_append(const struct cn_conf_job *j, const char *path)
 {
 	const char *runtime_dir = j->e->runtime_dir;
-	char copy[CN_CONF_LINE_MAX + 1];
+	char copy[PATH_MAX];
 	struct stat st;
 
 	if (stat(path, &st) == 0) {
@@ -110,6 +126,7 @@ static int can_append(const struct cn_conf_job *j, const char *path)
 		return errno;
 	}
 	(void)snprintf(copy, sizeof copy, "%s", path);
+	follow_links(copy);
 	const char *dir = dirname(copy); // NOLINT(concurrency-mt-unsafe): glibc's has no state
 	int err = can_create_in(dir);
 	if (err == ENOENT && (is_ancestor(dir, j->c->state_dir) ||
@@ -156,19 +173,18 @@ static void check_log_files(const struct cn_conf_job *j)
 }
 
 /** @return 0 if the daemon can create the directory or keep its ring id there; else an errno */
-static int can_keep_state(const struct cn_conf_job *j, const char *dir)
+static int can_keep_state(const char *dir)
 {
-	char path[CN_CONF_LINE_MAX + 32];
+	char path[PATH_MAX];
+	struct stat st;
 	int err = can_create_in(dir);
 
-	if (err == EACCES || err == EROFS) {
-		(void)snprintf(
-			path, sizeof path, "%s/ringid_%u", dir, j->c->nodes[j->c->local].nodeid);
-		return access(path, W_OK) == 0 ? 0 : err;
-	}
 	(void)snprintf(path, sizeof path, "%s", dir);
 	/* The start creates missing parents; "." and "/" end the way up. */
 	for (char *up = path; err == ENOENT && strlen(up) > (up[0] == '.');) {
+		if (lstat(up, &st) == 0) {
+			break; /* a dangling symbolic link, which mkdir() does not follow */
+		}
 		up = dirname(up); // NOLINT(concurrency-mt-unsafe): glibc's has no state
 		err = can_create_in(up);
 	}
@@ -178,16 +194,85 @@ static int can_keep_state(const struct cn_conf_job *j, const char *dir)
 static void check_state_dir(const struct cn_conf_job *j)
 {
 	const char *dir = j->c->system.state_dir;
-	int err = dir != NULL ? can_keep_state(j, dir) : 0;
+	int err = dir != NULL ? can_keep_state(dir) : 0;
 	bool is_reload = j->e->runs_as != 0;
 
 	/* A running daemon outlasts a disk that fails, and must still follow the nodelist. */
-	if (is_refusal(j->e, err) && !(is_reload && (err == EROFS || err == EIO))) {
+	if (is_refusal(j->e, err) &&
+		!(is_reload && (err == EROFS || err == EIO || err == EACCES))) {
 		cn_conf_job_error(j, CN_CONF_STAGE_STATE_DIR, "system.state_dir",
 			"state directory %s: %s; name a directory that the daemon can create and "
 			"write",
 			dir, strerrordesc_np(err));
 	}
+}
+
+/** @return 0 if the file can be read or does not exist yet; else an errno */
+static int can_read(const char *path)
+{
+	struct stat st;
+
+	if (stat(path, &st) != 0) {
+		return errno == ENOENT ? 0 : errno;
+	}
+	if (S_ISDIR(st.st_mode)) {
+		return EISDIR;
+	}
+	return access(path, R_OK) == 0 ? 0 : errno;
+}
+
+static bool is_on(const struct cn_conf_tree *t, const char *key)
+{
+	const struct cn_conf_item *item = cn_conf_tree_get(t, key);
+
+	return item != NULL && strtol(item->value, NULL, 10) != 0;
+}
+
+enum cn_exit_status cn_preflight_state(
+	const struct cn_conf *c, const struct cn_conf_tree *t, char *errbuf, size_t errlen)
+{
+	const struct {
+		const char *name;
+		bool has_node_id;
+		bool is_used;
+		enum cn_exit_status status;
+	} files[] = {
+		{"shared_keys", true, true, CN_EXIT_SERVICE},
+		{"ev_tracking", false,
+			is_on(t, "quorum.expected_votes_tracking") ||
+				is_on(t, "quorum.allow_downscale"),
+			CN_EXIT_SERVICE},
+		{"ringid", true, true, CN_EXIT_RINGID},
+		{"starts", true, true, CN_EXIT_RINGID},
+	};
+	char path[PATH_MAX + 32];
+	char suffix[16];
+	int err;
+
+	/* Any user can check a file, also one who could not create the directory. */
+	if (access(c->state_dir, F_OK) != 0) {
+		return CN_EXIT_OK;
+	}
+	(void)snprintf(suffix, sizeof suffix, "_%u", c->nodes[c->local].nodeid);
+	for (size_t i = 0; i < CN_ARRAY_LEN(files); i++) {
+		(void)snprintf(path, sizeof path, "%s/%s%s", c->state_dir, files[i].name,
+			files[i].has_node_id ? suffix : "");
+		err = files[i].is_used ? can_read(path) : 0;
+		if (err != 0) {
+			(void)snprintf(errbuf, errlen,
+				"state file %s: %s; the daemon must be able to read it", path,
+				strerrordesc_np(err));
+			return files[i].status;
+		}
+	}
+	err = can_keep_state(c->state_dir);
+	if (err != 0) {
+		(void)snprintf(errbuf, errlen,
+			"state directory %s: %s; the daemon must be able to write its ring id "
+			"there",
+			c->state_dir, strerrordesc_np(err));
+	}
+	return err == 0 ? CN_EXIT_OK : CN_EXIT_RINGID;
 }
 
 int cn_preflight_check(const struct cn_conf_job *j)

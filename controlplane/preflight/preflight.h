@@ -35,4 +35,15 @@ CN_MUST_CHECK int cn_preflight_start(const struct cn_conf_job *j);
  */
 CN_MUST_CHECK int cn_preflight_quorum(const struct cn_conf_job *j);
 
+/**
+ * For `coronetd -t`: checks an existing state directory and its files, which the start opens
+ * whether or not the configuration names the directory.
+ *
+ * @param errbuf [errlen] the path and the cause, unless the result is CN_EXIT_OK
+ * @return the status that the start would end with
+ * @role control
+ */
+enum cn_exit_status cn_preflight_state(
+	const struct cn_conf *c, const struct cn_conf_tree *t, char *errbuf, size_t errlen);
+
 #endif

@@ -81,7 +81,11 @@ def expect(condition, text):
 def one_refusal(args):
     """The start, -t and `conf check` refuse the same files alike, and create nothing."""
     host = Host(args)
+    dangling = f"{tempfile.mkdtemp(prefix='c')}/link"
+    os.symlink("nowhere/target", dangling)
     cases = [
+        (7, "logfile: /", "No such file", {"extra": LOG % dangling}),
+        (16, "state_dir", "No such file", {"system": {"state_dir": dangling}}),
         (7, "logfile: /nowhere/log", "create its directory", {"extra": LOG % "/nowhere/log"}),
         (7, "logfile: /proc", "Is a directory", {"extra": LOG % "/proc"}),
         (7, "logfile: /nowhere/log", "No such file", {
@@ -123,6 +127,31 @@ def one_refusal(args):
     results["engines"] = None if got[0] == 20 and "needs engine mon" in got[1] else got
     left = sorted(os.listdir(host.dir))
     results["side effects"] = None if left == ["corosync.conf", "engines"] else left
+    return judge(results)
+
+
+def unusable_state(args):
+    """-t has the start's status for state that the file does not name; doctor checks hugepages."""
+    results = {}
+    for name, status in (("", 21), ("ringid_1", 21), ("starts_1", 21), ("shared_keys_1", 20),
+                         ("ev_tracking", 20)):
+        host = Host(args)
+        host.write(extra=VOTES % "expected_votes_tracking: 1")
+        path = f"{host.run_dir}/state/{name}".rstrip("/")
+        os.makedirs(path)
+        if not name:
+            # A writable ring id file is not enough: it is replaced by a rename.
+            subprocess.run(["sh", "-ec", "mount -t tmpfs none $0; touch $0/ringid_1 $1;"
+                            "mount --bind $1 $0/ringid_1; mount -o remount,bind,ro $0",
+                            path, f"{host.dir}/ringid"], check=True)
+        got = [host.run(*host.argv, option) for option in ("-t", "-f")]
+        if not name:
+            subprocess.run(["umount", "-R", path], check=True)
+        right = path in got[0][1] and all(s == status for s, _ in got)
+        results[name or "read-only"] = None if right else got
+    host.write(extra="ipc {\nhugepages: yes\n}\n")
+    got = host.run(host.coronet, "doctor", "-n1", host.conf)[1]
+    results["hugepages"] = None if re.search("hugepages: .* 32 MiB wanted", got) else got
     return judge(results)
 
 
@@ -267,8 +296,9 @@ def main():
                     "ip address add 10.77.0.1/24 dev eth0"):
         subprocess.run(command.split(), check=True)
     vsrun.parts(args, [
-        ("one refusal", one_refusal), ("reload", reload_refuses), ("addresses", addresses),
-        ("DSCP", dscp), ("state directory", state_directory), ("name", name_and_pid_file)])
+        ("one refusal", one_refusal), ("unusable state", unusable_state),
+        ("reload", reload_refuses), ("addresses", addresses), ("DSCP", dscp),
+        ("state directory", state_directory), ("name", name_and_pid_file)])
 
 
 if __name__ == "__main__":

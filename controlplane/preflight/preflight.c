@@ -197,9 +197,13 @@ static void check_state_dir(const struct cn_conf_job *j)
 	int err = dir != NULL ? can_keep_state(dir) : 0;
 	bool is_reload = j->e->runs_as != 0;
 
+	/* A directory that exists but takes no writes is no fault of the file. The ring id store
+	 * refuses it at the start, with its own status, which cn_preflight_state() predicts. */
+	if ((err == EROFS || err == EACCES) && access(dir, F_OK) == 0) {
+		return;
+	}
 	/* A running daemon outlasts a disk that fails, and must still follow the nodelist. */
-	if (is_refusal(j->e, err) &&
-		!(is_reload && (err == EROFS || err == EIO || err == EACCES))) {
+	if (is_refusal(j->e, err) && !(is_reload && (err == EROFS || err == EIO))) {
 		cn_conf_job_error(j, CN_CONF_STAGE_STATE_DIR, "system.state_dir",
 			"state directory %s: %s; name a directory that the daemon can create and "
 			"write",

@@ -131,12 +131,13 @@ def one_refusal(args):
 
 
 def unusable_state(args):
-    """-t has the start's status for state that the file does not name; doctor checks hugepages."""
+    """-t has the start's status for state that cannot be used; doctor checks hugepages."""
     results = {}
     for name, status in (("", 21), ("ringid_1", 21), ("starts_1", 21), ("shared_keys_1", 20),
                          ("ev_tracking", 20)):
         host = Host(args)
-        host.write(extra=VOTES % "expected_votes_tracking: 1")
+        host.write(extra=VOTES % "expected_votes_tracking: 1",
+                   system={} if name else {"state_dir": f"{host.run_dir}/state"})
         path = f"{host.run_dir}/state/{name}".rstrip("/")
         os.makedirs(path)
         if not name:

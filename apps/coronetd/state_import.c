@@ -7,6 +7,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <sys/sendfile.h>
 #include <unistd.h>
@@ -14,8 +15,8 @@
 #define TEMP  "import.tmp"
 #define CHUNK (1u << 20)
 
-/** @return the number in a ring id file; 0 if there is none */
-static uint64_t read_ring_id(int dir, const char *name)
+/** @return the number in a file of the ring id or the starts; 0 if there is none */
+static uint64_t read_number(int dir, const char *name)
 {
 	uint64_t id = 0;
 	int fd = openat(dir, name, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
@@ -68,19 +69,29 @@ static int copy_if_missing(int from, int to, const char *name)
 	return faccessat(to, name, F_OK, 0) == 0 ? 0 : copy(from, to, name);
 }
 
+static bool is_higher(int from, int to, const char *name)
+{
+	return read_number(from, name) > read_number(to, name);
+}
+
 static int import(int from, int to, uint32_t nodeid)
 {
 	char ring_id[32];
+	char starts[32];
 	char keys[32];
 
 	(void)snprintf(ring_id, sizeof ring_id, "ringid_%u", nodeid);
+	(void)snprintf(starts, sizeof starts, "starts_%u", nodeid);
 	(void)snprintf(keys, sizeof keys, "shared_keys_%u", nodeid);
-	if (read_ring_id(from, ring_id) <= read_ring_id(to, ring_id)) {
+	if (!is_higher(from, to, ring_id)) {
 		return 0;
 	}
 	int rc = copy_if_missing(from, to, keys);
 	if (rc == 0) {
 		rc = copy_if_missing(from, to, "ev_tracking");
+	}
+	if (rc == 0 && is_higher(from, to, starts)) {
+		rc = copy(from, to, starts);
 	}
 	if (rc == 0) {
 		rc = copy(from, to, ring_id);

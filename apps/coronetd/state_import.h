@@ -12,9 +12,9 @@
 #include <stdint.h>
 
 /**
- * If `from` has a higher ring id of the node than `to`, copies it, and also the shared keys and the
- * tracked expected votes unless `to` has its own. `from` is not changed. An interrupted import is
- * completed by the next one.
+ * If `from` has a higher ring id of the node than `to`, copies it, the count of starts if that is
+ * higher too, and the shared keys and the tracked expected votes unless `to` has its own. `from` is
+ * not changed. An interrupted import is completed by the next one.
  *
  * @return 1: copied; 0: nothing to do; -errno
  * @role any

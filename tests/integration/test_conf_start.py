@@ -241,8 +241,8 @@ def state_directory(args):
     host = Host(args)
     old, new = f"{host.run_dir}/state", f"{host.dir}/passed"
 
-    def ring_id(folder):
-        with contextlib.suppress(FileNotFoundError), open(f"{folder}/ringid_1", "rb") as f:
+    def ring_id(folder, name="ringid_1"):
+        with contextlib.suppress(FileNotFoundError), open(f"{folder}/{name}", "rb") as f:
             return int.from_bytes(f.read(), sys.byteorder)
         return 0
 
@@ -258,6 +258,7 @@ def state_directory(args):
         vsrun.wait_for(lambda: ring_id(new) > before, 30, "no higher ring id in STATE_DIRECTORY")
         got = host.run("corosync-cmapctl", "-g", "shared.colour")[1]
         expect("blue" in got, f"the shared key is lost: {got}")
+    expect(ring_id(new, "starts_1") == 2, "the count of starts begins again")
     expect(ring_id(old) == before, "the built-in directory has changed")
     host.write({1: "127.0.0.1"}, system={"state_dir": f"{host.dir}/written"})
     with host.daemon(STATE_DIRECTORY=f"{host.dir}/unused"):

@@ -66,8 +66,7 @@ static int open_files(struct cn_ring_id_store *s, const struct cn_ring_id_store_
 {
 	int rc = open_number(&s->ring, conf, "ringid",
 		"Rings still form, and no ring id is repeated; but after a restart this node's "
-		"ring "
-		"numbers may be lower than before.");
+		"ring numbers may be lower than before.");
 
 	*ret_failed = &s->ring;
 	if (rc == 0) {

@@ -17,6 +17,7 @@ import release
 import shared_keys
 import surface
 
+import disks
 import vsrun
 
 # Messages that each client must get from each node in every mix of versions.
@@ -116,10 +117,14 @@ def rolling(args):
     return f"{len(steps)} replacements, {len(written)} keys; {verdict}"
 
 
+def failed_disk(args):
+    return disks.private_numbers_beside(args, args.old.kind())
+
+
 def main():
     args = release.arguments(__doc__)
     vsrun.need_corosync()
-    vsrun.parts(args, [("upgrade and back", rolling)])
+    vsrun.parts(args, [("upgrade and back", rolling), ("beside a failed disk", failed_disk)])
 
 
 if __name__ == "__main__":

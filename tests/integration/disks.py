@@ -17,6 +17,8 @@ FAILED_OPERATION = 21
 FULL, READ_ONLY, IO_ERROR = (os.strerror(e) for e in (errno.ENOSPC, errno.EROFS, errno.EIO))
 HANGS = "The disk does not respond"
 QUORUM = "quorum {\n\tprovider: corosync_votequorum\n\texpected_votes_tracking: 1\n}\n"
+# CN_RING_SEQ_BLOCK; the upper half of each block holds the private ring numbers.
+BLOCK = 1 << 24
 SHIM = os.path.join("tests", "integration", "libbad_disk.so")
 
 
@@ -37,11 +39,12 @@ class Preloaded(netns.Coronet):
 class Disks(Ring):
     """A cluster in which each node's state directory is a file system of its own."""
 
-    def __init__(self, args, n=3):
+    def __init__(self, args, n=3, others=None):
         kind = Preloaded.of_build(args.build)
         kind.shim = os.path.join(args.build, SHIM)
         self.tool = os.path.join(args.build, "apps", "coronet", "coronet")
-        super().__init__(args, kinds={i: kind for i in range(1, n + 1)}, extra=QUORUM)
+        kinds = {i: kind for i in range(1, n + 1)} | (others or {})
+        super().__init__(args, kinds=kinds, extra=QUORUM)
         for i, node in self.nodes.items():
             self.run(i, ["mount", "-t", "tmpfs", "-o", "size=2m,nr_inodes=32", "disk",
                          node.state_dir])
@@ -117,3 +120,23 @@ class Disks(Ring):
         self.start(i)
         expect("exit status", self.nodes[i].daemon.wait(60), 21)
         self.wait_log(i, f"ring id file .*/ringid_{i}: {cause}")
+
+
+def private_numbers_beside(args, kind):
+    """A node of a kind that knows no private ring numbers joins a ring that has one, leads the
+    next ring, and stores its number."""
+    with Disks(args, others={2: kind}) as c:
+        c.start()
+        c.wait_ring([1, 2, 3])
+        c.fault(1, "write")
+        rings = [c.restart(3)]
+        expect("the private number of the first start", rings[0]["seq"] % BLOCK, BLOCK // 2 + 1)
+        c.kill(1)
+        rings.append(c.wait_ring([2, 3])[2])
+        c.kill(2, 3)
+        c.fault(1)
+        c.start(1, 2)
+        rings.append(c.wait_ring([1, 2])[1])
+        numbers = [r["seq"] for r in rings]
+        expect("ring numbers in ascending order", numbers, sorted(set(numbers)))
+    return " ".join(f"{r['rep']}.{r['seq']:x}" for r in rings)

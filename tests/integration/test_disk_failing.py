@@ -6,8 +6,9 @@ cause, repeat no ring id, and catch up once the disk works again."""
 import os
 import signal
 
+import netns
 import vsrun
-from disks import FAILED_OPERATION, HANGS, IO_ERROR, READ_ONLY, Disks
+from disks import FAILED_OPERATION, HANGS, IO_ERROR, READ_ONLY, Disks, private_numbers_beside
 from test_shared_keys import OK, expect
 
 
@@ -100,10 +101,18 @@ def hanging_disk(args):
     return "all three in one ring"
 
 
+def beside_corosync(args):
+    try:
+        kind = netns.Corosync()
+    except netns.NetnsError as reason:
+        raise vsrun.NotRun(str(reason)) from reason
+    return private_numbers_beside(args, kind)
+
+
 def main():
     args = vsrun.arguments(__doc__)
     vsrun.parts(args, [("read-only", read_only), ("failing disk", failing_disk),
-                       ("hanging disk", hanging_disk)])
+                       ("hanging disk", hanging_disk), ("beside Corosync", beside_corosync)])
 
 
 if __name__ == "__main__":

@@ -8,6 +8,7 @@ It takes one command a line, and answers each with its state as one line of JSON
 
     read N         dispatch N more events and then none; -1: all (as at the start)
     send N SIZE    send N numbered messages, trying again after TRY_AGAIN; -1: no end
+    echo           answer each message of another process from the callback, until it is accepted
     local, leave   call cpg_local_get(), cpg_leave(); "result" is what it returned
     state          nothing else
 
@@ -16,6 +17,7 @@ If sending or dispatching fails, the exit status is the cs_error_t.
 
 import ctypes
 import json
+import os
 import select
 import struct
 import sys
@@ -36,6 +38,7 @@ class Member:
         self.cpg.model.deliver = DELIVER(self.on_message)
         self.cpg.model.confchg = CONFCHG(self.on_change)
         self.to_read, self.to_send, self.size = -1, 0, 0
+        self.echo = False
         self.state = {"sent": 0, "refused": False, "got": {}, "holes": 0, "members": 0,
                       "result": None}
         if self.cpg.open() != CS_OK:
@@ -47,6 +50,10 @@ class Member:
         number, length = struct.unpack("II", ctypes.string_at(data, 8))
         self.state["holes"] += number != self.state["got"].get(pid, 0) or length != size
         self.state["got"][pid] = number + 1
+        if self.echo and pid != os.getpid():
+            self.size = size
+            while not self.send():
+                time.sleep(0.001)
 
     def on_change(self, _handle, _group, _members, n_members, *_):
         self.state["members"] = n_members
@@ -84,6 +91,8 @@ class Member:
             self.to_read = int(numbers[0])
         elif command == "send":
             self.to_send, self.size = map(int, numbers)
+        elif command == "echo":
+            self.echo = True
         elif command == "local":
             self.state["result"] = lib.cpg_local_get(handle, ctypes.byref(ctypes.c_uint()))
         elif command == "leave":

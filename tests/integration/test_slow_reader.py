@@ -206,6 +206,25 @@ def long_messages(args):
         run.stop()
 
 
+def answering_reader(args):
+    """A slow reader that answers from its callback does not deadlock, although it dispatches
+    nothing until its answer is accepted, and its answers are held until it reads."""
+    with cluster(args) as run:
+        run.up()
+        reader = Member(run, 3, "flooded")
+        sender = Member(run, 1, "flooded")
+        reader.ask("read 0")
+        count = (HALF + 10 * MIB) // SIZE
+        sender.ask(f"send {count} {SIZE}")
+        vsrun.wait_for(lambda: run.figures(3)["ipc.backlog_peak"] > HALF + MIB // 4, 60,
+                       "the backlog does not grow")
+        reader.ask("echo")
+        reader.ask("read -1")
+        sender.wait_messages(reader, count)
+        reader.wait_messages(sender, count)
+        run.stop()
+
+
 def beside_corosync(args):
     """With a member that does not take part, the ring is slowed and nothing is announced."""
     try:
@@ -250,6 +269,7 @@ def main():
         ("changes of members", changes),
         ("stopped reader", stopped_reader),
         ("long messages", long_messages),
+        ("answering reader", answering_reader),
         ("beside Corosync", beside_corosync),
         ("stopped tracker", stopped_tracker)])
 

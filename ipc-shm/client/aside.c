@@ -3,7 +3,7 @@
  * Events put aside; see aside.h. The backlog is a copy of the deliver ring's bytes from `cursor` to
  * `aside_end`, and those two shared positions are all of its state. What a position holds never
  * changes, so a chunk on the heap stays valid in every process that inherits it. From the first
- * fork() on, new bytes go to the spill file, from which each process reads chunks of its own.
+ * fork() on, new bytes go to the spill space, from which each process reads chunks of its own.
  */
 #include "ipc-shm/client/aside.h"
 
@@ -18,9 +18,9 @@
 /** Otherwise: as long as it likes. */
 #define QUIET_NS 1000000000
 
-/** Position 0 of the ring in the spill file [bytes]. */
+/** Position 0 of the ring in the spill space [bytes]. */
 #define SPILL_BASE CN_ASSEMBLY_SPILL_END
-/** Read from the spill file at once: enough for the largest event [bytes]. */
+/** Read from the spill space at once: enough for the largest event [bytes]. */
 #define READ_AHEAD CN_SPSC_VAR_BYTES(CN_EVENT_MAX)
 
 /** The ring's bytes from one position to another. It may end in the middle of a record. */
@@ -137,7 +137,7 @@ static bool find(const struct cn_conn *c, uint64_t *pos, struct cn_spsc_var_rec 
 	return true;
 }
 
-/* Replaces this process's chunks by one from the spill file that begins at a position. */
+/* Replaces this process's chunks by one from the spill space that begins at a position. */
 static int load(struct cn_conn *c, uint64_t pos)
 {
 	uint64_t len = CN_MIN(c->common->aside_end - pos, READ_AHEAD);
@@ -177,7 +177,7 @@ int cn_aside_next(struct cn_conn *c, uint64_t *cursor, struct cn_spsc_var_rec *r
 void cn_aside_drained(struct cn_conn *c)
 {
 	drop_chunks(c, UINT64_MAX);
-	cn_spill_discard(&c->spill, SPILL_BASE, c->common->aside_end);
+	cn_spill_discard(&c->spill, SPILL_BASE, UINT64_MAX);
 }
 
 void cn_aside_free(struct cn_conn *c)

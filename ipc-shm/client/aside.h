@@ -33,7 +33,8 @@ int64_t cn_aside_relieve(void *conn);
  * @param c      connection
  * @param cursor the event's position; moved behind it if 1 is returned
  * @param ret    set if 1 is returned; valid while the lock is held
- * @return 1; -ENOMEM: it stays the next one; -EPROTO: it breaks the ring's rules
+ * @return 1; -ENOMEM: it stays the next one; -EPROTO: it breaks the ring's rules, or only
+ *         another process has it (spill.h)
  * @role any
  */
 CN_MUST_CHECK int cn_aside_next(struct cn_conn *c, uint64_t *cursor, struct cn_spsc_var_rec *ret);

@@ -2,7 +2,7 @@
 /*
  * Reassembly of what the daemon delivers in several events: large messages and long lists. One
  * process may dispatch the first fragments and another the last, so the table is shared, and from
- * the first fork() on the fragments are in the spill file. The dispatch lock guards all of it.
+ * the first fork() on the fragments are in the spill space. The dispatch lock guards all of it.
  */
 #ifndef CN_ASSEMBLY_H
 #define CN_ASSEMBLY_H
@@ -13,7 +13,7 @@
 
 /** Assemblies in progress on one connection, at most. */
 #define CN_ASSEMBLY_MAX 4096u
-/** Each has a range of the spill file of this size, and the ranges end here [bytes]. */
+/** Each has a range of the spill space of this size, and the ranges end here [bytes]. */
 #define CN_ASSEMBLY_RANGE     (UINT64_C(1) << 32)
 #define CN_ASSEMBLY_SPILL_END (CN_ASSEMBLY_MAX * CN_ASSEMBLY_RANGE)
 
@@ -23,13 +23,13 @@ struct cn_assembly {
 	uint32_t total; /**< [bytes]; 0: this entry is free */
 	uint32_t have;  /**< [bytes] */
 	uint32_t cap;   /**< of data [bytes] */
-	bool lost;      /**< its fragments could not be moved to the spill file */
-	uint8_t *data;  /**< [cap] on the heap; NULL once the spill file is in use */
+	bool lost;      /**< its fragments could not be moved to the spill space */
+	uint8_t *data;  /**< [cap] on the heap; NULL once the spill space is in use */
 };
 
 /** The assemblies of a connection, in memory of cn_fork_map(). All zero but `spill` at first. */
 struct cn_assembly_table {
-	const struct cn_spill *spill;
+	struct cn_spill *spill;
 	uint32_t n; /**< entries behind these have never been used */
 	struct cn_assembly entries[CN_ASSEMBLY_MAX];
 };
@@ -79,7 +79,7 @@ void cn_assembly_drop(struct cn_assembly_table *t, struct cn_assembly *a);
 /** Drops all assemblies. @return nothing @role any */
 void cn_assembly_drop_all(struct cn_assembly_table *t);
 
-/** Moves all fragments into the spill file, which was just opened. @return nothing @role any */
+/** Moves all fragments into the spill space, which was just opened. @return nothing @role any */
 void cn_assembly_share(struct cn_assembly_table *t);
 
 #endif

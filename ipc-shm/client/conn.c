@@ -99,12 +99,25 @@ void cn_conn_shut(struct cn_conn *c)
 	}
 }
 
+/* The spill file outlives a connection that has ended, so its blocks are given back. */
+static void discard_spill(struct cn_conn *c)
+{
+	if (cn_lock_acquire(&c->common->dispatch_lock)) {
+		cn_dispatch_repair(c);
+	}
+	cn_spill_discard(&c->spill, 0, UINT64_MAX);
+	cn_lock_release(&c->common->dispatch_lock);
+}
+
 void cn_conn_free(struct cn_conn *c)
 {
 	if (c == NULL) {
 		return;
 	}
 	cn_fork_hook_remove(&c->first_fork);
+	if (c->spill.in_use && __atomic_load_n(&c->common->dead, __ATOMIC_RELAXED)) {
+		discard_spill(c);
+	}
 	if (c->fd >= 0) {
 		(void)close(c->fd); /* nothing to flush */
 	}

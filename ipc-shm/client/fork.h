@@ -17,7 +17,7 @@
 
 /** The mutexes for private state, one of each per library. They nest in this order. */
 enum cn_fork_mutex {
-	CN_FORK_HOOKS,  /**< the hooks below */
+	CN_FORK_HOOKS,  /**< the hooks below, and what they set up */
 	CN_FORK_LISTS,  /**< what hangs on handles: trackers, iterators, buffers, events */
 	CN_FORK_TABLES, /**< free places of the handle tables */
 	CN_FORK_MUTEXES
@@ -26,7 +26,7 @@ enum cn_fork_mutex {
 /** Something to do once, before the next fork(). */
 struct cn_fork_hook {
 	struct cn_list node;
-	void (*fn)(void *env); /**< runs in the parent; may not take an enum cn_fork_mutex */
+	void (*fn)(void *env); /**< runs in the parent; CN_FORK_HOOKS is held */
 	void *env;
 };
 

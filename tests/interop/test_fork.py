@@ -26,7 +26,8 @@ OURS = ("large-message", "backlog", "rejoin", "send-after-leave", "trackers", "l
         "descriptors-closed-by-child", "other-programs", "file-size-limit", "at-once",
         "beside-threads", "beside-waiting-call", "killed-in-request", "killed-in-query",
         "killed-in-send", "killed-in-dispatch", "killed-in-leave", "sam-program-forks",
-        "sam-needs-quorum", "killed-while-waiting", "early-handlers")
+        "sam-needs-quorum", "killed-while-waiting", "early-handlers", "many-handles",
+        "no-descriptor-at-fork", "shared-below-file-size-limit")
 
 
 def run_scenarios(args, kind, names):

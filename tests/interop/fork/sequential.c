@@ -449,16 +449,78 @@ static void other_programs(void)
 	use_all();
 }
 
+/* Resource limits. A SIGXFSZ would end the scenario. */
+
+static void set_limit(int resource, rlim_t value)
+{
+	struct rlimit limit;
+
+	CHECK_EQ(getrlimit(resource, &limit), 0);
+	limit.rlim_cur = value;
+	CHECK_EQ(setrlimit(resource, &limit), 0);
+}
+
+/* Each handle has two descriptors, and there are not enough for a third. */
+static void many_handles(void)
+{
+	set_limit(RLIMIT_NOFILE, 256);
+	for (unsigned i = 0; i < 100; i++) {
+		cmap_handle_t handle;
+
+		CHECK_OK(cmap_initialize(&handle));
+		if (i % 10 == 9) {
+			in_child(exec_true);
+		}
+	}
+	for (unsigned i = 0; i < 30; i++) {
+		CHECK(open("/dev/null", O_RDONLY | O_CLOEXEC) >= 0);
+	}
+	use_all();
+}
+
+/* More than the deliver ring holds, sent without dispatching. */
+static void send_and_receive_much(void)
+{
+	build_backlog();
+	receive_all();
+	CHECK_EQ(fx.tally->out_of_order, 0);
+}
+
+/* The limit allows no block of the spill file, then a few, and then drops with a block half full.
+ */
 static void file_size_limit(void)
 {
-	const struct rlimit limit = {.rlim_cur = 4096, .rlim_max = 4096};
-
-	CHECK_EQ(setrlimit(RLIMIT_FSIZE, &limit), 0);
-	in_child(use_all);
+	set_limit(RLIMIT_FSIZE, 0);
 	send_message(LARGE);
-	CHECK_EQ(cpg_dispatch(fx.cpg, CS_DISPATCH_ONE), CS_ERR_NO_MEMORY);
-	fx.tally->sent--;
-	use_all();
+	dispatch_one();
+	in_child(exec_true);
+	send_and_receive_much();
+	set_limit(RLIMIT_FSIZE, 2500000);
+	send_and_receive_much();
+	set_limit(RLIMIT_FSIZE, 1U << 30);
+	build_backlog();
+	dispatch_some();
+	set_limit(RLIMIT_FSIZE, 4096);
+	send_and_receive_much();
+}
+
+static void do_nothing(void)
+{
+}
+
+static void no_descriptor_at_fork(void)
+{
+	set_limit(RLIMIT_NOFILE, STDERR_FILENO + 1);
+	in_child(do_nothing);
+	send_and_receive_much();
+}
+
+/* More than the limit passes through the spill file: its space is reused. */
+static void shared_below_file_size_limit(void)
+{
+	set_limit(RLIMIT_FSIZE, 16U << 20);
+	large_message();
+	backlog();
 }
 
 /* Fork handlers that are older than the libraries', as in a program that uses dlopen(). */
@@ -524,7 +586,10 @@ const struct scenario sequential_scenarios[] = {
 	{"finalized-by-child", finalized_by_child},
 	{"descriptors-closed-by-child", descriptors_closed_by_child},
 	{"other-programs", other_programs},
+	{"many-handles", many_handles},
 	{"file-size-limit", file_size_limit},
+	{"no-descriptor-at-fork", no_descriptor_at_fork},
+	{"shared-below-file-size-limit", shared_below_file_size_limit},
 	{"early-handlers", early_handlers},
 	{NULL, NULL},
 };

@@ -17,7 +17,8 @@ endforeach
 # The client side brings its own end of broken invariants: these link its objects, and cmocka's.
 ipc_client_objects = ipc_client_lib.extract_objects('aside.c', 'assembly.c', 'conn.c', 'dispatch.c',
   'fork.c', 'handle.c', 'lock.c', 'spill.c')
-foreach name, args : {'dispatch': ['-Wl,--wrap=malloc,--wrap=sendmmsg'], 'handle': []}
+foreach name, args : {'dispatch': ['-Wl,--wrap=malloc,--wrap=sendmmsg'], 'handle': [],
+    'spill': []}
   test('ipc_' + name, executable('test_' + name, 'test_' + name + '.c',
     c_args: '-fexceptions', link_args: args,
     objects: ipc_client_objects,

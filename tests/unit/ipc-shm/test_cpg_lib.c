@@ -184,7 +184,7 @@ static void collect__parts__heads_are_left(void **state)
 	} part = {.head = {.part = CN_IPC_CPG_FIRST, .msg_len = 2000000}};
 	struct cn_dispatch_event ev = {
 		.type = CN_EVENT_CPG_CONFCHG, .len = sizeof change, .body = &change};
-	static const struct cn_spill spill;
+	static struct cn_spill spill;
 	static struct cn_assembly_table table = {.spill = &spill};
 
 	assert_int_equal(cn_cpg_collect(&table, &ev), CS_OK);

@@ -113,8 +113,8 @@ static void fill_rdma(struct cn_uplink *u)
 		.gid_index = c->gid_index,
 		.pkey = c->pkey,
 		.service_level = c->service_level,
-		.traffic_class = c->traffic_class != 0 ? c->traffic_class
-						       : (uint8_t)(u->conf->totem.ip_dscp << 2),
+		.traffic_class = (uint8_t)(c->traffic_class != 0 ? c->traffic_class
+								 : u->conf->totem.ip_dscp << 2),
 		.control_service_level = c->control_service_level,
 		.control_traffic_class = (uint8_t)(c->control_dscp << 2),
 		.ack_timeout = c->ack_timeout,

@@ -296,6 +296,11 @@ static void rdma_stats(const struct cn_transport *t, struct cn_transport_stats *
 	ret->tx_errors = t->rdma.wc_send_errors + t->rdma.post_errors;
 }
 
+static bool rdma_next_log(struct cn_transport *t, char *ret, uint32_t cap)
+{
+	return cn_rdma_report_take(&t->cm.report, ret, cap);
+}
+
 static const struct cn_transport_ops ops = {
 	.name = "rdma",
 	.memory = rdma_memory,
@@ -311,6 +316,7 @@ static const struct cn_transport_ops ops = {
 	.wait_fds = rdma_wait_fds,
 	.wait_arm = rdma_wait_arm,
 	.stats = rdma_stats,
+	.next_log = rdma_next_log,
 	.page_names = cn_rdma_page_names,
 	.page_publish = cn_rdma_page_publish,
 };

@@ -76,6 +76,12 @@ static void cn_rdma_status_print__port__its_state_and_queues(void **state)
 				     "3072; buffers: 8000 of 9000 free; inline up to 236 bytes\n"));
 	assert_non_null(strstr(said, "nodes: 1 of 3 connected\n"));
 	assert_null(strstr(said, "trouble")); /* there is none */
+	assert_null(strstr(said, "no shared receive queue"));
+	add("rq_depth", 256);
+	add("rq_posted", 500);
+	print();
+	assert_non_null(
+		strstr(said, "no shared receive queue: 256 buffers a connection, 500 posted"));
 }
 
 static void cn_rdma_status_print__infiniband_with_group__says_so(void **state)

@@ -338,7 +338,7 @@ static void check_logged(const char *text)
 {
 	char line[CN_RDMA_REPORT_LEN];
 
-	assert_true(cn_rdma_report_take(&bed[0].t->cm.report, line, sizeof line));
+	assert_true(bed_ops->next_log(bed[0].t, line, sizeof line));
 	if (strstr(line, text) == NULL) {
 		fail_msg("logged: %s", line);
 	}
@@ -360,7 +360,7 @@ static void log__device_fails__its_own_words_once(void **state)
 	bed_turn(1000);
 	check_logged("fake0 reports \"local catastrophic error\"");
 	check_logged("fake0 does not register the memory: Input/output error");
-	assert_false(cn_rdma_report_take(&bed[0].t->cm.report, line, sizeof line));
+	assert_false(bed_ops->next_log(bed[0].t, line, sizeof line));
 }
 
 /* The token. */

@@ -10,9 +10,11 @@ from builds import ASAN, CLANG, CLANG_RELEASE, GCC, LIBFUZZER, RELEASE, ROOT, TH
 from report import NOT_RUN, Result
 from session import When
 
+SYSTEMS = os.path.join(ROOT, "tests", "systems")
+
 # Not for a sanitizer's build: these install it, count its system calls, or use nothing of it.
 PLAIN_ONLY = ("test_install.py", "test_service.py", "test_dpdk_silence.py", "test_quickstart.py",
-              "test_vscheck.py")
+              "test_vscheck.py", "test_dpdk_prefix.py")
 # In its long form under AddressSanitizer too: only there a leak of a few bytes shows.
 LONG_UNDER_ASAN = ("integration/test_hostile_net.py",)
 # The planes hand the ring over under faults, report statistics, reload and store keys.
@@ -102,6 +104,32 @@ def run_options(session):
                       ["sh", "-c", only_udp_and_udpu, os.path.join(path, "apps/coronetd/coronetd")])
 
 
+def run_arm64_syntax(session):
+    """The compiler's front end only, with the flags of the gcc build."""
+    path = session.require("arm64-syntax", GCC, "syntax")
+    if path is not None:
+        session.check("arm64-syntax", GCC, "syntax",
+                      [os.path.join(SYSTEMS, "arm64_syntax.py"), "--build", path], When.NOW_NICE)
+
+
+def run_arm64(session):
+    """A cross build with every optional part. Emulation is slow, so the forms stay short."""
+    cache = os.path.join(session.out, "arm64-root")
+    build = Build("arm64", "aarch64-linux-gnu-gcc",
+                  (*builds.CHECKED, "--cross-file", os.path.join(cache, "cross.ini"),
+                   *(f"-D{part}=enabled" for part in builds.optional_parts())), slowdown=10)
+    session.check("arm64", build, "sysroot", [os.path.join(SYSTEMS, "arm64_sysroot.sh"), cache])
+    if os.path.exists(os.path.join(cache, "cross.ini")):
+        session.meson("arm64", build, "unit", long=False)
+
+
+def run_debian13(session):
+    """Alone, because its ./quickstart uses the host's loopback ports."""
+    session.check("debian13", Build("own", "gcc", ()), "readme",
+                  [os.path.join(SYSTEMS, "debian13.sh"), os.path.join(session.out, "debian13")],
+                  When.ALONE)
+
+
 @dataclasses.dataclass(frozen=True)
 class Suite:
     """A set of checks that can be run by itself."""
@@ -142,6 +170,12 @@ SUITES = {suite.name: suite for suite in (
     Suite("quickstart", "slow", "./quickstart, as root and as an ordinary user", (),
           run_quickstart),
     Suite("vm", "slow", "network drivers, soft RoCE and dlm in a QEMU guest", (*CLUSTER, "vm")),
+    Suite("arm64-syntax", "slow", "the sources pass the front end of gcc for arm64", ("cross",),
+          run_arm64_syntax),
+    Suite("arm64", "full", "a cross build, and its unit tests under qemu-user", ("cross", "arm64"),
+          run_arm64),
+    Suite("debian13", "full", "./quickstart and ./tests/run in a fresh Debian 13", ("debian13",),
+          run_debian13),
     Suite("clang", "full", "a clang build, its unit tests, clang-tidy on the whole tree",
           ("clang", "lint"), run_clang),
     Suite("options", "full", "release builds; builds without the optional parts", ("clang",),

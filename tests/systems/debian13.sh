@@ -1,0 +1,55 @@
+#!/bin/sh
+# SPDX-License-Identifier: BSD-3-Clause
+# debian13.sh CACHE [COMMAND]
+#
+# Runs the README's two commands on a copy of the tree in a minimal Debian 13, where they install
+# what they need. A warning or a skipped check is a failure. With a shell COMMAND, runs that
+# instead. The root and its builds are kept below CACHE. Needs root.
+set -eu
+tree=$(cd "$(dirname "$0")/../.." && pwd)
+# shellcheck source=tests/systems/debian.sh
+. "$tree/tests/systems/debian.sh"
+
+root=$(realpath -m "${1:?usage: debian13.sh CACHE [COMMAND]}")/root
+# tests/run compiles with -Werror; meson's own warnings are only in its log.
+command=${2:-'./quickstart && CI=true ./tests/run &&
+	! grep -E "(WARNING|DEPRECATION):" out/gcc/meson-logs/meson-log.txt'}
+
+[ "$(id -u)" = 0 ] || not_run "debootstrap needs root"
+need debootstrap git unshare
+unshare --mount --pid --fork true || not_run "namespaces cannot be created"
+find_mirror
+
+if [ ! -d "$root/coronet" ]; then
+	rm -rf --one-file-system "$root"
+	mkdir -p "$root"
+	eval "$(apt-config shell proxy Acquire::http::Proxy)"
+	# Its mounts end with the namespace, so removing the root never reaches the host's files.
+	http_proxy=${proxy:-${http_proxy:-}} unshare --mount \
+		debootstrap --variant=minbase trixie "$root" "$mirror"
+	echo force-unsafe-io >"$root/etc/dpkg/dpkg.cfg.d/no-sync"
+	mkdir "$root/coronet"
+fi
+cp /etc/hosts /etc/resolv.conf "$root/etc"
+apt-config dump | sed -n '/^Acquire::https\?::Proxy/Ip' >"$root/etc/apt/apt.conf.d/proxy"
+
+# tar keeps the files' times, so ninja compiles only what has changed.
+find "$root/coronet" -mindepth 1 -maxdepth 1 ! -name out -exec rm -rf {} +
+git -C "$tree" ls-files -z --cached --others --exclude-standard |
+	tar -C "$tree" --null --ignore-failed-read -T - -c | tar -C "$root/coronet" -x
+
+# pivot_root, because a process in a chroot may not create user namespaces, and the tests do.
+# shellcheck disable=SC2016 # the inner shell expands them
+exec unshare --mount --pid --fork --kill-child sh -euc '
+	mount --bind "$1" "$1"
+	cd "$1"
+	mount -t proc proc proc
+	mount --rbind /sys sys
+	mount --rbind /dev dev
+	mount -t tmpfs tmpfs dev/shm
+	mount -t tmpfs tmpfs run
+	pivot_root . mnt
+	umount --lazy /mnt
+	cd /coronet
+	env -i PATH=/usr/sbin:/usr/bin HOME=/root LANG=C.UTF-8 \
+		${http_proxy:+"http_proxy=$http_proxy"} sh -c "$2"' sh "$root" "$command"

@@ -5,6 +5,7 @@
  */
 #include "controlplane/host/control_internal.h"
 
+#include "controlplane/engines/ring_storage.h"
 #include "controlplane/log/log.h"
 
 #include <stdio.h>
@@ -14,6 +15,9 @@ void cn_control_ring_id_poll(struct cn_control *c)
 	struct cn_ring_id_result r = cn_ring_id_store_poll(c->store, c->now);
 
 	if (r.kind == CN_RING_ID_WRITTEN) {
+		/* Without memory the key stays lower, which errs on the safe side. */
+		(void)cn_map_set_u64(
+			cn_cmap_store_map(c->keys), CN_KEY_STORED_RING_SEQ, r.ring_seq);
 		cn_effects_persisted(c->effects, r.ring_seq, c->now);
 	} else if (r.kind == CN_RING_ID_FAILED && r.start_number != 0) {
 		cn_effects_persist_failed(c->effects, r.start_number, c->now);

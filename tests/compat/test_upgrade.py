@@ -121,10 +121,15 @@ def failed_disk(args):
     return disks.private_numbers_beside(args, args.old.kind())
 
 
+def unstored_ring(args):
+    return disks.keys_beside(args, args.old.kind())
+
+
 def main():
     args = release.arguments(__doc__)
     vsrun.need_corosync()
-    vsrun.parts(args, [("upgrade and back", rolling), ("beside a failed disk", failed_disk)])
+    vsrun.parts(args, [("upgrade and back", rolling), ("beside a failed disk", failed_disk),
+                       ("unstored ring", unstored_ring)])
 
 
 if __name__ == "__main__":

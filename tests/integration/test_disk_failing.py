@@ -9,7 +9,7 @@ import signal
 import netns
 import vsrun
 from disks import FAILED_OPERATION, HANGS, IO_ERROR, READ_ONLY, Disks, private_numbers_beside
-from test_shared_keys import OK, expect
+from test_shared_keys import ACCESS, OK, expect
 
 
 def read_only(args):
@@ -24,10 +24,13 @@ def read_only(args):
         rings += [c.restart(3), c.restart(3)]
         for i in (1, 2):
             c.reports(i, f"ringid_{i}", READ_ONLY)
-        expect("set with quorum", c.must(3, "set", "shared.a", "x"), OK)
-        expect("set on the read-only disk", c.must(2, "set", "shared.a", "y"), FAILED_OPERATION)
+        expect("set with one sound disk", c.must(3, "set", "shared.a", "x"), ACCESS)
         c.remount(2, "rw")
         c.recovers(2)
+        for i in (1, 3):
+            c.wait_log(i, "are writable again")
+        expect("set with two sound disks", c.must(3, "set", "shared.a", "x"), OK)
+        expect("set on the read-only disk", c.must(1, "set", "shared.a", "y"), FAILED_OPERATION)
         expect("the file covers the ring", c.ring_number(2) >= rings[-1]["seq"], True)
         c.kill(1, 2, 3)
         c.refuses_to_start(1, READ_ONLY)
@@ -59,13 +62,13 @@ def failing_disk(args):
             c.fault(i, fault)
         good = {(i, name): c.read(i, name) for i in faults
                 for name in (f"ringid_{i}", f"blackbox-{i}")}
+        for i in (1, 2):  # before the next ring, in which too few disks work for changes
+            expect("set", c.must(i, "set", "shared.a", f"of {i}"), FAILED_OPERATION)
         c.restart(4)
         for i in faults:
             c.reports(i, f"ringid_{i}", IO_ERROR)
             c.nodes[i].daemon.send_signal(signal.SIGUSR2)
             c.wait_log(i, f"Cannot write the flight recorders to .*: {IO_ERROR}")
-        for i in (1, 2):
-            expect("set", c.must(i, "set", "shared.a", f"of {i}"), FAILED_OPERATION)
         c.reports(1, "log", IO_ERROR)
         expect("changed files", [f for f, data in good.items() if c.read(*f) != data], [])
         for i in faults:
@@ -76,6 +79,31 @@ def failing_disk(args):
         expect("the log marks its gap", b"lines are missing here" in c.read(1, "log"), True)
         expect("exit statuses", set(c.stop().values()), {0})
     return "the last good files stay"
+
+
+def forgotten_ring(args):
+    """A ring whose number only node 2 has stored does not outrank a later one of nodes 1 and 3."""
+    with Disks(args) as c:
+        c.start()
+        c.wait_ring([1, 2, 3])
+        expect("set", c.must(1, "set", "shared.a", "old"), OK)
+        c.kill(2, 3)
+        c.fault(1, "write")
+        c.start(2)
+        forgotten = c.wait_ring([1, 2])[1]["seq"]
+        refusal = c.must(2, "set", "shared.b", "x")
+        c.kill(1)
+        c.stop(2)
+        c.fault(1)
+        c.start(1, 3)
+        expect("a lower ring number", c.wait_ring([1, 3])[1]["seq"] < forgotten, True)
+        expect("set", c.must(3, "set", "shared.a", "new"), OK)
+        acknowledged = c.dump(3)
+        c.start(2)
+        c.wait_ring([1, 2, 3])
+        expect("the keys", c.equal(1, 2, 3), acknowledged)
+        expect("set in the forgotten ring", refusal, ACCESS)
+    return "the acknowledged change stays"
 
 
 def hanging_disk(args):
@@ -112,7 +140,8 @@ def beside_corosync(args):
 def main():
     args = vsrun.arguments(__doc__)
     vsrun.parts(args, [("read-only", read_only), ("failing disk", failing_disk),
-                       ("hanging disk", hanging_disk), ("beside Corosync", beside_corosync)])
+                       ("forgotten ring", forgotten_ring), ("hanging disk", hanging_disk),
+                       ("beside Corosync", beside_corosync)])
 
 
 if __name__ == "__main__":

@@ -70,9 +70,9 @@ void cn_keys_give_up(struct cn_keys *k, const char *why)
 	k->host->stop(k->host->env, STATUS_KEYS);
 }
 
-/** May a client write now? @return 0; -EAGAIN: there is no ring; -EACCES: no quorum, or a member
- * that does not keep these keys */
-static int may_write(const struct cn_keys *k)
+/** @return 0; -EAGAIN: there is no ring; -EACCES: no quorum, or a member that does not keep these
+ * keys */
+static int check_ring(const struct cn_keys *k)
 {
 	const struct cn_quorum *q = k->host->quorum(k->host->env);
 
@@ -86,6 +86,14 @@ static int may_write(const struct cn_keys *k)
 		return -EAGAIN; /* its provider has not spoken of this ring yet */
 	}
 	return q->quorate ? 0 : -EACCES;
+}
+
+/** May a client write now? @return as check_ring(); -EACCES also if the ring is not durable */
+static int may_write(const struct cn_keys *k)
+{
+	int rc = check_ring(k);
+
+	return rc == 0 && !cn_keys_ring_durable(k) ? -EACCES : rc;
 }
 
 /* Clients' wishes. */
@@ -298,6 +306,18 @@ static enum cn_verdict take_mark(struct cn_keys *k, const struct cn_keys_wire *m
 	return CN_OK;
 }
 
+static void update_access(struct cn_keys *k);
+
+static enum cn_verdict take_stored(
+	struct cn_keys *k, const struct cn_svc_msg *svc, const struct cn_keys_wire *m)
+{
+	if (of_this_ring(k, m)) {
+		cn_keys_member_stored(k, svc->node);
+		update_access(k);
+	}
+	return CN_OK;
+}
+
 static enum cn_verdict take_message(void *env, const struct cn_svc_msg *svc)
 {
 	struct cn_keys *k = env;
@@ -315,6 +335,8 @@ static enum cn_verdict take_message(void *env, const struct cn_svc_msg *svc)
 		return take_write(k, svc, &m);
 	case CN_KEYS_WIRE_MARK:
 		return take_mark(k, &m);
+	case CN_KEYS_WIRE_STORED:
+		return take_stored(k, svc, &m);
 	case CN_KEYS_WIRE_STATE:
 	case CN_KEYS_WIRE_PART:
 	default:
@@ -355,6 +377,18 @@ static void mark(struct cn_keys *k)
 	}
 }
 
+/** Acts on a possible change of may_write(). */
+static void update_access(struct cn_keys *k)
+{
+	if (check_ring(k) == 0) {
+		cn_keys_log_durability(k);
+	}
+	if (may_write(k) == -EACCES) {
+		cn_keys_fail_unstable(k);
+	}
+	mark(k);
+}
+
 static void sync_running(void *env, bool running)
 {
 	struct cn_keys *k = env;
@@ -372,21 +406,14 @@ static void sync_running(void *env, bool running)
 			"Every member of the ring keeps the keys below " CN_KEYS_PREFIX " again.");
 	}
 	k->logged_unlike = !k->alike;
-	if (may_write(k) == -EACCES) {
-		cn_keys_fail_unstable(k);
-	}
-	mark(k);
+	cn_keys_announce_stored(k);
+	update_access(k);
 }
 
 static void quorum(void *env, const struct cn_quorum *q)
 {
-	struct cn_keys *k = env;
-
 	(void)q;
-	if (may_write(k) == -EACCES) {
-		cn_keys_fail_unstable(k);
-	}
-	mark(k);
+	update_access(env);
 }
 
 /* Time. */
@@ -404,6 +431,7 @@ static void on_time(void *env, cn_ns now)
 	k->wake_at = CN_NEVER;
 	look_at_disk(k);
 	cn_keys_sync_go_on(k);
+	cn_keys_announce_stored(k);
 	if (!k->running) {
 		mark(k);
 	}
@@ -437,9 +465,26 @@ static void engine_exit(void *env)
 		p->fn = NULL; /* its client is gone */
 		finish(p, 0);
 	}
+	(void)k->host->keys->ops->untrack(k->host->keys, k->stored_tracker); /* it is there */
 	cn_keys_sync_forget(k);
 	cn_keys_log_close(k);
 	free(k);
+}
+
+/** Registers with the map. @return 0; -errno, and the map keeps no pointer to k */
+static int attach(struct cn_keys *k)
+{
+	struct cn_map *map = k->host->keys;
+	int rc = cn_keys_track_stored(k);
+
+	if (rc != 0) {
+		return rc;
+	}
+	rc = map->ops->own(map, &k->owner);
+	if (rc != 0) {
+		(void)map->ops->untrack(map, k->stored_tracker); /* it is there */
+	}
+	return rc;
 }
 
 static int engine_init(const struct cn_host *host, void **ret)
@@ -471,7 +516,7 @@ static int engine_init(const struct cn_host *host, void **ret)
 	}
 	rc = cn_keys_log_open(k, host->state_dir);
 	if (rc == 0) {
-		rc = host->keys->ops->own(host->keys, &k->owner);
+		rc = attach(k);
 	}
 	if (rc != 0) {
 		cn_keys_log_close(k);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * What the files of the keys engine share: keys.c (the module, clients' changes, the ordered
- * stream), keys_sync.c (synchronisation), keys_log.c (the disk). Nobody else includes this. Role
- * control.
+ * stream), keys_sync.c (synchronisation), keys_log.c (the disk), keys_durable.c (who has stored the
+ * ring's number). Nobody else includes this. Role control.
  */
 #ifndef CN_KEYS_ENGINE_H
 #define CN_KEYS_ENGINE_H
@@ -20,6 +20,7 @@ struct cn_keys_peer {
 	bool told;
 	struct cn_keys_version version;
 	uint64_t digest;
+	uint32_t unstored_votes; /**< as in struct cn_keys_wire */
 };
 
 /** A part of a snapshot, kept until it is whole. */
@@ -61,6 +62,11 @@ struct cn_keys {
 	struct cn_list parts;
 	uint64_t parts_bytes;
 	bool parts_whole;
+
+	/* The ring's number on the members' disks; see keys_durable.c. */
+	bool stored_due; /**< our STATE said that it is not stored, and no STORED has followed */
+	bool logged_not_durable;
+	uint64_t stored_tracker;
 
 	/* Changes that own clients want; see keys.c. */
 	struct cn_list pending;
@@ -115,6 +121,19 @@ uint64_t cn_keys_log_all(struct cn_keys *k);
  * @role control
  */
 uint64_t cn_keys_log_poll(struct cn_keys *k, int *ret_rc);
+
+/** Tracks the stored ring number, as k->stored_tracker. @return 0; -errno. @role control */
+CN_MUST_CHECK int cn_keys_track_stored(struct cn_keys *k);
+/** @return unstored_votes for this node's STATE message. @role control */
+uint32_t cn_keys_unstored_votes(const struct cn_keys *k);
+/** Sends STORED if it is due and true. @return nothing. @role control */
+void cn_keys_announce_stored(struct cn_keys *k);
+/** Takes a member's STORED for this ring. @return nothing. @role control */
+void cn_keys_member_stored(struct cn_keys *k, uint32_t node);
+/** @return whether every later quorum will have a higher number than this ring. @role control */
+bool cn_keys_ring_durable(const struct cn_keys *k);
+/** Logs a change of cn_keys_ring_durable(), in a quorate ring. @return nothing. @role control */
+void cn_keys_log_durability(struct cn_keys *k);
 
 /** Hooks of struct cn_engine_ordered. @return nothing. @role control */
 void cn_keys_sync_init(void *env, const struct cn_view *v);

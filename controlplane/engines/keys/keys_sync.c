@@ -71,6 +71,7 @@ void cn_keys_sync_init(void *env, const struct cn_view *v)
 	k->trans = false;
 	k->alike = false;
 	k->mark_sent = false;
+	k->stored_due = false;
 	k->sending = false;
 	k->state_due = false;
 	k->all_sent = false;
@@ -126,6 +127,8 @@ static bool send_state(struct cn_keys *k)
 	struct cn_keys_wire w = state_of(k, CN_KEYS_WIRE_STATE);
 	uint8_t buf[CN_KEYS_WIRE_HEAD];
 
+	w.unstored_votes = cn_keys_unstored_votes(k);
+	k->stored_due = w.unstored_votes != 0;
 	return k->host->sync_send(
 		k->host->env, CN_KEYS_WIRE_FN, buf, cn_keys_wire_encode(&w, buf, sizeof buf));
 }
@@ -213,7 +216,8 @@ static enum cn_verdict take_state(
 	}
 	k->peers[i] = (struct cn_keys_peer){.told = true,
 		.version = {.ring_seq = m->ring_seq, .pos = m->pos},
-		.digest = m->digest};
+		.digest = m->digest,
+		.unstored_votes = m->unstored_votes};
 	if (++k->n_told == k->n_members) {
 		decide(k);
 	}

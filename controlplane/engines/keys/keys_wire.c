@@ -90,8 +90,11 @@ enum cn_verdict cn_keys_wire_decode(
 		ret->last = ret->id != 0;
 		ret->parts = r;
 		return CN_OK;
-	case CN_KEYS_WIRE_MARK:
 	case CN_KEYS_WIRE_STATE:
+		ret->unstored_votes = ret->n; /* they share a field */
+		return CN_OK;
+	case CN_KEYS_WIRE_MARK:
+	case CN_KEYS_WIRE_STORED:
 		return CN_OK;
 	default:
 		return CN_DROP_BODY;
@@ -139,7 +142,7 @@ uint32_t cn_keys_wire_encode(const struct cn_keys_wire *m, uint8_t *dst, size_t 
 	cn_wr_u32(&w, key_len);
 	cn_wr_u32(&w, write ? m->write.value.len : 0);
 	cn_wr_u32(&w, write ? m->write.expected.len : 0);
-	cn_wr_u32(&w, m->n);
+	cn_wr_u32(&w, m->kind == CN_KEYS_WIRE_STATE ? m->unstored_votes : m->n);
 	if (write) {
 		cn_wr_copy(&w, m->write.key, key_len);
 		cn_wr_copy(&w, m->write.value.data, m->write.value.len);

@@ -2,6 +2,7 @@
 keys_engine_lib = static_library('keys_engine',
   'keys.c',
   'keys_disk.c',
+  'keys_durable.c',
   'keys_log.c',
   'keys_store.c',
   'keys_sync.c',

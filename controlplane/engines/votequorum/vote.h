@@ -239,6 +239,11 @@ const struct cn_vote_node *cn_vote_self(const struct cn_vote *v);
  */
 struct cn_vote_sums cn_vote_sum(const struct cn_vote *v, const struct cn_vote_node *node);
 
+/** How many of the members' votes may be left out so that every quorum still contains one of the
+ * other members. 0 with a quorum device, or an option that lets less than a majority be quorate.
+ * @param v state @return votes @role any */
+uint32_t cn_vote_spare(const struct cn_vote *v);
+
 /** What has happened. @param v state @return enum cn_vote_event bits, once @role any */
 uint32_t cn_vote_take(struct cn_vote *v);
 

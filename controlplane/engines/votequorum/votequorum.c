@@ -3,6 +3,7 @@
  * The votequorum engine: the provider of quorum. It connects the arithmetic (vote.h) with the ring,
  * the configuration, the clock and the quorum device.
  */
+#include "controlplane/engines/ring_storage.h"
 #include "controlplane/engines/votequorum/vq.h"
 #include "controlplane/engines/votequorum/vq_extra.h"
 
@@ -143,6 +144,8 @@ void cn_vq_publish(struct cn_vq *e)
 	put_u32(e, VOTES "total", sums.total);
 	put_u32(e, VOTES "expected", sums.highest);
 	put_u32(e, VOTES "quorum", v->quorum);
+	put_u32(e, CN_KEY_OWN_VOTES, cn_vote_self(v)->votes);
+	put_u32(e, CN_KEY_SPARE_VOTES, cn_vote_spare(v));
 	if ((events & CN_VOTE_EV_RANGE) != 0) {
 		put_u32(e, KEY("lowest_node_id"), v->lowest);
 		put_u32(e, KEY("highest_node_id"), v->highest);

@@ -5,6 +5,7 @@
 #include "tests/unit/keys/bed.h"
 
 #include "controlplane/cmap/cmap_store.h"
+#include "controlplane/engines/ring_storage.h"
 #include "rings/base/bits.h"
 
 #include <sched.h>
@@ -41,6 +42,7 @@ struct node {
 	void *e;        /**< NULL: it does not run */
 	bool may_leave; /**< it is asked for no reason why */
 	bool full;
+	bool ring_disk_failed;
 	bool done;     /**< with its part of the synchronisation */
 	uint32_t ring; /**< place in rings; UINT32_MAX: none yet */
 	char file[128];
@@ -275,6 +277,26 @@ void bed_full(uint32_t node, bool full)
 	node_of(node)->full = full;
 }
 
+static void store_ring_seq(struct node *n)
+{
+	if (!n->ring_disk_failed && n->ring != UINT32_MAX) {
+		assert_int_equal(
+			cn_map_set_u64(n->host.keys, CN_KEY_STORED_RING_SEQ, rings[n->ring].seq),
+			0);
+	}
+}
+
+void bed_ring_disk_failed(uint32_t node, bool failed)
+{
+	node_of(node)->ring_disk_failed = failed;
+	store_ring_seq(node_of(node));
+}
+
+void bed_next_ring_seq(uint64_t seq)
+{
+	next_seq = seq;
+}
+
 void bed_stranger(bool is_there)
 {
 	stranger = is_there;
@@ -399,13 +421,12 @@ void bed_settle(void)
 	bool busy = true;
 
 	while (busy) {
-		busy = false;
+		busy = clocks(); /* first: a timer may send */
 		for (uint32_t i = 0; i < n_nodes; i++) {
 			busy = busy || (nodes[i].e != NULL && nodes[i].ring != UINT32_MAX &&
 					       nodes[i].out.n != 0);
 		}
 		bed_deliver(n_nodes, pick_any);
-		busy = clocks() || busy;
 		(void)sched_yield();
 	}
 }
@@ -540,6 +561,7 @@ static void form_rings(const uint32_t *group)
 	}
 	for (uint32_t i = 0; i < n_nodes; i++) {
 		if (nodes[i].e != NULL) {
+			store_ring_seq(&nodes[i]);
 			tell(&nodes[i], false, &rings[nodes[i].ring], NULL, 0);
 		}
 	}
@@ -594,6 +616,10 @@ static void activate(struct node *n)
 
 static void end(struct node *n)
 {
+	uint32_t votes = rings[n->ring].n;
+	uint32_t spare = votes - CN_MIN(votes, (n_nodes + 1) / 2);
+
+	assert_int_equal(cn_map_set_u32(n->host.keys, CN_KEY_SPARE_VOTES, spare), 0);
 	engine->control->quorum(n->e, host_quorum(n));
 	engine->ordered->sync_running(n->e, false);
 }

@@ -36,6 +36,10 @@ const char *bed_log(uint32_t node);
 
 /** The node's messages find no room. */
 void bed_full(uint32_t node, bool full);
+/** While its disk has failed, a node stores no ring number; its keys are still written. */
+void bed_ring_disk_failed(uint32_t node, bool failed);
+/** The next rings get numbers from seq on. */
+void bed_next_ring_seq(uint64_t seq);
 /** Allows the node's engine to end its daemon, which keeps running until bed_stop(). */
 void bed_may_leave(uint32_t node);
 /** A member of later rings that has no such engine; the others are told nothing by it. */

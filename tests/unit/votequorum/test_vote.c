@@ -540,6 +540,42 @@ static void vote_hear__more_nodes_than_places__the_dead_are_forgotten(void **sta
 	assert_null(cn_vote_node(v, 2));
 }
 
+static uint32_t spare_in(uint32_t n, uint32_t mask, struct cn_vote_conf conf)
+{
+	conf.votes = CN_MAX(conf.votes, 1u);
+	conf.expected = n * conf.votes + conf.device_votes;
+	start(n, &conf);
+	(void)meet(mask);
+	return cn_vote_spare(&cluster[0]);
+}
+
+static void vote_spare__majority__the_most_that_leaves_no_quorum_outside(void **state)
+{
+	(void)state;
+	for (uint32_t n = 1; n <= NODES; n++) {
+		for (uint32_t members = n / 2 + 1; members <= n; members++) {
+			uint32_t spare = spare_in(n, (1u << members) - 1, (struct cn_vote_conf){0});
+
+			assert_int_equal(n - members + spare, cluster[0].quorum - 1);
+		}
+	}
+	assert_int_equal(spare_in(3, 7, (struct cn_vote_conf){.votes = 2}), 3);
+	assert_int_equal(spare_in(3, 3, (struct cn_vote_conf){0}), 0);
+	cn_vote_set_expected(&cluster[0], 2);
+	assert_int_equal(cn_vote_spare(&cluster[0]), 0);
+}
+
+static void vote_spare__quorum_without_a_majority_of_nodes__none(void **state)
+{
+	(void)state;
+	assert_int_equal(spare_in(2, 3, (struct cn_vote_conf){.two_node = true}), 0);
+	assert_int_equal(spare_in(4, 15, (struct cn_vote_conf){.tie = CN_VOTE_TIE_LOWEST}), 0);
+	assert_int_equal(spare_in(4, 15, (struct cn_vote_conf){.last_man = true}), 0);
+	assert_int_equal(spare_in(4, 15, (struct cn_vote_conf){.downscale = true}), 0);
+	assert_int_equal(spare_in(4, 15, (struct cn_vote_conf){.master_wins = true}), 0);
+	assert_int_equal(spare_in(4, 15, (struct cn_vote_conf){.device_votes = 1}), 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -555,6 +591,8 @@ int main(void)
 		cmocka_unit_test(vote_wait_for_all__lost_and_back__waits_again),
 		cmocka_unit_test(vote_set_expected__seven_on_three__quorum_is_four),
 		cmocka_unit_test(vote_set_votes__known_unknown_and_device__counted_or_ignored),
+		cmocka_unit_test(vote_spare__majority__the_most_that_leaves_no_quorum_outside),
+		cmocka_unit_test(vote_spare__quorum_without_a_majority_of_nodes__none),
 		cmocka_unit_test(vote_configure__more_expected__barrier_follows),
 		cmocka_unit_test(vote_hear__more_nodes_than_places__the_dead_are_forgotten),
 	};

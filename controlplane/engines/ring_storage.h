@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The cmap keys by which the keys engine learns whether the ring's number will survive restarts
+ * (controlplane/engines/keys/keys_durable.c). The host and votequorum write them.
+ */
+#ifndef CN_RING_STORAGE_H
+#define CN_RING_STORAGE_H
+
+/** u64: the ring number in this node's ring id file. Absent until the first write has succeeded. */
+#define CN_KEY_STORED_RING_SEQ "runtime.coronet.stored_ring_seq"
+/** u32: this node's votes. Absent without a quorum provider. */
+#define CN_KEY_OWN_VOTES "runtime.coronet.votes.own"
+/** u32: the result of cn_vote_spare(). Absent without a quorum provider. */
+#define CN_KEY_SPARE_VOTES "runtime.coronet.votes.spare"
+
+#endif

@@ -6,8 +6,9 @@ node paused, a link down and up, a partition and a merge. Clients get the config
 killed node with no timeout waited for. The kernel has nothing left of a daemon that has ended,
 killed or not. A token's hop is measured beside perftest's one-way time on the same two devices, and
 reported. A node whose datagrams the device has stopped is heard again, and so is one whose address
-was taken away and came back. Nodes form a ring although the network forwards no multicasts. With a
-build of AddressSanitizer and UBSan (tests/run --full) they have found nothing."""
+was taken away and came back. Nodes form a ring although the network forwards no multicasts, and
+although their MTUs differ. With a build of AddressSanitizer and UBSan (tests/run --full) they have
+found nothing."""
 
 import os
 import re
@@ -47,14 +48,13 @@ class Ring(test_dpdk.Ring):
 
     token_ms = TOKEN_MS
 
-    def __init__(self, g, build, data, idle, name=None):
-        self.data, self.idle = data, idle
+    def __init__(self, g, build, data, idle, name=None, **totem):
+        self.data, self.totem = data, {"idle": idle, **totem}
         super().__init__(g, build, name or f"{data}-{idle}", None)
 
     def conf(self, i):
         """The configuration file of a node."""
-        totem = {"idle": self.idle}
-        text = netns.conf_text({n: address(n) for n in NODES}, "rdma", totem)
+        text = netns.conf_text({n: address(n) for n in NODES}, "rdma", self.totem)
         return text + (f"ipc {{\n\thugepages: no\n}}\nrdma {{\n\tdata: {self.data}\n"
                        f"\tdevice: rxe{i - 1}\n}}\n")
 
@@ -271,11 +271,11 @@ def wrong(g, build):
     return re.search(r".*rdma\.device is.*", got.text).group(0)[-150:]
 
 
-def heal(g, build):
+def heal(g, build, *options):
     """Two nodes hear each other before they are connected. Then the device stops a queue pair for
     datagrams; the node hears and is heard again."""
     return g.run([os.path.join(build, "tests", "unit", "rdma", "rdma-heal"), address(1),
-                  address(2)]).text.strip()
+                  address(2), *options]).text.strip()
 
 
 def moved(g, build):
@@ -299,6 +299,32 @@ def moved(g, build):
     r.stop()
     ended_well(r)
     return f"opened again after {failed} attempts without the address"
+
+
+def mtus(g, build):
+    """Node 1, which makes the connections, has a larger MTU than the others, and frames are longer
+    than theirs: no connection fails."""
+    def set_mtu(mtu):
+        g.run(["ip", "link", "set", "e0", "mtu", mtu])
+        g.run(["ip", "link", "set", "b0", "mtu", mtu])
+
+    before = g.run(["cat", "/sys/class/net/e0/mtu"]).text.strip()
+    set_mtu("4200")
+    r = Ring(g, build, "rc", "block", "mtus", netmtu=4000)
+    for i in NODES:
+        r.start(i)
+    r.form()
+    for i in NODES:
+        r.client(i)
+    time.sleep(2)
+    seen = [(r.stat(i, "mtu"), r.stat(i, "wc_send_errors")) for i in NODES]
+    text = r.verdict()
+    r.stop()
+    set_mtu(before)
+    ended_well(r)
+    if seen != [(4096, 0), (1024, 0), (1024, 0)]:
+        raise Failed(f"MTU and failed sends of each node: {seen}")
+    return text
 
 
 def unforwarded(g, build):
@@ -378,6 +404,8 @@ def main():
         vmtest.parts(args, measured + [
             ("wrong", lambda: wrong(g, args.build)),
             ("heal", lambda: heal(g, args.build)),
+            ("heal, no shared queue", lambda: heal(g, args.build, "--no-srq")),
+            ("mtus", lambda: mtus(g, args.build)),
             ("moved", lambda: moved(g, args.build)),
             ("unforwarded", lambda: unforwarded(g, args.build)),
             ("multicast", lambda: ring(g, args.build, "multicast", "yield", args.full)),

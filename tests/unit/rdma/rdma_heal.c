@@ -3,7 +3,8 @@
  * Datagrams on real devices: two nodes on those of two addresses of this host. While they cannot be
  * connected one must hear the other, and answer it. Then one names memory that is not its own, and
  * the device stops its queue pair: it must hear multicasts again, and be heard.
- * tests/vm/test_rdma.py runs it on soft RoCE.
+ * With --no-srq the devices seem to have no shared receive queue, and connections must carry more
+ * frames than their own queues hold. tests/vm/test_rdma.py runs it on soft RoCE.
  */
 #include "dataplane/transport/rdma/rdma.h"
 #include "dataplane/transport/rdma/rdma_open.h"
@@ -44,6 +45,14 @@ static int spoiling_send(struct ibv_qp *qp, struct ibv_send_wr *wr, struct ibv_s
 static int failing_connect(struct rdma_cm_id *id, struct rdma_conn_param *p)
 {
 	return __atomic_load_n(&apart, __ATOMIC_RELAXED) ? -1 : cn_verbs_system.connect(id, p);
+}
+
+static int query_without_srq(struct ibv_context *c, struct ibv_device_attr *ret)
+{
+	int rc = cn_verbs_system.device_query(c, ret);
+
+	ret->max_srq_wr = 0;
+	return rc;
 }
 
 static _Noreturn void give_up(const char *why)
@@ -168,14 +177,35 @@ static void check_heard(struct node *from, struct node *by, uint32_t to)
 	}
 }
 
+/** Frames over the connection arrive, more of them than any receive queue has buffers. */
+static void check_connection(struct node *from, struct node *by, uint32_t to)
+{
+	uint64_t before = by->t->rdma.rx_rc;
+	time_t until = time(NULL) + SECONDS;
+
+	for (uint32_t sent = GOT; sent <= 16 * GOT; sent += GOT) {
+		for (uint32_t i = 0; i < GOT; i++) {
+			send_to(from, to);
+		}
+		while (by->t->rdma.rx_rc - before < sent) {
+			turn();
+			if (time(NULL) > until) {
+				give_up("frames over the connection do not arrive");
+			}
+		}
+	}
+}
+
 int main(int argc, char **argv)
 {
 	struct cn_peer peers[2];
+	bool no_srq = argc == 4 && strcmp(argv[3], "--no-srq") == 0;
 
-	if (argc != 3) {
-		give_up("usage: rdma-heal ADDRESS ADDRESS");
+	if (argc != 3 && !no_srq) {
+		give_up("usage: rdma-heal ADDRESS ADDRESS [--no-srq]");
 	}
 	verbs = cn_verbs_system;
+	verbs.device_query = no_srq ? query_without_srq : verbs.device_query;
 	verbs.send = spoiling_send;
 	verbs.connect = failing_connect;
 	apart = true;
@@ -197,8 +227,11 @@ int main(int argc, char **argv)
 	wait_joined(2, 1);
 	check_heard(&nodes[0], &nodes[1], CN_TO_ALL);
 	check_heard(&nodes[1], &nodes[0], CN_TO_ALL);
-	(void)printf("heard again after %llu failed sends\n",
-		(unsigned long long)nodes[0].t->rdma.wc_send_errors);
+	check_connection(&nodes[0], &nodes[1], peers[1].node);
+	check_connection(&nodes[1], &nodes[0], peers[0].node);
+	(void)printf(
+		"heard again after %llu failed sends; %u buffers in a connection's own queue\n",
+		(unsigned long long)nodes[0].t->rdma.wc_send_errors, nodes[0].t->face.rq_depth);
 	cn_rdma_ops->close(nodes[0].t);
 	cn_rdma_ops->close(nodes[1].t);
 	return 0;

@@ -26,8 +26,8 @@ static void store(const char *message)
 	(void)pthread_mutex_lock(&lock);
 	at = strlen(buffer);
 	if (strstr(buffer, message) == NULL) {
-		(void)snprintf(
-			buffer + at, sizeof buffer - at, "%s%s", at != 0 ? "; " : "", message);
+		(void)snprintf(buffer + at, sizeof buffer - at, "%s%.*s", at != 0 ? "; " : "",
+			(int)(sizeof buffer - sizeof "; "), message);
 	}
 	(void)pthread_mutex_unlock(&lock);
 }

@@ -217,18 +217,20 @@ int cn_mempool_open(const struct cn_dpdk_conf *conf, struct cn_pool_conf *pool,
 		.elem_size = pool->elem_size,
 		.rx_depth = choose_depth(conf, &frames, bytes_of(&headers) + bytes_of(&pieces)),
 		.n_pool = pool->n};
-	frames.n += extra_frames(conf, ret->rx_depth);
-	ret->n_frames = frames.n;
-	ret->frames = make(&frames, errbuf, errlen);
-	if (ret->frames != NULL) {
-		ret->headers = make(&headers, errbuf, errlen);
-	}
-	if (ret->headers != NULL) {
-		ret->pieces = make(&pieces, errbuf, errlen);
-	}
-	if (ret->pieces == NULL) {
+	/* The depth rests on an estimate of what EAL has left, so a failure tries a smaller one. */
+	for (;; ret->rx_depth /= 2) {
+		frames.n = cn_mempool_frames(conf, pool) + extra_frames(conf, ret->rx_depth);
+		ret->n_frames = frames.n;
+		ret->frames = make(&frames, errbuf, errlen);
+		ret->headers = ret->frames != NULL ? make(&headers, errbuf, errlen) : NULL;
+		ret->pieces = ret->headers != NULL ? make(&pieces, errbuf, errlen) : NULL;
+		if (ret->pieces != NULL) {
+			break;
+		}
 		cn_mempool_close(ret);
-		return -ENOMEM;
+		if (ret->rx_depth <= CN_DPDK_DESCRIPTORS) {
+			return -ENOMEM;
+		}
 	}
 	pool->source = &ret->source;
 	return 0;

@@ -10,10 +10,13 @@
 #include <dirent.h>
 #include <errno.h>
 #include <ifaddrs.h>
+#include <linux/if_vlan.h>
+#include <linux/sockios.h>
 #include <net/if.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 /** Interfaces that are checked: the port's own and those above it, nearest first. */
@@ -23,6 +26,7 @@
 struct interface {
 	char name[IF_NAMESIZE];
 	char dir[CN_SYSFS_PATH];
+	bool taken; /**< it is in the port's VLAN, or the port has none: DPDK gets its packets */
 };
 
 struct stack {
@@ -40,7 +44,7 @@ static void push(struct stack *s, const char *dir, const char *prefix, uint32_t 
 		const char *entry = entries[i]->d_name;
 		if (s->n < STACK_MAX && entry[0] != '.' &&
 			strncmp(entry, prefix, strlen(prefix)) == 0) {
-			struct interface found;
+			struct interface found = {0};
 			(void)snprintf(
 				found.name, sizeof found.name, "%.15s", entry + strlen(prefix));
 			(void)snprintf(found.dir, sizeof found.dir, "%.480s/%.30s", dir, entry);
@@ -61,6 +65,21 @@ static bool is_bridge(const struct interface *i)
 	return access(path, F_OK) == 0;
 }
 
+/** @return the id of a VLAN interface; 0: it is none */
+static uint16_t vlan_of(const struct interface *i)
+{
+	struct vlan_ioctl_args args = {.cmd = GET_VLAN_VID_CMD};
+	int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	int rc = -1;
+
+	(void)snprintf(args.device1, sizeof args.device1, "%s", i->name);
+	if (fd >= 0) {
+		rc = ioctl(fd, SIOCGIFVLAN, &args);
+		(void)close(fd);
+	}
+	return rc == 0 ? (uint16_t)args.u.VID : 0;
+}
+
 static bool in_subnet(const struct cn_dpdk_port_conf *conf, uint8_t family, const uint8_t *addr)
 {
 	uint32_t whole = conf->prefix_len / 8u;
@@ -71,14 +90,15 @@ static bool in_subnet(const struct cn_dpdk_port_conf *conf, uint8_t family, cons
 }
 
 /** @return the bytes of a kernel address that would lose its traffic to the port, or NULL */
-static const void *conflict(const struct cn_dpdk_port_conf *conf, const struct sockaddr *sa)
+static const void *conflict(
+	const struct cn_dpdk_port_conf *conf, bool taken, const struct sockaddr *sa)
 {
 	const void *any = sa;
 	const void *addr;
 
 	if (sa->sa_family == AF_INET) {
 		addr = &((const struct sockaddr_in *)any)->sin_addr;
-		return conf->vlan == 0 || in_subnet(conf, CN_FAMILY_IPV4, addr) ? addr : NULL;
+		return taken || in_subnet(conf, CN_FAMILY_IPV4, addr) ? addr : NULL;
 	}
 	if (sa->sa_family != AF_INET6) {
 		return NULL;
@@ -87,7 +107,7 @@ static const void *conflict(const struct cn_dpdk_port_conf *conf, const struct s
 	if (IN6_IS_ADDR_LINKLOCAL((const struct in6_addr *)addr)) {
 		return NULL; /* every interface that is up has one */
 	}
-	return conf->vlan == 0 || in_subnet(conf, CN_FAMILY_IPV6, addr) ? addr : NULL;
+	return taken || in_subnet(conf, CN_FAMILY_IPV6, addr) ? addr : NULL;
 }
 
 /** @return true if the kernel needs the interface's traffic; `ret` [cap] then says what for */
@@ -96,7 +116,8 @@ static bool is_used(const struct cn_dpdk_port_conf *conf, const struct interface
 {
 	for (const struct ifaddrs *a = addrs; a != NULL; a = a->ifa_next) {
 		size_t len = strcspn(a->ifa_name, ":"); /* an address may have a label, as eth0:1 */
-		const void *addr = a->ifa_addr != NULL ? conflict(conf, a->ifa_addr) : NULL;
+		const void *addr =
+			a->ifa_addr != NULL ? conflict(conf, i->taken, a->ifa_addr) : NULL;
 		char text[INET6_ADDRSTRLEN];
 		if (addr != NULL && len == strlen(i->name) &&
 			memcmp(a->ifa_name, i->name, len) == 0) {
@@ -107,7 +128,7 @@ static bool is_used(const struct cn_dpdk_port_conf *conf, const struct interface
 		}
 	}
 	(void)snprintf(ret, cap, "the bridge %s", i->name);
-	return conf->vlan == 0 && is_bridge(i);
+	return i->taken && is_bridge(i);
 }
 
 static int check_stack(
@@ -125,8 +146,15 @@ static int check_stack(
 		return -error;
 	}
 	for (uint32_t i = 0; i < s->n && !used; i++) {
-		used = is_used(conf, &s->at[i], addrs, user, sizeof user);
-		push(s, s->at[i].dir, UPPER, 0);
+		struct interface *at = &s->at[i];
+		uint32_t upper = s->n;
+
+		at->taken = at->taken || conf->vlan == 0 || vlan_of(at) == conf->vlan;
+		used = is_used(conf, at, addrs, user, sizeof user);
+		push(s, at->dir, UPPER, 0);
+		for (; upper < s->n; upper++) {
+			s->at[upper].taken = at->taken;
+		}
 	}
 	freeifaddrs(addrs);
 	if (used) {

@@ -23,6 +23,7 @@ if dep_dpdk.found()
     link_whole: static_library('fake_ethdev', 'cards.c', 'fake_burst.c', 'fake_ethdev.c',
       'fake_flow.c', include_directories: root_inc, dependencies: dep_dpdk))
   test('dpdk_cards', executable('test_cards', 'test_cards.c', 'card_fixture.c', 'segment.c',
+    link_args: '-Wl,--wrap=ioctl',
     dependencies: [dep_unit, dep_transport, dep_fake_ethdev]), suite: 'unit', timeout: 300)
   shared_library('fake_card', 'fake_card.c', include_directories: root_inc,
     dependencies: dep_fake_ethdev)

@@ -16,6 +16,8 @@
 #include "tests/unit/dpdk/card_fixture.h"
 
 #include <errno.h>
+#include <linux/if_vlan.h>
+#include <linux/sockios.h>
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
@@ -413,6 +415,46 @@ static void shared__kernel_needs_the_traffic__refused(void **state)
 	assert_int_equal(x->device->n_queues, 0); /* never configured */
 }
 
+/** EAL has far less memory than the configuration says, and than the deepest queues take. */
+static void depth__less_memory_than_estimated__opens_with_shallower_queues(void **state)
+{
+	struct fixture *x = *state;
+
+	x->dpdk.memory_mib = 65536;
+	x->conf.netmtu = 8972;
+	x->dpdk.port[0].mtu = 9000;
+	x->dpdk.port[0].queues = 2;
+	assert_int_equal(fixture_try_open(x), 0);
+}
+
+int __wrap_ioctl(int fd, unsigned long request, struct vlan_ioctl_args *args);
+
+/** A kernel in which the interface vlan9, and no other, is in VLAN. */
+int __wrap_ioctl(int fd, unsigned long request, struct vlan_ioctl_args *args)
+{
+	(void)fd;
+	if (request != SIOCGIFVLAN || args->cmd != GET_VLAN_VID_CMD ||
+		strcmp(args->device1, "vlan9") != 0) {
+		errno = EINVAL;
+		return -1;
+	}
+	args->u.VID = VLAN;
+	return 0;
+}
+
+static void shared__kernel_in_our_vlan_with_another_subnet__refused(void **state)
+{
+	struct fixture *x = *state;
+
+	fake_sysfs_write(NETDEV "/upper_vlan9/upper_lo/mtu", "65536\n");
+	x->dpdk.port[0].vlan = VLAN;
+	assert_int_equal(fixture_try_open(x), -EBUSY);
+	assert_contains(x->text, "127.0.0.1 on lo");
+	fixture_close(x);
+	x->dpdk.port[0].vlan = VLAN + 1;
+	assert_int_equal(fixture_try_open(x), 0);
+}
+
 static void shared__kernel_mtu__never_lowered_and_restored(void **state)
 {
 	struct fixture *x = *state;
@@ -475,8 +517,10 @@ static const struct {
 	CASE(ALL, tx__control_class__tokens_and_membership_only),
 	CASE(RESETTING, reset__twice__works_again),
 	CASE(RESETTING, reset__never_succeeds__link_down_and_closes),
+	CASE(ALL, depth__less_memory_than_estimated__opens_with_shallower_queues),
 	CASE(BIFURCATED, shared__vlan__kernel_keeps_its_traffic),
 	CASE(BIFURCATED, shared__kernel_needs_the_traffic__refused),
+	CASE(BIFURCATED, shared__kernel_in_our_vlan_with_another_subnet__refused),
 	CASE(BIFURCATED, shared__kernel_mtu__never_lowered_and_restored),
 	CASE(BIFURCATED, shared__bound_to_vfio__names_the_kernel_driver),
 };

@@ -63,13 +63,15 @@ void cn_sysfs_pci_driver(const char *device, char *ret, size_t cap)
 	char dir[CN_SYSFS_PATH];
 	char link[CN_SYSFS_PATH + sizeof "/driver"];
 	char target[CN_SYSFS_PATH];
+	const char *slash;
 	ssize_t len;
 
 	(void)cn_sysfs_pci_dir(device, dir);
 	(void)snprintf(link, sizeof link, "%s/driver", dir);
 	len = readlink(link, target, sizeof target - 1);
 	target[CN_MAX(len, 0)] = '\0';
-	(void)snprintf(ret, cap, "%.60s", basename(target));
+	slash = strrchr(target, '/');
+	(void)snprintf(ret, cap, "%.60s", slash != NULL ? slash + 1 : target);
 }
 
 uint64_t cn_sysfs_free_hugepages(void)

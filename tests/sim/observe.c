@@ -307,7 +307,18 @@ void cn_observe_sent(struct cn_node *n, const struct cn_out *out)
 void cn_observe_message(struct cn_node *n, const struct cn_msg *m)
 {
 	uint32_t msg = message_index(n, m->data, m->len, m->node, m->safe, &n->got_like);
+	struct cn_trace_msg *known = &n->sim->trace.msg.at[msg];
 
+	/* A joiner may have missed an interrupted message; then this is the next one of its bytes.
+	 */
+	if (known->cut && known->delivered && known->frame != m->seq) {
+		msg = message_index(n, m->data, m->len, m->node, m->safe, &n->got_like);
+		known = &n->sim->trace.msg.at[msg];
+	}
+	if (!known->delivered) {
+		known->delivered = true;
+		known->frame = m->seq;
+	}
 	cn_trace_deliver(&n->sim->trace, n->proc, msg, m->seq);
 	n->message = msg;
 	n->message_data = m->data;

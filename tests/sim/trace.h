@@ -107,6 +107,8 @@ struct cn_trace_msg {
 	uint8_t lag;  /**< enum cn_trace_lag */
 	uint32_t group;
 	uint32_t pid;
+	bool delivered; /**< by some node */
+	uint32_t frame; /**< in which it ended there */
 	struct cn_trace_list list;
 };
 

@@ -147,7 +147,7 @@ CLUSTER = ("cluster",)
 
 # The steps run in this order.
 SUITES = {suite.name: suite for suite in (
-    Suite("lint", "default", "rules of the source tree, and linters on new files", ("lint",),
+    Suite("lint", "default", "rules of the source tree, and linters on new scripts", ("lint",),
           meson_suite("lint")),
     Suite("unit", "default", "one unit at a time, against fakes", (), meson_suite("unit")),
     Suite("model", "default", "random operations against naive implementations", (),
@@ -155,6 +155,7 @@ SUITES = {suite.name: suite for suite in (
     Suite("sim", "default", "whole clusters in virtual time, with checkers", (), run_sim),
     Suite("integration", "default", "real daemons in network namespaces; the IPC as a whole",
           CLUSTER, meson_suite("integration")),
+    Suite("tidy", "slow", "clang-tidy on new C files", ("lint",), meson_suite("tidy")),
     Suite("mutants", "slow", "the simulator must find deliberate protocol faults"),
     Suite("fuzz", "slow", "the corpora with blind mutations, and libFuzzer", ("clang",), run_fuzz),
     Suite("asan", "slow", "unit, model, fuzz, sim and IPC with AddressSanitizer and UBSan", (),

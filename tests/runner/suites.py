@@ -166,7 +166,7 @@ SUITES = {suite.name: suite for suite in (
     Suite("dpdk", "slow", "real daemons on DPDK's virtual devices", CLUSTER),
     Suite("system", "slow", "installation, the systemd unit, hugepages", (*CLUSTER, "system")),
     Suite("interop", "slow", "with Debian's Corosync, its tools and Pacemaker",
-          (*CLUSTER, "interop")),
+          (*CLUSTER, "interop"), meson_suite("interop")),
     Suite("compat", "slow", "programs, state and daemons of release 0.1.0", CLUSTER),
     Suite("quickstart", "slow", "./quickstart, as root and as an ordinary user", (),
           run_quickstart),

@@ -62,6 +62,9 @@ bool cn_wake_clear(struct cn_wake *w)
 	/* A client that holds the same eventfd can make it blocking; this call never blocks. */
 	ssize_t n = preadv2(w->fd, &iov, 1, -1, RWF_NOWAIT);
 
+	if (n < 0 && errno == ENOTSUP) {
+		n = read(w->fd, &count, sizeof count); /* qemu-user has no preadv2() */
+	}
 	cn_wake_disarm(w);
 	return n == (ssize_t)sizeof count;
 }

@@ -60,18 +60,18 @@ static void add_ip(struct rule *r, const struct cn_dpdk_port *p, bool by_dscp)
 {
 	const struct cn_addr *local = &p->conf->local;
 	uint32_t mask = by_dscp ? 0xfcu : 0;
-	uint32_t class = (uint32_t)p->control_dscp << 2 & mask;
+	uint32_t traffic_class = (uint32_t)p->control_dscp << 2 & mask;
 
 	if (local->family == CN_FAMILY_IPV4) {
 		memcpy(&r->ip4.hdr.dst_addr, local->bytes, 4);
 		memset(&r->ip4_mask.hdr.dst_addr, 0xff, 4);
-		r->ip4.hdr.type_of_service = (uint8_t) class;
+		r->ip4.hdr.type_of_service = (uint8_t)traffic_class;
 		r->ip4_mask.hdr.type_of_service = (uint8_t)mask;
 		add(r, RTE_FLOW_ITEM_TYPE_IPV4, &r->ip4, &r->ip4_mask);
 	} else {
 		memcpy(&r->ip6.hdr.dst_addr, local->bytes, 16);
 		memset(&r->ip6_mask.hdr.dst_addr, 0xff, 16);
-		r->ip6.hdr.vtc_flow = rte_cpu_to_be_32(class << 20);
+		r->ip6.hdr.vtc_flow = rte_cpu_to_be_32(traffic_class << 20);
 		r->ip6_mask.hdr.vtc_flow = rte_cpu_to_be_32(mask << 20);
 		add(r, RTE_FLOW_ITEM_TYPE_IPV6, &r->ip6, &r->ip6_mask);
 	}

@@ -3,6 +3,7 @@
 
 import dataclasses
 import os
+import re
 
 import builds
 import scripts
@@ -20,6 +21,14 @@ LONG_UNDER_ASAN = ("integration/test_hostile_net.py",)
 # The planes hand the ring over under faults, report statistics, reload and store keys.
 TSAN_SCRIPTS = ("integration/test_ring.py", "integration/test_coronet.py", "interop/test_cfg.py",
                 "integration/test_shared_keys.py")
+# Unit tests with a case that needs more of Linux than the emulator passes on.
+NOT_UNDER_QEMU = {
+    "engine_assert": "reports an abort on standard error, which the test has blocked",
+    "host_realtime": "ignores the madvise() that drops pages",
+    "ipc_dispatch": "has no robust futexes",
+    "rings_shm": "ignores MADV_REMOVE",
+    "transport_udp_form": "has threads, so it cannot enter a user namespace",
+}
 
 
 def meson_suite(name):
@@ -120,7 +129,10 @@ def run_arm64(session):
                    *(f"-D{part}=enabled" for part in builds.optional_parts())), slowdown=10)
     session.check("arm64", build, "sysroot", [os.path.join(SYSTEMS, "arm64_sysroot.sh"), cache])
     if os.path.exists(os.path.join(cache, "cross.ini")):
-        session.meson("arm64", build, "unit", long=False)
+        for name, reason in NOT_UNDER_QEMU.items():
+            session.report.write(f"  arm64: {name} is only compiled: qemu-user {reason}")
+        others = re.compile(f"^(?!({'|'.join(NOT_UNDER_QEMU)})$)")
+        session.meson("arm64", build, "unit", only=others, long=False)
 
 
 def run_debian13(session):

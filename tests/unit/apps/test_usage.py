@@ -5,14 +5,18 @@ on standard error. What cannot be written is a failure. None of this needs a dae
 
 usage: test_usage.py CORONET
 """
+import os
 import re
+import shlex
 import subprocess
 import sys
 
 
 def run(*argv):
     """(exit status, standard output, standard error)"""
-    done = subprocess.run(argv, capture_output=True, text=True, timeout=60, check=False)
+    emulator = shlex.split(os.environ.get("MESON_EXE_WRAPPER", ""))
+    done = subprocess.run([*emulator, *argv], capture_output=True, text=True, timeout=60,
+                          check=False)
     return done.returncode, done.stdout, done.stderr
 
 

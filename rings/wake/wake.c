@@ -10,6 +10,7 @@
 #include "rings/wake/wake.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <pthread.h>
 #include <sys/eventfd.h>
 #include <sys/uio.h>
@@ -62,8 +63,10 @@ bool cn_wake_clear(struct cn_wake *w)
 	/* A client that holds the same eventfd can make it blocking; this call never blocks. */
 	ssize_t n = preadv2(w->fd, &iov, 1, -1, RWF_NOWAIT);
 
-	if (n < 0 && errno == ENOTSUP) {
-		n = read(w->fd, &count, sizeof count); /* qemu-user has no preadv2() */
+	/* qemu-user has no preadv2(). There a client that reads between the two calls blocks us. */
+	if (n < 0 && errno == ENOTSUP &&
+		poll(&(struct pollfd){.fd = w->fd, .events = POLLIN}, 1, 0) == 1) {
+		n = read(w->fd, &count, sizeof count);
 	}
 	cn_wake_disarm(w);
 	return n == (ssize_t)sizeof count;

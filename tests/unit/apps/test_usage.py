@@ -11,11 +11,12 @@ import shlex
 import subprocess
 import sys
 
+EMULATOR = shlex.split(os.environ.get("MESON_EXE_WRAPPER", ""))
+
 
 def run(*argv):
     """(exit status, standard output, standard error)"""
-    emulator = shlex.split(os.environ.get("MESON_EXE_WRAPPER", ""))
-    done = subprocess.run([*emulator, *argv], capture_output=True, text=True, timeout=60,
+    done = subprocess.run([*EMULATOR, *argv], capture_output=True, text=True, timeout=60,
                           check=False)
     return done.returncode, done.stdout, done.stderr
 
@@ -36,8 +37,8 @@ def main(coronet):
             wrong.append(f"{name} --no-such-option: {status}, {out!r}, {err!r}")
     with open("/dev/full", "wb") as full:
         for words in (["version"], ["version", "--help"], ["conf", "doc"]):
-            done = subprocess.run([coronet, *words], stdout=full, stderr=subprocess.PIPE, text=True,
-                                  timeout=60, check=False)
+            done = subprocess.run([*EMULATOR, coronet, *words], stdout=full, stderr=subprocess.PIPE,
+                                  text=True, timeout=60, check=False)
             if done.returncode != 2 or "No space left" not in done.stderr:
                 wrong.append(f"{words} on a full disk: {done.returncode}, {done.stderr!r}")
     print("\n".join(wrong) or f"{len(commands)} commands")

@@ -288,8 +288,10 @@ static void store_ring_seq(struct node *n)
 
 void bed_ring_disk_failed(uint32_t node, bool failed)
 {
-	node_of(node)->ring_disk_failed = failed;
-	store_ring_seq(node_of(node));
+	struct node *n = node_of(node);
+
+	n->ring_disk_failed = failed;
+	store_ring_seq(n);
 }
 
 void bed_next_ring_seq(uint64_t seq)

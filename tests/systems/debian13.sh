@@ -34,9 +34,14 @@ cp /etc/hosts /etc/resolv.conf "$root/etc"
 apt-config dump | sed -n '/^Acquire::https\?::Proxy/Ip' >"$root/etc/apt/apt.conf.d/proxy"
 
 # tar keeps the files' times, so ninja compiles only what has changed.
+touch "$root/copying"
 find "$root/coronet" -mindepth 1 -maxdepth 1 ! -name out -exec rm -rf {} +
 git -C "$tree" ls-files -z --cached --others --exclude-standard |
 	tar -C "$tree" --null --ignore-failed-read -T - -c | tar -C "$root/coronet" -x
+# A file that was edited during the last run can be older than the object of its previous version.
+[ ! -e "$root/copied" ] || find "$root/coronet" -path "$root/coronet/out" -prune -o \
+	-newer "$root/copied" -exec touch {} +
+mv "$root/copying" "$root/copied"
 
 # pivot_root, because a process in a chroot may not create user namespaces, and the tests do.
 # shellcheck disable=SC2016 # the inner shell expands them

@@ -24,4 +24,4 @@ coronet_exe = executable('coronet', 'main.c', coronet_cmd_conf, coronet_doctor,
     dep_preflight],
   install: true,
   build_rpath: transport_build_rpath,
-  install_rpath: get_option('prefix') / get_option('libdir') / 'coronet' + ':' + transport_dir)
+  install_rpath: get_option('prefix') / get_option('libdir') / 'coronet' + ':' + transport_rpath)

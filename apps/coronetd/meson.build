@@ -16,7 +16,7 @@ coronetd_exe = executable('coronetd',
   c_args: coronetd_args,
   dependencies: [dep_host, dep_jemalloc, dep_preflight],
   build_rpath: transport_build_rpath,
-  install_rpath: transport_dir,
+  install_rpath: transport_rpath,
   install: true,
   install_dir: get_option('sbindir'))
 

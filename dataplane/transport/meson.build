@@ -1,6 +1,8 @@
 # Transports: the registry with kernel UDP, and a module for each of the others.
 transport_dir = get_option('prefix') / get_option('libdir') / 'coronet' / 'transports'
 transport_version = '-DCN_VERSION="' + meson.project_version() + '"'
+# Beside the installed program first, so that an installation that was moved finds its own modules.
+transport_rpath = '$ORIGIN/../' + get_option('libdir') + '/coronet/transports:' + transport_dir
 # The run path of a program two levels below the build directory. Installing replaces it.
 transport_build_rpath = '$ORIGIN/../../dataplane/transport'
 

@@ -13,7 +13,7 @@
 #include "dataplane/transport/rdma/rdma_conf.h"
 #include "dataplane/transport/transport.h"
 
-/** The one symbol of a module. `version` stays the first member in every release. */
+/** The one symbol of a module, cn_NAME_module. `version` stays first in every release. */
 struct cn_transport_module {
 	const char *version; /**< CN_VERSION of its build */
 	uint64_t layout;     /**< CN_TRANSPORT_LAYOUT of its build */

@@ -16,12 +16,13 @@
 struct module {
 	const char *name; /**< also of its build option */
 	const char *file;
+	const char *symbol;
 	const char *libraries;
 };
 
 static const struct module modules[] = {
-	{"dpdk", "coronet-dpdk.so", "DPDK's libraries"},
-	{"rdma", "coronet-rdma.so", "rdma-core's libibverbs and librdmacm"},
+	{"dpdk", "coronet-dpdk.so", "cn_dpdk_module", "DPDK's libraries"},
+	{"rdma", "coronet-rdma.so", "cn_rdma_module", "rdma-core's libibverbs and librdmacm"},
 };
 
 static void explain_dlopen(const struct module *m, char *errbuf, size_t errlen)
@@ -52,7 +53,7 @@ static const struct cn_transport_ops *load(const struct module *m, char *errbuf,
 		explain_dlopen(m, errbuf, errlen);
 		return NULL;
 	}
-	const struct cn_transport_module *entry = dlsym(handle, "cn_transport_module");
+	const struct cn_transport_module *entry = dlsym(handle, m->symbol);
 	if (entry == NULL) {
 		(void)snprintf(errbuf, errlen,
 			"%s is no transport module; install the one that was built with this "

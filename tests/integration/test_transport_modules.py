@@ -100,8 +100,8 @@ def found_in_build(args):
         expect(f"transport {name}: yes\n" in text and said and os.path.samefile(said[1], path),
                text)
         # Any other symbol of ours would be called through the PLT.
-        ours = re.findall(r"\bcn_\w+", output("nm", "--dynamic", path))
-        expect(ours == ["cn_transport_module"], f"{path} shares {ours}")
+        ours = re.findall(r" (cn_\w+)", output("nm", "--dynamic", path))
+        expect(ours == [f"cn_{name}_module"], f"{path} shares {ours}")
 
 
 def missing_module(args):
@@ -130,7 +130,7 @@ def foreign_module(args):
                             (f'"{version}", CN_TRANSPORT_LAYOUT + 8', "another build")):
         with open(source, "w", encoding="utf-8") as f:
             f.write('#include "dataplane/transport/module.h"\n'
-                    f"const struct cn_transport_module cn_transport_module = {{{fields}, 0}};\n")
+                    f"const struct cn_transport_module cn_rdma_module = {{{fields}, 0}};\n")
         host.compile_module("rdma", source)
         host.refuses("rdma", pattern)
     host.compile_module("rdma", "-x", "c", os.devnull)

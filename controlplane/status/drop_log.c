@@ -81,7 +81,7 @@ static uint32_t tell_claims(const struct cn_stats_page *page, uint64_t *told)
 		return 0;
 	}
 	cn_log(CN_LOG_TOTEM, LOG_WARNING,
-		"Another station claimed an address of this node %llu times: two hosts have it.",
+		"Another host claimed an address of this node %llu times: two hosts have it.",
 		(unsigned long long)n);
 	return 1;
 }

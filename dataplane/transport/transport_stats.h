@@ -24,7 +24,7 @@
 	X(tx_errors, "send errors")                                           \
 	X(tx_no_peer, "frames to a node that is not configured")              \
 	X(tx_down, "frames that the interface was down for")                  \
-	X(reopened, "times the sockets were opened anew")
+	X(reopened, "times the sockets were reopened")
 
 struct cn_transport_stats {
 #define CN_TRANSPORT_STAT(name, help) uint64_t name; /**< help */

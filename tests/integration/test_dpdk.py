@@ -326,7 +326,7 @@ def claimed(args):
             run.client(i, "--rate", 200)
         run.clients_have(200, 60)
         claim("10.77.0.2", "0200000000bb")
-        vsrun.wait_for(lambda: "Another station claimed an address" in run.cluster.log_text(2), 60,
+        vsrun.wait_for(lambda: "Another host claimed an address" in run.cluster.log_text(2), 60,
                        "node 2 does not tell that its address was claimed")
         run.clients_have(1000, 60)
         run.wait()

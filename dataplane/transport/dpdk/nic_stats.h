@@ -13,7 +13,7 @@
 	X(tx_packets, "frames that the device took")                           \
 	X(tx_bursts, "transmit bursts")                                        \
 	X(tx_full, "transmit bursts that the device took only a part of")      \
-	X(tx_unresolved, "frames to a node whose station is not known yet")    \
+	X(tx_unresolved, "frames to a node whose MAC address is unknown")      \
 	X(tx_no_route, "frames to a node of another network, without gateway") \
 	X(tx_nobuf, "frames for which no buffer was left")                     \
 	X(tx_given_up, "packets that a dead link has not taken, thrown away")  \
@@ -43,7 +43,7 @@ struct cn_dpdk_stats {
 /* State of a port: name, help */
 #define CN_DPDK_VALUES(X)                                                      \
 	X(link_up, "1: its link is up")                                        \
-	X(mac, "its station address, as a number")                             \
+	X(mac, "its MAC address, as a number")                                 \
 	X(mtu, "longest IP packet")                                            \
 	X(queues, "receive queues")                                            \
 	X(rx_capacity, "packets that a receive queue holds")                   \

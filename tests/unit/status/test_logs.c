@@ -171,7 +171,7 @@ static void drop_log__address_claimed__told_once_a_minute(void **state)
 	set("dpdk.0.arp_claimed", 2);
 	set("dpdk.1.arp_claimed", 1);
 	assert_int_equal(cn_drop_log_poll(&d, &page, &memb, CN_SEC(2)), 1);
-	assert_string_equal(lines, "Another station claimed an address of this node 3 times: two "
+	assert_string_equal(lines, "Another host claimed an address of this node 3 times: two "
 				   "hosts have it.\n");
 	set("dpdk.0.arp_claimed", 3);
 	assert_int_equal(cn_drop_log_poll(&d, &page, &memb, CN_SEC(61)), 0);

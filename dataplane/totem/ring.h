@@ -48,6 +48,10 @@ struct cn_limits {
 #define CN_FEATURE_OWED 0x40u
 /** All members hold back their senders to a group that has a slow reader. */
 #define CN_FEATURE_BACKPRESSURE 0x80u
+/** All members acknowledge to a member that keeps the token, and ask it for the token. */
+#define CN_FEATURE_PARK 0x100u
+/** All members read cpg messages that name their group by a number. */
+#define CN_FEATURE_SHORT_HEADERS 0x200u
 
 /** Why the data plane gave its ring up. */
 enum cn_down {

@@ -23,8 +23,11 @@ endif
 if get_option('fuzz')
   add_project_arguments('-fsanitize=fuzzer-no-link', language: 'c')
 endif
-if get_option('mutant') != ''
-  add_project_arguments('-DCN_MUTANT_' + get_option('mutant').to_upper() + '=1', language: 'c')
+if get_option('mutant') == 'all'
+  add_project_arguments('-DCN_MUTANT_AT_RUN_TIME=1', language: 'c')
+elif get_option('mutant') != ''
+  add_project_arguments('-DCN_MUTANT_CHOSEN=CN_MUTANT_' + get_option('mutant').to_lower(),
+    language: 'c')
 endif
 
 # Transports that this version does not have yet: auto leaves them out, asking for one is an error.

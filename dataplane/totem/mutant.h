@@ -1,111 +1,45 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Deliberate faults. A build with -Dmutant=NAME has exactly one of them, so that the simulator can
- * prove that its checkers see it; an ordinary build has none, and the compiler drops the hooks.
- * Included by the protocol code only.
+ * Deliberate faults, by which the simulator proves that its checkers see them. An ordinary build
+ * has none: CN_MUTANT() is the constant 0. With -Dmutant=NAME that one fault is always on. With
+ * -Dmutant=all every hook is compiled in, and the simulator switches one on at run time.
  */
 #ifndef CN_MUTANT_H
 #define CN_MUTANT_H
 
-/** 1 in the build that was made with this fault, else 0. */
-#define CN_MUTANT(name) CN_MUTANT_IS_##name
+/** X(name, what the fault does). tests/sim/test_mutants.py names the predicate that each breaks. */
+/* clang-format off */
+#define CN_MUTANTS(X) \
+	X(dup_token, "a token is accepted twice") \
+	X(aru_early, "the token's aru is one too high") \
+	X(aru_falls, "the token's aru is lower than what its sender has said before") \
+	X(across_hole, "what is behind a missing frame is delivered") \
+	X(safe_early, "SAFE messages are delivered before they are stable") \
+	X(retransmit_altered, "a byte of what is sent again is changed") \
+	X(request_early, "frames are requested that may be right behind the token") \
+	X(window_raised, "the window grows although a member announces nothing") \
+	X(seq_wrap, "numbers are compared as plain integers, wrong where they wrap") \
+	X(trans_off_by_one, "one member is left out of the transitional configuration") \
+	X(credit_ignored, "a slow reader's group is sent to without credit") \
+	X(holds_all_groups, "a slow reader holds the senders of other groups") \
+	X(held_forever, "senders stay held when the slow reader is gone") \
+	X(ring_id_reused, "the stored ring number is forgotten at a restart") \
+	X(unstored_seq_used, "an ordinary ring number is used although the disk has failed") \
+	X(start_number_ignored, "every start of a daemon has the same private ring numbers")
+/* clang-format on */
 
-#ifdef CN_MUTANT_DUP_TOKEN
-#define CN_MUTANT_IS_dup_token 1 /* accepts a token twice */
-#else
-#define CN_MUTANT_IS_dup_token 0
+#define CN_MUTANT_ENUMERATOR(name, text) CN_MUTANT_##name,
+enum cn_mutant { CN_MUTANT_NONE, CN_MUTANTS(CN_MUTANT_ENUMERATOR) };
+
+#if defined(CN_MUTANT_AT_RUN_TIME)
+/** Defined by the simulator alone, so that no daemon or library links with the hooks in it. */
+extern enum cn_mutant cn_mutant_chosen;
+#define CN_MUTANT_CHOSEN cn_mutant_chosen
+#elif !defined(CN_MUTANT_CHOSEN)
+#define CN_MUTANT_CHOSEN CN_MUTANT_NONE
 #endif
 
-#ifdef CN_MUTANT_ARU_EARLY
-#define CN_MUTANT_IS_aru_early 1 /* puts an aru on the token that is one too high */
-#else
-#define CN_MUTANT_IS_aru_early 0
-#endif
-
-#ifdef CN_MUTANT_ARU_FALLS
-#define CN_MUTANT_IS_aru_falls 1 /* now and then puts an aru on the token that it has passed */
-#else
-#define CN_MUTANT_IS_aru_falls 0
-#endif
-
-#ifdef CN_MUTANT_ACROSS_HOLE
-#define CN_MUTANT_IS_across_hole 1 /* delivers what is behind a missing frame */
-#else
-#define CN_MUTANT_IS_across_hole 0
-#endif
-
-#ifdef CN_MUTANT_SAFE_EARLY
-#define CN_MUTANT_IS_safe_early 1 /* delivers SAFE messages before they are stable */
-#else
-#define CN_MUTANT_IS_safe_early 0
-#endif
-
-#ifdef CN_MUTANT_RETRANSMIT_ALTERED
-#define CN_MUTANT_IS_retransmit_altered 1 /* changes a byte of what is sent again */
-#else
-#define CN_MUTANT_IS_retransmit_altered 0
-#endif
-
-#ifdef CN_MUTANT_REQUEST_EARLY
-#define CN_MUTANT_IS_request_early 1 /* requests frames that follow the token */
-#else
-#define CN_MUTANT_IS_request_early 0
-#endif
-
-#ifdef CN_MUTANT_WINDOW_RAISED
-#define CN_MUTANT_IS_window_raised 1 /* takes a larger window beside who announces nothing */
-#else
-#define CN_MUTANT_IS_window_raised 0
-#endif
-
-#ifdef CN_MUTANT_SEQ_WRAP
-#define CN_MUTANT_IS_seq_wrap 1 /* compares sequence numbers as plain integers */
-#else
-#define CN_MUTANT_IS_seq_wrap 0
-#endif
-
-#ifdef CN_MUTANT_TRANS_OFF_BY_ONE
-#define CN_MUTANT_IS_trans_off_by_one 1 /* leaves one member out of the transitional ones */
-#else
-#define CN_MUTANT_IS_trans_off_by_one 0
-#endif
-
-#ifdef CN_MUTANT_CREDIT_IGNORED
-#define CN_MUTANT_IS_credit_ignored 1 /* sends to a slow reader's group without credit */
-#else
-#define CN_MUTANT_IS_credit_ignored 0
-#endif
-
-#ifdef CN_MUTANT_HOLDS_ALL_GROUPS
-#define CN_MUTANT_IS_holds_all_groups 1 /* holds the senders of groups without a slow reader */
-#else
-#define CN_MUTANT_IS_holds_all_groups 0
-#endif
-
-#ifdef CN_MUTANT_HELD_FOREVER
-#define CN_MUTANT_IS_held_forever 1 /* senders stay held when the slow reader is gone */
-#else
-#define CN_MUTANT_IS_held_forever 0
-#endif
-
-#ifdef CN_MUTANT_RING_ID_REUSED
-#define CN_MUTANT_IS_ring_id_reused 1 /* forgets the stored ring sequence at a restart */
-#else
-#define CN_MUTANT_IS_ring_id_reused 0
-#endif
-
-#ifdef CN_MUTANT_UNSTORED_SEQ_USED
-#define CN_MUTANT_IS_unstored_seq_used 1 /* uses an ordinary ring sequence that is not on disk */
-#else
-#define CN_MUTANT_IS_unstored_seq_used 0
-#endif
-
-#ifdef CN_MUTANT_START_NUMBER_IGNORED
-#define CN_MUTANT_IS_start_number_ignored                      \
-	1 /* has the same private ring sequences at each start \
-	   */
-#else
-#define CN_MUTANT_IS_start_number_ignored 0
-#endif
+/** 1 if this fault is on, else 0. */
+#define CN_MUTANT(name) (CN_MUTANT_CHOSEN == CN_MUTANT_##name)
 
 #endif

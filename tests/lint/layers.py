@@ -81,7 +81,7 @@ EXCEPTIONS = [
     ("controlplane/engines/cpg", "dataplane/totem/pack_wire.h",
      "the group prefix that every service message has; a codec without state"),
     ("controlplane/engines/cpg", "dataplane/totem/mutant.h",
-     "deliberate faults for the simulator; macros only"),
+     "deliberate faults for the simulator; no code"),
     ("controlplane/engines", "ipc-shm/proto/service.h",
      "service numbers are one enumeration for clients, engines and the wire"),
     ("controlplane/engines", "ipc-shm/proto/codes.h", "same, and the errors clients are told"),

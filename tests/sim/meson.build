@@ -16,7 +16,7 @@ endforeach
 
 sim_lib = static_library('sim',
   'sim.c', 'net.c', 'node.c', 'load.c', 'faults.c', 'swarm.c', 'observe.c', 'cover.c',
-  'disk.c', 'switch.c', 'packets.c', 'transcript.c',
+  'disk.c', 'mutants.c', 'switch.c', 'packets.c', 'transcript.c',
   'reader.c', 'load_source.c', 'observe_messages.c',
   include_directories: root_inc,
   dependencies: [dep_rings, dep_totem, dep_core, dep_membership, dep_effects, dep_sync,

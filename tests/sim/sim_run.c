@@ -3,6 +3,7 @@
  * sim_run: one run, from its seed. Says what it found; shows the course of it if asked to.
  */
 #include "rings/base/assert.h"
+#include "tests/sim/mutants.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/swarm.h"
 #include "tests/sim/transcript.h"
@@ -35,9 +36,11 @@ __attribute__((noreturn, cold)) void cn_assert_fail(const char *expr, const char
 static int usage(void)
 {
 	fputs("usage: sim_run --seed N [--transcript | --frames] [--mode safety|liveness|corrupt]\n"
-	      "               [--nodes A-B] [--coverage]\n"
+	      "               [--nodes A-B] [--coverage] [--mutant NAME]\n"
+	      "       sim_run --mutants\n"
 	      "One run of the simulator. --transcript prints what happened, --frames every packet\n"
-	      "too. Exit status 0: nothing wrong; 1: a predicate is violated.\n",
+	      "too. Exit status 0: nothing wrong; 1: a predicate is violated.\n"
+	      "--mutant switches on one of the deliberate faults that --mutants lists.\n",
 		stderr);
 	return 2;
 }
@@ -93,7 +96,8 @@ int main(int argc, char **argv)
 	static const struct option longs[] = {{"seed", required_argument, NULL, 's'},
 		{"transcript", no_argument, NULL, 't'}, {"frames", no_argument, NULL, 'f'},
 		{"mode", required_argument, NULL, 'm'}, {"nodes", required_argument, NULL, 'n'},
-		{"coverage", no_argument, NULL, 'c'}, {NULL, 0, NULL, 0}};
+		{"coverage", no_argument, NULL, 'c'}, {"mutant", required_argument, NULL, 'x'},
+		{"mutants", no_argument, NULL, 'l'}, {NULL, 0, NULL, 0}};
 	struct cn_swarm_wish wish = {.mode = -1};
 	struct cn_sim_options o;
 	const char *seed = NULL;
@@ -115,6 +119,13 @@ int main(int argc, char **argv)
 			continue;
 		} else if (c == 'c') {
 			coverage = true;
+		} else if (c == 'x') {
+			if (!cn_sim_mutant_choose(optarg)) {
+				return 2;
+			}
+		} else if (c == 'l') {
+			cn_sim_mutant_list(stdout);
+			return 0;
 		} else {
 			return usage();
 		}

@@ -4,6 +4,7 @@
  * and how to see each again, what the runs have been through, and whether that was enough.
  */
 #include "rings/base/assert.h"
+#include "tests/sim/mutants.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/swarm.h"
 
@@ -190,10 +191,11 @@ static int judge(const struct settings *s, const struct worker *w, double second
 static int usage(void)
 {
 	fputs("usage: sim_swarm --seeds N [--first S] [--jobs J] [--mode safety|liveness|corrupt]\n"
-	      "                 [--nodes A-B] [--no-coverage] [--until PREDICATE]\n"
+	      "                 [--nodes A-B] [--no-coverage] [--until PREDICATE] [--mutant NAME]\n"
 	      "Runs seeds S..S+N-1. --no-coverage: do not fail for what the runs have not seen.\n"
 	      "--until: stop at the first run that violates the predicate; fail if there is "
-	      "none.\n",
+	      "none.\n"
+	      "--mutant: switch on one of the deliberate faults that sim_run --mutants lists.\n",
 		stderr);
 	return 2;
 }
@@ -204,7 +206,7 @@ static bool parse(int argc, char **argv, struct settings *s)
 		{"first", required_argument, NULL, 'f'}, {"jobs", required_argument, NULL, 'j'},
 		{"mode", required_argument, NULL, 'm'}, {"nodes", required_argument, NULL, 'n'},
 		{"no-coverage", no_argument, NULL, 'c'}, {"until", required_argument, NULL, 'u'},
-		{NULL, 0, NULL, 0}};
+		{"mutant", required_argument, NULL, 'x'}, {NULL, 0, NULL, 0}};
 	static char args[128];
 	int c;
 
@@ -231,6 +233,8 @@ static bool parse(int argc, char **argv, struct settings *s)
 			(void)sscanf(optarg, "%" SCNu32 "-%" SCNu32, &s->wish.min_nodes,
 				&s->wish.max_nodes); /* checked below */
 			(void)snprintf(args + len, sizeof args - len, " --nodes %s", optarg);
+		} else if (c == 'x' && cn_sim_mutant_choose(optarg)) {
+			(void)snprintf(args + len, sizeof args - len, " --mutant %s", optarg);
 		} else {
 			return false;
 		}

@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Whether the checkers see faults: the protocol is built with one deliberate fault at a time
+"""Whether the checkers see faults: the protocol runs with one deliberate fault at a time
 (dataplane/totem/mutant.h), and the swarm has to report the predicate that this fault breaks, at a
 seed at which the protocol without the fault breaks none.
 
 Called by tests/run and by people: tests/sim/test_mutants.py --build DIR [--full] [--only NAME]
-The builds stand beside --build, as mutant-NAME.
+The build that has the faults stands beside --build, as mutants.
 """
 
 import argparse
@@ -20,24 +20,24 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 SEEDS = 1000
 JOBS = 2
 
-# name: (predicate that must be among those violated, what the fault is)
+# name in mutant.h: the predicate that must be among those violated
 MUTANTS = {
-    "safe_early": ("X4", "SAFE messages are delivered before they are stable"),
-    "trans_off_by_one": ("X1", "one member is left out of the transitional configuration"),
-    "retransmit_altered": ("X8", "a byte of what is sent again is changed"),
-    "aru_early": ("X7", "the token's aru is one too high"),
-    "aru_falls": ("X7", "the token's aru is lower than what its sender has said before"),
-    "request_early": ("X9", "frames are requested that may be right behind the token"),
-    "window_raised": ("X7", "the window grows although a member announces nothing"),
-    "across_hole": ("5", "what is behind a missing frame is delivered"),
-    "dup_token": ("X7", "a token is accepted twice"),
-    "seq_wrap": ("L1", "numbers are compared as plain integers, wrong where they wrap"),
-    "ring_id_reused": ("X2", "the stored ring number is forgotten at a restart"),
-    "unstored_seq_used": ("X2", "an ordinary ring number is used although the disk has failed"),
-    "start_number_ignored": ("X2", "every start of a daemon has the same private ring numbers"),
-    "credit_ignored": ("B1", "a slow reader's group is sent to without credit"),
-    "holds_all_groups": ("B2", "a slow reader holds the senders of other groups"),
-    "held_forever": ("B3", "senders stay held when the slow reader is gone"),
+    "safe_early": "X4",
+    "trans_off_by_one": "X1",
+    "retransmit_altered": "X8",
+    "aru_early": "X7",
+    "aru_falls": "X7",
+    "request_early": "X9",
+    "window_raised": "X7",
+    "across_hole": "5",
+    "dup_token": "X7",
+    "seq_wrap": "L1",
+    "ring_id_reused": "X2",
+    "unstored_seq_used": "X2",
+    "start_number_ignored": "X2",
+    "credit_ignored": "B1",
+    "holds_all_groups": "B2",
+    "held_forever": "B3",
 }
 
 
@@ -48,9 +48,9 @@ def call(command):
     return done.returncode, done.stdout.decode(errors="replace")
 
 
-def build(path, name):
-    """Compiles the swarm with the fault in it; the output of the step that failed, or None."""
-    setup = ["meson", "setup", path, ROOT, f"-Dmutant={name}", "-Dbuildtype=plain",
+def build(path):
+    """Compiles the swarm with the faults in it; the output of the step that failed, or None."""
+    setup = ["meson", "setup", path, ROOT, "-Dmutant=all", "-Dbuildtype=plain",
              "-Doptimization=1"]
     if os.path.exists(os.path.join(path, "build.ninja")):
         setup.append("--reconfigure")
@@ -63,20 +63,21 @@ def build(path, name):
     return None
 
 
-def violating(path, predicate):
+def violating(path, name, predicate):
     """Seeds at which the swarm sees this predicate violated: the first of each of its workers, at
     most; and what it says in the end."""
     code, out = call([os.path.join(path, "tests", "sim", "sim_swarm"), "--seeds", str(SEEDS),
-                      "--jobs", str(JOBS), "--until", predicate])
+                      "--jobs", str(JOBS), "--mutant", name, "--until", predicate])
     seeds = sorted(int(seed) for seed in re.findall(r"^seed (\d+) violates", out, re.M))
     if bool(seeds) != (code == 0):
         raise SystemExit(f"sim_swarm --until {predicate} names {seeds} and ends with {code}")
     return seeds, out.strip().splitlines()[-1]
 
 
-def predicates(path, seed):
+def predicates(path, seed, *options):
     """What one run reports: the predicates in order, and "crash" for a failed assertion."""
-    code, out = call([os.path.join(path, "tests", "sim", "sim_run"), "--seed", str(seed)])
+    code, out = call([os.path.join(path, "tests", "sim", "sim_run"), "--seed", str(seed),
+                      *options])
     found = list(dict.fromkeys(re.findall(r"^violated: (\S+):", out, re.M)))
     if code not in (0, 1):
         found.append("crash")
@@ -85,14 +86,28 @@ def predicates(path, seed):
 
 def judge(sound, path, name):
     """Whether the fault was caught, and a line about where."""
-    predicate = MUTANTS[name][0]
-    seeds, last = violating(path, predicate)
+    predicate = MUTANTS[name]
+    seeds, last = violating(path, name, predicate)
     for seed in seeds:
-        found = predicates(path, seed)
+        found = predicates(path, seed, "--mutant", name)
         if predicate in found and not predicates(sound, seed):
             also = " ".join(p for p in found if p != predicate)
             return True, f"{predicate:<3} seed {seed:>3}" + (f", also {also}" if also else "")
     return False, f"{predicate} not reported where nothing else is wrong: {seeds}; {last}"
+
+
+def faults(sound):
+    """{name: what it does} of mutant.h. Exits unless MUTANTS has a row for each, and the ordinary
+    build refuses to switch one on."""
+    sim_run = os.path.join(sound, "tests", "sim", "sim_run")
+    listed = dict(re.findall(r"^(\w+): (.*)$", call([sim_run, "--mutants"])[1], re.M))
+    if listed.keys() != MUTANTS.keys():
+        raise SystemExit("in only one of MUTANTS and the mutant.h of --build: "
+                         + ", ".join(sorted(listed.keys() ^ MUTANTS.keys())))
+    code, out = call([sim_run, "--seed", "1", "--mutant", next(iter(MUTANTS))])
+    if code != 2 or "has no hooks" not in out:
+        raise SystemExit(f"{sim_run} does not refuse --mutant:\n{out}")
+    return listed
 
 
 def main():
@@ -106,19 +121,19 @@ def main():
     if not os.path.exists(os.path.join(sound, "tests", "sim", "sim_run")):
         print("the simulator is not built: libcmocka-dev is missing")
         return SKIPPED
+    described = faults(sound)
+    path = os.path.join(os.path.dirname(sound), "mutants")
+    error = build(path)
+    if error is not None:
+        print(f"{error}\nFAILED: the simulator with the faults does not build")
+        return 1
     missed = 0
     for name in args.only or MUTANTS:
-        path = os.path.join(os.path.dirname(sound), "mutant-" + name)
         started = time.monotonic()
-        error = build(path, name)
-        if error is not None:
-            print(error)
-            caught, text = False, "does not compile"
-        else:
-            caught, text = judge(sound, path, name)
+        caught, text = judge(sound, path, name)
         missed += not caught
-        print(f"{'caught' if caught else 'MISSED'} {name:<20}{text} "
-              f"({time.monotonic() - started:.0f} s): {MUTANTS[name][1]}", flush=True)
+        print(f"{'caught' if caught else 'MISSED'} {name:<20} {text} "
+              f"({time.monotonic() - started:.0f} s): {described[name]}", flush=True)
     print(f"{'FAILED' if missed else 'ok'}: {missed} faults not seen")
     return 1 if missed else 0
 

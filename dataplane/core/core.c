@@ -708,7 +708,7 @@ void cn_core_run(struct cn_core *c)
 	while (!c->quit) {
 		cn_ns now = cn_clock_now();
 		if (cn_core_step(c, now) != 0) {
-			cn_idle_worked(&waiter);
+			cn_idle_worked(&waiter, &c->conf, now);
 		} else if (!c->quit) {
 			c->stats.sleeps +=
 				cn_idle_wait(&waiter, &c->conf, now, cn_core_deadline(c));

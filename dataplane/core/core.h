@@ -18,6 +18,7 @@
 #include "rings/base/time.h"
 
 struct cn_core;
+struct cn_demotion;
 struct cn_recorder;
 struct cn_pool;
 struct cn_stats_page;
@@ -85,7 +86,8 @@ struct cn_core_conf {
 	struct cn_recorder *recorder; /**< or NULL */
 	struct cn_stats_page *page;   /**< where the counters are published; or NULL */
 	enum cn_idle idle;
-	cn_ns linger_ns; /**< CN_IDLE_BLOCK: yield for so long before sleeping; 0 for real-time */
+	cn_ns linger_ns;              /**< CN_IDLE_BLOCK: busy-poll for so long before sleeping */
+	struct cn_demotion *demotion; /**< for a real-time thread that busy-polls; else NULL */
 	/** Wake a few clients before passing a token on. For a thread that they cannot preempt,
 	 * with a transport that takes longer to send than it takes to wake a client. */
 	bool show_first;

@@ -7,6 +7,7 @@
 #include "dataplane/core/idle.h"
 
 #include "dataplane/core/core.h"
+#include "dataplane/core/demotion.h"
 #include "rings/base/cpu.h"
 
 #include <poll.h>
@@ -19,6 +20,10 @@
 #define YIELD_SPINS 64u
 /** A transport that can only be polled is looked at this often while nothing else happens. */
 #define NAP CN_US(50)
+/** A real-time thread busy-polls only once work has kept coming for BUSY_MIN, with no gap longer
+ * than BUSY_GAP. Sparse traffic would pay for the demotion and gain nothing. */
+#define BUSY_MIN CN_MS(1)
+#define BUSY_GAP CN_US(500)
 
 /** Who has rung. To know it saves a call to each of the others at every wake-up. */
 struct rung {
@@ -70,6 +75,36 @@ static bool block(const struct cn_core_conf *conf, cn_ns now, cn_ns deadline)
 	return idle;
 }
 
+/** One turn of busy-polling: the next frame of a busy ring comes sooner than a sleeping thread
+ * wakes. @return false: it is time to sleep, and a real-time thread has its priority */
+static bool busy_poll(struct cn_idle_waiter *w, const struct cn_core_conf *conf, cn_ns now)
+{
+	if (conf->demotion == NULL) {
+		return cn_linger_turn(&w->linger, now, conf->linger_ns);
+	}
+	if (w->worked_at - w->busy_since < BUSY_MIN ||
+		!cn_linger_continues(&w->linger, now, conf->linger_ns)) {
+		cn_demotion_end(conf->demotion);
+		return false;
+	}
+	cn_demotion_renew(conf->demotion, now);
+	cn_linger_yield(&w->linger, now); /* losing the CPU at the demotion counts as late, too */
+	return true;
+}
+
+void cn_idle_worked(struct cn_idle_waiter *w, const struct cn_core_conf *conf, cn_ns now)
+{
+	w->spins = 0;
+	cn_linger_worked(&w->linger);
+	if (now - w->worked_at > BUSY_GAP) {
+		w->busy_since = now;
+	}
+	w->worked_at = now;
+	if (conf->demotion != NULL) {
+		cn_demotion_expire(conf->demotion, now);
+	}
+}
+
 bool cn_idle_wait(
 	struct cn_idle_waiter *w, const struct cn_core_conf *conf, cn_ns now, cn_ns deadline)
 {
@@ -90,9 +125,6 @@ bool cn_idle_wait(
 		return false;
 	case CN_IDLE_BLOCK:
 	default:
-		/* The next frame of a busy ring comes sooner than a sleeping thread wakes. */
-		return cn_linger_turn(&w->linger, now, conf->linger_ns)
-			       ? false
-			       : block(conf, now, deadline);
+		return !busy_poll(w, conf, now) && block(conf, now, deadline);
 	}
 }

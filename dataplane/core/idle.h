@@ -18,14 +18,12 @@ struct cn_core_conf;
 struct cn_idle_waiter {
 	unsigned spins;          /**< idle turns in a row */
 	struct cn_linger linger; /**< CN_IDLE_BLOCK */
+	cn_ns worked_at;         /**< the last turn with work */
+	cn_ns busy_since;        /**< the first turn with work after the last long gap */
 };
 
-/** Tells the waiter that a turn found work. @role data */
-static inline void cn_idle_worked(struct cn_idle_waiter *w)
-{
-	w->spins = 0;
-	cn_linger_worked(&w->linger);
-}
+/** Tells the waiter that the turn which began at `now` found work. @role data */
+void cn_idle_worked(struct cn_idle_waiter *w, const struct cn_core_conf *conf, cn_ns now);
 
 /**
  * Waits until something may have happened or deadline has come, as the strategy says.

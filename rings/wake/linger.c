@@ -35,15 +35,25 @@ void cn_linger_yielded(struct cn_linger *l, cn_ns from, cn_ns to)
 	}
 }
 
-bool cn_linger_turn(struct cn_linger *l, cn_ns now, cn_ns limit)
+bool cn_linger_continues(struct cn_linger *l, cn_ns now, cn_ns limit)
 {
 	if (l->since == 0) {
 		l->since = now;
 	}
-	if (now - l->since >= limit || now < l->alone_at) {
-		return false;
-	}
+	return now - l->since < limit && now >= l->alone_at;
+}
+
+void cn_linger_yield(struct cn_linger *l, cn_ns now)
+{
 	(void)sched_yield(); /* cannot fail on Linux */
 	cn_linger_yielded(l, now, cn_clock_now());
+}
+
+bool cn_linger_turn(struct cn_linger *l, cn_ns now, cn_ns limit)
+{
+	if (!cn_linger_continues(l, now, limit)) {
+		return false;
+	}
+	cn_linger_yield(l, now);
 	return true;
 }

@@ -43,8 +43,15 @@ static inline void cn_linger_worked(struct cn_linger *l)
  */
 CN_MUST_CHECK bool cn_linger_turn(struct cn_linger *l, cn_ns now, cn_ns limit);
 
+/** The first half of cn_linger_turn(): decides. @return as there. @role any */
+CN_MUST_CHECK bool cn_linger_continues(struct cn_linger *l, cn_ns now, cn_ns limit);
+
+/** The second half: yields, and counts the time since `now` as the yield's. @return nothing.
+ * @role any */
+void cn_linger_yield(struct cn_linger *l, cn_ns now);
+
 /**
- * Notes a yield. Called by cn_linger_turn(), and by a test.
+ * Notes a yield. Called by cn_linger_yield(), and by a test.
  *
  * @param l    state
  * @param from when it began [ns]

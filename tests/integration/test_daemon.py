@@ -236,15 +236,27 @@ def scheduling(pid):
 
 def real_time(args):
     """Both planes are real-time where that is allowed, the control thread above the poll thread,
-    and what writes to disks is not."""
+    and what writes to disks is not. The poll thread is demoted only while it busy-polls."""
     with vsrun.Run(args.build, 1, seed=args.seed, system={"sched_rr": "yes"}) as run:
         run.up()
-        classes = scheduling(run.cluster.nodes[1].daemon.pid)
-        run.stop()
         if re.search(r"Real-time scheduling is not allowed", run.cluster.log_text(1)):
             raise vsrun.NotRun("this host allows no real-time scheduling")
-    control, poll, log = (classes.get(n) for n in ("coronetd", "coronet-poll", "coronet-log"))
-    if not (control and poll and control[0] == poll[0] == os.SCHED_RR and control[1] > poll[1]
+        classes = {}
+
+        def polls_as(policy):
+            classes.update(scheduling(run.cluster.nodes[1].daemon.pid))
+            return classes["coronet-poll"][0] == policy
+
+        bench = os.path.join(args.build, "apps", "bench", "coronet-bench")
+        client = run.cluster.popen(1, [bench, "latency", "--duration", "100"])
+        vsrun.wait_for(lambda: polls_as(os.SCHED_OTHER), 90, "the poll thread is never demoted")
+        client.kill()
+        client.wait()
+        vsrun.wait_for(lambda: polls_as(os.SCHED_RR), 30, "the idle poll thread stays demoted")
+        run.stop()
+    control, poll, watchdog, log = (
+        classes.get(n) for n in ("coronetd", "coronet-poll", "coronet-prio", "coronet-log"))
+    if not (control and control[0] == os.SCHED_RR and control[1] > poll[1] and watchdog == control
             and log == (os.SCHED_OTHER, 0)):
         raise vsrun.Failed(f"threads, their scheduling classes and priorities: {classes}")
     return f"priorities {control[1]} and {poll[1]}"

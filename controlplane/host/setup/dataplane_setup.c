@@ -14,6 +14,7 @@
 #include "controlplane/engine_runtime/engine_runtime.h"
 #include "controlplane/log/log.h"
 #include "controlplane/sync/sync.h"
+#include "dataplane/core/demotion.h"
 #include "dataplane/core/senders.h"
 #include "ipc-shm/proto/shared.h"
 #include "ipc-shm/server/desk_item.h"
@@ -496,8 +497,8 @@ static int open_core(struct cn_planes *p)
 		.recorder = p->recorder_data,
 		.page = p->stats.map.base,
 		.idle = idle_of(p->conf),
-		/* A real-time thread that yields would leave ordinary ones nothing. */
-		.linger_ns = p->realtime ? 0 : LINGER,
+		.linger_ns = LINGER,
+		.demotion = p->demotion,
 		/* The kernel takes as long to send a token as to wake all clients. */
 		.show_first = p->realtime && strcmp(p->transport_ops->name, "udp") == 0,
 		.check_ns = CN_MS(p->conf->totem.downcheck_ms)};
@@ -571,6 +572,9 @@ enum cn_exit_status cn_planes_open(
 	}
 	if (rc == 0) {
 		rc = cn_office_engines(p->office, p->loader);
+	}
+	if (rc == 0 && p->realtime && idle_of(p->conf) == CN_IDLE_BLOCK) {
+		rc = cn_demotion_open(POLL_PRIORITY, &p->demotion);
 	}
 	if (rc == 0) {
 		rc = open_core(p);
@@ -655,6 +659,9 @@ static void *data_main(void *arg)
 
 	(void)pthread_setname_np(pthread_self(), "coronet-poll");
 	cn_core_run(p->core);
+	if (p->demotion != NULL) {
+		cn_demotion_end(p->demotion); /* the thread's id may be reused */
+	}
 	return NULL;
 }
 
@@ -710,8 +717,10 @@ void cn_planes_close_desk(struct cn_planes *p)
 {
 	cn_assert(!p->running);
 	cn_core_close(p->core);
+	cn_demotion_close(p->demotion);
 	cn_desk_close(p->desk);
 	p->core = NULL;
+	p->demotion = NULL;
 	p->desk = NULL;
 }
 

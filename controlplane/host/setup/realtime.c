@@ -215,9 +215,6 @@ static bool enter(const struct cn_conf *conf)
 
 bool cn_realtime_enter(const struct cn_conf *conf)
 {
-	if (enter(conf)) {
-		return true;
-	}
-	ask_short_slice();
-	return false;
+	ask_short_slice(); /* first: a real-time thread keeps it for when it is demoted */
+	return enter(conf);
 }

@@ -7,6 +7,7 @@
 #include "dataplane/core/idle.h"
 
 #include "dataplane/core/core.h"
+#include "dataplane/core/demotion.h"
 #include "rings/base/clock.h"
 #include "rings/ring/pool.h"
 #include "rings/wake/wake.h"
@@ -14,8 +15,10 @@
 
 #include <poll.h>
 #include <pthread.h>
+#include <sched.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -28,6 +31,28 @@
 #define PATIENCE_MS 20000
 /** Questions by each way. */
 #define TURNS 4000u
+/** Priority of a real-time poll thread. */
+#define PRIORITY 98
+
+/* The scheduler is a mock, so that no privilege is needed. */
+static int own_policy;     /**< what the thread under test has last chosen for itself */
+static unsigned n_changes; /**< how often it has chosen */
+static pid_t promoted;     /**< the thread that the watchdog has made real-time; atomic */
+
+int __wrap_sched_setscheduler(pid_t tid, int policy, const struct sched_param *sp);
+int __wrap_sched_setscheduler(pid_t tid, int policy, const struct sched_param *sp)
+{
+	if (sp->sched_priority != (policy == SCHED_RR ? PRIORITY : 0)) {
+		abort();
+	}
+	if (tid == 0) {
+		own_policy = policy;
+		n_changes++;
+	} else if (policy == SCHED_RR) {
+		__atomic_store_n(&promoted, tid, __ATOMIC_RELAXED);
+	}
+	return 0;
+}
 
 /** A loop with nothing to do but answer: commands of a kind of ours, and a client's doorbell. */
 struct loop {
@@ -285,7 +310,7 @@ static void idle_wait__lingering__sleeps_while_others_want_the_processor(void **
 	assert_false(cn_idle_wait(&w, &lp.conf, now, now + CN_MS(1)));
 	w.linger.alone_at = now + CN_SEC(1000);
 	assert_true(cn_idle_wait(&w, &lp.conf, now, now + CN_MS(1)));
-	cn_idle_worked(&w);
+	cn_idle_worked(&w, &lp.conf, now);
 	assert_true(cn_idle_wait(&w, &lp.conf, now, now + CN_MS(1)));
 	w.linger.alone_at = now;
 	assert_false(cn_idle_wait(&w, &lp.conf, now, now + CN_MS(1)));
@@ -293,12 +318,131 @@ static void idle_wait__lingering__sleeps_while_others_want_the_processor(void **
 	loop_close(&lp);
 }
 
+/** A real-time poll thread, played by the test's own thread with a clock of its own. */
+struct rt_loop {
+	struct loop lp;
+	struct cn_idle_waiter w;
+	cn_ns now;
+};
+
+static int rt_open(void **state)
+{
+	static struct rt_loop rt;
+
+	rt = (struct rt_loop){.now = CN_SEC(1)};
+	loop_make(&rt.lp, CN_IDLE_BLOCK);
+	rt.lp.conf.linger_ns = CN_US(100);
+	own_policy = SCHED_RR;
+	n_changes = 0;
+	promoted = 0;
+	*state = &rt;
+	return cn_demotion_open(PRIORITY, &rt.lp.conf.demotion);
+}
+
+static int rt_close(void **state)
+{
+	struct rt_loop *rt = *state;
+
+	cn_demotion_end(rt->lp.conf.demotion);
+	cn_demotion_close(rt->lp.conf.demotion);
+	assert_int_equal(pthread_create(&rt->lp.thread, NULL, run, &rt->lp), 0);
+	loop_close(&rt->lp);
+	return 0;
+}
+
+/** Turns with work, a gap apart, for a time. */
+static void rt_work(struct rt_loop *rt, cn_ns time, cn_ns gap)
+{
+	for (cn_ns end = rt->now + time; rt->now < end;) {
+		rt->now += gap;
+		cn_idle_worked(&rt->w, &rt->lp.conf, rt->now);
+	}
+}
+
+/** A turn without work, after a time. @return true: it slept */
+static bool rt_idle(struct rt_loop *rt, cn_ns after)
+{
+	rt->now += after;
+	return cn_idle_wait(&rt->w, &rt->lp.conf, rt->now, rt->now + 1);
+}
+
+static void idle_wait__real_time_and_sparse_work__sleeps_at_once(void **state)
+{
+	struct rt_loop *rt = *state;
+
+	for (unsigned i = 0; i < 10; i++) {
+		rt_work(rt, CN_MS(1), CN_MS(1));
+		rt_work(rt, CN_US(300), CN_US(10)); /* a short burst */
+		assert_true(rt_idle(rt, CN_US(1)));
+	}
+	assert_int_equal(n_changes, 0);
+}
+
+static void idle_wait__real_time_and_busy__polls_demoted_and_sleeps_promoted(void **state)
+{
+	struct rt_loop *rt = *state;
+
+	rt_work(rt, CN_MS(2), CN_US(200));
+	assert_false(rt_idle(rt, CN_US(1)));
+	assert_int_equal(own_policy, SCHED_OTHER);
+	rt_work(rt, CN_US(100), CN_US(10));
+	assert_false(rt_idle(rt, CN_US(1)));
+	assert_int_equal(n_changes, 1); /* a message costs no change of class */
+	assert_true(rt_idle(rt, CN_US(100)));
+	assert_int_equal(own_policy, SCHED_RR);
+}
+
+static void idle_wait__real_time_and_backed_off__stays_real_time(void **state)
+{
+	struct rt_loop *rt = *state;
+
+	rt->w.linger.alone_at = CN_NEVER;
+	rt_work(rt, CN_MS(2), CN_US(10));
+	assert_true(rt_idle(rt, CN_US(1)));
+	assert_int_equal(n_changes, 0);
+}
+
+static void idle_worked__never_idle__is_real_time_again(void **state)
+{
+	struct rt_loop *rt = *state;
+
+	rt_work(rt, CN_MS(2), CN_US(10));
+	assert_false(rt_idle(rt, CN_US(1)));
+	rt_work(rt, CN_DEMOTION_MAX, CN_US(10));
+	assert_int_equal(own_policy, SCHED_RR);
+}
+
+static void demotion__thread_gets_no_cpu__the_watchdog_promotes_it(void **state)
+{
+	struct rt_loop *rt = *state;
+
+	cn_demotion_renew(rt->lp.conf.demotion, rt->now);
+	/* Twice: the first promotion may have come before the demotion. */
+	for (unsigned i = 0; i < 2; i++) {
+		for (int ms = 0; __atomic_exchange_n(&promoted, 0, __ATOMIC_RELAXED) != gettid();
+			ms++) {
+			assert_true(ms < PATIENCE_MS);
+			(void)poll(NULL, 0, 1); /* a sleep */
+		}
+	}
+	cn_demotion_renew(rt->lp.conf.demotion, rt->now + CN_DEMOTION_MAX);
+	assert_int_equal(n_changes, 2); /* it does not busy-poll with the restored priority */
+	assert_int_equal(own_policy, SCHED_OTHER);
+}
+
+#define RT_TEST(name) cmocka_unit_test_setup_teardown(name, rt_open, rt_close)
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(idle_wait__block__no_wakeup_is_lost),
 		cmocka_unit_test(idle_wait__yield_and_spin__answered_too),
 		cmocka_unit_test(idle_wait__lingering__sleeps_while_others_want_the_processor),
+		RT_TEST(idle_wait__real_time_and_sparse_work__sleeps_at_once),
+		RT_TEST(idle_wait__real_time_and_busy__polls_demoted_and_sleeps_promoted),
+		RT_TEST(idle_wait__real_time_and_backed_off__stays_real_time),
+		RT_TEST(idle_worked__never_idle__is_real_time_again),
+		RT_TEST(demotion__thread_gets_no_cpu__the_watchdog_promotes_it),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -8,6 +8,8 @@
 #include "dataplane/transport/transport.h"
 
 #include <dlfcn.h>
+#include <limits.h>
+#include <stdlib.h>
 
 const char *cn_version_text(void)
 {
@@ -24,10 +26,15 @@ static void print_module(FILE *to, const char *name)
 {
 	char why[512] = "";
 	const struct cn_transport_ops *ops = cn_registry_load(name, why, sizeof why);
+	const char *text = why;
+	char path[PATH_MAX];
 	Dl_info info;
 
-	(void)fprintf(to, "module %s: %s\n", name,
-		ops != NULL && dladdr(ops, &info) != 0 ? info.dli_fname : why);
+	if (ops != NULL && dladdr(ops, &info) != 0) {
+		/* The run path leads through the program's own folder and "..". */
+		text = realpath(info.dli_fname, path) != NULL ? path : info.dli_fname;
+	}
+	(void)fprintf(to, "module %s: %s\n", name, text);
 }
 
 void cn_version_print(FILE *to)

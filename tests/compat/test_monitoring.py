@@ -96,8 +96,9 @@ class Observer:
 
 
 def settled(status):
-    """True once a ring has finished its synchronisation, and the status has no transient key."""
-    return (status.get("state") == "OPERATIONAL" and status.get("safe_delivery") == 1 and
+    """True once a ring has finished its synchronisation, and the status has no transient key.
+    Only the window tells: safe_delivery keeps the value of the previous ring until then."""
+    return (status.get("state") == "OPERATIONAL" and status.get("window") != "being agreed on" and
             "synchronisation" not in status)
 
 
@@ -111,16 +112,17 @@ def faults(seen):
                     "--timeout", "600"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         vsrun.wait_for(lambda: "watched node 1 pid " in seen.coronet(c, "groups"), release.PATIENCE,
                        f"{seen.tree.name} does not list the group")
-        seen.state(c, "healthy", settled, members=3, quorum="yes", interface="up")
+        seen.state(c, "healthy", settled, members=3, quorum="yes", interface="up", safe_delivery=1)
         vsrun.wait_for(lambda: c.run(1, ["corosync-cmapctl", "resources.system."]).stdout
                        .count(".last_updated ") == 2, release.PATIENCE, "no resource is measured")
         seen.names(c, "healthy")
         c.run(2, [sys.executable, "-c", SHORT_PACKET, c.nodes[1].addr])
         seen.state(c, "dropped packet", settled, ["dropped"], members=3)
         c.kill(3)
-        seen.state(c, "missing node", settled, ["missing", "broken"], members=2, quorum="yes")
+        seen.state(c, "missing node", settled, ["missing"], members=2, quorum="yes")
         c.kill(2)
-        seen.state(c, "no quorum", settled, ["quorum"], members=1, quorum="no")
+        # Only the last node is sure to time out by itself, and not to get another's join first.
+        seen.state(c, "no quorum", settled, ["quorum", "broken"], members=1, quorum="no")
         seen.names(c, "no quorum")
         c.nodes[1].ip("link", "set", "eth0", "down")
         seen.state(c, "interface down", settled, ["interface"], interface="down")
@@ -142,8 +144,13 @@ def stuck_synchronisation(seen):
     """An engine on node 2 never finishes its synchronisation."""
     stuck = seen.tree.compile_engine(os.path.join(seen.source, "tests/integration/stuck.c"))
     with netns.Cluster({1: seen.tree.kind(), 2: seen.tree.kind(stuck)}) as c:
-        c.start()
-        seen.state(c, "stuck", lambda status: "synchronisation" in status, ["synchronisation"])
+        # Until a synchronisation ends, the status has the features of the last one that did. So
+        # node 1 first finishes that of a ring of its own, which node 2 could otherwise interrupt.
+        c.start(1)
+        seen.state(c, "alone", settled, members=1)
+        c.start(2)
+        seen.state(c, "stuck", lambda status: "synchronisation" in status, ["synchronisation"],
+                   members=2, safe_delivery=1)
 
 
 def beside_corosync(seen):
@@ -151,8 +158,7 @@ def beside_corosync(seen):
     with netns.Cluster({1: seen.tree.kind(), 2: netns.Corosync()}, totem=vsrun.QUICK) as c:
         c.start()
         c.wait_ring([1, 2])
-        seen.state(c, "mixed", lambda status: "synchronisation" not in status, members=2,
-                   state="OPERATIONAL", safe_delivery=0)
+        seen.state(c, "mixed", settled, members=2, safe_delivery=0)
 
 
 def dpdk_port(seen):

@@ -18,7 +18,7 @@ import builds  # noqa: E402
 import scripts  # noqa: E402
 import session  # noqa: E402
 import suites  # noqa: E402
-from report import Report  # noqa: E402
+from report import Report, Result  # noqa: E402
 
 
 def outcomes():
@@ -45,6 +45,18 @@ def outcomes():
               ("true", "passed"), ("skips", "not run"), ("hangs", "failed"), ("pooled", "failed"),
               ("alone", "failed")]
     return [] if ended == wanted else [f"tests/run counts {ended}, not {wanted}"]
+
+
+def summary():
+    """The summary repeats the end of a failed check's output, and no output of one that passed."""
+    report = Report(io.StringIO())
+    report.results += [Result("sim", "gcc", "bad", "failed", text="first\n" + "so\n" * 99 + "why"),
+                       Result("sim", "gcc", "good", "passed", text="all is well")]
+    report.write_summary(["sim"])
+    text = report.file.getvalue()
+    if not text.endswith("    | so\n    | why\n") or "first" in text or "all is well" in text:
+        return [f"the summary is {text!r}"]
+    return []
 
 
 def tables():
@@ -91,6 +103,17 @@ def installation():
     return problems
 
 
+def run_ci(tmp, default, slow):
+    """Runs a copy of .ci/run in an empty folder, with these shell commands as its two tiers."""
+    shutil.copytree(os.path.join(builds.ROOT, ".ci"), os.path.join(tmp, ".ci"))
+    os.mkdir(os.path.join(tmp, "out"))
+    fake(tmp, "apt-get", "")
+    fake(tmp, "tests/run", f'if [ "$*" = --slow ]; then {slow}\nelse {default}; fi')
+    return subprocess.run([os.path.join(tmp, ".ci", "run")], check=False,
+                          env={**os.environ, "PATH": f"{tmp}:{os.environ['PATH']}"},
+                          capture_output=True, text=True)
+
+
 def ci_total():
     """.ci/run adds up both tiers, and counts a skipped check and a broken run as failures."""
     problems = []
@@ -99,22 +122,25 @@ def ci_total():
                           (1, "7 passed, 3")),
                          ("exit 1", (1, "3 passed, 1"))):
         with tempfile.TemporaryDirectory() as tmp:
-            shutil.copytree(os.path.join(builds.ROOT, ".ci"), os.path.join(tmp, ".ci"))
-            os.mkdir(os.path.join(tmp, "out"))
-            fake(tmp, "apt-get", "")
-            fake(tmp, "tests/run", f'if [ "$*" = --slow ]; then {slow}\n'
-                                   'else echo "3 passed, 0 failed" >out/report.txt; fi')
-            done = subprocess.run([os.path.join(tmp, ".ci", "run")], check=False,
-                                  env={**os.environ, "PATH": f"{tmp}:{os.environ['PATH']}"},
-                                  capture_output=True, text=True)
+            done = run_ci(tmp, 'echo "3 passed, 0 failed" >out/report.txt', slow)
         if done.returncode != wanted[0] or not done.stdout.endswith(f"\n{wanted[1]} failed\n"):
             problems.append(f".ci/run ends with {done.returncode} and {done.stdout!r}")
     return problems
 
 
+def ci_failures():
+    """.ci/run repeats the default tier's failures after the slow tier."""
+    failure = "FAILED unit/gcc bad\n    | why\n"
+    with tempfile.TemporaryDirectory() as tmp:
+        done = run_ci(tmp, f'echo "{failure}2 passed, 1 failed" >out/report.txt; exit 1',
+                      'echo "4 passed, 0 failed" | tee out/report-slow.txt')
+    wanted = f"4 passed, 0 failed\n{failure}Both tiers:\n6 passed, 1 failed\n"
+    return [] if done.stdout == wanted else [f".ci/run prints {done.stdout!r}"]
+
+
 def main():
     """Exit status 0 if each case ends as it should."""
-    problems = outcomes() + tables() + installation() + ci_total()
+    problems = outcomes() + summary() + tables() + installation() + ci_total() + ci_failures()
     print("\n".join(problems))
     return 1 if problems else 0
 

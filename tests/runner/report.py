@@ -7,6 +7,8 @@ import threading
 
 PASSED, FAILED, NOT_RUN = "passed", "failed", "not run"
 SHOWN_LINES = 40
+# Of each failed check, again at the end of the run: a log that was cut keeps its end.
+REPEATED_LINES = 15
 
 
 @dataclasses.dataclass
@@ -28,6 +30,10 @@ class Result:
         """A title line and the last lines of the text; all of them for 0."""
         title = (f"  {self.state.upper()} {self.suite}/{self.build}: {self.name} "
                  f"({self.seconds:.0f} s)")
+        return self.quote(title, last)
+
+    def quote(self, title, last):
+        """This title and the last lines of the text; all of them for 0."""
         return "\n    | ".join([title, *self.text.strip().splitlines()[-last:]])
 
 
@@ -57,7 +63,7 @@ class Report:
         return sum(r.state == state for r in self.results)
 
     def write_summary(self, order):
-        """A table with a row per suite and build, then the checks that did not pass."""
+        """A table with a row per suite and build, then the checks that did not pass, and why."""
         groups = {}
         for r in sorted(self.results, key=lambda r: order.index(r.suite)):
             groups.setdefault((r.suite, r.build), []).append(r)
@@ -73,6 +79,6 @@ class Report:
                                            for r in slowest))
         for r in self.results:
             if r.state == FAILED:
-                self.write(f"FAILED {r.suite}/{r.build} {r.name}")
+                self.write(r.quote(f"FAILED {r.suite}/{r.build} {r.name}", REPEATED_LINES))
             elif r.state == NOT_RUN:
                 self.write(f"NOT RUN {r.suite}/{r.build} {r.name}: {r.text}")

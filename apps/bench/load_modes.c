@@ -68,6 +68,9 @@ void cn_load_modes_delivered(struct cn_load_generator *g, uint64_t seq, cn_ns no
 	}
 	g->in_flight = false;
 	g->sent_at = 0;
+	if (g->opt->pause_ns != 0) {
+		g->due_at = now + g->opt->pause_ns;
+	}
 	if (seq >= g->opt->warmup) {
 		cn_histogram_record(&g->latency, now > from ? now - from : 0);
 	}
@@ -109,6 +112,10 @@ static enum cn_load_next one_in_flight(struct cn_load_generator *g, struct cn_lo
 	if (is_over(g, now)) {
 		return CN_LOAD_NEXT_DONE;
 	}
+	if (g->due_at != CN_NEVER && now < g->due_at) {
+		return CN_LOAD_NEXT_WAIT;
+	}
+	g->due_at = CN_NEVER;
 	/* Time runs from the first attempt: a client that is told to try again waits, too. */
 	if (g->sent_at == 0) {
 		g->sent_at = now;

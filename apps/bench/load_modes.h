@@ -32,7 +32,7 @@ struct cn_load_generator {
 	uint32_t len_sent; /**< length of the latest message */
 	uint64_t random;   /**< state of the lengths' random numbers */
 	cn_ns began_at;    /**< when sending began */
-	cn_ns due_at;      /**< when the next message is due (rate); CN_NEVER: not known yet */
+	cn_ns due_at;      /**< when the next message is due (rate, pause); CN_NEVER: not known */
 	cn_ns sent_at; /**< when the next message, or that in flight, was first tried; 0: not yet */
 	bool in_flight;              /**< a message waits for its delivery or answer */
 	bool is_done;                /**< CN_LOAD_NEXT_DONE was returned */

@@ -65,6 +65,7 @@ static const char help_text[] =
 	"  -d, --duration=SEC   send for so long; with --count, whichever ends first\n"
 	"                       (throughput, rate: 5)\n"
 	"  -r, --rate=N         messages a second; mode rate only, and required there\n"
+	"      --pause=SEC      wait so long after each delivery or answer; latency, pingpong\n"
 	"  -w, --warmup=N       the first N messages are not timed; latency, pingpong, rate\n"
 	"                       (100, but at most a tenth of all)\n"
 	"      --safe           ask for safe delivery (CPG_TYPE_SAFE) instead of agreed\n"
@@ -86,13 +87,23 @@ static const char help_text[] =
 	"Exit status: 0 all went well; 1 the run failed, messages were lost or damaged, or the\n"
 	"processes saw different orders; 2 the command line is wrong.\n";
 
-enum { OPT_SAFE = 256, OPT_ZERO_COPY, OPT_VERIFY, OPT_SEED, OPT_SPIN, OPT_CONNECT, OPT_TIMEOUT };
+enum {
+	OPT_SAFE = 256,
+	OPT_ZERO_COPY,
+	OPT_VERIFY,
+	OPT_SEED,
+	OPT_SPIN,
+	OPT_CONNECT,
+	OPT_TIMEOUT,
+	OPT_PAUSE,
+};
 
 static const struct option long_options[] = {
 	{"size", required_argument, NULL, 's'},
 	{"count", required_argument, NULL, 'n'},
 	{"duration", required_argument, NULL, 'd'},
 	{"rate", required_argument, NULL, 'r'},
+	{"pause", required_argument, NULL, OPT_PAUSE},
 	{"warmup", required_argument, NULL, 'w'},
 	{"safe", no_argument, NULL, OPT_SAFE},
 	{"zero-copy", no_argument, NULL, OPT_ZERO_COPY},
@@ -222,6 +233,8 @@ static bool option_apply(struct parse *p, int c, const char *arg)
 		return seconds_parse(p, "--duration", arg, &opt->duration_ns);
 	case 'r':
 		return number_parse(p, "--rate", arg, 0.001, RATE_MAX, &opt->rate);
+	case OPT_PAUSE:
+		return seconds_parse(p, "--pause", arg, &opt->pause_ns);
 	case 'w':
 		p->warmup_given = true;
 		return whole_parse(p, "--warmup", arg, 0, (uint64_t)COUNT_MAX, &opt->warmup);
@@ -276,6 +289,9 @@ static uint64_t default_warmup(const struct cn_load_options *opt)
 	if (opt->mode == CN_LOAD_RATE && opt->duration_ns != 0) {
 		n = CN_MIN(n, opt->rate * (double)opt->duration_ns / 1e9);
 	}
+	if (opt->pause_ns != 0 && opt->duration_ns != 0) {
+		n = CN_MIN(n, (double)opt->duration_ns / (double)opt->pause_ns);
+	}
 	return (uint64_t)(n / 10);
 }
 
@@ -303,6 +319,12 @@ static bool defaults_and_limits(struct parse *p)
 	}
 	if (opt->mode != CN_LOAD_RATE && opt->rate != 0) {
 		return complain(p, "--rate belongs to mode rate, not to %s", mode);
+	}
+	if (opt->pause_ns != 0 && (!timed || opt->mode == CN_LOAD_RATE)) {
+		return complain(p, "--pause belongs to latency and pingpong, not to %s", mode);
+	}
+	if (opt->pause_ns >= opt->timeout_ns) {
+		return complain(p, "--timeout must be longer than --pause");
 	}
 	if (p->warmup_given && !timed) {
 		return complain(

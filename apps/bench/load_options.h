@@ -42,6 +42,7 @@ struct cn_load_options {
 	uint64_t count;     /**< messages to send; 0: until duration_ns is over */
 	cn_ns duration_ns;  /**< how long to send; 0: until count is reached */
 	double rate;        /**< messages a second (mode rate) */
+	cn_ns pause_ns;     /**< from a delivery to the next send (latency, pingpong) */
 	uint64_t warmup;    /**< first messages that are not timed (latency, pingpong, rate) */
 	bool safe;          /**< CPG_TYPE_SAFE instead of CPG_TYPE_AGREED */
 	bool zero_copy;     /**< send from a buffer of cpg_zcb_alloc() */

@@ -140,6 +140,30 @@ static void pump__latency__one_in_flight_timed_from_first_attempt(void **state)
 	assert_int_equal(n_sent, 2);
 }
 
+static void pump__latency_with_pause__waits_untimed(void **state)
+{
+	(void)state;
+	begin(CN_LOAD_LATENCY);
+	opt.count = 2;
+	opt.pause_ns = 500;
+	cn_load_modes_start(&gen, &opt, clock_ns);
+	assert_int_equal(cn_load_modes_pump(&gen, NULL), CN_LOAD_NEXT_WAIT);
+	clock_ns += 30;
+	cn_load_modes_delivered(&gen, 0, clock_ns);
+	clock_ns += 499;
+	assert_int_equal(cn_load_modes_pump(&gen, NULL), CN_LOAD_NEXT_WAIT);
+	assert_int_equal(n_sent, 1);
+	assert_int_equal(gen.due_at, clock_ns + 1);
+	clock_ns += 70; /* a late wake-up is not the daemon's latency */
+	assert_int_equal(cn_load_modes_pump(&gen, NULL), CN_LOAD_NEXT_WAIT);
+	assert_int_equal(n_sent, 2);
+	assert_int_equal(gen.due_at, CN_NEVER); /* or the session would spin until the delivery */
+	clock_ns += 40;
+	cn_load_modes_delivered(&gen, 1, clock_ns);
+	assert_int_equal(gen.latency.max, 40);
+	assert_int_equal(cn_load_modes_pump(&gen, NULL), CN_LOAD_NEXT_DONE);
+}
+
 static void delivered__warmup__not_recorded(void **state)
 {
 	(void)state;
@@ -225,6 +249,7 @@ int main(void)
 		cmocka_unit_test(pump__flood_by_time__done_when_over),
 		cmocka_unit_test(pump__busy__same_seq_and_length_again),
 		cmocka_unit_test(pump__latency__one_in_flight_timed_from_first_attempt),
+		cmocka_unit_test(pump__latency_with_pause__waits_untimed),
 		cmocka_unit_test(delivered__warmup__not_recorded),
 		cmocka_unit_test(pump__rate_with_stall__times_from_intended_send),
 		cmocka_unit_test(pump__rate_by_time__as_many_as_fit),

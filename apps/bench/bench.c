@@ -8,16 +8,25 @@
 #include "apps/bench/load_report.h"
 #include "apps/bench/load_session.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 /** Too large for a stack, and one of each is all there is. */
 static struct cn_load_session session;
 static struct cn_load_generator generator;
 
+static void histogram_failed(const char *path)
+{
+	// NOLINTNEXTLINE(concurrency-mt-unsafe): one thread
+	fprintf(stderr, "coronet-bench: --histogram: %s: %s\n", path, strerror(errno));
+}
+
 int main(int argc, char **argv)
 {
 	struct cn_load_options opt;
+	FILE *histogram = NULL;
 	int status = 1;
 
 	switch (cn_load_options_parse(argc, argv, stdout, stderr, &opt)) {
@@ -29,6 +38,14 @@ int main(int argc, char **argv)
 	default:
 		break;
 	}
+	/* Opened first, so that a wrong path does not cost a whole run. */
+	if (opt.histogram != NULL) {
+		histogram = fopen(opt.histogram, "we");
+		if (histogram == NULL) {
+			histogram_failed(opt.histogram);
+			return 1;
+		}
+	}
 	if (cn_load_session_open(&session, &opt, &generator) != 0 ||
 		cn_load_session_run(&session) != 0) {
 		fprintf(stderr, "coronet-bench: %s\n", session.error);
@@ -39,8 +56,18 @@ int main(int argc, char **argv)
 		perror("coronet-bench: report");
 		goto out;
 	}
+	if (histogram != NULL) {
+		cn_histogram_print(&generator.latency, histogram);
+		if (fflush(histogram) != 0 || ferror(histogram)) {
+			histogram_failed(opt.histogram);
+			goto out;
+		}
+	}
 	status = cn_load_report_good(&session) ? 0 : 1;
 out:
+	if (histogram != NULL) {
+		(void)fclose(histogram); /* flushed and checked above */
+	}
 	cn_load_session_close(&session);
 	return status;
 }

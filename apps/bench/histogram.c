@@ -6,9 +6,18 @@
 #include "apps/bench/histogram.h"
 
 #include "rings/base/assert.h"
+#include "rings/base/bits.h"
+
+#include <inttypes.h>
+#include <math.h>
+
+/** Lines of the distribution for each halving of the distance to 100 %; HdrHistogram's default. */
+#define LINES_PER_HALF 5u
 
 static uint32_t cell_of(uint64_t value);
 static uint64_t cell_top(uint32_t cell);
+static double share_of_line(uint32_t line);
+static double deviation(const struct cn_histogram *h);
 
 void cn_histogram_record(struct cn_histogram *h, uint64_t value_ns)
 {
@@ -73,6 +82,59 @@ uint64_t cn_histogram_percentile(const struct cn_histogram *h, uint32_t ppm)
 uint64_t cn_histogram_mean(const struct cn_histogram *h)
 {
 	return h->count == 0 ? 0 : h->sum / h->count;
+}
+
+void cn_histogram_print(const struct cn_histogram *h, FILE *out)
+{
+	uint64_t seen = 0;
+	uint32_t line = 0;
+
+	fprintf(out, "%12s %14s %10s %14s\n\n", "Value", "Percentile", "TotalCount",
+		"1/(1-Percentile)");
+	for (uint32_t i = 0; i < CN_HISTOGRAM_CELLS && seen < h->count; i++) {
+		if (h->cells[i] == 0) {
+			continue;
+		}
+		seen += h->cells[i];
+		double value_us = (double)CN_MIN(cell_top(i), h->max) / 1e3;
+		double reached = (double)seen / (double)h->count;
+		while (share_of_line(line) <= reached) {
+			double share = share_of_line(line++);
+			fprintf(out, "%12.3f %2.12f %10" PRIu64 " %14.2f\n", value_us, share, seen,
+				1 / (1 - share));
+			if (seen == h->count) { /* all further shares have the maximum as well */
+				fprintf(out, "%12.3f %2.12f %10" PRIu64 "\n", value_us, 1.0, seen);
+				break;
+			}
+		}
+	}
+	fprintf(out, "#[Mean    = %12.3f, StdDeviation   = %12.3f]\n",
+		(double)cn_histogram_mean(h) / 1e3, deviation(h) / 1e3);
+	fprintf(out, "#[Max     = %12.3f, Total count    = %12" PRIu64 "]\n", (double)h->max / 1e3,
+		h->count);
+	fprintf(out, "#[Buckets = %12u, SubBuckets     = %12u]\n",
+		CN_HISTOGRAM_CELLS / CN_HISTOGRAM_SUB, CN_HISTOGRAM_SUB);
+}
+
+/* The share of all values that a line of the distribution stands for: 0, 0.1 ... 0.5, 0.55 ... */
+static double share_of_line(uint32_t line)
+{
+	double rest = ldexp(1, -(int)(line / LINES_PER_HALF));
+
+	return 1 - rest + rest / 2 * (line % LINES_PER_HALF) / LINES_PER_HALF;
+}
+
+/* The standard deviation [ns], with each value at the upper end of its cell. */
+static double deviation(const struct cn_histogram *h)
+{
+	double mean = (double)cn_histogram_mean(h);
+	double squares = 0;
+
+	for (uint32_t i = 0; i < CN_HISTOGRAM_CELLS; i++) {
+		double distance = (double)CN_MIN(cell_top(i), h->max) - mean;
+		squares += distance * distance * (double)h->cells[i];
+	}
+	return h->count == 0 ? 0 : sqrt(squares / (double)h->count);
 }
 
 /*

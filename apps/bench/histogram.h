@@ -9,6 +9,7 @@
 #define CN_HISTOGRAM_H
 
 #include <stdint.h>
+#include <stdio.h>
 
 /** Steps a power of two is cut into; values below this are kept exactly. */
 #define CN_HISTOGRAM_SUB_BITS 8u
@@ -65,5 +66,15 @@ uint64_t cn_histogram_percentile(const struct cn_histogram *h, uint32_t ppm);
  * @role any
  */
 uint64_t cn_histogram_mean(const struct cn_histogram *h);
+
+/**
+ * Prints the percentile distribution in HdrHistogram's text form (.hgrm), with values in
+ * microseconds. Lines get denser towards the tail: five for each halving of the distance to 100 %.
+ *
+ * @param h   histogram; an empty one gives the heading and the totals only
+ * @param out the caller checks it for errors
+ * @role any
+ */
+void cn_histogram_print(const struct cn_histogram *h, FILE *out);
 
 #endif

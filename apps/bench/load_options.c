@@ -81,6 +81,8 @@ static const char help_text[] =
 	"      --connect=SEC    wait so long for the daemon (10)\n"
 	"      --timeout=SEC    give up after so long without any message (30)\n"
 	"  -j, --json           print the report as one JSON object\n"
+	"      --histogram=FILE write the latencies [us] as HdrHistogram's percentile\n"
+	"                       distribution; latency, pingpong, rate\n"
 	"  -h, --help           print this text\n"
 	"  -V, --version        print the version\n"
 	"\n"
@@ -96,6 +98,7 @@ enum {
 	OPT_CONNECT,
 	OPT_TIMEOUT,
 	OPT_PAUSE,
+	OPT_HISTOGRAM,
 };
 
 static const struct option long_options[] = {
@@ -115,6 +118,7 @@ static const struct option long_options[] = {
 	{"connect", required_argument, NULL, OPT_CONNECT},
 	{"timeout", required_argument, NULL, OPT_TIMEOUT},
 	{"json", no_argument, NULL, 'j'},
+	{"histogram", required_argument, NULL, OPT_HISTOGRAM},
 	{"help", no_argument, NULL, 'h'},
 	{"version", no_argument, NULL, 'V'},
 	{NULL, 0, NULL, 0},
@@ -261,6 +265,9 @@ static bool option_apply(struct parse *p, int c, const char *arg)
 		return seconds_parse(p, "--connect", arg, &opt->connect_ns);
 	case OPT_TIMEOUT:
 		return seconds_parse(p, "--timeout", arg, &opt->timeout_ns);
+	case OPT_HISTOGRAM:
+		opt->histogram = arg;
+		return true;
 	default: /* 'j': the table has no other */
 		opt->json = true;
 		return true;
@@ -329,6 +336,10 @@ static bool defaults_and_limits(struct parse *p)
 	if (p->warmup_given && !timed) {
 		return complain(
 			p, "--warmup belongs to latency, pingpong and rate, not to %s", mode);
+	}
+	if (opt->histogram != NULL && !timed) {
+		return complain(
+			p, "--histogram belongs to latency, pingpong and rate, not to %s", mode);
 	}
 	if ((opt->mode == CN_LOAD_PINGPONG || opt->mode == CN_LOAD_ECHO_MODE) &&
 		opt->n_members < 2) {

@@ -52,6 +52,8 @@ struct cn_load_options {
 	cn_ns connect_ns;   /**< how long to wait for the daemon */
 	cn_ns timeout_ns;   /**< give up after this long without any message */
 	bool json;          /**< report as JSON */
+
+	const char *histogram; /**< file for the latency distribution; NULL: none */
 };
 
 /** What the caller of cn_load_options_parse() does next. */

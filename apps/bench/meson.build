@@ -5,8 +5,8 @@
 bench_lib = static_library('bench', 'histogram.c', 'load_modes.c', 'load_options.c',
   'load_report.c', 'load_session.c', 'load_wire.c', 'tally.c',
   c_args: ['-DCN_VERSION="@0@"'.format(meson.project_version())],
-  dependencies: dep_libcpg.partial_dependency(compile_args: true, includes: true,
-    sources: true),
+  dependencies: [meson.get_compiler('c').find_library('m'),
+    dep_libcpg.partial_dependency(compile_args: true, includes: true, sources: true)],
   include_directories: root_inc)
 dep_bench = declare_dependency(link_with: bench_lib, include_directories: root_inc,
   dependencies: dep_libcpg.partial_dependency(compile_args: true, includes: true))

@@ -126,6 +126,48 @@ static void merge__empty__changes_nothing(void **state)
 	expect_assert_failure(cn_histogram_merge(&a, &a));
 }
 
+static const char *printed(const struct cn_histogram *h)
+{
+	static char text[8192];
+	FILE *out = fmemopen(text, sizeof text, "w");
+
+	assert_non_null(out);
+	cn_histogram_print(h, out);
+	assert_int_equal(fclose(out), 0);
+	return text;
+}
+
+static void print__three_values__hdr_percentile_distribution(void **state)
+{
+	(void)state;
+	cn_histogram_record(&a, 100);
+	cn_histogram_record(&a, 200);
+	cn_histogram_record(&a, 30000);
+	assert_string_equal(printed(&a),
+		"       Value     Percentile TotalCount 1/(1-Percentile)\n\n"
+		"       0.100 0.000000000000          1           1.00\n"
+		"       0.100 0.100000000000          1           1.11\n"
+		"       0.100 0.200000000000          1           1.25\n"
+		"       0.100 0.300000000000          1           1.43\n"
+		"       0.200 0.400000000000          2           1.67\n"
+		"       0.200 0.500000000000          2           2.00\n"
+		"       0.200 0.550000000000          2           2.22\n"
+		"       0.200 0.600000000000          2           2.50\n"
+		"       0.200 0.650000000000          2           2.86\n"
+		"      30.000 0.700000000000          3           3.33\n"
+		"      30.000 1.000000000000          3\n"
+		"#[Mean    =       10.100, StdDeviation   =       14.071]\n"
+		"#[Max     =       30.000, Total count    =            3]\n"
+		"#[Buckets =           57, SubBuckets     =          256]\n");
+}
+
+static void print__empty__heading_and_totals(void **state)
+{
+	(void)state;
+	assert_non_null(strstr(printed(&a),
+		"Percentile)\n\n#[Mean    =        0.000, StdDeviation   =        0.000]\n"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -137,6 +179,8 @@ int main(void)
 			percentile__one_outlier_in_ten_thousand__only_beyond_p99_99, setup),
 		cmocka_unit_test_setup(merge__two_halves__as_if_recorded_in_one, setup),
 		cmocka_unit_test_setup(merge__empty__changes_nothing, setup),
+		cmocka_unit_test_setup(print__three_values__hdr_percentile_distribution, setup),
+		cmocka_unit_test_setup(print__empty__heading_and_totals, setup),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

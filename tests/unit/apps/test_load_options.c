@@ -89,7 +89,8 @@ static void parse__each_option__stored(void **state)
 	assert_int_equal(parse("integrity --verify=edges -s 20M"), CN_LOAD_PARSED_RUN);
 	assert_false(opt.verify_full);
 	assert_int_equal(opt.size_max, CN_LOAD_SIZE_MAX);
-	assert_int_equal(parse("latency --pause=0.01 -d 1"), CN_LOAD_PARSED_RUN);
+	assert_int_equal(parse("latency --pause=0.01 -d 1 --histogram=h"), CN_LOAD_PARSED_RUN);
+	assert_string_equal(opt.histogram, "h");
 	assert_int_equal(opt.pause_ns, CN_MS(10));
 	assert_int_equal(opt.warmup, 10);
 	assert_int_equal(parse("receive -m 2 --connect=1 --timeout=2"), CN_LOAD_PARSED_RUN);
@@ -137,6 +138,7 @@ static void parse__wrong_line__refused_with_name(void **state)
 		{"latency --pause=30", "--timeout"},
 		{"rate -r 5 --pause=1", "--pause"},
 		{"throughput --pause=1", "--pause"},
+		{"throughput --histogram=h", "--histogram"},
 		{"throughput -w 5", "--warmup"},
 		{"receive", "--members"},
 		{"pingpong", "--members"},

@@ -48,6 +48,13 @@ if not get_option('perf').disabled()
   executable('cmap-load', 'compare/cmap_load.c', dependencies: [dep_assert_abort, dep_libcmap])
 endif
 
+# The two references of perf/compare/compare: no protocol, over the same network.
+if not get_option('perf').disabled()
+  executable('floor', 'compare/floor.c', 'compare/hosts.c',
+    dependencies: [dep_assert_abort, dep_bench])
+  executable('raw-udp', 'compare/raw_udp.c', 'compare/hosts.c', include_directories: root_inc)
+endif
+
 # A sender or reader with a set rate, for perf/compare/slow_reader.
 if not get_option('perf').disabled()
   executable('paced-load', 'compare/paced_load.c', dependencies: [dep_assert_abort, dep_libcpg])

@@ -1,67 +1,154 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Line plots as SVG for the manual. The output is a few kilobytes of stable text, so a new
-measurement gives a readable diff."""
+"""Bar and line plots as SVG for the manual. The output is a few kilobytes of stable text, so a new
+measurement gives a readable diff.
+
+A plot follows the reader's light or dark colour scheme. It has a background of its own, so it stays
+readable on a page that follows another."""
 
 import math
+from dataclasses import dataclass
 from html import escape
 
-# The values of each series by its name, one per category; None leaves a gap in the line.
-Panel = dict[str, list[float | None]]
-
-COLOURS = ("#0072b2", "#999999", "#d55e00", "#009e73")  # distinct with colour blindness too
-WIDTH, HEIGHT, GAP = 340, 240, 24  # of a panel's plotting area, and between panels [px]
-LEFT, TOP, BOTTOM = 72, 36, 80  # margins [px]
-
-
-def text(x: float, y: float, content: str, attributes: str = 'text-anchor="middle"') -> str:
-    return f'<text x="{x:.0f}" y="{y:.0f}" {attributes}>{escape(content)}</text>'
+# Each colour on a light and on a dark background. The series differ with colour blindness too.
+COLOURS = {"paper": ("#ffffff", "#0d1117"), "grid": ("#e1e5ea", "#2a313a"),
+           "ink": ("#1f2328", "#e6edf3"), "note": ("#59636e", "#9da7b1"),
+           "blue": ("#0969da", "#4c9aff"), "orange": ("#dd7a1f", "#e8964a"),
+           "purple": ("#a475d9", "#b88ae8"), "grey": ("#a3adb8", "#6b7580"),
+           "green": ("#2a9d78", "#3fb68f")}
+WIDTH, MARGIN = 820, 24  # [px]
+TOP = 100  # below the title, the subtitle and the legend [px]
 
 
-def line(x1: float, y1: float, x2: float, y2: float, colour: str, width: int) -> str:
-    return (f'<line x1="{x1:.1f}" y1="{y1:.1f}" x2="{x2:.1f}" y2="{y2:.1f}" stroke="{colour}" '
-            f'stroke-width="{width}"/>')
+@dataclass(frozen=True)
+class Series:
+    """What the legend says about some bars or a line."""
+
+    title: str
+    colour: str  # a key of COLOURS
+    dashed: bool = False
 
 
-def height_of(value: float, decades: range) -> float:
-    """The y coordinate of a value on a logarithmic axis that spans these powers of ten."""
-    return TOP + HEIGHT * (decades[-1] - math.log10(value)) / (len(decades) - 1)
+@dataclass
+class Bar:
+    series: Series
+    value: float
+    label: str
+    remark: str = ""
 
 
-def draw_panel(left: float, panel: Panel, categories: list[str], decades: range) -> list[str]:
-    xs = [left + WIDTH * (i + 0.5) / len(categories) for i in range(len(categories))]
-    grid = (height_of(10.0 ** power, decades) for power in decades)
-    shapes = [line(left, y, left + WIDTH, y, "#dddddd", 1) for y in grid]
-    shapes += [text(x, TOP + HEIGHT + 18, name) for x, name in zip(xs, categories)]
-    for colour, values in zip(COLOURS, panel.values()):
-        points = [(x, height_of(v, decades)) if v else None for x, v in zip(xs, values)]
-        shapes += [line(*a, *b, colour, 2) for a, b in zip(points, points[1:]) if a and b]
-        shapes += [f'<circle cx="{p[0]:.1f}" cy="{p[1]:.1f}" r="3.5" fill="{colour}"/>'
-                   for p in points if p]
-    return shapes
+@dataclass
+class Axes:
+    """The x axis is logarithmic. The y axis is too if `log_y`; else it starts at 0."""
+
+    x_label: str
+    x_ticks: dict[float, str]
+    log_y: bool
 
 
-def log_lines(panels: dict[str, Panel], categories: list[str], x_label: str, y_label: str) -> str:
-    """Panels side by side, by their titles. They share a logarithmic y axis and the legend, so all
-    must have the same series in the same order."""
-    values = [v for panel in panels.values() for series in panel.values() for v in series if v]
-    if not values:
-        raise ValueError("no value to plot")
-    decades = range(math.floor(math.log10(min(values))), math.floor(math.log10(max(values))) + 2)
-    width, height = LEFT + len(panels) * (WIDTH + GAP), TOP + HEIGHT + BOTTOM
+# A line's value at each tick of the x axis; None leaves a gap.
+Panel = dict[Series, list[float | None]]
 
-    # An opaque background keeps the plot readable on a dark page.
-    shapes = [f'<rect width="{width}" height="{height}" fill="white"/>',
-              text(-TOP - HEIGHT / 2, 18, y_label, 'text-anchor="middle" transform="rotate(-90)"')]
-    shapes += [text(LEFT - 8, height_of(10.0 ** power, decades) + 4, f"{10.0 ** power:,g}",
-                    'text-anchor="end"') for power in decades]
-    for i, (title, panel) in enumerate(panels.items()):
-        left = LEFT + i * (WIDTH + GAP)
-        shapes += [text(left + WIDTH / 2, 22, title, 'text-anchor="middle" font-weight="bold"'),
-                   text(left + WIDTH / 2, TOP + HEIGHT + 38, x_label),
-                   *draw_panel(left, panel, categories, decades)]
-    for i, (colour, name) in enumerate(zip(COLOURS, next(iter(panels.values())))):
-        x, y = LEFT + i * 160, height - 16
-        shapes += [line(x, y, x + 24, y, colour, 3),
-                   text(x + 30, y + 4, name, 'text-anchor="start"')]
-    return (f'<svg xmlns="http://www.w3.org/2000/svg" width="{width}" height="{height}" '
-            'font-family="sans-serif" font-size="13">\n' + "\n".join(shapes) + "\n</svg>\n")
+
+def text(x: float, y: float, content: str, colour: str = "note", anchor: str = "start",
+         attributes: str = "") -> str:
+    return (f'<text x="{x:.0f}" y="{y:.0f}" class="{colour}" text-anchor="{anchor}"{attributes}>'
+            f'{escape(content)}</text>')
+
+
+def line(points: list[tuple[float, float]], colour: str, width: float, dashed: bool = False) -> str:
+    path = " ".join(f"{x:.1f},{y:.1f}" for x, y in points)
+    return (f'<polyline points="{path}" class="{colour}" stroke-width="{width}"'
+            + (' stroke-dasharray="5 4"/>' if dashed else "/>"))
+
+
+def style(scheme: int) -> str:
+    return " ".join(f".{name}{{color:{pair[scheme]}}}" for name, pair in COLOURS.items())
+
+
+def document(title: str, subtitle: str, legend: list[Series], height: float,
+             shapes: list[str]) -> str:
+    head = [f"<title>{escape(title)}</title>",
+            "<style>\ntext,rect,circle{fill:currentColor} "
+            "polyline{fill:none;stroke:currentColor;stroke-linejoin:round}\n"
+            f"{style(0)}\n@media (prefers-color-scheme:dark){{{style(1)}}}\n</style>",
+            f'<rect width="{WIDTH}" height="{height:.0f}" rx="8" class="paper"/>',
+            text(MARGIN, 32, title, "ink", attributes=' font-size="17" font-weight="600"'),
+            text(MARGIN, 52, subtitle)]
+    x: float = MARGIN
+    for series in legend:
+        head += [line([(x, 76), (x + 23, 76)], series.colour, 2 if series.dashed else 6,
+                      series.dashed), text(x + 30, 80, series.title, "ink")]
+        x += 56 + 7 * len(series.title)
+    return (f'<svg xmlns="http://www.w3.org/2000/svg" width="{WIDTH}" height="{height:.0f}" '
+            f'viewBox="0 0 {WIDTH} {height:.0f}" role="img" font-size="13" '
+            'font-family="system-ui,Helvetica,Arial,sans-serif">\n'
+            + "\n".join(head + shapes) + "\n</svg>\n")
+
+
+def bars(title: str, subtitle: str, groups: dict[tuple[str, str], list[Bar]]) -> str:
+    """Horizontal bars on one linear scale. A group's key is its title and a second line."""
+    left, pitch = 190, 19
+    every = [bar for group in groups.values() for bar in group]
+    scale = (WIDTH - left - 260) / max(bar.value for bar in every)
+    shapes: list[str] = []
+    y: float = TOP
+    for (name, note), group in groups.items():
+        height = max(len(group), 2) * pitch
+        shapes += [line([(MARGIN, y), (WIDTH - MARGIN, y)], "grid", 1),
+                   text(MARGIN, y + 23, name, "ink", attributes=' font-weight="600"'),
+                   text(MARGIN, y + 23 + pitch, note)]
+        for i, bar in enumerate(group):
+            top, length = y + 11 + i * pitch, bar.value * scale
+            shapes += [f'<rect x="{left}" y="{top:.0f}" width="{length:.1f}" height="15" rx="2" '
+                       f'class="{bar.series.colour}"/>',
+                       text(left + length + 7, top + 12, bar.label, "ink")]
+            if bar.remark:
+                shapes.append(text(left + length + 18 + 7 * len(bar.label), top + 12, bar.remark,
+                                   bar.series.colour, attributes=' font-weight="600"'))
+        y += height + 18
+    legend = [Series(s.title, s.colour) for s in dict.fromkeys(bar.series for bar in every)]
+    return document(title, subtitle, legend, y + 6, shapes)
+
+
+def y_ticks(values: list[float], log: bool) -> list[float]:
+    """Round values that enclose all `values`, which are positive."""
+    if log:
+        low, high = (math.floor(math.log10(value)) for value in (min(values), max(values)))
+        return [10.0 ** power for power in range(low, high + 2)]
+    unit = 10.0 ** math.floor(math.log10(max(values) / 5))
+    step = next(unit * k for k in (1, 2, 5, 10) if max(values) <= 5 * unit * k)
+    return [step * i for i in range(math.ceil(max(values) / step) + 1)]
+
+
+def lines(title: str, subtitle: str, panels: dict[str, Panel], axes: Axes) -> str:
+    """Panels side by side, by their titles. They share both axes and the legend."""
+    ticks = y_ticks([value for panel in panels.values() for values in panel.values()
+                     for value in values if value], axes.log_y)
+    first, gap, inset, top, bottom = MARGIN + 56, 28, 22, TOP + 26, TOP + 266
+    width = (WIDTH - MARGIN - first - gap * (len(panels) - 1)) / len(panels)
+
+    def share(value: float, low: float, high: float, log: bool) -> float:
+        return math.log(value / low, high / low) if log else (value - low) / (high - low)
+
+    def y_of(value: float) -> float:
+        return bottom - (bottom - top) * share(value, ticks[0], ticks[-1], axes.log_y)
+
+    shapes = [text(first - 8, y_of(tick) + 4, f"{tick:,.10g}", anchor="end") for tick in ticks]
+    for i, (name, panel) in enumerate(panels.items()):
+        left = first + i * (width + gap)
+        xs = [left + inset + (width - 2 * inset)
+              * share(x, min(axes.x_ticks), max(axes.x_ticks), True) for x in axes.x_ticks]
+        shapes += [text(left, top - 12, name, "ink", attributes=' font-weight="600"'),
+                   text(left + width / 2, bottom + 40, axes.x_label, anchor="middle")]
+        shapes += [line([(left, y_of(t)), (left + width, y_of(t))], "grid", 1) for t in ticks]
+        shapes += [text(x, bottom + 19, label, anchor="middle")
+                   for x, label in zip(xs, axes.x_ticks.values())]
+        for series, values in panel.items():
+            points = [(x, y_of(value)) if value else None for x, value in zip(xs, values)]
+            shapes += [line([a, b], series.colour, 1.5 if series.dashed else 2.5, series.dashed)
+                       for a, b in zip(points, points[1:]) if a and b]
+            shapes += [f'<circle cx="{p[0]:.1f}" cy="{p[1]:.1f}" r="3.5" class="{series.colour}"/>'
+                       for p in points if p and not series.dashed]
+    legend = list(dict.fromkeys(series for panel in panels.values()
+                                for series, values in panel.items() if any(values)))
+    return document(title, subtitle, legend, bottom + 58, shapes)

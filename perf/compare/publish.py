@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Publishes a result of perf/compare/compare: the tables in docs/performance.md, the throughput
-plot, and the headline figures in README.md.
+"""Publishes a result of perf/compare/compare: the tables in docs/performance.md, the plots in
+docs/img, and the headline figures in README.md.
 
     perf/compare/compare --json docs/performance.json
     perf/compare/publish.py
@@ -17,37 +17,21 @@ import sys
 from dataclasses import dataclass
 from pathlib import Path
 
-import plot
+import cases
+import charts
+from cases import Case, row_name
+from results import CORONET, COROSYNC, SYSTEMS, Row, Table, systems_of
 
 RESULT = "docs/performance.json"
 PAGE = "docs/performance.md"
-PLOT = "docs/img/throughput.svg"
+IMAGES = "docs/img"
 
-OURS = "coronet-udpu"
-BASELINE = "corosync-udpu"
-SYSTEMS = {BASELINE: "Corosync udpu", "corosync-knet": "Corosync knet", OURS: "Coronet udpu"}
-SIZES = {"64 B": 64, "1 KB": 1024, "8 KB": 8192, "64 KB": 65536, "1 MB": 1000000}
-PANELS = {"one sender, 2 receivers": "One sender, two receivers",
-          "three senders, sum": "Three senders, total"}
-HEADLINES = {
-    "64 B, three senders, sum": "64-byte messages, three senders",
-    "64 KB, three senders, sum": "64 KB messages, three senders",
-    "64 B one in flight, own delivery: p50": "send to delivery, median",
-}
+# The lines of a table by their labels. A line with several rows has cells such as "20 / 35".
+Lines = dict[str, list[Row]]
 
 
 class Unusable(Exception):
     """The result or a page lacks something that publishing needs."""
-
-
-@dataclass
-class Row:
-    """One measured quantity. A system's median is None if one of its runs was void."""
-
-    name: str
-    unit: str
-    medians: dict[str, float | None]
-    ratio: float | None  # how many times better OURS is than BASELINE
 
 
 @dataclass
@@ -57,104 +41,121 @@ class Result:
     command: str
     machine: str
     setup: str
-    rows: dict[str, Row]
+    table: Table
 
-    def row(self, name: str) -> Row:
-        if name not in self.rows:
-            raise Unusable(f"{RESULT} has no row '{name}': run compare without --rows")
-        return self.rows[name]
-
-    def systems(self) -> list[str]:
-        return [s for s in SYSTEMS if all(s in row.medians for row in self.rows.values())]
+    def rows(self, case: Case, *figures: str) -> list[Row]:
+        """The rows of a case, which both Coronet and Corosync must have been through."""
+        found = []
+        for name in (row_name(case, figure) for figure in figures or [cases.VALUE]):
+            row = self.table.rows.get(name)
+            if row is None or not row.has(CORONET) or not (row.has(COROSYNC) or case == cases.SAFE):
+                raise Unusable(f"{RESULT} has no row '{name}' of both {CORONET} and {COROSYNC}: "
+                               "run compare without --only, --sections and --rows")
+            found.append(row)
+        return found
 
 
 def load(path: Path) -> Result:
     try:
         data = json.loads(path.read_text(encoding="utf-8"))
-        rows = {r["name"]: Row(r["name"], r["unit"],
-                               {system: s["median"] for system, s in r["systems"].items()},
-                               r["ratios"].get(f"{OURS}/{BASELINE}")) for r in data["rows"]}
-        result = Result(shlex.join(["perf/compare/compare", *data["options"], "--json", RESULT]),
-                        "{cores} cores of {processor}".format(**data["machine"]),
-                        data["header"], rows)
-    except (ValueError, KeyError, TypeError) as e:
+        return Result(shlex.join(["perf/compare/compare", *data["options"], "--json", RESULT]),
+                      "{cores} cores of {processor}".format(**data["machine"]),
+                      data["header"], Table.from_json(data["rows"]))
+    except (ValueError, KeyError, TypeError, AttributeError) as e:
         raise Unusable(f"{path} is not a result of compare: {e!r}") from e
-    if not {OURS, BASELINE} <= set(result.systems()):
-        raise Unusable(f"{path} must have both {BASELINE} and {OURS}")
-    return result
 
 
-def number(value: float | None) -> str:
-    """Three significant digits: runs differ by more than that."""
-    if value is None:
-        return "void"
-    return f"{float(f'{value:.3g}'):,.0f}" if value >= 100 else f"{value:.3g}"
+def ratio_text(row: Row) -> str:
+    ratio = row.ratio(CORONET, COROSYNC)
+    if ratio is None:
+        return ""
+    return f"{ratio:.{0 if ratio >= 20 else 1 if ratio >= 2 else 2}f}"
 
 
-def table(rows: list[tuple[str, Row]], systems: list[str]) -> str:
-    lines = ["| | " + " | ".join(SYSTEMS[s] for s in systems) + " | ratio |",
-             "|---|" + "--:|" * (len(systems) + 1)]
-    for label, row in rows:
-        cells = [f"{label} [{row.unit}]", *(number(row.medians[s]) for s in systems),
-                 "-" if row.ratio is None else f"{row.ratio:.{1 if row.ratio >= 2 else 2}f}"]
-        lines.append("| " + " | ".join(cells) + " |")
-    return "\n".join(lines)
+def cell(texts: list[str]) -> str:
+    """A word that stands for all rows of a line, such as "void", is given once."""
+    if len(set(texts)) == 1 and not texts[0][:1].isdigit():
+        return texts[0]
+    return " / ".join(text or "-" for text in texts)
 
 
-def section_of(row: Row) -> str | None:
-    """The heading under which a row is shown; None if only the JSON file has it."""
-    if row.unit in ("msg/s", "MB/s"):
-        return "Throughput"
-    if row.unit == "us":
-        return "Latency"
-    if row.unit == "ns/msg" and "three senders" not in row.name:
-        return None
-    return "CPU and memory"
+def table(corner: str, lines: Lines, systems: list[str] | None = None) -> str:
+    systems = systems or systems_of([row for rows in lines.values() for row in rows])
+    cells = [[corner, *(SYSTEMS[s] for s in systems), "ratio"]]
+    cells += [[label, *(cell([row.cell(s) for row in rows]) for s in systems),
+               cell([ratio_text(row) for row in rows])] for label, rows in lines.items()]
+    head, *body = ("| " + " | ".join(line) + " |" for line in cells)
+    return "\n".join([head, "|---|" + "--:|" * (len(systems) + 1), *body])
 
 
-def comparison(result: Result) -> str:
-    parts = [f"    {result.command}", "Measured on " + result.setup.replace("\n", ";\n") + "."]
-    for section in ("Throughput", "Latency", "CPU and memory"):
-        parts.append(f"### {section}")
-        if section == "Throughput":
-            parts.append(f"![Throughput by message size]({PLOT.removeprefix('docs/')})")
-        rows = [(row.name, row) for row in result.rows.values() if section_of(row) == section]
-        parts.append(table(rows, result.systems()))
-    return "\n\n".join(parts)
+def with_units(rows: dict[str, list[Row]]) -> Lines:
+    return {f"{label} [{some[0].unit}]": some for label, some in rows.items()}
+
+
+def latencies(result: Result, some: dict[str, Case]) -> str:
+    return table("p50 / p99 [us]",
+                 {label: result.rows(case, "p50", "p99") for label, case in some.items()})
+
+
+def page_blocks(result: Result) -> dict[str, str]:
+    """The generated parts of PAGE, by the names of their markers."""
+    floods = [flood(size) for size in cases.SIZES
+              for flood in (cases.alone, cases.one_sender, cases.three_senders)]
+    resources: list[Case] = [cases.IDLE_CPU, cases.IDLE_MEMORY, cases.LOADED_MEMORY]
+    footprint = {case.name: result.rows(case) for case in resources}
+    footprint |= {f"daemon CPU, {size}, three senders":
+                  result.rows(cases.three_senders(size), cases.CPU) for size in ("64 B", "64 KB")}
+    return {
+        "setup": f"    {result.command}\n\nMeasured on " + result.setup.replace("\n", ";\n") + ".",
+        "latency": latencies(result, {
+            "own delivery": cases.OWN, "own delivery, paced": cases.PACED,
+            "own delivery, SAFE": cases.SAFE, "own delivery, `sched_rr: no`": cases.OWN_NO_RR,
+            "a peer's answer": cases.ANSWER,
+            "a peer's answer, `sched_rr: no`": cases.ANSWER_NO_RR}),
+        "datagrams": table("datagrams a message", {
+            "back to back": result.rows(cases.OWN, cases.DATAGRAMS),
+            "paced": result.rows(cases.PACED, cases.DATAGRAMS)}),
+        "load": latencies(result, {f"{rate:,} msg/s": cases.OpenLoop(rate)
+                                   for rate in cases.RATES}),
+        "nodes": latencies(result, {f"{n} nodes, {r} receivers": cases.ring_of(n, r)
+                                    for n in cases.NODE_COUNTS for r in (2, n - 1)}),
+        "throughput": table("", with_units({case.name: result.rows(case) for case in floods})),
+        "footprint": table("", with_units(footprint))}
 
 
 def headline(result: Result) -> str:
-    rows = [(label, result.row(name)) for name, label in HEADLINES.items()]
-    return (f"Three nodes in network namespaces on {result.machine} "
-            f"([method and all figures]({PAGE})):\n\n" + table(rows, [BASELINE, OURS]))
+    most = cases.NODE_COUNTS[-1]
+    lines = with_units({
+        "send to own delivery, median": result.rows(cases.OWN, "p50"),
+        f"the same on {most} nodes": result.rows(cases.ring_of(most, most - 1), "p50"),
+        "64-byte messages, one sender": result.rows(cases.one_sender("64 B")),
+        "64 KB messages, one sender": result.rows(cases.one_sender("64 KB"))})
+    return (f"![Latency of Coronet and Corosync]({IMAGES}/latency.svg)\n\n"
+            f"Nodes in network namespaces on {result.machine}, over udpu "
+            f"([method and all figures]({PAGE})):\n\n" + table("", lines, [COROSYNC, CORONET]))
 
 
-def throughput_plot(result: Result) -> str:
-    def megabytes(size: str, load: str, system: str) -> float | None:
-        row = result.row(f"{size}, {load}")
-        value = row.medians[system]
-        return value * SIZES[size] / 1e6 if value and row.unit == "msg/s" else value
-
-    panels = {title: {SYSTEMS[s]: [megabytes(size, load, s) for size in SIZES]
-                      for s in reversed(result.systems())} for load, title in PANELS.items()}
-    return plot.log_lines(panels, list(SIZES), "message size", "MB/s at each node (log scale)")
-
-
-def filled(path: Path, name: str, content: str) -> str:
-    """The text of a page with `content` between its two markers."""
-    begin, end = f"<!-- {name}: begin -->\n", f"<!-- {name}: end -->"
-    head, _, rest = path.read_text(encoding="utf-8").partition(begin)
-    if end not in rest:
-        raise Unusable(f"{path} has no markers for '{name}'")
-    return f"{head}{begin}{content}\n{rest[rest.index(end):]}"
+def filled(path: Path, blocks: dict[str, str]) -> str:
+    """The text of a page with each block between its two markers."""
+    text = path.read_text(encoding="utf-8")
+    for name, content in blocks.items():
+        begin, end = f"<!-- {name}: begin -->\n", f"<!-- {name}: end -->"
+        head, _, rest = text.partition(begin)
+        if end not in rest:
+            raise Unusable(f"{path} has no markers for '{name}'")
+        text = f"{head}{begin}{content}\n{rest[rest.index(end):]}"
+    return text
 
 
 def publish(root: Path) -> None:
     result = load(root / RESULT)
-    files = {PAGE: filled(root / PAGE, "comparison", comparison(result)),
-             "README.md": filled(root / "README.md", "headline", headline(result)),
-             PLOT: throughput_plot(result)}
-    (root / PLOT).parent.mkdir(exist_ok=True)
+    files = {PAGE: filled(root / PAGE, page_blocks(result)),
+             "README.md": filled(root / "README.md", {"headline": headline(result)})}
+    plots = charts.draw(result.table)
+    if len(plots) != len(charts.CHARTS):
+        raise Unusable(f"{RESULT} has a section in which every row is void: run compare again")
+    files |= {f"{IMAGES}/{name}": svg for name, svg in plots.items()}
+    (root / IMAGES).mkdir(exist_ok=True)
     for name, text in files.items():
         (root / name).write_text(text, encoding="utf-8")
 

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""perf/compare/compare gives every row for Coronet and for Debian's Corosync over udpu: no row is
-void, as it is when receivers disagree on the order. Reports figures; judges none.
+"""perf/compare/compare gives every row for Coronet, Debian's Corosync and the references: no row is
+void, as it is when receivers disagree on the order, and the result can be published. Reports
+figures; judges none.
 
 Called by tests/run --full: test_compare.py --build DIR [--full]. A run takes minutes; without
 --full one run of short rows is made, whose figures are only as good as that.
@@ -17,13 +18,24 @@ import tempfile
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 SKIPPED = 77
-PAIR = "coronet-udpu/corosync-udpu"
+SYSTEMS = {"corosync-udpu", "coronet-udpu", "floor", "floor-polling", "raw-udp"}
 
 
 def judge(rows):
     """What is wrong with the rows, one text each."""
-    wrong = [f"{row['name']}: void" for row in rows if row["ratios"].get(PAIR) is None]
-    return wrong if rows else ["no rows"]
+    wrong = [f"{row['name']}: void for {system}" for row in rows
+             for system, found in row["systems"].items() if found["void"]]
+    return wrong + [f"no row of {system}"
+                    for system in SYSTEMS - {system for row in rows for system in row["systems"]}]
+
+
+def publish(tree):
+    """Publishes the result in tree/docs into copies of the pages. Returns what is wrong."""
+    for page in ("README.md", "docs/performance.md"):
+        shutil.copy(os.path.join(ROOT, page), os.path.join(tree, page))
+    done = subprocess.run([os.path.join(ROOT, "perf/compare/publish.py"), "--root", tree],
+                          check=False)
+    return [f"publish.py ended with {done.returncode}"] if done.returncode != 0 else []
 
 
 def main():
@@ -36,18 +48,18 @@ def main():
         print("corosync is not installed")
         return SKIPPED
     with tempfile.TemporaryDirectory() as tmp:
-        result = os.path.join(tmp, "result.json")
+        os.mkdir(os.path.join(tmp, "docs"))
+        result = os.path.join(tmp, "docs/performance.json")
         command = [os.path.join(ROOT, "perf/compare/compare"), "--build", args.build,
                    "--json", result]
         if not args.full:
-            command += ["--only", "corosync-udpu,coronet-udpu", "--runs", "1", "--duration", "1",
-                        "--count", "1000", "--idle", "1"]
+            command += ["--runs", "1", "--duration", "0.1", "--idle", "1"]
         done = subprocess.run(command, check=False)
         if not os.path.exists(result):
             print(f"compare ended with {done.returncode} and no result")
             return 1
         with open(result, encoding="utf-8") as f:
-            wrong = judge(json.load(f)["rows"])
+            wrong = judge(json.load(f)["rows"]) + publish(tmp)
     if done.returncode != 0:
         wrong.append(f"compare ended with {done.returncode}: some row is void")
     for line in wrong:

@@ -29,12 +29,14 @@ import vscheck    # pylint: disable=wrong-import-position
 
 NODES = (1, 2, 3)
 TOKEN_MS = 3000  # the default
-# Nodes that are killed, in this order.
-KILLED = {False: (1, 2), True: (1, 2, 3) * 4}
+# Nodes that are killed, in this order. The short form kills the representative in one of its two
+# rings and another node in the other.
+KILLED = (1, 2, 3) * 4
+KILLED_SHORT = {"multicast": (1,), "rc": (2,)}
 TOKEN_BYTES = 57
 SANITIZERS = {"ASAN_OPTIONS": "detect_leaks=1:detect_stack_use_after_return=1",
               "UBSAN_OPTIONS": "halt_on_error=1:print_stacktrace=1"}
-HOP_TURNS = {False: 3, True: 25}
+HOP_TURNS = {False: 1, True: 25}
 HOP_ROUNDS = 2000
 
 
@@ -216,7 +218,7 @@ def ended_well(r):
             raise Failed(f"a client:\n{c.text[-8000:]}")
 
 
-def ring(g, build, data, idle, full=False, kills=None):
+def ring(g, build, data, idle, kills):
     """The whole run with one way of sending data."""
     before = resources(g)
     r = Ring(g, build, data, idle)
@@ -228,7 +230,7 @@ def ring(g, build, data, idle, full=False, kills=None):
         r.client(i)
     time.sleep(4)
     show(g, r, said)
-    took = [kill(g, r, node, before) for node in kills or KILLED[full]]
+    took = [kill(g, r, node, before) for node in kills]
     pause(g, r, 3)
     port = ["ip", "link", "set", "b2"]
     cut(g, r, 3, port + ["down"], port + ["up"])
@@ -399,6 +401,7 @@ def main():
     sanitized = is_sanitized(daemon)
     measured = [] if sanitized else [("hop", lambda: hop(g, args.build, args.full))]
     more = [("multicast", "block"), ("multicast", "spin"), ("rc", "yield"), ("rc", "spin")]
+    kills = dict.fromkeys(KILLED_SHORT, KILLED) if args.full else KILLED_SHORT
     with vmtest.boot_or_skip(memory=3072 if sanitized else guest.MEMORY_MIB) as g:
         g.run(["vmctl", "rxe", "3"])
         vmtest.parts(args, measured + [
@@ -408,9 +411,9 @@ def main():
             ("mtus", lambda: mtus(g, args.build)),
             ("moved", lambda: moved(g, args.build)),
             ("unforwarded", lambda: unforwarded(g, args.build)),
-            ("multicast", lambda: ring(g, args.build, "multicast", "yield", args.full)),
-            ("rc", lambda: ring(g, args.build, "rc", "block", args.full))]
-            + [(f"{data}, {idle}", lambda d=data, i=idle: ring(g, args.build, d, i, True, NODES))
+            ("multicast", lambda: ring(g, args.build, "multicast", "yield", kills["multicast"])),
+            ("rc", lambda: ring(g, args.build, "rc", "block", kills["rc"]))]
+            + [(f"{data}, {idle}", lambda d=data, i=idle: ring(g, args.build, d, i, NODES))
                for data, idle in more if args.full])
 
 

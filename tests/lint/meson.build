@@ -17,9 +17,7 @@ new_files = [files('new_files.py'), '--root', lint_root, '--build', meson.projec
 test('lint_new_scripts', python,
   args: [new_files, '--linter', 'flake8', '--linter', 'mypy', '--linter', 'shellcheck'],
   suite: 'lint', timeout: 600, priority: 1)
-# clang-tidy takes minutes, so it has a suite in the slow tier.
-test('tidy_new_files', python, args: [new_files, '--linter', 'clang-tidy'], suite: 'tidy',
-  timeout: 900)
+# clang-tidy takes minutes, so tests/run has it in the suite tidy of the slow tier.
 
 test('lint_pure', files('pure.sh'),
   args: [totem_lib, membership_lib, sync_lib, cpg_wire_lib, cpg_engine_lib], suite: 'lint')

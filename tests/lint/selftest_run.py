@@ -47,6 +47,26 @@ def outcomes():
     return [] if ended == wanted else [f"tests/run counts {ended}, not {wanted}"]
 
 
+def phases():
+    """A spare check runs while a guest does, at a lower priority; one that is alone after both."""
+    report, gcc = Report(io.StringIO()), builds.GCC
+    with tempfile.TemporaryDirectory() as tmp:
+        os.mkfifo(os.path.join(tmp, "pipe"))  # opening it blocks until both ends are open
+        run = session.Session(report, tmp, jobs=1, full=False)
+        for name, script, when in (
+                ("alone", "test -e guest -a -e spare", session.When.ALONE),
+                ("spare", "nice >pipe; sleep 0.2; touch spare", session.When.SPARE),
+                ("guest", 'read n <pipe; test "$n" -gt "$(nice)" -o "$n" = 19 && touch guest',
+                 session.When.GUEST)):
+            run.check("vm", gcc, name, ["timeout", "20", "sh", "-c", f'cd "$0"; {script}', tmp],
+                      when)
+        run.finish()
+        run.close()
+    ended = sorted((r.name, r.state) for r in report.results)
+    wanted = [("alone", "passed"), ("guest", "passed"), ("spare", "passed")]
+    return [] if ended == wanted else [f"the checks that were put off end as {ended}"]
+
+
 def summary():
     """The summary repeats the end of a failed check's output, and no output of one that passed."""
     report = Report(io.StringIO())
@@ -140,7 +160,8 @@ def ci_failures():
 
 def main():
     """Exit status 0 if each case ends as it should."""
-    problems = outcomes() + summary() + tables() + installation() + ci_total() + ci_failures()
+    problems = (outcomes() + phases() + summary() + tables() + installation() + ci_total()
+                + ci_failures())
     print("\n".join(problems))
     return 1 if problems else 0
 

@@ -9,7 +9,8 @@ import threading
 
 from builds import ROOT
 
-NICE = 5
+# Niceness beside real daemons, and beside an emulated guest, which is short of CPU time already.
+NICE, NICE_SPARE = 5, 10
 # A command that was told to stop gets this long to remove its namespaces and files [s].
 GRACE = 10
 
@@ -19,11 +20,11 @@ def _signal_group(process, signum):
         os.killpg(process.pid, signum)
 
 
-def _lower_priority(process):
+def _lower_priority(process, nice):
     """With autogroup scheduling the kernel weighs sessions, whatever their processes' niceness."""
     with contextlib.suppress(OSError), \
             open(f"/proc/{process.pid}/autogroup", "w", encoding="ascii") as f:
-        f.write(str(NICE))
+        f.write(str(nice))
 
 
 def _stop(process):
@@ -45,11 +46,11 @@ class Processes:
         self._stopped = False
         self._lock = threading.Lock()
 
-    def run(self, command, env, timeout, nice=False):
+    def run(self, command, env, timeout, nice=0):
         """(exit status, output) of a command; the status is None if it did not start or end.
-        nice: leave the CPUs to the daemons of other tests, whose protocol has timeouts."""
+        nice: its niceness, to leave the CPUs to other tests' daemons, which have timeouts."""
         if nice:
-            command = ["nice", "-n", str(NICE), *command]
+            command = ["nice", "-n", str(nice), *command]
         with self._lock:
             if self._stopped:
                 return None, "the run was interrupted"
@@ -61,7 +62,7 @@ class Processes:
                 return None, f"cannot be started: {e}"
             self._running.add(process)
         if nice:
-            _lower_priority(process)
+            _lower_priority(process, nice)
         try:
             output = process.communicate(timeout=timeout)[0]
             status = process.returncode

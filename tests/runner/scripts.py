@@ -11,7 +11,7 @@ from builds import ROOT
 from session import When
 
 FOLDERS = {"sim": When.NOW_NICE, "integration": When.POOL, "interop": When.POOL,
-           "compat": When.POOL, "vm": When.ALONE, "perf": When.ALONE}
+           "compat": When.POOL, "vm": When.GUEST, "perf": When.ALONE}
 
 # Too slow for the default tier, or in need of packages that it does not install.
 OTHER_SUITE = {
@@ -26,6 +26,7 @@ OTHER_SUITE = {
     "integration/test_install.py": "system",
     "integration/test_service.py": "system",
     "integration/test_quickstart.py": "quickstart",
+    "vm/test_vm.py": "vm-harness",
 }
 
 OTHER_SCHEDULE = {

@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """One test run: makes builds on demand, schedules checks and turns their outcome into results.
 
-A check runs in one of three ways. Whatever computes runs in the calling thread, one command after
-the other, each on all CPUs. Scripts with real daemons mostly wait, so a pool runs several of them
-meanwhile. Checks that need the machine to themselves run last.
+Whatever computes runs in the calling thread, one command after the other, each on all CPUs. Scripts
+with real daemons mostly wait, so a pool runs several of them meanwhile. Then the guests run one at
+a time, and checks without any timing use the CPU time that they leave. Checks that need the machine
+to themselves run last.
 """
 
 import concurrent.futures
@@ -16,7 +17,7 @@ import shutil
 import time
 
 import builds
-from processes import Processes
+from processes import NICE, NICE_SPARE, Processes
 from report import FAILED, NOT_RUN, PASSED, Result
 
 SKIPPED = 77
@@ -35,6 +36,8 @@ class When(enum.Enum):
     NOW = "in the calling thread"
     NOW_NICE = "in the calling thread, at a lower priority than the pool"
     POOL = "beside other checks"
+    GUEST = "after the pool, one at a time"
+    SPARE = "beside the guests, at a low priority"
     ALONE = "after all others"
 
 
@@ -59,9 +62,9 @@ class Session:
         self._processes = Processes()
         self._pool = concurrent.futures.ThreadPoolExecutor(jobs + 1)
         self._futures = []
-        self._alone = []
+        self._later = {When.GUEST: [], When.SPARE: [], When.ALONE: []}
 
-    def _execute(self, command, long=False, nice=False, **variables):
+    def _execute(self, command, long=False, nice=0, **variables):
         """(exit status or None, output) of a command in the environment of the tests."""
         env = {"CORONET_VM_CACHE": os.path.join(self.out, "vm"),
                "CORONET_COMPAT_CACHE": os.path.join(self.out, "compat"),
@@ -69,9 +72,12 @@ class Session:
         env.pop("CORONET_TEST_FULL", None)
         if long:
             env["CORONET_TEST_FULL"] = "1"
-        # With the pool idle, a low priority would only starve the run on a busy machine.
-        nice = nice and not all(future.done() for future in self._futures)
         return self._processes.run(command, env, TIMEOUT_FULL if self.full else TIMEOUT, nice)
+
+    def _nice(self):
+        """Niceness of a command that computes beside the pool. With the pool idle, a low priority
+        would only starve the run on a busy machine."""
+        return 0 if all(future.done() for future in self._futures) else NICE
 
     def build(self, build):
         """Path of a build, which the first call makes; None if that failed."""
@@ -96,11 +102,11 @@ class Session:
             command.append("--reconfigure")
         elif os.path.isdir(path):
             shutil.rmtree(path)  # an earlier setup was interrupted
-        status, output = self._execute(command, nice=True, **compilers)
+        status, output = self._execute(command, nice=self._nice(), **compilers)
         if status == 0:
             targets = builds.test_targets(path, build.only) if build.only else []
             command = ["ninja", "-C", path, "--quiet", "-j", str(self.jobs), *targets]
-            status, output = self._execute(command, nice=True, **compilers)
+            status, output = self._execute(command, nice=self._nice(), **compilers)
         return (PASSED, "") if status == 0 else (FAILED, " ".join(command) + "\n" + output)
 
     def require(self, suite, build, name):
@@ -146,15 +152,17 @@ class Session:
     def check(self, suite, build, name, command, when=When.NOW):
         """Schedules a command as one check: exit status 0 is passed, 77 not run, all else failed.
         A command with the argument --full is a long form."""
-        run = functools.partial(self._check, suite, build, name, command, when is When.NOW_NICE)
-        if when is When.ALONE:
-            self._alone.append(run)
+        run = functools.partial(self._check, suite, build, name, command)
+        if when is When.GUEST and self.full:
+            when = When.ALONE  # the long forms report latencies
+        if when in self._later:
+            self._later[when].append(run)
         elif when is When.POOL:
             self._futures.append(self._pool.submit(run))
         else:
-            run()
+            run(self._nice() if when is When.NOW_NICE else 0)
 
-    def _check(self, suite, build, name, command, nice):
+    def _check(self, suite, build, name, command, nice=0):
         self.report.write(f"  {suite}/{build.name}: {name} ...")
         started = time.monotonic()
         status, output = self._execute([*build.prefix(), *command], "--full" in command, nice)
@@ -169,10 +177,17 @@ class Session:
         self.report.add(result)
 
     def finish(self):
-        """Waits for the pool, then runs the checks that must be alone."""
+        """Waits for the pool, then runs the checks that were put off."""
         for future in self._futures:
             future.result()
-        for run in self._alone:
+        guests = self._later[When.GUEST]
+        spare = [self._pool.submit(run, NICE_SPARE if guests else 0)
+                 for run in self._later[When.SPARE]]
+        for run in guests:
+            run()
+        for future in spare:
+            future.result()
+        for run in self._later[When.ALONE]:
             run()
 
     def close(self):

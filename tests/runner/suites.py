@@ -44,6 +44,15 @@ def run_sim(session):
         session.check("sim", GCC, "sim_dassert", [os.path.join(path, "tests/sim/sim_dassert")])
 
 
+def run_tidy(session):
+    """Minutes of CPU time without a timeout that matters, so it runs beside the guests."""
+    path = session.require("tidy", GCC, "tidy_new_files")
+    if path is not None:
+        session.check("tidy", GCC, "tidy_new_files",
+                      [os.path.join(ROOT, "tests/lint/new_files.py"), "--linter", "clang-tidy",
+                       "--build", path], When.SPARE)
+
+
 def run_fuzz(session):
     """Blind mutations of the corpora, then coverage-guided ones."""
     session.meson("fuzz", GCC, "fuzz")
@@ -167,7 +176,7 @@ SUITES = {suite.name: suite for suite in (
     Suite("sim", "default", "whole clusters in virtual time, with checkers", (), run_sim),
     Suite("integration", "default", "real daemons in network namespaces; the IPC as a whole",
           CLUSTER, meson_suite("integration")),
-    Suite("tidy", "slow", "clang-tidy on new C files", ("lint",), meson_suite("tidy")),
+    Suite("tidy", "slow", "clang-tidy on new C files", ("lint",), run_tidy),
     Suite("mutants", "slow", "the simulator must find deliberate protocol faults"),
     Suite("fuzz", "slow", "the corpora with blind mutations, and libFuzzer", ("clang",), run_fuzz),
     Suite("asan", "slow", "unit, model, fuzz, sim and IPC with AddressSanitizer and UBSan", (),
@@ -185,6 +194,7 @@ SUITES = {suite.name: suite for suite in (
     Suite("vm", "slow", "network drivers, soft RoCE and dlm in a QEMU guest", (*CLUSTER, "vm")),
     Suite("arm64-syntax", "slow", "the sources pass the front end of gcc for arm64", ("cross",),
           run_arm64_syntax),
+    Suite("vm-harness", "full", "the QEMU guest itself, without the product", (*CLUSTER, "vm")),
     Suite("arm64", "full", "a cross build, and its unit tests under qemu-user", ("cross", "arm64"),
           run_arm64),
     Suite("debian13", "full", "./quickstart and ./tests/run in a fresh Debian 13", ("debian13",),

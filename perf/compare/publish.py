@@ -103,8 +103,8 @@ def page_blocks(result: Result) -> dict[str, str]:
               for flood in (cases.alone, cases.one_sender, cases.three_senders)]
     resources: list[Case] = [cases.IDLE_CPU, cases.IDLE_MEMORY, cases.LOADED_MEMORY]
     footprint = {case.name: result.rows(case) for case in resources}
-    footprint |= {f"daemon CPU, {size}, three senders":
-                  result.rows(cases.three_senders(size), cases.CPU) for size in ("64 B", "64 KB")}
+    footprint |= {f"daemon CPU, {size}, one sender":
+                  result.rows(cases.one_sender(size), cases.CPU) for size in ("64 B", "64 KB")}
     return {
         "setup": f"    {result.command}\n\nMeasured on " + result.setup.replace("\n", ";\n") + ".",
         "latency": latencies(result, {

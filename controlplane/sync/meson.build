@@ -2,6 +2,7 @@
 sync_lib = static_library('sync',
   'exec_wire.c',
   'sync.c',
+  'sync_dispatch.c',
   'sync_wait.c',
   'sync_wire.c',
   include_directories: root_inc)

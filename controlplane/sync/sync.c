@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Synchronisation and dispatch of the ordered stream. One phase after the other, each ended by
+ * Synchronisation of the services after a change. One phase after the other, each ended by
  * messages of all members, so that every member is in the same phase at the same place of the
  * order:
  *
@@ -16,8 +16,7 @@
  */
 #include "controlplane/sync/sync.h"
 
-#include "controlplane/engines/backpressure.h"
-#include "controlplane/sync/exec_wire.h"
+#include "controlplane/sync/sync_state.h"
 #include "controlplane/sync/sync_wire.h"
 #include "dataplane/totem/mutant.h"
 #include "dataplane/totem/pack_wire.h"
@@ -25,76 +24,7 @@
 
 #include <string.h>
 
-enum phase {
-	PHASE_IDLE,  /**< normal traffic */
-	PHASE_TRANS, /**< a transitional configuration, or none yet: nothing to send */
-	PHASE_LISTS, /**< service lists */
-	PHASE_STATE  /**< services, one after the other */
-};
-
-/** The message that cn_sync_next() last returned. */
-enum sending { SENDING_LIST, SENDING_ANNOUNCE, SENDING_STATE, SENDING_BARRIER };
-
-/** What a member has sent in this synchronisation. */
-struct member {
-	bool listed;    /**< its service list */
-	bool announced; /**< its features beyond Corosync's */
-	bool stated;    /**< state of Coronet's own service */
-	bool barrier;   /**< its barrier for the current service */
-};
-
-struct cn_sync {
-	struct cn_sync_conf conf;
-	const struct cn_sync_ops *ops;
-	void *env;
-	struct cn_sync_stats stats;
-
-	uint32_t n_services;
-	struct cn_sync_service services[CN_SERVICES_MAX];
-	uint8_t index[CN_SERVICES_MAX]; /**< by service number: place in services[] + 1, 0: not
-					   loaded */
-
-	enum phase phase;
-	enum sending sending;     /**< what cur is */
-	const struct cn_out *cur; /**< returned by cn_sync_next() and not sent yet; NULL: nothing */
-	uint32_t cur_service;     /**< SENDING_STATE: whose state it is */
-	bool cur_stale;   /**< of an interrupted synchronisation: only the rest of it is sent */
-	bool cur_control; /**< cur is the control plane's */
-	bool list_sent;
-	bool announce_sent;
-	bool barrier_sent;
-	bool processed;    /**< all state of the current service has been sent */
-	uint16_t round;    /**< synchronisations begun */
-	bool early;        /**< it is the turn of Coronet's own service: our first barrier waits */
-	bool early_alike;  /**< every member has that service, and it has not been activated yet */
-	uint32_t current;  /**< service number that is being synchronised */
-	uint64_t own_mask; /**< services that we synchronise, a bit each */
-	uint64_t union_mask; /**< services that any member synchronises */
-
-	struct cn_ring_id ring;
-	uint32_t n_members;
-	uint32_t n_trans;
-	uint32_t members[CN_NODES_MAX]; /**< [n_members] ascending */
-	uint32_t trans[CN_NODES_MAX];   /**< [n_trans] ascending */
-	struct member state[CN_NODES_MAX];
-	struct cn_announce offer; /**< what all members that announced share: AND, minimum */
-	uint32_t n_listed;
-	uint32_t n_barriers;
-	uint32_t n_announced;
-
-	struct cn_sync_wait wait; /**< for the other plane */
-	struct cn_sync_count counts[CN_SERVICES_MAX][CN_SYNC_FUNCTIONS];
-
-	struct cn_out out; /**< our own message that is being sent */
-	uint8_t buf[CN_PACK_WIRE_PREFIX_SYNC_LEN + CN_SYNC_WIRE_BUILD_LEN];
-};
-
 /* Services. */
-
-static const struct cn_sync_service *service_of(const struct cn_sync *s, uint32_t number)
-{
-	return s->index[number] != 0 ? &s->services[s->index[number] - 1] : NULL;
-}
 
 /** The engine's ordered handlers, if it takes part in synchronisation on this plane. */
 static const struct cn_sync_service *syncing(const struct cn_sync *s, uint32_t number)
@@ -110,11 +40,6 @@ static const struct cn_sync_service *early_service(const struct cn_sync *s)
 	return syncing(s, CN_SERVICE_CORONET);
 }
 
-static bool on_this_plane(const struct cn_sync_service *svc)
-{
-	return svc->engine->plane == CN_PLANE_DATA;
-}
-
 static void tell_running(struct cn_sync *s, bool running)
 {
 	for (uint32_t i = 0; i < s->n_services; i++) {
@@ -122,13 +47,6 @@ static void tell_running(struct cn_sync *s, bool running)
 		if (on_this_plane(&s->services[i]) && o->sync_running != NULL) {
 			o->sync_running(s->services[i].e, running);
 		}
-	}
-}
-
-static void forward(struct cn_sync *s, const struct cn_sync_event *ev)
-{
-	if (s->ops->forward != NULL) {
-		s->ops->forward(s->env, ev);
 	}
 }
 
@@ -403,7 +321,7 @@ static void take_barrier(struct cn_sync *s, struct member *m)
 	}
 }
 
-static void take_sync(struct cn_sync *s, const struct cn_pack_body *body, const struct cn_msg *m)
+void cn_sync_take_sync(struct cn_sync *s, const struct cn_pack_body *body, const struct cn_msg *m)
 {
 	struct cn_sync_msg msg;
 	struct member *from;
@@ -424,7 +342,7 @@ static void take_sync(struct cn_sync *s, const struct cn_pack_body *body, const 
 	}
 }
 
-static void take_announce(
+void cn_sync_take_announce(
 	struct cn_sync *s, const struct cn_pack_body *body, const struct cn_msg *m)
 {
 	struct cn_announce a;
@@ -449,11 +367,7 @@ static void take_announce(
 	}
 }
 
-/**
- * A member has sent state of Coronet's own service. Much more may follow while we wait for that
- * member's first barrier, even if our own turn is over.
- */
-static void hear_early(struct cn_sync *s, uint32_t node)
+void cn_sync_hear_early(struct cn_sync *s, uint32_t node)
 {
 	struct member *from = s->early_alike ? member_of(s, node) : NULL;
 
@@ -468,98 +382,10 @@ static void hear_early(struct cn_sync *s, uint32_t node)
 	}
 }
 
-/** Relaxed: figures, which the control thread reads. */
-static void count(struct cn_sync_count *c, bool own)
-{
-	CN_FIGURE_ADD(c->rx, 1);
-	CN_FIGURE_ADD(c->tx, own);
-}
-
-static void take_service(struct cn_sync *s, const struct cn_pack_body *body, const struct cn_msg *m)
-{
-	struct cn_exec_header h;
-	const struct cn_sync_service *svc;
-	struct cn_svc_msg msg = {.data = body->data,
-		.len = body->len,
-		.node = m->node,
-		.swapped = m->swapped,
-		.safe = m->safe};
-	enum cn_verdict v = CN_OK;
-	bool backpressure;
-
-	if (cn_exec_wire_decode(body->data, body->len, m->swapped, &h) != CN_OK) {
-		s->stats.malformed++;
-		return;
-	}
-	if (h.service == CN_EXEC_CORONET && h.function == CN_SYNC_WIRE_FN_ANNOUNCE) {
-		take_announce(s, body, m);
-		return;
-	}
-	msg.function = (uint16_t)h.function;
-	if (h.service == CN_EXEC_CORONET && h.function == CN_SYNC_WIRE_FN_AGREE) {
-		forward(s, &(struct cn_sync_event){.kind = CN_SYNC_EV_MESSAGE,
-				   .service = CN_EXEC_CORONET,
-				   .msg = &msg});
-		return;
-	}
-	backpressure = h.service == CN_EXEC_CORONET && h.function == CN_EXEC_FN_BACKPRESSURE;
-	svc = service_of(s, backpressure ? CN_EXEC_CPG : h.service);
-	if (svc == NULL || (backpressure && cn_engine_backpressure(svc->engine) == NULL)) {
-		s->stats.unknown_service++;
-		return;
-	}
-	if (h.service == CN_SERVICE_CORONET && !backpressure) {
-		hear_early(s, m->node);
-	}
-	if (h.function < CN_SYNC_FUNCTIONS) {
-		count(&s->counts[h.service][h.function], m->node == s->conf.me);
-	}
-	if (backpressure) {
-		v = svc->engine->backpressure->message(svc->e, &msg);
-	} else if (on_this_plane(svc)) {
-		v = svc->engine->ordered->message(svc->e, &msg);
-	} else {
-		forward(s, &(struct cn_sync_event){.kind = CN_SYNC_EV_MESSAGE,
-				   .service = (uint16_t)h.service,
-				   .msg = &msg});
-	}
-	s->stats.unknown_function += v == CN_DROP_SERVICE;
-	s->stats.malformed += v == CN_DROP_BODY;
-	s->stats.refused += v != CN_OK && v != CN_DROP_SERVICE && v != CN_DROP_BODY;
-}
-
-void cn_sync_message(struct cn_sync *s, const struct cn_msg *m)
-{
-	struct cn_pack_body body;
-
-	if (cn_pack_wire_group_decode(m->data, m->len, m->swapped, &body) != CN_OK) {
-		s->stats.unknown_group++;
-		return;
-	}
-	if ((body.groups & CN_PACK_GROUP_SYNC) != 0) {
-		take_sync(s, &body, m);
-	}
-	if ((body.groups & CN_PACK_GROUP_A) != 0) {
-		take_service(s, &body, m);
-	}
-}
-
 void cn_sync_limits(struct cn_sync *s, const struct cn_limits *limits, uint32_t fixed)
 {
 	s->conf.corosync = *limits;
 	s->conf.fixed = fixed;
-}
-
-bool cn_sync_ready(struct cn_sync *s)
-{
-	for (uint32_t i = 0; i < s->n_services; i++) {
-		const struct cn_sync_service *svc = &s->services[i];
-		if (on_this_plane(svc) && svc->engine->ordered->ready != NULL &&
-			!svc->engine->ordered->ready(svc->e)) {
-			return false;
-		}
-	}
-	return true;
 }
 
 /* Own messages. */
@@ -755,16 +581,6 @@ bool cn_sync_running(const struct cn_sync *s)
 struct cn_sync_wait cn_sync_waits_for(const struct cn_sync *s)
 {
 	return cn_sync_wait_look(&s->wait);
-}
-
-struct cn_sync_count cn_sync_count(const struct cn_sync *s, uint32_t service, uint32_t function)
-{
-	const struct cn_sync_count *c = &s->counts[service][function];
-
-	cn_assert(service < CN_SERVICES_MAX && function < CN_SYNC_FUNCTIONS);
-	/* Relaxed: figures; the data plane alone writes them. */
-	return (struct cn_sync_count){.tx = __atomic_load_n(&c->tx, __ATOMIC_RELAXED),
-		.rx = __atomic_load_n(&c->rx, __ATOMIC_RELAXED)};
 }
 
 const struct cn_sync_stats *cn_sync_stats(const struct cn_sync *s)

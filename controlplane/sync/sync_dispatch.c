@@ -1,0 +1,109 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Dispatch of the ordered stream: checks each message's headers, counts it, and hands it to its
+ * service or to the synchronisation. See sync.h.
+ */
+#include "controlplane/sync/sync.h"
+
+#include "controlplane/engines/backpressure.h"
+#include "controlplane/sync/exec_wire.h"
+#include "controlplane/sync/sync_state.h"
+#include "rings/base/assert.h"
+
+/** Relaxed: figures, which the control thread reads. */
+static void count(struct cn_sync_count *c, bool own)
+{
+	CN_FIGURE_ADD(c->rx, 1);
+	CN_FIGURE_ADD(c->tx, own);
+}
+
+static void take_service(struct cn_sync *s, const struct cn_pack_body *body, const struct cn_msg *m)
+{
+	struct cn_exec_header h;
+	const struct cn_sync_service *svc;
+	struct cn_svc_msg msg = {.data = body->data,
+		.len = body->len,
+		.node = m->node,
+		.swapped = m->swapped,
+		.safe = m->safe};
+	enum cn_verdict v = CN_OK;
+	bool backpressure;
+
+	if (cn_exec_wire_decode(body->data, body->len, m->swapped, &h) != CN_OK) {
+		s->stats.malformed++;
+		return;
+	}
+	if (h.service == CN_EXEC_CORONET && h.function == CN_SYNC_WIRE_FN_ANNOUNCE) {
+		cn_sync_take_announce(s, body, m);
+		return;
+	}
+	msg.function = (uint16_t)h.function;
+	if (h.service == CN_EXEC_CORONET && h.function == CN_SYNC_WIRE_FN_AGREE) {
+		forward(s, &(struct cn_sync_event){.kind = CN_SYNC_EV_MESSAGE,
+				   .service = CN_EXEC_CORONET,
+				   .msg = &msg});
+		return;
+	}
+	backpressure = h.service == CN_EXEC_CORONET && h.function == CN_EXEC_FN_BACKPRESSURE;
+	svc = service_of(s, backpressure ? CN_EXEC_CPG : h.service);
+	if (svc == NULL || (backpressure && cn_engine_backpressure(svc->engine) == NULL)) {
+		s->stats.unknown_service++;
+		return;
+	}
+	if (h.service == CN_SERVICE_CORONET && !backpressure) {
+		cn_sync_hear_early(s, m->node);
+	}
+	if (h.function < CN_SYNC_FUNCTIONS) {
+		count(&s->counts[h.service][h.function], m->node == s->conf.me);
+	}
+	if (backpressure) {
+		v = svc->engine->backpressure->message(svc->e, &msg);
+	} else if (on_this_plane(svc)) {
+		v = svc->engine->ordered->message(svc->e, &msg);
+	} else {
+		forward(s, &(struct cn_sync_event){.kind = CN_SYNC_EV_MESSAGE,
+				   .service = (uint16_t)h.service,
+				   .msg = &msg});
+	}
+	s->stats.unknown_function += v == CN_DROP_SERVICE;
+	s->stats.malformed += v == CN_DROP_BODY;
+	s->stats.refused += v != CN_OK && v != CN_DROP_SERVICE && v != CN_DROP_BODY;
+}
+
+void cn_sync_message(struct cn_sync *s, const struct cn_msg *m)
+{
+	struct cn_pack_body body;
+
+	if (cn_pack_wire_group_decode(m->data, m->len, m->swapped, &body) != CN_OK) {
+		s->stats.unknown_group++;
+		return;
+	}
+	if ((body.groups & CN_PACK_GROUP_SYNC) != 0) {
+		cn_sync_take_sync(s, &body, m);
+	}
+	if ((body.groups & CN_PACK_GROUP_A) != 0) {
+		take_service(s, &body, m);
+	}
+}
+
+bool cn_sync_ready(struct cn_sync *s)
+{
+	for (uint32_t i = 0; i < s->n_services; i++) {
+		const struct cn_sync_service *svc = &s->services[i];
+		if (on_this_plane(svc) && svc->engine->ordered->ready != NULL &&
+			!svc->engine->ordered->ready(svc->e)) {
+			return false;
+		}
+	}
+	return true;
+}
+
+struct cn_sync_count cn_sync_count(const struct cn_sync *s, uint32_t service, uint32_t function)
+{
+	const struct cn_sync_count *c = &s->counts[service][function];
+
+	cn_assert(service < CN_SERVICES_MAX && function < CN_SYNC_FUNCTIONS);
+	/* Relaxed: figures; the data plane alone writes them. */
+	return (struct cn_sync_count){.tx = __atomic_load_n(&c->tx, __ATOMIC_RELAXED),
+		.rx = __atomic_load_n(&c->rx, __ATOMIC_RELAXED)};
+}

@@ -32,6 +32,7 @@ struct cn_totem {
 
 	bool sync_active; /**< only the synchronisation set is sent and assembled */
 	bool announced;   /**< ring->limits are what all members announced */
+	bool short_ring;  /**< the last completed synchronisation agreed on short headers */
 	bool busy;        /**< a public call is running */
 	bool blocked;     /**< something is to be delivered, and the layers above have no room */
 	bool down_wanted; /**< the ring is to be given up when the call ends */

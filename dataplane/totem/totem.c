@@ -444,12 +444,15 @@ bool cn_totem_sync_done(struct cn_totem *t, const struct cn_limits *limits)
 	t->sync_active = false;
 	t->announced = true;
 	t->stats.msg_interrupted += t->tx[CN_OUT_NORMAL].off != 0;
-	if ((l->features & CN_FEATURE_RESTART) != 0) {
+	/* A short header is valid in its own ring only. Whoever has the beginning of such a message
+	 * was in that ring, and drops it here too. */
+	if ((l->features & CN_FEATURE_RESTART) != 0 || t->short_ring) {
 		cn_pack_tx_restart(&t->tx[CN_OUT_NORMAL]);
 		cn_pack_rx_clear(&t->rx, CN_OUT_NORMAL);
 	} else {
 		cn_pack_tx_alone(&t->tx[CN_OUT_NORMAL]);
 	}
+	t->short_ring = (l->features & CN_FEATURE_SHORT_HEADERS) != 0;
 	return t->at == t->ring;
 }
 

@@ -67,7 +67,8 @@ struct cn_totem_ops {
 
 	/**
 	 * First message that waits in this set, or NULL. Not longer than CN_PACK_MSG_MAX. Stays the
-	 * first, and its memory unchanged in place, until done(). Not called in recovery.
+	 * first, and its memory unchanged in place, until done(). Not called in recovery. Its head
+	 * may be replaced at the transitional configuration that ends a ring with short headers.
 	 */
 	const struct cn_out *(*next)(void *env, enum cn_out_set set);
 	/** The message that next() named is completely in frames now. */

@@ -22,8 +22,11 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/** Pieces in one packet of ours at most; a frame that would hold more ends early. */
-#define CN_PACK_PIECES 1024u
+/**
+ * Pieces in one packet of ours at most; a frame that would hold more ends early. Each message grows
+ * by about 150 bytes in a client's queue, so this bounds what a window adds to a reader's backlog.
+ */
+#define CN_PACK_PIECES 128u
 
 /** Longest message, group prefix included [bytes]: a longer one ends a Corosync receiver. */
 #define CN_PACK_MSG_MAX 1048576u

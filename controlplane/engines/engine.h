@@ -189,6 +189,7 @@ struct cn_engine_control {
 };
 
 struct cn_engine_backpressure;
+struct cn_engine_short_headers;
 
 /** The table an engine exports. Const; lives as long as the module. */
 struct cn_engine {
@@ -227,7 +228,8 @@ struct cn_engine {
 
 	/* Members from here on are missing in older modules: `size` says which exist. */
 
-	const struct cn_engine_backpressure *backpressure; /**< cpg only; others: NULL */
+	const struct cn_engine_backpressure *backpressure;   /**< cpg only; others: NULL */
+	const struct cn_engine_short_headers *short_headers; /**< likewise */
 };
 
 /** The one symbol of a module. */

@@ -121,7 +121,8 @@ static void finish(struct cn_sync *s)
 	cn_sync_wait_end(&s->wait);
 	s->stats.completed++;
 	if (all) {
-		limits.features = s->offer.features;
+		/* Our own announcement may have been forged. */
+		limits.features = s->offer.features & s->conf.features;
 	}
 	if (all || CN_MUTANT(window_raised)) {
 		uint32_t window = CN_MIN(s->offer.window, s->offer.rx_frames / 2);
@@ -132,6 +133,9 @@ static void finish(struct cn_sync *s)
 			window = CN_MIN(window, limits.window_size);
 			limits.max_messages = CN_MAX(limits.max_messages, window / 2);
 		}
+	}
+	if ((limits.features & CN_FEATURE_SHORT_HEADERS) != 0) {
+		s->short_headers->start(s->cpg);
 	}
 	s->ops->done(s->env, &limits);
 	s->ops->gate(s->env, false);
@@ -569,6 +573,13 @@ struct cn_sync *cn_sync_init(void *mem, const struct cn_sync_conf *conf,
 		if (services[i].engine->sync && number != CN_SERVICE_CORONET) {
 			s->own_mask |= (uint64_t)1 << number;
 		}
+		if (number == CN_SERVICE_CPG && on_this_plane(&services[i])) {
+			s->short_headers = cn_engine_short_headers(services[i].engine);
+			s->cpg = services[i].e;
+		}
+	}
+	if (s->short_headers == NULL) {
+		s->conf.features &= ~(uint64_t)CN_FEATURE_SHORT_HEADERS;
 	}
 	return s;
 }

@@ -70,7 +70,8 @@ static void take_service(struct cn_sync *s, const struct cn_pack_body *body, con
 	s->stats.refused += v != CN_OK && v != CN_DROP_SERVICE && v != CN_DROP_BODY;
 }
 
-void cn_sync_message(struct cn_sync *s, const struct cn_msg *m)
+/** Not inlined, so that a message with a short header does not pay for this stack frame. */
+__attribute__((noinline)) static void take_prefixed(struct cn_sync *s, const struct cn_msg *m)
 {
 	struct cn_pack_body body;
 
@@ -83,6 +84,30 @@ void cn_sync_message(struct cn_sync *s, const struct cn_msg *m)
 	}
 	if ((body.groups & CN_PACK_GROUP_A) != 0) {
 		take_service(s, &body, m);
+	}
+}
+
+static void take_short(struct cn_sync *s, const struct cn_msg *m)
+{
+	struct cn_short_msg msg;
+
+	if (CN_UNLIKELY(cn_short_decode(m->data, m->len, m->swapped, &msg) != CN_OK)) {
+		s->stats.malformed++;
+		return;
+	}
+	count(&s->counts[CN_EXEC_CPG][msg.part == 0 ? CN_SHORT_FN_MCAST : CN_SHORT_FN_PARTIAL],
+		m->node == s->conf.me);
+	if (CN_UNLIKELY(s->short_headers->message(s->cpg, &msg, m->node) != CN_OK)) {
+		s->stats.refused++;
+	}
+}
+
+void cn_sync_message(struct cn_sync *s, const struct cn_msg *m)
+{
+	if (cn_short_is(m->data, m->len) && s->short_headers != NULL) {
+		take_short(s, m);
+	} else {
+		take_prefixed(s, m);
 	}
 }
 

@@ -6,6 +6,7 @@
 #ifndef CN_SYNC_STATE_H
 #define CN_SYNC_STATE_H
 
+#include "controlplane/engines/short_headers.h"
 #include "controlplane/sync/sync.h"
 #include "controlplane/sync/sync_wire.h"
 #include "dataplane/totem/pack_wire.h"
@@ -38,6 +39,8 @@ struct cn_sync {
 	struct cn_sync_service services[CN_SERVICES_MAX];
 	uint8_t index[CN_SERVICES_MAX]; /**< by service number: place in services[] + 1, 0: not
 					   loaded */
+	const struct cn_engine_short_headers *short_headers; /**< the cpg engine's; or NULL */
+	void *cpg;                                           /**< that engine's own pointer */
 
 	enum phase phase;
 	enum sending sending;     /**< what cur is */

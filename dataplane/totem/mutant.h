@@ -23,6 +23,8 @@
 	X(credit_ignored, "a slow reader's group is sent to without credit") \
 	X(holds_all_groups, "a slow reader holds the senders of other groups") \
 	X(held_forever, "senders stay held when the slow reader is gone") \
+	X(numbers_unsorted, "each node numbers the groups in the order in which it met them") \
+	X(short_header_kept, "a waiting message keeps its short header in the next ring") \
 	X(ring_id_reused, "the stored ring number is forgotten at a restart") \
 	X(unstored_seq_used, "an ordinary ring number is used although the disk has failed") \
 	X(start_number_ignored, "every start of a daemon has the same private ring numbers")

@@ -193,6 +193,31 @@ def random_walk(run, seconds, rng):
         time.sleep(rng.choice((0.05, 0.3, 0.8, 1.5)))
 
 
+def header_bytes(args):
+    """What a message of 64 B takes in a frame beside its payload, with numbers from the join and
+    from a synchronisation."""
+    size, count, table_entry, limit = 64, 1000, 2, 16
+    with vsrun.Run(args.build, 3, seed=args.seed) as run:
+        options = ("--min", size, "--max", size, "--rate", 0, "--count", count, "--await", 3)
+        run.up(1, 2)
+        for node in (1, 2):
+            run.client(node, *options)
+        run.joined()
+        run.up(3)
+        run.client(3, *options)
+        run.clients_have(3 * count, 60)
+        found = []
+        for node in run.nodes:
+            sent = run.figures(node)  # a few joins and leaves are counted too
+            found.append(round(sent["ipc.message_bytes"] / count) + table_entry - size)
+        if max(found) > limit or min(found) <= table_entry:
+            raise vsrun.Failed(f"bytes beside the payload, by node: {found}; the limit is {limit}")
+        run.finish()
+        text = run.verdict(least=9 * count)
+        run.stop()
+        return f"{text}; {max(found)} B beside each payload"
+
+
 PARTS = [
     Part("no fault", no_fault),
     Part("loss of 1 %", loss(1)),
@@ -211,7 +236,7 @@ PARTS = [
 def main():
     args = vsrun.arguments(__doc__)
     parts = [p.with_nodes(n) for n in FULL_NODES for p in PARTS] if args.full else PARTS
-    vsrun.parts(args, [(p.name, p) for p in parts])
+    vsrun.parts(args, [(p.name, p) for p in parts] + [("header bytes", header_bytes)])
 
 
 if __name__ == "__main__":

@@ -277,6 +277,8 @@ static void sync_op_done(void *env, const struct cn_limits *limits)
 	r->c = n->announced;
 	r->hash = limits->features;
 	n->sim->cover.mark[CN_MARK_SILENT] += !n->announced;
+	n->cut = n->cut && !n->short_ring; /* such a message is restarted in any ring */
+	n->short_ring = (limits->features & CN_FEATURE_SHORT_HEADERS) != 0;
 	cn_core_sync_done(n->core, limits);
 	if ((limits->features & CN_FEATURE_BACKPRESSURE) != 0) {
 		cn_load_backpressure_start(n->load);
@@ -372,7 +374,7 @@ static void open_sync(struct cn_node *n, const struct cn_totem_conf *t)
 		.fixed = (o->window_size != 0 ? CN_SYNC_FIXED_WINDOW : 0) |
 			 (o->max_messages != 0 ? CN_SYNC_FIXED_MESSAGES : 0),
 		.features = CN_FEATURE_SAFE | CN_FEATURE_RESTART | CN_FEATURE_ACCELERATED |
-			    CN_FEATURE_OWED | CN_FEATURE_BACKPRESSURE,
+			    CN_FEATURE_OWED | CN_FEATURE_BACKPRESSURE | CN_FEATURE_SHORT_HEADERS,
 		.window = o->rx_queue / 2,
 		.rx_capacity = o->rx_queue};
 	struct cn_sync_service service;
@@ -466,6 +468,7 @@ static void start(void *env, uint64_t arg)
 	n->paused_until = 0;
 	n->tail_open = false;
 	n->cut = false;
+	n->short_ring = false;
 	n->cut_ends = false;
 	n->outdated = false;
 	n->step_at[CN_PLANE_DATA] = CN_NEVER;

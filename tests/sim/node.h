@@ -70,6 +70,8 @@ struct cn_node {
 	bool announced; /**< and each has had time to announce itself */
 	bool outdated;  /**< the message of the synchronisation under way was begun in an earlier
 			   configuration */
+	/** Its last synchronisation agreed on short headers. */
+	bool short_ring;
 	uint8_t *scratch;
 	uint32_t scratch_cap;
 	uint32_t message; /**< that is being delivered, or was last */

@@ -6,10 +6,12 @@
 #include "tests/sim/observe.h"
 
 #include "controlplane/engines/cpg/cpg_wire.h"
+#include "controlplane/engines/short_headers.h"
 #include "controlplane/sync/exec_wire.h"
 #include "dataplane/totem/pack_wire.h"
 #include "ipc-shm/proto/request.h"
 #include "rings/base/assert.h"
+#include "tests/sim/load_state.h"
 #include "tests/sim/node.h"
 #include "tests/sim/sim.h"
 
@@ -78,6 +80,27 @@ static bool read_cpg(struct cn_sim *s, const struct cn_pack_body *body, uint32_t
 	return false;
 }
 
+/**
+ * Reads a message with a short header. Its number is ignored: group and process are those of the
+ * client that is sending it, and receivers find that record by the message's bytes. So X10 notices
+ * if engines disagree about a number.
+ *
+ * @return true if its contents occur once in a run
+ */
+static bool read_short(
+	const struct cn_node *n, const struct cn_short_msg *m, struct cn_trace_msg *ret)
+{
+	const struct cn_client *c = n->load->turn;
+
+	if (ret->sender == n->id && c != NULL) {
+		ret->what = CN_TRACE_MCAST;
+		ret->group = c->group;
+		ret->pid = c->pid;
+	}
+	ret->len = m->len;
+	return m->len >= UNIQUE_MIN;
+}
+
 /** Reads a message about a slow reader, if it is one. */
 static void read_lag(const struct cn_pack_body *body, struct cn_trace_msg *ret)
 {
@@ -101,15 +124,18 @@ static uint32_t message_index(struct cn_node *n, const uint8_t *data, uint32_t l
 	struct cn_trace *t = &n->sim->trace;
 	struct cn_pack_body body;
 	struct cn_exec_header h;
+	struct cn_short_msg short_msg;
 	/* Beside a member that announces nothing SAFE is AGREED. */
 	struct cn_trace_msg msg = {.sender = sender, .safe = safe && n->announced, .len = len};
 	bool unique = false;
 	uint32_t count;
 
 	msg.id = cn_trace_mix(cn_trace_bytes(0, data, len), sender);
-	if (cn_pack_wire_group_decode(data, len, false, &body) == CN_OK &&
-		(body.groups & CN_PACK_GROUP_A) != 0 &&
-		cn_exec_wire_decode(body.data, body.len, false, &h) == CN_OK) {
+	if (cn_short_decode(data, len, false, &short_msg) == CN_OK) {
+		unique = read_short(n, &short_msg, &msg);
+	} else if (cn_pack_wire_group_decode(data, len, false, &body) == CN_OK &&
+		   (body.groups & CN_PACK_GROUP_A) != 0 &&
+		   cn_exec_wire_decode(body.data, body.len, false, &h) == CN_OK) {
 		unique = h.service == CN_EXEC_CPG && read_cpg(n->sim, &body, h.function, &msg);
 		read_lag(&body, &msg);
 	}
@@ -141,6 +167,7 @@ void cn_observe_sent(struct cn_node *n, const struct cn_out *out)
 	}
 	msg = message_index(n, n->scratch, len, n->id, out->safe, &n->sent_like);
 	cn_trace_send(&n->sim->trace, n->proc, msg);
+	n->sim->cover.mark[CN_MARK_SHORT] += cn_short_is(n->scratch, len);
 	if (n->cut && out == n->out[CN_OUT_NORMAL]) {
 		n->cut = false;
 		n->cut_ends = !n->announced;

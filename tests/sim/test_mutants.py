@@ -38,6 +38,8 @@ MUTANTS = {
     "credit_ignored": "B1",
     "holds_all_groups": "B2",
     "held_forever": "B3",
+    "numbers_unsorted": "X10",
+    "short_header_kept": "X10",
 }
 
 

@@ -18,9 +18,6 @@
 #define CHUNK (2 * CN_CPG_GROUPS_RESERVE)
 #define LOW   (CN_CPG_GROUPS_RESERVE + CN_CPG_GROUPS_RESERVE / 2)
 
-/** Longest payload that fits in an event; clients send less. */
-#define MCAST_MAX (CN_EVENT_MAX - (uint32_t)sizeof(struct cn_event_cpg_partial))
-
 /** @return false: no room */
 static bool note(struct cn_cpg *e, enum cn_cpg_copy_op op, const struct cn_cpg_wire_name *group,
 	uint32_t node, uint32_t pid)
@@ -101,6 +98,7 @@ static enum cn_verdict take_join(struct cn_cpg *e, const struct cn_svc_msg *m)
 	if (c != NULL) {
 		cn_cpg_clients_enter(e, c, g);
 	}
+	cn_cpg_short_joined(e, p, c);
 	if (p->live) {
 		return CN_DROP_DUP;
 	}
@@ -132,6 +130,7 @@ static enum cn_verdict take_leave(struct cn_cpg *e, const struct cn_svc_msg *m)
 		return CN_DROP_STATE;
 	}
 	cn_cpg_backpressure_remove(e, p);
+	cn_cpg_short_left(e, p);
 	if (p->live) {
 		p->reason = w.reason == CN_CPG_REASON_LEAVE ? CN_CPG_REASON_LEAVE
 							    : CN_CPG_REASON_PROCDOWN;
@@ -159,7 +158,7 @@ static enum cn_verdict take_mcast(struct cn_cpg *e, const struct cn_svc_msg *m)
 	if (v != CN_OK) {
 		return v;
 	}
-	if (w.len > MCAST_MAX) {
+	if (w.len > CN_CPG_DELIVER_MAX) {
 		return CN_DROP_LONG;
 	}
 	g = cn_cpg_groups_find(&e->groups, &w.group);
@@ -172,7 +171,13 @@ static enum cn_verdict take_mcast(struct cn_cpg *e, const struct cn_svc_msg *m)
 	if (!cn_cpg_groups_has_node(&e->groups, g, m->node)) {
 		return CN_DROP_STATE;
 	}
-	cn_cpg_clients_deliver(e, g, &w, m->node);
+	cn_cpg_clients_deliver(e, g,
+		&(struct cn_cpg_delivery){.node = m->node,
+			.pid = w.pid,
+			.part = w.part,
+			.msg_len = w.msg_len,
+			.len = w.len,
+			.data = w.data});
 	return CN_OK;
 }
 
@@ -228,6 +233,7 @@ static void sync_running(void *env, bool running)
 	e->syncing = running;
 	if (running) {
 		cn_cpg_backpressure_stop(e);
+		cn_cpg_short_stop_sending(e);
 	}
 }
 
@@ -354,4 +360,5 @@ __attribute__((visibility("default"))) const struct cn_engine cn_engine_v1 = {
 	.clients = &cn_cpg_client_ops,
 	.control = &control,
 	.backpressure = &backpressure,
+	.short_headers = &cn_cpg_short_ops,
 };

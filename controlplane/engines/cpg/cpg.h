@@ -3,7 +3,7 @@
  * The cpg engine's data half: its state and the parts it is made of. cpg.c is the module and the
  * ordered messages; cpg_clients.c what local clients ask for and are told; cpg_sync.c the exchange
  * of lists after a configuration change; cpg_groups.c the tables; cpg_backpressure.c slow
- * readers. cpg_copy.c is the control half, which knows nothing of this.
+ * readers; cpg_short.c short headers. cpg_copy.c is the control half, which knows nothing of this.
  *
  * Everything here is role data.
  *
@@ -14,9 +14,11 @@
 
 #include "controlplane/engines/cpg/cpg_copy.h"
 #include "controlplane/engines/cpg/cpg_groups.h"
+#include "controlplane/engines/cpg/cpg_short.h"
 #include "controlplane/engines/cpg/cpg_wire.h"
 #include "controlplane/engines/engine.h"
 #include "dataplane/totem/pack_wire.h"
+#include "ipc-shm/proto/request.h"
 #include "rings/base/limits.h"
 
 /** Most local processes in groups: a joinlist fits in one message. */
@@ -24,6 +26,9 @@
 
 /** Bytes in front of a service message. */
 #define CN_CPG_PREFIX CN_PACK_WIRE_PREFIX_A_LEN
+
+/** Longest payload that fits in an event; clients send less. */
+#define CN_CPG_DELIVER_MAX (CN_EVENT_MAX - (uint32_t)sizeof(struct cn_event_cpg_partial))
 
 /** Where a client stands. */
 enum cn_cpg_join_state {
@@ -43,6 +48,8 @@ struct cn_cpg_client {
 	struct cn_cpg_group *group; /**< while in its locals */
 	struct cn_cpg_wire_name name;
 	uint32_t pid;         /**< as the client told it when it joined */
+	uint16_t number;      /**< for its short headers; 0: it sends long ones */
+	uint16_t check;       /**< likewise */
 	bool join_sent;       /**< its last join has been sent */
 	bool leave_sent;      /**< its leave has been sent since then */
 	bool initial_totem;   /**< wants the ring's view right after its first change */
@@ -59,6 +66,16 @@ struct cn_cpg_client {
 	struct cn_out out;
 	uint8_t head[CN_CPG_PREFIX +
 		     CN_CPG_WIRE_PARTIAL_LEN]; /**< of the message that is being sent */
+};
+
+/** A message for a group's clients, or a part of one. */
+struct cn_cpg_delivery {
+	uint32_t node; /**< sender */
+	uint32_t pid;
+	uint32_t part;       /**< 0: a whole message; else enum cn_cpg_part */
+	uint32_t msg_len;    /**< whole message [bytes] */
+	uint32_t len;        /**< at most CN_CPG_DELIVER_MAX */
+	const uint8_t *data; /**< [len] */
 };
 
 /** The engine. */
@@ -103,6 +120,8 @@ struct cn_cpg {
 	bool copy_behind;  /**< it missed a note, and is told everything before the next delivery */
 	bool copy_cleared; /**< it has been told to start again */
 	uint32_t copy_bucket; /**< next bucket of processes to tell it */
+
+	struct cn_cpg_short numbers;
 };
 
 /* In cpg_clients.c. */
@@ -132,7 +151,17 @@ void cn_cpg_clients_confchg(
 
 /** Hands a message, or a part of one, to the group's local clients. @role data */
 void cn_cpg_clients_deliver(
-	struct cn_cpg *e, struct cn_cpg_group *g, const struct cn_cpg_wire_mcast *m, uint32_t node);
+	struct cn_cpg *e, struct cn_cpg_group *g, const struct cn_cpg_delivery *m);
+
+/**
+ * Gives the payload in c->out the header of Corosync's MCAST or PARTIAL_MCAST.
+ *
+ * @param part    0: a whole message; else enum cn_cpg_part
+ * @param msg_len whole message [bytes]
+ * @role data
+ */
+void cn_cpg_clients_long_header(
+	const struct cn_cpg *e, struct cn_cpg_client *c, uint32_t part, uint32_t msg_len);
 
 /** Tells every client of the view in effect. @role data */
 void cn_cpg_clients_totem(struct cn_cpg *e);

@@ -8,7 +8,10 @@
 
 #include "dataplane/totem/mutant.h"
 
-/** What a message costs. Headers count, so that empty messages are not free. */
+/**
+ * What a message costs. The long header counts even if a short one is sent: an event in the
+ * reader's backlog has a header of about that size, so empty messages must not be free.
+ */
 static uint32_t cost(uint32_t len)
 {
 	return CN_CPG_WIRE_MCAST_LEN + len;

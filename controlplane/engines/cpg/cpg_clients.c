@@ -67,6 +67,7 @@ static void unjoin(struct cn_cpg *e, struct cn_cpg_client *c)
 	cn_list_del(&c->in_group);
 	c->state = CN_CPG_UNJOINED;
 	c->group = NULL;
+	c->number = 0;
 	c->chain = false;
 	c->chain_waits = false;
 	e->n_joined--;
@@ -314,29 +315,45 @@ static const struct cn_out *send_proc(struct cn_cpg_client *c, enum cn_cpg_fn fn
 	return &c->out;
 }
 
-static const struct cn_out *send_payload(struct cn_cpg *e, struct cn_cpg_client *c,
-	const struct cn_request *r, const struct cn_req_cpg_partial *part)
+void cn_cpg_clients_long_header(
+	const struct cn_cpg *e, struct cn_cpg_client *c, uint32_t part, uint32_t msg_len)
 {
-	uint32_t skip = part != NULL ? (uint32_t)sizeof *part : 0;
 	struct cn_cpg_wire_mcast w = {.group = c->name,
 		.pid = c->pid,
 		.nodeid = e->host->node,
+		.part = part,
+		.msg_len = msg_len,
+		.len = c->out.body_len};
+	size_t len = cn_pack_wire_group_encode(c->head, CN_PACK_GROUP_A);
+
+	len += cn_cpg_wire_mcast_encode(&w, c->head + len, sizeof c->head - len);
+	c->out.head_len = (uint32_t)len;
+}
+
+static inline const struct cn_out *send_payload(struct cn_cpg *e, struct cn_cpg_client *c,
+	const struct cn_request *r, const struct cn_req_cpg_partial *part)
+{
+	uint32_t skip = part != NULL ? (uint32_t)sizeof *part : 0;
+	struct cn_short_msg m = {.number = c->number,
+		.check = c->check,
 		.part = part != NULL ? part->part : 0,
 		.msg_len = part != NULL ? part->msg_len : r->len,
 		.len = r->len - skip};
-	size_t len;
 
-	if (e->n_slow != 0 && !cn_cpg_backpressure_admit(e, c, w.len)) {
+	if (e->n_slow != 0 && !cn_cpg_backpressure_admit(e, c, m.len)) {
 		return NULL;
 	}
 	c->n_unsent -= c->n_unsent != 0; /* a client may have rewritten another request to this */
-	len = cn_pack_wire_group_encode(c->head, CN_PACK_GROUP_A);
-	len += cn_cpg_wire_mcast_encode(&w, c->head + len, sizeof c->head - len);
 	c->out = (struct cn_out){.head = c->head,
-		.head_len = (uint32_t)len,
 		.body = r->body + skip,
-		.body_len = w.len,
+		.body_len = m.len,
 		.safe = r->flags == GUARANTEE_SAFE};
+	/* A rewritten request can follow the leave, which frees the number. */
+	if (m.number != 0 && !c->leave_sent) {
+		c->out.head_len = cn_short_encode(&m, c->head);
+	} else {
+		cn_cpg_clients_long_header(e, c, m.part, m.msg_len);
+	}
 	return &c->out;
 }
 
@@ -579,8 +596,7 @@ void cn_cpg_clients_confchg(
 	}
 }
 
-static void deliver_one(
-	struct cn_cpg *e, struct cn_cpg_client *c, const struct cn_cpg_wire_mcast *m, uint32_t node)
+static void deliver_one(struct cn_cpg *e, struct cn_cpg_client *c, const struct cn_cpg_delivery *m)
 {
 	const struct cn_client_api *api = e->host->clients;
 	struct cn_event_cpg_deliver *ev =
@@ -589,17 +605,16 @@ static void deliver_one(
 	if (ev == NULL) {
 		return;
 	}
-	ev->nodeid = node;
+	ev->nodeid = m->node;
 	ev->pid = m->pid;
-	ev->group.len = m->group.len;
-	memcpy(ev->group.value, m->group.value, sizeof ev->group.value);
+	ev->group.len = c->name.len;
+	memcpy(ev->group.value, c->name.value, sizeof ev->group.value);
 	ev->zero = 0;
 	memcpy(ev + 1, m->data, m->len);
 	api->event_commit(c->client);
 }
 
-static void deliver_part(
-	struct cn_cpg *e, struct cn_cpg_client *c, const struct cn_cpg_wire_mcast *m, uint32_t node)
+static void deliver_part(struct cn_cpg *e, struct cn_cpg_client *c, const struct cn_cpg_delivery *m)
 {
 	const struct cn_client_api *api = e->host->clients;
 	struct cn_event_cpg_partial *ev = api->event_claim(
@@ -608,12 +623,12 @@ static void deliver_part(
 	if (ev == NULL) {
 		return;
 	}
-	ev->nodeid = node;
+	ev->nodeid = m->node;
 	ev->pid = m->pid;
 	ev->part = m->part;
 	ev->msg_len = m->msg_len;
-	ev->group.len = m->group.len;
-	memcpy(ev->group.value, m->group.value, sizeof ev->group.value);
+	ev->group.len = c->name.len;
+	memcpy(ev->group.value, c->name.value, sizeof ev->group.value);
 	ev->zero = 0;
 	memcpy(ev + 1, m->data, m->len);
 	api->event_commit(c->client);
@@ -635,17 +650,17 @@ static void chain_back(struct cn_cpg *e, struct cn_cpg_client *c, uint32_t part)
 }
 
 void cn_cpg_clients_deliver(
-	struct cn_cpg *e, struct cn_cpg_group *g, const struct cn_cpg_wire_mcast *m, uint32_t node)
+	struct cn_cpg *e, struct cn_cpg_group *g, const struct cn_cpg_delivery *m)
 {
 	struct cn_list *it;
 
 	CN_LIST_FOREACH (it, &g->locals) {
 		struct cn_cpg_client *c = CN_CONTAINER_OF(it, struct cn_cpg_client, in_group);
 		if (m->part == 0) {
-			deliver_one(e, c, m, node);
+			deliver_one(e, c, m);
 		} else {
-			deliver_part(e, c, m, node);
-			if (node == e->host->node && c->pid == m->pid) {
+			deliver_part(e, c, m);
+			if (m->node == e->host->node && c->pid == m->pid) {
 				chain_back(e, c, m->part);
 			}
 		}

@@ -72,6 +72,7 @@ struct cn_cpg_proc {
 	uint32_t pid;
 	uint32_t place;     /**< of the node */
 	uint32_t reason;    /**< of the running change */
+	uint16_t number;    /**< in short headers; 0: none. See cpg_short.h */
 	bool live;          /**< in the group; else only announced */
 	bool listed;        /**< in its node's joinlist of this synchronisation */
 	bool slow;          /**< its node has announced it as a slow reader */

@@ -77,6 +77,7 @@ void cn_cpg_sync_init(void *env, const struct cn_view *v)
 
 	cn_assert(v->n_members <= CN_NODES_MAX);
 	forget_lists(e);
+	cn_cpg_short_forget(e);
 	e->rep = v->rep;
 	e->ring_seq = v->ring_seq;
 	e->n_members = v->n_members;

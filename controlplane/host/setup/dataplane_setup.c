@@ -413,7 +413,7 @@ static int open_sync(struct cn_planes *p)
 			.max_messages = p->totem.max_messages},
 		.fixed = limits_fixed(&p->conf->totem),
 		.features = CN_FEATURE_SAFE | CN_FEATURE_RESTART | CN_FEATURE_AGREE |
-			    CN_FEATURE_ACCELERATED | CN_FEATURE_OWED |
+			    CN_FEATURE_ACCELERATED | CN_FEATURE_OWED | CN_FEATURE_SHORT_HEADERS |
 			    (p->caps.links > 1 ? CN_FEATURE_LINKS : 0),
 		.window = CN_PLANES_WINDOW_OFFER,
 		.rx_capacity = p->caps.rx_capacity};

@@ -3,12 +3,14 @@
  * libcoronet: what Coronet offers beyond Corosync's libraries. Link with -lcoronet. Errors are
  * those of corosync/corotypes.h.
  *
- * Any thread may call anything at any time. A child of fork() shares its parent's handles: see
+ * Groups are in coronet/group.h, which this header includes. The calls below change keys. Any
+ * thread may make them at any time, and a child of fork() shares its parent's connections: see
  * coronet_libraries(7).
  */
 #ifndef CORONET_H_DEFINED
 #define CORONET_H_DEFINED
 
+#include <coronet/group.h>
 #include <corosync/corotypes.h>
 #include <stddef.h>
 #include <stdint.h>

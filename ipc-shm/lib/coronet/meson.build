@@ -8,4 +8,5 @@ dep_libcoronet = declare_dependency(link_with: libcoronet,
   include_directories: client_inc,
   dependencies: dep_corosync_common)
 install_headers('../../include/coronet/coronet.h',
+  '../../include/coronet/group.h',
   install_dir: get_option('includedir') / 'coronet' / 'coronet')

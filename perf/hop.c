@@ -143,7 +143,7 @@ static int wait_token(struct side *s, cn_ns deadline)
 			for (uint32_t i = 0; i < n; i++) {
 				cn_pool_put(s->pool, f[i]);
 			}
-			cn_idle_worked(&s->waiter, &s->conf, now);
+			cn_idle_worked(&s->waiter, &s->conf, now, n);
 			return kind;
 		}
 		if (now >= deadline) {

@@ -707,8 +707,9 @@ void cn_core_run(struct cn_core *c)
 	cn_recorder_note(c->conf.recorder, cn_clock_now(), CN_REC_START, c->conf.totem.me, 0, 0);
 	while (!c->quit) {
 		cn_ns now = cn_clock_now();
-		if (cn_core_step(c, now) != 0) {
-			cn_idle_worked(&waiter, &c->conf, now);
+		uint32_t work = cn_core_step(c, now);
+		if (work != 0) {
+			cn_idle_worked(&waiter, &c->conf, now, work);
 		} else if (!c->quit) {
 			c->stats.sleeps +=
 				cn_idle_wait(&waiter, &c->conf, now, cn_core_deadline(c));

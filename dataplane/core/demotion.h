@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Lets a real-time thread busy-poll without starving others. sched_yield() gives way only to equal
- * priorities, so the thread moves to SCHED_OTHER while it busy-polls, and back before it sleeps.
+ * priorities, so the thread moves to SCHED_OTHER for as long as it wants to give way to all.
  *
  * A demotion lasts at most CN_DEMOTION_MAX unless the thread renews it. After that a watchdog
  * thread restores the priority, whether the demoted thread is waiting for a CPU or is busy.

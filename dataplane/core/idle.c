@@ -20,10 +20,14 @@
 #define YIELD_SPINS 64u
 /** A transport that can only be polled is looked at this often while nothing else happens. */
 #define NAP CN_US(50)
-/** A real-time thread busy-polls only once work has kept coming for BUSY_MIN, with no gap longer
- * than BUSY_GAP. Sparse traffic would pay for the demotion and gain nothing. */
-#define BUSY_MIN CN_MS(1)
-#define BUSY_GAP CN_US(500)
+/** A real-time thread busy-polls only once work has kept coming for STEADY_MIN, with no gap longer
+ * than STEADY_GAP. Sparse traffic would pay for the demotion and gain nothing. */
+#define STEADY_MIN CN_MS(1)
+#define STEADY_GAP CN_US(500)
+/** A turn with so many requests and frames is bulk traffic, which is taken to last for BULK_TIME.
+ * A real-time thread would preempt its clients at every message, and so get only small batches. */
+#define BULK_WORK 128u
+#define BULK_TIME CN_MS(20)
 
 /** Who has rung. To know it saves a call to each of the others at every wake-up. */
 struct rung {
@@ -75,34 +79,43 @@ static bool block(const struct cn_core_conf *conf, cn_ns now, cn_ns deadline)
 	return idle;
 }
 
-/** One turn of busy-polling: the next frame of a busy ring comes sooner than a sleeping thread
- * wakes. @return false: it is time to sleep, and a real-time thread has its priority */
-static bool busy_poll(struct cn_idle_waiter *w, const struct cn_core_conf *conf, cn_ns now)
+/** Waiting of a real-time thread. It is demoted while it busy-polls, and throughout bulk traffic.
+ * @return true if it slept */
+static bool wait_real_time(
+	struct cn_idle_waiter *w, const struct cn_core_conf *conf, cn_ns now, cn_ns deadline)
 {
-	if (conf->demotion == NULL) {
-		return cn_linger_turn(&w->linger, now, conf->linger_ns);
-	}
-	if (w->worked_at - w->busy_since < BUSY_MIN ||
-		!cn_linger_continues(&w->linger, now, conf->linger_ns)) {
-		cn_demotion_end(conf->demotion);
+	bool bulk = now < w->bulk_until;
+	bool steady = w->worked_at - w->steady_since >= STEADY_MIN;
+
+	if ((bulk || steady) && cn_linger_continues(&w->linger, now, conf->linger_ns)) {
+		cn_demotion_renew(conf->demotion, now);
+		cn_linger_yield(&w->linger, now); /* a CPU lost at the demotion counts as well */
 		return false;
 	}
-	cn_demotion_renew(conf->demotion, now);
-	cn_linger_yield(&w->linger, now); /* losing the CPU at the demotion counts as late, too */
-	return true;
+	if (bulk) {
+		cn_demotion_renew(conf->demotion, now);
+		return block(conf, now, cn_ns_min(deadline, w->bulk_until));
+	}
+	cn_demotion_end(conf->demotion);
+	return block(conf, now, deadline);
 }
 
-void cn_idle_worked(struct cn_idle_waiter *w, const struct cn_core_conf *conf, cn_ns now)
+void cn_idle_worked(
+	struct cn_idle_waiter *w, const struct cn_core_conf *conf, cn_ns now, uint32_t work)
 {
 	w->spins = 0;
 	cn_linger_worked(&w->linger);
-	if (now - w->worked_at > BUSY_GAP) {
-		w->busy_since = now;
+	if (conf->demotion == NULL) {
+		return;
+	}
+	if (now - w->worked_at > STEADY_GAP) {
+		w->steady_since = now;
 	}
 	w->worked_at = now;
-	if (conf->demotion != NULL) {
-		cn_demotion_expire(conf->demotion, now);
+	if (work >= BULK_WORK) {
+		w->bulk_until = now + BULK_TIME;
 	}
+	cn_demotion_expire(conf->demotion, now);
 }
 
 bool cn_idle_wait(
@@ -125,6 +138,11 @@ bool cn_idle_wait(
 		return false;
 	case CN_IDLE_BLOCK:
 	default:
-		return !busy_poll(w, conf, now) && block(conf, now, deadline);
+		/* The next frame of a busy ring comes sooner than a sleeping thread wakes. */
+		if (conf->demotion != NULL) {
+			return wait_real_time(w, conf, now, deadline);
+		}
+		return !cn_linger_turn(&w->linger, now, conf->linger_ns) &&
+		       block(conf, now, deadline);
 	}
 }

@@ -18,12 +18,15 @@ struct cn_core_conf;
 struct cn_idle_waiter {
 	unsigned spins;          /**< idle turns in a row */
 	struct cn_linger linger; /**< CN_IDLE_BLOCK */
-	cn_ns worked_at;         /**< the last turn with work */
-	cn_ns busy_since;        /**< the first turn with work after the last long gap */
+	/* Of a real-time thread. */
+	cn_ns worked_at;    /**< the last turn with work */
+	cn_ns steady_since; /**< the first turn with work after the last long gap */
+	cn_ns bulk_until;   /**< when bulk traffic counts as over */
 };
 
-/** Tells the waiter that the turn which began at `now` found work. @role data */
-void cn_idle_worked(struct cn_idle_waiter *w, const struct cn_core_conf *conf, cn_ns now);
+/** Tells the waiter that the turn which began at `now` found so many units of work. @role data */
+void cn_idle_worked(
+	struct cn_idle_waiter *w, const struct cn_core_conf *conf, cn_ns now, uint32_t work);
 
 /**
  * Waits until something may have happened or deadline has come, as the strategy says.

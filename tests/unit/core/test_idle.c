@@ -310,7 +310,7 @@ static void idle_wait__lingering__sleeps_while_others_want_the_processor(void **
 	assert_false(cn_idle_wait(&w, &lp.conf, now, now + CN_MS(1)));
 	w.linger.alone_at = now + CN_SEC(1000);
 	assert_true(cn_idle_wait(&w, &lp.conf, now, now + CN_MS(1)));
-	cn_idle_worked(&w, &lp.conf, now);
+	cn_idle_worked(&w, &lp.conf, now, 1);
 	assert_true(cn_idle_wait(&w, &lp.conf, now, now + CN_MS(1)));
 	w.linger.alone_at = now;
 	assert_false(cn_idle_wait(&w, &lp.conf, now, now + CN_MS(1)));
@@ -355,7 +355,7 @@ static void rt_work(struct rt_loop *rt, cn_ns time, cn_ns gap)
 {
 	for (cn_ns end = rt->now + time; rt->now < end;) {
 		rt->now += gap;
-		cn_idle_worked(&rt->w, &rt->lp.conf, rt->now);
+		cn_idle_worked(&rt->w, &rt->lp.conf, rt->now, 1);
 	}
 }
 
@@ -402,6 +402,18 @@ static void idle_wait__real_time_and_backed_off__stays_real_time(void **state)
 	assert_int_equal(n_changes, 0);
 }
 
+static void idle_wait__real_time_and_bulk__sleeps_demoted_until_it_is_over(void **state)
+{
+	struct rt_loop *rt = *state;
+
+	rt->w.linger.alone_at = CN_NEVER; /* the clients look like CPU-bound programs */
+	cn_idle_worked(&rt->w, &rt->lp.conf, rt->now, 128);
+	assert_true(cn_idle_wait(&rt->w, &rt->lp.conf, rt->now, CN_NEVER)); /* wakes by itself */
+	assert_int_equal(own_policy, SCHED_OTHER);
+	assert_true(rt_idle(rt, CN_MS(20)));
+	assert_int_equal(own_policy, SCHED_RR);
+}
+
 static void idle_worked__never_idle__is_real_time_again(void **state)
 {
 	struct rt_loop *rt = *state;
@@ -441,6 +453,7 @@ int main(void)
 		RT_TEST(idle_wait__real_time_and_sparse_work__sleeps_at_once),
 		RT_TEST(idle_wait__real_time_and_busy__polls_demoted_and_sleeps_promoted),
 		RT_TEST(idle_wait__real_time_and_backed_off__stays_real_time),
+		RT_TEST(idle_wait__real_time_and_bulk__sleeps_demoted_until_it_is_over),
 		RT_TEST(idle_worked__never_idle__is_real_time_again),
 		RT_TEST(demotion__thread_gets_no_cpu__the_watchdog_promotes_it),
 	};

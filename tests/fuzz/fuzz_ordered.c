@@ -10,6 +10,7 @@
 #include "controlplane/sync/sync_wire.h"
 #include "dataplane/totem/pack_wire.h"
 #include "rings/base/bytes.h"
+#include "rings/base/hash.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/unit/cpg/bed.h"
 
@@ -19,6 +20,8 @@
 /** Nodes that there may be, clients of ours. */
 #define NODES   4u
 #define CLIENTS 3u
+/** What we announce, and what others may. */
+#define FEATURES (CN_FEATURE_SAFE | CN_FEATURE_RESTART | CN_FEATURE_SHORT_HEADERS)
 
 /** One run. */
 struct world {
@@ -125,8 +128,10 @@ static void sync_message(struct world *w, uint32_t from, enum cn_sync_kind kind,
 
 static void announce(struct world *w, uint32_t from, uint8_t size)
 {
-	struct cn_announce a = {
-		.version = 1, .features = 3, .window = size + 1u, .rx_frames = size + 1u};
+	struct cn_announce a = {.version = 1,
+		.features = size % 4 != 3 ? FEATURES : CN_FEATURE_SAFE,
+		.window = size + 1u,
+		.rx_frames = size + 1u};
 	uint8_t buf[128];
 	size_t len = cn_pack_wire_group_encode(buf, CN_PACK_GROUP_A);
 
@@ -184,6 +189,21 @@ static void lag_message(struct world *w, uint32_t from, uint8_t g, uint8_t pid)
 
 	at += cn_cpg_wire_lag_encode(&lag, buf + at, sizeof buf - at);
 	deliver(w, from, buf, (uint32_t)at);
+}
+
+/** A message with a short header: of any part and length, and mostly with a check that can match.
+ */
+static void short_message(struct world *w, uint32_t from, uint8_t what, uint8_t g, uint8_t pid)
+{
+	struct cn_cpg_wire_name name = group(g % 8u);
+	struct cn_short_msg m = {.number = g / 8u == 31 ? UINT16_MAX : g / 8u % 8u,
+		.check = (uint16_t)(cn_hash32(name.value, name.len) ^ pid % 8u),
+		.part = what % 5u,
+		.msg_len = pid / 8u % 4u};
+	uint8_t buf[CN_SHORT_PART_LEN + 4] = {0};
+	uint32_t len = cn_short_encode(&m, buf);
+
+	deliver(w, from, buf, len + pid / 32u - 3); /* also truncated */
 }
 
 /** A client of ours comes, goes, joins, leaves or sends; what it sends comes in the order. */
@@ -265,6 +285,9 @@ static bool step(struct world *w, struct cn_rd *r)
 	case 10:
 		client(w, a, b);
 		break;
+	case 14:
+		short_message(w, from, what / 16u, b, c);
+		break;
 	case 15:
 		lag_message(w, from, b, c);
 		break;
@@ -281,7 +304,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct cn_sync_conf conf = {.size = sizeof conf,
 		.me = 1,
 		.corosync = {.window_size = 50, .max_messages = 17},
-		.features = 3,
+		.features = FEATURES,
 		.window = 400,
 		.rx_capacity = 300};
 	struct cn_sync_service service;

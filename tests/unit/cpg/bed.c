@@ -330,8 +330,7 @@ struct cn_client *bed_attach(struct bed_node *b, uint32_t pid)
 	return c;
 }
 
-/** Takes a message out of the engine's hands. */
-static struct bed_msg copy_out(const struct bed_node *b, const struct cn_out *out)
+struct bed_msg bed_copy(const struct bed_node *b, const struct cn_out *out)
 {
 	struct bed_msg m = {.from = b->id};
 
@@ -352,7 +351,7 @@ static struct bed_msg copy_out(const struct bed_node *b, const struct cn_out *ou
 struct bed_msg bed_detach(struct cn_client *c)
 {
 	const struct cn_client_ops *ops = c->node->engine->clients;
-	struct bed_msg m = copy_out(c->node, ops->farewell(c->node->e, c));
+	struct bed_msg m = bed_copy(c->node, ops->farewell(c->node->e, c));
 
 	if (m.data != NULL) {
 		assert_null(ops->farewell(c->node->e, c));
@@ -378,7 +377,7 @@ struct bed_msg bed_outgoing(
 {
 	struct cn_request r = {.type = type, .flags = flags, .len = len, .body = body};
 	const struct cn_client_ops *ops = c->node->engine->clients;
-	struct bed_msg m = copy_out(c->node, ops->outgoing(c->node->e, c, &r));
+	struct bed_msg m = bed_copy(c->node, ops->outgoing(c->node->e, c, &r));
 
 	if (m.data != NULL) {
 		ops->sent(c->node->e, c, &r);
@@ -389,7 +388,7 @@ struct bed_msg bed_outgoing(
 struct bed_msg bed_report(struct cn_client *c, enum cn_lag lag)
 {
 	c->report = false;
-	return copy_out(
+	return bed_copy(
 		c->node, c->node->engine->backpressure->clients->report(c->node->e, c, lag));
 }
 
@@ -458,6 +457,14 @@ void bed_expect(struct cn_client *c, const char *lines)
 
 /* The order. */
 
+static enum cn_verdict deliver_short(struct bed_node *b, const struct bed_msg *m)
+{
+	struct cn_short_msg msg;
+
+	assert_int_equal(cn_short_decode(m->data, m->len, false, &msg), CN_OK);
+	return b->engine->short_headers->message(b->e, &msg, m->from);
+}
+
 enum cn_verdict bed_deliver(struct bed_node *b, const struct bed_msg *m)
 {
 	struct cn_pack_body body;
@@ -468,6 +475,9 @@ enum cn_verdict bed_deliver(struct bed_node *b, const struct bed_msg *m)
 
 	assert_non_null(m->data);
 	bed_ready(b);
+	if (cn_short_is(m->data, m->len)) {
+		return deliver_short(b, m);
+	}
 	assert_int_equal(cn_pack_wire_group_decode(m->data, m->len, false, &body), CN_OK);
 	assert_int_equal(cn_exec_wire_decode(body.data, body.len, false, &h), CN_OK);
 	assert_true(h.service == CN_EXEC_CPG || h.service == CN_EXEC_CORONET);
@@ -521,7 +531,7 @@ void bed_init(struct bed_node *b, uint64_t seq, const uint32_t *members, uint32_
 
 struct bed_msg bed_list(struct bed_node *b)
 {
-	struct bed_msg m = copy_out(b, b->engine->ordered->sync_next(b->e));
+	struct bed_msg m = bed_copy(b, b->engine->ordered->sync_next(b->e));
 
 	if (m.data != NULL) {
 		b->engine->ordered->sync_sent(b->e);

@@ -82,6 +82,9 @@ struct cn_client *bed_attach(struct bed_node *b, uint32_t pid);
 /** The client has gone: its last message, then it is forgotten. */
 struct bed_msg bed_detach(struct cn_client *c);
 
+/** Takes a message out of the engine's hands; no message if out is NULL. */
+struct bed_msg bed_copy(const struct bed_node *b, const struct cn_out *out);
+
 /** A request as it arrives. */
 enum cn_take bed_request(
 	struct cn_client *c, uint16_t type, uint16_t flags, const void *body, uint32_t len);

@@ -16,3 +16,5 @@ test('cpg_copy', executable('test_cpg_copy', 'test_cpg_copy.c',
   dependencies: [dep_unit, dep_cpg_engine]), suite: 'unit')
 test('cpg_backpressure', executable('test_cpg_backpressure', 'test_cpg_backpressure.c',
   dependencies: dep_bed), suite: 'unit')
+test('cpg_short', executable('test_cpg_short', 'test_cpg_short.c',
+  dependencies: dep_bed), suite: 'unit')

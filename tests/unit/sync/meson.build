@@ -12,3 +12,5 @@ foreach name : ['sync', 'sync_control']
 endforeach
 test('sync_forged', executable('test_sync_forged', 'test_sync_forged.c',
   dependencies: [dep_unit, dep_sync, dep_totem]), suite: 'unit')
+test('sync_short', executable('test_sync_short', 'test_sync_short.c',
+  dependencies: [dep_unit, dep_sync, dep_totem]), suite: 'unit')

@@ -22,6 +22,9 @@ static struct cn_window_slot fresh_slots[CN_WINDOW_SLOTS];
 
 static const struct cn_limits coronet_limits = {
 	.window_size = 50, .max_messages = 17, .features = CN_FEATURE_SAFE | CN_FEATURE_RESTART};
+static const struct cn_limits short_limits = {.window_size = 50,
+	.max_messages = 17,
+	.features = CN_FEATURE_RESTART | CN_FEATURE_SHORT_HEADERS};
 static const struct cn_limits corosync_limits = {.window_size = 50, .max_messages = 17};
 
 static int setup(void **state)
@@ -399,6 +402,17 @@ static void install__half_sent_among_ourselves__begins_again(void **state)
 	assert_int_equal(n->log[2].len, 1500);
 }
 
+static void install__corosync_after_short_headers__half_sent_begins_again(void **state)
+{
+	struct cluster_packet *p = half_sent(&short_limits, &corosync_limits);
+
+	(void)state;
+	assert_memory_equal(p->bytes + CN_WIRE_MCAST_LEN, "\0\0\0\0\1\0\1\0", 8);
+	free(p);
+	assert_string_equal(events(), "TR\7\x8"); /* we have dropped our half as a receiver, too */
+	assert_int_equal(n->log[2].len, 1500);
+}
+
 static void sync_in_old_deliveries(struct cluster_node *node, const struct cn_msg *m)
 {
 	if (m->data[0] == 'a') {
@@ -620,6 +634,7 @@ int main(void)
 		TEST(install__half_of_synchronisation__put_together_and_dropped),
 		TEST(install__half_sent_beside_corosync__its_end_is_alone),
 		TEST(install__half_sent_among_ourselves__begins_again),
+		TEST(install__corosync_after_short_headers__half_sent_begins_again),
 		TEST(install__sync_ends_among_old_messages__its_rules_from_there),
 		TEST(totem_recover__two_nodes__all_frames_at_both),
 	};

@@ -79,12 +79,16 @@ CN_MUST_CHECK static inline enum cn_verdict cn_short_decode(
 	m.part = cn_rd_u8(&r);
 	m.number = cn_rd_u16(&r);
 	m.check = cn_rd_u16(&r);
-	m.msg_len = m.part != 0 ? cn_rd_u32(&r) : len - CN_SHORT_LEN;
-	m.len = (uint32_t)cn_rd_left(&r);
-	m.data = cn_rd_take(&r, m.len);
-	if (!cn_rd_ok(&r) || m.part > CN_SHORT_PART_MAX || m.len > m.msg_len) {
-		return CN_DROP_BODY;
+	m.msg_len = len - CN_SHORT_LEN;
+	m.len = m.msg_len;
+	if (CN_UNLIKELY(m.part != 0)) {
+		m.msg_len = cn_rd_u32(&r);
+		m.len = (uint32_t)cn_rd_left(&r);
+		if (!cn_rd_ok(&r) || m.part > CN_SHORT_PART_MAX || m.len > m.msg_len) {
+			return CN_DROP_BODY;
+		}
 	}
+	m.data = msg + (len - m.len);
 	*ret = m;
 	return CN_OK;
 }

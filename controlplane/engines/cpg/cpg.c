@@ -172,12 +172,9 @@ static enum cn_verdict take_mcast(struct cn_cpg *e, const struct cn_svc_msg *m)
 		return CN_DROP_STATE;
 	}
 	cn_cpg_clients_deliver(e, g,
-		&(struct cn_cpg_delivery){.node = m->node,
-			.pid = w.pid,
-			.part = w.part,
-			.msg_len = w.msg_len,
-			.len = w.len,
-			.data = w.data});
+		&(struct cn_short_msg){
+			.part = w.part, .msg_len = w.msg_len, .len = w.len, .data = w.data},
+		m->node, w.pid);
 	return CN_OK;
 }
 

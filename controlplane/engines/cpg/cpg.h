@@ -68,16 +68,6 @@ struct cn_cpg_client {
 		     CN_CPG_WIRE_PARTIAL_LEN]; /**< of the message that is being sent */
 };
 
-/** A message for a group's clients, or a part of one. */
-struct cn_cpg_delivery {
-	uint32_t node; /**< sender */
-	uint32_t pid;
-	uint32_t part;       /**< 0: a whole message; else enum cn_cpg_part */
-	uint32_t msg_len;    /**< whole message [bytes] */
-	uint32_t len;        /**< at most CN_CPG_DELIVER_MAX */
-	const uint8_t *data; /**< [len] */
-};
-
 /** The engine. */
 struct cn_cpg {
 	const struct cn_host *host;
@@ -149,9 +139,14 @@ void cn_cpg_clients_left(struct cn_cpg *e, struct cn_cpg_group *g, uint32_t pid)
 void cn_cpg_clients_confchg(
 	struct cn_cpg *e, struct cn_cpg_group *g, struct cn_list *changed, bool joined);
 
-/** Hands a message, or a part of one, to the group's local clients. @role data */
-void cn_cpg_clients_deliver(
-	struct cn_cpg *e, struct cn_cpg_group *g, const struct cn_cpg_delivery *m);
+/**
+ * Hands a message of that process, or a part of one, to the group's local clients.
+ *
+ * @param m at most CN_CPG_DELIVER_MAX bytes long; its number and check are not used
+ * @role data
+ */
+void cn_cpg_clients_deliver(struct cn_cpg *e, struct cn_cpg_group *g, const struct cn_short_msg *m,
+	uint32_t node, uint32_t pid);
 
 /**
  * Gives the payload in c->out the header of Corosync's MCAST or PARTIAL_MCAST.

@@ -269,19 +269,13 @@ static enum cn_take request_part(
 	return cs == CN_CS_OK ? CN_TAKE_SEND : CN_TAKE_DONE;
 }
 
-static enum cn_take request(void *svc, struct cn_client *client, const struct cn_request *r)
+/** Not inlined, so that messages do not pay for this stack frame. */
+__attribute__((noinline)) static enum cn_take request_other(
+	struct cn_cpg *e, struct cn_cpg_client *c, const struct cn_request *r)
 {
-	struct cn_cpg *e = svc;
-	struct cn_cpg_client *c = client_of(e, client);
 	struct cn_rep_cpg_local local = {.nodeid = e->host->node};
 
 	switch (r->type) {
-	case CN_REQ_CPG_MCAST:
-		if (r->len > CN_CPG_PAYLOAD_MAX) {
-			return CN_TAKE_BAD;
-		}
-		c->n_unsent += may_send(c);
-		return may_send(c) ? CN_TAKE_SEND : CN_TAKE_DONE;
 	case CN_REQ_CPG_PARTIAL_MCAST:
 		return request_part(e, c, r);
 	case CN_REQ_CPG_JOIN:
@@ -292,14 +286,31 @@ static enum cn_take request(void *svc, struct cn_client *client, const struct cn
 		/* There may be no ring for long: earlier requests are sent without the client, and
 		 * then its leave. */
 		c->finalizing = true;
-		answer(e, client, CN_CS_OK);
+		answer(e, c->client, CN_CS_OK);
 		return CN_TAKE_DONE;
 	case CN_REQ_CPG_LOCAL_GET:
-		e->host->clients->reply(client, CN_CS_OK, &local, sizeof local);
+		e->host->clients->reply(c->client, CN_CS_OK, &local, sizeof local);
 		return CN_TAKE_DONE;
 	default:
 		return CN_TAKE_BAD;
 	}
+}
+
+static enum cn_take request(void *svc, struct cn_client *client, const struct cn_request *r)
+{
+	struct cn_cpg_client *c = client_of(svc, client);
+
+	if (r->type != CN_REQ_CPG_MCAST) {
+		return request_other(svc, c, r);
+	}
+	if (r->len > CN_CPG_PAYLOAD_MAX) {
+		return CN_TAKE_BAD;
+	}
+	if (!may_send(c)) {
+		return CN_TAKE_DONE;
+	}
+	c->n_unsent++;
+	return CN_TAKE_SEND;
 }
 
 /* Requests as they are sent. */
@@ -357,11 +368,10 @@ static inline const struct cn_out *send_payload(struct cn_cpg *e, struct cn_cpg_
 	return &c->out;
 }
 
-static const struct cn_out *outgoing(
-	void *svc, struct cn_client *client, const struct cn_request *r)
+/** Any request of a client in any state. Not inlined, as request_other(). */
+__attribute__((noinline)) static const struct cn_out *outgoing_any(
+	struct cn_cpg *e, struct cn_cpg_client *c, const struct cn_request *r)
 {
-	struct cn_cpg *e = svc;
-	struct cn_cpg_client *c = client_of(e, client);
 	struct cn_req_cpg_partial part;
 
 	if (c->state == CN_CPG_JOIN_STARTED && !c->join_sent && r->type != CN_REQ_CPG_JOIN) {
@@ -392,6 +402,18 @@ static const struct cn_out *outgoing(
 	default:
 		return NULL;
 	}
+}
+
+static const struct cn_out *outgoing(
+	void *svc, struct cn_client *client, const struct cn_request *r)
+{
+	struct cn_cpg_client *c = client_of(svc, client);
+
+	if (r->type == CN_REQ_CPG_MCAST && r->len <= CN_CPG_PAYLOAD_MAX &&
+		c->state == CN_CPG_JOINED) {
+		return send_payload(svc, c, r, NULL);
+	}
+	return outgoing_any(svc, c, r);
 }
 
 static void sent(void *svc, struct cn_client *client, const struct cn_request *r)
@@ -596,7 +618,8 @@ void cn_cpg_clients_confchg(
 	}
 }
 
-static void deliver_one(struct cn_cpg *e, struct cn_cpg_client *c, const struct cn_cpg_delivery *m)
+static void deliver_one(struct cn_cpg *e, struct cn_cpg_client *c, const struct cn_short_msg *m,
+	uint32_t node, uint32_t pid)
 {
 	const struct cn_client_api *api = e->host->clients;
 	struct cn_event_cpg_deliver *ev =
@@ -605,8 +628,8 @@ static void deliver_one(struct cn_cpg *e, struct cn_cpg_client *c, const struct 
 	if (ev == NULL) {
 		return;
 	}
-	ev->nodeid = m->node;
-	ev->pid = m->pid;
+	ev->nodeid = node;
+	ev->pid = pid;
 	ev->group.len = c->name.len;
 	memcpy(ev->group.value, c->name.value, sizeof ev->group.value);
 	ev->zero = 0;
@@ -614,7 +637,8 @@ static void deliver_one(struct cn_cpg *e, struct cn_cpg_client *c, const struct 
 	api->event_commit(c->client);
 }
 
-static void deliver_part(struct cn_cpg *e, struct cn_cpg_client *c, const struct cn_cpg_delivery *m)
+static void deliver_part(struct cn_cpg *e, struct cn_cpg_client *c, const struct cn_short_msg *m,
+	uint32_t node, uint32_t pid)
 {
 	const struct cn_client_api *api = e->host->clients;
 	struct cn_event_cpg_partial *ev = api->event_claim(
@@ -623,8 +647,8 @@ static void deliver_part(struct cn_cpg *e, struct cn_cpg_client *c, const struct
 	if (ev == NULL) {
 		return;
 	}
-	ev->nodeid = m->node;
-	ev->pid = m->pid;
+	ev->nodeid = node;
+	ev->pid = pid;
 	ev->part = m->part;
 	ev->msg_len = m->msg_len;
 	ev->group.len = c->name.len;
@@ -649,18 +673,18 @@ static void chain_back(struct cn_cpg *e, struct cn_cpg_client *c, uint32_t part)
 	}
 }
 
-void cn_cpg_clients_deliver(
-	struct cn_cpg *e, struct cn_cpg_group *g, const struct cn_cpg_delivery *m)
+void cn_cpg_clients_deliver(struct cn_cpg *e, struct cn_cpg_group *g, const struct cn_short_msg *m,
+	uint32_t node, uint32_t pid)
 {
 	struct cn_list *it;
 
 	CN_LIST_FOREACH (it, &g->locals) {
 		struct cn_cpg_client *c = CN_CONTAINER_OF(it, struct cn_cpg_client, in_group);
 		if (m->part == 0) {
-			deliver_one(e, c, m);
+			deliver_one(e, c, m, node, pid);
 		} else {
-			deliver_part(e, c, m);
-			if (m->node == e->host->node && c->pid == m->pid) {
+			deliver_part(e, c, m, node, pid);
+			if (node == e->host->node && c->pid == pid) {
 				chain_back(e, c, m->part);
 			}
 		}

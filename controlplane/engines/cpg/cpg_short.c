@@ -156,13 +156,7 @@ static enum cn_verdict take_message(void *env, const struct cn_short_msg *m, uin
 	if (CN_UNLIKELY(p->group->n_slow != 0)) {
 		cn_cpg_backpressure_delivered(e, p->group, m->len);
 	}
-	cn_cpg_clients_deliver(e, p->group,
-		&(struct cn_cpg_delivery){.node = node,
-			.pid = p->pid,
-			.part = m->part,
-			.msg_len = m->msg_len,
-			.len = m->len,
-			.data = m->data});
+	cn_cpg_clients_deliver(e, p->group, m, node, p->pid);
 	return CN_OK;
 }
 

@@ -48,7 +48,8 @@ _Static_assert(sizeof(struct cn_ask_hdr) == 8, "layout");
 
 /** Requests. "Answered": the library waits for reply(). */
 enum cn_req_cpg {
-	/** Body struct cn_req_cpg_join. Answered when the join has been accepted or refused. */
+	/** Flags: CN_REQ_CPG_COMPACT. Body struct cn_req_cpg_join. Answered when the join has been
+	   accepted or refused. */
 	CN_REQ_CPG_JOIN = 1,
 	/** Body struct cn_ipc_cpg_name, of no effect. Answered when accepted or refused. */
 	CN_REQ_CPG_LEAVE = 2,
@@ -89,7 +90,9 @@ enum cn_event_cpg {
 	/** struct cn_event_cpg_more, addresses that did not fit in the CONFCHG right before it. */
 	CN_EVENT_CPG_CONFCHG_MORE = 4,
 	/** struct cn_event_cpg_totem, node ids. */
-	CN_EVENT_CPG_TOTEM_CONFCHG = 5
+	CN_EVENT_CPG_TOTEM_CONFCHG = 5,
+	/** struct cn_event_cpg_compact (compact.h), the message. */
+	CN_EVENT_CPG_COMPACT = 6
 };
 
 /** Parts of a message above CN_REQ_CPG_PAYLOAD_MAX. The same numbers travel between nodes. */

@@ -53,6 +53,7 @@ struct cn_cpg_client {
 	bool join_sent;       /**< its last join has been sent */
 	bool leave_sent;      /**< its leave has been sent since then */
 	bool initial_totem;   /**< wants the ring's view right after its first change */
+	bool compact;         /**< gets its messages as CN_EVENT_CPG_COMPACT */
 	bool finalizing;      /**< has asked for its end */
 	bool farewell_sent;   /**< it is gone, and its last leave has been sent */
 	bool chain;           /**< a message in parts is under way */

@@ -7,6 +7,7 @@
 #include "controlplane/engines/cpg/cpg.h"
 
 #include "controlplane/engines/cpg/cpg_backpressure.h"
+#include "ipc-shm/proto/compact.h"
 #include "ipc-shm/proto/request.h"
 #include "rings/base/assert.h"
 
@@ -182,6 +183,10 @@ static enum cn_take request_join(
 	}
 	memcpy(&join, r->body, sizeof join);
 	cs = try_join(e, c, &join);
+	if (cs == CN_CS_OK) {
+		c->compact = (r->flags & CN_REQ_CPG_COMPACT) != 0 &&
+			     c->name.len <= CN_EVENT_CPG_COMPACT_NAME_MAX;
+	}
 	answer(e, c->client, cs);
 	return cs == CN_CS_OK ? CN_TAKE_SEND : CN_TAKE_DONE;
 }
@@ -618,6 +623,24 @@ void cn_cpg_clients_confchg(
 	}
 }
 
+static void deliver_compact(struct cn_cpg *e, struct cn_cpg_client *c, const struct cn_short_msg *m,
+	uint32_t node, uint32_t pid)
+{
+	const struct cn_client_api *api = e->host->clients;
+	struct cn_event_cpg_compact *ev =
+		api->event_claim(c->client, CN_EVENT_CPG_COMPACT, (uint32_t)sizeof *ev + m->len);
+
+	if (ev == NULL) {
+		return;
+	}
+	ev->nodeid = node;
+	ev->pid = pid;
+	ev->name_len = (uint8_t)c->name.len;
+	memcpy(ev->name, c->name.value, sizeof ev->name);
+	memcpy(ev + 1, m->data, m->len);
+	api->event_commit(c->client);
+}
+
 static void deliver_one(struct cn_cpg *e, struct cn_cpg_client *c, const struct cn_short_msg *m,
 	uint32_t node, uint32_t pid)
 {
@@ -680,7 +703,9 @@ void cn_cpg_clients_deliver(struct cn_cpg *e, struct cn_cpg_group *g, const stru
 
 	CN_LIST_FOREACH (it, &g->locals) {
 		struct cn_cpg_client *c = CN_CONTAINER_OF(it, struct cn_cpg_client, in_group);
-		if (m->part == 0) {
+		if (m->part == 0 && c->compact) {
+			deliver_compact(e, c, m, node, pid);
+		} else if (m->part == 0) {
 			deliver_one(e, c, m, node, pid);
 		} else {
 			deliver_part(e, c, m, node, pid);

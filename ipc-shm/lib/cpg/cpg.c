@@ -7,6 +7,7 @@
 
 #include "ipc-shm/client/aside.h"
 #include "ipc-shm/client/fork.h"
+#include "ipc-shm/proto/compact.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -244,8 +245,11 @@ CN_PUBLIC cs_error_t cpg_join(cpg_handle_t handle, const struct cpg_name *group)
 {
 	struct cn_req_cpg_join body = {0};
 	struct iovec iov = {.iov_base = &body, .iov_len = sizeof body};
-	struct cn_conn_req req = {
-		.type = CN_REQ_CPG_JOIN, .iov = &iov, .n_iov = 1, .len = sizeof body};
+	struct cn_conn_req req = {.type = CN_REQ_CPG_JOIN,
+		.flags = CN_REQ_CPG_COMPACT,
+		.iov = &iov,
+		.n_iov = 1,
+		.len = sizeof body};
 	struct cn_cpg *h;
 	cs_error_t err;
 

@@ -5,7 +5,10 @@
  */
 #include "ipc-shm/lib/cpg/cpg_handle.h"
 
+#include "ipc-shm/proto/compact.h"
+
 #include <stdlib.h>
+#include <string.h>
 
 /**
  * The key under which a configuration change in several events is assembled, to the layout of a
@@ -39,6 +42,24 @@ static cs_error_t on_deliver(struct cn_cpg *h, const struct cn_dispatch_event *e
 	}
 	if (h->model.cpg_deliver_fn != NULL) {
 		h->model.cpg_deliver_fn(h->life.handle, name_of(&d->group), d->nodeid, d->pid,
+			(uint8_t *)ev->body + sizeof *d, ev->len - sizeof *d);
+	}
+	return CS_OK;
+}
+
+static cs_error_t on_compact(struct cn_cpg *h, const struct cn_dispatch_event *ev)
+{
+	static const struct cpg_name empty;
+	const struct cn_event_cpg_compact *d = ev->body;
+	struct cpg_name name = empty; /* a copy is faster than the string store that clears */
+
+	if (ev->len < sizeof *d || d->name_len > sizeof d->name) {
+		return CS_ERR_LIBRARY;
+	}
+	name.length = d->name_len;
+	memcpy(name.value, d->name, sizeof d->name);
+	if (h->model.cpg_deliver_fn != NULL) {
+		h->model.cpg_deliver_fn(h->life.handle, &name, d->nodeid, d->pid,
 			(uint8_t *)ev->body + sizeof *d, ev->len - sizeof *d);
 	}
 	return CS_OK;
@@ -191,6 +212,7 @@ cs_error_t cn_cpg_collect(struct cn_assembly_table *t, struct cn_dispatch_event 
 	case CN_EVENT_CPG_CONFCHG_MORE:
 		return collect_more(t, ev);
 	case CN_EVENT_CPG_DELIVER:
+	case CN_EVENT_CPG_COMPACT:
 	case CN_EVENT_CPG_TOTEM_CONFCHG:
 	default:
 		return CS_OK;
@@ -202,6 +224,8 @@ cs_error_t cn_cpg_on_event(void *env, const struct cn_dispatch_event *ev)
 	switch ((enum cn_event_cpg)ev->type) {
 	case CN_EVENT_CPG_DELIVER:
 		return on_deliver(env, ev);
+	case CN_EVENT_CPG_COMPACT:
+		return on_compact(env, ev);
 	case CN_EVENT_CPG_PARTIAL_DELIVER:
 		return on_partial(env, ev);
 	case CN_EVENT_CPG_CONFCHG:

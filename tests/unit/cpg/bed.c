@@ -6,6 +6,7 @@
 
 #include "controlplane/sync/exec_wire.h"
 #include "dataplane/totem/pack_wire.h"
+#include "ipc-shm/proto/compact.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -115,6 +116,16 @@ static void print_deliver(struct cn_client *c, const struct cn_event_cpg_deliver
 	print_payload(&c->log, ev + 1, c->event_len - (uint32_t)sizeof *ev);
 }
 
+static void print_compact(struct cn_client *c, const struct cn_event_cpg_compact *ev)
+{
+	for (uint32_t i = ev->name_len; i < sizeof ev->name; i++) {
+		assert_int_equal(ev->name[i], 0);
+	}
+	bed_print(&c->log, "compact %.*s %u/%u", ev->name_len, (const char *)ev->name, ev->nodeid,
+		ev->pid);
+	print_payload(&c->log, ev + 1, c->event_len - (uint32_t)sizeof *ev);
+}
+
 static void print_partial(struct cn_client *c, const struct cn_event_cpg_partial *ev)
 {
 	bed_print(&c->log, "part %u of %u ", ev->part, ev->msg_len);
@@ -141,6 +152,9 @@ static void event_commit(struct cn_client *c)
 	switch (c->event_type) {
 	case CN_EVENT_CPG_DELIVER:
 		print_deliver(c, c->event);
+		break;
+	case CN_EVENT_CPG_COMPACT:
+		print_compact(c, c->event);
 		break;
 	case CN_EVENT_CPG_PARTIAL_DELIVER:
 		print_partial(c, c->event);

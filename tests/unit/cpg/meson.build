@@ -8,6 +8,8 @@ test('cpg_groups', executable('test_cpg_groups', 'test_cpg_groups.c',
   dependencies: [dep_unit, dep_cpg_engine]), suite: 'unit')
 test('cpg_clients', executable('test_cpg_clients', 'test_cpg_clients.c',
   dependencies: dep_bed), suite: 'unit')
+test('cpg_compact', executable('test_cpg_compact', 'test_cpg_compact.c',
+  dependencies: dep_bed), suite: 'unit')
 test('cpg_turns', executable('test_cpg_turns', 'test_cpg_turns.c',
   dependencies: dep_bed), suite: 'unit')
 test('cpg_sync', executable('test_cpg_sync', 'test_cpg_sync.c',

@@ -5,6 +5,7 @@
  */
 #include "ipc-shm/client/conn_state.h"
 #include "ipc-shm/lib/cpg/cpg_handle.h"
+#include "ipc-shm/proto/compact.h"
 
 #include <corosync/cpg.h>
 #include <poll.h>
@@ -47,7 +48,7 @@ cs_error_t __wrap_cn_conn_call(
 	void (*fn)(void) = meanwhile;
 
 	(void)c;
-	(void)r;
+	assert_int_equal(r->flags, r->type == CN_REQ_CPG_JOIN ? CN_REQ_CPG_COMPACT : 0);
 	(void)ret;
 	meanwhile = NULL;
 	if (fn != NULL) {
@@ -203,6 +204,40 @@ static void collect__parts__heads_are_left(void **state)
 	cn_assembly_drop_all(&table);
 }
 
+static unsigned n_delivered;
+
+static void expect_message(cpg_handle_t h, const struct cpg_name *name, uint32_t nodeid,
+	uint32_t pid, void *msg, size_t len)
+{
+	(void)h;
+	assert_memory_equal(name, &group, sizeof group); /* zeros behind the name */
+	assert_int_equal(nodeid, 2);
+	assert_int_equal(pid, 5);
+	assert_int_equal(len, 4);
+	assert_memory_equal(msg, "text", len);
+	n_delivered++;
+}
+
+static void on_event__compact__whole_name_or_an_error(void **state)
+{
+	struct {
+		struct cn_event_cpg_compact head;
+		char text[4];
+	} body = {{.nodeid = 2, .pid = 5, .name_len = 1, .name = "g"}, {'t', 'e', 'x', 't'}};
+	struct cn_dispatch_event ev = {
+		.type = CN_EVENT_CPG_COMPACT, .len = sizeof body, .body = &body};
+	struct cn_cpg h = {.model.cpg_deliver_fn = expect_message};
+
+	(void)state;
+	assert_int_equal(cn_cpg_on_event(&h, &ev), CS_OK);
+	ev.len = sizeof body.head - 1;
+	assert_int_equal(cn_cpg_on_event(&h, &ev), CS_ERR_LIBRARY);
+	ev.len = sizeof body;
+	body.head.name_len = CN_EVENT_CPG_COMPACT_NAME_MAX + 1;
+	assert_int_equal(cn_cpg_on_event(&h, &ev), CS_ERR_LIBRARY);
+	assert_int_equal(n_delivered, 1);
+}
+
 int main(void)
 {
 #define T(t) cmocka_unit_test_setup_teardown(t, setup, teardown)
@@ -211,6 +246,7 @@ int main(void)
 		T(join__refused__as_before),
 		T(leave__joined_again_before_it_returns__may_send),
 		T(collect__parts__heads_are_left),
+		T(on_event__compact__whole_name_or_an_error),
 	};
 
 	return cmocka_run_group_tests_name("cpg_lib", tests, NULL, NULL);

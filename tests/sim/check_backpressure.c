@@ -18,6 +18,7 @@ struct client {
 	uint64_t start;     /**< its backlog when its node settled, or when it turned slow */
 	uint32_t announced; /**< record that announced it as slow; NONE: it is not */
 	uint32_t n_delivered;
+	uint32_t proc;                    /**< of its daemon, once it has had a backlog */
 	CN_TRACE_VEC(uint32_t) submitted; /**< records */
 };
 
@@ -30,6 +31,8 @@ struct state {
 	uint32_t *last_conf;   /**< [proc.n] record */
 	struct client *client; /**< [n_pids] by process id */
 	uint32_t n_pids;
+	uint32_t n_slowing; /**< clients whose backlog slows the whole ring */
+	cn_ns slowed_until; /**< when one of them last ceased to */
 };
 
 static uint32_t node_of(const struct state *s, const struct cn_trace_rec *r)
@@ -66,6 +69,28 @@ static void find_settled(struct state *s)
 	}
 }
 
+/** Above 5/8 of the bound, which repeated synchronisations can reach, the whole ring is slowed. */
+static void set_backlog(struct state *s, struct client *c, uint64_t backlog, cn_ns at)
+{
+	uint64_t last_resort = s->limits->bound / 8 * 5;
+
+	if (c->backlog > last_resort) {
+		s->n_slowing--;
+		s->slowed_until = at;
+	}
+	s->n_slowing += backlog > last_resort;
+	c->backlog = backlog;
+}
+
+static void on_fail(struct state *s, const struct cn_trace_rec *r)
+{
+	for (uint32_t pid = 0; pid < s->n_pids; pid++) {
+		if (s->client[pid].proc == r->proc) {
+			set_backlog(s, &s->client[pid], 0, r->at);
+		}
+	}
+}
+
 static void on_backlog(struct state *s, uint32_t rec, const struct cn_trace_rec *r)
 {
 	struct client *c = &s->client[r->a];
@@ -74,7 +99,8 @@ static void on_backlog(struct state *s, uint32_t rec, const struct cn_trace_rec 
 	if (r->at <= s->settled[r->proc] || c->backlog == 0) {
 		c->start = r->b;
 	}
-	c->backlog = r->b;
+	c->proc = r->proc;
+	set_backlog(s, c, r->b, r->at);
 	allowed = CN_MAX(c->start, s->limits->high) + s->limits->overshoot;
 	if (c->backlog > s->limits->bound) {
 		cn_check_fail(s->ret, "B1", rec,
@@ -88,13 +114,13 @@ static void on_backlog(struct state *s, uint32_t rec, const struct cn_trace_rec 
 	}
 }
 
-/** A message to a group without slow readers is back at its sender in time. */
+/** A message to a group without slow readers is back at its sender in time, if the ring runs. */
 static void check_latency(struct state *s, uint32_t submit, cn_ns delivered)
 {
 	const struct cn_trace_rec *r = &s->t->rec.at[submit];
 
-	if (r->c != s->limits->slow_group && r->at >= s->settled[r->proc] &&
-		delivered - r->at > s->limits->latency) {
+	if (r->c != s->limits->slow_group && r->at >= s->settled[r->proc] && s->n_slowing == 0 &&
+		delivered - CN_MAX(r->at, s->slowed_until) > s->limits->latency) {
 		cn_check_fail(s->ret, "B2", submit,
 			"node %u: a message to group %u, which has no slow reader, takes %" PRIu64
 			" us",
@@ -173,6 +199,8 @@ void cn_check_backpressure(const struct cn_trace *t, const struct cn_check_reade
 			on_backlog(&s, i, r);
 		} else if (r->kind == CN_TR_DELIVER) {
 			on_deliver(&s, i, r);
+		} else if (r->kind == CN_TR_FAIL) {
+			on_fail(&s, r);
 		}
 	}
 	for (uint32_t pid = 0; pid < s.n_pids; pid++) {

@@ -24,7 +24,7 @@
 
 /**
  * Pieces in one packet of ours at most; a frame that would hold more ends early. Each message grows
- * by about 150 bytes in a client's queue, so this bounds what a window adds to a reader's backlog.
+ * by up to 150 bytes in a client's queue, so this bounds what a window adds to a reader's backlog.
  */
 #define CN_PACK_PIECES 128u
 

@@ -10,7 +10,7 @@
 
 /**
  * What a message costs. The long header counts even if a short one is sent: an event in the
- * reader's backlog has a header of about that size, so empty messages must not be free.
+ * reader's backlog has a header of up to that size, so empty messages must not be free.
  */
 static uint32_t cost(uint32_t len)
 {

@@ -10,7 +10,9 @@
 #include "dataplane/core/core.h"
 
 #include "dataplane/core/copies.h"
+#include "dataplane/core/core_state.h"
 #include "dataplane/core/idle.h"
+#include "dataplane/core/outbox.h"
 #include "dataplane/core/pacer.h"
 #include "dataplane/core/recorder.h"
 #include "dataplane/core/stats.h"
@@ -25,10 +27,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-/** Frames received by one call of the transport. */
-#define RX_BURST 128u
-/** Most frames that wait to be sent: a whole window, its retransmissions and a token. */
-#define OUTBOX_CAP 2048u
 /** Nodes found to be gone that one step reports. */
 #define LOST_BURST 16u
 /** How often to look for idle assembly buffers. */
@@ -39,176 +37,12 @@
 #define SLEEP_MAX CN_SEC(10)
 /** Clients that are woken before a token is passed on; with more of them the token goes first. */
 #define SHOW_FIRST_MAX 4u
-/** Commands taken by one step. */
-#define COMMAND_BURST 256u
 /** Visits of the token in a row at which the aru stood still; then something may be wrong. */
 #define STILL 3u
 
 _Static_assert(CN_VITAL_TYPE_AT == offsetof(struct cn_wire_layout_header, type) &&
 		       CN_VITAL_ORDERED == CN_WIRE_MCAST,
 	"what transports look at");
-
-struct cn_core {
-	struct cn_core_conf conf;
-	struct cn_totem *totem;
-	void *totem_mem;
-	struct cn_core_stats stats;
-	cn_ns now;       /**< time of the running step */
-	cn_ns last_step; /**< of the one before; 0: none yet */
-	cn_ns stats_at;  /**< next publication of the counters, and look at the limits */
-	cn_ns check_at;  /**< next look at the interface while we are alone */
-	cn_ns slot_at;   /**< next look for an idle assembly buffer; CN_NEVER: one is away */
-	bool quit;
-	bool link_up;
-	bool alone;     /**< the ring has one member */
-	bool has_links; /**< the transport has several: a message may come more than once */
-	uint32_t n_outbox;
-	struct cn_tx outbox[OUTBOX_CAP];
-	struct cn_pacer pacer;
-	struct cn_frame *rx[RX_BURST];
-	struct cn_copies copies;
-	uint32_t mcast_max; /**< longest frame that the ordering core currently makes [bytes] */
-	struct cn_channel_item commands[COMMAND_BURST];
-	uint8_t commit_bytes[CN_WIRE_COMMIT_MAX]; /**< the last commit token that we sent */
-	struct cn_commit commit;                  /**< what it says */
-};
-
-/* Frames. */
-
-/** Must-not-fail events have room by the channel's size. */
-static void send_event(struct cn_core *c, const struct cn_channel_item *it)
-{
-	bool sent = cn_channel_event(c->conf.channel, it);
-
-	cn_assert(sent);
-}
-
-static void frame_put(struct cn_core *c, struct cn_frame *f)
-{
-	cn_dassert(f->refs > 0);
-	if (--f->refs != 0) {
-		return;
-	}
-	if (f->home == CN_PLANE_DATA) {
-		cn_pool_put(c->conf.pool, f);
-	} else {
-		send_event(c, &(struct cn_channel_item){.kind = CN_EVT_PUT, .frame = f});
-	}
-}
-
-/** Drops what the transport has not taken: it will not be offered again. */
-static void give_up_tx(struct cn_core *c, uint32_t n)
-{
-	c->stats.tx_dropped += n;
-	(void)c->conf.transport_ops->tx(c->conf.transport, NULL, 0); /* nothing to be taken */
-}
-
-/** Offers the first n frames of the outbox to the transport; the rest stays. @return frames taken
- */
-static uint32_t send_outbox(struct cn_core *c, uint32_t n)
-{
-	uint32_t done;
-
-	if (n == 0) {
-		return 0;
-	}
-	done = c->conf.transport_ops->tx(c->conf.transport, c->outbox, n);
-	cn_assert(done <= n);
-	if (c->pacer.rate_mbit != 0) {
-		cn_pacer_sent(&c->pacer, c->outbox, done, c->now);
-	}
-	for (uint32_t i = 0; i < done; i++) {
-		frame_put(c, c->outbox[i].frame);
-	}
-	c->stats.tx_frames += done;
-	c->stats.tx_again += done < n;
-	c->n_outbox -= done;
-	memmove(c->outbox, c->outbox + done, c->n_outbox * sizeof c->outbox[0]);
-	return done;
-}
-
-/** Sends as much of the outbox as pacing allows now. @return frames that the transport took */
-static uint32_t flush_outbox(struct cn_core *c)
-{
-	uint32_t n = c->n_outbox;
-
-	if (c->pacer.rate_mbit != 0) {
-		n = cn_pacer_admit(&c->pacer, c->outbox, n, c->now);
-		c->stats.tx_paced += n < c->n_outbox;
-	}
-	return send_outbox(c, n);
-}
-
-/** Drops what waits to be sent, as if it were lost on the wire. */
-static void drop_outbox(struct cn_core *c)
-{
-	for (uint32_t i = 0; i < c->n_outbox; i++) {
-		frame_put(c, c->outbox[i].frame);
-	}
-	if (c->n_outbox != 0) {
-		give_up_tx(c, c->n_outbox);
-		c->n_outbox = 0;
-	}
-}
-
-/** What kind of message this is. */
-static uint8_t type_of(const struct cn_frame *f)
-{
-	return f->len > offsetof(struct cn_wire_layout_header, type)
-		       ? f->data[offsetof(struct cn_wire_layout_header, type)]
-		       : CN_WIRE_TYPE_N;
-}
-
-/** Of no use to who is not in the ring? */
-static bool is_for_ring(const struct cn_frame *f)
-{
-	uint8_t type = type_of(f);
-
-	return type == CN_WIRE_MCAST || type == CN_WIRE_HOLD_CANCEL;
-}
-
-/** Tells the transport who needs the ring's own frames. */
-static void tell_members(struct cn_core *c, const uint32_t *members, uint32_t n)
-{
-	if (c->conf.transport_ops->members != NULL) {
-		c->conf.transport_ops->members(c->conf.transport, members, n);
-	}
-}
-
-/** Every member sends the commit token on before anything else of the ring that it forms. */
-static void learn_members(struct cn_core *c, const struct cn_frame *f)
-{
-	uint32_t len = cn_frame_len(f);
-
-	if (len <= sizeof c->commit_bytes) {
-		cn_frame_copy(f, 0, c->commit_bytes, len);
-		if (cn_wire_commit_decode(c->commit_bytes, len, &c->commit) == CN_OK) {
-			tell_members(c, c->commit.addr, c->commit.n);
-		}
-	}
-}
-
-/**
- * Sends a frame that the control plane lends. The next command may already return it, so it is
- * either sent now or lost; membership repeats whatever matters.
- */
-static void send_lent(struct cn_core *c, struct cn_frame *f, uint32_t to)
-{
-	/* Membership needs its own messages, too: a lone node agrees with its own JOIN. */
-	struct cn_tx tx = {.frame = f, .to = to, .loop = true, .ring = is_for_ring(f)};
-
-	if (type_of(f) == CN_WIRE_COMMIT) {
-		learn_members(c, f);
-	}
-	(void)send_outbox(c, c->n_outbox); /* unpaced, or the frame would be lost */
-	if (c->n_outbox != 0) {
-		c->stats.tx_dropped++;
-	} else if (c->conf.transport_ops->tx(c->conf.transport, &tx, 1) != 1) {
-		give_up_tx(c, 1);
-	} else {
-		c->stats.tx_frames++;
-	}
-}
 
 /* Operations of the ordering core. */
 
@@ -230,21 +64,9 @@ static void op_put(void *env, struct cn_frame *f)
 	frame_put(env, f);
 }
 
-/** Queues a frame, holding it. If the transport has been stuck for a whole outbox it counts as
- * lost. */
 static void op_tx(void *env, struct cn_frame *f, uint32_t to)
 {
-	struct cn_core *c = env;
-
-	if (c->n_outbox == OUTBOX_CAP) {
-		(void)send_outbox(c, c->n_outbox); /* unpaced, or the frame would be lost */
-	}
-	if (c->n_outbox == OUTBOX_CAP) {
-		c->stats.tx_dropped++;
-		return;
-	}
-	f->refs++;
-	c->outbox[c->n_outbox++] = (struct cn_tx){.frame = f, .to = to, .ring = is_for_ring(f)};
+	cn_outbox_add(env, f, to);
 }
 
 static void op_flush(void *env)
@@ -254,7 +76,7 @@ static void op_flush(void *env)
 	if (c->conf.show_first && c->n_outbox != 0 && c->outbox[c->n_outbox - 1].to != CN_TO_ALL) {
 		c->conf.source->show(c->conf.source_env, SHOW_FIRST_MAX); /* ahead of the token */
 	}
-	(void)flush_outbox(c); /* the rest goes with the next step */
+	(void)cn_outbox_flush(c); /* the rest goes with the next step */
 }
 
 static const struct cn_out *op_next(void *env, enum cn_out_set set)
@@ -332,8 +154,8 @@ static void op_down(void *env, struct cn_ring *r, enum cn_down why, struct cn_fr
 
 	/* The ring's frames now belong to the control plane; a holder on this side would free them
 	 * while it uses them. */
-	(void)send_outbox(c, c->n_outbox); /* unpaced; what is left is dropped */
-	drop_outbox(c);
+	(void)cn_outbox_send(c, c->n_outbox); /* unpaced; what is left is dropped */
+	cn_outbox_drop(c);
 	tell_links(c, CN_LINKS_EVERY);
 	c->stats.handovers++;
 	cn_recorder_note(c->conf.recorder, c->now, CN_REC_DOWN, why, r->n_members, r->id.seq);
@@ -485,7 +307,7 @@ static void command_reconf(struct cn_core *c, const struct cn_channel_item *it)
 
 static void command_install(struct cn_core *c, struct cn_install *in)
 {
-	tell_members(c, in->ring->members, in->ring->n_members); /* the node list may be new */
+	cn_outbox_members(c, in->ring->members, in->ring->n_members); /* the node list may be new */
 	cn_totem_install(c->totem, in, c->now);
 }
 
@@ -496,7 +318,7 @@ static void command_peers(struct cn_core *c, const struct cn_peer_list *list)
 	int rc = ops->peers_set(c->conf.transport, list->peers, list->n);
 
 	if (r != NULL) {
-		tell_members(c, r->members, r->n_members);
+		cn_outbox_members(c, r->members, r->n_members);
 	}
 	if (ops->listed_set != NULL) {
 		ops->listed_set(c->conf.transport, list->only_listed);
@@ -509,10 +331,10 @@ static void take_command(struct cn_core *c, const struct cn_channel_item *it)
 {
 	switch (it->kind) {
 	case CN_CMD_SEND:
-		send_lent(c, it->send.frame, it->send.to);
+		cn_outbox_send_lent(c, it->send.frame, it->send.to);
 		break;
 	case CN_CMD_SEND_LAST:
-		send_lent(c, it->send.frame, it->send.to);
+		cn_outbox_send_lent(c, it->send.frame, it->send.to);
 		it->send.frame->refs = 1;
 		frame_put(c, it->send.frame);
 		break;
@@ -663,7 +485,7 @@ uint32_t cn_core_step(struct cn_core *c, cn_ns now)
 	if (now >= c->check_at && is_in_doubt(c)) {
 		check_link(c, false);
 	}
-	work += flush_outbox(c); /* a frame to ourselves can be received now */
+	work += cn_outbox_flush(c); /* a frame to ourselves can be received now */
 	if (now >= c->slot_at) {
 		lend_slot(c);
 	}
@@ -715,7 +537,7 @@ void cn_core_run(struct cn_core *c)
 				cn_idle_wait(&waiter, &c->conf, now, cn_core_deadline(c));
 		}
 	}
-	(void)send_outbox(c, c->n_outbox); /* a last attempt */
+	(void)cn_outbox_send(c, c->n_outbox); /* a last attempt */
 	cn_recorder_note(c->conf.recorder, cn_clock_now(), CN_REC_QUIT, 0, 0, 0);
 	send_event(c, &(struct cn_channel_item){.kind = CN_EVT_QUIT});
 }
@@ -753,7 +575,7 @@ void cn_core_close(struct cn_core *c)
 	if (c == NULL) {
 		return;
 	}
-	drop_outbox(c);
+	cn_outbox_drop(c);
 	free(c->totem_mem);
 	free(c);
 }

@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The inside of a poll core, shared by core.c and outbox.c.
+ */
+#ifndef CN_CORE_STATE_H
+#define CN_CORE_STATE_H
+
+#include "dataplane/core/copies.h"
+#include "dataplane/core/core.h"
+#include "dataplane/core/pacer.h"
+#include "dataplane/totem/wire.h"
+#include "rings/base/assert.h"
+#include "rings/ring/pool.h"
+
+/** Frames received by one call of the transport. */
+#define RX_BURST 128u
+/** Most frames that wait to be sent: a whole window, its retransmissions and a token. */
+#define OUTBOX_CAP 2048u
+/** Commands taken by one step. */
+#define COMMAND_BURST 256u
+
+struct cn_core {
+	struct cn_core_conf conf;
+	struct cn_totem *totem;
+	void *totem_mem;
+	struct cn_core_stats stats;
+	cn_ns now;       /**< time of the running step */
+	cn_ns last_step; /**< of the one before; 0: none yet */
+	cn_ns stats_at;  /**< next publication of the counters, and look at the limits */
+	cn_ns check_at;  /**< next look at the interface while we are alone */
+	cn_ns slot_at;   /**< next look for an idle assembly buffer; CN_NEVER: one is away */
+	bool quit;
+	bool link_up;
+	bool alone;     /**< the ring has one member */
+	bool has_links; /**< the transport has several: a message may come more than once */
+	uint32_t n_outbox;
+	struct cn_tx outbox[OUTBOX_CAP];
+	struct cn_pacer pacer;
+	struct cn_frame *rx[RX_BURST];
+	struct cn_copies copies;
+	uint32_t mcast_max; /**< longest frame that the ordering core currently makes [bytes] */
+	struct cn_channel_item commands[COMMAND_BURST];
+	uint8_t commit_bytes[CN_WIRE_COMMIT_MAX]; /**< the last commit token that we sent */
+	struct cn_commit commit;                  /**< what it says */
+};
+
+/** Must-not-fail events have room by the channel's size. */
+static inline void send_event(struct cn_core *c, const struct cn_channel_item *it)
+{
+	bool sent = cn_channel_event(c->conf.channel, it);
+
+	cn_assert(sent);
+}
+
+static inline void frame_put(struct cn_core *c, struct cn_frame *f)
+{
+	cn_dassert(f->refs > 0);
+	if (--f->refs != 0) {
+		return;
+	}
+	if (f->home == CN_PLANE_DATA) {
+		cn_pool_put(c->conf.pool, f);
+	} else {
+		send_event(c, &(struct cn_channel_item){.kind = CN_EVT_PUT, .frame = f});
+	}
+}
+
+/** What kind of message this is. */
+static inline uint8_t type_of(const struct cn_frame *f)
+{
+	return f->len > offsetof(struct cn_wire_layout_header, type)
+		       ? f->data[offsetof(struct cn_wire_layout_header, type)]
+		       : CN_WIRE_TYPE_N;
+}
+
+#endif

@@ -109,8 +109,11 @@ static void print_rates(const struct cn_render_sample *from, const struct cn_ren
 {
 	struct cn_render_rates r = cn_render_rates(from, to);
 
-	(void)printf(
-		"\n%-22s%14.1f us   %14.0f /s\n", "token rotation", r.rotation_us, r.rotations);
+	(void)printf("\n%-22s%14.1f us   %14.0f /s", "token rotation", r.rotation_us, r.rotations);
+	if (to->holder != 0) {
+		(void)printf("; now parked at node %llu", (unsigned long long)to->holder);
+	}
+	(void)putchar('\n');
 	(void)printf("%-22s%14.0f /s   %14.0f /s from this node\n", "messages", r.messages, r.sent);
 	(void)printf("%-22s%14.2f MB/s %14.2f MB/s sent\n", "received", r.rx_bytes / 1e6,
 		r.tx_bytes / 1e6);

@@ -39,6 +39,7 @@ void cn_render_sample(const struct cn_stats_page *p, struct cn_render_sample *re
 		bool more; /**< added to what another name has brought */
 	} wanted[] = {
 		{"srp.rotations", &ret->rotations, false},
+		{"srp.token_holder", &ret->holder, false},
 		{"srp.msg_delivered", &ret->messages, false},
 		{"srp.msg_tx", &ret->sent, false},
 		{"transport.rx_bytes", &ret->rx_bytes, false},

@@ -32,6 +32,7 @@ void cn_render_prometheus(const char *name, enum cn_render_kind kind, uint64_t v
 struct cn_render_sample {
 	uint64_t ns; /**< when [ns] */
 	uint64_t rotations;
+	uint64_t holder;   /**< node at which the token is parked; 0: it rotates */
 	uint64_t messages; /**< delivered */
 	uint64_t sent;     /**< messages of this node's clients */
 	uint64_t rx_bytes;

@@ -49,6 +49,7 @@ struct cn_conf_totem {
 	uint32_t token_retransmits;     /**< token_retransmits_before_loss_const */
 	uint32_t token_retransmit_ms;
 	uint32_t hold_ms;
+	uint32_t lease_ms; /**< 0: the token is never parked */
 	uint32_t join_ms;
 	uint32_t send_join_ms;
 	uint32_t consensus_ms;
@@ -233,7 +234,6 @@ const char *cn_conf_addr_text(const union cn_conf_sockaddr *a, char *ret, size_t
  *
  * @param a    address; without family nothing happens
  * @param port host order
- * @return nothing
  * @role any
  */
 void cn_conf_addr_set_port(union cn_conf_sockaddr *a, uint16_t port);

@@ -124,7 +124,15 @@ const struct cn_schema_row cn_schema_rows[] = {
 		.help = "Time after which the token is sent again; less after a recent loss."},
 	{"totem.hold", U32, RUNTIME, .unit = "ms", .min = 14, .max = UINT32_MAX,
 		.deflt_doc = "0.8 * token_retransmit - 10", CONF(totem.hold_ms), FLAGS(ZERO),
-		.help = "How long the representative holds the token of an idle ring."},
+		.help = "How long the representative holds the token of an idle ring. The holder "
+			"of "
+			"a parked token asks all members to acknowledge at least this often."},
+	{"totem.token_lease", U32, RUNTIME, .unit = "ms", .min = 0, .max = 1000, .deflt = "5",
+		CONF(totem.lease_ms),
+		.help = "Coronet's own. A sender keeps the token, and sends without waiting for so "
+			"long after all members have last acknowledged. A node that is cut off "
+			"delivers to itself what was submitted up to this long after the cut. At "
+			"most `hold` is used. 0 on any node: the token always rotates."},
 	{"totem.join", U32, RUNTIME, .unit = "ms", .min = 30, .max = UINT32_MAX, .deflt = "50",
 		CONF(totem.join_ms), FLAGS(ZERO), .help = "Time between two join messages."},
 	{"totem.send_join", U32, RUNTIME, .unit = "ms", .deflt = "0", CONF(totem.send_join_ms),

@@ -83,8 +83,18 @@ static const struct cn_out *op_next(void *env, enum cn_out_set set)
 {
 	struct cn_core *c = env;
 
+	if (CN_LIKELY(set == CN_OUT_NORMAL)) {
+		return c->conf.source->next(c->conf.source_env);
+	}
 	return set == CN_OUT_SYNC ? c->conf.delivery->sync_next(c->conf.delivery_env)
-				  : c->conf.source->next(c->conf.source_env);
+				  : c->conf.source->next_marked(c->conf.source_env);
+}
+
+static void op_mark(void *env)
+{
+	struct cn_core *c = env;
+
+	c->conf.source->mark(c->conf.source_env);
 }
 
 static void op_done(void *env, enum cn_out_set set)
@@ -171,6 +181,7 @@ static const struct cn_totem_ops totem_ops = {
 	.next = op_next,
 	.done = op_done,
 	.backlog = op_backlog,
+	.mark = op_mark,
 	.ready = op_ready,
 	.deliver = op_deliver,
 	.conf = op_conf,
@@ -199,12 +210,13 @@ static void take_frame(struct cn_core *c, struct cn_frame *f)
 	}
 }
 
-/** A message without a number, which has come by another link already. */
+/** A message without a number, which has come by another link already. A copy of a HOLD CANCEL or
+ * PARK packet does no harm. */
 static bool is_copy(struct cn_core *c, const struct cn_frame *f)
 {
 	uint8_t type = type_of(f);
 
-	return type != CN_WIRE_TOKEN && type != CN_WIRE_MCAST &&
+	return type != CN_WIRE_TOKEN && type != CN_WIRE_MCAST && type != CN_WIRE_HOLD_CANCEL &&
 	       cn_copies_is_copy(&c->copies, f, c->now);
 }
 
@@ -432,11 +444,37 @@ static void lend_slot(struct cn_core *c)
 	}
 }
 
-/** True if we need an idle ring to be woken. */
-static bool something_waits(struct cn_core *c)
+/** Tells the ordering core of waiting messages: it sends them, or asks for the token. */
+static void kick(struct cn_core *c)
 {
-	return c->conf.source->backlog(c->conf.source_env) != 0 ||
-	       c->conf.delivery->sync_backlog(c->conf.delivery_env) != 0;
+	if (c->conf.source->backlog(c->conf.source_env) != 0 ||
+		c->conf.delivery->sync_backlog(c->conf.delivery_env) != 0) {
+		cn_totem_kick(c->totem, c->now);
+	}
+}
+
+/** Lets clients see what was delivered, and sends what is queued. @return frames sent */
+static uint32_t show_and_flush(struct cn_core *c)
+{
+	c->conf.source->show(c->conf.source_env, UINT32_MAX);
+	return cn_outbox_flush(c);
+}
+
+/** Takes the clients' requests. At a parked token their messages leave at once. @return work */
+static uint32_t take_requests(struct cn_core *c)
+{
+	uint32_t work = c->conf.source->poll(c->conf.source_env, c->now);
+
+	cn_totem_slow(c->totem, c->conf.source->slow(c->conf.source_env));
+	if (work == 0) {
+		return 0;
+	}
+	if (c->reads_clock) {
+		c->now = cn_clock_now(); /* a stall since the step began must not stretch the lease
+					  */
+	}
+	kick(c);
+	return c->n_outbox != 0 ? work + show_and_flush(c) : work;
 }
 
 /** Continues a delivery that waited for room: in an idle ring no frame or token would do so. */
@@ -469,14 +507,13 @@ uint32_t cn_core_step(struct cn_core *c, cn_ns now)
 	c->now = now;
 	work += take_commands(c);
 	/* Before receiving: what misses the token waits for a whole rotation. */
-	work += c->conf.source->poll(c->conf.source_env, now);
-	cn_totem_slow(c->totem, c->conf.source->slow(c->conf.source_env));
+	work += take_requests(c);
+	now = c->now;
 	work += receive(c);
 	work += deliver_blocked(c);
-	c->conf.source->show(c->conf.source_env, UINT32_MAX);
 	report_lost(c);
-	if (work != 0 && something_waits(c)) {
-		cn_totem_kick(c->totem, now);
+	if (work != 0 || c->worked) {
+		kick(c); /* a delivery, also the last of the step before, may have freed a sender */
 	}
 	if (now >= cn_totem_deadline(c->totem)) {
 		cn_totem_on_time(c->totem, now);
@@ -485,12 +522,13 @@ uint32_t cn_core_step(struct cn_core *c, cn_ns now)
 	if (now >= c->check_at && is_in_doubt(c)) {
 		check_link(c, false);
 	}
-	work += cn_outbox_flush(c); /* a frame to ourselves can be received now */
+	work += show_and_flush(c); /* a frame to ourselves can be received now */
 	if (now >= c->slot_at) {
 		lend_slot(c);
 	}
 	c->stats.steps++;
 	c->stats.busy_steps += work != 0;
+	c->worked = work != 0;
 	if (now >= c->stats_at) {
 		fit_frames(c);
 		if (c->conf.page != NULL) {
@@ -527,6 +565,7 @@ void cn_core_run(struct cn_core *c)
 	struct cn_idle_waiter waiter = {0};
 
 	cn_recorder_note(c->conf.recorder, cn_clock_now(), CN_REC_START, c->conf.totem.me, 0, 0);
+	c->reads_clock = true;
 	while (!c->quit) {
 		cn_ns now = cn_clock_now();
 		uint32_t work = cn_core_step(c, now);

@@ -55,6 +55,10 @@ struct cn_source_ops {
 	/** First waiting message, or NULL; stays first until sent(). Clients in turn, by bytes. */
 	const struct cn_out *(*next)(void *env);
 	void (*sent)(void *env);
+	/** Marks the messages that wait, at least next()'s. Needed only with CN_FEATURE_PARK. */
+	void (*mark)(void *env);
+	/** As next(), but only a marked message; NULL also if next() has named another. */
+	const struct cn_out *(*next_marked)(void *env);
 	uint32_t (*backlog)(void *env); /**< bytes that wait, roughly */
 	/** Part of the window that local receivers ask to leave unused; see cn_totem_slow(). */
 	uint32_t (*slow)(void *env);

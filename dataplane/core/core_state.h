@@ -30,6 +30,8 @@ struct cn_core {
 	cn_ns check_at;  /**< next look at the interface while we are alone */
 	cn_ns slot_at;   /**< next look for an idle assembly buffer; CN_NEVER: one is away */
 	bool quit;
+	bool worked;      /**< the step before found work */
+	bool reads_clock; /**< steps run in real time, not in the simulator's */
 	bool link_up;
 	bool alone;     /**< the ring has one member */
 	bool has_links; /**< the transport has several: a message may come more than once */

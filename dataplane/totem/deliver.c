@@ -142,18 +142,13 @@ void cn_deliver_free(struct cn_totem *t, struct cn_ring *r, uint32_t seq)
 	r->last_released = seq;
 }
 
-static uint32_t lower(uint32_t a, uint32_t b)
-{
-	return cn_seq_lt(a, b) ? a : b;
-}
-
 void cn_deliver_token(struct cn_totem *t, uint32_t aru)
 {
 	struct cn_ring *r = t->ring;
 	/* A token may lie: what we miss ourselves, not all have. */
-	uint32_t all_have = lower(aru, r->aru);
-	uint32_t stable = lower(all_have, r->sent_aru);
-	uint32_t unneeded = lower(lower(all_have, r->last_aru), r->high_delivered);
+	uint32_t all_have = cn_seq_min(aru, r->aru);
+	uint32_t stable = cn_seq_min(all_have, r->sent_aru);
+	uint32_t unneeded = cn_seq_min(cn_seq_min(all_have, r->last_aru), r->high_delivered);
 
 	r->last_aru = aru;
 	if (cn_seq_lt(r->stable, stable)) {

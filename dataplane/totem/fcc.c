@@ -47,7 +47,7 @@ void cn_fcc_repair(struct cn_totem *t, struct cn_token *tok, cn_ns now)
  * dropped, and their absence would look as if we could not hear the others. A synchronisation is
  * not slowed by receivers: its messages are few, and everybody waits for them.
  */
-static uint32_t slowness(const struct cn_totem *t)
+uint32_t cn_fcc_slowness(const struct cn_totem *t)
 {
 	uint32_t undelivered = t->ring->aru - t->ring->high_delivered;
 	uint32_t half = t->ring->win.max_held / 2;
@@ -63,7 +63,7 @@ static uint32_t slowness(const struct cn_totem *t)
 uint32_t cn_fcc_share(const struct cn_totem *t, const struct cn_token *tok, uint32_t sent)
 {
 	struct cn_limits lim = t->ring->limits;
-	uint32_t slow = lim.window_size * slowness(t) / CN_SLOW_ALL;
+	uint32_t slow = lim.window_size * cn_fcc_slowness(t) / CN_SLOW_ALL;
 
 	if (tok->n_rtr != 0) {
 		lim.window_size -= CN_MIN(CN_FCC_RETRANSMIT_MIN, lim.window_size);

@@ -27,4 +27,7 @@ void cn_fcc_repair(struct cn_totem *t, struct cn_token *tok, cn_ns now);
  */
 uint32_t cn_fcc_share(const struct cn_totem *t, const struct cn_token *tok, uint32_t sent);
 
+/** @return part of the window that this node leaves unused [1/CN_SLOW_ALL]. @role owner of t */
+uint32_t cn_fcc_slowness(const struct cn_totem *t);
+
 #endif

@@ -7,6 +7,7 @@
 #define CN_INSTANCE_H
 
 #include "dataplane/totem/pack.h"
+#include "dataplane/totem/park_state.h"
 #include "dataplane/totem/ring.h"
 #include "dataplane/totem/totem.h"
 #include "dataplane/totem/wire.h"
@@ -59,6 +60,7 @@ struct cn_totem {
 	uint32_t silent_after; /**< whose was the one before that gap */
 	uint32_t aru_suspect;  /**< member that may be slow; see token_stats.c */
 	uint32_t aru_score;    /**< how sure that is */
+	cn_ns missed_at;       /**< when a member last asked us for frames of a parked token */
 	struct {
 		cn_ns repaired_at; /**< last decrement of the token's fcc; see fcc.c */
 		uint32_t excess;   /**< by how much fcc still exceeded the frames sent then */
@@ -66,11 +68,14 @@ struct cn_totem {
 		uint32_t
 			excess_visits; /**< visits in a row at which fcc exceeded the frames sent */
 	} fcc;
+	struct cn_park park;
+	struct cn_park_history park_history;
 
 	uint8_t head[CN_WIRE_MCAST_LEN]; /**< header of our frames here, but for the numbers */
 	struct cn_pack_tx tx[CN_PACK_SETS];
 	struct cn_totem_stats stats;
 	struct cn_pack_rx rx;
+	struct cn_park_peer park_peers[CN_NODES_MAX]; /**< as ring->members; while park.active */
 	uint8_t scratch[CN_FRAME_MAX]; /**< a message that came in several pieces, for one call */
 };
 
@@ -110,6 +115,7 @@ static inline void cn_instance_begin(struct cn_totem *t, struct cn_ring *r)
 	t->visit_at = 0;
 	t->aru_score = 0;
 	t->stats.aru_node = 0;
+	t->park_history = (struct cn_park_history){0};
 	r->limits = (struct cn_limits){
 		.window_size = t->conf.window_size, .max_messages = t->conf.max_messages};
 }

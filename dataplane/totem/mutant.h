@@ -17,6 +17,18 @@
 	X(safe_early, "SAFE messages are delivered before they are stable") \
 	X(retransmit_altered, "a byte of what is sent again is changed") \
 	X(request_early, "frames are requested that may be right behind the token") \
+	X(handover_keeps_token, "a holder goes on numbering after it has handed the token over") \
+	X(handover_twice, "a copy of a handed-over token is accepted") \
+	X(handover_renews_lease, "a handed-over token comes with a new lease") \
+	X(lease_ignored, "a parked holder numbers messages without a lease") \
+	X(lease_from_arrival, "a lease runs from the acknowledgement's arrival") \
+	X(marks_ignored, "a slow round also frees the messages that came after it began") \
+	X(ack_early, "a member acknowledges frames behind a gap") \
+	X(stable_without_last, "frames count as stable without the last member's acknowledgement") \
+	X(unpark_stable, "a token that rotates again is taken for a full rotation's proof") \
+	X(parked_window, "a parked holder ignores the window") \
+	X(want_ignored, "a parked holder keeps the token for as long as it has messages") \
+	X(tail_unasked, "nobody is asked to acknowledge the last frame before a pause") \
 	X(window_raised, "the window grows although a member announces nothing") \
 	X(seq_wrap, "numbers are compared as plain integers, wrong where they wrap") \
 	X(trans_off_by_one, "one member is left out of the transitional configuration") \

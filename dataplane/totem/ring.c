@@ -56,11 +56,16 @@ void cn_ring_init(
 	r->seen_ring_seq = id.seq;
 }
 
-bool cn_ring_has(const struct cn_ring *r, uint32_t node)
+uint32_t cn_ring_index(const struct cn_ring *r, uint32_t node)
 {
 	uint32_t at = lower_bound(r, node);
 
-	return at < r->n_members && r->members[at] == node;
+	return at < r->n_members && r->members[at] == node ? at : r->n_members;
+}
+
+bool cn_ring_has(const struct cn_ring *r, uint32_t node)
+{
+	return cn_ring_index(r, node) != r->n_members;
 }
 
 void cn_ring_check(const struct cn_ring *r)

@@ -162,6 +162,9 @@ void cn_ring_init(
 /** @return true if node is a member. O(log n). @role owner of r */
 bool cn_ring_has(const struct cn_ring *r, uint32_t node);
 
+/** @return the node's index in members; n_members if it is none. O(log n). @role owner of r */
+uint32_t cn_ring_index(const struct cn_ring *r, uint32_t node);
+
 /** Asserts every invariant of the ring; for tests and the simulator. @role owner of r */
 void cn_ring_check(const struct cn_ring *r);
 

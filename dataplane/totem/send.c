@@ -32,9 +32,9 @@ uint32_t cn_send_backlog(struct cn_totem *t)
 }
 
 /** A new frame with its packet, complete but for the number; NULL: nothing waits, or no memory. */
-static struct cn_frame *next_frame(struct cn_totem *t)
+static struct cn_frame *next_frame(struct cn_totem *t, enum cn_out_set set)
 {
-	struct cn_pack_source src = {.ops = t->ops, .env = t->env, .set = set_now(t)};
+	struct cn_pack_source src = {.ops = t->ops, .env = t->env, .set = set};
 	struct cn_pack_filled filled;
 	struct cn_frame *f;
 	uint32_t guarantee;
@@ -48,7 +48,7 @@ static struct cn_frame *next_frame(struct cn_totem *t)
 		return NULL;
 	}
 	cn_assert(f->next == NULL && f->len >= t->conf.mcast_max);
-	cn_pack_fill(&t->tx[src.set], &src, f->data + CN_WIRE_MCAST_LEN,
+	cn_pack_fill(&t->tx[set_now(t)], &src, f->data + CN_WIRE_MCAST_LEN,
 		t->conf.mcast_max - CN_WIRE_MCAST_LEN, &filled);
 	if (filled.len == 0) {
 		t->ops->put(t->env, f);
@@ -120,34 +120,48 @@ void cn_send_unsent(struct cn_totem *t, uint32_t keep)
 	}
 }
 
-uint32_t cn_send_new(struct cn_totem *t, struct cn_token *tok, uint32_t room)
+/** Gives a new frame the next number and stores it in the window, unsent. */
+static void append(struct cn_totem *t, struct cn_frame *f, uint32_t *seq)
 {
 	struct cn_ring *r = t->ring;
+	enum cn_verdict v;
+
+	number(t, f, ++*seq);
+	v = cn_window_put(&r->win, *seq, f);
+	cn_assert(v == CN_OK);
+	r->high_seq = *seq;
+	r->aru += r->aru + 1 == *seq;
+	t->unsent++;
+	t->stats.mcast_tx++;
+}
+
+uint32_t cn_send_new(struct cn_totem *t, struct cn_token *tok, uint32_t room)
+{
 	uint32_t sent = 0;
 
 	if (!may_send(t, tok->seq)) {
 		return 0;
 	}
 	while (sent < room) {
-		struct cn_frame *f;
-		enum cn_verdict v;
+		struct cn_frame *f = t->conf.recovery ? t->ops->recovery_next(t->env)
+						      : next_frame(t, set_now(t));
 
-		f = t->conf.recovery ? t->ops->recovery_next(t->env) : next_frame(t);
 		if (f == NULL) {
 			break;
 		}
-		tok->seq++;
-		number(t, f, tok->seq);
-		v = cn_window_put(&r->win, tok->seq, f);
-		cn_assert(v == CN_OK);
-		r->high_seq = tok->seq;
-		t->unsent++;
+		append(t, f, &tok->seq);
 		cn_send_unsent(t, n_behind_token(t, f, sent));
-		t->stats.mcast_tx++;
 		sent++;
 	}
-	while (r->aru != r->high_seq && cn_window_get(&r->win, r->aru + 1) != NULL) {
-		r->aru++;
-	}
 	return sent;
+}
+
+uint32_t cn_send_parked(struct cn_totem *t, uint32_t *seq, uint32_t room, enum cn_out_set set)
+{
+	struct cn_frame *f;
+
+	while (t->unsent < room && (f = next_frame(t, set)) != NULL) {
+		append(t, f, seq);
+	}
+	return t->unsent;
 }

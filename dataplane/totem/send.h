@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Sending new frames: packs waiting messages, gives each frame the next number of the token, stores
- * it in the window and transmits it. Called at a visit of the token.
+ * it in the window and transmits it. Called at a visit of the token, and by a parked holder.
  */
 #ifndef CN_SEND_H
 #define CN_SEND_H
@@ -22,6 +22,17 @@ uint32_t cn_send_backlog(struct cn_totem *t);
  * @role owner of t
  */
 uint32_t cn_send_new(struct cn_totem *t, struct cn_token *tok, uint32_t room);
+
+/**
+ * Numbers new frames of a parked holder. All stay unsent until cn_send_unsent().
+ *
+ * @param seq  the token's; grows by one a frame
+ * @param room most frames to number
+ * @param set  CN_OUT_NORMAL or CN_OUT_MARKED
+ * @return frames numbered
+ * @role owner of t
+ */
+uint32_t cn_send_parked(struct cn_totem *t, uint32_t *seq, uint32_t room, enum cn_out_set set);
 
 /** Sends the frames that are numbered but not sent yet, except for the newest `keep`. @role owner
  * of t */

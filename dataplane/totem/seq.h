@@ -51,4 +51,16 @@ static inline bool cn_seq_lte(uint32_t a, uint32_t b)
 	return a <= b;
 }
 
+/** @return the earlier of two sequence numbers. @role any */
+static inline uint32_t cn_seq_min(uint32_t a, uint32_t b)
+{
+	return cn_seq_lt(a, b) ? a : b;
+}
+
+/** @return the later of two sequence numbers. @role any */
+static inline uint32_t cn_seq_max(uint32_t a, uint32_t b)
+{
+	return cn_seq_lt(a, b) ? b : a;
+}
+
 #endif

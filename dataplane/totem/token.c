@@ -11,6 +11,7 @@
 #include "dataplane/totem/flow.h"
 #include "dataplane/totem/instance.h"
 #include "dataplane/totem/mutant.h"
+#include "dataplane/totem/park.h"
 #include "dataplane/totem/retransmit.h"
 #include "dataplane/totem/send.h"
 #include "dataplane/totem/seq.h"
@@ -127,8 +128,11 @@ static void visit(struct cn_totem *t, struct cn_token *tok, struct visit *v, cn_
 		return;
 	}
 
-	/* 5. Forward the token, or hold it on an idle ring. totem.c delivers afterwards. */
-	pass_on(t, tok, v, now);
+	/* 5. Park the token, forward it, or hold it on an idle ring. totem.c delivers afterwards.
+	 */
+	if (!cn_park_try(t, tok, v->mcasts, v->retrans != 0, now)) {
+		pass_on(t, tok, v, now);
+	}
 }
 
 /** How long the ring has been resting, and the timers that go with it. */
@@ -183,6 +187,7 @@ enum cn_verdict cn_token_receive(struct cn_totem *t, const struct cn_frame *f, c
 		/* Whoever lowers the aru raises it again: a stranger never would. */
 		return CN_DROP_FIELD;
 	}
+	cn_park_token_arrived(t, &tok);
 	cn_token_stats_visit(t, &tok, now);
 	if (!is_sane(r, &tok)) {
 		cn_instance_give_up(t, CN_DOWN_HOLE, NULL);

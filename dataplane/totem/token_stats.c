@@ -17,26 +17,33 @@
 #define LOSSY_FOR CN_SEC(60)
 
 /**
- * Finds a member that keeps missing frames. A visit at which it does adds 3 to its score, any other
- * takes 1 off, so the score grows if that is more than one visit in four. At 0 another member may
- * become the suspect.
+ * Finds a member that keeps missing frames. A visit or round at which it does adds 3 to its score,
+ * any other takes 1 off, so the score grows if that is more than one in four. At 0 another member
+ * may become the suspect.
+ *
+ * @param node the member that misses frames; 0: none
  */
-static void note_laggard(struct cn_totem *t, const struct cn_token *tok)
+static void score_laggard(struct cn_totem *t, uint32_t node)
 {
-	bool follow = (t->ring->limits.features & CN_FEATURE_ACCELERATED) != 0;
-	bool held = tok->aru_addr != 0 && cn_seq_lt(tok->aru, follow ? t->due_seq : tok->seq);
-
-	t->due_seq = t->ring->last_seq;
-	t->stats.aru_held += held;
-	if (held && t->aru_score == 0) {
-		t->aru_suspect = tok->aru_addr;
+	t->stats.aru_held += node != 0;
+	if (node != 0 && t->aru_score == 0) {
+		t->aru_suspect = node;
 	}
-	if (held && tok->aru_addr == t->aru_suspect) {
+	if (node != 0 && node == t->aru_suspect) {
 		t->aru_score = CN_MIN(t->aru_score + 3u, ARU_SCORE_MAX);
 	} else if (t->aru_score != 0) {
 		t->aru_score--;
 	}
 	t->stats.aru_node = t->aru_score >= ARU_SCORE_SURE ? t->aru_suspect : 0;
+}
+
+static void note_laggard(struct cn_totem *t, const struct cn_token *tok)
+{
+	bool follow = (t->ring->limits.features & CN_FEATURE_ACCELERATED) != 0;
+	bool held = cn_seq_lt(tok->aru, follow ? t->due_seq : tok->seq);
+
+	t->due_seq = t->ring->last_seq;
+	score_laggard(t, held ? tok->aru_addr : 0);
 }
 
 /**
@@ -63,19 +70,44 @@ static void note_loss(struct cn_totem *t, const struct cn_token *tok, cn_ns now)
 	}
 }
 
-void cn_token_stats_visit(struct cn_totem *t, const struct cn_token *tok, cn_ns now)
+/** The token has shown itself at this member: at our own visit, or parked there. */
+static void note_token(struct cn_totem *t, uint32_t at, cn_ns now)
 {
 	t->stats.orf_token_rx++;
-	t->stats.rotations++;
 	if (t->visit_at != 0) {
 		t->stats.rotation_ns = now - t->visit_at;
-		cn_instance_seen(t, t->ring->me, now);
+		cn_instance_seen(t, at, now);
 		note_late(t);
-		note_loss(t, tok, now);
 	}
 	t->seen_at = now;
-	t->seen_from = t->ring->me;
+	t->seen_from = at;
 	t->silence = 0;
 	t->visit_at = now;
+}
+
+void cn_token_stats_parked(struct cn_totem *t, uint32_t holder, cn_ns now)
+{
+	note_token(t, holder, now);
+	/* Members tell only the sender what they miss, so another's round says little here. */
+	if (holder == t->ring->me || now - t->missed_at > t->conf.hold_ns) {
+		score_laggard(t, 0);
+	}
+}
+
+void cn_token_stats_missed(struct cn_totem *t, uint32_t node, cn_ns now)
+{
+	t->missed_at = now;
+	score_laggard(t, node);
+}
+
+void cn_token_stats_visit(struct cn_totem *t, const struct cn_token *tok, cn_ns now)
+{
+	bool first = t->visit_at == 0;
+
+	t->stats.rotations++;
+	note_token(t, t->ring->me, now);
+	if (!first) {
+		note_loss(t, tok, now);
+	}
 	note_laggard(t, tok);
 }

@@ -13,6 +13,7 @@
 #include "dataplane/totem/install.h"
 #include "dataplane/totem/instance.h"
 #include "dataplane/totem/mutant.h"
+#include "dataplane/totem/park.h"
 #include "dataplane/totem/seq.h"
 #include "dataplane/totem/token.h"
 #include "dataplane/totem/token_forward.h"
@@ -30,6 +31,7 @@ void cn_totem_conf_default(struct cn_totem_conf *conf)
 		.retransmit_ns = CN_MS(714),
 		.hold_ns = CN_MS(561),
 		.merge_ns = CN_MS(200),
+		.lease_ns = CN_MS(5),
 		.window_size = 50,
 		.max_messages = 17,
 		.miss_count = 5,
@@ -100,6 +102,8 @@ static void go_down(struct cn_totem *t)
 	r->hold_at = CN_NEVER;
 	r->merge_at = CN_NEVER;
 	r->held = false;
+	t->park = (struct cn_park){0};
+	t->stats.token_holder = 0;
 	t->ops->down(t->env, r, t->down_why, trigger);
 }
 
@@ -144,6 +148,7 @@ struct cn_ring *cn_totem_release(struct cn_totem *t)
 	struct cn_ring *r = t->ring;
 
 	cn_assert(!t->busy && t->in == NULL && !t->down_wanted);
+	t->park = (struct cn_park){0};
 	t->ring = NULL;
 	t->at = NULL;
 	return r;
@@ -187,6 +192,10 @@ static enum cn_verdict on_mcast(struct cn_totem *t, struct cn_frame *f, cn_ns no
 							  : hand_over(t, f, CN_DOWN_FOREIGN_MCAST);
 	}
 	t->stats.mcast_rx++;
+	if (t->park.active) {
+		cn_park_on_frame(
+			t, &h, head[offsetof(struct cn_wire_layout_header, encapsulated)], now);
+	}
 	v = cn_window_put(&r->win, h.seq, f);
 	if (v != CN_OK) {
 		t->stats.window_full += v == CN_DROP_FULL;
@@ -314,7 +323,8 @@ static enum cn_verdict dispatch(struct cn_totem *t, struct cn_frame *f, cn_ns no
 		v = CN_DROP_STATE;
 		break;
 	case CN_WIRE_HOLD_CANCEL:
-		v = on_hold_cancel(t, f, now);
+		v = h.encapsulated == CN_WIRE_PARKED ? cn_park_on_packet(t, f, now)
+						     : on_hold_cancel(t, f, now);
 		break;
 	case CN_WIRE_TYPE_N:
 		v = CN_DROP_TYPE;
@@ -380,6 +390,9 @@ static void run_timers(struct cn_totem *t, cn_ns now)
 		r->held = false;
 		cn_token_pass(t, now);
 	}
+	if (t->park.active && t->park.due_at <= now) {
+		cn_park_run(t, now);
+	}
 	if (r->merge_at <= now) {
 		r->merge_at = CN_NEVER;
 		/* A Corosync that is the representative does not look for others under load. */
@@ -411,21 +424,25 @@ cn_ns cn_totem_deadline(const struct cn_totem *t)
 	if (r == NULL || t->down_wanted) {
 		return CN_NEVER;
 	}
-	return cn_ns_min(
-		cn_ns_min(r->token_loss_at, r->retransmit_at), cn_ns_min(r->hold_at, r->merge_at));
+	return cn_ns_min(cn_ns_min(r->token_loss_at, r->merge_at),
+		t->park.active ? t->park.due_at : cn_ns_min(r->retransmit_at, r->hold_at));
 }
 
 void cn_totem_kick(struct cn_totem *t, cn_ns now)
 {
 	struct cn_ring *r = t->ring;
 
-	if (r == NULL || !r->held || t->down_wanted) {
+	if (r == NULL || t->down_wanted) {
 		return;
 	}
-	if (r->rep) {
+	if (t->park.active) {
+		enter(t);
+		cn_park_run(t, now);
+		leave(t);
+	} else if (r->held && r->rep) {
 		r->seq_unchanged = 0;
 		cn_token_release(t, now);
-	} else {
+	} else if (r->held) {
 		cn_token_hold_cancel(t);
 	}
 }
@@ -443,6 +460,7 @@ bool cn_totem_sync_done(struct cn_totem *t, const struct cn_limits *limits)
 	l->max_messages = CN_MIN(CN_MAX(limits->max_messages, 1u), l->window_size);
 	t->sync_active = false;
 	t->announced = true;
+	t->park.due_at = 0; /* the token may be parked already, and our messages wait */
 	t->stats.msg_interrupted += t->tx[CN_OUT_NORMAL].off != 0;
 	/* A short header is valid in its own ring only. Whoever has the beginning of such a message
 	 * was in that ring, and drops it here too. */
@@ -508,6 +526,7 @@ void cn_totem_check(const struct cn_totem *t)
 	}
 	cn_ring_check(r);
 	cn_assert(t->unsent == 0);
+	cn_assert(t->park.active || !t->park.holding);
 	cn_assert(r->me == t->conf.me);
 	cn_assert(cn_seq_lte(r->high_delivered, r->aru) || CN_MUTANT(across_hole));
 	cn_assert(cn_seq_lte(r->stable, r->aru));

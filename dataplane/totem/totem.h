@@ -12,6 +12,7 @@
 #define CN_TOTEM_H
 
 #include "dataplane/totem/ring.h"
+#include "dataplane/totem/totem_stats.h"
 #include "rings/base/frame.h"
 #include "rings/base/limits.h"
 #include "rings/base/msg.h"
@@ -27,16 +28,17 @@ struct cn_token;
 
 /** Settings; plain values, units in the names. Const after init. */
 struct cn_totem_conf {
-	uint32_t size;               /**< sizeof this struct */
-	uint32_t me;                 /**< own node id */
-	cn_ns token_ns;              /**< token loss timeout */
-	cn_ns warn_ns;               /**< a token that comes later than this counts as late */
-	cn_ns retransmit_ns;         /**< token retransmit timeout */
-	cn_ns hold_ns;               /**< how long an idle token is held */
-	cn_ns merge_ns;              /**< merge detect timeout */
-	bool merge_busy;             /**< also under load: others may not get our ordered frames */
-	uint32_t window_size;        /**< totem.window_size, or 50 */
-	uint32_t max_messages;       /**< totem.max_messages, or 17 */
+	uint32_t size;         /**< sizeof this struct */
+	uint32_t me;           /**< own node id */
+	cn_ns token_ns;        /**< token loss timeout */
+	cn_ns warn_ns;         /**< a token that comes later than this counts as late */
+	cn_ns retransmit_ns;   /**< token retransmit timeout */
+	cn_ns hold_ns;         /**< how long an idle token is held */
+	cn_ns merge_ns;        /**< merge detect timeout */
+	cn_ns lease_ns;        /**< of a parked token; 0: this node keeps the token rotating */
+	bool merge_busy;       /**< also under load: others may not get our ordered frames */
+	uint32_t window_size;  /**< totem.window_size, or 50 */
+	uint32_t max_messages; /**< totem.max_messages, or 17 */
 	uint32_t accelerated_window; /**< frames of a visit that may follow the token; 0: none */
 	uint32_t pacing_mbit;        /**< rate that the caller paces frames to; 0: none */
 	uint32_t miss_count;      /**< visits at which a frame is missing before it is requested */
@@ -49,8 +51,9 @@ struct cn_totem_conf {
 
 /** Where outgoing messages come from. */
 enum cn_out_set {
-	CN_OUT_SYNC,  /**< synchronisation after a configuration change; alone while it runs */
-	CN_OUT_NORMAL /**< everything else */
+	CN_OUT_SYNC,   /**< synchronisation after a configuration change; alone while it runs */
+	CN_OUT_NORMAL, /**< everything else */
+	CN_OUT_MARKED  /**< those of CN_OUT_NORMAL that waited at the last mark() */
 };
 
 /** What the core asks of the world around it. */
@@ -75,6 +78,8 @@ struct cn_totem_ops {
 	void (*done)(void *env, enum cn_out_set set);
 	/** Bytes that wait in this set, roughly; for flow control. */
 	uint32_t (*backlog)(void *env, enum cn_out_set set);
+	/** Marks the waiting messages, at least the first. Only called with CN_FEATURE_PARK. */
+	void (*mark)(void *env);
 
 	/**
 	 * False: delivery waits (a table is being enlarged); frames are still received, and the
@@ -102,44 +107,6 @@ struct cn_totem_ops {
 	 * ours. May change retrans_flg, and may call cn_totem_order_down().
 	 */
 	void (*recovery_visit)(void *env, struct cn_token *tok);
-};
-
-/** Counters; written by the owning plane only. Names follow Corosync's stats.srp. */
-#define CN_TOTEM_STATS(X)                                                                        \
-	X(orf_token_tx, "tokens sent")                                                           \
-	X(orf_token_rx, "tokens received")                                                       \
-	X(token_retx, "tokens sent again by the retransmit timer")                               \
-	X(token_held, "tokens kept because the ring is idle")                                    \
-	X(memb_merge_detect_tx, "merge detects sent")                                            \
-	X(memb_merge_detect_rx, "merge detects received")                                        \
-	X(memb_join_rx, "joins received")                                                        \
-	X(mcast_tx, "frames sent for the first time")                                            \
-	X(mcast_behind, "frames sent behind the token that counts them")                         \
-	X(mcast_retx, "frames sent again for others")                                            \
-	X(mcast_rx, "frames received")                                                           \
-	X(mcast_requested, "frames requested on a token")                                        \
-	X(memb_commit_token_rx, "commit tokens received")                                        \
-	X(token_hold_cancel_tx, "hold cancels sent")                                             \
-	X(token_hold_cancel_rx, "hold cancels received")                                         \
-	X(msg_tx, "messages sent")                                                               \
-	X(msg_delivered, "messages delivered")                                                   \
-	X(safe_delivered, "SAFE messages delivered as stable")                                   \
-	X(frag_dropped, "packets dropped because the beginning of a message was missing")        \
-	X(msg_interrupted, "own messages that were half sent when the ring changed")             \
-	X(window_full, "frames dropped because the window was full")                             \
-	X(tx_nobuf, "visits that sent less because no frame was free")                           \
-	X(token_late, "tokens that came later than the warning time")                            \
-	X(late_behind, "node that had sent last before a late token; 0: none")                   \
-	X(aru_held, "visits at which the token said that a member misses frames it should have") \
-	X(aru_node, "node that does so at more than every fourth visit; 0: none")                \
-	X(rotations, "token visits")                                                             \
-	X(rotation_ns, "time of the last full rotation [ns]")
-
-struct cn_totem_stats {
-#define CN_TOTEM_STAT(name, help) uint64_t name; /**< help */
-	CN_TOTEM_STATS(CN_TOTEM_STAT)
-#undef CN_TOTEM_STAT
-	uint64_t verdict[CN_VERDICT_N]; /**< what became of received frames */
 };
 
 /** Corosync's defaults for a two-node ring; me is 0 and must be set. @role any */
@@ -212,7 +179,13 @@ bool cn_totem_blocked(const struct cn_totem *t);
 /** @return when on_time() is due; CN_NEVER without a ring. @role owner of t */
 cn_ns cn_totem_deadline(const struct cn_totem *t);
 
-/** A first message waits to be sent: wakes an idle ring (HOLD CANCEL). @role owner of t */
+/**
+ * Messages wait to be sent. A parked holder sends and delivers them; any other node asks for the
+ * token, if that is parked or held. What is sent is not flushed.
+ *
+ * @param now no earlier than the time at which the last of them was first seen
+ * @role owner of t
+ */
 void cn_totem_kick(struct cn_totem *t, cn_ns now);
 
 /**

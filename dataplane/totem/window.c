@@ -88,6 +88,17 @@ uint32_t cn_window_miss(struct cn_window *w, uint32_t seq)
 	return ++slot_of(w, seq)->misses;
 }
 
+struct cn_frame *cn_window_resend(struct cn_window *w, uint32_t seq, uint32_t now, uint32_t pause)
+{
+	struct cn_frame *f = cn_window_get(w, seq);
+
+	if (f == NULL || now - slot_of(w, seq)->resent_at < pause) {
+		return NULL;
+	}
+	slot_of(w, seq)->resent_at = now;
+	return f;
+}
+
 void cn_window_advance(struct cn_window *w, uint32_t seq)
 {
 	cn_assert((uint32_t)(seq - w->low) < CN_WINDOW_SLOTS);

@@ -22,6 +22,7 @@
 struct cn_window_slot {
 	struct cn_frame *frame; /**< NULL: not received */
 	uint32_t misses;        /**< token visits at which it was missing */
+	uint32_t resent_at;     /**< see cn_window_resend() */
 };
 
 /** The window. Seqs low+1 .. low+CN_WINDOW_SLOTS-1 can be held. */
@@ -66,6 +67,16 @@ struct cn_frame *cn_window_take(struct cn_window *w, uint32_t seq);
 
 /** Counts one more visit at which seq, in bounds, was missing. @return the count. @role owner */
 uint32_t cn_window_miss(struct cn_window *w, uint32_t seq);
+
+/**
+ * Looks a frame up for retransmission, unless it was looked up so a moment ago.
+ *
+ * @param now   time in any unit [wraps mod 2^32]
+ * @param pause shortest time between two retransmissions, in that unit
+ * @return the frame, still the window's; NULL: not held, or too soon
+ * @role owner
+ */
+struct cn_frame *cn_window_resend(struct cn_window *w, uint32_t seq, uint32_t now, uint32_t pause);
 
 /** @return true if seq lies in low+1 .. low+CN_WINDOW_SLOTS-1. @role owner */
 bool cn_window_in_bounds(const struct cn_window *w, uint32_t seq);

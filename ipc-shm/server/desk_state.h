@@ -56,6 +56,7 @@ struct cn_desk {
 	const struct cn_out *out;
 	struct cn_client *cur; /**< whose; NULL: the port's */
 	struct cn_spsc_var_rec cur_rec;
+	bool cur_marked; /**< it waited at the last cn_desk_mark() */
 	bool cur_last;   /**< it is the farewell of `cur` */
 	bool cur_report; /**< it is a report of a client's lag; `cur` is NULL */
 

@@ -42,10 +42,35 @@ static void offer_report(struct cn_desk *d)
 	}
 }
 
+/** Offers the next message of the clients. marked: only of those that have marked ones left. */
+static inline void offer_in_turn(struct cn_desk *d, bool marked)
+{
+	uint32_t budget = PASS_MAX;
+	struct cn_list *at = d->ready.next;
+
+	while (d->out == NULL && budget != 0 && at != &d->ready) {
+		struct cn_client *c = CN_CONTAINER_OF(at, struct cn_client, ready);
+		struct cn_list *before = at->prev;
+
+		if (marked && c->send >= c->mark) {
+			at = at->next;
+			continue;
+		}
+		if (c->credit <= 0) { /* ends: each round adds, and what is owed is bounded */
+			c->credit += QUANTUM;
+			cn_list_del(&c->ready);
+			cn_list_add_tail(&d->ready, &c->ready);
+		} else {
+			d->out = offer(d, c, &budget);
+			d->cur_marked = marked && d->out != NULL && c->send < c->mark;
+		}
+		at = before->next;
+	}
+}
+
 const struct cn_out *cn_desk_next(void *desk)
 {
 	struct cn_desk *d = desk;
-	uint32_t budget = PASS_MAX;
 
 	if (d->out != NULL) {
 		return d->out;
@@ -56,18 +81,29 @@ const struct cn_out *cn_desk_next(void *desk)
 		d->out = cn_port_next(d->conf.port);
 		d->cur = NULL;
 	}
-	while (d->out == NULL && budget != 0 && !cn_list_empty(&d->ready)) {
-		struct cn_client *c = CN_CONTAINER_OF(d->ready.next, struct cn_client, ready);
-
-		if (c->credit <= 0) {
-			c->credit += QUANTUM;
-			cn_list_del(&c->ready);
-			cn_list_add_tail(&d->ready, &c->ready);
-			continue; /* ends: each round adds, and what is owed is bounded */
-		}
-		d->out = offer(d, c, &budget);
-	}
+	offer_in_turn(d, false);
 	return d->out;
+}
+
+void cn_desk_mark(void *desk)
+{
+	struct cn_desk *d = desk;
+	struct cn_list *l;
+
+	d->cur_marked = cn_desk_next(d) != NULL;
+	CN_LIST_FOREACH (l, &d->ready) {
+		struct cn_client *c = CN_CONTAINER_OF(l, struct cn_client, ready);
+
+		c->mark = c->scan;
+	}
+}
+
+const struct cn_out *cn_desk_next_marked(void *desk)
+{
+	struct cn_desk *d = desk;
+
+	offer_in_turn(d, true);
+	return d->cur_marked ? d->out : NULL;
 }
 
 static struct cn_request request_of(const struct cn_spsc_var_rec *r)
@@ -136,6 +172,7 @@ void cn_desk_sent(void *desk)
 	bytes = (uint64_t)d->out->head_len + d->out->body_len;
 	d->out = NULL;
 	d->cur = NULL;
+	d->cur_marked = false;
 	if (d->cur_report) {
 		d->cur_report = false;
 		CN_FIGURE_ADD(d->stats->lag_reports, 1);

@@ -22,7 +22,7 @@ OURS = ("apps", "controlplane", "dataplane", "ipc-shm", "rings")
 # (file, macro, what comes before each name in `coronet stats`)
 STATISTICS = [
     ("dataplane/core/core.h", "CN_CORE_STATS", "core."),
-    ("dataplane/totem/totem.h", "CN_TOTEM_STATS", "srp."),
+    ("dataplane/totem/totem_stats.h", "CN_TOTEM_STATS", "srp."),
     ("rings/base/verdict.h", "CN_VERDICT_LIST", "srp.rx_"),
     ("dataplane/transport/transport_stats.h", "CN_TRANSPORT_STATS", "transport."),
     ("dataplane/transport/dpdk/nic_stats.h", "CN_DPDK_VALUES", "dpdk.N."),

@@ -4,8 +4,8 @@
  * predicate. They know the predicates and the trace, but not the code that made the trace.
  *
  * 1.1 to 7.2 are the specifications of extended virtual synchrony, X1 to X10 properties of our
- * implementation, L1 to L3 progress once faults have ended, B1 to B4 backpressure.
- * docs/internals/testing.md lists them all.
+ * implementation, L1 to L3 progress once faults have ended, B1 to B4 backpressure, P1 to P6 the
+ * parked token. docs/internals/testing.md lists them all.
  *
  * @source Moser, Amir, Melliar-Smith, Agarwal: Extended Virtual Synchrony, ICDCS 1994
  */
@@ -44,6 +44,8 @@ struct cn_check_rate {
 struct cn_check_limits {
 	struct cn_check_rate raised; /**< after a synchronisation in which all members announced */
 	struct cn_check_rate plain;  /**< before it, or if a member announces nothing */
+	cn_ns lease;                 /**< of a parked token, in true time */
+	cn_ns lateness; /**< most that a node acts after its timer; CN_NEVER: unbounded */
 };
 
 /** What is demanded once all faults have ended. */
@@ -79,7 +81,7 @@ void cn_check_evs(const struct cn_trace *t, struct cn_check *ret);
 /** 1.1, 2.3, 2.4, 6.1, 6.2: the events can be put into one order. O(records). */
 void cn_check_graph(const struct cn_trace *t, struct cn_check *ret);
 
-/** X1 to X9: configurations, tokens, frames. O(records times members of a ring). */
+/** X1 to X9, P1 to P6: configurations, tokens, frames. O(records times members of a ring). */
 void cn_check_order(
 	const struct cn_trace *t, const struct cn_check_limits *limits, struct cn_check *ret);
 

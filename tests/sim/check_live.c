@@ -121,7 +121,7 @@ static void check_delivered(const struct live *l, uint32_t conf)
 	}
 }
 
-/** L3: the token visits everyone. */
+/** L3: the token visits everyone; if it is parked, everyone takes part in its rounds. */
 static void check_visits(const struct live *l, uint32_t conf)
 {
 	uint32_t ring = cn_trace_ring_find(l->t, l->t->conf.at[conf].ring);
@@ -130,7 +130,8 @@ static void check_visits(const struct live *l, uint32_t conf)
 	cn_assert(visits != NULL);
 	for (uint32_t i = 0; i < l->t->rec.n; i++) {
 		const struct cn_trace_rec *r = &l->t->rec.at[i];
-		if (r->kind != CN_TR_TOKEN || r->ring != ring || r->at < l->goal->quiet) {
+		if ((r->kind != CN_TR_TOKEN && r->kind != CN_TR_PARK) || r->ring != ring ||
+			r->at < l->goal->quiet) {
 			continue;
 		}
 		for (uint32_t k = 0; k < l->goal->n_core; k++) {
@@ -138,7 +139,7 @@ static void check_visits(const struct live *l, uint32_t conf)
 		}
 	}
 	for (uint32_t k = 0; k < l->goal->n_core; k++) {
-		if (visits[k] < VISITS_MIN) {
+		if (visits[k] < VISITS_MIN && l->goal->n_core > 1) { /* alone, nothing is sent */
 			cn_check_fail(l->ret, "L3", CN_TRACE_NONE,
 				"the token visits node %u no more", l->goal->core[k]);
 		}

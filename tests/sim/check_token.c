@@ -6,68 +6,9 @@
  */
 #include "rings/base/bits.h"
 #include "tests/sim/check_parts.h"
+#include "tests/sim/check_token_state.h"
 
 #include <stdlib.h>
-
-/** Frames of a ring that are followed at most; more is called runaway. */
-#define POS_MAX (CN_WINDOW_SLOTS * 16u)
-
-/** What one node has of one ring, and what it knows of it. Numbers are counted from the ring's
- * base. */
-struct holder {
-	CN_TRACE_VEC(uint8_t) has; /**< by number */
-	uint32_t aru;              /**< all up to here */
-	uint32_t said_aru;         /**< what it last put on a token as its own aru */
-	uint32_t sent_seq;         /**< seq of the last token that it sent */
-	uint32_t sent_aru;         /**< aru of that one */
-	bool visited;              /**< it has accepted a token */
-	bool raised;               /**< at its last visit all members had announced themselves */
-	uint32_t token_seq;        /**< of the last token that it accepted */
-	uint32_t stable;           /**< all members have all up to here: two visits showed it */
-	uint32_t delivered;        /**< it has delivered up to here in the regular configuration */
-};
-
-/** One ring. */
-struct ring {
-	struct cn_trace_list
-		members; /**< of its regular configuration; none if nobody installed it */
-	CN_TRACE_VEC(uint64_t)
-	hash;                      /**< of each frame, by number since the base; 0: not sent yet */
-	uint32_t recovered;        /**< last frame of its recovery, since the base */
-	struct cn_trace_map token; /**< token_seq -> record of its first sending */
-};
-
-struct state {
-	const struct cn_trace *t;
-	const struct cn_check_limits *limits;
-	struct cn_check *ret;
-	struct ring *ring; /**< [t->ring.n] */
-	struct cn_trace_map holder_of;
-	CN_TRACE_VEC(struct holder) holder;
-	struct where {
-		uint32_t conf;    /**< configuration it is in, or NONE */
-		uint32_t install; /**< its last install object, or NONE */
-		bool synced;      /**< all members of conf have announced themselves */
-	} * proc;                 /**< [t->proc.n] */
-};
-
-static struct holder *holder(struct state *s, uint32_t ring, uint32_t node)
-{
-	uint64_t key = (uint64_t)ring << 32 | node;
-	uint32_t i = cn_trace_map_get(&s->holder_of, key);
-
-	if (i == CN_TRACE_NONE) {
-		i = s->holder.n;
-		(void)CN_TRACE_PUSH(&s->holder);
-		cn_trace_map_set(&s->holder_of, key, i);
-	}
-	return &s->holder.at[i];
-}
-
-static uint32_t node_of(const struct state *s, const struct cn_trace_rec *r)
-{
-	return s->t->proc.at[r->proc].node;
-}
 
 static void receive(struct state *s, uint32_t ring, uint32_t node, uint32_t pos)
 {
@@ -83,20 +24,6 @@ static void receive(struct state *s, uint32_t ring, uint32_t node, uint32_t pos)
 	while (h->aru + 1 < h->has.n && h->has.at[h->aru + 1] != 0) {
 		h->aru++;
 	}
-}
-
-/** A member that does not have all up to pos, or 0. */
-static uint32_t who_lacks(struct state *s, uint32_t ring, uint32_t pos)
-{
-	struct cn_trace_list m = s->ring[ring].members;
-
-	for (uint32_t i = 0; i < m.n; i++) {
-		uint32_t node = cn_trace_at(s->t, m)[i];
-		if (holder(s, ring, node)->aru < pos) {
-			return node;
-		}
-	}
-	return 0;
 }
 
 /* Frames: X8. */
@@ -178,8 +105,9 @@ static void check_progress(struct state *s, uint32_t i, const struct cn_trace_re
 			tok->seq - prev->seq);
 	}
 	uint32_t at = cn_trace_map_get(&s->ring[r->ring].token, tok->token_seq - n);
-	uint32_t before = at == CN_TRACE_NONE ? s->t->ring.at[r->ring].base
-					      : s->t->token.at[s->t->rec.at[at].a].seq;
+	uint32_t before = at == CN_TRACE_NONE
+				  ? s->t->ring.at[r->ring].base + s->ring[r->ring].rotates_from
+				  : s->t->token.at[s->t->rec.at[at].a].seq;
 	if (n != 0 && tok->seq - before > rate->window) {
 		cn_check_fail(s->ret, "X7", i, "node %u makes it %u frames in one rotation", node,
 			tok->seq - before);
@@ -229,6 +157,21 @@ static void own_frames(struct state *s, const struct cn_trace_rec *r,
 	}
 }
 
+/** A token that was parked rotates again: no member's last visit counts any more. */
+static void restart_rotation(struct state *s, uint32_t ring, const struct cn_trace_token *tok)
+{
+	struct ring *g = &s->ring[ring];
+
+	g->rotates_from = tok->seq - s->t->ring.at[ring].base;
+	for (uint32_t i = 0; i < g->members.n; i++) {
+		struct holder *h = holder(s, ring, cn_trace_at(s->t, g->members)[i]);
+
+		h->sent_seq = g->rotates_from;
+		h->sent_aru = 0;
+		h->shown = 0;
+	}
+}
+
 static void on_token(struct state *s, uint32_t i, const struct cn_trace_rec *r)
 {
 	struct ring *g = &s->ring[r->ring];
@@ -247,6 +190,9 @@ static void on_token(struct state *s, uint32_t i, const struct cn_trace_rec *r)
 	uint32_t before = cn_trace_map_get(&g->token, tok->token_seq - 1);
 	const struct cn_trace_token *prev =
 		before == CN_TRACE_NONE ? NULL : &s->t->token.at[s->t->rec.at[before].a];
+	if (prev == NULL && g->token.n > 1) {
+		restart_rotation(s, r->ring, tok);
+	}
 	own_frames(s, r, tok, prev);
 	check_progress(s, i, r, tok, prev);
 	check_requests(s, i, r, tok, prev);
@@ -286,11 +232,12 @@ static void on_token_rx(struct state *s, uint32_t i, const struct cn_trace_rec *
 	h->visited = true;
 	h->raised = is_raised(s, r);
 	h->token_seq = r->a;
-	if (stable < h->stable) {
+	if (stable < h->shown) {
 		cn_check_fail(s->ret, "X7", i, "node %u: what is stable falls from %u to %u", node,
-			h->stable + base, stable + base);
+			h->shown + base, stable + base);
 	}
-	h->stable = stable;
+	h->shown = stable;
+	h->stable = CN_MAX(h->stable, stable);
 	uint32_t lacks = who_lacks(s, r->ring, stable);
 	if (lacks != 0) {
 		cn_check_fail(s->ret, "X7", i, "node %u takes frames as stable that node %u lacks",
@@ -300,13 +247,21 @@ static void on_token_rx(struct state *s, uint32_t i, const struct cn_trace_rec *
 
 /* What is freed and what is delivered as SAFE: X4, X9. */
 
+/** What a node knows to be stable. Alone, that is all it has. */
+static uint32_t known_stable(struct state *s, uint32_t ring, uint32_t node)
+{
+	const struct holder *h = holder(s, ring, node);
+
+	return s->ring[ring].members.n == 1 ? h->aru : h->stable;
+}
+
 static void on_release(struct state *s, uint32_t i, const struct cn_trace_rec *r)
 {
 	uint32_t base = s->t->ring.at[r->ring].base;
 	uint32_t node = node_of(s, r);
 	uint32_t lacks = who_lacks(s, r->ring, r->a - base);
 	/* Recovery ends only when all members have the frames that were sent in it. */
-	uint32_t known = CN_MAX(holder(s, r->ring, node)->stable, s->ring[r->ring].recovered);
+	uint32_t known = CN_MAX(known_stable(s, r->ring, node), s->ring[r->ring].recovered);
 
 	if (lacks != 0) {
 		cn_check_fail(s->ret, "X9", i, "node %u freed frames up to %u that node %u lacks",
@@ -359,10 +314,9 @@ static void check_safe(struct state *s, uint32_t i, const struct cn_trace_rec *r
 		cn_check_fail(s->ret, "X4", i,
 			"node %u delivers SAFE message %u, which node %u lacks", node_of(s, r),
 			r->msg, lacks);
-	} else if (pos > holder(s, ring, node_of(s, r))->stable &&
-		   !is_told(s, r->proc, ring, pos)) {
+	} else if (pos > known_stable(s, ring, node_of(s, r)) && !is_told(s, r->proc, ring, pos)) {
 		cn_check_fail(s->ret, "X4", i,
-			"node %u delivers SAFE message %u before two visits show that all have it",
+			"node %u delivers SAFE message %u before it can know that all have it",
 			node_of(s, r), r->msg);
 	}
 }
@@ -377,10 +331,15 @@ static void on_deliver(struct state *s, uint32_t i, const struct cn_trace_rec *r
 	if (c->kind != CN_CONF_REGULAR || ring == CN_TRACE_NONE || s->t->ring.at[ring].doubtful) {
 		return;
 	}
+	uint32_t pos = r->a - s->t->ring.at[ring].base;
+	/* Alone, a parked holder delivers SAFE frames before the transport gets them. */
+	while (c->members.n == 1 && holder(s, ring, node_of(s, r))->aru < CN_MIN(pos, POS_MAX)) {
+		receive(s, ring, node_of(s, r), holder(s, ring, node_of(s, r))->aru + 1);
+	}
 	if (s->t->msg.at[r->msg].safe) {
 		check_safe(s, i, r, ring);
 	}
-	holder(s, ring, node_of(s, r))->delivered = r->a - s->t->ring.at[ring].base;
+	holder(s, ring, node_of(s, r))->delivered = pos;
 }
 
 static void on_record(struct state *s, uint32_t i, const struct cn_trace_rec *r)
@@ -432,9 +391,12 @@ void cn_check_token(
 	s.proc = calloc(t->proc.n + 1u, sizeof *s.proc);
 	cn_assert(s.ring != NULL && s.proc != NULL);
 	find_members(&s);
+	cn_check_park_open(&s);
 	for (uint32_t i = 0; i < t->rec.n; i++) {
 		on_record(&s, i, &t->rec.at[i]);
+		cn_check_park_record(&s, i, &t->rec.at[i]);
 	}
+	cn_check_park_close(&s);
 	for (uint32_t i = 0; i < s.holder.n; i++) {
 		free(s.holder.at[i].has.at);
 	}

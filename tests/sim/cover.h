@@ -68,6 +68,11 @@ enum cn_cover_fault {
 	X(INTERRUPTED, "recoveries that were interrupted")                           \
 	X(SYNC_ABORTED, "synchronisations that were interrupted")                    \
 	X(HELD, "tokens held")                                                       \
+	X(PARKED, "tokens parked")                                                   \
+	X(UNPARKED, "parked tokens that rotated again")                              \
+	X(HANDED_OVER, "parked tokens handed over")                                  \
+	X(PARK_AGAIN, "PARK packets sent again")                                     \
+	X(RELEASED, "synchronisations with a member of release 0.1.0")               \
 	X(ACCELERATED, "frames that followed their token")                           \
 	X(TOKEN_AGAIN, "tokens sent again")                                          \
 	X(WINDOW_FULL, "frames dropped because a window was full")                   \

@@ -206,6 +206,7 @@ static void ask(struct cn_client *c, uint16_t type, uint16_t flags, const void *
 		memcpy(p->body, body, len);
 	}
 	p->req = (struct cn_request){.type = type, .flags = flags, .len = len, .body = p->body};
+	p->at = c->load->sim->now;
 	cn_list_init(&p->all);
 	cn_list_add_tail(&c->requests, &p->all);
 	c->n_waiting++;

@@ -124,6 +124,38 @@ static const struct cn_out *src_next(void *env)
 	return NULL;
 }
 
+static void src_mark(void *env)
+{
+	struct cn_load *l = env;
+	struct cn_list *it;
+	struct cn_list *rit;
+
+	l->marked = src_next(l) != NULL;
+	CN_LIST_FOREACH (it, &l->clients) {
+		CN_LIST_FOREACH (rit, &client_at(it)->requests) {
+			struct pending *p = CN_CONTAINER_OF(rit, struct pending, all);
+			p->marked = p->looked;
+		}
+	}
+}
+
+static const struct cn_out *src_next_marked(void *env)
+{
+	struct cn_load *l = env;
+	const struct cn_out **out = &l->node->out[CN_OUT_NORMAL];
+	struct cn_list *it;
+
+	CN_LIST_FOREACH (it, &l->clients) {
+		struct cn_client *c = client_at(it);
+		if (*out == NULL && first_request(c) != NULL && first_request(c)->marked) {
+			*out = first_of(l, c);
+			l->turn = *out != NULL ? c : NULL;
+			l->marked = *out != NULL && !l->farewell && first_request(c)->marked;
+		}
+	}
+	return l->marked ? *out : NULL;
+}
+
 static void src_sent(void *env)
 {
 	struct cn_load *l = env;
@@ -132,10 +164,13 @@ static void src_sent(void *env)
 	cn_observe_sent(l->node, l->node->out[CN_OUT_NORMAL]);
 	l->node->out[CN_OUT_NORMAL] = NULL;
 	l->turn = NULL;
+	l->marked = false;
 	if (c == NULL) {
 		return;
 	}
 	if (!l->farewell) {
+		struct cn_trace *t = &l->sim->trace; /* its last record says that this was sent */
+		t->msg.at[t->rec.at[t->rec.n - 1].msg].submitted = first_request(c)->at;
 		l->engine.clients->sent(l->e, c, &first_request(c)->req);
 		drop_first(c);
 	}
@@ -216,6 +251,8 @@ const struct cn_source_ops cn_load_source = {
 	.show = src_show,
 	.next = src_next,
 	.sent = src_sent,
+	.mark = src_mark,
+	.next_marked = src_next_marked,
 	.backlog = src_backlog,
 	.slow = src_slow,
 	.deadline = src_deadline,

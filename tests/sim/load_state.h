@@ -17,6 +17,8 @@ struct pending {
 	struct cn_list all;
 	struct cn_request req;
 	bool looked; /**< the engine has looked at it */
+	bool marked; /**< it waited when the core last marked the messages */
+	cn_ns at;    /**< when it was made */
 	uint8_t body[];
 };
 
@@ -51,6 +53,7 @@ struct cn_load {
 	struct cn_client *turn; /**< whose message is being sent; NULL: it is a report */
 	bool farewell;          /**< that message is its leave */
 	bool backpressure;
+	bool marked;      /**< that message waited when the core last marked the messages */
 	bool report_seen; /**< the last poll found a client whose report is due */
 	struct cn_host host;
 	struct cn_client_api api;

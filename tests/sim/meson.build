@@ -3,7 +3,7 @@
 sim_check_lib = static_library('sim_check',
   'trace.c', 'check.c', 'spans.c', 'check_evs.c', 'check_graph.c', 'check_order.c', 'check_confs.c',
   'check_prefix.c', 'check_token.c', 'check_cpg.c', 'check_missing.c',
-  'check_live.c', 'check_backpressure.c',
+  'check_live.c', 'check_backpressure.c', 'check_park.c',
   include_directories: root_inc)
 dep_sim_check = declare_dependency(link_with: sim_check_lib, include_directories: root_inc)
 

@@ -266,6 +266,19 @@ static const struct cn_delivery_ops delivery_ops = {
 	.command = dl_command,
 };
 
+static uint64_t features_of(const struct cn_node *n)
+{
+	const struct cn_sim_options *o = &n->sim->opt;
+	uint64_t released =
+		CN_FEATURE_SAFE | CN_FEATURE_RESTART | CN_FEATURE_ACCELERATED | CN_FEATURE_OWED;
+
+	if ((o->released >> n->idx & 1) != 0) {
+		return released;
+	}
+	return released | CN_FEATURE_BACKPRESSURE | CN_FEATURE_SHORT_HEADERS |
+	       (o->lease != 0 ? CN_FEATURE_PARK : 0);
+}
+
 static void sync_op_done(void *env, const struct cn_limits *limits)
 {
 	struct cn_node *n = env;
@@ -277,6 +290,7 @@ static void sync_op_done(void *env, const struct cn_limits *limits)
 	r->c = n->announced;
 	r->hash = limits->features;
 	n->sim->cover.mark[CN_MARK_SILENT] += !n->announced;
+	n->sim->cover.mark[CN_MARK_RELEASED] += n->announced && limits->features != features_of(n);
 	n->cut = n->cut && !n->short_ring; /* such a message is restarted in any ring */
 	n->short_ring = (limits->features & CN_FEATURE_SHORT_HEADERS) != 0;
 	cn_core_sync_done(n->core, limits);
@@ -338,6 +352,7 @@ static void totem_conf(const struct cn_node *n, struct cn_totem_conf *ret)
 	ret->retransmit_ns = o->retransmit;
 	ret->hold_ns = o->hold;
 	ret->merge_ns = o->merge;
+	ret->lease_ns = o->lease;
 	ret->merge_busy = o->unicast && (o->silent >> n->idx & 1) == 0;
 	ret->window_size = o->window_size != 0 ? o->window_size : 50;
 	ret->max_messages = o->max_messages != 0 ? o->max_messages : 17;
@@ -373,8 +388,7 @@ static void open_sync(struct cn_node *n, const struct cn_totem_conf *t)
 		.corosync = {.window_size = t->window_size, .max_messages = t->max_messages},
 		.fixed = (o->window_size != 0 ? CN_SYNC_FIXED_WINDOW : 0) |
 			 (o->max_messages != 0 ? CN_SYNC_FIXED_MESSAGES : 0),
-		.features = CN_FEATURE_SAFE | CN_FEATURE_RESTART | CN_FEATURE_ACCELERATED |
-			    CN_FEATURE_OWED | CN_FEATURE_BACKPRESSURE | CN_FEATURE_SHORT_HEADERS,
+		.features = features_of(n),
 		.window = o->rx_queue / 2,
 		.rx_capacity = o->rx_queue};
 	struct cn_sync_service service;
@@ -501,6 +515,10 @@ void cn_node_count(const struct cn_node *n)
 	}
 	t = cn_core_totem_stats(n->core);
 	c->mark[CN_MARK_HELD] += t->token_held;
+	c->mark[CN_MARK_PARKED] += t->token_parked;
+	c->mark[CN_MARK_UNPARKED] += t->token_unparked;
+	c->mark[CN_MARK_HANDED_OVER] += t->token_handovers;
+	c->mark[CN_MARK_PARK_AGAIN] += t->park_retx;
 	c->mark[CN_MARK_ACCELERATED] += t->mcast_behind;
 	c->mark[CN_MARK_TOKEN_AGAIN] += t->token_retx;
 	c->mark[CN_MARK_WINDOW_FULL] += t->window_full;

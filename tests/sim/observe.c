@@ -8,6 +8,7 @@
 #include "dataplane/core/channel.h"
 #include "dataplane/core/pacer.h"
 #include "dataplane/totem/pack_wire.h"
+#include "dataplane/totem/park_wire.h"
 #include "dataplane/totem/totem.h"
 #include "dataplane/totem/wire.h"
 #include "rings/base/assert.h"
@@ -98,6 +99,9 @@ static void tx_mcast(struct cn_sim *s, uint32_t proc, const uint8_t *data, uint3
 	uint32_t ring = cn_trace_ring(t, h.ring);
 	f.originator = h.system_from;
 	f.recovery = h.recovery;
+	f.asks = data[4] == CN_WIRE_PARKED_ASK;
+	f.parked = f.asks || data[4] == CN_WIRE_PARKED;
+	f.stable = h.node_id;
 	if (!h.recovery) {
 		read_packet(data, len, h.foreign, &f);
 		note_tail(s->node[t->proc.at[proc].node - 1], &h, &f);
@@ -141,6 +145,39 @@ static void tx_token(struct cn_sim *s, uint32_t proc, const uint8_t *data, uint3
 	r->hash = cn_trace_bytes(0, data, len);
 }
 
+/** @return false: it is no PARK packet */
+static bool tx_park(struct cn_trace *t, uint32_t proc, const uint8_t *data, uint32_t len)
+{
+	struct cn_park_packet m;
+	uint64_t hash;
+	uint32_t idx;
+	struct cn_trace_rec *r;
+
+	if (cn_park_wire_decode(data, len, &m) != CN_OK) {
+		return false;
+	}
+	hash = cn_trace_bytes(0, data, len);
+	idx = cn_trace_map_get(&t->park_of, hash);
+	if (idx == CN_TRACE_NONE) {
+		struct cn_trace_park k = {.from = m.nodeid,
+			.target = m.target,
+			.flags = m.flags,
+			.token_seq = m.token_seq,
+			.seq = m.seq,
+			.aru = m.aru,
+			.stable = m.stable,
+			.missing = cn_trace_list(t, m.missing, m.n_missing)};
+
+		idx = t->park.n;
+		*CN_TRACE_PUSH(&t->park) = k;
+		cn_trace_map_set(&t->park_of, hash, idx);
+	}
+	r = cn_trace_add(t, CN_TR_PARK, proc);
+	r->ring = cn_trace_ring(t, m.ring);
+	r->a = idx;
+	return true;
+}
+
 void cn_observe_tx(struct cn_sim *s, uint32_t proc, const uint8_t *data, uint32_t len)
 {
 	if (len <= 3) {
@@ -150,7 +187,7 @@ void cn_observe_tx(struct cn_sim *s, uint32_t proc, const uint8_t *data, uint32_
 		tx_mcast(s, proc, data, len);
 	} else if (data[3] == CN_WIRE_TOKEN) {
 		tx_token(s, proc, data, len);
-	} else if (s->trace.packets) {
+	} else if (!tx_park(&s->trace, proc, data, len) && s->trace.packets) {
 		cn_packets_note(&s->trace, proc, data, len);
 	}
 }
@@ -334,6 +371,24 @@ bool __wrap_cn_channel_event(struct cn_channel *ch, const struct cn_channel_item
 	return __real_cn_channel_event(ch, it);
 }
 
+static void rx_park(struct cn_node *n, const struct cn_frame *f)
+{
+	struct cn_trace *t = &n->sim->trace;
+	struct cn_park_packet m;
+	uint32_t idx;
+
+	if (f->next != NULL || cn_park_wire_decode(f->data, f->len, &m) != CN_OK) {
+		return;
+	}
+	idx = cn_trace_map_get(&t->park_of, cn_trace_bytes(0, f->data, f->len));
+	if (idx != CN_TRACE_NONE && m.nodeid != n->id) { /* neither damaged nor looped back */
+		struct cn_trace_rec *r = cn_trace_add(t, CN_TR_PARK_RX, n->proc);
+
+		r->ring = cn_trace_ring(t, m.ring);
+		r->a = idx;
+	}
+}
+
 /** A node learns from tokens what the others have received. So the trace shows between which
  * deliveries each token reached the ordering core. */
 enum cn_verdict __wrap_cn_totem_on_frame(struct cn_totem *t, struct cn_frame *f, cn_ns now)
@@ -349,6 +404,9 @@ enum cn_verdict __wrap_cn_totem_on_frame(struct cn_totem *t, struct cn_frame *f,
 		struct cn_trace_rec *r = cn_trace_add(trace, CN_TR_TOKEN_RX, running->proc);
 		r->ring = cn_trace_ring(trace, tok.ring);
 		r->a = tok.token_seq;
+	}
+	if (running != NULL) {
+		rx_park(running, f);
 	}
 	return __real_cn_totem_on_frame(t, f, now);
 }

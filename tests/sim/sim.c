@@ -150,6 +150,13 @@ static void check_rest(struct cn_sim *s)
 	}
 }
 
+/** Does every node run, and send, as soon as it has something to do? */
+static bool is_prompt(const struct cn_sim_options *o)
+{
+	return o->stall_ppm == 0 && o->again_ppm == 0 && o->pacing_mbit == 0 &&
+	       (o->faults >> CN_FAULT_PAUSE & 1) == 0;
+}
+
 /**
  * The limits of docs/internals/decisions/008-announcement.md: a configured value always holds.
  * Without one they are Corosync's 50 and 17. Once all members have announced themselves, the window
@@ -170,7 +177,11 @@ static struct cn_check_limits limits_of(const struct cn_sim_options *o)
 		plain.max_messages = o->max_messages;
 		raised.max_messages = o->max_messages;
 	}
-	return (struct cn_check_limits){.plain = plain, .raised = raised};
+	return (struct cn_check_limits){.plain = plain,
+		.raised = raised,
+		/* By a slow clock, and with timestamps that are rounded. */
+		.lease = o->lease * CN_PPM / (CN_PPM - (uint32_t)o->drift_ppm) + CN_US(4),
+		.lateness = is_prompt(o) ? 2 * o->plane_delay + CN_US(10) : CN_NEVER};
 }
 
 /**

@@ -69,6 +69,7 @@ struct cn_sim_options {
 	struct cn_switch_conf net_switch;
 
 	cn_ns token, retransmit, hold, join, send_join, consensus, merge;
+	cn_ns lease;                        /**< 0: nobody announces the parked token */
 	uint32_t window_size, max_messages; /**< 0: as the daemon's defaults, may be raised */
 	uint32_t window_frames;
 	uint32_t accelerated_window;
@@ -79,8 +80,9 @@ struct cn_sim_options {
 	const struct cn_fault_rates *rx_faults; /**< each node receives through fault.c; or NULL */
 	/** Bits of indices: nodes whose paths to and from the others carry no long frames. */
 	uint64_t narrow;
-	bool unicast;    /**< ordered frames go to the ring's members only, as with udpu */
-	uint64_t silent; /**< bit of its index: a node that announces nothing, as Corosync does */
+	bool unicast;      /**< ordered frames go to the ring's members only, as with udpu */
+	uint64_t silent;   /**< bit of its index: a node that announces nothing, as Corosync does */
+	uint64_t released; /**< the same for a node with the features of Coronet 0.1.0 */
 
 	cn_ns fault_period; /**< mean time between two faults */
 	cn_ns fault_length; /**< they last up to this */

@@ -20,6 +20,9 @@ const char *cn_swarm_mode(enum cn_sim_mode mode)
 
 /** Runs with nodes that announce nothing [ppm]. */
 #define SILENT_SHARE 80000u
+/** Runs that may park the token, and those of them with a node of release 0.1.0 [ppm]. */
+#define PARK_SHARE     700000u
+#define RELEASED_SHARE 150000u
 /** Runs with narrow paths [ppm]. */
 #define NARROW_SHARE 80000u
 /** Safety runs and liveness runs with slow readers [ppm]. */
@@ -242,6 +245,28 @@ static void draw_pacing(uint64_t seed, struct cn_sim_options *o)
 	}
 }
 
+/**
+ * Most runs may park the token, with a lease from a fraction of a round trip to many. In some the
+ * clients act that often too, and some have nodes of release 0.1.0. Drawn apart as well.
+ */
+static void draw_parking(uint64_t seed, struct cn_sim_options *o)
+{
+	struct cn_rng r = cn_rng_init(seed, 21);
+
+	if (!cn_rng_chance(&r, PARK_SHARE)) {
+		return;
+	}
+	o->lease = CN_MIN(o->latency / 2 + cn_rng_below(&r, o->hold), o->hold);
+	if (half(&r)) {
+		o->burst_max = CN_MIN(o->burst_max, 2u);
+		o->load_period = o->lease * cn_rng_range(&r, 1, 2 * (uint64_t)o->n_nodes);
+		o->load_budget *= 2;
+	}
+	if (cn_rng_chance(&r, RELEASED_SHARE)) {
+		o->released = 1ul << cn_rng_below(&r, o->n_nodes);
+	}
+}
+
 /** In half of the runs ordered frames go to the ring's members only. Drawn apart as well. */
 static void draw_unicast(uint64_t seed, struct cn_sim_options *o)
 {
@@ -264,6 +289,7 @@ static void draw_slow_readers(uint64_t seed, struct cn_sim_options *o)
 		return;
 	}
 	o->slow_readers = true;
+	o->released = 0;
 	o->faults &= ~(1u << CN_FAULT_TINY | 1u << CN_FAULT_MIXED_MTU);
 	o->window_size = 40;
 	o->max_messages = 17;
@@ -304,6 +330,7 @@ void cn_swarm_draw(uint64_t seed, const struct cn_swarm_wish *wish, struct cn_si
 	draw_accelerated(seed, o);
 	draw_unicast(seed, o);
 	draw_pacing(seed, o);
+	draw_parking(seed, o);
 	draw_slow_readers(seed, o);
 	turns = o->n_nodes > 9 ? 24 : cn_rng_range(&r, 45, 75);
 	o->end = o->token * turns;

@@ -130,6 +130,7 @@ void cn_trace_fini(struct cn_trace *t)
 	free(t->ring.at);
 	free(t->token.at);
 	free(t->frame.at);
+	free(t->park.at);
 	free(t->install.at);
 	free(t->view.at);
 	free(t->text.at);
@@ -138,6 +139,7 @@ void cn_trace_fini(struct cn_trace *t)
 	cn_trace_map_fini(&t->conf_of);
 	cn_trace_map_fini(&t->msg_of);
 	cn_trace_map_fini(&t->ring_of);
+	cn_trace_map_fini(&t->park_of);
 	memset(t, 0, sizeof *t);
 }
 

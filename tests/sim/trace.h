@@ -11,6 +11,7 @@
 #include "dataplane/totem/ring.h"
 #include "dataplane/totem/ring_id.h"
 #include "rings/base/time.h"
+#include "tests/sim/trace_packets.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -35,6 +36,8 @@ enum cn_trace_kind {
 	CN_TR_TOKEN_RX, /**< the token with number a of ring reaches proc's ordering core */
 	CN_TR_FRAME_TX, /**< proc sends frame a of ring: see struct cn_trace_frame, index b */
 	CN_TR_FRAME_RX, /**< frame a of ring reaches proc's core */
+	CN_TR_PARK,     /**< proc sends a PARK packet on ring: see struct cn_trace_park, index a */
+	CN_TR_PARK_RX,  /**< the PARK packet with index a reaches proc's ordering core */
 	CN_TR_RELEASE, /**< proc gives ring up: it has freed all frames up to a, knew b as stable */
 	CN_TR_INSTALL, /**< proc's control plane hands over struct cn_trace_install, index a */
 
@@ -70,12 +73,6 @@ struct cn_trace_proc {
 	uint32_t life;
 };
 
-/** A list of numbers in the trace's pool. */
-struct cn_trace_list {
-	uint32_t first;
-	uint32_t n;
-};
-
 /** One configuration. Equal ones have one index. */
 struct cn_trace_conf {
 	enum cn_conf_kind kind;
@@ -107,8 +104,9 @@ struct cn_trace_msg {
 	uint8_t lag;  /**< enum cn_trace_lag */
 	uint32_t group;
 	uint32_t pid;
-	bool delivered; /**< by some node */
-	uint32_t frame; /**< in which it ended there */
+	bool delivered;  /**< by some node */
+	uint32_t frame;  /**< in which it ended there */
+	cn_ns submitted; /**< when its client gave it to the daemon; 0: it has no client */
 	struct cn_trace_list list;
 };
 
@@ -118,22 +116,6 @@ struct cn_trace_ring {
 	uint32_t base;
 	uint32_t again; /**< how often its id was used again, after a loss of storage */
 	bool doubtful;  /**< its id may name two rings, as a storage was lost */
-};
-
-/** A token as it was sent. */
-struct cn_trace_token {
-	uint32_t token_seq, seq, aru, aru_addr, fcc, backlog;
-	struct cn_trace_list rtr; /**< requested numbers of this ring */
-};
-
-/** An ordered frame as it was sent for the first time. */
-struct cn_trace_frame {
-	uint32_t originator;
-	uint32_t n_complete; /**< messages that end in it */
-	bool recovery;
-	bool fragment; /**< its last message continues in the next one */
-	bool begins;   /**< it continues no message of an earlier frame */
-	bool cut;      /**< the one that does is `cut`; see struct cn_trace_msg */
 };
 
 /** What the control plane handed over. */
@@ -184,6 +166,7 @@ struct cn_trace {
 	CN_TRACE_VEC(struct cn_trace_ring) ring;
 	CN_TRACE_VEC(struct cn_trace_token) token;
 	CN_TRACE_VEC(struct cn_trace_frame) frame;
+	CN_TRACE_VEC(struct cn_trace_park) park;
 	CN_TRACE_VEC(struct cn_trace_install) install;
 	CN_TRACE_VEC(struct cn_trace_view) view;
 	CN_TRACE_VEC(char *) text;
@@ -191,6 +174,7 @@ struct cn_trace {
 	struct cn_trace_map conf_of;
 	struct cn_trace_map msg_of;
 	struct cn_trace_map ring_of;
+	struct cn_trace_map park_of; /**< hash of its bytes -> index */
 	uint32_t *last_conf; /**< [proc.n] last regular one of a process since its start, or NONE */
 	uint32_t last_conf_cap;
 };

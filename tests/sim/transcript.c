@@ -6,6 +6,7 @@
 #include "tests/sim/transcript.h"
 
 #include "controlplane/membership/membership.h"
+#include "dataplane/totem/park_wire.h"
 
 #include <inttypes.h>
 
@@ -97,6 +98,34 @@ static void print_frame(const struct cn_trace *t, const struct cn_trace_rec *r, 
 		fprintf(out, ", %" PRIu32 " end%s%s", f->n_complete, f->begins ? "" : ", goes on",
 			f->fragment ? ", not all" : "");
 	}
+	if (f->parked) {
+		fprintf(out, ", parked, stable %" PRIu32 "%s", f->stable, f->asks ? ", ASK" : "");
+	}
+}
+
+static void print_park(const struct cn_trace *t, const struct cn_trace_rec *r, FILE *out)
+{
+	static const char *const flags[] = {"HOLDER", "ASK", "ACK", "WANT", "ROTATE", "HANDOVER"};
+	const struct cn_trace_park *k = &t->park.at[r->a];
+
+	if (r->kind == CN_TR_PARK_RX) {
+		fprintf(out, "receives park from %" PRIu32, k->from);
+	} else if (k->target != 0) {
+		fprintf(out, "park to %" PRIu32, k->target);
+	} else {
+		fprintf(out, "park to all");
+	}
+	for (uint32_t bit = 0; bit < CN_ARRAY_LEN(flags); bit++) {
+		if ((k->flags >> bit & 1) != 0) {
+			fprintf(out, " %s", flags[bit]);
+		}
+	}
+	fprintf(out, " no %" PRIu32 " seq %" PRIu32 " aru %" PRIu32 " stable %" PRIu32,
+		k->token_seq, k->seq, k->aru, k->stable);
+	if (k->missing.n != 0) {
+		fprintf(out, " misses ");
+		print_list(t, k->missing, out);
+	}
 }
 
 static void print_release(const struct cn_trace *t, const struct cn_trace_rec *r, FILE *out)
@@ -183,6 +212,10 @@ static void print_what(const struct cn_trace *t, const struct cn_trace_rec *r, F
 			r->kind == CN_TR_FRAME_RX ? "frame" : "token", r->a);
 		print_ring(t->ring.at[r->ring].id, out);
 		break;
+	case CN_TR_PARK:
+	case CN_TR_PARK_RX:
+		print_park(t, r, out);
+		break;
 	case CN_TR_RELEASE:
 		print_release(t, r, out);
 		break;
@@ -230,7 +263,8 @@ void cn_transcript_line(const struct cn_trace *t, const struct cn_trace_rec *r, 
 static bool is_hidden(const struct cn_trace_rec *r, bool frames)
 {
 	bool frame = r->kind == CN_TR_TOKEN || r->kind == CN_TR_FRAME_TX ||
-		     r->kind == CN_TR_FRAME_RX || r->kind == CN_TR_PACKET;
+		     r->kind == CN_TR_FRAME_RX || r->kind == CN_TR_PACKET ||
+		     r->kind == CN_TR_PARK || r->kind == CN_TR_PARK_RX;
 
 	return r->kind == CN_TR_TOKEN_RX || (frame && !frames);
 }

@@ -152,6 +152,8 @@ static const struct cn_source_ops source_ops = {
 	.show = cn_desk_show,
 	.next = cn_desk_next,
 	.sent = cn_desk_sent,
+	.mark = cn_desk_mark,
+	.next_marked = cn_desk_next_marked,
 	.backlog = cn_desk_backlog,
 	.slow = cn_desk_slow,
 	.deadline = cn_desk_deadline,
@@ -375,6 +377,7 @@ static void fill_totem(struct cn_planes *p)
 		.retransmit_ns = CN_MS(t->token_retransmit_ms),
 		.hold_ns = CN_MS(t->hold_ms),
 		.merge_ns = CN_MS(t->merge_ms),
+		.lease_ns = CN_MS(t->lease_ms),
 		.merge_busy = !p->caps.multicast,
 		.window_size = window_of(p),
 		.max_messages = t->max_messages != 0 ? t->max_messages : COROSYNC_MESSAGES,
@@ -413,8 +416,8 @@ static int open_sync(struct cn_planes *p)
 			.max_messages = p->totem.max_messages},
 		.fixed = limits_fixed(&p->conf->totem),
 		.features = CN_FEATURE_SAFE | CN_FEATURE_RESTART | CN_FEATURE_AGREE |
-			    CN_FEATURE_ACCELERATED | CN_FEATURE_OWED | CN_FEATURE_SHORT_HEADERS |
-			    (p->caps.links > 1 ? CN_FEATURE_LINKS : 0),
+			    CN_FEATURE_ACCELERATED | CN_FEATURE_OWED | CN_FEATURE_PARK |
+			    CN_FEATURE_SHORT_HEADERS | (p->caps.links > 1 ? CN_FEATURE_LINKS : 0),
 		.window = CN_PLANES_WINDOW_OFFER,
 		.rx_capacity = p->caps.rx_capacity};
 	void *mem = cn_arena_carve(p->arena, cn_sync_size(), CN_CACHE_LINE);

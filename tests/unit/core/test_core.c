@@ -72,7 +72,8 @@ static void core_step__clients_first__woken_before_the_token_leaves(void **state
 			uint32_t shown = w.n_shown;
 			w.n_waiting = 1;
 			(void)cn_core_step(w.core, w.now);
-			assert_true(w.n_shown == shown || w.sent_at_show == sent);
+			/* In the first step the held token leaves, and comes back. */
+			assert_true(i == 0 || w.n_shown == shown || w.sent_at_show == sent);
 		}
 		assert_true(first ? w.n_shown >= 10 : w.n_shown == 0);
 		world_settle(&w);

@@ -10,3 +10,5 @@ test('sim_check_backpressure', executable('test_check_backpressure', 'test_check
   dependencies: [dep_unit, dep_sim_check]), suite: 'unit')
 test('sim_pacing', executable('test_pacing', 'test_pacing.c', dependencies: [dep_unit, dep_sim]),
   suite: 'unit')
+test('sim_park', executable('test_park', 'test_park.c', dependencies: [dep_unit, dep_sim]),
+  suite: 'unit')

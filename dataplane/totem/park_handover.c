@@ -1,0 +1,130 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The parked token changes hands directly. A member with messages asks all members, because it
+ * needs their acknowledgements for its lease anyway, and need not know who holds the token. The
+ * holder gives the token up for good when it sends the HANDOVER, and retransmits that until it sees
+ * that the token has arrived.
+ */
+#include "dataplane/totem/mutant.h"
+#include "dataplane/totem/park_parts.h"
+#include "dataplane/totem/seq.h"
+
+/** Turns with the same member after which the token leaves with our message, unasked. */
+#define TURNS_TO_PREDICT 2u
+
+void cn_park_want(struct cn_totem *t, cn_ns now)
+{
+	struct cn_park *p = &t->park;
+	bool first = p->want_retry.at == 0;
+
+	if (!cn_park_mark_waiting(t, now)) {
+		p->want_retry.at = 0;
+		return;
+	}
+	if (!first && now < p->want_retry.at) {
+		return;
+	}
+	cn_park_retry_arm(t, &p->want_retry, now);
+	t->stats.park_retx += !first;
+	/* A holder that has just asked all members hands a lease over with the token. */
+	if (first && now - p->asked_at < cn_park_lease(t) / 2) {
+		cn_park_say(t, 0, 0, now);
+		return;
+	}
+	p->open.at = 0; /* only the holder insists on a round */
+	p->open_retry.at = 0;
+	cn_park_round_begin(t, now);
+	cn_park_say(t, 0, CN_PARK_ASK, now);
+}
+
+void cn_park_wanted(struct cn_totem *t, struct cn_park_peer *peer, bool wants)
+{
+	t->park.n_wants += (uint32_t)wants - (uint32_t)peer->wants;
+	peer->wants = wants;
+}
+
+/**
+ * The start of our lease on the peer's clock. Its last timestamp was taken before it arrived here,
+ * so the result errs towards a shorter lease, however long either packet travels.
+ */
+static uint32_t lease_for(const struct cn_totem *t, const struct cn_park_peer *peer)
+{
+	cn_ns from = t->park.lease_from;
+	cn_ns age = peer->stamp_at > from ? peer->stamp_at - from : 0;
+
+	if (CN_MUTANT(handover_renews_lease)) {
+		return peer->stamp;
+	}
+	/* Rounded up, and cut at an age that no lease reaches, before the timestamp wraps. */
+	return peer->stamp - cn_park_stamp(cn_ns_min(age, CN_SEC(1000))) - 1;
+}
+
+static void hand_over(struct cn_totem *t, uint32_t idx, cn_ns now)
+{
+	struct cn_park *p = &t->park;
+
+	p->holding = CN_MUTANT(handover_keeps_token);
+	p->open.at = 0;
+	p->open_retry.at = 0;
+	cn_park_wanted(t, &t->park_peers[idx], false);
+	cn_park_packet_init(t, t->ring->members[idx], CN_PARK_HANDOVER, now, &p->handover);
+	p->handover.token_seq++;
+	p->handover.echo = lease_for(t, &t->park_peers[idx]);
+	cn_park_packet_send(t, &p->handover);
+	cn_park_retry_arm(t, &p->handover_retry, now);
+	t->stats.token_handovers++;
+	t->stats.token_holder = p->handover.target;
+}
+
+void cn_park_offer(struct cn_totem *t, bool sent, cn_ns now)
+{
+	const struct cn_ring *r = t->ring;
+	struct cn_park *p = &t->park;
+	uint32_t idx = 0;
+
+	p->bursts += sent && p->bursts != UINT32_MAX;
+	if (p->n_wants != 0) {
+		while (!t->park_peers[idx].wants) {
+			idx++;
+		}
+		p->turns = r->members[idx] == p->handover.target ? p->turns : 0;
+		p->turns = p->bursts == 1 ? CN_MIN(p->turns + 1, TURNS_TO_PREDICT) : 0;
+		hand_over(t, idx, now);
+	} else if (sent && p->turns == TURNS_TO_PREDICT) {
+		hand_over(t, cn_ring_index(r, p->handover.target), now);
+	}
+}
+
+void cn_park_move_on(struct cn_totem *t, cn_ns now)
+{
+	t->park.turns = 0;
+	hand_over(t, cn_ring_index(t->ring, t->ring->next), now);
+}
+
+void cn_park_accept(struct cn_totem *t, const struct cn_park_packet *m, cn_ns now)
+{
+	struct cn_ring *r = t->ring;
+	struct cn_park *p = &t->park;
+
+	if (m->target != r->me || p->holding ||
+		(cn_seq_lte(m->token_seq, r->token_seq) && !CN_MUTANT(handover_twice))) {
+		cn_park_ack_owe(
+			t, m->nodeid, now); /* tells its sender that the token has arrived */
+		return;
+	}
+	if (m->seq == p->handover.seq) {
+		p->turns = 0; /* the member that we gave the token to had nothing to send */
+	}
+	r->token_seq = m->token_seq;
+	p->holding = true;
+	p->seq = m->seq;
+	p->lease_from = CN_MAX(p->lease_from, cn_park_stamp_time(m->echo, now));
+	p->bursts = 0;
+	p->asked_here = false;
+	p->want_retry.at = 0;
+	p->handover_retry.at = 0;
+	if (r->aru != p->seq) {
+		cn_park_ack_owe(t, m->nodeid, now); /* asks for what we miss */
+	}
+	t->stats.token_holder = r->me;
+}

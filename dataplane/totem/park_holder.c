@@ -1,0 +1,209 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The holder of a parked token: it sends within its window and its lease, asks for acknowledgements
+ * in time, and decides where the token goes.
+ *
+ * The lease bounds what a node that is cut off delivers to itself. A message first seen at time t
+ * is numbered only once every member has acknowledged something sent after t - lease. While the
+ * lease runs that holds for every message. Otherwise the waiting ones are marked, and the next
+ * round frees those, however long it takes.
+ */
+#include "dataplane/totem/flow.h"
+#include "dataplane/totem/mutant.h"
+#include "dataplane/totem/park_parts.h"
+#include "dataplane/totem/send.h"
+#include "dataplane/totem/seq.h"
+
+#include <string.h>
+
+#define FIELD(name) offsetof(struct cn_wire_layout_mcast, name)
+
+/** After a round has failed, the token rotates for so many token timeouts. */
+#define ROTATE_AFTER_FAILURE 4u
+
+static bool may_send(const struct cn_totem *t)
+{
+	return (t->ring->limits.features & CN_FEATURE_PARK) != 0;
+}
+
+bool cn_park_mark_waiting(struct cn_totem *t, cn_ns now)
+{
+	if (!may_send(t)) {
+		return false;
+	}
+	if (t->park.marked_at != 0 && t->ops->next(t->env, CN_OUT_MARKED) != NULL) {
+		return true;
+	}
+	if (t->ops->next(t->env, CN_OUT_NORMAL) == NULL) {
+		return false;
+	}
+	t->ops->mark(t->env);
+	t->park.marked_at = now;
+	return true;
+}
+
+/** Does a round that began at `from` cover the messages that were first seen at `seen_at`? */
+static bool covers(const struct cn_totem *t, cn_ns from, cn_ns seen_at)
+{
+	return from != 0 && seen_at != 0 && from + cn_park_lease(t) > seen_at;
+}
+
+/** Frames that may be numbered now: the window bounds how far the slowest member may lag. */
+static uint32_t room(const struct cn_totem *t)
+{
+	const struct cn_ring *r = t->ring;
+	uint32_t outstanding = CN_MUTANT(parked_window) ? 0 : t->park.seq - r->stable;
+	uint32_t window = r->limits.window_size;
+
+	return cn_flow_room(r, t->park.seq,
+		CN_MIN(window - CN_MIN(outstanding, window), r->limits.max_messages));
+}
+
+/** Is it time for a round? Early enough that neither the lease nor the window runs out. */
+static bool is_round_due(const struct cn_totem *t, cn_ns now)
+{
+	const struct cn_ring *r = t->ring;
+	const struct cn_park *p = &t->park;
+	uint32_t unasked = CN_MIN(p->seq - p->last.seq, p->seq - r->stable);
+
+	return now - CN_MAX(p->last.at, p->lease_from) >= cn_park_lease(t) / 2 ||
+	       now - p->asked_at >= cn_park_keepalive(t) ||
+	       unasked >= CN_MIN(r->limits.window_size, r->win.max_held) / 4;
+}
+
+/** Writes our timestamp and what is stable into the n newest frames; the last may begin a round. */
+static void stamp_frames(struct cn_totem *t, uint32_t n, cn_ns now)
+{
+	struct cn_ring *r = t->ring;
+	uint32_t stamp = cn_park_stamp(now);
+	bool asks = is_round_due(t, now);
+
+	for (uint32_t left = n; left-- != 0;) {
+		uint8_t *head = cn_window_get(&r->win, t->park.seq - left)->data;
+		uint32_t guarantee;
+
+		memcpy(&guarantee, head + FIELD(guarantee), sizeof guarantee);
+		if (guarantee != 0) {
+			cn_park_safe(t, t->park.seq - left);
+			asks = true;
+		}
+		head[FIELD(header.encapsulated)] =
+			asks && left == 0 ? CN_WIRE_PARKED_ASK : CN_WIRE_PARKED;
+		memcpy(head + FIELD(this_seqno), &stamp, sizeof stamp);
+		memcpy(head + FIELD(node_id), &r->stable, sizeof r->stable);
+	}
+	t->park.notice_due = false;
+	if (asks) {
+		cn_park_round_begin(t, now);
+	}
+}
+
+/** Numbers and sends what window and lease allow. @return frames sent */
+static uint32_t send_frames(struct cn_totem *t, cn_ns now)
+{
+	struct cn_park *p = &t->park;
+	bool leased = t->ring->n_members == 1 || covers(t, p->lease_from, now) ||
+		      CN_MUTANT(lease_ignored);
+	uint32_t n;
+
+	if (!may_send(t) || (!leased && !covers(t, p->lease_from, p->marked_at))) {
+		return 0;
+	}
+	n = cn_send_parked(t, &p->seq, room(t),
+		leased || CN_MUTANT(marks_ignored) ? CN_OUT_NORMAL : CN_OUT_MARKED);
+	if (n != 0) {
+		stamp_frames(t, n, now);
+		cn_send_unsent(t, 0);
+	}
+	return n;
+}
+
+/**
+ * When a round has to begin although no frame leaves that could ask. The one after the last frame
+ * finds out whether that was lost, or the notice that a SAFE frame is stable.
+ */
+static cn_ns next_round(const struct cn_totem *t)
+{
+	const struct cn_park *p = &t->park;
+	cn_ns at = p->asked_at + cn_park_keepalive(t);
+	bool settled = t->ring->stable == p->seq && p->acked_at >= p->safe_stable_at;
+
+	if (!settled && !CN_MUTANT(tail_unasked)) {
+		at = cn_ns_min(at, CN_MAX(p->last.at, p->lease_from) + cn_park_lease(t));
+	}
+	return at;
+}
+
+/**
+ * Asks for acknowledgements as needed.
+ *
+ * @param waiting true if messages wait; they are marked
+ * @return when the holder has more to do
+ */
+static cn_ns keep(struct cn_totem *t, bool waiting, cn_ns now)
+{
+	struct cn_park *p = &t->park;
+	bool covered = covers(t, p->lease_from, p->marked_at);
+
+	if (cn_park_retry_due(&p->open_retry, now)) {
+		cn_park_round_retry(t, now);
+	}
+	if (waiting && covered && room(t) != 0) {
+		return now + CN_US(1); /* max_messages ended the burst, or the pool is empty */
+	}
+	if (p->open.at == 0 ? waiting || now >= next_round(t)
+			    : waiting && !covered && !covers(t, p->last.at, p->marked_at)) {
+		cn_park_round_begin(t, now);
+		cn_park_say(t, 0, CN_PARK_ASK, now);
+	}
+	if (p->open.at != 0) {
+		return p->open.at + t->conf.retransmit_ns;
+	}
+	return waiting ? now + CN_US(1) : next_round(t); /* alone, a round is complete at once */
+}
+
+/**
+ * Has nothing happened for a keepalive interval since our own round? Then the next member does the
+ * next one. So an idle ring uses every path in turn, and a broken one does not go unnoticed.
+ */
+static bool is_idle(const struct cn_totem *t, cn_ns now)
+{
+	const struct cn_park *p = &t->park;
+
+	return now - p->asked_at >= cn_park_keepalive(t) && p->asked_here && p->open.at == 0 &&
+	       t->ring->stable == p->seq && t->ring->n_members > 1;
+}
+
+cn_ns cn_park_hold(struct cn_totem *t, cn_ns now)
+{
+	struct cn_park *p = &t->park;
+	bool sent, waiting, wanted;
+
+	if (cn_seq_lt(p->seq, t->ring->high_seq)) {
+		cn_instance_give_up(t, CN_DOWN_HOLE, NULL); /* somebody else numbers frames */
+		return CN_NEVER;
+	}
+	if (p->open.at != 0 && now - p->open.at >= t->conf.retransmit_ns) {
+		t->park_history.rotate_until = now + ROTATE_AFTER_FAILURE * t->conf.token_ns;
+	}
+	if (cn_park_objects(t, now)) {
+		cn_park_rotate(t, now);
+		return CN_NEVER;
+	}
+	sent = send_frames(t, now) != 0;
+	waiting = cn_park_mark_waiting(t, now);
+	wanted = p->n_wants != 0 && !(CN_MUTANT(want_ignored) && waiting);
+	/* A hand-over would also hide an overdue round from the next holder. */
+	if (wanted &&
+		(p->n_wants > 1 || waiting || (p->open.at != 0 && p->open_retry.count != 0))) {
+		cn_park_rotate(t, now);
+		return CN_NEVER;
+	}
+	if (!waiting) {
+		cn_park_offer(t, sent, now);
+	}
+	if (p->holding && !waiting && is_idle(t, now)) {
+		cn_park_move_on(t, now);
+	}
+	return p->holding ? keep(t, waiting, now) : CN_NEVER;
+}

@@ -1,0 +1,150 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Sends PARK packets: the state of this node, its acknowledgements with the frames that it misses,
+ * and the retransmissions that others ask for.
+ */
+#include "dataplane/totem/mutant.h"
+#include "dataplane/totem/park_parts.h"
+#include "dataplane/totem/seq.h"
+#include "dataplane/totem/token_stats.h"
+
+/** Shortest retransmit timeout, and the most times that it doubles. */
+#define RETRY_MIN   CN_US(50)
+#define BACKOFF_MAX 16u
+
+void cn_park_packet_init(const struct cn_totem *t, uint32_t target, uint32_t flags, cn_ns now,
+	struct cn_park_packet *ret)
+{
+	const struct cn_ring *r = t->ring;
+
+	ret->nodeid = r->me;
+	ret->target = target;
+	ret->ring = r->id;
+	ret->flags = flags | (t->park.holding ? CN_PARK_HOLDER : 0) |
+		     (t->park.want_retry.at != 0 ? CN_PARK_WANT : 0) |
+		     (cn_park_objects(t, now) ? CN_PARK_ROTATE : 0);
+	ret->token_seq = r->token_seq;
+	ret->seq = t->park.seq;
+	ret->aru = CN_MUTANT(ack_early) ? r->high_seq : r->aru;
+	ret->stable = r->stable;
+	ret->stamp = cn_park_stamp(now);
+	ret->echo = 0;
+	ret->n_missing = 0;
+}
+
+void cn_park_packet_send(struct cn_totem *t, const struct cn_park_packet *m)
+{
+	struct cn_frame *f;
+
+	if (m->target == 0) {
+		t->park.notice_due = false; /* every packet says what is stable */
+	}
+	if (t->ring->n_members == 1) {
+		return;
+	}
+	f = t->ops->alloc(t->env, (uint32_t)CN_PARK_WIRE_BYTES(m->n_missing), true);
+	if (f == NULL) {
+		t->stats.tx_nobuf++;
+		return;
+	}
+	cn_park_wire_encode(m, f->data);
+	t->ops->tx(t->env, f, m->target != 0 ? m->target : CN_TO_ALL);
+	t->ops->put(t->env, f);
+	t->stats.park_tx++;
+}
+
+void cn_park_say(struct cn_totem *t, uint32_t target, uint32_t flags, cn_ns now)
+{
+	struct cn_park_packet m;
+
+	cn_park_packet_init(t, target, flags, now, &m);
+	cn_park_packet_send(t, &m);
+}
+
+/** The first retransmit timeout: short enough to repair a loss within two leases. */
+static cn_ns first_wait(const struct cn_totem *t)
+{
+	return CN_MAX(CN_MAX(cn_park_lease(t) / 2, 2 * t->park.rtt_ns), RETRY_MIN);
+}
+
+void cn_park_retry_arm(const struct cn_totem *t, struct cn_park_retry *retry, cn_ns now)
+{
+	cn_ns wait;
+
+	retry->count = retry->at != 0 ? retry->count + 1 : 0;
+	wait = first_wait(t) << CN_MIN(retry->count, BACKOFF_MAX);
+	retry->at = now + cn_ns_min(wait, t->conf.retransmit_ns / 2 + 1);
+}
+
+/* Acknowledgements. */
+
+void cn_park_ack_owe(struct cn_totem *t, uint32_t to, cn_ns now)
+{
+	struct cn_park *p = &t->park;
+
+	if (p->ack.to != to) {
+		cn_park_ack_flush(t, now);
+		p->ack.to = to;
+		p->ack.echoes = false;
+	}
+	p->ack.due = true;
+	p->due_at = now;
+}
+
+void cn_park_ack_asked(struct cn_totem *t, uint32_t by, uint32_t stamp, cn_ns now)
+{
+	cn_park_ack_owe(t, by, now);
+	t->park.ack.echoes = true;
+	t->park.ack.echo = stamp;
+}
+
+/** Lists the first frames that we miss, among those that the window has room for. */
+static void list_missing(struct cn_totem *t, struct cn_park_packet *m)
+{
+	const struct cn_ring *r = t->ring;
+	uint32_t span = CN_MIN(t->park.seq - r->win.low, r->win.max_held);
+
+	for (uint32_t at = r->aru + 1 - r->win.low; at <= span; at++) {
+		if (m->n_missing < CN_WIRE_RTR_MAX &&
+			cn_window_get(&r->win, r->win.low + at) == NULL) {
+			m->missing[m->n_missing++] = r->win.low + at;
+		}
+	}
+	t->stats.mcast_requested += m->n_missing;
+}
+
+void cn_park_ack_flush(struct cn_totem *t, cn_ns now)
+{
+	struct cn_park *p = &t->park;
+	struct cn_park_packet m;
+
+	if (!p->ack.due && !(p->ack.partial && cn_seq_lte(p->ack.awaited, t->ring->aru))) {
+		return;
+	}
+	cn_park_packet_init(t, p->ack.to, p->ack.echoes ? CN_PARK_ACK : 0, now, &m);
+	m.echo = p->ack.echo;
+	list_missing(t, &m);
+	cn_park_packet_send(t, &m);
+	p->ack.due = false;
+	p->ack.partial = m.n_missing != 0;
+	p->ack.awaited = p->ack.partial ? m.missing[m.n_missing - 1] : 0;
+}
+
+void cn_park_repair(struct cn_totem *t, const struct cn_park_packet *m, cn_ns now)
+{
+	struct cn_window *w = &t->ring->win;
+	/* A retransmission goes to all, so it also serves the others that ask at the same time. */
+	uint32_t pause = cn_park_stamp(first_wait(t) / 2);
+
+	if (m->n_missing != 0) {
+		cn_token_stats_missed(t, m->nodeid, now);
+	}
+	for (uint32_t i = 0; i < m->n_missing; i++) {
+		struct cn_frame *f = cn_window_resend(w, m->missing[i], cn_park_stamp(now), pause);
+
+		if (f != NULL) {
+			t->ops->tx(t->env, f, CN_TO_ALL);
+			t->stats.mcast_retx++;
+		}
+	}
+}

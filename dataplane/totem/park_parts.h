@@ -1,0 +1,132 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * What the park*.c files ask of each other; park.h gives the overview. All of it belongs to the
+ * owner of the instance, and needs a ring whose token is parked.
+ */
+#ifndef CN_PARK_PARTS_H
+#define CN_PARK_PARTS_H
+
+#include "dataplane/totem/instance.h"
+#include "dataplane/totem/park_state.h"
+
+/** @return the longest time between two rounds of the holder. */
+static inline cn_ns cn_park_keepalive(const struct cn_totem *t)
+{
+	return CN_MAX(t->conf.hold_ns, t->conf.retransmit_ns / 16);
+}
+
+/** @return the lease in effect. */
+static inline cn_ns cn_park_lease(const struct cn_totem *t)
+{
+	return cn_ns_min(t->conf.lease_ns, cn_park_keepalive(t));
+}
+
+/** @return true if the timer runs and has expired. */
+static inline bool cn_park_retry_due(const struct cn_park_retry *retry, cn_ns now)
+{
+	return retry->at != 0 && retry->at <= now;
+}
+
+/* park.c */
+
+/** @return true if this node wants the token to rotate. @role owner of t */
+bool cn_park_objects(const struct cn_totem *t, cn_ns now);
+
+/** The holder sends the token around the ring again. @role owner of t */
+void cn_park_rotate(struct cn_totem *t, cn_ns now);
+
+/** A holder, this node or another, has shown that the ring works. @role owner of t */
+void cn_park_alive(struct cn_totem *t, uint32_t holder, cn_ns now);
+
+/* park_holder.c */
+
+/**
+ * The holder sends what it may, and then keeps the token or lets it go.
+ *
+ * @return when it has more to do of its own accord; CN_NEVER: only its retransmit timers run
+ * @role owner of t
+ */
+cn_ns cn_park_hold(struct cn_totem *t, cn_ns now);
+
+/**
+ * Looks for a waiting message. Marks those that wait, unless marked ones are left.
+ *
+ * @return true if there is one that this node may send
+ * @role owner of t
+ */
+bool cn_park_mark_waiting(struct cn_totem *t, cn_ns now);
+
+/* park_round.c */
+
+/** Begins a round; the caller sends the packet or frame that asks. @role owner of t */
+void cn_park_round_begin(struct cn_totem *t, cn_ns now);
+
+/** Asks those members again that the open round waits for. @role owner of t */
+void cn_park_round_retry(struct cn_totem *t, cn_ns now);
+
+/** Takes what a member says of the frames it has, and its acknowledgement. @role owner of t */
+void cn_park_round_heard(
+	struct cn_totem *t, struct cn_park_peer *peer, const struct cn_park_packet *m, cn_ns now);
+
+/** All members have the frames up to `stable`: they are released. @role owner of t */
+void cn_park_stable(struct cn_totem *t, uint32_t stable, cn_ns now);
+
+/** The frame with this number is SAFE. @role owner of t */
+void cn_park_safe(struct cn_totem *t, uint32_t seq);
+
+/* park_handover.c */
+
+/** A member without the token asks for it if it has messages. @role owner of t */
+void cn_park_want(struct cn_totem *t, cn_ns now);
+
+/** Notes whether a member wants the token. @role owner of t */
+void cn_park_wanted(struct cn_totem *t, struct cn_park_peer *peer, bool wants);
+
+/**
+ * Hands the token to the one member that wants it, or that is expected to answer.
+ *
+ * @param sent true if the holder has just sent frames
+ * @role owner of t
+ */
+void cn_park_offer(struct cn_totem *t, bool sent, cn_ns now);
+
+/** Hands the token of an idle ring to the next member. @role owner of t */
+void cn_park_move_on(struct cn_totem *t, cn_ns now);
+
+/** Takes a token that was handed over, unless it is a copy. @role owner of t */
+void cn_park_accept(struct cn_totem *t, const struct cn_park_packet *m, cn_ns now);
+
+/* park_packet.c */
+
+/**
+ * Fills in a packet that says what this node knows.
+ *
+ * @param target node id, or 0 for all members
+ * @param flags  besides HOLDER, WANT and ROTATE, which follow from the state
+ * @role owner of t
+ */
+void cn_park_packet_init(const struct cn_totem *t, uint32_t target, uint32_t flags, cn_ns now,
+	struct cn_park_packet *ret);
+
+/** Sends a packet to its target. Without a free frame it counts as lost. @role owner of t */
+void cn_park_packet_send(struct cn_totem *t, const struct cn_park_packet *m);
+
+/** Both in one. @role owner of t */
+void cn_park_say(struct cn_totem *t, uint32_t target, uint32_t flags, cn_ns now);
+
+/** A packet was sent once more: sets its timer, for twice as long each time. @role owner of t */
+void cn_park_retry_arm(const struct cn_totem *t, struct cn_park_retry *retry, cn_ns now);
+
+/** Schedules an acknowledgement to this member. @role owner of t */
+void cn_park_ack_owe(struct cn_totem *t, uint32_t to, cn_ns now);
+
+/** The same, for a member that has asked at `stamp` of its clock. @role owner of t */
+void cn_park_ack_asked(struct cn_totem *t, uint32_t by, uint32_t stamp, cn_ns now);
+
+/** Sends the acknowledgement if one is due. @role owner of t */
+void cn_park_ack_flush(struct cn_totem *t, cn_ns now);
+
+/** Retransmits the frames that a packet lists as missing. @role owner of t */
+void cn_park_repair(struct cn_totem *t, const struct cn_park_packet *m, cn_ns now);
+
+#endif

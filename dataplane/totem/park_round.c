@@ -1,0 +1,156 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Rounds of acknowledgements. They do for a parked token what a rotation does otherwise: show which
+ * frames are stable, and that every member is there. An acknowledgement echoes the timestamp of the
+ * request, so rounds may overlap, and a late or repeated one proves no more than is true.
+ */
+#include "dataplane/totem/deliver.h"
+#include "dataplane/totem/mutant.h"
+#include "dataplane/totem/park_parts.h"
+#include "dataplane/totem/seq.h"
+
+void cn_park_safe(struct cn_totem *t, uint32_t seq)
+{
+	struct cn_park *p = &t->park;
+
+	if (cn_seq_lt(t->ring->stable, seq) && (!p->safe_waits || cn_seq_lt(p->safe_seq, seq))) {
+		p->safe_waits = true;
+		p->safe_seq = seq;
+	}
+}
+
+void cn_park_stable(struct cn_totem *t, uint32_t stable, cn_ns now)
+{
+	struct cn_ring *r = t->ring;
+	struct cn_park *p = &t->park;
+
+	/* A packet may be old, or lie: what we miss ourselves, not all have. */
+	if (stable != r->stable && stable - r->stable <= r->aru - r->stable) {
+		r->stable = stable;
+		if (p->safe_waits) {
+			p->safe_waits = cn_seq_lt(stable, p->safe_seq);
+			p->safe_stable_at = now;
+		}
+		/* Also keeps the numbers of members that do not acknowledge to us comparable. */
+		for (uint32_t i = 0; i < r->n_members; i++) {
+			t->park_peers[i].aru = cn_seq_max(t->park_peers[i].aru, stable);
+		}
+	}
+	stable = cn_seq_min(r->stable, r->high_delivered);
+	if (cn_seq_lt(r->last_released, stable)) {
+		cn_deliver_free(t, r, stable);
+	}
+}
+
+/** The open round is complete: the newest, if there is a later one, is the next to wait for. */
+static void complete(struct cn_totem *t, cn_ns now)
+{
+	struct cn_park *p = &t->park;
+
+	p->open = (struct cn_park_round){0};
+	p->open_retry.at = 0;
+	if (p->acked_at < p->last.at || cn_seq_lt(t->ring->stable, p->last.seq)) {
+		p->open = p->last;
+		cn_park_retry_arm(t, &p->open_retry, now);
+	}
+}
+
+/**
+ * Draws the conclusions from what the members have acknowledged. O(members).
+ *
+ * @return true if a round was completed
+ */
+static bool tally(struct cn_totem *t, cn_ns now)
+{
+	struct cn_ring *r = t->ring;
+	struct cn_park *p = &t->park;
+	uint32_t stable = r->aru;
+	cn_ns acked_at = now;
+
+	for (uint32_t i = 0; i < r->n_members; i++) {
+		if (r->members[i] == r->me) {
+			continue;
+		}
+		acked_at = cn_ns_min(acked_at, t->park_peers[i].acked_at);
+		if (!CN_MUTANT(stable_without_last) || i != r->n_members - 1) {
+			stable = cn_seq_min(stable, t->park_peers[i].aru);
+		}
+	}
+	p->notice_due |= p->safe_waits && stable != r->stable;
+	cn_park_stable(t, stable, now);
+	if (p->acked_at < p->held_ask_at && acked_at >= p->held_ask_at) {
+		cn_park_alive(t, p->holding ? r->me : (uint32_t)t->stats.token_holder, now);
+	}
+	p->acked_at = acked_at;
+	p->lease_from = CN_MAX(p->lease_from, acked_at);
+	/* Only a holder's round shows that the token exists. */
+	if (p->held_ask_at != 0 && acked_at != 0) {
+		r->token_loss_at = CN_MAX(
+			r->token_loss_at, cn_ns_min(acked_at, p->held_ask_at) + t->conf.token_ns);
+	}
+	if (p->open.at == 0 || acked_at < p->open.at || cn_seq_lt(r->stable, p->open.seq)) {
+		return false;
+	}
+	complete(t, now);
+	return true;
+}
+
+void cn_park_round_begin(struct cn_totem *t, cn_ns now)
+{
+	struct cn_park *p = &t->park;
+
+	p->last.at = cn_park_stamp_time(cn_park_stamp(now), now); /* as it will be echoed */
+	p->last.seq = p->seq;
+	if (p->holding) {
+		p->held_ask_at = p->last.at;
+		p->asked_at = now;
+		p->asked_here = true;
+	}
+	if (p->open.at == 0) {
+		p->open = p->last;
+		cn_park_retry_arm(t, &p->open_retry, now);
+	}
+	t->stats.park_rounds++;
+	if (t->ring->n_members == 1) {
+		(void)tally(t, now); /* there is nobody to wait for */
+	}
+}
+
+void cn_park_round_retry(struct cn_totem *t, cn_ns now)
+{
+	const struct cn_ring *r = t->ring;
+	struct cn_park *p = &t->park;
+
+	if (tally(t, now)) {
+		return; /* it waited for a frame that we missed ourselves */
+	}
+	for (uint32_t i = 0; i < r->n_members; i++) {
+		const struct cn_park_peer *peer = &t->park_peers[i];
+
+		if (r->members[i] != r->me &&
+			(peer->acked_at < p->open.at || cn_seq_lt(peer->aru, p->open.seq))) {
+			cn_park_say(t, r->members[i], CN_PARK_ASK, now);
+			t->stats.park_retx++;
+		}
+	}
+	p->ack.due |= r->aru != p->seq && p->ack.to != 0;
+	cn_park_retry_arm(t, &p->open_retry, now);
+}
+
+void cn_park_round_heard(
+	struct cn_totem *t, struct cn_park_peer *peer, const struct cn_park_packet *m, cn_ns now)
+{
+	bool acks = (m->flags & CN_PARK_ACK) != 0 && m->target != 0;
+
+	/* Anything outside what is outstanding is old, or a lie. */
+	if (m->aru - peer->aru <= t->park.seq - peer->aru) {
+		peer->aru = m->aru;
+	}
+	if (acks) {
+		peer->acked_at = CN_MAX(peer->acked_at,
+			CN_MUTANT(lease_from_arrival) ? now : cn_park_stamp_time(m->echo, now));
+	}
+	if (m->target != 0 && tally(t, now) && acks) {
+		t->park.rtt_ns = now - peer->acked_at;
+	}
+}

@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * What members send while the token is parked: the PARK packet, and marks in the header of ordered
+ * frames. A PARK packet is a HOLD CANCEL with a body, so a Corosync node or an older Coronet that
+ * overhears one takes it for another ring's and says nothing. Pure.
+ */
+#ifndef CN_PARK_WIRE_H
+#define CN_PARK_WIRE_H
+
+#include "dataplane/totem/ring_id.h"
+#include "dataplane/totem/wire_layout.h"
+#include "rings/base/bits.h"
+#include "rings/base/time.h"
+#include "rings/base/verdict.h"
+
+#include <stddef.h>
+#include <stdint.h>
+
+/** `encapsulated` of a HOLD CANCEL that is a PARK packet, and of an MCAST that a parked holder
+ * numbered. In that MCAST, this_seqno is the holder's timestamp and node_id its stable number. */
+#define CN_WIRE_PARKED 3u
+/** `encapsulated` of such an MCAST that every member is to acknowledge at once. */
+#define CN_WIRE_PARKED_ASK 4u
+
+/** Length of a PARK packet that lists n missing frames [bytes]. */
+#define CN_PARK_WIRE_BYTES(n) (CN_WIRE_HOLD_CANCEL_LEN + 32u + (size_t)4 * (n))
+
+/** What a PARK packet says besides its numbers. Unknown bits are ignored. */
+enum cn_park_flag {
+	CN_PARK_HOLDER = 0x1,   /**< the sender holds the token */
+	CN_PARK_ASK = 0x2,      /**< acknowledge this at once */
+	CN_PARK_ACK = 0x4,      /**< `echo` is the timestamp of the target's last ASK */
+	CN_PARK_WANT = 0x8,     /**< the sender has messages and wants the token */
+	CN_PARK_ROTATE = 0x10,  /**< the sender wants the token to rotate */
+	CN_PARK_HANDOVER = 0x20 /**< this is the token; at `echo` the target's lease begins */
+};
+
+/** A PARK packet. */
+struct cn_park_packet {
+	uint32_t nodeid; /**< sender */
+	uint32_t target; /**< node id; 0: all members */
+	struct cn_ring_id ring;
+	uint32_t flags;                    /**< enum cn_park_flag */
+	uint32_t token_seq;                /**< of the newest parked token that the sender knows */
+	uint32_t seq;                      /**< highest frame number that it knows */
+	uint32_t aru;                      /**< it has all frames up to here */
+	uint32_t stable;                   /**< it knows that all members have these */
+	uint32_t stamp;                    /**< its clock; see cn_park_stamp() */
+	uint32_t echo;                     /**< a timestamp of the target's clock */
+	uint32_t n_missing;                /**< 0..CN_WIRE_RTR_MAX */
+	uint32_t missing[CN_WIRE_RTR_MAX]; /**< [n_missing] frames for the target to retransmit */
+};
+
+/** A timestamp counts units of 2^10 ns, and wraps after 73 minutes. */
+#define CN_PARK_STAMP_SHIFT 10u
+
+/** @return the timestamp of this time. @role any */
+static inline uint32_t cn_park_stamp(cn_ns time)
+{
+	return (uint32_t)(time >> CN_PARK_STAMP_SHIFT);
+}
+
+/** @return the latest time up to `now` at which this timestamp began; 0 if none. @role any */
+static inline cn_ns cn_park_stamp_time(uint32_t stamp, cn_ns now)
+{
+	cn_ns units = now >> CN_PARK_STAMP_SHIFT;
+	cn_ns age = (uint32_t)(cn_park_stamp(now) - stamp);
+
+	return age <= units ? (units - age) << CN_PARK_STAMP_SHIFT : 0;
+}
+
+/**
+ * Decodes a PARK packet of either byte order.
+ *
+ * @param data [len bytes] one datagram
+ * @param len  its length [bytes]; trailing bytes are ignored
+ * @return CN_OK; CN_DROP_SHORT; CN_DROP_COUNT for more than CN_WIRE_RTR_MAX missing frames;
+ *         CN_DROP_TYPE for any other message; the verdicts of cn_wire_header_decode()
+ * @role any
+ */
+CN_MUST_CHECK enum cn_verdict cn_park_wire_decode(
+	const void *data, size_t len, struct cn_park_packet *ret);
+
+/**
+ * Encodes a PARK packet in host order.
+ *
+ * @param dst [CN_PARK_WIRE_BYTES(m->n_missing) bytes]
+ * @role any
+ */
+void cn_park_wire_encode(const struct cn_park_packet *m, void *dst);
+
+#endif

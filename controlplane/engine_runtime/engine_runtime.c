@@ -52,6 +52,11 @@ struct cn_office {
 	bool done_due;      /**< the word that it is done had no room yet */
 	uint32_t activate;  /**< services of a lower rank have been activated in it */
 
+	/* The answer to the last CN_SYNC_EV_QUORUM. */
+	bool quorum_due; /**< it has not been passed on yet */
+	bool quorate;
+	uint16_t quorum_ticket;
+
 	uint8_t *message; /**< a message is put together here */
 };
 
@@ -207,6 +212,11 @@ static void take_event(void *arg, const struct cn_sync_event *ev)
 		break;
 	case CN_SYNC_EV_DONE:
 		take_done(o);
+		break;
+	case CN_SYNC_EV_QUORUM:
+		o->quorum_due = true;
+		o->quorate = cn_loader_quorum(o->loader)->quorate;
+		o->quorum_ticket = ev->turn;
 		break;
 	}
 }
@@ -372,6 +382,9 @@ uint32_t cn_office_poll(struct cn_office *o, cn_ns now)
 
 	o->now = now;
 	all = cn_relay_drain(o->relay, take_event, o, RELAY_BURST);
+	if (o->quorum_due) {
+		o->quorum_due = !o->conf.quorum(o->conf.env, o->quorum_ticket, o->quorate);
+	}
 	if (o->done_due) {
 		o->done_due = false;
 		cn_office_sync_done(o, o->turn);
@@ -390,7 +403,7 @@ uint32_t cn_office_poll(struct cn_office *o, cn_ns now)
 
 cn_ns cn_office_deadline(struct cn_office *o)
 {
-	cn_ns at = o->done_due ? o->now + CN_MS(1) : cn_desk_deadline(o->desk);
+	cn_ns at = o->done_due || o->quorum_due ? o->now + CN_MS(1) : cn_desk_deadline(o->desk);
 
 	for (uint32_t i = 0; i < cn_loader_count(o->loader); i++) {
 		const struct cn_loader_engine *e = cn_loader_get(o->loader, i);

@@ -170,6 +170,15 @@ static enum cn_verdict precheck_message(void *env, const struct cn_svc_msg *m)
 	return cn_precheck_message(&c->precheck, m);
 }
 
+static bool office_quorum(void *env, uint16_t ticket, bool quorate)
+{
+	struct cn_control *c = env;
+
+	return cn_channel_command(
+		c->planes.channel, &(struct cn_channel_item){.kind = CN_PLANES_CMD_QUORUM,
+					   .quorum = {.ticket = ticket, .quorate = quorate}});
+}
+
 int cn_control_office_open(struct cn_control *c)
 {
 	const struct cn_conf *conf = c->conf.conf;
@@ -182,6 +191,7 @@ int cn_control_office_open(struct cn_control *c)
 		.event = office_event,
 		.change = cn_control_keys_change,
 		.agree = precheck_message,
+		.quorum = office_quorum,
 		.env = c};
 
 	return cn_office_open(&oc, &c->office);

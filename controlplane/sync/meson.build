@@ -3,6 +3,7 @@ sync_lib = static_library('sync',
   'exec_wire.c',
   'sync.c',
   'sync_dispatch.c',
+  'sync_order.c',
   'sync_wait.c',
   'sync_wire.c',
   include_directories: root_inc)

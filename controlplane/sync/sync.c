@@ -141,6 +141,8 @@ static void finish(struct cn_sync *s)
 	s->ops->gate(s->env, false);
 	tell_running(s, false);
 	forward_kind(s, CN_SYNC_EV_DONE, 0);
+	s->order.safe = (limits.features & CN_FEATURE_SAFE) != 0;
+	cn_sync_ask_quorum(s);
 }
 
 /** Begins the turn of the current service, if we have it, on the other plane. */
@@ -232,6 +234,7 @@ static void begin(struct cn_sync *s, const struct cn_conf_change *c)
 	uint32_t kept = 0;
 
 	s->ring = c->ring;
+	cn_sync_order_regular(&s->order, c->ring.seq);
 	s->n_members = c->n_members;
 	memcpy(s->members, c->members, c->n_members * sizeof c->members[0]);
 	for (uint32_t i = 0; i < s->n_trans; i++) {
@@ -282,6 +285,7 @@ void cn_sync_conf_change(struct cn_sync *s, const struct cn_conf_change *c)
 			tell_running(s, true);
 		}
 		s->phase = PHASE_TRANS;
+		cn_sync_order_transitional(&s->order);
 		cn_sync_wait_end(&s->wait);
 		s->n_trans = c->n_members;
 		memcpy(s->trans, c->members, c->n_members * sizeof c->members[0]);
@@ -576,7 +580,12 @@ struct cn_sync *cn_sync_init(void *mem, const struct cn_sync_conf *conf,
 		if (number == CN_SERVICE_CPG && on_this_plane(&services[i])) {
 			s->short_headers = cn_engine_short_headers(services[i].engine);
 			s->cpg = services[i].e;
+			s->order.ops = cn_engine_order(services[i].engine);
 		}
+	}
+	if (s->order.ops != NULL) {
+		s->order.engine = s->cpg;
+		s->order.ops->attach(s->cpg, &s->order.now);
 	}
 	if (s->short_headers == NULL) {
 		s->conf.features &= ~(uint64_t)CN_FEATURE_SHORT_HEADERS;

@@ -36,7 +36,8 @@ enum cn_sync_event_kind {
 	CN_SYNC_EV_MESSAGE,      /**< msg for service */
 	CN_SYNC_EV_PROCESS,      /**< it is the turn of service; `turn` names it */
 	CN_SYNC_EV_ACTIVATE,     /**< every member has sent its state of service */
-	CN_SYNC_EV_DONE          /**< the synchronisation has ended */
+	CN_SYNC_EV_DONE,         /**< the synchronisation has ended */
+	CN_SYNC_EV_QUORUM        /**< asks for cn_sync_quorum(), with `turn` as its ticket */
 };
 
 /** One of these. Pointers live for the call. */
@@ -139,6 +140,15 @@ uint32_t cn_sync_backlog(struct cn_sync *s);
  * @role data
  */
 void cn_sync_limits(struct cn_sync *s, const struct cn_limits *limits, uint32_t fixed);
+
+/**
+ * Answers CN_SYNC_EV_QUORUM. Delivery may wait for it; see controlplane/engines/order.h.
+ *
+ * @param quorate what the provider says once it has handled all events before that one
+ * @return nothing
+ * @role data, between two frames
+ */
+void cn_sync_quorum(struct cn_sync *s, uint16_t ticket, bool quorate);
 
 /** @return true from TRANSITIONAL to the last barrier. @role data */
 bool cn_sync_running(const struct cn_sync *s);

@@ -17,6 +17,27 @@ static void count(struct cn_sync_count *c, bool own)
 	CN_FIGURE_ADD(c->tx, own);
 }
 
+void cn_sync_ask_quorum(struct cn_sync *s)
+{
+	uint16_t ticket;
+
+	if (s->order.ops == NULL) {
+		return;
+	}
+	ticket = cn_sync_order_unsettle(&s->order);
+	if (service_of(s, CN_SERVICE_VOTEQUORUM) != NULL) {
+		forward(s, &(struct cn_sync_event){.kind = CN_SYNC_EV_QUORUM, .turn = ticket});
+	} else {
+		/* Without a provider libquorum calls every partition quorate: that is no quorum. */
+		cn_sync_order_settle(&s->order, ticket, false);
+	}
+}
+
+void cn_sync_quorum(struct cn_sync *s, uint16_t ticket, bool quorate)
+{
+	cn_sync_order_settle(&s->order, ticket, quorate);
+}
+
 static void take_service(struct cn_sync *s, const struct cn_pack_body *body, const struct cn_msg *m)
 {
 	struct cn_exec_header h;
@@ -65,6 +86,9 @@ static void take_service(struct cn_sync *s, const struct cn_pack_body *body, con
 				   .service = (uint16_t)h.service,
 				   .msg = &msg});
 	}
+	if (h.service == CN_SERVICE_VOTEQUORUM && s->phase == PHASE_IDLE) {
+		cn_sync_ask_quorum(s);
+	}
 	s->stats.unknown_function += v == CN_DROP_SERVICE;
 	s->stats.malformed += v == CN_DROP_BODY;
 	s->stats.refused += v != CN_OK && v != CN_DROP_SERVICE && v != CN_DROP_BODY;
@@ -104,6 +128,7 @@ static void take_short(struct cn_sync *s, const struct cn_msg *m)
 
 void cn_sync_message(struct cn_sync *s, const struct cn_msg *m)
 {
+	cn_sync_order_message(&s->order, m);
 	if (cn_short_is(m->data, m->len) && s->short_headers != NULL) {
 		take_short(s, m);
 	} else {
@@ -113,6 +138,9 @@ void cn_sync_message(struct cn_sync *s, const struct cn_msg *m)
 
 bool cn_sync_ready(struct cn_sync *s)
 {
+	if (cn_sync_order_waits(&s->order)) {
+		return false;
+	}
 	for (uint32_t i = 0; i < s->n_services; i++) {
 		const struct cn_sync_service *svc = &s->services[i];
 		if (on_this_plane(svc) && svc->engine->ordered->ready != NULL &&

@@ -8,6 +8,7 @@
 
 #include "controlplane/engines/short_headers.h"
 #include "controlplane/sync/sync.h"
+#include "controlplane/sync/sync_order.h"
 #include "controlplane/sync/sync_wire.h"
 #include "dataplane/totem/pack_wire.h"
 
@@ -41,6 +42,7 @@ struct cn_sync {
 					   loaded */
 	const struct cn_engine_short_headers *short_headers; /**< the cpg engine's; or NULL */
 	void *cpg;                                           /**< that engine's own pointer */
+	struct cn_sync_order order;
 
 	enum phase phase;
 	enum sending sending;     /**< what cur is */
@@ -96,6 +98,9 @@ static inline void forward(struct cn_sync *s, const struct cn_sync_event *ev)
 		s->ops->forward(s->env, ev);
 	}
 }
+
+/** The quorum may have changed with the last message: asks what it is. @role data */
+void cn_sync_ask_quorum(struct cn_sync *s);
 
 /** Handles a message of group "sync": a service list or a barrier. @role data */
 void cn_sync_take_sync(struct cn_sync *s, const struct cn_pack_body *body, const struct cn_msg *m);

@@ -103,6 +103,10 @@ struct cn_channel_item {
 			struct cn_limits offer;
 			uint32_t fixed; /**< see cn_sync_limits() */
 		} limits;
+		struct {
+			uint16_t ticket;
+			bool quorate;
+		} quorum;
 		uint8_t ipc[24]; /**< a message of the IPC server, whose type this layer lacks */
 	};
 };

@@ -91,6 +91,7 @@ EXCEPTIONS = [
      "sync calls the engines' hooks, by the table that they fill"),
     ("controlplane/sync", "controlplane/engines/backpressure.h", "same"),
     ("controlplane/sync", "controlplane/engines/short_headers.h", "same"),
+    ("controlplane/sync", "controlplane/engines/order.h", "same"),
     ("dataplane/transport", "dataplane/transport/udp/udp_ops.h",
      "the registry and the entry point of a module name the transports"),
     ("dataplane/transport", "dataplane/transport/dpdk/dpdk_ops.h", "same"),

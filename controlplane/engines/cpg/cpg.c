@@ -358,4 +358,5 @@ __attribute__((visibility("default"))) const struct cn_engine cn_engine_v1 = {
 	.control = &control,
 	.backpressure = &backpressure,
 	.short_headers = &cn_cpg_short_ops,
+	.order = &cn_cpg_native_order_ops,
 };

@@ -3,7 +3,8 @@
  * The cpg engine's data half: its state and the parts it is made of. cpg.c is the module and the
  * ordered messages; cpg_clients.c what local clients ask for and are told; cpg_sync.c the exchange
  * of lists after a configuration change; cpg_groups.c the tables; cpg_backpressure.c slow
- * readers; cpg_short.c short headers. cpg_copy.c is the control half, which knows nothing of this.
+ * readers; cpg_short.c short headers; cpg_native.c libcoronet's members. cpg_copy.c is the control
+ * half, which knows nothing of this.
  *
  * Everything here is role data.
  *
@@ -14,6 +15,7 @@
 
 #include "controlplane/engines/cpg/cpg_copy.h"
 #include "controlplane/engines/cpg/cpg_groups.h"
+#include "controlplane/engines/cpg/cpg_native.h"
 #include "controlplane/engines/cpg/cpg_short.h"
 #include "controlplane/engines/cpg/cpg_wire.h"
 #include "controlplane/engines/engine.h"
@@ -64,6 +66,7 @@ struct cn_cpg_client {
 	uint32_t n_unsent;    /**< messages and parts that are accepted and not yet offered */
 	enum cn_lag lag;      /**< as last reported by the IPC server */
 	bool lag_in_flight;   /**< a LAG message about it is sent and not yet delivered */
+	struct cn_cpg_native native;
 	struct cn_out out;
 	uint8_t head[CN_CPG_PREFIX +
 		     CN_CPG_WIRE_PARTIAL_LEN]; /**< of the message that is being sent */
@@ -75,9 +78,12 @@ struct cn_cpg {
 	struct cn_cpg_groups groups;
 	struct cn_list clients;
 	struct cn_list free_clients;
-	uint32_t n_joined; /**< local clients that are or want to be in a group */
-	bool syncing;      /**< from TRANSITIONAL to the last barrier */
-	bool wanting;      /**< memory has been asked for */
+	uint32_t n_joined;            /**< local clients that are or want to be in a group */
+	bool syncing;                 /**< from TRANSITIONAL to the last barrier */
+	bool wanting;                 /**< memory has been asked for */
+	bool activating;              /**< the changes that a new ring brings are being told */
+	uint32_t n_native;            /**< those of n_joined that are native */
+	const struct cn_order *order; /**< NULL: the daemon is too old for native members */
 
 	/* The view that is or was synchronised last; sync_init() sets it. */
 	uint32_t rep;

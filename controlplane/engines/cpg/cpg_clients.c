@@ -8,7 +8,7 @@
 
 #include "controlplane/engines/cpg/cpg_backpressure.h"
 #include "ipc-shm/proto/compact.h"
-#include "ipc-shm/proto/request.h"
+#include "ipc-shm/proto/native.h"
 #include "rings/base/assert.h"
 
 #include <errno.h>
@@ -72,6 +72,8 @@ static void unjoin(struct cn_cpg *e, struct cn_cpg_client *c)
 	c->chain = false;
 	c->chain_waits = false;
 	e->n_joined--;
+	e->n_native -= c->native.on;
+	c->native.on = false;
 }
 
 static void forget(struct cn_cpg *e, struct cn_cpg_client *c)
@@ -140,6 +142,7 @@ static enum cn_cs try_join(
 	struct cn_cpg *e, struct cn_cpg_client *c, const struct cn_req_cpg_join *r)
 {
 	struct cn_cpg_wire_name name = {.len = r->group.len};
+	bool native = (r->flags & CN_REQ_CPG_JOIN_NATIVE) != 0 && e->order != NULL;
 	const struct cn_cpg_client *other;
 
 	if (name.len > CN_CPG_NAME_MAX) {
@@ -156,7 +159,7 @@ static enum cn_cs try_join(
 	if (other != NULL) {
 		return is_going(e, other) ? CN_CS_TRY_AGAIN : CN_CS_EXIST;
 	}
-	if (e->syncing) {
+	if (e->syncing && !native) {
 		return CN_CS_TRY_AGAIN;
 	}
 	if (e->n_joined >= CN_CPG_LOCAL_MAX) {
@@ -168,13 +171,16 @@ static enum cn_cs try_join(
 	c->name = name;
 	c->pid = r->pid;
 	c->initial_totem = (r->flags & FLAG_INITIAL_TOTEM) != 0;
+	c->native.on = native;
 	e->n_joined++;
+	e->n_native += native;
 	return CN_CS_OK;
 }
 
 static enum cn_take request_join(
 	struct cn_cpg *e, struct cn_cpg_client *c, const struct cn_request *r)
 {
+	struct cn_rep_cpg_local local = {.nodeid = e->host->node};
 	struct cn_req_cpg_join join;
 	enum cn_cs cs;
 
@@ -187,7 +193,11 @@ static enum cn_take request_join(
 		c->compact = (r->flags & CN_REQ_CPG_COMPACT) != 0 &&
 			     c->name.len <= CN_EVENT_CPG_COMPACT_NAME_MAX;
 	}
-	answer(e, c->client, cs);
+	if (cs == CN_CS_OK && c->native.on) {
+		e->host->clients->reply(c->client, cs, &local, sizeof local);
+	} else {
+		answer(e, c->client, cs);
+	}
 	return cs == CN_CS_OK ? CN_TAKE_SEND : CN_TAKE_DONE;
 }
 
@@ -356,6 +366,10 @@ static inline const struct cn_out *send_payload(struct cn_cpg *e, struct cn_cpg_
 		.msg_len = part != NULL ? part->msg_len : r->len,
 		.len = r->len - skip};
 
+	if (CN_UNLIKELY(r->flags >> CN_NATIVE_KIND_SHIFT != 0) && c->native.on) {
+		m.part = CN_CPG_PART_CONTINUED;
+		m.msg_len = CN_NATIVE_KIND_LEN + (r->flags >> CN_NATIVE_KIND_SHIFT);
+	}
 	if (e->n_slow != 0 && !cn_cpg_backpressure_admit(e, c, m.len)) {
 		return NULL;
 	}
@@ -363,7 +377,7 @@ static inline const struct cn_out *send_payload(struct cn_cpg *e, struct cn_cpg_
 	c->out = (struct cn_out){.head = c->head,
 		.body = r->body + skip,
 		.body_len = m.len,
-		.safe = r->flags == GUARANTEE_SAFE};
+		.safe = (uint8_t)r->flags == GUARANTEE_SAFE};
 	/* A rewritten request can follow the leave, which frees the number. */
 	if (m.number != 0 && !c->leave_sent) {
 		c->out.head_len = cn_short_encode(&m, c->head);
@@ -613,7 +627,9 @@ void cn_cpg_clients_confchg(
 	CN_LIST_FOREACH (it, &g->locals) {
 		struct cn_cpg_client *c = CN_CONTAINER_OF(it, struct cn_cpg_client, in_group);
 		tell_confchg(e, c, g, changed, &head);
-		if (c->initial_totem) {
+		if (c->native.on) {
+			cn_cpg_native_changed(e, c);
+		} else if (c->initial_totem) {
 			c->initial_totem = false;
 			tell_totem(e, c);
 		}
@@ -703,7 +719,9 @@ void cn_cpg_clients_deliver(struct cn_cpg *e, struct cn_cpg_group *g, const stru
 
 	CN_LIST_FOREACH (it, &g->locals) {
 		struct cn_cpg_client *c = CN_CONTAINER_OF(it, struct cn_cpg_client, in_group);
-		if (m->part == 0 && c->compact) {
+		if (c->native.on) {
+			cn_cpg_native_deliver(e, c, m, node, pid);
+		} else if (m->part == 0 && c->compact) {
 			deliver_compact(e, c, m, node, pid);
 		} else if (m->part == 0) {
 			deliver_one(e, c, m, node, pid);
@@ -722,7 +740,7 @@ void cn_cpg_clients_totem(struct cn_cpg *e)
 
 	CN_LIST_FOREACH (it, &e->clients) {
 		struct cn_cpg_client *c = CN_CONTAINER_OF(it, struct cn_cpg_client, all);
-		if (c->client != NULL) {
+		if (c->client != NULL && !c->native.on) {
 			tell_totem(e, c);
 		}
 	}

@@ -78,6 +78,7 @@ void cn_cpg_sync_init(void *env, const struct cn_view *v)
 	cn_assert(v->n_members <= CN_NODES_MAX);
 	forget_lists(e);
 	cn_cpg_short_forget(e);
+	cn_cpg_native_ring(e);
 	e->rep = v->rep;
 	e->ring_seq = v->ring_seq;
 	e->n_members = v->n_members;
@@ -387,9 +388,11 @@ void cn_cpg_sync_activate(void *env)
 	memcpy(e->active, e->members, e->n_members * sizeof e->members[0]);
 	e->n_stayed = e->n_members;
 	memcpy(e->stayed, e->members, e->n_members * sizeof e->members[0]);
+	e->activating = true;
 	remove_all(e, has_left, CN_CPG_REASON_NODEDOWN, false);
 	add_listed(e);
 	remove_all(e, is_zombie, CN_CPG_REASON_PROCDOWN, true);
+	e->activating = false;
 	forget_lists(e);
 	cn_cpg_clients_totem(e);
 }

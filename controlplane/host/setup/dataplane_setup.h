@@ -30,6 +30,7 @@ enum cn_planes_kind {
 	CN_PLANES_CMD_GROW = CN_CMD_OTHER, /**< `grow`: memory for an engine */
 	CN_PLANES_CMD_LIMITS,              /**< `limits` for cn_sync_limits() */
 	CN_PLANES_CMD_IPC,                 /**< `ipc`: a command for the client poller */
+	CN_PLANES_CMD_QUORUM,              /**< `quorum` for cn_sync_quorum() */
 	CN_PLANES_EVT_WANT = CN_EVT_OTHER, /**< `grow`, without mem: an engine needs memory */
 	CN_PLANES_EVT_IPC,                 /**< `ipc`: an event of the client poller */
 	CN_PLANES_EVT_NOTES = CN_EVT_CALL  /**< engines have noted something */

@@ -1,0 +1,117 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The events of native members; see cpg_native.h. */
+#include "controlplane/engines/cpg/cpg_native.h"
+
+#include "controlplane/engines/cpg/cpg.h"
+#include "ipc-shm/proto/native.h"
+
+#include <string.h>
+
+_Static_assert(sizeof(struct cn_event_native_part) + CN_CPG_DELIVER_MAX <= CN_EVENT_MAX, "fits");
+
+static void tell_view(struct cn_cpg *e, struct cn_cpg_client *c, uint64_t seq)
+{
+	const struct cn_client_api *api = e->host->clients;
+	struct cn_event_native_view *ev =
+		api->event_claim(c->client, CN_EVENT_NATIVE_VIEW, sizeof *ev);
+
+	c->native.view_due = false;
+	c->native.quorate = e->order->quorate;
+	if (ev != NULL) {
+		*ev = (struct cn_event_native_view){.ring = e->order->ring,
+			.seq = seq,
+			.quorate = e->order->quorate,
+			.safe = e->order->safe};
+		api->event_commit(c->client);
+	}
+}
+
+void cn_cpg_native_ring(struct cn_cpg *e)
+{
+	struct cn_list *it;
+
+	CN_LIST_FOREACH (it, &e->clients) {
+		CN_CONTAINER_OF(it, struct cn_cpg_client, all)->native.view_due = true;
+	}
+}
+
+void cn_cpg_native_changed(struct cn_cpg *e, struct cn_cpg_client *c)
+{
+	if (!e->activating) {
+		tell_view(e, c, e->order->seq);
+	}
+}
+
+/** Not inlined, so that a whole message does not pay for this stack frame. */
+__attribute__((noinline)) static void deliver_part(struct cn_cpg *e, struct cn_cpg_client *c,
+	const struct cn_short_msg *m, uint32_t node, uint32_t pid)
+{
+	const struct cn_client_api *api = e->host->clients;
+	struct cn_event_native_part *ev =
+		api->event_claim(c->client, CN_EVENT_NATIVE_PART, (uint32_t)sizeof *ev + m->len);
+
+	if (ev != NULL) {
+		*ev = (struct cn_event_native_part){
+			.message = {.nodeid = node, .pid = pid, .seq = e->order->seq},
+			.msg_len = m->msg_len,
+			.part = (uint16_t)m->part,
+			.confirmed = e->order->confirmed};
+		memcpy(ev + 1, m->data, m->len);
+		api->event_commit(c->client);
+	}
+}
+
+void cn_cpg_native_deliver(struct cn_cpg *e, struct cn_cpg_client *c, const struct cn_short_msg *m,
+	uint32_t node, uint32_t pid)
+{
+	const struct cn_client_api *api = e->host->clients;
+	struct cn_event_native_message *ev;
+
+	if (CN_UNLIKELY(c->native.view_due)) {
+		tell_view(e, c, e->order->seq - 1);
+	}
+	if (CN_UNLIKELY(m->part != 0)) {
+		deliver_part(e, c, m, node, pid);
+		return;
+	}
+	ev = api->event_claim(c->client,
+		e->order->confirmed ? CN_EVENT_NATIVE_CONFIRMED : CN_EVENT_NATIVE_MESSAGE,
+		(uint32_t)sizeof *ev + m->len);
+	if (CN_LIKELY(ev != NULL)) {
+		*ev = (struct cn_event_native_message){
+			.nodeid = node, .pid = pid, .seq = e->order->seq};
+		memcpy(ev + 1, m->data, m->len);
+		api->event_commit(c->client);
+	}
+}
+
+static void attach(void *env, const struct cn_order *o)
+{
+	struct cn_cpg *e = env;
+
+	e->order = o;
+}
+
+static bool waits(void *env)
+{
+	const struct cn_cpg *e = env;
+
+	return e->n_native != 0;
+}
+
+static void settled(void *env)
+{
+	struct cn_cpg *e = env;
+	struct cn_list *it;
+
+	CN_LIST_FOREACH (it, &e->clients) {
+		struct cn_cpg_client *c = CN_CONTAINER_OF(it, struct cn_cpg_client, all);
+		if (c->native.on && c->group != NULL &&
+			(c->native.view_due || c->native.quorate != e->order->quorate)) {
+			tell_view(e, c, e->order->seq + 1);
+		}
+	}
+}
+
+const struct cn_engine_order cn_cpg_native_order_ops = {
+	.attach = attach, .waits = waits, .settled = settled};

@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Between the daemon and the cpg engine: the place in the total order, and the quorum at that
+ * place, which libcoronet's members are told. Other engines have no use for it, so it is not
+ * installed.
+ *
+ * Quorum is computed on the control thread, from ordered events. After each event that can change
+ * it, it is *unsettled* until that thread has answered. Delivery waits for the answer at the end of
+ * the frame, but only if the engine has a client that needs it.
+ */
+#ifndef CN_ENGINE_ORDER_H
+#define CN_ENGINE_ORDER_H
+
+#include "controlplane/engines/engine.h"
+
+/** Where delivery is. The synchronisation writes it before it hands a message to the engine. */
+struct cn_order {
+	uint64_t ring; /**< sequence number of the ring in which the message was sent */
+	/** Of the message: even, and the same on all nodes. The odd numbers are for views. */
+	uint64_t seq;
+	bool confirmed; /**< the message is stable, the configuration regular, and has quorum */
+	bool quorate;   /**< as last settled; false from TRANSITIONAL until it is settled again */
+	bool safe;      /**< all members deliver SAFE; false likewise */
+};
+
+/** Member `order` of the cpg engine's table. */
+struct cn_engine_order {
+	/** @param o lives as long as the engine gets messages. @role control, at start */
+	void (*attach)(void *e, const struct cn_order *o);
+	/** @return true: no further frame until quorum is settled. @role data */
+	bool (*waits)(void *e);
+	/** Quorum is settled, as of the last message that was delivered. @role data */
+	void (*settled)(void *e);
+};
+
+/** @return the engine's `order`; NULL also if its table ends before that. @role any */
+static inline const struct cn_engine_order *cn_engine_order(const struct cn_engine *e)
+{
+	return e->size > offsetof(struct cn_engine, order) ? e->order : NULL;
+}
+
+#endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A connection's own state, shared by conn.c (requests), dispatch.c and aside.c (events). Nobody
- * else includes this.
+ * A connection's own state, shared by conn.c (requests), dispatch.c and aside.c (events).
+ * libcoronet's groups, which use the queues directly, include it too.
  */
 #ifndef CN_CONN_STATE_H
 #define CN_CONN_STATE_H

@@ -1,6 +1,8 @@
 # Real daemons in network namespaces: the programs that the test_*.py here run in them.
 executable('vsclient', 'vsclient.c', dependencies: dep_libcpg)
 executable('killstep', 'killstep.c', dependencies: dep_libcpg)
+executable('group_calls', 'group_calls.c', dependencies: [dep_libcoronet, dep_libcpg])
+executable('group_member', 'group_member.c', dependencies: dep_libcoronet)
 executable('hostile_client', 'hostile.c', 'hostile_client.c', 'hostile_services.c',
   dependencies: dep_ipc_client)
 executable('send_frames', 'send_frames.c', dependencies: [dep_assert_abort, dep_transport])

@@ -1,8 +1,12 @@
 # libcoronet.so.1: what Corosync's libraries do not have.
+# Groups without their link to a node, which tests and fuzzers supply themselves.
+group_core = files('group.c', 'group_large.c', 'group_poll.c', 'group_table.c', 'group_view.c')
 libcoronet = shared_library('coronet',
   'coronet.c',
+  group_core,
+  'group_daemon.c',
   dependencies: [dep_ipc_client, dep_corosync_common],
-  version: '1.0.0',
+  version: '1.1.0',
   kwargs: client_kwargs)
 dep_libcoronet = declare_dependency(link_with: libcoronet,
   include_directories: client_inc,

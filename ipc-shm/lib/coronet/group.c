@@ -1,0 +1,282 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The calls on a group's handle; see coronet/group.h for what they promise. */
+#include "ipc-shm/lib/coronet/group_handle.h"
+
+#include "rings/base/clock.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <string.h>
+#include <unistd.h>
+
+/** coronet_wait() looks for an event for so long before it sleeps. */
+#define LINGER CN_US(50)
+
+_Static_assert(CORONET_NAME_MAX == CN_REQ_CPG_NAME_MAX, "the daemon's limit");
+_Static_assert(CORONET_MESSAGE_MAX == CN_REQ_CPG_PAYLOAD_MAX, "the daemon's limit");
+
+cs_error_t cn_group_join_request(const char *name, struct cn_req_cpg_join *ret)
+{
+	size_t len = name != NULL ? strnlen(name, CORONET_NAME_MAX + 1) : 0;
+
+	if (len == 0) {
+		return CS_ERR_INVALID_PARAM;
+	}
+	if (len > CORONET_NAME_MAX) {
+		return CS_ERR_NAME_TOO_LONG;
+	}
+	*ret = (struct cn_req_cpg_join){.group = {.len = (uint32_t)len},
+		.flags = CN_REQ_CPG_JOIN_NATIVE,
+		.pid = (uint32_t)getpid()};
+	memcpy(ret->group.value, name, len);
+	return CS_OK;
+}
+
+CN_PUBLIC cs_error_t coronet_self(coronet_group_t group, struct coronet_member *self)
+{
+	const struct cn_group *g = cn_group_get(group);
+
+	if (g == NULL) {
+		return CS_ERR_BAD_HANDLE;
+	}
+	if (self == NULL) {
+		return CS_ERR_INVALID_PARAM;
+	}
+	*self = g->link.self;
+	return CS_OK;
+}
+
+/* Sending. */
+
+static inline cs_error_t claim(struct cn_group *g, uint8_t kind, size_t len, void **ret)
+{
+	uint8_t *buf;
+	int rc;
+
+	if (CN_UNLIKELY(g->claimed)) {
+		return CS_ERR_BAD_OPERATION;
+	}
+	if (CN_UNLIKELY(len > CORONET_MESSAGE_MAX)) {
+		return CS_ERR_TOO_BIG;
+	}
+	if (CN_UNLIKELY(g->error != CS_OK)) {
+		return g->error;
+	}
+	rc = cn_spsc_var_claim(&g->link.submit, (uint32_t)len + CN_GROUP_RESERVE, &buf);
+	if (CN_UNLIKELY(rc != 0)) {
+		g->error = rc == -EAGAIN ? g->link.ops->idle(g->link.env) : CS_ERR_LIBRARY;
+		return g->error != CS_OK ? g->error : CS_ERR_TRY_AGAIN;
+	}
+	g->claimed = true;
+	g->claim_kind = kind;
+	g->claim_len = (uint32_t)len;
+	*ret = buf;
+	return CS_OK;
+}
+
+static bool is_guarantee(enum coronet_guarantee guarantee)
+{
+	return guarantee == CORONET_AGREED || guarantee == CORONET_SAFE;
+}
+
+static inline cs_error_t commit(struct cn_group *g, size_t len, enum coronet_guarantee guarantee)
+{
+	struct cn_group_link *l = &g->link;
+
+	if (CN_UNLIKELY(!g->claimed)) {
+		return CS_ERR_BAD_OPERATION;
+	}
+	if (CN_UNLIKELY(len > g->claim_len)) {
+		return CS_ERR_TOO_BIG;
+	}
+	if (CN_UNLIKELY(!is_guarantee(guarantee))) {
+		return CS_ERR_INVALID_PARAM;
+	}
+	if (CN_UNLIKELY(g->error != CS_OK)) {
+		return g->error;
+	}
+	g->claimed = false;
+	cn_spsc_var_commit(&l->submit, (uint32_t)len, CN_REQ_CPG_MCAST,
+		(uint16_t)((unsigned)g->claim_kind << CN_NATIVE_KIND_SHIFT | (unsigned)guarantee));
+	(void)cn_spsc_var_publish(&l->submit); /* the index: the wake-up does not want it */
+	/* Relaxed: a node that the caller runs sets the word in this thread. */
+	if (l->ops->progress == NULL ||
+		__atomic_load_n(&l->submit.ctl->armed, __ATOMIC_RELAXED) != 0) {
+		l->ops->notify(l->env);
+	}
+	return CS_OK;
+}
+
+cs_error_t cn_group_claim(struct cn_group *g, uint8_t kind, size_t len, void **ret)
+{
+	return claim(g, kind, len, ret);
+}
+
+cs_error_t cn_group_commit(struct cn_group *g, size_t len, enum coronet_guarantee guarantee)
+{
+	return commit(g, len, guarantee);
+}
+
+CN_PUBLIC cs_error_t coronet_claim(coronet_group_t group, size_t len, void **buf)
+{
+	struct cn_group *g = cn_group_get(group);
+
+	if (g == NULL) {
+		return CS_ERR_BAD_HANDLE;
+	}
+	return buf != NULL ? claim(g, 0, len, buf) : CS_ERR_INVALID_PARAM;
+}
+
+CN_PUBLIC cs_error_t coronet_commit(
+	coronet_group_t group, size_t len, enum coronet_guarantee guarantee)
+{
+	struct cn_group *g = cn_group_get(group);
+
+	return g != NULL ? commit(g, len, guarantee) : CS_ERR_BAD_HANDLE;
+}
+
+CN_PUBLIC cs_error_t coronet_abort(coronet_group_t group)
+{
+	struct cn_group *g = cn_group_get(group);
+
+	if (g == NULL) {
+		return CS_ERR_BAD_HANDLE;
+	}
+	if (!g->claimed) {
+		return CS_ERR_BAD_OPERATION;
+	}
+	g->claimed = false;
+	cn_spsc_var_abort(&g->link.submit);
+	return CS_OK;
+}
+
+CN_PUBLIC cs_error_t coronet_send(
+	coronet_group_t group, const void *data, size_t len, enum coronet_guarantee guarantee)
+{
+	struct cn_group *g = cn_group_get(group);
+	void *buf = NULL;
+	cs_error_t err;
+
+	if (g == NULL) {
+		return CS_ERR_BAD_HANDLE;
+	}
+	if ((data == NULL && len != 0) || !is_guarantee(guarantee)) {
+		return CS_ERR_INVALID_PARAM;
+	}
+	err = claim(g, 0, len, &buf);
+	if (err != CS_OK) {
+		return err;
+	}
+	if (len != 0) {
+		memcpy(buf, data, len);
+	}
+	return commit(g, len, guarantee);
+}
+
+/* Receiving. */
+
+static bool layer_is_busy(struct cn_group *g)
+{
+	return g->layer != NULL && g->layer->busy(g);
+}
+
+/** Prepares a sleep on the descriptor. @return false: there is work, or the node is gone */
+static bool arm(struct cn_group *g)
+{
+	cs_error_t err = g->error != CS_OK ? g->error : g->link.ops->arm(g->link.env, g->cursor);
+
+	if (err != CS_ERR_TRY_AGAIN) {
+		g->error = err;
+	}
+	return err == CS_OK;
+}
+
+static bool has_record(struct cn_group *g)
+{
+	return cn_spsc_var_pending(&g->link.deliver, g->cursor) != 0;
+}
+
+CN_PUBLIC cs_error_t coronet_poll(
+	coronet_group_t group, struct coronet_event *events, size_t limit, size_t *n)
+{
+	struct cn_group *g = cn_group_get(group);
+	cs_error_t err;
+
+	if (n != NULL) {
+		*n = 0;
+	}
+	if (g == NULL) {
+		return CS_ERR_BAD_HANDLE;
+	}
+	if (events == NULL || limit == 0 || n == NULL) {
+		return CS_ERR_INVALID_PARAM;
+	}
+	err = g->layer != NULL ? g->layer->poll(g, events, limit, n)
+			       : cn_group_poll(g, events, limit, n);
+	if (*n != 0 || err != CS_OK || !g->watched || layer_is_busy(g)) {
+		return err;
+	}
+	cn_group_release(g);
+	/* An edge-triggered caller is told of a hang-up only once, so it must learn of it here. */
+	if (!arm(g) && g->error != CS_OK) {
+		return g->layer != NULL ? g->layer->poll(g, events, limit, n)
+					: cn_group_poll(g, events, limit, n);
+	}
+	return CS_OK;
+}
+
+/** Looks for a record for a moment, which is faster than to sleep and be woken. */
+static bool linger(struct cn_group *g)
+{
+	cn_linger_worked(&g->linger);
+	while (!has_record(g)) {
+		if (!cn_linger_turn(&g->linger, cn_clock_now(), LINGER)) {
+			return false;
+		}
+	}
+	return true;
+}
+
+CN_PUBLIC cs_error_t coronet_wait(coronet_group_t group, int timeout_ms)
+{
+	struct cn_group *g = cn_group_get(group);
+	struct pollfd p = {.events = POLLIN};
+	int n;
+
+	if (g == NULL) {
+		return CS_ERR_BAD_HANDLE;
+	}
+	if (layer_is_busy(g)) {
+		return CS_OK;
+	}
+	cn_group_release(g);
+	if (has_record(g) || (g->link.ops->progress == NULL && timeout_ms != 0 && linger(g))) {
+		return CS_OK;
+	}
+	if (!arm(g)) {
+		return has_record(g) ? CS_OK : g->error;
+	}
+	p.fd = g->link.ops->fd(g->link.env);
+	n = poll(&p, 1, timeout_ms);
+	if (n < 0) {
+		return errno == EINTR ? CS_ERR_INTERRUPT : CS_ERR_NO_MEMORY;
+	}
+	return n != 0 ? CS_OK : CS_ERR_TIMEOUT;
+}
+
+CN_PUBLIC cs_error_t coronet_fd(coronet_group_t group, int *fd)
+{
+	struct cn_group *g = cn_group_get(group);
+
+	if (g == NULL) {
+		return CS_ERR_BAD_HANDLE;
+	}
+	if (fd == NULL) {
+		return CS_ERR_INVALID_PARAM;
+	}
+	g->watched = true;
+	*fd = g->link.ops->fd(g->link.env);
+	/* The caller's last poll may have been the empty one after which it sleeps. */
+	(void)arm(g); /* if there is work, the descriptor is readable */
+	return CS_OK;
+}

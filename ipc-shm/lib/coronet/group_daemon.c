@@ -1,0 +1,191 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * A group through the daemon. The connection of ipc-shm/client attaches and owns the memory; its
+ * locks and its dispatch are not used, since the group has the queues to itself.
+ */
+#include "ipc-shm/lib/coronet/group_handle.h"
+
+#include "ipc-shm/client/conn_state.h"
+#include "rings/wake/bell.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+/** After so long without an event, the kernel is asked whether the daemon lives. */
+#define SILENCE CN_MS(20)
+
+struct link {
+	struct cn_conn *conn;
+	uint32_t n_calls;   /**< requests that have an answer */
+	uint64_t published; /**< of the delivery queue, at the last idle() */
+	cn_ns alive_at;     /**< when the daemon was last known to live */
+};
+
+static int64_t no_limit(void *env)
+{
+	(void)env;
+	return INT64_MAX;
+}
+
+/** Makes a request while the group does not use the submit queue. @return its answer */
+static cs_error_t call(
+	struct link *l, uint16_t type, const void *body, uint32_t len, struct cn_reply_buf *ret)
+{
+	struct cn_conn *c = l->conn;
+	const struct cn_reply_idle idle = {.fn = no_limit, .linger = &c->linger};
+	struct cn_spsc_var_prod *submit = &c->common->submit;
+	uint8_t *dst;
+	int rc;
+
+	if (cn_spsc_var_claim(submit, len, &dst) != 0) {
+		return CS_ERR_LIBRARY;
+	}
+	memcpy(dst, body, len);
+	cn_spsc_var_commit(submit, len, type, 0);
+	(void)cn_spsc_var_publish(submit); /* the index: the wake-up does not want it */
+	(void)cn_wake_ring(&c->doorbell);  /* whether the daemon slept */
+	rc = cn_reply_wait(&c->shared->reply[CN_SHARED_DATA],
+		&c->shared->sleeping[CN_SHARED_DATA].word, ++l->n_calls, c->fd, ret, &idle);
+	return rc < 0 ? CS_ERR_LIBRARY : (cs_error_t)rc;
+}
+
+static void notify(void *env)
+{
+	struct link *l = env;
+
+	(void)cn_wake_ring(&l->conn->doorbell); /* whether the daemon slept */
+}
+
+static uint64_t published(const struct link *l)
+{
+	/* Relaxed: only compared; the queue's consumer acquires it before it reads. */
+	return __atomic_load_n(&l->conn->shared->deliver.published, __ATOMIC_RELAXED);
+}
+
+static cs_error_t idle(void *env)
+{
+	struct link *l = env;
+	uint64_t end = published(l);
+	struct timespec ts;
+	cn_ns now;
+
+	(void)clock_gettime(CLOCK_MONOTONIC_COARSE, &ts); /* cannot fail, and is no system call */
+	now = CN_MS(1000) * (cn_ns)ts.tv_sec + (cn_ns)ts.tv_nsec;
+	if (end != l->published) {
+		l->published = end;
+	} else if (now - l->alive_at < SILENCE) {
+		return CS_OK;
+	} else if (cn_conn_is_dead(l->conn, true)) {
+		return CS_ERR_LIBRARY;
+	}
+	l->alive_at = now;
+	return CS_OK;
+}
+
+static bool has_more(void *env, uint64_t pos)
+{
+	return published(env) != pos;
+}
+
+/** Takes the byte that made the socket readable. It is there, or about to be sent. */
+static int take_byte(void *env)
+{
+	const struct link *l = env;
+	struct pollfd p = {.fd = l->conn->fd, .events = POLLIN};
+
+	for (;;) {
+		char byte;
+		ssize_t n = recv(p.fd, &byte, 1, MSG_DONTWAIT);
+
+		if (n == 1) {
+			return 0;
+		}
+		if (n == 0 || (errno != EAGAIN && errno != EINTR)) {
+			return -ENOTCONN;
+		}
+		(void)poll(&p, 1, -1); /* whatever it answers, recv() tells */
+	}
+}
+
+static cs_error_t arm(void *env, uint64_t cursor)
+{
+	static const struct cn_bell_ops ops = {.more = has_more, .take = take_byte};
+	struct link *l = env;
+	int rc = cn_bell_rest(&l->conn->shared->deliver.armed, cursor, &ops, l);
+
+	if (rc < 0 || cn_conn_is_dead(l->conn, true)) {
+		return CS_ERR_LIBRARY;
+	}
+	return rc == 0 ? CS_OK : CS_ERR_TRY_AGAIN;
+}
+
+static int fd_of(void *env)
+{
+	const struct link *l = env;
+
+	return l->conn->fd;
+}
+
+static void free_link(struct link *l)
+{
+	cn_conn_free(l->conn);
+	free(l);
+}
+
+static void close_link(void *env, bool forked)
+{
+	struct link *l = env;
+
+	if (forked) {
+		(void)close(l->conn->fd); /* nothing to flush */
+		cn_wake_close(&l->conn->doorbell);
+		return;
+	}
+	/* Once that is answered, a new join of this process is told to wait, not that it exists. */
+	(void)cn_spsc_var_prod_resume(&l->conn->common->submit);
+	(void)call(l, CN_REQ_CPG_FINALIZE, "", 0, NULL); /* a daemon that is gone needs no word */
+	cn_conn_shut(l->conn);
+	free_link(l);
+}
+
+CN_PUBLIC cs_error_t coronet_join(const char *name, coronet_group_t *group)
+{
+	static const struct cn_group_link_ops ops = {
+		.notify = notify, .idle = idle, .arm = arm, .fd = fd_of, .close = close_link};
+	struct cn_req_cpg_join join;
+	struct cn_rep_cpg_local local = {0};
+	struct cn_reply_buf answer = {.data = &local, .cap = sizeof local};
+	cs_error_t err = group != NULL ? cn_group_join_request(name, &join) : CS_ERR_INVALID_PARAM;
+	struct link *l;
+
+	if (err != CS_OK) {
+		return err;
+	}
+	l = calloc(1, sizeof *l);
+	if (l == NULL) {
+		return CS_ERR_NO_MEMORY;
+	}
+	err = cn_conn_open(CN_SERVICE_CPG, &l->conn);
+	if (err == CS_OK) {
+		cn_fork_hook_remove(&l->conn->first_fork); /* no child shares it */
+		err = call(l, CN_REQ_CPG_JOIN, &join, sizeof join, &answer);
+	}
+	if (err != CS_OK) {
+		free_link(l);
+		return err;
+	}
+	if (answer.len != sizeof local) {
+		close_link(l, false);
+		return CS_ERR_NOT_SUPPORTED;
+	}
+	return cn_group_open(&(struct cn_group_link){.submit = l->conn->common->submit,
+				     .deliver = l->conn->common->deliver,
+				     .self = {.node = local.nodeid, .pid = join.pid},
+				     .ops = &ops,
+				     .env = l},
+		group);
+}

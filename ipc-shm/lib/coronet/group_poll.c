@@ -1,0 +1,194 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Turns the records of a member's delivery queue into events. Lengths are checked although the
+ * daemon is trusted: a record that contradicts itself ends the membership instead of the program.
+ */
+#include "ipc-shm/lib/coronet/group_handle.h"
+
+#include <string.h>
+
+/** What a record came to. */
+enum step {
+	STEP_NONE,      /**< no event */
+	STEP_EVENT,     /**< an event */
+	STEP_LAST,      /**< an event in memory that the next record may need */
+	STEP_NO_MEMORY, /**< nothing; the record stays next */
+	STEP_BAD
+};
+
+static inline void set_message(const struct cn_group *g, const struct cn_event_native_message *m,
+	bool confirmed, const void *data, size_t len, struct coronet_event *ev)
+{
+	*ev = (struct coronet_event){.type = CORONET_MESSAGE,
+		.confirmed = confirmed,
+		.own = m->nodeid == g->link.self.node && m->pid == g->link.self.pid,
+		.sender = {.node = m->nodeid, .pid = m->pid},
+		.position = {.ring = g->ring, .seq = m->seq},
+		.data = data,
+		.len = len};
+}
+
+static enum step take_part(
+	struct cn_group *g, const struct cn_spsc_var_rec *rec, struct coronet_event *ev)
+{
+	struct cn_event_native_part head;
+	const void *whole;
+	uint32_t len;
+
+	if (rec->len < sizeof head) {
+		return STEP_BAD;
+	}
+	memcpy(&head, rec->data, sizeof head);
+	len = rec->len - (uint32_t)sizeof head;
+	if (head.part == CN_IPC_CPG_CONTINUED && head.msg_len > CN_NATIVE_KIND_LEN) {
+		set_message(
+			g, &head.message, head.confirmed != 0, rec->data + sizeof head, len, ev);
+		ev->type = CN_GROUP_EVENT_KIND + (head.msg_len - CN_NATIVE_KIND_LEN);
+		return g->layer != NULL ? STEP_EVENT : STEP_NONE;
+	}
+	if (!cn_group_large_part(&g->large, &head, rec->data + sizeof head, len, &whole)) {
+		return STEP_NO_MEMORY;
+	}
+	if (whole == NULL) {
+		return STEP_NONE;
+	}
+	set_message(g, &head.message, head.confirmed != 0, whole, head.msg_len, ev);
+	return STEP_LAST;
+}
+
+/** Takes the addresses that follow a header of head_len bytes. */
+static enum step take_addresses(
+	struct cn_group *g, const struct cn_spsc_var_rec *rec, size_t head_len)
+{
+	if (rec->len < head_len) {
+		return STEP_BAD;
+	}
+	cn_group_view_addresses(&g->view, (const void *)(rec->data + head_len),
+		(rec->len - head_len) / sizeof(struct cn_ipc_cpg_address));
+	return STEP_NONE;
+}
+
+static enum step take_change(struct cn_group *g, const struct cn_spsc_var_rec *rec)
+{
+	struct cn_event_cpg_confchg head;
+
+	if (rec->len < sizeof head) {
+		return STEP_BAD;
+	}
+	memcpy(&head, rec->data, sizeof head);
+	if (!cn_group_view_change(&g->view, &head)) {
+		return STEP_NO_MEMORY;
+	}
+	cn_group_large_drop(&g->large);
+	return take_addresses(g, rec, sizeof head);
+}
+
+static enum step take_view(
+	struct cn_group *g, const struct cn_spsc_var_rec *rec, struct coronet_event *ev)
+{
+	struct cn_event_native_view v;
+
+	if (rec->len < sizeof v || g->view.members_due != 0) {
+		return STEP_BAD;
+	}
+	memcpy(&v, rec->data, sizeof v);
+	cn_group_view_end(&g->view, g->link.self);
+	g->view.shown.quorate = v.quorate != 0;
+	g->view.shown.safe = v.safe != 0;
+	g->ring = v.ring;
+	*ev = (struct coronet_event){.type = CORONET_VIEW,
+		.position = {.ring = v.ring, .seq = v.seq},
+		.view = &g->view.shown};
+	return STEP_LAST;
+}
+
+/** Any record but a whole message. Not inlined, so that the loop over messages stays small. */
+__attribute__((noinline)) static enum step take_other(
+	struct cn_group *g, const struct cn_spsc_var_rec *rec, struct coronet_event *ev)
+{
+	switch (rec->type) {
+	case CN_EVENT_NATIVE_PART:
+		return take_part(g, rec, ev);
+	case CN_EVENT_CPG_CONFCHG:
+		return take_change(g, rec);
+	case CN_EVENT_CPG_CONFCHG_MORE:
+		return take_addresses(g, rec, sizeof(struct cn_event_cpg_more));
+	case CN_EVENT_NATIVE_VIEW:
+		return take_view(g, rec, ev);
+	case CN_EVENT_CPG_TOTEM_CONFCHG: /* from before the join */
+		return STEP_NONE;
+	default:
+		return STEP_BAD;
+	}
+}
+
+/** Fills events up to the limit. @return the step that ended it */
+static enum step take(struct cn_group *g, struct coronet_event *events, size_t limit, size_t *ret_n)
+{
+	enum step step = STEP_NONE;
+	size_t n = 0;
+
+	while (n < limit && step <= STEP_EVENT) {
+		struct cn_event_native_message m;
+		struct cn_spsc_var_rec rec;
+		uint64_t at = g->cursor;
+		int got = cn_spsc_var_next(&g->link.deliver, &g->cursor, &rec);
+
+		if (got <= 0) {
+			step = got == 0 ? STEP_NONE : STEP_BAD;
+			break;
+		}
+		if (CN_LIKELY((rec.type == CN_EVENT_NATIVE_MESSAGE ||
+				      rec.type == CN_EVENT_NATIVE_CONFIRMED) &&
+			      rec.len >= sizeof m)) {
+			memcpy(&m, rec.data, sizeof m);
+			set_message(g, &m, rec.type == CN_EVENT_NATIVE_CONFIRMED,
+				rec.data + sizeof m, rec.len - sizeof m, &events[n++]);
+			continue;
+		}
+		step = take_other(g, &rec, &events[n]);
+		n += step == STEP_EVENT || step == STEP_LAST;
+		if (step == STEP_NO_MEMORY || step == STEP_BAD) {
+			g->cursor = at;
+		}
+	}
+	*ret_n = n;
+	return step;
+}
+
+void cn_group_release(struct cn_group *g)
+{
+	cn_spsc_var_release(&g->link.deliver, g->cursor);
+	if (CN_UNLIKELY(g->large.whole != NULL)) {
+		cn_group_large_release(&g->large);
+	}
+}
+
+cs_error_t cn_group_poll(
+	struct cn_group *g, struct coronet_event *events, size_t limit, size_t *ret_n)
+{
+	enum step step;
+
+	cn_group_release(g);
+	if (g->link.ops->progress != NULL && g->error == CS_OK) {
+		g->error = g->link.ops->progress(g->link.env);
+	}
+	step = take(g, events, limit, ret_n);
+	/* Events that came before an error are handed out first; it is met again by the next call.
+	 */
+	if (*ret_n != 0) {
+		return CS_OK;
+	}
+	if (step == STEP_NO_MEMORY) {
+		return CS_ERR_NO_MEMORY;
+	}
+	if (g->error != CS_OK || step == STEP_BAD) {
+		g->error = g->error != CS_OK ? g->error : CS_ERR_LIBRARY;
+		return g->error;
+	}
+	g->error = g->link.ops->idle(g->link.env);
+	if (g->error != CS_OK) {
+		(void)take(g, events, limit, ret_n); /* what the node wrote just before its end */
+	}
+	return *ret_n != 0 ? CS_OK : g->error;
+}

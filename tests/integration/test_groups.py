@@ -1,0 +1,79 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""libcoronet's groups on real daemons: the calls, and order, views and confirmation under faults.
+"""
+
+import os
+import subprocess
+import sys
+
+import groupcheck
+import vsrun
+
+SET_EXPECTED = """
+import ctypes
+lib, handle = ctypes.CDLL("libvotequorum.so.8"), ctypes.c_uint64()
+assert lib.votequorum_initialize(ctypes.byref(handle), None) == 1
+assert lib.votequorum_setexpected(handle, 1) == 1
+"""
+
+
+def program(args, name):
+    return os.path.join(args.build, "tests", "integration", name)
+
+
+def calls(args):
+    with vsrun.Run(args.build, nodes=1, extra=groupcheck.VOTEQUORUM) as run:
+        run.up()
+        run.cluster.run(1, [program(args, "group_calls")])
+        orphan = run.cluster.popen(1, [program(args, "group_calls"), "orphan"],
+                                   stdout=subprocess.PIPE)
+        said = vsrun.read_until(orphan, "ready\n")
+        run.check_daemons()
+        run.cluster.kill(1)
+        said += orphan.communicate(timeout=60)[0].decode()
+        if orphan.returncode != 0:
+            raise vsrun.Failed(f"after the daemon's death: {said}")
+
+
+def faults(args):
+    """A partition and its merge, a node that dies and comes back, and quorum gained in a ring."""
+    with vsrun.Run(args.build, extra=groupcheck.VOTEQUORUM) as run:
+        run.up()
+        one, two, three = members = [groupcheck.Member(run, i) for i in run.nodes]
+        for _ in range(10 if args.full else 1):
+            for m in members:
+                m.reach(3, True)
+            run.cluster.partition([1, 2], [3])
+            one.reach(2, True)
+            three.reach(1, False)
+            run.cluster.merge()
+        three.reach(3, True)
+        run.cluster.kill(1)
+        two.reach(2, True)
+        run.cluster.kill(2)
+        three.reach(1, False)
+        ring = three.view.position[0]
+        run.cluster.run(3, [sys.executable, "-c", SET_EXPECTED], env=run.kind.load_env())
+        three.reach(1, True)
+        if three.view.position[0] != ring or not any(e.confirmed for e in three.messages()[-50:]):
+            raise vsrun.Failed(f"quorum within ring {ring} confirms nothing: {three.view}")
+        run.up(1)
+        members.append(groupcheck.Member(run, 1))
+        members[-1].reach(2, True)
+        run.check_daemons()
+        return groupcheck.verdict(members)
+
+
+def no_provider(args):
+    with vsrun.Run(args.build, nodes=2) as run:
+        run.up()
+        members = [groupcheck.Member(run, i) for i in run.nodes]
+        for m in members:
+            m.reach(2, False)
+        return groupcheck.verdict(members)
+
+
+if __name__ == "__main__":
+    vsrun.parts(vsrun.arguments(__doc__),
+                [("calls", calls), ("faults", faults), ("no quorum provider", no_provider)])

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * coronet-bench: loads a process group and measures it. Uses nothing but the public cpg interface,
+ * coronet-bench: loads a process group and measures it. Links nothing but the public cpg interface,
  * so that the same binary runs against Coronet's library and against Corosync's.
  */
 #include "apps/bench/load_modes.h"

@@ -5,6 +5,7 @@
  */
 #include "apps/bench/load_options.h"
 
+#include <coronet/group.h>
 #include <corosync/cpg.h>
 
 #include <errno.h>
@@ -37,6 +38,9 @@ static const struct {
 	[CN_LOAD_RECEIVE] = {"receive", CN_LOAD_RECEIVER},
 	[CN_LOAD_ECHO_MODE] = {"echo", CN_LOAD_ECHO},
 };
+
+static const char *const apis[CN_LOAD_API_N] = {
+	[CN_LOAD_API_CPG] = "cpg", [CN_LOAD_API_NATIVE] = "native"};
 
 static const char help_text[] =
 	"usage: coronet-bench MODE [OPTION]...\n"
@@ -77,6 +81,8 @@ static const char help_text[] =
 	"The run:\n"
 	"  -m, --members=N      processes in the run, this one included, 1 to 128 (1)\n"
 	"  -g, --group=NAME     process group, 1 to 128 bytes (coronet-bench)\n"
+	"      --api=WAY        cpg (libcpg), or native (libcoronet's groups; up to 1047552\n"
+	"                       bytes). The processes of a run may differ (cpg)\n"
 	"      --spin           never sleep while waiting: lower latency, one busy core\n"
 	"      --connect=SEC    wait so long for the daemon (10)\n"
 	"      --timeout=SEC    give up after so long without any message (30)\n"
@@ -99,6 +105,7 @@ enum {
 	OPT_TIMEOUT,
 	OPT_PAUSE,
 	OPT_HISTOGRAM,
+	OPT_API,
 };
 
 static const struct option long_options[] = {
@@ -114,6 +121,7 @@ static const struct option long_options[] = {
 	{"seed", required_argument, NULL, OPT_SEED},
 	{"members", required_argument, NULL, 'm'},
 	{"group", required_argument, NULL, 'g'},
+	{"api", required_argument, NULL, OPT_API},
 	{"spin", no_argument, NULL, OPT_SPIN},
 	{"connect", required_argument, NULL, OPT_CONNECT},
 	{"timeout", required_argument, NULL, OPT_TIMEOUT},
@@ -138,6 +146,7 @@ static bool option_apply(struct parse *p, int c, const char *arg);
 static bool defaults_and_limits(struct parse *p);
 static bool size_parse(struct parse *p, const char *arg);
 static bool verify_parse(struct parse *p, const char *arg);
+static bool api_parse(struct parse *p, const char *arg);
 static bool group_parse(struct parse *p, const char *arg);
 static bool number_parse(
 	struct parse *p, const char *name, const char *arg, double min, double max, double *ret);
@@ -258,6 +267,8 @@ static bool option_apply(struct parse *p, int c, const char *arg)
 		return ok;
 	case 'g':
 		return group_parse(p, arg);
+	case OPT_API:
+		return api_parse(p, arg);
 	case OPT_SPIN:
 		opt->spin = true;
 		return true;
@@ -351,6 +362,11 @@ static bool defaults_and_limits(struct parse *p)
 	if (opt->zero_copy && opt->size_max > 1000000) {
 		return complain(p, "--zero-copy sends at most 1000000 bytes");
 	}
+	if (opt->api != CN_LOAD_API_CPG &&
+		(opt->zero_copy || opt->size_max > CORONET_MESSAGE_MAX)) {
+		return complain(p, "--api=%s sends at most %u bytes, and takes no --zero-copy",
+			apis[opt->api], CORONET_MESSAGE_MAX);
+	}
 	if (!p->verify_given) {
 		opt->verify_full = opt->mode == CN_LOAD_INTEGRITY;
 	}
@@ -415,6 +431,17 @@ static bool verify_parse(struct parse *p, const char *arg)
 	p->opt->verify_full = strcmp(arg, "full") == 0;
 	return p->opt->verify_full || strcmp(arg, "edges") == 0 ||
 	       complain(p, "--verify: '%s' is neither edges nor full", arg);
+}
+
+static bool api_parse(struct parse *p, const char *arg)
+{
+	for (int i = 0; i < CN_LOAD_API_N; i++) {
+		if (strcmp(arg, apis[i]) == 0) {
+			p->opt->api = (enum cn_load_api_kind)i;
+			return true;
+		}
+	}
+	return complain(p, "--api: '%s' is no API; --help lists them", arg);
 }
 
 static bool group_parse(struct parse *p, const char *arg)

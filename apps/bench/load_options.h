@@ -32,9 +32,13 @@ enum cn_load_mode {
 	CN_LOAD_MODE_N
 };
 
+/** How the process reaches its group. */
+enum cn_load_api_kind { CN_LOAD_API_CPG, CN_LOAD_API_NATIVE, CN_LOAD_API_N };
+
 /** A checked command line. */
 struct cn_load_options {
 	enum cn_load_mode mode;
+	enum cn_load_api_kind api;
 	const char *group;  /**< name of the process group */
 	uint32_t n_members; /**< processes in the run, this one included */
 	uint32_t size_min;  /**< message length [bytes, CN_LOAD_HEADER_LEN..CN_LOAD_SIZE_MAX] */

@@ -12,8 +12,7 @@
  *   5. With the last RESULT everybody knows what everybody saw, and leaves.
  * A member that leaves before 5 ends the run for all: its figures would mean nothing.
  *
- * One thread. One session per process: libcpg's callbacks carry only a handle, and looking up its
- * context for each message would be measured too.
+ * One thread, and one session per process.
  */
 #ifndef CN_LOAD_SESSION_H
 #define CN_LOAD_SESSION_H
@@ -25,11 +24,19 @@
 #include "rings/base/bits.h"
 #include "rings/base/time.h"
 
-#include <corosync/cpg.h>
+#include <corosync/corotypes.h>
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+
+/** Longer messages are not sent from within a delivery: a call that blocks there would keep the
+ * delivered message's room occupied, and so hold up the daemon. Their senders take few messages at
+ * a time instead. */
+#define CN_LOAD_NESTED_LEN_MAX 262144u
+#define CN_LOAD_LONG_PER_TURN  8u
+
+struct cn_load_api;
 
 /** How far the run has come at this member. */
 enum cn_load_phase {
@@ -62,10 +69,7 @@ struct cn_load_member {
  * it. */
 struct cn_load_session {
 	const struct cn_load_options *opt;
-	cpg_handle_t handle;
-	int fd;
-	bool is_open;
-	bool is_joined; /**< cpg_join() was accepted */
+	const struct cn_load_api *api; /**< NULL: closed */
 	enum cn_load_phase phase;
 	char error[256];
 	struct cn_load_generator *generator;
@@ -95,10 +99,8 @@ struct cn_load_session {
 	uint64_t pong_seq;
 	uint32_t pong_len;
 
-	uint8_t *pool; /**< [size_max + CN_LOAD_POOL_SLACK bytes] random bytes */
-	uint8_t *buf;  /**< [size_max bytes] the message being sent */
-	size_t buf_len;
-	bool buf_is_zcb;
+	uint8_t *pool;  /**< [len_max + CN_LOAD_POOL_SLACK bytes] random bytes */
+	size_t len_max; /**< longest message that it sends [bytes] */
 };
 
 /**
@@ -136,7 +138,7 @@ void cn_load_session_close(struct cn_load_session *s);
  * @param s    session in CN_LOAD_RUN
  * @param kind CN_LOAD_DATA or CN_LOAD_PONG
  * @param seq  its number; the same again after CN_LOAD_BUSY
- * @param len  [bytes, CN_LOAD_HEADER_LEN..s->buf_len]
+ * @param len  [bytes, CN_LOAD_HEADER_LEN..s->len_max]
  * @return what became of it
  * @role any
  */
@@ -150,5 +152,45 @@ CN_MUST_CHECK enum cn_load_sent cn_load_session_send(
  * @role any
  */
 cn_ns cn_load_session_now(void);
+
+/* For the ways of load_api.h. */
+
+struct cn_load_address {
+	uint32_t nodeid;
+	uint32_t pid;
+};
+
+/** A change of the group's members. */
+struct cn_load_change {
+	size_t n_members;
+	struct cn_load_address members[CN_LOAD_MEMBERS_MAX]; /**< the first ones, ascending */
+	struct cn_load_address who; /**< one that has left; if none has, one that has joined */
+	bool is_loss;
+};
+
+/** Takes a delivered message; may send. @role any */
+void cn_load_session_message(
+	struct cn_load_session *s, uint32_t nodeid, uint32_t pid, const void *msg, size_t len);
+
+/** Takes a change of the group. @role any */
+void cn_load_session_change(struct cn_load_session *s, const struct cn_load_change *c);
+
+/** Ends the run. The first reason is kept; later ones follow from it. @role any */
+__attribute__((format(printf, 2, 3))) void cn_load_session_fail(
+	struct cn_load_session *s, const char *format, ...);
+
+/** Ends the run unless the call `what` has succeeded. @return rc == CS_OK. @role any */
+bool cn_load_session_ok(struct cn_load_session *s, const char *what, cs_error_t rc);
+
+/**
+ * Repeats a call until it works or the time to connect is over: a daemon refuses for a while when
+ * it starts or its ring is being formed.
+ *
+ * @param connects the call is also repeated while no daemon answers
+ * @return false: the run has failed
+ * @role any
+ */
+bool cn_load_session_retry(
+	struct cn_load_session *s, const char *what, cs_error_t (*call)(void), bool connects);
 
 #endif

@@ -1,15 +1,16 @@
-# coronet-bench. Uses the public cpg interface only: installed it finds Coronet's library, and
-# LD_LIBRARY_PATH chooses another one at run time.
+# coronet-bench. Links the public cpg interface only: installed it finds Coronet's library, and
+# LD_LIBRARY_PATH chooses another one at run time. It loads libcoronet when asked to.
 
 # Knows cpg's header only; the unit tests link it with a cpg of their own.
-bench_lib = static_library('bench', 'histogram.c', 'load_modes.c', 'load_options.c',
-  'load_report.c', 'load_session.c', 'load_wire.c', 'tally.c',
+bench_lib = static_library('bench', 'histogram.c', 'load_cpg.c', 'load_modes.c', 'load_native.c',
+  'load_options.c', 'load_report.c', 'load_session.c', 'load_wire.c', 'tally.c',
   c_args: ['-DCN_VERSION="@0@"'.format(meson.project_version())],
-  dependencies: [meson.get_compiler('c').find_library('m'),
+  dependencies: [meson.get_compiler('c').find_library('m'), dependency('dl'),
     dep_libcpg.partial_dependency(compile_args: true, includes: true, sources: true)],
   include_directories: root_inc)
 dep_bench = declare_dependency(link_with: bench_lib, include_directories: root_inc,
   dependencies: dep_libcpg.partial_dependency(compile_args: true, includes: true))
 executable('coronet-bench', 'bench.c', dependencies: [dep_assert_abort, dep_bench, dep_libcpg],
+  build_rpath: meson.project_build_root() / 'ipc-shm/lib/coronet',
   install: true,
   install_rpath: get_option('prefix') / get_option('libdir') / 'coronet')

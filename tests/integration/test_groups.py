@@ -36,6 +36,23 @@ def calls(args):
             raise vsrun.Failed(f"after the daemon's death: {said}")
 
 
+def bench(args):
+    """coronet-bench checks each byte and the order, here with a member of each kind and way."""
+    exe = os.path.join(args.build, "apps", "bench", "coronet-bench")
+    lines = ["integrity --api=native -n 300 -s 16-200K", "integrity --api=cpg -n 3 -s 1M-3M",
+             "pingpong --api=native -n 50 --pause=0.001", "echo --api=native",
+             "throughput --api=native -n 5000 --safe --spin"]
+    with vsrun.Run(args.build, nodes=2) as run:
+        run.up()
+        procs = [run.cluster.popen(1 + i % 2, [exe, *line.split(), f"--members={len(lines)}"],
+                                   stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+                 for i, line in enumerate(lines)]
+        for line, proc in zip(lines, procs):
+            said = proc.communicate(timeout=120)[0]
+            if proc.returncode != 0:
+                raise vsrun.Failed(f"{line}: {said}")
+
+
 def faults(args):
     """A partition and its merge, a node that dies and comes back, and quorum gained in a ring."""
     with vsrun.Run(args.build, extra=groupcheck.VOTEQUORUM) as run:
@@ -76,4 +93,5 @@ def no_provider(args):
 
 if __name__ == "__main__":
     vsrun.parts(vsrun.arguments(__doc__),
-                [("calls", calls), ("faults", faults), ("no quorum provider", no_provider)])
+                [("calls", calls), ("bench", bench), ("faults", faults),
+                 ("no quorum provider", no_provider)])

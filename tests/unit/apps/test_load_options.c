@@ -146,6 +146,9 @@ static void parse__wrong_line__refused_with_name(void **state)
 		{"receive -m 2 -n 5", "--count"},
 		{"echo -m 2 -d 5", "--duration"},
 		{"throughput --zero-copy -s 1M", "--zero-copy"},
+		{"throughput --api=other", "--api"},
+		{"throughput --api=native -s 1M", "1047552"},
+		{"throughput --api=native --zero-copy", "--zero-copy"},
 	};
 
 	(void)state;

@@ -7,6 +7,8 @@
 #include "apps/bench/load_report.h"
 #include "apps/bench/load_session.h"
 
+#include <corosync/cpg.h>
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -50,6 +52,8 @@ static struct {
 	bool peer_dies; /* it is lost when the load begins */
 	enum cn_load_role peer_role;
 	int fd;
+	void *zcb; /* the last buffer of cpg_zcb_alloc() */
+	uint64_t n_zcb_mcast;
 } cpg;
 
 static struct cn_load_session session;
@@ -172,7 +176,7 @@ cs_error_t cpg_mcast_joined(cpg_handle_t handle, cpg_guarantee_t guarantee,
 cs_error_t cpg_zcb_alloc(cpg_handle_t handle, size_t size, void **buffer)
 {
 	assert_int_equal(handle, 1);
-	*buffer = malloc(size);
+	*buffer = cpg.zcb = malloc(size);
 	return *buffer != NULL ? CS_OK : CS_ERR_NO_MEMORY;
 }
 
@@ -187,7 +191,8 @@ cs_error_t cpg_zcb_mcast_joined(
 	cpg_handle_t handle, cpg_guarantee_t guarantee, void *msg, size_t msg_len)
 {
 	struct iovec iov = {.iov_base = msg, .iov_len = msg_len};
-	assert_ptr_equal(msg, session.buf);
+	assert_ptr_equal(msg, cpg.zcb);
+	cpg.n_zcb_mcast++;
 	return cpg_mcast_joined(handle, guarantee, &iov, 1);
 }
 
@@ -345,7 +350,8 @@ static void run__zero_copy__sent_from_the_shared_buffer(void **state)
 	(void)state;
 	opt.zero_copy = true;
 	assert_int_equal(run(), 0);
-	assert_true(session.buf_is_zcb);
+	assert_int_equal(cpg.n_zcb_mcast, session.n_sent);
+	assert_true(session.n_sent != 0);
 	assert_true(cn_load_report_good(&session));
 }
 

@@ -162,10 +162,11 @@ class Setup:
 
 
 class Daemons(Contender):
-    """Corosync or Coronet. The program is coronet-bench, which loads that system's libcpg."""
+    """Corosync or Coronet. The program is coronet-bench, which loads that system's `api`."""
 
-    def __init__(self, program: str, effort: Effort, setup: Setup) -> None:
+    def __init__(self, program: str, effort: Effort, setup: Setup, api: str = "cpg") -> None:
         super().__init__(program, effort)
+        self.api = api
         self.setup = setup
         self.saturated = False
 
@@ -250,6 +251,7 @@ class Daemons(Contender):
             for node, words in enumerate(commands, 1):
                 out, err = (stack.enter_context(tempfile.TemporaryFile("w+")) for _ in range(2))
                 argv = [self.program, *words, "--json", f"--members={len(commands)}"]
+                argv += [f"--api={self.api}"] if self.api != "cpg" else []
                 members.append((f"node {node}, {words[0]}", out, err,
                                 bed.cluster.popen(node, argv, stdout=out, stderr=err)))
             for _, out, err, process in members:

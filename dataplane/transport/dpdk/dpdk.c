@@ -35,6 +35,7 @@ static int dpdk_memory(const struct cn_transport_conf *conf, struct cn_pool_conf
 	int rc = cn_eal_start(conf->dpdk, errbuf, errlen);
 
 	if (rc == 0) {
+		cn_mempool_close(&memory); /* of an embedded node that was closed */
 		rc = cn_mempool_open(conf->dpdk, pool, &memory, errbuf, errlen);
 	}
 	if (rc == 0) {

@@ -19,8 +19,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
+#include <rte_dev.h>
 #include <rte_eal.h>
 #include <rte_errno.h>
 
@@ -38,6 +40,8 @@
 static struct {
 	bool started;
 	bool hugepages;
+	uint32_t n_devices;
+	char device[CN_DPDK_PORTS][ARG_LEN]; /**< those that DPDK has, without their arguments */
 } env;
 
 struct args {
@@ -115,8 +119,12 @@ static int check_hugepages(const struct cn_dpdk_conf *conf, char *errbuf, uint32
 {
 	uint64_t free_mib = cn_sysfs_free_hugepages();
 
-	env.hugepages = conf->hugepages != CN_DPDK_HUGEPAGES_NO && free_mib >= conf->memory_mib;
-	if (conf->hugepages == CN_DPDK_HUGEPAGES_YES && !env.hugepages) {
+	if (!env.started) {
+		env.hugepages =
+			conf->hugepages != CN_DPDK_HUGEPAGES_NO && free_mib >= conf->memory_mib;
+	}
+	if (conf->hugepages == CN_DPDK_HUGEPAGES_YES && !env.hugepages &&
+		free_mib < conf->memory_mib) {
 		(void)snprintf(errbuf, errlen,
 			"dpdk.hugepages is yes and dpdk.memory %u MiB, but only %llu MiB of "
 			"hugepages are free: reserve more by `sysctl vm.nr_hugepages=%llu`",
@@ -145,14 +153,17 @@ void cn_eal_processors(const char *path, char *ret, uint32_t cap)
 	}
 }
 
-static void add_pci(struct args *a, const char *device)
+/** A device with its arguments, and those that its driver needs. */
+static void devargs_of(const char *device, char *ret, uint32_t cap)
 {
 	char driver[64];
-	char devargs[ARG_LEN - 20];
 
-	cn_sysfs_pci_driver(device, driver, sizeof driver);
-	cn_drivers_devargs(cn_drivers_of_kernel(driver), device, devargs, sizeof devargs);
-	add(a, "--allow=%s", devargs);
+	if (cn_eal_is_pci(device)) {
+		cn_sysfs_pci_driver(device, driver, sizeof driver);
+		cn_drivers_devargs(cn_drivers_of_kernel(driver), device, ret, cap);
+	} else {
+		(void)snprintf(ret, cap, "%s", device);
+	}
 }
 
 static void fill_args(const struct cn_dpdk_conf *conf, struct args *a)
@@ -177,25 +188,27 @@ static void fill_args(const struct cn_dpdk_conf *conf, struct args *a)
 		add(a, "--no-telemetry");
 	}
 	for (uint32_t i = 0; i < conf->n_ports; i++) {
-		if (cn_eal_is_pci(conf->port[i].device)) {
-			pci = true;
-			add_pci(a, conf->port[i].device);
-		} else {
-			add(a, "--vdev=%s", conf->port[i].device);
-		}
+		bool is_pci = cn_eal_is_pci(conf->port[i].device);
+		char devargs[ARG_LEN - 20];
+		devargs_of(conf->port[i].device, devargs, sizeof devargs);
+		add(a, "%s=%s", is_pci ? "--allow" : "--vdev", devargs);
+		pci = pci || is_pci;
 	}
 	if (!pci) {
 		add(a, "--no-pci");
 	}
 }
 
-/** rte_eal_init(), which binds the calling thread and makes others that inherit its signals. */
+/** rte_eal_init(), which binds the calling thread, raises the limit of open files, and makes
+ * threads that inherit the caller's signals. */
 static int init_quietly(struct args *a)
 {
 	cpu_set_t cpus;
 	sigset_t all;
 	sigset_t old;
 	bool has_cpus = pthread_getaffinity_np(pthread_self(), sizeof cpus, &cpus) == 0;
+	struct rlimit files;
+	bool has_files = getrlimit(RLIMIT_NOFILE, &files) == 0;
 	int rc;
 
 	(void)sigfillset(&all);
@@ -204,6 +217,50 @@ static int init_quietly(struct args *a)
 	(void)pthread_sigmask(SIG_SETMASK, &old, NULL);
 	if (has_cpus) {
 		(void)pthread_setaffinity_np(pthread_self(), sizeof cpus, &cpus);
+	}
+	if (has_files) {
+		(void)setrlimit(RLIMIT_NOFILE, &files); /* lowering is always allowed */
+	}
+	return rc;
+}
+
+static void note_device(const char *device)
+{
+	(void)snprintf(
+		env.device[env.n_devices++], ARG_LEN, "%.*s", (int)strcspn(device, ","), device);
+}
+
+/** Replaces the devices of an earlier start: a port that was closed has to be probed again. */
+static int probe_again(const struct cn_dpdk_conf *conf)
+{
+	char devargs[ARG_LEN - 20];
+	int rc = 0;
+
+	while (env.n_devices != 0) {
+		const char *name = env.device[--env.n_devices];
+		/* If it fails the probe does, too. */
+		(void)rte_eal_hotplug_remove(cn_eal_is_pci(name) ? "pci" : "vdev", name);
+	}
+	for (uint32_t i = 0; i < conf->n_ports && rc == 0; i++) {
+		devargs_of(conf->port[i].device, devargs, sizeof devargs);
+		rc = rte_dev_probe(devargs);
+		if (rc == 0) {
+			note_device(devargs);
+		}
+	}
+	return rc;
+}
+
+static int init(const struct cn_dpdk_conf *conf)
+{
+	struct args a = {0};
+	int rc;
+
+	fill_args(conf, &a);
+	rc = init_quietly(&a);
+	env.started = rc == 0;
+	for (uint32_t i = 0; i < conf->n_ports && rc == 0; i++) {
+		note_device(conf->port[i].device);
 	}
 	return rc;
 }
@@ -256,24 +313,24 @@ static uint32_t line_to_blame(const struct cn_dpdk_conf *conf, const char *error
 
 int cn_eal_start(const struct cn_dpdk_conf *conf, char *errbuf, uint32_t errlen)
 {
-	struct args a = {0};
 	int rc = look_first(conf, errbuf, errlen);
 
 	if (rc != 0) {
 		return rc;
 	}
-	fill_args(conf, &a);
 	cn_eal_log_open();
-	rc = init_quietly(&a);
+	rc = env.started ? probe_again(conf) : init(conf);
 	if (rc != 0) {
-		(void)snprintf(errbuf, errlen, "DPDK does not start: %s", strerrordesc_np(-rc));
+		(void)snprintf(errbuf, errlen, "DPDK does not start: %s",
+			rc == -EALREADY ? "this process has tried before, or uses DPDK itself"
+					: strerrordesc_np(-rc));
 		cn_eal_log_append(errbuf, errlen);
 		cn_eal_blame(conf, line_to_blame(conf, errbuf), errbuf, errlen);
-		cn_eal_log_close();
-		return rc;
 	}
-	env.started = true;
-	return 0;
+	if (!env.started) {
+		cn_eal_log_close();
+	}
+	return rc;
 }
 
 void cn_eal_stop(void)

@@ -12,7 +12,7 @@
 
 /**
  * Starts the environment, with the devices of all ports. DPDK starts only once per process: a
- * second call cannot change its settings.
+ * later call, once the ports are closed, replaces the devices and keeps the other settings.
  *
  * @param conf   settings; the devices' names are copied
  * @param errbuf [errlen] a sentence that names what is wrong and what helps, on failure

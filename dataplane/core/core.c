@@ -289,6 +289,7 @@ static void check_link(struct cn_core *c, bool rebuild)
 	enum cn_link_state s = c->conf.transport_ops->check(c->conf.transport, rebuild);
 	bool up = s == CN_LINK_UP;
 
+	c->n_checks++;
 	c->check_at = c->now + c->conf.check_ns;
 	if (up) {
 		set_totem(c, &c->conf.totem);
@@ -560,12 +561,17 @@ cn_ns cn_core_deadline(const struct cn_core *c)
 	return at;
 }
 
+void cn_core_begin(struct cn_core *c)
+{
+	cn_recorder_note(c->conf.recorder, cn_clock_now(), CN_REC_START, c->conf.totem.me, 0, 0);
+	c->reads_clock = true;
+}
+
 void cn_core_run(struct cn_core *c)
 {
 	struct cn_idle_waiter waiter = {0};
 
-	cn_recorder_note(c->conf.recorder, cn_clock_now(), CN_REC_START, c->conf.totem.me, 0, 0);
-	c->reads_clock = true;
+	cn_core_begin(c);
 	while (!c->quit) {
 		cn_ns now = cn_clock_now();
 		uint32_t work = cn_core_step(c, now);
@@ -576,6 +582,11 @@ void cn_core_run(struct cn_core *c)
 				cn_idle_wait(&waiter, &c->conf, now, cn_core_deadline(c));
 		}
 	}
+	cn_core_end(c);
+}
+
+void cn_core_end(struct cn_core *c)
+{
 	(void)cn_outbox_send(c, c->n_outbox); /* a last attempt */
 	cn_recorder_note(c->conf.recorder, cn_clock_now(), CN_REC_QUIT, 0, 0, 0);
 	send_event(c, &(struct cn_channel_item){.kind = CN_EVT_QUIT});

@@ -146,6 +146,10 @@ cn_ns cn_core_deadline(const struct cn_core *c);
 /** The loop: steps, and sleep as `idle` says, until CN_CMD_QUIT. @role data; returns at the end */
 void cn_core_run(struct cn_core *c);
 
+/** What cn_core_run() does before its first step and after its last; see stepper.h. @role data */
+void cn_core_begin(struct cn_core *c);
+void cn_core_end(struct cn_core *c);
+
 /** Called by delivery at the end of synchronisation; see cn_totem_sync_done(). If it was the ring's
  * own, the control plane learns it by CN_EVT_SYNCED. @role data */
 void cn_core_sync_done(struct cn_core *c, const struct cn_limits *limits);

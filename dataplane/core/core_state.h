@@ -24,11 +24,12 @@ struct cn_core {
 	struct cn_totem *totem;
 	void *totem_mem;
 	struct cn_core_stats stats;
-	cn_ns now;       /**< time of the running step */
-	cn_ns last_step; /**< of the one before; 0: none yet */
-	cn_ns stats_at;  /**< next publication of the counters, and look at the limits */
-	cn_ns check_at;  /**< next look at the interface while we are alone */
-	cn_ns slot_at;   /**< next look for an idle assembly buffer; CN_NEVER: one is away */
+	cn_ns now;         /**< time of the running step */
+	cn_ns last_step;   /**< of the one before; 0: none yet */
+	cn_ns stats_at;    /**< next publication of the counters, and look at the limits */
+	cn_ns check_at;    /**< next look at the interface while we are alone */
+	cn_ns slot_at;     /**< next look for an idle assembly buffer; CN_NEVER: one is away */
+	uint32_t n_checks; /**< of the link so far; each may replace the transport's descriptors */
 	bool quit;
 	bool worked;      /**< the step before found work */
 	bool reads_clock; /**< steps run in real time, not in the simulator's */

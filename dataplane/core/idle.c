@@ -14,8 +14,6 @@
 #include <sched.h>
 #include <time.h>
 
-/** Descriptors of a transport at most. */
-#define TRANSPORT_FDS_MAX 8u
 /** Turns that `yield` spins before it gives the processor up. */
 #define YIELD_SPINS 64u
 /** A transport that can only be polled is looked at this often while nothing else happens. */
@@ -35,23 +33,31 @@ struct rung {
 	bool source;
 };
 
+uint32_t cn_idle_transport_fds(const struct cn_core_conf *conf, int *ret, cn_ns *ret_longest)
+{
+	int n = conf->transport_ops->wait_fds(conf->transport, ret, CN_IDLE_TRANSPORT_FDS);
+	cn_ns longest = n < 0 ? NAP : CN_NEVER;
+
+	if (conf->transport_ops->wait_max != NULL) {
+		longest = cn_ns_min(longest, conf->transport_ops->wait_max(conf->transport));
+	}
+	*ret_longest = longest;
+	return n < 0 ? 0 : (uint32_t)n;
+}
+
 /** Sleeps on the descriptors until the deadline. */
 static struct rung sleep_on(const struct cn_core_conf *conf, cn_ns now, cn_ns deadline)
 {
-	struct pollfd fds[TRANSPORT_FDS_MAX + 2];
-	int list[TRANSPORT_FDS_MAX];
+	struct pollfd fds[CN_IDLE_TRANSPORT_FDS + 2];
+	int list[CN_IDLE_TRANSPORT_FDS];
 	nfds_t n = 0;
-	int k = conf->transport_ops->wait_fds(conf->transport, list, TRANSPORT_FDS_MAX);
+	cn_ns longest;
+	uint32_t k = cn_idle_transport_fds(conf, list, &longest);
 	cn_ns left = deadline == CN_NEVER ? CN_NEVER : deadline > now ? deadline - now : 0;
 	struct timespec ts;
 
-	if (k < 0) {
-		left = cn_ns_min(left, NAP);
-	}
-	if (conf->transport_ops->wait_max != NULL) {
-		left = cn_ns_min(left, conf->transport_ops->wait_max(conf->transport));
-	}
-	for (int i = 0; i < k; i++) {
+	left = cn_ns_min(left, longest);
+	for (uint32_t i = 0; i < k; i++) {
 		fds[n++] = (struct pollfd){.fd = list[i], .events = POLLIN};
 	}
 	fds[n++] = (struct pollfd){.fd = cn_channel_command_fd(conf->channel), .events = POLLIN};

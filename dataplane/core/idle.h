@@ -14,6 +14,9 @@
 
 struct cn_core_conf;
 
+/** Descriptors of a transport at most. */
+#define CN_IDLE_TRANSPORT_FDS 8u
+
 /** State of one waiting thread. All zero at first. */
 struct cn_idle_waiter {
 	unsigned spins;          /**< idle turns in a row */
@@ -36,5 +39,15 @@ void cn_idle_worked(
  */
 bool cn_idle_wait(
 	struct cn_idle_waiter *w, const struct cn_core_conf *conf, cn_ns now, cn_ns deadline);
+
+/**
+ * Tells how to sleep on the transport, once it is armed.
+ *
+ * @param ret         [CN_IDLE_TRANSPORT_FDS] its descriptors
+ * @param ret_longest longest sleep, whatever arrives; CN_NEVER: any
+ * @return how many descriptors
+ * @role data
+ */
+uint32_t cn_idle_transport_fds(const struct cn_core_conf *conf, int *ret, cn_ns *ret_longest);
 
 #endif

@@ -10,6 +10,7 @@ core_lib = static_library('core',
   'recorder.c',
   'senders.c',
   'stats.c',
+  'stepper.c',
   include_directories: root_inc,
   dependencies: [dep_rings, dep_totem, dep_registry])
 dep_core = declare_dependency(link_with: core_lib, include_directories: root_inc,

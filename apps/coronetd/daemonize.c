@@ -10,7 +10,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -24,31 +23,6 @@ static int pid_fd = -1;
 /** The second pid file, while its lock is held. */
 static const char *second_path;
 static int second_fd = -1;
-
-int cn_daemonize_directory(const char *path)
-{
-	char part[PATH_MAX];
-	size_t len = strlen(path);
-
-	if (len == 0 || len >= sizeof part) {
-		return -ENAMETOOLONG;
-	}
-	memcpy(part, path, len + 1);
-	for (char *p = part + 1;; p++) {
-		if (*p != '/' && *p != '\0') {
-			continue;
-		}
-		char keep = *p;
-		*p = '\0';
-		if (mkdir(part, 0755) != 0 && errno != EEXIST) {
-			return -errno;
-		}
-		*p = keep;
-		if (keep == '\0') {
-			return 0;
-		}
-	}
-}
 
 /** The parent's end: waits for the child's word, or for its death. */
 static _Noreturn void wait_for_child(int fd, pid_t child)

@@ -11,14 +11,6 @@
 #include <stddef.h>
 
 /**
- * Makes a directory and its parents.
- *
- * @return 0; -errno
- * @role any
- */
-int cn_daemonize_directory(const char *path);
-
-/**
  * Goes into the background (unless foreground) and locks the pid file.
  *
  * @param pid_file path

@@ -9,6 +9,7 @@
 #include "apps/coronetd/state_import.h"
 #include "apps/coronetd/version.h"
 #include "controlplane/config/conf_apply.h"
+#include "controlplane/engines/durable_file.h"
 #include "controlplane/engines/loader.h"
 #include "controlplane/host/control.h"
 #include "controlplane/log/log.h"
@@ -91,7 +92,7 @@ static enum cn_exit_status check_engines(const struct daemon *d)
 static enum cn_exit_status make_directories(struct daemon *d)
 {
 	mode_t mask = umask(022); /* clients of other users come through the runtime directory */
-	int rc = cn_daemonize_directory(d->runtime_dir);
+	int rc = cn_durable_file_directory(d->runtime_dir);
 
 	(void)umask(mask);
 	if (rc != 0) {
@@ -99,7 +100,7 @@ static enum cn_exit_status make_directories(struct daemon *d)
 			strerrordesc_np(-rc));
 		return CN_EXIT_PIDFILE;
 	}
-	rc = cn_daemonize_directory(d->conf.state_dir);
+	rc = cn_durable_file_directory(d->conf.state_dir);
 	if (rc != 0) {
 		(void)fprintf(stderr, "coronetd: state directory %s: %s\n", d->conf.state_dir,
 			strerrordesc_np(-rc));

@@ -11,6 +11,7 @@
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -147,4 +148,29 @@ bool cn_durable_file_join(pthread_t thread, unsigned seconds)
 	(void)clock_gettime(CLOCK_REALTIME, &limit);
 	limit.tv_sec += (time_t)seconds;
 	return pthread_timedjoin_np(thread, NULL, &limit) == 0;
+}
+
+int cn_durable_file_directory(const char *path)
+{
+	char part[PATH_MAX];
+	size_t len = strlen(path);
+
+	if (len == 0 || len >= sizeof part) {
+		return -ENAMETOOLONG;
+	}
+	memcpy(part, path, len + 1);
+	for (char *p = part + 1;; p++) {
+		if (*p != '/' && *p != '\0') {
+			continue;
+		}
+		char keep = *p;
+		*p = '\0';
+		if (mkdir(part, 0755) != 0 && errno != EEXIST) {
+			return -errno;
+		}
+		*p = keep;
+		if (keep == '\0') {
+			return 0;
+		}
+	}
 }

@@ -16,6 +16,9 @@
 /** Produces a file's content. @return 0; -errno */
 typedef int (*cn_durable_file_fill_fn)(int fd, void *arg);
 
+/** Creates a directory and its missing parents; not flushed. @return 0; -errno. @role any */
+CN_MUST_CHECK int cn_durable_file_directory(const char *path);
+
 /** Writes len bytes, continuing after short writes. @return 0; -errno. @role any */
 CN_MUST_CHECK int cn_durable_file_write_all(int fd, const void *data, size_t len);
 

@@ -42,6 +42,8 @@
 #define LINGER CN_US(50)
 /** So long at most it looks at nothing but such requests and the other plane's events. */
 #define LINGER_MAX CN_MS(1)
+/** A paused node checks this often whether its application polls again [ms]. */
+#define PAUSED_INTERVAL_MS 10
 
 /** What the status page tells of this daemon, and what it took, in the log. */
 static void begin_report(struct cn_control *c)
@@ -116,7 +118,9 @@ static void publish_status(struct cn_control *c)
 	__atomic_store_n(&counters->updated_ns, c->now, __ATOMIC_RELEASE);
 	(void)cn_drop_log_poll(&c->drops, c->report.counters, memb, c->now);
 	if (c->now >= c->keys_at) { /* the page is renewed more often */
-		tell_alive(c);
+		if (c->conf.guest == NULL) {
+			tell_alive(c);
+		}
 		cn_control_keys_poll(c);
 		cn_uplink_log(&c->planes.uplink, c->planes.transport);
 		cn_control_files_poll(c);
@@ -142,7 +146,9 @@ static void begin_stop(struct cn_control *c, enum cn_exit_status status)
 	if (c->stage != CN_CONTROL_RUNNING) {
 		return;
 	}
-	cn_notify_stopping();
+	if (c->conf.guest == NULL) {
+		cn_notify_stopping();
+	}
 	c->exit_status = status;
 	c->stage = CN_CONTROL_STOPPING_CLIENTS;
 	c->stage_end = c->now + STOP_CLIENTS_NS;
@@ -189,11 +195,14 @@ static void take_signal(struct cn_control *c)
 	}
 }
 
-static void serve_clients(struct cn_control *c)
+static void serve_clients(struct cn_control *c, int wait_ms)
 {
 	struct epoll_event ev[READY_BURST];
-	int n = epoll_wait(c->server_epfd, ev, READY_BURST, 0);
+	int n = epoll_wait(c->server_epfd, ev, READY_BURST, wait_ms);
 
+	if (wait_ms != 0) {
+		c->now = cn_clock_now();
+	}
 	for (int i = 0; i < n; i++) {
 		cn_server_ready(c->server, ev[i].data.u64, c->now);
 	}
@@ -208,11 +217,14 @@ static void serve(struct cn_control *c, enum cn_control_tag tag)
 	case CN_CONTROL_SIGNAL:
 		take_signal(c);
 		break;
+	case CN_CONTROL_REQUEST:
+		cn_control_guest_requests(c);
+		break;
 	case CN_CONTROL_STORE:
 		cn_control_ring_id_poll(c);
 		break;
 	case CN_CONTROL_SERVER:
-		serve_clients(c);
+		serve_clients(c, 0);
 		break;
 	case CN_CONTROL_NAMES:
 		c->reload.resolver.at = c->now;
@@ -324,6 +336,11 @@ enum cn_exit_status cn_control_run(struct cn_control *c)
 	/* The poll core tells when the interface is there, as an event: it starts membership. */
 	c->link_late_at = c->now + LINK_LATE;
 	while (c->stage != CN_CONTROL_STOPPED) {
+		if (c->conf.guest != NULL && cn_control_guest_is_paused(c)) {
+			/* Membership and engines stand still, as in a daemon that was stopped. */
+			serve_clients(c, PAUSED_INTERVAL_MS);
+			continue;
+		}
 		turn(c);
 		if (c->more && c->stage == CN_CONTROL_RUNNING) {
 			c->more = linger(c);
@@ -340,7 +357,9 @@ enum cn_exit_status cn_control_open(
 	enum cn_exit_status status;
 
 	*ret = NULL;
-	cn_realtime_lock_memory();
+	if (conf->guest == NULL) {
+		cn_realtime_lock_memory();
+	}
 	if (c == NULL) {
 		(void)snprintf(errbuf, errlen, "out of memory");
 		return CN_EXIT_SERVICE;
@@ -359,6 +378,11 @@ enum cn_exit_status cn_control_open(
 	begin_report(c);
 	*ret = c;
 	return CN_EXIT_OK;
+}
+
+struct cn_core *cn_control_core(struct cn_control *c)
+{
+	return c->planes.core;
 }
 
 void cn_control_close(struct cn_control *c)

@@ -14,6 +14,7 @@
 #include <stddef.h>
 
 struct cn_control;
+struct cn_core;
 
 /**
  * Builds both planes. Logging has been started.
@@ -27,12 +28,17 @@ CN_MUST_CHECK enum cn_exit_status cn_control_open(
 	const struct cn_control_conf *conf, struct cn_control **ret, char *errbuf, size_t errlen);
 
 /**
- * Runs until SIGTERM, SIGINT or SIGQUIT, then leaves the cluster, or until something fatal.
+ * Runs until SIGTERM, SIGINT or SIGQUIT, then leaves the cluster, or until something fatal. An
+ * embedded node takes a request in place of the signal, and its data plane has only been told to
+ * end when this returns.
  *
  * @return status with which the daemon ends
  * @role control; this thread is the control thread until it returns
  */
 enum cn_exit_status cn_control_run(struct cn_control *c);
+
+/** @return the poll core, which the application of an embedded node runs. @role control */
+struct cn_core *cn_control_core(struct cn_control *c);
 
 /** Frees everything; NULL is fine. @role control, at the end */
 void cn_control_close(struct cn_control *c);

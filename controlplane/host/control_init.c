@@ -35,7 +35,7 @@ static void allow_descriptors(void)
 	}
 }
 
-static int open_descriptors(struct cn_control *c)
+static int open_signals(struct cn_control *c)
 {
 	sigset_t set;
 	int rc;
@@ -49,19 +49,25 @@ static int open_descriptors(struct cn_control *c)
 	(void)sigaddset(&set, SIGPIPE); /* a client's hang-up is seen by its socket */
 	rc = -pthread_sigmask(SIG_BLOCK, &set, NULL);
 	(void)sigdelset(&set, SIGPIPE);
-	c->epfd = epoll_create1(EPOLL_CLOEXEC);
-	c->server_epfd = epoll_create1(EPOLL_CLOEXEC);
 	c->signal_fd = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
-	if (rc == 0 && (c->epfd < 0 || c->server_epfd < 0 || c->signal_fd < 0)) {
+	if (rc == 0 && c->signal_fd < 0) {
 		rc = -errno;
 	}
-	if (rc == 0) {
-		rc = add_fd(c, c->signal_fd, CN_CONTROL_SIGNAL);
+	return rc == 0 ? add_fd(c, c->signal_fd, CN_CONTROL_SIGNAL) : rc;
+}
+
+static int open_descriptors(struct cn_control *c)
+{
+	int rc;
+
+	c->epfd = epoll_create1(EPOLL_CLOEXEC);
+	c->server_epfd = epoll_create1(EPOLL_CLOEXEC);
+	if (c->epfd < 0 || c->server_epfd < 0) {
+		return -errno;
 	}
-	if (rc == 0) {
-		rc = add_fd(c, c->server_epfd, CN_CONTROL_SERVER);
-	}
-	return rc;
+	rc = c->conf.guest != NULL ? add_fd(c, c->conf.guest->request_fd, CN_CONTROL_REQUEST)
+				   : open_signals(c);
+	return rc == 0 ? add_fd(c, c->server_epfd, CN_CONTROL_SERVER) : rc;
 }
 
 static int open_membership(struct cn_control *c, uint64_t ring_seq)
@@ -137,7 +143,7 @@ static int open_blackbox(struct cn_control *c)
 	int rc = cn_blackbox_open(c->conf.conf->state_dir, c->planes.totem.me, sources,
 		CN_ARRAY_LEN(sources), &c->blackbox);
 
-	if (rc == 0) {
+	if (rc == 0 && c->conf.guest == NULL) {
 		cn_blackbox_on_crash(c->blackbox);
 	}
 	return rc;
@@ -169,7 +175,8 @@ enum cn_exit_status cn_control_parts_open(struct cn_control *c, char *errbuf, si
 	struct cn_planes_conf pc = {.conf = conf,
 		.engine_dir = c->conf.engine_dir,
 		.exact_bind = c->conf.exact_bind,
-		.realtime = cn_realtime_enter(conf),
+		.embedded = c->conf.guest != NULL,
+		.realtime = c->conf.guest == NULL && cn_realtime_enter(conf),
 		.n_clients = CN_SERVER_CLIENTS,
 		.loader_ops = &cn_control_engines_ops,
 		.loader_env = c};
@@ -177,7 +184,9 @@ enum cn_exit_status cn_control_parts_open(struct cn_control *c, char *errbuf, si
 	enum cn_exit_status status;
 	int rc;
 
-	allow_descriptors();
+	if (c->conf.guest == NULL) {
+		allow_descriptors();
+	}
 	rc = open_descriptors(c);
 	if (rc != 0) {
 		(void)snprintf(errbuf, errlen, "event loop: %s", strerrordesc_np(-rc));
@@ -217,7 +226,8 @@ enum cn_exit_status cn_control_parts_open(struct cn_control *c, char *errbuf, si
 	}
 	rc = open_server(c); /* last: from here on clients may connect */
 	if (rc != 0) {
-		(void)snprintf(errbuf, errlen, "clients' socket in %s: %s", c->conf.runtime_dir,
+		(void)snprintf(errbuf, errlen, "clients' socket in %s: %s",
+			c->conf.runtime_dir != NULL ? c->conf.runtime_dir : "the process",
 			rc == -EADDRINUSE ? "another daemon serves there" : strerrordesc_np(-rc));
 		return CN_EXIT_LOCKED;
 	}

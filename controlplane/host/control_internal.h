@@ -32,6 +32,7 @@
 enum cn_control_tag {
 	CN_CONTROL_CHANNEL,
 	CN_CONTROL_SIGNAL,
+	CN_CONTROL_REQUEST,
 	CN_CONTROL_STORE,
 	CN_CONTROL_SERVER,
 	CN_CONTROL_OFFICE,
@@ -67,7 +68,8 @@ struct cn_control {
 	struct cn_planes_page counters; /**< struct cn_stats_page, membership's */
 	int epfd;                       /**< our descriptors, and server_epfd */
 	int server_epfd;                /**< the server's */
-	int signal_fd;
+	int signal_fd;                  /**< -1 in an embedded node */
+	bool paused; /**< the application of an embedded node does not poll; it was logged */
 	enum cn_control_stage stage;
 	cn_ns stage_end; /**< when the current stage of stopping ends */
 	enum cn_exit_status exit_status;
@@ -155,6 +157,11 @@ void cn_control_reload_signal(struct cn_control *c);
 
 /** Settings of membership, from the configuration in effect. @return nothing. @role control */
 void cn_control_memb_conf(const struct cn_control *c, struct cn_memb_conf *ret);
+
+/** Takes the requests of an embedded node's application. @role control */
+void cn_control_guest_requests(struct cn_control *c);
+/** @return true while that application has not polled for a token timeout. @role control */
+bool cn_control_guest_is_paused(struct cn_control *c);
 
 /** The daemon leaves: engines send their last messages. @role control */
 void cn_control_engines_stopping(struct cn_control *c);

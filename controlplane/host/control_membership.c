@@ -68,7 +68,9 @@ static void synced(struct cn_control *c, const struct cn_limits *agreed)
 		c->synced = true;
 		cn_log(CN_LOG_MAIN, LOG_NOTICE,
 			"Completed service synchronization, ready to provide service.");
-		cn_notify_ready();
+		if (c->conf.guest == NULL) {
+			cn_notify_ready();
+		}
 	}
 	if ((agreed->features & CN_FEATURE_SAFE) != (l->features & CN_FEATURE_SAFE)) {
 		cn_log(CN_LOG_CPG, LOG_NOTICE, "SAFE messages are delivered %s.",

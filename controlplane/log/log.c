@@ -36,6 +36,10 @@ static uint32_t n_files;
 /** The daemon stays on the terminal. */
 static bool in_foreground;
 
+/** Replaces all targets if it is set. */
+static cn_log_callback callback;
+static void *callback_env;
+
 static const char *subsys_name(uint32_t tags)
 {
 	return tags < CN_LOG_SUBSYS_N ? names[tags] : names[CN_LOG_QB];
@@ -186,10 +190,16 @@ static void write_now(uint32_t subsys, int priority, const char *fmt, ...)
 {
 	va_list ap;
 
-	/* libqb tells places in the source apart by their line, not by their function. */
 	va_start(ap, fmt);
-	qb_log_from_external_source_va(
-		names[subsys], "coronetd", fmt, (uint8_t)priority, subsys + 1, subsys, ap);
+	if (callback != NULL) {
+		char text[CN_LOG_WRITER_TEXT];
+		(void)vsnprintf(text, sizeof text, fmt, ap); /* what is longer is cut */
+		callback(callback_env, priority, names[subsys], text);
+	} else {
+		/* libqb tells places in the source apart by their line, not by their function. */
+		qb_log_from_external_source_va(
+			names[subsys], "coronetd", fmt, (uint8_t)priority, subsys + 1, subsys, ap);
+	}
 	va_end(ap);
 }
 
@@ -249,6 +259,13 @@ int cn_log_open(const struct cn_conf_logging *conf, bool foreground, char *errbu
 	return rc;
 }
 
+int cn_log_open_callback(cn_log_callback fn, void *env)
+{
+	callback = fn;
+	callback_env = env;
+	return cn_log_writer_start(write_line);
+}
+
 /** Whether all files can be opened, before those that are open are closed. */
 static int try_files(const struct cn_conf_logging *conf, char *errbuf, size_t errlen)
 {
@@ -272,6 +289,9 @@ int cn_log_reconf(const struct cn_conf_logging *conf, char *errbuf, size_t errle
 {
 	int rc;
 
+	if (callback != NULL) {
+		return 0;
+	}
 	if (!cn_log_writer_settle(SETTLE_MS)) {
 		(void)snprintf(errbuf, errlen, "the log cannot be written at the moment");
 		return -ETIMEDOUT;
@@ -321,9 +341,10 @@ bool cn_log_settle(void)
 
 bool cn_log_close(void)
 {
-	bool ended = cn_log_writer_stop(CLOSE_MS);
+	/* A callback must not run once its owner has closed the node, however slow it is. */
+	bool ended = cn_log_writer_stop(callback != NULL ? UINT32_MAX : CLOSE_MS);
 
-	if (ended) {
+	if (ended && callback == NULL) {
 		qb_log_fini();
 	}
 	return ended;

@@ -48,6 +48,20 @@ enum cn_log_subsys {
 CN_MUST_CHECK int cn_log_open(
 	const struct cn_conf_logging *conf, bool foreground, char *errbuf, size_t errlen);
 
+/** Takes a line, with its subsystem's name. priority: as in syslog. @role helper */
+typedef void (*cn_log_callback)(void *env, int priority, const char *subsys, const char *text);
+
+/**
+ * Starts logging to a function instead, which the writing thread calls with every line. libqb is
+ * left alone, for the application may use it, and the logging section has no effect.
+ *
+ * @param fn  takes the lines
+ * @param env handed to fn
+ * @return 0; -errno
+ * @role control
+ */
+CN_MUST_CHECK int cn_log_open_callback(cn_log_callback fn, void *env);
+
 /**
  * Opens the files again, by their names: they were moved.
  *
@@ -85,7 +99,7 @@ int cn_log_poll_file(uint32_t idx, cn_ns now, const char **ret_path);
 bool cn_log_settle(void);
 
 /**
- * Ends logging, once everything is written or that takes too long.
+ * Ends logging, once everything is written or that takes too long. A callback is waited for.
  *
  * @return false: a thread hangs while writing to a log. Calling exit() or writing to stderr may
  *         then hang too

@@ -279,9 +279,14 @@ enum cn_exit_status cn_preflight_state(
 	return err == 0 ? CN_EXIT_OK : CN_EXIT_RINGID;
 }
 
+int cn_preflight_without_log(const struct cn_conf_job *j)
+{
+	check_state_dir(j);
+	return cn_preflight_quorum(j);
+}
+
 int cn_preflight_check(const struct cn_conf_job *j)
 {
 	check_log_files(j);
-	check_state_dir(j);
-	return cn_preflight_quorum(j);
+	return cn_preflight_without_log(j);
 }

@@ -28,6 +28,22 @@ CN_MUST_CHECK int cn_preflight_check(const struct cn_conf_job *j);
 CN_MUST_CHECK int cn_preflight_start(const struct cn_conf_job *j);
 
 /**
+ * As cn_preflight_start(), for an embedded node, which opens no log file.
+ *
+ * @return as cn_preflight_check()
+ * @role control
+ */
+CN_MUST_CHECK int cn_preflight_embedded(const struct cn_conf_job *j);
+
+/**
+ * As cn_preflight_check(), without the log files.
+ *
+ * @return as cn_preflight_check()
+ * @role control
+ */
+CN_MUST_CHECK int cn_preflight_without_log(const struct cn_conf_job *j);
+
+/**
  * Checks only the quorum section, which does not depend on this host.
  *
  * @return as cn_preflight_check()

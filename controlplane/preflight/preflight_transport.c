@@ -24,7 +24,7 @@ static void check_module(const struct cn_conf_job *j, const char *name, bool fal
 	}
 }
 
-int cn_preflight_start(const struct cn_conf_job *j)
+static void check_transport(const struct cn_conf_job *j)
 {
 	/* A running daemon keeps its transport, whatever an upgrade has done to the files. */
 	bool is_reload = j->e->runs_as != 0;
@@ -34,5 +34,16 @@ int cn_preflight_start(const struct cn_conf_job *j)
 	} else if (!is_reload && j->c->totem.transport == CN_CONF_RDMA) {
 		check_module(j, "rdma", false);
 	}
+}
+
+int cn_preflight_start(const struct cn_conf_job *j)
+{
+	check_transport(j);
 	return cn_preflight_check(j);
+}
+
+int cn_preflight_embedded(const struct cn_conf_job *j)
+{
+	check_transport(j);
+	return cn_preflight_without_log(j);
 }

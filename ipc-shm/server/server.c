@@ -83,7 +83,7 @@ int cn_server_open(const struct cn_server_conf *conf, struct cn_server **ret)
 	s->retry = CN_NEVER;
 	s->resume = CN_NEVER;
 	s->spare = open("/dev/null", O_RDONLY | O_CLOEXEC);
-	s->dir = strdup(conf->dir);
+	s->dir = strdup(conf->dir != NULL ? conf->dir : "");
 	s->slots = calloc(conf->n_clients, sizeof(struct cn_session *));
 	if (s->dir == NULL || s->slots == NULL) {
 		goto out;
@@ -95,8 +95,8 @@ int cn_server_open(const struct cn_server_conf *conf, struct cn_server **ret)
 			goto out;
 		}
 	}
-	err = listen_at(s);
-	if (err == 0) {
+	err = conf->dir != NULL ? listen_at(s) : 0;
+	if (err == 0 && s->bound) {
 		err = conf->ops->watch(conf->env, s->listener, TAG_LISTENER);
 	}
 out:
@@ -367,7 +367,7 @@ static void answer_and_close(struct cn_server *s, struct cn_session *ss, enum cn
 	hang_up(s, ss, now);
 }
 
-static void take_in(struct cn_server *s, int fd, cn_ns now)
+void cn_server_adopt(struct cn_server *s, int fd, cn_ns now)
 {
 	uint64_t id = s->n_sessions < s->conf.n_clients ? free_id(s) : 0;
 	struct cn_session *ss = id != 0 ? cn_session_new(fd, id, now) : NULL;
@@ -402,7 +402,7 @@ static void accept_some(struct cn_server *s, cn_ns now)
 		fd = accept4(s->listener, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
 
 		if (fd >= 0) {
-			take_in(s, fd, now);
+			cn_server_adopt(s, fd, now);
 		} else if (errno == EMFILE || errno == ENFILE) {
 			turn_away(s, now);
 			return;

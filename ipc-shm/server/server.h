@@ -61,7 +61,7 @@ struct cn_server_page {
 struct cn_server_conf {
 	uint32_t size;      /**< sizeof this struct */
 	uint32_t n_clients; /**< at most this many; as many as the desk has slots */
-	const char *dir;    /**< runtime directory; its last part is made if it is missing */
+	const char *dir;    /**< runtime directory, whose last part is made; NULL: do not listen */
 	enum cn_hugepages_want hugepages; /**< for the rings' data */
 	bool plain_told; /**< it has already been logged that there are no hugepages */
 	struct cn_desk *desk;
@@ -84,6 +84,17 @@ struct cn_server_conf {
  * @role control
  */
 CN_MUST_CHECK int cn_server_open(const struct cn_server_conf *conf, struct cn_server **ret);
+
+/**
+ * Takes a client that is connected already, as if it had been accepted.
+ *
+ * @param s   server
+ * @param fd  non-blocking stream socket; the server's from now on
+ * @param now time
+ * @return nothing
+ * @role control
+ */
+void cn_server_adopt(struct cn_server *s, int fd, cn_ns now);
 
 /**
  * Begins the end: accepts nobody and disconnects all clients. The desk sends what they committed

@@ -552,6 +552,7 @@ enum cn_exit_status cn_planes_open(
 	p->conf = conf->conf;
 	p->office = conf->office;
 	p->realtime = conf->realtime;
+	p->embedded = conf->embedded;
 	rc = take_memory(p, conf->exact_bind, errbuf, errlen);
 	if (rc != 0) {
 		return CN_EXIT_TRANSPORT;
@@ -696,10 +697,10 @@ static void place_thread(struct cn_planes *p)
 
 int cn_planes_start(struct cn_planes *p)
 {
-	int rc = cn_thread_start(&p->thread, NULL, data_main, p);
+	int rc = p->embedded ? 0 : cn_thread_start(&p->thread, NULL, data_main, p);
 
-	if (rc == 0) {
-		p->running = true;
+	p->running = rc == 0;
+	if (p->running && !p->embedded) {
 		place_thread(p);
 	}
 	return rc;
@@ -714,7 +715,9 @@ void cn_planes_stop(struct cn_planes *p)
 	}
 	sent = cn_channel_command(p->channel, &(struct cn_channel_item){.kind = CN_CMD_QUIT});
 	cn_assert(sent);
-	(void)pthread_join(p->thread, NULL);
+	if (!p->embedded) {
+		(void)pthread_join(p->thread, NULL);
+	}
 	p->running = false;
 }
 

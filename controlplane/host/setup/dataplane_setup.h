@@ -64,6 +64,7 @@ struct cn_planes_conf {
 	const struct cn_conf *conf; /**< outlives the planes */
 	const char *engine_dir;     /**< directory of engine modules */
 	bool exact_bind;    /**< the local node was named: bind its address, several on one host */
+	bool embedded;      /**< the application runs the poll core: start no thread */
 	bool realtime;      /**< run the poll thread as real-time, below the control thread */
 	uint32_t n_clients; /**< most client handles */
 	struct cn_office *office; /**< of the engines on the control plane; outlives the planes */
@@ -108,6 +109,7 @@ struct cn_planes {
 	struct cn_core *core;
 	struct cn_totem_conf totem;
 	pthread_t thread;
+	bool embedded;
 	bool running;
 	bool realtime;
 	struct cn_demotion *demotion;    /**< NULL unless the poll thread is real-time and sleeps */
@@ -129,7 +131,7 @@ struct cn_planes {
 CN_MUST_CHECK enum cn_exit_status cn_planes_open(
 	const struct cn_planes_conf *conf, struct cn_planes *ret, char *errbuf, size_t errlen);
 
-/** Starts the data thread. @return 0; -errno. @role control */
+/** Starts the data thread, unless the node is embedded. @return 0; -errno. @role control */
 CN_MUST_CHECK int cn_planes_start(struct cn_planes *p);
 
 /**
@@ -146,7 +148,7 @@ CN_MUST_CHECK int cn_planes_reconf(struct cn_planes *p, const struct cn_conf *co
 /** Takes back what that sent, by CN_EVT_PEERS. @return 0; -errno of what failed. @role control */
 int cn_planes_changed(struct cn_planes *p, const struct cn_channel_item *it);
 
-/** Ends the loop and waits for the thread. @role control */
+/** Ends the loop, and waits for the thread if it is ours. @role control */
 void cn_planes_stop(struct cn_planes *p);
 
 /** Frees the core and the desk; the server may then hang up. @role control, after the thread */

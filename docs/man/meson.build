@@ -7,6 +7,7 @@ foreach library, header : {
   'libcfg': 'corosync/cfg.h',
   'libcmap': 'corosync/cmap.h',
   'libcoronet': 'coronet/coronet.h',
+  'libcoronet-node': 'coronet/node.h',
   'libcorosync_common': 'corosync/corotypes.h',
   'libcpg': 'corosync/cpg.h',
   'libquorum': 'corosync/quorum.h',

@@ -6,6 +6,7 @@
 
 #include "ipc-shm/client/aside.h"
 #include "ipc-shm/client/conn_state.h"
+#include "ipc-shm/client/local_node.h"
 #include "ipc-shm/client/lock.h"
 #include "ipc-shm/proto/request.h"
 #include "rings/base/assert.h"
@@ -29,7 +30,7 @@ _Static_assert(2 * CN_SPSC_VAR_BYTES(sizeof(struct cn_req_cpg_partial) + CN_REQ_
 		       CN_SHARED_RING - RESERVE,
 	"a part of a large message is written while the one before it is sent");
 
-static cs_error_t attach(struct cn_conn *c, uint16_t service);
+static cs_error_t attach(struct cn_conn *c, const struct coronet_node *node, uint16_t service);
 static cs_error_t adopt(
 	struct cn_conn *c, const struct cn_attach_offer *offer, int *fds, unsigned n_fds);
 
@@ -74,13 +75,18 @@ struct cn_conn *cn_conn_alloc(void)
 
 cs_error_t cn_conn_open(uint16_t service, struct cn_conn **ret)
 {
+	return cn_conn_open_at(NULL, service, ret);
+}
+
+cs_error_t cn_conn_open_at(const struct coronet_node *node, uint16_t service, struct cn_conn **ret)
+{
 	struct cn_conn *c = cn_conn_alloc();
 	cs_error_t err;
 
 	if (c == NULL) {
 		return CS_ERR_NO_MEMORY;
 	}
-	err = attach(c, service);
+	err = attach(c, node, service);
 	if (err != CS_OK) {
 		cn_conn_free(c);
 		return err;
@@ -178,23 +184,44 @@ bool cn_conn_is_dead(struct cn_conn *c, bool now)
 
 /* Attach. */
 
-static cs_error_t attach(struct cn_conn *c, uint16_t service)
+static cs_error_t connect_to(const struct coronet_node *node, int *ret)
+{
+	if (node != NULL) {
+		return node->connect(ret);
+	}
+	*ret = cn_attach_connect(cn_attach_dir());
+	return *ret >= 0 ? CS_OK : CS_ERR_LIBRARY;
+}
+
+/* Runs an embedded node until the socket is readable. @return false: the node has ended */
+static bool run_until_readable(const struct coronet_node *node, int fd)
+{
+	while (node != NULL && poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, 0) <= 0) {
+		cs_error_t err = node->turn();
+		if (err != CS_OK && err != CS_ERR_BUSY) {
+			return false;
+		}
+	}
+	return true;
+}
+
+static cs_error_t attach(struct cn_conn *c, const struct coronet_node *node, uint16_t service)
 {
 	struct cn_attach_hello hello = cn_attach_hello(service);
 	struct cn_attach_ready ready = {.magic = CN_ATTACH_MAGIC, .status = CN_CS_OK};
 	struct cn_attach_offer offer;
 	int fds[CN_ATTACH_FDS_MAX];
 	unsigned n = 0;
-	cs_error_t err;
+	cs_error_t err = connect_to(node, &c->fd);
 
-	c->fd = cn_attach_connect(cn_attach_dir());
-	if (c->fd < 0) {
-		return CS_ERR_LIBRARY;
+	if (err != CS_OK) {
+		return err;
 	}
 	/* A daemon that says no may have hung up already: its answer can be read all the same. */
 	int sent = cn_attach_send(c->fd, &hello, sizeof hello, NULL, 0);
 	(void)sent;
-	if (cn_attach_recv(c->fd, &offer, sizeof offer, fds, &n) != 0) {
+	if (!run_until_readable(node, c->fd) ||
+		cn_attach_recv(c->fd, &offer, sizeof offer, fds, &n) != 0) {
 		return CS_ERR_LIBRARY;
 	}
 	err = (cs_error_t)cn_attach_offer_check(&offer, n, true);
@@ -206,6 +233,7 @@ static cs_error_t attach(struct cn_conn *c, uint16_t service)
 		return err;
 	}
 	if (cn_attach_send(c->fd, &ready, sizeof ready, NULL, 0) != 0 ||
+		!run_until_readable(node, c->fd) ||
 		cn_attach_recv(c->fd, &ready, sizeof ready, fds, &n) != 0) {
 		return CS_ERR_LIBRARY;
 	}

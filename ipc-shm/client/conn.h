@@ -24,6 +24,7 @@
 #include <sys/uio.h>
 
 struct cn_conn;
+struct coronet_node;
 
 /** A request: its type, its flags, and its body in pieces. */
 struct cn_conn_req {
@@ -43,6 +44,18 @@ struct cn_conn_req {
  * @role any
  */
 CN_MUST_CHECK cs_error_t cn_conn_open(uint16_t service, struct cn_conn **ret);
+
+/**
+ * As cn_conn_open(), to an embedded node, which is run during the handshake.
+ *
+ * @param node    the node; NULL: the daemon
+ * @param service service number
+ * @param ret     the connection, the caller's; untouched on failure
+ * @return as cn_conn_open(), and as the node's operations
+ * @role any
+ */
+CN_MUST_CHECK cs_error_t cn_conn_open_at(
+	const struct coronet_node *node, uint16_t service, struct cn_conn **ret);
 
 /**
  * Hangs up, for every process that holds the connection. Threads that wait in a call return.

@@ -12,3 +12,6 @@ shared_library('no_malloc', 'no_malloc.c')
 shared_library('bad_disk', 'bad_disk.c')
 shared_module('stuck', 'stuck.c', name_prefix: '', include_directories: root_inc,
   gnu_symbol_visibility: 'hidden')
+foreach name : ['embedded_guest', 'embedded_node']
+  executable(name, name + '.c', dependencies: dep_libcoronet_node)
+endforeach

@@ -124,14 +124,18 @@ class Coronet(Kind):
     def argv(self, node):
         argv = [self.daemon, "-f", "-c", node.conf, "-n", str(node.id), *self.args]
         if self.engines:
-            folder = os.path.join(node.dir, "engines")
-            os.makedirs(folder, exist_ok=True)
-            for engine in self.engines:
-                link = os.path.join(folder, os.path.basename(engine))
-                if not os.path.lexists(link):
-                    os.symlink(engine, link)
-            argv += ["-E", folder]
+            argv += ["-E", self.engine_dir(node)]
         return argv
+
+    def engine_dir(self, node):
+        """A folder of the node with all the engines."""
+        folder = os.path.join(node.dir, "engines")
+        os.makedirs(folder, exist_ok=True)
+        for engine in self.engines:
+            link = os.path.join(folder, os.path.basename(engine))
+            if not os.path.lexists(link):
+                os.symlink(engine, link)
+        return folder
 
     def env(self, node):
         return {"LD_LIBRARY_PATH": self.libdir, "CORONET_RUNTIME_DIR": node.run_dir}

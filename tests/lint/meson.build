@@ -42,7 +42,8 @@ endif
 test('abi', python,
   args: [files('abi.py'), lint_root / 'tests/data/abi',
     lint_root / 'ipc-shm/include', ' '.join(cc.cmd_array()),
-    corosync_common_lib, cpg_lib, libcmap, libcfg, libcoronet, libsam, libquorum, libvotequorum],
+    corosync_common_lib, cpg_lib, libcmap, libcfg, libcoronet, libsam, libquorum, libvotequorum,
+    libcoronet_node],
   suite: 'lint')
 fs = import('fs')
 foreach conf : example_confs + (dep_dpdk.found() ? example_dpdk_conf : [])

@@ -20,6 +20,7 @@ OTHER_SUITE = {
     "integration/test_dpdk_cards.py": "dpdk",
     "integration/test_dpdk_prefix.py": "dpdk",
     "integration/test_dpdk_silence.py": "dpdk",
+    "integration/test_embedded_bypass.py": "dpdk",
     "integration/test_hostile_client.py": "hostile",
     "integration/test_hostile_net.py": "hostile",
     "integration/test_hugepages.py": "system",

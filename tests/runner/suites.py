@@ -20,7 +20,7 @@ PLAIN_ONLY = ("test_install.py", "test_service.py", "test_dpdk_silence.py", "tes
 LONG_UNDER_ASAN = ("integration/test_hostile_net.py",)
 # The planes hand the ring over under faults, report statistics, reload and store keys.
 TSAN_SCRIPTS = ("integration/test_ring.py", "integration/test_coronet.py", "interop/test_cfg.py",
-                "integration/test_shared_keys.py")
+                "integration/test_shared_keys.py", "integration/test_embedded.py")
 # Unit tests with a case that needs more of Linux than the emulator passes on.
 NOT_UNDER_QEMU = {
     "engine_assert": "reports an abort on standard error, which the test has blocked",

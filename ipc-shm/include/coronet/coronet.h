@@ -11,6 +11,7 @@
 #define CORONET_H_DEFINED
 
 #include <coronet/group.h>
+#include <coronet/node.h>
 #include <corosync/corotypes.h>
 #include <stddef.h>
 #include <stdint.h>

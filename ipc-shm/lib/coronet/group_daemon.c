@@ -3,9 +3,10 @@
  * A group through the daemon. The connection of ipc-shm/client attaches and owns the memory; its
  * locks and its dispatch are not used, since the group has the queues to itself.
  */
-#include "ipc-shm/lib/coronet/group_handle.h"
+#include "ipc-shm/lib/coronet/group_daemon.h"
 
 #include "ipc-shm/client/conn_state.h"
+#include "ipc-shm/client/local_node.h"
 #include "rings/wake/bell.h"
 
 #include <errno.h>
@@ -20,15 +21,21 @@
 
 struct link {
 	struct cn_conn *conn;
-	uint32_t n_calls;   /**< requests that have an answer */
-	uint64_t published; /**< of the delivery queue, at the last idle() */
-	cn_ns alive_at;     /**< when the daemon was last known to live */
+	const struct coronet_node *node; /**< NULL: the daemon */
+	uint32_t n_calls;                /**< requests that have an answer */
+	uint64_t published;              /**< of the delivery queue, at the last idle() */
+	cn_ns alive_at;                  /**< when the daemon was last known to live */
 };
 
-static int64_t no_limit(void *env)
+/** An embedded node answers only while it is run. If it has ended, its hang-up ends the wait. */
+static int64_t while_waiting(void *env)
 {
-	(void)env;
-	return INT64_MAX;
+	const struct link *l = env;
+
+	if (l->node == NULL) {
+		return INT64_MAX;
+	}
+	return l->node->turn() == CS_OK ? 0 : (int64_t)CN_MS(1);
 }
 
 /** Makes a request while the group does not use the submit queue. @return its answer */
@@ -36,7 +43,8 @@ static cs_error_t call(
 	struct link *l, uint16_t type, const void *body, uint32_t len, struct cn_reply_buf *ret)
 {
 	struct cn_conn *c = l->conn;
-	const struct cn_reply_idle idle = {.fn = no_limit, .linger = &c->linger};
+	const struct cn_reply_idle idle = {
+		.fn = while_waiting, .env = l, .linger = l->node == NULL ? &c->linger : NULL};
 	struct cn_spsc_var_prod *submit = &c->common->submit;
 	uint8_t *dst;
 	int rc;
@@ -152,27 +160,24 @@ static void close_link(void *env, bool forked)
 	free_link(l);
 }
 
-CN_PUBLIC cs_error_t coronet_join(const char *name, coronet_group_t *group)
+cs_error_t cn_group_daemon_join(const struct coronet_node *node, const struct cn_req_cpg_join *join,
+	struct cn_group_link *ret)
 {
 	static const struct cn_group_link_ops ops = {
 		.notify = notify, .idle = idle, .arm = arm, .fd = fd_of, .close = close_link};
-	struct cn_req_cpg_join join;
 	struct cn_rep_cpg_local local = {0};
 	struct cn_reply_buf answer = {.data = &local, .cap = sizeof local};
-	cs_error_t err = group != NULL ? cn_group_join_request(name, &join) : CS_ERR_INVALID_PARAM;
-	struct link *l;
+	struct link *l = calloc(1, sizeof *l);
+	cs_error_t err;
 
-	if (err != CS_OK) {
-		return err;
-	}
-	l = calloc(1, sizeof *l);
 	if (l == NULL) {
 		return CS_ERR_NO_MEMORY;
 	}
-	err = cn_conn_open(CN_SERVICE_CPG, &l->conn);
+	l->node = node;
+	err = cn_conn_open_at(node, CN_SERVICE_CPG, &l->conn);
 	if (err == CS_OK) {
 		cn_fork_hook_remove(&l->conn->first_fork); /* no child shares it */
-		err = call(l, CN_REQ_CPG_JOIN, &join, sizeof join, &answer);
+		err = call(l, CN_REQ_CPG_JOIN, join, sizeof *join, &answer);
 	}
 	if (err != CS_OK) {
 		free_link(l);
@@ -182,10 +187,22 @@ CN_PUBLIC cs_error_t coronet_join(const char *name, coronet_group_t *group)
 		close_link(l, false);
 		return CS_ERR_NOT_SUPPORTED;
 	}
-	return cn_group_open(&(struct cn_group_link){.submit = l->conn->common->submit,
-				     .deliver = l->conn->common->deliver,
-				     .self = {.node = local.nodeid, .pid = join.pid},
-				     .ops = &ops,
-				     .env = l},
-		group);
+	*ret = (struct cn_group_link){.submit = l->conn->common->submit,
+		.deliver = l->conn->common->deliver,
+		.self = {.node = local.nodeid, .pid = join->pid},
+		.ops = &ops,
+		.env = l};
+	return CS_OK;
+}
+
+CN_PUBLIC cs_error_t coronet_join(const char *name, coronet_group_t *group)
+{
+	struct cn_req_cpg_join join;
+	struct cn_group_link link;
+	cs_error_t err = group != NULL ? cn_group_join_request(name, &join) : CS_ERR_INVALID_PARAM;
+
+	if (err == CS_OK) {
+		err = cn_group_daemon_join(NULL, &join, &link);
+	}
+	return err == CS_OK ? cn_group_open(&link, group) : err;
 }

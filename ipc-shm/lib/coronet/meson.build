@@ -5,6 +5,7 @@ libcoronet = shared_library('coronet',
   'coronet.c',
   group_core,
   'group_daemon.c',
+  'group_node.c',
   dependencies: [dep_ipc_client, dep_corosync_common],
   version: '1.1.0',
   kwargs: client_kwargs)
@@ -13,4 +14,5 @@ dep_libcoronet = declare_dependency(link_with: libcoronet,
   dependencies: dep_corosync_common)
 install_headers('../../include/coronet/coronet.h',
   '../../include/coronet/group.h',
+  '../../include/coronet/node.h',
   install_dir: get_option('includedir') / 'coronet' / 'coronet')

@@ -66,10 +66,10 @@ struct cn_conf_totem {
 	uint32_t miss_count;
 	uint32_t netmtu; /**< bytes; 0: not written, the transport decides */
 	uint32_t window_frames;
+	uint32_t busy_poll_us;
 	int32_t poll_core; /**< number of a CPU; -1: not pinned */
 	uint8_t ip_dscp;   /**< 0 to 63 */
-	bool poll_core_exclusive;
-	bool udp_offload;
+	bool poll_core_exclusive, udp_offload;
 	bool has_config_version;
 	bool block_unlisted_ips;
 	bool cancel_token_hold_on_retransmit;

@@ -265,6 +265,11 @@ const struct cn_schema_row cn_schema_rows[] = {
 	{"totem.idle", WORD("spin|yield|block"), RESTART, .deflt = "block", CONF(totem.idle),
 		.help = "Coronet's own. What the poll thread does when idle: `spin` keeps the "
 			"whole processor, `yield` lets other programs run, `block` sleeps."},
+	{"totem.busy_poll", U32, RESTART, .unit = "us", .min = 0, .max = 10000, .deflt = "100",
+		CONF(totem.busy_poll_us),
+		.help = "Coronet's own. With `idle: block`, how long the poll thread busy-polls "
+			"before it sleeps. 0: not at all, and a real-time thread never leaves "
+			"its scheduling class."},
 	{"totem.udp_offload", BOOL(NO_YES), RESTART, .deflt = "yes", CONF(totem.udp_offload),
 		.help = "Coronet's own. Let the kernel split and join UDP datagrams."},
 	/* Interface. */

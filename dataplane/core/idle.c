@@ -19,7 +19,8 @@
 /** A transport that can only be polled is looked at this often while nothing else happens. */
 #define NAP CN_US(50)
 /** A real-time thread busy-polls only once work has kept coming for STEADY_MIN, with no gap longer
- * than STEADY_GAP. Sparse traffic would pay for the demotion and gain nothing. */
+ * than STEADY_GAP or the polling time. Sparse traffic would pay for the demotion and gain nothing.
+ */
 #define STEADY_MIN CN_MS(1)
 #define STEADY_GAP CN_US(500)
 /** A turn with so many requests and frames is bulk traffic, which is taken to last for BULK_TIME.
@@ -114,7 +115,7 @@ void cn_idle_worked(
 	if (conf->demotion == NULL) {
 		return;
 	}
-	if (now - w->worked_at > STEADY_GAP) {
+	if (now - w->worked_at > CN_MAX(STEADY_GAP, conf->linger_ns)) {
 		w->steady_since = now;
 	}
 	w->worked_at = now;

@@ -262,6 +262,19 @@ def real_time(args):
     return f"priorities {control[1]} and {poll[1]}"
 
 
+def strictly_real_time(args):
+    """With `busy_poll: 0` the poll thread is never demoted, so it has no watchdog."""
+    with vsrun.Run(args.build, 1, {"busy_poll": 0}, seed=args.seed,
+                   system={"sched_rr": "yes"}) as run:
+        run.up()
+        classes = scheduling(run.cluster.nodes[1].daemon.pid)
+        run.stop()
+        if re.search(r"Real-time scheduling is not allowed", run.cluster.log_text(1)):
+            raise vsrun.NotRun("this host allows no real-time scheduling")
+    if "coronet-prio" in classes or classes["coronet-poll"][0] != os.SCHED_RR:
+        raise vsrun.Failed(f"threads, their scheduling classes and priorities: {classes}")
+
+
 def signals(args):
     """SIGINT ends it as SIGTERM does; SIGPIPE and SIGUSR2 do not harm it; SIGTERM in the middle of
     a start does not hang."""
@@ -403,6 +416,7 @@ def main():
         ("without privileges", unprivileged),
         ("poll cores that never sleep", awake),
         ("real-time", real_time),
+        ("real-time without busy-polling", strictly_real_time),
         *limited,
         ("a log that hangs", log_hangs),
         ("in the background", in_background),

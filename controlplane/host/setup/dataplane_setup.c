@@ -41,8 +41,6 @@
 #define COROSYNC_MESSAGES 17u
 /** Frames after the token that a switch can buffer if all arrive at one port. */
 #define ACCELERATED_MULTICAST 15u
-/** How long to wait for a busy ring's next frame without sleeping; see docs/tuning.md. */
-#define LINGER CN_US(100)
 /** Real-time priority of the poll thread; the control thread has one more. */
 #define POLL_PRIORITY 98
 
@@ -502,7 +500,7 @@ static int open_core(struct cn_planes *p)
 		.recorder = p->recorder_data,
 		.page = p->stats.map.base,
 		.idle = idle_of(p->conf),
-		.linger_ns = LINGER,
+		.linger_ns = CN_US(p->conf->totem.busy_poll_us),
 		.demotion = p->demotion,
 		/* The kernel takes as long to send a token as to wake all clients. */
 		.show_first = p->realtime && strcmp(p->transport_ops->name, "udp") == 0,
@@ -579,7 +577,8 @@ enum cn_exit_status cn_planes_open(
 	if (rc == 0) {
 		rc = cn_office_engines(p->office, p->loader);
 	}
-	if (rc == 0 && p->realtime && idle_of(p->conf) == CN_IDLE_BLOCK) {
+	if (rc == 0 && p->realtime && idle_of(p->conf) == CN_IDLE_BLOCK &&
+		p->conf->totem.busy_poll_us != 0) {
 		rc = cn_demotion_open(POLL_PRIORITY, &p->demotion);
 	}
 	if (rc == 0) {

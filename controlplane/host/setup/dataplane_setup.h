@@ -112,7 +112,7 @@ struct cn_planes {
 	bool embedded;
 	bool running;
 	bool realtime;
-	struct cn_demotion *demotion;    /**< NULL unless the poll thread is real-time and sleeps */
+	struct cn_demotion *demotion;    /**< of a real-time poll thread that busy-polls; or NULL */
 	struct cn_planes_change *change; /**< settings on their way; NULL: none */
 	bool change_again;               /**< newer ones wait for those */
 	uint32_t n_frames_data;

@@ -125,6 +125,8 @@ static const struct {
 	{"totem.transport", "udpux", NOWORD, 0},
 	{"totem.ip_version", "ipv6-4", OK, CN_CONF_IPV6_4},
 	{"totem.idle", "yield", OK, CN_CONF_YIELD},
+	{"totem.busy_poll", "0", OK, 0},
+	{"totem.busy_poll", "10001", RANGE, 0},
 	{"totem.knet_compression_model", "none", NOWORD, 0},
 	{"totem.window_frames", "16384", OK, 16384},
 	{"totem.window_frames", "16385", RANGE, 0},

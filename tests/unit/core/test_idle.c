@@ -392,6 +392,17 @@ static void idle_wait__real_time_and_busy__polls_demoted_and_sleeps_promoted(voi
 	assert_int_equal(own_policy, SCHED_RR);
 }
 
+static void idle_wait__real_time_and_a_long_polling_time__polls_through_the_gaps(void **state)
+{
+	struct rt_loop *rt = *state;
+
+	rt->lp.conf.linger_ns = CN_MS(2);
+	rt_work(rt, CN_MS(3), CN_MS(1));
+	assert_false(rt_idle(rt, CN_US(1)));
+	assert_false(rt_idle(rt, CN_US(1500)));
+	assert_true(rt_idle(rt, CN_US(500)));
+}
+
 static void idle_wait__real_time_and_backed_off__stays_real_time(void **state)
 {
 	struct rt_loop *rt = *state;
@@ -452,6 +463,7 @@ int main(void)
 		cmocka_unit_test(idle_wait__lingering__sleeps_while_others_want_the_processor),
 		RT_TEST(idle_wait__real_time_and_sparse_work__sleeps_at_once),
 		RT_TEST(idle_wait__real_time_and_busy__polls_demoted_and_sleeps_promoted),
+		RT_TEST(idle_wait__real_time_and_a_long_polling_time__polls_through_the_gaps),
 		RT_TEST(idle_wait__real_time_and_backed_off__stays_real_time),
 		RT_TEST(idle_wait__real_time_and_bulk__sleeps_demoted_until_it_is_over),
 		RT_TEST(idle_worked__never_idle__is_real_time_again),

@@ -35,7 +35,7 @@
 #define BLOCKED_INTERVAL CN_MS(1)
 /** Longest sleep: the age of the counters shows whether the loop lives. */
 #define SLEEP_MAX CN_SEC(10)
-/** Clients that are woken before a token is passed on; with more of them the token goes first. */
+/** Clients that are woken before frames or a token are sent; the others are woken afterwards. */
 #define SHOW_FIRST_MAX 4u
 /** Visits of the token in a row at which the aru stood still; then something may be wrong. */
 #define STILL 3u
@@ -454,11 +454,18 @@ static void kick(struct cn_core *c)
 	}
 }
 
-/** Lets clients see what was delivered, and sends what is queued. @return frames sent */
+/** Lets clients see what was delivered, and sends what is queued. Peers wait for only a few of
+ * the wake-ups. @return frames sent */
 static uint32_t show_and_flush(struct cn_core *c)
 {
+	uint32_t sent = 0;
+
+	if (c->n_outbox != 0) {
+		c->conf.source->show(c->conf.source_env, SHOW_FIRST_MAX);
+		sent = cn_outbox_flush(c);
+	}
 	c->conf.source->show(c->conf.source_env, UINT32_MAX);
-	return cn_outbox_flush(c);
+	return sent;
 }
 
 /** Takes the clients' requests. At a parked token their messages leave at once. @return work */

@@ -92,7 +92,7 @@ struct cn_core_conf {
 	enum cn_idle idle;
 	cn_ns linger_ns;              /**< CN_IDLE_BLOCK: busy-poll for so long before sleeping */
 	struct cn_demotion *demotion; /**< for a real-time thread that busy-polls; else NULL */
-	/** Wake a few clients before passing a token on. For a thread that they cannot preempt,
+	/** Wake a few clients before passing a token on. For a thread that they seldom preempt,
 	 * with a transport that takes longer to send than it takes to wake a client. */
 	bool show_first;
 	cn_ns check_ns; /**< totem.downcheck: how often a lone node looks at its interface */

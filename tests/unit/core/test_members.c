@@ -78,10 +78,32 @@ static void core_command__send_commit_token__names_the_members(void **state)
 	world_close(&w);
 }
 
+static void core_step__parked_token__only_a_few_clients_are_woken_before_the_frame(void **state)
+{
+	uint32_t sent;
+
+	(void)state;
+	world_open(&w, &(struct world_want){0});
+	w.features = CN_FEATURE_PARK;
+	world_form(&w);
+	world_run(&w, CN_SEC(1));
+	sent = w.net->n_sent;
+	w.n_shown = 0;
+	w.n_waiting = 1;
+	(void)cn_core_step(w.core, w.now);
+	assert_int_equal(w.n_delivered, 1);
+	assert_int_equal(w.net->n_sent, sent + 1);
+	assert_int_equal(w.n_shown, 1);
+	assert_int_equal(w.sent_at_show, sent);
+	world_close(&w);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(core_step__ring_of_one__its_frames_marked_and_members_told),
+		cmocka_unit_test(
+			core_step__parked_token__only_a_few_clients_are_woken_before_the_frame),
 		cmocka_unit_test(core_command__send_commit_token__names_the_members),
 	};
 

@@ -41,7 +41,8 @@ static void dl_message(void *env, const struct cn_msg *m)
 
 	cn_assert(m->node == ME);
 	if (m->len == sizeof sync_text && memcmp(m->data, sync_text, m->len) == 0) {
-		struct cn_limits limits = {.window_size = 100, .max_messages = 50};
+		struct cn_limits limits = {
+			.window_size = 100, .max_messages = 50, .features = w->features};
 		w->n_synced++;
 		cn_core_sync_done(w->core, &limits);
 		return;

@@ -39,8 +39,9 @@ struct world {
 	cn_ns now;
 	/* Delivery. */
 	bool not_ready;
-	bool stops;      /**< after the next regular configuration it is not ready */
-	bool sync_waits; /**< the one message of the synchronisation waits to be sent */
+	bool stops;        /**< after the next regular configuration it is not ready */
+	bool sync_waits;   /**< the one message of the synchronisation waits to be sent */
+	uint32_t features; /**< that the next synchronisation agrees on */
 	uint32_t n_synced;
 	uint32_t n_delivered;
 	uint32_t next_number; /**< number that the next delivered message must have */

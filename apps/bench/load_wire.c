@@ -194,13 +194,13 @@ static uint64_t hash_bytes(uint64_t seed, const uint8_t *p, size_t len)
 		len -= 32;
 	}
 	uint64_t h = mix(mix(mix(mix(seed, lane[0]), lane[1]), lane[2]), lane[3]);
-	while (len != 0) {
+	for (; len >= 8; p += 8, len -= 8) {
+		h = mix(h, get_u64(p));
+	}
+	if (len != 0) {
 		uint8_t word[8] = {0};
-		size_t n = CN_MIN((size_t)8, len);
-		memcpy(word, p, n);
+		memcpy(word, p, len);
 		h = mix(h, get_u64(word));
-		p += n;
-		len -= n;
 	}
 	return h;
 }

@@ -7,6 +7,9 @@
 
 #include <string.h>
 
+/** How far ahead the delivery queue is prefetched [bytes]: it is larger than the nearest caches. */
+#define PREFETCH 1024u
+
 _Static_assert(sizeof(struct cn_event_native_part) + CN_CPG_DELIVER_MAX <= CN_EVENT_MAX, "fits");
 
 static void tell_view(struct cn_cpg *e, struct cn_cpg_client *c, uint64_t seq)
@@ -78,6 +81,8 @@ void cn_cpg_native_deliver(struct cn_cpg *e, struct cn_cpg_client *c, const stru
 		e->order->confirmed ? CN_EVENT_NATIVE_CONFIRMED : CN_EVENT_NATIVE_MESSAGE,
 		(uint32_t)sizeof *ev + m->len);
 	if (CN_LIKELY(ev != NULL)) {
+		__builtin_prefetch((uint8_t *)ev + PREFETCH, 1);
+		__builtin_prefetch((uint8_t *)ev + PREFETCH + CN_CACHE_LINE, 1);
 		*ev = (struct cn_event_native_message){
 			.nodeid = node, .pid = pid, .seq = e->order->seq};
 		memcpy(ev + 1, m->data, m->len);

@@ -11,6 +11,8 @@
 
 /** coronet_wait() looks for an event for so long before it sleeps. */
 #define LINGER CN_US(50)
+/** How far ahead the submit queue is prefetched [bytes]: a commit waits for its own stores. */
+#define PREFETCH 512u
 
 _Static_assert(CORONET_NAME_MAX == CN_REQ_CPG_NAME_MAX, "the daemon's limit");
 _Static_assert(CORONET_MESSAGE_MAX == CN_REQ_CPG_PAYLOAD_MAX, "the daemon's limit");
@@ -67,6 +69,7 @@ static inline cs_error_t claim(struct cn_group *g, uint8_t kind, size_t len, voi
 		g->error = rc == -EAGAIN ? g->link.ops->idle(g->link.env) : CS_ERR_LIBRARY;
 		return g->error != CS_OK ? g->error : CS_ERR_TRY_AGAIN;
 	}
+	__builtin_prefetch(buf + PREFETCH, 1);
 	g->claimed = true;
 	g->claim_kind = kind;
 	g->claim_len = (uint32_t)len;

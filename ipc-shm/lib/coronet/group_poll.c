@@ -7,6 +7,12 @@
 
 #include <string.h>
 
+/**
+ * How far ahead of the cursor the queue is prefetched [bytes]. Each record's place is known only
+ * from the one before, and another CPU has written them, so the misses would come one by one.
+ */
+#define PREFETCH 1024u
+
 /** What a record came to. */
 enum step {
 	STEP_NONE,      /**< no event */
@@ -137,6 +143,10 @@ static enum step take(struct cn_group *g, struct coronet_event *events, size_t l
 		if (got <= 0) {
 			step = got == 0 ? STEP_NONE : STEP_BAD;
 			break;
+		}
+		if (g->link.deliver.published - at > PREFETCH + CN_CACHE_LINE) {
+			__builtin_prefetch(rec.data + PREFETCH);
+			__builtin_prefetch(rec.data + PREFETCH + CN_CACHE_LINE);
 		}
 		if (CN_LIKELY((rec.type == CN_EVENT_NATIVE_MESSAGE ||
 				      rec.type == CN_EVENT_NATIVE_CONFIRMED) &&

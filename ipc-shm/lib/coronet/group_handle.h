@@ -93,6 +93,8 @@ struct cn_group {
 
 	const struct cn_group_layer *layer; /**< or NULL; set before the first poll */
 	void *layer_env;
+
+	struct cn_group *next_inherited; /**< in a child of fork(), which only keeps the memory */
 };
 
 /** A place in the table of handles. Both members are atomic. */

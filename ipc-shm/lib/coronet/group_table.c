@@ -10,6 +10,9 @@
 
 struct cn_group_slot cn_group_slots[CN_GROUP_HANDLES];
 
+/** The groups of this process's ancestors. */
+static struct cn_group *inherited;
+
 /**
  * A child that kept the parent's socket open would keep a dead parent in the group. The memory
  * stays: another thread may have been changing it, and the child may read its parent's events.
@@ -22,6 +25,9 @@ static void forget_in_child(void)
 		if (s->handle != 0) {
 			s->handle = 0;
 			s->group->link.ops->close(s->group->link.env, true);
+			s->group->next_inherited = inherited;
+			inherited = s->group;
+			s->group = NULL;
 		}
 	}
 }

@@ -35,12 +35,22 @@ def paragraphs(lines):
         elif not line.strip():
             text.append("")
         else:
-            text.append(line.strip())
+            text.append(line if line.startswith("\t") else line.strip())
     return "\n".join(text).strip().split("\n\n"), tags
+
+
+def emit_code(out, code, options=""):
+    out.append(f".Bd -literal{options}")
+    out += [re.sub(r"\t", "        ", line).translate(ESCAPES)
+            for line in code.split("\n") if line.strip()]
+    out.append(".Ed")
 
 
 def emit_text(out, paras):
     for n, para in enumerate(p for p in paras if p.strip()):
+        if para.startswith("\t"):
+            emit_code(out, para)
+            continue
         if n:
             out.append(".Pp")
         out.append(roff(" ".join(para.split())))
@@ -52,10 +62,7 @@ def emit_call(out, comment, declaration):
     if "(*" in declaration:
         name = re.search(r"\(\*(\w+)\)", declaration).group(1)
     out.append(f".It Fn {name}")
-    out.append(".Bd -literal -compact")
-    out += [re.sub(r"\t", "        ", line).translate(ESCAPES)
-            for line in declaration.split("\n") if line.strip()]
-    out.append(".Ed")
+    emit_code(out, declaration, " -compact")
     text, tags = paragraphs(plain(comment))
     emit_text(out, text)
     shown = [(t, d) for t, d in tags if t not in ("role", "source") and d != "nothing"]
@@ -72,16 +79,23 @@ def page(source, library):
     head = plain(re.findall(r"/\*.*?\*/", source, re.S)[1])
     text, _ = paragraphs(head)
     opening = re.sub(r"^lib\w+: ", "", text[0].replace("\n", " "))
+    package = library if library.startswith("lib") else "libcoronet"
     first, rest = re.fullmatch(r"(.*?[.?:])(.*)", opening).groups()
     rest = re.sub(r"^ *Library lib\w+\.", "", rest).strip()
     title = library.upper()
     out = ['.\\" SPDX-License-Identifier: BSD-3-Clause', ".Dd $Mdocdate$", f".Dt {title} 3",
            ".Os Coronet", ".Sh NAME", f".Nm {library}", f".Nd {roff(first.rstrip('.?:'))}",
-           ".Sh LIBRARY", f"Linked by the words of pkg\\-config for {roff(library)}; see",
+           ".Sh LIBRARY", f"Linked by the words of pkg\\-config for {roff(package)}; see",
            ".Xr coronet_libraries 7 .", ".Sh DESCRIPTION"]
     emit_text(out, [p for p in [rest, *text[1:]] if p.strip()] or [first])
     calls = re.findall(r"(/\*\*(?:(?!\*/).)*?\*/)\n((?:typedef )?[a-z][^;{}#/]*?\([^;{}#]*?\));",
                        source, re.S)
+    # The structs of Coronet's own headers carry a part of the contract.
+    types = re.findall(r"^(?:/\*\*(?:(?!\*/).)*?\*/\n)?(?:struct|enum) coronet_\w+ \{.*?^\};",
+                       source, re.S | re.M)
+    out += [".Sh TYPES"] * bool(types)
+    for definition in types:
+        emit_code(out, definition)
     out += [".Sh FUNCTIONS", ".Bl -tag -width Ds"]
     for comment, declaration in calls:
         emit_call(out, comment, declaration + ";")

@@ -4,6 +4,7 @@ man_pages = files('coronet-bench.1', 'coronet.8', 'coronet_libraries.7', 'corone
 install_man(man_pages)
 man_made = []
 foreach library, header : {
+  'coronet_group': 'coronet/group.h',
   'libcfg': 'corosync/cfg.h',
   'libcmap': 'corosync/cmap.h',
   'libcoronet': 'coronet/coronet.h',

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Groups: every member sees the same messages and membership changes in the same order. Include
+ * Groups whose members all see the same messages and membership changes in the same order. Include
  * <coronet/coronet.h> and link with -lcoronet. A group is the one that libcpg knows by that name.
  *
  *	coronet_join("orders", &group);
@@ -58,9 +58,8 @@ struct coronet_member {
  * than that of every event before it. There are gaps. Compare with coronet_position_compare().
  */
 struct coronet_position {
-	uint64_t
-		ring; /**< sequence number of the ring; two sides of a partition may use the same */
-	uint64_t seq; /**< within the ring */
+	uint64_t ring; /**< number of the ring; both sides of a partition may use the same */
+	uint64_t seq;  /**< within the ring */
 };
 
 /**
@@ -91,9 +90,9 @@ struct coronet_event {
 	uint32_t type; /**< enum coronet_event_type */
 	/**
 	 * The message was delivered SAFE in a regular configuration with quorum, so every later
-	 * quorum has a node that received it and all messages before it. Acknowledge a message to
-	 * the outside only once it, or a later one, is confirmed. Apply the others all the same.
-	 * The flag may differ between members if the ring breaks.
+	 * quorum has a node that received it, and all before it with the same position.ring. Only
+	 * these may be acknowledged to the outside. Apply the others all the same: their fate is
+	 * open, and another member may even see them confirmed.
 	 */
 	bool confirmed;
 	bool own;                     /**< this member sent the message */

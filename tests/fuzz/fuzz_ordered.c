@@ -9,6 +9,7 @@
 #include "controlplane/sync/sync.h"
 #include "controlplane/sync/sync_wire.h"
 #include "dataplane/totem/pack_wire.h"
+#include "ipc-shm/proto/native.h"
 #include "rings/base/bytes.h"
 #include "rings/base/hash.h"
 #include "tests/fuzz/fuzz.h"
@@ -223,8 +224,16 @@ static void client(struct world *w, uint8_t what, uint8_t g)
 		*c = NULL;
 		break;
 	case 1:
-	case 2:
 		(void)bed_join(*c, names[g % 3], g & 1, &m); /* whatever it is answered */
+		break;
+	case 2:
+		(void)bed_join(
+			*c, names[g % 3], CN_REQ_CPG_JOIN_NATIVE | (g & 1), &m); /* likewise */
+		break;
+	case 6: /* any kind and guarantee */
+		if (!(*c)->held && bed_request(*c, CN_REQ_CPG_MCAST, 0, "x", 1) == CN_TAKE_SEND) {
+			m = bed_outgoing(*c, CN_REQ_CPG_MCAST, (uint16_t)(g * 257u), "x", 1);
+		}
 		break;
 	case 3:
 		(void)bed_leave(*c, &m); /* likewise */

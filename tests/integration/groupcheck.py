@@ -18,7 +18,7 @@ Message = collections.namedtuple("Message", "position sender confirmed length te
 class Member:
     """A group_member on a node."""
 
-    def __init__(self, run, nodeid):
+    def __init__(self, run, nodeid, group=GROUP):
         self.nodeid = nodeid
         self.name = None
         self.events = []
@@ -26,7 +26,7 @@ class Member:
         path = os.path.join(run.cluster.dir, f"member-{nodeid}-{len(os.listdir(run.cluster.dir))}")
         program = os.path.join(run.build, "tests", "integration", "group_member")
         with open(path, "w", encoding="ascii") as out:
-            self.proc = run.cluster.popen(nodeid, [program, GROUP], stdin=subprocess.PIPE,
+            self.proc = run.cluster.popen(nodeid, [program, group], stdin=subprocess.PIPE,
                                           stdout=out)
         self.path, self.offset = path, 0
 
@@ -50,14 +50,15 @@ class Member:
     def messages(self):
         return [e for e in self.events if isinstance(e, Message)]
 
-    def reach(self, n_members, quorate, n_messages=100):
+    def reach(self, n_members, quorate, safe=True, n_messages=100):
         """Waits for such a view, and so many messages in it."""
         def there():
             self.read()
             return (self.view and len(self.view.members) == n_members and
-                    self.view.quorate == quorate and self.view not in self.events[-n_messages:])
+                    (self.view.quorate, self.view.safe) == (quorate, safe) and
+                    self.view not in self.events[-n_messages:])
         vsrun.wait_for(there, 60, lambda: f"node {self.nodeid}: no view of {n_members} members "
-                       f"with quorate={quorate}; the last is {self.view}")
+                       f"with quorate={quorate}, safe={safe}; the last is {self.view}")
 
     def end(self):
         self.proc.stdin.close()

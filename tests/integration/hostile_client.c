@@ -15,7 +15,7 @@
 #include "tests/integration/hostile.h"
 
 #include "ipc-shm/proto/codes.h"
-#include "ipc-shm/proto/request.h"
+#include "ipc-shm/proto/native.h"
 #include "ipc-shm/proto/shared.h"
 
 #include <fcntl.h>
@@ -42,11 +42,12 @@ struct attack {
 	uint16_t service;
 };
 
-/** Joins a group, so that events come and a leave must be sent for us. */
+/** Joins a group, so that events come and a leave must be sent for us; half as native. */
 static void join(struct hostile *h)
 {
-	struct cn_req_cpg_join body = {
-		.group = {.len = 3, .value = "mad"}, .pid = (uint32_t)getpid()};
+	struct cn_req_cpg_join body = {.group = {.len = 3, .value = "mad"},
+		.flags = hostile_rnd() % 2 == 0 ? CN_REQ_CPG_JOIN_NATIVE : 0,
+		.pid = (uint32_t)getpid()};
 
 	hostile_put(h, CN_REQ_CPG_JOIN, 0, &body, sizeof body);
 }
@@ -152,6 +153,36 @@ static void nonsense(void)
 			v &= 0x3ff00000038;
 			memcpy((uint8_t *)h.map[CN_ATTACH_SUBMIT].base + at % (h.prod.head + 64),
 				&v, sizeof v);
+		}
+	}
+	hostile_nap();
+	hostile_drop(&h);
+}
+
+/** A native member that sends every kind of message and part, and leaves and joins in between. */
+static void native(void)
+{
+	struct cn_req_cpg_join body = {.group = {.len = 3, .value = "mad"},
+		.flags = UINT32_MAX,
+		.pid = (uint32_t)getpid()};
+	struct hostile h;
+
+	if (!hostile_attach(&h)) {
+		return;
+	}
+	for (unsigned i = 0; i < 200; i++) {
+		uint64_t v = hostile_rnd();
+		struct cn_req_cpg_partial part[2] = {{.part = 1 + (uint32_t)(v % 3),
+			.msg_len = v % 5 == 0 ? 16 : UINT32_MAX - (uint32_t)(v % 300)}};
+
+		if (i % 50 == 0) {
+			hostile_put(&h, CN_REQ_CPG_JOIN, 0, &body, sizeof body);
+		} else if (i % 50 == 40) {
+			hostile_put(&h, CN_REQ_CPG_LEAVE, 0, &body.group, sizeof body.group);
+			hostile_nap();
+		} else {
+			hostile_put(&h, v % 2 == 0 ? CN_REQ_CPG_MCAST : CN_REQ_CPG_PARTIAL_MCAST,
+				(uint16_t)(v >> 16 & (v % 7 < 3 ? 0xFF03 : 3)), part, sizeof part);
 		}
 	}
 	hostile_nap();
@@ -324,6 +355,7 @@ static const struct attack attacks[] = {
 	{"scribble", scribble, 0, CN_SERVICE_CPG},
 	{"lie", lie, 0, CN_SERVICE_CPG},
 	{"nonsense", nonsense, 0, CN_SERVICE_CPG},
+	{"native", native, 0, CN_SERVICE_CPG},
 	{"take-away", take_away, 0, CN_SERVICE_CPG},
 	{"talk-nonsense", talk_nonsense, 0, CN_SERVICE_CPG},
 	{"half-way", stop_half_way, 0, CN_SERVICE_CPG},

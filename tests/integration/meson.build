@@ -2,6 +2,10 @@
 executable('vsclient', 'vsclient.c', dependencies: dep_libcpg)
 executable('killstep', 'killstep.c', dependencies: dep_libcpg)
 executable('group_calls', 'group_calls.c', dependencies: [dep_libcoronet, dep_libcpg])
+group_objects = libcoronet.extract_objects(group_core, 'group_daemon.c')
+executable('group_kinds', 'group_kinds.c', dependencies: dep_ipc_client, objects: group_objects)
+executable('group_busy', 'group_busy.c', dependencies: dep_ipc_client, objects: group_objects,
+  link_args: '-Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=pthread_mutex_lock')
 executable('group_member', 'group_member.c', dependencies: dep_libcoronet)
 executable('hostile_client', 'hostile.c', 'hostile_client.c', 'hostile_services.c',
   dependencies: dep_ipc_client)

@@ -4,6 +4,7 @@
 """
 
 import os
+import re
 import subprocess
 import sys
 
@@ -34,6 +35,61 @@ def calls(args):
         said += orphan.communicate(timeout=60)[0].decode()
         if orphan.returncode != 0:
             raise vsrun.Failed(f"after the daemon's death: {said}")
+
+
+def busy(args):
+    """Counts allocations, locks and system calls while messages flow."""
+    with vsrun.Run(args.build, nodes=1, totem={"idle": "spin"}) as run:
+        run.up()
+        done = run.cluster.run(1, ["strace", program(args, "group_busy")],
+                               env={"ASAN_OPTIONS": "detect_leaks=0"})  # not under ptrace
+    messages, allocations, locks = map(int, done.stdout.split())
+    made = re.search(r"^getppid.*?\n(.*)^getppid", done.stderr, re.S | re.M)[1].splitlines()
+    # It wakes a daemon that has run out of work, and asks whether a silent one lives.
+    others = [c for c in made if not re.match(r"write\(\d+, .*, 8\)|p?poll\(", c)]
+    text = f"{messages} messages: {allocations} allocations, {locks} locks, {len(made)} calls"
+    if allocations or locks or others or len(made) * 1000 > messages:
+        raise vsrun.Failed(f"{text}: {(others or made)[:5]}")
+    return text
+
+
+def manual(args):
+    """The manual's program, compiled as C and as C++."""
+    root = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+    with open(os.path.join(root, "docs", "clients.md"), encoding="utf-8") as f:
+        source = re.search(r"```c\n(#include <coronet/coronet.h>.*?)```", f.read(), re.S)[1]
+    with vsrun.Run(args.build, nodes=1, extra=groupcheck.VOTEQUORUM) as run:
+        run.up()
+        folders = [f"-L{d}" for d in run.kind.libdir.split(":")]
+        for compiler, language in (("cc", "c"), ("c++", "c++")):
+            exe = os.path.join(run.cluster.dir, "first-" + language)
+            subprocess.run([compiler, "-Wall", "-Wextra", "-Werror", "-x", language, "-", "-o", exe,
+                            f"-I{root}/ipc-shm/include", *folders, "-lcoronet",
+                            "-lcorosync_common"], input=source, text=True, check=True)
+            first = run.cluster.popen(1, [exe], run.kind.load_env(), stdout=subprocess.PIPE)
+            said = vsrun.read_until(first, "says hi, confirmed\n")
+            first.kill()
+            first.communicate()
+            if "with quorum" not in said or "says hi, confirmed" not in said:
+                raise vsrun.Failed(f"{language}: {said}")
+
+
+def hostile(args):
+    """A hostile native member shares the group with honest ones."""
+    with vsrun.Run(args.build, nodes=2, extra=groupcheck.VOTEQUORUM) as run:
+        run.up()
+        members = [groupcheck.Member(run, i, "mad") for i in run.nodes]
+        members[0].reach(2, True)
+        run.cluster.run(1, [program(args, "hostile_client"), "native", "--seconds", "0.5"])
+        for m in members:
+            m.reach(2, True)
+        run.check_daemons()
+        for m in members:
+            if m.end() != 0:
+                raise vsrun.Failed(f"the member of node {m.nodeid} has failed")
+            m.events = [e for e in m.events if isinstance(e, groupcheck.View) or
+                        e.sender in (members[0].name, members[1].name)]
+        return groupcheck.verdict(members)
 
 
 def bench(args):
@@ -93,5 +149,5 @@ def no_provider(args):
 
 if __name__ == "__main__":
     vsrun.parts(vsrun.arguments(__doc__),
-                [("calls", calls), ("bench", bench), ("faults", faults),
-                 ("no quorum provider", no_provider)])
+                [("calls", calls), ("busy", busy), ("manual", manual), ("hostile", hostile),
+                 ("bench", bench), ("faults", faults), ("no quorum provider", no_provider)])

@@ -17,7 +17,7 @@ import netns
 import vsrun
 
 ATTACKS = ("scribble", "lie", "nonsense", "take-away", "talk-nonsense", "half-way", "come-and-go",
-           "flood", "deaf")
+           "flood", "deaf", "native")
 # On the control plane, whose honest clients are looked at instead.
 CONTROL = ("manage", "manage-half", "cmap", "cmap-scribble", "cmap-talk-nonsense", "quorum",
            "votequorum", "mistakes", "crowd")

@@ -62,6 +62,9 @@ def main():
             wrong = judge(json.load(f)["rows"]) + publish(tmp)
     if done.returncode != 0:
         wrong.append(f"compare ended with {done.returncode}: some row is void")
+    native = [os.path.join(ROOT, "perf/compare/native"), "--build", args.build]
+    if subprocess.run(native + ["--runs", "1", "--duration", "0.1"], check=False).returncode != 0:
+        wrong.append("the comparison of the native API with libcpg has failed")
     for line in wrong:
         print("wrong:", line)
     print(f"{len(wrong)} rows are not as they should be" if wrong else "no row is void")

@@ -7,6 +7,7 @@
 #include "controlplane/sync/exec_wire.h"
 #include "dataplane/totem/pack_wire.h"
 #include "ipc-shm/proto/compact.h"
+#include "ipc-shm/proto/native.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -146,6 +147,36 @@ static void print_totem(struct cn_client *c, const struct cn_event_cpg_totem *ev
 	bed_print(&c->log, "\n");
 }
 
+/** Each event of a native member has a higher position than the one before. */
+static void print_position(struct cn_client *c, const char *what, uint64_t ring, uint64_t seq)
+{
+	assert_true(ring > c->ring || (ring == c->ring && seq > c->seq));
+	c->ring = ring;
+	c->seq = seq;
+	bed_print(&c->log, "%s", what);
+}
+
+static void print_view(struct cn_client *c, const struct cn_event_native_view *ev)
+{
+	print_position(c, "view", ev->ring, ev->seq);
+	bed_print(&c->log, " %llu%s%s\n", (unsigned long long)ev->ring,
+		ev->quorate != 0 ? " quorate" : "", ev->safe != 0 ? " safe" : "");
+}
+
+static void print_native(struct cn_client *c, const struct cn_event_native_message *ev)
+{
+	print_position(c, c->event_type == CN_EVENT_NATIVE_CONFIRMED ? "confirmed" : "message",
+		c->ring, ev->seq);
+	print_payload(&c->log, ev + 1, c->event_len - (uint32_t)sizeof *ev);
+}
+
+static void print_native_part(struct cn_client *c, const struct cn_event_native_part *ev)
+{
+	print_position(c, ev->confirmed != 0 ? "confirmed part" : "part", c->ring, ev->message.seq);
+	bed_print(&c->log, " %u of %u", ev->part, ev->msg_len);
+	print_payload(&c->log, ev + 1, c->event_len - (uint32_t)sizeof *ev);
+}
+
 static void event_commit(struct cn_client *c)
 {
 	assert_non_null(c->event);
@@ -167,6 +198,16 @@ static void event_commit(struct cn_client *c)
 		break;
 	case CN_EVENT_CPG_TOTEM_CONFCHG:
 		print_totem(c, c->event);
+		break;
+	case CN_EVENT_NATIVE_MESSAGE:
+	case CN_EVENT_NATIVE_CONFIRMED:
+		print_native(c, c->event);
+		break;
+	case CN_EVENT_NATIVE_PART:
+		print_native_part(c, c->event);
+		break;
+	case CN_EVENT_NATIVE_VIEW:
+		print_view(c, c->event);
 		break;
 	default:
 		fail();

@@ -34,6 +34,8 @@ struct cn_client {
 	uint16_t event_type;
 	uint32_t event_len;
 	uint64_t n_events;
+	uint64_t ring; /**< position of its last native event */
+	uint64_t seq;
 	struct bed_text log; /**< a line an event */
 	uint32_t n_answers;
 	uint32_t answer; /**< last one: enum cn_cs */

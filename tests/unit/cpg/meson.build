@@ -10,6 +10,8 @@ test('cpg_clients', executable('test_cpg_clients', 'test_cpg_clients.c',
   dependencies: dep_bed), suite: 'unit')
 test('cpg_compact', executable('test_cpg_compact', 'test_cpg_compact.c',
   dependencies: dep_bed), suite: 'unit')
+test('cpg_native', executable('test_cpg_native', 'test_cpg_native.c',
+  dependencies: dep_bed), suite: 'unit')
 test('cpg_turns', executable('test_cpg_turns', 'test_cpg_turns.c',
   dependencies: dep_bed), suite: 'unit')
 test('cpg_sync', executable('test_cpg_sync', 'test_cpg_sync.c',

@@ -1,0 +1,140 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The failure detector, without any I/O. All configured nodes exchange heartbeats, members of the
+ * ring or not, and each says whom it hears. From that matrix every node chooses its ring by the same
+ * rule (clique.h), and proposes it to membership. The poll core drives it.
+ *
+ *   detector.c   these calls; who is heard; sending heartbeats
+ *   choose.c     whom this node accepts, and the choice of the ring
+ *   heartbeat.c  the packets
+ *
+ * @source docs/internals/protocol.md, "Failure detection"
+ */
+#ifndef CN_DETECTOR_H
+#define CN_DETECTOR_H
+
+#include "dataplane/detector/heartbeat.h"
+#include "dataplane/detector/proposal.h"
+#include "rings/base/time.h"
+
+struct cn_detector;
+
+/** Settings; plain values. */
+struct cn_detector_conf {
+	uint32_t me;
+	uint64_t incarnation; /**< differs at each start of the daemon; 0: there is no detector */
+	cn_ns interval_ns;    /**< between two heartbeats */
+	cn_ns silence_ns;     /**< a node that is not heard for so long is lost */
+	cn_ns token_ns;       /**< a longer pause ends our ring; the unit of the hold-down */
+	bool multicast;       /**< the ring needs multicast, so a node must be heard that way too */
+	bool counts_votes;    /**< a ring keeps outsiders away only while it has quorum */
+	uint32_t votes;       /**< of this node; 1 if nobody counts them */
+	uint64_t config_version;
+	uint16_t digest[CN_HEARTBEAT_DIGESTS];
+};
+
+/** Sends a packet to n nodes, or with to[0] == CN_TO_ALL by multicast. It may be lost. */
+typedef void (*cn_detector_send_fn)(
+	void *env, const uint8_t *data, uint32_t len, const uint32_t *to, uint32_t n);
+
+/** Counters; written by the owner. */
+#define CN_DETECTOR_STATS(X) \
+	X(heartbeat_tx, "heartbeats sent") \
+	X(heartbeat_rx, "heartbeats received") \
+	X(dropped, "packets that were malformed, outdated, or from a node that is not configured") \
+	X(silent, "times a node was no longer heard") \
+	X(ended, "times a daemon was reported to have ended, or had restarted") \
+	X(kept_out, "packets of other rings that were not allowed to end this one") \
+	X(search_cut, "choices of a ring whose search reached its bound")
+
+struct cn_detector_stats {
+#define CN_DETECTOR_STAT(name, help) uint64_t name; /**< help */
+	CN_DETECTOR_STATS(CN_DETECTOR_STAT)
+#undef CN_DETECTOR_STAT
+};
+
+/** @return bytes of memory that cn_detector_init() wants; most is never touched. @role any */
+size_t cn_detector_size(void);
+
+/**
+ * Makes a detector that knows no other node.
+ *
+ * @param mem [cn_detector_size()] zeroed; outlives the detector
+ * @return the detector, at mem
+ * @role control
+ */
+struct cn_detector *cn_detector_init(
+	void *mem, const struct cn_detector_conf *conf, cn_detector_send_fn send, void *env);
+
+/** Replaces the settings, but for `me` and `incarnation`. @role owner */
+void cn_detector_reconf(struct cn_detector *d, const struct cn_detector_conf *conf);
+
+/**
+ * Sets the configured nodes. What is known of those that stay is kept.
+ *
+ * @param nodes [n] ids in any order, with or without this node; at most CN_NODES_MAX with it
+ * @role owner
+ */
+void cn_detector_nodes(struct cn_detector *d, const uint32_t *nodes, uint32_t n);
+
+/** A ring was installed. members: [n] ascending. @role owner */
+void cn_detector_ring(
+	struct cn_detector *d, struct cn_ring_id id, const uint32_t *members, uint32_t n, cn_ns now);
+
+/** The ring has ended, and membership tries what was chosen. @role owner */
+void cn_detector_ring_down(struct cn_detector *d);
+
+/** Says whether the ring has quorum. @role owner */
+void cn_detector_quorate(struct cn_detector *d, bool quorate);
+
+/** A packet for which cn_heartbeat_kind() is not 0. @role owner */
+void cn_detector_on_packet(struct cn_detector *d, const uint8_t *data, uint32_t len, cn_ns now);
+
+/** A token or PARK packet came from this node; it counts as a heartbeat. @role owner */
+void cn_detector_on_traffic(struct cn_detector *d, uint32_t node, cn_ns now);
+
+/**
+ * A JOIN or MERGE DETECT came from this node.
+ *
+ * @param marked true if it has an enum cn_detector_mark
+ * @return false if it is to be dropped: the node sends no heartbeats, and its attempts keep failing
+ * @role owner
+ */
+bool cn_detector_on_membership(struct cn_detector *d, uint32_t node, bool marked, cn_ns now);
+
+/**
+ * May a packet of another ring from this node end ours? Not if the node sends heartbeats: then the
+ * choice decides when it joins.
+ *
+ * @param ordered true for an ordered frame, which does not show what kind of node sent it
+ * @role owner
+ */
+bool cn_detector_admits(struct cn_detector *d, uint32_t node, bool ordered);
+
+/**
+ * To be called before anything else whenever the owner runs: takes note if it was not scheduled.
+ *
+ * @return true if that lasted for longer than conf.token_ns, so that what waits is outdated
+ * @role owner
+ */
+bool cn_detector_wake(struct cn_detector *d, cn_ns now);
+
+/** To be called when cn_detector_deadline() has come. @role owner */
+void cn_detector_on_time(struct cn_detector *d, cn_ns now);
+
+/** @return when cn_detector_on_time() is due. @role owner */
+cn_ns cn_detector_deadline(const struct cn_detector *d);
+
+/** Tells the others that this daemon stops. Nothing is sent afterwards. @role owner */
+void cn_detector_leave(struct cn_detector *d);
+
+/** Fills in the proposal if it has changed since the last call. @return true if so @role owner */
+bool cn_detector_propose(struct cn_detector *d, struct cn_proposal *ret);
+
+/** @return true if the ring is to end, and the proposal that replaces it was taken. @role owner */
+bool cn_detector_ends_ring(const struct cn_detector *d);
+
+/** @return the counters, still the detector's. @role owner */
+const struct cn_detector_stats *cn_detector_stats(const struct cn_detector *d);
+
+#endif

@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The failure detector's packets: the HEARTBEAT, and the notice that a daemon has ended. Each is a
+ * HOLD CANCEL of a ring that does not exist, with a body, so Corosync and older Coronet nodes ignore
+ * them silently and they need no port of their own. Decoders take either byte order. Pure.
+ */
+#ifndef CN_HEARTBEAT_H
+#define CN_HEARTBEAT_H
+
+#include "dataplane/totem/ring_id.h"
+#include "dataplane/totem/wire_layout.h"
+#include "rings/base/bits.h"
+#include "rings/base/limits.h"
+#include "rings/base/verdict.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+/** `encapsulated` of a HOLD CANCEL that is the detector's. */
+enum cn_detector_packet {
+	CN_PACKET_HEARTBEAT = 0x10,
+	CN_PACKET_ENDED = 0x11,
+	CN_PACKET_DETECTOR_LAST = 0x1F /**< the values up to here are reserved for it */
+};
+
+/** `encapsulated` of a JOIN or MERGE DETECT whose sender sends heartbeats. */
+enum cn_detector_mark {
+	CN_MARK_HEARTBEATS = 0x10,
+	CN_MARK_CHOSEN = 0x11 /**< and the JOIN proposes exactly the nodes that its detector chose */
+};
+
+/** Groups of settings that all nodes should share. A heartbeat has a digest of each. */
+#define CN_HEARTBEAT_DIGESTS 12u
+
+/** Longest heartbeat. An entry takes 6 bytes if its id is at most 127 above the one before. */
+#define CN_HEARTBEAT_MAX (103u + 10u * CN_NODES_MAX)
+/** Length of the notice that a daemon has ended. */
+#define CN_ENDED_LEN (CN_WIRE_HOLD_CANCEL_LEN + 9u)
+
+/** What one node says of another. */
+enum cn_path_flag {
+	CN_PATH_UNICAST = 0x1, /**< its unicast packets arrive */
+	CN_PATH_HEARD = 0x2,   /**< so do its multicast packets, if the transport uses any */
+	CN_PATH_ACCEPTED = 0x4, /**< and it may be in a ring with the sender */
+	CN_PATH_CHOSEN = 0x8,  /**< it is in the ring that the sender wants */
+	CN_PATH_HELD = 0x10    /**< it is heard, but has to wait because it was lost too often */
+};
+
+/** One cell of the matrix: what the row's node says of the column's. */
+struct cn_path {
+	uint8_t flags;   /**< enum cn_path_flag */
+	uint16_t rtt_us; /**< 0: not measured; saturates */
+	uint16_t mtu;    /**< longest datagram payload that reached it [bytes]; 0: not measured */
+};
+
+enum cn_heartbeat_flag {
+	CN_HEARTBEAT_MULTICAST = 0x1, /**< this copy was sent by multicast */
+	CN_HEARTBEAT_PERIODIC = 0x2,  /**< it was sent because the interval had passed */
+	CN_HEARTBEAT_AGREED = 0x4     /**< all nodes that the sender chose have chosen the same */
+};
+
+/** What a heartbeat says of its sender. */
+struct cn_heartbeat_head {
+	uint32_t nodeid;
+	uint64_t incarnation; /**< differs at each start of the daemon; not 0 */
+	uint32_t seq;         /**< counts its heartbeats; wraps */
+	uint16_t flags;       /**< enum cn_heartbeat_flag */
+	uint32_t votes;
+	uint32_t choice_votes, choice_present; /**< the rank of its choice; see struct cn_clique */
+	struct cn_ring_id ring;                /**< that it installed last; rep 0: none */
+	uint32_t paused_ms; /**< how long it was not scheduled, if that was lately; else 0 */
+	uint64_t config_version;
+	uint16_t digest[CN_HEARTBEAT_DIGESTS];
+};
+
+struct cn_heartbeat {
+	struct cn_heartbeat_head head;
+	uint32_t n;                  /**< other nodes that it hears, at least in part */
+	uint32_t node[CN_NODES_MAX]; /**< [n] strictly ascending from 1 */
+	struct cn_path path[CN_NODES_MAX];
+};
+
+/** The daemon of a node has ended. */
+struct cn_ended {
+	uint32_t nodeid;
+	uint64_t incarnation;
+	bool clean; /**< it was told to; the notice is its own */
+};
+
+/** @return which of the detector's packets this is; 0: none of them. @role any */
+static inline uint8_t cn_heartbeat_kind(const uint8_t *data, size_t len)
+{
+	bool ours = len >= CN_WIRE_HOLD_CANCEL_LEN && data[3] == CN_WIRE_HOLD_CANCEL &&
+		    data[4] >= CN_PACKET_HEARTBEAT && data[4] <= CN_PACKET_DETECTOR_LAST;
+
+	return ours ? data[4] : 0;
+}
+
+/**
+ * Decodes a heartbeat. Trailing bytes are ignored.
+ *
+ * @param ret undefined unless the result is CN_OK
+ * @return CN_OK; CN_DROP_SHORT; CN_DROP_COUNT above CN_NODES_MAX entries; CN_DROP_FIELD for ids
+ *         that do not rise, or incarnation 0; CN_DROP_TYPE; those of cn_wire_header_decode()
+ * @role any
+ */
+CN_MUST_CHECK enum cn_verdict cn_heartbeat_decode(
+	const void *data, size_t len, struct cn_heartbeat *ret);
+
+/** Encodes a heartbeat into dst[CN_HEARTBEAT_MAX]. @return its length [bytes] @role any */
+uint32_t cn_heartbeat_encode(const struct cn_heartbeat *m, void *dst);
+
+/** Decodes the notice. @return CN_OK; CN_DROP_SHORT; CN_DROP_TYPE; the header's @role any */
+CN_MUST_CHECK enum cn_verdict cn_ended_decode(const void *data, size_t len, struct cn_ended *ret);
+
+/** Encodes the notice into dst[CN_ENDED_LEN]. @role any */
+void cn_ended_encode(const struct cn_ended *m, void *dst);
+
+#endif

@@ -1,0 +1,8 @@
+# The failure detector. Pure: no clock, no socket, no allocator.
+detector_lib = static_library('detector',
+  'choose.c',
+  'clique.c',
+  'detector.c',
+  'heartbeat.c',
+  dependencies: dep_totem)
+dep_detector = declare_dependency(link_with: detector_lib, dependencies: dep_totem)

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * What the failure detector tells membership. It only decides which ring is tried: no guarantee of
+ * the protocol rests on it.
+ */
+#ifndef CN_PROPOSAL_H
+#define CN_PROPOSAL_H
+
+#include "rings/base/limits.h"
+
+#include <stdint.h>
+
+/** Both lists are ascending, and include this node. */
+struct cn_proposal {
+	uint32_t n_chosen;
+	uint32_t n_watched;
+	uint32_t chosen[CN_NODES_MAX];  /**< the members that this node's ring should have */
+	uint32_t watched[CN_NODES_MAX]; /**< nodes that send heartbeats, or did when last heard */
+};
+
+#endif

@@ -342,6 +342,11 @@ static void take_event(struct cn_effects_host *h, const struct cn_channel_item *
 	case CN_EVT_SUSPECT:
 		event_suspect(h, it->suspect, now);
 		break;
+	case CN_EVT_PROPOSAL:
+		step(h, &(struct cn_memb_event){.kind = CN_EV_PROPOSAL, .proposal = it->proposal},
+			now);
+		command(h, &(struct cn_channel_item){.kind = CN_CMD_PROPOSAL});
+		break;
 	case CN_EVT_SLOT:
 		if (h->ops->slot_idle != NULL) {
 			h->ops->slot_idle(h->env, it->slot);

@@ -83,7 +83,10 @@ void cn_commit_send(struct cn_memb *m)
 	size_t len = cn_wire_commit_encode(&m->commit, bytes, sizeof bytes);
 	struct cn_frame *f = cn_memb_out_frame(m, bytes, len);
 
-	m->retransmit_at = m->now + m->conf.totem.retransmit_ns;
+	/* The next member drops the token while its proposal lags behind ours. */
+	m->retransmit_at =
+		m->now + (m->by_proposal ? cn_ns_min(m->conf.join_ns, m->conf.totem.retransmit_ns)
+					 : m->conf.totem.retransmit_ns);
 	if (f == NULL) {
 		return; /* as good as lost: the timer repeats it */
 	}

@@ -10,13 +10,14 @@
 #include "controlplane/membership/evs.h"
 #include "controlplane/membership/memb_in.h"
 #include "controlplane/membership/memb_out.h"
+#include "controlplane/membership/proposed.h"
 #include "controlplane/membership/ring_seq.h"
 #include "dataplane/totem/mutant.h"
 #include "rings/base/assert.h"
 #include "rings/base/bits.h"
 
 static void join_request(struct cn_memb *m);
-static void join_send(struct cn_memb *m, bool leave);
+static void join_send(struct cn_memb *m, bool leave, uint32_t to);
 static bool add_foreign(struct cn_memb *m, uint32_t node);
 static void give_up_silent(struct cn_memb *m);
 static void suspects_add(struct cn_memb *m);
@@ -27,6 +28,7 @@ static void enter(struct cn_memb *m, enum cn_memb_cause cause, uint32_t a)
 	bool fits = cn_proc_set_add(&m->proc, m->conf.totem.me);
 	cn_assert(fits); /* lists from the wire leave room for us */
 
+	cn_proposed_follow(m);
 	m->retransmit_at = CN_NEVER;
 	m->loss_at = CN_NEVER;
 	m->join_at = m->disk_late ? CN_NEVER : m->now + m->conf.join_ns;
@@ -56,15 +58,16 @@ static void join_request(struct cn_memb *m)
 		return;
 	}
 	m->send_at = CN_NEVER;
-	join_send(m, false);
+	join_send(m, false, CN_TO_ALL);
 }
 
 /* A leave is told apart by node id 0, and names the leaver last among the failed. */
-static void join_send(struct cn_memb *m, bool leave)
+static void join_send(struct cn_memb *m, bool leave, uint32_t to)
 {
 	struct cn_join *j = &m->in.join;
 	struct cn_frame *f;
 	uint8_t bytes[CN_WIRE_JOIN_MAX];
+	size_t len;
 
 	j->nodeid = leave ? 0 : m->conf.totem.me;
 	j->system_from = m->conf.totem.me;
@@ -85,12 +88,14 @@ static void join_send(struct cn_memb *m, bool leave)
 		j->n_failed = CN_MIN(j->n_failed, CN_NODES_MAX - 1);
 		j->failed[j->n_failed++] = m->conf.totem.me;
 	}
-	f = cn_memb_out_frame(m, bytes, cn_wire_join_encode(j, bytes, sizeof bytes));
+	len = cn_wire_join_encode(j, bytes, sizeof bytes);
+	bytes[offsetof(struct cn_wire_layout_header, encapsulated)] = cn_proposed_mark(m);
+	f = cn_memb_out_frame(m, bytes, len);
 	if (f == NULL) {
 		return; /* as good as lost: the join timer repeats it */
 	}
 	m->stats.memb_join_tx++;
-	cn_memb_out_send(m, f, 0);
+	cn_memb_out_send(m, f, to);
 	cn_memb_out_put(m, f);
 }
 
@@ -193,6 +198,9 @@ enum cn_gather_result cn_gather_apply(struct cn_memb *m)
 	uint32_t from = j->system_from;
 	bool fits = true;
 
+	if (!cn_proposed_takes_join(m)) {
+		return CN_GATHER_NOTHING;
+	}
 	if (cn_proc_set_equal(&m->in.proc, &m->proc) &&
 		cn_proc_set_equal(&m->in.failed, &m->failed)) {
 		if (j->nodeid != 0 && cn_proc_set_has(&m->proc, from)) {
@@ -251,6 +259,7 @@ enum cn_verdict cn_gather_iface(struct cn_memb *m, const struct cn_memb_event *e
 	m->seen_seq = seq;
 	m->persisted = m->conf.ring_seq;
 	m->persisting = m->conf.ring_seq;
+	cn_proposed_begin(m);
 	cn_gather_enter(m, CN_CAUSE_IFACE, m->conf.totem.me);
 	return CN_OK;
 }
@@ -278,6 +287,7 @@ static enum cn_verdict down_by_foreign(
 {
 	m->foreign = from;
 	m->foreign_seq = ring_seq;
+	m->by_proposal &= cn_proc_set_has(&m->watched, from);
 	(void)add_foreign(m, from); /* known or not, the ring is down */
 	cn_gather_enter(m, cause, from);
 	return CN_OK;
@@ -311,6 +321,8 @@ enum cn_verdict cn_gather_ring_down(struct cn_memb *m, const struct cn_memb_even
 	cn_memb_saw_seq(m, m->old->seen_ring_seq);
 	suspects_add(m);
 	cn_hearing_begin(&m->hearing);
+	cn_proposed_begin(m);
+	cn_proposed_follow(m);
 	switch (cn_memb_in_why(m, ev)) {
 	case CN_DOWN_TOKEN_LOSS:
 		return down_by_token_loss(m);
@@ -330,6 +342,9 @@ enum cn_verdict cn_gather_ring_down(struct cn_memb *m, const struct cn_memb_even
 			m, m->in.merge.system_from, m->in.merge.ring.seq, CN_CAUSE_MERGE);
 	case CN_DOWN_JOIN:
 		return down_by_join(m, ev);
+	case CN_DOWN_DETECTOR:
+		cn_gather_enter(m, CN_CAUSE_DETECTOR, 0);
+		return CN_OK;
 	case CN_DOWN_ORDER:
 		break;
 	}
@@ -360,6 +375,17 @@ static bool is_overtaken(const struct cn_memb *m)
 	       cn_proc_set_has(&m->in.failed, m->conf.totem.me);
 }
 
+/* The representative ignored our JOIN if that came before its proposal; now it has the same. */
+static void answer_representative(struct cn_memb *m)
+{
+	uint32_t rep = m->proc.id[0];
+
+	if (m->by_proposal && m->state == CN_STATE_GATHER && rep != m->conf.totem.me &&
+		m->in.join.system_from == rep && cn_proc_set_equal(&m->in.proc, &m->proc)) {
+		join_send(m, false, rep);
+	}
+}
+
 enum cn_verdict cn_gather_join(struct cn_memb *m, const struct cn_memb_event *ev)
 {
 	enum cn_verdict v = cn_gather_look(m, ev);
@@ -387,13 +413,15 @@ enum cn_verdict cn_gather_join(struct cn_memb *m, const struct cn_memb_event *ev
 		}
 		break;
 	}
+	answer_representative(m);
 	return CN_OK;
 }
 
 /* A frame of another ring shows a node that we do not know of. */
 static bool add_foreign(struct cn_memb *m, uint32_t node)
 {
-	if (node == 0 || cn_proc_set_has(&m->proc, node) || m->proc.n >= CN_NODES_MAX - 1) {
+	if (node == 0 || m->by_proposal || cn_proc_set_has(&m->watched, node) ||
+		cn_proc_set_has(&m->proc, node) || m->proc.n >= CN_NODES_MAX - 1) {
 		return false;
 	}
 	return cn_proc_set_add(&m->proc, node);
@@ -477,7 +505,7 @@ enum cn_verdict cn_gather_time(struct cn_memb *m, const struct cn_memb_event *ev
 	}
 	if (m->now >= m->send_at) {
 		m->send_at = CN_NEVER;
-		join_send(m, false);
+		join_send(m, false, CN_TO_ALL);
 	}
 	if (m->now >= m->join_at) {
 		m->join_at = m->now + m->conf.join_ns;
@@ -545,7 +573,7 @@ enum cn_verdict cn_gather_leave(struct cn_memb *m, const struct cn_memb_event *e
 	(void)ev;
 	/* A disk that is late has kept us out of the others' ring: a leave would only end it. */
 	if (m->state != CN_STATE_START && !m->disk_late) {
-		join_send(m, true);
+		join_send(m, true, CN_TO_ALL);
 	}
 	m->send_at = m->join_at = m->consensus_at = CN_NEVER;
 	m->loss_at = m->retransmit_at = CN_NEVER;

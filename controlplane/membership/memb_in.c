@@ -33,6 +33,7 @@ static enum cn_verdict decode(struct cn_memb *m, const struct cn_frame *f, enum 
 	if (v != CN_OK) {
 		return v;
 	}
+	m->in.mark = h.encapsulated;
 	switch (h.type) {
 	case CN_WIRE_TOKEN:
 		*ret = CN_ON_TOKEN;
@@ -69,6 +70,7 @@ enum cn_verdict cn_memb_in_class(
 		[CN_EV_PERSISTED] = CN_ON_PERSISTED,
 		[CN_EV_INSTALLED] = CN_ON_INSTALLED,
 		[CN_EV_SUSPECT] = CN_ON_SUSPECT,
+		[CN_EV_PROPOSAL] = CN_ON_PROPOSAL,
 		[CN_EV_LEAVE] = CN_ON_LEAVE,
 	};
 
@@ -90,6 +92,7 @@ enum cn_down cn_memb_in_why(struct cn_memb *m, const struct cn_memb_event *ev)
 		[CN_DOWN_FOREIGN_MCAST] = CN_ON_MCAST,
 		[CN_DOWN_MERGE_DETECT] = CN_ON_MERGE,
 		[CN_DOWN_JOIN] = CN_ON_JOIN,
+		[CN_DOWN_DETECTOR] = CN_ON_N,
 		[CN_DOWN_ORDER] = CN_ON_N,
 	};
 	enum cn_memb_class class = CN_ON_N;

@@ -94,6 +94,10 @@ struct cn_memb {
 	bool failed_to_recv;         /**< we gave ourselves up */
 	struct cn_hearing hearing;   /**< who does not hear whom; only for the status page */
 
+	struct cn_proc_set chosen;  /**< the failure detector's last proposal */
+	struct cn_proc_set watched; /**< nodes that send heartbeats */
+	bool by_proposal;           /**< proc is `chosen`; see proposed.h */
+
 	uint32_t foreign;     /**< whose frame of another ring ended our last one; 0: none */
 	uint64_t foreign_seq; /**< seq of that other ring */
 
@@ -136,6 +140,7 @@ struct cn_memb {
 	uint32_t n_dying;
 
 	struct { /* the running event's frame, decoded; `lists` and `sets` are scratch of JOINs */
+		uint8_t mark; /**< `encapsulated` of its header */
 		struct cn_mcast_hdr mcast;
 		struct cn_merge_detect merge;
 		struct cn_join join;

@@ -53,6 +53,7 @@ struct cn_memb *cn_memb_init(
 	m->state = CN_STATE_START;
 	m->random = conf->seed;
 	m->hearing.me = conf->totem.me;
+	m->chosen = (struct cn_proc_set){.n = 1, .id = {conf->totem.me}};
 	m->send_at = m->join_at = m->consensus_at = CN_NEVER;
 	m->loss_at = m->retransmit_at = CN_NEVER;
 	cn_memb_saw_seq(m, conf->ring_seq);
@@ -209,6 +210,7 @@ const char *cn_memb_cause_name(enum cn_memb_cause c)
 		[CN_CAUSE_LEAVE] = "this node leaves",
 		[CN_CAUSE_DISK_LATE] = "the ring id is not on this node's disk yet",
 		[CN_CAUSE_DISK_DONE] = "the ring id is on this node's disk",
+		[CN_CAUSE_DETECTOR] = "the failure detector chose other members",
 		[CN_CAUSE_DISK_FAILED] = "this node's disk cannot store the ring id",
 	};
 	const char *name = (size_t)c < CN_ARRAY_LEN(names) ? names[c] : NULL;

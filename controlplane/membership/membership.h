@@ -22,6 +22,7 @@
 #include <stdint.h>
 
 struct cn_memb;
+struct cn_proposal;
 
 /** States, with Corosync's numbers. START: no interface has been reported yet. */
 enum cn_memb_state {
@@ -43,20 +44,22 @@ enum cn_memb_event_kind {
 	CN_EV_PERSISTED, /**< a CN_EF_PERSIST is on disk: ring_seq; or has failed: start_number */
 	CN_EV_INSTALLED, /**< the data plane gave an install object back: install */
 	CN_EV_SUSPECT,   /**< the transport is sure that node is gone: node */
+	CN_EV_PROPOSAL,  /**< the failure detector has chosen again: proposal */
 	CN_EV_LEAVE,     /**< this node leaves; the ring has been taken back before */
 	CN_EV_KIND_N
 };
 
 struct cn_memb_event {
 	enum cn_memb_event_kind kind;
-	struct cn_frame *frame;     /**< taken, or NULL */
-	struct cn_ring *ring;       /**< CN_EV_RING_DOWN: taken */
-	enum cn_down why;           /**< CN_EV_RING_DOWN */
-	struct cn_install *install; /**< CN_EV_INSTALLED */
-	uint64_t ring_seq;          /**< CN_EV_PERSISTED */
-	uint64_t start_number;      /**< CN_EV_PERSISTED: 0 unless the write has failed */
-	uint32_t node;              /**< CN_EV_SUSPECT */
-	cn_ns waited;               /**< CN_EV_FRAME: since it was received */
+	struct cn_frame *frame;             /**< taken, or NULL */
+	struct cn_ring *ring;               /**< CN_EV_RING_DOWN: taken */
+	enum cn_down why;                   /**< CN_EV_RING_DOWN */
+	struct cn_install *install;         /**< CN_EV_INSTALLED */
+	uint64_t ring_seq;                  /**< CN_EV_PERSISTED */
+	uint64_t start_number;              /**< CN_EV_PERSISTED: 0 unless the write has failed */
+	uint32_t node;                      /**< CN_EV_SUSPECT */
+	cn_ns waited;                       /**< CN_EV_FRAME: since it was received */
+	const struct cn_proposal *proposal; /**< CN_EV_PROPOSAL: lent */
 };
 
 /** What is to be done. */
@@ -101,9 +104,10 @@ enum cn_memb_cause {
 	CN_CAUSE_COMMIT_TOKEN = 20,
 	CN_CAUSE_RECOVERED = 21,
 	CN_CAUSE_LEAVE = 22,
-	CN_CAUSE_DISK_LATE = 23,  /**< a ring failed because our disk had not written its number */
-	CN_CAUSE_DISK_DONE = 24,  /**< now it has */
-	CN_CAUSE_DISK_FAILED = 25 /**< it cannot: the next ring does not wait for it */
+	CN_CAUSE_DISK_LATE = 23,   /**< a ring failed because our disk had not written its number */
+	CN_CAUSE_DISK_DONE = 24,   /**< now it has */
+	CN_CAUSE_DISK_FAILED = 25, /**< it cannot: the next ring does not wait for it */
+	CN_CAUSE_DETECTOR = 26
 };
 
 struct cn_effect {
@@ -150,6 +154,7 @@ struct cn_memb_conf {
 	cn_ns consensus_ns;
 	uint32_t window_frames; /**< most frames that a window holds */
 	uint64_t seed;          /**< for send_join */
+	bool detector;          /**< this node sends heartbeats, and CN_EV_PROPOSAL comes */
 };
 
 /** Counters; written by role control only. */

@@ -495,6 +495,12 @@ static void gather(struct cn_memb *m, enum cn_memb_cause cause, uint32_t a)
 	}
 }
 
+void cn_recovery_interrupt(struct cn_memb *m, enum cn_memb_cause cause, uint32_t a)
+{
+	abandon(m, cn_totem_release(m->rec));
+	gather(m, cause, a);
+}
+
 static void lost(struct cn_memb *m)
 {
 	enum cn_memb_cause cause = CN_CAUSE_TOKEN_LOST_RECOVERY;
@@ -604,8 +610,7 @@ enum cn_verdict cn_recovery_join(struct cn_memb *m, const struct cn_memb_event *
 		return v;
 	}
 	cn_gather_rejoin(m);
-	abandon(m, cn_totem_release(m->rec));
-	gather(m, CN_CAUSE_JOIN_RECOVERY, from);
+	cn_recovery_interrupt(m, CN_CAUSE_JOIN_RECOVERY, from);
 	return CN_OK;
 }
 
@@ -642,8 +647,7 @@ enum cn_verdict cn_recovery_persisted(struct cn_memb *m, const struct cn_memb_ev
 enum cn_verdict cn_recovery_suspect(struct cn_memb *m, const struct cn_memb_event *ev)
 {
 	if (cn_gather_suspects(m, ev->node)) {
-		abandon(m, cn_totem_release(m->rec));
-		gather(m, CN_CAUSE_SUSPECT, ev->node);
+		cn_recovery_interrupt(m, CN_CAUSE_SUSPECT, ev->node);
 	}
 	return CN_OK;
 }
@@ -651,8 +655,7 @@ enum cn_verdict cn_recovery_suspect(struct cn_memb *m, const struct cn_memb_even
 enum cn_verdict cn_recovery_iface(struct cn_memb *m, const struct cn_memb_event *ev)
 {
 	(void)ev;
-	abandon(m, cn_totem_release(m->rec));
-	gather(m, CN_CAUSE_IFACE, m->conf.totem.me);
+	cn_recovery_interrupt(m, CN_CAUSE_IFACE, m->conf.totem.me);
 	return CN_OK;
 }
 

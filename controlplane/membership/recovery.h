@@ -37,4 +37,7 @@ enum cn_verdict cn_recovery_suspect(struct cn_memb *m, const struct cn_memb_even
 enum cn_verdict cn_recovery_iface(struct cn_memb *m, const struct cn_memb_event *ev);
 enum cn_verdict cn_recovery_leave(struct cn_memb *m, const struct cn_memb_event *ev);
 
+/** Gives the recovery up, and enters GATHER for this cause. a: a node id or 0. @role control */
+void cn_recovery_interrupt(struct cn_memb *m, enum cn_memb_cause cause, uint32_t a);
+
 #endif

@@ -8,6 +8,7 @@
 #include "controlplane/membership/commit.h"
 #include "controlplane/membership/gather.h"
 #include "controlplane/membership/memb_out.h"
+#include "controlplane/membership/proposed.h"
 #include "controlplane/membership/recovery.h"
 #include "rings/base/assert.h"
 
@@ -59,6 +60,7 @@ static const struct cn_state_table_row rows[CN_STATE_N] = {
 			[CN_ON_PERSISTED] = CELL(ignore),
 			[CN_ON_INSTALLED] = CELL(never),
 			[CN_ON_SUSPECT] = CELL(ignore),
+			[CN_ON_PROPOSAL] = CELL(cn_proposed_keep),
 			[CN_ON_LEAVE] = CELL(cn_gather_leave),
 			[CN_ON_TOKEN] = CELL(ignore),
 			[CN_ON_MCAST] = CELL(ignore),
@@ -76,6 +78,7 @@ static const struct cn_state_table_row rows[CN_STATE_N] = {
 			[CN_ON_PERSISTED] = CELL(cn_recovery_persisted),
 			[CN_ON_INSTALLED] = CELL(installed),
 			[CN_ON_SUSPECT] = CELL(cn_gather_suspect_later),
+			[CN_ON_PROPOSAL] = CELL(cn_proposed_keep),
 			[CN_ON_LEAVE] = CELL(cn_gather_leave),
 			[CN_ON_TOKEN] = CELL(ignore),
 			[CN_ON_MCAST] = CELL(ignore),
@@ -93,6 +96,7 @@ static const struct cn_state_table_row rows[CN_STATE_N] = {
 			[CN_ON_PERSISTED] = CELL(cn_gather_persisted),
 			[CN_ON_INSTALLED] = CELL(installed),
 			[CN_ON_SUSPECT] = CELL(cn_gather_suspect),
+			[CN_ON_PROPOSAL] = CELL(cn_proposed_gather),
 			[CN_ON_LEAVE] = CELL(cn_gather_leave),
 			[CN_ON_TOKEN] = CELL(ignore),
 			[CN_ON_MCAST] = CELL(cn_gather_mcast),
@@ -111,6 +115,7 @@ static const struct cn_state_table_row rows[CN_STATE_N] = {
 			[CN_ON_PERSISTED] = CELL(cn_recovery_persisted),
 			[CN_ON_INSTALLED] = CELL(installed),
 			[CN_ON_SUSPECT] = CELL(cn_gather_suspect),
+			[CN_ON_PROPOSAL] = CELL(cn_proposed_gather),
 			[CN_ON_LEAVE] = CELL(cn_gather_leave),
 			[CN_ON_TOKEN] = CELL(ignore),
 			[CN_ON_MCAST] = CELL(ignore),
@@ -128,6 +133,7 @@ static const struct cn_state_table_row rows[CN_STATE_N] = {
 			[CN_ON_PERSISTED] = CELL(cn_recovery_persisted),
 			[CN_ON_INSTALLED] = CELL(installed),
 			[CN_ON_SUSPECT] = CELL(cn_recovery_suspect),
+			[CN_ON_PROPOSAL] = CELL(cn_proposed_recovery),
 			[CN_ON_LEAVE] = CELL(cn_recovery_leave),
 			[CN_ON_TOKEN] = CELL(cn_recovery_token),
 			[CN_ON_MCAST] = CELL(cn_recovery_mcast),
@@ -144,6 +150,7 @@ static const struct cn_state_table_row rows[CN_STATE_N] = {
 			[CN_ON_PERSISTED] = CELL(ignore),
 			[CN_ON_INSTALLED] = CELL(installed),
 			[CN_ON_SUSPECT] = CELL(ignore),
+			[CN_ON_PROPOSAL] = CELL(ignore),
 			[CN_ON_LEAVE] = CELL(ignore),
 			[CN_ON_TOKEN] = CELL(ignore),
 			[CN_ON_MCAST] = CELL(ignore),
@@ -169,6 +176,7 @@ const char *cn_state_table_class_name(enum cn_memb_class c)
 		[CN_ON_PERSISTED] = "ring seq on disk",
 		[CN_ON_INSTALLED] = "install object back",
 		[CN_ON_SUSPECT] = "node suspected",
+		[CN_ON_PROPOSAL] = "new proposal",
 		[CN_ON_LEAVE] = "leave ordered",
 		[CN_ON_TOKEN] = "token",
 		[CN_ON_MCAST] = "MCAST",

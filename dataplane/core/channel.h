@@ -22,6 +22,8 @@
 #include <stdint.h>
 
 struct cn_channel;
+struct cn_detector_conf;
+struct cn_proposal;
 struct cn_totem_conf;
 
 /**
@@ -39,6 +41,8 @@ enum cn_cmd_kind {
 	CN_CMD_RECONF,    /**< `reconf`: new settings, returned by CN_EVT_RECONF */
 	CN_CMD_PEERS,     /**< `peers.list`: a new node list, returned by CN_EVT_PEERS */
 	CN_CMD_SLOT,      /**< `slot` returns, with its pages released */
+	CN_CMD_PROPOSAL,  /**< the proposal returns */
+	CN_CMD_QUORATE,   /**< `quorate`: whether the ring has quorum */
 	CN_CMD_QUIT,      /**< leave the poll loop */
 	CN_CMD_OTHER = 64
 };
@@ -55,6 +59,7 @@ enum cn_evt_kind {
 	CN_EVT_SYNCED,    /**< `synced`: a synchronisation has ended with these limits */
 	CN_EVT_SLOT,      /**< `slot` is idle; returned by CN_CMD_SLOT. One at a time */
 	CN_EVT_SUSPECT,   /**< `suspect`: the transport found this node gone; may be lost */
+	CN_EVT_PROPOSAL,  /**< `proposal` of the failure detector; returned by CN_CMD_PROPOSAL */
 	CN_EVT_CALL,      /**< a module has queued data for its other half; one at a time each */
 	CN_EVT_QUIT,      /**< the loop has ended */
 	CN_EVT_OTHER = 64
@@ -70,6 +75,8 @@ struct cn_channel_item {
 		bool rebuild;  /**< open the sockets again, whatever their state */
 		enum cn_link_state link;
 		uint32_t suspect; /**< node id */
+		const struct cn_proposal *proposal;
+		bool quorate;
 		struct cn_limits synced;
 		struct {
 			struct cn_frame *frame;
@@ -86,6 +93,7 @@ struct cn_channel_item {
 		} down;
 		struct {
 			const struct cn_totem_conf *conf;
+			const struct cn_detector_conf *detector; /**< NULL: unchanged */
 			cn_ns check_ns; /**< interval between checks of the interface */
 		} reconf;
 		struct {

@@ -11,6 +11,7 @@
 
 #include "dataplane/core/copies.h"
 #include "dataplane/core/core_state.h"
+#include "dataplane/core/detect.h"
 #include "dataplane/core/idle.h"
 #include "dataplane/core/outbox.h"
 #include "dataplane/core/pacer.h"
@@ -66,7 +67,12 @@ static void op_put(void *env, struct cn_frame *f)
 
 static void op_tx(void *env, struct cn_frame *f, uint32_t to)
 {
-	cn_outbox_add(env, f, to);
+	struct cn_core *c = env;
+
+	if (c->detector != NULL && type_of(f) == CN_WIRE_MERGE_DETECT) {
+		cn_detect_sending(c, f);
+	}
+	cn_outbox_add(c, f, to);
 }
 
 static void op_flush(void *env)
@@ -158,6 +164,13 @@ static void tell_links(struct cn_core *c, enum cn_links what)
 	}
 }
 
+static bool op_admits(void *env, uint32_t node, bool ordered)
+{
+	struct cn_core *c = env;
+
+	return c->detector == NULL || cn_detector_admits(c->detector, node, ordered);
+}
+
 static void op_down(void *env, struct cn_ring *r, enum cn_down why, struct cn_frame *trigger)
 {
 	struct cn_core *c = env;
@@ -168,6 +181,9 @@ static void op_down(void *env, struct cn_ring *r, enum cn_down why, struct cn_fr
 	cn_outbox_drop(c);
 	tell_links(c, CN_LINKS_EVERY);
 	c->stats.handovers++;
+	if (c->detector != NULL) {
+		cn_detector_ring_down(c->detector);
+	}
 	cn_recorder_note(c->conf.recorder, c->now, CN_REC_DOWN, why, r->n_members, r->id.seq);
 	send_event(c, &(struct cn_channel_item){.kind = CN_EVT_DOWN,
 			      .down = {.ring = r, .trigger = trigger, .why = why}});
@@ -186,6 +202,7 @@ static const struct cn_totem_ops totem_ops = {
 	.deliver = op_deliver,
 	.conf = op_conf,
 	.installed = op_installed,
+	.admits = op_admits,
 	.down = op_down,
 };
 
@@ -231,7 +248,11 @@ static uint32_t receive(struct cn_core *c)
 			frame_put(c, c->rx[i]);
 			continue;
 		}
-		take_frame(c, c->rx[i]);
+		if (type_of(c->rx[i]) == CN_WIRE_MCAST || cn_detect_receive(c, c->rx[i])) {
+			take_frame(c, c->rx[i]);
+		} else {
+			frame_put(c, c->rx[i]);
+		}
 	}
 	c->stats.rx_frames += n;
 	return n;
@@ -315,12 +336,20 @@ static void command_reconf(struct cn_core *c, const struct cn_channel_item *it)
 	c->conf.check_ns = it->reconf.check_ns;
 	c->check_at = cn_ns_min(c->check_at, c->now + c->conf.check_ns);
 	set_totem(c, it->reconf.conf);
+	if (c->detector != NULL && it->reconf.detector != NULL) {
+		c->conf.detector = *it->reconf.detector;
+		cn_detector_reconf(c->detector, &c->conf.detector);
+	}
 	send_event(c, &(struct cn_channel_item){.kind = CN_EVT_RECONF, .reconf = it->reconf});
 }
 
 static void command_install(struct cn_core *c, struct cn_install *in)
 {
 	cn_outbox_members(c, in->ring->members, in->ring->n_members); /* the node list may be new */
+	if (c->detector != NULL) {
+		cn_detector_ring(
+			c->detector, in->ring->id, in->ring->members, in->ring->n_members, c->now);
+	}
 	cn_totem_install(c->totem, in, c->now);
 }
 
@@ -332,6 +361,9 @@ static void command_peers(struct cn_core *c, const struct cn_peer_list *list)
 
 	if (r != NULL) {
 		cn_outbox_members(c, r->members, r->n_members);
+	}
+	if (c->detector != NULL && rc == 0) {
+		cn_detect_peers(c, list);
 	}
 	if (ops->listed_set != NULL) {
 		ops->listed_set(c->conf.transport, list->only_listed);
@@ -378,6 +410,14 @@ static void take_command(struct cn_core *c, const struct cn_channel_item *it)
 		cn_totem_slot_return(c->totem, it->slot);
 		c->slot_at = c->now + SLOT_INTERVAL;
 		break;
+	case CN_CMD_PROPOSAL:
+		c->proposal_lent = false;
+		break;
+	case CN_CMD_QUORATE:
+		if (c->detector != NULL) {
+			cn_detector_quorate(c->detector, it->quorate);
+		}
+		break;
 	case CN_CMD_QUIT:
 		c->quit = true;
 		break;
@@ -407,8 +447,10 @@ static uint32_t take_commands(struct cn_core *c)
  */
 static void note_pause(struct cn_core *c, cn_ns now)
 {
-	if (c->last_step != 0 && now - c->last_step > c->conf.totem.token_ns &&
-		cn_core_deadline(c) < now - c->conf.totem.token_ns / 2) {
+	bool paused = c->last_step != 0 && now - c->last_step > c->conf.totem.token_ns &&
+		      cn_core_deadline(c) < now - c->conf.totem.token_ns / 2;
+
+	if ((c->detector != NULL && cn_detector_wake(c->detector, now)) || paused) {
 		c->stats.pauses++;
 		cn_recorder_note(c->conf.recorder, now, CN_REC_PAUSE, 0, 0, now - c->last_step);
 		c->stats.flushed += c->conf.transport_ops->discard(c->conf.transport);
@@ -520,6 +562,7 @@ uint32_t cn_core_step(struct cn_core *c, cn_ns now)
 	work += receive(c);
 	work += deliver_blocked(c);
 	report_lost(c);
+	work += c->detector != NULL ? cn_detect_run(c) : 0;
 	if (work != 0 || c->worked) {
 		kick(c); /* a delivery, also the last of the step before, may have freed a sender */
 	}
@@ -553,6 +596,9 @@ cn_ns cn_core_deadline(const struct cn_core *c)
 	cn_ns at = c->now + cn_ns_min(c->conf.totem.token_ns / 2, SLEEP_MAX);
 
 	at = cn_ns_min(at, cn_totem_deadline(c->totem));
+	if (c->detector != NULL) {
+		at = cn_ns_min(at, cn_detector_deadline(c->detector));
+	}
 	at = cn_ns_min(at, c->conf.source->deadline(c->conf.source_env));
 	if (is_in_doubt(c)) {
 		at = cn_ns_min(at, c->check_at);
@@ -614,8 +660,8 @@ int cn_core_open(const struct cn_core_conf *conf, struct cn_core **ret)
 	c->conf = *conf;
 	c->totem_mem = aligned_alloc(
 		CN_CACHE_LINE, CN_ALIGN_UP(cn_totem_size(&conf->totem), CN_CACHE_LINE));
-	if (c->totem_mem == NULL) {
-		free(c);
+	if (c->totem_mem == NULL || cn_detect_open(c) != 0) {
+		cn_core_close(c);
 		return -ENOMEM;
 	}
 	conf->transport_ops->caps(conf->transport, &caps);
@@ -633,6 +679,7 @@ void cn_core_close(struct cn_core *c)
 		return;
 	}
 	cn_outbox_drop(c);
+	free(c->detector);
 	free(c->totem_mem);
 	free(c);
 }

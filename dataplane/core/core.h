@@ -12,6 +12,7 @@
 #define CN_CORE_H
 
 #include "dataplane/core/channel.h"
+#include "dataplane/detector/detector.h"
 #include "dataplane/totem/totem.h"
 #include "dataplane/transport/transport.h"
 #include "rings/base/msg.h"
@@ -79,6 +80,8 @@ enum cn_idle { CN_IDLE_BLOCK, CN_IDLE_YIELD, CN_IDLE_SPIN };
 struct cn_core_conf {
 	uint32_t size; /**< sizeof this struct */
 	struct cn_totem_conf totem;
+	struct cn_detector_conf detector; /**< all zero: none */
+	struct cn_peer_list nodes;        /**< for the detector; read only by cn_core_open() */
 	const struct cn_transport_ops *transport_ops;
 	struct cn_transport *transport; /**< open */
 	struct cn_pool *pool;           /**< data plane's frames */

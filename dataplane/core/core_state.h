@@ -23,6 +23,7 @@ struct cn_core {
 	struct cn_core_conf conf;
 	struct cn_totem *totem;
 	void *totem_mem;
+	struct cn_detector *detector; /**< NULL: none */
 	struct cn_core_stats stats;
 	cn_ns now;         /**< time of the running step */
 	cn_ns last_step;   /**< of the one before; 0: none yet */
@@ -43,8 +44,10 @@ struct cn_core {
 	struct cn_copies copies;
 	uint32_t mcast_max; /**< longest frame that the ordering core currently makes [bytes] */
 	struct cn_channel_item commands[COMMAND_BURST];
-	uint8_t commit_bytes[CN_WIRE_COMMIT_MAX]; /**< the last commit token that we sent */
-	struct cn_commit commit;                  /**< what it says */
+	uint8_t commit_bytes[CN_WIRE_COMMIT_MAX]; /**< scratch for a commit token or heartbeat */
+	struct cn_commit commit;                  /**< what the last one that we sent says */
+	bool proposal_lent;                       /**< the control plane reads `proposal` */
+	struct cn_proposal proposal;
 };
 
 /** Must-not-fail events have room by the channel's size. */

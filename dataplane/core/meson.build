@@ -4,6 +4,7 @@ core_lib = static_library('core',
   'copies.c',
   'core.c',
   'demotion.c',
+  'detect.c',
   'idle.c',
   'outbox.c',
   'pacer.c',
@@ -12,6 +13,6 @@ core_lib = static_library('core',
   'stats.c',
   'stepper.c',
   include_directories: root_inc,
-  dependencies: [dep_rings, dep_totem, dep_registry])
+  dependencies: [dep_rings, dep_totem, dep_detector, dep_registry])
 dep_core = declare_dependency(link_with: core_lib, include_directories: root_inc,
-  dependencies: [dep_rings, dep_totem, dep_registry])
+  dependencies: [dep_rings, dep_totem, dep_detector, dep_registry])

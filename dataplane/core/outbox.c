@@ -5,6 +5,7 @@
 #include "dataplane/core/outbox.h"
 
 #include "dataplane/core/core_state.h"
+#include "dataplane/core/detect.h"
 
 #include <string.h>
 
@@ -64,7 +65,8 @@ static bool is_for_ring(const struct cn_frame *f)
 {
 	uint8_t type = type_of(f);
 
-	return type == CN_WIRE_MCAST || type == CN_WIRE_HOLD_CANCEL;
+	return type == CN_WIRE_MCAST ||
+	       (type == CN_WIRE_HOLD_CANCEL && cn_heartbeat_kind(f->data, f->len) == 0);
 }
 
 void cn_outbox_members(struct cn_core *c, const uint32_t *members, uint32_t n)
@@ -92,6 +94,9 @@ void cn_outbox_send_lent(struct cn_core *c, struct cn_frame *f, uint32_t to)
 	/* Membership needs its own messages, too: a lone node agrees with its own JOIN. */
 	struct cn_tx tx = {.frame = f, .to = to, .loop = true, .ring = is_for_ring(f)};
 
+	if (c->detector != NULL) {
+		cn_detect_sending(c, f);
+	}
 	if (type_of(f) == CN_WIRE_COMMIT) {
 		learn_members(c, f);
 	}

@@ -44,8 +44,9 @@ cn_ns cn_choose_held_until(
 		since > node->penalty_at + FORGET_TOKENS * d->conf.token_ns) {
 		return node->held_until;
 	}
-	return CN_MAX(node->held_until, CN_MAX(since, node->penalty_at) +
-				(d->conf.token_ns << (node->penalty - CN_PENALTY_FREE)));
+	return CN_MAX(
+		node->held_until, CN_MAX(since, node->penalty_at) +
+					  (d->conf.token_ns << (node->penalty - CN_PENALTY_FREE)));
 }
 
 /** Do both nodes say this of each other? */
@@ -121,16 +122,19 @@ static void build_graph(struct cn_detector *d)
 static struct cn_clique choice_of(const struct cn_detector *d, uint32_t idx)
 {
 	const struct cn_detector_node *node = &d->node[idx];
-	struct cn_clique c = {.votes = node->head.choice_votes, .present = node->head.choice_present};
+	struct cn_clique c = {
+		.votes = node->head.choice_votes, .present = node->head.choice_present};
 
 	for (uint32_t i = 0; i < d->n; i++) {
-		cn_node_set_put(&c.nodes, i, i == idx || (node->row[i].flags & CN_PATH_CHOSEN) != 0);
+		cn_node_set_put(
+			&c.nodes, i, i == idx || (node->row[i].flags & CN_PATH_CHOSEN) != 0);
 	}
 	return c;
 }
 
 /** Searches that reach their bound may differ, so the best that any node has found counts. */
-static void consider_others(struct cn_detector *d, const struct cn_node_set *among, struct cn_clique *best)
+static void consider_others(
+	struct cn_detector *d, const struct cn_node_set *among, struct cn_clique *best)
 {
 	for (uint32_t i = 0; i < d->n; i++) {
 		struct cn_node_set nodes = choice_of(d, i).nodes;
@@ -145,7 +149,8 @@ static void consider_others(struct cn_detector *d, const struct cn_node_set *amo
 }
 
 /** Takes out the nodes that have agreed on a better ring without us. @return true if any had */
-static bool drop_taken(const struct cn_detector *d, const struct cn_clique *best, struct cn_node_set *among)
+static bool drop_taken(
+	const struct cn_detector *d, const struct cn_clique *best, struct cn_node_set *among)
 {
 	bool dropped = false;
 

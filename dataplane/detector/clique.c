@@ -42,8 +42,9 @@ static uint32_t worst_node(const struct cn_graph *g, const struct cn_node_set *n
 	uint32_t most = 1;
 
 	for (uint32_t i = 0; i < g->n; i++) {
-		uint32_t broken =
-			cn_node_set_has(nodes, i) ? cn_node_set_outside(nodes, &g->connected[i]) : 0;
+		uint32_t broken = cn_node_set_has(nodes, i)
+					  ? cn_node_set_outside(nodes, &g->connected[i])
+					  : 0;
 
 		if (broken >= most) {
 			most = broken;

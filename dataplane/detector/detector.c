@@ -85,7 +85,8 @@ void cn_detector_reconf(struct cn_detector *d, const struct cn_detector_conf *co
 	for (uint32_t i = 0; i < d->n && conf->silence_ns < d->conf.silence_ns; i++) {
 		struct cn_detector_node *node = &d->node[i];
 
-		node->unicast_at += node->unicast_at != 0 ? d->conf.silence_ns - conf->silence_ns : 0;
+		node->unicast_at +=
+			node->unicast_at != 0 ? d->conf.silence_ns - conf->silence_ns : 0;
 		node->multicast_at +=
 			node->multicast_at != 0 ? d->conf.silence_ns - conf->silence_ns : 0;
 	}
@@ -171,7 +172,8 @@ void cn_detector_ring(
 		known += node->member;
 		if (node->tried && !node->member) {
 			cn_choose_penalize(d, node, CN_PENALTY_ATTEMPT, now);
-			node->held_until = node->kind == CN_KIND_WATCHED ? now + d->conf.interval_ns : 0;
+			node->held_until =
+				node->kind == CN_KIND_WATCHED ? now + d->conf.interval_ns : 0;
 		}
 		node->tried = false;
 	}
@@ -221,7 +223,8 @@ bool cn_detector_ends_ring(const struct cn_detector *d)
 
 /* What arrives. */
 
-static void set_kind(struct cn_detector *d, struct cn_detector_node *node, enum cn_detector_kind kind)
+static void set_kind(
+	struct cn_detector *d, struct cn_detector_node *node, enum cn_detector_kind kind)
 {
 	if (node->kind != kind) {
 		node->kind = kind;
@@ -257,7 +260,8 @@ static void bury(struct cn_detector *d, struct cn_detector_node *node, bool clea
 }
 
 /** Takes the newest heartbeat of a node into the matrix. */
-static void take_row(struct cn_detector *d, struct cn_detector_node *node, const struct cn_heartbeat *m)
+static void take_row(
+	struct cn_detector *d, struct cn_detector_node *node, const struct cn_heartbeat *m)
 {
 	const struct cn_heartbeat_head *was = &node->head;
 	bool news = ((was->flags ^ m->head.flags) & CN_HEARTBEAT_AGREED) != 0 ||
@@ -304,7 +308,7 @@ static bool on_heartbeat(struct cn_detector *d, const struct cn_heartbeat *m, cn
 	}
 	set_kind(d, node, CN_KIND_WATCHED);
 	heard_at = (m->head.flags & CN_HEARTBEAT_MULTICAST) != 0 ? &node->multicast_at
-								  : &node->unicast_at;
+								 : &node->unicast_at;
 	if (*heard_at == 0) {
 		touch(d);
 	}
@@ -385,7 +389,7 @@ bool cn_detector_on_membership(struct cn_detector *d, uint32_t id, bool marked, 
 		d->stats.kept_out++;
 		return false;
 	}
-	node->tried = true;
+	node->tried = !node->member;
 	return true;
 }
 
@@ -561,7 +565,8 @@ cn_ns cn_detector_deadline(const struct cn_detector *d)
 
 void cn_detector_leave(struct cn_detector *d)
 {
-	struct cn_ended m = {.nodeid = d->conf.me, .incarnation = d->conf.incarnation, .clean = true};
+	struct cn_ended m = {
+		.nodeid = d->conf.me, .incarnation = d->conf.incarnation, .clean = true};
 	uint32_t n = 0;
 
 	for (uint32_t i = 0; i < d->n; i++) {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The failure detector, without any I/O. All configured nodes exchange heartbeats, members of the
- * ring or not, and each says whom it hears. From that matrix every node chooses its ring by the same
- * rule (clique.h), and proposes it to membership. The poll core drives it.
+ * ring or not, and each says whom it hears. From that matrix every node chooses its ring by the
+ * same rule (clique.h), and proposes it to membership. The poll core drives it.
  *
  *   detector.c   these calls; who is heard; sending heartbeats
  *   choose.c     whom this node accepts, and the choice of the ring
@@ -38,13 +38,13 @@ typedef void (*cn_detector_send_fn)(
 	void *env, const uint8_t *data, uint32_t len, const uint32_t *to, uint32_t n);
 
 /** Counters; written by the owner. */
-#define CN_DETECTOR_STATS(X) \
-	X(heartbeat_tx, "heartbeats sent") \
-	X(heartbeat_rx, "heartbeats received") \
+#define CN_DETECTOR_STATS(X)                                                                       \
+	X(heartbeat_tx, "heartbeats sent")                                                         \
+	X(heartbeat_rx, "heartbeats received")                                                     \
 	X(dropped, "packets that were malformed, outdated, or from a node that is not configured") \
-	X(silent, "times a node was no longer heard") \
-	X(ended, "times a daemon was reported to have ended, or had restarted") \
-	X(kept_out, "packets of other rings that were not allowed to end this one") \
+	X(silent, "times a node was no longer heard")                                              \
+	X(ended, "times a daemon was reported to have ended, or had restarted")                    \
+	X(kept_out, "packets of other rings that were not allowed to end this one")                \
 	X(search_cut, "choices of a ring whose search reached its bound")
 
 struct cn_detector_stats {
@@ -78,8 +78,8 @@ void cn_detector_reconf(struct cn_detector *d, const struct cn_detector_conf *co
 void cn_detector_nodes(struct cn_detector *d, const uint32_t *nodes, uint32_t n);
 
 /** A ring was installed. members: [n] ascending. @role owner */
-void cn_detector_ring(
-	struct cn_detector *d, struct cn_ring_id id, const uint32_t *members, uint32_t n, cn_ns now);
+void cn_detector_ring(struct cn_detector *d, struct cn_ring_id id, const uint32_t *members,
+	uint32_t n, cn_ns now);
 
 /** The ring has ended, and membership tries what was chosen. @role owner */
 void cn_detector_ring_down(struct cn_detector *d);

@@ -52,12 +52,12 @@ struct cn_detector {
 	uint32_t n;  /**< nodes */
 	uint32_t me; /**< index of this one */
 	bool quorate;
-	bool strangers;    /**< the ring has members that are not configured here */
-	bool broken;       /**< a member has restarted, or we were paused: the ring is dead */
-	bool dirty;        /**< the choice has to be made again */
-	bool changed;      /**< our heartbeat has something new to say */
-	bool unproposed;   /**< the proposal has changed since it was last taken */
-	bool ends_ring;    /**< the ring is not what is proposed */
+	bool strangers;  /**< the ring has members that are not configured here */
+	bool broken;     /**< a member has restarted, or we were paused: the ring is dead */
+	bool dirty;      /**< the choice has to be made again */
+	bool changed;    /**< our heartbeat has something new to say */
+	bool unproposed; /**< the proposal has changed since it was last taken */
+	bool ends_ring;  /**< the ring is not what is proposed */
 	bool left;
 	cn_ns due_at;      /**< of cn_detector_on_time() */
 	cn_ns expires_at;  /**< a node will be silent then, or its hold-down ends */
@@ -77,7 +77,8 @@ struct cn_detector {
 uint32_t cn_detector_index(const struct cn_detector *d, uint32_t id);
 
 /** A node was lost, or could not join: it waits longer each time. @role owner */
-void cn_choose_penalize(struct cn_detector *d, struct cn_detector_node *node, enum cn_penalty penalty, cn_ns now);
+void cn_choose_penalize(
+	struct cn_detector *d, struct cn_detector_node *node, enum cn_penalty penalty, cn_ns now);
 
 /**
  * @param since from when the node has been there without a break

@@ -30,7 +30,8 @@ static enum cn_verdict begin_read(
 static struct cn_wr begin_write(void *dst, size_t cap, uint8_t kind, uint32_t nodeid)
 {
 	uint8_t *bytes = dst;
-	size_t len = cn_wire_hold_cancel_encode(&(struct cn_hold_cancel){.nodeid = nodeid}, dst, cap);
+	size_t len =
+		cn_wire_hold_cancel_encode(&(struct cn_hold_cancel){.nodeid = nodeid}, dst, cap);
 
 	bytes[offsetof(struct cn_wire_layout_header, encapsulated)] = kind;
 	return cn_wr_init(bytes + len, cap - len);

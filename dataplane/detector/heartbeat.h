@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The failure detector's packets: the HEARTBEAT, and the notice that a daemon has ended. Each is a
- * HOLD CANCEL of a ring that does not exist, with a body, so Corosync and older Coronet nodes ignore
- * them silently and they need no port of their own. Decoders take either byte order. Pure.
+ * HOLD CANCEL of a ring that does not exist, with a body, so Corosync and older Coronet nodes
+ * ignore them silently and they need no port of their own. Decoders take either byte order. Pure.
  */
 #ifndef CN_HEARTBEAT_H
 #define CN_HEARTBEAT_H
@@ -27,7 +27,8 @@ enum cn_detector_packet {
 /** `encapsulated` of a JOIN or MERGE DETECT whose sender sends heartbeats. */
 enum cn_detector_mark {
 	CN_MARK_HEARTBEATS = 0x10,
-	CN_MARK_CHOSEN = 0x11 /**< and the JOIN proposes exactly the nodes that its detector chose */
+	CN_MARK_CHOSEN =
+		0x11 /**< and the JOIN proposes exactly the nodes that its detector chose */
 };
 
 /** Groups of settings that all nodes should share. A heartbeat has a digest of each. */
@@ -40,11 +41,11 @@ enum cn_detector_mark {
 
 /** What one node says of another. */
 enum cn_path_flag {
-	CN_PATH_UNICAST = 0x1, /**< its unicast packets arrive */
-	CN_PATH_HEARD = 0x2,   /**< so do its multicast packets, if the transport uses any */
+	CN_PATH_UNICAST = 0x1,  /**< its unicast packets arrive */
+	CN_PATH_HEARD = 0x2,    /**< so do its multicast packets, if the transport uses any */
 	CN_PATH_ACCEPTED = 0x4, /**< and it may be in a ring with the sender */
-	CN_PATH_CHOSEN = 0x8,  /**< it is in the ring that the sender wants */
-	CN_PATH_HELD = 0x10    /**< it is heard, but has to wait because it was lost too often */
+	CN_PATH_CHOSEN = 0x8,   /**< it is in the ring that the sender wants */
+	CN_PATH_HELD = 0x10     /**< it is heard, but has to wait because it was lost too often */
 };
 
 /** One cell of the matrix: what the row's node says of the column's. */

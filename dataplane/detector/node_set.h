@@ -51,7 +51,8 @@ static inline uint32_t cn_node_set_outside(
 	return n;
 }
 
-/** @return 0 if the sets are equal; above 0 if a has the lowest node that only one has. @role any */
+/** @return 0 if the sets are equal; above 0 if a has the lowest node that only one has. @role any
+ */
 static inline int cn_node_set_compare(const struct cn_node_set *a, const struct cn_node_set *b)
 {
 	for (uint32_t w = 0; w < CN_NODE_SET_WORDS; w++) {

@@ -159,9 +159,13 @@ struct cn_ring *cn_totem_ring(struct cn_totem *t)
 	return t->ring;
 }
 
-/** Answers a frame with a membership change: it goes with the ring. */
-static enum cn_verdict hand_over(struct cn_totem *t, struct cn_frame *f, enum cn_down why)
+/** Answers a frame with a membership change, if its sender may cause one. It goes with the ring. */
+static enum cn_verdict hand_over(
+	struct cn_totem *t, struct cn_frame *f, enum cn_down why, uint32_t from)
 {
+	if (t->ops->admits != NULL && !t->ops->admits(t->env, from, why == CN_DOWN_FOREIGN_MCAST)) {
+		return CN_DROP_RING;
+	}
 	cn_instance_give_up(t, why, f);
 	return CN_HANDOVER;
 }
@@ -188,8 +192,9 @@ static enum cn_verdict on_mcast(struct cn_totem *t, struct cn_frame *f, cn_ns no
 		if (t->conf.recovery) {
 			return CN_DROP_RING;
 		}
-		return is_late(t, &h.ring, h.system_from) ? CN_DROP_STALE
-							  : hand_over(t, f, CN_DOWN_FOREIGN_MCAST);
+		return is_late(t, &h.ring, h.system_from)
+			       ? CN_DROP_STALE
+			       : hand_over(t, f, CN_DOWN_FOREIGN_MCAST, h.system_from);
 	}
 	t->stats.mcast_rx++;
 	if (t->park.active) {
@@ -229,8 +234,9 @@ static enum cn_verdict on_merge(struct cn_totem *t, struct cn_frame *f)
 	if (t->conf.recovery) {
 		return CN_DROP_RING;
 	}
-	return is_late(t, &m.ring, m.system_from) ? CN_DROP_STALE
-						  : hand_over(t, f, CN_DOWN_MERGE_DETECT);
+	return is_late(t, &m.ring, m.system_from)
+		       ? CN_DROP_STALE
+		       : hand_over(t, f, CN_DOWN_MERGE_DETECT, m.system_from);
 }
 
 /**
@@ -263,7 +269,7 @@ static enum cn_verdict on_join(struct cn_totem *t, struct cn_frame *f)
 	if (cn_ring_has(r, j.system_from) && j.ring_seq < r->id.seq) {
 		return CN_DROP_STALE;
 	}
-	return hand_over(t, f, CN_DOWN_JOIN);
+	return hand_over(t, f, CN_DOWN_JOIN, j.system_from);
 }
 
 /** A member has something to send. */

@@ -94,6 +94,8 @@ struct cn_totem_ops {
 	/** The install object is done with; it and its old ring, now empty, are env's. */
 	void (*installed)(void *env, struct cn_install *in);
 
+	/** May this node's packet of another ring end ours? ordered: an MCAST. NULL: always. */
+	bool (*admits)(void *env, uint32_t node, bool ordered);
 	/** The ring is given up: env owns it, and trigger (NULL for timeouts). The core is quiet
 	 * until the next install. */
 	void (*down)(void *env, struct cn_ring *r, enum cn_down why, struct cn_frame *trigger);

@@ -433,6 +433,27 @@ static void open_net(struct cn_node *n)
 	}
 }
 
+/** Corosync and release 0.1.0 send no heartbeats. peers: [n_nodes], filled in */
+static void detector_conf(const struct cn_node *n, struct cn_peer *peers, struct cn_core_conf *ret)
+{
+	const struct cn_sim_options *o = &n->sim->opt;
+
+	if (o->silence == 0 || ((o->silent | o->released) >> n->idx & 1) != 0) {
+		return;
+	}
+	for (uint32_t i = 0; i < o->n_nodes; i++) {
+		peers[i].node = i + 1;
+	}
+	ret->nodes = (struct cn_peer_list){.n = o->n_nodes, .peers = peers};
+	ret->detector = (struct cn_detector_conf){.me = n->id,
+		.incarnation = n->born,
+		.interval_ns = o->silence / 10,
+		.silence_ns = o->silence,
+		.token_ns = o->silence,
+		.multicast = !o->unicast,
+		.votes = 1};
+}
+
 static void open_daemon(struct cn_node *n)
 {
 	struct cn_core_conf core = {.size = sizeof core,
@@ -445,6 +466,7 @@ static void open_daemon(struct cn_node *n)
 	struct cn_channel_conf channel = {.size = sizeof channel,
 		.n_frames = 2 * (2 * n->sim->opt.window_frames + SLACK + RESERVE),
 		.n_other = N_OTHER};
+	struct cn_peer peers[CN_SIM_NODES_MAX] = {0};
 	int rc;
 
 	open_pools(n);
@@ -453,6 +475,7 @@ static void open_daemon(struct cn_node *n)
 	open_net(n);
 	n->load = cn_load_open(n);
 	totem_conf(n, &core.totem);
+	detector_conf(n, peers, &core);
 	open_sync(n, &core.totem);
 	core.transport_ops = n->net_ops;
 	core.transport = n->net;
@@ -462,6 +485,7 @@ static void open_daemon(struct cn_node *n)
 	rc = cn_core_open(&core, &n->core);
 	cn_assert(rc == 0);
 	memb_conf(n, &core.totem, &effects.memb);
+	effects.memb.detector = core.detector.incarnation != 0;
 	effects.channel = n->channel;
 	effects.pool = n->pool[CN_PLANE_CONTROL];
 	rc = cn_effects_open(&effects, &effects_ops, n, &n->effects);

@@ -280,6 +280,7 @@ static enum cn_cover_event event_of(const struct cn_memb_event *ev)
 		[CN_EV_PERSISTED] = CN_COVER_PERSISTED,
 		[CN_EV_INSTALLED] = CN_COVER_INSTALLED,
 		[CN_EV_SUSPECT] = CN_COVER_SUSPECT,
+		[CN_EV_PROPOSAL] = CN_COVER_EVENT_N,
 		[CN_EV_LEAVE] = CN_COVER_LEAVE,
 	};
 

@@ -207,7 +207,7 @@ void cn_sim_check(struct cn_sim *s)
 		.healed = s->opt.heal_at,
 		.bound = s->opt.bound,
 		.quiet = s->opt.quiet_at,
-		.deliver = s->opt.bound,
+		.deliver = s->opt.end - s->opt.quiet_at,
 		.damaged = s->opt.mode == CN_SIM_CORRUPT};
 
 	if (s->n_events >= s->max_events) {

@@ -70,6 +70,7 @@ struct cn_sim_options {
 
 	cn_ns token, retransmit, hold, join, send_join, consensus, merge;
 	cn_ns lease;                        /**< 0: nobody announces the parked token */
+	cn_ns silence;                      /**< of the failure detector; 0: no node has one */
 	uint32_t window_size, max_messages; /**< 0: as the daemon's defaults, may be raised */
 	uint32_t window_frames;
 	uint32_t accelerated_window;

@@ -23,6 +23,8 @@ const char *cn_swarm_mode(enum cn_sim_mode mode)
 /** Runs that may park the token, and those of them with a node of release 0.1.0 [ppm]. */
 #define PARK_SHARE     700000u
 #define RELEASED_SHARE 150000u
+/** Longest that the failure detector keeps a node out that has flapped [token timeouts]. */
+#define HOLD_DOWN_TOKENS 16u
 /** Runs with narrow paths [ppm]. */
 #define NARROW_SHARE 80000u
 /** Safety runs and liveness runs with slow readers [ppm]. */
@@ -267,6 +269,16 @@ static void draw_parking(uint64_t seed, struct cn_sim_options *o)
 	}
 }
 
+/** In half of the runs the nodes have a failure detector. Drawn apart as well. */
+static void draw_detector(uint64_t seed, struct cn_sim_options *o)
+{
+	struct cn_rng r = cn_rng_init(seed, 22);
+
+	if (half(&r) && o->n_nodes <= 16) {
+		o->silence = o->token;
+	}
+}
+
 /** In half of the runs ordered frames go to the ring's members only. Drawn apart as well. */
 static void draw_unicast(uint64_t seed, struct cn_sim_options *o)
 {
@@ -331,6 +343,7 @@ void cn_swarm_draw(uint64_t seed, const struct cn_swarm_wish *wish, struct cn_si
 	draw_unicast(seed, o);
 	draw_pacing(seed, o);
 	draw_parking(seed, o);
+	draw_detector(seed, o);
 	draw_slow_readers(seed, o);
 	turns = o->n_nodes > 9 ? 24 : cn_rng_range(&r, 45, 75);
 	o->end = o->token * turns;
@@ -338,8 +351,9 @@ void cn_swarm_draw(uint64_t seed, const struct cn_swarm_wish *wish, struct cn_si
 	if (o->mode != CN_SIM_SAFETY) {
 		o->heal_at = o->token * (turns / 2);
 		o->bound = o->token * 15;
+		o->bound += o->silence * HOLD_DOWN_TOKENS;
 		o->quiet_at = o->heal_at + o->bound;
-		o->end = o->quiet_at + o->bound;
+		o->end = o->quiet_at + o->token * 15;
 	}
 }
 

@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Applies the failure detector's proposal to membership's lists; see proposed.h.
+ */
+#include "controlplane/membership/proposed.h"
+
+#include "controlplane/membership/gather.h"
+#include "controlplane/membership/recovery.h"
+#include "dataplane/detector/heartbeat.h"
+#include "dataplane/detector/proposal.h"
+#include "rings/base/assert.h"
+
+void cn_proposed_begin(struct cn_memb *m)
+{
+	m->by_proposal = m->conf.detector && cn_proc_set_within(&m->memb, &m->watched);
+}
+
+void cn_proposed_follow(struct cn_memb *m)
+{
+	if (!m->by_proposal) {
+		bool news = cn_proc_set_merge(&m->proc, &m->chosen, m->conf.totem.me);
+
+		(void)news; /* a JOIN follows in any case */
+		return;
+	}
+	m->proc = m->chosen;
+	for (uint32_t i = m->failed.n; i-- != 0;) {
+		if (!cn_proc_set_has(&m->proc, m->failed.id[i])) {
+			cn_proc_set_remove(&m->failed, m->failed.id[i]);
+		}
+	}
+}
+
+bool cn_proposed_takes_join(struct cn_memb *m)
+{
+	const struct cn_join *j = &m->in.join;
+	bool marked = m->in.mark == CN_MARK_HEARTBEATS || m->in.mark == CN_MARK_CHOSEN;
+	struct cn_proc_set theirs;
+
+	if (!m->conf.detector) {
+		return true;
+	}
+	if (marked && !cn_proc_set_has(&m->proc, j->system_from)) {
+		return false;
+	}
+	if (m->in.mark != CN_MARK_CHOSEN && j->system_from != m->conf.totem.me) {
+		m->by_proposal = false;
+	}
+	theirs = m->in.proc;
+	/* A leave does not list its sender. */
+	return !m->by_proposal ||
+	       (cn_proc_set_add(&theirs, j->system_from) && cn_proc_set_equal(&theirs, &m->proc));
+}
+
+uint8_t cn_proposed_mark(const struct cn_memb *m)
+{
+	if (!m->conf.detector) {
+		return 0;
+	}
+	return m->by_proposal ? CN_MARK_CHOSEN : CN_MARK_HEARTBEATS;
+}
+
+enum cn_verdict cn_proposed_keep(struct cn_memb *m, const struct cn_memb_event *ev)
+{
+	const struct cn_proposal *p = ev->proposal;
+	bool valid = cn_proc_set_from(&m->chosen, p->chosen, p->n_chosen) &&
+		     cn_proc_set_from(&m->watched, p->watched, p->n_watched);
+
+	cn_assert(valid && cn_proc_set_has(&m->chosen, m->conf.totem.me));
+	return CN_OK;
+}
+
+enum cn_verdict cn_proposed_gather(struct cn_memb *m, const struct cn_memb_event *ev)
+{
+	enum cn_verdict v = cn_proposed_keep(m, ev);
+
+	/* The ordinary way leaves COMMIT only for a member's JOIN, since others may have gone on. */
+	if (m->by_proposal ? !cn_proc_set_equal(&m->chosen, &m->proc)
+			   : m->state == CN_STATE_GATHER && !cn_proc_set_within(&m->chosen, &m->proc)) {
+		cn_gather_enter(m, CN_CAUSE_DETECTOR, 0);
+	}
+	return v;
+}
+
+enum cn_verdict cn_proposed_recovery(struct cn_memb *m, const struct cn_memb_event *ev)
+{
+	enum cn_verdict v = cn_proposed_keep(m, ev);
+
+	if (m->by_proposal && !cn_proc_set_within(&m->fresh, &m->chosen)) {
+		cn_recovery_interrupt(m, CN_CAUSE_DETECTOR, 0);
+	}
+	return v;
+}

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Gathering by the failure detector's proposal. As long as every node involved sends heartbeats, the
+ * proposed members are exactly the detector's choice: JOINs only confirm that all have the same, so
+ * nobody has to be waited for. The first node without heartbeats turns this into Totem's ordinary
+ * GATHER, until the next ring is installed.
+ *
+ * The failed list and its timeouts stay, for nodes whose heartbeats come but whose JOINs do not.
+ */
+#ifndef CN_PROPOSED_H
+#define CN_PROPOSED_H
+
+#include "controlplane/membership/memb_state.h"
+
+/** The node starts, or its ring is down: decides how it gathers. @role control */
+void cn_proposed_begin(struct cn_memb *m);
+
+/** GATHER is entered: brings the lists into line with the proposal. @role control */
+void cn_proposed_follow(struct cn_memb *m);
+
+/**
+ * Decides whether the lists of the checked JOIN count. One from a node that gathers in the
+ * ordinary way makes us do so too.
+ *
+ * @return false if it is to be ignored: its sender is not chosen, or has another proposal
+ * @role control
+ */
+bool cn_proposed_takes_join(struct cn_memb *m);
+
+/** @return `encapsulated` of our JOINs. @role control */
+uint8_t cn_proposed_mark(const struct cn_memb *m);
+
+/**
+ * Handlers of a new proposal: only keep it; in GATHER and COMMIT; in RECOVERY.
+ *
+ * @return CN_OK
+ * @role control
+ */
+enum cn_verdict cn_proposed_keep(struct cn_memb *m, const struct cn_memb_event *ev);
+enum cn_verdict cn_proposed_gather(struct cn_memb *m, const struct cn_memb_event *ev);
+enum cn_verdict cn_proposed_recovery(struct cn_memb *m, const struct cn_memb_event *ev);
+
+#endif

@@ -1,0 +1,115 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The poll core's side of the failure detector; see detect.h.
+ */
+#include "dataplane/core/detect.h"
+
+#include "dataplane/core/core_state.h"
+#include "dataplane/core/outbox.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+static void send_packet(
+	void *env, const uint8_t *data, uint32_t len, const uint32_t *to, uint32_t n)
+{
+	struct cn_core *c = env;
+	struct cn_frame *f = cn_pool_alloc(c->conf.pool, len, CN_POOL_RESERVE);
+
+	if (f == NULL) {
+		c->stats.tx_dropped++;
+		return;
+	}
+	f->refs = 1;
+	cn_frame_fill(f, 0, data, len);
+	for (uint32_t i = 0; i < n; i++) {
+		cn_outbox_add(c, f, to[i]);
+	}
+	frame_put(c, f);
+}
+
+int cn_detect_open(struct cn_core *c)
+{
+	void *mem;
+
+	if (c->conf.detector.incarnation == 0) {
+		return 0;
+	}
+	mem = calloc(1, cn_detector_size());
+	if (mem == NULL) {
+		return -ENOMEM;
+	}
+	c->detector = cn_detector_init(mem, &c->conf.detector, send_packet, c);
+	cn_detect_peers(c, &c->conf.nodes);
+	return 0;
+}
+
+void cn_detect_peers(struct cn_core *c, const struct cn_peer_list *list)
+{
+	uint32_t nodes[CN_NODES_MAX];
+
+	cn_assert(list->n <= CN_NODES_MAX);
+	for (uint32_t i = 0; i < list->n; i++) {
+		nodes[i] = list->peers[i].node;
+	}
+	cn_detector_nodes(c->detector, nodes, list->n);
+}
+
+bool cn_detect_receive(struct cn_core *c, const struct cn_frame *f)
+{
+	struct cn_wire_header h;
+
+	if (cn_heartbeat_kind(f->data, f->len) != 0) {
+		if (c->detector != NULL) {
+			uint32_t len = CN_MIN(f->total, (uint32_t)sizeof c->commit_bytes);
+
+			cn_frame_copy(f, 0, c->commit_bytes, len);
+			cn_detector_on_packet(c->detector, c->commit_bytes, len, c->now);
+		}
+		return false;
+	}
+	if (c->detector == NULL || cn_wire_header_decode(f->data, f->len, &h) != CN_OK) {
+		return true;
+	}
+	if (h.type == CN_WIRE_JOIN || h.type == CN_WIRE_MERGE_DETECT) {
+		return cn_detector_on_membership(c->detector, h.nodeid,
+			h.encapsulated == CN_MARK_HEARTBEATS || h.encapsulated == CN_MARK_CHOSEN,
+			c->now);
+	}
+	/* With multicast, a PARK packet may show nothing of the unicast path. */
+	if (h.type == CN_WIRE_TOKEN || !c->conf.detector.multicast) {
+		cn_detector_on_traffic(c->detector, h.nodeid, c->now);
+	}
+	return true;
+}
+
+uint32_t cn_detect_run(struct cn_core *c)
+{
+	uint32_t work = 0;
+
+	if (c->now >= cn_detector_deadline(c->detector)) {
+		cn_detector_on_time(c->detector, c->now);
+	}
+	if (!c->proposal_lent && cn_detector_propose(c->detector, &c->proposal)) {
+		c->proposal_lent = true;
+		send_event(c, &(struct cn_channel_item){.kind = CN_EVT_PROPOSAL, .proposal = &c->proposal});
+		work++;
+	}
+	if (cn_detector_ends_ring(c->detector) && cn_totem_ring(c->totem) != NULL) {
+		cn_totem_order_down(c->totem, CN_DOWN_DETECTOR);
+		work += cn_totem_ring(c->totem) == NULL;
+	}
+	return work;
+}
+
+void cn_detect_sending(struct cn_core *c, struct cn_frame *f)
+{
+	struct cn_wire_header h;
+
+	if (type_of(f) == CN_WIRE_MERGE_DETECT) {
+		f->data[offsetof(struct cn_wire_layout_header, encapsulated)] = CN_MARK_HEARTBEATS;
+	} else if (type_of(f) == CN_WIRE_JOIN && cn_wire_header_decode(f->data, f->len, &h) == CN_OK &&
+		   h.nodeid == 0) {
+		cn_detector_leave(c->detector);
+	}
+}

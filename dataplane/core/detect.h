@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Connects the failure detector to the poll core: its packets, its timers, and its proposals to the
+ * control plane. Every call needs a core that has a detector, unless it says otherwise.
+ */
+#ifndef CN_DETECT_H
+#define CN_DETECT_H
+
+#include "rings/base/bits.h"
+#include "rings/base/frame.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct cn_core;
+struct cn_peer_list;
+
+/** Makes the detector, if the settings ask for one. @return 0; -ENOMEM @role control */
+CN_MUST_CHECK int cn_detect_open(struct cn_core *c);
+
+/** The list of configured nodes has changed. @role owner of c */
+void cn_detect_peers(struct cn_core *c, const struct cn_peer_list *list);
+
+/**
+ * Shows the detector a received frame; also to be called without a detector.
+ *
+ * @param f lent; not an ordered frame
+ * @return false if it is the detector's own, or is to be dropped
+ * @role data
+ */
+bool cn_detect_receive(struct cn_core *c, const struct cn_frame *f);
+
+/**
+ * Runs the detector's timers, lends its proposal to the control plane, and ends the ring for it.
+ *
+ * @return units of work done
+ * @role data
+ */
+uint32_t cn_detect_run(struct cn_core *c);
+
+/** A frame is about to be sent. Marks a MERGE DETECT, and precedes a leave. @role data */
+void cn_detect_sending(struct cn_core *c, struct cn_frame *f);
+
+#endif

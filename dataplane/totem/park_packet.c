@@ -93,9 +93,14 @@ void cn_park_ack_owe(struct cn_totem *t, uint32_t to, cn_ns now)
 
 void cn_park_ack_asked(struct cn_totem *t, uint32_t by, uint32_t stamp, cn_ns now)
 {
+	struct cn_park *p = &t->park;
+	/* A retransmitted frame asks with its old timestamp, which must not replace a newer one. */
+	bool older = p->ack.due && p->ack.echoes && p->ack.to == by &&
+		     (int32_t)(stamp - p->ack.echo) < 0;
+
 	cn_park_ack_owe(t, by, now);
-	t->park.ack.echoes = true;
-	t->park.ack.echo = stamp;
+	p->ack.echoes = true;
+	p->ack.echo = older ? p->ack.echo : stamp;
 }
 
 /** Lists the first frames that we miss, among those that the window has room for. */

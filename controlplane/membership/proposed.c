@@ -74,9 +74,11 @@ enum cn_verdict cn_proposed_gather(struct cn_memb *m, const struct cn_memb_event
 {
 	enum cn_verdict v = cn_proposed_keep(m, ev);
 
-	/* The ordinary way leaves COMMIT only for a member's JOIN, since others may have gone on. */
+	/* The ordinary way leaves COMMIT only for a member's JOIN, since others may have gone on.
+	 */
 	if (m->by_proposal ? !cn_proc_set_equal(&m->chosen, &m->proc)
-			   : m->state == CN_STATE_GATHER && !cn_proc_set_within(&m->chosen, &m->proc)) {
+			   : m->state == CN_STATE_GATHER &&
+				     !cn_proc_set_within(&m->chosen, &m->proc)) {
 		cn_gather_enter(m, CN_CAUSE_DETECTOR, 0);
 	}
 	return v;

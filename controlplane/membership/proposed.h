@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Gathering by the failure detector's proposal. As long as every node involved sends heartbeats, the
- * proposed members are exactly the detector's choice: JOINs only confirm that all have the same, so
- * nobody has to be waited for. The first node without heartbeats turns this into Totem's ordinary
- * GATHER, until the next ring is installed.
+ * Gathering by the failure detector's proposal. As long as every node involved sends heartbeats,
+ * the proposed members are exactly the detector's choice: JOINs only confirm that all have the
+ * same, so nobody has to be waited for. The first node without heartbeats turns this into Totem's
+ * ordinary GATHER, until the next ring is installed.
  *
  * The failed list and its timeouts stay, for nodes whose heartbeats come but whose JOINs do not.
  */

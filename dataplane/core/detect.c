@@ -92,7 +92,8 @@ uint32_t cn_detect_run(struct cn_core *c)
 	}
 	if (!c->proposal_lent && cn_detector_propose(c->detector, &c->proposal)) {
 		c->proposal_lent = true;
-		send_event(c, &(struct cn_channel_item){.kind = CN_EVT_PROPOSAL, .proposal = &c->proposal});
+		send_event(c, &(struct cn_channel_item){
+				      .kind = CN_EVT_PROPOSAL, .proposal = &c->proposal});
 		work++;
 	}
 	if (cn_detector_ends_ring(c->detector) && cn_totem_ring(c->totem) != NULL) {
@@ -108,8 +109,8 @@ void cn_detect_sending(struct cn_core *c, struct cn_frame *f)
 
 	if (type_of(f) == CN_WIRE_MERGE_DETECT) {
 		f->data[offsetof(struct cn_wire_layout_header, encapsulated)] = CN_MARK_HEARTBEATS;
-	} else if (type_of(f) == CN_WIRE_JOIN && cn_wire_header_decode(f->data, f->len, &h) == CN_OK &&
-		   h.nodeid == 0) {
+	} else if (type_of(f) == CN_WIRE_JOIN &&
+		   cn_wire_header_decode(f->data, f->len, &h) == CN_OK && h.nodeid == 0) {
 		cn_detector_leave(c->detector);
 	}
 }

@@ -55,12 +55,15 @@ static bool both_say(const struct cn_detector *d, uint32_t a, uint32_t b, uint8_
 	return (d->node[a].row[b].flags & d->node[b].row[a].flags & flag) != 0;
 }
 
-/** Does the node reach, and is it reached by, every member that we have not lost? */
+/** Does the node reach, and is it reached by, every member that we have not lost? Nor may one
+ * hold the other out, or members would change rings one by one as their hold-downs end. */
 static bool reaches_members(const struct cn_detector *d, uint32_t idx)
 {
 	for (uint32_t i = 0; i < d->n; i++) {
+		uint8_t either = d->node[idx].row[i].flags | d->node[i].row[idx].flags;
+
 		if (d->node[i].member && i != d->me && both_say(d, d->me, i, CN_PATH_HEARD) &&
-			!both_say(d, idx, i, CN_PATH_HEARD)) {
+			(!both_say(d, idx, i, CN_PATH_HEARD) || (either & CN_PATH_HELD) != 0)) {
 			return false;
 		}
 	}

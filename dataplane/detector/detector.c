@@ -301,10 +301,12 @@ static bool on_heartbeat(struct cn_detector *d, const struct cn_heartbeat *m, cn
 	if (node->head.incarnation != 0 && node->head.incarnation != m->head.incarnation) {
 		bury(d, node, false, now);
 	}
-	if (node->head.incarnation == 0 || (node->unicast_at == 0 && node->multicast_at == 0) ||
-		m->head.seq - node->head.seq < UINT32_MAX / 2 ||
-		node->head.seq - m->head.seq > UINT16_MAX) {
+	/* An overtaken heartbeat is outdated, unless the newer number was false and nothing
+	 * follows. */
+	if (node->head.incarnation == 0 || m->head.seq - node->head.seq < UINT32_MAX / 2 ||
+		now - node->row_at > 2 * d->conf.interval_ns) {
 		take_row(d, node, m);
+		node->row_at = now;
 	}
 	set_kind(d, node, CN_KIND_WATCHED);
 	heard_at = (m->head.flags & CN_HEARTBEAT_MULTICAST) != 0 ? &node->multicast_at

@@ -30,6 +30,7 @@ struct cn_detector_node {
 	enum cn_detector_kind kind;
 	cn_ns unicast_at, multicast_at; /**< when it was last heard that way */
 	cn_ns heard_since;              /**< without a break; 0: it is not heard */
+	cn_ns row_at;                   /**< when `head` and `row` arrived */
 	uint64_t ended;                 /**< an incarnation that has ended */
 	cn_ns ended_at;
 	uint32_t penalty;

@@ -107,6 +107,7 @@ bool cn_detector_on_membership(struct cn_detector *d, uint32_t node, bool marked
  * choice decides when it joins.
  *
  * @param ordered true for an ordered frame, which does not show what kind of node sent it
+ * @return true if it may
  * @role owner
  */
 bool cn_detector_admits(struct cn_detector *d, uint32_t node, bool ordered);

@@ -23,6 +23,7 @@ OURS = ("apps", "controlplane", "dataplane", "ipc-shm", "rings")
 STATISTICS = [
     ("dataplane/core/core.h", "CN_CORE_STATS", "core."),
     ("dataplane/totem/totem_stats.h", "CN_TOTEM_STATS", "srp."),
+    ("dataplane/detector/detector.h", "CN_DETECTOR_STATS", "detector."),
     ("rings/base/verdict.h", "CN_VERDICT_LIST", "srp.rx_"),
     ("dataplane/transport/transport_stats.h", "CN_TRANSPORT_STATS", "transport."),
     ("dataplane/transport/dpdk/nic_stats.h", "CN_DPDK_VALUES", "dpdk.N."),

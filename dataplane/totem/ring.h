@@ -61,8 +61,8 @@ enum cn_down {
 	CN_DOWN_FOREIGN_MCAST, /**< a frame of another ring */
 	CN_DOWN_MERGE_DETECT,  /**< a merge detect of another ring */
 	CN_DOWN_JOIN,          /**< a JOIN that asks for a change */
-	CN_DOWN_DETECTOR,      /**< the failure detector proposes other members */
-	CN_DOWN_ORDER          /**< the control plane asked for it (leave, interface change) */
+	CN_DOWN_ORDER,         /**< the control plane asked for it (leave, interface change) */
+	CN_DOWN_DETECTOR       /**< the failure detector proposes other members */
 };
 
 /** One ring. The owning plane reads and writes all of it. */

@@ -152,7 +152,7 @@ void cn_cover_add(struct cn_cover *a, const struct cn_cover *b)
 	add_all(a->fault, b->fault, CN_FAULT_N);
 	add_all(a->mark, b->mark, CN_MARK_N);
 	add_all(&a->cell[0][0], &b->cell[0][0], (size_t)CN_STATE_N * CN_COVER_EVENT_N);
-	add_all(a->down, b->down, CN_DOWN_ORDER + 1);
+	add_all(a->down, b->down, CN_DOWN_DETECTOR + 1);
 }
 
 static void print_table(const struct cn_cover *c, FILE *out)
@@ -194,7 +194,7 @@ uint32_t cn_cover_report(const struct cn_cover *c, bool full, FILE *out)
 	for (uint32_t i = 0; i < CN_MARK_N; i++) {
 		fprintf(out, "  mark   %-44s %12" PRIu64 "\n", mark_text[i], c->mark[i]);
 	}
-	for (uint32_t i = 0; i <= CN_DOWN_ORDER; i++) {
+	for (uint32_t i = 0; i <= CN_DOWN_DETECTOR; i++) {
 		fprintf(out, "  ring given up for reason %u %35" PRIu64 "\n", i, c->down[i]);
 	}
 	print_table(c, out);

@@ -130,7 +130,7 @@ struct cn_cover {
 	uint64_t fault[CN_FAULT_N];
 	uint64_t mark[CN_MARK_N];
 	uint64_t cell[CN_STATE_N][CN_COVER_EVENT_N];
-	uint64_t down[CN_DOWN_ORDER + 1]; /**< why rings were given up */
+	uint64_t down[CN_DOWN_DETECTOR + 1]; /**< why rings were given up */
 };
 
 struct cn_trace;

@@ -7,6 +7,7 @@
 #ifndef CN_CONF_H
 #define CN_CONF_H
 
+#include "controlplane/config/conf_detector.h"
 #include "controlplane/config/conf_parse.h"
 #include "controlplane/config/conf_rdma.h"
 
@@ -70,11 +71,9 @@ struct cn_conf_totem {
 	int32_t poll_core; /**< number of a CPU; -1: not pinned */
 	uint8_t ip_dscp;   /**< 0 to 63 */
 	bool poll_core_exclusive, udp_offload;
-	bool has_config_version;
-	bool block_unlisted_ips;
+	bool has_config_version, block_unlisted_ips;
 	bool cancel_token_hold_on_retransmit;
-	bool clear_node_high_bit;
-	bool secauth;
+	bool clear_node_high_bit, secauth;
 	char *crypto_cipher, *crypto_hash, *crypto_model;
 };
 
@@ -185,6 +184,7 @@ struct cn_conf {
 	char *state_dir;         /**< directory for ring id files; always set */
 	char *builtin_state_dir; /**< the default that STATE_DIRECTORY has replaced; or NULL */
 	struct cn_conf_totem totem;
+	struct cn_conf_detector detector;
 	struct cn_conf_link link[CN_CONF_LINKS];
 	struct cn_conf_node *nodes; /**< [n_nodes], in order of the file */
 	size_t n_nodes;

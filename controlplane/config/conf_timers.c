@@ -5,11 +5,17 @@
  */
 #include "controlplane/config/conf_timers.h"
 
+#include "rings/base/bits.h"
+
 #include <inttypes.h>
 #include <string.h>
 
 /* Three ticks of a 100 Hz clock: no timeout is shorter [ms]. */
 #define MIN_MS 30u
+/* The shortest token timeout of a poll thread that has a CPU to itself [ms]. */
+#define MIN_DEDICATED_MS 2u
+/* Heartbeats in one token timeout. */
+#define HEARTBEATS_PER_TOKEN 10u
 /* What the hold timeout of the shortest token_retransmit comes to [ms]. */
 #define MIN_HOLD_MS 14u
 /* Corosync's flow control until the file or the members say more [packets]. */
@@ -23,18 +29,38 @@ static uint32_t clamp(uint64_t v)
 	return v > UINT32_MAX ? UINT32_MAX : (uint32_t)v;
 }
 
+static bool has_heartbeats(const struct cn_conf_job *j)
+{
+	return j->c->detector.mode == CN_CONF_HEARTBEAT;
+}
+
+/** Only a poll thread that never waits for a CPU can keep the shortest timeouts. */
+static uint32_t token_min_ms(const struct cn_conf_job *j)
+{
+	const struct cn_conf *c = j->c;
+	bool dpdk = c->totem.transport == CN_CONF_DPDK;
+	bool dedicated = (dpdk ? c->dpdk.port[0].idle : c->totem.idle) == CN_CONF_SPIN &&
+			 (dpdk ? c->dpdk.port[0].poll_core : c->totem.poll_core) >= 0 &&
+			 c->totem.poll_core_exclusive;
+
+	return has_heartbeats(j) && dedicated ? MIN_DEDICATED_MS : MIN_MS;
+}
+
 static void token(struct cn_conf_job *j, size_t n_nodes)
 {
 	struct cn_conf_totem *t = &j->c->totem;
 	uint64_t extra = n_nodes > 2 ? (n_nodes - 2) * (uint64_t)t->token_coefficient_ms : 0;
 
 	t->token_ms = clamp(t->token_ms + extra);
-	if (t->token_ms < MIN_MS) {
+	if (t->token_ms < token_min_ms(j)) {
 		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, "totem.token",
 			"the token timeout of %zu nodes is %" PRIu32
 			" ms (token + (nodes - 2) * token_coefficient): allowed are numbers from "
-			"%u",
-			n_nodes, t->token_ms, MIN_MS);
+			"%u%s",
+			n_nodes, t->token_ms, token_min_ms(j),
+			has_heartbeats(j) && token_min_ms(j) == MIN_MS
+				? ", or from 2 with idle: spin on an exclusive poll_core"
+				: "");
 	}
 }
 
@@ -42,10 +68,15 @@ static void retransmit(struct cn_conf_job *j)
 {
 	struct cn_conf_totem *t = &j->c->totem;
 
-	if (t->token_retransmit_ms == 0 && t->token_ms >= MIN_MS) {
-		t->token_retransmit_ms =
-			clamp(5 * (uint64_t)t->token_ms / (5 * (uint64_t)t->token_retransmits + 1));
-		if (t->token_retransmit_ms < MIN_MS) {
+	if (t->token_retransmit_ms == 0 && t->token_ms >= token_min_ms(j)) {
+		uint64_t fifths = 5 * (uint64_t)t->token_retransmits + 1;
+
+		t->token_retransmit_ms = clamp(5 * (uint64_t)t->token_ms / fifths);
+		if (t->token_retransmit_ms < MIN_MS && has_heartbeats(j)) {
+			/* Heartbeats keep the short timeout, so Totem's timers need not. */
+			t->token_retransmit_ms = MIN_MS;
+			j->c->detector.loss_min_ms = clamp(MIN_MS * fifths / 5);
+		} else if (t->token_retransmit_ms < MIN_MS) {
 			cn_conf_job_error(j, CN_CONF_STAGE_TOTEM,
 				cn_conf_job_written(j, "totem.token") ||
 						!cn_conf_job_written(j,
@@ -60,13 +91,16 @@ static void retransmit(struct cn_conf_job *j)
 			return;
 		}
 	}
+	if (t->token_ms < MIN_MS && j->c->detector.loss_min_ms == 0 && has_heartbeats(j)) {
+		j->c->detector.loss_min_ms = clamp(2 * (uint64_t)t->token_retransmit_ms);
+	}
 	if (t->hold_ms == 0 && t->token_retransmit_ms >= MIN_MS) {
 		t->hold_ms = clamp((4 * (uint64_t)t->token_retransmit_ms - 50) / 5);
 		cn_assert(t->hold_ms >= MIN_HOLD_MS);
 	}
 }
 
-/** The heartbeat is nothing on the wire: only a shorter patience with the token. */
+/** Corosync's heartbeat is nothing on the wire: only a shorter patience with the token. */
 static void silence(struct cn_conf_job *j)
 {
 	struct cn_conf_totem *t = &j->c->totem;
@@ -79,12 +113,35 @@ static void silence(struct cn_conf_job *j)
 	}
 }
 
+/** @param written_ms totem.token without the coefficient's part */
+static void detector(struct cn_conf_job *j, uint32_t written_ms)
+{
+	const struct cn_conf_totem *t = &j->c->totem;
+	struct cn_conf_detector *d = &j->c->detector;
+	uint32_t base_ms = cn_conf_job_written(j, "totem.token_coefficient") ? t->token_ms : written_ms;
+
+	/* Such a file is valid only by the default coefficient, so it relies on that. */
+	if (base_ms < token_min_ms(j) && t->token_ms >= token_min_ms(j)) {
+		cn_conf_job_warn(j, "totem.token",
+			"token is %" PRIu32 " ms, which is less than %" PRIu32
+			": a silent node is waited for %" PRIu32
+			" ms, with the default token_coefficient",
+			written_ms, token_min_ms(j), t->token_ms);
+		base_ms = t->token_ms;
+	}
+	d->token_ms = CN_MIN(base_ms, t->silence_ms);
+	d->silence_ms = clamp((uint64_t)d->token_ms + t->consensus_ms); /* 0 unless written */
+	d->interval_us = clamp((uint64_t)CN_MIN(d->token_ms, CN_MAX(written_ms, token_min_ms(j))) *
+			       1000 / HEARTBEATS_PER_TOKEN);
+}
+
 static void consensus(struct cn_conf_job *j)
 {
 	struct cn_conf_totem *t = &j->c->totem;
 
 	if (t->consensus_ms == 0) {
-		t->consensus_ms = clamp(6 * (uint64_t)t->token_ms / 5);
+		t->consensus_ms =
+			clamp(6 * (uint64_t)CN_MAX(t->token_ms, j->c->detector.loss_min_ms) / 5);
 	}
 	if (t->consensus_ms < t->join_ms) {
 		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM,
@@ -132,9 +189,14 @@ static void pings(struct cn_conf_job *j)
 
 void cn_conf_timers_apply(struct cn_conf_job *j, size_t n_nodes)
 {
+	uint32_t written_ms = j->c->totem.token_ms;
+
 	token(j, n_nodes);
 	retransmit(j);
 	silence(j);
+	if (has_heartbeats(j)) {
+		detector(j, written_ms);
+	}
 	consensus(j);
 	windows(j);
 	pings(j);

@@ -31,6 +31,9 @@ enum cn_conf_link_mode { CN_CONF_PASSIVE, CN_CONF_ACTIVE, CN_CONF_RR };
 /** totem.idle: what the poll core does when there is nothing to do */
 enum cn_conf_idle { CN_CONF_SPIN, CN_CONF_YIELD, CN_CONF_BLOCK };
 
+/** totem.failure_detection */
+enum cn_conf_detection { CN_CONF_HEARTBEAT, CN_CONF_CLASSIC };
+
 /** ipc.hugepages */
 enum cn_conf_hugepages { CN_CONF_HUGEPAGES_AUTO, CN_CONF_HUGEPAGES_YES, CN_CONF_HUGEPAGES_NO };
 

@@ -104,13 +104,21 @@ const struct cn_schema_row cn_schema_rows[] = {
 		.help = "Version number of this file. A node that joins with a lower number "
 			"than the others leaves again."},
 	{"totem.nodeid", U32, RESTART, FLAGS(IDLE), .help = "No effect: the nodelist has the ids."},
+	{"totem.failure_detection", WORD("heartbeat|classic"), RESTART, .deflt = "classic",
+		CONF(detector.mode),
+		.help = "Coronet's own. `heartbeat`: all nodes exchange heartbeats, the end of a "
+			"daemon is reported at once, and a ring is formed only of nodes that all "
+			"reach each other. `classic`: only the timeouts of the token and of "
+			"consensus find a failure, as in Corosync."},
 	{"totem.token", U32, RUNTIME, .unit = "ms", .deflt = "3000", CONF(totem.token_ms),
 		FLAGS(ZERO),
-		.help = "If no token comes for this time, the ring is considered lost. At "
-			"least 30, including the part added by `token_coefficient`."},
+		.help = "A node that is silent for this time is considered lost. At least 30; 2 "
+			"with heartbeats, `idle: spin` and an exclusive `poll_core`."},
 	{"totem.token_coefficient", U32, RUNTIME, .unit = "ms", .deflt = "650",
 		CONF(totem.token_coefficient_ms), FLAGS(0),
-		.help = "Added to `token` for each node beyond the second."},
+		.help = "Added to `token` for each node beyond the second. Among nodes that send "
+			"heartbeats, a silent node is waited for that much longer only if this key "
+			"is written."},
 	{"totem.token_warning", U32, RUNTIME, .unit = "%", .deflt = "75", .max = 100,
 		CONF(totem.token_warning_percent),
 		.help = "Part of the token timeout after which a late token is reported. 0: "
@@ -139,7 +147,9 @@ const struct cn_schema_row cn_schema_rows[] = {
 		.help = "Join messages are delayed by a random time of up to this length."},
 	{"totem.consensus", U32, RUNTIME, .unit = "ms", .min = 30, .max = UINT32_MAX,
 		.deflt_doc = "1.2 * token", CONF(totem.consensus_ms), FLAGS(ZERO),
-		.help = "How long to wait for agreement on the members. At least `join`."},
+		.help = "How long to wait for agreement on the members. At least `join`. Among "
+			"nodes that send heartbeats, it adds to the wait for a silent node only if "
+			"this key is written."},
 	{"totem.merge", U32, RUNTIME, .unit = "ms", .min = 30, .max = UINT32_MAX, .deflt = "200",
 		CONF(totem.merge_ms), FLAGS(ZERO),
 		.help = "How often a ring looks for others; with multicast only without traffic."},
@@ -162,7 +172,8 @@ const struct cn_schema_row cn_schema_rows[] = {
 		CONF(totem.heartbeat_failures_allowed),
 		.help = "If not 0, the ring is considered lost after this number times "
 			"`token_retransmit`, plus `max_network_delay`, without a token, if "
-			"that is less than `token`."},
+			"that is less than `token`. That time then also replaces `token` as the "
+			"limit of a node's silence. It does not count Coronet's heartbeats."},
 	{"totem.window_size", U32, RUNTIME, .unit = "messages",
 		.deflt_doc = "50; more once every member has announced that it can take more",
 		CONF(totem.window_size), FLAGS(ZERO),

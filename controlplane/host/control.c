@@ -278,6 +278,7 @@ static void turn(struct cn_control *c)
 		cn_linger_worked(&c->linger);
 		c->more = true;
 	}
+	cn_control_engines_quorum(c);
 	c->more = cn_control_reload_poll(c) || c->more;
 	if (c->die_wanted) {
 		c->stage = CN_CONTROL_STOPPED;

@@ -147,6 +147,17 @@ void cn_control_engines_stopping(struct cn_control *c)
 	}
 }
 
+void cn_control_engines_quorum(struct cn_control *c)
+{
+	bool quorate = cn_loader_quorum(c->planes.loader)->quorate;
+	struct cn_channel_item it = {.kind = CN_CMD_QUORATE, .quorate = quorate};
+
+	/* A full channel is tried again in the next turn. */
+	if (quorate != c->quorate && cn_channel_command(c->planes.channel, &it)) {
+		c->quorate = quorate;
+	}
+}
+
 /* The office. */
 
 /** An event of the office's desk is one of the server's clients. */

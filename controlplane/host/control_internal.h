@@ -78,6 +78,7 @@ struct cn_control {
 	struct cn_manage manage;
 	struct cn_reload reload;
 	struct cn_precheck precheck;
+	bool quorate; /**< as the failure detector was last told */
 	bool synced; /**< a synchronisation has been completed: clients may connect */
 	struct cn_linger linger;
 	bool more; /**< the office had work just now: there may be more */
@@ -162,6 +163,9 @@ void cn_control_memb_conf(const struct cn_control *c, struct cn_memb_conf *ret);
 void cn_control_guest_requests(struct cn_control *c);
 /** @return true while that application has not polled for a token timeout. @role control */
 bool cn_control_guest_is_paused(struct cn_control *c);
+
+/** Tells the failure detector if quorum was gained or lost. @role control */
+void cn_control_engines_quorum(struct cn_control *c);
 
 /** The daemon leaves: engines send their last messages. @role control */
 void cn_control_engines_stopping(struct cn_control *c);

@@ -22,8 +22,10 @@ void cn_control_memb_conf(const struct cn_control *c, struct cn_memb_conf *ret)
 		.send_join_ns = CN_MS(t->send_join_ms),
 		.consensus_ns = CN_MS(t->consensus_ms),
 		.window_frames = t->window_frames,
+		.detector = c->planes.detector.incarnation != 0,
 		.seed = cn_clock_now() ^ ((uint64_t)c->planes.totem.me << 32)};
-	ret->totem.token_ns = CN_MS(t->token_ms); /* an operational ring goes by silence_ms */
+	/* An operational ring goes by silence_ms. */
+	ret->totem.token_ns = CN_MS(CN_MAX(t->token_ms, c->conf.conf->detector.loss_min_ms));
 }
 
 static void apply(void *env, const struct cn_conf *conf, bool warn)

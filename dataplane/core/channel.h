@@ -149,8 +149,8 @@ void cn_channel_close(struct cn_channel *ch);
 /**
  * Control to data.
  *
- * @return true; false if the ring is full, which only CN_CMD_SEND, SEND_LAST and CN_CMD_OTHER
- *   kinds can see: nothing has been taken then
+ * @return true; false if the ring is full, which only CN_CMD_SEND, SEND_LAST, QUORATE and
+ *   CN_CMD_OTHER kinds can see: nothing has been taken then
  * @role control
  */
 CN_MUST_CHECK bool cn_channel_command(struct cn_channel *ch, const struct cn_channel_item *it);

@@ -12,6 +12,7 @@
 
 #include "controlplane/config/conf_timers.h"
 #include "controlplane/engine_runtime/engine_runtime.h"
+#include "controlplane/host/setup/detector_setup.h"
 #include "controlplane/log/log.h"
 #include "controlplane/sync/sync.h"
 #include "dataplane/core/demotion.h"
@@ -370,9 +371,9 @@ static void fill_totem(struct cn_planes *p)
 
 	p->totem = (struct cn_totem_conf){.size = sizeof p->totem,
 		.me = p->conf->nodes[p->conf->local].nodeid,
-		.token_ns = CN_MS(t->silence_ms),
+		.token_ns = CN_MS(CN_MAX(t->silence_ms, p->conf->detector.loss_min_ms)),
 		.warn_ns = t->token_warning_percent != 0
-				   ? CN_MS(t->token_ms) / 100 * t->token_warning_percent
+				   ? CN_MS(CN_MAX(t->token_ms, p->conf->detector.loss_min_ms)) / 100 * t->token_warning_percent
 				   : CN_NEVER,
 		.retransmit_ns = CN_MS(t->token_retransmit_ms),
 		.hold_ns = CN_MS(t->hold_ms),
@@ -489,6 +490,8 @@ static int open_core(struct cn_planes *p)
 {
 	struct cn_core_conf cc = {.size = sizeof cc,
 		.totem = p->totem,
+		.detector = p->detector,
+		.nodes = {.n = p->uplink.tc.n_peers, .peers = p->uplink.peers},
 		.transport_ops = p->transport_ops,
 		.transport = p->transport,
 		.pool = p->pool_data,
@@ -563,6 +566,7 @@ enum cn_exit_status cn_planes_open(
 		return CN_EXIT_TRANSPORT;
 	}
 	fill_totem(p);
+	cn_detector_setup_start(p->conf, conf->keys, p->caps.multicast, &p->detector);
 	status = open_engines(p, conf, errbuf, errlen);
 	if (status != CN_EXIT_OK) {
 		return status;
@@ -596,6 +600,7 @@ enum cn_exit_status cn_planes_open(
 /** Settings on their way to the data plane: both commands are answered, the list last. */
 struct cn_planes_change {
 	struct cn_totem_conf totem;
+	struct cn_detector_conf detector;
 	struct cn_peer_list list; /**< its peers follow */
 	struct cn_peer peers[];
 };
@@ -609,6 +614,7 @@ static void send_change(struct cn_planes *p, struct cn_planes_change *ch)
 				.fixed = limits_fixed(&p->conf->totem)}},
 		{.kind = CN_CMD_RECONF,
 			.reconf = {.conf = &ch->totem,
+				.detector = &ch->detector,
 				.check_ns = CN_MS(p->conf->totem.downcheck_ms)}},
 		{.kind = CN_CMD_PEERS, .peers = {.list = &ch->list}}};
 
@@ -631,12 +637,14 @@ int cn_planes_reconf(struct cn_planes *p, const struct cn_conf *conf)
 	}
 	p->conf = conf;
 	fill_totem(p);
+	cn_detector_setup_update(conf, &p->detector);
 	if (p->change != NULL) {
 		free(ch);
 		p->change_again = true;
 		return 0;
 	}
 	ch->totem = p->totem;
+	ch->detector = p->detector;
 	ch->list = (struct cn_peer_list){.peers = ch->peers};
 	ch->list.n = cn_uplink_peers(conf, ch->peers, &ch->list.only_listed);
 	send_change(p, ch);

@@ -108,6 +108,7 @@ struct cn_planes {
 	struct cn_desk *desk;
 	struct cn_core *core;
 	struct cn_totem_conf totem;
+	struct cn_detector_conf detector; /**< all zero: there is none */
 	pthread_t thread;
 	bool embedded;
 	bool running;

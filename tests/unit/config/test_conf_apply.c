@@ -11,6 +11,7 @@
 #include "tests/unit/support/fake_host.h"
 
 #include <arpa/inet.h>
+#include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -333,6 +334,54 @@ static void cn_conf_apply__heartbeat__shorter_silence_if_it_is_shorter(void **st
 	}
 }
 
+#define BEATS     UDPU "failure_detection: heartbeat\n"
+#define DEDICATED BEATS "idle: spin\npoll_core: 1\npoll_core_exclusive: yes\n"
+
+static void cn_conf_apply__failure_detection__waits_for_what_is_written(void **state)
+{
+	static const struct {
+		const char *text;
+		int rc;
+		uint32_t totem_ms, token_ms, silence_ms, interval_us, loss_min_ms;
+	} table[] = {
+		{TOTEM(UDPU "failure_detection: classic\n") THREE, 0, 3650, 0, 0, 0, 0},
+		{TOTEM(BEATS) THREE, 0, 3650, 3000, 3000, 300000, 0},
+		{TOTEM(BEATS "token_coefficient: 650\n") THREE, 0, 3650, 3650, 3650, 300000, 0},
+		{TOTEM(BEATS "token: 30000\nconsensus: 36000\n") THREE, 0, 30650, 30000, 66000,
+			3000000, 0},
+		{TOTEM(BEATS "heartbeat_failures_allowed: 2\n") ONE, 0, 3000, 1478, 1478, 147800, 0},
+		{TOTEM(BEATS "token: 100\n") THREE, 0, 750, 100, 100, 10000, 0},
+		{TOTEM(BEATS "token: 100\n") ONE, 0, 100, 100, 100, 10000, 126},
+		{TOTEM(BEATS "token: 10\n") THREE, 0, 660, 660, 660, 3000, 0},
+		{TOTEM(DEDICATED "token: 2\n") THREE, 0, 652, 2, 2, 200, 0},
+		{TOTEM(DEDICATED "token: 2\n") ONE, 0, 2, 2, 2, 200, 126},
+		{.text = TOTEM(DEDICATED "token: 1\n") ONE, .rc = -EINVAL},
+		{.text = TOTEM(BEATS "idle: spin\ntoken: 29\n") ONE, .rc = -EINVAL},
+		{.text = TOTEM(UDPU "failure_detection: classic\ntoken: 100\n") ONE, .rc = -EINVAL},
+	};
+	struct cn_conf_env e;
+
+	(void)state;
+	cn_fake_host(&e);
+	for (size_t i = 0; i < CN_ARRAY_LEN(table); i++) {
+		struct cn_conf_tree t;
+		struct cn_conf_diags d = {0};
+		struct cn_conf conf = {0};
+
+		assert_int_equal(apply_on(&e, table[i].text, &t, &d, &conf), table[i].rc);
+		if (table[i].rc == 0) {
+			assert_int_equal(conf.totem.token_ms, table[i].totem_ms);
+			assert_int_equal(conf.detector.token_ms, table[i].token_ms);
+			assert_int_equal(conf.detector.silence_ms, table[i].silence_ms);
+			assert_int_equal(conf.detector.interval_us, table[i].interval_us);
+			assert_int_equal(conf.detector.loss_min_ms, table[i].loss_min_ms);
+		}
+		cn_conf_fini(&conf);
+		cn_conf_tree_fini(&t);
+		cn_conf_diag_fini(&d);
+	}
+}
+
 static void cn_conf_apply__knet_not_built_in__refused_never_replaced(void **state)
 {
 	static const struct {
@@ -571,6 +620,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(cn_conf_apply__case__values_or_error_at_its_line),
 		cmocka_unit_test(cn_conf_apply__heartbeat__shorter_silence_if_it_is_shorter),
+		cmocka_unit_test(cn_conf_apply__failure_detection__waits_for_what_is_written),
 		cmocka_unit_test(cn_conf_apply__knet_not_built_in__refused_never_replaced),
 		cmocka_unit_test(cn_conf_apply__state_dir__below_runtime_directory_unless_written),
 		cmocka_unit_test(cn_conf_apply__logging_words__syslog_numbers),

@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The failure detector's settings; see detector_setup.h.
+ */
+#include "controlplane/host/setup/detector_setup.h"
+
+#include "controlplane/engines/map.h"
+#include "rings/base/clock.h"
+
+#include <sys/random.h>
+#include <time.h>
+#include <unistd.h>
+
+/** Early in a boot the kernel may have no randomness yet; the clocks then tell starts apart. */
+static uint64_t draw_incarnation(void)
+{
+	uint64_t value = 0;
+
+	if (getrandom(&value, sizeof value, GRND_NONBLOCK) != (ssize_t)sizeof value) {
+		value = cn_clock_now() ^ (uint64_t)time(NULL) << 32 ^ (uint64_t)getpid() << 16;
+	}
+	return value != 0 ? value : 1;
+}
+
+void cn_detector_setup_start(const struct cn_conf *conf, struct cn_map *keys, bool multicast,
+	struct cn_detector_conf *ret)
+{
+	const char *provider = cn_map_str(keys, "quorum.provider");
+
+	*ret = (struct cn_detector_conf){0};
+	if (conf->detector.mode == CN_CONF_CLASSIC) {
+		return;
+	}
+	ret->me = conf->nodes[conf->local].nodeid;
+	ret->incarnation = draw_incarnation();
+	ret->multicast = multicast;
+	ret->counts_votes = provider != NULL && provider[0] != '\0';
+	cn_detector_setup_update(conf, ret);
+}
+
+void cn_detector_setup_update(const struct cn_conf *conf, struct cn_detector_conf *dc)
+{
+	if (dc->incarnation == 0) {
+		return;
+	}
+	dc->interval_ns = CN_US(conf->detector.interval_us);
+	dc->silence_ns = CN_MS(conf->detector.silence_ms);
+	dc->token_ns = CN_MS(conf->detector.token_ms);
+	dc->votes = dc->counts_votes ? conf->nodes[conf->local].quorum_votes : 1;
+}

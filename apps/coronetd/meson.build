@@ -1,3 +1,9 @@
+# The daemon looks for its watcher in its own directory, here and once installed.
+coronet_watch_exe = executable('coronet-watch', 'watch_main.c',
+  include_directories: root_inc,
+  install: true,
+  install_dir: get_option('sbindir'))
+
 # The daemon.
 coronetd_args = [
   '-DCN_VERSION="' + meson.project_version() + '"',
@@ -15,6 +21,7 @@ coronetd_exe = executable('coronetd',
   'version.c',
   c_args: coronetd_args,
   dependencies: [dep_host, dep_jemalloc, dep_preflight],
+  link_depends: coronet_watch_exe,
   build_rpath: transport_build_rpath,
   install_rpath: transport_rpath,
   install: true,

@@ -12,7 +12,7 @@
 /** With CN_CONF_CLASSIC all times are 0. */
 struct cn_conf_detector {
 	enum cn_conf_detection mode;
-	uint32_t token_ms;    /**< totem.token, with the coefficient's part only if that is written */
+	uint32_t token_ms; /**< totem.token, with the coefficient's part only if that is written */
 	uint32_t silence_ms;  /**< token_ms, plus totem.consensus if that is written */
 	uint32_t interval_us; /**< between two heartbeats */
 	uint32_t loss_min_ms; /**< Totem itself waits at least so long for the token */

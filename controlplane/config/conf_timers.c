@@ -118,7 +118,8 @@ static void detector(struct cn_conf_job *j, uint32_t written_ms)
 {
 	const struct cn_conf_totem *t = &j->c->totem;
 	struct cn_conf_detector *d = &j->c->detector;
-	uint32_t base_ms = cn_conf_job_written(j, "totem.token_coefficient") ? t->token_ms : written_ms;
+	uint32_t base_ms =
+		cn_conf_job_written(j, "totem.token_coefficient") ? t->token_ms : written_ms;
 
 	/* Such a file is valid only by the default coefficient, so it relies on that. */
 	if (base_ms < token_min_ms(j) && t->token_ms >= token_min_ms(j)) {

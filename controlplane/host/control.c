@@ -229,6 +229,9 @@ static void serve(struct cn_control *c, enum cn_control_tag tag)
 	case CN_CONTROL_NAMES:
 		c->reload.resolver.at = c->now;
 		break;
+	case CN_CONTROL_WATCHER:
+		cn_watcher_lost(&c->watcher);
+		break;
 	}
 }
 
@@ -348,7 +351,22 @@ enum cn_exit_status cn_control_run(struct cn_control *c)
 		}
 	}
 	cn_planes_stop(&c->planes);
+	if (cn_effects_left(c->effects)) { /* otherwise the peers learn it from the watcher */
+		cn_watcher_stop(&c->watcher);
+	}
 	return c->exit_status;
+}
+
+/** The watcher sends through the kernel, and an embedded node leaves its process alone. */
+static void start_watcher(struct cn_control *c)
+{
+	const struct cn_planes *p = &c->planes;
+
+	if (p->detector.incarnation != 0 && c->conf.guest == NULL &&
+		strcmp(p->transport_ops->name, "udp") == 0) {
+		cn_watcher_start(&c->watcher, c->conf.conf, p->detector.incarnation, c->epfd,
+			CN_CONTROL_WATCHER);
+	}
 }
 
 enum cn_exit_status cn_control_open(
@@ -377,6 +395,7 @@ enum cn_exit_status cn_control_open(
 	}
 	cn_control_reload_start(c);
 	begin_report(c);
+	start_watcher(c);
 	*ret = c;
 	return CN_EXIT_OK;
 }

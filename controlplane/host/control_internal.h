@@ -20,6 +20,7 @@
 #include "controlplane/host/reload/reload.h"
 #include "controlplane/host/ring_id_store.h"
 #include "controlplane/host/setup/dataplane_setup.h"
+#include "controlplane/host/watcher/watcher.h"
 #include "controlplane/log/blackbox.h"
 #include "controlplane/log/log.h"
 #include "controlplane/status/drop_log.h"
@@ -36,7 +37,8 @@ enum cn_control_tag {
 	CN_CONTROL_STORE,
 	CN_CONTROL_SERVER,
 	CN_CONTROL_OFFICE,
-	CN_CONTROL_NAMES
+	CN_CONTROL_NAMES,
+	CN_CONTROL_WATCHER
 };
 
 /** How far the daemon has stopped. */
@@ -76,10 +78,11 @@ struct cn_control {
 	bool stop_wanted; /**< the daemon is to end, with exit_status */
 	bool die_wanted;  /**< at once, without leaving */
 	struct cn_manage manage;
+	struct cn_watcher watcher;
 	struct cn_reload reload;
 	struct cn_precheck precheck;
 	bool quorate; /**< as the failure detector was last told */
-	bool synced; /**< a synchronisation has been completed: clients may connect */
+	bool synced;  /**< a synchronisation has been completed: clients may connect */
 	struct cn_linger linger;
 	bool more; /**< the office had work just now: there may be more */
 	cn_ns now;

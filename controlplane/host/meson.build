@@ -2,6 +2,7 @@
 subdir('health')
 subdir('reload')
 subdir('setup')
+subdir('watcher')
 
 # A library of its own, because the simulator links it without the loop.
 effects_lib = static_library('effects',
@@ -12,7 +13,7 @@ dep_effects = declare_dependency(link_with: effects_lib, include_directories: ro
   dependencies: [dep_core, dep_membership])
 
 host_deps = [dep_blackbox, dep_cmap, dep_effects, dep_health, dep_state_files, dep_reload,
-  dep_setup, dep_status_collect]
+  dep_setup, dep_status_collect, dep_watcher]
 host_lib = static_library('host',
   'control.c',
   'control_cfg.c',

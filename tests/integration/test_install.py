@@ -88,6 +88,7 @@ class Tree:
 def files(tree):
     """Everything that must be there is, and is apart from Corosync's."""
     wanted = list(tree.bin.values())
+    wanted.append(os.path.join(os.path.dirname(tree.bin["coronetd"]), "coronet-watch"))
     wanted += [os.path.join(tree.lib, f) for f in ("libcpg.so.4", "libcorosync_common.so.4",
                                                    "engines/cpg.so", "pkgconfig/libcpg.pc",
                                                    "pkgconfig/corosync.pc",

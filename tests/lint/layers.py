@@ -57,6 +57,7 @@ LAYERS = {
     "controlplane/host/setup": ["controlplane/config", "controlplane/engine_runtime",
                                 "controlplane/engines", "controlplane/log", "controlplane/sync",
                                 "dataplane", "ipc-shm/proto", "ipc-shm/server", "rings"],
+    "controlplane/host/watcher": ["controlplane/config", "controlplane/log", "dataplane/detector"],
     "controlplane/host": ["controlplane/host",
                           "controlplane/cmap", "controlplane/config", "controlplane/engines",
                           "controlplane/engine_runtime", "controlplane/log", "controlplane/status",

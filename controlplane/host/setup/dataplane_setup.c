@@ -373,7 +373,8 @@ static void fill_totem(struct cn_planes *p)
 		.me = p->conf->nodes[p->conf->local].nodeid,
 		.token_ns = CN_MS(CN_MAX(t->silence_ms, p->conf->detector.loss_min_ms)),
 		.warn_ns = t->token_warning_percent != 0
-				   ? CN_MS(CN_MAX(t->token_ms, p->conf->detector.loss_min_ms)) / 100 * t->token_warning_percent
+				   ? CN_MS(CN_MAX(t->token_ms, p->conf->detector.loss_min_ms)) /
+					     100 * t->token_warning_percent
 				   : CN_NEVER,
 		.retransmit_ns = CN_MS(t->token_retransmit_ms),
 		.hold_ns = CN_MS(t->hold_ms),

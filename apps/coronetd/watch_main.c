@@ -1,0 +1,154 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * coronet-watch: waits for the end of the daemon that started it, tells the daemon's peers, and
+ * exits. The peers form a ring without the node at once, so the report has to be certain: only a
+ * process descriptor counts, which becomes readable when the daemon's last thread is gone.
+ */
+#include "controlplane/host/watcher/watcher_proto.h"
+
+#include <errno.h>
+#include <ifaddrs.h>
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+/** Without close_range(2), inherited descriptors below this are closed. */
+#define FD_LIMIT 1024
+
+/** The notice may be lost, so it is sent after each of these pauses [ms]. */
+static const int pauses_ms[] = {0, 2, 8, 20};
+
+/** Standard input stays. Whoever reads the daemon's output must not have to wait for us. */
+static void close_inherited(void)
+{
+	if (syscall(SYS_close_range, STDOUT_FILENO, ~0u, 0) != 0) {
+		for (int fd = STDOUT_FILENO; fd < FD_LIMIT; fd++) {
+			(void)close(fd);
+		}
+	}
+}
+
+/** Takes the daemon's next message, if one waits. @return false: none, or none of this build */
+static bool receive(struct cn_watcher_msg *ret)
+{
+	struct cn_watcher_msg m;
+
+	if (recv(STDIN_FILENO, &m, sizeof m, MSG_DONTWAIT | MSG_TRUNC) != (ssize_t)sizeof m ||
+		m.n_peers > CN_NODES_MAX) {
+		return false;
+	}
+	*ret = m;
+	return true;
+}
+
+/** Keeps m current meanwhile. @return true once the daemon has ended; false: we cannot tell */
+static bool wait_for_end(struct cn_watcher_msg *m)
+{
+	struct pollfd fds[] = {{.fd = (int)syscall(SYS_pidfd_open, m->daemon, 0), .events = POLLIN},
+		{.fd = STDIN_FILENO, .events = POLLIN}};
+
+	if (fds[0].fd < 0) {
+		return getppid() != m->daemon;
+	}
+	/* A daemon that ended before the call may have left its id to another process. */
+	while (getppid() == m->daemon && (fds[0].revents & POLLIN) == 0) {
+		if (poll(fds, CN_ARRAY_LEN(fds), -1) < 0 && errno != EINTR) {
+			return false;
+		}
+		if (fds[1].revents != 0 && !receive(m)) {
+			fds[1].fd = -1;
+		}
+	}
+	return true;
+}
+
+/** @return the interface that has this link-local address, preferably that of its zone */
+static uint32_t scope_of(const struct sockaddr_in6 *local)
+{
+	uint32_t scope = local->sin6_scope_id;
+	struct ifaddrs *list;
+
+	if (getifaddrs(&list) != 0) {
+		return scope;
+	}
+	for (const struct ifaddrs *ifa = list; ifa != NULL; ifa = ifa->ifa_next) {
+		const struct sockaddr_in6 *a = (const void *)ifa->ifa_addr;
+
+		if (a != NULL && a->sin6_family == AF_INET6 &&
+			IN6_ARE_ADDR_EQUAL(&a->sin6_addr, &local->sin6_addr)) {
+			scope = a->sin6_scope_id;
+			if (scope == local->sin6_scope_id) {
+				break;
+			}
+		}
+	}
+	freeifaddrs(list);
+	return scope;
+}
+
+/** As in the transport, the zone of a link-local address may be missing or outdated. */
+static void set_scopes(struct cn_watcher_msg *m)
+{
+	if (m->local.sa.sa_family != AF_INET6 || !IN6_IS_ADDR_LINKLOCAL(&m->local.in6.sin6_addr)) {
+		return;
+	}
+	m->local.in6.sin6_scope_id = scope_of(&m->local.in6);
+	for (uint32_t i = 0; i < m->n_peers; i++) {
+		m->peers[i].in6.sin6_scope_id = m->local.in6.sin6_scope_id;
+	}
+}
+
+/**
+ * Sends the notice to every peer. Errors are ignored: a peer that gets nothing goes by silence.
+ * The socket is new, because packets for hosts that are off stay charged to the one before.
+ */
+static void send_notices(const struct cn_watcher_msg *m)
+{
+	bool v6 = m->local.sa.sa_family == AF_INET6;
+	socklen_t len = v6 ? sizeof m->local.in6 : sizeof m->local.in;
+	int fd = socket(m->local.sa.sa_family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	int tos = m->dscp << 2;
+
+	if (fd < 0) {
+		return;
+	}
+	(void)setsockopt(
+		fd, v6 ? IPPROTO_IPV6 : IPPROTO_IP, v6 ? IPV6_TCLASS : IP_TOS, &tos, sizeof tos);
+	if (bind(fd, &m->local.sa, len) == 0) {
+		for (uint32_t i = 0; i < m->n_peers; i++) {
+			(void)!sendto(fd, m->notice, sizeof m->notice, 0, &m->peers[i].sa, len);
+		}
+	}
+	(void)close(fd);
+}
+
+int main(void)
+{
+	static struct cn_watcher_msg m;
+
+	if (!receive(&m)) {
+		(void)fputs(CN_WATCHER_NAME ": coronetd of the same version starts this program; "
+					    "see coronetd(8)\n",
+			stderr);
+		return CN_WATCHER_BAD_INPUT;
+	}
+	close_inherited();
+	/* A daemon is often killed because memory is short. Without the right, we are only slower.
+	 */
+	(void)mlockall(MCL_CURRENT | MCL_ONFAULT);
+	if (!wait_for_end(&m)) {
+		return CN_WATCHER_CANNOT_WAIT;
+	}
+	while (receive(&m)) {
+		/* A reload may have come just before the end. */
+	}
+	set_scopes(&m);
+	for (size_t i = 0; i < CN_ARRAY_LEN(pauses_ms); i++) {
+		(void)poll(NULL, 0, pauses_ms[i]);
+		send_notices(&m);
+	}
+	return CN_WATCHER_REPORTED;
+}

@@ -1,0 +1,278 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""Failure detection with real daemons: which rings follow a fault, and in what order.
+
+No time is asserted. Where a change must not wait for silence, the token timeout is longer than the
+test waits. The bounds are checked in the simulator.
+"""
+import os
+import re
+import signal
+import subprocess
+import time
+
+import netns
+import vsrun
+
+SHORT = {"token": 600}
+# Longer than any wait here, so that only a report can end a ring.
+LONG = {"token": 120000, "token_retransmit": 100}
+WAIT_S = 30
+# A lasting fault is watched for so long after its change: more than token and consensus together.
+QUIET_S = 2.5
+VOTES = "quorum {\n\tprovider: corosync_votequorum\n}\n"
+ALL = [1, 2, 3]
+
+
+class Run(vsrun.Run):
+    """A cluster with votequorum, whose rings are read from the daemons' logs."""
+
+    def __init__(self, args, totem, nodes=3, **cluster):
+        totem = {"failure_detection": "heartbeat", **totem}
+        super().__init__(args.build, nodes, totem, quick=False, seed=args.seed, extra=VOTES,
+                         **cluster)
+        self.before = {}
+
+    def all_rings(self, nodeid):
+        """The members of each ring of the node's present daemon."""
+        log = self.cluster.log_text(nodeid).rpartition("starting up")[2]
+        rings, members = [], set()
+        for joined, left in re.findall(r"was formed\.(?: Members joined: ([\d ]*\d))?"
+                                       r"(?: Members left: ([\d ]*\d))?", log):
+            members = members - set(map(int, left.split())) | set(map(int, joined.split()))
+            rings.append(sorted(members))
+        return rings
+
+    def rings(self, nodeid):
+        """Those since mark()."""
+        return self.all_rings(nodeid)[self.before.get(nodeid, 0):]
+
+    def mark(self):
+        self.before = {i: len(self.all_rings(i)) for i in self.nodes}
+        self.fault()
+
+    def reach(self, members):
+        """Waits until these nodes have logged a ring of themselves."""
+        for i in members:
+            vsrun.wait_for(lambda i=i: self.all_rings(i)[-1:] == [members], WAIT_S,
+                           lambda i=i: f"node {i} had {self.all_rings(i)}, and no ring {members}")
+
+    def begin(self, members, senders=()):
+        """Starts these nodes, and a client on each of senders."""
+        self.cluster.start(*members)
+        self.wait(members)
+        self.reach(members)
+        for i in senders:
+            self.client(i, "--rate", 500, "--max", 400)
+        self.joined()
+        self.clients_have(20, WAIT_S)
+        self.mark()
+
+    def expect(self, *sides, quiet_s=0.0):
+        """Each side has formed its ring by exactly one change, and keeps it."""
+        for side in sides:
+            self.reach(side)
+        time.sleep(quiet_s)
+        for side in sides:
+            self.have_had(side, [side])
+
+    def have_had(self, nodeids, rings):
+        for i in nodeids:
+            if self.rings(i) != rings:
+                tail = "\n".join(self.cluster.log_text(i).splitlines()[-15:])
+                raise vsrun.Failed(f"node {i} had the rings {self.rings(i)}, not {rings}:\n{tail}")
+
+    def filter(self, nodeid, *rules):
+        """Replaces the test's own rules for what comes in at a node."""
+        lines = "".join(f"iifname eth0 {rule}\n" for rule in rules)
+        text = ("table inet test\ndelete table inet test\ntable inet test {\nchain input {\n"
+                f"type filter hook input priority 0;\n{lines}}}\n}}\n")
+        subprocess.run(self.cluster.nodes[nodeid].enter_argv(["nft", "-f", "-"]), input=text,
+                       text=True, check=True)
+
+    def watchers(self, nodeid):
+        """Ids of the node's coronet-watch processes that have not ended."""
+        found = []
+        for pid in self.cluster.processes_of(nodeid):
+            try:
+                if os.path.basename(os.readlink(f"/proc/{pid}/exe")) == "coronet-watch":
+                    found.append(pid)
+            except OSError:
+                pass  # it has ended meanwhile
+        return found
+
+    def end(self):
+        self.finish()
+        return self.verdict()
+
+
+def killed(args, transport, victim, senders, **cluster):
+    """The watcher reports a kill. A lone sender holds the token."""
+    with Run(args, LONG, transport=transport, **cluster) as run:
+        run.begin(ALL, senders)
+        run.kill(victim)
+        run.expect([i for i in ALL if i != victim])
+        vsrun.wait_for(lambda: not run.watchers(victim), WAIT_S, "the watcher is left behind")
+        run.cluster.start(victim)
+        run.reach(ALL)
+        return run.end()
+
+
+def watcher(args):
+    """It holds one descriptor of the daemon's, follows a reload, outlasts SIGTERM, does not report
+    a stopped daemon, and is gone after a clean stop."""
+    with Run(args, LONG) as run:
+        cluster = run.cluster
+        whole = cluster.conf(cluster.nodes[1])
+        cluster.set_conf(1, re.sub(r"\tnode {[^}]*nodeid: 3\n[^}]*}\n", "", whole))
+        run.begin([1, 2])
+        cluster.set_conf(1, whole)
+        cluster.nodes[1].daemon.send_signal(signal.SIGHUP)
+        cluster.start(3)
+        run.reach(ALL)
+        run.mark()
+        (pid,) = run.watchers(1)
+        held = sorted(os.readlink(f"/proc/{pid}/fd/{fd}") for fd in os.listdir(f"/proc/{pid}/fd"))
+        if len(held) != 2 or "pidfd" not in held[0] or "socket" not in held[1]:
+            raise vsrun.Failed(f"the watcher holds {held}")
+        os.kill(pid, signal.SIGTERM)
+        cluster.pause(1)
+        time.sleep(0.5)
+        run.have_had(ALL, [])
+        cluster.stop(2)
+        if run.watchers(2):
+            raise vsrun.Failed("the watcher outlasts a clean stop")
+        run.kill(1)
+        run.reach([3])
+
+
+def watcher_killed_first(args):
+    with Run(args, SHORT) as run:
+        run.begin(ALL, [1])
+        os.kill(*run.watchers(3), signal.SIGKILL)
+        run.cluster.wait_log(3, r"coronet-watch does not run \(it was ended by signal 9\)")
+        run.have_had(ALL, [])
+        run.kill(3)
+        run.expect([1, 2])
+        return run.end()
+
+
+def classic(args):
+    """No watcher runs, and a kill costs Totem's timeouts."""
+    with Run(args, {**vsrun.QUICK, "failure_detection": "classic"}) as run:
+        run.begin(ALL)
+        if run.watchers(3):
+            raise vsrun.Failed("a watcher runs")
+        run.kill(3)
+        run.expect([1, 2])
+        vsrun.wait_for(lambda: run.timeouts(1) != 0, WAIT_S, "no timeout was counted")
+
+
+def silent_host(args):
+    """Totem's own timeouts grow with the default coefficient; none of them is waited for."""
+    with Run(args, SHORT, nodes=5) as run:
+        run.begin(run.nodes, [1, 5])
+        waited = run.timeouts(1)
+        run.cluster.cable(5, 0, False)
+        run.expect([1, 2, 3, 4], [5])
+        text = run.end()
+        if run.timeouts(1) != waited:
+            raise vsrun.Failed("a timeout of Totem was waited for")
+        return text
+
+
+def lasting(args, fault, transport="udpu"):
+    """A fault that node 3 has costs one change, and its end another."""
+    with Run(args, SHORT, transport=transport) as run:
+        run.begin(ALL, [1, 3])
+        run.filter(*fault)
+        run.expect([1, 2], [3], quiet_s=QUIET_S)
+        run.mark()
+        run.filter(fault[0])
+        run.expect(ALL)
+        return run.end()
+
+
+def rejected(args):
+    """The "port unreachable" of a firewall ends no ring, one way or both."""
+    with Run(args, LONG) as run:
+        run.begin(ALL, ALL)
+        for node, source in ((1, 3), (3, 1)):
+            run.filter(node, f"ip saddr {netns.PREFIX}.{source} meta l4proto udp reject")
+            time.sleep(0.7)
+        if not re.search(r"IcmpInDestUnreachs +[1-9]", run.cluster.run(3, ["nstat", "-as"]).stdout):
+            raise vsrun.Failed("node 3 got no ICMP message, so nothing was shown")
+        run.filter(1)
+        run.filter(3)
+        text = run.end()
+        run.have_had(ALL, [])
+        return text
+
+
+def old_file(args):
+    """Node 3 returns with a file that lacks node 4, and does not disturb the others."""
+    with Run(args, {**SHORT, "config_version": 2}, nodes=4) as run:
+        cluster = run.cluster
+        old = re.sub(r"\tnode {[^}]*nodeid: 4\n[^}]*}\n", "", cluster.conf(cluster.nodes[3]))
+        cluster.set_conf(3, old.replace("config_version: 2", "config_version: 1"))
+        run.begin([1, 2, 4], [1])
+        cluster.start(3)
+        run.expect([3], quiet_s=QUIET_S)
+        run.have_had([1, 2, 4], [])
+        return run.end()
+
+
+def flapping(args):
+    """A node that is lost again and again is held out, and is let in once it stays."""
+    with Run(args, SHORT) as run:
+        run.begin(ALL, [1])
+        for _ in range(4):
+            run.cluster.partition([1, 2], [3])
+            time.sleep(1)
+            run.cluster.merge()
+            time.sleep(0.2)
+        changes = len(run.rings(1))
+        if changes not in (1, 2, 3):
+            raise vsrun.Failed(f"node 1 had the rings {run.rings(1)}")
+        run.reach(ALL)
+        run.end()
+        return f"changes in four flaps: {changes}"
+
+
+def beside_corosync(args):
+    """Corosync logs nothing about heartbeats or about the watcher's notice."""
+    try:
+        kinds = {1: netns.Coronet.of_build(args.build), 3: netns.Corosync()}
+    except netns.NetnsError as e:
+        raise vsrun.NotRun(str(e)) from e
+    with Run(args, vsrun.QUICK, kind={**kinds, 2: kinds[1]}) as run:
+        run.up()
+        run.kill(2)
+        run.wait([1, 3])
+        lines = run.cluster.log_text(3).partition("A new membership")[2].splitlines()[1:]
+        usual = (r"A new membership|A processor failed|Failed to receive the leave|"
+                 r"Token has not been received|\[(QUORUM|MAIN  |VOTEQ |CPG   )\]")
+        odd = [line for line in lines if not re.search(usual, line)]
+        if odd or not lines:
+            raise vsrun.Failed("corosync logs:\n" + "\n".join(odd))
+
+
+def main():
+    from_3 = f"ip saddr {netns.PREFIX}.3 meta l4proto udp"
+    vsrun.parts(vsrun.arguments(__doc__), [
+        ("a daemon is killed", lambda a: killed(a, "udpu", 3, ALL, family=6)),
+        ("the token's holder is killed", lambda a: killed(a, "udp", 1, [1])),
+        ("the watcher", watcher),
+        ("the watcher is killed first", watcher_killed_first),
+        ("classic", classic),
+        ("a silent host", silent_host),
+        ("one direction is dropped", lambda a: lasting(a, (1, f"{from_3} drop"))),
+        ("a rejecting firewall", rejected),
+        ("multicast is lost", lambda a: lasting(a, (3, "ip daddr 224.0.0.0/4 drop"), "udp")),
+        ("an old file", old_file),
+        ("a node that flaps", flapping),
+        ("beside corosync", beside_corosync)])
+
+
+if __name__ == "__main__":
+    main()

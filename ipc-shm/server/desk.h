@@ -114,7 +114,7 @@ CN_MUST_CHECK bool cn_desk_ready(const struct cn_desk *d);
 uint32_t cn_desk_poll(void *desk, cn_ns now);
 /** Source. @return first message to send, or NULL; it stays first until it is sent @role owner */
 const struct cn_out *cn_desk_next(void *desk);
-/** Source: marks the first message, and those in the clients' queues. @role owner */
+/** Source: marks the first message, and those in the port and the clients' queues. @role owner */
 void cn_desk_mark(void *desk);
 /** Source. @return as cn_desk_next(), but only a marked message @role owner */
 const struct cn_out *cn_desk_next_marked(void *desk);

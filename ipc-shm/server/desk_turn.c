@@ -91,6 +91,9 @@ void cn_desk_mark(void *desk)
 	struct cn_list *l;
 
 	d->cur_marked = cn_desk_next(d) != NULL;
+	if (d->conf.port != NULL) {
+		cn_port_mark(d->conf.port);
+	}
 	CN_LIST_FOREACH (l, &d->ready) {
 		struct cn_client *c = CN_CONTAINER_OF(l, struct cn_client, ready);
 
@@ -102,6 +105,10 @@ const struct cn_out *cn_desk_next_marked(void *desk)
 {
 	struct cn_desk *d = desk;
 
+	if (d->out == NULL && d->conf.port != NULL) {
+		d->out = cn_port_next_marked(d->conf.port);
+		d->cur_marked = d->out != NULL;
+	}
 	offer_in_turn(d, true);
 	return d->cur_marked ? d->out : NULL;
 }

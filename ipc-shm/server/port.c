@@ -28,6 +28,7 @@ struct cn_port {
 	struct cn_wake sleeper;
 	uint64_t cursor; /**< behind the message in `out`, if there is one */
 	uint64_t seen;   /**< all before it has been counted by cn_port_backlog() */
+	uint64_t mark;   /**< all before it waited at the last cn_port_mark() */
 	struct cn_out out;
 	uint16_t tag; /**< of the message in `out` */
 	bool have;
@@ -151,6 +152,18 @@ const struct cn_out *cn_port_next(struct cn_port *p)
 	p->tag = rec.type;
 	p->have = true;
 	return &p->out;
+}
+
+void cn_port_mark(struct cn_port *p)
+{
+	uint64_t from = cn_spsc_var_released(&p->cons);
+
+	p->mark = from + cn_spsc_var_pending(&p->cons, from);
+}
+
+const struct cn_out *cn_port_next_marked(struct cn_port *p)
+{
+	return cn_spsc_var_released(&p->cons) < p->mark ? cn_port_next(p) : NULL;
 }
 
 void cn_port_sent(struct cn_port *p)

@@ -53,6 +53,10 @@ uint16_t cn_port_tag(const struct cn_port *p);
 
 /** @return first waiting message, or NULL; it stays first until cn_port_sent() @role owner */
 const struct cn_out *cn_port_next(struct cn_port *p);
+/** Marks the messages that wait. @role owner */
+void cn_port_mark(struct cn_port *p);
+/** @return as cn_port_next(), but only a marked message @role owner */
+const struct cn_out *cn_port_next_marked(struct cn_port *p);
 /** It is in frames now. @role owner */
 void cn_port_sent(struct cn_port *p);
 /** @return bytes that wait; these do not keep the data plane awake @role owner */

@@ -407,6 +407,61 @@ static void next__nothing_to_send_at_its_turn__dropped(void **state)
 	expect_assert_failure(cn_desk_sent(desk));
 }
 
+/* Sends all marked messages; their first bytes. */
+static const char *send_marked(void)
+{
+	static char text[16];
+	size_t n = 0;
+
+	while (cn_desk_next_marked(desk) != NULL) {
+		assert_true(n + 1 < sizeof text);
+		text[n++] = send_one();
+	}
+	text[n] = '\0';
+	return text;
+}
+
+/* A message of one byte for each letter. */
+static void submit(struct cn_fake_client *c, const char *letters)
+{
+	for (; *letters != '\0'; letters++) {
+		assert_true(cn_fake_client_put(c, CN_FAKE_SEND, letters, 1));
+	}
+	(void)poll_desk();
+}
+
+static void next_marked__messages_before_and_after_the_mark__only_the_earlier(void **state)
+{
+	(void)state;
+	struct cn_fake_client *a = attach();
+	struct cn_fake_client *b = attach();
+	struct cn_fake_client *late = attach();
+
+	submit(a, "ab");
+	submit(b, "cd");
+	assert_true(cn_port_send(port, "p", 1, NULL, 0, false));
+	assert_true(cn_port_send(port, "q", 1, NULL, 0, false));
+	assert_string_equal(send_marked(), "");
+	cn_desk_mark(desk);
+	submit(a, "x");
+	submit(late, "y");
+	assert_true(cn_port_send(port, "r", 1, NULL, 0, false));
+	assert_string_equal(send_marked(), "pqabcd");
+	assert_non_null(cn_desk_next(desk)); /* first in line, and still not marked */
+	assert_string_equal(send_marked(), "");
+	cn_desk_mark(desk);
+	assert_string_equal(send_marked(), "rxy");
+	assert_int_equal(cn_desk_backlog(desk), 0);
+
+	/* The last marked request turns out to be no message. */
+	submit(a, "a");
+	assert_true(cn_fake_client_put(a, CN_FAKE_SILENT, "s", 1));
+	(void)poll_desk();
+	cn_desk_mark(desk);
+	submit(a, "z");
+	assert_string_equal(send_marked(), "a");
+}
+
 /* ---- sleeping ---- */
 
 static bool rung(void)
@@ -722,6 +777,7 @@ int main(void)
 		T(next__clients_in_turn__by_bytes_after_the_port),
 		T(poll__message_in_the_port__is_work_until_it_is_counted),
 		T(next__nothing_to_send_at_its_turn__dropped),
+		T(next_marked__messages_before_and_after_the_mark__only_the_earlier),
 		T(park__idle_for_its_time__rings_and_is_polled_again),
 		T(poll__many_parked_and_no_sleep__found_by_the_doorbell),
 		T(arm__hot_client_commits__rings_or_keeps_awake),

@@ -133,8 +133,7 @@ const struct cn_schema_row cn_schema_rows[] = {
 	{"totem.hold", U32, RUNTIME, .unit = "ms", .min = 14, .max = UINT32_MAX,
 		.deflt_doc = "0.8 * token_retransmit - 10", CONF(totem.hold_ms), FLAGS(ZERO),
 		.help = "How long the representative holds the token of an idle ring. The holder "
-			"of "
-			"a parked token asks all members to acknowledge at least this often."},
+			"of a parked token asks all members to acknowledge at least this often."},
 	{"totem.token_lease", U32, RUNTIME, .unit = "ms", .min = 0, .max = 1000, .deflt = "5",
 		CONF(totem.lease_ms),
 		.help = "Coronet's own. A sender keeps the token, and sends without waiting for so "

@@ -519,9 +519,9 @@ static uint32_t take_requests(struct cn_core *c)
 	if (work == 0) {
 		return 0;
 	}
+	/* A stall since the step began must not stretch the lease. */
 	if (c->reads_clock) {
-		c->now = cn_clock_now(); /* a stall since the step began must not stretch the lease
-					  */
+		c->now = cn_clock_now();
 	}
 	kick(c);
 	return c->n_outbox != 0 ? work + show_and_flush(c) : work;

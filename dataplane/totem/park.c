@@ -13,8 +13,7 @@
 #include "dataplane/totem/token_forward.h"
 #include "dataplane/totem/token_stats.h"
 
-/** Visits in a row without demand elsewhere before the token is parked, since that costs a round.
- */
+/** Visits in a row without demand elsewhere before the token is parked, which costs a round. */
 #define CALM_VISITS 2u
 
 /** Can the token be parked on this ring? Another member may finish its synchronisation first. */
@@ -179,7 +178,13 @@ static void follow_token(struct cn_totem *t, const struct cn_park_packet *m, cn_
 	/* A token that is handed over has not been accepted yet. */
 	uint32_t token_seq = m->token_seq - ((m->flags & CN_PARK_HANDOVER) != 0);
 
+	/* Nobody can know more than the holder, unless a packet was forged or damaged. */
 	if (p->holding) {
+		if (cn_seq_lt(t->ring->token_seq, token_seq)) {
+			cn_instance_give_up(t, CN_DOWN_HOLE, NULL); /* there may be two tokens */
+		}
+		/* The rotating token resets a wrong number; a wrong frame makes it end the ring. */
+		p->rotate |= cn_seq_lt(p->seq, m->seq);
 		return;
 	}
 	if (cn_seq_lt(t->ring->token_seq, token_seq)) {
@@ -312,8 +317,10 @@ static cn_ns earlier(cn_ns at, const struct cn_park_retry *retry)
 void cn_park_run(struct cn_totem *t, cn_ns now)
 {
 	struct cn_park *p = &t->park;
-	cn_ns due_at = p->holding ? cn_park_hold(t, now) : CN_NEVER;
+	cn_ns due_at;
 
+	t->ring->cbl = cn_send_backlog(t); /* for the statistics only */
+	due_at = p->holding ? cn_park_hold(t, now) : CN_NEVER;
 	if (!p->active || t->down_wanted) {
 		return;
 	}

@@ -11,6 +11,11 @@
 
 /** Turns with the same member after which the token leaves with our message, unasked. */
 #define TURNS_TO_PREDICT 2u
+/**
+ * After so many hand-overs all members are told the token's number. Frames do not carry it, and
+ * across the wrap two numbers compare rightly only within CN_SEQ_SHIFT.
+ */
+#define ANNOUNCE_EVERY (CN_SEQ_SHIFT / 64)
 
 void cn_park_want(struct cn_totem *t, cn_ns now)
 {
@@ -108,8 +113,8 @@ void cn_park_accept(struct cn_totem *t, const struct cn_park_packet *m, cn_ns no
 
 	if (m->target != r->me || p->holding ||
 		(cn_seq_lte(m->token_seq, r->token_seq) && !CN_MUTANT(handover_twice))) {
-		cn_park_ack_owe(
-			t, m->nodeid, now); /* tells its sender that the token has arrived */
+		/* Tells its sender that the token has arrived. */
+		cn_park_ack_owe(t, m->nodeid, now);
 		return;
 	}
 	if (m->seq == p->handover.seq) {
@@ -125,6 +130,9 @@ void cn_park_accept(struct cn_totem *t, const struct cn_park_packet *m, cn_ns no
 	p->handover_retry.at = 0;
 	if (r->aru != p->seq) {
 		cn_park_ack_owe(t, m->nodeid, now); /* asks for what we miss */
+	}
+	if (r->token_seq % ANNOUNCE_EVERY == 0) {
+		cn_park_say(t, 0, 0, now);
 	}
 	t->stats.token_holder = r->me;
 }

@@ -20,6 +20,8 @@
 
 /** After a round has failed, the token rotates for so many token timeouts. */
 #define ROTATE_AFTER_FAILURE 4u
+/** How often a holder looks for a free frame when the pool is empty. */
+#define POOL_RETRY CN_MS(1)
 
 static bool may_send(const struct cn_totem *t)
 {
@@ -137,29 +139,47 @@ static cn_ns next_round(const struct cn_totem *t)
 /**
  * Asks for acknowledgements as needed.
  *
- * @param waiting true if messages wait; they are marked
+ * @param stalled true if marked messages wait for the lease or for room in the window
  * @return when the holder has more to do
  */
-static cn_ns keep(struct cn_totem *t, bool waiting, cn_ns now)
+static cn_ns run_rounds(struct cn_totem *t, bool stalled, cn_ns now)
 {
 	struct cn_park *p = &t->park;
-	bool covered = covers(t, p->lease_from, p->marked_at);
+	bool covered = covers(t, CN_MAX(p->lease_from, p->last.at), p->marked_at);
 
-	if (cn_park_retry_due(&p->open_retry, now)) {
-		cn_park_round_retry(t, now);
-	}
-	if (waiting && covered && room(t) != 0) {
-		return now + CN_US(1); /* max_messages ended the burst, or the pool is empty */
-	}
-	if (p->open.at == 0 ? waiting || now >= next_round(t)
-			    : waiting && !covered && !covers(t, p->last.at, p->marked_at)) {
+	if (p->open.at == 0 ? stalled || now >= next_round(t) : stalled && !covered) {
 		cn_park_round_begin(t, now);
 		cn_park_say(t, 0, CN_PARK_ASK, now);
 	}
 	if (p->open.at != 0) {
 		return p->open.at + t->conf.retransmit_ns;
 	}
-	return waiting ? now + CN_US(1) : next_round(t); /* alone, a round is complete at once */
+	return stalled ? now + CN_US(1) : next_round(t); /* alone, a round is complete at once */
+}
+
+/**
+ * The holder keeps the token.
+ *
+ * @param sent    true if it has just sent frames
+ * @param waiting true if messages wait; they are marked
+ * @return when it has more to do
+ */
+static cn_ns keep(struct cn_totem *t, bool sent, bool waiting, cn_ns now)
+{
+	struct cn_park *p = &t->park;
+	bool allowed = waiting && covers(t, p->lease_from, p->marked_at) && room(t) != 0;
+
+	if (cn_park_retry_due(&p->open_retry, now)) {
+		cn_park_round_retry(t, now);
+	}
+	if (!allowed) {
+		return run_rounds(t, waiting, now);
+	}
+	if (sent) {
+		return now + CN_US(1); /* max_messages ended the burst */
+	}
+	/* The pool is empty. Rounds go on: they release frames, and keep the ring alive. */
+	return cn_ns_min(run_rounds(t, false, now), now + POOL_RETRY);
 }
 
 /**
@@ -205,5 +225,5 @@ cn_ns cn_park_hold(struct cn_totem *t, cn_ns now)
 	if (p->holding && !waiting && is_idle(t, now)) {
 		cn_park_move_on(t, now);
 	}
-	return p->holding ? keep(t, waiting, now) : CN_NEVER;
+	return p->holding ? keep(t, sent, waiting, now) : CN_NEVER;
 }

@@ -171,14 +171,30 @@ static const struct cn_out *op_next(void *env, enum cn_out_set set)
 {
 	struct cluster_node *n = env;
 
+	if (set == CN_OUT_MARKED) {
+		return n->n_marked != 0 ? &n->first[CN_OUT_NORMAL]->out : NULL;
+	}
 	return n->first[set] != NULL ? &n->first[set]->out : NULL;
+}
+
+static void op_mark(void *env)
+{
+	struct cluster_node *n = env;
+
+	n->n_marked = 0;
+	for (const struct cluster_out *o = n->first[CN_OUT_NORMAL]; o != NULL; o = o->next) {
+		n->n_marked++;
+	}
 }
 
 static void op_done(void *env, enum cn_out_set set)
 {
 	struct cluster_node *n = env;
-	struct cluster_out *o = n->first[set];
+	struct cluster_out *o;
 
+	set = set == CN_OUT_MARKED ? CN_OUT_NORMAL : set;
+	o = n->first[set];
+	n->n_marked -= set == CN_OUT_NORMAL && n->n_marked != 0;
 	n->bytes[set] -= o->out.head_len + o->out.body_len;
 	n->first[set] = o->next;
 	if (o->next == NULL) {
@@ -268,6 +284,7 @@ static const struct cn_totem_ops ops = {
 	.next = op_next,
 	.done = op_done,
 	.backlog = op_backlog,
+	.mark = op_mark,
 	.ready = op_ready,
 	.deliver = op_deliver,
 	.conf = op_conf,

@@ -44,6 +44,7 @@ struct cluster_node {
 	struct cn_install in;
 	struct cluster_out *first[2], *last[2];
 	uint32_t bytes[2];
+	uint32_t n_marked; /**< the first of CN_OUT_NORMAL */
 	struct cluster_event *log;
 	uint32_t n_log;
 	uint64_t digest; /**< over all deliveries, in order */

@@ -1,4 +1,4 @@
-foreach name : ['pack_wire', 'seq', 'wire']
+foreach name : ['pack_wire', 'park_wire', 'seq', 'wire']
   test('totem_' + name, executable('test_' + name, 'test_' + name + '.c',
     dependencies: [dep_unit, dep_totem, dep_wire_walk]), suite: 'unit')
 endforeach
@@ -11,8 +11,8 @@ cluster_lib = static_library('cluster', 'cluster.c',
   include_directories: root_inc, dependencies: [dep_unit, dep_totem])
 dep_cluster = declare_dependency(link_with: cluster_lib, dependencies: [dep_unit, dep_totem])
 
-foreach name : ['accelerated', 'deliver', 'flow', 'handover', 'install', 'pack', 'token',
-  'token_rest', 'totem', 'window']
+foreach name : ['accelerated', 'deliver', 'flow', 'handover', 'install', 'pack', 'park',
+  'token', 'token_rest', 'totem', 'window']
   test('totem_' + name, executable('test_' + name, 'test_' + name + '.c',
     dependencies: dep_cluster), suite: 'unit')
 endforeach

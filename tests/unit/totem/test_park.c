@@ -1,0 +1,293 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The parked token in cases that the simulator does not reach: forged packets, an empty pool, a
+ * reload, and numbers that wrap while it stays parked.
+ */
+#include "dataplane/totem/park_wire.h"
+#include "dataplane/totem/seq.h"
+#include "tests/unit/totem/token_bed.h"
+
+#define HOLDER 2u
+/** Numbers begin here, so that they wrap. */
+#define FIRST (UINT32_MAX - 200u)
+
+static struct cluster_node *node(uint32_t id)
+{
+	return &fx.c.node[id - 1];
+}
+
+static const struct cn_totem_stats *stats(uint32_t id)
+{
+	return cn_totem_stats(node(id)->t);
+}
+
+static cn_ns next_timer(void)
+{
+	cn_ns at = CN_NEVER;
+
+	for (uint32_t id = 1; id <= fx.c.n; id++) {
+		at = cn_ns_min(at, cn_totem_deadline(node(id)->t));
+	}
+	return at;
+}
+
+/** Lets time pass. @return packets carried and timers run */
+static uint32_t pass(cn_ns time)
+{
+	cn_ns end = fx.c.now + time;
+	uint32_t steps = 0;
+
+	for (; fx.c.now < end && (fx.c.first != NULL || next_timer() <= end); steps++) {
+		cluster_run(&fx.c, 1);
+	}
+	fx.c.now = CN_MAX(fx.c.now, end);
+	return steps;
+}
+
+/** Sends a message, which all must deliver within a short time. */
+static void send_one(uint32_t id)
+{
+	uint64_t n = node(id)->n_delivered + 1;
+
+	cluster_send(&fx.c, id, CN_OUT_NORMAL, 64, 0);
+	(void)pass(CN_US(100));
+	for (uint32_t k = 1; k <= fx.c.n; k++) {
+		assert_int_equal(node(k)->n_delivered, n);
+	}
+}
+
+/** Three nodes, with the token parked at HOLDER. */
+static void open_parked(void)
+{
+	cluster_open(&fx.c, 3, &fx.conf);
+	fx.c.now = CN_SEC(1);
+	cluster_install(&fx.c, FIRST);
+	for (uint32_t id = 1; id <= fx.c.n; id++) {
+		node(id)->ring->token_seq = FIRST - 1;
+		node(id)->ring->stable = node(id)->ring->sent_aru = FIRST;
+	}
+	cluster_sync_done(&fx.c, &(struct cn_limits){.window_size = 50,
+					 .max_messages = 17,
+					 .features = CN_FEATURE_SAFE | CN_FEATURE_PARK});
+	assert_int_equal(cluster_token(&fx.c, 1, tok(FIRST, FIRST, FIRST, 0)), CN_OK);
+	(void)pass(CN_MS(1));
+	send_one(HOLDER);
+	(void)pass(CN_MS(10));
+	assert_int_equal(stats(HOLDER)->token_holder, HOLDER);
+}
+
+/** What a member could truthfully say now. */
+static struct cn_park_packet packet_of(uint32_t id)
+{
+	const struct cn_ring *r = node(HOLDER)->ring;
+
+	return (struct cn_park_packet){.nodeid = id,
+		.ring = r->id,
+		.token_seq = r->token_seq,
+		.seq = r->high_seq,
+		.aru = r->aru,
+		.stable = r->stable};
+}
+
+static enum cn_verdict inject(uint32_t id, const struct cn_park_packet *m)
+{
+	uint8_t bytes[CN_PARK_WIRE_BYTES(CN_WIRE_RTR_MAX)];
+
+	cn_park_wire_encode(m, bytes);
+	return cluster_inject(&fx.c, id, bytes, (uint32_t)CN_PARK_WIRE_BYTES(m->n_missing));
+}
+
+/** The ring outlasts its token timeout, and every member can send. */
+static void assert_ring_works(void)
+{
+	(void)pass(2 * fx.conf.token_ns);
+	for (uint32_t id = 1; id <= fx.c.n; id++) {
+		assert_null(node(id)->down);
+		cn_totem_check(node(id)->t);
+		send_one(id);
+	}
+}
+
+static void packet__not_of_this_ring__dropped(void **state)
+{
+	struct cn_park_packet m;
+
+	(void)state;
+	open_parked();
+	m = packet_of(77);
+	assert_int_equal(inject(1, &m), CN_DROP_FIELD);
+	m = packet_of(3);
+	assert_int_equal(inject(3, &m), CN_DROP_DUP);
+	m.target = 2;
+	assert_int_equal(inject(1, &m), CN_DROP_FIELD);
+	m.seq += CN_WINDOW_SLOTS;
+	assert_int_equal(inject(2, &m), CN_DROP_FIELD);
+	m.ring.seq++;
+	assert_int_equal(inject(2, &m), CN_DROP_RING);
+	assert_ring_works();
+}
+
+static void packet__ring_without_the_feature__dropped(void **state)
+{
+	struct cn_park_packet m;
+
+	(void)state;
+	open_with(3);
+	cluster_sync_done(&fx.c, &(struct cn_limits){.window_size = 50, .max_messages = 17});
+	m = packet_of(3);
+	m.flags = CN_PARK_HANDOVER;
+	m.target = 1;
+	m.token_seq += 5;
+	assert_int_equal(inject(1, &m), CN_DROP_STATE);
+	assert_string_equal(sent(), "");
+}
+
+static void packet__impossible_numbers__ring_goes_on(void **state)
+{
+	static const uint32_t offsets[] = {100, 1u << 30, 1u << 31, 0u - 100000};
+
+	(void)state;
+	open_parked();
+	for (size_t i = 0; i < CN_ARRAY_LEN(offsets); i++) {
+		for (uint32_t id = 1; id <= 2; id++) {
+			struct cn_park_packet m = packet_of(3);
+
+			m.target = id;
+			m.flags = CN_PARK_ASK | CN_PARK_ACK | CN_PARK_WANT | 0xFFFFFF00u;
+			m.aru = m.stable = m.echo = m.missing[0] = m.seq + offsets[i];
+			m.n_missing = 1;
+			assert_int_equal(inject(id, &m), CN_OK);
+			assert_ring_works();
+		}
+	}
+}
+
+static void packet__names_frames_that_never_were__not_requested_for_ever(void **state)
+{
+	struct cn_park_packet m;
+	uint64_t requested;
+
+	(void)state;
+	open_parked();
+	m = packet_of(3);
+	m.seq += 100;
+	assert_int_equal(inject(1, &m), CN_OK);
+	send_one(HOLDER);
+	(void)pass(CN_MS(10));
+	requested = stats(1)->mcast_requested;
+	assert_ring_works();
+	assert_int_equal(stats(1)->mcast_requested, requested);
+}
+
+static void ack__echo_from_the_future__gives_no_lease(void **state)
+{
+	(void)state;
+	open_parked();
+	for (uint32_t id = 1; id <= 3; id += 2) {
+		struct cn_park_packet m = packet_of(id);
+
+		m.target = HOLDER;
+		m.flags = CN_PARK_ACK;
+		m.echo = cn_park_stamp(fx.c.now + CN_SEC(1));
+		assert_int_equal(inject(HOLDER, &m), CN_OK);
+	}
+	cluster_send(&fx.c, HOLDER, CN_OUT_NORMAL, 64, 0);
+	assert_int_equal(node(HOLDER)->n_delivered, 1);
+}
+
+static void handover__forged__the_two_holders_do_not_last(void **state)
+{
+	struct cn_park_packet m;
+
+	(void)state;
+	open_parked();
+	m = packet_of(HOLDER);
+	m.flags = CN_PARK_HANDOVER;
+	m.target = 3;
+	m.token_seq++;
+	assert_int_equal(inject(3, &m), CN_OK);
+	cluster_send(&fx.c, 3, CN_OUT_NORMAL, 64, 0);
+	(void)pass(CN_US(3)); /* its round has reached the true holder */
+	assert_non_null(node(HOLDER)->down);
+	assert_int_equal(node(HOLDER)->why, CN_DOWN_HOLE);
+}
+
+/** Left alone, it would be delivered at that member in place of the true one. */
+static void frame__forged_ahead_of_the_holder__ends_the_ring(void **state)
+{
+	(void)state;
+	open_parked();
+	assert_int_equal(cluster_mcast(&fx.c, 1, HOLDER, node(1)->ring->aru + 50), CN_OK);
+	(void)pass(fx.conf.retransmit_ns);
+	assert_non_null(node(1)->down);
+	assert_int_equal(node(1)->why, CN_DOWN_HOLE);
+}
+
+static void holder__no_free_frame__keeps_the_ring_without_spinning(void **state)
+{
+	(void)state;
+	open_parked();
+	node(HOLDER)->starved = true;
+	cluster_send(&fx.c, HOLDER, CN_OUT_NORMAL, 64, 0);
+	assert_in_range(pass(CN_MS(100)), 1, 200);
+	(void)pass(2 * fx.conf.token_ns);
+	node(HOLDER)->starved = false;
+	(void)pass(CN_MS(2));
+	assert_int_equal(node(1)->n_delivered, 2);
+	assert_ring_works();
+}
+
+static void set_lease(uint32_t id, cn_ns lease)
+{
+	node(id)->conf.lease_ns = lease;
+	cn_totem_reconf(node(id)->t, &node(id)->conf);
+}
+
+static void reconf__lease_0_at_any_node__rotates_until_it_is_set_again(void **state)
+{
+	(void)state;
+	open_parked();
+	for (uint32_t id = 1; id <= fx.c.n; id++) {
+		set_lease(id, 0);
+		(void)pass(fx.conf.hold_ns + CN_MS(1));
+		for (uint32_t k = 1; k <= fx.c.n; k++) {
+			send_one(k);
+			assert_int_equal(stats(k)->token_holder, 0);
+		}
+		set_lease(id, CN_MS(1));
+		send_one(HOLDER);
+		send_one(HOLDER);
+		assert_int_equal(stats(HOLDER)->token_holder, HOLDER);
+	}
+	assert_ring_works();
+}
+
+/** The third member hears only frames, and these do not carry the token's number. */
+static void handover__two_take_turns_across_the_wrap__the_third_keeps_up(void **state)
+{
+	(void)state;
+	open_parked();
+	for (uint32_t i = 0; i < CN_SEQ_SHIFT + 1000; i++) {
+		send_one(1 + i % 2);
+	}
+	assert_true(stats(1)->token_handovers + stats(2)->token_handovers > CN_SEQ_SHIFT);
+	assert_ring_works();
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(packet__not_of_this_ring__dropped),
+		TEST(packet__ring_without_the_feature__dropped),
+		TEST(packet__impossible_numbers__ring_goes_on),
+		TEST(packet__names_frames_that_never_were__not_requested_for_ever),
+		TEST(ack__echo_from_the_future__gives_no_lease),
+		TEST(handover__forged__the_two_holders_do_not_last),
+		TEST(frame__forged_ahead_of_the_holder__ends_the_ring),
+		TEST(holder__no_free_frame__keeps_the_ring_without_spinning),
+		TEST(reconf__lease_0_at_any_node__rotates_until_it_is_set_again),
+		TEST(handover__two_take_turns_across_the_wrap__the_third_keeps_up),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The ports together; see trunk.h. Every frame but a token goes to all nodes or comes from
- * membership, so a frame to one node is what linkset.c calls a token.
+ * The ports together; see trunk.h. Every frame to one node is what linkset.c calls a token: while
+ * the token is parked, also an acknowledgement or a request for one. Each tests its link alike, and
+ * a copy of any does no harm.
  */
 #include "dataplane/transport/dpdk/trunk.h"
 

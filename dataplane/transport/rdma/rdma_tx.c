@@ -272,8 +272,8 @@ void cn_rdma_tx_token(struct cn_transport *t)
 }
 
 /**
- * Holds back a frame to one node, which is a token, if it is too far ahead of the datagrams. One
- * that is held already leaves now, so the token's retransmission bounds the wait.
+ * Holds back a frame to one node, a token or a PARK packet, if it is too far ahead of the
+ * datagrams. One that is held already leaves now, so their retransmission bounds the wait.
  *
  * @return true: it is held
  */

@@ -27,6 +27,12 @@ static void ask_soon(struct cn_sim_options *o)
 	o->miss_count = 2;
 }
 
+static void parking(struct cn_sim_options *o)
+{
+	rest_soon(o);
+	o->lease = CN_MS(2);
+}
+
 /** A ring at rest with a client at each node, all in one group. ret_pid: [n_nodes] */
 static void ready(struct cn_sim *s, uint32_t *ret_pid)
 {
@@ -131,6 +137,26 @@ static void play_unstable(struct cn_sim *s)
 	cn_scenario_wait(s, CN_MS(400));
 }
 
+static void play_parked(struct cn_sim *s)
+{
+	uint32_t pid[3];
+
+	ready(s, pid);
+	cn_scenario_say(s, "a steady sender");
+	for (uint32_t i = 0; i < 4; i++) {
+		cn_scenario_send(s, 2, pid[1], 100, false);
+		cn_scenario_wait(s, CN_US(400));
+	}
+	cn_scenario_say(s, "a SAFE message");
+	cn_scenario_send(s, 2, pid[1], 100, true);
+	cn_scenario_wait(s, CN_US(400));
+	cn_scenario_say(s, "two take turns, until the token leaves with the message");
+	for (uint32_t i = 0; i < 7; i++) {
+		cn_scenario_send(s, 1 + i % 2, pid[i % 2], 100, false);
+		cn_scenario_wait(s, CN_US(400));
+	}
+}
+
 const struct cn_scenario cn_scenario_message[] = {
 	{"agreed", "An AGREED message goes round a ring whose token rests.", 3, true, rest_soon,
 		play_agreed},
@@ -146,6 +172,8 @@ const struct cn_scenario cn_scenario_message[] = {
 		play_orphan},
 	{"unstable", "A SAFE message that not all have when a member is lost.", 3, false, rest_soon,
 		play_unstable},
+	{"parked", "The token stays with the sender, and goes directly to the next.", 3, true,
+		parking, play_parked},
 };
 
 const uint32_t cn_scenario_message_n = CN_ARRAY_LEN(cn_scenario_message);

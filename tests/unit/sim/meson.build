@@ -10,5 +10,6 @@ test('sim_check_backpressure', executable('test_check_backpressure', 'test_check
   dependencies: [dep_unit, dep_sim_check]), suite: 'unit')
 test('sim_pacing', executable('test_pacing', 'test_pacing.c', dependencies: [dep_unit, dep_sim]),
   suite: 'unit')
+# Meson has malloc() fill what it returns, which would touch all the pools of 64 nodes.
 test('sim_park', executable('test_park', 'test_park.c', dependencies: [dep_unit, dep_sim]),
-  suite: 'unit')
+  env: {'MALLOC_PERTURB_': '0'}, suite: 'unit')

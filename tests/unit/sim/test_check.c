@@ -12,6 +12,8 @@
  *   FN.SEQ.ORIGIN.HASH            a frame with one message is sent; gN.SEQ it is received
  *   kN.TOKEN.SEQ.ARU.WANT.BY      a token is sent; BY: who set its aru (0: all have all)
  *   qN.TOKEN                      it is received                eN.FREED.STABLE  a release
+ *   fN.SEQ.ASKS.STABLE            a parked holder sends a frame
+ *   pN.TO.FLAGS.TOKEN.ARU.STABLE  a PARK packet is sent         uN.I  the I-th of them arrives
  *   yN.ALL                        a synchronisation ends; ALL: 1, all members announced themselves
  *   iN.NODES                      an install, with the nodes that come along
  *   vN.NODES.LEFT.JOINED cN.a     the client is told of a change (0: nobody); receives a (a!
@@ -130,7 +132,8 @@ static uint32_t message(struct writer *w, uint32_t node, const char *letter)
 		.safe = isupper((unsigned char)*letter) != 0,
 		.what = (uint8_t)what(*letter),
 		.group = GROUP,
-		.pid = CLIENT(node)};
+		.pid = CLIENT(node),
+		.submitted = w->t.now};
 
 	m.list = cn_trace_list(&w->t, entry, *letter == 'p' ? 2 : 0);
 	return cn_trace_msg(&w->t, &m);
@@ -158,6 +161,31 @@ static void write_token(struct writer *w, uint32_t proc, uint32_t ring, const ui
 	r->ring = ring;
 	r->a = w->t.token.n - 1;
 	r->hash = cn_trace_bytes(0, v, NUMBERS * sizeof *v);
+}
+
+static void write_parked_frame(struct writer *w, uint32_t proc, uint32_t ring, const uint32_t *v)
+{
+	struct cn_trace_frame *f;
+
+	write_frame(w, proc, ring, (const uint32_t[]){v[0], w->t.proc.at[proc].node, 5});
+	f = &w->t.frame.at[w->t.frame.n - 1];
+	f->parked = true;
+	f->asks = v[1] != 0;
+	f->stable = v[2];
+}
+
+static void write_park(struct writer *w, uint32_t proc, uint32_t ring, const uint32_t *v)
+{
+	*CN_TRACE_PUSH(&w->t.park) = (struct cn_trace_park){.from = w->t.proc.at[proc].node,
+		.target = v[0],
+		.flags = v[1],
+		.token_seq = v[2],
+		.seq = v[3],
+		.aru = v[3],
+		.stable = v[4]};
+	struct cn_trace_rec *r = cn_trace_add(&w->t, CN_TR_PARK, proc);
+	r->ring = ring;
+	r->a = w->t.park.n - 1;
 }
 
 static void write_install(struct writer *w, uint32_t proc, uint32_t ring, const char *digits)
@@ -220,6 +248,14 @@ static bool write_ring_word(
 		write_frame(w, proc, ring, v);
 	} else if (kind == 'k') {
 		write_token(w, proc, ring, v);
+	} else if (kind == 'f') {
+		write_parked_frame(w, proc, ring, v);
+	} else if (kind == 'p') {
+		write_park(w, proc, ring, v);
+	} else if (kind == 'u') {
+		r = cn_trace_add(&w->t, CN_TR_PARK_RX, proc);
+		r->ring = ring;
+		r->a = v[0] - 1;
 	} else if (kind == 'g' || kind == 'q' || kind == 'e') {
 		r = cn_trace_add(&w->t,
 			kind == 'g'   ? CN_TR_FRAME_RX
@@ -268,7 +304,11 @@ static void write_word(struct writer *w, const char *word)
 	} else if (word[0] == 's') {
 		cn_trace_send(&w->t, proc, message(w, node, arg));
 	} else if (word[0] == 'd') {
-		cn_trace_deliver(&w->t, proc, message(w, node, arg), v[1]);
+		uint32_t msg = message(w, node, arg);
+
+		w->t.msg.at[msg].delivered = true;
+		w->t.msg.at[msg].frame = v[1];
+		cn_trace_deliver(&w->t, proc, msg, v[1]);
 	} else if (word[0] == 'h') {
 		w->t.msg.at[message(w, node, arg)].cut = true;
 	} else if (word[0] == 'i') {
@@ -309,6 +349,15 @@ static void order(const struct cn_trace *t, struct cn_check *ret)
 {
 	static const struct cn_check_limits limits = {.plain = {.window = 50, .max_messages = 17},
 		.raised = {.window = 100, .max_messages = 50}};
+
+	cn_check_order(t, &limits, ret);
+}
+
+static void parked(const struct cn_trace *t, struct cn_check *ret)
+{
+	static const struct cn_check_limits limits = {.plain = {.window = 3, .max_messages = 1},
+		.raised = {.window = 3, .max_messages = 1},
+		.lease = 5000};
 
 	cn_check_order(t, &limits, ret);
 }
@@ -501,6 +550,40 @@ static const struct trace_case cpg_rows[] = {
 		JOINS "s2.m d1.m.3 c1.m v1.2.1.0 s2.n v1.12.0.1 s2.o d1.o.5 c1.o"},
 };
 
+/**
+ * Node 1 parks the token, and completes a round that began at 1000 with the packets 1 and 2.
+ * Flags: 1 HOLDER, 2 ASK, 4 ACK, 8 WANT, 32 HANDOVER.
+ */
+#define PARKED TWO "y1.1 y2.1 @1000 k2.1.0.0 q1.1 p1.0.3.1 u2.1 p2.1.4.1 u1.2 "
+#define HANDED PARKED "p1.2.32.2 "
+
+static const struct trace_case park_rows[] = {
+	{"P1", "numbers a frame", parked, PARKED "f2.1", PARKED "f1.1"},
+	{"P1", "numbers a frame", parked, HANDED "f1.1", HANDED "u2.3 f2.1"},
+	{"P1", "numbers a frame", parked, HANDED "u2.3 p2.1.32.3 u2.3 f2.1",
+		HANDED "u2.3 p2.1.32.3 u1.4 f1.1"},
+	{"P1", "calls itself the holder", parked, HANDED "p2.0.1.2", HANDED "u2.3 p2.0.1.2"},
+	{"P1", "hands a token over", parked, PARKED "p2.1.32.2", HANDED},
+	{"P1", "passes a token on", parked, HANDED "k1.5.0.0", PARKED "k1.5.0.0"},
+	{"P2", "after its last round", parked, PARKED "@6001 s1.a f1.1 d1.a.1",
+		PARKED "@6000 s1.a f1.1 d1.a.1"},
+	/* a lease runs from the request, and a hand-over does not renew it */
+	{"P2", "after its last round", parked,
+		PARKED "@2000 p1.0.3.1 u2.3 @7001 p2.1.4.1 u1.4 s1.a f1.1 d1.a.1",
+		PARKED "@2000 p1.0.3.1 u2.3 @7000 p2.1.4.1 u1.4 s1.a f1.1 d1.a.1"},
+	{"P2", "after its last round", parked, HANDED "@6001 u2.3 s2.a f2.1 d2.a.1",
+		HANDED "@6000 u2.3 s2.a f2.1 d2.a.1"},
+	{"P3", "lacks a frame", parked, PARKED "f1.1 p2.1.4.1.1", PARKED "f1.1 g2.1 p2.1.4.1.1"},
+	{"P3", "without proof", parked, PARKED "f1.1 g2.1 p2.1.4.1.1 f1.2.0.1",
+		PARKED "f1.1 g2.1 p2.1.4.1.1 u1.3 f1.2.0.1"},
+	{"P4", "a window ahead", parked, PARKED "f1.1 f1.2 f1.3 f1.4",
+		PARKED "f1.1 f1.2 f1.3 g2.1 f1.4"},
+	{"P5", "while another waits", parked, PARKED "p2.0.8.1 u1.3 f1.1 f1.2",
+		PARKED "p2.0.8.1 f1.1 u1.3 f1.2"},
+	{"P6", "unacknowledged", parked, PARKED "f1.1 @6001 p1.0.3.1.1",
+		PARKED "f1.1 @6000 p1.0.3.1.1"},
+};
+
 /** Is there a report of the row's predicate, in its words? */
 static bool is_reported(const struct cn_check *c, const struct trace_case *row)
 {
@@ -548,11 +631,18 @@ static void check_cpg__bad_and_good_traces__told_apart(void **state)
 	judge_rows(cpg_rows, CN_ARRAY_LEN(cpg_rows));
 }
 
+static void check_park__bad_and_good_traces__told_apart(void **state)
+{
+	(void)state;
+	judge_rows(park_rows, CN_ARRAY_LEN(park_rows));
+}
+
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test(check_evs__bad_and_good_traces__told_apart),
 		cmocka_unit_test(check_order__bad_and_good_traces__told_apart),
+		cmocka_unit_test(check_park__bad_and_good_traces__told_apart),
 		cmocka_unit_test(check_cpg__bad_and_good_traces__told_apart),
 	};
 

@@ -3,8 +3,8 @@
  * The ordering core, fed with anything. An input is a list of steps, each a byte that says what
  * happens and, for a frame, its length (u16) and its bytes: frames that claim to be of the ring
  * (their ring id is put right, so that they get past the door), frames as they are, time, messages
- * of our own, the end of synchronisation. Whatever comes, the invariants hold, and every frame is
- * put back exactly once.
+ * of our own, the end of synchronisation (of odd length: the token may be parked). Whatever comes,
+ * the invariants hold, and every frame is put back exactly once.
  */
 #include "tests/fuzz/fuzz.h"
 
@@ -87,6 +87,11 @@ static void op_done(void *env, enum cn_out_set set)
 	w.waits--;
 }
 
+static void op_mark(void *env)
+{
+	(void)env; /* op_next() takes every message for a marked one */
+}
+
 static uint32_t op_backlog(void *env, enum cn_out_set set)
 {
 	(void)env;
@@ -133,6 +138,7 @@ static const struct cn_totem_ops ops = {
 	.next = op_next,
 	.done = op_done,
 	.backlog = op_backlog,
+	.mark = op_mark,
 	.deliver = op_deliver,
 	.conf = op_conf,
 	.installed = op_installed,
@@ -200,8 +206,7 @@ static void give_frame(const uint8_t *data, uint32_t len, bool put_right)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	static const struct cn_limits limits = {
-		.window_size = 50, .max_messages = 17, .features = CN_FEATURE_SAFE};
+	struct cn_limits limits = {.window_size = 50, .max_messages = 17};
 	size_t at = 0;
 
 	begin();
@@ -218,6 +223,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 			w.waits += len % 8;
 			cn_totem_kick(w.t, w.now);
 		} else if (op == 2) {
+			limits.features = CN_FEATURE_SAFE | (len % 2 != 0 ? CN_FEATURE_PARK : 0);
 			cn_totem_sync_done(w.t, &limits);
 		} else {
 			len = CN_MIN(len, (uint32_t)(size - at));

@@ -106,10 +106,15 @@ def rolling(args):
             run.client(nodeid, "--rate", args.rate)
             run.joined()
             check_features(run)
+            # A node of today's version, if one of the release is beside it.
+            mixed = (1, 1, None, 3, 3, None)[step]
+            before = run.figures(mixed) if mixed else None
             total += shared_keys.contend(run.cluster, run.nodes, f"step{step}.", 15)
             written["shared.sum"] = shared_keys.fact(shared_keys.UINT32,
                                                      total.to_bytes(4, sys.byteorder))
             wait_for_traffic(run)
+            if mixed:
+                run.kept_rotating(mixed, before)
             release.require(surface.compare(written, shared_keys.agreed(run.cluster, *run.nodes)))
         run.finish()
         verdict = run.verdict(least=len(steps) * MESSAGES)

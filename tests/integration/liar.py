@@ -17,14 +17,16 @@ FRAGMENT = 1480
 LIARS_MAC = b"\x02\0\0\0\0\x03"
 
 TOKEN, MCAST, MERGE, JOIN, COMMIT, HOLD_CANCEL = range(6)
+PARKED, PARKED_ASK = 3, 4  # `enc` of a PARK packet or a parked holder's frame; of one that asks
+HOLDER, ASK, ACK, WANT, ROTATE, HANDOVER = (1 << bit for bit in range(6))
 
 Token = collections.namedtuple(
     "Token", "nodeid seq token_seq aru aru_addr rep ring_seq backlog fcc flag n")
 
 
-def header(kind, nodeid, enc=0, magic=0xC070, version=3):
+def header(kind, nodeid, enc=0, magic=0xC070, version=3, target=0):
     """The 13 bytes that each packet begins with."""
-    return struct.pack("<HBBBII", magic, version, kind, enc, nodeid, 0)
+    return struct.pack("<HBBBII", magic, version, kind, enc, nodeid, target)
 
 
 def token(nodeid, rep, ring_seq, seq, token_seq, aru=None, rtr=(), n=None, flag=0, fcc=0):
@@ -69,6 +71,16 @@ def hold_cancel(nodeid, rep, ring_seq):
     return header(HOLD_CANCEL, nodeid) + struct.pack("<IQ", rep, ring_seq)
 
 
+def park(nodeid, rep, ring_seq, seq, token_seq, flags=0, target=0, aru=None, stable=None, echo=0,
+         missing=(), n=None):
+    """A PARK packet; n: the count of missing frames that it claims."""
+    numbers = (flags, token_seq, seq, seq if aru is None else aru,
+               seq if stable is None else stable, 0, echo, len(missing) if n is None else n,
+               *missing)
+    return (header(HOLD_CANCEL, nodeid, PARKED, target=target) + struct.pack("<IQ", rep, ring_seq) +
+            b"".join(struct.pack("<I", v & 0xFFFFFFFF) for v in numbers))
+
+
 def nodeinfo(nodeid, votes, expected, flags):
     """What a node says of its votes, or another one of them."""
     return packet(struct.pack("<4I", nodeid, votes, expected, flags), service=5)
@@ -91,7 +103,7 @@ class Wire:
         self.sock.settimeout(0.02)
         self.ident = 0
         self.mac = {}   # MAC addresses, by node
-        self.latest = None  # the latest token
+        self.latest = None  # the latest token, or what a PARK packet says of it
         self.kinds = collections.defaultdict(lambda: collections.deque(maxlen=40))
 
     def close(self):
@@ -121,6 +133,9 @@ class Wire:
         if data[3] == TOKEN and len(data) >= 57:
             self.latest = Token(struct.unpack("<I", data[5:9])[0],
                                 *struct.unpack("<IIIIIQIIii", data[13:57]))
+        elif data[3] == HOLD_CANCEL and data[4] == PARKED and len(data) >= 57:
+            nodeid, _, rep, ring_seq, _, token_seq, seq, aru = struct.unpack("<IIIQ4I", data[5:41])
+            self.latest = Token(nodeid, seq, token_seq, aru, 0, rep, ring_seq, 0, 0, 0, 0)
 
     def send(self, data, source):
         """Puts a datagram in front of the node, as if node `source` had sent it."""

@@ -250,13 +250,15 @@ def one_way(args):
         return text
 
 
-def idle_links(args):
-    """A ring of two ports a node that rests: its representative holds the token for much longer
-    than link_switch, and no link is blamed for that."""
+def idle_links(args, lease=0):
+    """A ring of two ports a node that rests: its representative holds the token, or it is parked,
+    for much longer than link_switch, and no link is blamed for that."""
+    rests = "srp.orf_token_rx" if lease else "srp.token_held"
     bypass = netns.CoronetDpdk.of_build(args.build)
     bypass.links = 2
     bypass.dpdk.update(memory=96, link_switch=100)
-    with vsrun.Run(args.build, 3, {"idle": "block", "token": 1500, "link_mode": "passive"},
+    with vsrun.Run(args.build, 3, {"idle": "block", "token": 1500, "link_mode": "passive",
+                                   "token_lease": lease},
                    quick=False, seed=args.seed, kind=bypass) as run:
         run.up()
         vsrun.wait_for(lambda: "ready" in ports(run, 1)[1], 60, "link 1 does not become ready")
@@ -267,8 +269,8 @@ def idle_links(args):
         # time, as a link that is blamed is.
         n = 8
         for _ in range(10):
-            held, before = counter(run, 1, "srp.token_held"), repeats()
-            vsrun.wait_for(lambda h=held: counter(run, 1, "srp.token_held") >= h + 8, 60,
+            held, before = counter(run, 1, rests), repeats()
+            vsrun.wait_for(lambda h=held: counter(run, 1, rests) >= h + 8, 60,
                            "node 1 does not hold the token")
             n = min(n, repeats() - before)
             if n < 8:
@@ -387,6 +389,7 @@ def main():
         ("two ports beside a kernel node", two_ports("passive", plain=[1])),
         ("two ports, one broken in one direction", one_way),
         ("two ports, at rest", idle_links),
+        ("two ports, at rest, parked", lambda a: idle_links(a, lease=5)),
         ("behind a switch that snoops", snooping),
         ("an address that another host claims", claimed),
         ("a node behind a gateway", routed),

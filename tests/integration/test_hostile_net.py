@@ -26,6 +26,8 @@ COMMITS = "a JOIN and a commit token, then silence"
 RING_FORMS = 0.001
 # How a Totem message begins, in either byte order.
 MAGICS = (b"\x70\xc0", b"\xc0\x70")
+# Settings under which tokens are on the wire, and count their visits.
+ROTATING = {"token_lease": 0}
 
 
 def lies(t):
@@ -92,6 +94,28 @@ def lies(t):
         "a hold cancel of nobody": [liar.hold_cancel(77, *ring)] * 50,
         # The last one: the ring's number cannot be counted on from there.
         "a JOIN with the last ring number there is": [liar.join(3, [1, 2, 3], [], FOREVER)],
+    }
+
+
+def park_lies(t):
+    """The same for a ring whose token is parked, in the name of both members."""
+    ring = (t.rep, t.ring_seq)
+
+    def both(seq=t.seq, ahead=0, **kw):
+        return [liar.park(i, *ring, seq, t.token_seq + ahead, target=3 - i, **kw) for i in (1, 2)]
+
+    return {
+        "a PARK packet of no member": [liar.park(3, *ring, t.seq, t.token_seq + 5000, liar.WANT)],
+        "an old hand-over": both(ahead=-3, flags=liar.HANDOVER),
+        "a hand-over of a second token": both(ahead=5000, flags=liar.HANDOVER),
+        "a PARK packet ahead of the messages": both(seq=t.seq + 5000, flags=liar.ASK),
+        "an acknowledgement of what never was": both(
+            flags=liar.ACK, aru=t.seq + 5000, stable=t.seq + 5000, echo=1 << 31,
+            missing=[t.seq + 900, t.seq + (1 << 30), 0]),
+        "a wish for rotation": both(flags=liar.ROTATE | liar.WANT),
+        "a parked frame ahead of the holder": [
+            liar.mcast(1, *ring, t.seq + 500, liar.packet(), enc=liar.PARKED_ASK)],
+        "a token beside the parked one": [liar.token(1, *ring, t.seq + 100, t.token_seq + 5000)],
     }
 
 
@@ -189,9 +213,17 @@ def check_visits(run, before, what):
     return f"{before:.1f} frames a visit before, {after[-1]:.1f} after"
 
 
+def check_parks(run):
+    """Failed if the token is not parked and handed over any more."""
+    before = run.figures(1)["srp.token_handovers"]
+    vsrun.wait_for(lambda: run.figures(1)["srp.token_handovers"] > before + 10, 60,
+                   "the token only rotates")
+    return "the token is still parked"
+
+
 def count_of_nobody(args):
     """A token that counts frames which nobody has sent does not slow the ring from then on."""
-    with vsrun.Run(args.build, 3, quick=not args.full, seed=args.seed) as run:
+    with vsrun.Run(args.build, 3, ROTATING, quick=not args.full, seed=args.seed) as run:
         stage = Stage(run)
         before = full_visits(run)
         for _ in range(50):
@@ -210,12 +242,14 @@ def count_of_nobody(args):
         raise vsrun.Failed("no ring has taken the token and stayed")
 
 
-def sentences(args):
+def sentences(args, parked=False):
     """Every lie once, with the address of the third node; the long form of a member, too."""
     names = []
+    told = park_lies if parked else lies
     # Short timeouts, but no node misses the token because others keep it from the processors: that
     # would be a membership change more.
-    with vsrun.Run(args.build, 3, {} if args.full else {"token": 1500}, quick=not args.full,
+    totem = {**({} if args.full else {"token": 1500}), **({} if parked else ROTATING)}
+    with vsrun.Run(args.build, 3, totem, quick=not args.full,
                    seed=args.seed, extra="quorum {\n\tprovider: corosync_votequorum\n}\n") as run:
         stage = Stage(run)
         limit = 30
@@ -228,17 +262,17 @@ def sentences(args):
 
         def turned(since, before):
             """True once the lie has done what it does: a message that is missing ends the ring
-            after 50 rotations."""
+            after 50 rotations. The rounds of a parked token count as well."""
             return stage.rings() > before or all(
-                run.figures(i)["srp.rotations"] > since[i] + 100 for i in (1, 2))
-        visits = full_visits(run)
+                run.figures(i)["srp.orf_token_rx"] > since[i] + 100 for i in (1, 2))
+        visits = 0 if parked else full_visits(run)
         for source in (3, 2) if args.full else (3,):
-            for name in lies(stage.token()):
+            for name in told(stage.token()):
                 before, were = stage.rings(), excused()
                 lost = run.figures(2)["memb.commit_token_lost"] if name == COMMITS else 0
-                for data in lies(stage.token())[name]:
+                for data in told(stage.token())[name]:
                     stage.send(data, source)
-                since = {i: run.figures(i)["srp.rotations"] for i in (1, 2)}
+                since = {i: run.figures(i)["srp.orf_token_rx"] for i in (1, 2)}
                 vsrun.wait_for(lambda s=since, b=before: turned(s, b), limit,
                                f"after {name} (from node {source}) no token goes round")
                 stage.mark()
@@ -258,7 +292,7 @@ def sentences(args):
                         run.figures(2)["memb.commit_token_lost"] == lost:
                     raise vsrun.Failed(f"{name} (from node {source}): node 2 was never in COMMIT")
                 names.append(name)
-        text = check_visits(run, visits, "all lies")
+        text = check_parks(run) if parked else check_visits(run, visits, "all lies")
         text = f"{len(names)} lies ({stage.told_twice} told twice), {stage.rings()} rings; {text}"
         stage.close()
         run.stop()
@@ -266,13 +300,14 @@ def sentences(args):
 
 
 def broken(rng, t):
-    """A packet that fails a check, whatever the state of the ring is: 13 kinds."""
+    """A packet that fails a check, whatever the state of the ring is: 14 kinds."""
     ring, members = (t.rep, t.ring_seq), [1, 2, 3]
     whole = rng.choice((liar.token(1, *ring, t.seq, t.token_seq + 1), liar.merge(3, *ring),
                         liar.join(3, members, [], t.ring_seq), liar.hold_cancel(3, *ring),
-                        liar.commit(1, members, t.ring_seq + 4)))
+                        liar.commit(1, members, t.ring_seq + 4),
+                        liar.park(1, *ring, t.seq, t.token_seq + 1, missing=[t.seq])))
     body = whole[13:]
-    kind = rng.randrange(13)
+    kind = rng.randrange(14)
     if kind == 0:
         return rng.randbytes(rng.randrange(13))
     if kind == 1:
@@ -298,6 +333,8 @@ def broken(rng, t):
         return liar.join(3, members, [], t.ring_seq, claimed=(0x80000000, 0x80000003))
     if kind == 11:
         return liar.join(3, list(range(1, 386)), [], t.ring_seq)[:1472]
+    if kind == 12:
+        return liar.park(1, *ring, t.seq, t.token_seq + 1, n=rng.choice((1, 31, 1 << 31)))
     return rng.choice((liar.merge(0, *ring), liar.token(0, *ring, t.seq, t.token_seq + 1)))
 
 
@@ -411,7 +448,7 @@ def corpus_of(stage):
         wire.listen(60)
     real = [data for wire in stage.wires.values() for q in wire.kinds.values() for data in q]
     last = stage.wires[1].latest or stage.wires[2].latest
-    made = [data for packets in lies(last).values() for data in packets
+    made = [data for packets in {**lies(last), **park_lies(last)}.values() for data in packets
             if len(data) < 1472] if last else []
     return real + made
 
@@ -419,6 +456,7 @@ def corpus_of(stage):
 def main():
     args = vsrun.arguments(__doc__)
     vsrun.parts(args, [("packets that fail a check", failing), ("lies", sentences),
+                       ("lies about a parked token", lambda a: sentences(a, parked=True)),
                        ("a count of nobody", count_of_nobody),
                        ("random and mutated packets", flood)])
 

@@ -218,6 +218,33 @@ def header_bytes(args):
         return f"{text}; {max(found)} B beside each payload"
 
 
+def one_sender(args, lease):
+    """Node 2 alone sends. Returns by how much its counters have grown."""
+    # Default timeouts: a round that a busy machine delays must not make the token rotate.
+    with vsrun.Run(args.build, 3, lease, quick=False, seed=args.seed) as run:
+        run.up()
+        before = run.figures(2)
+        run.client(2, "--min", 64, "--max", 64, "--rate", 500, "--count", 300)
+        run.clients_have(300, 60)
+        run.finish()
+        grown = {name: value - before.get(name, 0) for name, value in run.figures(2).items()}
+        if lease:
+            run.kept_rotating(2, before)
+        run.stop()
+        return grown
+
+
+def parked_token(args):
+    """The token stays with the only sender, unless token_lease is 0."""
+    parked, rotating = one_sender(args, {}), one_sender(args, {"token_lease": 0})
+    text = (f"{parked['srp.rotations']} rotations and {parked['srp.token_handovers']} hand-overs "
+            f"for {parked['srp.mcast_tx']} frames; {rotating['srp.rotations']} rotations without "
+            "a lease")
+    if (parked["srp.rotations"] + parked["srp.token_handovers"]) * 4 > parked["srp.mcast_tx"]:
+        raise vsrun.Failed(text)
+    return text
+
+
 PARTS = [
     Part("no fault", no_fault),
     Part("loss of 1 %", loss(1)),
@@ -236,7 +263,8 @@ PARTS = [
 def main():
     args = vsrun.arguments(__doc__)
     parts = [p.with_nodes(n) for n in FULL_NODES for p in PARTS] if args.full else PARTS
-    vsrun.parts(args, [(p.name, p) for p in parts] + [("header bytes", header_bytes)])
+    vsrun.parts(args, [(p.name, p) for p in parts] +
+                [("header bytes", header_bytes), ("parked token", parked_token)])
 
 
 if __name__ == "__main__":

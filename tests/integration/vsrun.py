@@ -155,6 +155,14 @@ class Run:
         lines = self.cluster.run(nodeid, [program, "stats"]).stdout.splitlines()
         return {w[0]: int(w[1]) for w in map(str.split, lines) if len(w) > 1 and w[1].isdigit()}
 
+    def kept_rotating(self, nodeid, before):
+        """Failed unless the token has only rotated since the node's figures() were `before`."""
+        now = self.figures(nodeid)
+        grown = {k: now[f"srp.{k}"] - before[f"srp.{k}"]
+                 for k in ("rotations", "token_parked", "park_tx")}
+        if grown["rotations"] == 0 or grown["token_parked"] or grown["park_tx"]:
+            raise Failed(f"the token has not only rotated at node {nodeid}: {grown}")
+
     def timeouts(self, nodeid):
         """How often a node's membership protocol has waited for a timeout; Corosync's too."""
         kind = self.cluster.nodes[nodeid].kind

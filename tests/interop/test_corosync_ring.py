@@ -118,7 +118,12 @@ def part(transport, letters, first):
                     run.cluster.nodes[n].kind = netns.Corosync()
             run.up(first)
             run.up()
+            ours = letters.index("r") + 1
+            vsrun.wait_for(lambda: run.figures(ours)["ring.members"] == len(NODES), 60,
+                           "the statistics do not show the ring")
+            before = run.figures(ours)
             all_send(run, COUNT[args.full])
+            run.kept_rotating(ours, before)
             for size, count in LARGE[args.full]:
                 large(run, size, count)
             text = kill_each(run, letters, 5 if args.full else 0.7)

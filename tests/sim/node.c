@@ -31,7 +31,9 @@
 
 static cn_ns local_time(const struct cn_node *n, cn_ns t)
 {
-	return (cn_ns)((int64_t)t + (int64_t)(t / CN_PPM) * n->drift_ppm) + n->clock_offset;
+	cn_ns rate = (cn_ns)((int64_t)CN_PPM + n->drift_ppm);
+
+	return t / CN_PPM * rate + t % CN_PPM * rate / CN_PPM + n->clock_offset;
 }
 
 /** The first moment at which the node's clock shows at least `local`. */
@@ -40,11 +42,10 @@ static cn_ns global_time(const struct cn_node *n, cn_ns local)
 	if (local <= n->clock_offset) {
 		return 0;
 	}
-	cn_ns t = (local - n->clock_offset) / (cn_ns)((int64_t)CN_PPM + n->drift_ppm) * CN_PPM;
-	while (local_time(n, t) < local) {
-		t += local - local_time(n, t);
-	}
-	return t;
+	cn_ns rate = (cn_ns)((int64_t)CN_PPM + n->drift_ppm);
+	cn_ns run = local - n->clock_offset;
+
+	return run / rate * CN_PPM + (run % rate * CN_PPM + rate - 1) / rate;
 }
 
 cn_ns cn_node_clock(const struct cn_node *n)

@@ -2,4 +2,5 @@
 subdir('proto')
 subdir('server')
 subdir('client')
+subdir('replica')
 subdir('lib')

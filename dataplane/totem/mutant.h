@@ -37,6 +37,16 @@
 	X(held_forever, "senders stay held when the slow reader is gone") \
 	X(numbers_unsorted, "each node numbers the groups in the order in which it met them") \
 	X(short_header_kept, "a waiting message keeps its short header in the next ring") \
+	X(unconfirmed_write_done, "a replica acknowledges a write that is not confirmed") \
+	X(minority_stays_primary, "replicas go on without a majority of them") \
+	X(restarted_replica_votes, "a replica that has lost its memory counts in an election") \
+	X(earlier_history_wins, "an election prefers the history of an earlier ring") \
+	X(witness_ignored, "an election ignores what a replica without the state has seen") \
+	X(backlog_skips_first, "the first write after a snapshot is not applied") \
+	X(donor_never_replaced, "a receiver waits for a donor that is gone") \
+	X(full_backlog_ignored, "replicas write although a receiver's backlog is full") \
+	X(chunk_window_ignored, "a donor does not wait for acknowledgements") \
+	X(state_dropped_early, "a replica drops its state when it asks for a snapshot") \
 	X(ring_id_reused, "the stored ring number is forgotten at a restart") \
 	X(unstored_seq_used, "an ordinary ring number is used although the disk has failed") \
 	X(start_number_ignored, "every start of a daemon has the same private ring numbers")

@@ -71,10 +71,11 @@ LAYERS = {
     "ipc-shm/proto": ["rings/ring", "rings/wake"],
     "ipc-shm/server": ["ipc-shm/proto", "rings"],
     "ipc-shm/client": ["ipc-shm/proto", "rings"],
-    "ipc-shm/lib": ["ipc-shm/proto", "ipc-shm/client", "ipc-shm/lib", "rings"],
+    "ipc-shm/replica": [],
+    "ipc-shm/lib": ["ipc-shm/proto", "ipc-shm/client", "ipc-shm/lib", "ipc-shm/replica", "rings"],
     "apps": ["apps", "controlplane", "dataplane", "ipc-shm", "rings"],
     "apps/bench": ["rings/base"],  # runs against anybody's libcpg: nothing of ours but that API
-    "apps/examples": ["apps/bench", "controlplane/engines"],  # the histogram; an engine
+    "apps/examples": ["controlplane/engines"],  # one is an engine
     "perf": ["perf", "apps", "controlplane", "dataplane", "ipc-shm", "rings"],
     "tests": ["tests", "perf", "apps", "controlplane", "dataplane", "ipc-shm", "rings"],
 }
@@ -87,6 +88,7 @@ EXCEPTIONS = [
      "the group prefix that every service message has; a codec without state"),
     ("controlplane/engines/cpg", "dataplane/totem/mutant.h",
      "deliberate faults for the simulator; no code"),
+    ("ipc-shm/replica", "dataplane/totem/mutant.h", "same"),
     ("controlplane/engines", "ipc-shm/proto/service.h",
      "service numbers are one enumeration for clients, engines and the wire"),
     ("controlplane/engines", "ipc-shm/proto/codes.h", "same, and the errors clients are told"),
@@ -146,7 +148,8 @@ def check_own(path, header, used):
     if mine is None:
         return f"{path}: its folder is in no layer"
     if target == "" or "/" not in header:
-        return None if below(folder, "tests") else f"{path}: {header}: not by its full path"
+        alone = below(folder, "tests") or folder == "apps/examples"  # these build outside the tree
+        return None if alone else f"{path}: {header}: not by its full path"
     if target == folder or target == BASE or below(target, mine) and layer(target) == mine:
         return None
     if any(below(target, top) and layer(target) is not None for top in LAYERS[mine]):

@@ -20,7 +20,8 @@ test('lint_new_scripts', python,
 # clang-tidy takes minutes, so tests/run has it in the suite tidy of the slow tier.
 
 test('lint_pure', files('pure.sh'),
-  args: [totem_lib, membership_lib, sync_lib, cpg_wire_lib, cpg_engine_lib], suite: 'lint')
+  args: [totem_lib, membership_lib, sync_lib, cpg_wire_lib, cpg_engine_lib, replica_lib],
+  suite: 'lint')
 
 test('conf_doc', python,
   args: [files('conf_doc.py'), coronet_exe, lint_root / 'docs/reference/configuration.md'],

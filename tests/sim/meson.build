@@ -34,3 +34,8 @@ test('sim_scenarios', sim_scenario, args: ['--compare', meson.current_source_dir
 sim_swarm = executable('sim_swarm', 'sim_swarm.c', dependencies: dep_sim)
 # Not a meson test: it fails in a build without -Ddassert=on. tests/run and test_mutants.py run it.
 executable('sim_dassert', 'sim_dassert.c', dependencies: dep_totem)
+
+sim_replica = executable('sim_replica', 'sim_replica.c', 'replica_run.c', 'replica_model.c',
+  link_args: ['-Wl,--wrap=cn_observe_conf,--wrap=cn_observe_message,--wrap=cn_observe_event'],
+  dependencies: [dep_sim, dep_replica])
+test('sim_replica', sim_replica, suite: 'sim', timeout: 3600)

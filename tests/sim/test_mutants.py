@@ -52,6 +52,16 @@ MUTANTS = {
     "held_forever": "B3",
     "numbers_unsorted": "X10",
     "short_header_kept": "X10",
+    "unconfirmed_write_done": "R2",
+    "minority_stays_primary": "R2",
+    "restarted_replica_votes": "R2",
+    "earlier_history_wins": "R2",
+    "witness_ignored": "R2",
+    "backlog_skips_first": "R1",
+    "donor_never_replaced": "R3",
+    "full_backlog_ignored": "R4",
+    "chunk_window_ignored": "R4",
+    "state_dropped_early": "R5",
 }
 
 
@@ -69,7 +79,7 @@ def build(path):
     if os.path.exists(os.path.join(path, "build.ninja")):
         setup.append("--reconfigure")
     ninja = ["ninja", "-C", path, "-j", str(JOBS), "tests/sim/sim_swarm", "tests/sim/sim_run",
-             "tests/sim/sim_dassert"]
+             "tests/sim/sim_dassert", "tests/sim/sim_replica"]
     for step in (setup, ninja, [os.path.join(path, "tests", "sim", "sim_dassert")]):
         code, out = call(step)
         if code != 0:
@@ -77,21 +87,29 @@ def build(path):
     return None
 
 
+def programs(path, predicate):
+    """Commands for many seeds and for one. The predicates R1 to R5 are those of the replicas."""
+    folder = os.path.join(path, "tests", "sim")
+    if predicate.startswith("R"):
+        return [os.path.join(folder, "sim_replica")], [os.path.join(folder, "sim_replica")]
+    return ([os.path.join(folder, "sim_swarm"), "--jobs", str(JOBS)],
+            [os.path.join(folder, "sim_run")])
+
+
 def violating(path, name, predicate):
     """Seeds at which the swarm sees this predicate violated: the first of each of its workers, at
     most; and what it says in the end."""
-    code, out = call([os.path.join(path, "tests", "sim", "sim_swarm"), "--seeds", str(SEEDS),
-                      "--jobs", str(JOBS), "--mutant", name, "--until", predicate])
+    code, out = call([*programs(path, predicate)[0], "--seeds", str(SEEDS),
+                      "--mutant", name, "--until", predicate])
     seeds = sorted(int(seed) for seed in re.findall(r"^seed (\d+) violates", out, re.M))
     if bool(seeds) != (code == 0):
         raise SystemExit(f"sim_swarm --until {predicate} names {seeds} and ends with {code}")
     return seeds, out.strip().splitlines()[-1]
 
 
-def predicates(path, seed, *options):
+def predicates(program, seed, *options):
     """What one run reports: the predicates in order, and "crash" for a failed assertion."""
-    code, out = call([os.path.join(path, "tests", "sim", "sim_run"), "--seed", str(seed),
-                      *options])
+    code, out = call([*program, "--seed", str(seed), *options])
     found = list(dict.fromkeys(re.findall(r"^violated: (\S+):", out, re.M)))
     if code not in (0, 1):
         found.append("crash")
@@ -103,8 +121,8 @@ def judge(sound, path, name):
     predicate = MUTANTS[name]
     seeds, last = violating(path, name, predicate)
     for seed in seeds:
-        found = predicates(path, seed, "--mutant", name)
-        if predicate in found and not predicates(sound, seed):
+        found = predicates(programs(path, predicate)[1], seed, "--mutant", name)
+        if predicate in found and not predicates(programs(sound, predicate)[1], seed):
             also = " ".join(p for p in found if p != predicate)
             return True, f"{predicate:<3} seed {seed:>3}" + (f", also {also}" if also else "")
     return False, f"{predicate} not reported where nothing else is wrong: {seeds}; {last}"

@@ -4,6 +4,7 @@ subdir('support')
 
 subdir('rings')
 subdir('ipc-shm')
+subdir('replica')
 subdir('transport')
 subdir('dpdk')
 subdir('rdma')

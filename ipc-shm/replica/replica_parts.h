@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* What the three parts of a replica call in each other. */
+#ifndef CN_REPLICA_PARTS_H
+#define CN_REPLICA_PARTS_H
+
+#include "dataplane/totem/mutant.h"
+#include "ipc-shm/replica/replica.h"
+
+/** @return whether id is this replica. @role owner */
+static inline bool cn_replica_is_self(const struct cn_replica *r, struct coronet_member id)
+{
+	return cn_replica_member_compare(id, r->host.self) == 0;
+}
+
+/* replica.c */
+
+/** Sends a control message. @return false if there is no room now. @role owner */
+CN_MUST_CHECK bool cn_replica_send(struct cn_replica *r, const struct cn_replica_msg *m);
+
+/** Empties the backlog; with `record`, it takes the writes from here on. @role owner */
+void cn_replica_backlog_reset(struct cn_replica *r, bool record);
+
+/** Applies the backlog to a state that ends at write `index`, making it current. @role owner */
+void cn_replica_catch_up(struct cn_replica *r, uint64_t index);
+
+/** Reports the own writes up to this number that have no outcome yet. @role owner */
+void cn_replica_finish_writes(struct cn_replica *r, uint64_t number, cs_error_t result);
+
+/* replica_primary.c */
+
+/** @return the peer, valid until the next event, or NULL. @role owner */
+struct cn_replica_peer *cn_replica_peer(struct cn_replica *r, struct coronet_member id);
+
+/** Handles a view. @role owner */
+void cn_replica_primary_view(struct cn_replica *r, const struct coronet_event *e);
+
+/** Handles STATUS, ANNOUNCE, DECIDE or LOADED. @return false if it is refused. @role owner */
+CN_MUST_CHECK bool cn_replica_primary_message(
+	struct cn_replica *r, const struct coronet_event *e, const struct cn_replica_msg *m);
+
+/** Sends what is due. @return the next deadline. @role owner */
+cn_ns cn_replica_primary_tick(struct cn_replica *r);
+
+/* replica_transfer.c */
+
+/** Handles REQUEST, CHUNK, ACK or CANCEL. @return false if it is refused. @role owner */
+CN_MUST_CHECK bool cn_replica_transfer_message(
+	struct cn_replica *r, const struct coronet_event *e, const struct cn_replica_msg *m);
+
+/** Ends the transfers of those who have left, and gives the others more time. @role owner */
+void cn_replica_transfer_view(struct cn_replica *r);
+
+/** Ends this replica's transfer, in either direction, without a message. @role owner */
+void cn_replica_transfer_stop(struct cn_replica *r);
+
+/** Gives up the snapshot that is being received, and asks again after `delay`. @role owner */
+void cn_replica_transfer_retry(struct cn_replica *r, cn_ns delay);
+
+/** @return whether a write of this cost could exceed a receiver's limit. @role owner */
+bool cn_replica_transfer_holds(const struct cn_replica *r, size_t cost);
+
+/** Sends what is due and checks timeouts. @return the next deadline. @role owner */
+cn_ns cn_replica_transfer_tick(struct cn_replica *r);
+
+#endif

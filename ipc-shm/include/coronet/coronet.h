@@ -12,6 +12,7 @@
 
 #include <coronet/group.h>
 #include <coronet/node.h>
+#include <coronet/replica.h>
 #include <corosync/corotypes.h>
 #include <stddef.h>
 #include <stdint.h>

@@ -4,14 +4,15 @@
  * publishes, in the one order that all members agree on: node, number, text. Members that write
  * such logs at the same time end with identical files.
  *
- *     text_log publish GROUP MEMBERS TEXT ROUNDS LOG   waits for MEMBERS members, publishes TEXT
- * ROUNDS times, ends when everybody has; figures on stdout text_log watch GROUP prints each change
- * of the group with its time
+ *     cc text_log.c -o text_log $(pkg-config --cflags --libs libcpg)
+ *     text_log publish GROUP MEMBERS TEXT ROUNDS LOG
+ *     text_log watch GROUP
+ *
+ * publish waits for MEMBERS members, publishes TEXT ROUNDS times, and prints figures when everybody
+ * has. watch prints each change of the group with its time.
  *
  * Uses nothing but the public API of libcpg.
  */
-#include "apps/bench/histogram.h"
-
 #include <corosync/cpg.h>
 
 #include <inttypes.h>
@@ -34,6 +35,9 @@
 /** A daemon that does not answer yet is waited for: so often, so long apart. */
 #define CONNECT_TRIES    1000u
 #define CONNECT_RETRY_US 10000
+
+/** Longer latencies count as this. */
+#define LATENCY_MAX_US 100000u
 
 /** What a message is. */
 enum kind { KIND_LINE = 1, KIND_DONE = 2 };
@@ -62,7 +66,7 @@ struct demo {
 	uint32_t last_node;
 	uint64_t first_ns;
 	uint64_t last_ns;
-	struct cn_histogram latency;
+	uint32_t by_latency[LATENCY_MAX_US + 1]; /**< own lines, by microseconds until delivery */
 };
 
 static struct demo demo;
@@ -95,8 +99,9 @@ static void take_line(uint32_t node, const struct line_head *head, const char *t
 	demo.last_ns = now;
 	demo.total++;
 	if (node == demo.me) {
+		uint64_t us = (now - head->sent_ns + 500) / 1000;
 		demo.back++;
-		cn_histogram_record(&demo.latency, now - head->sent_ns);
+		demo.by_latency[us < LATENCY_MAX_US ? us : LATENCY_MAX_US]++;
 	}
 }
 
@@ -216,6 +221,18 @@ static void read_lines(const char *path)
 	}
 }
 
+/** The latency that so many thousandths of the own lines did not exceed [us]. */
+static double latency_us(uint64_t permille)
+{
+	uint64_t n = 0;
+	uint32_t us = 0;
+
+	while ((n += demo.by_latency[us]) * 1000 < demo.back * permille) {
+		us++;
+	}
+	return us;
+}
+
 static void report(void)
 {
 	double seconds = (double)(demo.last_ns - demo.first_ns) / 1e9;
@@ -224,9 +241,7 @@ static void report(void)
 	       ", \"messages_per_s\": %.0f, \"p50_us\": %.1f, \"p99_us\": %.1f, \"p999_us\": "
 	       "%.1f}\n",
 		demo.me, demo.total, demo.alternations, seconds > 0 ? demo.total / seconds : 0.0,
-		(double)cn_histogram_percentile(&demo.latency, 500000) / 1e3,
-		(double)cn_histogram_percentile(&demo.latency, 990000) / 1e3,
-		(double)cn_histogram_percentile(&demo.latency, 999000) / 1e3);
+		latency_us(500), latency_us(990), latency_us(999));
 }
 
 static int publish(char **argv)

@@ -1,7 +1,9 @@
 # Small programs that people would start from.
 executable('hello_cpg', 'hello_cpg.c', dependencies: dep_libcpg)
 executable('zero_copy', 'zero_copy.c', dependencies: dep_libcpg)
-executable('text_log', 'text_log.c', dependencies: [dep_assert_abort, dep_bench, dep_libcpg])
+executable('text_log', 'text_log.c', dependencies: dep_libcpg)
+executable('order_book', 'order_book.c', 'console.c', dependencies: dep_libcoronet)
+executable('block_store', 'block_store.c', 'console.c', dependencies: dep_libcoronet)
 
 # A service engine, built so that it stays true and installed as source.
 shared_module('notice', 'notice.c',
@@ -9,5 +11,6 @@ shared_module('notice', 'notice.c',
   include_directories: root_inc,
   gnu_symbol_visibility: 'hidden',
   link_args: ['-Wl,-z,defs', '-Wl,-z,now'])
-install_data('hello_cpg.c', 'notice.c', '../../controlplane/engines/engine_assert.c',
+install_data('hello_cpg.c', 'text_log.c', 'order_book.c', 'block_store.c', 'console.c', 'console.h',
+  'notice.c', '../../controlplane/engines/engine_assert.c',
   install_dir: get_option('datadir') / 'doc' / 'coronet' / 'examples')

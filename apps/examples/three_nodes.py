@@ -33,8 +33,8 @@ totem {{
     version: 2
     cluster_name: quickstart
     transport: udpu
-    token: 400
-    token_coefficient: 100
+    token: {token}
+    token_coefficient: {coefficient}
     interface {{
         linknumber: 0
         mcastport: {port}
@@ -228,7 +228,7 @@ def end(number, _frame):
     sys.exit(128 + number)
 
 
-def main():
+def main(demonstration=demonstrate, token=400, coefficient=100):
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--build", required=True, help="build directory")
     parser.add_argument("--keep", action="store_true", help="leave the ring running at the end")
@@ -241,12 +241,13 @@ def main():
     base = tempfile.mkdtemp(prefix="coronet-quickstart-")
     conf = os.path.join(base, "corosync.conf")
     with open(conf, "w", encoding="ascii") as f:
-        f.write(CONF.format(port=args.port, nodes="".join(NODE.format(n=n) for n in (1, 2, 3))))
+        f.write(CONF.format(port=args.port, token=token, coefficient=coefficient,
+                            nodes="".join(NODE.format(n=n) for n in (1, 2, 3))))
     nodes = [Node(n, build, base) for n in (1, 2, 3)]
     began = time.monotonic()
     failed = None
     try:
-        demonstrate(nodes, conf)
+        demonstration(nodes, conf)
         title(f"Done in {time.monotonic() - began:.1f} s")
         if args.keep:
             keep(nodes, base, build)

@@ -19,3 +19,4 @@ shared_module('stuck', 'stuck.c', name_prefix: '', include_directories: root_inc
 foreach name : ['embedded_guest', 'embedded_node']
   executable(name, name + '.c', dependencies: dep_libcoronet_node)
 endforeach
+executable('replica_calls', 'replica_calls.c', dependencies: dep_libcoronet)

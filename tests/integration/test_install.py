@@ -158,6 +158,21 @@ def build_program(tree, folder):
     return out
 
 
+def build_examples(tree, folder):
+    """The installed examples that have a command in their first lines build by that command."""
+    work = shutil.copytree(tree.examples, os.path.join(folder, "examples"))
+    env = {**os.environ, "PKG_CONFIG_PATH": os.path.join(tree.lib, "pkgconfig"),
+           "LD_LIBRARY_PATH": tree.lib}
+    for name in ("text_log", "order_book", "block_store"):
+        with open(os.path.join(work, name + ".c"), encoding="utf-8") as f:
+            command = re.search(r"^ \* +(cc .*)$", f.read(), re.M)[1]
+        run(["sh", "-c", command + " -Wall -Wextra -Werror"], cwd=work, env=env)
+        usage = subprocess.run([os.path.join(work, name)], env=env, capture_output=True, text=True,
+                               check=False)
+        if usage.returncode != 2 or "usage: " + name not in usage.stderr:
+            raise vsrun.Failed(f"{name}, built outside the tree, does not start: {usage}")
+
+
 def make_host(tree, root):
     """A root directory with this machine's programs, the installed build, and its own /etc."""
     for path in [f"/usr/{name}" for name in ("bin", "sbin", "lib", "lib64")] + [tree.prefix]:
@@ -344,6 +359,7 @@ def install(args):
     far_prefix(tree, folder)
     build_engine(tree, folder)
     hello = build_program(tree, folder)
+    build_examples(tree, folder)
     build_handles(tree, folder)
     run(["ip", "link", "set", "lo", "up"])
     conf = os.path.join(folder, "corosync.conf")

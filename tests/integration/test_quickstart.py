@@ -3,6 +3,7 @@
 """./quickstart on a fresh copy of the tree, as root and as an ordinary user: exit 0, three equal
 digests twice, a configuration change in between, nothing left running. Then with --keep: what it
 says to try next works, and ^C ends everything; and so does SIGTERM in the middle of a run.
+--orderbook ends with three equal books.
 The short form leaves out the caller's own user, as whom the suite "quickstart" runs it.
 """
 
@@ -96,6 +97,19 @@ def keep(argv, tree, env):
     return [f"{b}\n{text[-3000:]}" for b in bad]
 
 
+def order_book(argv, tree, env):
+    """What is wrong with --orderbook, in a tree that is built."""
+    done = subprocess.run([*argv, "--orderbook"], cwd=tree, env=env, stdin=subprocess.DEVNULL,
+                          text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                          timeout=RUN_SECONDS, check=False)
+    digests = re.findall(r"[1-9]\d* resting orders, SHA-256 ([0-9a-f]{64})", done.stdout)
+    said = all(re.search(pattern, done.stdout)
+               for pattern in (r"orders per second: [1-9]", r"p99 \d", r"pause \d", "totem.token"))
+    if done.returncode != 0 or len(digests) != 3 or len(set(digests)) != 1 or not said or is_left():
+        return [f"--orderbook ends with {done.returncode}, leaving {is_left()}:\n{done.stdout}"]
+    return []
+
+
 def terminate(argv, tree, env):
     """What is wrong if a run is told to end in the middle, in a tree that is built."""
     env = {**env, "TMPDIR": env["HOME"]}
@@ -146,7 +160,8 @@ def run_as(user, folder):
     if is_left():
         bad.append(f"left running: {is_left()}")
     bad = [f"{b}\n{text[-3000:]}" for b in bad]
-    return bad or keep(argv, tree, env) or terminate(argv, tree, env), took
+    return (bad or keep(argv, tree, env) or terminate(argv, tree, env)
+            or order_book(argv, tree, env)), took
 
 
 def main():

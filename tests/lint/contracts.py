@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Each function that a header of ours exports has its whole contract there: a doc comment with
 @role, and with @return unless it returns nothing. Installed headers (ipc-shm/include) follow
-Corosync's names and are described by the man pages instead."""
+Corosync's names and are described by the man pages instead. The examples are applications, which
+know nothing of our threads."""
 
 import re
 import sys
@@ -16,7 +17,7 @@ def check(root):
     """Problems of all headers, and how many prototypes there are."""
     problems, n = [], 0
     for path in tree.files(root, ".h", FOLDERS):
-        if path.startswith("ipc-shm/include/"):
+        if path.startswith(("ipc-shm/include/", "apps/examples/")):
             continue
         for line, signature, comment in tree.prototypes(tree.read(root, path)):
             if signature.static:

@@ -25,6 +25,7 @@ OTHER_SUITE = {
     "integration/test_hostile_net.py": "hostile",
     "integration/test_hugepages.py": "system",
     "integration/test_install.py": "system",
+    "integration/test_replicas.py": "replicas",
     "integration/test_service.py": "system",
     "integration/test_quickstart.py": "quickstart",
     "vm/test_vm.py": "vm-harness",

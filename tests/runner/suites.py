@@ -184,6 +184,7 @@ SUITES = {suite.name: suite for suite in (
     Suite("tsan", "slow", "rings, IPC and the two planes with ThreadSanitizer", (), run_tsan,
           packages_full=CLUSTER),
     Suite("hostile", "slow", "real daemons against hostile clients and packets", CLUSTER),
+    Suite("replicas", "slow", "the order book and the block store through faults", CLUSTER),
     Suite("dpdk", "slow", "real daemons on DPDK's virtual devices", CLUSTER),
     Suite("system", "slow", "installation, the systemd unit, hugepages", (*CLUSTER, "system")),
     Suite("interop", "slow", "with Debian's Corosync, its tools and Pacemaker",

@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The front end of order_book.c and block_store.c, where a real service has its network protocol.
+ * It reads commands from standard input, and answers each with one line. Besides the service's:
+ *
+ *     status      where the replica stands
+ *     load RATE   makes up RATE writes per second, at most 64 at a time; 0 stops
+ *     report      their rate, latency and longest pause since the last report
+ */
+#ifndef CONSOLE_H
+#define CONSOLE_H
+
+#include <coronet/coronet.h>
+
+struct console_service {
+	/**
+	 * Executes a command. It prints the answer itself, unless it sets the number of a write.
+	 * Returns CS_ERR_NOT_SUPPORTED for an unknown command.
+	 */
+	cs_error_t (*command)(const char *line, uint64_t *number);
+	/** Sends one made-up write. */
+	cs_error_t (*make_up)(uint64_t *number);
+};
+
+/** Does what is due, without waiting. Returns false at the end of the input. */
+bool console_serve(coronet_group_t group, const struct console_service *service);
+
+/** Takes a write's outcome. Returns true if it was a command's, whose user should be told. */
+bool console_done(uint64_t number, cs_error_t result);
+
+/** Reads `word` and then exactly n numbers, up to `max` each, from a line. */
+bool console_parse(const char *line, const char *word, uint64_t *numbers, int n, uint64_t max);
+
+/** Returns p. Ends the program if it is NULL: a replica must not skip a write. */
+void *console_must(void *p);
+
+#endif

@@ -5,6 +5,7 @@ install_man(man_pages)
 man_made = []
 foreach library, header : {
   'coronet_group': 'coronet/group.h',
+  'coronet_replica': 'coronet/replica.h',
   'libcfg': 'corosync/cfg.h',
   'libcmap': 'corosync/cmap.h',
   'libcoronet': 'coronet/coronet.h',

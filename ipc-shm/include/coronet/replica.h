@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Replicas: a group whose members keep equal copies of a state. Include <coronet/coronet.h> and
- * link with -lcoronet. You say how to apply a write, and how to save and restore the state; the
+ * Replicas are members of a group that keep equal copies of a state. Include <coronet/coronet.h>
+ * and link with -lcoronet. You say how to apply a write, and how to save and restore the state; the
  * library brings late, restarted and cut-off replicas up to date while the others keep working.
  *
  *	struct coronet_replica_config config = {.size = sizeof config, .replicas = 3, ...};

@@ -14,8 +14,12 @@
 #define MIN_MS 30u
 /* The shortest token timeout of a poll thread that has a CPU to itself [ms]. */
 #define MIN_DEDICATED_MS 2u
+/* Time for four retransmissions of the token at the shortest interval [ms]. */
+#define MIN_LOSS_MS 126u
 /* Heartbeats in one token timeout. */
 #define HEARTBEATS_PER_TOKEN 10u
+/* A longer token timeout does not slow heartbeats: other nodes may have the default [ms]. */
+#define PACE_MAX_MS 3000u
 /* What the hold timeout of the shortest token_retransmit comes to [ms]. */
 #define MIN_HOLD_MS 14u
 /* Corosync's flow control until the file or the members say more [packets]. */
@@ -69,13 +73,12 @@ static void retransmit(struct cn_conf_job *j)
 	struct cn_conf_totem *t = &j->c->totem;
 
 	if (t->token_retransmit_ms == 0 && t->token_ms >= token_min_ms(j)) {
-		uint64_t fifths = 5 * (uint64_t)t->token_retransmits + 1;
-
-		t->token_retransmit_ms = clamp(5 * (uint64_t)t->token_ms / fifths);
+		t->token_retransmit_ms =
+			clamp(5 * (uint64_t)t->token_ms / (5 * (uint64_t)t->token_retransmits + 1));
 		if (t->token_retransmit_ms < MIN_MS && has_heartbeats(j)) {
 			/* Heartbeats keep the short timeout, so Totem's timers need not. */
 			t->token_retransmit_ms = MIN_MS;
-			j->c->detector.loss_min_ms = clamp(MIN_MS * fifths / 5);
+			j->c->detector.loss_min_ms = MIN_LOSS_MS;
 		} else if (t->token_retransmit_ms < MIN_MS) {
 			cn_conf_job_error(j, CN_CONF_STAGE_TOTEM,
 				cn_conf_job_written(j, "totem.token") ||
@@ -132,8 +135,8 @@ static void detector(struct cn_conf_job *j, uint32_t written_ms)
 	}
 	d->token_ms = CN_MIN(base_ms, t->silence_ms);
 	d->silence_ms = clamp((uint64_t)d->token_ms + t->consensus_ms); /* 0 unless written */
-	d->interval_us = clamp((uint64_t)CN_MIN(d->token_ms, CN_MAX(written_ms, token_min_ms(j))) *
-			       1000 / HEARTBEATS_PER_TOKEN);
+	base_ms = CN_MIN(d->token_ms, CN_MAX(written_ms, token_min_ms(j)));
+	d->interval_us = CN_MIN(base_ms, PACE_MAX_MS) * 1000 / HEARTBEATS_PER_TOKEN;
 }
 
 static void consensus(struct cn_conf_job *j)

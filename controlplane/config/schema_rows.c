@@ -104,7 +104,7 @@ const struct cn_schema_row cn_schema_rows[] = {
 		.help = "Version number of this file. A node that joins with a lower number "
 			"than the others leaves again."},
 	{"totem.nodeid", U32, RESTART, FLAGS(IDLE), .help = "No effect: the nodelist has the ids."},
-	{"totem.failure_detection", WORD("heartbeat|classic"), RESTART, .deflt = "classic",
+	{"totem.failure_detection", WORD("heartbeat|classic"), RESTART, .deflt = "heartbeat",
 		CONF(detector.mode),
 		.help = "Coronet's own. `heartbeat`: all nodes exchange heartbeats, the end of a "
 			"daemon is reported at once, and a ring is formed only of nodes that all "

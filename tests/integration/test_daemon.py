@@ -355,7 +355,10 @@ def background(run):
 def end_background(run):
     """Ends what it has started."""
     for pid in run.cluster.processes_of(1):
-        os.kill(pid, signal.SIGTERM)
+        try:
+            os.kill(pid, signal.SIGTERM)
+        except ProcessLookupError:
+            pass  # the watcher ends with the daemon
     vsrun.wait_for(lambda: not run.cluster.processes_of(1), 30, "it does not end")
 
 

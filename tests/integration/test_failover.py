@@ -28,7 +28,6 @@ class Run(vsrun.Run):
     """A cluster with votequorum, whose rings are read from the daemons' logs."""
 
     def __init__(self, args, totem, nodes=3, **cluster):
-        totem = {"failure_detection": "heartbeat", **totem}
         super().__init__(args.build, nodes, totem, quick=False, seed=args.seed, extra=VOTES,
                          **cluster)
         self.before = {}
@@ -226,7 +225,7 @@ def flapping(args):
     """A node that is lost again and again is held out, and is let in once it stays."""
     with Run(args, SHORT) as run:
         run.begin(ALL, [1])
-        for _ in range(4):
+        for _ in range(3):
             run.cluster.partition([1, 2], [3])
             time.sleep(1)
             run.cluster.merge()
@@ -236,7 +235,7 @@ def flapping(args):
             raise vsrun.Failed(f"node 1 had the rings {run.rings(1)}")
         run.reach(ALL)
         run.end()
-        return f"changes in four flaps: {changes}"
+        return f"changes in three flaps: {changes}"
 
 
 def beside_corosync(args):

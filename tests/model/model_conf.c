@@ -77,7 +77,7 @@ struct model_case {
 
 static const struct model_case cases[] = {
 	T("plain", "", 0),
-	T("token 125", "token: 125\n", 8),
+	T("token 125, classic", "token: 125\nfailure_detection: classic\n", 8),
 	T("token 126", "token: 126\n", 0),
 	T("token 29", "token: 29\n", 8),
 	T("token 0", "token: 0\n", 0),
@@ -87,7 +87,8 @@ static const struct model_case cases[] = {
 	T("token 2^32", "token: 4294967296\n", 8),
 	T("token 2^32-1", "token: 4294967295\n", 0),
 	FREE("token with comment", "totem {\ntoken: 1000 # x\n}\n", 8),
-	T("retransmits 100", "token_retransmits_before_loss_const: 100\n", 8),
+	T("retransmits 100, classic",
+		"token_retransmits_before_loss_const: 100\nfailure_detection: classic\n", 8),
 	T("token_retransmit 29", "token_retransmit: 29\n", 8),
 	T("hold 13", "hold: 13\n", 8),
 	T("hold 14", "hold: 14\n", 0),
@@ -228,6 +229,8 @@ static const struct model_case cases[] = {
 	L("other daemon", "logging_daemon {\nname: qdevice\ndebug: foo\n}", 0),
 	L("this daemon", "logging_daemon {\nname: corosync\ndebug: foo\n}", 7),
 	/* where we differ */
+	{"token 125", "udpu", "token: 125\n", "nodeid: 1\n", NULL, "", 8, 0,
+		"heartbeats keep a timeout that is too short for the token's retransmissions"},
 	{"config_version x", "udpu", "config_version: x\n", "nodeid: 1\n", NULL, "", ABORTS, 8,
 		"an assertion of theirs; a wrong value is refused"},
 	{"poll_period x", "udpu", "", "nodeid: 1\n", NULL,

@@ -28,6 +28,7 @@
 #define TOTEM(items) "totem {\nversion: 2\n" items "}\n"
 #define UDPU         "transport: udpu\n"
 #define UDP          "transport: udp\n"
+#define CLASSIC      "failure_detection: classic\n"
 #define NODE(a, i)   "node {\nring0_addr: " a "\nnodeid: " i "\n}\n"
 #define ONE          "nodelist {\n" NODE("127.0.0.1", "1") "}\n"
 #define TWO          "nodelist {\n" NODE("127.0.0.1", "1") NODE("127.0.0.2", "2") "}\n"
@@ -59,11 +60,13 @@ static const struct apply_case cases[] = {
 	{TOTEM(UDPU "token_coefficient: 0\n") THREE, -1, "totem.token=3000"},
 	{TOTEM(UDPU "token: 0\n") TWO, -1, "totem.token=3000"},
 	{TOTEM(UDPU "token: 126\n") TWO, -1, "totem.token_retransmit=30 totem.hold=14"},
-	{TOTEM(UDPU "token: 125\n") TWO, 4, "token_retransmit 29 ms"},
+	{TOTEM(UDPU "token: 125\n") TWO, -1, "totem.token=125 totem.token_retransmit=30"},
+	{TOTEM(UDPU "token: 125\n" CLASSIC) TWO, 4, "token_retransmit 29 ms"},
 	{TOTEM(UDPU "token: 29\n") TWO, 4, "29 ms"},
 	{TOTEM(UDPU "token: 10\n") THREE, -1, "totem.token=660"},
-	{TOTEM(UDPU "token: 10\ntoken_coefficient: 100\n") THREE, 4, "token_retransmit 26 ms"},
-	{TOTEM(UDPU "token_retransmits_before_loss_const: 100\n") TWO, 4, "fewer"},
+	{TOTEM(UDPU "token: 10\ntoken_coefficient: 100\n" CLASSIC) THREE, 4,
+		"token_retransmit 26 ms"},
+	{TOTEM(UDPU "token_retransmits_before_loss_const: 100\n" CLASSIC) TWO, 4, "fewer"},
 	{TOTEM(UDPU "token_retransmits_before_loss_const: 0\n") TWO, -1,
 		"totem.token_retransmits_before_loss_const=4"},
 	{TOTEM(UDPU "token: 4294967295\n") THREE, -1,
@@ -348,7 +351,7 @@ static void cn_conf_apply__failure_detection__waits_for_what_is_written(void **s
 		{TOTEM(BEATS) THREE, 0, 3650, 3000, 3000, 300000, 0},
 		{TOTEM(BEATS "token_coefficient: 650\n") THREE, 0, 3650, 3650, 3650, 300000, 0},
 		{TOTEM(BEATS "token: 30000\nconsensus: 36000\n") THREE, 0, 30650, 30000, 66000,
-			3000000, 0},
+			300000, 0},
 		{TOTEM(BEATS "heartbeat_failures_allowed: 2\n") ONE, 0, 3000, 1478, 1478, 147800,
 			0},
 		{TOTEM(BEATS "token: 100\n") THREE, 0, 750, 100, 100, 10000, 0},

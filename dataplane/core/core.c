@@ -539,14 +539,15 @@ static uint32_t deliver_blocked(struct cn_core *c)
 
 /**
  * Is the interface to be checked from time to time? Whoever can be reached by nobody has to; and if
- * the ring's aru stands still, an interface that was made anew may have left a multicast group:
- * then tokens still come, but no messages.
+ * the ring's aru stands still or multicast heartbeats are overdue, an interface that was made anew
+ * may have left a multicast group: then tokens still come, but no messages.
  */
 static bool is_in_doubt(const struct cn_core *c)
 {
 	const struct cn_ring *r = cn_totem_ring(c->totem);
 
-	return c->alone || !c->link_up || (r != NULL && r->aru_count >= STILL);
+	return c->alone || !c->link_up || (r != NULL && r->aru_count >= STILL) ||
+	       (c->detector != NULL && cn_detector_misses_multicast(c->detector));
 }
 
 uint32_t cn_core_step(struct cn_core *c, cn_ns now)

@@ -535,6 +535,23 @@ static cn_ns next_extra(const struct cn_detector *d, bool agreed)
 	return agreed ? CN_NEVER : d->sent_at + hurried;
 }
 
+static void check_multicast(struct cn_detector *d)
+{
+	d->misses_multicast = false;
+	for (uint32_t i = 0; i < d->n; i++) {
+		const struct cn_detector_node *node = &d->node[i];
+
+		d->misses_multicast |=
+			node->multicast_at != 0 &&
+			node->unicast_at > node->multicast_at + 2 * d->conf.interval_ns;
+	}
+}
+
+bool cn_detector_misses_multicast(const struct cn_detector *d)
+{
+	return d->misses_multicast;
+}
+
 void cn_detector_on_time(struct cn_detector *d, cn_ns now)
 {
 	bool agreed;
@@ -553,6 +570,7 @@ void cn_detector_on_time(struct cn_detector *d, cn_ns now)
 	agreed = (d->node[d->me].head.flags & CN_HEARTBEAT_AGREED) != 0;
 	if (now >= d->periodic_at) {
 		beat(d, true, true, now);
+		check_multicast(d);
 		d->periodic_at = now + d->conf.interval_ns;
 	} else if (now >= next_extra(d, agreed)) {
 		beat(d, false, d->changed || !agreed, now);

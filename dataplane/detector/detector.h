@@ -135,6 +135,13 @@ bool cn_detector_propose(struct cn_detector *d, struct cn_proposal *ret);
 /** @return true if the ring is to end, and the proposal that replaces it was taken. @role owner */
 bool cn_detector_ends_ring(const struct cn_detector *d);
 
+/**
+ * @return true if a node's multicast heartbeats are overdue while its unicast packets come. Our
+ *         interface may have left the group then, and can join again before the node is lost.
+ * @role owner
+ */
+bool cn_detector_misses_multicast(const struct cn_detector *d);
+
 /** @return the counters, still the detector's. @role owner */
 const struct cn_detector_stats *cn_detector_stats(const struct cn_detector *d);
 

@@ -60,12 +60,13 @@ struct cn_detector {
 	bool unproposed; /**< the proposal has changed since it was last taken */
 	bool ends_ring;  /**< the ring is not what is proposed */
 	bool left;
-	cn_ns due_at;      /**< of cn_detector_on_time() */
-	cn_ns expires_at;  /**< a node will be silent then, or its hold-down ends */
-	cn_ns periodic_at; /**< of the next periodic heartbeat */
-	cn_ns sent_at;     /**< of the last heartbeat */
-	cn_ns awake_at;    /**< the owner last ran */
-	cn_ns paused_at;   /**< its last long pause ended */
+	bool misses_multicast; /**< at the last periodic heartbeat */
+	cn_ns due_at;          /**< of cn_detector_on_time() */
+	cn_ns expires_at;      /**< a node will be silent then, or its hold-down ends */
+	cn_ns periodic_at;     /**< of the next periodic heartbeat */
+	cn_ns sent_at;         /**< of the last heartbeat */
+	cn_ns awake_at;        /**< the owner last ran */
+	cn_ns paused_at;       /**< its last long pause ended */
 
 	struct cn_heartbeat packet; /**< scratch */
 	uint8_t bytes[CN_HEARTBEAT_MAX];

@@ -104,6 +104,7 @@ void cn_disk_report(struct cn_node *n, cn_ns now)
 	if (d->failed) {
 		cn_effects_persist_failed(n->effects, d->starts, now);
 	} else {
-		cn_effects_persisted(n->effects, d->stored, now);
+		/* A higher number is a damaged one of an earlier start, which was not believed. */
+		cn_effects_persisted(n->effects, CN_MIN(d->stored, d->wanted), now);
 	}
 }

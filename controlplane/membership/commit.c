@@ -9,6 +9,7 @@
 #include "controlplane/membership/evs.h"
 #include "controlplane/membership/gather.h"
 #include "controlplane/membership/memb_out.h"
+#include "controlplane/membership/proposed.h"
 #include "controlplane/membership/recovery.h"
 #include "controlplane/membership/ring_seq.h"
 #include "dataplane/totem/seq.h"
@@ -83,10 +84,7 @@ void cn_commit_send(struct cn_memb *m)
 	size_t len = cn_wire_commit_encode(&m->commit, bytes, sizeof bytes);
 	struct cn_frame *f = cn_memb_out_frame(m, bytes, len);
 
-	/* The next member drops the token while its proposal lags behind ours. */
-	m->retransmit_at =
-		m->now + (m->by_proposal ? cn_ns_min(m->conf.join_ns, m->conf.totem.retransmit_ns)
-					 : m->conf.totem.retransmit_ns);
+	m->retransmit_at = m->now + cn_proposed_retransmit(m);
 	if (f == NULL) {
 		return; /* as good as lost: the timer repeats it */
 	}

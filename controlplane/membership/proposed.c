@@ -52,6 +52,11 @@ bool cn_proposed_takes_join(struct cn_memb *m)
 	       (cn_proc_set_add(&theirs, j->system_from) && cn_proc_set_equal(&theirs, &m->proc));
 }
 
+cn_ns cn_proposed_retransmit(const struct cn_memb *m)
+{
+	return cn_ns_min(m->conf.totem.retransmit_ns, m->by_proposal ? m->conf.join_ns : CN_NEVER);
+}
+
 uint8_t cn_proposed_mark(const struct cn_memb *m)
 {
 	if (!m->conf.detector) {

@@ -27,6 +27,13 @@ void cn_proposed_follow(struct cn_memb *m);
  */
 bool cn_proposed_takes_join(struct cn_memb *m);
 
+/**
+ * @return after how long the tokens of a forming ring are retransmitted: soon, if it forms by
+ *         proposal, since a member drops the commit token while its own proposal lags behind
+ * @role control
+ */
+cn_ns cn_proposed_retransmit(const struct cn_memb *m);
+
 /** @return `encapsulated` of our JOINs. @role control */
 uint8_t cn_proposed_mark(const struct cn_memb *m);
 

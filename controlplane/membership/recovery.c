@@ -13,6 +13,7 @@
 #include "controlplane/membership/evs.h"
 #include "controlplane/membership/gather.h"
 #include "controlplane/membership/memb_out.h"
+#include "controlplane/membership/proposed.h"
 #include "controlplane/membership/ring_seq.h"
 #include "dataplane/totem/deliver.h"
 #include "dataplane/totem/seq.h"
@@ -86,6 +87,7 @@ enum cn_verdict cn_recovery_enter(struct cn_memb *m)
 	ring->win.max_held = CN_MIN(2 * m->conf.window_frames, CN_WINDOW_SLOTS - 1);
 	cn_recovery_conf(&m->conf, &tc);
 	tc.hole_rotations = hole_rotations(m);
+	tc.retransmit_ns = cn_proposed_retransmit(m);
 	cn_totem_reconf(m->rec, &tc);
 	cn_totem_recover(m->rec, ring, m->now);
 	m->stats.recovery_entered++;

@@ -12,6 +12,7 @@
  * ring up no later than the others.
  */
 #include "dataplane/detector/detector_state.h"
+#include "dataplane/totem/mutant.h"
 
 /** The hold-down doubles with each point of penalty, from one token timeout to 2^4. */
 #define DOUBLINGS_MAX 4u
@@ -37,7 +38,7 @@ static bool is_protected(const struct cn_detector *d)
 cn_ns cn_choose_held_until(
 	const struct cn_detector *d, const struct cn_detector_node *node, cn_ns since)
 {
-	if (node->member) {
+	if (node->member || CN_MUTANT(no_hold_down)) {
 		return 0;
 	}
 	if (node->penalty < CN_PENALTY_FREE || !is_protected(d) ||
@@ -52,6 +53,9 @@ cn_ns cn_choose_held_until(
 /** Do both nodes say this of each other? */
 static bool both_say(const struct cn_detector *d, uint32_t a, uint32_t b, uint8_t flag)
 {
+	if (CN_MUTANT(one_way_suffices)) {
+		return ((d->node[a].row[b].flags | d->node[b].row[a].flags) & flag) != 0;
+	}
 	return (d->node[a].row[b].flags & d->node[b].row[a].flags & flag) != 0;
 }
 
@@ -227,12 +231,14 @@ static void propose(struct cn_detector *d, const struct cn_node_set *nodes)
 		d->unproposed |= chosen != node->chosen;
 		node->tried &= chosen || node->kind != CN_KIND_WATCHED;
 		node->chosen = chosen;
-		all_watched &= !node->member || node->kind == CN_KIND_WATCHED;
+		all_watched &= !node->member || node->kind == CN_KIND_WATCHED ||
+			       CN_MUTANT(fast_beside_classic);
 		grows |= chosen && !node->member;
 		shrinks |= !chosen && node->member;
 	}
 	/* Beside a member without heartbeats, only Totem's own timeouts remove a member. */
 	d->ends_ring = grows || (shrinks && all_watched);
+	d->ends_ring &= !CN_MUTANT(left_out_waits) || d->node[d->me].head.choice_votes > 1;
 }
 
 void cn_choose(struct cn_detector *d, cn_ns now)
@@ -240,17 +246,18 @@ void cn_choose(struct cn_detector *d, cn_ns now)
 	struct cn_node_set proposal = {0};
 	struct cn_node_set among;
 	struct cn_clique choice;
+	bool agreed;
 
 	accept_nodes(d, now);
 	build_graph(d);
 	choice = best_choice(d, &among);
+	agreed = announce(d, &choice);
 	for (uint32_t i = 0; i < d->n; i++) {
-		cn_node_set_put(&proposal, i, d->node[i].chosen);
+		d->node[i].agreed = agreed ? cn_node_set_has(&choice.nodes, i) : d->node[i].agreed;
+		cn_node_set_put(&proposal, i, d->node[i].agreed);
 	}
-	if (announce(d, &choice)) {
-		proposal = choice.nodes;
-	} else if (cn_node_set_outside(&proposal, &among) != 0 ||
-		   !cn_clique_is_connected(&d->graph, &proposal)) {
+	if (cn_node_set_outside(&proposal, &among) != 0 ||
+		!cn_clique_is_connected(&d->graph, &proposal)) {
 		cn_node_set_keep(&proposal, &choice.nodes);
 	}
 	propose(d, &proposal);

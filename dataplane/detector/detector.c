@@ -6,6 +6,7 @@
 #include "dataplane/detector/detector.h"
 
 #include "dataplane/detector/detector_state.h"
+#include "dataplane/totem/mutant.h"
 #include "rings/base/assert.h"
 #include "rings/base/frame.h"
 
@@ -68,6 +69,7 @@ struct cn_detector *cn_detector_init(
 	d->node[0].id = conf->me;
 	d->node[0].kind = CN_KIND_WATCHED;
 	d->node[0].member = true;
+	d->node[0].agreed = true;
 	d->node[0].chosen = true;
 	d->node[0].head.nodeid = conf->me;
 	d->node[0].head.incarnation = conf->incarnation;
@@ -160,6 +162,8 @@ void cn_detector_nodes(struct cn_detector *d, const uint32_t *nodes, uint32_t n)
 void cn_detector_ring(
 	struct cn_detector *d, struct cn_ring_id id, const uint32_t *members, uint32_t n, cn_ns now)
 {
+	/* A majority waits for long enough to see whether the node is about to fall silent. */
+	cn_ns retry = 2 * n > d->n ? d->conf.token_ns : d->conf.interval_ns;
 	uint32_t known = 0;
 
 	for (uint32_t i = 0, k = 0; i < d->n; i++) {
@@ -172,8 +176,7 @@ void cn_detector_ring(
 		known += node->member;
 		if (node->tried && !node->member) {
 			cn_choose_penalize(d, node, CN_PENALTY_ATTEMPT, now);
-			node->held_until =
-				node->kind == CN_KIND_WATCHED ? now + d->conf.interval_ns : 0;
+			node->held_until = node->kind == CN_KIND_WATCHED ? now + retry : 0;
 		}
 		node->tried = false;
 	}
@@ -332,7 +335,8 @@ static bool on_ended(struct cn_detector *d, const struct cn_ended *m, cn_ns now)
 {
 	struct cn_detector_node *node = peer_of(d, m->nodeid);
 
-	if (node != NULL && m->incarnation != 0 && m->incarnation == node->head.incarnation) {
+	if (node != NULL && node->head.incarnation != 0 &&
+		(m->incarnation == node->head.incarnation || CN_MUTANT(any_incarnation))) {
 		bury(d, node, m->clean, now);
 	}
 	return node != NULL; /* it is repeated, and the daemon and its watcher may both send it */
@@ -365,8 +369,9 @@ bool cn_detector_on_membership(struct cn_detector *d, uint32_t id, bool marked, 
 {
 	struct cn_detector_node *node = peer_of(d, id);
 
-	if (node == NULL) {
-		return true;
+	if (node ==
+		NULL) { /* a node with heartbeats that we do not listen to can never be chosen */
+		return !marked || id == 0 || id == d->conf.me || d->strangers;
 	}
 	if (marked) {
 		set_kind(d, node, CN_KIND_WATCHED);
@@ -398,7 +403,8 @@ bool cn_detector_on_membership(struct cn_detector *d, uint32_t id, bool marked, 
 bool cn_detector_admits(struct cn_detector *d, uint32_t id, bool ordered)
 {
 	const struct cn_detector_node *node = peer_of(d, id);
-	bool admits = node == NULL || node->member || (node->kind == CN_KIND_CLASSIC && !ordered);
+	bool admits = node == NULL ? !ordered || d->strangers
+				   : node->member || (node->kind == CN_KIND_CLASSIC && !ordered);
 
 	d->stats.kept_out += !admits;
 	return admits;
@@ -413,7 +419,7 @@ bool cn_detector_wake(struct cn_detector *d, cn_ns now)
 	cn_ns lost = now > from ? now - from : 0;
 
 	d->awake_at = now;
-	if (first || lost < d->conf.interval_ns / 4) {
+	if (first || CN_MUTANT(pause_counts) || lost < d->conf.interval_ns / 4) {
 		return false;
 	}
 	/* Others are not suspected for a time in which we could not have heard them. */
@@ -421,7 +427,7 @@ bool cn_detector_wake(struct cn_detector *d, cn_ns now)
 		d->node[i].unicast_at += d->node[i].unicast_at != 0 ? lost : 0;
 		d->node[i].multicast_at += d->node[i].multicast_at != 0 ? lost : 0;
 	}
-	if (now - d->sent_at <= d->conf.token_ns) {
+	if (lost <= d->conf.token_ns) {
 		return false;
 	}
 	d->node[d->me].head.paused_ms = (uint32_t)cn_ns_min(lost / CN_MS(1) + 1, UINT32_MAX);
@@ -431,26 +437,55 @@ bool cn_detector_wake(struct cn_detector *d, cn_ns now)
 	return true;
 }
 
-/** Forgets a way of hearing a node once it has been silent. @return true if it is still heard */
-static bool is_current(struct cn_detector *d, cn_ns *heard_at, cn_ns now)
+/** @return the earliest time at which a node was last heard in some way, or with `by` the latest up
+ * to that. */
+static cn_ns last_heard(const struct cn_detector *d, cn_ns by)
 {
-	if (*heard_at != 0 && now >= *heard_at + d->conf.silence_ns) {
-		*heard_at = 0;
+	cn_ns found = by == 0 ? CN_NEVER : 0;
+
+	for (uint32_t i = 0; i < 2 * d->n; i++) {
+		cn_ns at = i % 2 == 0 ? d->node[i / 2].unicast_at : d->node[i / 2].multicast_at;
+
+		if (at != 0 && (by == 0 ? at < found : at <= by && at > found)) {
+			found = at;
+		}
 	}
-	if (*heard_at != 0) {
-		d->expires_at = cn_ns_min(d->expires_at, *heard_at + d->conf.silence_ns);
+	return found;
+}
+
+/**
+ * Nodes that fell silent within one interval are given up together. Otherwise a node that hears
+ * nobody would first blame one of them, and the others might agree on a ring without that one.
+ *
+ * @return the time up to which what was last heard then is silent now; sets d->expires_at
+ */
+static cn_ns silent_since(struct cn_detector *d, cn_ns now)
+{
+	cn_ns silence = CN_MUTANT(silence_halved) ? d->conf.silence_ns / 2 : d->conf.silence_ns;
+	cn_ns last = last_heard(d, 0);
+
+	if (last != CN_NEVER && now >= last + silence) {
+		last = last_heard(d, last + d->conf.interval_ns + d->conf.interval_ns / HURRY);
 	}
+	d->expires_at = last != CN_NEVER ? last + silence : CN_NEVER;
+	return now >= d->expires_at ? last : 0;
+}
+
+/** Forgets a way of hearing a node once it is silent. @return true if it is still heard */
+static bool is_current(cn_ns *heard_at, cn_ns silent)
+{
+	*heard_at = *heard_at > silent ? *heard_at : 0;
 	return *heard_at != 0;
 }
 
 /** Updates what our row says of hearing this node. */
-static void listen_to(struct cn_detector *d, uint32_t idx, cn_ns now)
+static void listen_to(struct cn_detector *d, uint32_t idx, cn_ns silent, cn_ns now)
 {
 	struct cn_detector_node *node = &d->node[idx];
 	struct cn_path *path = &d->node[d->me].row[idx];
 	bool known = node->unicast_at != 0 || node->multicast_at != 0;
-	bool unicast = is_current(d, &node->unicast_at, now);
-	bool multicast = is_current(d, &node->multicast_at, now);
+	bool unicast = is_current(&node->unicast_at, silent);
+	bool multicast = is_current(&node->multicast_at, silent);
 	bool heard = unicast && (multicast || !d->conf.multicast);
 	uint8_t flags = (uint8_t)((path->flags & ~(CN_PATH_UNICAST | CN_PATH_HEARD)) |
 				  (unicast ? CN_PATH_UNICAST : 0) | (heard ? CN_PATH_HEARD : 0));
@@ -461,6 +496,7 @@ static void listen_to(struct cn_detector *d, uint32_t idx, cn_ns now)
 	if (!heard && node->heard_since != 0) {
 		cn_choose_penalize(d, node, CN_PENALTY_SILENCE, now);
 		d->stats.silent++;
+		d->periodic_at = 0; /* to all: that node may still hear us */
 	}
 	node->heard_since = !heard ? 0 : node->heard_since != 0 ? node->heard_since : now;
 	d->changed |= flags != path->flags;
@@ -560,9 +596,10 @@ void cn_detector_on_time(struct cn_detector *d, cn_ns now)
 		return;
 	}
 	if (d->dirty || now >= d->expires_at) {
-		d->expires_at = CN_NEVER;
+		cn_ns silent = silent_since(d, now);
+
 		for (uint32_t i = 0; i < d->n; i++) {
-			listen_to(d, i, now);
+			listen_to(d, i, silent, now);
 		}
 		cn_choose(d, now);
 		d->dirty = false;

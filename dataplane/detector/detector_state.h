@@ -37,6 +37,7 @@ struct cn_detector_node {
 	cn_ns penalty_at; /**< of the last loss */
 	cn_ns held_until; /**< no ring accepts it before, since an attempt has just failed */
 	bool member;      /**< of our last ring */
+	bool agreed;      /**< in the last choice that was agreed */
 	bool chosen;      /**< in our proposal */
 	bool tried;       /**< membership tries to form a ring with it */
 	bool asks;        /**< it has not seen agreement, so it may have missed our heartbeat */

@@ -29,6 +29,13 @@
 	X(parked_window, "a parked holder ignores the window") \
 	X(want_ignored, "a parked holder keeps the token for as long as it has messages") \
 	X(tail_unasked, "nobody is asked to acknowledge the last frame before a pause") \
+	X(one_way_suffices, "a path counts as sound if one direction works") \
+	X(no_hold_down, "a node that flaps is let in at once") \
+	X(any_incarnation, "a late notice of a daemon's end also ends its successor") \
+	X(pause_counts, "a node suspects others for a time in which it did not run") \
+	X(left_out_waits, "a node that is left alone waits for the token timeout") \
+	X(silence_halved, "a node is given up after half of the timeout") \
+	X(fast_beside_classic, "the detector removes members beside one without heartbeats") \
 	X(window_raised, "the window grows although a member announces nothing") \
 	X(seq_wrap, "numbers are compared as plain integers, wrong where they wrap") \
 	X(trans_off_by_one, "one member is left out of the transitional configuration") \

@@ -5,7 +5,7 @@
  *
  * 1.1 to 7.2 are the specifications of extended virtual synchrony, X1 to X10 properties of our
  * implementation, L1 to L3 progress once faults have ended, B1 to B4 backpressure, P1 to P6 the
- * parked token. docs/internals/testing.md lists them all.
+ * parked token, F1 to F4 failover. docs/internals/testing.md lists them all.
  *
  * @source Moser, Amir, Melliar-Smith, Agarwal: Extended Virtual Synchrony, ICDCS 1994
  */
@@ -68,6 +68,19 @@ struct cn_check_readers {
 	cn_ns latency;       /**< longest that a message to another group may take */
 };
 
+/** What is demanded after one lasting fault. Times but `at` count from its beginning. */
+struct cn_check_failover {
+	uint32_t n_nodes;       /**< at most 64, with ids from 1 */
+	const uint64_t *broken; /**< [n_nodes] bits of indices: to whom a path does not work */
+	cn_ns at;               /**< the first ring has to be there by half of this */
+	bool majority;          /**< a fully connected one exists */
+	uint32_t dead;          /**< node whose daemon died; 0: none */
+	cn_ns earliest;         /**< of the first new ring */
+	cn_ns bound;            /**< of the majority's last */
+	uint32_t changes; /**< most rings that the majority installs; 0: the fault is harmless */
+	cn_ns lag;        /**< most that a node which is left out may keep its ring longer */
+};
+
 /** Notes a violation. */
 void cn_check_fail(struct cn_check *c, const char *id, uint32_t rec, const char *fmt, ...)
 	__attribute__((format(printf, 4, 5)));
@@ -100,5 +113,13 @@ void cn_check_live(
  */
 void cn_check_backpressure(const struct cn_trace *t, const struct cn_check_readers *limits,
 	const struct cn_check_goal *goal, struct cn_check *ret);
+
+/**
+ * F1: a fully connected majority, if there is one, has a ring in time and keeps it. F2: there is no
+ * change without a fault. F3: a living node that is left out starts its change no later than the
+ * others. F4: nobody is given up before its timeout, unless its daemon is known to have died.
+ */
+void cn_check_failover(
+	const struct cn_trace *t, const struct cn_check_failover *goal, struct cn_check *ret);
 
 #endif

@@ -73,6 +73,7 @@ enum cn_cover_fault {
 	X(HANDED_OVER, "parked tokens handed over")                                  \
 	X(PARK_AGAIN, "PARK packets sent again")                                     \
 	X(RELEASED, "synchronisations with a member of release 0.1.0")               \
+	X(LASTING, "runs with a lasting fault")                                      \
 	X(ACCELERATED, "frames that followed their token")                           \
 	X(TOKEN_AGAIN, "tokens sent again")                                          \
 	X(WINDOW_FULL, "frames dropped because a window was full")                   \

@@ -3,7 +3,7 @@
 sim_check_lib = static_library('sim_check',
   'trace.c', 'check.c', 'spans.c', 'check_evs.c', 'check_graph.c', 'check_order.c', 'check_confs.c',
   'check_prefix.c', 'check_token.c', 'check_cpg.c', 'check_missing.c',
-  'check_live.c', 'check_backpressure.c', 'check_park.c',
+  'check_live.c', 'check_backpressure.c', 'check_park.c', 'check_failover.c',
   include_directories: root_inc)
 dep_sim_check = declare_dependency(link_with: sim_check_lib, include_directories: root_inc)
 
@@ -17,7 +17,7 @@ endforeach
 sim_lib = static_library('sim',
   'sim.c', 'net.c', 'node.c', 'load.c', 'faults.c', 'swarm.c', 'observe.c', 'cover.c',
   'disk.c', 'mutants.c', 'switch.c', 'packets.c', 'transcript.c',
-  'reader.c', 'load_source.c', 'observe_messages.c',
+  'reader.c', 'load_source.c', 'lasting.c', 'observe_messages.c',
   include_directories: root_inc,
   dependencies: [dep_rings, dep_totem, dep_core, dep_membership, dep_effects, dep_sync,
     dep_cpg_engine, dep_ipc_server, dep_fault])

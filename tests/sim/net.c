@@ -46,6 +46,7 @@ struct cn_net {
 	bool calm;
 	struct cn_transport *end[CN_SIM_NODES_MAX]; /**< NULL: nobody listens */
 	bool down[CN_SIM_NODES_MAX];
+	uint64_t deaf; /**< bits of indices: who receives no multicast */
 	uint8_t block[CN_SIM_NODES_MAX][CN_SIM_NODES_MAX]; /**< [from][to] */
 	struct cn_switch_port port[CN_SIM_NODES_MAX];
 	uint64_t switch_drops;
@@ -248,6 +249,9 @@ static bool is_for(const struct cn_transport *t, const struct cn_tx *tx, uint32_
 	if (tx->to != CN_TO_ALL) {
 		return tx->to == to + 1;
 	}
+	if ((t->net->deaf >> to & 1) != 0 && to != t->idx) {
+		return false;
+	}
 	return !tx->ring || !o->unicast || (o->silent >> t->idx & 1) != 0 ||
 	       (t->members >> to & 1) != 0;
 }
@@ -425,6 +429,11 @@ void cn_net_block(struct cn_net *n, uint32_t from, uint32_t to, bool on)
 void cn_net_iface(struct cn_net *n, uint32_t idx, bool up)
 {
 	n->down[idx] = !up;
+}
+
+void cn_net_deafen(struct cn_net *n, uint32_t idx)
+{
+	n->deaf |= 1ul << idx;
 }
 
 void cn_net_calm(struct cn_net *n)

@@ -38,6 +38,9 @@ void cn_net_block(struct cn_net *n, uint32_t from, uint32_t to, bool on);
 /** Takes a node's interface down or up. */
 void cn_net_iface(struct cn_net *n, uint32_t idx, bool up);
 
+/** The node no longer receives what is sent to all. */
+void cn_net_deafen(struct cn_net *n, uint32_t idx);
+
 /** No loss, duplication, reordering and damage from now on. */
 void cn_net_calm(struct cn_net *n);
 

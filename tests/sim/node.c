@@ -206,6 +206,12 @@ static void dl_conf(void *env, const struct cn_conf_change *c)
 	if (c->kind == CN_CONF_REGULAR && n->tail_open && n->out[CN_OUT_SYNC] != NULL) {
 		n->outdated = true;
 	}
+	if (c->kind == CN_CONF_REGULAR && n->sim->opt.counts_votes) { /* as votequorum would */
+		bool sent = cn_channel_command(
+			n->channel, &(struct cn_channel_item){.kind = CN_CMD_QUORATE,
+					    .quorate = c->n_members > n->sim->opt.n_nodes / 2});
+		cn_assert(sent);
+	}
 	cn_sync_conf_change(n->sync, c);
 	cn_sync_check(n->sync);
 }
@@ -443,15 +449,17 @@ static void detector_conf(const struct cn_node *n, struct cn_peer *peers, struct
 		return;
 	}
 	for (uint32_t i = 0; i < o->n_nodes; i++) {
-		peers[i].node = i + 1;
+		peers[ret->nodes.n].node = i + 1;
+		ret->nodes.n += i + 1 != n->unlisted;
 	}
-	ret->nodes = (struct cn_peer_list){.n = o->n_nodes, .peers = peers};
+	ret->nodes.peers = peers;
 	ret->detector = (struct cn_detector_conf){.me = n->id,
 		.incarnation = n->born,
 		.interval_ns = o->silence / 10,
 		.silence_ns = o->silence,
 		.token_ns = o->silence,
 		.multicast = !o->unicast,
+		.counts_votes = o->counts_votes,
 		.votes = 1};
 }
 

@@ -34,8 +34,9 @@ struct cn_node {
 	struct cn_rng rng;
 	bool up;
 	bool leaving;
-	bool retired;  /**< it does not start again */
-	uint32_t born; /**< how often it was started */
+	bool retired;      /**< it does not start again */
+	uint32_t born;     /**< how often it was started */
+	uint32_t unlisted; /**< node that its configuration lacks; 0: none */
 
 	int32_t drift_ppm;
 	cn_ns clock_offset;

@@ -154,7 +154,8 @@ static void check_rest(struct cn_sim *s)
 static bool is_prompt(const struct cn_sim_options *o)
 {
 	return o->stall_ppm == 0 && o->again_ppm == 0 && o->pacing_mbit == 0 &&
-	       (o->faults >> CN_FAULT_PAUSE & 1) == 0;
+	       (o->faults >> CN_FAULT_PAUSE & 1) == 0 && o->lasting.kind != CN_LASTING_FREEZES &&
+	       o->lasting.kind != CN_LASTING_ALL_FROZEN;
 }
 
 /**
@@ -221,6 +222,12 @@ void cn_sim_check(struct cn_sim *s)
 		cn_check_order(&s->trace, &limits, &s->check);
 		cn_check_cpg(&s->trace, &s->check);
 	}
+	if (s->opt.lasting.kind != CN_LASTING_NONE) {
+		struct cn_check_failover failover;
+
+		cn_lasting_goal(s, &failover);
+		cn_check_failover(&s->trace, &failover, &s->check);
+	}
 	if (s->opt.slow_readers) {
 		cn_check_backpressure(&s->trace, &readers,
 			s->opt.mode == CN_SIM_LIVENESS ? &goal : NULL, &s->check);
@@ -249,12 +256,19 @@ static void count_settings(struct cn_sim *s)
 
 void cn_sim_run(struct cn_sim *s)
 {
+	bool lasting = s->opt.lasting.kind != CN_LASTING_NONE;
+
 	count_settings(s);
+	s->cover.mark[CN_MARK_LASTING] += lasting;
 	for (uint32_t i = 0; i < s->opt.n_nodes; i++) {
-		cn_ns at = cn_rng_below(&s->rng, s->opt.token);
+		cn_ns at = cn_rng_below(&s->rng, lasting ? s->opt.silence / 10 : s->opt.token);
 		cn_node_start_at(s->node[i], at);
 	}
-	cn_faults_begin(s->faults);
+	if (lasting) {
+		cn_lasting_begin(s);
+	} else {
+		cn_faults_begin(s->faults);
+	}
 	cn_sim_until(s, s->opt.end);
 	for (uint32_t i = 0; i < s->opt.n_nodes; i++) {
 		cn_node_count(s->node[i]);

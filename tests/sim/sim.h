@@ -10,7 +10,7 @@
  *   node.c    one node: pools, channel, core, synchronisation, cpg engine, membership, put together
  *   load.c    clients of a node; load_source.c gives their messages to the core
  *   reader.c  clients that read slowly
- *   faults.c  partitions, crashes, pauses, and their end
+ *   faults.c  partitions, crashes, pauses, and their end; lasting.c has those without an end
  *   observe.c hooks on calls between the daemon's parts: they write the trace
  *   trace.c, spans.c, check_*.c   what happened, and whether it may
  *   scenario*.c               runs that are played step by step
@@ -22,6 +22,7 @@
 #include "rings/base/time.h"
 #include "tests/sim/check.h"
 #include "tests/sim/cover.h"
+#include "tests/sim/lasting.h"
 #include "tests/sim/rng.h"
 #include "tests/sim/switch.h"
 #include "tests/sim/trace.h"
@@ -71,6 +72,7 @@ struct cn_sim_options {
 	cn_ns token, retransmit, hold, join, send_join, consensus, merge;
 	cn_ns lease;                        /**< 0: nobody announces the parked token */
 	cn_ns silence;                      /**< of the failure detector; 0: no node has one */
+	bool counts_votes;                  /**< a ring has quorum if it is a majority */
 	uint32_t window_size, max_messages; /**< 0: as the daemon's defaults, may be raised */
 	uint32_t window_frames;
 	uint32_t accelerated_window;
@@ -85,8 +87,9 @@ struct cn_sim_options {
 	uint64_t silent;   /**< bit of its index: a node that announces nothing, as Corosync does */
 	uint64_t released; /**< the same for a node with the features of Coronet 0.1.0 */
 
-	cn_ns fault_period; /**< mean time between two faults */
-	cn_ns fault_length; /**< they last up to this */
+	struct cn_lasting lasting; /**< instead of `faults` */
+	cn_ns fault_period;        /**< mean time between two faults */
+	cn_ns fault_length;        /**< they last up to this */
 
 	cn_ns load_period;    /**< mean time between two actions of a node's clients */
 	uint32_t load_budget; /**< messages that all clients send together */
@@ -132,6 +135,8 @@ struct cn_sim {
 	uint32_t core[CN_SIM_NODES_MAX];          /**< [n_core] nodes that are connected at the end,
 						     ascending */
 	uint32_t rings_at_loss[CN_SIM_NODES_MAX]; /**< rings known when a node lost its storage */
+	uint64_t
+		broken[CN_SIM_NODES_MAX]; /**< bits of indices: paths that a lasting fault breaks */
 	struct cn_check check;
 	uint32_t shown_from; /**< record that a transcript begins with */
 };

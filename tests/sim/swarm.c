@@ -329,6 +329,10 @@ void cn_swarm_draw(uint64_t seed, const struct cn_swarm_wish *wish, struct cn_si
 	o->seed = seed;
 	o->mode = draw_mode(&r, wish);
 	o->n_nodes = draw_nodes(&r, wish);
+	if (o->mode == CN_SIM_SAFETY && o->n_nodes >= 3 && o->n_nodes <= 9 && seed % 4 == 0) {
+		cn_lasting_draw(seed, o->n_nodes, o);
+		return;
+	}
 	draw_faults(&r, o);
 	if (o->mode == CN_SIM_CORRUPT) {
 		enable(o, CN_FAULT_DAMAGE);

@@ -13,3 +13,7 @@ test('sim_pacing', executable('test_pacing', 'test_pacing.c', dependencies: [dep
 # Meson has malloc() fill what it returns, which would touch all the pools of 64 nodes.
 test('sim_park', executable('test_park', 'test_park.c', dependencies: [dep_unit, dep_sim]),
   env: {'MALLOC_PERTURB_': '0'}, suite: 'unit')
+test('sim_failover', executable('test_failover', 'test_failover.c',
+  dependencies: [dep_unit, dep_sim]), env: {'MALLOC_PERTURB_': '0'}, suite: 'unit', timeout: 120)
+test('sim_check_failover', executable('test_check_failover', 'test_check_failover.c',
+  dependencies: [dep_unit, dep_sim_check]), suite: 'unit')

@@ -1,0 +1,150 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Detectors by themselves, on a network without delay: what the simulator's runs do not reach.
+ */
+#include "dataplane/detector/detector.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdlib.h>
+
+#include <cmocka.h>
+
+#define NODES 64u
+/** Ethernet, IPv4 and UDP [bytes]. */
+#define HEADERS 42u
+
+static struct cn_detector *node[NODES + 1]; /* by id */
+static uint32_t ids[NODES];
+static uint64_t bytes_sent;
+static cn_ns now;
+
+static void send_packet(
+	void *env, const uint8_t *data, uint32_t len, const uint32_t *to, uint32_t n)
+{
+	(void)env;
+	for (uint32_t i = 0; i < n; i++) {
+		bytes_sent += len + HEADERS;
+		if (node[to[i]] != NULL) {
+			cn_detector_on_packet(node[to[i]], data, len, now);
+		}
+	}
+}
+
+static void start(uint32_t id, uint32_t n_configured)
+{
+	struct cn_detector_conf conf = {.me = id,
+		.incarnation = 7,
+		.interval_ns = CN_MS(300),
+		.silence_ns = CN_SEC(3),
+		.token_ns = CN_SEC(3),
+		.votes = 1};
+
+	node[id] = cn_detector_init(calloc(1, cn_detector_size()), &conf, send_packet, NULL);
+	cn_detector_nodes(node[id], ids, n_configured);
+}
+
+static void pass(cn_ns time)
+{
+	for (cn_ns end = now + time; now < end; now += CN_MS(5)) {
+		for (uint32_t id = 1; id <= NODES; id++) {
+			if (node[id] != NULL && !cn_detector_wake(node[id], now) &&
+				now >= cn_detector_deadline(node[id])) {
+				cn_detector_on_time(node[id], now);
+			}
+		}
+	}
+}
+
+/** @return how many nodes are proposed; 0 if that has not changed */
+static uint32_t proposed(uint32_t id)
+{
+	static struct cn_proposal p;
+
+	return cn_detector_propose(node[id], &p) ? p.n_chosen : 0;
+}
+
+static int reset(void **state)
+{
+	(void)state;
+	for (uint32_t id = 1; id <= NODES; id++) {
+		free(node[id]);
+		node[id] = NULL;
+		ids[id - 1] = id;
+	}
+	now = CN_SEC(1);
+	return 0;
+}
+
+static void sixty_four_nodes_stay_below_a_megabit(void **state)
+{
+	(void)state;
+	for (uint32_t id = 1; id <= NODES; id++) {
+		start(id, NODES);
+	}
+	pass(CN_SEC(3));
+	assert_int_equal(proposed(NODES), NODES);
+	bytes_sent = 0;
+	pass(CN_SEC(6));
+	assert_in_range(bytes_sent * 8 / 6 / NODES, 100000, 1000000);
+}
+
+static void a_changed_node_list_keeps_the_ring(void **state)
+{
+	const uint32_t members[] = {2, 3, 4};
+
+	(void)state;
+	for (uint32_t id = 2; id <= 4; id++) {
+		start(id, 0);
+		cn_detector_nodes(node[id], members, 3);
+	}
+	pass(CN_SEC(1));
+	for (uint32_t id = 2; id <= 4; id++) {
+		cn_detector_ring(node[id], (struct cn_ring_id){2, 8}, members, 3, now);
+		assert_int_equal(proposed(id), 3);
+	}
+	start(1, 4);
+	for (uint32_t id = 2; id <= 4; id++) { /* node 1 joins only once all have it listed */
+		pass(CN_SEC(1));
+		(void)proposed(2);
+		assert_false(cn_detector_ends_ring(node[2]));
+		cn_detector_nodes(node[id], ids, 4);
+	}
+	pass(CN_SEC(1));
+	assert_int_equal(proposed(2), 4);
+	assert_true(cn_detector_ends_ring(node[2]));
+	cn_detector_nodes(node[2], members, 3);
+	pass(CN_MS(5));
+	assert_int_equal(proposed(2), 3);
+}
+
+static void a_heartbeat_survives_the_wire_and_no_part_of_it_does(void **state)
+{
+	static struct cn_heartbeat sent = {.head = {.nodeid = 2, .incarnation = 9, .votes = 3},
+		.n = 3,
+		.node = {1, 200, UINT32_MAX},
+		.path = {[2] = {.flags = CN_PATH_HEARD, .rtt_us = 80, .mtu = 1372}}};
+	static struct cn_heartbeat got;
+	static uint8_t bytes[CN_HEARTBEAT_MAX];
+	uint32_t len = cn_heartbeat_encode(&sent, bytes);
+
+	(void)state;
+	assert_int_equal(cn_heartbeat_decode(bytes, len, &got), CN_OK);
+	assert_memory_equal(got.node, sent.node, 3 * sizeof sent.node[0]);
+	assert_true(got.head.votes == 3 && got.path[2].rtt_us == 80 && got.path[2].mtu == 1372);
+	while (len-- != 0) {
+		assert_int_equal(cn_heartbeat_decode(bytes, len, &got), CN_DROP_SHORT);
+	}
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup_teardown(
+			sixty_four_nodes_stay_below_a_megabit, reset, reset),
+		cmocka_unit_test_setup_teardown(a_changed_node_list_keeps_the_ring, reset, reset),
+		cmocka_unit_test(a_heartbeat_survives_the_wire_and_no_part_of_it_does),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

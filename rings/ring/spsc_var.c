@@ -8,9 +8,7 @@
 
 #include "rings/base/assert.h"
 
-#include <errno.h>
 #include <stddef.h>
-#include <string.h>
 
 _Static_assert(sizeof(struct cn_spsc_var_hdr) == CN_SPSC_VAR_ALIGN, "header is one word");
 _Static_assert(sizeof(struct cn_spsc_var_hdr) == sizeof(uint64_t), "header is read at once");
@@ -20,9 +18,6 @@ _Static_assert(
 _Static_assert(offsetof(struct cn_spsc_var_ctl, armed) == 4 * CN_CACHE_LINE, "one writer a line");
 _Static_assert(sizeof(struct cn_spsc_var_ctl) == 6 * CN_CACHE_LINE, "layout is shared");
 _Static_assert(__atomic_always_lock_free(sizeof(uint64_t), 0), "a lock cannot cross processes");
-
-static bool look_released(struct cn_spsc_var_prod *p);
-static bool look_published(struct cn_spsc_var_cons *c);
 
 void cn_spsc_var_prod_init(
 	struct cn_spsc_var_prod *p, struct cn_spsc_var_ctl *ctl, void *data, uint32_t cap)
@@ -41,63 +36,14 @@ uint64_t cn_spsc_var_prod_resume(struct cn_spsc_var_prod *p)
 	return p->published;
 }
 
-int cn_spsc_var_claim(struct cn_spsc_var_prod *p, uint32_t len, uint8_t **ret)
-{
-	uint64_t need = CN_SPSC_VAR_BYTES(len);
-
-	cn_assert(!p->open);
-	if (p->bad) {
-		return -EPROTO;
-	}
-	if (need > p->cap) {
-		return -EMSGSIZE;
-	}
-	if (need > p->cap - (p->head - p->released)) {
-		if (!look_released(p)) {
-			return -EPROTO;
-		}
-		if (need > p->cap - (p->head - p->released)) {
-			return -EAGAIN;
-		}
-	}
-	p->open = true;
-	p->claimed = len;
-	*ret = p->data + (p->head & (p->cap - 1)) + sizeof(struct cn_spsc_var_hdr);
-	return 0;
-}
-
-void cn_spsc_var_commit(struct cn_spsc_var_prod *p, uint32_t len, uint16_t type, uint16_t flags)
-{
-	struct cn_spsc_var_hdr hdr = {.len = len, .type = type, .flags = flags};
-	uint64_t word;
-
-	cn_assert(p->open && len <= p->claimed);
-	memcpy(&word, &hdr, sizeof word);
-	/* relaxed: the publication orders it; atomic: a hostile consumer may read at any time */
-	__atomic_store_n(
-		(uint64_t *)(void *)(p->data + (p->head & (p->cap - 1))), word, __ATOMIC_RELAXED);
-	p->head += CN_SPSC_VAR_BYTES(len);
-	p->open = false;
-}
-
 void cn_spsc_var_abort(struct cn_spsc_var_prod *p)
 {
 	p->open = false;
 }
 
-uint64_t cn_spsc_var_publish(struct cn_spsc_var_prod *p)
-{
-	if (p->published != p->head) {
-		p->published = p->head;
-		/* Pairs with the acquire in look_published(): the records are there. */
-		__atomic_store_n(&p->ctl->published, p->head, __ATOMIC_RELEASE);
-	}
-	return p->published;
-}
-
 uint64_t cn_spsc_var_room(struct cn_spsc_var_prod *p)
 {
-	if (p->bad || !look_released(p)) {
+	if (p->bad || !cn_spsc_var_look_released(p)) {
 		return 0;
 	}
 	return p->cap - (p->head - p->released);
@@ -116,83 +62,5 @@ void cn_spsc_var_cons_resume(struct cn_spsc_var_cons *c)
 	/* relaxed: our predecessor wrote it, and the caller's lock orders that */
 	c->released = __atomic_load_n(&c->ctl->released, __ATOMIC_RELAXED);
 	c->published = c->released;
-	(void)look_published(c); /* a bad index shows at the next read */
-}
-
-int cn_spsc_var_next(struct cn_spsc_var_cons *c, uint64_t *cursor, struct cn_spsc_var_rec *ret)
-{
-	uint64_t at = *cursor;
-	const uint8_t *rec = c->data + (at & (c->cap - 1));
-	struct cn_spsc_var_hdr hdr;
-	uint64_t word;
-
-	cn_assert(at >= c->released && at <= c->published && at % CN_SPSC_VAR_ALIGN == 0);
-	if (c->bad || (at == c->published && !look_published(c))) {
-		return -EPROTO;
-	}
-	if (at == c->published) {
-		return 0;
-	}
-	/* Indexes are multiples of the alignment, so that a whole header is there. relaxed: ordered
-	 * by the acquire of the index; atomic so that it is read exactly once. */
-	word = __atomic_load_n((const uint64_t *)(const void *)rec, __ATOMIC_RELAXED);
-	memcpy(&hdr, &word, sizeof hdr);
-	if (CN_SPSC_VAR_BYTES(hdr.len) > c->published - at) {
-		c->bad = true;
-		return -EPROTO;
-	}
-	ret->data = rec + sizeof hdr;
-	ret->len = hdr.len;
-	ret->type = hdr.type;
-	ret->flags = hdr.flags;
-	*cursor = at + CN_SPSC_VAR_BYTES(hdr.len);
-	return 1;
-}
-
-void cn_spsc_var_release(struct cn_spsc_var_cons *c, uint64_t cursor)
-{
-	cn_assert(cursor >= c->released && cursor <= c->published);
-	cn_assert(cursor % CN_SPSC_VAR_ALIGN == 0);
-	if (cursor != c->released) {
-		c->released = cursor;
-		/* Pairs with the acquire in look_released(): our reads are done. */
-		__atomic_store_n(&c->ctl->released, cursor, __ATOMIC_RELEASE);
-	}
-}
-
-uint64_t cn_spsc_var_pending(struct cn_spsc_var_cons *c, uint64_t cursor)
-{
-	cn_assert(cursor >= c->released && cursor <= c->published);
-	if (c->bad || !look_published(c)) {
-		return 0;
-	}
-	return c->published - cursor;
-}
-
-/* Takes over the consumer's index. False, for good, if it is none that an honest one can have. */
-static bool look_released(struct cn_spsc_var_prod *p)
-{
-	/* Pairs with the release in cn_spsc_var_release(): what was read may be overwritten. */
-	uint64_t idx = __atomic_load_n(&p->ctl->released, __ATOMIC_ACQUIRE);
-
-	if (idx < p->released || idx > p->published || idx % CN_SPSC_VAR_ALIGN != 0) {
-		p->bad = true;
-		return false;
-	}
-	p->released = idx;
-	return true;
-}
-
-/* Takes over the producer's index. False, for good, if it is none that an honest one can have. */
-static bool look_published(struct cn_spsc_var_cons *c)
-{
-	/* Pairs with the release in cn_spsc_var_publish(): the records are there. */
-	uint64_t idx = __atomic_load_n(&c->ctl->published, __ATOMIC_ACQUIRE);
-
-	if (idx < c->published || idx - c->released > c->cap || idx % CN_SPSC_VAR_ALIGN != 0) {
-		c->bad = true;
-		return false;
-	}
-	c->published = idx;
-	return true;
+	(void)cn_spsc_var_look_published(c); /* a bad index shows at the next read */
 }

@@ -116,7 +116,8 @@ uint64_t cn_spsc_var_prod_resume(struct cn_spsc_var_prod *p);
  * @return 0; -EAGAIN: no room now; -EMSGSIZE: the ring is too small for it; -EPROTO: hostile peer
  * @role any (the producer)
  */
-CN_MUST_CHECK int cn_spsc_var_claim(struct cn_spsc_var_prod *p, uint32_t len, uint8_t **ret);
+CN_MUST_CHECK static inline int cn_spsc_var_claim(
+	struct cn_spsc_var_prod *p, uint32_t len, uint8_t **ret);
 
 /**
  * Ends the open claim with a record. The consumer sees it after the next publish.
@@ -128,7 +129,8 @@ CN_MUST_CHECK int cn_spsc_var_claim(struct cn_spsc_var_prod *p, uint32_t len, ui
  * @return nothing
  * @role any (the producer)
  */
-void cn_spsc_var_commit(struct cn_spsc_var_prod *p, uint32_t len, uint16_t type, uint16_t flags);
+static inline void cn_spsc_var_commit(
+	struct cn_spsc_var_prod *p, uint32_t len, uint16_t type, uint16_t flags);
 
 /**
  * Ends the open claim, if there is one, without a record.
@@ -147,7 +149,7 @@ void cn_spsc_var_abort(struct cn_spsc_var_prod *p);
  * @return the published index [bytes since the start], as cn_bell_ring() wants it
  * @role any (the producer)
  */
-uint64_t cn_spsc_var_publish(struct cn_spsc_var_prod *p);
+static inline uint64_t cn_spsc_var_publish(struct cn_spsc_var_prod *p);
 
 /**
  * Room in the ring, with the consumer's progress looked up.
@@ -190,7 +192,7 @@ void cn_spsc_var_cons_resume(struct cn_spsc_var_cons *c);
  * @return 1: a record; 0: nothing more is published; -EPROTO: hostile peer, for good
  * @role any (the consumer)
  */
-CN_MUST_CHECK int cn_spsc_var_next(
+CN_MUST_CHECK static inline int cn_spsc_var_next(
 	struct cn_spsc_var_cons *c, uint64_t *cursor, struct cn_spsc_var_rec *ret);
 
 /**
@@ -201,7 +203,7 @@ CN_MUST_CHECK int cn_spsc_var_next(
  * @return nothing
  * @role any (the consumer)
  */
-void cn_spsc_var_release(struct cn_spsc_var_cons *c, uint64_t cursor);
+static inline void cn_spsc_var_release(struct cn_spsc_var_cons *c, uint64_t cursor);
 
 /**
  * Bytes published behind a cursor, with the producer's progress looked up.
@@ -211,7 +213,7 @@ void cn_spsc_var_release(struct cn_spsc_var_cons *c, uint64_t cursor);
  * @return bytes, counted as CN_SPSC_VAR_BYTES(); 0 if there are none or the ring is bad
  * @role any (the consumer)
  */
-uint64_t cn_spsc_var_pending(struct cn_spsc_var_cons *c, uint64_t cursor);
+static inline uint64_t cn_spsc_var_pending(struct cn_spsc_var_cons *c, uint64_t cursor);
 
 /**
  * What the consumer has released: where a new cursor starts.
@@ -230,5 +232,7 @@ static inline const uint8_t *cn_spsc_var_at(const struct cn_spsc_var_cons *c, ui
 {
 	return c->data + (cursor & (c->cap - 1));
 }
+
+#include "rings/ring/spsc_var_inline.h"
 
 #endif

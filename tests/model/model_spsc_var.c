@@ -60,7 +60,7 @@ static void do_send(struct cn_rnd *r)
 	uint32_t len = cn_rnd_below(r, 4) == 0 ? cn_rnd_below(r, want + 1) : want;
 	uint64_t need = (want + 8ull + 7) / 8 * 8;
 	uint64_t used = t.end - twin_released();
-	uint8_t *room;
+	uint8_t *room = NULL;
 	int got = cn_spsc_var_claim(&p, want, &room);
 
 	if (need > CAP) {
@@ -95,7 +95,7 @@ static void do_publish(void)
 
 static void do_next(uint32_t k)
 {
-	struct cn_spsc_var_rec rec;
+	struct cn_spsc_var_rec rec = {0};
 	int got = cn_spsc_var_next(&c, &cursor[k], &rec);
 
 	if (t.next[k] == t.n_published) {

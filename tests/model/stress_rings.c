@@ -143,7 +143,7 @@ static void *var_producer(void *arg)
 		uint32_t batch = 1 + i % 7;
 		bool stuck = false;
 		for (uint32_t k = 0; k < batch && i < N && !stuck; k++) {
-			uint8_t *room;
+			uint8_t *room = NULL;
 			int err = cn_spsc_var_claim(&p, len_of(i), &room);
 			stuck = err == -EAGAIN;
 			cn_assert(err == 0 || stuck);
@@ -201,7 +201,7 @@ static void spsc_var__polling_client__all_in_order(void **state)
 	assert_int_equal(cn_bell_rest(&sh.ctl.armed, 0, &ops, &c), 0);
 	assert_int_equal(pthread_create(&thread, NULL, var_producer, NULL), 0);
 	for (uint32_t i = 0; i < N; i++) {
-		struct cn_spsc_var_rec rec;
+		struct cn_spsc_var_rec rec = {0};
 		assert_true(readable(20000)); /* else a bell was lost */
 		assert_int_equal(cn_spsc_var_next(&c.cons, &c.cursor, &rec), 1);
 		assert_int_equal(rec.len, len_of(i));

@@ -124,7 +124,7 @@ static int teardown(void **state)
 /* The daemon gives an event, and rings as it must. */
 static void give(uint16_t type)
 {
-	uint8_t *p;
+	uint8_t *p = NULL;
 
 	assert_int_equal(cn_spsc_var_claim(&d.deliver, 16, &p), 0);
 	memset(p, type, 16);
@@ -342,7 +342,7 @@ static void dispatch__daemon_gone_a_moment_after_it_was_there__library(void **st
 
 static void give_long(uint32_t len)
 {
-	uint8_t *p;
+	uint8_t *p = NULL;
 
 	assert_int_equal(cn_spsc_var_claim(&d.deliver, len, &p), 0);
 	memset(p, 9, len);
@@ -446,7 +446,7 @@ static void aside__inside_a_callback__all_room_given_back(void **state)
 
 static uint16_t taken(char *ret, size_t cap)
 {
-	struct cn_spsc_var_rec rec;
+	struct cn_spsc_var_rec rec = {0};
 
 	if (cn_spsc_var_next(&d.submit, &d.cursor, &rec) != 1) {
 		return 0;

@@ -83,7 +83,7 @@ static void scan__only_done__room_is_given_back_at_once(void **state)
 static void first__done_between_messages__passed_over(void **state)
 {
 	(void)state;
-	struct cn_spsc_var_rec rec;
+	struct cn_spsc_var_rec rec = {0};
 	unsigned sent = 0;
 
 	for (unsigned i = 0; i < 30; i++) {
@@ -111,7 +111,7 @@ static void first__done_between_messages__passed_over(void **state)
 static void first__budget_used_up__later(void **state)
 {
 	(void)state;
-	struct cn_spsc_var_rec rec;
+	struct cn_spsc_var_rec rec = {0};
 
 	assert_true(cn_fake_client_put(&f, CN_FAKE_SEND, "", 0));
 	for (unsigned i = 0; i < 10; i++) {
@@ -164,7 +164,7 @@ static void scan__index_lies__eproto_and_heard_of(void **state)
 static void first__record_grew_after_the_look__eproto(void **state)
 {
 	(void)state;
-	struct cn_spsc_var_rec rec;
+	struct cn_spsc_var_rec rec = {0};
 	struct cn_spsc_var_hdr hdr = {.len = 100, .type = CN_FAKE_SEND};
 
 	assert_true(cn_fake_client_put(&f, CN_FAKE_SEND, "12345678", 8));
@@ -180,7 +180,7 @@ static void first__record_grew_after_the_look__eproto(void **state)
 static void first__message_hidden_in_the_record_before_it__eproto(void **state)
 {
 	(void)state;
-	struct cn_spsc_var_rec rec;
+	struct cn_spsc_var_rec rec = {0};
 	struct cn_spsc_var_hdr hdr = {.len = CN_SPSC_VAR_BYTES(8) + 8, .type = CN_FAKE_DONE};
 
 	assert_true(cn_fake_client_put(&f, CN_FAKE_SEND, "12345678", 8));
@@ -196,7 +196,7 @@ static void first__message_hidden_in_the_record_before_it__eproto(void **state)
 static void first__more_messages_than_were_taken__eproto(void **state)
 {
 	(void)state;
-	struct cn_spsc_var_rec rec;
+	struct cn_spsc_var_rec rec = {0};
 	struct cn_spsc_var_hdr hdr = {.len = 0, .type = CN_FAKE_SEND};
 
 	assert_true(cn_fake_client_put(&f, CN_FAKE_SEND, "\0\0\0\0\0\0\0", 8));
@@ -222,7 +222,7 @@ static void pass__many_bytes__room_comes_back_before_the_end(void **state)
 {
 	(void)state;
 	static uint8_t block[20000];
-	struct cn_spsc_var_rec rec;
+	struct cn_spsc_var_rec rec = {0};
 	unsigned n = 0;
 
 	while (cn_fake_client_put(&f, CN_FAKE_SEND, block, sizeof block)) {

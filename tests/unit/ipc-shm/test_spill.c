@@ -60,7 +60,7 @@ static int teardown(void **state)
 static void give_until_half_full(void)
 {
 	while (cn_spsc_var_room(&deliver) >= CN_SHARED_RING / 2) {
-		uint8_t *body;
+		uint8_t *body = NULL;
 
 		assert_int_equal(cn_spsc_var_claim(&deliver, BODY, &body), 0);
 		memset(body, (uint8_t)n_given++, BODY);

@@ -46,7 +46,7 @@ static int teardown(void **state)
 /* Commits a record of len bytes that all have the given value. */
 static void send(uint32_t len, uint8_t value)
 {
-	uint8_t *p;
+	uint8_t *p = NULL;
 
 	assert_int_equal(cn_spsc_var_claim(&prod, len, &p), 0);
 	assert_int_equal((uintptr_t)p % CN_SPSC_VAR_ALIGN, 0);
@@ -57,7 +57,7 @@ static void send(uint32_t len, uint8_t value)
 /* Expects such a record at the cursor. */
 static void expect(uint64_t *cursor, uint32_t len, uint8_t value)
 {
-	struct cn_spsc_var_rec rec;
+	struct cn_spsc_var_rec rec = {0};
 
 	assert_int_equal(cn_spsc_var_next(&cons, cursor, &rec), 1);
 	assert_int_equal(rec.len, len);
@@ -81,7 +81,7 @@ static void publish__two_commits__both_seen_at_once(void **state)
 {
 	(void)state;
 	uint64_t cursor = cn_spsc_var_released(&cons);
-	struct cn_spsc_var_rec rec;
+	struct cn_spsc_var_rec rec = {0};
 
 	send(5, 1);
 	send(0, 2);
@@ -100,7 +100,7 @@ static void commit__shorter_than_claimed__takes_less_room(void **state)
 {
 	(void)state;
 	uint64_t cursor = 0;
-	uint8_t *p;
+	uint8_t *p = NULL;
 
 	assert_int_equal(cn_spsc_var_claim(&prod, 1000, &p), 0);
 	memset(p, 9, 10);
@@ -112,7 +112,7 @@ static void commit__shorter_than_claimed__takes_less_room(void **state)
 static void commit__longer_than_claimed__asserts(void **state)
 {
 	(void)state;
-	uint8_t *p;
+	uint8_t *p = NULL;
 
 	assert_int_equal(cn_spsc_var_claim(&prod, 8, &p), 0);
 	expect_assert_failure(cn_spsc_var_commit(&prod, 9, 0, 0));
@@ -123,7 +123,7 @@ static void abort__open_claim__leaves_no_record(void **state)
 {
 	(void)state;
 	uint64_t cursor = 0;
-	uint8_t *p;
+	uint8_t *p = NULL;
 
 	assert_int_equal(cn_spsc_var_claim(&prod, 100, &p), 0);
 	cn_spsc_var_abort(&prod);
@@ -138,7 +138,7 @@ static void claim__no_room__again_after_release(void **state)
 {
 	(void)state;
 	uint64_t cursor = 0;
-	uint8_t *p;
+	uint8_t *p = NULL;
 
 	assert_int_equal(cn_spsc_var_claim(&prod, CAP - 7, &p), -EMSGSIZE);
 	assert_int_equal(cn_spsc_var_claim(&prod, UINT32_MAX, &p), -EMSGSIZE);
@@ -201,7 +201,7 @@ static void next__lying_index__refused_for_good(void **state)
 		0, 8, 17, 20, 16 + CAP + 8, UINT64_MAX, UINT64_MAX - 7, 1ull << 63};
 
 	for (size_t i = 0; i < CN_ARRAY_LEN(lies); i++) {
-		struct cn_spsc_var_rec rec;
+		struct cn_spsc_var_rec rec = {0};
 		uint64_t cursor = 0;
 
 		(void)teardown(state);
@@ -225,7 +225,7 @@ static void next__lying_length__refused_for_good(void **state)
 	static const uint32_t lies[] = {25, 32, CAP, UINT32_MAX, UINT32_MAX - 7, UINT32_MAX - 8};
 
 	for (size_t i = 0; i < CN_ARRAY_LEN(lies); i++) {
-		struct cn_spsc_var_rec rec;
+		struct cn_spsc_var_rec rec = {0};
 		uint64_t cursor = 0;
 
 		(void)teardown(state);
@@ -246,7 +246,7 @@ static void claim__lying_index__refused_for_good(void **state)
 	static const uint64_t lies[] = {0, 8, 17, 72, UINT64_MAX, UINT64_MAX - 7, 64 + CAP};
 
 	for (size_t i = 0; i < CN_ARRAY_LEN(lies); i++) {
-		uint8_t *p;
+		uint8_t *p = NULL;
 
 		(void)teardown(state);
 		(void)setup(state);

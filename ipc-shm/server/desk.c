@@ -356,7 +356,8 @@ void cn_desk_settle(struct cn_desk *d)
 
 /* What services ask for. */
 
-static void *event_claim(struct cn_client *c, uint16_t type, uint32_t len)
+static __attribute__((noinline)) void *claim_anywhere(
+	struct cn_client *c, uint16_t type, uint32_t len)
 {
 	struct cn_desk *d = c->desk;
 	void *room;
@@ -382,20 +383,25 @@ static void *event_claim(struct cn_client *c, uint16_t type, uint32_t len)
 	return NULL;
 }
 
-static void event_commit(struct cn_client *c)
+static void *event_claim(struct cn_client *c, uint16_t type, uint32_t len)
 {
-	struct cn_desk *d = c->desk;
+	void *room = cn_flow_claim_roomy(&c->flow, type, len);
+
+	return CN_LIKELY(room != NULL) ? room : claim_anywhere(c, type, len);
+}
+
+/** Commits for a client that may be slow. @return false: it is cut off */
+static __attribute__((noinline)) bool commit_anywhere(struct cn_desk *d, struct cn_client *c)
+{
 	uint64_t backlog;
 
-	CN_FIGURE_ADD(d->stats->events, 1);
-	CN_FIGURE_ADD(d->stats->event_bytes, c->flow.claim_len);
 	CN_FIGURE_ADD(d->stats->buffered, !c->flow.claim_ring);
 	cn_flow_commit(&c->flow, &d->pool);
 	backlog = c->flow.backlog;
 	CN_FIGURE_SET(d->stats->backlog_peak, CN_MAX(d->stats->backlog_peak, backlog));
 	if (backlog > d->conf.backlog) {
 		cn_desk_cut(d, c, CN_DESK_CUT_BACKLOG);
-		return;
+		return false;
 	}
 	if (backlog != 0) {
 		(void)cn_desk_update_lag(d, c); /* the delivery counts as work already */
@@ -403,6 +409,18 @@ static void event_commit(struct cn_client *c)
 	if (cn_list_empty(&c->tight) && cn_flow_tight(&c->flow)) {
 		cn_list_add_tail(&d->tight, &c->tight);
 		d->n_tight++;
+	}
+	return true;
+}
+
+static void event_commit(struct cn_client *c)
+{
+	struct cn_desk *d = c->desk;
+
+	CN_FIGURE_ADD(d->stats->events, 1);
+	CN_FIGURE_ADD(d->stats->event_bytes, c->flow.claim_len);
+	if (!cn_flow_commit_roomy(&c->flow) && !commit_anywhere(d, c)) {
+		return;
 	}
 	if (cn_list_empty(&c->dirty)) {
 		cn_list_add_tail(&d->dirty, &c->dirty);

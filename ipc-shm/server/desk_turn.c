@@ -120,7 +120,7 @@ static struct cn_request request_of(const struct cn_spsc_var_rec *r)
 }
 
 /* Passes over the record that was first. */
-static void pass(struct cn_desk *d, struct cn_client *c)
+static inline void pass(struct cn_desk *d, struct cn_client *c)
 {
 	uint64_t before = cn_intake_backlog(c);
 
@@ -135,7 +135,7 @@ static void pass(struct cn_desk *d, struct cn_client *c)
 }
 
 /* The message that a client sends next, or NULL. Takes it out of the ready list if it has none. */
-static const struct cn_out *offer(struct cn_desk *d, struct cn_client *c, uint32_t *budget)
+static inline const struct cn_out *offer(struct cn_desk *d, struct cn_client *c, uint32_t *budget)
 {
 	uint64_t before = cn_intake_backlog(c);
 	int got = cn_intake_first(c, budget, &d->cur_rec);

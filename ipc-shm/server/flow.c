@@ -37,6 +37,7 @@ void cn_flow_close(struct cn_flow *f, struct cn_flow_pool *pool)
 	f->backlog = 0;
 	CN_FIGURE_SET(f->waiting, 0);
 	f->claim = NULL;
+	f->claim_roomy = false;
 	f->closed = true;
 }
 

@@ -60,8 +60,9 @@ struct cn_flow {
 	uint8_t *claim;     /**< the open claim; NULL: none */
 	uint32_t claim_len; /**< payload [bytes] */
 	uint16_t claim_type;
-	bool claim_ring; /**< the open claim is in the ring */
-	bool closed;     /**< takes no more events */
+	bool claim_ring;  /**< the open claim is in the ring */
+	bool claim_roomy; /**< it was made by cn_flow_claim_roomy() */
+	bool closed;      /**< takes no more events */
 };
 
 /**
@@ -109,6 +110,41 @@ CN_MUST_CHECK int cn_flow_claim(
  * @role owner
  */
 void cn_flow_commit(struct cn_flow *f, struct cn_flow_pool *pool);
+
+/**
+ * cn_flow_claim() for a client that keeps up: no event waits, and the ring is known to have room
+ * for this one and then the largest, so the client does not become tight.
+ *
+ * @return the body; NULL: it is another case, and nothing has changed
+ * @role owner
+ */
+static inline void *cn_flow_claim_roomy(struct cn_flow *f, uint16_t type, uint32_t len)
+{
+	uint64_t known = f->ring.cap - (f->ring.head - f->ring.released);
+
+	if (f->closed || f->backlog != 0 || f->claim != NULL || len > CN_EVENT_MAX ||
+		known < CN_SPSC_VAR_BYTES(len) + CN_FLOW_EVENT_MAX ||
+		cn_spsc_var_claim(&f->ring, len, &f->claim) != 0) {
+		return NULL;
+	}
+	f->claim_roomy = true;
+	f->claim_len = len;
+	f->claim_type = type;
+	CN_FIGURE_ADD(f->count, 1);
+	return f->claim;
+}
+
+/** Commits a claim of cn_flow_claim_roomy(). @return false: there is none. @role owner */
+static inline bool cn_flow_commit_roomy(struct cn_flow *f)
+{
+	if (CN_UNLIKELY(!f->claim_roomy)) {
+		return false;
+	}
+	cn_spsc_var_commit(&f->ring, f->claim_len, f->claim_type, 0);
+	f->claim_roomy = false;
+	f->claim = NULL;
+	return true;
+}
 
 /**
  * Moves waiting events into the ring, as far as there is room.

@@ -12,7 +12,13 @@
 #define CN_INTAKE_H
 
 #include "ipc-shm/server/desk_client.h"
+#include "rings/base/assert.h"
 #include "rings/base/bits.h"
+
+#include <errno.h>
+
+/** Room is given back at the latest after so many bytes, so that the client can go on. */
+#define CN_INTAKE_RELEASE_BYTES (64u * 1024u)
 
 /**
  * Starts the submit side.
@@ -43,6 +49,34 @@ CN_MUST_CHECK bool cn_intake_more(struct cn_client *c);
 CN_MUST_CHECK int cn_intake_scan(struct cn_client *c, uint32_t max);
 
 /**
+ * Gives room back to the client.
+ *
+ * @param c client
+ * @return nothing
+ * @role owner
+ */
+static inline void cn_intake_release(struct cn_client *c)
+{
+	cn_spsc_var_release(&c->submit, c->send);
+}
+
+/** Sets or clears the mark of a record that scanning has handled. @return the old one. @role owner
+ */
+static inline bool cn_intake_skipped(struct cn_client *c, uint64_t pos, bool set)
+{
+	uint64_t at = (pos & (c->ring_cap - 1)) / CN_SPSC_VAR_ALIGN;
+	uint64_t bit = (uint64_t)1 << (at % 64);
+	bool was = (c->skip[at / 64] & bit) != 0;
+
+	if (set) {
+		c->skip[at / 64] |= bit;
+	} else if (was) {
+		c->skip[at / 64] &= ~bit;
+	}
+	return was;
+}
+
+/**
  * The record that is to be sent first.
  *
  * @param c      client
@@ -51,8 +85,29 @@ CN_MUST_CHECK int cn_intake_scan(struct cn_client *c, uint32_t max);
  * @return 1; 0: none, or the budget is used up; -EPROTO: the client broke the rules
  * @role owner
  */
-CN_MUST_CHECK int cn_intake_first(
-	struct cn_client *c, uint32_t *budget, struct cn_spsc_var_rec *ret);
+CN_MUST_CHECK static inline int cn_intake_first(
+	struct cn_client *c, uint32_t *budget, struct cn_spsc_var_rec *ret)
+{
+	while (c->send < c->scan) {
+		uint64_t at = c->send;
+		uint64_t end = at;
+
+		if (*budget == 0) {
+			return 0;
+		}
+		/* It is published, so that 0 cannot come. */
+		if (cn_spsc_var_next(&c->submit, &end, ret) != 1 || end > c->scan) {
+			return -EPROTO;
+		}
+		if (!cn_intake_skipped(c, at, false)) {
+			return c->kept != 0 ? 1 : -EPROTO;
+		}
+		(*budget)--;
+		c->send = end;
+	}
+	/* Lengths that were changed may hide a message: its service would wait for its turn. */
+	return c->kept == 0 ? 0 : -EPROTO;
+}
 
 /**
  * The first record has been sent, or is dropped. Its room is given back with cn_intake_release().
@@ -62,7 +117,15 @@ CN_MUST_CHECK int cn_intake_first(
  * @return nothing
  * @role owner
  */
-void cn_intake_pass(struct cn_client *c, const struct cn_spsc_var_rec *r);
+static inline void cn_intake_pass(struct cn_client *c, const struct cn_spsc_var_rec *r)
+{
+	c->send += CN_SPSC_VAR_BYTES(r->len);
+	cn_assert(c->send <= c->scan && c->kept != 0);
+	c->kept--;
+	if (c->send - cn_spsc_var_released(&c->submit) >= CN_INTAKE_RELEASE_BYTES) {
+		cn_intake_release(c);
+	}
+}
 
 /**
  * Bytes that have been scanned but not sent.
@@ -75,14 +138,5 @@ static inline uint64_t cn_intake_backlog(const struct cn_client *c)
 {
 	return c->scan - c->send;
 }
-
-/**
- * Gives room back to the client.
- *
- * @param c client
- * @return nothing
- * @role owner
- */
-void cn_intake_release(struct cn_client *c);
 
 #endif

@@ -75,6 +75,35 @@ static uint32_t append(struct making *k, uint16_t *lens, const struct cn_out *m,
 	return n;
 }
 
+/**
+ * append() for the usual case: an AGREED message that is not begun and fits whole, in a table that
+ * has room for it.
+ *
+ * @return false: it is another case, and nothing has changed
+ */
+static inline bool append_whole(struct making *k, struct cn_pack_tx *tx, const struct cn_out *m)
+{
+	uint32_t len = m->head_len + m->body_len;
+	uint32_t at = table_end(k->reserve) + k->fill;
+
+	if (m->safe || tx->off != 0 || k->count >= CN_MIN(k->reserve, CN_PACK_PIECES) ||
+		at + len > k->cap) {
+		return false;
+	}
+	if (m->head_len >= 4 && m->head_len <= 8) { /* a short header, without a call */
+		memcpy(k->dst + at, m->head, 4);
+		memcpy(k->dst + at + m->head_len - 4, m->head + m->head_len - 4, 4);
+	} else {
+		memcpy(k->dst + at, m->head, m->head_len);
+	}
+	if (m->body_len != 0) {
+		memcpy(k->dst + at + m->head_len, m->body, m->body_len);
+	}
+	tx->lens[k->count++] = (uint16_t)len;
+	k->fill += len;
+	return true;
+}
+
 /** Has m to wait for a frame of its own kind, or for one that holds all of it? */
 static bool waits_for_next(const struct making *k, const struct cn_out *m, uint32_t off)
 {
@@ -121,6 +150,11 @@ void cn_pack_fill(struct cn_pack_tx *tx, const struct cn_pack_source *src, uint8
 		const struct cn_out *m = src->ops->next(src->env, src->set);
 		uint32_t n;
 
+		if (m != NULL && append_whole(&k, tx, m)) {
+			ret->n_done++;
+			src->ops->done(src->env, src->set);
+			continue;
+		}
 		if (m == NULL || waits_for_next(&k, m, tx->off)) {
 			break;
 		}

@@ -20,7 +20,7 @@ static void settle(const struct cn_frame **f, uint32_t *off)
 }
 
 /** Reads the next entry of the table, whose bytes have been proven to be there. */
-static uint16_t table_next(struct cn_pack_packet *p)
+static __attribute__((noinline)) uint16_t table_next_across(struct cn_pack_packet *p)
 {
 	uint16_t v;
 	uint8_t b[2];
@@ -37,7 +37,20 @@ static uint16_t table_next(struct cn_pack_packet *p)
 		b[1] = p->table->data[p->table_off++];
 		memcpy(&v, b, sizeof v);
 	}
-	return p->foreign ? __builtin_bswap16(v) : v;
+	return v;
+}
+
+static inline uint16_t table_next(struct cn_pack_packet *p)
+{
+	uint16_t v;
+
+	if (CN_LIKELY(p->table_off + sizeof v <= p->table->len)) {
+		memcpy(&v, p->table->data + p->table_off, sizeof v);
+		p->table_off += (uint32_t)sizeof v;
+	} else {
+		v = table_next_across(p);
+	}
+	return CN_UNLIKELY(p->foreign) ? __builtin_bswap16(v) : v;
 }
 
 enum cn_verdict cn_pack_wire_decode(

@@ -74,10 +74,11 @@ struct cn_transport {
 	struct cn_udp_peer peers[CN_NODES_MAX];
 
 	/* Receiving: what the last call brought and has not been handed out. */
-	uint32_t rx_n;   /**< messages of the last call */
-	uint32_t rx_at;  /**< message that is being cut */
-	uint32_t rx_off; /**< bytes of it handed out */
-	bool rx_group;   /**< they came through the group's socket */
+	uint32_t rx_n;     /**< messages of the last call */
+	uint32_t rx_at;    /**< message that is being cut */
+	uint32_t rx_off;   /**< bytes of it handed out */
+	uint32_t rx_empty; /**< reads in a row that found nothing, up to a limit */
+	bool rx_group;     /**< they came through the group's socket */
 	struct mmsghdr rx_msgs[CN_UDP_RX_BATCH];
 	struct iovec rx_iov[CN_UDP_RX_BATCH];
 	struct sockaddr_storage rx_from[CN_UDP_RX_BATCH];

@@ -14,6 +14,10 @@
 #include <poll.h>
 #include <string.h>
 
+/** After so many empty reads the caller is busy-polling, and what comes next will be alone. Asking
+ * for one message then saves the kernel's attempt at a second. */
+#define BUSY_POLL_READS 4u
+
 void cn_udp_rx_init(struct cn_transport *t)
 {
 	for (uint32_t i = 0; i < CN_UDP_RX_BATCH; i++) {
@@ -104,6 +108,7 @@ static bool read_socket(struct cn_transport *t, enum cn_udp_fd which, uint32_t m
 	}
 	k = recvmmsg(t->fd[which], t->rx_msgs, max, MSG_DONTWAIT, NULL);
 	t->stats.rx_calls++;
+	t->rx_empty = k > 0 ? 0 : CN_MIN(t->rx_empty + 1, BUSY_POLL_READS);
 	if (k > 0) {
 		t->rx_n = (uint32_t)k;
 		t->rx_at = 0;
@@ -129,7 +134,8 @@ static bool refill(struct cn_transport *t)
 		return false;
 	}
 	if (t->fd[CN_UDP_FD_GROUP] < 0) {
-		return read_socket(t, CN_UDP_FD_OWN, CN_UDP_RX_BATCH);
+		return read_socket(
+			t, CN_UDP_FD_OWN, t->rx_empty < BUSY_POLL_READS ? CN_UDP_RX_BATCH : 1);
 	}
 	/* Polled in this order: a token that is there came before the group was seen empty. */
 	fds[0] = (struct pollfd){.fd = t->fd[CN_UDP_FD_OWN], .events = POLLIN};

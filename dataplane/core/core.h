@@ -98,6 +98,8 @@ struct cn_core_conf {
 	/** Wake a few clients before passing a token on. For a thread that they seldom preempt,
 	 * with a transport that takes longer to send than it takes to wake a client. */
 	bool show_first;
+	/** Send before delivering. For a client in the poll thread, which waits for both. */
+	bool send_first;
 	cn_ns check_ns; /**< totem.downcheck: how often a lone node looks at its interface */
 };
 

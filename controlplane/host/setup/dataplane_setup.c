@@ -508,6 +508,7 @@ static int open_core(struct cn_planes *p)
 		.demotion = p->demotion,
 		/* The kernel takes as long to send a token as to wake all clients. */
 		.show_first = p->realtime && strcmp(p->transport_ops->name, "udp") == 0,
+		.send_first = p->embedded,
 		.check_ns = CN_MS(p->conf->totem.downcheck_ms)};
 
 	return cn_core_open(&cc, &p->core);

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The ways in which a session can reach its group (--api): load_cpg.c is libcpg, load_native.c
- * libcoronet. Each keeps its one connection in its own file, hands what arrives to the functions
- * at the end of load_session.h, and reports its failures there.
+ * libcoronet, through the daemon or on an embedded node. Each keeps its one connection in its own
+ * file, hands what arrives to the functions at the end of load_session.h, and reports its failures
+ * there.
  */
 #ifndef CN_LOAD_API_H
 #define CN_LOAD_API_H
@@ -33,5 +34,6 @@ struct cn_load_api {
 
 extern const struct cn_load_api cn_load_cpg;
 extern const struct cn_load_api cn_load_native;
+extern const struct cn_load_api cn_load_embedded;
 
 #endif

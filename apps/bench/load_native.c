@@ -9,9 +9,13 @@
 
 #include <dlfcn.h>
 #include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <syslog.h>
 
-#define LIBRARY "libcoronet.so.1"
+#define LIBRARY      "libcoronet.so.1"
+#define NODE_LIBRARY "libcoronet-node.so.1"
 /** Events of one poll. */
 #define BATCH 256u
 
@@ -20,14 +24,18 @@
 static struct {
 #define MEMBER(name) __typeof__(coronet_##name) *name; // NOLINT(bugprone-macro-parentheses): a name
 	CALLS(MEMBER)
+	MEMBER(node_close)
+	MEMBER(node_join)
+	MEMBER(node_open)
 #undef MEMBER
 } lib;
 
 static struct {
 	const char *name;
-	coronet_group_t group; /**< 0: not joined */
-	int fd;                /**< -1: coronet_wait() does the sleeping */
-	bool drained;          /**< the last poll found nothing */
+	struct coronet_node *node; /**< NULL: the daemon */
+	coronet_group_t group;     /**< 0: not joined */
+	int fd;                    /**< -1: coronet_wait() does the sleeping */
+	bool drained;              /**< the last poll found nothing */
 } native;
 
 /** Stores a function's address in the pointer at ret. @return false: there is no such function */
@@ -56,7 +64,8 @@ static bool load(struct cn_load_session *s)
 
 static cs_error_t call_join(void)
 {
-	return lib.join(native.name, &native.group);
+	return native.node != NULL ? lib.node_join(native.node, native.name, &native.group)
+				   : lib.join(native.name, &native.group);
 }
 
 /** Prepares a group that has been joined for the run. @return as open() */
@@ -83,6 +92,40 @@ static int open_group(struct cn_load_session *s)
 {
 	native.name = s->opt->group;
 	return load(s) && cn_load_session_retry(s, "coronet_join", call_join, true) ? begin(s) : -1;
+}
+
+static void print_warning(void *context, int priority, const char *subsystem, const char *text)
+{
+	(void)context;
+	if (priority <= LOG_WARNING) {
+		(void)fprintf(stderr, "coronet-bench: [%s] %s\n", subsystem, text);
+	}
+}
+
+static int open_embedded(struct cn_load_session *s)
+{
+	const struct coronet_node_options options = {.size = sizeof options,
+		.config_file = s->opt->config_file,
+		.node_id = s->opt->node_id,
+		.runtime_dir = secure_getenv("CORONET_RUNTIME_DIR"),
+		.engine_dir = s->opt->engine_dir,
+		.log = print_warning};
+	void *groups = dlopen(LIBRARY, RTLD_NOW);
+	void *node = groups != NULL ? dlopen(NODE_LIBRARY, RTLD_NOW) : NULL;
+	char why[sizeof s->error];
+
+	if (node == NULL || !find(groups, "coronet_node_join", &lib.node_join) ||
+		!find(node, "coronet_node_open", &lib.node_open) ||
+		!find(node, "coronet_node_close", &lib.node_close)) {
+		// NOLINTNEXTLINE(concurrency-mt-unsafe): one thread
+		cn_load_session_fail(s, "--api=embedded needs libcoronet-node: %s", dlerror());
+		return -1;
+	}
+	if (lib.node_open(&options, &native.node, why, sizeof why) != CS_OK) {
+		cn_load_session_fail(s, "%s", why);
+		return -1;
+	}
+	return open_group(s);
 }
 
 static cs_error_t send_control(const void *msg, size_t len)
@@ -160,10 +203,19 @@ static void close_group(struct cn_load_session *s)
 	if (native.group != 0) {
 		(void)lib.leave(native.group); /* the handle is valid */
 	}
+	if (native.node != NULL) {
+		(void)lib.node_close(native.node); /* likewise */
+	}
 	memset(&native, 0, sizeof native);
 }
 
 const struct cn_load_api cn_load_native = {.open = open_group,
+	.send = send_control,
+	.send_load = send_load,
+	.receive = receive,
+	.close = close_group};
+
+const struct cn_load_api cn_load_embedded = {.open = open_embedded,
 	.send = send_control,
 	.send_load = send_load,
 	.receive = receive,

@@ -39,8 +39,9 @@ static const struct {
 	[CN_LOAD_ECHO_MODE] = {"echo", CN_LOAD_ECHO},
 };
 
-static const char *const apis[CN_LOAD_API_N] = {
-	[CN_LOAD_API_CPG] = "cpg", [CN_LOAD_API_NATIVE] = "native"};
+static const char *const apis[CN_LOAD_API_N] = {[CN_LOAD_API_CPG] = "cpg",
+	[CN_LOAD_API_NATIVE] = "native",
+	[CN_LOAD_API_EMBEDDED] = "embedded"};
 
 static const char help_text[] =
 	"usage: coronet-bench MODE [OPTION]...\n"
@@ -81,8 +82,12 @@ static const char help_text[] =
 	"The run:\n"
 	"  -m, --members=N      processes in the run, this one included, 1 to 128 (1)\n"
 	"  -g, --group=NAME     process group, 1 to 128 bytes (coronet-bench)\n"
-	"      --api=WAY        cpg (libcpg), or native (libcoronet's groups; up to 1047552\n"
-	"                       bytes). The processes of a run may differ (cpg)\n"
+	"      --api=WAY        cpg (libcpg), native (libcoronet's groups; up to 1047552\n"
+	"                       bytes), or embedded (the same on a node in this process).\n"
+	"                       The processes of a run may differ (cpg)\n"
+	"      --config=FILE    configuration of the embedded node\n"
+	"      --node=ID        which node of that file it is (found by name or address)\n"
+	"      --engines=DIR    directory of its engines (the installed ones)\n"
 	"      --spin           never sleep while waiting: lower latency, one busy core\n"
 	"      --connect=SEC    wait so long for the daemon (10)\n"
 	"      --timeout=SEC    give up after so long without any message (30)\n"
@@ -106,6 +111,9 @@ enum {
 	OPT_PAUSE,
 	OPT_HISTOGRAM,
 	OPT_API,
+	OPT_CONFIG,
+	OPT_NODE,
+	OPT_ENGINES,
 };
 
 static const struct option long_options[] = {
@@ -122,6 +130,9 @@ static const struct option long_options[] = {
 	{"members", required_argument, NULL, 'm'},
 	{"group", required_argument, NULL, 'g'},
 	{"api", required_argument, NULL, OPT_API},
+	{"config", required_argument, NULL, OPT_CONFIG},
+	{"node", required_argument, NULL, OPT_NODE},
+	{"engines", required_argument, NULL, OPT_ENGINES},
 	{"spin", no_argument, NULL, OPT_SPIN},
 	{"connect", required_argument, NULL, OPT_CONNECT},
 	{"timeout", required_argument, NULL, OPT_TIMEOUT},
@@ -146,7 +157,8 @@ static bool option_apply(struct parse *p, int c, const char *arg);
 static bool defaults_and_limits(struct parse *p);
 static bool size_parse(struct parse *p, const char *arg);
 static bool verify_parse(struct parse *p, const char *arg);
-static bool api_parse(struct parse *p, const char *arg);
+static bool api_option_apply(struct parse *p, int c, const char *arg);
+static bool api_check(struct parse *p);
 static bool group_parse(struct parse *p, const char *arg);
 static bool number_parse(
 	struct parse *p, const char *name, const char *arg, double min, double max, double *ret);
@@ -268,7 +280,10 @@ static bool option_apply(struct parse *p, int c, const char *arg)
 	case 'g':
 		return group_parse(p, arg);
 	case OPT_API:
-		return api_parse(p, arg);
+	case OPT_CONFIG:
+	case OPT_NODE:
+	case OPT_ENGINES:
+		return api_option_apply(p, c, arg);
 	case OPT_SPIN:
 		opt->spin = true;
 		return true;
@@ -362,10 +377,8 @@ static bool defaults_and_limits(struct parse *p)
 	if (opt->zero_copy && opt->size_max > 1000000) {
 		return complain(p, "--zero-copy sends at most 1000000 bytes");
 	}
-	if (opt->api != CN_LOAD_API_CPG &&
-		(opt->zero_copy || opt->size_max > CORONET_MESSAGE_MAX)) {
-		return complain(p, "--api=%s sends at most %u bytes, and takes no --zero-copy",
-			apis[opt->api], CORONET_MESSAGE_MAX);
+	if (!api_check(p)) {
+		return false;
 	}
 	if (!p->verify_given) {
 		opt->verify_full = opt->mode == CN_LOAD_INTEGRITY;
@@ -442,6 +455,45 @@ static bool api_parse(struct parse *p, const char *arg)
 		}
 	}
 	return complain(p, "--api: '%s' is no API; --help lists them", arg);
+}
+
+static bool api_option_apply(struct parse *p, int c, const char *arg)
+{
+	uint64_t id = 0;
+
+	if (c == OPT_API) {
+		return api_parse(p, arg);
+	}
+	if (c == OPT_CONFIG) {
+		p->opt->config_file = arg;
+	} else if (c == OPT_ENGINES) {
+		p->opt->engine_dir = arg;
+	} else if (whole_parse(p, "--node", arg, 1, UINT32_MAX, &id)) {
+		p->opt->node_id = (uint32_t)id;
+	} else {
+		return false;
+	}
+	return true;
+}
+
+static bool api_check(struct parse *p)
+{
+	const struct cn_load_options *opt = p->opt;
+	bool embedded = opt->api == CN_LOAD_API_EMBEDDED;
+
+	if (opt->api != CN_LOAD_API_CPG &&
+		(opt->zero_copy || opt->size_max > CORONET_MESSAGE_MAX)) {
+		return complain(p, "--api=%s sends at most %u bytes, and takes no --zero-copy",
+			apis[opt->api], CORONET_MESSAGE_MAX);
+	}
+	if (embedded && opt->config_file == NULL) {
+		return complain(p, "--api=embedded needs --config");
+	}
+	if (!embedded &&
+		(opt->config_file != NULL || opt->engine_dir != NULL || opt->node_id != 0)) {
+		return complain(p, "--config, --node and --engines need --api=embedded");
+	}
+	return true;
 }
 
 static bool group_parse(struct parse *p, const char *arg)

@@ -33,7 +33,7 @@ enum cn_load_mode {
 };
 
 /** How the process reaches its group. */
-enum cn_load_api_kind { CN_LOAD_API_CPG, CN_LOAD_API_NATIVE, CN_LOAD_API_N };
+enum cn_load_api_kind { CN_LOAD_API_CPG, CN_LOAD_API_NATIVE, CN_LOAD_API_EMBEDDED, CN_LOAD_API_N };
 
 /** A checked command line. */
 struct cn_load_options {
@@ -58,6 +58,11 @@ struct cn_load_options {
 	bool json;          /**< report as JSON */
 
 	const char *histogram; /**< file for the latency distribution; NULL: none */
+
+	/* Of CN_LOAD_API_EMBEDDED; see struct coronet_node_options. */
+	const char *config_file;
+	const char *engine_dir;
+	uint32_t node_id;
 };
 
 /** What the caller of cn_load_options_parse() does next. */

@@ -31,6 +31,7 @@
 static const struct cn_load_api *const apis[CN_LOAD_API_N] = {
 	[CN_LOAD_API_CPG] = &cn_load_cpg,
 	[CN_LOAD_API_NATIVE] = &cn_load_native,
+	[CN_LOAD_API_EMBEDDED] = &cn_load_embedded,
 };
 
 static int pool_open(struct cn_load_session *s);

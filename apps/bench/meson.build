@@ -11,6 +11,7 @@ bench_lib = static_library('bench', 'histogram.c', 'load_cpg.c', 'load_modes.c',
 dep_bench = declare_dependency(link_with: bench_lib, include_directories: root_inc,
   dependencies: dep_libcpg.partial_dependency(compile_args: true, includes: true))
 executable('coronet-bench', 'bench.c', dependencies: [dep_assert_abort, dep_bench, dep_libcpg],
-  build_rpath: meson.project_build_root() / 'ipc-shm/lib/coronet',
+  build_rpath: meson.project_build_root() / 'ipc-shm/lib/coronet:' +
+    meson.project_build_root() / 'controlplane/embedded',
   install: true,
   install_rpath: get_option('prefix') / get_option('libdir') / 'coronet')

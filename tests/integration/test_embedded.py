@@ -5,6 +5,7 @@ and reopen, other clients and tools; and that the node leaves its process alone.
 
 import os
 import signal
+import subprocess
 import sys
 
 import netns
@@ -159,12 +160,31 @@ def no_rdma_device(args):
         return reason
 
 
+def bench(args):
+    """Two embedded nodes and a daemon's libcpg client send at once, and agree on every byte."""
+    kind = kind_of(args, False)
+    with netns.Cluster({n: kind for n in (1, 2, 3)}) as cluster:
+        cluster.start(3)
+        argv = [program(args, "apps", "bench", "coronet-bench"), "integrity", "--members", "3",
+                "--count", "2000", "--size", "64-5000"]
+        procs = []
+        for n, node in cluster.nodes.items():
+            own = ["--api", "embedded", "--config", node.conf, "--node", str(n), "--engines",
+                   kind.engine_dir(node)]
+            procs.append(cluster.popen(n, argv + own * (n != 3), stdout=subprocess.PIPE,
+                                       stderr=subprocess.STDOUT, text=True))
+        outputs = [proc.communicate(timeout=120)[0] for proc in procs]
+        if any(proc.returncode != 0 for proc in procs):
+            raise vsrun.Failed("".join(outputs))
+
+
 PARTS = [("guest", lambda args: guest(args, False)),
          ("udpu", ring),
          ("multicast", lambda args: ring(args, transport="udp")),
          ("pause", pause),
          ("new interface", new_interface),
-         ("killed", killed)]
+         ("killed", killed),
+         ("bench", bench)]
 BYPASS_PARTS = [("guest", lambda args: guest(args, True)),
                 ("ring", lambda args: ring(args, dpdk=True)),
                 ("no RDMA device", no_rdma_device)]

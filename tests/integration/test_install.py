@@ -173,6 +173,15 @@ def build_examples(tree, folder):
             raise vsrun.Failed(f"{name}, built outside the tree, does not start: {usage}")
 
 
+def embedded_node(tree, folder, conf, env):
+    """An application links by pkg-config alone, and the library finds the installed engines."""
+    out = os.path.join(folder, "embedded_node")
+    run(["cc", os.path.join(ROOT, "tests", "integration", "embedded_node.c"), "-o", out,
+         *tree.pkg_config("--cflags", "--libs", "libcoronet-node")], cwd=folder)
+    run([tree.bin["coronet-bench"], "latency", "-n", "100", "--warmup", "0", "--api=embedded",
+         "--config", conf], env=env)
+
+
 def make_host(tree, root):
     """A root directory with this machine's programs, the installed build, and its own /etc."""
     for path in [f"/usr/{name}" for name in ("bin", "sbin", "lib", "lib64")] + [tree.prefix]:
@@ -399,6 +408,7 @@ def install(args):
             raise vsrun.Failed(f"no {what!r}: {said}\n{text}")
     if status != 0:
         raise vsrun.Failed(f"the daemon ended with {status}: {text}")
+    embedded_node(tree, folder, conf, env)
     notices(tree)
     return f"{len(tree.files)} files"
 

@@ -149,6 +149,9 @@ static void parse__wrong_line__refused_with_name(void **state)
 		{"throughput --api=other", "--api"},
 		{"throughput --api=native -s 1M", "1047552"},
 		{"throughput --api=native --zero-copy", "--zero-copy"},
+		{"throughput --api=embedded", "needs --config"},
+		{"throughput --node=1", "need --api=embedded"},
+		{"throughput --api=embedded --config=x --node=0", "--node"},
 	};
 
 	(void)state;

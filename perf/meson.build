@@ -59,3 +59,16 @@ endif
 if not get_option('perf').disabled()
   executable('paced-load', 'compare/paced_load.c', dependencies: [dep_assert_abort, dep_libcpg])
 endif
+
+# Two embedded nodes, and the raw devices that perf/embedded/embedded holds them against.
+if not get_option('perf').disabled()
+  pingpong_deps = [dep_assert_abort, dep_bench]
+  executable('node-load', 'embedded/node_load.c', 'embedded/pingpong.c',
+    dependencies: [pingpong_deps, dep_libcoronet_node])
+  executable('raw-socket', 'embedded/raw_socket.c', 'embedded/pingpong.c',
+    dependencies: pingpong_deps)
+  if dep_dpdk.found()
+    executable('raw-dpdk', 'embedded/raw_dpdk.c', 'embedded/pingpong.c',
+      dependencies: [pingpong_deps, dep_dpdk])
+  endif
+endif

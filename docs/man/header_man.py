@@ -78,7 +78,7 @@ def emit_call(out, comment, declaration):
 def page(source, library):
     head = plain(re.findall(r"/\*.*?\*/", source, re.S)[1])
     text, _ = paragraphs(head)
-    opening = re.sub(r"^lib\w+: ", "", text[0].replace("\n", " "))
+    opening = re.sub(r"^lib[\w-]+: ", "", text[0].replace("\n", " "))
     package = library if library.startswith("lib") else "libcoronet"
     first, rest = re.fullmatch(r"(.*?[.?:])(.*)", opening).groups()
     rest = re.sub(r"^ *Library lib\w+\.", "", rest).strip()

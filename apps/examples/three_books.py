@@ -60,8 +60,8 @@ def trade(nodes: list[Node], conf: str, books: list[Console]) -> None:
     show_load(books)
 
     title("Node 3 is killed (SIGKILL) under that load")
-    say(f"The others wait for totem.token, {TOKEN_MS} ms here and 3,000 ms by default, and then")
-    say("for totem.consensus, which is 1.2 times as long.")
+    say("Unless its end is reported (totem.failure_detection: heartbeat), the others wait for")
+    say(f"totem.token, {TOKEN_MS} ms here and 3,000 ms by default, and then 1.2 times as long.")
     nodes[2].kill()
     books.pop().kill()
     for book in books:

@@ -506,7 +506,13 @@ static uint32_t show_and_flush(struct cn_core *c)
 	uint32_t sent = 0;
 
 	if (c->n_outbox != 0) {
-		c->conf.source->show(c->conf.source_env, SHOW_FIRST_MAX);
+		/* If the token follows our messages, the next holder is waiting to answer them. */
+		bool hands_over =
+			c->outbox[0].to == CN_TO_ALL && c->outbox[c->n_outbox - 1].to != CN_TO_ALL;
+
+		if (!hands_over) {
+			c->conf.source->show(c->conf.source_env, SHOW_FIRST_MAX);
+		}
 		sent = cn_outbox_flush(c);
 	}
 	c->conf.source->show(c->conf.source_env, UINT32_MAX);

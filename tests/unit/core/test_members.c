@@ -98,12 +98,40 @@ static void core_step__parked_token__only_a_few_clients_are_woken_before_the_fra
 	world_close(&w);
 }
 
+static uint32_t take_none(void *env, uint32_t n)
+{
+	(void)env;
+	(void)n;
+	return 0;
+}
+
+static void core_step__frame_and_token_queued__no_client_is_woken_before_them(void **state)
+{
+	(void)state;
+	world_open(&w, &(struct world_want){0});
+	world_form(&w);
+	for (uint32_t i = 0; i < 5; i++) { /* until the token comes at every step */
+		w.n_waiting = 1;
+		(void)cn_core_step(w.core, w.now);
+	}
+	w.net->take_some = take_none; /* so both are still queued at the end of the step */
+	w.n_shown = 0;
+	w.n_waiting = 1;
+	(void)cn_core_step(w.core, w.now);
+	assert_int_equal(w.n_waiting, 0);
+	assert_int_equal(w.n_shown, 0);
+	w.net->take_some = NULL;
+	world_settle(&w);
+	world_close(&w);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(core_step__ring_of_one__its_frames_marked_and_members_told),
 		cmocka_unit_test(
 			core_step__parked_token__only_a_few_clients_are_woken_before_the_frame),
+		cmocka_unit_test(core_step__frame_and_token_queued__no_client_is_woken_before_them),
 		cmocka_unit_test(core_command__send_commit_token__names_the_members),
 	};
 

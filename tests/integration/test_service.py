@@ -9,6 +9,7 @@ systemd runs as the first process of namespaces of its own and knows no other un
 """
 
 import os
+import socket
 import subprocess
 import time
 
@@ -20,6 +21,8 @@ import vsrun
 # What the units name and a host has.
 TARGETS = ("basic", "multi-user", "network", "network-online", "shutdown", "sysinit", "time-sync")
 ADDRESS = "10.77.0.1"
+PEER = "10.77.0.2"  # runs no daemon
+ENDED = b"\x05\x11"  # type and kind of the notice that a daemon has ended
 START_SECONDS = 5  # that systemd gives the daemon; 90 on other hosts
 # In its place where Pacemaker is not installed.
 PACEMAKER = """[Unit]
@@ -65,7 +68,7 @@ class Host:
                     "Environment='CORONETD_OPTIONS=-n 1'\n")  # no address tells which node it is
         with open(os.path.join(self.root, "etc/corosync/corosync.conf"), "w",
                   encoding="ascii") as f:
-            f.write(netns.conf_text({1: ADDRESS}))
+            f.write(netns.conf_text({1: ADDRESS, 2: PEER}))
         self.units = ":".join((test_install.ETC, test_install.LOCAL,
                                os.path.join(tree.prefix, "lib/systemd/system"), units))
         self.cgroup = os.path.join(folder, "groups", os.path.basename(folder))
@@ -141,6 +144,25 @@ class Host:
                               capture_output=True, text=True, check=False, timeout=60)
 
 
+def kill_is_reported(host):
+    """systemd ends the rest of a unit whose main process has died. The watcher reports first."""
+    host.systemctl("start", "coronetd")
+    pid = host.systemctl("show", "-P", "MainPID", "coronetd").stdout.strip()
+    if pid in ("", "0"):
+        raise vsrun.Failed(f"the daemon does not start again:\n{host.text()}")
+    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as peer:
+        peer.bind((PEER, 5405))
+        peer.settimeout(20)
+        host.run("kill", "-KILL", pid)
+        try:
+            while peer.recv(2000)[3:5] != ENDED:
+                pass
+        except TimeoutError as e:
+            raise vsrun.Failed(f"the kill is not reported:\n{host.text()}") from e
+    vsrun.wait_for(lambda: host.systemctl("is-active", "coronetd").stdout == "failed\n", 20,
+                   "the unit does not end")
+
+
 def service(args):
     if vsrun.sanitized(args.build):
         raise vsrun.NotRun("sanitized libraries do not stand alone")
@@ -170,7 +192,8 @@ def service(args):
         result = host.systemctl("show", "-P", "Result", "-P", "ActiveState", "coronetd").stdout
         if result.split() != ["success", "inactive"]:
             raise vsrun.Failed(f"the daemon's end: {result}\n{host.text()}")
-    return "started, known by both names, stopped"
+        kill_is_reported(host)
+    return "started, known by both names, stopped, killed"
 
 
 def main():

@@ -242,13 +242,23 @@ def count_of_nobody(args):
         raise vsrun.Failed("no ring has taken the token and stayed")
 
 
-def sentences(args, parked=False):
-    """Every lie once, with the address of the third node; the long form of a member, too."""
+def membership_lies(t):
+    """Those of lies() that ask for another ring."""
+    return {name: packets for name, packets in lies(t).items()
+            if any(word in name for word in ("JOIN", "MERGE", "commit", "leave", "another ring"))}
+
+
+def sentences(args, parked=False, classic=False):
+    """Every lie once, with the address of the third node; the long form of a member, too.
+
+    The failure detector soon keeps the third node out, as its attempts fail. Only with `classic`
+    does every lie reach the membership protocol."""
     names = []
-    told = park_lies if parked else lies
+    told = park_lies if parked else membership_lies if classic else lies
     # Short timeouts, but no node misses the token because others keep it from the processors: that
     # would be a membership change more.
-    totem = {**({} if args.full else {"token": 1500}), **({} if parked else ROTATING)}
+    totem = {**({} if args.full else {"token": 1500}), **({} if parked else ROTATING),
+             "failure_detection": "classic" if classic else "heartbeat"}
     with vsrun.Run(args.build, 3, totem, quick=not args.full,
                    seed=args.seed, extra="quorum {\n\tprovider: corosync_votequorum\n}\n") as run:
         stage = Stage(run)
@@ -288,7 +298,7 @@ def sentences(args, parked=False):
                                    line for i in (1, 2) for line in
                                    [f"node {i}:", *run.cluster.log_text(i).splitlines()[-8:]]))
                 # What comes from its own address, node 2's kernel drops.
-                if name == COMMITS and source != 2 and \
+                if classic and name == COMMITS and source != 2 and \
                         run.figures(2)["memb.commit_token_lost"] == lost:
                     raise vsrun.Failed(f"{name} (from node {source}): node 2 was never in COMMIT")
                 names.append(name)
@@ -456,6 +466,7 @@ def corpus_of(stage):
 def main():
     args = vsrun.arguments(__doc__)
     vsrun.parts(args, [("packets that fail a check", failing), ("lies", sentences),
+                       ("lies about membership, classic", lambda a: sentences(a, classic=True)),
                        ("lies about a parked token", lambda a: sentences(a, parked=True)),
                        ("a count of nobody", count_of_nobody),
                        ("random and mutated packets", flood)])

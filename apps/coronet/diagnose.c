@@ -1,16 +1,17 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The rules of `coronet diagnose`. A rule is a function that tests typed fields of the status and
- * calls report(); strings of the status only ever go into a finding's sentence. To add a rule,
- * write the function and enter it in `rules`.
+ * calls cn_findings_add(); strings of the status only ever go into a finding's sentence. To add a
+ * rule, write the function and enter it in `rules`.
  */
 #include "apps/coronet/diagnose.h"
 
-#include "apps/coronet/status_text.h"
+#include "apps/coronet/diagnose_paths.h"
+#include "apps/coronet/diagnose_peers.h"
 #include "controlplane/membership/membership.h"
+#include "controlplane/status/matrix_query.h"
 
 #include <inttypes.h>
-#include <stdarg.h>
 
 /** A direction counts as broken once it was seen so often: one loss may have any cause. */
 #define ONE_WAY_TIMES 2u
@@ -18,59 +19,32 @@
 #define ONE_WAY_AGE_S 120u
 /** A backlog of clients that a short burst does not explain [bytes]. */
 #define BACKLOG_BYTES (1024u * 1024u)
-/** Bytes of a sentence: a phrase and the words around it. */
-#define SENTENCE_CAP (sizeof(struct cn_phrase) + 256)
 
-/** Where findings go; their number has no limit. */
-struct findings {
-	uint32_t n;
-	json_t *array; /**< NULL: they are printed to out */
-	FILE *out;
-};
-
-/** Adds a finding. @param kind one word for programs, which never changes once released */
-__attribute__((format(printf, 3, 4))) static void report(
-	struct findings *f, const char *kind, const char *fmt, ...)
-{
-	char sentence[SENTENCE_CAP];
-	va_list ap;
-
-	va_start(ap, fmt);
-	(void)vsnprintf(sentence, sizeof sentence, fmt, ap);
-	va_end(ap);
-	if (f->array != NULL) {
-		json_array_append_new(f->array,
-			json_pack("{s:s, s:o}", "kind", kind, "text", cn_json_string(sentence)));
-	} else {
-		(void)fprintf(f->out, "%s\n", sentence);
-	}
-	f->n++;
-}
-
-static void check_interface(const struct cn_status *s, struct findings *f)
+static void check_interface(const struct cn_status *s, struct cn_findings *f)
 {
 	if (!s->interface_up) {
-		report(f, "interface", "The network interface of this node is down.");
+		cn_findings_add(f, "interface", "The network interface of this node is down.");
 	}
 }
 
-static void check_state(const struct cn_status *s, struct findings *f)
+static void check_state(const struct cn_status *s, struct cn_findings *f)
 {
 	if (s->state != CN_STATE_OPERATIONAL) {
-		report(f, "forming", "The ring is being formed anew (%s): no message is delivered.",
+		cn_findings_add(f, "forming",
+			"The ring is being formed anew (%s): no message is delivered.",
 			cn_status_text_state(s));
 	}
 }
 
-static void check_quorum(const struct cn_status *s, struct findings *f)
+static void check_quorum(const struct cn_status *s, struct cn_findings *f)
 {
 	if (s->quorum == CN_STATUS_QUORUM_NO) {
-		report(f, "quorum", "This part of the cluster has no quorum.");
+		cn_findings_add(f, "quorum", "This part of the cluster has no quorum.");
 	}
 }
 
 /** If all links are down, check_interface() has said so. */
-static void check_local_links(const struct cn_status *s, struct findings *f)
+static void check_local_links(const struct cn_status *s, struct cn_findings *f)
 {
 	const struct cn_status_node *me = cn_status_find_node(s, s->node_id);
 
@@ -78,29 +52,41 @@ static void check_local_links(const struct cn_status *s, struct findings *f)
 		const struct cn_status_link *l = &me->link[i];
 
 		if (l->state != CN_STATUS_LINK_NONE && l->state != CN_STATUS_LINK_UP) {
-			report(f, "link", "Link %u of this node at %s is %s.", i,
+			cn_findings_add(f, "link", "Link %u of this node at %s is %s.", i,
 				cn_status_str(s, l->address), cn_status_text_link(s, me, i));
 		}
 	}
 }
 
-static void check_missing(const struct cn_status *s, struct findings *f)
+static void check_missing(const struct cn_status *s, struct cn_findings *f)
 {
 	for (const struct cn_status_node *n = s->node; n < s->node + s->n_nodes; n++) {
 		if (!n->is_member) {
-			report(f, "missing", "Node %u %s is configured and not in the ring.", n->id,
-				cn_status_str(s, n->name));
+			cn_findings_add(f, "missing",
+				"Node %u %s is configured and not in the ring.%s", n->id,
+				cn_status_str(s, n->name),
+				cn_diagnose_peers_absence(s, n->id).text);
 		}
 	}
 }
 
-static void check_one_way(const struct cn_status *s, struct findings *f)
+/** Those of the matrix are left to cn_diagnose_paths(). */
+static bool is_inferred(const struct cn_status *s, const struct cn_status_one_way *w)
+{
+	uint32_t receiver = cn_status_peer_index(s, w->receiver);
+	uint32_t sender = cn_status_peer_index(s, w->sender);
+
+	return receiver == s->n_peers || sender == s->n_peers ||
+	       !cn_status_is_broken(s, receiver, sender);
+}
+
+static void check_one_way(const struct cn_status *s, struct cn_findings *f)
 {
 	for (const struct cn_status_one_way *w = s->one_way; w < s->one_way + s->n_one_way; w++) {
 		uint64_t age_s = cn_status_seconds_since(s, w->last_ns);
 
-		if (w->times >= ONE_WAY_TIMES && age_s <= ONE_WAY_AGE_S) {
-			report(f, "link",
+		if (w->times >= ONE_WAY_TIMES && age_s <= ONE_WAY_AGE_S && is_inferred(s, w)) {
+			cn_findings_add(f, "link",
 				"Node %u does not hear node %u, although node %u is there "
 				"(seen %" PRIu64 " times, last %" PRIu64 " s ago): "
 				"look at the network from %u to %u.",
@@ -110,15 +96,15 @@ static void check_one_way(const struct cn_status *s, struct findings *f)
 	}
 }
 
-static void check_sync(const struct cn_status *s, struct findings *f)
+static void check_sync(const struct cn_status *s, struct cn_findings *f)
 {
 	if (s->sync_waits_for.n != 0) {
-		report(f, "synchronisation", "The synchronisation of %s.",
+		cn_findings_add(f, "synchronisation", "The synchronisation of %s.",
 			cn_status_text_sync(s).text);
 	}
 }
 
-static void check_recent(const struct cn_status *s, struct findings *f)
+static void check_recent(const struct cn_status *s, struct cn_findings *f)
 {
 	static const char *const subjects[CN_STATUS_ERROR_N] = {
 		[CN_STATUS_ERROR_DROPPED] = "Packets are dropped",
@@ -129,11 +115,11 @@ static void check_recent(const struct cn_status *s, struct findings *f)
 	};
 
 	for (const struct cn_status_recent *r = s->recent; r < s->recent + s->n_recent; r++) {
-		report(f, cn_status_error_name(r->kind),
+		cn_findings_add(f, cn_status_error_name(r->kind),
 			"%s: within the last two minutes %" PRIu64 " %s.", subjects[r->kind],
 			r->count, cn_status_str(s, r->description));
 		if (r->kind == CN_STATUS_ERROR_LATE && s->late_behind != 0) {
-			report(f, "late",
+			cn_findings_add(f, "late",
 				"When the token last came late, node %u had sent last before the "
 				"silence: it, or a node behind it in the order of ids, was held "
 				"up.",
@@ -142,59 +128,64 @@ static void check_recent(const struct cn_status *s, struct findings *f)
 	}
 }
 
-static void check_slow_node(const struct cn_status *s, struct findings *f)
+static void check_slow_node(const struct cn_status *s, struct cn_findings *f)
 {
 	if (s->slow_node != 0) {
-		report(f, "slow",
+		cn_findings_add(f, "slow",
 			"Node %u is slow, or loses packets: the others wait for what it misses at "
 			"more than every fourth visit of the token.",
 			s->slow_node);
 	}
 }
 
-static void check_slow_readers(const struct cn_status *s, struct findings *f)
+static void check_slow_readers(const struct cn_status *s, struct cn_findings *f)
 {
 	for (uint32_t i = 0; i < s->n_slow_readers; i++) {
 		const struct cn_status_slow_reader *r = &s->slow_reader[i];
 
-		report(f, "clients",
+		cn_findings_add(f, "clients",
 			"Process %u on node %u reads group \"%s\" too slowly: the group's senders "
 			"are slowed to its pace. Make it dispatch faster, or stop it.",
 			r->pid, r->node, cn_status_str(s, r->group));
 	}
 	if (s->n_slow_readers_omitted != 0) {
-		report(f, "clients", "%u more processes read their groups too slowly.",
+		cn_findings_add(f, "clients", "%u more processes read their groups too slowly.",
 			s->n_slow_readers_omitted);
 	}
 }
 
-static void check_backlog(const struct cn_status *s, struct findings *f)
+static void check_backlog(const struct cn_status *s, struct cn_findings *f)
 {
 	if (s->client_backlog >= BACKLOG_BYTES) {
-		report(f, "clients", "Clients do not keep up: %" PRIu64 " bytes wait for them.",
+		cn_findings_add(f, "clients",
+			"Clients do not keep up: %" PRIu64 " bytes wait for them.",
 			s->client_backlog);
 	}
 }
 
-static void check_write_errors(const struct cn_status *s, struct findings *f)
+static void check_write_errors(const struct cn_status *s, struct cn_findings *f)
 {
 	for (uint32_t i = 0; i < s->n_write_errors; i++) {
 		const struct cn_status_write_error *w = &s->write_error[i];
 
-		report(f, "disk", "Cannot write %s: %s. %s %s", cn_status_str(s, w->path),
+		cn_findings_add(f, "disk", "Cannot write %s: %s. %s %s", cn_status_str(s, w->path),
 			cn_status_str(s, w->cause), cn_status_str(s, w->effect),
 			cn_status_str(s, w->remedy));
 	}
 }
 
 /** In the order of their findings. */
-static void (*const rules[])(const struct cn_status *s, struct findings *f) = {
+static void (*const rules[])(const struct cn_status *s, struct cn_findings *f) = {
 	check_interface,
 	check_state,
 	check_quorum,
 	check_local_links,
 	check_missing,
+	cn_diagnose_peers_excluded,
+	cn_diagnose_peers_settings,
+	cn_diagnose_paths,
 	check_one_way,
+	cn_diagnose_peers_unsteady,
 	check_sync,
 	check_recent,
 	check_slow_node,
@@ -203,7 +194,7 @@ static void (*const rules[])(const struct cn_status *s, struct findings *f) = {
 	check_write_errors,
 };
 
-static uint32_t apply_rules(const struct cn_status *s, struct findings f)
+static uint32_t apply_rules(const struct cn_status *s, struct cn_findings f)
 {
 	for (size_t i = 0; i < CN_ARRAY_LEN(rules); i++) {
 		rules[i](s, &f);
@@ -212,11 +203,11 @@ static uint32_t apply_rules(const struct cn_status *s, struct findings f)
 }
 
 /** The sentence that follows the findings; empty if the ring has never changed. */
-static void describe_change(const struct cn_status *s, char ret[SENTENCE_CAP])
+static void describe_change(const struct cn_status *s, char ret[CN_FINDINGS_SENTENCE_CAP])
 {
 	ret[0] = '\0';
 	if (s->change.at_ns != 0) {
-		(void)snprintf(ret, SENTENCE_CAP, "The ring changed last %s.",
+		(void)snprintf(ret, CN_FINDINGS_SENTENCE_CAP, "The ring changed last %s.",
 			cn_status_text_change(s).text);
 	}
 }
@@ -236,8 +227,8 @@ bool cn_diagnose_is_current(const struct cn_status *s, cn_ns now, char *errbuf, 
 
 uint32_t cn_diagnose_print(const struct cn_status *s, FILE *out)
 {
-	uint32_t n = apply_rules(s, (struct findings){.out = out});
-	char change[SENTENCE_CAP];
+	uint32_t n = apply_rules(s, (struct cn_findings){.out = out});
+	char change[CN_FINDINGS_SENTENCE_CAP];
 
 	if (n == 0) {
 		(void)fputs("Nothing is wrong as far as this node can tell.\n", out);
@@ -252,8 +243,8 @@ uint32_t cn_diagnose_print(const struct cn_status *s, FILE *out)
 uint32_t cn_diagnose_print_json(const struct cn_status *s, FILE *out)
 {
 	json_t *array = json_array();
-	uint32_t n = apply_rules(s, (struct findings){.array = array});
-	char change[SENTENCE_CAP];
+	uint32_t n = apply_rules(s, (struct cn_findings){.array = array});
+	char change[CN_FINDINGS_SENTENCE_CAP];
 
 	describe_change(s, change);
 	cn_json_print(json_pack("{s:b, s:o, s:o}", "healthy", n == 0, "change",

@@ -9,7 +9,8 @@ coronet_render = files('render.c')
 # What is made of a struct cn_status: text, JSON, metrics and findings.
 dep_jansson = dependency('jansson', version: '>=2.11')
 coronet_status_lib = static_library('coronet_status',
-  'diagnose.c', 'json.c', 'status_json.c', 'status_metrics.c', 'status_text.c',
+  'diagnose.c', 'diagnose_paths.c', 'diagnose_peers.c', 'findings.c', 'json.c', 'matrix_output.c',
+  'status_json.c', 'status_metrics.c', 'status_text.c',
   dependencies: [dep_jansson, dep_status])
 dep_coronet_status = declare_dependency(link_with: coronet_status_lib,
   dependencies: [dep_jansson, dep_status])

@@ -5,6 +5,7 @@
  */
 #include "apps/coronet/status_json.h"
 
+#include "apps/coronet/matrix_output.h"
 #include "apps/coronet/status_text.h"
 #include "controlplane/membership/membership.h"
 #include "rings/base/time.h"
@@ -102,6 +103,7 @@ static void add_change(json_t *doc, const struct cn_status *s)
 	set_optional(change, "node", c->node != 0, c->node);
 	set_ids(change, "joined", &c->joined);
 	set_ids(change, "left", &c->left);
+	set_ids(change, "failed", &s->failed);
 }
 
 static void add_sync(json_t *doc, const struct cn_status *s)
@@ -272,6 +274,7 @@ json_t *cn_status_json(const struct cn_status *s)
 	add_clients(doc, s);
 	add_nodes(doc, s);
 	add_one_way(doc, s);
+	json_object_set_new(doc, "matrix", cn_matrix_output_json(s));
 	add_recent(doc, s);
 	add_write_errors(doc, s);
 	add_slow_readers(doc, s);

@@ -5,16 +5,17 @@
  */
 #include "apps/coronet/status_text.h"
 
+#include "apps/coronet/matrix_output.h"
 #include "controlplane/membership/membership.h"
 #include "rings/base/time.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
 
-/** Nodes that the phrase about a synchronisation names; it counts the others. */
-#define SYNC_NAMED 8u
+/** Nodes that a phrase names; it counts the others. */
+#define NODES_NAMED 8u
 
-__attribute__((format(printf, 2, 3))) static void append(struct cn_phrase *p, const char *fmt, ...)
+void cn_phrase_append(struct cn_phrase *p, const char *fmt, ...)
 {
 	va_list ap;
 	int n;
@@ -107,6 +108,7 @@ void cn_status_text_print(const struct cn_status *s, uint64_t now_ns, FILE *out)
 	for (uint32_t i = 0; i < s->n_nodes; i++) {
 		print_links(s, &s->node[i], out);
 	}
+	cn_matrix_output_print(s, out);
 	if (s->change.at_ns != 0) {
 		(void)fprintf(out, "change: %s\n", cn_status_text_change(s).text);
 	}
@@ -164,7 +166,7 @@ struct cn_phrase cn_status_text_ring(const struct cn_status *s)
 {
 	struct cn_phrase p = {0};
 
-	append(&p, "%x.%" PRIx64, s->ring_rep, s->ring_seq);
+	cn_phrase_append(&p, "%x.%" PRIx64, s->ring_rep, s->ring_seq);
 	return p;
 }
 
@@ -172,7 +174,8 @@ struct cn_phrase cn_status_text_member(const struct cn_status *s, uint32_t id)
 {
 	struct cn_phrase p = {0};
 
-	append(&p, "%u %s%s", id, cn_status_text_name(s, id), id == s->node_id ? " (local)" : "");
+	cn_phrase_append(
+		&p, "%u %s%s", id, cn_status_text_name(s, id), id == s->node_id ? " (local)" : "");
 	return p;
 }
 
@@ -181,12 +184,12 @@ struct cn_phrase cn_status_text_engine(const struct cn_status *s, const struct c
 	const char *state = cn_status_str(s, e->state);
 	struct cn_phrase p = {0};
 
-	append(&p, "%s (service %u, %s plane)", cn_status_str(s, e->name), e->service,
+	cn_phrase_append(&p, "%s (service %u, %s plane)", cn_status_str(s, e->name), e->service,
 		e->on_data_plane ? "data" : "control");
 	if (!e->is_configured) {
-		append(&p, " is not configured");
+		cn_phrase_append(&p, " is not configured");
 	} else if (state[0] != '\0') {
-		append(&p, ": %s", state);
+		cn_phrase_append(&p, ": %s", state);
 	}
 	return p;
 }
@@ -204,10 +207,10 @@ struct cn_phrase cn_status_text_window(const struct cn_status *s)
 	struct cn_phrase p = {0};
 
 	if (s->window_bound == CN_STATUS_BOUND_PENDING) {
-		append(&p, "being agreed on");
+		cn_phrase_append(&p, "being agreed on");
 	} else {
-		append(&p, "%u frames a rotation, %u a visit; bounded by %s", s->window_size,
-			s->max_messages, bounds[s->window_bound]);
+		cn_phrase_append(&p, "%u frames a rotation, %u a visit; bounded by %s",
+			s->window_size, s->max_messages, bounds[s->window_bound]);
 	}
 	return p;
 }
@@ -215,7 +218,7 @@ struct cn_phrase cn_status_text_window(const struct cn_status *s)
 static void append_ids(struct cn_phrase *p, const char *title, const struct cn_status_ids *ids)
 {
 	for (uint32_t i = 0; i < ids->n; i++) {
-		append(p, "%s %u", i == 0 ? title : "", ids->id[i]);
+		cn_phrase_append(p, "%s %u", i == 0 ? title : "", ids->id[i]);
 	}
 }
 
@@ -224,13 +227,33 @@ struct cn_phrase cn_status_text_change(const struct cn_status *s)
 	const struct cn_status_change *c = &s->change;
 	struct cn_phrase p = {0};
 
-	append(&p, "%" PRIu64 " s ago: %s", cn_status_seconds_since(s, c->at_ns),
+	cn_phrase_append(&p, "%" PRIu64 " s ago: %s", cn_status_seconds_since(s, c->at_ns),
 		cn_memb_cause_name(c->cause));
 	if (c->node != 0) {
-		append(&p, ", node %u", c->node);
+		cn_phrase_append(&p, ", node %u", c->node);
 	}
 	append_ids(&p, "; joined:", &c->joined);
 	append_ids(&p, "; left:", &c->left);
+	append_ids(&p, "; failed:", &s->failed);
+	return p;
+}
+
+static void append_some_ids(struct cn_phrase *p, const struct cn_status_ids *ids)
+{
+	for (uint32_t i = 0; i < CN_MIN(ids->n, NODES_NAMED); i++) {
+		cn_phrase_append(p, "%s %u", i == 0 ? "" : ",", ids->id[i]);
+	}
+	if (ids->n > NODES_NAMED) {
+		cn_phrase_append(p, " and %u more", ids->n - NODES_NAMED);
+	}
+}
+
+struct cn_phrase cn_status_text_nodes(const struct cn_status_ids *ids)
+{
+	struct cn_phrase p = {0};
+
+	cn_phrase_append(&p, "%s", ids->n == 1 ? "node" : "nodes");
+	append_some_ids(&p, ids);
 	return p;
 }
 
@@ -239,12 +262,7 @@ struct cn_phrase cn_status_text_sync(const struct cn_status *s)
 	const struct cn_status_ids *ids = &s->sync_waits_for;
 	struct cn_phrase p = {0};
 
-	append(&p, "%s waits for node", cn_status_str(s, s->sync_service));
-	for (uint32_t i = 0; i < CN_MIN(ids->n, SYNC_NAMED); i++) {
-		append(&p, "%s %u", i == 0 ? "" : ",", ids->id[i]);
-	}
-	if (ids->n > SYNC_NAMED) {
-		append(&p, " and %u more", ids->n - SYNC_NAMED);
-	}
+	cn_phrase_append(&p, "%s waits for node", cn_status_str(s, s->sync_service));
+	append_some_ids(&p, ids);
 	return p;
 }

@@ -13,11 +13,15 @@
 /** Why SAFE messages are not delivered as such. */
 #define CN_STATUS_TEXT_NO_SAFE "not every member can, so SAFE is agreed"
 
-/** A phrase, returned by value. It has space for two lists of all nodes. */
+/** A phrase, returned by value. It has space for three lists of all nodes. */
 struct cn_phrase {
 	size_t len;
-	char text[2 * CN_NODES_MAX * sizeof " 4294967295" + 256];
+	char text[3 * CN_NODES_MAX * sizeof " 4294967295" + 256];
 };
+
+/** Appends to a phrase, as far as there is space. @role any */
+__attribute__((format(printf, 2, 3))) void cn_phrase_append(
+	struct cn_phrase *p, const char *fmt, ...);
 
 /** Prints the whole status. @param now_ns monotonic time @role any */
 void cn_status_text_print(const struct cn_status *s, uint64_t now_ns, FILE *out);
@@ -42,6 +46,8 @@ struct cn_phrase cn_status_text_engine(const struct cn_status *s, const struct c
 struct cn_phrase cn_status_text_window(const struct cn_status *s);
 /** @return when and why the ring changed last, which it must have. @role any */
 struct cn_phrase cn_status_text_change(const struct cn_status *s);
+/** @return "node 1" or "nodes 1, 2"; of a long list, the first few and a count. @role any */
+struct cn_phrase cn_status_text_nodes(const struct cn_status_ids *ids);
 /** @return which step of a synchronisation waits for which nodes. @role any */
 struct cn_phrase cn_status_text_sync(const struct cn_status *s);
 

@@ -329,8 +329,10 @@ int cn_conf_apply(const struct cn_conf_tree *t, const struct cn_conf_env *e,
 	}
 	if (err != 0) {
 		cn_conf_fini(ret);
+		return err;
 	}
-	return err;
+	cn_conf_digest(ret, t, ret->detector.digest);
+	return 0;
 }
 
 int cn_conf_load(const char *path, const struct cn_conf_env *e, struct cn_conf_diags *d,

@@ -5,6 +5,7 @@
 #ifndef CN_CONF_DETECTOR_H
 #define CN_CONF_DETECTOR_H
 
+#include "controlplane/config/conf_digest.h"
 #include "controlplane/config/conf_words.h"
 
 #include <stdint.h>
@@ -13,9 +14,10 @@
 struct cn_conf_detector {
 	enum cn_conf_detection mode;
 	uint32_t token_ms; /**< totem.token, with the coefficient's part only if that is written */
-	uint32_t silence_ms;  /**< token_ms, plus totem.consensus if that is written */
-	uint32_t interval_us; /**< between two heartbeats */
-	uint32_t loss_min_ms; /**< Totem itself waits at least so long for the token */
+	uint32_t silence_ms;              /**< token_ms, plus totem.consensus if that is written */
+	uint32_t interval_us;             /**< between two heartbeats */
+	uint32_t loss_min_ms;             /**< Totem itself waits at least so long for the token */
+	uint16_t digest[CN_CONF_GROUP_N]; /**< of the settings that all nodes should share */
 };
 
 #endif

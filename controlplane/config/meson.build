@@ -5,6 +5,7 @@ config_src = files(
   'conf_apply.c',
   'conf_diag.c',
   'conf_diff.c',
+  'conf_digest.c',
   'conf_dpdk.c',
   'conf_env.c',
   'conf_job.c',

@@ -58,6 +58,8 @@ static void begin_report(struct cn_control *c)
 		.ipc = &((const struct cn_ipc_page *)c->planes.ipc.map.base)->stats,
 		.hearing = cn_memb_hearing(cn_effects_memb(c->effects)),
 		.recent = &c->recent,
+		.snapshot = cn_snapshots_latest(c->planes.snapshots),
+		.history = &c->history,
 		.version = c->conf.version,
 		.memory = c->memory,
 		.me = c->planes.totem.me,
@@ -102,9 +104,13 @@ static void look_at_client(void *env, const struct cn_server_client *client)
 
 static void publish_status(struct cn_control *c)
 {
-	const struct cn_memb_stats *memb = cn_memb_stats(cn_effects_memb(c->effects));
+	struct cn_memb_stats memb = *cn_memb_stats(cn_effects_memb(c->effects));
 	struct cn_stats_page *counters = c->counters.map.base;
 
+	/* Monitoring takes this counter for the failures, whoever finds them first. */
+	memb.operational_token_lost += c->n_failures;
+	memb.failures_detected = c->n_failures;
+	c->report.snapshot = cn_snapshots_latest(c->planes.snapshots);
 	c->report.state = cn_memb_state(cn_effects_memb(c->effects));
 	c->report.n_clients = cn_server_clients(c->server);
 	c->report.delivery_fill = 0;
@@ -114,9 +120,10 @@ static void publish_status(struct cn_control *c)
 	cn_status_collect(&c->report, c->now, &c->collected);
 	cn_status_page_write(c->status.map.base, &c->collected);
 	cn_stats_page_set(
-		counters, 0, (const uint64_t *)memb, (uint32_t)(sizeof *memb / sizeof(uint64_t)));
+		counters, 0, (const uint64_t *)&memb, (uint32_t)(sizeof memb / sizeof(uint64_t)));
 	__atomic_store_n(&counters->updated_ns, c->now, __ATOMIC_RELEASE);
-	(void)cn_drop_log_poll(&c->drops, c->report.counters, memb, c->now);
+	(void)cn_drop_log_poll(&c->drops, c->report.counters, &memb, c->now);
+	cn_detector_log_faults(&c->detector_log, &c->collected);
 	if (c->now >= c->keys_at) { /* the page is renewed more often */
 		if (c->conf.guest == NULL) {
 			tell_alive(c);

@@ -23,6 +23,7 @@
 #include "controlplane/host/watcher/watcher.h"
 #include "controlplane/log/blackbox.h"
 #include "controlplane/log/log.h"
+#include "controlplane/status/detector_log.h"
 #include "controlplane/status/drop_log.h"
 #include "controlplane/status/status_collect.h"
 #include "controlplane/status/status_page.h"
@@ -103,6 +104,9 @@ struct cn_control {
 	struct cn_recent recent;     /**< what has gone wrong lately */
 	struct cn_status_source report;
 	struct cn_drop_log drops;
+	struct cn_detector_log detector_log;
+	uint64_t n_failures; /**< rings that the detector has ended for a failure */
+	struct cn_matrix_history history;
 	struct cn_status collected; /**< the next content of the status page */
 };
 

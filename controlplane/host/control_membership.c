@@ -18,10 +18,26 @@ static void op_persist(void *env, uint64_t ring_seq)
 	cn_ring_id_store_write(c->store, ring_seq, c->now);
 }
 
-static void op_trace(void *env, const struct cn_memb_trace *t)
+/** Tells a failure from the other reasons for which the detector ends a ring. */
+static void refine_cause(struct cn_control *c, struct cn_memb_trace *t)
+{
+	if (t->from != CN_STATE_OPERATIONAL || t->cause != CN_CAUSE_DETECTOR) {
+		return;
+	}
+	c->report.snapshot = cn_snapshots_latest(c->planes.snapshots);
+	if (cn_status_collect_is_failure(&c->report)) {
+		t->cause = CN_CAUSE_FAILURE;
+		c->n_failures++;
+	}
+}
+
+static void op_trace(void *env, const struct cn_memb_trace *trace)
 {
 	struct cn_control *c = env;
+	struct cn_memb_trace refined = *trace;
+	const struct cn_memb_trace *t = &refined;
 
+	refine_cause(c, &refined);
 	cn_recorder_note(
 		c->planes.recorder_control, c->now, CN_REC_STATE, t->state, t->cause, t->a);
 	cn_membership_log_state(t);
@@ -34,10 +50,13 @@ static void op_installing(void *env, const struct cn_install *in)
 	struct cn_control *c = env;
 	struct cn_status_source *r = &c->report;
 
+	r->snapshot = cn_snapshots_latest(c->planes.snapshots);
 	cn_status_collect_ring(r, in, c->now);
 	cn_recorder_note(c->planes.recorder_control, c->now, CN_REC_INSTALL, r->ring.rep,
 		r->n_members, r->ring.seq);
 	cn_membership_log_ring(in);
+	cn_membership_log_failed(&r->failed);
+	cn_detector_log_change(&c->detector_log, r->snapshot, &r->change);
 	c->status_at = c->now;
 }
 

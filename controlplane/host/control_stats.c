@@ -25,6 +25,8 @@
 /** Prefix of counters of what was received and not used, except for duplicates. */
 #define DROPPED "srp.rx_drop_"
 #define DOUBLE  "srp.rx_drop_dup"
+/** Nor are packets of another ring a fault: a node that is kept out sends them for as long. */
+#define FOREIGN "srp.rx_drop_ring"
 /** Most pauses of this node that are listed. @source Corosync 3.1.7 cmap_keys(7) */
 #define MISSES 10u
 /** More GATHERs or sends in a row than these without success mean that something blocks them.
@@ -199,7 +201,7 @@ static void set_measures(struct cn_control *c, struct cn_map *m, uint64_t tokens
 	set_figure(m, "stats.srp.avg_backlog_calc", CN_MAP_U32, figure(c, BACKLOG, false));
 	set_figure(m, "stats.srp.continuous_sendmsg_failures", CN_MAP_U32, failures);
 	set_figure(m, "stats.srp.rx_msg_dropped", CN_MAP_U64,
-		figure(c, DROPPED, true) - figure(c, DOUBLE, false));
+		figure(c, DROPPED, true) - figure(c, DOUBLE, false) - figure(c, FOREIGN, false));
 	(void)cn_map_set_num(
 		m, "stats.srp.firewall_enabled_or_nic_failure", CN_MAP_U8, &blocked); /* as above */
 	set_figure(m, "stats.pg.msg_queue_avail", CN_MAP_U32, 0);

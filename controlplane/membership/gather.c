@@ -117,6 +117,8 @@ enum cn_verdict cn_gather_look(struct cn_memb *m, const struct cn_memb_event *ev
 	cn_memb_saw_seq(m, j->ring_seq);
 	if (j->nodeid != 0) {
 		cn_hearing_join(&m->hearing, j->system_from, &m->in.proc, &m->in.failed, m->now);
+	} else {
+		cn_hearing_leave(&m->hearing, j->system_from);
 	}
 	return CN_OK;
 }

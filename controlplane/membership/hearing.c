@@ -39,6 +39,12 @@ void cn_hearing_begin(struct cn_hearing *h)
 	cn_proc_set_clear(&h->merging);
 	cn_proc_set_clear(&h->named);
 	cn_proc_set_clear(&h->accused);
+	cn_proc_set_clear(&h->leaving);
+}
+
+void cn_hearing_leave(struct cn_hearing *h, uint32_t from)
+{
+	put(&h->leaving, from);
 }
 
 void cn_hearing_merge(struct cn_hearing *h, uint32_t from)

@@ -31,6 +31,7 @@ struct cn_hearing {
 	struct cn_proc_set merging; /**< whose merge detects came */
 	struct cn_proc_set named;   /**< whom other nodes' JOINs want in the ring */
 	struct cn_proc_set accused; /**< given up by somebody in this round */
+	struct cn_proc_set leaving; /**< whose leave messages came in this round */
 };
 
 /** The ring is down: a round begins. @return nothing. @role control */
@@ -38,6 +39,9 @@ void cn_hearing_begin(struct cn_hearing *h);
 
 /** A merge detect came. @return nothing. @role control */
 void cn_hearing_merge(struct cn_hearing *h, uint32_t from);
+
+/** A leave message came. @role control */
+void cn_hearing_leave(struct cn_hearing *h, uint32_t from);
 
 /**
  * A JOIN came that is no leave. The first node of a round to give up one that we hear does not hear

@@ -210,6 +210,7 @@ const char *cn_memb_cause_name(enum cn_memb_cause c)
 		[CN_CAUSE_LEAVE] = "this node leaves",
 		[CN_CAUSE_DISK_LATE] = "the ring id is not on this node's disk yet",
 		[CN_CAUSE_DISK_DONE] = "the ring id is on this node's disk",
+		[CN_CAUSE_FAILURE] = "token lost with a failed member",
 		[CN_CAUSE_DETECTOR] = "the failure detector chose other members",
 		[CN_CAUSE_DISK_FAILED] = "this node's disk cannot store the ring id",
 	};

@@ -107,7 +107,9 @@ enum cn_memb_cause {
 	CN_CAUSE_DISK_LATE = 23,   /**< a ring failed because our disk had not written its number */
 	CN_CAUSE_DISK_DONE = 24,   /**< now it has */
 	CN_CAUSE_DISK_FAILED = 25, /**< it cannot: the next ring does not wait for it */
-	CN_CAUSE_DETECTOR = 26
+	CN_CAUSE_DETECTOR = 26,
+	CN_CAUSE_FAILURE =
+		27 /**< the same, as a member has failed; only the host tells them apart */
 };
 
 struct cn_effect {
@@ -158,22 +160,23 @@ struct cn_memb_conf {
 };
 
 /** Counters; written by role control only. */
-#define CN_MEMB_STATS(X)                                        \
-	X(memb_join_tx, "joins sent")                           \
-	X(memb_join_rx, "joins received")                       \
-	X(memb_commit_token_tx, "commit tokens sent")           \
-	X(memb_commit_token_rx, "commit tokens received")       \
-	X(operational_entered, "rings installed")               \
-	X(operational_token_lost, "rings lost by token loss")   \
-	X(gather_entered, "times GATHER was entered")           \
-	X(gather_token_lost, "token losses in GATHER")          \
-	X(commit_entered, "times COMMIT was entered")           \
-	X(commit_token_lost, "token losses in COMMIT")          \
-	X(recovery_entered, "times RECOVERY was entered")       \
-	X(recovery_token_lost, "token losses in RECOVERY")      \
-	X(consensus_timeouts, "consensus timeouts")             \
-	X(continuous_gather, "GATHERs in a row without a ring") \
-	X(reoriginated, "frames of an old ring sent again")     \
+#define CN_MEMB_STATS(X)                                                                         \
+	X(memb_join_tx, "joins sent")                                                            \
+	X(memb_join_rx, "joins received")                                                        \
+	X(memb_commit_token_tx, "commit tokens sent")                                            \
+	X(memb_commit_token_rx, "commit tokens received")                                        \
+	X(operational_entered, "rings installed")                                                \
+	X(operational_token_lost, "rings lost by token loss or a failed member")                 \
+	X(failures_detected, "of these, found by the failure detector before the token timeout") \
+	X(gather_entered, "times GATHER was entered")                                            \
+	X(gather_token_lost, "token losses in GATHER")                                           \
+	X(commit_entered, "times COMMIT was entered")                                            \
+	X(commit_token_lost, "token losses in COMMIT")                                           \
+	X(recovery_entered, "times RECOVERY was entered")                                        \
+	X(recovery_token_lost, "token losses in RECOVERY")                                       \
+	X(consensus_timeouts, "consensus timeouts")                                              \
+	X(continuous_gather, "GATHERs in a row without a ring")                                  \
+	X(reoriginated, "frames of an old ring sent again")                                      \
 	X(recovered, "frames of an old ring received in recovery")
 
 struct cn_memb_stats {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Log lines about membership. The line for a new ring has Corosync's wording, which monitoring
- * tools look for.
+ * Log lines about membership. Those for a new ring and for a failed member have Corosync's
+ * wording, which monitoring tools look for.
  */
 #include "controlplane/status/membership_log.h"
 
@@ -34,6 +34,17 @@ void cn_membership_log_ring(const struct cn_install *in)
 		(unsigned long long)id->seq, joined, left);
 }
 
+void cn_membership_log_failed(const struct cn_status_ids *failed)
+{
+	char nodes[1024];
+
+	if (failed->n != 0) {
+		list_nodes(nodes, sizeof nodes, " ", failed->id, failed->n);
+		cn_log(CN_LOG_TOTEM, LOG_NOTICE, "Failed to receive the leave message. failed:%s",
+			nodes);
+	}
+}
+
 void cn_membership_log_state(const struct cn_memb_trace *t)
 {
 	enum cn_memb_cause cause = (enum cn_memb_cause)t->cause;
@@ -45,6 +56,9 @@ void cn_membership_log_state(const struct cn_memb_trace *t)
 	if (t->from == CN_STATE_OPERATIONAL && t->state == CN_STATE_GATHER) {
 		cn_log(CN_LOG_TOTEM, LOG_NOTICE, "The membership ends (%s%s).",
 			cn_memb_cause_name(cause), who);
+	}
+	if (cause == CN_CAUSE_TOKEN_LOST || cause == CN_CAUSE_FAILURE) {
+		cn_log(CN_LOG_TOTEM, LOG_NOTICE, "A processor failed, forming new configuration.");
 	}
 	if (cause == CN_CAUSE_DISK_LATE) {
 		cn_log(CN_LOG_TOTEM, LOG_WARNING,

@@ -12,6 +12,9 @@
 /** Logs a ring that is about to be installed: who came, who went. @role control */
 void cn_membership_log_ring(const struct cn_install *in);
 
+/** Logs the members that have left without saying so, if there are any. @role control */
+void cn_membership_log_failed(const struct cn_status_ids *failed);
+
 /**
  * Logs a change of membership's state: why a ring ended in the daemon's log, everything else for
  * debugging.

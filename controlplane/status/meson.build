@@ -1,11 +1,12 @@
 # The status as data and the page that shares it: all that `coronet` links of this folder.
-status_lib = static_library('status', 'status.c', 'status_page.c', include_directories: root_inc)
+status_lib = static_library('status', 'matrix_query.c', 'status.c', 'status_page.c',
+  include_directories: root_inc)
 dep_status = declare_dependency(link_with: status_lib, include_directories: root_inc,
   dependencies: dep_membership) # for the names of states and causes
 
 # The daemon's side. Unit tests compile the sources with a log and a loader of their own.
-status_collect_src = files('recent_errors.c', 'status_collect.c')
-status_log_src = files('drop_log.c', 'membership_log.c')
+status_collect_src = files('matrix_collect.c', 'recent_errors.c', 'status_collect.c')
+status_log_src = files('detector_log.c', 'drop_log.c', 'membership_log.c')
 status_collect_deps = [dep_config, dep_loader, dep_log, dep_state_files, dep_status]
 status_collect_lib = static_library('status_collect', status_collect_src, status_log_src,
   include_directories: root_inc,

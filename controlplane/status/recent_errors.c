@@ -44,7 +44,7 @@ static const struct {
 	{CN_STATUS_ERROR_PAUSED, "core.pauses", 0,
 		"times this node did not run for a token timeout"},
 	{CN_STATUS_ERROR_BROKEN, "memb.operational_token_lost", 0,
-		"rings ended because the token was lost"},
+		"rings ended because the token was lost, or a member failed"},
 	CLIENTS(cut_slow, "clients were cut off: they took too little"),
 	CLIENTS(cut_backlog, "clients were cut off at the bound of ipc.client_backlog"),
 	CLIENTS(cut_memory, "clients were cut off: no memory for what waited for them"),

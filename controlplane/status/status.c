@@ -14,8 +14,9 @@
 
 void cn_status_init(struct cn_status *s)
 {
-	/* Unused strings stay untouched, so that their pages take no memory. */
-	memset((char *)s + CN_STATUS_FIELDS, 0, sizeof *s - CN_STATUS_FIELDS);
+	/* Unused strings and paths stay untouched, so that their pages take no memory. */
+	memset((char *)s + CN_STATUS_FIELDS, 0, CN_STATUS_PATHS - CN_STATUS_FIELDS);
+	memset((char *)s + CN_STATUS_PATHS_END, 0, sizeof *s - CN_STATUS_PATHS_END);
 	s->version = CN_STATUS_VERSION;
 	s->size = sizeof *s;
 	s->strings[0] = '\0';
@@ -69,6 +70,8 @@ static const char *check_scalars(const struct cn_status *s)
 		AT_MOST(n_recent, CN_STATUS_RECENT_CAP),
 		AT_MOST(n_write_errors, CN_STATUS_WRITE_ERRORS_CAP),
 		AT_MOST(n_slow_readers, CN_STATUS_SLOW_READERS_CAP),
+		AT_MOST(failed.n, CN_NODES_MAX),
+		AT_MOST(n_peers, CN_NODES_MAX),
 	};
 #undef AT_MOST
 
@@ -88,6 +91,21 @@ static bool is_valid_node(const struct cn_status_node *n)
 		}
 	}
 	return n->is_member <= 1;
+}
+
+static const char *check_matrix(const struct cn_status *s)
+{
+	for (uint32_t i = 0; i < s->n_peers; i++) {
+		if (s->peer[i].state >= CN_STATUS_PEER_N) {
+			return "peer";
+		}
+	}
+	for (uint32_t i = 0; i < s->n_peers * s->n_peers; i++) {
+		if (s->path[i].fault >= CN_STATUS_FAULT_N) {
+			return "path";
+		}
+	}
+	return NULL;
 }
 
 const char *cn_status_check(const struct cn_status *s)
@@ -115,7 +133,7 @@ const char *cn_status_check(const struct cn_status *s)
 			return "recent";
 		}
 	}
-	return NULL;
+	return check_matrix(s);
 }
 
 const struct cn_status_node *cn_status_find_node(const struct cn_status *s, uint32_t id)

@@ -10,6 +10,7 @@
 #ifndef CN_STATUS_H
 #define CN_STATUS_H
 
+#include "controlplane/status/status_matrix.h"
 #include "rings/base/bits.h"
 #include "rings/base/limits.h"
 
@@ -197,10 +198,20 @@ struct cn_status {
 	uint32_t n_slow_readers;
 	uint32_t n_slow_readers_omitted; /**< those beyond the capacity */
 	struct cn_status_slow_reader slow_reader[CN_STATUS_SLOW_READERS_CAP];
+
+	struct cn_status_ids failed;  /**< those of change.left that did not say that they leave */
+	struct cn_status_str traffic; /**< for people: what a firewall has to pass */
+	struct cn_status_str group[CN_STATUS_GROUPS]; /**< for people: the keys of each */
+	uint32_t n_peers;                             /**< 0: there is no failure detector */
+	struct cn_status_peer peer[CN_NODES_MAX];     /**< [n_peers] by ascending id */
+	struct cn_status_path path[CN_NODES_MAX * CN_NODES_MAX]; /**< see cn_status_path() */
 };
 
 /** Where the fields behind the strings begin. */
 #define CN_STATUS_FIELDS offsetof(struct cn_status, written_ns)
+/** Where the paths begin and end. Those beyond n_peers^2 are never touched, to save memory. */
+#define CN_STATUS_PATHS     offsetof(struct cn_status, path)
+#define CN_STATUS_PATHS_END (CN_STATUS_PATHS + sizeof(((struct cn_status *)0)->path))
 /** The size of the first struct of this version. */
 #define CN_STATUS_SIZE_MIN 300848u
 

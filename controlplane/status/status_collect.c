@@ -46,6 +46,7 @@ static void collect_ring(const struct cn_status_source *src, struct cn_status *s
 	s->ring_seq = src->ring.seq;
 	set_ids(&s->members, src->members, src->n_members);
 	s->change = src->change;
+	s->failed = src->failed;
 	s->safe_delivery = (src->limits.features & CN_FEATURE_SAFE) != 0;
 	s->late_behind = (uint32_t)counter(src, "srp.late_behind", 0);
 	/* Between two rings srp.aru_node still names a member of the old one. */
@@ -124,7 +125,9 @@ static void collect_one_way(const struct cn_status_source *src, struct cn_status
 	for (size_t i = 0; i < CN_HEARING_PAIRS; i++) {
 		const struct cn_hearing_pair *p = &src->hearing->pair[i];
 
-		if (p->times != 0 && s->written_ns <= p->at + CN_HEARING_FORGET) {
+		if (p->times != 0 && s->written_ns <= p->at + CN_HEARING_FORGET &&
+			s->n_one_way < CN_STATUS_ONE_WAY_CAP &&
+			!cn_matrix_collect_overrules(s, p->deaf, p->mute)) {
 			s->one_way[s->n_one_way++] = (struct cn_status_one_way){.last_ns = p->at,
 				.times = p->times,
 				.receiver = p->deaf,
@@ -251,11 +254,37 @@ void cn_status_collect(const struct cn_status_source *src, cn_ns now, struct cn_
 	collect_window(src, ret);
 	collect_clients(src, ret);
 	collect_slow_readers(src, ret);
+	cn_matrix_collect(src->history, src->snapshot, src->conf, ret);
 	collect_one_way(src, ret);
 	cn_recent_collect(src->recent, ret);
 	collect_write_errors(src, ret);
 	collect_engines(src, ret);
 	collect_nodes(src, ret); /* last, as only its strings can exceed the capacity */
+}
+
+bool cn_status_collect_is_failure(const struct cn_status_source *src)
+{
+	const struct cn_snapshot *snap = src->snapshot;
+
+	for (uint32_t i = 0; i < snap->n; i++) {
+		const struct cn_snapshot_node *node = &snap->node[i];
+		bool chosen = (cn_snapshot_path(snap, snap->me, i)->flags & CN_PATH_CHOSEN) != 0;
+
+		if (i != snap->me && node->state != CN_NODE_CLASSIC && is_member(src, node->id) &&
+			(node->end == CN_END_DIED || (node->end == CN_END_NONE && !chosen))) {
+			return true;
+		}
+	}
+	return src->n_members > 1 && snap->paused_at > src->change.at_ns;
+}
+
+/** Either notice of a clean leave may be lost, or overtaken by the new ring. */
+static bool left_cleanly(const struct cn_status_source *src, uint32_t node)
+{
+	uint32_t idx = cn_snapshot_index(src->snapshot, node);
+
+	return cn_proc_set_has(&src->hearing->leaving, node) ||
+	       (idx != src->snapshot->n && src->snapshot->node[idx].end == CN_END_STOPPED);
 }
 
 void cn_status_collect_cause(struct cn_status_source *src, const struct cn_memb_trace *t)
@@ -280,6 +309,12 @@ void cn_status_collect_ring(struct cn_status_source *src, const struct cn_instal
 	src->change.node = src->cause_node;
 	set_ids(&src->change.joined, in->regular.joined, in->regular.n_joined);
 	set_ids(&src->change.left, in->trans.left, in->trans.n_left);
+	src->failed.n = 0;
+	for (uint32_t i = 0; i < in->trans.n_left; i++) {
+		if (!left_cleanly(src, in->trans.left[i])) {
+			src->failed.id[src->failed.n++] = in->trans.left[i];
+		}
+	}
 }
 
 bool cn_status_collect_link_up(const struct cn_status_source *src, unsigned link)

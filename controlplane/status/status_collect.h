@@ -11,6 +11,7 @@
 #include "controlplane/engines/map.h"
 #include "controlplane/membership/hearing.h"
 #include "controlplane/membership/membership.h"
+#include "controlplane/status/matrix_collect.h"
 #include "controlplane/status/recent_errors.h"
 #include "controlplane/status/status.h"
 #include "dataplane/totem/ring.h"
@@ -24,6 +25,8 @@ struct cn_status_source {
 	const struct cn_ipc_stats *ipc;
 	const struct cn_hearing *hearing;
 	const struct cn_recent *recent;
+	const struct cn_snapshot *snapshot; /**< the failure detector's latest */
+	struct cn_matrix_history *history;
 	const char *version; /**< of the daemon */
 	const char *memory;  /**< description of what was allocated */
 
@@ -41,6 +44,7 @@ struct cn_status_source {
 	enum cn_memb_cause cause;       /**< why the next ring is being formed */
 	uint32_t cause_node;
 	struct cn_status_change change;
+	struct cn_status_ids failed; /**< of change.left */
 	struct cn_status_ids sync_waits_for;
 	const char *sync_service; /**< set while sync_waits_for has nodes */
 
@@ -51,6 +55,13 @@ struct cn_status_source {
 
 /** Writes the whole status as of now. @role control */
 void cn_status_collect(const struct cn_status_source *src, cn_ns now, struct cn_status *ret);
+
+/**
+ * @return true if the detector has given the present ring up for a failure: a member has died or
+ *         is not reached, or this node was paused. Not for a member that leaves, nor for a new one
+ * @role control
+ */
+bool cn_status_collect_is_failure(const struct cn_status_source *src);
 
 /** Records why a ring is being formed; of several causes the first one counts. @role control */
 void cn_status_collect_cause(struct cn_status_source *src, const struct cn_memb_trace *t);

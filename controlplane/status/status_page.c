@@ -15,6 +15,7 @@
 
 _Static_assert(sizeof(struct cn_status_page) > TEXT_PAGE_SIZE, "0.1.0 can read the notice");
 _Static_assert(STATUS == 256 && STRINGS % sizeof(uint64_t) == 0, "copied in words");
+_Static_assert(CN_STATUS_PATHS % sizeof(uint64_t) == 0, "copied in words");
 
 /**
  * Copies the words that hold bytes [begin, end). Each is released after the writer's odd sequence
@@ -30,6 +31,17 @@ static void copy(struct cn_status *to, const struct cn_status *from, size_t begi
 		__atomic_store_n(
 			&dst[i], __atomic_load_n(&src[i], __ATOMIC_ACQUIRE), __ATOMIC_RELEASE);
 	}
+}
+
+/** Copies what lies behind the strings and below `end`, but for the paths that are not in use. */
+static void copy_fields(struct cn_status *to, const struct cn_status *from, size_t end)
+{
+	size_t n;
+
+	copy(to, from, CN_STATUS_FIELDS, CN_MIN(CN_STATUS_PATHS, end));
+	n = CN_MIN(to->n_peers, CN_NODES_MAX); /* only this thread writes `to` */
+	copy(to, from, CN_STATUS_PATHS, CN_MIN(CN_STATUS_PATHS + n * n * sizeof to->path[0], end));
+	copy(to, from, CN_STATUS_PATHS_END, end);
 }
 
 void cn_status_page_init(struct cn_status_page *p)
@@ -50,7 +62,7 @@ void cn_status_page_write(struct cn_status_page *p, const struct cn_status *s)
 
 	__atomic_store_n(&p->seq, seq + 1, __ATOMIC_RELAXED);
 	copy(&p->status, s, 0, STRINGS + s->strings_len);
-	copy(&p->status, s, CN_STATUS_FIELDS, sizeof *s);
+	copy_fields(&p->status, s, sizeof *s);
 	/* Pairs with the first load in cn_status_page_read(). The number skips 0 when it wraps. */
 	__atomic_store_n(&p->seq, CN_MAX(seq + 2, 2u), __ATOMIC_RELEASE);
 }
@@ -62,7 +74,7 @@ static void copy_out(const struct cn_status *shared, size_t len, struct cn_statu
 	cn_status_init(ret);
 	copy(ret, shared, 0, STRINGS);
 	copy(ret, shared, STRINGS, CN_MIN(STRINGS + (size_t)ret->strings_len, len));
-	copy(ret, shared, CN_STATUS_FIELDS, CN_MIN(ret->size, len));
+	copy_fields(ret, shared, CN_MIN(ret->size, len));
 }
 
 /** @param len bytes that the page has for the status */

@@ -469,11 +469,13 @@ static void publish(struct cn_core *c)
 		.totem = cn_totem_stats(c->totem),
 		.transport = &transport,
 		.pool = &pool,
+		.detector = c->detector != NULL ? cn_detector_stats(c->detector) : NULL,
 		.ring = cn_totem_ring(c->totem)};
 
 	c->conf.transport_ops->stats(c->conf.transport, &transport);
 	cn_pool_stats(c->conf.pool, &pool);
 	cn_stats_update(c->conf.page, &s, c->now);
+	cn_detect_publish(c);
 	if (c->conf.delivery->publish != NULL) {
 		c->conf.delivery->publish(c->conf.delivery_env);
 	}

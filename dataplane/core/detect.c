@@ -6,6 +6,7 @@
 
 #include "dataplane/core/core_state.h"
 #include "dataplane/core/outbox.h"
+#include "dataplane/core/snapshots.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -83,6 +84,15 @@ bool cn_detect_receive(struct cn_core *c, const struct cn_frame *f)
 	return true;
 }
 
+void cn_detect_publish(struct cn_core *c)
+{
+	if (c->detector != NULL && c->conf.snapshots != NULL) {
+		cn_snapshot_take(c->detector, c->now, cn_snapshots_next(c->conf.snapshots));
+		cn_snapshots_publish(c->conf.snapshots);
+	}
+}
+
+/* A snapshot precedes each event, so that the control plane can say why the ring changes. */
 uint32_t cn_detect_run(struct cn_core *c)
 {
 	uint32_t work = 0;
@@ -92,11 +102,13 @@ uint32_t cn_detect_run(struct cn_core *c)
 	}
 	if (!c->proposal_lent && cn_detector_propose(c->detector, &c->proposal)) {
 		c->proposal_lent = true;
+		cn_detect_publish(c);
 		send_event(c, &(struct cn_channel_item){
 				      .kind = CN_EVT_PROPOSAL, .proposal = &c->proposal});
 		work++;
 	}
 	if (cn_detector_ends_ring(c->detector) && cn_totem_ring(c->totem) != NULL) {
+		cn_detect_publish(c);
 		cn_totem_order_down(c->totem, CN_DOWN_DETECTOR);
 		work += cn_totem_ring(c->totem) == NULL;
 	}

@@ -38,6 +38,9 @@ bool cn_detect_receive(struct cn_core *c, const struct cn_frame *f);
  */
 uint32_t cn_detect_run(struct cn_core *c);
 
+/** Publishes a snapshot of the detector; also to be called without one. @role data */
+void cn_detect_publish(struct cn_core *c);
+
 /** A frame is about to be sent. Marks a MERGE DETECT, and precedes a leave. @role data */
 void cn_detect_sending(struct cn_core *c, struct cn_frame *f);
 

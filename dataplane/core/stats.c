@@ -38,6 +38,7 @@ enum {
 	N_TOTEM = 0 CN_TOTEM_STATS(COUNT),
 	N_VERDICT = CN_VERDICT_N,
 	N_TRANSPORT = 0 CN_TRANSPORT_STATS(COUNT),
+	N_DETECTOR = 0 CN_DETECTOR_STATS(COUNT),
 	N_RING = 0 RING_VALUES(COUNT),
 	N_POOL = 0 POOL_VALUES(COUNT)
 };
@@ -46,6 +47,7 @@ enum {
 _Static_assert(sizeof(struct cn_core_stats) == N_CORE * sizeof(uint64_t), "only counters");
 _Static_assert(
 	sizeof(struct cn_transport_stats) == N_TRANSPORT * sizeof(uint64_t), "only counters");
+_Static_assert(sizeof(struct cn_detector_stats) == N_DETECTOR * sizeof(uint64_t), "only counters");
 _Static_assert(sizeof(struct cn_totem_stats) == (N_TOTEM + N_VERDICT) * sizeof(uint64_t),
 	"counters and verdicts");
 
@@ -58,6 +60,7 @@ void cn_stats_init(struct cn_stats_page *p)
 #define TOTEM(name, help)      NAME("srp.", name)
 #define VERDICT(id, key, help) (void)cn_stats_page_add(p, "srp.rx_", key);
 #define TRANSPORT(name, help)  NAME("transport.", name)
+#define DETECTOR(name, help)   NAME("detector.", name)
 #define RING(name, help)       NAME("ring.", name)
 #define POOL(name, help)       NAME("pool.", name)
 #define GAUGE(name)           \
@@ -67,6 +70,7 @@ void cn_stats_init(struct cn_stats_page *p)
 	CN_TOTEM_STATS(TOTEM)
 	CN_VERDICT_LIST(VERDICT)
 	CN_TRANSPORT_STATS(TRANSPORT)
+	CN_DETECTOR_STATS(DETECTOR)
 	RING_VALUES(RING)
 	POOL_VALUES(POOL)
 	TOTEM_GAUGES(GAUGE)
@@ -77,6 +81,7 @@ void cn_stats_init(struct cn_stats_page *p)
 #undef TOTEM
 #undef VERDICT
 #undef TRANSPORT
+#undef DETECTOR
 #undef RING
 #undef POOL
 }
@@ -101,6 +106,10 @@ void cn_stats_update(struct cn_stats_page *p, const struct cn_stats_source *s, c
 	at += N_TOTEM + N_VERDICT;
 	cn_stats_page_set(p, at, (const uint64_t *)s->transport, N_TRANSPORT);
 	at += N_TRANSPORT;
+	if (s->detector != NULL) {
+		cn_stats_page_set(p, at, (const uint64_t *)s->detector, N_DETECTOR);
+	}
+	at += N_DETECTOR;
 	cn_stats_page_set(p, at, ring, N_RING);
 	at += N_RING;
 	cn_stats_page_set(p, at, pool, N_POOL);

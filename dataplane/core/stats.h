@@ -12,6 +12,7 @@
 #include "rings/base/time.h"
 
 struct cn_core_stats;
+struct cn_detector_stats;
 struct cn_pool_stats;
 
 /** Between two updates. */
@@ -23,7 +24,8 @@ struct cn_stats_source {
 	const struct cn_totem_stats *totem;
 	const struct cn_transport_stats *transport;
 	const struct cn_pool_stats *pool;
-	const struct cn_ring *ring; /**< NULL: none now */
+	const struct cn_detector_stats *detector; /**< NULL: there is none */
+	const struct cn_ring *ring;               /**< NULL: none now */
 };
 
 /** Names all values. @role control, before the loop runs */

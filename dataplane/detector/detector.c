@@ -179,6 +179,9 @@ void cn_detector_ring(
 			node->held_until = node->kind == CN_KIND_WATCHED ? now + retry : 0;
 		}
 		node->tried = false;
+		if (node->member && node->head.incarnation != 0) {
+			node->end = CN_END_NONE;
+		}
 	}
 	d->strangers = known != n;
 	d->broken = false;
@@ -256,10 +259,16 @@ static void bury(struct cn_detector *d, struct cn_detector_node *node, bool clea
 	d->stats.ended++;
 	node->ended = node->head.incarnation;
 	node->ended_at = now;
+	node->end = clean ? CN_END_STOPPED : CN_END_DIED;
 	node->head.incarnation = 0;
 	node->heard_since = 0;
 	node->tried = false;
 	forget(d, node);
+}
+
+static bool same_nodes(const struct cn_heartbeat_head *a, const struct cn_heartbeat_head *b)
+{
+	return memcmp(a->digest, b->digest, CN_HEARTBEAT_LIST_DIGESTS * sizeof a->digest[0]) == 0;
 }
 
 /** Takes the newest heartbeat of a node into the matrix. */
@@ -270,7 +279,7 @@ static void take_row(
 	bool news = ((was->flags ^ m->head.flags) & CN_HEARTBEAT_AGREED) != 0 ||
 		    was->votes != m->head.votes || was->choice_votes != m->head.choice_votes ||
 		    was->choice_present != m->head.choice_present ||
-		    !cn_ring_id_equal(&was->ring, &m->head.ring);
+		    !cn_ring_id_equal(&was->ring, &m->head.ring) || !same_nodes(was, &m->head);
 
 	for (uint32_t i = 0, k = 0; i < d->n; i++) {
 		struct cn_path path = {0};
@@ -487,9 +496,13 @@ static void listen_to(struct cn_detector *d, uint32_t idx, cn_ns silent, cn_ns n
 	bool unicast = is_current(&node->unicast_at, silent);
 	bool multicast = is_current(&node->multicast_at, silent);
 	bool heard = unicast && (multicast || !d->conf.multicast);
-	uint8_t flags = (uint8_t)((path->flags & ~(CN_PATH_UNICAST | CN_PATH_HEARD)) |
-				  (unicast ? CN_PATH_UNICAST : 0) | (heard ? CN_PATH_HEARD : 0));
+	uint8_t flags =
+		(uint8_t)((path->flags & ~(CN_PATH_UNICAST | CN_PATH_HEARD | CN_PATH_OTHER_NODES)) |
+			  (unicast ? CN_PATH_UNICAST : 0) | (heard ? CN_PATH_HEARD : 0));
 
+	if (unicast && !same_nodes(&node->head, &d->node[d->me].head)) {
+		flags |= CN_PATH_OTHER_NODES;
+	}
 	if (known && !unicast && !multicast) {
 		forget(d, node);
 	}

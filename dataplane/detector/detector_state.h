@@ -8,6 +8,7 @@
 
 #include "dataplane/detector/clique.h"
 #include "dataplane/detector/detector.h"
+#include "dataplane/detector/snapshot.h"
 
 /** What kind of daemon a node ran when it was last heard. */
 enum cn_detector_kind {
@@ -33,6 +34,7 @@ struct cn_detector_node {
 	cn_ns row_at;                   /**< when `head` and `row` arrived */
 	uint64_t ended;                 /**< an incarnation that has ended */
 	cn_ns ended_at;
+	enum cn_node_end end; /**< only reported */
 	uint32_t penalty;
 	cn_ns penalty_at; /**< of the last loss */
 	cn_ns held_until; /**< no ring accepts it before, since an attempt has just failed */

@@ -33,6 +33,8 @@ enum cn_detector_mark {
 
 /** Groups of settings that all nodes should share. A heartbeat has a digest of each. */
 #define CN_HEARTBEAT_DIGESTS 12u
+/** So many of them, from the first, describe the node list. */
+#define CN_HEARTBEAT_LIST_DIGESTS 2u
 
 /** Longest heartbeat. An entry takes 6 bytes if its id is at most 127 above the one before. */
 #define CN_HEARTBEAT_MAX (103u + 10u * CN_NODES_MAX)
@@ -45,7 +47,8 @@ enum cn_path_flag {
 	CN_PATH_HEARD = 0x2,    /**< so do its multicast packets, if the transport uses any */
 	CN_PATH_ACCEPTED = 0x4, /**< and it may be in a ring with the sender */
 	CN_PATH_CHOSEN = 0x8,   /**< it is in the ring that the sender wants */
-	CN_PATH_HELD = 0x10     /**< it is heard, but has to wait because it was lost too often */
+	CN_PATH_HELD = 0x10,    /**< it is heard, but has to wait because it was lost too often */
+	CN_PATH_OTHER_NODES = 0x20 /**< its node list differs; for nodes that it does not list */
 };
 
 /** One cell of the matrix: what the row's node says of the column's. */

@@ -4,5 +4,6 @@ detector_lib = static_library('detector',
   'clique.c',
   'detector.c',
   'heartbeat.c',
+  'snapshot.c',
   dependencies: dep_totem)
 dep_detector = declare_dependency(link_with: detector_lib, dependencies: dep_totem)

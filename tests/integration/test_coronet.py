@@ -129,8 +129,8 @@ def diagnose(run, node):
 
 def faults(args):
     """A ring that is well, a direction between two nodes that is blocked, a member that loses
-    much: each is named, and nothing else is."""
-    with vsrun.Run(args.build, 3, quick=True, seed=args.seed) as run:
+    much: each is named, and nothing else is. Without heartbeats, the link is inferred."""
+    with vsrun.Run(args.build, 3, {"failure_detection": "classic"}, seed=args.seed) as run:
         run.up()
         vsrun.wait_for(lambda: not {"missing", "forming"} & set(diagnose(run, 1)[1]), 60,
                        "node 1 does not see that the ring is formed")
@@ -161,6 +161,81 @@ def faults(args):
                        60, lambda: f"nobody finds node 3 slow: {coronet(run, 'stats', 'srp.')}")
         run.cluster.heal()
         return text
+
+
+def finds(run, node, kind, *patterns):
+    """Waits until the node's findings of this kind are exactly one for each pattern."""
+    def match():
+        texts = diagnose(run, node)[1].get(kind, [])
+        return len(texts) == len(patterns) and all(map(re.search, patterns, texts))
+
+    vsrun.wait_for(match, 30, lambda: f"node {node} does not find {patterns} as '{kind}', but "
+                                      f"{diagnose(run, node)[1]}")
+
+
+def paths(args):
+    """Every node names a path that is cut in one direction or in both, and no other path."""
+    with vsrun.Run(args.build, 3, quick=True, seed=args.seed) as run:
+        run.up()
+        run.cluster.cut(3, 1)
+        for node in run.nodes:
+            finds(run, node, "link", "^Node 1 does not hear node 3, .* from node 3 to node 1")
+        finds(run, 3, "excluded", "because node 1 does not hear node 3")
+        run.cluster.wait_log(2, "The path from node 3 to node 1 is broken")
+        if not re.search(r"^matrix: 1 +\. +[+\d]+ +X$", coronet(run, "status", node=2), re.M):
+            raise vsrun.Failed(f"status: {coronet(run, 'status', node=2)}")
+        run.cluster.merge()
+        run.cluster.cut(1, 2)
+        run.cluster.cut(2, 1)
+        finds(run, 3, "link", "^Node 1 and node 2 do not hear each other")
+        finds(run, 1, "link", "^Node 1 does not hear node 2,")
+        finds(run, 2, "link", "^Node 2 does not hear node 1,")
+        for node in run.nodes:
+            finds(run, node, "dropped")
+
+
+def files(args):
+    """A member with other keys, and a node that has missed an addition to the node list."""
+    with vsrun.Run(args.build, 4, {"config_version": 2}, quick=False, seed=args.seed) as run:
+        cluster = run.cluster
+        text = cluster.conf(cluster.nodes[3])
+        cluster.set_conf(3, text.replace("name: netns", "name: other\ntoken: 30000"))
+        run.up()
+        keys = r"from this node's in totem\.cluster_name; totem\.token\."
+        finds(run, 1, "config", f"of node 3 differs {keys}")
+        finds(run, 3, "config", f"of nodes 1, 2, 4 differs {keys}")
+        cluster.wait_log(2, "The configuration of node 3 differs")
+        cluster.stop(3)
+        cluster.set_conf(3, re.sub(r"\tnode {\n.*\n\t\tnodeid: 4\n[^}]*}\n", "", text)
+                         .replace("config_version: 2", "config_version: 1"))
+        cluster.start(3)
+        finds(run, 1, "config", r"node 3 .* the node list; config_version \(1 there, 2 here\)")
+        finds(run, 4, "config", "node 3 .* the node list")
+        finds(run, 3, "config", r"nodes 1, 2 .* node list; config_version \(2 there, 1 here\)")
+        finds(run, 3, "excluded", "its node list differs")
+        for node in run.nodes:
+            finds(run, node, "link")
+
+
+def endings(args):
+    """The log, the counters and the status tell a stopped daemon from a killed one."""
+    with vsrun.Run(args.build, 3, quick=False, seed=args.seed) as run:
+        run.up()
+        run.cluster.stop(3)
+        finds(run, 1, "missing", "Node 3 .* Its daemon was stopped")
+        run.cluster.wait_log(1, "Node 3 left the ring: its daemon was stopped")
+        if (re.search("processor failed|Failed to receive|token lost", run.cluster.log_text(1)) or
+                run.figures(1)["memb.operational_token_lost"] != 0):
+            raise vsrun.Failed(f"a clean leave is taken for a failure: {run.cluster.log_text(1)}")
+        run.cluster.kill(2)
+        finds(run, 1, "missing", "Node 2 .* crashed or was killed", "Node 3 .* was stopped")
+        finds(run, 1, "broken", " 1 rings ended")
+        for line in ("token lost", "A processor failed, forming new configuration",
+                     "Failed to receive the leave message. failed: 2\n", "Node 2 left .* killed"):
+            run.cluster.wait_log(1, line)
+        change = json.loads(coronet(run, "status", "--json"))["last_change"]
+        if change["failed"] != [2] or run.figures(1)["detector.ended"] != 2:
+            raise vsrun.Failed(f"after a stop and a kill: {change}, {run.figures(1)}")
 
 
 def quorum(args):
@@ -234,7 +309,8 @@ def gone(args):
 
 def main():
     args = vsrun.arguments(__doc__)
-    vsrun.parts(args, [("forms", forms), ("faults", faults), ("quorum", quorum),
+    vsrun.parts(args, [("forms", forms), ("faults", faults), ("paths", paths), ("files", files),
+                       ("endings", endings), ("quorum", quorum),
                        ("cleared pauses", cleared), ("daemon gone", gone)])
 
 

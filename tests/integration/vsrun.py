@@ -174,7 +174,8 @@ class Run:
         counts = re.findall(r"(?:_token_lost|consensus_timeouts)(?: \(u64\) =)? +(\d+)", out)
         if not counts:
             raise Failed(f"node {nodeid} has no counters of timeouts: {out}")
-        return sum(map(int, counts))
+        detected = re.findall(r"failures_detected +(\d+)", out)
+        return sum(map(int, counts)) - sum(map(int, detected))
 
     # --- the end -------------------------------------------------------------------------------
 

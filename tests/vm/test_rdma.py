@@ -72,8 +72,11 @@ class Ring(test_dpdk.Ring):
 
     def timeouts(self, i):
         """How often node i has lost the token of a running ring, or waited out the consensus."""
-        return [self.g.run([self.coronet, "stats", f"memb.{name}"], env=self.env(i)).text.split()[1]
-                for name in ("operational_token_lost", "consensus_timeouts")]
+        lost, detected, consensus = (
+            int(self.g.run([self.coronet, "stats", f"memb.{name}"], env=self.env(i))
+                .text.split()[1])
+            for name in ("operational_token_lost", "failures_detected", "consensus_timeouts"))
+        return [lost - detected, consensus]
 
     def wait_stat(self, i, name, wanted, seconds=test_dpdk.PATIENCE):
         """Waits until a counter has a value."""

@@ -511,7 +511,8 @@ static int open_core(struct cn_planes *p)
 		.send_first = p->embedded,
 		.check_ns = CN_MS(p->conf->totem.downcheck_ms)};
 
-	return cn_core_open(&cc, &p->core);
+	p->snapshots = cc.snapshots = cn_snapshots_alloc();
+	return p->snapshots == NULL ? -ENOMEM : cn_core_open(&cc, &p->core);
 }
 
 static int open_channel(struct cn_planes *p, uint32_t n_clients)
@@ -752,6 +753,7 @@ void cn_planes_close(struct cn_planes *p)
 	}
 	cn_uplink_fini(&p->uplink);
 	cn_channel_close(p->channel);
+	free(p->snapshots);
 	/* Frames that were under way between the planes die with their pools. */
 	if (p->pool_data != NULL) {
 		(void)cn_pool_fini(p->pool_data);

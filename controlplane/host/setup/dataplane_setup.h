@@ -13,6 +13,7 @@
 #include "controlplane/host/setup/transport_setup.h"
 #include "dataplane/core/core.h"
 #include "dataplane/core/recorder.h"
+#include "dataplane/core/snapshots.h"
 #include "dataplane/core/stats.h"
 #include "ipc-shm/server/desk.h"
 #include "rings/arena/arena.h"
@@ -107,6 +108,7 @@ struct cn_planes {
 	struct cn_sync *sync;
 	struct cn_desk *desk;
 	struct cn_core *core;
+	struct cn_snapshots *snapshots; /**< of the failure detector */
 	struct cn_totem_conf totem;
 	struct cn_detector_conf detector; /**< all zero: there is none */
 	pthread_t thread;

@@ -7,6 +7,7 @@
 #include "controlplane/engines/map.h"
 #include "rings/base/clock.h"
 
+#include <string.h>
 #include <sys/random.h>
 #include <time.h>
 #include <unistd.h>
@@ -47,4 +48,7 @@ void cn_detector_setup_update(const struct cn_conf *conf, struct cn_detector_con
 	dc->silence_ns = CN_MS(conf->detector.silence_ms);
 	dc->token_ns = CN_MS(conf->detector.token_ms);
 	dc->votes = dc->counts_votes ? conf->nodes[conf->local].quorum_votes : 1;
+	dc->config_version = conf->totem.has_config_version ? conf->totem.config_version : 0;
+	_Static_assert(sizeof dc->digest == sizeof conf->detector.digest, "one for each group");
+	memcpy(dc->digest, conf->detector.digest, sizeof dc->digest);
 }

@@ -10,6 +10,8 @@ foreach name : ['diagnose', 'status_output']
   test('apps_' + name, executable('test_' + name, 'test_' + name + '.c',
     dependencies: [dep_unit, dep_coronet_status]), suite: 'unit')
 endforeach
+test('apps_diagnose_matrix', executable('test_diagnose_matrix', 'test_diagnose_matrix.c',
+  dependencies: [dep_unit, dep_coronet_status, dep_status_collect]), suite: 'unit')
 test('apps_doctor', executable('test_doctor', 'test_doctor.c', coronet_doctor,
   dependencies: [dep_unit, dep_preflight]), suite: 'unit')
 test('apps_dpdk_ports', executable('test_dpdk_ports', 'test_dpdk_ports.c', coronet_dpdk_ports,

@@ -169,7 +169,7 @@ static void json__everything__typed_keys(void **state)
 	expect_json("'interface_up': true, 'operational': true, 'ring_rep': 10, 'ring_seq': 20,"
 		    "'quorate': false, 'votes': 2, 'expected_votes': 5, 'quorum_votes': 3,"
 		    "'last_change': {'seconds_ago': 4, 'cause': 2, 'node': 9, 'joined': [2, 77],"
-		    " 'left': [3]}, 'sync_waits_for': [2, 77], 'slow_node': 2,"
+		    " 'left': [3], 'failed': []}, 'sync_waits_for': [2, 77], 'slow_node': 2,"
 		    "'window_size': 512, 'max_messages': 256, 'window_bound': 'local_maximum',"
 		    "'receive_buffer_frames': 900, 'client_backlog_bytes': 5000");
 }

@@ -8,4 +8,4 @@ test('status_collect', executable('test_status_collect', 'test_status_collect.c'
   suite: 'unit')
 # The log is the test's.
 test('status_logs', executable('test_logs', 'test_logs.c', status_log_src,
-  dependencies: [dep_unit, dep_core, dep_membership]), suite: 'unit')
+  dependencies: [dep_unit, dep_core, dep_status]), suite: 'unit')

@@ -2,11 +2,13 @@
 /*
  * The log lines about membership and about dropped packets, captured in a buffer.
  */
+#include "controlplane/status/detector_log.h"
 #include "controlplane/status/drop_log.h"
 #include "controlplane/status/membership_log.h"
 
 #include "controlplane/log/log.h"
 #include "dataplane/core/stats.h"
+#include "tests/unit/status/snapshot_fixture.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -79,6 +81,7 @@ static void log_state__ring_ends__says_why(void **state)
 		.cause = CN_CAUSE_JOIN_OPERATIONAL,
 		.a = 5});
 	assert_string_equal(lines, "The membership ends (token lost).\n"
+				   "A processor failed, forming new configuration.\n"
 				   "The membership ends (a member gathers, node 5).\n");
 }
 
@@ -178,10 +181,71 @@ static void drop_log__address_claimed__told_once_a_minute(void **state)
 	assert_int_equal(cn_drop_log_poll(&d, &page, &memb, CN_SEC(62)), 1);
 }
 
+static void log_change__nodes_left__why_each(void **state)
+{
+	static const struct cn_status_change change = {.left = {4, {2, 3, 4, 5}}};
+	struct cn_detector_log log = {0};
+
+	(void)state;
+	sound_cluster(6, 1);
+	lose(2, CN_END_STOPPED);
+	lose(3, CN_END_DIED);
+	lose(4, CN_END_NONE);
+	cut(5, 6);
+	cn_detector_log_change(&log, &snap, &change);
+	assert_string_equal(lines,
+		"Node 2 left the ring: its daemon was stopped.\n"
+		"Node 3 left the ring: its daemon crashed or was killed. See its log.\n"
+		"Node 4 left the ring: it fell silent (the limit is 3000 ms). Check its host, and "
+		"the network from there to this node.\n"
+		"Node 5 left the ring: it runs, but node 6 does not hear node 5. Check the network "
+		"and the firewalls in that direction.\n");
+	lines[0] = '\0';
+	snap.paused_at = snap.at;
+	node_of(1)->head.paused_ms = 4000;
+	cn_detector_log_change(&log, &snap, &change);
+	assert_string_equal(lines,
+		"This node did not run for 4000 ms, so it gave its ring up. Find "
+		"what held its host up, or raise totem.token.\n");
+}
+
+static void log_faults__lasting_or_too_many__once_and_counted(void **state)
+{
+	static const struct cn_status_change change = {
+		.cause = CN_CAUSE_DETECTOR, .joined = {1, {2}}};
+	static struct cn_status s = {.node_id = 1, .n_peers = 2, .peer = {{.id = 1}, {.id = 2}}};
+	struct cn_detector_log log = {0};
+
+	(void)state;
+	sound_cluster(2, 1);
+	s.traffic = cn_status_add_str(&s, "RDMA");
+	s.group[0] = cn_status_add_str(&s, "a key");
+	s.path[1].fault = CN_STATUS_FAULT_UNHEARD;
+	s.peer[1].differs = 1;
+	cn_detector_log_faults(&log, &s);
+	cn_detector_log_faults(&log, &s);
+	assert_string_equal(lines,
+		"The path from node 2 to node 1 is broken, although both run. Check that the "
+		"network and the firewalls pass RDMA.\n"
+		"The configuration of node 2 differs from this node's in a key. Give all nodes the "
+		"same file.\n");
+	for (uint32_t i = 0; i < CN_DETECTOR_LOG_LINES; i++) {
+		cn_detector_log_change(&log, &snap, &change);
+	}
+	assert_non_null(strstr(lines, "Node 2 joined the ring: all members hear each other.\n"));
+	lines[0] = '\0';
+	s.written_ns = CN_DETECTOR_LOG_PERIOD;
+	cn_detector_log_faults(&log, &s);
+	assert_string_equal(lines, "2 more lines about nodes and paths were omitted in the last "
+				   "minute. Run coronet diagnose.\n");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(log_ring__changes__who_came_and_went, setup),
+		cmocka_unit_test_setup(log_change__nodes_left__why_each, setup),
+		cmocka_unit_test_setup(log_faults__lasting_or_too_many__once_and_counted, setup),
 		cmocka_unit_test_setup(log_state__ring_ends__says_why, setup),
 		cmocka_unit_test_setup(log_state__disk_is_late__told_as_gathering_begins, setup),
 		cmocka_unit_test_setup(log_status__a_ring__one_line, setup),

@@ -3,6 +3,7 @@
  * The daemon's state in, a struct cn_status out. The loader is a fake with three engines.
  */
 #include "controlplane/status/status_collect.h"
+#include "tests/unit/status/snapshot_fixture.h"
 
 #include "controlplane/cmap/cmap_store.h"
 
@@ -40,6 +41,7 @@ static struct cn_recent recent;
 static struct cn_cmap_store *keys;
 static struct cn_status_source src;
 static struct cn_status s;
+static struct cn_matrix_history history;
 
 uint32_t cn_loader_count(const struct cn_loader *l)
 {
@@ -81,6 +83,7 @@ static int setup(void **state)
 	assert_int_equal(cn_cmap_store_open(&keys), 0);
 	memset(&counters, 0, sizeof counters);
 	memset(&hearing, 0, sizeof hearing);
+	snap.n = 0;
 	nodes[0] = (struct cn_conf_node){.nodeid = 1, .ring[0].text = address};
 	nodes[1] = (struct cn_conf_node){.nodeid = 2, .name = name, .ring[0].text = address};
 	conf = (struct cn_conf){.nodes = nodes, .n_nodes = 2};
@@ -90,6 +93,8 @@ static int setup(void **state)
 		.ipc = &ipc,
 		.hearing = &hearing,
 		.recent = &recent,
+		.snapshot = &snap,
+		.history = &history,
 		.version = "V",
 		.memory = "much",
 		.me = 1,
@@ -283,6 +288,40 @@ static void collect__largest_cluster__whole_or_the_omission_is_counted(void **st
 	assert_string_equal(cn_status_str(&s, last->name), "?");
 }
 
+static void is_failure__by_what_ended_the_ring__not_a_stop_or_a_join(void **state)
+{
+	(void)state;
+	src.n_members = 2;
+	src.members[0] = 1;
+	src.members[1] = 2;
+	sound_cluster(3, 1);
+	assert_false(cn_status_collect_is_failure(&src));
+	lose(2, CN_END_STOPPED);
+	assert_false(cn_status_collect_is_failure(&src));
+	lose(2, CN_END_NONE);
+	assert_true(cn_status_collect_is_failure(&src));
+	sound_cluster(3, 1);
+	node_of(2)->end = CN_END_DIED; /* and it is back already */
+	assert_true(cn_status_collect_is_failure(&src));
+	sound_cluster(3, 1);
+	snap.paused_at = src.change.at_ns + 1;
+	assert_true(cn_status_collect_is_failure(&src));
+}
+
+static void collect_ring__members_left__failed_unless_they_said_so(void **state)
+{
+	static struct cn_install in = {.trans = {.n_left = 3, .left = {2, 3, 4}}};
+
+	(void)state;
+	sound_cluster(4, 1);
+	lose(2, CN_END_STOPPED);
+	lose(3, CN_END_DIED);
+	cn_hearing_leave(&hearing, 4);
+	cn_status_collect_ring(&src, &in, CN_SEC(1));
+	assert_int_equal(src.failed.n, 1);
+	assert_int_equal(src.failed.id[0], 3);
+}
+
 int main(void)
 {
 #define CASE(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -295,6 +334,8 @@ int main(void)
 		CASE(collect__second_port_fails__only_its_links),
 		CASE(collect__faults__only_current_ones),
 		CASE(collect_ring__several_causes__the_first_with_who_came_and_went),
+		CASE(is_failure__by_what_ended_the_ring__not_a_stop_or_a_join),
+		CASE(collect_ring__members_left__failed_unless_they_said_so),
 		CASE(collect__largest_cluster__whole_or_the_omission_is_counted),
 	};
 

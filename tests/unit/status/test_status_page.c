@@ -59,11 +59,15 @@ static void read__written__the_same_status(void **state)
 {
 	(void)state;
 	status.recent[CN_STATUS_RECENT_CAP - 1].description.offset = 7;
+	status.n_peers = 3;
+	status.path[8].mtu = 1400;
+	status.path[12].mtu = 1300;
 	cn_status_page_write(page, &status);
+	assert_int_equal(page->status.path[12].mtu, 0); /* not in use, so not touched */
 	assert_int_equal(read_page(sizeof *page), 0);
 	assert_string_equal(cn_status_str(&got, got.daemon_version), "the version");
 	assert_memory_equal((char *)&got + CN_STATUS_FIELDS, (char *)&status + CN_STATUS_FIELDS,
-		sizeof got - CN_STATUS_FIELDS);
+		CN_STATUS_PATHS - CN_STATUS_FIELDS + 9 * sizeof got.path[0]);
 }
 
 static void read__unwritten_or_being_written__try_again(void **state)
@@ -96,7 +100,7 @@ static void read__first_size_of_this_version__later_fields_are_zero(void **state
 	page->status.size = CN_STATUS_SIZE_MIN;
 	memset((char *)&page->status + CN_STATUS_SIZE_MIN, 0xff, sizeof got - CN_STATUS_SIZE_MIN);
 	assert_int_equal(read_page(sizeof *page), 0);
-	for (size_t i = CN_STATUS_SIZE_MIN; i < sizeof got; i++) {
+	for (size_t i = CN_STATUS_SIZE_MIN; i < CN_STATUS_PATHS; i++) {
 		assert_int_equal(((char *)&got)[i], 0);
 	}
 }
@@ -136,6 +140,8 @@ static void read__field_out_of_range__named(void **state)
 		const char *text;
 	} cases[] = {
 		BAD(size, CN_STATUS_SIZE_MIN - 8, "size"),
+		BAD(n_peers, UINT32_MAX, "n_peers"),
+		BAD(failed.n, CN_NODES_MAX + 1, "failed.n"),
 		BAD(size, UINT32_MAX, "size"),
 		BAD(strings_len, UINT32_MAX, "strings_len"),
 		BAD(strings_len, 0, "strings"),

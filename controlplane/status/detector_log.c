@@ -1,0 +1,196 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The log lines of the failure detector. When a ring changes, a node that falls silent cannot be
+ * told from a broken path yet; the line that names the path follows once the fault has lasted.
+ */
+#include "controlplane/status/detector_log.h"
+
+#include "controlplane/log/log.h"
+#include "controlplane/membership/membership.h"
+#include "controlplane/status/matrix_query.h"
+#include "rings/base/hash.h"
+
+/** Begins a new period if it is time, and says what the last one has omitted. */
+static void advance(struct cn_detector_log *l, cn_ns now)
+{
+	if (now < l->period_end) {
+		return;
+	}
+	if (l->n_omitted != 0) {
+		cn_log(CN_LOG_TOTEM, LOG_WARNING,
+			"%u more lines about nodes and paths were omitted in the last minute. Run "
+			"coronet diagnose.",
+			l->n_omitted);
+	}
+	l->period_end = now + CN_DETECTOR_LOG_PERIOD;
+	l->n_lines = 0;
+	l->n_omitted = 0;
+}
+
+/** Counts a line. @return true if it may be logged */
+static bool admits(struct cn_detector_log *l)
+{
+	bool room = l->n_lines < CN_DETECTOR_LOG_LINES;
+
+	l->n_lines += room;
+	l->n_omitted += !room;
+	return room;
+}
+
+static bool hears(const struct cn_snapshot *snap, uint32_t receiver, uint32_t sender)
+{
+	return (cn_snapshot_path(snap, receiver, sender)->flags & CN_PATH_HEARD) != 0;
+}
+
+/** Finds a path between two nodes that both run, of which the second does not hear the first. */
+static bool find_broken(
+	const struct cn_snapshot *snap, uint32_t idx, uint32_t *ret_sender, uint32_t *ret_receiver)
+{
+	for (uint32_t i = 0; i < snap->n; i++) {
+		bool to_it = !hears(snap, idx, i);
+
+		if (i != idx && snap->node[i].fresh && (to_it || !hears(snap, i, idx))) {
+			*ret_sender = snap->node[to_it ? i : idx].id;
+			*ret_receiver = snap->node[to_it ? idx : i].id;
+			return true;
+		}
+	}
+	return false;
+}
+
+static void log_left(const struct cn_snapshot *snap, uint32_t idx)
+{
+	const struct cn_snapshot_node *node = &snap->node[idx];
+	uint32_t sender;
+	uint32_t receiver;
+
+	if (node->end == CN_END_STOPPED) {
+		cn_log(CN_LOG_TOTEM, LOG_NOTICE, "Node %u left the ring: its daemon was stopped.",
+			node->id);
+	} else if (node->end == CN_END_DIED) {
+		cn_log(CN_LOG_TOTEM, LOG_WARNING,
+			"Node %u left the ring: its daemon crashed or was killed. See its log.",
+			node->id);
+	} else if (!node->fresh) {
+		cn_log(CN_LOG_TOTEM, LOG_WARNING,
+			"Node %u left the ring: it fell silent (the limit is %llu ms). Check its "
+			"host, and the network from there to this node.",
+			node->id, (unsigned long long)(snap->silence_ns / CN_MS(1)));
+	} else if (find_broken(snap, idx, &sender, &receiver)) {
+		cn_log(CN_LOG_TOTEM, LOG_WARNING,
+			"Node %u left the ring: it runs, but node %u does not hear node %u. Check "
+			"the network and the firewalls in that direction.",
+			node->id, receiver, sender);
+	} else {
+		cn_log(CN_LOG_TOTEM, LOG_WARNING,
+			"Node %u left the ring although this node hears it. Run coronet diagnose "
+			"on that node.",
+			node->id);
+	}
+}
+
+void cn_detector_log_change(struct cn_detector_log *l, const struct cn_snapshot *snap,
+	const struct cn_status_change *change)
+{
+	advance(l, change->at_ns);
+	if (snap->paused_at != l->paused_at) {
+		l->paused_at = snap->paused_at;
+		if (admits(l)) {
+			cn_log(CN_LOG_TOTEM, LOG_WARNING,
+				"This node did not run for %u ms, so it gave its ring up. Find "
+				"what "
+				"held its host up, or raise totem.token.",
+				snap->node[snap->me].head.paused_ms);
+		}
+		return; /* the others have not failed */
+	}
+	for (uint32_t i = 0; i < change->left.n; i++) {
+		uint32_t idx = cn_snapshot_index(snap, change->left.id[i]);
+
+		if (idx != snap->n && snap->node[idx].state != CN_NODE_CLASSIC &&
+			snap->node[idx].state != CN_NODE_UNKNOWN && admits(l)) {
+			log_left(snap, idx);
+		}
+	}
+	if (change->cause == CN_CAUSE_DETECTOR && change->joined.n != 0 && admits(l)) {
+		cn_log(CN_LOG_TOTEM, LOG_NOTICE,
+			"Node %u%s joined the ring: all members hear each other.",
+			change->joined.id[0], change->joined.n > 1 ? " and others" : "");
+	}
+}
+
+static void log_path(const struct cn_status *s, uint32_t receiver, uint32_t sender)
+{
+	const struct cn_status_path *p = cn_status_path(s, receiver, sender);
+	uint32_t to = s->peer[receiver].id;
+	uint32_t from = s->peer[sender].id;
+
+	if (p->fault == CN_STATUS_FAULT_UNHEARD) {
+		cn_log(CN_LOG_TOTEM, LOG_WARNING,
+			"The path from node %u to node %u is broken, although both run. Check that "
+			"the network and the firewalls pass %s.",
+			from, to, cn_status_str(s, s->traffic));
+	} else if (p->fault == CN_STATUS_FAULT_MULTICAST) {
+		cn_log(CN_LOG_TOTEM, LOG_WARNING,
+			"The path from node %u to node %u passes no multicast. Check IGMP snooping "
+			"and the firewalls, or use transport: udpu.",
+			from, to);
+	} else {
+		cn_log(CN_LOG_TOTEM, LOG_WARNING,
+			"The path from node %u to node %u has an MTU of only %u, so frames are "
+			"shorter. Raise it, or set totem.netmtu to that.",
+			from, to, p->mtu);
+	}
+}
+
+static void log_paths(struct cn_detector_log *l, const struct cn_status *s)
+{
+	uint32_t n_cells = s->n_peers * s->n_peers;
+	uint64_t hash = 0;
+
+	for (uint32_t i = 0; i < n_cells; i++) {
+		uint32_t fault[] = {i, s->path[i].fault};
+
+		hash = s->path[i].fault != 0 ? cn_hash(hash + 1, fault, sizeof fault) : hash;
+	}
+	for (uint32_t i = 0, n = 0; hash != l->paths && i < n_cells; i++) {
+		if (s->path[i].fault != 0 && n++ < CN_DETECTOR_LOG_FAULTS && admits(l)) {
+			log_path(s, i / s->n_peers, i % s->n_peers);
+		}
+	}
+	l->paths = hash;
+}
+
+static void log_settings(struct cn_detector_log *l, const struct cn_status *s)
+{
+	const struct cn_status_peer *end = s->peer + s->n_peers;
+	uint64_t hash = 0;
+	uint32_t n = 0;
+	char keys[CN_MATRIX_KEYS_CAP];
+
+	for (const struct cn_status_peer *p = s->peer; p < end; p++) {
+		uint32_t fault[] = {p->id, p->differs, p->other_version};
+
+		if (p->differs != 0 || p->other_version) {
+			hash = cn_hash(hash + 1, fault, sizeof fault);
+		}
+	}
+	for (const struct cn_status_peer *p = s->peer; hash != l->settings && p < end; p++) {
+		if ((p->differs != 0 || p->other_version) && n++ < CN_DETECTOR_LOG_FAULTS &&
+			admits(l)) {
+			cn_status_differences(s, p, keys);
+			cn_log(CN_LOG_TOTEM, LOG_WARNING,
+				"The configuration of node %u differs from this node's in %s. Give "
+				"all nodes the same file.",
+				p->id, keys);
+		}
+	}
+	l->settings = hash;
+}
+
+void cn_detector_log_faults(struct cn_detector_log *l, const struct cn_status *s)
+{
+	advance(l, s->written_ns);
+	log_paths(l, s);
+	log_settings(l, s);
+}

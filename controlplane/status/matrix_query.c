@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Look-ups in the matrix of a status; see matrix_query.h.
+ */
+#include "controlplane/status/matrix_query.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+bool cn_status_is_broken(const struct cn_status *s, uint32_t receiver, uint32_t sender)
+{
+	uint8_t fault = cn_status_path(s, receiver, sender)->fault;
+
+	return fault == CN_STATUS_FAULT_UNHEARD || fault == CN_STATUS_FAULT_MULTICAST;
+}
+
+uint32_t cn_status_peer_index(const struct cn_status *s, uint32_t id)
+{
+	uint32_t idx = 0;
+
+	while (idx < s->n_peers && s->peer[idx].id != id) {
+		idx++;
+	}
+	return idx;
+}
+
+void cn_status_differences(
+	const struct cn_status *s, const struct cn_status_peer *peer, char ret[CN_MATRIX_KEYS_CAP])
+{
+	uint32_t me = cn_status_peer_index(s, s->node_id);
+	size_t len = 0;
+
+	ret[0] = '\0';
+	for (uint32_t i = 0; i < CN_STATUS_GROUPS; i++) {
+		if ((peer->differs >> i & 1) != 0) {
+			(void)snprintf(ret + len, CN_MATRIX_KEYS_CAP - len, "%s%s",
+				len == 0 ? "" : "; ", cn_status_str(s, s->group[i]));
+			len = strlen(ret);
+		}
+	}
+	if (peer->other_version && me != s->n_peers) {
+		(void)snprintf(ret + len, CN_MATRIX_KEYS_CAP - len,
+			"%sconfig_version (%" PRIu64 " there, %" PRIu64 " here)",
+			len == 0 ? "" : "; ", peer->config_version, s->peer[me].config_version);
+	}
+}

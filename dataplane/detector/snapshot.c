@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Copies a detector's state into a struct cn_snapshot.
+ */
+#include "dataplane/detector/snapshot.h"
+
+#include "dataplane/detector/detector_state.h"
+
+#include <string.h>
+
+static enum cn_node_state state_of(const struct cn_detector_node *node)
+{
+	if (node->kind == CN_KIND_CLASSIC) {
+		return CN_NODE_CLASSIC;
+	}
+	if (node->unicast_at != 0 || node->multicast_at != 0) {
+		return CN_NODE_HEARD;
+	}
+	if (node->head.incarnation != 0) {
+		return CN_NODE_SILENT;
+	}
+	return node->end != CN_END_NONE ? CN_NODE_ENDED : CN_NODE_UNKNOWN;
+}
+
+static struct cn_snapshot_node describe(const struct cn_detector *d, uint32_t idx, cn_ns now)
+{
+	const struct cn_detector_node *node = &d->node[idx];
+	cn_ns heard_at = CN_MAX(node->unicast_at, node->multicast_at);
+	struct cn_snapshot_node n = {.id = node->id,
+		.state = idx == d->me ? CN_NODE_HEARD : state_of(node),
+		.end = node->end,
+		.fresh = idx == d->me || (heard_at != 0 && now < heard_at + d->conf.silence_ns / 2),
+		.head = node->head};
+
+	if (n.state == CN_NODE_ENDED) {
+		n.lost_at = node->ended_at;
+	} else if (n.state == CN_NODE_SILENT) {
+		n.lost_at = node->penalty_at - cn_ns_min(node->penalty_at, d->conf.silence_ns);
+	} else if (node->heard_since != 0 || n.state == CN_NODE_CLASSIC) {
+		n.held_until = cn_choose_held_until(d, node, node->heard_since);
+	}
+	return n;
+}
+
+void cn_snapshot_take(const struct cn_detector *d, cn_ns now, struct cn_snapshot *ret)
+{
+	ret->at = now;
+	ret->interval_ns = d->conf.interval_ns;
+	ret->silence_ns = d->conf.silence_ns;
+	ret->paused_at = d->paused_at;
+	ret->n = d->n;
+	ret->me = d->me;
+	for (uint32_t i = 0; i < d->n; i++) {
+		ret->node[i] = describe(d, i, now);
+		memcpy(&ret->path[(size_t)i * d->n], d->node[i].row, d->n * sizeof ret->path[0]);
+	}
+}

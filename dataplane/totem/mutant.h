@@ -35,7 +35,7 @@
 	X(pause_counts, "a node suspects others for a time in which it did not run") \
 	X(left_out_waits, "a node that is left alone waits for the token timeout") \
 	X(silence_halved, "a node is given up after half of the timeout") \
-	X(fast_beside_classic, "the detector removes members beside one without heartbeats") \
+	X(fast_beside_classic, "the detector ends a ring that has a member without heartbeats") \
 	X(window_raised, "the window grows although a member announces nothing") \
 	X(seq_wrap, "numbers are compared as plain integers, wrong where they wrap") \
 	X(trans_off_by_one, "one member is left out of the transitional configuration") \

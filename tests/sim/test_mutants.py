@@ -46,7 +46,7 @@ MUTANTS = {
     "pause_counts": "F2",
     "left_out_waits": "F3",
     "silence_halved": "F4",
-    "fast_beside_classic": "F4",
+    "fast_beside_classic": "F2",
     "window_raised": "X7",
     "across_hole": "5",
     "dup_token": "X7",

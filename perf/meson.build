@@ -72,3 +72,9 @@ if not get_option('perf').disabled()
       dependencies: [pingpong_deps, dep_dpdk])
   endif
 endif
+
+# A sender that times the gaps between deliveries, for perf/compare/failover.
+if not get_option('perf').disabled()
+  executable('steady-sender', 'compare/steady_sender.c',
+    dependencies: [dep_assert_abort, dep_libcpg])
+endif

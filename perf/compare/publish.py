@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Publishes a result of perf/compare/compare: the tables in docs/performance.md, the plots in
-docs/img, and the headline figures in README.md.
+docs/img, and the headline figures in README.md. A result of perf/compare/failover in
+docs/failover.json is published with it.
 
     perf/compare/compare --json docs/performance.json
     perf/compare/publish.py
@@ -19,6 +20,7 @@ from pathlib import Path
 
 import cases
 import charts
+import failover_report
 from cases import Case, row_name
 from results import CORONET, COROSYNC, SYSTEMS, Row, Table, systems_of
 
@@ -149,11 +151,16 @@ def filled(path: Path, blocks: dict[str, str]) -> str:
 
 def publish(root: Path) -> None:
     result = load(root / RESULT)
-    files = {PAGE: filled(root / PAGE, page_blocks(result)),
-             "README.md": filled(root / "README.md", {"headline": headline(result)})}
-    plots = charts.draw(result.table)
+    blocks, summary, plots = page_blocks(result), headline(result), charts.draw(result.table)
     if len(plots) != len(charts.CHARTS):
         raise Unusable(f"{RESULT} has a section in which every row is void: run compare again")
+    if (root / failover_report.RESULT).exists():
+        rows = failover_report.load(root / failover_report.RESULT)
+        blocks["failover"] = failover_report.section(rows)
+        summary += "\n" + failover_report.headline(rows)
+        plots[failover_report.PLOT] = failover_report.chart(rows)
+    files = {PAGE: filled(root / PAGE, blocks),
+             "README.md": filled(root / "README.md", {"headline": summary})}
     files |= {f"{IMAGES}/{name}": svg for name, svg in plots.items()}
     (root / IMAGES).mkdir(exist_ok=True)
     for name, text in files.items():

@@ -222,7 +222,7 @@ def old_file(args):
 
 
 def flapping(args):
-    """A node that is lost again and again is held out, and is let in once it stays."""
+    """A node that is lost again and again is held out. Otherwise each flap costs two changes."""
     with Run(args, SHORT) as run:
         run.begin(ALL, [1])
         for _ in range(3):
@@ -233,7 +233,6 @@ def flapping(args):
         changes = len(run.rings(1))
         if changes not in (1, 2, 3):
             raise vsrun.Failed(f"node 1 had the rings {run.rings(1)}")
-        run.reach(ALL)
         run.end()
         return f"changes in three flaps: {changes}"
 

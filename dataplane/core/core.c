@@ -17,6 +17,7 @@
 #include "dataplane/core/pacer.h"
 #include "dataplane/core/recorder.h"
 #include "dataplane/core/stats.h"
+#include "dataplane/detector/path_mtu.h"
 #include "dataplane/totem/wire.h"
 #include "dataplane/totem/wire_layout.h"
 #include "dataplane/transport/vital.h"
@@ -73,6 +74,9 @@ static void op_tx(void *env, struct cn_frame *f, uint32_t to)
 		cn_detect_sending(c, f);
 	}
 	cn_outbox_add(c, f, to);
+	if (CN_UNLIKELY(f->total > c->split_above)) {
+		cn_detect_split(c, f, to);
+	}
 }
 
 static void op_flush(void *env)
@@ -251,6 +255,12 @@ static uint32_t receive(struct cn_core *c)
 			frame_put(c, c->rx[i]);
 			continue;
 		}
+		if (cn_heartbeat_kind(c->rx[i]->data, c->rx[i]->len) == CN_PACKET_SEGMENT) {
+			c->rx[i] = cn_detect_reassemble(c, c->rx[i]);
+			if (c->rx[i] == NULL) {
+				continue;
+			}
+		}
 		if (type_of(c->rx[i]) == CN_WIRE_MCAST || cn_detect_receive(c, c->rx[i])) {
 			take_frame(c, c->rx[i]);
 		} else {
@@ -282,16 +292,27 @@ static void report_lost(struct cn_core *c)
 
 /* Commands. */
 
-/** Settings of the ordering core. The interface may carry less than they assume, because it was not
- * up when they were made. */
+/** The longest frame to make. The interface may carry less than the settings assume, because it was
+ * not up when they were made, and a path may carry less than the interface. */
+static uint32_t longest_frame(struct cn_core *c)
+{
+	struct cn_transport_caps caps;
+	uint32_t longest;
+
+	c->conf.transport_ops->caps(c->conf.transport, &caps);
+	longest = CN_MIN(c->conf.totem.mcast_max, caps.mcast_max);
+	if (c->detector != NULL) {
+		cn_path_mtu_longest(c->detector, longest + CN_FRAME_ENCAPSULATION);
+	}
+	return CN_MIN(longest, c->path_mtu - CN_FRAME_ENCAPSULATION);
+}
+
 static void set_totem(struct cn_core *c, const struct cn_totem_conf *conf)
 {
 	struct cn_totem_conf fitting = *conf;
-	struct cn_transport_caps caps;
 
-	c->conf.transport_ops->caps(c->conf.transport, &caps);
-	fitting.mcast_max = CN_MIN(conf->mcast_max, caps.mcast_max);
 	c->conf.totem = *conf;
+	fitting.mcast_max = longest_frame(c);
 	c->mcast_max = fitting.mcast_max;
 	c->pacer.rate_mbit = conf->pacing_mbit;
 	cn_totem_reconf(c->totem, &fitting);
@@ -300,10 +321,7 @@ static void set_totem(struct cn_core *c, const struct cn_totem_conf *conf)
 /** Adapts to nodes connected since, which may take shorter frames, or allow longer ones. */
 static void fit_frames(struct cn_core *c)
 {
-	struct cn_transport_caps caps;
-
-	c->conf.transport_ops->caps(c->conf.transport, &caps);
-	if (c->link_up && CN_MIN(c->conf.totem.mcast_max, caps.mcast_max) != c->mcast_max) {
+	if (c->link_up && longest_frame(c) != c->mcast_max) {
 		set_totem(c, &c->conf.totem);
 	}
 }
@@ -679,6 +697,8 @@ int cn_core_open(const struct cn_core_conf *conf, struct cn_core **ret)
 	conf->transport_ops->caps(conf->transport, &caps);
 	c->has_links = caps.links > 1;
 	c->mcast_max = conf->totem.mcast_max;
+	c->path_mtu = UINT32_MAX;
+	c->split_above = UINT32_MAX;
 	c->pacer.rate_mbit = conf->totem.pacing_mbit;
 	c->totem = cn_totem_init(c->totem_mem, &conf->totem, &totem_ops, c);
 	*ret = c;

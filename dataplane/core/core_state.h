@@ -42,7 +42,10 @@ struct cn_core {
 	struct cn_pacer pacer;
 	struct cn_frame *rx[RX_BURST];
 	struct cn_copies copies;
-	uint32_t mcast_max; /**< longest frame that the ordering core currently makes [bytes] */
+	uint32_t mcast_max;    /**< longest frame that the ordering core currently makes [bytes] */
+	uint32_t path_mtu;     /**< cn_path_mtu_limit(); UINT32_MAX: none */
+	uint32_t split_above;  /**< longer packets may need segments; UINT32_MAX: none */
+	uint32_t probed_count; /**< the ring's aru_count when a path was last probed for it */
 	struct cn_channel_item commands[COMMAND_BURST];
 	uint8_t commit_bytes[CN_WIRE_COMMIT_MAX]; /**< scratch for a commit token or heartbeat */
 	struct cn_commit commit;                  /**< what the last one that we sent says */

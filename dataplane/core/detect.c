@@ -7,15 +7,27 @@
 #include "dataplane/core/core_state.h"
 #include "dataplane/core/outbox.h"
 #include "dataplane/core/snapshots.h"
+#include "dataplane/detector/path_mtu.h"
+#include "dataplane/detector/path_wire.h"
+#include "dataplane/transport/vital.h"
 
 #include <errno.h>
 #include <stdlib.h>
+
+/** Visits of the token at which the aru stands still, after which the path to the member that holds
+ * it down is probed: more than the repair of a lost frame takes. */
+#define STALL_VISITS 16u
+
+_Static_assert(CN_SEGMENT_MAX <= CN_WIRE_COMMIT_MAX, "a segment fits the scratch");
 
 static void send_packet(
 	void *env, const uint8_t *data, uint32_t len, const uint32_t *to, uint32_t n)
 {
 	struct cn_core *c = env;
-	struct cn_frame *f = cn_pool_alloc(c->conf.pool, len, CN_POOL_RESERVE);
+	/* Segments come in numbers, and must leave the reserve to the token. */
+	bool segment = cn_heartbeat_kind(data, len) == CN_PACKET_SEGMENT;
+	struct cn_frame *f =
+		cn_pool_alloc(c->conf.pool, len, segment ? CN_POOL_NORMAL : CN_POOL_RESERVE);
 
 	if (f == NULL) {
 		c->stats.tx_dropped++;
@@ -56,6 +68,57 @@ void cn_detect_peers(struct cn_core *c, const struct cn_peer_list *list)
 	cn_detector_nodes(c->detector, nodes, list->n);
 }
 
+/** Takes over what the detector knows of narrow paths. */
+static void take_limits(struct cn_core *c)
+{
+	uint32_t ring = cn_path_mtu_limit(c->detector);
+
+	if (ring != c->path_mtu) {
+		c->path_mtu = ring;
+		c->stats_at = c->now; /* this step looks at the limits */
+	}
+	c->split_above = cn_path_mtu_split_above(c->detector, false);
+}
+
+/** A path that has narrowed must be found before its member gives up for `fail_recv_const`. */
+static void probe_stall(struct cn_core *c)
+{
+	const struct cn_ring *r = cn_totem_ring(c->totem);
+
+	if (r == NULL || r->aru_count < c->probed_count) {
+		c->probed_count = 0;
+	} else if (r->aru_count >= c->probed_count + STALL_VISITS) {
+		c->probed_count = r->aru_count;
+		cn_path_mtu_check(c->detector, r->aru_addr, c->now);
+	}
+}
+
+void cn_detect_split(struct cn_core *c, const struct cn_frame *f, uint32_t to)
+{
+	cn_path_mtu_split(c->detector, f, to, type_of(f) == CN_WIRE_MCAST);
+}
+
+struct cn_frame *cn_detect_reassemble(struct cn_core *c, struct cn_frame *segment)
+{
+	uint32_t len = CN_MIN(segment->total, (uint32_t)sizeof c->commit_bytes);
+	const uint8_t *packet = NULL;
+	struct cn_frame *f = NULL;
+
+	if (c->detector != NULL) {
+		cn_frame_copy(segment, 0, c->commit_bytes, len);
+		packet = cn_path_mtu_reassemble(c->detector, c->commit_bytes, len, &len);
+	}
+	frame_put(c, segment);
+	if (packet != NULL) {
+		f = cn_pool_alloc(c->conf.pool, len, cn_vital_class(packet, len));
+	}
+	if (f != NULL) {
+		f->refs = 1;
+		cn_frame_fill(f, 0, packet, len);
+	}
+	return f;
+}
+
 bool cn_detect_receive(struct cn_core *c, const struct cn_frame *f)
 {
 	struct cn_wire_header h;
@@ -66,6 +129,7 @@ bool cn_detect_receive(struct cn_core *c, const struct cn_frame *f)
 
 			cn_frame_copy(f, 0, c->commit_bytes, len);
 			cn_detector_on_packet(c->detector, c->commit_bytes, len, c->now);
+			take_limits(c);
 		}
 		return false;
 	}
@@ -99,7 +163,9 @@ uint32_t cn_detect_run(struct cn_core *c)
 
 	if (c->now >= cn_detector_deadline(c->detector)) {
 		cn_detector_on_time(c->detector, c->now);
+		take_limits(c);
 	}
+	probe_stall(c);
 	if (!c->proposal_lent && cn_detector_propose(c->detector, &c->proposal)) {
 		c->proposal_lent = true;
 		cn_detect_publish(c);

@@ -44,4 +44,15 @@ void cn_detect_publish(struct cn_core *c);
 /** A frame is about to be sent. Marks a MERGE DETECT, and precedes a leave. @role data */
 void cn_detect_sending(struct cn_core *c, struct cn_frame *f);
 
+/** A frame that is longer than c->split_above was sent: sends its segments. @role data */
+void cn_detect_split(struct cn_core *c, const struct cn_frame *f, uint32_t to);
+
+/**
+ * Takes a received SEGMENT; also to be called without a detector.
+ *
+ * @return the frame that it completes, the caller's; NULL: none
+ * @role data
+ */
+struct cn_frame *cn_detect_reassemble(struct cn_core *c, struct cn_frame *segment);
+
 #endif

@@ -108,6 +108,9 @@ void cn_outbox_send_lent(struct cn_core *c, struct cn_frame *f, uint32_t to)
 	} else {
 		c->stats.tx_frames++;
 	}
+	if (f->total > c->split_above) {
+		cn_detect_split(c, f, to);
+	}
 }
 
 void cn_outbox_add(struct cn_core *c, struct cn_frame *f, uint32_t to)

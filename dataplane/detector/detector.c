@@ -66,6 +66,7 @@ struct cn_detector *cn_detector_init(
 	d->send = send;
 	d->env = env;
 	d->n = 1;
+	cn_probe_init(&d->probes);
 	d->node[0].id = conf->me;
 	d->node[0].kind = CN_KIND_WATCHED;
 	d->node[0].member = true;
@@ -244,6 +245,9 @@ static void forget(struct cn_detector *d, struct cn_detector_node *node)
 {
 	memset(node->row, 0, d->n * sizeof node->row[0]);
 	node->head.flags = 0;
+	node->probe = (struct cn_probe_path){0};
+	d->node[d->me].row[node - d->node].rtt_us = 0;
+	d->node[d->me].row[node - d->node].mtu = 0;
 	node->unicast_at = 0;
 	node->multicast_at = 0;
 	touch(d);
@@ -290,7 +294,7 @@ static void take_row(
 		if (k < m->n && m->node[k] == d->node[i].id) {
 			path = m->path[k];
 		}
-		news |= path.flags != node->row[i].flags;
+		news |= path.flags != node->row[i].flags || path.mtu != node->row[i].mtu;
 		node->row[i] = path;
 	}
 	node->head = m->head;
@@ -353,10 +357,13 @@ static bool on_ended(struct cn_detector *d, const struct cn_ended *m, cn_ns now)
 
 void cn_detector_on_packet(struct cn_detector *d, const uint8_t *data, uint32_t len, cn_ns now)
 {
+	uint8_t kind = cn_heartbeat_kind(data, len);
 	struct cn_ended ended;
 	bool taken;
 
-	if (cn_heartbeat_kind(data, len) == CN_PACKET_ENDED) {
+	if (kind >= CN_PACKET_PROBE) {
+		taken = cn_probe_on_packet(d, data, len, now);
+	} else if (kind == CN_PACKET_ENDED) {
 		taken = cn_ended_decode(data, len, &ended) == CN_OK && on_ended(d, &ended, now);
 	} else {
 		taken = cn_heartbeat_decode(data, len, &d->packet) == CN_OK &&
@@ -615,10 +622,15 @@ void cn_detector_on_time(struct cn_detector *d, cn_ns now)
 			listen_to(d, i, silent, now);
 		}
 		cn_choose(d, now);
+		cn_probe_update(d, now);
 		d->dirty = false;
+	}
+	if (now >= d->probes.due_at) {
+		cn_probe_on_time(d, now);
 	}
 	agreed = (d->node[d->me].head.flags & CN_HEARTBEAT_AGREED) != 0;
 	if (now >= d->periodic_at) {
+		cn_probe_periodic(d, now); /* first, or the heartbeats would add to its time */
 		beat(d, true, true, now);
 		check_multicast(d);
 		d->periodic_at = now + d->conf.interval_ns;
@@ -630,7 +642,7 @@ void cn_detector_on_time(struct cn_detector *d, cn_ns now)
 
 cn_ns cn_detector_deadline(const struct cn_detector *d)
 {
-	return d->left ? CN_NEVER : d->due_at;
+	return d->left ? CN_NEVER : cn_ns_min(d->due_at, d->probes.due_at);
 }
 
 void cn_detector_leave(struct cn_detector *d)

@@ -7,6 +7,7 @@
  *   detector.c   these calls; who is heard; sending heartbeats
  *   choose.c     whom this node accepts, and the choice of the ring
  *   heartbeat.c  the packets
+ *   path_mtu.h   paths that carry only short packets
  *
  * @source docs/internals/protocol.md, "Failure detection"
  */
@@ -45,6 +46,10 @@ typedef void (*cn_detector_send_fn)(
 	X(silent, "times a node was no longer heard")                                              \
 	X(ended, "times a daemon was reported to have ended, or had restarted")                    \
 	X(kept_out, "packets of other rings that were not allowed to end this one")                \
+	X(probe_tx, "probes of a path's MTU and round-trip time sent")                             \
+	X(probe_missed, "probes that did not arrive, though the short packet behind them did")     \
+	X(split, "packets sent in segments because a path is too narrow for them")                 \
+	X(reassembled, "packets received in segments")                                             \
 	X(search_cut, "choices of a ring whose search reached its bound")
 
 struct cn_detector_stats {
@@ -87,7 +92,7 @@ void cn_detector_ring_down(struct cn_detector *d);
 /** Says whether the ring has quorum. @role owner */
 void cn_detector_quorate(struct cn_detector *d, bool quorate);
 
-/** A packet for which cn_heartbeat_kind() is not 0. @role owner */
+/** A packet for which cn_heartbeat_kind() is neither 0 nor a SEGMENT. @role owner */
 void cn_detector_on_packet(struct cn_detector *d, const uint8_t *data, uint32_t len, cn_ns now);
 
 /** A token or PARK packet came from this node; it counts as a heartbeat. @role owner */

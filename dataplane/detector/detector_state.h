@@ -8,6 +8,8 @@
 
 #include "dataplane/detector/clique.h"
 #include "dataplane/detector/detector.h"
+#include "dataplane/detector/probe.h"
+#include "dataplane/detector/segment.h"
 #include "dataplane/detector/snapshot.h"
 
 /** What kind of daemon a node ran when it was last heard. */
@@ -43,6 +45,7 @@ struct cn_detector_node {
 	bool chosen;      /**< in our proposal */
 	bool tried;       /**< membership tries to form a ring with it */
 	bool asks;        /**< it has not seen agreement, so it may have missed our heartbeat */
+	struct cn_probe_path probe;
 	struct cn_heartbeat_head head;    /**< of its newest heartbeat; incarnation 0: none */
 	struct cn_path row[CN_NODES_MAX]; /**< what that says of each node, by index */
 };
@@ -75,11 +78,19 @@ struct cn_detector {
 	uint8_t bytes[CN_HEARTBEAT_MAX];
 	uint32_t to[CN_NODES_MAX];
 	struct cn_graph graph;
+	struct cn_probes probes;
+	struct cn_segments segments;
 	struct cn_detector_node node[CN_NODES_MAX]; /**< [n] by ascending id */
 };
 
 /** @return the index of a node; d->n if it is not configured. O(log n). @role owner */
 uint32_t cn_detector_index(const struct cn_detector *d, uint32_t id);
+
+/** @return true if the node is in our ring, or in the one that is being formed. @role owner */
+static inline bool cn_detector_in_ring(const struct cn_detector_node *node)
+{
+	return node->member || node->chosen;
+}
 
 /** A node was lost, or could not join: it waits longer each time. @role owner */
 void cn_choose_penalize(

@@ -5,37 +5,9 @@
  */
 #include "dataplane/detector/heartbeat.h"
 
-#include "dataplane/totem/wire.h"
+#include "dataplane/detector/envelope.h"
 #include "rings/base/assert.h"
 #include "rings/base/bytes.h"
-
-static enum cn_verdict begin_read(
-	const void *data, size_t len, uint8_t kind, uint32_t *ret_nodeid, struct cn_rd *ret)
-{
-	struct cn_wire_header h;
-	enum cn_verdict v = cn_wire_header_decode(data, len, &h);
-
-	if (v != CN_OK) {
-		return v;
-	}
-	if (h.type != CN_WIRE_HOLD_CANCEL || h.encapsulated != kind) {
-		return CN_DROP_TYPE;
-	}
-	*ret_nodeid = h.nodeid;
-	*ret = cn_rd_init(data, len, h.foreign);
-	cn_rd_skip(ret, CN_WIRE_HOLD_CANCEL_LEN);
-	return CN_OK;
-}
-
-static struct cn_wr begin_write(void *dst, size_t cap, uint8_t kind, uint32_t nodeid)
-{
-	uint8_t *bytes = dst;
-	size_t len =
-		cn_wire_hold_cancel_encode(&(struct cn_hold_cancel){.nodeid = nodeid}, dst, cap);
-
-	bytes[offsetof(struct cn_wire_layout_header, encapsulated)] = kind;
-	return cn_wr_init(bytes + len, cap - len);
-}
 
 /** @return the number; one above 2^32 if it goes on for more than five bytes. */
 static uint64_t read_leb128(struct cn_rd *r)
@@ -82,7 +54,7 @@ enum cn_verdict cn_heartbeat_decode(const void *data, size_t len, struct cn_hear
 {
 	struct cn_rd r;
 	uint64_t node = 0;
-	enum cn_verdict v = begin_read(data, len, CN_PACKET_HEARTBEAT, &ret->head.nodeid, &r);
+	enum cn_verdict v = cn_envelope_read(data, len, CN_PACKET_HEARTBEAT, &ret->head.nodeid, &r);
 
 	if (v != CN_OK) {
 		return v;
@@ -113,7 +85,7 @@ enum cn_verdict cn_heartbeat_decode(const void *data, size_t len, struct cn_hear
 uint32_t cn_heartbeat_encode(const struct cn_heartbeat *m, void *dst)
 {
 	const struct cn_heartbeat_head *h = &m->head;
-	struct cn_wr w = begin_write(dst, CN_HEARTBEAT_MAX, CN_PACKET_HEARTBEAT, h->nodeid);
+	struct cn_wr w = cn_envelope_write(dst, CN_HEARTBEAT_MAX, CN_PACKET_HEARTBEAT, h->nodeid);
 
 	cn_assert(m->n < CN_NODES_MAX);
 	cn_wr_u64(&w, h->incarnation);
@@ -143,7 +115,7 @@ enum cn_verdict cn_ended_decode(const void *data, size_t len, struct cn_ended *r
 {
 	struct cn_ended m;
 	struct cn_rd r;
-	enum cn_verdict v = begin_read(data, len, CN_PACKET_ENDED, &m.nodeid, &r);
+	enum cn_verdict v = cn_envelope_read(data, len, CN_PACKET_ENDED, &m.nodeid, &r);
 
 	if (v != CN_OK) {
 		return v;
@@ -159,7 +131,7 @@ enum cn_verdict cn_ended_decode(const void *data, size_t len, struct cn_ended *r
 
 void cn_ended_encode(const struct cn_ended *m, void *dst)
 {
-	struct cn_wr w = begin_write(dst, CN_ENDED_LEN, CN_PACKET_ENDED, m->nodeid);
+	struct cn_wr w = cn_envelope_write(dst, CN_ENDED_LEN, CN_PACKET_ENDED, m->nodeid);
 
 	cn_wr_u64(&w, m->incarnation);
 	cn_wr_u8(&w, m->clean);

@@ -21,6 +21,10 @@
 enum cn_detector_packet {
 	CN_PACKET_HEARTBEAT = 0x10,
 	CN_PACKET_ENDED = 0x11,
+	CN_PACKET_PROBE = 0x12, /**< this and the next three: path_wire.h */
+	CN_PACKET_PROBE_ASK = 0x13,
+	CN_PACKET_PROBE_ANSWER = 0x14,
+	CN_PACKET_SEGMENT = 0x15,
 	CN_PACKET_DETECTOR_LAST = 0x1F /**< the values up to here are reserved for it */
 };
 
@@ -55,7 +59,7 @@ enum cn_path_flag {
 struct cn_path {
 	uint8_t flags;   /**< enum cn_path_flag */
 	uint16_t rtt_us; /**< 0: not measured; saturates */
-	uint16_t mtu;    /**< longest datagram payload that reached it [bytes]; 0: not measured */
+	uint16_t mtu;    /**< longest datagram payload that reaches it; 0: the path is not narrow */
 };
 
 enum cn_heartbeat_flag {

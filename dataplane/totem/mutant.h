@@ -54,6 +54,10 @@
 	X(full_backlog_ignored, "replicas write although a receiver's backlog is full") \
 	X(chunk_window_ignored, "a donor does not wait for acknowledgements") \
 	X(state_dropped_early, "a replica drops its state when it asks for a snapshot") \
+	X(long_frames_stuck, "a frame that is too long for a path is not sent in segments") \
+	X(stall_not_probed, "the path to a member that misses frames is not probed at once") \
+	X(loss_shrinks_frames, "one lost probe is taken for a narrow path") \
+	X(mtu_never_grows, "a narrow path is not probed for more") \
 	X(ring_id_reused, "the stored ring number is forgotten at a restart") \
 	X(unstored_seq_used, "an ordinary ring number is used although the disk has failed") \
 	X(start_number_ignored, "every start of a daemon has the same private ring numbers")

@@ -84,6 +84,7 @@ struct cn_ring {
 	uint32_t token_seq;     /**< of the last accepted token; 0xFFFFFFFF before the first */
 	uint32_t last_aru;      /**< aru of the last accepted token */
 	uint32_t aru_count;     /**< visits in a row at which the aru stood still */
+	uint32_t aru_addr;      /**< the member that held it down at the last of those visits */
 	uint32_t last_seq;      /**< seq of the last token seen */
 	uint32_t seq_unchanged; /**< tokens in a row with that seq */
 	uint32_t sent_seq;      /**< seq of the last token that we sent */

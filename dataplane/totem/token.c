@@ -122,6 +122,7 @@ static void visit(struct cn_totem *t, struct cn_token *tok, struct visit *v, cn_
 	/* 4. Update fcc, backlog and aru. If we have held the aru down for too long, leave. */
 	update_counts(t, tok, counted + v->mcasts);
 	r->aru_count = tok->aru == last_aru && tok->aru_addr != 0 ? r->aru_count + 1 : 0;
+	r->aru_addr = tok->aru_addr;
 	if (r->aru_count > t->conf.fail_recv && tok->aru_addr == r->me) {
 		cn_send_unsent(t, 0);
 		cn_instance_give_up(t, CN_DOWN_FAIL_RECV, NULL);

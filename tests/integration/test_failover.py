@@ -237,6 +237,28 @@ def flapping(args):
         return f"changes in three flaps: {changes}"
 
 
+def narrow_port(args, transport, family):
+    """The path to node 3 narrows under load, which costs no change; a restart behind it one."""
+    totem = {**SHORT, "udp_offload": "no"}  # veth passes offloaded packets of any size
+    with Run(args, totem, transport=transport, family=family) as run:
+        run.begin(ALL)
+        for i in (1, 2):
+            run.client(i, "--rate", 200, "--max", 6000)
+        run.joined()
+        run.clients_have(20, WAIT_S)
+        run.filter(3, "meta length > 1400 drop")
+        time.sleep(1)
+        run.have_had(ALL, [])
+        run.cluster.stop(3)
+        run.expect([1, 2])
+        run.mark()
+        run.cluster.start(3)
+        run.reach(ALL)
+        text = run.end()
+        run.have_had([1, 2], [ALL])
+        return text
+
+
 def beside_corosync(args):
     """Corosync logs nothing about heartbeats or about the watcher's notice."""
     try:
@@ -267,6 +289,8 @@ def main():
         ("one direction is dropped", lambda a: lasting(a, (1, f"{from_3} drop"))),
         ("a rejecting firewall", rejected),
         ("multicast is lost", lambda a: lasting(a, (3, "ip daddr 224.0.0.0/4 drop"), "udp")),
+        ("a narrow path", lambda a: narrow_port(a, "udpu", 4)),
+        ("a narrow path, multicast", lambda a: narrow_port(a, "udp", 6)),
         ("an old file", old_file),
         ("a node that flaps", flapping),
         ("beside corosync", beside_corosync)])

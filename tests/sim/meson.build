@@ -10,7 +10,7 @@ dep_sim_check = declare_dependency(link_with: sim_check_lib, include_directories
 # Calls between the daemon's libraries that observe.c looks at.
 sim_wrap = []
 foreach name : ['cn_memb_step', 'cn_channel_command', 'cn_channel_event', 'cn_ring_init',
-    'cn_totem_on_frame', 'cn_pacer_admit']
+    'cn_totem_on_frame', 'cn_pacer_admit', 'cn_path_mtu_reassemble']
   sim_wrap += '-Wl,--wrap=' + name
 endforeach
 
@@ -39,3 +39,7 @@ sim_replica = executable('sim_replica', 'sim_replica.c', 'replica_run.c', 'repli
   link_args: ['-Wl,--wrap=cn_observe_conf,--wrap=cn_observe_message,--wrap=cn_observe_event'],
   dependencies: [dep_sim, dep_replica])
 test('sim_replica', sim_replica, suite: 'sim', timeout: 3600)
+
+sim_narrow = executable('sim_narrow', 'sim_narrow.c', 'scenario.c',
+  link_args: '-Wl,--wrap=cn_observe_tx,--wrap=cn_totem_reconf', dependencies: dep_sim)
+test('sim_narrow', sim_narrow, suite: 'sim', timeout: 120)

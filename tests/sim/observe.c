@@ -307,6 +307,21 @@ uint32_t __real_cn_pacer_admit(
 	const struct cn_pacer *p, const struct cn_tx *tx, uint32_t n, cn_ns now);
 uint32_t __wrap_cn_pacer_admit(
 	const struct cn_pacer *p, const struct cn_tx *tx, uint32_t n, cn_ns now);
+const uint8_t *__real_cn_path_mtu_reassemble(
+	struct cn_detector *d, const uint8_t *data, uint32_t len, uint32_t *ret_len);
+const uint8_t *__wrap_cn_path_mtu_reassemble(
+	struct cn_detector *d, const uint8_t *data, uint32_t len, uint32_t *ret_len);
+
+const uint8_t *__wrap_cn_path_mtu_reassemble(
+	struct cn_detector *d, const uint8_t *data, uint32_t len, uint32_t *ret_len)
+{
+	const uint8_t *packet = __real_cn_path_mtu_reassemble(d, data, len, ret_len);
+
+	if (running != NULL && packet != NULL) {
+		cn_observe_rx(running->sim, running->proc, packet, *ret_len);
+	}
+	return packet;
+}
 
 uint32_t __wrap_cn_pacer_admit(
 	const struct cn_pacer *p, const struct cn_tx *tx, uint32_t n, cn_ns now)

@@ -69,6 +69,10 @@ MUTANTS = {
     "full_backlog_ignored": "R4",
     "chunk_window_ignored": "R4",
     "state_dropped_early": "R5",
+    "long_frames_stuck": "M1",
+    "stall_not_probed": "M1",
+    "loss_shrinks_frames": "M3",
+    "mtu_never_grows": "M3",
 }
 
 
@@ -86,7 +90,7 @@ def build(path):
     if os.path.exists(os.path.join(path, "build.ninja")):
         setup.append("--reconfigure")
     ninja = ["ninja", "-C", path, "-j", str(JOBS), "tests/sim/sim_swarm", "tests/sim/sim_run",
-             "tests/sim/sim_dassert", "tests/sim/sim_replica"]
+             "tests/sim/sim_dassert", "tests/sim/sim_replica", "tests/sim/sim_narrow"]
     for step in (setup, ninja, [os.path.join(path, "tests", "sim", "sim_dassert")]):
         code, out = call(step)
         if code != 0:
@@ -126,6 +130,10 @@ def predicates(program, seed, *options):
 def judge(sound, path, name):
     """Whether the fault was caught, and a line about where."""
     predicate = MUTANTS[name]
+    if predicate.startswith("M"):  # sim_narrow's; the test of that name runs it without a fault
+        out = call([os.path.join(path, "tests", "sim", "sim_narrow"), "--mutant", name])[1]
+        seen = re.search(rf"^violated: {predicate}: (\w+, seed \d+)", out, re.M)
+        return bool(seen), f"{predicate:<3} " + (seen[1] if seen else "not reported")
     seeds, last = violating(path, name, predicate)
     for seed in seeds:
         found = predicates(programs(path, predicate)[1], seed, "--mutant", name)

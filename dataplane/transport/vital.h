@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Which received messages may take a pool's reserve: all but ordered frames, which can be requested
- * again. A ring must not be lost because clients fill its window. This byte is all that transports
- * know of Totem; dataplane/core checks it against the layout.
+ * again. A ring must not be lost because clients fill its window. Also which messages are the
+ * failure detector's, and so no tokens. These two bytes are all that transports know of Totem;
+ * dataplane/core checks them against the layout.
  */
 #ifndef CN_VITAL_H
 #define CN_VITAL_H
 
 #include "rings/ring/pool.h"
 
+#include <stdbool.h>
 #include <stdint.h>
 
 /** Place of the type in a message, and the type of an ordered frame. */
@@ -27,6 +29,28 @@ static inline enum cn_pool_class cn_vital_class(const uint8_t *data, uint32_t le
 	return len > CN_VITAL_TYPE_AT && data[CN_VITAL_TYPE_AT] != CN_VITAL_ORDERED
 		       ? CN_POOL_RESERVE
 		       : CN_POOL_NORMAL;
+}
+
+/** The type of the failure detector's packets, the place of their kind, and the range of kinds.
+ * Those before the first probe say that a node lives, or has ended. */
+#define CN_VITAL_DETECTOR   5u
+#define CN_VITAL_KIND_AT    4u
+#define CN_VITAL_KIND_FIRST 0x10u
+#define CN_VITAL_KIND_PROBE 0x12u
+#define CN_VITAL_KIND_LAST  0x1Fu
+
+/** @return true for a packet of the failure detector. @role any */
+static inline bool cn_vital_is_detector(const struct cn_frame *f)
+{
+	return f->len > CN_VITAL_KIND_AT && f->data[CN_VITAL_TYPE_AT] == CN_VITAL_DETECTOR &&
+	       f->data[CN_VITAL_KIND_AT] >= CN_VITAL_KIND_FIRST &&
+	       f->data[CN_VITAL_KIND_AT] <= CN_VITAL_KIND_LAST;
+}
+
+/** @return true for a heartbeat, or the notice that a daemon has ended. @role any */
+static inline bool cn_vital_is_heartbeat(const struct cn_frame *f)
+{
+	return cn_vital_is_detector(f) && f->data[CN_VITAL_KIND_AT] < CN_VITAL_KIND_PROBE;
 }
 
 #endif

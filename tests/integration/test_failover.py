@@ -247,7 +247,11 @@ def narrow_port(args, transport, family):
         run.joined()
         run.clients_have(20, WAIT_S)
         run.filter(3, "meta length > 1400 drop")
-        time.sleep(1)
+        stats = [os.path.join(args.build, "apps", "coronet", "coronet"), "stats",
+                 "detector.probe_missed"]
+        vsrun.wait_for(lambda: int(run.cluster.run(1, stats).stdout.split()[1]) >= 8, WAIT_S,
+                       "node 1 has not found the narrow path")
+        time.sleep(0.5)
         run.have_had(ALL, [])
         run.cluster.stop(3)
         run.expect([1, 2])
@@ -289,8 +293,8 @@ def main():
         ("one direction is dropped", lambda a: lasting(a, (1, f"{from_3} drop"))),
         ("a rejecting firewall", rejected),
         ("multicast is lost", lambda a: lasting(a, (3, "ip daddr 224.0.0.0/4 drop"), "udp")),
-        ("a narrow path", lambda a: narrow_port(a, "udpu", 4)),
-        ("a narrow path, multicast", lambda a: narrow_port(a, "udp", 6)),
+        ("a narrow path", lambda a: narrow_port(a, "udpu", 6)),
+        ("a narrow path, multicast", lambda a: narrow_port(a, "udp", 4)),
         ("an old file", old_file),
         ("a node that flaps", flapping),
         ("beside corosync", beside_corosync)])

@@ -314,9 +314,7 @@ static uint32_t dpdk_rx(struct cn_transport *t, struct cn_frame **ret, uint32_t 
 			uint32_t k = cn_nic_rx(&t->port[i], ret + n, max - n, &more);
 			n += adopt(t, ret + n, k);
 		}
-		if (n != first) {
-			cn_trunk_heard(t, ret[n - 1]);
-		}
+		cn_trunk_heard(t, ret + first, n - first);
 	}
 	cn_trunk_look(t);
 	cn_trunk_flush(t); /* answers, and what was left */

@@ -2,12 +2,14 @@
 /*
  * The ports together; see trunk.h. Every frame to one node is what linkset.c calls a token: while
  * the token is parked, also an acknowledgement or a request for one. Each tests its link alike, and
- * a copy of any does no harm.
+ * a copy of any does no harm. The failure detector's packets are the exception: they go to nodes
+ * that may be down, and come whether or not the token moves.
  */
 #include "dataplane/transport/dpdk/trunk.h"
 
 #include "dataplane/transport/dpdk/nic.h"
 #include "dataplane/transport/dpdk/pump.h"
+#include "dataplane/transport/vital.h"
 #include "rings/base/assert.h"
 
 #include <rte_cycles.h>
@@ -95,7 +97,10 @@ uint32_t cn_trunk_mask(struct cn_transport *t, const struct cn_tx *tx)
 	uint32_t mask = 1;
 	bool room = false;
 
-	if (!is_single(t)) {
+	if (cn_vital_is_heartbeat(tx->frame)) {
+		/* A node is lost only if it is silent on every link, whichever the ring uses. */
+		mask = (1u << t->dpdk.n_ports) - 1;
+	} else if (!is_single(t)) {
 		bool again = tx->frame->home == CN_PLANE_CONTROL ||
 			     (tx->frame->flags & CN_FRAME_WIRED) != 0 || is_last_token(t, tx);
 		mask = cn_linkset_mask(&t->trunk.links, again);
@@ -192,7 +197,7 @@ static void remember(struct cn_transport *t, const struct cn_tx *tx)
 void cn_trunk_send(struct cn_transport *t, const struct cn_tx *tx, uint32_t mask)
 {
 	send_on(t, tx, mask);
-	if (is_single(t)) {
+	if (is_single(t) || cn_vital_is_detector(tx->frame)) {
 		return;
 	}
 	tx->frame->flags |= CN_FRAME_WIRED;
@@ -211,10 +216,16 @@ void cn_trunk_flush(struct cn_transport *t)
 
 /* By time. */
 
-void cn_trunk_heard(struct cn_transport *t, const struct cn_frame *f)
+void cn_trunk_heard(struct cn_transport *t, struct cn_frame *const *f, uint32_t n)
 {
-	cn_linkset_progress(&t->trunk.links, t->port[f->link].now);
-	if (f->link != 0) {
+	while (n != 0 && cn_vital_is_detector(f[n - 1])) {
+		n--;
+	}
+	if (n == 0) {
+		return;
+	}
+	cn_linkset_progress(&t->trunk.links, t->port[f[0]->link].now);
+	if (f[0]->link != 0) {
 		cn_linkset_met(&t->trunk.links);
 	}
 }

@@ -44,8 +44,8 @@ void cn_trunk_send(struct cn_transport *t, const struct cn_tx *tx, uint32_t mask
 /** Gives what is queued to the devices. @role data */
 void cn_trunk_flush(struct cn_transport *t);
 
-/** Notes that frames of the ring have come, of which `f` is one. @role data */
-void cn_trunk_heard(struct cn_transport *t, const struct cn_frame *f);
+/** Notes the frames f[n] that have come by one link. @role data */
+void cn_trunk_heard(struct cn_transport *t, struct cn_frame *const *f, uint32_t n);
 
 /** Does what is due. @role data */
 void cn_trunk_look(struct cn_transport *t);

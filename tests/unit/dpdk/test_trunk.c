@@ -18,6 +18,7 @@
 #include "dataplane/transport/dpdk/nic.h"
 #include "dataplane/transport/dpdk/pump.h"
 #include "dataplane/transport/dpdk/trunk.h"
+#include "dataplane/transport/vital.h"
 #include "tests/unit/dpdk/segment.h"
 
 #include <sched.h>
@@ -302,6 +303,29 @@ static void rx__by_the_second_port__its_link_and_all_links_from_then_on(void **s
 	ops->links(t, CN_LINKS_FIRST);
 }
 
+static void tx__packets_of_the_detector__no_token_and_heartbeats_on_every_link(void **state)
+{
+	(void)state;
+	frame->flags = 0;
+	frame->data[CN_VITAL_TYPE_AT] = CN_VITAL_DETECTOR;
+	frame->data[CN_VITAL_KIND_AT] = CN_VITAL_KIND_FIRST;
+	assert_int_equal(links_of(2), 3);
+	ops->links(t, CN_LINKS_CHOSEN);
+	assert_int_equal(links_of(2), 3);
+	frame->data[CN_VITAL_KIND_AT] = CN_VITAL_KIND_PROBE;
+	assert_int_equal(links_of(2), t->trunk.links.mask); /* it measures what the ring uses */
+	assert_int_equal(t->trunk.last.total, 0);
+	assert_false(t->trunk.links.waits);
+	/* Nor does one that arrives show that the token has. */
+	cn_linkset_token(&t->trunk.links, 1, 1);
+	cn_trunk_heard(t, &frame, 1);
+	assert_int_equal(t->trunk.links.quiet_at, 1);
+	memset(frame->data, 7, 100);
+	cn_trunk_heard(t, &frame, 1);
+	assert_true(t->trunk.links.quiet_at > 1);
+	ops->links(t, CN_LINKS_FIRST);
+}
+
 /** What a port has not taken is offered again soon; what it has brought is taken at once. */
 static void wait_arm__something_waits__a_short_sleep_or_none(void **state)
 {
@@ -334,6 +358,8 @@ int main(void)
 		cmocka_unit_test(open__netmtu_of_more_than_8_fragments__cut_and_said),
 		cmocka_unit_test(tx__by_what_is_known_of_the_members__link_0_one_or_all),
 		cmocka_unit_test(tx__token_repeated__its_link_gets_no_more_time),
+		cmocka_unit_test(
+			tx__packets_of_the_detector__no_token_and_heartbeats_on_every_link),
 		cmocka_unit_test(tx__token_repeated__every_link),
 		cmocka_unit_test(rx__by_the_second_port__its_link_and_all_links_from_then_on),
 		cmocka_unit_test(wait_arm__something_waits__a_short_sleep_or_none),

@@ -282,6 +282,9 @@ static void report_lost(struct cn_core *c)
 	}
 	for (uint32_t i = 0; i < n; i++) {
 		cn_recorder_note(c->conf.recorder, c->now, CN_REC_SUSPECT, node[i], 0, 0);
+		if (c->detector != NULL && cn_detector_on_lost(c->detector, node[i], c->now)) {
+			continue;
+		}
 		if (!cn_channel_event(
 			    c->conf.channel, &(struct cn_channel_item){
 						     .kind = CN_EVT_SUSPECT, .suspect = node[i]})) {

@@ -372,6 +372,21 @@ void cn_detector_on_packet(struct cn_detector *d, const uint8_t *data, uint32_t 
 	d->stats.dropped += !taken;
 }
 
+bool cn_detector_on_lost(struct cn_detector *d, uint32_t id, cn_ns now)
+{
+	struct cn_detector_node *node = peer_of(d, id);
+	bool all_watched = node != NULL && node->kind == CN_KIND_WATCHED && !d->strangers;
+
+	if (node != NULL && node->head.incarnation != 0) {
+		bury(d, node, false, now);
+		node->ended = 0;
+	}
+	for (uint32_t i = 0; i < d->n; i++) {
+		all_watched &= !d->node[i].member || d->node[i].kind == CN_KIND_WATCHED;
+	}
+	return all_watched;
+}
+
 void cn_detector_on_traffic(struct cn_detector *d, uint32_t id, cn_ns now)
 {
 	struct cn_detector_node *node = peer_of(d, id);

@@ -95,6 +95,15 @@ void cn_detector_quorate(struct cn_detector *d, bool quorate);
 /** A packet for which cn_heartbeat_kind() is neither 0 nor a SEGMENT. @role owner */
 void cn_detector_on_packet(struct cn_detector *d, const uint8_t *data, uint32_t len, cn_ns now);
 
+/**
+ * The transport knows for a fact that this node's daemon has ended, or has left the network. It is
+ * lost at once, and may return with its next heartbeat.
+ *
+ * @return false if membership has to be told, since the node or a member sends no heartbeats
+ * @role owner
+ */
+bool cn_detector_on_lost(struct cn_detector *d, uint32_t node, cn_ns now);
+
 /** A token or PARK packet came from this node; it counts as a heartbeat. @role owner */
 void cn_detector_on_traffic(struct cn_detector *d, uint32_t node, cn_ns now);
 

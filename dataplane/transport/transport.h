@@ -62,6 +62,7 @@ struct cn_transport_conf {
 	bool only_listed;            /**< drop datagrams whose source address is no peer's */
 	bool exact_bind;             /**< bind exactly `local`, several daemons on one host */
 	bool offload;                /**< use segmentation offload where the kernel has it */
+	bool detector;               /**< a failure detector runs: lost() reports facts only */
 	uint32_t netmtu;             /**< totem.netmtu [bytes], 0: from the link */
 	uint32_t rcvbuf;             /**< wanted socket receive buffer [bytes], 0: default */
 	const struct cn_peer *peers; /**< [n_peers], own node included */
@@ -80,6 +81,7 @@ struct cn_transport_caps {
 	uint32_t window;      /**< largest window that its queues are made for [frames]; 0: any */
 	uint32_t links;       /**< ways between two nodes; 0 and 1: one */
 	bool multicast;       /**< "to all" is one datagram on the wire */
+	bool falls_back;      /**< to unicast, for nodes that multicast does not reach */
 };
 
 /** One frame to be sent. */
@@ -182,7 +184,8 @@ struct cn_transport_ops {
 	enum cn_link_state (*check)(struct cn_transport *t, bool rebuild);
 
 	/** Nodes found to be gone since the last call, by a connection's end. NULL: it never
-	 * knows. @return how many, at most max. @role data */
+	 * knows. With conf.detector, only if the node itself has ended it, or our port is down.
+	 * @return how many, at most max. @role data */
 	uint32_t (*lost)(struct cn_transport *t, uint32_t *ret, uint32_t max);
 
 	/**

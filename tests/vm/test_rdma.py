@@ -71,12 +71,13 @@ class Ring(test_dpdk.Ring):
         return int(words[-1]) if got.status == 0 and words and words[-1].isdigit() else None
 
     def timeouts(self, i):
-        """How often node i has lost the token of a running ring, or waited out the consensus."""
-        lost, detected, consensus = (
-            int(self.g.run([self.coronet, "stats", f"memb.{name}"], env=self.env(i))
+        """How often node i has lost the token, or waited out the consensus or a silence."""
+        lost, detected, consensus, silent = (
+            int(self.g.run([self.coronet, "stats", name], env=self.env(i))
                 .text.split()[1])
-            for name in ("operational_token_lost", "failures_detected", "consensus_timeouts"))
-        return [lost - detected, consensus]
+            for name in ("memb.operational_token_lost", "memb.failures_detected",
+                         "memb.consensus_timeouts", "detector.silent"))
+        return [lost - detected, consensus, silent]
 
     def wait_stat(self, i, name, wanted, seconds=test_dpdk.PATIENCE):
         """Waits until a counter has a value."""

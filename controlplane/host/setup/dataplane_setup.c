@@ -569,7 +569,8 @@ enum cn_exit_status cn_planes_open(
 		return CN_EXIT_TRANSPORT;
 	}
 	fill_totem(p);
-	cn_detector_setup_start(p->conf, conf->keys, p->caps.multicast, &p->detector);
+	cn_detector_setup_start(
+		p->conf, conf->keys, p->caps.multicast && !p->caps.falls_back, &p->detector);
 	status = open_engines(p, conf, errbuf, errlen);
 	if (status != CN_EXIT_OK) {
 		return status;

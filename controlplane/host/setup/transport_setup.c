@@ -148,6 +148,7 @@ static int fill(struct cn_uplink *u, const struct cn_uplink_want *want)
 		.only_listed = only_listed,
 		.exact_bind = want->exact_bind,
 		.offload = conf->totem.udp_offload,
+		.detector = conf->detector.mode != CN_CONF_CLASSIC,
 		.netmtu = conf->totem.netmtu,
 		.peers = u->peers,
 		.n_peers = n_peers};

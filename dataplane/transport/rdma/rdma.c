@@ -178,7 +178,8 @@ static void rdma_caps(const struct cn_transport *t, struct cn_transport_caps *re
 			     CN_FRAME_ENCAPSULATION,
 		.rx_capacity = p->rx_capacity,
 		.window = p->window,
-		.multicast = p->multicast};
+		.multicast = p->multicast,
+		.falls_back = true};
 }
 
 static uint32_t rdma_discard(struct cn_transport *t)

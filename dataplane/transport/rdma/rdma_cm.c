@@ -32,7 +32,10 @@
 #define ASKS_AT_LAST CN_SEC(1)
 /** Longer than a port takes to report that it is down after it has lost its routes. */
 #define GOODBYE_WAIT CN_MS(50)
-#define BACKLOG      64
+/** With a failure detector, the goodbye of a failed connection waits so long. The peer would take
+ * it for our end, while we keep our ring. By then it has replaced the connection or lost it too. */
+#define FAILED_WAIT CN_SEC(60)
+#define BACKLOG     64
 
 static void note(struct cn_rdma_cm *m, enum cn_rdma_note_kind kind, void *p)
 {
@@ -93,7 +96,9 @@ static void link_done(struct cn_rdma_cm *m, struct cn_rdma_link *l, cn_ns now)
 		l->qp = NULL;
 	}
 	l->late = true;
-	if (!l->shown) { /* else the wait began in stop() */
+	if (l->failed && m->t->conf.detector && !m->port->iwarp && m->n_late < CN_RDMA_LINKS / 4) {
+		l->deadline = now + FAILED_WAIT;
+	} else if (!l->shown) { /* else the wait began in stop() */
 		l->deadline = now + GOODBYE_WAIT;
 	}
 	m->n_late++;
@@ -164,7 +169,7 @@ void cn_rdma_cm_hang_up(struct cn_rdma_cm *m, cn_ns now)
 {
 	for (uint32_t i = 0; i < m->n_conns; i++) {
 		if (m->conn[i].link != NULL) {
-			link_end(m, m->conn[i].link, now);
+			link_over(m, m->conn[i].link, CN_RDMA_NOTE_CLOSED, now);
 		}
 	}
 }
@@ -173,6 +178,7 @@ void cn_rdma_cm_failed(struct cn_rdma_cm *m, const struct ibv_qp *qp, cn_ns now)
 {
 	for (uint32_t i = 0; i < CN_RDMA_LINKS; i++) {
 		if (m->link[i] != NULL && m->link[i]->qp == qp) {
+			m->link[i]->failed |= m->link[i]->stage == CN_RDMA_ESTABLISHED;
 			link_end(m, m->link[i], now);
 			return;
 		}
@@ -403,9 +409,12 @@ static void link_event(
 		link_failed(m, l, now);
 		break;
 	case RDMA_CM_EVENT_DISCONNECTED:
+		/* On iWARP it may be a TCP reset, which a firewall sends for a node that lives. */
+		link_over(m, l, m->port->iwarp ? CN_RDMA_NOTE_LOST : CN_RDMA_NOTE_CLOSED, now);
+		break;
 	case RDMA_CM_EVENT_DEVICE_REMOVAL:
 	case RDMA_CM_EVENT_ADDR_CHANGE:
-		link_end(m, l, now);
+		link_over(m, l, CN_RDMA_NOTE_CLOSED, now);
 		break;
 	default:
 		break; /* not of a link, or irrelevant */
@@ -460,6 +469,7 @@ static void confirm(struct cn_rdma_cm *m, struct cn_rdma_link *l)
 static void stop(struct cn_rdma_cm *m, struct cn_rdma_link *l, cn_ns now)
 {
 	m->stats.cm_lost += l->stage == CN_RDMA_ESTABLISHED;
+	l->failed |= l->stage == CN_RDMA_ESTABLISHED;
 	l->stage = CN_RDMA_ENDED;
 	conn_free(l, now);
 	l->deadline = now + GOODBYE_WAIT;
@@ -595,6 +605,7 @@ static bool take_note(struct cn_rdma_cm *m, cn_ns now)
 	case CN_RDMA_NOTE_KNOWN:
 	case CN_RDMA_NOTE_UP:
 	case CN_RDMA_NOTE_LOST:
+	case CN_RDMA_NOTE_CLOSED:
 	case CN_RDMA_NOTE_REPLACED:
 	case CN_RDMA_NOTE_STOPPED:
 	case CN_RDMA_NOTE_GONE:

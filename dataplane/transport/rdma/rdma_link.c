@@ -103,7 +103,7 @@ static bool end(struct cn_transport *t, struct cn_rdma_link *l)
 
 void cn_rdma_link_fail(struct cn_transport *t, struct cn_rdma_link *l)
 {
-	if (end(t, l)) {
+	if (end(t, l) && !t->conf.detector) {
 		suspect(t, l->node);
 	}
 }
@@ -331,6 +331,13 @@ static void take_revived(struct cn_transport *t)
 	}
 }
 
+static void take_closed(struct cn_transport *t, struct cn_rdma_link *l)
+{
+	if (end(t, l)) {
+		suspect(t, l->node);
+	}
+}
+
 static void take_note(struct cn_transport *t, const struct cn_rdma_note *n)
 {
 	struct cn_rdma_link *l = n->p;
@@ -347,6 +354,9 @@ static void take_note(struct cn_transport *t, const struct cn_rdma_note *n)
 		break;
 	case CN_RDMA_NOTE_LOST:
 		cn_rdma_link_fail(t, l);
+		break;
+	case CN_RDMA_NOTE_CLOSED:
+		take_closed(t, l);
 		break;
 	case CN_RDMA_NOTE_REPLACED:
 		(void)end(t, l); /* no suspicion */

@@ -2,7 +2,8 @@
 /*
  * Connections as the poll thread sees them: announced by the manager, found by their work requests
  * and queue pairs, and taken down in steps, so that nothing is freed while the device may still
- * touch it. A node whose connection ends is suspected to be gone.
+ * touch it. A node that disconnects is suspected to be gone; without a failure detector, so is one
+ * whose connection fails.
  *
  * Taking down: STOP to the manager, which stops the queue pair and answers STOPPED; everything that
  * was received is read; CLOSE, answered by GONE; what was held is given back; FREE.
@@ -15,7 +16,7 @@
 /** Handles the manager's notes. @return how many. @role data */
 uint32_t cn_rdma_link_notes(struct cn_transport *t);
 
-/** A connection no longer works: takes it down, suspects its node. @role data */
+/** A connection no longer works: takes it down. @role data */
 void cn_rdma_link_fail(struct cn_transport *t, struct cn_rdma_link *l);
 
 /** The completion queue was seen empty: nothing more comes from stopped connections. @role data */

@@ -164,6 +164,7 @@ struct cn_rdma_link {
 	bool shown;      /**< the poll thread knows it */
 	bool active;     /**< we asked for it */
 	bool late;       /**< it is to be freed at its deadline, or once the port is up */
+	bool failed;     /**< it ended by an error on this side; the peer may not know */
 	bool draining;   /**< stopped; the device's last receive is awaited until the deadline */
 	bool drained;    /**< the device has reported its last receive */
 	bool agrees_mtu; /**< the peer lowers the path MTU to the smaller port's, too */

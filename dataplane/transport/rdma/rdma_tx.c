@@ -313,7 +313,9 @@ static bool send_one(struct cn_transport *t, const struct cn_tx *tx)
 	} else if (tx->to != t->conf.me) {
 		p = cn_rdma_link_peer(t, tx->to);
 		t->stats.tx_no_peer += p == NULL;
-		return p == NULL || (p->link != NULL && hold_token(t, tx->frame, tx->to)) ||
+		return p == NULL ||
+		       (p->link != NULL && !cn_vital_is_detector(tx->frame) &&
+			       hold_token(t, tx->frame, tx->to)) ||
 		       send_to(t, tx->frame, p);
 	}
 	if (tx->to == t->conf.me || (tx->to == CN_TO_ALL && tx->loop)) {

@@ -22,6 +22,7 @@ cn_ns bed_now;
 const struct cn_transport_ops *bed_ops;
 struct cn_rdma_conf bed_conf;
 uint32_t bed_netmtu;
+bool bed_detector;
 uint32_t bed_frames;
 uint32_t bed_elem;
 char bed_errbuf[512];
@@ -45,6 +46,7 @@ void bed_reset(void)
 	bed_now = CN_SEC(1);
 	bed_ops = cn_rdma_ops;
 	bed_netmtu = 0;
+	bed_detector = false;
 	bed_frames = 256;
 	bed_elem = CN_POOL_ELEM;
 	bed_errbuf[0] = '\0';
@@ -69,6 +71,7 @@ int bed_open(uint32_t node, uint32_t n)
 			.port = 5405,
 			.bytes = {10, 0, 0, (uint8_t)node}},
 		.group = {.family = CN_FAMILY_IPV4, .port = 5405, .bytes = {239, 1, 1, 1}},
+		.detector = bed_detector,
 		.netmtu = bed_netmtu,
 		.peers = peers,
 		.n_peers = n,

@@ -29,6 +29,7 @@ extern const struct cn_transport_ops *bed_ops;
 /** Settings of the next node to be opened; filled by bed_reset(). */
 extern struct cn_rdma_conf bed_conf;
 extern uint32_t bed_netmtu;
+extern bool bed_detector;
 extern uint32_t bed_frames;
 extern uint32_t bed_elem;
 extern char bed_errbuf[512];

@@ -136,6 +136,27 @@ static void connect__ended_by_the_peer__suspected_at_once_and_again_later(void *
 	bed_expect(3, 500, 7);
 }
 
+/** The node whose retries ran out keeps its ring, so its peer must not take it for ended either. */
+static void connect__with_a_detector__only_a_disconnect_is_reported(void **state)
+{
+	(void)state;
+	bed_detector = true;
+	bed_form(2, CN_RDMA_DATA_RC);
+	for (uint32_t from = 1; from <= 2; from++) {
+		fabric.cut[2 - from] = true;
+		assert_int_equal(bed_send(from, 3 - from, 70, 1), 1);
+		bed_turn(4);
+		assert_int_equal(bed[from - 1].t->rdma.wc_retry, 1);
+		fabric.cut[2 - from] = false;
+		bed_turn(3000);
+		assert_int_equal(bed_connected(1) + bed_connected(2), 2);
+		assert_int_equal(bed[0].n_lost + bed[1].n_lost, 0);
+	}
+	bed_kill(2);
+	bed_turn(3);
+	assert_int_equal(bed[0].n_lost, 1);
+}
+
 static void connect__partition__datagrams_first_and_again_connected(void **state)
 {
 	(void)state;
@@ -674,6 +695,7 @@ int main(void)
 		CASE(connect__confirmation_lost__up_with_the_first_message),
 		CASE(connect__ended_by_the_peer__suspected_at_once_and_again_later),
 		CASE(connect__partition__datagrams_first_and_again_connected),
+		CASE(connect__with_a_detector__only_a_disconnect_is_reported),
 		CASE(connect__never__membership_packets_by_datagram),
 		CASE(connect__fails_at_its_end__addresses_known),
 		CASE(connect__all__no_group_with_data_by_connections),

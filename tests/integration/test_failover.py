@@ -247,11 +247,7 @@ def narrow_port(args, transport, family):
         run.joined()
         run.clients_have(20, WAIT_S)
         run.filter(3, "meta length > 1400 drop")
-        stats = [os.path.join(args.build, "apps", "coronet", "coronet"), "stats",
-                 "detector.probe_missed"]
-        vsrun.wait_for(lambda: int(run.cluster.run(1, stats).stdout.split()[1]) >= 8, WAIT_S,
-                       "node 1 has not found the narrow path")
-        time.sleep(0.5)
+        run.cluster.wait_log(1, "to node 3 has an MTU of only 1400,")
         run.have_had(ALL, [])
         run.cluster.stop(3)
         run.expect([1, 2])

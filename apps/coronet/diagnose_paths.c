@@ -137,8 +137,8 @@ static void report_mtu(const char *where, uint32_t mtu, struct cn_findings *f)
 {
 	cn_findings_add(f, "mtu",
 		"The MTU %s is only %u bytes, so all members use shorter frames: raise it on the "
-		"interfaces and switch ports there, or set totem.netmtu: %u.",
-		where, mtu, mtu);
+		"interfaces and switch ports there.",
+		where, mtu);
 }
 
 /** Reports a fault that every working path of three or more nodes has. @return true if it did */

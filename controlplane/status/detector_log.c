@@ -138,7 +138,7 @@ static void log_path(const struct cn_status *s, uint32_t receiver, uint32_t send
 	} else {
 		cn_log(CN_LOG_TOTEM, LOG_WARNING,
 			"The path from node %u to node %u has an MTU of only %u, so frames are "
-			"shorter. Raise it, or set totem.netmtu to that.",
+			"shorter. Raise it on the interfaces and switch ports.",
 			from, to, p->mtu);
 	}
 }

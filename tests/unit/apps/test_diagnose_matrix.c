@@ -26,7 +26,7 @@
 	"firewalls, or use transport: udpu.\n"
 #define MTU(where)                                                                              \
 	"The MTU " where " is only 1400 bytes, so all members use shorter frames: raise it on " \
-	"the interfaces and switch ports there, or set totem.netmtu: 1400.\n"
+	"the interfaces and switch ports there.\n"
 #define DIFFERS(who, keys, remedy)                                                               \
 	"The configuration of " who " differs from this node's in " keys ". To mend it, " remedy \
 	", and reload or restart.\n"

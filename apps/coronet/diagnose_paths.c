@@ -58,7 +58,8 @@ static struct bundle take_largest(struct pending *p)
 	struct bundle best = {0};
 
 	for (uint32_t i = 0; i < 2 * p->s->n_peers; i++) {
-		struct bundle b = bundle_of(p, i % p->s->n_peers, i < p->s->n_peers);
+		bool to = i < p->s->n_peers;
+		struct bundle b = bundle_of(p, to ? i : i - p->s->n_peers, to);
 
 		if (b.others.n > best.others.n) {
 			best = b;

@@ -149,9 +149,9 @@ static void log_paths(struct cn_detector_log *l, const struct cn_status *s)
 	uint64_t hash = 0;
 
 	for (uint32_t i = 0; i < n_cells; i++) {
-		uint32_t fault[] = {i, s->path[i].fault};
-
-		hash = s->path[i].fault != 0 ? cn_hash(hash + 1, fault, sizeof fault) : hash;
+		if (s->path[i].fault != 0) {
+			hash = cn_hash(hash + i + 1, &s->path[i].fault, 1);
+		}
 	}
 	for (uint32_t i = 0, n = 0; hash != l->paths && i < n_cells; i++) {
 		if (s->path[i].fault != 0 && n++ < CN_DETECTOR_LOG_FAULTS && admits(l)) {
@@ -169,10 +169,9 @@ static void log_settings(struct cn_detector_log *l, const struct cn_status *s)
 	char keys[CN_MATRIX_KEYS_CAP];
 
 	for (const struct cn_status_peer *p = s->peer; p < end; p++) {
-		uint32_t fault[] = {p->id, p->differs, p->other_version};
-
 		if (p->differs != 0 || p->other_version) {
-			hash = cn_hash(hash + 1, fault, sizeof fault);
+			hash = cn_hash(hash + p->id + ((uint64_t)p->other_version << 32),
+				&p->differs, sizeof p->differs);
 		}
 	}
 	for (const struct cn_status_peer *p = s->peer; hash != l->settings && p < end; p++) {

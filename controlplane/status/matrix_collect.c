@@ -229,7 +229,7 @@ static void collect_paths(struct cn_matrix_history *h, const struct cn_snapshot 
 static void collect_words(const struct cn_conf *conf, struct cn_status *s)
 {
 	static const char *const keys[CN_CONF_GROUP_N] = {
-#define KEYS(name, text) text,
+#define KEYS(name, text) (text),
 		CN_CONF_GROUPS(KEYS)
 #undef KEYS
 	};

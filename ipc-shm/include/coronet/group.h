@@ -92,7 +92,8 @@ struct coronet_event {
 	 * The message was delivered SAFE in a regular configuration with quorum, so every later
 	 * quorum has a node that received it, and all before it with the same position.ring. Only
 	 * these may be acknowledged to the outside. Apply the others all the same: their fate is
-	 * open, and another member may even see them confirmed.
+	 * open, and another member may even see them confirmed. With `two_node`, or expected votes
+	 * that were lowered by hand, both sides of a partition can have quorum and confirm.
 	 */
 	bool confirmed;
 	bool own;                     /**< this member sent the message */

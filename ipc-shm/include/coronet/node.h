@@ -16,6 +16,7 @@
  * memory locking and allocator of the process alone. It starts a few threads of its own for
  * membership, the log and the disk. They block signals, and inherit the CPUs and the scheduling
  * policy of the thread that opens the node: pin that thread, or make it real-time, afterwards.
+ * A failed assertion, which is a bug in Coronet, is reported and aborts the process.
  */
 #ifndef CORONET_NODE_H_DEFINED
 #define CORONET_NODE_H_DEFINED

@@ -125,6 +125,7 @@ int main(void)
 	struct coronet_event event;
 	uint64_t number = 0;
 	cs_error_t rc;
+	void *buf;
 	size_t n;
 
 	bad_settings();
@@ -138,6 +139,8 @@ int main(void)
 		EXPECT(coronet_replica_poll(group, -1, NULL), CS_OK);
 		EXPECT(coronet_replica_status(group, &status), CS_OK);
 	}
+	EXPECT(coronet_send(group, "x", 1, CORONET_SAFE), CS_ERR_BAD_OPERATION);
+	EXPECT(coronet_claim(group, 1, &buf), CS_ERR_BAD_OPERATION);
 	EXPECT(coronet_replica_write(group, NULL, 1, NULL), CS_ERR_INVALID_PARAM);
 	EXPECT(coronet_replica_write(group, big, sizeof big, NULL), CS_ERR_TOO_BIG);
 	EXPECT(coronet_replica_write(group, NULL, 0, &number), CS_OK);

@@ -70,6 +70,8 @@ struct coronet_replica_config {
 	 * Optional. The outcome of each own write, once and in order. CS_OK, after its apply(): it
 	 * may be acknowledged. CS_ERR_FAILED_OPERATION: this replica lost the majority, and the
 	 * write may survive or not; the state shows which when the replica is ready again.
+	 * Writes that are open at coronet_leave(), or at a final error of a poll such as
+	 * CS_ERR_LIBRARY, get no call. They too may survive or not.
 	 */
 	void (*done)(void *context, uint64_t number, cs_error_t result);
 
@@ -133,7 +135,8 @@ struct coronet_replica_status {
 
 /**
  * Makes this member a replica. Call it right after joining; from then on send and poll only with
- * the calls below. A new group starts from the present state of its lowest member.
+ * the calls below: the others return CS_ERR_BAD_OPERATION. A new group starts from the present
+ * state of its lowest member.
  *
  * @param config copied
  * @return CS_OK; CS_ERR_INVALID_PARAM: a callback is missing, or a setting is out of range;

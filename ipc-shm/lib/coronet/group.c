@@ -120,6 +120,12 @@ cs_error_t cn_group_commit(struct cn_group *g, size_t len, enum coronet_guarante
 	return commit(g, len, guarantee);
 }
 
+/** A replica counts its own messages as they come back: another one would pass for a write. */
+static inline cs_error_t claim_for_caller(struct cn_group *g, size_t len, void **ret)
+{
+	return CN_LIKELY(g->layer == NULL) ? claim(g, 0, len, ret) : CS_ERR_BAD_OPERATION;
+}
+
 CN_PUBLIC cs_error_t coronet_claim(coronet_group_t group, size_t len, void **buf)
 {
 	struct cn_group *g = cn_group_get(group);
@@ -127,7 +133,7 @@ CN_PUBLIC cs_error_t coronet_claim(coronet_group_t group, size_t len, void **buf
 	if (g == NULL) {
 		return CS_ERR_BAD_HANDLE;
 	}
-	return buf != NULL ? claim(g, 0, len, buf) : CS_ERR_INVALID_PARAM;
+	return buf != NULL ? claim_for_caller(g, len, buf) : CS_ERR_INVALID_PARAM;
 }
 
 CN_PUBLIC cs_error_t coronet_commit(
@@ -166,7 +172,7 @@ CN_PUBLIC cs_error_t coronet_send(
 	if ((data == NULL && len != 0) || !is_guarantee(guarantee)) {
 		return CS_ERR_INVALID_PARAM;
 	}
-	err = claim(g, 0, len, &buf);
+	err = claim_for_caller(g, len, &buf);
 	if (err != CS_OK) {
 		return err;
 	}

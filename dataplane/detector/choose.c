@@ -35,6 +35,25 @@ static bool is_protected(const struct cn_detector *d)
 	return d->quorate || !d->conf.counts_votes;
 }
 
+void cn_choose_forgive(struct cn_detector *d, const uint32_t *members, uint32_t n)
+{
+	uint32_t before = 0;
+
+	for (uint32_t i = 0; i < d->n; i++) {
+		before += d->node[i].member;
+	}
+	if (is_protected(d) && 2 * before >= n) {
+		return;
+	}
+	for (uint32_t k = 0; k < n; k++) {
+		uint32_t idx = cn_detector_index(d, members[k]);
+
+		if (idx != d->n && !d->node[idx].member) {
+			d->node[idx].penalty = 0;
+		}
+	}
+}
+
 cn_ns cn_choose_held_until(
 	const struct cn_detector *d, const struct cn_detector_node *node, cn_ns since)
 {

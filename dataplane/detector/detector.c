@@ -167,6 +167,7 @@ void cn_detector_ring(
 	cn_ns retry = 2 * n > d->n ? d->conf.token_ns : d->conf.interval_ns;
 	uint32_t known = 0;
 
+	cn_choose_forgive(d, members, n);
 	for (uint32_t i = 0, k = 0; i < d->n; i++) {
 		struct cn_detector_node *node = &d->node[i];
 
@@ -275,6 +276,17 @@ static bool same_nodes(const struct cn_heartbeat_head *a, const struct cn_heartb
 	return memcmp(a->digest, b->digest, CN_HEARTBEAT_LIST_DIGESTS * sizeof a->digest[0]) == 0;
 }
 
+/** A node with other settings may have a shorter timeout, so it is answered at its own pace. */
+static bool wants_answer(const struct cn_detector *d, const struct cn_heartbeat_head *h)
+{
+	const uint32_t first = CN_HEARTBEAT_LIST_DIGESTS;
+
+	return (h->flags & CN_HEARTBEAT_AGREED) == 0 ||
+	       ((h->flags & CN_HEARTBEAT_PERIODIC) != 0 &&
+		       memcmp(&h->digest[first], &d->conf.digest[first],
+			       (CN_HEARTBEAT_DIGESTS - first) * sizeof h->digest[0]) != 0);
+}
+
 /** Takes the newest heartbeat of a node into the matrix. */
 static void take_row(
 	struct cn_detector *d, struct cn_detector_node *node, const struct cn_heartbeat *m)
@@ -325,13 +337,19 @@ static bool on_heartbeat(struct cn_detector *d, const struct cn_heartbeat *m, cn
 		node->row_at = now;
 	}
 	set_kind(d, node, CN_KIND_WATCHED);
+	/* Two rings that both have quorum (`two_node`) must not keep each other waiting. */
+	if (d->quorate && (node->head.flags & CN_HEARTBEAT_QUORATE) != 0 && !node->member &&
+		(node->row[d->me].flags & CN_PATH_CHOSEN) == 0 && node->penalty != 0) {
+		node->penalty = 0;
+		touch(d);
+	}
 	heard_at = (m->head.flags & CN_HEARTBEAT_MULTICAST) != 0 ? &node->multicast_at
 								 : &node->unicast_at;
 	if (*heard_at == 0) {
 		touch(d);
 	}
 	*heard_at = CN_MAX(*heard_at, now);
-	if ((m->head.flags & CN_HEARTBEAT_AGREED) == 0) {
+	if (wants_answer(d, &m->head)) {
 		node->asks = true;
 		d->due_at = 0;
 	}
@@ -545,6 +563,7 @@ static uint32_t encode(struct cn_detector *d, uint16_t flags)
 
 	m->head = me->head;
 	m->head.flags |= flags;
+	m->head.flags |= d->quorate && !d->broken && !d->ends_ring ? CN_HEARTBEAT_QUORATE : 0;
 	m->n = 0;
 	for (uint32_t i = 0; i < d->n; i++) {
 		if (me->row[i].flags != 0 && i != d->me) {

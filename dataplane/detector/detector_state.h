@@ -97,6 +97,15 @@ void cn_choose_penalize(
 	struct cn_detector *d, struct cn_detector_node *node, enum cn_penalty penalty, cn_ns now);
 
 /**
+ * To be called before a new ring's members are noted. A node that returns to the others drops its
+ * penalties against them: it lost them because it was cut off itself.
+ *
+ * @param members [n] of the new ring
+ * @role owner
+ */
+void cn_choose_forgive(struct cn_detector *d, const uint32_t *members, uint32_t n);
+
+/**
  * @param since from when the node has been there without a break
  * @return the time before which our ring does not accept it
  * @role owner

@@ -65,7 +65,8 @@ struct cn_path {
 enum cn_heartbeat_flag {
 	CN_HEARTBEAT_MULTICAST = 0x1, /**< this copy was sent by multicast */
 	CN_HEARTBEAT_PERIODIC = 0x2,  /**< it was sent because the interval had passed */
-	CN_HEARTBEAT_AGREED = 0x4     /**< all nodes that the sender chose have chosen the same */
+	CN_HEARTBEAT_AGREED = 0x4,    /**< all nodes that the sender chose have chosen the same */
+	CN_HEARTBEAT_QUORATE = 0x8    /**< its ring has quorum, and is not about to end */
 };
 
 /** What a heartbeat says of its sender. */

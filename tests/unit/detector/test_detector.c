@@ -18,30 +18,41 @@ static struct cn_detector *node[NODES + 1]; /* by id */
 static uint32_t ids[NODES];
 static uint64_t bytes_sent;
 static cn_ns now;
+static uint32_t cut_off; /* id; 0: none */
 
 static void send_packet(
 	void *env, const uint8_t *data, uint32_t len, const uint32_t *to, uint32_t n)
 {
-	(void)env;
+	uint32_t from = *(uint32_t *)env;
+
 	for (uint32_t i = 0; i < n; i++) {
 		bytes_sent += len + HEADERS;
-		if (node[to[i]] != NULL) {
+		if (node[to[i]] != NULL && from != cut_off && to[i] != cut_off) {
 			cn_detector_on_packet(node[to[i]], data, len, now);
 		}
 	}
 }
 
-static void start(uint32_t id, uint32_t n_configured)
+static void start_with(uint32_t id, uint32_t n_configured, uint32_t token_ms)
 {
 	struct cn_detector_conf conf = {.me = id,
-		.incarnation = 7,
-		.interval_ns = CN_MS(300),
-		.silence_ns = CN_SEC(3),
-		.token_ns = CN_SEC(3),
-		.votes = 1};
+		.incarnation = now,
+		.interval_ns = CN_MS(token_ms) / 10,
+		.silence_ns = CN_MS(token_ms),
+		.token_ns = CN_MS(token_ms),
+		.counts_votes = true,
+		.votes = 1,
+		.digest = {[CN_HEARTBEAT_LIST_DIGESTS] = (uint16_t)token_ms}};
 
-	node[id] = cn_detector_init(calloc(1, cn_detector_size()), &conf, send_packet, NULL);
+	free(node[id]);
+	node[id] =
+		cn_detector_init(calloc(1, cn_detector_size()), &conf, send_packet, &ids[id - 1]);
 	cn_detector_nodes(node[id], ids, n_configured);
+}
+
+static void start(uint32_t id, uint32_t n_configured)
+{
+	start_with(id, n_configured, 3000);
 }
 
 static void pass(cn_ns time)
@@ -62,6 +73,28 @@ static uint32_t proposed(uint32_t id)
 	static struct cn_proposal p;
 
 	return cn_detector_propose(node[id], &p) ? p.n_chosen : 0;
+}
+
+/** Installs a ring of the nodes from `first` to `last` on each of them. */
+static void install(uint32_t first, uint32_t last, bool quorate)
+{
+	for (uint32_t id = first; id <= last; id++) {
+		cn_detector_ring(node[id], (struct cn_ring_id){first, now}, &ids[first - 1],
+			last - first + 1, now);
+		cn_detector_quorate(node[id], quorate);
+	}
+}
+
+/** Cuts the last of n nodes off, until both sides have rings. The other side has quorum. */
+static void cut_last(uint32_t n, bool quorate)
+{
+	cut_off = n;
+	pass(CN_SEC(4));
+	assert_int_equal(proposed(1), n - 1);
+	install(1, n - 1, true);
+	install(n, n, quorate);
+	pass(CN_SEC(1));
+	cut_off = 0;
 }
 
 static int reset(void **state)
@@ -118,6 +151,58 @@ static void a_changed_node_list_keeps_the_ring(void **state)
 	assert_int_equal(proposed(2), 3);
 }
 
+static void two_rings_with_quorum_merge_at_once(void **state)
+{
+	(void)state;
+	start(1, 2);
+	start(2, 2);
+	pass(CN_SEC(1));
+	for (int i = 0; i < 3; i++) {
+		install(1, 2, true);
+		cut_last(2, true);
+		pass(CN_MS(500));
+		assert_int_equal(proposed(1), 2);
+	}
+}
+
+static void a_node_that_flapped_keeps_no_sound_node_out(void **state)
+{
+	(void)state;
+	for (uint32_t id = 1; id <= 3; id++) {
+		start(id, 3);
+	}
+	pass(CN_SEC(1));
+	install(1, 3, true);
+	for (uint32_t tokens = 1; tokens <= 8; tokens *= 8) {
+		cut_last(3, false);
+		pass(tokens * CN_SEC(3) - CN_MS(100));
+		assert_int_equal(proposed(1), 0);
+		pass(CN_SEC(1));
+		assert_int_equal(proposed(1), 3);
+		install(1, 3, true);
+	}
+	cn_detector_leave(node[1]);
+	pass(CN_SEC(1));
+	assert_int_equal(proposed(2), 2);
+	install(2, 3, true);
+	start(1, 3);
+	pass(CN_SEC(1));
+	assert_int_equal(proposed(2), 3);
+}
+
+static void a_node_with_a_much_shorter_token_hears_the_others(void **state)
+{
+	(void)state;
+	start(1, 3);
+	start(2, 3);
+	start_with(3, 3, 100);
+	pass(CN_SEC(1));
+	install(1, 3, true);
+	pass(CN_SEC(3));
+	assert_int_equal(cn_detector_stats(node[3])->silent, 0);
+	assert_int_equal(proposed(3), 3);
+}
+
 static void a_heartbeat_survives_the_wire_and_no_part_of_it_does(void **state)
 {
 	static struct cn_heartbeat sent = {.head = {.nodeid = 2, .incarnation = 9, .votes = 3},
@@ -143,6 +228,11 @@ int main(void)
 		cmocka_unit_test_setup_teardown(
 			sixty_four_nodes_stay_below_a_megabit, reset, reset),
 		cmocka_unit_test_setup_teardown(a_changed_node_list_keeps_the_ring, reset, reset),
+		cmocka_unit_test_setup_teardown(two_rings_with_quorum_merge_at_once, reset, reset),
+		cmocka_unit_test_setup_teardown(
+			a_node_that_flapped_keeps_no_sound_node_out, reset, reset),
+		cmocka_unit_test_setup_teardown(
+			a_node_with_a_much_shorter_token_hears_the_others, reset, reset),
 		cmocka_unit_test(a_heartbeat_survives_the_wire_and_no_part_of_it_does),
 	};
 

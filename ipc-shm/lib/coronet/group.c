@@ -2,15 +2,11 @@
 /* The calls on a group's handle; see coronet/group.h for what they promise. */
 #include "ipc-shm/lib/coronet/group_handle.h"
 
-#include "rings/base/clock.h"
-
 #include <errno.h>
 #include <poll.h>
 #include <string.h>
 #include <unistd.h>
 
-/** coronet_wait() looks for an event for so long before it sleeps. */
-#define LINGER CN_US(50)
 /** How far ahead the submit queue is prefetched [bytes]: a commit waits for its own stores. */
 #define PREFETCH 512u
 
@@ -234,18 +230,6 @@ CN_PUBLIC cs_error_t coronet_poll(
 	return CS_OK;
 }
 
-/** Looks for a record for a moment, which is faster than to sleep and be woken. */
-static bool linger(struct cn_group *g)
-{
-	cn_linger_worked(&g->linger);
-	while (!has_record(g)) {
-		if (!cn_linger_turn(&g->linger, cn_clock_now(), LINGER)) {
-			return false;
-		}
-	}
-	return true;
-}
-
 CN_PUBLIC cs_error_t coronet_wait(coronet_group_t group, int timeout_ms)
 {
 	struct cn_group *g = cn_group_get(group);
@@ -259,9 +243,10 @@ CN_PUBLIC cs_error_t coronet_wait(coronet_group_t group, int timeout_ms)
 		return CS_OK;
 	}
 	cn_group_release(g);
-	if (has_record(g) || (g->link.ops->progress == NULL && timeout_ms != 0 && linger(g))) {
+	if (has_record(g)) {
 		return CS_OK;
 	}
+	/* No yielding first: where members share CPUs with the daemons, it delays the delivery. */
 	if (!arm(g)) {
 		return has_record(g) ? CS_OK : g->error;
 	}

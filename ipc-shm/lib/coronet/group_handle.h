@@ -12,7 +12,6 @@
 #include "ipc-shm/lib/coronet/group_view.h"
 #include "ipc-shm/proto/native.h"
 #include "rings/ring/spsc_var.h"
-#include "rings/wake/linger.h"
 
 #include <coronet/group.h>
 
@@ -87,7 +86,6 @@ struct cn_group {
 	uint64_t cursor; /**< next record of the delivery queue */
 	uint64_t ring;   /**< of the last view */
 	bool watched;    /**< the application has the descriptor */
-	struct cn_linger linger;
 	struct cn_group_view view;
 	struct cn_group_large large;
 

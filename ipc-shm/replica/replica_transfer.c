@@ -147,8 +147,9 @@ static uint64_t allowance(const struct cn_replica *r, uint64_t n_chunks)
 {
 	uint64_t half = r->config.backlog / 2;
 	uint64_t n_parts = half / FIRST_PART + CN_REPLICA_CHUNK_WINDOW;
+	uint64_t n = n_parts + n_chunks;
 
-	return 2 * half - (uint64_t)((__uint128_t)half * n_parts / (n_parts + n_chunks));
+	return 2 * half - (half / n * n_parts + half % n * n_parts / n); /* without overflow */
 }
 
 void cn_replica_transfer_retry(struct cn_replica *r, cn_ns delay)

@@ -154,6 +154,20 @@ static uint16_t find(const char *address, bool by_port_name)
 	return RTE_MAX_ETHPORTS;
 }
 
+/* A second start of DPDK probes its devices with these two. */
+int rte_dev_probe(const char *devargs)
+{
+	probe(devargs);
+	return 0;
+}
+
+int rte_eal_hotplug_remove(const char *busname, const char *devname)
+{
+	(void)busname;
+	(void)devname;
+	return 0;
+}
+
 int rte_eth_dev_get_port_by_name(const char *name, uint16_t *port_id)
 {
 	*port_id = find(name, true);

@@ -257,7 +257,9 @@ static void forget(struct cn_detector *d, struct cn_detector_node *node)
 /** The incarnation that we knew has ended. Its packets may still be under way. */
 static void bury(struct cn_detector *d, struct cn_detector_node *node, bool clean, cn_ns now)
 {
-	if (node->member && !clean) {
+	if (clean) {
+		node->penalty = 0; /* so an operator can end a hold-down by restarting the daemon */
+	} else if (node->member) {
 		cn_choose_penalize(d, node, CN_PENALTY_RESTART, now);
 	}
 	d->broken |= node->member;

@@ -264,6 +264,7 @@ void cn_lasting_goal(const struct cn_sim *s, struct cn_check_failover *ret)
 	} else if (kind == CN_LASTING_PATHS) {
 		ret->bound += 4 * interval + 3 * forming; /* the paths fall silent one by one */
 		ret->changes = o->n_nodes;
+		ret->earliest = 0; /* a frame that no member can supply ends the ring sooner */
 	} else if (o->released != 0) {
 		ret->earliest = o->token - o->hold + o->consensus - forming;
 		ret->bound = o->token + o->consensus + 2 * forming;

@@ -190,6 +190,23 @@ static void a_node_that_flapped_keeps_no_sound_node_out(void **state)
 	assert_int_equal(proposed(2), 3);
 }
 
+static void a_clean_restart_ends_a_hold_down(void **state)
+{
+	(void)state;
+	for (uint32_t id = 1; id <= 3; id++) {
+		start(id, 3);
+	}
+	pass(CN_SEC(1));
+	install(1, 3, true);
+	cut_last(3, false);
+	pass(CN_SEC(1));
+	assert_int_equal(proposed(1), 0);
+	cn_detector_leave(node[3]);
+	start(3, 3);
+	pass(CN_SEC(1));
+	assert_int_equal(proposed(1), 3);
+}
+
 static void a_node_with_a_much_shorter_token_hears_the_others(void **state)
 {
 	(void)state;
@@ -233,6 +250,7 @@ int main(void)
 			a_node_that_flapped_keeps_no_sound_node_out, reset, reset),
 		cmocka_unit_test_setup_teardown(
 			a_node_with_a_much_shorter_token_hears_the_others, reset, reset),
+		cmocka_unit_test_setup_teardown(a_clean_restart_ends_a_hold_down, reset, reset),
 		cmocka_unit_test(a_heartbeat_survives_the_wire_and_no_part_of_it_does),
 	};
 

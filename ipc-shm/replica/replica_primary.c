@@ -104,7 +104,11 @@ void cn_replica_primary_view(struct cn_replica *r, const struct coronet_event *e
 			cn_replica_backlog_reset(r, false);
 		}
 	}
-	r->head.version.ring = r->view.ring;
+	/* Beside Corosync a view may have the new ring's number and still the old members. A
+	 * minority must not take that number, with which it would win the next election. */
+	if (v->safe) {
+		r->head.version.ring = r->view.ring;
+	}
 	cn_replica_transfer_view(r);
 }
 

@@ -171,7 +171,7 @@ cs_error_t coronet_replica_write(
 cs_error_t coronet_replica_poll(coronet_group_t group, int timeout_ms, size_t *n);
 
 /**
- * Tells where the replica stands.
+ * Tells where the replica stood after its last poll. Only a poll reports that the daemon is gone.
  *
  * @return CS_OK; CS_ERR_BAD_OPERATION: not a replica
  */

@@ -123,6 +123,30 @@ static void election__longer_history_of_a_minority__loses(void **state)
 	assert_all_have(N1 | N3, 18);
 }
 
+static void election__minority_saw_a_later_ring_beside_corosync__loses(void **state)
+{
+	static const struct coronet_member old[] = {{1, 1}, {2, 2}, {3, 3}};
+	/* A Corosync node's message can precede the new members: the view has the old ones. */
+	const struct coronet_view early = {.members = old, .n_members = 3};
+
+	(void)state;
+	start_three();
+	cn_replica_event(&cn_bus[1].replica,
+		&(struct coronet_event){
+			.type = CORONET_VIEW, .position = {.ring = 100}, .view = &early},
+		false, 0);
+	cn_bus_view(N1, false);
+	cn_bus_view(N2 | N3, true);
+	assert_int_equal(cn_bus_write(3, 8), CS_OK);
+	settle();
+	assert_int_equal(cn_bus[3].n_ok, 1);
+	cn_bus_view(N2, false);
+	cn_bus_view(N3, false);
+	cn_bus_view(N1 | N3, true);
+	settle();
+	assert_all_have(N1 | N3, 18);
+}
+
 static void election__only_a_witness_of_the_latest__waits_then_rolls_back(void **state)
 {
 	(void)state;
@@ -405,6 +429,7 @@ int main(void)
 		cmocka_unit_test(election__no_bootstrap__waits_for_all),
 		cmocka_unit_test(election__equal_versions__lowest_id_wins),
 		cmocka_unit_test(election__longer_history_of_a_minority__loses),
+		cmocka_unit_test(election__minority_saw_a_later_ring_beside_corosync__loses),
 		cmocka_unit_test(election__only_a_witness_of_the_latest__waits_then_rolls_back),
 		cmocka_unit_test(merge__nothing_missed__needs_no_snapshot),
 		cmocka_unit_test(transfer__donor_leaves__another_takes_over),

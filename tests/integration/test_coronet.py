@@ -234,8 +234,11 @@ def endings(args):
                      "Failed to receive the leave message. failed: 2\n", "Node 2 left .* killed"):
             run.cluster.wait_log(1, line)
         change = json.loads(coronet(run, "status", "--json"))["last_change"]
-        if change["failed"] != [2] or run.figures(1)["detector.ended"] != 2:
-            raise vsrun.Failed(f"after a stop and a kill: {change}, {run.figures(1)}")
+        if change["failed"] != [2]:
+            raise vsrun.Failed(f"after a stop and a kill: {change}")
+        # The poll thread publishes its counters later than the control thread its status.
+        vsrun.wait_for(lambda: run.figures(1)["detector.ended"] == 2, 60,
+                       lambda: f"two daemons have ended: {run.figures(1)}")
 
 
 def quorum(args):

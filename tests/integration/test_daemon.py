@@ -11,6 +11,7 @@ import socket
 import subprocess
 import sys
 import time
+import unittest.mock
 
 import isolate
 import netns
@@ -303,7 +304,9 @@ def signals(args):
 def no_memory(args):
     """A node that cannot have the memory for a larger ring says so and leaves; the others go on."""
     with vsrun.Run(args.build, 4, seed=args.seed) as run:
-        run.up(1)
+        # jemalloc would keep spare address space, from which it could serve the larger ring.
+        with unittest.mock.patch.dict(os.environ, MALLOC_CONF="retain:false"):
+            run.up(1)
         daemon = run.cluster.nodes[1].daemon
         sizes = []
         while len(sizes) < 5 or len(set(sizes[-5:])) > 1:  # until no client's rings are mapped

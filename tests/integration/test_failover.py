@@ -164,7 +164,9 @@ def classic(args):
             raise vsrun.Failed("a watcher runs")
         run.kill(3)
         run.expect([1, 2])
-        vsrun.wait_for(lambda: run.timeouts(1) != 0, WAIT_S, "no timeout was counted")
+        # Whose timers expire first depends on where the token was.
+        vsrun.wait_for(lambda: run.timeouts(1) + run.timeouts(2) != 0, WAIT_S,
+                       "no timeout was counted")
 
 
 def silent_host(args):

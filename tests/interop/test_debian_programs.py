@@ -92,6 +92,8 @@ class Sides:
         }[name]
         out = os.path.join(self.dir, f"{name}-{'coronet' if ours else 'debian'}")
         run(["gcc", "-std=gnu17", "-D_GNU_SOURCE", "-O1", "-Wall", "-Werror", "-I" + ROOT,
+             # Behind Debian's headers: coronet-bench needs only libcoronet's from here.
+             "-idirafter", os.path.join(ROOT, "ipc-shm", "include"),
              '-DCN_VERSION="test"', *sources, "-o", out, *self.flags(ours), "-lm"])
         self.made[name, ours] = out
         return out

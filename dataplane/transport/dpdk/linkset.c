@@ -73,6 +73,7 @@ void cn_linkset_enter(struct cn_linkset *ls, enum cn_linkset_phase phase, cn_ns 
 		return;
 	}
 	ls->phase = phase;
+	ls->first_until = now + CN_SEC(1);
 	ls->waits = false;
 	for (uint32_t i = 0; i < ls->n; i++) {
 		struct cn_linkset_link *l = &ls->link[i];
@@ -87,9 +88,9 @@ void cn_linkset_enter(struct cn_linkset *ls, enum cn_linkset_phase phase, cn_ns 
 	choose(ls);
 }
 
-void cn_linkset_met(struct cn_linkset *ls)
+void cn_linkset_met(struct cn_linkset *ls, cn_ns now)
 {
-	if (ls->phase == CN_LINKSET_FIRST) {
+	if (ls->phase == CN_LINKSET_FIRST && now >= ls->first_until) {
 		ls->phase = CN_LINKSET_EVERY;
 		choose(ls);
 	}

@@ -55,6 +55,7 @@ struct cn_linkset {
 	uint32_t n_nodes;
 	bool active;
 	enum cn_linkset_phase phase;
+	cn_ns first_until; /**< FIRST lasts at least until then */
 	cn_ns switch_ns;
 	uint32_t mask;  /**< what a frame takes now */
 	bool waits;     /**< a token is on its way */
@@ -97,11 +98,11 @@ void cn_linkset_enter(struct cn_linkset *ls, enum cn_linkset_phase phase, cn_ns 
 
 /**
  * A ring's frame has come in by a link above 0: its sender uses several, so FIRST becomes EVERY.
+ * Not in the first second of FIRST: other members may still be finishing their synchronisation.
  *
- * @param ls links
  * @role data
  */
-void cn_linkset_met(struct cn_linkset *ls);
+void cn_linkset_met(struct cn_linkset *ls, cn_ns now);
 
 /** Notes when a node was last heard on a link, by whatever frame. @role data */
 void cn_linkset_heard(struct cn_linkset *ls, uint32_t link, uint32_t node, cn_ns when);

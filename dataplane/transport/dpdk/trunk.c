@@ -226,7 +226,7 @@ void cn_trunk_heard(struct cn_transport *t, struct cn_frame *const *f, uint32_t 
 	}
 	cn_linkset_progress(&t->trunk.links, t->port[f[0]->link].now);
 	if (f[0]->link != 0) {
-		cn_linkset_met(&t->trunk.links);
+		cn_linkset_met(&t->trunk.links, t->port[f[0]->link].now);
 	}
 }
 

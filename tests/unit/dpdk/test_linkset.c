@@ -72,18 +72,21 @@ static void mask__heard_on_link_1__every_link(void **state)
 {
 	(void)state;
 	start(false);
-	cn_linkset_met(&ls);
+	cn_linkset_met(&ls, 1);
 	assert_int_equal(ls.phase, CN_LINKSET_EVERY);
 	assert_int_equal(cn_linkset_mask(&ls, false), 3);
 	cn_linkset_enter(&ls, CN_LINKSET_FIRST, 5); /* and the ring knows better */
+	cn_linkset_met(&ls, CN_MS(10));             /* from a member that is not that far yet */
 	assert_int_equal(cn_linkset_mask(&ls, false), 1);
+	cn_linkset_met(&ls, CN_SEC(2));
+	assert_int_equal(cn_linkset_mask(&ls, false), 3);
 }
 
 static void mask__ring_lost_after_all_announced__every_link(void **state)
 {
 	(void)state;
 	start_chosen(false);
-	cn_linkset_met(&ls); /* says nothing new */
+	cn_linkset_met(&ls, 150); /* says nothing new */
 	assert_int_equal(ls.phase, CN_LINKSET_CHOSEN);
 	cn_linkset_enter(&ls, CN_LINKSET_EVERY, 200);
 	assert_int_equal(cn_linkset_mask(&ls, false), 3);

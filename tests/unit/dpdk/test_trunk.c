@@ -293,6 +293,7 @@ static void rx__by_the_second_port__its_link_and_all_links_from_then_on(void **s
 	memset(buf + 40, 0, 2); /* no UDP checksum */
 	segment_resum(buf, 14);
 	assert_int_equal(t->trunk.links.phase, CN_LINKSET_FIRST);
+	t->trunk.links.first_until = 0;
 	wire(1, buf, len);
 	while (receive(&link) == 0 && cn_nic_clock(&t->port[0]) < until) {
 		(void)sched_yield(); /* to the other thread */

@@ -28,7 +28,9 @@ OTHER_SUITE = {
     "integration/test_replicas.py": "replicas",
     "integration/test_service.py": "system",
     "integration/test_quickstart.py": "quickstart",
-    "vm/test_vm.py": "vm-harness",
+    "vm/test_dlm.py": "vm-drivers",
+    "vm/test_dpdk.py": "vm-drivers",
+    "vm/test_vm.py": "vm-drivers",
 }
 
 OTHER_SCHEDULE = {

@@ -165,7 +165,8 @@ class Publishing(unittest.TestCase):
         self.assert_unchanged(pages)
 
     def test_the_manual_shows_the_stored_result(self):
-        shutil.copy(ROOT / "docs/performance.json", self.tree / "docs")
+        for result in ("performance.json", "failover.json"):
+            shutil.copy(ROOT / "docs" / result, self.tree / "docs")
         done, pages = self.publish()
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assert_unchanged(pages)

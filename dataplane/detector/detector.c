@@ -255,7 +255,8 @@ static void forget(struct cn_detector *d, struct cn_detector_node *node)
 }
 
 /** The incarnation that we knew has ended. Its packets may still be under way. */
-static void bury(struct cn_detector *d, struct cn_detector_node *node, bool clean, cn_ns now)
+static void end_incarnation(
+	struct cn_detector *d, struct cn_detector_node *node, bool clean, cn_ns now)
 {
 	if (clean) {
 		node->penalty = 0; /* so an operator can end a hold-down by restarting the daemon */
@@ -329,7 +330,7 @@ static bool on_heartbeat(struct cn_detector *d, const struct cn_heartbeat *m, cn
 	}
 	d->stats.heartbeat_rx++;
 	if (node->head.incarnation != 0 && node->head.incarnation != m->head.incarnation) {
-		bury(d, node, false, now);
+		end_incarnation(d, node, false, now);
 	}
 	/* An overtaken heartbeat is outdated, unless the newer number was false and nothing
 	 * follows. */
@@ -370,7 +371,7 @@ static bool on_ended(struct cn_detector *d, const struct cn_ended *m, cn_ns now)
 
 	if (node != NULL && node->head.incarnation != 0 &&
 		(m->incarnation == node->head.incarnation || CN_MUTANT(any_incarnation))) {
-		bury(d, node, m->clean, now);
+		end_incarnation(d, node, m->clean, now);
 	}
 	return node != NULL; /* it is repeated, and the daemon and its watcher may both send it */
 }
@@ -398,7 +399,7 @@ bool cn_detector_on_lost(struct cn_detector *d, uint32_t id, cn_ns now)
 	bool all_watched = node != NULL && node->kind == CN_KIND_WATCHED && !d->strangers;
 
 	if (node != NULL && node->head.incarnation != 0) {
-		bury(d, node, false, now);
+		end_incarnation(d, node, false, now);
 		node->ended = 0;
 	}
 	for (uint32_t i = 0; i < d->n; i++) {

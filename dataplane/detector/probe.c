@@ -135,7 +135,7 @@ void cn_probe_on_time(struct cn_detector *d, cn_ns now)
 		if (now < p->sent_at + p->timeout_ns) {
 			d->probes.due_at = cn_ns_min(d->probes.due_at, p->sent_at + p->timeout_ns);
 		} else if (p->timeout_ns >= d->conf.interval_ns) {
-			p->sent_at = 0; /* the next check begins anew */
+			p->sent_at = 0; /* the next check starts over */
 			p->multicast &= p->search.mtu != 0;
 		} else {
 			p->timeout_ns *= 2;

@@ -8,7 +8,7 @@
  * It has at most one message in flight, and sends when its group has delivered nothing for
  * PAUSE_MS. So of two senders, the one with the longer pause only listens while the other lives.
  *
- * Each byte on stdin is answered by a line of JSON; after an 'r' the figures start anew. The
+ * Each byte on stdin is answered by a line of JSON; after an 'r' the figures are reset. The
  * program waits for its daemon to start, and ends with stdin.
  */
 #include <corosync/cpg.h>

@@ -379,17 +379,23 @@ def failing(args):
         run.check_daemons()
         stage.mark()
         vsrun.wait_for(stage.flows, 60, "nothing flows any more")
-        more = [{k: v - before[n][k] for k, v in drops(run, n).items()} for n in (1, 2)]
-        counted = sum(sum(d.values()) for d in more)
-        if counted < count * 0.98 or min(min(d.values()) for d in more) == 0:
-            raise vsrun.Failed(f"of {count} packets {counted} are counted as dropped: {more}")
+        more = []
+
+        def counted():
+            more[:] = [{k: v - before[n][k] for k, v in drops(run, n).items()} for n in (1, 2)]
+            return sum(sum(d.values()) for d in more)
+
+        # The daemons publish their counters five times a second.
+        vsrun.wait_for(lambda: counted() >= count * 0.98 and all(all(d.values()) for d in more), 10,
+                       lambda: f"of {count} packets {counted()} are counted as dropped: {more}")
+        total = counted()
         stage.close()
         if stage.rings() != rings:
             raise vsrun.Failed(f"{stage.rings() - rings} membership changes")
         run.finish()
         text = run.verdict(least=200)
         run.stop()
-        return f"{counted} of {count} counted; {text}"
+        return f"{total} of {count} counted; {text}"
 
 
 def mutant(rng, corpus):

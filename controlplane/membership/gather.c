@@ -49,6 +49,24 @@ void cn_gather_enter(struct cn_memb *m, enum cn_memb_cause cause, uint32_t a)
 	}
 }
 
+/*
+ * Sends a JOIN to all as soon as the rate limit allows. Every node answers news with a JOIN, so
+ * JOINs that are damaged on the way, each naming a node that nobody knew, would multiply.
+ */
+static void join_send_all(struct cn_memb *m)
+{
+	cn_ns spacing = m->conf.join_ns / CN_JOIN_RATE;
+	cn_ns repaid_at = CN_MAX(m->joins_repaid_at, m->now) + spacing;
+
+	if (repaid_at > m->now + CN_JOIN_BURST * spacing && !CN_MUTANT(joins_unlimited)) {
+		m->send_at = repaid_at - CN_JOIN_BURST * spacing;
+		return;
+	}
+	m->joins_repaid_at = repaid_at;
+	m->send_at = CN_NEVER;
+	join_send(m, false, CN_TO_ALL);
+}
+
 /* A JOIN goes out after the configured random delay; one that waits already serves for both. */
 static void join_request(struct cn_memb *m)
 {
@@ -57,8 +75,7 @@ static void join_request(struct cn_memb *m)
 		m->send_at = cn_ns_min(m->send_at, m->now + delay);
 		return;
 	}
-	m->send_at = CN_NEVER;
-	join_send(m, false, CN_TO_ALL);
+	join_send_all(m);
 }
 
 /* A leave is told apart by node id 0, and names the leaver last among the failed. */
@@ -506,8 +523,7 @@ enum cn_verdict cn_gather_time(struct cn_memb *m, const struct cn_memb_event *ev
 		consensus_expired(m);
 	}
 	if (m->now >= m->send_at) {
-		m->send_at = CN_NEVER;
-		join_send(m, false, CN_TO_ALL);
+		join_send_all(m);
 	}
 	if (m->now >= m->join_at) {
 		m->join_at = m->now + m->conf.join_ns;

@@ -118,6 +118,8 @@ struct cn_memb {
 	cn_ns loss_at;
 	cn_ns retransmit_at; /**< of the commit token */
 
+	cn_ns joins_repaid_at; /**< when a whole CN_JOIN_BURST may be sent again; no timer */
+
 	struct cn_commit commit; /**< as last sent, or to be sent */
 	uint32_t next;           /**< our successor on the ring being formed */
 	/** ring_id.seq is not on disk yet. RECOVERY holds the commit token back; if that ends the

@@ -58,6 +58,7 @@
 	X(stall_not_probed, "the path to a member that misses frames is not probed at once") \
 	X(loss_shrinks_frames, "one lost probe is taken for a narrow path") \
 	X(mtu_never_grows, "a narrow path is not probed for more") \
+	X(joins_unlimited, "every change of the lists is answered with a JOIN at once") \
 	X(ring_id_reused, "the stored ring number is forgotten at a restart") \
 	X(unstored_seq_used, "an ordinary ring number is used although the disk has failed") \
 	X(start_number_ignored, "every start of a daemon has the same private ring numbers")

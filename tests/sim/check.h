@@ -3,7 +3,7 @@
  * The checkers: each reads a whole trace and reports violations by the name of the broken
  * predicate. They know the predicates and the trace, but not the code that made the trace.
  *
- * 1.1 to 7.2 are the specifications of extended virtual synchrony, X1 to X10 properties of our
+ * 1.1 to 7.2 are the specifications of extended virtual synchrony, X1 to X11 properties of our
  * implementation, L1 to L3 progress once faults have ended, B1 to B4 backpressure, P1 to P6 the
  * parked token, F1 to F4 failover. docs/internals/testing.md lists them all.
  *

@@ -512,6 +512,7 @@ static void start(void *env, uint64_t arg)
 	n->up = true;
 	n->leaving = false;
 	n->born++;
+	n->joins = 0;
 	n->paused_until = 0;
 	n->tail_open = false;
 	n->cut = false;

@@ -45,6 +45,9 @@ struct cn_node {
 
 	struct cn_disk disk;
 
+	cn_ns joins_since; /**< on its own clock; for X11 */
+	uint32_t joins;    /**< sent to all since then */
+
 	/* the daemon */
 	struct cn_pool *pool[2]; /**< by plane */
 	void *pool_mem[2];

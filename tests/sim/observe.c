@@ -287,6 +287,25 @@ static enum cn_cover_event event_of(const struct cn_memb_event *ev)
 	return ev->kind == CN_EV_FRAME ? frame_event(ev->frame) : by_kind[ev->kind];
 }
 
+/** X11: counts the JOINs to all in each `totem.join`. A leave is not limited. */
+static void count_joins(struct cn_node *n, const struct cn_effects *effects, cn_ns now)
+{
+	if (now - n->joins_since >= n->sim->opt.join) {
+		n->joins_since = now;
+		n->joins = 0;
+	}
+	for (uint32_t i = 0; i < effects->n; i++) {
+		const struct cn_effect *e = &effects->e[i];
+
+		if (e->kind == CN_EF_SEND && e->to == CN_TO_ALL &&
+			frame_event(e->frame) == CN_COVER_JOIN &&
+			++n->joins == CN_JOIN_BURST + CN_JOIN_RATE + 2) {
+			cn_check_fail(&n->sim->check, "X11", CN_TRACE_NONE,
+				"node %u sends %u JOINs in one interval", n->id, n->joins);
+		}
+	}
+}
+
 /* Calls that the linker sends here. */
 
 enum cn_verdict __real_cn_memb_step(
@@ -349,6 +368,9 @@ enum cn_verdict __wrap_cn_memb_step(
 		}
 	}
 	v = __real_cn_memb_step(m, ev, now, ret);
+	if (running != NULL) {
+		count_joins(running, ret, now);
+	}
 	if (running == NULL || running->sim->n_events % CHECK_EVERY == 0) {
 		cn_memb_check(m); /* it looks at whole windows: not at every step */
 	}

@@ -51,6 +51,7 @@ MUTANTS = {
     "across_hole": "5",
     "dup_token": "X7",
     "seq_wrap": "L1",
+    "joins_unlimited": "X11",
     "ring_id_reused": "X2",
     "unstored_seq_used": "X2",
     "start_number_ignored": "X2",

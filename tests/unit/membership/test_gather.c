@@ -235,6 +235,18 @@ static void gather_time__join_timer__a_join_every_50_ms(void **state)
 	assert_int_equal(cn_memb_stats(memb())->memb_join_tx, 21);
 }
 
+static void gather_join__news_without_end__joins_are_limited(void **state)
+{
+	(void)state;
+	gathering();
+	for (uint32_t node = 10; node < 110; node++) {
+		assert_int_equal(merge(node, node, 5), CN_OK);
+	}
+	assert_int_equal(cn_memb_stats(memb())->memb_join_tx, CN_JOIN_BURST);
+	cn_memb_world_run(&w, CN_MS(11)); /* one JOIN stands for all that waited */
+	assert_int_equal(cn_memb_stats(memb())->memb_join_tx, CN_JOIN_BURST + 1);
+}
+
 static void gather_enter__send_join__delayed_within_its_bound(void **state)
 {
 	(void)state;
@@ -465,6 +477,7 @@ int main(void)
 		CASE(gather_time__nobody_answers__given_up_after_consensus),
 		CASE(gather_time__agreed_but_no_ring__one_token_time_more),
 		CASE(gather_time__join_timer__a_join_every_50_ms),
+		CASE(gather_join__news_without_end__joins_are_limited),
 		CASE(gather_enter__send_join__delayed_within_its_bound),
 		CASE(gather_foreign__unknown_node__added_known_one_dropped),
 		CASE(gather_suspect__member_only__failed),

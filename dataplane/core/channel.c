@@ -137,8 +137,8 @@ uint32_t cn_channel_commands(struct cn_channel *ch, struct cn_channel_item *ret,
 
 bool cn_channel_event(struct cn_channel *ch, const struct cn_channel_item *it)
 {
-	bool may_fail =
-		it->kind == CN_EVT_FRAME || it->kind == CN_EVT_SUSPECT || it->kind >= CN_EVT_OTHER;
+	bool may_fail = it->kind == CN_EVT_FRAME || it->kind == CN_EVT_SUSPECT ||
+			it->kind == CN_EVT_LINKS || it->kind >= CN_EVT_OTHER;
 
 	return lane_put(&ch->event, it, may_fail);
 }

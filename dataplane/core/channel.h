@@ -61,6 +61,7 @@ enum cn_evt_kind {
 	CN_EVT_SUSPECT,   /**< `suspect`: the transport found this node gone; may be lost */
 	CN_EVT_PROPOSAL,  /**< `proposal` of the failure detector; returned by CN_CMD_PROPOSAL */
 	CN_EVT_CALL,      /**< a module has queued data for its other half; one at a time each */
+	CN_EVT_LINKS,     /**< the transport's links_report() shows a change; may be lost */
 	CN_EVT_QUIT,      /**< the loop has ended */
 	CN_EVT_OTHER = 64
 };
@@ -124,8 +125,9 @@ _Static_assert(sizeof(struct cn_channel_item) <= 32, "two items fit a cache line
 /** Node list that crosses by CN_CMD_PEERS. */
 struct cn_peer_list {
 	uint32_t n;
-	const struct cn_peer *peers; /**< [n] */
-	bool only_listed;            /**< packets from other addresses are dropped */
+	const struct cn_peer *peers;       /**< [n] */
+	bool only_listed;                  /**< packets from other addresses are dropped */
+	const struct cn_links_conf *links; /**< set once the nodes are; NULL: unchanged */
 };
 
 /** Sizes; every pool's frames fit into the rings, so that a PUT never fails. */
@@ -158,7 +160,7 @@ CN_MUST_CHECK bool cn_channel_command(struct cn_channel *ch, const struct cn_cha
 /** Takes at most max commands. @return how many. @role data */
 uint32_t cn_channel_commands(struct cn_channel *ch, struct cn_channel_item *ret, uint32_t max);
 
-/** Data to control. @return as above, for CN_EVT_FRAME, SUSPECT and OTHER. @role data */
+/** Data to control. @return as above, for CN_EVT_FRAME, SUSPECT, LINKS and OTHER. @role data */
 CN_MUST_CHECK bool cn_channel_event(struct cn_channel *ch, const struct cn_channel_item *it);
 
 /** Takes at most max events. @return how many. @role control */

@@ -18,6 +18,7 @@
 #include "dataplane/core/recorder.h"
 #include "dataplane/core/stats.h"
 #include "dataplane/detector/path_mtu.h"
+#include "dataplane/detector/path_wire.h"
 #include "dataplane/totem/wire.h"
 #include "dataplane/totem/wire_layout.h"
 #include "dataplane/transport/vital.h"
@@ -293,6 +294,16 @@ static void report_lost(struct cn_core *c)
 	}
 }
 
+static void report_links(struct cn_core *c)
+{
+	if (c->conf.transport_ops->links_changed != NULL &&
+		c->conf.transport_ops->links_changed(c->conf.transport)) {
+		/* If the queue is full, the control plane has enough reason to look anyway. */
+		(void)!cn_channel_event(
+			c->conf.channel, &(struct cn_channel_item){.kind = CN_EVT_LINKS});
+	}
+}
+
 /* Commands. */
 
 /** The longest frame to make. The interface may carry less than the settings assume, because it was
@@ -305,7 +316,9 @@ static uint32_t longest_frame(struct cn_core *c)
 	c->conf.transport_ops->caps(c->conf.transport, &caps);
 	longest = CN_MIN(c->conf.totem.mcast_max, caps.mcast_max);
 	if (c->detector != NULL) {
-		cn_path_mtu_longest(c->detector, longest + CN_FRAME_ENCAPSULATION);
+		/* If the transport searches the MTUs, the shortest probes measure round trips. */
+		cn_path_mtu_longest(c->detector,
+			caps.fragments ? CN_PATH_MTU_MIN : longest + CN_FRAME_ENCAPSULATION);
 	}
 	return CN_MIN(longest, c->path_mtu - CN_FRAME_ENCAPSULATION);
 }
@@ -388,6 +401,9 @@ static void command_peers(struct cn_core *c, const struct cn_peer_list *list)
 	}
 	if (c->detector != NULL && rc == 0) {
 		cn_detect_peers(c, list);
+	}
+	if (rc == 0 && list->links != NULL && ops->links_set != NULL) {
+		rc = ops->links_set(c->conf.transport, list->links);
 	}
 	if (ops->listed_set != NULL) {
 		ops->listed_set(c->conf.transport, list->only_listed);
@@ -595,6 +611,7 @@ uint32_t cn_core_step(struct cn_core *c, cn_ns now)
 	work += receive(c);
 	work += deliver_blocked(c);
 	report_lost(c);
+	report_links(c);
 	work += c->detector != NULL ? cn_detect_run(c) : 0;
 	if (work != 0 || c->worked) {
 		kick(c); /* a delivery, also the last of the step before, may have freed a sender */

@@ -9,6 +9,8 @@
 #ifndef CN_TRANSPORT_H
 #define CN_TRANSPORT_H
 
+#include "dataplane/transport/address.h"
+#include "dataplane/transport/links.h"
 #include "dataplane/transport/transport_stats.h"
 #include "rings/base/bits.h"
 #include "rings/base/frame.h"
@@ -19,29 +21,12 @@
 #include <stdint.h>
 
 struct cn_dpdk_conf; /* dataplane/transport/dpdk/dpdk_conf.h */
+struct cn_keyring;
 struct cn_pool_conf;
 struct cn_rdma_conf;
 struct cn_stats_page;
 struct cn_pool;
 struct cn_transport; /* an open transport; its layout is the implementation's */
-
-/** Address family of a cn_addr. */
-enum cn_family { CN_FAMILY_NONE, CN_FAMILY_IPV4, CN_FAMILY_IPV6 };
-
-/** An IP address and UDP port. */
-struct cn_addr {
-	uint8_t family;    /**< enum cn_family */
-	uint16_t port;     /**< host order */
-	uint32_t scope;    /**< IPv6 interface index, else 0 */
-	uint8_t bytes[16]; /**< network order; IPv4 uses the first four */
-};
-
-/** One configured node. */
-struct cn_peer {
-	uint32_t node;         /**< node id, not 0 */
-	struct cn_addr addr;   /**< where it receives */
-	struct cn_addr second; /**< same, on link 1; family NONE: it has no such link */
-};
 
 /** How "to all" travels. */
 enum cn_form {
@@ -67,9 +52,11 @@ struct cn_transport_conf {
 	uint32_t rcvbuf;             /**< wanted socket receive buffer [bytes], 0: default */
 	const struct cn_peer *peers; /**< [n_peers], own node included */
 	uint32_t n_peers;
-	struct cn_pool *pool;            /**< received frames come from here; role data's */
-	const struct cn_dpdk_conf *dpdk; /**< its ports; only for the transport "dpdk" */
-	const struct cn_rdma_conf *rdma; /**< its port; only for the transport "rdma" */
+	struct cn_pool *pool;              /**< received frames come from here; role data's */
+	const struct cn_dpdk_conf *dpdk;   /**< its ports; only for the transport "dpdk" */
+	const struct cn_rdma_conf *rdma;   /**< its port; only for the transport "rdma" */
+	const struct cn_links_conf *links; /**< only where knet is spoken; `local` is then unused */
+	struct cn_keyring *keyring;        /**< lent to role data; NULL: in the clear */
 };
 
 /** What an open transport can do. Constant while it is open, but for link_mtu and mcast_max. */
@@ -82,6 +69,7 @@ struct cn_transport_caps {
 	uint32_t links;       /**< ways between two nodes; 0 and 1: one */
 	bool multicast;       /**< "to all" is one datagram on the wire */
 	bool falls_back;      /**< to unicast, for nodes that multicast does not reach */
+	bool fragments;       /**< it finds the paths' MTUs itself, and carries any frame whole */
 };
 
 /** One frame to be sent. */
@@ -202,6 +190,18 @@ struct cn_transport_ops {
 
 	/** Tells it what is known of the members. NULL: there is one link. @role data */
 	void (*links)(struct cn_transport *t, enum cn_links what);
+
+	/**
+	 * Replaces the settings of knet's links; copied. Links that stay keep their state. NULL, or
+	 * -ENOTSUP: it does not speak knet. @return 0; -errno, the old ones stay. @role data
+	 */
+	int (*links_set)(struct cn_transport *t, const struct cn_links_conf *conf);
+	/** @return true if a link's state, use or MTU has changed since the last call; the report
+	 * shows it. NULL: never. @role data */
+	bool (*links_changed)(struct cn_transport *t);
+	/** @return the newest report, valid until the next call; NULL, as the operation may be: it
+	 * does not speak knet. @role control */
+	const struct cn_links_report *(*links_report)(struct cn_transport *t);
 
 	/** Copies the counters. @role any; a value may be a moment old */
 	void (*stats)(const struct cn_transport *t, struct cn_transport_stats *ret);

@@ -26,6 +26,7 @@ STATISTICS = [
     ("dataplane/detector/detector.h", "CN_DETECTOR_STATS", "detector."),
     ("rings/base/verdict.h", "CN_VERDICT_LIST", "srp.rx_"),
     ("dataplane/transport/transport_stats.h", "CN_TRANSPORT_STATS", "transport."),
+    ("dataplane/transport/links.h", "CN_LINKS_STATS", "knet."),
     ("dataplane/transport/dpdk/nic_stats.h", "CN_DPDK_VALUES", "dpdk.N."),
     ("dataplane/transport/dpdk/nic_stats.h", "CN_DPDK_STATS", "dpdk.N."),
     ("dataplane/transport/dpdk/nic_stats.h", "CN_DPDK_POLLS", "dpdk.N."),

@@ -23,6 +23,7 @@ LAYERS = {
     "dataplane/detector": ["dataplane/totem"],
     "dataplane/transport": ["rings/ring"],
     "dataplane/transport/udp": ["dataplane/transport", "rings/ring"],
+    "dataplane/transport/knet": ["dataplane/transport", "rings/ring"],
     "dataplane/transport/dpdk": ["dataplane/transport", "rings/ring", "rings/wake"],
     "dataplane/transport/rdma": ["dataplane/transport", "rings/ring", "rings/arena",
                                  "rings/wake"],

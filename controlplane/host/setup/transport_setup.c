@@ -87,8 +87,8 @@ uint32_t cn_uplink_peers(const struct cn_conf *conf, struct cn_peer *ret, bool *
 
 		if (node->ring[0].sa.sa.sa_family != AF_UNSPEC) {
 			ret[n++] = (struct cn_peer){.node = node->nodeid,
-				.addr = addr_of(&node->ring[0].sa),
-				.second = addr_of(&node->ring[1].sa)};
+				.link[0] = addr_of(&node->ring[0].sa),
+				.link[1] = addr_of(&node->ring[1].sa)};
 		}
 	}
 	/* A group is heard by nodes that nobody has in the list. None can pass them a token, so

@@ -52,7 +52,7 @@ static int set_peers(struct cn_transport *t, const struct cn_peer *p, uint32_t n
 	for (uint32_t i = 0; i < n; i++) {
 		if (p[i].node == 0 || p[i].addr.family != t->conf.local.family ||
 			(t->dpdk.n_ports > 1 &&
-				p[i].second.family != t->dpdk.port[1].local.family)) {
+				p[i].link[1].family != t->dpdk.port[1].local.family)) {
 			return -EINVAL;
 		}
 	}

@@ -106,9 +106,9 @@ static void fill_conf(struct cn_dpdk_conf *dc, struct cn_peer *peers)
 			.poll_core = -1};
 	}
 	peers[0].addr = self[0].local;
-	peers[0].second = self[1].local;
+	peers[0].link[1] = self[1].local;
 	peers[1].addr = peer[0].local;
-	peers[1].second = peer[1].local;
+	peers[1].link[1] = peer[1].local;
 }
 
 /** The peer tells its station on both links. */

@@ -6,6 +6,8 @@ transport_rpath = '$ORIGIN/../' + get_option('libdir') + '/coronet/transports:' 
 # The run path of a program two levels below the build directory. Installing replaces it.
 transport_build_rpath = '$ORIGIN/../../dataplane/transport'
 
+subdir('crypto')
+
 registry_lib = static_library('transport',
   'registry.c',
   'udp/udp.c',

@@ -1,0 +1,233 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Keys, and the layout of a sealed datagram: IV, padding and tag.
+ */
+#include "dataplane/transport/crypto/crypto.h"
+
+#include "dataplane/transport/crypto/cbc.h"
+#include "dataplane/transport/crypto/hmac.h"
+#include "dataplane/transport/crypto/secret.h"
+
+#include <errno.h>
+#include <openssl/evp.h>
+#include <openssl/rand.h>
+#include <string.h>
+
+#define POOL_LEN 1024u /* random bytes that are made at a time */
+#define SEED_LEN 32u
+
+_Static_assert(CN_CRYPTO_HEAD_MAX == CN_CBC_BLOCK, "the IV");
+_Static_assert(CN_CRYPTO_TAIL_MAX == CN_CBC_BLOCK + CN_HMAC_TAG_MAX, "padding and tag");
+
+struct cn_crypto_key {
+	enum cn_crypto_cipher cipher;
+	struct cn_cbc cbc;
+	struct cn_hmac hmac;
+	uint8_t identity[CN_HMAC_TAG_MAX]; /* the tag of nothing; equal for equal keys */
+
+	/* IVs and nonces are AES-CTR's key stream under a random key. RAND_bytes() itself
+	 * allocates, locks and can fail. */
+	EVP_CIPHER_CTX *stream;
+	uint32_t pool_left;
+	uint8_t pool[POOL_LEN];
+};
+
+static int stream_init(struct cn_crypto_key *key)
+{
+	if (RAND_priv_bytes(key->pool, SEED_LEN) != 1) {
+		return -ENOTSUP;
+	}
+	key->stream = cn_cbc_context("AES-256-CTR", key->pool, true);
+	explicit_bzero(key->pool, SEED_LEN);
+	return key->stream != NULL ? 0 : -ENOTSUP;
+}
+
+static void stream_take(struct cn_crypto_key *key, void *ret, uint32_t len)
+{
+	if (key->pool_left < len) {
+		memset(key->pool, 0, POOL_LEN);
+		cn_cbc_run(key->stream, key->pool, POOL_LEN);
+		key->pool_left = POOL_LEN;
+	}
+	key->pool_left -= len;
+	memcpy(ret, key->pool + key->pool_left, len);
+}
+
+int cn_crypto_key_alloc(enum cn_crypto_cipher cipher, enum cn_crypto_hash hash,
+	const uint8_t *bytes, uint32_t len, struct cn_crypto_key **ret)
+{
+	struct cn_crypto_key *key;
+	int r;
+
+	if (hash == CN_HASH_NONE || len < CN_CRYPTO_KEY_MIN || len > CN_CRYPTO_KEY_MAX) {
+		return -EINVAL;
+	}
+	key = cn_secret_alloc(sizeof(*key));
+	if (key == NULL) {
+		return -ENOMEM;
+	}
+	key->cipher = cipher;
+	cn_hmac_init(&key->hmac, hash, bytes, len);
+	cn_hmac_tag(&key->hmac, bytes, 0, key->identity);
+	r = stream_init(key);
+	if (r == 0 && cipher != CN_CIPHER_NONE) {
+		r = cn_cbc_init(&key->cbc, cipher, bytes);
+	}
+	if (r < 0) {
+		cn_crypto_key_free(key);
+		return r;
+	}
+	*ret = key;
+	return 0;
+}
+
+void cn_crypto_key_free(struct cn_crypto_key *key)
+{
+	if (key != NULL) {
+		cn_cbc_fini(&key->cbc);
+		EVP_CIPHER_CTX_free(key->stream);
+		cn_secret_free(key);
+	}
+}
+
+bool cn_crypto_key_equal(const struct cn_crypto_key *a, const struct cn_crypto_key *b)
+{
+	if (a == NULL || b == NULL) {
+		return a == b;
+	}
+	return a->cipher == b->cipher &&
+	       CRYPTO_memcmp(a->identity, b->identity, sizeof(a->identity)) == 0;
+}
+
+static bool encrypts(const struct cn_crypto_key *key)
+{
+	return key != NULL && key->cipher != CN_CIPHER_NONE;
+}
+
+static uint32_t tag_len(const struct cn_crypto_key *key)
+{
+	return key != NULL ? key->hmac.tag_len : 0;
+}
+
+static uint32_t padding_len(uint32_t len)
+{
+	return CN_CBC_BLOCK - len % CN_CBC_BLOCK;
+}
+
+uint32_t cn_crypto_head(const struct cn_crypto_key *key)
+{
+	return encrypts(key) ? CN_CBC_BLOCK : 0;
+}
+
+uint32_t cn_crypto_sealed_len(const struct cn_crypto_key *key, uint32_t len)
+{
+	return len + (encrypts(key) ? CN_CBC_BLOCK + padding_len(len) : 0) + tag_len(key);
+}
+
+uint32_t cn_crypto_fit(const struct cn_crypto_key *key, uint32_t room)
+{
+	if (room < cn_crypto_sealed_len(key, 0)) {
+		return 0;
+	}
+	room -= cn_crypto_head(key) + tag_len(key);
+	return encrypts(key) ? room - room % CN_CBC_BLOCK - 1 : room;
+}
+
+static void add_iv_and_padding(struct cn_crypto_key *key, struct cn_crypto_buf *buf)
+{
+	uint32_t padding = padding_len(buf->len);
+
+	memset(buf->data + buf->len, (int)padding, padding);
+	buf->data -= CN_CBC_BLOCK;
+	buf->len += CN_CBC_BLOCK + padding;
+	stream_take(key, buf->data, CN_CBC_BLOCK);
+}
+
+static void seal_batch(struct cn_crypto_key *key, struct cn_crypto_buf *bufs, uint32_t n)
+{
+	if (encrypts(key)) {
+		for (uint32_t i = 0; i < n; i++) {
+			add_iv_and_padding(key, &bufs[i]);
+		}
+		cn_cbc_encrypt(&key->cbc, bufs, n);
+	}
+	for (uint32_t i = 0; i < n; i++) {
+		cn_hmac_tag(&key->hmac, bufs[i].data, bufs[i].len, bufs[i].data + bufs[i].len);
+		bufs[i].len += key->hmac.tag_len;
+	}
+}
+
+void cn_crypto_seal(struct cn_crypto_key *key, struct cn_crypto_buf *bufs, uint32_t n)
+{
+	for (uint32_t i = 0; key != NULL && i < n; i += CN_CBC_LANES) {
+		seal_batch(key, bufs + i, CN_MIN(n - i, CN_CBC_LANES));
+	}
+}
+
+/* The tag has been checked, so the time that this takes tells a forger nothing. */
+static bool padded(const uint8_t *data, uint32_t len)
+{
+	uint32_t padding = data[len - 1];
+
+	if (padding == 0 || padding > CN_CBC_BLOCK) {
+		return false;
+	}
+	for (uint32_t i = len - padding; i < len; i++) {
+		if (data[i] != padding) {
+			return false;
+		}
+	}
+	return true;
+}
+
+/* When only the cipher changes, both keys accept the tag, and the padding has to tell them apart.
+ * So a failure restores the datagram for the other key. */
+static bool decrypt(struct cn_crypto_key *key, uint8_t *data, uint32_t len, uint32_t *ret_len)
+{
+	uint8_t iv[CN_CBC_BLOCK];
+
+	memcpy(iv, data, sizeof(iv));
+	cn_cbc_decrypt(&key->cbc, data, len);
+	if (!padded(data, len)) {
+		memcpy(data, iv, sizeof(iv));
+		cn_cbc_encrypt(&key->cbc, &(struct cn_crypto_buf){data, len}, 1);
+		return false;
+	}
+	*ret_len = len - CN_CBC_BLOCK - data[len - 1];
+	return true;
+}
+
+bool cn_crypto_open(struct cn_crypto_key *key, struct cn_crypto_buf *buf)
+{
+	uint8_t tag[CN_HMAC_TAG_MAX];
+	uint32_t len;
+
+	if (key == NULL) {
+		return true;
+	}
+	if (buf->len < cn_crypto_sealed_len(key, 0)) {
+		return false;
+	}
+	len = buf->len - key->hmac.tag_len;
+	if (encrypts(key) && len % CN_CBC_BLOCK != 0) {
+		return false;
+	}
+	cn_hmac_tag(&key->hmac, buf->data, len, tag);
+	if (CRYPTO_memcmp(tag, buf->data + len, key->hmac.tag_len) != 0) {
+		return false;
+	}
+	if (encrypts(key) && !decrypt(key, buf->data, len, &len)) {
+		return false;
+	}
+	buf->data += cn_crypto_head(key);
+	buf->len = len;
+	return true;
+}
+
+uint64_t cn_crypto_random(struct cn_crypto_key *key)
+{
+	uint64_t bits;
+
+	stream_take(key, &bits, sizeof(bits));
+	return bits;
+}

@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * One key with its cipher and hash, and the datagrams that it protects, in knet's format:
+ *
+ *   cipher and hash   IV (16) | AES-CBC(packet | PKCS#7 padding) | HMAC(IV | ciphertext)
+ *   hash only         packet | HMAC(packet)
+ *   NULL key          packet
+ *
+ * AES takes the first bytes of the key, HMAC all of them. Sealing and opening work in place, and
+ * neither allocate nor lock. They change the key's contexts, so a key serves one thread at a time.
+ * Transports use keys through keyring.h.
+ */
+#ifndef CN_CRYPTO_H
+#define CN_CRYPTO_H
+
+#include "rings/base/bits.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define CN_CRYPTO_KEY_MIN 128u  /**< shortest key [bytes] */
+#define CN_CRYPTO_KEY_MAX 4096u /**< longest key [bytes] */
+
+#define CN_CRYPTO_HEAD_MAX     16u /**< bytes that any key puts before a packet, at most */
+#define CN_CRYPTO_TAIL_MAX     80u /**< same, behind it */
+#define CN_CRYPTO_OVERHEAD_MAX (CN_CRYPTO_HEAD_MAX + CN_CRYPTO_TAIL_MAX)
+
+/** Values of totem.crypto_cipher. */
+enum cn_crypto_cipher {
+	CN_CIPHER_NONE,
+	CN_CIPHER_AES128,
+	CN_CIPHER_AES192,
+	CN_CIPHER_AES256,
+};
+
+/** Values of totem.crypto_hash. */
+enum cn_crypto_hash {
+	CN_HASH_NONE,
+	CN_HASH_MD5,
+	CN_HASH_SHA1,
+	CN_HASH_SHA256,
+	CN_HASH_SHA384,
+	CN_HASH_SHA512,
+};
+
+/** A packet, or the datagram that carries it. */
+struct cn_crypto_buf {
+	uint8_t *data;
+	uint32_t len;
+};
+
+struct cn_crypto_key;
+
+/**
+ * Builds a key, in secret memory (secret.h).
+ *
+ * @param hash  not CN_HASH_NONE
+ * @param bytes [len, CN_CRYPTO_KEY_MIN to CN_CRYPTO_KEY_MAX] not kept
+ * @return 0; -EINVAL: no hash, or a length out of range; -ENOMEM; -ENOTSUP: libcrypto refuses
+ * @role control
+ */
+CN_MUST_CHECK int cn_crypto_key_alloc(enum cn_crypto_cipher cipher, enum cn_crypto_hash hash,
+	const uint8_t *bytes, uint32_t len, struct cn_crypto_key **ret);
+
+/** Wipes and frees a key; NULL too. @role control */
+void cn_crypto_key_free(struct cn_crypto_key *key);
+
+/** @return whether each opens what the other seals; either may be in use elsewhere. @role any */
+bool cn_crypto_key_equal(const struct cn_crypto_key *a, const struct cn_crypto_key *b);
+
+/** @return bytes that sealing puts before a packet: 16 with a cipher, else 0. @role any */
+uint32_t cn_crypto_head(const struct cn_crypto_key *key);
+
+/** @return length of the datagram for a packet of `len` bytes. @role any */
+uint32_t cn_crypto_sealed_len(const struct cn_crypto_key *key, uint32_t len);
+
+/** @return the longest packet whose datagram has at most `room` bytes; 0: none. @role any */
+uint32_t cn_crypto_fit(const struct cn_crypto_key *key, uint32_t room);
+
+/**
+ * Turns packets into datagrams. A packet needs cn_crypto_head() writable bytes before it, and room
+ * for cn_crypto_sealed_len() bytes from there. Lengths may differ. Four or more packets in one
+ * call are encrypted several times faster than one by one.
+ *
+ * @param bufs [n] the packets; on return the datagrams
+ * @role owner
+ */
+void cn_crypto_seal(struct cn_crypto_key *key, struct cn_crypto_buf *bufs, uint32_t n);
+
+/**
+ * Compares a datagram's tag in constant time, and only then decrypts it.
+ *
+ * @param buf the datagram, untrusted and in private memory; on success the packet within it
+ * @return false: not sealed with this key; *buf and its bytes are unchanged
+ * @role owner
+ */
+CN_MUST_CHECK bool cn_crypto_open(struct cn_crypto_key *key, struct cn_crypto_buf *buf);
+
+/** @return 64 unpredictable bits. `key` is not NULL. @role owner */
+uint64_t cn_crypto_random(struct cn_crypto_key *key);
+
+#endif

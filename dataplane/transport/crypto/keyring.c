@@ -1,0 +1,63 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The two key slots, and the order in which they are tried.
+ */
+#include "dataplane/transport/crypto/keyring.h"
+
+static bool open_with(struct cn_keyring *ring, struct cn_crypto_key *key, struct cn_crypto_buf *buf)
+{
+	if (key == NULL || !cn_crypto_open(key, buf)) {
+		return false;
+	}
+	if (key != ring->send) {
+		cn_keyring_switch(ring);
+	}
+	return true;
+}
+
+bool cn_keyring_open(struct cn_keyring *ring, struct cn_crypto_buf *buf)
+{
+	/* The stricter format goes first: an encrypted datagram also passes for one that is only
+	 * hashed with the same key, and any datagram for a clear one. */
+	bool other_first = cn_crypto_head(ring->other) > cn_crypto_head(ring->send);
+
+	return open_with(ring, other_first ? ring->other : ring->send, buf) ||
+	       open_with(ring, other_first ? ring->send : ring->other, buf) ||
+	       !cn_keyring_authenticates(ring);
+}
+
+bool cn_keyring_authenticates(const struct cn_keyring *ring)
+{
+	return ring->send != NULL && (ring->phase == CN_KEYRING_STEADY || ring->other != NULL);
+}
+
+struct cn_crypto_key *cn_keyring_install(struct cn_keyring *ring, struct cn_crypto_key *next)
+{
+	struct cn_crypto_key *displaced = ring->other;
+
+	ring->other = next;
+	ring->phase = CN_KEYRING_INSTALLED;
+	return displaced;
+}
+
+void cn_keyring_switch(struct cn_keyring *ring)
+{
+	struct cn_crypto_key *previous = ring->send;
+
+	if (ring->phase != CN_KEYRING_INSTALLED) {
+		return;
+	}
+	ring->send = ring->other;
+	ring->other = previous;
+	ring->phase = CN_KEYRING_SWITCHED;
+	ring->generation++;
+}
+
+struct cn_crypto_key *cn_keyring_retire(struct cn_keyring *ring)
+{
+	struct cn_crypto_key *retired = ring->other;
+
+	ring->other = NULL;
+	ring->phase = CN_KEYRING_STEADY;
+	return retired;
+}

@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The keys of a node: one that it sends with and, during a key change, a second one that it also
+ * accepts. A NULL key stands for clear traffic, so a zeroed keyring sends and accepts that.
+ *
+ * The control plane makes the keyring and lends it to the transport, like the frame pool. From
+ * then on it is the poll thread's, and the steps of a key change come as commands. A transport
+ * seals with `send`, which it reads anew for each batch, and opens with cn_keyring_open().
+ */
+#ifndef CN_KEYRING_H
+#define CN_KEYRING_H
+
+#include "dataplane/transport/crypto/crypto.h"
+
+/** What the second slot holds. */
+enum cn_keyring_phase {
+	CN_KEYRING_STEADY,    /**< nothing */
+	CN_KEYRING_INSTALLED, /**< the next key */
+	CN_KEYRING_SWITCHED   /**< the previous key */
+};
+
+/** Two key slots. Only the functions below write it. */
+struct cn_keyring {
+	struct cn_crypto_key *send;
+	struct cn_crypto_key *other;
+	enum cn_keyring_phase phase;
+	uint32_t generation; /**< rises when `send` changes, and with it the overhead */
+};
+
+/**
+ * Opens a datagram with either key, as cn_crypto_open(). The first datagram under the next key
+ * makes this node send with it too: a Corosync node drops the old key within milliseconds.
+ *
+ * @return false: no key fits, and clear traffic is not accepted. @role owner
+ */
+CN_MUST_CHECK bool cn_keyring_open(struct cn_keyring *ring, struct cn_crypto_buf *buf);
+
+/** @return whether all that cn_keyring_open() accepts is authenticated. @role owner */
+bool cn_keyring_authenticates(const struct cn_keyring *ring);
+
+/**
+ * First step of a key change: accepts `next` too, and owns it.
+ *
+ * @return the key that was in the second slot, or NULL; the caller's to free. @role owner
+ */
+CN_MUST_CHECK struct cn_crypto_key *cn_keyring_install(
+	struct cn_keyring *ring, struct cn_crypto_key *next);
+
+/** Second step: sends with the installed key. Does nothing in another phase. @role owner */
+void cn_keyring_switch(struct cn_keyring *ring);
+
+/**
+ * Last step: empties the second slot.
+ *
+ * @return as cn_keyring_install(). @role owner
+ */
+CN_MUST_CHECK struct cn_crypto_key *cn_keyring_retire(struct cn_keyring *ring);
+
+#endif

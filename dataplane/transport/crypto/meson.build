@@ -1,0 +1,13 @@
+# Keys, and sealing and opening of datagrams. hmac.h says why it needs libcrypto's older interface.
+dep_libcrypto = dependency('libcrypto', version: '>=3.0')
+crypto_lib = static_library('transport_crypto',
+  'cbc.c',
+  'crypto.c',
+  'hmac.c',
+  'keyring.c',
+  'secret.c',
+  c_args: '-DOPENSSL_SUPPRESS_DEPRECATED',
+  include_directories: root_inc,
+  dependencies: [dep_libcrypto])
+dep_crypto = declare_dependency(link_with: crypto_lib, include_directories: root_inc,
+  dependencies: [dep_libcrypto])

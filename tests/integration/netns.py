@@ -28,12 +28,14 @@ import sys
 import time
 
 import isolate
+from clusterconf import Knet, conf_text
 
 PREFIX = "10.77.0"
 PREFIX6 = "fd77:77"
 BRIDGE = "cnbr0"
-# Of link 1, where a kind of node has one: its interface, its outer end, its network, its bridge.
+# Of link 1, where a node has one: its interface, its outer end, its network, its bridge.
 SECOND = "10.77.1"
+SECOND6 = "fd77:78"
 BRIDGE2 = "cnbr1"
 # Of nodes behind a router: their network, their bridge. The router is the last address of both.
 ROUTED = "10.77.2"
@@ -167,7 +169,7 @@ class CoronetDpdk(Coronet):
         self.port, self.dpdk, self.second = {}, {}, {}
 
     def conf(self, node, text):
-        form = "udp" if "\ttransport: udp\n" in text else "udpu"
+        form = next((f for f in ("udp", "knet") if f"\ttransport: {f}\n" in text), "udpu")
         text = text.replace(f"\ttransport: {form}\n", "\ttransport: dpdk\n")
         bits = 64 if ":" in node.addr else 24
         port = {"linknumber": 0, "device": self.device, "address": f"{node.addr}/{bits}",
@@ -175,38 +177,16 @@ class CoronetDpdk(Coronet):
         dpdk = {"form": form, "memory": 64, "hugepages": "no", **self.dpdk}
         lines = "".join(f"\t{k}: {v}\n" for k, v in dpdk.items())
         ports = [port]
-        if self.links > 1:
+        if self.links > 1 and "ring1_addr" not in text:
             text = re.sub(rf"(\t+)ring0_addr: {re.escape(PREFIX)}\.(\d+)\n",
                           rf"\g<0>\1ring1_addr: {SECOND}.\2\n", text)
+        if "ring1_addr" in text:
             ports.append({"linknumber": 1, "device": self.device.replace("0", "1"),
                           "address": f"{SECOND}.{node.id}/24", **self.second})
         for p in ports:
             items = "".join(f"\t\t{k}: {v}\n" for k, v in p.items())
             lines += f"\tport {{\n{items}\t}}\n"
         return text + f"dpdk {{\n{lines}}}\n"
-
-
-def conf_text(nodes, transport="udpu", totem=None, system=None, extra=""):
-    """Text of a corosync.conf that both daemons read.
-
-    nodes: {nodeid: address}. totem, system: {key: value}, added to (or replacing) what stands
-    there already; None as a value leaves the key out. extra: more sections, as text. Neither
-    daemon gets a real-time priority unless `system` says so: sched_rr no, nice level 0."""
-    t = {"version": 2, "cluster_name": "netns", "transport": transport}
-    if transport == "knet":
-        t.update(crypto_cipher="none", crypto_hash="none")
-    t.update(totem or {})
-    s = {"sched_rr": "no", "priority": "0", "move_to_root_cgroup": "no"}
-    s.update(system or {})
-    out = [_section("totem", t), _section("system", s),
-           _section("logging", {"to_stderr": "yes", "to_syslog": "no", "to_logfile": "no",
-                                "timestamp": "hires", "debug": "off"})]
-    out.append("nodelist {\n")
-    for nodeid, addr in sorted(nodes.items()):
-        out.append(f"\tnode {{\n\t\tring0_addr: {addr}\n\t\tnodeid: {nodeid}\n"
-                   f"\t\tname: node{nodeid}\n\t}}\n")
-    out.append("}\n")
-    return "".join(out) + extra
 
 
 class Node:
@@ -217,6 +197,8 @@ class Node:
         self.name = f"node{nodeid}"
         self.kind = kind
         self.addr = f"{network}.{nodeid}" if family == 4 else f"{PREFIX6}::{nodeid}"
+        # By link; Cluster adds that of link 1 for knet.
+        self.addrs = {0: self.addr}
         self.bridge = BRIDGE3 if network == ROUTED else BRIDGE
         # Of clusters with a router, and nodes that bypass the kernel.
         self.gateway = None
@@ -234,6 +216,11 @@ class Node:
         self.is_mute = False
         # Beside nodes that bypass the kernel: whose devices do not sum up what it left to its.
         self.is_mixed = False
+
+    @property
+    def links(self):
+        """How many interfaces it has."""
+        return max(self.kind.links, len(self.addrs))
 
     def enter_argv(self, argv):
         return ["nsenter", "-t", str(self.holder.pid), "-m", "-n", "-i", "-u", "--",
@@ -257,16 +244,18 @@ class Node:
         self._plug()
         if self.kind.bypass or self.is_mixed:
             _run(self.enter_argv(["ethtool", "-K", "eth0", "tx", "off"]))
-        if self.kind.links > 1:
+        if self.links > 1:
             _ip("link", "add", f"cnw{self.id}", "type", "veth", "peer", "name", "eth1",
                 "netns", str(self.holder.pid))
             _ip("link", "set", f"cnw{self.id}", "master", BRIDGE2, "up")
-            _run(self.enter_argv(["ethtool", "-K", "eth1", "tx", "off"]))
+            if self.kind.bypass or self.is_mixed:
+                _run(self.enter_argv(["ethtool", "-K", "eth1", "tx", "off"]))
             self.ip("link", "set", "eth1", "up")
         if self.kind.bypass:
             self.ip("link", "set", "eth0", "up")
             return
-        self._address()
+        for link in self.addrs:
+            self._address(link)
 
     def _plug(self):
         _ip("link", "add", f"cnv{self.id}", "type", "veth", "peer", "name", "eth0",
@@ -285,13 +274,14 @@ class Node:
             self.ip("link", "set", "eth0", "address", station)
         self._address()
 
-    def _address(self):
-        if ":" in self.addr:
+    def _address(self, link=0):
+        addr, device = self.addrs[link], f"eth{link}"
+        if ":" in addr:
             # Without duplicate detection, which makes an address unusable for its first second.
-            self.ip("addr", "add", f"{self.addr}/64", "dev", "eth0", "nodad")
+            self.ip("addr", "add", f"{addr}/64", "dev", device, "nodad")
         else:
-            self.ip("addr", "add", f"{self.addr}/24", "dev", "eth0")
-        self.ip("link", "set", "eth0", "up")
+            self.ip("addr", "add", f"{addr}/24", "dev", device)
+        self.ip("link", "set", device, "up")
 
     def ip(self, *args):
         _run(self.enter_argv(["ip", *args]))
@@ -299,9 +289,9 @@ class Node:
     def rules_apply(self):
         """Writes the node's packet filter anew from its fault settings."""
         rules_in, rules_out = [], []
-        if self.cut_from:
-            family = "ip6" if ":" in self.addr else "ip"
-            rules_in.append(f"{family} saddr {{ {', '.join(sorted(self.cut_from))} }} drop")
+        for family in ("ip", "ip6"):
+            if cut := sorted(a for a in self.cut_from if (":" in a) == (family == "ip6")):
+                rules_in.append(f"{family} saddr {{ {', '.join(cut)} }} drop")
         if self.is_deaf:
             rules_in.append("meta l4proto udp drop")
         if self.loss_ppm:
@@ -315,7 +305,8 @@ class Node:
         chains = ""
         for hook, where, rules in (("input", "iifname", rules_in),
                                    ("output", "oifname", rules_out)):
-            lines = "".join(f"    {where} \"eth0\" {r}\n" for r in rules)
+            lines = "".join(f"    {where} \"eth{link}\" {r}\n" for link in self.addrs
+                            for r in rules)
             chains += (f"  chain {hook} {{\n    type filter hook {hook} priority 0; "
                        f"policy accept;\n{lines}  }}\n")
         text = ("table inet faults\ndelete table inet faults\n"
@@ -325,7 +316,7 @@ class Node:
 
     def rules_apply_outside(self, rules_in, rules_out):
         """The same at the bridge: a packet socket sees what comes before any filter of the node."""
-        lines = "".join(f"    {where} \"cnv{self.id}\" {r}\n"
+        lines = "".join(f"    {where} \"cn{'vw'[link]}{self.id}\" {r}\n" for link in self.addrs
                         for where, rules in (("oifname", rules_in), ("iifname", rules_out))
                         for r in rules)
         text = (f"table bridge faults{self.id}\ndelete table bridge faults{self.id}\n"
@@ -341,9 +332,9 @@ class Cluster:
                  family=4, extra="", behind=(), own=()):
         """kinds: {nodeid: Kind}, nodeid 1..254. conf: a whole corosync.conf as text, else one is
         made by conf_text() from transport, totem, system, extra. set_conf() changes one node's.
-        family: 4 or 6, of the nodes' addresses. behind: nodes of another network, behind a router;
-        for kinds that bypass the kernel, IPv4. own: folders of the machine instead of which each
-        node has one of its own, empty at first."""
+        transport: its name, or a Knet. family: 4 or 6, of the nodes' addresses. behind: nodes of
+        another network, behind a router; for kinds that bypass the kernel, IPv4. own: folders of
+        the machine instead of which each node has one of its own, empty at first."""
         self.dir = os.path.join(isolate.directory(), f"c{time.monotonic_ns():x}")
         os.mkdir(self.dir)
         self.nodes = {i: Node(i, k, os.path.join(self.dir, f"n{i}"), family,
@@ -352,8 +343,11 @@ class Cluster:
         self.router = None
         self.processes = []
         self.mtu = mtu
+        self.keyfile = os.path.join(self.dir, "authkey")
+        if isinstance(transport, Knet):
+            transport, totem = "knet", {**self._prepare_knet(transport, family), **(totem or {})}
         if conf is None:
-            addrs = {n.id: n.addr for n in self.nodes.values()}
+            addrs = {n.id: n.addrs for n in self.nodes.values()}
             self.conf = lambda n: conf_text(addrs, transport, totem,
                                             {"state_dir": n.state_dir, **(system or {})}, extra)
         else:
@@ -531,24 +525,32 @@ class Cluster:
             node.rules_apply()
         lossy = any(n.loss_ppm for n in self.nodes.values())
         for node in self.nodes.values():
-            node.ip("link", "set", "eth0", "gso_max_segs", "1" if lossy else "65535")
+            for link in node.addrs:
+                node.ip("link", "set", f"eth{link}", "gso_max_segs", "1" if lossy else "65535")
 
     def rate(self, rate):
         """No node sends more than rate, such as "1gbit", as if its link carried no more."""
         for node in self.nodes.values():
-            _run(node.enter_argv(["tc", "qdisc", "replace", "dev", "eth0", "root", "tbf",
-                                  "rate", rate, "burst", "20kb", "latency", "200ms"]))
+            for link in node.addrs:
+                _run(node.enter_argv(["tc", "qdisc", "replace", "dev", f"eth{link}", "root", "tbf",
+                                      "rate", rate, "burst", "20kb", "latency", "200ms"]))
 
     def partition(self, *groups):
         """Cuts the network into these groups of nodeids; nodes not named are alone."""
         for node in self.nodes.values():
             mine = next((g for g in groups if node.id in g), [node.id])
-            node.cut_from = {n.addr for n in self.nodes.values() if n.id not in mine}
+            node.cut_from = {a for n in self.nodes.values() if n.id not in mine
+                             for a in n.addrs.values()}
             node.rules_apply()
 
     def cable(self, nodeid, link, plugged):
         """Pulls the cable of a node's link, 0 or 1, or plugs it in again."""
         _ip("link", "set", f"cn{'vw'[link]}{nodeid}", "up" if plugged else "down")
+
+    def silence(self, nodeid, link, on=True):
+        """Nothing passes a node's link, 0 or 1, although its interface keeps the carrier."""
+        _ip("link", "set", f"cn{'vw'[link]}{nodeid}",
+            *(["nomaster"] if on else ["master", (self.nodes[nodeid].bridge, BRIDGE2)[link]]))
 
     def merge(self):
         """Ends all partitions and one-way cuts."""
@@ -556,7 +558,7 @@ class Cluster:
 
     def cut(self, source, target):
         """The target no longer hears the source; the other direction stays. Ended by merge()."""
-        self.nodes[target].cut_from.add(self.nodes[source].addr)
+        self.nodes[target].cut_from.update(self.nodes[source].addrs.values())
         self.nodes[target].rules_apply()
 
     def deaf(self, nodeid, on=True):
@@ -630,7 +632,7 @@ class Cluster:
                 node.holder.stdout.close()
             node.daemon = node.holder = None
             # The port would go with its namespace, but only some time after this call.
-            for port in "vw"[:node.kind.links]:
+            for port in "vw"[:node.links]:
                 subprocess.run(["ip", "link", "del", f"cn{port}{node.id}"], check=False,
                                stderr=subprocess.DEVNULL)
         if self.router is not None:
@@ -648,10 +650,19 @@ class Cluster:
 
     # --- helpers -------------------------------------------------------------------------------
 
+    def _prepare_knet(self, knet, family):
+        """Makes the key file and the addresses of link 1. Returns the keys of the totem section."""
+        with open(os.open(self.keyfile, os.O_WRONLY | os.O_CREAT, 0o600), "wb") as f:
+            f.write(os.urandom(256))
+        for node in self.nodes.values() if knet.links > 1 else ():
+            node.addrs[1] = (f"{SECOND}.{node.id}" if (knet.second_family or family) == 4
+                             else f"{SECOND6}::{node.id}")
+        return knet.totem(self.keyfile)
+
     def _build(self):
         _ip("link", "add", BRIDGE, "type", "bridge", "mcast_snooping", "0")
         _ip("link", "set", BRIDGE, "up")
-        if any(n.kind.links > 1 for n in self.nodes.values()):
+        if any(n.links > 1 for n in self.nodes.values()):
             _ip("link", "add", BRIDGE2, "type", "bridge", "mcast_snooping", "0")
             _ip("link", "set", BRIDGE2, "up")
         if any(n.bridge == BRIDGE3 for n in self.nodes.values()):
@@ -661,9 +672,9 @@ class Cluster:
             os.mkdir(node.dir)
             node.is_mixed = any(n.kind.bypass for n in self.nodes.values())
             node.make()
-            if self.mtu != 1500:
-                _ip("link", "set", f"cnv{node.id}", "mtu", str(self.mtu))
-                node.ip("link", "set", "eth0", "mtu", str(self.mtu))
+            for link in node.addrs if self.mtu != 1500 else ():
+                _ip("link", "set", f"cn{'vw'[link]}{node.id}", "mtu", str(self.mtu))
+                node.ip("link", "set", f"eth{link}", "mtu", str(self.mtu))
             _write(node.conf, node.kind.conf(node, self.conf(node)))
 
     def _build_router(self):
@@ -692,11 +703,6 @@ class Cluster:
     def _signal(node, signum):
         if node.daemon is not None and node.daemon.poll() is None:
             node.daemon.send_signal(signum)
-
-
-def _section(name, items):
-    lines = "".join(f"\t{k}: {v}\n" for k, v in items.items() if v is not None)
-    return f"{name} {{\n{lines}}}\n"
 
 
 def _folders_with(top, wanted):

@@ -55,7 +55,7 @@ void cn_control_blackbox(struct cn_control *c)
 static void poll_log_files(struct cn_control *c)
 {
 	static const char *const names[CN_LOG_SUBSYS_N] = {
-		"log0", "log1", "log2", "log3", "log4", "log5"};
+		"log0", "log1", "log2", "log3", "log4", "log5", "log6"};
 
 	for (uint32_t i = 0; i < CN_LOG_SUBSYS_N; i++) {
 		struct cn_file_health *h = &c->log_health[i];

@@ -24,13 +24,14 @@ enum cn_log_subsys {
 	CN_LOG_SYNC,
 	CN_LOG_CPG,
 	CN_LOG_QB,
+	CN_LOG_KNET,
 	CN_LOG_SUBSYS_N
 };
 
 /** Initialiser of an array with their names. */
-#define CN_LOG_SUBSYS_NAMES                                  \
-	{                                                    \
-		"MAIN", "SERV", "TOTEM", "SYNC", "CPG", "QB" \
+#define CN_LOG_SUBSYS_NAMES                                          \
+	{                                                            \
+		"MAIN", "SERV", "TOTEM", "SYNC", "CPG", "QB", "KNET" \
 	}
 
 /**

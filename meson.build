@@ -30,13 +30,6 @@ elif get_option('mutant') != ''
     language: 'c')
 endif
 
-# Transports that this version does not have yet: auto leaves them out, asking for one is an error.
-foreach name : ['knet']
-  if get_option(name).enabled()
-    error('-D' + name + '=enabled: this version has no transport over ' + name)
-  endif
-endforeach
-
 root_inc = include_directories('.')
 dep_threads = dependency('threads')
 dep_qb = dependency('libqb')

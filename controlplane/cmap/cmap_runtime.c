@@ -54,15 +54,13 @@ void cn_cmap_runtime_conf(struct cn_map *m, const struct cn_conf *conf)
 		{"heartbeat_failures_allowed", t->heartbeat_failures_allowed},
 		{"max_network_delay", t->max_network_delay_ms},
 		{"miss_count_const", t->miss_count},
-		{"knet_pmtud_interval", cn_map_u32(m, "totem.knet_pmtud_interval", 30)},
-		{"knet_mtu", cn_map_u32(m, "totem.knet_mtu", 0)},
-		{"knet_compression_threshold",
-			cn_map_u32(m, "totem.knet_compression_threshold", 0)},
+		{"knet_pmtud_interval", conf->knet.pmtud_interval_s},
+		{"knet_mtu", conf->knet.mtu},
+		{"knet_compression_threshold", conf->knet.compression_threshold},
 		{"block_unlisted_ips", t->block_unlisted_ips},
 		{"cancel_token_hold_on_retransmit", t->cancel_token_hold_on_retransmit},
 	};
-	const char *model = cn_map_str(m, "totem.knet_compression_model");
-	int32_t level = 0;
+	const char *model = conf->knet.compression_model;
 	char key[KEY];
 
 	put_file(m, conf->file);
@@ -71,8 +69,8 @@ void cn_cmap_runtime_conf(struct cn_map *m, const struct cn_conf *conf)
 		put_u32(m, key, values[i].v);
 	}
 	put_str(m, "runtime.config.totem.knet_compression_model", model == NULL ? "none" : model);
-	(void)cn_map_get_num(m, "totem.knet_compression_level", CN_MAP_I32, &level);
-	(void)cn_map_set_num(m, "runtime.config.totem.knet_compression_level", CN_MAP_I32, &level);
+	(void)cn_map_set_num(m, "runtime.config.totem.knet_compression_level", CN_MAP_I32,
+		&conf->knet.compression_level);
 	for (unsigned n = 0; n < CN_CONF_LINKS; n++) {
 		if (!conf->link[n].configured) {
 			continue;

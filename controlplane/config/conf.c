@@ -29,6 +29,8 @@ void cn_conf_fini(struct cn_conf *c)
 	free(c->totem.crypto_cipher);
 	free(c->totem.crypto_hash);
 	free(c->totem.crypto_model);
+	free(c->totem.keyfile);
+	free(c->knet.compression_model);
 	for (size_t i = 0; i < CN_CONF_LINKS; i++) {
 		free(c->link[i].knet_transport);
 		free(c->link[i].mcastaddr);
@@ -72,6 +74,32 @@ int cn_conf_string(char **dst, const char *text)
 	free(*dst);
 	*dst = copy;
 	return 0;
+}
+
+bool cn_conf_is_knet(const struct cn_conf *c)
+{
+	return c->totem.transport == CN_CONF_KNET ||
+	       (c->totem.transport == CN_CONF_DPDK && c->dpdk.form == CN_CONF_FORM_KNET);
+}
+
+unsigned cn_conf_first_link(const struct cn_conf *c)
+{
+	for (unsigned i = 0; i < CN_CONF_LINKS && c->totem.transport == CN_CONF_KNET; i++) {
+		if (c->link[i].has_addresses) {
+			return i;
+		}
+	}
+	return 0;
+}
+
+const struct cn_conf_node *cn_conf_find_node(const struct cn_conf *c, uint32_t nodeid)
+{
+	for (size_t i = 0; i < c->n_nodes; i++) {
+		if (c->nodes[i].nodeid == nodeid) {
+			return &c->nodes[i];
+		}
+	}
+	return NULL;
 }
 
 const char *cn_conf_addr_text(const union cn_conf_sockaddr *a, char *ret, size_t cap)

@@ -10,11 +10,10 @@
 #include "controlplane/config/conf_detector.h"
 #include "controlplane/config/conf_parse.h"
 #include "controlplane/config/conf_rdma.h"
+#include "controlplane/config/conf_sockaddr.h"
 
-#include <netinet/in.h>
 #include <stdbool.h>
 #include <stdint.h>
-#include <sys/socket.h>
 
 /** Most links between two nodes. */
 #define CN_CONF_LINKS (CN_CONF_LINK_LAST + 1u)
@@ -27,13 +26,6 @@
 
 /** Longest name of a logging subsystem [bytes]. */
 #define CN_CONF_SUBSYS_NAME_MAX 63u
-
-/** An IPv4 or IPv6 address with port, as system calls take it. */
-union cn_conf_sockaddr {
-	struct sockaddr sa;
-	struct sockaddr_in in;
-	struct sockaddr_in6 in6;
-};
 
 /** The totem section. Times that the file leaves out are derived; here they are always set. */
 struct cn_conf_totem {
@@ -75,6 +67,16 @@ struct cn_conf_totem {
 	bool cancel_token_hold_on_retransmit;
 	bool clear_node_high_bit, secauth;
 	char *crypto_cipher, *crypto_hash, *crypto_model;
+	char *keyfile; /**< as written, or NULL */
+};
+
+/** The keys totem.knet_*, which hold for all links. */
+struct cn_conf_knet {
+	uint32_t pmtud_interval_s;
+	uint32_t mtu;            /**< of IP packets [bytes]; 0: the paths are probed */
+	char *compression_model; /**< with which Corosync nodes compress; NULL: they do not */
+	uint32_t compression_threshold; /**< [bytes] */
+	int32_t compression_level;
 };
 
 /** One link: its interface section and what follows from it. */
@@ -185,6 +187,7 @@ struct cn_conf {
 	char *builtin_state_dir; /**< the default that STATE_DIRECTORY has replaced; or NULL */
 	struct cn_conf_totem totem;
 	struct cn_conf_detector detector;
+	struct cn_conf_knet knet;
 	struct cn_conf_link link[CN_CONF_LINKS];
 	struct cn_conf_node *nodes; /**< [n_nodes], in order of the file */
 	size_t n_nodes;
@@ -218,33 +221,13 @@ void cn_conf_fini(struct cn_conf *c);
  */
 CN_MUST_CHECK int cn_conf_string(char **dst, const char *text);
 
-/**
- * Writes an address as text, without port.
- *
- * @param a   address; family 0 gives "-"
- * @param ret [cap bytes]
- * @param cap at least INET6_ADDRSTRLEN
- * @return ret
- * @role any
- */
-const char *cn_conf_addr_text(const union cn_conf_sockaddr *a, char *ret, size_t cap);
+/** @return whether packets travel in knet's format, by kernel sockets or by DPDK. @role any */
+bool cn_conf_is_knet(const struct cn_conf *c);
 
-/**
- * Sets the port of an address.
- *
- * @param a    address; without family nothing happens
- * @param port host order
- * @role any
- */
-void cn_conf_addr_set_port(union cn_conf_sockaddr *a, uint16_t port);
+/** @return the lowest link on which nodes have addresses; 0 unless knet lacks it. @role any */
+unsigned cn_conf_first_link(const struct cn_conf *c);
 
-/**
- * Compares two addresses, without their ports.
- *
- * @param a,b addresses
- * @return true if family and address are equal
- * @role any
- */
-bool cn_conf_addr_equal(const union cn_conf_sockaddr *a, const union cn_conf_sockaddr *b);
+/** @return the node with that id; NULL: it is not in the nodelist. @role any */
+const struct cn_conf_node *cn_conf_find_node(const struct cn_conf *c, uint32_t nodeid);
 
 #endif

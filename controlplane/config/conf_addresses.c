@@ -205,7 +205,8 @@ static void check_link(struct cn_conf_job *j, struct entry *entries, size_t n)
 	for (size_t i = 0; i < n; i++) {
 		bool is_own = entries[i].node == &j->c->nodes[j->c->local];
 		check_family(j, &entries[i], &entries[0]);
-		check_unicast(j, &entries[i], is_own && n > 1 && entries[i].link == 0);
+		check_unicast(j, &entries[i],
+			is_own && n > 1 && entries[i].link == cn_conf_first_link(j->c));
 		if (has_remote) {
 			check_loopback(j, &entries[i]);
 		}

@@ -8,6 +8,7 @@
 #include "controlplane/config/conf_addresses.h"
 #include "controlplane/config/conf_dpdk.h"
 #include "controlplane/config/conf_job.h"
+#include "controlplane/config/conf_knet.h"
 #include "controlplane/config/conf_links.h"
 #include "controlplane/config/conf_local.h"
 #include "controlplane/config/conf_logging.h"
@@ -58,44 +59,6 @@ static int scalars(struct cn_conf_job *j)
 	return err;
 }
 
-static bool has_transport(const struct cn_conf_job *j)
-{
-	return (j->e->transports & 1u << j->c->totem.transport) != 0;
-}
-
-static void check_transport(struct cn_conf_job *j)
-{
-	static const char *const names[] = {"knet", "udpu", "udp", "dpdk", "rdma"};
-	enum cn_conf_transport t = j->c->totem.transport;
-	char built[64];
-	size_t at = 0;
-
-	if (has_transport(j)) {
-		return;
-	}
-	built[0] = '\0';
-	for (unsigned i = 0; i < CN_CONF_TRANSPORT_N; i++) {
-		if ((j->e->transports & 1u << i) != 0) {
-			at += (size_t)snprintf(built + at, sizeof built - at, "%s%s",
-				at == 0                            ? ""
-				: j->e->transports >> (i + 1) == 0 ? " and "
-								   : ", ",
-				names[i]);
-		}
-	}
-	if (cn_conf_job_written(j, "totem.transport")) {
-		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, "totem.transport",
-			"transport is \"%s\", which is not built in: allowed are %s", names[t],
-			built);
-	} else {
-		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, "totem.version",
-			"totem.transport is not written, which means knet, and knet is not built "
-			"in: "
-			"allowed are %s",
-			built);
-	}
-}
-
 static int crypto(struct cn_conf_job *j)
 {
 	struct cn_conf_totem *t = &j->c->totem;
@@ -120,7 +83,7 @@ static int crypto(struct cn_conf_job *j)
 			"crypto_cipher is \"%s\" without a crypto_hash: it needs one that is not "
 			"none",
 			t->crypto_cipher);
-	} else if ((cipher || hash) && t->transport != CN_CONF_KNET) {
+	} else if ((cipher || hash) && !cn_conf_is_knet(j->c)) {
 		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, key,
 			"encryption is on (crypto_cipher \"%s\", crypto_hash \"%s\"): with udp, "
 			"udpu, dpdk and rdma only none is allowed",
@@ -151,7 +114,6 @@ static int totem(struct cn_conf_job *j)
 		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, "totem.version",
 			"totem.version is not written: it must be, and be 2");
 	}
-	check_transport(j);
 	t->has_config_version = cn_conf_job_written(j, "totem.config_version");
 	if (!cn_conf_job_written(j, "totem.ip_version")) {
 		t->ip_version = t->transport == CN_CONF_UDP ? CN_CONF_IPV4 : CN_CONF_IPV6_4;
@@ -264,12 +226,8 @@ static int ring(struct cn_conf_job *j)
 {
 	size_t n_first = 0;
 	size_t first_link = 0;
-
-	if (!has_transport(j)) {
-		return 0; /* the rules for nodes and links are the transport's: one refusal is
-			     enough */
-	}
 	int err = cn_conf_links_apply(j);
+
 	if (err == 0) {
 		err = cn_conf_dpdk_apply(j);
 	}
@@ -292,6 +250,7 @@ static int ring(struct cn_conf_job *j)
 	cn_conf_links_finish(j);
 	cn_conf_dpdk_finish(j);
 	cn_conf_timers_apply(j, n_first);
+	cn_conf_knet_check(j);
 	return cn_conf_addresses_check(j);
 }
 

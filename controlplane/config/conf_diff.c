@@ -4,12 +4,20 @@
  */
 #include "controlplane/config/conf_diff.h"
 
+#include "controlplane/config/conf_parse.h"
 #include "controlplane/config/schema.h"
 #include "rings/base/assert.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+
+#define INTERFACE "totem.interface."
+
+static uint32_t link_bit(uint32_t link)
+{
+	return link <= CN_CONF_LINK_LAST ? 1u << link : 0;
+}
 
 static bool same_value(const struct cn_conf_item *a, const struct cn_conf_item *b)
 {
@@ -28,14 +36,46 @@ static bool same_value(const struct cn_conf_item *a, const struct cn_conf_item *
 	return row->type == CN_SCHEMA_BOOL ? (x.u & 1u) == (y.u & 1u) : x.u == y.u;
 }
 
-static void add(
-	struct cn_conf_changes *c, const struct cn_conf_item *from, const struct cn_conf_item *to)
+/** @return a bit for each link on which some node has an address */
+static uint32_t links_of(const struct cn_conf_tree *t)
+{
+	uint32_t links = 0;
+
+	for (size_t i = 0; i < t->n_sorted; i++) {
+		const char *path = t->sorted[i]->path;
+		const struct cn_schema_row *row =
+			strstr(path, "_addr") != NULL ? cn_schema_find(path) : NULL;
+
+		if (row != NULL && strcmp(row->key, "nodelist.node.#.ring#_addr") == 0) {
+			links |= link_bit(cn_schema_index(row, path, 1));
+		}
+	}
+	return links;
+}
+
+uint32_t cn_conf_diff_links(const struct cn_conf_tree *from, const struct cn_conf_tree *to)
+{
+	return links_of(from) ^ links_of(to);
+}
+
+bool cn_conf_diff_is_fixed(const char *path, uint32_t links)
+{
+	const struct cn_schema_row *row = cn_schema_find(path);
+
+	if (row == NULL || row->when != CN_SCHEMA_START) {
+		return false;
+	}
+	return strncmp(path, INTERFACE, strlen(INTERFACE)) != 0 ||
+	       (links & link_bit(cn_schema_index(row, path, 0))) == 0;
+}
+
+static void add(struct cn_conf_changes *c, uint32_t links, const struct cn_conf_item *from,
+	const struct cn_conf_item *to)
 {
 	cn_assert(from != NULL || to != NULL);
 	const char *path = from != NULL ? from->path : to->path;
-	const struct cn_schema_row *row = cn_schema_find(path);
-	bool restart = row != NULL && row->when == CN_SCHEMA_START &&
-		       (row->flags & CN_SCHEMA_NO_EFFECT) == 0;
+	bool restart = cn_conf_diff_is_fixed(path, links) &&
+		       (cn_schema_find(path)->flags & CN_SCHEMA_NO_EFFECT) == 0;
 
 	c->c[c->n++] = (struct cn_conf_diff_key){
 		.path = path,
@@ -50,6 +90,7 @@ int cn_conf_diff(
 	const struct cn_conf_tree *from, const struct cn_conf_tree *to, struct cn_conf_changes *ret)
 {
 	struct cn_conf_changes c = {0};
+	uint32_t links = cn_conf_diff_links(from, to);
 	size_t i = 0;
 	size_t k = 0;
 
@@ -62,11 +103,11 @@ int cn_conf_diff(
 		const struct cn_conf_item *b = k < to->n_sorted ? to->sorted[k] : NULL;
 		int order = a == NULL ? 1 : b == NULL ? -1 : strcmp(a->path, b->path);
 		if (order < 0) {
-			add(&c, a, NULL);
+			add(&c, links, a, NULL);
 		} else if (order > 0) {
-			add(&c, NULL, b);
+			add(&c, links, NULL, b);
 		} else if (!same_value(a, b)) {
-			add(&c, a, b);
+			add(&c, links, a, b);
 		}
 		i += order <= 0;
 		k += order >= 0;

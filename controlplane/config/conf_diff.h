@@ -36,6 +36,26 @@ CN_MUST_CHECK int cn_conf_diff(const struct cn_conf_tree *from, const struct cn_
 	struct cn_conf_changes *ret);
 
 /**
+ * Finds the links that a reload adds or removes.
+ *
+ * @param from,to sealed trees
+ * @return a bit for each link on which nodes have addresses in only one of them
+ * @role any
+ */
+uint32_t cn_conf_diff_links(const struct cn_conf_tree *from, const struct cn_conf_tree *to);
+
+/**
+ * Says whether a key keeps its value until a restart. The interface section of a link that is added
+ * or removed does not: it comes and goes with the link.
+ *
+ * @param path  of the key
+ * @param links result of cn_conf_diff_links()
+ * @return true if so
+ * @role any
+ */
+bool cn_conf_diff_is_fixed(const char *path, uint32_t links);
+
+/**
  * Frees a result.
  *
  * @param c result; NULL and a zeroed one are fine

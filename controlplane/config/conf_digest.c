@@ -81,8 +81,8 @@ static void add_nodes(const struct cn_conf *c, uint64_t *h)
 		add_number(&id, n->nodeid);
 		addresses = id;
 		name_votes = id;
-		/* Only link 0: transports with one link and with two may share a ring. */
-		add_address(&addresses, &n->ring[0].sa);
+		/* Only the first link: transports with one link and with two may share a ring. */
+		add_address(&addresses, &n->ring[cn_conf_first_link(c)].sa);
 		add_text(&name_votes, n->name);
 		add_number(&name_votes, n->quorum_votes);
 		h[CN_CONF_GROUP_NODES] += scramble(id);

@@ -215,7 +215,7 @@ void cn_conf_dpdk_finish(struct cn_conf_job *j)
 	if (j->c->totem.transport != CN_CONF_DPDK || j->c->n_nodes == 0) {
 		return;
 	}
-	if (j->c->totem.link_mode == CN_CONF_RR) {
+	if (j->c->totem.link_mode == CN_CONF_RR && !cn_conf_is_knet(j->c)) {
 		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, "totem.link_mode",
 			"link_mode is \"rr\": with transport dpdk passive and active are allowed");
 	}

@@ -257,10 +257,6 @@ int cn_conf_env_nodeid(const char *text, uint32_t *ret)
 	return 0;
 }
 
-/** Transports of this version. Whether a module can be loaded is checked in preflight. */
-#define TRANSPORTS \
-	(1u << CN_CONF_UDPU | 1u << CN_CONF_UDP | 1u << CN_CONF_DPDK | 1u << CN_CONF_RDMA)
-
 int cn_conf_env_system(struct cn_conf_env *e, struct cn_conf_diags *d)
 {
 	struct host *h = calloc(1, sizeof *h);
@@ -271,7 +267,6 @@ int cn_conf_env_system(struct cn_conf_env *e, struct cn_conf_diags *d)
 		.root = geteuid() == 0,
 		.runtime_dir = secure_getenv("CORONET_RUNTIME_DIR"),
 		.state_dirs = secure_getenv("STATE_DIRECTORY"),
-		.transports = TRANSPORTS,
 		.resolve = sys_resolve,
 		.reverse = sys_reverse,
 		.user = sys_user,

@@ -23,7 +23,6 @@ struct cn_conf_env {
 	const char *state_dirs;  /**< STATE_DIRECTORY, a list with colons; or NULL */
 	bool is_daemon;          /**< this process is the daemon, so its file permissions count */
 	bool root;               /**< the daemon runs as root */
-	uint32_t transports;     /**< bit (1 << enum cn_conf_transport) of each that is built in */
 	const union cn_conf_sockaddr *addrs; /**< [n_addrs] addresses of this host's interfaces */
 	const union cn_conf_sockaddr *masks; /**< [n_addrs] their netmasks; NULL: unknown */
 	size_t n_addrs;

@@ -20,7 +20,6 @@ struct cn_conf_learn {
 	bool left; /**< nobody wants it any more */
 	int fd;
 	uint32_t nodeid;
-	uint32_t transports;
 	struct cn_conf_names names; /**< the thread's until it is done */
 	char file[];
 };
@@ -46,7 +45,6 @@ static void ask_all(struct cn_conf_learn *l)
 	cn_conf_tree_init(&tree);
 	if (cn_conf_env_system(&e, &d) == 0) {
 		e.nodeid = l->nodeid;
-		e.transports = l->transports;
 		e.names = &l->names;
 		if (cn_conf_load(l->file, &e, &d, &tree, &conf) == 0) {
 			cn_conf_fini(&conf);
@@ -104,7 +102,6 @@ int cn_conf_learn_begin(
 	}
 	memcpy(l->file, file, len);
 	l->nodeid = like->nodeid;
-	l->transports = like->transports;
 	(void)pthread_mutex_init(&l->lock, NULL); /* cannot fail on Linux */
 	l->fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	rc = l->fd < 0 ? -errno : start(l);

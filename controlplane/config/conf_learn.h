@@ -14,7 +14,7 @@ struct cn_conf_learn;
  * Begins to learn what the resolver says now.
  *
  * @param file the file; errors in it are reported by whoever reads it
- * @param like has the local node's id and the transports
+ * @param like has the local node's id
  * @param ret  to be ended with cn_conf_learn_end()
  * @return 0; -errno: there is no thread, or no memory
  * @role control

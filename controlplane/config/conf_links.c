@@ -147,7 +147,7 @@ static void check_knet_only(struct cn_conf_job *j)
 				link_key(i, "ttl", key, sizeof key),
 				"ttl is %u: with this transport only 1 is allowed", l->ttl);
 		}
-		if (j->c->totem.transport != CN_CONF_KNET && l->knet_link_priority > 1) {
+		if (!cn_conf_is_knet(j->c) && l->knet_link_priority > 1) {
 			cn_conf_job_error(j, CN_CONF_STAGE_TOTEM,
 				link_key(i, "knet_link_priority", key, sizeof key),
 				"knet_link_priority is %u: with this transport only 1 is allowed",
@@ -171,10 +171,9 @@ static bool refuse_extra_links(struct cn_conf_job *j)
 	cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, "totem.transport",
 		"link %u is configured: this transport has only %s. Remove ring%u_addr and the "
 		"link's interface section, or use knet, which replaces the redundant rings of "
-		"Corosync 2%s: transport: knet, link_mode instead of rrp_mode, linknumber instead "
+		"Corosync 2: transport: knet, link_mode instead of rrp_mode, linknumber instead "
 		"of ringnumber, and a name for each node",
-		i, t == CN_CONF_DPDK ? "links 0 and 1" : "link 0", i,
-		(j->e->transports & 1u << CN_CONF_KNET) != 0 ? "" : " (it is not built in here)");
+		i, t == CN_CONF_DPDK ? "links 0 and 1" : "link 0", i);
 	return true;
 }
 
@@ -195,14 +194,14 @@ static void warn_ringnumber(struct cn_conf_job *j)
 static void check_own_address(struct cn_conf_job *j)
 {
 	const struct cn_conf_node *own = &j->c->nodes[j->c->local];
+	unsigned link = cn_conf_first_link(j->c);
 	char key[CN_CONF_PATH_MAX];
 
-	if (j->d->n_errors == 0 && j->c->totem.transport != CN_CONF_KNET &&
-		own->ring[0].text == NULL) {
+	if (j->d->n_errors == 0 && own->ring[link].text == NULL) {
 		(void)snprintf(key, sizeof key, "nodelist.node.%u.%s", own->pos,
 			own->name != NULL ? "name" : "nodeid");
 		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, key,
-			"this host's node has no address: write its ring0_addr");
+			"this host's node has no address: write its ring%u_addr", link);
 	}
 }
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The local node: by id, else by comparing each node's two candidate texts (its name, its address
- * on link 0) with what this host is called and what addresses it has. A daemon that runs when its
- * address goes stays the node that it is.
+ * on the first link) with what this host is called and what addresses it has. A daemon that runs
+ * when its address goes stays the node that it is.
  */
 #include "controlplane/config/conf_local.h"
 
@@ -34,7 +34,7 @@ static size_t by_name(const struct cn_conf *c, const char *name, size_t len, boo
 {
 	for (size_t i = 0; i < c->n_nodes && len != 0; i++) {
 		if (equals(c->nodes[i].name, name, len, cut) ||
-			equals(c->nodes[i].ring[0].text, name, len, cut)) {
+			equals(c->nodes[i].ring[cn_conf_first_link(c)].text, name, len, cut)) {
 			return i;
 		}
 	}
@@ -94,13 +94,13 @@ static size_t by_resolution(const struct cn_conf_job *j)
 
 	for (size_t i = 0; i < j->c->n_nodes; i++) {
 		const struct cn_conf_node *n = &j->c->nodes[i];
+		const union cn_conf_sockaddr *own = &n->ring[cn_conf_first_link(j->c)].sa;
 		if (n->name != NULL && j->e->resolve(j->e, n->name, version, &a) == 0 &&
 			is_local_address(j->e, &a)) {
 			return i;
 		}
-		if (n->ring[0].sa.sa.sa_family != 0 &&
-			(is_local_address(j->e, &n->ring[0].sa) ||
-				cn_conf_dpdk_is_local(j->c, &n->ring[0].sa))) {
+		if (own->sa.sa_family != 0 &&
+			(is_local_address(j->e, own) || cn_conf_dpdk_is_local(j->c, own))) {
 			return i;
 		}
 	}

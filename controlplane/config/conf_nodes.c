@@ -134,8 +134,9 @@ static void make_nodeid(struct cn_conf_job *j, struct cn_conf_node *n)
 	char key[CN_CONF_PATH_MAX];
 	const union cn_conf_sockaddr *a = &n->ring[0].sa;
 
-	if (j->c->totem.transport == CN_CONF_KNET) {
-		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, ring_key(n, 0, key, sizeof key),
+	if (cn_conf_is_knet(j->c)) {
+		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM,
+			ring_key(n, cn_conf_first_link(j->c), key, sizeof key),
 			"this node has no nodeid: with knet every node needs one, from 1 to 65535");
 		return;
 	}
@@ -208,7 +209,7 @@ int cn_conf_nodes_apply(struct cn_conf_job *j)
 		}
 		if (n->nodeid == 0) {
 			make_nodeid(j, n);
-		} else if (j->c->totem.transport == CN_CONF_KNET && n->nodeid > UINT16_MAX) {
+		} else if (cn_conf_is_knet(j->c) && n->nodeid > UINT16_MAX) {
 			cn_conf_job_error(j, CN_CONF_STAGE_TOTEM,
 				node_key(n, "nodeid", key, sizeof key),
 				"nodeid is %" PRIu32 ": allowed with knet are numbers from 1 to %u",

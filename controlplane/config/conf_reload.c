@@ -10,16 +10,6 @@
 #include <stdio.h>
 #include <string.h>
 
-static const struct cn_conf_node *find_node(const struct cn_conf *c, uint32_t nodeid)
-{
-	for (size_t i = 0; i < c->n_nodes; i++) {
-		if (c->nodes[i].nodeid == nodeid) {
-			return &c->nodes[i];
-		}
-	}
-	return NULL;
-}
-
 /** The node that this host runs as. */
 static uint32_t own_id(const struct cn_conf_running *run)
 {
@@ -54,9 +44,9 @@ static void check_kept(const struct cn_conf_node *old, const struct cn_conf_node
 		}
 		(void)snprintf(key, sizeof key, "nodelist.node.%u.ring%u_addr", now->pos, i);
 		(void)snprintf(text, sizeof text,
-			"node %u has another address than before, which was %s: remove the node "
-			"by one reload and add it by another",
-			now->nodeid, cn_conf_addr_text(&old->ring[i].sa, was, sizeof was));
+			"node %u has another address than before, which was %s: remove the node, "
+			"or with knet link %u, by one reload and add it by another",
+			now->nodeid, cn_conf_addr_text(&old->ring[i].sa, was, sizeof was), i);
 		blame(d, t, key, text);
 	}
 }
@@ -79,22 +69,20 @@ static void check_running(const struct cn_conf_running *run, const struct cn_con
 		blame(d, t, key, text);
 	}
 	for (size_t i = 0; i < now->n_nodes; i++) {
-		const struct cn_conf_node *old = find_node(run->conf, now->nodes[i].nodeid);
+		const struct cn_conf_node *old = cn_conf_find_node(run->conf, now->nodes[i].nodeid);
 		if (old != NULL) {
 			check_kept(old, &now->nodes[i], t, d);
 		}
 	}
 }
 
-static bool needs_restart(const struct cn_conf_item *it)
-{
-	const struct cn_schema_row *row = cn_schema_find(it->path);
-
-	return row != NULL && row->when == CN_SCHEMA_START;
-}
-
-/** Adds those of a tree's entries that need a restart, or those that do not. */
-static int add_items(struct cn_conf_tree *to, const struct cn_conf_tree *from, bool restart)
+/**
+ * Adds those of a tree's entries that need a restart, or those that do not.
+ *
+ * @param links that the reload adds or removes
+ */
+static int add_items(
+	struct cn_conf_tree *to, const struct cn_conf_tree *from, uint32_t links, bool restart)
 {
 	const char *file = NULL; /* of the entry before, and what the new tree calls it */
 	const char *copy = NULL;
@@ -102,7 +90,7 @@ static int add_items(struct cn_conf_tree *to, const struct cn_conf_tree *from, b
 
 	for (size_t i = 0; rc == 0 && i < from->n_sorted; i++) {
 		struct cn_conf_item it = *from->sorted[i];
-		if (it.kind != CN_CONF_ITEM || needs_restart(&it) != restart) {
+		if (it.kind != CN_CONF_ITEM || cn_conf_diff_is_fixed(it.path, links) != restart) {
 			continue;
 		}
 		if (it.file != file) {
@@ -120,14 +108,15 @@ static int add_items(struct cn_conf_tree *to, const struct cn_conf_tree *from, b
 /** What will be in effect. */
 static int mix(const struct cn_conf_running *run, struct cn_conf_reload *r)
 {
+	uint32_t links = cn_conf_diff_links(run->tree, &r->written);
 	const char *name;
 	int rc = cn_conf_tree_file(&r->tree, run->file, &name); /* the first says where from */
 
 	if (rc == 0) {
-		rc = add_items(&r->tree, &r->written, false);
+		rc = add_items(&r->tree, &r->written, links, false);
 	}
 	if (rc == 0) {
-		rc = add_items(&r->tree, run->tree, true);
+		rc = add_items(&r->tree, run->tree, links, true);
 	}
 	return rc == 0 ? cn_conf_tree_seal(&r->tree) : rc;
 }

@@ -47,7 +47,7 @@ enum cn_conf_timestamp { CN_CONF_TIMESTAMP_OFF, CN_CONF_TIMESTAMP_ON, CN_CONF_TI
 enum cn_conf_cgroup { CN_CONF_CGROUP_NO, CN_CONF_CGROUP_YES, CN_CONF_CGROUP_AUTO };
 
 /** dpdk.form: how a frame to all nodes travels */
-enum cn_conf_form { CN_CONF_FORM_UDPU, CN_CONF_FORM_UDP };
+enum cn_conf_form { CN_CONF_FORM_UDPU, CN_CONF_FORM_UDP, CN_CONF_FORM_KNET };
 
 /** dpdk.fallback: what happens if DPDK is not available */
 enum cn_conf_fallback { CN_CONF_FALLBACK_NONE, CN_CONF_FALLBACK_UDP };

@@ -9,6 +9,7 @@ config_src = files(
   'conf_dpdk.c',
   'conf_env.c',
   'conf_job.c',
+  'conf_knet.c',
   'conf_learn.c',
   'conf_links.c',
   'conf_local.c',

@@ -74,7 +74,8 @@ const struct cn_schema_section cn_schema_sections[] = {
 	{"coronet", "Coronet's own: settings that have no name in Corosync."},
 	{"resources", "Limits of the host, and its watchdog. When set as keys, these act at run "
 		      "time, except for the watchdog."},
-	{"nozzle", "A network device over the cluster's links (knet). Parsed and kept."},
+	{"nozzle", "A network device over the cluster's links (knet). None is created; the daemon "
+		   "warns of that."},
 	{"pload", "Corosync's load generator. Has no effect."},
 	{"dpdk", "Coronet's own: the transport over DPDK poll-mode drivers, `transport: dpdk`."},
 	{"dpdk.port.#",
@@ -96,10 +97,11 @@ const struct cn_schema_row cn_schema_rows[] = {
 			"it."},
 	{"totem.transport", WORD("knet|udpu|udp|dpdk|rdma"), RESTART, CONF(totem.transport),
 		.deflt = "knet",
-		.help = "How packets travel: `udpu` to each node separately, `udp` by "
-			"multicast, `dpdk` without the kernel (see the `dpdk` section), `rdma` "
-			"through an RDMA device (see the `rdma` section). `knet`, several "
-			"encrypted links, is not there yet, so another one must be named."},
+		.help = "How packets travel: `knet` over up to 8 links, with encryption if that is "
+			"configured; `udpu` to each node separately; `udp` by multicast; `dpdk` "
+			"without the kernel (see the `dpdk` section); `rdma` through an RDMA "
+			"device "
+			"(see the `rdma` section)."},
 	{"totem.config_version", U64, RUNTIME, CONF(totem.config_version), .deflt_doc = "absent",
 		.help = "Version number of this file. A node that joins with a lower number "
 			"than the others leaves again."},
@@ -214,7 +216,12 @@ const struct cn_schema_row cn_schema_rows[] = {
 		.help = "DSCP of the packets that this node sends, for switches and routers that "
 			"prioritise by it. With `rdma`, `rdma.traffic_class` takes precedence."},
 	{"totem.link_mode", WORD("passive|active|rr"), RESTART, CONF(totem.link_mode),
-		.deflt = "passive", .help = "How packets are distributed over several links."},
+		.deflt = "passive",
+		.help = "How packets are distributed over several links. `passive`: the working "
+			"link "
+			"with the highest `knet_link_priority`, among equals the lowest number. "
+			"`active`: all "
+			"working links. `rr`: the working links in turn (knet)."},
 	{"totem.secauth", BOOL(OFF_ON), RELOAD, CONF(totem.secauth), .deflt = "off", FLAGS(LENIENT),
 		.help = "`on` means `crypto_cipher: aes256` and `crypto_hash: sha256` (knet)."},
 	{"totem.crypto_model", STR, RELOAD, .words = "nss|openssl", CONF(totem.crypto_model),
@@ -224,7 +231,7 @@ const struct cn_schema_row cn_schema_rows[] = {
 	{"totem.crypto_hash", STR, RELOAD, .words = "none|md5|sha1|sha256|sha384|sha512",
 		CONF(totem.crypto_hash), .deflt = "none",
 		.help = "Hash (knet); needed with a cipher."},
-	{"totem.keyfile", STR, RELOAD, FLAGS(KEPT), .deflt_doc = "/etc/corosync/authkey",
+	{"totem.keyfile", STR, RELOAD, CONF(totem.keyfile), .deflt_doc = "/etc/corosync/authkey",
 		.help = "File with the key (knet)."},
 	{"totem.key", STR, RELOAD, FLAGS(KEPT), .help = "The key itself (knet)."},
 	{"totem.clear_node_high_bit", BOOL(NO_YES), RESTART, CONF(totem.clear_node_high_bit),
@@ -241,18 +248,22 @@ const struct cn_schema_row cn_schema_rows[] = {
 			"held."},
 	{"totem.threads", U32, RESTART, FLAGS(IDLE), .help = "No effect."},
 	{"totem.vsftype", STR, RESTART, FLAGS(IDLE), .help = "No effect."},
-	{"totem.knet_pmtud_interval", U32, RUNTIME, .unit = "s", .deflt_doc = "30", FLAGS(KEPT),
+	{"totem.knet_pmtud_interval", U32, RUNTIME, .unit = "s", .deflt = "30",
+		CONF(knet.pmtud_interval_s), FLAGS(ZERO),
 		.help = "Time between two searches for the path MTU (knet)."},
-	{"totem.knet_mtu", U32, RUNTIME, .unit = "bytes", .deflt_doc = "0: find out", FLAGS(KEPT),
-		.help = "Fixed MTU (knet)."},
+	{"totem.knet_mtu", U32, RUNTIME, .unit = "bytes", .deflt = "0", CONF(knet.mtu),
+		.help = "MTU of all links, with the IP header; 576 to 65535 are used. 0: each "
+			"path is probed (knet)."},
 	{"totem.knet_compression_model", STR, RELOAD,
 		.words = "zlib|lz4|lz4hc|lzo2|lzma|bzip2|zstd", .deflt_doc = "no compression",
-		FLAGS(KEPT), .help = "Compression (knet)."},
-	{"totem.knet_compression_threshold", U32, RELOAD, .unit = "bytes",
-		.deflt_doc = "0: the library's", FLAGS(KEPT),
-		.help = "Shortest packet that is compressed (knet)."},
-	{"totem.knet_compression_level", I32, RELOAD, .deflt_doc = "0", FLAGS(KEPT),
-		.help = "Effort of the compression (knet)."},
+		CONF(knet.compression_model),
+		.help = "How Corosync nodes compress (knet). Coronet reads their packets, and "
+			"sends its own uncompressed."},
+	{"totem.knet_compression_threshold", U32, RELOAD, .unit = "bytes", .deflt = "0",
+		CONF(knet.compression_threshold), FLAGS(IDLE),
+		.help = "No effect: Coronet does not compress."},
+	{"totem.knet_compression_level", I32, RELOAD, .deflt = "0", CONF(knet.compression_level),
+		FLAGS(IDLE), .help = "No effect: Coronet does not compress."},
 	{"totem.rrp_mode", STR, RESTART, FLAGS(IDLE), .help = "No effect since Corosync 3."},
 	{"totem.rrp_token_expired_timeout", U32, RESTART, FLAGS(IDLE), .help = "No effect."},
 	{"totem.rrp_problem_count_timeout", U32, RESTART, FLAGS(IDLE), .help = "No effect."},
@@ -296,12 +307,16 @@ const struct cn_schema_row cn_schema_rows[] = {
 		.help = "Send to 255.255.255.255 instead of a multicast group. The default "
 			"port is then 5405 + 2 * link (udp)."},
 	{"totem.interface.#.mcastport", U16, RESTART, LINK(port), .deflt_doc = "5405 + link",
-		FLAGS(ZERO), .help = "UDP port, for every transport."},
+		FLAGS(ZERO),
+		.help = "UDP port, for every transport. A link that a reload adds gets its port at "
+			"once."},
 	{"totem.interface.#.ttl", U8, RESTART, LINK(ttl), .deflt = "1",
 		.help = "How many routers a multicast may pass (udp). Other transports accept "
 			"only 1."},
 	{"totem.interface.#.knet_link_priority", U8, RUNTIME, LINK(knet_link_priority),
-		.deflt = "1", .help = "Rank of the link (knet). Other transports accept only 1."},
+		.deflt = "1",
+		.help = "With `link_mode: passive`, the working link with the highest number here "
+			"carries the ring (knet). Other transports accept only 1."},
 	{"totem.interface.#.knet_ping_interval", U32, RUNTIME, .unit = "ms",
 		LINK(knet_ping_interval_ms), FLAGS(ZERO),
 		.deflt_doc = "token / (2 * knet_pong_count)", .help = "Time between pings (knet)."},
@@ -312,9 +327,10 @@ const struct cn_schema_row cn_schema_rows[] = {
 		FLAGS(ZERO), .deflt = "2048",
 		.help = "Number of answers from which the mean latency is computed (knet)."},
 	{"totem.interface.#.knet_pong_count", U32, RUNTIME, LINK(knet_pong_count), FLAGS(ZERO),
-		.deflt = "2", .help = "Answers after which a link is up (knet)."},
+		.deflt = "2",
+		.help = "Answers after which a link is up (knet). At most 255 are used."},
 	{"totem.interface.#.knet_transport", STR, RELOAD, .words = "udp|sctp", LINK(knet_transport),
-		.deflt = "udp", .help = "Protocol below knet."},
+		.deflt = "udp", .help = "Protocol below knet. `sctp` is refused."},
 	{"totem.interface.#.member.#", STR, RESTART, FLAGS(OLD | IDLE),
 		.help = "the nodelist has the addresses"},
 	/* Nodelist. */
@@ -322,7 +338,7 @@ const struct cn_schema_row cn_schema_rows[] = {
 		.help = "Address or host name on link N, 0 to 7, without a port."},
 	{"nodelist.node.#.nodeid", U32, RELOAD, NODE(nodeid),
 		.deflt_doc = "derived from the IPv4 address of link 0 (udp, udpu)",
-		.help = "Id of the node; unique, not 0."},
+		.help = "Id of the node; unique, not 0. With knet at most 65535."},
 	{"nodelist.node.#.name", STR, RELOAD, NODE(name),
 		.help = "Name of the node. The local node is found by comparing it with the "
 			"host's name."},
@@ -442,7 +458,7 @@ const struct cn_schema_row cn_schema_rows[] = {
 			"priority needs it."},
 	{"system.allow_knet_handle_fallback", BOOL(NO_YES), RESTART,
 		CONF(system.allow_knet_handle_fallback), .deflt = "no",
-		.help = "Continue with fewer privileges (knet)."},
+		.help = "No effect: knet needs no privileges here."},
 	{"system.state_dir", STR, RESTART, CONF(system.state_dir),
 		.deflt_doc = "`STATE_DIRECTORY` if that is set; else /var/lib/corosync, or `state` "
 			     "in the runtime directory if that is set or the daemon is not root",
@@ -483,15 +499,16 @@ const struct cn_schema_row cn_schema_rows[] = {
 			"limits. `recovery` says what happens when a limit is exceeded or a "
 			"program fails: `none`, `watchdog` or `quit` (the watchdog resets the "
 			"host), `reboot`, `shutdown`."},
-	{"nozzle.name", STR, RELOAD, FLAGS(KEPT), .help = "Name of the device."},
-	{"nozzle.ipaddr", STR, RELOAD, FLAGS(KEPT), .help = "Its network address."},
-	{"nozzle.ipprefix", STR, RELOAD, FLAGS(KEPT), .help = "Length of the network prefix."},
-	{"nozzle.macaddr", STR, RELOAD, FLAGS(KEPT), .deflt_doc = "54:54:01:00:00:00",
+	{"nozzle.name", STR, RELOAD, FLAGS(IDLE), .help = "Name of the device."},
+	{"nozzle.ipaddr", STR, RELOAD, FLAGS(IDLE), .help = "Its network address."},
+	{"nozzle.ipprefix", STR, RELOAD, FLAGS(IDLE), .help = "Length of the network prefix."},
+	{"nozzle.macaddr", STR, RELOAD, FLAGS(IDLE), .deflt_doc = "54:54:01:00:00:00",
 		.help = "Its first four bytes."},
 	{"pload.**", STR, RESTART, FLAGS(KEPT | IDLE), .help = "No effect."},
-	{"dpdk.form", WORD("udpu|udp"), RESTART, CONF(dpdk.form), .deflt = "udpu",
+	{"dpdk.form", WORD("udpu|udp|knet"), RESTART, CONF(dpdk.form), .deflt = "udpu",
 		.help = "How packets travel: `udpu` to each node separately, `udp` by "
-			"multicast. Nodes with kernel sockets that share the ring must use "
+			"multicast, `knet` in knet's format, with its encryption. Nodes with "
+			"kernel sockets that share the ring must use "
 			"this as their `transport`."},
 	{"dpdk.memory", U32, RESTART, CONF(dpdk.memory_mib), .unit = "MiB", .min = 32, .max = 65536,
 		.deflt = "256",

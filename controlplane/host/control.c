@@ -145,7 +145,8 @@ static void report_link_late(struct cn_control *c)
 	c->link_late_at = CN_NEVER;
 	cn_log(CN_LOG_TOTEM, LOG_WARNING,
 		"No network interface with the address %s is up: waiting for it.",
-		cn_conf_addr_text(&c->conf.conf->link[0].bind, addr, sizeof addr));
+		cn_conf_addr_text(&c->conf.conf->link[cn_conf_first_link(c->conf.conf)].bind, addr,
+			sizeof addr));
 }
 
 static void begin_stop(struct cn_control *c, enum cn_exit_status status)

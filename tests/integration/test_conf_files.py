@@ -143,14 +143,16 @@ def refusals(args):
 
 
 def written_by_tools(args):
-    """No warning for the keys of pcs, crmsh and Proxmox VE; for knet one refusal that names it."""
+    """No warning for the keys of pcs, crmsh and Proxmox VE; SCTP and nozzle get one line each."""
     def read(name, verb):
         return conf(args, verb, path=os.path.join(CORPUS, name))
 
     results = {name: read(name, "print") for name in ("pcs-udp", "crmsh-udpu")}
     results = {name: None if r[0] == 0 and not r[2] else r[2] for name, r in results.items()}
-    for name in ("pcs-knet", "proxmox"):
-        results[name] = unless(read(name, "check"), 8, "knet.* not built in")
+    results["pcs-knet"] = unless(read("pcs-knet", "check"), 8, r":23: .*sctp.*only udp")
+    results["nozzle"] = unless(
+        conf(args, "check", sub("transport: udpu", "transport: knet") + "nozzle {\nname: n\n}\n"),
+        0, "no nozzle device is created")
     results["two rings"] = unless(read("crmsh-two-rings", "check"), 8,
                                   "transport: knet, link_mode instead of rrp_mode")
     return judge(results)

@@ -66,7 +66,6 @@ static int read_conf(struct cn_reload *c, struct cn_conf_names *names, const cha
 		e.names = names;
 		e.silent = true;
 		e.nodeid = c->resolver.conf.host->nodeid;
-		e.transports = c->resolver.conf.host->transports;
 		e.is_daemon = true;
 		e.check = c->resolver.conf.host->check;
 		e.runtime_dir = c->resolver.conf.host->runtime_dir;
@@ -113,23 +112,13 @@ static void log_findings(const struct cn_conf_diags *d)
 	}
 }
 
-static const struct cn_conf_node *find_node(const struct cn_conf *conf, uint32_t node)
-{
-	for (size_t i = 0; i < conf->n_nodes; i++) {
-		if (conf->nodes[i].nodeid == node) {
-			return &conf->nodes[i];
-		}
-	}
-	return NULL;
-}
-
 /** Logs nodes by their ids: their places in the list mean nothing to a reader. */
 static void log_nodes(const struct cn_conf *old, const struct cn_conf *now)
 {
 	char text[INET6_ADDRSTRLEN];
 
 	for (size_t i = 0; i < old->n_nodes; i++) {
-		if (find_node(now, old->nodes[i].nodeid) == NULL) {
+		if (cn_conf_find_node(now, old->nodes[i].nodeid) == NULL) {
 			cn_log(CN_LOG_TOTEM, LOG_NOTICE,
 				"Node %u is not in the list of nodes any more.",
 				old->nodes[i].nodeid);
@@ -137,10 +126,12 @@ static void log_nodes(const struct cn_conf *old, const struct cn_conf *now)
 	}
 	for (size_t i = 0; i < now->n_nodes; i++) {
 		const struct cn_conf_node *n = &now->nodes[i];
-		if (find_node(old, n->nodeid) == NULL) {
+		if (cn_conf_find_node(old, n->nodeid) == NULL) {
 			cn_log(CN_LOG_TOTEM, LOG_NOTICE,
 				"Node %u with the address %s is in the list of nodes now.",
-				n->nodeid, cn_conf_addr_text(&n->ring[0].sa, text, sizeof text));
+				n->nodeid,
+				cn_conf_addr_text(
+					&n->ring[cn_conf_first_link(now)].sa, text, sizeof text));
 		}
 	}
 }

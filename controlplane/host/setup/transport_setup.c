@@ -169,8 +169,9 @@ static const char *name_of(const struct cn_conf *conf)
 		return "rdma";
 	case CN_CONF_UDP:
 		return "udp";
+	case CN_CONF_KNET:
+		return "knet";
 	case CN_CONF_UDPU:
-	case CN_CONF_KNET: /* refused before, while it is not built in */
 	case CN_CONF_TRANSPORT_N:
 	default:
 		return "udpu";

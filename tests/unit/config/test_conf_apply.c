@@ -32,6 +32,7 @@
 #define NODE(a, i)   "node {\nring0_addr: " a "\nnodeid: " i "\n}\n"
 #define ONE          "nodelist {\n" NODE("127.0.0.1", "1") "}\n"
 #define TWO          "nodelist {\n" NODE("127.0.0.1", "1") NODE("127.0.0.2", "2") "}\n"
+#define BOTH         "node {\nring0_addr: 127.0.0.1\nring1_addr: 127.0.0.1\nname: vm\nnodeid: 1\n}\n"
 #define THREE \
 	"nodelist {\n" NODE("127.0.0.1", "1") NODE("127.0.0.2", "2") NODE("127.0.0.3", "3") "}\n"
 
@@ -170,6 +171,20 @@ static const struct apply_case cases[] = {
 	{TOTEM(UDPU "interface {\nmcastaddr: 10.1.1.1\n}\n") ONE, -1, "totem.transport=udpu"},
 	{TOTEM(UDPU "interface {\nttl: 2\n}\n") ONE, 5, "only 1 is allowed"},
 	{TOTEM(UDPU "interface {\nttl: 0\n}\n") ONE, 5, "only 1 is allowed"},
+	{TOTEM("interface {\nknet_transport: sctp\n}\n") ONE, 4, "only udp is supported"},
+	{TOTEM(UDPU "interface {\nknet_transport: sctp\n}\n") ONE, -1, "totem.transport=udpu"},
+	{TOTEM("") ONE, -1, "totem.knet_pmtud_interval=30 totem.knet_mtu=0"},
+	{TOTEM("knet_mtu: 100\n") ONE, -1, "totem.knet_mtu=576"},
+	{TOTEM("knet_mtu: 70000\n") ONE, -1, "totem.knet_mtu=65535"},
+	{TOTEM("interface {\nknet_pong_count: 300\n}\n") ONE, -1,
+		"totem.interface.0.knet_pong_count=255"},
+	{TOTEM("interface {\nlinknumber: 1\nmcastport: 5405\n}\n") "nodelist {\n" BOTH "}\n", 11,
+		"links 0 and 1 have the same address and port"},
+	{TOTEM("") "nodelist {\n" BOTH "}\n", -1, "totem.interface.1.mcastport=5406"},
+	{TOTEM("") "nodelist {\nnode {\nring3_addr: 127.0.0.1\nnodeid: 1\n}\n}\n", -1,
+		"totem.interface.3.bindnetaddr=127.0.0.1 totem.interface.3.mcastport=5408"},
+	{TOTEM("") "nodelist {\nnode {\nname: vm\nnodeid: 2\n}\n" NODE("10.1.1.1", "1") "}\n", 6,
+		"this host's node has no address"},
 	{TOTEM(UDPU "interface {\nknet_link_priority: 0\n}\n") ONE, -1, "totem.transport=udpu"},
 	{TOTEM(UDPU "interface {\nknet_link_priority: 2\n}\n") ONE, 5, "only 1 is allowed"},
 	/* encryption */
@@ -386,31 +401,6 @@ static void cn_conf_apply__failure_detection__waits_for_what_is_written(void **s
 	}
 }
 
-static void cn_conf_apply__knet_not_built_in__refused_never_replaced(void **state)
-{
-	static const struct {
-		const char *text;
-		unsigned line;
-	} texts[] = {{TOTEM("") ONE, 2}, {TOTEM("transport: knet\n") ONE, 3}};
-
-	(void)state;
-	for (size_t i = 0; i < CN_ARRAY_LEN(texts); i++) {
-		struct cn_conf_env e;
-		struct cn_conf_tree t;
-		struct cn_conf_diags d = {0};
-		struct cn_conf c;
-		cn_fake_host(&e);
-		e.transports = 1u << CN_CONF_UDP | 1u << CN_CONF_UDPU;
-		assert_true(apply_on(&e, texts[i].text, &t, &d, &c) < 0);
-		assert_int_equal(d.d[0].line, texts[i].line);
-		assert_non_null(strstr(d.d[0].text, "knet"));
-		assert_non_null(strstr(d.d[0].text, "allowed are udpu and udp"));
-		assert_int_equal(cn_conf_diag_exit_status(&d), CN_EXIT_CONFIG);
-		cn_conf_tree_fini(&t);
-		cn_conf_diag_fini(&d);
-	}
-}
-
 static void cn_conf_apply__state_dir__below_runtime_directory_unless_written(void **state)
 {
 	static const struct {
@@ -476,7 +466,8 @@ static void cn_conf_apply__logging_words__syslog_numbers(void **state)
 static void cn_conf_apply__many_subsystems__refused_with_logging_status(void **state)
 {
 	static char text[8192];
-	size_t at = (size_t)snprintf(text, sizeof text, "%slogging {\n", TOTEM("x: 1\n") ONE);
+	size_t at = (size_t)snprintf(
+		text, sizeof text, "%slogging {\n", TOTEM("crypto_cipher: aes128\n") ONE);
 	struct cn_conf_env e;
 	struct cn_conf_tree t;
 	struct cn_conf_diags d = {0};
@@ -489,7 +480,6 @@ static void cn_conf_apply__many_subsystems__refused_with_logging_status(void **s
 	}
 	(void)snprintf(text + at, sizeof text - at, "}\n");
 	cn_fake_host(&e);
-	e.transports = 0;
 	assert_true(apply_on(&e, text, &t, &d, &c) < 0);
 	assert_int_equal(d.n_errors, 2);
 	assert_int_equal(cn_conf_diag_exit_status(&d), CN_EXIT_LOGGING);
@@ -625,7 +615,6 @@ int main(void)
 		cmocka_unit_test(cn_conf_apply__case__values_or_error_at_its_line),
 		cmocka_unit_test(cn_conf_apply__heartbeat__shorter_silence_if_it_is_shorter),
 		cmocka_unit_test(cn_conf_apply__failure_detection__waits_for_what_is_written),
-		cmocka_unit_test(cn_conf_apply__knet_not_built_in__refused_never_replaced),
 		cmocka_unit_test(cn_conf_apply__state_dir__below_runtime_directory_unless_written),
 		cmocka_unit_test(cn_conf_apply__logging_words__syslog_numbers),
 		cmocka_unit_test(cn_conf_apply__many_subsystems__refused_with_logging_status),

@@ -77,7 +77,7 @@ static void dpdk__wrong__line_and_remedy(void **state)
 		{PORT(DEVICE ADDRESS "linknumber: 2\n"), 18, "port 2"},
 		{TWO("rr"), 5, "passive and active"},
 		{DPDK("link_switch: 0\nport {\n" DEVICE ADDRESS "}\n"), 17, "10000"},
-		{DPDK("form: knet\nport {\n" DEVICE ADDRESS "}\n"), 17, "udpu or udp"},
+		{DPDK("form: tcp\nport {\n" DEVICE ADDRESS "}\n"), 17, "udpu, udp or knet"},
 		{DPDK("memory: 1\nport {\n" DEVICE ADDRESS "}\n"), 17, "32"},
 	};
 

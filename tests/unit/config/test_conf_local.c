@@ -146,7 +146,6 @@ static void cn_conf_env_system__this_host__described(void **state)
 	assert_int_equal(cn_conf_env_system(&e, &d), 0);
 	assert_int_equal(e.nodeid, 12);
 	assert_true(e.nodename[0] != '\0');
-	assert_int_equal(e.transports & 1u << CN_CONF_KNET, 0);
 	assert_int_equal(e.resolve(&e, "127.0.0.1", CN_CONF_IPV6_4, &a), 0);
 	assert_int_equal(a.sa.sa_family, AF_INET);
 	assert_true(e.resolve(&e, "127.0.0.1", CN_CONF_IPV6, &a) < 0);

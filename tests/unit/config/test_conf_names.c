@@ -193,7 +193,7 @@ static void cn_conf_learn_begin__file__its_names_are_known(void **state)
 {
 	char path[] = "/tmp/conf_names_XXXXXX";
 	struct cn_conf_names n = {0};
-	struct cn_conf_env like = {.nodeid = 1, .transports = 1u << CN_CONF_UDPU};
+	struct cn_conf_env like = {.nodeid = 1};
 	struct cn_conf_learn *l;
 	union cn_conf_sockaddr a;
 	int rc = 1;
@@ -214,7 +214,7 @@ static void cn_conf_learn_end__resolver_is_silent__names_are_what_they_were(void
 {
 	char path[] = "/tmp/conf_names_XXXXXX";
 	struct cn_conf_names n = {0};
-	struct cn_conf_env like = {.nodeid = 1, .transports = 1u << CN_CONF_UDPU};
+	struct cn_conf_env like = {.nodeid = 1};
 	union cn_conf_sockaddr a = address("10.0.0.1");
 	struct cn_conf_learn *l;
 

@@ -210,6 +210,40 @@ static void reload__no_file__refused(void **state)
 	assert_true(cn_conf_reload_read(&run, &host, &diags, &r) < 0);
 }
 
+/** Makes a file the one that the daemon runs with. */
+static void restart_with(const char *text)
+{
+	cn_conf_fini(&conf);
+	cn_conf_tree_fini(&tree);
+	cn_conf_tree_init(&tree);
+	write_file(text);
+	assert_int_equal(cn_conf_load(path, &host, &diags, &tree, &conf), 0);
+}
+
+#define KNET(interfaces, addresses)              \
+	"totem {\nversion: 2\n" interfaces "}\n" \
+	"nodelist {\nnode {\nname: vm\nnodeid: 1\n" addresses "}\n}\n"
+#define PORT(link, port) "interface {\nlinknumber: " #link "\nmcastport: " #port "\n}\n"
+#define RING(link)       "ring" #link "_addr: 127.0.0.1\n"
+
+static void reload__link_comes_and_goes__with_its_port(void **state)
+{
+	(void)state;
+	restart_with(KNET(PORT(0, 7000), RING(0)));
+	assert_int_equal(reload(KNET(PORT(0, 7100) PORT(1, 7001), RING(0) RING(1))), 0);
+	assert_int_equal(r.conf.link[0].port, 7000);
+	assert_int_equal(r.conf.link[1].port, 7001);
+	assert_int_equal(r.changes.n_restart, 1);
+	cn_conf_reload_fini(&r);
+
+	restart_with(KNET(PORT(0, 7000) PORT(1, 7001), RING(0) RING(1)));
+	assert_int_equal(reload(KNET(PORT(1, 7001), RING(1))), 0);
+	assert_false(r.conf.link[0].configured);
+	assert_int_equal(cn_conf_first_link(&r.conf), 1);
+	assert_int_equal(r.changes.n_restart, 0);
+	cn_conf_reload_fini(&r);
+}
+
 int main(void)
 {
 #define CASE(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -217,6 +251,7 @@ int main(void)
 		CASE(reload__same_file__nothing_differs),
 		CASE(reload__keys_of_both_kinds__restart_ones_keep_their_value),
 		CASE(reload__nodes_come_and_go__in_the_list),
+		CASE(reload__link_comes_and_goes__with_its_port),
 		CASE(reload__what_cannot_be__refused_with_file_and_line),
 		CASE(reload__address_is_gone__still_the_same_node),
 		CASE(reload_key__address_is_elsewhere__still_the_same_node),

@@ -174,7 +174,6 @@ static int setup(void **state)
 	write_file(NULL);
 	assert_int_equal(cn_conf_env_system(&host, &d), 0);
 	host.nodeid = 1;
-	host.transports = 1u << CN_CONF_UDPU;
 	cn_conf_tree_init(&tree);
 	assert_int_equal(cn_conf_load(path, &host, &d, &tree, &conf), 0);
 	cn_conf_diag_fini(&d);

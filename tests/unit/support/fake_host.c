@@ -89,7 +89,6 @@ void cn_fake_host(struct cn_conf_env *e)
 	*e = (struct cn_conf_env){
 		.nodename = "vm",
 		.root = true,
-		.transports = (1u << CN_CONF_TRANSPORT_N) - 1,
 		.addrs = addrs,
 		.n_addrs = CN_ARRAY_LEN(addrs),
 		.resolve = fake_resolve,

@@ -63,7 +63,6 @@ bool cn_large_conf_read(const char *text)
 	bool ok = cn_conf_env_system(&e, &d) == 0;
 
 	e.nodeid = 1;
-	e.transports |= 1u << CN_CONF_KNET;
 	cn_conf_tree_init(&t);
 	ok = ok && cn_conf_parse_text(&t, &d, "large.conf", text, strlen(text), CN_CONF_ALL) == 0 &&
 	     cn_conf_tree_seal(&t) == 0 && use(&t, &e, &d) && d.n == 0;

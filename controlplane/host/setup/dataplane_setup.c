@@ -605,6 +605,7 @@ enum cn_exit_status cn_planes_open(
 struct cn_planes_change {
 	struct cn_totem_conf totem;
 	struct cn_detector_conf detector;
+	struct cn_links_conf links;
 	struct cn_peer_list list; /**< its peers follow */
 	struct cn_peer peers[];
 };
@@ -649,7 +650,8 @@ int cn_planes_reconf(struct cn_planes *p, const struct cn_conf *conf)
 	}
 	ch->totem = p->totem;
 	ch->detector = p->detector;
-	ch->list = (struct cn_peer_list){.peers = ch->peers};
+	ch->list = (struct cn_peer_list){
+		.peers = ch->peers, .links = cn_uplink_links(conf, &ch->links)};
 	ch->list.n = cn_uplink_peers(conf, ch->peers, &ch->list.only_listed);
 	send_change(p, ch);
 	return 0;

@@ -84,17 +84,49 @@ uint32_t cn_uplink_peers(const struct cn_conf *conf, struct cn_peer *ret, bool *
 
 	for (size_t i = 0; i < conf->n_nodes; i++) {
 		const struct cn_conf_node *node = &conf->nodes[i];
+		struct cn_peer peer = {.node = node->nodeid};
+		bool has_address = false;
 
-		if (node->ring[0].sa.sa.sa_family != AF_UNSPEC) {
-			ret[n++] = (struct cn_peer){.node = node->nodeid,
-				.link[0] = addr_of(&node->ring[0].sa),
-				.link[1] = addr_of(&node->ring[1].sa)};
+		for (unsigned k = 0; k < CN_CONF_LINKS; k++) {
+			peer.link[k] = addr_of(&node->ring[k].sa);
+			has_address = has_address || peer.link[k].family != CN_FAMILY_NONE;
+		}
+		if (cn_conf_is_knet(conf) ? has_address : peer.addr.family != CN_FAMILY_NONE) {
+			ret[n++] = peer;
 		}
 	}
 	/* A group is heard by nodes that nobody has in the list. None can pass them a token, so
 	 * that a ring with them would never form. */
 	*ret_only_listed = is_multicast(conf) || conf->totem.block_unlisted_ips;
 	return n;
+}
+
+const struct cn_links_conf *cn_uplink_links(const struct cn_conf *conf, struct cn_links_conf *ret)
+{
+	static const enum cn_link_mode modes[] = {
+		[CN_CONF_PASSIVE] = CN_LINK_PASSIVE,
+		[CN_CONF_ACTIVE] = CN_LINK_ACTIVE,
+		[CN_CONF_RR] = CN_LINK_RR,
+	};
+
+	if (!cn_conf_is_knet(conf)) {
+		return NULL;
+	}
+	*ret = (struct cn_links_conf){.mode = modes[conf->totem.link_mode],
+		.mtu = conf->knet.mtu,
+		.mtu_interval_ns = CN_SEC(conf->knet.pmtud_interval_s)};
+	_Static_assert(CN_CONF_LINKS == CN_LINKS_MAX, "links of the file and of the transport");
+	for (unsigned i = 0; i < CN_CONF_LINKS; i++) {
+		const struct cn_conf_link *l = &conf->link[i];
+
+		ret->link[i] = (struct cn_link_conf){.local = addr_of(&l->bind),
+			.priority = l->knet_link_priority,
+			.pong_count = l->knet_pong_count,
+			.precision = l->knet_ping_precision,
+			.ping_interval_ns = CN_MS(l->knet_ping_interval_ms),
+			.ping_timeout_ns = CN_MS(l->knet_ping_timeout_ms)};
+	}
+	return ret;
 }
 
 static void fill_rdma(struct cn_uplink *u)
@@ -150,6 +182,7 @@ static int fill(struct cn_uplink *u, const struct cn_uplink_want *want)
 		.offload = conf->totem.udp_offload,
 		.detector = conf->detector.mode != CN_CONF_CLASSIC,
 		.netmtu = conf->totem.netmtu,
+		.links = cn_uplink_links(conf, &u->links),
 		.peers = u->peers,
 		.n_peers = n_peers};
 	if (conf->totem.transport == CN_CONF_DPDK) {
@@ -190,7 +223,9 @@ static bool fall_back(struct cn_uplink *u, const char *why)
 		why);
 	u->fell_back = true;
 	u->tc.dpdk = NULL;
-	u->ops = cn_registry_find(is_multicast(u->conf) ? "udp" : "udpu");
+	u->ops = cn_registry_find(cn_conf_is_knet(u->conf) ? "knet"
+				  : is_multicast(u->conf)  ? "udp"
+							   : "udpu");
 	return true;
 }
 

@@ -23,6 +23,7 @@ struct cn_uplink {
 	struct cn_transport_conf tc; /**< its peers are owned here */
 	struct cn_dpdk_conf dpdk;
 	struct cn_rdma_conf rdma;
+	struct cn_links_conf links;
 	struct cn_peer *peers;
 	bool fell_back;   /**< the kernel's UDP serves instead */
 	char memory[192]; /**< description of its own memory for frames; empty: none */
@@ -70,6 +71,14 @@ CN_MUST_CHECK int cn_uplink_open(struct cn_uplink *u, struct cn_pool *pool,
  * @role control
  */
 uint32_t cn_uplink_peers(const struct cn_conf *conf, struct cn_peer *ret, bool *ret_only_listed);
+
+/**
+ * The settings of knet's links, as a transport wants them.
+ *
+ * @return ret; NULL, and ret is untouched, unless packets travel in knet's format
+ * @role control
+ */
+const struct cn_links_conf *cn_uplink_links(const struct cn_conf *conf, struct cn_links_conf *ret);
 
 /** @return what ipc.hugepages asks of memory. @role any */
 enum cn_hugepages_want cn_uplink_hugepages(const struct cn_conf *conf);

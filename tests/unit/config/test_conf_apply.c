@@ -32,7 +32,7 @@
 #define NODE(a, i)   "node {\nring0_addr: " a "\nnodeid: " i "\n}\n"
 #define ONE          "nodelist {\n" NODE("127.0.0.1", "1") "}\n"
 #define TWO          "nodelist {\n" NODE("127.0.0.1", "1") NODE("127.0.0.2", "2") "}\n"
-#define BOTH         "node {\nring0_addr: 127.0.0.1\nring1_addr: 127.0.0.1\nname: vm\nnodeid: 1\n}\n"
+#define BOTH         "node {\nring0_addr: 127.0.0.1\nring1_addr: 127.0.0.1\nname: a\nnodeid: 1\n}\n"
 #define THREE \
 	"nodelist {\n" NODE("127.0.0.1", "1") NODE("127.0.0.2", "2") NODE("127.0.0.3", "3") "}\n"
 

@@ -1,0 +1,4 @@
+# Keys and sealed datagrams.
+test('crypto', executable('test_crypto', 'test_crypto.c',
+  c_args: '-DDATA_DIR="' + meson.project_source_root() / 'tests/data/crypto' + '"',
+  dependencies: [dep_unit, dep_crypto, dep_pcap]), suite: 'unit')

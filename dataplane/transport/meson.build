@@ -8,6 +8,15 @@ transport_build_rpath = '$ORIGIN/../../dataplane/transport'
 
 subdir('crypto')
 
+# Only headers: the libraries are loaded when a peer compresses.
+foreach header : ['bzlib.h', 'lzma.h', 'zlib.h']
+  cc.has_header(header, required: true)
+endforeach
+dep_decompress = declare_dependency(include_directories: root_inc,
+  link_with: static_library('decompress', 'knet/decoders.c', 'knet/decompress.c',
+    include_directories: root_inc),
+  dependencies: cc.find_library('dl', required: false))
+
 registry_lib = static_library('transport',
   'registry.c',
   'udp/udp.c',

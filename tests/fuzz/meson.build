@@ -7,6 +7,7 @@
 fuzz_targets = {
   'conf': {'deps': [dep_config, dep_fake_host], 'mutations': 100000, 'runs': 4000},
   'cpg_wire': {'deps': [dep_wire_walk], 'mutations': 100000},
+  'decompress': {'deps': [dep_decompress], 'mutations': 10000, 'runs': 5000},
   'detector': {'deps': [dep_detector], 'mutations': 5000, 'runs': 2000},
   'group': {'deps': [dep_group_bed], 'mutations': 20000},
   'keys_wire': {'deps': [dep_keys_engine], 'mutations': 100000},

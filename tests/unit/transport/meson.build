@@ -16,3 +16,5 @@ test('transport_registry', executable('test_registry', 'test_registry.c',
   dependencies: [dep_unit, dep_transport]), suite: 'unit')
 test('transport_fault', executable('test_fault', 'test_fault.c',
   dependencies: [dep_unit, dep_fake_transport, dep_fault]), suite: 'unit')
+test('transport_decompress', executable('test_decompress', 'test_decompress.c', 'compress.c',
+  link_args: '-Wl,--wrap=dlopen', dependencies: [dep_unit, dep_decompress]), suite: 'unit')

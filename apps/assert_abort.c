@@ -10,6 +10,6 @@
 
 void cn_assert_fail(const char *expr, const char *file, int line)
 {
-	(void)fprintf(stderr, "%s:%d: broken invariant: %s\n", file, line, expr);
+	(void)fprintf(stderr, "%s:%d: internal error, assertion failed: %s\n", file, line, expr);
 	abort();
 }

@@ -67,10 +67,10 @@ static const char help_text[] =
 	"  -s, --size=BYTES     length of a message, 16 to 20M; suffix K or M: times 1024 or\n"
 	"                       1048576. MIN-MAX: lengths drawn evenly between the two (64)\n"
 	"  -n, --count=N        send N messages (latency, pingpong, integrity: 10000)\n"
-	"  -d, --duration=SEC   send for so long; with --count, whichever ends first\n"
+	"  -d, --duration=SEC   send for this long; with --count, whichever ends first\n"
 	"                       (throughput, rate: 5)\n"
-	"  -r, --rate=N         messages a second; mode rate only, and required there\n"
-	"      --pause=SEC      wait so long after each delivery or answer; latency, pingpong\n"
+	"  -r, --rate=N         messages per second; mode rate only, and required there\n"
+	"      --pause=SEC      wait this long after each delivery or answer; latency, pingpong\n"
 	"  -w, --warmup=N       the first N messages are not timed; latency, pingpong, rate\n"
 	"                       (100, but at most a tenth of all)\n"
 	"      --safe           ask for safe delivery (CPG_TYPE_SAFE) instead of agreed\n"
@@ -89,8 +89,8 @@ static const char help_text[] =
 	"      --node=ID        which node of that file it is (found by name or address)\n"
 	"      --engines=DIR    directory of its engines (the installed ones)\n"
 	"      --spin           never sleep while waiting: lower latency, one busy core\n"
-	"      --connect=SEC    wait so long for the daemon (10)\n"
-	"      --timeout=SEC    give up after so long without any message (30)\n"
+	"      --connect=SEC    wait this long for the daemon (10)\n"
+	"      --timeout=SEC    give up after this long without any message (30)\n"
 	"  -j, --json           print the report as one JSON object\n"
 	"      --histogram=FILE write the latencies [us] as HdrHistogram's percentile\n"
 	"                       distribution; latency, pingpong, rate\n"
@@ -229,11 +229,11 @@ static void option_refuse(struct parse *p, int c, const char *word)
 	if (c == ':') {
 		complain(p, "%s needs a value", word);
 	} else if (optopt == 0) {
-		complain(p, "%s is no option", word);
+		complain(p, "unknown option %s", word);
 	} else if (strncmp(word, "--", 2) == 0) {
 		complain(p, "%s: this option takes no value", word);
 	} else {
-		complain(p, "-%c is no option", optopt);
+		complain(p, "unknown option -%c", optopt);
 	}
 }
 
@@ -249,7 +249,7 @@ static bool option_apply(struct parse *p, int c, const char *arg)
 			return complain(p, "unexpected argument '%s'", arg);
 		}
 		return mode_find(arg, &opt->mode) ||
-		       complain(p, "'%s' is no mode; --help lists them", arg);
+		       complain(p, "unknown mode '%s'; --help lists them", arg);
 	case 's':
 		return size_parse(p, arg);
 	case 'n':
@@ -348,24 +348,24 @@ static bool defaults_and_limits(struct parse *p)
 		return complain(p, "mode rate needs --rate");
 	}
 	if (opt->mode == CN_LOAD_RATE && opt->rate * (double)opt->timeout_ns < 1e9) {
-		return complain(p, "--timeout must be longer than from one message to the next");
+		return complain(p, "--timeout must be longer than the interval between messages");
 	}
 	if (opt->mode != CN_LOAD_RATE && opt->rate != 0) {
-		return complain(p, "--rate belongs to mode rate, not to %s", mode);
+		return complain(p, "--rate applies to mode rate, not to %s", mode);
 	}
 	if (opt->pause_ns != 0 && (!timed || opt->mode == CN_LOAD_RATE)) {
-		return complain(p, "--pause belongs to latency and pingpong, not to %s", mode);
+		return complain(p, "--pause applies to latency and pingpong, not to %s", mode);
 	}
 	if (opt->pause_ns >= opt->timeout_ns) {
 		return complain(p, "--timeout must be longer than --pause");
 	}
 	if (p->warmup_given && !timed) {
 		return complain(
-			p, "--warmup belongs to latency, pingpong and rate, not to %s", mode);
+			p, "--warmup applies to latency, pingpong and rate, not to %s", mode);
 	}
 	if (opt->histogram != NULL && !timed) {
 		return complain(
-			p, "--histogram belongs to latency, pingpong and rate, not to %s", mode);
+			p, "--histogram applies to latency, pingpong and rate, not to %s", mode);
 	}
 	if ((opt->mode == CN_LOAD_PINGPONG || opt->mode == CN_LOAD_ECHO_MODE) &&
 		opt->n_members < 2) {
@@ -431,7 +431,7 @@ static bool size_parse(struct parse *p, const char *arg)
 	}
 	if (!ok || *end != '\0' || min > max) {
 		return complain(
-			p, "--size: '%s' is not a length from 16 to 20M, or MIN-MAX of such", arg);
+			p, "--size: '%s' is not a length from 16 to 20M, or a range MIN-MAX", arg);
 	}
 	p->opt->size_min = min;
 	p->opt->size_max = max;
@@ -454,7 +454,7 @@ static bool api_parse(struct parse *p, const char *arg)
 			return true;
 		}
 	}
-	return complain(p, "--api: '%s' is no API; --help lists them", arg);
+	return complain(p, "--api: unknown API '%s'; --help lists them", arg);
 }
 
 static bool api_option_apply(struct parse *p, int c, const char *arg)

@@ -82,7 +82,7 @@ static void print_latency_text(const struct cn_load_session *s, FILE *out)
 
 	if (h->count == 0) {
 		if (s->opt->warmup != 0) {
-			fprintf(out, "latency:      none, for the warm-up took all messages\n");
+			fprintf(out, "latency:      none, all messages were warm-up\n");
 		}
 		return;
 	}
@@ -128,7 +128,7 @@ static void print_text(const struct cn_load_session *s, FILE *out)
 			m->result.n_messages, m->result.n_errors);
 	}
 	if (s->n_foreign != 0) {
-		fprintf(out, "foreign:      %" PRIu64 " messages that are none of this run's\n",
+		fprintf(out, "foreign:      %" PRIu64 " messages from outside this run\n",
 			s->n_foreign);
 	}
 	fprintf(out, "verdict:      %s\n",

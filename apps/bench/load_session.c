@@ -121,7 +121,7 @@ bool cn_load_session_ok(struct cn_load_session *s, const char *what, cs_error_t 
 {
 	if (rc != CS_OK) {
 		cn_load_session_fail(s, "%s: %s%s", what, error_name(rc),
-			rc == CS_ERR_LIBRARY ? "; the daemon has ended" : "");
+			rc == CS_ERR_LIBRARY ? "; the daemon has exited" : "");
 	}
 	return rc == CS_OK;
 }
@@ -454,7 +454,7 @@ static enum cn_load_sent sent_of(struct cn_load_session *s, cs_error_t rc)
 		return CN_LOAD_BUSY;
 	}
 	cn_load_session_fail(s, "sending failed: %s%s", error_name(rc),
-		rc == CS_ERR_LIBRARY ? "; the daemon has ended" : "");
+		rc == CS_ERR_LIBRARY ? "; the daemon has exited" : "");
 	return CN_LOAD_BROKEN;
 }
 

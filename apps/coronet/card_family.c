@@ -30,9 +30,9 @@ static const uint16_t ixgbe_vf[] = {
 static const uint16_t iavf[] = {0x154c, 0x1571, 0x1889, 0x374d, 0x37cd, 0};
 static const uint16_t ena[] = {0xec20, 0xec21, 0};
 
-#define SHARED_PORT                                                                       \
-	"the kernel shares the port: give the daemon a dpdk.port.vlan of its own, or an " \
-	"interface without addresses"
+#define SHARED_PORT                                                                               \
+	"the kernel shares the port: set a separate dpdk.port.vlan, or use an interface without " \
+	"addresses"
 
 /** The first row that matches counts. */
 static const struct cn_card_family families[] = {

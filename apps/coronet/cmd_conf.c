@@ -80,9 +80,8 @@ static int check_or_print(int argc, char **argv)
 			return CN_CMD_USAGE;
 		}
 		if (cn_conf_env_nodeid(optarg, &nodeid) != 0) {
-			(void)fprintf(stderr,
-				"error: -n \"%s\": allowed are numbers from 1 to %u\n", optarg,
-				UINT32_MAX);
+			(void)fprintf(stderr, "error: -n \"%s\": expected numbers from 1 to %u\n",
+				optarg, UINT32_MAX);
 			return CN_CMD_USAGE;
 		}
 	}

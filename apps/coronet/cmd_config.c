@@ -157,7 +157,7 @@ static int show_set(cmap_handle_t h, const struct cn_conf_tree *t)
 			show_key(h, t, key, value);
 		}
 	}
-	return err == CS_ERR_NO_SECTIONS ? CN_CMD_OK : complain("the keys cannot be read", err);
+	return err == CS_ERR_NO_SECTIONS ? CN_CMD_OK : complain("cannot read the cmap keys", err);
 }
 
 /** What the daemon says is in effect for a key that nobody has set. @return false: nothing */
@@ -231,12 +231,13 @@ static int show(const char *path)
 		path = told;
 	}
 	if (err != CS_OK) {
-		return complain("the daemon does not answer", err);
+		return complain("the daemon is not responding", err);
 	}
 	cn_conf_tree_init(&t);
 	if (cn_conf_parse_file(&t, &d, path) != 0 || cn_conf_tree_seal(&t) != 0) {
 		(void)fprintf(stderr,
-			"coronet config: %s is no configuration; coronet conf check says why\n",
+			"coronet config: %s is not a valid configuration; run coronet conf check "
+			"for details\n",
 			path);
 		status = CN_CMD_FAILED;
 	} else {

@@ -24,7 +24,8 @@ static int print_ports(const struct cn_stats_page *page)
 	before = *page;
 	(void)nanosleep(&t, NULL); /* woken early it is less exact */
 	if (cn_dpdk_ports_print(&before, page, stdout) == 0) {
-		(void)fputs("coronet dpdk: the daemon has no port: its transport is not dpdk\n",
+		(void)fputs(
+			"coronet dpdk: the daemon has no DPDK port: totem.transport is not dpdk\n",
 			stderr);
 		return CN_CMD_FAILED;
 	}
@@ -71,7 +72,7 @@ int cn_cmd_dpdk(int argc, char **argv)
 	page = cn_pages_find(&pages, CN_STATUS_PAGE_COUNTERS, sizeof *page);
 	if (page == NULL || page->magic != CN_STATS_PAGE_MAGIC ||
 		page->version != CN_STATS_PAGE_VERSION) {
-		(void)fputs("coronet dpdk: the daemon shows no counters\n", stderr);
+		(void)fputs("coronet dpdk: the daemon publishes no counters\n", stderr);
 		status = CN_CMD_FAILED;
 	} else {
 		status = ports ? print_ports(page) : print_stats(page, port);

@@ -132,7 +132,9 @@ static bool is_link(const char *path, const char *target)
 static int refuse(const char *path)
 {
 	(void)fprintf(stderr,
-		"coronet: %s exists and is not ours: move it away, or keep Corosync\n", path);
+		"coronet: %s exists and was not created by coronet enable: move it away, or keep "
+		"Corosync\n",
+		path);
 	return CN_CMD_FAILED;
 }
 
@@ -343,7 +345,7 @@ int cn_cmd_enable(int argc, char **argv)
 	}
 	/* Once enabled, both names are the same service. */
 	if (is_live(root) && runs("corosync.service") && !runs("coronetd.service")) {
-		(void)fprintf(stderr, "coronet: Corosync runs on this host: stop it first "
+		(void)fprintf(stderr, "coronet: Corosync is running on this host: stop it first "
 				      "(systemctl stop corosync)\n");
 		return CN_CMD_FAILED;
 	}
@@ -360,7 +362,7 @@ int cn_cmd_disable(int argc, char **argv)
 		return CN_CMD_USAGE;
 	}
 	if (is_live(root) && runs("coronetd.service")) {
-		(void)fprintf(stderr, "coronet: coronetd runs on this host: stop it first "
+		(void)fprintf(stderr, "coronet: coronetd is running on this host: stop it first "
 				      "(systemctl stop coronetd)\n");
 		return CN_CMD_FAILED;
 	}

@@ -43,7 +43,7 @@ static int list(cpg_handle_t handle)
 		(void)printf(" node %u pid %u\n", d.nodeid, d.pid);
 	}
 	(void)cpg_iteration_finalize(it); /* it ends with the handle at the latest */
-	return err == CS_ERR_NO_SECTIONS ? CN_CMD_OK : complain("the list ends early", err);
+	return err == CS_ERR_NO_SECTIONS ? CN_CMD_OK : complain("the list is incomplete", err);
 }
 
 int cn_cmd_groups(int argc, char **argv)
@@ -66,7 +66,7 @@ int cn_cmd_groups(int argc, char **argv)
 	cn_pages_close(&pages);
 	err = cpg_initialize(&handle, NULL);
 	if (err != CS_OK) {
-		return complain("the daemon does not answer", err);
+		return complain("the daemon is not responding", err);
 	}
 	status = list(handle);
 	(void)cpg_finalize(handle); /* the program ends anyway */

@@ -30,7 +30,7 @@ int cn_cmd_rdma(int argc, char **argv)
 	page = cn_pages_find(&pages, CN_STATUS_PAGE_COUNTERS, sizeof *page);
 	if (page == NULL || page->magic != CN_STATS_PAGE_MAGIC ||
 		page->version != CN_STATS_PAGE_VERSION) {
-		(void)fputs("coronet rdma: the daemon shows no counters\n", stderr);
+		(void)fputs("coronet rdma: the daemon publishes no counters\n", stderr);
 		rc = CN_CMD_FAILED;
 	} else {
 		printed = status ? cn_rdma_status_print(page, stdout)

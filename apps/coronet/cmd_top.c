@@ -120,7 +120,7 @@ static void print_rates(const struct cn_render_sample *from, const struct cn_ren
 	(void)printf("%-22s%14.1f /s\n", "retransmits", r.retransmits);
 	(void)printf("%-22s%14.0f %%    %14llu of %llu frames\n", "window", r.window_fill * 100,
 		(unsigned long long)to->window_held, (unsigned long long)to->window_size);
-	(void)printf("%-22s%14llu      %14.2f MB wait for slow ones\n", "clients",
+	(void)printf("%-22s%14llu      %14.2f MB queued for slow clients\n", "clients",
 		(unsigned long long)to->clients, (double)to->backlog / 1e6);
 }
 
@@ -139,7 +139,7 @@ static void show(const struct cn_pages *pages, const struct sight *from, const s
 	(void)printf("ring: %s\n", cn_status_text_ring(&s).text);
 	print_members(&s, from, to);
 	print_rates(&from->all, &to->all);
-	(void)printf("%-22s%14u %%    %14u %% from a client; the fullest\n", "ring to a client",
+	(void)printf("%-22s%14u %%    %14u %% submit queue (fullest of each)\n", "delivery queue",
 		s.delivery_fill, s.submit_fill);
 }
 
@@ -170,7 +170,7 @@ int cn_cmd_top(int argc, char **argv)
 	}
 	cn_pages_close(&pages);
 	if (!lives) {
-		(void)fputs("coronet top: the daemon has ended, or hangs\n", stderr);
+		(void)fputs("coronet top: the daemon has exited or is not responding\n", stderr);
 		return CN_CMD_FAILED;
 	}
 	return CN_CMD_OK;

@@ -23,7 +23,8 @@
 static void check_interface(const struct cn_status *s, struct cn_findings *f)
 {
 	if (!s->interface_up) {
-		cn_findings_add(f, "interface", "The network interface of this node is down.");
+		cn_findings_add(f, "interface",
+			"The network interface of this node is down. Check its link and address.");
 	}
 }
 
@@ -31,7 +32,7 @@ static void check_state(const struct cn_status *s, struct cn_findings *f)
 {
 	if (s->state != CN_STATE_OPERATIONAL) {
 		cn_findings_add(f, "forming",
-			"The ring is being formed anew (%s): no message is delivered.",
+			"The ring is re-forming (%s): message delivery is suspended.",
 			cn_status_text_state(s));
 	}
 }
@@ -39,7 +40,8 @@ static void check_state(const struct cn_status *s, struct cn_findings *f)
 static void check_quorum(const struct cn_status *s, struct cn_findings *f)
 {
 	if (s->quorum == CN_STATUS_QUORUM_NO) {
-		cn_findings_add(f, "quorum", "This part of the cluster has no quorum.");
+		cn_findings_add(f, "quorum",
+			"This partition has no quorum. Start or reconnect the missing nodes.");
 	}
 }
 
@@ -63,7 +65,7 @@ static void check_missing(const struct cn_status *s, struct cn_findings *f)
 	for (const struct cn_status_node *n = s->node; n < s->node + s->n_nodes; n++) {
 		if (!n->is_member) {
 			cn_findings_add(f, "missing",
-				"Node %u %s is configured and not in the ring.%s", n->id,
+				"Node %u %s is configured but not in the ring.%s", n->id,
 				cn_status_str(s, n->name),
 				cn_diagnose_peers_absence(s, n->id).text);
 		}
@@ -87,9 +89,9 @@ static void check_one_way(const struct cn_status *s, struct cn_findings *f)
 
 		if (w->times >= ONE_WAY_TIMES && age_s <= ONE_WAY_AGE_S && is_inferred(s, w)) {
 			cn_findings_add(f, "link",
-				"Node %u does not hear node %u, although node %u is there "
-				"(seen %" PRIu64 " times, last %" PRIu64 " s ago): "
-				"look at the network from %u to %u.",
+				"Node %u does not hear node %u, although node %u is running (seen "
+				"%" PRIu64 " times, last %" PRIu64
+				" s ago): check the network from %u to %u.",
 				w->receiver, w->sender, w->sender, w->times, age_s, w->sender,
 				w->receiver);
 		}
@@ -99,7 +101,8 @@ static void check_one_way(const struct cn_status *s, struct cn_findings *f)
 static void check_sync(const struct cn_status *s, struct cn_findings *f)
 {
 	if (s->sync_waits_for.n != 0) {
-		cn_findings_add(f, "synchronisation", "The synchronisation of %s.",
+		cn_findings_add(f, "synchronisation",
+			"The synchronisation of %s. Check the log and the load there.",
 			cn_status_text_sync(s).text);
 	}
 }
@@ -109,9 +112,9 @@ static void check_recent(const struct cn_status *s, struct cn_findings *f)
 	static const char *const subjects[CN_STATUS_ERROR_N] = {
 		[CN_STATUS_ERROR_DROPPED] = "Packets are dropped",
 		[CN_STATUS_ERROR_LATE] = "The token is late",
-		[CN_STATUS_ERROR_PAUSED] = "This node was held up",
-		[CN_STATUS_ERROR_BROKEN] = "The ring broke",
-		[CN_STATUS_ERROR_CLIENTS] = "Clients do not keep up",
+		[CN_STATUS_ERROR_PAUSED] = "This node stalled",
+		[CN_STATUS_ERROR_BROKEN] = "The ring failed",
+		[CN_STATUS_ERROR_CLIENTS] = "Clients are too slow",
 	};
 
 	for (const struct cn_status_recent *r = s->recent; r < s->recent + s->n_recent; r++) {
@@ -120,9 +123,9 @@ static void check_recent(const struct cn_status *s, struct cn_findings *f)
 			r->count, cn_status_str(s, r->description));
 		if (r->kind == CN_STATUS_ERROR_LATE && s->late_behind != 0) {
 			cn_findings_add(f, "late",
-				"When the token last came late, node %u had sent last before the "
-				"silence: it, or a node behind it in the order of ids, was held "
-				"up.",
+				"Node %u was the last to send before the latest late token: it, or "
+				"a node after it in the ring, stalled. Check the load on those "
+				"hosts.",
 				s->late_behind);
 		}
 	}
@@ -132,8 +135,9 @@ static void check_slow_node(const struct cn_status *s, struct cn_findings *f)
 {
 	if (s->slow_node != 0) {
 		cn_findings_add(f, "slow",
-			"Node %u is slow, or loses packets: the others wait for what it misses at "
-			"more than every fourth visit of the token.",
+			"Node %u is slow, or loses packets: it lacks messages in more than a "
+			"quarter of the token rotations, which delays the others. Check its load "
+			"and its network.",
 			s->slow_node);
 	}
 }
@@ -145,7 +149,7 @@ static void check_slow_readers(const struct cn_status *s, struct cn_findings *f)
 
 		cn_findings_add(f, "clients",
 			"Process %u on node %u reads group \"%s\" too slowly: the group's senders "
-			"are slowed to its pace. Make it dispatch faster, or stop it.",
+			"are throttled. Make it dispatch faster, or stop it.",
 			r->pid, r->node, cn_status_str(s, r->group));
 	}
 	if (s->n_slow_readers_omitted != 0) {
@@ -158,7 +162,7 @@ static void check_backlog(const struct cn_status *s, struct cn_findings *f)
 {
 	if (s->client_backlog >= BACKLOG_BYTES) {
 		cn_findings_add(f, "clients",
-			"Clients do not keep up: %" PRIu64 " bytes wait for them.",
+			"Clients are too slow: %" PRIu64 " bytes are queued for them.",
 			s->client_backlog);
 	}
 }
@@ -207,7 +211,7 @@ static void describe_change(const struct cn_status *s, char ret[CN_FINDINGS_SENT
 {
 	ret[0] = '\0';
 	if (s->change.at_ns != 0) {
-		(void)snprintf(ret, CN_FINDINGS_SENTENCE_CAP, "The ring changed last %s.",
+		(void)snprintf(ret, CN_FINDINGS_SENTENCE_CAP, "The ring last changed %s.",
 			cn_status_text_change(s).text);
 	}
 }
@@ -219,7 +223,7 @@ bool cn_diagnose_is_current(const struct cn_status *s, cn_ns now, char *errbuf, 
 	if (age > CN_DIAGNOSE_STALE) {
 		(void)snprintf(errbuf, errlen,
 			"The daemon has not written its status for %" PRIu64
-			" s: its control thread hangs.",
+			" s: its control thread is stuck. Check its log, and restart it.",
 			age / CN_SEC(1));
 	}
 	return age <= CN_DIAGNOSE_STALE;

@@ -109,11 +109,10 @@ static void report_unheard(const struct cn_status *s, const struct bundle *b, st
 		cn_phrase_append(&p, "Node %u and %s do not hear each other", id, others.text);
 	} else if (is_total(s, b)) {
 		cn_findings_add(f, "link",
-			b->to ? "Node %u hears no other node, although they run: its firewall is "
-				"probably closed. Let %s in."
-			      : "No other node hears node %u, although it runs: a firewall "
-				"probably "
-				"drops what it sends. Let %s out, and in on the others.",
+			b->to ? "Node %u hears no other node, although they are running: its "
+				"firewall is probably closed. Let %s in."
+			      : "No other node hears node %u, although it is running: a firewall "
+				"probably drops what it sends. Let %s out, and in on the others.",
 			id, traffic);
 		return;
 	} else if (b->to) {
@@ -122,8 +121,8 @@ static void report_unheard(const struct cn_status *s, const struct bundle *b, st
 		cn_phrase_append(&p, "Node %u is not heard by %s", id, others.text);
 	}
 	cn_findings_add(f, "link",
-		"%s, although %s run: check that the network and the firewalls pass %s %s.", p.text,
-		b->others.n == 1 ? "both" : "all", traffic, route_of(s, b).text);
+		"%s, although %s are running: check that the network and the firewalls pass %s %s.",
+		p.text, b->others.n == 1 ? "both" : "all", traffic, route_of(s, b).text);
 }
 
 static void report_multicast(const char *where, struct cn_findings *f)

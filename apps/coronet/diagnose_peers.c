@@ -51,7 +51,7 @@ static struct cn_phrase why_apart(const struct cn_status *s, uint32_t idx, uint3
 		cn_phrase_append(
 			&p, "its node list differs from that of node %u", s->peer[other_list].id);
 	} else if (p.len == 0 && holder != s->n_peers) {
-		cn_phrase_append(&p, "it has to wait after it was lost");
+		cn_phrase_append(&p, "it is in a hold-down period after a failure");
 	} else if (p.len == 0 && (s->peer[idx].differs != 0 || s->peer[member].differs != 0)) {
 		cn_phrase_append(&p, "its configuration differs");
 	}
@@ -91,22 +91,23 @@ struct cn_phrase cn_diagnose_peers_absence(const struct cn_status *s, uint32_t i
 		return p;
 	}
 	if (peer->outranks) {
-		cn_phrase_append(&p, " It runs, in a ring without this node.");
+		cn_phrase_append(&p, " It is running, in a ring without this node.");
 	} else if (peer->state == CN_STATUS_PEER_HEARD || peer->differs != 0 ||
 		   cn_status_is_broken(s, me, idx)) {
 		struct cn_phrase why = why_apart(s, idx, me);
 
-		cn_phrase_append(&p, " It runs%s%s.", why.len != 0 ? ", but " : "", why.text);
+		cn_phrase_append(&p, " It is running%s%s.", why.len != 0 ? ", but " : "", why.text);
 	} else if (peer->state == CN_STATUS_PEER_STOPPED || peer->state == CN_STATUS_PEER_DIED) {
 		append_ended(s, peer, &s->peer[me], &p);
 	} else if (peer->state == CN_STATUS_PEER_SILENT && peer->lost_ns != 0) {
 		cn_phrase_append(&p,
 			" It has been silent for %" PRIu64
-			" s: its host is down, frozen or cut off. Check the host and its network.",
+			" s: its host is down, frozen or unreachable. Check the host and its "
+			"network.",
 			cn_status_seconds_since(s, peer->lost_ns));
 	} else {
 		cn_phrase_append(&p,
-			" No heartbeat has come from it: start its daemon, or check that the "
+			" No heartbeat was received from it: start its daemon, or check that the "
 			"firewalls pass %s.",
 			cn_status_str(s, s->traffic));
 	}
@@ -131,8 +132,8 @@ void cn_diagnose_peers_excluded(const struct cn_status *s, struct cn_findings *f
 
 	if (is_isolated(s)) {
 		cn_findings_add(f, "excluded",
-			"This node hears no other node. If they run, its firewall is closed or its "
-			"network is cut: let %s in.",
+			"This node hears no other node. If they are running, its firewall is "
+			"closed or its network is down: let %s in.",
 			cn_status_str(s, s->traffic));
 	}
 	for (uint32_t i = 0; i < s->n_peers && me != s->n_peers; i++) {
@@ -145,8 +146,7 @@ void cn_diagnose_peers_excluded(const struct cn_status *s, struct cn_findings *f
 		if (why.len != 0) {
 			cn_findings_add(f, "excluded",
 				"This node is left out of the ring of node %u, because %s. It "
-				"joins "
-				"by itself once that is over.",
+				"rejoins automatically once that is resolved.",
 				s->peer[i].id, why.text);
 			return;
 		}
@@ -186,9 +186,8 @@ void cn_diagnose_peers_settings(const struct cn_status *s, struct cn_findings *f
 		}
 		cn_status_differences(s, p, keys);
 		cn_findings_add(f, "config",
-			"The configuration of %s differs from this node's in %s. To mend it, %s, "
-			"and "
-			"reload or restart.",
+			"The configuration of %s differs from this node's in %s. To fix it, %s, "
+			"and reload or restart.",
 			cn_status_text_nodes(&alike).text, keys, remedy);
 	}
 }
@@ -202,8 +201,8 @@ void cn_diagnose_peers_unsteady(const struct cn_status *s, struct cn_findings *f
 		/* The local node's pauses are among its recent errors. */
 		if (p->paused_ms != 0 && p->id != s->node_id) {
 			cn_findings_add(f, "paused",
-				"Node %u was held up: it lately did not run for %u ms. Find what "
-				"stalled its host (swap, a snapshot, a migration), or raise "
+				"Node %u stalled recently: it was not scheduled for %u ms. Find "
+				"what stalled its host (swap, a snapshot, a migration), or raise "
 				"totem.token.",
 				p->id, p->paused_ms);
 		}
@@ -213,8 +212,9 @@ void cn_diagnose_peers_unsteady(const struct cn_status *s, struct cn_findings *f
 			continue;
 		}
 		cn_findings_add(f, "flapping",
-			"Node %u is kept out of the ring%s, because it was lost lately; each loss "
-			"lengthens the wait. If that repeats, check its host and its network.",
+			"Node %u is kept out of the ring%s, because it failed recently; each "
+			"failure lengthens this hold-down. If that repeats, check its host and its "
+			"network.",
 			p->id, wait.text);
 	}
 }

@@ -37,8 +37,8 @@ static void clocksource(struct cn_doctor *x)
 		cn_doctor_say(x, true, "clock: %s", line);
 	} else {
 		cn_doctor_say(x, false,
-			"clock: %s, which takes a system call to read: tsc=reliable on the "
-			"kernel's command line, if the hardware's counter is",
+			"clock: %s, which takes a system call to read: add tsc=reliable to the "
+			"kernel command line, if the TSC is stable",
 			line);
 	}
 }
@@ -50,19 +50,19 @@ static void isolated(struct cn_doctor *x, uint32_t cpu)
 	char line[CN_DOCTOR_LINE];
 
 	if (cn_doctor_read(x, line, CPU_DIR "/isolated") && cn_doctor_list_has(line, cpu)) {
-		cn_doctor_say(x, true, "processor %u: no other program is scheduled there", cpu);
+		cn_doctor_say(x, true, "CPU %u: isolated from other programs", cpu);
 	} else {
 		cn_doctor_say(x, false,
-			"processor %u: other programs are scheduled there: isolcpus=%u on the "
-			"kernel's command line",
+			"CPU %u: not isolated from other programs: add isolcpus=%u to the kernel "
+			"command line",
 			cpu, cpu);
 	}
 	if (cn_doctor_read(x, line, CPU_DIR "/nohz_full") && cn_doctor_list_has(line, cpu)) {
-		cn_doctor_say(x, true, "processor %u: no timer tick while one thread runs", cpu);
+		cn_doctor_say(x, true, "CPU %u: tickless (nohz_full)", cpu);
 	} else {
 		cn_doctor_say(x, false,
-			"processor %u: the kernel's timer ticks there: nohz_full=%u "
-			"rcu_nocbs=%u on the kernel's command line",
+			"CPU %u: interrupted by the timer tick: add nohz_full=%u rcu_nocbs=%u to "
+			"the kernel command line",
 			cpu, cpu, cpu);
 	}
 }
@@ -105,12 +105,12 @@ static void interrupts(struct cn_doctor *x, uint32_t cpu)
 	}
 	(void)closedir(d);
 	if (n == 0) {
-		cn_doctor_say(x, true, "processor %u: no device's interrupt comes there", cpu);
+		cn_doctor_say(x, true, "CPU %u: handles no device interrupts", cpu);
 	} else {
 		cn_doctor_say(x, false,
-			"processor %u: %u interrupts come there (%s%s): stop irqbalance, write "
-			"other processors into /proc/irq/N/smp_affinity_list, or irqaffinity= on "
-			"the kernel's command line",
+			"CPU %u: handles %u device interrupts (%s%s): stop irqbalance and write "
+			"other CPUs to /proc/irq/N/smp_affinity_list, or add irqaffinity= to the "
+			"kernel command line",
 			cpu, n, names, n > IRQS_NAMED ? ", ..." : "");
 	}
 }
@@ -123,11 +123,11 @@ static void governor(struct cn_doctor *x, uint32_t cpu)
 		return; /* its clock does not change, or the hypervisor's business */
 	}
 	if (strcmp(line, "performance") == 0) {
-		cn_doctor_say(x, true, "processor %u: it stays at full clock", cpu);
+		cn_doctor_say(x, true, "CPU %u: runs at full frequency", cpu);
 	} else {
 		cn_doctor_say(x, false,
-			"processor %u: its clock follows the load (%s): "
-			"`cpupower -c %u frequency-set -g performance`",
+			"CPU %u: frequency scaling is on (%s): `cpupower -c %u frequency-set -g "
+			"performance`",
 			cpu, line, cpu);
 	}
 }
@@ -146,14 +146,14 @@ static void siblings(struct cn_doctor *x, uint32_t cpu)
 		if (other != cpu && cn_doctor_list_has(list, other) &&
 			!cn_doctor_list_has(isolcpus, other)) {
 			cn_doctor_say(x, false,
-				"processor %u: it shares its core with processor %u, where other "
-				"programs run: isolcpus=%u, or leave that one off by "
-				"`echo 0 > " CPU_DIR "/cpu%u/online`",
+				"CPU %u: its SMT sibling, CPU %u, runs other programs: add "
+				"isolcpus=%u, or take the sibling offline with `echo 0 > " CPU_DIR
+				"/cpu%u/online`",
 				cpu, other, other, other);
 			return;
 		}
 	}
-	cn_doctor_say(x, true, "processor %u: it shares its core with nobody", cpu);
+	cn_doctor_say(x, true, "CPU %u: has its core to itself", cpu);
 }
 
 /* RDMA. */
@@ -244,13 +244,13 @@ static void rdma_device(struct cn_doctor *x)
 	}
 	if (n == 0) {
 		cn_doctor_say(x, false,
-			"RDMA: no device%s%s: load its driver; `rdma link` lists what is there",
+			"RDMA: no device%s%s: load its driver; `rdma link` lists the devices",
 			name[0] != '\0' ? " " : "", name);
 	} else if (n == 1 && cn_doctor_read(x, state, RDMA_DIR "/%s/ports/1/state", name) &&
 		   strstr(state, "ACTIVE") == NULL) {
 		cn_doctor_say(x, false,
-			"RDMA: port 1 of %s is not active (%s): see to its cable or network", name,
-			state);
+			"RDMA: port 1 of %s is not active (%s): check its cable and switch port",
+			name, state);
 	} else {
 		cn_doctor_say(x, true, "RDMA: %s", n == 1 ? name : "there are several devices");
 	}
@@ -314,13 +314,13 @@ uint32_t cn_doctor_examine(const struct cn_doctor_patient *p, FILE *out)
 		}
 		if (c->cpu < 0) {
 			cn_doctor_say(&x, !c->spins, "poll thread %u: not pinned%s", i,
-				c->spins ? ", and it never sleeps: write a poll_core" : "");
+				c->spins ? ", and it busy-polls: set poll_core" : "");
 			continue;
 		}
 		(void)snprintf(path, sizeof path, CPU_DIR "/cpu%d", c->cpu);
 		if (!cn_doctor_exists(&x, path)) {
-			cn_doctor_say(&x, false, "processor %d: this host has none of that number",
-				c->cpu);
+			cn_doctor_say(&x, false,
+				"CPU %d: does not exist on this host: correct poll_core", c->cpu);
 			continue;
 		}
 		isolated(&x, (uint32_t)c->cpu);

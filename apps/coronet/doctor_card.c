@@ -68,8 +68,8 @@ static void check_iommu(struct cn_doctor *x, const struct card *card)
 		cn_doctor_say(x, true, "device %s: behind an IOMMU", card->address);
 	} else {
 		cn_doctor_say(x, false,
-			"device %s: no IOMMU, and vfio wants one: intel_iommu=on (or amd_iommu=on) "
-			"on the kernel's command line; %s does without",
+			"device %s: no IOMMU, which vfio needs: add intel_iommu=on (or "
+			"amd_iommu=on) to the kernel command line; %s works without one",
 			card->address, card->family->is_virtual ? "igb_uio" : "uio_pci_generic");
 	}
 }
@@ -110,7 +110,7 @@ static void check_firmware(struct cn_doctor *x, const struct card *card)
 	for (size_t i = 0; i < CN_ARRAY_LEN(folders); i++) {
 		(void)snprintf(path, sizeof path, "%s/%s", folders[i], card->family->firmware);
 		if (cn_doctor_exists(x, path)) {
-			cn_doctor_say(x, true, "device %s: %s is there", card->address, path);
+			cn_doctor_say(x, true, "device %s: %s is installed", card->address, path);
 			return;
 		}
 	}
@@ -149,11 +149,11 @@ static void check_numa(struct cn_doctor *x, const struct cn_doctor_core *c)
 		return; /* one node only */
 	}
 	if (cn_doctor_list_has(line, (uint32_t)c->cpu)) {
-		cn_doctor_say(x, true, "device %s: near processor %d", c->device, c->cpu);
+		cn_doctor_say(x, true, "device %s: on the NUMA node of CPU %d", c->device, c->cpu);
 	} else {
 		cn_doctor_say(x, false,
-			"device %s: it hangs off NUMA node %ld, processor %d does not: a poll_core "
-			"of %s",
+			"device %s: attached to NUMA node %ld, but CPU %d is not: choose a "
+			"poll_core from %s",
 			c->device, node, c->cpu, line);
 	}
 }
@@ -165,8 +165,8 @@ void cn_doctor_card(struct cn_doctor *x, const struct cn_doctor_core *c)
 
 	(void)snprintf(path, sizeof path, PCI_DIR "/%s", c->device);
 	if (!cn_doctor_exists(x, path)) {
-		cn_doctor_say(x, false, "device %s: this host has none of that address: `lspci -D`",
-			c->device);
+		cn_doctor_say(x, false,
+			"device %s: no such PCI device on this host: see `lspci -D`", c->device);
 		return;
 	}
 	card.family = cn_card_family_find(

@@ -68,7 +68,7 @@ void cn_doctor_hugepages(struct cn_doctor *x)
 		return;
 	}
 	if (free_mib >= want_mib) {
-		cn_doctor_say(x, true, "hugepages: %" PRIu64 " MiB free, %" PRIu64 " MiB wanted",
+		cn_doctor_say(x, true, "hugepages: %" PRIu64 " MiB free, %" PRIu64 " MiB needed",
 			free_mib, want_mib);
 		return;
 	}
@@ -77,8 +77,8 @@ void cn_doctor_hugepages(struct cn_doctor *x)
 		((want_mib - free_mib + SPARE_MIB) * 1024 + page_kib - 1) / page_kib;
 	cn_doctor_say(x, false,
 		"hugepages: %" PRIu64 " MiB free, %" PRIu64
-		" MiB wanted: `sysctl vm.nr_hugepages=%" PRIu64 "` (pages of %" PRIu64
-		" MiB), or hugepages=%" PRIu64 " on the kernel's command line%s",
+		" MiB needed: `sysctl vm.nr_hugepages=%" PRIu64 "` (pages of %" PRIu64
+		" MiB), or hugepages=%" PRIu64 " on the kernel command line%s",
 		free_mib, want_mib, pages, page_kib / 1024, pages,
 		x->p->hugepages_required
 			? ""

@@ -73,10 +73,10 @@ static void print_port(const struct cn_stats_page *before, const struct cn_stats
 	uint64_t mac = value(now, port, "mac");
 
 	(void)fprintf(out,
-		"port %u: link %s, %s, station %02x:%02x:%02x:%02x:%02x:%02x, mtu %" PRIu64
+		"port %u: link %s, %s, MAC %02x:%02x:%02x:%02x:%02x:%02x, mtu %" PRIu64
 		", queues %" PRIu64 ", buffers %" PRIu64 " of %" PRIu64 " free, %" PRIu64
-		" stations known, received %" PRIu64 ", sent %" PRIu64 ", dropped %" PRIu64
-		", %" PRIu64 " cycles a poll, ",
+		" neighbours known, received %" PRIu64 ", sent %" PRIu64 ", dropped %" PRIu64
+		", %" PRIu64 " cycles per poll, ",
 		port, value(now, port, "link_up") != 0 ? "up" : "down", use_of(now, port),
 		(unsigned)(mac >> 40) & 255, (unsigned)(mac >> 32) & 255,
 		(unsigned)(mac >> 24) & 255, (unsigned)(mac >> 16) & 255,

@@ -26,35 +26,36 @@ static const struct command {
 	const char *usage;
 } commands[] = {
 	{"conf", cn_cmd_conf, "check, print, compare and document configurations",
-		"usage: coronet conf check [-n NODEID] [FILE]   is it right? silent if so\n"
+		"usage: coronet conf check [-n NODEID] [FILE]   validate; silent if valid\n"
 		"       coronet conf print [-n NODEID] [FILE]   all values, with defaults\n"
 		"       coronet conf diff OLD NEW               what a reload would change\n"
 		"       coronet conf doc                        the table of keys, as Markdown\n"
 		"FILE is " CN_CONF_FILE " unless given.\n"},
 	{"status", cn_cmd_status, "state of the daemon: ring, members, links, quorum, clients",
 		"usage: coronet status [--json]\n"},
-	{"diagnose", cn_cmd_diagnose, "what is wrong with the cluster",
+	{"diagnose", cn_cmd_diagnose, "find faults in the cluster, with causes and remedies",
 		"usage: coronet diagnose [--json]\n"},
 	{"members", cn_cmd_members, "the members of the ring", "usage: coronet members\n"},
 	{"groups", cn_cmd_groups, "the process groups and their members",
 		"usage: coronet groups\n"},
 	{"config", cn_cmd_config, "the configuration in effect, and where each value comes from",
 		"usage: coronet config show [FILE]\n"
-		"FILE is compared instead of the one that the daemon has read.\n"},
-	{"top", cn_cmd_top, "what the ring is doing, renewed every second",
+		"With FILE, compare with it instead of the file that the daemon read.\n"},
+	{"top", cn_cmd_top, "live view of the ring's traffic",
 		"usage: coronet top [--interval SECONDS] [--count N]\n"
-		"SECONDS may be 0.1 to 3600. Without --count it runs until it is interrupted.\n"},
+		"SECONDS may be 0.1 to 3600. Without --count it runs until q or Ctrl-C is "
+		"pressed.\n"},
 	{"engines", cn_cmd_engines, "the service engines, each with its plane and state",
 		"usage: coronet engines\n"},
-	{"stats", cn_cmd_stats, "counters of the data plane and of the clients' rings",
+	{"stats", cn_cmd_stats, "counters of the data plane and the client queues",
 		"usage: coronet stats [--prometheus] [PREFIX]\n"},
 	{"dpdk", cn_cmd_dpdk, "ports of the DPDK transport and their counters",
-		"usage: coronet dpdk ports          link, station, buffers, busy share\n"
-		"       coronet dpdk stats [PORT]   what a port counted, without the zeros\n"},
+		"usage: coronet dpdk ports          link state, MAC address, buffers, load\n"
+		"       coronet dpdk stats [PORT]   the non-zero counters of a port\n"},
 	{"rdma", cn_cmd_rdma, "port of the RDMA transport, its connections and counters",
-		"usage: coronet rdma status    port, queues, connections, what went wrong\n"
-		"       coronet rdma stats     what the port counted, without the zeros\n"},
-	{"doctor", cn_cmd_doctor, "whether this host suits a configuration, and what to change",
+		"usage: coronet rdma status    port, queues, connections, errors\n"
+		"       coronet rdma stats     the non-zero counters of the port\n"},
+	{"doctor", cn_cmd_doctor, "check this host's tuning and devices for a configuration",
 		"usage: coronet doctor [-n NODEID] [FILE]\n"
 		"FILE is " CN_CONF_FILE " unless given.\n"},
 	{"enable", cn_cmd_enable, "let this host's services use coronetd as corosync.service",
@@ -107,7 +108,7 @@ static int flushed(int status)
 	if (fflush(stdout) == 0 && ferror(stdout) == 0) {
 		return status;
 	}
-	(void)fprintf(stderr, "coronet: the output cannot be written: %s\n", strerror(errno));
+	(void)fprintf(stderr, "coronet: cannot write the output: %s\n", strerror(errno));
 	return CN_CMD_FAILED;
 }
 
@@ -142,7 +143,7 @@ int main(int argc, char **argv)
 		}
 	}
 	if (*name != '\0') {
-		(void)fprintf(stderr, "coronet: no command \"%s\"\n", name);
+		(void)fprintf(stderr, "coronet: unknown command \"%s\"\n", name);
 	}
 	print_commands(stderr);
 	return WRONG;

@@ -29,8 +29,8 @@ static int connect_daemon(const char *dir, char *errbuf, size_t errlen)
 	int fd = cn_attach_connect(dir);
 
 	if (fd < 0) {
-		(void)snprintf(
-			errbuf, errlen, "no daemon serves %s: %s", dir, strerrordesc_np(-fd));
+		(void)snprintf(errbuf, errlen, "cannot connect to coronetd in %s: %s", dir,
+			strerrordesc_np(-fd));
 	} else if (setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience) != 0) {
 		cn_never("a socket takes a timeout");
 	}
@@ -72,8 +72,8 @@ int cn_pages_open(struct cn_pages *ret, char *errbuf, size_t errlen)
 	rc = cn_attach_recv(fd, &offer, sizeof offer, fds, &n_fds);
 	(void)close(fd); /* the pages stay */
 	if (rc != 0) {
-		(void)snprintf(errbuf, errlen, "the daemon does not answer: %s",
-			rc == -EAGAIN ? "it seems to hang" : strerrordesc_np(-rc));
+		(void)snprintf(errbuf, errlen, "the daemon is not responding: %s",
+			rc == -EAGAIN ? "timed out" : strerrordesc_np(-rc));
 		return rc;
 	}
 	cs = cn_attach_offer_check(&offer, n_fds, false);
@@ -84,7 +84,8 @@ int cn_pages_open(struct cn_pages *ret, char *errbuf, size_t errlen)
 	}
 	cn_attach_close(fds, n_fds);
 	if (rc != 0) {
-		(void)snprintf(errbuf, errlen, "the daemon refuses: %s", strerrordesc_np(-rc));
+		(void)snprintf(errbuf, errlen, "the daemon refused the connection: %s",
+			strerrordesc_np(-rc));
 		cn_pages_close(ret);
 	}
 	return rc;

@@ -80,8 +80,8 @@ static void print_device(const struct cn_stats_page *p, FILE *out)
 /** Peers stand in places; a place with node 0 is free. */
 static void print_peers(const struct cn_stats_page *p, FILE *out)
 {
-	static const char *const states[] = {
-		"not connected, not known", "not connected, reached by datagram", "connected"};
+	static const char *const states[] = {"not connected, address unresolved",
+		"not connected, reached by datagram", "connected"};
 	char name[CN_STATS_NAME_MAX];
 	uint64_t n = 0;
 	uint64_t node;
@@ -133,14 +133,14 @@ bool cn_rdma_status_print(const struct cn_stats_page *p, FILE *out)
 		value(p, "group") != 0 ? "multicast" : "connections");
 	(void)fprintf(out,
 		"queues: receive %" PRIu64 " of %" PRIu64 ", send %" PRIu64
-		" a node, completion %" PRIu64 "; buffers: %" PRIu64 " of %" PRIu64
+		" per node, completion %" PRIu64 "; buffers: %" PRIu64 " of %" PRIu64
 		" free; inline up to %" PRIu64 " bytes\n",
 		value(p, "srq_posted"), value(p, "srq_depth"), value(p, "sq_depth"),
 		value(p, "cq_depth"), value(p, "buffers_free"), value(p, "buffers"),
 		value(p, "inline"));
 	if (value(p, "rq_depth") != 0) {
 		(void)fprintf(out,
-			"no shared receive queue: %" PRIu64 " buffers a connection, %" PRIu64
+			"no shared receive queue: %" PRIu64 " buffers per connection, %" PRIu64
 			" posted\n",
 			value(p, "rq_depth"), value(p, "rq_posted"));
 	}

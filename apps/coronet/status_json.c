@@ -71,7 +71,8 @@ static void add_ring(json_t *doc, const struct cn_status *s)
 	cn_json_set_number(doc, "members", s->members.n);
 	cn_json_set_number(doc, "safe_delivery", s->safe_delivery);
 	if (!s->safe_delivery) {
-		cn_json_set_string(doc, "no_safe_delivery", CN_STATUS_TEXT_NO_SAFE);
+		cn_json_set_string(
+			doc, "no_safe_delivery", "not every member can, so SAFE is agreed");
 	}
 	set_optional(doc, "slow_node", s->slow_node != 0, s->slow_node);
 }
@@ -80,7 +81,9 @@ static void add_quorum(json_t *doc, const struct cn_status *s)
 {
 	bool counted = s->expected_votes != 0;
 
-	cn_json_set_string(doc, "quorum", cn_status_text_quorum(s));
+	cn_json_set_string(doc, "quorum",
+		s->quorum == CN_STATUS_QUORUM_UNCOUNTED ? "yes, nobody counts votes"
+							: cn_status_text_quorum(s));
 	set_flag(doc, "quorate", s->quorum != CN_STATUS_QUORUM_NO);
 	set_optional(doc, "votes", counted, s->votes);
 	set_optional(doc, "expected_votes", counted, s->expected_votes);
@@ -114,6 +117,28 @@ static void add_sync(json_t *doc, const struct cn_status *s)
 	set_ids(doc, "sync_waits_for", &s->sync_waits_for);
 }
 
+/** The value of "window". Programs parse it, so it keeps the wording of release 0.1.0. */
+static struct cn_phrase window_phrase(const struct cn_status *s)
+{
+	static const char *const bounds[CN_STATUS_BOUND_N] = {
+		[CN_STATUS_BOUND_CONFIG] = "the configuration",
+		[CN_STATUS_BOUND_COROSYNC] =
+			"Corosync's default: not every member has announced more",
+		[CN_STATUS_BOUND_OFFER] = "what this node offers at most",
+		[CN_STATUS_BOUND_BUFFER] =
+			"half of the smallest receive buffer that a member announced",
+	};
+	struct cn_phrase p = {0};
+
+	if (s->window_bound == CN_STATUS_BOUND_PENDING) {
+		cn_phrase_append(&p, "being agreed on");
+	} else {
+		cn_phrase_append(&p, "%u frames a rotation, %u a visit; bounded by %s",
+			s->window_size, s->max_messages, bounds[s->window_bound]);
+	}
+	return p;
+}
+
 static void add_window(json_t *doc, const struct cn_status *s)
 {
 	static const char *const bounds[CN_STATUS_BOUND_N] = {
@@ -125,7 +150,7 @@ static void add_window(json_t *doc, const struct cn_status *s)
 	};
 	bool agreed = s->window_bound != CN_STATUS_BOUND_PENDING;
 
-	cn_json_set_string(doc, "window", cn_status_text_window(s).text);
+	cn_json_set_string(doc, "window", window_phrase(s).text);
 	set_optional(doc, "window_size", agreed, s->window_size);
 	set_optional(doc, "max_messages", agreed, s->max_messages);
 	cn_json_set_string(doc, "window_bound", bounds[s->window_bound]);

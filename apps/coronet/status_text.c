@@ -36,7 +36,9 @@ static void print_ring(const struct cn_status *s, FILE *out)
 	}
 	(void)fprintf(out, "safe delivery (runtime.coronet.safe): %u\n", s->safe_delivery);
 	if (!s->safe_delivery) {
-		(void)fputs("no safe delivery: " CN_STATUS_TEXT_NO_SAFE "\n", out);
+		(void)fputs("no safe delivery: not every member supports it, so SAFE is delivered "
+			    "as AGREED\n",
+			out);
 	}
 }
 
@@ -117,8 +119,8 @@ void cn_status_text_print(const struct cn_status *s, uint64_t now_ns, FILE *out)
 	(void)fprintf(out, "receive buffer: %u frames\n", s->rx_capacity);
 	(void)fprintf(out, "memory: %s\n", cn_status_str(s, s->memory));
 	(void)fprintf(out, "clients: %u\n", s->n_clients);
-	(void)fprintf(out, "fullest ring to a client (%%): %u\n", s->delivery_fill);
-	(void)fprintf(out, "fullest ring from a client (%%): %u\n", s->submit_fill);
+	(void)fprintf(out, "fullest delivery queue (%%): %u\n", s->delivery_fill);
+	(void)fprintf(out, "fullest submit queue (%%): %u\n", s->submit_fill);
 	for (uint32_t i = 0; i < s->n_engines; i++) {
 		(void)fprintf(out, "engine: %s\n", cn_status_text_engine(s, &s->engine[i]).text);
 	}
@@ -134,7 +136,7 @@ const char *cn_status_text_quorum(const struct cn_status *s)
 	static const char *const words[CN_STATUS_QUORUM_N] = {
 		[CN_STATUS_QUORUM_NO] = "no",
 		[CN_STATUS_QUORUM_YES] = "yes",
-		[CN_STATUS_QUORUM_UNCOUNTED] = "yes, nobody counts votes",
+		[CN_STATUS_QUORUM_UNCOUNTED] = "yes (no quorum provider is configured)",
 	};
 
 	return words[s->quorum];
@@ -199,17 +201,16 @@ struct cn_phrase cn_status_text_window(const struct cn_status *s)
 	static const char *const bounds[CN_STATUS_BOUND_N] = {
 		[CN_STATUS_BOUND_CONFIG] = "the configuration",
 		[CN_STATUS_BOUND_COROSYNC] =
-			"Corosync's default: not every member has announced more",
-		[CN_STATUS_BOUND_OFFER] = "what this node offers at most",
-		[CN_STATUS_BOUND_BUFFER] =
-			"half of the smallest receive buffer that a member announced",
+			"Corosync's default, as not every member supports more",
+		[CN_STATUS_BOUND_OFFER] = "this node's maximum",
+		[CN_STATUS_BOUND_BUFFER] = "half of the smallest member's receive buffer",
 	};
 	struct cn_phrase p = {0};
 
 	if (s->window_bound == CN_STATUS_BOUND_PENDING) {
-		cn_phrase_append(&p, "being agreed on");
+		cn_phrase_append(&p, "being negotiated");
 	} else {
-		cn_phrase_append(&p, "%u frames a rotation, %u a visit; bounded by %s",
+		cn_phrase_append(&p, "%u frames per rotation, %u per node; limited by %s",
 			s->window_size, s->max_messages, bounds[s->window_bound]);
 	}
 	return p;

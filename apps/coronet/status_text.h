@@ -10,9 +10,6 @@
 
 #include <stdio.h>
 
-/** Why SAFE messages are not delivered as such. */
-#define CN_STATUS_TEXT_NO_SAFE "not every member can, so SAFE is agreed"
-
 /** A phrase, returned by value. It has space for three lists of all nodes. */
 struct cn_phrase {
 	size_t len;

@@ -87,7 +87,7 @@ static enum cn_exit_status take_pid_file(const char *path, int *fd, char *errbuf
 	}
 	if (fcntl(*fd, F_SETLK, &lock) != 0) {
 		(void)snprintf(
-			errbuf, errlen, "pid file %s is locked: another coronetd runs", path);
+			errbuf, errlen, "pid file %s is locked: another coronetd is running", path);
 		return CN_EXIT_LOCKED;
 	}
 	rc = ftruncate(*fd, 0) != 0 ? -errno : cn_durable_file_write_all(*fd, text, (size_t)n);
@@ -107,8 +107,8 @@ enum cn_exit_status cn_daemonize(const char *pid_file, bool foreground, char *er
 	if (!foreground) {
 		int rc = to_background();
 		if (rc != 0) {
-			(void)snprintf(errbuf, errlen, "cannot go into the background: %s",
-				strerrordesc_np(-rc));
+			(void)snprintf(
+				errbuf, errlen, "cannot daemonize: %s", strerrordesc_np(-rc));
 			return CN_EXIT_PIDFILE;
 		}
 	}

@@ -42,7 +42,7 @@ static void print_findings(const struct cn_conf_diags *d)
 			stderr, "coronetd: %s%s\n", d->d[i].error ? "" : "warning: ", d->d[i].text);
 	}
 	if (d->n_dropped != 0) {
-		(void)fprintf(stderr, "coronetd: and %zu findings more\n", d->n_dropped);
+		(void)fprintf(stderr, "coronetd: and %zu more problems\n", d->n_dropped);
 	}
 }
 
@@ -131,8 +131,8 @@ static enum cn_exit_status prepare(const struct daemon *d, char *errbuf, size_t 
 	if (d->is_corosync && d->options.pid_file == NULL &&
 		cn_daemonize_second_pid_file(CN_COROSYNC_PID_FILE, why, sizeof why) != CN_EXIT_OK) {
 		cn_log(CN_LOG_MAIN, LOG_WARNING,
-			"Scripts will not find this daemon by Corosync's pid file (%s). Name "
-			"another one with -l.",
+			"Cannot use Corosync's pid file (%s), so scripts will not find this "
+			"daemon. Choose another file with -l.",
 			why);
 	}
 	if (c->builtin_state_dir != NULL) {
@@ -144,8 +144,7 @@ static enum cn_exit_status prepare(const struct daemon *d, char *errbuf, size_t 
 		return CN_EXIT_STATE_DIR;
 	}
 	if (rc > 0) {
-		cn_log(CN_LOG_MAIN, LOG_NOTICE,
-			"The state in %s was copied to %s, which STATE_DIRECTORY names.",
+		cn_log(CN_LOG_MAIN, LOG_NOTICE, "Copied the state in %s to %s (STATE_DIRECTORY).",
 			c->builtin_state_dir, c->state_dir);
 	}
 	return CN_EXIT_OK;

@@ -18,12 +18,12 @@ static void usage(FILE *to)
 		"usage: coronetd [-f] [-t] [-c FILE] [-n NODEID] [-p|-l FILE] [-E DIR] [-v] [-h]\n"
 		"\n"
 		"  -c FILE        configuration (default " CN_CONF_FILE ")\n"
-		"  -n NODEID      which node of the node list this is; also by CORONET_NODEID\n"
+		"  -n NODEID      id of this node in the nodelist (or set CORONET_NODEID)\n"
 		"  -f             stay in the foreground, log to the terminal\n"
 		"  -t             check the configuration and exit\n"
 		"  -p, -l FILE    pid file (default coronetd.pid in the runtime directory)\n"
 		"  -E DIR         directory of service engines (default " CN_ENGINE_DIR ")\n"
-		"  -v, --version  say what is built in and exit\n"
+		"  -v, --version  print the version and built-in features, and exit\n"
 		"  -h, --help     this text\n"
 		"\n"
 		"The runtime directory is CORONET_RUNTIME_DIR, or " CN_CONF_RUNTIME_DIR ".\n");
@@ -77,7 +77,8 @@ enum cn_options_verdict cn_options_read(int argc, char **argv, struct cn_options
 		}
 	}
 	if (optind != argc) {
-		(void)fprintf(stderr, "coronetd: %s: takes options only\n", argv[optind]);
+		(void)fprintf(stderr, "coronetd: %s: unexpected argument, see coronetd --help\n",
+			argv[optind]);
 		return CN_OPTIONS_WRONG;
 	}
 	return CN_OPTIONS_RUN;

@@ -144,8 +144,8 @@ static void check_family(struct cn_conf_job *j, const struct entry *e, const str
 
 	if (e->addr->sa.sa.sa_family != first->addr->sa.sa.sa_family) {
 		(void)snprintf(why, sizeof why,
-			"and \"%.80s\" of node %u are one IPv4 and one IPv6: a link must have one "
-			"kind; for host names, totem.ip_version: ipv4 or ipv6 chooses it",
+			"and \"%.80s\" of node %u mix IPv4 and IPv6: a link needs one address "
+			"family; for host names, choose it with totem.ip_version: ipv4 or ipv6",
 			first->addr->text, first->node->nodeid);
 		report(j, e, true, why);
 	}

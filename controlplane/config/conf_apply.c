@@ -112,7 +112,7 @@ static int totem(struct cn_conf_job *j)
 
 	if (!cn_conf_job_written(j, "totem.version")) {
 		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, "totem.version",
-			"totem.version is not written: it must be, and be 2");
+			"totem.version is missing: add version: 2 to the totem section");
 	}
 	t->has_config_version = cn_conf_job_written(j, "totem.config_version");
 	if (!cn_conf_job_written(j, "totem.ip_version")) {
@@ -158,8 +158,8 @@ static int system_section(struct cn_conf_job *j)
 		long v = strtol(c->system.priority, &end, 10);
 		if (end == c->system.priority || *end != '\0' || v < -20 || v > 19) {
 			cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, "system.priority",
-				"system.priority is \"%s\": allowed are numbers from -20 to 19, "
-				"max or min",
+				"system.priority is \"%s\": expected numbers from -20 to 19, max "
+				"or min",
 				c->system.priority);
 		}
 	}
@@ -209,8 +209,8 @@ static int uidgid(struct cn_conf_job *j)
 		err = lookup(j, item->value, is_user, &id);
 		if (err == -ENOENT) {
 			cn_conf_diag_error(j->d, CN_CONF_STAGE_PARSE, item->file, item->line,
-				"%s is \"%s\": allowed are names of %s of this host and numbers "
-				"from 0 to %u",
+				"%s is \"%s\": expected names of %s of this host and numbers from "
+				"0 to %u",
 				is_user ? "uid" : "gid", item->value, is_user ? "users" : "groups",
 				UINT32_MAX - 1);
 			err = 0;

@@ -79,13 +79,13 @@ static void read_addresses(struct cn_conf_job *j, unsigned i)
 	if (p->address != NULL && !parse_network(p->address, p)) {
 		memset(&p->addr, 0, sizeof p->addr);
 		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, port_key(i, "address", key, sizeof key),
-			"address is \"%s\": allowed is an IPv4 or IPv6 address with the length of "
-			"its network, as 10.77.0.1/24",
+			"address is \"%s\": expected an IPv4 or IPv6 address with a prefix length, "
+			"such as 10.77.0.1/24",
 			p->address);
 	}
 	if (p->gateway != NULL && !parse_addr(p->gateway, &p->gw)) {
 		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, port_key(i, "gateway", key, sizeof key),
-			"gateway is \"%s\": allowed is an IPv4 or IPv6 address", p->gateway);
+			"gateway is \"%s\": expected an IPv4 or IPv6 address", p->gateway);
 	}
 	if (!cn_conf_job_written(j, port_key(i, "idle", key, sizeof key))) {
 		p->idle = j->c->totem.idle;
@@ -112,9 +112,8 @@ int cn_conf_dpdk_apply(struct cn_conf_job *j)
 		number = cn_schema_index(row, item->path, 0);
 		if (number >= CN_CONF_PORTS) {
 			cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, item->path,
-				"port %u: this version drives %u at most; their link numbers begin "
-				"at 0",
-				number, CN_CONF_PORTS);
+				"port %u: at most %u ports are supported, numbered from 0", number,
+				CN_CONF_PORTS);
 			continue;
 		}
 		j->c->dpdk.port[number].configured = true;
@@ -161,13 +160,13 @@ static void settle_address(struct cn_conf_job *j, unsigned i)
 		p->prefix_len = p->addr.sa.sa_family == AF_INET ? PREFIX4 : PREFIX6;
 		cn_conf_job_warn(j,
 			port_key(i, p->address != NULL ? "address" : "device", key, sizeof key),
-			"the length of port %u's network is not written: /%u is taken", i,
+			"the address of port %u has no prefix length: assuming /%u", i,
 			p->prefix_len);
 	}
 	if (p->gw.sa.sa_family != 0 && p->gw.sa.sa_family != p->addr.sa.sa_family) {
 		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, port_key(i, "gateway", key, sizeof key),
-			"gateway is \"%s\" and the address of the other kind: both must be IPv4, "
-			"or both IPv6",
+			"gateway is \"%s\" and the port's address is of another family: both must "
+			"be IPv4, or both IPv6",
 			p->gateway);
 	}
 	cn_conf_addr_set_port(&p->addr, j->c->link[i].port);

@@ -284,7 +284,7 @@ int cn_conf_env_system(struct cn_conf_env *e, struct cn_conf_diags *d)
 	err = list_addrs(e, h);
 	if (err == 0 && nodeid != NULL && cn_conf_env_nodeid(nodeid, &e->nodeid) != 0) {
 		cn_conf_diag_error(d, CN_CONF_STAGE_TOTEM, NULL, 0,
-			"CORONET_NODEID is \"%s\": allowed are numbers from 1 to %u", nodeid,
+			"CORONET_NODEID is \"%s\": expected numbers from 1 to %u", nodeid,
 			UINT32_MAX);
 		err = -EINVAL;
 	}

@@ -86,14 +86,14 @@ static void written_group(struct cn_conf_job *j, unsigned link)
 	if (j->e->resolve(j->e, l->mcastaddr, j->c->totem.ip_version, &a) != 0 ||
 		!is_multicast(&a)) {
 		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, key,
-			"mcastaddr is \"%s\": allowed is a multicast address of the kind that "
-			"ip_version says, as 239.192.1.1",
+			"mcastaddr is \"%s\": expected a multicast address of the family of "
+			"ip_version, such as 239.192.1.1",
 			l->mcastaddr);
 		return;
 	}
 	if (l->bind.sa.sa_family != 0 && a.sa.sa_family != l->bind.sa.sa_family) {
 		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, key,
-			"mcastaddr is \"%s\", and the nodes' addresses are of the other kind: both "
+			"mcastaddr is \"%s\", and the nodes' addresses are of another family: both "
 			"must be IPv4, or both IPv6",
 			l->mcastaddr);
 		return;

@@ -138,7 +138,8 @@ void cn_conf_local_find(struct cn_conf_job *j)
 		j->c->local = found;
 	} else if (j->e->nodeid != 0) {
 		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, "",
-			"this host was said to be node %" PRIu32 ", which is not in the nodelist",
+			"-n or CORONET_NODEID selects node %" PRIu32
+			", which is not in the nodelist",
 			j->e->nodeid);
 	} else {
 		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, "",

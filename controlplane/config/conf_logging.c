@@ -83,7 +83,7 @@ static bool may_add(struct cn_conf_job *j, const struct cn_conf_item *item, size
 	}
 	if (j->c->logging.n_subsys == CN_CONF_SUBSYS_MAX) {
 		cn_conf_diag_error(j->d, CN_CONF_STAGE_LOGGING, item->file, item->line,
-			"more than %u logger_subsys sections: no more are allowed",
+			"more than %u logger_subsys sections: that is the maximum",
 			CN_CONF_SUBSYS_MAX);
 		return false;
 	}

@@ -84,7 +84,7 @@ static int collect(struct cn_conf_job *j)
 		if (n == NULL || n->pos != pos) {
 			if (j->c->n_nodes == CN_NODES_MAX) {
 				cn_conf_diag_error(j->d, CN_CONF_STAGE_TOTEM, item->file,
-					item->line, "more than %u nodes: no more are allowed",
+					item->line, "more than %u nodes: that is the maximum",
 					CN_NODES_MAX);
 				return 0;
 			}
@@ -118,8 +118,7 @@ static bool resolve_node(struct cn_conf_job *j, struct cn_conf_node *n)
 		if (j->e->resolve(j->e, a->text, j->c->totem.ip_version, &a->sa) != 0) {
 			memset(&a->sa, 0, sizeof a->sa);
 			cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, ring_key(n, i, key, sizeof key),
-				"ring%u_addr is \"%s\"%s: allowed is %s address, or a name that "
-				"has "
+				"ring%u_addr is \"%s\"%s: expected %s address, or a name that has "
 				"one, without a port",
 				i, a->text, cn_conf_text_non_ascii(a->text, note, sizeof note),
 				version_text(j->c->totem.ip_version));
@@ -184,7 +183,7 @@ static int check_unique(struct cn_conf_job *j)
 				"nodeid %" PRIu32 " belongs to another node already%s: each node "
 				"needs its own",
 				by[i]->nodeid,
-				by[i]->nodeid_made ? " (it was made from the address)" : "");
+				by[i]->nodeid_made ? " (derived from the address)" : "");
 		}
 	}
 	free(by);

@@ -104,9 +104,8 @@ static int store_item(struct parser *p, const char *path, const char *value)
 
 	if (!cn_conf_tree_path_ok(path)) {
 		cn_conf_diag_error(p->d, CN_CONF_STAGE_PARSE, p->file, p->line,
-			"\"%s\" cannot be a key%s: allowed are %u to %u characters of A-Z a-z 0-9 "
-			". "
-			"_ - / :",
+			"\"%s\" cannot be a key%s: expected %u to %u characters of A-Z a-z 0-9 . _ "
+			"- / :",
 			path, cn_conf_text_non_ascii(path, note, sizeof note), CN_CONF_PATH_MIN,
 			CN_CONF_PATH_MAX);
 		p->soft_error = true;
@@ -138,7 +137,7 @@ static int uidgid_item(struct parser *p, const char *key, const char *value)
 
 	if (strcmp(key, "uid") != 0 && strcmp(key, "gid") != 0) {
 		cn_conf_diag_error(p->d, CN_CONF_STAGE_PARSE, p->file, p->line,
-			"\"%s\" in a uidgid section: allowed are uid and gid", key);
+			"\"%s\" in a uidgid section: expected uid and gid", key);
 		p->soft_error = true;
 		return 0;
 	}
@@ -153,7 +152,7 @@ static int member_item(struct parser *p, const char *key, const char *value)
 
 	if (strcmp(key, "memberaddr") != 0) {
 		cn_conf_diag_error(p->d, CN_CONF_STAGE_PARSE, p->file, p->line,
-			"\"%s\" in a member section: allowed is memberaddr", key);
+			"\"%s\" in a member section: expected memberaddr", key);
 		p->soft_error = true;
 		return 0;
 	}
@@ -174,8 +173,8 @@ static int on_item(struct parser *p, const char *key, char *value)
 	enum frame_kind kind = p->depth == 0 ? FRAME_PLAIN : p->frames[p->depth - 1].kind;
 
 	if (p->scope == CN_CONF_ONLY_UIDGID && p->depth == 0) {
-		return broken(p,
-			"an item outside of a section: this directory takes only uidgid sections");
+		return broken(p, "a key outside a section: files in this directory may contain "
+				 "only uidgid sections");
 	}
 	if (kind == FRAME_UIDGID) {
 		return uidgid_item(p, key, value);
@@ -207,7 +206,7 @@ static int on_section(struct parser *p, const char *name)
 			"those around it and of one key may have 254 characters together");
 	}
 	if (p->scope == CN_CONF_ONLY_UIDGID && strcmp(name, "uidgid") != 0) {
-		return broken(p, "this directory takes only uidgid sections");
+		return broken(p, "files in this directory may contain only uidgid sections");
 	}
 	(void)snprintf(p->path + outer_len, sizeof p->path - outer_len, "%s%s",
 		outer_len != 0 ? "." : "", name);
@@ -267,8 +266,8 @@ static int move_entries(struct parser *p, const struct frame *f, const char *to)
 		(void)snprintf(path, sizeof path, "%s%s", to, e->path + f->path_len);
 		if (e->kind == CN_CONF_ITEM && !cn_conf_tree_path_ok(path)) {
 			cn_conf_diag_error(p->d, CN_CONF_STAGE_PARSE, p->file, e->line,
-				"\"%.300s\" cannot be a key: allowed are %u to %u characters of "
-				"A-Z a-z 0-9 . _ - / :",
+				"\"%.300s\" cannot be a key: expected %u to %u characters of A-Z "
+				"a-z 0-9 . _ - / :",
 				path, CN_CONF_PATH_MIN, CN_CONF_PATH_MAX);
 			p->soft_error = true;
 			e->kind = CN_CONF_DROPPED;
@@ -311,7 +310,7 @@ static int close_link(struct parser *p, const struct frame *f)
 		}
 		if (!parse_link_number(e->value, &number)) {
 			cn_conf_diag_error(p->d, CN_CONF_STAGE_PARSE, p->file, e->line,
-				"linknumber is \"%s\": allowed are numbers from 0 to %u", e->value,
+				"linknumber is \"%s\": expected numbers from 0 to %u", e->value,
 				CN_CONF_LINK_LAST);
 			p->soft_error = true;
 		}
@@ -320,7 +319,7 @@ static int close_link(struct parser *p, const struct frame *f)
 	}
 	if (number > CN_CONF_LINK_LAST && content) {
 		cn_conf_diag_error(p->d, CN_CONF_STAGE_PARSE, p->file, number_line,
-			"linknumber is %u: allowed are numbers from 0 to %u", number,
+			"linknumber is %u: expected numbers from 0 to %u", number,
 			CN_CONF_LINK_LAST);
 		p->soft_error = true;
 	}

@@ -44,8 +44,8 @@ static void check_kept(const struct cn_conf_node *old, const struct cn_conf_node
 		}
 		(void)snprintf(key, sizeof key, "nodelist.node.%u.ring%u_addr", now->pos, i);
 		(void)snprintf(text, sizeof text,
-			"node %u has another address than before, which was %s: remove the node, "
-			"or with knet link %u, by one reload and add it by another",
+			"node %u changed its address, which was %s: remove the node, "
+			"or with knet link %u, with one reload and add it with another",
 			now->nodeid, cn_conf_addr_text(&old->ring[i].sa, was, sizeof was), i);
 		blame(d, t, key, text);
 	}
@@ -64,8 +64,8 @@ static void check_running(const struct cn_conf_running *run, const struct cn_con
 		(void)snprintf(
 			key, sizeof key, "nodelist.node.%u.nodeid", now->nodes[now->local].pos);
 		(void)snprintf(text, sizeof text,
-			"this host is node %u and runs as node %u: that takes a restart", found,
-			me);
+			"this host is now node %u but is running as node %u: that needs a restart",
+			found, me);
 		blame(d, t, key, text);
 	}
 	for (size_t i = 0; i < now->n_nodes; i++) {
@@ -143,7 +143,7 @@ int cn_conf_reload_read(const struct cn_conf_running *run, const struct cn_conf_
 		for (size_t i = 0; rc == -EINVAL && i < again.n; i++) {
 			if (again.d[i].error) {
 				cn_conf_diag_error(d, again.stage, NULL, 0,
-					"with what needs a restart left as it is: %s",
+					"with the keys that need a restart at their old values: %s",
 					again.d[i].text);
 			}
 		}

@@ -118,7 +118,7 @@ static enum cn_conf_statement next_line(struct cn_conf_scan *s)
 
 	s->line++;
 	if (start[len] == '\0' && start + len != s->text_end) {
-		return fail(s, "a zero byte: only text is allowed", "");
+		return fail(s, "NUL byte: the file must be text", "");
 	}
 	s->text += len + (start[len] == '\n');
 	while (len > 0 && start[len - 1] == '\r') {

@@ -59,8 +59,7 @@ static void token(struct cn_conf_job *j, size_t n_nodes)
 	if (t->token_ms < token_min_ms(j)) {
 		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, "totem.token",
 			"the token timeout of %zu nodes is %" PRIu32
-			" ms (token + (nodes - 2) * token_coefficient): allowed are numbers from "
-			"%u%s",
+			" ms (token + (nodes - 2) * token_coefficient): expected numbers from %u%s",
 			n_nodes, t->token_ms, token_min_ms(j),
 			has_heartbeats(j) && token_min_ms(j) == MIN_MS
 				? ", or from 2 with idle: spin on an exclusive poll_core"
@@ -88,8 +87,8 @@ static void retransmit(struct cn_conf_job *j)
 					: "totem.token_retransmits_before_loss_const",
 				"a token timeout of %" PRIu32 " ms with %" PRIu32
 				" retransmissions makes token_retransmit %" PRIu32
-				" ms: it must be at least %u; allowed is a longer token, or fewer "
-				"retransmissions",
+				" ms: it must be at least %u; raise token, or lower "
+				"token_retransmits_before_loss_const",
 				t->token_ms, t->token_retransmits, t->token_retransmit_ms, MIN_MS);
 			return;
 		}
@@ -128,7 +127,7 @@ static void detector(struct cn_conf_job *j, uint32_t written_ms)
 	if (base_ms < token_min_ms(j) && t->token_ms >= token_min_ms(j)) {
 		cn_conf_job_warn(j, "totem.token",
 			"token is %" PRIu32 " ms, which is less than %" PRIu32
-			": a silent node is waited for %" PRIu32
+			": a silent node is declared failed after %" PRIu32
 			" ms, with the default token_coefficient",
 			written_ms, token_min_ms(j), t->token_ms);
 		base_ms = t->token_ms;
@@ -166,8 +165,7 @@ static void windows(struct cn_conf_job *j)
 	if (window + messages > WINDOW_SUM_MAX) {
 		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM,
 			t->window_size != 0 ? "totem.window_size" : "totem.max_messages",
-			"window_size and max_messages are %" PRIu64
-			" together: allowed are at most %u",
+			"window_size and max_messages are %" PRIu64 " together: the maximum is %u",
 			window + messages, WINDOW_SUM_MAX);
 	} else if (window > CN_CONF_WINDOW_MAX) {
 		cn_conf_job_warn(j, "totem.window_size",

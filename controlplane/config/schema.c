@@ -542,22 +542,21 @@ static void check_value(
 	if ((row->flags & CN_SCHEMA_LENIENT) != 0 &&
 		cn_conf_normalise_value(row, e->value, text, sizeof text)) {
 		cn_conf_diag_warn(d, e->file, e->line,
-			"%s is \"%s\", so the default \"%s\" holds, as in Corosync: only the exact "
-			"word counts, without a comment; write \"%s: %s\" if that is meant",
+			"%s is \"%s\", so the default \"%s\" applies, as in Corosync: only the "
+			"exact word counts, without a comment; write \"%s: %s\" if that is meant",
 			e->path, e->value, row->deflt, strrchr(e->path, '.') + 1, text);
 		return;
 	}
 	if ((row->flags & CN_SCHEMA_LENIENT) != 0) {
 		cn_conf_diag_warn(d, e->file, e->line,
-			"%s is \"%s\" and is passed over: the default \"%s\" holds; allowed are %s",
+			"%s is \"%s\" and is ignored: the default \"%s\" applies; expected %s",
 			e->path, e->value, row->deflt, allowed);
 		return;
 	}
 	cn_conf_diag_error(d, logging ? CN_CONF_STAGE_LOGGING : CN_CONF_STAGE_PARSE, e->file,
-		e->line, "%s is \"%s\"%s%s: allowed %s %s", e->path, e->value,
+		e->line, "%s is \"%s\"%s%s: expected %s", e->path, e->value,
 		cn_conf_text_non_ascii(e->value, text, sizeof text),
-		r == CN_SCHEMA_NOT_A_NUMBER ? ", not a number" : "",
-		row->min != 0 && row->min == row->max ? "is" : "are", allowed);
+		r == CN_SCHEMA_NOT_A_NUMBER ? ", not a number" : "", allowed);
 }
 
 void cn_schema_check(const struct cn_conf_tree *t, struct cn_conf_diags *d)

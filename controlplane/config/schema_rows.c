@@ -512,12 +512,12 @@ const struct cn_schema_row cn_schema_rows[] = {
 			"this as their `transport`."},
 	{"dpdk.memory", U32, RESTART, CONF(dpdk.memory_mib), .unit = "MiB", .min = 32, .max = 65536,
 		.deflt = "256",
-		.help = "Memory that DPDK may take for frames, from hugepages or, without "
-			"them, from plain pages. At start the log line `frames:` says how much "
-			"DPDK needs."},
+		.help = "Memory that DPDK may take for frames, from hugepages or, without them, "
+			"from normal pages. At start the log line `frames:` says how much DPDK "
+			"needs."},
 	{"dpdk.hugepages", WORD("auto|yes|no"), RESTART, CONF(dpdk.hugepages), .deflt = "auto",
-		.help = "`auto`: use them if the host has reserved enough, otherwise plain "
-			"pages, with a warning. Real devices need hugepages."},
+		.help = "`auto`: use them if the host has reserved enough, otherwise normal pages, "
+			"with a warning. Real devices need hugepages."},
 	{"dpdk.fallback", WORD("none|udp"), RESTART, CONF(dpdk.fallback), .deflt = "none",
 		.help = "What to do if DPDK or the port cannot be used. `none`: exit with the "
 			"reason. `udp`: use the kernel's UDP in the same form, with a warning."},

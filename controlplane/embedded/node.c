@@ -55,7 +55,8 @@ void cn_assert_fail(const char *expr, const char *file, int line)
 	char text[512];
 
 	if (node.log != NULL) {
-		(void)snprintf(text, sizeof text, "%s:%d: broken invariant: %s", file, line, expr);
+		(void)snprintf(text, sizeof text, "%s:%d: internal error, assertion failed: %s",
+			file, line, expr);
 		node.log(node.log_context, LOG_CRIT, "MAIN", text);
 	}
 	abort();
@@ -283,7 +284,8 @@ EXPORT cs_error_t coronet_node_open(const struct coronet_node_options *options,
 	}
 	if (enter_from(CLOSED) != CLOSED) {
 		(void)snprintf(why, why_size,
-			"this process has a node already, or was forked from one that had");
+			"this process has a node already, or was forked from a process that had "
+			"one");
 		return CS_ERR_EXIST;
 	}
 	err = start(options, why, why_size);

@@ -23,8 +23,8 @@ void cn_assert_fail(const char *expr, const char *file, int line)
 	/* A terminal or a log that takes nothing does not keep the process from its end. */
 	(void)signal(SIGALRM, on_alarm);
 	(void)alarm(1);
-	(void)fprintf(stderr, "%s:%d: broken invariant: %s\n", file, line, expr);
+	(void)fprintf(stderr, "%s:%d: internal error, assertion failed: %s\n", file, line, expr);
 	/* In the background stderr leads nowhere. */
-	syslog(LOG_CRIT, "%s:%d: broken invariant: %s", file, line, expr);
+	syslog(LOG_CRIT, "%s:%d: internal error, assertion failed: %s", file, line, expr);
 	abort();
 }

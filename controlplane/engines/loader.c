@@ -217,7 +217,8 @@ void cn_loader_drain(struct cn_loader *l)
 	if (lost != l->n_lost_logged) {
 		l->n_lost_logged = lost;
 		l->ops->log(l->env, LOG_WARNING,
-			"engines: more changes at once than can be noted, delivery waits");
+			"engines: the event queue to the control thread is full; delivery is "
+			"suspended until it drains");
 	}
 	(void)__atomic_exchange_n(&l->told, false, __ATOMIC_ACQ_REL);
 	while (cn_spsc_dequeue(l->notes, &n, 1) == 1) {
@@ -275,7 +276,7 @@ static const char *check_engine(const struct cn_loader *l, const struct cn_engin
 		return "was built against another version of engine.h";
 	}
 	if (e->name == NULL || e->init == NULL || e->exit == NULL) {
-		return "has no name, init or exit";
+		return "lacks a name, or an init or exit function";
 	}
 	if (e->service >= CN_SERVICES_MAX) {
 		return "names a service number that does not exist";
@@ -314,7 +315,8 @@ static int open_module(struct cn_loader *l, const struct cn_loader_conf *conf, c
 	}
 	s->pub.engine = dlsym(s->dl, "cn_engine_v1");
 	s->pub.path = s->path;
-	wrong = l->n == CN_SERVICES_MAX ? "is one too many" : check_engine(l, s->pub.engine);
+	wrong = l->n == CN_SERVICES_MAX ? "exceeds the maximum number of engines"
+					: check_engine(l, s->pub.engine);
 	if (wrong != NULL) {
 		(void)snprintf(errbuf, errlen, "engine %s %s", s->path, wrong);
 		(void)dlclose(s->dl);
@@ -375,7 +377,9 @@ static int open_all(
 	}
 	(void)closedir(d);
 	if (rc == 0 && l->n == 0) {
-		(void)snprintf(errbuf, errlen, "engine directory %s holds no engine", conf->dir);
+		(void)snprintf(errbuf, errlen,
+			"engine directory %s contains no engine: check the installation, or -E",
+			conf->dir);
 		return -ENOENT;
 	}
 	qsort(l->slots, l->n, sizeof(struct slot *), by_service);
@@ -448,7 +452,7 @@ static int start_one(struct cn_loader *l, char *errbuf, size_t errlen)
 			return 1;
 		}
 		if (rc != 0) {
-			(void)snprintf(errbuf, errlen, "engine %s does not start: %s", s->path,
+			(void)snprintf(errbuf, errlen, "engine %s failed to start: %s", s->path,
 				strerrordesc_np(-rc));
 			return rc;
 		}
@@ -473,8 +477,8 @@ static int start_all(struct cn_loader *l, char *errbuf, size_t errlen)
 			(void)waits(l, s, &name); /* it does, or it would run */
 			(void)snprintf(errbuf, errlen, "engine %s needs engine %s, which %s",
 				s->path, name,
-				by_name(l, name) == NULL ? "is not there"
-							 : "waits for others in turn");
+				by_name(l, name) == NULL ? "is not installed"
+							 : "has unmet or circular dependencies");
 			rc = -ENOENT;
 		}
 	}
@@ -530,8 +534,8 @@ int cn_loader_check(const char *dir, char *errbuf, size_t errlen)
 		}
 		if (name != NULL && *name != NULL) {
 			(void)snprintf(errbuf, errlen,
-				"engine %s needs engine %s, which is not there", l->slots[i]->path,
-				*name);
+				"engine %s needs engine %s, which is not installed",
+				l->slots[i]->path, *name);
 			rc = -ENOENT;
 		}
 	}

@@ -69,7 +69,8 @@ static void begin_report(struct cn_control *c)
 	cn_log(CN_LOG_MAIN, LOG_NOTICE, "%s", c->memory);
 	if (cn_planes_lacks_hugepages(&c->planes)) {
 		cn_log(CN_LOG_MAIN, LOG_WARNING,
-			"The host has no free hugepages: frames and rings lie on plain pages.");
+			"No hugepages are free: packet buffers and queues use normal pages, which "
+			"is slightly slower. Raise vm.nr_hugepages, or set ipc.hugepages: no.");
 	}
 }
 
@@ -84,7 +85,9 @@ static void tell_alive(struct cn_control *c)
 
 	/* Pairs with the release of the publication; only the time is used. */
 	if (cn_pulse_look(&c->pulse, __atomic_load_n(&p->updated_ns, __ATOMIC_ACQUIRE))) {
-		cn_log(CN_LOG_MAIN, LOG_ALERT, "The poll thread hangs: the daemon aborts.");
+		cn_log(CN_LOG_MAIN, LOG_ALERT,
+			"The poll thread is stuck: aborting. Restart the daemon, and read the "
+			"flight recorder with qb-blackbox.");
 		(void)cn_log_settle(); /* a log that takes nothing does not keep us */
 		abort();
 	}
@@ -144,7 +147,8 @@ static void report_link_late(struct cn_control *c)
 
 	c->link_late_at = CN_NEVER;
 	cn_log(CN_LOG_TOTEM, LOG_WARNING,
-		"No network interface with the address %s is up: waiting for it.",
+		"No network interface with the address %s is up: waiting for it. Check the "
+		"interface and this node's address in the nodelist.",
 		cn_conf_addr_text(&c->conf.conf->link[cn_conf_first_link(c->conf.conf)].bind, addr,
 			sizeof addr));
 }
@@ -340,7 +344,7 @@ enum cn_exit_status cn_control_run(struct cn_control *c)
 	c->now = cn_clock_now();
 	rc = cn_planes_start(&c->planes);
 	if (rc != 0) {
-		cn_log(CN_LOG_MAIN, LOG_CRIT, "The poll thread cannot be started: %s",
+		cn_log(CN_LOG_MAIN, LOG_CRIT, "Cannot start the poll thread: %s",
 			strerrordesc_np(-rc));
 		c->exit_status = CN_EXIT_TRANSPORT;
 		c->stage = CN_CONTROL_STOPPED;

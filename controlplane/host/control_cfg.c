@@ -69,9 +69,11 @@ static int manage_reopen_logs(void *env)
 
 	(void)env;
 	if (rc == 0) {
-		cn_log(CN_LOG_MAIN, LOG_NOTICE, "The log files have been opened anew.");
+		cn_log(CN_LOG_MAIN, LOG_NOTICE, "Log files reopened.");
 	} else {
-		cn_log(CN_LOG_MAIN, LOG_ERR, "A log file cannot be opened anew: %s.",
+		cn_log(CN_LOG_MAIN, LOG_ERR,
+			"Cannot reopen a log file: %s. Check its directory and disk, then run "
+			"corosync-cfgtool -L.",
 			strerrordesc_np(-rc));
 	}
 	return rc;

@@ -52,7 +52,8 @@ static void on_force_gather(void *arg, const struct cn_map_change *k)
 	struct cn_control *c = arg;
 
 	if (asks(k)) {
-		cn_log(CN_LOG_MAIN, LOG_NOTICE, "The ring forms anew, as %s asks.", FORCE_GATHER);
+		cn_log(CN_LOG_MAIN, LOG_NOTICE, "Re-forming the ring because %s was set.",
+			FORCE_GATHER);
 		cn_effects_reform(c->effects);
 		(void)cn_map_set_str(keys_of(c), FORCE_GATHER, "no"); /* it was "no" before */
 	}

@@ -33,8 +33,8 @@ static void give_memory(struct cn_control *c, uint32_t idx)
 	}
 	if (c->grow_at == CN_NEVER) {
 		cn_log(CN_LOG_SERV, LOG_CRIT,
-			"Engine %s waits for %zu bytes that cannot be had, delivery stops until "
-			"then.",
+			"Engine %s: cannot allocate %zu bytes; message delivery is suspended until "
+			"it can. Free memory on this host.",
 			cn_loader_get(c->planes.loader, idx)->engine->name, g->bytes);
 	}
 	c->grow_at = c->now + GROW_RETRY;
@@ -62,7 +62,8 @@ void cn_control_engines_retry(struct cn_control *c)
 	}
 	if (!due) {
 		c->grow_at = CN_NEVER;
-		cn_log(CN_LOG_SERV, LOG_NOTICE, "The memory has been had, delivery goes on.");
+		cn_log(CN_LOG_SERV, LOG_NOTICE,
+			"Engine memory was allocated: message delivery has resumed.");
 	}
 }
 

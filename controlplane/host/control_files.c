@@ -26,7 +26,7 @@ void cn_control_ring_id_poll(struct cn_control *c)
 		/* Staying outside every ring would leave clients believing in their last quorum. */
 		cn_log(CN_LOG_MAIN, LOG_CRIT,
 			"Neither the ring id nor the start number can be written to %s. A restart "
-			"could repeat a ring id, so this node leaves.",
+			"could reuse a ring id: exiting. Repair the disk, then restart the daemon.",
 			c->conf.conf->state_dir);
 		c->stop_wanted = true;
 		c->exit_status = CN_EXIT_RINGID;

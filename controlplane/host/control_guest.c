@@ -38,7 +38,8 @@ bool cn_control_guest_is_paused(struct cn_control *c)
 			"and the others form a ring without it. Poll more often, or raise "
 			"totem.token.");
 	} else if (!paused && c->paused) {
-		cn_log(CN_LOG_MAIN, LOG_NOTICE, "The application polls again: the node resumes.");
+		cn_log(CN_LOG_MAIN, LOG_NOTICE,
+			"The application is polling again: the embedded node resumes.");
 	}
 	c->paused = paused;
 	return paused;

@@ -197,7 +197,8 @@ enum cn_exit_status cn_control_parts_open(struct cn_control *c, char *errbuf, si
 		rc = cn_control_keys_open(c);
 	}
 	if (rc != 0) {
-		(void)snprintf(errbuf, errlen, "engines' office: %s", strerrordesc_np(-rc));
+		(void)snprintf(errbuf, errlen, "cannot set up the service engines: %s",
+			strerrordesc_np(-rc));
 		return CN_EXIT_SERVICE;
 	}
 	pc.office = c->office;
@@ -226,9 +227,10 @@ enum cn_exit_status cn_control_parts_open(struct cn_control *c, char *errbuf, si
 	}
 	rc = open_server(c); /* last: from here on clients may connect */
 	if (rc != 0) {
-		(void)snprintf(errbuf, errlen, "clients' socket in %s: %s",
+		(void)snprintf(errbuf, errlen, "client socket in %s: %s",
 			c->conf.runtime_dir != NULL ? c->conf.runtime_dir : "the process",
-			rc == -EADDRINUSE ? "another daemon serves there" : strerrordesc_np(-rc));
+			rc == -EADDRINUSE ? "another daemon is listening there"
+					  : strerrordesc_np(-rc));
 		return CN_EXIT_LOCKED;
 	}
 	return CN_EXIT_OK;

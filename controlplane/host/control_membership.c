@@ -62,10 +62,11 @@ static void op_installing(void *env, const struct cn_install *in)
 
 static void op_link_state(void *env, uint32_t state)
 {
-	static const char *const says[] = {[CN_LINK_DOWN] = "down; only this node can be reached",
+	static const char *const says[] = {
+		[CN_LINK_DOWN] = "down: no other node is reachable. Check the link",
 		[CN_LINK_UP] = "up",
-		[CN_LINK_FAILED] = ("gone with its device or address, and looked for; only this "
-				    "node can be reached")};
+		[CN_LINK_FAILED] = ("gone (device or address removed): no other node is reachable "
+				    "until it returns")};
 	struct cn_control *c = env;
 	bool up = state == CN_LINK_UP;
 
@@ -94,8 +95,8 @@ static void synced(struct cn_control *c, const struct cn_limits *agreed)
 	if ((agreed->features & CN_FEATURE_SAFE) != (l->features & CN_FEATURE_SAFE)) {
 		cn_log(CN_LOG_CPG, LOG_NOTICE, "SAFE messages are delivered %s.",
 			(agreed->features & CN_FEATURE_SAFE) != 0
-				? "only once every member has them"
-				: "as agreed: not every member can tell that it has them");
+				? "only once every member has received them"
+				: "as AGREED messages: not every member supports SAFE delivery");
 	}
 	*l = *agreed;
 	cn_control_keys_synced(c, l);
@@ -117,7 +118,8 @@ static void op_event(void *env, const struct cn_channel_item *it)
 		int rc = cn_planes_changed(&c->planes, it);
 		if (rc != 0) {
 			cn_log(CN_LOG_TOTEM, LOG_ERR,
-				"The transport does not take the list of nodes: %s.",
+				"The transport rejected the new nodelist: %s. Restart the daemon "
+				"to apply it.",
 				strerrordesc_np(-rc));
 		}
 	}
@@ -136,7 +138,8 @@ static void op_no_memory(void *env, size_t bytes)
 
 	if (!c->stop_wanted && c->stage == CN_CONTROL_RUNNING) {
 		cn_log(CN_LOG_TOTEM, LOG_CRIT,
-			"There is no memory for the next ring (%zu KiB), so this node leaves.",
+			"Out of memory for the next ring (%zu KiB): exiting. Free memory, or raise "
+			"the daemon's memory limits.",
 			bytes / 1024);
 		c->stop_wanted = true;
 		c->exit_status = CN_EXIT_MEMORY;

@@ -38,14 +38,15 @@ static void apply(void *env, const struct cn_conf *conf, bool warn)
 	c->report.conf = conf;
 	c->status_at = c->now;
 	if (rc != 0) {
-		cn_log(CN_LOG_TOTEM, LOG_ERR, "The ring goes on with the old timers and nodes: %s.",
+		cn_log(CN_LOG_TOTEM, LOG_ERR,
+			"Cannot apply the new timeouts and nodelist to the ring: %s. Reload again.",
 			strerrordesc_np(-rc));
 		return;
 	}
 	if (warn && c->planes.totem.window_size < conf->totem.window_size) {
 		cn_log(CN_LOG_TOTEM, LOG_WARNING,
-			"totem.window_size is %u from the next start on, and %u until then: the "
-			"port's queues were made for that.",
+			"totem.window_size %u needs a restart: until then the device's queues "
+			"limit it to %u.",
 			conf->totem.window_size, c->planes.totem.window_size);
 	}
 	cn_control_memb_conf(c, &mc);
@@ -107,7 +108,8 @@ void cn_control_reload_signal(struct cn_control *c)
 {
 	if (cn_loader_find(c->planes.loader, CN_EXEC_CFG) == UINT32_MAX) {
 		cn_log(CN_LOG_MAIN, LOG_ERR,
-			"A signal asks for a reload, but the engine cfg is not loaded.");
+			"SIGHUP ignored: a reload needs the cfg engine, which is not loaded. "
+			"Restart the daemon instead.");
 		return;
 	}
 	cn_precheck_signal(&c->precheck);

@@ -40,9 +40,9 @@ static const char *service_name(const struct cn_control *c, uint64_t service)
 			       : UINT32_MAX;
 
 	if (service == CN_SYNC_WAIT_LISTS) {
-		return "the lists of services";
+		return "service list exchange";
 	}
-	return idx == UINT32_MAX ? "a service that only others have"
+	return idx == UINT32_MAX ? "a service not loaded on this node"
 				 : cn_loader_get(c->planes.loader, idx)->engine->name;
 }
 
@@ -80,7 +80,9 @@ static void give_up(struct cn_control *c, const uint32_t *nodes, uint32_t n)
 		if (nodes[i] == c->planes.totem.me) {
 			if (!c->stop_wanted && c->stage == CN_CONTROL_RUNNING) {
 				cn_log(CN_LOG_MAIN, LOG_CRIT,
-					"This node holds the synchronisation up, so it leaves.");
+					"Service synchronisation timed out on this node "
+					"(coronet.sync_timeout): exiting. Check the service named "
+					"above, then restart the daemon.");
 				c->stop_wanted = true;
 				c->exit_status = CN_EXIT_SERVICE;
 			}
@@ -88,7 +90,8 @@ static void give_up(struct cn_control *c, const uint32_t *nodes, uint32_t n)
 		}
 	}
 	cn_log(CN_LOG_MAIN, LOG_ERR,
-		"The synchronisation has been held up for too long: the ring forms without them.");
+		"Service synchronisation timed out (coronet.sync_timeout): forming a ring without "
+		"the nodes that blocked it.");
 	for (uint32_t i = 0; i < n; i++) {
 		cn_effects_suspect(c->effects, nodes[i], c->now);
 	}
@@ -105,13 +108,15 @@ void cn_control_patience(struct cn_control *c)
 
 	switch (cn_patience_look(&c->patience, &w, ring, c->now, limit_of(c))) {
 	case CN_PATIENCE_TELL:
-		cn_log(CN_LOG_MAIN, LOG_WARNING, "Synchronisation (%s) waits for node %s.",
+		cn_log(CN_LOG_MAIN, LOG_WARNING,
+			"Service synchronisation (%s) is waiting for node %s. Check the log and "
+			"the load there.",
 			service_name(c, w.service), names_of(nodes, n, names, sizeof names));
 		c->report.sync_service = service_name(c, w.service);
 		c->report.sync_waits_for.n = silent_nodes(c, &w, c->report.sync_waits_for.id);
 		break;
 	case CN_PATIENCE_ENDED:
-		cn_log(CN_LOG_MAIN, LOG_NOTICE, "Synchronisation waits for them no longer.");
+		cn_log(CN_LOG_MAIN, LOG_NOTICE, "Service synchronisation is no longer blocked.");
 		c->report.sync_waits_for.n = 0;
 		break;
 	case CN_PATIENCE_GIVE_UP:

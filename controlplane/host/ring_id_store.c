@@ -65,8 +65,8 @@ static int open_files(struct cn_ring_id_store *s, const struct cn_ring_id_store_
 	const struct number **ret_failed)
 {
 	int rc = open_number(&s->ring, conf, "ringid",
-		"Rings still form, and no ring id is repeated; but after a restart this node's "
-		"ring numbers may be lower than before.");
+		"Rings still form, and no ring id is reused; but after a restart this node's ring "
+		"numbers may be lower than before.");
 
 	*ret_failed = &s->ring;
 	if (rc == 0) {
@@ -94,7 +94,7 @@ struct cn_ring_id_store *cn_ring_id_store_open(
 	rc = open_files(s, conf, &failed);
 	if (rc != 0) {
 		(void)snprintf(errbuf, errlen,
-			"ring id file %s: %s. Without it this node could repeat a ring id. %s",
+			"ring id file %s: %s. Without it this node could reuse a ring id. %s",
 			failed->health.path, cn_file_health_cause(-rc), cn_file_health_remedy(-rc));
 		cn_ring_id_store_close(s);
 		return NULL;

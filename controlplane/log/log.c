@@ -208,7 +208,7 @@ static void write_line(const struct cn_log_writer_line *line)
 {
 	if (line->lost != 0) {
 		write_now(CN_LOG_MAIN, LOG_WARNING,
-			"%u lines are missing here: the log could not be written fast enough.",
+			"%u log lines were dropped here: the log could not be written fast enough.",
 			line->lost);
 	}
 	if (line->subsys == RETRY_FILES) {

@@ -59,7 +59,7 @@ static int write_gap(struct cn_log_file *f)
 	}
 	(void)clock_gettime(CLOCK_REALTIME, &at); /* cannot fail with this clock */
 	(void)snprintf(text, sizeof text,
-		"%u lines are missing here: this file could not be written.", f->lost);
+		"%u log lines were dropped here: this file could not be written.", f->lost);
 	rc = append(f, &site, &at, text, ends_mid_line(f->fd));
 	f->lost = rc == 0 ? 0 : f->lost;
 	return rc;

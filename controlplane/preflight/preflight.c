@@ -54,7 +54,7 @@ int cn_preflight_quorum(const struct cn_conf_job *j)
 	}
 	if (strcmp(provider->value, PROVIDER) != 0) {
 		cn_conf_job_error(j, CN_CONF_STAGE_SERVICE, provider->path,
-			"quorum.provider is \"%s\": allowed is " PROVIDER, provider->value);
+			"quorum.provider is \"%s\": expected " PROVIDER, provider->value);
 		return 0;
 	}
 	return check_votes(j);

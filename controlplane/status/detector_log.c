@@ -73,13 +73,13 @@ static void log_left(const struct cn_snapshot *snap, uint32_t idx)
 			node->id);
 	} else if (!node->fresh) {
 		cn_log(CN_LOG_TOTEM, LOG_WARNING,
-			"Node %u left the ring: it fell silent (the limit is %llu ms). Check its "
-			"host, and the network from there to this node.",
+			"Node %u left the ring: no heartbeat within %llu ms. Check its host, and "
+			"the network from there to this node.",
 			node->id, (unsigned long long)(snap->silence_ns / CN_MS(1)));
 	} else if (find_broken(snap, idx, &sender, &receiver)) {
 		cn_log(CN_LOG_TOTEM, LOG_WARNING,
-			"Node %u left the ring: it runs, but node %u does not hear node %u. Check "
-			"the network and the firewalls in that direction.",
+			"Node %u left the ring: it is running, but node %u does not hear node %u. "
+			"Check the network and the firewalls in that direction.",
 			node->id, receiver, sender);
 	} else {
 		cn_log(CN_LOG_TOTEM, LOG_WARNING,
@@ -97,9 +97,9 @@ void cn_detector_log_change(struct cn_detector_log *l, const struct cn_snapshot 
 		l->paused_at = snap->paused_at;
 		if (admits(l)) {
 			cn_log(CN_LOG_TOTEM, LOG_WARNING,
-				"This node did not run for %u ms, so it gave its ring up. Find "
-				"what "
-				"held its host up, or raise totem.token.",
+				"This node was not scheduled for %u ms and left the ring. Find "
+				"what stalled the host (swap, a snapshot, a migration), or raise "
+				"totem.token.",
 				snap->node[snap->me].head.paused_ms);
 		}
 		return; /* the others have not failed */
@@ -127,8 +127,8 @@ static void log_path(const struct cn_status *s, uint32_t receiver, uint32_t send
 
 	if (p->fault == CN_STATUS_FAULT_UNHEARD) {
 		cn_log(CN_LOG_TOTEM, LOG_WARNING,
-			"The path from node %u to node %u is broken, although both run. Check that "
-			"the network and the firewalls pass %s.",
+			"The path from node %u to node %u is broken, although both are running. "
+			"Check that the network and the firewalls pass %s.",
 			from, to, cn_status_str(s, s->traffic));
 	} else if (p->fault == CN_STATUS_FAULT_MULTICAST) {
 		cn_log(CN_LOG_TOTEM, LOG_WARNING,

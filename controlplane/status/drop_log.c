@@ -60,7 +60,8 @@ static uint32_t tell_late(uint64_t now, uint64_t *told)
 		return 0;
 	}
 	cn_log(CN_LOG_TOTEM, LOG_WARNING,
-		"The token came late %llu times: a node, or the network, was held up.",
+		"The token was late %llu times (totem.token_warning): a node or the network "
+		"stalled. Run coronet diagnose.",
 		(unsigned long long)n);
 	return 1;
 }
@@ -81,7 +82,8 @@ static uint32_t tell_claims(const struct cn_stats_page *page, uint64_t *told)
 		return 0;
 	}
 	cn_log(CN_LOG_TOTEM, LOG_WARNING,
-		"Another host claimed an address of this node %llu times: two hosts have it.",
+		"Duplicate IP address: another host claimed this node's address %llu times. Change "
+		"the address of one of them.",
 		(unsigned long long)n);
 	return 1;
 }

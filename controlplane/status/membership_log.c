@@ -54,7 +54,7 @@ void cn_membership_log_state(const struct cn_memb_trace *t)
 		(void)snprintf(who, sizeof who, ", node %u", t->a); /* it fits */
 	}
 	if (t->from == CN_STATE_OPERATIONAL && t->state == CN_STATE_GATHER) {
-		cn_log(CN_LOG_TOTEM, LOG_NOTICE, "The membership ends (%s%s).",
+		cn_log(CN_LOG_TOTEM, LOG_NOTICE, "Re-forming the ring (%s%s).",
 			cn_memb_cause_name(cause), who);
 	}
 	if (cause == CN_CAUSE_TOKEN_LOST || cause == CN_CAUSE_FAILURE) {
@@ -62,8 +62,8 @@ void cn_membership_log_state(const struct cn_memb_trace *t)
 	}
 	if (cause == CN_CAUSE_DISK_LATE) {
 		cn_log(CN_LOG_TOTEM, LOG_WARNING,
-			"The disk is slow to write the ring id: this node joins no ring until it "
-			"is written.");
+			"Writing the ring id is slow: this node cannot join a ring until it is on "
+			"disk. Check the disk of system.state_dir.");
 	}
 	cn_log(CN_LOG_TOTEM, LOG_DEBUG, "entering %s state from %s: %s%s",
 		cn_memb_state_name((enum cn_memb_state)t->state),

@@ -56,7 +56,7 @@ static const struct cn_transport_ops *load(const struct module *m, char *errbuf,
 	const struct cn_transport_module *entry = dlsym(handle, m->symbol);
 	if (entry == NULL) {
 		(void)snprintf(errbuf, errlen,
-			"%s is no transport module; install the one that was built with this "
+			"%s is not a transport module; install the one that was built with this "
 			"program",
 			m->file);
 		return NULL;

@@ -38,8 +38,8 @@ void cn_report_refusal(struct cn_report *r, cn_ns now, const char *fmt, ...)
 	(void)vsnprintf(text, sizeof text, fmt, ap); /* same */
 	va_end(ap);
 	if (r->n_quiet > 0) {
-		cn_report(r, LOG_WARNING, "%s (%u more were turned away since the last line)", text,
-			r->n_quiet);
+		cn_report(r, LOG_WARNING, "%s (%u more were refused since the last such line)",
+			text, r->n_quiet);
 	} else {
 		cn_report(r, LOG_WARNING, "%s", text);
 	}

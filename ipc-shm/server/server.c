@@ -311,7 +311,8 @@ static void turn_away(struct cn_server *s, cn_ns now)
 {
 	int fd;
 
-	cn_report_refusal(&s->report, now, "no file descriptors left: a client is turned away");
+	cn_report_refusal(&s->report, now,
+		"client refused: out of file descriptors; raise the daemon's limit (LimitNOFILE)");
 	cn_attach_close(&s->spare, 1);
 	fd = accept4(s->listener, NULL, NULL, SOCK_CLOEXEC);
 	cn_attach_close(&fd, 1);
@@ -349,8 +350,9 @@ static bool is_allowed(struct cn_server *s, const struct cn_session *ss, cn_ns n
 		return true;
 	}
 	cn_report_refusal(&s->report, now,
-		"process %u of user %u, group %u is not allowed to attach", ss->pid, ss->uid,
-		ss->gid);
+		"process %u of user %u, group %u is not allowed to connect: add it to a uidgid "
+		"section",
+		ss->pid, ss->uid, ss->gid);
 	return false;
 }
 
@@ -373,8 +375,8 @@ void cn_server_adopt(struct cn_server *s, int fd, cn_ns now)
 	struct cn_session *ss = id != 0 ? cn_session_new(fd, id, now) : NULL;
 
 	if (ss == NULL) {
-		cn_report_refusal(
-			&s->report, now, "no room for a client beside %u others", s->n_sessions);
+		cn_report_refusal(&s->report, now,
+			"client refused: the limit of %u clients is reached", s->n_sessions);
 		(void)close(fd); /* nothing to flush */
 		return;
 	}
@@ -421,8 +423,9 @@ static enum cn_cs make_memory(struct cn_server *s, struct cn_session *ss, cn_ns 
 
 	if (err != 0) {
 		cn_report_refusal(&s->report, now,
-			"no memory for a client of service %u, process %u: %s", ss->service,
-			ss->pid, err == -ENOTSUP ? "no hugepages are free" : strerrordesc_np(-err));
+			"client refused: cannot allocate the queues for service %u, process %u: %s",
+			ss->service, ss->pid,
+			err == -ENOTSUP ? "no hugepages are free" : strerrordesc_np(-err));
 		return err == -ENOMEM || err == -ENOTSUP ? CN_CS_NO_MEMORY : CN_CS_LIBRARY;
 	}
 	if (s->conf.hugepages == CN_HUGEPAGES_AUTO && !s->conf.plain_told &&
@@ -430,8 +433,8 @@ static enum cn_cs make_memory(struct cn_server *s, struct cn_session *ss, cn_ns 
 			ss->shm[CN_ATTACH_DELIVER].kind == CN_HUGEPAGES_PLAIN)) {
 		s->conf.plain_told = true;
 		cn_report(&s->report, LOG_WARNING,
-			"no hugepages are left: rings of process %u and later ones lie on plain "
-			"pages",
+			"no hugepages are left: the queues of process %u and later clients use "
+			"normal pages; raise vm.nr_hugepages",
 			ss->pid);
 	}
 	return CN_CS_OK;
@@ -647,18 +650,18 @@ static void cut_off(
 	struct cn_server *s, struct cn_session *ss, const struct cn_desk_item *it, cn_ns now)
 {
 	static const char *const why[CN_DESK_CUT_N] = {
-		[CN_DESK_CUT_SLOW] = "it took too little for too long",
-		[CN_DESK_CUT_BACKLOG] = "what waits for it has reached its bound",
-		[CN_DESK_CUT_MEMORY] = "there is no memory to buffer its events",
-		[CN_DESK_CUT_PROTOCOL] = "it broke the rules of its rings",
+		[CN_DESK_CUT_SLOW] = "it read too slowly for ipc.client_patience",
+		[CN_DESK_CUT_BACKLOG] = "its backlog reached ipc.client_backlog",
+		[CN_DESK_CUT_MEMORY] = "out of memory for its backlog",
+		[CN_DESK_CUT_PROTOCOL] = "it violated the IPC protocol",
 	};
 
 	if (ss->state == CN_SESSION_GOING) {
 		return;
 	}
 	cn_report(&s->report, LOG_WARNING,
-		"client of service %u, process %u, is cut off: %s (%llu bytes waited)", ss->service,
-		ss->pid, it->why < CN_DESK_CUT_N && why[it->why] ? why[it->why] : "?",
+		"client of service %u, process %u, was disconnected: %s (%llu bytes were queued)",
+		ss->service, ss->pid, it->why < CN_DESK_CUT_N && why[it->why] ? why[it->why] : "?",
 		(unsigned long long)it->backlog);
 	hang_up(s, ss, now);
 }

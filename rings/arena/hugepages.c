@@ -9,7 +9,7 @@
 const char *cn_hugepages_name(enum cn_hugepages_kind kind)
 {
 	static const char *const names[] = {
-		[CN_HUGEPAGES_PLAIN] = "plain pages",
+		[CN_HUGEPAGES_PLAIN] = "normal pages",
 		[CN_HUGEPAGES_MEMFD] = "hugepages (memfd)",
 		[CN_HUGEPAGES_LIB] = "hugepages (libhugetlbfs)",
 	};

@@ -99,7 +99,7 @@ def stopped_too_long(args):
         run.joined()
         stopped = time.monotonic()
         receiver.proc.send_signal(signal.SIGSTOP)
-        run.cluster.wait_log(3, rf"process {receiver.proc.pid}, is cut off: it took too little", 60)
+        run.cluster.wait_log(3, f"process {receiver.proc.pid}, was disconnected: it read too", 60)
         cut = time.monotonic()
         vsrun.wait_for(lambda: counter(run, 3, "backlog") == 0, 60, "its backlog is not freed")
         slowed = counter(run, 3, "slowed")

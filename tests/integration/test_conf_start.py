@@ -93,14 +93,14 @@ def one_refusal(args):
                      "logfile: /nowhere/log\n}\n}\n"}),
         (16, "state_dir", "Not a directory", {"system": {"state_dir": f"{host.conf}/state"}}),
         (16, "state_dir", "state directory", {"system": {"state_dir": "/proc/a/b"}}),
-        (20, "provider", "allowed is corosync_votequorum",
+        (20, "provider", "expected corosync_votequorum",
          {"extra": "quorum {\nprovider: votequorum\n}\n"}),
         (20, "two_node", "exclude each other", {"extra": VOTES % f"two_node: 1\n{DEVICE % ''}"}),
         (20, "allow_downscale", "device excludes",
          {"extra": VOTES % f"allow_downscale: 1\n{DEVICE % ''}"}),
         (20, "model", "device.votes is needed",
          {"extra": VOTES % f"expected_votes: 3\n{DEVICE % ''}"}),
-        (20, "expected_votes", "less than two votes",
+        (20, "expected_votes", "votes by at least 2",
          {"extra": VOTES % f"expected_votes: 2\n{DEVICE % 'votes: 1'}"}),
         (20, "last_man_standing", "needs wait_for_all", {
             "nodes": {**TWO, 3: "127.0.0.3"},
@@ -152,7 +152,7 @@ def unusable_state(args):
         results[name or "read-only"] = None if right else got
     host.write(extra="ipc {\nhugepages: yes\n}\n")
     got = host.run(host.coronet, "doctor", "-n1", host.conf)[1]
-    results["hugepages"] = None if re.search("hugepages: .* 32 MiB wanted", got) else got
+    results["hugepages"] = None if re.search("hugepages: .* 32 MiB needed", got) else got
     return judge(results)
 
 

@@ -106,7 +106,7 @@ def forms(args):
                            re.M)
         if [f[0] for f in flows] != ["1", "2", "3"] * 2 or "0" in {f[1] for f in flows}:
             raise vsrun.Failed(f"top does not say what each member sends: {top}")
-        if len(re.findall(r"^ring to a client +\d+ % +\d+ % from a client", top, re.M)) != 2:
+        if len(re.findall(r"^delivery queue +\d+ % +\d+ % submit queue", top, re.M)) != 2:
             raise vsrun.Failed(f"top says nothing of clients' rings: {top}")
         run.stop()
         return f"{len(samples)} values; {rates} messages/s"
@@ -301,7 +301,7 @@ def gone(args):
         top.stdout.readline()
         run.cluster.kill(1)
         _, err = top.communicate(timeout=15)  # its pages alone would tell after 20 s
-        if top.returncode != 2 or "has ended" not in err:
+        if top.returncode != 2 or "has exited" not in err:
             raise vsrun.Failed(f"top beside a daemon that was killed: {top.returncode}, {err!r}")
         done = run.cluster.run(1, [os.path.join(run.build, "apps/coronet/coronet"), "diagnose"],
                                check=False)

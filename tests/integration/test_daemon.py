@@ -319,7 +319,7 @@ def no_memory(args):
         status = daemon.wait(60)
         if status != 23:
             raise vsrun.Failed(f"it ended with {status}")
-        if "no memory for the next ring" not in run.cluster.log_text(1):
+        if "Out of memory for the next ring" not in run.cluster.log_text(1):
             raise vsrun.Failed("it does not say why it ended")
         run.wait([2, 3, 4])
         run.cluster.stop(2, 3, 4)
@@ -403,7 +403,7 @@ def hung(args):
             end()
             done = run.cluster.run(1, [coronet, "status"], timeout=30, check=False)
             said.append((done.returncode, done.stderr.strip()))
-    for (status, text), pattern in zip(said, ("it seems to hang", "no daemon serves")):
+    for (status, text), pattern in zip(said, ("timed out", "cannot connect to coronetd")):
         if status != 2 or pattern not in text:
             raise vsrun.Failed(f"{pattern!r} expected: {said}")
     return said[0][1]

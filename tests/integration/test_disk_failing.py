@@ -76,7 +76,7 @@ def failing_disk(args):
         for i in faults:
             c.recovers(i)
             expect("the key is stored by now", b"of 2" in c.read(i, f"shared_keys_{i}"), True)
-        expect("the log marks its gap", b"lines are missing here" in c.read(1, "log"), True)
+        expect("the log marks its gap", b"log lines were dropped here" in c.read(1, "log"), True)
         expect("exit statuses", set(c.stop().values()), {0})
     return "the last good files stay"
 

@@ -36,9 +36,9 @@ def shows_port(run):
     """`coronet dpdk ports` at a node with a port: it is there, and up."""
     program = os.path.join(run.build, "apps", "coronet", "coronet")
     out = run.cluster.run(2, [program, "dpdk", "ports"]).stdout
-    if not re.match(r"port 0: link up, used, station ([0-9a-f]{2}:){5}[0-9a-f]{2}, mtu \d+", out):
+    if not re.match(r"port 0: link up, used, MAC ([0-9a-f]{2}:){5}[0-9a-f]{2}, mtu \d+", out):
         raise vsrun.Failed(f"coronet dpdk ports: {out!r}")
-    if not re.search(r"frames: .*DPDK's: \(\d+ of the pool \+ \d+ under way\)",
+    if not re.search(r"frames: .*DPDK's: \(\d+ in the pool \+ \d+ in flight\)",
                      run.cluster.log_text(2)):
         raise vsrun.Failed("the log does not tell what DPDK took")
 
@@ -90,7 +90,7 @@ def fallback(args):
             run.client(i, "--rate", 200)
         run.clients_have(100, 60)
         with open(run.cluster.nodes[2].log, encoding="utf-8") as f:
-            if "the kernel's UDP is used instead" not in f.read():
+            if "falling back to kernel UDP" not in f.read():
                 raise vsrun.Failed("the log does not tell of the fallback")
         run.finish()
         text = run.verdict(least=100)
@@ -328,7 +328,7 @@ def claimed(args):
             run.client(i, "--rate", 200)
         run.clients_have(200, 60)
         claim("10.77.0.2", "0200000000bb")
-        vsrun.wait_for(lambda: "Another host claimed an address" in run.cluster.log_text(2), 60,
+        vsrun.wait_for(lambda: "Duplicate IP address" in run.cluster.log_text(2), 60,
                        "node 2 does not tell that its address was claimed")
         run.clients_have(1000, 60)
         run.wait()

@@ -111,7 +111,7 @@ def reset_one_port(args):
             run.fault()
             break_card(run, i, 0, fail_once=i == 2)
             wait_logged(run, i, "the card has stopped answering")
-            wait_logged(run, i, "it works again after its reset")
+            wait_logged(run, i, "recovered after its reset")
             run.wait()
         deliver_more(run)
         for i in run.nodes:
@@ -133,7 +133,7 @@ def reset_two_ports(args):
                            60, f"node {node} has no second link")
             break_card(run, node, port, fail_once=port == 0)
             deliver_more(run)
-            wait_logged(run, node, f"0000:fe:00.{port}: it works again")
+            wait_logged(run, node, f"0000:fe:00.{port}: recovered after")
         deliver_more(run)
         if run.wait() != ring:
             raise vsrun.Failed(f"the ring was {ring}, and is {run.wait()}")

@@ -104,7 +104,7 @@ def pause(args):
         run.cluster.run(1, [program(args, "apps", "coronet", "coronet"), "stats"])
         run.fault()
         application.send_signal(signal.SIGUSR1)
-        run.cluster.wait_log(1, "The application polls again")
+        run.cluster.wait_log(1, "The application is polling again")
         run.wait()
         answers(run, "right")
         run.finish()

@@ -149,7 +149,7 @@ def watcher_killed_first(args):
     with Run(args, SHORT) as run:
         run.begin(ALL, [1])
         os.kill(*run.watchers(3), signal.SIGKILL)
-        run.cluster.wait_log(3, r"coronet-watch does not run \(it was ended by signal 9\)")
+        run.cluster.wait_log(3, r"coronet-watch is not running \(it was killed by signal 9\)")
         run.have_had(ALL, [])
         run.kill(3)
         run.expect([1, 2])

@@ -189,7 +189,7 @@ def present(args):
 
 
 def absent(args):
-    """auto: plain pages, and one warning however many clients come. yes: no start."""
+    """auto: normal pages, and one warning however many clients come. yes: no start."""
     with used_up():
         return without_pages(netns.Coronet.of_build(args.build))
 
@@ -200,7 +200,7 @@ def without_pages(kind):
         cluster.wait_ring([1])
         hold(cluster, 5)
         expect(cluster, "not one warning", lambda: told(cluster, "warning .*hugepages") == 1)
-        expect(cluster, "not plain pages",
+        expect(cluster, "not normal pages",
                lambda: set(ring_pages(cluster.nodes[1].daemon.pid)) == {4})
     with make(kind, "no") as cluster:
         cluster.wait_ring([1])
@@ -211,7 +211,7 @@ def without_pages(kind):
         status = cluster.nodes[1].daemon.wait(30)
         expect(cluster, f"it ended with {status}",
                lambda: status != 0 and told(cluster, "crit .*hugepages"))
-    return "one warning; none where plain pages are asked for; no start where hugepages are"
+    return "one warning; none where normal pages are asked for; no start where hugepages are"
 
 
 def main():

@@ -293,7 +293,7 @@ def check_refused(coronet, root):
         pass
     refused = subprocess.run([coronet, "enable", "--root", root], capture_output=True, text=True,
                              check=False)
-    if refused.returncode != 2 or "is not ours" not in refused.stderr:
+    if refused.returncode != 2 or "was not created by coronet enable" not in refused.stderr:
         raise vsrun.Failed(f"enable over another's unit: {refused}")
     if links(root) != before:
         raise vsrun.Failed(f"an enable that was refused leaves {links(root)}")

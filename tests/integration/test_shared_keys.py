@@ -170,7 +170,7 @@ def comes_back(args):
         shutil.copy(r.file(3), r.file(3) + ".kept")
         r.start(2)
         r.wait_ring([2])
-        r.wait_log(2, "torn off")
+        r.wait_log(2, "a crash interrupted")
         # Alone and behind: the last change was in what was torn off. The others know better.
         r.start(1, 3)
         r.wait_ring([1, 2, 3])
@@ -198,7 +198,7 @@ def quorum(args):
         r.wait_ring([1, 2, 3])
         text = r.equal(1, 2, 3, keys=lambda t: b"two of three".hex() in t)
         expect("write after", r.must(3, "set", "shared.b", "again"), OK)
-        r.wait_log(3, "overwritten")
+        r.wait_log(3, "Shared keys updated")
     return text.strip()
 
 

@@ -257,7 +257,7 @@ def stopped_tracker(args):
         results = writer.communicate("".join(f"set\tshared.key\t{i:08000}\n" for i in range(400)),
                                      timeout=120)[0].split()
         expect(results == [str(CS_OK)] * 400, f"writes are answered with {set(results)}")
-        run.cluster.wait_log(1, rf"process {tracker.pid}, is cut off")
+        run.cluster.wait_log(1, rf"process {tracker.pid}, was disconnected")
         expect(run.figures(1)["ipc.slowed"] == 0, "the tracker has slowed the ring")
         tracker.kill()
         run.stop()

@@ -51,10 +51,10 @@ def left_out(args, how):
         c.wait_ring([1, 2])
         c.start(3)
         for i in (1, 2):
-            said(c, [i], "waits for node 3")
-        said(c, [1, 2], "the ring forms without them")  # the first ends the other's wait
+            said(c, [i], "is waiting for node 3")
+        said(c, [1, 2], "forming a ring without")  # the first ends the other's wait
         if how == "wait":
-            said(c, [3], "so it leaves")
+            said(c, [3], "timed out on this node")
             status = c.nodes[3].daemon.wait(60)
             if status != 20:
                 raise vsrun.Failed(f"node 3 ended with {status}")
@@ -80,9 +80,9 @@ def mixed(args):
         c.start(1, 2)
         c.wait_ring([1, 2])
         c.start(3)
-        said(c, [2], "waits for node 3")
+        said(c, [2], "is waiting for node 3")
         time.sleep(6)
-        if "forms without" in c.log_text(2) or not c.alive(3):
+        if "forming a ring without" in c.log_text(2) or not c.alive(3):
             raise vsrun.Failed("it was given up beside a Corosync node")
     return "named only"
 

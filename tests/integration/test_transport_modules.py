@@ -134,7 +134,7 @@ def foreign_module(args):
         host.compile_module("rdma", source)
         host.refuses("rdma", pattern)
     host.compile_module("rdma", "-x", "c", os.devnull)
-    host.refuses("rdma", "is no transport module")
+    host.refuses("rdma", "is not a transport module")
     os.truncate(f"{host.modules}/coronet-rdma.so", 0)
     host.refuses("rdma", "file too short")
 
@@ -148,7 +148,7 @@ def fallback(args):
     with host.daemon():
         vsrun.wait_for(lambda: re.search(r"members: +1\b", host.run(host.coronet, "status")[1]), 60,
                        host.logged)
-    expect(re.search("not installed.*the kernel's UDP is used", host.logged()), host.logged())
+    expect(re.search("not installed.*falling back to kernel UDP", host.logged()), host.logged())
 
 
 if __name__ == "__main__":

@@ -62,7 +62,7 @@ class Host:
         return self.cluster.run(1, [CTL, *argv], env=self.kind.load_env()).stdout
 
     def stops_tickling(self):
-        self.wait(lambda: "not tickled any more" in self.cluster.log_text(1))
+        self.wait(lambda: "keepalives stopped" in self.cluster.log_text(1))
         before = self.tickles()
         time.sleep(2.5)
         if self.tickles() != before:

@@ -280,7 +280,7 @@ def agreed(ours):
                     if not d.startswith("config.reload_status")]
             if seen:
                 raise vsrun.Failed(f"something has changed on node {n}: {seen}")
-        r.cluster.wait_log(1, r"node 3 cannot use its file: \S*/n3/corosync\.conf:\d+: ")
+        r.cluster.wait_log(1, r"invalid configuration on node 3: \S*/n3/corosync\.conf:\d+: ")
         # By a signal, to any of them, all do it.
         r.edit(lambda t: t.replace("\n\tjoin: soon", ""), 3)
         r.cluster.nodes[2].daemon.send_signal(signal.SIGHUP)
@@ -304,7 +304,7 @@ def log_later(ours):
         folder = os.path.join(r.cluster.dir, "logs")
         r.edit(lambda t: t.replace("to_logfile: no", f"to_logfile: yes\n\tlogfile: {folder}/log"))
         r.ctl(1, "-R")
-        r.cluster.wait_log(1, r"cannot use its file: .*log file \S*/logs/log: No such file")
+        r.cluster.wait_log(1, r"Reload rejected: .*log file \S*/logs/log: No such file")
         os.mkdir(folder)
         r.ctl(1, "-R")
         if not os.path.exists(os.path.join(folder, "log")):
@@ -403,8 +403,8 @@ def resolver_slow(ours):
                 raise vsrun.Failed(f"reload {len(took)} with a name that is slow: {out}")
         server.kill()
         server.wait()
-        r.cluster.wait_log(1, "The resolver gives no answer for the names in ")
-        r.cluster.wait_log(1, r"Node 9 with the address 10\.77\.0\.9 is in the list of nodes now")
+        r.cluster.wait_log(1, "Name resolution for .* timed out")
+        r.cluster.wait_log(1, r"Node 9 \(10\.77\.0\.9\) was added to the nodelist")
         return f"a key is read in {min(took) * 1000:.0f} ms meanwhile"
 
 

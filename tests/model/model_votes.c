@@ -60,7 +60,7 @@ static const char *play_line(char *line)
 		return why == NULL ? "" : "refused";
 	}
 	if (!cn_votes_cluster_do(&c, line)) {
-		return "makes no sense";
+		return "is not lowest, highest";
 	}
 	cn_votes_cluster_text(&c, now, sizeof now);
 	return now;

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Run in the guest by test_dlm.py: a daemon and a client in a control group that may have no
-hugepages, on a host that has some free. Both use plain pages."""
+hugepages, on a host that has some free. Both use normal pages."""
 
 import os
 import subprocess
@@ -45,13 +45,13 @@ def main():
         cluster.start()
         cluster.wait_ring([1])
         daemon = refused()
-        if not daemon or "lie on plain pages" not in cluster.log_text(1):
+        if not daemon or "use normal pages" not in cluster.log_text(1):
             raise SystemExit(f"{daemon} hugepages refused to the daemon:\n{cluster.log_text(1)}")
         done = cluster.run(1, [bench, "latency", "-n", str(COUNT)])
         if f"{COUNT} messages" not in done.stdout or refused() == daemon:
             raise SystemExit(f"{refused()} hugepages refused in all, and the client says:\n"
                              f"{done.stdout}{done.stderr}")
-    print(f"{refused()} hugepages refused; {COUNT} messages on plain pages")
+    print(f"{refused()} hugepages refused; {COUNT} messages on normal pages")
 
 
 if __name__ == "__main__":

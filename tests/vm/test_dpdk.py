@@ -112,7 +112,7 @@ class Ring:
         while True:
             lines = self.g.run([self.coronet, "dpdk", "ports"],
                                env=self.env(i)).text.splitlines()
-            if any(f", {w}, station" in lines[link] for w in words):
+            if any(f", {w}, MAC" in lines[link] for w in words):
                 return
             if time.monotonic() > deadline:
                 raise Failed(f"link {link} of node {i} is not {words}: {lines}")

@@ -268,7 +268,8 @@ def wrong(g, build):
         f.write(text.replace("totem {\n", "totem {\n\twindow_size: 4000\n", 1))
     r.daemons[1].signal(signal.SIGHUP)
     deadline = time.monotonic() + 60
-    while "window_size is 4000 from the next start on, and 512 until" not in r.daemons[1].text:
+    logged = "window_size 4000 needs a restart: until then the device's queues limit it to 512"
+    while logged not in r.daemons[1].text:
         if time.monotonic() > deadline:
             raise Failed(r.daemons[1].text[-2000:])
         time.sleep(0.2)
@@ -300,7 +301,7 @@ def moved(g, build):
     g.run(["vmctl", "node", "2", "up"])  # with its routes
     r.form()
     opened, failed = r.stat(3, "reopened"), r.stat(3, "reopen_failed")
-    if not opened or "gone with its device or address" not in r.daemons[3].text:
+    if not opened or "gone (device or address removed)" not in r.daemons[3].text:
         raise Failed(r.story(3))
     r.stop()
     ended_well(r)

@@ -50,7 +50,7 @@ def main():
         wait("armed", lambda: state("state") == "active")
         if state("timeout") != str(SECONDS):
             raise SystemExit(f"the timeout is {state('timeout')} s, not {SECONDS} s")
-        if "does not answer as a watchdog" in cluster.log_text(1):
+        if "does not support the watchdog ioctls" in cluster.log_text(1):
             raise SystemExit("the daemon takes it for a file")
         time.sleep(SECONDS + 2)  # in which it would run out
         if barked():

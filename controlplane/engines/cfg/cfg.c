@@ -43,7 +43,8 @@ static enum cn_verdict take_kill(struct cfg *e, const struct cn_svc_msg *m)
 		return v;
 	}
 	make_printable(kill.reason);
-	(void)snprintf(text, sizeof text, "Node %u ends this node: %s", m->node, kill.reason);
+	(void)snprintf(
+		text, sizeof text, "This node was killed by node %u: %s", m->node, kill.reason);
 	e->host->log(e->host->env, LOG_NOTICE, text);
 	e->host->manage->die(e->host->manage->env, STATUS_KILLED);
 	return CN_OK;
@@ -53,7 +54,7 @@ static void take_shutdown(const struct cfg *e, uint32_t node)
 {
 	char text[64];
 
-	(void)snprintf(text, sizeof text, "Node %u leaves, as it has been asked to.", node);
+	(void)snprintf(text, sizeof text, "Node %u is shutting down on request.", node);
 	e->host->log(e->host->env, LOG_NOTICE, text);
 	if (node == e->host->node) {
 		e->host->stop(e->host->env, STATUS_LEFT);
@@ -76,8 +77,7 @@ static enum cn_verdict take_reload(struct cfg *e, const struct cn_svc_msg *m)
 	if (v != CN_OK) {
 		return v;
 	}
-	(void)snprintf(
-		text, sizeof text, "Node %u has every node read its configuration anew.", m->node);
+	(void)snprintf(text, sizeof text, "Configuration reload requested by node %u.", m->node);
 	e->host->log(e->host->env, LOG_NOTICE, text);
 	e->host->manage->reload(e->host->manage->env, reloaded, e,
 		m->node == e->host->node ? reload.conn : 0); /* 0: no client of ours waits */
@@ -131,7 +131,7 @@ static size_t status(void *env, char *buf, size_t cap)
 {
 	const struct cfg *e = env;
 	int n = snprintf(buf, cap, "%u clients%s", e->clients.n,
-		e->clients.asker != NULL ? ", a shutdown waits for their answers" : "");
+		e->clients.asker != NULL ? ", a shutdown is waiting for their replies" : "");
 
 	return n < 0 ? 0 : CN_MIN((size_t)n, cap);
 }

@@ -95,7 +95,8 @@ static void sync_activate(void *env)
 		return;
 	}
 	(void)snprintf(text, sizeof text,
-		"Version %llu of the configuration was received, this node has %llu: it leaves.",
+		"Another node has config_version %llu, this node has %llu: exiting. Copy the newer "
+		"file here.",
 		(unsigned long long)e->highest, (unsigned long long)e->own);
 	e->host->log(e->host->env, LOG_ERR, text);
 	e->host->stop(e->host->env, STATUS_OLD);

@@ -119,7 +119,8 @@ static bool make_room(struct cn_cpg_copy *c)
 	if (p == NULL) {
 		if (c->n_lost++ == 0) {
 			c->host->log(c->host->env, LOG_ERR,
-				"cpg: out of memory, membership lists are incomplete from now on");
+				"cpg: out of memory, group membership lists are incomplete. Free "
+				"memory, then restart the daemon.");
 		}
 		return false;
 	}
@@ -159,7 +160,7 @@ static void mark_slow(struct cn_cpg_copy *c, struct entry *e)
 	c->slow_log_at = now + SLOW_LOG_INTERVAL;
 	(void)snprintf(text, sizeof text,
 		"cpg: process %u on node %u reads group \"%s\" too slowly: the group's senders are "
-		"slowed to its pace. Make it dispatch faster, or stop it.",
+		"throttled. Make it dispatch faster, or stop it.",
 		r.pid, r.node, r.group); /* it fits */
 	c->host->log(c->host->env, LOG_WARNING, text);
 }

@@ -63,8 +63,8 @@ void cn_keys_wake(struct cn_keys *k)
 void cn_keys_give_up(struct cn_keys *k, const char *why)
 {
 	cn_keys_say(k, LOG_CRIT,
-		"Keys below " CN_KEYS_PREFIX " cannot be kept equal to the others': %s; this node "
-		"leaves.",
+		"Shared keys cannot be kept consistent with the other nodes (%s): exiting. Free "
+		"memory, then restart the daemon.",
 		why);
 	k->alike = false;
 	k->host->stop(k->host->env, STATUS_KEYS);
@@ -270,7 +270,7 @@ static enum cn_verdict take_write(
 	}
 	rc = cn_keys_table_apply(&k->table, &m->write);
 	if (rc == -ENOMEM) {
-		cn_keys_give_up(k, "there is no memory");
+		cn_keys_give_up(k, "out of memory");
 		return CN_DROP_NOBUF;
 	}
 	if (!k->trans) {
@@ -399,11 +399,10 @@ static void sync_running(void *env, bool running)
 	}
 	if (!k->alike && k->n_members != 0 && !k->logged_unlike) {
 		cn_keys_say(k, LOG_NOTICE,
-			"Keys below " CN_KEYS_PREFIX
-			" are read-only: not every member of the ring keeps them.");
+			"Shared keys are read-only: a member runs Corosync, or lacks the keys "
+			"engine.");
 	} else if (k->alike && k->logged_unlike) {
-		cn_keys_say(k, LOG_NOTICE,
-			"Every member of the ring keeps the keys below " CN_KEYS_PREFIX " again.");
+		cn_keys_say(k, LOG_NOTICE, "Shared keys are supported by all members again.");
 	}
 	k->logged_unlike = !k->alike;
 	cn_keys_announce_stored(k);
@@ -510,8 +509,8 @@ static int engine_init(const struct cn_host *host, void **ret)
 	foreign = cn_keys_table_init(&k->table, host->keys);
 	if (foreign != 0) {
 		cn_keys_say(k, LOG_WARNING,
-			"%u keys below " CN_KEYS_PREFIX
-			" in the configuration file are left out: they are the cluster's.",
+			"Ignoring %u shared keys (" CN_KEYS_PREFIX
+			"*) in the configuration file: set them through cmap instead.",
 			foreign);
 	}
 	rc = cn_keys_log_open(k, host->state_dir);

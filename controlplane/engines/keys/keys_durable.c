@@ -44,8 +44,8 @@ void cn_keys_log_durability(struct cn_keys *k)
 	if (cn_keys_ring_durable(k)) {
 		if (k->logged_not_durable) {
 			cn_keys_say(k, LOG_NOTICE,
-				"Keys below " CN_KEYS_PREFIX
-				" are writable again: enough members have stored the ring id.");
+				"Shared keys are writable again: enough members have stored the "
+				"ring id.");
 		}
 		k->logged_not_durable = false;
 		return;
@@ -57,8 +57,8 @@ void cn_keys_log_durability(struct cn_keys *k)
 	}
 	if (!k->logged_not_durable) {
 		cn_keys_say(k, LOG_WARNING,
-			"Keys below " CN_KEYS_PREFIX
-			" are read-only: %u of %u members cannot store the ring id (the first is "
+			"Shared keys are read-only: %u of %u members cannot store the ring id (the "
+			"first is "
 			"node %u), so a restart could lose changes. Repair their disks, or start "
 			"absent nodes.",
 			n, k->n_members, first);

@@ -137,13 +137,13 @@ static int load(struct cn_keys *k, const uint8_t *data, size_t len)
 	}
 	if (!found.base) {
 		cn_keys_say(k, LOG_WARNING,
-			"The file of the keys below " CN_KEYS_PREFIX
-			" is not readable (%zu bytes): they come from the other nodes.",
+			"The shared keys file is corrupt (%zu bytes): the keys will be copied from "
+			"the other nodes.",
 			len);
 	} else if (found.unread != 0) {
 		cn_keys_say(k, LOG_WARNING,
-			"The last %llu bytes of the file of the keys below " CN_KEYS_PREFIX
-			" were torn off by a crash and are left out.",
+			"Discarding the last %llu bytes of the shared keys file: a crash "
+			"interrupted that write.",
 			(unsigned long long)found.unread);
 	}
 	return 0;
@@ -160,8 +160,9 @@ int cn_keys_log_open(struct cn_keys *k, const char *dir)
 		free(data);
 	}
 	if (rc != 0) {
-		cn_keys_say(k, LOG_ERR, "Keys below " CN_KEYS_PREFIX ": the file in %s: %s.", dir,
-			strerrordesc_np(-rc));
+		cn_keys_say(k, LOG_ERR,
+			"Cannot open the shared keys file in %s: %s. Repair the state directory.",
+			dir, strerrordesc_np(-rc));
 		cn_keys_log_close(k);
 		return rc;
 	}

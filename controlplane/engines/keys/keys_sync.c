@@ -195,8 +195,7 @@ static void decide(struct cn_keys *k)
 		k->all_sent = false;
 		k->sending = true;
 		cn_keys_say(k, LOG_NOTICE,
-			"Not all members have the same keys below " CN_KEYS_PREFIX
-			": ours, %u, are sent to them.",
+			"Shared keys differ between the members: sending this node's %u keys.",
 			k->table.n);
 		cn_keys_sync_go_on(k);
 	} else {
@@ -305,8 +304,8 @@ static bool install(struct cn_keys *k)
 		return false;
 	}
 	cn_keys_say(k, n == 0 || before == 0 ? LOG_NOTICE : LOG_WARNING,
-		"Keys below " CN_KEYS_PREFIX ": %u of ours, %u, were overwritten or made by those "
-		"of node %u, %u.",
+		"Shared keys updated: %u changed (this node had %u) to match node %u, which has "
+		"%u.",
 		n, before, k->members[k->best], k->table.n);
 	(void)cn_keys_log_all(k); /* nobody waits for it */
 	return true;
@@ -326,7 +325,7 @@ void cn_keys_sync_activate(void *env)
 		cn_keys_fail_unstable(k);
 		k->alike = install(k);
 		if (!k->alike) {
-			cn_keys_give_up(k, "they could not be taken over from another node");
+			cn_keys_give_up(k, "the copy from another node is incomplete");
 		}
 	}
 	cn_keys_sync_forget(k);

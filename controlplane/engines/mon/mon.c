@@ -140,7 +140,7 @@ static void look(struct mon *m, struct resource *r)
 	if (failed != r->failed) {
 		r->failed = failed;
 		say(m, failed ? LOG_WARNING : LOG_NOTICE, "Resource %s is %s its limit: %g of %g.",
-			r->name, failed ? "beyond" : "within", value, r->max);
+			r->name, failed ? "above" : "within", value, r->max);
 	}
 	put_state(m, r);
 }
@@ -168,13 +168,16 @@ static void configure(struct mon *m, struct resource *r)
 		(void)cn_map_set_u64(m->host->keys, key_of(r, "poll_period"), r->period / CN_MS(1));
 	}
 	if (text != NULL && !r->runs) {
-		say(m, LOG_WARNING, "Resource %s: max %s is no number.", r->name, text);
+		say(m, LOG_WARNING, "Resource %s is not checked: max %s is not a number.", r->name,
+			text);
 	}
 	if (!r->runs) {
 		r->at = CN_NEVER;
 		r->failed = false;
 		if (had) {
-			say(m, LOG_NOTICE, "Resource %s has no limit any more.", r->name);
+			say(m, LOG_NOTICE,
+				"Resource %s is no longer checked: its max key was deleted.",
+				r->name);
 		}
 		put_state(m, r);
 	} else if (!had || max != r->max) {

@@ -191,7 +191,8 @@ static void say(const struct quorum *e, bool quorate)
 	if (quorate) {
 		e->host->log(e->host->env, LOG_NOTICE, "This partition has quorum.");
 	} else {
-		e->host->log(e->host->env, LOG_NOTICE, "This partition has no quorum.");
+		e->host->log(e->host->env, LOG_NOTICE,
+			"This partition has no quorum. Start or reconnect the missing nodes.");
 	}
 }
 
@@ -327,7 +328,9 @@ static int engine_init(const struct cn_host *host, void **ret)
 	/* Whoever wants votes to be counted must not get a cluster that is always quorate. */
 	provider = cn_map_str(host->keys, "quorum.provider");
 	if (provider != NULL && provider[0] != '\0' && strcmp(provider, PROVIDER) != 0) {
-		host->log(host->env, LOG_CRIT, "quorum.provider is not corosync_votequorum.");
+		host->log(host->env, LOG_CRIT,
+			"quorum.provider is not corosync_votequorum, the only supported provider. "
+			"Correct or remove the key.");
 		return -EINVAL;
 	}
 	e = calloc(1, sizeof *e);

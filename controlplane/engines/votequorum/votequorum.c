@@ -396,7 +396,9 @@ static void on_change(void *arg, const struct cn_map_change *c)
 			.param = CN_VQ_WIRE_CANCEL_WFA};
 
 		if (!cn_vq_send(e, &w)) {
-			cn_vq_log(e, LOG_ERR, "No room to cancel wait_for_all: try again.");
+			cn_vq_log(e, LOG_ERR,
+				"Cannot cancel wait_for_all: the send queue is full. Set "
+				"quorum.cancel_wait_for_all again.");
 		}
 		put_u8(e, "quorum.cancel_wait_for_all", 0);
 	}
@@ -411,7 +413,9 @@ static void send_change(struct cn_vq *e, uint8_t param, uint32_t value)
 		.value = value};
 
 	if (!cn_vq_send(e, &w)) {
-		cn_vq_log(e, LOG_ERR, "No room to tell the others of the new configuration.");
+		cn_vq_log(e, LOG_ERR,
+			"Cannot send the new votes to the other nodes: the send queue is full. "
+			"Reload again.");
 	}
 }
 
@@ -498,7 +502,8 @@ static cn_ns deadline(void *env)
 static void device_silent(struct cn_vq *e)
 {
 	e->device_at = CN_NEVER;
-	cn_vq_log(e, LOG_WARNING, "The quorum device is silent: its vote is lost.");
+	cn_vq_log(e, LOG_WARNING,
+		"The quorum device timed out: its vote is lost. Check corosync-qdevice.");
 	if (cn_vote_flags(&e->vote, 0, CN_VOTE_ALIVE | CN_VOTE_CAST)) {
 		cn_vq_announce(e, CN_VQ_DUE_SELF);
 	}

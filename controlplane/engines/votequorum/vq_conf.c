@@ -95,7 +95,8 @@ static void read_tie(struct cn_map *keys, struct cn_vq_conf *ret)
 	} else if (read_ids(node, &ret->vote)) {
 		ret->vote.tie = CN_VOTE_TIE_LIST;
 	} else {
-		ret->warning = "auto_tie_breaker_node makes no sense: auto_tie_breaker is off.";
+		ret->warning = "auto_tie_breaker_node is not lowest, highest or a list of node "
+			       "ids: auto_tie_breaker is off.";
 	}
 }
 
@@ -116,8 +117,8 @@ static const char *read_device(struct cn_map *keys, struct list *l, struct cn_vq
 	if (cn_map_get_num(keys, "quorum.device.votes", CN_MAP_U32, &votes) != 0) {
 		if (expected || !l->equal || !l->there) {
 			ret->refused_key = "quorum.device.model";
-			return "quorum.device.votes is needed where expected_votes is set or nodes "
-			       "have other votes than 1.";
+			return "quorum.device.votes is needed if expected_votes is set or a node's "
+			       "quorum_votes is not 1.";
 		}
 		votes = l->n - 1;
 		l->sum += votes;
@@ -147,8 +148,8 @@ static const char *check_tie(const struct list *l, struct cn_vq_conf *ret)
 		       "wait_for_all.";
 	}
 	c->tie = CN_VOTE_TIE_NONE;
-	ret->warning =
-		"auto_tie_breaker with an odd number of votes needs wait_for_all: it is off.";
+	ret->warning = "auto_tie_breaker with an odd number of votes needs wait_for_all: "
+		       "auto_tie_breaker is off.";
 	return NULL;
 }
 
@@ -224,11 +225,12 @@ const char *cn_vq_conf_read(
 	c->expected = expected == 0 || (c->tracking && l.there) ? l.sum : expected;
 	if (why == NULL && c->expected == 0) {
 		ret->refused_key = "quorum.expected_votes";
-		why = "Neither a nodelist nor quorum.expected_votes says how many votes there are.";
+		why = "The expected votes are unknown: add a nodelist, or set "
+		      "quorum.expected_votes.";
 	}
 	if (why == NULL && ret->device && expected != 0 && expected < c->device_votes + 2) {
 		ret->refused_key = "quorum.expected_votes";
-		why = "quorum.expected_votes leaves less than two votes beside the device.";
+		why = "quorum.expected_votes must exceed the quorum device's votes by at least 2.";
 	}
 	return why;
 }

@@ -75,14 +75,19 @@ static void tickle(struct wd *w)
 	int rc;
 
 	if (!w->well) {
-		say(w, LOG_ALERT, "The watchdog is not tickled any more: it resets this host.");
+		say(w, LOG_ALERT,
+			"Watchdog keepalives stopped because a resource failed: this host will be "
+			"reset. Stop the daemon to prevent that.");
 		w->at = CN_NEVER;
 		return;
 	}
 	w->at = w->host->now(w->host->env) + w->period;
 	rc = cn_wd_device_tickle(&w->device);
 	if (rc != 0 && !w->logged_deaf) {
-		say(w, LOG_ERR, "The watchdog cannot be tickled: %s.", strerrordesc_np(-rc));
+		say(w, LOG_ERR,
+			"Watchdog keepalive failed: %s. The watchdog will reset this host; check "
+			"the kernel log.",
+			strerrordesc_np(-rc));
 	}
 	w->logged_deaf = rc != 0;
 }
@@ -119,17 +124,23 @@ static void open_device(struct wd *w)
 	rc = cn_wd_device_open(&w->device, path, seconds);
 	if (rc != 0) {
 		/* As Corosync: a host without its watchdog still has a cluster. */
-		say(w, LOG_ERR, "The watchdog %s cannot be opened: %s. Nothing resets this host.",
+		say(w, LOG_ERR,
+			"Cannot open watchdog %s: %s. This host will not be reset if it hangs. "
+			"Check resources.watchdog_device.",
 			path, strerrordesc_np(-rc));
 		return;
 	}
 	has = cn_wd_device_seconds(&w->device);
 	if (!w->device.real) {
-		say(w, LOG_WARNING, "%s does not answer as a watchdog does; it is tickled.", path);
+		say(w, LOG_WARNING,
+			"%s does not support the watchdog ioctls; sending keepalives anyway. Check "
+			"resources.watchdog_device.",
+			path);
 	} else if (has != 0 && has < seconds) {
 		seconds = has;
 	}
-	say(w, LOG_NOTICE, "The watchdog %s resets this host unless it is tickled for %u s.", path,
+	say(w, LOG_NOTICE,
+		"Watchdog %s is armed: it resets this host after %u s without a keepalive.", path,
 		seconds);
 	w->period = CN_MS(1000) * seconds / 2;
 	tickle(w);
@@ -165,8 +176,8 @@ static void act(struct wd *w, const struct resource *r)
 	if (recovery == NULL) {
 		return;
 	}
-	say(w, LOG_CRIT, "Resource %.*s has failed; its recovery is %s.", (int)strlen(r->path) - 1,
-		r->path, recovery);
+	say(w, LOG_CRIT, "Resource %.*s has failed; its recovery action is %s.",
+		(int)strlen(r->path) - 1, r->path, recovery);
 	if (strcmp(recovery, "watchdog") == 0 || strcmp(recovery, "quit") == 0) {
 		w->well = false; /* the next tickle is none */
 		return;
@@ -175,7 +186,9 @@ static void act(struct wd *w, const struct resource *r)
 	if (off || strcmp(recovery, "reboot") == 0) {
 		rc = cn_wd_action(off);
 		if (rc != 0) {
-			say(w, LOG_ALERT, "This host cannot be %s: %s.",
+			say(w, LOG_ALERT,
+				"This host cannot be %s: %s. Grant CAP_SYS_BOOT, or use recovery: "
+				"watchdog.",
 				off ? "switched off" : "reset", strerrordesc_np(-rc));
 		}
 	}
@@ -240,7 +253,7 @@ static void look(struct wd *w, struct resource *r)
 	}
 	if (!known && !r->warned) {
 		r->warned = true;
-		say(w, LOG_WARNING, "Resource %.*s has no recovery: it is not watched.",
+		say(w, LOG_WARNING, "Resource %.*s is not monitored: its recovery key is not set.",
 			(int)strlen(r->path) - 1, r->path);
 	}
 	if (known) {
@@ -267,8 +280,10 @@ static struct resource *add(struct wd *w, const char *path, size_t len)
 
 	if (w->n == RESOURCES_MAX && !w->logged_full) {
 		w->logged_full = true;
-		say(w, LOG_ERR, "There are %u resources already: %.*s is not watched.", w->n,
-			(int)len - 1, path);
+		say(w, LOG_ERR,
+			"The limit of %u resources is reached: %.*s is not monitored. Delete "
+			"unused resources.",
+			w->n, (int)len - 1, path);
 	}
 	if (r != NULL) {
 		memcpy(r->path, path, len);
@@ -361,8 +376,8 @@ static size_t status(void *env, char *buf, size_t cap)
 	const struct wd *w = env;
 	int n = snprintf(buf, cap, "%u resources, %s", w->n,
 		w->device.fd < 0 ? "no watchdog"
-		: w->well        ? "the watchdog is tickled"
-				 : "the watchdog is NOT tickled");
+		: w->well        ? "watchdog armed"
+				 : "watchdog keepalives STOPPED");
 
 	return n < 0 ? 0 : CN_MIN((size_t)n, cap);
 }

@@ -46,7 +46,7 @@ static void answer(struct cn_precheck *c, int rc)
 	memmove(&c->callers[0], &c->callers[1], c->n_callers * sizeof c->callers[0]);
 	if (rc != 0) {
 		cn_reload_failed(c->conf.reload,
-			rc == -EINVAL ? c->refusal : "not all nodes could be asked");
+			rc == -EINVAL ? c->refusal : "the check could not be sent to all nodes");
 	}
 	a.fn(a.arg, rc);
 }
@@ -100,7 +100,8 @@ bool cn_precheck_poll(struct cn_precheck *c, const struct cn_precheck_ring *ring
 		return false;
 	}
 	cn_log(CN_LOG_MAIN, LOG_ERR,
-		"Nothing is read anew: node %u does not say whether it can read its file.",
+		"Reload rejected: node %u did not validate its file in time. Check its disk and "
+		"name resolution.",
 		cn_agree_missing(&c->question));
 	answer(c, -ETIMEDOUT);
 	return true;
@@ -116,7 +117,8 @@ static void send_answer(struct cn_precheck *c, const struct cn_agree_msg *m)
 {
 	if (!send_message(c, m)) {
 		cn_log(CN_LOG_MAIN, LOG_WARNING,
-			"There is no room for telling node %u whether the file can be read.",
+			"Cannot answer the reload check of node %u: the send queue is full. Reload "
+			"again.",
 			m->node);
 	}
 }
@@ -140,7 +142,7 @@ static void take_question(struct cn_precheck *c, const struct cn_agree_msg *aske
 		.node = asked->node,
 		.round = asked->round,
 		.refused = 1,
-		.text = "too many questions wait for the resolver"};
+		.text = "too many reload checks are waiting for name resolution"};
 
 	if (!cn_resolver_request(&c->conf.reload->resolver, &w)) {
 		send_answer(c, &m);
@@ -161,7 +163,7 @@ enum cn_verdict cn_precheck_message(struct cn_precheck *c, const struct cn_svc_m
 		   cn_agree_answer(&c->question, m->node, msg.round, msg.refused != 0) &&
 		   msg.refused != 0) {
 		cn_log(CN_LOG_MAIN, LOG_ERR,
-			"Nothing is read anew: node %u cannot use its file: %s", m->node, msg.text);
+			"Reload rejected: invalid configuration on node %u: %s", m->node, msg.text);
 		(void)snprintf(c->refusal, sizeof c->refusal, "node %u: %s", m->node, msg.text);
 	}
 	return CN_OK;
@@ -186,8 +188,7 @@ static void signal_agreed(void *arg, int rc)
 		rc = -EAGAIN;
 	}
 	if (rc != 0) {
-		cn_log(CN_LOG_MAIN, LOG_ERR, "The reload that a signal asked for is not done: %s.",
-			strerrordesc_np(-rc));
+		cn_log(CN_LOG_MAIN, LOG_ERR, "Reload on SIGHUP failed: %s.", strerrordesc_np(-rc));
 	}
 }
 
@@ -198,6 +199,7 @@ void cn_precheck_signal(struct cn_precheck *c)
 			return; /* one is under way */
 		}
 	}
-	cn_log(CN_LOG_MAIN, LOG_NOTICE, "A signal asks for a reload on all nodes.");
+	cn_log(CN_LOG_MAIN, LOG_NOTICE,
+		"SIGHUP received: reloading the configuration on all nodes.");
 	cn_precheck_ask(c, signal_agreed, c);
 }

@@ -119,16 +119,14 @@ static void log_nodes(const struct cn_conf *old, const struct cn_conf *now)
 
 	for (size_t i = 0; i < old->n_nodes; i++) {
 		if (cn_conf_find_node(now, old->nodes[i].nodeid) == NULL) {
-			cn_log(CN_LOG_TOTEM, LOG_NOTICE,
-				"Node %u is not in the list of nodes any more.",
+			cn_log(CN_LOG_TOTEM, LOG_NOTICE, "Node %u was removed from the nodelist.",
 				old->nodes[i].nodeid);
 		}
 	}
 	for (size_t i = 0; i < now->n_nodes; i++) {
 		const struct cn_conf_node *n = &now->nodes[i];
 		if (cn_conf_find_node(old, n->nodeid) == NULL) {
-			cn_log(CN_LOG_TOTEM, LOG_NOTICE,
-				"Node %u with the address %s is in the list of nodes now.",
+			cn_log(CN_LOG_TOTEM, LOG_NOTICE, "Node %u (%s) was added to the nodelist.",
 				n->nodeid,
 				cn_conf_addr_text(
 					&n->ring[cn_conf_first_link(now)].sa, text, sizeof text));
@@ -143,7 +141,7 @@ static void log_change(const struct cn_conf_diff_key *k)
 	const char *to = k->to == NULL ? "(absent)" : secret ? "(secret)" : k->to;
 
 	if (k->restart) {
-		cn_log(CN_LOG_MAIN, LOG_WARNING, "%s changes from %s to %s at the next start only.",
+		cn_log(CN_LOG_MAIN, LOG_WARNING, "%s changes from %s to %s at the next restart.",
 			k->path, from, to);
 	} else if (strncmp(k->path, NODES, sizeof NODES - 1) != 0) {
 		cn_log(CN_LOG_MAIN, LOG_NOTICE, "%s changes from %s to %s.", k->path, from, to);
@@ -153,9 +151,8 @@ static void log_change(const struct cn_conf_diff_key *k)
 static void log_changes(const struct cn_conf_changes *ch)
 {
 	cn_log(CN_LOG_MAIN, LOG_NOTICE,
-		"The configuration has been read anew: %zu keys differ, %zu of them take a "
-		"restart.",
-		ch->n, ch->n_restart);
+		"Configuration reloaded: %zu keys changed, %zu of them need a restart.", ch->n,
+		ch->n_restart);
 	for (size_t i = 0; i < ch->n; i++) {
 		log_change(&ch->c[i]);
 	}
@@ -169,7 +166,7 @@ static void renew_log(struct cn_reload *c)
 
 	c->log_is_old = cn_log_reconf(&c->conf.conf->logging, text, sizeof text) != 0;
 	if (c->log_is_old) {
-		cn_log(CN_LOG_MAIN, LOG_ERR, "The log goes on as it was: %s.", text);
+		cn_log(CN_LOG_MAIN, LOG_ERR, "Keeping the previous logging settings: %s.", text);
 	}
 }
 
@@ -222,8 +219,9 @@ static int renew(struct cn_reload *c)
 
 	log_findings(&d);
 	if (rc != 0) {
-		cn_log(CN_LOG_MAIN, LOG_ERR, "The configuration stays as it is: %s.",
-			rc == -EINVAL ? "the file cannot be used" : strerrordesc_np(-rc));
+		cn_log(CN_LOG_MAIN, LOG_ERR,
+			"Reload failed, keeping the previous configuration: %s.",
+			rc == -EINVAL ? "the file is invalid or unreadable" : strerrordesc_np(-rc));
 		cn_reload_failed(c, reason(&d, rc));
 		cn_conf_diag_fini(&d);
 		return rc;
@@ -245,7 +243,9 @@ static int renew(struct cn_reload *c)
 	c->busy = false;
 	c->n_refused = 0; /* all keys are the file's */
 	if (rc != 0) {
-		cn_log(CN_LOG_MAIN, LOG_ERR, "There is no memory for some keys.");
+		cn_log(CN_LOG_MAIN, LOG_ERR,
+			"Out of memory during the reload: some cmap keys keep their old values. "
+			"Reload again.");
 	}
 	publish(c, rc == 0 ? CN_CS_OK : CN_CS_NO_MEMORY);
 	set_busy(c, 0);
@@ -266,9 +266,10 @@ void cn_reload_run(struct cn_reload *c, cn_manage_reloaded fn, void *arg, uint64
 	if (cn_resolver_fresh(&c->resolver)) {
 		on_names(&w); /* so that all nodes do it at the same place in the order */
 	} else if (!cn_resolver_request(&c->resolver, &w)) {
-		cn_log(CN_LOG_MAIN, LOG_ERR, "The configuration stays as it is: %s.",
-			"too many reloads wait for the resolver");
-		cn_reload_failed(c, "too many reloads wait for the resolver");
+		cn_log(CN_LOG_MAIN, LOG_ERR,
+			"Reload failed, keeping the previous configuration: %s.",
+			"too many reloads are waiting for name resolution");
+		cn_reload_failed(c, "too many reloads are waiting for name resolution");
 		fn(arg, id, -EAGAIN);
 	}
 }
@@ -326,7 +327,7 @@ void cn_reload_poll(struct cn_reload *c)
 	}
 	if (c->n_told > TOLD_MAX) {
 		cn_log(CN_LOG_MAIN, LOG_WARNING,
-			"Keys that act at run time were set %u more times in the last minute.",
+			"Run-time configuration keys were set %u more times in the last minute.",
 			c->n_told - TOLD_MAX);
 	}
 	c->n_told = 0;
@@ -430,8 +431,8 @@ static void on_key(void *arg, const struct cn_map_change *k)
 	if (rc == 0) {
 		try_refused(c, tell);
 	} else if (tell) {
-		cn_log(CN_LOG_MAIN, LOG_ERR, "The value that %s was set to is not used: %s.",
-			k->key, reason(&d, rc));
+		cn_log(CN_LOG_MAIN, LOG_ERR, "Ignoring the new value of %s: %s.", k->key,
+			reason(&d, rc));
 	}
 	cn_conf_diag_fini(&d);
 }

@@ -91,9 +91,8 @@ static void give_up(struct cn_resolver *n)
 	}
 	if (late != 0) {
 		cn_log(CN_LOG_MAIN, LOG_ERR,
-			"The resolver gives no answer for the names in %s yet: those that the "
-			"daemon knows keep their addresses, others have none. What it says later "
-			"is for the next reload.",
+			"Name resolution for %s timed out: known hosts keep their addresses, new "
+			"ones have none. Check DNS or /etc/hosts, then reload again.",
 			n->conf.file);
 		serve(n, late);
 	}
@@ -107,8 +106,9 @@ static void begin(struct cn_resolver *n)
 
 	if (rc != 0) {
 		cn_log(CN_LOG_MAIN, LOG_ERR,
-			"The resolver cannot be asked for the names in %s (%s): those that the "
-			"daemon knows keep their addresses, others have none.",
+			"Cannot start name resolution for %s (%s): known hosts keep their "
+			"addresses, new ones have none. Check the daemon's limits, then reload "
+			"again.",
 			n->conf.file, strerrordesc_np(-rc));
 		serve(n, n->n_requests);
 		return;

@@ -698,8 +698,9 @@ static void place_thread(struct cn_planes *p)
 		rc = pthread_setaffinity_np(p->thread, sizeof set, &set);
 		if (rc != 0) {
 			cn_log(CN_LOG_MAIN, LOG_WARNING,
-				"The poll thread cannot be pinned to processor %d (%s).", core,
-				strerrordesc_np(rc));
+				"Cannot pin the poll thread to CPU %d (%s). Check totem.poll_core "
+				"and the daemon's cpuset.",
+				core, strerrordesc_np(rc));
 		}
 	}
 	if (p->realtime) {
@@ -777,10 +778,10 @@ void cn_planes_describe(const struct cn_planes *p, char *buf, size_t cap)
 	char count[96];
 
 	if (elsewhere) {
-		(void)snprintf(count, sizeof count, "%u of the control plane", n);
+		(void)snprintf(count, sizeof count, "%u for the control plane", n);
 	} else {
 		(void)snprintf(count, sizeof count,
-			"(2 x %u of a window + %u under way + %u of the control plane)",
+			"(2 x %u per window + %u in flight + %u for the control plane)",
 			p->conf->totem.window_frames, FRAMES_UNDER_WAY, p->n_frames_control);
 	}
 	(void)snprintf(buf, cap,

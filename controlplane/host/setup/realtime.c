@@ -58,14 +58,15 @@ void cn_realtime_lock_memory(void)
 	if (setrlimit(RLIMIT_MEMLOCK, &unlimited) != 0 &&
 		(getrlimit(RLIMIT_MEMLOCK, &now) != 0 || now.rlim_cur != RLIM_INFINITY)) {
 		cn_log(CN_LOG_MAIN, LOG_WARNING,
-			"Memory is not locked (at most %llu KiB may be): paging may delay the "
-			"ring.",
+			"Memory is not locked (the limit is %llu KiB): paging may delay the ring. "
+			"Raise the memlock limit (LimitMEMLOCK=infinity).",
 			(unsigned long long)(now.rlim_cur / 1024));
 		return;
 	}
 	if (mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT) != 0) {
 		cn_log(CN_LOG_MAIN, LOG_WARNING,
-			"Memory cannot be locked (%s): paging may delay the ring.",
+			"Memory cannot be locked (%s): paging may delay the ring. Raise the "
+			"memlock limit (LimitMEMLOCK=infinity).",
 			strerrordesc_np(errno));
 	}
 }
@@ -100,8 +101,10 @@ static void set_nice(const char *priority)
 	int nice = nice_of(priority);
 
 	if (setpriority(PRIO_PROCESS, 0, nice) != 0) {
-		cn_log(CN_LOG_MAIN, LOG_WARNING, "The nice value %d cannot be set (%s).", nice,
-			strerrordesc_np(errno));
+		cn_log(CN_LOG_MAIN, LOG_WARNING,
+			"Cannot set the nice value %d (%s). Grant CAP_SYS_NICE, or remove "
+			"system.priority.",
+			nice, strerrordesc_np(errno));
 	}
 }
 
@@ -132,7 +135,9 @@ static int try_real_time(enum cn_conf_cgroup leave)
 	int rc;
 
 	if (leave == CN_CONF_CGROUP_YES && !leave_cgroup()) {
-		cn_log(CN_LOG_MAIN, LOG_WARNING, "The control group cannot be left.");
+		cn_log(CN_LOG_MAIN, LOG_WARNING,
+			"Cannot move to the root cgroup. Run as root, or set "
+			"system.move_to_root_cgroup: no.");
 	}
 	if (sched_setscheduler(0, SCHED_RR, &sp) == 0) {
 		return 0;
@@ -141,7 +146,8 @@ static int try_real_time(enum cn_conf_cgroup leave)
 	if (leave == CN_CONF_CGROUP_AUTO && leave_cgroup() &&
 		sched_setscheduler(0, SCHED_RR, &sp) == 0) {
 		cn_log(CN_LOG_MAIN, LOG_NOTICE,
-			"The control group was left for the sake of real-time scheduling.");
+			"Moved to the root cgroup to get real-time scheduling "
+			"(system.move_to_root_cgroup).");
 		return 0;
 	}
 	return rc;
@@ -196,16 +202,16 @@ static bool enter(const struct cn_conf *conf)
 	}
 	if (!are_alone(conf)) {
 		cn_log(CN_LOG_MAIN, LOG_NOTICE,
-			"A poll thread does not sleep when idle and has no processor that is "
-			"declared exclusive: running with ordinary scheduling, so that other "
-			"programs get their share.");
+			"Real-time scheduling is off: a busy-polling thread without an exclusive "
+			"CPU would starve other programs. Set idle: block, or set poll_core and "
+			"totem.poll_core_exclusive.");
 		return false;
 	}
 	rc = try_real_time(conf->system.move_to_root_cgroup);
 	if (rc != 0) {
 		cn_log(CN_LOG_MAIN, LOG_WARNING,
 			"Real-time scheduling is not allowed (%s): a loaded host may delay the "
-			"ring.",
+			"ring. Grant CAP_SYS_NICE, or set system.sched_rr: no.",
 			strerrordesc_np(-rc));
 		(void)setpriority(PRIO_PROCESS, 0, NICE_MAX); /* better than nothing */
 		return false;

@@ -219,8 +219,7 @@ static bool fall_back(struct cn_uplink *u, const char *why)
 		return false;
 	}
 	cn_log(CN_LOG_MAIN, LOG_WARNING,
-		"DPDK cannot be had (%s): the kernel's UDP is used instead, as dpdk.fallback says.",
-		why);
+		"DPDK is unavailable (%s): falling back to kernel UDP (dpdk.fallback).", why);
 	u->fell_back = true;
 	u->tc.dpdk = NULL;
 	u->ops = cn_registry_find(cn_conf_is_knet(u->conf) ? "knet"
@@ -267,7 +266,7 @@ int cn_uplink_open(struct cn_uplink *u, struct cn_pool *pool, struct cn_transpor
 		rc = u->ops->open(&u->tc, ret, errbuf, (uint32_t)errlen);
 	}
 	if (rc == 0 && errbuf[0] != '\0') {
-		cn_log(CN_LOG_MAIN, LOG_WARNING, "The transport: %s.", errbuf);
+		cn_log(CN_LOG_MAIN, LOG_WARNING, "Transport: %s.", errbuf);
 		errbuf[0] = '\0'; /* no reason for whatever ends the daemon later */
 	}
 	return rc;
@@ -278,7 +277,7 @@ void cn_uplink_log(const struct cn_uplink *u, struct cn_transport *t)
 	char text[512];
 
 	if (u->ops->next_log != NULL && u->ops->next_log(t, text, sizeof text)) {
-		cn_log(CN_LOG_MAIN, LOG_WARNING, "The transport: %s.", text);
+		cn_log(CN_LOG_MAIN, LOG_WARNING, "Transport: %s.", text);
 	}
 }
 

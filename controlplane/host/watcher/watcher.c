@@ -22,9 +22,8 @@
 static void log_missing(const char *why)
 {
 	cn_log(CN_LOG_MAIN, LOG_WARNING,
-		"The process coronet-watch does not run (%s). If this daemon is killed, the other "
-		"nodes wait for totem.token before they go on. Restarting the daemon starts it "
-		"again.",
+		"coronet-watch is not running (%s). If this daemon is killed, the other nodes "
+		"notice only after totem.token. Restart the daemon to start it again.",
 		why);
 }
 
@@ -136,7 +135,7 @@ void cn_watcher_reconf(struct cn_watcher *w, const struct cn_conf *conf)
 {
 	if (w->pid != 0 && send_settings(w, conf) != 0) {
 		cn_watcher_stop(w);
-		log_missing("it did not take the new list of nodes");
+		log_missing("it did not accept the new node list");
 	}
 }
 
@@ -162,11 +161,11 @@ void cn_watcher_lost(struct cn_watcher *w)
 	}
 	status = reap(w);
 	if (WIFSIGNALED(status)) {
-		(void)snprintf(why, sizeof why, "it was ended by signal %d", WTERMSIG(status));
+		(void)snprintf(why, sizeof why, "it was killed by signal %d", WTERMSIG(status));
 	} else if (WEXITSTATUS(status) == CN_WATCHER_CANNOT_WAIT) {
-		(void)snprintf(why, sizeof why, "it needs pidfd_open(2), of Linux 5.3");
+		(void)snprintf(why, sizeof why, "it needs pidfd_open(2), from Linux 5.3");
 	} else {
-		(void)snprintf(why, sizeof why, "it ended with status %d", WEXITSTATUS(status));
+		(void)snprintf(why, sizeof why, "it exited with status %d", WEXITSTATUS(status));
 	}
 	log_missing(why);
 }

@@ -69,8 +69,7 @@ static void try_reset(struct cn_dpdk_port *p)
 	rc = cn_ethdev_reset(p);
 	cn_eal_log_mute(false);
 	if (rc != 0 && !p->reset.failed) {
-		cn_eal_log_add(
-			"device %s: the reset failed (%s), and is repeated until it succeeds",
+		cn_eal_log_add("device %s: the reset failed (%s), and is retried until it succeeds",
 			p->conf->device, strerrordesc_np(-rc));
 	}
 	p->reset.failed = rc != 0;
@@ -78,7 +77,7 @@ static void try_reset(struct cn_dpdk_port *p)
 		p->reset.retry_tsc = rte_rdtsc() + (uint64_t)((double)RESET_RETRY / p->ns_per_tsc);
 		return;
 	}
-	cn_eal_log_add("device %s: it works again after its reset", p->conf->device);
+	cn_eal_log_add("device %s: recovered after its reset", p->conf->device);
 	cn_devwatch_ask_link(p);
 	(void)__atomic_add_fetch(&p->said.resets, 1, __ATOMIC_RELEASE);
 	__atomic_store_n(&p->reset.phase, CN_RESET_DONE, __ATOMIC_RELEASE);

@@ -138,8 +138,8 @@ static void remark_netmtu(const struct cn_transport *t, char *errbuf, uint32_t e
 
 	if (t->conf.netmtu > longest) {
 		(void)snprintf(errbuf + n, errlen - n,
-			"%stotem.netmtu is %u, and %u is used: a node over DPDK puts %u fragments "
-			"together at most",
+			"%stotem.netmtu is %u, and %u is used: the DPDK transport reassembles at "
+			"most %u fragments",
 			n != 0 ? "; " : "", t->conf.netmtu, longest, RTE_LIBRTE_IP_FRAG_MAX_FRAG);
 	}
 }
@@ -151,8 +151,8 @@ static void remark_pages(const struct cn_dpdk_conf *conf, char *errbuf, uint32_t
 
 	if (conf->hugepages == CN_DPDK_HUGEPAGES_AUTO && !cn_eal_has_hugepages()) {
 		(void)snprintf(errbuf + n, errlen - n,
-			"%sframes lie in plain pages, because fewer hugepages are free than the %u "
-			"MiB of dpdk.memory",
+			"%spacket buffers use normal pages, because fewer hugepages are free than "
+			"the %u MiB of dpdk.memory",
 			n != 0 ? "; " : "", conf->memory_mib);
 	}
 }
@@ -181,8 +181,7 @@ static int dpdk_open(const struct cn_transport_conf *conf, struct cn_transport *
 		rc = cn_devwatch_start(&t->watch, t->port, t->dpdk.n_ports);
 		if (rc != 0) {
 			(void)snprintf(errbuf, errlen,
-				"the thread that asks the devices for their state does not start: "
-				"%s",
+				"cannot start the device monitoring thread: %s",
 				strerrordesc_np(-rc));
 		}
 	}

@@ -109,7 +109,7 @@ static int check_pci(const char *device, char *errbuf, uint32_t errlen)
 		}
 	}
 	(void)snprintf(errbuf, errlen,
-		"device %s: it is bound to %s; give it to DPDK by `modprobe vfio-pci` and "
+		"device %s: it is bound to %s; bind it for DPDK with `modprobe vfio-pci` and "
 		"`dpdk-devbind.py -b vfio-pci %s` (with an IOMMU; uio_pci_generic without)",
 		pci, driver[0] != '\0' ? driver : "no driver", pci);
 	return -EBUSY;
@@ -127,7 +127,7 @@ static int check_hugepages(const struct cn_dpdk_conf *conf, char *errbuf, uint32
 		free_mib < conf->memory_mib) {
 		(void)snprintf(errbuf, errlen,
 			"dpdk.hugepages is yes and dpdk.memory %u MiB, but only %llu MiB of "
-			"hugepages are free: reserve more by `sysctl vm.nr_hugepages=%llu`",
+			"hugepages are free: reserve more with `sysctl vm.nr_hugepages=%llu`",
 			conf->memory_mib, (unsigned long long)free_mib,
 			(unsigned long long)cn_sysfs_hugepages_for(
 				conf->memory_mib - free_mib + HUGE_SPARE));
@@ -321,8 +321,8 @@ int cn_eal_start(const struct cn_dpdk_conf *conf, char *errbuf, uint32_t errlen)
 	cn_eal_log_open();
 	rc = env.started ? probe_again(conf) : init(conf);
 	if (rc != 0) {
-		(void)snprintf(errbuf, errlen, "DPDK does not start: %s",
-			rc == -EALREADY ? "this process has tried before, or uses DPDK itself"
+		(void)snprintf(errbuf, errlen, "DPDK failed to initialise: %s",
+			rc == -EALREADY ? "it was already initialised in this process"
 					: strerrordesc_np(-rc));
 		cn_eal_log_append(errbuf, errlen);
 		cn_eal_blame(conf, line_to_blame(conf, errbuf), errbuf, errlen);

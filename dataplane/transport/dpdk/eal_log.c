@@ -103,6 +103,6 @@ void cn_eal_log_append(char *errbuf, uint32_t errlen)
 	size_t at = strlen(errbuf);
 
 	if (cn_eal_log_take(messages, sizeof messages)) {
-		(void)snprintf(errbuf + at, errlen - at, "; it says: %s", messages);
+		(void)snprintf(errbuf + at, errlen - at, "; DPDK reports: %s", messages);
 	}
 }

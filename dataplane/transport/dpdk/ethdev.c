@@ -91,7 +91,8 @@ static int choose_mtu(
 		return 0;
 	}
 	if (cn_eal_is_pci(p->conf->device)) {
-		(void)snprintf(errbuf, errlen, "device %s: it carries an mtu of %u at most, not %u",
+		(void)snprintf(errbuf, errlen,
+			"device %s: its maximum MTU is %u, not %u: lower dpdk.port.mtu",
 			p->conf->device, info->max_mtu, p->mtu);
 		return -EINVAL;
 	}
@@ -299,8 +300,8 @@ static int claim(
 	p->id = find_device(p->conf->device);
 	if (p->id == UINT16_MAX || rte_eth_dev_info_get(p->id, info) != 0) {
 		(void)snprintf(errbuf, errlen,
-			"device %s: no driver of DPDK has taken it; look at its arguments, and "
-			"whether the driver is installed",
+			"device %s: no DPDK driver claimed it; check its arguments, and that the "
+			"driver is installed",
 			p->conf->device);
 		cn_eal_log_append(errbuf, errlen);
 		return -ENODEV;
@@ -334,8 +335,9 @@ int cn_ethdev_open(
 	p->intr_renew = p->intr_wanted && p->dev.driver->needs_interrupt;
 	rc = open_filter(p);
 	if (rc != 0) {
-		(void)snprintf(errbuf, errlen, "device %s: it takes no flow rule for VLAN %u: %s",
-			p->conf->device, p->conf->vlan, strerrordesc_np(-rc));
+		(void)snprintf(errbuf, errlen,
+			"device %s: it rejects the flow rule for VLAN %u: %s", p->conf->device,
+			p->conf->vlan, strerrordesc_np(-rc));
 		cn_eal_log_append(errbuf, errlen);
 	}
 	return rc;

@@ -105,8 +105,8 @@ static struct rte_mempool *make(const struct pool_want *w, char *errbuf, uint32_
 	}
 	if (m == NULL) {
 		(void)snprintf(errbuf, errlen,
-			"%u buffers of %u bytes for %s: %s; a larger dpdk.memory, or a smaller "
-			"totem.window_frames, helps",
+			"%u buffers of %u bytes for %s: %s; raise dpdk.memory, or lower "
+			"totem.window_frames",
 			w->n, w->room, w->name, rte_strerror(rte_errno));
 	}
 	return m;
@@ -258,10 +258,10 @@ void cn_mempool_describe(const struct cn_dpdk_memory *m, char *buf, uint32_t len
 	size_t size = size_of(m->frames) + size_of(m->headers) + size_of(m->pieces);
 
 	(void)snprintf(buf, len,
-		"DPDK's: (%u of the pool + %u under way) x %u bytes + %u headers + %u pieces, "
+		"DPDK's: (%u in the pool + %u in flight) x %u bytes + %u headers + %u fragments, "
 		"%zu KiB of %s",
 		m->n_pool, m->n_frames - m->n_pool, m->elem_size, m->headers->size, m->pieces->size,
-		size / 1024, cn_eal_has_hugepages() ? "hugepages" : "plain pages");
+		size / 1024, cn_eal_has_hugepages() ? "hugepages" : "normal pages");
 }
 
 void cn_mempool_close(struct cn_dpdk_memory *m)

@@ -218,7 +218,7 @@ int cn_pump_start(struct cn_dpdk_port *p, int priority, char *errbuf, uint32_t e
 	}
 	if (rc != 0) {
 		(void)snprintf(errbuf, errlen,
-			"port %u: its poll thread does not start (%s); look at dpdk.port.poll_core",
+			"port %u: cannot start its poll thread (%s); check dpdk.port.poll_core",
 			p->number, strerrordesc_np(-rc));
 		free_all(u);
 		return rc;

@@ -106,7 +106,7 @@ static int open_parts(struct cn_transport *t, char *errbuf, uint32_t errlen)
 	}
 	cn_rdma_link_port(t);
 	if (t->srq_posted == 0 && t->port->srq_depth != 0) {
-		(void)snprintf(errbuf, errlen, "the device takes no receive buffers");
+		(void)snprintf(errbuf, errlen, "cannot post receive buffers to the device");
 		return -EIO;
 	}
 	return 0;
@@ -155,7 +155,8 @@ static int rdma_open(const struct cn_transport_conf *conf, struct cn_transport *
 		cn_rdma_cm_init(t, conf->peers, conf->n_peers);
 		rc = t->port->conf.stepped ? 0 : cn_rdma_thread_start(t);
 		if (rc != 0) {
-			(void)snprintf(errbuf, errlen, "no thread for connections: %s",
+			(void)snprintf(errbuf, errlen,
+				"cannot start the connection manager thread: %s",
 				strerrordesc_np(-rc));
 		}
 	}

@@ -323,7 +323,7 @@ bool cn_rdma_group_async(struct cn_rdma_cm *m, cn_ns now)
 	case IBV_EVENT_QP_FATAL:
 	case IBV_EVENT_QP_REQ_ERR:
 	case IBV_EVENT_QP_ACCESS_ERR:
-		report_event(m, &ev, "the queue pair is started again");
+		report_event(m, &ev, "the queue pair is restarted");
 		queue_pair_failed(m, ev.element.qp, now);
 		break;
 	case IBV_EVENT_PORT_ACTIVE:

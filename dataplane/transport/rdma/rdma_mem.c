@@ -70,7 +70,7 @@ static void say_refused(int err, size_t size, char *errbuf, uint32_t errlen)
 			"totem.window_frames",
 			size / 1024, (unsigned long long)limit.rlim_cur / 1024);
 	} else {
-		(void)snprintf(errbuf, errlen, "the device does not take %zu KiB of memory: %s",
+		(void)snprintf(errbuf, errlen, "the device cannot register %zu KiB of memory: %s",
 			size / 1024, strerrordesc_np(err));
 	}
 }

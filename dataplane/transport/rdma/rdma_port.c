@@ -306,7 +306,8 @@ int cn_rdma_port_open(const struct cn_verbs *v, const struct cn_transport_conf *
 		p->multicast = p->groups && p->conf.data != CN_RDMA_DATA_RC;
 		if (p->conf.data == CN_RDMA_DATA_MULTICAST && !p->multicast) {
 			(void)snprintf(errbuf, errlen,
-				"rdma.data is multicast, and %s has no multicast groups: write rc",
+				"rdma.data is multicast, and %s has no multicast groups: set it to "
+				"rc",
 				p->ctx->device->name);
 			rc = -ENOTSUP;
 		}
@@ -514,7 +515,7 @@ int cn_rdma_port_reopen(struct cn_rdma_port *p, const struct cn_addr *local, uin
 		p->pd = p->v->pd_open(p->ctx);
 		rc = p->pd != NULL ? cn_rdma_mem_register(p) : -cn_verbs_error();
 		if (rc != 0) {
-			(void)snprintf(errbuf, errlen, "%s does not register the memory: %s",
+			(void)snprintf(errbuf, errlen, "%s cannot register the memory: %s",
 				p->ctx->device->name, strerrordesc_np(-rc));
 		}
 	}

@@ -165,8 +165,8 @@ void cn_rdma_qp_report(struct cn_rdma_cm *m, const struct cn_rdma_note *n)
 
 	if (n->a != 0) {
 		cn_rdma_report_add(&m->report,
-			"the RDMA connection to node %u failed (%s, vendor error 0x%x) and is made "
-			"again",
+			"the RDMA connection to node %u failed (%s, vendor error 0x%x) and is "
+			"being re-established",
 			n->a, status, n->c);
 	} else {
 		cn_rdma_report_add(&m->report,

@@ -97,14 +97,14 @@ static void remark_buffers(const struct cn_transport *t, char *errbuf, uint32_t 
 
 	if (t->rcvbuf < want) {
 		(void)snprintf(errbuf, errlen,
-			"the kernel grants a receive buffer of %u bytes instead of %u, so the "
-			"window is small: net.core.rmem_max should be %u%s",
+			"the kernel grants a receive buffer of %u bytes instead of %u, which "
+			"limits the window: set net.core.rmem_max to %u%s",
 			t->rcvbuf / 2, want, want,
 			t->sndbuf < want ? ", and net.core.wmem_max too" : "");
 	} else if (t->sndbuf < want) {
 		(void)snprintf(errbuf, errlen,
-			"the kernel grants a send buffer of %u bytes instead of %u, so bursts "
-			"wait: net.core.wmem_max should be %u",
+			"the kernel grants a send buffer of %u bytes instead of %u, which delays "
+			"bursts: set net.core.wmem_max to %u",
 			t->sndbuf / 2, want, want);
 	}
 }

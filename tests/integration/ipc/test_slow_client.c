@@ -304,7 +304,7 @@ static void receiver__never_takes_anything__cut_off_after_its_patience(void **st
 	follow(&m[1], &f);
 	assert_int_equal(m[0].n_changes, 4); /* three joins and the leave */
 	assert_int_equal(cn_ipc_world_log(w, line, sizeof line), 1);
-	assert_non_null(strstr(line, "took too little"));
+	assert_non_null(strstr(line, "read too slowly"));
 	/* It finds out, with what was in its ring, and nothing hangs. */
 	while (cpg_dispatch(m[2].h, CS_DISPATCH_ONE) == CS_OK) {
 	}

@@ -65,10 +65,10 @@ static void diagnose__healthy__nothing_but_the_last_change(void **state)
 		.at_ns = CN_SEC(493), .cause = CN_CAUSE_TOKEN_LOST, .joined = {2, {2, 3}}};
 	assert_int_equal(diagnose(), 0);
 	assert_string_equal(
-		output, HEALTHY "The ring changed last 7 s ago: token lost; joined: 2 3.\n");
+		output, HEALTHY "The ring last changed 7 s ago: token lost; joined: 2 3.\n");
 	doc = diagnose_json(0);
 	assert_string_equal(json_string_value(json_object_get(doc, "change")),
-		"The ring changed last 7 s ago: token lost; joined: 2 3.");
+		"The ring last changed 7 s ago: token lost; joined: 2 3.");
 	json_decref(doc);
 }
 
@@ -77,7 +77,8 @@ static void diagnose__quorum_lost__found_without_any_string(void **state)
 	(void)state;
 	memset(s.strings, 0, s.strings_len);
 	s.quorum = CN_STATUS_QUORUM_NO;
-	expect_only("quorum", "This part of the cluster has no quorum.");
+	expect_only(
+		"quorum", "This partition has no quorum. Start or reconnect the missing nodes.");
 }
 
 static void diagnose__empty_status__not_healthy(void **state)
@@ -102,19 +103,21 @@ static void diagnose__ring_faults__one_finding_each(void **state)
 {
 	(void)state;
 	s.state = CN_STATE_GATHER;
-	expect_only("forming", "The ring is being formed anew (GATHER): no message is delivered.");
+	expect_only("forming", "The ring is re-forming (GATHER): message delivery is suspended.");
 	add_node(3, "clara", false);
-	expect_only("missing", "Node 3 clara is configured and not in the ring.");
+	expect_only("missing", "Node 3 clara is configured but not in the ring.");
 	s.sync_service = cn_status_add_str(&s, "cpg");
 	s.sync_waits_for = (struct cn_status_ids){2, {2, 3}};
-	expect_only("synchronisation", "The synchronisation of cpg waits for node 2, 3.");
+	expect_only("synchronisation", "The synchronisation of cpg waits for node 2, 3. Check the "
+				       "log and the load there.");
 	s.slow_node = 7;
-	expect_only("slow", "Node 7 is slow, or loses packets: the others wait for what it misses "
-			    "at more than every fourth visit of the token.");
+	expect_only("slow",
+		"Node 7 is slow, or loses packets: it lacks messages in more than a quarter of the "
+		"token rotations, which delays the others. Check its load and its network.");
 	s.client_backlog = 1024 * 1024 - 1;
 	assert_int_equal(diagnose(), 0);
 	s.client_backlog++;
-	expect_only("clients", "Clients do not keep up: 1048576 bytes wait for them.");
+	expect_only("clients", "Clients are too slow: 1048576 bytes are queued for them.");
 	s.n_write_errors = 1;
 	s.write_error[0] = (struct cn_status_write_error){.path = cn_status_add_str(&s, "/a"),
 		.cause = cn_status_add_str(&s, "Cause"),
@@ -125,7 +128,7 @@ static void diagnose__ring_faults__one_finding_each(void **state)
 	s.slow_reader[0] = (struct cn_status_slow_reader){3, 4711, cn_status_add_str(&s, "locks")};
 	expect_only("clients",
 		"Process 4711 on node 3 reads group \"locks\" too slowly: the group's "
-		"senders are slowed to its pace. Make it dispatch faster, or stop it.");
+		"senders are throttled. Make it dispatch faster, or stop it.");
 	s.n_slow_readers_omitted = 2;
 	expect_only("clients", "2 more processes read their groups too slowly.");
 }
@@ -141,7 +144,8 @@ static void diagnose__links__only_the_local_ones(void **state)
 	expect_only("link", "Link 0 of this node at 10.0.0.1 is silent.");
 	s.node[0].link[0].state = CN_STATUS_LINK_DOWN;
 	s.interface_up = 0;
-	expect_only("interface", "The network interface of this node is down.");
+	expect_only("interface",
+		"The network interface of this node is down. Check its link and address.");
 }
 
 static void diagnose__one_way_link__if_often_and_lately(void **state)
@@ -155,8 +159,9 @@ static void diagnose__one_way_link__if_often_and_lately(void **state)
 	s.one_way[0].last_ns -= CN_SEC(121);
 	assert_int_equal(diagnose(), 0);
 	s.one_way[0].last_ns += CN_SEC(1);
-	expect_only("link", "Node 2 does not hear node 1, although node 1 is there (seen 2 times, "
-			    "last 120 s ago): look at the network from 1 to 2.");
+	expect_only("link",
+		"Node 2 does not hear node 1, although node 1 is running (seen 2 times, "
+		"last 120 s ago): check the network from 1 to 2.");
 }
 
 static void diagnose__recent_errors__by_kind(void **state)
@@ -168,15 +173,15 @@ static void diagnose__recent_errors__by_kind(void **state)
 	add_recent(CN_STATUS_ERROR_LATE, 1, "x");
 	expect_only("late", "The token is late: within the last two minutes 1 x.");
 	add_recent(CN_STATUS_ERROR_PAUSED, 1, "x");
-	expect_only("paused", "This node was held up: within the last two minutes 1 x.");
+	expect_only("paused", "This node stalled: within the last two minutes 1 x.");
 	add_recent(CN_STATUS_ERROR_BROKEN, 1, "x");
-	expect_only("broken", "The ring broke: within the last two minutes 1 x.");
+	expect_only("broken", "The ring failed: within the last two minutes 1 x.");
 	add_recent(CN_STATUS_ERROR_CLIENTS, 2, "x");
-	expect_only("clients", "Clients do not keep up: within the last two minutes 2 x.");
+	expect_only("clients", "Clients are too slow: within the last two minutes 2 x.");
 	add_recent(CN_STATUS_ERROR_LATE, 2, "x");
 	s.late_behind = 4;
 	assert_int_equal(diagnose(), 2);
-	assert_non_null(strstr(output, "node 4 had sent last before"));
+	assert_non_null(strstr(output, "Node 4 was the last to send before"));
 }
 
 static void diagnose__largest_cluster_missing__every_node_and_later_rules(void **state)
@@ -189,7 +194,7 @@ static void diagnose__largest_cluster_missing__every_node_and_later_rules(void *
 	json_decref(diagnose_json(CN_NODES_MAX - 1));
 	assert_int_equal(diagnose(), CN_NODES_MAX - 1);
 	assert_non_null(
-		strstr(output, "Node 384 \xff is configured and not in the ring.\nNode 2 is"));
+		strstr(output, "Node 384 \xff is configured but not in the ring.\nNode 2 is"));
 }
 
 int main(void)

@@ -15,20 +15,20 @@
 #include <cmocka.h>
 
 #define HEALTHY       "Nothing is wrong as far as this node can tell.\n"
-#define MISSING(id)   "Node " #id " n is configured and not in the ring."
-#define ELSEWHERE(id) MISSING(id) " It runs, in a ring without this node.\n"
-#define PASS          " run: check that the network and the firewalls pass UDP port 5405 "
-#define LEFT_OUT(why)                                                                         \
-	"This node is left out of the ring of node " why ". It joins by itself once that is " \
-	"over.\n"
+#define MISSING(id)   "Node " #id " n is configured but not in the ring."
+#define ELSEWHERE(id) MISSING(id) " It is running, in a ring without this node.\n"
+#define PASS          " are running: check that the network and the firewalls pass UDP port 5405 "
+#define LEFT_OUT(why)                                    \
+	"This node is left out of the ring of node " why \
+	". It rejoins automatically once that is resolved.\n"
 #define IGMP                                                                                 \
 	", although unicast arrives: check the switches' IGMP snooping and querier and the " \
 	"firewalls, or use transport: udpu.\n"
 #define MTU(where)                                                                              \
 	"The MTU " where " is only 1400 bytes, so all members use shorter frames: raise it on " \
 	"the interfaces and switch ports there.\n"
-#define DIFFERS(who, keys, remedy)                                                               \
-	"The configuration of " who " differs from this node's in " keys ". To mend it, " remedy \
+#define DIFFERS(who, keys, remedy)                                                              \
+	"The configuration of " who " differs from this node's in " keys ". To fix it, " remedy \
 	", and reload or restart.\n"
 
 static struct cn_matrix_history history;
@@ -85,7 +85,8 @@ static void one_direction__any_node__the_pair(void **state)
 		expect(HEALTHY);
 		leave_out(3);
 		cut(3, 1);
-		expect(me != 3 ? MISSING(3) " It runs, but node 1 does not hear node 3.\n" BROKEN
+		expect(me != 3 ? MISSING(3) " It is running, but node 1 does not hear node "
+					    "3.\n" BROKEN
 			       : ELSEWHERE(1) ELSEWHERE(2)
 					 LEFT_OUT("1, because node 1 does not hear node 3") BROKEN);
 		assert_int_equal(s.n_one_way, 1);
@@ -101,7 +102,7 @@ static void both_directions__third_node__one_line(void **state)
 	leave_out(2);
 	cut(1, 2);
 	cut(2, 1);
-	expect(MISSING(2) " It runs, but node 1 does not hear node 2.\n"
+	expect(MISSING(2) " It is running, but node 1 does not hear node 2.\n"
 			  "Node 1 and node 2 do not hear each other, although both" PASS
 			  "between node 1 and node 2.\n");
 }
@@ -113,17 +114,20 @@ static void firewall__in_or_out__the_node(void **state)
 	leave_out(3);
 	cut(1, 3);
 	cut(2, 3);
-	expect(MISSING(3) " It runs, but node 3 does not hear node 1.\n"
-			  "Node 3 hears no other node, although they run: its firewall is probably "
+	expect(MISSING(3) " It is running, but node 3 does not hear node 1.\n"
+			  "Node 3 hears no other node, although they are running: its firewall is "
+			  "probably "
 			  "closed. Let UDP port 5405 in.\n");
 	sound_cluster(3, 3);
 	leave_out(3);
 	cut(3, 1);
 	cut(3, 2);
-	expect_among("\nNo other node hears node 3, although it runs: a firewall probably drops");
+	expect_among(
+		"\nNo other node hears node 3, although it is running: a firewall probably drops");
 	cut(1, 3);
 	cut(2, 3);
-	expect_among("\nThis node hears no other node. If they run, its firewall is closed");
+	expect_among(
+		"\nThis node hears no other node. If they are running, its firewall is closed");
 	assert_int_equal(s.n_one_way, 0);
 }
 
@@ -146,9 +150,9 @@ static void broken_paths__large_cluster__few_lines(void **state)
 
 static void dead_host__others_notice_later__no_path_is_blamed(void **state)
 {
-#define SILENT(s)                                                                 \
-	MISSING(3)                                                                \
-	" It has been silent for " #s " s: its host is down, frozen or cut off. " \
+#define SILENT(s)                                                                     \
+	MISSING(3)                                                                    \
+	" It has been silent for " #s " s: its host is down, frozen or unreachable. " \
 	"Check the host and its network.\n"
 	(void)state;
 	sound_cluster(3, 1);
@@ -184,7 +188,7 @@ static void absent_node__by_its_end__the_cause(void **state)
 	expect(MISSING(3) " Its daemon stopped 7 s ago with config_version 7, which is lower than "
 			  "8 here: copy the file to it, and start it.\n");
 	node_of(3)->state = CN_NODE_UNKNOWN;
-	expect(MISSING(3) " No heartbeat has come from it: start its daemon, or check that the "
+	expect(MISSING(3) " No heartbeat was received from it: start its daemon, or check that the "
 			  "firewalls pass UDP port 5405.\n");
 	node_of(3)->state = CN_NODE_CLASSIC;
 	expect(MISSING(3) "\n");
@@ -196,16 +200,16 @@ static void multicast__one_node_or_all__said_so(void **state)
 	sound_cluster(3, 1);
 	leave_out(3);
 	says(3, 1)->flags = says(3, 2)->flags = CN_PATH_UNICAST;
-	expect(MISSING(3) " It runs, but node 3 does not hear node 1.\n"
+	expect(MISSING(3) " It is running, but node 3 does not hear node 1.\n"
 			  "Multicast is lost from nodes 1, 2 to node 3" IGMP);
 	node_of(3)->head.digest[CN_CONF_GROUP_TRANSPORT] = 1;
-	expect(MISSING(3) " It runs, but its configuration differs.\n" DIFFERS("node 3",
+	expect(MISSING(3) " It is running, but its configuration differs.\n" DIFFERS("node 3",
 		"totem.transport or the multicast address", "give all nodes the same file"));
 	sound_cluster(3, 1);
 	for (uint32_t i = 0; i < 9; i++) {
 		snap.path[i].flags &= CN_PATH_UNICAST;
 	}
-	expect_among("node 2.\n" MISSING(3) " It runs, but node 1 does not hear node 3.\n"
+	expect_among("node 2.\n" MISSING(3) " It is running, but node 1 does not hear node 3.\n"
 					    "Multicast is lost between all nodes" IGMP);
 }
 
@@ -241,7 +245,7 @@ static void old_node_list(uint32_t n, uint32_t me)
 
 static void old_file__every_side__the_list_and_no_path(void **state)
 {
-#define KEPT_OUT MISSING(3) " It runs, but its node list differs from that of node 1.\n"
+#define KEPT_OUT MISSING(3) " It is running, but its node list differs from that of node 1.\n"
 	(void)state;
 	old_node_list(4, 1);
 	expect(KEPT_OUT DIFFERS("node 3", "the node list; config_version (1 there, 2 here)",
@@ -274,22 +278,23 @@ static void paused_and_held__either_side__the_node(void **state)
 	(void)state;
 	sound_cluster(3, 1);
 	node_of(2)->head.paused_ms = 4200;
-	expect("Node 2 was held up: it lately did not run for 4200 ms. Find what stalled its host "
+	expect("Node 2 stalled recently: it was not scheduled for 4200 ms. Find what stalled its "
+	       "host "
 	       "(swap, a snapshot, a migration), or raise totem.token.\n");
 	sound_cluster(3, 1);
 	leave_out(3);
 	says(1, 3)->flags |= CN_PATH_HELD;
 	node_of(3)->held_until = snap.at + CN_SEC(13);
 	expect(MISSING(
-		3) " It runs, but it has to wait after it was lost.\n"
-		   "Node 3 is kept out of the ring for 12 s more, because it was lost lately; "
-		   "each loss lengthens the wait. If that repeats, check its host and its "
+		3) " It is running, but it is in a hold-down period after a failure.\n"
+		   "Node 3 is kept out of the ring for 12 s more, because it failed recently; each "
+		   "failure lengthens this hold-down. If that repeats, check its host and its "
 		   "network.\n");
 	snap.me = 2;
 	node_of(3)->held_until = 0;
-	expect_among(
-		LEFT_OUT("1, because it has to wait after it was lost") "Node 3 is kept out "
-									"of the ring, because");
+	expect_among(LEFT_OUT(
+		"1, because it is in a hold-down period after a failure") "Node 3 is kept out "
+									  "of the ring, because");
 }
 
 static void overrules__inferred_link__unless_the_matrix_knows_nothing(void **state)

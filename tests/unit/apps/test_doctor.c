@@ -121,7 +121,7 @@ static void cn_doctor_examine__healthy__nothing_to_fix(void **state)
 	assert_int_equal(examine(&p), 0);
 	assert_null(strstr(said, "FIX"));
 	assert_non_null(strstr(said, "256 MiB free"));
-	assert_non_null(strstr(said, "near processor 2"));
+	assert_non_null(strstr(said, "on the NUMA node of CPU 2"));
 }
 
 static void cn_doctor_examine__one_thing_wrong__found_with_what_helps(void **state)
@@ -139,8 +139,8 @@ static void cn_doctor_examine__one_thing_wrong__found_with_what_helps(void **sta
 		{CPU "/nohz_full", "(null)", "nohz_full=2"},
 		{CPU "/cpu2/cpufreq/scaling_governor", "powersave", "frequency-set"},
 		{CPU "/cpu2/topology/thread_siblings_list", "0,2", "isolcpus=0"},
-		{"/proc/irq/24/effective_affinity_list", "1-2", "1 interrupts come there (24)"},
-		{PCI "/numa_node", "0", "a poll_core of 0-1"},
+		{"/proc/irq/24/effective_affinity_list", "1-2", "handles 1 device interrupts (24)"},
+		{PCI "/numa_node", "0", "a poll_core from 0-1"},
 	};
 	struct cn_doctor_patient p = patient();
 
@@ -275,12 +275,12 @@ static void cn_doctor_examine__poll_thread__not_pinned_or_nowhere(void **state)
 	(void)state;
 	p.core[0] = (struct cn_doctor_core){.cpu = -1, .spins = true};
 	assert_int_equal(examine(&p), 1);
-	assert_non_null(strstr(said, "write a poll_core"));
+	assert_non_null(strstr(said, "set poll_core"));
 	p.core[0].spins = false;
 	assert_int_equal(examine(&p), 0);
 	p.core[0].cpu = 9;
 	assert_int_equal(examine(&p), 1);
-	assert_non_null(strstr(said, "processor 9: this host has none"));
+	assert_non_null(strstr(said, "CPU 9: does not exist"));
 }
 
 static void cn_doctor_list_has__lists__as_the_kernel_writes_them(void **state)

@@ -68,7 +68,7 @@ static void cn_dpdk_ports_print__two_ports__a_line_each(void **state)
 	assert_non_null(strstr(second, "link down, ready"));
 	assert_non_null(strstr(second, "asleep"));
 	*second = '\0';
-	assert_non_null(strstr(said, "port 0: link up, used, station 02:00:00:00:00:2a"));
+	assert_non_null(strstr(said, "port 0: link up, used, MAC 02:00:00:00:00:2a"));
 	assert_non_null(strstr(said, "dropped 7,"));
 	assert_non_null(strstr(said, "busy 25.0 %"));
 }

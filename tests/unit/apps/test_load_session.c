@@ -342,7 +342,7 @@ static void run__daemon_dies__told_why(void **state)
 	(void)state;
 	cpg.die_at = 300;
 	assert_int_equal(run(), -1);
-	assert_non_null(strstr(session.error, "the daemon has ended"));
+	assert_non_null(strstr(session.error, "the daemon has exited"));
 }
 
 static void run__zero_copy__sent_from_the_shared_buffer(void **state)

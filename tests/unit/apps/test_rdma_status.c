@@ -72,7 +72,7 @@ static void cn_rdma_status_print__port__its_state_and_queues(void **state)
 	print();
 	assert_non_null(strstr(said, "port: up, RoCE, GID fe80::7, path MTU 1024, datagrams up to "
 				     "1000, data by connections\n"));
-	assert_non_null(strstr(said, "queues: receive 1270 of 1280, send 256 a node, completion "
+	assert_non_null(strstr(said, "queues: receive 1270 of 1280, send 256 per node, completion "
 				     "3072; buffers: 8000 of 9000 free; inline up to 236 bytes\n"));
 	assert_non_null(strstr(said, "nodes: 1 of 3 connected\n"));
 	assert_null(strstr(said, "trouble")); /* there is none */
@@ -81,7 +81,7 @@ static void cn_rdma_status_print__port__its_state_and_queues(void **state)
 	add("rq_posted", 500);
 	print();
 	assert_non_null(
-		strstr(said, "no shared receive queue: 256 buffers a connection, 500 posted"));
+		strstr(said, "no shared receive queue: 256 buffers per connection, 500 posted"));
 }
 
 static void cn_rdma_status_print__infiniband_with_group__says_so(void **state)
@@ -114,7 +114,7 @@ static void cn_rdma_status_print__peers__a_line_each(void **state)
 	}
 	cn_stats_page_set(&page, 7, &n, 1);
 	print();
-	assert_non_null(strstr(said, "node 4: not connected, not known\n"));
+	assert_non_null(strstr(said, "node 4: not connected, address unresolved\n"));
 	assert_non_null(strstr(said, "node 5: not connected, reached by datagram\n"));
 	assert_non_null(strstr(said, "node 6: connected\n"));
 	assert_non_null(strstr(said, "node 4294967295: unknown state\n"));

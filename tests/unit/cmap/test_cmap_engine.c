@@ -40,7 +40,7 @@ static void host_log(void *env, int priority, const char *text)
 {
 	(void)env;
 	(void)priority;
-	assert_non_null(strstr(text, "it leaves"));
+	assert_non_null(strstr(text, "exiting"));
 }
 
 static cn_ns host_now(void *env)

@@ -123,9 +123,9 @@ static void reload__what_cannot_be__refused_with_file_and_line(void **state)
 		{TOTEM "token: 1\ntoken_coefficient: 0\n}\n" NODES "}\n", "token"},
 		{TOTEM "}\nnodelist {\nnode {\nname: vm\nring0_addr: 127.0.0.1\nnodeid: 1\n}\n"
 		       "node {\nring0_addr: 10.1.1.9\nnodeid: 2\n}\n}\n",
-			":12: node 2 has another address than before, which was 10.1.1.2"},
+			":12: node 2 changed its address, which was 10.1.1.2"},
 		{TOTEM "}\nnodelist {\nnode {\nname: vm\nring0_addr: 127.0.0.1\nnodeid: 5\n}\n}\n",
-			":9: this host is node 5 and runs as node 1"},
+			":9: this host is now node 5 but is running as node 1"},
 		{TOTEM "}\nnodelist {\nnode {\nring0_addr: 10.1.1.2\nnodeid: 2\n}\n}\n", "host"},
 		{"totem {\n", "1"},
 	};

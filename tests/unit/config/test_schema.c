@@ -274,13 +274,13 @@ static const struct {
 	const char *part;
 } checks[] = {
 	{"totem {\ntoken: 5000\n}\n", '-', 0, NULL},
-	{"totem {\n\ntoken: abc\n}\n", 'e', 3, "allowed are numbers from 0 to 4294967295 (ms)"},
-	{"totem {\ntransport: tcp\n}\n", 'e', 2, "allowed are knet, udpu, udp, dpdk or rdma"},
-	{"logging {\ndebug: maybe\n}\n", 'e', 2, "allowed are off, on or trace"},
+	{"totem {\n\ntoken: abc\n}\n", 'e', 3, "expected numbers from 0 to 4294967295 (ms)"},
+	{"totem {\ntransport: tcp\n}\n", 'e', 2, "expected knet, udpu, udp, dpdk or rdma"},
+	{"logging {\ndebug: maybe\n}\n", 'e', 2, "expected off, on or trace"},
 	{"totem {\ntokn: 1\n}\n", 'w', 2, "the nearest known name is \"token\""},
 	{"foo {\nbar: 1\nbaz {\nx: 1\n}\n}\n", 'w', 1, "unknown section \"foo\""},
-	{"totem {\nblock_unlisted_ips: maybe\n}\n", 'w', 2, "the default \"yes\" holds"},
-	{"totem {\nsecauth: yes\n}\n", 'w', 2, "the default \"off\" holds"},
+	{"totem {\nblock_unlisted_ips: maybe\n}\n", 'w', 2, "the default \"yes\" applies"},
+	{"totem {\nsecauth: yes\n}\n", 'w', 2, "the default \"off\" applies"},
 	{"logging {\nto_file: yes\n}\n", 'w', 2, "write to_logfile instead"},
 	{"quorum {\nprovider: corosync_votequorum\ndevice {\nnet {\nhost: h\n}\n}\n}\n", '-', 0,
 		NULL},

@@ -326,7 +326,7 @@ static void run_until_logged(struct fixture *x, const char *last, char *log, uin
 static void assert_recovers(struct fixture *x, char *log, uint32_t cap)
 {
 	fake_break(x->device);
-	run_until_logged(x, "works again", log, cap);
+	run_until_logged(x, "recovered after its reset", log, cap);
 	/* The port announces itself, with the MAC address that it has now. */
 	x->sent.len = 0;
 	for (time_t end = fixture_deadline(); x->sent.len == 0 || x->sent.len > 100 ||

@@ -75,10 +75,10 @@ static uint32_t taken_by(const struct cn_dpdk_conf *dc)
 	assert_int_equal(rte_mempool_avail_count(mem.frames), mem.n_frames);
 	cn_mempool_describe(&mem, text, sizeof text);
 	cn_mempool_close(&mem);
-	size = strstr(text, " pieces, ");
+	size = strstr(text, " fragments, ");
 	assert_non_null(size);
-	assert_non_null(strstr(size, " KiB of plain pages"));
-	return (uint32_t)strtoul(size + strlen(" pieces, "), NULL, 10);
+	assert_non_null(strstr(size, " KiB of normal pages"));
+	return (uint32_t)strtoul(size + strlen(" fragments, "), NULL, 10);
 }
 
 /** A buffer with all that belongs to it takes more than half of a page. */

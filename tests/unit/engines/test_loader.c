@@ -185,7 +185,7 @@ static void loader_open__several_modules__by_service_number_stopped_by_priority(
 static void loader_open__empty_directory__refused(void **state)
 {
 	(void)state;
-	must_fail(-ENOENT, "holds no engine");
+	must_fail(-ENOENT, "contains no engine: check the installation, or -E");
 }
 
 static void loader_open__something_is_wrong__refused_by_name(void **state)
@@ -200,10 +200,10 @@ static void loader_open__something_is_wrong__refused_by_name(void **state)
 		{"mute", -EINVAL, "no handler for its messages"},
 		{"halfsync", -EINVAL, "without handlers for it"},
 		{"twin", -EINVAL, "service number of another"},
-		{"broken", -EIO, "does not start"},
+		{"broken", -EIO, "failed to start"},
 		{"turnless", -EINVAL, "without handlers for it"},
-		{"lonely", -ENOENT, "needs engine nobody, which is not there"},
-		{"hen", -ENOENT, "needs engine egg, which is not there"},
+		{"lonely", -ENOENT, "needs engine nobody, which is not installed"},
+		{"hen", -ENOENT, "needs engine egg, which is not installed"},
 	};
 
 	(void)state;
@@ -240,7 +240,7 @@ static void loader_open__two_need_each_other__refused(void **state)
 	(void)state;
 	install("hen");
 	install("egg");
-	must_fail(-ENOENT, "which waits for others in turn");
+	must_fail(-ENOENT, "which has unmet or circular dependencies");
 }
 
 static void loader_open__not_configured__left_out_with_who_needs_it(void **state)
@@ -331,7 +331,7 @@ static void loader_has_room__notes_are_not_taken__delivery_waits_then_they_are_l
 	text_len = 0;
 	text[0] = '\0';
 	cn_loader_drain(l);
-	assert_non_null(strstr(text, "delivery waits"));
+	assert_non_null(strstr(text, "delivery is suspended"));
 	assert_true(cn_loader_has_room(l));
 	text_len = 0;
 	text[0] = '\0';

@@ -139,7 +139,7 @@ static void blackbox_write__two_recorders__one_file_by_time(void **state)
 	at = chunk(0, text);
 	assert_string_equal(text, "poll 0 0.000001000 START node=7 -=0 -=0");
 	at = chunk(at, text);
-	assert_string_equal(text, "control 0 STATE GATHER: interface reported (3)");
+	assert_string_equal(text, "control 0 STATE GATHER: network interface changed (3)");
 	at = chunk(at, text);
 	assert_string_equal(text, "poll 1 0.000003000 PAUSE -=0 -=0 ns=42");
 	assert_int_equal(at, end);

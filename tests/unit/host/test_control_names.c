@@ -344,7 +344,7 @@ static void cn_resolver_on_time__answer_comes_late__serves_the_next(void **state
 	turn(1);
 	assert_int_equal(n_looked, 1);
 	assert_int_equal(looked, -EINVAL);
-	assert_non_null(strstr(lines, "The resolver gives no answer for the names in /tmp/"));
+	assert_non_null(strstr(lines, "Name resolution for /tmp/"));
 	assert_int_equal(c.resolver.at, CN_NEVER);
 	turn(CN_SEC(1));
 	answer("slow");
@@ -398,7 +398,7 @@ static void cn_resolver_on_time__no_thread__says_so_and_goes_on(void **state)
 	assert_int_equal(n_reloaded, 1);
 	assert_int_equal(reloaded, 0); /* there is no name in the file */
 	assert_non_null(strstr(lines, "(Too many open files)"));
-	assert_null(strstr(lines, "gives no answer"));
+	assert_null(strstr(lines, "timed out: known hosts"));
 	assert_int_equal(c.resolver.at, CN_NEVER);
 }
 
@@ -431,7 +431,7 @@ static void reload_init__refused_by_what_follows_too__first_error_is_told(void *
 {
 	(void)state;
 	set_key("totem.token", "1"); /* and so consensus would be less than join */
-	assert_non_null(strstr(lines, "The value that totem.token was set to is not used: "));
+	assert_non_null(strstr(lines, "Ignoring the new value of totem.token: "));
 	assert_non_null(strstr(lines, "the token timeout of 1 nodes is 1 ms"));
 	assert_null(strstr(lines, "consensus"));
 }

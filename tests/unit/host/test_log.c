@@ -292,7 +292,7 @@ static void log__disk_takes_nothing__nobody_waits_and_lost_lines_are_counted(voi
 	assert_non_null(strstr(log.before, "line 999 of many"));
 	cn_log(CN_LOG_MAIN, LOG_INFO, "it goes on");
 	/* Not always right before the last one: a writer that began late has made room since. */
-	read_pipe(&log, "lines are missing here");
+	read_pipe(&log, "log lines were dropped here");
 	read_pipe(&log, "it goes on");
 	while (cn_log_reopen() != 0) {
 		/* The writer has not had the processor since. */

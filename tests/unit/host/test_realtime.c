@@ -162,7 +162,7 @@ static void lock_memory__by_what_is_allowed__locked_or_told_why_not(void **state
 		{true, 65536, true, true, NULL},
 		{false, RLIM_INFINITY, true, true, NULL},
 		/* Later mappings would be refused: none is locked at all. */
-		{false, 65536, true, false, "Memory is not locked (at most 64 KiB may be)"},
+		{false, 65536, true, false, "Memory is not locked (the limit is 64 KiB)"},
 		{true, 65536, false, true, "Memory cannot be locked (Operation not permitted)"},
 	};
 

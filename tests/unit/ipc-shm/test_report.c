@@ -40,7 +40,8 @@ static void report_refusal__many_at_once__one_a_second_that_counts(void **state)
 	now += CN_SEC(1);
 	cn_report_refusal(&r, now, "user %u may not", 7);
 	assert_int_equal(n_lines, 2);
-	assert_string_equal(line, "user 7 may not (999 more were turned away since the last line)");
+	assert_string_equal(
+		line, "user 7 may not (999 more were refused since the last such line)");
 	now += CN_SEC(1);
 	cn_report_refusal(&r, now, "user %u may not", 8);
 	assert_string_equal(line, "user 8 may not");

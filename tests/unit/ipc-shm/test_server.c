@@ -328,7 +328,7 @@ static void attach__no_hugepages__told_once(void **state)
 	}
 	if (host.n_free == 0) {
 		assert_int_equal(n_lines, 1);
-		assert_non_null(strstr(line, "no hugepages are left: rings of process"));
+		assert_non_null(strstr(line, "no hugepages are left: the queues of process"));
 	}
 }
 
@@ -523,7 +523,7 @@ static void cut__by_the_desk__logged_hung_up_and_gone(void **state)
 
 	event(CN_DESK_EVT_CUT, c, CN_DESK_CUT_SLOW);
 	assert_int_equal(n_lines, 1);
-	assert_non_null(strstr(line, "took too little"));
+	assert_non_null(strstr(line, "read too slowly"));
 	assert_int_equal(recv(fd, &byte, 1, 0), 0);
 	assert_ptr_equal(last(CN_DESK_CMD_GONE), c);
 	event(CN_DESK_EVT_RELEASED, c, 0);
@@ -559,7 +559,7 @@ static void ask__whole_and_in_pieces__passed_on_and_answered(void **state)
 	hdr.len = CN_ASK_MAX + 1;
 	assert_int_equal(send(fd, &hdr, sizeof hdr, 0), sizeof hdr);
 	turn();
-	assert_non_null(strstr(line, "broke the rules"));
+	assert_non_null(strstr(line, "violated the IPC protocol"));
 	event(CN_DESK_EVT_RELEASED, last(CN_DESK_CMD_GONE), 0);
 	(void)close(fd);
 }
@@ -597,7 +597,7 @@ static void clients__no_slot__refused_or_kept_waiting(void **state)
 	fd[N_CLIENTS] = dial_at(dir);
 	turn();
 	assert_int_equal(recv(fd[N_CLIENTS], &byte, 1, 0), 0);
-	assert_non_null(strstr(line, "no room"));
+	assert_non_null(strstr(line, "clients is reached"));
 	(void)close(fd[N_CLIENTS]);
 	/* One is being closed: the next one waits for its place. */
 	(void)close(fd[0]);
@@ -639,7 +639,7 @@ static void descriptors__none_left__turned_away_and_served_later(void **state)
 	turn();
 	assert_int_equal(setrlimit(RLIMIT_NOFILE, &old), 0);
 	assert_int_equal(recv(fd, &byte, 1, MSG_DONTWAIT), 0);
-	assert_non_null(strstr(line, "no file descriptors"));
+	assert_non_null(strstr(line, "out of file descriptors"));
 	(void)close(fd);
 	now += CN_SEC(1);
 	cn_server_on_time(server, now);

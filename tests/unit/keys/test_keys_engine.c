@@ -176,7 +176,7 @@ static void write__carried_out_in_a_minority__nobody_knows_and_overwritten(void 
 	/* Three changes alone are less than one with quorum, and than a ring with quorum. */
 	assert_string_equal(bed_get(3, "shared.a"), "agreed");
 	assert_null(bed_get(3, "shared.b"));
-	assert_non_null(strstr(bed_log(3), "overwritten"));
+	assert_non_null(strstr(bed_log(3), "Shared keys updated"));
 }
 
 static void write__carried_out_in_a_minority_and_by_the_others__stands(void **state)
@@ -252,7 +252,7 @@ static void sync__same_keys_and_an_older_version__only_that_is_taken_over(void *
 	assert_true(cn_keys_version_cmp(&bed_engine(3)->table.version, &later) < 0);
 	bed_together();
 	bed_check_equal();
-	assert_null(strstr(bed_log(1), "are sent to them"));
+	assert_null(strstr(bed_log(1), "sending this node's"));
 	bed_stop(3);
 	bed_start(3); /* from its own file */
 	assert_int_equal(cn_keys_version_cmp(&bed_engine(3)->table.version, &later), 0);
@@ -294,7 +294,7 @@ static void sync__snapshot_is_not_what_it_says__file_keeps_what_it_had(void **st
 	bed_start(3);
 	bed_may_leave(3);
 	bed_together();
-	assert_non_null(strstr(bed_log(3), "leaves"));
+	assert_non_null(strstr(bed_log(3), "exiting"));
 	/* It hears the others until it has left. */
 	assert_int_equal(bed_set(1, "shared.b", "new", &rc3), 0);
 	bed_settle();
@@ -357,7 +357,7 @@ static void file__torn_or_foreign__said_and_made_good(void **state)
 	assert_int_equal(fwrite("torn", 1, 4, f), 4);
 	assert_int_equal(fclose(f), 0);
 	bed_start(1);
-	assert_non_null(strstr(bed_log(1), "torn off"));
+	assert_non_null(strstr(bed_log(1), "a crash interrupted"));
 	assert_string_equal(bed_get(1, "shared.a"), "one");
 	bed_stop(1);
 	f = fopen(bed_file(1), "wb");
@@ -365,7 +365,7 @@ static void file__torn_or_foreign__said_and_made_good(void **state)
 	assert_int_equal(fwrite("what", 1, 4, f), 4);
 	assert_int_equal(fclose(f), 0);
 	bed_start(1);
-	assert_non_null(strstr(bed_log(1), "not readable"));
+	assert_non_null(strstr(bed_log(1), "is corrupt"));
 	bed_together();
 	bed_check_equal();
 	assert_string_equal(bed_get(1, "shared.a"), "one");

@@ -359,7 +359,7 @@ static void log__device_fails__its_own_words_once(void **state)
 	fabric_fatal(0);
 	bed_turn(1000);
 	check_logged("fake0 reports \"local catastrophic error\"");
-	check_logged("fake0 does not register the memory: Input/output error");
+	check_logged("fake0 cannot register the memory: Input/output error");
 	assert_false(bed_ops->next_log(bed[0].t, line, sizeof line));
 }
 

@@ -542,7 +542,7 @@ static void open__cannot__says_what_to_do(void **state)
 		{FABRIC_BIND, ENODEV, "rdma link"},
 		{FABRIC_BIND, EADDRINUSE, "in use"},
 		{FABRIC_PD, ENOMEM, "protection domain"},
-		{FABRIC_MR, EINVAL, "does not take"},
+		{FABRIC_MR, EINVAL, "cannot register"},
 		{FABRIC_CQ, ENOMEM, "completion queue"},
 		{FABRIC_QP, ENOMEM, "queue pair"},
 		{FABRIC_MODIFY, EINVAL, "queue pair"},
@@ -641,7 +641,7 @@ static void open__wrong_settings__named(void **state)
 	bed_conf.data = CN_RDMA_DATA_MULTICAST;
 	fabric.no_groups = true;
 	assert_int_equal(bed_open(1, 2), -ENOTSUP);
-	assert_non_null(strstr(bed_errbuf, "write rc"));
+	assert_non_null(strstr(bed_errbuf, "set it to rc"));
 	bed_conf.data = CN_RDMA_DATA_RC;
 	bed_conf.service_level = 3;
 	bed_conf.traffic_class = 32;

@@ -84,7 +84,7 @@ static void limit__changes_and_goes__state_follows(void **state)
 	bed_start();
 	assert_int_equal(cn_map_set_str(bed_keys, LOAD "max", "-1"), 0);
 	assert_string_equal(bed_text(LOAD "state"), "failed");
-	assert_true(bed_logged("load_15min is beyond its limit"));
+	assert_true(bed_logged("load_15min is above its limit"));
 	assert_int_equal(cn_map_set_str(bed_keys, LOAD "max", "1e9"), 0);
 	assert_string_equal(bed_text(LOAD "state"), "running");
 	assert_true(bed_logged("within its limit"));
@@ -92,12 +92,12 @@ static void limit__changes_and_goes__state_follows(void **state)
 	assert_false(bed_logged("limit"));
 	assert_int_equal(cn_map_set_str(bed_keys, LOAD "max", "many"), 0);
 	assert_string_equal(bed_text(LOAD "state"), "stopped");
-	assert_true(bed_logged("is no number"));
+	assert_true(bed_logged("is not a number"));
 	assert_int_equal(cn_map_set_str(bed_keys, LOAD "max", "-1"), 0);
 	assert_string_equal(bed_text(LOAD "state"), "failed");
 	assert_int_equal(bed_keys->ops->del(bed_keys, LOAD "max"), 0);
 	assert_string_equal(bed_text(LOAD "state"), "stopped");
-	assert_true(bed_logged("no limit any more"));
+	assert_true(bed_logged("no longer checked"));
 }
 
 static void period__out_of_range__said_and_the_old_one_holds(void **state)

@@ -75,7 +75,7 @@ static void start_with_device(void)
 	bed_start();
 	assert_string_equal(written(), ""); /* nobody tickles until the loop runs */
 	bed_pass(0);
-	assert_true(bed_logged("does not answer as a watchdog"));
+	assert_true(bed_logged("does not support the watchdog ioctls"));
 	assert_string_equal(written(), ".");
 }
 
@@ -118,7 +118,7 @@ static void init__no_device__timeout_is_told(void **state)
 		cn_map_set_str(bed_keys, "resources.watchdog_device", "/nowhere/at/all"), 0);
 	bed_start();
 	bed_pass(0);
-	assert_true(bed_logged("cannot be opened"));
+	assert_true(bed_logged("Cannot open watchdog"));
 }
 
 static void device__all_is_well__tickled_twice_a_timeout_and_closed(void **state)
@@ -148,7 +148,8 @@ static void process__silent_while_running__not_tickled_any_more(void **state)
 	bed_pass(1499);
 	assert_false(bed_logged("failed"));
 	bed_pass(1100);
-	assert_true(bed_logged("Resource resources.process.77 has failed; its recovery is watch"));
+	assert_true(bed_logged(
+		"Resource resources.process.77 has failed; its recovery action is watch"));
 	bed_pass(2000);
 	n = strlen(written());
 	bed_pass(60000);
@@ -173,7 +174,7 @@ static void process__without_period__only_its_word_counts(void **state)
 	bed_pass(60000);
 	assert_false(bed_logged("failed"));
 	set("state", "failed");
-	assert_true(bed_logged("its recovery is quit"));
+	assert_true(bed_logged("its recovery action is quit"));
 }
 
 static void process__shorter_period__counts_once_the_old_one_is_over(void **state)
@@ -203,9 +204,9 @@ static void process__says_that_it_failed__its_recovery(void **state)
 	start_with_device();
 	process("quit");
 	set("state", "failed");
-	assert_true(bed_logged("its recovery is quit"));
+	assert_true(bed_logged("its recovery action is quit"));
 	bed_pass(2000);
-	assert_true(bed_logged("not tickled any more"));
+	assert_true(bed_logged("keepalives stopped"));
 }
 
 static void process__recovery_of_the_host__done_once(void **state)
@@ -229,12 +230,12 @@ static void process__no_recovery_or_none__nothing_happens(void **state)
 	(void)state;
 	start_with_device();
 	set("state", "running");
-	assert_true(bed_logged("has no recovery"));
+	assert_true(bed_logged("its recovery key is not set"));
 	set("recovery", "none");
 	bed_pass(20000);
-	assert_true(bed_logged("its recovery is none"));
+	assert_true(bed_logged("its recovery action is none"));
 	bed_pass(20000);
-	assert_false(bed_logged("not tickled"));
+	assert_false(bed_logged("keepalives stopped"));
 	assert_int_equal(n_resets + n_offs, 0);
 }
 
@@ -283,11 +284,11 @@ static void resources__more_than_are_watched__told_once(void **state)
 	for (unsigned i = 0; i < 1100; i++) {
 		(void)snprintf(key, sizeof key, "resources.process.%u.state", i);
 		assert_int_equal(cn_map_set_str(bed_keys, key, "stopped"), 0);
-		assert_true(bed_logged("There are 1024 resources already") == (i == 1024));
+		assert_true(bed_logged("The limit of 1024 resources is reached") == (i == 1024));
 	}
 	assert_int_equal(bed_keys->ops->del(bed_keys, P77 "state"), 0);
 	set("state", "running"); /* there is room for it again */
-	assert_true(bed_logged("has no recovery"));
+	assert_true(bed_logged("its recovery key is not set"));
 }
 
 static void exit__other_engines_run__disarmed_first(void **state)

@@ -112,7 +112,7 @@ static void carve__alignments__kept_until_full(void **state)
 static void name__every_kind__differs(void **state)
 {
 	(void)state;
-	assert_string_equal(cn_hugepages_name(CN_HUGEPAGES_PLAIN), "plain pages");
+	assert_string_equal(cn_hugepages_name(CN_HUGEPAGES_PLAIN), "normal pages");
 	assert_string_not_equal(
 		cn_hugepages_name(CN_HUGEPAGES_MEMFD), cn_hugepages_name(CN_HUGEPAGES_LIB));
 	assert_string_equal(cn_hugepages_name((enum cn_hugepages_kind)99), "?");

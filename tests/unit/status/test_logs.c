@@ -80,9 +80,9 @@ static void log_state__ring_ends__says_why(void **state)
 		.state = CN_STATE_GATHER,
 		.cause = CN_CAUSE_JOIN_OPERATIONAL,
 		.a = 5});
-	assert_string_equal(lines, "The membership ends (token lost).\n"
+	assert_string_equal(lines, "Re-forming the ring (token lost).\n"
 				   "A processor failed, forming new configuration.\n"
-				   "The membership ends (a member gathers, node 5).\n");
+				   "Re-forming the ring (JOIN from a member, node 5).\n");
 }
 
 static void log_state__disk_is_late__told_as_gathering_begins(void **state)
@@ -92,8 +92,8 @@ static void log_state__disk_is_late__told_as_gathering_begins(void **state)
 		.from = CN_STATE_RECOVERY, .state = CN_STATE_GATHER, .cause = CN_CAUSE_DISK_LATE});
 	cn_membership_log_state(&(struct cn_memb_trace){
 		.from = CN_STATE_GATHER, .state = CN_STATE_GATHER, .cause = CN_CAUSE_DISK_DONE});
-	assert_string_equal(lines, "The disk is slow to write the ring id: this node joins no ring "
-				   "until it is written.\n");
+	assert_string_equal(lines, "Writing the ring id is slow: this node cannot join a ring "
+				   "until it is on disk. Check the disk of system.state_dir.\n");
 }
 
 static void log_status__a_ring__one_line(void **state)
@@ -155,8 +155,8 @@ static void drop_log__token_late__told_once_a_minute(void **state)
 	(void)state;
 	set("srp.token_late", 3);
 	assert_int_equal(cn_drop_log_poll(&d, &page, &memb, CN_SEC(1)), 1);
-	assert_string_equal(
-		lines, "The token came late 3 times: a node, or the network, was held up.\n");
+	assert_string_equal(lines, "The token was late 3 times (totem.token_warning): a node or "
+				   "the network stalled. Run coronet diagnose.\n");
 	set("srp.token_late", 4);
 	assert_int_equal(cn_drop_log_poll(&d, &page, &memb, CN_SEC(60)), 0);
 	assert_int_equal(cn_drop_log_poll(&d, &page, &memb, CN_SEC(61)), 1);
@@ -174,8 +174,8 @@ static void drop_log__address_claimed__told_once_a_minute(void **state)
 	set("dpdk.0.arp_claimed", 2);
 	set("dpdk.1.arp_claimed", 1);
 	assert_int_equal(cn_drop_log_poll(&d, &page, &memb, CN_SEC(2)), 1);
-	assert_string_equal(lines, "Another host claimed an address of this node 3 times: two "
-				   "hosts have it.\n");
+	assert_string_equal(lines, "Duplicate IP address: another host claimed this node's address "
+				   "3 times. Change the address of one of them.\n");
 	set("dpdk.0.arp_claimed", 3);
 	assert_int_equal(cn_drop_log_poll(&d, &page, &memb, CN_SEC(61)), 0);
 	assert_int_equal(cn_drop_log_poll(&d, &page, &memb, CN_SEC(62)), 1);
@@ -196,17 +196,18 @@ static void log_change__nodes_left__why_each(void **state)
 	assert_string_equal(lines,
 		"Node 2 left the ring: its daemon was stopped.\n"
 		"Node 3 left the ring: its daemon crashed or was killed. See its log.\n"
-		"Node 4 left the ring: it fell silent (the limit is 3000 ms). Check its host, and "
+		"Node 4 left the ring: no heartbeat within 3000 ms. Check its host, and "
 		"the network from there to this node.\n"
-		"Node 5 left the ring: it runs, but node 6 does not hear node 5. Check the network "
+		"Node 5 left the ring: it is running, but node 6 does not hear node 5. Check the "
+		"network "
 		"and the firewalls in that direction.\n");
 	lines[0] = '\0';
 	snap.paused_at = snap.at;
 	node_of(1)->head.paused_ms = 4000;
 	cn_detector_log_change(&log, &snap, &change);
 	assert_string_equal(lines,
-		"This node did not run for 4000 ms, so it gave its ring up. Find "
-		"what held its host up, or raise totem.token.\n");
+		"This node was not scheduled for 4000 ms and left the ring. Find what "
+		"stalled the host (swap, a snapshot, a migration), or raise totem.token.\n");
 }
 
 static void log_faults__lasting_or_too_many__once_and_counted(void **state)
@@ -225,7 +226,8 @@ static void log_faults__lasting_or_too_many__once_and_counted(void **state)
 	cn_detector_log_faults(&log, &s);
 	cn_detector_log_faults(&log, &s);
 	assert_string_equal(lines,
-		"The path from node 2 to node 1 is broken, although both run. Check that the "
+		"The path from node 2 to node 1 is broken, although both are running. Check that "
+		"the "
 		"network and the firewalls pass RDMA.\n"
 		"The configuration of node 2 differs from this node's in a key. Give all nodes the "
 		"same file.\n");

@@ -132,9 +132,9 @@ static void udp_open__small_buffer_granted__says_which_limit(void **state)
 		int granted[2];
 		const char *says;
 	} cases[] = {
-		{{FEW, ENOUGH}, "net.core.rmem_max should be 2179072"},
-		{{ENOUGH, FEW}, "net.core.wmem_max should be 2179072"},
-		{{FEW, FEW}, "net.core.rmem_max should be 2179072, and net.core.wmem_max too"},
+		{{FEW, ENOUGH}, "net.core.rmem_max to 2179072"},
+		{{ENOUGH, FEW}, "net.core.wmem_max to 2179072"},
+		{{FEW, FEW}, "net.core.rmem_max to 2179072, and net.core.wmem_max too"},
 		{{ENOUGH, ENOUGH}, ""},
 	};
 	struct net net;

@@ -18,6 +18,10 @@ fuzz_targets = {
   'wire': {'deps': [dep_wire_walk], 'mutations': 100000},
 }
 
+if dep_verbs.found()
+  fuzz_targets += {'rdma': {'deps': [dep_rdma_bed], 'mutations': 20000, 'runs': 10000}}
+endif
+
 foreach name, target : fuzz_targets
   replay_exe = executable('replay_' + name, 'fuzz_' + name + '.c', 'replay.c', 'assert_fail.c',
     include_directories: root_inc,

@@ -4,6 +4,7 @@ if dep_verbs.found()
   rdma_lib = static_library('rdma',
     'rdma.c',
     'rdma_ah.c',
+    'rdma_auth.c',
     'rdma_cm.c',
     'rdma_depth.c',
     'rdma_group.c',
@@ -18,12 +19,13 @@ if dep_verbs.found()
     'rdma_report.c',
     'rdma_rq.c',
     'rdma_rx.c',
+    'rdma_seal.c',
     'rdma_sq.c',
     'rdma_thread.c',
     'rdma_tx.c',
     'verbs.c',
     include_directories: root_inc,
-    dependencies: [dep_rings, dep_verbs, dep_threads])
+    dependencies: [dep_rings, dep_crypto, dep_verbs, dep_threads])
   optional_transports += {'rdma': declare_dependency(link_with: rdma_lib,
-    dependencies: [dep_rings, dep_verbs, dep_threads])}
+    dependencies: [dep_rings, dep_crypto, dep_verbs, dep_threads])}
 endif

@@ -4,6 +4,7 @@
  */
 #include "dataplane/transport/rdma/rdma.h"
 
+#include "dataplane/transport/rdma/rdma_auth.h"
 #include "dataplane/transport/rdma/rdma_cm.h"
 #include "dataplane/transport/rdma/rdma_io.h"
 #include "dataplane/transport/rdma/rdma_link.h"
@@ -142,6 +143,7 @@ static int rdma_open(const struct cn_transport_conf *conf, struct cn_transport *
 	t->port = opened;
 	opened = NULL;
 	t->up = t->port->active;
+	cn_rdma_auth_init(t);
 	rc = open_parts(t, errbuf, errlen);
 	if (rc == 0) {
 		rc = set_first_peers(t, conf, errbuf, errlen);
@@ -171,7 +173,8 @@ static int rdma_open(const struct cn_transport_conf *conf, struct cn_transport *
 static void rdma_caps(const struct cn_transport *t, struct cn_transport_caps *ret)
 {
 	const struct cn_rdma_port *p = t->port;
-	uint32_t payload = t->conf.netmtu != 0 ? CN_MIN(t->conf.netmtu, CN_FRAME_MAX) : t->datagram;
+	uint32_t payload = t->conf.netmtu != 0 ? CN_MIN(t->conf.netmtu, CN_FRAME_MAX)
+					       : t->datagram - t->overhead;
 
 	/* A message's recovery fits into a packet, too. */
 	*ret = (struct cn_transport_caps){.link_mtu = t->face.mtu,
@@ -265,7 +268,8 @@ static bool rdma_wait_arm(struct cn_transport *t)
 	void *context;
 	unsigned rung = 0;
 
-	if (t->loop.n != 0 || t->n_wc != 0 || t->n_suspects != 0 || cn_rdma_tx_token_due(t)) {
+	if (t->loop.n != 0 || t->n_wc != 0 || t->n_suspects != 0 || cn_rdma_tx_token_due(t) ||
+		cn_rdma_auth_due(t)) {
 		return false; /* a suspicion is work: sending finds some */
 	}
 	if (!p->conf.block) {

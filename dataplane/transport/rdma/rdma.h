@@ -12,7 +12,8 @@
  *
  * On the wire a UD packet carries the sender's node id as immediate data. A message on a connection
  * is a whole frame, or a word of four bytes that says what follows or what has changed. Connections
- * have no immediate data, because iWARP has none.
+ * have no immediate data, because iWARP has none. With a key every message is sealed (rdma_seal.h),
+ * and a connection is used only once it is authenticated (rdma_auth.h).
  */
 #ifndef CN_RDMA_H
 #define CN_RDMA_H
@@ -194,6 +195,11 @@ struct cn_transport {
 	uint32_t suspect[CN_NODES_MAX];
 	struct cn_loop loop;
 	struct cn_rdma_token token;
+	struct cn_keyring *keys;     /**< never NULL */
+	struct cn_keyring keys_seen; /**< as of the last review; only compared */
+	uint32_t overhead;           /**< of a sealed message then [bytes] */
+	bool auth_required;          /**< it accepted only sealed messages then; atomic */
+	struct cn_rdma_sealer sealer;
 	uint32_t stats_at; /**< place of the first counter on the statistics page */
 	uint32_t shown_n;  /**< places for peers there */
 

@@ -99,6 +99,11 @@ void cn_rdma_ah_retire(struct cn_transport *t, struct cn_rdma_ah *slot, struct i
 			t->peer[i].ah = successor;
 		}
 	}
+	for (uint32_t i = 0; i < CN_RDMA_LINKS; i++) {
+		if (t->link[i] != NULL && t->link[i]->ah == slot->ah) {
+			t->link[i]->ah = successor;
+		}
+	}
 	slot->after = t->ud.reported; /* every datagram to one node reports its completion */
 	slot->next = t->retiring;
 	t->retiring = slot;

@@ -6,6 +6,7 @@
 #include "dataplane/transport/rdma/rdma_cm.h"
 
 #include "dataplane/transport/rdma/rdma_ah.h"
+#include "dataplane/transport/rdma/rdma_auth.h"
 #include "dataplane/transport/rdma/rdma_depth.h"
 #include "dataplane/transport/rdma/rdma_group.h"
 #include "dataplane/transport/rdma/rdma_hello.h"
@@ -57,6 +58,7 @@ static struct cn_rdma_link *link_new(struct cn_rdma_cm *m)
 				return NULL;
 			}
 			l->sq.serial = serial;
+			l->candidate = cn_rdma_auth_required(m->t);
 			m->link[serial % CN_RDMA_LINKS] = l;
 		}
 	}
@@ -136,8 +138,11 @@ static void conn_free(struct cn_rdma_link *l, cn_ns now)
 	struct cn_rdma_conn *c = l->conn;
 
 	l->conn = NULL;
-	if (c != NULL && c->link == l) {
-		c->link = NULL;
+	if (c != NULL && c->successor == l) {
+		c->successor = NULL;
+	} else if (c != NULL && c->link == l) {
+		c->link = c->successor;
+		c->successor = NULL;
 		c->next_at = now + c->backoff;
 		c->backoff = CN_MIN(2 * c->backoff, BACKOFF_MAX);
 	}
@@ -168,7 +173,7 @@ static void link_end(struct cn_rdma_cm *m, struct cn_rdma_link *l, cn_ns now)
 void cn_rdma_cm_hang_up(struct cn_rdma_cm *m, cn_ns now)
 {
 	for (uint32_t i = 0; i < m->n_conns; i++) {
-		if (m->conn[i].link != NULL) {
+		while (m->conn[i].link != NULL) {
 			link_over(m, m->conn[i].link, CN_RDMA_NOTE_CLOSED, now);
 		}
 	}
@@ -200,7 +205,7 @@ static void show(struct cn_rdma_cm *m, struct cn_rdma_link *l)
 static void established(struct cn_rdma_cm *m, struct cn_rdma_link *l)
 {
 	l->stage = CN_RDMA_ESTABLISHED;
-	l->deadline = CN_NEVER;
+	l->deadline = l->candidate ? l->deadline : CN_NEVER;
 	l->conn->backoff = BACKOFF_MIN;
 	m->stats.cm_established++;
 	note(m, CN_RDMA_NOTE_UP, l);
@@ -337,6 +342,24 @@ static struct cn_rdma_conn *find_asker(
 	return NULL;
 }
 
+/** Gives a requested link its place. A candidate leaves a working one alone, for now. */
+static void attach(struct cn_rdma_cm *m, struct cn_rdma_link *l, cn_ns now)
+{
+	struct cn_rdma_conn *c = l->conn;
+
+	if (c->successor != NULL) {
+		link_end(m, c->successor, now);
+	}
+	if (l->candidate && c->link != NULL && c->link->stage == CN_RDMA_ESTABLISHED) {
+		c->successor = l;
+		return;
+	}
+	if (c->link != NULL) {
+		link_over(m, c->link, CN_RDMA_NOTE_REPLACED, now);
+	}
+	c->link = l;
+}
+
 static void asked(
 	struct cn_rdma_cm *m, struct rdma_cm_id *id, const void *data, size_t len, cn_ns now)
 {
@@ -355,12 +378,9 @@ static void asked(
 		}
 		return;
 	}
-	if (l->conn->link != NULL) {
-		link_over(m, l->conn->link, CN_RDMA_NOTE_REPLACED, now);
-	}
+	attach(m, l, now);
 	id->context = l;
 	l->id = id;
-	l->conn->link = l;
 	l->deadline = now + ATTEMPT_MAX;
 	if (!cn_rdma_qp_make(m, l) || !cn_rdma_qp_start(m, l)) {
 		(void)m->port->v->reject(id, NULL, 0); /* as above */
@@ -409,8 +429,12 @@ static void link_event(
 		link_failed(m, l, now);
 		break;
 	case RDMA_CM_EVENT_DISCONNECTED:
-		/* On iWARP it may be a TCP reset, which a firewall sends for a node that lives. */
-		link_over(m, l, m->port->iwarp ? CN_RDMA_NOTE_LOST : CN_RDMA_NOTE_CLOSED, now);
+		/* On iWARP it may be a TCP reset, which a firewall sends for a node that lives.
+		 * And it has no tag, so with a key it proves nothing. */
+		link_over(m, l,
+			m->port->iwarp || cn_rdma_auth_required(m->t) ? CN_RDMA_NOTE_LOST
+								      : CN_RDMA_NOTE_CLOSED,
+			now);
 		break;
 	case RDMA_CM_EVENT_DEVICE_REMOVAL:
 	case RDMA_CM_EVENT_ADDR_CHANGE:
@@ -463,6 +487,18 @@ static void confirm(struct cn_rdma_cm *m, struct cn_rdma_link *l)
 	if (l->stage == CN_RDMA_ACCEPTED) {
 		/* The event follows, unless it is on its way already. */
 		(void)m->port->v->notify(l->id, IBV_EVENT_COMM_EST);
+	}
+}
+
+static void used(struct cn_rdma_cm *m, struct cn_rdma_link *l, cn_ns now)
+{
+	if (l->stage == CN_RDMA_ENDED) {
+		return;
+	}
+	l->deadline = CN_NEVER;
+	l->conn->reported = false;
+	if (l->conn->successor == l) {
+		link_over(m, l->conn->link, CN_RDMA_NOTE_REPLACED, now);
 	}
 }
 
@@ -521,6 +557,9 @@ static void conn_move(struct cn_rdma_conn *to, const struct cn_rdma_conn *from)
 	if (to->link != NULL) {
 		to->link->conn = to;
 	}
+	if (to->successor != NULL) {
+		to->successor->conn = to;
+	}
 }
 
 static void take_peers(struct cn_rdma_cm *m, cn_ns now)
@@ -533,7 +572,7 @@ static void take_peers(struct cn_rdma_cm *m, cn_ns now)
 			i++;
 			continue;
 		}
-		if (c->link != NULL) {
+		while (c->link != NULL) {
 			link_end(m, c->link, now);
 		}
 		if (i != --m->n_conns) {
@@ -575,6 +614,9 @@ static bool take_note(struct cn_rdma_cm *m, cn_ns now)
 		break;
 	case CN_RDMA_NOTE_PROVEN:
 		confirm(m, n.p);
+		break;
+	case CN_RDMA_NOTE_USED:
+		used(m, n.p, now);
 		break;
 	case CN_RDMA_NOTE_STOP:
 		stop(m, n.p, now);
@@ -649,6 +691,24 @@ static cn_ns due_at(const struct cn_rdma_cm *m, struct cn_rdma_conn *c, cn_ns no
 	return c->ask_at;
 }
 
+/** Gives up a link that is not connected, or not authenticated, by its deadline. NULL is fine. */
+static void expire(struct cn_rdma_cm *m, struct cn_rdma_link *l, cn_ns now)
+{
+	if (l == NULL || l->deadline > now) {
+		return;
+	}
+	if (l->stage == CN_RDMA_ESTABLISHED && !l->conn->reported) {
+		l->conn->reported = true;
+		cn_rdma_report_add(&m->report,
+			"an RDMA connection with node %u was not authenticated; compare the key, "
+			"crypto_cipher and crypto_hash of both nodes",
+			l->node);
+	}
+	m->stats.cm_unauthentic += l->stage == CN_RDMA_ESTABLISHED;
+	m->stats.cm_timeouts += l->stage != CN_RDMA_ESTABLISHED;
+	link_end(m, l, now);
+}
+
 /** Gives up links that are too slow, begins those that are due. @return next time */
 static cn_ns keep_connected(struct cn_rdma_cm *m, cn_ns now)
 {
@@ -656,15 +716,14 @@ static cn_ns keep_connected(struct cn_rdma_cm *m, cn_ns now)
 
 	for (uint32_t i = 0; i < m->n_conns; i++) {
 		struct cn_rdma_conn *c = &m->conn[i];
-		if (c->link != NULL && c->link->deadline <= now) {
-			m->stats.cm_timeouts++;
-			link_end(m, c->link, now);
-		}
+		expire(m, c->successor, now);
+		expire(m, c->link, now);
 		if (due_at(m, c, now) <= now) {
 			c->ask_at = 0;
 			begin(m, c, now);
 		}
 		at = cn_ns_min(at, c->link != NULL ? c->link->deadline : due_at(m, c, now));
+		at = cn_ns_min(at, c->successor != NULL ? c->successor->deadline : CN_NEVER);
 	}
 	return at;
 }

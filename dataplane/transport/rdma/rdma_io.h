@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Frames in and out: rdma_tx.c sends, rdma_rx.c handles completions. Called only by rdma.c.
+ * Frames in and out: rdma_tx.c sends, rdma_rx.c handles completions.
  */
 #ifndef CN_RDMA_IO_H
 #define CN_RDMA_IO_H
@@ -14,6 +14,9 @@ uint32_t cn_rdma_rx(struct cn_transport *t, struct cn_frame **ret, uint32_t max)
 
 /** Tells peers whether we hear them by multicast, if that has changed. @role data */
 void cn_rdma_tx_group(struct cn_transport *t);
+
+/** Seals and posts a greeting of len bytes, unless the send queue is full. @role data */
+void cn_rdma_tx_greeting(struct cn_transport *t, struct cn_rdma_link *l, void *data, uint32_t len);
 
 /**
  * Takes completions: those of sends are handled, those of receives wait for cn_rdma_rx().

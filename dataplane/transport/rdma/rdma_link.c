@@ -5,6 +5,7 @@
 #include "dataplane/transport/rdma/rdma_link.h"
 
 #include "dataplane/transport/rdma/rdma_ah.h"
+#include "dataplane/transport/rdma/rdma_auth.h"
 #include "dataplane/transport/rdma/rdma_mem.h"
 #include "dataplane/transport/rdma/rdma_note.h"
 #include "dataplane/transport/rdma/rdma_rq.h"
@@ -70,8 +71,7 @@ static void suspect(struct cn_transport *t, uint32_t node)
 	}
 }
 
-/** Gives back a frame that will not become complete. */
-static void drop_pieces(struct cn_transport *t, struct cn_rdma_link *l)
+void cn_rdma_link_drop_pieces(struct cn_transport *t, struct cn_rdma_link *l)
 {
 	for (struct cn_frame *f = l->first; f != NULL;) {
 		struct cn_frame *next = f->next;
@@ -103,7 +103,7 @@ static bool end(struct cn_transport *t, struct cn_rdma_link *l)
 
 void cn_rdma_link_fail(struct cn_transport *t, struct cn_rdma_link *l)
 {
-	if (end(t, l) && !t->conf.detector) {
+	if (end(t, l) && !t->conf.detector && !cn_rdma_auth_required(t)) {
 		suspect(t, l->node);
 	}
 }
@@ -163,32 +163,45 @@ static void take_known(struct cn_transport *t, struct cn_rdma_link *l)
 	if (l->rq_depth == 0) {
 		enter(t, l);
 	}
-	if (p != NULL) {
-		p->ah = l->ah; /* only now: it may be retired before the connection is up */
+	if (p == NULL || cn_rdma_auth_required(t)) {
+		return;
 	}
-	if (p != NULL && p->link == NULL) {
+	p->ah = l->ah;
+	if (p->link == NULL) {
 		learn(t, p, l); /* until the connection is up, and if it never is */
 	}
 }
 
-static void take_up(struct cn_transport *t, struct cn_rdma_link *l)
+void cn_rdma_link_use(struct cn_transport *t, struct cn_rdma_link *l)
 {
 	struct cn_rdma_peer *p = cn_rdma_link_peer(t, l->node);
 
-	if (l->life != CN_RDMA_KNOWN) {
-		return; /* it failed meanwhile */
+	if (l->used || l->life != CN_RDMA_UP) {
+		return;
 	}
 	if (p == NULL) {
 		cn_rdma_link_fail(t, l); /* it was taken off the list meanwhile */
 		return;
 	}
+	if (l->candidate) {
+		cn_rdma_link_tell(t, CN_RDMA_NOTE_USED, l);
+	}
 	if (p->link != NULL) {
 		(void)end(t, p->link); /* the other side began anew: it is alive */
 	}
-	l->life = CN_RDMA_UP;
+	l->used = true;
 	p->link = l;
+	p->ah = l->ah;
 	t->untold = true;
 	learn(t, p, l);
+}
+
+static void take_up(struct cn_transport *t, struct cn_rdma_link *l)
+{
+	if (l->life == CN_RDMA_KNOWN) { /* else it has failed meanwhile */
+		l->life = CN_RDMA_UP;
+		cn_rdma_auth_begin(t, l);
+	}
 }
 
 /** A node was heard before it is connected. The rest is taken for granted until it says. */
@@ -220,7 +233,7 @@ static void take_gone(struct cn_transport *t, struct cn_rdma_link *l)
 	}
 	*at = l->next_qpn;
 	t->link[l->sq.serial % CN_RDMA_LINKS] = NULL;
-	drop_pieces(t, l);
+	cn_rdma_link_drop_pieces(t, l);
 	cn_rdma_sq_drop(t, &l->sq);
 	cn_rdma_rq_reclaim_link(t, l);
 	cn_rdma_link_tell(t, CN_RDMA_NOTE_FREE, l);
@@ -396,6 +409,7 @@ static void take_note(struct cn_transport *t, const struct cn_rdma_note *n)
 		break;
 	case CN_RDMA_NOTE_RETIRED:
 	case CN_RDMA_NOTE_ERROR:
+	case CN_RDMA_NOTE_USED:
 	case CN_RDMA_NOTE_FILLED:
 	case CN_RDMA_NOTE_PROVEN:
 	case CN_RDMA_NOTE_STOP:
@@ -477,7 +491,7 @@ void cn_rdma_link_drop_all(struct cn_transport *t)
 {
 	for (uint32_t i = 0; i < CN_RDMA_LINKS; i++) {
 		if (t->link[i] != NULL) {
-			drop_pieces(t, t->link[i]);
+			cn_rdma_link_drop_pieces(t, t->link[i]);
 			cn_rdma_sq_drop(t, &t->link[i]->sq);
 			t->link[i] = NULL;
 		}

@@ -3,7 +3,7 @@
  * Connections as the poll thread sees them: announced by the manager, found by their work requests
  * and queue pairs, and taken down in steps, so that nothing is freed while the device may still
  * touch it. A node that disconnects is suspected to be gone; without a failure detector, so is one
- * whose connection fails.
+ * whose connection fails. With a key neither is, because a connection's end has no tag.
  *
  * Taking down: STOP to the manager, which stops the queue pair and answers STOPPED; everything that
  * was received is read; CLOSE, answered by GONE; what was held is given back; FREE.
@@ -18,6 +18,12 @@ uint32_t cn_rdma_link_notes(struct cn_transport *t);
 
 /** A connection no longer works: takes it down. @role data */
 void cn_rdma_link_fail(struct cn_transport *t, struct cn_rdma_link *l);
+
+/** Makes a connection that can send its peer's, in place of an older one. @role data */
+void cn_rdma_link_use(struct cn_transport *t, struct cn_rdma_link *l);
+
+/** Gives back the pieces of a frame that will not become complete. @role data */
+void cn_rdma_link_drop_pieces(struct cn_transport *t, struct cn_rdma_link *l);
 
 /** The completion queue was seen empty: nothing more comes from stopped connections. @role data */
 void cn_rdma_link_dry(struct cn_transport *t);

@@ -35,6 +35,7 @@ enum cn_rdma_note_kind {
 	CN_RDMA_NOTE_ERROR, /**< a request for node a (0: datagrams) failed: status b, vendor's c */
 	CN_RDMA_NOTE_FILLED, /**< link p has receive buffers */
 	CN_RDMA_NOTE_PROVEN, /**< link p, which may not send yet, has received a message */
+	CN_RDMA_NOTE_USED,   /**< link p, a candidate, has become its peer's connection */
 	CN_RDMA_NOTE_STOP,   /**< stop link p */
 	CN_RDMA_NOTE_CLOSE,  /**< destroy link p's queue pair */
 	CN_RDMA_NOTE_FREE,   /**< link p is no longer used */

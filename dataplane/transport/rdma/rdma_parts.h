@@ -6,6 +6,7 @@
 #ifndef CN_RDMA_PARTS_H
 #define CN_RDMA_PARTS_H
 
+#include "dataplane/transport/rdma/rdma_seal.h"
 #include "dataplane/transport/rdma/verbs.h"
 #include "dataplane/transport/transport.h"
 #include "rings/arena/arena.h"
@@ -140,8 +141,9 @@ struct cn_rdma_link {
 	uint32_t rq_depth; /**< of its own receive queue; 0: it uses the shared one */
 	uint32_t elem;     /**< longest piece that the peer takes [bytes] */
 	uint32_t mtu;      /**< longest datagram that it takes [bytes] */
-	struct ibv_ah *ah; /**< to it, until CN_RDMA_NOTE_RETIRE. NULL: none */
+	struct ibv_ah *ah; /**< to it; CN_RDMA_NOTE_RETIRE replaces it. NULL: none */
 	uint32_t ud_qpn;   /**< its queue pair for datagrams */
+	bool candidate;    /**< it ends at its deadline unless CN_RDMA_NOTE_USED comes first */
 
 	/* The poll thread's. */
 	enum cn_rdma_life life;
@@ -151,8 +153,13 @@ struct cn_rdma_link {
 	enum cn_rdma_hears told; /**< what it was told of how we hear it */
 	bool proven;             /**< a message has come before the connection was up */
 	bool broken;             /**< it broke the rules: nothing more is read from it */
-	uint32_t n_left;         /**< pieces of a frame that are still to come; 0: between frames */
-	struct cn_frame *first;  /**< those that are there */
+	bool authentic;          /**< the peer has returned our challenge */
+	bool used;               /**< it has become its peer's connection */
+	uint64_t challenge;      /**< ours; 0: not sent yet */
+	uint64_t peer_challenge;
+	uint64_t next_number;   /**< of the sealed piece that is to come */
+	uint32_t n_left;        /**< pieces of a frame that are still to come; 0: between frames */
+	struct cn_frame *first; /**< those that are there */
 	struct cn_frame *last;
 	struct cn_rdma_link *next_qpn; /**< in its chain of by_qpn */
 
@@ -185,6 +192,7 @@ struct cn_rdma_peer {
 	uint32_t mtu;
 	uint32_t ud_qpn;
 	struct ibv_ah *ah;
+	struct cn_rdma_replay replay;
 };
 
 /** A peer as the manager sees it. */
@@ -193,8 +201,10 @@ struct cn_rdma_conn {
 	struct sockaddr_storage addr;
 	bool active; /**< we ask: the lower node id */
 	struct cn_rdma_link *link;
-	cn_ns next_at; /**< next attempt, if there is no link */
-	cn_ns ask_at;  /**< not active: when we connect after all; 0: not waiting yet */
+	struct cn_rdma_link *successor; /**< replaces `link` once it is authenticated, or NULL */
+	bool reported;                  /**< the log has said that it does not authenticate */
+	cn_ns next_at;                  /**< next attempt, if there is no link */
+	cn_ns ask_at; /**< not active: when we connect after all; 0: not waiting yet */
 	cn_ns backoff;
 };
 

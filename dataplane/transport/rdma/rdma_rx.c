@@ -7,6 +7,7 @@
 #include "dataplane/transport/rdma/rdma_io.h"
 
 #include "dataplane/transport/rdma/rdma_ah.h"
+#include "dataplane/transport/rdma/rdma_auth.h"
 #include "dataplane/transport/rdma/rdma_link.h"
 #include "dataplane/transport/rdma/rdma_mem.h"
 #include "dataplane/transport/rdma/rdma_note.h"
@@ -142,6 +143,7 @@ static bool comes_from(const struct cn_transport *t, const struct ibv_wc *wc, co
 /**
  * Datagrams of a node reach us. If it is not connected they must reach it, too, or a ring that it
  * is asked into waits for it: its first connection is yet to come, or it was started again.
+ * The device's header has no tag, so with a key only a connection tells how to reach a node.
  */
 static void heard(struct cn_transport *t, const struct ibv_wc *wc, const uint8_t *head,
 	struct cn_rdma_peer *p)
@@ -152,7 +154,7 @@ static void heard(struct cn_transport *t, const struct ibv_wc *wc, const uint8_t
 	p->unheard = false;
 	p->awaited = false;
 	if (p->link != NULL || p->asked || (p->known && p->ud_qpn == wc->src_qp) ||
-		!t->port->groups || !named) {
+		!t->port->groups || !named || cn_rdma_auth_required(t)) {
 		return;
 	}
 	p->asked = true;
@@ -164,11 +166,42 @@ static void heard(struct cn_transport *t, const struct ibv_wc *wc, const uint8_t
 	cn_rdma_note_put(&t->to_cm, &n);
 }
 
+static bool has_keys(const struct cn_transport *t)
+{
+	return t->keys->send != NULL || t->keys->other != NULL;
+}
+
+/** @return false: a replay, dropped and counted. Beside clear traffic there is no such check. */
+static bool is_fresh(struct cn_transport *t, struct cn_rdma_peer *p, const struct cn_rdma_header *h)
+{
+	bool fresh = (p != NULL && cn_rdma_seal_accept(&p->replay, h)) || !cn_rdma_auth_required(t);
+
+	t->rdma.rx_drop_replay += !fresh;
+	return fresh;
+}
+
+/** @param buf a datagram; then the frame in it. @return false: dropped and counted */
+static bool open_datagram(struct cn_transport *t, struct cn_rdma_peer *p, struct cn_crypto_buf *buf)
+{
+	struct cn_rdma_header h;
+	enum cn_rdma_opened opened = cn_rdma_seal_open(t, p->node, buf, &h);
+
+	if (opened != CN_RDMA_SEALED) {
+		return opened == CN_RDMA_CLEAR;
+	}
+	if (h.content != CN_RDMA_FRAME || h.n_pieces != 1 || h.stream == CN_RDMA_STREAM_CONNECTED) {
+		t->rdma.rx_drop_header++;
+		return false;
+	}
+	return is_fresh(t, p, &h);
+}
+
 /** A datagram: the device's header first. @return frame, or NULL: dropped, counted */
 static struct cn_frame *take_datagram(
 	struct cn_transport *t, const struct ibv_wc *wc, struct cn_rdma_buf *b)
 {
 	uint8_t *head = b->frame.buf - t->port->mem.ud_lead;
+	struct cn_crypto_buf buf = {head + CN_RDMA_GRH, wc->byte_len - CN_RDMA_GRH};
 	struct cn_frame *f;
 	uint32_t from = (wc->wc_flags & IBV_WC_WITH_IMM) != 0 ? ntohl(wc->imm_data) : 0;
 	struct cn_rdma_peer *p = cn_rdma_link_peer(t, from);
@@ -180,9 +213,9 @@ static struct cn_frame *take_datagram(
 		t->stats.rx_own++;
 	} else if (p == NULL || !comes_from(t, wc, head, p)) {
 		t->rdma.rx_drop_source++;
-	} else {
+	} else if (!has_keys(t) || open_datagram(t, p, &buf)) {
 		heard(t, wc, head, p);
-		f = fill(b, head + CN_RDMA_GRH, wc->byte_len - CN_RDMA_GRH);
+		f = fill(b, buf.data, buf.len);
 		return adopt(t, f) ? f : NULL;
 	}
 	cn_rdma_mem_give(&t->port->mem, b);
@@ -208,13 +241,13 @@ static struct cn_frame *broken(
 
 /** What a peer says of the frame that follows, or of itself. @return NULL: it is no frame */
 static struct cn_frame *take_word(
-	struct cn_transport *t, struct cn_rdma_link *l, struct cn_rdma_buf *b)
+	struct cn_transport *t, struct cn_rdma_link *l, struct cn_rdma_buf *b, const uint8_t *data)
 {
 	struct cn_rdma_peer *p = cn_rdma_link_peer(t, l->node);
 	uint32_t word;
 	uint32_t value;
 
-	memcpy(&word, message_in(t, b), sizeof word);
+	memcpy(&word, data, sizeof word);
 	word = ntohl(word);
 	value = word & CN_RDMA_WORD_VALUE;
 	if (word == (CN_RDMA_WORD_PIECES | value)) {
@@ -242,9 +275,9 @@ static struct cn_frame *take_word(
 
 /** One of several pieces of a frame. @return the frame, if it is complete; NULL otherwise */
 static struct cn_frame *take_piece(struct cn_transport *t, struct cn_rdma_link *l,
-	const struct ibv_wc *wc, struct cn_rdma_buf *b)
+	struct cn_rdma_buf *b, struct cn_crypto_buf buf)
 {
-	struct cn_frame *f = fill(b, message_in(t, b), wc->byte_len);
+	struct cn_frame *f = fill(b, buf.data, buf.len);
 
 	if (l->first == NULL) {
 		if (f->len < CN_FRAME_HEAD_MIN) {
@@ -269,11 +302,67 @@ static struct cn_frame *take_piece(struct cn_transport *t, struct cn_rdma_link *
 	return adopt(t, f) ? f : NULL;
 }
 
+/** Who sends is connected, even if the handshake's last packet was lost. */
+static void prove(struct cn_transport *t, struct cn_rdma_link *l)
+{
+	if (l->life == CN_RDMA_KNOWN && !l->proven) {
+		l->proven = true;
+		cn_rdma_link_tell(t, CN_RDMA_NOTE_PROVEN, l);
+	}
+}
+
+/** @return false: a sealed message of a connection is to be dropped; counted */
+static bool is_expected(struct cn_transport *t, struct cn_rdma_link *l,
+	const struct cn_rdma_header *h, uint32_t len)
+{
+	if (h->stream != CN_RDMA_STREAM_CONNECTED ||
+		(h->content == CN_RDMA_WORD && len != sizeof(uint32_t))) {
+		t->rdma.rx_drop_header++;
+		return false;
+	}
+	if (!is_fresh(t, l->authentic ? cn_rdma_link_peer(t, l->node) : NULL, h)) {
+		return false;
+	}
+	/* A piece is missing if it had a key that this node did not have yet. */
+	if (h->piece == 0 || h->number != l->next_number ||
+		l->n_left != (uint32_t)h->n_pieces - h->piece) {
+		cn_rdma_link_drop_pieces(t, l);
+	}
+	t->rdma.rx_drop_stale += h->piece != 0 && l->n_left == 0;
+	return h->piece == 0 || l->n_left != 0;
+}
+
+/** A connection's message with a valid tag. @return as take_message() */
+static struct cn_frame *take_sealed(struct cn_transport *t, struct cn_rdma_link *l,
+	struct cn_rdma_buf *b, const struct cn_rdma_header *h, struct cn_crypto_buf buf)
+{
+	if (h->content == CN_RDMA_GREETING) {
+		cn_rdma_auth_greeting(t, l, h, &buf);
+	}
+	if (h->content == CN_RDMA_GREETING || !is_expected(t, l, h, buf.len)) {
+		cn_rdma_mem_give(&t->port->mem, b);
+		return NULL;
+	}
+	if (h->content == CN_RDMA_WORD) {
+		return take_word(t, l, b, buf.data);
+	}
+	if (h->n_pieces == 1) {
+		struct cn_frame *f = fill(b, buf.data, buf.len);
+		return adopt(t, f) ? f : NULL;
+	}
+	l->n_left = (uint32_t)h->n_pieces - h->piece;
+	l->next_number = h->number + 1;
+	return take_piece(t, l, b, buf);
+}
+
 /** A message of a connection. @return a frame; NULL: none yet, or dropped and counted */
 static struct cn_frame *take_message(
 	struct cn_transport *t, const struct ibv_wc *wc, struct cn_rdma_buf *b)
 {
 	struct cn_rdma_link *l = cn_rdma_link_by_qpn(t, wc->qp_num);
+	struct cn_crypto_buf buf = {message_in(t, b), wc->byte_len};
+	enum cn_rdma_opened opened = CN_RDMA_CLEAR;
+	struct cn_rdma_header h;
 	struct cn_frame *f;
 
 	t->rdma.rx_rc++;
@@ -282,20 +371,30 @@ static struct cn_frame *take_message(
 		cn_rdma_mem_give(&t->port->mem, b);
 		return NULL;
 	}
-	if (wc->byte_len == 0 || wc->byte_len > CN_RDMA_GRH + t->port->mem.elem_size) {
+	if (buf.len > CN_RDMA_GRH + t->port->mem.elem_size) {
 		return broken(t, l, b, &t->rdma.rx_drop_short);
 	}
-	if (l->life == CN_RDMA_KNOWN && !l->proven) {
-		l->proven = true;
-		cn_rdma_link_tell(t, CN_RDMA_NOTE_PROVEN, l);
+	if (has_keys(t)) {
+		opened = cn_rdma_seal_open(t, l->node, &buf, &h);
+	}
+	if (opened == CN_RDMA_DROPPED) {
+		cn_rdma_mem_give(&t->port->mem, b);
+		return NULL;
+	}
+	if (buf.len == 0) {
+		return broken(t, l, b, &t->rdma.rx_drop_short);
+	}
+	prove(t, l);
+	if (opened == CN_RDMA_SEALED) {
+		return take_sealed(t, l, b, &h, buf);
 	}
 	if (l->n_left != 0) {
-		return take_piece(t, l, wc, b);
+		return take_piece(t, l, b, buf);
 	}
-	if (wc->byte_len == sizeof(uint32_t)) {
-		return take_word(t, l, b);
+	if (buf.len == sizeof(uint32_t)) {
+		return take_word(t, l, b, buf.data);
 	}
-	f = fill(b, message_in(t, b), wc->byte_len);
+	f = fill(b, buf.data, buf.len);
 	return adopt(t, f) ? f : NULL;
 }
 
@@ -362,6 +461,9 @@ uint32_t cn_rdma_rx(struct cn_transport *t, struct cn_frame **ret, uint32_t max)
 	/* Before the notes: a connection's is older than anything that has come over it. */
 	if (t->n_wc == 0) {
 		(void)cn_rdma_rx_reap(t); /* looked at below */
+	}
+	if (cn_rdma_auth_due(t)) {
+		cn_rdma_auth_review(t);
 	}
 	(void)cn_rdma_link_notes(t); /* however many there were */
 	if (t->untold) {

@@ -83,6 +83,9 @@ void cn_rdma_sq_post(struct cn_transport *t, struct cn_rdma_sq *q)
 	if (q->n == 0) {
 		return;
 	}
+	if (t->sealer.n_pending != 0) {
+		cn_rdma_seal_finish(t);
+	}
 	sign(t, q);
 	if (!q->failed) {
 		rc = t->port->v->send(q->qp, q->wr, &bad);

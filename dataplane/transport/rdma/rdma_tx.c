@@ -21,6 +21,15 @@
 #include "dataplane/transport/vital.h"
 #include "rings/base/assert.h"
 
+#include <arpa/inet.h>
+
+/** A frame on its way to one node or to all. */
+struct outgoing {
+	struct cn_frame *frame;
+	uint32_t to;
+	struct cn_frame *sealed; /**< for all of its connections; NULL: not sealed yet */
+};
+
 static void count_sent(struct cn_transport *t, const struct cn_frame *f, uint64_t *by)
 {
 	(*by)++;
@@ -49,10 +58,27 @@ static struct cn_frame *one_piece(struct cn_transport *t, struct cn_frame *f)
 	return c;
 }
 
-/** @return false: not enough room for it now */
-static bool send_datagram(
-	struct cn_transport *t, struct cn_frame *f, struct ibv_ah *ah, uint32_t qpn, uint32_t qkey)
+static struct cn_frame *seal_datagram(struct cn_transport *t, const struct outgoing *o)
 {
+	bool ordered = cn_vital_class(o->frame->data, o->frame->len) == CN_POOL_NORMAL;
+	struct cn_rdma_header h = {.content = CN_RDMA_FRAME,
+		.stream = ordered ? CN_RDMA_STREAM_ORDERED : CN_RDMA_STREAM_CONTROL,
+		.to = o->to};
+
+	return cn_rdma_seal_frame(t, o->frame, h, t->face.mtu);
+}
+
+static uint32_t datagram_len(const struct cn_transport *t, const struct cn_frame *f)
+{
+	return f->total + cn_rdma_seal_overhead(t->keys);
+}
+
+/** @return false: not enough room for it now */
+static bool send_datagram(struct cn_transport *t, const struct outgoing *o, struct ibv_ah *ah,
+	uint32_t qpn, uint32_t qkey)
+{
+	bool seals = t->keys->send != NULL;
+	struct cn_frame *f = o->frame;
 	struct ibv_send_wr *wr;
 	struct cn_frame *piece;
 
@@ -62,9 +88,9 @@ static bool send_datagram(
 	if (cn_rdma_sq_room(&t->ud) == 0) {
 		return false;
 	}
-	piece = one_piece(t, f);
+	piece = seals ? seal_datagram(t, o) : one_piece(t, f);
 	if (piece == NULL) {
-		t->rdma.tx_drop_nobuf++;
+		t->rdma.tx_drop_nobuf += !seals;
 		return true;
 	}
 	wr = cn_rdma_sq_add(t, &t->ud, piece, t->conf.me);
@@ -80,7 +106,7 @@ static bool send_datagram(
 			count_sent(t, f, &t->rdma.tx_ud);
 		}
 	}
-	if (piece != f) {
+	if (!seals && piece != f) {
 		if (wr != NULL && piece->len <= t->ud.inline_max) {
 			cn_rdma_sq_flush(t); /* the bytes must be read before they go */
 		}
@@ -120,12 +146,38 @@ static bool send_piece(struct cn_transport *t, struct cn_rdma_link *l, struct cn
 	return sent;
 }
 
-static void send_connected(struct cn_transport *t, struct cn_frame *f, struct cn_rdma_link *l)
+/** A frame to all is sealed once, in pieces that every connection takes. NULL: no buffer */
+static struct cn_frame *seal_connected(
+	struct cn_transport *t, struct outgoing *o, const struct cn_rdma_link *l)
 {
-	uint32_t n = f->next == NULL && f->len <= l->elem ? 1 : pieces_of(f, l->elem);
-	uint32_t need = n > 1 ? n + 1 : 1;
-	struct cn_frame *p = f;
+	struct cn_rdma_header h = {
+		.content = CN_RDMA_FRAME, .stream = CN_RDMA_STREAM_CONNECTED, .to = o->to};
+	uint32_t max = l->elem;
+
+	if (o->sealed != NULL) {
+		return o->sealed;
+	}
+	for (uint32_t i = 0; o->to == CN_TO_ALL && i < t->n_peers; i++) {
+		if (t->peer[i].link != NULL) {
+			max = CN_MIN(max, t->peer[i].link->elem);
+		}
+	}
+	o->sealed = cn_rdma_seal_frame(t, o->frame, h, max);
+	return o->sealed;
+}
+
+static void send_connected(struct cn_transport *t, struct outgoing *o, struct cn_rdma_link *l)
+{
+	bool seals = t->keys->send != NULL;
+	struct cn_frame *p = seals ? seal_connected(t, o, l) : o->frame;
 	bool sent;
+
+	if (p == NULL) {
+		return;
+	}
+	uint32_t n = p->next == NULL && p->len <= l->elem ? 1 : pieces_of(p, l->elem);
+	bool announced = n > 1 && !seals; /* a sealed piece has the count in its header */
+	uint32_t need = n + announced;
 
 	if (cn_rdma_sq_room(&l->sq) < need) {
 		(void)cn_rdma_rx_reap(t); /* looked at below */
@@ -135,7 +187,7 @@ static void send_connected(struct cn_transport *t, struct cn_frame *f, struct cn
 		return;
 	}
 	cn_dassert(n <= CN_RDMA_PIECES_MAX);
-	if (n > 1 && !cn_rdma_sq_word(t, &l->sq, CN_RDMA_WORD_PIECES | n)) {
+	if (announced && !cn_rdma_sq_word(t, &l->sq, CN_RDMA_WORD_PIECES | n)) {
 		return;
 	}
 	l->sq.inside = n > 1;
@@ -145,7 +197,7 @@ static void send_connected(struct cn_transport *t, struct cn_frame *f, struct cn
 	} while (p != NULL && sent);
 	l->sq.inside = false;
 	if (sent) {
-		count_sent(t, f, &t->rdma.tx_rc);
+		count_sent(t, o->frame, &t->rdma.tx_rc);
 	} else if (n > 1) {
 		cn_rdma_sq_fail(t, &l->sq); /* the other side has a beginning without an end */
 	}
@@ -155,12 +207,44 @@ static void send_connected(struct cn_transport *t, struct cn_frame *f, struct cn
 static void flush(struct cn_transport *t)
 {
 	cn_rdma_sq_flush(t);
+	if (t->sealer.taken != NULL) {
+		cn_rdma_seal_release(t);
+	}
 	for (uint32_t i = 0; i < t->n_peers; i++) {
 		struct cn_rdma_link *l = t->peer[i].link;
 		if (l != NULL && l->sq.failed) {
 			cn_rdma_link_fail(t, l);
 		}
 	}
+}
+
+/** Adds a sealed message that is no frame. @return false: no room, or no buffer */
+static bool send_sealed(
+	struct cn_transport *t, struct cn_rdma_link *l, uint8_t content, void *data, uint32_t len)
+{
+	struct cn_rdma_header h = {
+		.content = content, .stream = CN_RDMA_STREAM_CONNECTED, .to = l->node};
+	const struct cn_frame f = {.data = data, .len = len, .total = len};
+	struct cn_frame *m =
+		cn_rdma_sq_room(&l->sq) != 0 ? cn_rdma_seal_frame(t, &f, h, l->elem) : NULL;
+
+	return m != NULL && cn_rdma_sq_add(t, &l->sq, m, 0) != NULL;
+}
+
+void cn_rdma_tx_greeting(struct cn_transport *t, struct cn_rdma_link *l, void *data, uint32_t len)
+{
+	/* If it is lost, the connection is made anew at its deadline. */
+	(void)send_sealed(t, l, CN_RDMA_GREETING, data, len);
+	flush(t);
+}
+
+static bool send_word(struct cn_transport *t, struct cn_rdma_link *l, uint32_t word)
+{
+	uint32_t bytes = htonl(word);
+
+	return t->keys->send != NULL
+		       ? send_sealed(t, l, CN_RDMA_WORD, &bytes, sizeof bytes)
+		       : cn_rdma_sq_room(&l->sq) != 0 && cn_rdma_sq_word(t, &l->sq, word);
 }
 
 static enum cn_rdma_hears hears(const struct cn_transport *t, const struct cn_rdma_peer *p)
@@ -180,8 +264,7 @@ void cn_rdma_tx_group(struct cn_transport *t)
 		if (l == NULL || l->told == hear) {
 			continue;
 		}
-		if (cn_rdma_sq_room(&l->sq) != 0 &&
-			cn_rdma_sq_word(t, &l->sq, CN_RDMA_WORD_GROUP | (uint32_t)hear)) {
+		if (send_word(t, l, CN_RDMA_WORD_GROUP | (uint32_t)hear)) {
 			l->told = hear;
 		} else {
 			t->untold = true; /* later, then */
@@ -193,17 +276,17 @@ void cn_rdma_tx_group(struct cn_transport *t)
 /* Frames. */
 
 /** @return false: not enough room for it now */
-static bool send_to(struct cn_transport *t, struct cn_frame *f, struct cn_rdma_peer *p)
+static bool send_to(struct cn_transport *t, struct outgoing *o, struct cn_rdma_peer *p)
 {
 	if (p->link != NULL) {
-		send_connected(t, f, p->link);
+		send_connected(t, o, p->link);
 		return true;
 	}
-	if (!p->known || p->ah == NULL || f->total > p->mtu || f->total > t->face.mtu) {
+	if (!p->known || p->ah == NULL || datagram_len(t, o->frame) > CN_MIN(p->mtu, t->face.mtu)) {
 		t->rdma.tx_drop_unreachable++;
 		return true;
 	}
-	return send_datagram(t, f, p->ah, p->ud_qpn, RDMA_UDP_QKEY);
+	return send_datagram(t, o, p->ah, p->ud_qpn, RDMA_UDP_QKEY);
 }
 
 static bool all_connected(const struct cn_transport *t)
@@ -218,7 +301,7 @@ static bool all_connected(const struct cn_transport *t)
 
 static bool suits_group(const struct cn_transport *t, const struct cn_frame *f)
 {
-	return t->group != NULL && f->total <= t->datagram &&
+	return t->group != NULL && datagram_len(t, f) <= t->datagram &&
 	       (t->port->multicast ||
 		       (cn_vital_class(f->data, f->len) == CN_POOL_RESERVE && !all_connected(t)));
 }
@@ -226,13 +309,14 @@ static bool suits_group(const struct cn_transport *t, const struct cn_frame *f)
 /** @return false: not enough room for it now */
 static bool send_all(struct cn_transport *t, struct cn_frame *f)
 {
+	struct outgoing o = {.frame = f, .to = CN_TO_ALL};
 	bool group = suits_group(t, f);
 	struct ibv_ah *ah = t->group;
 
 	if (t->group_control != NULL && cn_vital_class(f->data, f->len) == CN_POOL_RESERVE) {
 		ah = t->group_control;
 	}
-	if (group && !send_datagram(t, f, ah, t->group_qpn, t->group_qkey)) {
+	if (group && !send_datagram(t, &o, ah, t->group_qpn, t->group_qkey)) {
 		return false;
 	}
 	for (uint32_t i = 0; i < t->n_peers; i++) {
@@ -240,7 +324,7 @@ static bool send_all(struct cn_transport *t, struct cn_frame *f)
 		if (group && (!p->known || (p->in_group && t->port->multicast))) {
 			continue;
 		}
-		if (!send_to(t, f, p)) {
+		if (!send_to(t, &o, p)) {
 			/* Some have got it: the others lose it rather than those get it twice. */
 			t->rdma.tx_drop_full++;
 		}
@@ -265,7 +349,7 @@ void cn_rdma_tx_token(struct cn_transport *t)
 		t->stats.tx_down++;
 	} else if (p == NULL) {
 		t->stats.tx_no_peer++;
-	} else if (!send_to(t, &f, p)) {
+	} else if (!send_to(t, &(struct outgoing){.frame = &f, .to = k->to}, p)) {
 		t->rdma.tx_drop_full++;
 	}
 	flush(t);
@@ -316,7 +400,7 @@ static bool send_one(struct cn_transport *t, const struct cn_tx *tx)
 		return p == NULL ||
 		       (p->link != NULL && !cn_vital_is_detector(tx->frame) &&
 			       hold_token(t, tx->frame, tx->to)) ||
-		       send_to(t, tx->frame, p);
+		       send_to(t, &(struct outgoing){.frame = tx->frame, .to = tx->to}, p);
 	}
 	if (tx->to == t->conf.me || (tx->to == CN_TO_ALL && tx->loop)) {
 		t->stats.rx_drop_nobuf += !cn_loop_put(&t->loop, t->conf.pool, tx->frame);

@@ -21,6 +21,7 @@ struct bed_node bed[FABRIC_HOSTS];
 cn_ns bed_now;
 const struct cn_transport_ops *bed_ops;
 struct cn_rdma_conf bed_conf;
+struct cn_keyring bed_keys[FABRIC_HOSTS];
 uint32_t bed_netmtu;
 bool bed_detector;
 uint32_t bed_frames;
@@ -43,6 +44,7 @@ void bed_reset(void)
 {
 	fabric_reset();
 	memset(bed, 0, sizeof bed);
+	memset(bed_keys, 0, sizeof bed_keys);
 	bed_now = CN_SEC(1);
 	bed_ops = cn_rdma_ops;
 	bed_netmtu = 0;
@@ -61,6 +63,23 @@ void bed_reset(void)
 	cn_rdma_open_verbs(&fabric_verbs);
 }
 
+struct cn_crypto_key *bed_key(enum cn_crypto_cipher cipher, enum cn_crypto_hash hash, uint8_t value)
+{
+	uint8_t bytes[CN_CRYPTO_KEY_MIN];
+	struct cn_crypto_key *key = NULL;
+
+	memset(bytes, value, sizeof bytes);
+	assert_int_equal(cn_crypto_key_alloc(cipher, hash, bytes, sizeof bytes, &key), 0);
+	return key;
+}
+
+void bed_share_key(uint8_t value)
+{
+	for (uint32_t i = 0; i < FABRIC_HOSTS; i++) {
+		bed_keys[i].send = bed_key(CN_CIPHER_AES256, CN_HASH_SHA256, value);
+	}
+}
+
 int bed_open(uint32_t node, uint32_t n)
 {
 	struct bed_node *b = &bed[node - 1];
@@ -75,6 +94,7 @@ int bed_open(uint32_t node, uint32_t n)
 		.netmtu = bed_netmtu,
 		.peers = peers,
 		.n_peers = n,
+		.keyring = &bed_keys[node - 1],
 		.rdma = &bed_conf};
 	int rc;
 
@@ -150,6 +170,9 @@ void bed_end(void)
 {
 	for (uint32_t i = 1; i <= FABRIC_HOSTS; i++) {
 		bed_close(i);
+		cn_crypto_key_free(bed_keys[i - 1].send);
+		cn_crypto_key_free(bed_keys[i - 1].other);
+		bed_keys[i - 1] = (struct cn_keyring){0};
 	}
 	assert_int_equal(fabric.n_open, 0);
 }

@@ -28,6 +28,8 @@ extern cn_ns bed_now;
 extern const struct cn_transport_ops *bed_ops;
 /** Settings of the next node to be opened; filled by bed_reset(). */
 extern struct cn_rdma_conf bed_conf;
+/** The nodes' keys, by host. They outlive a node; bed_end() frees them. */
+extern struct cn_keyring bed_keys[FABRIC_HOSTS];
 extern uint32_t bed_netmtu;
 extern bool bed_detector;
 extern uint32_t bed_frames;
@@ -40,6 +42,11 @@ struct CMUnitTest;
 int bed_run(const struct CMUnitTest *tests, size_t n);
 /** Forgets everything; the fabric too. */
 void bed_reset(void);
+/** @return a key whose bytes all have this value */
+struct cn_crypto_key *bed_key(
+	enum cn_crypto_cipher cipher, enum cn_crypto_hash hash, uint8_t value);
+/** Gives all nodes the same key, for aes256 and sha256. */
+void bed_share_key(uint8_t value);
 /** Opens node 1 to FABRIC_HOSTS in a cluster of n. @return as open() */
 int bed_open(uint32_t node, uint32_t n);
 /** Opens a cluster and connects it. */

@@ -72,6 +72,9 @@ bool fabric_receive(struct fake_qp *q, const struct packet *p, uint32_t from)
 		put_head(to, from);
 	}
 	memcpy(to + head, p->data, p->len);
+	if (fabric.tap != NULL) {
+		fabric.tap(q->host, head != 0, to + head, p->len);
+	}
 	add_completion(q->cq, &(struct ibv_wc){.wr_id = s->id[0],
 				      .opcode = IBV_WC_RECV,
 				      .byte_len = head + p->len,

@@ -91,6 +91,65 @@ static void ring__infiniband__forms_and_delivers(void **state)
 	form_and_send(CN_RDMA_DATA_AUTO);
 }
 
+/** Takes all nodes through a key change under load, each step on one node after the other. */
+static void change_key(enum cn_crypto_cipher cipher, enum cn_crypto_hash hash, uint8_t value)
+{
+	for (uint32_t step = 0; step < 3 * RING_NODES; step++) {
+		struct cn_keyring *keys = &bed_keys[step % RING_NODES];
+
+		if (step < RING_NODES) {
+			assert_null(cn_keyring_install(
+				keys, hash != CN_HASH_NONE ? bed_key(cipher, hash, value) : NULL));
+		} else if (step < 2 * RING_NODES) {
+			cn_keyring_switch(keys);
+		} else {
+			cn_crypto_key_free(cn_keyring_retire(keys));
+		}
+		load(10);
+		for (uint32_t i = 0; i < 8; i++) {
+			ring_turn(CN_US(100));
+		}
+	}
+}
+
+static void form_and_change_keys(enum cn_rdma_data data)
+{
+	ring_open(data);
+	change_key(CN_CIPHER_AES256, CN_HASH_SHA256, 1);
+	change_key(CN_CIPHER_AES128, CN_HASH_SHA512, 2);
+	change_key(CN_CIPHER_NONE, CN_HASH_NONE, 0);
+	change_key(CN_CIPHER_NONE, CN_HASH_SHA1, 3);
+	ring_drain();
+	check_logs_equal(RING_NODES * 4 * 90); /* all in the first ring */
+	for (uint32_t sender = 1; sender <= RING_NODES; sender++) {
+		check_complete(&ring[0], sender);
+	}
+	assert_true(ring_counter("rdma.tx_sealed") != 0);
+	assert_int_equal(ring_counter("rdma.rx_drop_auth"), 0);
+	assert_int_equal(ring_counter("rdma.rx_drop_replay"), 0);
+	assert_int_equal(ring_counter("rdma.cm_lost"), 0);
+	ring_close();
+}
+
+static void ring__keys_change_under_load__nothing_is_lost(void **state)
+{
+	(void)state;
+	form_and_change_keys(CN_RDMA_DATA_MULTICAST);
+	bed_reset();
+	form_and_change_keys(CN_RDMA_DATA_RC);
+}
+
+static void ring__with_a_key__forms_and_delivers(void **state)
+{
+	(void)state;
+	bed_share_key(1);
+	form_and_send(CN_RDMA_DATA_MULTICAST);
+	bed_reset();
+	bed_share_key(1);
+	fabric.iwarp = true;
+	form_and_send(CN_RDMA_DATA_AUTO);
+}
+
 /** The token could make a rotation for every datagram that leaves. */
 static void token__overtakes_datagrams__nothing_retransmitted(void **state)
 {
@@ -154,6 +213,8 @@ int main(void)
 		cmocka_unit_test_setup(ring__connections__forms_and_delivers, set_up),
 		cmocka_unit_test_setup(ring__iwarp__forms_and_delivers, set_up),
 		cmocka_unit_test_setup(ring__infiniband__forms_and_delivers, set_up),
+		cmocka_unit_test_setup(ring__with_a_key__forms_and_delivers, set_up),
+		cmocka_unit_test_setup(ring__keys_change_under_load__nothing_is_lost, set_up),
 		cmocka_unit_test_setup(token__overtakes_datagrams__nothing_retransmitted, set_up),
 		cmocka_unit_test_setup(device__reset_under_multicast_load__node_returns, set_up),
 		cmocka_unit_test_setup(device__reset_under_connection_load__node_returns, set_up),

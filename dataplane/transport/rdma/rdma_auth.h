@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Authentication of connections. A hello has no tag, so with a key it is only a claim. The new
+ * connection carries nothing but greetings, and replaces no older one, until the peer has returned
+ * our random challenge in a sealed greeting. That greeting also confirms the hello, and tells the
+ * peer's epoch and numbers (rdma_seal.h).
+ *
+ * Both sides greet as soon as they can send. A greeting says whether its sender still waits for its
+ * challenge; if so, it is answered.
+ */
+#ifndef CN_RDMA_AUTH_H
+#define CN_RDMA_AUTH_H
+
+#include "dataplane/transport/rdma/rdma.h"
+
+/** @return whether peers have to authenticate, as of the last review. @role any */
+static inline bool cn_rdma_auth_required(const struct cn_transport *t)
+{
+	return __atomic_load_n(&t->auth_required, __ATOMIC_RELAXED);
+}
+
+/** Takes the keyring of the transport's settings. @role control, before the other threads */
+void cn_rdma_auth_init(struct cn_transport *t);
+
+/** A connection can send: greets its peer, and uses it unless that has to wait. @role data */
+void cn_rdma_auth_begin(struct cn_transport *t, struct cn_rdma_link *l);
+
+/** Takes a greeting whose tag and header are valid. @role data */
+void cn_rdma_auth_greeting(struct cn_transport *t, struct cn_rdma_link *l,
+	const struct cn_rdma_header *h, const struct cn_crypto_buf *content);
+
+/** @return true: the keyring has changed since the last review. @role data */
+static inline bool cn_rdma_auth_due(const struct cn_transport *t)
+{
+	return t->keys->generation != t->keys_seen.generation ||
+	       t->keys->phase != t->keys_seen.phase || t->keys->other != t->keys_seen.other;
+}
+
+/** Adapts the connections to the keyring; they may date from a time without a key. @role data */
+void cn_rdma_auth_review(struct cn_transport *t);
+
+#endif

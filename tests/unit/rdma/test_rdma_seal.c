@@ -1,0 +1,334 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The RDMA transport with a key, on the fake fabric: what travels is sealed, and what has no valid
+ * tag, or came before, has no effect.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "dataplane/transport/rdma/rdma_hello.h"
+#include "tests/unit/rdma/bed.h"
+
+#include <arpa/inet.h>
+#include <string.h>
+
+#define VALUE 0x5aU
+
+/** What node 2 has received. */
+static struct {
+	uint32_t n;
+	struct recorded {
+		bool datagram;
+		uint32_t len;
+		uint8_t data[CN_POOL_ELEM];
+	} message[64];
+} tape;
+
+static void record(uint32_t host, bool datagram, uint8_t *data, uint32_t len)
+{
+	if (host == 1) {
+		assert_true(tape.n < CN_ARRAY_LEN(tape.message) && len <= CN_POOL_ELEM);
+		struct recorded *m = &tape.message[tape.n++];
+		m->datagram = datagram;
+		m->len = len;
+		memcpy(m->data, data, len);
+	}
+}
+
+/** Gives node 2 the tape again, as from node 1. */
+static void play(void)
+{
+	fabric.tap = NULL;
+	for (uint32_t i = 0; i < tape.n; i++) {
+		const struct recorded *m = &tape.message[i];
+		if (m->datagram) {
+			fabric_inject(0, 1, m->data, m->len, true, 1);
+		} else {
+			fabric_inject_rc(1, m->data, m->len);
+		}
+		bed_turn(1);
+	}
+}
+
+static int set_up(void **state)
+{
+	(void)state;
+	bed_reset();
+	bed_share_key(1);
+	tape.n = 0;
+	return 0;
+}
+
+static int tear_down(void **state)
+{
+	(void)state;
+	bed_end();
+	return 0;
+}
+
+/** Node 1 sends a frame, and node 2 gets exactly that. */
+static void pass(uint32_t to, uint32_t len)
+{
+	assert_int_equal(bed_send(1, to, len, VALUE), 1);
+	bed_turn(2);
+	bed_expect(2, len, VALUE);
+}
+
+static void pass_each_kind(void)
+{
+	pass(CN_TO_ALL, 300);
+	pass(2, 100);
+	pass(2, 5000);
+}
+
+static void send__any_length__arrives_whole(void **state)
+{
+	struct cn_transport_caps caps;
+
+	(void)state;
+	bed_form(3, CN_RDMA_DATA_MULTICAST);
+	bed_ops->caps(bed[0].t, &caps);
+	uint32_t fits = caps.mcast_max + CN_FRAME_ENCAPSULATION;
+	const uint32_t lens[] = {1, 4, fits, fits + 1, CN_POOL_ELEM, CN_FRAME_MAX};
+
+	for (uint32_t i = 0; i < CN_ARRAY_LEN(lens); i++) {
+		pass(2, lens[i]);
+		pass(CN_TO_ALL, lens[i]);
+		bed_expect(3, lens[i], VALUE);
+	}
+	assert_int_equal(bed[0].t->rdma.tx_group, 3);
+	for (uint32_t node = 1; node <= 3; node++) {
+		bed_nothing_leaked(node);
+	}
+}
+
+static void send__with_a_cipher__shows_nothing_on_the_wire(void **state)
+{
+	static const uint8_t run[8] = {VALUE, VALUE, VALUE, VALUE, VALUE, VALUE, VALUE, VALUE};
+
+	(void)state;
+	fabric.tap = record;
+	bed_form(2, CN_RDMA_DATA_MULTICAST);
+	pass_each_kind();
+	assert_true(tape.n >= 5);
+	for (uint32_t i = 0; i < tape.n; i++) {
+		assert_true(tape.message[i].len > CN_RDMA_SEAL_HEADER);
+		assert_null(memmem(tape.message[i].data, tape.message[i].len, run, sizeof run));
+	}
+}
+
+static void receive__without_a_valid_tag__changes_nothing(void **state)
+{
+	const uint32_t words[] = {htonl(CN_RDMA_WORD_PIECES | 3),
+		htonl(CN_RDMA_WORD_GROUP | CN_RDMA_HEARS_NOTHING), 0};
+	uint8_t frame[200] = {0};
+
+	(void)state;
+	bed_form(2, CN_RDMA_DATA_MULTICAST);
+	for (uint32_t i = 0; i < CN_ARRAY_LEN(words); i++) {
+		fabric_inject_rc(1, &words[i], sizeof words[i]);
+	}
+	fabric_inject_rc(1, frame, 0);
+	fabric_inject_rc(1, frame, sizeof frame);
+	fabric_inject(0, 1, frame, sizeof frame, true, 1);
+	bed_turn(2);
+	assert_int_equal(bed[1].t->rdma.rx_drop_auth, 6);
+	assert_int_equal(bed[1].n_got, 0);
+	assert_true(bed[1].t->peer[0].in_group && !bed[1].t->peer[0].unheard);
+	assert_int_equal(bed[1].t->cm.stats.cm_lost, 0);
+	pass_each_kind();
+}
+
+static void damage_second(uint32_t host, bool datagram, uint8_t *data, uint32_t len)
+{
+	(void)host;
+	(void)datagram;
+	data[len / 2] ^= ++tape.n == 2;
+}
+
+static void receive__a_piece_is_damaged__only_its_frame_is_lost(void **state)
+{
+	(void)state;
+	bed_form(2, CN_RDMA_DATA_RC);
+	fabric.tap = damage_second;
+	assert_int_equal(bed_send(1, 2, 7000, 1), 1);
+	pass(2, 5000);
+	assert_int_equal(bed[1].t->rdma.rx_drop_auth, 1);
+	bed_nothing_leaked(2);
+}
+
+static void receive__recorded_run__is_refused_also_after_restarts(void **state)
+{
+	(void)state;
+	fabric.tap = record;
+	bed_form(2, CN_RDMA_DATA_MULTICAST);
+	pass_each_kind();
+	for (uint32_t node = 0; node <= 2; node++) {
+		if (node != 0) {
+			bed_close(node);
+			assert_int_equal(bed_open(node, 2), 0);
+			bed_turn(1500);
+		}
+		uint64_t before = bed[1].t->rdma.rx_drop_replay;
+		play();
+		assert_int_equal(bed[1].n_got, 0);
+		assert_true(bed[1].t->rdma.rx_drop_replay >= before + 5);
+		pass_each_kind();
+	}
+}
+
+static void receive__recorded_before_the_receiver_restarted__is_refused(void **state)
+{
+	(void)state;
+	bed_form(2, CN_RDMA_DATA_MULTICAST);
+	fabric.tap = record;
+	pass_each_kind();
+	fabric.tap = NULL;
+	bed_close(2);
+	assert_int_equal(bed_open(2, 2), 0);
+	bed_turn(1500);
+	play();
+	assert_int_equal(bed[1].n_got, 0);
+	assert_int_equal(bed[1].t->rdma.rx_drop_replay, tape.n);
+	pass_each_kind();
+}
+
+static void receive__sealed_by_or_for_another_node__is_refused(void **state)
+{
+	(void)state;
+	bed_form(3, CN_RDMA_DATA_MULTICAST);
+	fabric.tap = record;
+	assert_int_equal(bed_send(3, CN_TO_ALL, 100, VALUE), 1);
+	bed_turn(1);
+	bed_expect(2, 100, VALUE);
+	pass(2, 100);
+	fabric.tap = NULL;
+	fabric_inject(0, 1, tape.message[0].data, tape.message[0].len, true, 1);
+	fabric_inject(0, 2, tape.message[1].data, tape.message[1].len, true, 1);
+	bed_turn(1);
+	assert_int_equal(bed[1].n_got + bed[2].n_got, 0);
+	assert_int_equal(bed[1].t->rdma.rx_drop_header, 1);
+	assert_int_equal(bed[2].t->rdma.rx_drop_header, 1);
+}
+
+static void connect__request_in_a_peers_name__leaves_its_connection_alone(void **state)
+{
+	struct cn_rdma_hello hello;
+
+	(void)state;
+	bed_form(2, CN_RDMA_DATA_MULTICAST);
+	const struct cn_rdma_peer before = bed[1].t->peer[0];
+
+	cn_rdma_hello_write(&bed[0].t->cm, &hello);
+	hello.mtu = htonl(256);
+	hello.ud_qpn = htonl(77);
+	for (uint32_t i = 0; i < 2; i++) {
+		fabric_request(0, 1, &hello, sizeof hello);
+		bed_turn(5);
+		assert_non_null(bed[1].t->cm.conn[0].successor);
+	}
+	bed_turn(1200);
+	assert_null(bed[1].t->cm.conn[0].successor);
+	assert_ptr_equal(bed[1].t->peer[0].link, before.link);
+	assert_int_equal(bed[1].t->peer[0].ud_qpn, before.ud_qpn);
+	assert_int_equal(bed[1].t->datagram, before.mtu);
+	assert_int_equal(bed[0].t->cm.stats.cm_lost, 0);
+	pass_each_kind();
+}
+
+/** Node 2 knows nothing of node 1's end, and still has the old connection. */
+static void connect__peer_restarted_unnoticed__is_replaced_once_authenticated(void **state)
+{
+	(void)state;
+	bed_form(2, CN_RDMA_DATA_RC);
+	fabric.cut[0] = true;
+	bed_close(1);
+	fabric.cut[0] = false;
+	assert_int_equal(bed_connected(2), 1);
+	assert_int_equal(bed_open(1, 2), 0);
+	bed_turn(1500);
+	assert_int_equal(bed[1].t->cm.stats.cm_established, 2);
+	assert_null(bed[1].t->cm.conn[0].successor);
+	pass_each_kind();
+	bed_nothing_leaked(2);
+}
+
+static void connect__other_key__is_never_used_and_logged_once(void **state)
+{
+	char line[CN_RDMA_REPORT_LEN];
+
+	(void)state;
+	cn_crypto_key_free(bed_keys[1].send);
+	bed_keys[1].send = bed_key(CN_CIPHER_AES256, CN_HASH_SHA256, 2);
+	assert_int_equal(bed_open(1, 2), 0);
+	assert_int_equal(bed_open(2, 2), 0);
+	for (uint32_t i = 0; i < 35; i++) {
+		assert_int_equal(bed_send(1, CN_TO_ALL, 100, VALUE), 1);
+		bed_turn(100);
+		assert_int_equal(bed_connected(1) + bed_connected(2) + bed[1].n_got, 0);
+	}
+	assert_true(bed[0].t->cm.stats.cm_unauthentic >= 2);
+	assert_true(bed_ops->next_log(bed[0].t, line, sizeof line));
+	assert_non_null(strstr(line, "with node 2 was not authenticated"));
+	assert_false(bed_ops->next_log(bed[0].t, line, sizeof line));
+
+	assert_null(cn_keyring_install(&bed_keys[1], bed_key(CN_CIPHER_AES256, CN_HASH_SHA256, 1)));
+	cn_keyring_switch(&bed_keys[1]);
+	bed_turn(1500);
+	pass_each_kind();
+}
+
+static void lost__peer_disconnects__is_no_suspicion(void **state)
+{
+	(void)state;
+	bed_form(2, CN_RDMA_DATA_RC);
+	bed_kill(1);
+	bed_turn(10);
+	assert_int_equal(bed_connected(2), 0);
+	assert_int_equal(bed[1].n_lost, 0);
+}
+
+static void accept__numbers_in_any_order__each_once_within_the_window(void **state)
+{
+	static const struct {
+		uint64_t number;
+		bool accepted;
+	} steps[] = {{10, false}, {3, false}, {12, true}, {11, true}, {11, false}, {76, true},
+		{13, true}, {12, false}, {1000, true}, {936, false}, {937, true}, {1000, false}};
+	const uint64_t known[CN_RDMA_STREAM_N] = {10};
+	struct cn_rdma_replay r = {0};
+
+	(void)state;
+	cn_rdma_seal_expect(&r, 7, known);
+	for (uint32_t i = 0; i < CN_ARRAY_LEN(steps); i++) {
+		struct cn_rdma_header h = {.epoch = 7, .number = steps[i].number};
+		assert_int_equal(cn_rdma_seal_accept(&r, &h), steps[i].accepted);
+	}
+	assert_false(cn_rdma_seal_accept(&r, &(struct cn_rdma_header){.epoch = 8, .number = 2000}));
+}
+
+#define CASE(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		CASE(send__any_length__arrives_whole),
+		CASE(send__with_a_cipher__shows_nothing_on_the_wire),
+		CASE(receive__without_a_valid_tag__changes_nothing),
+		CASE(receive__a_piece_is_damaged__only_its_frame_is_lost),
+		CASE(receive__recorded_run__is_refused_also_after_restarts),
+		CASE(receive__recorded_before_the_receiver_restarted__is_refused),
+		CASE(receive__sealed_by_or_for_another_node__is_refused),
+		CASE(connect__request_in_a_peers_name__leaves_its_connection_alone),
+		CASE(connect__peer_restarted_unnoticed__is_replaced_once_authenticated),
+		CASE(connect__other_key__is_never_used_and_logged_once),
+		CASE(lost__peer_disconnects__is_no_suspicion),
+		CASE(accept__numbers_in_any_order__each_once_within_the_window),
+	};
+
+	return BED_RUN(tests);
+}

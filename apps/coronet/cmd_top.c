@@ -4,6 +4,7 @@
  * anew each time; into a file or a pipe each look is a block of lines.
  */
 #include "apps/coronet/cmd.h"
+#include "apps/coronet/keyboard.h"
 #include "apps/coronet/pages.h"
 #include "apps/coronet/render.h"
 #include "apps/coronet/status_text.h"
@@ -16,7 +17,6 @@
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <time.h>
 #include <unistd.h>
 
 /** A daemon that has written nothing for so long has ended, or hangs: at rest with a long token
@@ -48,14 +48,6 @@ static bool take_options(int argc, char **argv, struct options *ret)
 		}
 	}
 	return optind == argc && ret->interval_s >= 0.1 && ret->interval_s <= 3600;
-}
-
-static void nap(double s)
-{
-	struct timespec ts = {
-		.tv_sec = (time_t)s, .tv_nsec = (long)((s - (double)(time_t)s) * 1e9)};
-
-	(void)nanosleep(&ts, NULL); /* a signal that is caught only shortens it */
 }
 
 /** What is seen at one time. */
@@ -161,10 +153,13 @@ int cn_cmd_top(int argc, char **argv)
 	}
 	bool lives = look(&pages, &from);
 	for (unsigned long n = 0; lives && (o.count == 0 || n < o.count); n++) {
-		nap(o.interval_s);
+		if (cn_keyboard_wait_quit((cn_ns)(o.interval_s * 1e9))) {
+			break;
+		}
 		lives = look(&pages, &to);
 		(void)fputs(terminal ? "\033[H\033[J" : (n != 0 ? "\n" : ""), stdout);
 		show(&pages, &from, &to);
+		(void)fputs(terminal ? "\nPress q to quit.\n" : "", stdout);
 		(void)fflush(stdout);
 		from = to;
 	}

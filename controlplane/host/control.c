@@ -238,6 +238,9 @@ static void serve(struct cn_control *c, enum cn_control_tag tag)
 	case CN_CONTROL_SERVER:
 		serve_clients(c, 0);
 		break;
+	case CN_CONTROL_STATUS_SOCKET:
+		cn_status_socket_serve(c->status_socket);
+		break;
 	case CN_CONTROL_NAMES:
 		c->reload.resolver.at = c->now;
 		break;

@@ -7,8 +7,10 @@
 
 #include "controlplane/host/setup/realtime.h"
 #include "dataplane/core/idle.h"
+#include "ipc-shm/proto/attach.h"
 
 #include <errno.h>
+#include <grp.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -80,6 +82,35 @@ static int open_membership(struct cn_control *c, uint64_t ring_seq)
 	return cn_effects_open(&ec, &cn_control_ring_ops, c, &c->effects);
 }
 
+/** @return the group that may read the status, if this host has it. */
+static gid_t monitoring_group(void)
+{
+	char strings[16384];
+	struct group entry;
+	struct group *found = NULL;
+
+	(void)getgrnam_r(CN_ATTACH_STATUS_GROUP, &entry, strings, sizeof strings, &found);
+	return found != NULL ? found->gr_gid : CN_STATUS_SOCKET_NO_GROUP;
+}
+
+/** The cluster does not depend on its monitoring, so a failure is only logged. */
+static void open_status_socket(struct cn_control *c, const struct cn_server_conf *server)
+{
+	struct epoll_event ev = {.events = EPOLLIN | EPOLLET, .data.u32 = CN_CONTROL_STATUS_SOCKET};
+	int rc = cn_status_socket_open(server, monitoring_group(), &c->status_socket);
+
+	if (rc == 0 && epoll_ctl(c->epfd, EPOLL_CTL_ADD, cn_status_socket_fd(c->status_socket),
+			       &ev) != 0) {
+		rc = -errno;
+	}
+	if (rc != 0) {
+		cn_log(CN_LOG_MAIN, LOG_WARNING,
+			"Cannot open the status socket in %s: %s. `coronet serve` cannot read this "
+			"daemon; remove the cause and restart the daemon.",
+			server->dir, strerrordesc_np(-rc));
+	}
+}
+
 static int open_server(struct cn_control *c)
 {
 	const struct cn_server_page pages[] = {
@@ -99,8 +130,12 @@ static int open_server(struct cn_control *c)
 		.n_pages = CN_ARRAY_LEN(pages),
 		.ops = &cn_control_clients_ops,
 		.env = c};
+	int rc = cn_server_open(&sc, &c->server);
 
-	return cn_server_open(&sc, &c->server);
+	if (rc == 0 && sc.dir != NULL) {
+		open_status_socket(c, &sc);
+	}
+	return rc;
 }
 
 /** Names membership's counters. */
@@ -246,6 +281,7 @@ void cn_control_parts_close(struct cn_control *c)
 	cn_planes_close_desk(&c->planes);
 	cn_office_close(c->office);
 	c->office = NULL;
+	cn_status_socket_close(c->status_socket); /* while the directory is still ours */
 	cn_server_close(c->server);
 	cn_planes_close(&c->planes);
 	cn_reload_fini(&c->reload);

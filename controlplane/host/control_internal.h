@@ -28,6 +28,7 @@
 #include "controlplane/status/status_collect.h"
 #include "controlplane/status/status_page.h"
 #include "ipc-shm/server/server.h"
+#include "ipc-shm/server/status_socket.h"
 #include "rings/base/limits.h"
 
 /** What a descriptor of the loop's epoll is. */
@@ -37,6 +38,7 @@ enum cn_control_tag {
 	CN_CONTROL_REQUEST,
 	CN_CONTROL_STORE,
 	CN_CONTROL_SERVER,
+	CN_CONTROL_STATUS_SOCKET,
 	CN_CONTROL_OFFICE,
 	CN_CONTROL_NAMES,
 	CN_CONTROL_WATCHER
@@ -65,7 +67,8 @@ struct cn_control {
 	struct cn_ring_id_store *store;
 	struct cn_file_health log_health[CN_LOG_SUBSYS_N]; /**< by log file */
 	struct cn_server *server;
-	struct cn_office *office; /**< the engines of this plane */
+	struct cn_status_socket *status_socket; /**< NULL: there is none */
+	struct cn_office *office;               /**< the engines of this plane */
 	struct cn_blackbox *blackbox;
 	struct cn_planes_page status;   /**< struct cn_status_page */
 	struct cn_planes_page counters; /**< struct cn_stats_page, membership's */

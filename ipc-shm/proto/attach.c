@@ -55,8 +55,13 @@ enum cn_cs cn_attach_offer_check(const struct cn_attach_offer *o, unsigned n_fds
 
 int cn_attach_addr(const char *dir, struct cn_attach_addr *ret)
 {
+	return cn_attach_addr_of(dir, CN_ATTACH_SOCKET, ret);
+}
+
+int cn_attach_addr_of(const char *dir, const char *name, struct cn_attach_addr *ret)
+{
 	struct cn_attach_addr a = {.un.sun_family = AF_UNIX, .dirfd = -1};
-	int n = snprintf(a.un.sun_path, sizeof a.un.sun_path, "%s/%s", dir, CN_ATTACH_SOCKET);
+	int n = snprintf(a.un.sun_path, sizeof a.un.sun_path, "%s/%s", dir, name);
 
 	if (n < 0 || (size_t)n >= sizeof a.un.sun_path) {
 		/* An address holds 107 bytes: name the directory by a descriptor instead. */
@@ -64,8 +69,8 @@ int cn_attach_addr(const char *dir, struct cn_attach_addr *ret)
 		if (a.dirfd < 0) {
 			return -errno;
 		}
-		n = snprintf(a.un.sun_path, sizeof a.un.sun_path, "/proc/self/fd/%d/%s", a.dirfd,
-			CN_ATTACH_SOCKET);
+		n = snprintf(
+			a.un.sun_path, sizeof a.un.sun_path, "/proc/self/fd/%d/%s", a.dirfd, name);
 	}
 	a.len = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + (size_t)n + 1);
 	*ret = a;

@@ -57,6 +57,9 @@ enum cn_attach_page {
 #define CN_ATTACH_DIR_DEFAULT "/run/coronet"
 /** Name of the socket in it. */
 #define CN_ATTACH_SOCKET "ipc.sock"
+/** The socket that sends an offer with the pages alone, unasked, and the group that may use it. */
+#define CN_ATTACH_STATUS_SOCKET "status.sock"
+#define CN_ATTACH_STATUS_GROUP  "coronet-monitor"
 
 /** First message of the client. */
 struct cn_attach_hello {
@@ -137,6 +140,9 @@ struct cn_attach_addr {
  * @role any
  */
 CN_MUST_CHECK int cn_attach_addr(const char *dir, struct cn_attach_addr *ret);
+
+/** The same for the socket with that name. @return as cn_attach_addr(). @role any */
+CN_MUST_CHECK int cn_attach_addr_of(const char *dir, const char *name, struct cn_attach_addr *ret);
 
 /**
  * The runtime directory of the daemon to use: the environment's, unless the process runs with

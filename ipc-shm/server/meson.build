@@ -10,6 +10,7 @@ ipc_server_lib = static_library('ipc_server',
   'report.c',
   'server.c',
   'session.c',
+  'status_socket.c',
   'watermark.c',
   include_directories: root_inc,
   dependencies: [dep_ipc_proto, dep_rings])

@@ -116,6 +116,7 @@ static void op_done(void *env, enum cn_out_set set)
 		c->conf.delivery->sync_sent(c->conf.delivery_env);
 	} else {
 		c->conf.source->sent(c->conf.source_env);
+		c->probe.sent = true;
 	}
 }
 
@@ -532,8 +533,10 @@ static void lend_slot(struct cn_core *c)
 /** Tells the ordering core of waiting messages: it sends them, or asks for the token. */
 static void kick(struct cn_core *c)
 {
-	if (c->conf.source->backlog(c->conf.source_env) != 0 ||
-		c->conf.delivery->sync_backlog(c->conf.delivery_env) != 0) {
+	if (c->conf.source->backlog(c->conf.source_env) != 0) {
+		cn_latency_queued(&c->probe, c->now);
+		cn_totem_kick(c->totem, c->now);
+	} else if (c->conf.delivery->sync_backlog(c->conf.delivery_env) != 0) {
 		cn_totem_kick(c->totem, c->now);
 	}
 }
@@ -598,6 +601,23 @@ static bool is_in_doubt(const struct cn_core *c)
 	       (c->detector != NULL && cn_detector_misses_multicast(c->detector));
 }
 
+/** Runs when frames and wake-ups are out, so that no message waits for it. */
+static void count_latencies(struct cn_core *c)
+{
+	struct cn_latency *l = c->conf.latency;
+
+	if (c->totem_stats->rotation_ns != c->token_interval) {
+		c->token_interval = c->totem_stats->rotation_ns;
+		cn_durations_add(&l->token, c->token_interval);
+	}
+	if (c->probe.stage != CN_LATENCY_IDLE &&
+		cn_latency_follow(&c->probe, cn_totem_ring(c->totem),
+			c->conf.source->backlog(c->conf.source_env) != 0)) {
+		cn_durations_add(
+			&l->delivery, (c->reads_clock ? cn_clock_now() : c->now) - c->probe.began);
+	}
+}
+
 uint32_t cn_core_step(struct cn_core *c, cn_ns now)
 {
 	uint32_t work = 0;
@@ -626,6 +646,9 @@ uint32_t cn_core_step(struct cn_core *c, cn_ns now)
 	work += show_and_flush(c); /* a frame to ourselves can be received now */
 	if (now >= c->slot_at) {
 		lend_slot(c);
+	}
+	if (work != 0 && c->conf.latency != NULL) {
+		count_latencies(c);
 	}
 	c->stats.steps++;
 	c->stats.busy_steps += work != 0;
@@ -721,6 +744,7 @@ int cn_core_open(const struct cn_core_conf *conf, struct cn_core **ret)
 	c->split_above = UINT32_MAX;
 	c->pacer.rate_mbit = conf->totem.pacing_mbit;
 	c->totem = cn_totem_init(c->totem_mem, &conf->totem, &totem_ops, c);
+	c->totem_stats = cn_totem_stats(c->totem);
 	*ret = c;
 	return 0;
 }

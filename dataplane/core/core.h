@@ -20,6 +20,7 @@
 
 struct cn_core;
 struct cn_demotion;
+struct cn_latency;
 struct cn_recorder;
 struct cn_snapshots;
 struct cn_pool;
@@ -94,6 +95,7 @@ struct cn_core_conf {
 	struct cn_recorder *recorder;   /**< or NULL */
 	struct cn_snapshots *snapshots; /**< where the detector's matrix is published; or NULL */
 	struct cn_stats_page *page;     /**< where the counters are published; or NULL */
+	struct cn_latency *latency;     /**< where latencies are counted; or NULL */
 	enum cn_idle idle;
 	cn_ns linger_ns;              /**< CN_IDLE_BLOCK: busy-poll for so long before sleeping */
 	struct cn_demotion *demotion; /**< for a real-time thread that busy-polls; else NULL */

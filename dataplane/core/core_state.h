@@ -7,6 +7,7 @@
 
 #include "dataplane/core/copies.h"
 #include "dataplane/core/core.h"
+#include "dataplane/core/latency.h"
 #include "dataplane/core/pacer.h"
 #include "dataplane/totem/wire.h"
 #include "rings/base/assert.h"
@@ -37,6 +38,9 @@ struct cn_core {
 	bool link_up;
 	bool alone;     /**< the ring has one member */
 	bool has_links; /**< the transport has several: a message may come more than once */
+	struct cn_latency_probe probe;
+	const struct cn_totem_stats *totem_stats;
+	cn_ns token_interval; /**< the last that was counted */
 	uint32_t n_outbox;
 	struct cn_tx outbox[OUTBOX_CAP];
 	struct cn_pacer pacer;

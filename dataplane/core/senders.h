@@ -7,6 +7,7 @@
 #ifndef CN_SENDERS_H
 #define CN_SENDERS_H
 
+#include "dataplane/core/latency.h"
 #include "dataplane/totem/totem.h"
 #include "rings/base/limits.h"
 #include "rings/base/stats_page.h"
@@ -32,6 +33,7 @@ struct cn_senders {
 struct cn_senders_page {
 	struct cn_stats_page stats;
 	struct cn_senders senders;
+	struct cn_latency latency;
 } __attribute__((aligned(4096)));
 
 /**

@@ -503,6 +503,7 @@ static int open_core(struct cn_planes *p)
 		.source_env = p->desk,
 		.recorder = p->recorder_data,
 		.page = p->stats.map.base,
+		.latency = &((struct cn_senders_page *)p->stats.map.base)->latency,
 		.idle = idle_of(p->conf),
 		.linger_ns = CN_US(p->conf->totem.busy_poll_us),
 		.demotion = p->demotion,

@@ -42,6 +42,9 @@ static void op_trace(void *env, const struct cn_memb_trace *trace)
 		c->planes.recorder_control, c->now, CN_REC_STATE, t->state, t->cause, t->a);
 	cn_membership_log_state(t);
 	cn_status_collect_cause(&c->report, t);
+	if (t->from == CN_STATE_OPERATIONAL || t->from == CN_STATE_START) {
+		c->report.forming_ns = c->now;
+	}
 	c->status_at = c->now;
 }
 

@@ -10,6 +10,7 @@
 #ifndef CN_STATUS_H
 #define CN_STATUS_H
 
+#include "controlplane/status/status_history.h"
 #include "controlplane/status/status_matrix.h"
 #include "rings/base/bits.h"
 #include "rings/base/limits.h"
@@ -205,6 +206,7 @@ struct cn_status {
 	uint32_t n_peers;                             /**< 0: there is no failure detector */
 	struct cn_status_peer peer[CN_NODES_MAX];     /**< [n_peers] by ascending id */
 	struct cn_status_path path[CN_NODES_MAX * CN_NODES_MAX]; /**< see cn_status_path() */
+	struct cn_status_history history;
 };
 
 /** Where the fields behind the strings begin. */
@@ -230,11 +232,9 @@ struct cn_status_str cn_status_add_str(struct cn_status *s, const char *text);
 const char *cn_status_str(const struct cn_status *s, struct cn_status_str str);
 
 /**
- * Checks a status that came from another process. If it passes, counts may bound loops and enums
- * may index tables.
+ * Checks another process's status. If it passes, counts may bound loops and enums index tables.
  *
- * @return NULL; or the name of the first field that is out of range
- * @role any
+ * @return NULL; or the name of the first field that is out of range. @role any
  */
 CN_MUST_CHECK const char *cn_status_check(const struct cn_status *s);
 

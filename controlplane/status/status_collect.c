@@ -47,6 +47,7 @@ static void collect_ring(const struct cn_status_source *src, struct cn_status *s
 	set_ids(&s->members, src->members, src->n_members);
 	s->change = src->change;
 	s->failed = src->failed;
+	s->history = src->past;
 	s->safe_delivery = (src->limits.features & CN_FEATURE_SAFE) != 0;
 	s->late_behind = (uint32_t)counter(src, "srp.late_behind", 0);
 	/* Between two rings srp.aru_node still names a member of the old one. */
@@ -297,6 +298,36 @@ void cn_status_collect_cause(struct cn_status_source *src, const struct cn_memb_
 	}
 }
 
+static struct cn_status_some_ids some_ids(const struct cn_status_ids *ids)
+{
+	struct cn_status_some_ids some = {.n = ids->n};
+
+	memcpy(some.id, ids->id, CN_MIN(ids->n, CN_STATUS_HISTORY_IDS) * sizeof ids->id[0]);
+	return some;
+}
+
+/** Adds the last change to the history, in place of the oldest. */
+static void remember_change(struct cn_status_source *src)
+{
+	const struct cn_status_change *c = &src->change;
+	struct cn_status_history *h = &src->past;
+	cn_ns formation_ns = c->at_ns - src->forming_ns;
+
+	h->change[h->n_changes++ % CN_STATUS_HISTORY_CAP] = (struct cn_status_past_change){
+		.at_ns = c->at_ns,
+		.formation_ns = formation_ns,
+		.ring_seq = src->ring.seq,
+		.ring_rep = src->ring.rep,
+		.n_members = src->n_members,
+		.cause = c->cause,
+		.node = c->node,
+		.joined = some_ids(&c->joined),
+		.left = some_ids(&c->left),
+		.failed = some_ids(&src->failed),
+	};
+	cn_durations_add(&h->formation, formation_ns);
+}
+
 void cn_status_collect_ring(struct cn_status_source *src, const struct cn_install *in, cn_ns now)
 {
 	src->ring = in->regular.ring;
@@ -315,6 +346,7 @@ void cn_status_collect_ring(struct cn_status_source *src, const struct cn_instal
 			src->failed.id[src->failed.n++] = in->trans.left[i];
 		}
 	}
+	remember_change(src);
 }
 
 bool cn_status_collect_link_up(const struct cn_status_source *src, unsigned link)

@@ -45,6 +45,8 @@ struct cn_status_source {
 	uint32_t cause_node;
 	struct cn_status_change change;
 	struct cn_status_ids failed; /**< of change.left */
+	cn_ns forming_ns;            /**< when the last ring was given up, or the daemon started */
+	struct cn_status_history past;
 	struct cn_status_ids sync_waits_for;
 	const char *sync_service; /**< set while sync_waits_for has nodes */
 

@@ -322,6 +322,25 @@ static void collect_ring__members_left__failed_unless_they_said_so(void **state)
 	assert_int_equal(src.failed.id[0], 3);
 }
 
+static void collect_ring__more_changes_than_fit__the_newest_are_remembered(void **state)
+{
+	static struct cn_install in = {.trans = {.n_left = 40, .left = {2, 3}}};
+	const uint64_t n = CN_STATUS_HISTORY_CAP + 2;
+	const struct cn_status_history *h = &s.history;
+
+	(void)state;
+	for (uint64_t i = 0; i < n; i++) {
+		in.regular.ring.seq = i;
+		src.forming_ns = CN_SEC(i);
+		cn_status_collect_ring(&src, &in, CN_SEC(i) + CN_MS(3));
+	}
+	assert_int_equal(collect()->history.n_changes, n);
+	assert_true(h->change[1].ring_seq == n - 1 && h->change[2].ring_seq == 2);
+	assert_int_equal(h->change[1].formation_ns, CN_MS(3));
+	assert_true(h->change[1].left.n == 40 && h->change[1].left.id[1] == 3);
+	assert_int_equal(h->formation.sum_ns, n * CN_MS(3));
+}
+
 int main(void)
 {
 #define CASE(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -336,6 +355,7 @@ int main(void)
 		CASE(collect_ring__several_causes__the_first_with_who_came_and_went),
 		CASE(is_failure__by_what_ended_the_ring__not_a_stop_or_a_join),
 		CASE(collect_ring__members_left__failed_unless_they_said_so),
+		CASE(collect_ring__more_changes_than_fit__the_newest_are_remembered),
 		CASE(collect__largest_cluster__whole_or_the_omission_is_counted),
 	};
 

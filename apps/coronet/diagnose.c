@@ -244,15 +244,22 @@ uint32_t cn_diagnose_print(const struct cn_status *s, FILE *out)
 	return n;
 }
 
-uint32_t cn_diagnose_print_json(const struct cn_status *s, FILE *out)
+json_t *cn_diagnose_json(const struct cn_status *s)
 {
 	json_t *array = json_array();
 	uint32_t n = apply_rules(s, (struct cn_findings){.array = array});
 	char change[CN_FINDINGS_SENTENCE_CAP];
 
 	describe_change(s, change);
-	cn_json_print(json_pack("{s:b, s:o, s:o}", "healthy", n == 0, "change",
-			      cn_json_string(change), "findings", array),
-		out);
-	return n;
+	return json_pack("{s:b, s:o, s:o}", "healthy", n == 0, "change", cn_json_string(change),
+		"findings", array);
+}
+
+uint32_t cn_diagnose_print_json(const struct cn_status *s, FILE *out)
+{
+	json_t *document = cn_diagnose_json(s);
+	size_t n = json_array_size(json_object_get(document, "findings"));
+
+	cn_json_print(document, out);
+	return (uint32_t)n;
 }

@@ -26,6 +26,9 @@ CN_MUST_CHECK bool cn_diagnose_is_current(
 /** Prints a line for each finding, or that there is none. @return the findings. @role any */
 uint32_t cn_diagnose_print(const struct cn_status *s, FILE *out);
 
+/** @return the same as a new JSON object. @role any */
+json_t *cn_diagnose_json(const struct cn_status *s);
+
 /** Prints the same as one JSON object. @return the number of findings. @role any */
 uint32_t cn_diagnose_print_json(const struct cn_status *s, FILE *out);
 

@@ -55,12 +55,7 @@ static int map_pages(struct cn_pages *p, const struct cn_attach_offer *o, const 
 int cn_pages_open(struct cn_pages *ret, char *errbuf, size_t errlen)
 {
 	struct cn_attach_hello hello = cn_attach_hello(CN_ATTACH_PAGES);
-	struct cn_attach_offer offer;
-	int fds[CN_ATTACH_FDS_MAX];
-	unsigned n_fds = 0;
-	enum cn_cs cs;
 	int fd = connect_daemon(cn_attach_dir(), errbuf, errlen);
-	int rc;
 
 	memset(ret, 0, sizeof *ret);
 	if (fd < 0) {
@@ -69,6 +64,18 @@ int cn_pages_open(struct cn_pages *ret, char *errbuf, size_t errlen)
 	/* A daemon that says no may have hung up already: its answer can be read all the same. */
 	int sent = cn_attach_send(fd, &hello, sizeof hello, NULL, 0);
 	(void)sent;
+	return cn_pages_receive(fd, ret, errbuf, errlen);
+}
+
+int cn_pages_receive(int fd, struct cn_pages *ret, char *errbuf, size_t errlen)
+{
+	struct cn_attach_offer offer;
+	int fds[CN_ATTACH_FDS_MAX];
+	unsigned n_fds = 0;
+	enum cn_cs cs;
+	int rc;
+
+	memset(ret, 0, sizeof *ret);
 	rc = cn_attach_recv(fd, &offer, sizeof offer, fds, &n_fds);
 	(void)close(fd); /* the pages stay */
 	if (rc != 0) {

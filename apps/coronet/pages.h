@@ -30,6 +30,10 @@ struct cn_pages {
  */
 int cn_pages_open(struct cn_pages *ret, char *errbuf, size_t errlen);
 
+/** The same from a socket on which an offer is due. Closes the socket. @return 0; -errno. @role any
+ */
+int cn_pages_receive(int fd, struct cn_pages *ret, char *errbuf, size_t errlen);
+
 /** Unmaps them; a zeroed struct is fine. @role any */
 void cn_pages_close(struct cn_pages *p);
 

@@ -14,6 +14,7 @@
 #include "controlplane/host/control.h"
 #include "controlplane/log/log.h"
 #include "controlplane/preflight/preflight.h"
+#include "dataplane/transport/crypto/secret.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -232,6 +233,7 @@ int main(int argc, char **argv)
 	case CN_OPTIONS_RUN:
 		break;
 	}
+	(void)cn_secret_hook_libcrypto(); /* fails only if a preloaded library has used it */
 	d.is_corosync = argc > 0 && cn_process_name_adopt(argv[0]);
 	cn_conf_tree_init(&d.tree);
 	status = start(&d);

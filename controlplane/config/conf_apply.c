@@ -6,6 +6,7 @@
 #include "controlplane/config/conf_apply.h"
 
 #include "controlplane/config/conf_addresses.h"
+#include "controlplane/config/conf_crypto.h"
 #include "controlplane/config/conf_dpdk.h"
 #include "controlplane/config/conf_job.h"
 #include "controlplane/config/conf_knet.h"
@@ -59,39 +60,6 @@ static int scalars(struct cn_conf_job *j)
 	return err;
 }
 
-static int crypto(struct cn_conf_job *j)
-{
-	struct cn_conf_totem *t = &j->c->totem;
-	int err = 0;
-
-	if (t->secauth && !cn_conf_job_written(j, "totem.crypto_cipher")) {
-		err = cn_conf_string(&t->crypto_cipher, "aes256");
-	}
-	if (err == 0 && t->secauth && !cn_conf_job_written(j, "totem.crypto_hash")) {
-		err = cn_conf_string(&t->crypto_hash, "sha256");
-	}
-	if (err != 0) {
-		return err;
-	}
-	bool cipher = strcmp(t->crypto_cipher, "none") != 0;
-	bool hash = strcmp(t->crypto_hash, "none") != 0;
-	const char *key = cn_conf_job_written(j, "totem.crypto_cipher") ? "totem.crypto_cipher"
-			  : cn_conf_job_written(j, "totem.crypto_hash") ? "totem.crypto_hash"
-									: "totem.secauth";
-	if (cipher && !hash) {
-		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, "totem.crypto_cipher",
-			"crypto_cipher is \"%s\" without a crypto_hash: it needs one that is not "
-			"none",
-			t->crypto_cipher);
-	} else if ((cipher || hash) && !cn_conf_is_knet(j->c)) {
-		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, key,
-			"encryption is on (crypto_cipher \"%s\", crypto_hash \"%s\"): with udp, "
-			"udpu, dpdk and rdma only none is allowed",
-			t->crypto_cipher, t->crypto_hash);
-	}
-	return 0;
-}
-
 /** Corosync takes any number; what cannot work is brought to what can. 0: not written. */
 static void check_netmtu(struct cn_conf_job *j)
 {
@@ -119,7 +87,7 @@ static int totem(struct cn_conf_job *j)
 		t->ip_version = t->transport == CN_CONF_UDP ? CN_CONF_IPV4 : CN_CONF_IPV6_4;
 	}
 	check_netmtu(j);
-	return crypto(j);
+	return cn_conf_crypto_apply(j);
 }
 
 /* The file, else the first directory that systemd passes, else the built-in one. */

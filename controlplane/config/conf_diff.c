@@ -25,6 +25,9 @@ static bool same_value(const struct cn_conf_item *a, const struct cn_conf_item *
 	struct cn_schema_value x;
 	struct cn_schema_value y;
 
+	if (a->secret != NULL) {
+		return strcmp(a->secret, b->secret) == 0;
+	}
 	if (strcmp(a->value, b->value) == 0) {
 		return true;
 	}

@@ -10,6 +10,7 @@
 #include "controlplane/config/conf_normalise.h"
 #include "controlplane/config/conf_scan.h"
 #include "controlplane/config/conf_text.h"
+#include "dataplane/transport/crypto/secret.h"
 #include "rings/base/assert.h"
 
 #include <dirent.h>
@@ -428,6 +429,15 @@ static int statements(struct parser *p, struct cn_conf_scan *s)
 	return err;
 }
 
+/* Frees the text of a file, which may hold totem.key. */
+static void free_text(char *text, size_t len)
+{
+	if (text != NULL) {
+		explicit_bzero(text, len);
+		free(text);
+	}
+}
+
 int cn_conf_parse_text(struct cn_conf_tree *t, struct cn_conf_diags *d, const char *name,
 	const char *text, size_t len, enum cn_conf_scope scope)
 {
@@ -448,7 +458,10 @@ int cn_conf_parse_text(struct cn_conf_tree *t, struct cn_conf_diags *d, const ch
 	}
 	cn_conf_scan_init(&s, utf8, len);
 	err = statements(&p, &s);
-	free(utf8);
+	free_text(utf8, len);
+	explicit_bzero(s.value, sizeof s.value);
+	explicit_bzero(s.visible, sizeof s.visible);
+	cn_secret_scrub();
 	if (err == 0) {
 		err = cn_conf_normalise_items(t, first, s.has_invisible);
 	}
@@ -490,6 +503,7 @@ static int read_file(const char *path, size_t max, char **ret, size_t *ret_len)
 		err = -EFBIG;
 		goto out;
 	}
+	cap += (size_t)st.st_size; /* growing would leave copies of the text behind */
 	for (;;) {
 		char *p = realloc(buf, cap);
 		if (p == NULL) {
@@ -515,7 +529,7 @@ static int read_file(const char *path, size_t max, char **ret, size_t *ret_len)
 out:
 	(void)close(fd); /* only read from */
 	if (err != 0) {
-		free(buf);
+		free_text(buf, len);
 		return err;
 	}
 	*ret = buf;
@@ -553,7 +567,7 @@ static int parse_one(struct cn_conf_tree *t, struct cn_conf_diags *d, const char
 	}
 	*budget -= len;
 	err = cn_conf_parse_text(t, d, path, text, len, scope);
-	free(text);
+	free_text(text, len);
 	return err;
 }
 

@@ -5,6 +5,7 @@
  */
 #include "controlplane/config/conf_tree.h"
 
+#include "dataplane/transport/crypto/secret.h"
 #include "rings/base/assert.h"
 
 #include <errno.h>
@@ -16,13 +17,21 @@ void cn_conf_tree_init(struct cn_conf_tree *t)
 	*t = (struct cn_conf_tree){0};
 }
 
+static void item_fini(struct cn_conf_item *e)
+{
+	free(e->path);
+	if (e->secret != NULL) {
+		cn_secret_free(e->secret, strlen(e->secret) + 1);
+	}
+}
+
 void cn_conf_tree_fini(struct cn_conf_tree *t)
 {
 	if (t == NULL) {
 		return;
 	}
 	for (size_t i = 0; i < t->n; i++) {
-		free(t->items[i].path);
+		item_fini(&t->items[i]);
 	}
 	for (size_t i = 0; i < t->n_files; i++) {
 		free(t->files[i]);
@@ -69,6 +78,25 @@ static int set_text(struct cn_conf_item *e, const char *path, const char *value)
 	return 0;
 }
 
+/* Keeps the key out of `value`, which goes to cmap, the log and the terminal. */
+static int set_secret(struct cn_conf_item *e, const char *text)
+{
+	size_t len = strlen(text) + 1;
+	int err = set_text(e, CN_CONF_SECRET_PATH, CN_CONF_SECRET_VALUE);
+
+	if (err != 0) {
+		return err;
+	}
+	e->secret = cn_secret_alloc(len);
+	if (e->secret == NULL) {
+		free(e->path);
+		return -ENOMEM;
+	}
+	memcpy(e->secret, text, len);
+	cn_secret_scrub();
+	return 0;
+}
+
 int cn_conf_tree_add(struct cn_conf_tree *t, const struct cn_conf_item *e)
 {
 	if (t->n == t->cap) {
@@ -82,7 +110,9 @@ int cn_conf_tree_add(struct cn_conf_tree *t, const struct cn_conf_item *e)
 	}
 	struct cn_conf_item *copy = &t->items[t->n];
 	*copy = *e;
-	int err = set_text(copy, e->path, e->value);
+	int err = strcmp(e->path, CN_CONF_SECRET_PATH) == 0
+			  ? set_secret(copy, e->secret != NULL ? e->secret : e->value)
+			  : set_text(copy, e->path, e->value);
 	if (err == 0) {
 		t->n++;
 	}

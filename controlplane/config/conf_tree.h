@@ -19,6 +19,10 @@
 /** Shortest path [bytes] that the key-value store takes. */
 #define CN_CONF_PATH_MIN 3u
 
+/** The item whose text is kept in secret memory, and what stands in its place everywhere else. */
+#define CN_CONF_SECRET_PATH  "totem.key"
+#define CN_CONF_SECRET_VALUE "(secret)"
+
 /** What an entry stands for. */
 enum cn_conf_item_kind {
 	CN_CONF_ITEM,    /**< a key with its value */
@@ -30,6 +34,7 @@ enum cn_conf_item_kind {
 struct cn_conf_item {
 	char *path;           /**< names joined by '.', indexes included: totem.interface.0.ttl */
 	const char *value;    /**< the text of an item; "" for a section. Lives as long as path */
+	char *secret;         /**< the true text of CN_CONF_SECRET_PATH; NULL for others */
 	const char *file;     /**< name of the file, owned by the tree */
 	uint32_t line;        /**< line in it, from 1 */
 	uint16_t section_len; /**< bytes of path that name the section around it; 0: top level */
@@ -82,7 +87,7 @@ CN_MUST_CHECK int cn_conf_tree_file(
  * Appends an entry.
  *
  * @param t     tree
- * @param e     the entry; path and value are copied, file is one that cn_conf_tree_file() gave
+ * @param e     the entry; its texts are copied, file is one that cn_conf_tree_file() gave
  * @return 0, -ENOMEM
  * @role any
  */

@@ -3,6 +3,7 @@ config_src = files(
   'conf.c',
   'conf_addresses.c',
   'conf_apply.c',
+  'conf_crypto.c',
   'conf_diag.c',
   'conf_diff.c',
   'conf_digest.c',
@@ -29,6 +30,6 @@ config_src = files(
   'schema_rows.c')
 config_lib = static_library('config', config_src,
   include_directories: root_inc,
-  dependencies: dep_threads)
+  dependencies: [dep_secret, dep_threads])
 dep_config = declare_dependency(link_with: config_lib, include_directories: root_inc,
-  dependencies: dep_threads)
+  dependencies: [dep_secret, dep_threads])

@@ -509,13 +509,13 @@ static void warn_unknown(const struct cn_conf_item *e, struct cn_conf_diags *d)
 	}
 }
 
-/* Free text keeps comments and quotes, as in Corosync. Commands and the secret may need them. */
+/* Free text keeps comments and quotes, as in Corosync. Commands may need them. */
 static void warn_decorated(const struct cn_conf_item *e, struct cn_conf_diags *d)
 {
 	char what[64];
 
 	if (cn_conf_text_decoration(e->value, what, sizeof what) &&
-		strstr(e->path, ".heuristics.exec_") == NULL && strcmp(e->path, "totem.key") != 0) {
+		strstr(e->path, ".heuristics.exec_") == NULL) {
 		cn_conf_diag_warn(d, e->file, e->line,
 			"%s is \"%s\": %s is part of the value, as in Corosync; if that is not "
 			"meant, remove it on all nodes",

@@ -223,17 +223,24 @@ const struct cn_schema_row cn_schema_rows[] = {
 			"`active`: all "
 			"working links. `rr`: the working links in turn (knet)."},
 	{"totem.secauth", BOOL(OFF_ON), RELOAD, CONF(totem.secauth), .deflt = "off", FLAGS(LENIENT),
-		.help = "`on` means `crypto_cipher: aes256` and `crypto_hash: sha256` (knet)."},
+		.help = "`on` means `crypto_cipher: aes256` and `crypto_hash: sha256`."},
 	{"totem.crypto_model", STR, RELOAD, .words = "nss|openssl", CONF(totem.crypto_model),
-		.deflt = "nss", .help = "Library that encrypts (knet)."},
+		.deflt = "nss",
+		.help = "Has no effect: OpenSSL serves for both, whose packets are the same."},
 	{"totem.crypto_cipher", STR, RELOAD, .words = "none|aes128|aes192|aes256",
-		CONF(totem.crypto_cipher), .deflt = "none", .help = "Cipher (knet)."},
+		CONF(totem.crypto_cipher), .deflt = "none",
+		.help = "Encrypts packets (knet, rdma); needs a hash."},
 	{"totem.crypto_hash", STR, RELOAD, .words = "none|md5|sha1|sha256|sha384|sha512",
 		CONF(totem.crypto_hash), .deflt = "none",
-		.help = "Hash (knet); needed with a cipher."},
+		.help = "Authenticates packets (knet, rdma); see [Security](../security.md)."},
 	{"totem.keyfile", STR, RELOAD, CONF(totem.keyfile), .deflt_doc = "/etc/corosync/authkey",
-		.help = "File with the key (knet)."},
-	{"totem.key", STR, RELOAD, FLAGS(KEPT), .help = "The key itself (knet)."},
+		.help = "File with the key, of at least 128 bytes; the first 4096 count. Each "
+			"reload "
+			"reads it again."},
+	{"totem.key", STR, RELOAD, FLAGS(KEPT),
+		.help = "The key itself, at least 127 characters, unless `keyfile` is written. "
+			"Shown "
+			"as `(secret)`."},
 	{"totem.clear_node_high_bit", BOOL(NO_YES), RESTART, CONF(totem.clear_node_high_bit),
 		.deflt = "no", FLAGS(LENIENT),
 		.help = "Clear the highest bit of a node id that is derived from an address."},

@@ -27,6 +27,14 @@ typedef void (*cn_manage_agreed)(void *arg, int rc);
  * something impossible, and nothing has changed; -ENOMEM; -EAGAIN: too much waits already. */
 typedef void (*cn_manage_reloaded)(void *arg, uint64_t id, int rc);
 
+/** A member's progress in a change of the encryption key. */
+struct cn_key_phase {
+	uint32_t node;
+	bool sends;      /**< it sends with the new key; else it only accepts it */
+	bool has_key_id; /**< false: Corosync, which does not say which key it means */
+	uint64_t key_id; /**< cn_crypto_key_id() */
+};
+
 /** The operations. New ones are added at the end: size tells which exist.
  * @role control */
 struct cn_manage {
@@ -51,6 +59,8 @@ struct cn_manage {
 	 * have just been asked, else once the resolver has answered for the names in the file.
 	 */
 	void (*reload)(void *env, cn_manage_reloaded fn, void *arg, uint64_t id);
+	/** A member has announced a phase of a key change. */
+	void (*key_phase)(void *env, const struct cn_key_phase *phase);
 };
 
 #endif

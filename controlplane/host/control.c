@@ -257,6 +257,7 @@ static int timeout_ms(const struct cn_control *c, cn_ns now)
 	at = cn_ns_min(at, cn_office_deadline(c->office));
 	at = cn_ns_min(at, cn_ring_id_store_deadline(c->store));
 	at = cn_ns_min(at, cn_ns_min(c->status_at, c->grow_at));
+	at = cn_ns_min(at, c->rekey.at);
 	at = cn_ns_min(at, cn_ns_min(c->precheck.late_at, c->reload.resolver.at));
 	if (c->stage != CN_CONTROL_RUNNING) {
 		at = cn_ns_min(at, c->stage_end);

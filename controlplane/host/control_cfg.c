@@ -90,7 +90,15 @@ static void manage_reload(void *env, cn_manage_reloaded fn, void *arg, uint64_t 
 {
 	struct cn_control *c = env;
 
+	cn_rekey_reloading(&c->rekey);
 	cn_reload_run(&c->reload, fn, arg, id);
+}
+
+static void manage_key_phase(void *env, const struct cn_key_phase *phase)
+{
+	struct cn_control *c = env;
+
+	cn_rekey_heard(&c->rekey, phase);
 }
 
 const struct cn_manage *cn_control_manage(struct cn_control *c)
@@ -101,6 +109,7 @@ const struct cn_manage *cn_control_manage(struct cn_control *c)
 		.die = manage_die,
 		.reopen_logs = manage_reopen_logs,
 		.reload_ask = manage_reload_ask,
+		.key_phase = manage_key_phase,
 		.reload = manage_reload};
 	return &c->manage;
 }

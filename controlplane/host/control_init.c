@@ -236,6 +236,10 @@ enum cn_exit_status cn_control_parts_open(struct cn_control *c, char *errbuf, si
 			strerrordesc_np(-rc));
 		return CN_EXIT_SERVICE;
 	}
+	if (cn_control_rekey_load(c, conf, c->conf.tree, errbuf, errlen) != 0) {
+		return CN_EXIT_TRANSPORT;
+	}
+	pc.keyring = c->rekey.ring;
 	pc.office = c->office;
 	pc.keys = cn_cmap_store_map(c->keys);
 	pc.stats = cn_cmap_stats_map(c->stats);
@@ -284,6 +288,7 @@ void cn_control_parts_close(struct cn_control *c)
 	cn_status_socket_close(c->status_socket); /* while the directory is still ours */
 	cn_server_close(c->server);
 	cn_planes_close(&c->planes);
+	cn_rekey_fini(&c->rekey);
 	cn_reload_fini(&c->reload);
 	cn_control_keys_close(c);
 	cn_planes_page_close(&c->status);

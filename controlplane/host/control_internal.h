@@ -16,6 +16,7 @@
 #include "controlplane/host/effects.h"
 #include "controlplane/host/health/stall_detect.h"
 #include "controlplane/host/health/sync_timeout.h"
+#include "controlplane/host/rekey/rekey.h"
 #include "controlplane/host/reload/precheck.h"
 #include "controlplane/host/reload/reload.h"
 #include "controlplane/host/ring_id_store.h"
@@ -83,6 +84,7 @@ struct cn_control {
 	bool die_wanted;  /**< at once, without leaving */
 	struct cn_manage manage;
 	struct cn_watcher watcher;
+	struct cn_rekey rekey;
 	struct cn_reload reload;
 	struct cn_precheck precheck;
 	bool quorate; /**< as the failure detector was last told */
@@ -165,6 +167,11 @@ void cn_control_reload_start(struct cn_control *c);
 bool cn_control_reload_poll(struct cn_control *c);
 /** SIGHUP: reloads the configuration on all nodes. @role control */
 void cn_control_reload_signal(struct cn_control *c);
+
+/** Reads the encryption key, at the start and as `rekey` of cn_reload_ops. @return 0; -errno.
+ * @role control */
+CN_MUST_CHECK int cn_control_rekey_load(void *env, const struct cn_conf *conf,
+	const struct cn_conf_tree *tree, char *errbuf, size_t errlen);
 
 /** Settings of membership, from the configuration in effect. @return nothing. @role control */
 void cn_control_memb_conf(const struct cn_control *c, struct cn_memb_conf *ret);

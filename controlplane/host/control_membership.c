@@ -117,6 +117,9 @@ static void op_event(void *env, const struct cn_channel_item *it)
 		cn_control_engines_event(c, it);
 	} else if (it->kind == CN_EVT_SYNCED) {
 		synced(c, &it->synced);
+	} else if (it->kind == CN_EVT_KEYRING) {
+		cn_rekey_served(&c->rekey, c->now);
+		c->more = true;
 	} else if (it->kind == CN_EVT_PEERS) {
 		int rc = cn_planes_changed(&c->planes, it);
 		if (rc != 0) {

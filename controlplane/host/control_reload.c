@@ -64,7 +64,8 @@ static void keys_renewed(void *env)
 	}
 }
 
-static const struct cn_reload_ops reload_ops = {.apply = apply, .keys_renewed = keys_renewed};
+static const struct cn_reload_ops reload_ops = {
+	.apply = apply, .keys_renewed = keys_renewed, .rekey = cn_control_rekey_load};
 
 int cn_control_reload_open(struct cn_control *c)
 {
@@ -101,6 +102,7 @@ bool cn_control_reload_poll(struct cn_control *c)
 	if (c->now >= c->reload.resolver.at) {
 		cn_resolver_on_time(&c->reload.resolver);
 	}
+	cn_rekey_poll(&c->rekey, c->members, c->n_members, c->now);
 	return cn_precheck_poll(&c->precheck, &ring, c->now);
 }
 

@@ -1,5 +1,6 @@
 # The control thread: its loop, and what connects it to membership, clients and engines.
 subdir('health')
+subdir('rekey')
 subdir('reload')
 subdir('setup')
 subdir('watcher')
@@ -13,7 +14,7 @@ dep_effects = declare_dependency(link_with: effects_lib, include_directories: ro
   dependencies: [dep_core, dep_membership])
 
 host_deps = [dep_blackbox, dep_cmap, dep_effects, dep_health, dep_state_files, dep_reload,
-  dep_setup, dep_status_collect, dep_watcher]
+  dep_rekey, dep_setup, dep_status_collect, dep_watcher]
 host_lib = static_library('host',
   'control.c',
   'control_cfg.c',
@@ -24,6 +25,7 @@ host_lib = static_library('host',
   'control_init.c',
   'control_ipc.c',
   'control_membership.c',
+  'control_rekey.c',
   'control_reload.c',
   'control_stats.c',
   'control_sync_timeout.c',

@@ -7,6 +7,7 @@
 
 #include "controlplane/cmap/cmap_conf.h"
 #include "controlplane/cmap/cmap_store.h"
+#include "controlplane/config/conf_crypto.h"
 #include "controlplane/engines/votequorum/vq_conf.h"
 #include "controlplane/log/log.h"
 
@@ -281,8 +282,10 @@ enum cn_exit_status cn_preflight_state(
 
 int cn_preflight_without_log(const struct cn_conf_job *j)
 {
+	int rc = cn_conf_key_check(j);
+
 	check_state_dir(j);
-	return cn_preflight_quorum(j);
+	return rc != 0 ? rc : cn_preflight_quorum(j);
 }
 
 int cn_preflight_check(const struct cn_conf_job *j)

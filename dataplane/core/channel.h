@@ -23,6 +23,7 @@
 
 struct cn_channel;
 struct cn_detector_conf;
+struct cn_keyring_request;
 struct cn_proposal;
 struct cn_totem_conf;
 
@@ -43,6 +44,7 @@ enum cn_cmd_kind {
 	CN_CMD_SLOT,      /**< `slot` returns, with its pages released */
 	CN_CMD_PROPOSAL,  /**< the proposal returns */
 	CN_CMD_QUORATE,   /**< `quorate`: whether the ring has quorum */
+	CN_CMD_KEYRING,   /**< `keyring`: a step of a key change, returned by CN_EVT_KEYRING */
 	CN_CMD_QUIT,      /**< leave the poll loop */
 	CN_CMD_OTHER = 64
 };
@@ -62,6 +64,7 @@ enum cn_evt_kind {
 	CN_EVT_PROPOSAL,  /**< `proposal` of the failure detector; returned by CN_CMD_PROPOSAL */
 	CN_EVT_CALL,      /**< a module has queued data for its other half; one at a time each */
 	CN_EVT_LINKS,     /**< the transport's links_report() shows a change; may be lost */
+	CN_EVT_KEYRING,   /**< `keyring` has been served. One at a time */
 	CN_EVT_QUIT,      /**< the loop has ended */
 	CN_EVT_OTHER = 64
 };
@@ -77,6 +80,7 @@ struct cn_channel_item {
 		enum cn_link_state link;
 		uint32_t suspect; /**< node id */
 		const struct cn_proposal *proposal;
+		struct cn_keyring_request *keyring;
 		bool quorate;
 		struct cn_limits synced;
 		struct {

@@ -21,6 +21,7 @@
 #include "dataplane/detector/path_wire.h"
 #include "dataplane/totem/wire.h"
 #include "dataplane/totem/wire_layout.h"
+#include "dataplane/transport/crypto/keyring.h"
 #include "dataplane/transport/vital.h"
 #include "rings/base/assert.h"
 #include "rings/base/clock.h"
@@ -458,6 +459,11 @@ static void take_command(struct cn_core *c, const struct cn_channel_item *it)
 		if (c->detector != NULL) {
 			cn_detector_quorate(c->detector, it->quorate);
 		}
+		break;
+	case CN_CMD_KEYRING:
+		cn_keyring_serve(it->keyring);
+		send_event(c,
+			&(struct cn_channel_item){.kind = CN_EVT_KEYRING, .keyring = it->keyring});
 		break;
 	case CN_CMD_QUIT:
 		c->quit = true;

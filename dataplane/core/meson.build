@@ -15,6 +15,6 @@ core_lib = static_library('core',
   'stats.c',
   'stepper.c',
   include_directories: root_inc,
-  dependencies: [dep_rings, dep_totem, dep_detector, dep_registry])
+  dependencies: [dep_crypto, dep_rings, dep_totem, dep_detector, dep_registry])
 dep_core = declare_dependency(link_with: core_lib, include_directories: root_inc,
-  dependencies: [dep_rings, dep_totem, dep_detector, dep_registry])
+  dependencies: [dep_crypto, dep_rings, dep_totem, dep_detector, dep_registry])

@@ -84,6 +84,19 @@ static enum cn_verdict take_reload(struct cfg *e, const struct cn_svc_msg *m)
 	return CN_OK;
 }
 
+static enum cn_verdict take_key_phase(const struct cfg *e, const struct cn_svc_msg *m)
+{
+	const struct cn_manage *manage = e->host->manage;
+	struct cn_key_phase phase;
+	enum cn_verdict v = cn_cfg_wire_crypto_decode(m->data, m->len, m->swapped, &phase);
+
+	if (v == CN_OK && manage->size > offsetof(struct cn_manage, key_phase)) {
+		phase.node = m->node;
+		manage->key_phase(manage->env, &phase);
+	}
+	return v;
+}
+
 static enum cn_verdict take_message(void *env, const struct cn_svc_msg *m)
 {
 	struct cfg *e = env;
@@ -96,8 +109,9 @@ static enum cn_verdict take_message(void *env, const struct cn_svc_msg *m)
 		return CN_OK;
 	case CN_CFG_WIRE_RELOAD:
 		return take_reload(e, m);
-	case CN_CFG_WIRE_RING_ENABLE:
 	case CN_CFG_WIRE_CRYPTO:
+		return take_key_phase(e, m);
+	case CN_CFG_WIRE_RING_ENABLE:
 		return CN_OK; /* nothing of ours is meant */
 	default:
 		return CN_DROP_SERVICE;

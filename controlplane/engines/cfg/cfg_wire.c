@@ -72,3 +72,20 @@ void cn_cfg_wire_reload_encode(const struct cn_cfg_wire_reload *m, uint8_t *dst)
 	cn_wr_zero(&w, 4);
 	cn_wr_u64(&w, m->conn);
 }
+
+enum cn_verdict cn_cfg_wire_crypto_decode(
+	const void *msg, size_t len, bool foreign, struct cn_key_phase *ret)
+{
+	struct cn_rd r = cn_rd_init(msg, len, foreign);
+	uint32_t phase;
+
+	cn_rd_skip(&r, HEADER);
+	phase = cn_rd_u32(&r);
+	cn_rd_skip(&r, 4);
+	if (!cn_rd_ok(&r) || phase < 1 || phase > 2) {
+		return CN_DROP_BODY;
+	}
+	*ret = (struct cn_key_phase){.sends = phase == 2, .has_key_id = cn_rd_left(&r) >= 8};
+	ret->key_id = ret->has_key_id ? cn_rd_u64(&r) : 0;
+	return CN_OK;
+}

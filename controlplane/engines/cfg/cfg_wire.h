@@ -5,6 +5,7 @@
 #ifndef CN_CFG_WIRE_H
 #define CN_CFG_WIRE_H
 
+#include "controlplane/engines/manage.h"
 #include "rings/base/bits.h"
 #include "rings/base/verdict.h"
 
@@ -72,5 +73,15 @@ CN_MUST_CHECK enum cn_verdict cn_cfg_wire_reload_decode(
 /** Writes the body of RELOAD to [CN_CFG_WIRE_RELOAD_LEN]. @return nothing. @role any @source as
  * above */
 void cn_cfg_wire_reload_encode(const struct cn_cfg_wire_reload *m, uint8_t *dst);
+
+/**
+ * Decodes a phase of a key change: u32 phase (1 or 2) and 4 bytes of padding; from a Coronet node
+ * also the key's u64 fingerprint. Parameters as for the others; `node` is left 0.
+ *
+ * @return CN_OK, CN_DROP_BODY
+ * @role any
+ */
+CN_MUST_CHECK enum cn_verdict cn_cfg_wire_crypto_decode(
+	const void *msg, size_t len, bool foreign, struct cn_key_phase *ret);
 
 #endif

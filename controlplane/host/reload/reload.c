@@ -25,8 +25,6 @@
 #define TOLD_MAX      20u
 #define TOLD_INTERVAL CN_SEC(60)
 
-/** A key whose value must not be logged. */
-#define SECRET "totem.key"
 /** Keys that are logged as nodes. */
 #define NODES "nodelist."
 
@@ -136,9 +134,8 @@ static void log_nodes(const struct cn_conf *old, const struct cn_conf *now)
 
 static void log_change(const struct cn_conf_diff_key *k)
 {
-	bool secret = strcmp(k->path, SECRET) == 0;
-	const char *from = k->from == NULL ? "(absent)" : secret ? "(secret)" : k->from;
-	const char *to = k->to == NULL ? "(absent)" : secret ? "(secret)" : k->to;
+	const char *from = k->from == NULL ? "(absent)" : k->from;
+	const char *to = k->to == NULL ? "(absent)" : k->to;
 
 	if (k->restart) {
 		cn_log(CN_LOG_MAIN, LOG_WARNING, "%s changes from %s to %s at the next restart.",
@@ -209,6 +206,20 @@ static int renew_keys(struct cn_reload *c, const struct cn_conf_tree *written)
 	return rc;
 }
 
+/** The key goes first: Corosync nodes send with it a few milliseconds after the reload message. */
+static int renew_secret(struct cn_reload *c, struct cn_conf_reload *r, struct cn_conf_diags *d)
+{
+	char why[CN_CONF_DIAG_TEXT];
+
+	if (c->conf.ops->rekey == NULL ||
+		c->conf.ops->rekey(c->conf.env, &r->conf, &r->tree, why, sizeof why) == 0) {
+		return 0;
+	}
+	cn_conf_diag_error(d, CN_CONF_STAGE_TOTEM, r->conf.file, 0, "%s", why);
+	cn_conf_reload_fini(r);
+	return -EINVAL;
+}
+
 /** Reads the file with the latest names and puts it into effect. @return as for the callback */
 static int renew(struct cn_reload *c)
 {
@@ -217,6 +228,7 @@ static int renew(struct cn_reload *c)
 	int rc = read_conf(c, cn_resolver_latest(&c->resolver), NULL, &d, &r);
 	bool log;
 
+	rc = rc == 0 ? renew_secret(c, &r, &d) : rc;
 	log_findings(&d);
 	if (rc != 0) {
 		cn_log(CN_LOG_MAIN, LOG_ERR,

@@ -24,6 +24,14 @@ struct cn_reload_ops {
 	void (*apply)(void *env, const struct cn_conf *conf, bool warn);
 	/** The keys are the file's again: publishes those that only the planes know. */
 	void (*keys_renewed)(void *env);
+	/**
+	 * Begins to change to the encryption key of a file that is about to be applied; may be
+	 * NULL.
+	 *
+	 * @return 0; -errno: errbuf says why, and the reload is refused
+	 */
+	int (*rekey)(void *env, const struct cn_conf *conf, const struct cn_conf_tree *tree,
+		char *errbuf, size_t errlen);
 };
 
 /** What reloads work with. Pointers outlive them. */

@@ -562,6 +562,7 @@ enum cn_exit_status cn_planes_open(
 	if (rc != 0) {
 		return CN_EXIT_TRANSPORT;
 	}
+	p->uplink.tc.keyring = conf->keyring;
 	rc = open_channel(p, conf->n_clients);
 	if (rc == 0) {
 		rc = open_transport(p, errbuf, errlen);

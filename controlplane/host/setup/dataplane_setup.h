@@ -71,6 +71,7 @@ struct cn_planes_conf {
 	struct cn_office *office; /**< of the engines on the control plane; outlives the planes */
 	struct cn_map *keys;      /**< for engines; outlive the planes */
 	struct cn_map *stats;
+	struct cn_keyring *keyring; /**< for the transport; outlives the planes */
 	const struct cn_manage *manage;
 	const struct cn_loader_ops *loader_ops; /**< outlives the planes */
 	void *loader_env;

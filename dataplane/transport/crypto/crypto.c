@@ -8,6 +8,7 @@
 #include "dataplane/transport/crypto/hmac.h"
 #include "dataplane/transport/crypto/secret.h"
 
+#include <endian.h>
 #include <errno.h>
 #include <openssl/evp.h>
 #include <openssl/rand.h>
@@ -23,7 +24,7 @@ struct cn_crypto_key {
 	enum cn_crypto_cipher cipher;
 	struct cn_cbc cbc;
 	struct cn_hmac hmac;
-	uint8_t identity[CN_HMAC_TAG_MAX]; /* the tag of nothing; equal for equal keys */
+	uint64_t id;
 
 	/* IVs and nonces are AES-CTR's key stream under a random key. RAND_bytes() itself
 	 * allocates, locks and can fail. */
@@ -53,6 +54,18 @@ static void stream_take(struct cn_crypto_key *key, void *ret, uint32_t len)
 	memcpy(ret, key->pool + key->pool_left, len);
 }
 
+/* The start of a tag, so it tells no more about the key than any datagram does. */
+static uint64_t make_id(struct cn_crypto_key *key)
+{
+	const uint8_t label[] = {'k', 'e', 'y', (uint8_t)key->cipher};
+	uint8_t tag[CN_HMAC_TAG_MAX];
+	uint64_t id;
+
+	cn_hmac_tag(&key->hmac, label, sizeof(label), tag);
+	memcpy(&id, tag, sizeof(id));
+	return be64toh(id) | 1;
+}
+
 int cn_crypto_key_alloc(enum cn_crypto_cipher cipher, enum cn_crypto_hash hash,
 	const uint8_t *bytes, uint32_t len, struct cn_crypto_key **ret)
 {
@@ -68,11 +81,12 @@ int cn_crypto_key_alloc(enum cn_crypto_cipher cipher, enum cn_crypto_hash hash,
 	}
 	key->cipher = cipher;
 	cn_hmac_init(&key->hmac, hash, bytes, len);
-	cn_hmac_tag(&key->hmac, bytes, 0, key->identity);
+	key->id = make_id(key);
 	r = stream_init(key);
 	if (r == 0 && cipher != CN_CIPHER_NONE) {
 		r = cn_cbc_init(&key->cbc, cipher, bytes);
 	}
+	cn_secret_scrub();
 	if (r < 0) {
 		cn_crypto_key_free(key);
 		return r;
@@ -86,17 +100,13 @@ void cn_crypto_key_free(struct cn_crypto_key *key)
 	if (key != NULL) {
 		cn_cbc_fini(&key->cbc);
 		EVP_CIPHER_CTX_free(key->stream);
-		cn_secret_free(key);
+		cn_secret_free(key, sizeof(*key));
 	}
 }
 
-bool cn_crypto_key_equal(const struct cn_crypto_key *a, const struct cn_crypto_key *b)
+uint64_t cn_crypto_key_id(const struct cn_crypto_key *key)
 {
-	if (a == NULL || b == NULL) {
-		return a == b;
-	}
-	return a->cipher == b->cipher &&
-	       CRYPTO_memcmp(a->identity, b->identity, sizeof(a->identity)) == 0;
+	return key != NULL ? key->id : 0;
 }
 
 static bool encrypts(const struct cn_crypto_key *key)

@@ -65,8 +65,8 @@ CN_MUST_CHECK int cn_crypto_key_alloc(enum cn_crypto_cipher cipher, enum cn_cryp
 /** Wipes and frees a key; NULL too. @role control */
 void cn_crypto_key_free(struct cn_crypto_key *key);
 
-/** @return whether each opens what the other seals; either may be in use elsewhere. @role any */
-bool cn_crypto_key_equal(const struct cn_crypto_key *a, const struct cn_crypto_key *b);
+/** @return a fingerprint of key, cipher and hash, which is no secret; 0 for NULL. @role any */
+uint64_t cn_crypto_key_id(const struct cn_crypto_key *key);
 
 /** @return bytes that sealing puts before a packet: 16 with a cipher, else 0. @role any */
 uint32_t cn_crypto_head(const struct cn_crypto_key *key);

@@ -61,3 +61,30 @@ struct cn_crypto_key *cn_keyring_retire(struct cn_keyring *ring)
 	ring->phase = CN_KEYRING_STEADY;
 	return retired;
 }
+
+uint64_t cn_keyring_session(struct cn_keyring *ring)
+{
+	if (ring->session == 0 && ring->send != NULL) {
+		ring->session = cn_crypto_random(ring->send) | 1;
+	}
+	return ring->session;
+}
+
+void cn_keyring_serve(struct cn_keyring_request *request)
+{
+	switch (request->step) {
+	case CN_KEYRING_LOOK:
+		break;
+	case CN_KEYRING_INSTALL:
+		request->key = cn_keyring_install(request->ring, request->key);
+		break;
+	case CN_KEYRING_SWITCH:
+		cn_keyring_switch(request->ring);
+		break;
+	case CN_KEYRING_RETIRE:
+		request->key = cn_keyring_retire(request->ring);
+		break;
+	}
+	(void)cn_keyring_session(request->ring); /* so that the copy has it */
+	request->after = *request->ring;
+}

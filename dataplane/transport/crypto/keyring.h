@@ -25,6 +25,23 @@ struct cn_keyring {
 	struct cn_crypto_key *other;
 	enum cn_keyring_phase phase;
 	uint32_t generation; /**< rises when `send` changes, and with it the overhead */
+	uint64_t session;    /**< see cn_keyring_session(); 0: not drawn yet */
+};
+
+/** What the control thread asks of a keyring. */
+enum cn_keyring_step {
+	CN_KEYRING_LOOK,
+	CN_KEYRING_INSTALL,
+	CN_KEYRING_SWITCH,
+	CN_KEYRING_RETIRE,
+};
+
+/** One step on its way to the poll thread and back. */
+struct cn_keyring_request {
+	struct cn_keyring *ring;
+	enum cn_keyring_step step;
+	struct cn_crypto_key *key; /**< the one to be installed; on return the one to be freed */
+	struct cn_keyring after;   /**< on return: a copy, whose keys only the poll thread uses */
 };
 
 /**
@@ -55,5 +72,14 @@ void cn_keyring_switch(struct cn_keyring *ring);
  * @return as cn_keyring_install(). @role owner
  */
 CN_MUST_CHECK struct cn_crypto_key *cn_keyring_retire(struct cn_keyring *ring);
+
+/**
+ * @return the random number by which replay protection tells this run of the node from all others;
+ * 0 until the node first sends with a key. @role owner
+ */
+uint64_t cn_keyring_session(struct cn_keyring *ring);
+
+/** Takes the step of a request, and fills in the results. @role owner */
+void cn_keyring_serve(struct cn_keyring_request *request);
 
 #endif

@@ -9,11 +9,14 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/** @return `len` zeroed bytes in pages of their own; NULL: no memory. @role control */
+/** @return `len` (not 0) zeroed bytes in pages of their own; NULL: no memory. @role any */
 void *cn_secret_alloc(size_t len);
 
-/** Wipes and frees what cn_secret_alloc() returned; NULL too. @role control */
-void cn_secret_free(void *secret);
+/** Wipes and frees what cn_secret_alloc(len) returned; NULL too. @role any */
+void cn_secret_free(void *secret, size_t len);
+
+/** Overwrites what finished calls left on the stack and in memcpy()'s registers. @role any */
+void cn_secret_scrub(void);
 
 /**
  * Replaces libcrypto's allocator, for the whole process and for good, so that its key schedules

@@ -581,7 +581,7 @@ static void message__malformed_or_unknown__dropped(void **state)
 	sent_fn = CN_CFG_WIRE_RING_ENABLE;
 	assert_int_equal(deliver(2), CN_OK);
 	sent_fn = CN_CFG_WIRE_CRYPTO;
-	assert_int_equal(deliver(2), CN_OK);
+	assert_int_equal(deliver(2), CN_DROP_BODY);
 	sent_fn = CN_CFG_WIRE_FN_N;
 	assert_int_equal(deliver(2), CN_DROP_SERVICE);
 	assert_int_equal(n_reloads, 0);

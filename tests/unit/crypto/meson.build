@@ -2,3 +2,6 @@
 test('crypto', executable('test_crypto', 'test_crypto.c',
   c_args: '-DDATA_DIR="' + meson.project_source_root() / 'tests/data/crypto' + '"',
   dependencies: [dep_unit, dep_crypto, dep_pcap]), suite: 'unit')
+# Its log, ring and poll thread are the test's.
+test('crypto_rekey', executable('test_rekey', 'test_rekey.c', rekey_src,
+  dependencies: [dep_unit, dep_crypto]), suite: 'unit')

@@ -233,7 +233,7 @@ static void crypto_key_alloc__no_hash_or_bad_length__einval(void **state)
 	assert_null(key);
 }
 
-static void crypto_key_equal__cipher_hash_or_bytes_differ__false(void **state)
+static void crypto_key_id__cipher_hash_or_bytes_differ__another(void **state)
 {
 	struct cn_crypto_key *key = make(3, 3, 128);
 	struct cn_crypto_key *others[] = {
@@ -241,10 +241,10 @@ static void crypto_key_equal__cipher_hash_or_bytes_differ__false(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < CN_ARRAY_LEN(others); i++) {
-		assert_int_equal(cn_crypto_key_equal(key, others[i]), i == 0);
+		assert_int_equal(cn_crypto_key_id(key) == cn_crypto_key_id(others[i]), i == 0);
 		cn_crypto_key_free(others[i]);
 	}
-	assert_true(cn_crypto_key_equal(NULL, NULL));
+	assert_int_equal(cn_crypto_key_id(NULL), 0);
 	cn_crypto_key_free(key);
 }
 
@@ -289,7 +289,7 @@ static void keyring__change_between_any_two__both_accepted_then_only_the_new(voi
 	}
 }
 
-static void keyring_open__same_key_with_and_without_cipher__each_in_its_format(void **state)
+static void keyring_open__same_key_with_and_without_cipher__told_apart(void **state)
 {
 	struct cn_crypto_key *hashes = make(0, 3, 128), *encrypts = make(3, 3, 128);
 	struct cn_keyring ring = {.send = hashes};
@@ -314,9 +314,9 @@ int main(void)
 		cmocka_unit_test(crypto_open__right_tag_and_wrong_padding__refused_and_untouched),
 		cmocka_unit_test(crypto_fit__any_room__the_longest_packet),
 		cmocka_unit_test(crypto_key_alloc__no_hash_or_bad_length__einval),
-		cmocka_unit_test(crypto_key_equal__cipher_hash_or_bytes_differ__false),
+		cmocka_unit_test(crypto_key_id__cipher_hash_or_bytes_differ__another),
 		cmocka_unit_test(keyring__change_between_any_two__both_accepted_then_only_the_new),
-		cmocka_unit_test(keyring_open__same_key_with_and_without_cipher__each_in_its_format),
+		cmocka_unit_test(keyring_open__same_key_with_and_without_cipher__told_apart),
 	};
 
 	if (!cn_secret_hook_libcrypto()) {

@@ -16,6 +16,8 @@ import subprocess
 import sys
 
 COMPILER = "aarch64-linux-gnu-gcc"
+# OpenSSL's configuration header is in the host's own folder; it is alike on 64-bit systems.
+HOST_HEADERS = "-idirafter/usr/include/x86_64-linux-gnu"
 
 
 def arguments_of(entry):
@@ -26,7 +28,8 @@ def arguments_of(entry):
 
 
 def findings(entry):
-    done = subprocess.run([COMPILER, "-fsyntax-only", "-Werror", *arguments_of(entry)],
+    done = subprocess.run([COMPILER, "-fsyntax-only", "-Werror", HOST_HEADERS,
+                           *arguments_of(entry)],
                           cwd=entry["directory"], stderr=subprocess.PIPE, text=True, check=False)
     return "" if done.returncode == 0 else f"{entry['file']}:\n{done.stderr}"
 

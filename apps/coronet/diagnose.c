@@ -60,6 +60,30 @@ static void check_local_links(const struct cn_status *s, struct cn_findings *f)
 	}
 }
 
+/** Links to nodes outside the ring are left to check_missing(). */
+static void check_knet_links(const struct cn_status *s, struct cn_findings *f)
+{
+	for (uint32_t link = 0; link < CN_STATUS_LINKS; link++) {
+		struct cn_status_ids unreached = {0};
+		uint32_t port = 0;
+
+		for (const struct cn_status_node *n = s->node; n < s->node + s->n_nodes; n++) {
+			const struct cn_status_knet_link *l = cn_status_knet_link(s, n, link);
+
+			if (n->is_member && l != NULL && !l->connected) {
+				unreached.id[unreached.n++] = n->id;
+				port = l->port;
+			}
+		}
+		if (unreached.n != 0) {
+			cn_findings_add(f, "link",
+				"Link %u to %s is down: pings get no answer. Check its interfaces, "
+				"cables and switches, and that firewalls pass UDP port %u.",
+				link, cn_status_text_nodes(&unreached).text, port);
+		}
+	}
+}
+
 static void check_missing(const struct cn_status *s, struct cn_findings *f)
 {
 	for (const struct cn_status_node *n = s->node; n < s->node + s->n_nodes; n++) {
@@ -184,6 +208,7 @@ static void (*const rules[])(const struct cn_status *s, struct cn_findings *f) =
 	check_state,
 	check_quorum,
 	check_local_links,
+	check_knet_links,
 	check_missing,
 	cn_diagnose_peers_excluded,
 	cn_diagnose_peers_settings,

@@ -175,6 +175,17 @@ static json_t *add_node(json_t *array, const struct cn_status *s, uint32_t id)
 	return entry;
 }
 
+static void add_knet_link(json_t *entry, const struct cn_status_knet_link *l)
+{
+	if (l != NULL) {
+		set_flag(entry, "connected", l->connected != 0);
+		set_flag(entry, "in_use", l->carries_data != 0);
+		cn_json_set_number(entry, "rtt_us", l->rtt_us);
+		cn_json_set_number(entry, "mtu", l->mtu);
+		cn_json_set_number(entry, "failures", l->down_count);
+	}
+}
+
 static void add_links(json_t *links, const struct cn_status *s, const struct cn_status_node *n)
 {
 	for (uint32_t i = 0; i < CN_STATUS_LINKS; i++) {
@@ -192,6 +203,7 @@ static void add_links(json_t *links, const struct cn_status *s, const struct cn_
 		cn_json_set_string(entry, "state", cn_status_text_link(s, n, i));
 		set_flag(entry, "up", n->link[i].state == CN_STATUS_LINK_UP);
 		set_flag(entry, "local", n->id == s->node_id);
+		add_knet_link(entry, cn_status_knet_link(s, n, i));
 	}
 }
 

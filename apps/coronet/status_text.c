@@ -42,6 +42,24 @@ static void print_ring(const struct cn_status *s, FILE *out)
 	}
 }
 
+/** @return what follows the state of a link; empty for NULL */
+static struct cn_phrase describe_knet_link(const struct cn_status_knet_link *l)
+{
+	struct cn_phrase p = {0};
+
+	if (l != NULL && l->connected) {
+		cn_phrase_append(&p, ", %s, round trip %u us",
+			l->carries_data ? "in use" : "standby", l->rtt_us);
+	}
+	if (l != NULL && l->connected && l->mtu != 0) {
+		cn_phrase_append(&p, ", MTU %u", l->mtu);
+	}
+	if (l != NULL && l->down_count != 0) {
+		cn_phrase_append(&p, ", failures: %u", l->down_count);
+	}
+	return p;
+}
+
 static void print_links(const struct cn_status *s, const struct cn_status_node *n, FILE *out)
 {
 	for (uint32_t i = 0; i < CN_STATUS_LINKS; i++) {
@@ -53,8 +71,9 @@ static void print_links(const struct cn_status *s, const struct cn_status_node *
 		} else {
 			(void)fprintf(out, "link: %u to node %u", i, n->id);
 		}
-		(void)fprintf(out, " at %s: %s\n", cn_status_str(s, n->link[i].address),
-			cn_status_text_link(s, n, i));
+		(void)fprintf(out, " at %s: %s%s\n", cn_status_str(s, n->link[i].address),
+			cn_status_text_link(s, n, i),
+			describe_knet_link(cn_status_knet_link(s, n, i)).text);
 	}
 }
 

@@ -20,6 +20,13 @@ struct cn_node_link {
 	uint32_t mtu; /**< of a packet's content [bytes], as Corosync counts it */
 };
 
+/** One of knet's links from this node to another. */
+struct cn_knet_link {
+	bool enabled;   /**< both nodes have an address on it */
+	bool connected; /**< pings are answered */
+	uint32_t mtu;   /**< libknet's "data MTU" [bytes] */
+};
+
 /** A question to all members has been answered: rc is 0, or -errno of an objection. */
 typedef void (*cn_manage_agreed)(void *arg, int rc);
 
@@ -61,6 +68,9 @@ struct cn_manage {
 	void (*reload)(void *env, cn_manage_reloaded fn, void *arg, uint64_t id);
 	/** A member has announced a phase of a key change. */
 	void (*key_phase)(void *env, const struct cn_key_phase *phase);
+	/** Fills ret [cap] with the links to a node, indexed by their numbers; there are none to
+	 * this node. @return false, and ret is untouched: the transport is not knet. */
+	bool (*knet_links)(void *env, uint32_t node, struct cn_knet_link *ret, uint32_t cap);
 };
 
 #endif

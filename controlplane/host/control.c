@@ -114,6 +114,7 @@ static void publish_status(struct cn_control *c)
 	memb.operational_token_lost += c->n_failures;
 	memb.failures_detected = c->n_failures;
 	c->report.snapshot = cn_snapshots_latest(c->planes.snapshots);
+	c->report.links = cn_control_links(c);
 	c->report.state = cn_memb_state(cn_effects_memb(c->effects));
 	c->report.n_clients = cn_server_clients(c->server);
 	c->report.delivery_fill = 0;
@@ -127,6 +128,9 @@ static void publish_status(struct cn_control *c)
 	__atomic_store_n(&counters->updated_ns, c->now, __ATOMIC_RELEASE);
 	(void)cn_drop_log_poll(&c->drops, c->report.counters, &memb, c->now);
 	cn_detector_log_faults(&c->detector_log, &c->collected);
+	if (c->report.links != NULL) {
+		cn_link_log_report(&c->link_log, c->report.links, c->conf.conf, c->now);
+	}
 	if (c->now >= c->keys_at) { /* the page is renewed more often */
 		if (c->conf.guest == NULL) {
 			tell_alive(c);

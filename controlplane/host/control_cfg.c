@@ -13,16 +13,6 @@
 #define HEADERS 90u
 #define NETMTU  1500u
 
-static const struct cn_conf_node *node_of(const struct cn_conf *conf, uint32_t node)
-{
-	for (size_t i = 0; i < conf->n_nodes; i++) {
-		if (conf->nodes[i].nodeid == node) {
-			return &conf->nodes[i];
-		}
-	}
-	return NULL;
-}
-
 static void describe_link(
 	const struct cn_control *c, const union cn_conf_sockaddr *a, struct cn_node_link *ret)
 {
@@ -41,7 +31,7 @@ static void describe_link(
 static uint32_t manage_links(void *env, uint32_t node, struct cn_node_link *ret, uint32_t cap)
 {
 	const struct cn_control *c = env;
-	const struct cn_conf_node *n = node_of(c->conf.conf, node);
+	const struct cn_conf_node *n = cn_conf_find_node(c->conf.conf, node);
 	uint32_t count = 0;
 
 	for (unsigned i = 0; n != NULL && i < CN_CONF_LINKS && count < cap; i++) {
@@ -52,6 +42,23 @@ static uint32_t manage_links(void *env, uint32_t node, struct cn_node_link *ret,
 		}
 	}
 	return count;
+}
+
+static bool manage_knet_links(void *env, uint32_t node, struct cn_knet_link *ret, uint32_t cap)
+{
+	const struct cn_links_report *report = cn_control_links(env);
+
+	if (report == NULL) {
+		return false;
+	}
+	memset(ret, 0, cap * sizeof *ret);
+	for (const struct cn_link_status *row = report->row; row < report->row + report->n; row++) {
+		if (row->node == node && row->link < cap) {
+			ret[row->link] = (struct cn_knet_link){
+				.enabled = true, .connected = row->up, .mtu = row->mtu};
+		}
+	}
+	return true;
 }
 
 /** Whatever else is under way, this is the end. */
@@ -110,6 +117,7 @@ const struct cn_manage *cn_control_manage(struct cn_control *c)
 		.reopen_logs = manage_reopen_logs,
 		.reload_ask = manage_reload_ask,
 		.key_phase = manage_key_phase,
-		.reload = manage_reload};
+		.reload = manage_reload,
+		.knet_links = manage_knet_links};
 	return &c->manage;
 }

@@ -26,6 +26,7 @@
 #include "controlplane/log/log.h"
 #include "controlplane/status/detector_log.h"
 #include "controlplane/status/drop_log.h"
+#include "controlplane/status/link_log.h"
 #include "controlplane/status/status_collect.h"
 #include "controlplane/status/status_page.h"
 #include "ipc-shm/server/server.h"
@@ -110,10 +111,21 @@ struct cn_control {
 	struct cn_status_source report;
 	struct cn_drop_log drops;
 	struct cn_detector_log detector_log;
+	struct cn_link_log link_log;
 	uint64_t n_failures; /**< rings that the detector has ended for a failure */
 	struct cn_matrix_history history;
 	struct cn_status collected; /**< the next content of the status page */
 };
+
+/** @return the state of knet's links, valid until the next call; NULL: no knet. @role control */
+static inline const struct cn_links_report *cn_control_links(const struct cn_control *c)
+{
+	const struct cn_planes *p = &c->planes;
+
+	return p->transport != NULL && p->transport_ops->links_report != NULL
+		       ? p->transport_ops->links_report(p->transport)
+		       : NULL;
+}
 
 /** What membership asks; the environment is the loop. */
 extern const struct cn_effects_ops cn_control_ring_ops;

@@ -11,6 +11,9 @@
 #include "controlplane/status/membership_log.h"
 #include "dataplane/core/recorder.h"
 
+/** The status and the log show a change of a link after this time at the latest. */
+#define LINKS_DELAY CN_MS(10)
+
 static void op_persist(void *env, uint64_t ring_seq)
 {
 	struct cn_control *c = env;
@@ -120,6 +123,9 @@ static void op_event(void *env, const struct cn_channel_item *it)
 	} else if (it->kind == CN_EVT_KEYRING) {
 		cn_rekey_served(&c->rekey, c->now);
 		c->more = true;
+	} else if (it->kind == CN_EVT_LINKS) {
+		/* Not at once: many links change together, and membership may be busy with them. */
+		c->status_at = cn_ns_min(c->status_at, c->now + LINKS_DELAY);
 	} else if (it->kind == CN_EVT_PEERS) {
 		int rc = cn_planes_changed(&c->planes, it);
 		if (rc != 0) {

@@ -5,6 +5,7 @@
  * u64.
  */
 #include "controlplane/host/control_internal.h"
+#include "controlplane/status/link_stats.h"
 #include "dataplane/core/recorder.h"
 
 #include <errno.h>
@@ -97,6 +98,7 @@ struct cn_control_stats {
 	struct miss misses[MISSES]; /**< [n_misses] the newest first */
 	uint64_t n_closed;          /**< clients gone when that was cleared */
 	uint64_t n_ever;            /**< clients that have had keys */
+	struct cn_link_stats links;
 	cn_ns clients_at;
 	uint32_t n_known;
 	uint32_t cap_known;
@@ -505,6 +507,7 @@ static void take_clients(const struct cn_control *c, struct cn_map *m)
 static void refresh(void *env, struct cn_map *m)
 {
 	struct cn_control *c = env;
+	const struct cn_links_report *links;
 	uint64_t sums[N_SRP] = {0};
 	uint64_t tokens = 0;
 	uint64_t gathers = 0;
@@ -526,6 +529,10 @@ static void refresh(void *env, struct cn_map *m)
 	}
 	set_measures(c, m, tokens, gathers);
 	take_misses(c, m);
+	links = cn_control_links(c);
+	if (links != NULL) {
+		cn_link_stats_publish(&c->computed->links, links, c->planes.totem.me, m);
+	}
 	if (c->now >= c->computed->clients_at) {
 		take_clients(c, m);
 		c->computed->clients_at = c->now + CLIENTS_INTERVAL;
@@ -542,6 +549,8 @@ static int clear(void *env, const char *what)
 	bool ipc = all || strcmp(what, "ipc") == 0;
 	bool totem = all || strcmp(what, "totem") == 0;
 	bool misses = all || strcmp(what, "schedmiss") == 0;
+	bool knet = all || strcmp(what, "knet") == 0;
+	const struct cn_links_report *links = knet ? cn_control_links(c) : NULL;
 
 	for (unsigned which = 0; totem && which < 2; which++) {
 		const struct cn_stats_page *p = page_of(c, which);
@@ -561,9 +570,11 @@ static int clear(void *env, const char *what)
 		s->n_misses = 0;
 		s->paused_at = c->now; /* also those that were not looked at yet */
 	}
+	if (links != NULL) {
+		cn_link_stats_clear(&s->links, links);
+	}
 	s->pauses = UINT64_MAX; /* is looked at again */
-	/* There is nothing of knet to be cleared. */
-	return totem || ipc || misses || strcmp(what, "knet") == 0 ? 0 : -ENOENT;
+	return totem || ipc || misses || knet ? 0 : -ENOENT;
 }
 
 static cn_ns clock_now(void *env)
@@ -590,6 +601,7 @@ void cn_control_stats_close(struct cn_control *c)
 		free(s->known[i]);
 	}
 	if (s != NULL) {
+		cn_link_stats_fini(&s->links);
 		free(s->known);
 	}
 	free(s);

@@ -226,6 +226,23 @@ static void collect_paths(struct cn_matrix_history *h, const struct cn_snapshot 
 	}
 }
 
+/** "UDP port 5405", or with several of knet's links "UDP ports 5405, 5406". */
+static void describe_ports(const struct cn_conf *conf, char *ret, size_t cap)
+{
+	unsigned first = cn_conf_first_link(conf);
+	char others[CN_CONF_LINKS * sizeof ", 65535"] = "";
+	size_t len = 0;
+
+	for (unsigned i = first + 1; i < CN_CONF_LINKS && cn_conf_is_knet(conf); i++) {
+		if (conf->link[i].has_addresses) {
+			len += (size_t)snprintf(
+				others + len, sizeof others - len, ", %u", conf->link[i].port);
+		}
+	}
+	(void)snprintf(
+		ret, cap, "UDP port%s %u%s", len != 0 ? "s" : "", conf->link[first].port, others);
+}
+
 static void collect_words(const struct cn_conf *conf, struct cn_status *s)
 {
 	static const char *const keys[CN_CONF_GROUP_N] = {
@@ -233,13 +250,13 @@ static void collect_words(const struct cn_conf *conf, struct cn_status *s)
 		CN_CONF_GROUPS(KEYS)
 #undef KEYS
 	};
-	char port[sizeof "UDP port 65535"];
+	char ports[sizeof "UDP ports 65535" + CN_CONF_LINKS * sizeof ", 65535"];
 
 	for (uint32_t i = 0; i < CN_CONF_GROUP_N; i++) {
 		s->group[i] = cn_status_add_str(s, keys[i]);
 	}
-	(void)snprintf(port, sizeof port, "UDP port %u", conf->link[0].port);
-	s->traffic = cn_status_add_str(s, conf->totem.transport == CN_CONF_RDMA ? "RDMA" : port);
+	describe_ports(conf, ports, sizeof ports);
+	s->traffic = cn_status_add_str(s, conf->totem.transport == CN_CONF_RDMA ? "RDMA" : ports);
 }
 
 void cn_matrix_collect(struct cn_matrix_history *h, const struct cn_snapshot *snap,

@@ -146,6 +146,14 @@ const struct cn_status_node *cn_status_find_node(const struct cn_status *s, uint
 	return NULL;
 }
 
+const struct cn_status_knet_link *cn_status_knet_link(
+	const struct cn_status *s, const struct cn_status_node *n, uint32_t link)
+{
+	const struct cn_status_knet_link *l = &s->knet[n - s->node][link];
+
+	return l->enabled != 0 ? l : NULL;
+}
+
 uint64_t cn_status_seconds_since(const struct cn_status *s, uint64_t at_ns)
 {
 	return (s->written_ns - CN_MIN(at_ns, s->written_ns)) / CN_SEC(1);

@@ -11,6 +11,7 @@
 #define CN_STATUS_H
 
 #include "controlplane/status/status_history.h"
+#include "controlplane/status/status_links.h"
 #include "controlplane/status/status_matrix.h"
 #include "rings/base/bits.h"
 #include "rings/base/limits.h"
@@ -22,8 +23,6 @@
 #define CN_STATUS_VERSION 1u
 /** Bytes for all strings together; enough for 680 a node in the largest cluster. */
 #define CN_STATUS_STRINGS_CAP (256u * 1024u)
-/** Links of a node. */
-#define CN_STATUS_LINKS 8u
 /** Most one-way links. */
 #define CN_STATUS_ONE_WAY_CAP 16u
 /** Most error counters that have grown. */
@@ -59,16 +58,6 @@ enum cn_status_bound {
 	CN_STATUS_BOUND_OFFER,    /**< the largest window that this node offers */
 	CN_STATUS_BOUND_BUFFER,   /**< the smallest receive buffer of a member */
 	CN_STATUS_BOUND_N
-};
-
-/** A link of a node, as far as the local node can tell. */
-enum cn_status_link_state {
-	CN_STATUS_LINK_NONE,    /**< the node has no address on this link */
-	CN_STATUS_LINK_UP,      /**< the local port works, and the node is local or a member */
-	CN_STATUS_LINK_DOWN,    /**< the local port is down */
-	CN_STATUS_LINK_SILENT,  /**< peers answer on another link, but not on this one */
-	CN_STATUS_LINK_NO_PEER, /**< the node is not a member of the ring */
-	CN_STATUS_LINK_N
 };
 
 /** What an error counter indicates. */
@@ -207,6 +196,8 @@ struct cn_status {
 	struct cn_status_peer peer[CN_NODES_MAX];     /**< [n_peers] by ascending id */
 	struct cn_status_path path[CN_NODES_MAX * CN_NODES_MAX]; /**< see cn_status_path() */
 	struct cn_status_history history;
+
+	struct cn_status_knet_link knet[CN_NODES_MAX][CN_STATUS_LINKS]; /**< indexed as `node` */
 };
 
 /** Where the fields behind the strings begin. */
@@ -240,6 +231,14 @@ CN_MUST_CHECK const char *cn_status_check(const struct cn_status *s);
 
 /** @return the node with that id; NULL: it is not in the node list. @role any */
 const struct cn_status_node *cn_status_find_node(const struct cn_status *s, uint32_t id);
+
+/**
+ * @param n one of s->node
+ * @return what knet knows of a link to n; NULL: no such link, n is the local node, or no knet
+ * @role any
+ */
+const struct cn_status_knet_link *cn_status_knet_link(
+	const struct cn_status *s, const struct cn_status_node *n, uint32_t link);
 
 /** @return whole seconds from a time in s until s was written. @role any */
 uint64_t cn_status_seconds_since(const struct cn_status *s, uint64_t at_ns);

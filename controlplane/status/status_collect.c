@@ -227,6 +227,29 @@ static void collect_nodes(const struct cn_status_source *src, struct cn_status *
 	}
 }
 
+/** The transport may lag behind a reload, so a row counts only if its link is configured. */
+static void collect_knet_links(const struct cn_status_source *src, struct cn_status *s)
+{
+	for (uint32_t i = 0; src->links != NULL && i < src->links->n; i++) {
+		const struct cn_link_status *row = &src->links->row[i];
+		const struct cn_status_node *n = cn_status_find_node(s, row->node);
+
+		if (n == NULL || n->link[row->link].state == CN_STATUS_LINK_NONE) {
+			continue;
+		}
+		s->knet[n - s->node][row->link] = (struct cn_status_knet_link){.enabled = 1,
+			.connected = row->up,
+			.carries_data = row->up && row->carries_data,
+			.port = src->conf->link[row->link].port,
+			.mtu = (uint16_t)CN_MIN(row->ip_mtu, UINT16_MAX),
+			.rtt_us = row->rtt_us,
+			.down_count = row->down_count};
+		if (!row->up) {
+			s->node[n - s->node].link[row->link].state = CN_STATUS_LINK_DOWN;
+		}
+	}
+}
+
 static void collect_write_errors(const struct cn_status_source *src, struct cn_status *s)
 {
 	struct cn_file_fault faults[CN_STATUS_WRITE_ERRORS_CAP];
@@ -261,6 +284,7 @@ void cn_status_collect(const struct cn_status_source *src, cn_ns now, struct cn_
 	collect_write_errors(src, ret);
 	collect_engines(src, ret);
 	collect_nodes(src, ret); /* last, as only its strings can exceed the capacity */
+	collect_knet_links(src, ret);
 }
 
 bool cn_status_collect_is_failure(const struct cn_status_source *src)

@@ -15,8 +15,9 @@
 #include "controlplane/status/recent_errors.h"
 #include "controlplane/status/status.h"
 #include "dataplane/totem/ring.h"
+#include "dataplane/transport/links.h"
 
-/** What the status is made from. The control loop keeps it current; all pointers are set. */
+/** What the status is made from. The control loop keeps it current; only `links` may be NULL. */
 struct cn_status_source {
 	const struct cn_conf *conf;
 	const struct cn_loader *engines;
@@ -25,7 +26,8 @@ struct cn_status_source {
 	const struct cn_ipc_stats *ipc;
 	const struct cn_hearing *hearing;
 	const struct cn_recent *recent;
-	const struct cn_snapshot *snapshot; /**< the failure detector's latest */
+	const struct cn_snapshot *snapshot;  /**< the failure detector's latest */
+	const struct cn_links_report *links; /**< the transport's latest; NULL unless it is knet */
 	struct cn_matrix_history *history;
 	const char *version; /**< of the daemon */
 	const char *memory;  /**< description of what was allocated */

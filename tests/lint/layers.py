@@ -97,6 +97,8 @@ EXCEPTIONS = [
     ("controlplane/engines", "ipc-shm/proto/codes.h", "same, and the errors clients are told"),
     ("controlplane/cmap", "controlplane/engines/map.h",
      "the maps are those that engines see, by the table that they fill"),
+    ("controlplane/status", "dataplane/transport/links.h",
+     "the report on knet's links that the poll thread publishes; no code"),
     ("controlplane/sync", "controlplane/engines/engine.h",
      "sync calls the engines' hooks, by the table that they fill"),
     ("controlplane/sync", "controlplane/engines/backpressure.h", "same"),

@@ -17,6 +17,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+/** What libknet's link of a node to itself reports [bytes]. */
+#define LOOPBACK_MTU 65535u
+
 /** What a client thinks of the shutdown that waits for answers. */
 enum opinion { OPINION_NOT_ASKED, OPINION_DUE, OPINION_YES, OPINION_NO };
 
@@ -96,6 +99,37 @@ static void address_text(const struct cn_node_link *l, char *ret)
 	}
 }
 
+/** @return false: the transport is not knet */
+static bool knet_links_of(
+	const struct cn_cfg_clients *s, uint32_t node, struct cn_knet_link ret[CN_REP_CFG_LINKS])
+{
+	const struct cn_manage *m = s->host->manage;
+
+	return m->size >= offsetof(struct cn_manage, knet_links) + sizeof m->knet_links &&
+	       m->knet_links(m->env, node, ret, CN_REP_CFG_LINKS);
+}
+
+/** "OK"; with knet a character for each node that fits: n for this one, else enabled + 2 * up. */
+static void link_state_text(const struct cn_cfg_clients *s, uint8_t link, char ret[CN_REP_CFG_TEXT])
+{
+	struct cn_knet_link knet[CN_REP_CFG_LINKS];
+	char key[sizeof "nodelist.node.4294967295.nodeid"];
+	size_t len = 0;
+
+	for (uint32_t pos = 0; pos < CN_REP_CFG_TEXT - 1; pos++) {
+		(void)snprintf(key, sizeof key, "nodelist.node.%u.nodeid", pos);
+		uint32_t node = cn_map_u32(s->host->keys, key, 0);
+
+		if (node != 0 && knet_links_of(s, node, knet)) {
+			ret[len++] =
+				"0123n"[node == s->host->node
+						? 4
+						: knet[link].enabled + 2 * knet[link].connected];
+		}
+	}
+	(void)snprintf(ret + len, CN_REP_CFG_TEXT - len, "%s", len == 0 ? "OK" : "");
+}
+
 static void ask_rings(const struct cn_cfg_client *k)
 {
 	struct cn_node_link links[CN_REP_CFG_LINKS];
@@ -104,9 +138,49 @@ static void ask_rings(const struct cn_cfg_client *k)
 
 	for (uint32_t i = 0; i < rep.n; i++) {
 		address_text(&links[i], text);
-		(void)snprintf(rep.name[i], sizeof rep.name[i], "%u %.*s", i,
+		(void)snprintf(rep.name[i], sizeof rep.name[i], "%u %.*s", links[i].number,
 			(int)sizeof rep.name[i] - 12, text);
-		(void)snprintf(rep.state[i], sizeof rep.state[i], "OK");
+		link_state_text(k->owner, links[i].number, rep.state[i]);
+	}
+	answer_with(k, &rep, sizeof rep);
+}
+
+/** Writes a node's addresses as the sources or destinations of the links. @return how many */
+static uint32_t copy_addresses(
+	const struct cn_cfg_clients *s, uint32_t node, bool is_source, struct cn_rep_cfg_node *rep)
+{
+	struct cn_node_link links[CN_REP_CFG_LINKS];
+	uint32_t n = links_of(s, node, links);
+
+	for (uint32_t i = 0; i < n; i++) {
+		struct cn_rep_cfg_link *l = &rep->link[links[i].number];
+
+		address_text(&links[i], is_source ? l->src : l->dst);
+	}
+	return n;
+}
+
+/** With knet a node is reachable by its links, member or not, and reaches itself by a link 0. */
+static void ask_knet_node(
+	const struct cn_cfg_client *k, uint32_t node, struct cn_knet_link knet[CN_REP_CFG_LINKS])
+{
+	uint32_t me = k->owner->host->node;
+	struct cn_rep_cfg_node rep = {.nodeid = node};
+
+	if (copy_addresses(k->owner, node, false, &rep) == 0) {
+		answer(k, CN_CS_FAILED_OPERATION);
+		return;
+	}
+	(void)copy_addresses(k->owner, me, true, &rep);
+	if (node == me) {
+		knet[0] = (struct cn_knet_link){
+			.enabled = true, .connected = true, .mtu = LOOPBACK_MTU};
+	}
+	for (uint32_t i = 0; i < CN_REP_CFG_LINKS; i++) {
+		rep.link[i].enabled = knet[i].enabled;
+		rep.link[i].connected = knet[i].connected;
+		rep.link[i].mtu = knet[i].mtu;
+		rep.reachable |= knet[i].connected;
 	}
 	answer_with(k, &rep, sizeof rep);
 }
@@ -116,8 +190,13 @@ static void ask_node(const struct cn_cfg_client *k, uint32_t node)
 	bool member = is_member(k->owner, node);
 	struct cn_rep_cfg_node rep = {.nodeid = node, .reachable = member};
 	struct cn_node_link links[CN_REP_CFG_LINKS];
+	struct cn_knet_link knet[CN_REP_CFG_LINKS];
 	uint32_t n = links_of(k->owner, node, links);
 
+	if (knet_links_of(k->owner, node, knet)) {
+		ask_knet_node(k, node, knet);
+		return;
+	}
 	for (uint32_t i = 0; i < n; i++) {
 		struct cn_rep_cfg_link *l;
 		if (links[i].number >= CN_REP_CFG_LINKS) {

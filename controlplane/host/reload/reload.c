@@ -132,6 +132,23 @@ static void log_nodes(const struct cn_conf *old, const struct cn_conf *now)
 	}
 }
 
+static void log_links(const struct cn_conf *old, const struct cn_conf *now)
+{
+	char text[INET6_ADDRSTRLEN];
+
+	for (unsigned i = 0; i < CN_CONF_LINKS; i++) {
+		const struct cn_conf_link *l = &now->link[i];
+
+		if (l->has_addresses && !old->link[i].has_addresses) {
+			cn_log(CN_LOG_TOTEM, LOG_NOTICE,
+				"Link %u added: local address %s, port %u.", i,
+				cn_conf_addr_text(&l->bind, text, sizeof text), l->port);
+		} else if (!l->has_addresses && old->link[i].has_addresses) {
+			cn_log(CN_LOG_TOTEM, LOG_NOTICE, "Link %u removed.", i);
+		}
+	}
+}
+
 static void log_change(const struct cn_conf_diff_key *k)
 {
 	const char *from = k->from == NULL ? "(absent)" : k->from;
@@ -244,6 +261,7 @@ static int renew(struct cn_reload *c)
 	cn_resolver_keep(&c->resolver);
 	log_changes(&r.changes);
 	log_nodes(c->conf.conf, &r.conf);
+	log_links(c->conf.conf, &r.conf);
 	log = c->log_is_old || concerns(&r.changes, "logging.");
 	set_busy(c, 1);
 	take_over(c, &r, true);

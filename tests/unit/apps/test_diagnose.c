@@ -99,6 +99,19 @@ static void is_current__by_age__until_stale(void **state)
 	assert_non_null(strstr(why, "for 10 s"));
 }
 
+static void diagnose__knet_link_down__named_for_members_only(void **state)
+{
+	const struct cn_status_knet_link down = {.enabled = 1, .port = 5406};
+
+	(void)state;
+	s.knet[1][1] = down;
+	expect_only("link", "Link 1 to node 2 is down: pings get no answer. Check its interfaces, "
+			    "cables and switches, and that firewalls pass UDP port 5406.");
+	add_node(3, "clara", false);
+	s.knet[2][1] = down;
+	assert_int_equal(diagnose(), 1); /* that it is missing */
+}
+
 static void diagnose__ring_faults__one_finding_each(void **state)
 {
 	(void)state;
@@ -205,6 +218,7 @@ int main(void)
 		CASE(diagnose__quorum_lost__found_without_any_string),
 		CASE(diagnose__empty_status__not_healthy),
 		CASE(is_current__by_age__until_stale),
+		CASE(diagnose__knet_link_down__named_for_members_only),
 		CASE(diagnose__ring_faults__one_finding_each),
 		CASE(diagnose__links__only_the_local_ones),
 		CASE(diagnose__one_way_link__if_often_and_lately),

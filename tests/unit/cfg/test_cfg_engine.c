@@ -48,6 +48,7 @@ static int reload_rc;
 static bool reload_later;
 static uint64_t reload_id;
 static int reopen_rc;
+static bool is_knet;
 
 /* The host. */
 
@@ -110,6 +111,17 @@ static uint32_t host_links(void *env, uint32_t node, struct cn_node_link *ret, u
 	return node == 2 ? 2 : 1;
 }
 
+/** With knet, only link 0 to node 3 is up. */
+static bool host_knet_links(void *env, uint32_t node, struct cn_knet_link *ret, uint32_t cap)
+{
+	(void)env;
+	if (is_knet) {
+		memset(ret, 0, cap * sizeof *ret);
+		ret[0] = (struct cn_knet_link){node == 2 || node == 3, node == 3, 1397};
+	}
+	return is_knet;
+}
+
 static int host_reopen_logs(void *env)
 {
 	(void)env;
@@ -141,7 +153,8 @@ static const struct cn_manage manage = {.size = sizeof manage,
 	.die = host_die,
 	.reopen_logs = host_reopen_logs,
 	.reload_ask = host_reload_ask,
-	.reload = host_reload};
+	.reload = host_reload,
+	.knet_links = host_knet_links};
 
 static struct cn_host host = {.size = sizeof host,
 	.abi = CN_ENGINE_ABI,
@@ -319,6 +332,35 @@ static void request__state__links_and_nodes(void **state)
 	assert_int_equal(ask(a, CN_REQ_CFG_REOPEN_LOGS, NULL, 0), CN_CS_OK);
 	reopen_rc = -EROFS;
 	assert_int_equal(ask(a, CN_REQ_CFG_REOPEN_LOGS, NULL, 0), CN_CS_FAILED_OPERATION);
+}
+
+static void request__state_with_knet__by_links_not_by_membership(void **state)
+{
+	struct cn_rep_cfg_rings rings;
+	struct cn_rep_cfg_node node;
+
+	(void)state;
+	is_knet = true;
+	assert_int_equal(cn_map_set_u32(host.keys, "nodelist.node.0.nodeid", 3), 0);
+	assert_int_equal(cn_map_set_u32(host.keys, "nodelist.node.1.nodeid", 1), 0);
+	assert_int_equal(cn_map_set_u32(host.keys, "nodelist.node.2.nodeid", 2), 0);
+	assert_int_equal(ask(a, CN_REQ_CFG_RINGS, NULL, 0), CN_CS_OK);
+	memcpy(&rings, a->data, sizeof rings);
+	assert_string_equal(rings.state[0], "3n1");
+	assert_int_equal(ask_number(a, CN_REQ_CFG_NODE, 3), CN_CS_OK);
+	memcpy(&node, a->data, sizeof node);
+	assert_true(node.reachable && node.link[0].connected);
+	assert_int_equal(node.link[0].mtu, 1397);
+	assert_string_equal(node.link[0].src, "10.77.0.1");
+	assert_string_equal(node.link[0].dst, "10.77.0.3");
+	assert_int_equal(ask_number(a, CN_REQ_CFG_NODE, 2), CN_CS_OK);
+	memcpy(&node, a->data, sizeof node);
+	assert_true(!node.reachable && node.link[0].enabled && !node.link[3].enabled);
+	assert_int_equal(ask_number(a, CN_REQ_CFG_NODE, 1), CN_CS_OK);
+	memcpy(&node, a->data, sizeof node);
+	assert_true(node.reachable && node.link[0].mtu == 65535);
+	assert_int_equal(ask_number(a, CN_REQ_CFG_NODE, 99), CN_CS_FAILED_OPERATION);
+	is_knet = false;
 }
 
 /* The end of a node. */
@@ -613,6 +655,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		CASE(request__malformed__client_is_cut_off),
 		CASE(request__state__links_and_nodes),
+		CASE(request__state_with_knet__by_links_not_by_membership),
 		CASE(kill__a_member__told_in_order_and_the_victim_dies),
 		CASE(shutdown__nobody_tracks__leaves),
 		CASE(shutdown__immediate__nobody_is_asked),

@@ -41,5 +41,5 @@ test('host_control_names', executable('test_control_names', 'test_control_names.
   dependencies: [dep_unit, dep_cmap]), suite: 'unit')
 # Its clients and its map are the test's.
 test('host_control_stats', executable('test_control_stats', 'test_control_stats.c',
-  '../../../controlplane/host/control_stats.c',
+  '../../../controlplane/host/control_stats.c', '../../../controlplane/status/link_stats.c',
   dependencies: dep_unit), suite: 'unit')

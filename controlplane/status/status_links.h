@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The links' part of struct cn_status. Included by status.h, whose rules for changes hold here too.
+ */
+#ifndef CN_STATUS_LINKS_H
+#define CN_STATUS_LINKS_H
+
+#include <stdint.h>
+
+/** Links of a node. */
+#define CN_STATUS_LINKS 8u
+
+/** A link of a node, as far as the local node can tell. */
+enum cn_status_link_state {
+	CN_STATUS_LINK_NONE,    /**< the node has no address on this link */
+	CN_STATUS_LINK_UP,      /**< the local port works, and the node is local or a member */
+	CN_STATUS_LINK_DOWN,    /**< the local port is down; with knet, pings go unanswered */
+	CN_STATUS_LINK_SILENT,  /**< peers answer on another link, but not on this one */
+	CN_STATUS_LINK_NO_PEER, /**< the node is not a member of the ring */
+	CN_STATUS_LINK_N
+};
+
+/** One of knet's links from the local node to another. */
+struct cn_status_knet_link {
+	uint8_t enabled;      /**< both nodes have an address on it; else the rest is 0 */
+	uint8_t connected;    /**< pings are answered */
+	uint8_t carries_data; /**< the link mode has chosen it */
+	uint8_t unused;
+	uint16_t port;       /**< UDP port */
+	uint16_t mtu;        /**< of the path, with the IP header [bytes]; 0: not measured yet */
+	uint32_t rtt_us;     /**< mean round-trip time of pings; 0: not measured yet */
+	uint32_t down_count; /**< how often it was up and went down */
+};
+
+#endif

@@ -84,6 +84,39 @@ static void check_knet_links(const struct cn_status *s, struct cn_findings *f)
 	}
 }
 
+static bool has_key(
+	const struct cn_status *s, const struct cn_status_node *n, enum cn_status_key key)
+{
+	return s->knet[n - s->node][0].key == key;
+}
+
+static void check_keys(const struct cn_status *s, struct cn_findings *f)
+{
+	struct cn_status_ids wrong = {0};
+
+	for (const struct cn_status_node *n = s->node; n < s->node + s->n_nodes; n++) {
+		if (has_key(s, n, CN_STATUS_KEY_WRONG)) {
+			wrong.id[wrong.n++] = n->id;
+		} else if (has_key(s, n, CN_STATUS_KEY_LAGGING)) {
+			cn_findings_add(f, "key",
+				"A key change waits for node %u, so the old settings are still in "
+				"use. Give all nodes the same key, crypto_cipher and crypto_hash, "
+				"and "
+				"reload again.",
+				n->id);
+		}
+	}
+	if (wrong.n != 0) {
+		cn_findings_add(f, "key",
+			"Packets from %s cannot be authenticated: the key, transport, "
+			"crypto_cipher or "
+			"crypto_hash differs. Copy the key file and these settings from a member "
+			"of "
+			"the ring to the node outside it, and restart that node.",
+			cn_status_text_nodes(&wrong).text);
+	}
+}
+
 static void check_missing(const struct cn_status *s, struct cn_findings *f)
 {
 	for (const struct cn_status_node *n = s->node; n < s->node + s->n_nodes; n++) {
@@ -91,7 +124,9 @@ static void check_missing(const struct cn_status *s, struct cn_findings *f)
 			cn_findings_add(f, "missing",
 				"Node %u %s is configured but not in the ring.%s", n->id,
 				cn_status_str(s, n->name),
-				cn_diagnose_peers_absence(s, n->id).text);
+				has_key(s, n, CN_STATUS_KEY_WRONG)
+					? ""
+					: cn_diagnose_peers_absence(s, n->id).text);
 		}
 	}
 }
@@ -209,6 +244,7 @@ static void (*const rules[])(const struct cn_status *s, struct cn_findings *f) =
 	check_quorum,
 	check_local_links,
 	check_knet_links,
+	check_keys,
 	check_missing,
 	cn_diagnose_peers_excluded,
 	cn_diagnose_peers_settings,

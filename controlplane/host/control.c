@@ -122,6 +122,10 @@ static void publish_status(struct cn_control *c)
 	cn_server_each(c->server, look_at_client, &c->report);
 	cn_recent_look(&c->recent, c->report.counters, counters, c->report.ipc, c->now);
 	cn_status_collect(&c->report, c->now, &c->collected);
+	if (c->report.links != NULL) {
+		cn_wrong_key_look(
+			&c->wrong_key, c->report.links, c->rekey.waits_for, c->now, &c->collected);
+	}
 	cn_status_page_write(c->status.map.base, &c->collected);
 	cn_stats_page_set(
 		counters, 0, (const uint64_t *)&memb, (uint32_t)(sizeof memb / sizeof(uint64_t)));

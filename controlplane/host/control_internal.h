@@ -29,6 +29,7 @@
 #include "controlplane/status/link_log.h"
 #include "controlplane/status/status_collect.h"
 #include "controlplane/status/status_page.h"
+#include "controlplane/status/wrong_key.h"
 #include "ipc-shm/server/server.h"
 #include "ipc-shm/server/status_socket.h"
 #include "rings/base/limits.h"
@@ -110,6 +111,7 @@ struct cn_control {
 	struct cn_recent recent;     /**< what has gone wrong lately */
 	struct cn_status_source report;
 	struct cn_drop_log drops;
+	struct cn_wrong_key wrong_key;
 	struct cn_detector_log detector_log;
 	struct cn_link_log link_log;
 	uint64_t n_failures; /**< rings that the detector has ended for a failure */

@@ -94,6 +94,7 @@ uint32_t cn_drop_log_poll(struct cn_drop_log *d, const struct cn_stats_page *pag
 	const struct cn_stat *verdicts =
 		cn_stats_page_find(page, "srp.rx_ok"); /* the others follow it */
 	const struct cn_stat *source = cn_stats_page_find(page, "transport.rx_drop_source");
+	const struct cn_stat *auth = cn_stats_page_find(page, "knet.rx_drop_auth");
 	const struct cn_stat *late = cn_stats_page_find(page, "srp.token_late");
 	uint32_t n = 0;
 
@@ -107,6 +108,9 @@ uint32_t cn_drop_log_poll(struct cn_drop_log *d, const struct cn_stats_page *pag
 	}
 	if (source != NULL) {
 		n += tell(value(source), &d->told_source, helps[CN_DROP_SOURCE]);
+	}
+	if (auth != NULL) {
+		n += tell(value(auth), &d->told_auth, "not sealed with the cluster's key");
 	}
 	if (late != NULL) {
 		n += tell_late(value(late), &d->told_late);

@@ -18,6 +18,7 @@ struct cn_drop_log {
 	cn_ns next; /**< not before this time */
 	uint64_t told[CN_VERDICT_N];
 	uint64_t told_source; /**< datagrams from addresses that are not configured */
+	uint64_t told_auth;   /**< datagrams that no key opens */
 	uint64_t told_late;   /**< tokens that came late */
 	uint64_t told_claims; /**< of other stations to our address */
 };

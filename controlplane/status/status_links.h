@@ -20,16 +20,23 @@ enum cn_status_link_state {
 	CN_STATUS_LINK_N
 };
 
+/** What is wrong with a node's encryption key. */
+enum cn_status_key {
+	CN_STATUS_KEY_FINE,
+	CN_STATUS_KEY_WRONG,  /**< no key of ours opens its packets */
+	CN_STATUS_KEY_LAGGING /**< a key change waits for it */
+};
+
 /** One of knet's links from the local node to another. */
 struct cn_status_knet_link {
 	uint8_t enabled;      /**< both nodes have an address on it; else the rest is 0 */
 	uint8_t connected;    /**< pings are answered */
 	uint8_t carries_data; /**< the link mode has chosen it */
-	uint8_t unused;
-	uint16_t port;       /**< UDP port */
-	uint16_t mtu;        /**< of the path, with the IP header [bytes]; 0: not measured yet */
-	uint32_t rtt_us;     /**< mean round-trip time of pings; 0: not measured yet */
-	uint32_t down_count; /**< how often it was up and went down */
+	uint8_t key;          /**< enum cn_status_key; the same on all links of a node */
+	uint16_t port;        /**< UDP port */
+	uint16_t mtu;         /**< of the path, with the IP header [bytes]; 0: not measured yet */
+	uint32_t rtt_us;      /**< mean round-trip time of pings; 0: not measured yet */
+	uint32_t down_count;  /**< how often it was up and went down */
 };
 
 #endif

@@ -112,6 +112,20 @@ static void diagnose__knet_link_down__named_for_members_only(void **state)
 	assert_int_equal(diagnose(), 1); /* that it is missing */
 }
 
+static void diagnose__key_wrong_or_lagging__names_the_node(void **state)
+{
+	(void)state;
+	s.knet[1][0].key = CN_STATUS_KEY_LAGGING;
+	expect_only("key",
+		"A key change waits for node 2, so the old settings are still in use. Give "
+		"all nodes the same key, crypto_cipher and crypto_hash, and reload again.");
+	s.knet[1][0].key = CN_STATUS_KEY_WRONG;
+	expect_only("key",
+		"Packets from node 2 cannot be authenticated: the key, transport, "
+		"crypto_cipher or crypto_hash differs. Copy the key file and these settings "
+		"from a member of the ring to the node outside it, and restart that node.");
+}
+
 static void diagnose__ring_faults__one_finding_each(void **state)
 {
 	(void)state;
@@ -219,6 +233,7 @@ int main(void)
 		CASE(diagnose__empty_status__not_healthy),
 		CASE(is_current__by_age__until_stale),
 		CASE(diagnose__knet_link_down__named_for_members_only),
+		CASE(diagnose__key_wrong_or_lagging__names_the_node),
 		CASE(diagnose__ring_faults__one_finding_each),
 		CASE(diagnose__links__only_the_local_ones),
 		CASE(diagnose__one_way_link__if_often_and_lately),

@@ -11,4 +11,5 @@ test('status_logs', executable('test_logs', 'test_logs.c', status_log_src,
   dependencies: [dep_unit, dep_core, dep_status]), suite: 'unit')
 test('status_links', executable('test_links', 'test_links.c',
   '../../../controlplane/status/link_log.c', '../../../controlplane/status/link_stats.c',
-  dependencies: [dep_unit, dep_cmap]), suite: 'unit')
+  '../../../controlplane/status/wrong_key.c',
+  dependencies: [dep_unit, dep_cmap, dep_status]), suite: 'unit')

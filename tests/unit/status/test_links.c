@@ -4,6 +4,7 @@
  */
 #include "controlplane/status/link_log.h"
 #include "controlplane/status/link_stats.h"
+#include "controlplane/status/wrong_key.h"
 
 #include "controlplane/cmap/cmap_store.h"
 #include "controlplane/log/log.h"
@@ -201,6 +202,30 @@ static void link_stats__cleared__counters_start_again_and_states_stay(void **sta
 	assert_int_equal(value_of("handle.tx_crypt_packets"), 0);
 }
 
+static void wrong_key__refused_packets__named_unless_it_answers_and_logged_rarely(void **state)
+{
+	static struct cn_wrong_key w;
+	static struct cn_status s = {.n_nodes = 2, .node = {{.id = ME}, {.id = 2}}};
+	uint8_t *key = &s.knet[1][0].key;
+
+	(void)state;
+	lines[0] = '\0';
+	for (now = 0; now < CN_SEC(120); now += CN_SEC(1)) {
+		*key = CN_STATUS_KEY_FINE;
+		report.row[1].rx_bad_key += now < CN_SEC(50);
+		cn_wrong_key_look(&w, &report, 0, now, &s);
+		assert_int_equal(*key == CN_STATUS_KEY_WRONG, now < CN_SEC(109));
+	}
+	assert_non_null(strstr(lines, "Packets from node 2 cannot be authenticated"));
+	assert_ptr_equal(strchr(strchr(lines, '\n') + 1, '\n'), lines + strlen(lines) - 1);
+	report.row[0].up = true;
+	report.row[1].rx_bad_key++;
+	cn_wrong_key_look(&w, &report, 0, now, &s);
+	assert_int_equal(*key, CN_STATUS_KEY_FINE);
+	cn_wrong_key_look(&w, &report, 2, now, &s);
+	assert_int_equal(*key, CN_STATUS_KEY_LAGGING);
+}
+
 int main(void)
 {
 #define CASE(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -211,6 +236,7 @@ int main(void)
 		CASE(link_log__every_node_replaced__no_overflow),
 		CASE(link_stats__links_come_and_go__so_do_their_keys),
 		CASE(link_stats__cleared__counters_start_again_and_states_stay),
+		CASE(wrong_key__refused_packets__named_unless_it_answers_and_logged_rarely),
 	};
 #undef CASE
 

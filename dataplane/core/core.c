@@ -12,6 +12,7 @@
 #include "dataplane/core/copies.h"
 #include "dataplane/core/core_state.h"
 #include "dataplane/core/detect.h"
+#include "dataplane/core/findings.h"
 #include "dataplane/core/idle.h"
 #include "dataplane/core/outbox.h"
 #include "dataplane/core/pacer.h"
@@ -31,8 +32,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-/** Nodes found to be gone that one step reports. */
-#define LOST_BURST 16u
 /** How often to look for idle assembly buffers. */
 #define SLOT_INTERVAL CN_SEC(1)
 /** How often to retry a delivery that waits for room, unless something wakes us. */
@@ -45,7 +44,9 @@
 #define STILL 3u
 
 _Static_assert(CN_VITAL_TYPE_AT == offsetof(struct cn_wire_layout_header, type) &&
-		       CN_VITAL_ORDERED == CN_WIRE_MCAST,
+		       CN_VITAL_ORDERED == CN_WIRE_MCAST && CN_VITAL_MAGIC == CN_WIRE_MAGIC &&
+		       CN_VITAL_TOKEN == CN_WIRE_TOKEN && CN_VITAL_COMMIT == CN_WIRE_COMMIT &&
+		       CN_VITAL_TARGET_AT == offsetof(struct cn_wire_layout_header, target_nodeid),
 	"what transports look at");
 
 /* Operations of the ordering core. */
@@ -274,38 +275,6 @@ static uint32_t receive(struct cn_core *c)
 	return n;
 }
 
-/** Reports the nodes that the transport found to be gone. */
-static void report_lost(struct cn_core *c)
-{
-	uint32_t node[LOST_BURST];
-	uint32_t n = 0;
-
-	if (c->conf.transport_ops->lost != NULL) {
-		n = c->conf.transport_ops->lost(c->conf.transport, node, LOST_BURST);
-	}
-	for (uint32_t i = 0; i < n; i++) {
-		cn_recorder_note(c->conf.recorder, c->now, CN_REC_SUSPECT, node[i], 0, 0);
-		if (c->detector != NULL && cn_detector_on_lost(c->detector, node[i], c->now)) {
-			continue;
-		}
-		if (!cn_channel_event(
-			    c->conf.channel, &(struct cn_channel_item){
-						     .kind = CN_EVT_SUSPECT, .suspect = node[i]})) {
-			return; /* the token timeout will find out, too */
-		}
-	}
-}
-
-static void report_links(struct cn_core *c)
-{
-	if (c->conf.transport_ops->links_changed != NULL &&
-		c->conf.transport_ops->links_changed(c->conf.transport)) {
-		/* If the queue is full, the control plane has enough reason to look anyway. */
-		(void)!cn_channel_event(
-			c->conf.channel, &(struct cn_channel_item){.kind = CN_EVT_LINKS});
-	}
-}
-
 /* Commands. */
 
 /** The longest frame to make. The interface may carry less than the settings assume, because it was
@@ -406,6 +375,7 @@ static void command_peers(struct cn_core *c, const struct cn_peer_list *list)
 	}
 	if (rc == 0 && list->links != NULL && ops->links_set != NULL) {
 		rc = ops->links_set(c->conf.transport, list->links);
+		c->n_checks++; /* its sockets may be new */
 	}
 	if (ops->listed_set != NULL) {
 		ops->listed_set(c->conf.transport, list->only_listed);
@@ -636,8 +606,7 @@ uint32_t cn_core_step(struct cn_core *c, cn_ns now)
 	now = c->now;
 	work += receive(c);
 	work += deliver_blocked(c);
-	report_lost(c);
-	report_links(c);
+	cn_findings_report(c);
 	work += c->detector != NULL ? cn_detect_run(c) : 0;
 	if (work != 0 || c->worked) {
 		kick(c); /* a delivery, also the last of the step before, may have freed a sender */

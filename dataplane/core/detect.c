@@ -96,6 +96,9 @@ static void probe_stall(struct cn_core *c)
 	} else if (r->aru_count >= c->probed_count + STALL_VISITS) {
 		c->probed_count = r->aru_count;
 		cn_path_mtu_check(c->detector, r->aru_addr, c->now);
+		if (c->conf.transport_ops->path_check != NULL) {
+			c->conf.transport_ops->path_check(c->conf.transport, r->aru_addr);
+		}
 	}
 }
 

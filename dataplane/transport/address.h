@@ -41,6 +41,12 @@ static inline bool cn_address_same_host(const struct cn_addr *a, const struct cn
 					    : memcmp(a->bytes, b->bytes, 16)) == 0;
 }
 
+/** @return true if they also have the same port. @role any */
+static inline bool cn_address_same(const struct cn_addr *a, const struct cn_addr *b)
+{
+	return cn_address_same_host(a, b) && a->port == b->port;
+}
+
 /** @return bytes of the IP and UDP headers of a datagram to this address. @role any */
 static inline uint32_t cn_address_headers(const struct cn_addr *a)
 {

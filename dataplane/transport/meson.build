@@ -1,4 +1,4 @@
-# Transports: the registry with kernel UDP, and a module for each of the others.
+# Transports: the registry with kernel UDP and knet, and a module for each of the others.
 transport_dir = get_option('prefix') / get_option('libdir') / 'coronet' / 'transports'
 transport_version = '-DCN_VERSION="' + meson.project_version() + '"'
 # Beside the installed program first, so that an installation that was moved finds its own modules.
@@ -17,19 +17,39 @@ dep_decompress = declare_dependency(include_directories: root_inc,
     include_directories: root_inc),
   dependencies: cc.find_library('dl', required: false))
 
+# The knet endpoint, without sockets.
+dep_knet = declare_dependency(include_directories: root_inc,
+  link_with: static_library('knet',
+    'knet/endpoint.c',
+    'knet/linkstate.c',
+    'knet/mtu.c',
+    'knet/ping.c',
+    'knet/reassembly.c',
+    'knet/receive.c',
+    'knet/report.c',
+    'knet/send.c',
+    'knet/window.c',
+    'knet/wire.c',
+    dependencies: [dep_rings, dep_crypto, dep_decompress, dep_detector]),
+  dependencies: [dep_rings, dep_crypto, dep_decompress])
+
 registry_lib = static_library('transport',
+  'knet/kernel.c',
+  'knet/kernel_rx.c',
+  'knet/kernel_tx.c',
   'registry.c',
+  'socket.c',
   'udp/udp.c',
   'udp/udp_rx.c',
   'udp/udp_sock.c',
   'udp/udp_tx.c',
   c_args: [transport_version, '-DCN_TRANSPORT_DIR="' + transport_dir + '"'],
   include_directories: root_inc,
-  dependencies: [dep_rings])
+  dependencies: [dep_rings, dep_knet])
 # A sanitizer calls dlopen() from its own library, for which only the older DT_RPATH counts.
 dep_registry = declare_dependency(link_with: registry_lib, include_directories: root_inc,
   link_args: get_option('b_sanitize') != 'none' ? ['-Wl,--disable-new-dtags'] : [],
-  dependencies: [dep_rings, cc.find_library('dl', required: false)])
+  dependencies: [dep_rings, dep_knet, cc.find_library('dl', required: false)])
 
 # Each adds itself to optional_transports if its libraries are there.
 optional_transports = {}

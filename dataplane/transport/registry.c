@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Finds transports by their names in totem.transport. Kernel UDP is built in. DPDK and RDMA are
- * modules, so that only a host that uses one needs its libraries. The dynamic linker finds them
- * through the program's run path, which meson sets for the build tree and for the installation.
+ * Finds transports by their names in totem.transport. Kernel UDP and knet are built in. DPDK and
+ * RDMA are modules, so that only a host that uses one needs its libraries. The dynamic linker finds
+ * them through the program's run path, which meson sets for the build tree and for the
+ * installation.
  */
+#include "dataplane/transport/knet/kernel_ops.h"
 #include "dataplane/transport/module.h"
 #include "dataplane/transport/transport.h"
 #include "dataplane/transport/udp/udp_ops.h"
@@ -75,6 +77,9 @@ const struct cn_transport_ops *cn_registry_load(const char *name, char *errbuf, 
 {
 	if (strcmp(name, "udpu") == 0 || strcmp(name, "udp") == 0) {
 		return &cn_udp_ops;
+	}
+	if (strcmp(name, "knet") == 0) {
+		return &cn_knet_kernel_ops;
 	}
 	for (size_t i = 0; i < CN_ARRAY_LEN(modules); i++) {
 		if (strcmp(modules[i].name, name) == 0) {

@@ -203,6 +203,10 @@ struct cn_transport_ops {
 	 * does not speak knet. @role control */
 	const struct cn_links_report *(*links_report)(struct cn_transport *t);
 
+	/** Frames do not reach this node: searches its paths' MTUs now. NULL: it never searches.
+	 * @role data */
+	void (*path_check)(struct cn_transport *t, uint32_t node);
+
 	/** Copies the counters. @role any; a value may be a moment old */
 	void (*stats)(const struct cn_transport *t, struct cn_transport_stats *ret);
 

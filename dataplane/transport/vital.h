@@ -2,8 +2,8 @@
 /*
  * Which received messages may take a pool's reserve: all but ordered frames, which can be requested
  * again. A ring must not be lost because clients fill its window. Also which messages are the
- * failure detector's, and so no tokens. These two bytes are all that transports know of Totem;
- * dataplane/core checks them against the layout.
+ * failure detector's, and so no tokens; and which node a message is for. These fields of the header
+ * are all that transports know of Totem; dataplane/core checks them against the layout.
  */
 #ifndef CN_VITAL_H
 #define CN_VITAL_H
@@ -12,6 +12,7 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <string.h>
 
 /** Place of the type in a message, and the type of an ordered frame. */
 #define CN_VITAL_TYPE_AT 3u
@@ -51,6 +52,37 @@ static inline bool cn_vital_is_detector(const struct cn_frame *f)
 static inline bool cn_vital_is_heartbeat(const struct cn_frame *f)
 {
 	return cn_vital_is_detector(f) && f->data[CN_VITAL_KIND_AT] < CN_VITAL_KIND_PROBE;
+}
+
+/** The magic that tells the byte order, the types of the two tokens, and the place of the target.
+ */
+#define CN_VITAL_MAGIC     0xC070u
+#define CN_VITAL_TOKEN     0u
+#define CN_VITAL_COMMIT    4u
+#define CN_VITAL_TARGET_AT 9u
+
+/** Names the receiver in data[len] if it is a token, as Corosync does over knet. @role any */
+static inline void cn_vital_set_target(uint8_t *data, uint32_t len, uint32_t node)
+{
+	if (len >= CN_VITAL_TARGET_AT + sizeof node &&
+		(data[CN_VITAL_TYPE_AT] == CN_VITAL_TOKEN ||
+			data[CN_VITAL_TYPE_AT] == CN_VITAL_COMMIT)) {
+		memcpy(data + CN_VITAL_TARGET_AT, &node, sizeof node);
+	}
+}
+
+/** @return false if data[len] is a message that names another receiver than `me`. @role any */
+static inline bool cn_vital_is_for(const uint8_t *data, uint32_t len, uint32_t me)
+{
+	uint16_t magic;
+	uint32_t target;
+
+	if (len < CN_VITAL_TARGET_AT + sizeof target) {
+		return true;
+	}
+	memcpy(&magic, data, sizeof magic);
+	memcpy(&target, data + CN_VITAL_TARGET_AT, sizeof target);
+	return target == 0 || (magic == CN_VITAL_MAGIC ? target : __builtin_bswap32(target)) == me;
 }
 
 #endif

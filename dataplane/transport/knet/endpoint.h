@@ -69,7 +69,7 @@ struct cn_knet_driver {
 CN_MUST_CHECK int cn_knet_open(const struct cn_transport_conf *conf,
 	const struct cn_knet_driver *driver, struct cn_knet **ret);
 
-/** Frees it; NULL is fine. @role control, once the owner has ended */
+/** Frees it; NULL is fine. @role owner */
 void cn_knet_close(struct cn_knet *k);
 
 /** Says that a link's interface has this IP MTU [bytes]; 0: it cannot send. @role owner */
@@ -88,6 +88,7 @@ void cn_knet_links_set(struct cn_knet *k, const struct cn_links_conf *conf);
 
 /** As the operations of these names. @role owner */
 void cn_knet_members(struct cn_knet *k, const uint32_t *nodes, uint32_t n);
+void cn_knet_path_check(struct cn_knet *k, uint32_t node);
 void cn_knet_listed_set(struct cn_knet *k, bool only_listed);
 
 /** Fills in all but rx_capacity and window. mcast_max follows the paths' MTUs. @role owner */
@@ -116,7 +117,7 @@ cn_ns cn_knet_deadline(const struct cn_knet *k);
 
 /**
  * Sends pings, probes and what the driver has left, and judges the links. Best called after what
- * has arrived was given to cn_knet_rx(). Does nothing before the deadline.
+ * has arrived was given to cn_knet_rx(). It may be called before the deadline.
  *
  * @role owner
  */

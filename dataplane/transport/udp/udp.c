@@ -16,8 +16,6 @@
 
 /** Longest packet that is sent by default; a larger totem.netmtu allows more. */
 #define AUTO_MTU_MAX 1500u
-/** What the kernel charges a socket for a datagram of an Ethernet link [bytes]. */
-#define SKB_ORDINARY 2368u
 
 /** How long after us a node has the token. */
 static uint32_t turn(const struct cn_transport *t, uint32_t node)
@@ -34,7 +32,7 @@ static void add_peer(struct cn_transport *t, uint32_t n, const struct cn_peer *p
 	}
 	t->peers[n].node = p->node;
 	t->peers[n].outside = false;
-	t->peers[n].len = cn_udp_sock_addr(&p->addr, &t->peers[n].addr);
+	t->peers[n].len = cn_socket_address(&p->addr, &t->peers[n].addr);
 }
 
 static int set_peers(struct cn_transport *t, const struct cn_peer *p, uint32_t n)
@@ -87,32 +85,11 @@ static int try_open(struct cn_transport *t)
 	return rc == -EADDRNOTAVAIL ? 0 : rc;
 }
 
-/**
- * Remarks if the kernel granted less than half of a buffer (it reports twice what it grants). The
- * receive buffer limits the window; with a small send buffer, bursts wait for the link.
- */
-static void remark_buffers(const struct cn_transport *t, char *errbuf, uint32_t errlen)
-{
-	uint32_t want = t->conf.rcvbuf != 0 ? t->conf.rcvbuf : CN_UDP_BUF_DEFAULT;
-
-	if (t->rcvbuf < want) {
-		(void)snprintf(errbuf, errlen,
-			"the kernel grants a receive buffer of %u bytes instead of %u, which "
-			"limits the window: set net.core.rmem_max to %u%s",
-			t->rcvbuf / 2, want, want,
-			t->sndbuf < want ? ", and net.core.wmem_max too" : "");
-	} else if (t->sndbuf < want) {
-		(void)snprintf(errbuf, errlen,
-			"the kernel grants a send buffer of %u bytes instead of %u, which delays "
-			"bursts: set net.core.wmem_max to %u",
-			t->sndbuf / 2, want, want);
-	}
-}
-
 static int udp_open(const struct cn_transport_conf *conf, struct cn_transport **ret, char *errbuf,
 	uint32_t errlen)
 {
 	struct cn_transport *t = calloc(1, sizeof *t);
+	struct cn_socket_buffers granted;
 	int rc;
 
 	cn_assert(conf->size == sizeof *conf);
@@ -122,6 +99,7 @@ static int udp_open(const struct cn_transport_conf *conf, struct cn_transport **
 	}
 	t->conf = *conf;
 	t->conf.peers = NULL;
+	t->conf.rcvbuf = conf->rcvbuf != 0 ? conf->rcvbuf : CN_SOCKET_BUF_DEFAULT;
 	t->state = CN_LINK_DOWN;
 	t->link_mtu = 1500;
 	t->gso_at = CN_NEVER;
@@ -135,7 +113,8 @@ static int udp_open(const struct cn_transport_conf *conf, struct cn_transport **
 		return -ENOMEM;
 	}
 	cn_udp_rx_init(t);
-	cn_udp_sock_measure(t);
+	granted = cn_socket_measure(conf->local.family, t->conf.rcvbuf);
+	t->rcvbuf = granted.receive;
 	rc = set_peers(t, conf->peers, conf->n_peers);
 	if (rc != 0) {
 		udp_close(t);
@@ -151,7 +130,7 @@ static int udp_open(const struct cn_transport_conf *conf, struct cn_transport **
 			errbuf, errlen, "UDP port %u: %s", conf->local.port, strerrordesc_np(-rc));
 		return rc;
 	}
-	remark_buffers(t, errbuf, errlen);
+	cn_socket_remark(granted, t->conf.rcvbuf, errbuf, errlen);
 	*ret = t;
 	return 0;
 }
@@ -173,13 +152,10 @@ static uint32_t mcast_max_of(const struct cn_transport *t)
 static void udp_caps(const struct cn_transport *t, struct cn_transport_caps *ret)
 {
 	uint32_t mcast_max = mcast_max_of(t);
-	uint32_t cost = mcast_max + CN_UDP_SKB_OVERHEAD <= SKB_ORDINARY
-				? SKB_ORDINARY
-				: CN_ALIGN_UP(mcast_max + CN_UDP_SKB_OVERHEAD, 4096u);
 
 	*ret = (struct cn_transport_caps){.link_mtu = t->link_mtu,
 		.mcast_max = mcast_max,
-		.rx_capacity = CN_MAX(t->rcvbuf / cost, 1u),
+		.rx_capacity = cn_socket_capacity(t->rcvbuf, mcast_max),
 		.multicast = t->conf.form == CN_FORM_MULTICAST};
 }
 

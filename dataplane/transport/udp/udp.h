@@ -7,6 +7,7 @@
 #define CN_UDP_H
 
 #include "dataplane/transport/loop.h"
+#include "dataplane/transport/socket.h"
 #include "dataplane/transport/transport.h"
 
 #include <netinet/in.h>
@@ -19,17 +20,8 @@
 #define CN_UDP_RX_BUF 65536u
 /** Sends handed to the kernel by one call. */
 #define CN_UDP_TX_BATCH 64u
-/** Datagrams in one send; the kernel takes 64. */
-#define CN_UDP_SEGMENTS 64u
-/** Bytes of one send with segmentation offload. */
-#define CN_UDP_GSO_BYTES 65000u
 /** Pieces of all frames in one batch of sends. */
 #define CN_UDP_TX_IOVS 1024u
-/** Receive buffer that a Corosync node has at least [bytes]; ours ask for the same. */
-#define CN_UDP_BUF_DEFAULT 2179072u
-
-/** Least that the kernel charges a socket for a message: its bookkeeping [bytes]. */
-#define CN_UDP_SKB_OVERHEAD 768u
 
 /** A peer with its address as the kernel wants it. */
 struct cn_udp_peer {
@@ -64,7 +56,6 @@ struct cn_transport {
 	unsigned ifindex;
 	uint32_t link_mtu;
 	uint32_t rcvbuf;  /**< granted [bytes] */
-	uint32_t sndbuf;  /**< same; more is asked for as peers are added */
 	uint32_t gso_max; /**< longest datagram that offload takes [bytes]; 0: no offload */
 	cn_ns gso_at;     /**< when offload is tried again; CN_NEVER: it is on, or not available */
 	bool gro;
@@ -90,7 +81,7 @@ struct cn_transport {
 	struct cn_udp_run tx_run[CN_UDP_TX_BATCH]; /**< what the send carries */
 	uint32_t tx_dest[CN_UDP_TX_BATCH];         /**< which of the run's destinations */
 	uint32_t tx_frames[CN_UDP_TX_BATCH];       /**< datagrams in it */
-	char tx_control[CN_UDP_TX_BATCH][CMSG_SPACE(sizeof(uint16_t))];
+	char tx_control[CN_UDP_TX_BATCH][CN_SOCKET_SEGMENT_SPACE];
 	struct iovec tx_iov[CN_UDP_TX_IOVS];
 	uint32_t n_tx_msgs;
 	uint32_t n_tx_iovs;
@@ -102,14 +93,6 @@ struct cn_transport {
 
 	struct cn_loop loop; /**< own frames on their way back to us */
 };
-
-/**
- * Converts an address.
- *
- * @return bytes of ret that count; 0: no address
- * @role any
- */
-socklen_t cn_udp_sock_addr(const struct cn_addr *a, struct sockaddr_storage *ret);
 
 /**
  * Looks our address up.
@@ -138,9 +121,6 @@ void cn_udp_sock_room(struct cn_transport *t);
  * @role data
  */
 void cn_udp_sock_greet(struct cn_transport *t);
-
-/** Finds out which buffers a socket would be granted, for rcvbuf and sndbuf. @role control */
-void cn_udp_sock_measure(struct cn_transport *t);
 
 /** Allows segmented sending if the kernel has it, of segments that fit the link unfragmented.
  * @role data */

@@ -10,7 +10,6 @@
 #include "rings/ring/pool.h"
 
 #include <errno.h>
-#include <netinet/udp.h>
 #include <poll.h>
 #include <string.h>
 
@@ -67,28 +66,14 @@ static bool is_own_echo(const struct cn_transport *t, const struct sockaddr_stor
 	if (!t->rx_group || source_port(from) != (uint16_t)(t->conf.local.port - 1)) {
 		return false;
 	}
-	(void)cn_udp_sock_addr(&t->conf.local, &own); /* family was checked at open */
+	(void)cn_socket_address(&t->conf.local, &own); /* family was checked at open */
 	return same_address(from, &own);
-}
-
-/** Length of the datagrams that the message was coalesced from; its own length if of one. */
-static uint32_t segment_of(struct mmsghdr *m)
-{
-	for (struct cmsghdr *c = CMSG_FIRSTHDR(&m->msg_hdr); c != NULL;
-		c = CMSG_NXTHDR(&m->msg_hdr, c)) {
-		if (c->cmsg_level == IPPROTO_UDP && c->cmsg_type == UDP_GRO) {
-			int size;
-			memcpy(&size, CMSG_DATA(c), sizeof size);
-			return size > 0 ? (uint32_t)size : m->msg_len;
-		}
-	}
-	return m->msg_len;
 }
 
 /** Datagrams that message i was coalesced from. */
 static uint32_t datagrams_in(struct mmsghdr *m)
 {
-	uint32_t segment = segment_of(m);
+	uint32_t segment = cn_socket_segment_of(m);
 
 	return segment == 0 ? 1 : (m->msg_len + segment - 1) / segment;
 }
@@ -197,7 +182,7 @@ static uint32_t cut_message(struct cn_transport *t, struct cn_frame **ret, uint3
 	if (t->rx_off == 0 && !is_wanted(t)) {
 		t->rx_off = m->msg_len;
 	}
-	uint32_t segment = segment_of(m);
+	uint32_t segment = cn_socket_segment_of(m);
 	while (t->rx_off < m->msg_len && n < max) {
 		uint32_t len = CN_MIN(segment, m->msg_len - t->rx_off);
 		struct cn_frame *f = cut_frame(t, buf + t->rx_off, len);
@@ -237,7 +222,7 @@ uint32_t cn_udp_rx_discard(struct cn_transport *t)
 {
 	enum cn_udp_fd which = t->conf.form == CN_FORM_MULTICAST ? CN_UDP_FD_GROUP : CN_UDP_FD_OWN;
 	uint32_t n = cn_loop_drop(&t->loop, t->conf.pool);
-	uint32_t old = t->rx_n - t->rx_at + t->rcvbuf / CN_UDP_SKB_OVERHEAD;
+	uint32_t old = t->rx_n - t->rx_at + t->rcvbuf / CN_SOCKET_SKB_OVERHEAD;
 	uint32_t seen = 0;
 
 	/* No more messages than can have waited: those that arrive meanwhile are not old. */

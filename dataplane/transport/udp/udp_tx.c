@@ -10,8 +10,6 @@
 #include "rings/base/clock.h"
 
 #include <errno.h>
-#include <netinet/udp.h>
-#include <string.h>
 
 /** How long offload stays off if a path takes less than its link: as long as Linux remembers a
  * path's MTU (net.ipv4.route.mtu_expires). */
@@ -35,13 +33,13 @@ static struct cn_udp_run next_run(
 	struct cn_udp_run r = {.first = at};
 	uint32_t bytes = 0;
 
-	while (at + r.n < n && tx[at + r.n].to == CN_TO_ALL && r.n < CN_UDP_SEGMENTS - 1) {
+	while (at + r.n < n && tx[at + r.n].to == CN_TO_ALL && r.n < CN_SOCKET_SEGMENTS - 1) {
 		uint32_t len = cn_frame_len(tx[at + r.n].frame);
 		if (r.n == 0) {
 			r.segment = len;
 			r.ring = tx[at].ring;
 		} else if (r.segment > t->gso_max || len > r.segment ||
-			   bytes + len > CN_UDP_GSO_BYTES || tx[at + r.n].ring != r.ring) {
+			   bytes + len > CN_SOCKET_GSO_BYTES || tx[at + r.n].ring != r.ring) {
 			break;
 		}
 		bytes += len;
@@ -53,7 +51,7 @@ static struct cn_udp_run next_run(
 	if (at + r.n < n && tx[at + r.n].to != CN_TO_ALL) {
 		uint32_t len = cn_frame_len(tx[at + r.n].frame);
 		r.tail = r.n == 0 || (r.segment <= t->gso_max && len <= r.segment &&
-					     bytes + len <= CN_UDP_GSO_BYTES);
+					     bytes + len <= CN_SOCKET_GSO_BYTES);
 	}
 	return r;
 }
@@ -99,15 +97,7 @@ static void add_send(struct cn_transport *t, const struct cn_tx *tx, const struc
 	t->tx_dest[i] = dest;
 	t->tx_frames[i] = n;
 	if (n > 1) {
-		uint16_t segment = (uint16_t)r->segment;
-		struct cmsghdr *c;
-		h->msg_control = t->tx_control[i];
-		h->msg_controllen = sizeof t->tx_control[i];
-		c = CMSG_FIRSTHDR(h);
-		c->cmsg_level = IPPROTO_UDP;
-		c->cmsg_type = UDP_SEGMENT;
-		c->cmsg_len = CMSG_LEN(sizeof segment);
-		memcpy(CMSG_DATA(c), &segment, sizeof segment);
+		cn_socket_segment(h, t->tx_control[i], (uint16_t)r->segment);
 	}
 }
 

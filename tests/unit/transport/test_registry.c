@@ -26,7 +26,7 @@ static void registry_load__unknown_name__says_so(void **state)
 	char why[64] = "";
 
 	(void)state;
-	assert_null(cn_registry_load("knet", why, sizeof why));
+	assert_null(cn_registry_load("sctp", why, sizeof why));
 	assert_string_equal(why, "this version has no such transport");
 }
 

@@ -464,11 +464,11 @@ static void send_raw(const struct net *net, const char *from, const void *data, 
 	struct cn_addr at = {.family = CN_FAMILY_IPV4, .bytes = {127, 0, 0, 0}};
 	struct sockaddr_storage own;
 	int fd = socket(AF_INET, SOCK_DGRAM, 0);
-	socklen_t n = cn_udp_sock_addr(&net->peers[0].addr, &to);
+	socklen_t n = cn_socket_address(&net->peers[0].addr, &to);
 
 	at.bytes[3] = (uint8_t)from[0];
 	assert_true(fd >= 0);
-	assert_int_equal(bind(fd, (struct sockaddr *)&own, cn_udp_sock_addr(&at, &own)), 0);
+	assert_int_equal(bind(fd, (struct sockaddr *)&own, cn_socket_address(&at, &own)), 0);
 	assert_int_equal(sendto(fd, data, len, 0, (struct sockaddr *)&to, n), (ssize_t)len);
 	assert_int_equal(close(fd), 0);
 }
@@ -563,7 +563,7 @@ static void udp_discard__more_comes_all_the_time__ends_with_what_can_have_waited
 
 	(void)state;
 	net_open(&net, &(struct net_want){.n = 2});
-	most = net.node[1].t->rcvbuf / CN_UDP_SKB_OVERHEAD;
+	most = net.node[1].t->rcvbuf / CN_SOCKET_SKB_OVERHEAD;
 	flooded = true;
 	n_reads = 0;
 	assert_in_range(net.ops->discard(net.node[1].t), most, most + 2 * CN_UDP_RX_BATCH);
@@ -740,7 +740,7 @@ static void udp_tx__ipv6__to_itself_and_from_a_socket(void **state)
 		skip(); /* no ::1 on this host */
 	}
 	assert_int_equal(caps.mcast_max, 1407);
-	n = cn_udp_sock_addr(&net.peers[0].addr, &to);
+	n = cn_socket_address(&net.peers[0].addr, &to);
 	assert_int_equal(sendto(fd, "hello", 5, 0, (struct sockaddr *)&to, n), 5);
 	net_receive(&net, 0, 1);
 	net_send_one(&net, 0, 1, 57, 3);

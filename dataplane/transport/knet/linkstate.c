@@ -1,0 +1,193 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Link state and choice; see linkstate.h.
+ */
+#include "dataplane/transport/knet/linkstate.h"
+
+#include "rings/base/bits.h"
+
+/** A pong is late after two round-trip times and this much more. */
+#define PATIENCE_EXTRA CN_MS(4)
+/** The ping that checks on data follows it no sooner, so that it delays no answer to that data. */
+#define CHECK_DELAY CN_MS(1)
+/** A link goes down only with so many pings unanswered. */
+#define DOWN_PINGS 3u
+/** An unanswered ping is repeated at least so often in a ping interval. */
+#define REPEATS_AN_INTERVAL 4u
+
+static bool has(uint32_t set, uint32_t link)
+{
+	return (set >> link & 1) != 0;
+}
+
+static cn_ns interval_of(const struct cn_link_conf *conf)
+{
+	return CN_MAX(conf->ping_interval_ns, CN_MS(1));
+}
+
+/** Does it matter soon whether a link works? In active mode the others carry the same data. */
+static bool can_switch(const struct cn_knet_linkstate *s, const struct cn_links_conf *conf)
+{
+	return conf->mode != CN_LINK_ACTIVE && (s->configured & (s->configured - 1)) != 0;
+}
+
+static uint32_t best_of(uint32_t set, const struct cn_links_conf *conf)
+{
+	uint32_t best = (uint32_t)__builtin_ctz(set);
+
+	for (uint32_t i = best + 1; i < CN_LINKS_MAX; i++) {
+		if (has(set, i) && conf->link[i].priority > conf->link[best].priority) {
+			best = i;
+		}
+	}
+	return best;
+}
+
+void cn_knet_linkstate_choose(struct cn_knet_linkstate *s, const struct cn_links_conf *conf)
+{
+	uint32_t up = 0;
+	uint32_t answering = 0;
+	uint32_t usable;
+
+	for (uint32_t i = 0; i < CN_LINKS_MAX; i++) {
+		if (has(s->configured, i)) {
+			up |= (uint32_t)s->link[i].up << i;
+			answering |= (uint32_t)(s->link[i].pongs != 0 && !s->link[i].avoided) << i;
+		}
+	}
+	for (uint32_t i = 0; i < CN_LINKS_MAX && up == 0; i++) {
+		s->link[i].flapped = false; /* any link is better than none */
+	}
+	usable = (up & answering) != 0 ? up & answering : answering;
+	if (usable == 0) {
+		usable = s->configured;
+	} else if (conf->mode == CN_LINK_ACTIVE) {
+		usable = up | answering;
+	} else if (conf->mode == CN_LINK_PASSIVE) {
+		usable = 1u << best_of(usable, conf);
+	}
+	s->up = (uint8_t)up;
+	s->chosen = (uint8_t)usable;
+}
+
+cn_ns cn_knet_linkstate_patience(const struct cn_knet_link *l)
+{
+	return 2 * l->rtt_ns + PATIENCE_EXTRA;
+}
+
+/** The first unanswered ping may have been sent long after the last pong, and gets its own time. */
+static bool has_timed_out(const struct cn_knet_link *l, const struct cn_link_conf *conf, cn_ns now)
+{
+	return l->unanswered >= DOWN_PINGS && now >= l->proven_at + conf->ping_timeout_ns &&
+	       now >= l->asked_at + conf->ping_timeout_ns / 2;
+}
+
+/** A pong is late: the other links show whether the link is at fault, or the node. */
+static void ask_others(struct cn_knet_linkstate *s, uint32_t link, cn_ns now)
+{
+	for (uint32_t i = 0; i < CN_LINKS_MAX; i++) {
+		if (i != link && has(s->configured, i) &&
+			s->link[i].pinged_at <= s->link[link].pinged_at) {
+			s->link[i].ping_at = cn_ns_min(s->link[i].ping_at, now);
+		}
+	}
+}
+
+void cn_knet_linkstate_on_due(
+	struct cn_knet_linkstate *s, const struct cn_links_conf *conf, uint32_t link, cn_ns now)
+{
+	struct cn_knet_link *l = &s->link[link];
+	cn_ns wait = interval_of(&conf->link[link]);
+
+	if (l->pongs != 0 && has_timed_out(l, &conf->link[link], now)) {
+		l->down_count += l->up;
+		l->up = false;
+		l->flapped = true;
+		l->pongs = 0;
+		cn_knet_linkstate_choose(s, conf);
+	}
+	if (l->unanswered == 0) {
+		l->asked_at = now;
+	}
+	if (l->pongs != 0) {
+		wait = CN_MAX(wait / REPEATS_AN_INTERVAL, cn_knet_linkstate_patience(l));
+	}
+	if (l->pongs != 0 && can_switch(s, conf)) {
+		wait = cn_ns_min(wait, cn_knet_linkstate_patience(l) << CN_MIN(l->unanswered, 16u));
+		if (l->unanswered != 0 && has(s->chosen, link)) {
+			ask_others(s, link, now);
+		}
+	}
+	l->unanswered += l->unanswered != UINT32_MAX;
+	l->pinged_at = now;
+	l->ping_at = now + wait;
+}
+
+static void take_sample(struct cn_knet_link *l, const struct cn_link_conf *conf, cn_ns rtt)
+{
+	bool first = l->n_samples == 0;
+
+	/* A long time is more often a busy node's than the link's, so it counts for a quarter. */
+	l->rtt_ns = !first && rtt > l->rtt_ns ? l->rtt_ns + (rtt - l->rtt_ns) / 4 : rtt;
+	l->n_samples = CN_MIN(l->n_samples, CN_MAX(conf->precision, 1u) - 1) + 1;
+	l->mean_ns = l->mean_ns - l->mean_ns / l->n_samples + rtt / l->n_samples;
+	l->mean_min_ns = first ? rtt : cn_ns_min(l->mean_min_ns, l->mean_ns);
+	l->mean_max_ns = CN_MAX(l->mean_max_ns, l->mean_ns);
+}
+
+bool cn_knet_linkstate_on_pong(struct cn_knet_linkstate *s, const struct cn_links_conf *conf,
+	uint32_t link, cn_ns sent_at, cn_ns now)
+{
+	const struct cn_link_conf *lc = &conf->link[link];
+	struct cn_knet_link *l = &s->link[link];
+
+	if (sent_at > now || now - sent_at > lc->ping_timeout_ns) {
+		return false;
+	}
+	take_sample(l, lc, now - sent_at);
+	l->proven_at = CN_MAX(l->proven_at, sent_at);
+	if (l->unanswered != 0) {
+		bool unproven = l->data_at > sent_at;
+
+		l->ping_at = l->pinged_at + (unproven ? CN_KNET_CHECK_INTERVAL : interval_of(lc));
+	}
+	l->unanswered = 0;
+	l->avoided = false;
+	l->pongs += l->pongs != UINT32_MAX;
+	if (!l->up && (!l->flapped || l->pongs > lc->pong_count)) {
+		l->up = true;
+		l->up_count++;
+	}
+	for (uint32_t i = 0; i < CN_LINKS_MAX; i++) {
+		struct cn_knet_link *other = &s->link[i];
+
+		/* The second unanswered ping is sent when the first is late. */
+		other->avoided |= other->unanswered > 1 && other->asked_at < sent_at;
+	}
+	cn_knet_linkstate_choose(s, conf);
+	return true;
+}
+
+void cn_knet_linkstate_on_ping(struct cn_knet_linkstate *s, uint32_t link)
+{
+	struct cn_knet_link *l = &s->link[link];
+
+	if (!l->up && !l->flapped) {
+		l->ping_at = cn_ns_min(l->ping_at, l->pinged_at + CN_KNET_CHECK_INTERVAL);
+	}
+}
+
+void cn_knet_linkstate_on_data(
+	struct cn_knet_linkstate *s, const struct cn_links_conf *conf, uint32_t link, cn_ns now)
+{
+	struct cn_knet_link *l = &s->link[link];
+
+	if (l->pongs == 0 || !can_switch(s, conf)) {
+		return;
+	}
+	l->data_at = now;
+	if (l->unanswered == 0) {
+		l->ping_at = cn_ns_min(l->ping_at,
+			CN_MAX(now + CHECK_DELAY, l->pinged_at + CN_KNET_CHECK_INTERVAL));
+	}
+}

@@ -1,0 +1,261 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Pings and probes: sends them when linkstate.h and mtu.h say so, answers those of others, and acts
+ * on what the answers change.
+ */
+#include "dataplane/transport/knet/state.h"
+
+/** What the driver has left is offered again after so long. */
+#define RETRY_INTERVAL CN_US(50)
+/** A failed search is repeated after so long, whatever the interval between searches. */
+#define SEARCH_RETRY CN_SEC(5)
+
+/** What others see of a node's links. */
+struct view {
+	uint8_t answering;
+	uint8_t up;
+	uint8_t chosen;
+};
+
+static struct view view_of(const struct cn_knet_peer *p)
+{
+	struct view v = {.up = p->links.up, .chosen = p->links.chosen};
+
+	for (uint32_t i = 0; i < CN_LINKS_MAX; i++) {
+		v.answering |= (uint8_t)((p->links.link[i].pongs != 0) << i);
+	}
+	return v;
+}
+
+static bool is_searched(const struct cn_knet *k, const struct cn_knet_peer *p, uint32_t link)
+{
+	return k->conf.mtu == 0 && p->links.link[link].pongs != 0;
+}
+
+/** Makes sure that the endpoint wakes for the node's timers. */
+static void schedule(struct cn_knet *k, const struct cn_knet_peer *p)
+{
+	for (uint32_t set = p->links.configured; set != 0;) {
+		uint32_t link = cn_knet_pop_link(&set);
+
+		k->due_at = cn_ns_min(k->due_at, p->links.link[link].ping_at);
+		if (is_searched(k, p, link)) {
+			k->due_at = cn_ns_min(k->due_at, p->path[link].mtu.due_at);
+		}
+	}
+}
+
+/** Acts on what has changed about a node's links. */
+static void follow_links(struct cn_knet *k, struct cn_knet_peer *p, struct view before, cn_ns now)
+{
+	struct view v = view_of(p);
+	cn_ns lost_since = CN_NEVER;
+
+	if (v.answering == before.answering && v.up == before.up && v.chosen == before.chosen) {
+		return;
+	}
+	for (uint32_t i = 0; i < CN_LINKS_MAX; i++) {
+		const struct cn_knet_link *l = &p->links.link[i];
+
+		if (((v.answering & ~before.answering) >> i & 1) != 0) {
+			/* It may take another route than before it failed. */
+			p->path[i].mtu = (struct cn_knet_mtu){.id = p->path[i].mtu.id};
+		}
+		if (((before.chosen & ~v.chosen & v.answering) >> i & 1) != 0 && l->avoided) {
+			lost_since = cn_ns_min(lost_since, l->proven_at);
+		}
+		p->path[i].load = 0;
+	}
+	p->turn = 0;
+	cn_knet_refresh(k);
+	if (lost_since != CN_NEVER) {
+		k->stats.link_switches++;
+		cn_knet_send_kept(k, p, lost_since);
+		cn_knet_linkstate_on_data(
+			&p->links, &k->conf, (uint32_t)__builtin_ctz(v.chosen), now);
+	}
+}
+
+/* Pings. */
+
+static void send_ping(struct cn_knet *k, struct cn_knet_peer *p, uint32_t link,
+	struct cn_knet_ping ping, cn_ns now)
+{
+	struct cn_knet_packet packet = {
+		.type = CN_KNET_PING, .node = (uint16_t)k->me, .link = (uint8_t)link, .ping = ping};
+
+	memcpy(packet.ping.echo, &now, sizeof now);
+	cn_knet_send_single(k, p, link, &packet, NULL, 0);
+}
+
+/**
+ * A node's window may still hold the numbers of the daemon that ran here before. The number 0
+ * empties it, but with libknet only if the ping before had another.
+ */
+static void send_periodic(struct cn_knet *k, struct cn_knet_peer *p, uint32_t link, cn_ns now)
+{
+	struct cn_knet_ping ping = {.seq = CN_MAX(k->seq, (uint16_t)1), .periodic = true};
+
+	send_ping(k, p, link, ping, now);
+	if (!p->greeted) {
+		ping.seq = 0;
+		send_ping(k, p, link, ping, now);
+	}
+}
+
+void cn_knet_ping_announce(struct cn_knet *k, cn_ns now)
+{
+	for (uint32_t i = 0; i < k->n_peers; i++) {
+		for (uint32_t set = k->order[i]->links.up; set != 0;) {
+			send_ping(k, k->order[i], cn_knet_pop_link(&set),
+				(struct cn_knet_ping){.seq = k->seq}, now);
+		}
+	}
+}
+
+static void on_ping(struct cn_knet_peer *p, const struct cn_knet_packet *packet, cn_ns now)
+{
+	if (!packet->ping.periodic) {
+		(void)cn_knet_window_admit(&p->window, packet->ping.seq, now); /* only moves it */
+	} else if (packet->ping.seq == 0) {
+		cn_knet_window_clear(&p->window);
+	}
+	cn_knet_linkstate_on_ping(&p->links, packet->link);
+}
+
+static void on_pong(
+	struct cn_knet *k, struct cn_knet_peer *p, const struct cn_knet_packet *packet, cn_ns now)
+{
+	struct view before = view_of(p);
+	cn_ns sent_at;
+
+	memcpy(&sent_at, packet->ping.echo, sizeof sent_at);
+	if (cn_knet_linkstate_on_pong(&p->links, &k->conf, packet->link, sent_at, now)) {
+		p->greeted |= packet->ping.seq == 0;
+		follow_links(k, p, before, now);
+	}
+}
+
+/* Probes. */
+
+static void send_round(struct cn_knet *k, struct cn_knet_peer *p, uint32_t link)
+{
+	const struct cn_knet_mtu *m = &p->path[link].mtu;
+	struct cn_knet_packet packet = {.type = CN_KNET_PROBE,
+		.node = (uint16_t)k->me,
+		.link = (uint8_t)link,
+		.probe_id = m->id};
+
+	cn_knet_send_single(k, p, link, &packet, NULL,
+		cn_knet_packet_max(k, m->search.len) - CN_KNET_PROBE_LEN);
+	packet.probe_id++;
+	cn_knet_send_single(k, p, link, &packet, NULL, 0);
+}
+
+/** @param reply NULL: the search's time has come */
+static void search(struct cn_knet *k, struct cn_knet_peer *p, uint32_t link,
+	const struct cn_knet_packet *reply, cn_ns now)
+{
+	struct cn_knet_mtu *m = &p->path[link].mtu;
+	uint32_t found = m->found;
+	uint32_t proven = cn_knet_mtu_proven(m);
+	enum cn_knet_mtu_step step =
+		reply != NULL ? cn_knet_mtu_on_reply(m, reply->probe_id, now)
+			      : cn_knet_mtu_on_due(m, cn_knet_link_room(k, link),
+					cn_knet_linkstate_patience(&p->links.link[link]), now);
+
+	if (step == CN_KNET_MTU_PROBE) {
+		send_round(k, p, link);
+	} else if (step == CN_KNET_MTU_DONE) {
+		m->due_at = k->conf.mtu_interval_ns != 0 ? now + k->conf.mtu_interval_ns : CN_NEVER;
+	} else if (step == CN_KNET_MTU_FAILED) {
+		m->due_at = now + SEARCH_RETRY;
+		k->stats.mtu_searches_failed++;
+	}
+	if (m->found != found || cn_knet_mtu_proven(m) != proven) {
+		cn_knet_refresh(k);
+	}
+}
+
+void cn_knet_ping_search(struct cn_knet *k, struct cn_knet_peer *p)
+{
+	for (uint32_t i = 0; i < CN_LINKS_MAX; i++) {
+		p->path[i].mtu.due_at = p->path[i].mtu.searching ? p->path[i].mtu.due_at : 0;
+	}
+	schedule(k, p);
+}
+
+void cn_knet_path_check(struct cn_knet *k, uint32_t node)
+{
+	struct cn_knet_peer *p = cn_knet_peer(k, node);
+
+	if (p != NULL) {
+		cn_knet_ping_search(k, p);
+	}
+}
+
+void cn_knet_ping_receive(
+	struct cn_knet *k, struct cn_knet_peer *p, const struct cn_knet_packet *packet, cn_ns now)
+{
+	if (packet->type == CN_KNET_PING || packet->type == CN_KNET_PROBE) {
+		struct cn_knet_packet answer = *packet;
+
+		answer.type = packet->type == CN_KNET_PING ? CN_KNET_PONG : CN_KNET_PROBE_REPLY;
+		answer.node = (uint16_t)k->me;
+		cn_knet_send_single(k, p, packet->link, &answer, NULL, 0);
+	}
+	if (packet->type == CN_KNET_PING) {
+		on_ping(p, packet, now);
+	} else if (packet->type == CN_KNET_PONG) {
+		on_pong(k, p, packet, now);
+	} else if (packet->type == CN_KNET_PROBE_REPLY) {
+		search(k, p, packet->link, packet, now);
+	}
+	schedule(k, p);
+}
+
+/* Timers. */
+
+static void peer_on_time(struct cn_knet *k, struct cn_knet_peer *p, cn_ns now)
+{
+	for (uint32_t set = p->links.configured; set != 0;) {
+		uint32_t link = cn_knet_pop_link(&set);
+
+		if (now >= p->links.link[link].ping_at) {
+			struct view before = view_of(p);
+
+			cn_knet_linkstate_on_due(&p->links, &k->conf, link, now);
+			send_periodic(k, p, link, now);
+			follow_links(k, p, before, now);
+		}
+		if (is_searched(k, p, link) && now >= p->path[link].mtu.due_at) {
+			search(k, p, link, NULL, now);
+		}
+	}
+	schedule(k, p);
+}
+
+void cn_knet_on_time(struct cn_knet *k, cn_ns now)
+{
+	(void)cn_knet_send_flush(k, now); /* what is left has its own deadline */
+	if (k->key_generation != k->keyring->generation) {
+		/* A cipher pads to its block, so a result is exact only for the key it had. */
+		k->key_generation = k->keyring->generation;
+		for (uint32_t i = 0; i < k->n_peers; i++) {
+			cn_knet_ping_search(k, k->order[i]);
+		}
+		k->changed = true;
+	}
+	if (now >= k->due_at) {
+		k->due_at = CN_NEVER;
+		for (uint32_t i = 0; i < k->n_peers; i++) {
+			peer_on_time(k, k->order[i], now);
+		}
+	}
+}
+
+cn_ns cn_knet_deadline(const struct cn_knet *k)
+{
+	return k->batch.n_outs != 0 ? cn_ns_min(k->due_at, k->batch.offered_at + RETRY_INTERVAL)
+				    : k->due_at;
+}

@@ -1,0 +1,179 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Receiving: a datagram is authenticated, decoded, checked against its source, and becomes a frame,
+ * a part of one, or a matter for ping.c.
+ */
+#include "dataplane/transport/knet/state.h"
+
+#include "dataplane/transport/knet/decompress.h"
+#include "dataplane/transport/vital.h"
+
+/** @return the set of the node's links on which it has this address */
+static uint32_t links_at(const struct cn_knet_peer *p, const struct cn_addr *from)
+{
+	uint32_t found = 0;
+
+	for (uint32_t set = p->links.configured; set != 0;) {
+		uint32_t link = cn_knet_pop_link(&set);
+
+		found |= (uint32_t)cn_address_same_host(&p->path[link].addr, from) << link;
+	}
+	return found;
+}
+
+/** Only its source address tells whose key is wrong. */
+static void count_bad_key(struct cn_knet *k, const struct cn_knet_in *in)
+{
+	k->stats.rx_drop_auth++;
+	for (uint32_t i = 0; i < k->n_peers; i++) {
+		struct cn_knet_path *path = &k->order[i]->path[in->link];
+
+		if (cn_address_same_host(&path->addr, in->from)) {
+			path->rx_bad_key++;
+			return;
+		}
+	}
+}
+
+/** Data must come from one of its sender's addresses; the rest from that of the link it names. */
+static bool is_from_sender(const struct cn_knet *k, const struct cn_knet_peer *p,
+	const struct cn_knet_packet *packet, const struct cn_addr *from)
+{
+	uint32_t links = links_at(p, from);
+
+	return packet->type == CN_KNET_DATA ? links != 0
+					    : !k->only_listed || (links >> packet->link & 1) != 0;
+}
+
+/**
+ * Opens, decodes and checks a datagram.
+ *
+ * @return its sender; NULL: dropped and counted
+ */
+static struct cn_knet_peer *admit(
+	struct cn_knet *k, const struct cn_knet_in *in, struct cn_knet_packet *ret)
+{
+	struct cn_crypto_buf buf = {.data = in->data, .len = in->len};
+	struct cn_link_counters *c;
+	struct cn_knet_peer *p;
+
+	if (!cn_keyring_open(k->keyring, &buf)) {
+		count_bad_key(k, in);
+		return NULL;
+	}
+	k->stats.rx_opened += buf.len != in->len;
+	/* Replay protection: its trailer is checked and removed here. */
+	if (cn_knet_wire_decode(buf.data, buf.len, ret) != CN_OK) {
+		k->stats.rx_drop_malformed++;
+		return NULL;
+	}
+	ret->link = ret->type == CN_KNET_DATA ? in->link : ret->link;
+	p = cn_knet_peer(k, ret->node);
+	if (p == NULL ||
+		(ret->type != CN_KNET_DATA && (p->links.configured >> ret->link & 1) == 0)) {
+		k->stats.rx_drop_node++;
+		return NULL;
+	}
+	if (!is_from_sender(k, p, ret, in->from)) {
+		k->stats.rx_drop_source++;
+		k->driver.stats->rx_drop_source++;
+		return NULL;
+	}
+	c = &p->path[ret->link].traffic[cn_knet_traffic(ret->type)];
+	c->rx_packets++;
+	c->rx_bytes += buf.len;
+	return p;
+}
+
+/** Filters duplicates and reassembles. @return true if *d is a whole message now, and new */
+static bool complete(struct cn_knet *k, struct cn_knet_peer *p, struct cn_knet_data *d, cn_ns now)
+{
+	uint64_t position;
+
+	if (d->seq == CN_KNET_UNNUMBERED && d->n_fragments == 1) {
+		return true;
+	}
+	position = cn_knet_window_admit(&p->window, d->seq, now);
+	if (position == 0) {
+		k->stats.rx_drop_duplicate++;
+		return false;
+	}
+	if (d->n_fragments > 1) {
+		enum cn_verdict v =
+			cn_knet_reassembly_add(&k->reassembly, (uint16_t)p->node, position, d);
+
+		k->stats.rx_drop_duplicate += v == CN_DROP_DUP;
+		k->stats.rx_drop_malformed += v != CN_DROP_DUP && v != CN_OK;
+		k->stats.rx_drop_incomplete = k->reassembly.given_up;
+		if (d->len == 0) {
+			return false;
+		}
+		k->stats.rx_reassembled++;
+	}
+	cn_knet_window_mark(&p->window, position);
+	return true;
+}
+
+static bool decompress(struct cn_knet *k, struct cn_knet_data *d)
+{
+	struct cn_decompress *with = k->driver.decompress;
+
+	d->payload = with == NULL ? NULL
+				  : cn_decompress_message(
+					    with, d->compression, d->payload, d->len, &d->len);
+	k->stats.rx_drop_compressed += d->payload == NULL;
+	return d->payload != NULL;
+}
+
+/** @return the frame that a data packet carries or completes; NULL: none */
+static struct cn_frame *take_data(
+	struct cn_knet *k, struct cn_knet_peer *p, struct cn_knet_data *d, cn_ns now)
+{
+	struct cn_transport_stats *stats = k->driver.stats;
+	struct cn_frame *f;
+
+	if (d->channel != 0) {
+		k->stats.rx_drop_channel++;
+		return NULL;
+	}
+	if (!complete(k, p, d, now) || (d->compression != 0 && !decompress(k, d))) {
+		return NULL;
+	}
+	if (!cn_vital_is_for(d->payload, d->len, k->me)) {
+		k->stats.rx_drop_target++;
+		return NULL;
+	}
+	f = cn_pool_alloc(k->pool, d->len, cn_vital_class(d->payload, d->len));
+	if (f == NULL) {
+		stats->rx_drop_nobuf++;
+		return NULL;
+	}
+	cn_frame_fill(f, 0, d->payload, d->len);
+	stats->rx_frames++;
+	stats->rx_bytes += d->len;
+	return f;
+}
+
+uint32_t cn_knet_rx(struct cn_knet *k, const struct cn_knet_in *in, uint32_t n,
+	struct cn_frame **ret, cn_ns now)
+{
+	uint32_t n_frames = 0;
+
+	for (uint32_t i = 0; i < n; i++) {
+		struct cn_knet_packet packet;
+		struct cn_knet_peer *p = admit(k, &in[i], &packet);
+
+		if (p == NULL) {
+			continue;
+		}
+		if (packet.type != CN_KNET_DATA) {
+			cn_knet_ping_receive(k, p, &packet, now);
+		} else if (ret == NULL) {
+			n_frames++;
+		} else {
+			ret[n_frames] = take_data(k, p, &packet.data, now);
+			n_frames += ret[n_frames] != NULL;
+		}
+	}
+	return n_frames;
+}

@@ -1,0 +1,383 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Sending. Frames are copied into a batch as packets, which are sealed together; the same datagrams
+ * go to every node and link. A batch is about what one send with segmentation offload carries, so
+ * the receivers decrypt one while this node encrypts the next.
+ */
+#include "dataplane/transport/knet/state.h"
+
+#include "dataplane/transport/vital.h"
+
+/** A batch that has a frame takes no further one beyond so many bytes. */
+#define BATCH_FULL 65000u
+/** The sequence number is announced at its multiples, or a node that gets none of the messages
+ * would find it in its window again after a cycle. @source libknet: SEQ_MAX / 8 */
+#define ANNOUNCE_EVERY 8191u
+/** With several links, a full buffer on one holds up the others for no longer. */
+#define BACKPRESSURE_MAX CN_MS(10)
+
+/** How a message is cut into packets. */
+struct cut {
+	uint32_t size;  /**< payload of each but the last [bytes] */
+	uint32_t n;     /**< packets */
+	uint32_t bytes; /**< of their datagrams together, at most */
+};
+
+/**
+ * Completes a packet whose header and body are written; it is sealed next.
+ *
+ * @param to its receiver; NULL: all
+ */
+static void finish_packet(struct cn_knet *k, const struct cn_knet_peer *to,
+	const struct cn_knet_packet *packet, struct cn_crypto_buf *buf)
+{
+	struct cn_crypto_key *key = k->keyring->send;
+
+	/* Replay protection: its trailer goes here. */
+	(void)to;
+	(void)packet;
+	if (key != NULL) {
+		k->stats.tx_sealed++;
+		k->stats.tx_sealed_overhead += cn_crypto_sealed_len(key, buf->len) - buf->len;
+	}
+}
+
+/** Counts what the driver has done with the datagrams from `first` on. */
+static void count_sent(struct cn_knet *k, struct cn_link_counters *c, const struct iovec *first,
+	const struct cn_knet_out *out)
+{
+	uint32_t n = (uint32_t)(out->datagram - first) - out->n_failed;
+	uint64_t bytes = 0;
+
+	for (uint32_t i = 0; i < n; i++) {
+		bytes += first[i].iov_len;
+	}
+	c->tx_packets += n;
+	c->tx_bytes += bytes;
+	c->tx_errors += out->n_failed;
+	k->driver.stats->tx_errors += out->n_failed;
+	if (!out->control) {
+		k->driver.stats->tx_frames += n;
+		k->driver.stats->tx_bytes += bytes;
+	}
+}
+
+void cn_knet_send_single(struct cn_knet *k, struct cn_knet_peer *p, uint32_t link,
+	const struct cn_knet_packet *packet, const uint8_t *body, uint32_t len)
+{
+	struct cn_link_counters *c = &p->path[link].traffic[cn_knet_traffic(packet->type)];
+	struct cn_crypto_buf buf = {.data = k->single + cn_crypto_head(k->keyring->send)};
+	struct iovec datagram;
+	struct cn_knet_out out = {.datagram = &datagram,
+		.n = 1,
+		.node = p->node,
+		.link = (uint8_t)link,
+		.control = packet->type != CN_KNET_DATA,
+		.to = &p->path[link].addr};
+
+	if (k->interface_mtu[link] == 0) {
+		return;
+	}
+	buf.len = cn_knet_wire_encode(packet, buf.data);
+	if (body != NULL) {
+		memcpy(buf.data + buf.len, body, len);
+	} else {
+		memset(buf.data + buf.len, 0, len);
+	}
+	buf.len += len;
+	finish_packet(k, p, packet, &buf);
+	cn_crypto_seal(k->keyring->send, &buf, 1);
+	datagram = (struct iovec){.iov_base = buf.data, .iov_len = buf.len};
+	k->driver.send(k->driver.env, &out, 1);
+	count_sent(k, c, &datagram, &out);
+	c->tx_errors += out.n;
+}
+
+static struct cn_knet_packet data_packet(const struct cn_knet *k, uint16_t seq, uint32_t to)
+{
+	return (struct cn_knet_packet){.type = CN_KNET_DATA,
+		.node = (uint16_t)k->me,
+		.data = {.seq = seq, .to_all = to == CN_TO_ALL, .n_fragments = 1}};
+}
+
+void cn_knet_send_kept(struct cn_knet *k, struct cn_knet_peer *p, cn_ns since)
+{
+	uint32_t link = (uint32_t)__builtin_ctz(p->links.chosen);
+
+	for (uint32_t i = 0; i < CN_KNET_KEPT; i++) {
+		const struct cn_knet_kept *m = &k->kept[(k->n_kept + i) % CN_KNET_KEPT];
+
+		if (m->len != 0 && m->at >= since && (m->to == p->node || m->to == CN_TO_ALL)) {
+			struct cn_knet_packet packet = data_packet(k, m->seq, m->to);
+
+			cn_knet_send_single(k, p, link, &packet, m->bytes, m->len);
+		}
+	}
+}
+
+/* Frames to packets. */
+
+static struct cut cut_of(const struct cn_knet *k, uint32_t size, uint32_t len)
+{
+	struct cn_crypto_key *key = k->keyring->send;
+	uint32_t each = CN_KNET_DATA_LEN + CN_MIN(size, len);
+	uint32_t n = len <= size ? 1 : (len + size - 1) / size;
+
+	each = key == NULL ? each : cn_crypto_sealed_len(key, each + CN_KNET_TRAILER);
+	return (struct cut){.size = size, .n = n, .bytes = n * each};
+}
+
+/** Ordered frames are requested again by the token, and the failure detector repeats itself. */
+static void keep(struct cn_knet *k, const struct cn_tx *tx, const uint8_t *message, cn_ns now)
+{
+	uint32_t len = cn_frame_len(tx->frame);
+
+	if (len <= CN_KNET_KEPT_LEN && cn_vital_class(message, len) == CN_POOL_RESERVE &&
+		!cn_vital_is_detector(tx->frame)) {
+		struct cn_knet_kept *m = &k->kept[k->n_kept++ % CN_KNET_KEPT];
+
+		m->at = now;
+		m->to = tx->to;
+		m->len = len;
+		m->seq = k->seq;
+		memcpy(m->bytes, message, len);
+	}
+}
+
+/** Appends the packets of a frame to the batch. */
+static void add_packets(struct cn_knet *k, const struct cn_tx *tx, struct cut cut, cn_ns now)
+{
+	struct cn_knet_batch *b = &k->batch;
+	struct cn_crypto_key *key = k->keyring->send;
+	const struct cn_knet_peer *to = cn_knet_peer(k, tx->to);
+	struct cn_knet_packet packet;
+
+	k->seq = k->seq == UINT16_MAX ? 1 : k->seq + 1;
+	packet = data_packet(k, k->seq, tx->to);
+	packet.data.n_fragments = (uint8_t)cut.n;
+	k->stats.tx_fragmented += cut.n > 1;
+	for (uint32_t i = 0; i < cut.n; i++) {
+		struct cn_crypto_buf *buf = &b->packet[b->n_datagrams++];
+		uint32_t len = CN_MIN(cut.size, cn_frame_len(tx->frame) - i * cut.size);
+		uint8_t *payload;
+
+		packet.data.fragment = cut.n > 1 ? (uint8_t)(i + 1) : 0;
+		buf->data = b->bytes + b->len + cn_crypto_head(key);
+		payload = buf->data + cn_knet_wire_encode(&packet, buf->data);
+		buf->len = CN_KNET_DATA_LEN + len;
+		cn_frame_copy(tx->frame, i * cut.size, payload, len);
+		if (i == 0 && to != NULL) {
+			cn_vital_set_target(payload, len, to->node);
+		}
+		if (cut.n == 1) {
+			keep(k, tx, payload, now);
+		}
+		finish_packet(k, to, &packet, buf);
+		b->len += cn_crypto_sealed_len(key, buf->len);
+	}
+}
+
+/* Packets to nodes and links. */
+
+static uint8_t least_loaded(const struct cn_knet_peer *p)
+{
+	uint32_t set = p->links.chosen;
+	uint32_t best = cn_knet_pop_link(&set);
+
+	while (set != 0) {
+		uint32_t link = cn_knet_pop_link(&set);
+
+		best = p->path[link].load < p->path[best].load ? link : best;
+	}
+	return (uint8_t)(1u << best);
+}
+
+/** A turn of CN_LINK_RR lasts for a batch, which keeps a token behind its frames and the datagrams
+ * of one send together. */
+static uint32_t links_for(const struct cn_knet *k, struct cn_knet_peer *p)
+{
+	if (k->conf.mode != CN_LINK_RR || p->links.up == 0) {
+		return p->links.chosen;
+	}
+	if (p->turn == 0) {
+		p->turn = least_loaded(p);
+	}
+	return p->turn;
+}
+
+/** Addresses the batch's datagrams from `first` on to a node. */
+static void add_outs(struct cn_knet *k, struct cn_knet_peer *p, uint32_t first, cn_ns now)
+{
+	struct cn_knet_batch *b = &k->batch;
+	uint32_t n = b->n_datagrams - first;
+
+	for (uint32_t set = links_for(k, p); set != 0;) {
+		uint32_t link = cn_knet_pop_link(&set);
+		struct cn_knet_path *path = &p->path[link];
+		struct cn_knet_out *last = &b->out[path->out];
+
+		if (k->interface_mtu[link] == 0) {
+			k->driver.stats->tx_down += n;
+		} else if (path->out < b->n_outs && last->to == &path->addr &&
+			   last->datagram + last->n == &b->datagram[first]) {
+			last->n += n;
+		} else {
+			path->out = b->n_outs++;
+			b->out[path->out] = (struct cn_knet_out){.datagram = &b->datagram[first],
+				.n = n,
+				.node = p->node,
+				.link = (uint8_t)link,
+				.to = &path->addr};
+			cn_knet_linkstate_on_data(&p->links, &k->conf, link, now);
+			k->due_at = cn_ns_min(k->due_at, p->links.link[link].ping_at);
+		}
+	}
+}
+
+/** Addresses the batch's datagrams from `first` on like the frame `tx`. */
+static void address(struct cn_knet *k, const struct cn_tx *tx, uint32_t first, cn_ns now)
+{
+	if (first == k->batch.n_datagrams) {
+		return;
+	}
+	if (tx->to != CN_TO_ALL) {
+		add_outs(k, cn_knet_peer(k, tx->to), first, now);
+		return;
+	}
+	for (uint32_t i = 0; i < k->n_peers; i++) {
+		if (!tx->ring || !k->order[i]->outside) {
+			add_outs(k, k->order[i], first, now);
+		}
+	}
+}
+
+/** Loops a frame back if it is for this node. @return true if it is for another as well */
+static bool route(struct cn_knet *k, const struct cn_tx *tx)
+{
+	struct cn_transport_stats *stats = k->driver.stats;
+	const struct cn_knet_peer *p = cn_knet_peer(k, tx->to);
+	uint32_t len = cn_frame_len(tx->frame);
+
+	if (tx->to == k->me || (tx->to == CN_TO_ALL && tx->loop)) {
+		stats->rx_drop_nobuf += !cn_loop_put(&k->loop, k->pool, tx->frame);
+	}
+	if (len == 0 || len > CN_KNET_MESSAGE_MAX) {
+		stats->tx_errors++;
+		return false;
+	}
+	if (tx->to == CN_TO_ALL) {
+		return k->n_peers != 0;
+	}
+	stats->tx_no_peer += tx->to != k->me && (p == NULL || p->links.configured == 0);
+	return p != NULL;
+}
+
+/** Fills the empty batch. @return frames taken, at least one */
+static uint32_t fill_batch(struct cn_knet *k, const struct cn_tx *tx, uint32_t n, cn_ns now)
+{
+	struct cn_knet_batch *b = &k->batch;
+	uint32_t size = cn_knet_packet_max(k, k->datagram_max) - CN_KNET_DATA_LEN;
+	uint32_t first = 0; /* datagram of the run of frames with the same receivers */
+	uint32_t i = 0;
+
+	b->len = 0;
+	b->n_datagrams = 0;
+	for (; i < n; i++) {
+		struct cut cut = cut_of(k, size, cn_frame_len(tx[i].frame));
+
+		if (i != 0 && (tx[i].to != tx[i - 1].to || tx[i].ring != tx[i - 1].ring)) {
+			address(k, &tx[i - 1], first, now);
+			first = b->n_datagrams;
+		}
+		if (i != 0 && (b->len + cut.bytes > BATCH_FULL ||
+				      b->n_datagrams + cut.n > CN_KNET_BATCH_DATAGRAMS ||
+				      b->n_outs + k->n_peers * CN_LINKS_MAX > CN_KNET_BATCH_OUTS)) {
+			break;
+		}
+		if (route(k, &tx[i])) {
+			add_packets(k, &tx[i], cut, now);
+		}
+	}
+	address(k, &tx[i - 1], first, now);
+	cn_crypto_seal(k->keyring->send, b->packet, b->n_datagrams);
+	for (uint32_t d = 0; d < b->n_datagrams; d++) {
+		b->datagram[d] =
+			(struct iovec){.iov_base = b->packet[d].data, .iov_len = b->packet[d].len};
+	}
+	b->moved_at = now;
+	return i;
+}
+
+/** Is what the driver has left of `out` to be offered again? */
+static bool holds_back(struct cn_knet *k, const struct cn_knet_peer *p, uint32_t link, cn_ns now)
+{
+	struct cn_knet_batch *b = &k->batch;
+
+	if (p->links.configured == 1u << link) {
+		return true;
+	}
+	if (now >= b->moved_at + BACKPRESSURE_MAX) {
+		b->congested |= (uint8_t)(1u << link);
+	}
+	return (b->congested >> link & 1) == 0;
+}
+
+bool cn_knet_send_flush(struct cn_knet *k, cn_ns now)
+{
+	struct cn_knet_batch *b = &k->batch;
+	uint32_t n = b->n_outs;
+	uint32_t used = 0; /* sets of links */
+	uint32_t full = 0;
+
+	if (n == 0) {
+		return true;
+	}
+	for (uint32_t i = 0; i < n; i++) {
+		b->offered[i] = b->out[i].datagram;
+		b->out[i].n_failed = 0;
+	}
+	k->driver.send(k->driver.env, b->out, n);
+	b->offered_at = now;
+	b->n_outs = 0;
+	for (uint32_t i = 0; i < n; i++) {
+		const struct cn_knet_out *out = &b->out[i];
+		struct cn_knet_peer *p = cn_knet_peer(k, out->node);
+		struct cn_knet_path *path = &p->path[out->link];
+		struct cn_link_counters *c = &path->traffic[CN_LINK_DATA];
+		uint64_t before = c->tx_bytes;
+
+		count_sent(k, c, b->offered[i], out);
+		path->load += c->tx_bytes - before;
+		p->turn = 0;
+		b->moved_at = out->datagram != b->offered[i] ? now : b->moved_at;
+		used |= 1u << out->link;
+		full |= (uint32_t)(out->n != 0) << out->link;
+		if (out->n != 0 && holds_back(k, p, out->link, now)) {
+			c->tx_retries++;
+			b->out[b->n_outs++] = *out;
+		} else {
+			c->tx_errors += out->n;
+			k->driver.stats->tx_errors += out->n;
+		}
+	}
+	b->congested &= (uint8_t) ~(used & ~full);
+	k->driver.stats->tx_again += b->n_outs != 0;
+	return b->n_outs == 0;
+}
+
+uint32_t cn_knet_tx(struct cn_knet *k, const struct cn_tx *tx, uint32_t n, cn_ns now)
+{
+	uint32_t at = 0;
+	uint16_t seq = k->seq;
+
+	if (k->due_at == 0) {
+		cn_knet_on_time(k, now); /* the first ping to a node precedes all data */
+	}
+	while (cn_knet_send_flush(k, now) && at < n) {
+		at += fill_batch(k, tx + at, n - at, now);
+	}
+	if (k->seq / ANNOUNCE_EVERY != seq / ANNOUNCE_EVERY) {
+		cn_knet_ping_announce(k, now);
+	}
+	return at;
+}

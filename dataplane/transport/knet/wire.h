@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * knet's five packets, before encryption. Pure.
+ *
+ * @source kronosnet 1.x, libknet/onwire.h
+ */
+#ifndef CN_KNET_WIRE_H
+#define CN_KNET_WIRE_H
+
+#include "rings/base/bits.h"
+#include "rings/base/verdict.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define CN_KNET_DATA_LEN  14u /**< header of a data packet; the payload follows */
+#define CN_KNET_PING_LEN  26u /**< a ping or pong */
+#define CN_KNET_PROBE_LEN 9u  /**< a probe without its filler, or a reply */
+#define CN_KNET_ECHO_LEN  16u /**< what a pong gives back, and only the pinger reads */
+
+#define CN_KNET_MESSAGE_MAX   65536u /**< all fragments together [bytes] */
+#define CN_KNET_FRAGMENTS_MAX 254u
+#define CN_KNET_CHANNELS      32u /**< Totem's is 0 */
+
+/** Sequence number that libknet never gives to data. Such a packet is never taken for a duplicate,
+ * so it can be made long before it is sent. */
+#define CN_KNET_UNNUMBERED 0u
+
+enum cn_knet_type {
+	CN_KNET_DATA = 0x00,
+	CN_KNET_PING = 0x81,
+	CN_KNET_PONG = 0x82,
+	CN_KNET_PROBE = 0x83,
+	CN_KNET_PROBE_REPLY = 0x84
+};
+
+/** Fields of a data packet. */
+struct cn_knet_data {
+	uint16_t seq;        /**< of the message; its fragments and copies share it */
+	uint8_t compression; /**< 0: none */
+	bool to_all;
+	uint8_t n_fragments; /**< 1: the message is whole */
+	uint8_t fragment;    /**< from 1; 0 if the message is whole */
+	uint8_t channel;
+	const uint8_t *payload; /**< [len], within the packet; decoding only */
+	uint32_t len;           /**< at least 1 */
+};
+
+/** Fields of a ping or pong. */
+struct cn_knet_ping {
+	uint8_t echo[CN_KNET_ECHO_LEN];
+	uint16_t seq;  /**< the pinger's last; 0 in a periodic ping: it has started anew */
+	bool periodic; /**< else it only announces `seq` */
+};
+
+/** One packet. Only the member that its type names is set. */
+struct cn_knet_packet {
+	enum cn_knet_type type;
+	uint16_t node; /**< the sender */
+	uint8_t link;  /**< below CN_LINKS_MAX; not in data */
+	union {
+		struct cn_knet_data data;
+		struct cn_knet_ping ping;
+		uint16_t probe_id; /**< given back in the reply; only the prober reads it */
+	};
+};
+
+/**
+ * Decodes and checks a packet.
+ *
+ * @param bytes [len] untrusted
+ * @param ret   undefined on failure
+ * @return CN_OK; CN_DROP_SHORT, _LONG, _VERSION, _TYPE, _FIELD
+ * @role any
+ */
+CN_MUST_CHECK enum cn_verdict cn_knet_wire_decode(
+	const uint8_t *bytes, uint32_t len, struct cn_knet_packet *ret);
+
+/**
+ * Encodes a packet, without payload or filler.
+ *
+ * @param dst [the length of its type]
+ * @return that length
+ * @role any
+ */
+uint32_t cn_knet_wire_encode(const struct cn_knet_packet *p, uint8_t *dst);
+
+#endif

@@ -2,6 +2,10 @@
 assert_abort_lib = static_library('assert_abort', 'assert_abort.c', include_directories: root_inc)
 dep_assert_abort = declare_dependency(link_with: assert_abort_lib)
 
+# What corosync-keygen and `coronet init` share.
+dep_authkey = declare_dependency(link_with: static_library('authkey', 'authkey.c', 'staged_file.c',
+  include_directories: root_inc, dependencies: dep_libcrypto))
+
 # Where coronetd's unit lies, and the file that leads the dynamic linker to the client libraries:
 # `coronet enable` links to both.
 unit_dir = get_option('prefix') / 'lib' / 'systemd' / 'system'
@@ -10,4 +14,5 @@ share_dir = get_option('prefix') / get_option('datadir') / 'coronet'
 subdir('bench')
 subdir('coronet')
 subdir('coronetd')
+subdir('corosync-tools')
 subdir('examples')

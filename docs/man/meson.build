@@ -2,6 +2,11 @@
 # file from docs/reference/configuration.md.
 man_pages = files('coronet-bench.1', 'coronet.8', 'coronet_libraries.7', 'coronetd.8')
 install_man(man_pages)
+# Beside the tools, these stay apart from the pages of Corosync's packages.
+tool_pages = files('corosync-blackbox.8', 'corosync-cfgtool.8', 'corosync-cmapctl.8',
+  'corosync-cpgtool.8', 'corosync-keygen.8', 'corosync-quorumtool.8')
+install_data(tool_pages, install_dir: get_option('datadir') / 'coronet' / 'man' / 'man8')
+man_pages += tool_pages
 man_made = []
 foreach library, header : {
   'coronet_group': 'coronet/group.h',

@@ -24,7 +24,8 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.dirname(os.path.dirname(HERE))
 # Of these names Corosync's packages install some in the same folders.
 CLASHING = re.compile(r"/lib(cpg|corosync_common|cmap|quorum|votequorum|cfg|sam)\.so"
-                      r"|/corosync/[a-z]+\.h$|/(lib[a-z]+|corosync)\.pc$")
+                      r"|/corosync/[a-z]+\.h$|/(lib[a-z]+|corosync)\.pc$"
+                      r"|/corosync-[a-z]+(\.8)?$")
 SYSTEMD = "/lib/systemd/systemd"
 PACEMAKER = "/lib/systemd/system/pacemaker.service"
 ETC, LOCAL = "/etc/systemd/system", "/usr/local/lib/systemd/system"
@@ -70,6 +71,7 @@ class Tree:
                     for n, where in (("coronetd", "sbindir"), ("coronet", "bindir"),
                                      ("coronet-bench", "bindir"))}
         self.examples = os.path.join(self.prefix, options["datadir"], "doc/coronet/examples")
+        self.tools = os.path.join(self.prefix, options["libexecdir"], "coronet")
         self.man = os.path.join(self.prefix, options["mandir"])
         dest = os.path.join(isolate.directory(), "dest")
         run(["meson", "install", "-C", build, "--no-rebuild", "--quiet"],
@@ -101,6 +103,8 @@ def files(tree):
     missing = [f for f in wanted if not os.path.exists(f)]
     if missing:
         raise vsrun.Failed(f"not installed: {missing}")
+    if tree.lib not in run(["env", "-i", "ldd", tree.tools + "/corosync-quorumtool"]):
+        raise vsrun.Failed("corosync-quorumtool does not find the installed libraries")
     version = run([tree.bin["coronetd"], "--version"])
     for module in (f for f in tree.files if "/coronet/transports/" in f):
         if f": {module}\n" not in version:

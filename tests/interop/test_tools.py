@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Debian's unmodified corosync-cpgtool, corosync-notifyd and corosync-blackbox, on a ring of either
-kind with the kind's libraries: the same output and exit status, but for what is each run's own."""
+kind with the kind's libraries: the same output and exit status, but for what is each run's own.
+Then our six tools beside Debian's, against one daemon (tool_pairs.py): coronetd, and with --full
+Corosync too."""
 
 import os
 import re
@@ -15,6 +17,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(HERE), "integration"))
 
 import isolate  # noqa: E402
 import netns  # noqa: E402
+import tool_pairs  # noqa: E402
 import vsrun  # noqa: E402
 from test_cfg import PATIENCE, Ring, compare, until  # noqa: E402
 
@@ -201,6 +204,11 @@ def blackbox(kind):
 
 PARTS = [("cpgtool", cpgtool), ("notifyd", notifyd), ("traps of notifyd", notifyd_traps),
          ("blackbox", blackbox)]
+PAIRS = [("no daemon", tool_pairs.without_daemon),
+         ("no provider", lambda build, kind: tool_pairs.without_provider(
+             build, kind, lambda ring, node: Joiner(ring, node, NAMES))),
+         ("votes", tool_pairs.votes), ("changes", tool_pairs.changes),
+         ("derived IDs", tool_pairs.derived_ids), ("knet", tool_pairs.knet)]
 NEEDED = ("corosync", "corosync-cpgtool", "corosync-notifyd", "corosync-blackbox", "qb-blackbox")
 
 
@@ -212,7 +220,10 @@ def main():
             print(f"{name} of Debian is not installed")
             return 77
     ours, theirs = netns.Coronet.of_build(args.build), netns.Corosync()
-    vsrun.parts(args, [(name, lambda _, f=fn: compare(f, ours, theirs)) for name, fn in PARTS])
+    parts = [(name, lambda _, f=fn: compare(f, ours, theirs)) for name, fn in PARTS]
+    parts += [(f"our tools on {kind.name}, {name}", lambda _, f=fn, k=kind: f(args.build, k))
+              for kind in ((ours, theirs) if args.full else (ours,)) for name, fn in PAIRS]
+    vsrun.parts(args, parts)
     return 0
 
 

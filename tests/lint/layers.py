@@ -78,6 +78,7 @@ LAYERS = {
     "ipc-shm/lib": ["ipc-shm/proto", "ipc-shm/client", "ipc-shm/lib", "ipc-shm/replica", "rings"],
     "apps": ["apps", "controlplane", "dataplane", "ipc-shm", "rings"],
     "apps/bench": ["rings/base"],  # runs against anybody's libcpg: nothing of ours but that API
+    "apps/corosync-tools": ["apps"],  # the public client libraries only
     "apps/examples": ["controlplane/engines"],  # one is an engine
     "perf": ["perf", "apps", "controlplane", "dataplane", "ipc-shm", "rings"],
     "tests": ["tests", "perf", "apps", "controlplane", "dataplane", "ipc-shm", "rings"],

@@ -25,6 +25,15 @@ enum cn_cmd_status {
 int cn_cmd_conf(int argc, char **argv);
 
 /**
+ * `coronet init NODE...`: writes a configuration and a key. Parameters as above.
+ *
+ * @return enum cn_cmd_status: CN_CMD_FAILED if a file exists or cannot be written, or if no cluster
+ *         would form with these nodes
+ * @role any
+ */
+int cn_cmd_init(int argc, char **argv);
+
+/**
  * `coronet status`: how the daemon stands. Parameters and result as above.
  *
  * @return enum cn_cmd_status

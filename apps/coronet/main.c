@@ -25,6 +25,17 @@ static const struct command {
 	const char *help;
 	const char *usage;
 } commands[] = {
+	{"init", cn_cmd_init, "write the configuration and the key of a new cluster",
+		"usage: coronet init [OPTION]... NODE...\n"
+		"NODE is [NAME=]ADDRESS[,ADDRESS]...: its host name, and its address on each "
+		"link.\n"
+		"  --name CLUSTER    name of the cluster (coronet)\n"
+		"  --transport NAME  knet, udpu, udp, dpdk or rdma (knet)\n"
+		"  --device DEVICE   for dpdk, once per link: the PCI address of the port\n"
+		"  --no-encryption   send in the clear, as udpu and udp always do\n"
+		"  --config FILE     where to write the configuration (" CN_CONF_FILE ")\n"
+		"  --key FILE        where to write the key (authkey beside the configuration)\n"
+		"  --force           replace both files if they exist\n"},
 	{"conf", cn_cmd_conf, "check, print, compare and document configurations",
 		"usage: coronet conf check [-n NODEID] [FILE]   validate; silent if valid\n"
 		"       coronet conf print [-n NODEID] [FILE]   all values, with defaults\n"

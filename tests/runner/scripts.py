@@ -24,6 +24,7 @@ OTHER_SUITE = {
     "integration/test_hostile_client.py": "hostile",
     "integration/test_hostile_net.py": "hostile",
     "integration/test_hugepages.py": "system",
+    "integration/test_init_bypass.py": "dpdk",
     "integration/test_install.py": "system",
     "integration/test_replicas.py": "replicas",
     "integration/test_service.py": "system",

@@ -1,0 +1,169 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""`coronet init`: what it writes passes `coronetd -t` and forms a ring; it overwrites nothing
+unless told to; bad input gets a clear error and leaves no file. test_init_bypass.py has DPDK and
+RDMA."""
+
+import os
+import re
+import subprocess
+import tempfile
+
+import isolate
+import netns
+import vsrun
+
+# Tests must not take real-time priority on the machine that runs them.
+UNPRIVILEGED = "system {\n\tsched_rr: no\n\tmove_to_root_cgroup: no\n}\n"
+ONE_LINK = ["node1=10.77.0.1", "node2=10.77.0.2", "node3=10.77.0.3"]
+TWO_LINKS = [f"node{i}=10.77.0.{i},10.77.1.{i}" for i in (1, 2)]
+
+# (arguments, exit status, what the error says)
+REFUSED = [
+    ([], 1, "name the nodes"),
+    (["--colour", "a=10.0.0.1"], 1, "unrecognized option '--colour'"),
+    (["--transport", "sctp", "a=10.0.0.1"], 1, 'transport "sctp": choose knet'),
+    (["--name", "a\n}", "a=10.0.0.1"], 1, "cluster name .* only letters"),
+    (["--name", "", "a=10.0.0.1"], 1, "cluster name .* 1 to 253"),
+    (["a b=10.0.0.1"], 1, 'node name "a b"'),
+    (["=10.0.0.1"], 1, 'node name ""'),
+    (["a=10.0.0.1,"], 1, 'address ""'),
+    (["a=10.0.0.1/24"], 1, 'address "10.0.0.1/24"'),
+    (["a=10.0.0.1:5405"], 1, "without a port"),
+    (["a=10.0.1"], 1, "neither a host name nor an IP address"),
+    (["a=10.0.0.256"], 1, "neither a host name nor an IP address"),
+    (["a=10.0.0.1", "a=10.0.0.2"], 1, "node name a is given twice"),
+    (["a=10.0.0.1,10.0.1.1", "b=10.0.0.2"], 1, "node 1 has 2 and node 2 has 1"),
+    (["10.0.0.1,10.0.1.1"], 1, "write NAME=10.0.0.1"),
+    (["a=" + ",".join(f"10.0.{i}.1" for i in range(9))], 1, "more than 8 addresses"),
+    ([f"10.0.{i // 200}.{i % 200 + 1}" for i in range(385)], 1, "at most 384 nodes"),
+    (["--transport", "udpu", *TWO_LINKS], 1, "udpu takes at most 1"),
+    (["--transport", "dpdk", *ONE_LINK], 1, "one --device per link"),
+    (["--transport", "dpdk", *["--device", "x"] * 3, *TWO_LINKS], 1, "2 needed, 3 given"),
+    (["--device", "x", *ONE_LINK], 1, "only for transport dpdk"),
+    (["--key", "corosync.conf", *ONE_LINK], 1, "both configuration and key"),
+    (["--key", "k\nk", *ONE_LINK], 1, "cannot name the key file"),
+    (["--key", "no/such/key", *ONE_LINK], 2, "cannot write .*no/such/key: No such file"),
+    (["--force", "--key", ".", *ONE_LINK], 2, "Not a regular file"),
+    (["10.0.0.1", "10.0.0.1"], 2, "10.0.0.1.* another node"),
+    (["10.0.0.1", "fd00::1"], 2, "IPv4 and IPv6"),
+    (["10.0.0.1", "127.0.0.1"], 2, "loopback"),
+    (["10.0.0.1", "239.1.1.1"], 2, "multicast"),
+]
+
+
+def expect(true, text):
+    if not true:
+        raise vsrun.Failed(text)
+
+
+class Folder:
+    """A directory in which `coronet init` runs and writes."""
+
+    def __init__(self, args):
+        self.build = args.build
+        self.path = tempfile.mkdtemp(dir=isolate.directory())
+
+    def init(self, *argv):
+        """(exit status, output, errors)"""
+        done = subprocess.run(
+            [f"{self.build}/apps/coronet/coronet", "init", "--config", "corosync.conf", *argv],
+            cwd=self.path, capture_output=True, text=True, timeout=60, check=False, umask=0)
+        return done.returncode, done.stdout, done.stderr
+
+    def files(self):
+        """{name: (mode, content)}"""
+        found = {}
+        for entry in os.scandir(self.path):
+            with open(entry.path, "rb") as f:
+                found[entry.name] = (entry.stat().st_mode & 0o777, f.read())
+        return found
+
+    def written(self, *argv):
+        """Runs init, and checks its files with the daemon. Returns (configuration, output)."""
+        status, out, err = self.init(*argv)
+        expect(status == 0, f"{argv}: status {status}: {err}")
+        files = self.files()
+        shapes = {name: mode for name, (mode, _) in files.items()}
+        expect(shapes == {"corosync.conf": 0o644, "authkey": 0o400}, f"{argv} writes {shapes}")
+        key = files["authkey"][1]
+        expect(len(key) == 256 and len(set(key)) > 100, f"the key is {key.hex()}")
+        done = subprocess.run([f"{self.build}/apps/coronetd/coronetd", "-t", "-n", "1", "-c",
+                               f"{self.path}/corosync.conf"], capture_output=True, text=True,
+                              env={**os.environ, "CORONET_RUNTIME_DIR": isolate.directory()},
+                              timeout=60, check=False)
+        expect(done.returncode == 0, f"{argv}: coronetd -t: {done.stdout}{done.stderr}")
+        return files["corosync.conf"][1].decode(), out
+
+
+def ring(args, argv, wanted, kind=None, family=4):
+    """A quorate ring from the files, which have the lines that are wanted."""
+    text, out = Folder(args).written(*argv)
+    for line in wanted:
+        expect(line in text + out, f"{argv}: no {line!r} in\n{text}{out}")
+    ids = list(range(1, text.count("nodeid:") + 1))
+    kind = kind or netns.Coronet.of_build(args.build)
+    with netns.Cluster({i: kind for i in ids}, family=family) as c:
+        for node in c.nodes.values():
+            c.set_conf(node.id, text + UNPRIVILEGED)
+            if "ring1_addr" in text:
+                node.ip("addr", "add", f"10.77.1.{node.id}/24", "dev", "eth0")
+            # Unlike the harness, a user does not tell the daemon which node it is.
+            c.run(node.id, [kind.daemon, "-t", "-c", node.conf])
+        c.start()
+        c.wait_ring(ids)
+        status = [f"{args.build}/apps/coronet/coronet", "status"]
+        vsrun.wait_for(lambda: "\nquorum: yes" in c.run(1, status, check=False).stdout, 60,
+                       f"{argv}: the ring has no quorum")
+
+
+def knet(args):
+    ring(args, ["--name", "pair", *TWO_LINKS],
+         ["cluster_name: pair", "transport: knet", "crypto_cipher: aes256", "crypto_hash: sha256",
+          "ring1_addr: 10.77.1.2", "two_node: 1", "UDP ports 5405 to 5406", "scp -p /"])
+    text, out = Folder(args).written("--no-encryption", *ONE_LINK)
+    expect("crypto" not in text and "two_node" not in text and "not encrypted" in out, text + out)
+    Folder(args).written("localhost")
+    Folder(args).written("a=127.0.0.1", "b=127.0.0.2")
+
+
+def udp(args):
+    ring(args, ["--transport", "udpu", *ONE_LINK], ["transport: udpu\n", "not encrypted"])
+    ring(args, ["--transport", "udp", f"{netns.PREFIX6}::1", f"{netns.PREFIX6}::2"],
+         ["transport: udp\n", "multicast"], family=6)
+    Folder(args).written("--transport", "udp", *ONE_LINK)
+
+
+def overwriting(args):
+    folder = Folder(args)
+    folder.written(*ONE_LINK)
+    first = folder.files()
+    folder.written("--force", *TWO_LINKS)
+    second = folder.files()
+    expect(all(first[name] != second[name] for name in first), "--force keeps a file")
+    expect(folder.init("--force", "10.0.0.1", "10.0.0.1")[0] == 2 and folder.files() == second,
+           "a refused configuration replaces a file")
+    for name in ("corosync.conf", "authkey"):
+        before = folder.files()
+        status, _, err = folder.init(*ONE_LINK)
+        expect(status == 2 and f"{name} exists" in err and "--force" in err, f"{status}: {err}")
+        expect(folder.files() == before, f"files change although {name} exists")
+        os.unlink(os.path.join(folder.path, name))
+    expect(folder.init("--config", "etc/c.conf", *ONE_LINK)[0] == 0, "no directory is made")
+    made = sorted(os.listdir(os.path.join(folder.path, "etc")))
+    expect(made == ["authkey", "c.conf"], f"the new directory has {made}")
+
+
+def refusals(args):
+    folder = Folder(args)
+    for argv, wanted, pattern in REFUSED:
+        status, out, err = folder.init(*argv)
+        expect(status == wanted and not out and re.search(pattern, err, re.S),
+               f"{argv[:6]}: status {status}, not {wanted} with {pattern!r}: {out}{err}")
+        expect(not folder.files(), f"{argv[:6]} leaves {list(folder.files())}")
+    return f"{len(REFUSED)} command lines"
+
+
+if __name__ == "__main__":
+    vsrun.parts(vsrun.arguments(__doc__), [("knet", knet), ("udpu and udp", udp),
+                                           ("overwriting", overwriting), ("refusals", refusals)])

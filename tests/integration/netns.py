@@ -676,6 +676,8 @@ class Cluster:
                 _ip("link", "set", f"cn{'vw'[link]}{node.id}", "mtu", str(self.mtu))
                 node.ip("link", "set", f"eth{link}", "mtu", str(self.mtu))
             _write(node.conf, node.kind.conf(node, self.conf(node)))
+            if "/etc/corosync" in node.own and os.path.exists(self.keyfile):
+                shutil.copy(self.keyfile, os.path.join(node.dir, "own/etc/corosync"))
 
     def _build_router(self):
         """A host with an interface in both networks, which forwards."""

@@ -43,9 +43,9 @@ CIB = """<cib epoch="1" num_updates="0" admin_epoch="0" validate-with="pacemaker
 class Machines:
     """A cluster of such nodes; a context manager."""
 
-    def __init__(self, kinds, own=DISK, **cluster):
-        """kinds, cluster: as of netns.Cluster."""
-        self.cluster = netns.Cluster(kinds, own=own, **cluster)
+    def __init__(self, kinds, own=DISK, existing=None, **cluster):
+        """kinds, cluster: as of netns.Cluster. existing: a Cluster to use instead of a new one."""
+        self.cluster = existing or netns.Cluster(kinds, own=own, **cluster)
         self.ids = list(kinds)
         self.pacemakers = {}
         for i in self.ids:

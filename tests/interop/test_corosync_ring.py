@@ -32,6 +32,12 @@ EXPECTED = re.compile("|".join((
     r"\[(SERV|WD|QB) *\]", r"Corosync (Cluster Engine|built-in features)", r"Configuring link",
     r"Could not increase RLIMIT_MEMLOCK", r"Initializing transport", r"adding new UDPU member",
     r"network interface \[.*\] is now up",
+    r"totemknet initialized", r"Configured link number", r"pmtud: MTU manually set to: 0$",
+    r"common: crypto_\w+\.so has been loaded",
+    # knet's links, which come and go with the nodes
+    r"(rx|link): host: \d link: \d is (up|down)$", r"link: Resetting MTU for link",
+    r"host: host: \d (\(passive\) best link|has (no|\d) active links)",
+    r"pmtud: (PMTUD link change|Global data MTU changed)",
     # who comes and goes
     r"A new membership \(", r"Sync (members|joined|left)\[", r"Q empty, queued:",
     r"Completed service synchronization", r"Failed to receive the leave message",

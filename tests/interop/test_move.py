@@ -11,6 +11,9 @@ What must hold:
     nor the membership, nor the quorum, nor a message, and no timeout is waited for;
   - all traces together satisfy what test_corosync_merge.py demands beside a corosync.
 
+The same with Pacemaker and a resource on top, on the file that pcs writes: knet, aes256 and sha256.
+After each step all nodes are online for all nodes, and the resource runs once.
+
 Over multicast a corosync discards a leave that waits when the token comes. If the logs show that
 both other nodes did, they rightly wait for their timeouts: such steps are counted and excused.
 """
@@ -22,8 +25,11 @@ import time
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(os.path.dirname(HERE), "integration"))
 
+import knetfiles  # noqa: E402
+import machines  # noqa: E402
 import netns  # noqa: E402
 import test_corosync_merge as merge  # noqa: E402
+import test_pacemaker  # noqa: E402
 import test_quorum  # noqa: E402
 import vscheck  # noqa: E402
 import vsrun  # noqa: E402
@@ -58,6 +64,31 @@ class Move:
         self.watches.append(path)
         for c in new:
             vsrun.wait_for(c.got, 60, f"a client of node {nodeid} gets nothing")
+        vsrun.wait_for(lambda: not any(lost_quorum(path)), 60,
+                       lambda: " ".join(lost_quorum(path)))
+
+    def stop(self, nodeid):
+        """Ends the daemon of a node in order."""
+        ended = self.run.cluster.stop(nodeid)
+        if ended != {nodeid: 0}:
+            raise vsrun.Failed(f"the old daemon ended with {ended[nodeid]}")
+
+    def start(self, nodeid):
+        """Starts it again."""
+        self.run.cluster.start(nodeid)
+
+    def there_and_back(self, kinds):
+        """Every node becomes each of these kinds in turn. Returns a line on what was seen."""
+        for n in NODES:
+            self.join(n)
+        for kind in kinds:
+            for n in NODES:
+                try:
+                    self.replace(n, kind)
+                except (vsrun.Failed, netns.NetnsError) as e:
+                    raise vsrun.Failed(f"node {n} becomes {kind.name}: {e}") from e
+        self.run.finish()
+        return self.judge()
 
     def replace(self, nodeid, kind):
         """Ends the daemon of a node in order and starts one of this kind on the same files."""
@@ -65,13 +96,11 @@ class Move:
         others = [c for c in self.run.running() if c.nodeid != nodeid]
         logged = {n: len(cluster.log_text(n)) for n in NODES if n != nodeid}
         timeouts = sum(map(self.run.timeouts, logged))
-        ended = cluster.stop(nodeid)
-        if ended != {nodeid: 0}:
-            raise vsrun.Failed(f"the old daemon ended with {ended[nodeid]}")
+        self.stop(nodeid)
         self.run.wait([n for n in NODES if n != nodeid])
         time.sleep(self.pause)
         cluster.nodes[nodeid].kind = kind
-        cluster.start(nodeid)
+        self.start(nodeid)
         self.run.wait(list(NODES))
         self.join(nodeid)
         time.sleep(self.pause)
@@ -129,6 +158,21 @@ class Move:
         return text
 
 
+class PacemakerMove(Move):
+    """The same for nodes that run Pacemaker, which stops before its daemon and starts after it."""
+
+    def __init__(self, run):
+        super().__init__(run, pause=0)
+        self.pacemaker = test_pacemaker.Pacemaker([run.kind], existing=run.cluster)
+        test_pacemaker.first_start(self.pacemaker)
+
+    def stop(self, nodeid):
+        self.pacemaker.shut_down(nodeid)
+
+    def start(self, nodeid):
+        self.pacemaker.begin(nodeid)
+
+
 def lost_members(events, replaced):
     """Lines of text on rings and groups without a node other than the one that was replaced."""
     stay = set(NODES) - {replaced}
@@ -159,26 +203,36 @@ def part(transport):
                        kind=corosync, transport=transport, extra=test_quorum.quorum()) as run:
             run.up()
             move = Move(run, PAUSE[args.full])
-            for n in NODES:
-                move.join(n)
-            for kind in (coronet, corosync) * ROUNDS[args.full]:
-                for n in NODES:
-                    try:
-                        move.replace(n, kind)
-                    except (vsrun.Failed, netns.NetnsError) as e:
-                        raise vsrun.Failed(f"node {n} becomes {kind.name}: {e}") from e
-            run.finish()
-            text = move.judge()
+            text = move.there_and_back((coronet, corosync) * ROUNDS[args.full])
             run.stop()
             return text
     return act
 
 
+def with_pacemaker(args):
+    """Pacemaker's cluster on the file of pcs, as it is."""
+    try:
+        machines.check_user()
+    except netns.NetnsError as e:
+        raise vsrun.NotRun(str(e)) from e
+    if not os.path.exists(machines.PACEMAKERD):
+        raise vsrun.NotRun("pacemaker is not installed")
+    corosync, coronet = netns.Corosync(), knetfiles.Coronet.of_build(args.build)
+    with vsrun.Run(args.build, len(NODES), quick=False, seed=args.seed, kind=corosync,
+                   transport=netns.Knet(), conf=knetfiles.read("pcs.conf"),
+                   own={*knetfiles.OWN, *machines.DISK}) as run:
+        return PacemakerMove(run).there_and_back((coronet, corosync))
+
+
 def main():
     args = vsrun.arguments(__doc__)
     vsrun.need_corosync()
-    vsrun.parts(args, [(f"there and back, {transport}", part(transport))
-                       for transport in (("udpu", "udp") if args.full else ("udpu",))])
+    named = [("there and back, udpu", part("udpu"))]
+    if args.full or args.only:
+        named += [(f"there and back, {transport}", part(transport))
+                  for transport in ("udp", netns.Knet(2, "openssl"))]
+        named.append(("Pacemaker on the file of pcs", with_pacemaker))
+    vsrun.parts(args, named)
     return 0
 
 

@@ -34,9 +34,9 @@ PROGRAMS = (("pacemakerd", "pacemaker"), ("crm_mon", "pacemaker-cli-utils"))
 class Pacemaker(machines.Machines):
     """Three nodes with one resource. kinds: what runs on them, in turn."""
 
-    def __init__(self, kinds):
-        super().__init__({i: kinds[i % len(kinds)] for i in NODES}, totem=TOKEN,
-                         extra="quorum {\n\tprovider: corosync_votequorum\n}\n")
+    def __init__(self, kinds, existing=None):
+        super().__init__({i: kinds[i % len(kinds)] for i in NODES}, existing=existing,
+                         totem=TOKEN, extra="quorum {\n\tprovider: corosync_votequorum\n}\n")
 
     def running_on(self):
         """Nodes whose resource agent has started the resource and not stopped it."""
@@ -113,8 +113,8 @@ def the_libraries(p):
             raise vsrun.Failed(f"nobody has loaded {folder}/{name}")
 
 
-def the_resource(p):
-    """Starts, moves when its node dies, moves back by a constraint."""
+def first_start(p):
+    """Starts all nodes, and the resource."""
     p.boot(*NODES)
     vsrun.wait_for(lambda: all((p.crm_mon(i) or [None])[0] == NAMES for i in NODES), 120,
                    lambda: "not online: " + "\n".join(p.log_tail(i) for i in NODES))
@@ -124,6 +124,11 @@ def the_resource(p):
               f'<operations><op id="{RESOURCE}-monitor" name="monitor" interval="10s"/>'
               '</operations></primitive>'])
     p.settle()
+
+
+def the_resource(p):
+    """Starts, moves when its node dies, moves back by a constraint."""
+    first_start(p)
     home = p.running_on()[0]
     moved = p.end(home, crash=True)
     away = p.running_on()[0]

@@ -9,6 +9,10 @@
 
 #include "controlplane/membership/memb_state.h"
 
+/** The limit of JOINs to all: CN_JOIN_BURST at once, then CN_JOIN_RATE in each `totem.join`. */
+#define CN_JOIN_BURST 32u
+#define CN_JOIN_RATE  5u
+
 /** What a JOIN did to our lists. */
 enum cn_gather_result {
 	CN_GATHER_NOTHING, /**< it said nothing new */

@@ -128,10 +128,6 @@ struct cn_effect {
  */
 #define CN_EFFECTS_MAX 1024u
 
-/** The limit of JOINs to all: CN_JOIN_BURST at once, then CN_JOIN_RATE in each `totem.join`. */
-#define CN_JOIN_BURST 32u
-#define CN_JOIN_RATE  5u
-
 struct cn_effects {
 	uint32_t n;
 	struct cn_effect e[CN_EFFECTS_MAX];

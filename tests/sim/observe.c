@@ -5,6 +5,7 @@
  */
 #include "tests/sim/observe.h"
 
+#include "controlplane/membership/gather.h"
 #include "dataplane/core/channel.h"
 #include "dataplane/core/pacer.h"
 #include "dataplane/totem/pack_wire.h"

@@ -84,6 +84,15 @@ int cn_cmd_diagnose(int argc, char **argv);
 int cn_cmd_top(int argc, char **argv);
 
 /**
+ * `coronet serve [--listen ADDRESS:PORT]`: metrics, status and a live page over HTTP, until SIGINT
+ * or SIGTERM. Parameters as above.
+ *
+ * @return enum cn_cmd_status: CN_CMD_FAILED if it cannot listen; no daemon is no failure
+ * @role any
+ */
+int cn_cmd_serve(int argc, char **argv);
+
+/**
  * `coronet engines`: the service engines of the daemon. Parameters and result as above.
  *
  * @return enum cn_cmd_status

@@ -5,6 +5,7 @@
  */
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/json.h"
+#include "apps/coronet/serve/listener.h"
 #include "controlplane/config/conf_apply.h"
 #include "rings/base/bits.h"
 
@@ -56,6 +57,9 @@ static const struct command {
 		"usage: coronet top [--interval SECONDS] [--count N]\n"
 		"SECONDS may be 0.1 to 3600. Without --count it runs until q or Ctrl-C is "
 		"pressed.\n"},
+	{"serve", cn_cmd_serve, "serve metrics, the status and a live page over HTTP",
+		"usage: coronet serve [--listen ADDRESS:PORT]\n"
+		"The default is " CN_LISTENER_DEFAULT ". Port 0 picks a free one.\n"},
 	{"engines", cn_cmd_engines, "the service engines, each with its plane and state",
 		"usage: coronet engines\n"},
 	{"stats", cn_cmd_stats, "counters of the data plane and the client queues",

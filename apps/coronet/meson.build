@@ -16,6 +16,8 @@ coronet_status_lib = static_library('coronet_status',
 dep_coronet_status = declare_dependency(link_with: coronet_status_lib,
   dependencies: [dep_jansson, dep_status])
 
+subdir('serve')
+
 coronet_exe = executable('coronet', 'main.c', coronet_cmd_conf, coronet_doctor,
   coronet_dpdk_ports, coronet_rdma_status, coronet_render,
   'cmd_config.c', 'cmd_dpdk.c', 'cmd_enable.c', 'cmd_groups.c', 'cmd_init.c', 'cmd_rdma.c',
@@ -23,8 +25,8 @@ coronet_exe = executable('coronet', 'main.c', coronet_cmd_conf, coronet_doctor,
   'cmd_stats.c', 'cmd_status.c', 'cmd_top.c', 'keyboard.c', coronet_pages,
   c_args: ['-DCN_VERSION="' + meson.project_version() + '"',
     '-DCN_UNIT_DIR="' + unit_dir + '"', '-DCN_SHARE_DIR="' + share_dir + '"'],
-  dependencies: [dep_assert_abort, dep_coronet_status, dep_ipc_proto, dep_libcmap, dep_libcpg,
-    dep_authkey, dep_preflight],
+  dependencies: [dep_assert_abort, dep_coronet_serve, dep_coronet_status, dep_ipc_proto,
+    dep_libcmap, dep_libcpg, dep_authkey, dep_preflight],
   install: true,
   build_rpath: transport_build_rpath,
   install_rpath: get_option('prefix') / get_option('libdir') / 'coronet' + ':' + transport_rpath)

@@ -14,19 +14,30 @@
 
 /* Prometheus. */
 
+static void print_name(const char *name, enum cn_render_kind kind, FILE *out)
+{
+	(void)fputs("coronet_", out);
+	for (; *name != '\0'; name++) {
+		(void)fputc(isalnum((unsigned char)*name) ? *name : '_', out);
+	}
+	(void)fputs(kind == CN_RENDER_COUNTER ? "_total" : "", out);
+}
+
 void cn_render_prometheus(const char *name, enum cn_render_kind kind, uint64_t value, FILE *out)
 {
-	bool counter = kind == CN_RENDER_COUNTER;
-	char as[96];
-	size_t n = 0;
+	(void)fputs("# TYPE ", out);
+	print_name(name, kind, out);
+	(void)fputs(kind == CN_RENDER_COUNTER ? " counter\n" : " gauge\n", out);
+	print_name(name, kind, out);
+	(void)fprintf(out, " %" PRIu64 "\n", value);
+}
 
-	for (; name[n] != '\0' && n < sizeof as - 1; n++) {
-		as[n] = isalnum((unsigned char)name[n]) ? name[n] : '_';
-	}
-	as[n] = '\0';
-	(void)fprintf(out, "# TYPE coronet_%s%s %s\ncoronet_%s%s %" PRIu64 "\n", as,
-		counter ? "_total" : "", counter ? "counter" : "gauge", as, counter ? "_total" : "",
-		value);
+void cn_render_prometheus_help(
+	const char *name, enum cn_render_kind kind, const char *help, FILE *out)
+{
+	(void)fputs("# HELP ", out);
+	print_name(name, kind, out);
+	(void)fprintf(out, " %s\n", help);
 }
 
 /* Rates. */

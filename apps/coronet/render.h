@@ -28,6 +28,10 @@ enum cn_render_kind {
  */
 void cn_render_prometheus(const char *name, enum cn_render_kind kind, uint64_t value, FILE *out);
 
+/** Prints the help line that goes before it. @param help without backslash or newline @role any */
+void cn_render_prometheus_help(
+	const char *name, enum cn_render_kind kind, const char *help, FILE *out);
+
 /** Values that `coronet top` looks at. */
 struct cn_render_sample {
 	uint64_t ns; /**< when [ns] */

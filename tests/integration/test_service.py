@@ -8,7 +8,10 @@ comes later than a start may take.
 systemd runs as the first process of namespaces of its own and knows no other units than these.
 """
 
+import contextlib
+import http.client
 import os
+import shutil
 import socket
 import subprocess
 import time
@@ -41,6 +44,7 @@ exec unshare --cgroup --pid --fork --kill-child --mount --uts sh -ec '
     mount --bind "$HOST/etc/systemd/system" /etc/systemd/system
     mount --bind "$HOST/usr/local" /usr/local
     mount --bind "$HOST/etc/corosync" /etc/corosync
+    mount --bind "$HOST/etc/group" /etc/group
     mount --bind "$HOST/etc/ld.so.cache" /etc/ld.so.cache
     exec env -i container=coronet PATH="$PATH" SYSTEMD_UNIT_PATH="$UNITS" \\
         /lib/systemd/systemd --system --unit=pacemaker.service --log-target=console \\
@@ -60,6 +64,9 @@ class Host:
             os.makedirs(path)
         test_install.make_host(tree, self.root)
         test_install.run([tree.bin["coronet"], "enable", "--root", self.root])
+        shutil.copy("/etc/group", os.path.join(self.root, "etc"))
+        test_install.run(["systemd-sysusers", "--root", self.root,
+                          os.path.join(tree.prefix, "lib/sysusers.d/coronet.conf")])
         self._write_units(units)
         own = f"{self.root}{test_install.ETC}/coronetd.service.d"
         os.mkdir(own)
@@ -144,6 +151,22 @@ class Host:
                               capture_output=True, text=True, check=False, timeout=60)
 
 
+def serve_reads_the_daemon(host):
+    """coronet-serve.service, with its restrictions, as a user that the daemon does not admit."""
+    def is_up():
+        with contextlib.suppress(OSError), \
+                contextlib.closing(http.client.HTTPConnection("127.0.0.1", 9405, timeout=60)) as c:
+            c.request("GET", "/metrics")
+            return b"\ncoronet_up 1\n" in c.getresponse().read()
+        return False
+    host.systemctl("start", "coronet-serve")
+    vsrun.wait_for(is_up, 60, lambda: f"coronet-serve does not read the daemon:\n{host.text()}")
+    pid = host.systemctl("show", "-P", "MainPID", "coronet-serve").stdout.strip()
+    if host.run("ps", "-o", "uid=", "-p", pid).stdout.strip() in ("", "0"):
+        raise vsrun.Failed("coronet-serve runs as root")
+    host.systemctl("stop", "coronet-serve")
+
+
 def kill_is_reported(host):
     """systemd ends the rest of a unit whose main process has died. The watcher reports first."""
     host.systemctl("start", "coronetd")
@@ -187,6 +210,7 @@ def service(args):
             ["pgrep", "-x", "corosync"], ["pidof", "corosync"], ["cat", "/run/corosync.pid"])]
         if found != [pid] * 3:
             raise vsrun.Failed(f"pgrep, pidof and the pid file give {found}, not {pid}")
+        serve_reads_the_daemon(host)
         host.systemctl("stop", "corosync")
         host.wait_for("ended", "the service outlives the daemon")
         result = host.systemctl("show", "-P", "Result", "-P", "ActiveState", "coronetd").stdout

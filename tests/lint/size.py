@@ -57,6 +57,11 @@ def corosync_says(signature):
     return bool(re.match(r"c(pg|map|fg)_handle_t |(vote)?quorum_handle_t ", first))
 
 
+def microhttpd_says(signature):
+    """True for libmicrohttpd's request handler, which has eight parameters."""
+    return len(signature.parameters) == 8 and "struct MHD_Connection" in signature.parameters[1]
+
+
 def measure_c(report, path, text):
     """One C file or header."""
     n = text.count("\n")
@@ -67,7 +72,7 @@ def measure_c(report, path, text):
         report.functions.append((f.lines, where))
         report.limit(where, "function-lines", f.lines, FUNCTION_LINES)
         report.limit(where, "nesting", f.nesting, NESTING)
-        if not corosync_says(f.signature):
+        if not corosync_says(f.signature) and not microhttpd_says(f.signature):
             report.limit(where, "parameters", len(f.signature.parameters), PARAMETERS)
     for _, signature, _ in tree.prototypes(text) if path.endswith(".h") else []:
         where = f"{path}:{signature.name}"

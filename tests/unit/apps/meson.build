@@ -22,3 +22,5 @@ test('apps_render', executable('test_render', 'test_render.c', coronet_render,
   dependencies: [dep_unit, dep_rings]), suite: 'unit')
 test('apps_usage', find_program('python3'), args: [files('test_usage.py'), coronet_exe],
   suite: 'unit')
+test('apps_serve', executable('test_serve', 'test_serve.c', coronet_pages, coronet_render,
+  dependencies: [dep_unit, dep_coronet_serve]), suite: 'unit')

@@ -1,0 +1,81 @@
+# SPDX-License-Identifier: BSD-3-Clause
+# Example alert rules for the metrics of `coronet serve`. They expect the scrape job "coronet".
+groups:
+  - name: coronet
+    rules:
+      - alert: CoronetNotScraped
+        expr: up{job="coronet"} == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} does not answer. Check the host and coronet-serve."
+
+      - alert: CoronetDaemonDown
+        expr: coronet_up == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "coronetd on {{ $labels.instance }} is stopped or hangs. Read its log."
+
+      - alert: CoronetNoQuorum
+        expr: coronet_quorate == 0
+        for: 15s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has no quorum. Run coronet diagnose there."
+
+      - alert: CoronetQuorumAtRisk
+        expr: coronet_votes == coronet_quorum_votes and coronet_votes < coronet_expected_votes
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} loses quorum with the next vote. Restore missing nodes."
+
+      - alert: CoronetNodeMissing
+        expr: coronet_peer_member == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.peer_name }} is not in the ring of {{ $labels.instance }}."
+
+      - alert: CoronetPathFault
+        expr: coronet_peer_path_fault == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Check the network from {{ $labels.peer_name }} to {{ $labels.instance }}."
+
+      - alert: CoronetLinkDown
+        expr: coronet_link_up == 0 and ignoring(link, address) coronet_peer_member == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            Link {{ $labels.link }} from {{ $labels.instance }} to {{ $labels.peer_name }} is down.
+
+      - alert: CoronetRingUnstable
+        expr: increase(coronet_membership_changes_total[10m]) > 10
+        labels: {severity: warning}
+        annotations:
+          summary: "The ring of {{ $labels.instance }} keeps changing. Run coronet diagnose there."
+
+      - alert: CoronetDeliverySlow
+        expr: histogram_quantile(0.99, rate(coronet_delivery_latency_seconds_bucket[5m])) > 0.1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "1 % of the messages of {{ $labels.instance }} take more than 100 ms."
+
+      - alert: CoronetSlowReader
+        expr: coronet_slow_readers > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "A reader slows the group {{ $labels.group }}. coronet diagnose names it."
+
+      - alert: CoronetDiskFailing
+        expr: coronet_findings{kind="disk"} > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "coronetd on {{ $labels.instance }} cannot write a file. Check its disk."

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Writes Prometheus's text format: families, samples with escaped labels, and histograms. Every
+ * name gets the prefix coronet_. Write errors are left in the stream's error flag.
+ */
+#ifndef CN_EXPOSITION_H
+#define CN_EXPOSITION_H
+
+#include "rings/base/durations.h"
+
+#include <stdio.h>
+
+/** A list of labels ends with one whose name is NULL. */
+struct cn_label {
+	const char *name;
+	const char *value; /**< any bytes; those that are not UTF-8 are taken for Latin-1 */
+};
+
+/** Begins a family. Its name tells the type: a counter ends in _total. @role any */
+void cn_exposition_family(FILE *out, const char *name, const char *help);
+
+/** Writes a sample of the current family. @param labels NULL: none. @role any */
+void cn_exposition_sample(FILE *out, const char *name, const struct cn_label *labels, double value);
+
+/** Writes a family that has one sample without labels. @role any */
+void cn_exposition_single(FILE *out, const char *name, const char *help, double value);
+
+/** Writes a whole histogram, in seconds. @param d may be written meanwhile. @role any */
+void cn_exposition_histogram(
+	FILE *out, const char *name, const char *help, const struct cn_durations *d);
+
+#endif

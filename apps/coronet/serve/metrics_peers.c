@@ -1,0 +1,163 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * A table of the families per node and per link, each with a function that gives its value.
+ */
+#include "apps/coronet/serve/metrics_peers.h"
+
+#include "apps/coronet/serve/exposition.h"
+#include "controlplane/status/matrix_query.h"
+
+/** The value of a node or link that has no sample in a family. */
+#define NONE (-1.0)
+
+/** What is known of a configured node, or of one of its links. */
+struct subject {
+	const struct cn_status_node *node;
+	const struct cn_sender *sender;    /**< NULL: it is no member */
+	const struct cn_status_path *path; /**< to the local node; NULL: it sends no heartbeats */
+	const struct cn_status_link *link; /**< NULL in a family per node */
+	const struct cn_status_knet_link *knet; /**< NULL also without knet */
+};
+
+static double member(const struct subject *s)
+{
+	return s->node->is_member;
+}
+
+static double heard(const struct subject *s)
+{
+	return s->path == NULL ? NONE : (s->path->flags & CN_STATUS_PATH_HEARD) != 0;
+}
+
+static double path_fault(const struct subject *s)
+{
+	return s->path == NULL ? NONE : s->path->fault != CN_STATUS_FAULT_NONE;
+}
+
+static double path_rtt(const struct subject *s)
+{
+	return heard(s) > 0 && s->path->rtt_us != 0 ? s->path->rtt_us / 1e6 : NONE;
+}
+
+static double messages(const struct subject *s)
+{
+	return s->sender == NULL ? NONE : (double)s->sender->messages;
+}
+
+static double bytes(const struct subject *s)
+{
+	return s->sender == NULL ? NONE : (double)s->sender->bytes;
+}
+
+static double link_up(const struct subject *s)
+{
+	return s->knet != NULL ? s->knet->connected != 0 : s->link->state == CN_STATUS_LINK_UP;
+}
+
+static double link_active(const struct subject *s)
+{
+	return s->knet == NULL ? NONE : s->knet->carries_data != 0;
+}
+
+static double link_rtt(const struct subject *s)
+{
+	return s->knet != NULL && s->knet->connected && s->knet->rtt_us != 0 ? s->knet->rtt_us / 1e6
+									     : NONE;
+}
+
+static double link_mtu(const struct subject *s)
+{
+	return s->knet != NULL && s->knet->mtu != 0 ? s->knet->mtu : NONE;
+}
+
+static double link_failures(const struct subject *s)
+{
+	return s->knet == NULL ? NONE : s->knet->down_count;
+}
+
+static const struct family {
+	const char *name;
+	bool per_link;
+	double (*value)(const struct subject *s);
+	const char *help;
+} families[] = {
+	{"peer_member", false, member, "1 if the node is in this node's ring."},
+	{"peer_heard", false, heard, "1 if the node's heartbeats arrive here."},
+	{"peer_path_fault", false, path_fault,
+		"1 if the node runs, but its path to here is broken, passes no multicast or has a "
+		"small MTU."},
+	{"peer_rtt_seconds", false, path_rtt, "Round-trip time of heartbeats to the node."},
+	{"peer_messages_total", false, messages,
+		"Messages of the node that were delivered here since it joined."},
+	{"peer_message_bytes_total", false, bytes,
+		"Bytes of the node's messages that were delivered here since it joined."},
+	{"link_up", true, link_up, "1 if the node is reached over the link."},
+	{"link_active", true, link_active, "1 if knet sends data over the link."},
+	{"link_rtt_seconds", true, link_rtt, "Mean round-trip time of knet's pings."},
+	{"link_mtu_bytes", true, link_mtu, "Path MTU of the link, with the IP header."},
+	{"link_failures_total", true, link_failures, "Times that the link went down."},
+};
+
+static struct subject subject_of(const struct cn_reader *r, const struct cn_status_node *node)
+{
+	const struct cn_status *s = &r->status;
+	uint32_t me = cn_status_peer_index(s, s->node_id);
+	uint32_t peer = cn_status_peer_index(s, node->id);
+	struct subject subject = {
+		.node = node, .sender = cn_senders_find(&r->counters->senders, node->id)};
+
+	if (me != s->n_peers && peer != s->n_peers && peer != me &&
+		s->peer[peer].state != CN_STATUS_PEER_CLASSIC) {
+		subject.path = cn_status_path(s, me, peer);
+	}
+	return subject;
+}
+
+static void print_sample(
+	const struct cn_status *s, const struct family *f, const struct subject *subject, FILE *out)
+{
+	char id[sizeof "4294967295"];
+	char link[sizeof "4294967295"];
+	struct cn_label labels[5] = {
+		{"peer", id}, {"peer_name", cn_status_str(s, subject->node->name)}};
+	double value = f->value(subject);
+
+	(void)snprintf(id, sizeof id, "%u", subject->node->id);
+	if (subject->link != NULL) {
+		(void)snprintf(
+			link, sizeof link, "%u", (uint32_t)(subject->link - subject->node->link));
+		labels[2] = (struct cn_label){"link", link};
+		labels[3] = (struct cn_label){"address", cn_status_str(s, subject->link->address)};
+	}
+	if (value >= 0) {
+		cn_exposition_sample(out, f->name, labels, value);
+	}
+}
+
+static void print_node(const struct cn_reader *r, const struct family *f,
+	const struct cn_status_node *node, FILE *out)
+{
+	struct subject subject = subject_of(r, node);
+
+	if (!f->per_link) {
+		print_sample(&r->status, f, &subject, out);
+		return;
+	}
+	for (uint32_t i = 0; i < CN_STATUS_LINKS; i++) {
+		subject.link = &node->link[i];
+		subject.knet = cn_status_knet_link(&r->status, node, i);
+		if (subject.link->state != CN_STATUS_LINK_NONE) {
+			print_sample(&r->status, f, &subject, out);
+		}
+	}
+}
+
+void cn_metrics_peers_print(const struct cn_reader *r, FILE *out)
+{
+	for (const struct family *f = families; f < families + CN_ARRAY_LEN(families); f++) {
+		cn_exposition_family(out, f->name, f->help);
+		for (uint32_t i = 0; i < r->status.n_nodes; i++) {
+			print_node(r, f, &r->status.node[i], out);
+		}
+	}
+}

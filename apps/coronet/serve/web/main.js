@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Fetches the status once a second and hands it to the views, which are functions from data to
+// elements. When there is no status, the last one stays on the page, greyed out.
+
+import { changeList } from "./changes.js";
+import { CHARTS, chartView } from "./charts.js";
+import { byId, update } from "./dom.js";
+import { matrixView } from "./matrix.js";
+import { listNodes, nameOf, nodeTable } from "./nodes.js";
+import { ringView } from "./ring.js";
+import { figures, findings, judge, verdictView } from "./summary.js";
+
+const INTERVAL_MS = 1000;
+const TIMEOUT_MS = 5000;
+
+/**
+ * What is on the page.
+ * @type {{status: Status, timeline: Timeline} | null}
+ */
+let shown = null;
+/**
+ * The pointer's place within a chart [px]; all charts follow it.
+ * @type {number | null}
+ */
+let pointer = null;
+
+function showCharts() {
+  if (shown === null) {
+    return;
+  }
+  for (const [id, chart] of Object.entries(CHARTS)) {
+    const box = byId(id);
+    update(box, chartView(chart, shown.timeline, shown.status.changes, box.clientWidth, pointer));
+  }
+}
+
+/** @param {import("./summary.js").Verdict} verdict */
+function showVerdict(verdict) {
+  document.title = `${verdict.title} · Coronet`;
+  update(byId("verdict"), verdictView(verdict));
+}
+
+/** @param {Status} status @param {Timeline} timeline */
+function showStatus(status, timeline) {
+  const nodes = listNodes(status);
+  const latest = timeline.points[timeline.points.length - 1];
+  const identity = `seen from ${nameOf(nodes, status.node)} · ring ${status.ring} · ` +
+    status.version.replace("Coronet", "version");
+
+  shown = { status, timeline };
+  byId("details").hidden = false;
+  byId("details").classList.remove("stale");
+  showVerdict(judge(status));
+  update(byId("identity"), [document.createTextNode(identity)]);
+  update(byId("figures"), figures(status, latest));
+  update(byId("findings"), findings(status));
+  update(byId("ring"), ringView(status, nodes, latest));
+  update(byId("matrix"), matrixView(status, nodes));
+  update(byId("changes"), changeList(status, nodes));
+  update(byId("nodes"), nodeTable(status, nodes));
+  showCharts();
+}
+
+/** @param {string} title @param {string} text */
+function showOutage(title, text) {
+  byId("details").classList.add("stale");
+  showVerdict({ tone: "bad", title, text });
+  update(byId("figures"), []);
+  update(byId("findings"), []);
+}
+
+/** @param {string} path */
+async function get(path) {
+  const request = new AbortController();
+  setTimeout(() => request.abort(), TIMEOUT_MS);
+  const response = await fetch(path, { signal: request.signal });
+  return response.json(); // status 503 has a document too
+}
+
+async function refresh() {
+  /** @type {[Status | Down, Timeline] | null} */
+  const answer = await Promise.all([get("status.json"), get("timeline.json")]).catch(() => null);
+
+  setTimeout(refresh, INTERVAL_MS);
+  if (answer === null) {
+    showOutage("No connection", "coronet serve does not answer. This page keeps trying.");
+  } else if (answer[0].up) {
+    showStatus(answer[0], answer[1]);
+  } else {
+    showOutage("Daemon unavailable", answer[0].error);
+  }
+}
+
+for (const box of Object.keys(CHARTS).map(byId)) {
+  box.addEventListener("pointermove", (event) => {
+    pointer = event.clientX - box.getBoundingClientRect().left;
+    showCharts();
+  });
+  box.addEventListener("pointerleave", () => {
+    pointer = null;
+    showCharts();
+  });
+}
+window.addEventListener("resize", showCharts);
+refresh();

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The matrix of who hears whom. As in `coronet status`, a row is a receiver and a column a sender.
+
+import { html } from "./dom.js";
+import { duration } from "./format.js";
+import { nameOf } from "./nodes.js";
+
+/** The round trips from which a cell takes the next shade [µs]. */
+const SHADES = [100, 300, 1000, 10000];
+/** Up to so many nodes, columns have names and faults words; up to NUMBERED, cells have text. */
+const NAMED = 8;
+const NUMBERED = 16;
+
+/** @param {Path} path @returns {{style: string, word: string, sign: string, text: string}} */
+function describe({ heard, unicast, broken, mtu, rtt_us: rtt }) {
+  if (!heard && unicast) {
+    return { style: "limited", word: "unicast", sign: "u", text: "no multicast arrives" };
+  }
+  if (broken) {
+    return { style: "broken", word: "broken", sign: "×", text: "broken" };
+  }
+  if (!heard) {
+    return { style: "unheard", word: "", sign: "", text: "not heard" };
+  }
+  if (mtu !== null) {
+    return { style: "limited", word: `MTU ${mtu}`, sign: "<", text: `the MTU is only ${mtu}` };
+  }
+  const shade = SHADES.filter((bound) => rtt !== null && rtt >= bound).length;
+  return rtt === null ? { style: "heat-0", word: "heard", sign: "", text: "heard" }
+    : { style: `heat-${shade}`, word: String(rtt), sign: "", text: duration(rtt) };
+}
+
+/** @param {Path} path @param {Peer} receiver @param {Map<number, ClusterNode>} nodes */
+function cell(path, receiver, nodes) {
+  const { style, word, sign, text } = describe(path);
+  const title = `${nameOf(nodes, path.node)} → ${nameOf(nodes, receiver.node)}: ${text}`;
+  const fits = nodes.size <= (sign === "" ? NUMBERED : NAMED);
+  return html("td", { class: style, title, "data-from": path.node, "data-to": receiver.node },
+    fits ? word : sign);
+}
+
+/** @param {Peer} peer @param {Map<number, ClusterNode>} nodes @param {"row" | "col"} scope */
+function heading({ node: id }, nodes, scope) {
+  const node = nodes.get(id);
+  const name = nameOf(nodes, id);
+  return html("th", { scope, title: name, class: node && node.member ? "" : "absent" },
+    scope === "row" || nodes.size <= NAMED ? name : String(id));
+}
+
+/** @param {Peer} receiver @param {Peer[]} peers @param {Map<number, ClusterNode>} nodes */
+function row(receiver, peers, nodes) {
+  if (receiver.state !== "heard") {
+    const why = { classic: "sends no heartbeats", unknown: "never heard", silent: "silent",
+      stopped: "stopped", died: "died" }[receiver.state];
+    return html("tr", {}, heading(receiver, nodes, "row"),
+      html("td", { class: "unheard", colspan: peers.length }, why));
+  }
+  const paths = new Map(receiver.from.map((path) => [path.node, path]));
+  return html("tr", {}, heading(receiver, nodes, "row"), ...peers.map((sender) => {
+    const path = paths.get(sender.node);
+    return path ? cell(path, receiver, nodes) : html("td", {});
+  }));
+}
+
+function legend() {
+  const entries = [
+    ["heat-0", `< ${duration(SHADES[0])}`],
+    ...SHADES.map((bound, index) => [`heat-${index + 1}`, `≥ ${duration(bound)}`]),
+    ["unheard", "not heard"], ["limited", "limited"], ["broken", "broken"],
+  ];
+  return html("div", { class: "legend" },
+    ...entries.map(([style, text]) => html("span", {}, html("i", { class: style }), text)));
+}
+
+/** @param {Status} status @param {Map<number, ClusterNode>} nodes */
+export function matrixView({ matrix: peers }, nodes) {
+  if (peers.length < 2) {
+    return [html("p", { class: "empty" }, nodes.size < 2 ? "A single node has no paths."
+      : "Paths are not measured, because the failure detector is off.")];
+  }
+  const classes = [nodes.size > NAMED && "many", nodes.size > NUMBERED && "dense"];
+  return [
+    html("table", { class: classes.filter(Boolean).join(" ") },
+      html("thead", {},
+        html("tr", {}, html("td", {}), ...peers.map((peer) => heading(peer, nodes, "col")))),
+      html("tbody", {}, ...peers.map((peer) => row(peer, peers, nodes)))),
+    legend(),
+  ];
+}

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The list of nodes that all views share, and the table of nodes and links.
+
+import { html } from "./dom.js";
+import { bytes, count, duration } from "./format.js";
+
+/** Why a node is no member, by what the failure detector knows of it. */
+const ABSENCE = {
+  unknown: "never heard",
+  heard: "outside the ring",
+  silent: "silent",
+  stopped: "stopped",
+  died: "died",
+  classic: "outside the ring",
+};
+
+/** @param {Status} status @returns {Map<number, ClusterNode>} by ascending id, the ring's order */
+export function listNodes(status) {
+  const members = new Set(status.member.map((entry) => entry.node));
+  const entries = [...status.member, ...status.missing].sort((a, b) => a.node - b.node);
+  return new Map(entries.map(({ node: id, name }) => {
+    const peer = status.matrix.find((row) => row.node === id);
+    const member = members.has(id);
+    const state = member ? "member" : ABSENCE[peer ? peer.state : "classic"];
+    return [id, { id, name, member, state, local: id === status.node }];
+  }));
+}
+
+/** @param {Map<number, ClusterNode>} nodes @param {number} id */
+export function nameOf(nodes, id) {
+  const node = nodes.get(id);
+  return node ? node.name : `node ${id}`;
+}
+
+/** @param {Link} link @param {ClusterNode} node */
+function linkLine(link, node) {
+  const fault = node.member ? "bad" : "quiet";
+  const up = link.up || link.connected;
+  const notes = up ? [link.rtt_us && duration(link.rtt_us), link.in_use === false && "standby"]
+    : [node.member && link.state];
+  return html("div", { class: `dot ${up ? "good" : fault}`, title: `link ${link.link}` },
+    link.address, html("small", {}, notes.filter(Boolean).join(", ")));
+}
+
+/** @param {Status} status @param {ClusterNode} node */
+function row(status, node) {
+  const links = status.link.filter((link) => (link.node || status.node) === node.id);
+  const sender = status.senders.find((entry) => entry.node === node.id);
+  return html("tr", { "data-node": node.id },
+    html("td", { class: "number" }, String(node.id)),
+    html("td", { class: "name" }, node.name, node.local && html("small", {}, "this node")),
+    html("td", { class: `dot ${node.member ? "good" : "bad"}` }, node.state),
+    html("td", {}, ...links.map((link) => linkLine(link, node))),
+    html("td", { class: "number" }, sender ? count(sender.messages_per_second) : "–"),
+    html("td", { class: "number" }, sender ? bytes(sender.bytes_per_second) : "–"));
+}
+
+/** @param {Status} status @param {Map<number, ClusterNode>} nodes */
+export function nodeTable(status, nodes) {
+  const head = html("tr", {},
+    html("th", { class: "number" }, "Id"),
+    ...["Name", "State", "Links"].map((title) => html("th", {}, title)),
+    ...["Messages/s", "Data/s"].map((title) => html("th", { class: "number" }, title)));
+  return [html("table", {},
+    html("thead", {}, head),
+    html("tbody", {}, ...[...nodes.values()].map((node) => row(status, node))))];
+}

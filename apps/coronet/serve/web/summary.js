@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The top of the page: the verdict, the main figures, and the findings of `coronet diagnose`.
+
+import { html } from "./dom.js";
+import { count, duration, plural } from "./format.js";
+
+/** Kinds of findings that mean a node or a path is out of service now. */
+const SEVERE = new Set(["interface", "forming", "quorum", "missing", "link"]);
+
+/** @typedef {{tone: string, title: string, text: string}} Verdict */
+
+/** @param {Status} status @returns {Verdict} */
+export function judge(status) {
+  const found = plural(status.diagnose.findings.length, "finding");
+  if (!status.operational) {
+    return { tone: "warn", title: "Forming a ring", text: "No message is delivered meanwhile." };
+  }
+  if (!status.quorate) {
+    const text = status.votes === null ? "This node may not run services."
+      : `${plural(status.votes, "vote")} present, ${status.quorum_votes} needed.`;
+    return { tone: "bad", title: "No quorum", text };
+  }
+  if (status.diagnose.findings.length !== 0) {
+    return { tone: "warn", title: "Degraded", text: `The ring delivers messages, with ${found}.` };
+  }
+  return { tone: "good", title: "Healthy", text: "Nothing is wrong as far as this node can tell." };
+}
+
+/** @param {Verdict} verdict */
+export function verdictView({ tone, title, text }) {
+  return [html("h1", { class: `dot ${tone}` }, title), html("p", {}, text)];
+}
+
+/** @param {string} label @param {string} value @param {string} note */
+function figure(label, value, note) {
+  return html("div", {}, html("dt", {}, label), html("dd", {}, value, html("small", {}, note)));
+}
+
+/** @param {Status} status @param {Point | undefined} latest */
+export function figures(status, latest) {
+  const members = status.member.length;
+  const [latency, unit = ""] =
+    (latest && latest.latency_mean_us ? duration(latest.latency_mean_us) : "–").split(" ");
+  return [
+    figure("Members", String(members), `of ${members + status.missing.length}`),
+    status.votes === null ? figure("Votes", "–", "not counted")
+      : figure("Votes", String(status.votes),
+        `of ${status.expected_votes}, quorum ${status.quorum_votes}`),
+    figure("Delivered", latest ? count(latest.delivered) : "–", "msg/s"),
+    figure("Mean latency", latency, unit),
+  ];
+}
+
+/** @param {Status} status */
+export function findings(status) {
+  return status.diagnose.findings.map(({ kind, text }) => html("li", {},
+    html("b", { class: `dot ${SEVERE.has(kind) ? "bad" : "warn"}` }, kind),
+    html("span", {}, text)));
+}

@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The parts of /status.json and /timeline.json that the page uses. Only the type checker reads this.
+
+interface Status {
+  up: true;
+  version: string;
+  node: number;
+  ring: string;
+  operational: boolean;
+  quorate: boolean;
+  votes: number | null;
+  expected_votes: number | null;
+  quorum_votes: number | null;
+  token_holder: number | null;
+  member: { node: number; name: string }[];
+  missing: { node: number; name: string }[];
+  link: Link[];
+  matrix: Peer[];
+  senders: { node: number; messages_per_second: number; bytes_per_second: number }[];
+  changes: Change[];
+  diagnose: { findings: { kind: string; text: string }[] };
+}
+
+interface Down {
+  up: false;
+  error: string;
+}
+
+interface Link {
+  link: number;
+  /** Absent for the local node. */
+  node?: number;
+  address: string;
+  state: string;
+  up: boolean;
+  /** Only with knet. */
+  connected?: boolean;
+  rtt_us?: number;
+  in_use?: boolean;
+}
+
+interface Peer {
+  node: number;
+  state: "unknown" | "heard" | "silent" | "stopped" | "died" | "classic";
+  from: Path[];
+}
+
+interface Path {
+  node: number;
+  heard: boolean;
+  unicast: boolean;
+  broken: boolean;
+  rtt_us: number | null;
+  mtu: number | null;
+}
+
+interface Change {
+  time_ms: number;
+  formation_us: number;
+  members: number;
+  cause_text: string;
+  node: number | null;
+  joined: number[];
+  left: number[];
+  failed: number[];
+  omitted: number;
+}
+
+interface Timeline {
+  time_ms: number;
+  points: Point[];
+}
+
+interface Point {
+  time_ms: number;
+  delivered: number;
+  sent: number;
+  rx_bytes: number;
+  tx_bytes: number;
+  retransmits: number;
+  rotations: number;
+  latency_mean_us: number | null;
+  latency_p99_us: number | null;
+  latency_max_us: number | null;
+}
+
+/** A configured node or a member, with what the status says of it in several places. */
+interface ClusterNode {
+  id: number;
+  name: string;
+  member: boolean;
+  local: boolean;
+  /** For people: "member", or why it is none. */
+  state: string;
+}
+
+interface Axis {
+  ticks: number[];
+  /** From 0 at the bottom to 1 at the top. */
+  share: (value: number) => number;
+}
+
+interface Chart {
+  format: (value: number) => string;
+  axis: (values: number[]) => Axis;
+  series: [label: string, key: keyof Point][];
+}
+
+/** Text, an element, or nothing. */
+type Content = string | Node | false;

@@ -27,6 +27,8 @@ OTHER_SUITE = {
     "integration/test_init_bypass.py": "dpdk",
     "integration/test_install.py": "system",
     "integration/test_replicas.py": "replicas",
+    "integration/test_serve_page.py": "browser",
+    "integration/test_serve_prometheus.py": "monitoring",
     "integration/test_service.py": "system",
     "integration/test_quickstart.py": "quickstart",
     "vm/test_dlm.py": "vm-drivers",

@@ -15,7 +15,8 @@ SYSTEMS = os.path.join(ROOT, "tests", "systems")
 
 # Not for a sanitizer's build: these install it, count its system calls, or use nothing of it.
 PLAIN_ONLY = ("test_install.py", "test_service.py", "test_dpdk_silence.py", "test_quickstart.py",
-              "test_vscheck.py", "test_dpdk_prefix.py")
+              "test_serve_page.py", "test_serve_prometheus.py", "test_vscheck.py",
+              "test_dpdk_prefix.py")
 # In its long form under AddressSanitizer too: only there a leak of a few bytes shows.
 LONG_UNDER_ASAN = ("integration/test_hostile_net.py",)
 # The planes hand the ring over under faults, report statistics, reload and store keys.
@@ -92,6 +93,12 @@ def run_quickstart(session):
     """./quickstart makes a build of its own."""
     session.check("quickstart", Build("own", "gcc", ()), "quickstart",
                   [os.path.join(ROOT, "quickstart")])
+
+
+def run_monitoring(session):
+    """The page's linters need Node.js, which the default tier does without."""
+    session.check("monitoring", GCC, "lint_web", [os.path.join(ROOT, "tests/lint/web.sh")],
+                  When.NOW_NICE)
 
 
 def run_clang(session):
@@ -187,6 +194,8 @@ SUITES = {suite.name: suite for suite in (
     Suite("replicas", "slow", "the order book and the block store through faults", CLUSTER),
     Suite("dpdk", "slow", "real daemons on DPDK's virtual devices", CLUSTER),
     Suite("system", "slow", "installation, the systemd unit, hugepages", (*CLUSTER, "system")),
+    Suite("monitoring", "slow", "Prometheus scrapes `coronet serve`; linters on its page",
+          (*CLUSTER, "monitoring"), run_monitoring),
     Suite("interop", "slow", "with Debian's Corosync, its tools and Pacemaker",
           (*CLUSTER, "interop"), meson_suite("interop")),
     Suite("compat", "slow", "programs, state and daemons of release 0.1.0", CLUSTER),
@@ -197,6 +206,7 @@ SUITES = {suite.name: suite for suite in (
           run_arm64_syntax),
     Suite("vm-drivers", "full", "network drivers, dlm and the watchdog in a QEMU guest",
           (*CLUSTER, "vm")),
+    Suite("browser", "full", "the live page in Chromium", (*CLUSTER, "browser")),
     Suite("arm64", "full", "a cross build, and its unit tests under qemu-user", ("cross", "arm64"),
           run_arm64),
     Suite("debian13", "full", "./quickstart and ./tests/run in a fresh Debian 13", ("debian13",),

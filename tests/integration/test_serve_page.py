@@ -1,0 +1,103 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""The live page of `coronet serve` in a browser: it shows faults as they happen, keeps names as
+text, and loads nothing from elsewhere. Screenshots go to the folder `screenshots` of the build."""
+
+import os
+
+import served
+import vsrun
+from chromium import Page
+from clusterconf import Knet
+from served import Server, expect
+
+NAME = "<img src=x onerror=alert(1)>"
+
+
+def screenshots(args, page, name):
+    """Light, dark, and on a phone, where the page must not be wider than the screen."""
+    path = os.path.join(args.build, "screenshots", name)
+    os.makedirs(os.path.dirname(path), exist_ok=True)
+    page.screenshot(f"{path}-phone.png", width=390)
+    expect(page.evaluate("document.documentElement.scrollWidth") <= 390, f"{name}: too wide")
+    page.screenshot(f"{path}-dark.png", scheme="dark")
+    page.screenshot(f"{path}.png")
+
+
+def check_events(page, server):
+    """No script has failed or been blocked, no dialog has opened, no other host was asked."""
+    for event in page.events:
+        method, params = event.get("method"), event.get("params")
+        expect(method not in ("Runtime.exceptionThrown", "Page.javascriptDialogOpening"), event)
+        if method == "Log.entryAdded":
+            expect(params["entry"]["source"] == "network", event)  # status 503 without a daemon
+        if method == "Network.requestWillBeSent":
+            expect(params["request"]["url"].startswith(server.url), event)
+
+
+def faults(args):
+    with served.cluster(args, 5, transport=Knet(links=2)) as run, \
+            Server(args.build, run.cluster.nodes[1].run_dir) as server:
+        run.up()
+        for node in (1, 2, 3):
+            run.client(node, "--rate", 1000 // node)
+        with Page(server.url) as page:
+            page.wait_text("#figures", "5of 5")
+            page.wait_text("#latency .line", "")
+            if args.full:  # the charts fill
+                vsrun.wait_for(lambda: len(server.json("/timeline.json")["points"]) > 25, 120,
+                               "the timeline does not grow")
+            screenshots(args, page, "healthy")
+            run.cluster.kill(5)
+            page.wait_text('#ring .absent[data-node="5"]', "node5")
+            page.wait_text("#changes li", "node5 failed")
+            run.cluster.cut(4, 2)
+            page.wait_text('#matrix .broken[data-from="4"][data-to="2"]', "broken")
+            page.wait_text("#findings", "Node 2 does not hear node 4")
+            page.wait_text("#verdict", "Degraded")
+            expect(len(page.texts("#matrix .broken[data-from]")) == 1, "other paths are broken")
+            screenshots(args, page, "faults")
+            run.cluster.kill(1)
+            page.wait_text("#verdict", "Daemon unavailable")
+            screenshots(args, page, "down")
+            run.cluster.kill(2, 3, 4)
+            run.cluster.start(1)
+            page.wait_text("#verdict", "No quorum")
+            server.proc.terminate()
+            page.wait_text("#verdict", "No connection")
+            check_events(page, server)
+
+
+def names(args):
+    with served.cluster(args, 2) as run, Server(args.build, run.cluster.nodes[1].run_dir) as server:
+        served.rename(run, 2, NAME.encode())
+        run.up()
+        served.start_slow_reader(run, 2)
+        with Page(server.url) as page:
+            page.wait_text("#findings", served.GROUP_SHOWN)
+            for view in ("#ring", "#matrix", "#changes", "#nodes"):
+                page.wait_text(view, NAME)
+            expect(not page.texts("main script, main img"), "a name has become an element")
+            screenshots(args, page, "names")
+            check_events(page, server)
+
+
+def size(nodes):
+    def part(args):
+        with served.cluster(args, nodes) as run:
+            run.up(timeout=180)
+            with Server(args.build, run.cluster.nodes[1].run_dir) as server, \
+                    Page(server.url) as page:
+                page.wait_text("#figures", f"{nodes}of {nodes}")
+                paths = nodes * (nodes - 1)
+                vsrun.wait_for(lambda: len(page.texts("#matrix [data-from]")) == paths, 90,
+                               "the matrix is not complete")
+                screenshots(args, page, f"{nodes}-nodes")
+                check_events(page, server)
+    return f"{nodes} nodes", part
+
+
+if __name__ == "__main__":
+    os.umask(0o022)
+    vsrun.parts(vsrun.arguments(__doc__),
+                [("faults", faults), ("names", names), size(1), size(12), size(32)])

@@ -86,6 +86,7 @@ class Node:
                         LD_LIBRARY_PATH=":".join(sorted({os.path.dirname(p) for p in libraries})))
         self.daemon = None
         self.watcher = None
+        self.server = None
         self.changes = os.path.join(self.dir, "changes")
 
     def start(self, conf):
@@ -102,6 +103,21 @@ class Node:
     def watch(self):
         with open(self.changes, "wb") as out:
             self.watcher = self.client("watch", "watch", stdout=out, stderr=subprocess.DEVNULL)
+
+    def serve(self):
+        """Starts `coronet serve` at its usual port, or at any free one. Returns its URL."""
+        if os.geteuid() == 0:  # it may turn into nobody
+            for folder in (os.path.dirname(self.dir), self.dir):
+                os.chmod(folder, 0o755)
+        for options in ([], ["--listen", "127.0.0.1:0"]):
+            with open(os.path.join(self.dir, "serve.log"), "ab") as log:
+                self.server = subprocess.Popen(
+                    [os.path.join(self.build, "apps/coronet/coronet"), "serve", *options],
+                    env=self.env, stdout=subprocess.PIPE, stderr=log, stdin=subprocess.DEVNULL)
+            if words := self.server.stdout.readline().split():
+                return words[1].decode()
+            self.server.wait()
+        raise Failed(f"coronet serve does not start; its log is {self.dir}/serve.log")
 
     def change(self, wanted, after_ns, timeout=20):
         """Waits for the first change after a moment that `wanted` accepts; returns its time."""
@@ -126,7 +142,7 @@ class Node:
         self.watcher.wait(timeout=10)
 
     def stop(self):
-        for p in (self.watcher, self.daemon):
+        for p in (self.server, self.watcher, self.daemon):
             if p is not None and p.poll() is None:
                 p.terminate()
                 try:
@@ -208,6 +224,7 @@ def demonstrate(nodes, conf):
 
 def keep(nodes, base, build):
     title("The ring keeps running; stop it with ^C")
+    say(f"Live page of node 1: {nodes[0].serve()}")
     libs = nodes[0].env["LD_LIBRARY_PATH"]
     say("In another terminal:")
     say(f"  export CORONET_RUNTIME_DIR={nodes[0].dir} LD_LIBRARY_PATH={shlex.quote(libs)}")

@@ -17,6 +17,7 @@ import sys
 import tempfile
 import threading
 import time
+import urllib.request
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 NOBODY = 65534
@@ -66,6 +67,16 @@ def judge(text):
     return bad
 
 
+def fetch(url):
+    """The page at a URL, or why there is none."""
+    try:
+        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(url or "",
+                                                                               timeout=60) as page:
+            return page.read().decode()
+    except (OSError, ValueError) as e:
+        return str(e)
+
+
 def keep(argv, tree, env):
     """What is wrong with --keep, in a tree that is built."""
     with subprocess.Popen([*argv, "--keep"], cwd=tree, env=env, stdin=subprocess.DEVNULL, text=True,
@@ -83,6 +94,7 @@ def keep(argv, tree, env):
         tried = subprocess.run([*argv[:-1], "sh", "-ex"], input=advice[1] if advice else "false",
                                cwd=tree, env=env, text=True, stdout=subprocess.PIPE,
                                stderr=subprocess.STDOUT, check=False)
+        page = fetch(re.search(r"Live page of node 1: (\S+)|$", text)[1])
         os.killpg(proc.pid, signal.SIGINT)  # as a terminal does
         text += proc.stdout.read()
         status = proc.wait()
@@ -90,6 +102,8 @@ def keep(argv, tree, env):
     bad = []
     if tried.returncode != 0 or "members" not in tried.stdout:
         bad.append(f"what --keep says to try ends with {tried.returncode}:\n{tried.stdout}")
+    if "<title>Coronet" not in page:
+        bad.append(f"--keep serves no live page: {page}")
     if status != 0:
         bad.append(f"--keep ends with {status} after ^C")
     if is_left() or advice and os.path.exists(advice[2]):

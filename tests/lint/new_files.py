@@ -2,9 +2,9 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Lints every source file that is newer than release 0.1.0, tracked by git or not.
 
-clang-tidy checks C files and headers, flake8 Python, mypy the Python outside tests/, and shellcheck
-shell scripts. A file without a suffix is classified by its #! line. The files of the release are
-listed in exempt.txt and are skipped, also when named.
+clang-tidy checks C files and headers, flake8 Python, mypy the Python outside tests/, shellcheck
+shell scripts, and luacheck Lua. A file without a suffix is classified by its #! line. The files of
+the release are listed in exempt.txt and are skipped, also when named.
 
 Exit status: 0 clean, 1 findings, 77 a linter is not installed.
 """
@@ -24,8 +24,8 @@ import exempt
 import tree
 
 SKIPPED = 77
-LINTERS = ("clang-tidy", "flake8", "mypy", "shellcheck")
-SUFFIXES = {".c": "c", ".h": "c", ".py": "python", ".sh": "shell", ".bash": "shell"}
+LINTERS = ("clang-tidy", "flake8", "mypy", "shellcheck", "luacheck")
+SUFFIXES = {".c": "c", ".h": "c", ".py": "python", ".sh": "shell", ".bash": "shell", ".lua": "lua"}
 # The inputs of selftest.py are faulty on purpose.
 FIXTURES = "tests/lint/bad/"
 
@@ -45,7 +45,7 @@ def tree_files(root):
 
 
 def language(root, path):
-    """The language of a file: c, python or shell; None for any other."""
+    """The language of a file: c, python, shell or lua; None for any other."""
     if path.startswith(FIXTURES) or not os.path.isfile(os.path.join(root, path)):
         return None
     suffix = os.path.splitext(path)[1]
@@ -111,6 +111,8 @@ def commands(args, files, cache):
             yield "mypy", path, ["--cache-dir", os.path.join(cache, path), path]
         if kind == "shell" and "shellcheck" in args.linter:
             yield "shellcheck", path, ["--external-sources", "--format=gcc", path]
+        if kind == "lua" and "luacheck" in args.linter:
+            yield "luacheck", path, ["--quiet", "--no-color", path]
 
 
 def lint(root, linter, path, arguments):

@@ -76,8 +76,8 @@ CASES = {
     "new_files.py": (["--root", "{}", "--build", "{}"], prepare_new_files, [
         "careless.c:.*core.NullDereference", "macro.h:.*bugprone-macro-parentheses",
         "unbuilt.c:.*bugprone-suspicious-string-compare", "style.py:.*F401",
-        "mistyped:.*Incompatible types", "unquoted:.*SC2086",
-        "the first column is not the list of release", "new files: 7 problems"]),
+        "mistyped:.*Incompatible types", "unquoted:.*SC2086", "unused.lua:.*unused variable",
+        "the first column is not the list of release", "new files: 8 problems"]),
     "spdx.py": (["--root", "{}"], None, [
         "free.c: no license line", "mute.h: no paragraph", "terse.h: the first paragraph"]),
     "contracts.py": (["--root", "{}"], None, [

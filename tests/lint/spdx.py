@@ -8,7 +8,7 @@ import sys
 
 import tree
 
-SUFFIXES = (".c", ".h", ".cc", ".py", ".sh", ".map")
+SUFFIXES = (".c", ".h", ".cc", ".py", ".sh", ".lua", ".map")
 LICENSE = "SPDX-License-Identifier: BSD-3-Clause"
 MIN_WORDS = 6
 

@@ -120,6 +120,7 @@ static void apply_settings(struct cn_knet *k)
 				configured |= 1u << link;
 			}
 			p->links.link[link].ping_at = 0; /* its interval may be shorter now */
+			p->path[link].load = 0;
 		}
 		p->links.configured = (uint8_t)configured;
 		cn_knet_linkstate_choose(&p->links, &k->conf);

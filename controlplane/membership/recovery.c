@@ -116,7 +116,7 @@ static struct cn_frame *sendable(const struct cn_memb *m, uint32_t seq)
 	struct cn_frame *f = cn_window_get(&m->old->win, seq);
 	struct cn_mcast_hdr h;
 
-	if (f == NULL || f->total > CN_FRAME_MAX - CN_WIRE_MCAST_LEN ||
+	if (f == NULL || f->total > CN_WIRE_MCAST_MAX - CN_WIRE_MCAST_LEN ||
 		cn_wire_mcast_decode(f->data, f->total, &h) != CN_OK || h.recovery) {
 		return NULL;
 	}

@@ -76,7 +76,7 @@ struct cn_totem {
 	struct cn_totem_stats stats;
 	struct cn_pack_rx rx;
 	struct cn_park_peer park_peers[CN_NODES_MAX]; /**< as ring->members; while park.active */
-	uint8_t scratch[CN_FRAME_MAX]; /**< a message that came in several pieces, for one call */
+	uint8_t scratch[CN_WIRE_MCAST_MAX]; /**< a message that came in pieces, for one call */
 };
 
 /**

@@ -307,7 +307,7 @@ static enum cn_verdict dispatch(struct cn_totem *t, struct cn_frame *f, cn_ns no
 	if (v != CN_OK) {
 		return v;
 	}
-	if (t->down_wanted || f->total > CN_FRAME_MAX) {
+	if (t->down_wanted || f->total > CN_WIRE_MCAST_MAX) {
 		return t->down_wanted ? CN_DROP_STATE : CN_DROP_LONG;
 	}
 	switch (h.type) {

@@ -20,7 +20,7 @@
 #include <stdint.h>
 #include <string.h>
 
-/** Largest Totem message that is ever taken from a wire [bytes]: what a UDP datagram can carry. */
+/** What a UDP datagram can carry [bytes]. Only over knet is a message longer, up to 65536. */
 #define CN_FRAME_MAX 65507u
 
 /** What recovery puts in front of an old ring's message to send it again [bytes]. */

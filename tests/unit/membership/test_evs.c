@@ -157,6 +157,26 @@ static void recovery__fails_after_the_frames_came__they_count_as_received(void *
 	assert_true(saw(2, "M 3/0\nM 3/1\nM 3/2\nT "));
 }
 
+/* Over knet, Corosync's frames are so long that with a second header they fill 65536 bytes. */
+static void recovery__frame_longer_than_a_datagram_with_its_header__delivered_at_all(void **state)
+{
+	struct cn_totem_conf tc = w.node[3].conf.totem;
+
+	(void)state;
+	tc.mcast_max = CN_WIRE_MCAST_MAX - CN_WIRE_MCAST_LEN;
+	cn_totem_reconf(w.node[3].totem, &tc);
+	w.loss = deaf_2;
+	cn_memb_world_send(&w, 3, 1, 65425, false);
+	until_seen(1, "M 3/0\n");
+	cn_memb_world_kill(&w, 3);
+	w.loss = NULL;
+	cn_memb_world_down(&w, 1);
+	cn_memb_world_down(&w, 2);
+	assert_true(cn_memb_world_formed(&w, 0x6, CN_SEC(20)));
+	cn_memb_world_run(&w, CN_MS(1));
+	assert_true(saw(2, "M 3/0\nT "));
+}
+
 /* Node 1, which has given its ring up, receives a frame of it with a message "7". */
 static void late_frame(uint32_t from, uint32_t seq)
 {
@@ -233,6 +253,7 @@ int main(void)
 		CASE(install__safe_delivered_at_one__in_the_old_configuration_at_all),
 		CASE(install__safe_delivered_nowhere__in_the_transitional_one),
 		CASE(recovery__fails_after_the_frames_came__they_count_as_received),
+		CASE(recovery__frame_longer_than_a_datagram_with_its_header__delivered_at_all),
 		CASE(install__hole__only_the_obliged_are_heard_past_it),
 		CASE(install__hole_and_interrupted__all_owe_what_one_does),
 	};

@@ -1,4 +1,4 @@
-# Programs. Each folder is one program; they may use everything below.
+# Programs, a folder each, and their bash completion. They may use everything below.
 assert_abort_lib = static_library('assert_abort', 'assert_abort.c', include_directories: root_inc)
 dep_assert_abort = declare_dependency(link_with: assert_abort_lib)
 
@@ -12,6 +12,7 @@ unit_dir = get_option('prefix') / 'lib' / 'systemd' / 'system'
 share_dir = get_option('prefix') / get_option('datadir') / 'coronet'
 
 subdir('bench')
+subdir('completion')
 subdir('coronet')
 subdir('coronetd')
 subdir('corosync-tools')

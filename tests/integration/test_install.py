@@ -100,6 +100,8 @@ def files(tree):
                                                    "man3/libcorosync_common.3",
                                                    "man5/coronet.conf.5",
                                                    "man7/coronet_libraries.7")]
+    wanted += [os.path.join(tree.prefix, "share/bash-completion/completions", name)
+               for name in tree.bin]
     missing = [f for f in wanted if not os.path.exists(f)]
     if missing:
         raise vsrun.Failed(f"not installed: {missing}")

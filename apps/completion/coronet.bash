@@ -1,0 +1,109 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: BSD-3-Clause
+#
+# Bash completion for coronet, coronetd and coronet-bench. It needs nothing of the package
+# bash-completion, so it can also be sourced. tests/integration/test_completion.py compares the
+# commands and options here with what each program's --help says.
+
+# Sets the caller's `word`, which is being typed, and `option`, the word before it. Bash splits
+# --option=value into three words.
+_coronet_context() {
+	word=${COMP_WORDS[COMP_CWORD]}
+	option=${COMP_WORDS[COMP_CWORD - 1]}
+	if [[ $word == = ]]; then
+		word=
+	elif [[ $option == = ]]; then
+		option=${COMP_WORDS[COMP_CWORD - 2]}
+	fi
+	COMPREPLY=()
+}
+
+# Offers those of the arguments that begin with the caller's word.
+_coronet_words() {
+	mapfile -t COMPREPLY < <(compgen -W "$*" -- "$word")
+}
+
+# Offers files (-f) or directories (-d).
+_coronet_paths() {
+	compopt -o filenames 2>/dev/null
+	mapfile -t COMPREPLY < <(compgen "$1" -- "$word")
+}
+
+_coronet() {
+	local word option command=${COMP_WORDS[1]} options='' verbs=''
+
+	_coronet_context
+	if ((COMP_CWORD == 1)); then
+		if [[ $word == -* ]]; then
+			_coronet_words --help --version
+		else
+			_coronet_words conf config diagnose disable doctor dpdk enable engines \
+				groups help init members rdma serve stats status top version
+		fi
+		return
+	fi
+	case $option in
+	--transport) _coronet_words knet udpu udp dpdk rdma; return ;;
+	--config | --key) _coronet_paths -f; return ;;
+	--root) _coronet_paths -d; return ;;
+	-n | --count | --device | --interval | --listen | --name) return ;;
+	esac
+	case $command in
+	conf) options='-n' verbs='check diff doc print' ;;
+	config) verbs='show' ;;
+	diagnose | status) options='--json' ;;
+	disable | enable) options='--root' ;;
+	doctor) options='-n' ;;
+	dpdk) verbs='ports stats' ;;
+	init) options='--config --device --force --key --name --no-encryption --transport' ;;
+	rdma) verbs='stats status' ;;
+	serve) options='--listen' ;;
+	stats) options='--prometheus' ;;
+	top) options='--count --interval' ;;
+	esac
+	if [[ $word == -* ]]; then
+		_coronet_words "$options" --help
+	elif ((COMP_CWORD == 2)) && [[ $verbs ]]; then
+		_coronet_words "$verbs"
+	elif [[ $command == conf || $command == config || $command == doctor ]]; then
+		_coronet_paths -f
+	fi
+}
+
+_coronetd() {
+	local word option
+
+	_coronet_context
+	case $option in
+	-c | -l | -p) _coronet_paths -f ;;
+	-E) _coronet_paths -d ;;
+	-n) ;;
+	*) _coronet_words -c -E -f -h -l -n -p -t -v --help --version ;;
+	esac
+}
+
+_coronet_bench() {
+	local word option
+
+	_coronet_context
+	case $option in
+	--api) _coronet_words cpg native embedded; return ;;
+	--verify) _coronet_words edges full; return ;;
+	--config | --histogram) _coronet_paths -f; return ;;
+	--engines) _coronet_paths -d; return ;;
+	-[dgmnrsw] | --connect | --count | --duration | --group | --members | --node) return ;;
+	--pause | --rate | --seed | --size | --timeout | --warmup) return ;;
+	esac
+	if [[ $word == -* ]]; then
+		_coronet_words -d -g -h -j -m -n -r -s -V -w --api --config --connect --count \
+			--duration --engines --group --help --histogram --json --members --node \
+			--pause --rate --safe --seed --size --spin --timeout --verify --version \
+			--warmup --zero-copy
+	else
+		_coronet_words echo integrity latency pingpong rate receive throughput
+	fi
+}
+
+complete -F _coronet coronet
+complete -F _coronetd coronetd
+complete -F _coronet_bench coronet-bench

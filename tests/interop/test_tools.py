@@ -206,7 +206,7 @@ PARTS = [("cpgtool", cpgtool), ("notifyd", notifyd), ("traps of notifyd", notify
          ("blackbox", blackbox)]
 PAIRS = [("no daemon", tool_pairs.without_daemon),
          ("no provider", lambda build, kind: tool_pairs.without_provider(
-             build, kind, lambda ring, node: Joiner(ring, node, NAMES))),
+             build, kind, Joiner, NAMES)),
          ("votes", tool_pairs.votes), ("changes", tool_pairs.changes),
          ("derived IDs", tool_pairs.derived_ids), ("knet", tool_pairs.knet)]
 NEEDED = ("corosync", "corosync-cpgtool", "corosync-notifyd", "corosync-blackbox", "qb-blackbox")

@@ -210,16 +210,16 @@ def tracking(p):
         p.run("corosync-cmapctl -D u.")
 
 
-def groups(p, joiner):
+def groups(p, joiner, names):
     p.table("cpgtool", "|-n|-d :")
-    one, two = joiner(p, 1), joiner(p, 2)
-    p.wait("corosync-cpgtool -d :", rf"plain:{two.pid}:2")
+    one, two = joiner(p, 1, names), joiner(p, 2, names)
+    p.wait("corosync-cpgtool -d : | wc -l", rf"^{1 + 2 * len(names)}\n")
     p.table("cpgtool", "|stray|-e|-n|-ne|-d :|-ed :|-nd ';'|-d abc|-d ''")
     one.end()
     two.end()
 
 
-def without_provider(build, kind, joiner):
+def without_provider(build, kind, joiner, names):
     """Keys, groups and the management of nodes, on two of three nodes."""
     with Pair(build, kind, 3) as p:
         p.cluster.start(1, 3)
@@ -234,7 +234,7 @@ def without_provider(build, kind, joiner):
         p.expect("corosync-blackbox", r"(?m)/n1/state/fdata\n(.*\n)*(notice|info) ")
         p.cluster.start(2)
         p.cluster.wait_ring([1, 2, 3])
-        groups(p, joiner)
+        groups(p, joiner, names)
         ends(p)
         return p.summary()
 
@@ -250,6 +250,7 @@ def ends(p):
     p.expect("corosync-cfgtool -R", "CS_ERR_INVALID_PARAM", 7)
     both = trackers(p, "-T u.")
     p.expect("corosync-cfgtool -k 2", r"^Killing node 2\n$")
+    c.wait_ring([1, 3])
     p.expect("corosync-cfgtool --shutdown --force", r"^Shutting down corosync\n$")
     p.equal("-H", [(0, "Shutting down corosync\n", ""), p.run("corosync-cfgtool -H", node=3)])
     statuses = [c.nodes[i].daemon.wait(PATIENCE) for i in (1, 2, 3)]
@@ -288,6 +289,7 @@ def changes(build, kind):
     with Pair(build, kind, 2, extra=quorum(flags)) as p:
         p.cluster.start(1)
         p.cluster.wait_ring([1])
+        p.wait("corosync-quorumtool", r"Total votes: +1\n")
         p.table("quorumtool", "-s|-l")
         both = [(side, p.popen("exec stdbuf -oL corosync-quorumtool -m", side)) for side in p.paths]
         first = [vsrun.read_until(proc, "(local)\n\n") for _, proc in both]
@@ -302,10 +304,9 @@ def changes(build, kind):
             p.wait("corosync-quorumtool", shown)
         p.table("quorumtool", "-s")
         p.cluster.kill(1)
-        # How often it reports in between depends on when it looks.
-        ended = [p.end(proc, side) for side, proc in both]
-        p.equal("-m", [(status, re.sub("Date:.*", "", text), err)
-                       for text, (status, _, err) in zip(first, ended)])
+        # How often it reports, and which call meets the daemon's end, depends on when it runs.
+        p.equal("-m", [(p.end(proc, side)[0], re.sub("Date:.*", "", text))
+                       for text, (side, proc) in zip(first, both)])
         return p.summary()
 
 

@@ -126,6 +126,8 @@ static void op_event(void *env, const struct cn_channel_item *it)
 	} else if (it->kind == CN_EVT_LINKS) {
 		/* Not at once: many links change together, and membership may be busy with them. */
 		c->status_at = cn_ns_min(c->status_at, c->now + LINKS_DELAY);
+		/* At once, since this also loads the library for a peer's compressed messages. */
+		cn_uplink_log(&c->planes.uplink, c->planes.transport);
 	} else if (it->kind == CN_EVT_PEERS) {
 		int rc = cn_planes_changed(&c->planes, it);
 		if (rc != 0) {

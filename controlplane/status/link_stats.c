@@ -173,7 +173,7 @@ static int follow_links(struct cn_link_stats *s, const struct cn_links_report *r
 	return 0;
 }
 
-/** Nothing is compressed here, and no times are taken: a minimum without a sample is all ones. */
+/** Nothing is sent compressed, and no times are taken: a minimum without a sample is all ones. */
 static void publish_handle(
 	const struct cn_link_stats *s, const struct cn_links_stats *now, struct cn_map *m)
 {
@@ -185,9 +185,9 @@ static void publish_handle(
 		{"tx_crypt_packets", SINCE_CLEARED(tx_sealed)},
 		{"tx_crypt_byte_overhead", SINCE_CLEARED(tx_sealed_overhead)},
 		{"rx_crypt_packets", SINCE_CLEARED(rx_opened)},
-		{"rx_compressed_packets", 0},
-		{"rx_compressed_original_bytes", 0},
-		{"rx_compressed_size_bytes", 0},
+		{"rx_compressed_packets", SINCE_CLEARED(rx_decompressed)},
+		{"rx_compressed_original_bytes", SINCE_CLEARED(rx_decompressed_bytes)},
+		{"rx_compressed_size_bytes", SINCE_CLEARED(rx_compressed_bytes)},
 		{"tx_uncompressed_packets", 0},
 		{"tx_compressed_packets", 0},
 		{"tx_compressed_original_bytes", 0},

@@ -80,6 +80,9 @@ struct cn_link_status {
 	X(tx_fragmented, "messages sent in fragments")                                        \
 	X(rx_opened, "packets whose tag was valid")                                           \
 	X(rx_reassembled, "messages received in fragments")                                   \
+	X(rx_decompressed, "compressed messages read")                                        \
+	X(rx_compressed_bytes, "their bytes as received")                                     \
+	X(rx_decompressed_bytes, "their bytes after decompression")                           \
 	X(rx_drop_auth, "datagrams that no key opens")                                        \
 	X(rx_drop_malformed, "packets that are too short or have a field outside its range")  \
 	X(rx_drop_node, "packets that name a node or link that is not configured")            \
@@ -87,7 +90,8 @@ struct cn_link_status {
 	X(rx_drop_duplicate, "messages and fragments that had come before")                   \
 	X(rx_drop_channel, "packets of another channel than Totem's, such as a nozzle's")     \
 	X(rx_drop_target, "messages for another node")                                        \
-	X(rx_drop_compressed, "compressed messages that could not be decompressed")           \
+	X(rx_drop_compressed, "compressed messages that are damaged, too long, or unknown")   \
+	X(rx_drop_library, "compressed messages whose library is missing, or not loaded yet") \
 	X(rx_drop_incomplete, "messages given up because a fragment was missing")             \
 	X(link_switches, "times that a link was avoided because only another answered pings") \
 	X(mtu_searches_failed, "searches of a path's MTU in which no probe was answered")

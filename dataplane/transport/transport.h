@@ -211,7 +211,8 @@ struct cn_transport_ops {
 	void (*stats)(const struct cn_transport *t, struct cn_transport_stats *ret);
 
 	/**
-	 * Takes what the device or its driver has reported since the last call. NULL: nothing ever.
+	 * Takes what the device or its driver has reported since the last call, and loads the
+	 * decompression libraries that knet waits for. NULL: nothing ever.
 	 *
 	 * @param ret [cap] text for the log
 	 * @return false: there is nothing

@@ -11,6 +11,7 @@ fuzz_targets = {
   'detector': {'deps': [dep_detector], 'mutations': 5000, 'runs': 2000},
   'group': {'deps': [dep_group_bed], 'mutations': 20000},
   'keys_wire': {'deps': [dep_keys_engine], 'mutations': 100000},
+  'knet': {'deps': [dep_knet], 'mutations': 10000, 'runs': 2000},
   'netwire': {'deps': [dep_dpdk_net], 'mutations': 1000000, 'runs': 400000},
   'ordered': {'deps': [dep_bed, dep_sync, dep_totem], 'mutations': 4000, 'runs': 200},
   'services': {'deps': [dep_reload, dep_cfg_wire, dep_cmap_wire], 'mutations': 100000},

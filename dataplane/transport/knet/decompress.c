@@ -9,9 +9,9 @@
 #include <dlfcn.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 struct method {
+	bool met;      /**< the poll thread has seen a message of it */
 	bool wanted;   /**< atomic */
 	bool loaded;   /**< atomic; from then on `library` is constant */
 	bool reported; /**< the log has said that the library is missing */
@@ -20,7 +20,6 @@ struct method {
 
 struct cn_decompress {
 	struct method method[CN_DECOMPRESS_METHOD_N];
-	struct cn_decompress_stats stats;
 	struct cn_decoder_work work;
 };
 
@@ -44,40 +43,29 @@ void cn_decompress_close(struct cn_decompress *d)
 	free(d);
 }
 
-const uint8_t *cn_decompress_message(
-	struct cn_decompress *d, uint8_t method, const uint8_t *in, uint32_t len, uint32_t *ret_len)
+enum cn_decompress_result cn_decompress_message(struct cn_decompress *d, uint8_t method,
+	const uint8_t *in, uint32_t len, const uint8_t **ret, uint32_t *ret_len)
 {
-	if (method == CN_DECOMPRESS_NONE || method >= CN_DECOMPRESS_METHOD_N) {
-		d->stats.rx_drop_method++;
-		return NULL;
+	if (method == CN_DECOMPRESS_NONE || method >= CN_DECOMPRESS_METHOD_N || len == 0) {
+		return CN_DECOMPRESS_INVALID;
 	}
 	struct method *m = &d->method[method];
 	/* Pairs with the release in cn_decompress_load(). */
 	if (!__atomic_load_n(&m->loaded, __ATOMIC_ACQUIRE)) {
+		bool first = !m->met;
+
+		m->met = true;
 		__atomic_store_n(&m->wanted, true, __ATOMIC_RELAXED);
-		d->stats.rx_drop_library++;
-		return NULL;
+		return first ? CN_DECOMPRESS_FIRST : CN_DECOMPRESS_LIBRARY;
 	}
 	d->work.used = 0;
-	size_t n = len != 0 ? cn_decoders[method].decode(&m->library, &d->work, in, len) : 0;
+	size_t n = cn_decoders[method].decode(&m->library, &d->work, in, len);
 	if (n == 0) {
-		d->stats.rx_drop_corrupt++;
-		return NULL;
+		return CN_DECOMPRESS_INVALID;
 	}
-	d->stats.rx_compressed++;
-	d->stats.rx_compressed_bytes += len;
-	d->stats.rx_original_bytes += n;
+	*ret = d->work.out;
 	*ret_len = (uint32_t)n;
-	return d->work.out;
-}
-
-void cn_decompress_want(struct cn_decompress *d, const char *name)
-{
-	for (uint32_t i = CN_DECOMPRESS_ZLIB; name != NULL && i < CN_DECOMPRESS_METHOD_N; i++) {
-		if (strcmp(cn_decoders[i].name, name) == 0) {
-			__atomic_store_n(&d->method[i].wanted, true, __ATOMIC_RELAXED);
-		}
-	}
+	return CN_DECOMPRESS_DONE;
 }
 
 /** @param why [cap] the cause, on failure */
@@ -126,9 +114,4 @@ bool cn_decompress_load(struct cn_decompress *d, char *ret, uint32_t cap)
 		}
 	}
 	return false;
-}
-
-const struct cn_decompress_stats *cn_decompress_stats(const struct cn_decompress *d)
-{
-	return &d->stats;
 }

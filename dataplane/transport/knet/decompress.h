@@ -31,14 +31,12 @@ enum cn_decompress_method {
 	CN_DECOMPRESS_METHOD_N
 };
 
-/** Counters; written by role data only. */
-struct cn_decompress_stats {
-	uint64_t rx_compressed;       /**< messages decompressed */
-	uint64_t rx_compressed_bytes; /**< their bytes as received */
-	uint64_t rx_original_bytes;   /**< their bytes after decompression */
-	uint64_t rx_drop_method;      /**< messages of an unknown method */
-	uint64_t rx_drop_library;     /**< their library was missing, or not loaded yet */
-	uint64_t rx_drop_corrupt;     /**< damaged, empty, or too long */
+/** What became of a message. */
+enum cn_decompress_result {
+	CN_DECOMPRESS_DONE,
+	CN_DECOMPRESS_FIRST,   /**< the first of its method: cn_decompress_load() should run soon */
+	CN_DECOMPRESS_LIBRARY, /**< its library is missing, or not loaded yet */
+	CN_DECOMPRESS_INVALID  /**< an unknown method; or it is damaged, empty or too long */
 };
 
 struct cn_decompress;
@@ -54,20 +52,13 @@ void cn_decompress_close(struct cn_decompress *d);
  *
  * @param method  as received; any value
  * @param in      [len] untrusted
- * @param ret_len length of the result, 1 to CN_DECOMPRESS_MAX
- * @return the result, valid until the next call; NULL: dropped and counted
+ * @param ret     the result, valid until the next call
+ * @param ret_len its length, 1 to CN_DECOMPRESS_MAX
+ * @return any result
  * @role data
  */
-CN_MUST_CHECK const uint8_t *cn_decompress_message(struct cn_decompress *d, uint8_t method,
-	const uint8_t *in, uint32_t len, uint32_t *ret_len);
-
-/**
- * Marks a method as wanted ahead of its first message, so that none is dropped.
- *
- * @param name as in totem.knet_compression_model; NULL, "none" and unknown names do nothing
- * @role any
- */
-void cn_decompress_want(struct cn_decompress *d, const char *name);
+CN_MUST_CHECK enum cn_decompress_result cn_decompress_message(struct cn_decompress *d,
+	uint8_t method, const uint8_t *in, uint32_t len, const uint8_t **ret, uint32_t *ret_len);
 
 /**
  * Loads the libraries of the wanted methods. One that is missing is reported once, and tried again
@@ -78,8 +69,5 @@ void cn_decompress_want(struct cn_decompress *d, const char *name);
  * @role control
  */
 bool cn_decompress_load(struct cn_decompress *d, char *ret, uint32_t cap);
-
-/** @return the counters, which live as long as d. @role data */
-const struct cn_decompress_stats *cn_decompress_stats(const struct cn_decompress *d);
 
 #endif

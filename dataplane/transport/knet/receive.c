@@ -116,13 +116,23 @@ static bool complete(struct cn_knet *k, struct cn_knet_peer *p, struct cn_knet_d
 
 static bool decompress(struct cn_knet *k, struct cn_knet_data *d)
 {
-	struct cn_decompress *with = k->driver.decompress;
+	uint32_t len = d->len;
+	enum cn_decompress_result r = CN_DECOMPRESS_LIBRARY;
 
-	d->payload = with == NULL ? NULL
-				  : cn_decompress_message(
-					    with, d->compression, d->payload, d->len, &d->len);
-	k->stats.rx_drop_compressed += d->payload == NULL;
-	return d->payload != NULL;
+	if (k->driver.decompress != NULL) {
+		r = cn_decompress_message(k->driver.decompress, d->compression, d->payload, len,
+			&d->payload, &d->len);
+	}
+	if (r != CN_DECOMPRESS_DONE) {
+		k->changed |= r == CN_DECOMPRESS_FIRST; /* wakes the control thread */
+		k->stats.rx_drop_compressed += r == CN_DECOMPRESS_INVALID;
+		k->stats.rx_drop_library += r != CN_DECOMPRESS_INVALID;
+		return false;
+	}
+	k->stats.rx_decompressed++;
+	k->stats.rx_compressed_bytes += len;
+	k->stats.rx_decompressed_bytes += d->len;
+	return true;
 }
 
 /** @return the frame that a data packet carries or completes; NULL: none */
@@ -137,6 +147,10 @@ static struct cn_frame *take_data(
 		return NULL;
 	}
 	if (!complete(k, p, d, now) || (d->compression != 0 && !decompress(k, d))) {
+		return NULL;
+	}
+	if (d->len > CN_FRAME_MAX) {
+		stats->rx_drop_trunc++; /* knet carries a few bytes more than Totem takes */
 		return NULL;
 	}
 	if (!cn_vital_is_for(d->payload, d->len, k->me)) {

@@ -37,10 +37,26 @@ static int teardown(void **state)
 	return 0;
 }
 
+/** Decompresses `packed`; a result must be the first len bytes of `original`. */
+static enum cn_decompress_result unpack(
+	struct cn_decompress *d, uint8_t method, uint32_t packed_len, uint32_t len)
+{
+	const uint8_t *out = NULL;
+	uint32_t n = 0;
+	enum cn_decompress_result r =
+		cn_decompress_message(d, method, packed, packed_len, &out, &n);
+
+	if (r == CN_DECOMPRESS_DONE) {
+		assert_int_equal(n, len);
+		assert_memory_equal(out, original, len);
+	}
+	return r;
+}
+
 static void load_all(struct cn_decompress *d)
 {
 	for (uint32_t m = CN_DECOMPRESS_ZLIB; m < CN_DECOMPRESS_METHOD_N; m++) {
-		cn_decompress_want(d, cn_decoders[m].name);
+		assert_int_equal(unpack(d, (uint8_t)m, 1, 0), CN_DECOMPRESS_FIRST);
 	}
 	assert_false(cn_decompress_load(d, line, sizeof line));
 }
@@ -54,18 +70,6 @@ static uint32_t pack(uint8_t method, uint32_t len)
 	return cn_test_compress(method, original, len, packed, sizeof packed);
 }
 
-static bool unpacks(struct cn_decompress *d, uint8_t method, uint32_t packed_len, uint32_t len)
-{
-	uint32_t n = 0;
-	const uint8_t *out = cn_decompress_message(d, method, packed, packed_len, &n);
-
-	if (out != NULL) {
-		assert_int_equal(n, len);
-		assert_memory_equal(out, original, len);
-	}
-	return out != NULL;
-}
-
 static void message__each_method_up_to_the_bound__is_the_original(void **state)
 {
 	static const uint32_t lens[] = {1, 1400, CN_DECOMPRESS_MAX};
@@ -74,11 +78,10 @@ static void message__each_method_up_to_the_bound__is_the_original(void **state)
 	load_all(d);
 	for (uint8_t m = CN_DECOMPRESS_ZLIB; m < (uint8_t)CN_DECOMPRESS_METHOD_N; m++) {
 		for (uint32_t i = 0; i < CN_ARRAY_LEN(lens); i++) {
-			assert_true(unpacks(d, m, pack(m, lens[i]), lens[i]));
+			assert_int_equal(
+				unpack(d, m, pack(m, lens[i]), lens[i]), CN_DECOMPRESS_DONE);
 		}
 	}
-	assert_int_equal(cn_decompress_stats(d)->rx_compressed, 7 * 3);
-	assert_int_equal(cn_decompress_stats(d)->rx_original_bytes, 7 * (1401 + CN_DECOMPRESS_MAX));
 }
 
 static void message__too_long_cut_or_empty__is_dropped_and_the_next_is_read(void **state)
@@ -87,23 +90,22 @@ static void message__too_long_cut_or_empty__is_dropped_and_the_next_is_read(void
 
 	load_all(d);
 	for (uint8_t m = CN_DECOMPRESS_ZLIB; m < (uint8_t)CN_DECOMPRESS_METHOD_N; m++) {
-		assert_false(unpacks(d, m, pack(m, CN_DECOMPRESS_MAX + 1), 0));
-		assert_false(unpacks(d, m, pack(m, sizeof original), 0));
+		assert_int_equal(
+			unpack(d, m, pack(m, CN_DECOMPRESS_MAX + 1), 0), CN_DECOMPRESS_INVALID);
+		assert_int_equal(unpack(d, m, pack(m, sizeof original), 0), CN_DECOMPRESS_INVALID);
 		uint32_t n = pack(m, 1400);
-		assert_false(unpacks(d, m, n / 2, 0));
-		assert_false(unpacks(d, m, 0, 0));
-		assert_true(unpacks(d, m, n, 1400));
+		assert_int_equal(unpack(d, m, n / 2, 0), CN_DECOMPRESS_INVALID);
+		assert_int_equal(unpack(d, m, 0, 0), CN_DECOMPRESS_INVALID);
+		assert_int_equal(unpack(d, m, n, 1400), CN_DECOMPRESS_DONE);
 	}
-	assert_int_equal(cn_decompress_stats(d)->rx_drop_corrupt, 7 * 4);
 }
 
 static void message__unknown_method__is_dropped(void **state)
 {
 	struct cn_decompress *d = *state;
 
-	assert_false(unpacks(d, CN_DECOMPRESS_NONE, 10, 0));
-	assert_false(unpacks(d, CN_DECOMPRESS_METHOD_N, 10, 0));
-	assert_int_equal(cn_decompress_stats(d)->rx_drop_method, 2);
+	assert_int_equal(unpack(d, CN_DECOMPRESS_NONE, 10, 0), CN_DECOMPRESS_INVALID);
+	assert_int_equal(unpack(d, CN_DECOMPRESS_METHOD_N, 10, 0), CN_DECOMPRESS_INVALID);
 }
 
 static void load__after_a_message__loads_that_method_only(void **state)
@@ -111,11 +113,11 @@ static void load__after_a_message__loads_that_method_only(void **state)
 	struct cn_decompress *d = *state;
 	uint32_t n = pack(CN_DECOMPRESS_LZ4, 500);
 
-	assert_false(unpacks(d, CN_DECOMPRESS_LZ4, n, 500));
+	assert_int_equal(unpack(d, CN_DECOMPRESS_LZ4, n, 500), CN_DECOMPRESS_FIRST);
 	assert_false(cn_decompress_load(d, line, sizeof line));
-	assert_true(unpacks(d, CN_DECOMPRESS_LZ4, n, 500));
-	assert_false(unpacks(d, CN_DECOMPRESS_ZLIB, pack(CN_DECOMPRESS_ZLIB, 500), 500));
-	assert_int_equal(cn_decompress_stats(d)->rx_drop_library, 2);
+	assert_int_equal(unpack(d, CN_DECOMPRESS_LZ4, n, 500), CN_DECOMPRESS_DONE);
+	assert_int_equal(unpack(d, CN_DECOMPRESS_ZLIB, pack(CN_DECOMPRESS_ZLIB, 500), 500),
+		CN_DECOMPRESS_FIRST);
 }
 
 static void load__library_is_missing__says_so_once_and_finds_it_later(void **state)
@@ -124,17 +126,17 @@ static void load__library_is_missing__says_so_once_and_finds_it_later(void **sta
 	uint32_t n = pack(CN_DECOMPRESS_ZSTD, 500);
 
 	missing = true;
-	assert_false(unpacks(d, CN_DECOMPRESS_ZSTD, n, 500));
+	assert_int_equal(unpack(d, CN_DECOMPRESS_ZSTD, n, 500), CN_DECOMPRESS_FIRST);
 	assert_true(cn_decompress_load(d, line, sizeof line));
 	assert_non_null(strstr(line, "compressed with zstd are dropped (libabsent.so.0"));
 	assert_non_null(strstr(line, "install the package libzstd1"));
-	assert_false(unpacks(d, CN_DECOMPRESS_ZSTD, n, 500));
+	assert_int_equal(unpack(d, CN_DECOMPRESS_ZSTD, n, 500), CN_DECOMPRESS_LIBRARY);
 	assert_false(cn_decompress_load(d, line, sizeof line));
 
 	missing = false;
-	assert_false(unpacks(d, CN_DECOMPRESS_ZSTD, n, 500));
+	assert_int_equal(unpack(d, CN_DECOMPRESS_ZSTD, n, 500), CN_DECOMPRESS_LIBRARY);
 	assert_false(cn_decompress_load(d, line, sizeof line));
-	assert_true(unpacks(d, CN_DECOMPRESS_ZSTD, n, 500));
+	assert_int_equal(unpack(d, CN_DECOMPRESS_ZSTD, n, 500), CN_DECOMPRESS_DONE);
 }
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)

@@ -58,6 +58,13 @@
 	X(stall_not_probed, "the path to a member that misses frames is not probed at once") \
 	X(loss_shrinks_frames, "one lost probe is taken for a narrow path") \
 	X(mtu_never_grows, "a narrow path is not probed for more") \
+	X(last_fragment_stays, "knet leaves a last fragment that came first where it was put") \
+	X(link_copies_pass, "knet delivers the copies of a message") \
+	X(one_ping_downs_link, "one unanswered ping takes a knet link down") \
+	X(search_disables_link, "a failed MTU search disables its knet link") \
+	X(late_link_kept, "data stays on a knet link until its ping timeout") \
+	X(restart_unnoticed, "knet's duplicate window survives the sender's restart") \
+	X(short_probe_proves, "the reply to knet's short probe counts for the long one") \
 	X(joins_unlimited, "every change of the lists is answered with a JOIN at once") \
 	X(ring_id_reused, "the stored ring number is forgotten at a restart") \
 	X(unstored_seq_used, "an ordinary ring number is used although the disk has failed") \

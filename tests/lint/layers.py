@@ -93,6 +93,7 @@ EXCEPTIONS = [
     ("controlplane/engines/cpg", "dataplane/totem/mutant.h",
      "deliberate faults for the simulator; no code"),
     ("ipc-shm/replica", "dataplane/totem/mutant.h", "same"),
+    ("dataplane/transport/knet", "dataplane/totem/mutant.h", "same"),
     ("controlplane/engines", "ipc-shm/proto/service.h",
      "service numbers are one enumeration for clients, engines and the wire"),
     ("controlplane/engines", "ipc-shm/proto/codes.h", "same, and the errors clients are told"),

@@ -43,3 +43,7 @@ test('sim_replica', sim_replica, suite: 'sim', timeout: 3600)
 sim_narrow = executable('sim_narrow', 'sim_narrow.c', 'scenario.c',
   link_args: '-Wl,--wrap=cn_observe_tx,--wrap=cn_totem_reconf', dependencies: dep_sim)
 test('sim_narrow', sim_narrow, suite: 'sim', timeout: 120)
+
+sim_knet = executable('sim_knet', 'sim_knet.c', 'knet_world.c', 'mutants.c',
+  dependencies: [dep_knet, dep_assert_abort])
+test('sim_knet', sim_knet, suite: 'sim', timeout: 600)

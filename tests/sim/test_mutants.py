@@ -19,6 +19,8 @@ SKIPPED = 77
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 SEEDS = 1000
 JOBS = 2
+# Predicates of programs with fixed plays; the test of each name runs it without a fault.
+PLAYS = {"M": "sim_narrow", "K": "sim_knet"}
 
 # name in mutant.h: the predicate that must be among those violated
 MUTANTS = {
@@ -74,6 +76,13 @@ MUTANTS = {
     "stall_not_probed": "M1",
     "loss_shrinks_frames": "M3",
     "mtu_never_grows": "M3",
+    "last_fragment_stays": "K1",
+    "link_copies_pass": "K2",
+    "one_ping_downs_link": "K3",
+    "search_disables_link": "K4",
+    "late_link_kept": "K5",
+    "restart_unnoticed": "K6",
+    "short_probe_proves": "K6",
 }
 
 
@@ -91,7 +100,8 @@ def build(path):
     if os.path.exists(os.path.join(path, "build.ninja")):
         setup.append("--reconfigure")
     ninja = ["ninja", "-C", path, "-j", str(JOBS), "tests/sim/sim_swarm", "tests/sim/sim_run",
-             "tests/sim/sim_dassert", "tests/sim/sim_replica", "tests/sim/sim_narrow"]
+             "tests/sim/sim_dassert", "tests/sim/sim_replica", "tests/sim/sim_narrow",
+             "tests/sim/sim_knet"]
     for step in (setup, ninja, [os.path.join(path, "tests", "sim", "sim_dassert")]):
         code, out = call(step)
         if code != 0:
@@ -131,8 +141,8 @@ def predicates(program, seed, *options):
 def judge(sound, path, name):
     """Whether the fault was caught, and a line about where."""
     predicate = MUTANTS[name]
-    if predicate.startswith("M"):  # sim_narrow's; the test of that name runs it without a fault
-        out = call([os.path.join(path, "tests", "sim", "sim_narrow"), "--mutant", name])[1]
+    if predicate[0] in PLAYS:
+        out = call([os.path.join(path, "tests", "sim", PLAYS[predicate[0]]), "--mutant", name])[1]
         seen = re.search(rf"^violated: {predicate}: (\w+, seed \d+)", out, re.M)
         return bool(seen), f"{predicate:<3} " + (seen[1] if seen else "not reported")
     seeds, last = violating(path, name, predicate)

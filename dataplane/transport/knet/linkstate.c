@@ -4,6 +4,7 @@
  */
 #include "dataplane/transport/knet/linkstate.h"
 
+#include "dataplane/totem/mutant.h"
 #include "rings/base/bits.h"
 
 /** A pong is late after two round-trip times and this much more. */
@@ -78,6 +79,9 @@ cn_ns cn_knet_linkstate_patience(const struct cn_knet_link *l)
 /** The first unanswered ping may have been sent long after the last pong, and gets its own time. */
 static bool has_timed_out(const struct cn_knet_link *l, const struct cn_link_conf *conf, cn_ns now)
 {
+	if (CN_MUTANT(one_ping_downs_link)) {
+		return l->unanswered != 0;
+	}
 	return l->unanswered >= DOWN_PINGS && now >= l->proven_at + conf->ping_timeout_ns &&
 	       now >= l->asked_at + conf->ping_timeout_ns / 2;
 }
@@ -162,7 +166,8 @@ bool cn_knet_linkstate_on_pong(struct cn_knet_linkstate *s, const struct cn_link
 		struct cn_knet_link *other = &s->link[i];
 
 		/* The second unanswered ping is sent when the first is late. */
-		other->avoided |= other->unanswered > 1 && other->asked_at < sent_at;
+		other->avoided |= other->unanswered > 1 && other->asked_at < sent_at &&
+				  !CN_MUTANT(late_link_kept);
 	}
 	cn_knet_linkstate_choose(s, conf);
 	return true;

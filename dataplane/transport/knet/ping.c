@@ -5,6 +5,8 @@
  */
 #include "dataplane/transport/knet/state.h"
 
+#include "dataplane/totem/mutant.h"
+
 /** What the driver has left is offered again after so long. */
 #define RETRY_INTERVAL CN_US(50)
 /** A failed search is repeated after so long, whatever the interval between searches. */
@@ -171,6 +173,9 @@ static void search(struct cn_knet *k, struct cn_knet_peer *p, uint32_t link,
 	} else if (step == CN_KNET_MTU_FAILED) {
 		m->due_at = now + SEARCH_RETRY;
 		k->stats.mtu_searches_failed++;
+		if (CN_MUTANT(search_disables_link)) {
+			k->interface_mtu[link] = 0;
+		}
 	}
 	if (m->found != found || cn_knet_mtu_proven(m) != proven) {
 		cn_knet_refresh(k);

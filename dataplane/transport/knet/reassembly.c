@@ -5,6 +5,8 @@
  */
 #include "dataplane/transport/knet/reassembly.h"
 
+#include "dataplane/totem/mutant.h"
+
 #include <string.h>
 
 /** @return the slot of that message, which is new if there was none */
@@ -46,7 +48,7 @@ static enum cn_verdict store(struct cn_knet_partial *m, uint8_t *buf, const stru
 	if (last_at + CN_MAX(last_len, 1u) > CN_KNET_MESSAGE_MAX) {
 		return CN_DROP_LONG;
 	}
-	if (m->size != size) {
+	if (m->size != size && !CN_MUTANT(last_fragment_stays)) {
 		memmove(buf + last_at, buf, m->last_len);
 	}
 	memcpy(buf + (size_t)size * (d->fragment - 1u), d->payload, d->len);

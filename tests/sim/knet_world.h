@@ -1,0 +1,111 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * knet endpoints on a simulated network, in virtual time, without Totem above them. Nodes send
+ * numbered messages, and each delivery is checked for K1 and K2 of sim_knet.c. Node i has id i + 1.
+ */
+#ifndef CN_SIM_KNET_WORLD_H
+#define CN_SIM_KNET_WORLD_H
+
+#include "dataplane/transport/crypto/keyring.h"
+#include "dataplane/transport/knet/endpoint.h"
+#include "tests/sim/rng.h"
+
+#define CN_KNET_WORLD_NODES     4U
+#define CN_KNET_WORLD_LINKS     3U
+#define CN_KNET_WORLD_MESSAGES  32768U
+#define CN_KNET_WORLD_IN_FLIGHT 16384U
+/** IP MTU of every interface [bytes]. */
+#define CN_KNET_WORLD_MTU 1500U
+
+/** One direction of one link between two nodes. Zeroed: it works. */
+struct cn_knet_world_path {
+	bool cut;
+	uint32_t mtu;      /**< longer IP packets vanish [bytes]; 0: none does */
+	uint8_t drop_type; /**< enum cn_knet_type of the packets that n_drop is about */
+	uint32_t n_drop;   /**< so many of the next ones vanish */
+};
+
+/** What happens on all paths. Zeroed: nothing. Rates are in CN_PPM. */
+struct cn_knet_world_noise {
+	uint32_t loss;
+	uint32_t duplication;
+	uint32_t full;   /**< a sender's buffer is full */
+	cn_ns jitter_ns; /**< most extra delay; reorders packets */
+};
+
+struct cn_knet_world_node {
+	struct cn_knet_world *world;
+	struct cn_knet *endpoint;
+	struct cn_pool *pool;
+	struct cn_keyring keyring;
+	struct cn_transport_stats stats;
+};
+
+/** A message that was sent. Sets of nodes have a bit for each index. */
+struct cn_knet_world_message {
+	cn_ns sent_at;
+	uint32_t len;
+	uint8_t from;
+	uint8_t receivers;
+	uint8_t delivered;
+};
+
+struct cn_knet_world_packet;
+
+struct cn_knet_world {
+	/* Set before cn_knet_world_start(). */
+	uint32_t n_nodes;
+	uint32_t n_links;
+	struct cn_links_conf links; /**< without addresses */
+	enum cn_crypto_cipher cipher;
+	enum cn_crypto_hash hash; /**< CN_HASH_NONE: in the clear */
+	cn_ns latency_ns;         /**< of link 0; link n takes n + 1 times as long */
+	struct cn_rng rng;
+
+	/* A play may change these at any time. */
+	struct cn_knet_world_noise noise;
+	/** By sender, receiver and link. */
+	struct cn_knet_world_path path[CN_KNET_WORLD_NODES][CN_KNET_WORLD_NODES]
+				      [CN_KNET_WORLD_LINKS];
+	/** Longest time between two deliveries from one node to another, since it was zeroed. */
+	cn_ns longest_pause_ns;
+
+	cn_ns now;
+	char violation[200]; /**< the first, as "K1: what"; empty: none */
+	struct cn_knet_world_node node[CN_KNET_WORLD_NODES];
+	cn_ns started_at[CN_KNET_WORLD_NODES];
+	cn_ns delivered_at[CN_KNET_WORLD_NODES][CN_KNET_WORLD_NODES]; /**< 0: nothing yet */
+	uint32_t n_messages;
+	struct cn_knet_world_message message[CN_KNET_WORLD_MESSAGES];
+	uint32_t n_in_flight;
+	struct cn_knet_world_packet *in_flight[CN_KNET_WORLD_IN_FLIGHT]; /**< a heap, by arrival */
+	uint64_t n_packets;
+	struct cn_crypto_key *key; /**< the network's copy, to tell the types of packets */
+};
+
+/** Starts all nodes. @role any */
+void cn_knet_world_start(struct cn_knet_world *w);
+
+/** Frees what the nodes and the network hold. @role any */
+void cn_knet_world_stop(struct cn_knet_world *w);
+
+/** Replaces a node by a new one, which remembers nothing. @role any */
+void cn_knet_world_restart(struct cn_knet_world *w, uint32_t idx);
+
+/**
+ * A node sends a message, unless its endpoint has no room.
+ *
+ * @param to  a node's id, or CN_TO_ALL
+ * @param len 24 to CN_FRAME_MAX
+ * @role any
+ */
+void cn_knet_world_send(struct cn_knet_world *w, uint32_t idx, uint32_t to, uint32_t len);
+
+/** Lets so much time pass. @role any */
+void cn_knet_world_run(struct cn_knet_world *w, cn_ns span);
+
+/** Notes a violated predicate, unless one is noted. @role any */
+void cn_knet_world_fail(struct cn_knet_world *w, const char *format, ...)
+	__attribute__((format(printf, 2, 3)));
+
+#endif

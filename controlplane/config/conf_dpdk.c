@@ -209,6 +209,36 @@ static void check_port(struct cn_conf_job *j, unsigned i)
 	}
 }
 
+static void warn_of_token_setting(struct cn_conf_job *j, const char *key)
+{
+	cn_conf_job_warn(j, key,
+		"%s has no effect with form knet, whose tokens look like its data: remove it",
+		strrchr(key, '.') + 1);
+}
+
+/** Turns off what treats the token differently. */
+static void drop_token_settings(struct cn_conf_job *j)
+{
+	char key[CN_CONF_PATH_MAX];
+
+	if (j->c->dpdk.control_dscp >= 0) {
+		warn_of_token_setting(j, "dpdk.control_dscp");
+		j->c->dpdk.control_dscp = -1;
+	}
+	for (unsigned i = 0; i < CN_CONF_PORTS; i++) {
+		struct cn_conf_port *p = &j->c->dpdk.port[i];
+
+		if (p->control_priority != 0) {
+			warn_of_token_setting(j, port_key(i, "control_priority", key, sizeof key));
+			p->control_priority = 0;
+		}
+		if (p->queues > 1) {
+			warn_of_token_setting(j, port_key(i, "queues", key, sizeof key));
+			p->queues = 1;
+		}
+	}
+}
+
 void cn_conf_dpdk_finish(struct cn_conf_job *j)
 {
 	if (j->c->totem.transport != CN_CONF_DPDK || j->c->n_nodes == 0) {
@@ -217,6 +247,9 @@ void cn_conf_dpdk_finish(struct cn_conf_job *j)
 	if (j->c->totem.link_mode == CN_CONF_RR && !cn_conf_is_knet(j->c)) {
 		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, "totem.link_mode",
 			"link_mode is \"rr\": with transport dpdk passive and active are allowed");
+	}
+	if (cn_conf_is_knet(j->c)) {
+		drop_token_settings(j);
 	}
 	for (unsigned i = 0; i < CN_CONF_PORTS; i++) {
 		check_port(j, i);

@@ -18,6 +18,7 @@ OTHER_SUITE = {
     "sim/test_mutants.py": "mutants",
     "integration/test_dpdk.py": "dpdk",
     "integration/test_dpdk_cards.py": "dpdk",
+    "integration/test_dpdk_knet.py": "dpdk",
     "integration/test_dpdk_prefix.py": "dpdk",
     "integration/test_dpdk_silence.py": "dpdk",
     "integration/test_embedded_bypass.py": "dpdk",

@@ -1,16 +1,18 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The transport over DPDK poll-mode drivers, in the two forms of the kernel UDP transport and with
- * the same bytes on the wire: nodes of both share one ring.
+ * The transport over DPDK poll-mode drivers, in the forms of the kernel transports (udp, udpu,
+ * knet) and with the same bytes on the wire: nodes of both share one ring.
  */
 #include "dataplane/transport/dpdk/dpdk.h"
 
+#include "dataplane/transport/dpdk/dpdk_knet.h"
 #include "dataplane/transport/dpdk/dpdk_ops.h"
 #include "dataplane/transport/dpdk/eal.h"
 #include "dataplane/transport/dpdk/eal_log.h"
 #include "dataplane/transport/dpdk/nic.h"
 #include "dataplane/transport/dpdk/pump.h"
 #include "dataplane/transport/dpdk/trunk.h"
+#include "dataplane/transport/knet/decompress.h"
 #include "dataplane/transport/vital.h"
 #include "rings/base/assert.h"
 
@@ -44,7 +46,7 @@ static int dpdk_memory(const struct cn_transport_conf *conf, struct cn_pool_conf
 	return rc;
 }
 
-static int set_peers(struct cn_transport *t, const struct cn_peer *p, uint32_t n)
+static int check_peers(const struct cn_transport *t, const struct cn_peer *p, uint32_t n)
 {
 	if (n > CN_NODES_MAX) {
 		return -E2BIG;
@@ -56,14 +58,34 @@ static int set_peers(struct cn_transport *t, const struct cn_peer *p, uint32_t n
 			return -EINVAL;
 		}
 	}
-	cn_trunk_peers(t, p, n);
 	return 0;
+}
+
+static int set_peers(struct cn_transport *t, const struct cn_peer *p, uint32_t n)
+{
+	int rc =
+		t->knet != NULL ? cn_knet_peers_set(t->knet->endpoint, p, n) : check_peers(t, p, n);
+
+	if (rc == 0) {
+		cn_trunk_peers(t, p, n);
+	}
+	return rc;
+}
+
+static void set_members(struct cn_transport *t, const uint32_t *nodes, uint32_t n)
+{
+	if (t->knet != NULL) {
+		cn_knet_members(t->knet->endpoint, nodes, n);
+	}
 }
 
 static void set_listed(struct cn_transport *t, bool only_listed)
 {
 	for (uint32_t i = 0; i < t->dpdk.n_ports; i++) {
 		t->port[i].only_listed = only_listed;
+	}
+	if (t->knet != NULL) {
+		cn_knet_listed_set(t->knet->endpoint, only_listed);
 	}
 }
 
@@ -73,6 +95,7 @@ static void dpdk_close(struct cn_transport *t)
 		return;
 	}
 	(void)cn_loop_drop(&t->loop, t->conf.pool); /* however many there were */
+	cn_dpdk_knet_close(t->knet);
 	cn_devwatch_stop(&t->watch);
 	cn_trunk_close(t);
 	for (uint32_t i = 0; i < t->dpdk.n_ports; i++) {
@@ -136,7 +159,7 @@ static void remark_netmtu(const struct cn_transport *t, char *errbuf, uint32_t e
 	uint32_t longest = longest_message(t);
 	size_t n = strlen(errbuf);
 
-	if (t->conf.netmtu > longest) {
+	if (t->knet == NULL && t->conf.netmtu > longest) {
 		(void)snprintf(errbuf + n, errlen - n,
 			"%stotem.netmtu is %u, and %u is used: the DPDK transport reassembles at "
 			"most %u fragments",
@@ -171,6 +194,7 @@ static int dpdk_open(const struct cn_transport_conf *conf, struct cn_transport *
 	t->conf = *conf;
 	t->conf.peers = NULL;
 	t->conf.dpdk = NULL;
+	t->conf.links = NULL;
 	t->dpdk = *conf->dpdk;
 	t->mem = &memory;
 	rc = open_ports(t, errbuf, errlen);
@@ -183,6 +207,13 @@ static int dpdk_open(const struct cn_transport_conf *conf, struct cn_transport *
 			(void)snprintf(errbuf, errlen,
 				"cannot start the device monitoring thread: %s",
 				strerrordesc_np(-rc));
+		}
+	}
+	if (rc == 0 && conf->links != NULL) {
+		rc = cn_dpdk_knet_open(t, conf);
+		if (rc != 0) {
+			(void)snprintf(
+				errbuf, errlen, "knet does not start: %s", strerrordesc_np(-rc));
 		}
 	}
 	if (rc == 0) {
@@ -214,7 +245,11 @@ static void dpdk_caps(const struct cn_transport *t, struct cn_transport_caps *re
 		mtu = CN_MIN(mtu, t->port[i].mtu);
 		rx_capacity = CN_MIN(rx_capacity, t->port[i].rx_capacity);
 	}
-
+	if (t->knet != NULL) {
+		cn_knet_caps(t->knet->endpoint, ret);
+		ret->rx_capacity = rx_capacity;
+		return;
+	}
 	/* A message's recovery fits into a packet, too. */
 	*ret = (struct cn_transport_caps){.link_mtu = mtu,
 		.mcast_max =
@@ -257,6 +292,9 @@ static uint32_t dpdk_tx(struct cn_transport *t, const struct cn_tx *tx, uint32_t
 {
 	uint32_t at = 0;
 
+	if (t->knet != NULL) {
+		return cn_dpdk_knet_tx(t, tx, n);
+	}
 	while (at < n && send_one(t, &tx[at])) {
 		at++;
 	}
@@ -292,20 +330,18 @@ static uint32_t adopt(struct cn_transport *t, struct cn_frame **f, uint32_t n)
 			continue;
 		}
 		t->stats.rx_drop_nobuf++;
-		for (struct cn_frame *piece = f[i]; piece != NULL;) {
-			struct cn_frame *next = piece->next;
-			rte_pktmbuf_free_seg(cn_dpdk_mbuf(piece));
-			piece = next;
-		}
+		cn_dpdk_frame_free(f[i]);
 	}
 	return kept;
 }
 
 static uint32_t dpdk_rx(struct cn_transport *t, struct cn_frame **ret, uint32_t max)
 {
-	uint32_t n = cn_loop_take(&t->loop, ret, max);
-
 	register_thread(t);
+	if (t->knet != NULL) {
+		return cn_dpdk_knet_rx(t, ret, max);
+	}
+	uint32_t n = cn_loop_take(&t->loop, ret, max);
 	for (uint32_t i = 0; i < t->dpdk.n_ports; i++) {
 		uint32_t first = n;
 		bool more = true;
@@ -368,7 +404,7 @@ static int dpdk_wait_fds(const struct cn_transport *t, int *ret, uint32_t max)
 
 static bool dpdk_wait_arm(struct cn_transport *t)
 {
-	bool idle = t->loop.n == 0;
+	bool idle = (t->knet != NULL ? cn_knet_loop(t->knet->endpoint) : &t->loop)->n == 0;
 
 	for (uint32_t i = 0; i < t->dpdk.n_ports && idle; i++) {
 		struct cn_dpdk_port *p = &t->port[i];
@@ -380,6 +416,41 @@ static bool dpdk_wait_arm(struct cn_transport *t)
 		}
 	}
 	return idle;
+}
+
+static cn_ns dpdk_wait_max(const struct cn_transport *t)
+{
+	return cn_ns_min(
+		cn_trunk_wait_max(t), t->knet != NULL ? cn_dpdk_knet_wait_max(t) : CN_NEVER);
+}
+
+static void dpdk_links(struct cn_transport *t, enum cn_links what)
+{
+	if (t->knet == NULL) {
+		cn_trunk_links(t, what);
+	}
+}
+
+static int dpdk_links_set(struct cn_transport *t, const struct cn_links_conf *conf)
+{
+	return t->knet != NULL ? cn_dpdk_knet_links_set(t, conf) : -ENOTSUP;
+}
+
+static bool dpdk_links_changed(struct cn_transport *t)
+{
+	return t->knet != NULL && cn_knet_links_changed(t->knet->endpoint);
+}
+
+static const struct cn_links_report *dpdk_links_report(struct cn_transport *t)
+{
+	return t->knet != NULL ? cn_knet_links_report(t->knet->endpoint) : NULL;
+}
+
+static void dpdk_path_check(struct cn_transport *t, uint32_t node)
+{
+	if (t->knet != NULL) {
+		cn_knet_path_check(t->knet->endpoint, node);
+	}
 }
 
 static void dpdk_stats(const struct cn_transport *t, struct cn_transport_stats *ret)
@@ -397,8 +468,8 @@ static void dpdk_stats(const struct cn_transport *t, struct cn_transport_stats *
 
 static bool dpdk_next_log(struct cn_transport *t, char *ret, uint32_t cap)
 {
-	(void)t;
-	return cn_eal_log_take(ret, cap);
+	return (t->knet != NULL && cn_decompress_load(t->knet->decompress, ret, cap)) ||
+	       cn_eal_log_take(ret, cap);
 }
 
 static void dpdk_page_names(struct cn_transport *t, struct cn_stats_page *p)
@@ -406,12 +477,18 @@ static void dpdk_page_names(struct cn_transport *t, struct cn_stats_page *p)
 	for (uint32_t i = 0; i < t->dpdk.n_ports; i++) {
 		cn_nic_stats_names(&t->port[i], p, i);
 	}
+	if (t->knet != NULL) {
+		cn_knet_page_names(t->knet->endpoint, p);
+	}
 }
 
 static void dpdk_page_publish(struct cn_transport *t, struct cn_stats_page *p)
 {
 	for (uint32_t i = 0; i < t->dpdk.n_ports; i++) {
 		cn_nic_stats_publish(&t->port[i], p);
+	}
+	if (t->knet != NULL) {
+		cn_knet_page_publish(t->knet->endpoint, p);
 	}
 }
 
@@ -422,6 +499,7 @@ static const struct cn_transport_ops ops = {
 	.close = dpdk_close,
 	.caps = dpdk_caps,
 	.peers_set = set_peers,
+	.members = set_members,
 	.listed_set = set_listed,
 	.tx = dpdk_tx,
 	.rx = dpdk_rx,
@@ -429,8 +507,12 @@ static const struct cn_transport_ops ops = {
 	.check = dpdk_check,
 	.wait_fds = dpdk_wait_fds,
 	.wait_arm = dpdk_wait_arm,
-	.wait_max = cn_trunk_wait_max,
-	.links = cn_trunk_links,
+	.wait_max = dpdk_wait_max,
+	.links = dpdk_links,
+	.links_set = dpdk_links_set,
+	.links_changed = dpdk_links_changed,
+	.links_report = dpdk_links_report,
+	.path_check = dpdk_path_check,
 	.stats = dpdk_stats,
 	.next_log = dpdk_next_log,
 	.page_names = dpdk_page_names,

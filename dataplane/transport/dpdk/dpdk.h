@@ -3,7 +3,7 @@
  * The DPDK transport's internals; for its own files only. dpdk.c implements the interface,
  * mempool.c allocates memory, ethdev.c starts a device, nic.c, nic_rx.c and nic_tx.c drive it,
  * fragment.c cuts and joins packets, trunk.c combines the ports, pump.c polls those that do not own
- * the ring, devwatch.c asks the devices for their state.
+ * the ring, devwatch.c asks the devices for their state, dpdk_knet.c speaks knet.
  *
  * A frame of the data plane's pool is the private area of an mbuf: a received message stays where
  * the device wrote it, also in the window, and is sent again by reference.
@@ -84,7 +84,8 @@ struct cn_dpdk_peer {
 	struct cn_netflow flow; /**< headers to it */
 };
 
-struct cn_pump; /* pump.c */
+struct cn_dpdk_knet; /* dpdk_knet.h */
+struct cn_pump;      /* pump.c */
 
 /** What a thread that drives a device counts; others read it while it runs. */
 struct cn_nic_polls {
@@ -111,6 +112,7 @@ struct cn_dpdk_port {
 	struct cn_dpdk_memory *mem;
 	struct cn_pump *pump; /**< its own thread; NULL: the poll core drives the device */
 	const struct cn_linkset *links;
+	bool knet;       /**< knet chooses the links, for each node; `links` is not used */
 	uint32_t number; /**< of its link */
 	uint16_t id;     /**< DPDK's number */
 	bool open;
@@ -196,6 +198,7 @@ struct cn_transport {
 	struct cn_trunk trunk;
 	struct cn_devwatch watch;
 	struct cn_loop loop;
+	struct cn_dpdk_knet *knet; /**< NULL: another form */
 };
 
 /** @return the mbuf that a frame of the data plane's pool lies in. @role data */
@@ -208,6 +211,16 @@ static inline struct rte_mbuf *cn_dpdk_mbuf(struct cn_frame *f)
 static inline struct cn_frame *cn_dpdk_frame(struct rte_mbuf *m)
 {
 	return rte_mbuf_to_priv(m);
+}
+
+/** Frees a received chain that the pool has not adopted. @role data */
+static inline void cn_dpdk_frame_free(struct cn_frame *f)
+{
+	while (f != NULL) {
+		struct cn_frame *next = f->next;
+		rte_pktmbuf_free_seg(cn_dpdk_mbuf(f));
+		f = next;
+	}
 }
 
 #endif

@@ -19,6 +19,7 @@ if dep_dpdk.found()
   dpdk_lib = static_library('dpdk',
     'devwatch.c',
     'dpdk.c',
+    'dpdk_knet.c',
     'drivers.c',
     'eal.c',
     'eal_log.c',
@@ -36,8 +37,8 @@ if dep_dpdk.found()
     'trunk.c',
     c_args: ['-include', 'dataplane/transport/dpdk/lcore.h'],
     include_directories: root_inc,
-    dependencies: [dep_rings, dep_dpdk_net, dep_dpdk])
+    dependencies: [dep_rings, dep_dpdk_net, dep_knet, dep_dpdk])
   optional_transports += {'dpdk': declare_dependency(link_with: dpdk_lib,
-    dependencies: [dep_rings, dep_dpdk_net,
+    dependencies: [dep_rings, dep_dpdk_net, dep_knet,
       dep_dpdk.partial_dependency(links: true, link_args: true)])}
 endif

@@ -152,10 +152,11 @@ void cn_nic_peers(struct cn_dpdk_port *p, const struct cn_peer *peers, uint32_t 
 	cn_neigh_release(&p->host.neigh);
 	for (uint32_t i = 0; i < n; i++) {
 		const struct cn_addr *a = p->number == 0 ? &peers[i].addr : &peers[i].link[1];
+		bool absent = a->family != p->conf->local.family; /* knet allows that */
 		bool me = memcmp(a->bytes, p->conf->local.bytes, 16) == 0;
 		p->peers[i] = (struct cn_dpdk_peer){.node = peers[i].node, .addr = *a};
 		p->peers[i].neigh =
-			me ? CN_NEIGH_NONE : cn_nethost_route(&p->host, a->bytes, p->now);
+			me || absent ? CN_NEIGH_NONE : cn_nethost_route(&p->host, a->bytes, p->now);
 	}
 	p->n_peers = n;
 	p->last_peer = 0;

@@ -82,7 +82,8 @@ void cn_nic_wait_end(struct cn_dpdk_port *p);
  * Receives a burst, and answers what a host has to.
  *
  * @param p   port
- * @param ret [max] chains of mbufs, cut to the message, with their frames filled
+ * @param ret [max] chains of mbufs, cut to the message, with their frames filled. `priv` is the
+ *            sender's struct cn_dpdk_peer, or NULL
  * @param max at most CN_DPDK_BURST are asked for
  * @param more set: the device may have more
  * @return number

@@ -173,7 +173,10 @@ static struct cn_frame *take_datagram(
 		drop(p, m, CN_NETWIRE_DROP_source);
 		return NULL;
 	}
-	return to_frame(p, m, pk->l4 + CN_NETWIRE_UDP, pk->end - pk->l4 - CN_NETWIRE_UDP);
+	struct cn_frame *f =
+		to_frame(p, m, pk->l4 + CN_NETWIRE_UDP, pk->end - pk->l4 - CN_NETWIRE_UDP);
+	f->priv = from < p->n_peers ? &p->peers[from] : NULL;
+	return f;
 }
 
 /** @return a frame for the protocol, or NULL: something else, dealt with */

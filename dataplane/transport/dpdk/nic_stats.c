@@ -68,7 +68,7 @@ void cn_nic_stats_publish(const struct cn_dpdk_port *p, struct cn_stats_page *pa
 	}
 	const uint64_t values[N_VALUES] = {p->up, mac, p->mtu, p->n_queues, p->rx_capacity,
 		rte_mempool_avail_count(p->mem->frames), p->mem->n_frames, stations, p->n_txq,
-		(cn_linkset_mask(p->links, false) >> p->number) & 1,
+		p->knet ? p->up : (cn_linkset_mask(p->links, false) >> p->number) & 1,
 		p->links->phase != CN_LINKSET_FIRST && p->up && !link->silent, link->silent,
 		n_polls != 0 ? tsc / n_polls : 0};
 #define LOSS(of, name, help) __atomic_load_n(&p->said.of, __ATOMIC_RELAXED),

@@ -196,11 +196,31 @@ static void dpdk__control_class__optional_and_priority_needs_a_vlan(void **state
 	cn_conf_diag_fini(&d);
 }
 
+static void dpdk__form_knet__settings_for_the_token_are_off_with_a_warning(void **state)
+{
+	struct cn_conf_diags d = {0};
+	struct cn_conf c;
+
+	(void)state;
+	assert_int_equal(apply(DPDK("form: knet\ncontrol_dscp: cs6\nport {\n" DEVICE ADDRESS
+				    "vlan: 12\ncontrol_priority: 5\nqueues: 2\n}\n"),
+				 &d, &c),
+		0);
+	assert_int_equal(d.n, 3);
+	assert_non_null(strstr(d.d[0].text, "control_dscp has no effect with form knet"));
+	assert_int_equal(c.dpdk.control_dscp, -1);
+	assert_int_equal(c.dpdk.port[0].control_priority, 0);
+	assert_int_equal(c.dpdk.port[0].queues, 1);
+	cn_conf_fini(&c);
+	cn_conf_diag_fini(&d);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(dpdk__wrong__line_and_remedy),
 		cmocka_unit_test(dpdk__control_class__optional_and_priority_needs_a_vlan),
+		cmocka_unit_test(dpdk__form_knet__settings_for_the_token_are_off_with_a_warning),
 		cmocka_unit_test(dpdk__two_ports__each_with_its_link),
 		cmocka_unit_test(dpdk__port__values_and_local_node),
 		cmocka_unit_test(dpdk__left_out__totem_and_a_warning),

@@ -36,6 +36,9 @@ void fake_wire_send(struct fake_device *d, const uint8_t *frame, uint32_t len)
 	(void)d;
 	fixture.sent.len = len;
 	memcpy(fixture.sent.bytes, frame, len);
+	if (fixture.on_send != NULL) {
+		fixture.on_send(&fixture.sent);
+	}
 }
 
 time_t fixture_deadline(void)

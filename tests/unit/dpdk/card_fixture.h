@@ -27,7 +27,8 @@ struct fixture {
 	struct cn_netwire_self self;
 	struct cn_netwire_self peer;
 	struct cn_pool *pool;
-	struct fake_packet sent; /**< the last frame on the wire */
+	struct fake_packet sent;                   /**< the last frame on the wire */
+	void (*on_send)(struct fake_packet *sent); /**< sees each one; or NULL */
 	char sysfs[32];
 };
 

@@ -25,6 +25,8 @@ if dep_dpdk.found()
   test('dpdk_cards', executable('test_cards', 'test_cards.c', 'card_fixture.c', 'segment.c',
     link_args: '-Wl,--wrap=ioctl',
     dependencies: [dep_unit, dep_transport, dep_fake_ethdev]), suite: 'unit', timeout: 300)
+  test('dpdk_knet', executable('test_dpdk_knet', 'test_dpdk_knet.c', 'card_fixture.c', 'segment.c',
+    dependencies: [dep_unit, dep_transport, dep_fake_ethdev]), suite: 'unit', timeout: 300)
   shared_library('fake_card', 'fake_card.c', include_directories: root_inc,
     dependencies: dep_fake_ethdev)
   test('dpdk_trunk', executable('test_trunk', 'test_trunk.c', 'segment.c',

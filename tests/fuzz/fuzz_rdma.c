@@ -15,16 +15,20 @@
 #define FLAG_DATAGRAM 2U
 #define LONGEST       900U
 
-/** Connects the nodes again if the last input has ended their connection. Node 1's epoch is 1. */
+/** Lets the nodes connect again if the last input has ended their connection.
+ * Node 1's epoch is 1. */
 static void prepare(void)
 {
 	static const uint64_t first[CN_RDMA_STREAM_N];
 
-	if (bed[1].t == NULL || bed_connected(2) == 0) {
-		bed_end();
+	if (bed[1].t == NULL) {
 		bed_reset();
 		bed_share_key(1);
 		bed_form(2, CN_RDMA_DATA_MULTICAST);
+	}
+	for (uint32_t i = 0; bed_connected(2) == 0; i++) {
+		cn_assert(i < 5000);
+		bed_turn(1);
 	}
 	bed[1].t->peer[0].replay.epoch = 0;
 	cn_rdma_seal_expect(&bed[1].t->peer[0].replay, 1, first);

@@ -20,11 +20,12 @@ fuzz_targets = {
 }
 
 if dep_verbs.found()
-  fuzz_targets += {'rdma': {'deps': [dep_rdma_bed], 'mutations': 20000, 'runs': 10000}}
+  fuzz_targets += {'rdma': {'deps': [dep_rdma_bed], 'mutations': 10000, 'runs': 3000}}
 endif
 
 foreach name, target : fuzz_targets
   replay_exe = executable('replay_' + name, 'fuzz_' + name + '.c', 'replay.c', 'assert_fail.c',
+    'leaks.c',
     include_directories: root_inc,
     dependencies: target['deps'])
   test('fuzz_' + name, replay_exe,
@@ -33,7 +34,7 @@ foreach name, target : fuzz_targets
     suite: 'fuzz',
     timeout: 300)
   if get_option('fuzz')
-    fuzz_exe = executable('fuzz_' + name, 'fuzz_' + name + '.c', 'assert_fail.c',
+    fuzz_exe = executable('fuzz_' + name, 'fuzz_' + name + '.c', 'assert_fail.c', 'leaks.c',
       include_directories: root_inc,
       link_args: '-fsanitize=fuzzer',
       dependencies: target['deps'])

@@ -160,23 +160,23 @@ struct cn_memb_conf {
 };
 
 /** Counters; written by role control only. */
-#define CN_MEMB_STATS(X)                                                                         \
-	X(memb_join_tx, "joins sent")                                                            \
-	X(memb_join_rx, "joins received")                                                        \
-	X(memb_commit_token_tx, "commit tokens sent")                                            \
-	X(memb_commit_token_rx, "commit tokens received")                                        \
-	X(operational_entered, "rings installed")                                                \
-	X(operational_token_lost, "rings lost by token loss or a failed member")                 \
-	X(failures_detected, "of these, found by the failure detector before the token timeout") \
-	X(gather_entered, "times GATHER was entered")                                            \
-	X(gather_token_lost, "token losses in GATHER")                                           \
-	X(commit_entered, "times COMMIT was entered")                                            \
-	X(commit_token_lost, "token losses in COMMIT")                                           \
-	X(recovery_entered, "times RECOVERY was entered")                                        \
-	X(recovery_token_lost, "token losses in RECOVERY")                                       \
-	X(consensus_timeouts, "consensus timeouts")                                              \
-	X(continuous_gather, "GATHERs in a row without a ring")                                  \
-	X(reoriginated, "frames of an old ring sent again")                                      \
+#define CN_MEMB_STATS(X)                                                                     \
+	X(memb_join_tx, "joins sent")                                                        \
+	X(memb_join_rx, "joins received")                                                    \
+	X(memb_commit_token_tx, "commit tokens sent")                                        \
+	X(memb_commit_token_rx, "commit tokens received")                                    \
+	X(operational_entered, "rings installed")                                            \
+	X(operational_token_lost, "rings lost by token loss or a failed member")             \
+	X(failures_detected, "rings ended by the failure detector before the token timeout") \
+	X(gather_entered, "times GATHER was entered")                                        \
+	X(gather_token_lost, "token losses in GATHER")                                       \
+	X(commit_entered, "times COMMIT was entered")                                        \
+	X(commit_token_lost, "token losses in COMMIT")                                       \
+	X(recovery_entered, "times RECOVERY was entered")                                    \
+	X(recovery_token_lost, "token losses in RECOVERY")                                   \
+	X(consensus_timeouts, "consensus timeouts")                                          \
+	X(continuous_gather, "GATHERs in a row without a ring")                              \
+	X(reoriginated, "frames of an old ring sent again")                                  \
 	X(recovered, "frames of an old ring received in recovery")
 
 struct cn_memb_stats {

@@ -108,21 +108,21 @@ struct cn_core_conf {
 };
 
 /** Counters of the loop; written by role data. */
-#define CN_CORE_STATS(X)                                                  \
-	X(steps, "steps of the loop")                                     \
-	X(busy_steps, "steps that found work")                            \
-	X(sleeps, "times it slept")                                       \
-	X(rx_frames, "frames received")                                   \
-	X(rx_copies, "of these, copies that came by another link")        \
-	X(tx_frames, "frames sent")                                       \
-	X(tx_again, "times the transport took less than offered")         \
-	X(tx_dropped, "frames dropped because of that")                   \
-	X(tx_paced, "times frames waited for totem.pacing_rate")          \
-	X(to_control, "frames handed to the control plane")               \
-	X(to_control_dropped, "frames dropped because its ring was full") \
-	X(flushed, "frames thrown away because they had waited too long") \
-	X(handovers, "times the ring was given up")                       \
-	X(installs, "rings installed")                                    \
+#define CN_CORE_STATS(X)                                                   \
+	X(steps, "steps of the loop")                                      \
+	X(busy_steps, "steps that found work")                             \
+	X(sleeps, "times the poll thread slept")                           \
+	X(rx_frames, "frames received")                                    \
+	X(rx_copies, "received frames that were copies from another link") \
+	X(tx_frames, "frames sent")                                        \
+	X(tx_again, "times the transport took less than offered")          \
+	X(tx_dropped, "frames dropped because of that")                    \
+	X(tx_paced, "times frames waited for totem.pacing_rate")           \
+	X(to_control, "frames handed to the control plane")                \
+	X(to_control_dropped, "frames dropped because its ring was full")  \
+	X(flushed, "frames thrown away because they had waited too long")  \
+	X(handovers, "times the ring was given up")                        \
+	X(installs, "rings installed")                                     \
 	X(pauses, "times the loop was not scheduled for a token timeout")
 
 struct cn_core_stats {

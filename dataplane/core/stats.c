@@ -17,9 +17,9 @@
 	X(rep, "node id of the ring's representative")                     \
 	X(seq, "sequence number of the ring id")                           \
 	X(members, "members of the ring")                                  \
-	X(aru, "up to here this node has received everything")             \
+	X(aru, "sequence number up to which all frames were received")     \
 	X(high_seq, "highest sequence number seen")                        \
-	X(high_delivered, "up to here messages have been delivered")       \
+	X(high_delivered, "highest sequence number delivered")             \
 	X(window_held, "frames that not every member is known to have")    \
 	X(backlog, "frames that waited here when the token last came")     \
 	X(window_size, "frames that all members may send in one rotation") \

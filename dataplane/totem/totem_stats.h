@@ -21,7 +21,7 @@
 	X(token_holder, "node at which the token is parked; 0: it rotates")                      \
 	X(park_rounds, "times this node asked all members to acknowledge")                       \
 	X(park_tx, "PARK packets sent: requests, acknowledgements and hand-overs")               \
-	X(park_retx, "of these, sent again because no answer came")                              \
+	X(park_retx, "PARK packets retransmitted because no answer came")                        \
 	X(park_rx, "PARK packets received")                                                      \
 	X(memb_merge_detect_tx, "merge detects sent")                                            \
 	X(memb_merge_detect_rx, "merge detects received")                                        \

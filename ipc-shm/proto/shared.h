@@ -48,17 +48,17 @@ _Static_assert(sizeof(struct cn_shared) <= CN_SHARED_SIZE, "fits");
 
 /** Counters of the IPC, written by the data plane. name, help */
 #define CN_IPC_STATS(X)                                                        \
-	X(clients, "clients now")                                              \
-	X(opened, "clients ever")                                              \
-	X(closed, "clients that are gone")                                     \
+	X(clients, "connected clients")                                        \
+	X(opened, "client connections opened")                                 \
+	X(closed, "client connections closed")                                 \
 	X(refused, "clients that a service refused")                           \
-	X(requests, "requests looked at")                                      \
+	X(requests, "client requests read")                                    \
 	X(messages, "messages taken from clients")                             \
-	X(message_bytes, "bytes of these")                                     \
-	X(dropped, "requests that turned out to be no message")                \
+	X(message_bytes, "bytes of the messages from clients")                 \
+	X(dropped, "client requests that were not valid messages")             \
 	X(replies, "answers given by the data plane")                          \
 	X(events, "events given to clients")                                   \
-	X(event_bytes, "bytes of these")                                       \
+	X(event_bytes, "bytes of the events for clients")                      \
 	X(buffered, "events that did not fit into a client's ring")            \
 	X(backlog, "bytes buffered now")                                       \
 	X(backlog_peak, "most bytes ever buffered for one client")             \
@@ -66,10 +66,10 @@ _Static_assert(sizeof(struct cn_shared) <= CN_SHARED_SIZE, "fits");
 	X(wakes, "doorbells that clients rang")                                \
 	X(parks, "clients that fell idle")                                     \
 	X(slowed, "polls at which slow clients slowed the ring")               \
-	X(cut_slow, "clients cut off because they took too little")            \
-	X(cut_backlog, "clients cut off at the bound of the backlog")          \
-	X(cut_memory, "clients cut off because there was no memory")           \
-	X(cut_protocol, "clients cut off because they broke the rules")        \
+	X(cut_slow, "clients disconnected for reading too slowly")             \
+	X(cut_backlog, "clients disconnected at ipc.client_backlog")           \
+	X(cut_memory, "clients disconnected for lack of memory")               \
+	X(cut_protocol, "clients disconnected for violating the IPC protocol") \
 	X(held, "times a sender was held back for a slow reader of its group") \
 	X(lag_reports, "messages sent to the ring about slow readers on this node")
 

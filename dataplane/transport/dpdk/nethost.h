@@ -22,19 +22,19 @@
 #define CN_NETHOST_ECHO_MAX 1000u
 
 /* Counters: name, help */
-#define CN_NETHOST_STATS(X)                                             \
-	X(arp_rx, "ARP and neighbour discovery messages received")      \
-	X(arp_bad, "malformed ones")                                    \
-	X(arp_answered, "questions for our station that were answered") \
-	X(arp_asked, "questions for other stations sent")               \
-	X(arp_claimed, "claims of other stations to our address")       \
-	X(echo_asked, "echo requests to nodes of other networks sent")  \
-	X(echo_heard, "answers to them received")                       \
-	X(echo_answered, "echo requests answered")                      \
-	X(echo_dropped, "echo requests beyond the limit of a second")   \
-	X(icmp_bad, "malformed ICMP, ICMPv6 and IGMP messages")         \
-	X(icmp_other, "other ICMP, ICMPv6 and IGMP messages, ignored")  \
-	X(group_queries, "queries for group members received")          \
+#define CN_NETHOST_STATS(X)                                                  \
+	X(arp_rx, "ARP and neighbour discovery messages received")           \
+	X(arp_bad, "malformed ARP and neighbour discovery messages")         \
+	X(arp_answered, "ARP requests and neighbour solicitations answered") \
+	X(arp_asked, "ARP requests and neighbour solicitations sent")        \
+	X(arp_claimed, "claims of other hosts to this port's IP address")    \
+	X(echo_asked, "echo requests to nodes of other networks sent")       \
+	X(echo_heard, "echo replies received")                               \
+	X(echo_answered, "echo requests answered")                           \
+	X(echo_dropped, "echo requests beyond the limit of a second")        \
+	X(icmp_bad, "malformed ICMP, ICMPv6 and IGMP messages")              \
+	X(icmp_other, "other ICMP, ICMPv6 and IGMP messages, ignored")       \
+	X(group_queries, "queries for group members received")               \
 	X(group_reports, "reports of our group sent")
 
 struct cn_nethost_stats {

@@ -41,7 +41,7 @@
 /* Why a received frame is dropped: name, help */
 #define CN_NETWIRE_DROPS(X)                                                      \
 	X(short, "frames shorter than their headers say")                        \
-	X(mac, "frames to another station")                                      \
+	X(mac, "frames to another MAC address")                                  \
 	X(echo, "own frames that came back")                                     \
 	X(vlan, "frames of another VLAN")                                        \
 	X(ethertype, "frames of a protocol that is not spoken here")             \

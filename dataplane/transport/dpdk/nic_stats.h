@@ -33,26 +33,26 @@ struct cn_dpdk_stats {
 };
 
 /* Counters of the thread that drives its device, and of its link: name, help */
-#define CN_DPDK_POLLS(X)                                                                \
-	X(polls, "receive bursts asked for")                                            \
-	X(polls_busy, "those that brought something")                                   \
-	X(polls_late, "those that came 100 us or more after the last, without a sleep") \
-	X(sleeps, "sleeps on the receive interrupt")                                    \
+#define CN_DPDK_POLLS(X)                                                          \
+	X(polls, "receive bursts asked for")                                      \
+	X(polls_busy, "receive polls that returned packets")                      \
+	X(polls_late, "polls 100 us or more after the last one, without a sleep") \
+	X(sleeps, "sleeps on the receive interrupt")                              \
 	X(link_repeats, "tokens repeated on another link")
 
 /* State of a port: name, help */
 #define CN_DPDK_VALUES(X)                                                      \
-	X(link_up, "1: its link is up")                                        \
-	X(mac, "its MAC address, as a number")                                 \
+	X(link_up, "1: the port's link is up")                                 \
+	X(mac, "the port's MAC address, as a number")                          \
 	X(mtu, "longest IP packet")                                            \
 	X(queues, "receive queues")                                            \
 	X(rx_capacity, "packets that a receive queue holds")                   \
 	X(mbufs_free, "buffers for frames that nobody holds")                  \
 	X(mbufs, "buffers for frames in all")                                  \
-	X(stations, "stations of other nodes and gateways that are known")     \
+	X(stations, "known MAC addresses of other nodes and gateways")         \
 	X(tx_waiting, "packets that the device has not taken yet")             \
 	X(link_used, "1: frames take this link")                               \
-	X(link_ready, "1: they would take it if the others failed")            \
+	X(link_ready, "1: this link is usable if the others fail")             \
 	X(link_silent, "1: a node that answers elsewhere does not do so here") \
 	X(cycles_per_poll, "TSC cycles of a receive burst asked for, mean since start")
 

@@ -35,14 +35,14 @@
 	X(refills, "batches of receive buffers given to the device")                          \
 	X(starved, "times the device could not be given all its receive buffers")             \
 	X(wc_send_errors, "sends that failed")                                                \
-	X(wc_retry, "of them: the peer did not acknowledge")                                  \
-	X(wc_rnr, "of them: the peer had no receive buffer")                                  \
+	X(wc_retry, "sends that the peer did not acknowledge")                                \
+	X(wc_rnr, "sends for which the peer had no receive buffer")                           \
 	X(wc_flushed, "work requests that came back with a queue pair's end")                 \
 	X(wc_recv_errors, "receives that failed")                                             \
 	X(suspicions, "nodes that were found to be gone")                                     \
 	X(unheard, "times that a connected node was not heard by multicast")                  \
 	X(polls, "polls of the completion queue")                                             \
-	X(polls_busy, "those that brought something")                                         \
+	X(polls_busy, "polls that returned completions")                                      \
 	X(sleeps, "sleeps on the completion channel")
 
 struct cn_rdma_stats {
@@ -65,13 +65,13 @@ struct cn_rdma_stats {
 	X(qp_failed, "queue pairs that the device refused")                           \
 	X(ah_failed, "address handles that the device refused")                       \
 	X(joins, "times the multicast group was joined")                              \
-	X(join_failed, "times that failed")                                           \
+	X(join_failed, "failed joins of the multicast group")                         \
 	X(port_changes, "times the port went up or down")                             \
 	X(gid_changes, "changes of the port's addresses")                             \
 	X(sm_changes, "changes of the subnet manager, or of what it assigned")        \
 	X(device_errors, "errors of the device, of its queues or queue pairs")        \
 	X(reopened, "times the port was opened again")                                \
-	X(reopen_failed, "times that failed")
+	X(reopen_failed, "failed attempts to reopen the port")
 
 struct cn_rdma_cm_stats {
 #define CN_RDMA_STAT(name, help) uint64_t name; /**< help */
@@ -86,17 +86,17 @@ struct cn_rdma_cm_stats {
 	X(mtu, "active path MTU [bytes]")                                          \
 	X(datagram, "longest datagram that all connected nodes take [bytes]")      \
 	X(gid_high, "first half of the port's GID, as a number")                   \
-	X(gid_low, "second half")                                                  \
+	X(gid_low, "second half of the port's GID, as a number")                   \
 	X(group, "1: data go to the multicast group")                              \
 	X(peers, "configured nodes besides this one")                              \
-	X(connected, "of them, those with a connection")                           \
+	X(connected, "other nodes with a connection")                              \
 	X(srq_depth, "receive buffers that the device is to have")                 \
-	X(srq_posted, "of them, those it has")                                     \
+	X(srq_posted, "receive buffers posted to the device")                      \
 	X(sq_depth, "work requests that a connection's send queue holds")          \
 	X(cq_depth, "completions that the completion queue holds")                 \
 	X(inline, "longest piece sent inside the work request [bytes]")            \
 	X(buffers, "buffers in all")                                               \
-	X(buffers_free, "of them, those that nobody holds")                        \
+	X(buffers_free, "free buffers")                                            \
 	X(rq_depth, "receive buffers of each connection; 0: they share one queue") \
 	X(rq_posted, "receive buffers that connections have of their own")         \
 	X(window, "largest window that the queues hold [frames]")                  \

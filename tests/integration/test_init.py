@@ -115,6 +115,13 @@ def ring(args, argv, wanted, kind=None, family=4):
         status = [f"{args.build}/apps/coronet/coronet", "status"]
         vsrun.wait_for(lambda: "\nquorum: yes" in c.run(1, status, check=False).stdout, 60,
                        f"{argv}: the ring has no quorum")
+        if "crypto_cipher" in text:
+            # The key is in use: a node that has another one is recognised and kept out.
+            other, _ = Folder(args).written(*argv)
+            c.stop(2)
+            c.set_conf(2, other + UNPRIVILEGED)
+            c.start(2)
+            c.wait_log(1, "Packets from node 2 cannot be authenticated")
 
 
 def knet(args):

@@ -12,6 +12,11 @@
 /** A failed search is repeated after so long, whatever the interval between searches. */
 #define SEARCH_RETRY CN_SEC(5)
 
+/** libknet pings up to 200 ms later than its interval says; this allows for as much again. */
+#define LIBKNET_PING_DELAY CN_MS(400)
+/** Most pongs that one ping gets beyond the first. */
+#define REPEATED_PONGS_MAX 15u
+
 /** What others see of a node's links. */
 struct view {
 	uint8_t answering;
@@ -47,6 +52,15 @@ static void schedule(struct cn_knet *k, const struct cn_knet_peer *p)
 	}
 }
 
+static void follow_isolation(struct cn_knet *k, cn_ns now)
+{
+	k->linked_at = k->has_links ? k->linked_at : now;
+	k->has_links = false;
+	for (uint32_t i = 0; i < k->n_peers && !k->has_links; i++) {
+		k->has_links = k->order[i]->links.up != 0;
+	}
+}
+
 /** Acts on what has changed about a node's links. */
 static void follow_links(struct cn_knet *k, struct cn_knet_peer *p, struct view before, cn_ns now)
 {
@@ -69,6 +83,7 @@ static void follow_links(struct cn_knet *k, struct cn_knet_peer *p, struct view 
 		p->path[i].load = 0;
 	}
 	p->turn = 0;
+	follow_isolation(k, now);
 	cn_knet_refresh(k);
 	if (lost_since != CN_NEVER) {
 		k->stats.link_switches++;
@@ -123,6 +138,28 @@ static void on_ping(struct cn_knet_peer *p, const struct cn_knet_packet *packet,
 		cn_knet_window_clear(&p->window);
 	}
 	cn_knet_linkstate_on_ping(&p->links, packet->link);
+}
+
+/**
+ * libknet drops a node's data until it has had pong_count + 1 pongs, which takes seconds. Coronet
+ * members accept a node that starts or returns at once, and their ring would then wait for the
+ * Corosync members. So such a node answers the first pings that often. A node that has had links
+ * all along does not, or a Corosync that starts would reach it long before the other Corosyncs.
+ */
+static void repeat_pong(
+	struct cn_knet *k, struct cn_knet_peer *p, const struct cn_knet_packet *ping, cn_ns now)
+{
+	const struct cn_link_conf *conf = &k->conf.link[ping->link];
+	struct cn_knet_packet pong = *ping;
+
+	if (k->has_links && now > k->linked_at + conf->ping_interval_ns + LIBKNET_PING_DELAY) {
+		return;
+	}
+	pong.type = CN_KNET_PONG;
+	pong.node = (uint16_t)k->me;
+	for (uint32_t i = 0; i < CN_MIN(conf->pong_count, REPEATED_PONGS_MAX); i++) {
+		cn_knet_send_single(k, p, ping->link, &pong, NULL, 0);
+	}
 }
 
 static void on_pong(
@@ -211,6 +248,7 @@ void cn_knet_ping_receive(
 	}
 	if (packet->type == CN_KNET_PING) {
 		on_ping(p, packet, now);
+		repeat_pong(k, p, packet, now);
 	} else if (packet->type == CN_KNET_PONG) {
 		on_pong(k, p, packet, now);
 	} else if (packet->type == CN_KNET_PROBE_REPLY) {

@@ -102,6 +102,8 @@ struct cn_knet {
 	bool changed;            /**< cn_knet_links_changed() has not told yet */
 	cn_ns due_at;            /**< no ping or probe is due sooner */
 	struct cn_links_stats stats;
+	bool has_links;   /**< a link to some node is up */
+	cn_ns linked_at;  /**< since when */
 	uint32_t page_at; /**< index of the first counter in the statistics page */
 
 	uint32_t n_peers;

@@ -291,6 +291,33 @@ static void knet_rx__ping_and_probe__answered_on_the_link_that_they_name(void **
 	assert_int_equal(receive(data_from(2, 5), address_of(2, 0), 0), 1);
 }
 
+static uint32_t pongs_for_a_ping(uint16_t node)
+{
+	struct cn_knet_packet ping = {.type = CN_KNET_PING, .node = node, .ping.seq = 1};
+
+	n_sent = 0;
+	assert_int_equal(receive(ping, address_of(node, 0), 0), 0);
+	return count(CN_KNET_PONG, node, 0);
+}
+
+static void knet_rx__ping_soon_after_isolation__as_many_pongs_as_libknet_needs(void **state)
+{
+	(void)state;
+	for (uint32_t i = 0; i < 2; i++) {
+		links.link[i].pong_count = 2;
+		links.link[i].ping_interval_ns = CN_MS(100);
+		links.link[i].ping_timeout_ns = CN_MS(200);
+	}
+	connect_as(CN_LINK_PASSIVE);
+	assert_int_equal(pongs_for_a_ping(2), 3);
+	run(CN_MS(600), 0x3);
+	assert_int_equal(pongs_for_a_ping(2), 1);
+	run(CN_MS(400), 0x2);
+	assert_int_equal(pongs_for_a_ping(2), 1);
+	run(CN_MS(400), 0);
+	assert_int_equal(pongs_for_a_ping(3), 3);
+}
+
 static void knet_peers_set__new_list__links_that_stay_keep_their_state(void **state)
 {
 	const struct cn_links_report *r;
@@ -320,6 +347,7 @@ int main(void)
 		CASE(knet_tx__buffer_full__backpressure_but_not_for_long_beside_another_link),
 		CASE(knet_rx__data__once_and_only_from_its_sender_for_this_node),
 		CASE(knet_rx__ping_and_probe__answered_on_the_link_that_they_name),
+		CASE(knet_rx__ping_soon_after_isolation__as_many_pongs_as_libknet_needs),
 		CASE(knet_peers_set__new_list__links_that_stay_keep_their_state),
 	};
 

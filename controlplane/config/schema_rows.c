@@ -329,13 +329,15 @@ const struct cn_schema_row cn_schema_rows[] = {
 		.deflt_doc = "token / (2 * knet_pong_count)", .help = "Time between pings (knet)."},
 	{"totem.interface.#.knet_ping_timeout", U32, RUNTIME, .unit = "ms",
 		LINK(knet_ping_timeout_ms), FLAGS(ZERO), .deflt_doc = "token / knet_pong_count",
-		.help = "Time to wait for the answer (knet)."},
+		.help = "A link is down after so long without an answer (knet)."},
 	{"totem.interface.#.knet_ping_precision", U32, RUNTIME, LINK(knet_ping_precision),
 		FLAGS(ZERO), .deflt = "2048",
 		.help = "Number of answers from which the mean latency is computed (knet)."},
 	{"totem.interface.#.knet_pong_count", U32, RUNTIME, LINK(knet_pong_count), FLAGS(ZERO),
 		.deflt = "2",
-		.help = "Answers after which a link is up (knet). At most 255 are used."},
+		.help = "Further answers that a link needs to be up again, if it failed while "
+			"another worked; any other link is up at its first answer (knet). At most "
+			"255 are used."},
 	{"totem.interface.#.knet_transport", STR, RELOAD, .words = "udp|sctp", LINK(knet_transport),
 		.deflt = "udp", .help = "Protocol below knet. `sctp` is refused."},
 	{"totem.interface.#.member.#", STR, RESTART, FLAGS(OLD | IDLE),

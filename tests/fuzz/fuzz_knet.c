@@ -152,7 +152,7 @@ static void receive(struct cn_knet *k, uint8_t flags, const uint8_t *data, uint3
 	cn_assert(key == keyring.send ||
 		  (n == 0 && n_sent == 0 && !changed && cn_knet_deadline(k) == deadline));
 	if (n != 0) {
-		cn_assert(f->total != 0 && f->total <= CN_FRAME_MAX);
+		cn_assert(f->total != 0 && f->total <= CN_KNET_MESSAGE_MAX);
 		cn_pool_put(pool, f);
 	}
 	if (changed) {

@@ -149,10 +149,6 @@ static struct cn_frame *take_data(
 	if (!complete(k, p, d, now) || (d->compression != 0 && !decompress(k, d))) {
 		return NULL;
 	}
-	if (d->len > CN_FRAME_MAX) {
-		stats->rx_drop_trunc++; /* knet carries a few bytes more than Totem takes */
-		return NULL;
-	}
 	if (!cn_vital_is_for(d->payload, d->len, k->me)) {
 		k->stats.rx_drop_target++;
 		return NULL;

@@ -28,6 +28,9 @@ extern char **environ;
 #define INSTALLED CN_UNIT_DIR "/coronetd.service"
 #define LINKED    LOCAL "/coronetd.service"
 
+/** Corosync's unit. The package coronet-corosync has a link to ours in its place. */
+#define COROSYNC "/lib/systemd/system/corosync.service"
+
 /** What earlier versions linked to: a library path for single services. */
 #define DROPIN CN_SHARE_DIR "/systemd/coronet.conf"
 
@@ -44,6 +47,8 @@ static const struct link links[] = {
 	{"/etc/ld.so.conf.d/000-coronet.conf", CN_SHARE_DIR "/ld.so.conf"},
 };
 
+static const struct link *const alias = &links[1];
+
 /** Links of earlier versions, and one that `systemctl enable` makes of the first above. */
 static const struct link old_links[] = {
 	{ETC "/coronetd.service", INSTALLED},
@@ -59,7 +64,7 @@ static const struct link old_links[] = {
 /** What starts a daemon with the host. */
 static const struct link boot_coronetd = {ETC "/multi-user.target.wants/coronetd.service", NULL};
 static const struct link boot_corosync = {
-	ETC "/multi-user.target.wants/corosync.service", "/lib/systemd/system/corosync.service"};
+	ETC "/multi-user.target.wants/corosync.service", COROSYNC};
 
 /** True if systemd looks for units where ours was installed. Below any other prefix the unit has no
  * name of its own, and a link to it makes another unit instead of an alias. */
@@ -127,6 +132,16 @@ static bool is_link(const char *path, const char *target)
 	}
 	got[n] = '\0';
 	return strcmp(got, target) == 0;
+}
+
+/** True if the package coronet-corosync has replaced Corosync's. */
+static bool replaces_corosync(const char *root)
+{
+	char path[PATH_MAX];
+
+	(void)snprintf(path, sizeof path, "%s" COROSYNC, root);
+	/* Within one top-level directory, Debian's links are relative. */
+	return is_link(path, INSTALLED) || is_link(path, "coronetd.service");
 }
 
 static int refuse(const char *path)
@@ -246,7 +261,8 @@ static int make_links(const char *root)
 	for (size_t i = 0; i < CN_ARRAY_LEN(links) && rc == CN_CMD_OK; i++) {
 		const char *target = target_of(&links[i]);
 		path_of(&links[i], root, path);
-		if (target == NULL || is_link(path, target)) {
+		if (target == NULL || is_link(path, target) ||
+			(&links[i] == alias && replaces_corosync(root))) {
 			continue;
 		}
 		rc = make_link(path, target);
@@ -360,6 +376,12 @@ int cn_cmd_disable(int argc, char **argv)
 
 	if (root == NULL) {
 		return CN_CMD_USAGE;
+	}
+	if (replaces_corosync(root)) {
+		(void)fprintf(stderr,
+			"coronet: the package coronet-corosync replaces Corosync on this "
+			"host: to go back, run apt-get install corosync\n");
+		return CN_CMD_FAILED;
 	}
 	if (is_live(root) && runs("coronetd.service")) {
 		(void)fprintf(stderr, "coronet: coronetd is running on this host: stop it first "

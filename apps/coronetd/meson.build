@@ -7,6 +7,7 @@ coronet_watch_exe = executable('coronet-watch', 'watch_main.c',
 # The daemon.
 coronetd_args = [
   '-DCN_VERSION="' + meson.project_version() + '"',
+  '-DCN_COROSYNC_VERSION="' + client_version + '"',
   '-DCN_ENGINE_DIR="' + engine_dir + '"',
   '-DCN_HAVE_HUGETLBFS="' + (dep_hugetlbfs.found() ? 'yes' : 'no') + '"',
   '-DCN_HAVE_JEMALLOC="' + (dep_jemalloc.found() ? 'yes' : 'no') + '"',

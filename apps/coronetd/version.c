@@ -8,8 +8,10 @@
 #include "dataplane/transport/transport.h"
 
 #include <dlfcn.h>
+#include <errno.h>
 #include <limits.h>
 #include <stdlib.h>
+#include <string.h>
 
 const char *cn_version_text(void)
 {
@@ -42,6 +44,11 @@ void cn_version_print(FILE *to)
 	static const char *const transports[] = {"udpu", "udp", "knet", "dpdk", "rdma"};
 
 	(void)fprintf(to, "%s\n", cn_version_text());
+	/* pcsd and scripts take Corosync's version from `corosync -v`. */
+	if (strcmp(program_invocation_short_name, "corosync") == 0) {
+		(void)fprintf(to, "compatible with Corosync Cluster Engine, version '%s'\n",
+			CN_COROSYNC_VERSION);
+	}
 	for (size_t i = 0; i < sizeof transports / sizeof transports[0]; i++) {
 		(void)fprintf(to, "transport %s: %s\n", transports[i], yes_no(transports[i]));
 	}

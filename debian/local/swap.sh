@@ -1,0 +1,42 @@
+# SPDX-License-Identifier: BSD-3-Clause
+# shellcheck shell=sh
+# Functions for the maintainer scripts of coronet-corosync, into which debian/rules copies this
+# file. They keep the configuration and the state out of reach of a purge of the package corosync.
+# Each can be repeated.
+
+# divert --add|--remove. dpkg does not purge a conffile that another package has diverted. The
+# files themselves stay where they are.
+divert()
+{
+	for file in /etc/corosync/corosync.conf /etc/default/corosync; do
+		dpkg-divert --quiet --package coronet-corosync --no-rename \
+			--divert "$file.distrib" "$1" "$file"
+	done
+}
+
+# Corosync's postrm runs `rm -rf /var/lib/corosync`, which then removes only a link. A mount point
+# stays, as does a link that the administrator has made; coronetd copies the state from there.
+protect()
+{
+	divert --add
+	if [ -d /var/lib/corosync ] && [ ! -L /var/lib/corosync ] && [ ! -e /var/lib/coronet ] &&
+		! mountpoint -q /var/lib/corosync; then
+		mv /var/lib/corosync /var/lib/coronet
+	fi
+	mkdir -p /var/lib/coronet
+	[ -e /var/lib/corosync ] || ln -sfn coronet /var/lib/corosync
+}
+
+unprotect()
+{
+	if [ "$(readlink /var/lib/corosync)" = coronet ]; then
+		rm /var/lib/corosync
+	fi
+	if [ -d /var/lib/coronet ] && [ -e /var/lib/corosync ]; then
+		cp -a /var/lib/coronet/. /var/lib/corosync/
+		rm -r /var/lib/coronet
+	elif [ -d /var/lib/coronet ]; then
+		mv -T /var/lib/coronet /var/lib/corosync
+	fi
+	divert --remove
+}

@@ -20,6 +20,10 @@ test('lint_new_scripts', python,
   suite: 'lint', timeout: 600, priority: 1)
 # clang-tidy takes minutes, so tests/run has it in the suite tidy of the slow tier.
 
+test('lint_debian', python,
+  args: [files('debian.py'), '--root', lint_root, '--build', meson.project_build_root()],
+  suite: 'lint')
+
 test('lint_pure', files('pure.sh'),
   args: [totem_lib, membership_lib, sync_lib, cpg_wire_lib, cpg_engine_lib, replica_lib],
   suite: 'lint')
@@ -28,7 +32,7 @@ test('conf_doc', python,
   args: [files('conf_doc.py'), coronet_exe, lint_root / 'docs/reference/configuration.md'],
   suite: 'lint')
 
-foreach name : ['contracts.py', 'docs.py', 'format.sh', 'headers.sh', 'layers.py',
+foreach name : ['contracts.py', 'debian.py', 'docs.py', 'format.sh', 'headers.sh', 'layers.py',
   'new_files.py', 'pure.sh', 'roles.py', 'size.py', 'spdx.py', 'tidy.sh']
   test('can_fail_' + name.split('.')[0], python, args: [files('selftest.py'), name],
     suite: 'lint', timeout: 120)

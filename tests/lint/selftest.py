@@ -64,6 +64,10 @@ CASES = {
         "dataplane/totem/totem.h: local.h: not by its full path",
         "dataplane/totem/totem.h: <stdio.h>: not in pure code",
         "rings/new/fresh.c: its folder is in no layer"]),
+    "debian.py": (["--root", "{}", "--build", "{}"], None, [
+        "changelog: version 1.0, but 1.1 in meson.build", "Build-Depends lacks libnew-dev",
+        "no package takes usr/share/new", "usr/bin/tool is in one and two",
+        "one.install: nothing is installed as usr/gone", "two.links: nothing is installed as"]),
     "pure.sh": (["{}/libimpure.a"], prepare_pure, ["impure.o calls malloc"]),
     "size.py": (["--root", "{}"], prepare_size, [
         "big.c:cn_big_params: parameters 7", "big.c:cn_big_deep: nesting 5",

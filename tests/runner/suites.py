@@ -158,6 +158,14 @@ def run_debian13(session):
                   When.ALONE)
 
 
+def run_packages(session):
+    """Alone, because each release compiles the whole product."""
+    for release in ("bookworm", "trixie"):
+        session.check("packages", Build("own", "gcc", ()), release,
+                      [os.path.join(SYSTEMS, "test_packages.py"),
+                       os.path.join(session.out, "packages"), release], When.ALONE)
+
+
 @dataclasses.dataclass(frozen=True)
 class Suite:
     """A set of checks that can be run by itself."""
@@ -211,6 +219,8 @@ SUITES = {suite.name: suite for suite in (
           run_arm64),
     Suite("debian13", "full", "./quickstart and ./tests/run in a fresh Debian 13", ("debian13",),
           run_debian13),
+    Suite("packages", "full", "the Debian packages on fresh hosts with systemd", ("packages",),
+          run_packages),
     Suite("clang", "full", "a clang build, its unit tests, clang-tidy on the whole tree",
           ("clang", "lint"), run_clang),
     Suite("options", "full", "release builds; builds without the optional parts", ("clang",),

@@ -1,0 +1,362 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""The Debian packages as a user meets them: built from a clone of this repository's HEAD, and
+installed on two fresh hosts that run systemd.
+
+The steps follow docs/install.md and docs/migration.md. Each continues where the one before has left
+the hosts, so the first failure ends the run. Needs root.
+"""
+
+import argparse
+import contextlib
+import os
+import re
+import shutil
+import sys
+import tempfile
+import time
+
+import containers
+import vsrun
+
+TREE = os.path.dirname(os.path.dirname(containers.HERE))
+ADDRESSES = {"alpha": "10.77.0.1", "beta": "10.77.0.2"}
+STACK = "pacemaker pacemaker-cli-utils pcs crmsh sbd corosync-qdevice"
+PREFIX = "/opt/coronet"
+APT = "apt-get -y -q --no-install-recommends -o Dpkg::Options::=--force-confold"
+
+# The hosts have no network, so /srv/packages is an archive with our packages and all that they and
+# the cluster software need.
+BUILD = f"""
+printf '#!/bin/sh\\nexit 101\\n' | install /dev/stdin /usr/sbin/policy-rc.d
+apt-get -q update
+{APT} install build-essential ccache git lintian
+git config --global safe.directory '*'
+rm -rf /build
+git clone -q file:///srv/coronet.git /build/coronet
+cd /build/coronet
+{APT} build-dep ./
+export PATH="/usr/lib/ccache:$PATH"
+dpkg-buildpackage --no-sign
+git status --porcelain | sed 's/^/not ignored: /'
+cp ../coronet*.deb /srv/packages
+"""
+LINTIAN = "lintian --fail-on error,warning /build/coronet_*.changes"
+# With the flags of the package build, so that ccache has most objects.
+INSTALL_FROM_SOURCE = f"""
+cd /build/coronet
+export PATH="/usr/lib/ccache:$PATH"
+eval "$(DEB_BUILD_MAINT_OPTIONS=hardening=+all dpkg-buildflags --export=sh)"
+rm -rf out/debian {PREFIX}
+meson setup out/debian --prefix={PREFIX} --buildtype=plain -Dtests=disabled -Dperf=disabled
+meson install -C out/debian
+cd /
+rm -rf /build/coronet
+mv {PREFIX}/* /srv/prefix
+"""
+DOWNLOAD = f"""
+apt-get -q update
+{APT} --download-only install /srv/packages/coronet*.deb
+{APT} --download-only install corosync corosync-qnetd logrotate {STACK}
+cp /var/cache/apt/archives/*.deb /srv/packages
+"""
+INDEX = "cd /srv/packages; dpkg-scanpackages . >Packages"
+USE_ARCHIVE = """
+rm -f /etc/apt/sources.list.d/*
+echo 'deb [trusted=yes] file:/srv/packages ./' >/etc/apt/sources.list
+apt-get -q update
+"""
+DEVICE = "\\n".join(("device {", "model: net", "votes: 1", "net {", f"host: {ADDRESSES['beta']}",
+                     "algorithm: ffsplit", "tls: off", "}", "}"))
+# What must survive a swap: these files as they are, and a ring id.
+KEPT = "md5sum /etc/corosync/corosync.conf /etc/corosync/authkey /var/lib/corosync/witness; " \
+       "ls /var/lib/corosync/ringid_*"
+DANGLING = "find /etc/systemd /etc/ld.so.conf.d /usr/local /usr/lib/systemd /usr/sbin /usr/bin " \
+           "/var/lib -xtype l -name 'coro*' -o -xtype l -lname '*coro*'"
+
+
+def expect(got, wanted, what):
+    """Fails the step unless the two are equal."""
+    if got != wanted:
+        raise vsrun.Failed(f"{what}: {got!r}, expected {wanted!r}")
+
+
+def daemon_pid(host):
+    """The process of coronetd.service; "0" if it does not run."""
+    return host.run("systemctl show -P MainPID coronetd")
+
+
+def wait_for_ring(*hosts):
+    """Waits until Corosync's tool, or ours under its name, shows both nodes."""
+    for host in hosts:
+        host.wait_for("{ corosync-quorumtool -s || coronet status; } 2>&1 | "
+                      "grep -Eq '^(Nodes|members): +2'")
+
+
+def check_daemon(host, name, running=True):
+    """This daemon (None: neither) starts with the host, and the libraries are its own."""
+    enabled = host.run("ls /etc/systemd/system/multi-user.target.wants")
+    expect(re.findall(r"^(corosync|coronetd)\.service$", enabled, re.M), [name] if name else [],
+           "enabled units")
+    expect(host.run(DANGLING), "", "dangling links")
+    if name is None:
+        return
+    if running:
+        expect(host.run(f"basename $(readlink /proc/$(systemctl show -P MainPID {name})/exe)"),
+               name, "the running daemon")
+    library = host.run("ldconfig -p | grep -m 1 libcpg.so.4")
+    expect("/coronet/" in library, name == "coronetd", f"libcpg is Coronet's ({library})")
+
+
+def check_resource(host):
+    """Pacemaker, which a swap stops, starts and runs the resource."""
+    host.run("systemctl start pacemaker")
+    host.wait_for(f"crm_resource --locate -r dummy | grep -q 'running on: {host.name}'")
+    for command in ("pcs status", "crm status"):
+        text = host.run(command)
+        if not re.search(rf"dummy\b.*Started {host.name}", text):
+            raise vsrun.Failed(f"{command} does not show the resource:\n{text}")
+
+
+class Trial:
+    """The steps, for one release of Debian."""
+
+    def __init__(self, cache, release, cleanup):
+        self.release, self.cleanup = release, cleanup
+        self.home = os.path.join(cache, release)
+        os.makedirs(self.home, exist_ok=True)
+        self.folder = cleanup.enter_context(tempfile.TemporaryDirectory(dir=self.home))
+        self.base, self.builder = (containers.Root(f"{self.home}/{n}") for n in ("base", "build"))
+        self.binds = [f"{self.home}/packages:/srv/packages", f"{self.home}/prefix:{PREFIX}"]
+        self.alpha = self.beta = self.kept = None
+
+    def build(self):
+        """dpkg-buildpackage and lintian; then `meson install`, after which the clone is deleted."""
+        if not os.path.isdir(self.base.path):
+            containers.call([f"{containers.HERE}/debian_root.sh", self.release, self.base.path])
+        if not os.path.isdir(self.builder.path):
+            containers.call(["cp", "-a", self.base.path, self.builder.path])
+        for name in ("packages", "prefix"):
+            shutil.rmtree(f"{self.home}/{name}", ignore_errors=True)
+            os.mkdir(f"{self.home}/{name}")
+        origin = f"{self.folder}/coronet.git"
+        containers.call(["git", "clone", "-q", "--bare", "--depth=1", f"file://{TREE}", origin])
+        log = self.builder.run(BUILD, f"{origin}:/srv/coronet.git", self.binds[0])
+        expect(re.findall(r"^not ignored: .*|^.*:\d+: warning: .*", log, re.M), [], "the build")
+        self.builder.run(LINTIAN)
+        self.builder.run(INSTALL_FROM_SOURCE, f"{self.home}/prefix:/srv/prefix")
+        self.base.run(DOWNLOAD, self.binds[0])
+        self.builder.run(INDEX, self.binds[0])
+
+    def install(self):
+        """Installing starts nothing, and brings neither Corosync nor DPDK."""
+        for name in ADDRESSES:
+            host = containers.Host(name, self.base, self.folder, self.binds)
+            self.cleanup.callback(host.close)
+            setattr(self, name, host)
+            host.wait_for_boot()
+            host.run(f"{USE_ARCHIVE}{APT} install coronet")
+            expect(daemon_pid(host), "0", "coronetd's process")
+            expect(host.run("dpkg -l | grep -E 'corosync|librte' || true"), "", "packages")
+            check_daemon(host, None)
+        containers.connect({getattr(self, name): address for name, address in ADDRESSES.items()})
+
+    def first_ring(self):
+        """`coronet init` and a start."""
+        self.alpha.run("coronet init " + " ".join(f"{n}={a}" for n, a in ADDRESSES.items()))
+        files = self.alpha.run("tar -C /etc/corosync -c corosync.conf authkey | base64")
+        self.beta.run(f"echo '{files}' | base64 -d | tar -C /etc/corosync -x")
+        for host in (self.alpha, self.beta):
+            host.run("systemctl enable --now coronetd")
+        wait_for_ring(self.alpha, self.beta)
+        self.alpha.wait_for("coronet status | grep -q '^quorum: yes'")
+        self.kept = self.alpha.run(f"echo state >/var/lib/corosync/witness; {KEPT}")
+
+    def serve(self):
+        """The unit of `coronet serve` can read the daemon's status."""
+        self.beta.run("systemctl enable --now coronet-serve")
+        self.beta.wait_for("""bash -c 'exec 3<>/dev/tcp/127.0.0.1/9405
+            printf "GET /metrics HTTP/1.0\\r\\n\\r\\n" >&3; grep -q "^coronet_quorate.* 1$" <&3'""")
+
+    def prefix(self):
+        """What `meson install` has left joins the ring."""
+        self.beta.run(f"systemctl stop coronetd; systemd-run -u prefix {PREFIX}/sbin/coronetd -f")
+        self.beta.wait_for(f"{PREFIX}/bin/coronet status | grep -q '^members: 2'")
+        maps = self.beta.run("cat /proc/$(systemctl show -P MainPID prefix)/maps")
+        expect(set(re.findall(r" (/\w+)/\S*coronet\S*\.so", maps)), {"/opt"}, "its engines")
+        self.beta.run("systemctl stop prefix; systemctl start coronetd")
+
+    def modules(self):
+        """The transports load, and the example builds with the development files."""
+        expect(self.beta.run("coronetd -v | grep -E '^transport (dpdk|rdma): yes' || true"), "",
+               "transports without their packages")
+        self.beta.run(f"{APT} install coronet-dpdk coronet-rdma coronet-dev")
+        expect(self.beta.run("coronetd -v | grep -cE '^transport (dpdk|rdma): yes'"), "2",
+               "transports with their packages")
+        self.builder.run("""cd /tmp; for name in coronet coronet-dev; do
+                dpkg -x /srv/packages/${name}_*.deb .
+            done
+            export PKG_CONFIG_PATH=$(echo /tmp/usr/lib/*/coronet/pkgconfig)
+            cc usr/share/doc/coronet/examples/hello_cpg.c \
+                $(pkg-config --define-variable=prefix=/tmp/usr --cflags --libs libcpg)""",
+                         self.binds[0])
+
+    def pacemaker(self):
+        """The cluster software installs and runs without Corosync."""
+        host = self.alpha
+        host.run(f"{APT} install coronet-corosync logrotate {STACK}")
+        host.run("systemctl disable sbd; systemctl restart coronetd")
+        expect(host.holds("dpkg -s corosync"), False, "Corosync is installed")
+        check_daemon(host, "coronetd")
+        wait_for_ring(host)
+        host.run("systemctl start pacemaker")
+        host.wait_for("crm_mon -1 | grep -q 'Current DC: alpha'")
+        host.run("pcs property set stonith-enabled=false startup-fencing=false")
+        host.run("pcs resource create dummy ocf:pacemaker:Dummy")
+        check_resource(host)
+        host.run("""pcs quorum status; pcs status corosync; crm corosync status
+            corosync -v | grep -q "version '3"; pgrep -x corosync
+            pcs cluster stop --force; test "$(systemctl is-active coronetd)" = inactive
+            pcs cluster start; systemctl is-active coronetd""")
+        check_resource(host)
+        expect("apt-get install corosync" in host.run("! coronet disable"), True, "a refusal")
+
+    def sbd(self):
+        """sbd watches the ring and Pacemaker. It gets no watchdog, and a container cannot reset
+        the machine."""
+        self.alpha.run("""systemctl stop coronetd
+            printf 'SBD_WATCHDOG_DEV=/dev/null\\nSBD_MOVE_TO_ROOT_CGROUP=no\\n' >>/etc/default/sbd
+            echo SBD_WATCHDOG_TIMEOUT=300 >>/etc/default/sbd
+            systemctl enable sbd""")
+        check_resource(self.alpha)
+        for servant in ("cluster", "pcmk"):
+            self.alpha.wait_for(f"journalctl -t sbd | grep -q 'Servant {servant} is healthy'")
+        self.alpha.run("systemctl stop pacemaker coronetd; systemctl disable sbd")
+
+    def quorum_device(self):
+        """corosync-qdevice gets a vote from corosync-qnetd."""
+        conf = "/etc/corosync/corosync.conf"
+        self.beta.run(f"{APT} install corosync-qnetd")
+        for host in (self.alpha, self.beta):
+            host.run(f"sed -i.kept -e /two_node/d -e 's/provider:.*/&\\n{DEVICE}/' {conf}")
+        self.beta.run("systemctl stop coronetd")
+        self.alpha.run("systemctl reset-failed; systemctl start corosync-qdevice")
+        self.alpha.wait_for("corosync-quorumtool -s | grep -q '^Flags: *Quorate Qdevice'")
+        self.alpha.run("systemctl stop coronetd; systemctl disable corosync-qdevice")
+        for host in (self.alpha, self.beta):
+            host.run(f"mv {conf}.kept {conf}; systemctl start coronetd")
+        check_resource(self.alpha)
+
+    def upgrade(self):
+        """An upgrade of our packages restarts nothing."""
+        pids = "systemctl show -P MainPID coronetd pacemaker"
+        before = self.alpha.run(pids)
+        said = self.alpha.run(f"{APT} reinstall coronet coronet-corosync")
+        expect(self.alpha.run(pids), before, "the processes")
+        expect("systemctl restart coronetd" in said, True, "apt says what to do")
+        check_daemon(self.alpha, "coronetd")
+
+    def swap(self, words, daemon):
+        """Runs apt on alpha, which must then be in the ring with this daemon and all its files."""
+        self.alpha.run(f"{APT} {words}")
+        check_daemon(self.alpha, daemon)
+        expect(self.alpha.run(KEPT), self.kept, f"configuration, key and state after {words}")
+        self.alpha.run("test -d /var/log/corosync; logrotate --debug /etc/logrotate.conf")
+        wait_for_ring(self.alpha)
+
+    def back_to_corosync(self):
+        """Corosync takes over, and a purge of coronet-corosync leaves it alone."""
+        self.swap("install corosync", "corosync")
+        self.swap("purge coronet-corosync", "corosync")
+        check_resource(self.alpha)
+
+    def from_corosync(self):
+        """Coronet takes over, and a purge of Corosync, later or at once, leaves it alone."""
+        self.swap("install coronet-corosync", "coronetd")
+        self.swap("install corosync", "corosync")
+        self.swap("install coronet-corosync", "coronetd")
+        self.swap("purge corosync", "coronetd")
+        self.alpha.run("systemctl restart coronetd")
+        self.swap("install corosync", "corosync")
+        self.swap("install --purge coronet-corosync", "coronetd")
+        check_resource(self.alpha)
+
+    def leave(self):
+        """All our packages go at once."""
+        self.swap("install corosync", "corosync")
+        self.swap("install coronet-corosync", "coronetd")
+        self.swap("install --purge corosync coronet-", "corosync")
+        expect(self.alpha.run("dpkg-divert --list 'coro*'; find /var/lib -name 'coronet*'"), "",
+               "what is left")
+        check_resource(self.alpha)
+
+    def beside_corosync(self):
+        """With `coronet enable`, Corosync's upgrade leaves coronetd running."""
+        host = self.beta
+        host.run(f"{APT} install corosync")
+        check_daemon(host, "corosync")
+        host.run("systemctl stop corosync; coronet enable; systemctl start coronetd")
+        before = daemon_pid(host)
+        host.run(f"{APT} reinstall corosync")
+        expect(daemon_pid(host), before, "coronetd's process")
+        host.run("systemctl restart coronetd")
+        check_daemon(host, "coronetd")
+        for package, daemon in (("coronet-corosync", "coronetd"), ("corosync", "corosync")):
+            host.run(f"{APT} install {package}")
+            check_daemon(host, daemon)
+        host.run("systemctl stop corosync; coronet enable; systemctl start coronetd")
+        host.run(f"{APT} remove coronet")
+        check_daemon(host, "corosync", running=False)
+
+    def disabled(self):
+        """A swap neither enables nor starts a daemon that is disabled."""
+        host = self.beta
+        host.run("systemctl disable corosync")
+        for package in ("coronet-corosync", "corosync"):
+            host.run(f"{APT} install {package}")
+            check_daemon(host, None)
+            expect(host.holds("pgrep -x 'corosync|coronetd'"), False, "a daemon runs")
+        host.run(f"{APT} install coronet-corosync; systemctl enable --now corosync")
+        check_daemon(host, "coronetd")
+        host.run(f"{APT} remove coronet-corosync")
+        expect(host.run("systemctl is-enabled coronetd"), "enabled", "without coronet-corosync")
+        host.run(f"{APT} remove coronet")
+        check_daemon(host, None)
+
+    def pcs_setup(self):
+        """pcs sets up a cluster of its own making."""
+        self.alpha.run(f"""{APT} install coronet-corosync
+            echo hacluster:secret | chpasswd
+            systemctl start pcsd""")
+        self.alpha.wait_for(f"pcs host auth alpha addr={ADDRESSES['alpha']} -u hacluster -p secret")
+        self.alpha.run(f"pcs cluster setup fresh alpha addr={ADDRESSES['alpha']} --force --start")
+        self.alpha.wait_for("pcs status | grep -q 'Online:.* alpha'")
+        self.alpha.run("coronet status")
+
+    STEPS = (build, install, first_ring, serve, prefix, modules, pacemaker, sbd, quorum_device,
+             upgrade, back_to_corosync, from_corosync, leave, beside_corosync, disabled, pcs_setup)
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("cache", help="keeps the roots and the packages between runs")
+    parser.add_argument("release", choices=("bookworm", "trixie"))
+    parser.add_argument("--no-build", action="store_true", help="use the last run's packages")
+    args = parser.parse_args()
+    containers.enter()
+    with contextlib.ExitStack() as cleanup:
+        trial = Trial(os.path.abspath(args.cache), args.release, cleanup)
+        for step in Trial.STEPS[args.no_build:]:
+            started = time.monotonic()
+            try:
+                step(trial)
+            except vsrun.Failed as e:
+                print(f"FAILED  {step.__name__}: {e}")
+                return 1
+            print(f"ok      {step.__name__} ({time.monotonic() - started:.0f} s): {step.__doc__}",
+                  flush=True)
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -36,8 +36,7 @@ def check_events(page, server):
 
 
 def faults(args):
-    with served.cluster(args, 5, transport=Knet(links=2)) as run, \
-            Server(args.build, run.cluster.nodes[1].run_dir) as server:
+    with served.cluster(args, 5) as run, Server(args.build, run.cluster.nodes[1].run_dir) as server:
         run.up()
         for node in (1, 2, 3):
             run.client(node, "--rate", 1000 // node)
@@ -49,7 +48,7 @@ def faults(args):
                                "the timeline does not grow")
             screenshots(args, page, "healthy")
             run.cluster.kill(5)
-            page.wait_text('#ring .absent[data-node="5"]', "node5")
+            page.wait_text('#ring .absent[data-node="5"]', "died")
             page.wait_text("#changes li", "node5 failed")
             run.cluster.cut(4, 2)
             page.wait_text('#matrix .broken[data-from="4"][data-to="2"]', "broken")
@@ -82,6 +81,17 @@ def names(args):
             check_events(page, server)
 
 
+def links(args):
+    with served.cluster(args, transport=Knet(links=2)) as run:
+        run.up()
+        with Server(args.build, run.cluster.nodes[1].run_dir) as server, Page(server.url) as page:
+            page.wait_text('#nodes [data-node="2"] .good[title="link 1"]', "standby")
+            run.cluster.silence(2, 0)
+            page.wait_text('#nodes [data-node="2"] .bad[title="link 0"]', "down")
+            screenshots(args, page, "links")
+            check_events(page, server)
+
+
 def size(nodes):
     def part(args):
         with served.cluster(args, nodes) as run:
@@ -100,4 +110,5 @@ def size(nodes):
 if __name__ == "__main__":
     os.umask(0o022)
     vsrun.parts(vsrun.arguments(__doc__),
-                [("faults", faults), ("names", names), size(1), size(12), size(32)])
+                [("faults", faults), ("names", names), ("links", links),
+                 size(1), size(12), size(32)])

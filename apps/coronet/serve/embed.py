@@ -36,13 +36,7 @@ def file_table(files: list[Path]) -> Iterator[str]:
 def help_table(reference: str) -> Iterator[str]:
     """The lines that define cn_embedded_help."""
     yield "const struct cn_embedded_help cn_embedded_help[] = {"
-    whole = ""
     for name, meaning in ROW.findall(reference):
-        # A help text stands alone, so one that continues an earlier row repeats that row.
-        if meaning.startswith("of these"):
-            meaning = f"{whole}; {meaning}"
-        else:
-            whole = meaning
         pattern = name.replace(".N.", ".[0-9].")
         text = json.dumps(f"{name}: {meaning.replace('`', '')}.", ensure_ascii=False)
         yield f'\t{{"{pattern}", {text}}},'

@@ -34,13 +34,14 @@ static void close_inherited(void)
 /** Takes the daemon's next message, if one waits. @return false: none, or none of this build */
 static bool receive(struct cn_watcher_msg *ret)
 {
-	struct cn_watcher_msg m;
+	static struct cn_watcher_msg m;
+	ssize_t len = recv(STDIN_FILENO, &m, sizeof m, MSG_DONTWAIT | MSG_TRUNC);
 
-	if (recv(STDIN_FILENO, &m, sizeof m, MSG_DONTWAIT | MSG_TRUNC) != (ssize_t)sizeof m ||
-		m.n_peers > CN_NODES_MAX) {
+	if (m.n_peers > CN_ARRAY_LEN(m.peers) || len != (ssize_t)CN_WATCHER_MSG_LEN(m.n_peers) ||
+		m.notice_len > sizeof m.notice) {
 		return false;
 	}
-	*ret = m;
+	memcpy(ret, &m, (size_t)len);
 	return true;
 }
 
@@ -90,26 +91,34 @@ static uint32_t scope_of(const struct sockaddr_in6 *local)
 }
 
 /** As in the transport, the zone of a link-local address may be missing or outdated. */
-static void set_scopes(struct cn_watcher_msg *m)
+static void set_scopes(struct cn_watcher_msg *m, uint32_t link)
 {
-	if (m->local.sa.sa_family != AF_INET6 || !IN6_IS_ADDR_LINKLOCAL(&m->local.in6.sin6_addr)) {
+	union cn_conf_sockaddr *local = &m->local[link];
+
+	if (local->sa.sa_family != AF_INET6 || !IN6_IS_ADDR_LINKLOCAL(&local->in6.sin6_addr)) {
 		return;
 	}
-	m->local.in6.sin6_scope_id = scope_of(&m->local.in6);
+	local->in6.sin6_scope_id = scope_of(&local->in6);
 	for (uint32_t i = 0; i < m->n_peers; i++) {
-		m->peers[i].in6.sin6_scope_id = m->local.in6.sin6_scope_id;
+		if (m->peers[i].link == link) {
+			m->peers[i].addr.in6.sin6_scope_id = local->in6.sin6_scope_id;
+		}
 	}
 }
 
 /**
- * Sends the notice to every peer. Errors are ignored: a peer that gets nothing goes by silence.
+ * Sends the notice on one link. Errors are ignored: a peer that gets nothing goes by silence.
  * The socket is new, because packets for hosts that are off stay charged to the one before.
  */
-static void send_notices(const struct cn_watcher_msg *m)
+static void send_notices(const struct cn_watcher_msg *m, uint32_t link)
 {
-	bool v6 = m->local.sa.sa_family == AF_INET6;
-	socklen_t len = v6 ? sizeof m->local.in6 : sizeof m->local.in;
-	int fd = socket(m->local.sa.sa_family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	const union cn_conf_sockaddr *local = &m->local[link];
+	bool v6 = local->sa.sa_family == AF_INET6;
+	socklen_t len = v6 ? sizeof local->in6 : sizeof local->in;
+	int fd =
+		local->sa.sa_family == AF_UNSPEC
+			? -1
+			: socket(local->sa.sa_family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	int tos = m->dscp << 2;
 
 	if (fd < 0) {
@@ -117,9 +126,11 @@ static void send_notices(const struct cn_watcher_msg *m)
 	}
 	(void)setsockopt(
 		fd, v6 ? IPPROTO_IPV6 : IPPROTO_IP, v6 ? IPV6_TCLASS : IP_TOS, &tos, sizeof tos);
-	if (bind(fd, &m->local.sa, len) == 0) {
-		for (uint32_t i = 0; i < m->n_peers; i++) {
-			(void)!sendto(fd, m->notice, sizeof m->notice, 0, &m->peers[i].sa, len);
+	if (bind(fd, &local->sa, len) == 0) {
+		for (const struct cn_watcher_peer *p = m->peers; p < m->peers + m->n_peers; p++) {
+			if (p->link == link) {
+				(void)!sendto(fd, m->notice, m->notice_len, 0, &p->addr.sa, len);
+			}
 		}
 	}
 	(void)close(fd);
@@ -145,10 +156,14 @@ int main(void)
 	while (receive(&m)) {
 		/* A reload may have come just before the end. */
 	}
-	set_scopes(&m);
+	for (uint32_t link = 0; link < CN_CONF_LINKS; link++) {
+		set_scopes(&m, link);
+	}
 	for (size_t i = 0; i < CN_ARRAY_LEN(pauses_ms); i++) {
 		(void)poll(NULL, 0, pauses_ms[i]);
-		send_notices(&m);
+		for (uint32_t link = 0; link < CN_CONF_LINKS; link++) {
+			send_notices(&m, link);
+		}
 	}
 	return CN_WATCHER_REPORTED;
 }

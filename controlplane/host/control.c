@@ -387,9 +387,10 @@ static void start_watcher(struct cn_control *c)
 	const struct cn_planes *p = &c->planes;
 
 	if (p->detector.incarnation != 0 && c->conf.guest == NULL &&
-		strcmp(p->transport_ops->name, "udp") == 0) {
-		cn_watcher_start(&c->watcher, c->conf.conf, p->detector.incarnation, c->epfd,
-			CN_CONTROL_WATCHER);
+		(strcmp(p->transport_ops->name, "udp") == 0 ||
+			strcmp(p->transport_ops->name, "knet") == 0)) {
+		cn_watcher_start(&c->watcher, c->conf.conf, &c->rekey, p->detector.incarnation,
+			c->epfd, CN_CONTROL_WATCHER);
 	}
 }
 

@@ -84,6 +84,7 @@ struct cn_link_status {
 	X(rx_compressed_bytes, "their bytes as received")                                     \
 	X(rx_decompressed_bytes, "their bytes after decompression")                           \
 	X(rx_drop_auth, "datagrams that no key opens")                                        \
+	X(rx_drop_replay, "replays, and packets of a node that has not yet answered a ping")  \
 	X(rx_drop_malformed, "packets that are too short or have a field outside its range")  \
 	X(rx_drop_node, "packets that name a node or link that is not configured")            \
 	X(rx_drop_source, "packets from an address that is not their sender's")               \

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Fuzz target: the knet endpoint of node 1, which has two links to node 2. The first byte chooses
- * the link mode and whether there is a key. A list of packets from node 2 follows, each behind four
- * bytes: FLAG_*, the milliseconds that pass before it, and its length, low byte first.
+ * the link mode, whether there is a key, and whether node 2 sends trailers. Its packets follow,
+ * each behind four bytes: FLAG_*, the milliseconds that pass before it, and its length, low byte
+ * first.
  *
  * A packet without a valid tag must cause nothing. Frames must be within the core's limits, and
  * what the endpoint sends must fit the interface and open with the key.
@@ -161,6 +162,20 @@ static void receive(struct cn_knet *k, uint8_t flags, const uint8_t *data, uint3
 	free(buf.data);
 }
 
+/** With a key, node 2 is heard only after a pong: a Corosync's, or one with a trailer of zeros. */
+static void prove(struct cn_knet *k, bool has_trailer, cn_ns now)
+{
+	uint8_t pong[CN_KNET_PING_LEN + CN_KNET_TRAILER];
+	uint32_t len = cn_knet_wire_encode(
+		&(struct cn_knet_packet){.type = CN_KNET_PONG, .node = 2}, pong);
+
+	if (has_trailer) {
+		len = cn_knet_wire_add_trailer(pong, len, &(struct cn_knet_trailer){.to = 1});
+	}
+	cn_knet_on_time(k, now);
+	receive(k, FLAG_ECHO, pong, len, now);
+}
+
 static void transmit(struct cn_knet *k, uint8_t flags, const uint8_t *data, uint32_t len, cn_ns now)
 {
 	struct cn_crypto_buf buf = build(flags, data, len, NULL);
@@ -184,6 +199,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	k = k != NULL ? k : open_endpoint();
 	now += CN_SEC(10);
 	configure(k, data[0]);
+	if (keyring.send != NULL) {
+		prove(k, data[0] >= 128, now);
+	}
 	for (size_t at = 1; size - at >= 4;) {
 		const uint8_t *item = data + at;
 		size_t len = CN_MIN((size_t)item[2] | (size_t)item[3] << 8, size - at - 4);

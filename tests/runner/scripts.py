@@ -30,6 +30,7 @@ OTHER_SUITE = {
     "integration/test_replicas.py": "replicas",
     "integration/test_serve_page.py": "browser",
     "integration/test_serve_prometheus.py": "monitoring",
+    "integration/test_security.py": "hostile",
     "integration/test_service.py": "system",
     "integration/test_quickstart.py": "quickstart",
     "vm/test_dlm.py": "vm-drivers",

@@ -150,9 +150,18 @@ static void loses_pings(struct cn_knet_world *w)
 	}
 }
 
+/** With a key, data flows only after a ping and its pong have gone each way. */
+static void await_proofs(struct cn_knet_world *w)
+{
+	if (w->key != NULL) {
+		cn_knet_world_run(w, 4 * w->latency_ns);
+	}
+}
+
 static void loses_probes(struct cn_knet_world *w)
 {
 	drop_everywhere(w, below(w, 2) ? CN_KNET_PROBE : CN_KNET_PROBE_REPLY, UINT32_MAX);
+	await_proofs(w);
 	expect_delivery(w, "K4", CN_SEC(12));
 	expect_links_up(w, "K4", true);
 }
@@ -193,6 +202,7 @@ static void restarts(struct cn_knet_world *w)
 static void narrows(struct cn_knet_world *w)
 {
 	w->path[0][1][below(w, w->n_links)].mtu = 900 + below(w, 600);
+	await_proofs(w);
 	expect_delivery(w, "K6", CN_MS(200));
 	w->path[1][0][0].mtu = 576 + below(w, 300);
 	cn_knet_world_run(w, w->links.mtu_interval_ns + CN_SEC(1));

@@ -55,7 +55,7 @@ int cn_rekey_init(struct cn_rekey *r, const struct cn_conf_key *key)
 	rc = pair_alloc(key, &pair);
 	*r->ring = (struct cn_keyring){.send = pair.data};
 	r->sealer = pair.control;
-	r->session = cn_keyring_session(r->ring);
+	r->epoch = cn_keyring_epoch(r->ring);
 	return rc;
 }
 
@@ -143,7 +143,7 @@ void cn_rekey_served(struct cn_rekey *r, cn_ns now)
 	r->request.key = NULL;
 	r->busy = false;
 	r->phase = ring->phase;
-	r->session = ring->session;
+	r->epoch = ring->epoch;
 	if (ring->generation != r->generation) {
 		r->generation = ring->generation;
 		on_switched(r);

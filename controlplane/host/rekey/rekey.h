@@ -47,7 +47,7 @@ struct cn_rekey {
 	bool busy;
 	enum cn_keyring_phase phase;  /**< of the keyring, as last seen */
 	uint32_t generation;          /**< same */
-	uint64_t session;             /**< same */
+	uint64_t epoch;               /**< same */
 	struct cn_crypto_key *sealer; /**< the control thread's copy of the key that is sent with */
 	struct cn_crypto_key *next;   /**< same, of the installed key */
 	bool has_offer;

@@ -1,5 +1,5 @@
 # The daemon's side of coronet-watch, the process that reports the daemon's end to its peers.
-watcher_deps = [dep_config, dep_core, dep_log]
+watcher_deps = [dep_config, dep_core, dep_knet, dep_log]
 watcher_lib = static_library('watcher', 'watcher.c',
   include_directories: root_inc,
   dependencies: watcher_deps)

@@ -14,6 +14,7 @@
 #include <signal.h>
 #include <spawn.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/wait.h>
@@ -80,31 +81,62 @@ static int spawn(const char *path, int input, pid_t *ret)
 	return -err;
 }
 
-/** @return 0; -errno */
-static int send_settings(const struct cn_watcher *w, const struct cn_conf *conf)
+static void fill_notice(
+	const struct cn_watcher *w, const struct cn_conf *conf, struct cn_watcher_msg *m)
 {
 	struct cn_ended ended = {
 		.nodeid = conf->nodes[conf->local].nodeid, .incarnation = w->incarnation};
-	struct cn_watcher_msg m;
+	struct cn_knet_notice_sender from = {
+		.node = (uint16_t)ended.nodeid, .key = w->keys->sealer, .epoch = w->keys->epoch};
+	uint8_t message[CN_ENDED_LEN];
 
-	memset(&m, 0, sizeof m); /* the padding is sent too */
-	m.daemon = getpid();
-	m.dscp = conf->totem.ip_dscp;
-	cn_ended_encode(&ended, m.notice);
-	m.local = conf->link[0].bind;
-	cn_conf_addr_set_port(&m.local, 0); /* the daemon's port stays free for its successor */
-	for (size_t i = 0; i < conf->n_nodes; i++) {
-		const union cn_conf_sockaddr *peer = &conf->nodes[i].ring[0].sa;
-
-		if (i != conf->local && peer->sa.sa_family != AF_UNSPEC) {
-			m.peers[m.n_peers++] = *peer;
-		}
+	cn_ended_encode(&ended, message);
+	if (cn_conf_is_knet(conf)) {
+		m->notice_len = cn_knet_notice_seal(&from, message, sizeof message, m->notice);
+	} else {
+		memcpy(m->notice, message, sizeof message);
+		m->notice_len = sizeof message;
 	}
-	return send(w->fd, &m, sizeof m, MSG_DONTWAIT | MSG_NOSIGNAL) < 0 ? -errno : 0;
 }
 
-void cn_watcher_start(struct cn_watcher *w, const struct cn_conf *conf, uint64_t incarnation,
-	int epfd, uint32_t tag)
+static void fill_link(const struct cn_conf *conf, uint32_t link, struct cn_watcher_msg *m)
+{
+	m->local[link] = conf->link[link].bind;
+	cn_conf_addr_set_port(&m->local[link], 0); /* the daemon's stays free for its successor */
+	for (size_t i = 0; i < conf->n_nodes; i++) {
+		const union cn_conf_sockaddr *peer = &conf->nodes[i].ring[link].sa;
+
+		if (i != conf->local && peer->sa.sa_family != AF_UNSPEC) {
+			m->peers[m->n_peers++] =
+				(struct cn_watcher_peer){.link = link, .addr = *peer};
+		}
+	}
+}
+
+/** @return 0; -errno */
+static int send_settings(const struct cn_watcher *w, const struct cn_conf *conf)
+{
+	struct cn_watcher_msg *m = calloc(1, sizeof *m);
+	int rc;
+
+	if (m == NULL) {
+		return -ENOMEM;
+	}
+	m->daemon = getpid();
+	m->dscp = conf->totem.ip_dscp;
+	fill_notice(w, conf, m);
+	for (uint32_t link = 0; link < (cn_conf_is_knet(conf) ? CN_CONF_LINKS : 1); link++) {
+		fill_link(conf, link, m);
+	}
+	rc = send(w->fd, m, CN_WATCHER_MSG_LEN(m->n_peers), MSG_DONTWAIT | MSG_NOSIGNAL) < 0
+		     ? -errno
+		     : 0;
+	free(m);
+	return rc;
+}
+
+void cn_watcher_start(struct cn_watcher *w, const struct cn_conf *conf, const struct cn_rekey *keys,
+	uint64_t incarnation, int epfd, uint32_t tag)
 {
 	struct epoll_event ev = {.events = EPOLLRDHUP, .data.u32 = tag};
 	char path[PATH_MAX] = "/proc/self/exe";
@@ -115,7 +147,7 @@ void cn_watcher_start(struct cn_watcher *w, const struct cn_conf *conf, uint64_t
 	if (rc == 0 && socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, fds) != 0) {
 		rc = -errno;
 	} else if (rc == 0) {
-		*w = (struct cn_watcher){.fd = fds[0], .incarnation = incarnation};
+		*w = (struct cn_watcher){.fd = fds[0], .incarnation = incarnation, .keys = keys};
 		rc = epoll_ctl(epfd, EPOLL_CTL_ADD, w->fd, &ev) == 0 ? send_settings(w, conf)
 								     : -errno;
 		rc = rc == 0 ? spawn(path, fds[1], &w->pid) : rc;

@@ -8,6 +8,7 @@
 #define CN_WATCHER_H
 
 #include "controlplane/config/conf.h"
+#include "controlplane/host/rekey/rekey.h"
 
 #include <sys/types.h>
 
@@ -16,20 +17,22 @@ struct cn_watcher {
 	pid_t pid;
 	int fd; /**< its socket; hangs up when it ends */
 	uint64_t incarnation;
+	const struct cn_rekey *keys;
 };
 
 /**
  * Starts the process.
  *
  * @param w           zeroed; stays so on failure
+ * @param keys        outlive it
  * @param incarnation the failure detector's
  * @param epfd        epoll instance that reports `tag` when cn_watcher_lost() is due
  * @role control, at start
  */
-void cn_watcher_start(struct cn_watcher *w, const struct cn_conf *conf, uint64_t incarnation,
-	int epfd, uint32_t tag);
+void cn_watcher_start(struct cn_watcher *w, const struct cn_conf *conf, const struct cn_rekey *keys,
+	uint64_t incarnation, int epfd, uint32_t tag);
 
-/** Passes the nodes of a new configuration on, if there is a watcher. Never waits. @role control */
+/** Passes new nodes or a new key's notice on, if there is a watcher. Never waits. @role control */
 void cn_watcher_reconf(struct cn_watcher *w, const struct cn_conf *conf);
 
 /** The process has ended before the daemon: reaps it and logs why. @role control */

@@ -8,18 +8,29 @@
 
 #include "controlplane/config/conf.h"
 #include "dataplane/detector/heartbeat.h"
+#include "dataplane/transport/knet/notice.h"
 
 /** The program's name. It lies in the daemon's directory. */
 #define CN_WATCHER_NAME "coronet-watch"
 
+/** Only the first n_peers entries of `peers` travel. */
 struct cn_watcher_msg {
 	int32_t daemon; /**< process id of the watcher's parent */
 	uint8_t dscp;
-	uint8_t notice[CN_ENDED_LEN]; /**< the datagram to be sent */
-	union cn_conf_sockaddr local; /**< the node's address, with port 0 */
+	uint32_t notice_len;
+	uint8_t notice[CN_ENDED_LEN + CN_KNET_NOTICE_OVERHEAD]; /**< the datagram to be sent */
+	/** The node's address on each link, with port 0; AF_UNSPEC: the link is not used. */
+	union cn_conf_sockaddr local[CN_CONF_LINKS];
 	uint32_t n_peers;
-	union cn_conf_sockaddr peers[CN_NODES_MAX]; /**< [n_peers] with their ports */
+	struct cn_watcher_peer {
+		uint32_t link;
+		union cn_conf_sockaddr addr; /**< with its port */
+	} peers[CN_NODES_MAX * CN_CONF_LINKS];
 };
+
+/** Length of a message with n peers [bytes]. */
+#define CN_WATCHER_MSG_LEN(n) \
+	(offsetof(struct cn_watcher_msg, peers) + (size_t)(n) * sizeof(struct cn_watcher_peer))
 
 /** Exit status of the watcher. */
 enum cn_watcher_exit {

@@ -62,12 +62,12 @@ struct cn_crypto_key *cn_keyring_retire(struct cn_keyring *ring)
 	return retired;
 }
 
-uint64_t cn_keyring_session(struct cn_keyring *ring)
+uint64_t cn_keyring_epoch(struct cn_keyring *ring)
 {
-	if (ring->session == 0 && ring->send != NULL) {
-		ring->session = cn_crypto_random(ring->send) | 1;
+	if (ring->epoch == 0 && ring->send != NULL) {
+		ring->epoch = cn_crypto_random(ring->send) | 1;
 	}
-	return ring->session;
+	return ring->epoch;
 }
 
 void cn_keyring_serve(struct cn_keyring_request *request)
@@ -85,6 +85,6 @@ void cn_keyring_serve(struct cn_keyring_request *request)
 		request->key = cn_keyring_retire(request->ring);
 		break;
 	}
-	(void)cn_keyring_session(request->ring); /* so that the copy has it */
+	(void)cn_keyring_epoch(request->ring); /* so that the copy has it */
 	request->after = *request->ring;
 }

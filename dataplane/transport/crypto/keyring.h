@@ -25,7 +25,7 @@ struct cn_keyring {
 	struct cn_crypto_key *other;
 	enum cn_keyring_phase phase;
 	uint32_t generation; /**< rises when `send` changes, and with it the overhead */
-	uint64_t session;    /**< see cn_keyring_session(); 0: not drawn yet */
+	uint64_t epoch;      /**< see cn_keyring_epoch(); 0: not drawn yet */
 };
 
 /** What the control thread asks of a keyring. */
@@ -77,7 +77,7 @@ CN_MUST_CHECK struct cn_crypto_key *cn_keyring_retire(struct cn_keyring *ring);
  * @return the random number by which replay protection tells this run of the node from all others;
  * 0 until the node first sends with a key. @role owner
  */
-uint64_t cn_keyring_session(struct cn_keyring *ring);
+uint64_t cn_keyring_epoch(struct cn_keyring *ring);
 
 /** Takes the step of a request, and fills in the results. @role owner */
 void cn_keyring_serve(struct cn_keyring_request *request);

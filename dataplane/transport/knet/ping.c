@@ -11,6 +11,8 @@
 #define RETRY_INTERVAL CN_US(50)
 /** A failed search is repeated after so long, whatever the interval between searches. */
 #define SEARCH_RETRY CN_SEC(5)
+/** Replays cause no more pings to a node than one in this time. */
+#define CHALLENGE_INTERVAL CN_MS(10)
 
 /** libknet pings up to 200 ms later than its interval says; this allows for as much again. */
 #define LIBKNET_PING_DELAY CN_MS(400)
@@ -101,7 +103,15 @@ static void send_ping(struct cn_knet *k, struct cn_knet_peer *p, uint32_t link,
 	struct cn_knet_packet packet = {
 		.type = CN_KNET_PING, .node = (uint16_t)k->me, .link = (uint8_t)link, .ping = ping};
 
-	memcpy(packet.ping.echo, &now, sizeof now);
+	if (p->replay.nonce == 0 && k->keyring->send != NULL) {
+		p->replay.nonce = cn_crypto_random(k->keyring->send);
+	}
+	packet.has_trailer = true; /* libknet answers without it, and so tells what it is */
+	memcpy(packet.ping.echo + CN_REPLAY_CLOCK_AT, &now, sizeof now);
+	if (k->keyring->send != NULL) {
+		memcpy(packet.ping.echo + CN_REPLAY_NONCE_AT, &p->replay.nonce,
+			sizeof p->replay.nonce);
+	}
 	cn_knet_send_single(k, p, link, &packet, NULL, 0);
 }
 
@@ -117,6 +127,14 @@ static void send_periodic(struct cn_knet *k, struct cn_knet_peer *p, uint32_t li
 	if (!p->greeted) {
 		ping.seq = 0;
 		send_ping(k, p, link, ping, now);
+	}
+}
+
+void cn_knet_ping_challenge(struct cn_knet *k, struct cn_knet_peer *p, uint32_t link, cn_ns now)
+{
+	if (now >= p->challenge_at && (p->links.configured >> link & 1) != 0) {
+		p->challenge_at = now + CHALLENGE_INTERVAL;
+		send_periodic(k, p, link, now);
 	}
 }
 
@@ -183,6 +201,7 @@ static void send_round(struct cn_knet *k, struct cn_knet_peer *p, uint32_t link)
 	struct cn_knet_packet packet = {.type = CN_KNET_PROBE,
 		.node = (uint16_t)k->me,
 		.link = (uint8_t)link,
+		.has_trailer = true, /* to libknet it is filler */
 		.probe_id = m->id};
 
 	cn_knet_send_single(k, p, link, &packet, NULL,
@@ -236,15 +255,21 @@ void cn_knet_path_check(struct cn_knet *k, uint32_t node)
 	}
 }
 
+void cn_knet_ping_answer(
+	struct cn_knet *k, struct cn_knet_peer *p, const struct cn_knet_packet *packet)
+{
+	struct cn_knet_packet answer = *packet; /* with a trailer if the question has one */
+
+	answer.type = packet->type == CN_KNET_PING ? CN_KNET_PONG : CN_KNET_PROBE_REPLY;
+	answer.node = (uint16_t)k->me;
+	cn_knet_send_single(k, p, packet->link, &answer, NULL, 0);
+}
+
 void cn_knet_ping_receive(
 	struct cn_knet *k, struct cn_knet_peer *p, const struct cn_knet_packet *packet, cn_ns now)
 {
 	if (packet->type == CN_KNET_PING || packet->type == CN_KNET_PROBE) {
-		struct cn_knet_packet answer = *packet;
-
-		answer.type = packet->type == CN_KNET_PING ? CN_KNET_PONG : CN_KNET_PROBE_REPLY;
-		answer.node = (uint16_t)k->me;
-		cn_knet_send_single(k, p, packet->link, &answer, NULL, 0);
+		cn_knet_ping_answer(k, p, packet);
 	}
 	if (packet->type == CN_KNET_PING) {
 		on_ping(p, packet, now);

@@ -22,9 +22,8 @@ static uint32_t links_at(const struct cn_knet_peer *p, const struct cn_addr *fro
 }
 
 /** Only its source address tells whose key is wrong. */
-static void count_bad_key(struct cn_knet *k, const struct cn_knet_in *in)
+static void blame_key(struct cn_knet *k, const struct cn_knet_in *in)
 {
-	k->stats.rx_drop_auth++;
 	for (uint32_t i = 0; i < k->n_peers; i++) {
 		struct cn_knet_path *path = &k->order[i]->path[in->link];
 
@@ -58,13 +57,16 @@ static struct cn_knet_peer *admit(
 	struct cn_knet_peer *p;
 
 	if (!cn_keyring_open(k->keyring, &buf)) {
-		count_bad_key(k, in);
+		k->stats.rx_drop_auth++;
+		blame_key(k, in);
 		return NULL;
 	}
 	k->stats.rx_opened += buf.len != in->len;
-	/* Replay protection: its trailer is checked and removed here. */
 	if (cn_knet_wire_decode(buf.data, buf.len, ret) != CN_OK) {
 		k->stats.rx_drop_malformed++;
+		if (buf.len == in->len) {
+			blame_key(k, in); /* this node has none, and the sender may have one */
+		}
 		return NULL;
 	}
 	ret->link = ret->type == CN_KNET_DATA ? in->link : ret->link;
@@ -83,6 +85,52 @@ static struct cn_knet_peer *admit(
 	c->rx_packets++;
 	c->rx_bytes += buf.len;
 	return p;
+}
+
+/** A node that lives is heard several times within this: its pings, and its pongs to ours. */
+static cn_ns silence_limit(const struct cn_knet *k, uint32_t link)
+{
+	const struct cn_link_conf *l = &k->conf.link[link];
+
+	return CN_MAX(2 * CN_MAX(l->ping_timeout_ns, l->ping_interval_ns), CN_REPLAY_AGE);
+}
+
+/**
+ * Applies replay protection. While encryption is being turned on or off, clear packets pass anyway;
+ * then it only learns the epochs.
+ *
+ * @return false: dropped and counted
+ */
+static bool is_fresh(
+	struct cn_knet *k, struct cn_knet_peer *p, const struct cn_knet_packet *packet, cn_ns now)
+{
+	enum cn_replay_verdict v;
+
+	if (k->keyring->send == NULL) {
+		return true;
+	}
+	v = cn_replay_check(&p->replay, packet, k->me, silence_limit(k, packet->link), now);
+	if (v == CN_REPLAY_ACCEPT) {
+		return true;
+	}
+	if (v == CN_REPLAY_PROVEN) {
+		cn_knet_window_clear(&p->window);
+		p->challenge_at = 0;
+		return true;
+	}
+	/* Before the answer: then we have the node's proof when it starts to send data. */
+	if (v == CN_REPLAY_UNPROVEN || v == CN_REPLAY_ANSWER) {
+		cn_knet_ping_challenge(k, p, packet->link, now);
+	}
+	if (!cn_keyring_authenticates(k->keyring)) {
+		return true;
+	}
+	if (v == CN_REPLAY_ANSWER) {
+		cn_knet_ping_answer(k, p, packet);
+	}
+	k->stats.rx_drop_duplicate += v == CN_REPLAY_DUPLICATE;
+	k->stats.rx_drop_replay += v == CN_REPLAY_STALE || v == CN_REPLAY_UNPROVEN;
+	return false;
 }
 
 /** Filters duplicates and reassembles. @return true if *d is a whole message now, and new */
@@ -173,7 +221,7 @@ uint32_t cn_knet_rx(struct cn_knet *k, const struct cn_knet_in *in, uint32_t n,
 		struct cn_knet_packet packet;
 		struct cn_knet_peer *p = admit(k, &in[i], &packet);
 
-		if (p == NULL) {
+		if (p == NULL || !is_fresh(k, p, &packet, now)) {
 			continue;
 		}
 		if (packet.type != CN_KNET_DATA) {

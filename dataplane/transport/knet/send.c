@@ -23,22 +23,54 @@ struct cut {
 	uint32_t bytes; /**< of their datagrams together, at most */
 };
 
-/**
- * Completes a packet whose header and body are written; it is sealed next.
- *
- * @param to its receiver; NULL: all
- */
-static void finish_packet(struct cn_knet *k, const struct cn_knet_peer *to,
-	const struct cn_knet_packet *packet, struct cn_crypto_buf *buf)
+/** Ends a packet that is to be sealed. @param to as in struct cn_knet_trailer */
+static void add_trailer(struct cn_knet *k, uint32_t to, struct cn_crypto_buf *buf)
+{
+	if (k->keyring->send != NULL) {
+		buf->len = cn_knet_wire_add_trailer(buf->data, buf->len,
+			&(struct cn_knet_trailer){.epoch = cn_keyring_epoch(k->keyring),
+				.counter = ++k->counter,
+				.to = to});
+	}
+}
+
+/** Whether a node gets a frame that is for all. */
+static bool is_receiver(const struct cn_tx *tx, const struct cn_knet_peer *p)
+{
+	return !tx->ring || !p->outside;
+}
+
+/** @return `to` of the trailers of a frame, so that no other node takes a recording of it */
+static uint32_t receivers_of(const struct cn_knet *k, const struct cn_tx *tx)
+{
+	uint32_t set = 0;
+
+	if (tx->to != CN_TO_ALL || k->keyring->send == NULL) {
+		return tx->to;
+	}
+	for (uint32_t i = 0; i < k->n_peers; i++) {
+		const struct cn_knet_peer *p = k->order[i];
+
+		if (is_receiver(tx, p) && p->replay.state == CN_REPLAY_EPOCH) {
+			set |= cn_knet_receiver_bit(p->node);
+		}
+	}
+	return set;
+}
+
+/** Seals packets[n], and describes the datagrams in ret[n]. */
+static void seal(struct cn_knet *k, struct cn_crypto_buf *packets, uint32_t n, struct iovec *ret)
 {
 	struct cn_crypto_key *key = k->keyring->send;
 
-	/* Replay protection: its trailer goes here. */
-	(void)to;
-	(void)packet;
-	if (key != NULL) {
+	for (uint32_t i = 0; key != NULL && i < n; i++) {
 		k->stats.tx_sealed++;
-		k->stats.tx_sealed_overhead += cn_crypto_sealed_len(key, buf->len) - buf->len;
+		k->stats.tx_sealed_overhead +=
+			cn_crypto_sealed_len(key, packets[i].len) - packets[i].len;
+	}
+	cn_crypto_seal(key, packets, n);
+	for (uint32_t i = 0; i < n; i++) {
+		ret[i] = (struct iovec){.iov_base = packets[i].data, .iov_len = packets[i].len};
 	}
 }
 
@@ -85,9 +117,12 @@ void cn_knet_send_single(struct cn_knet *k, struct cn_knet_peer *p, uint32_t lin
 		memset(buf.data + buf.len, 0, len);
 	}
 	buf.len += len;
-	finish_packet(k, p, packet, &buf);
-	cn_crypto_seal(k->keyring->send, &buf, 1);
-	datagram = (struct iovec){.iov_base = buf.data, .iov_len = buf.len};
+	if (packet->has_trailer) {
+		bool to_all = packet->type == CN_KNET_DATA && packet->data.to_all;
+
+		add_trailer(k, to_all ? cn_knet_receiver_bit(p->node) : p->node, &buf);
+	}
+	seal(k, &buf, 1, &datagram);
 	k->driver.send(k->driver.env, &out, 1);
 	count_sent(k, c, &datagram, &out);
 	c->tx_errors += out.n;
@@ -110,6 +145,7 @@ void cn_knet_send_kept(struct cn_knet *k, struct cn_knet_peer *p, cn_ns since)
 		if (m->len != 0 && m->at >= since && (m->to == p->node || m->to == CN_TO_ALL)) {
 			struct cn_knet_packet packet = data_packet(k, m->seq, m->to);
 
+			packet.has_trailer = p->replay.state == CN_REPLAY_EPOCH;
 			cn_knet_send_single(k, p, link, &packet, m->bytes, m->len);
 		}
 	}
@@ -172,7 +208,7 @@ static void add_packets(struct cn_knet *k, const struct cn_tx *tx, struct cut cu
 		if (cut.n == 1) {
 			keep(k, tx, payload, now);
 		}
-		finish_packet(k, to, &packet, buf);
+		add_trailer(k, b->receivers, buf);
 		b->len += cn_crypto_sealed_len(key, buf->len);
 	}
 }
@@ -211,6 +247,10 @@ static void add_outs(struct cn_knet *k, struct cn_knet_peer *p, uint32_t first, 
 	struct cn_knet_batch *b = &k->batch;
 	uint32_t n = b->n_datagrams - first;
 
+	/* Until a node has answered a ping, it is not known whether it wants trailers. */
+	if (p->replay.state == CN_REPLAY_UNKNOWN && cn_keyring_authenticates(k->keyring)) {
+		return;
+	}
 	for (uint32_t set = links_for(k, p); set != 0;) {
 		uint32_t link = cn_knet_pop_link(&set);
 		struct cn_knet_path *path = &p->path[link];
@@ -245,7 +285,7 @@ static void address(struct cn_knet *k, const struct cn_tx *tx, uint32_t first, c
 		return;
 	}
 	for (uint32_t i = 0; i < k->n_peers; i++) {
-		if (!tx->ring || !k->order[i]->outside) {
+		if (is_receiver(tx, k->order[i])) {
 			add_outs(k, k->order[i], first, now);
 		}
 	}
@@ -272,6 +312,45 @@ static bool route(struct cn_knet *k, const struct cn_tx *tx)
 	return p != NULL;
 }
 
+/** Copies the batch's packets without their trailers, and seals the copies. */
+static void seal_plain(struct cn_knet *k)
+{
+	struct cn_knet_batch *b = &k->batch;
+	struct cn_crypto_key *key = k->keyring->send;
+	uint8_t *at = b->plain.bytes;
+
+	for (uint32_t i = 0; i < b->n_datagrams; i++) {
+		struct cn_crypto_buf *copy = &b->plain.packet[i];
+
+		copy->data = memcpy(at + cn_crypto_head(key), b->packet[i].data, b->packet[i].len);
+		copy->len = cn_knet_wire_remove_trailer(copy->data, b->packet[i].len);
+		at += cn_crypto_sealed_len(key, copy->len);
+	}
+	seal(k, b->plain.packet, b->n_datagrams, b->plain.datagram);
+}
+
+/** Seals the batch in each form that one of its receivers needs: twice in a mixed ring. */
+static void seal_batch(struct cn_knet *k)
+{
+	struct cn_knet_batch *b = &k->batch;
+	uint32_t n_plain = 0;
+
+	for (uint32_t i = 0; k->keyring->send != NULL && i < b->n_outs; i++) {
+		struct cn_knet_out *out = &b->out[i];
+
+		if (cn_knet_peer(k, out->node)->replay.state != CN_REPLAY_EPOCH) {
+			out->datagram = b->plain.datagram + (out->datagram - b->datagram);
+			n_plain++;
+		}
+	}
+	if (n_plain != 0) {
+		seal_plain(k);
+	}
+	if (n_plain != b->n_outs) {
+		seal(k, b->packet, b->n_datagrams, b->datagram);
+	}
+}
+
 /** Fills the empty batch. @return frames taken, at least one */
 static uint32_t fill_batch(struct cn_knet *k, const struct cn_tx *tx, uint32_t n, cn_ns now)
 {
@@ -282,12 +361,14 @@ static uint32_t fill_batch(struct cn_knet *k, const struct cn_tx *tx, uint32_t n
 
 	b->len = 0;
 	b->n_datagrams = 0;
+	b->receivers = receivers_of(k, tx);
 	for (; i < n; i++) {
 		struct cut cut = cut_of(k, size, cn_frame_len(tx[i].frame));
 
 		if (i != 0 && (tx[i].to != tx[i - 1].to || tx[i].ring != tx[i - 1].ring)) {
 			address(k, &tx[i - 1], first, now);
 			first = b->n_datagrams;
+			b->receivers = receivers_of(k, &tx[i]);
 		}
 		if (i != 0 && (b->len + cut.bytes > BATCH_FULL ||
 				      b->n_datagrams + cut.n > CN_KNET_BATCH_DATAGRAMS ||
@@ -299,11 +380,7 @@ static uint32_t fill_batch(struct cn_knet *k, const struct cn_tx *tx, uint32_t n
 		}
 	}
 	address(k, &tx[i - 1], first, now);
-	cn_crypto_seal(k->keyring->send, b->packet, b->n_datagrams);
-	for (uint32_t d = 0; d < b->n_datagrams; d++) {
-		b->datagram[d] =
-			(struct iovec){.iov_base = b->packet[d].data, .iov_len = b->packet[d].len};
-	}
+	seal_batch(k);
 	b->moved_at = now;
 	return i;
 }

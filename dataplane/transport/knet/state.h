@@ -16,11 +16,9 @@
 #include "dataplane/transport/knet/linkstate.h"
 #include "dataplane/transport/knet/mtu.h"
 #include "dataplane/transport/knet/reassembly.h"
+#include "dataplane/transport/knet/replay.h"
 #include "dataplane/transport/knet/window.h"
 #include "dataplane/transport/loop.h"
-
-/** Bytes that are kept free behind a packet that is sealed, for replay protection. */
-#define CN_KNET_TRAILER 16u
 
 /** Most of one batch. The longest message fits, in fragments for the narrowest path. */
 #define CN_KNET_BATCH_BYTES     (2 * CN_KNET_MESSAGE_MAX)
@@ -50,21 +48,30 @@ struct cn_knet_peer {
 	struct cn_knet_linkstate links;
 	struct cn_knet_path path[CN_LINKS_MAX];
 	struct cn_knet_window window;
+	cn_ns challenge_at; /**< an unproven packet causes no ping before then */
+	struct cn_replay replay;
 };
 
 /** Datagrams on their way to the driver. */
 struct cn_knet_batch {
 	uint32_t len;
 	uint32_t n_datagrams;
-	uint32_t n_outs;   /**< between two calls: those that the driver has left */
-	uint8_t congested; /**< links for which nothing is held back, as they took too long */
-	cn_ns offered_at;  /**< when the driver was last called */
-	cn_ns moved_at;    /**< when the driver last took something */
+	uint32_t receivers; /**< `to` of the trailers that are being added */
+	uint32_t n_outs;    /**< between two calls: those that the driver has left */
+	uint8_t congested;  /**< links for which nothing is held back, as they took too long */
+	cn_ns offered_at;   /**< when the driver was last called */
+	cn_ns moved_at;     /**< when the driver last took something */
 	struct cn_crypto_buf packet[CN_KNET_BATCH_DATAGRAMS];
 	struct iovec datagram[CN_KNET_BATCH_DATAGRAMS];
 	struct cn_knet_out out[CN_KNET_BATCH_OUTS];
 	const struct iovec *offered[CN_KNET_BATCH_OUTS]; /**< where each out began */
 	uint8_t bytes[CN_KNET_BATCH_BYTES];
+	/** The same packets without trailers, for the Corosync nodes of an encrypted ring. */
+	struct {
+		struct cn_crypto_buf packet[CN_KNET_BATCH_DATAGRAMS];
+		struct iovec datagram[CN_KNET_BATCH_DATAGRAMS];
+		uint8_t bytes[CN_KNET_BATCH_BYTES];
+	} plain;
 };
 
 /** A message that only a timeout would repeat; it is sent again when its link is left. */
@@ -99,6 +106,7 @@ struct cn_knet {
 	uint32_t datagram_max;   /**< what all links that are up are known to carry [bytes] */
 	uint32_t datagram_goal;  /**< same, but those that were not searched yet do not count */
 	uint16_t seq;            /**< of the last message sent */
+	uint64_t counter;        /**< of the last trailer sent */
 	bool changed;            /**< cn_knet_links_changed() has not told yet */
 	cn_ns due_at;            /**< no ping or probe is due sooner */
 	struct cn_links_stats stats;
@@ -188,6 +196,13 @@ bool cn_knet_send_flush(struct cn_knet *k, cn_ns now);
 /** Takes a ping, a probe or an answer, on a link that is configured. @role owner */
 void cn_knet_ping_receive(
 	struct cn_knet *k, struct cn_knet_peer *p, const struct cn_knet_packet *packet, cn_ns now);
+
+/** Answers a ping or probe, and does nothing else. @role owner */
+void cn_knet_ping_answer(
+	struct cn_knet *k, struct cn_knet_peer *p, const struct cn_knet_packet *packet);
+
+/** Asks a node for the proof of its epoch (replay.h), at a limited rate. @role owner */
+void cn_knet_ping_challenge(struct cn_knet *k, struct cn_knet_peer *p, uint32_t link, cn_ns now);
 
 /** Tells all nodes the last sequence number, which moves their windows. @role owner */
 void cn_knet_ping_announce(struct cn_knet *k, cn_ns now);

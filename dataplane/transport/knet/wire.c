@@ -7,7 +7,12 @@
 #include "dataplane/transport/address.h"
 #include "rings/base/bytes.h"
 
+#include <endian.h>
+
 #define VERSION 1u
+
+#define FLAGS_AT     5u
+#define FLAG_TRAILER 0x80u
 
 static uint16_t read_be16(struct cn_rd *r)
 {
@@ -47,9 +52,35 @@ static enum cn_verdict decode_data(struct cn_rd *r, struct cn_knet_data *d)
 	return CN_OK;
 }
 
+/**
+ * libknet echoes the flag in a pong or reply, but never more than the bare packet: so the length
+ * has a say too.
+ *
+ * @return the packet's length without its trailer
+ */
+static uint32_t decode_trailer(const uint8_t *bytes, uint32_t len, struct cn_knet_packet *ret)
+{
+	uint64_t words[2];
+
+	ret->trailer = (struct cn_knet_trailer){0};
+	ret->has_trailer = len >= CN_KNET_PROBE_LEN + CN_KNET_TRAILER &&
+			   (bytes[FLAGS_AT] & FLAG_TRAILER) != 0 &&
+			   (bytes[1] != CN_KNET_PONG || len != CN_KNET_PING_LEN);
+	if (!ret->has_trailer) {
+		return len;
+	}
+	memcpy(words, bytes + len - CN_KNET_TRAILER, sizeof(words));
+	words[0] = be64toh(words[0]);
+	words[1] = be64toh(words[1]);
+	ret->trailer = (struct cn_knet_trailer){.epoch = words[0] >> 24,
+		.to = (uint32_t)(words[0] << 8 | words[1] >> 56),
+		.counter = words[1] & CN_KNET_COUNTER_MAX};
+	return len - CN_KNET_TRAILER;
+}
+
 enum cn_verdict cn_knet_wire_decode(const uint8_t *bytes, uint32_t len, struct cn_knet_packet *ret)
 {
-	struct cn_rd r = cn_rd_init(bytes, len, false);
+	struct cn_rd r = cn_rd_init(bytes, decode_trailer(bytes, len, ret), false);
 	uint8_t version = cn_rd_u8(&r);
 	uint8_t type = cn_rd_u8(&r);
 
@@ -111,4 +142,21 @@ uint32_t cn_knet_wire_encode(const struct cn_knet_packet *p, uint8_t *dst)
 		write_be16(&w, p->probe_id);
 	}
 	return (uint32_t)(w.p - dst);
+}
+
+uint32_t cn_knet_wire_add_trailer(uint8_t *packet, uint32_t len, const struct cn_knet_trailer *t)
+{
+	const uint64_t words[] = {
+		htobe64(t->epoch << 24 | t->to >> 8), htobe64((uint64_t)t->to << 56 | t->counter)};
+
+	_Static_assert(sizeof(words) == CN_KNET_TRAILER, "epoch 5, receivers 4, counter 7 bytes");
+	packet[FLAGS_AT] = FLAG_TRAILER;
+	memcpy(packet + len, words, sizeof(words));
+	return len + CN_KNET_TRAILER;
+}
+
+uint32_t cn_knet_wire_remove_trailer(uint8_t *packet, uint32_t len)
+{
+	packet[FLAGS_AT] = 0;
+	return len - CN_KNET_TRAILER;
 }

@@ -17,6 +17,7 @@
 #define CN_KNET_PING_LEN  26u /**< a ping or pong */
 #define CN_KNET_PROBE_LEN 9u  /**< a probe without its filler, or a reply */
 #define CN_KNET_ECHO_LEN  16u /**< what a pong gives back, and only the pinger reads */
+#define CN_KNET_TRAILER   16u /**< ends a packet between Coronet nodes that have a key */
 
 #define CN_KNET_MESSAGE_MAX   65536u /**< all fragments together [bytes] */
 #define CN_KNET_FRAGMENTS_MAX 254u
@@ -53,11 +54,24 @@ struct cn_knet_ping {
 	bool periodic; /**< else it only announces `seq` */
 };
 
+#define CN_KNET_COUNTER_MAX (UINT64_MAX >> 8)
+
+/** Coronet's extension, for replay.h. A bit in the header's byte 5, which libknet ignores,
+ * announces it. */
+struct cn_knet_trailer {
+	uint64_t epoch;   /**< 40 bits of it travel */
+	uint64_t counter; /**< at most CN_KNET_COUNTER_MAX */
+	/** The receiver's id. In data `to_all`, cn_knet_receiver_bit() of each receiver. */
+	uint32_t to;
+};
+
 /** One packet. Only the member that its type names is set. */
 struct cn_knet_packet {
 	enum cn_knet_type type;
 	uint16_t node; /**< the sender */
 	uint8_t link;  /**< below CN_LINKS_MAX; not in data */
+	bool has_trailer;
+	struct cn_knet_trailer trailer; /**< decoding only; zeros if there is none */
 	union {
 		struct cn_knet_data data;
 		struct cn_knet_ping ping;
@@ -77,12 +91,24 @@ CN_MUST_CHECK enum cn_verdict cn_knet_wire_decode(
 	const uint8_t *bytes, uint32_t len, struct cn_knet_packet *ret);
 
 /**
- * Encodes a packet, without payload or filler.
+ * Encodes a packet, without payload, filler or trailer.
  *
  * @param dst [the length of its type]
  * @return that length
  * @role any
  */
 uint32_t cn_knet_wire_encode(const struct cn_knet_packet *p, uint8_t *dst);
+
+/** @return a node's bit in a set of receivers; ids 32 apart share one. @role any */
+static inline uint32_t cn_knet_receiver_bit(uint32_t node)
+{
+	return 1u << node % 32;
+}
+
+/** Appends a trailer to the whole packet[len]. @return its new length. @role any */
+uint32_t cn_knet_wire_add_trailer(uint8_t *packet, uint32_t len, const struct cn_knet_trailer *t);
+
+/** Undoes that. @return the packet's new length. @role any */
+uint32_t cn_knet_wire_remove_trailer(uint8_t *packet, uint32_t len);
 
 #endif

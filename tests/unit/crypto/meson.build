@@ -5,3 +5,5 @@ test('crypto', executable('test_crypto', 'test_crypto.c',
 # Its log, ring and poll thread are the test's.
 test('crypto_rekey', executable('test_rekey', 'test_rekey.c', rekey_src,
   dependencies: [dep_unit, dep_crypto]), suite: 'unit')
+test('crypto_replay', executable('test_replay', 'test_replay.c',
+  dependencies: [dep_unit, dep_knet]), suite: 'unit')

@@ -1,0 +1,338 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""What docs/security.md promises of an encrypted knet ring: packets without the key and replays
+change nothing, the key changes by reload, a wrong key is named, and the key shows up nowhere."""
+
+import os
+import random
+import re
+import signal
+import socket
+import struct
+import threading
+
+import liar
+import netns
+import vsrun
+
+KNET = netns.Knet(crypto="openssl")
+# With segmentation offload a recording would hold batches instead of datagrams.
+RECORDABLE = {"udp_offload": "no"}
+LIGHT = ("--rate", 200, "--max", 3000)
+
+
+def coronet(run, node, *argv):
+    done = run.cluster.run(node, [os.path.join(run.build, "apps/coronet/coronet"), *argv],
+                           check=False)
+    return done.stdout + done.stderr
+
+
+def ring_of(run):
+    return {(r["rep"], r["seq"]) for r in run.wait().values()}
+
+
+def keep_going(run):
+    """Waits until every client has got further messages."""
+    run.clients_have(max(c.got() for c in run.running()) + 50, 60)
+
+
+class Recorder:
+    """Records the datagrams that each node sends, and puts datagrams in front of any node."""
+
+    def __init__(self, nodes):
+        self.wires = {i: liar.Wire(i) for i in nodes}
+        self.recorded = []  # (source, destination, datagram)
+        self.running = True
+        self.threads = [threading.Thread(target=self._record, args=(w,), daemon=True)
+                        for w in self.wires.values()]
+        for thread in self.threads:
+            thread.start()
+
+    def _record(self, wire):
+        while self.running:
+            try:
+                frame = wire.sock.recv(70000)
+            except socket.timeout:
+                continue
+            if frame[12:14] == b"\x08\0" and frame[23] == 17 and frame[29] == wire.nodeid:
+                wire.mac[wire.nodeid] = frame[6:12]
+                length = struct.unpack("!H", frame[38:40])[0]
+                self.recorded.append((frame[29], frame[33], frame[42:34 + length]))
+
+    def stop(self):
+        self.running = False
+        for thread in self.threads:
+            thread.join()
+
+    def replay(self, nodes):
+        """Sends each datagram to these nodes, whoever it was for. Returns how many."""
+        pairs = [(i, s, data) for s, _, data in self.recorded for i in nodes if i != s]
+        for i, source, data in pairs:
+            self.wires[i].send(data, source)
+        return len(pairs)
+
+
+def without_the_key(args):
+    """Noise, damaged recordings and well-formed clear packets, from the members' addresses."""
+    count = 1_000_000 if args.full else 50_000
+    rng = random.Random(args.seed)
+    with vsrun.Run(args.build, quick=False, transport=KNET, totem=RECORDABLE) as run:
+        recorder = Recorder(run.nodes)
+        run.up()
+        for i in run.nodes:
+            run.client(i, *LIGHT)
+        run.clients_have(100, 60)
+        recorder.stop()
+        ring = ring_of(run)
+        join = liar.join(2, [1], [2, 3], 1 << 40, leave=True)
+        packets = []
+        for n, (_, _, data) in enumerate(rng.choices(recorder.recorded, k=1000)):
+            at = rng.randrange(len(data))
+            packets += [rng.randbytes(rng.randrange(1400)), data[:at], data + b"\0",
+                        data[:at] + bytes([data[at] ^ 1 << n % 8]) + data[at + 1:],
+                        struct.pack("!BBHHH6B", 1, 0, 2, 0, n, 0, 0, 1, 1, 0, 0) + join]
+        for _ in range(10 * count // len(packets)):  # a full socket buffer loses some
+            for data in packets:
+                recorder.wires[1].send(data, 2)
+            refused = run.figures(1)["knet.rx_drop_auth"]
+            if refused >= count:
+                break
+        else:
+            raise vsrun.Failed(f"only {refused} packets were refused")
+        keep_going(run)
+        run.cluster.wait_log(1, "packets were dropped: not sealed")
+        lines = re.findall("not sealed|cannot be authenticated", run.cluster.log_text(1))
+        if ring_of(run) != ring or len(lines) > 1 + count // 100_000:
+            raise vsrun.Failed(f"the ring has changed, or the log has {len(lines)} lines on it")
+        run.finish()
+        return f"{refused} refused; {run.verdict()}"
+
+
+def replay_changes_nothing(run, recorder):
+    """Replays the recording to the nodes that run, while their clients send."""
+    nodes = [i for i in run.nodes if run.cluster.alive(i)]
+    ring = ring_of(run)
+    before = {i: run.figures(i)["knet.rx_drop_replay"] for i in nodes}
+    sent = recorder.replay(nodes)
+    for i in nodes:
+        vsrun.wait_for(lambda i=i: run.figures(i)["knet.rx_drop_replay"] > before[i] + 100, 60,
+                       f"node {i} has refused no replay")
+    keep_going(run)
+    if ring_of(run) != ring:
+        raise vsrun.Failed(f"a replay to {nodes} has changed the ring:\n"
+                           f"{run.cluster.log_text(1)[-2000:]}")
+    return sent
+
+
+def replays(args, **totem):
+    """Records a start, traffic, a crash and a clean stop; replays it all to the same daemons, with
+    one of them gone, and after all have restarted."""
+    with vsrun.Run(args.build, quick=False, transport=KNET, totem={**RECORDABLE, **totem}) as run:
+        recorder = Recorder(run.nodes)
+        run.up()
+        run.client(1, *LIGHT)
+        run.clients_have(100, 60)
+        for end in (run.kill, run.cluster.stop):
+            run.fault()
+            end(3)
+            run.wait()
+            run.up(3)
+        run.cluster.wait_log(1, "Node 3 left the ring: its daemon crashed or was killed")
+        run.client(2, *LIGHT)
+        run.clients_have(100, 60)
+        recorder.stop()
+        sent = replay_changes_nothing(run, recorder)
+        run.fault()
+        run.kill(3)
+        sent += replay_changes_nothing(run, recorder)
+        run.finish()
+        run.stop()
+        for i in run.nodes:
+            run.cluster.forget(i)  # the ring numbers of the recording are then news again
+        text = run.verdict()
+        run.clients.clear()
+        run.up()
+        run.client(1, *LIGHT)
+        sent += replay_changes_nothing(run, recorder)
+        run.finish()
+        return f"{sent} replayed; {text}; then {run.verdict()}"
+
+
+def write_key(path):
+    key = os.urandom(256)
+    with open(path, "wb") as f:
+        f.write(key)
+    return key
+
+
+def set_totem(run, nodes, **keys):
+    """Gives these nodes the cluster's file with other values of some keys."""
+    for i in nodes:
+        text = run.cluster.conf(run.cluster.nodes[i])
+        for name, value in keys.items():
+            text = re.sub(rf"(?m)^(\s*{name}:) .*", rf"\1 {value}", text)
+        run.cluster.set_conf(i, text)
+
+
+def reload_all(run):
+    run.cluster.nodes[1].daemon.send_signal(signal.SIGHUP)
+
+
+def wait_logged(run, nodes, text, times):
+    for i in nodes:
+        vsrun.wait_for(lambda i=i: run.cluster.log_text(i).count(text) >= times, 60,
+                       lambda i=i: f"node {i} did not log {text!r} {times} times:\n"
+                                   f"{run.cluster.log_text(i)[-2000:]}")
+
+
+def key_change(args, corosync=()):
+    """Under load: another key, another cipher and hash, a hash only, nothing, and a key again."""
+    ours = [i for i in (1, 2, 3) if i not in corosync]
+    try:
+        kinds = {i: netns.Coronet.of_build(args.build) if i in ours else netns.Corosync()
+                 for i in (1, 2, 3)}
+    except netns.NetnsError as e:
+        raise vsrun.NotRun(str(e)) from e
+    steps = (("aes256", "sha256"), ("aes128", "sha512"), ("none", "sha1"), ("none", "none"),
+             ("aes192", "sha384"))
+    with vsrun.Run(args.build, quick=False, transport=KNET, kind=kinds) as run:
+        run.up()
+        for i in run.nodes:
+            run.client(i, *LIGHT)
+        run.clients_have(100, 60)
+        ring = ring_of(run)
+        for n, (cipher, digest) in enumerate(steps, 1):
+            write_key(run.cluster.keyfile)
+            set_totem(run, run.nodes, crypto_cipher=cipher, crypto_hash=digest)
+            reload_all(run)
+            wait_logged(run, ours, "Key change: this node sends", n)
+            keep_going(run)
+        wait_logged(run, ours, "Key change: complete", 1)
+        keep_going(run)
+        if ring_of(run) != ring:
+            raise vsrun.Failed(f"the ring has changed:\n{run.cluster.log_text(1)[-3000:]}")
+        refused = sum(run.figures(i)["knet.rx_drop_auth"] for i in ours)
+        if refused and not corosync:
+            raise vsrun.Failed(f"{refused} packets came under a key that was not accepted")
+        run.finish()
+        return f"{refused} packets refused; {run.verdict()}"
+
+
+def diagnoses(run, node, pattern):
+    def said():
+        return " ".join(coronet(run, node, "diagnose").split())
+
+    vsrun.wait_for(lambda: re.search(pattern, said()), 60,
+                   lambda: f"node {node} does not say {pattern!r}: {said()}")
+
+
+def wrong_key(args):
+    """A node with another key, or with none, is named. So is one that a key change waits for."""
+    with vsrun.Run(args.build, quick=False, transport=KNET) as run:
+        other = os.path.join(run.cluster.dir, "other-key")
+        write_key(other)
+        set_totem(run, [2], keyfile=other)
+        set_totem(run, [3], crypto_cipher="none", crypto_hash="none")
+        run.cluster.start()
+        for node, others in ((1, "2, 3"), (2, "1, 3"), (3, "1, 2")):
+            diagnoses(run, node, f"Packets from nodes? {others} cannot be authenticated.* Copy")
+        run.cluster.wait_log(1, "Packets from node 2 cannot be authenticated")
+        run.cluster.stop(2, 3)
+        set_totem(run, [2, 3])
+        run.up(2, 3)
+        ring = ring_of(run)
+        set_totem(run, [1, 2], keyfile=other)
+        reload_all(run)
+        diagnoses(run, 1, "A key change waits for node 3")
+        set_totem(run, [3], keyfile=other)
+        reload_all(run)
+        wait_logged(run, run.nodes, "Key change: this node sends", 1)
+        if ring_of(run) != ring:
+            raise vsrun.Failed("the ring has changed")
+
+
+def memory_of(pid):
+    """What a core dump of the process would hold, and the rest of its writable memory."""
+    dumped, rest = [], []
+    with open(f"/proc/{pid}/smaps", encoding="ascii") as f:
+        maps = re.findall(r"(?ms)^(\w+)-(\w+) rw.*?^Rss: +(\d+).*?^VmFlags: (.*?)$", f.read())
+    with open(f"/proc/{pid}/mem", "rb", buffering=0) as mem:
+        for start, end, rss, flags in maps:
+            size = int(end, 16) - int(start, 16)
+            if rss != "0" and size <= 1 << 30:  # larger: a sanitizer's shadow
+                (rest if "dd" in flags.split() else dumped).append(
+                    os.pread(mem.fileno(), size, int(start, 16)).strip(b"\0"))
+    return b"".join(dumped), b"".join(rest)
+
+
+def holds(data, key):
+    """Whether 32 bytes of the key in a row, or the start of its AES schedule, are in the data."""
+    return any(key[at:at + 16] in data for at in range(0, len(key) - 15, 16))
+
+
+def places(run, node):
+    """{name: bytes} of everything in which a node's key must not be."""
+    at = run.cluster.nodes[node]
+    at.daemon.send_signal(signal.SIGUSR2)
+    run.cluster.wait_log(node, "Flight recorders written")
+    found = {" ".join(argv): coronet(run, node, *argv).encode() for argv in (
+        ["status", "--json"], ["stats"], ["diagnose"], ["config", "show", at.conf],
+        ["conf", "print", at.conf], ["conf", "check", at.conf],
+        ["conf", "diff", at.conf, at.conf + ".old"])}
+    found["cmap"] = run.cluster.run(node, ["corosync-cmapctl"],
+                                    env=at.kind.load_env()).stdout.encode()
+    for folder, _, names in os.walk(at.dir):
+        for path in (os.path.join(folder, name) for name in names):
+            if os.path.isfile(path) and not path.startswith(at.conf):
+                with open(path, "rb") as f:
+                    found[path] = f.read()
+    with open(f"/proc/{at.daemon.pid}/task/{at.daemon.pid}/children", encoding="ascii") as f:
+        found["the watcher"] = b"".join(memory_of(int(f.read())))
+    found["a core dump"] = memory_of(at.daemon.pid)[0]
+    return found
+
+
+def secrecy(args):
+    """Starts with a key file, and changes to a key in the configuration, then to another one."""
+    with vsrun.Run(args.build, nodes=2, quick=False, transport=KNET, totem=RECORDABLE) as run:
+        node = run.cluster.nodes[1]
+        keys = [write_key(run.cluster.keyfile)]
+        recorder = Recorder(run.nodes)
+        run.up()
+        for n in (1, 2):
+            keys.append(os.urandom(100).hex().encode())
+            os.rename(node.conf, node.conf + ".old")
+            for i in run.nodes:
+                text = run.cluster.conf(run.cluster.nodes[i])
+                run.cluster.set_conf(i, re.sub("keyfile: .*", f"key: {keys[-1].decode()}", text))
+            reload_all(run)
+            wait_logged(run, run.nodes, "Key change: this node sends", n)
+        wait_logged(run, run.nodes, "Key change: complete", 1)
+        recorder.stop()
+        found = places(run, 1)
+        found["the wire"] = b"".join(data for _, _, data in recorder.recorded)
+        leaks = [name for name, data in found.items() if any(holds(data, key) for key in keys)]
+        if leaks:
+            raise vsrun.Failed(f"a key is in: {', '.join(leaks)}")
+        if b"totem.key (str) = (secret)" not in found["cmap"]:
+            raise vsrun.Failed(f"cmap has no totem.key: {found['cmap']}")
+        kept = [holds(memory_of(node.daemon.pid)[1], key) for key in keys]
+        if kept != [False, False, True]:
+            raise vsrun.Failed(f"secret memory should hold only the last key: {kept}")
+        return f"{len(found)} places, {sum(map(len, found.values())) >> 20} MiB"
+
+
+def main():
+    args = vsrun.arguments(__doc__)
+    parts = [("packets without the key", without_the_key), ("replays", replays),
+             ("key change", key_change),
+             ("key change beside Corosync", lambda a: key_change(a, corosync=(2,))),
+             ("wrong key", wrong_key), ("secrecy", secrecy)]
+    if args.full:
+        parts += [("replays, hash only", lambda a: replays(a, crypto_cipher="none")),
+                  ("key change beside two of Corosync", lambda a: key_change(a, corosync=(2, 3)))]
+    vsrun.parts(args, parts)
+
+
+if __name__ == "__main__":
+    main()

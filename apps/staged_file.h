@@ -15,7 +15,7 @@
 
 /** All zeros is a file that was never opened. */
 struct cn_staged_file {
-	char path[PATH_MAX];      /**< the final name; a symbolic link there has been followed */
+	char path[PATH_MAX];      /**< the final name: absolute, and without symbolic links */
 	char temporary[PATH_MAX]; /**< empty: there is no such file, and fd means nothing */
 	int fd;
 };
@@ -24,7 +24,7 @@ struct cn_staged_file {
  * Creates the temporary file.
  *
  * @param mode its permissions, whatever the umask; nobody else can open it before it has them
- * @return 0; -EINVAL: path exists and is no regular file; -errno
+ * @return 0; -EINVAL: path names no regular file; -ENOLINK: it is a dangling link; -errno
  * @role any
  */
 CN_MUST_CHECK int cn_staged_file_open(struct cn_staged_file *f, const char *path, mode_t mode);

@@ -55,11 +55,7 @@ static bool set_paths(struct init *in, const char *conf, const char *key)
 	snprintf(beside, sizeof beside, "%.*s/authkey",
 		(int)(strrchr(in->conf_file, '/') - in->conf_file), in->conf_file);
 	in->conf.key_file = in->key_file;
-	if (!make_absolute(key != NULL ? key : beside, in->key_file)) {
-		return false;
-	}
-	return strcmp(in->conf_file, in->key_file) != 0 ||
-	       cn_init_conf_refuse("%s cannot be both configuration and key", in->key_file);
+	return make_absolute(key != NULL ? key : beside, in->key_file);
 }
 
 static bool read_arguments(struct init *in, int argc, char **argv)
@@ -235,6 +231,13 @@ static bool is_accepted(const char *file)
 	return rc == 0;
 }
 
+/** Only the resolved names tell: the arguments may reach one file by different paths. */
+static bool are_distinct(const struct cn_staged_file *conf, const struct cn_staged_file *key)
+{
+	return strcmp(conf->path, key->path) != 0 ||
+	       cn_init_conf_refuse("%s cannot be both configuration and key", key->path);
+}
+
 static bool commit(const struct init *in, struct cn_staged_file *f, const char *what)
 {
 	int rc = cn_staged_file_commit(f, in->force);
@@ -252,7 +255,8 @@ static bool write_files(const struct init *in)
 	struct cn_staged_file key = {0};
 	bool ok = may_write(in, in->conf_file) && may_write(in, in->key_file) &&
 		  stage_conf(in, &conf) && is_accepted(conf.temporary) && stage_key(in, &key) &&
-		  commit(in, &key, "the key") && commit(in, &conf, "the configuration");
+		  are_distinct(&conf, &key) && commit(in, &key, "the key") &&
+		  commit(in, &conf, "the configuration");
 
 	cn_staged_file_close(&conf);
 	cn_staged_file_close(&key);

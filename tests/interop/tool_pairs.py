@@ -177,6 +177,10 @@ def keygen(p):
     p.expect("cp key second; corosync-keygen -r /dev/null -k key || cmp key second",
              "gave 0 of 256 bytes")
     p.expect("mkfifo pipe; corosync-keygen -k pipe", "Not a regular file", 2)
+    # A link that the kernel does not follow to a file is neither followed nor replaced.
+    for target, error in (("absent", "does not exist"), ("link", "Too many levels")):
+        p.expect(f"ln -sfn {target} link; corosync-keygen -k link; echo $?; readlink link",
+                 rf"\n2\n{target}\n.*{error}")
 
 
 def keys(p):

@@ -3,7 +3,7 @@
 """Debian's unmodified corosync-cpgtool, corosync-notifyd and corosync-blackbox, on a ring of either
 kind with the kind's libraries: the same output and exit status, but for what is each run's own.
 Then our six tools beside Debian's, against one daemon (tool_pairs.py): coronetd, and with --full
-Corosync too."""
+all cases, on Corosync too."""
 
 import os
 import re
@@ -205,10 +205,10 @@ def blackbox(kind):
 PARTS = [("cpgtool", cpgtool), ("notifyd", notifyd), ("traps of notifyd", notifyd_traps),
          ("blackbox", blackbox)]
 PAIRS = [("no daemon", tool_pairs.without_daemon),
-         ("no provider", lambda build, kind: tool_pairs.without_provider(
-             build, kind, Joiner, NAMES)),
-         ("votes", tool_pairs.votes), ("changes", tool_pairs.changes),
-         ("derived IDs", tool_pairs.derived_ids), ("knet", tool_pairs.knet)]
+         ("no provider", lambda args, kind: tool_pairs.without_provider(
+             args, kind, Joiner, NAMES)),
+         ("votes", tool_pairs.votes), ("changes", tool_pairs.changes), ("knet", tool_pairs.knet)]
+PAIRS_FULL = [*PAIRS, ("derived IDs", tool_pairs.derived_ids)]
 NEEDED = ("corosync", "corosync-cpgtool", "corosync-notifyd", "corosync-blackbox", "qb-blackbox")
 
 
@@ -221,8 +221,9 @@ def main():
             return 77
     ours, theirs = netns.Coronet.of_build(args.build), netns.Corosync()
     parts = [(name, lambda _, f=fn: compare(f, ours, theirs)) for name, fn in PARTS]
-    parts += [(f"our tools on {kind.name}, {name}", lambda _, f=fn, k=kind: f(args.build, k))
-              for kind in ((ours, theirs) if args.full else (ours,)) for name, fn in PAIRS]
+    parts += [(f"our tools on {kind.name}, {name}", lambda _, f=fn, k=kind: f(args, k))
+              for kind in ((ours, theirs) if args.full else (ours,))
+              for name, fn in (PAIRS_FULL if args.full else PAIRS)]
     vsrun.parts(args, parts)
     return 0
 

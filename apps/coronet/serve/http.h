@@ -27,8 +27,7 @@ struct cn_http;
 struct cn_http_route {
 	const char *path;
 	const char *content_type;
-	/** Writes the body, which is cached until cn_http_invalidate(). @return false: status 503
-	 */
+	/** Writes the body, cached until cn_http_invalidate(). @return false: status 503 */
 	bool (*render)(const void *arg, FILE *body);
 	const void *arg;
 };

@@ -376,7 +376,8 @@ void cn_server_adopt(struct cn_server *s, int fd, cn_ns now)
 
 	if (ss == NULL) {
 		cn_report_refusal(&s->report, now,
-			"client refused: the limit of %u clients is reached", s->n_sessions);
+			"client refused: the limit of %u clients is reached; stop unused clients",
+			s->n_sessions);
 		(void)close(fd); /* nothing to flush */
 		return;
 	}
@@ -423,7 +424,9 @@ static enum cn_cs make_memory(struct cn_server *s, struct cn_session *ss, cn_ns 
 
 	if (err != 0) {
 		cn_report_refusal(&s->report, now,
-			"client refused: cannot allocate the queues for service %u, process %u: %s",
+			"client refused: cannot allocate the queues for service %u, process %u: "
+			"%s; "
+			"free memory",
 			ss->service, ss->pid,
 			err == -ENOTSUP ? "no hugepages are free" : strerrordesc_np(-err));
 		return err == -ENOMEM || err == -ENOTSUP ? CN_CS_NO_MEMORY : CN_CS_LIBRARY;
@@ -660,7 +663,8 @@ static void cut_off(
 		return;
 	}
 	cn_report(&s->report, LOG_WARNING,
-		"client of service %u, process %u, was disconnected: %s (%llu bytes were queued)",
+		"client of service %u, process %u, was disconnected: %s (%llu bytes were queued); "
+		"check that program",
 		ss->service, ss->pid, it->why < CN_DESK_CUT_N && why[it->why] ? why[it->why] : "?",
 		(unsigned long long)it->backlog);
 	hang_up(s, ss, now);

@@ -10,19 +10,25 @@
 /** @return whether another line fits into the period; else it is counted */
 static bool may_log(struct cn_link_log *l)
 {
-	return ++l->n_lines <= l->n_lines_max;
+	bool fits = l->n_lines < l->n_lines_max;
+
+	l->n_lines += fits;
+	l->n_omitted += !fits;
+	return fits;
 }
 
 static void begin_period(struct cn_link_log *l, cn_ns now)
 {
-	if (l->n_lines > l->n_lines_max) {
+	if (l->n_omitted != 0) {
 		cn_log(CN_LOG_KNET, LOG_WARNING,
 			"Links changed %u more times in the last minute. coronet status shows how "
 			"often each has failed.",
-			l->n_lines - l->n_lines_max);
+			l->n_omitted);
 	}
 	l->period_end = now + CN_LINK_LOG_PERIOD;
 	l->n_lines = 0;
+	l->n_omitted = 0;
+	l->n_lines_max = 0;
 }
 
 static struct cn_link_log_node *find_node(struct cn_link_log *l, uint32_t id)
@@ -126,7 +132,8 @@ void cn_link_log_report(struct cn_link_log *l, const struct cn_links_report *rep
 	if (now >= l->period_end) {
 		begin_period(l, now);
 	}
-	l->n_lines_max = CN_LINK_LOG_LINES * report->n;
+	/* The lines about a link that is removed must not use up the share of the others. */
+	l->n_lines_max = CN_MAX(l->n_lines_max, CN_LINK_LOG_LINES * report->n);
 	forget_removed_nodes(l, report);
 	for (uint32_t i = 0; i < report->n; i++) {
 		any_up = any_up || report->row[i].up;

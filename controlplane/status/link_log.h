@@ -26,8 +26,7 @@ struct cn_link_log_node {
 /** What has been logged. All zero at first. The fields are private. */
 struct cn_link_log {
 	cn_ns period_end;
-	uint32_t n_lines; /**< in this period, logged or not */
-	uint32_t n_lines_max;
+	uint32_t n_lines, n_lines_max, n_omitted; /**< in this period */
 	uint32_t mtu;
 	uint32_t n_nodes;
 	struct cn_link_log_node node[CN_NODES_MAX];

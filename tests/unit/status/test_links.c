@@ -130,6 +130,21 @@ static void link_log__flapping__limited_and_counted(void **state)
 	assert_non_null(strstr(logged(), "Links changed 63 more times"));
 }
 
+static void link_log__flapping_link_removed__the_other_is_still_logged(void **state)
+{
+	(void)state;
+	set_link(0, true, true);
+	for (uint32_t i = 0; i <= CN_LINK_LOG_LINES; i++) {
+		set_link(1, i % 2 == 0, false);
+		(void)logged();
+	}
+	report.n = 1;
+	set_link(0, false, false);
+	assert_non_null(strstr(logged(), "link: 0 is down"));
+	now += CN_LINK_LOG_PERIOD;
+	assert_string_equal(logged(), "");
+}
+
 static void link_log__every_node_replaced__no_overflow(void **state)
 {
 	(void)state;
@@ -233,6 +248,7 @@ int main(void)
 		CASE(link_log__links_come_and_fail__one_line_for_each_change),
 		CASE(link_log__down_and_up_between_reports__both_lines),
 		CASE(link_log__flapping__limited_and_counted),
+		CASE(link_log__flapping_link_removed__the_other_is_still_logged),
 		CASE(link_log__every_node_replaced__no_overflow),
 		CASE(link_stats__links_come_and_go__so_do_their_keys),
 		CASE(link_stats__cleared__counters_start_again_and_states_stay),

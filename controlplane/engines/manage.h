@@ -21,7 +21,7 @@ struct cn_node_link {
 };
 
 /** One of knet's links from this node to another. */
-struct cn_knet_link {
+struct cn_link_to_node {
 	bool enabled;   /**< both nodes have an address on it */
 	bool connected; /**< pings are answered */
 	uint32_t mtu;   /**< libknet's "data MTU" [bytes] */
@@ -70,7 +70,7 @@ struct cn_manage {
 	void (*key_phase)(void *env, const struct cn_key_phase *phase);
 	/** Fills ret [cap] with the links to a node, indexed by their numbers; there are none to
 	 * this node. @return false, and ret is untouched: the transport is not knet. */
-	bool (*knet_links)(void *env, uint32_t node, struct cn_knet_link *ret, uint32_t cap);
+	bool (*knet_links)(void *env, uint32_t node, struct cn_link_to_node *ret, uint32_t cap);
 };
 
 #endif

@@ -44,7 +44,7 @@ static uint32_t manage_links(void *env, uint32_t node, struct cn_node_link *ret,
 	return count;
 }
 
-static bool manage_knet_links(void *env, uint32_t node, struct cn_knet_link *ret, uint32_t cap)
+static bool manage_knet_links(void *env, uint32_t node, struct cn_link_to_node *ret, uint32_t cap)
 {
 	const struct cn_links_report *report = cn_control_links(env);
 
@@ -54,7 +54,7 @@ static bool manage_knet_links(void *env, uint32_t node, struct cn_knet_link *ret
 	memset(ret, 0, cap * sizeof *ret);
 	for (const struct cn_link_status *row = report->row; row < report->row + report->n; row++) {
 		if (row->node == node && row->link < cap) {
-			ret[row->link] = (struct cn_knet_link){
+			ret[row->link] = (struct cn_link_to_node){
 				.enabled = true, .connected = row->up, .mtu = row->mtu};
 		}
 	}

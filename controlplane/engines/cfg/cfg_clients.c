@@ -101,7 +101,7 @@ static void address_text(const struct cn_node_link *l, char *ret)
 
 /** @return false: the transport is not knet */
 static bool knet_links_of(
-	const struct cn_cfg_clients *s, uint32_t node, struct cn_knet_link ret[CN_REP_CFG_LINKS])
+	const struct cn_cfg_clients *s, uint32_t node, struct cn_link_to_node ret[CN_REP_CFG_LINKS])
 {
 	const struct cn_manage *m = s->host->manage;
 
@@ -112,7 +112,7 @@ static bool knet_links_of(
 /** "OK"; with knet a character for each node that fits: n for this one, else enabled + 2 * up. */
 static void link_state_text(const struct cn_cfg_clients *s, uint8_t link, char ret[CN_REP_CFG_TEXT])
 {
-	struct cn_knet_link knet[CN_REP_CFG_LINKS];
+	struct cn_link_to_node knet[CN_REP_CFG_LINKS];
 	char key[sizeof "nodelist.node.4294967295.nodeid"];
 	size_t len = 0;
 
@@ -162,7 +162,7 @@ static uint32_t copy_addresses(
 
 /** With knet a node is reachable by its links, member or not, and reaches itself by a link 0. */
 static void ask_knet_node(
-	const struct cn_cfg_client *k, uint32_t node, struct cn_knet_link knet[CN_REP_CFG_LINKS])
+	const struct cn_cfg_client *k, uint32_t node, struct cn_link_to_node knet[CN_REP_CFG_LINKS])
 {
 	uint32_t me = k->owner->host->node;
 	struct cn_rep_cfg_node rep = {.nodeid = node};
@@ -173,7 +173,7 @@ static void ask_knet_node(
 	}
 	(void)copy_addresses(k->owner, me, true, &rep);
 	if (node == me) {
-		knet[0] = (struct cn_knet_link){
+		knet[0] = (struct cn_link_to_node){
 			.enabled = true, .connected = true, .mtu = LOOPBACK_MTU};
 	}
 	for (uint32_t i = 0; i < CN_REP_CFG_LINKS; i++) {
@@ -190,7 +190,7 @@ static void ask_node(const struct cn_cfg_client *k, uint32_t node)
 	bool member = is_member(k->owner, node);
 	struct cn_rep_cfg_node rep = {.nodeid = node, .reachable = member};
 	struct cn_node_link links[CN_REP_CFG_LINKS];
-	struct cn_knet_link knet[CN_REP_CFG_LINKS];
+	struct cn_link_to_node knet[CN_REP_CFG_LINKS];
 	uint32_t n = links_of(k->owner, node, links);
 
 	if (knet_links_of(k->owner, node, knet)) {

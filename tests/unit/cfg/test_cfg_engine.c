@@ -112,12 +112,12 @@ static uint32_t host_links(void *env, uint32_t node, struct cn_node_link *ret, u
 }
 
 /** With knet, only link 0 to node 3 is up. */
-static bool host_knet_links(void *env, uint32_t node, struct cn_knet_link *ret, uint32_t cap)
+static bool host_knet_links(void *env, uint32_t node, struct cn_link_to_node *ret, uint32_t cap)
 {
 	(void)env;
 	if (is_knet) {
 		memset(ret, 0, cap * sizeof *ret);
-		ret[0] = (struct cn_knet_link){node == 2 || node == 3, node == 3, 1397};
+		ret[0] = (struct cn_link_to_node){node == 2 || node == 3, node == 3, 1397};
 	}
 	return is_knet;
 }

@@ -45,6 +45,15 @@ static void try_reload(const uint8_t *msg, size_t len, bool foreign)
 	cn_assert(again.node == m.node && again.conn == m.conn);
 }
 
+static void try_key_phase(const uint8_t *msg, size_t len, bool foreign)
+{
+	struct cn_key_phase m;
+
+	if (cn_cfg_wire_crypto_decode(msg, len, foreign, &m) == CN_OK) {
+		cn_assert(m.has_key_id == (len >= HEADER + 16) && (m.has_key_id || m.key_id == 0));
+	}
+}
+
 static void try_agree(const uint8_t *msg, size_t len, bool foreign)
 {
 	struct cn_agree_msg m;
@@ -76,6 +85,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	memcpy(msg, data + 1, len);
 	try_kill(msg, len, (data[0] & 1) != 0);
 	try_reload(msg, len, (data[0] & 1) != 0);
+	try_key_phase(msg, len, (data[0] & 1) != 0);
 	try_agree(msg, len, (data[0] & 1) != 0);
 	(void)!cn_cmap_wire_decode(msg, len, (data[0] & 1) != 0, &version);
 	free(msg);

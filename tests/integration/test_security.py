@@ -186,14 +186,14 @@ def wait_logged(run, nodes, text, times):
 
 
 def key_change(args, corosync=()):
-    """Under load: another key, another cipher and hash, a hash only, nothing, and a key again."""
+    """Under load: another key, only another cipher, a hash only, nothing, and a key again."""
     ours = [i for i in (1, 2, 3) if i not in corosync]
     try:
         kinds = {i: netns.Coronet.of_build(args.build) if i in ours else netns.Corosync()
                  for i in (1, 2, 3)}
     except netns.NetnsError as e:
         raise vsrun.NotRun(str(e)) from e
-    steps = (("aes256", "sha256"), ("aes128", "sha512"), ("none", "sha1"), ("none", "none"),
+    steps = (("aes256", "sha256"), ("aes128", "sha256"), ("none", "sha1"), ("none", "none"),
              ("aes192", "sha384"))
     with vsrun.Run(args.build, quick=False, transport=KNET, kind=kinds) as run:
         run.up()
@@ -202,13 +202,15 @@ def key_change(args, corosync=()):
         run.clients_have(100, 60)
         ring = ring_of(run)
         for n, (cipher, digest) in enumerate(steps, 1):
-            write_key(run.cluster.keyfile)
+            if cipher != "aes128" or corosync:
+                write_key(run.cluster.keyfile)
             set_totem(run, run.nodes, crypto_cipher=cipher, crypto_hash=digest)
             reload_all(run)
             wait_logged(run, ours, "Key change: this node sends", n)
             keep_going(run)
-        wait_logged(run, ours, "Key change: complete", 1)
-        keep_going(run)
+        if args.full or not corosync:  # Corosync has dropped the old key long before
+            wait_logged(run, ours, "Key change: complete", 1)
+            keep_going(run)
         if ring_of(run) != ring:
             raise vsrun.Failed(f"the ring has changed:\n{run.cluster.log_text(1)[-3000:]}")
         refused = sum(run.figures(i)["knet.rx_drop_auth"] for i in ours)
@@ -266,7 +268,7 @@ def memory_of(pid):
 
 
 def holds(data, key):
-    """Whether 32 bytes of the key in a row, or the start of its AES schedule, are in the data."""
+    """Whether any of the key's blocks of 16 bytes is in the data; AES schedules begin with one."""
     return any(key[at:at + 16] in data for at in range(0, len(key) - 15, 16))
 
 

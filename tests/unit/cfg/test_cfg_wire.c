@@ -112,6 +112,25 @@ static void reload__there_and_back__the_same(void **state)
 	assert_true(r.conn == m.conn);
 }
 
+static void crypto_decode__of_corosync_and_coronet__phase_and_fingerprint(void **state)
+{
+	const uint64_t id = 0x1122334455667788u;
+	uint32_t phase = 2;
+	struct cn_key_phase m;
+
+	(void)state;
+	memcpy(msg + HEADER, &phase, sizeof phase);
+	memcpy(msg + HEADER + 8, &id, sizeof id);
+	assert_int_equal(cn_cfg_wire_crypto_decode(msg, HEADER + 8, false, &m), CN_OK);
+	assert_true(m.sends && !m.has_key_id);
+	assert_int_equal(cn_cfg_wire_crypto_decode(msg, HEADER + 7, false, &m), CN_DROP_BODY);
+	assert_int_equal(cn_cfg_wire_crypto_decode(msg, HEADER + 8, true, &m), CN_DROP_BODY);
+	phase = __builtin_bswap32(1);
+	memcpy(msg + HEADER, &phase, sizeof phase);
+	assert_int_equal(cn_cfg_wire_crypto_decode(msg, HEADER + 16, true, &m), CN_OK);
+	assert_true(!m.sends && m.has_key_id && m.key_id == __builtin_bswap64(id));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -121,6 +140,7 @@ int main(void)
 		cmocka_unit_test(kill_decode__garbage_behind_the_reason__left_out),
 		cmocka_unit_test(decode__cut_off_or_lying__dropped),
 		cmocka_unit_test(reload__there_and_back__the_same),
+		cmocka_unit_test(crypto_decode__of_corosync_and_coronet__phase_and_fingerprint),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

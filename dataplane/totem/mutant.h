@@ -65,6 +65,9 @@
 	X(late_link_kept, "data stays on a knet link until its ping timeout") \
 	X(restart_unnoticed, "knet's duplicate window survives the sender's restart") \
 	X(short_probe_proves, "the reply to knet's short probe counts for the long one") \
+	X(counter_unchecked, "knet accepts a packet whose counter it has seen") \
+	X(any_epoch, "knet accepts the packets of a node's earlier run") \
+	X(old_pong_proves, "a recorded pong proves its sender's epoch") \
 	X(joins_unlimited, "every change of the lists is answered with a JOIN at once") \
 	X(ring_id_reused, "the stored ring number is forgotten at a restart") \
 	X(unstored_seq_used, "an ordinary ring number is used although the disk has failed") \

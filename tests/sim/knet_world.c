@@ -84,6 +84,26 @@ static struct cn_knet_world_packet *pop(struct cn_knet_world *w)
 	return first;
 }
 
+static struct cn_knet_world_packet *copy_of(const struct cn_knet_world_packet *p)
+{
+	struct cn_knet_world_packet *copy = malloc(sizeof *p + p->len);
+
+	cn_assert(copy != NULL);
+	return memcpy(copy, p, sizeof *p + p->len);
+}
+
+void cn_knet_world_replay(struct cn_knet_world *w)
+{
+	for (uint32_t i = 0; i < w->n_recorded; i++) {
+		struct cn_knet_world_packet *p = copy_of(w->recorded[i]);
+
+		p->at = w->now + CN_US(i);
+		p->serial = w->n_packets++;
+		push(w, p);
+	}
+	w->n_old_messages = w->n_messages;
+}
+
 static uint8_t type_of(struct cn_knet_world *w, const struct iovec *datagram)
 {
 	uint8_t copy[CN_KNET_WORLD_MTU];
@@ -124,6 +144,10 @@ static void transmit(struct cn_knet_world *w, uint32_t from, const struct cn_kne
 			.len = len};
 		memcpy(p->data, out->datagram->iov_base, len);
 		push(w, p);
+		if (w->recording) {
+			cn_assert(w->n_recorded < CN_ARRAY_LEN(w->recorded));
+			w->recorded[w->n_recorded++] = copy_of(p);
+		}
 	}
 }
 
@@ -206,6 +230,10 @@ static void deliver(struct cn_knet_world *w, uint32_t to, const struct cn_frame 
 		cn_knet_world_fail(w, "K1: node %u delivers %u bytes that were not sent to it",
 			to + 1, f->total);
 		return;
+	}
+	if (m < &w->message[w->n_old_messages]) {
+		cn_knet_world_fail(w, "K7: node %u delivers a replay of message %td of node %u",
+			to + 1, m - w->message, m->from + 1U);
 	}
 	cn_ns *last = &w->delivered_at[m->from][to];
 	cn_ns settled = CN_MAX(w->started_at[m->from], w->started_at[to]) + ANNOUNCING;
@@ -338,6 +366,9 @@ void cn_knet_world_stop(struct cn_knet_world *w)
 	}
 	while (w->n_in_flight != 0) {
 		free(pop(w));
+	}
+	while (w->n_recorded != 0) {
+		free(w->recorded[--w->n_recorded]);
 	}
 	cn_crypto_key_free(w->key);
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * knet endpoints on a simulated network, in virtual time, without Totem above them. Nodes send
- * numbered messages, and each delivery is checked for K1 and K2 of sim_knet.c. Node i has id i + 1.
+ * numbered messages, and each delivery is checked for K1, K2 and K7 of sim_knet.c. Node i has id i
+ * + 1.
  */
 #ifndef CN_SIM_KNET_WORLD_H
 #define CN_SIM_KNET_WORLD_H
@@ -69,6 +70,7 @@ struct cn_knet_world {
 				      [CN_KNET_WORLD_LINKS];
 	/** Longest time between two deliveries from one node to another, since it was zeroed. */
 	cn_ns longest_pause_ns;
+	bool recording; /**< packets are kept for cn_knet_world_replay() */
 
 	cn_ns now;
 	char violation[200]; /**< the first, as "K1: what"; empty: none */
@@ -80,6 +82,9 @@ struct cn_knet_world {
 	uint32_t n_in_flight;
 	struct cn_knet_world_packet *in_flight[CN_KNET_WORLD_IN_FLIGHT]; /**< a heap, by arrival */
 	uint64_t n_packets;
+	uint32_t n_recorded;
+	struct cn_knet_world_packet *recorded[CN_KNET_WORLD_IN_FLIGHT / 2];
+	uint32_t n_old_messages;   /**< those sent before the last replay, which must not arrive */
 	struct cn_crypto_key *key; /**< the network's copy, to tell the types of packets */
 };
 
@@ -100,6 +105,9 @@ void cn_knet_world_restart(struct cn_knet_world *w, uint32_t idx);
  * @role any
  */
 void cn_knet_world_send(struct cn_knet_world *w, uint32_t idx, uint32_t to, uint32_t len);
+
+/** Sends all recorded packets again, in order. No message may be under way. @role any */
+void cn_knet_world_replay(struct cn_knet_world *w);
 
 /** Lets so much time pass. @role any */
 void cn_knet_world_run(struct cn_knet_world *w, cn_ns span);

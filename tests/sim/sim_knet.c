@@ -9,6 +9,7 @@
  *   K5  a cut of one of several links, and its repair, pause deliveries for less than 50 ms
  *   K6  where no packet is lost, every message arrives: also after faults, from a node that has
  *       just restarted, and over a narrow path
+ *   K7  with a key, a replay of a whole run delivers nothing and costs no message or link
  */
 #include "dataplane/transport/knet/wire.h"
 #include "tests/sim/knet_world.h"
@@ -209,17 +210,37 @@ static void narrows(struct cn_knet_world *w)
 	expect_delivery(w, "K6", CN_MS(200));
 }
 
+/** The run comes again: to the same nodes, after one has restarted, and after all have. */
+static void replays(struct cn_knet_world *w)
+{
+	w->recording = true;
+	cn_knet_world_run(w, CN_MS(50));
+	expect_delivery(w, "K6", 2 * timeout_of(w));
+	w->recording = false;
+	for (uint32_t round = 0; round < 3; round++) {
+		for (uint32_t i = 0; i < (round < 2 ? round : w->n_nodes); i++) {
+			cn_knet_world_restart(w, i);
+		}
+		cn_knet_world_run(w, CN_SEC(1));
+		cn_knet_world_replay(w);
+		expect_delivery(w, "K7", CN_MS(50));
+		expect_links_up(w, "K7", true);
+	}
+}
+
 static const struct play {
 	const char *name;
 	void (*play)(struct cn_knet_world *w);
 	uint32_t min_links;
+	bool needs_key;
 } plays[] = {
-	{"storms", storms, 1},
-	{"loses_pings", loses_pings, 1},
-	{"loses_probes", loses_probes, 1},
-	{"cuts", cuts, 2},
-	{"restarts", restarts, 1},
-	{"narrows", narrows, 1},
+	{"storms", storms, 1, false},
+	{"loses_pings", loses_pings, 1, false},
+	{"loses_probes", loses_probes, 1, false},
+	{"cuts", cuts, 2, false},
+	{"restarts", restarts, 1, false},
+	{"narrows", narrows, 1, false},
+	{"replays", replays, 1, true},
 };
 
 /** @return true if no predicate is violated */
@@ -232,7 +253,7 @@ static bool is_sound(const struct play *p, uint32_t seed)
 	w->n_nodes = 2 + below(w, CN_KNET_WORLD_NODES - 1);
 	w->n_links = p->min_links + below(w, CN_KNET_WORLD_LINKS + 1 - p->min_links);
 	w->latency_ns = cn_rng_range(&w->rng, CN_US(10), CN_US(500));
-	w->hash = seed / 3 % 3 != 0 ? CN_HASH_SHA256 : CN_HASH_NONE;
+	w->hash = seed / 3 % 3 != 0 || p->needs_key ? CN_HASH_SHA256 : CN_HASH_NONE;
 	w->cipher = seed / 3 % 3 == 2 ? CN_CIPHER_AES256 : CN_CIPHER_NONE;
 	w->links.mode = (enum cn_link_mode)(seed % 3);
 	w->links.mtu_interval_ns = CN_SEC(30);

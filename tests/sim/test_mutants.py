@@ -83,6 +83,9 @@ MUTANTS = {
     "late_link_kept": "K5",
     "restart_unnoticed": "K6",
     "short_probe_proves": "K6",
+    "counter_unchecked": "K7",
+    "any_epoch": "K7",
+    "old_pong_proves": "K7",
 }
 
 

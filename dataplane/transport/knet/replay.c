@@ -4,6 +4,8 @@
  */
 #include "dataplane/transport/knet/replay.h"
 
+#include "dataplane/totem/mutant.h"
+
 #include <string.h>
 
 #define WORD_BITS 64u
@@ -37,6 +39,9 @@ static bool echoes(const struct cn_knet_packet *pong, uint64_t nonce, cn_ns limi
 {
 	cn_ns sent_at;
 
+	if (CN_MUTANT(old_pong_proves)) {
+		return true;
+	}
 	memcpy(&sent_at, pong->ping.echo + CN_REPLAY_CLOCK_AT, sizeof(sent_at));
 	return nonce != 0 &&
 	       memcmp(pong->ping.echo + CN_REPLAY_NONCE_AT, &nonce, sizeof(nonce)) == 0 &&
@@ -53,7 +58,8 @@ static bool is_for(const struct cn_knet_packet *packet, uint32_t me)
 static bool is_as_proven(const struct cn_replay *r, const struct cn_knet_packet *packet)
 {
 	return packet->has_trailer
-		       ? r->state == CN_REPLAY_EPOCH && r->epoch == packet->trailer.epoch
+		       ? r->state == CN_REPLAY_EPOCH &&
+				 (r->epoch == packet->trailer.epoch || CN_MUTANT(any_epoch))
 		       : r->state == CN_REPLAY_PLAIN;
 }
 
@@ -141,7 +147,8 @@ enum cn_replay_verdict cn_replay_check(struct cn_replay *r, const struct cn_knet
 		forget(r);
 		return CN_REPLAY_ACCEPT;
 	}
-	v = packet->has_trailer ? check_counter(r, packet, now) : CN_REPLAY_ACCEPT;
+	v = packet->has_trailer && !CN_MUTANT(counter_unchecked) ? check_counter(r, packet, now)
+								 : CN_REPLAY_ACCEPT;
 	if (v == CN_REPLAY_ACCEPT) {
 		r->heard_at = now;
 	}

@@ -27,6 +27,7 @@ static void prove(struct cn_replay *r, const struct cn_knet_packet *pong, cn_ns 
 		.previous = r->nonce,
 		.heard_at = now,
 		.highest = counter,
+		.newest = counter,
 		.floor = counter,
 		.next_floor = counter,
 		.floor_at = now};
@@ -88,20 +89,28 @@ static void advance(struct cn_replay *r, uint64_t counter)
 	r->highest = counter;
 }
 
-static enum cn_replay_verdict check_data(struct cn_replay *r, uint64_t counter, cn_ns now)
+/* The window alone does not shut out a packet that was lost: the node may be idle, or all its data
+ * may be withheld while its pings pass. */
+static void raise_floor(struct cn_replay *r, cn_ns now)
+{
+	if (now - r->floor_at >= CN_REPLAY_AGE) {
+		r->floor = now - r->floor_at < 2 * CN_REPLAY_AGE ? r->next_floor : r->newest;
+		r->next_floor = r->newest;
+		r->floor_at = now;
+	}
+}
+
+static enum cn_replay_verdict check_data(struct cn_replay *r, uint64_t counter)
 {
 	uint64_t *word = &r->seen[counter / WORD_BITS % N_WORDS];
 	uint64_t bit = 1ull << counter % WORD_BITS;
 
-	/* An idle node takes long to move the window past a packet that was lost. */
-	if (now - r->floor_at >= CN_REPLAY_AGE) {
-		r->floor = now - r->floor_at < 2 * CN_REPLAY_AGE ? r->next_floor : r->highest;
-		r->next_floor = r->highest;
-		r->floor_at = now;
+	if (counter <= r->floor) {
+		return CN_REPLAY_STALE;
 	}
 	if (counter > r->highest) {
 		advance(r, counter);
-	} else if (counter <= r->floor || r->highest - counter >= CN_REPLAY_WINDOW) {
+	} else if (r->highest - counter >= CN_REPLAY_WINDOW) {
 		return CN_REPLAY_STALE;
 	} else if ((*word & bit) != 0) {
 		return CN_REPLAY_DUPLICATE;
@@ -114,8 +123,10 @@ static enum cn_replay_verdict check_data(struct cn_replay *r, uint64_t counter, 
 static enum cn_replay_verdict check_counter(
 	struct cn_replay *r, const struct cn_knet_packet *packet, cn_ns now)
 {
+	raise_floor(r, now);
+	r->newest = CN_MAX(r->newest, packet->trailer.counter);
 	if (packet->type == CN_KNET_DATA) {
-		return check_data(r, packet->trailer.counter, now);
+		return check_data(r, packet->trailer.counter);
 	}
 	if (packet->trailer.counter <= r->last[packet->link]) {
 		return CN_REPLAY_STALE;

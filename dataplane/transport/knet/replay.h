@@ -54,8 +54,9 @@ struct cn_replay {
 
 	uint64_t last[CN_LINKS_MAX]; /**< highest counter of the pings and probes on each link */
 	uint64_t highest;            /**< of data */
+	uint64_t newest;             /**< of any type */
 	uint64_t floor;              /**< data up to here is refused */
-	uint64_t next_floor;         /**< `highest` at floor_at */
+	uint64_t next_floor;         /**< `newest` at floor_at */
 	cn_ns floor_at;
 	uint64_t seen[CN_REPLAY_WINDOW / 64 + 1]; /**< a ring of bits, by counter */
 };

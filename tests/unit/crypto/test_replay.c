@@ -248,6 +248,18 @@ static void replay__lost_data_long_after__stale(void **state)
 	assert_int_equal(data(9), CN_REPLAY_STALE);
 }
 
+static void replay__data_withheld_while_pings_pass__stale(void **state)
+{
+	(void)state;
+	for (uint64_t i = 1; i <= 3; i++) {
+		now += CN_REPLAY_AGE;
+		assert_int_equal(
+			judge(make(CN_KNET_PING, EPOCH, START + 10 * i)), CN_REPLAY_ACCEPT);
+	}
+	assert_int_equal(data(9), CN_REPLAY_STALE);
+	assert_int_equal(data(29), CN_REPLAY_ACCEPT); /* it was only overtaken */
+}
+
 static void replay__data_in_any_order__as_a_naive_window(void **state)
 {
 	static bool seen[1u << 22];
@@ -287,6 +299,7 @@ int main(void)
 		TEST(replay__new_pong__only_for_a_ping_of_this_proof),
 		TEST(replay__pings_of_a_slow_link__not_overtaken),
 		TEST(replay__lost_data_long_after__stale),
+		TEST(replay__data_withheld_while_pings_pass__stale),
 		TEST(replay__data_in_any_order__as_a_naive_window),
 	};
 

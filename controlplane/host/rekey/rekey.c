@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The key change. The poll thread may switch keys by itself (cn_keyring_open()), so each step is
- * decided from the keyring's state as the previous request has returned it.
+ * The key change. The poll thread may switch keys by itself (cn_keyring_confirm()), so each step
+ * is decided from the keyring's state as the previous request has returned it.
  */
 #include "controlplane/host/rekey/rekey.h"
 

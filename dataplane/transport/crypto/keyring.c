@@ -9,9 +9,7 @@ static bool open_with(struct cn_keyring *ring, struct cn_crypto_key *key, struct
 	if (key == NULL || !cn_crypto_open(key, buf)) {
 		return false;
 	}
-	if (key != ring->send) {
-		cn_keyring_switch(ring);
-	}
+	ring->opened_next = key != ring->send && ring->phase == CN_KEYRING_INSTALLED;
 	return true;
 }
 
@@ -21,9 +19,17 @@ bool cn_keyring_open(struct cn_keyring *ring, struct cn_crypto_buf *buf)
 	 * hashed with the same key, and any datagram for a clear one. */
 	bool other_first = cn_crypto_head(ring->other) > cn_crypto_head(ring->send);
 
+	ring->opened_next = false;
 	return open_with(ring, other_first ? ring->other : ring->send, buf) ||
 	       open_with(ring, other_first ? ring->send : ring->other, buf) ||
 	       !cn_keyring_authenticates(ring);
+}
+
+void cn_keyring_confirm(struct cn_keyring *ring)
+{
+	if (ring->opened_next) {
+		cn_keyring_switch(ring);
+	}
 }
 
 bool cn_keyring_authenticates(const struct cn_keyring *ring)

@@ -26,6 +26,7 @@ struct cn_keyring {
 	enum cn_keyring_phase phase;
 	uint32_t generation; /**< rises when `send` changes, and with it the overhead */
 	uint64_t epoch;      /**< see cn_keyring_epoch(); 0: not drawn yet */
+	bool opened_next;    /**< the last datagram was opened with the next key */
 };
 
 /** What the control thread asks of a keyring. */
@@ -45,12 +46,20 @@ struct cn_keyring_request {
 };
 
 /**
- * Opens a datagram with either key, as cn_crypto_open(). The first datagram under the next key
- * makes this node send with it too: a Corosync node drops the old key within milliseconds.
+ * Opens a datagram with either key, as cn_crypto_open().
  *
  * @return false: no key fits, and clear traffic is not accepted. @role owner
  */
 CN_MUST_CHECK bool cn_keyring_open(struct cn_keyring *ring, struct cn_crypto_buf *buf);
+
+/**
+ * Says that the datagram opened last is well-formed and no replay. If it came under the next key,
+ * this node now sends with that too: a Corosync node drops the old key within milliseconds. The
+ * tag alone does not tell, because two keys that differ only in the cipher make the same tags.
+ *
+ * @role owner
+ */
+void cn_keyring_confirm(struct cn_keyring *ring);
 
 /** @return whether all that cn_keyring_open() accepts is authenticated. @role owner */
 bool cn_keyring_authenticates(const struct cn_keyring *ring);

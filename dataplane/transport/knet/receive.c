@@ -224,6 +224,7 @@ uint32_t cn_knet_rx(struct cn_knet *k, const struct cn_knet_in *in, uint32_t n,
 		if (p == NULL || !is_fresh(k, p, &packet, now)) {
 			continue;
 		}
+		cn_keyring_confirm(k->keyring);
 		if (packet.type != CN_KNET_DATA) {
 			cn_knet_ping_receive(k, p, &packet, now);
 		} else if (ret == NULL) {

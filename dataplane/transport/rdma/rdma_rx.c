@@ -176,6 +176,9 @@ static bool is_fresh(struct cn_transport *t, struct cn_rdma_peer *p, const struc
 {
 	bool fresh = (p != NULL && cn_rdma_seal_accept(&p->replay, h)) || !cn_rdma_auth_required(t);
 
+	if (fresh) {
+		cn_keyring_confirm(t->keys);
+	}
 	t->rdma.rx_drop_replay += !fresh;
 	return fresh;
 }

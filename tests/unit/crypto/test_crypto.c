@@ -253,7 +253,11 @@ static bool takes(struct cn_keyring *ring, struct cn_crypto_key *key)
 	uint8_t room[ROOM];
 	struct cn_crypto_buf buf = sealed(key, room);
 
-	return cn_keyring_open(ring, &buf) && is_packet(buf);
+	if (!cn_keyring_open(ring, &buf) || !is_packet(buf)) {
+		return false;
+	}
+	cn_keyring_confirm(ring);
+	return true;
 }
 
 static void keyring__change_between_any_two__both_accepted_then_only_the_new(void **state)

@@ -1,5 +1,5 @@
 # knet: its pure modules, an endpoint against scripted peers, and the transport on loopback.
-foreach name : ['packets', 'links', 'endpoint', 'kernel']
+foreach name : ['packets', 'links', 'endpoint', 'keys', 'kernel']
   test('knet_' + name, executable('test_' + name, 'test_' + name + '.c',
     dependencies: [dep_unit, dep_registry]), suite: 'unit')
 endforeach

@@ -1,0 +1,164 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Which datagrams make an endpoint send with the next key during a key change. Nodes 1 and 2 are
+ * real endpoints; only node 1 has installed that key.
+ */
+#include "dataplane/transport/crypto/keyring.h"
+#include "dataplane/transport/knet/endpoint.h"
+#include "tests/unit/knet/frames.h"
+
+#define MTU 1500u
+
+struct datagram {
+	uint32_t to;
+	uint32_t len;
+	uint8_t bytes[MTU];
+};
+
+static struct node {
+	struct cn_knet *endpoint;
+	struct cn_keyring keys;
+} nodes[3]; /* by id */
+static struct cn_pool *pool;
+static struct cn_transport_stats stats;
+static struct datagram wire[128];
+static uint32_t n_wire;
+static const cn_ns now = CN_SEC(1);
+
+static void put_on_wire(void *env, struct cn_knet_out *out, uint32_t n)
+{
+	(void)env;
+	for (struct cn_knet_out *o = out; o < out + n; o++) {
+		for (; o->n != 0; o->n--, o->datagram++) {
+			assert_true(n_wire < CN_ARRAY_LEN(wire));
+			wire[n_wire].to = o->node;
+			wire[n_wire].len = (uint32_t)o->datagram->iov_len;
+			memcpy(wire[n_wire++].bytes, o->datagram->iov_base, o->datagram->iov_len);
+		}
+	}
+}
+
+/** @return frames that result */
+static uint32_t deliver(struct datagram d)
+{
+	struct cn_addr from = address_of(3 - d.to, 0);
+	struct cn_knet_in in = {.data = d.bytes, .len = d.len, .from = &from};
+	struct cn_frame *f;
+	uint32_t n = cn_knet_rx(nodes[d.to].endpoint, &in, 1, &f, now);
+
+	cn_pool_put(pool, n != 0 ? f : NULL);
+	return n;
+}
+
+/** @return the datagram in which node 2 sends a frame to node 1 */
+static struct datagram sealed_frame(uint32_t len)
+{
+	struct cn_tx tx = {.frame = frame_of(pool, CN_VITAL_ORDERED, len), .to = 1};
+
+	n_wire = 0;
+	assert_int_equal(cn_knet_tx(nodes[2].endpoint, &tx, 1, now), 1);
+	cn_pool_put(pool, tx.frame);
+	return wire[n_wire - 1]; /* probes may precede it */
+}
+
+static struct cn_crypto_key *key_of(enum cn_crypto_cipher cipher, uint8_t fill)
+{
+	uint8_t bytes[CN_CRYPTO_KEY_MIN];
+	struct cn_crypto_key *key;
+
+	memset(bytes, fill, sizeof bytes);
+	assert_int_equal(cn_crypto_key_alloc(cipher, CN_HASH_SHA256, bytes, sizeof bytes, &key), 0);
+	return key;
+}
+
+static void change_key(uint32_t node, struct cn_crypto_key *key)
+{
+	assert_null(cn_keyring_install(&nodes[node].keys, key));
+	cn_keyring_switch(&nodes[node].keys);
+	cn_crypto_key_free(cn_keyring_retire(&nodes[node].keys));
+}
+
+/** Both nodes have the key 'a' without a cipher, and have proven their epochs. */
+static int setup(void **state)
+{
+	const struct cn_peer peers[] = {
+		{.node = 1, .addr = address_of(1, 0)}, {.node = 2, .addr = address_of(2, 0)}};
+	const struct cn_knet_driver driver = {.send = put_on_wire, .stats = &stats};
+
+	(void)state;
+	pool = pool_open();
+	n_wire = 0;
+	for (uint32_t i = 1; i <= 2; i++) {
+		struct cn_links_conf links = {.link = {link_at(address_of(i, 0))}};
+		struct cn_transport_conf conf = {.me = i,
+			.peers = peers,
+			.n_peers = 2,
+			.links = &links,
+			.pool = pool,
+			.keyring = &nodes[i].keys};
+
+		nodes[i].keys = (struct cn_keyring){.send = key_of(CN_CIPHER_NONE, 'a')};
+		assert_int_equal(cn_knet_open(&conf, &driver, &nodes[i].endpoint), 0);
+		cn_knet_interface(nodes[i].endpoint, 0, MTU);
+		cn_knet_on_time(nodes[i].endpoint, now);
+	}
+	for (uint32_t i = 0; i < n_wire; i++) {
+		assert_int_equal(deliver(wire[i]), 0);
+	}
+	return 0;
+}
+
+static int teardown(void **state)
+{
+	(void)state;
+	for (uint32_t i = 1; i <= 2; i++) {
+		cn_knet_close(nodes[i].endpoint);
+		cn_crypto_key_free(nodes[i].keys.send);
+		cn_crypto_key_free(nodes[i].keys.other);
+	}
+	pool_close(pool);
+	return 0;
+}
+
+static void knet_rx__recording_under_a_key_that_returns__no_switch_until_news(void **state)
+{
+	struct datagram recorded = sealed_frame(100);
+
+	(void)state;
+	assert_int_equal(deliver(recorded), 1);
+	change_key(1, key_of(CN_CIPHER_NONE, 'b'));
+	assert_null(cn_keyring_install(&nodes[1].keys, key_of(CN_CIPHER_NONE, 'a')));
+	assert_int_equal(deliver(recorded), 0);
+	assert_int_equal(nodes[1].keys.phase, CN_KEYRING_INSTALLED);
+	assert_int_equal(deliver(sealed_frame(100)), 1);
+	assert_int_equal(nodes[1].keys.phase, CN_KEYRING_SWITCHED);
+}
+
+/* A clear packet of whole blocks passes the next key's tag, and one in 255 its padding too. */
+static void knet_rx__next_key_only_adds_a_cipher__no_switch_until_it_is_used(void **state)
+{
+	(void)state;
+	assert_null(cn_keyring_install(&nodes[1].keys, key_of(CN_CIPHER_AES256, 'a')));
+	for (uint32_t i = 0; i < 5000; i++) {
+		struct datagram d = sealed_frame(98);
+
+		assert_int_equal(d.len % 16, 0);
+		(void)deliver(d);
+	}
+	assert_int_equal(nodes[1].keys.phase, CN_KEYRING_INSTALLED);
+	change_key(2, key_of(CN_CIPHER_AES256, 'a'));
+	assert_int_equal(deliver(sealed_frame(98)), 1);
+	assert_int_equal(nodes[1].keys.phase, CN_KEYRING_SWITCHED);
+}
+
+#define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(knet_rx__recording_under_a_key_that_returns__no_switch_until_news),
+		TEST(knet_rx__next_key_only_adds_a_cipher__no_switch_until_it_is_used),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

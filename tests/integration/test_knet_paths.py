@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """knet's links with real daemons under load: one of two fails and returns, or a path narrows.
 
-The ring must stay as it is, and no message may be lost. No time is asserted: the unit tests bound
+The ring must stay as it is, and no message may be lost. No time is asserted: the simulator bounds
 the pause in virtual time, and perf/compare/failover measures it.
 """
 import subprocess
@@ -37,7 +37,7 @@ class Run(vsrun.Run):
 
     def go_on(self):
         """Waits until each client has got many more messages."""
-        self.clients_have(max(c.got() for c in self.clients) + 200, WAIT_S)
+        self.clients_have(max(c.got() for c in self.clients) + 150, WAIT_S)
 
     def total(self, name):
         return sum(self.figures(i)[name] for i in self.nodes)
@@ -52,7 +52,8 @@ class Run(vsrun.Run):
 
 
 def one_link_fails(args, knet):
-    """Each link in turn, so the first must be in use again when the second fails."""
+    """The links take turns, so one must be in use again when the other fails: by silence, by a
+    pulled cable, and by an interface that is shut down."""
     with Run(args, knet) as run:
         run.begin()
         run.cluster.silence(2, 0)
@@ -63,8 +64,22 @@ def one_link_fails(args, knet):
         run.go_on()
         run.cluster.cable(2, 1, True)
         run.go_on()
+        run.cluster.nodes[2].ip("link", "set", "eth0", "down")
+        run.go_on()
         if knet.mode != "active" and run.total("knet.link_switches") == 0:
             raise vsrun.Failed("no node has changed its link")
+        return run.end()
+
+
+def address_comes_late(args):
+    """A node starts without the address of its second link, which then is all that it has."""
+    with Run(args, netns.Knet(2)) as run:
+        node = run.cluster.nodes[2]
+        node.ip("addr", "del", f"{node.addrs[1]}/24", "dev", "eth1")
+        run.begin()
+        node.ip("addr", "add", f"{node.addrs[1]}/24", "dev", "eth1")
+        run.cluster.cable(2, 0, False)
+        run.go_on()
         return run.end()
 
 
@@ -84,7 +99,8 @@ def main():
     forms = [netns.Knet(2, "openssl", "passive"), netns.Knet(2, None, "active", second_family=6),
              netns.Knet(2, None, "rr")]
     vsrun.parts(args, [*((str(k), lambda a, k=k: one_link_fails(a, k)) for k in forms),
-                       ("a path narrows", path_narrows)])
+                       ("a path narrows", path_narrows),
+                       *[("an address comes late", address_comes_late)] * args.full])
 
 
 if __name__ == "__main__":

@@ -26,10 +26,16 @@ static cn_ns interval_of(const struct cn_link_conf *conf)
 	return CN_MAX(conf->ping_interval_ns, CN_MS(1));
 }
 
-/** Does it matter soon whether a link works? In active mode the others carry the same data. */
+static bool has_several(uint32_t set)
+{
+	return (set & (set - 1)) != 0;
+}
+
+/** Does it matter soon whether a link works? Not while another carries the same data. */
 static bool can_switch(const struct cn_knet_linkstate *s, const struct cn_links_conf *conf)
 {
-	return conf->mode != CN_LINK_ACTIVE && (s->configured & (s->configured - 1)) != 0;
+	return has_several(s->configured) &&
+	       (conf->mode != CN_LINK_ACTIVE || !has_several(s->chosen));
 }
 
 static uint32_t best_of(uint32_t set, const struct cn_links_conf *conf)
@@ -165,6 +171,10 @@ bool cn_knet_linkstate_on_pong(struct cn_knet_linkstate *s, const struct cn_link
 	for (uint32_t i = 0; i < CN_LINKS_MAX; i++) {
 		struct cn_knet_link *other = &s->link[i];
 
+		/* The node may have just started, and missed the pings on its other links. */
+		if (l->pongs == 1 && other->pongs == 0) {
+			other->ping_at = cn_ns_min(other->ping_at, now);
+		}
 		/* The second unanswered ping is sent when the first is late. */
 		other->avoided |= other->unanswered > 1 && other->asked_at < sent_at &&
 				  !CN_MUTANT(late_link_kept);

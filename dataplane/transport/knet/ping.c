@@ -68,6 +68,7 @@ static void follow_links(struct cn_knet *k, struct cn_knet_peer *p, struct view 
 {
 	struct view v = view_of(p);
 	cn_ns lost_since = CN_NEVER;
+	uint32_t instead = CN_LINKS_MAX;
 
 	if (v.answering == before.answering && v.up == before.up && v.chosen == before.chosen) {
 		return;
@@ -79,19 +80,20 @@ static void follow_links(struct cn_knet *k, struct cn_knet_peer *p, struct view 
 			/* It may take another route than before it failed. */
 			p->path[i].mtu = (struct cn_knet_mtu){.id = p->path[i].mtu.id};
 		}
-		if (((before.chosen & ~v.chosen & v.answering) >> i & 1) != 0 && l->avoided) {
+		if (l->avoided && ((before.chosen & v.answering) >> i & 1) != 0) {
 			lost_since = cn_ns_min(lost_since, l->proven_at);
+		} else if (!l->avoided && (v.chosen >> i & 1) != 0) {
+			instead = i;
 		}
 		p->path[i].load = 0;
 	}
 	p->turn = 0;
 	follow_isolation(k, now);
 	cn_knet_refresh(k);
-	if (lost_since != CN_NEVER) {
+	if (v.chosen != before.chosen && lost_since != CN_NEVER && instead != CN_LINKS_MAX) {
 		k->stats.link_switches++;
-		cn_knet_send_kept(k, p, lost_since);
-		cn_knet_linkstate_on_data(
-			&p->links, &k->conf, (uint32_t)__builtin_ctz(v.chosen), now);
+		cn_knet_send_kept(k, p, instead, lost_since);
+		cn_knet_linkstate_on_data(&p->links, &k->conf, instead, now);
 	}
 }
 

@@ -135,10 +135,8 @@ static struct cn_knet_packet data_packet(const struct cn_knet *k, uint16_t seq, 
 		.data = {.seq = seq, .to_all = to == CN_TO_ALL, .n_fragments = 1}};
 }
 
-void cn_knet_send_kept(struct cn_knet *k, struct cn_knet_peer *p, cn_ns since)
+void cn_knet_send_kept(struct cn_knet *k, struct cn_knet_peer *p, uint32_t link, cn_ns since)
 {
-	uint32_t link = (uint32_t)__builtin_ctz(p->links.chosen);
-
 	for (uint32_t i = 0; i < CN_KNET_KEPT; i++) {
 		const struct cn_knet_kept *m = &k->kept[(k->n_kept + i) % CN_KNET_KEPT];
 

@@ -184,9 +184,8 @@ void cn_knet_refresh(struct cn_knet *k);
 void cn_knet_send_single(struct cn_knet *k, struct cn_knet_peer *p, uint32_t link,
 	const struct cn_knet_packet *packet, const uint8_t *body, uint32_t len);
 
-/** Sends the kept messages for a node again that were first sent at `since` or later. @role owner
- */
-void cn_knet_send_kept(struct cn_knet *k, struct cn_knet_peer *p, cn_ns since);
+/** Repeats on a link the kept messages for a node from `since` on. @role owner */
+void cn_knet_send_kept(struct cn_knet *k, struct cn_knet_peer *p, uint32_t link, cn_ns since);
 
 /** Offers the driver what it has left. @return true if nothing is left now. @role owner */
 bool cn_knet_send_flush(struct cn_knet *k, cn_ns now);

@@ -232,6 +232,18 @@ static void knet_on_time__token_lost_with_its_link__sent_again_on_the_other(void
 	assert_true(count(CN_KNET_DATA, 2, 1) == 1 && count(CN_KNET_DATA, 3, 1) == 0);
 }
 
+static void knet_on_time__active_mode_loses_its_only_link__one_that_returned_serves(void **state)
+{
+	(void)state;
+	links.mode = CN_LINK_ACTIVE;
+	cn_knet_links_set(k, &links);
+	run(CN_MS(20), 0x1);
+	n_sent = 0;
+	assert_int_equal(send_frame(CN_VITAL_TOKEN, 57, 2), 1);
+	run(CN_MS(15), 0x2);
+	assert_int_equal(count(CN_KNET_DATA, 2, 1), 1);
+}
+
 static void knet_tx__buffer_full__backpressure_but_not_for_long_beside_another_link(void **state)
 {
 	(void)state;
@@ -344,6 +356,7 @@ int main(void)
 		CASE(knet_tx__each_mode__the_best_link_all_links_or_each_in_turn),
 		CASE(knet_tx__a_cycle_of_numbers_to_one_node__announced_to_the_other_and_never_0),
 		CASE(knet_on_time__token_lost_with_its_link__sent_again_on_the_other),
+		CASE(knet_on_time__active_mode_loses_its_only_link__one_that_returned_serves),
 		CASE(knet_tx__buffer_full__backpressure_but_not_for_long_beside_another_link),
 		CASE(knet_rx__data__once_and_only_from_its_sender_for_this_node),
 		CASE(knet_rx__ping_and_probe__answered_on_the_link_that_they_name),

@@ -123,6 +123,15 @@ static void linkstate__only_a_link_that_flapped_answers__it_carries_the_data(voi
 	assert_int_equal(s.chosen, 0x1);
 }
 
+static void linkstate_on_pong__first_on_a_link__the_silent_ones_are_pinged_again(void **state)
+{
+	(void)state;
+	run(TICK, 0, false);
+	assert_true(cn_knet_linkstate_on_pong(&s, &conf, 0, now, now));
+	run(TICK, 0x7, false);
+	assert_int_equal(s.up, 0x7);
+}
+
 static void linkstate__the_node_stalls__no_change_of_links_until_the_timeout(void **state)
 {
 	(void)state;
@@ -207,6 +216,7 @@ int main(void)
 		CASE(linkstate_on_due__a_ping_is_lost__repeated_and_the_link_stays_up),
 		CASE(linkstate__link_with_data_fails__left_at_once_and_down_at_the_timeout),
 		CASE(linkstate__only_a_link_that_flapped_answers__it_carries_the_data),
+		CASE(linkstate_on_pong__first_on_a_link__the_silent_ones_are_pinged_again),
 		CASE(linkstate__the_node_stalls__no_change_of_links_until_the_timeout),
 		CASE(linkstate_on_pong__too_slow_or_from_the_future__does_not_count),
 		CASE(mtu__path_narrows_and_widens__found_without_a_timeout),

@@ -42,6 +42,15 @@ void cn_conf_tree_fini(struct cn_conf_tree *t)
 	cn_conf_tree_init(t);
 }
 
+void cn_conf_tree_wipe(const struct cn_conf_tree *t)
+{
+	for (size_t i = 0; i < t->n; i++) {
+		for (char *p = t->items[i].secret; p != NULL && *p != '\0'; p++) {
+			*p = '*'; /* the length is still needed to free it */
+		}
+	}
+}
+
 int cn_conf_tree_file(struct cn_conf_tree *t, const char *name, const char **ret_name)
 {
 	size_t len = strlen(name) + 1;

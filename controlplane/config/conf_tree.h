@@ -71,6 +71,9 @@ void cn_conf_tree_init(struct cn_conf_tree *t);
  */
 void cn_conf_tree_fini(struct cn_conf_tree *t);
 
+/** Overwrites the secrets of a tree that is no longer used, but not freed yet. @role any */
+void cn_conf_tree_wipe(const struct cn_conf_tree *t);
+
 /**
  * Keeps a file name for the following entries.
  *

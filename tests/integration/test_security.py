@@ -18,6 +18,7 @@ import vsrun
 KNET = netns.Knet(crypto="openssl")
 # With segmentation offload a recording would hold batches instead of datagrams.
 RECORDABLE = {"udp_offload": "no"}
+PAGE = os.sysconf("SC_PAGE_SIZE")
 LIGHT = ("--rate", 200, "--max", 3000)
 
 
@@ -254,16 +255,20 @@ def wrong_key(args):
 
 
 def memory_of(pid):
-    """What a core dump of the process would hold, and the rest of its writable memory."""
+    """The written pages of a process: those that a core dump would hold, and the rest."""
     dumped, rest = [], []
     with open(f"/proc/{pid}/smaps", encoding="ascii") as f:
-        maps = re.findall(r"(?ms)^(\w+)-(\w+) rw.*?^Rss: +(\d+).*?^VmFlags: (.*?)$", f.read())
-    with open(f"/proc/{pid}/mem", "rb", buffering=0) as mem:
-        for start, end, rss, flags in maps:
-            size = int(end, 16) - int(start, 16)
-            if rss != "0" and size <= 1 << 30:  # larger: a sanitizer's shadow
-                (rest if "dd" in flags.split() else dumped).append(
-                    os.pread(mem.fileno(), size, int(start, 16)).strip(b"\0"))
+        maps = re.findall(r"(?ms)^(\w+)-(\w+) rw.*?^VmFlags: (.*?)$", f.read())
+    with open(f"/proc/{pid}/mem", "rb") as mem, open(f"/proc/{pid}/pagemap", "rb") as pagemap:
+        for start, end, flags in maps:
+            pages = range(int(start, 16), int(end, 16), PAGE)
+            if len(pages) * PAGE > 1 << 30:
+                continue  # a sanitizer's shadow
+            entries = os.pread(pagemap.fileno(), 8 * len(pages), pages.start // PAGE * 8)
+            (rest if "dd" in flags.split() else dumped).extend(
+                os.pread(mem.fileno(), PAGE, page)
+                for page, (entry,) in zip(pages, struct.iter_unpack("Q", entries))
+                if entry >> 62)  # present or swapped out
     return b"".join(dumped), b"".join(rest)
 
 
@@ -294,31 +299,41 @@ def places(run, node):
     return found
 
 
+def configure_key(run, as_text):
+    """Gives all nodes a new key, in their configuration or in the key file. Returns it."""
+    key = os.urandom(100).hex().encode() if as_text else write_key(run.cluster.keyfile)
+    for node in run.cluster.nodes.values():
+        text = run.cluster.conf(node)
+        os.rename(node.conf, node.conf + ".old")
+        run.cluster.set_conf(
+            node.id, re.sub("keyfile: .*", f"key: {key.decode()}", text) if as_text else text)
+    return key
+
+
 def secrecy(args):
-    """Starts with a key file, and changes to a key in the configuration, then to another one."""
+    """Starts with a key in the configuration, changes to a key file, and back."""
     with vsrun.Run(args.build, nodes=2, quick=False, transport=KNET, totem=RECORDABLE) as run:
         node = run.cluster.nodes[1]
-        keys = [write_key(run.cluster.keyfile)]
+        keys = [configure_key(run, as_text=True)]
         recorder = Recorder(run.nodes)
         run.up()
+        started = memory_of(node.daemon.pid)[0]
         for n in (1, 2):
-            keys.append(os.urandom(100).hex().encode())
-            os.rename(node.conf, node.conf + ".old")
-            for i in run.nodes:
-                text = run.cluster.conf(run.cluster.nodes[i])
-                run.cluster.set_conf(i, re.sub("keyfile: .*", f"key: {keys[-1].decode()}", text))
+            keys.append(configure_key(run, as_text=n == 2))
             reload_all(run)
             wait_logged(run, run.nodes, "Key change: this node sends", n)
         wait_logged(run, run.nodes, "Key change: complete", 1)
         recorder.stop()
         found = places(run, 1)
+        found["a core dump after the start"] = started
         found["the wire"] = b"".join(data for _, _, data in recorder.recorded)
         leaks = [name for name, data in found.items() if any(holds(data, key) for key in keys)]
         if leaks:
             raise vsrun.Failed(f"a key is in: {', '.join(leaks)}")
         if b"totem.key (str) = (secret)" not in found["cmap"]:
             raise vsrun.Failed(f"cmap has no totem.key: {found['cmap']}")
-        kept = [holds(memory_of(node.daemon.pid)[1], key) for key in keys]
+        secret = memory_of(node.daemon.pid)[1]
+        kept = [holds(secret, key) for key in keys]
         if kept != [False, False, True]:
             raise vsrun.Failed(f"secret memory should hold only the last key: {kept}")
         return f"{len(found)} places, {sum(map(len, found.values())) >> 20} MiB"

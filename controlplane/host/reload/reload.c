@@ -202,6 +202,7 @@ static void take_over(struct cn_reload *c, struct cn_conf_reload *r, bool tell)
 	struct cn_conf old_conf = c->own_conf;
 	struct cn_conf_tree old_tree = c->own_tree;
 
+	cn_conf_tree_wipe(c->conf.tree); /* that of the start lives until the end */
 	c->own_conf = r->conf;
 	c->own_tree = r->tree;
 	r->conf = (struct cn_conf){0};

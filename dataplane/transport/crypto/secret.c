@@ -10,6 +10,8 @@
 
 /* More than the configuration parser or libcrypto use of the stack [bytes]. */
 #define SCRUB_LEN 32768u
+/* Beyond this length memcpy() uses no further registers [bytes]. */
+#define COPY_MAX 2048u
 
 void *cn_secret_alloc(size_t len)
 {
@@ -34,15 +36,29 @@ void cn_secret_free(void *secret, size_t len)
 	}
 }
 
-/* Not inlined, so that its arrays lie where the frames of the caller's callees were. */
-__attribute__((noinline)) void cn_secret_scrub(void)
+/* Which vector registers memcpy() uses depends on the length. */
+__attribute__((noinline)) static void scrub_registers(void)
 {
-	uint8_t stack[SCRUB_LEN];
-	/* volatile: the library's function has to run, because its registers are meant. */
+	uint8_t zeros[2 * COPY_MAX] = {0};
+	/* volatile: the library's function has to run. */
 	void *(*volatile copy)(void *, const void *, size_t) = memcpy;
 
-	explicit_bzero(stack, sizeof(stack));
-	for (size_t len = 16; len <= sizeof(stack) / 2; len *= 2) {
-		copy(stack, stack + sizeof(stack) / 2, len);
+	for (size_t len = 16; len <= COPY_MAX; len *= 2) {
+		copy(zeros, zeros + COPY_MAX, len);
 	}
+}
+
+/* Not inlined, so that its array lies where the frames of the caller's callees were. */
+__attribute__((noinline)) static void scrub_stack(void)
+{
+	uint8_t stack[SCRUB_LEN];
+
+	explicit_bzero(stack, sizeof(stack));
+}
+
+void cn_secret_scrub(void)
+{
+	/* In this order, because lazy binding of a function saves all registers on the stack. */
+	scrub_registers();
+	scrub_stack();
 }

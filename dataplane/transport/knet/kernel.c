@@ -17,7 +17,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-/** Interfaces are looked up at most so often, while an address is missing or sends fail. */
+/** Interfaces are looked up at most so often, while a link is in doubt. */
 #define LOOK_INTERVAL CN_SEC(1)
 /** IPTOS_LOWDELAY, which libknet sets, as a DSCP. */
 #define DSCP_DEFAULT 4u
@@ -100,9 +100,12 @@ static int look_at_link(const struct cn_transport *t, struct cn_knet_socket *s)
 	return rc == -EADDRNOTAVAIL ? 0 : rc;
 }
 
-void cn_knet_kernel_doubt(struct cn_transport *t)
+void cn_knet_kernel_doubt(struct cn_transport *t, struct cn_knet_socket *s, bool too_long)
 {
-	t->look_at = t->looked_at + LOOK_INTERVAL;
+	if (too_long || s->fd < 0 || is_link_local(&s->local)) {
+		s->in_doubt = true;
+		t->look_at = t->looked_at + LOOK_INTERVAL;
+	}
 }
 
 /** Looks at all links, and tells the endpoint. @return true if one can be used */
@@ -118,14 +121,36 @@ static bool look(struct cn_transport *t, cn_ns now)
 		if (s->local.family == CN_FAMILY_NONE) {
 			continue;
 		}
+		s->in_doubt = false;
 		if (look_at_link(t, s) == 0 && s->present && s->fd >= 0) {
 			any = true;
 		} else {
-			cn_knet_kernel_doubt(t);
+			cn_knet_kernel_doubt(t, s, false);
 		}
 		cn_knet_interface(t->endpoint, i, s->fd >= 0 ? s->interface.mtu : 0);
 	}
 	return any;
+}
+
+/** Whether a link's address is still missing, by a test that is cheaper than a lookup. */
+static bool is_missing(const struct cn_knet_socket *s)
+{
+	struct cn_knet_socket trial = {.fd = cn_socket_bind(&s->local, 0, 0, false)};
+	bool missing = trial.fd == -EADDRNOTAVAIL;
+
+	close_socket(&trial);
+	return missing;
+}
+
+static void look_again(struct cn_transport *t, cn_ns now)
+{
+	for (const struct cn_knet_socket *s = t->link; s < t->link + CN_LINKS_MAX; s++) {
+		if (s->in_doubt && (s->fd >= 0 || is_link_local(&s->local) || !is_missing(s))) {
+			(void)look(t, now); /* check() tells */
+			return;
+		}
+	}
+	t->look_at = now + LOOK_INTERVAL;
 }
 
 /**
@@ -291,7 +316,7 @@ static uint32_t rx(struct cn_transport *t, struct cn_frame **ret, uint32_t max)
 	uint32_t n = cn_knet_kernel_receive(t, ret, max, &now);
 
 	if (now >= t->look_at) {
-		(void)look(t, now); /* check() tells */
+		look_again(t, now);
 	}
 	cn_knet_on_time(t->endpoint, now);
 	return n;

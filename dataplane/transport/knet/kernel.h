@@ -22,6 +22,7 @@ struct cn_knet_socket {
 	struct cn_addr local; /**< family NONE: there is no such link */
 	int fd;               /**< -1: its address has not been there yet */
 	bool present;         /**< its address was there at the last look */
+	bool in_doubt;        /**< its interface is to be looked up again */
 	bool gso;
 	struct cn_socket_interface interface;
 	unsigned bound_index; /**< of the interface, when the socket was bound */
@@ -78,7 +79,13 @@ uint32_t cn_knet_kernel_receive(
 /** As discard(). @return as there. @role data */
 uint32_t cn_knet_kernel_discard(struct cn_transport *t);
 
-/** Has the interfaces looked up again soon: one may be gone, or have a lower MTU. @role data */
-void cn_knet_kernel_doubt(struct cn_transport *t);
+/**
+ * A link does not work. Has its interface looked up again soon, if that can help: a lookup
+ * allocates and may wait for the kernel, while the ring runs on the other links.
+ *
+ * @param too_long a datagram was refused for its length, so the MTU may be lower now
+ * @role data
+ */
+void cn_knet_kernel_doubt(struct cn_transport *t, struct cn_knet_socket *s, bool too_long);
 
 #endif

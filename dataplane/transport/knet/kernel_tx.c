@@ -81,7 +81,8 @@ static void fail(struct cn_transport *t, struct cn_knet_socket *s, uint32_t i, i
 	send->out->n_failed += failed;
 	advance(send);
 	if (failed != 0) {
-		cn_knet_kernel_doubt(t);
+		/* Older kernels refuse segments that are too long with EINVAL. */
+		cn_knet_kernel_doubt(t, s, error == EMSGSIZE || (send->n > 1 && error == EINVAL));
 	}
 }
 

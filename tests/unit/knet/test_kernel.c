@@ -8,6 +8,7 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <ifaddrs.h>
 #include <poll.h>
 #include <unistd.h>
 
@@ -18,6 +19,18 @@ static struct cn_links_conf links[2];
 static struct cn_peer peers[2];
 static struct cn_frame *got[128];
 static uint32_t n_got;
+static uint32_t n_lookups;
+
+// NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's names
+int __real_getifaddrs(struct ifaddrs **ret);
+int __wrap_getifaddrs(struct ifaddrs **ret);
+
+int __wrap_getifaddrs(struct ifaddrs **ret)
+{
+	n_lookups++;
+	return __real_getifaddrs(ret);
+}
+// NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp)
 
 /** Binds a socket to the address, and fills in its port. @return its descriptor */
 static int occupy(struct cn_addr *a)
@@ -166,6 +179,29 @@ static void kernel_links_set__port_taken_or_address_missing__the_other_links_go_
 	transfer((uint32_t[]){100}, 1);
 }
 
+static void kernel_rx__sends_fail_and_an_address_is_missing__no_lookups(void **state)
+{
+	struct cn_transport_stats stats;
+	cn_ns end;
+
+	(void)state;
+	add_link(0);
+	peers[1].link[0].port = 0; /* the kernel refuses to send there */
+	links[0].link[1] = link_at(address_of(1, 201));
+	memcpy(links[0].link[1].local.bytes, (uint8_t[]){203, 0, 113, 77}, 4);
+	assert_int_equal(ops->peers_set(node[0], peers, 2), 0);
+	assert_int_equal(ops->links_set(node[0], &links[0]), 0);
+	n_lookups = 0;
+	end = cn_clock_now() + CN_SEC(1); /* by then a lookup would be due */
+	while (cn_clock_now() <= end) {
+		turn(CN_NEVER);
+	}
+	transfer((uint32_t[]){100}, 1);
+	ops->stats(node[0], &stats);
+	assert_int_not_equal(stats.tx_errors, 0);
+	assert_int_equal(n_lookups, 0);
+}
+
 static void kernel_links_set__a_link_is_added_and_the_first_removed__data_moves(void **state)
 {
 	(void)state;
@@ -197,6 +233,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		CASE(kernel_tx__frames_of_all_lengths__arrive_whole_and_in_order),
 		CASE(kernel_links_set__port_taken_or_address_missing__the_other_links_go_on),
+		CASE(kernel_rx__sends_fail_and_an_address_is_missing__no_lookups),
 		CASE(kernel_links_set__a_link_is_added_and_the_first_removed__data_moves),
 		CASE(kernel_open__port_taken__names_the_link),
 	};

@@ -222,8 +222,8 @@ class Trial:
         expect("apt-get install corosync" in host.run("! coronet disable"), True, "a refusal")
 
     def sbd(self):
-        """sbd watches the ring and Pacemaker. It gets no watchdog, and a container cannot reset
-        the machine."""
+        """sbd watches the ring and Pacemaker."""
+        # It gets no watchdog, and a container cannot reset the machine.
         self.alpha.run("""systemctl stop coronetd
             printf 'SBD_WATCHDOG_DEV=/dev/null\\nSBD_MOVE_TO_ROOT_CGROUP=no\\n' >>/etc/default/sbd
             echo SBD_WATCHDOG_TIMEOUT=300 >>/etc/default/sbd
@@ -297,7 +297,8 @@ class Trial:
         check_daemon(host, "corosync")
         host.run("systemctl stop corosync; coronet enable; systemctl start coronetd")
         before = daemon_pid(host)
-        host.run(f"{APT} reinstall corosync")
+        said = host.run(f"{APT} reinstall corosync")
+        expect("Operation refused" in said, True, f"Corosync asks for a restart ({said})")
         expect(daemon_pid(host), before, "coronetd's process")
         host.run("systemctl restart coronetd")
         check_daemon(host, "coronetd")

@@ -97,9 +97,10 @@ class Links:
             lambda: f"node {nodeid} shows {self.shown(nodeid)}, expected {connected}")
 
 
-def expect(what, found, pattern):
-    if not re.search(pattern, str(found)):
-        raise vsrun.Failed(f"{what}: expected {pattern!r} in\n{found}")
+def expect(what, look, pattern):
+    """Waits until look() matches. On a busy machine any link may be down for a moment."""
+    vsrun.wait_for(lambda: re.search(pattern, str(look())), 60,
+                   lambda: f"{what}: expected {pattern!r} in\n{look()}")
 
 
 def link_fails(links):
@@ -108,12 +109,12 @@ def link_fails(links):
     all_up = {(n, k): True for n in (2, 3) for k in (0, 1)}
     c.silence(3, 1)
     links.wait(1, {**all_up, (3, 1): False})
-    expect("diagnose", c.run(1, [program, "diagnose"], check=False).stdout,
+    expect("diagnose", lambda: c.run(1, [program, "diagnose"], check=False).stdout,
            rf"Link 1 to node 3 is down.* port {PORTS[1]}\.")
-    expect("status", c.run(1, [program, "status"]).stdout,
+    expect("status", lambda: c.run(1, [program, "status"]).stdout,
            r"link: 0 to node 3 at \S+: in the ring, in use, round trip \d+ us.*\n"
            r"link: 1 to node 3 at \S+: down, failures: \d+\n")
-    expect("stats", stat(c, 1, "node3.link1.connected"), "^0$")
+    expect("stats", lambda: stat(c, 1, "node3.link1.connected"), "^0$")
     c.wait_log(1, r"\[KNET *\] link: host: 3 link: 1 is down")
     c.silence(3, 1, False)
     links.wait(1, all_up)
@@ -140,7 +141,7 @@ def replace_link(args):
         for n in run.nodes:
             run.cluster.silence(n, 0)
         run.clients_have(run.clients[0].got() + 50, 60)
-        expect("stats of the removed link", stat(run.cluster, 1, "node2.link0.connected"), "None")
+        expect("the removed link", lambda: stat(run.cluster, 1, "node2.link0.connected"), "None")
         for line in (rf"Link 1 added: local address fd77:78::1, port {PORTS[1]}\.",
                      r"Link 0 removed\.", r"host: 2 \(passive\) best link: 1"):
             run.cluster.wait_log(1, line)

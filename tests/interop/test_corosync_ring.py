@@ -38,6 +38,8 @@ EXPECTED = re.compile("|".join((
     r"(rx|link): host: \d link: \d is (up|down)$", r"link: Resetting MTU for link",
     r"host: host: \d (\(passive\) best link|has (no|\d) active links)",
     r"pmtud: (PMTUD link change|Global data MTU changed)",
+    # a node that is killed or stalls while knet probes the path to it
+    r"pmtud: (possible MTU misconfiguration|This can be caused by this node interface MTU)",
     # who comes and goes
     r"A new membership \(", r"Sync (members|joined|left)\[", r"Q empty, queued:",
     r"Completed service synchronization", r"Failed to receive the leave message",

@@ -70,6 +70,14 @@ class Observer:
         notifyd.kill()
 
 
+def wait_for_mtus(cluster, corosync, peer):
+    """Waits until a corosync has found the MTUs of both links, for which the peer must answer."""
+    pattern = rf"nodeid: {peer} reachable.*\n.* connected mtu: 1397\n.* connected mtu: 1365\n"
+    vsrun.wait_for(
+        lambda: re.search(pattern, cluster.run(corosync, ["corosync-cfgtool", "-n"]).stdout), 60,
+        f"corosync on node {corosync} does not find the MTUs to node {peer}")
+
+
 def tools(args):
     """Node 1 is Corosync, then Coronet; node 2 runs and node 3 does not. The answers are equal."""
     corosync = netns.Corosync()
@@ -78,9 +86,7 @@ def tools(args):
         node1 = Observer(c)
         c.start(1, 2)
         c.wait_ring([1, 2])
-        vsrun.wait_for(lambda: re.search(r"connected mtu: 1397\n.* connected mtu: 1365\n",
-                                         node1.says("corosync-cfgtool", "-n")),
-                       60, "corosync does not find the MTUs")
+        wait_for_mtus(c, 1, 2)
         theirs = node1.facts()
         c.stop(1)
         c.nodes[1].kind = netns.Coronet.of_build(args.build)
@@ -95,6 +101,9 @@ def tools(args):
 
         vsrun.wait_for(lambda: not differences(), 30, lambda: differences()[:2000])
         node1.check_notifyd()
+        c.nodes[3].kind = c.nodes[1].kind
+        c.start(3)
+        wait_for_mtus(c, 2, 3)
         return f"{len(theirs['stats'].splitlines())} statistics"
 
 

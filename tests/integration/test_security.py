@@ -92,8 +92,9 @@ def without_the_key(args):
             packets += [rng.randbytes(rng.randrange(1400)), data[:at], data + b"\0",
                         data[:at] + bytes([data[at] ^ 1 << n % 8]) + data[at + 1:],
                         struct.pack("!BBHHH6B", 1, 0, 2, 0, n, 0, 0, 1, 1, 0, 0) + join]
-        for _ in range(10 * count // len(packets)):  # a full socket buffer loses some
-            for data in packets:
+        refused = 0
+        for _ in range(20):  # a full socket buffer loses some
+            for data in packets * (1 + (count - refused) // len(packets)):
                 recorder.wires[1].send(data, 2)
             refused = run.figures(1)["knet.rx_drop_auth"]
             if refused >= count:
@@ -103,7 +104,7 @@ def without_the_key(args):
         keep_going(run)
         run.cluster.wait_log(1, "packets were dropped: not sealed")
         lines = re.findall("not sealed|cannot be authenticated", run.cluster.log_text(1))
-        if ring_of(run) != ring or len(lines) > 1 + count // 100_000:
+        if ring_of(run) != ring or len(lines) > 30:  # one a minute
             raise vsrun.Failed(f"the ring has changed, or the log has {len(lines)} lines on it")
         run.finish()
         return f"{refused} refused; {run.verdict()}"

@@ -126,8 +126,9 @@ class Stage:
     cases: list[tuple[str, Case]]
 
 
-def stages(sections: list[str], text: str = "") -> list[Stage]:
-    """The cases of these sections that have a row whose name contains `text`."""
+def stages(sections: list[str], text: str = "", among: list[Case] | None = None) -> list[Stage]:
+    """The cases of these sections that have a row whose name contains `text`; with
+    `among`, only those."""
     first: list[tuple[str, Case]] = [("footprint", IDLE_CPU), ("footprint", IDLE_MEMORY)]
     first += [("latency", case) for case in (OWN, PACED, SAFE, ANSWER)]
     first += [("nodes", ring_of(3, 2))]
@@ -141,5 +142,6 @@ def stages(sections: list[str], text: str = "") -> list[Stage]:
               for n in NODE_COUNTS if n != 3]
     for stage in found:
         stage.cases = [(section, case) for section, case in stage.cases if section in sections
+                       and (among is None or case in among)
                        and any(text in row_name(case, figure) for figure in case.units())]
     return [stage for stage in found if stage.cases]

@@ -17,6 +17,7 @@ from typing import Any
 import cases
 import netns
 from cases import Case, Flood, IdleCpu, InFlight, Memory, OpenLoop, Stage
+from clusterconf import Knet
 from results import SATURATED
 from testbed import Testbed
 
@@ -156,7 +157,7 @@ class Setup:
     """Which daemons run, and how they are configured."""
 
     kind: netns.Kind
-    transport: str
+    transport: str | Knet
     totem: dict[str, int]
     sched_rr: bool
 

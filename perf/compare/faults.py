@@ -17,6 +17,7 @@ from typing import Any
 
 import machines
 import netns
+from clusterconf import Knet
 
 Figures = dict[str, float]
 
@@ -28,6 +29,10 @@ SETTLE_S = 0.3
 LISTENER_PAUSES = 5
 FLAP_DOWN_S, FLAP_UP_S = 4, 2
 IDLE_S = 3
+# libknet's timeout is ten times as long at first, and has fallen to its setting after so long.
+LINK_SETTLE_S = 10
+# A link is cut for so long, and watched for as long after its return.
+LINK_CUT_S = 4
 # A system whose starts wait for timeouts gets fewer of them.
 STARTS_BUDGET_S = 25
 
@@ -105,7 +110,7 @@ def run_in(node: netns.Node, argv: list[str], text: str) -> None:
 
 
 @contextmanager
-def cluster_of(subject: Subject, nodes: int, transport: str = "udpu",
+def cluster_of(subject: Subject, nodes: int, transport: str | Knet = "udpu",
                totem: dict[str, object] | None = None) -> Iterator[netns.Cluster]:
     """Hosts with permanent ARP entries: by default, all namespaces together may learn 1,024."""
     with netns.Cluster(dict.fromkeys(range(1, nodes + 1), subject.kind), transport, totem=totem,
@@ -122,8 +127,8 @@ def cluster_of(subject: Subject, nodes: int, transport: str = "udpu",
             cluster.pause()
 
 
-def node_lost(subject: Subject, nodes: int, transport: str = "udpu", silent: bool = False,
-              holder: bool = False, token: int | None = None) -> Figures:
+def node_lost(subject: Subject, nodes: int, transport: str | Knet = "udpu",
+              silent: bool = False, holder: bool = False, token: int | None = None) -> Figures:
     """The last node is killed or unplugged. With `holder`, it is the only one that sends."""
     with cluster_of(subject, nodes, transport, {"token": token}) as cluster:
         cluster.start()
@@ -137,6 +142,22 @@ def node_lost(subject: Subject, nodes: int, transport: str = "udpu", silent: boo
             cluster.kill(nodes)
         sender.wait_ring(nodes - 1)
         time.sleep(SETTLE_S)
+        return sender.figures()
+
+
+def link_lost(subject: Subject, mode: str) -> Figures:
+    """The first of two links of node 1 passes nothing for a while, and keeps its carrier. All
+    nodes send, so that the token rotates."""
+    with cluster_of(subject, 3, Knet(2, "nss", mode)) as cluster:
+        cluster.start()
+        for node in (2, 3):
+            Sender(subject, cluster, node).wait_ring(3)
+        time.sleep(LINK_SETTLE_S if isinstance(subject.kind, netns.Corosync) else 0)
+        sender = Sender(subject, cluster)
+        sender.begin(3)
+        for silent in (True, False):
+            cluster.silence(1, 0, silent)
+            time.sleep(LINK_CUT_S)
         return sender.figures()
 
 

@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Publishes a result of perf/compare/compare: the tables in docs/performance.md, the plots in
 docs/img, and the headline figures in README.md. A result of perf/compare/failover in
-docs/failover.json is published with it.
+docs/failover.json is published with it, and so is one of `compare --knet` in
+docs/performance-knet.json.
 
     perf/compare/compare --json docs/performance.json
     perf/compare/publish.py
@@ -21,6 +22,7 @@ from pathlib import Path
 import cases
 import charts
 import failover_report
+import knet_report
 from cases import Case, row_name
 from results import CORONET, COROSYNC, SYSTEMS, Row, Table, systems_of
 
@@ -57,18 +59,19 @@ class Result:
         return found
 
 
-def load(path: Path) -> Result:
+def load(root: Path, name: str) -> Result:
+    path = root / name
     try:
         data = json.loads(path.read_text(encoding="utf-8"))
-        return Result(shlex.join(["perf/compare/compare", *data["options"], "--json", RESULT]),
+        return Result(shlex.join(["perf/compare/compare", *data["options"], "--json", name]),
                       "{cores} cores of {processor}".format(**data["machine"]),
                       data["header"], Table.from_json(data["rows"]))
     except (ValueError, KeyError, TypeError, AttributeError) as e:
         raise Unusable(f"{path} is not a result of compare: {e!r}") from e
 
 
-def ratio_text(row: Row) -> str:
-    ratio = row.ratio(CORONET, COROSYNC)
+def ratio_text(row: Row, system: str = CORONET, other: str = COROSYNC) -> str:
+    ratio = row.ratio(system, other)
     if ratio is None:
         return ""
     return f"{ratio:.{0 if ratio >= 20 else 1 if ratio >= 2 else 2}f}"
@@ -81,13 +84,17 @@ def cell(texts: list[str]) -> str:
     return " / ".join(text or "-" for text in texts)
 
 
+def markdown(cells: list[list[str]]) -> str:
+    head, *body = ("| " + " | ".join(line) + " |" for line in cells)
+    return "\n".join([head, "|---|" + "--:|" * (len(cells[0]) - 1), *body])
+
+
 def table(corner: str, lines: Lines, systems: list[str] | None = None) -> str:
     systems = systems or systems_of([row for rows in lines.values() for row in rows])
     cells = [[corner, *(SYSTEMS[s] for s in systems), "ratio"]]
     cells += [[label, *(cell([row.cell(s) for row in rows]) for s in systems),
                cell([ratio_text(row) for row in rows])] for label, rows in lines.items()]
-    head, *body = ("| " + " | ".join(line) + " |" for line in cells)
-    return "\n".join([head, "|---|" + "--:|" * (len(systems) + 1), *body])
+    return markdown(cells)
 
 
 def with_units(rows: dict[str, list[Row]]) -> Lines:
@@ -125,6 +132,14 @@ def page_blocks(result: Result) -> dict[str, str]:
         "footprint": table("", with_units(footprint))}
 
 
+def knet_block(result: Result) -> str:
+    systems, ratios = knet_report.SYSTEMS, knet_report.RATIOS
+    cells = [["", *("Coronet udpu" if s == CORONET else SYSTEMS[s] for s in systems), *ratios]]
+    cells += [[label, *map(row.cell, systems), *(ratio_text(row, *of) for of in ratios.values())]
+              for label, row in knet_report.lines(result.table).items()]
+    return f"{markdown(cells)}\n\n    {result.command}\n\nMeasured on {result.machine}."
+
+
 def headline(result: Result) -> str:
     most = cases.NODE_COUNTS[-1]
     lines = with_units({
@@ -150,7 +165,7 @@ def filled(path: Path, blocks: dict[str, str]) -> str:
 
 
 def publish(root: Path) -> None:
-    result = load(root / RESULT)
+    result = load(root, RESULT)
     blocks, summary, plots = page_blocks(result), headline(result), charts.draw(result.table)
     if len(plots) != len(charts.CHARTS):
         raise Unusable(f"{RESULT} has a section in which every row is void: run compare again")
@@ -159,6 +174,8 @@ def publish(root: Path) -> None:
         blocks["failover"] = failover_report.section(rows)
         summary += "\n" + failover_report.headline(rows)
         plots[failover_report.PLOT] = failover_report.chart(rows)
+    if (root / knet_report.RESULT).exists():
+        blocks["knet"] = knet_block(load(root, knet_report.RESULT))
     files = {PAGE: filled(root / PAGE, blocks),
              "README.md": filled(root / "README.md", {"headline": summary})}
     files |= {f"{IMAGES}/{name}": svg for name, svg in plots.items()}

@@ -8,14 +8,19 @@ from typing import Any
 
 COROSYNC = "corosync-udpu"
 KNET = "corosync-knet"
+KNET_AES = "corosync-knet-aes"
 CORONET = "coronet-udpu"
+CORONET_KNET = "coronet-knet"
+CORONET_AES = "coronet-knet-aes"
 BASELINE = "baseline"
 FLOOR = "floor"
 FLOOR_POLLING = "floor-polling"
 RAW_UDP = "raw-udp"
 
 # Every system and its title, in the order of the columns.
-SYSTEMS = {COROSYNC: "Corosync", KNET: "Corosync knet", BASELINE: "baseline", CORONET: "Coronet",
+SYSTEMS = {COROSYNC: "Corosync", KNET: "Corosync knet", KNET_AES: "Corosync aes256",
+           BASELINE: "baseline", CORONET: "Coronet", CORONET_KNET: "Coronet knet",
+           CORONET_AES: "Coronet aes256",
            FLOOR: "floor", FLOOR_POLLING: "floor, polling", RAW_UDP: "raw UDP"}
 REFERENCES = (FLOOR, FLOOR_POLLING, RAW_UDP)
 

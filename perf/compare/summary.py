@@ -6,8 +6,8 @@ from dataclasses import dataclass
 
 import cases
 from cases import row_name
-from results import (BASELINE, CORONET, COROSYNC, FLOOR, FLOOR_POLLING, KNET, RAW_UDP, SYSTEMS, Row,
-                     Table, number, systems_of)
+from results import (BASELINE, CORONET, CORONET_AES, CORONET_KNET, COROSYNC, FLOOR, FLOOR_POLLING,
+                     KNET, KNET_AES, RAW_UDP, SYSTEMS, Row, Table, number, systems_of)
 
 
 @dataclass
@@ -19,9 +19,10 @@ class KeyFigure:
     against: str | None
     goal: float
     against_row: str | None = None  # if it is not `row`
+    system: str = CORONET
 
-    def value(self, table: Table, system: str = CORONET) -> float | None:
-        value = table.median(self.row, system)
+    def value(self, table: Table, system: str | None = None) -> float | None:
+        value = table.median(self.row, system or self.system)
         if value is None or self.against is None:
             return value
         other = table.median(self.against_row or self.row, self.against)
@@ -46,6 +47,11 @@ def key_figures() -> list[KeyFigure]:
     found += [KeyFigure(case.name, case.name, against, goal) for case, against, goal in (
         (cases.alone("64 B"), COROSYNC, 30), (cases.one_sender("64 B"), COROSYNC, 30),
         (cases.one_sender("64 KB"), RAW_UDP, 0.5))]
+    small, large = cases.one_sender("64 B").name, cases.one_sender("64 KB").name
+    for label, row, encrypted, clear in (("own delivery, p50", own, 0.167, 1.1),
+                                         (small, small, 25, 0.9), (large, large, 6, 0.9)):
+        found += [KeyFigure(f"aes256: {label}", row, KNET_AES, encrypted, system=CORONET_AES),
+                  KeyFigure(f"knet: {label}", row, CORONET, clear, system=CORONET_KNET)]
     names = [cases.three_senders(size).name for size in cases.SIZES]
     names += [cases.IDLE_CPU.name, cases.IDLE_MEMORY.name, cases.LOADED_MEMORY.name]
     return found + [KeyFigure(name, name, BASELINE, 1) for name in names]
@@ -61,10 +67,12 @@ def aligned(lines: list[list[str]]) -> str:
 def medians(section: str, rows: list[Row]) -> str:
     """The medians, then how many times better Coronet is than the other daemons."""
     systems = systems_of(rows)
-    others = [s for s in (COROSYNC, KNET, BASELINE) if s in systems and CORONET in systems]
-    lines = [[section, "", *(SYSTEMS[s] for s in systems), *(f"vs {SYSTEMS[s]}" for s in others)]]
+    on_knet = CORONET_KNET if CORONET_KNET in systems else CORONET
+    pairs = [pair for pair in ((CORONET, COROSYNC), (on_knet, KNET), (CORONET_AES, KNET_AES),
+                               (CORONET, BASELINE)) if set(pair) <= set(systems)]
+    lines = [[section, "", *(SYSTEMS[s] for s in systems), *(f"vs {SYSTEMS[s]}" for _, s in pairs)]]
     for row in rows:
-        ratios = (row.ratio(CORONET, other) for other in others)
+        ratios = (row.ratio(*pair) for pair in pairs)
         lines.append([row.name, row.unit, *(row.cell(s) for s in systems),
                       *("" if ratio is None else f"{ratio:.2f}x" for ratio in ratios)])
     return aligned(lines)

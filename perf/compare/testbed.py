@@ -3,11 +3,12 @@
 
 import os
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
 
 import netns
+from clusterconf import Knet, conf_text
 
 # The daemons are still synchronising when the first of them reports the ring [s].
 SETTLE = 0.2
@@ -50,18 +51,23 @@ class Testbed:
                    for n in self.cluster.nodes)
 
     @contextmanager
-    def ring(self, kind: netns.Kind, nodes: int, transport: str, totem: dict[str, int],
-             sched_rr: bool) -> Iterator[None]:
+    def ring(self, kind: netns.Kind, nodes: int, transport: str | Knet,
+             totem: Mapping[str, object], sched_rr: bool) -> Iterator[None]:
         """Runs fresh daemons. With `sched_rr`, their scheduling is left at its default."""
         cluster = self.cluster
         members = list(range(1, nodes + 1))
         addresses = {n: cluster.nodes[n].addr for n in members}
         system = {"sched_rr": None, "priority": None} if sched_rr else {}
+        if isinstance(transport, Knet):
+            Path(cluster.keyfile).write_bytes(os.urandom(256))
+            os.chmod(cluster.keyfile, 0o600)
+            totem = {**transport.totem(cluster.keyfile), **totem}
+            transport = "knet"
         for n in members:
             node = cluster.nodes[n]
             node.kind = kind
-            cluster.set_conf(n, netns.conf_text(addresses, transport, totem,
-                                                {"state_dir": node.state_dir, **system}))
+            cluster.set_conf(n, conf_text(addresses, transport, totem,
+                                          {"state_dir": node.state_dir, **system}))
             if os.path.exists(node.log):
                 os.remove(node.log)
         cluster.forget(*members)

@@ -165,7 +165,7 @@ class Publishing(unittest.TestCase):
         self.assert_unchanged(pages)
 
     def test_the_manual_shows_the_stored_result(self):
-        for result in ("performance.json", "failover.json"):
+        for result in ("performance.json", "performance-knet.json", "failover.json"):
             shutil.copy(ROOT / "docs" / result, self.tree / "docs")
         done, pages = self.publish()
         self.assertEqual(done.returncode, 0, done.stderr)

@@ -7,7 +7,8 @@ killed node with no timeout waited for. The kernel has nothing left of a daemon 
 killed or not. A token's hop is measured beside perftest's one-way time on the same two devices, and
 reported. A node whose datagrams the device has stopped is heard again, and so is one whose address
 was taken away and came back. Nodes form a ring although the network forwards no multicasts, and
-although their MTUs differ. With a build of AddressSanitizer and UBSan (tests/run --full) they have
+although their MTUs differ. With --full, also with a key, which a reload changes.
+With a build of AddressSanitizer and UBSan (tests/run --full) they have
 found nothing."""
 
 import os
@@ -33,6 +34,7 @@ TOKEN_MS = 3000  # the default
 # rings and another node in the other.
 KILLED = (1, 2, 3) * 4
 KILLED_SHORT = {"multicast": (1,), "rc": (2,)}
+KEY_CHANGED = "Key change: complete"
 TOKEN_BYTES = 57
 SANITIZERS = {"ASAN_OPTIONS": "detect_leaks=1:detect_stack_use_after_return=1",
               "UBSAN_OPTIONS": "halt_on_error=1:print_stacktrace=1"}
@@ -355,6 +357,45 @@ def unforwarded(g, build):
     return f"a ring of {len(NODES)}; each node's checks found so many others unheard: {unheard}"
 
 
+def encrypted(g, build, data):
+    """A ring with a key, under load: a node is killed and returns, and the key is changed by a
+    reload, which keeps the ring."""
+    def write_key():
+        with open(os.path.join(r.dir, "key"), "wb") as f:
+            f.write(os.urandom(256))
+
+    name = f"encrypted-{data}"
+    r = Ring(g, build, data, "block", name, crypto_cipher="aes256", crypto_hash="sha256",
+             keyfile=f"/run/share/{name}/key")
+    write_key()
+    for i in NODES:
+        r.start(i)
+    r.form()
+    for i in NODES:
+        r.client(i)
+    time.sleep(4)
+    r.fault()
+    r.daemons[2].signal(signal.SIGKILL)
+    r.wait(2, (1, 3))
+    r.start(2)
+    r.form()
+    r.client(2)
+    before = r.sequence()
+    write_key()
+    r.daemons[1].signal(signal.SIGHUP)
+    deadline = time.monotonic() + test_dpdk.PATIENCE
+    while not all(KEY_CHANGED in d.text for d in r.daemons.values()):
+        if time.monotonic() > deadline:
+            raise Failed("the key has not changed:\n" + "".join(r.story(i) for i in NODES))
+        time.sleep(0.2)
+    if r.sequence() != before or not all(r.stat(i, "tx_sealed") for i in NODES):
+        raise Failed("a new ring, or nothing sealed:\n" + "".join(r.story(i) for i in NODES))
+    text = r.verdict()
+    r.stop()
+    ended_well(r)
+    return text
+
+
 def perftest(g, program, rounds):
     """Median of one way by perftest [us], a process on a processor each, as rdma-hop has it."""
     common = [program, "-x", "1", "-s", str(TOKEN_BYTES), "-n", str(rounds), "-F"]
@@ -419,7 +460,9 @@ def main():
             ("multicast", lambda: ring(g, args.build, "multicast", "yield", kills["multicast"])),
             ("rc", lambda: ring(g, args.build, "rc", "block", kills["rc"]))]
             + [(f"{data}, {idle}", lambda d=data, i=idle: ring(g, args.build, d, i, NODES))
-               for data, idle in more if args.full])
+               for data, idle in more if args.full]
+            + [(f"encrypted, {data}", lambda d=data: encrypted(g, args.build, d))
+               for data in ("multicast", "rc") if args.full])
 
 
 if __name__ == "__main__":

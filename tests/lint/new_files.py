@@ -19,6 +19,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import threading
 
 import exempt
 import tree
@@ -97,7 +98,7 @@ class CompileFlags:
         return flags + ["-I" + self.root, "-I" + os.path.join(self.root, "ipc-shm/include")]
 
 
-def commands(args, files, cache):
+def commands(args, files):
     """(linter, path, command) for each check of the files, which map paths to languages."""
     flags = None
     for path, kind in files.items():
@@ -108,15 +109,17 @@ def commands(args, files, cache):
         if kind == "python" and "flake8" in args.linter:
             yield "flake8", path, [path]
         if kind == "python" and "mypy" in args.linter and not path.startswith("tests/"):
-            yield "mypy", path, ["--cache-dir", os.path.join(cache, path), path]
+            yield "mypy", path, [path]
         if kind == "shell" and "shellcheck" in args.linter:
             yield "shellcheck", path, ["--external-sources", "--format=gcc", path]
         if kind == "lua" and "luacheck" in args.linter:
             yield "luacheck", path, ["--quiet", "--no-color", path]
 
 
-def lint(root, linter, path, arguments):
+def lint(root, cache, linter, path, arguments):
     """The findings of one linter in one file, or None."""
+    if linter == "mypy":  # a cache for each thread: analysing the standard library takes seconds
+        arguments = ["--cache-dir", os.path.join(cache, str(threading.get_ident())), *arguments]
     done = subprocess.run([linter, *arguments], cwd=root, stdin=subprocess.DEVNULL, check=False,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
     if done.returncode == 0:
@@ -160,8 +163,8 @@ def main():
     files = {path: language(args.root, path) for path in new}
     with tempfile.TemporaryDirectory() as cache, \
             concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-        checks = list(commands(args, files, cache))
-        problems += filter(None, pool.map(lambda check: lint(args.root, *check), checks))
+        checks = list(commands(args, files))
+        problems += filter(None, pool.map(lambda check: lint(args.root, cache, *check), checks))
     counts = [f"{linter} {sum(check[0] == linter for check in checks)}" for linter in args.linter]
     return tree.finish("new files", problems, ", ".join(counts))
 

@@ -3,8 +3,8 @@
  * Passes on what the transport has found out by itself: nodes that are gone, and links that have
  * changed.
  */
-#ifndef CN_FINDINGS_H
-#define CN_FINDINGS_H
+#ifndef CN_CORE_FINDINGS_H
+#define CN_CORE_FINDINGS_H
 
 struct cn_core;
 

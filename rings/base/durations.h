@@ -45,8 +45,9 @@ static inline void cn_durations_add(struct cn_durations *d, cn_ns duration)
 /** @return a private copy of a histogram that is being written. @role any */
 static inline struct cn_durations cn_durations_read(const struct cn_durations *d)
 {
-	struct cn_durations copy = {.sum_ns = __atomic_load_n(&d->sum_ns, __ATOMIC_RELAXED)};
+	struct cn_durations copy;
 
+	copy.sum_ns = __atomic_load_n(&d->sum_ns, __ATOMIC_RELAXED);
 	for (uint32_t i = 0; i < CN_DURATIONS_BUCKETS; i++) {
 		copy.count[i] = __atomic_load_n(&d->count[i], __ATOMIC_RELAXED);
 	}

@@ -36,6 +36,8 @@ static const struct {
 	PACKETS("transport.rx_drop_source", "from addresses that are not configured"),
 	PACKETS("transport.rx_drop_nobuf", "no receive buffer was free"),
 	PACKETS("transport.rx_drop_trunc", "longer than the maximum frame size"),
+	PACKETS("rdma.rx_drop_auth", "sealed with another key, crypto_cipher or crypto_hash; "
+				     "the log names the node"),
 	PACKETS("core.tx_dropped", "not sent, the transmit queue was full"),
 	PACKETS("core.to_control_dropped", "the control thread's queue was full"),
 	PACKETS("transport.tx_errors", "the send call failed"),

@@ -62,6 +62,15 @@ static void recent__nothing_grows__no_line(void **state)
 	assert_string_equal(at(2), "");
 }
 
+static void recent__wrong_key_over_rdma__named(void **state)
+{
+	uint32_t place = cn_stats_page_add(&data, "rdma.", "rx_drop_auth");
+
+	(void)state;
+	cn_stats_page_set(&data, place, &(uint64_t){3}, 1);
+	assert_non_null(strstr(at(1), "dropped 3 packets: sealed with another key"));
+}
+
 static void recent__both_pages_and_clients__summed(void **state)
 {
 	(void)state;
@@ -93,6 +102,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(recent__nothing_grows__no_line, begin),
+		cmocka_unit_test_setup(recent__wrong_key_over_rdma__named, begin),
 		cmocka_unit_test_setup(recent__both_pages_and_clients__summed, begin),
 		cmocka_unit_test_setup(
 			recent__time_passes__forgotten_after_one_to_two_windows, begin),

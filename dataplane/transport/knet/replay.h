@@ -7,7 +7,7 @@
  * the node has proven, and its counter is new. The proof is a pong that echoes our current nonce.
  * The same pong without a trailer proves a Corosync node, whose packets cannot be checked.
  *
- * docs/internals/decisions/031-replay-protection.md has the reasons for each rule.
+ * docs/internals/decisions/030-replay-protection.md has the reasons for each rule.
  */
 #ifndef CN_KNET_REPLAY_H
 #define CN_KNET_REPLAY_H

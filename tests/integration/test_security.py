@@ -197,6 +197,10 @@ def key_change(args, corosync=()):
         raise vsrun.NotRun(str(e)) from e
     steps = (("aes256", "sha256"), ("aes128", "sha256"), ("none", "sha1"), ("none", "none"),
              ("aes192", "sha384"))
+    if corosync:
+        # A change of the overhead can make libknet's MTU search fail, which disables its links.
+        # Three Corosync nodes lose their ring that way too.
+        steps = steps[:2]
     with vsrun.Run(args.build, quick=False, transport=KNET, kind=kinds) as run:
         run.up()
         for i in run.nodes:

@@ -4,6 +4,7 @@
  * first byte of the file that CORONET_TEST_NO_MALLOC names is 1. All memory comes from the C
  * library then, whatever the daemon is linked with.
  */
+#include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdint.h>
@@ -75,6 +76,16 @@ void *memalign(size_t align, size_t size);
 void *memalign(size_t align, size_t size)
 {
 	return aligned_alloc(align, size);
+}
+
+/* Name service modules call it, and jemalloc's would not know the C library's blocks. */
+size_t malloc_usable_size(void *p);
+size_t malloc_usable_size(void *p)
+{
+	size_t (*of_libc)(void *);
+
+	*(void **)&of_libc = dlsym(dlopen("libc.so.6", RTLD_NOW | RTLD_NOLOAD), __func__);
+	return of_libc(p);
 }
 
 int posix_memalign(void **ret, size_t align, size_t size)

@@ -22,7 +22,8 @@ INTRODUCTION = f"""## Failover
 
 A client on node 1 sends steadily while another node has a fault. The table gives its longest time
 without a delivery, and the membership changes that it sees. *Stalled* is the sum of the gaps longer
-than a second. Settings are the defaults, over udpu with votequorum, and each figure is one trial.
+than a second. Settings are the defaults, with votequorum, over udpu unless the row names
+another transport. Each figure is one trial.
 Lasting faults and Corosync's long timeouts are measured side by side, at normal priority and with
 50 ms between messages instead of 1 ms.
 A trial that failed, as when Corosync aborts on an assertion, is *void*."""

@@ -92,7 +92,7 @@ static struct cn_knet *open_endpoint(void)
 	return k;
 }
 
-/** Makes the endpoint forget node 2, and meet it anew with these settings. */
+/** Makes the endpoint forget node 2, and add it again with these settings. */
 static void configure(struct cn_knet *k, uint8_t settings)
 {
 	struct cn_peer peers[2] = {{.node = 1}, {.node = 2}};

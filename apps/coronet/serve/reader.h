@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What `coronet serve` knows of the daemon. It asks the status socket for the pages anew at each
+ * What `coronet serve` knows of the daemon. It asks the status socket for the pages again at each
  * interval, so a daemon that ends, hangs or restarts needs no special handling. Requests over HTTP
  * only read the result.
  */

@@ -5,7 +5,7 @@
  *
  * The control plane makes the keyring and lends it to the transport, like the frame pool. From
  * then on it is the poll thread's, and the steps of a key change come as commands. A transport
- * seals with `send`, which it reads anew for each batch, and opens with cn_keyring_open().
+ * seals with `send`, which it rereads for each batch, and opens with cn_keyring_open().
  */
 #ifndef CN_KEYRING_H
 #define CN_KEYRING_H

@@ -43,7 +43,7 @@ struct cn_knet_path {
 struct cn_knet_peer {
 	uint32_t node; /**< 0: the slot is free */
 	bool outside;  /**< not a member of the ring */
-	bool greeted;  /**< it has answered the ping that says that our numbers start anew */
+	bool greeted;  /**< it has answered the ping that says that our numbers restart */
 	uint8_t turn;  /**< with CN_LINK_RR, the set of the one link that this batch takes */
 	struct cn_knet_linkstate links;
 	struct cn_knet_path path[CN_LINKS_MAX];

@@ -50,7 +50,7 @@ struct cn_knet_data {
 /** Fields of a ping or pong. */
 struct cn_knet_ping {
 	uint8_t echo[CN_KNET_ECHO_LEN];
-	uint16_t seq;  /**< the pinger's last; 0 in a periodic ping: it has started anew */
+	uint16_t seq;  /**< the pinger's last; 0 in a periodic ping: it has restarted */
 	bool periodic; /**< else it only announces `seq` */
 };
 

@@ -342,7 +342,7 @@ static struct cn_rdma_conn *find_asker(
 	return NULL;
 }
 
-/** Gives a requested link its place. A candidate leaves a working one alone, for now. */
+/** Gives a requested link its place. A candidate does not displace a working one. */
 static void attach(struct cn_rdma_cm *m, struct cn_rdma_link *l, cn_ns now)
 {
 	struct cn_rdma_conn *c = l->conn;

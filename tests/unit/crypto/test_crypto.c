@@ -114,7 +114,7 @@ static void crypto_open__capture_of_corosync__knet_packets_of_their_senders(void
 	cn_pcap_close(pcap);
 }
 
-/* Makes the datagram anew from its IV, the plain way, and compares. */
+/* Rebuilds the datagram from its IV, the plain way, and compares. */
 static void assert_as_libcrypto(struct cn_crypto_buf got, const uint8_t *packet, uint32_t len)
 {
 	EVP_CIPHER_CTX *ctx = EVP_CIPHER_CTX_new();

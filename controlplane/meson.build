@@ -1,9 +1,8 @@
-# What happens on change: membership, synchronization, engines, configuration.
+# What happens on change: membership, engines, configuration.
 subdir('config')
 subdir('cmap')
 subdir('preflight')
 subdir('membership')
-subdir('sync')
 subdir('engines')
 subdir('engine_runtime')
 subdir('log')

@@ -2,7 +2,7 @@
 /*
  * The codecs of what travels most: tokens and the headers of messages.
  */
-#include "controlplane/engines/cpg/cpg_wire.h"
+#include "dataplane/cpg/cpg_wire.h"
 #include "dataplane/totem/wire.h"
 #include "perf/bench.h"
 #include "rings/base/assert.h"

@@ -1,5 +1,5 @@
 -- SPDX-License-Identifier: BSD-3-Clause
--- The messages of process groups (controlplane/engines/cpg/cpg_wire.h), with long and short
+-- The messages of process groups (dataplane/cpg/cpg_wire.h), with long and short
 -- headers. A body function takes (cursor, tree, packet, sender) and returns its summary.
 --
 -- A short header has neither group name nor process id, only a checksum of both. They are looked
@@ -128,7 +128,7 @@ function M.has_short_header(r)
     return r:peek(1) == SHORT_MARK
 end
 
--- Dissects a message for which has_short_header() holds (controlplane/engines/short_headers.h).
+-- Dissects a message for which has_short_header() holds (dataplane/sync/short_headers.h).
 function M.short_message(r, tree, packet, sender)
     r:skip(1)
     local part = r:add(tree, f.short)

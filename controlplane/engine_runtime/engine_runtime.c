@@ -7,8 +7,8 @@
  */
 #include "controlplane/engine_runtime/engine_runtime.h"
 
-#include "controlplane/sync/exec_wire.h"
-#include "controlplane/sync/sync_wire.h"
+#include "dataplane/sync/exec_wire.h"
+#include "dataplane/sync/sync_wire.h"
 #include "dataplane/totem/pack_wire.h"
 #include "ipc-shm/server/flow.h"
 #include "rings/base/assert.h"

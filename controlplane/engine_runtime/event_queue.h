@@ -7,7 +7,7 @@
 #ifndef CN_EVENT_QUEUE_H
 #define CN_EVENT_QUEUE_H
 
-#include "controlplane/sync/sync.h"
+#include "dataplane/sync/sync.h"
 #include "rings/base/bits.h"
 
 #include <stdbool.h>

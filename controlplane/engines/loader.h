@@ -6,8 +6,8 @@
 #ifndef CN_LOADER_H
 #define CN_LOADER_H
 
-#include "controlplane/engines/backpressure.h"
 #include "controlplane/engines/engine.h"
+#include "dataplane/sync/backpressure.h"
 #include "rings/base/bits.h"
 
 #include <stdbool.h>

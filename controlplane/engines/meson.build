@@ -1,6 +1,4 @@
 # Service engines. Each is a module of its own that links its parts statically.
-engine_dir = get_option('prefix') / get_option('libdir') / 'coronet' / 'engines'
-
 loader_lib = static_library('loader',
   'loader.c',
   include_directories: root_inc,
@@ -29,7 +27,6 @@ pkg.generate(
   variables: 'enginedir=${libdir}/coronet/engines',
   install_dir: get_option('libdir') / 'coronet' / 'pkgconfig')
 
-subdir('cpg')
 subdir('cmap')
 subdir('cfg')
 subdir('quorum')

@@ -10,7 +10,7 @@
 #include "controlplane/cmap/cmap_runtime.h"
 #include "controlplane/log/log.h"
 #include "controlplane/status/membership_log.h"
-#include "controlplane/sync/sync.h"
+#include "dataplane/sync/sync.h"
 
 #include <string.h>
 

@@ -5,7 +5,7 @@
  */
 #include "controlplane/host/control_internal.h"
 
-#include "controlplane/sync/exec_wire.h"
+#include "dataplane/sync/exec_wire.h"
 #include "rings/base/bytes.h"
 
 #include <errno.h>

@@ -7,7 +7,7 @@
 
 #include "controlplane/cmap/cmap_runtime.h"
 #include "controlplane/log/log.h"
-#include "controlplane/sync/exec_wire.h"
+#include "dataplane/sync/exec_wire.h"
 #include "rings/base/clock.h"
 
 #include <string.h>

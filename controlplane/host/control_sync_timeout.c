@@ -7,7 +7,7 @@
 #include "controlplane/host/control_internal.h"
 
 #include "controlplane/log/log.h"
-#include "controlplane/sync/sync.h"
+#include "dataplane/sync/sync.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -6,9 +6,9 @@
 #include "controlplane/membership/evs.h"
 
 #include "controlplane/membership/memb_out.h"
-#include "dataplane/totem/mutant.h"
 #include "dataplane/totem/seq.h"
 #include "rings/base/assert.h"
+#include "rings/base/mutant.h"
 
 #include <string.h>
 

@@ -12,9 +12,9 @@
 #include "controlplane/membership/memb_out.h"
 #include "controlplane/membership/proposed.h"
 #include "controlplane/membership/ring_seq.h"
-#include "dataplane/totem/mutant.h"
 #include "rings/base/assert.h"
 #include "rings/base/bits.h"
+#include "rings/base/mutant.h"
 
 static void join_request(struct cn_memb *m);
 static void join_send(struct cn_memb *m, bool leave, uint32_t to);

@@ -6,8 +6,8 @@
 #include "controlplane/membership/ring_seq.h"
 
 #include "controlplane/membership/memb_out.h"
-#include "dataplane/totem/mutant.h"
 #include "rings/base/bits.h"
+#include "rings/base/mutant.h"
 
 #define HALF_BLOCK (CN_RING_SEQ_BLOCK / 2)
 

@@ -12,7 +12,7 @@
  * ring up no later than the others.
  */
 #include "dataplane/detector/detector_state.h"
-#include "dataplane/totem/mutant.h"
+#include "rings/base/mutant.h"
 
 /** The hold-down doubles with each point of penalty, from one token timeout to 2^4. */
 #define DOUBLINGS_MAX 4u

@@ -6,9 +6,9 @@
 #include "dataplane/detector/detector.h"
 
 #include "dataplane/detector/detector_state.h"
-#include "dataplane/totem/mutant.h"
 #include "rings/base/assert.h"
 #include "rings/base/frame.h"
+#include "rings/base/mutant.h"
 
 #include <string.h>
 

@@ -6,7 +6,7 @@
 #include "dataplane/detector/mtu_search.h"
 
 #include "dataplane/detector/path_wire.h"
-#include "dataplane/totem/mutant.h"
+#include "rings/base/mutant.h"
 
 /** Tries of the first length: most misses are losses, and not worth a search. */
 #define FIRST_TRIES 3u

@@ -7,7 +7,7 @@
 
 #include "dataplane/detector/detector_state.h"
 #include "dataplane/detector/path_mtu.h"
-#include "dataplane/totem/mutant.h"
+#include "rings/base/mutant.h"
 
 /** A path is checked at most once in so many heartbeat intervals. */
 #define CHECK_INTERVALS 10u

@@ -7,7 +7,7 @@
 
 #include "dataplane/detector/detector_state.h"
 #include "dataplane/detector/path_mtu.h"
-#include "dataplane/totem/mutant.h"
+#include "rings/base/mutant.h"
 
 #include <string.h>
 

@@ -7,10 +7,10 @@
 
 #include "dataplane/totem/install.h"
 #include "dataplane/totem/instance.h"
-#include "dataplane/totem/mutant.h"
 #include "dataplane/totem/seq.h"
 #include "dataplane/totem/wire_layout.h"
 #include "rings/base/assert.h"
+#include "rings/base/mutant.h"
 
 #include <string.h>
 

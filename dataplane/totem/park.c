@@ -6,12 +6,12 @@
 #include "dataplane/totem/park.h"
 
 #include "dataplane/totem/fcc.h"
-#include "dataplane/totem/mutant.h"
 #include "dataplane/totem/park_parts.h"
 #include "dataplane/totem/send.h"
 #include "dataplane/totem/seq.h"
 #include "dataplane/totem/token_forward.h"
 #include "dataplane/totem/token_stats.h"
+#include "rings/base/mutant.h"
 
 /** Visits in a row without demand elsewhere before the token is parked, which costs a round. */
 #define CALM_VISITS 2u

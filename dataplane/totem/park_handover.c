@@ -5,9 +5,9 @@
  * holder gives the token up for good when it sends the HANDOVER, and retransmits that until it sees
  * that the token has arrived.
  */
-#include "dataplane/totem/mutant.h"
 #include "dataplane/totem/park_parts.h"
 #include "dataplane/totem/seq.h"
+#include "rings/base/mutant.h"
 
 /** Turns with the same member after which the token leaves with our message, unasked. */
 #define TURNS_TO_PREDICT 2u

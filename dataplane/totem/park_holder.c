@@ -9,10 +9,10 @@
  * round frees those, however long it takes.
  */
 #include "dataplane/totem/flow.h"
-#include "dataplane/totem/mutant.h"
 #include "dataplane/totem/park_parts.h"
 #include "dataplane/totem/send.h"
 #include "dataplane/totem/seq.h"
+#include "rings/base/mutant.h"
 
 #include <string.h>
 

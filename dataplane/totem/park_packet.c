@@ -3,10 +3,10 @@
  * Sends PARK packets: the state of this node, its acknowledgements with the frames that it misses,
  * and the retransmissions that others ask for.
  */
-#include "dataplane/totem/mutant.h"
 #include "dataplane/totem/park_parts.h"
 #include "dataplane/totem/seq.h"
 #include "dataplane/totem/token_stats.h"
+#include "rings/base/mutant.h"
 
 /** Shortest retransmit timeout, and the most times that it doubles. */
 #define RETRY_MIN   CN_US(50)

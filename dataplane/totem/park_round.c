@@ -5,9 +5,9 @@
  * request, so rounds may overlap, and a late or repeated one proves no more than is true.
  */
 #include "dataplane/totem/deliver.h"
-#include "dataplane/totem/mutant.h"
 #include "dataplane/totem/park_parts.h"
 #include "dataplane/totem/seq.h"
+#include "rings/base/mutant.h"
 
 void cn_park_safe(struct cn_totem *t, uint32_t seq)
 {

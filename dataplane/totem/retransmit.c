@@ -6,8 +6,8 @@
 #include "dataplane/totem/retransmit.h"
 
 #include "dataplane/totem/instance.h"
-#include "dataplane/totem/mutant.h"
 #include "dataplane/totem/seq.h"
+#include "rings/base/mutant.h"
 
 #include <string.h>
 

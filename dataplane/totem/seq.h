@@ -7,7 +7,7 @@
 #ifndef CN_SEQ_H
 #define CN_SEQ_H
 
-#include "dataplane/totem/mutant.h"
+#include "rings/base/mutant.h"
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -10,7 +10,6 @@
 #include "dataplane/totem/fcc.h"
 #include "dataplane/totem/flow.h"
 #include "dataplane/totem/instance.h"
-#include "dataplane/totem/mutant.h"
 #include "dataplane/totem/park.h"
 #include "dataplane/totem/retransmit.h"
 #include "dataplane/totem/send.h"
@@ -18,6 +17,7 @@
 #include "dataplane/totem/token_forward.h"
 #include "dataplane/totem/token_stats.h"
 #include "rings/base/bits.h"
+#include "rings/base/mutant.h"
 
 /** How long the representative keeps a token that nobody can use yet. */
 #define PAUSE CN_MS(1)

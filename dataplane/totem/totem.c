@@ -12,13 +12,13 @@
 #include "dataplane/totem/deliver.h"
 #include "dataplane/totem/install.h"
 #include "dataplane/totem/instance.h"
-#include "dataplane/totem/mutant.h"
 #include "dataplane/totem/park.h"
 #include "dataplane/totem/seq.h"
 #include "dataplane/totem/token.h"
 #include "dataplane/totem/token_forward.h"
 #include "dataplane/totem/wire.h"
 #include "rings/base/assert.h"
+#include "rings/base/mutant.h"
 
 #include <string.h>
 

@@ -29,7 +29,7 @@
 enum cn_event_native {
 	/** struct cn_event_native_message, the message. */
 	CN_EVENT_NATIVE_MESSAGE = 16,
-	/** The same, for a message that is confirmed (controlplane/engines/order.h). */
+	/** The same, for a message that is confirmed (dataplane/sync/order.h). */
 	CN_EVENT_NATIVE_CONFIRMED = 17,
 	/** struct cn_event_native_part, the part. */
 	CN_EVENT_NATIVE_PART = 18,

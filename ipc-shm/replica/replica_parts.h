@@ -3,8 +3,8 @@
 #ifndef CN_REPLICA_PARTS_H
 #define CN_REPLICA_PARTS_H
 
-#include "dataplane/totem/mutant.h"
 #include "ipc-shm/replica/replica.h"
+#include "rings/base/mutant.h"
 
 /** @return whether id is this replica. @role owner */
 static inline bool cn_replica_is_self(const struct cn_replica *r, struct coronet_member id)

@@ -5,9 +5,9 @@
  * into frames or stay half in them, service lists, barriers and group messages in anybody's name,
  * and what its clients ask for. Nothing that others say may break what we assert.
  */
-#include "controlplane/sync/exec_wire.h"
-#include "controlplane/sync/sync.h"
-#include "controlplane/sync/sync_wire.h"
+#include "dataplane/sync/exec_wire.h"
+#include "dataplane/sync/sync.h"
+#include "dataplane/sync/sync_wire.h"
 #include "dataplane/totem/pack_wire.h"
 #include "ipc-shm/proto/native.h"
 #include "rings/base/bytes.h"

@@ -40,7 +40,7 @@ STATISTICS = [
     ("dataplane/core/stats.c", "POOL_VALUES", "pool."),
     ("controlplane/membership/membership.h", "CN_MEMB_STATS", "memb."),
     ("rings/base/verdict.h", "CN_VERDICT_LIST", "memb.rx_"),
-    ("controlplane/sync/sync.h", "CN_SYNC_STATS", "sync."),
+    ("dataplane/sync/sync.h", "CN_SYNC_STATS", "sync."),
     ("ipc-shm/proto/shared.h", "CN_IPC_STATS", "ipc."),
 ]
 

@@ -4,7 +4,7 @@
  */
 #include "tests/model/cpg_twin.h"
 
-#include "controlplane/sync/exec_wire.h"
+#include "dataplane/sync/exec_wire.h"
 
 #include <string.h>
 

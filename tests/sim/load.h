@@ -6,8 +6,8 @@
 #ifndef CN_LOAD_H
 #define CN_LOAD_H
 
-#include "controlplane/sync/sync.h"
 #include "dataplane/core/core.h"
+#include "dataplane/sync/sync.h"
 
 #include <stdbool.h>
 #include <stdint.h>

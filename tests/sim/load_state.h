@@ -3,8 +3,8 @@
 #ifndef CN_LOAD_STATE_H
 #define CN_LOAD_STATE_H
 
-#include "controlplane/engines/backpressure.h"
 #include "controlplane/engines/engine.h"
+#include "dataplane/sync/backpressure.h"
 #include "rings/base/list.h"
 #include "tests/sim/reader.h"
 #include "tests/sim/rng.h"

@@ -5,7 +5,7 @@
  */
 #include "tests/sim/mutants.h"
 
-#include "dataplane/totem/mutant.h"
+#include "rings/base/mutant.h"
 
 #include <string.h>
 

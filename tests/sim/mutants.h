@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The option --mutant of the simulator's programs: switches on one of the deliberate faults of
- * dataplane/totem/mutant.h.
+ * rings/base/mutant.h.
  */
 #ifndef CN_SIM_MUTANTS_H
 #define CN_SIM_MUTANTS_H

@@ -5,7 +5,7 @@
  */
 #include "tests/sim/node.h"
 
-#include "controlplane/sync/exec_wire.h"
+#include "dataplane/sync/exec_wire.h"
 #include "dataplane/totem/pack_wire.h"
 #include "rings/base/assert.h"
 #include "rings/ring/pool.h"

@@ -8,8 +8,8 @@
 #define CN_NODE_H
 
 #include "controlplane/host/effects.h"
-#include "controlplane/sync/sync.h"
 #include "dataplane/core/core.h"
+#include "dataplane/sync/sync.h"
 #include "rings/base/frame.h"
 #include "rings/base/time.h"
 #include "tests/sim/disk.h"

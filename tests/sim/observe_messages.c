@@ -5,9 +5,9 @@
  */
 #include "tests/sim/observe.h"
 
-#include "controlplane/engines/cpg/cpg_wire.h"
-#include "controlplane/engines/short_headers.h"
-#include "controlplane/sync/exec_wire.h"
+#include "dataplane/cpg/cpg_wire.h"
+#include "dataplane/sync/exec_wire.h"
+#include "dataplane/sync/short_headers.h"
 #include "dataplane/totem/pack_wire.h"
 #include "ipc-shm/proto/request.h"
 #include "rings/base/assert.h"

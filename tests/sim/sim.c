@@ -4,7 +4,7 @@
  */
 #include "tests/sim/sim.h"
 
-#include "controlplane/engines/cpg/cpg_backpressure.h"
+#include "dataplane/cpg/cpg_backpressure.h"
 #include "ipc-shm/server/watermark.h"
 #include "rings/base/assert.h"
 #include "rings/base/bits.h"

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Whether the checkers see faults: the protocol runs with one deliberate fault at a time
-(dataplane/totem/mutant.h), and the swarm has to report the predicate that this fault breaks, at a
+(rings/base/mutant.h), and the swarm has to report the predicate that this fault breaks, at a
 seed at which the protocol without the fault breaks none.
 
 Called by tests/run and by people: tests/sim/test_mutants.py --build DIR [--full] [--only NAME]

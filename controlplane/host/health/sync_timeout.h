@@ -6,7 +6,7 @@
 #ifndef CN_SYNC_TIMEOUT_H
 #define CN_SYNC_TIMEOUT_H
 
-#include "controlplane/sync/sync_wait.h"
+#include "dataplane/sync/sync_wait.h"
 #include "rings/base/bits.h"
 #include "rings/base/time.h"
 

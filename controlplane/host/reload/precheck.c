@@ -6,8 +6,8 @@
 #include "controlplane/host/reload/precheck.h"
 
 #include "controlplane/log/log.h"
-#include "controlplane/sync/exec_wire.h"
-#include "controlplane/sync/sync_wire.h"
+#include "dataplane/sync/exec_wire.h"
+#include "dataplane/sync/sync_wire.h"
 #include "rings/base/assert.h"
 #include "rings/base/bytes.h"
 

@@ -4,8 +4,8 @@
  */
 #include "dataplane/transport/knet/linkstate.h"
 
-#include "dataplane/totem/mutant.h"
 #include "rings/base/bits.h"
+#include "rings/base/mutant.h"
 
 /** A pong is late after two round-trip times and this much more. */
 #define PATIENCE_EXTRA CN_MS(4)

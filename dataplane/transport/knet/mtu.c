@@ -4,8 +4,8 @@
  */
 #include "dataplane/transport/knet/mtu.h"
 
-#include "dataplane/totem/mutant.h"
 #include "rings/base/bits.h"
+#include "rings/base/mutant.h"
 
 /** A round is repeated with twice the timeout until that has reached this. */
 #define TIMEOUT_MAX CN_SEC(1)

@@ -5,7 +5,7 @@
  */
 #include "dataplane/transport/knet/state.h"
 
-#include "dataplane/totem/mutant.h"
+#include "rings/base/mutant.h"
 
 /** What the driver has left is offered again after so long. */
 #define RETRY_INTERVAL CN_US(50)

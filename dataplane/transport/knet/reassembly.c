@@ -5,7 +5,7 @@
  */
 #include "dataplane/transport/knet/reassembly.h"
 
-#include "dataplane/totem/mutant.h"
+#include "rings/base/mutant.h"
 
 #include <string.h>
 

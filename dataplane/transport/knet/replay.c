@@ -4,7 +4,7 @@
  */
 #include "dataplane/transport/knet/replay.h"
 
-#include "dataplane/totem/mutant.h"
+#include "rings/base/mutant.h"
 
 #include <string.h>
 

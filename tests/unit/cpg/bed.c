@@ -4,7 +4,7 @@
  */
 #include "tests/unit/cpg/bed.h"
 
-#include "controlplane/sync/exec_wire.h"
+#include "dataplane/sync/exec_wire.h"
 #include "dataplane/totem/pack_wire.h"
 #include "ipc-shm/proto/compact.h"
 #include "ipc-shm/proto/native.h"

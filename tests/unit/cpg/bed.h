@@ -6,8 +6,8 @@
 #ifndef CN_BED_H
 #define CN_BED_H
 
-#include "controlplane/engines/cpg/cpg.h"
 #include "controlplane/engines/engine.h"
+#include "dataplane/cpg/cpg.h"
 #include "ipc-shm/proto/request.h"
 
 #include <stdbool.h>

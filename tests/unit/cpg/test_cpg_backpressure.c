@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "controlplane/engines/cpg/cpg_backpressure.h"
+#include "dataplane/cpg/cpg_backpressure.h"
 #include "tests/unit/cpg/bed.h"
 
 #include <string.h>

@@ -4,7 +4,7 @@
  */
 #include "tests/unit/cpg/bed.h"
 
-#include "controlplane/sync/exec_wire.h"
+#include "dataplane/sync/exec_wire.h"
 
 #include <stdio.h>
 #include <stdlib.h>

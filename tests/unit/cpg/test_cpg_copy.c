@@ -2,7 +2,7 @@
 /*
  * The control half's copy of the groups: membership and iterations.
  */
-#include "controlplane/engines/cpg/cpg_copy.h"
+#include "dataplane/cpg/cpg_copy.h"
 
 #include "ipc-shm/proto/request.h"
 

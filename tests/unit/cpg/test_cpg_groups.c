@@ -2,7 +2,7 @@
 /*
  * The tables of groups and processes.
  */
-#include "controlplane/engines/cpg/cpg_groups.h"
+#include "dataplane/cpg/cpg_groups.h"
 
 #include "rings/base/bits.h"
 

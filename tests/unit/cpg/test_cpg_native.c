@@ -3,9 +3,9 @@
  * What a native member is told: the real synchronisation and cpg engine of node 1, with the test as
  * the ring, as the control thread that answers about quorum, and as an optional node 2.
  */
-#include "controlplane/sync/exec_wire.h"
-#include "controlplane/sync/sync.h"
-#include "controlplane/sync/sync_wire.h"
+#include "dataplane/sync/exec_wire.h"
+#include "dataplane/sync/sync.h"
+#include "dataplane/sync/sync_wire.h"
 #include "ipc-shm/proto/native.h"
 #include "tests/unit/cpg/bed.h"
 

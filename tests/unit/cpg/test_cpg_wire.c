@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "controlplane/engines/cpg/cpg_wire.h"
+#include "dataplane/cpg/cpg_wire.h"
 #include "tests/unit/support/wire_walk.h"
 
 #include <stdlib.h>

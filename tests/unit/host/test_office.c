@@ -6,7 +6,7 @@
  */
 #include "controlplane/engine_runtime/engine_runtime.h"
 
-#include "controlplane/sync/exec_wire.h"
+#include "dataplane/sync/exec_wire.h"
 #include "dataplane/totem/pack_wire.h"
 #include "tests/unit/ipc-shm/fake_service.h"
 

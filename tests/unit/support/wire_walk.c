@@ -4,9 +4,9 @@
  */
 #include "tests/unit/support/wire_walk.h"
 
-#include "controlplane/engines/cpg/cpg_wire.h"
-#include "controlplane/sync/exec_wire.h"
-#include "controlplane/sync/sync_wire.h"
+#include "dataplane/cpg/cpg_wire.h"
+#include "dataplane/sync/exec_wire.h"
+#include "dataplane/sync/sync_wire.h"
 #include "dataplane/totem/pack_wire.h"
 #include "dataplane/totem/wire.h"
 #include "rings/base/bytes.h"

@@ -4,8 +4,8 @@
  */
 #include "tests/unit/sync/bed.h"
 
-#include "controlplane/sync/exec_wire.h"
-#include "controlplane/sync/sync_wire.h"
+#include "dataplane/sync/exec_wire.h"
+#include "dataplane/sync/sync_wire.h"
 #include "dataplane/totem/pack_wire.h"
 #include "rings/base/bytes.h"
 

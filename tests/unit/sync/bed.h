@@ -6,7 +6,7 @@
 #ifndef CN_SYNC_BED_H
 #define CN_SYNC_BED_H
 
-#include "controlplane/sync/sync.h"
+#include "dataplane/sync/sync.h"
 
 #include <stdbool.h>
 #include <stddef.h>

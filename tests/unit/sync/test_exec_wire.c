@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "controlplane/sync/exec_wire.h"
+#include "dataplane/sync/exec_wire.h"
 
 #include <stdlib.h>
 #include <string.h>

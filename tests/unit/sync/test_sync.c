@@ -3,7 +3,7 @@
  * The ordered half of synchronisation, between a ring and engines that both write down what
  * happens: each case compares the whole transcript.
  */
-#include "controlplane/sync/sync.h"
+#include "dataplane/sync/sync.h"
 
 #include "dataplane/totem/pack_wire.h"
 #include "tests/unit/sync/bed.h"

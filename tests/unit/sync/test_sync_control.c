@@ -3,7 +3,7 @@
  * Engines of the control plane in a synchronisation: what they are told, and that their barrier
  * waits for them.
  */
-#include "controlplane/sync/sync.h"
+#include "dataplane/sync/sync.h"
 
 #include "tests/unit/sync/bed.h"
 

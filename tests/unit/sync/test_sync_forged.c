@@ -3,9 +3,9 @@
  * Synchronisation among members of whom one lies: messages that it sends in our name. Every member
  * hears the same lie at the same place, so all go on alike; what counts is that we do.
  */
-#include "controlplane/sync/exec_wire.h"
-#include "controlplane/sync/sync.h"
-#include "controlplane/sync/sync_wire.h"
+#include "dataplane/sync/exec_wire.h"
+#include "dataplane/sync/sync.h"
+#include "dataplane/sync/sync_wire.h"
 #include "dataplane/totem/pack_wire.h"
 
 #include <stdlib.h>

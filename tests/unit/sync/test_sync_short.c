@@ -7,8 +7,8 @@
 
 #include <cmocka.h>
 
-#include "controlplane/engines/short_headers.h"
-#include "controlplane/sync/sync.h"
+#include "dataplane/sync/short_headers.h"
+#include "dataplane/sync/sync.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 /*
  * Whom a synchronisation waits for: sets of any size, and what clears them.
  */
-#include "controlplane/sync/sync_wait.h"
+#include "dataplane/sync/sync_wait.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "controlplane/sync/sync_wire.h"
+#include "dataplane/sync/sync_wire.h"
 
 #include <stdlib.h>
 #include <string.h>

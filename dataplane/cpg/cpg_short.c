@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The numbers of short headers, and the delivery of messages that have one; see cpg_short.h. */
-#include "controlplane/engines/cpg/cpg_short.h"
+#include "dataplane/cpg/cpg_short.h"
 
-#include "controlplane/engines/cpg/cpg.h"
-#include "controlplane/engines/cpg/cpg_backpressure.h"
-#include "dataplane/totem/mutant.h"
+#include "dataplane/cpg/cpg.h"
+#include "dataplane/cpg/cpg_backpressure.h"
 #include "rings/base/assert.h"
+#include "rings/base/mutant.h"
 
 _Static_assert(CN_SHORT_PART_MAX == CN_CPG_PART_LAST, "parts are those of the long header");
 _Static_assert(CN_SHORT_FN_MCAST == CN_CPG_FN_MCAST, "both forms have one counter");

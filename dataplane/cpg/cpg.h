@@ -13,12 +13,12 @@
 #ifndef CN_CPG_H
 #define CN_CPG_H
 
-#include "controlplane/engines/cpg/cpg_copy.h"
-#include "controlplane/engines/cpg/cpg_groups.h"
-#include "controlplane/engines/cpg/cpg_native.h"
-#include "controlplane/engines/cpg/cpg_short.h"
-#include "controlplane/engines/cpg/cpg_wire.h"
 #include "controlplane/engines/engine.h"
+#include "dataplane/cpg/cpg_copy.h"
+#include "dataplane/cpg/cpg_groups.h"
+#include "dataplane/cpg/cpg_native.h"
+#include "dataplane/cpg/cpg_short.h"
+#include "dataplane/cpg/cpg_wire.h"
 #include "dataplane/totem/pack_wire.h"
 #include "ipc-shm/proto/request.h"
 #include "rings/base/limits.h"

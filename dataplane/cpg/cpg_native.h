@@ -7,7 +7,7 @@
 #ifndef CN_CPG_NATIVE_H
 #define CN_CPG_NATIVE_H
 
-#include "controlplane/engines/order.h"
+#include "dataplane/sync/order.h"
 
 struct cn_cpg;
 struct cn_cpg_client;

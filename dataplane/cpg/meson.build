@@ -22,7 +22,7 @@ cpg_engine_lib = static_library('cpg_engine',
   pic: true)
 dep_cpg_engine = declare_dependency(link_with: cpg_engine_lib, include_directories: root_inc,
   dependencies: [dep_cpg_wire, dep_totem])
-cpg_engine = shared_module('cpg', '../engine_assert.c',
+cpg_engine = shared_module('cpg', '../../controlplane/engines/engine_assert.c',
   name_prefix: '',
   link_whole: cpg_engine_lib,
   dependencies: dep_cpg_engine,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The numbers by which short headers (controlplane/engines/short_headers.h) name a process and its
+ * The numbers by which short headers (dataplane/sync/short_headers.h) name a process and its
  * group. They are not negotiated: every member derives them from the ordered stream.
  *
  * At the last barrier, where all members have equal tables, processes are numbered from 1 by group
@@ -15,8 +15,8 @@
 #ifndef CN_CPG_SHORT_H
 #define CN_CPG_SHORT_H
 
-#include "controlplane/engines/cpg/cpg_groups.h"
-#include "controlplane/engines/short_headers.h"
+#include "dataplane/cpg/cpg_groups.h"
+#include "dataplane/sync/short_headers.h"
 
 /** Highest number, so the most processes of a ring that have one. 0 means none. */
 #define CN_CPG_SHORT_NUMBERS 65535u

@@ -2,7 +2,7 @@
 /*
  * The executive header of service messages. See exec_wire.h for the contract. Pure.
  */
-#include "controlplane/sync/exec_wire.h"
+#include "dataplane/sync/exec_wire.h"
 
 enum cn_verdict cn_exec_wire_decode(
 	const void *msg, size_t len, bool foreign, struct cn_exec_header *ret)

@@ -14,13 +14,13 @@
  * Called by the poll core, one call at a time. A further configuration change restarts it at any
  * point.
  */
-#include "controlplane/sync/sync.h"
+#include "dataplane/sync/sync.h"
 
-#include "controlplane/sync/sync_state.h"
-#include "controlplane/sync/sync_wire.h"
-#include "dataplane/totem/mutant.h"
+#include "dataplane/sync/sync_state.h"
+#include "dataplane/sync/sync_wire.h"
 #include "dataplane/totem/pack_wire.h"
 #include "rings/base/assert.h"
+#include "rings/base/mutant.h"
 
 #include <string.h>
 

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Keeps the struct cn_order of controlplane/engines/order.h: numbers the delivered messages, and
+ * Keeps the struct cn_order of dataplane/sync/order.h: numbers the delivered messages, and
  * tracks whether the control thread has said what the quorum is at this place. Sans-I/O; part of
  * the synchronisation, and role data throughout.
  */
 #ifndef CN_SYNC_ORDER_H
 #define CN_SYNC_ORDER_H
 
-#include "controlplane/engines/order.h"
+#include "dataplane/sync/order.h"
 #include "rings/base/bits.h"
 #include "rings/base/msg.h"
 

@@ -7,7 +7,7 @@
 #ifndef CN_CPG_GROUPS_H
 #define CN_CPG_GROUPS_H
 
-#include "controlplane/engines/cpg/cpg_wire.h"
+#include "dataplane/cpg/cpg_wire.h"
 #include "rings/base/limits.h"
 #include "rings/base/list.h"
 

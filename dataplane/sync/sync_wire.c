@@ -3,9 +3,9 @@
  * Service lists, barriers and announcements. See sync_wire.h for the contract. The header of group
  * "sync" looks like a service's, but its id is a bare number. Pure.
  */
-#include "controlplane/sync/sync_wire.h"
+#include "dataplane/sync/sync_wire.h"
 
-#include "controlplane/sync/exec_wire.h"
+#include "dataplane/sync/exec_wire.h"
 #include "rings/base/bytes.h"
 
 /** Where the ring id of both messages of group "sync" stands, and the number of entries. */

@@ -4,9 +4,9 @@
  * groups are one ordered stream, so they are handled on the data plane, at their place in the
  * order.
  */
-#include "controlplane/engines/cpg/cpg.h"
+#include "dataplane/cpg/cpg.h"
 
-#include "controlplane/engines/cpg/cpg_backpressure.h"
+#include "dataplane/cpg/cpg_backpressure.h"
 #include "ipc-shm/proto/request.h"
 #include "rings/base/assert.h"
 

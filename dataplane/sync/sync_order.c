@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The place in the order, and the quorum there; see sync_order.h. */
-#include "controlplane/sync/sync_order.h"
+#include "dataplane/sync/sync_order.h"
 
 void cn_sync_order_transitional(struct cn_sync_order *o)
 {

@@ -6,10 +6,10 @@
 #ifndef CN_SYNC_STATE_H
 #define CN_SYNC_STATE_H
 
-#include "controlplane/engines/short_headers.h"
-#include "controlplane/sync/sync.h"
-#include "controlplane/sync/sync_order.h"
-#include "controlplane/sync/sync_wire.h"
+#include "dataplane/sync/short_headers.h"
+#include "dataplane/sync/sync.h"
+#include "dataplane/sync/sync_order.h"
+#include "dataplane/sync/sync_wire.h"
 #include "dataplane/totem/pack_wire.h"
 
 enum phase {

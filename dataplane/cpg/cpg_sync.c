@@ -5,7 +5,7 @@
  * heard of come, and those that their node does not know any more go too, in that order and at the
  * same message everywhere.
  */
-#include "controlplane/engines/cpg/cpg.h"
+#include "dataplane/cpg/cpg.h"
 
 #include "rings/base/assert.h"
 

@@ -16,7 +16,7 @@
 #ifndef CN_CPG_BACKPRESSURE_H
 #define CN_CPG_BACKPRESSURE_H
 
-#include "controlplane/engines/cpg/cpg.h"
+#include "dataplane/cpg/cpg.h"
 
 /** Bytes that each node may send to a group in one round; its last message may exceed them. */
 #define CN_CPG_ROUND_CREDIT (32u * 1024u)

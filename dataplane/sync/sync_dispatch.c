@@ -3,11 +3,11 @@
  * Dispatch of the ordered stream: checks each message's headers, counts it, and hands it to its
  * service or to the synchronisation. See sync.h.
  */
-#include "controlplane/sync/sync.h"
+#include "dataplane/sync/sync.h"
 
-#include "controlplane/engines/backpressure.h"
-#include "controlplane/sync/exec_wire.h"
-#include "controlplane/sync/sync_state.h"
+#include "dataplane/sync/backpressure.h"
+#include "dataplane/sync/exec_wire.h"
+#include "dataplane/sync/sync_state.h"
 #include "rings/base/assert.h"
 
 /** Relaxed: figures, which the control thread reads. */

@@ -4,9 +4,9 @@
  * or refused) and again when its turn to be sent comes. The client's memory may have changed in
  * between, so both times it is read from scratch, and what must not change is kept here.
  */
-#include "controlplane/engines/cpg/cpg.h"
+#include "dataplane/cpg/cpg.h"
 
-#include "controlplane/engines/cpg/cpg_backpressure.h"
+#include "dataplane/cpg/cpg_backpressure.h"
 #include "ipc-shm/proto/compact.h"
 #include "ipc-shm/proto/native.h"
 #include "rings/base/assert.h"

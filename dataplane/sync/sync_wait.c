@@ -2,7 +2,7 @@
 /*
  * Whom a synchronisation waits for; see sync_wait.h. Pure.
  */
-#include "controlplane/sync/sync_wait.h"
+#include "dataplane/sync/sync_wait.h"
 
 #include "rings/base/assert.h"
 

@@ -10,9 +10,9 @@
 #ifndef CN_CPG_COPY_H
 #define CN_CPG_COPY_H
 
-#include "controlplane/engines/backpressure.h"
-#include "controlplane/engines/cpg/cpg_wire.h"
 #include "controlplane/engines/engine.h"
+#include "dataplane/cpg/cpg_wire.h"
+#include "dataplane/sync/backpressure.h"
 
 #include <stddef.h>
 #include <stdint.h>

@@ -3,7 +3,7 @@
  * The control half's copy of the groups: one sorted array, by group, node and pid. Answers are cut
  * from it; an iteration is a snapshot of the part it asked for.
  */
-#include "controlplane/engines/cpg/cpg_copy.h"
+#include "dataplane/cpg/cpg_copy.h"
 
 #include "ipc-shm/proto/request.h"
 #include "rings/base/assert.h"

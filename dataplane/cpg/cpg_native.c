@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The events of native members; see cpg_native.h. */
-#include "controlplane/engines/cpg/cpg_native.h"
+#include "dataplane/cpg/cpg_native.h"
 
-#include "controlplane/engines/cpg/cpg.h"
+#include "dataplane/cpg/cpg.h"
 #include "ipc-shm/proto/native.h"
 
 #include <string.h>

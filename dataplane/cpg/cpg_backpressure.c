@@ -4,9 +4,9 @@
  * that the ordered stream has given that reader, and sends the difference, one message at a time.
  * So a message that is left over from the previous ring, or forged, is corrected by the next.
  */
-#include "controlplane/engines/cpg/cpg_backpressure.h"
+#include "dataplane/cpg/cpg_backpressure.h"
 
-#include "dataplane/totem/mutant.h"
+#include "rings/base/mutant.h"
 
 /**
  * What a message costs. The long header counts even if a short one is sent: an event in the

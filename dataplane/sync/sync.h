@@ -15,7 +15,7 @@
 #define CN_SYNC_H
 
 #include "controlplane/engines/engine.h"
-#include "controlplane/sync/sync_wait.h"
+#include "dataplane/sync/sync_wait.h"
 #include "dataplane/totem/ring.h"
 #include "rings/base/bits.h"
 #include "rings/base/limits.h"
@@ -142,7 +142,7 @@ uint32_t cn_sync_backlog(struct cn_sync *s);
 void cn_sync_limits(struct cn_sync *s, const struct cn_limits *limits, uint32_t fixed);
 
 /**
- * Answers CN_SYNC_EV_QUORUM. Delivery may wait for it; see controlplane/engines/order.h.
+ * Answers CN_SYNC_EV_QUORUM. Delivery may wait for it; see dataplane/sync/order.h.
  *
  * @param quorate what the provider says once it has handled all events before that one
  * @return nothing

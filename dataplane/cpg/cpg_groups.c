@@ -3,7 +3,7 @@
  * The tables of groups and processes: two hash tables over memory that is handed over in chunks and
  * never returned; objects are used again through free lists.
  */
-#include "controlplane/engines/cpg/cpg_groups.h"
+#include "dataplane/cpg/cpg_groups.h"
 
 #include "rings/base/assert.h"
 #include "rings/base/bits.h"

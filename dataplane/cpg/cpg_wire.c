@@ -4,9 +4,9 @@
  * whose second half is padding; zero-copy senders leave old memory there, so it is never looked at.
  * Pure.
  */
-#include "controlplane/engines/cpg/cpg_wire.h"
+#include "dataplane/cpg/cpg_wire.h"
 
-#include "controlplane/sync/exec_wire.h"
+#include "dataplane/sync/exec_wire.h"
 #include "rings/base/bytes.h"
 #include "rings/base/limits.h"
 

@@ -60,8 +60,6 @@ if dep_verbs.found()
 endif
 dep_cmocka = dependency('cmocka', required: get_option('tests'))
 
-engine_dir = get_option('prefix') / get_option('libdir') / 'coronet' / 'engines'
-
 subdir('rings')
 subdir('dataplane')
 subdir('ipc-shm')

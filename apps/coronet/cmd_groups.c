@@ -3,7 +3,7 @@
  * `coronet groups`: the process groups of the ring and who is in them, by libcpg's iteration.
  */
 #include "apps/coronet/cmd.h"
-#include "apps/coronet/pages.h"
+#include "apps/coronet/stats/pages.h"
 
 #include <corosync/corotypes.h>
 #include <corosync/cpg.h>

@@ -4,9 +4,9 @@
  * no other logic.
  */
 #include "apps/coronet/cmd.h"
-#include "apps/coronet/json.h"
 #include "apps/coronet/serve/listener.h"
-#include "controlplane/config/conf_apply.h"
+#include "apps/coronet/status/json.h"
+#include "controlplane/config/apply/conf_apply.h"
 #include "rings/base/bits.h"
 
 #include <errno.h>

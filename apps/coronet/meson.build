@@ -1,17 +1,18 @@
 # The command line.
-coronet_cmd_conf = files('cmd_conf.c')
-coronet_doctor = files('card_family.c', 'cmd_doctor.c', 'doctor.c', 'doctor_card.c',
-  'doctor_host.c', 'doctor_hugepages.c')
-coronet_dpdk_ports = files('dpdk_ports.c')
-coronet_pages = files('counters.c', 'pages.c')
-coronet_rdma_status = files('rdma_status.c')
-coronet_render = files('render.c')
+coronet_cmd_conf = files('setup/cmd_conf.c')
+coronet_doctor = files('doctor/card_family.c', 'doctor/cmd_doctor.c', 'doctor/doctor.c',
+  'doctor/doctor_card.c', 'doctor/doctor_host.c', 'doctor/doctor_hugepages.c')
+coronet_dpdk_ports = files('status/dpdk_ports.c')
+coronet_pages = files('stats/counters.c', 'stats/pages.c')
+coronet_rdma_status = files('status/rdma_status.c')
+coronet_render = files('stats/render.c')
 
 # What is made of a struct cn_status: text, JSON, metrics and findings.
 dep_jansson = dependency('jansson', version: '>=2.11')
 coronet_status_lib = static_library('coronet_status',
-  'diagnose.c', 'diagnose_paths.c', 'diagnose_peers.c', 'findings.c', 'json.c', 'matrix_output.c',
-  'status_json.c', 'status_metrics.c', 'status_text.c',
+  'diagnose/diagnose.c', 'diagnose/diagnose_paths.c', 'diagnose/diagnose_peers.c',
+  'diagnose/findings.c', 'status/json.c', 'status/matrix_output.c',
+  'status/status_json.c', 'status/status_metrics.c', 'status/status_text.c',
   dependencies: [dep_jansson, dep_status])
 dep_coronet_status = declare_dependency(link_with: coronet_status_lib,
   dependencies: [dep_jansson, dep_status])
@@ -20,9 +21,10 @@ subdir('serve')
 
 coronet_exe = executable('coronet', 'main.c', coronet_cmd_conf, coronet_doctor,
   coronet_dpdk_ports, coronet_rdma_status, coronet_render,
-  'cmd_config.c', 'cmd_dpdk.c', 'cmd_enable.c', 'cmd_groups.c', 'cmd_init.c', 'cmd_rdma.c',
-  'init_conf.c',
-  'cmd_stats.c', 'cmd_status.c', 'cmd_top.c', 'keyboard.c', coronet_pages,
+  'cmd_groups.c',
+  'setup/cmd_config.c', 'setup/cmd_enable.c', 'setup/cmd_init.c', 'setup/init_conf.c',
+  'status/cmd_dpdk.c', 'status/cmd_rdma.c', 'status/cmd_status.c',
+  'stats/cmd_stats.c', 'stats/cmd_top.c', 'stats/keyboard.c', coronet_pages,
   c_args: ['-DCN_VERSION="' + meson.project_version() + '"',
     '-DCN_UNIT_DIR="' + unit_dir + '"', '-DCN_SHARE_DIR="' + share_dir + '"'],
   dependencies: [dep_assert_abort, dep_coronet_serve, dep_coronet_status, dep_ipc_proto,

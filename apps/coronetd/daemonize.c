@@ -5,8 +5,8 @@
  */
 #include "apps/coronetd/daemonize.h"
 
-#include "controlplane/engines/durable_file.h"
-#include "controlplane/engines/file_health.h"
+#include "controlplane/storage/durable_file.h"
+#include "controlplane/storage/file_health.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -8,12 +8,12 @@
 #include "apps/coronetd/process_name.h"
 #include "apps/coronetd/state_import.h"
 #include "apps/coronetd/version.h"
-#include "controlplane/config/conf_apply.h"
-#include "controlplane/engines/durable_file.h"
+#include "controlplane/config/apply/conf_apply.h"
 #include "controlplane/engines/loader.h"
 #include "controlplane/host/control.h"
 #include "controlplane/log/log.h"
 #include "controlplane/preflight/preflight.h"
+#include "controlplane/storage/durable_file.h"
 #include "dataplane/transport/crypto/secret.h"
 
 #include <errno.h>

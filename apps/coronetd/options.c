@@ -5,7 +5,7 @@
 #include "apps/coronetd/options.h"
 
 #include "apps/coronetd/version.h"
-#include "controlplane/config/conf_apply.h"
+#include "controlplane/config/apply/conf_apply.h"
 
 #include <getopt.h>
 #include <stdio.h>

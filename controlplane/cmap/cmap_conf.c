@@ -5,7 +5,7 @@
 #include "controlplane/cmap/cmap_conf.h"
 
 #include "controlplane/cmap/cmap_store.h"
-#include "controlplane/config/schema.h"
+#include "controlplane/config/schema/schema.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

@@ -8,9 +8,9 @@
 #define CN_CONF_H
 
 #include "controlplane/config/conf_detector.h"
-#include "controlplane/config/conf_parse.h"
 #include "controlplane/config/conf_rdma.h"
 #include "controlplane/config/conf_sockaddr.h"
+#include "controlplane/config/parse/conf_parse.h"
 
 #include <stdbool.h>
 #include <stdint.h>

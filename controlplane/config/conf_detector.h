@@ -6,7 +6,7 @@
 #define CN_CONF_DETECTOR_H
 
 #include "controlplane/config/conf_digest.h"
-#include "controlplane/config/conf_words.h"
+#include "controlplane/config/schema/conf_words.h"
 
 #include <stdint.h>
 

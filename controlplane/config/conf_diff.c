@@ -4,8 +4,8 @@
  */
 #include "controlplane/config/conf_diff.h"
 
-#include "controlplane/config/conf_parse.h"
-#include "controlplane/config/schema.h"
+#include "controlplane/config/parse/conf_parse.h"
+#include "controlplane/config/schema/schema.h"
 #include "rings/base/assert.h"
 
 #include <errno.h>

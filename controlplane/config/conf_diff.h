@@ -6,7 +6,7 @@
 #ifndef CN_CONF_DIFF_H
 #define CN_CONF_DIFF_H
 
-#include "controlplane/config/conf_tree.h"
+#include "controlplane/config/parse/conf_tree.h"
 
 /** One key that differs. */
 struct cn_conf_diff_key {

@@ -6,7 +6,7 @@
 #include "controlplane/config/conf_digest.h"
 
 #include "controlplane/config/conf.h"
-#include "controlplane/config/schema.h"
+#include "controlplane/config/schema/schema.h"
 #include "rings/base/hash.h"
 
 #include <string.h>

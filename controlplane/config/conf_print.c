@@ -4,7 +4,7 @@
  */
 #include "controlplane/config/conf_print.h"
 
-#include "controlplane/config/conf_logging.h"
+#include "controlplane/config/apply/conf_logging.h"
 
 #include <errno.h>
 #include <inttypes.h>

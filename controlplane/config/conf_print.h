@@ -7,7 +7,7 @@
 #define CN_CONF_PRINT_H
 
 #include "controlplane/config/conf.h"
-#include "controlplane/config/schema.h"
+#include "controlplane/config/schema/schema.h"
 
 #include <stdio.h>
 

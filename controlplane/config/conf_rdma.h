@@ -5,7 +5,7 @@
 #ifndef CN_CONF_RDMA_H
 #define CN_CONF_RDMA_H
 
-#include "controlplane/config/conf_words.h"
+#include "controlplane/config/schema/conf_words.h"
 
 #include <stdint.h>
 

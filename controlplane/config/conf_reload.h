@@ -6,7 +6,7 @@
 #ifndef CN_CONF_RELOAD_H
 #define CN_CONF_RELOAD_H
 
-#include "controlplane/config/conf_apply.h"
+#include "controlplane/config/apply/conf_apply.h"
 #include "controlplane/config/conf_diff.h"
 
 /** What runs. */

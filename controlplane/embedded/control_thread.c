@@ -5,11 +5,11 @@
  */
 #include "controlplane/embedded/control_thread.h"
 
-#include "controlplane/config/conf_apply.h"
-#include "controlplane/engines/durable_file.h"
+#include "controlplane/config/apply/conf_apply.h"
 #include "controlplane/host/control.h"
 #include "controlplane/log/log.h"
 #include "controlplane/preflight/preflight.h"
+#include "controlplane/storage/durable_file.h"
 #include "rings/wake/thread.h"
 
 #include <errno.h>

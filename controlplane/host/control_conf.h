@@ -7,7 +7,7 @@
 #define CN_CONTROL_CONF_H
 
 #include "controlplane/config/conf.h"
-#include "controlplane/config/conf_env.h"
+#include "controlplane/config/resolve/conf_env.h"
 #include "rings/base/time.h"
 
 #include <stdbool.h>

@@ -4,9 +4,9 @@
  */
 #include "controlplane/host/ring_id_store.h"
 
-#include "controlplane/engines/file_health.h"
-#include "controlplane/engines/number_store.h"
 #include "controlplane/log/log.h"
+#include "controlplane/storage/file_health.h"
+#include "controlplane/storage/number_store.h"
 
 #include <inttypes.h>
 #include <stdio.h>

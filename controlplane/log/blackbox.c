@@ -10,8 +10,8 @@
  */
 #include "controlplane/log/blackbox.h"
 
-#include "controlplane/engines/durable_file.h"
 #include "controlplane/membership/membership.h"
+#include "controlplane/storage/durable_file.h"
 #include "rings/base/assert.h"
 #include "rings/wake/thread.h"
 

@@ -4,8 +4,8 @@
  */
 #include "controlplane/log/log_file.h"
 
-#include "controlplane/engines/durable_file.h"
-#include "controlplane/engines/file_health.h"
+#include "controlplane/storage/durable_file.h"
+#include "controlplane/storage/file_health.h"
 #include "rings/base/clock.h"
 
 #include <errno.h>

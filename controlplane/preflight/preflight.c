@@ -7,7 +7,7 @@
 
 #include "controlplane/cmap/cmap_conf.h"
 #include "controlplane/cmap/cmap_store.h"
-#include "controlplane/config/conf_crypto.h"
+#include "controlplane/config/apply/conf_crypto.h"
 #include "controlplane/engines/votequorum/vq_conf.h"
 #include "controlplane/log/log.h"
 

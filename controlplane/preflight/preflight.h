@@ -7,7 +7,7 @@
 #ifndef CN_PREFLIGHT_H
 #define CN_PREFLIGHT_H
 
-#include "controlplane/config/conf_job.h"
+#include "controlplane/config/apply/conf_job.h"
 
 /**
  * Checks the quorum section, and the paths of the log files and of the state directory.

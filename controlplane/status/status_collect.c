@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Fills the status, one function for each subject. Values are copied as they are: what they mean
- * for the cluster's health is decided by the rules in apps/coronet/diagnose.c.
+ * for the cluster's health is decided by the rules in apps/coronet/diagnose/diagnose.c.
  */
 #include "controlplane/status/status_collect.h"
 
-#include "controlplane/engines/file_health.h"
+#include "controlplane/storage/file_health.h"
 #include <stdio.h>
 #include <string.h>
 

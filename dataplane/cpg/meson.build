@@ -7,7 +7,7 @@ cpg_wire_lib = static_library('cpg_wire',
 dep_cpg_wire = declare_dependency(link_with: cpg_wire_lib, dependencies: dep_sync,
   include_directories: root_inc)
 
-# The engine itself: a module of the daemon, and a static library for the simulator and unit tests.
+# The engine itself: for the daemon's module, the simulator and unit tests.
 cpg_engine_lib = static_library('cpg_engine',
   'cpg.c',
   'cpg_backpressure.c',
@@ -22,11 +22,3 @@ cpg_engine_lib = static_library('cpg_engine',
   pic: true)
 dep_cpg_engine = declare_dependency(link_with: cpg_engine_lib, include_directories: root_inc,
   dependencies: [dep_cpg_wire, dep_totem])
-cpg_engine = shared_module('cpg', '../../controlplane/engines/engine_assert.c',
-  name_prefix: '',
-  link_whole: cpg_engine_lib,
-  dependencies: dep_cpg_engine,
-  gnu_symbol_visibility: 'hidden',
-  link_args: ['-Wl,-z,defs', '-Wl,-z,now', '-Wl,--exclude-libs,libtotem.a:libsync.a:libcpg_wire.a'],
-  install: true,
-  install_dir: engine_dir)

@@ -3,7 +3,7 @@
  * Fuzz target: a configuration file, through grammar, schema, apply, print and diff, on a host that
  * needs no network.
  */
-#include "controlplane/config/conf_apply.h"
+#include "controlplane/config/apply/conf_apply.h"
 #include "controlplane/config/conf_diff.h"
 #include "controlplane/config/conf_print.h"
 #include "tests/fuzz/fuzz.h"

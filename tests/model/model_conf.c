@@ -7,8 +7,8 @@
  * usage: model_conf              ours against the recorded statuses
  *        model_conf --corosync   the recorded statuses against an installed corosync (77: none)
  */
-#include "controlplane/config/conf_apply.h"
-#include "controlplane/config/schema.h"
+#include "controlplane/config/apply/conf_apply.h"
+#include "controlplane/config/schema/schema.h"
 #include "tests/unit/support/fake_host.h"
 
 #include <setjmp.h>

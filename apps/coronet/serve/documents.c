@@ -4,8 +4,8 @@
  */
 #include "apps/coronet/serve/documents.h"
 
-#include "apps/coronet/diagnose.h"
-#include "apps/coronet/status_json.h"
+#include "apps/coronet/diagnose/diagnose.h"
+#include "apps/coronet/status/status_json.h"
 #include "controlplane/membership/membership.h"
 
 static json_t *some_ids_json(const struct cn_status_some_ids *ids)

@@ -6,9 +6,9 @@
 #ifndef CN_DOCUMENTS_H
 #define CN_DOCUMENTS_H
 
-#include "apps/coronet/json.h"
 #include "apps/coronet/serve/reader.h"
 #include "apps/coronet/serve/timeline.h"
+#include "apps/coronet/status/json.h"
 
 /**
  * Builds /status.json: `coronet status --json` with the findings, the last changes and the token.

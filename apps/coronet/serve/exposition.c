@@ -4,7 +4,7 @@
  */
 #include "apps/coronet/serve/exposition.h"
 
-#include "apps/coronet/json.h"
+#include "apps/coronet/status/json.h"
 
 #include <inttypes.h>
 #include <stdbool.h>

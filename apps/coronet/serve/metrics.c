@@ -5,13 +5,13 @@
  */
 #include "apps/coronet/serve/metrics.h"
 
-#include "apps/coronet/counters.h"
-#include "apps/coronet/diagnose.h"
+#include "apps/coronet/diagnose/diagnose.h"
 #include "apps/coronet/serve/embedded.h"
 #include "apps/coronet/serve/exposition.h"
 #include "apps/coronet/serve/metrics_peers.h"
-#include "apps/coronet/status_metrics.h"
-#include "apps/coronet/status_text.h"
+#include "apps/coronet/stats/counters.h"
+#include "apps/coronet/status/status_metrics.h"
+#include "apps/coronet/status/status_text.h"
 #include "controlplane/membership/membership.h"
 
 #include <fnmatch.h>

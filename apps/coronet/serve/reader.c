@@ -4,7 +4,7 @@
  */
 #include "apps/coronet/serve/reader.h"
 
-#include "apps/coronet/diagnose.h"
+#include "apps/coronet/diagnose/diagnose.h"
 #include "ipc-shm/proto/attach.h"
 
 #include <errno.h>

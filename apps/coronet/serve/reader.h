@@ -7,7 +7,7 @@
 #ifndef CN_READER_H
 #define CN_READER_H
 
-#include "apps/coronet/pages.h"
+#include "apps/coronet/stats/pages.h"
 #include "dataplane/core/senders.h"
 
 #define CN_READER_INTERVAL CN_SEC(1)

@@ -6,7 +6,7 @@
 #ifndef CN_TIMELINE_H
 #define CN_TIMELINE_H
 
-#include "apps/coronet/render.h"
+#include "apps/coronet/stats/render.h"
 #include "dataplane/core/senders.h"
 
 /** Points that are kept. */

@@ -8,10 +8,10 @@
 #define CN_KEYS_ENGINE_H
 
 #include "controlplane/engines/engine.h"
-#include "controlplane/engines/file_health.h"
 #include "controlplane/engines/keys/keys_store.h"
 #include "controlplane/engines/keys/keys_table.h"
 #include "controlplane/engines/keys/keys_wire.h"
+#include "controlplane/storage/file_health.h"
 #include "rings/base/limits.h"
 #include "rings/base/list.h"
 

@@ -5,7 +5,7 @@
  */
 #include "controlplane/engines/keys/keys_store.h"
 
-#include "controlplane/engines/durable_file.h"
+#include "controlplane/storage/durable_file.h"
 #include "rings/wake/thread.h"
 
 #include <errno.h>

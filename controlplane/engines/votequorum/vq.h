@@ -8,11 +8,11 @@
 #define CN_VQ_H
 
 #include "controlplane/engines/engine.h"
-#include "controlplane/engines/file_health.h"
-#include "controlplane/engines/number_store.h"
 #include "controlplane/engines/votequorum/vote.h"
 #include "controlplane/engines/votequorum/vq_conf.h"
 #include "controlplane/engines/votequorum/vq_wire.h"
+#include "controlplane/storage/file_health.h"
+#include "controlplane/storage/number_store.h"
 #include "rings/base/list.h"
 
 /** What is still to be sent of own state. */

@@ -13,7 +13,7 @@
 #ifndef CN_REKEY_H
 #define CN_REKEY_H
 
-#include "controlplane/config/conf_crypto.h"
+#include "controlplane/config/apply/conf_crypto.h"
 #include "controlplane/engines/manage.h"
 #include "dataplane/transport/crypto/keyring.h"
 #include "rings/base/limits.h"

@@ -6,7 +6,7 @@
 #ifndef CN_RESOLVER_H
 #define CN_RESOLVER_H
 
-#include "controlplane/config/conf_learn.h"
+#include "controlplane/config/resolve/conf_learn.h"
 #include "controlplane/engines/manage.h"
 #include "rings/base/time.h"
 

@@ -10,7 +10,7 @@
  */
 #include "controlplane/host/setup/dataplane_setup.h"
 
-#include "controlplane/config/conf_timers.h"
+#include "controlplane/config/apply/conf_timers.h"
 #include "controlplane/engine_runtime/engine_runtime.h"
 #include "controlplane/host/setup/detector_setup.h"
 #include "controlplane/log/log.h"

@@ -2,7 +2,7 @@
 /*
  * The rules of `coronet diagnose`: a struct cn_status in, findings out.
  */
-#include "apps/coronet/diagnose.h"
+#include "apps/coronet/diagnose/diagnose.h"
 #include "tests/unit/apps/status_fixture.h"
 
 #include <string.h>

@@ -3,8 +3,8 @@
  * From a detector's snapshot to the words of `coronet diagnose` and `coronet status`. Each case
  * compares the whole output, so a sound path that is blamed fails it.
  */
-#include "apps/coronet/diagnose.h"
-#include "apps/coronet/matrix_output.h"
+#include "apps/coronet/diagnose/diagnose.h"
+#include "apps/coronet/status/matrix_output.h"
 #include "controlplane/status/matrix_collect.h"
 #include "tests/unit/apps/status_fixture.h"
 #include "tests/unit/status/snapshot_fixture.h"

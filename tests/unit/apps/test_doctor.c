@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 #include "apps/coronet/cmd.h"
-#include "apps/coronet/doctor.h"
+#include "apps/coronet/doctor/doctor.h"
 
 #include <fcntl.h>
 #include <ftw.h>

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "apps/coronet/dpdk_ports.h"
+#include "apps/coronet/status/dpdk_ports.h"
 
 static struct cn_stats_page before;
 static struct cn_stats_page now;

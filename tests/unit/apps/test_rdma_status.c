@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "apps/coronet/rdma_status.h"
+#include "apps/coronet/status/rdma_status.h"
 
 #include <string.h>
 

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "apps/coronet/render.h"
+#include "apps/coronet/stats/render.h"
 #include "dataplane/core/senders.h"
 
 #include <stdlib.h>

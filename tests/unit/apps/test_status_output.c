@@ -2,9 +2,9 @@
 /*
  * A struct cn_status as text, as JSON and as metrics.
  */
-#include "apps/coronet/status_json.h"
-#include "apps/coronet/status_metrics.h"
-#include "apps/coronet/status_text.h"
+#include "apps/coronet/status/status_json.h"
+#include "apps/coronet/status/status_metrics.h"
+#include "apps/coronet/status/status_text.h"
 #include "tests/unit/apps/status_fixture.h"
 
 #include <inttypes.h>

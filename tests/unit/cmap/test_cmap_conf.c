@@ -5,7 +5,7 @@
  */
 #include "controlplane/cmap/cmap_conf.h"
 #include "controlplane/cmap/cmap_store.h"
-#include "controlplane/config/conf_apply.h"
+#include "controlplane/config/apply/conf_apply.h"
 #include "tests/unit/support/fake_host.h"
 
 #include <setjmp.h>

@@ -3,10 +3,10 @@
  * From a file to plain values: defaults, derived timeouts, rules between keys, the line that is
  * blamed. One line a case, on a host that does not exist.
  */
-#include "controlplane/config/conf_apply.h"
-#include "controlplane/config/conf_links.h"
+#include "controlplane/config/apply/conf_apply.h"
+#include "controlplane/config/apply/conf_links.h"
 #include "controlplane/config/conf_print.h"
-#include "controlplane/config/schema.h"
+#include "controlplane/config/schema/schema.h"
 #include "rings/base/limits.h"
 #include "tests/unit/support/fake_host.h"
 

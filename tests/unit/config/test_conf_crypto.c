@@ -2,8 +2,8 @@
 /*
  * Where the key comes from, what is refused, and that totem.key stays out of the tree's values.
  */
-#include "controlplane/config/conf_apply.h"
-#include "controlplane/config/conf_crypto.h"
+#include "controlplane/config/apply/conf_apply.h"
+#include "controlplane/config/apply/conf_crypto.h"
 #include "controlplane/config/conf_diff.h"
 #include "tests/unit/support/fake_host.h"
 

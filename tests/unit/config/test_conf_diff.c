@@ -3,7 +3,7 @@
  * What a reload changes: pairs of configurations, and the differences that are reported.
  */
 #include "controlplane/config/conf_diff.h"
-#include "controlplane/config/conf_parse.h"
+#include "controlplane/config/parse/conf_parse.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

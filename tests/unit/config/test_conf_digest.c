@@ -2,7 +2,7 @@
 /*
  * Which groups of settings two files differ in: none for equivalent ones, else exactly one.
  */
-#include "controlplane/config/conf_apply.h"
+#include "controlplane/config/apply/conf_apply.h"
 #include "controlplane/config/conf_digest.h"
 #include "tests/unit/support/fake_host.h"
 

@@ -2,9 +2,9 @@
 /*
  * The dpdk section: what its ports become, and which line is blamed for what is wrong with them.
  */
-#include "controlplane/config/conf_apply.h"
-#include "controlplane/config/conf_dpdk.h"
-#include "controlplane/config/schema.h"
+#include "controlplane/config/apply/conf_apply.h"
+#include "controlplane/config/apply/conf_dpdk.h"
+#include "controlplane/config/schema/schema.h"
 #include "tests/unit/support/fake_host.h"
 
 #include <arpa/inet.h>

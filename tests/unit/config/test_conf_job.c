@@ -2,11 +2,11 @@
 /*
  * The parts of the apply step one by one; test_conf_apply.c has them together.
  */
-#include "controlplane/config/conf_job.h"
-#include "controlplane/config/conf_links.h"
-#include "controlplane/config/conf_logging.h"
-#include "controlplane/config/conf_nodes.h"
-#include "controlplane/config/conf_timers.h"
+#include "controlplane/config/apply/conf_job.h"
+#include "controlplane/config/apply/conf_links.h"
+#include "controlplane/config/apply/conf_logging.h"
+#include "controlplane/config/apply/conf_nodes.h"
+#include "controlplane/config/apply/conf_timers.h"
 #include "tests/unit/support/fake_host.h"
 
 #include <setjmp.h>

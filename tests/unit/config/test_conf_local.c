@@ -2,7 +2,7 @@
 /*
  * Which node this host is: the order of the rules, and the node id that comes before all of them.
  */
-#include "controlplane/config/conf_apply.h"
+#include "controlplane/config/apply/conf_apply.h"
 #include "tests/unit/support/fake_host.h"
 
 #include <setjmp.h>

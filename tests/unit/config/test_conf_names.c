@@ -2,8 +2,8 @@
 /*
  * Names that were asked for: remembered, renewed, and learned by a thread that may take too long.
  */
-#include "controlplane/config/conf_learn.h"
-#include "controlplane/config/conf_names.h"
+#include "controlplane/config/resolve/conf_learn.h"
+#include "controlplane/config/resolve/conf_names.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

@@ -3,9 +3,9 @@
  * The whole way of a file with the first, second, third ... allocation failing, until none fails
  * any more: each time a clean refusal, and nothing is left allocated.
  */
-#include "controlplane/config/conf_apply.h"
+#include "controlplane/config/apply/conf_apply.h"
 #include "controlplane/config/conf_reload.h"
-#include "controlplane/config/schema.h"
+#include "controlplane/config/schema/schema.h"
 #include "tests/unit/support/fake_host.h"
 
 #include <errno.h>

@@ -4,7 +4,7 @@
  * except zero bytes at the ends of a file, which it passes over and we refuse, a byte-order mark,
  * which it takes for a part of the first name, and the free forms of conf_scan.h, which it refuses.
  */
-#include "controlplane/config/conf_parse.h"
+#include "controlplane/config/parse/conf_parse.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

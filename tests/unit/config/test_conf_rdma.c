@@ -3,9 +3,9 @@
  * The rdma section: what becomes of it, what is refused and which line is blamed, and which group
  * its multicasts go to.
  */
-#include "controlplane/config/conf_apply.h"
+#include "controlplane/config/apply/conf_apply.h"
 #include "controlplane/config/conf_rdma.h"
-#include "controlplane/config/schema.h"
+#include "controlplane/config/schema/schema.h"
 #include "tests/unit/support/fake_host.h"
 
 #include <arpa/inet.h>

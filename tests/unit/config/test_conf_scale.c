@@ -3,7 +3,7 @@
  * Reading a configuration takes work in proportion to its size. The work is the number of basic
  * blocks executed: the code under test is compiled with -fsanitize-coverage=trace-pc.
  */
-#include "controlplane/config/conf_parse.h"
+#include "controlplane/config/parse/conf_parse.h"
 #include "rings/base/limits.h"
 #include "tests/unit/support/large_conf.h"
 

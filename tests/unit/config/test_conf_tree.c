@@ -3,7 +3,7 @@
  * The tree of items and the list of findings.
  */
 #include "controlplane/config/conf_diag.h"
-#include "controlplane/config/conf_tree.h"
+#include "controlplane/config/parse/conf_tree.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

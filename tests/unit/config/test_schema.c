@@ -3,8 +3,8 @@
  * The table of keys: looking rows up, reading values, the nearest known name, the check of a tree.
  */
 #include "controlplane/config/conf.h"
-#include "controlplane/config/conf_parse.h"
-#include "controlplane/config/schema.h"
+#include "controlplane/config/parse/conf_parse.h"
+#include "controlplane/config/schema/schema.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

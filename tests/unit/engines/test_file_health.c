@@ -2,7 +2,7 @@
 /*
  * Reports of files that cannot be written: log lines, their rate limit, and the list of faults.
  */
-#include "controlplane/engines/file_health.h"
+#include "controlplane/storage/file_health.h"
 
 #include "controlplane/cmap/cmap_store.h"
 

@@ -2,7 +2,7 @@
 /*
  * A number on disk: reading at start, writing behind the back of the control thread.
  */
-#include "controlplane/engines/number_store.h"
+#include "controlplane/storage/number_store.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -6,7 +6,7 @@
 #include "controlplane/host/reload/resolver.h"
 
 #include "controlplane/cmap/cmap_store.h"
-#include "controlplane/config/conf_apply.h"
+#include "controlplane/config/apply/conf_apply.h"
 #include "controlplane/host/reload/reload.h"
 #include "controlplane/log/log.h"
 

@@ -6,7 +6,7 @@
 #ifndef CN_FAKE_HOST_H
 #define CN_FAKE_HOST_H
 
-#include "controlplane/config/conf_env.h"
+#include "controlplane/config/resolve/conf_env.h"
 
 /**
  * Fills a host description. Static; nothing to free.

@@ -5,7 +5,7 @@
  */
 #include "tests/unit/support/large_conf.h"
 
-#include "controlplane/config/conf_apply.h"
+#include "controlplane/config/apply/conf_apply.h"
 #include "controlplane/config/conf_print.h"
 #include "controlplane/preflight/preflight.h"
 

@@ -1,0 +1,326 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The rules of `coronet diagnose`. A rule is a function that tests typed fields of the status and
+ * calls cn_findings_add(); strings of the status only ever go into a finding's sentence. To add a
+ * rule, write the function and enter it in `rules`.
+ */
+#include "apps/coronet/diagnose/diagnose.h"
+
+#include "apps/coronet/diagnose/diagnose_paths.h"
+#include "apps/coronet/diagnose/diagnose_peers.h"
+#include "controlplane/membership/membership.h"
+#include "controlplane/status/matrix_query.h"
+
+#include <inttypes.h>
+
+/** A direction counts as broken once it was seen so often: one loss may have any cause. */
+#define ONE_WAY_TIMES 2u
+/** It no longer counts once the last observation is older than this [s]. */
+#define ONE_WAY_AGE_S 120u
+/** A backlog of clients that a short burst does not explain [bytes]. */
+#define BACKLOG_BYTES (1024u * 1024u)
+
+static void check_interface(const struct cn_status *s, struct cn_findings *f)
+{
+	if (!s->interface_up) {
+		cn_findings_add(f, "interface",
+			"The network interface of this node is down. Check its link and address.");
+	}
+}
+
+static void check_state(const struct cn_status *s, struct cn_findings *f)
+{
+	if (s->state != CN_STATE_OPERATIONAL) {
+		cn_findings_add(f, "forming",
+			"The ring is re-forming (%s): message delivery is suspended.",
+			cn_status_text_state(s));
+	}
+}
+
+static void check_quorum(const struct cn_status *s, struct cn_findings *f)
+{
+	if (s->quorum == CN_STATUS_QUORUM_NO) {
+		cn_findings_add(f, "quorum",
+			"This partition has no quorum. Start or reconnect the missing nodes.");
+	}
+}
+
+/** If all links are down, check_interface() has said so. */
+static void check_local_links(const struct cn_status *s, struct cn_findings *f)
+{
+	const struct cn_status_node *me = cn_status_find_node(s, s->node_id);
+
+	for (uint32_t i = 0; me != NULL && s->interface_up && i < CN_STATUS_LINKS; i++) {
+		const struct cn_status_link *l = &me->link[i];
+
+		if (l->state != CN_STATUS_LINK_NONE && l->state != CN_STATUS_LINK_UP) {
+			cn_findings_add(f, "link", "Link %u of this node at %s is %s.", i,
+				cn_status_str(s, l->address), cn_status_text_link(s, me, i));
+		}
+	}
+}
+
+/** Links to nodes outside the ring are left to check_missing(). */
+static void check_knet_links(const struct cn_status *s, struct cn_findings *f)
+{
+	for (uint32_t link = 0; link < CN_STATUS_LINKS; link++) {
+		struct cn_status_ids unreached = {0};
+		uint32_t port = 0;
+
+		for (const struct cn_status_node *n = s->node; n < s->node + s->n_nodes; n++) {
+			const struct cn_status_knet_link *l = cn_status_knet_link(s, n, link);
+
+			if (n->is_member && l != NULL && !l->connected) {
+				unreached.id[unreached.n++] = n->id;
+				port = l->port;
+			}
+		}
+		if (unreached.n != 0) {
+			cn_findings_add(f, "link",
+				"Link %u to %s is down: pings get no answer. Check its interfaces, "
+				"cables and switches, and that firewalls pass UDP port %u.",
+				link, cn_status_text_nodes(&unreached).text, port);
+		}
+	}
+}
+
+static bool has_key(
+	const struct cn_status *s, const struct cn_status_node *n, enum cn_status_key key)
+{
+	return s->knet[n - s->node][0].key == key;
+}
+
+static void check_keys(const struct cn_status *s, struct cn_findings *f)
+{
+	struct cn_status_ids wrong = {0};
+
+	for (const struct cn_status_node *n = s->node; n < s->node + s->n_nodes; n++) {
+		if (has_key(s, n, CN_STATUS_KEY_WRONG)) {
+			wrong.id[wrong.n++] = n->id;
+		} else if (has_key(s, n, CN_STATUS_KEY_LAGGING)) {
+			cn_findings_add(f, "key",
+				"A key change waits for node %u, so the old settings are still in "
+				"use. Give all nodes the same key, crypto_cipher and crypto_hash, "
+				"and "
+				"reload again.",
+				n->id);
+		}
+	}
+	if (wrong.n != 0) {
+		cn_findings_add(f, "key",
+			"Packets from %s cannot be authenticated: the key, transport, "
+			"crypto_cipher or "
+			"crypto_hash differs. Copy the key file and these settings from a member "
+			"of "
+			"the ring to the node outside it, and restart that node.",
+			cn_status_text_nodes(&wrong).text);
+	}
+}
+
+static void check_missing(const struct cn_status *s, struct cn_findings *f)
+{
+	for (const struct cn_status_node *n = s->node; n < s->node + s->n_nodes; n++) {
+		if (!n->is_member) {
+			cn_findings_add(f, "missing",
+				"Node %u %s is configured but not in the ring.%s", n->id,
+				cn_status_str(s, n->name),
+				has_key(s, n, CN_STATUS_KEY_WRONG)
+					? ""
+					: cn_diagnose_peers_absence(s, n->id).text);
+		}
+	}
+}
+
+/** Those of the matrix are left to cn_diagnose_paths(). */
+static bool is_inferred(const struct cn_status *s, const struct cn_status_one_way *w)
+{
+	uint32_t receiver = cn_status_peer_index(s, w->receiver);
+	uint32_t sender = cn_status_peer_index(s, w->sender);
+
+	return receiver == s->n_peers || sender == s->n_peers ||
+	       !cn_status_is_broken(s, receiver, sender);
+}
+
+static void check_one_way(const struct cn_status *s, struct cn_findings *f)
+{
+	for (const struct cn_status_one_way *w = s->one_way; w < s->one_way + s->n_one_way; w++) {
+		uint64_t age_s = cn_status_seconds_since(s, w->last_ns);
+
+		if (w->times >= ONE_WAY_TIMES && age_s <= ONE_WAY_AGE_S && is_inferred(s, w)) {
+			cn_findings_add(f, "link",
+				"Node %u does not hear node %u, although node %u is running (seen "
+				"%" PRIu64 " times, last %" PRIu64
+				" s ago): check the network from %u to %u.",
+				w->receiver, w->sender, w->sender, w->times, age_s, w->sender,
+				w->receiver);
+		}
+	}
+}
+
+static void check_sync(const struct cn_status *s, struct cn_findings *f)
+{
+	if (s->sync_waits_for.n != 0) {
+		cn_findings_add(f, "synchronisation",
+			"The synchronisation of %s. Check the log and the load there.",
+			cn_status_text_sync(s).text);
+	}
+}
+
+static void check_recent(const struct cn_status *s, struct cn_findings *f)
+{
+	static const char *const subjects[CN_STATUS_ERROR_N] = {
+		[CN_STATUS_ERROR_DROPPED] = "Packets are dropped",
+		[CN_STATUS_ERROR_LATE] = "The token is late",
+		[CN_STATUS_ERROR_PAUSED] = "This node stalled",
+		[CN_STATUS_ERROR_BROKEN] = "The ring failed",
+		[CN_STATUS_ERROR_CLIENTS] = "Clients are too slow",
+	};
+
+	for (const struct cn_status_recent *r = s->recent; r < s->recent + s->n_recent; r++) {
+		cn_findings_add(f, cn_status_error_name(r->kind),
+			"%s: within the last two minutes %" PRIu64 " %s.", subjects[r->kind],
+			r->count, cn_status_str(s, r->description));
+		if (r->kind == CN_STATUS_ERROR_LATE && s->late_behind != 0) {
+			cn_findings_add(f, "late",
+				"Node %u was the last to send before the latest late token: it, or "
+				"a node after it in the ring, stalled. Check the load on those "
+				"hosts.",
+				s->late_behind);
+		}
+	}
+}
+
+static void check_slow_node(const struct cn_status *s, struct cn_findings *f)
+{
+	if (s->slow_node != 0) {
+		cn_findings_add(f, "slow",
+			"Node %u is slow, or loses packets: it lacks messages in more than a "
+			"quarter of the token rotations, which delays the others. Check its load "
+			"and its network.",
+			s->slow_node);
+	}
+}
+
+static void check_slow_readers(const struct cn_status *s, struct cn_findings *f)
+{
+	for (uint32_t i = 0; i < s->n_slow_readers; i++) {
+		const struct cn_status_slow_reader *r = &s->slow_reader[i];
+
+		cn_findings_add(f, "clients",
+			"Process %u on node %u reads group \"%s\" too slowly: the group's senders "
+			"are throttled. Make it dispatch faster, or stop it.",
+			r->pid, r->node, cn_status_str(s, r->group));
+	}
+	if (s->n_slow_readers_omitted != 0) {
+		cn_findings_add(f, "clients", "%u more processes read their groups too slowly.",
+			s->n_slow_readers_omitted);
+	}
+}
+
+static void check_backlog(const struct cn_status *s, struct cn_findings *f)
+{
+	if (s->client_backlog >= BACKLOG_BYTES) {
+		cn_findings_add(f, "clients",
+			"Clients are too slow: %" PRIu64 " bytes are queued for them.",
+			s->client_backlog);
+	}
+}
+
+static void check_write_errors(const struct cn_status *s, struct cn_findings *f)
+{
+	for (uint32_t i = 0; i < s->n_write_errors; i++) {
+		const struct cn_status_write_error *w = &s->write_error[i];
+
+		cn_findings_add(f, "disk", "Cannot write %s: %s. %s %s", cn_status_str(s, w->path),
+			cn_status_str(s, w->cause), cn_status_str(s, w->effect),
+			cn_status_str(s, w->remedy));
+	}
+}
+
+/** In the order of their findings. */
+static void (*const rules[])(const struct cn_status *s, struct cn_findings *f) = {
+	check_interface,
+	check_state,
+	check_quorum,
+	check_local_links,
+	check_knet_links,
+	check_keys,
+	check_missing,
+	cn_diagnose_peers_excluded,
+	cn_diagnose_peers_settings,
+	cn_diagnose_paths,
+	check_one_way,
+	cn_diagnose_peers_unsteady,
+	check_sync,
+	check_recent,
+	check_slow_node,
+	check_slow_readers,
+	check_backlog,
+	check_write_errors,
+};
+
+static uint32_t apply_rules(const struct cn_status *s, struct cn_findings f)
+{
+	for (size_t i = 0; i < CN_ARRAY_LEN(rules); i++) {
+		rules[i](s, &f);
+	}
+	return f.n;
+}
+
+/** The sentence that follows the findings; empty if the ring has never changed. */
+static void describe_change(const struct cn_status *s, char ret[CN_FINDINGS_SENTENCE_CAP])
+{
+	ret[0] = '\0';
+	if (s->change.at_ns != 0) {
+		(void)snprintf(ret, CN_FINDINGS_SENTENCE_CAP, "The ring last changed %s.",
+			cn_status_text_change(s).text);
+	}
+}
+
+bool cn_diagnose_is_current(const struct cn_status *s, cn_ns now, char *errbuf, size_t errlen)
+{
+	cn_ns age = now - CN_MIN(s->written_ns, now);
+
+	if (age > CN_DIAGNOSE_STALE) {
+		(void)snprintf(errbuf, errlen,
+			"The daemon has not written its status for %" PRIu64
+			" s: its control thread is stuck. Check its log, and restart it.",
+			age / CN_SEC(1));
+	}
+	return age <= CN_DIAGNOSE_STALE;
+}
+
+uint32_t cn_diagnose_print(const struct cn_status *s, FILE *out)
+{
+	uint32_t n = apply_rules(s, (struct cn_findings){.out = out});
+	char change[CN_FINDINGS_SENTENCE_CAP];
+
+	if (n == 0) {
+		(void)fputs("Nothing is wrong as far as this node can tell.\n", out);
+	}
+	describe_change(s, change);
+	if (change[0] != '\0') {
+		(void)fprintf(out, "%s\n", change);
+	}
+	return n;
+}
+
+json_t *cn_diagnose_json(const struct cn_status *s)
+{
+	json_t *array = json_array();
+	uint32_t n = apply_rules(s, (struct cn_findings){.array = array});
+	char change[CN_FINDINGS_SENTENCE_CAP];
+
+	describe_change(s, change);
+	return json_pack("{s:b, s:o, s:o}", "healthy", n == 0, "change", cn_json_string(change),
+		"findings", array);
+}
+
+uint32_t cn_diagnose_print_json(const struct cn_status *s, FILE *out)
+{
+	json_t *document = cn_diagnose_json(s);
+	size_t n = json_array_size(json_object_get(document, "findings"));
+
+	cn_json_print(document, out);
+	return (uint32_t)n;
+}

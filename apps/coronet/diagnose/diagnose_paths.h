@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The rule of `coronet diagnose` for paths that are broken, pass no multicast, or have a small MTU.
+ */
+#ifndef CN_DIAGNOSE_PATHS_H
+#define CN_DIAGNOSE_PATHS_H
+
+#include "apps/coronet/diagnose/findings.h"
+
+/** Most findings for each kind of fault; one more counts the remaining paths. */
+#define CN_DIAGNOSE_PATHS_LINES 8u
+
+/** Reports the faults of the matrix. Paths that share a node share a line. @role any */
+void cn_diagnose_paths(const struct cn_status *s, struct cn_findings *f);
+
+#endif

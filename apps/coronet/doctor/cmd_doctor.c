@@ -1,0 +1,161 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * `coronet doctor`: whether this host suits what a configuration asks of it. Needs no daemon.
+ */
+#include "apps/coronet/cmd.h"
+#include "apps/coronet/doctor/doctor.h"
+#include "controlplane/config/apply/conf_apply.h"
+#include "controlplane/preflight/preflight.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+/** Hugepages for frames at the standard MTU: a fixed part, and 4 KiB per frame of the window. */
+#define FIXED_MIB             16u
+#define WINDOW_FRAMES_PER_MIB 256u
+
+/** The address of a PCI device, in full; false: it is a virtual one. */
+static bool pci_of(const char *device, char *ret, size_t cap)
+{
+	unsigned domain = 0;
+	unsigned bus;
+	unsigned dev;
+	unsigned func;
+
+	if (device == NULL ||
+		// NOLINTNEXTLINE(cert-err34-c): what does not fit is no address
+		(sscanf(device, "%x:%x:%x.%x", &domain, &bus, &dev, &func) != 4 &&
+			// NOLINTNEXTLINE(cert-err34-c)
+			sscanf(device, "%x:%x.%x", &bus, &dev, &func) != 3)) {
+		return false;
+	}
+	if (strchr(device, ':') == strrchr(device, ':')) {
+		domain = 0;
+	}
+	(void)snprintf(ret, cap, "%04x:%02x:%02x.%x", domain, bus, dev, func);
+	return true;
+}
+
+static void fill_dpdk(
+	const struct cn_conf *c, struct cn_doctor_patient *p, char names[CN_DOCTOR_CORES][40])
+{
+	bool pci = false;
+
+	for (uint32_t i = 0; i < CN_CONF_PORTS && i < CN_DOCTOR_CORES; i++) {
+		const struct cn_conf_port *port = &c->dpdk.port[i];
+		struct cn_doctor_core *core = &p->core[p->n_cores];
+		if (!port->configured) {
+			continue;
+		}
+		p->n_cores++;
+		core->cpu = port->poll_core;
+		core->spins = port->idle != CN_CONF_BLOCK;
+		if (pci_of(port->device, names[i], sizeof names[i])) {
+			core->device = names[i];
+			core->devargs = port->device;
+			pci = true;
+		}
+	}
+	if (c->dpdk.hugepages != CN_CONF_HUGEPAGES_NO) {
+		p->hugepages_mib = c->dpdk.memory_mib;
+		p->hugepages_required = pci || c->dpdk.hugepages == CN_CONF_HUGEPAGES_YES;
+	}
+}
+
+static int examine(const struct cn_conf *c)
+{
+	struct cn_doctor_patient p = {.root = "",
+		.rdma = c->totem.transport == CN_CONF_RDMA,
+		.rdma_device = c->rdma.device};
+	char names[CN_DOCTOR_CORES][40];
+
+	if (c->totem.transport == CN_CONF_DPDK) {
+		fill_dpdk(c, &p, names);
+	} else {
+		p.core[p.n_cores++] = (struct cn_doctor_core){
+			.cpu = c->totem.poll_core, .spins = c->totem.idle != CN_CONF_BLOCK};
+	}
+	if (c->ipc.hugepages == CN_CONF_HUGEPAGES_YES) {
+		p.hugepages_mib += FIXED_MIB + c->totem.window_frames / WINDOW_FRAMES_PER_MIB;
+		p.hugepages_required = true;
+	}
+	return cn_doctor_examine(&p, stdout) == 0 ? CN_CMD_OK : CN_CMD_FAILED;
+}
+
+/** Says why a file could not be read. Warnings stand in no one's way. */
+static void say_why(const struct cn_conf_diags *d, int err)
+{
+	bool said = false;
+
+	for (size_t i = 0; i < d->n; i++) {
+		if (d->d[i].error) { /* it names its file */
+			(void)fprintf(stderr, "coronet doctor: %s\n", d->d[i].text);
+			said = true;
+		}
+	}
+	if (!said) {
+		(void)fprintf(stderr, "coronet doctor: %s\n", strerror(-err));
+	}
+}
+
+/** Prints a FIX line for each address that cannot work. @return true if there is none */
+static bool report_addresses(const struct cn_conf_diags *d)
+{
+	bool ok = true;
+
+	for (size_t i = 0; i < d->n; i++) {
+		if (d->d[i].needs_fix) {
+			(void)printf("FIX  %s\n", d->d[i].text);
+			ok = false;
+		}
+	}
+	return ok;
+}
+
+static int run(const char *path, uint32_t nodeid)
+{
+	struct cn_conf_diags d = {0};
+	struct cn_conf_env e;
+	struct cn_conf_tree t;
+	struct cn_conf c = {0};
+	int status = CN_CMD_FAILED;
+	int err = cn_conf_env_system(&e, &d);
+
+	cn_conf_tree_init(&t);
+	e.check = cn_preflight_check;
+	if (nodeid != 0) {
+		e.nodeid = nodeid;
+	}
+	if (err == 0) {
+		err = cn_conf_load(path, &e, &d, &t, &c);
+	}
+	if (err == 0) {
+		bool addresses_ok = report_addresses(&d);
+		status = examine(&c) == CN_CMD_OK && addresses_ok ? CN_CMD_OK : CN_CMD_FAILED;
+	} else {
+		say_why(&d, err);
+	}
+	cn_conf_fini(&c);
+	cn_conf_tree_fini(&t);
+	cn_conf_env_fini(&e);
+	cn_conf_diag_fini(&d);
+	return status;
+}
+
+int cn_cmd_doctor(int argc, char **argv)
+{
+	uint32_t nodeid = 0;
+	int opt;
+
+	optind = 0; /* begin anew, also after an unknown option */
+	while ((opt = getopt(argc, argv, "n:")) != -1) {
+		if (opt != 'n' || cn_conf_env_nodeid(optarg, &nodeid) != 0) {
+			return CN_CMD_USAGE;
+		}
+	}
+	if (argc - optind > 1) {
+		return CN_CMD_USAGE;
+	}
+	return run(optind < argc ? argv[optind] : CN_CONF_FILE, nodeid);
+}

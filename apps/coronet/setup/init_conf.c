@@ -1,0 +1,260 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * From the arguments of `coronet init` to the text of a corosync.conf. The text is the same for all
+ * nodes, and leaves every timeout at its default.
+ */
+#include "apps/coronet/setup/init_conf.h"
+
+#include "rings/base/bits.h"
+
+#include <arpa/inet.h>
+#include <stdarg.h>
+#include <string.h>
+
+/* No value made of these can end a line or a section of the file. */
+#define NAME_CHARS    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
+#define ADDRESS_CHARS NAME_CHARS ":%"
+#define DEVICE_CHARS  NAME_CHARS ":,=/"
+/** Longest name, address or device [bytes], as for a host name. */
+#define WORD_MAX 253u
+
+static const struct cn_init_transport transports[] = {
+	{"knet", CN_CONF_LINKS, true},
+	{"udpu", 1, false},
+	{"udp", 1, false},
+	{"dpdk", CN_CONF_PORTS, true},
+	{"rdma", 1, true},
+};
+
+bool cn_init_conf_refuse(const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	fputs("coronet init: ", stderr);
+	vfprintf(stderr, format, args); // NOLINT(clang-analyzer-valist.Uninitialized): just started
+	fputc('\n', stderr);
+	va_end(args);
+	return false;
+}
+
+bool cn_init_conf_set_transport(struct cn_init_conf *c, const char *name)
+{
+	for (size_t i = 0; i < CN_ARRAY_LEN(transports); i++) {
+		if (strcmp(name, transports[i].name) == 0) {
+			c->transport = &transports[i];
+			return true;
+		}
+	}
+	return cn_init_conf_refuse(
+		"--transport \"%s\": choose knet, udpu, udp, dpdk or rdma", name);
+}
+
+bool cn_init_conf_uses(const struct cn_init_conf *c, const char *transport)
+{
+	return strcmp(c->transport->name, transport) == 0;
+}
+
+bool cn_init_conf_encrypts(const struct cn_init_conf *c)
+{
+	return c->wants_encryption && c->transport->can_encrypt;
+}
+
+static bool check_word(const char *what, const char *word, const char *allowed)
+{
+	size_t len = strlen(word);
+	size_t n_good = strspn(word, allowed);
+
+	if (len == 0 || len > WORD_MAX) {
+		return cn_init_conf_refuse(
+			"%s \"%s\" must have 1 to %u characters", what, word, WORD_MAX);
+	}
+	if (n_good != len) {
+		return cn_init_conf_refuse("%s \"%s\" may have only letters, digits and %s", what,
+			word, strchr(allowed, '.'));
+	}
+	return true;
+}
+
+static bool is_ipv6(const char *address)
+{
+	return strchr(address, ':') != NULL;
+}
+
+static bool is_host_name(const char *address)
+{
+	return !is_ipv6(address) && address[strspn(address, "0123456789.")] != '\0';
+}
+
+/** A resolver would take 10.0.1 for 10.0.0.1. */
+static bool check_address(const char *address)
+{
+	char plain[WORD_MAX + 1];
+	struct in6_addr parsed;
+
+	if (!check_word("address", address, ADDRESS_CHARS)) {
+		return false;
+	}
+	snprintf(plain, sizeof plain, "%.*s", (int)strcspn(address, "%"), address);
+	if (is_host_name(address) ||
+		inet_pton(is_ipv6(address) ? AF_INET6 : AF_INET, plain, &parsed) == 1) {
+		return true;
+	}
+	return cn_init_conf_refuse(
+		"\"%s\" is neither a host name nor an IP address without a port", address);
+}
+
+bool cn_init_conf_add_node(struct cn_init_conf *c, char *text)
+{
+	struct cn_init_node *node;
+
+	if (c->n_nodes == CN_NODES_MAX) {
+		return cn_init_conf_refuse("a cluster has at most %u nodes", CN_NODES_MAX);
+	}
+	node = &c->node[c->n_nodes++];
+	*node = (struct cn_init_node){
+		.name = strchr(text, '=') != NULL ? strsep(&text, "=") : NULL};
+	while (text != NULL) {
+		if (node->n_links == CN_CONF_LINKS) {
+			return cn_init_conf_refuse(
+				"node %u has more than %u addresses", c->n_nodes, CN_CONF_LINKS);
+		}
+		node->address[node->n_links] = strsep(&text, ",");
+		if (!check_address(node->address[node->n_links++])) {
+			return false;
+		}
+	}
+	if (node->name == NULL && is_host_name(node->address[0])) {
+		node->name = node->address[0];
+	}
+	if (node->name == NULL) {
+		return true;
+	}
+	for (const struct cn_init_node *other = c->node; other < node; other++) {
+		if (other->name != NULL && strcmp(other->name, node->name) == 0) {
+			return cn_init_conf_refuse("node name %s is given twice", node->name);
+		}
+	}
+	return check_word("node name", node->name, NAME_CHARS);
+}
+
+static bool check_links(const struct cn_init_conf *c)
+{
+	unsigned n_links = c->node[0].n_links;
+
+	for (unsigned i = 0; i < c->n_nodes; i++) {
+		if (c->node[i].n_links != n_links) {
+			return cn_init_conf_refuse(
+				"each node needs one address per link, but node 1 "
+				"has %u and node %u has %u",
+				n_links, i + 1, c->node[i].n_links);
+		}
+		/* A DPDK port's address is unknown to the kernel, so only the name tells a node. */
+		if (c->node[i].name == NULL && (n_links > 1 || cn_init_conf_uses(c, "dpdk"))) {
+			return cn_init_conf_refuse("with several links or DPDK each node needs its "
+						   "host name: write NAME=%s",
+				c->node[i].address[0]);
+		}
+	}
+	if (n_links > c->transport->max_links) {
+		return cn_init_conf_refuse(
+			"the nodes have %u addresses each, but transport %s takes "
+			"at most %u; knet takes %u",
+			n_links, c->transport->name, c->transport->max_links, CN_CONF_LINKS);
+	}
+	return true;
+}
+
+static bool check_devices(const struct cn_init_conf *c)
+{
+	if (cn_init_conf_uses(c, "dpdk")) {
+		if (c->n_devices != c->node[0].n_links) {
+			return cn_init_conf_refuse(
+				"transport dpdk needs one --device per link, such "
+				"as --device 0000:3b:00.0; %u needed, %u given",
+				c->node[0].n_links, c->n_devices);
+		}
+	} else if (c->n_devices != 0) {
+		return cn_init_conf_refuse("--device is only for transport dpdk");
+	}
+	for (unsigned i = 0; i < c->n_devices; i++) {
+		if (!check_word("device", c->device[i], DEVICE_CHARS)) {
+			return false;
+		}
+	}
+	return true;
+}
+
+bool cn_init_conf_check(const struct cn_init_conf *c)
+{
+	size_t len = strlen(c->key_file);
+
+	if (strpbrk(c->key_file, "\n\r\t{}") != NULL || c->key_file[len - 1] == ' ') {
+		return cn_init_conf_refuse(
+			"a configuration cannot name the key file \"%s\": choose "
+			"a path without braces, line breaks or a final space",
+			c->key_file);
+	}
+	return check_word("cluster name", c->cluster_name, NAME_CHARS) && check_links(c) &&
+	       check_devices(c);
+}
+
+static void print_totem(const struct cn_init_conf *c, FILE *out)
+{
+	fprintf(out, "totem {\n\tversion: 2\n\tcluster_name: %s\n\ttransport: %s\n",
+		c->cluster_name, c->transport->name);
+	if (cn_init_conf_uses(c, "udp") && is_ipv6(c->node[0].address[0])) {
+		fputs("\tip_version: ipv6\n", out);
+	}
+	if (cn_init_conf_encrypts(c)) {
+		fprintf(out, "\tcrypto_cipher: aes256\n\tcrypto_hash: sha256\n\tkeyfile: %s\n",
+			c->key_file);
+	}
+	fputs("}\n", out);
+}
+
+static void print_dpdk(const struct cn_init_conf *c, FILE *out)
+{
+	fprintf(out, "\ndpdk {\n\tform: %s\n", cn_init_conf_encrypts(c) ? "knet" : "udpu");
+	for (unsigned i = 0; i < c->n_devices; i++) {
+		fprintf(out, "\tport {\n\t\tlinknumber: %u\n\t\tdevice: %s\n\t}\n", i,
+			c->device[i]);
+	}
+	fputs("}\n", out);
+}
+
+static void print_nodelist(const struct cn_init_conf *c, FILE *out)
+{
+	fputs("\nnodelist {\n", out);
+	for (unsigned i = 0; i < c->n_nodes; i++) {
+		const struct cn_init_node *node = &c->node[i];
+
+		fprintf(out, "\tnode {\n\t\tnodeid: %u\n", i + 1);
+		if (node->name != NULL) {
+			fprintf(out, "\t\tname: %s\n", node->name);
+		}
+		for (unsigned link = 0; link < node->n_links; link++) {
+			fprintf(out, "\t\tring%u_addr: %s\n", link, node->address[link]);
+		}
+		fputs("\t}\n", out);
+	}
+	fputs("}\n", out);
+}
+
+void cn_init_conf_print(const struct cn_init_conf *c, FILE *out)
+{
+	fputs("# Written by `coronet init`, for all nodes. coronet.conf(5) explains the keys.\n",
+		out);
+	print_totem(c, out);
+	if (cn_init_conf_uses(c, "dpdk")) {
+		print_dpdk(c, out);
+	}
+	print_nodelist(c, out);
+	fputs("\nquorum {\n\tprovider: corosync_votequorum\n", out);
+	if (c->n_nodes == 2) {
+		fputs("\t# Either node goes on alone, so a partition needs fencing.\n\ttwo_node: "
+		      "1\n",
+			out);
+	}
+	fputs("}\n\nlogging {\n\tto_syslog: yes\n}\n", out);
+}

@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * `coronet stats`: every counter of the data plane, of membership and of the clients' rings, one a
+ * line, or in Prometheus's text format together with the gauges of the status.
+ */
+#include "apps/coronet/cmd.h"
+#include "apps/coronet/stats/counters.h"
+#include "apps/coronet/status/status_metrics.h"
+#include "controlplane/status/status_page.h"
+#include "rings/base/clock.h"
+
+#include <getopt.h>
+#include <inttypes.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <string.h>
+
+static bool wanted(const char *name, const char *prefix)
+{
+	return prefix == NULL || strncmp(name, prefix, strlen(prefix)) == 0;
+}
+
+/** What is printed, and how. */
+struct form {
+	const char *prefix; /**< names that begin so; NULL: all */
+	bool prometheus;
+};
+
+static void print_value(void *form, const char *name, enum cn_render_kind kind, uint64_t value)
+{
+	const struct form *f = form;
+
+	if (!wanted(name, f->prefix)) {
+		return;
+	}
+	if (f->prometheus) {
+		cn_render_prometheus(name, kind, value, stdout);
+	} else {
+		(void)printf("%s %" PRIu64 "\n", name, value);
+	}
+}
+
+static void print_gauge(void *form, const char *name, uint64_t value)
+{
+	print_value(form, name, CN_RENDER_GAUGE, value);
+}
+
+/** A status that cannot be read is no failure: the counters of every version can. */
+static void print_status(const struct cn_pages *pages, struct form *f)
+{
+	static struct cn_status status;
+	char errbuf[256];
+
+	if (cn_pages_read_status(pages, &status, errbuf, sizeof errbuf) == 0) {
+		cn_status_metrics(&status, cn_clock_now(), print_gauge, f);
+	} else {
+		(void)fprintf(stderr, "coronet stats: no coronet_status_ metrics: %s\n", errbuf);
+	}
+}
+
+static bool parse_options(int argc, char **argv, struct form *ret)
+{
+	static const struct option options[] = {{"prometheus", no_argument, NULL, 'p'}, {0}};
+	int opt;
+
+	*ret = (struct form){0};
+	// NOLINTNEXTLINE(concurrency-mt-unsafe): the program has one thread
+	while ((opt = getopt_long(argc, argv, ":", options, NULL)) == 'p') {
+		ret->prometheus = true;
+	}
+	ret->prefix = argv[optind];
+	return opt == -1 && argc - optind <= 1;
+}
+
+int cn_cmd_stats(int argc, char **argv)
+{
+	struct form f;
+	char errbuf[256];
+	struct cn_pages pages;
+
+	if (!parse_options(argc, argv, &f)) {
+		return CN_CMD_USAGE;
+	}
+	if (cn_pages_open(&pages, errbuf, sizeof errbuf) != 0) {
+		(void)fprintf(stderr, "coronet stats: %s\n", errbuf);
+		return CN_CMD_FAILED;
+	}
+	cn_counters_each(&pages, print_value, &f);
+	if (f.prometheus) {
+		print_status(&pages, &f);
+	}
+	cn_pages_close(&pages);
+	return CN_CMD_OK;
+}

@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The commands that read the daemon's status once: `status`, `diagnose`, `members` and `engines`.
+ */
+#include "apps/coronet/cmd.h"
+#include "apps/coronet/diagnose/diagnose.h"
+#include "apps/coronet/stats/pages.h"
+#include "apps/coronet/status/status_json.h"
+#include "apps/coronet/status/status_text.h"
+#include "rings/base/clock.h"
+
+#include <getopt.h>
+
+static struct cn_status status; /* too large for the stack */
+
+/** Parses the arguments of a command that takes --json alone. @return false: they are wrong */
+static bool parse_json_option(int argc, char **argv, bool *ret_json)
+{
+	static const struct option options[] = {{"json", no_argument, NULL, 'j'}, {0}};
+	int opt;
+
+	*ret_json = false;
+	// NOLINTNEXTLINE(concurrency-mt-unsafe): the program has one thread
+	while ((opt = getopt_long(argc, argv, ":", options, NULL)) == 'j') {
+		*ret_json = true;
+	}
+	return opt == -1 && optind == argc;
+}
+
+static int fail(const char *command, const char *why)
+{
+	(void)fprintf(stderr, "coronet %s: %s\n", command, why);
+	return CN_CMD_FAILED;
+}
+
+/** Fills `status`. @return CN_CMD_OK; CN_CMD_FAILED, after a message */
+static int read_status(const char *command)
+{
+	char errbuf[256];
+	struct cn_pages pages;
+	int rc = cn_pages_open(&pages, errbuf, sizeof errbuf);
+
+	if (rc == 0) {
+		rc = cn_pages_read_status(&pages, &status, errbuf, sizeof errbuf);
+		cn_pages_close(&pages);
+	}
+	return rc == 0 ? CN_CMD_OK : fail(command, errbuf);
+}
+
+int cn_cmd_status(int argc, char **argv)
+{
+	bool json;
+	int rc = parse_json_option(argc, argv, &json) ? read_status(argv[0]) : CN_CMD_USAGE;
+
+	if (rc != CN_CMD_OK) {
+		return rc;
+	}
+	if (json) {
+		cn_json_print(cn_status_json(&status), stdout);
+	} else {
+		cn_status_text_print(&status, cn_clock_now(), stdout);
+	}
+	return CN_CMD_OK;
+}
+
+int cn_cmd_diagnose(int argc, char **argv)
+{
+	char errbuf[256];
+	uint32_t n;
+	bool json;
+	int rc = parse_json_option(argc, argv, &json) ? read_status(argv[0]) : CN_CMD_USAGE;
+
+	if (rc != CN_CMD_OK) {
+		return rc;
+	}
+	if (!cn_diagnose_is_current(&status, cn_clock_now(), errbuf, sizeof errbuf)) {
+		return fail(argv[0], errbuf);
+	}
+	n = json ? cn_diagnose_print_json(&status, stdout) : cn_diagnose_print(&status, stdout);
+	return n == 0 ? CN_CMD_OK : CN_CMD_FOUND;
+}
+
+int cn_cmd_members(int argc, char **argv)
+{
+	int rc = argc == 1 ? read_status(argv[0]) : CN_CMD_USAGE;
+
+	for (uint32_t i = 0; rc == CN_CMD_OK && i < status.members.n; i++) {
+		(void)puts(cn_status_text_member(&status, status.members.id[i]).text);
+	}
+	return rc;
+}
+
+int cn_cmd_engines(int argc, char **argv)
+{
+	int rc = argc == 1 ? read_status(argv[0]) : CN_CMD_USAGE;
+
+	for (uint32_t i = 0; rc == CN_CMD_OK && i < status.n_engines; i++) {
+		(void)puts(cn_status_text_engine(&status, &status.engine[i]).text);
+	}
+	return rc;
+}

@@ -1,0 +1,119 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Ports as text; see dpdk_ports.h.
+ */
+#include "apps/coronet/status/dpdk_ports.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+/** Ports that are looked for. */
+#define PORTS_MAX 8u
+
+/** Value of dpdk.<port>.<name>. @return false: there is none */
+static bool find(const struct cn_stats_page *p, uint32_t port, const char *name, uint64_t *ret)
+{
+	char full[CN_STATS_NAME_MAX];
+	const struct cn_stat *s;
+
+	(void)snprintf(full, sizeof full, "dpdk.%u.%s", port, name);
+	s = cn_stats_page_find(p, full);
+	if (s != NULL) {
+		*ret = __atomic_load_n(&s->value, __ATOMIC_RELAXED);
+	}
+	return s != NULL;
+}
+
+static uint64_t value(const struct cn_stats_page *p, uint32_t port, const char *name)
+{
+	uint64_t v = 0;
+
+	return find(p, port, name, &v) ? v : 0;
+}
+
+/** Calls for the counters of a port: their sum, and their lines if there is an `out`. */
+static uint64_t walk(const struct cn_stats_page *p, uint32_t port, const char *begin, FILE *out)
+{
+	char prefix[CN_STATS_NAME_MAX];
+	size_t skip = (size_t)snprintf(prefix, sizeof prefix, "dpdk.%u.%s", port, begin);
+	uint64_t sum = 0;
+
+	for (uint32_t i = 0; i < p->n && i < CN_STATS_PAGE_CAP; i++) {
+		const struct cn_stat *s = &p->stat[i];
+		uint64_t v = __atomic_load_n(&s->value, __ATOMIC_RELAXED);
+		if (strncmp(s->name, prefix, skip) != 0) {
+			continue;
+		}
+		sum += v;
+		if (out != NULL && v != 0) {
+			(void)fprintf(out, "%-24.*s %" PRIu64 "\n", (int)(sizeof s->name - skip),
+				s->name + skip, v);
+		}
+	}
+	return sum;
+}
+
+/** What the ring makes of the link. */
+static const char *use_of(const struct cn_stats_page *now, uint32_t port)
+{
+	if (value(now, port, "link_silent") != 0) {
+		return "silent";
+	}
+	if (value(now, port, "link_used") != 0) {
+		return "used";
+	}
+	return value(now, port, "link_ready") != 0 ? "ready" : "not used";
+}
+
+static void print_port(const struct cn_stats_page *before, const struct cn_stats_page *now,
+	uint32_t port, FILE *out)
+{
+	uint64_t polls = value(now, port, "polls") - value(before, port, "polls");
+	uint64_t busy = value(now, port, "polls_busy") - value(before, port, "polls_busy");
+	uint64_t mac = value(now, port, "mac");
+
+	(void)fprintf(out,
+		"port %u: link %s, %s, MAC %02x:%02x:%02x:%02x:%02x:%02x, mtu %" PRIu64
+		", queues %" PRIu64 ", buffers %" PRIu64 " of %" PRIu64 " free, %" PRIu64
+		" neighbours known, received %" PRIu64 ", sent %" PRIu64 ", dropped %" PRIu64
+		", %" PRIu64 " cycles per poll, ",
+		port, value(now, port, "link_up") != 0 ? "up" : "down", use_of(now, port),
+		(unsigned)(mac >> 40) & 255, (unsigned)(mac >> 32) & 255,
+		(unsigned)(mac >> 24) & 255, (unsigned)(mac >> 16) & 255,
+		(unsigned)(mac >> 8) & 255, (unsigned)mac & 255, value(now, port, "mtu"),
+		value(now, port, "queues"), value(now, port, "mbufs_free"),
+		value(now, port, "mbufs"), value(now, port, "stations"),
+		value(now, port, "rx_packets"), value(now, port, "tx_packets"),
+		walk(now, port, "drop_", NULL), value(now, port, "cycles_per_poll"));
+	if (polls == 0) {
+		(void)fputs("asleep\n", out);
+	} else {
+		(void)fprintf(out, "busy %.1f %%\n", 100.0 * (double)busy / (double)polls);
+	}
+}
+
+uint32_t cn_dpdk_ports_print(
+	const struct cn_stats_page *before, const struct cn_stats_page *now, FILE *out)
+{
+	uint32_t n = 0;
+	uint64_t v;
+
+	for (uint32_t port = 0; port < PORTS_MAX; port++) {
+		if (find(now, port, "link_up", &v)) {
+			print_port(before, now, port, out);
+			n++;
+		}
+	}
+	return n;
+}
+
+bool cn_dpdk_ports_print_stats(const struct cn_stats_page *page, uint32_t number, FILE *out)
+{
+	uint64_t v;
+
+	if (!find(page, number, "link_up", &v)) {
+		return false;
+	}
+	(void)walk(page, number, "", out); /* the sum says nothing */
+	return true;
+}

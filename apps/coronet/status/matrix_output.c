@@ -1,0 +1,172 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Draws the matrix, and builds its JSON. A row is a receiver, a column a sender.
+ */
+#include "apps/coronet/status/matrix_output.h"
+
+#include "controlplane/status/matrix_query.h"
+
+/** Columns of one character come in blocks of so many, each headed by the id of its first. */
+#define BLOCK 10u
+/** Characters of a round trip and its mark. */
+#define CELL 6
+
+static const char *const states[CN_STATUS_PEER_N] = {
+	[CN_STATUS_PEER_UNKNOWN] = "unknown",
+	[CN_STATUS_PEER_HEARD] = "heard",
+	[CN_STATUS_PEER_SILENT] = "silent",
+	[CN_STATUS_PEER_STOPPED] = "stopped",
+	[CN_STATUS_PEER_DIED] = "died",
+	[CN_STATUS_PEER_CLASSIC] = "classic",
+};
+
+static char mark_of(const struct cn_status *s, uint32_t receiver, uint32_t sender)
+{
+	const struct cn_status_path *p = cn_status_path(s, receiver, sender);
+
+	if (receiver == sender) {
+		return '.';
+	}
+	if ((p->flags & CN_STATUS_PATH_HEARD) != 0) {
+		return p->mtu != 0 ? '<' : '+';
+	}
+	if ((p->flags & CN_STATUS_PATH_UNICAST) != 0) {
+		return 'u';
+	}
+	return p->fault != CN_STATUS_FAULT_NONE ? 'X' : '-';
+}
+
+static void print_wide_row(const struct cn_status *s, uint32_t receiver, int width, FILE *out)
+{
+	for (uint32_t i = 0; i < s->n_peers; i++) {
+		uint32_t rtt_us = cn_status_path(s, receiver, i)->rtt_us;
+		char mark = mark_of(s, receiver, i);
+
+		if (mark == '+' && rtt_us != 0) {
+			(void)fprintf(out, " %*u", width, rtt_us);
+		} else if (mark == '<' && rtt_us != 0) {
+			(void)fprintf(out, " %*u<", width - 1, rtt_us);
+		} else {
+			(void)fprintf(out, " %*c", width, mark);
+		}
+	}
+}
+
+static void print_narrow_row(const struct cn_status *s, uint32_t receiver, FILE *out)
+{
+	uint32_t least = UINT32_MAX;
+	uint32_t most = 0;
+	uint32_t farthest = 0;
+
+	for (uint32_t i = 0; i < s->n_peers; i++) {
+		const struct cn_status_path *p = cn_status_path(s, receiver, i);
+
+		(void)fprintf(out, "%s%c", i % BLOCK == 0 ? " " : "", mark_of(s, receiver, i));
+		if (p->rtt_us != 0 && (p->flags & CN_STATUS_PATH_UNICAST) != 0) {
+			least = CN_MIN(least, p->rtt_us);
+			farthest = p->rtt_us > most ? s->peer[i].id : farthest;
+			most = CN_MAX(most, p->rtt_us);
+		}
+	}
+	if (most != 0) {
+		(void)fprintf(out, "  %u-%u (%u)", least, most, farthest);
+	}
+}
+
+static void print_header(const struct cn_status *s, int id_width, FILE *out)
+{
+	bool wide = s->n_peers <= CN_MATRIX_OUTPUT_WIDE;
+
+	(void)fprintf(out,
+		"matrix: whom each row hears, with %s; + heard, X broken, - not heard, u no "
+		"multicast, < small MTU\n",
+		wide ? "the round trip in us" : "its range of round trips in us (slowest node)");
+	(void)fprintf(out, "matrix: %*s", id_width, "");
+	for (uint32_t i = 0; i < s->n_peers; i += wide ? 1 : BLOCK) {
+		int width = i + BLOCK < s->n_peers ? -(int)BLOCK : 0;
+
+		(void)fprintf(out, " %*u", wide ? CN_MAX(id_width, CELL) : width, s->peer[i].id);
+	}
+	(void)fputc('\n', out);
+}
+
+void cn_matrix_output_print(const struct cn_status *s, FILE *out)
+{
+	int id_width;
+
+	if (s->n_peers == 0) {
+		return;
+	}
+	id_width = snprintf(NULL, 0, "%u", s->peer[s->n_peers - 1].id);
+	print_header(s, id_width, out);
+	for (uint32_t i = 0; i < s->n_peers; i++) {
+		(void)fprintf(out, "matrix: %*u", id_width, s->peer[i].id);
+		if (s->peer[i].state != CN_STATUS_PEER_HEARD) {
+			(void)fprintf(out, " (%s)", states[s->peer[i].state]);
+		} else if (s->n_peers <= CN_MATRIX_OUTPUT_WIDE) {
+			print_wide_row(s, i, CN_MAX(id_width, CELL), out);
+		} else {
+			print_narrow_row(s, i, out);
+		}
+		(void)fputc('\n', out);
+	}
+}
+
+static json_t *number_or_null(uint32_t value)
+{
+	return value != 0 ? json_integer(value) : json_null();
+}
+
+static json_t *row_json(const struct cn_status *s, uint32_t receiver)
+{
+	json_t *row = json_array();
+
+	for (uint32_t i = 0; i < s->n_peers; i++) {
+		const struct cn_status_path *p = cn_status_path(s, receiver, i);
+
+		if (i == receiver) {
+			continue;
+		}
+		json_array_append_new(
+			row, json_pack("{s:I, s:b, s:b, s:b, s:o, s:o}", "node",
+				     (json_int_t)s->peer[i].id, "heard",
+				     (p->flags & CN_STATUS_PATH_HEARD) != 0, "unicast",
+				     (p->flags & CN_STATUS_PATH_UNICAST) != 0, "broken",
+				     cn_status_is_broken(s, receiver, i), "rtt_us",
+				     number_or_null(p->rtt_us), "mtu", number_or_null(p->mtu)));
+	}
+	return row;
+}
+
+static json_t *differences_json(const struct cn_status *s, const struct cn_status_peer *peer)
+{
+	json_t *array = json_array();
+
+	for (uint32_t i = 0; i < CN_STATUS_GROUPS; i++) {
+		if ((peer->differs >> i & 1) != 0) {
+			json_array_append_new(array, cn_json_string(cn_status_str(s, s->group[i])));
+		}
+	}
+	return array;
+}
+
+json_t *cn_matrix_output_json(const struct cn_status *s)
+{
+	json_t *array = json_array();
+
+	for (uint32_t i = 0; i < s->n_peers; i++) {
+		const struct cn_status_peer *peer = &s->peer[i];
+		json_t *entry = json_object();
+
+		cn_json_set_number(entry, "node", peer->id);
+		cn_json_set_string(entry, "state", states[peer->state]);
+		cn_json_set_number(entry, "config_version", peer->config_version);
+		json_object_set_new(entry, "differs", differences_json(s, peer));
+		cn_json_set_number(entry, "paused_ms", peer->paused_ms);
+		cn_json_set_number(entry, "held_seconds", peer->held_s);
+		json_object_set_new(entry, "from",
+			peer->state == CN_STATUS_PEER_HEARD ? row_json(s, i) : json_array());
+		json_array_append_new(array, entry);
+	}
+	return array;
+}

@@ -1,0 +1,181 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The RDMA port as text; see rdma_status.h.
+ */
+#include "apps/coronet/status/rdma_status.h"
+
+#include <arpa/inet.h>
+#include <inttypes.h>
+#include <string.h>
+
+#define PREFIX "rdma."
+#define DEVICE "rdma.device."
+#define PEER   "rdma.peer."
+/** Counters of what was lost or refused. */
+static const char *const troubles[] = {"rdma.tx_drop_", "rdma.rx_drop_", "rdma.wc_",
+	"rdma.post_errors", "rdma.starved", "rdma.cm_failed", "rdma.cm_timeouts", "rdma.cm_refused",
+	"rdma.cm_lost", "rdma.qp_failed", "rdma.ah_failed", "rdma.join_failed",
+	"rdma.device_errors", "rdma.reopen"};
+
+static bool begins(const char *name, const char *with)
+{
+	return strncmp(name, with, strlen(with)) == 0;
+}
+
+static uint32_t values_in(const struct cn_stats_page *p)
+{
+	return p->n < CN_STATS_PAGE_CAP ? p->n : CN_STATS_PAGE_CAP;
+}
+
+static uint64_t read_at(const struct cn_stats_page *p, uint32_t i)
+{
+	return __atomic_load_n(&p->stat[i].value, __ATOMIC_RELAXED);
+}
+
+/** Value of rdma.<name>. @return false: there is none */
+static bool find(const struct cn_stats_page *p, const char *name, uint64_t *ret)
+{
+	char full[sizeof PREFIX + CN_STATS_NAME_MAX];
+	const struct cn_stat *s;
+
+	(void)snprintf(full, sizeof full, PREFIX "%s", name);
+	s = cn_stats_page_find(p, full);
+	if (s != NULL) {
+		*ret = __atomic_load_n(&s->value, __ATOMIC_RELAXED);
+	}
+	return s != NULL;
+}
+
+static uint64_t value(const struct cn_stats_page *p, const char *name)
+{
+	uint64_t v = 0;
+
+	return find(p, name, &v) ? v : 0;
+}
+
+static void print_gid(const struct cn_stats_page *p, FILE *out)
+{
+	uint64_t half[2] = {value(p, "gid_high"), value(p, "gid_low")};
+	uint8_t gid[16];
+	char text[INET6_ADDRSTRLEN];
+
+	for (uint32_t i = 0; i < sizeof gid; i++) {
+		gid[i] = (uint8_t)(half[i / 8] >> (56 - 8 * (i % 8)));
+	}
+	(void)fprintf(out, "%s", inet_ntop(AF_INET6, gid, text, sizeof text));
+}
+
+/** The device and its port, which stand in a name and its value. */
+static void print_device(const struct cn_stats_page *p, FILE *out)
+{
+	for (uint32_t i = 0; i < values_in(p); i++) {
+		if (begins(p->stat[i].name, DEVICE)) {
+			(void)fprintf(out, " %" PRIu64 " of %.*s", read_at(p, i),
+				(int)(CN_STATS_NAME_MAX - strlen(DEVICE)),
+				p->stat[i].name + strlen(DEVICE));
+		}
+	}
+}
+
+/** Peers stand in places; a place with node 0 is free. */
+static void print_peers(const struct cn_stats_page *p, FILE *out)
+{
+	static const char *const states[] = {"not connected, address unresolved",
+		"not connected, reached by datagram", "connected"};
+	char name[CN_STATS_NAME_MAX];
+	uint64_t n = 0;
+	uint64_t node;
+	uint64_t state;
+
+	for (uint32_t i = 0; i < CN_STATS_PAGE_CAP; i++) {
+		(void)snprintf(name, sizeof name, "peer.%u.node", i);
+		if (!find(p, name, &node) || node == 0) {
+			break;
+		}
+		(void)snprintf(name, sizeof name, "peer.%u.state", i);
+		state = value(p, name);
+		(void)fprintf(out, "node %" PRIu64 ": %s\n", node,
+			state < CN_ARRAY_LEN(states) ? states[state] : "unknown state");
+		n++;
+	}
+	if (n < value(p, "peers")) {
+		(void)fprintf(out, "and %" PRIu64 " more\n", value(p, "peers") - n);
+	}
+}
+
+static bool is_trouble(const char *name)
+{
+	for (size_t i = 0; i < CN_ARRAY_LEN(troubles); i++) {
+		if (begins(name, troubles[i])) {
+			return true;
+		}
+	}
+	return false;
+}
+
+bool cn_rdma_status_print(const struct cn_stats_page *p, FILE *out)
+{
+	static const char *const kinds[] = {"InfiniBand", "RoCE", "iWARP"};
+	uint64_t kind = value(p, "ethernet");
+	uint64_t up;
+	bool any = false;
+
+	if (!find(p, "link_up", &up)) {
+		return false;
+	}
+	(void)fputs("port", out);
+	print_device(p, out);
+	(void)fprintf(out, ": %s, %s, GID ", up != 0 ? "up" : "down",
+		kind < CN_ARRAY_LEN(kinds) ? kinds[kind] : "of an unknown kind");
+	print_gid(p, out);
+	(void)fprintf(out, ", path MTU %" PRIu64 ", datagrams up to %" PRIu64 ", data by %s\n",
+		value(p, "mtu"), value(p, "datagram"),
+		value(p, "group") != 0 ? "multicast" : "connections");
+	(void)fprintf(out,
+		"queues: receive %" PRIu64 " of %" PRIu64 ", send %" PRIu64
+		" per node, completion %" PRIu64 "; buffers: %" PRIu64 " of %" PRIu64
+		" free; inline up to %" PRIu64 " bytes\n",
+		value(p, "srq_posted"), value(p, "srq_depth"), value(p, "sq_depth"),
+		value(p, "cq_depth"), value(p, "buffers_free"), value(p, "buffers"),
+		value(p, "inline"));
+	if (value(p, "rq_depth") != 0) {
+		(void)fprintf(out,
+			"no shared receive queue: %" PRIu64 " buffers per connection, %" PRIu64
+			" posted\n",
+			value(p, "rq_depth"), value(p, "rq_posted"));
+	}
+	(void)fprintf(out, "nodes: %" PRIu64 " of %" PRIu64 " connected\n", value(p, "connected"),
+		value(p, "peers"));
+	print_peers(p, out);
+	for (uint32_t i = 0; i < values_in(p); i++) {
+		uint64_t v = read_at(p, i);
+		if (v != 0 && is_trouble(p->stat[i].name)) {
+			(void)fprintf(out, "%s%.*s %" PRIu64,
+				any ? ", " : "trouble: ", (int)(CN_STATS_NAME_MAX - strlen(PREFIX)),
+				p->stat[i].name + strlen(PREFIX), v);
+			any = true;
+		}
+	}
+	(void)fputs(any ? "\n" : "", out);
+	return true;
+}
+
+bool cn_rdma_status_print_stats(const struct cn_stats_page *p, FILE *out)
+{
+	uint64_t up;
+
+	if (!find(p, "link_up", &up)) {
+		return false;
+	}
+	for (uint32_t i = 0; i < values_in(p); i++) {
+		const char *name = p->stat[i].name;
+		uint64_t v = read_at(p, i);
+		if (v != 0 && begins(name, PREFIX) && !begins(name, PEER) &&
+			!begins(name, DEVICE)) {
+			(void)fprintf(out, "%-24.*s %" PRIu64 "\n",
+				(int)(CN_STATS_NAME_MAX - strlen(PREFIX)), name + strlen(PREFIX),
+				v);
+		}
+	}
+	return true;
+}

@@ -1,0 +1,186 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Checks the settings of encryption, and reads the key.
+ */
+#include "controlplane/config/apply/conf_crypto.h"
+
+#include "dataplane/transport/crypto/secret.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define REMEDY "copy the cluster's key there, or make one for all nodes with corosync-keygen"
+
+static const char *const ciphers[] = {[CN_CIPHER_NONE] = "none",
+	[CN_CIPHER_AES128] = "aes128",
+	[CN_CIPHER_AES192] = "aes192",
+	[CN_CIPHER_AES256] = "aes256"};
+
+static const char *const hashes[] = {[CN_HASH_NONE] = "none",
+	[CN_HASH_MD5] = "md5",
+	[CN_HASH_SHA1] = "sha1",
+	[CN_HASH_SHA256] = "sha256",
+	[CN_HASH_SHA384] = "sha384",
+	[CN_HASH_SHA512] = "sha512"};
+
+int cn_conf_crypto_apply(struct cn_conf_job *j)
+{
+	struct cn_conf_totem *t = &j->c->totem;
+	int err = 0;
+
+	if (t->secauth && !cn_conf_job_written(j, "totem.crypto_cipher")) {
+		err = cn_conf_string(&t->crypto_cipher, "aes256");
+	}
+	if (err == 0 && t->secauth && !cn_conf_job_written(j, "totem.crypto_hash")) {
+		err = cn_conf_string(&t->crypto_hash, "sha256");
+	}
+	if (err != 0) {
+		return err;
+	}
+	bool cipher = strcmp(t->crypto_cipher, "none") != 0;
+	bool hash = strcmp(t->crypto_hash, "none") != 0;
+	const char *key = cn_conf_job_written(j, "totem.crypto_cipher") ? "totem.crypto_cipher"
+			  : cn_conf_job_written(j, "totem.crypto_hash") ? "totem.crypto_hash"
+									: "totem.secauth";
+	if (cipher && !hash) {
+		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, "totem.crypto_cipher",
+			"crypto_cipher is \"%s\" without a crypto_hash: it needs one that is not "
+			"none",
+			t->crypto_cipher);
+	} else if ((cipher || hash) && !cn_conf_is_knet(j->c) && t->transport != CN_CONF_RDMA) {
+		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, key,
+			"encryption is on (crypto_cipher \"%s\", crypto_hash \"%s\"): with udp, "
+			"udpu and their forms of dpdk only none is allowed; use knet or rdma",
+			t->crypto_cipher, t->crypto_hash);
+	}
+	return 0;
+}
+
+static unsigned index_of(const char *const *names, size_t n, const char *name)
+{
+	for (unsigned i = 0; i < n; i++) {
+		if (strcmp(names[i], name) == 0) {
+			return i;
+		}
+	}
+	cn_never("the schema allows no other word");
+}
+
+/* The rest of a longer file is ignored, as in Corosync. */
+static int read_bytes(int fd, struct cn_conf_key *key)
+{
+	struct stat st;
+	ssize_t n = 1;
+
+	if (fstat(fd, &st) != 0) {
+		return -errno;
+	}
+	if (!S_ISREG(st.st_mode)) {
+		return -EINVAL;
+	}
+	while (n != 0 && key->len < sizeof(key->bytes)) {
+		n = read(fd, key->bytes + key->len, sizeof(key->bytes) - key->len);
+		if (n < 0 && errno != EINTR) {
+			return -errno;
+		}
+		key->len += n > 0 ? (uint32_t)n : 0;
+	}
+	return 0;
+}
+
+static int from_file(const char *path, struct cn_conf_key *key, char *errbuf, size_t errlen)
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	int rc = fd >= 0 ? read_bytes(fd, key) : -errno;
+
+	if (fd >= 0) {
+		(void)close(fd); /* only read from */
+	}
+	if (rc != 0) {
+		(void)snprintf(errbuf, errlen, "key file %s: %s; %s", path,
+			rc == -EINVAL ? "not a regular file" : strerrordesc_np(-rc),
+			rc == -EACCES ? "let the daemon's user read it" : REMEDY);
+		return rc;
+	}
+	if (key->len < CN_CRYPTO_KEY_MIN) {
+		(void)snprintf(errbuf, errlen, "key file %s has %u bytes and needs at least %u; %s",
+			path, key->len, CN_CRYPTO_KEY_MIN, REMEDY);
+		return -EINVAL;
+	}
+	return 0;
+}
+
+/* The text's NUL is part of the key, as in Corosync. */
+static int from_text(const char *text, struct cn_conf_key *key, char *errbuf, size_t errlen)
+{
+	key->len = (uint32_t)strlen(text) + 1;
+	cn_assert(key->len <= sizeof(key->bytes)); /* a line of the file is shorter */
+	memcpy(key->bytes, text, key->len);
+	cn_secret_scrub();
+	if (key->len < CN_CRYPTO_KEY_MIN) {
+		(void)snprintf(errbuf, errlen, "totem.key has %u characters and needs at least %u",
+			key->len - 1, CN_CRYPTO_KEY_MIN - 1);
+		return -EINVAL;
+	}
+	return 0;
+}
+
+int cn_conf_key_read(const struct cn_conf *c, const struct cn_conf_tree *t, char *errbuf,
+	size_t errlen, struct cn_conf_key **ret)
+{
+	const struct cn_conf_item *text = cn_conf_tree_get(t, CN_CONF_SECRET_PATH);
+	const char *path = c->totem.keyfile;
+	struct cn_conf_key *key = cn_secret_alloc(sizeof(*key));
+	int rc = 0;
+
+	if (key == NULL) {
+		(void)snprintf(errbuf, errlen, "there is no memory for the key");
+		return -ENOMEM;
+	}
+	key->cipher = index_of(ciphers, CN_ARRAY_LEN(ciphers), c->totem.crypto_cipher);
+	key->hash = index_of(hashes, CN_ARRAY_LEN(hashes), c->totem.crypto_hash);
+	if (key->hash != CN_HASH_NONE) {
+		rc = path == NULL && text != NULL ? from_text(text->secret, key, errbuf, errlen)
+						  : from_file(path != NULL ? path : CN_CONF_KEYFILE,
+							    key, errbuf, errlen);
+	}
+	if (rc != 0) {
+		cn_conf_key_free(key);
+		return rc;
+	}
+	*ret = key;
+	return 0;
+}
+
+void cn_conf_key_free(struct cn_conf_key *key)
+{
+	cn_secret_free(key, sizeof(*key));
+}
+
+int cn_conf_key_check(const struct cn_conf_job *j)
+{
+	static const char *const places[] = {
+		"totem.keyfile", CN_CONF_SECRET_PATH, "totem.crypto_hash", "totem.secauth"};
+	char why[CN_CONF_DIAG_TEXT];
+	struct cn_conf_key *key = NULL;
+	int rc = cn_conf_key_read(j->c, j->t, why, sizeof(why), &key);
+	size_t i = 0;
+
+	cn_conf_key_free(key);
+	if (rc == -ENOMEM) {
+		return rc;
+	}
+	/* Another user's permissions say nothing about the daemon's. */
+	if (rc == 0 || (rc == -EACCES && !j->e->root && !j->e->is_daemon)) {
+		return 0;
+	}
+	while (i + 1 < CN_ARRAY_LEN(places) && !cn_conf_job_written(j, places[i])) {
+		i++;
+	}
+	cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, places[i], "%s", why);
+	return 0;
+}

@@ -1,0 +1,148 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Names of a file by a thread of its own; see conf_learn.h. Who is done with it last frees it.
+ */
+#include "controlplane/config/resolve/conf_learn.h"
+
+#include "controlplane/config/apply/conf_apply.h"
+#include "rings/wake/thread.h"
+
+#include <errno.h>
+#include <pthread.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+struct cn_conf_learn {
+	pthread_mutex_t lock;
+	bool done; /**< the thread is */
+	bool left; /**< nobody wants it any more */
+	int fd;
+	uint32_t nodeid;
+	struct cn_conf_names names; /**< the thread's until it is done */
+	char file[];
+};
+
+static void learn_free(struct cn_conf_learn *l)
+{
+	cn_conf_names_fini(&l->names);
+	if (l->fd >= 0) {
+		(void)close(l->fd); /* holds nothing */
+	}
+	(void)pthread_mutex_destroy(&l->lock);
+	free(l);
+}
+
+/** Reads the file for its names alone. */
+static void ask_all(struct cn_conf_learn *l)
+{
+	struct cn_conf_diags d = {0};
+	struct cn_conf_tree tree;
+	struct cn_conf_env e;
+	struct cn_conf conf;
+
+	cn_conf_tree_init(&tree);
+	if (cn_conf_env_system(&e, &d) == 0) {
+		e.nodeid = l->nodeid;
+		e.names = &l->names;
+		if (cn_conf_load(l->file, &e, &d, &tree, &conf) == 0) {
+			cn_conf_fini(&conf);
+		}
+	}
+	cn_conf_env_fini(&e);
+	cn_conf_tree_fini(&tree);
+	cn_conf_diag_fini(&d);
+}
+
+static void *work(void *arg)
+{
+	struct cn_conf_learn *l = arg;
+	uint64_t one = 1;
+	bool left;
+
+	(void)pthread_setname_np(pthread_self(), "coronet-names");
+	ask_all(l);
+	(void)pthread_mutex_lock(&l->lock);
+	l->done = true;
+	left = l->left;
+	if (write(l->fd, &one, sizeof one) < 0) {
+		/* Cannot be: it is the first number there. */
+	}
+	(void)pthread_mutex_unlock(&l->lock);
+	if (left) {
+		learn_free(l);
+	}
+	return NULL;
+}
+
+static int start(struct cn_conf_learn *l)
+{
+	pthread_attr_t attr;
+	pthread_t thread;
+	int rc = -pthread_attr_init(&attr);
+
+	if (rc == 0) {
+		(void)pthread_attr_setdetachstate(&attr, PTHREAD_CREATE_DETACHED);
+		rc = cn_thread_start(&thread, &attr, work, l);
+		(void)pthread_attr_destroy(&attr);
+	}
+	return rc;
+}
+
+int cn_conf_learn_begin(
+	const char *file, const struct cn_conf_env *like, struct cn_conf_learn **ret)
+{
+	size_t len = strlen(file) + 1;
+	struct cn_conf_learn *l = calloc(1, sizeof *l + len);
+	int rc;
+
+	if (l == NULL) {
+		return -ENOMEM;
+	}
+	memcpy(l->file, file, len);
+	l->nodeid = like->nodeid;
+	(void)pthread_mutex_init(&l->lock, NULL); /* cannot fail on Linux */
+	l->fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+	rc = l->fd < 0 ? -errno : start(l);
+	if (rc != 0) {
+		learn_free(l);
+		return rc;
+	}
+	*ret = l;
+	return 0;
+}
+
+int cn_conf_learn_fd(const struct cn_conf_learn *l)
+{
+	return l->fd;
+}
+
+bool cn_conf_learn_done(struct cn_conf_learn *l)
+{
+	bool done;
+
+	(void)pthread_mutex_lock(&l->lock); /* held elsewhere for a few instructions only */
+	done = l->done;
+	(void)pthread_mutex_unlock(&l->lock);
+	return done;
+}
+
+int cn_conf_learn_end(struct cn_conf_learn *l, struct cn_conf_names *names)
+{
+	bool done;
+
+	if (l == NULL) {
+		return -ETIMEDOUT;
+	}
+	(void)pthread_mutex_lock(&l->lock); /* held elsewhere for a few instructions only */
+	done = l->done;
+	l->left = true;
+	(void)pthread_mutex_unlock(&l->lock);
+	if (!done) {
+		return -ETIMEDOUT;
+	}
+	cn_conf_names_renew(names, &l->names);
+	learn_free(l);
+	return 0;
+}

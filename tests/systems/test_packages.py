@@ -11,56 +11,16 @@ import argparse
 import contextlib
 import os
 import re
-import shutil
 import sys
 import tempfile
 import time
 
+import archive
 import containers
 import vsrun
+from archive import APT, PREFIX, STACK
 
-TREE = os.path.dirname(os.path.dirname(containers.HERE))
 ADDRESSES = {"alpha": "10.77.0.1", "beta": "10.77.0.2"}
-STACK = "pacemaker pacemaker-cli-utils pcs crmsh sbd corosync-qdevice"
-PREFIX = "/opt/coronet"
-APT = "apt-get -y -q --no-install-recommends -o Dpkg::Options::=--force-confold"
-
-# The hosts have no network, so /srv/packages is an archive with our packages and all that they and
-# the cluster software need.
-BUILD = f"""
-printf '#!/bin/sh\\nexit 101\\n' | install /dev/stdin /usr/sbin/policy-rc.d
-apt-get -q update
-{APT} install build-essential ccache git lintian
-git config --global safe.directory '*'
-rm -rf /build
-git clone -q file:///srv/coronet.git /build/coronet
-cd /build/coronet
-{APT} build-dep ./
-export PATH="/usr/lib/ccache:$PATH"
-dpkg-buildpackage --no-sign
-git status --porcelain | sed 's/^/not ignored: /'
-cp ../coronet*.deb /srv/packages
-"""
-LINTIAN = "lintian --fail-on error,warning /build/coronet_*.changes"
-# With the flags of the package build, so that ccache has most objects.
-INSTALL_FROM_SOURCE = f"""
-cd /build/coronet
-export PATH="/usr/lib/ccache:$PATH"
-eval "$(DEB_BUILD_MAINT_OPTIONS=hardening=+all dpkg-buildflags --export=sh)"
-rm -rf out/debian {PREFIX}
-meson setup out/debian --prefix={PREFIX} --buildtype=plain -Dtests=disabled -Dperf=disabled
-meson install -C out/debian
-cd /
-rm -rf /build/coronet
-mv {PREFIX}/* /srv/prefix
-"""
-DOWNLOAD = f"""
-apt-get -q update
-{APT} --download-only install /srv/packages/coronet*.deb
-{APT} --download-only install corosync corosync-qnetd logrotate {STACK}
-cp /var/cache/apt/archives/*.deb /srv/packages
-"""
-INDEX = "cd /srv/packages; dpkg-scanpackages . >Packages"
 USE_ARCHIVE = """
 rm -f /etc/apt/sources.list.d/*
 echo 'deb [trusted=yes] file:/srv/packages ./' >/etc/apt/sources.list
@@ -122,36 +82,19 @@ class Trial:
     """The steps, for one release of Debian."""
 
     def __init__(self, cache, release, cleanup):
-        self.release, self.cleanup = release, cleanup
-        self.home = os.path.join(cache, release)
-        os.makedirs(self.home, exist_ok=True)
-        self.folder = cleanup.enter_context(tempfile.TemporaryDirectory(dir=self.home))
-        self.base, self.builder = (containers.Root(f"{self.home}/{n}") for n in ("base", "build"))
-        self.binds = [f"{self.home}/packages:/srv/packages", f"{self.home}/prefix:{PREFIX}"]
+        self.cleanup = cleanup
+        self.archive = archive.Archive(os.path.join(cache, release), release)
+        self.folder = cleanup.enter_context(tempfile.TemporaryDirectory(dir=self.archive.home))
         self.alpha = self.beta = self.kept = None
 
     def build(self):
         """dpkg-buildpackage and lintian; then `meson install`, after which the clone is deleted."""
-        if not os.path.isdir(self.base.path):
-            containers.call([f"{containers.HERE}/debian_root.sh", self.release, self.base.path])
-        if not os.path.isdir(self.builder.path):
-            containers.call(["cp", "-a", self.base.path, self.builder.path])
-        for name in ("packages", "prefix"):
-            shutil.rmtree(f"{self.home}/{name}", ignore_errors=True)
-            os.mkdir(f"{self.home}/{name}")
-        origin = f"{self.folder}/coronet.git"
-        containers.call(["git", "clone", "-q", "--bare", "--depth=1", f"file://{TREE}", origin])
-        log = self.builder.run(BUILD, f"{origin}:/srv/coronet.git", self.binds[0])
-        expect(re.findall(r"^not ignored: .*|^.*:\d+: warning: .*", log, re.M), [], "the build")
-        self.builder.run(LINTIAN)
-        self.builder.run(INSTALL_FROM_SOURCE, f"{self.home}/prefix:/srv/prefix")
-        self.base.run(DOWNLOAD, self.binds[0])
-        self.builder.run(INDEX, self.binds[0])
+        self.archive.build(self.folder)
 
     def install(self):
         """Installing starts nothing, and brings neither Corosync nor DPDK."""
         for name in ADDRESSES:
-            host = containers.Host(name, self.base, self.folder, self.binds)
+            host = containers.Host(name, self.archive.base, self.folder, self.archive.binds)
             self.cleanup.callback(host.close)
             setattr(self, name, host)
             host.wait_for_boot()
@@ -193,13 +136,13 @@ class Trial:
         self.beta.run(f"{APT} install coronet-dpdk coronet-rdma coronet-dev")
         expect(self.beta.run("coronetd -v | grep -cE '^transport (dpdk|rdma): yes'"), "2",
                "transports with their packages")
-        self.builder.run("""cd /tmp; for name in coronet coronet-dev; do
+        self.archive.builder.run("""cd /tmp; for name in coronet coronet-dev; do
                 dpkg -x /srv/packages/${name}_*.deb .
             done
             export PKG_CONFIG_PATH=$(echo /tmp/usr/lib/*/coronet/pkgconfig)
             cc usr/share/doc/coronet/examples/hello_cpg.c \
                 $(pkg-config --define-variable=prefix=/tmp/usr --cflags --libs libcpg)""",
-                         self.binds[0])
+                                 self.archive.packages)
 
     def pacemaker(self):
         """The cluster software installs and runs without Corosync."""

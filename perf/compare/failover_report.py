@@ -9,7 +9,7 @@ import charts
 import plot
 from results import CORONET, COROSYNC, number
 
-RESULT = "docs/failover.json"
+RESULT = "perf/results/failover.json"
 PLOT = "failover.svg"
 KILLED, SILENT = "a daemon is killed", "a host falls silent"
 

@@ -4,7 +4,7 @@
 import cases
 from results import CORONET, CORONET_AES, CORONET_KNET, KNET, KNET_AES, Row, Table
 
-RESULT = "docs/performance-knet.json"
+RESULT = "perf/results/performance-knet.json"
 
 SYSTEMS = [KNET_AES, CORONET_AES, KNET, CORONET_KNET, CORONET]
 CASES: list[cases.Case] = [cases.OWN, cases.ANSWER,

@@ -2,10 +2,10 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Publishes a result of perf/compare/compare: the tables in docs/performance.md, the plots in
 docs/img, and the headline figures in README.md. A result of perf/compare/failover in
-docs/failover.json is published with it, and so is one of `compare --knet` in
-docs/performance-knet.json.
+perf/results/failover.json is published with it, and so is one of `compare --knet` in
+perf/results/performance-knet.json.
 
-    perf/compare/compare --json docs/performance.json
+    perf/compare/compare --json perf/results/performance.json
     perf/compare/publish.py
 
 Only the text between `<!-- NAME: begin -->` and `<!-- NAME: end -->` is replaced. If the result or
@@ -26,7 +26,7 @@ import knet_report
 from cases import Case, row_name
 from results import CORONET, COROSYNC, SYSTEMS, Row, Table, systems_of
 
-RESULT = "docs/performance.json"
+RESULT = "perf/results/performance.json"
 PAGE = "docs/performance.md"
 IMAGES = "docs/img"
 

@@ -15,7 +15,7 @@ sys.path.insert(0, str(ROOT / "perf" / "compare"))
 import plot  # noqa: E402
 import publish  # noqa: E402
 
-RESULT = "docs/performance-embedded.json"
+RESULT = "perf/results/performance-embedded.json"
 IMAGE = f"{publish.IMAGES}/embedded.svg"
 DEVICES = {"udp": ("kernel UDP", "veth and a bridge"), "memif": ("DPDK", "memif")}
 RAW = plot.Series("raw ping-pong", "grey")

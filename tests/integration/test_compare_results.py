@@ -118,6 +118,7 @@ class Publishing(unittest.TestCase):
         self.tree = Path(tempfile.mkdtemp())
         self.addCleanup(shutil.rmtree, self.tree)
         (self.tree / "docs").mkdir()
+        (self.tree / "perf/results").mkdir(parents=True)
         for page in PAGES:
             shutil.copy(ROOT / page, self.tree / page)
 
@@ -126,7 +127,7 @@ class Publishing(unittest.TestCase):
         if table:
             result = {"options": ["--runs", "1"], "header": "a made-up machine",
                       "machine": {"cores": 2, "processor": "X"}, "rows": table.to_json()}
-            (self.tree / "docs/performance.json").write_text(json.dumps(result), encoding="utf-8")
+            (self.tree / "perf/results/performance.json").write_text(json.dumps(result), "utf-8")
         done = subprocess.run([ROOT / "perf/compare/publish.py", "--root", self.tree],
                               capture_output=True, text=True, check=False)
         return done, [(self.tree / page).read_text(encoding="utf-8") for page in PAGES]
@@ -166,7 +167,7 @@ class Publishing(unittest.TestCase):
 
     def test_the_manual_shows_the_stored_result(self):
         for result in ("performance.json", "performance-knet.json", "failover.json"):
-            shutil.copy(ROOT / "docs" / result, self.tree / "docs")
+            shutil.copy(ROOT / "perf/results" / result, self.tree / "perf/results")
         done, pages = self.publish()
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assert_unchanged(pages)

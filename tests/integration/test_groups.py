@@ -56,7 +56,7 @@ def busy(args):
 def manual(args):
     """The manual's program, compiled as C and as C++."""
     root = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-    with open(os.path.join(root, "docs", "clients.md"), encoding="utf-8") as f:
+    with open(os.path.join(root, "docs", "groups.md"), encoding="utf-8") as f:
         source = re.search(r"```c\n(#include <coronet/coronet.h>.*?)```", f.read(), re.S)[1]
     with vsrun.Run(args.build, nodes=1, extra=groupcheck.VOTEQUORUM) as run:
         run.up()

@@ -49,7 +49,8 @@ def main():
         return SKIPPED
     with tempfile.TemporaryDirectory() as tmp:
         os.mkdir(os.path.join(tmp, "docs"))
-        result = os.path.join(tmp, "docs/performance.json")
+        os.makedirs(os.path.join(tmp, "perf/results"))
+        result = os.path.join(tmp, "perf/results/performance.json")
         command = [os.path.join(ROOT, "perf/compare/compare"), "--build", args.build,
                    "--json", result]
         if not args.full:

@@ -35,13 +35,15 @@ def main():
     with tempfile.TemporaryDirectory() as tmp:
         tree = Path(tmp)
         (tree / "docs").mkdir()
-        shutil.copy(ROOT / "docs/performance.json", tree / "docs")
+        (tree / "perf/results").mkdir(parents=True)
+        shutil.copy(ROOT / "perf/results/performance.json", tree / "perf/results")
         for page in ("README.md", "docs/performance.md"):
             lines = (ROOT / page).read_text(encoding="utf-8").splitlines(keepends=True)
             (tree / page).write_text("".join(line for line in lines if line.startswith("<!--")),
                                      encoding="utf-8")
         subprocess.run([ROOT / "perf/compare/failover", "--build", args.build, "--json",
-                        tree / "docs/failover.json", *([] if args.full else SMALL)], check=True)
+                        tree / "perf/results/failover.json", *([] if args.full else SMALL)],
+                       check=True)
         subprocess.run([ROOT / "perf/compare/publish.py", "--root", tree], check=True)
         lacking = [name for name, text in PUBLISHED.items()
                    if text not in (tree / name).read_text(encoding="utf-8")]

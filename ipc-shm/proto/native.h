@@ -15,6 +15,33 @@
  * too, and its answer has a struct cn_rep_cpg_local, which an older daemon's lacks.
  */
 #define CN_REQ_CPG_JOIN_NATIVE 0x80000000u
+/**
+ * Beside it: the member reads CN_EVENT_NATIVE_CONFIG. A daemon that knows this flag, and with it
+ * enum cn_req_native, answers with a struct cn_rep_native_join.
+ */
+#define CN_REQ_CPG_JOIN_CONFIGS 0x40000000u
+
+/** Answer to such a JOIN. */
+struct cn_rep_native_join {
+	struct cn_rep_cpg_local local;
+	uint32_t zero; /**< 0 */
+};
+
+/** Longest progress record [bytes]. */
+#define CN_NATIVE_PROGRESS_MAX 64u
+
+/** Requests, numbered apart from enum cn_req_cpg. They are not answered, and need no token. */
+enum cn_req_native {
+	/** Flags: enum cn_native_option. No body. */
+	CN_REQ_NATIVE_OPTIONS = 16,
+	/** Body: the member's progress record, of at least one byte. */
+	CN_REQ_NATIVE_PROGRESS = 17
+};
+
+enum cn_native_option {
+	CN_NATIVE_WANTS_PROGRESS = 0x1, /**< it gets CN_EVENT_NATIVE_PROGRESS */
+	CN_NATIVE_NO_BACKPRESSURE = 0x2 /**< it slows no sender, however slowly it reads */
+};
 
 /**
  * The flags of a native MCAST: the guarantee in the low byte, and above it a kind. Kind 0 is an
@@ -25,6 +52,13 @@
 #define CN_NATIVE_KIND_MAX   255u
 #define CN_NATIVE_KIND_LEN   0xFFFFFF00u
 
+/** Kinds that do not belong to one layer. */
+enum cn_native_kind {
+	CN_NATIVE_KIND_REPLICA = 1,   /**< the protocol of replicas without a directory */
+	CN_NATIVE_KIND_REPORT = 254,  /**< replica_report.h */
+	CN_NATIVE_KIND_PROGRESS = 255 /**< a progress record, where it cannot bypass the order */
+};
+
 /** Events, numbered apart from enum cn_event_cpg. */
 enum cn_event_native {
 	/** struct cn_event_native_message, the message. */
@@ -34,7 +68,11 @@ enum cn_event_native {
 	/** struct cn_event_native_part, the part. */
 	CN_EVENT_NATIVE_PART = 18,
 	/** struct cn_event_native_view. */
-	CN_EVENT_NATIVE_VIEW = 19
+	CN_EVENT_NATIVE_VIEW = 19,
+	/** struct cn_event_native_config. It follows the first view, and marks each boundary. */
+	CN_EVENT_NATIVE_CONFIG = 20,
+	/** struct cn_event_native_progress, the record. */
+	CN_EVENT_NATIVE_PROGRESS = 21
 };
 
 /** In front of a message. Its ring is that of the last VIEW. */
@@ -62,5 +100,18 @@ struct cn_event_native_view {
 	uint32_t safe;    /**< 0 or 1 */
 };
 _Static_assert(sizeof(struct cn_event_native_view) == 24, "layout");
+
+/** The configuration from this place on. */
+struct cn_event_native_config {
+	uint32_t regular;  /**< 0: transitional, or not yet synchronised; 1 */
+	uint32_t progress; /**< 1: all nodes take progress records outside the order; 0 */
+};
+
+/** In front of a progress record. */
+struct cn_event_native_progress {
+	uint32_t nodeid; /**< whose it is */
+	uint32_t pid;
+};
+_Static_assert(sizeof(struct cn_event_native_progress) == 8, "the record is aligned to 8");
 
 #endif

@@ -4,24 +4,27 @@
  * and link with -lcoronet. You say how to apply a write, and how to save and restore the state; the
  * library brings late, restarted and cut-off replicas up to date while the others keep working.
  *
- *	struct coronet_replica_config config = {.size = sizeof config, .replicas = 3, ...};
+ *	struct coronet_replica_config config = {
+ *		.size = sizeof config, .replicas = 3, .directory = "/var/lib/orders", ...};
  *	coronet_join("orders", &group);
  *	coronet_replicate(group, &config);
  *	while (coronet_replica_poll(group, 10, NULL) == CS_OK)
  *		if (have_order() && coronet_replica_write(group, &order, len, &number) == CS_OK)
  *			remember_whom_to_answer(number);
  *
- * A write that done() has reported with CS_OK survives every partition and merge, and every crash
- * as long as some running replica holds a state that contains it. The library stores nothing on
- * disk. Writes need the ring's quorum, and more than half of the replicas. A restarted replica
- * counts only once it has met such a majority, or all the others.
+ * With a `directory` a replica is durable: a write that done() has reported with CS_OK is on the
+ * disks of a majority, and survives any crashes, power failures and partitions, and the loss of a
+ * minority's disks. Without one, it survives as long as a running replica holds it in memory, and
+ * writes also need the ring's quorum. docs/replicas.md says exactly what survives what.
  *
- * The rules for threads and errors are those of coronet/group.h. coronet_leave() ends a replica.
+ * The rules for threads and errors are those of coronet/group.h. Threads can share a replica under
+ * one mutex, while one of them sleeps on coronet_fd() without it. coronet_leave() ends a replica.
  */
 #ifndef CORONET_REPLICA_H_DEFINED
 #define CORONET_REPLICA_H_DEFINED
 
 #include <coronet/group.h>
+#include <coronet/replica_status.h>
 
 #ifdef __cplusplus
 extern "C" {
@@ -38,6 +41,8 @@ struct coronet_write {
 	struct coronet_member sender; /**< a replica, or any other member of the group */
 	uint64_t index;               /**< 1 for the first write of the history, and so on */
 	uint64_t number;              /**< from coronet_replica_write() if it is ours, else 0 */
+	/** Since 1970 [ns]; the same at every replica, and never decreasing. 0 unless durable. */
+	uint64_t time_ns;
 };
 
 /**
@@ -46,18 +51,22 @@ struct coronet_write {
  */
 struct coronet_replica_config {
 	size_t size; /**< sizeof(struct coronet_replica_config) */
-	/** How many replicas there are when all run; the same for all. Never run more. */
+	/**
+	 * How many replicas there are when all run; the same for all. Never run more. A durable
+	 * group begins with so many; `coronet replica add` and `remove` change it later.
+	 */
 	uint32_t replicas;
 	/**
 	 * Lets a new group start with a majority of such replicas; otherwise it starts when all are
 	 * there. Never set it for a restart: an empty state could then replace the real one.
+	 * Not with a `directory`.
 	 */
 	bool bootstrap;
 	/**
 	 * Room for the writes that arrive while this replica loads a snapshot [bytes]; 0: 64 MiB.
 	 * At least 1 MiB for each of `replicas`. A write takes its length and up to 23 bytes. Once
 	 * about half is used, the replicas' writes are slowed down so that the rest lasts. If other
-	 * members' messages overflow it, the transfer starts again.
+	 * members' messages overflow it, the transfer starts again. Durable: not used.
 	 */
 	size_t backlog;
 	/** A transfer that makes no progress for so long is given up [ms]; 0: 10,000. */
@@ -68,8 +77,9 @@ struct coronet_replica_config {
 	void (*apply)(void *context, const struct coronet_write *write);
 	/**
 	 * Optional. The outcome of each own write, once and in order. CS_OK, after its apply(): it
-	 * may be acknowledged. CS_ERR_FAILED_OPERATION: this replica lost the majority, and the
-	 * write may survive or not; the state shows which when the replica is ready again.
+	 * may be acknowledged. CS_ERR_FAILED_OPERATION: this replica lost the majority (durable:
+	 * had to load a snapshot), and the write may survive or not; the state shows which when the
+	 * replica is ready again. A durable replica's writes stay open while it has no majority.
 	 * Writes that are open at coronet_leave(), or at a final error of a poll such as
 	 * CS_ERR_LIBRARY, get no call. They too may survive or not.
 	 */
@@ -90,8 +100,8 @@ struct coronet_replica_config {
 	void (*snapshot_end)(void *context);
 
 	/**
-	 * Empties the state, because a donor's snapshot has begun to arrive. It is called again if
-	 * another donor takes over. There is no apply() until the snapshot is complete.
+	 * Empties the state, because a snapshot follows, from a donor or from the directory. It is
+	 * called again if that one is given up. There is no apply() until it is complete.
 	 */
 	void (*restore_begin)(void *context);
 	/**
@@ -101,81 +111,109 @@ struct coronet_replica_config {
 	bool (*restore_chunk)(void *context, const void *data, size_t len);
 	/** Optional. The snapshot is complete; apply() continues with the first write after it. */
 	void (*restore_end)(void *context);
-};
 
-enum coronet_replica_state {
-	/** Too few replicas are here, or none of them has the latest state. */
-	CORONET_REPLICA_WAITING = 1,
-	/** It waits for a snapshot or loads one. Do not read the state. */
-	CORONET_REPLICA_LOADING = 2,
-	/** It follows the history, but the ring lacks quorum or contains a Corosync node. */
-	CORONET_REPLICA_NO_QUORUM = 3,
-	/** It follows the history and accepts writes. */
-	CORONET_REPLICA_READY = 4
-};
-
-struct coronet_replica_status {
-	uint32_t state;    /**< enum coronet_replica_state */
-	uint32_t replicas; /**< in the majority that this one belongs to; 0 while it waits */
-	uint32_t current;  /**< those of them that have the state */
-	bool complete;     /**< the state is whole, though maybe old: no restore is unfinished */
-	uint64_t index;    /**< of the last write in that state */
-	struct coronet_member donor; /**< of the snapshot that it is loading; else zero */
-	uint64_t loaded;             /**< of that snapshot so far [bytes] */
-	uint64_t backlog;            /**< in use [bytes] */
-	uint64_t restarts; /**< transfers to this replica that had begun and were given up */
-	uint64_t refused;  /**< messages of other members that were malformed or out of place */
+	/** Makes the replica durable. It is created if its parent exists, and locked. */
+	const char *directory;
+	/** Names a durable replica within its group; 0: as in the directory, else the node's id. */
+	uint32_t id;
+	/** Acknowledge without a sync. A majority's power failure can then lose writes. */
+	bool no_sync;
 	/**
-	 * How often this replica saw the history go on from an older state, because all replicas
-	 * were there and none had the latest. Acknowledged writes may have been lost.
+	 * The program keeps its state on disk itself, so no snapshots are taken but for other
+	 * replicas, and the log is kept from the index given to coronet_replica_stored().
 	 */
-	uint64_t rollbacks;
-	uint64_t reserved[4]; /**< zero */
+	bool own_state;
+	/** Outlive the daemon's restart instead of ending with CS_ERR_LIBRARY. Durable: always. */
+	bool rejoin;
+	/** With `own_state`: the state holds the writes up to here, and apply() gets the rest. */
+	uint64_t state_index;
+	/** Log that is kept for replicas that return, and for replay [bytes]; 0: 64 MiB. */
+	uint64_t retention;
+	/** For coronet_replica_read(): the outcome of each read, once and in order. */
+	void (*readable)(void *context, uint64_t number, cs_error_t result);
 };
 
 /**
  * Makes this member a replica. Call it right after joining; from then on send and poll only with
  * the calls below: the others return CS_ERR_BAD_OPERATION. A new group starts from the present
- * state of its lowest member.
+ * state of its lowest member; a durable one from the empty state, which every start must bring.
  *
  * @param config copied
  * @return CS_OK; CS_ERR_INVALID_PARAM: a callback is missing, or a setting is out of range;
  *   CS_ERR_EXIST: it is a replica already; CS_ERR_BAD_OPERATION: it has polled an event, or
- *   has a claim open; CS_ERR_NO_MEMORY
+ *   has a claim open; CS_ERR_NO_MEMORY; CS_ERR_BUSY: the directory is in use; CS_ERR_ACCESS: it
+ *   cannot be used; CS_ERR_NOT_SUPPORTED: the daemon is too old. See coronet_replica_explain()
  */
 cs_error_t coronet_replicate(coronet_group_t group, const struct coronet_replica_config *config);
 
 /**
- * Sends a write, SAFE, to all replicas. It changes the state when it comes back through apply(),
- * here as everywhere. Never waits.
+ * Prepares an empty directory so that its replica begins a new durable group, from the state that
+ * the program has at its next start. Only a group of one, or a state that is brought along, needs
+ * this. Call it on an operator's command, never at each start: the disk might just be unmounted.
+ *
+ * @return CS_OK; CS_ERR_EXIST: it holds a replica; CS_ERR_BUSY; CS_ERR_ACCESS: errno tells why
+ */
+cs_error_t coronet_replica_create(const char *directory);
+
+/**
+ * Sends a write to all replicas. It changes the state when it comes back through apply(), here as
+ * everywhere. Never waits.
  *
  * @param len    [bytes] 0 to CORONET_WRITE_MAX
  * @param number if not NULL, set to 1 for this replica's first write, and so on
- * @return CS_OK; CS_ERR_TRY_AGAIN: backpressure (512 KiB of own writes are under way, or a
- *   loading replica's backlog is short), or the replica is not ready: poll, then try again;
- *   CS_ERR_TOO_BIG; CS_ERR_BAD_OPERATION: not a replica
+ * @return CS_OK; CS_ERR_TRY_AGAIN: backpressure (512 KiB of own writes are under way, or
+ *   several MiB if durable; a loading replica's backlog is short), or the replica is not ready:
+ *   poll, then try again; CS_ERR_TOO_BIG; CS_ERR_BAD_OPERATION: not a replica
  */
 cs_error_t coronet_replica_write(
 	coronet_group_t group, const void *data, size_t len, uint64_t *number);
 
 /**
+ * Asks for a read that cannot be stale. When readable() reports CS_OK, the state holds every write
+ * that any replica had acknowledged before this call. Touches no disk, and never waits.
+ *
+ * @param number if not NULL, set to 1 for this replica's first read, and so on
+ * @return CS_OK; CS_ERR_TRY_AGAIN: not ready; CS_ERR_BAD_OPERATION: not durable, or no readable()
+ */
+cs_error_t coronet_replica_read(coronet_group_t group, uint64_t *number);
+
+/**
+ * With `own_state`: the program's state is synced up to this write, and `state_index` will never be
+ * lower again. The log before it may go.
+ *
+ * @return CS_OK; CS_ERR_INVALID_PARAM: not applied yet; CS_ERR_BAD_OPERATION: no `own_state`
+ */
+cs_error_t coronet_replica_stored(coronet_group_t group, uint64_t index);
+
+/**
  * Handles what has arrived, runs the callbacks, and moves transfers on. In an event loop around
- * coronet_fd(), call it with timeout 0 until n is 0, and sleep for at most 100 ms.
+ * coronet_fd(), call it with timeout 0 until n is 0, and sleep for at most 100 ms. Ask for that
+ * descriptor after coronet_replicate(); it then also covers the disk, and outlives the daemon.
  *
  * @param timeout_ms how long it may sleep if nothing has arrived; negative: as long as it likes
  * @param n          if not NULL, set to the number of events handled
  * @return CS_OK, also after a timeout or a signal; CS_ERR_BAD_OPERATION: not a replica, or called
  *   from a callback. These are final, so leave the group: CS_ERR_INVALID_PARAM: the running
- *   replicas have another value of `replicas`; CS_ERR_NO_SPACE: that many run already
+ *   replicas have another value of `replicas`; CS_ERR_NO_SPACE: that many run already;
+ *   CS_ERR_EXIST: its id is in use; CS_ERR_ACCESS: the disk has failed, or is another group's
  */
 cs_error_t coronet_replica_poll(coronet_group_t group, int timeout_ms, size_t *n);
 
 /**
  * Tells where the replica stood after its last poll. Only a poll reports that the daemon is gone.
+ * Within restore_end(), `index` is the snapshot's.
  *
  * @return CS_OK; CS_ERR_BAD_OPERATION: not a replica
  */
 cs_error_t coronet_replica_status(coronet_group_t group, struct coronet_replica_status *status);
+
+/**
+ * Says in a sentence, for a log, why the replica waits or has ended, or why coronet_replicate()
+ * failed: which file or replicas, and what to do.
+ *
+ * @return never NULL; empty if all is well. Valid until the next call on this handle
+ */
+const char *coronet_replica_explain(coronet_group_t group);
 
 #ifdef __cplusplus
 }

@@ -17,4 +17,5 @@ install_headers('../../include/coronet/coronet.h',
   '../../include/coronet/group.h',
   '../../include/coronet/node.h',
   '../../include/coronet/replica.h',
+  '../../include/coronet/replica_status.h',
   install_dir: get_option('includedir') / 'coronet' / 'coronet')

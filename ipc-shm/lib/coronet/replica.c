@@ -21,6 +21,8 @@
 #define DEFAULT_TIMEOUT_MS 10000u
 /** The part of the backlog that stays in memory after use, for the next short wait [bytes]. */
 #define BACKLOG_KEPT ((size_t)64 << 10)
+/** The size of the settings in programs that were built against release 0.2.0 [bytes]. */
+#define CONFIG_SIZE_0_2 offsetof(struct coronet_replica_config, directory)
 
 _Static_assert(WINDOW >= CORONET_WRITE_MAX + 24, "the longest write fits");
 
@@ -114,10 +116,11 @@ static cs_error_t find(coronet_group_t group, struct replica **ret)
 /** @return whether the settings are valid; *ret has their defaults filled in */
 static bool complete(const struct coronet_replica_config *c, struct coronet_replica_config *ret)
 {
-	if (c == NULL || c->size != sizeof *c) {
+	if (c == NULL || (c->size != sizeof *c && c->size != CONFIG_SIZE_0_2)) {
 		return false;
 	}
-	*ret = *c;
+	*ret = (struct coronet_replica_config){0};
+	memcpy(ret, c, c->size);
 	ret->backlog = c->backlog != 0 ? c->backlog : DEFAULT_BACKLOG;
 	ret->timeout_ms = c->timeout_ms != 0 ? c->timeout_ms : DEFAULT_TIMEOUT_MS;
 	return c->replicas != 0 && c->replicas <= CORONET_REPLICAS_MAX &&

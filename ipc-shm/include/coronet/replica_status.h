@@ -1,0 +1,66 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Where a replica stands, and why: what coronet_replica_status() of coronet/replica.h fills in.
+ */
+#ifndef CORONET_REPLICA_STATUS_H_DEFINED
+#define CORONET_REPLICA_STATUS_H_DEFINED
+
+#include <coronet/group.h>
+
+enum coronet_replica_state {
+	/** Too few replicas are here, or none has the latest state; `reason` tells. */
+	CORONET_REPLICA_WAITING = 1,
+	/** It loads a snapshot or a log, or waits for one. Do not read the state.
+	 */
+	CORONET_REPLICA_LOADING = 2,
+	/** It follows the history, but the ring lacks quorum or contains a Corosync node. */
+	CORONET_REPLICA_NO_QUORUM = 3,
+	/** It follows the history and accepts writes. */
+	CORONET_REPLICA_READY = 4
+};
+
+/** Why a replica is not ready, or has ended. coronet_replica_explain() has the particulars. */
+enum coronet_replica_reason {
+	CORONET_REASON_NONE = 0,
+	CORONET_REASON_NO_DAEMON = 1,   /**< the daemon is gone; the replica joins again */
+	CORONET_REASON_NEW_GROUP = 2,   /**< a new group needs all its replicas, or a creation */
+	CORONET_REASON_NO_MAJORITY = 3, /**< too few replicas can be reached */
+	CORONET_REASON_FORGOTTEN = 4,   /**< too many replicas may have lost what they stored */
+	CORONET_REASON_ELECTION = 5,    /**< the replicas are agreeing on the history */
+	CORONET_REASON_CATCHING_UP = 6, /**< it reads a snapshot or a log, its own or another's */
+	CORONET_REASON_NO_QUORUM = 7,   /**< see CORONET_REPLICA_NO_QUORUM */
+	CORONET_REASON_NOT_ADDED = 8,   /**< its id is not among the group's voting replicas */
+	CORONET_REASON_DISK_FULL = 9,   /**< it goes on when there is room */
+	CORONET_REASON_OLD_NODE = 10,   /**< a node of the group cannot serve durable replicas */
+	/* The rest are final. */
+	CORONET_REASON_SETTINGS = 32,    /**< invalid, or at odds with the directory or the group */
+	CORONET_REASON_IN_USE = 33,      /**< another process has the directory, or the id */
+	CORONET_REASON_OTHER_GROUP = 34, /**< the directory belongs to another group */
+	CORONET_REASON_DISK_ERROR = 35,  /**< a file cannot be opened, read, written or synced */
+	CORONET_REASON_FORMAT = 36       /**< a later version wrote the directory */
+};
+
+struct coronet_replica_status {
+	uint32_t state;    /**< enum coronet_replica_state */
+	uint32_t replicas; /**< in the majority that this one belongs to; 0 while it waits */
+	uint32_t current;  /**< those of them that have the state */
+	bool complete;     /**< the state is whole, though maybe old: no restore is unfinished */
+	uint64_t index;    /**< of the last write in that state */
+	struct coronet_member donor; /**< of the snapshot that it is loading; else zero */
+	uint64_t loaded;             /**< of that snapshot so far [bytes] */
+	uint64_t backlog;            /**< in use [bytes] */
+	uint64_t restarts; /**< transfers to this replica that had begun and were given up */
+	uint64_t refused;  /**< messages of other members that were malformed or out of place */
+	/**
+	 * How often this replica saw the history go on from an older state, because all replicas
+	 * were there and none had the latest. Acknowledged writes may have been lost.
+	 */
+	uint64_t rollbacks;
+	uint32_t reason;      /**< enum coronet_replica_reason */
+	uint32_t id;          /**< of a durable replica */
+	uint64_t epoch;       /**< durable: grows with each election */
+	uint64_t logged;      /**< durable: index of the last write in its own log on disk */
+	uint64_t reserved[1]; /**< zero */
+};
+
+#endif

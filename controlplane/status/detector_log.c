@@ -10,31 +10,24 @@
 #include "controlplane/status/matrix_query.h"
 #include "rings/base/hash.h"
 
-/** Begins a new period if it is time, and says what the last one has omitted. */
+/** Sets the time, and says what the last period has omitted. */
 static void advance(struct cn_detector_log *l, cn_ns now)
 {
-	if (now < l->period_end) {
-		return;
-	}
-	if (l->n_omitted != 0) {
+	uint32_t n_omitted = cn_ratelimit_take_omitted(&l->limit, now);
+
+	l->now = now;
+	if (n_omitted != 0) {
 		cn_log(CN_LOG_TOTEM, LOG_WARNING,
 			"%u more lines about nodes and paths were omitted in the last minute. Run "
 			"coronet diagnose.",
-			l->n_omitted);
+			n_omitted);
 	}
-	l->period_end = now + CN_DETECTOR_LOG_PERIOD;
-	l->n_lines = 0;
-	l->n_omitted = 0;
 }
 
 /** Counts a line. @return true if it may be logged */
 static bool admits(struct cn_detector_log *l)
 {
-	bool room = l->n_lines < CN_DETECTOR_LOG_LINES;
-
-	l->n_lines += room;
-	l->n_omitted += !room;
-	return room;
+	return cn_ratelimit_admit(&l->limit, l->now, CN_DETECTOR_LOG_PERIOD, CN_DETECTOR_LOG_LINES);
 }
 
 static bool hears(const struct cn_snapshot *snap, uint32_t receiver, uint32_t sender)

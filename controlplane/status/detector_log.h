@@ -8,6 +8,7 @@
 
 #include "controlplane/status/status.h"
 #include "dataplane/detector/snapshot.h"
+#include "rings/base/ratelimit.h"
 
 /** At most so many lines are logged in one period; the others are counted. */
 #define CN_DETECTOR_LOG_LINES  20u
@@ -17,10 +18,10 @@
 
 /** What has been logged. All zero at first. The fields are private. */
 struct cn_detector_log {
-	cn_ns period_end;
-	uint32_t n_lines, n_omitted; /**< in this period */
-	cn_ns paused_at;             /**< of the last pause that was logged */
-	uint64_t paths, settings;    /**< hashes of the faults that were logged last */
+	struct cn_ratelimit limit;
+	cn_ns now;                /**< of the call under way */
+	cn_ns paused_at;          /**< of the last pause that was logged */
+	uint64_t paths, settings; /**< hashes of the faults that were logged last */
 };
 
 /**

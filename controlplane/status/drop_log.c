@@ -98,7 +98,7 @@ uint32_t cn_drop_log_poll(struct cn_drop_log *d, const struct cn_stats_page *pag
 	const struct cn_stat *late = cn_stats_page_find(page, "srp.token_late");
 	uint32_t n = 0;
 
-	if (now < d->next) {
+	if (!cn_ratelimit_is_idle(&d->limit, now)) {
 		return 0;
 	}
 	for (uint32_t i = 0; verdicts != NULL && i < CN_VERDICT_N; i++) {
@@ -117,7 +117,7 @@ uint32_t cn_drop_log_poll(struct cn_drop_log *d, const struct cn_stats_page *pag
 	}
 	n += tell_claims(page, &d->told_claims);
 	if (n != 0) {
-		d->next = now + CN_DROP_LOG_INTERVAL;
+		(void)cn_ratelimit_admit(&d->limit, now, CN_DROP_LOG_INTERVAL, 1);
 	}
 	return n;
 }

@@ -7,6 +7,7 @@
 #define CN_DROP_LOG_H
 
 #include "controlplane/membership/membership.h"
+#include "rings/base/ratelimit.h"
 #include "rings/base/stats_page.h"
 #include "rings/base/time.h"
 
@@ -15,7 +16,7 @@
 
 /** Drops that have been reported. All zero at first. */
 struct cn_drop_log {
-	cn_ns next; /**< not before this time */
+	struct cn_ratelimit limit;
 	uint64_t told[CN_VERDICT_N];
 	uint64_t told_source; /**< datagrams from addresses that are not configured */
 	uint64_t told_auth;   /**< datagrams that no key opens */

@@ -10,24 +10,19 @@
 /** @return whether another line fits into the period; else it is counted */
 static bool may_log(struct cn_link_log *l)
 {
-	bool fits = l->n_lines < l->n_lines_max;
-
-	l->n_lines += fits;
-	l->n_omitted += !fits;
-	return fits;
+	return cn_ratelimit_admit(&l->limit, l->now, CN_LINK_LOG_PERIOD, l->n_lines_max);
 }
 
-static void begin_period(struct cn_link_log *l, cn_ns now)
+static void end_period(struct cn_link_log *l)
 {
-	if (l->n_omitted != 0) {
+	uint32_t n_omitted = cn_ratelimit_take_omitted(&l->limit, l->now);
+
+	if (n_omitted != 0) {
 		cn_log(CN_LOG_KNET, LOG_WARNING,
 			"Links changed %u more times in the last minute. coronet status shows how "
 			"often each has failed.",
-			l->n_omitted);
+			n_omitted);
 	}
-	l->period_end = now + CN_LINK_LOG_PERIOD;
-	l->n_lines = 0;
-	l->n_omitted = 0;
 	l->n_lines_max = 0;
 }
 
@@ -129,8 +124,9 @@ void cn_link_log_report(struct cn_link_log *l, const struct cn_links_report *rep
 	bool any_up = false;
 	uint32_t first = 0;
 
-	if (now >= l->period_end) {
-		begin_period(l, now);
+	l->now = now;
+	if (cn_ratelimit_is_idle(&l->limit, now)) {
+		end_period(l);
 	}
 	/* The lines about a link that is removed must not use up the share of the others. */
 	l->n_lines_max = CN_MAX(l->n_lines_max, CN_LINK_LOG_LINES * report->n);

@@ -8,6 +8,7 @@
 
 #include "controlplane/config/conf.h"
 #include "dataplane/transport/links.h"
+#include "rings/base/ratelimit.h"
 
 /** In one period so many lines are logged for each link to a node; the others are counted. */
 #define CN_LINK_LOG_LINES  20u
@@ -25,8 +26,9 @@ struct cn_link_log_node {
 
 /** What has been logged. All zero at first. The fields are private. */
 struct cn_link_log {
-	cn_ns period_end;
-	uint32_t n_lines, n_lines_max, n_omitted; /**< in this period */
+	struct cn_ratelimit limit;
+	cn_ns now;            /**< of the report that is being read */
+	uint32_t n_lines_max; /**< in this period */
 	uint32_t mtu;
 	uint32_t n_nodes;
 	struct cn_link_log_node node[CN_NODES_MAX];

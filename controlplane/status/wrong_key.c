@@ -38,8 +38,7 @@ static void mark(struct cn_status *s, uint32_t node, enum cn_status_key key)
 
 static void log_node(struct cn_wrong_key_node *node, cn_ns now)
 {
-	if (now >= node->log_at) {
-		node->log_at = now + CN_WRONG_KEY_INTERVAL;
+	if (cn_ratelimit_admit(&node->log_limit, now, CN_WRONG_KEY_INTERVAL, 1)) {
 		cn_log(CN_LOG_KNET, LOG_ERR,
 			"Packets from node %u cannot be authenticated. Give both nodes the same "
 			"key, "

@@ -8,6 +8,7 @@
 
 #include "controlplane/status/status.h"
 #include "dataplane/transport/links.h"
+#include "rings/base/ratelimit.h"
 
 /** A node is named until so long after its last such datagram, and logged at most so often. */
 #define CN_WRONG_KEY_INTERVAL CN_SEC(60)
@@ -18,8 +19,8 @@ struct cn_wrong_key {
 		uint32_t id;
 		uint64_t n_refused; /**< on all its links, at the last look */
 		cn_ns until;        /**< it is named until then */
-		cn_ns log_at;       /**< it is not logged before then */
-	} node[CN_NODES_MAX];       /**< in the order of the report */
+		struct cn_ratelimit log_limit;
+	} node[CN_NODES_MAX]; /**< in the order of the report */
 };
 
 /**

@@ -33,14 +33,10 @@ static void log_change(struct cn_file_health *h, cn_ns now)
 {
 	char text[PATH_MAX + 512];
 
-	if (now >= h->interval_end) {
-		h->interval_end = now + CN_FILE_HEALTH_INTERVAL;
-		h->n_lines = 0;
-	}
 	if (h->error == 0) {
 		(void)snprintf(text, sizeof text, "%s can be written again.", h->path);
-	} else if (h->n_lines < CN_FILE_HEALTH_LINES) {
-		h->n_lines++;
+	} else if (cn_ratelimit_admit(
+			   &h->limit, now, CN_FILE_HEALTH_INTERVAL, CN_FILE_HEALTH_LINES)) {
 		(void)snprintf(text, sizeof text, "Cannot write %s: %s. %s %s", h->path,
 			cn_file_health_cause(h->error), h->effect, cn_file_health_remedy(h->error));
 	} else {

@@ -8,6 +8,7 @@
 #define CN_FILE_HEALTH_H
 
 #include "controlplane/engines/map.h"
+#include "rings/base/ratelimit.h"
 #include "rings/base/time.h"
 
 #include <limits.h>
@@ -30,10 +31,9 @@ struct cn_file_health {
 	const char *effect; /**< one sentence: what it means that the file cannot be written */
 	char path[PATH_MAX];
 
-	int error;          /**< errno of the last write; 0: it succeeded */
-	int logged;         /**< the error that the log has last reported, or 0 */
-	uint32_t n_lines;   /**< failures logged in this interval */
-	cn_ns interval_end; /**< of the rate limit */
+	int error;                 /**< errno of the last write; 0: it succeeded */
+	int logged;                /**< the error that the log has last reported, or 0 */
+	struct cn_ratelimit limit; /**< of the lines about failures */
 };
 
 /** A file that cannot be written at present. */

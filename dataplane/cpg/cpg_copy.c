@@ -8,6 +8,7 @@
 #include "ipc-shm/proto/request.h"
 #include "rings/base/assert.h"
 #include "rings/base/bits.h"
+#include "rings/base/ratelimit.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -40,10 +41,10 @@ struct cn_cpg_copy {
 	struct entry *entries; /**< [n] ascending */
 	uint32_t n;
 	uint32_t cap;
-	uint64_t n_lost;   /**< processes that there was no memory for */
-	uint32_t missed;   /**< times that notes were missed; written by role data, atomic */
-	uint32_t whole;    /**< times that all has been told again since */
-	cn_ns slow_log_at; /**< no slow reader is logged before this time */
+	uint64_t n_lost; /**< processes that there was no memory for */
+	uint32_t missed; /**< times that notes were missed; written by role data, atomic */
+	uint32_t whole;  /**< times that all has been told again since */
+	struct cn_ratelimit slow_log_limit;
 	uint64_t next_id;
 	struct iteration *iterations;
 };
@@ -154,10 +155,9 @@ static void mark_slow(struct cn_cpg_copy *c, struct entry *e)
 	char text[384];
 
 	e->slow_until = CN_NEVER;
-	if (listed || now < c->slow_log_at) {
+	if (listed || !cn_ratelimit_admit(&c->slow_log_limit, now, SLOW_LOG_INTERVAL, 1)) {
 		return;
 	}
-	c->slow_log_at = now + SLOW_LOG_INTERVAL;
 	(void)snprintf(text, sizeof text,
 		"cpg: process %u on node %u reads group \"%s\" too slowly: the group's senders are "
 		"throttled. Make it dispatch faster, or stop it.",

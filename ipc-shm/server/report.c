@@ -27,22 +27,20 @@ void cn_report(struct cn_report *r, int priority, const char *fmt, ...)
 
 void cn_report_refusal(struct cn_report *r, cn_ns now, const char *fmt, ...)
 {
+	uint32_t n_omitted = cn_ratelimit_take_omitted(&r->refusals, now);
 	char text[LINE_MAX_BYTES];
 	va_list ap;
 
-	if (now < r->quiet_until) {
-		r->n_quiet++;
+	if (!cn_ratelimit_admit(&r->refusals, now, QUIET, 1)) {
 		return;
 	}
 	va_start(ap, fmt);
 	(void)vsnprintf(text, sizeof text, fmt, ap); /* same */
 	va_end(ap);
-	if (r->n_quiet > 0) {
+	if (n_omitted > 0) {
 		cn_report(r, LOG_WARNING, "%s (%u more were refused since the last such line)",
-			text, r->n_quiet);
+			text, n_omitted);
 	} else {
 		cn_report(r, LOG_WARNING, "%s", text);
 	}
-	r->quiet_until = now + QUIET;
-	r->n_quiet = 0;
 }

@@ -6,6 +6,7 @@
 #ifndef CN_SERVER_REPORT_H
 #define CN_SERVER_REPORT_H
 
+#include "rings/base/ratelimit.h"
 #include "rings/base/time.h"
 
 #include <stdint.h>
@@ -15,8 +16,7 @@ struct cn_server_ops;
 struct cn_report {
 	const struct cn_server_ops *ops; /**< `log` is called, if not NULL */
 	void *env;                       /**< handed to it */
-	cn_ns quiet_until;               /**< no refusal is logged before */
-	uint32_t n_quiet;                /**< refusals since the last that was logged */
+	struct cn_ratelimit refusals;
 };
 
 /**

@@ -344,24 +344,19 @@ static bool text_of(const struct cn_map_value *v, char *ret, size_t cap)
 /** @return whether a key that was set now is worth a line; else it is counted */
 static bool is_worth_a_line(struct cn_reload *c)
 {
-	if (c->n_told == 0) {
-		c->told_until = *c->resolver.conf.now + TOLD_INTERVAL;
-	}
-	c->n_told++;
-	return c->n_told <= TOLD_MAX;
+	return cn_ratelimit_admit(
+		&c->key_log_limit, *c->resolver.conf.now, TOLD_INTERVAL, TOLD_MAX);
 }
 
 void cn_reload_poll(struct cn_reload *c)
 {
-	if (c->n_told == 0 || *c->resolver.conf.now < c->told_until) {
-		return;
-	}
-	if (c->n_told > TOLD_MAX) {
+	uint32_t n_omitted = cn_ratelimit_take_omitted(&c->key_log_limit, *c->resolver.conf.now);
+
+	if (n_omitted != 0) {
 		cn_log(CN_LOG_MAIN, LOG_WARNING,
 			"Run-time configuration keys were set %u more times in the last minute.",
-			c->n_told - TOLD_MAX);
+			n_omitted);
 	}
-	c->n_told = 0;
 }
 
 /**

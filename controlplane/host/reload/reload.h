@@ -10,6 +10,7 @@
 #include "controlplane/config/conf.h"
 #include "controlplane/engines/map.h"
 #include "controlplane/host/reload/resolver.h"
+#include "rings/base/ratelimit.h"
 
 /** Most keys set at run time whose values are not used; older ones are forgotten. */
 #define CN_RELOAD_REFUSED 16u
@@ -51,8 +52,7 @@ struct cn_reload {
 	bool started;    /**< the planes exist: keys that are set take effect */
 	bool busy;       /**< keys are changing because of a reload */
 	bool log_is_old; /**< the log could not use its new settings: the next reload tries again */
-	uint32_t n_told; /**< keys set at run time in this interval */
-	cn_ns told_until; /**< end of that interval */
+	struct cn_ratelimit key_log_limit; /**< of the lines about keys set at run time */
 	uint32_t n_refused;
 	/** [n_refused] keys whose values are not used, the oldest first */
 	char refused[CN_RELOAD_REFUSED][CN_MAP_KEY_MAX + 1];

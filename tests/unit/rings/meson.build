@@ -6,4 +6,7 @@ endforeach
 # On a host whose pages are larger.
 test('rings_shm', executable('test_shm', 'test_shm.c', link_args: '-Wl,--wrap=sysconf',
   dependencies: [dep_unit, dep_rings]), suite: 'unit')
-test('rings_hash', executable('test_hash', 'test_hash.c', dependencies: dep_unit), suite: 'unit')
+foreach name : ['hash', 'ratelimit']
+  test('rings_' + name, executable('test_' + name, 'test_' + name + '.c', dependencies: dep_unit),
+    suite: 'unit')
+endforeach

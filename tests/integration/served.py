@@ -11,6 +11,7 @@ import tempfile
 
 import isolate
 import vsrun
+from checks import expect
 from test_slow_reader import Member
 
 # Hostile to HTML, JSON and Prometheus alike. The daemon shows the last two bytes as "?".
@@ -20,11 +21,6 @@ GROUP_SHOWN = '<script>alert("\\")</script>??'
 SLOW_READERS = "ipc {\n\tclient_patience: 600000\n\tclient_backlog: 16\n}\n"
 VOTEQUORUM = "quorum {\n\tprovider: corosync_votequorum\n}\n"
 SAMPLE = re.compile(r"^(coronet_\w+(?:\{.*\})?) (\S+)$", re.M)
-
-
-def expect(true, text):
-    if not true:
-        raise vsrun.Failed(text)
 
 
 def program(build):

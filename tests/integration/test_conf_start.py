@@ -12,6 +12,7 @@ import tempfile
 
 import netns
 import vsrun
+from checks import expect
 from test_conf_files import judge
 
 VOTES = "quorum {\nprovider: corosync_votequorum\n%s\n}\n"
@@ -71,11 +72,6 @@ class Host:
         finally:
             proc.terminate()
             proc.wait(60)
-
-
-def expect(condition, text):
-    if not condition:
-        raise vsrun.Failed(text)
 
 
 def one_refusal(args):

@@ -8,8 +8,9 @@ import signal
 
 import netns
 import vsrun
+from checks import expect_equal as expect
 from disks import FAILED_OPERATION, HANGS, IO_ERROR, READ_ONLY, Disks, private_numbers_beside
-from test_shared_keys import ACCESS, OK, expect
+from test_shared_keys import ACCESS, OK
 
 
 def read_only(args):

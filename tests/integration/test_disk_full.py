@@ -7,8 +7,9 @@ import os
 import struct
 
 import vsrun
+from checks import expect_equal as expect
 from disks import FAILED_OPERATION, FULL, Disks
-from test_shared_keys import OK, expect
+from test_shared_keys import OK
 
 
 def full_disk(args):

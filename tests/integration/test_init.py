@@ -12,6 +12,7 @@ import tempfile
 import isolate
 import netns
 import vsrun
+from checks import expect
 
 # Tests must not take real-time priority on the machine that runs them.
 UNPRIVILEGED = "system {\n\tsched_rr: no\n\tmove_to_root_cgroup: no\n}\n"
@@ -52,11 +53,6 @@ REFUSED = [
     (["10.0.0.1", "127.0.0.1"], 2, "loopback"),
     (["10.0.0.1", "239.1.1.1"], 2, "multicast"),
 ]
-
-
-def expect(true, text):
-    if not true:
-        raise vsrun.Failed(text)
 
 
 class Folder:

@@ -7,7 +7,8 @@ import subprocess
 
 import netns
 import vsrun
-from test_init import ONE_LINK, TWO_LINKS, Folder, expect, ring
+from checks import expect
+from test_init import ONE_LINK, TWO_LINKS, Folder, ring
 
 
 def need(args, transport):

@@ -8,13 +8,9 @@ import tempfile
 from pathlib import Path
 
 import vsrun
+from checks import expect
 
 ROOT = Path(__file__).resolve().parents[2]
-
-
-def expect(condition, message):
-    if not condition:
-        raise vsrun.Failed(message)
 
 
 def first_program(args):

@@ -16,7 +16,8 @@ import isolate
 import served
 import vsrun
 from clusterconf import Knet
-from served import Server, expect
+from checks import expect
+from served import Server
 from test_daemon import can_change_user
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))

@@ -9,7 +9,8 @@ import served
 import vsrun
 from chromium import Page
 from clusterconf import Knet
-from served import Server, expect
+from checks import expect
+from served import Server
 
 NAME = "<img src=x onerror=alert(1)>"
 

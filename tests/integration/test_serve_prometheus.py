@@ -13,7 +13,8 @@ import urllib.request
 
 import served
 import vsrun
-from served import Server, expect
+from checks import expect
+from served import Server
 from test_serve import NAME, ROOT
 
 RULES = os.path.join(ROOT, "apps/coronet/serve/alerts.yml")

@@ -14,6 +14,7 @@ import time
 
 import netns
 import vsrun
+from checks import expect_equal as expect
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 CALL = os.path.join(HERE, "keyscall.py")
@@ -76,11 +77,6 @@ class Ring(netns.Cluster):
 
     def file(self, node):
         return os.path.join(self.nodes[node].state_dir, f"shared_keys_{node}")
-
-
-def expect(what, got, *wanted):
-    if got not in wanted:
-        raise vsrun.Failed(f"{what}: {got}, not {' or '.join(map(str, wanted))}")
 
 
 def writers(args):

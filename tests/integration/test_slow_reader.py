@@ -14,6 +14,7 @@ import time
 
 import netns
 import vsrun
+from checks import expect
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 MIB = 1 << 20
@@ -57,11 +58,6 @@ class Member:
                        lambda: f"{self.got(sender)} of {count} messages have arrived")
         expect(self.got(sender) == count and self.ask()["holes"] == 0,
                f"messages are lost or doubled: {self.ask()}")
-
-
-def expect(true, text):
-    if not true:
-        raise vsrun.Failed(text)
 
 
 def cluster(args, extra=PATIENT, **more):

@@ -9,7 +9,8 @@ import shutil
 import subprocess
 
 import vsrun
-from test_conf_start import Host, expect
+from checks import expect
+from test_conf_start import Host
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 BYPASS_LIBRARIES = re.compile(r"librte_|libibverbs|librdmacm|coronet-(dpdk|rdma)\.so")

@@ -7,6 +7,7 @@ which part failed.
 """
 
 import argparse
+import functools
 import json
 import os
 import re
@@ -15,23 +16,16 @@ import signal
 import subprocess
 import sys
 import time
-import traceback
 
+import checks
 import isolate
 import netns
 import vscheck
+from checks import Failed, NotRun  # noqa: F401 (the scripts raise vsrun.NotRun)
 
 # Settings under which a fault costs a second or two instead of eight.
 QUICK = {"token": 500, "token_coefficient": 100}
 DEFAULTS = {"token": 3000, "token_coefficient": 650}
-
-
-class Failed(Exception):
-    """The run showed something that must not be; the text says what."""
-
-
-class NotRun(Exception):
-    """Raised by a part that this machine cannot run; the text says what is missing."""
 
 
 class Client:
@@ -283,36 +277,11 @@ def need_corosync():
 
 
 def parts(args, named):
-    """Runs the parts [(name, function(args) -> text)], prints how each ended, and exits: 1 if one
-    failed, else 77 if one could not run, with the reasons in the last line."""
-    failed, ran, missing = [], [], []
-    for name, part in named:
-        if args.only and args.only not in name:
-            continue
-        started = time.monotonic()
-        ran.append(name)
-        try:
-            text = part(args)
-            print(f"ok      {name} ({time.monotonic() - started:.1f} s): {text or ''}", flush=True)
-        except NotRun as e:
-            ran.remove(name)
-            missing.append(f"{name}: {e}")
-            print(f"NOT RUN {name}: {e}", flush=True)
-        except (Failed, netns.NetnsError) as e:
-            failed.append(name)
-            print(f"FAILED  {name} ({time.monotonic() - started:.1f} s): {e}", flush=True)
-        except Exception:
-            failed.append(name)
-            print(f"FAILED  {name}:", flush=True)
-            traceback.print_exc(file=sys.stdout)
-        if args.keep and name in failed:
+    """Runs the parts [(name, function(args) -> text)] and exits, as checks.run_parts() does."""
+    def remove_files(failed):
+        if args.keep and failed:
             subprocess.run(["cp", "-r", isolate.directory(), args.keep], check=False)
         subprocess.run(f"rm -rf {isolate.directory()}/c*", shell=True, check=False)
-    print(f"ran {len(ran)} parts: {', '.join(ran)}" + (f"; FAILED: {', '.join(failed)}" if failed
-                                                       else ""))
-    if failed:
-        sys.exit(1)
-    if missing:
-        print("not run: " + "; ".join(missing))
-        sys.exit(77)
-    sys.exit(0 if ran else 1)
+
+    checks.run_parts([(name, functools.partial(part, args)) for name, part in named], args.only,
+                     (netns.NetnsError,), remove_files)

@@ -434,17 +434,8 @@ def main():
     todo.append(("names that are gone", lambda: names_gone(ours)))
     todo.append(("a key in a loop", lambda: key_in_a_loop(ours)))
     todo.append(("a slow resolver", lambda: resolver_slow(ours)))
-    picked = [p for p in todo if args.only in p[0]] if args.only else \
-        [p for p in todo if args.full or p[0] not in LONG]
-    failed = []
-    for name, fn in picked:
-        try:
-            print(f"ok      {name}: {fn() or 'as it should be'}", flush=True)
-        except (vsrun.Failed, netns.NetnsError) as e:
-            failed.append(name)
-            print(f"FAILED  {name}: {e}", flush=True)
-    print(f"ran {len(picked)} parts" + (f"; FAILED: {', '.join(failed)}" if failed else ""))
-    return 1 if failed or not picked else 0
+    vsrun.parts(args, [(name, lambda _, f=fn: f()) for name, fn in todo
+                       if args.full or args.only or name not in LONG])
 
 
 if __name__ == "__main__":

@@ -299,16 +299,8 @@ def main():
     picked = [p for p in PARTS if not args.only or args.only in p[0]]
     theirs = observe(netns.Corosync(), picked)
     ours = observe(netns.Coronet.of_build(args.build), picked)
-    failed = []
-    for name, _, compare in picked:
-        try:
-            compare(theirs[name], ours[name])
-            print(f"ok      {name}: {len(theirs[name])} things seen")
-        except vsrun.Failed as e:
-            failed.append(name)
-            print(f"FAILED  {name}: {e}")
-    print(f"ran {len(picked)} parts" + (f"; FAILED: {', '.join(failed)}" if failed else ""))
-    return 1 if failed or not picked else 0
+    vsrun.parts(args, [(name, lambda _, n=name, f=compare: f(theirs[n], ours[n])
+                        or f"{len(theirs[n])} things seen") for name, _, compare in picked])
 
 
 if __name__ == "__main__":

@@ -389,18 +389,7 @@ def main():
             lambda kind: configurations(kind, range(len(CONFIGURATIONS))), kinds)))
         parts.append(("options in one ring", lambda: mixed_options(kinds)))
         parts.append(("wait again", lambda: compare("wait again", wait_again, kinds)))
-    failed, ran = [], 0
-    for name, part in parts:
-        if args.only and args.only not in name:
-            continue
-        ran += 1
-        try:
-            part()
-        except vsrun.Failed as e:
-            failed.append(name)
-            print(f"FAILED  {name}: {e}", flush=True)
-    print(f"ran {ran} parts" + (f"; FAILED: {', '.join(failed)}" if failed else ""))
-    return 1 if failed or not ran else 0
+    vsrun.parts(args, [(name, lambda _, f=part: f()) for name, part in parts])
 
 
 if __name__ == "__main__":

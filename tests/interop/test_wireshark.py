@@ -22,15 +22,11 @@ import isolate  # noqa: E402
 import netns  # noqa: E402
 import tshark  # noqa: E402
 import vsrun  # noqa: E402
+from checks import expect_equal as expect  # noqa: E402
 
 DATA = os.path.join(os.path.dirname(HERE), "data")
 ENCRYPTED = os.path.join(DATA, "knet", "21-knet-aes256-sha256.pcap")
 VERDICTS = (".malformed", ".truncated", ".undecoded", "_ws.malformed")
-
-
-def expect(what, got, wanted):
-    if got != wanted:
-        raise vsrun.Failed(f"{what}: {str(got)[:600]}, expected {str(wanted)[:600]}")
 
 
 def values(rows, name):

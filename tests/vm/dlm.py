@@ -15,14 +15,11 @@ import time
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
 import isolate    # pylint: disable=wrong-import-position
 import netns      # pylint: disable=wrong-import-position
+from checks import Failed  # pylint: disable=wrong-import-position
 
 OTHERS = (2, 3)
 PATIENCE = 120
 LOCKSPACE = "alpha"
-
-
-class Failed(Exception):
-    """What was seen."""
 
 
 class Dlm:

@@ -10,20 +10,12 @@ and how they report. A boot costs what a check costs, so a test boots once for a
 import argparse
 import os
 import sys
-import time
-import traceback
 
 import guest
 
-NOT_RUN = 77
-
-
-class Failed(Exception):
-    """A check did not hold; the text says what was seen."""
-
-
-class NotRun(Exception):
-    """A part could not run; the text is the reason."""
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
+import checks  # noqa: E402
+from checks import EXIT_NOT_RUN as NOT_RUN, Failed, NotRun  # noqa: E402, F401 (for the scripts)
 
 
 def arguments(doc):
@@ -59,30 +51,5 @@ def boot_or_skip(**kw):
 
 
 def parts(args, named):
-    """Runs the parts [(name, function() -> text)], prints how each ended, and exits: with 77 if one
-    could not run and none has failed."""
-    ran, failed, missing = [], [], []
-    for name, part in named:
-        if args.only and args.only not in name:
-            continue
-        started = time.monotonic()
-        ran.append(name)
-        try:
-            said = part()
-            print(f"ok      {name} ({time.monotonic() - started:.1f} s): {said or ''}", flush=True)
-        except NotRun as e:
-            missing.append(f"{name}: {e}")
-            print(f"not run {missing[-1]}", flush=True)
-        except (Failed, guest.GuestError) as e:
-            failed.append(name)
-            print(f"FAILED  {name} ({time.monotonic() - started:.1f} s): {e}", flush=True)
-        except Exception:
-            failed.append(name)
-            print(f"FAILED  {name}:", flush=True)
-            traceback.print_exc(file=sys.stdout)
-    print(f"ran {len(ran)} parts: {', '.join(ran)}"
-          + (f"; FAILED: {', '.join(failed)}" if failed else ""))
-    if missing and not failed:
-        print("; ".join(missing))
-        sys.exit(NOT_RUN)
-    sys.exit(1 if failed or not ran else 0)
+    """Runs the parts [(name, function() -> text)] and exits, as checks.run_parts() does."""
+    checks.run_parts(named, args.only, (guest.GuestError,))

@@ -43,9 +43,9 @@
 /** Visits of the token in a row at which the aru stood still; then something may be wrong. */
 #define STILL 3u
 
-_Static_assert(CN_VITAL_TYPE_AT == offsetof(struct cn_wire_layout_header, type) &&
-		       CN_VITAL_ORDERED == CN_WIRE_MCAST && CN_VITAL_MAGIC == CN_WIRE_MAGIC &&
-		       CN_VITAL_TOKEN == CN_WIRE_TOKEN && CN_VITAL_COMMIT == CN_WIRE_COMMIT &&
+_Static_assert(CN_PACKET_TYPE_AT == offsetof(struct cn_wire_layout_header, type) &&
+		       CN_PACKET_KIND_AT == offsetof(struct cn_wire_layout_header, encapsulated) &&
+		       CN_VITAL_MAGIC == CN_WIRE_MAGIC &&
 		       CN_VITAL_TARGET_AT == offsetof(struct cn_wire_layout_header, target_nodeid),
 	"what transports look at");
 

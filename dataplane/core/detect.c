@@ -18,12 +18,6 @@
  * it down is probed: more than the repair of a lost frame takes. */
 #define STALL_VISITS 16u
 
-_Static_assert(CN_VITAL_DETECTOR == CN_WIRE_HOLD_CANCEL &&
-		       CN_VITAL_KIND_AT == offsetof(struct cn_wire_layout_header, encapsulated) &&
-		       CN_VITAL_KIND_FIRST == CN_PACKET_HEARTBEAT &&
-		       CN_VITAL_KIND_PROBE == CN_PACKET_PROBE &&
-		       CN_VITAL_KIND_LAST == CN_PACKET_DETECTOR_LAST,
-	"what transports look at");
 _Static_assert(CN_SEGMENT_MAX <= CN_WIRE_COMMIT_MAX, "a segment fits the scratch");
 
 static void send_packet(

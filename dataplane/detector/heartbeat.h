@@ -17,17 +17,6 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/** `encapsulated` of a HOLD CANCEL that is the detector's. */
-enum cn_detector_packet {
-	CN_PACKET_HEARTBEAT = 0x10,
-	CN_PACKET_ENDED = 0x11,
-	CN_PACKET_PROBE = 0x12, /**< this and the next three: path_wire.h */
-	CN_PACKET_PROBE_ASK = 0x13,
-	CN_PACKET_PROBE_ANSWER = 0x14,
-	CN_PACKET_SEGMENT = 0x15,
-	CN_PACKET_DETECTOR_LAST = 0x1F /**< the values up to here are reserved for it */
-};
-
 /** `encapsulated` of a JOIN or MERGE DETECT whose sender sends heartbeats. */
 enum cn_detector_mark {
 	CN_MARK_HEARTBEATS = 0x10,
@@ -100,10 +89,11 @@ struct cn_ended {
 /** @return which of the detector's packets this is; 0: none of them. @role any */
 static inline uint8_t cn_heartbeat_kind(const uint8_t *data, size_t len)
 {
-	bool ours = len >= CN_WIRE_HOLD_CANCEL_LEN && data[3] == CN_WIRE_HOLD_CANCEL &&
-		    data[4] >= CN_PACKET_HEARTBEAT && data[4] <= CN_PACKET_DETECTOR_LAST;
+	enum cn_packet_class c = cn_packet_classify(data, len);
+	bool ours =
+		len >= CN_WIRE_HOLD_CANCEL_LEN && (c == CN_CLASS_LIVENESS || c == CN_CLASS_PATH);
 
-	return ours ? data[4] : 0;
+	return ours ? data[CN_PACKET_KIND_AT] : 0;
 }
 
 /**

@@ -23,7 +23,7 @@
 
 /** A PROBE, PROBE ASK or PROBE ANSWER. */
 struct cn_probe_packet {
-	uint8_t kind;    /**< enum cn_detector_packet */
+	uint8_t kind;    /**< enum cn_packet_kind */
 	uint32_t nodeid; /**< sender */
 	uint32_t target; /**< the node that it is for; it may be sent by multicast */
 	uint32_t search; /**< the same in all rounds of one search */

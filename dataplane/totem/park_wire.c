@@ -18,7 +18,7 @@ enum cn_verdict cn_park_wire_decode(const void *data, size_t len, struct cn_park
 	if (v != CN_OK) {
 		return v;
 	}
-	if (h.type != CN_WIRE_HOLD_CANCEL || h.encapsulated != CN_WIRE_PARKED) {
+	if (h.type != CN_WIRE_HOLD_CANCEL || h.encapsulated != CN_PACKET_PARK) {
 		return CN_DROP_TYPE;
 	}
 	r = cn_rd_init(data, len, h.foreign);
@@ -56,7 +56,7 @@ void cn_park_wire_encode(const struct cn_park_packet *m, void *dst)
 	cn_wr_u16(&w, CN_WIRE_MAGIC);
 	cn_wr_u8(&w, CN_WIRE_VERSION);
 	cn_wr_u8(&w, CN_WIRE_HOLD_CANCEL);
-	cn_wr_u8(&w, CN_WIRE_PARKED);
+	cn_wr_u8(&w, CN_PACKET_PARK);
 	cn_wr_u32(&w, m->nodeid);
 	cn_wr_u32(&w, m->target);
 	cn_wr_u32(&w, m->ring.rep);

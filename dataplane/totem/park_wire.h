@@ -16,8 +16,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/** `encapsulated` of a HOLD CANCEL that is a PARK packet, and of an MCAST that a parked holder
- * numbered. In that MCAST, this_seqno is the holder's timestamp and node_id its stable number. */
+/** `encapsulated` of an MCAST that a parked holder numbered. In that MCAST,
+ * this_seqno is the holder's timestamp and node_id its stable number. */
 #define CN_WIRE_PARKED 3u
 /** `encapsulated` of such an MCAST that every member is to acknowledge at once. */
 #define CN_WIRE_PARKED_ASK 4u

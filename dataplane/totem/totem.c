@@ -329,7 +329,7 @@ static enum cn_verdict dispatch(struct cn_totem *t, struct cn_frame *f, cn_ns no
 		v = CN_DROP_STATE;
 		break;
 	case CN_WIRE_HOLD_CANCEL:
-		v = h.encapsulated == CN_WIRE_PARKED ? cn_park_on_packet(t, f, now)
+		v = h.encapsulated == CN_PACKET_PARK ? cn_park_on_packet(t, f, now)
 						     : on_hold_cancel(t, f, now);
 		break;
 	case CN_WIRE_TYPE_N:

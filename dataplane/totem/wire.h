@@ -25,7 +25,7 @@
 /** What every message begins with. */
 struct cn_wire_header {
 	enum cn_wire_type type;
-	uint8_t encapsulated; /**< raw; only an MCAST uses it */
+	uint8_t encapsulated; /**< raw; in a HOLD CANCEL, enum cn_packet_kind */
 	bool foreign;         /**< the sender has the other byte order */
 	uint32_t nodeid;      /**< sender; originator in an MCAST; 0 in a leave */
 	uint32_t target;      /**< as received: garbage on udp, destination on knet */

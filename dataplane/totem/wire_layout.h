@@ -8,6 +8,7 @@
 #define CN_WIRE_LAYOUT_H
 
 #include "rings/base/limits.h"
+#include "rings/base/packet.h"
 
 #include <stddef.h>
 #include <stdint.h>
@@ -37,17 +38,6 @@
 #define CN_WIRE_TOKEN_BYTES(n)  (CN_WIRE_TOKEN_LEN + (size_t)CN_WIRE_RTR_LEN * (n))
 #define CN_WIRE_JOIN_BYTES(n)   (CN_WIRE_JOIN_LEN + (size_t)4 * (n))
 #define CN_WIRE_COMMIT_BYTES(n) (CN_WIRE_COMMIT_LEN + (size_t)CN_WIRE_COMMIT_MEMB_LEN * (n))
-
-/** Type of a message: byte 3. */
-enum cn_wire_type {
-	CN_WIRE_TOKEN = 0,
-	CN_WIRE_MCAST = 1,
-	CN_WIRE_MERGE_DETECT = 2,
-	CN_WIRE_JOIN = 3,
-	CN_WIRE_COMMIT = 4,
-	CN_WIRE_HOLD_CANCEL = 5,
-	CN_WIRE_TYPE_N
-};
 
 /** Values of byte 4 of an MCAST; all others count as ordinary. */
 #define CN_WIRE_RECOVERY 1u /**< carries one message of an old ring */

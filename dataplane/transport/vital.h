@@ -8,15 +8,12 @@
 #ifndef CN_VITAL_H
 #define CN_VITAL_H
 
+#include "rings/base/packet.h"
 #include "rings/ring/pool.h"
 
 #include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
-
-/** Place of the type in a message, and the type of an ordered frame. */
-#define CN_VITAL_TYPE_AT 3u
-#define CN_VITAL_ORDERED 1u
 
 /**
  * Says what a received message may take of the pool.
@@ -27,46 +24,34 @@
  */
 static inline enum cn_pool_class cn_vital_class(const uint8_t *data, uint32_t len)
 {
-	return len > CN_VITAL_TYPE_AT && data[CN_VITAL_TYPE_AT] != CN_VITAL_ORDERED
-		       ? CN_POOL_RESERVE
-		       : CN_POOL_NORMAL;
+	return cn_packet_classify(data, len) == CN_CLASS_ORDERED || len <= CN_PACKET_TYPE_AT
+		       ? CN_POOL_NORMAL
+		       : CN_POOL_RESERVE;
 }
-
-/** The type of the failure detector's packets, the place of their kind, and the range of kinds.
- * Those before the first probe say that a node lives, or has ended. */
-#define CN_VITAL_DETECTOR   5u
-#define CN_VITAL_KIND_AT    4u
-#define CN_VITAL_KIND_FIRST 0x10u
-#define CN_VITAL_KIND_PROBE 0x12u
-#define CN_VITAL_KIND_LAST  0x1Fu
 
 /** @return true for a packet of the failure detector. @role any */
 static inline bool cn_vital_is_detector(const struct cn_frame *f)
 {
-	return f->len > CN_VITAL_KIND_AT && f->data[CN_VITAL_TYPE_AT] == CN_VITAL_DETECTOR &&
-	       f->data[CN_VITAL_KIND_AT] >= CN_VITAL_KIND_FIRST &&
-	       f->data[CN_VITAL_KIND_AT] <= CN_VITAL_KIND_LAST;
+	enum cn_packet_class c = cn_packet_classify(f->data, f->len);
+
+	return c == CN_CLASS_LIVENESS || c == CN_CLASS_PATH;
 }
 
 /** @return true for a heartbeat, or the notice that a daemon has ended. @role any */
 static inline bool cn_vital_is_heartbeat(const struct cn_frame *f)
 {
-	return cn_vital_is_detector(f) && f->data[CN_VITAL_KIND_AT] < CN_VITAL_KIND_PROBE;
+	return cn_packet_classify(f->data, f->len) == CN_CLASS_LIVENESS;
 }
 
-/** The magic that tells the byte order, the types of the two tokens, and the place of the target.
- */
+/** The magic that tells the byte order, and the place of the target. */
 #define CN_VITAL_MAGIC     0xC070u
-#define CN_VITAL_TOKEN     0u
-#define CN_VITAL_COMMIT    4u
 #define CN_VITAL_TARGET_AT 9u
 
 /** Names the receiver in data[len] if it is a token, as Corosync does over knet. @role any */
 static inline void cn_vital_set_target(uint8_t *data, uint32_t len, uint32_t node)
 {
 	if (len >= CN_VITAL_TARGET_AT + sizeof node &&
-		(data[CN_VITAL_TYPE_AT] == CN_VITAL_TOKEN ||
-			data[CN_VITAL_TYPE_AT] == CN_VITAL_COMMIT)) {
+		cn_packet_classify(data, len) == CN_CLASS_TOKEN) {
 		memcpy(data + CN_VITAL_TARGET_AT, &node, sizeof node);
 	}
 }

@@ -177,7 +177,7 @@ static void write_message(uint8_t *out, uint32_t idx, uint32_t len, bool to_all)
 	memset(out, 0, PATTERN_AT);
 	out[0] = 0x70;
 	out[1] = 0xc0;
-	out[CN_VITAL_TYPE_AT] = to_all ? CN_VITAL_ORDERED : 0;
+	out[CN_PACKET_TYPE_AT] = to_all ? CN_WIRE_MCAST : 0;
 	memcpy(out + INDEX_AT, &idx, sizeof idx);
 	for (uint32_t at = PATTERN_AT; at < len; at += sizeof(uint64_t)) {
 		uint64_t word = cn_rng_u64(&pattern);

@@ -167,7 +167,7 @@ static int set_up(void **state)
 	for (uint32_t i = 16; i < sizeof message; i++) {
 		message[i] = (uint8_t)(i * 7 + i / 251);
 	}
-	message[CN_VITAL_TYPE_AT] = CN_VITAL_ORDERED;
+	message[CN_PACKET_TYPE_AT] = CN_WIRE_MCAST;
 	return 0;
 }
 

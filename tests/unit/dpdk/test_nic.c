@@ -604,9 +604,9 @@ static void rx__all_frames_held__reserve_for_vital_ones_then_dropped(void **stat
 		uint32_t size = segment_datagram(&self, false, lens[k], buf);
 		if (k == 0) { /* ordered frames; the checksum stays what it is */
 			uint8_t *data = buf + size - lens[k];
-			uint8_t *type = data + CN_VITAL_TYPE_AT;
-			type[2] = (uint8_t)(type[2] + *type - CN_VITAL_ORDERED);
-			*type = CN_VITAL_ORDERED;
+			uint8_t *type = data + CN_PACKET_TYPE_AT;
+			type[2] = (uint8_t)(type[2] + *type - CN_WIRE_MCAST);
+			*type = CN_WIRE_MCAST;
 		}
 		for (uint32_t i = 0; i < ONEPORT_FRAMES + 30; i++) {
 			wire(buf, size);

@@ -308,12 +308,12 @@ static void tx__packets_of_the_detector__no_token_and_heartbeats_on_every_link(v
 {
 	(void)state;
 	frame->flags = 0;
-	frame->data[CN_VITAL_TYPE_AT] = CN_VITAL_DETECTOR;
-	frame->data[CN_VITAL_KIND_AT] = CN_VITAL_KIND_FIRST;
+	frame->data[CN_PACKET_TYPE_AT] = CN_WIRE_HOLD_CANCEL;
+	frame->data[CN_PACKET_KIND_AT] = CN_PACKET_HEARTBEAT;
 	assert_int_equal(links_of(2), 3);
 	ops->links(t, CN_LINKS_CHOSEN);
 	assert_int_equal(links_of(2), 3);
-	frame->data[CN_VITAL_KIND_AT] = CN_VITAL_KIND_PROBE;
+	frame->data[CN_PACKET_KIND_AT] = CN_PACKET_PROBE;
 	assert_int_equal(links_of(2), t->trunk.links.mask); /* it measures what the ring uses */
 	assert_int_equal(t->trunk.last.total, 0);
 	assert_false(t->trunk.links.waits);

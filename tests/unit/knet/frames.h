@@ -54,7 +54,7 @@ static inline struct cn_frame *frame_of(struct cn_pool *pool, uint8_t type, uint
 		bytes[i] = (uint8_t)(i + i / 251 + len);
 	}
 	memcpy(bytes, &magic, sizeof magic);
-	bytes[CN_VITAL_TYPE_AT] = type;
+	bytes[CN_PACKET_TYPE_AT] = type;
 	cn_frame_fill(f, 0, bytes, len);
 	return f;
 }

@@ -66,7 +66,7 @@ static uint32_t receive(struct cn_knet_packet p, struct cn_addr from, uint32_t t
 {
 	uint8_t bytes[64] = {0};
 	struct cn_knet_in in = {.data = bytes, .link = from.bytes[2], .from = &from};
-	struct cn_frame *f = frame_of(pool, CN_VITAL_TOKEN, 16);
+	struct cn_frame *f = frame_of(pool, CN_WIRE_TOKEN, 16);
 	uint32_t n;
 
 	in.len = cn_knet_wire_encode(&p, bytes);
@@ -160,7 +160,7 @@ static int teardown(void **state)
 static void knet_tx__at_the_start__pings_with_1_and_0_then_short_packets_on_all_links(void **state)
 {
 	(void)state;
-	assert_int_equal(send_frame(CN_VITAL_ORDERED, 600, 2), 1);
+	assert_int_equal(send_frame(CN_WIRE_MCAST, 600, 2), 1);
 	assert_true(sent[0].packet.type == CN_KNET_PING && sent[0].packet.ping.seq == 1);
 	assert_true(sent[1].packet.ping.periodic && sent[1].packet.ping.seq == 0);
 	assert_true(count(CN_KNET_DATA, 2, 0) == 2 && count(CN_KNET_DATA, 2, 1) == 2);
@@ -178,10 +178,10 @@ static void knet_tx__frames_and_token__one_packet_each_and_only_the_token_has_a_
 	assert_true(cn_knet_links_changed(k));
 	assert_true(cn_knet_links_report(k)->mtu == 1446 && cn_knet_links_report(k)->n == 4);
 	cn_knet_members(k, (uint32_t[]){1, 3}, 2);
-	assert_int_equal(send_frame(CN_VITAL_ORDERED, caps.mcast_max, CN_TO_ALL), 1);
-	assert_int_equal(send_frame(CN_VITAL_TOKEN, 57, 2), 1);
-	assert_int_equal(send_frame(CN_VITAL_TOKEN, 57, 1), 1);
-	assert_int_equal(send_frame(CN_VITAL_TOKEN, 57, 9), 1);
+	assert_int_equal(send_frame(CN_WIRE_MCAST, caps.mcast_max, CN_TO_ALL), 1);
+	assert_int_equal(send_frame(CN_WIRE_TOKEN, 57, 2), 1);
+	assert_int_equal(send_frame(CN_WIRE_TOKEN, 57, 1), 1);
+	assert_int_equal(send_frame(CN_WIRE_TOKEN, 57, 9), 1);
 	assert_true(n_sent == 2 && cn_knet_loop(k)->n == 1 && stats.tx_no_peer == 1);
 	assert_true(sent[0].node == 3 && sent[0].len == 1472 && sent[0].target == 0);
 	assert_true(sent[1].node == 2 && sent[1].target == 2);
@@ -198,7 +198,7 @@ static void knet_tx__each_mode__the_best_link_all_links_or_each_in_turn(void **s
 	for (enum cn_link_mode mode = CN_LINK_PASSIVE; mode <= CN_LINK_RR; mode++) {
 		connect_as(mode);
 		for (uint32_t i = 0; i < 4; i++) {
-			assert_int_equal(send_frame(CN_VITAL_ORDERED, 100, CN_TO_ALL), 1);
+			assert_int_equal(send_frame(CN_WIRE_MCAST, 100, CN_TO_ALL), 1);
 		}
 		assert_int_equal(count(CN_KNET_DATA, 3, 0), expected[mode][0]);
 		assert_int_equal(count(CN_KNET_DATA, 3, 1), expected[mode][1]);
@@ -214,7 +214,7 @@ static void knet_tx__a_cycle_of_numbers_to_one_node__announced_to_the_other_and_
 	connect_as(CN_LINK_PASSIVE);
 	for (uint32_t i = 0; i < 65536; i++) {
 		n_sent = 0;
-		assert_int_equal(send_frame(CN_VITAL_ORDERED, 16, 2), 1);
+		assert_int_equal(send_frame(CN_WIRE_MCAST, 16, 2), 1);
 		assert_int_equal(sent[0].packet.data.seq, i % 65535 + 1);
 		announced += count(CN_KNET_PING, 3, 0);
 		assert_true(n_sent == 1 || !sent[1].packet.ping.periodic);
@@ -226,8 +226,8 @@ static void knet_on_time__token_lost_with_its_link__sent_again_on_the_other(void
 {
 	(void)state;
 	connect_as(CN_LINK_PASSIVE);
-	assert_int_equal(send_frame(CN_VITAL_ORDERED, 100, CN_TO_ALL), 1);
-	assert_int_equal(send_frame(CN_VITAL_TOKEN, 57, 2), 1);
+	assert_int_equal(send_frame(CN_WIRE_MCAST, 100, CN_TO_ALL), 1);
+	assert_int_equal(send_frame(CN_WIRE_TOKEN, 57, 2), 1);
 	run(CN_MS(15), 0x2);
 	assert_true(count(CN_KNET_DATA, 2, 1) == 1 && count(CN_KNET_DATA, 3, 1) == 0);
 }
@@ -239,7 +239,7 @@ static void knet_on_time__active_mode_loses_its_only_link__one_that_returned_ser
 	cn_knet_links_set(k, &links);
 	run(CN_MS(20), 0x1);
 	n_sent = 0;
-	assert_int_equal(send_frame(CN_VITAL_TOKEN, 57, 2), 1);
+	assert_int_equal(send_frame(CN_WIRE_TOKEN, 57, 2), 1);
 	run(CN_MS(15), 0x2);
 	assert_int_equal(count(CN_KNET_DATA, 2, 1), 1);
 }
@@ -249,18 +249,18 @@ static void knet_tx__buffer_full__backpressure_but_not_for_long_beside_another_l
 	(void)state;
 	connect_as(CN_LINK_ACTIVE);
 	full = 0x1;
-	assert_int_equal(send_frame(CN_VITAL_ORDERED, 100, 2), 1);
-	assert_int_equal(send_frame(CN_VITAL_ORDERED, 100, 2), 0);
+	assert_int_equal(send_frame(CN_WIRE_MCAST, 100, 2), 1);
+	assert_int_equal(send_frame(CN_WIRE_MCAST, 100, 2), 0);
 	assert_true(cn_knet_deadline(k) <= now + CN_US(50));
 	full = 0;
 	run(CN_US(100), 0x3);
 	assert_true(count(CN_KNET_DATA, 2, 0) == 1 && count(CN_KNET_DATA, 2, 1) == 1);
 
 	full = 0x1;
-	assert_int_equal(send_frame(CN_VITAL_ORDERED, 100, 2), 1);
+	assert_int_equal(send_frame(CN_WIRE_MCAST, 100, 2), 1);
 	run(CN_MS(11), 0x3);
 	for (uint32_t i = 0; i < 3; i++) {
-		assert_int_equal(send_frame(CN_VITAL_ORDERED, 100, 2), 1);
+		assert_int_equal(send_frame(CN_WIRE_MCAST, 100, 2), 1);
 	}
 	assert_true(count(CN_KNET_DATA, 2, 1) == 5 && stats.tx_errors == 4);
 }

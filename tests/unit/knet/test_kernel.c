@@ -104,7 +104,7 @@ static void transfer(const uint32_t *lens, uint32_t n)
 	struct cn_tx tx[64];
 
 	for (uint32_t i = 0; i < n; i++) {
-		tx[i] = (struct cn_tx){.frame = frame_of(pool, CN_VITAL_ORDERED, lens[i])};
+		tx[i] = (struct cn_tx){.frame = frame_of(pool, CN_WIRE_MCAST, lens[i])};
 	}
 	assert_int_equal(ops->tx(node[0], tx, n), n);
 	for (n_got = 0; n_got < n;) {

@@ -53,7 +53,7 @@ static uint32_t deliver(struct datagram d)
 /** @return the datagram in which node 2 sends a frame to node 1 */
 static struct datagram sealed_frame(uint32_t len)
 {
-	struct cn_tx tx = {.frame = frame_of(pool, CN_VITAL_ORDERED, len), .to = 1};
+	struct cn_tx tx = {.frame = frame_of(pool, CN_WIRE_MCAST, len), .to = 1};
 
 	n_wire = 0;
 	assert_int_equal(cn_knet_tx(nodes[2].endpoint, &tx, 1, now), 1);

@@ -462,7 +462,7 @@ static void rx__pool_full__dropped_and_given_back(void **state)
 	while ((f[n] = cn_pool_alloc(bed[1].pool, 10, CN_POOL_NORMAL)) != NULL) {
 		n++;
 	}
-	assert_int_equal(bed_send(1, 2, 100, CN_VITAL_ORDERED), 1);
+	assert_int_equal(bed_send(1, 2, 100, CN_WIRE_MCAST), 1);
 	assert_int_equal(bed_send(1, 2, 1500, 2), 1); /* of the reserve, however long */
 	bed_turn(2);
 	bed_expect(2, 1500, 2);

@@ -512,7 +512,7 @@ static void udp_rx__empty_datagram__passed_over(void **state)
 static void udp_rx__pool_empty__counted_and_vital_frames_use_the_reserve(void **state)
 {
 	/* a tag whose frames look like ordered ones */
-	const uint8_t ordered = (uint8_t)(CN_VITAL_ORDERED - 31u * CN_VITAL_TYPE_AT);
+	const uint8_t ordered = (uint8_t)(CN_WIRE_MCAST - 31u * CN_PACKET_TYPE_AT);
 	struct net net;
 
 	(void)state;

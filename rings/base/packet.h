@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The table of all packet types, and the function that classifies a frame by it. Corosync has six
+ * types. Each packet that Coronet adds is a HOLD CANCEL with a body, told apart by its *kind*, the
+ * header's `encapsulated` byte: Corosync and older releases ignore it silently, and it needs no
+ * port of its own. Pure.
+ */
+#ifndef CN_PACKET_H
+#define CN_PACKET_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+/** Offsets of the type and the kind in every packet. */
+#define CN_PACKET_TYPE_AT 3u
+#define CN_PACKET_KIND_AT 4u
+
+/** Corosync's packet types. */
+enum cn_wire_type {
+	CN_WIRE_TOKEN = 0,
+	CN_WIRE_MCAST = 1,
+	CN_WIRE_MERGE_DETECT = 2,
+	CN_WIRE_JOIN = 3,
+	CN_WIRE_COMMIT = 4,
+	CN_WIRE_HOLD_CANCEL = 5,
+	CN_WIRE_TYPE_N
+};
+
+/** Kinds of a HOLD CANCEL, with the header of each codec. Any other is a plain HOLD CANCEL. */
+enum cn_packet_kind {
+	CN_PACKET_PARK = 0x03,         /**< dataplane/totem/park_wire.h */
+	CN_PACKET_HEARTBEAT = 0x10,    /**< dataplane/detector/heartbeat.h */
+	CN_PACKET_ENDED = 0x11,        /**< same */
+	CN_PACKET_PROBE = 0x12,        /**< dataplane/detector/path_wire.h */
+	CN_PACKET_PROBE_ASK = 0x13,    /**< same */
+	CN_PACKET_PROBE_ANSWER = 0x14, /**< same */
+	CN_PACKET_SEGMENT = 0x15,      /**< same */
+	CN_PACKET_DETECTOR_LAST = 0x1F /**< the values up to here are reserved for the detector */
+};
+
+/** Who handles a packet, and how a transport may treat it. */
+enum cn_packet_class {
+	CN_CLASS_INVALID,    /**< too short for a header, or of no known type */
+	CN_CLASS_ORDERED,    /**< MCAST: it can be retransmitted on request */
+	CN_CLASS_TOKEN,      /**< the token or the commit token: for one member */
+	CN_CLASS_MEMBERSHIP, /**< JOIN or MERGE DETECT */
+	CN_CLASS_HOLD_CANCEL,
+	CN_CLASS_PARK,
+	CN_CLASS_LIVENESS, /**< says that a node lives, or that its daemon has ended */
+	CN_CLASS_PATH      /**< measures a path, or carries a segment of a long packet */
+};
+
+/** @return the class of a HOLD CANCEL of this kind. @role any */
+static inline enum cn_packet_class cn_packet_class_of_kind(uint8_t kind)
+{
+	if (kind == CN_PACKET_PARK) {
+		return CN_CLASS_PARK;
+	}
+	if (kind >= CN_PACKET_HEARTBEAT && kind <= CN_PACKET_DETECTOR_LAST) {
+		return kind < CN_PACKET_PROBE ? CN_CLASS_LIVENESS : CN_CLASS_PATH;
+	}
+	return CN_CLASS_HOLD_CANCEL;
+}
+
+/**
+ * Classifies a packet by its type and kind alone; its decoder validates the rest.
+ *
+ * @param data [len bytes] the packet's beginning
+ * @return its class
+ * @role any
+ */
+static inline enum cn_packet_class cn_packet_classify(const uint8_t *data, size_t len)
+{
+	if (len <= CN_PACKET_KIND_AT) {
+		return CN_CLASS_INVALID;
+	}
+	switch (data[CN_PACKET_TYPE_AT]) {
+	case CN_WIRE_MCAST:
+		return CN_CLASS_ORDERED;
+	case CN_WIRE_TOKEN:
+	case CN_WIRE_COMMIT:
+		return CN_CLASS_TOKEN;
+	case CN_WIRE_MERGE_DETECT:
+	case CN_WIRE_JOIN:
+		return CN_CLASS_MEMBERSHIP;
+	case CN_WIRE_HOLD_CANCEL:
+		return cn_packet_class_of_kind(data[CN_PACKET_KIND_AT]);
+	default:
+		return CN_CLASS_INVALID;
+	}
+}
+
+#endif

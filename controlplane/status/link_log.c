@@ -79,6 +79,23 @@ static void log_link(
 	}
 }
 
+static void log_loss(
+	struct cn_link_log *l, const struct cn_link_log_node *old, const struct cn_link_status *row)
+{
+	if (row->lossy == ((old->lossy >> row->link & 1) != 0) || !may_log(l)) {
+		return;
+	}
+	if (row->lossy) {
+		cn_log(CN_LOG_KNET, LOG_WARNING,
+			"Link %u to node %u loses packets, and is avoided while another link is "
+			"better. Check its cables, switch ports and packet filters.",
+			row->link, row->node);
+	} else {
+		cn_log(CN_LOG_KNET, LOG_INFO, "Link %u to node %u has stopped losing packets.",
+			row->link, row->node);
+	}
+}
+
 static void log_choice(const struct cn_link_log_node *n, const struct cn_conf *conf)
 {
 	if (n->in_use == 0) {
@@ -107,6 +124,8 @@ static void log_node(struct cn_link_log *l, const struct cn_link_status *row, ui
 	}
 	for (; n != 0; n--, row++) {
 		log_link(l, old, row);
+		log_loss(l, old, row);
+		now.lossy |= (uint8_t)(row->lossy << row->link);
 		now.up |= (uint8_t)(row->up << row->link);
 		now.in_use |= (uint8_t)((row->up && row->carries_data) << row->link);
 		now.mtu[row->link] = row->mtu;

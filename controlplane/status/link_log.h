@@ -20,6 +20,7 @@ struct cn_link_log_node {
 	bool is_listed; /**< in the report that is being read */
 	uint8_t up;
 	uint8_t in_use;
+	uint8_t lossy;
 	uint32_t mtu[CN_LINKS_MAX];
 	uint32_t down_count[CN_LINKS_MAX];
 };

@@ -60,8 +60,10 @@ struct cn_link_status {
 	uint8_t link;
 	bool up;
 	bool carries_data;
-	uint32_t mtu;    /**< libknet's "data MTU", which its tools show [bytes] */
-	uint32_t ip_mtu; /**< of the path [bytes]; 0: not measured yet */
+	bool lossy;           /**< it loses pings repeatedly; data avoids it if another is better */
+	uint8_t loss_percent; /**< of the last 64 pings: lost on the way there or back */
+	uint32_t mtu;         /**< libknet's "data MTU", which its tools show [bytes] */
+	uint32_t ip_mtu;      /**< of the path [bytes]; 0: not measured yet */
 	uint32_t up_count;
 	uint32_t down_count;  /**< of links that were up */
 	uint32_t rtt_us;      /**< mean round-trip time of pings */

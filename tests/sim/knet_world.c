@@ -279,6 +279,7 @@ void cn_knet_world_run(struct cn_knet_world *w, cn_ns span)
 		for (uint32_t i = 0; i < w->n_nodes; i++) {
 			if (cn_knet_deadline(w->node[i].endpoint) <= w->now) {
 				cn_knet_on_time(w->node[i].endpoint, w->now);
+				cn_knet_check(w->node[i].endpoint);
 			}
 		}
 	}

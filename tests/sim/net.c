@@ -453,6 +453,27 @@ void cn_net_forge(struct cn_net *n, uint32_t idx, const void *data, uint32_t len
 	packet_put(p);
 }
 
+void cn_net_send_datagram(struct cn_transport *t, uint32_t to, uint8_t *data, uint32_t len)
+{
+	struct packet *p = to_packet(&(struct cn_frame){.data = data, .len = len, .total = len});
+
+	send_copy(t->net, t->idx, to, p, 0);
+	packet_put(p);
+}
+
+uint32_t cn_net_take_datagram(struct cn_transport *t, uint8_t *ret)
+{
+	struct packet *p = t->queue[t->head];
+	uint32_t len = p->len;
+
+	cn_assert(t->n != 0 && len <= CN_FRAME_MAX);
+	t->head = (t->head + 1) % t->net->sim->opt.rx_queue;
+	t->n--;
+	memcpy(ret, p->data, len);
+	packet_put(p);
+	return len;
+}
+
 uint64_t cn_net_switch_drops(const struct cn_net *n)
 {
 	return n->switch_drops;

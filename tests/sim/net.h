@@ -53,6 +53,12 @@ void cn_net_forge(struct cn_net *n, uint32_t idx, const void *data, uint32_t len
  */
 void cn_net_held(const struct cn_transport *t, const struct cn_tx *tx, uint32_t n);
 
+/** Sends a datagram of knet_net.h to the node with index `to`. The trace does not record it. */
+void cn_net_send_datagram(struct cn_transport *t, uint32_t to, uint8_t *data, uint32_t len);
+
+/** Moves the oldest packet of a buffer that has one to ret[CN_FRAME_MAX]. @return its length */
+uint32_t cn_net_take_datagram(struct cn_transport *t, uint8_t *ret);
+
 /** Packets that the switch has dropped because a buffer was full. */
 uint64_t cn_net_switch_drops(const struct cn_net *n);
 

@@ -9,6 +9,7 @@
 #include "dataplane/totem/pack_wire.h"
 #include "rings/base/assert.h"
 #include "rings/ring/pool.h"
+#include "tests/sim/knet_net.h"
 #include "tests/sim/load.h"
 #include "tests/sim/net.h"
 #include "tests/sim/observe.h"
@@ -428,7 +429,10 @@ static void open_net(struct cn_node *n)
 
 	n->net_ops = &cn_net_ops;
 	n->net = cn_net_join(n->sim->net, n->idx, n->proc, n->pool[CN_PLANE_DATA]);
-	if (o->rx_faults != NULL) {
+	if (o->knet != NULL) {
+		n->net = cn_knet_net_open(n, n->net);
+		n->net_ops = &cn_knet_net_ops;
+	} else if (o->rx_faults != NULL) {
 		for (uint32_t i = 0; i < o->n_nodes; i++) {
 			peers[i].node = i + 1;
 		}

@@ -34,6 +34,7 @@
 #define CN_SIM_NODES_MAX 64u
 
 struct cn_fault_rates;
+struct cn_knet_net_conf;
 struct cn_net;
 struct cn_node;
 struct cn_faults;
@@ -81,6 +82,7 @@ struct cn_sim_options {
 	uint32_t seq_base;                      /**< number before the first frame of each ring */
 	uint32_t mtu[CN_SIM_NODES_MAX];         /**< longest first-sent MCAST [bytes] */
 	const struct cn_fault_rates *rx_faults; /**< each node receives through fault.c; or NULL */
+	const struct cn_knet_net_conf *knet;    /**< links below Totem (knet_net.h); or NULL */
 	/** Bits of indices: nodes whose paths to and from the others carry no long frames. */
 	uint64_t narrow;
 	bool unicast;      /**< ordered frames go to the ring's members only, as with udpu */

@@ -20,7 +20,7 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 SEEDS = 1000
 JOBS = 2
 # Predicates of programs with fixed plays; the test of each name runs it without a fault.
-PLAYS = {"M": "sim_narrow", "K": "sim_knet"}
+PLAYS = {"M": "sim_narrow", "K": "sim_knet", "N": "sim_links"}
 
 # name in mutant.h: the predicate that must be among those violated
 MUTANTS = {
@@ -81,6 +81,7 @@ MUTANTS = {
     "one_ping_downs_link": "K3",
     "search_disables_link": "K4",
     "late_link_kept": "K5",
+    "lossy_link_used": "N1",
     "restart_unnoticed": "K6",
     "short_probe_proves": "K6",
     "counter_unchecked": "K7",
@@ -104,7 +105,7 @@ def build(path):
         setup.append("--reconfigure")
     ninja = ["ninja", "-C", path, "-j", str(JOBS), "tests/sim/sim_swarm", "tests/sim/sim_run",
              "tests/sim/sim_dassert", "tests/sim/sim_replica", "tests/sim/sim_narrow",
-             "tests/sim/sim_knet"]
+             "tests/sim/sim_knet", "tests/sim/sim_links"]
     for step in (setup, ninja, [os.path.join(path, "tests", "sim", "sim_dassert")]):
         code, out = call(step)
         if code != 0:

@@ -5,6 +5,7 @@
 #include "dataplane/transport/knet/endpoint.h"
 
 #include "dataplane/transport/knet/state.h"
+#include "rings/base/assert.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -123,6 +124,7 @@ static void apply_settings(struct cn_knet *k)
 			p->path[link].load = 0;
 		}
 		p->links.configured = (uint8_t)configured;
+		p->turn = 0;
 		cn_knet_linkstate_choose(&p->links, &k->conf);
 		cn_knet_ping_search(k, p);
 	}
@@ -149,6 +151,7 @@ void cn_knet_links_set(struct cn_knet *k, const struct cn_links_conf *conf)
 
 void cn_knet_interface(struct cn_knet *k, uint32_t link, uint32_t mtu)
 {
+	cn_assert(link < CN_LINKS_MAX);
 	if (k->interface_mtu[link] == mtu) {
 		return;
 	}
@@ -177,6 +180,7 @@ static struct cn_knet_peer *new_peer(struct cn_knet *k, uint32_t node)
 
 	while (k->peer[slot].node != 0) {
 		slot++;
+		cn_assert(slot < CN_NODES_MAX);
 	}
 	k->peer[slot].node = node;
 	k->slot_of[node] = slot + 1;

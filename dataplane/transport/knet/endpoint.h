@@ -129,6 +129,9 @@ bool cn_knet_links_changed(struct cn_knet *k);
 /** As links_report(). @return as there, never NULL. @role control */
 const struct cn_links_report *cn_knet_links_report(struct cn_knet *k);
 
+/** Asserts the invariants of the whole endpoint; O(nodes). @role owner */
+void cn_knet_check(const struct cn_knet *k);
+
 /** As page_names(), for the counters "knet.*". @role control, before the owner runs */
 void cn_knet_page_names(struct cn_knet *k, struct cn_stats_page *p);
 /** As page_publish(). Also renews the report. @role owner */

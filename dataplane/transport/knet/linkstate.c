@@ -4,6 +4,7 @@
  */
 #include "dataplane/transport/knet/linkstate.h"
 
+#include "rings/base/assert.h"
 #include "rings/base/bits.h"
 #include "rings/base/mutant.h"
 
@@ -15,6 +16,9 @@
 #define DOWN_PINGS 3u
 /** An unanswered ping is repeated at least so often in a ping interval. */
 #define REPEATS_AN_INTERVAL 4u
+/** Lossy links are compared by so many pings, in steps of so much loss [%]. */
+#define RANK_PINGS 16u
+#define RANK_STEP  15u
 
 static bool has(uint32_t set, uint32_t link)
 {
@@ -50,6 +54,30 @@ static uint32_t best_of(uint32_t set, const struct cn_links_conf *conf)
 	return best;
 }
 
+/** @return 0 for a sound link, 1 for one that awaits pong_count pongs, more by its loss */
+static uint32_t rank_of(const struct cn_knet_link *l)
+{
+	if (l->loss.lossy && !CN_MUTANT(lossy_link_used)) {
+		return 2 + cn_knet_loss_percent(&l->loss, RANK_PINGS) / RANK_STEP;
+	}
+	return l->up ? 0 : 1;
+}
+
+/** @return the links of `set` that have its lowest rank */
+static uint32_t soundest_of(const struct cn_knet_linkstate *s, uint32_t set)
+{
+	uint32_t lowest = UINT32_MAX;
+	uint32_t found = 0;
+
+	for (uint32_t i = 0; i < CN_LINKS_MAX; i++) {
+		if (has(set, i) && rank_of(&s->link[i]) <= lowest) {
+			found = (rank_of(&s->link[i]) == lowest ? found : 0) | 1u << i;
+			lowest = rank_of(&s->link[i]);
+		}
+	}
+	return found;
+}
+
 void cn_knet_linkstate_choose(struct cn_knet_linkstate *s, const struct cn_links_conf *conf)
 {
 	uint32_t up = 0;
@@ -65,7 +93,7 @@ void cn_knet_linkstate_choose(struct cn_knet_linkstate *s, const struct cn_links
 	for (uint32_t i = 0; i < CN_LINKS_MAX && up == 0; i++) {
 		s->link[i].flapped = false; /* any link is better than none */
 	}
-	usable = (up & answering) != 0 ? up & answering : answering;
+	usable = soundest_of(s, answering);
 	if (usable == 0) {
 		usable = s->configured;
 	} else if (conf->mode == CN_LINK_ACTIVE) {
@@ -109,6 +137,7 @@ void cn_knet_linkstate_on_due(
 	struct cn_knet_link *l = &s->link[link];
 	cn_ns wait = interval_of(&conf->link[link]);
 
+	cn_assert(has(s->configured, link) && now >= l->ping_at);
 	if (l->pongs != 0 && has_timed_out(l, &conf->link[link], now)) {
 		l->down_count += l->up;
 		l->up = false;
@@ -129,6 +158,7 @@ void cn_knet_linkstate_on_due(
 		}
 	}
 	l->unanswered += l->unanswered != UINT32_MAX;
+	cn_knet_loss_on_ping(&l->loss);
 	l->pinged_at = now;
 	l->ping_at = now + wait;
 }
@@ -145,21 +175,35 @@ static void take_sample(struct cn_knet_link *l, const struct cn_link_conf *conf,
 	l->mean_max_ns = CN_MAX(l->mean_max_ns, l->mean_ns);
 }
 
+/** @return the time from a ping that was answered to the next */
+static cn_ns next_ping_after(
+	const struct cn_knet_link *l, const struct cn_link_conf *conf, cn_ns sent_at)
+{
+	if (l->data_at > sent_at) {
+		return CN_KNET_CHECK_INTERVAL; /* no pong vouches for that data yet */
+	}
+	return l->up && l->loss.penalty != 0 ? cn_ns_min(interval_of(conf), CN_KNET_LOSS_INTERVAL)
+					     : interval_of(conf);
+}
+
 bool cn_knet_linkstate_on_pong(struct cn_knet_linkstate *s, const struct cn_links_conf *conf,
 	uint32_t link, cn_ns sent_at, cn_ns now)
 {
 	const struct cn_link_conf *lc = &conf->link[link];
 	struct cn_knet_link *l = &s->link[link];
 
-	if (sent_at > now || now - sent_at > lc->ping_timeout_ns) {
+	cn_assert(has(s->configured, link));
+	if (sent_at > now) {
+		return false;
+	}
+	cn_knet_loss_on_pong(&l->loss, sent_at, l->pinged_at);
+	if (now - sent_at > lc->ping_timeout_ns) {
 		return false;
 	}
 	take_sample(l, lc, now - sent_at);
 	l->proven_at = CN_MAX(l->proven_at, sent_at);
 	if (l->unanswered != 0) {
-		bool unproven = l->data_at > sent_at;
-
-		l->ping_at = l->pinged_at + (unproven ? CN_KNET_CHECK_INTERVAL : interval_of(lc));
+		l->ping_at = l->pinged_at + next_ping_after(l, lc, sent_at);
 	}
 	l->unanswered = 0;
 	l->avoided = false;
@@ -192,6 +236,13 @@ void cn_knet_linkstate_on_ping(struct cn_knet_linkstate *s, uint32_t link)
 	}
 }
 
+void cn_knet_linkstate_on_restart(struct cn_knet_linkstate *s)
+{
+	for (uint32_t i = 0; i < CN_LINKS_MAX; i++) {
+		cn_knet_loss_on_restart(&s->link[i].loss);
+	}
+}
+
 void cn_knet_linkstate_on_data(
 	struct cn_knet_linkstate *s, const struct cn_links_conf *conf, uint32_t link, cn_ns now)
 {
@@ -204,5 +255,28 @@ void cn_knet_linkstate_on_data(
 	if (l->unanswered == 0) {
 		l->ping_at = cn_ns_min(l->ping_at,
 			CN_MAX(now + CHECK_DELAY, l->pinged_at + CN_KNET_CHECK_INTERVAL));
+	}
+}
+
+void cn_knet_linkstate_check(const struct cn_knet_linkstate *s, const struct cn_links_conf *conf)
+{
+	cn_assert((s->up & ~s->configured) == 0 && (s->chosen & ~s->configured) == 0);
+	cn_assert(s->chosen != 0 || s->configured == 0);
+	/* Passive mode takes one link, or all if none answers. */
+	cn_assert(conf->mode != CN_LINK_PASSIVE || !has_several(s->chosen) ||
+		  s->chosen == s->configured);
+	for (uint32_t i = 0; i < CN_LINKS_MAX; i++) {
+		const struct cn_knet_link *l = &s->link[i];
+
+		if (!has(s->configured, i)) {
+			continue;
+		}
+		cn_assert(l->up == has(s->up, i) && l->up_count - l->down_count == l->up);
+		cn_assert(!l->up || l->pongs != 0);
+		cn_assert(l->asked_at <= l->pinged_at);
+		cn_assert(l->loss.penalty <= CN_KNET_PENALTY_MAX &&
+			  l->loss.n <= CN_KNET_LOSS_HISTORY);
+		cn_assert(l->loss.lossy ? l->loss.penalty != 0
+					: l->loss.penalty <= CN_KNET_LOSSY_ABOVE);
 	}
 }

@@ -8,15 +8,20 @@
  * pong is late and another link answers a later ping. A node that answers on no link is stalled or
  * dead, which is for the failure detector to say; data for it takes all links.
  *
+ * A lossy link (loss.h) is held down: it carries data only while no better link answers.
+ *
  * @source docs/internals/decisions/029-knet-links.md
  */
 #ifndef CN_KNET_LINKSTATE_H
 #define CN_KNET_LINKSTATE_H
 
+#include "dataplane/transport/knet/loss.h"
 #include "dataplane/transport/links.h"
 
 /** Between two pings on a link that carries data, if there is another to change to. */
 #define CN_KNET_CHECK_INTERVAL CN_MS(8)
+/** Between two pings on a link that has lost some; bounds the hold-down of a repaired link. */
+#define CN_KNET_LOSS_INTERVAL CN_MS(100)
 
 /** One link to the node. */
 struct cn_knet_link {
@@ -37,6 +42,7 @@ struct cn_knet_link {
 	uint32_t n_samples;
 	uint32_t up_count;
 	uint32_t down_count;
+	struct cn_knet_loss loss;
 };
 
 /** The links to one node. Sets of links have a bit for each number. Zeroed: there are none. */
@@ -72,11 +78,17 @@ bool cn_knet_linkstate_on_pong(struct cn_knet_linkstate *s, const struct cn_link
 /** A ping came: a link that is down may work now, so its own ping becomes due. @role owner */
 void cn_knet_linkstate_on_ping(struct cn_knet_linkstate *s, uint32_t link);
 
+/** The node says that its daemon has restarted. @role owner */
+void cn_knet_linkstate_on_restart(struct cn_knet_linkstate *s);
+
 /** Data was sent on a link, which may bring its ping forward. @role owner */
 void cn_knet_linkstate_on_data(
 	struct cn_knet_linkstate *s, const struct cn_links_conf *conf, uint32_t link, cn_ns now);
 
 /** @return how long an answer may take on this link before it counts as late. @role owner */
 cn_ns cn_knet_linkstate_patience(const struct cn_knet_link *l);
+
+/** Asserts the invariants of the links and of the choice. @role owner */
+void cn_knet_linkstate_check(const struct cn_knet_linkstate *s, const struct cn_links_conf *conf);
 
 #endif

@@ -24,6 +24,7 @@ struct view {
 	uint8_t answering;
 	uint8_t up;
 	uint8_t chosen;
+	uint8_t lossy;
 };
 
 static struct view view_of(const struct cn_knet_peer *p)
@@ -32,6 +33,7 @@ static struct view view_of(const struct cn_knet_peer *p)
 
 	for (uint32_t i = 0; i < CN_LINKS_MAX; i++) {
 		v.answering |= (uint8_t)((p->links.link[i].pongs != 0) << i);
+		v.lossy |= (uint8_t)(p->links.link[i].loss.lossy << i);
 	}
 	return v;
 }
@@ -70,6 +72,7 @@ static void follow_links(struct cn_knet *k, struct cn_knet_peer *p, struct view 
 	cn_ns lost_since = CN_NEVER;
 	uint32_t instead = CN_LINKS_MAX;
 
+	k->changed |= v.lossy != before.lossy;
 	if (v.answering == before.answering && v.up == before.up && v.chosen == before.chosen) {
 		return;
 	}
@@ -156,6 +159,7 @@ static void on_ping(struct cn_knet_peer *p, const struct cn_knet_packet *packet,
 		(void)cn_knet_window_admit(&p->window, packet->ping.seq, now); /* only moves it */
 	} else if (packet->ping.seq == 0) {
 		cn_knet_window_clear(&p->window);
+		cn_knet_linkstate_on_restart(&p->links);
 	}
 	cn_knet_linkstate_on_ping(&p->links, packet->link);
 }

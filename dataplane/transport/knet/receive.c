@@ -7,6 +7,7 @@
 
 #include "dataplane/transport/knet/decompress.h"
 #include "dataplane/transport/vital.h"
+#include "rings/base/assert.h"
 
 /** @return the set of the node's links on which it has this address */
 static uint32_t links_at(const struct cn_knet_peer *p, const struct cn_addr *from)
@@ -56,6 +57,7 @@ static struct cn_knet_peer *admit(
 	struct cn_link_counters *c;
 	struct cn_knet_peer *p;
 
+	cn_dassert(in->link < CN_LINKS_MAX);
 	if (!cn_keyring_open(k->keyring, &buf)) {
 		k->stats.rx_drop_auth++;
 		blame_key(k, in);
@@ -217,6 +219,7 @@ uint32_t cn_knet_rx(struct cn_knet *k, const struct cn_knet_in *in, uint32_t n,
 {
 	uint32_t n_frames = 0;
 
+	cn_dassert(n <= CN_KNET_RX_BATCH);
 	for (uint32_t i = 0; i < n; i++) {
 		struct cn_knet_packet packet;
 		struct cn_knet_peer *p = admit(k, &in[i], &packet);

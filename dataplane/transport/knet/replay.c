@@ -17,6 +17,24 @@ static void forget(struct cn_replay *r)
 	*r = (struct cn_replay){.state = CN_REPLAY_UNKNOWN};
 }
 
+/* A daemon may be silent for long before it ends, as while it dumps core. */
+static void lapse(struct cn_replay *r)
+{
+	uint64_t epoch = r->epoch;
+
+	forget(r);
+	r->lapsed_epoch = epoch;
+}
+
+/* Only a daemon's end releases this packet, so a late copy cannot tell anything false. */
+static bool ends_epoch(const struct cn_replay *r, const struct cn_knet_packet *packet)
+{
+	uint64_t epoch = r->state == CN_REPLAY_UNKNOWN ? r->lapsed_epoch : r->epoch;
+
+	return packet->has_trailer && packet->trailer.counter == CN_REPLAY_LAST && epoch != 0 &&
+	       packet->trailer.epoch == epoch;
+}
+
 /* All that the node sent before this pong may have been recorded, and counts as seen. */
 static void prove(struct cn_replay *r, const struct cn_knet_packet *pong, cn_ns now)
 {
@@ -144,7 +162,11 @@ enum cn_replay_verdict cn_replay_check(struct cn_replay *r, const struct cn_knet
 		return CN_REPLAY_STALE;
 	}
 	if (r->state != CN_REPLAY_UNKNOWN && now > r->heard_at + limit) {
+		lapse(r);
+	}
+	if (ends_epoch(r, packet)) {
 		forget(r);
+		return CN_REPLAY_ACCEPT;
 	}
 	if (!is_as_proven(r, packet)) {
 		return check_unproven(r, packet, limit, now);
@@ -153,10 +175,6 @@ enum cn_replay_verdict cn_replay_check(struct cn_replay *r, const struct cn_knet
 	if (packet->type == CN_KNET_PONG && !echoes(packet, r->nonce, limit, now) &&
 		!echoes(packet, r->previous, limit, now)) {
 		return CN_REPLAY_STALE;
-	}
-	if (packet->has_trailer && packet->trailer.counter == CN_REPLAY_LAST) {
-		forget(r);
-		return CN_REPLAY_ACCEPT;
 	}
 	v = packet->has_trailer && !CN_MUTANT(counter_unchecked) ? check_counter(r, packet, now)
 								 : CN_REPLAY_ACCEPT;

@@ -48,7 +48,8 @@ enum cn_replay_verdict {
 struct cn_replay {
 	enum cn_replay_state state;
 	uint64_t epoch;
-	uint64_t nonce;    /**< for pings; 0: used up, the caller draws another */
+	uint64_t lapsed_epoch; /**< whose proof a silence ended; its last packet still counts */
+	uint64_t nonce;        /**< for pings; 0: used up, the caller draws another */
 	uint64_t previous; /**< the nonce that proved the state; pings with it may be under way */
 	cn_ns heard_at;    /**< when a packet was last accepted */
 

@@ -44,6 +44,8 @@ static void fill_row(const struct cn_knet *k, const struct cn_knet_peer *p, uint
 		.link = (uint8_t)link,
 		.up = l->up,
 		.carries_data = l->pongs != 0 && (p->links.chosen >> link & 1) != 0,
+		.lossy = l->loss.lossy,
+		.loss_percent = (uint8_t)cn_knet_loss_percent(&l->loss, CN_KNET_LOSS_HISTORY),
 		.mtu = data_mtu(k, cn_knet_path_room(k, p, link)),
 		.ip_mtu = ip_mtu(k, p, link),
 		.up_count = l->up_count,

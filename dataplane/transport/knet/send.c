@@ -7,6 +7,7 @@
 #include "dataplane/transport/knet/state.h"
 
 #include "dataplane/transport/vital.h"
+#include "rings/base/assert.h"
 
 /** A batch that has a frame takes no further one beyond so many bytes. */
 #define BATCH_FULL 65000u
@@ -81,6 +82,7 @@ static void count_sent(struct cn_knet *k, struct cn_link_counters *c, const stru
 	uint32_t n = (uint32_t)(out->datagram - first) - out->n_failed;
 	uint64_t bytes = 0;
 
+	cn_dassert(out->n_failed <= out->datagram - first); /* the driver's part of the contract */
 	for (uint32_t i = 0; i < n; i++) {
 		bytes += first[i].iov_len;
 	}
@@ -111,6 +113,7 @@ void cn_knet_send_single(struct cn_knet *k, struct cn_knet_peer *p, uint32_t lin
 		return;
 	}
 	buf.len = cn_knet_wire_encode(packet, buf.data);
+	cn_assert((p->links.configured >> link & 1) != 0 && len <= CN_FRAME_MAX - buf.len);
 	if (body != NULL) {
 		memcpy(buf.data + buf.len, body, len);
 	} else {
@@ -190,6 +193,8 @@ static void add_packets(struct cn_knet *k, const struct cn_tx *tx, struct cut cu
 	packet = data_packet(k, k->seq, tx->to);
 	packet.data.n_fragments = (uint8_t)cut.n;
 	k->stats.tx_fragmented += cut.n > 1;
+	cn_dassert(cut.n <= CN_KNET_FRAGMENTS_MAX && b->len + cut.bytes <= CN_KNET_BATCH_BYTES);
+	cn_dassert(b->n_datagrams + cut.n <= CN_KNET_BATCH_DATAGRAMS);
 	for (uint32_t i = 0; i < cut.n; i++) {
 		struct cn_crypto_buf *buf = &b->packet[b->n_datagrams++];
 		uint32_t len = CN_MIN(cut.size, cn_frame_len(tx->frame) - i * cut.size);
@@ -260,6 +265,7 @@ static void add_outs(struct cn_knet *k, struct cn_knet_peer *p, uint32_t first, 
 			   last->datagram + last->n == &b->datagram[first]) {
 			last->n += n;
 		} else {
+			cn_dassert(b->n_outs < CN_KNET_BATCH_OUTS);
 			path->out = b->n_outs++;
 			b->out[path->out] = (struct cn_knet_out){.datagram = &b->datagram[first],
 				.n = n,
@@ -357,6 +363,7 @@ static uint32_t fill_batch(struct cn_knet *k, const struct cn_tx *tx, uint32_t n
 	uint32_t first = 0; /* datagram of the run of frames with the same receivers */
 	uint32_t i = 0;
 
+	cn_dassert(b->n_outs == 0 && n != 0);
 	b->len = 0;
 	b->n_datagrams = 0;
 	b->receivers = receivers_of(k, tx);

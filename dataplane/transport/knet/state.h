@@ -7,6 +7,7 @@
  *   receive.c   datagrams to frames
  *   ping.c      pings, probes and their timers
  *   report.c    what the control thread sees
+ *   check.c     the invariants
  */
 #ifndef CN_KNET_STATE_H
 #define CN_KNET_STATE_H

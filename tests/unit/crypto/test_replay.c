@@ -187,6 +187,27 @@ static void replay__last_packet__accepted_once_and_ends_the_epoch(void **state)
 	assert_int_equal(data(100), CN_REPLAY_UNPROVEN);
 }
 
+static void replay__last_packet_after_a_long_silence__accepted_once(void **state)
+{
+	(void)state;
+	now += 10 * LIMIT;
+	assert_int_equal(data(1), CN_REPLAY_UNPROVEN);
+	assert_unproven(make(CN_KNET_DATA, EPOCH >> 1, CN_REPLAY_LAST));
+	assert_int_equal(data(CN_REPLAY_LAST - START), CN_REPLAY_ACCEPT);
+	assert_int_equal(data(CN_REPLAY_LAST - START), CN_REPLAY_UNPROVEN);
+}
+
+static void replay__last_packet_after_the_next_proof__unproven(void **state)
+{
+	(void)state;
+	now += 10 * LIMIT;
+	assert_int_equal(data(1), CN_REPLAY_UNPROVEN);
+	assert_int_equal(judge(make(CN_KNET_PONG, EPOCH >> 1, 3)), CN_REPLAY_PROVEN);
+	assert_int_equal(data(CN_REPLAY_LAST - START), CN_REPLAY_UNPROVEN);
+	now += 10 * LIMIT;
+	assert_int_equal(data(CN_REPLAY_LAST - START), CN_REPLAY_UNPROVEN);
+}
+
 static void replay__sent_during_a_long_partition__unproven(void **state)
 {
 	(void)state;
@@ -294,6 +315,8 @@ int main(void)
 		TEST(replay__after_the_node_restarts__unproven),
 		TEST(replay__corosync_comes_and_goes__plain_packets_only_in_between),
 		TEST(replay__last_packet__accepted_once_and_ends_the_epoch),
+		TEST(replay__last_packet_after_a_long_silence__accepted_once),
+		TEST(replay__last_packet_after_the_next_proof__unproven),
 		TEST(replay__sent_during_a_long_partition__unproven),
 		TEST(replay__pong_that_was_held_back__proves_nothing),
 		TEST(replay__new_pong__only_for_a_ping_of_this_proof),

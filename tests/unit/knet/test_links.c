@@ -147,6 +147,67 @@ static void linkstate__the_node_stalls__no_change_of_links_until_the_timeout(voi
 	assert_true((s.up & 0x2) != 0);
 }
 
+/** Link 0 answers for `on` of every 40 ms, and the others always. */
+static void run_lossy(cn_ns span, cn_ns on)
+{
+	for (cn_ns end = now + span; now < end;) {
+		run(on, 0x7, true);
+		run(CN_MS(40) - on, 0x6, true);
+	}
+}
+
+static void linkstate__link_loses_pings_repeatedly__held_down_until_it_is_clean(void **state)
+{
+	(void)state;
+	run_lossy(CN_SEC(2), CN_MS(15));
+	for (uint32_t i = 0; i < 250; i++) {
+		run_lossy(CN_MS(40), CN_MS(15));
+		assert_true(s.link[0].loss.lossy && s.chosen == 0x2);
+	}
+	assert_in_range(cn_knet_loss_percent(&s.link[0].loss, CN_KNET_LOSS_HISTORY), 30, 80);
+	run(CN_SEC(5), 0x7, true);
+	assert_int_equal(s.chosen, 0x2);
+	run(CN_SEC(6), 0x7, true);
+	assert_true(!s.link[0].loss.lossy && s.chosen == 0x1);
+	assert_int_equal(cn_knet_loss_percent(&s.link[0].loss, CN_KNET_LOSS_HISTORY), 0);
+}
+
+static void linkstate__only_a_lossy_link_answers__it_carries_the_data(void **state)
+{
+	(void)state;
+	s.configured = 0x3;
+	run_lossy(CN_SEC(2), CN_MS(15));
+	assert_true(s.link[0].loss.lossy && s.chosen == 0x2);
+	run(CN_MS(13), 0x1, true);
+	assert_int_equal(s.chosen, 0x1);
+}
+
+static void loss__late_pongs_an_outage_or_restarts__not_lossy(void **state)
+{
+	struct cn_knet_loss l = {0};
+	cn_ns at = 1;
+
+	(void)state;
+	for (uint32_t round = 0; round < 10; round++, at += 8) {
+		for (uint32_t i = 0; i < 8; i++) {
+			cn_knet_loss_on_ping(&l);
+		}
+		/* A stalled node answers them all in the end; a new daemon only the last. */
+		if (round % 2 != 0) {
+			cn_knet_loss_on_restart(&l);
+		}
+		for (uint32_t i = round % 2 != 0 ? 7 : 0; i < 8; i++) {
+			cn_knet_loss_on_pong(&l, at + i, at + 7);
+		}
+	}
+	assert_true(l.penalty == 0 && l.lost == 0);
+	for (uint32_t i = 0; i < 1000; i++) {
+		cn_knet_loss_on_ping(&l);
+	}
+	cn_knet_loss_on_pong(&l, at, at);
+	assert_true(!l.lossy && l.lost == 0x2);
+}
+
 static void linkstate_on_pong__too_slow_or_from_the_future__does_not_count(void **state)
 {
 	(void)state;
@@ -218,6 +279,9 @@ int main(void)
 		CASE(linkstate__only_a_link_that_flapped_answers__it_carries_the_data),
 		CASE(linkstate_on_pong__first_on_a_link__the_silent_ones_are_pinged_again),
 		CASE(linkstate__the_node_stalls__no_change_of_links_until_the_timeout),
+		CASE(linkstate__link_loses_pings_repeatedly__held_down_until_it_is_clean),
+		CASE(linkstate__only_a_lossy_link_answers__it_carries_the_data),
+		CASE(loss__late_pongs_an_outage_or_restarts__not_lossy),
 		CASE(linkstate_on_pong__too_slow_or_from_the_future__does_not_count),
 		CASE(mtu__path_narrows_and_widens__found_without_a_timeout),
 		CASE(mtu__no_long_probe_or_none_at_all_is_answered__the_last_result_stays),

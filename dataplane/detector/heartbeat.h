@@ -46,9 +46,10 @@ enum cn_path_flag {
 
 /** One cell of the matrix: what the row's node says of the column's. */
 struct cn_path {
-	uint8_t flags;   /**< enum cn_path_flag */
-	uint16_t rtt_us; /**< 0: not measured; saturates */
-	uint16_t mtu;    /**< longest datagram payload that reaches it; 0: the path is not narrow */
+	uint8_t flags;    /**< enum cn_path_flag */
+	uint8_t loss_pct; /**< share of its recent heartbeats that did not reach the row's node */
+	uint16_t rtt_us;  /**< 0: not measured; saturates */
+	uint16_t mtu; /**< longest datagram payload that reaches it; 0: the path is not narrow */
 };
 
 enum cn_heartbeat_flag {

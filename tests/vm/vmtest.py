@@ -13,7 +13,7 @@ import sys
 
 import guest
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
+sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
 import checks  # noqa: E402
 from checks import EXIT_NOT_RUN as NOT_RUN, Failed, NotRun  # noqa: E402, F401 (for the scripts)
 

@@ -4,21 +4,27 @@
  */
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/stats/pages.h"
+#include "rings/base/bits.h"
+#include "rings/base/printable.h"
 
 #include <corosync/corotypes.h>
 #include <corosync/cpg.h>
-#include <ctype.h>
 #include <stdio.h>
 
 /** A group's name is any bytes: those that a terminal would not show are written as \xNN. */
 static void print_name(const struct cpg_name *name)
 {
-	for (uint32_t i = 0; i < name->length && i < CPG_MAX_NAME_LENGTH; i++) {
-		unsigned char c = (unsigned char)name->value[i];
-		if (isprint(c) != 0 && c != '\\') {
-			(void)putchar(c);
+	size_t len = CN_MIN(name->length, CPG_MAX_NAME_LENGTH);
+
+	for (size_t at = 0; at < len;) {
+		size_t n =
+			name->value[at] == '\\' ? 0 : cn_printable_len(name->value + at, len - at);
+
+		if (n == 0) {
+			(void)printf("\\x%02x", (unsigned char)name->value[at++]);
 		} else {
-			(void)printf("\\x%02x", c);
+			(void)fwrite(name->value + at, 1, n, stdout);
+			at += n;
 		}
 	}
 }

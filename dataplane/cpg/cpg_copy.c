@@ -8,6 +8,7 @@
 #include "ipc-shm/proto/request.h"
 #include "rings/base/assert.h"
 #include "rings/base/bits.h"
+#include "rings/base/printable.h"
 #include "rings/base/ratelimit.h"
 
 #include <stdio.h>
@@ -140,10 +141,8 @@ static struct cn_slow_reader slow_reader_of(const struct entry *e)
 	if (len != 0 && e->group.value[len - 1] == 0) {
 		len--; /* Pacemaker counts the terminator */
 	}
-	for (uint32_t i = 0; i < len; i++) {
-		uint8_t byte = e->group.value[i];
-		r.group[i] = (char)(byte >= ' ' && byte <= '~' ? byte : '?');
-	}
+	memcpy(r.group, e->group.value, len);
+	cn_printable_filter(r.group, len);
 	return r;
 }
 

@@ -15,7 +15,7 @@
 struct cn_slow_reader {
 	uint32_t node;
 	uint32_t pid;
-	char group[CN_SLOW_READER_NAME]; /**< printable ASCII; other bytes appear as '?' */
+	char group[CN_SLOW_READER_NAME]; /**< printable UTF-8; other bytes appear as '?' */
 };
 
 /** Member `backpressure` of the cpg engine's table. */

@@ -33,7 +33,7 @@ _coronet() {
 	local word option command=${COMP_WORDS[1]} options='' verbs=''
 
 	_coronet_context
-	if ((COMP_CWORD == 1)); then
+	if ((COMP_CWORD == 1)) || [[ $COMP_CWORD == 2 && $command == help && $word != -* ]]; then
 		if [[ $word == -* ]]; then
 			_coronet_words --help --version
 		else

@@ -78,7 +78,8 @@ static const struct command {
 	{"disable", cn_cmd_disable, "undo what enable did",
 		"usage: coronet disable [--root DIRECTORY]\n"},
 	{"version", version, "print the version", "usage: coronet version\n"},
-	{"help", help, "print this list", "usage: coronet help\n"},
+	{"help", help, "print this list, or how a command is used",
+		"usage: coronet help [COMMAND]\n"},
 };
 
 static void print_commands(FILE *out)
@@ -87,15 +88,47 @@ static void print_commands(FILE *out)
 	for (size_t i = 0; i < CN_ARRAY_LEN(commands); i++) {
 		(void)fprintf(out, "  %-10s %s\n", commands[i].name, commands[i].help);
 	}
-	(void)fputs("\ncoronet COMMAND --help shows how a command is used.\n", out);
+	(void)fputs(
+		"\ncoronet help COMMAND shows how a command is used. See also coronet(8).\n", out);
 }
 
+/** @return the command that a word names, also as an option; NULL after saying that none does */
+static const struct command *find_command(const char *word)
+{
+	static const char *const aliases[][2] = {{"-h", "help"}, {"-?", "help"}, {"--help", "help"},
+		{"-v", "version"}, {"-V", "version"}, {"--version", "version"}};
+
+	for (size_t i = 0; i < CN_ARRAY_LEN(aliases); i++) {
+		word = strcmp(word, aliases[i][0]) == 0 ? aliases[i][1] : word;
+	}
+	for (size_t i = 0; i < CN_ARRAY_LEN(commands); i++) {
+		if (strcmp(word, commands[i].name) == 0) {
+			return &commands[i];
+		}
+	}
+	(void)fprintf(stderr, "coronet: unknown %s \"%s\"\n", word[0] == '-' ? "option" : "command",
+		word);
+	print_commands(stderr);
+	return NULL;
+}
+
+static int print_help(const struct command *c)
+{
+	(void)printf("%s\ncoronet %s: %s. See coronet(8).\n", c->usage, c->name, c->help);
+	return CN_CMD_OK;
+}
+
+/** Words after the command, as in `coronet help conf check`, are covered by its usage. */
 static int help(int argc, char **argv)
 {
-	(void)argc;
-	(void)argv;
-	print_commands(stdout);
-	return CN_CMD_OK;
+	const struct command *c;
+
+	if (argc == 1) {
+		print_commands(stdout);
+		return CN_CMD_OK;
+	}
+	c = find_command(argv[1]);
+	return c != NULL ? print_help(c) : WRONG;
 }
 
 static int version(int argc, char **argv)
@@ -109,8 +142,8 @@ static int version(int argc, char **argv)
 /** True if the arguments of a sub-command ask how it is used. */
 static bool asks_for_usage(int argc, char **argv)
 {
-	for (int i = 1; i < argc; i++) {
-		if (strcmp(argv[i], "--help") == 0) {
+	for (int i = 1; i < argc && strcmp(argv[i], "--") != 0; i++) {
+		if (strcmp(argv[i], "--help") == 0 || strcmp(argv[i], "-h") == 0) {
 			return true;
 		}
 	}
@@ -132,8 +165,7 @@ static int run(const struct command *c, int argc, char **argv)
 	int status;
 
 	if (asks_for_usage(argc, argv)) {
-		(void)fputs(c->usage, stdout);
-		return flushed(CN_CMD_OK);
+		return flushed(print_help(c));
 	}
 	cn_json_init();
 	status = c->run(argc, argv);
@@ -147,19 +179,12 @@ static int run(const struct command *c, int argc, char **argv)
 
 int main(int argc, char **argv)
 {
-	const char *name = argc > 1 ? argv[1] : "";
+	const struct command *c;
 
-	if (strcmp(name, "--help") == 0 || strcmp(name, "--version") == 0) {
-		name += 2;
+	if (argc < 2) {
+		print_commands(stderr);
+		return WRONG;
 	}
-	for (size_t i = 0; i < CN_ARRAY_LEN(commands); i++) {
-		if (strcmp(name, commands[i].name) == 0) {
-			return run(&commands[i], argc - 1, argv + 1);
-		}
-	}
-	if (*name != '\0') {
-		(void)fprintf(stderr, "coronet: unknown command \"%s\"\n", name);
-	}
-	print_commands(stderr);
-	return WRONG;
+	c = find_command(argv[1]);
+	return c != NULL ? run(c, argc - 1, argv + 1) : WRONG;
 }

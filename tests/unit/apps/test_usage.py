@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Every command of `coronet` shows its usage: with --help on standard output, with a wrong argument
-on standard error. What cannot be written is a failure. None of this needs a daemon.
+"""Every command of `coronet` shows its usage: with --help, -h or `help` on standard output, with a
+wrong argument on standard error. What cannot be written is a failure. None of this needs a daemon.
 
 usage: test_usage.py CORONET
 """
@@ -29,12 +29,24 @@ def main(coronet):
         status, usage, err = run(coronet, name, "--help")
         if (status, err) != (0, "") or not usage.startswith(f"usage: coronet {name}"):
             wrong.append(f"{name} --help: {status}, {usage!r}, {err!r}")
-        if name in ("help", "version"):  # they take no notice of arguments
+        for words in ([name, "-h"], ["help", name], ["--help", name], ["-h", name]):
+            if run(coronet, *words) != (0, usage, ""):
+                wrong.append(f"{words}: {run(coronet, *words)}")
+        if name in ("help", "version"):
             continue
         status, out, err = run(coronet, name, "--no-such-option")
         # 1 from diagnose means that something is wrong with the cluster.
-        if (status, out) != (2 if name == "diagnose" else 1, "") or not err.endswith(usage):
+        if (status, out) != (2 if name == "diagnose" else 1, "") or not err.endswith(
+                usage.rsplit("\n\n", 1)[0] + "\n"):
             wrong.append(f"{name} --no-such-option: {status}, {out!r}, {err!r}")
+    for option, name in (("-h", "help"), ("--help", "help"), ("-v", "version"), ("-V", "version"),
+                         ("--version", "version")):
+        if run(coronet, option) != run(coronet, name):
+            wrong.append(f"{option}: {run(coronet, option)}")
+    for words in (["nonsense"], ["help", "nonsense"]):
+        status, out, err = run(coronet, *words)
+        if (status, out) != (1, "") or not err.startswith('coronet: unknown command "nonsense"'):
+            wrong.append(f"{words}: {status}, {out!r}, {err!r}")
     with open("/dev/full", "wb") as full:
         for words in (["version"], ["version", "--help"], ["conf", "doc"]):
             done = subprocess.run([*EMULATOR, coronet, *words], stdout=full, stderr=subprocess.PIPE,

@@ -2,5 +2,6 @@
 subdir('proto')
 subdir('server')
 subdir('client')
+subdir('store')
 subdir('replica')
 subdir('lib')

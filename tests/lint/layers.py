@@ -79,6 +79,7 @@ LAYERS = {
     "ipc-shm/server": ["ipc-shm/proto", "rings"],
     "ipc-shm/client": ["ipc-shm/proto", "rings"],
     "ipc-shm/replica": [],
+    "ipc-shm/store": ["rings/wake"],
     "ipc-shm/lib": ["ipc-shm/proto", "ipc-shm/client", "ipc-shm/lib", "ipc-shm/replica", "rings"],
     "apps": ["apps", "controlplane", "dataplane", "ipc-shm", "rings"],
     "apps/bench": ["rings/base"],  # runs against anybody's libcpg: nothing of ours but that API

@@ -50,3 +50,6 @@ test('sim_links', sim_links, suite: 'sim', timeout: 1200)
 sim_knet = executable('sim_knet', 'sim_knet.c', 'knet_world.c', 'mutants.c',
   dependencies: [dep_knet, dep_assert_abort])
 test('sim_knet', sim_knet, suite: 'sim', timeout: 600)
+
+simfs_lib = static_library('simfs', 'simfs.c', include_directories: root_inc)
+dep_simfs = declare_dependency(link_with: simfs_lib, dependencies: dep_store)

@@ -193,6 +193,7 @@ SUITES = {suite.name: suite for suite in (
           CLUSTER, meson_suite("integration")),
     Suite("tidy", "slow", "clang-tidy on new C files", ("lint",), run_tidy),
     Suite("mutants", "slow", "the simulator must find deliberate protocol faults"),
+    Suite("spin", "slow", "a model of durable replicas, whole and without each rule", ("spin",)),
     Suite("fuzz", "slow", "the corpora with blind mutations, and libFuzzer", ("clang",), run_fuzz),
     Suite("asan", "slow", "unit, model, fuzz, sim and IPC with AddressSanitizer and UBSan", (),
           run_asan, packages_full=(*CLUSTER, "vm")),

@@ -1,7 +1,8 @@
 # The protocol of libcoronet's replicas. It is sans-I/O, so the simulator links it too.
 replica_inc = [root_inc, include_directories('../include')]
 replica_lib = static_library('replica',
-  'replica.c', 'replica_primary.c', 'replica_transfer.c', 'replica_wire.c',
+  'replica.c', 'replica_primary.c', 'replica_restore.c',
+  'replica_transfer.c', 'replica_wire.c',
   include_directories: replica_inc,
   gnu_symbol_visibility: 'hidden',
   pic: true)

@@ -6,6 +6,7 @@
 #include "ipc-shm/replica/replica.h"
 
 #include "ipc-shm/replica/replica_parts.h"
+#include "rings/base/assert.h"
 #include "rings/base/bits.h"
 
 #include <string.h>
@@ -24,8 +25,8 @@ static uint64_t mix(uint64_t h, uint64_t value)
 	return h ^ h >> 29;
 }
 
-/** Two sides of a partition may use the same position, but not for the same member. */
-static uint64_t identity(struct coronet_position at, struct coronet_member who)
+/* Two sides of a partition may use the same position, but not for the same member. */
+uint64_t cn_replica_identity(struct coronet_position at, struct coronet_member who)
 {
 	return mix(mix(mix(1, at.ring), at.seq), (uint64_t)who.node << 32 | who.pid);
 }
@@ -37,15 +38,41 @@ void cn_replica_init(struct cn_replica *r, const struct coronet_replica_config *
 		.host = *host,
 		.timeout = CN_MS(config->timeout_ms),
 		.error = CS_OK,
+		.view.decide_at = CN_NEVER,
+		.applied = config->state_index,
+		.confirmed = config->state_index,
 		.own = {.replicas = config->replicas,
 			.voter = config->bootstrap || CN_MUTANT(restarted_replica_votes),
 			.complete = true,
-			.backlog = config->backlog}};
+			.backlog = config->backlog,
+			.held.index = config->state_index}};
 }
 
 void cn_replica_fini(struct cn_replica *r)
 {
 	cn_replica_transfer_stop(r);
+}
+
+void cn_replica_detach(struct cn_replica *r)
+{
+	if (r->member) {
+		cn_replica_step_down(r);
+	}
+	r->own.voter = r->own.voter && CN_MUTANT(detached_replica_votes);
+	memset(&r->view, 0, sizeof r->view);
+	r->view.decide_at = CN_NEVER;
+	r->n_peers = 0;
+	r->status_in_flight = false;
+	r->confirm_in_flight = false;
+	r->n_delivered = r->n_written;
+	r->in_flight = 0;
+	cn_replica_backlog_reset(r, false);
+}
+
+void cn_replica_attach(struct cn_replica *r, struct coronet_member self)
+{
+	cn_assert(r->view.n_members == 0 && !r->member);
+	r->host.self = self;
 }
 
 void cn_replica_fail(struct cn_replica *r, cs_error_t error)
@@ -119,6 +146,13 @@ void cn_replica_catch_up(struct cn_replica *r, uint64_t index)
 
 /* Writes. */
 
+/** A confirmed write has reached every member, but a witness does not hold the state before it. */
+static bool can_acknowledge(const struct cn_replica *r)
+{
+	return r->current &&
+	       (cn_replica_majority_is_current(r) || CN_MUTANT(witness_counts_as_copy));
+}
+
 void cn_replica_finish_writes(struct cn_replica *r, uint64_t number, cs_error_t result)
 {
 	while (r->n_done < number && r->error == CS_OK) {
@@ -140,7 +174,7 @@ cs_error_t cn_replica_write(
 	if (len > CORONET_WRITE_MAX) {
 		return CS_ERR_TOO_BIG;
 	}
-	if (!r->current || !r->view.confirms ||
+	if (!can_acknowledge(r) || !r->view.confirms ||
 		r->in_flight + cn_replica_cost(len) > r->host.window ||
 		cn_replica_transfer_holds(r, cn_replica_cost(len)) ||
 		!r->host.send(r->host.env, &out)) {
@@ -165,7 +199,7 @@ static void on_write(struct cn_replica *r, const struct coronet_event *e)
 	/* The digest is a sum, so that an outsider can add its part to a base that it learns later.
 	 * The order need not enter it: all members deliver common messages in the same order. */
 	r->head.version.index++;
-	r->head.version.digest += identity(e->position, e->sender);
+	r->head.version.digest += cn_replica_identity(e->position, e->sender);
 	r->head.bytes += cn_replica_cost(e->len);
 	if (r->current) {
 		w.index = ++r->applied;
@@ -207,9 +241,9 @@ void cn_replica_event(struct cn_replica *r, const struct coronet_event *e, bool 
 	if (r->error != CS_OK) {
 		return;
 	}
-	if (r->view.n_members == 0) {
+	if (r->own.held.digest == 0) {
 		/* Initial states may differ, so each gets a digest of its own. */
-		r->own.held.digest = identity(e->position, r->host.self);
+		r->own.held.digest = cn_replica_identity(e->position, r->host.self);
 		r->own.seen = r->own.held;
 	}
 	r->now = now;
@@ -220,7 +254,8 @@ void cn_replica_event(struct cn_replica *r, const struct coronet_event *e, bool 
 	} else if (e->type == CORONET_VIEW) {
 		cn_replica_primary_view(r, e);
 	}
-	if (r->current && (e->confirmed || CN_MUTANT(unconfirmed_write_done))) {
+	if ((e->confirmed || CN_MUTANT(unconfirmed_write_done)) && can_acknowledge(r)) {
+		r->confirmed = r->applied;
 		cn_replica_finish_writes(r, r->n_delivered, CS_OK);
 	}
 }
@@ -236,7 +271,7 @@ cn_ns cn_replica_tick(struct cn_replica *r, cn_ns now)
 	r->now = now;
 	/* Writes that were delivered while the ring broke wait for a later confirmed message. */
 	if (r->n_done < r->n_written && r->n_delivered == r->n_written && r->view.confirms &&
-		!r->confirm_in_flight) {
+		can_acknowledge(r) && !r->confirm_in_flight) {
 		r->confirm_in_flight =
 			cn_replica_send(r, &(struct cn_replica_msg){.kind = CN_REPLICA_CONFIRM});
 	}
@@ -255,11 +290,18 @@ void cn_replica_describe(const struct cn_replica *r, struct coronet_replica_stat
 		.refused = r->n_refused,
 		.rollbacks = r->n_rollbacks};
 	if (!r->member || r->error != CS_OK) {
+		ret->reason = cn_replica_wait_reason(r);
 		return;
 	}
-	ret->state = r->view.confirms ? CORONET_REPLICA_READY : CORONET_REPLICA_NO_QUORUM;
 	if (!r->current) {
 		ret->state = CORONET_REPLICA_LOADING;
+		ret->reason = CORONET_REASON_CATCHING_UP;
+	} else if (!r->view.confirms || !can_acknowledge(r)) {
+		ret->state = CORONET_REPLICA_NO_QUORUM;
+		ret->reason =
+			r->view.confirms ? CORONET_REASON_FEW_COPIES : CORONET_REASON_NO_QUORUM;
+	} else {
+		ret->state = CORONET_REPLICA_READY;
 	}
 	for (uint32_t i = 0; i < r->n_peers; i++) {
 		ret->replicas += r->peers[i].member;

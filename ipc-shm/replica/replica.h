@@ -6,6 +6,7 @@
  *   replica.c           the stream of writes: applying, confirming, the backlog
  *   replica_primary.c   who belongs to the primary component, and which history it continues
  *   replica_transfer.c  snapshots, from a donor to a receiver
+ *   replica_restore.c   when a receiver gives its old state up for a snapshot
  */
 #ifndef CN_REPLICA_H
 #define CN_REPLICA_H
@@ -40,6 +41,11 @@ struct cn_replica_host {
 	bool (*send)(void *env, const struct cn_replica_out *out);
 	/** The first len bytes of the backlog were in use, and are not needed any more. */
 	void (*release)(void *env, size_t len);
+	/**
+	 * Resizes the buffer for a whole snapshot, as realloc() does; len 0 frees it. Returns
+	 * the buffer, or NULL if memory is short, in which case the old one stays.
+	 */
+	uint8_t *(*resize_staging)(void *env, uint8_t *buf, size_t len);
 };
 
 /** A replica of this view, possibly this one. */
@@ -91,6 +97,8 @@ struct cn_replica {
 		bool announce_due;
 		bool hurried;    /**< a DECIDE was delivered */
 		cn_ns decide_at; /**< when this replica sends one */
+		bool surplus;    /**< the primary component is full without this replica */
+		cn_ns refuse_at; /**< when being surplus becomes a final error */
 	} view;
 	uint32_t n_peers;
 	struct cn_replica_peer peers[CN_REPLICA_PEERS_MAX]; /**< ascending */
@@ -100,6 +108,8 @@ struct cn_replica {
 	bool status_in_flight;
 	struct cn_replica_status own; /**< does not change outside the primary component */
 	uint64_t applied;             /**< index of the state's last write */
+	uint64_t confirmed; /**< index up to which the state's writes may have been acknowledged */
+	uint32_t lineage;   /**< of the history; see struct cn_replica_status */
 	/** The history now. Until the view is settled, outsiders count from `base` as zero. */
 	struct cn_replica_point head;
 	struct cn_replica_point base; /**< at the view's first STATUS, or at its election */
@@ -120,6 +130,9 @@ struct cn_replica {
 		uint64_t n_loaded, n_acked; /**< chunks */
 		uint64_t bytes;             /**< in those loaded */
 		bool loaded_due;
+		bool staging;    /**< chunks are buffered, and the old state is still whole */
+		uint8_t *staged; /**< [staged_cap] */
+		size_t staged_len, staged_cap;
 	} rx;
 	struct {
 		bool active;
@@ -146,6 +159,17 @@ void cn_replica_init(struct cn_replica *r, const struct coronet_replica_config *
 
 /** Releases a snapshot that is open. @role owner */
 void cn_replica_fini(struct cn_replica *r);
+
+/**
+ * The daemon is gone, and with it the events that r has not read. Open writes fail. r keeps its
+ * state and its place in the history, but no longer vouches for what it has received.
+ *
+ * @role owner
+ */
+void cn_replica_detach(struct cn_replica *r);
+
+/** Makes a detached r the new member `self`, whose first view comes next. @role owner */
+void cn_replica_attach(struct cn_replica *r, struct coronet_member self);
 
 /** Makes r inert, with this as its error. It may be called from a callback. @role owner */
 void cn_replica_fail(struct cn_replica *r, cs_error_t error);

@@ -44,6 +44,16 @@ static bool is_majority(const struct cn_replica *r, uint32_t n)
 	return n > r->config.replicas / 2;
 }
 
+bool cn_replica_majority_is_current(const struct cn_replica *r)
+{
+	uint32_t n = 0;
+
+	for (uint32_t i = 0; i < r->n_peers; i++) {
+		n += r->peers[i].member && r->peers[i].current;
+	}
+	return is_majority(r, n);
+}
+
 /* Views. */
 
 static bool has_left(const struct coronet_view *v, struct coronet_member id)
@@ -72,11 +82,12 @@ static bool keep_members(struct cn_replica *r, const struct coronet_view *v)
 	return has_state && (is_majority(r, n) || CN_MUTANT(minority_stays_primary));
 }
 
-static void step_down(struct cn_replica *r)
+void cn_replica_step_down(struct cn_replica *r)
 {
 	r->own.seen = r->head.version;
 	if (r->current) {
 		r->own.held = r->head.version;
+		r->own.lineage = r->lineage;
 	}
 	r->member = false;
 	r->current = false;
@@ -87,6 +98,7 @@ static void step_down(struct cn_replica *r)
 void cn_replica_primary_view(struct cn_replica *r, const struct coronet_event *e)
 {
 	const struct coronet_view *v = e->view;
+	bool new_ring = e->position.ring != r->view.ring;
 
 	r->view.n_members = v->n_members;
 	r->view.ring = e->position.ring;
@@ -95,9 +107,13 @@ void cn_replica_primary_view(struct cn_replica *r, const struct coronet_event *e
 		r->view.phase = CN_REPLICA_QUIET;
 		r->view.announce_due = false;
 		r->view.hurried = false;
-		r->view.decide_at = CN_NEVER;
+		r->view.surplus = false;
+		/* Members that come and go must not postpone an election for ever. */
+		if (new_ring) {
+			r->view.decide_at = CN_NEVER;
+		}
 		if (r->member && !keep_members(r, v)) {
-			step_down(r);
+			cn_replica_step_down(r);
 		}
 		if (!r->member) {
 			r->n_peers = 0;
@@ -109,10 +125,22 @@ void cn_replica_primary_view(struct cn_replica *r, const struct coronet_event *e
 	if (v->safe) {
 		r->head.version.ring = r->view.ring;
 	}
-	cn_replica_transfer_view(r);
+	cn_replica_transfer_view(r, new_ring);
 }
 
 /* Admission. */
+
+/** Counts a rollback if the history may lack acknowledged writes of the state that it replaces. */
+static void check_replacement(struct cn_replica *r)
+{
+	bool other_lineage = r->own.lineage != 0 && r->lineage != 0 && r->own.lineage != r->lineage;
+
+	if (r->own.complete && r->confirmed != 0 &&
+		(other_lineage || r->base.version.index < r->confirmed)) {
+		r->n_rollbacks++;
+		r->confirmed = 0;
+	}
+}
 
 static void admit(struct cn_replica *r, struct cn_replica_peer *p)
 {
@@ -129,7 +157,26 @@ static void admit(struct cn_replica *r, struct cn_replica_peer *p)
 	if (p->current) {
 		cn_replica_catch_up(r, r->base.version.index);
 	} else {
+		check_replacement(r);
 		cn_replica_backlog_reset(r, false);
+	}
+}
+
+/**
+ * A member may be dead with its leave still queued behind a slow reader, so a surplus replica
+ * waits. It gives up after the timeout, unless a member of its own node may be its predecessor.
+ */
+static void wait_as_surplus(struct cn_replica *r)
+{
+	if (r->view.surplus) {
+		return;
+	}
+	r->view.surplus = true;
+	r->view.refuse_at = r->now + r->timeout;
+	for (uint32_t i = 0; i < r->n_peers; i++) {
+		if (r->peers[i].member && r->peers[i].id.node == r->host.self.node) {
+			r->view.refuse_at = CN_NEVER;
+		}
 	}
 }
 
@@ -154,7 +201,7 @@ static void settle(struct cn_replica *r)
 			n_members++;
 			admit(r, p);
 		} else if (cn_replica_is_self(r, p->id)) {
-			cn_replica_fail(r, CS_ERR_NO_SPACE);
+			wait_as_surplus(r);
 		}
 	}
 }
@@ -199,10 +246,10 @@ static bool is_latest(const struct cn_replica *r, const struct cn_replica_versio
 	return true;
 }
 
-/** @return the state of the lowest replica among the latest that exist, or NULL */
-static const struct cn_replica_version *best_state(const struct cn_replica *r, bool latest_only)
+/** @return the status of the lowest replica among those with the latest state, or NULL */
+static const struct cn_replica_status *best_state(const struct cn_replica *r, bool latest_only)
 {
-	const struct cn_replica_version *best = NULL;
+	const struct cn_replica_status *best = NULL;
 
 	for (uint32_t i = 0; i < r->n_peers; i++) {
 		const struct cn_replica_status *s = &r->peers[i].status;
@@ -211,13 +258,37 @@ static const struct cn_replica_version *best_state(const struct cn_replica *r, b
 			continue;
 		}
 		if (is_latest(r, &s->held)) {
-			return &s->held;
+			return s;
 		}
-		if (!latest_only && (best == NULL || is_later(&s->held, best))) {
-			best = &s->held;
+		if (!latest_only && (best == NULL || is_later(&s->held, &best->held))) {
+			best = s;
 		}
 	}
 	return best;
+}
+
+/**
+ * An election that needs the votes of `bootstrap` may overlook an absent replica's writes, so it
+ * begins a new lineage. With all present, an unknown lineage is replaced at no risk.
+ */
+static void choose_lineage(struct cn_replica *r, uint32_t of_winner, bool all)
+{
+	uint32_t n_former_members = 0;
+
+	for (uint32_t i = 0; i < r->n_peers; i++) {
+		const struct cn_replica_status *s = &r->peers[i].status;
+
+		n_former_members += takes_part(r, &r->peers[i]) && s->voter && s->seen.ring != 0;
+	}
+	r->lineage = of_winner;
+	if (all ? of_winner == 0 : !is_majority(r, n_former_members)) {
+		r->lineage = (uint32_t)(cn_replica_identity(r->view.first_status, r->peers[0].id) >>
+					33) |
+			     1u;
+		if (of_winner == 0 || r->own.lineage == of_winner) {
+			r->own.lineage = r->lineage;
+		}
+	}
 }
 
 /**
@@ -226,7 +297,7 @@ static const struct cn_replica_version *best_state(const struct cn_replica *r, b
  */
 static void try_election(struct cn_replica *r)
 {
-	const struct cn_replica_version *winner;
+	const struct cn_replica_status *winner;
 	uint32_t n_reported = 0;
 	uint32_t n_voters = 0;
 	bool all;
@@ -245,12 +316,40 @@ static void try_election(struct cn_replica *r)
 	if (winner == NULL) {
 		return;
 	}
-	r->n_rollbacks += !is_latest(r, winner);
-	r->base = (struct cn_replica_point){.version = *winner};
+	if (!is_latest(r, &winner->held)) {
+		r->n_rollbacks++;
+		r->confirmed = 0;
+	}
+	choose_lineage(r, winner->lineage, all);
+	r->base = (struct cn_replica_point){.version = winner->held};
 	r->base.version.ring = r->view.ring;
 	r->head = r->base;
 	cn_replica_backlog_reset(r, r->own.complete);
 	settle(r);
+}
+
+enum coronet_replica_reason cn_replica_wait_reason(const struct cn_replica *r)
+{
+	uint32_t n_reported = 0;
+	bool any_history = false;
+
+	for (uint32_t i = 0; i < r->n_peers; i++) {
+		n_reported += takes_part(r, &r->peers[i]);
+		any_history |= takes_part(r, &r->peers[i]) && r->peers[i].status.seen.ring != 0;
+	}
+	if (r->error == CS_ERR_INVALID_PARAM || r->error == CS_ERR_NO_SPACE) {
+		return CORONET_REASON_SETTINGS;
+	}
+	if (r->view.surplus) {
+		return CORONET_REASON_GROUP_FULL;
+	}
+	if (r->view.n_members == 0 || (n_reported < r->view.n_members && !r->view.hurried)) {
+		return CORONET_REASON_ELECTION;
+	}
+	if (!any_history) {
+		return CORONET_REASON_NEW_GROUP;
+	}
+	return is_majority(r, n_reported) ? CORONET_REASON_FORGOTTEN : CORONET_REASON_NO_MAJORITY;
 }
 
 /* Messages. */
@@ -267,7 +366,7 @@ static bool on_status(
 	p->status = *s;
 	if (e->own) {
 		r->status_in_flight = false;
-		r->view.decide_at = r->now + r->timeout / GRACE_DIVISOR;
+		r->view.decide_at = CN_MIN(r->view.decide_at, r->now + r->timeout / GRACE_DIVISOR);
 	}
 	if (r->view.phase == CN_REPLICA_QUIET) {
 		r->view.phase = CN_REPLICA_COLLECTING;
@@ -313,6 +412,7 @@ static void adopt(struct cn_replica *r, const struct cn_replica_announce *a)
 		p->current = p->current || a->members[i].current;
 	}
 	r->base = (struct cn_replica_point){.version = a->version, .bytes = a->bytes};
+	r->lineage = a->lineage;
 	r->head.version.index += a->version.index;
 	r->head.version.digest += a->version.digest;
 	r->head.bytes += a->bytes;
@@ -382,7 +482,8 @@ static bool send_announce(struct cn_replica *r)
 		.announce = {.at = r->view.first_status,
 			.version = r->base.version,
 			.bytes = r->base.bytes,
-			.replicas = r->config.replicas}};
+			.replicas = r->config.replicas,
+			.lineage = r->lineage}};
 	struct cn_replica_announce *a = &m.announce;
 
 	for (uint32_t i = 0; i < r->n_peers; i++) {
@@ -402,11 +503,20 @@ cn_ns cn_replica_primary_tick(struct cn_replica *r)
 		r->view.announce_due = r->view.announce_due && !send_announce(r);
 		return CN_NEVER;
 	}
+	if (r->view.surplus) {
+		if (r->now >= r->view.refuse_at) {
+			cn_replica_fail(r, CS_ERR_NO_SPACE);
+		}
+		return r->view.refuse_at;
+	}
 	/* With at most one STATUS under way, it is still true in whichever view it is delivered. */
 	self = cn_replica_peer(r, r->host.self);
 	if ((self == NULL || !self->reported) && !r->status_in_flight) {
 		r->status_in_flight = cn_replica_send(
 			r, &(struct cn_replica_msg){.kind = CN_REPLICA_STATUS, .status = r->own});
+	}
+	if (self == NULL || !self->reported) {
+		return CN_NEVER;
 	}
 	if (r->now < r->view.decide_at) {
 		return r->view.decide_at;

@@ -159,14 +159,8 @@ void cn_replica_transfer_retry(struct cn_replica *r, cn_ns delay)
 		r->rx.state = CN_REPLICA_IDLE;
 		r->rx.deadline = r->now + delay;
 		cn_replica_backlog_reset(r, false);
+		cn_replica_restore_discard(r);
 	}
-}
-
-static void drop_state(struct cn_replica *r)
-{
-	r->own.complete = false;
-	r->applied = 0;
-	r->config.restore_begin(r->config.context);
 }
 
 static void begin_receiving(struct cn_replica *r)
@@ -177,9 +171,10 @@ static void begin_receiving(struct cn_replica *r)
 	r->rx.n_loaded = 0;
 	r->rx.n_acked = 0;
 	r->rx.bytes = 0;
+	cn_replica_restore_discard(r);
 	cn_replica_backlog_reset(r, true);
 	if (CN_MUTANT(state_dropped_early)) {
-		drop_state(r);
+		cn_replica_restore_begin(r);
 	}
 }
 
@@ -189,15 +184,15 @@ static bool load_chunk(struct cn_replica *r, const struct cn_replica_transfer *t
 		return false;
 	}
 	if (r->rx.n_loaded++ == 0) {
-		drop_state(r);
+		cn_replica_restore_begin(r);
 	}
-	if (r->error != CS_OK) {
-		return true; /* the callback has left the group, and the chunk is gone with it */
+	r->rx.bytes += t->len;
+	r->rx.deadline = r->now + r->timeout;
+	if (!cn_replica_restore_chunk(r, t->data, t->len)) {
+		return false;
 	}
-	if (t->len != 0) {
-		r->rx.bytes += t->len;
-		r->rx.deadline = r->now + r->timeout;
-		return r->config.restore_chunk(r->config.context, t->data, t->len);
+	if (t->len != 0 || r->error != CS_OK) {
+		return true;
 	}
 	r->own.complete = true;
 	r->rx.state = CN_REPLICA_IDLE;
@@ -367,18 +362,21 @@ bool cn_replica_transfer_message(
 	return m->kind == CN_REPLICA_ACK ? on_ack(r, e, &m->transfer) : on_chunk_or_cancel(r, e, m);
 }
 
-void cn_replica_transfer_view(struct cn_replica *r)
+void cn_replica_transfer_view(struct cn_replica *r, bool new_ring)
 {
 	if (r->tx.active && find_member(r, r->tx.receiver) == NULL) {
 		end_snapshot(r);
 	}
-	if (r->rx.state == CN_REPLICA_RECEIVING) {
+	/* Nothing was delivered while the ring formed. A mere join or leave stops nothing. */
+	if (new_ring && r->rx.state == CN_REPLICA_RECEIVING) {
 		r->rx.deadline = r->now + r->timeout;
 	}
 	for (uint32_t i = 0; i < r->n_peers; i++) {
 		struct cn_replica_peer *p = &r->peers[i];
 
-		p->expires = r->now + r->timeout;
+		if (new_ring) {
+			p->expires = r->now + r->timeout;
+		}
 		if (p->loading && find_member(r, p->donor) == NULL &&
 			!CN_MUTANT(donor_never_replaced)) {
 			p->loading = false;

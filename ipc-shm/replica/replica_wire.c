@@ -21,11 +21,27 @@ static void get_version(struct cn_rd *r, struct cn_replica_version *ret)
 	ret->digest = cn_rd_u64(r);
 }
 
+static void put_flag(struct cn_wr *w, bool flag, uint32_t lineage)
+{
+	cn_wr_u32(w, flag ? lineage << 1 | 1u : 0);
+}
+
+/** Leaves *lineage as it is unless the flag is set. */
+static bool get_flag(struct cn_rd *r, uint32_t *lineage)
+{
+	uint32_t word = cn_rd_u32(r);
+
+	if (word != 0) {
+		*lineage = word >> 1;
+	}
+	return word != 0;
+}
+
 static void put_status(struct cn_wr *w, const struct cn_replica_status *s)
 {
 	cn_wr_u32(w, s->replicas);
 	cn_wr_u32(w, s->voter);
-	cn_wr_u32(w, s->complete);
+	put_flag(w, s->complete, s->lineage);
 	cn_wr_u64(w, s->backlog);
 	put_version(w, &s->seen);
 	put_version(w, &s->held);
@@ -35,7 +51,8 @@ static bool get_status(struct cn_rd *r, struct cn_replica_status *ret)
 {
 	ret->replicas = cn_rd_u32(r);
 	ret->voter = cn_rd_u32(r) != 0;
-	ret->complete = cn_rd_u32(r) != 0;
+	ret->lineage = 0;
+	ret->complete = get_flag(r, &ret->lineage);
 	ret->backlog = cn_rd_u64(r);
 	get_version(r, &ret->seen);
 	get_version(r, &ret->held);
@@ -53,7 +70,7 @@ static void put_announce(struct cn_wr *w, const struct cn_replica_announce *a)
 	for (uint32_t i = 0; i < a->n_members; i++) {
 		cn_wr_u32(w, a->members[i].id.node);
 		cn_wr_u32(w, a->members[i].id.pid);
-		cn_wr_u32(w, a->members[i].current);
+		put_flag(w, a->members[i].current, a->lineage);
 	}
 }
 
@@ -64,6 +81,7 @@ static bool get_announce(struct cn_rd *r, struct cn_replica_announce *ret)
 	get_version(r, &ret->version);
 	ret->bytes = cn_rd_u64(r);
 	ret->replicas = cn_rd_u32(r);
+	ret->lineage = 0;
 	ret->n_members = cn_rd_u32(r);
 	if (ret->replicas > CORONET_REPLICAS_MAX || ret->n_members > ret->replicas ||
 		ret->n_members <= ret->replicas / 2) {
@@ -72,7 +90,7 @@ static bool get_announce(struct cn_rd *r, struct cn_replica_announce *ret)
 	for (uint32_t i = 0; i < ret->n_members; i++) {
 		ret->members[i].id.node = cn_rd_u32(r);
 		ret->members[i].id.pid = cn_rd_u32(r);
-		ret->members[i].current = cn_rd_u32(r) != 0;
+		ret->members[i].current = get_flag(r, &ret->lineage);
 		if (i != 0 && cn_replica_member_compare(
 				      ret->members[i - 1].id, ret->members[i].id) >= 0) {
 			return false;

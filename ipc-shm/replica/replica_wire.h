@@ -3,6 +3,9 @@
  * The control messages of replicas. Each begins with 8 bytes: a magic number that shows the
  * sender's byte order (16 bits), the kind (16 bits), and 32 bits of zero. The fields follow as
  * listed, a flag as 32 bits. Writes are plain messages of the group, and have no header.
+ *
+ * A lineage travels in the upper 31 bits of a flag that is set (`complete`, `current`), because
+ * release 0.2.0 refuses longer messages and reads any value but 0 as true.
  */
 #ifndef CN_REPLICA_WIRE_H
 #define CN_REPLICA_WIRE_H
@@ -40,6 +43,11 @@ struct cn_replica_status {
 	uint64_t backlog;               /**< capacity [bytes] */
 	struct cn_replica_version seen; /**< the latest that it knows to exist */
 	struct cn_replica_version held; /**< of its state */
+	/**
+	 * Of its state: 31 bits that change at each election that might have missed acknowledged
+	 * writes, so that a replica that returns can tell. 0: unknown.
+	 */
+	uint32_t lineage;
 };
 
 /** The history at the view's first STATUS, and the members. */
@@ -48,6 +56,7 @@ struct cn_replica_announce {
 	struct cn_replica_version version;
 	uint64_t bytes; /**< of all writes, as a backlog counts them */
 	uint32_t replicas;
+	uint32_t lineage;
 	uint32_t n_members;
 	struct {
 		struct coronet_member id; /**< ascending */

@@ -47,6 +47,9 @@
 	X(unconfirmed_write_done, "a replica acknowledges a write that is not confirmed") \
 	X(minority_stays_primary, "replicas go on without a majority of them") \
 	X(restarted_replica_votes, "a replica that has lost its memory counts in an election") \
+	X(detached_replica_votes, "a replica whose daemon has died counts in an election") \
+	X(witness_counts_as_copy, "a write is acknowledged while only a minority has the state") \
+	X(second_copy_dropped, "the second copy of a state goes before the snapshot is whole") \
 	X(earlier_history_wins, "an election prefers the history of an earlier ring") \
 	X(witness_ignored, "an election ignores what a replica without the state has seen") \
 	X(backlog_skips_first, "the first write after a snapshot is not applied") \

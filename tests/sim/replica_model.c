@@ -29,11 +29,14 @@ static bool fails(struct cn_model *m)
 	       cn_rng_chance(&m->rng, FAILURE_PPM);
 }
 
-/** After a crash, only what a running replica holds must survive. */
+/** Once a majority has crashed, only what a running replica holds must survive. */
 static void forgive_loss(struct cn_model *m)
 {
 	uint32_t held = 0;
 
+	if (m->n_crashes <= (m->n_apps - 1) / 2) {
+		return;
+	}
 	for (uint32_t i = 0; i < m->n_apps; i++) {
 		if (m->apps[i].pid != 0 && m->apps[i].complete) {
 			held = CN_MAX(held, common_prefix(&m->apps[i].state, &m->acked));
@@ -128,11 +131,20 @@ static void snapshot_end(void *context)
 	a->has_snapshot = false;
 }
 
+static bool donor_runs(const struct cn_model *m, uint32_t pid)
+{
+	for (uint32_t i = 0; i < m->n_apps; i++) {
+		if (m->apps[i].pid == pid) {
+			return true;
+		}
+	}
+	return false;
+}
+
 static void restore_begin(void *context)
 {
 	struct cn_model_app *a = context;
 	struct cn_model *m = a->model;
-	bool donor_runs = false;
 
 	cn_assert(!a->has_snapshot);
 	if (a->event == NULL || a->event->own) {
@@ -144,12 +156,11 @@ static void restore_begin(void *context)
 	for (uint32_t i = 0; i < m->n_apps; i++) {
 		const struct cn_model_app *other = &m->apps[i];
 
-		donor_runs = donor_runs || other->pid == a->event->sender.pid;
 		m->marks[CN_MODEL_SEVERAL] += other != a && other->pid != 0 && !other->complete;
 	}
 	a->complete = false;
 	a->state.n = 0;
-	if (!donor_runs) {
+	if (!donor_runs(m, a->event->sender.pid)) {
 		forgive_loss(m);
 	}
 }
@@ -192,7 +203,26 @@ void cn_model_start(struct cn_model_app *a, uint32_t pid, struct coronet_replica
 void cn_model_crash(struct cn_model_app *a)
 {
 	a->pid = 0;
+	a->model->n_crashes++;
 	forgive_loss(a->model);
+}
+
+void cn_model_detach(struct cn_model_app *a)
+{
+	a->model->marks[CN_MODEL_DETACHED]++;
+	a->model->n_crashes++;
+	forgive_loss(a->model);
+}
+
+void cn_model_all_ready(struct cn_model *m)
+{
+	for (uint32_t i = 0; i < m->n_apps; i++) {
+		if (m->apps[i].state.n < m->acked.n ||
+			common_prefix(&m->apps[i].state, &m->acked) != m->acked.n) {
+			return;
+		}
+	}
+	m->n_crashes = 0;
 }
 
 void cn_model_check_end(struct cn_model *m)

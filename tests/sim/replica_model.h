@@ -4,7 +4,8 @@
  * writes that it has applied, so any loss, repetition or reordering shows.
  *
  *   R1  a replica applies each write once, and all that see it confirmed have the same state there
- *   R2  an acknowledged write stays in the history while a running replica holds it
+ *   R2  an acknowledged write survives the crash of any minority, and stays in the history while a
+ *       running replica holds it
  *   R3  once faults have ended, all replicas are ready and equal, and each write has an outcome
  *   R4  a donor keeps to its window; without faults no backlog overflows
  *   R5  a replica drops its state only when a donor's snapshot arrives
@@ -34,6 +35,8 @@
 	X(VIEW_IN_TRANSFER, "joins and merges during a transfer")       \
 	X(HELD, "writes refused for a full backlog")                    \
 	X(ALL_HOLDERS_DIED, "crashes of the last replica with a write") \
+	X(DETACHED, "replicas that outlived their daemon")              \
+	X(STAGED, "snapshots that were staged")                         \
 	X(CONVERGED, "runs that ended with all replicas equal")
 
 #define CN_MODEL_MARK(name, text) CN_MODEL_##name,
@@ -66,6 +69,7 @@ struct cn_model {
 	struct cn_model_app apps[CN_MODEL_REPLICAS_MAX];
 	struct cn_model_state acked;                    /**< what must survive */
 	uint64_t confirmed_as[CN_MODEL_WRITES_MAX + 1]; /**< by id: hash of the state after it */
+	uint32_t n_crashes; /**< of processes and daemons, since all replicas were last current */
 	uint64_t marks[CN_MODEL_N_MARKS];
 };
 
@@ -74,6 +78,12 @@ void cn_model_start(struct cn_model_app *a, uint32_t pid, struct coronet_replica
 
 /** The process is gone, and its state with it. */
 void cn_model_crash(struct cn_model_app *a);
+
+/** The process has lost its daemon, and the events that it had not read. */
+void cn_model_detach(struct cn_model_app *a);
+
+/** Every replica is ready: forgets the crashes so far if each holds what must survive. */
+void cn_model_all_ready(struct cn_model *m);
 
 /** Checks R2 and R3 at the end of a run in which all replicas are ready. */
 void cn_model_check_end(struct cn_model *m);

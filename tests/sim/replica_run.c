@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Puts a replica on each of some nodes of an ordinary simulated cluster, with its faults. On top of
- * those, the replicas' processes start late, lag, pause and are killed. This file stands in for
- * libcoronet's group calls: it turns a cpg client's events into struct coronet_event, and a ring
- * has quorum if it has more than half of the nodes.
+ * those, the replicas' processes start late, lag, pause, are killed or outlive their daemon. This
+ * file stands in for libcoronet's group calls: it turns a cpg client's events into struct
+ * coronet_event, and a ring has quorum if it has more than half of the nodes.
  */
 #include "tests/sim/replica_run.h"
 
@@ -49,6 +49,9 @@ struct slot {
 	uint32_t n_starts;
 	uint32_t write_ppm;
 	bool failed_over; /**< its majority has shrunk, and it has acknowledged nothing since */
+	bool detached;    /**< the process has outlived its daemon, and has not joined again */
+	bool evicted;     /**< the daemon disconnects the paused process as a slow reader */
+	uint8_t *staging;
 	bool doomed;      /**< the process is killed at its next turn */
 	cn_ns idle_until; /**< the process is paused, or not started yet */
 	cn_ns tick_at;
@@ -66,7 +69,7 @@ static struct {
 	struct cn_sim *sim;
 	struct cn_rng rng;
 	bool verbose, bootstrap;
-	uint32_t kill_ppm, aimed_ppm, pause_ppm, write_ppm, burst;
+	uint32_t kill_ppm, aimed_ppm, pause_ppm, evict_ppm, write_ppm, burst;
 	uint32_t n_writes;
 	CN_TRACE_VEC(uint64_t) acked; /**< by serial number of a REQUEST: chunks acknowledged */
 	struct cn_model model;
@@ -147,9 +150,25 @@ static void host_release(void *env, size_t len)
 	memset(((struct slot *)env)->backlog, 0xEE, len);
 }
 
+static uint8_t *host_resize_staging(void *env, uint8_t *buf, size_t len)
+{
+	struct slot *s = env;
+
+	cn_assert(buf == s->staging);
+	run.model.marks[CN_MODEL_STAGED] += s->staging == NULL;
+	if (len == 0) {
+		free(s->staging);
+		s->staging = NULL;
+	} else {
+		s->staging = realloc(s->staging, len);
+		cn_assert(s->staging != NULL);
+	}
+	return s->staging;
+}
+
 /* The life of a process. */
 
-static void drop_process(struct slot *s)
+static void drop_queue(struct slot *s)
 {
 	struct cn_list *it;
 	struct cn_list *tmp;
@@ -158,8 +177,43 @@ static void drop_process(struct slot *s)
 		free(CN_CONTAINER_OF(it, struct queued, all));
 	}
 	cn_list_init(&s->queue);
+}
+
+static void drop_process(struct slot *s)
+{
+	drop_queue(s);
+	free(s->staging);
+	s->staging = NULL;
+	s->detached = false;
 	cn_model_crash(s->app);
 	s->idle_until = run.sim->now + cn_rng_scale(&run.rng, 3 * run.sim->opt.token);
+}
+
+/** The daemon has died or disconnected the process, whose unread events are lost. */
+static void lose_daemon(struct slot *s)
+{
+	if (cn_rng_chance(&run.rng, CN_PPM / 3)) {
+		drop_process(s);
+		return;
+	}
+	drop_queue(s);
+	s->detached = true;
+	cn_replica_detach(&s->replica);
+	cn_model_detach(s->app);
+}
+
+static struct coronet_member join(struct slot *s)
+{
+	struct coronet_member self = {.node = s->node->id};
+
+	cn_observe_enter(s->node);
+	self.pid = cn_load_join(s->node->load, 0);
+	cn_observe_leave(s->node);
+	s->born = s->node->born;
+	s->n_members = 0;
+	s->failed_over = s->doomed = s->detached = s->evicted = false;
+	s->tick_at = CN_NEVER;
+	return self;
 }
 
 static void start_process(struct slot *s)
@@ -174,18 +228,13 @@ static void start_process(struct slot *s)
 		.chunk = (uint8_t *)s->chunk,
 		.env = s,
 		.send = host_send,
-		.release = host_release};
+		.release = host_release,
+		.resize_staging = host_resize_staging};
 
-	cn_observe_enter(s->node);
-	host.self = (struct coronet_member){s->node->id, cn_load_join(s->node->load, 0)};
-	cn_observe_leave(s->node);
+	host.self = join(s);
 	cn_model_start(s->app, host.self.pid, &config);
 	cn_replica_init(&s->replica, &config, &host);
-	s->born = s->node->born;
 	s->n_starts++;
-	s->n_members = 0;
-	s->failed_over = s->doomed = false;
-	s->tick_at = CN_NEVER;
 }
 
 static void show(
@@ -221,8 +270,11 @@ static void aim_kills(struct slot *s, const struct coronet_replica_status *befor
 	}
 	s->failed_over |= after->replicas != 0 && after->replicas < before->replicas;
 	if (before->loaded == 0 && after->loaded != 0) {
+		bool only_donor =
+			after->current == 1 && run.model.n_crashes == 0 && run.model.acked.n != 0;
+
 		run.slots[after->donor.node - 1].doomed |=
-			cn_rng_chance(&run.rng, run.aimed_ppm / 4);
+			only_donor || cn_rng_chance(&run.rng, run.aimed_ppm / 4);
 	}
 }
 
@@ -283,6 +335,11 @@ static void step(struct slot *s)
 
 	if (s->app->pid == 0) {
 		start_process(s);
+	} else if (s->detached) {
+		struct coronet_member self = join(s);
+
+		s->app->pid = self.pid;
+		cn_replica_attach(&s->replica, self);
 	} else if (now < o->heal_at && (s->doomed || cn_rng_chance(&run.rng, run.kill_ppm))) {
 		client_of(s)->dead = true;
 		cn_node_wake(s->node, CN_PLANE_DATA);
@@ -290,6 +347,12 @@ static void step(struct slot *s)
 		return;
 	} else if (now < o->heal_at && cn_rng_chance(&run.rng, run.pause_ppm)) {
 		s->idle_until = CN_MIN(o->heal_at, now + cn_rng_scale(&run.rng, 10 * o->token));
+		s->evicted = cn_rng_chance(&run.rng, run.evict_ppm);
+		return;
+	} else if (s->evicted) {
+		client_of(s)->dead = true;
+		cn_node_wake(s->node, CN_PLANE_DATA);
+		lose_daemon(s);
 		return;
 	}
 	for (uint64_t n = cn_rng_range(&run.rng, 1, 40); n != 0 && !cn_list_empty(&s->queue); n--) {
@@ -310,6 +373,21 @@ static void step(struct slot *s)
 	}
 }
 
+static bool all_ready(void)
+{
+	for (uint32_t i = 0; i < run.model.n_apps; i++) {
+		const struct slot *s = &run.slots[i];
+		struct coronet_replica_status st;
+
+		cn_replica_describe(&s->replica, &st);
+		if (!runs(s) || !cn_list_empty(&s->queue) || st.state != CORONET_REPLICA_READY ||
+			st.current != run.model.n_apps) {
+			return false;
+		}
+	}
+	return true;
+}
+
 /** A slot's turn; it comes 40 times per token timeout. */
 static void turn(void *env, uint64_t arg)
 {
@@ -319,9 +397,14 @@ static void turn(void *env, uint64_t arg)
 		return;
 	}
 	for (uint32_t i = 0; i < run.model.n_apps; i++) {
-		if (run.slots[i].app->pid != 0 && !runs(&run.slots[i])) {
-			drop_process(&run.slots[i]);
+		struct slot *other = &run.slots[i];
+
+		if (other->app->pid != 0 && !other->detached && !runs(other)) {
+			lose_daemon(other);
 		}
+	}
+	if (run.model.n_crashes != 0 && all_ready()) {
+		cn_model_all_ready(&run.model);
 	}
 	if (s->node->up && run.sim->now >= CN_MAX(s->idle_until, s->node->paused_until)) {
 		step(s);
@@ -407,7 +490,8 @@ void __wrap_cn_observe_event(
 	struct slot *s = &run.slots[n->idx];
 	struct queued *q;
 
-	if (pid != s->app->pid || (type != CN_EVENT_CPG_CONFCHG && s->n_members == 0)) {
+	if (pid != s->app->pid || s->detached ||
+		(type != CN_EVENT_CPG_CONFCHG && s->n_members == 0)) {
 		return;
 	}
 	q = calloc(1, sizeof *q + len);
@@ -453,6 +537,14 @@ static void draw(uint64_t seed, struct cn_sim_options *o)
 	run.pause_ppm = (uint32_t)cn_rng_below(&run.rng, 2000);
 	run.burst = (uint32_t)cn_rng_range(&run.rng, 1, 4);
 	run.write_ppm = (uint32_t)cn_rng_range(&run.rng, 20000, calm ? 400000 : 120000) / run.burst;
+	/* Some runs have few crashes, after which nothing may be lost, and many pauses instead. */
+	run.evict_ppm = 0;
+	if (cn_rng_chance(&run.rng, CN_PPM / 3)) {
+		run.kill_ppm = 0;
+		run.aimed_ppm = 0;
+		run.pause_ppm *= 4;
+		run.evict_ppm = (uint32_t)cn_rng_below(&run.rng, CN_PPM);
+	}
 	if (calm) {
 		o->faults = 0;
 		o->loss_ppm = o->token_loss_ppm = o->damage_ppm = o->again_ppm = o->stall_ppm = 0;

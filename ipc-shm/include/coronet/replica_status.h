@@ -13,7 +13,7 @@ enum coronet_replica_state {
 	/** It loads a snapshot or a log, or waits for one. Do not read the state.
 	 */
 	CORONET_REPLICA_LOADING = 2,
-	/** It follows the history, but the ring lacks quorum or contains a Corosync node. */
+	/** It follows the history, but no write could be acknowledged now; `reason` tells why. */
 	CORONET_REPLICA_NO_QUORUM = 3,
 	/** It follows the history and accepts writes. */
 	CORONET_REPLICA_READY = 4
@@ -28,10 +28,12 @@ enum coronet_replica_reason {
 	CORONET_REASON_FORGOTTEN = 4,   /**< too many replicas may have lost what they stored */
 	CORONET_REASON_ELECTION = 5,    /**< the replicas are agreeing on the history */
 	CORONET_REASON_CATCHING_UP = 6, /**< it reads a snapshot or a log, its own or another's */
-	CORONET_REASON_NO_QUORUM = 7,   /**< see CORONET_REPLICA_NO_QUORUM */
+	CORONET_REASON_NO_QUORUM = 7,   /**< the ring lacks quorum, or has a Corosync node */
 	CORONET_REASON_NOT_ADDED = 8,   /**< its id is not among the group's voting replicas */
 	CORONET_REASON_DISK_FULL = 9,   /**< it goes on when there is room */
 	CORONET_REASON_OLD_NODE = 10,   /**< a node of the group cannot serve durable replicas */
+	CORONET_REASON_FEW_COPIES = 20, /**< in memory: a majority has yet to load the state */
+	CORONET_REASON_GROUP_FULL = 21, /**< in memory: `replicas` others are members */
 	/* The rest are final. */
 	CORONET_REASON_SETTINGS = 32,    /**< invalid, or at odds with the directory or the group */
 	CORONET_REASON_IN_USE = 33,      /**< another process has the directory, or the id */
@@ -52,8 +54,8 @@ struct coronet_replica_status {
 	uint64_t restarts; /**< transfers to this replica that had begun and were given up */
 	uint64_t refused;  /**< messages of other members that were malformed or out of place */
 	/**
-	 * How often this replica saw the history go on from an older state, because all replicas
-	 * were there and none had the latest. Acknowledged writes may have been lost.
+	 * How often this replica saw the history go on from a state that is older than the latest,
+	 * or of unknown origin. Acknowledged writes may have been lost.
 	 */
 	uint64_t rollbacks;
 	uint32_t reason;      /**< enum coronet_replica_reason */

@@ -9,6 +9,7 @@
 #include "rings/base/clock.h"
 
 #include <limits.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 
@@ -64,6 +65,16 @@ static void host_release(void *env, size_t len)
 		/* If it fails, as with locked memory, the pages just stay. */
 		(void)madvise((uint8_t *)r + from, sizeof *r + len - from, MADV_DONTNEED);
 	}
+}
+
+static uint8_t *host_resize_staging(void *env, uint8_t *buf, size_t len)
+{
+	(void)env;
+	if (len == 0) {
+		free(buf);
+		return NULL;
+	}
+	return realloc(buf, len);
 }
 
 static void destroy(struct replica *r)
@@ -162,7 +173,8 @@ CN_PUBLIC cs_error_t coronet_replicate(
 			.chunk = r->chunk,
 			.env = r,
 			.send = host_send,
-			.release = host_release});
+			.release = host_release,
+			.resize_staging = host_resize_staging});
 	g->layer = &layer;
 	g->layer_env = r;
 	return CS_OK;

@@ -104,22 +104,31 @@ static void host_release(void *env, size_t len)
 	memset(((struct cn_bus_node *)env)->backlog, 0xEE, len);
 }
 
+static uint8_t *host_resize_staging(void *env, uint8_t *buf, size_t len)
+{
+	struct cn_bus_node *n = env;
+
+	(void)buf;
+	return len <= n->staging_cap ? (uint8_t *)n->staging : NULL;
+}
+
 void cn_bus_reset(void)
 {
 	memset(cn_bus, 0, sizeof cn_bus);
 	memset(&stream, 0, sizeof stream);
 }
 
-void cn_bus_start(uint32_t node, bool bootstrap)
+static void start(uint32_t node, bool bootstrap, uint64_t index)
 {
 	struct cn_bus_node *n = &cn_bus[node];
 
-	*n = (struct cn_bus_node){.id = node, .state = node};
+	*n = (struct cn_bus_node){.id = node, .state = node, .staging_cap = sizeof n->staging};
 	cn_replica_init(&n->replica,
 		&(struct coronet_replica_config){.replicas = CN_BUS_NODES,
 			.bootstrap = bootstrap,
 			.backlog = CN_BUS_BACKLOG,
 			.timeout_ms = CN_BUS_TIMEOUT / CN_MS(1),
+			.state_index = index,
 			.context = n,
 			.apply = apply,
 			.done = done,
@@ -134,7 +143,18 @@ void cn_bus_start(uint32_t node, bool bootstrap)
 			.chunk = (uint8_t *)n->chunk,
 			.env = n,
 			.send = host_send,
-			.release = host_release});
+			.release = host_release,
+			.resize_staging = host_resize_staging});
+}
+
+void cn_bus_start(uint32_t node, bool bootstrap)
+{
+	start(node, bootstrap, 0);
+}
+
+void cn_bus_start_at(uint32_t node, uint64_t index)
+{
+	start(node, false, index);
 }
 
 static uint32_t list(uint32_t nodes, struct coronet_member *ret)
@@ -149,9 +169,8 @@ static uint32_t list(uint32_t nodes, struct coronet_member *ret)
 	return n;
 }
 
-void cn_bus_view(uint32_t nodes, bool quorate)
+static void install(uint32_t nodes, bool quorate)
 {
-	stream.position = (struct coronet_position){.ring = stream.position.ring + 1};
 	for (uint32_t id = 1; id <= CN_BUS_NODES; id++) {
 		struct coronet_member lists[3][CN_BUS_STRANGER];
 		struct cn_bus_node *n = &cn_bus[id];
@@ -168,6 +187,18 @@ void cn_bus_view(uint32_t nodes, bool quorate)
 				false, stream.now);
 		}
 	}
+}
+
+void cn_bus_view(uint32_t nodes, bool quorate)
+{
+	stream.position = (struct coronet_position){.ring = stream.position.ring + 1};
+	install(nodes, quorate);
+}
+
+void cn_bus_view_in_ring(uint32_t nodes)
+{
+	stream.position.seq++;
+	install(nodes, true);
 }
 
 void cn_bus_sleep(cn_ns time)

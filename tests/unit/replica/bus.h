@@ -26,6 +26,8 @@ struct cn_bus_node {
 	uint64_t state, snapshot;
 	uint32_t n_read, n_snapshots_open, n_restores, n_ok, n_unknown;
 	uint64_t backlog[CN_BUS_BACKLOG / 8];
+	size_t staging_cap; /**< how much of `staging` is to be had [bytes] */
+	uint64_t staging[4 * CN_BUS_CHUNKS];
 	uint64_t chunk[CORONET_CHUNK_MAX / 8];
 };
 
@@ -36,6 +38,10 @@ extern struct cn_bus_node cn_bus[CN_BUS_NODES + 1];
 void cn_bus_reset(void);
 /** Starts a replica, whose state is its node id. It is in no view yet. */
 void cn_bus_start(uint32_t node, bool bootstrap);
+/** Starts a replica that brings a state with so many writes. */
+void cn_bus_start_at(uint32_t node, uint64_t index);
+/** These nodes install a view without a change of the ring. */
+void cn_bus_view_in_ring(uint32_t nodes);
 /** These nodes install a view in a new ring. */
 void cn_bus_view(uint32_t nodes, bool quorate);
 /** Lets time pass. */

@@ -195,6 +195,7 @@ static void transfer__donor_leaves__another_takes_over(void **state)
 	assert_int_equal(cn_bus_write(2, 7), CS_OK);
 	cn_bus[1].view = 0;
 	cn_bus_view(N2 | N3, true);
+	cn_bus_run(1000);
 	assert_int_equal(cn_bus_write(2, 8), CS_OK);
 	cn_bus_run(1000);
 	assert_all_have(N2 | N3, 178);
@@ -260,6 +261,187 @@ static void transfer__backlog_overflows__starts_again(void **state)
 	settle();
 	assert_all_have(ALL, cn_bus[1].state);
 	assert_int_equal(cn_bus_status(3).restarts, 1);
+}
+
+/** All three have acknowledged state 17; then the ring breaks, and replica 1 alone has 178. */
+static void diverge(void)
+{
+	start_three();
+	assert_int_equal(cn_bus_write(2, 7), CS_OK);
+	settle();
+	write_unconfirmed(N1, 8);
+	cn_bus_view(N1, false);
+	cn_bus_view(N2, false);
+	cn_bus_view(N3, false);
+	cn_bus_view(ALL, true);
+}
+
+static void write__only_a_minority_has_the_state__is_refused(void **state)
+{
+	(void)state;
+	diverge();
+	while (cn_bus_status(2).loaded == 0) {
+		cn_bus_run(1);
+	}
+	assert_int_equal(cn_bus_write(1, 9), CS_ERR_TRY_AGAIN);
+	assert_int_equal(cn_bus_status(1).reason, CORONET_REASON_FEW_COPIES);
+	settle();
+	assert_all_have(ALL, 178);
+	assert_int_equal(cn_bus_status(2).rollbacks, 0);
+}
+
+static void transfer__only_donor_dies__old_states_are_still_whole(void **state)
+{
+	(void)state;
+	diverge();
+	while (cn_bus_status(2).loaded < CN_BUS_CHUNKS * sizeof(uint64_t)) {
+		cn_bus_run(1);
+	}
+	assert_int_equal(cn_bus[2].n_restores, 1); /* at the group's start */
+	assert_true(cn_bus_status(2).complete);
+	cn_bus[1].view = 0;
+	cn_bus_view(N2 | N3, true);
+	settle();
+	cn_bus_start(1, false);
+	cn_bus_view(ALL, true);
+	settle();
+	assert_all_have(ALL, 17);
+}
+
+static void transfer__no_memory_for_staging__restores_in_place(void **state)
+{
+	(void)state;
+	diverge();
+	cn_bus[2].staging_cap = 64;
+	cn_bus[3].staging_cap = 0;
+	settle();
+	assert_all_have(ALL, 178);
+}
+
+static void restart_daemon(uint32_t node, uint32_t others)
+{
+	cn_replica_detach(&cn_bus[node].replica);
+	cn_bus[node].view = 0;
+	cn_bus_view(others, false);
+	cn_replica_attach(&cn_bus[node].replica, (struct coronet_member){node, 1});
+	cn_bus_view(others | CN_BUS_BIT(node), true);
+	settle();
+}
+
+static void detach__daemons_restart_in_turn__the_newest_state_wins(void **state)
+{
+	(void)state;
+	start_three();
+	cn_bus[1].view = 0;
+	cn_bus_view(N2 | N3, true);
+	assert_int_equal(cn_bus_write(2, 7), CS_OK);
+	settle();
+	restart_daemon(2, N3);
+	restart_daemon(3, N2);
+	assert_int_equal(cn_bus_status(2).reason, CORONET_REASON_FORGOTTEN);
+	cn_bus_start(1, false);
+	cn_bus_view(ALL, true);
+	settle();
+	assert_all_have(ALL, 17);
+	assert_int_equal(cn_bus_status(2).rollbacks, 0);
+}
+
+static void election__states_brought_along__the_highest_index_wins(void **state)
+{
+	(void)state;
+	cn_bus_reset();
+	cn_bus_start_at(1, 100);
+	cn_bus_start_at(2, 1000);
+	cn_bus_start_at(3, 1000);
+	cn_bus_view(ALL, true);
+	settle();
+	assert_all_have(ALL, 2);
+	assert_int_equal(cn_bus_status(1).index, 1000);
+	assert_int_equal(cn_bus_status(3).rollbacks, 0);
+}
+
+static void merge__history_was_bootstrapped_again__counts_a_rollback(void **state)
+{
+	(void)state;
+	/* The new history is shorter than the old one, as long, or longer. */
+	for (uint32_t n_writes = 0; n_writes < 3; n_writes++) {
+		start_three();
+		assert_int_equal(cn_bus_write(3, 7), CS_OK);
+		settle();
+		cn_bus_view(N3, false);
+		cn_bus_start(1, true);
+		cn_bus_start(2, true);
+		cn_bus_view(N1 | N2, true);
+		settle();
+		for (uint32_t i = 0; i < n_writes; i++) {
+			assert_int_equal(cn_bus_write(1, 8), CS_OK);
+			settle();
+		}
+		cn_bus_view(ALL, true);
+		settle();
+		assert_all_have(ALL, cn_bus[1].state);
+		assert_int_equal(cn_bus_status(3).rollbacks, 1);
+	}
+}
+
+/** A member that is no replica joins or leaves, so often, with this time in between. */
+static void churn(uint32_t nodes, uint32_t n, cn_ns period)
+{
+	for (uint32_t i = 0; i < n; i++) {
+		cn_bus_view_in_ring(nodes ^ (i % 2 == 0 ? CN_BUS_BIT(STRANGER) : 0));
+		cn_bus_run(1000);
+		cn_bus_sleep(period);
+		cn_bus_run(1000);
+	}
+}
+
+static void transfer__other_members_come_and_go__times_out_as_without_them(void **state)
+{
+	(void)state;
+	start_transfer();
+	cn_bus[3].stuck = true;
+	while (cn_bus_write(2, 0) == CS_OK) {
+		cn_bus_run(1000);
+	}
+	churn(ALL, 2, CN_BUS_TIMEOUT / 2);
+	assert_int_equal(cn_bus_write(2, 7), CS_OK);
+}
+
+static void election__other_members_come_and_go__is_not_postponed(void **state)
+{
+	(void)state;
+	cn_bus_reset();
+	cn_bus_start(1, true);
+	cn_bus_start(2, true);
+	cn_bus_view(N1 | N2 | CN_BUS_BIT(STRANGER - 1), true);
+	churn(N1 | N2 | CN_BUS_BIT(STRANGER - 1), 3, CN_BUS_TIMEOUT / 100);
+	assert_all_have(N1 | N2, 1);
+}
+
+static void join__predecessor_has_not_left_yet__waits_for_its_place(void **state)
+{
+	struct cn_replica_msg m = {
+		.kind = CN_REPLICA_ANNOUNCE, .announce = {.replicas = 3, .n_members = 3}};
+
+	(void)state;
+	start_two();
+	cn_bus[1].stuck = cn_bus[2].stuck = true;
+	cn_bus_start(3, false);
+	cn_bus_view(ALL, true);
+	cn_bus_run(1);
+	for (uint32_t i = 0; i < 3; i++) {
+		/* The last is another process of node 3. */
+		m.announce.members[i].id = (struct coronet_member){i + 1, i < 2};
+		m.announce.members[i].current = true;
+	}
+	m.announce.at = cn_bus[3].replica.view.first_status;
+	cn_bus_forge(N3, 1, &m);
+	cn_bus_sleep(2 * CN_BUS_TIMEOUT);
+	assert_int_equal(cn_bus_status(3).reason, CORONET_REASON_GROUP_FULL);
+	cn_bus[1].stuck = cn_bus[2].stuck = false;
+	cn_bus_view_in_ring(ALL | CN_BUS_BIT(STRANGER));
+	settle();
+	assert_all_have(ALL, 1);
 }
 
 static struct cn_replica_msg of_transfer(enum cn_replica_kind kind, uint32_t peer, uint64_t count)
@@ -437,6 +619,15 @@ int main(void)
 		cmocka_unit_test(transfer__receiver_is_stuck__holds_writes_until_the_timeout),
 		cmocka_unit_test(transfer__eager_writer__is_slowed_but_not_stopped),
 		cmocka_unit_test(transfer__backlog_overflows__starts_again),
+		cmocka_unit_test(write__only_a_minority_has_the_state__is_refused),
+		cmocka_unit_test(transfer__only_donor_dies__old_states_are_still_whole),
+		cmocka_unit_test(transfer__no_memory_for_staging__restores_in_place),
+		cmocka_unit_test(detach__daemons_restart_in_turn__the_newest_state_wins),
+		cmocka_unit_test(election__states_brought_along__the_highest_index_wins),
+		cmocka_unit_test(merge__history_was_bootstrapped_again__counts_a_rollback),
+		cmocka_unit_test(transfer__other_members_come_and_go__times_out_as_without_them),
+		cmocka_unit_test(election__other_members_come_and_go__is_not_postponed),
+		cmocka_unit_test(join__predecessor_has_not_left_yet__waits_for_its_place),
 		cmocka_unit_test(event__out_of_place__is_refused_and_changes_nothing),
 		cmocka_unit_test(event__bad_chunk_of_the_donor__starts_again),
 		cmocka_unit_test(decode__cut_extended_or_out_of_range__is_malformed),

@@ -106,6 +106,15 @@ static void set_scopes(struct cn_watcher_msg *m, uint32_t link)
 	}
 }
 
+/** @param zone the present index of the link's interface; 0: unknown */
+static union cn_conf_sockaddr in_zone(union cn_conf_sockaddr a, unsigned zone)
+{
+	if (zone != 0 && a.sa.sa_family == AF_INET6) {
+		a.in6.sin6_scope_id = zone;
+	}
+	return a;
+}
+
 /**
  * Sends the notice on one link. Errors are ignored: a peer that gets nothing goes by silence.
  * The socket is new, because packets for hosts that are off stay charged to the one before.
@@ -119,6 +128,8 @@ static void send_notices(const struct cn_watcher_msg *m, uint32_t link)
 		local->sa.sa_family == AF_UNSPEC
 			? -1
 			: socket(local->sa.sa_family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	unsigned zone = m->zone[link][0] != '\0' ? if_nametoindex(m->zone[link]) : 0;
+	union cn_conf_sockaddr here = in_zone(*local, zone);
 	int tos = m->dscp << 2;
 
 	if (fd < 0) {
@@ -126,10 +137,12 @@ static void send_notices(const struct cn_watcher_msg *m, uint32_t link)
 	}
 	(void)setsockopt(
 		fd, v6 ? IPPROTO_IPV6 : IPPROTO_IP, v6 ? IPV6_TCLASS : IP_TOS, &tos, sizeof tos);
-	if (bind(fd, &local->sa, len) == 0) {
+	if (bind(fd, &here.sa, len) == 0) {
 		for (const struct cn_watcher_peer *p = m->peers; p < m->peers + m->n_peers; p++) {
 			if (p->link == link) {
-				(void)!sendto(fd, m->notice, m->notice_len, 0, &p->addr.sa, len);
+				union cn_conf_sockaddr to = in_zone(p->addr, zone);
+
+				(void)!sendto(fd, m->notice, m->notice_len, 0, &to.sa, len);
 			}
 		}
 	}

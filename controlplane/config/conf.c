@@ -139,3 +139,11 @@ bool cn_conf_addr_equal(const union cn_conf_sockaddr *a, const union cn_conf_soc
 	}
 	return true;
 }
+
+const char *cn_conf_zone(const struct cn_conf *c, uint32_t link)
+{
+	const char *text = c->nodes[c->local].ring[link].text;
+	const char *zone = text != NULL ? strchr(text, '%') : NULL;
+
+	return zone != NULL ? zone + 1 : "";
+}

@@ -230,4 +230,7 @@ unsigned cn_conf_first_link(const struct cn_conf *c);
 /** @return the node with that id; NULL: it is not in the nodelist. @role any */
 const struct cn_conf_node *cn_conf_find_node(const struct cn_conf *c, uint32_t nodeid);
 
+/** @return the interface that the own address on a link names after its %; or "". @role any */
+const char *cn_conf_zone(const struct cn_conf *c, uint32_t link);
+
 #endif

@@ -615,6 +615,11 @@ uint32_t cn_core_step(struct cn_core *c, cn_ns now)
 		cn_totem_on_time(c->totem, now);
 		work++;
 	}
+	if (c->conf.transport_ops->stalled != NULL &&
+		cn_stall_look(&c->stall, c->totem_stats, cn_totem_ring(c->totem),
+			c->conf.totem.retransmit_ns, now)) {
+		c->conf.transport_ops->stalled(c->conf.transport, now);
+	}
 	if (now >= c->check_at && is_in_doubt(c)) {
 		check_link(c, false);
 	}

@@ -9,6 +9,7 @@
 #include "dataplane/core/core.h"
 #include "dataplane/core/latency.h"
 #include "dataplane/core/pacer.h"
+#include "dataplane/core/stall.h"
 #include "dataplane/totem/wire.h"
 #include "rings/base/assert.h"
 #include "rings/ring/pool.h"
@@ -46,6 +47,7 @@ struct cn_core {
 	struct cn_pacer pacer;
 	struct cn_frame *rx[RX_BURST];
 	struct cn_copies copies;
+	struct cn_stall stall;
 	uint32_t mcast_max;    /**< longest frame that the ordering core currently makes [bytes] */
 	uint32_t path_mtu;     /**< cn_path_mtu_limit(); UINT32_MAX: none */
 	uint32_t split_above;  /**< longer packets may need segments; UINT32_MAX: none */

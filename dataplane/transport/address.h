@@ -12,6 +12,9 @@
 /** Links between two nodes. @source Corosync INTERFACE_MAX */
 #define CN_LINKS_MAX 8u
 
+/** Bytes of an interface's name, with its NUL. */
+#define CN_ZONE_BYTES 16u
+
 /** Address family of a cn_addr. */
 enum cn_family { CN_FAMILY_NONE, CN_FAMILY_IPV4, CN_FAMILY_IPV6 };
 

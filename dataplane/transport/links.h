@@ -19,12 +19,13 @@ enum cn_link_mode {
 
 /** Settings of one link, the same for all nodes on it. */
 struct cn_link_conf {
-	struct cn_addr local;   /**< own address and port; family NONE: there is no such link */
-	uint8_t priority;       /**< the highest is preferred */
-	uint32_t pong_count;    /**< after a failure, the link is up at the pong after so many */
-	uint32_t precision;     /**< samples in the mean round-trip time; 0 counts as 1 */
-	cn_ns ping_interval_ns; /**< less than a millisecond counts as one */
-	cn_ns ping_timeout_ns;  /**< the link is down after so long without a pong */
+	struct cn_addr local;     /**< own address and port; family NONE: there is no such link */
+	char zone[CN_ZONE_BYTES]; /**< of `local`, as written after its %; empty: none */
+	uint8_t priority;         /**< the highest is preferred */
+	uint32_t pong_count;      /**< after a failure, the link is up at the pong after so many */
+	uint32_t precision;       /**< samples in the mean round-trip time; 0 counts as 1 */
+	cn_ns ping_interval_ns;   /**< less than a millisecond counts as one */
+	cn_ns ping_timeout_ns;    /**< the link is down after so long without a pong */
 };
 
 /** Settings of all links; plain values. */

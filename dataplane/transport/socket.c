@@ -91,9 +91,33 @@ static uint32_t scope_of(const struct sockaddr *sa)
 	return ((const struct sockaddr_in6 *)(const void *)sa)->sin6_scope_id;
 }
 
-/** 3: the interface has our address, and is that of its zone; 2: it has our address; 1: our address
- * is of its network and it is loopback; 0: none of these. */
-static int match(const struct cn_addr *local, const struct ifaddrs *ifa)
+/** How well an interface suits an own address. */
+enum match {
+	MATCH_NONE,
+	MATCH_LOOPBACK, /**< all of 127.0.0.0/8 is ours without being listed */
+	MATCH_ADDRESS,
+	MATCH_INDEX, /**< link-local, and the zone's index: a number, or a renamed interface */
+	MATCH_NAME   /**< link-local, and its home */
+};
+
+/** Several interfaces may have the same link-local address, each for its own link. */
+static enum match match_link_local(
+	const struct cn_addr *local, const char *zone, const char *home, const struct ifaddrs *ifa)
+{
+	if (strcmp(ifa->ifa_name, zone[0] != '\0' ? zone : home) == 0) {
+		return MATCH_NAME;
+	}
+	if (scope_of(ifa->ifa_addr) == local->scope) {
+		return MATCH_INDEX;
+	}
+	if (strcmp(ifa->ifa_name, home) == 0 && local->scope != 0) {
+		return MATCH_ADDRESS; /* the zone was a number, or an alternative name */
+	}
+	return zone[0] == '\0' && local->scope == 0 ? MATCH_ADDRESS : MATCH_NONE;
+}
+
+static enum match match(
+	const struct cn_addr *local, const char *zone, const char *home, const struct ifaddrs *ifa)
 {
 	uint8_t family = local->family;
 	size_t n = family == CN_FAMILY_IPV4 ? 4 : 16;
@@ -101,16 +125,18 @@ static int match(const struct cn_addr *local, const struct ifaddrs *ifa)
 
 	if (ifa->ifa_addr == NULL || ifa->ifa_netmask == NULL || (ifa->ifa_flags & IFF_UP) == 0 ||
 		ifa->ifa_addr->sa_family != (family == CN_FAMILY_IPV4 ? AF_INET : AF_INET6)) {
-		return 0;
+		return MATCH_NONE;
 	}
 	if (memcmp(addr_bytes(ifa->ifa_addr, family), own, n) == 0) {
-		/* Several may have the same one, each for its link. */
-		return family == CN_FAMILY_IPV6 && scope_of(ifa->ifa_addr) == local->scope ? 3 : 2;
+		return cn_socket_is_link_local(local) ? match_link_local(local, zone, home, ifa)
+						      : MATCH_ADDRESS;
 	}
-	/* All of 127.0.0.0/8 is ours without being listed. */
-	return (ifa->ifa_flags & IFF_LOOPBACK) != 0 &&
-	       same_network(addr_bytes(ifa->ifa_addr, family), own,
-		       addr_bytes(ifa->ifa_netmask, family), n);
+	if ((ifa->ifa_flags & IFF_LOOPBACK) != 0 &&
+		same_network(addr_bytes(ifa->ifa_addr, family), own,
+			addr_bytes(ifa->ifa_netmask, family), n)) {
+		return MATCH_LOOPBACK;
+	}
+	return MATCH_NONE;
 }
 
 static uint32_t interface_mtu(const char *name)
@@ -130,24 +156,36 @@ static uint32_t interface_mtu(const char *name)
 	return mtu;
 }
 
-int cn_socket_find(const struct cn_addr *local, struct cn_socket_interface *ret)
+int cn_socket_find(
+	const struct cn_addr *local, const char *zone, struct cn_socket_interface *interface)
 {
 	struct ifaddrs *list;
-	int best = 0;
+	const struct ifaddrs *found = NULL;
+	enum match best = MATCH_NONE;
 
 	if (getifaddrs(&list) != 0) {
 		return -EAGAIN;
 	}
 	for (const struct ifaddrs *ifa = list; ifa != NULL; ifa = ifa->ifa_next) {
-		int m = match(local, ifa);
+		enum match m = match(local, zone, interface->home, ifa);
+
 		if (m > best) {
 			best = m;
-			ret->index = if_nametoindex(ifa->ifa_name);
-			ret->mtu = interface_mtu(ifa->ifa_name);
+			found = ifa;
 		}
 	}
+	if (found != NULL) {
+		interface->index = if_nametoindex(found->ifa_name);
+		interface->mtu = interface_mtu(found->ifa_name);
+		if (interface->home[0] == '\0' || best > MATCH_ADDRESS) {
+			(void)snprintf(
+				interface->home, sizeof interface->home, "%s", found->ifa_name);
+		}
+		interface->is_away = cn_socket_is_link_local(local) &&
+				     strcmp(interface->home, found->ifa_name) != 0;
+	}
 	freeifaddrs(list);
-	return best > 0 ? 0 : -ENOENT;
+	return found != NULL ? 0 : -ENOENT;
 }
 
 /* Sockets. */
@@ -268,6 +306,13 @@ void cn_socket_segment(struct msghdr *h, char *control, uint16_t segment)
 	c->cmsg_type = UDP_SEGMENT;
 	c->cmsg_len = CMSG_LEN(sizeof segment);
 	memcpy(CMSG_DATA(c), &segment, sizeof segment);
+}
+
+bool cn_socket_may_blame_offload(int error)
+{
+	/* A device refuses with EIO, a narrow path with EINVAL or EMSGSIZE, a filter with EPERM. */
+	return error != ENETUNREACH && error != EHOSTUNREACH && error != ENETDOWN &&
+	       error != EHOSTDOWN;
 }
 
 uint32_t cn_socket_segment_of(struct mmsghdr *m)

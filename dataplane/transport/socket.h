@@ -27,6 +27,10 @@
 struct cn_socket_interface {
 	unsigned index;
 	uint32_t mtu; /**< [bytes] */
+	/** Name of the interface where a link-local address belongs: its zone, or else the first
+	 * that had it. An interface that is created again keeps its name, but not its index. */
+	char home[CN_ZONE_BYTES];
+	bool is_away; /**< a link-local address without a zone was found on another interface */
 };
 
 /** Buffers as the kernel reports them: twice what it has granted [bytes]. */
@@ -52,10 +56,19 @@ void cn_socket_scope(struct sockaddr_storage *a, unsigned ifindex);
 /**
  * Finds the interface that has an own address, and is up. Allocates.
  *
+ * @param zone      of a link-local address: no other interface counts; empty: none
+ * @param interface as the last call for this address left it, or zeroed; unchanged on failure
  * @return 0; -ENOENT: there is none; another -errno: the system cannot tell now
  * @role any
  */
-CN_MUST_CHECK int cn_socket_find(const struct cn_addr *local, struct cn_socket_interface *ret);
+CN_MUST_CHECK int cn_socket_find(
+	const struct cn_addr *local, const char *zone, struct cn_socket_interface *interface);
+
+/** @return true for an address of fe80::/10. @role any */
+static inline bool cn_socket_is_link_local(const struct cn_addr *a)
+{
+	return a->family == CN_FAMILY_IPV6 && a->bytes[0] == 0xfe && (a->bytes[1] & 0xc0) == 0x80;
+}
 
 /** Sets an option that is an int. @return 0; -errno. @role any */
 int cn_socket_option(int fd, int level, int name, int value);
@@ -100,6 +113,9 @@ uint32_t cn_socket_capacity(uint32_t rcvbuf, uint32_t len);
  * @role any
  */
 void cn_socket_segment(struct msghdr *h, char *control, uint16_t segment);
+
+/** @return false if the error of a segmented send would be that of its datagrams too. @role any */
+bool cn_socket_may_blame_offload(int error);
 
 /** @return the length of the datagrams that a message was coalesced from, or its own. @role any */
 uint32_t cn_socket_segment_of(struct mmsghdr *m);

@@ -40,6 +40,7 @@ struct cn_transport_conf {
 	uint32_t me;   /**< own node id */
 	enum cn_form form;
 	struct cn_addr local;        /**< own address and receiving port */
+	char zone[CN_ZONE_BYTES];    /**< of `local`, as written after its %; empty: none */
 	struct cn_addr group;        /**< multicast group and port; CN_FORM_MULTICAST */
 	bool broadcast;              /**< the group is the limited broadcast address */
 	uint8_t ttl;                 /**< of multicasts [hops] */
@@ -206,6 +207,9 @@ struct cn_transport_ops {
 	/** Frames do not reach this node: searches its paths' MTUs now. NULL: it never searches.
 	 * @role data */
 	void (*path_check)(struct cn_transport *t, uint32_t node);
+
+	/** Retransmissions do not help: pauses offload. NULL: it has none. @role data */
+	void (*stalled)(struct cn_transport *t, cn_ns now);
 
 	/** Copies the counters. @role any; a value may be a moment old */
 	void (*stats)(const struct cn_transport *t, struct cn_transport_stats *ret);

@@ -125,6 +125,7 @@ const struct cn_links_conf *cn_uplink_links(const struct cn_conf *conf, struct c
 			.precision = l->knet_ping_precision,
 			.ping_interval_ns = CN_MS(l->knet_ping_interval_ms),
 			.ping_timeout_ns = CN_MS(l->knet_ping_timeout_ms)};
+		(void)snprintf(ret->link[i].zone, CN_ZONE_BYTES, "%s", cn_conf_zone(conf, i));
 	}
 	return ret;
 }
@@ -185,6 +186,7 @@ static int fill(struct cn_uplink *u, const struct cn_uplink_want *want)
 		.links = cn_uplink_links(conf, &u->links),
 		.peers = u->peers,
 		.n_peers = n_peers};
+	(void)snprintf(u->tc.zone, CN_ZONE_BYTES, "%s", cn_conf_zone(conf, 0));
 	if (conf->totem.transport == CN_CONF_DPDK) {
 		fill_dpdk(u, want->priority);
 	} else if (conf->totem.transport == CN_CONF_RDMA) {

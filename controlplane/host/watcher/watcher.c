@@ -101,6 +101,7 @@ static void fill_notice(
 
 static void fill_link(const struct cn_conf *conf, uint32_t link, struct cn_watcher_msg *m)
 {
+	(void)snprintf(m->zone[link], sizeof m->zone[link], "%s", cn_conf_zone(conf, link));
 	m->local[link] = conf->link[link].bind;
 	cn_conf_addr_set_port(&m->local[link], 0); /* the daemon's stays free for its successor */
 	for (size_t i = 0; i < conf->n_nodes; i++) {

@@ -10,6 +10,8 @@
 #include "dataplane/detector/heartbeat.h"
 #include "dataplane/transport/knet/notice.h"
 
+#include <net/if.h>
+
 /** The program's name. It lies in the daemon's directory. */
 #define CN_WATCHER_NAME "coronet-watch"
 
@@ -21,6 +23,8 @@ struct cn_watcher_msg {
 	uint8_t notice[CN_ENDED_LEN + CN_KNET_NOTICE_OVERHEAD]; /**< the datagram to be sent */
 	/** The node's address on each link, with port 0; AF_UNSPEC: the link is not used. */
 	union cn_conf_sockaddr local[CN_CONF_LINKS];
+	/** The interface that a link-local one names; its index may change. Empty: none. */
+	char zone[CN_CONF_LINKS][IF_NAMESIZE];
 	uint32_t n_peers;
 	struct cn_watcher_peer {
 		uint32_t link;

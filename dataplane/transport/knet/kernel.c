@@ -59,7 +59,10 @@ static int open_socket(const struct cn_transport *t, struct cn_knet_socket *s)
 	}
 	s->fd = fd;
 	s->bound_index = s->interface.index;
-	s->gso = t->offload && cn_socket_option(fd, IPPROTO_UDP, UDP_SEGMENT, 0) == 0;
+	s->offload = (struct cn_offload){0};
+	if (t->offload && cn_socket_option(fd, IPPROTO_UDP, UDP_SEGMENT, 0) == 0) {
+		s->offload.state = CN_OFFLOAD_ON;
+	}
 	if (t->offload) {
 		(void)cn_socket_option(fd, IPPROTO_UDP, UDP_GRO, 1); /* where the kernel has it */
 	}
@@ -68,18 +71,12 @@ static int open_socket(const struct cn_transport *t, struct cn_knet_socket *s)
 	return 0;
 }
 
-/** fe80::/10 */
-static bool is_link_local(const struct cn_addr *a)
-{
-	return a->family == CN_FAMILY_IPV6 && a->bytes[0] == 0xfe && (a->bytes[1] & 0xc0) == 0x80;
-}
-
 /** Looks a link's interface up, and binds if it has no socket. @return 0, also if its address is
  * not there; -errno */
 static int look_at_link(const struct cn_transport *t, struct cn_knet_socket *s)
 {
 	struct cn_knet_socket old;
-	int rc = cn_socket_find(&s->local, &s->interface);
+	int rc = cn_socket_find(&s->local, s->zone, &s->interface);
 
 	if (rc == 0 || rc == -ENOENT) {
 		s->present = rc == 0; /* else we cannot tell now: no change */
@@ -87,7 +84,8 @@ static int look_at_link(const struct cn_transport *t, struct cn_knet_socket *s)
 	if (!s->present) {
 		return 0;
 	}
-	if (s->fd >= 0 && (s->bound_index == s->interface.index || !is_link_local(&s->local))) {
+	if (s->fd >= 0 &&
+		(s->bound_index == s->interface.index || !cn_socket_is_link_local(&s->local))) {
 		return 0;
 	}
 	/* A link-local address is bound to its interface, and that was created again. The new
@@ -102,7 +100,7 @@ static int look_at_link(const struct cn_transport *t, struct cn_knet_socket *s)
 
 void cn_knet_kernel_doubt(struct cn_transport *t, struct cn_knet_socket *s, bool too_long)
 {
-	if (too_long || s->fd < 0 || is_link_local(&s->local)) {
+	if (too_long || s->fd < 0 || cn_socket_is_link_local(&s->local)) {
 		s->in_doubt = true;
 		t->look_at = t->looked_at + LOOK_INTERVAL;
 	}
@@ -117,14 +115,16 @@ static bool look(struct cn_transport *t, cn_ns now)
 	t->look_at = CN_NEVER;
 	for (uint32_t i = 0; i < CN_LINKS_MAX; i++) {
 		struct cn_knet_socket *s = &t->link[i];
+		bool usable;
 
 		if (s->local.family == CN_FAMILY_NONE) {
 			continue;
 		}
 		s->in_doubt = false;
-		if (look_at_link(t, s) == 0 && s->present && s->fd >= 0) {
-			any = true;
-		} else {
+		usable = look_at_link(t, s) == 0 && s->present && s->fd >= 0;
+		any |= usable;
+		/* The new interface's address may still be tentative. */
+		if (!usable || s->interface.is_away || s->bound_index != s->interface.index) {
 			cn_knet_kernel_doubt(t, s, false);
 		}
 		cn_knet_interface(t->endpoint, i, s->fd >= 0 ? s->interface.mtu : 0);
@@ -145,7 +145,8 @@ static bool is_missing(const struct cn_knet_socket *s)
 static void look_again(struct cn_transport *t, cn_ns now)
 {
 	for (const struct cn_knet_socket *s = t->link; s < t->link + CN_LINKS_MAX; s++) {
-		if (s->in_doubt && (s->fd >= 0 || is_link_local(&s->local) || !is_missing(s))) {
+		if (s->in_doubt &&
+			(s->fd >= 0 || cn_socket_is_link_local(&s->local) || !is_missing(s))) {
 			(void)look(t, now); /* check() tells */
 			return;
 		}
@@ -177,8 +178,11 @@ static int set_sockets(struct cn_transport *t, const struct cn_links_conf *conf,
 		next[i] = (struct cn_knet_socket){.local = *local, .fd = -1};
 		if (local->family != CN_FAMILY_NONE && old < CN_LINKS_MAX) {
 			next[i] = t->link[old];
+			next[i].local = *local; /* its zone may be another */
 			kept |= 1u << old;
-		} else if (local->family != CN_FAMILY_NONE) {
+		}
+		memcpy(next[i].zone, conf->link[i].zone, sizeof next[i].zone);
+		if (local->family != CN_FAMILY_NONE && old == CN_LINKS_MAX) {
 			rc = look_at_link(t, &next[i]);
 			opened |= 1u << i;
 			*ret_link = i;
@@ -322,6 +326,13 @@ static uint32_t rx(struct cn_transport *t, struct cn_frame **ret, uint32_t max)
 	return n;
 }
 
+static void stalled(struct cn_transport *t, cn_ns now)
+{
+	for (uint32_t i = 0; i < CN_LINKS_MAX; i++) {
+		t->stats.offload_pauses += cn_offload_stalled(&t->link[i].offload, now);
+	}
+}
+
 static enum cn_link_state check(struct cn_transport *t, bool rebuild)
 {
 	for (uint32_t i = 0; i < CN_LINKS_MAX && rebuild; i++) {
@@ -422,6 +433,7 @@ const struct cn_transport_ops cn_knet_kernel_ops = {
 	.links_changed = links_changed,
 	.links_report = links_report,
 	.path_check = path_check,
+	.stalled = stalled,
 	.stats = stats,
 	.next_log = next_log,
 	.page_names = page_names,

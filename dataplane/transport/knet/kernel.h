@@ -8,6 +8,7 @@
 #define CN_KNET_KERNEL_H
 
 #include "dataplane/transport/knet/endpoint.h"
+#include "dataplane/transport/offload.h"
 #include "dataplane/transport/socket.h"
 
 /** Datagrams, or coalesced runs of them, that are read at a time; at least one a link. */
@@ -20,10 +21,11 @@
 /** One link. */
 struct cn_knet_socket {
 	struct cn_addr local; /**< family NONE: there is no such link */
-	int fd;               /**< -1: its address has not been there yet */
-	bool present;         /**< its address was there at the last look */
-	bool in_doubt;        /**< its interface is to be looked up again */
-	bool gso;
+	char zone[CN_ZONE_BYTES];
+	int fd;        /**< -1: its address has not been there yet */
+	bool present;  /**< its address was there at the last look */
+	bool in_doubt; /**< its interface is to be looked up again */
+	struct cn_offload offload;
 	struct cn_socket_interface interface;
 	unsigned bound_index; /**< of the interface, when the socket was bound */
 };

@@ -6,6 +6,8 @@
  */
 #include "dataplane/transport/knet/kernel.h"
 
+#include "rings/base/clock.h"
+
 #include <errno.h>
 
 /** @return how many of d[n] one send can carry */
@@ -26,13 +28,14 @@ static uint32_t run_length(const struct iovec *d, uint32_t n, size_t *ret_bytes)
 /** Adds one send that begins with datagram `at` of `out`. @return datagrams in it */
 static uint32_t add_send(struct cn_transport *t, struct cn_knet_out *out, uint32_t at)
 {
-	const struct cn_knet_socket *s = &t->link[out->link];
+	struct cn_knet_socket *s = &t->link[out->link];
 	const struct iovec *d = out->datagram + at;
 	struct cn_knet_send *send = &t->tx_sends[t->tx_n];
 	struct msghdr *h = &t->tx_msgs[t->tx_n++].msg_hdr;
 
 	send->out = out;
-	send->n = run_length(d, s->gso ? out->n - at : 1, &send->bytes.iov_len);
+	send->n = run_length(
+		d, s->offload.state == CN_OFFLOAD_ON ? out->n - at : 1, &send->bytes.iov_len);
 	send->bytes.iov_base = d->iov_base;
 	*h = (struct msghdr){.msg_name = &send->to,
 		.msg_namelen = cn_socket_address(out->to, &send->to),
@@ -41,6 +44,7 @@ static uint32_t add_send(struct cn_transport *t, struct cn_knet_out *out, uint32
 	cn_socket_scope(&send->to, s->interface.index);
 	if (send->n > 1) {
 		cn_socket_segment(h, send->control, (uint16_t)d->iov_len);
+		s->offload.n_batches++;
 	}
 	return send->n;
 }
@@ -51,7 +55,8 @@ static void advance(const struct cn_knet_send *send)
 	send->out->n -= send->n;
 }
 
-/** Sends the datagrams of send i one by one. @return how many failed */
+/** Sends the datagrams of send i one by one. After a failure only the last is tried, which may be a
+ * shorter token. @return how many were not sent */
 static uint32_t send_apart(struct cn_transport *t, int fd, uint32_t i)
 {
 	const struct cn_knet_send *send = &t->tx_sends[i];
@@ -61,6 +66,10 @@ static uint32_t send_apart(struct cn_transport *t, int fd, uint32_t i)
 	for (uint32_t k = 0; k < send->n; k++) {
 		const struct iovec *d = &send->out->datagram[k];
 
+		if (failed != 0 && k + 1 < send->n) {
+			failed++;
+			continue;
+		}
 		t->stats.tx_calls++;
 		failed += sendto(fd, d->iov_base, d->iov_len, MSG_DONTWAIT, h->msg_name,
 				  h->msg_namelen) < 0;
@@ -74,9 +83,12 @@ static void fail(struct cn_transport *t, struct cn_knet_socket *s, uint32_t i, i
 	const struct cn_knet_send *send = &t->tx_sends[i];
 	uint32_t failed = send->n;
 
-	if (send->n > 1 && (error == EIO || error == EINVAL)) {
+	if (send->n > 1 && cn_socket_may_blame_offload(error)) {
 		failed = send_apart(t, s->fd, i);
-		s->gso = failed != 0; /* if they pass one by one, the device cannot segment */
+	}
+	if (failed == 0) {
+		t->stats.offload_pauses += s->offload.state == CN_OFFLOAD_ON;
+		cn_offload_refused(&s->offload, cn_clock_now());
 	}
 	send->out->n_failed += failed;
 	advance(send);
@@ -114,6 +126,9 @@ static void send_on_link(struct cn_transport *t, uint32_t link, struct cn_knet_o
 {
 	struct cn_knet_socket *s = &t->link[link];
 
+	if (s->offload.state == CN_OFFLOAD_PAUSED) {
+		cn_offload_on_time(&s->offload, cn_clock_now());
+	}
 	for (uint32_t i = 0; i < n; i++) {
 		uint32_t queued = 0;
 

@@ -101,8 +101,7 @@ static int udp_open(const struct cn_transport_conf *conf, struct cn_transport **
 	t->conf.peers = NULL;
 	t->conf.rcvbuf = conf->rcvbuf != 0 ? conf->rcvbuf : CN_SOCKET_BUF_DEFAULT;
 	t->state = CN_LINK_DOWN;
-	t->link_mtu = 1500;
-	t->gso_at = CN_NEVER;
+	t->interface.mtu = 1500;
 	for (uint32_t i = 0; i < CN_UDP_FD_N; i++) {
 		t->fd[i] = -1;
 	}
@@ -142,7 +141,7 @@ static int udp_open(const struct cn_transport_conf *conf, struct cn_transport **
 static uint32_t mcast_max_of(const struct cn_transport *t)
 {
 	uint32_t headers = t->conf.local.family == CN_FAMILY_IPV4 ? 28 : 48;
-	uint32_t link = CN_MAX(CN_MIN(t->link_mtu, AUTO_MTU_MAX), headers) - headers;
+	uint32_t link = CN_MAX(CN_MIN(t->interface.mtu, AUTO_MTU_MAX), headers) - headers;
 	uint32_t payload = t->conf.netmtu != 0 ? CN_MIN(t->conf.netmtu, CN_FRAME_MAX) : link;
 
 	return CN_MAX(payload, CN_FRAME_MCAST_MIN + CN_FRAME_ENCAPSULATION) -
@@ -153,7 +152,7 @@ static void udp_caps(const struct cn_transport *t, struct cn_transport_caps *ret
 {
 	uint32_t mcast_max = mcast_max_of(t);
 
-	*ret = (struct cn_transport_caps){.link_mtu = t->link_mtu,
+	*ret = (struct cn_transport_caps){.link_mtu = t->interface.mtu,
 		.mcast_max = mcast_max,
 		.rx_capacity = cn_socket_capacity(t->rcvbuf, mcast_max),
 		.multicast = t->conf.form == CN_FORM_MULTICAST};
@@ -161,11 +160,11 @@ static void udp_caps(const struct cn_transport *t, struct cn_transport_caps *ret
 
 static enum cn_link_state udp_check(struct cn_transport *t, bool rebuild)
 {
-	unsigned before = t->ifindex;
+	unsigned before = t->interface.index;
 	bool up = cn_udp_sock_probe(t);
 
 	/* An interface that was created again has lost its membership in the multicast group. */
-	if (t->state == CN_LINK_UP && up && !rebuild && t->ifindex == before) {
+	if (t->state == CN_LINK_UP && up && !rebuild && t->interface.index == before) {
 		return CN_LINK_UP;
 	}
 	if (t->state == CN_LINK_UP) {
@@ -197,6 +196,11 @@ static bool udp_wait_arm(struct cn_transport *t)
 	return !cn_udp_rx_pending(t);
 }
 
+static void udp_stalled(struct cn_transport *t, cn_ns now)
+{
+	t->stats.offload_pauses += cn_offload_stalled(&t->offload, now);
+}
+
 static void udp_stats(const struct cn_transport *t, struct cn_transport_stats *ret)
 {
 	*ret = t->stats;
@@ -216,5 +220,6 @@ const struct cn_transport_ops cn_udp_ops = {
 	.check = udp_check,
 	.wait_fds = udp_wait_fds,
 	.wait_arm = udp_wait_arm,
+	.stalled = udp_stalled,
 	.stats = udp_stats,
 };

@@ -7,6 +7,7 @@
 #define CN_UDP_H
 
 #include "dataplane/transport/loop.h"
+#include "dataplane/transport/offload.h"
 #include "dataplane/transport/socket.h"
 #include "dataplane/transport/transport.h"
 
@@ -53,11 +54,10 @@ struct cn_transport {
 	struct cn_transport_stats stats;
 	enum cn_link_state state;
 	int fd[CN_UDP_FD_N]; /**< -1: closed */
-	unsigned ifindex;
-	uint32_t link_mtu;
+	struct cn_socket_interface interface;
 	uint32_t rcvbuf;  /**< granted [bytes] */
-	uint32_t gso_max; /**< longest datagram that offload takes [bytes]; 0: no offload */
-	cn_ns gso_at;     /**< when offload is tried again; CN_NEVER: it is on, or not available */
+	uint32_t gso_max; /**< longest datagram that offload takes [bytes] */
+	struct cn_offload offload;
 	bool gro;
 	uint32_t last_peer; /**< place of the peer that sent last */
 	struct cn_udp_peer group;
@@ -97,7 +97,7 @@ struct cn_transport {
 /**
  * Looks our address up.
  *
- * @return true if its interface is there and up; fills ifindex and link_mtu
+ * @return true if its interface is there and up; fills `interface`
  * @role data
  */
 bool cn_udp_sock_probe(struct cn_transport *t);

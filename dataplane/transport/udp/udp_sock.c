@@ -20,21 +20,16 @@
 
 bool cn_udp_sock_probe(struct cn_transport *t)
 {
-	struct cn_socket_interface found;
-	int rc = cn_socket_find(&t->conf.local, &found);
+	int rc = cn_socket_find(&t->conf.local, t->conf.zone, &t->interface);
 
-	if (rc != 0) {
-		return rc != -ENOENT && t->state == CN_LINK_UP; /* if we cannot tell: no change */
-	}
-	t->ifindex = found.index;
-	t->link_mtu = found.mtu;
-	return true;
+	return rc == 0 ||
+	       (rc != -ENOENT && t->state == CN_LINK_UP); /* if we cannot tell: no change */
 }
 
 void cn_udp_sock_scope(struct cn_transport *t)
 {
 	for (uint32_t i = 0; i < t->n_peers; i++) {
-		cn_socket_scope(&t->peers[i].addr, t->ifindex);
+		cn_socket_scope(&t->peers[i].addr, t->interface.index);
 	}
 }
 
@@ -43,7 +38,7 @@ void cn_udp_sock_scope(struct cn_transport *t)
 /** A bound socket; port 0: any. @return descriptor, -errno */
 static int bound_socket(struct cn_transport *t, const struct cn_addr *at, bool reuse)
 {
-	int fd = cn_socket_bind(at, t->ifindex, t->conf.dscp, reuse);
+	int fd = cn_socket_bind(at, t->interface.index, t->conf.dscp, reuse);
 
 	if (fd >= 0) {
 		t->rcvbuf = cn_socket_receive_buffer(fd, t->conf.rcvbuf);
@@ -72,16 +67,16 @@ void cn_udp_sock_gso(struct cn_transport *t)
 	int fd = t->fd[t->conf.form == CN_FORM_MULTICAST ? CN_UDP_FD_SEND : CN_UDP_FD_OWN];
 	uint32_t headers = t->conf.local.family == CN_FAMILY_IPV4 ? 28 : 48;
 
-	t->gso_max = 0;
-	t->gso_at = CN_NEVER;
+	t->offload = (struct cn_offload){0};
 	if (t->conf.offload && cn_socket_option(fd, IPPROTO_UDP, UDP_SEGMENT, 0) == 0) {
-		t->gso_max = CN_MIN(t->link_mtu, UINT16_MAX) - headers;
+		t->offload.state = CN_OFFLOAD_ON;
+		t->gso_max = CN_MIN(t->interface.mtu, UINT16_MAX) - headers;
 	}
 }
 
 static int join_group4(struct cn_transport *t, int recv_fd, int send_fd)
 {
-	struct ip_mreqn req = {.imr_ifindex = (int)t->ifindex};
+	struct ip_mreqn req = {.imr_ifindex = (int)t->interface.index};
 	int rc = 0;
 
 	memcpy(&req.imr_multiaddr, t->conf.group.bytes, 4);
@@ -103,14 +98,14 @@ static int join_group4(struct cn_transport *t, int recv_fd, int send_fd)
 
 static int join_group6(struct cn_transport *t, int recv_fd, int send_fd)
 {
-	struct ipv6_mreq req = {.ipv6mr_interface = t->ifindex};
+	struct ipv6_mreq req = {.ipv6mr_interface = t->interface.index};
 	int rc;
 
 	memcpy(&req.ipv6mr_multiaddr, t->conf.group.bytes, 16);
 	if (setsockopt(recv_fd, IPPROTO_IPV6, IPV6_JOIN_GROUP, &req, sizeof req) != 0) {
 		return -errno;
 	}
-	rc = cn_socket_option(send_fd, IPPROTO_IPV6, IPV6_MULTICAST_IF, (int)t->ifindex);
+	rc = cn_socket_option(send_fd, IPPROTO_IPV6, IPV6_MULTICAST_IF, (int)t->interface.index);
 	if (rc == 0) {
 		rc = cn_socket_option(send_fd, IPPROTO_IPV6, IPV6_MULTICAST_HOPS, t->conf.ttl);
 	}
@@ -126,7 +121,7 @@ static int open_group(struct cn_transport *t)
 	int fd;
 
 	if (t->conf.group.family == CN_FAMILY_IPV6) {
-		t->conf.group.scope = t->ifindex; /* a link-local one needs it */
+		t->conf.group.scope = t->interface.index; /* a link-local one needs it */
 	}
 	fd = bound_socket(t, &t->conf.group, true);
 

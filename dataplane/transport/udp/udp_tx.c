@@ -11,10 +11,6 @@
 
 #include <errno.h>
 
-/** How long offload stays off if a path takes less than its link: as long as Linux remembers a
- * path's MTU (net.ipv4.route.mtu_expires). */
-#define GSO_PAUSE CN_SEC(600)
-
 static uint32_t pieces(const struct cn_frame *f)
 {
 	uint32_t n = 0;
@@ -31,6 +27,7 @@ static struct cn_udp_run next_run(
 	const struct cn_transport *t, const struct cn_tx *tx, uint32_t n, uint32_t at)
 {
 	struct cn_udp_run r = {.first = at};
+	uint32_t gso_max = t->offload.state == CN_OFFLOAD_ON ? t->gso_max : 0;
 	uint32_t bytes = 0;
 
 	while (at + r.n < n && tx[at + r.n].to == CN_TO_ALL && r.n < CN_SOCKET_SEGMENTS - 1) {
@@ -38,7 +35,7 @@ static struct cn_udp_run next_run(
 		if (r.n == 0) {
 			r.segment = len;
 			r.ring = tx[at].ring;
-		} else if (r.segment > t->gso_max || len > r.segment ||
+		} else if (r.segment > gso_max || len > r.segment ||
 			   bytes + len > CN_SOCKET_GSO_BYTES || tx[at + r.n].ring != r.ring) {
 			break;
 		}
@@ -50,7 +47,7 @@ static struct cn_udp_run next_run(
 	}
 	if (at + r.n < n && tx[at + r.n].to != CN_TO_ALL) {
 		uint32_t len = cn_frame_len(tx[at + r.n].frame);
-		r.tail = r.n == 0 || (r.segment <= t->gso_max && len <= r.segment &&
+		r.tail = r.n == 0 || (r.segment <= gso_max && len <= r.segment &&
 					     bytes + len <= CN_SOCKET_GSO_BYTES);
 	}
 	return r;
@@ -98,21 +95,21 @@ static void add_send(struct cn_transport *t, const struct cn_tx *tx, const struc
 	t->tx_frames[i] = n;
 	if (n > 1) {
 		cn_socket_segment(h, t->tx_control[i], (uint16_t)r->segment);
+		t->offload.n_batches++;
 	}
 }
 
-/** True if a segmented send failed because the device below cannot, or because a segment is longer
- * than the path takes: EINVAL, and EMSGSIZE of kernels since 2025. */
-static bool cannot_segment(int error)
-{
-	return error == EIO || error == EINVAL || error == EMSGSIZE;
-}
-
-/** Sends the datagrams of message i one by one; what cannot be sent now is lost, as on a wire. */
-static void send_apart(struct cn_transport *t, int fd, uint32_t i)
+/**
+ * Sends the datagrams of message i one by one; what cannot be sent now is lost, as on a wire. After
+ * a failure only the last is tried, which may be a shorter token.
+ *
+ * @return true if all were sent
+ */
+static bool send_apart(struct cn_transport *t, int fd, uint32_t i)
 {
 	struct msghdr h = t->tx_msgs[i].msg_hdr;
 	size_t left = h.msg_iovlen;
+	bool all = true;
 
 	h.msg_control = NULL;
 	h.msg_controllen = 0;
@@ -122,16 +119,20 @@ static void send_apart(struct cn_transport *t, int fd, uint32_t i)
 		do {
 			len += h.msg_iov[h.msg_iovlen++].iov_len;
 		} while (h.msg_iovlen < left && len < t->tx_run[i].segment);
-		t->stats.tx_calls++;
-		if (sendmsg(fd, &h, MSG_DONTWAIT) >= 0) {
+		bool tried = all || h.msg_iovlen == left;
+
+		t->stats.tx_calls += tried;
+		if (tried && sendmsg(fd, &h, MSG_DONTWAIT) >= 0) {
 			t->stats.tx_frames++;
 			t->stats.tx_bytes += len;
 		} else {
 			t->stats.tx_errors++;
+			all = false;
 		}
 		h.msg_iov += h.msg_iovlen;
 		left -= h.msg_iovlen;
 	}
+	return all;
 }
 
 /**
@@ -161,11 +162,10 @@ static uint32_t flush_sends(struct cn_transport *t)
 			/* A failure for one destination (unreachable, filtered) does not concern
 			 * the others. */
 			t->stats.tx_errors++;
-			if (t->tx_frames[at] > 1 && cannot_segment(errno)) {
-				/* From now on one by one; for good if it is the device. */
-				t->gso_max = 0;
-				t->gso_at = errno == EIO ? CN_NEVER : cn_clock_now() + GSO_PAUSE;
-				send_apart(t, fd, at);
+			if (t->tx_frames[at] > 1 && cn_socket_may_blame_offload(errno) &&
+				send_apart(t, fd, at)) {
+				t->stats.offload_pauses += t->offload.state == CN_OFFLOAD_ON;
+				cn_offload_refused(&t->offload, cn_clock_now());
 			}
 			at++;
 		}
@@ -305,8 +305,8 @@ uint32_t cn_udp_tx(struct cn_transport *t, const struct cn_tx *tx, uint32_t n)
 {
 	uint32_t at = 0;
 
-	if (t->gso_at != CN_NEVER && cn_clock_now() >= t->gso_at) {
-		cn_udp_sock_gso(t);
+	if (t->offload.state == CN_OFFLOAD_PAUSED) {
+		cn_offload_on_time(&t->offload, cn_clock_now());
 	}
 	if (n == 0) {
 		t->part_frame = NULL; /* it will not be offered again */

@@ -269,7 +269,7 @@ static void udp_tx__token_behind_full_frames__rides_in_the_same_send(void **stat
 		net_put(&net, 0, tx[i].frame);
 	}
 	assert_int_equal(net_stats(&net, 0).tx_calls, 1);
-	if (net.node[0].t->gso_max != 0 && net.node[1].t->gro) {
+	if (net.node[0].t->offload.state == CN_OFFLOAD_ON && net.node[1].t->gro) {
 		/* One buffer brought all four. */
 		assert_int_equal(net_stats(&net, 1).rx_frames, 4);
 		assert_true(net_stats(&net, 1).rx_calls <= 4);
@@ -411,7 +411,7 @@ static void segments_refused(int error)
 	struct net net;
 
 	net_open(&net, &(struct net_want){.n = 2});
-	if (net.node[0].t->gso_max == 0) {
+	if (net.node[0].t->offload.state == CN_OFFLOAD_OFF) {
 		net_close(&net);
 		skip();
 	}
@@ -420,7 +420,7 @@ static void segments_refused(int error)
 	check_visit(&net, 1, true); /* also what was refused */
 	net_forget(&net, 1);
 	assert_int_equal(net_stats(&net, 0).tx_frames, CN_ARRAY_LEN(visit));
-	assert_int_equal(net.node[0].t->gso_max, 0);
+	assert_int_equal(net.node[0].t->offload.state, CN_OFFLOAD_PAUSED);
 	assert_int_equal(net_stats(&net, 0).tx_errors, 1);
 	send_visit(&net, 2);
 	check_visit(&net, 1, true);
@@ -623,7 +623,7 @@ static void udp_check__interface_made_anew__new_sockets(void **state)
 
 	(void)state;
 	net_open(&net, &(struct net_want){.n = 1});
-	net.node[0].t->ifindex += 7; /* our sockets were made for another one */
+	net.node[0].t->interface.index += 7; /* our sockets were made for another one */
 	assert_int_equal(net.ops->check(net.node[0].t, false), CN_LINK_UP);
 	assert_int_equal(net_stats(&net, 0).reopened, 1);
 	assert_int_equal(net.ops->check(net.node[0].t, false), CN_LINK_UP);
@@ -713,7 +713,7 @@ static void udp_caps__by_family_and_netmtu__longest_first_sent_frame(void **stat
 	assert_true(caps.rx_capacity > 8 && caps.rx_capacity < 1000000);
 	for (size_t i = 0; i < CN_ARRAY_LEN(table); i++) {
 		net.node[0].t->conf.netmtu = table[i][0];
-		net.node[0].t->link_mtu = table[i][1];
+		net.node[0].t->interface.mtu = table[i][1];
 		net.ops->caps(net.node[0].t, &caps);
 		assert_int_equal(caps.mcast_max, table[i][2]);
 	}

@@ -189,12 +189,12 @@ static void send_three(struct net *net)
 
 static bool offloads(const struct net *net)
 {
-	return net->node[0].t->gso_max != 0;
+	return net->node[0].t->offload.state == CN_OFFLOAD_ON;
 }
 
-static void udp_tx__segments_refused__tried_again_unless_the_device_cannot(void **state)
+static void udp_tx__segments_refused__sent_singly_for_a_while(void **state)
 {
-	static const int errors[] = {EINVAL, EMSGSIZE, EIO};
+	static const int errors[] = {EINVAL, EMSGSIZE, EIO, EPERM};
 	struct net net;
 
 	(void)state;
@@ -210,14 +210,31 @@ static void udp_tx__segments_refused__tried_again_unless_the_device_cannot(void 
 		fail_with = errors[i];
 		send_three(&net);
 		assert_false(offloads(&net));
-		later += CN_SEC(590);
+		later += CN_OFFLOAD_PAUSE_MIN;
 		send_three(&net);
-		assert_false(offloads(&net));
-		later += CN_SEC(20);
-		send_three(&net);
-		assert_int_equal(offloads(&net), errors[i] != EIO);
+		assert_true(offloads(&net));
 		net_close(&net);
 	}
+}
+
+static void udp_tx__datagrams_refused_singly_too__offload_stays(void **state)
+{
+	struct net net;
+	struct cn_tx tx[2];
+
+	(void)state;
+	net_open(&net, &(struct net_want){.n = 2});
+	net.peers[1].addr.port = 0; /* EINVAL, as with a blackhole route */
+	assert_int_equal(net.ops->peers_set(net.node[0].t, net.peers, 2), 0);
+	for (uint32_t i = 0; i < 2; i++) {
+		tx[i] = (struct cn_tx){.frame = net_frame(&net, 0, 1400, 0), .to = CN_TO_ALL};
+	}
+	net_send(&net, 0, tx, 2);
+	net_put(&net, 0, tx[0].frame);
+	net_put(&net, 0, tx[1].frame);
+	assert_int_not_equal(net_stats(&net, 0).tx_errors, 0);
+	assert_int_not_equal(net.node[0].t->offload.state, CN_OFFLOAD_PAUSED);
+	net_close(&net);
 }
 
 /* The interface. */
@@ -247,7 +264,7 @@ static void assert_on(struct net *net, unsigned index)
 {
 	assert_int_equal(net->ops->check(net->node[0].t, false), CN_LINK_UP);
 	assert_int_equal(bound, index);
-	assert_int_equal(net->node[0].t->ifindex, index); /* of its MTU, and of groups */
+	assert_int_equal(net->node[0].t->interface.index, index); /* of its MTU, and of groups */
 	net_send_one(net, 0, 2, 70, 1);
 	assert_int_equal(sent, index);
 }
@@ -321,6 +338,22 @@ static void udp_open__two_interfaces_with_the_address__the_one_of_the_zone(void 
 	}
 }
 
+static void udp_check__zone_made_anew_beside_another_with_the_address__followed(void **state)
+{
+	struct net net;
+
+	(void)state;
+	skip_without_ipv6();
+	faces[0] = 4;
+	faces[1] = 5;
+	open_link_local(&net, 5);
+	faces[1] = 0;
+	assert_int_equal(net.ops->check(net.node[0].t, false), CN_LINK_DOWN);
+	faces[1] = 9;
+	assert_on(&net, 9);
+	close_link_local(&net);
+}
+
 /* The members. */
 
 /** Frames of a visit, a merge detect between them, and the token: what node 3 got of them. */
@@ -372,10 +405,13 @@ static void udp_members__one_is_not__gets_only_what_is_for_all(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(udp_tx__segments_refused__tried_again_unless_the_device_cannot),
+		cmocka_unit_test(udp_tx__segments_refused__sent_singly_for_a_while),
 		cmocka_unit_test(udp_open__link_local_without_a_zone__on_the_interface_that_has_it),
 		cmocka_unit_test(udp_check__link_local_interface_made_anew__followed),
 		cmocka_unit_test(udp_open__two_interfaces_with_the_address__the_one_of_the_zone),
+		cmocka_unit_test(
+			udp_check__zone_made_anew_beside_another_with_the_address__followed),
+		cmocka_unit_test(udp_tx__datagrams_refused_singly_too__offload_stays),
 		cmocka_unit_test(udp_members__one_is_not__gets_only_what_is_for_all),
 	};
 

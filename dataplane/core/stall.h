@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Notices that retransmissions do not help, so that the transport can try to send in another way
+ * (transport/offload.h). Ordinary loss is repaired too quickly to count. Pure.
+ */
+#ifndef CN_CORE_STALL_H
+#define CN_CORE_STALL_H
+
+#include "dataplane/totem/totem.h"
+
+/** Frames were retransmitted in so many steps, for so long, and none became stable. */
+#define CN_STALL_RETRANSMITS 3U
+#define CN_STALL_TIME        CN_MS(20)
+
+/** Zeroed at first. */
+struct cn_stall {
+	uint64_t token_retx; /**< the ordering core's counters at the last look */
+	uint64_t mcast_retx;
+	uint32_t stable;        /**< the ring's at the last retransmission */
+	uint32_t n_retransmits; /**< since `stable` last moved */
+	cn_ns first_at;         /**< of those */
+	cn_ns ringless_since;   /**< 0: there is a ring */
+};
+
+/**
+ * Looks at the ordering core, once in each step.
+ *
+ * @param ring          NULL: there is none
+ * @param retransmit_ns totem.token_retransmit
+ * @return true if the token was retransmitted, frames were in vain, or no ring has formed for
+ *         retransmit_ns
+ * @role data
+ */
+bool cn_stall_look(struct cn_stall *s, const struct cn_totem_stats *stats,
+	const struct cn_ring *ring, cn_ns retransmit_ns, cn_ns now);
+
+#endif

@@ -25,6 +25,7 @@ config_src = files(
   'parse/conf_text.c',
   'apply/conf_timers.c',
   'parse/conf_tree.c',
+  'rt_budget.c',
   'schema/schema.c',
   'schema/schema_doc.c',
   'schema/schema_rows.c')

@@ -67,6 +67,7 @@ static int examine(const struct cn_conf *c)
 {
 	struct cn_doctor_patient p = {.root = "",
 		.rdma = c->totem.transport == CN_CONF_RDMA,
+		.spins_realtime = c->system.sched_rr && c->totem.poll_core_exclusive,
 		.rdma_device = c->rdma.device};
 	char names[CN_DOCTOR_CORES][40];
 

@@ -6,6 +6,7 @@
 
 #include "apps/coronet/doctor/doctor_card.h"
 #include "apps/coronet/doctor/doctor_hugepages.h"
+#include "apps/coronet/doctor/doctor_realtime.h"
 
 #include <ctype.h>
 #include <dirent.h>
@@ -304,6 +305,7 @@ uint32_t cn_doctor_examine(const struct cn_doctor_patient *p, FILE *out)
 
 	cn_doctor_hugepages(&x);
 	clocksource(&x);
+	cn_doctor_realtime(&x);
 	if (p->rdma) {
 		rdma(&x);
 	}

@@ -28,6 +28,7 @@ struct cn_doctor_patient {
 	bool hugepages_required; /**< without them the daemon does not start */
 	bool rdma;               /**< the transport is rdma */
 	const char *rdma_device; /**< its device; NULL: the one that has the address */
+	bool spins_realtime;     /**< busy-polling threads are to have real-time priority */
 	uint32_t n_cores;
 	struct cn_doctor_core core[CN_DOCTOR_CORES];
 };

@@ -6,6 +6,7 @@
 #include "controlplane/host/setup/realtime.h"
 
 #include "controlplane/config/conf.h"
+#include "controlplane/config/rt_budget.h"
 #include "controlplane/log/log.h"
 #include "rings/base/bits.h"
 #include "rings/base/time.h"
@@ -189,6 +190,36 @@ static bool are_alone(const struct cn_conf *conf)
 	return true;
 }
 
+static bool busy_polls(const struct cn_conf *conf)
+{
+	const struct cn_conf_port *p = conf->dpdk.port;
+
+	if (conf->totem.transport != CN_CONF_DPDK) {
+		return conf->totem.idle != CN_CONF_BLOCK;
+	}
+	for (uint32_t i = 0; i < CN_CONF_PORTS && p[i].configured; i++) {
+		if (p[i].idle != CN_CONF_BLOCK) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/** A real-time thread that never sleeps would be stopped in each period. Logs it if so. */
+static bool would_be_throttled(const struct cn_conf *conf)
+{
+	struct cn_rt_budget b;
+
+	if (!busy_polls(conf) || !cn_rt_budget_is_limited("", &b)) {
+		return false;
+	}
+	cn_log(CN_LOG_MAIN, LOG_NOTICE,
+		"Real-time scheduling is off: %s would stop the busy-polling thread for %lld us in "
+		"every %lld us. Set kernel.sched_rt_runtime_us to -1, or system.sched_rr: no.",
+		b.setting, (long long)(b.period_us - b.runtime_us), (long long)b.period_us);
+	return true;
+}
+
 /** @return true: the calling thread is real-time now */
 static bool enter(const struct cn_conf *conf)
 {
@@ -205,6 +236,10 @@ static bool enter(const struct cn_conf *conf)
 			"Real-time scheduling is off: a busy-polling thread without an exclusive "
 			"CPU would starve other programs. Set idle: block, or set poll_core and "
 			"totem.poll_core_exclusive.");
+		return false;
+	}
+	if (would_be_throttled(conf)) {
+		(void)setpriority(PRIO_PROCESS, 0, NICE_MAX); /* the next best, if it is allowed */
 		return false;
 	}
 	rc = try_real_time(conf->system.move_to_root_cgroup);

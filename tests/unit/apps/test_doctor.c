@@ -113,6 +113,37 @@ static uint32_t examine(const struct cn_doctor_patient *p)
 	return n;
 }
 
+static void cn_doctor_examine__real_time_budget__found_for_a_spinning_thread(void **state)
+{
+	static const struct {
+		const char *system, *group;
+		const char *found; /**< NULL: no limit */
+	} table[] = {
+		{"950000", "-1", "kernel.sched_rt_runtime_us is 950000 of 1000000"},
+		{"1000000", "950000", "cpu.rt_runtime_us is 950000 of 1000000"},
+		{"1000000", "1000000", NULL},
+		{"1000000", "0", NULL}, /* the daemon leaves such a group */
+		{"-1", "950000", NULL},
+		{"many", "", NULL},
+	};
+	struct cn_doctor_patient p = patient();
+
+	(void)state;
+	put("/proc/sys/kernel/sched_rt_period_us", "1000000");
+	put("/proc/self/cgroup", "3:cpuset:/other\n2:cpu,cpuacct:/a/b\n0::/");
+	put("/sys/fs/cgroup/cpu/a/b/cpu.rt_period_us", "1000000");
+	for (size_t i = 0; i < CN_ARRAY_LEN(table); i++) {
+		put("/proc/sys/kernel/sched_rt_runtime_us", table[i].system);
+		put("/sys/fs/cgroup/cpu/a/b/cpu.rt_runtime_us", table[i].group);
+		p.spins_realtime = false;
+		assert_int_equal(examine(&p), 0);
+		p.spins_realtime = true;
+		assert_int_equal(examine(&p), table[i].found != NULL);
+		assert_non_null(
+			strstr(said, table[i].found != NULL ? table[i].found : "not throttled"));
+	}
+}
+
 static void cn_doctor_examine__healthy__nothing_to_fix(void **state)
 {
 	struct cn_doctor_patient p = patient();
@@ -391,6 +422,7 @@ int main(void)
 #define ON_A_HOST(f) cmocka_unit_test_setup_teardown(f, healthy, clean)
 	const struct CMUnitTest tests[] = {
 		ON_A_HOST(cn_doctor_examine__healthy__nothing_to_fix),
+		ON_A_HOST(cn_doctor_examine__real_time_budget__found_for_a_spinning_thread),
 		ON_A_HOST(cn_doctor_examine__one_thing_wrong__found_with_what_helps),
 		ON_A_HOST(cn_doctor_examine__device__driver_and_iommu),
 		ON_A_HOST(cn_doctor_examine__each_family__what_it_needs),

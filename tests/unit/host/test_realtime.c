@@ -6,6 +6,7 @@
 #include "controlplane/host/setup/realtime.h"
 
 #include "controlplane/config/conf.h"
+#include "controlplane/config/rt_budget.h"
 #include "controlplane/log/log.h"
 #include "rings/base/bits.h"
 #include "rings/base/time.h"
@@ -41,6 +42,7 @@ static uint32_t n_left;    /**< times that it was left */
 static int nice_value;     /**< 0: not set */
 static bool may_nice;
 static uint64_t slice;    /**< [ns]; 0: not asked for */
+static bool throttled;    /**< real-time threads have Linux's default budget */
 static char told[512];    /**< last line */
 static int told_priority; /**< 0: nothing was told */
 
@@ -135,6 +137,13 @@ long __wrap_syscall(long number, ...)
 	assert_int_equal(size, 48);
 	memcpy(&slice, attr + 24, sizeof slice);
 	return 0;
+}
+
+bool cn_rt_budget_is_limited(const char *root, struct cn_rt_budget *ret)
+{
+	assert_string_equal(root, "");
+	*ret = (struct cn_rt_budget){950000, 1000000, "the sysctl"};
+	return throttled;
 }
 
 void cn_log(enum cn_log_subsys subsys, int priority, const char *fmt, ...)
@@ -256,6 +265,27 @@ static void enter__dpdk__each_port_counts(void **state)
 	}
 }
 
+static void enter__real_time_budget__only_a_thread_that_sleeps_is_real_time(void **state)
+{
+	static struct cn_conf conf = {.system = {.sched_rr = true},
+		.totem = {.idle = CN_CONF_BLOCK, .poll_core = 1, .poll_core_exclusive = true}};
+
+	(void)state;
+	may_real_time = true;
+	throttled = true;
+	assert_true(cn_realtime_enter(&conf));
+	real_time = 0;
+	conf.totem.idle = CN_CONF_YIELD;
+	assert_false(cn_realtime_enter(&conf));
+	assert_non_null(strstr(told, "the sysctl would stop the busy-polling thread for 50000 us"));
+	conf.totem.idle = CN_CONF_BLOCK;
+	conf.totem.transport = CN_CONF_DPDK;
+	conf.dpdk.port[0] = (struct cn_conf_port){.configured = true, .idle = CN_CONF_SPIN};
+	assert_false(cn_realtime_enter(&conf));
+	assert_true(real_time == 0 && nice_value == -20);
+	throttled = false;
+}
+
 static void enter__not_real_time__nice_value(void **state)
 {
 	static char words[][4] = {"max", "min", "-7", "0", "19"};
@@ -360,6 +390,7 @@ int main(void)
 		cmocka_unit_test(
 			enter__by_configuration_and_what_is_allowed__real_time_or_told_why_not),
 		cmocka_unit_test(enter__dpdk__each_port_counts),
+		cmocka_unit_test(enter__real_time_budget__only_a_thread_that_sleeps_is_real_time),
 		cmocka_unit_test(enter__not_real_time__nice_value),
 		cmocka_unit_test(enter__control_group__left_as_the_file_says),
 		cmocka_unit_test(drop_memory__any_range__whole_pages_within_it),

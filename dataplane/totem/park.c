@@ -34,12 +34,13 @@ static void activate(struct cn_totem *t, uint32_t token_seq, cn_ns now)
 {
 	struct cn_ring *r = t->ring;
 
+	cn_assert(t->park.state == CN_PARK_ROTATING && is_possible(t));
 	r->token_seq = token_seq;
 	r->retransmit_at = CN_NEVER;
 	r->hold_at = CN_NEVER;
 	r->held = false;
 	r->aru_count = 0;
-	t->park = (struct cn_park){.active = true, .seq = r->high_seq, .due_at = now};
+	t->park = (struct cn_park){.state = CN_PARK_ELSEWHERE, .seq = r->high_seq, .due_at = now};
 	t->park.asked_at = now;
 	for (uint32_t i = 0; i < r->n_members; i++) {
 		t->park_peers[i] = (struct cn_park_peer){.aru = r->stable};
@@ -49,6 +50,7 @@ static void activate(struct cn_totem *t, uint32_t token_seq, cn_ns now)
 
 static void deactivate(struct cn_totem *t)
 {
+	cn_assert(t->park.state != CN_PARK_ROTATING);
 	t->park = (struct cn_park){0};
 	t->park_history.calm_visits = 0;
 	t->stats.token_holder = 0;
@@ -70,7 +72,7 @@ static void restart_rotation(struct cn_totem *t, uint32_t seq)
 
 void cn_park_token_arrived(struct cn_totem *t, const struct cn_token *tok)
 {
-	if (t->park.active) {
+	if (t->park.state != CN_PARK_ROTATING) {
 		deactivate(t);
 	}
 	/* A rotation adds n_members to token_seq, and cn_park_rotate() more. So even a member that
@@ -91,6 +93,7 @@ void cn_park_rotate(struct cn_totem *t, cn_ns now)
 		.ring = r->id,
 		.retrans_flg = r->n_members - 1};
 
+	cn_assert(t->park.state == CN_PARK_HERE);
 	deactivate(t);
 	cn_token_store(t, &tok, true, now);
 	r->token_loss_at = token_loss_at; /* a silent member is missed no later for this */
@@ -136,7 +139,7 @@ bool cn_park_try(struct cn_totem *t, struct cn_token *tok, uint32_t sent, bool r
 	}
 	cn_send_unsent(t, 0);
 	activate(t, tok->token_seq, now);
-	t->park.holding = true;
+	cn_park_become(t, CN_PARK_ELSEWHERE, CN_PARK_HERE);
 	t->stats.token_parked++;
 	r->token_loss_at = now + t->conf.token_ns;
 	cn_park_round_begin(t, now); /* tells the members that they have to ask for the token */
@@ -179,7 +182,7 @@ static void follow_token(struct cn_totem *t, const struct cn_park_packet *m, cn_
 	uint32_t token_seq = m->token_seq - ((m->flags & CN_PARK_HANDOVER) != 0);
 
 	/* Nobody can know more than the holder, unless a packet was forged or damaged. */
-	if (p->holding) {
+	if (p->state == CN_PARK_HERE) {
 		if (cn_seq_lt(t->ring->token_seq, token_seq)) {
 			cn_instance_give_up(t, CN_DOWN_HOLE, NULL); /* there may be two tokens */
 		}
@@ -188,13 +191,13 @@ static void follow_token(struct cn_totem *t, const struct cn_park_packet *m, cn_
 		return;
 	}
 	if (cn_seq_lt(t->ring->token_seq, token_seq)) {
-		if (!p->active) {
+		if (p->state == CN_PARK_ROTATING) {
 			activate(t, token_seq, now);
 		}
 		t->ring->token_seq = token_seq;
 		p->handover_retry.at = 0;
 	}
-	if (p->active && cn_seq_lt(p->seq, m->seq)) {
+	if (p->state != CN_PARK_ROTATING && cn_seq_lt(p->seq, m->seq)) {
 		p->seq = m->seq;
 	}
 }
@@ -205,6 +208,7 @@ static void take_packet(
 {
 	struct cn_park *p = &t->park;
 
+	cn_dassert(p->state != CN_PARK_ROTATING);
 	peer->stamp = m->stamp;
 	peer->stamp_at = now;
 	p->rotate |= (m->flags & CN_PARK_ROTATE) != 0;
@@ -249,7 +253,7 @@ enum cn_verdict cn_park_on_packet(struct cn_totem *t, const struct cn_frame *f, 
 	}
 	t->stats.park_rx++;
 	follow_token(t, &m, now);
-	if (t->park.active) { /* otherwise the rotating token has overtaken it */
+	if (t->park.state != CN_PARK_ROTATING) { /* otherwise the rotating token has overtaken it */
 		take_packet(t, peer, &m, now);
 	}
 	return CN_OK;
@@ -270,7 +274,7 @@ static void take_frame(struct cn_totem *t, const struct cn_mcast_hdr *h, bool as
 	if (asks) {
 		cn_park_ack_asked(t, h->system_from, h->this_seqno, now);
 	}
-	if (!cn_seq_lt(t->ring->high_seq, h->seq) || p->holding) {
+	if (!cn_seq_lt(t->ring->high_seq, h->seq) || p->state == CN_PARK_HERE) {
 		return; /* a retransmission says nothing of where the token is */
 	}
 	if (h->seq != t->ring->high_seq + 1) {
@@ -291,6 +295,7 @@ void cn_park_on_frame(struct cn_totem *t, const struct cn_mcast_hdr *h, uint8_t 
 {
 	struct cn_park *p = &t->park;
 
+	cn_dassert(p->state != CN_PARK_ROTATING);
 	if (!cn_window_in_bounds(&t->ring->win, h->seq) ||
 		cn_window_get(&t->ring->win, h->seq) != NULL) {
 		return;
@@ -301,10 +306,10 @@ void cn_park_on_frame(struct cn_totem *t, const struct cn_mcast_hdr *h, uint8_t 
 	if (h->guarantee == 1) {
 		cn_park_safe(t, h->seq);
 	}
-	if (p->holding || p->ack.partial) {
+	if (p->state == CN_PARK_HERE || p->ack.partial) {
 		p->due_at = now; /* it may fill a gap that a round waits for */
 	}
-	if (!p->holding && cn_seq_lt(p->seq, h->seq)) {
+	if (p->state != CN_PARK_HERE && cn_seq_lt(p->seq, h->seq)) {
 		p->seq = h->seq;
 	}
 }
@@ -319,12 +324,13 @@ void cn_park_run(struct cn_totem *t, cn_ns now)
 	struct cn_park *p = &t->park;
 	cn_ns due_at;
 
+	cn_dassert(p->state != CN_PARK_ROTATING);
 	t->ring->cbl = cn_send_backlog(t); /* for the statistics only */
-	due_at = p->holding ? cn_park_hold(t, now) : CN_NEVER;
-	if (!p->active || t->down_wanted) {
+	due_at = p->state == CN_PARK_HERE ? cn_park_hold(t, now) : CN_NEVER;
+	if (p->state == CN_PARK_ROTATING || t->down_wanted) {
 		return;
 	}
-	if (p->holding) {
+	if (p->state == CN_PARK_HERE) {
 		due_at = earlier(due_at, &p->open_retry);
 	} else {
 		if (cn_park_retry_due(&p->handover_retry, now)) {
@@ -340,4 +346,32 @@ void cn_park_run(struct cn_totem *t, cn_ns now)
 		cn_park_say(t, 0, 0, now);
 	}
 	p->due_at = due_at;
+}
+
+void cn_park_check(const struct cn_totem *t)
+{
+	const struct cn_park *p = &t->park;
+	const struct cn_ring *r = t->ring;
+	uint32_t n_wants = 0;
+
+	if (p->state == CN_PARK_ROTATING) {
+		cn_assert(p->open.at == 0 && p->n_wants == 0 && !p->ack.due && !p->safe_waits);
+		cn_assert(p->want_retry.at == 0 && p->handover_retry.at == 0);
+		return;
+	}
+	cn_assert(!t->conf.recovery && !r->held);
+	/* The rotating token's timers rest. */
+	cn_assert(r->retransmit_at == CN_NEVER && r->hold_at == CN_NEVER);
+	for (uint32_t i = 0; i < r->n_members; i++) {
+		cn_assert(!t->park_peers[i].wants || r->members[i] != r->me);
+		n_wants += t->park_peers[i].wants;
+	}
+	cn_assert(n_wants == p->n_wants);
+	/* An open round is retransmitted, and is no newer than the newest. */
+	cn_assert((p->open.at != 0) == (p->open_retry.at != 0) && p->open.at <= p->last.at);
+	cn_assert(p->acked_at <= p->lease_from && p->held_ask_at <= p->last.at);
+	cn_assert(!p->ack.due || p->ack.to != 0);
+	if (p->state == CN_PARK_HERE && !CN_MUTANT(handover_keeps_token)) {
+		cn_assert(p->want_retry.at == 0 && p->handover_retry.at == 0);
+	}
 }

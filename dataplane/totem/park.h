@@ -59,4 +59,7 @@ void cn_park_on_frame(struct cn_totem *t, const struct cn_mcast_hdr *h, uint8_t 
  */
 void cn_park_run(struct cn_totem *t, cn_ns now);
 
+/** Asserts the invariants, between two calls and while there is a ring. @role owner of t */
+void cn_park_check(const struct cn_totem *t);
+
 #endif

@@ -22,6 +22,7 @@ void cn_park_want(struct cn_totem *t, cn_ns now)
 	struct cn_park *p = &t->park;
 	bool first = p->want_retry.at == 0;
 
+	cn_dassert(p->state == CN_PARK_ELSEWHERE);
 	if (!cn_park_mark_waiting(t, now)) {
 		p->want_retry.at = 0;
 		return;
@@ -68,7 +69,9 @@ static void hand_over(struct cn_totem *t, uint32_t idx, cn_ns now)
 {
 	struct cn_park *p = &t->park;
 
-	p->holding = CN_MUTANT(handover_keeps_token);
+	cn_assert(idx < t->ring->n_members && t->ring->members[idx] != t->ring->me);
+	cn_park_become(t, CN_PARK_HERE,
+		CN_MUTANT(handover_keeps_token) ? CN_PARK_HERE : CN_PARK_ELSEWHERE);
 	p->open.at = 0;
 	p->open_retry.at = 0;
 	cn_park_wanted(t, &t->park_peers[idx], false);
@@ -91,6 +94,7 @@ void cn_park_offer(struct cn_totem *t, bool sent, cn_ns now)
 	if (p->n_wants != 0) {
 		while (!t->park_peers[idx].wants) {
 			idx++;
+			cn_assert(idx < r->n_members); /* n_wants counts such peers */
 		}
 		p->turns = r->members[idx] == p->handover.target ? p->turns : 0;
 		p->turns = p->bursts == 1 ? CN_MIN(p->turns + 1, TURNS_TO_PREDICT) : 0;
@@ -111,7 +115,7 @@ void cn_park_accept(struct cn_totem *t, const struct cn_park_packet *m, cn_ns no
 	struct cn_ring *r = t->ring;
 	struct cn_park *p = &t->park;
 
-	if (m->target != r->me || p->holding ||
+	if (m->target != r->me || p->state == CN_PARK_HERE ||
 		(cn_seq_lte(m->token_seq, r->token_seq) && !CN_MUTANT(handover_twice))) {
 		/* Tells its sender that the token has arrived. */
 		cn_park_ack_owe(t, m->nodeid, now);
@@ -121,7 +125,7 @@ void cn_park_accept(struct cn_totem *t, const struct cn_park_packet *m, cn_ns no
 		p->turns = 0; /* the member that we gave the token to had nothing to send */
 	}
 	r->token_seq = m->token_seq;
-	p->holding = true;
+	cn_park_become(t, CN_PARK_ELSEWHERE, CN_PARK_HERE);
 	p->seq = m->seq;
 	p->lease_from = CN_MAX(p->lease_from, cn_park_stamp_time(m->echo, now));
 	p->bursts = 0;

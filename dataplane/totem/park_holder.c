@@ -80,6 +80,7 @@ static void stamp_frames(struct cn_totem *t, uint32_t n, cn_ns now)
 	uint32_t stamp = cn_park_stamp(now);
 	bool asks = is_round_due(t, now);
 
+	cn_dassert(n != 0 && n <= r->limits.max_messages);
 	for (uint32_t left = n; left-- != 0;) {
 		uint8_t *head = cn_window_get(&r->win, t->park.seq - left)->data;
 		uint32_t guarantee;
@@ -199,6 +200,7 @@ cn_ns cn_park_hold(struct cn_totem *t, cn_ns now)
 	struct cn_park *p = &t->park;
 	bool sent, waiting, wanted;
 
+	cn_assert(p->state == CN_PARK_HERE);
 	if (cn_seq_lt(p->seq, t->ring->high_seq)) {
 		cn_instance_give_up(t, CN_DOWN_HOLE, NULL); /* somebody else numbers frames */
 		return CN_NEVER;
@@ -222,8 +224,8 @@ cn_ns cn_park_hold(struct cn_totem *t, cn_ns now)
 	if (!waiting) {
 		cn_park_offer(t, sent, now);
 	}
-	if (p->holding && !waiting && is_idle(t, now)) {
+	if (p->state == CN_PARK_HERE && !waiting && is_idle(t, now)) {
 		cn_park_move_on(t, now);
 	}
-	return p->holding ? keep(t, sent, waiting, now) : CN_NEVER;
+	return p->state == CN_PARK_HERE ? keep(t, sent, waiting, now) : CN_NEVER;
 }

@@ -20,7 +20,7 @@ void cn_park_packet_init(const struct cn_totem *t, uint32_t target, uint32_t fla
 	ret->nodeid = r->me;
 	ret->target = target;
 	ret->ring = r->id;
-	ret->flags = flags | (t->park.holding ? CN_PARK_HOLDER : 0) |
+	ret->flags = flags | (t->park.state == CN_PARK_HERE ? CN_PARK_HOLDER : 0) |
 		     (t->park.want_retry.at != 0 ? CN_PARK_WANT : 0) |
 		     (cn_park_objects(t, now) ? CN_PARK_ROTATE : 0);
 	ret->token_seq = r->token_seq;

@@ -8,6 +8,7 @@
 
 #include "dataplane/totem/instance.h"
 #include "dataplane/totem/park_state.h"
+#include "rings/base/assert.h"
 
 /** @return the longest time between two rounds of the holder. */
 static inline cn_ns cn_park_keepalive(const struct cn_totem *t)
@@ -25,6 +26,14 @@ static inline cn_ns cn_park_lease(const struct cn_totem *t)
 static inline bool cn_park_retry_due(const struct cn_park_retry *retry, cn_ns now)
 {
 	return retry->at != 0 && retry->at <= now;
+}
+
+/** The parked token comes to this node, or leaves it. */
+static inline void cn_park_become(
+	struct cn_totem *t, enum cn_park_state from, enum cn_park_state to)
+{
+	cn_assert(t->park.state == from && from != CN_PARK_ROTATING && to != CN_PARK_ROTATING);
+	t->park.state = to;
 }
 
 /* park.c */

@@ -47,6 +47,7 @@ static void complete(struct cn_totem *t, cn_ns now)
 {
 	struct cn_park *p = &t->park;
 
+	cn_dassert(p->open.at != 0 && p->acked_at >= p->open.at);
 	p->open = (struct cn_park_round){0};
 	p->open_retry.at = 0;
 	if (p->acked_at < p->last.at || cn_seq_lt(t->ring->stable, p->last.seq)) {
@@ -79,7 +80,8 @@ static bool tally(struct cn_totem *t, cn_ns now)
 	p->notice_due |= p->safe_waits && stable != r->stable;
 	cn_park_stable(t, stable, now);
 	if (p->acked_at < p->held_ask_at && acked_at >= p->held_ask_at) {
-		cn_park_alive(t, p->holding ? r->me : (uint32_t)t->stats.token_holder, now);
+		cn_park_alive(
+			t, p->state == CN_PARK_HERE ? r->me : (uint32_t)t->stats.token_holder, now);
 	}
 	p->acked_at = acked_at;
 	p->lease_from = CN_MAX(p->lease_from, acked_at);
@@ -101,7 +103,7 @@ void cn_park_round_begin(struct cn_totem *t, cn_ns now)
 
 	p->last.at = cn_park_stamp_time(cn_park_stamp(now), now); /* as it will be echoed */
 	p->last.seq = p->seq;
-	if (p->holding) {
+	if (p->state == CN_PARK_HERE) {
 		p->held_ask_at = p->last.at;
 		p->asked_at = now;
 		p->asked_here = true;
@@ -121,6 +123,7 @@ void cn_park_round_retry(struct cn_totem *t, cn_ns now)
 	const struct cn_ring *r = t->ring;
 	struct cn_park *p = &t->park;
 
+	cn_dassert(p->state == CN_PARK_HERE && p->open.at != 0);
 	if (tally(t, now)) {
 		return; /* it waited for a frame that we missed ourselves */
 	}

@@ -34,10 +34,16 @@ struct cn_park_retry {
 	uint32_t count;
 };
 
+/** Where the token is. */
+enum cn_park_state {
+	CN_PARK_ROTATING,
+	CN_PARK_ELSEWHERE, /**< parked at another member, or on its way to one */
+	CN_PARK_HERE       /**< parked here: only this node may number frames */
+};
+
 /** All zero while the token rotates. */
 struct cn_park {
-	bool active;     /**< the token is parked, here or elsewhere */
-	bool holding;    /**< it is parked here: only this node may number frames */
+	enum cn_park_state state;
 	bool rotate;     /**< a member has asked for rotation */
 	uint32_t seq;    /**< highest frame number known; at the holder, the token's */
 	cn_ns due_at;    /**< when cn_park_run() has something to do */

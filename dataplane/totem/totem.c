@@ -197,7 +197,7 @@ static enum cn_verdict on_mcast(struct cn_totem *t, struct cn_frame *f, cn_ns no
 			       : hand_over(t, f, CN_DOWN_FOREIGN_MCAST, h.system_from);
 	}
 	t->stats.mcast_rx++;
-	if (t->park.active) {
+	if (t->park.state != CN_PARK_ROTATING) {
 		cn_park_on_frame(
 			t, &h, head[offsetof(struct cn_wire_layout_header, encapsulated)], now);
 	}
@@ -396,7 +396,7 @@ static void run_timers(struct cn_totem *t, cn_ns now)
 		r->held = false;
 		cn_token_pass(t, now);
 	}
-	if (t->park.active && t->park.due_at <= now) {
+	if (t->park.state != CN_PARK_ROTATING && t->park.due_at <= now) {
 		cn_park_run(t, now);
 	}
 	if (r->merge_at <= now) {
@@ -431,7 +431,8 @@ cn_ns cn_totem_deadline(const struct cn_totem *t)
 		return CN_NEVER;
 	}
 	return cn_ns_min(cn_ns_min(r->token_loss_at, r->merge_at),
-		t->park.active ? t->park.due_at : cn_ns_min(r->retransmit_at, r->hold_at));
+		t->park.state != CN_PARK_ROTATING ? t->park.due_at
+						  : cn_ns_min(r->retransmit_at, r->hold_at));
 }
 
 void cn_totem_kick(struct cn_totem *t, cn_ns now)
@@ -441,7 +442,7 @@ void cn_totem_kick(struct cn_totem *t, cn_ns now)
 	if (r == NULL || t->down_wanted) {
 		return;
 	}
-	if (t->park.active) {
+	if (t->park.state != CN_PARK_ROTATING) {
 		enter(t);
 		cn_park_run(t, now);
 		leave(t);
@@ -532,7 +533,7 @@ void cn_totem_check(const struct cn_totem *t)
 	}
 	cn_ring_check(r);
 	cn_assert(t->unsent == 0);
-	cn_assert(t->park.active || !t->park.holding);
+	cn_park_check(t);
 	cn_assert(r->me == t->conf.me);
 	cn_assert(cn_seq_lte(r->high_delivered, r->aru) || CN_MUTANT(across_hole));
 	cn_assert(cn_seq_lte(r->stable, r->aru));

@@ -121,11 +121,18 @@ EXCEPTIONS = [
 ]
 
 PURE = ("rings/base", "dataplane/totem", "controlplane/membership", "dataplane/sync",
-        "dataplane/cpg")
+        "dataplane/cpg", "dataplane/transport/knet")
+# Files in those folders that do the I/O for the rest, by the start of their path.
+PURE_DRIVERS = ("dataplane/transport/knet/kernel", "dataplane/transport/knet/decoders",
+                "dataplane/transport/knet/decompress.c")
 PURE_SYSTEM = {"stdint.h", "stddef.h", "stdbool.h", "string.h", "limits.h", "inttypes.h"}
 # (file, system header, reason)
 PURE_EXCEPTIONS = [
     ("rings/base/clock.h", "time.h", "the one clock; pure.sh refuses protocol code that reads it"),
+    ("dataplane/transport/knet/endpoint.c", "errno.h", "its settings are refused with -errno"),
+    ("dataplane/transport/knet/endpoint.c", "stdlib.h", "memory is taken when it opens"),
+    ("dataplane/transport/knet/endpoint.h", "sys/uio.h", "struct iovec, for its driver"),
+    ("dataplane/transport/knet/wire.c", "endian.h", "macros only"),
     ("dataplane/cpg/cpg.c", "errno.h", "the engine interface returns -errno"),
     ("dataplane/cpg/cpg_clients.c", "errno.h", "same"),
     ("dataplane/cpg/cpg.c", "stdlib.h", "memory is taken at the start of the engine"),
@@ -173,7 +180,7 @@ def check(root):
     problems, used, n = [], set(), 0
     for path in tree.files(root, (".c", ".h")):
         folder = posixpath.dirname(path)
-        pure = any(below(folder, p) for p in PURE)
+        pure = any(below(folder, p) for p in PURE) and not path.startswith(PURE_DRIVERS)
         for own, system in INCLUDE.findall(tree.read(root, path)):
             n += 1
             if own:

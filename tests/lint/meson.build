@@ -25,7 +25,8 @@ test('lint_debian', python,
   suite: 'lint')
 
 test('lint_pure', files('pure.sh'),
-  args: [totem_lib, membership_lib, sync_lib, cpg_wire_lib, cpg_engine_lib, replica_lib],
+  args: [totem_lib, membership_lib, sync_lib, cpg_wire_lib, cpg_engine_lib, replica_lib,
+    knet_lib],
   suite: 'lint')
 
 test('conf_doc', python,

@@ -17,10 +17,14 @@ cpg_copy.c.o  malloc    same
 cpg_copy.c.o  realloc   same
 cpg_copy.c.o  free      same
 cpg_copy.c.o  snprintf  same
+knet_endpoint.c.o  calloc  cn_knet_open() takes all memory, on the control thread
+knet_endpoint.c.o  free    same
 '
+# What a knet endpoint is given to work with: keys, frames, decoders, and the lengths of probes.
+knet_uses='^cn_(crypto|keyring|pool|decompress|mtu_search)_'
 
 allowed='^(memcpy|memmove|memset|memcmp|cn_assert_fail|__mem(cpy|move|set)_chk)$'
-compiler='^(__stack_chk_fail|_GLOBAL_OFFSET_TABLE_|__odr_asan.*)$'
+compiler='^(__stack_chk_fail|_GLOBAL_OFFSET_TABLE_|__popcountdi2|__odr_asan.*)$'
 compiler="$compiler|^__(asan|ubsan|tsan|sanitizer|sancov|gcov)_"
 
 [ $# -gt 0 ] || { echo "usage: pure.sh ARCHIVE..."; exit 2; }
@@ -38,11 +42,12 @@ nm -A -u "$@" 2>/dev/null | awk 'NF > 1 && $(NF - 1) == "U" {
 [ -s "$tmp/defined" ] || { echo "pure: nothing in these archives"; exit 2; }
 echo "$exceptions" >"$tmp/exceptions"
 
-awk -v allowed="$allowed" -v compiler="$compiler" -v archives=$# '
+awk -v allowed="$allowed" -v compiler="$compiler" -v knet_uses="$knet_uses" -v archives=$# '
 FILENAME ~ /defined$/ && FILENAME !~ /undefined$/ { defined[$1] = 1; next }
 FILENAME ~ /exceptions$/ { if (NF) exempt[$1, $2] = 1; next }
 { n++ }
 $2 ~ allowed || $2 ~ compiler || ($2 in defined) || (($1, $2) in exempt) { next }
+$1 ~ /^knet_/ && $2 ~ knet_uses { next }
 { print "pure: " $1 " calls " $2; bad = 1 }
 END {
 	if (!bad) print "pure: " archives " archives call nobody (" n " symbols looked at)"

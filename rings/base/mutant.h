@@ -66,7 +66,7 @@
 	X(one_ping_downs_link, "one unanswered ping takes a knet link down") \
 	X(search_disables_link, "a failed MTU search disables its knet link") \
 	X(late_link_kept, "data stays on a knet link until its ping timeout") \
-	X(lossy_link_used, "data returns to a lossy knet link at each of its pongs") \
+	X(lossy_link_used, "a lossy knet link carries all data from each of its pongs on") \
 	X(restart_unnoticed, "knet's duplicate window survives the sender's restart") \
 	X(short_probe_proves, "the reply to knet's short probe counts for the long one") \
 	X(counter_unchecked, "knet accepts a packet whose counter it has seen") \

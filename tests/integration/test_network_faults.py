@@ -118,11 +118,8 @@ def interface_returns(args, transport):
             run.wait()
         # The watcher finds the new interface too.
         run.cluster.kill(3)
-        run.cluster.wait_log(1, ENDED, WAIT_S)
+        run.cluster.wait_log(1, "Node 3 left the ring: its daemon crashed", WAIT_S)
         run.stop()
-
-
-ENDED = r"[Nn]ode 3.* ended"
 
 
 def main():

@@ -13,17 +13,19 @@
 #include "tests/sim/node.h"
 #include "tests/sim/scenario.h"
 #include "tests/sim/swarm.h"
+#include "tests/sim/transcript.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define TOKEN      CN_MS(400)
-#define SEEDS      12U
+#define SEEDS      9U
 #define SEEDS_FULL 1200U
 /** Faults of one run, and token timeouts that each lasts at most. */
 #define FAULTS         3U
 #define FAULT_TIMEOUTS 8U
+#define IDLE_TIMEOUTS  25U
 
 struct run {
 	struct cn_sim *sim;
@@ -86,6 +88,9 @@ static void play_fault(struct run *r, uint32_t sound)
 	cn_ns end = r->sim->now + (1 + below(r, FAULT_TIMEOUTS)) * TOKEN;
 	cn_ns burst = below(r, 3) == 0 ? cn_rng_range(&r->rng, CN_MS(5), TOKEN) : 0;
 
+	cn_trace_note(&r->sim->trace, CN_TRACE_NONE,
+		"links but %u of node %u lose %u ppm out, %u in; bursts of %lu ms", f.sound,
+		f.node + 1, f.out_ppm, f.in_ppm, (unsigned long)(burst / CN_MS(1)));
 	while (r->sim->now < end) {
 		set_losses(r, &f);
 		load(r, burst != 0 ? burst : end - r->sim->now);
@@ -116,6 +121,14 @@ static void check_ring(struct run *r, uint32_t first)
 	}
 }
 
+/** An idle ring sends little, so its links get few pings, and a token has only a few tries. */
+static void play_idle_fault(struct run *r)
+{
+	set_losses(
+		r, &(struct fault){.node = r->sim->opt.n_nodes, .sound = 1, .out_ppm = CN_PPM / 2});
+	cn_scenario_wait(r->sim, IDLE_TIMEOUTS * TOKEN);
+}
+
 static void play(struct run *r)
 {
 	uint32_t first;
@@ -128,6 +141,9 @@ static void play(struct run *r)
 	cn_scenario_wait(r->sim, TOKEN);
 	first = r->sim->trace.rec.n;
 	/* The first fault hits link 0, which passive mode prefers. */
+	if (r->sim->opt.seed % 3 == 0) {
+		play_idle_fault(r);
+	}
 	for (uint32_t i = 0; i < FAULTS; i++) {
 		play_fault(r, i == 0 ? 1 : below(r, r->links.n_links));
 	}
@@ -136,7 +152,7 @@ static void play(struct run *r)
 }
 
 /** Seeds vary the link mode, the parked token and the failure detector. @return true if sound */
-static bool is_sound(uint32_t seed)
+static bool is_sound(uint32_t seed, bool transcript)
 {
 	static const enum cn_link_mode modes[] = {
 		CN_LINK_PASSIVE, CN_LINK_RR, CN_LINK_PASSIVE, CN_LINK_PASSIVE, CN_LINK_ACTIVE};
@@ -162,6 +178,9 @@ static bool is_sound(uint32_t seed)
 	r.sim->max_events *= 10; /* a token that never parks */
 	play(&r);
 	cn_sim_check(r.sim);
+	if (transcript) {
+		cn_transcript_print(&r.sim->trace, 0, true, &r.sim->check, stdout);
+	}
 	for (uint32_t i = 0; i < CN_MIN(r.sim->check.n, CN_CHECK_MAX); i++) {
 		printf("violated: %s: links, seed %u: %s\n", r.sim->check.v[i].id, seed,
 			r.sim->check.v[i].text);
@@ -185,13 +204,16 @@ int main(int argc, char **argv)
 	uint32_t seeds = mutant || (full != NULL && strcmp(full, "1") == 0) ? SEEDS_FULL : SEEDS;
 	uint32_t n_failed = 0;
 
+	if (argc == 3 && strcmp(argv[1], "--seed") == 0) {
+		return !is_sound((uint32_t)strtoul(argv[2], NULL, 10), true);
+	}
 	if (mutant ? !cn_sim_mutant_choose(argv[2]) : argc != 1) {
-		(void)fputs("usage: sim_links [--mutant NAME]\n", stderr);
+		(void)fputs("usage: sim_links [--mutant NAME | --seed N]\n", stderr);
 		return 2;
 	}
 	/* A mutant's run ends with the first seed that sees it. */
 	for (uint32_t seed = 0; seed < seeds && !(mutant && n_failed != 0); seed++) {
-		n_failed += !is_sound(seed);
+		n_failed += !is_sound(seed, false);
 	}
 	printf("%u runs failed\n", n_failed);
 	return n_failed != 0;

@@ -182,8 +182,11 @@ static cn_ns next_ping_after(
 	if (l->data_at > sent_at) {
 		return CN_KNET_CHECK_INTERVAL; /* no pong vouches for that data yet */
 	}
-	return l->up && l->loss.penalty != 0 ? cn_ns_min(interval_of(conf), CN_KNET_LOSS_INTERVAL)
-					     : interval_of(conf);
+	if (!l->up || l->loss.penalty == 0) {
+		return interval_of(conf);
+	}
+	return cn_ns_min(
+		interval_of(conf), l->loss.lossy ? CN_KNET_LOSS_INTERVAL : CN_KNET_CHECK_INTERVAL);
 }
 
 bool cn_knet_linkstate_on_pong(struct cn_knet_linkstate *s, const struct cn_links_conf *conf,

@@ -18,9 +18,10 @@
 #include "dataplane/transport/knet/loss.h"
 #include "dataplane/transport/links.h"
 
-/** Between two pings on a link that carries data, if there is another to change to. */
+/** Between two pings on a link that carries data, if there is another to change to; and after a
+ * gap, until the link is known to be sound or lossy. */
 #define CN_KNET_CHECK_INTERVAL CN_MS(8)
-/** Between two pings on a link that has lost some; bounds the hold-down of a repaired link. */
+/** Between two pings on a lossy link; bounds the hold-down of a repaired link. */
 #define CN_KNET_LOSS_INTERVAL CN_MS(100)
 
 /** One link to the node. */

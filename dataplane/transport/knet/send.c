@@ -8,6 +8,7 @@
 
 #include "dataplane/transport/vital.h"
 #include "rings/base/assert.h"
+#include "rings/base/mutant.h"
 
 /** A batch that has a frame takes no further one beyond so many bytes. */
 #define BATCH_FULL 65000u
@@ -138,16 +139,82 @@ static struct cn_knet_packet data_packet(const struct cn_knet *k, uint16_t seq, 
 		.data = {.seq = seq, .to_all = to == CN_TO_ALL, .n_fragments = 1}};
 }
 
+static uint8_t least_loaded(const struct cn_knet_peer *p)
+{
+	uint32_t set = p->links.chosen;
+	uint32_t best = cn_knet_pop_link(&set);
+
+	while (set != 0) {
+		uint32_t link = cn_knet_pop_link(&set);
+
+		best = p->path[link].load < p->path[best].load ? link : best;
+	}
+	return (uint8_t)(1u << best);
+}
+
+/** A turn of CN_LINK_RR lasts for a batch, which keeps a token behind its frames and the datagrams
+ * of one send together. */
+static uint32_t links_for(const struct cn_knet *k, struct cn_knet_peer *p)
+{
+	if (k->conf.mode != CN_LINK_RR || p->links.up == 0) {
+		return p->links.chosen;
+	}
+	if (p->turn == 0) {
+		p->turn = least_loaded(p);
+	}
+	return p->turn;
+}
+
+static void send_copy(
+	struct cn_knet *k, struct cn_knet_peer *p, uint32_t link, const struct cn_knet_kept *m)
+{
+	struct cn_knet_packet packet = data_packet(k, m->seq, m->to);
+
+	packet.has_trailer = p->replay.state == CN_REPLAY_EPOCH;
+	cn_knet_send_single(k, p, link, &packet, m->bytes, m->len);
+}
+
 void cn_knet_send_kept(struct cn_knet *k, struct cn_knet_peer *p, uint32_t link, cn_ns since)
 {
 	for (uint32_t i = 0; i < CN_KNET_KEPT; i++) {
 		const struct cn_knet_kept *m = &k->kept[(k->n_kept + i) % CN_KNET_KEPT];
 
 		if (m->len != 0 && m->at >= since && (m->to == p->node || m->to == CN_TO_ALL)) {
-			struct cn_knet_packet packet = data_packet(k, m->seq, m->to);
+			send_copy(k, p, link, m);
+		}
+	}
+}
 
-			packet.has_trailer = p->replay.state == CN_REPLAY_EPOCH;
-			cn_knet_send_single(k, p, link, &packet, m->bytes, m->len);
+/** @return true if the newest kept message equals the one before it that had the same receiver */
+static bool is_retransmission(const struct cn_knet *k, const struct cn_knet_kept *newest)
+{
+	for (uint32_t age = 2; age <= CN_KNET_KEPT; age++) {
+		const struct cn_knet_kept *m = &k->kept[(k->n_kept - age) % CN_KNET_KEPT];
+
+		if (m->to == newest->to) {
+			return m->len == newest->len &&
+			       memcmp(m->bytes, newest->bytes, m->len) == 0;
+		}
+	}
+	return false;
+}
+
+/** A token has only a few tries, which may all be over before pings show that its link is lossy. So
+ * a retransmitted one takes every link that answers. */
+static void spread_retransmission(struct cn_knet *k, const struct cn_knet_kept *m)
+{
+	struct cn_knet_peer *p = cn_knet_peer(k, m->to);
+
+	if (p == NULL || (p->links.configured & (p->links.configured - 1)) == 0 ||
+		k->conf.mode == CN_LINK_ACTIVE || !is_retransmission(k, m) ||
+		CN_MUTANT(lossy_link_used)) {
+		return;
+	}
+	for (uint32_t set = p->links.configured & ~links_for(k, p); set != 0;) {
+		uint32_t link = cn_knet_pop_link(&set);
+
+		if (p->links.link[link].pongs != 0) {
+			send_copy(k, p, link, m);
 		}
 	}
 }
@@ -178,6 +245,7 @@ static void keep(struct cn_knet *k, const struct cn_tx *tx, const uint8_t *messa
 		m->len = len;
 		m->seq = k->seq;
 		memcpy(m->bytes, message, len);
+		spread_retransmission(k, m);
 	}
 }
 
@@ -217,32 +285,6 @@ static void add_packets(struct cn_knet *k, const struct cn_tx *tx, struct cut cu
 }
 
 /* Packets to nodes and links. */
-
-static uint8_t least_loaded(const struct cn_knet_peer *p)
-{
-	uint32_t set = p->links.chosen;
-	uint32_t best = cn_knet_pop_link(&set);
-
-	while (set != 0) {
-		uint32_t link = cn_knet_pop_link(&set);
-
-		best = p->path[link].load < p->path[best].load ? link : best;
-	}
-	return (uint8_t)(1u << best);
-}
-
-/** A turn of CN_LINK_RR lasts for a batch, which keeps a token behind its frames and the datagrams
- * of one send together. */
-static uint32_t links_for(const struct cn_knet *k, struct cn_knet_peer *p)
-{
-	if (k->conf.mode != CN_LINK_RR || p->links.up == 0) {
-		return p->links.chosen;
-	}
-	if (p->turn == 0) {
-		p->turn = least_loaded(p);
-	}
-	return p->turn;
-}
 
 /** Addresses the batch's datagrams from `first` on to a node. */
 static void add_outs(struct cn_knet *k, struct cn_knet_peer *p, uint32_t first, cn_ns now)

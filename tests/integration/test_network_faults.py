@@ -104,13 +104,12 @@ def interface_returns(args, transport):
             add_address(run.cluster.nodes[i], "eth0")
         node.ip("link", "set", "eth0", "down", "name", "later")
         run.cluster.start()
-        run.wait([3])
+        run.cluster.wait_log(3, "No network interface with the address fe80::3 is up", WAIT_S)
+        node.ip("link", "set", "later", "name", "eth0")
+        node.ip("link", "set", "eth0", "up")
+        add_address(node, "eth0")
+        run.wait()
         for same_mac in (True, False):
-            if same_mac:
-                node.ip("link", "set", "later", "name", "eth0")
-                node.ip("link", "set", "eth0", "up")
-                add_address(node, "eth0")
-                run.wait()
             node.replug(same_mac)
             run.wait([1, 2])
             run.wait([3])

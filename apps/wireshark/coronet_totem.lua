@@ -4,6 +4,7 @@
 
 local detector = require("coronet_detector")
 local packing = require("coronet_packing")
+local progress = require("coronet_progress")
 local reader = require("coronet_reader")
 
 local M = {}
@@ -155,6 +156,9 @@ end
 local function hold_cancel(r, tree, packet, header)
     if header.subtype == PARKED then
         park(r, tree, packet)
+    elseif header.subtype == progress.SUBTYPE then
+        r:skip(12) -- an empty ring id
+        progress.dissect(r, header.parent, packet, header)
     elseif detector.owns(header.subtype) then
         r:skip(12) -- an empty ring id
         local whole = detector.dissect(r, header.parent, packet, header)

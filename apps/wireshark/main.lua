@@ -9,6 +9,7 @@ local detector = require("coronet_detector")
 local knet = require("coronet_knet")
 local packets = require("coronet_packet")
 local packing = require("coronet_packing")
+local progress = require("coronet_progress")
 local reader = require("coronet_reader")
 local services = require("coronet_services")
 local totem = require("coronet_totem")
@@ -36,7 +37,7 @@ local function proto_fields(layers)
 end
 
 coronet.fields = proto_fields({knet.fields, totem.fields, detector.fields, packing.fields,
-    services.fields, services.sync_fields, services.votequorum_fields, cpg.fields})
+    progress.fields, services.fields, services.sync_fields, services.votequorum_fields, cpg.fields})
 coronet.experts = {packets.experts.malformed, packets.experts.truncated, packets.experts.undecoded}
 
 local prefs = coronet.prefs

@@ -190,6 +190,7 @@ struct cn_engine_control {
 
 struct cn_engine_backpressure;
 struct cn_engine_order;
+struct cn_engine_progress;
 struct cn_engine_short_headers;
 
 /** The table an engine exports. Const; lives as long as the module. */
@@ -232,6 +233,7 @@ struct cn_engine {
 	const struct cn_engine_backpressure *backpressure;   /**< cpg only; others: NULL */
 	const struct cn_engine_short_headers *short_headers; /**< likewise */
 	const struct cn_engine_order *order;                 /**< likewise */
+	const struct cn_engine_progress *progress;           /**< likewise */
 };
 
 /** The one symbol of a module. */

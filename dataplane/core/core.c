@@ -265,7 +265,10 @@ static uint32_t receive(struct cn_core *c)
 				continue;
 			}
 		}
-		if (type_of(c->rx[i]) == CN_WIRE_MCAST || cn_detect_receive(c, c->rx[i])) {
+		if (cn_packet_classify(c->rx[i]->data, c->rx[i]->len) == CN_CLASS_PROGRESS) {
+			cn_core_progress_receive(c, c->rx[i]);
+			frame_put(c, c->rx[i]);
+		} else if (type_of(c->rx[i]) == CN_WIRE_MCAST || cn_detect_receive(c, c->rx[i])) {
 			take_frame(c, c->rx[i]);
 		} else {
 			frame_put(c, c->rx[i]);
@@ -537,6 +540,13 @@ static uint32_t show_and_flush(struct cn_core *c)
 	return sent;
 }
 
+static void run_progress(struct cn_core *c)
+{
+	if (c->now >= c->progress_at) {
+		c->progress_at = c->conf.progress.run(c->conf.progress.env, c->now);
+	}
+}
+
 /** Takes the clients' requests. At a parked token their messages leave at once. @return work */
 static uint32_t take_requests(struct cn_core *c)
 {
@@ -550,6 +560,7 @@ static uint32_t take_requests(struct cn_core *c)
 	if (c->reads_clock) {
 		c->now = cn_clock_now();
 	}
+	run_progress(c);
 	kick(c);
 	return c->n_outbox != 0 ? work + show_and_flush(c) : work;
 }
@@ -606,6 +617,7 @@ uint32_t cn_core_step(struct cn_core *c, cn_ns now)
 	now = c->now;
 	work += receive(c);
 	work += deliver_blocked(c);
+	run_progress(c);
 	cn_findings_report(c);
 	work += c->detector != NULL ? cn_detect_run(c) : 0;
 	if (work != 0 || c->worked) {
@@ -649,6 +661,7 @@ cn_ns cn_core_deadline(const struct cn_core *c)
 	cn_ns at = c->now + cn_ns_min(c->conf.totem.token_ns / 2, SLEEP_MAX);
 
 	at = cn_ns_min(at, cn_totem_deadline(c->totem));
+	at = cn_ns_min(at, c->progress_at);
 	if (c->detector != NULL) {
 		at = cn_ns_min(at, cn_detector_deadline(c->detector));
 	}
@@ -720,6 +733,7 @@ int cn_core_open(const struct cn_core_conf *conf, struct cn_core **ret)
 	conf->transport_ops->caps(conf->transport, &caps);
 	c->has_links = caps.links > 1;
 	c->mcast_max = conf->totem.mcast_max;
+	c->progress_at = CN_NEVER;
 	c->path_mtu = UINT32_MAX;
 	c->split_above = UINT32_MAX;
 	c->pacer.rate_mbit = conf->totem.pacing_mbit;

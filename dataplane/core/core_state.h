@@ -32,6 +32,7 @@ struct cn_core {
 	cn_ns stats_at;    /**< next publication of the counters, and look at the limits */
 	cn_ns check_at;    /**< next look at the interface while we are alone */
 	cn_ns slot_at;     /**< next look for an idle assembly buffer; CN_NEVER: one is away */
+	cn_ns progress_at; /**< next run of conf.progress */
 	uint32_t n_checks; /**< of the link so far; each may replace the transport's descriptors */
 	bool quit;
 	bool worked;      /**< the step before found work */

@@ -103,6 +103,7 @@ static enum cn_verdict take_join(struct cn_cpg *e, const struct cn_svc_msg *m)
 		return CN_DROP_DUP;
 	}
 	cn_cpg_groups_enter(&e->groups, p);
+	p->progress = (struct cn_progress_record){.joined = e->order != NULL ? e->order->seq : 0};
 	p->listed = e->syncing; /* younger than its node's list, so not missing there */
 	cn_cpg_note(e, CN_CPG_COPY_ADD, &g->name, p->node, p->pid);
 	p->reason = CN_CPG_REASON_JOIN;
@@ -231,7 +232,9 @@ static void sync_running(void *env, bool running)
 	if (running) {
 		cn_cpg_backpressure_stop(e);
 		cn_cpg_short_stop_sending(e);
+		e->progress.active = false;
 	}
+	cn_cpg_native_boundary(e);
 }
 
 /* Control half. */
@@ -304,6 +307,7 @@ static int engine_init(const struct cn_host *host, void **ret)
 	cn_list_init(&e->clients);
 	cn_list_init(&e->free_clients);
 	cn_list_init(&e->pending);
+	cn_cpg_progress_init(&e->progress);
 	e->list = malloc(CN_CPG_PREFIX + CN_CPG_WIRE_JOINLIST_LEN +
 			 (size_t)CN_CPG_LOCAL_MAX * CN_CPG_WIRE_ENTRY_LEN);
 	e->copy = cn_cpg_copy_new(host);
@@ -359,4 +363,5 @@ __attribute__((visibility("default"))) const struct cn_engine cn_engine_v1 = {
 	.backpressure = &backpressure,
 	.short_headers = &cn_cpg_short_ops,
 	.order = &cn_cpg_native_order_ops,
+	.progress = &cn_cpg_progress_ops,
 };

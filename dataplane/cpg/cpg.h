@@ -3,8 +3,8 @@
  * The cpg engine's data half: its state and the parts it is made of. cpg.c is the module and the
  * ordered messages; cpg_clients.c what local clients ask for and are told; cpg_sync.c the exchange
  * of lists after a configuration change; cpg_groups.c the tables; cpg_backpressure.c slow
- * readers; cpg_short.c short headers; cpg_native.c libcoronet's members. cpg_copy.c is the control
- * half, which knows nothing of this.
+ * readers; cpg_short.c short headers; cpg_native.c libcoronet's members; cpg_progress.c their
+ * progress records. cpg_copy.c is the control half, which knows nothing of this.
  *
  * Everything here is role data.
  *
@@ -17,6 +17,7 @@
 #include "dataplane/cpg/cpg_copy.h"
 #include "dataplane/cpg/cpg_groups.h"
 #include "dataplane/cpg/cpg_native.h"
+#include "dataplane/cpg/cpg_progress.h"
 #include "dataplane/cpg/cpg_short.h"
 #include "dataplane/cpg/cpg_wire.h"
 #include "dataplane/totem/pack_wire.h"
@@ -67,6 +68,7 @@ struct cn_cpg_client {
 	enum cn_lag lag;      /**< as last reported by the IPC server */
 	bool lag_in_flight;   /**< a LAG message about it is sent and not yet delivered */
 	struct cn_cpg_native native;
+	struct cn_cpg_progress_client progress;
 	struct cn_out out;
 	uint8_t head[CN_CPG_PREFIX +
 		     CN_CPG_WIRE_PARTIAL_LEN]; /**< of the message that is being sent */
@@ -118,6 +120,7 @@ struct cn_cpg {
 	bool copy_cleared; /**< it has been told to start again */
 	uint32_t copy_bucket; /**< next bucket of processes to tell it */
 
+	struct cn_cpg_progress progress;
 	struct cn_cpg_short numbers;
 };
 

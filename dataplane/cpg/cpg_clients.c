@@ -55,6 +55,7 @@ static int opened(void *svc, struct cn_client *client)
 	cn_list_init(&c->in_group);
 	cn_list_init(&c->in_held);
 	cn_list_init(&c->all);
+	cn_cpg_progress_open(&c->progress);
 	cn_list_add_tail(&e->clients, &c->all);
 	e->host->clients->set(client, c);
 	return 0;
@@ -73,7 +74,8 @@ static void unjoin(struct cn_cpg *e, struct cn_cpg_client *c)
 	c->chain_waits = false;
 	e->n_joined--;
 	e->n_native -= c->native.on;
-	c->native.on = false;
+	c->native = (struct cn_cpg_native){0};
+	cn_cpg_progress_unjoin(&c->progress);
 }
 
 static void forget(struct cn_cpg *e, struct cn_cpg_client *c)
@@ -172,6 +174,8 @@ static enum cn_cs try_join(
 	c->pid = r->pid;
 	c->initial_totem = (r->flags & FLAG_INITIAL_TOTEM) != 0;
 	c->native.on = native;
+	c->native.configs = native && (r->flags & CN_REQ_CPG_JOIN_CONFIGS) != 0 &&
+			    e->host->clients->size >= sizeof *e->host->clients;
 	e->n_joined++;
 	e->n_native += native;
 	return CN_CS_OK;
@@ -180,7 +184,7 @@ static enum cn_cs try_join(
 static enum cn_take request_join(
 	struct cn_cpg *e, struct cn_cpg_client *c, const struct cn_request *r)
 {
-	struct cn_rep_cpg_local local = {.nodeid = e->host->node};
+	struct cn_rep_native_join joined = {.local = {.nodeid = e->host->node}};
 	struct cn_req_cpg_join join;
 	enum cn_cs cs;
 
@@ -194,7 +198,8 @@ static enum cn_take request_join(
 			     c->name.len <= CN_EVENT_CPG_COMPACT_NAME_MAX;
 	}
 	if (cs == CN_CS_OK && c->native.on) {
-		e->host->clients->reply(c->client, cs, &local, sizeof local);
+		e->host->clients->reply(c->client, cs, &joined,
+			c->native.configs ? sizeof joined : sizeof joined.local);
 	} else {
 		answer(e, c->client, cs);
 	}
@@ -303,6 +308,9 @@ __attribute__((noinline)) static enum cn_take request_other(
 		c->finalizing = true;
 		answer(e, c->client, CN_CS_OK);
 		return CN_TAKE_DONE;
+	case CN_REQ_NATIVE_OPTIONS:
+	case CN_REQ_NATIVE_PROGRESS:
+		return cn_cpg_native_request(e, c, r);
 	case CN_REQ_CPG_LOCAL_GET:
 		e->host->clients->reply(c->client, CN_CS_OK, &local, sizeof local);
 		return CN_TAKE_DONE;

@@ -8,6 +8,7 @@
 #define CN_CPG_GROUPS_H
 
 #include "dataplane/cpg/cpg_wire.h"
+#include "dataplane/cpg/progress_wire.h"
 #include "rings/base/limits.h"
 #include "rings/base/list.h"
 
@@ -77,6 +78,7 @@ struct cn_cpg_proc {
 	bool listed;        /**< in its node's joinlist of this synchronisation */
 	bool slow;          /**< its node has announced it as a slow reader */
 	uint32_t ready_for; /**< if slow: the last round that it has asked for or was slow in */
+	struct cn_progress_record progress; /**< see cpg_progress.h */
 };
 
 /** The tables. Treat as private. */

@@ -12,12 +12,34 @@
 
 _Static_assert(sizeof(struct cn_event_native_part) + CN_CPG_DELIVER_MAX <= CN_EVENT_MAX, "fits");
 
+static void tell_config(struct cn_cpg *e, struct cn_cpg_client *c)
+{
+	const struct cn_client_api *api = e->host->clients;
+	enum cn_cpg_config config = e->syncing ? CN_CPG_CONFIG_TRANSITIONAL : CN_CPG_CONFIG_REGULAR;
+	struct cn_event_native_config *ev;
+
+	if (!c->native.configs || c->native.config == config) {
+		return;
+	}
+	c->native.config = config;
+	ev = api->event_claim(c->client, CN_EVENT_NATIVE_CONFIG, sizeof *ev);
+	if (ev != NULL) {
+		*ev = (struct cn_event_native_config){
+			.regular = !e->syncing, .progress = e->progress.active};
+		api->event_commit(c->client);
+	}
+}
+
 static void tell_view(struct cn_cpg *e, struct cn_cpg_client *c, uint64_t seq)
 {
 	const struct cn_client_api *api = e->host->clients;
-	struct cn_event_native_view *ev =
-		api->event_claim(c->client, CN_EVENT_NATIVE_VIEW, sizeof *ev);
+	struct cn_event_native_view *ev;
 
+	/* That is no event for the member, so it must not wake it again after its first view. */
+	if (c->native.config == CN_CPG_CONFIG_UNTOLD && !e->syncing) {
+		tell_config(e, c);
+	}
+	ev = api->event_claim(c->client, CN_EVENT_NATIVE_VIEW, sizeof *ev);
 	c->native.view_due = false;
 	c->native.quorate = e->order->quorate;
 	if (ev != NULL) {
@@ -27,6 +49,44 @@ static void tell_view(struct cn_cpg *e, struct cn_cpg_client *c, uint64_t seq)
 			.safe = e->order->safe};
 		api->event_commit(c->client);
 	}
+	tell_config(e, c);
+	cn_cpg_progress_tell_all(e, c);
+}
+
+void cn_cpg_native_boundary(struct cn_cpg *e)
+{
+	struct cn_list *it;
+
+	CN_LIST_FOREACH (it, &e->clients) {
+		struct cn_cpg_client *c = CN_CONTAINER_OF(it, struct cn_cpg_client, all);
+
+		if (c->group != NULL && (e->syncing || !c->native.view_due)) {
+			tell_config(e, c);
+		}
+	}
+}
+
+enum cn_take cn_cpg_native_request(
+	struct cn_cpg *e, struct cn_cpg_client *c, const struct cn_request *r)
+{
+	if (!c->native.configs) {
+		return CN_TAKE_BAD;
+	}
+	if (r->type == CN_REQ_NATIVE_PROGRESS) {
+		if (r->len == 0 || r->len > CN_NATIVE_PROGRESS_MAX) {
+			return CN_TAKE_BAD;
+		}
+		cn_cpg_progress_publish(e, c, r->body, r->len);
+		return CN_TAKE_DONE;
+	}
+	if ((r->flags & CN_NATIVE_NO_BACKPRESSURE) != 0) {
+		e->host->clients->no_backpressure(c->client);
+	}
+	if ((r->flags & CN_NATIVE_WANTS_PROGRESS) != 0 && !c->progress.wanted) {
+		c->progress.wanted = true;
+		cn_cpg_progress_tell_all(e, c);
+	}
+	return CN_TAKE_DONE;
 }
 
 void cn_cpg_native_ring(struct cn_cpg *e)

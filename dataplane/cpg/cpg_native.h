@@ -13,11 +13,16 @@ struct cn_cpg;
 struct cn_cpg_client;
 struct cn_short_msg;
 
+/** What a member was last told of the configuration. */
+enum cn_cpg_config { CN_CPG_CONFIG_UNTOLD, CN_CPG_CONFIG_TRANSITIONAL, CN_CPG_CONFIG_REGULAR };
+
 /** A client's state as a native member. */
 struct cn_cpg_native {
 	bool on;       /**< it has joined as one, and not left */
 	bool view_due; /**< the ring has changed since its last view */
 	bool quorate;  /**< as its last view says */
+	bool configs;  /**< it has joined with CN_REQ_CPG_JOIN_CONFIGS */
+	enum cn_cpg_config config;
 };
 
 /** Member `order` of the engine's table. */
@@ -25,6 +30,18 @@ extern const struct cn_engine_order cn_cpg_native_order_ops;
 
 /** A new ring: every native member is due a view. @role data */
 void cn_cpg_native_ring(struct cn_cpg *e);
+
+/**
+ * A synchronisation has begun or ended. Members that are due the new ring's view learn of its end
+ * after that view.
+ *
+ * @role data
+ */
+void cn_cpg_native_boundary(struct cn_cpg *e);
+
+/** Handles one of enum cn_req_native. @return CN_TAKE_DONE; CN_TAKE_BAD. @role data */
+enum cn_take cn_cpg_native_request(
+	struct cn_cpg *e, struct cn_cpg_client *c, const struct cn_request *r);
 
 /** The member has been told of a join or leave. @role data */
 void cn_cpg_native_changed(struct cn_cpg *e, struct cn_cpg_client *c);

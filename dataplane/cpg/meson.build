@@ -2,6 +2,7 @@
 # engine.
 cpg_wire_lib = static_library('cpg_wire',
   'cpg_wire.c',
+  'progress_wire.c',
   include_directories: root_inc,
   pic: true)
 dep_cpg_wire = declare_dependency(link_with: cpg_wire_lib, dependencies: dep_sync,
@@ -15,6 +16,7 @@ cpg_engine_lib = static_library('cpg_engine',
   'cpg_copy.c',
   'cpg_groups.c',
   'cpg_native.c',
+  'cpg_progress.c',
   'cpg_short.c',
   'cpg_sync.c',
   include_directories: root_inc,

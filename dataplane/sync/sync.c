@@ -137,6 +137,9 @@ static void finish(struct cn_sync *s)
 	if ((limits.features & CN_FEATURE_SHORT_HEADERS) != 0) {
 		s->short_headers->start(s->cpg);
 	}
+	if ((limits.features & CN_FEATURE_PROGRESS) != 0) {
+		s->progress->start(s->cpg);
+	}
 	s->ops->done(s->env, &limits);
 	s->ops->gate(s->env, false);
 	tell_running(s, false);
@@ -579,6 +582,7 @@ struct cn_sync *cn_sync_init(void *mem, const struct cn_sync_conf *conf,
 		}
 		if (number == CN_SERVICE_CPG && on_this_plane(&services[i])) {
 			s->short_headers = cn_engine_short_headers(services[i].engine);
+			s->progress = cn_engine_progress(services[i].engine);
 			s->cpg = services[i].e;
 			s->order.ops = cn_engine_order(services[i].engine);
 		}
@@ -589,6 +593,9 @@ struct cn_sync *cn_sync_init(void *mem, const struct cn_sync_conf *conf,
 	}
 	if (s->short_headers == NULL) {
 		s->conf.features &= ~(uint64_t)CN_FEATURE_SHORT_HEADERS;
+	}
+	if (s->progress == NULL) {
+		s->conf.features &= ~(uint64_t)CN_FEATURE_PROGRESS;
 	}
 	return s;
 }

@@ -81,7 +81,8 @@ struct cn_sync_conf {
 	uint32_t me;
 	struct cn_limits corosync; /**< limits with members that announce nothing */
 	uint32_t fixed;    /**< CN_SYNC_FIXED_*: which of them are configured, and never raised */
-	uint64_t features; /**< CN_FEATURE_* of this node; short headers only if its cpg has them */
+	uint64_t features; /**< CN_FEATURE_* of this node; those of cpg only if its module has them
+			    */
 	uint32_t window;   /**< frames a rotation that this node would allow if not configured */
 	uint32_t rx_capacity; /**< frames that this node buffers before it loses one */
 };

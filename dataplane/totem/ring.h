@@ -52,6 +52,8 @@ struct cn_limits {
 #define CN_FEATURE_PARK 0x100u
 /** All members read cpg messages that name their group by a number. */
 #define CN_FEATURE_SHORT_HEADERS 0x200u
+/** All members take the progress records of groups, which travel outside the order. */
+#define CN_FEATURE_PROGRESS 0x400u
 
 /** Why the data plane gave its ring up. */
 enum cn_down {

@@ -29,12 +29,16 @@ static inline enum cn_pool_class cn_vital_class(const uint8_t *data, uint32_t le
 		       : CN_POOL_RESERVE;
 }
 
-/** @return true for a packet of the failure detector. @role any */
-static inline bool cn_vital_is_detector(const struct cn_frame *f)
+/**
+ * @return true for a packet that its sender repeats and nobody answers, so that it says nothing of
+ *   the token: the failure detector's, or a progress record
+ * @role any
+ */
+static inline bool cn_vital_is_outside_ring(const struct cn_frame *f)
 {
 	enum cn_packet_class c = cn_packet_classify(f->data, f->len);
 
-	return c == CN_CLASS_LIVENESS || c == CN_CLASS_PATH;
+	return c == CN_CLASS_LIVENESS || c == CN_CLASS_PATH || c == CN_CLASS_PROGRESS;
 }
 
 /** @return true for a heartbeat, or the notice that a daemon has ended. @role any */

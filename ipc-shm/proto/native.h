@@ -69,7 +69,7 @@ enum cn_event_native {
 	CN_EVENT_NATIVE_PART = 18,
 	/** struct cn_event_native_view. */
 	CN_EVENT_NATIVE_VIEW = 19,
-	/** struct cn_event_native_config. It follows the first view, and marks each boundary. */
+	/** struct cn_event_native_config. It comes with the first view, and at each boundary. */
 	CN_EVENT_NATIVE_CONFIG = 20,
 	/** struct cn_event_native_progress, the record. */
 	CN_EVENT_NATIVE_PROGRESS = 21

@@ -89,6 +89,12 @@ enum cn_gate {
 	CN_GATE_SYNC  /**< synchronisation runs: multicasts get TRY_AGAIN in the library */
 };
 
+/** Two places in a client's stream of events, counted from its beginning [bytes]. */
+struct cn_event_offsets {
+	uint64_t written; /**< the end of the last event that was committed */
+	uint64_t read;    /**< the client is done with all before this */
+};
+
 /** What a service may ask for. */
 struct cn_client_api {
 	uint32_t size; /**< sizeof this struct */
@@ -123,6 +129,12 @@ struct cn_client_api {
 	void (*resume)(struct cn_client *c);
 	/** Asks for a call of report() when this node can send next. */
 	void (*schedule_report)(struct cn_client *c);
+
+	/* Members from here on are missing in older daemons: `size` says which exist. */
+
+	/** From now on the client slows no sender; it is cut off at the bound of its backlog. */
+	void (*no_backpressure)(struct cn_client *c);
+	struct cn_event_offsets (*offsets)(struct cn_client *c);
 };
 
 #endif

@@ -497,6 +497,17 @@ static void schedule_report(struct cn_client *c)
 	}
 }
 
+static void no_backpressure(struct cn_client *c)
+{
+	c->no_backpressure = true;
+}
+
+static struct cn_event_offsets offsets(struct cn_client *c)
+{
+	return (struct cn_event_offsets){
+		.written = cn_flow_written(&c->flow), .read = cn_flow_read(&c->flow)};
+}
+
 const struct cn_client_api cn_desk_api = {
 	.size = sizeof(struct cn_client_api),
 	.event_claim = event_claim,
@@ -509,6 +520,8 @@ const struct cn_client_api cn_desk_api = {
 	.hold = hold,
 	.resume = resume,
 	.schedule_report = schedule_report,
+	.no_backpressure = no_backpressure,
+	.offsets = offsets,
 };
 
 bool cn_desk_update_lag(struct cn_desk *d, struct cn_client *c)
@@ -518,8 +531,9 @@ bool cn_desk_update_lag(struct cn_desk *d, struct cn_client *c)
 	if (d->conf.backpressure == NULL || c->service != CN_SERVICE_CPG) {
 		return false;
 	}
-	c->lag = d->conf.patience != 0 ? cn_watermark_lag(before, c->flow.backlog, d->conf.backlog)
-				       : CN_LAG_NONE;
+	c->lag = cn_desk_is_waited_for(d, c)
+			 ? cn_watermark_lag(before, c->flow.backlog, d->conf.backlog)
+			 : CN_LAG_NONE;
 	if (c->lag != before) {
 		schedule_report(c);
 	}

@@ -58,17 +58,18 @@ struct cn_client {
 	cn_ns active_ns;        /**< last request */
 
 	struct cn_spsc_var_cons submit;
-	uint64_t scan;    /**< cursor: all before it has been looked at */
-	uint64_t send;    /**< cursor: all before it has been sent or dropped */
-	uint64_t mark;    /**< cursor: `scan` at the last cn_desk_mark() */
-	uint32_t kept;    /**< messages between the two, at the time of the scan */
-	uint64_t stop;    /**< once gone: nothing behind it is looked at */
-	int64_t credit;   /**< bytes that it may send before others have their turn */
-	uint32_t replies; /**< answers given */
-	uint32_t refused; /**< of them, those that say "try again" */
-	uint32_t holds;   /**< times that a request had to wait */
-	bool waiting;     /**< the request at `scan` cannot be looked at now */
-	bool held;        /**< its service holds its messages back */
+	uint64_t scan;        /**< cursor: all before it has been looked at */
+	uint64_t send;        /**< cursor: all before it has been sent or dropped */
+	uint64_t mark;        /**< cursor: `scan` at the last cn_desk_mark() */
+	uint32_t kept;        /**< messages between the two, at the time of the scan */
+	uint64_t stop;        /**< once gone: nothing behind it is looked at */
+	int64_t credit;       /**< bytes that it may send before others have their turn */
+	uint32_t replies;     /**< answers given */
+	uint32_t refused;     /**< of them, those that say "try again" */
+	uint32_t holds;       /**< times that a request had to wait */
+	bool waiting;         /**< the request at `scan` cannot be looked at now */
+	bool held;            /**< its service holds its messages back */
+	bool no_backpressure; /**< it slows no sender */
 	enum cn_lag lag;
 	bool opened;          /**< the service has taken it */
 	bool gone;            /**< the control half says so */

@@ -206,9 +206,9 @@ static uint32_t relieve(struct cn_desk *d, struct cn_client *c)
 	if (n < 0) {
 		cn_desk_cut(d, c, CN_DESK_CUT_PROTOCOL);
 		n = 0;
-	} else if (d->conf.patience != 0 && pace >= d->conf.patience) {
+	} else if (cn_desk_is_waited_for(d, c) && pace >= d->conf.patience) {
 		cn_desk_cut(d, c, CN_DESK_CUT_SLOW);
-	} else if (d->conf.patience != 0) {
+	} else if (cn_desk_is_waited_for(d, c)) {
 		bool backpressure = d->backpressure && c->service == CN_SERVICE_CPG;
 		d->slow = CN_MAX(d->slow,
 			cn_watermark_ring_share(c->flow.backlog, d->conf.backlog, backpressure));

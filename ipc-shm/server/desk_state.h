@@ -72,6 +72,12 @@ static inline uint64_t cn_desk_sendable(const struct cn_client *c)
 	return c->held ? 0 : cn_intake_backlog(c);
 }
 
+/** @return true if senders are slowed down for this client when it is behind. @role owner */
+static inline bool cn_desk_is_waited_for(const struct cn_desk *d, const struct cn_client *c)
+{
+	return d->conf.patience != 0 && !c->no_backpressure;
+}
+
 /**
  * Updates a client's lag from its backlog, and schedules a report if that has changed.
  *

@@ -177,6 +177,19 @@ CN_MUST_CHECK bool cn_flow_tight(struct cn_flow *f);
  */
 CN_MUST_CHECK cn_ns cn_flow_pace(struct cn_flow *f, uint64_t from, cn_ns now);
 
+/** @return bytes of all events that were committed. @role owner */
+static inline uint64_t cn_flow_written(const struct cn_flow *f)
+{
+	return f->ring.head + f->backlog;
+}
+
+/** @return bytes of those that the client has released. @role owner */
+static inline uint64_t cn_flow_read(struct cn_flow *f)
+{
+	(void)cn_spsc_var_room(&f->ring); /* for its fresh look at the client's index */
+	return f->ring.released;
+}
+
 /**
  * Adds a chunk to a pool.
  *

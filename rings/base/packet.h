@@ -28,14 +28,15 @@ enum cn_wire_type {
 
 /** Kinds of a HOLD CANCEL, with the header of each codec. Any other is a plain HOLD CANCEL. */
 enum cn_packet_kind {
-	CN_PACKET_PARK = 0x03,         /**< dataplane/totem/park_wire.h */
-	CN_PACKET_HEARTBEAT = 0x10,    /**< dataplane/detector/heartbeat.h */
-	CN_PACKET_ENDED = 0x11,        /**< same */
-	CN_PACKET_PROBE = 0x12,        /**< dataplane/detector/path_wire.h */
-	CN_PACKET_PROBE_ASK = 0x13,    /**< same */
-	CN_PACKET_PROBE_ANSWER = 0x14, /**< same */
-	CN_PACKET_SEGMENT = 0x15,      /**< same */
-	CN_PACKET_DETECTOR_LAST = 0x1F /**< the values up to here are reserved for the detector */
+	CN_PACKET_PARK = 0x03,          /**< dataplane/totem/park_wire.h */
+	CN_PACKET_HEARTBEAT = 0x10,     /**< dataplane/detector/heartbeat.h */
+	CN_PACKET_ENDED = 0x11,         /**< same */
+	CN_PACKET_PROBE = 0x12,         /**< dataplane/detector/path_wire.h */
+	CN_PACKET_PROBE_ASK = 0x13,     /**< same */
+	CN_PACKET_PROBE_ANSWER = 0x14,  /**< same */
+	CN_PACKET_SEGMENT = 0x15,       /**< same */
+	CN_PACKET_DETECTOR_LAST = 0x1F, /**< the values up to here are reserved for the detector */
+	CN_PACKET_PROGRESS = 0x30       /**< dataplane/cpg/progress_wire.h */
 };
 
 /** Who handles a packet, and how a transport may treat it. */
@@ -46,6 +47,7 @@ enum cn_packet_class {
 	CN_CLASS_MEMBERSHIP, /**< JOIN or MERGE DETECT */
 	CN_CLASS_HOLD_CANCEL,
 	CN_CLASS_PARK,
+	CN_CLASS_PROGRESS, /**< a group member's latest progress record, which its node repeats */
 	CN_CLASS_LIVENESS, /**< says that a node lives, or that its daemon has ended */
 	CN_CLASS_PATH      /**< measures a path, or carries a segment of a long packet */
 };
@@ -55,6 +57,9 @@ static inline enum cn_packet_class cn_packet_class_of_kind(uint8_t kind)
 {
 	if (kind == CN_PACKET_PARK) {
 		return CN_CLASS_PARK;
+	}
+	if (kind == CN_PACKET_PROGRESS) {
+		return CN_CLASS_PROGRESS;
 	}
 	if (kind >= CN_PACKET_HEARTBEAT && kind <= CN_PACKET_DETECTOR_LAST) {
 		return kind < CN_PACKET_PROBE ? CN_CLASS_LIVENESS : CN_CLASS_PATH;

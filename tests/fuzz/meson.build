@@ -14,6 +14,7 @@ fuzz_targets = {
   'knet': {'deps': [dep_knet], 'mutations': 10000, 'runs': 2000},
   'netwire': {'deps': [dep_dpdk_net], 'mutations': 1000000, 'runs': 400000},
   'ordered': {'deps': [dep_bed, dep_sync, dep_totem], 'mutations': 4000, 'runs': 200},
+  'progress': {'deps': [dep_cpg_wire, dep_replica_report], 'mutations': 50000},
   'services': {'deps': [dep_reload, dep_cfg_wire, dep_cmap_wire], 'mutations': 100000},
   'totem': {'deps': [dep_totem], 'mutations': 20000, 'runs': 1500},
   'wire': {'deps': [dep_wire_walk], 'mutations': 100000},

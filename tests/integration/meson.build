@@ -6,6 +6,8 @@ group_objects = libcoronet.extract_objects(group_core, 'group_daemon.c')
 executable('group_kinds', 'group_kinds.c', dependencies: dep_ipc_client, objects: group_objects)
 executable('group_busy', 'group_busy.c', dependencies: dep_ipc_client, objects: group_objects,
   link_args: '-Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=pthread_mutex_lock')
+executable('layer_member', 'layer_member.c', dependencies: dep_ipc_client,
+  link_with: libcoronet_node, objects: [group_objects, libcoronet.extract_objects('group_node.c')])
 executable('group_member', 'group_member.c', dependencies: dep_libcoronet)
 executable('hostile_client', 'hostile.c', 'hostile_client.c', 'hostile_services.c',
   dependencies: dep_ipc_client)

@@ -145,6 +145,8 @@ def samples(order):
          "PARK ring=7.2a seq=9 aru=8 holder handover"),
         (totem(order, 5, 0x10, "12xQ66xHBBHH2BBHH", 1, 2, 1, 3, 50, 0, 0xAB, 0x02, 3, 50, 0),
          "Heartbeat node=7 hears=[1 300]"),
+        (totem(order, 5, 0x30, "12xQQQIIBB6s16s", 42, 2, 9, 7, 4711, 6, 16, b"orders", b"x"),
+         "Progress node=7 pid=4711 group=orders"),
         (mcast(order, 1, vote), "MCAST ring=7.2a seq=1; votequorum node info node=7 votes=2 "
                                 "expected=5 quorate wait_for_all"),
         (mcast(order, 2, cpg[:50], 1), "MCAST ring=7.2a seq=2; first fragment"),

@@ -12,6 +12,7 @@
 
 #include "controlplane/config/apply/conf_timers.h"
 #include "controlplane/engine_runtime/engine_runtime.h"
+#include "controlplane/host/setup/cpg_setup.h"
 #include "controlplane/host/setup/detector_setup.h"
 #include "controlplane/log/log.h"
 #include "dataplane/core/demotion.h"
@@ -399,15 +400,6 @@ static uint32_t limits_fixed(const struct cn_conf_totem *t)
 	       (t->max_messages != 0 ? CN_SYNC_FIXED_MESSAGES : 0);
 }
 
-/** The cpg engine's backpressure per group; NULL: no such engine, or one built without it. */
-static const struct cn_engine_backpressure *backpressure_of(const struct cn_planes *p)
-{
-	uint32_t idx = cn_loader_find(p->loader, CN_SERVICE_CPG);
-
-	return idx != UINT32_MAX ? cn_engine_backpressure(cn_loader_get(p->loader, idx)->engine)
-				 : NULL;
-}
-
 static int open_sync(struct cn_planes *p)
 {
 	struct cn_sync_service services[CN_SERVICES_MAX];
@@ -419,7 +411,8 @@ static int open_sync(struct cn_planes *p)
 		.fixed = limits_fixed(&p->conf->totem),
 		.features = CN_FEATURE_SAFE | CN_FEATURE_RESTART | CN_FEATURE_AGREE |
 			    CN_FEATURE_ACCELERATED | CN_FEATURE_OWED | CN_FEATURE_PARK |
-			    CN_FEATURE_SHORT_HEADERS | (p->caps.links > 1 ? CN_FEATURE_LINKS : 0),
+			    CN_FEATURE_SHORT_HEADERS | CN_FEATURE_PROGRESS |
+			    (p->caps.links > 1 ? CN_FEATURE_LINKS : 0),
 		.window = CN_PLANES_WINDOW_OFFER,
 		.rx_capacity = p->caps.rx_capacity};
 	void *mem = cn_arena_carve(p->arena, cn_sync_size(), CN_CACHE_LINE);
@@ -430,7 +423,7 @@ static int open_sync(struct cn_planes *p)
 	if (cn_loader_find(p->loader, CN_SERVICE_CORONET) != UINT32_MAX) {
 		sc.features |= CN_FEATURE_KEYS;
 	}
-	if (backpressure_of(p) != NULL) {
+	if (cn_cpg_setup_backpressure(p->loader) != NULL) {
 		sc.features |= CN_FEATURE_BACKPRESSURE;
 	}
 	for (uint32_t i = 0; i < n; i++) {
@@ -443,13 +436,14 @@ static int open_sync(struct cn_planes *p)
 
 static int open_desk(struct cn_planes *p, uint32_t n_clients)
 {
+	const struct cn_engine_backpressure *backpressure = cn_cpg_setup_backpressure(p->loader);
 	struct cn_desk_conf dc = {.size = sizeof dc,
 		.n_clients = n_clients,
 		.backlog = (uint64_t)p->conf->ipc.client_backlog_mib << 20,
 		.patience = CN_MS(p->conf->ipc.client_patience_ms),
 		.page = p->ipc.map.base,
 		.port = cn_office_port(p->office),
-		.backpressure = backpressure_of(p) != NULL ? backpressure_of(p)->clients : NULL,
+		.backpressure = backpressure != NULL ? backpressure->clients : NULL,
 		.event = desk_event,
 		.env = p};
 
@@ -501,6 +495,7 @@ static int open_core(struct cn_planes *p)
 		.delivery_env = p,
 		.source = &source_ops,
 		.source_env = p->desk,
+		.progress = cn_cpg_setup_progress(p->loader, &p->core),
 		.recorder = p->recorder_data,
 		.page = p->stats.map.base,
 		.latency = &((struct cn_senders_page *)p->stats.map.base)->latency,

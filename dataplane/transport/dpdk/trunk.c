@@ -197,7 +197,7 @@ static void remember(struct cn_transport *t, const struct cn_tx *tx)
 void cn_trunk_send(struct cn_transport *t, const struct cn_tx *tx, uint32_t mask)
 {
 	send_on(t, tx, mask);
-	if (is_single(t) || cn_vital_is_detector(tx->frame)) {
+	if (is_single(t) || cn_vital_is_outside_ring(tx->frame)) {
 		return;
 	}
 	tx->frame->flags |= CN_FRAME_WIRED;
@@ -218,7 +218,7 @@ void cn_trunk_flush(struct cn_transport *t)
 
 void cn_trunk_heard(struct cn_transport *t, struct cn_frame *const *f, uint32_t n)
 {
-	while (n != 0 && cn_vital_is_detector(f[n - 1])) {
+	while (n != 0 && cn_vital_is_outside_ring(f[n - 1])) {
 		n--;
 	}
 	if (n == 0) {

@@ -231,13 +231,14 @@ static struct cut cut_of(const struct cn_knet *k, uint32_t size, uint32_t len)
 	return (struct cut){.size = size, .n = n, .bytes = n * each};
 }
 
-/** Ordered frames are requested again by the token, and the failure detector repeats itself. */
+/** Ordered frames are requested again by the token, and those outside the ring repeat themselves.
+ */
 static void keep(struct cn_knet *k, const struct cn_tx *tx, const uint8_t *message, cn_ns now)
 {
 	uint32_t len = cn_frame_len(tx->frame);
 
 	if (len <= CN_KNET_KEPT_LEN && cn_vital_class(message, len) == CN_POOL_RESERVE &&
-		!cn_vital_is_detector(tx->frame)) {
+		!cn_vital_is_outside_ring(tx->frame)) {
 		struct cn_knet_kept *m = &k->kept[k->n_kept++ % CN_KNET_KEPT];
 
 		m->at = now;

@@ -398,7 +398,7 @@ static bool send_one(struct cn_transport *t, const struct cn_tx *tx)
 		p = cn_rdma_link_peer(t, tx->to);
 		t->stats.tx_no_peer += p == NULL;
 		return p == NULL ||
-		       (p->link != NULL && !cn_vital_is_detector(tx->frame) &&
+		       (p->link != NULL && !cn_vital_is_outside_ring(tx->frame) &&
 			       hold_token(t, tx->frame, tx->to)) ||
 		       send_to(t, &(struct outgoing){.frame = tx->frame, .to = tx->to}, p);
 	}

@@ -197,7 +197,7 @@ cs_error_t coronet_wait(coronet_group_t group, int timeout_ms);
  * makes system calls, so do not ask for the descriptor if you busy-poll.
  *
  * @param fd set; it stays the handle's: do not read or close it
- * @return CS_OK
+ * @return CS_OK; CS_ERR_NO_RESOURCES: the process has no descriptor left
  */
 cs_error_t coronet_fd(coronet_group_t group, int *fd);
 

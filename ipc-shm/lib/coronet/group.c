@@ -24,7 +24,7 @@ cs_error_t cn_group_join_request(const char *name, struct cn_req_cpg_join *ret)
 		return CS_ERR_NAME_TOO_LONG;
 	}
 	*ret = (struct cn_req_cpg_join){.group = {.len = (uint32_t)len},
-		.flags = CN_REQ_CPG_JOIN_NATIVE,
+		.flags = CN_REQ_CPG_JOIN_NATIVE | CN_REQ_CPG_JOIN_CONFIGS,
 		.pid = (uint32_t)getpid()};
 	memcpy(ret->group.value, name, len);
 	return CS_OK;
@@ -78,10 +78,23 @@ static bool is_guarantee(enum coronet_guarantee guarantee)
 	return guarantee == CORONET_AGREED || guarantee == CORONET_SAFE;
 }
 
-static inline cs_error_t commit(struct cn_group *g, size_t len, enum coronet_guarantee guarantee)
+/** Hands the open claim to the node. */
+static inline void submit(struct cn_group *g, uint16_t type, uint16_t flags, size_t len)
 {
 	struct cn_group_link *l = &g->link;
 
+	g->claimed = false;
+	cn_spsc_var_commit(&l->submit, (uint32_t)len, type, flags);
+	(void)cn_spsc_var_publish(&l->submit); /* the index: the wake-up does not want it */
+	/* Relaxed: a node that the caller runs sets the word in this thread. */
+	if (l->ops->progress == NULL ||
+		__atomic_load_n(&l->submit.ctl->armed, __ATOMIC_RELAXED) != 0) {
+		l->ops->notify(l->env);
+	}
+}
+
+static inline cs_error_t commit(struct cn_group *g, size_t len, enum coronet_guarantee guarantee)
+{
 	if (CN_UNLIKELY(!g->claimed)) {
 		return CS_ERR_BAD_OPERATION;
 	}
@@ -94,16 +107,23 @@ static inline cs_error_t commit(struct cn_group *g, size_t len, enum coronet_gua
 	if (CN_UNLIKELY(g->error != CS_OK)) {
 		return g->error;
 	}
-	g->claimed = false;
-	cn_spsc_var_commit(&l->submit, (uint32_t)len, CN_REQ_CPG_MCAST,
-		(uint16_t)((unsigned)g->claim_kind << CN_NATIVE_KIND_SHIFT | (unsigned)guarantee));
-	(void)cn_spsc_var_publish(&l->submit); /* the index: the wake-up does not want it */
-	/* Relaxed: a node that the caller runs sets the word in this thread. */
-	if (l->ops->progress == NULL ||
-		__atomic_load_n(&l->submit.ctl->armed, __ATOMIC_RELAXED) != 0) {
-		l->ops->notify(l->env);
-	}
+	submit(g, CN_REQ_CPG_MCAST,
+		(uint16_t)((unsigned)g->claim_kind << CN_NATIVE_KIND_SHIFT | (unsigned)guarantee),
+		len);
 	return CS_OK;
+}
+
+cs_error_t cn_group_request(
+	struct cn_group *g, uint16_t type, uint16_t flags, const void *body, size_t len)
+{
+	void *buf = NULL;
+	cs_error_t err = claim(g, 0, len, &buf);
+
+	if (err == CS_OK) {
+		memcpy(buf, body, len);
+		submit(g, type, flags, len);
+	}
+	return err;
 }
 
 cs_error_t cn_group_claim(struct cn_group *g, uint8_t kind, size_t len, void **ret)
@@ -230,17 +250,30 @@ CN_PUBLIC cs_error_t coronet_poll(
 	return CS_OK;
 }
 
+static cs_error_t sleep_on_descriptors(const struct cn_group *g, int timeout_ms)
+{
+	struct pollfd p[] = {{.fd = g->link.ops->fd(g->link.env), .events = POLLIN},
+		{.fd = g->layer_fd, .events = POLLIN}};
+	int n = poll(p, g->layer_fd >= 0 ? 2 : 1, timeout_ms);
+
+	if (n < 0) {
+		return errno == EINTR ? CS_ERR_INTERRUPT : CS_ERR_NO_MEMORY;
+	}
+	return n != 0 ? CS_OK : CS_ERR_TIMEOUT;
+}
+
 CN_PUBLIC cs_error_t coronet_wait(coronet_group_t group, int timeout_ms)
 {
 	struct cn_group *g = cn_group_get(group);
-	struct pollfd p = {.events = POLLIN};
-	int n;
 
 	if (g == NULL) {
 		return CS_ERR_BAD_HANDLE;
 	}
 	if (layer_is_busy(g)) {
 		return CS_OK;
+	}
+	if (g->detached) {
+		return sleep_on_descriptors(g, timeout_ms);
 	}
 	cn_group_release(g);
 	if (has_record(g)) {
@@ -250,12 +283,7 @@ CN_PUBLIC cs_error_t coronet_wait(coronet_group_t group, int timeout_ms)
 	if (!arm(g)) {
 		return has_record(g) ? CS_OK : g->error;
 	}
-	p.fd = g->link.ops->fd(g->link.env);
-	n = poll(&p, 1, timeout_ms);
-	if (n < 0) {
-		return errno == EINTR ? CS_ERR_INTERRUPT : CS_ERR_NO_MEMORY;
-	}
-	return n != 0 ? CS_OK : CS_ERR_TIMEOUT;
+	return sleep_on_descriptors(g, timeout_ms);
 }
 
 CN_PUBLIC cs_error_t coronet_fd(coronet_group_t group, int *fd)
@@ -268,8 +296,11 @@ CN_PUBLIC cs_error_t coronet_fd(coronet_group_t group, int *fd)
 	if (fd == NULL) {
 		return CS_ERR_INVALID_PARAM;
 	}
+	if (cn_group_descriptor_open(g) != CS_OK) {
+		return CS_ERR_NO_RESOURCES;
+	}
 	g->watched = true;
-	*fd = g->link.ops->fd(g->link.env);
+	*fd = g->epfd;
 	/* The caller's last poll may have been the empty one after which it sleeps. */
 	(void)arm(g); /* if there is work, the descriptor is readable */
 	return CS_OK;

@@ -165,8 +165,8 @@ cs_error_t cn_group_daemon_join(const struct coronet_node *node, const struct cn
 {
 	static const struct cn_group_link_ops ops = {
 		.notify = notify, .idle = idle, .arm = arm, .fd = fd_of, .close = close_link};
-	struct cn_rep_cpg_local local = {0};
-	struct cn_reply_buf answer = {.data = &local, .cap = sizeof local};
+	struct cn_rep_native_join joined = {0};
+	struct cn_reply_buf answer = {.data = &joined, .cap = sizeof joined};
 	struct link *l = calloc(1, sizeof *l);
 	cs_error_t err;
 
@@ -183,15 +183,17 @@ cs_error_t cn_group_daemon_join(const struct coronet_node *node, const struct cn
 		free_link(l);
 		return err;
 	}
-	if (answer.len != sizeof local) {
+	if (answer.len < sizeof joined.local) {
 		close_link(l, false);
 		return CS_ERR_NOT_SUPPORTED;
 	}
 	*ret = (struct cn_group_link){.submit = l->conn->common->submit,
 		.deliver = l->conn->common->deliver,
-		.self = {.node = local.nodeid, .pid = join->pid},
+		.self = {.node = joined.local.nodeid, .pid = join->pid},
 		.ops = &ops,
-		.env = l};
+		.env = l,
+		.has_options = answer.len >= sizeof joined,
+		.origin = {.join = cn_group_daemon_join, .node = node, .request = *join}};
 	return CS_OK;
 }
 

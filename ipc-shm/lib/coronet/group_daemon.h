@@ -7,8 +7,6 @@
 
 #include "ipc-shm/lib/coronet/group_handle.h"
 
-struct coronet_node;
-
 /**
  * Attaches to the cpg service and joins.
  *

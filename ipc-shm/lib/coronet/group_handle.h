@@ -2,8 +2,8 @@
 /*
  * What is behind a coronet_group_t: the two queues of a native cpg client (ipc-shm/proto/native.h).
  * group.c has the public calls, group_table.c the handles, group_poll.c turns the delivery queue
- * into events, and group_daemon.c connects the queues to a daemon. One thread at a time uses a
- * group, so nothing here is locked.
+ * into events, group_daemon.c connects the queues to a daemon, and group_layer.h has what replicas
+ * need besides. One thread at a time uses a group, so nothing here is locked.
  */
 #ifndef CN_GROUP_HANDLE_H
 #define CN_GROUP_HANDLE_H
@@ -11,6 +11,7 @@
 #include "ipc-shm/lib/coronet/group_large.h"
 #include "ipc-shm/lib/coronet/group_view.h"
 #include "ipc-shm/proto/native.h"
+#include "rings/base/time.h"
 #include "rings/ring/spsc_var.h"
 
 #include <coronet/group.h>
@@ -52,6 +53,17 @@ struct cn_group_link_ops {
 	void (*close)(void *env, bool forked);
 };
 
+struct cn_group_link;
+struct coronet_node;
+
+/** How a link was made, so that it can be made again. */
+struct cn_group_origin {
+	cs_error_t (*join)(const struct coronet_node *node, const struct cn_req_cpg_join *request,
+		struct cn_group_link *ret);
+	const struct coronet_node *node; /**< NULL: the daemon */
+	struct cn_req_cpg_join request;
+};
+
 /** A client whose native join has been accepted, and that has not read an event. */
 struct cn_group_link {
 	struct cn_spsc_var_prod submit;
@@ -59,6 +71,8 @@ struct cn_group_link {
 	struct coronet_member self;
 	const struct cn_group_link_ops *ops;
 	void *env;
+	bool has_options; /**< the node knows enum cn_req_native */
+	struct cn_group_origin origin;
 };
 
 struct cn_group;
@@ -74,6 +88,18 @@ struct cn_group_layer {
 	void (*close)(struct cn_group *g);
 };
 
+/** The configuration, as far as the delivery queue has been read. */
+enum cn_group_config { CN_GROUP_NO_CONFIG, CN_GROUP_TRANSITIONAL, CN_GROUP_REGULAR };
+
+/** The member's own progress record. */
+struct cn_group_progress {
+	uint8_t record[CN_NATIVE_PROGRESS_MAX];
+	uint32_t len;        /**< [bytes] 0: there is none */
+	bool due;            /**< it has to be sent */
+	bool bypasses_order; /**< all nodes of this configuration have CN_FEATURE_PROGRESS */
+	bool in_order;       /**< a record was sent as an ordered message, and has not come back */
+};
+
 /** A membership. */
 struct cn_group {
 	struct cn_group_link link;
@@ -86,11 +112,22 @@ struct cn_group {
 	uint64_t cursor; /**< next record of the delivery queue */
 	uint64_t ring;   /**< of the last view */
 	bool watched;    /**< the application has the descriptor */
+	bool detached;   /**< the link is closed, and its queues are gone */
 	struct cn_group_view view;
 	struct cn_group_large large;
 
 	const struct cn_group_layer *layer; /**< or NULL; set before the first poll */
 	void *layer_env;
+	int layer_fd; /**< see cn_group_watch(); -1: none */
+	int epfd;     /**< what coronet_fd() gives; -1: not asked for yet */
+
+	uint32_t options; /**< enum cn_group_option */
+	enum cn_group_config config;
+	struct cn_group_progress progress;
+	struct {
+		uint64_t summary;
+		cn_ns due_at;
+	} report; /**< see cn_group_report_due() */
 
 	struct cn_group *next_inherited; /**< in a child of fork(), which only keeps the memory */
 };
@@ -157,5 +194,30 @@ CN_MUST_CHECK cs_error_t cn_group_poll(
 
 /** Frees the memory of the events that were handed out. @role owner of g */
 void cn_group_release(struct cn_group *g);
+
+/**
+ * Makes a request that has no answer.
+ *
+ * @param type enum cn_req_native
+ * @return as coronet_claim()
+ * @role owner of g
+ */
+CN_MUST_CHECK cs_error_t cn_group_request(
+	struct cn_group *g, uint16_t type, uint16_t flags, const void *body, size_t len);
+
+/** Sends the progress record that is due, if that is possible now. @role owner of g */
+void cn_group_send_progress(struct cn_group *g);
+
+/** Makes g->epfd, unless it exists. @return CS_OK; CS_ERR_NO_RESOURCES. @role owner of g */
+CN_MUST_CHECK cs_error_t cn_group_descriptor_open(struct cn_group *g);
+
+/** Closes g->epfd, if it exists. @role owner of g */
+void cn_group_descriptor_close(struct cn_group *g);
+
+/** Adds a new link to g->epfd. @return CS_OK; CS_ERR_NO_RESOURCES. @role owner of g */
+CN_MUST_CHECK cs_error_t cn_group_watch_link(struct cn_group *g);
+
+/** Takes the link out of g->epfd. @role owner of g */
+void cn_group_unwatch_link(struct cn_group *g);
 
 #endif

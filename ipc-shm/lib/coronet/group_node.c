@@ -133,6 +133,18 @@ static cs_error_t join_when_ready(const struct coronet_node *node,
 	return err;
 }
 
+static cs_error_t join_node(const struct coronet_node *node, const struct cn_req_cpg_join *join,
+	struct cn_group_link *ret)
+{
+	cs_error_t err = join_when_ready(node, join, ret);
+
+	if (err != CS_OK) {
+		return err;
+	}
+	ret->origin.join = join_node;
+	return wrap(node, ret);
+}
+
 CN_PUBLIC cs_error_t coronet_node_join(
 	struct coronet_node *node, const char *name, coronet_group_t *group)
 {
@@ -147,10 +159,7 @@ CN_PUBLIC cs_error_t coronet_node_join(
 		return CS_ERR_VERSION;
 	}
 	if (err == CS_OK) {
-		err = join_when_ready(node, &join, &link);
-	}
-	if (err == CS_OK) {
-		err = wrap(node, &link);
+		err = join_node(node, &join, &link);
 	}
 	return err == CS_OK ? cn_group_open(&link, group) : err;
 }

@@ -3,7 +3,7 @@
  * Turns the records of a member's delivery queue into events. Lengths are checked although the
  * daemon is trusted: a record that contradicts itself ends the membership instead of the program.
  */
-#include "ipc-shm/lib/coronet/group_handle.h"
+#include "ipc-shm/lib/coronet/group_layer.h"
 
 #include <string.h>
 
@@ -34,6 +34,46 @@ static inline void set_message(const struct cn_group *g, const struct cn_event_n
 		.len = len};
 }
 
+/** Hands out a progress record of that member, if it was asked for. */
+static enum step set_progress(const struct cn_group *g, struct coronet_member sender,
+	const void *record, size_t len, struct coronet_event *ev)
+{
+	if ((g->options & CN_GROUP_PROGRESS) == 0 || len == 0 || len > CN_NATIVE_PROGRESS_MAX) {
+		return STEP_NONE;
+	}
+	*ev = (struct coronet_event){
+		.type = CN_GROUP_EVENT_PROGRESS, .sender = sender, .data = record, .len = len};
+	return STEP_EVENT;
+}
+
+static enum step take_progress(
+	struct cn_group *g, const struct cn_spsc_var_rec *rec, struct coronet_event *ev)
+{
+	struct cn_event_native_progress head;
+
+	if (rec->len < sizeof head) {
+		return STEP_BAD;
+	}
+	memcpy(&head, rec->data, sizeof head);
+	return set_progress(g, (struct coronet_member){.node = head.nodeid, .pid = head.pid},
+		rec->data + sizeof head, rec->len - sizeof head, ev);
+}
+
+/** Sorts out a message of the library's own, which is in *ev. */
+static enum step take_kind(struct cn_group *g, uint32_t kind, struct coronet_event *ev)
+{
+	if (kind == CN_NATIVE_KIND_PROGRESS) {
+		g->progress.in_order = g->progress.in_order && !ev->own;
+		/* Otherwise it is left over, and a newer record may have overtaken it. */
+		return !ev->own && g->config == CN_GROUP_REGULAR && !g->progress.bypasses_order
+			       ? set_progress(g, ev->sender, ev->data, ev->len, ev)
+			       : STEP_NONE;
+	}
+	ev->type = CN_GROUP_EVENT_KIND + kind;
+	/* An older daemon passes reports on. */
+	return g->layer != NULL && kind != CN_NATIVE_KIND_REPORT ? STEP_EVENT : STEP_NONE;
+}
+
 static enum step take_part(
 	struct cn_group *g, const struct cn_spsc_var_rec *rec, struct coronet_event *ev)
 {
@@ -49,8 +89,7 @@ static enum step take_part(
 	if (head.part == CN_IPC_CPG_CONTINUED && head.msg_len > CN_NATIVE_KIND_LEN) {
 		set_message(
 			g, &head.message, head.confirmed != 0, rec->data + sizeof head, len, ev);
-		ev->type = CN_GROUP_EVENT_KIND + (head.msg_len - CN_NATIVE_KIND_LEN);
-		return g->layer != NULL ? STEP_EVENT : STEP_NONE;
+		return take_kind(g, head.msg_len - CN_NATIVE_KIND_LEN, ev);
 	}
 	if (!cn_group_large_part(&g->large, &head, rec->data + sizeof head, len, &whole)) {
 		return STEP_NO_MEMORY;
@@ -102,9 +141,37 @@ static enum step take_view(
 	g->view.shown.quorate = v.quorate != 0;
 	g->view.shown.safe = v.safe != 0;
 	g->ring = v.ring;
+	/* There may be members and nodes that have neither. */
+	g->progress.due = g->progress.len != 0;
+	g->report.due_at = 0;
 	*ev = (struct coronet_event){.type = CORONET_VIEW,
 		.position = {.ring = v.ring, .seq = v.seq},
 		.view = &g->view.shown};
+	return STEP_LAST;
+}
+
+static enum step take_config(
+	struct cn_group *g, const struct cn_spsc_var_rec *rec, struct coronet_event *ev)
+{
+	enum cn_group_config before = g->config;
+	struct cn_event_native_config c;
+
+	if (rec->len < sizeof c) {
+		return STEP_BAD;
+	}
+	memcpy(&c, rec->data, sizeof c);
+	g->config = c.regular != 0 ? CN_GROUP_REGULAR : CN_GROUP_TRANSITIONAL;
+	g->progress.bypasses_order = c.progress != 0;
+	g->progress.due = g->progress.len != 0;
+	if ((g->options & CN_GROUP_BOUNDARIES) == 0 ||
+		(before == CN_GROUP_NO_CONFIG && c.regular != 0)) {
+		return STEP_NONE;
+	}
+	if (c.regular == 0) {
+		*ev = (struct coronet_event){.type = CN_GROUP_EVENT_TRANSITIONAL};
+		return STEP_EVENT;
+	}
+	*ev = (struct coronet_event){.type = CN_GROUP_EVENT_REGULAR, .view = &g->view.shown};
 	return STEP_LAST;
 }
 
@@ -121,6 +188,10 @@ __attribute__((noinline)) static enum step take_other(
 		return take_addresses(g, rec, sizeof(struct cn_event_cpg_more));
 	case CN_EVENT_NATIVE_VIEW:
 		return take_view(g, rec, ev);
+	case CN_EVENT_NATIVE_CONFIG:
+		return take_config(g, rec, ev);
+	case CN_EVENT_NATIVE_PROGRESS:
+		return take_progress(g, rec, ev);
 	case CN_EVENT_CPG_TOTEM_CONFCHG: /* from before the join */
 		return STEP_NONE;
 	default:
@@ -168,6 +239,9 @@ static enum step take(struct cn_group *g, struct coronet_event *events, size_t l
 
 void cn_group_release(struct cn_group *g)
 {
+	if (CN_UNLIKELY(g->detached)) {
+		return;
+	}
 	cn_spsc_var_release(&g->link.deliver, g->cursor);
 	if (CN_UNLIKELY(g->large.whole != NULL)) {
 		cn_group_large_release(&g->large);
@@ -179,11 +253,18 @@ cs_error_t cn_group_poll(
 {
 	enum step step;
 
+	if (CN_UNLIKELY(g->detached)) {
+		*ret_n = 0;
+		return g->error;
+	}
 	cn_group_release(g);
 	if (g->link.ops->progress != NULL && g->error == CS_OK) {
 		g->error = g->link.ops->progress(g->link.env);
 	}
 	step = take(g, events, limit, ret_n);
+	if (CN_UNLIKELY(g->progress.due)) {
+		cn_group_send_progress(g);
+	}
 	/* Events that came before an error are handed out first; it is met again by the next call.
 	 */
 	if (*ret_n != 0) {

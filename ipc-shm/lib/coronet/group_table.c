@@ -25,6 +25,7 @@ static void forget_in_child(void)
 		if (s->handle != 0) {
 			s->handle = 0;
 			s->group->link.ops->close(s->group->link.env, true);
+			cn_group_descriptor_close(s->group);
 			s->group->next_inherited = inherited;
 			inherited = s->group;
 			s->group = NULL;
@@ -75,6 +76,8 @@ cs_error_t cn_group_open(const struct cn_group_link *link, coronet_group_t *ret)
 
 		g->link = *link;
 		g->error = CS_OK;
+		g->layer_fd = -1;
+		g->epfd = -1;
 		handle = enter(g);
 		if (handle != 0) {
 			*ret = handle;
@@ -99,6 +102,7 @@ CN_PUBLIC cs_error_t coronet_leave(coronet_group_t group)
 	if (g->layer != NULL) {
 		g->layer->close(g);
 	}
+	cn_group_descriptor_close(g);
 	g->link.ops->close(g->link.env, false);
 	cn_group_view_fini(&g->view);
 	cn_group_large_release(&g->large);

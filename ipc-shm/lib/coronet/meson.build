@@ -1,6 +1,7 @@
 # libcoronet.so.1: what Corosync's libraries do not have.
 # Groups without their link to a node, which tests and fuzzers supply themselves.
-group_core = files('group.c', 'group_large.c', 'group_poll.c', 'group_table.c', 'group_view.c')
+group_core = files('group.c', 'group_descriptor.c', 'group_large.c', 'group_layer.c',
+  'group_poll.c', 'group_table.c', 'group_view.c')
 libcoronet = shared_library('coronet',
   'coronet.c',
   group_core,

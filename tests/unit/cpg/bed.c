@@ -177,6 +177,17 @@ static void print_native_part(struct cn_client *c, const struct cn_event_native_
 	print_payload(&c->log, ev + 1, c->event_len - (uint32_t)sizeof *ev);
 }
 
+static void print_progress(struct cn_client *c, const struct cn_event_native_progress *ev)
+{
+	bed_print(&c->log, "progress %u/%u", ev->nodeid, ev->pid);
+	print_payload(&c->log, ev + 1, c->event_len - (uint32_t)sizeof *ev);
+}
+
+static void print_config(struct cn_client *c, const struct cn_event_native_config *ev)
+{
+	bed_print(&c->log, "%s\n", ev->regular != 0 ? "regular" : "transitional");
+}
+
 static void event_commit(struct cn_client *c)
 {
 	assert_non_null(c->event);
@@ -208,6 +219,12 @@ static void event_commit(struct cn_client *c)
 		break;
 	case CN_EVENT_NATIVE_VIEW:
 		print_view(c, c->event);
+		break;
+	case CN_EVENT_NATIVE_CONFIG:
+		print_config(c, c->event);
+		break;
+	case CN_EVENT_NATIVE_PROGRESS:
+		print_progress(c, c->event);
 		break;
 	default:
 		fail();
@@ -264,8 +281,14 @@ static void client_schedule_report(struct cn_client *c)
 	c->report = true;
 }
 
+static struct cn_event_offsets client_offsets(struct cn_client *c)
+{
+	return (struct cn_event_offsets){.written = c->n_events, .read = c->n_read};
+}
+
 static const struct cn_client_api client_api = {
 	.size = sizeof(struct cn_client_api),
+	.offsets = client_offsets,
 	.event_claim = event_claim,
 	.event_commit = event_commit,
 	.reply = client_reply,

@@ -34,7 +34,8 @@ struct cn_client {
 	uint16_t event_type;
 	uint32_t event_len;
 	uint64_t n_events;
-	uint64_t ring; /**< position of its last native event */
+	uint64_t n_read; /**< of those; the offsets in its stream count events */
+	uint64_t ring;   /**< position of its last native event */
 	uint64_t seq;
 	struct bed_text log; /**< a line an event */
 	uint32_t n_answers;

@@ -12,6 +12,8 @@ test('cpg_compact', executable('test_cpg_compact', 'test_cpg_compact.c',
   dependencies: dep_bed), suite: 'unit')
 test('cpg_native', executable('test_cpg_native', 'test_cpg_native.c',
   dependencies: dep_bed), suite: 'unit')
+test('cpg_progress', executable('test_cpg_progress', 'test_cpg_progress.c',
+  dependencies: dep_bed), suite: 'unit')
 test('cpg_turns', executable('test_cpg_turns', 'test_cpg_turns.c',
   dependencies: dep_bed), suite: 'unit')
 test('cpg_sync', executable('test_cpg_sync', 'test_cpg_sync.c',

@@ -311,7 +311,7 @@ static void groups_sort__thousands_with_equals__stable(void **state)
 	uint32_t n = 0;
 
 	(void)state;
-	grow(0, 1u << 20);
+	grow(0, 2u << 20);
 	cn_list_init(&head);
 	for (uint32_t i = 0; i < N; i++) {
 		/* The node tells the order in which equal pids came. */

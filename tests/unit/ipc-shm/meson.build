@@ -39,7 +39,8 @@ test('ipc_sam_parent', executable('test_sam_parent', 'test_sam_parent.c',
   dependencies: dep_unit), suite: 'unit')
 # A group's handle whose node is the test itself.
 dep_group_bed = declare_dependency(sources: [files('group_bed.c'), group_core],
-  include_directories: [root_inc, client_inc], dependencies: [dep_rings, dep_threads])
+  include_directories: [root_inc, client_inc],
+  dependencies: [dep_replica_report, dep_rings, dep_threads])
 test('ipc_group', executable('test_group', 'test_group.c',
   link_args: '-Wl,--wrap=calloc,--wrap=realloc', dependencies: [dep_unit, dep_group_bed]),
   suite: 'unit')

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The optional tables of the cpg engine; see cpg_setup.h. */
+#include "controlplane/host/setup/cpg_setup.h"
+
+#include "dataplane/sync/progress.h"
+
+static const struct cn_loader_engine *find_cpg(const struct cn_loader *loader)
+{
+	uint32_t idx = cn_loader_find(loader, CN_SERVICE_CPG);
+
+	return idx != UINT32_MAX ? cn_loader_get(loader, idx) : NULL;
+}
+
+const struct cn_engine_backpressure *cn_cpg_setup_backpressure(const struct cn_loader *loader)
+{
+	const struct cn_loader_engine *cpg = find_cpg(loader);
+
+	return cpg != NULL ? cn_engine_backpressure(cpg->engine) : NULL;
+}
+
+static void send_packet(
+	void *env, const uint8_t *body, uint32_t len, const uint32_t *to, uint32_t n)
+{
+	cn_core_progress_send(*(struct cn_core **)env, body, len, to, n);
+}
+
+static void schedule(void *env)
+{
+	cn_core_progress_schedule(*(struct cn_core **)env);
+}
+
+struct cn_core_progress cn_cpg_setup_progress(const struct cn_loader *loader, struct cn_core **core)
+{
+	const struct cn_loader_engine *cpg = find_cpg(loader);
+	const struct cn_engine_progress *ops = cpg != NULL ? cn_engine_progress(cpg->engine) : NULL;
+
+	if (ops == NULL) {
+		return (struct cn_core_progress){0};
+	}
+	ops->attach(cpg->e,
+		&(struct cn_progress_link){.env = core, .send = send_packet, .schedule = schedule});
+	return (struct cn_core_progress){.env = cpg->e, .packet = ops->packet, .run = ops->run};
+}

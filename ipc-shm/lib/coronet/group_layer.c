@@ -1,0 +1,159 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* What a group offers to a layer; see group_layer.h. group_poll.c makes the events. */
+#include "ipc-shm/lib/coronet/group_layer.h"
+
+#include "rings/base/assert.h"
+
+#include <string.h>
+
+/** Sends a message of the library's own kind. @return false: not now */
+static bool send_ordered(struct cn_group *g, enum cn_native_kind kind, const void *data, size_t len)
+{
+	void *buf;
+
+	if (cn_group_claim(g, (uint8_t)kind, len, &buf) != CS_OK) {
+		return false;
+	}
+	memcpy(buf, data, len);
+	return cn_group_commit(g, len, CORONET_AGREED) == CS_OK;
+}
+
+/* Options. */
+
+static cs_error_t send_options(struct cn_group *g, uint32_t options)
+{
+	uint16_t flags =
+		((options & CN_GROUP_PROGRESS) != 0 ? CN_NATIVE_WANTS_PROGRESS : 0) |
+		((options & CN_GROUP_NO_BACKPRESSURE) != 0 ? CN_NATIVE_NO_BACKPRESSURE : 0);
+
+	if (!g->link.has_options) {
+		return CS_ERR_NOT_SUPPORTED;
+	}
+	return cn_group_request(g, CN_REQ_NATIVE_OPTIONS, flags, "", 0);
+}
+
+cs_error_t cn_group_options(struct cn_group *g, uint32_t options)
+{
+	cs_error_t err = g->ring == 0 ? send_options(g, options) : CS_ERR_BAD_OPERATION;
+
+	if (err == CS_OK) {
+		g->options = options;
+	}
+	return err;
+}
+
+/* Progress. */
+
+void cn_group_publish(struct cn_group *g, const void *record, size_t len)
+{
+	struct cn_group_progress *p = &g->progress;
+
+	cn_assert(len != 0 && len <= sizeof p->record && (g->options & CN_GROUP_PROGRESS) != 0);
+	memcpy(p->record, record, len);
+	p->len = (uint32_t)len;
+	p->due = true;
+	cn_group_send_progress(g);
+}
+
+void cn_group_send_progress(struct cn_group *g)
+{
+	struct cn_group_progress *p = &g->progress;
+
+	/* A record that overtook an ordered one would be followed by that older one. */
+	if (g->config != CN_GROUP_REGULAR || p->in_order) {
+		return;
+	}
+	if (p->bypasses_order) {
+		p->due = cn_group_request(g, CN_REQ_NATIVE_PROGRESS, 0, p->record, p->len) != CS_OK;
+	} else {
+		p->in_order = send_ordered(g, CN_NATIVE_KIND_PROGRESS, p->record, p->len);
+		p->due = !p->in_order;
+	}
+}
+
+/* Joining again. */
+
+static cs_error_t detached_idle(void *env)
+{
+	(void)env;
+	return CS_ERR_LIBRARY;
+}
+
+static int detached_fd(void *env)
+{
+	(void)env;
+	return -1;
+}
+
+static void detached_close(void *env, bool forked)
+{
+	(void)env;
+	(void)forked;
+}
+
+/** Closes the link, and forgets all that belongs to its membership. */
+static void detach(struct cn_group *g)
+{
+	static const struct cn_group_link_ops ops = {
+		.idle = detached_idle, .fd = detached_fd, .close = detached_close};
+
+	cn_group_unwatch_link(g);
+	g->link.ops->close(g->link.env, false);
+	g->link.ops = &ops;
+	g->detached = true;
+	g->error = CS_ERR_LIBRARY;
+	g->claimed = false;
+	g->cursor = 0;
+	g->ring = 0;
+	g->config = CN_GROUP_NO_CONFIG;
+	g->progress = (struct cn_group_progress){0};
+	cn_group_view_fini(&g->view);
+	g->view = (struct cn_group_view){0};
+	cn_group_large_release(&g->large);
+	cn_group_large_drop(&g->large);
+}
+
+cs_error_t cn_group_rejoin(struct cn_group *g)
+{
+	struct cn_group_link link;
+	cs_error_t err;
+
+	detach(g);
+	err = g->link.origin.join(g->link.origin.node, &g->link.origin.request, &link);
+	if (err != CS_OK) {
+		return err;
+	}
+	g->link = link;
+	g->detached = false;
+	g->error = CS_OK;
+	err = cn_group_watch_link(g);
+	if (err == CS_OK && g->options != 0) {
+		err = send_options(g, g->options);
+	}
+	if (err != CS_OK) {
+		detach(g);
+	}
+	return err;
+}
+
+/* A replica's report. */
+
+bool cn_group_report_due(struct cn_group *g, uint64_t summary, cn_ns now)
+{
+	if (summary != g->report.summary) {
+		g->report.summary = summary;
+		g->report.due_at = 0;
+	}
+	return now >= g->report.due_at && g->ring != 0;
+}
+
+void cn_group_report(struct cn_group *g, const struct cn_replica_report *report, cn_ns now)
+{
+	struct cn_replica_report r = *report;
+	uint8_t buf[CN_REPLICA_REPORT_MAX];
+
+	r.ring = g->ring;
+	if (send_ordered(g, CN_NATIVE_KIND_REPORT, buf, cn_replica_report_encode(&r, buf))) {
+		g->report.due_at = now + CN_REPLICA_REPORT_INTERVAL;
+	}
+}

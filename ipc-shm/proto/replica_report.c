@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The encoding of a replica's report; see replica_report.h. */
+#include "ipc-shm/proto/replica_report.h"
+
+#include "rings/base/bytes.h"
+
+#define FLAG_DURABLE 0x1u
+#define FLAG_COPY    0x2u
+
+#define HOST_IS_BIG_ENDIAN (__BYTE_ORDER__ == __ORDER_BIG_ENDIAN__)
+
+static void put_u32(struct cn_wr *w, uint32_t v)
+{
+	cn_wr_u32(w, HOST_IS_BIG_ENDIAN ? __builtin_bswap32(v) : v);
+}
+
+static void put_u64(struct cn_wr *w, uint64_t v)
+{
+	cn_wr_u64(w, HOST_IS_BIG_ENDIAN ? __builtin_bswap64(v) : v);
+}
+
+size_t cn_replica_report_encode(const struct cn_replica_report *r, uint8_t *dst)
+{
+	struct cn_wr w = cn_wr_init(dst, CN_REPLICA_REPORT_MAX);
+	uint8_t why_len = 0;
+
+	cn_assert(r->replicas <= CN_REPLICA_REPORT_VOTERS);
+	while (why_len < CN_REPLICA_REPORT_WHY - 1 && r->why[why_len] != '\0') {
+		why_len++;
+	}
+	put_u64(&w, r->ring);
+	put_u64(&w, r->index);
+	put_u64(&w, r->lag);
+	put_u64(&w, r->loaded);
+	put_u64(&w, r->disk_bytes);
+	put_u64(&w, r->disk_free);
+	put_u64(&w, r->rollbacks);
+	put_u32(&w, r->id);
+	put_u32(&w, r->reason);
+	cn_wr_u8(&w, r->state);
+	cn_wr_u8(&w, (uint8_t)((r->durable ? FLAG_DURABLE : 0) | (r->is_copy ? FLAG_COPY : 0)));
+	cn_wr_u8(&w, r->replicas);
+	cn_wr_u8(&w, why_len);
+	for (uint32_t i = 0; r->durable && i < r->replicas; i++) {
+		put_u32(&w, r->voters[i]);
+	}
+	cn_wr_copy(&w, r->why, why_len);
+	return (size_t)(w.p - dst);
+}
+
+bool cn_replica_report_decode(const uint8_t *data, size_t len, struct cn_replica_report *ret)
+{
+	struct cn_rd rd = cn_rd_init(data, len, HOST_IS_BIG_ENDIAN);
+	struct cn_replica_report r = {0};
+	uint8_t flags;
+	uint8_t why_len;
+
+	r.ring = cn_rd_u64(&rd);
+	r.index = cn_rd_u64(&rd);
+	r.lag = cn_rd_u64(&rd);
+	r.loaded = cn_rd_u64(&rd);
+	r.disk_bytes = cn_rd_u64(&rd);
+	r.disk_free = cn_rd_u64(&rd);
+	r.rollbacks = cn_rd_u64(&rd);
+	r.id = cn_rd_u32(&rd);
+	r.reason = cn_rd_u32(&rd);
+	r.state = cn_rd_u8(&rd);
+	flags = cn_rd_u8(&rd);
+	r.durable = (flags & FLAG_DURABLE) != 0;
+	r.is_copy = (flags & FLAG_COPY) != 0;
+	r.replicas = cn_rd_u8(&rd);
+	why_len = cn_rd_u8(&rd);
+	if (r.state < CN_REPLICA_REPORT_WAITING || r.state > CN_REPLICA_REPORT_READY ||
+		r.replicas > CN_REPLICA_REPORT_VOTERS || why_len >= CN_REPLICA_REPORT_WHY) {
+		return false;
+	}
+	for (uint32_t i = 0; r.durable && i < r.replicas; i++) {
+		r.voters[i] = cn_rd_u32(&rd);
+	}
+	for (uint32_t i = 0; i < why_len; i++) {
+		uint8_t byte = cn_rd_u8(&rd);
+
+		r.why[i] = (char)(byte >= ' ' && byte <= '~' ? byte : '?');
+	}
+	if (!cn_rd_ok(&rd)) {
+		return false;
+	}
+	*ret = r;
+	return true;
+}

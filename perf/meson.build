@@ -78,3 +78,8 @@ if not get_option('perf').disabled()
   executable('steady-sender', 'compare/steady_sender.c',
     dependencies: [dep_assert_abort, dep_libcpg])
 endif
+
+# A durable replica's store beside the bare disk.
+if not get_option('perf').disabled()
+  executable('store-cost', 'store_cost.c', dependencies: [dep_assert_abort, dep_store])
+endif

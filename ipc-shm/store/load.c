@@ -7,6 +7,7 @@
 #include "ipc-shm/store/log.h"
 #include "ipc-shm/store/snapshot.h"
 #include "ipc-shm/store/store_parts.h"
+#include "rings/base/mutant.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -170,7 +171,9 @@ static enum cn_io check_entries(struct load *load, uint64_t last)
 		const struct cn_entry *entry = (const void *)(batch->entries + offset);
 
 		if (!cn_entry_follows(entry, &store->last) ||
-			(entry->index == snapshot->index && entry->chain != snapshot->chain)) {
+			(entry->index == snapshot->index &&
+				(entry->chain != snapshot->chain ||
+					entry->epoch != snapshot->epoch))) {
 			return cn_store_say(store, CN_IO_DAMAGE, store->reader.segment.name,
 				"offset %" PRIu64 ": entry %" PRIu64
 				" breaks the chain of checksums",
@@ -243,6 +246,9 @@ static enum cn_io check_segment(struct load *load, size_t idx)
 		}
 	}
 	load->checked += segment->len;
+	if (io == CN_IO_DAMAGE && is_last && CN_MUTANT(damage_taken_as_torn)) {
+		return CN_IO_OK;
+	}
 	if (io == CN_IO_GONE) {
 		return is_last ? check_rest(load, segment) : CN_IO_DAMAGE;
 	}
@@ -348,13 +354,13 @@ static enum cn_io reopen_tail(struct load *load)
 	if (rc < 0) {
 		return cn_store_create_failed(store, store->tail.name, rc);
 	}
-	if (span != 0) {
+	if (span != 0 && !CN_MUTANT(tail_not_rewritten)) {
 		rc = store->fs->write(store->fs, store->tail.file, sectors, span, load->last_batch);
 		rc = rc < 0 ? rc : store->fs->sync(store->fs, store->tail.file);
 	}
 	store->tail_end = load->end;
 	store->tail_batches = 0;
-	if (load->is_torn || store->damaged) {
+	if ((load->is_torn && !CN_MUTANT(torn_batch_overwritten)) || store->damaged) {
 		cn_store_close_file(store, &store->tail);
 	}
 	return rc == 0 ? CN_IO_OK
@@ -375,7 +381,7 @@ static void set_mark(struct load *load)
 	struct cn_file_header *state = &store->state;
 	enum cn_store_mark mark = store->damaged ? CN_MARK_DAMAGE : store->owed;
 
-	if (has_unsynced_appends(store) &&
+	if (has_unsynced_appends(store) && !CN_MUTANT(reboot_unnoticed) &&
 		memcmp(state->state.boot, store->fs->boot, sizeof state->state.boot) != 0) {
 		mark = CN_MARK_REBOOT; /* holes in the log are to be expected then */
 		(void)cn_store_say(store, CN_IO_DAMAGE, NULL,

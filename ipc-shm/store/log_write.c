@@ -6,6 +6,8 @@
  */
 #include "ipc-shm/store/log.h"
 
+#include "rings/base/mutant.h"
+
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -99,7 +101,7 @@ static enum cn_io create_segment(struct cn_store *store, struct cn_segment *segm
 	memcpy(store->output, &header, sizeof header);
 	rc = rc < 0 ? rc : fs->write(fs, ret->file, store->output, CN_FS_BLOCK, 0);
 	rc = rc < 0 ? rc : fs->sync(fs, ret->file);
-	rc = rc < 0 ? rc : fs->sync_names(fs);
+	rc = rc < 0 || CN_MUTANT(names_unsynced) ? rc : fs->sync_names(fs);
 	if (rc < 0) {
 		cn_store_close_file(store, ret);
 		(void)fs->remove(fs, ret->name); /* or else the next loading does */

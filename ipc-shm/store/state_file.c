@@ -6,6 +6,8 @@
  */
 #include "ipc-shm/store/store_parts.h"
 
+#include "rings/base/mutant.h"
+
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -244,7 +246,7 @@ enum cn_io cn_store_write_state(struct cn_store *store)
 		return cn_store_say(store, CN_IO_UNAVAILABLE, CN_STATE_FILE, "cannot write: %s",
 			strerror(-store->state_file));
 	}
-	for (unsigned i = 0; i < COPIES; i++) {
+	for (unsigned i = CN_MUTANT(one_state_copy); i < COPIES; i++) {
 		const uint64_t offset = (uint64_t)store->weaker_copy * CN_FS_BLOCK;
 		int rc = fs->write(fs, store->state_file, store->output, CN_FS_BLOCK, offset);
 

@@ -6,6 +6,7 @@
 #include "ipc-shm/store/snapshot.h"
 #include "ipc-shm/store/store_parts.h"
 #include "rings/base/assert.h"
+#include "rings/base/mutant.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -190,7 +191,7 @@ static enum cn_store_result fail(struct cn_store *store, enum cn_store_mark mark
 	char cause[CN_STORE_TEXT_MAX];
 
 	store->loaded = false;
-	if (mark == CN_MARK_NONE || store->options.read_only) {
+	if (mark == CN_MARK_NONE || store->options.read_only || CN_MUTANT(failure_unmarked)) {
 		return CN_STORE_FAILED;
 	}
 	store->owed = mark;

@@ -57,6 +57,14 @@
 	X(full_backlog_ignored, "replicas write although a receiver's backlog is full") \
 	X(chunk_window_ignored, "a donor does not wait for acknowledgements") \
 	X(state_dropped_early, "a replica drops its state when it asks for a snapshot") \
+	X(tail_not_rewritten, "loading reports a last batch that is in the page cache only") \
+	X(torn_batch_overwritten, "the log goes on in the place of a torn batch") \
+	X(damage_taken_as_torn, "a bad checksum in the last segment just ends the log") \
+	X(reboot_unnoticed, "a replica without syncs is not marked after a reboot") \
+	X(names_unsynced, "the directory is not synced after a segment is made") \
+	X(failure_unmarked, "a failed sync sets no mark") \
+	X(one_state_copy, "a promise is stored in one copy of the state file only") \
+	X(snapshot_unsynced, "a snapshot replaces the previous one before it is synced") \
 	X(long_frames_stuck, "a frame that is too long for a path is not sent in segments") \
 	X(stall_not_probed, "the path to a member that misses frames is not probed at once") \
 	X(loss_shrinks_frames, "one lost probe is taken for a narrow path") \

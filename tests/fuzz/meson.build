@@ -16,6 +16,7 @@ fuzz_targets = {
   'ordered': {'deps': [dep_bed, dep_sync, dep_totem], 'mutations': 4000, 'runs': 200},
   'progress': {'deps': [dep_cpg_wire, dep_replica_report], 'mutations': 50000},
   'services': {'deps': [dep_reload, dep_cfg_wire, dep_cmap_wire], 'mutations': 100000},
+  'store': {'deps': [dep_simfs, dep_store_sample], 'mutations': 1000, 'runs': 500},
   'totem': {'deps': [dep_totem], 'mutations': 20000, 'runs': 1500},
   'wire': {'deps': [dep_wire_walk], 'mutations': 100000},
 }

@@ -53,3 +53,6 @@ test('sim_knet', sim_knet, suite: 'sim', timeout: 600)
 
 simfs_lib = static_library('simfs', 'simfs.c', include_directories: root_inc)
 dep_simfs = declare_dependency(link_with: simfs_lib, dependencies: dep_store)
+sim_store = executable('sim_store', 'sim_store.c', 'mutants.c',
+  dependencies: [dep_simfs, dep_assert_abort])
+test('sim_store', sim_store, env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 300)

@@ -20,7 +20,7 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 SEEDS = 1000
 JOBS = 2
 # Predicates of programs with fixed plays; the test of each name runs it without a fault.
-PLAYS = {"M": "sim_narrow", "K": "sim_knet", "N": "sim_links"}
+PLAYS = {"M": "sim_narrow", "K": "sim_knet", "N": "sim_links", "S": "sim_store"}
 
 # name in mutant.h: the predicate that must be among those violated
 MUTANTS = {
@@ -75,6 +75,14 @@ MUTANTS = {
     "full_backlog_ignored": "R4",
     "chunk_window_ignored": "R4",
     "state_dropped_early": "R5",
+    "tail_not_rewritten": "S1",
+    "torn_batch_overwritten": "S2",
+    "damage_taken_as_torn": "S1",
+    "reboot_unnoticed": "S1",
+    "names_unsynced": "S2",
+    "failure_unmarked": "S4",
+    "one_state_copy": "S1",
+    "snapshot_unsynced": "S2",
     "long_frames_stuck": "M1",
     "stall_not_probed": "M1",
     "loss_shrinks_frames": "M3",
@@ -108,7 +116,7 @@ def build(path):
         setup.append("--reconfigure")
     ninja = ["ninja", "-C", path, "-j", str(JOBS), "tests/sim/sim_swarm", "tests/sim/sim_run",
              "tests/sim/sim_dassert", "tests/sim/sim_replica", "tests/sim/sim_narrow",
-             "tests/sim/sim_knet", "tests/sim/sim_links"]
+             "tests/sim/sim_knet", "tests/sim/sim_links", "tests/sim/sim_store"]
     for step in (setup, ninja, [os.path.join(path, "tests", "sim", "sim_dassert")]):
         code, out = call(step)
         if code != 0:

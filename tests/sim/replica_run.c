@@ -278,6 +278,20 @@ static void aim_kills(struct slot *s, const struct coronet_replica_status *befor
 	}
 }
 
+/** After an acknowledgement the others lose their unread events, and the one who knows pauses. */
+static void aim_evictions(struct slot *s)
+{
+	const struct cn_sim_options *o = &run.sim->opt;
+
+	if (run.sim->now >= o->heal_at || !cn_rng_chance(&run.rng, run.evict_ppm / 50)) {
+		return;
+	}
+	for (uint32_t i = 0; i < run.model.n_apps; i++) {
+		run.slots[i].evicted = &run.slots[i] != s;
+	}
+	s->idle_until = CN_MIN(o->heal_at, run.sim->now + 4 * o->token);
+}
+
 static void handle(struct slot *s, const struct queued *q)
 {
 	const struct coronet_event *e = &q->event;
@@ -291,6 +305,9 @@ static void handle(struct slot *s, const struct queued *q)
 	s->app->event = NULL;
 	cn_replica_describe(&s->replica, &after);
 	aim_kills(s, &before, &after, run.model.marks[CN_MODEL_ACKED] != n_acked);
+	if (run.model.marks[CN_MODEL_ACKED] != n_acked) {
+		aim_evictions(s);
+	}
 	if (run.verbose) {
 		show(s, q, &after);
 	}
@@ -543,12 +560,13 @@ static void draw(uint64_t seed, struct cn_sim_options *o)
 		run.kill_ppm = 0;
 		run.aimed_ppm = 0;
 		run.pause_ppm *= 4;
-		run.evict_ppm = (uint32_t)cn_rng_below(&run.rng, CN_PPM);
+		run.evict_ppm = (uint32_t)cn_rng_below(&run.rng, 2) * CN_PPM / 2;
+		o->faults = 1u << CN_FAULT_PARTITION;
 	}
 	if (calm) {
 		o->faults = 0;
 		o->loss_ppm = o->token_loss_ppm = o->damage_ppm = o->again_ppm = o->stall_ppm = 0;
-		run.pause_ppm = 0;
+		run.pause_ppm = run.evict_ppm = 0;
 	}
 }
 

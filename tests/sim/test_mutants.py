@@ -63,7 +63,7 @@ MUTANTS = {
     "numbers_unsorted": "X10",
     "short_header_kept": "X10",
     "unconfirmed_write_done": "R2",
-    "minority_stays_primary": "R2",
+    "minority_stays_primary": "R1",
     "restarted_replica_votes": "R2",
     "detached_replica_votes": "R2",
     "witness_counts_as_copy": "R2",

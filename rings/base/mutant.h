@@ -65,6 +65,33 @@
 	X(failure_unmarked, "a failed sync sets no mark") \
 	X(one_state_copy, "a promise is stored in one copy of the state file only") \
 	X(snapshot_unsynced, "a snapshot replaces the previous one before it is synced") \
+	X(durable_transitional_adds, "writes are numbered in a transitional configuration") \
+	X(durable_write_any_epoch, "a write is numbered in another epoch than its own") \
+	X(durable_never_resends, "a write that an epoch has lost is not sent again") \
+	X(durable_resends_early, "open writes are sent again before the first entry is applied") \
+	X(durable_resends_blindly, "open writes are sent again although a snapshot may hold them") \
+	X(durable_time_falls, "an entry has its writer's time, even if that is earlier") \
+	X(durable_never_times_out, "an election without progress is not repeated") \
+	X(durable_promises_again, "a replica promises an epoch that is not above its promise") \
+	X(durable_any_answer_counts, "an answer counts for another proposal than its own") \
+	X(durable_longest_log_wins, "an election prefers the longest log to the latest") \
+	X(durable_marked_competes, "a replica that may have forgotten counts in an election") \
+	X(durable_empty_is_sound, "an empty directory in a known group is not marked") \
+	X(durable_mark_cleared_early, "a mark is cleared before the log has caught up") \
+	X(durable_majority_founds, "a majority of empty replicas begins a new group") \
+	X(durable_one_commits, "an entry is committed once one replica has it") \
+	X(durable_commits_old_epoch, "entries are committed without their epoch's first") \
+	X(durable_any_record_counts, "a record of another epoch counts towards a commit") \
+	X(durable_publishes_unsynced, "a replica publishes entries that are not on its disk") \
+	X(durable_publishes_unmatched, "a replica publishes a log that may conflict") \
+	X(durable_keeps_conflict, "entries that conflict with the history are not removed") \
+	X(durable_donor_kept, "a replica keeps asking a donor that hangs") \
+	X(durable_trims_unstored, "the log is trimmed beyond what the program has stored") \
+	X(durable_reads_alone, "a read does not wait for a majority") \
+	X(durable_read_at_commit, "a read waits only for what its replica knows to be committed") \
+	X(durable_adds_absent, "a replica is added before it has caught up") \
+	X(durable_changes_overlap, "the set changes before its last change is committed") \
+	X(durable_change_unannounced, "an even set changes while half of it can still elect") \
 	X(long_frames_stuck, "a frame that is too long for a path is not sent in segments") \
 	X(stall_not_probed, "the path to a member that misses frames is not probed at once") \
 	X(loss_shrinks_frames, "one lost probe is taken for a narrow path") \

@@ -26,7 +26,7 @@ test('lint_debian', python,
 
 test('lint_pure', files('pure.sh'),
   args: [totem_lib, membership_lib, sync_lib, cpg_wire_lib, cpg_engine_lib, replica_lib,
-    knet_lib],
+    knet_lib, durable_lib],
   suite: 'lint')
 
 test('conf_doc', python,

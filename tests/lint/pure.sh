@@ -19,6 +19,10 @@ cpg_copy.c.o  free      same
 cpg_copy.c.o  snprintf  same
 knet_endpoint.c.o  calloc  cn_knet_open() takes all memory, on the control thread
 knet_endpoint.c.o  free    same
+history.c.o   cn_entry_seal     entry.c of the store only computes, with libxxhash
+wire.c.o      cn_entry_at       same
+log.c.o       cn_entry_follows  same
+catch_up.c.o  cn_entry_follows  same
 '
 # What a knet endpoint is given to work with: keys, frames, decoders, and the lengths of probes.
 knet_uses='^cn_(crypto|keyring|pool|decompress|mtu_search)_'

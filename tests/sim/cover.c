@@ -74,7 +74,7 @@ static void count_delivery(struct cn_cover *c, const struct cn_trace *t,
 	c->mark[CN_MARK_CAUGHT_UP] += m->lag == CN_TRACE_CAUGHT_UP;
 	if (m->what == CN_TRACE_MCAST) {
 		c->mark[CN_MARK_LARGE] += m->len > LARGE;
-		c->mark[CN_MARK_EMPTY] += m->len == 0;
+		c->mark[CN_MARK_NO_BYTES] += m->len == 0;
 	}
 }
 

@@ -78,7 +78,7 @@ enum cn_cover_fault {
 	X(TOKEN_AGAIN, "tokens sent again")                                          \
 	X(WINDOW_FULL, "frames dropped because a window was full")                   \
 	X(LARGE, "messages above 64 KB delivered")                                   \
-	X(EMPTY, "messages of 0 bytes delivered")                                    \
+	X(NO_BYTES, "messages of 0 bytes delivered")                                 \
 	X(SHORT, "messages sent with a short header")                                \
 	X(GROUP_VIEW, "changes of groups told to clients")                           \
 	X(CLIENT_DEATH, "deaths of clients")                                         \

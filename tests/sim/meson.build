@@ -36,6 +36,7 @@ sim_swarm = executable('sim_swarm', 'sim_swarm.c', dependencies: dep_sim)
 executable('sim_dassert', 'sim_dassert.c', dependencies: dep_totem)
 
 sim_replica = executable('sim_replica', 'sim_replica.c', 'replica_run.c', 'replica_model.c',
+  'seeds.c',
   link_args: ['-Wl,--wrap=cn_observe_conf,--wrap=cn_observe_message,--wrap=cn_observe_event'],
   dependencies: [dep_sim, dep_replica])
 test('sim_replica', sim_replica, suite: 'sim', timeout: 3600)
@@ -56,3 +57,9 @@ dep_simfs = declare_dependency(link_with: simfs_lib, dependencies: dep_store)
 sim_store = executable('sim_store', 'sim_store.c', 'mutants.c',
   dependencies: [dep_simfs, dep_assert_abort])
 test('sim_store', sim_store, env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 300)
+
+sim_durable = executable('sim_durable', 'durable/admin.c', 'durable/disk.c', 'durable/link.c',
+  'durable/main.c', 'durable/program.c', 'durable/run.c', 'durable/strikes.c', 'seeds.c',
+  link_args: '-Wl,--wrap=cn_observe_conf,--wrap=cn_observe_event',
+  dependencies: [dep_sim, dep_durable, dep_simfs])
+test('sim_durable', sim_durable, suite: 'sim', timeout: 3600)

@@ -1,108 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* sim_replica: runs libcoronet's replicas in the simulator, for one seed or many. */
-#include "tests/sim/mutants.h"
 #include "tests/sim/replica_run.h"
+#include "tests/sim/seeds.h"
 
-#include <getopt.h>
-#include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
-/** Seeds without --seeds, and with CORONET_TEST_FULL=1. */
-#define SEEDS      150u
-#define SEEDS_FULL 10000u
-
-static uint64_t seed = 1;
-
-__attribute__((noreturn, cold)) void cn_assert_fail(const char *expr, const char *file, int line)
-{
-	printf("seed %" PRIu64 ": assertion failed: %s (%s:%d)\n", seed, expr, file, line);
-	(void)fflush(stdout);
-	abort();
-}
-
-static int usage(void)
-{
-	(void)fputs(
-		"usage: sim_replica [--first N] [--seeds N] [--until PREDICATE] [--mutant NAME]\n"
-		"       sim_replica --seed N [--transcript] [--mutant NAME]\n"
-		"Exit status 0: nothing is wrong, or with --until, a seed violates PREDICATE.\n",
-		stderr);
-	return 2;
-}
-
-/** @return whether the run violates this predicate, or any if it is NULL */
-static bool report(const struct cn_check *check, const char *predicate)
-{
-	for (uint32_t i = 0; i < check->n && i < CN_CHECK_MAX; i++) {
-		if (predicate == NULL) {
-			printf("violated: %s: seed %" PRIu64 ": %s\n", check->v[i].id, seed,
-				check->v[i].text);
-		} else if (strcmp(check->v[i].id, predicate) == 0) {
-			printf("seed %" PRIu64 " violates %s\n", seed, predicate);
-			return true;
-		}
-	}
-	return predicate == NULL && check->n != 0;
-}
-
-/** @return how many of the marks were never seen */
-static uint32_t report_marks(const uint64_t *marks)
-{
 #define TEXT(name, text) text,
-	static const char *const texts[] = {CN_MODEL_MARKS(TEXT)};
-	uint32_t n_missing = 0;
-
-	for (uint32_t i = 0; i < CN_MODEL_N_MARKS; i++) {
-		printf("%s%9" PRIu64 " %s\n", marks[i] == 0 ? "MISSING:" : "", marks[i], texts[i]);
-		n_missing += marks[i] == 0;
-	}
-	return n_missing;
-}
 
 int main(int argc, char **argv)
 {
-	static const struct option longs[] = {{"seed", required_argument, NULL, 's'},
-		{"first", required_argument, NULL, 'f'}, {"seeds", required_argument, NULL, 'n'},
-		{"until", required_argument, NULL, 'u'}, {"mutant", required_argument, NULL, 'x'},
-		{"transcript", no_argument, NULL, 't'}, {NULL, 0, NULL, 0}};
-	const char *full = getenv("CORONET_TEST_FULL");
-	uint64_t n_seeds = full != NULL && strcmp(full, "1") == 0 ? SEEDS_FULL : SEEDS;
-	uint64_t marks[CN_MODEL_N_MARKS] = {0};
-	const char *until = NULL;
-	bool verbose = false;
-	uint32_t n_failed = 0;
-	struct cn_check check;
-	int c;
+	static const char *const marks[] = {CN_MODEL_MARKS(TEXT)};
 
-	while ((c = getopt_long(argc, argv, "", longs, NULL)) != -1) {
-		if (c == 's' || c == 'f') {
-			seed = strtoull(optarg, NULL, 0);
-			n_seeds = c == 's' ? 1 : n_seeds;
-		} else if (c == 'n') {
-			n_seeds = strtoull(optarg, NULL, 0);
-		} else if (c == 'u') {
-			until = optarg;
-		} else if (c == 't') {
-			verbose = true;
-		} else if (c != 'x' || !cn_sim_mutant_choose(optarg)) {
-			return usage();
-		}
-	}
-	if (optind != argc || n_seeds == 0) {
-		return usage();
-	}
-	for (uint64_t i = 0; i < n_seeds && (until == NULL || n_failed == 0); i++, seed++) {
-		cn_replica_run(seed, verbose, marks, &check);
-		n_failed += report(&check, until);
-	}
-	if (until != NULL) {
-		printf("%s is %sviolated\n", until, n_failed != 0 ? "" : "not ");
-		return n_failed == 0;
-	}
-	n_failed += n_seeds >= SEEDS ? report_marks(marks) : 0;
-	printf("%s: %" PRIu64 " seeds, %" PRIu32 " failures\n", n_failed != 0 ? "FAILED" : "ok",
-		n_seeds, n_failed);
-	return n_failed != 0;
+	return cn_seeds_main(argc, argv,
+		&(struct cn_seeds_program){
+			"sim_replica", 150, CN_MODEL_N_MARKS, marks, cn_replica_run});
 }

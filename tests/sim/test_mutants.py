@@ -21,6 +21,8 @@ SEEDS = 1000
 JOBS = 2
 # Predicates of programs with fixed plays; the test of each name runs it without a fault.
 PLAYS = {"M": "sim_narrow", "K": "sim_knet", "N": "sim_links", "S": "sim_store"}
+# Predicates of the replicas' swarms.
+SWARMS = {"R": "sim_replica", "D": "sim_durable"}
 
 # name in mutant.h: the predicate that must be among those violated
 MUTANTS = {
@@ -142,7 +144,8 @@ def build(path):
     if os.path.exists(os.path.join(path, "build.ninja")):
         setup.append("--reconfigure")
     ninja = ["ninja", "-C", path, "-j", str(JOBS), "tests/sim/sim_swarm", "tests/sim/sim_run",
-             "tests/sim/sim_dassert", "tests/sim/sim_replica", "tests/sim/sim_narrow",
+             "tests/sim/sim_dassert", "tests/sim/sim_replica", "tests/sim/sim_durable",
+             "tests/sim/sim_narrow",
              "tests/sim/sim_knet", "tests/sim/sim_links", "tests/sim/sim_store"]
     for step in (setup, ninja, [os.path.join(path, "tests", "sim", "sim_dassert")]):
         code, out = call(step)
@@ -152,10 +155,11 @@ def build(path):
 
 
 def programs(path, predicate):
-    """Commands for many seeds and for one. The predicates R1 to R5 are those of the replicas."""
+    """Commands for many seeds and for one."""
     folder = os.path.join(path, "tests", "sim")
-    if predicate.startswith("R"):
-        return [os.path.join(folder, "sim_replica")], [os.path.join(folder, "sim_replica")]
+    if predicate[0] in SWARMS:
+        program = [os.path.join(folder, SWARMS[predicate[0]])]
+        return program, program
     return ([os.path.join(folder, "sim_swarm"), "--jobs", str(JOBS)],
             [os.path.join(folder, "sim_run")])
 

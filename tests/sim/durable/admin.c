@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * An administrator who adds and removes replicas at random, and does not wait for the replies. Each
+ * set that a replica offers is checked against what the disks have had.
+ */
+#include "tests/sim/durable/run.h"
+
+static void request(void *env, uint64_t arg)
+{
+	struct slot *s = &run.slots[below(run.n_slots)];
+	uint64_t buf[CN_DURABLE_ADMIN_MAX / sizeof(uint64_t)];
+
+	if (run.sim->closing || is_healed()) {
+		return;
+	}
+	if (s->d != NULL && s->pid != 0 && run.n_acked != 0) {
+		if (run.wish.id == 0 || chance(CN_PPM / 2)) {
+			run.wish.id = 1 + (uint32_t)below(run.n_slots);
+			run.wish.change = cn_durable_is_voter(&s->d->history.voters, run.wish.id)
+						  ? CN_DURABLE_REMOVE
+						  : CN_DURABLE_ADD;
+		}
+		(void)link_send(s, buf, cn_durable_request_encode(&run.wish, buf), NULL, 0);
+	}
+	cn_sim_at(run.sim, run.sim->now + cn_rng_scale(&run.rng, 8 * run.sim->opt.token), request,
+		env, arg);
+}
+
+void admin_begin(void)
+{
+	cn_sim_at(run.sim, run.sim->opt.token, request, NULL, 0);
+}
+
+static bool has_reached(uint32_t id, uint64_t epoch, uint64_t index)
+{
+	const struct cn_log_point *p = &run.slots[id - 1].reached;
+
+	return p->epoch > epoch || (p->epoch == epoch && p->index >= index);
+}
+
+void admin_check(const struct slot *s, const struct cn_durable_new_voters *offer)
+{
+	const struct cn_voters *old = &s->d->history.voters;
+	uint32_t n = 0;
+
+	for (uint32_t i = 0; i < old->n; i++) {
+		n += has_reached(old->ids[i], offer->epoch, old->index);
+	}
+	if (2 * n <= old->n) {
+		VIOLATE("D6", "the set of index %lu changes before it is committed", old->index);
+	}
+	for (uint32_t i = 0; i < offer->voters.n; i++) {
+		uint32_t id = offer->voters.ids[i];
+
+		if (!cn_durable_is_voter(old, id) && !has_reached(id, offer->epoch, 0)) {
+			VIOLATE("D6", "replica %u is added before it has caught up", id);
+		}
+	}
+	if (offer->voters.n != old->n && old->n % 2 == 0 && !(old->flags & CN_VOTERS_CHANGING)) {
+		VIOLATE("D6", "a set of %u changes while half of it can elect", old->n);
+	}
+	run.marks[MARK_ADDED] += offer->voters.n > old->n;
+	run.marks[MARK_REMOVED] += offer->voters.n < old->n;
+}

@@ -1,0 +1,317 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Stands in for libcoronet's group: turns a cpg client's events into calls of the protocol, and
+ * carries progress records beside the ring, where they are lost, repeated and overtake messages.
+ */
+#include "ipc-shm/proto/request.h"
+#include "tests/sim/durable/run.h"
+#include "tests/sim/load.h"
+#include "tests/sim/load_state.h"
+#include "tests/sim/observe.h"
+
+/** Sends that find the queue full [ppm]. */
+#define QUEUE_FULL_PPM 10000u
+
+/** An event that a process has not read yet. */
+struct event {
+	struct cn_list all;
+	enum kind { MESSAGE, RECORD, VIEW, TRANSITIONAL, REGULAR } kind;
+	struct coronet_member sender;
+	uint32_t n_members; /**< of a view, whose data is the members that have left */
+	size_t len;
+	uint64_t data[];
+};
+
+static struct event *push(struct slot *s, enum kind kind, const void *data, size_t len)
+{
+	struct event *e = calloc(1, sizeof *e + len);
+
+	cn_assert(e != NULL);
+	e->kind = kind;
+	e->len = len;
+	if (data != NULL) {
+		memcpy(e->data, data, len);
+	}
+	cn_list_init(&e->all);
+	cn_list_add_tail(&s->events, &e->all);
+	process_wake(s, run.sim->now + 1 + below(run.sim->opt.latency));
+	return e;
+}
+
+static bool is_member(const struct slot *s)
+{
+	return s->pid != 0 && s->node->up && s->node->born == s->born;
+}
+
+static struct cn_client *client_of(const struct slot *s)
+{
+	struct cn_list *it;
+
+	CN_LIST_FOREACH (it, &s->node->load->clients) {
+		if (client_at(it)->pid == s->pid) {
+			return client_at(it);
+		}
+	}
+	cn_never("a member without a client");
+}
+
+void link_drop(struct slot *s)
+{
+	struct cn_list *it;
+	struct cn_list *tmp;
+
+	if (is_member(s)) {
+		client_of(s)->dead = true;
+		cn_node_wake(s->node, CN_PLANE_DATA);
+	}
+	CN_LIST_FOREACH_SAFE (it, tmp, &s->events) {
+		free(CN_CONTAINER_OF(it, struct event, all));
+	}
+	cn_list_init(&s->events);
+	s->pid = s->n_members = 0;
+	s->record_serial = 0;
+	cn_durable_detach(s->d);
+}
+
+void link_keep(struct slot *s)
+{
+	if (s->pid != 0 && !is_member(s)) {
+		link_drop(s);
+	}
+	if (s->pid == 0 && s->node->up && run.sim->now >= s->node->paused_until) {
+		cn_observe_enter(s->node);
+		s->pid = cn_load_join(s->node->load, 0);
+		cn_observe_leave(s->node);
+		s->born = s->node->born;
+		run.marks[MARK_REATTACHED] += s->n_done != s->n_written;
+		cn_durable_attach(s->d, (struct coronet_member){s->node->id, s->pid});
+		note(s, "joins");
+	}
+}
+
+static void note_message(const struct slot *s, const struct event *e)
+{
+	static const char *const kinds[] = {"", "PROPOSE", "ANSWER", "NOTICE", "WRITES", "READ",
+		"VOTERS", "FETCH", "ENTRIES", "PULL", "CHUNK", "CANCEL", "REQUEST", "REPLY"};
+	const uint64_t *fields = e->data + sizeof(struct cn_durable_header) / sizeof(uint64_t);
+	struct cn_durable_msg m;
+
+	if (run.verbose && cn_durable_wire_decode(e->data, e->len, &m)) {
+		bool bare = m.header.kind == CN_DURABLE_NOTICE;
+
+		note(s, "%s %lu %lu from %u", kinds[m.header.kind], bare ? 0 : fields[0],
+			bare ? 0 : fields[1], e->sender.node);
+	}
+}
+
+static void handle(struct slot *s, const struct event *e)
+{
+	switch (e->kind) {
+	case MESSAGE:
+		cn_durable_message(s->d, e->sender, e->data, e->len);
+		note_message(s, e);
+		break;
+	case RECORD:
+		cn_durable_progress(s->d, e->sender, e->data, e->len);
+		break;
+	case VIEW:
+		cn_durable_view(s->d,
+			&(struct coronet_view){.n_members = e->n_members,
+				.left = (const void *)e->data,
+				.n_left = (uint32_t)(e->len / sizeof(struct coronet_member))});
+		note(s, "view of %u", e->n_members);
+		break;
+	case TRANSITIONAL:
+		cn_durable_transitional(s->d);
+		note(s, "transitional");
+		break;
+	case REGULAR:
+		cn_durable_regular(s->d);
+		note(s, "regular");
+		break;
+	}
+}
+
+bool link_poll(struct slot *s)
+{
+	for (uint64_t n = cn_rng_scale(&run.rng, 64); n != 0 && !cn_list_empty(&s->events); n--) {
+		struct event *e = CN_CONTAINER_OF(s->events.next, struct event, all);
+
+		cn_list_del(&e->all);
+		handle(s, e);
+		free(e);
+	}
+	return !cn_list_empty(&s->events);
+}
+
+static void watch_message(struct slot *s, const void *data, size_t len)
+{
+	struct cn_durable_msg m;
+
+	if (!cn_durable_wire_decode(data, len, &m)) {
+		VIOLATE("D7", "replica %u sends a malformed message", s->node->id);
+	} else if (m.header.kind == CN_DURABLE_VOTERS) {
+		admin_check(s, &m.change);
+		strikes_aim(s, 2);
+	} else if (m.header.kind == CN_DURABLE_ANSWER || m.header.kind == CN_DURABLE_ENTRIES ||
+		   m.header.kind == CN_DURABLE_CHUNK) {
+		strikes_aim(s, 16);
+	}
+}
+
+bool link_send(void *env, const void *head, size_t head_len, const void *body, size_t len)
+{
+	struct slot *s = env;
+	struct cn_client *c;
+	struct pending *p;
+
+	if (!is_member(s) || chance(QUEUE_FULL_PPM)) {
+		/* A real queue is full of messages that come back as events. */
+		process_wake(s, run.sim->now + run.sim->opt.token / 8);
+		return false;
+	}
+	c = client_of(s);
+	p = calloc(1, sizeof *p + head_len + len);
+	cn_assert(p != NULL);
+	memcpy(p->body, head, head_len);
+	if (len != 0) {
+		memcpy(p->body + head_len, body, len);
+	}
+	p->req = (struct cn_request){.type = CN_REQ_CPG_MCAST,
+		.flags = CORONET_AGREED,
+		.len = (uint32_t)(head_len + len),
+		.body = p->body};
+	watch_message(s, p->body, p->req.len);
+	cn_list_init(&p->all);
+	cn_list_add_tail(&c->requests, &p->all);
+	c->n_waiting++;
+	cn_node_wake(s->node, CN_PLANE_DATA);
+	return true;
+}
+
+static bool sees(const struct slot *s, struct coronet_member member)
+{
+	for (uint32_t i = 0; i < s->n_members; i++) {
+		if (s->members[i].node == member.node && s->members[i].pid == member.pid) {
+			return true;
+		}
+	}
+	return false;
+}
+
+static void carry(struct slot *from, const struct slot *to, cn_ns delay);
+
+static void record_arrives(void *env, uint64_t to_idx)
+{
+	struct slot *from = env;
+	struct slot *to = &run.slots[to_idx];
+	struct coronet_member sender = {from->node->id, from->pid};
+
+	from->underway[to_idx] = false;
+	if (run.sim->closing || !is_member(from) || !is_member(to) || from->record_serial == 0 ||
+		to->seen[from->idx] == from->record_serial || !sees(to, sender)) {
+		return;
+	}
+	if (!from->regular || !to->regular || from->node->ring.seq != to->node->ring.seq ||
+		from->node->ring.rep != to->node->ring.rep || chance(run.record_loss_ppm)) {
+		carry(from, to, run.sim->opt.token / 4);
+		return;
+	}
+	to->seen[from->idx] = from->record_serial;
+	push(to, RECORD, from->record, sizeof from->record)->sender = sender;
+}
+
+static void carry(struct slot *from, const struct slot *to, cn_ns delay)
+{
+	if (from != to && !from->underway[to->idx]) {
+		from->underway[to->idx] = true;
+		cn_sim_at(run.sim, run.sim->now + 1 + below(2 * delay), record_arrives, from,
+			to->idx);
+	}
+}
+
+void link_publish(void *env, const void *record, size_t len)
+{
+	struct slot *s = env;
+
+	cn_assert(len == sizeof s->record);
+	memcpy(s->record, record, len);
+	s->record_serial = ++run.n_records;
+	for (uint32_t i = 0; i < run.n_slots; i++) {
+		carry(s, &run.slots[i], run.sim->opt.latency);
+	}
+}
+
+static void tell_boundary(struct slot *s, bool regular)
+{
+	if (s->n_members != 0 && s->told != regular) {
+		s->told = regular;
+		(void)push(s, regular ? REGULAR : TRANSITIONAL, NULL, 0);
+	}
+}
+
+static void push_view(struct slot *s, const uint8_t *body)
+{
+	struct cn_event_cpg_confchg c;
+	struct cn_ipc_cpg_address a;
+	struct coronet_member *left;
+	struct event *e;
+
+	memcpy(&c, body, sizeof c);
+	cn_assert(c.n_members <= VIEW_MAX);
+	e = push(s, VIEW, NULL, c.n_left * sizeof *left);
+	left = (void *)e->data;
+	for (uint32_t i = 0; i < c.n_members + c.n_left; i++) {
+		memcpy(&a, body + sizeof c + i * sizeof a, sizeof a);
+		*(i < c.n_members ? &s->members[i] : &left[i - c.n_members]) =
+			(struct coronet_member){a.nodeid, a.pid};
+	}
+	s->told |= s->n_members == 0;
+	s->n_members = e->n_members = c.n_members;
+	if (!s->regular) {
+		tell_boundary(s, false);
+	}
+	for (uint32_t i = 0; i < run.n_slots; i++) {
+		s->seen[i] = 0;
+		carry(&run.slots[i], s, run.sim->opt.latency);
+	}
+}
+
+/* The linker puts these before the hooks of observe.h. */
+
+// NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp)
+__typeof__(cn_observe_conf) __wrap_cn_observe_conf, __real_cn_observe_conf;
+__typeof__(cn_observe_event) __wrap_cn_observe_event;
+// NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp)
+
+void __wrap_cn_observe_conf(struct cn_node *n, const struct cn_conf_change *c)
+{
+	struct slot *s = &run.slots[n->idx];
+
+	__real_cn_observe_conf(n, c);
+	s->regular = c->kind == CN_CONF_REGULAR;
+	if (!s->regular && is_member(s)) {
+		tell_boundary(s, false);
+	}
+}
+
+void __wrap_cn_observe_event(
+	struct cn_node *n, uint32_t pid, uint16_t type, const uint8_t *body, uint32_t len)
+{
+	struct slot *s = &run.slots[n->idx];
+	struct cn_event_cpg_deliver d;
+
+	if (pid != s->pid) {
+		return;
+	}
+	if (type == CN_EVENT_CPG_CONFCHG) {
+		push_view(s, body);
+	} else if (type == CN_EVENT_CPG_TOTEM_CONFCHG) {
+		tell_boundary(s, s->regular);
+	} else if (s->n_members != 0) {
+		cn_assert(type == CN_EVENT_CPG_DELIVER);
+		memcpy(&d, body, sizeof d);
+		push(s, MESSAGE, body + sizeof d, len - sizeof d)->sender =
+			(struct coronet_member){d.nodeid, d.pid};
+	}
+}

@@ -1,0 +1,260 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The replicated program. Its state counts and hashes the writes, each of which carries a number
+ * that is unique in the run. The first replica to apply a write adds it to the run's history, and
+ * everything that any replica sees later is compared with that.
+ */
+#include "rings/base/hash.h"
+#include "tests/sim/durable/run.h"
+
+#define WRITE_MAX 100u
+/** Writes of one run. */
+#define WRITES_MAX 1500u
+/** The hash of a brought state. */
+#define BROUGHT 0xB0u
+/** Calls for a snapshot that the program fails [ppm]. */
+#define FAILS_PPM 20000u
+
+struct state program_initial(const struct slot *s)
+{
+	return (struct state){.hash = run.created && s->idx == 0 ? BROUGHT : 0};
+}
+
+static struct state state_at(uint64_t count)
+{
+	return count != 0 ? run.history.at[count - 1].after
+			  : (struct state){.hash = run.created ? BROUGHT : 0};
+}
+
+static void check_state(const struct slot *s)
+{
+	struct state expected = state_at(CN_MIN(s->state.count, run.history.n));
+
+	if (!run.lossy && memcmp(&s->state, &expected, sizeof expected) != 0) {
+		VIOLATE(s->state.count <= run.n_acked && s->state.count != 0 ? "D1" : "D2",
+			"replica %u differs from the history at its write %lu, index %lu",
+			s->node->id, s->state.count, s->state.index);
+		VIOLATE("D2", "index %lu has two meanings", s->state.index);
+	}
+}
+
+static void extend_history(const struct slot *s, uint32_t id, uint64_t time_ns)
+{
+	struct write *w = &run.writes.at[id];
+
+	if (w->ordinal != 0) {
+		VIOLATE("D3", "write %u is applied again at index %lu", id, s->state.index);
+	}
+	for (uint32_t i = run.history.n; i-- > 0;) {
+		const struct write *before = &run.writes.at[run.history.at[i].id];
+
+		if (before->writer == w->writer) {
+			if (before->number > w->number) {
+				VIOLATE("D3", "write %u is applied out of order", id);
+			}
+			break;
+		}
+	}
+	if (run.history.n != 0 && time_ns < run.history.at[run.history.n - 1].time_ns) {
+		VIOLATE("D2", "the time falls at index %lu", s->state.index);
+	}
+	if (!run.resized && 2 * (uint32_t)__builtin_popcount(w->on_disk) <= run.n_founders) {
+		VIOLATE("D1", "index %lu is committed without a majority's disks", s->state.index);
+	}
+	*CN_TRACE_PUSH(&run.history) = (struct fact){id, time_ns, s->state};
+	w->ordinal = run.history.n;
+}
+
+static void apply(void *context, const struct coronet_write *w)
+{
+	struct slot *s = context;
+	uint32_t id;
+
+	cn_assert(s->whole && w->index > s->state.index && (uintptr_t)w->data % 8 == 0);
+	memcpy(&id, w->data, sizeof id);
+	s->state.count++;
+	s->state.index = w->index;
+	s->state.hash = cn_hash(s->state.hash, w->data, w->len);
+	s->state.hash = cn_hash(s->state.hash, &w->time_ns, sizeof w->time_ns);
+	s->state.hash = cn_hash(s->state.hash, &w->sender, sizeof w->sender);
+	if (!run.lossy && s->state.count == run.history.n + 1) {
+		extend_history(s, id, w->time_ns);
+	}
+	check_state(s);
+	if (w->number != 0) {
+		cn_assert(run.writes.at[id].writer == s->incarnation &&
+			  run.writes.at[id].number == w->number);
+		s->n_applied = w->number;
+	}
+}
+
+static void write_one(struct slot *s)
+{
+	uint32_t data[WRITE_MAX / sizeof(uint32_t)] = {run.writes.n};
+	size_t len = cn_rng_range(&run.rng, sizeof data[0], sizeof data);
+
+	if (cn_durable_write(s->d, data, len, &s->n_written) == CS_OK) {
+		*CN_TRACE_PUSH(&run.writes) =
+			(struct write){.writer = s->incarnation, .number = s->n_written};
+		s->last_number = is_healed() ? s->n_written : 0;
+	}
+}
+
+static void done(void *context, uint64_t number, cs_error_t result)
+{
+	struct slot *s = context;
+
+	if (number != ++s->n_done || (result == CS_OK) != (number == s->n_applied)) {
+		VIOLATE("D3", "replica %u reports write %lu wrongly", s->node->id, number);
+	}
+	run.marks[result == CS_OK ? MARK_ACKED : MARK_UNKNOWN]++;
+	if (result != CS_OK) {
+		s->last_number = 0;
+		return;
+	}
+	run.n_acked = CN_MAX(run.n_acked, (uint32_t)s->state.count);
+	strikes_aim(s, 64);
+	if (!is_healed() && run.writes.n < WRITES_MAX && chance(CN_PPM / 4)) {
+		write_one(s);
+	}
+}
+
+static void readable(void *context, uint64_t number, cs_error_t result)
+{
+	struct slot *s = context;
+
+	cn_assert(number == ++s->n_reads_done && result == CS_OK && s->whole);
+	if (!run.lossy && s->state.count < s->read_needs[number % CN_ARRAY_LEN(s->read_needs)]) {
+		VIOLATE("D4", "a read at replica %u is stale", s->node->id);
+	}
+	run.marks[MARK_READ]++;
+}
+
+static bool fails(void)
+{
+	return !is_healed() && chance(FAILS_PPM);
+}
+
+static bool snapshot_begin(void *context)
+{
+	struct slot *s = context;
+
+	cn_assert(s->whole && !s->snapshot_open);
+	s->frozen = s->state;
+	s->n_chunks = 0;
+	s->snapshot_open = !fails();
+	return s->snapshot_open;
+}
+
+/** Each chunk is its number and the state. */
+static long snapshot_read(void *context, void *buf)
+{
+	struct slot *s = context;
+	uint64_t *words = buf;
+
+	cn_assert(s->snapshot_open);
+	if (s->n_chunks == run.n_chunks) {
+		return 0;
+	}
+	words[0] = s->n_chunks++;
+	memcpy(words + 1, &s->frozen, sizeof s->frozen);
+	return fails() ? -1 : (long)(sizeof *words + sizeof s->frozen);
+}
+
+static void snapshot_end(void *context)
+{
+	struct slot *s = context;
+
+	cn_assert(s->snapshot_open);
+	s->snapshot_open = false;
+}
+
+static void restore_begin(void *context)
+{
+	struct slot *s = context;
+
+	cn_assert(!s->snapshot_open);
+	s->whole = false;
+	s->state = s->saved = (struct state){0};
+	s->n_restored = 0;
+	strikes_aim(s, 8);
+}
+
+static bool restore_chunk(void *context, const void *data, size_t len)
+{
+	struct slot *s = context;
+	const uint64_t *words = data;
+
+	cn_assert(!s->whole && len == sizeof *words + sizeof s->state);
+	cn_assert(words[0] == s->n_restored++);
+	cn_assert(words[0] == 0 || memcmp(&s->state, words + 1, sizeof s->state) == 0);
+	memcpy(&s->state, words + 1, sizeof s->state);
+	return true;
+}
+
+static void restore_end(void *context)
+{
+	struct slot *s = context;
+	struct cn_durable_status status;
+
+	cn_durable_describe(s->d, &status);
+	cn_assert(status.base.index == s->state.index && status.base.complete);
+	s->whole = true;
+	/* Without a chunk the state is empty, until a brought one is fetched. */
+	if (s->n_restored != 0) {
+		cn_assert(s->n_restored == run.n_chunks);
+		check_state(s);
+	}
+}
+
+void program_start(struct slot *s, struct coronet_replica_config *config)
+{
+	s->state = run.own_state ? s->saved : program_initial(s);
+	s->whole = true;
+	s->snapshot_open = false;
+	s->n_written = s->n_done = s->n_applied = s->n_reads = s->n_reads_done = 0;
+	s->last_number = 0;
+	config->own_state = run.own_state;
+	config->state_index = s->state.index;
+	config->context = s;
+	config->apply = apply;
+	config->done = done;
+	config->readable = readable;
+	config->snapshot_begin = snapshot_begin;
+	config->snapshot_read = snapshot_read;
+	config->snapshot_end = snapshot_end;
+	config->restore_begin = restore_begin;
+	config->restore_chunk = restore_chunk;
+	config->restore_end = restore_end;
+}
+
+static void read_one(struct slot *s)
+{
+	if (s->n_reads - s->n_reads_done < CN_ARRAY_LEN(s->read_needs) &&
+		cn_durable_read(s->d, &s->n_reads) == CS_OK) {
+		s->read_needs[s->n_reads % CN_ARRAY_LEN(s->read_needs)] = run.history.n;
+	}
+}
+
+void program_act(struct slot *s)
+{
+	if (run.own_state && s->whole && s->state.index > s->saved.index && chance(CN_PPM / 8)) {
+		s->saved = s->state;
+		cn_assert(cn_durable_stored(s->d, s->saved.index) == CS_OK);
+	}
+	if (is_healed()) {
+		if (s->last_number == 0) {
+			write_one(s);
+			read_one(s);
+		}
+		return;
+	}
+	if (chance(s->write_ppm / 2)) {
+		read_one(s);
+	}
+	if (run.writes.n < WRITES_MAX && chance(s->write_ppm)) {
+		for (uint64_t n = 1 + below(run.burst); n != 0; n--) {
+			write_one(s);
+		}
+	}
+}

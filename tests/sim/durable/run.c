@@ -1,0 +1,423 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* What a seed means, the life of a replica's process, and the verdict at the end of a run. */
+#include "tests/sim/durable/run.h"
+
+#include "tests/sim/faults.h"
+#include "tests/sim/swarm.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+/** Times of a run [token timeouts]: faults, and then at most until all replicas agree. */
+#define FAULT_TOKENS    80u
+#define CONVERGE_TOKENS 250u
+/** The largest limits that a run draws. */
+#define WINDOW_MAX 4096u
+#define CACHE_MAX  32768u
+
+struct run run;
+
+void note(const struct slot *s, const char *format, ...)
+{
+	const struct cn_durable *d = s->d;
+	va_list args;
+
+	if (!run.verbose) {
+		return;
+	}
+	printf("%8.2f %u:%-3u ", (double)run.sim->now / (double)run.sim->opt.token, s->node->id,
+		s->pid);
+	if (d != NULL) {
+		printf("[why %u, epoch %lu/%u, log %lu.%lu/%u, mark %u, %lu <= %lu <= %lu] ",
+			cn_durable_reason(d), d->election.epoch, d->election.phase,
+			d->log.last.epoch, d->log.last.index, d->catch_up.match, d->log.state.mark,
+			d->apply.point.index, d->history.commit, d->history.head.index);
+	}
+	va_start(args, format);
+	vprintf(format, args);
+	va_end(args);
+	printf("\n");
+}
+
+/** The nodes' clocks differ, and step back. */
+static uint64_t wall_clock(void *env)
+{
+	const struct slot *s = env;
+
+	return run.sim->now + s->idx * run.sim->opt.token + below(run.sim->opt.token);
+}
+
+static void process_start(struct slot *s)
+{
+	static void *memory[SLOTS_MAX];
+	struct coronet_replica_config config = {/* Spares must not begin a group of their own. */
+		.replicas = s->spare ? CORONET_REPLICAS_MAX : run.n_founders,
+		.timeout_ms = (uint32_t)(6 * run.sim->opt.token / CN_MS(1)) + 1,
+		.no_sync = run.no_sync,
+		.retention = run.retention};
+	struct cn_durable_host host = {.limits = run.limits,
+		.incarnation = ++run.n_incarnations,
+		.default_id = s->node->id,
+		.env = s,
+		.send = link_send,
+		.publish = link_publish,
+		.submit = disk_submit,
+		.wall_clock = wall_clock};
+
+	if (memory[s->idx] == NULL) {
+		struct cn_durable_limits most = {.window = WINDOW_MAX, .cache = CACHE_MAX};
+
+		memory[s->idx] = aligned_alloc(CN_CACHE_LINE, cn_durable_size(&most));
+		cn_assert(memory[s->idx] != NULL);
+	}
+	if (!disk_open(s)) {
+		if (!s->harmed) {
+			VIOLATE("D7", "the sound directory of replica %u is refused", s->node->id);
+		}
+		cn_simfs_replace(s->fs);
+		return;
+	}
+	s->incarnation = host.incarnation;
+	s->was_marked = false;
+	program_start(s, &config);
+	s->d = cn_durable_init(memory[s->idx], &config, &host);
+	note(s, "starts");
+}
+
+void process_end(struct slot *s, bool power_failure)
+{
+	if (s->d != NULL) {
+		const struct cn_durable_counters *c = &s->d->counters;
+
+		note(s, "%s", power_failure ? "loses power" : "ends");
+		run.marks[MARK_RESENT] += c->resent;
+		run.marks[MARK_ELECTED] += c->elections;
+		run.marks[MARK_TRUNCATED] += c->truncations;
+		run.marks[MARK_FETCHED] += c->fetched;
+		run.marks[MARK_SNAPSHOT] += c->snapshots_taken;
+		run.marks[MARK_TRANSFER] += c->snapshots_fetched;
+		run.marks[MARK_TRANSFER_LOST] += s->d->n_restarts;
+		run.marks[MARK_DISK_FAILED] += c->disk_failures;
+		link_drop(s);
+		cn_durable_fini(s->d);
+		cn_assert(!s->snapshot_open);
+		s->d = NULL;
+		s->idle_until = run.sim->now + cn_rng_scale(&run.rng, 8 * run.sim->opt.token);
+		process_wake(s, s->idle_until);
+	}
+	disk_close(s, power_failure);
+}
+
+/** Checks that marks, losses and final errors have a cause. */
+static void watch(struct slot *s)
+{
+	const struct cn_durable *d = s->d;
+	bool marked = d->log.state.mark != CN_MARK_NONE;
+
+	if (d->n_rollbacks != 0 && !run.lossy) {
+		run.lossy = run.no_sync;
+		run.marks[MARK_ROLLBACK]++;
+		if (!run.no_sync) {
+			VIOLATE("D1", "replica %u takes applied writes back", s->node->id);
+		}
+	}
+	if (marked && !s->harmed && !s->spare) {
+		VIOLATE("D7", "replica %u is marked without a cause: %s", s->node->id, d->text);
+	}
+	if (s->was_marked && !marked && d->log.stored.mark == CN_MARK_NONE) {
+		s->was_marked = s->suspect = false;
+		run.marks[MARK_REPAIRED]++;
+		strikes_aim(s, 1);
+	}
+	s->was_marked |= marked;
+	if (d->n_refused != 0) {
+		VIOLATE("D7", "replica %u refuses a message", s->node->id);
+	}
+}
+
+static void process_fails(struct slot *s)
+{
+	bool diverged = s->d->final_reason == CORONET_REASON_OTHER_GROUP;
+
+	if (diverged ? !run.lossy : !s->harmed || s->d->final_reason != CORONET_REASON_DISK_ERROR) {
+		VIOLATE(diverged ? "D1" : "D7", "replica %u ends: %s", s->node->id, s->d->text);
+	}
+	process_end(s, false);
+	if (diverged) {
+		s->harmed = true;
+		cn_simfs_replace(s->fs);
+	}
+}
+
+static void step(struct slot *s)
+{
+	cn_ns next;
+
+	link_keep(s);
+	disk_poll(s);
+	if (link_poll(s)) {
+		process_wake(s, run.sim->now + 1 + below(run.sim->opt.latency));
+	}
+	watch(s);
+	program_act(s);
+	next = cn_durable_tick(s->d, run.sim->now);
+	if (cn_durable_error(s->d) != CS_OK) {
+		process_fails(s);
+		return;
+	}
+	if (chance(CN_PPM / 8)) {
+		cn_durable_check(s->d);
+	}
+	if (is_healed() && s->last_number == 0 && cn_durable_reason(s->d) == CORONET_REASON_NONE) {
+		next = CN_MIN(next, run.sim->now + run.sim->opt.token / 4);
+	}
+	process_wake(s, CN_MAX(next, run.sim->now + 1));
+}
+
+static void turn(void *env, uint64_t arg)
+{
+	struct slot *s = env;
+
+	(void)arg;
+	if (run.sim->closing || s->turn_at != run.sim->now) {
+		return;
+	}
+	s->turn_at = CN_NEVER;
+	if (run.sim->now < s->idle_until) {
+		process_wake(s, s->idle_until);
+		return;
+	}
+	if (s->d == NULL && (!s->spare || run.n_acked != 0)) {
+		process_start(s);
+	}
+	if (s->d != NULL) {
+		step(s);
+	}
+	/* A program acts now and then, and a lost daemon is looked for. A missed timer would hide.
+	 */
+	if (!is_healed() || s->pid == 0 || s->node->born != s->born || !s->node->up) {
+		process_wake(s, run.sim->now + 1 + below(run.sim->opt.token / 2));
+	}
+}
+
+void process_wake(struct slot *s, cn_ns at)
+{
+	at = CN_MAX(at, s->idle_until);
+	if (at < s->turn_at) {
+		s->turn_at = at;
+		cn_sim_at(run.sim, at, turn, s, 0);
+	}
+}
+
+static bool is_live(const struct slot *s)
+{
+	return !s->node->retired && s->idle_until != CN_NEVER && (!s->spare || run.n_acked != 0);
+}
+
+/** How the live replicas stand to the set of the latest log that counts. */
+enum standing { TOO_FEW, TOO_MANY_MARKED, ENOUGH };
+
+static enum standing standing(void)
+{
+	const struct cn_durable *best = NULL;
+	const struct cn_voters *voters;
+	uint32_t live = 0;
+	uint32_t sound = 0;
+
+	for (uint32_t i = 0; i < run.n_slots; i++) {
+		const struct cn_durable *d = run.slots[i].d;
+
+		live |= (uint32_t)is_live(&run.slots[i]) << i;
+		if (is_live(&run.slots[i]) && d != NULL && d->log.state.mark == CN_MARK_NONE &&
+			cn_durable_is_group(d->log.state.group)) {
+			sound |= 1u << i;
+			if (best == NULL || d->log.last.epoch > best->log.last.epoch ||
+				(d->log.last.epoch == best->log.last.epoch &&
+					d->log.last.index > best->log.last.index)) {
+				best = d;
+			}
+		}
+	}
+	if (run.n_acked == 0 && (~live & ((1u << run.n_founders) - 1)) == 0) {
+		return ENOUGH;
+	}
+	if (best == NULL || best->log.last.epoch == 0 || (run.lossy && run.own_state)) {
+		return TOO_FEW;
+	}
+	voters = cn_durable_or_founders(best, &best->log.voters[0]);
+	uint32_t n_live = 0;
+	uint32_t n_sound = 0;
+	for (uint32_t i = 0; i < voters->n; i++) {
+		n_live += live >> (voters->ids[i] - 1) & 1;
+		n_sound += sound >> (voters->ids[i] - 1) & 1;
+	}
+	if (2 * n_live <= voters->n) {
+		return TOO_FEW;
+	}
+	return 2 * n_sound >= voters->n + (voters->flags & CN_VOTERS_CHANGING) ? ENOUGH
+									       : TOO_MANY_MARKED;
+}
+
+/** @return a live replica that is behind, marked or has not written since the faults; or NULL */
+static const struct slot *straggler(void)
+{
+	const struct slot *first = NULL;
+
+	for (const struct slot *s = run.slots; s < run.slots + run.n_slots; s++) {
+		enum coronet_replica_reason reason;
+
+		if (!is_live(s)) {
+			continue;
+		}
+		if (s->d == NULL || s->d->log.stored.mark != CN_MARK_NONE ||
+			s->n_done != s->n_written || s->n_reads_done != s->n_reads) {
+			return s;
+		}
+		reason = cn_durable_reason(s->d);
+		first = first != NULL ? first : s;
+		if ((reason != CORONET_REASON_NOT_ADDED &&
+			    (reason != CORONET_REASON_NONE || s->last_number == 0)) ||
+			memcmp(&s->state, &first->state, sizeof s->state) != 0) {
+			return s;
+		}
+	}
+	if (first != NULL && !run.lossy && first->state.count != run.history.n) {
+		VIOLATE("D1", "the replicas end with %lu of %u writes", first->state.count,
+			run.history.n);
+	}
+	return first != NULL ? NULL : run.slots;
+}
+
+/** Runs on after the faults, until all replicas agree or cannot be expected to. */
+static void converge(void)
+{
+	const struct cn_sim_options *o = &run.sim->opt;
+
+	for (uint32_t i = 0; i < run.n_slots; i++) {
+		process_wake(&run.slots[i], run.sim->now + 1);
+	}
+	while (run.sim->check.n == 0) {
+		const struct slot *s;
+
+		cn_sim_until(run.sim, run.sim->now + o->token);
+		s = straggler();
+		if (s == NULL) {
+			run.marks[MARK_CONVERGED]++;
+			run.marks[MARK_CREATED] += run.created;
+			return;
+		}
+		if (run.sim->now > o->heal_at + o->bound && standing() != ENOUGH) {
+			run.marks[MARK_WAITED] += standing() == TOO_MANY_MARKED;
+			return;
+		}
+		if (run.sim->now >= o->end || run.sim->n_events >= run.sim->max_events) {
+			note(s, "is stuck");
+			VIOLATE("D5", "replica %u makes no progress; its reason is %u", s->node->id,
+				s->d != NULL ? cn_durable_reason(s->d) : 0);
+		}
+	}
+}
+
+/** Takes a run of the swarm without its clients, and without what only slows the ring. */
+static void draw_ring(uint64_t seed, struct cn_sim_options *o)
+{
+	struct cn_swarm_wish wish = {
+		.min_nodes = 3, .max_nodes = SLOTS_MAX, .mode = CN_SIM_LIVENESS};
+
+	cn_swarm_draw(seed, &wish, o);
+	o->slow_readers = false;
+	o->silent = o->narrow = 0;
+	o->n_clients = o->churn_ppm = o->load_budget = 0;
+	o->window_size = o->max_messages = 0;
+	o->window_frames = o->rx_queue = 256;
+	o->faults &= ~(1u << CN_FAULT_BAD_DISK);
+	o->disk_delay = o->token / 50;
+	o->silence = chance(CN_PPM / 4) ? o->silence : 0;
+	o->fault_period = o->token * cn_rng_range(&run.rng, 4, 30);
+	o->fault_length = o->token * cn_rng_range(&run.rng, 2, 10);
+	o->heal_at = o->token * FAULT_TOKENS;
+	o->end = o->quiet_at = o->heal_at + o->token * CONVERGE_TOKENS;
+}
+
+static void draw_replicas(const struct cn_sim_options *o)
+{
+	run.n_slots = o->n_nodes;
+	run.resized = chance(CN_PPM / 3);
+	run.n_founders =
+		run.resized || chance(CN_PPM / 8) ? 1 + (uint32_t)below(run.n_slots) : run.n_slots;
+	run.created = run.n_founders == 1 || chance(CN_PPM / 8);
+	run.no_sync = chance(CN_PPM / 6);
+	run.own_state = chance(CN_PPM / 4);
+	run.harsh = chance(run.no_sync ? CN_PPM / 2 : CN_PPM / 4);
+	run.limits = (struct cn_durable_limits){.window = WINDOW_MAX >> below(3),
+		.cache = CACHE_MAX >> below(5),
+		.batch = 512,
+		.log_min = 500 + cn_rng_scale(&run.rng, 32000),
+		.first_timeout = 2 * o->token};
+	run.retention = cn_rng_scale(&run.rng, 1u << 20);
+	run.strikes = (uint32_t)(chance(CN_PPM / 2) ? cn_rng_u64(&run.rng) & cn_rng_u64(&run.rng)
+						    : cn_rng_u64(&run.rng)) &
+		      ((1u << N_STRIKES) - 1);
+	run.strike_period = o->token * cn_rng_range(&run.rng, 2, 12);
+	run.aimed_ppm = (uint32_t)below(CN_PPM);
+	run.record_loss_ppm = chance(CN_PPM / 2) ? (uint32_t)below(CN_PPM / 2) : 0;
+	run.burst = 1 + (uint32_t)below(6);
+	run.n_chunks = 1 + (uint32_t)below(9);
+}
+
+static void open_slot(struct slot *s, uint32_t idx, uint64_t seed)
+{
+	cn_ns token = run.sim->opt.token;
+
+	s->idx = idx;
+	s->node = run.sim->node[idx];
+	s->spare = idx >= run.n_founders;
+	s->fs = cn_simfs_open(seed * SLOTS_MAX + idx);
+	s->disk_delay = token / 64 << below(6);
+	s->write_ppm = (uint32_t)cn_rng_range(&run.rng, 5000, 100000) / run.burst;
+	s->saved = program_initial(s);
+	s->turn_at = CN_NEVER;
+	cn_list_init(&s->events);
+	if (run.created && idx == 0) {
+		disk_create(s);
+	}
+	cn_node_start_at(s->node, below(token));
+	s->idle_until = cn_rng_scale(&run.rng, 4 * token);
+	process_wake(s, 0);
+}
+
+void cn_durable_run(uint64_t seed, bool verbose, uint64_t *marks, struct cn_check *ret)
+{
+	struct cn_sim_options o;
+
+	run = (struct run){.rng = cn_rng_init(seed, 30), .verbose = verbose, .marks = marks};
+	draw_ring(seed, &o);
+	draw_replicas(&o);
+	if (verbose) {
+		printf("%u nodes, %u founders; no_sync %d, own_state %d, created %d, resized %d\n",
+			run.n_slots, run.n_founders, run.no_sync, run.own_state, run.created,
+			run.resized);
+	}
+	run.sim = cn_sim_open(&o);
+	for (uint32_t i = 0; i < run.n_slots; i++) {
+		open_slot(&run.slots[i], i, seed);
+	}
+	cn_faults_begin(run.sim->faults);
+	strikes_begin();
+	if (run.resized) {
+		admin_begin();
+	}
+	while (run.sim->now < o.heal_at && run.sim->check.n == 0) {
+		cn_sim_until(run.sim, run.sim->now + o.token);
+	}
+	converge();
+	*ret = run.sim->check;
+	for (uint32_t i = 0; i < run.n_slots; i++) {
+		process_end(&run.slots[i], false);
+		cn_simfs_close(run.slots[i].fs);
+	}
+	cn_sim_close(run.sim);
+	free(run.writes.at);
+	free(run.history.at);
+}

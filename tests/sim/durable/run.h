@@ -1,0 +1,237 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Durable replicas in the simulator: the real protocol and store, above the real ring and a
+ * simulated disk. Each node has one replica, whose process outlives its daemon.
+ *
+ *   run.c      what a seed means, the life of a process, and the end of a run
+ *   link.c     stands in for libcoronet's group: events, sending, progress records
+ *   disk.c     executes the store's requests, after a delay
+ *   program.c  the replicated program, and the predicates on what it sees
+ *   admin.c    changes of the set, and the predicate on them
+ *   strikes.c  faults of processes, power and disks
+ *
+ * D1: no acknowledged write is lost. D2: all replicas apply the same write, with the same time, at
+ * an index. D3: a write is applied once, and in its writer's order. D4: no read is stale. D5: a
+ * sound majority makes progress. D6: the set changes by the rules. D7: nobody is marked, refused or
+ * rolled back without a cause.
+ */
+#ifndef CN_SIM_DURABLE_RUN_H
+#define CN_SIM_DURABLE_RUN_H
+
+#include "ipc-shm/durable/parts.h"
+#include "ipc-shm/store/store.h"
+#include "rings/base/list.h"
+#include "tests/sim/node.h"
+#include "tests/sim/sim.h"
+#include "tests/sim/simfs.h"
+
+#define SLOTS_MAX 5u
+/** Members of a view: besides the replicas, dead processes whose leave is still to come. */
+#define VIEW_MAX 64u
+
+/** X(name, what has happened): all must occur in a swarm. */
+/* clang-format off */
+#define MARKS(X) \
+	X(ACKED, "writes acknowledged") \
+	X(UNKNOWN, "writes reported as unknown after a snapshot") \
+	X(RESENT, "writes sent again") \
+	X(READ, "reads answered") \
+	X(ELECTED, "epochs begun, by replica") \
+	X(TRUNCATED, "logs truncated") \
+	X(FETCHED, "entries fetched from a peer") \
+	X(SNAPSHOT, "own snapshots") \
+	X(TRANSFER, "snapshots fetched from a peer") \
+	X(TRANSFER_LOST, "transfers given up") \
+	X(REATTACHED, "replicas that joined again with open writes") \
+	X(TORN, "processes ended within a request to the store") \
+	X(BLACKOUT, "power failures of all nodes") \
+	X(DISK_FAILED, "requests that met damage or an I/O error") \
+	X(DISK_FULL, "requests that met a full disk") \
+	X(REPAIRED, "marks cleared") \
+	X(ROLLBACK, "runs with a reported loss, without syncs") \
+	X(ADDED, "offers of a larger set") \
+	X(REMOVED, "offers of a smaller set") \
+	X(CREATED, "groups begun from a brought state") \
+	X(CONVERGED, "runs that ended with all replicas equal and writing") \
+	X(WAITED, "runs that ended waiting, with too many replicas marked")
+/* clang-format on */
+
+#define MARK_ENUMERATOR(name, text) MARK_##name,
+enum mark { MARKS(MARK_ENUMERATOR) N_MARKS };
+
+enum strike {
+	STRIKE_KILL,
+	STRIKE_TEAR, /**< a kill or a power failure within a request to the store */
+	STRIKE_POWER,
+	STRIKE_BLACKOUT,
+	STRIKE_PAUSE,
+	STRIKE_DISCONNECT,
+	STRIKE_ISOLATE,
+	STRIKE_SLOW_DISK,
+	STRIKE_FULL_DISK,
+	STRIKE_FAIL_SYNC,
+	STRIKE_DAMAGE,
+	STRIKE_REPLACE,
+	N_STRIKES
+};
+
+/** The program's state: so many writes of the history. */
+struct state {
+	uint64_t count, index, hash;
+};
+
+/** A write that some replica has taken. */
+struct write {
+	uint64_t writer, number;
+	uint32_t ordinal; /**< its place in the history, from 1; 0: nobody has applied it */
+	uint32_t on_disk; /**< bits of the slots that have appended it */
+};
+
+/** A write of the history. */
+struct fact {
+	uint32_t id;
+	uint64_t time_ns;
+	struct state after;
+};
+
+/** A node's replica, through all its processes. */
+struct slot {
+	struct cn_node *node;
+	uint32_t idx;
+	bool spare; /**< no founder; it starts once the group works */
+
+	/* The process. */
+	struct cn_durable *d; /**< NULL while there is none */
+	uint64_t incarnation;
+	cn_ns idle_until; /**< it is paused, or not started yet */
+	cn_ns turn_at;
+	uint32_t write_ppm;
+	bool was_marked;
+
+	/* Its membership. */
+	uint32_t pid;  /**< 0: none */
+	uint32_t born; /**< the start of the daemon that it belongs to */
+	bool regular;  /**< the node's configuration */
+	bool told;     /**< the last boundary that was queued is a regular one */
+	struct cn_list events;
+	uint32_t n_members;
+	struct coronet_member members[VIEW_MAX]; /**< of the last view that was queued */
+	uint64_t record[CN_DURABLE_RECORD_LEN / sizeof(uint64_t)];
+	uint64_t record_serial;   /**< 0: there is no record */
+	uint64_t seen[SLOTS_MAX]; /**< the serial of each slot's record that was queued here */
+	bool underway[SLOTS_MAX]; /**< its record travels to that slot */
+
+	/* Its disk. */
+	struct cn_simfs *fs;
+	struct cn_store *store;
+	struct cn_store_request *requests[CN_DURABLE_REQUESTS_MAX];
+	uint32_t n_submitted, n_executed, n_taken;
+	cn_ns disk_delay, disk_slow_until;
+	bool tear_power;             /**< the crash that is armed is a power failure */
+	bool harmed;                 /**< its disk has ever had a fault that may mark it */
+	bool suspect;                /**< and no repair has been seen since */
+	struct cn_log_point reached; /**< the latest entry that it has ever had */
+
+	/* Its program. */
+	struct state state, saved, frozen;
+	bool whole, snapshot_open;
+	uint32_t n_chunks; /**< of the open snapshot, read so far; or of a restore */
+	uint32_t n_restored;
+	uint64_t n_written, n_done, n_applied, n_reads, n_reads_done;
+	uint64_t last_number;   /**< the write that shows progress after the faults; 0: none yet */
+	uint64_t read_needs[8]; /**< by number: the writes that had been applied anywhere before */
+};
+
+/** The hooks have no argument for it. */
+struct run {
+	struct cn_sim *sim;
+	struct cn_rng rng;
+	uint64_t *marks;
+	bool verbose;
+
+	uint32_t n_slots, n_founders;
+	struct cn_durable_limits limits;
+	uint64_t retention;
+	bool no_sync, own_state, created, resized;
+	bool harsh;       /**< a majority's disks may be harmed */
+	uint32_t strikes; /**< bits of enum strike */
+	uint32_t aimed_ppm, record_loss_ppm, burst, n_chunks;
+	cn_ns strike_period;
+
+	bool lossy; /**< a replica has reported a loss, so that the history may have forked */
+	uint64_t n_incarnations, n_records;
+	uint32_t n_acked; /**< the ordinal of the latest write that was acknowledged */
+	CN_TRACE_VEC(struct write) writes;
+	CN_TRACE_VEC(struct fact) history;
+	struct cn_durable_request wish;
+	struct slot slots[SLOTS_MAX];
+};
+
+extern struct run run;
+
+#define VIOLATE(id, ...) cn_check_fail(&run.sim->check, id, CN_TRACE_NONE, __VA_ARGS__)
+
+static inline bool chance(uint32_t ppm)
+{
+	return cn_rng_chance(&run.rng, ppm);
+}
+
+static inline uint64_t below(uint64_t n)
+{
+	return cn_rng_below(&run.rng, n);
+}
+
+static inline bool is_healed(void)
+{
+	return run.sim->now >= run.sim->opt.heal_at;
+}
+
+/* run.c */
+/** Runs one seed, adds to marks[N_MARKS], and reports the violations. */
+void cn_durable_run(uint64_t seed, bool verbose, uint64_t *marks, struct cn_check *ret);
+/** The process gets a turn at that time, or sooner. */
+void process_wake(struct slot *s, cn_ns at);
+/** Ends the process, if there is one; the next starts some time later. */
+void process_end(struct slot *s, bool power_failure);
+/** Writes a line of the transcript. */
+void note(const struct slot *s, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+/* link.c */
+/** Joins, or notices that the daemon is gone. */
+void link_keep(struct slot *s);
+/** Ends the membership, and drops its unread events. */
+void link_drop(struct slot *s);
+/** Hands the replica some of its events. @return whether more are waiting */
+bool link_poll(struct slot *s);
+bool link_send(void *env, const void *head, size_t head_len, const void *body, size_t len);
+void link_publish(void *env, const void *record, size_t len);
+
+/* disk.c */
+/** Makes the directory one that begins a new group. */
+void disk_create(struct slot *s);
+/** @return false if the store refuses the directory */
+bool disk_open(struct slot *s);
+void disk_close(struct slot *s, bool power_failure);
+void disk_submit(void *env, struct cn_store_request *request);
+/** Hands the replica its completions. */
+void disk_poll(struct slot *s);
+
+/* program.c */
+/** Starts the program, and fills in its part of the settings. */
+void program_start(struct slot *s, struct coronet_replica_config *config);
+/** Writes, reads or saves its state, if it likes. */
+void program_act(struct slot *s);
+/** The state that the history begins with at this slot. */
+struct state program_initial(const struct slot *s);
+
+/* admin.c */
+void admin_begin(void);
+/** Checks a set that this replica offers. */
+void admin_check(const struct slot *s, const struct cn_durable_new_voters *offer);
+
+/* strikes.c */
+void strikes_begin(void);
+/** This is a bad moment for a fault, so one may follow at once. */
+void strikes_aim(struct slot *s, uint32_t one_in);
+
+#endif

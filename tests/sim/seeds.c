@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Runs the seeds that the command line names, and reports violations and coverage. */
+#include "tests/sim/seeds.h"
+
+#include "rings/base/assert.h"
+#include "tests/sim/mutants.h"
+
+#include <getopt.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+/** Seeds with --full, or CORONET_TEST_FULL=1. */
+#define SEEDS_FULL 10000u
+#define MARKS_MAX  64u
+
+static uint64_t seed = 1;
+
+__attribute__((noreturn, cold)) void cn_assert_fail(const char *expr, const char *file, int line)
+{
+	printf("seed %" PRIu64 ": assertion failed: %s (%s:%d)\n", seed, expr, file, line);
+	(void)fflush(stdout);
+	abort();
+}
+
+static int usage(const char *name)
+{
+	(void)fprintf(stderr,
+		"usage: %s [--first N] [--seeds N | --full] [--until PREDICATE] [--mutant NAME]\n"
+		"       %s --seed N [--transcript] [--mutant NAME]\n"
+		"Exit status 0: nothing is wrong, or with --until, a seed violates PREDICATE.\n",
+		name, name);
+	return 2;
+}
+
+/** @return whether the run violates this predicate, or any if it is NULL */
+static bool report(const struct cn_check *check, const char *predicate)
+{
+	for (uint32_t i = 0; i < check->n && i < CN_CHECK_MAX; i++) {
+		if (predicate == NULL) {
+			printf("violated: %s: seed %" PRIu64 ": %s\n", check->v[i].id, seed,
+				check->v[i].text);
+		} else if (strcmp(check->v[i].id, predicate) == 0) {
+			printf("seed %" PRIu64 " violates %s\n", seed, predicate);
+			return true;
+		}
+	}
+	return predicate == NULL && check->n != 0;
+}
+
+/** @return how many of the marks were never seen */
+static uint32_t report_marks(const struct cn_seeds_program *program, const uint64_t *marks)
+{
+	uint32_t n_missing = 0;
+
+	for (uint32_t i = 0; i < program->n_marks; i++) {
+		printf("%s%9" PRIu64 " %s\n", marks[i] == 0 ? "MISSING:" : "", marks[i],
+			program->marks[i]);
+		n_missing += marks[i] == 0;
+	}
+	return n_missing;
+}
+
+int cn_seeds_main(int argc, char **argv, const struct cn_seeds_program *program)
+{
+	static const struct option longs[] = {{"seed", required_argument, NULL, 's'},
+		{"first", required_argument, NULL, 'f'}, {"seeds", required_argument, NULL, 'n'},
+		{"until", required_argument, NULL, 'u'}, {"mutant", required_argument, NULL, 'x'},
+		{"transcript", no_argument, NULL, 't'}, {"full", no_argument, NULL, 'l'},
+		{NULL, 0, NULL, 0}};
+	const char *full = getenv("CORONET_TEST_FULL");
+	uint64_t n_seeds = full != NULL && strcmp(full, "1") == 0 ? SEEDS_FULL : program->n_seeds;
+	uint64_t marks[MARKS_MAX] = {0};
+	const char *until = NULL;
+	bool verbose = false;
+	uint32_t n_failed = 0;
+	struct cn_check check;
+	int c;
+
+	cn_assert(program->n_marks <= MARKS_MAX);
+	while ((c = getopt_long(argc, argv, "", longs, NULL)) != -1) {
+		if (c == 's' || c == 'f') {
+			seed = strtoull(optarg, NULL, 0);
+			n_seeds = c == 's' ? 1 : n_seeds;
+		} else if (c == 'n') {
+			n_seeds = strtoull(optarg, NULL, 0);
+		} else if (c == 'l') {
+			n_seeds = SEEDS_FULL;
+		} else if (c == 'u') {
+			until = optarg;
+		} else if (c == 't') {
+			verbose = true;
+		} else if (c != 'x' || !cn_sim_mutant_choose(optarg)) {
+			return usage(program->name);
+		}
+	}
+	if (optind != argc || n_seeds == 0) {
+		return usage(program->name);
+	}
+	for (uint64_t i = 0; i < n_seeds && (until == NULL || n_failed == 0); i++, seed++) {
+		program->run(seed, verbose, marks, &check);
+		n_failed += report(&check, until);
+	}
+	if (until != NULL) {
+		printf("%s is %sviolated\n", until, n_failed != 0 ? "" : "not ");
+		return n_failed == 0;
+	}
+	n_failed += n_seeds >= program->n_seeds ? report_marks(program, marks) : 0;
+	printf("%s: %" PRIu64 " seeds, %" PRIu32 " failures\n", n_failed != 0 ? "FAILED" : "ok",
+		n_seeds, n_failed);
+	return n_failed != 0;
+}

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The command line of a simulator that runs one seed or many, and counts what they cover. */
+#ifndef CN_SEEDS_H
+#define CN_SEEDS_H
+
+#include "tests/sim/check.h"
+
+struct cn_seeds_program {
+	const char *name;
+	uint64_t n_seeds; /**< without --seeds; from so many on, each mark must occur */
+	uint32_t n_marks;
+	const char *const *marks; /**< [n_marks] what each counts */
+	/** Runs one seed, adds to the marks' counts, and reports the violations. */
+	void (*run)(uint64_t seed, bool verbose, uint64_t *marks, struct cn_check *ret);
+};
+
+/** @return the exit status */
+int cn_seeds_main(int argc, char **argv, const struct cn_seeds_program *program);
+
+#endif

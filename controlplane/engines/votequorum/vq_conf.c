@@ -2,6 +2,8 @@
 /* What votequorum is configured to do; see vq_conf.h. */
 #include "controlplane/engines/votequorum/vq_conf.h"
 
+#include <fnmatch.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -29,12 +31,19 @@ static bool flag(struct cn_map *keys, const char *key)
 	return cn_map_u8(keys, key, 0) != 0;
 }
 
-/** As Corosync counts: a section without an address on link 0 is no node, and ends nothing. */
+/** Whether the rest of a node's key, after its position, is ".ringN_addr". */
+static bool is_address(const char *rest)
+{
+	return fnmatch(".ring[0-7]_addr", rest, 0) == 0;
+}
+
+/** A section without an address on any link is no node, and ends nothing. */
 static struct list read_list(struct cn_map *keys)
 {
 	static const char prefix[] = "nodelist.node.";
 	struct list l = {.equal = true, .mine = 1};
 	const char *at = NULL;
+	unsigned long counted = ULONG_MAX; /* the keys of one section follow each other */
 	uint32_t own = 0;
 	char key[KEY];
 
@@ -44,9 +53,10 @@ static struct list read_list(struct cn_map *keys)
 		unsigned long pos = strtoul(at + strlen(prefix), &end, 10);
 		uint32_t votes;
 
-		if (strcmp(end, ".ring0_addr") != 0) {
+		if (!is_address(end) || pos == counted) {
 			continue;
 		}
+		counted = pos;
 		(void)snprintf(key, sizeof key, "nodelist.node.%lu.quorum_votes", pos);
 		votes = cn_map_u32(keys, key, 1);
 		l.equal = l.equal && votes == 1;

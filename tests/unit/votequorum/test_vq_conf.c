@@ -79,6 +79,19 @@ static void read__sections_without_an_address__others_keep_their_votes(void **st
 	assert_int_equal(conf.vote.votes, 3);
 }
 
+static void read__any_set_of_links__each_node_counts_once(void **state)
+{
+	struct cn_vq_conf conf;
+
+	(void)state;
+	assert_int_equal(keys->ops->del(keys, "nodelist.node.0.ring0_addr"), 0);
+	assert_int_equal(cn_map_set_str(keys, "nodelist.node.0.ring3_addr", "10.1.3.1"), 0);
+	assert_int_equal(cn_map_set_str(keys, "nodelist.node.0.ring7_addr", "10.1.7.1"), 0);
+	assert_int_equal(cn_map_set_str(keys, "nodelist.node.1.ring1_addr", "10.1.2.2"), 0);
+	assert_null(cn_vq_conf_read(keys, NULL, &conf));
+	assert_int_equal(conf.vote.expected, 3);
+}
+
 static void read__two_node_beside_a_device__what_is_at_work_stays(void **state)
 {
 	struct cn_vq_conf conf;
@@ -107,6 +120,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		T(read__tie_breaker__as_it_stands_at_the_start),
 		T(read__sections_without_an_address__others_keep_their_votes),
+		T(read__any_set_of_links__each_node_counts_once),
 		T(read__two_node_beside_a_device__what_is_at_work_stays),
 	};
 

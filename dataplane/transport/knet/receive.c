@@ -35,6 +35,22 @@ static void blame_key(struct cn_knet *k, const struct cn_knet_in *in)
 	}
 }
 
+static bool is_listed(const struct cn_knet *k, const struct cn_addr *from)
+{
+	for (uint32_t i = 0; i < k->n_peers; i++) {
+		if (links_at(k->order[i], from) != 0) {
+			return true;
+		}
+	}
+	return false;
+}
+
+static void drop_source(struct cn_knet *k)
+{
+	k->stats.rx_drop_source++;
+	k->driver.stats->rx_drop_source++;
+}
+
 /** Data must come from one of its sender's addresses; the rest from that of the link it names. */
 static bool is_from_sender(const struct cn_knet *k, const struct cn_knet_peer *p,
 	const struct cn_knet_packet *packet, const struct cn_addr *from)
@@ -73,14 +89,17 @@ static struct cn_knet_peer *admit(
 	}
 	ret->link = ret->type == CN_KNET_DATA ? in->link : ret->link;
 	p = cn_knet_peer(k, ret->node);
+	if (p == NULL && !is_listed(k, in->from)) {
+		drop_source(k);
+		return NULL;
+	}
 	if (p == NULL ||
 		(ret->type != CN_KNET_DATA && (p->links.configured >> ret->link & 1) == 0)) {
 		k->stats.rx_drop_node++;
 		return NULL;
 	}
 	if (!is_from_sender(k, p, ret, in->from)) {
-		k->stats.rx_drop_source++;
-		k->driver.stats->rx_drop_source++;
+		drop_source(k);
 		return NULL;
 	}
 	c = &p->path[ret->link].traffic[cn_knet_traffic(ret->type)];

@@ -474,6 +474,8 @@ static void note_pause(struct cn_core *c, cn_ns now)
 		c->stats.pauses++;
 		cn_recorder_note(c->conf.recorder, now, CN_REC_PAUSE, 0, 0, now - c->last_step);
 		c->stats.flushed += c->conf.transport_ops->discard(c->conf.transport);
+	} else if (now - c->last_step >= CN_STALL_MIN && c->last_step != 0 && c->reads_clock) {
+		cn_stall_meter_note(&c->stalls, CN_MAX(c->last_step, cn_core_deadline(c)), now);
 	}
 	c->last_step = now;
 }
@@ -489,6 +491,7 @@ static void publish(struct cn_core *c)
 		.detector = c->detector != NULL ? cn_detector_stats(c->detector) : NULL,
 		.ring = cn_totem_ring(c->totem)};
 
+	c->stats.stalled_percent = cn_stall_meter_percent(&c->stalls, c->now);
 	c->conf.transport_ops->stats(c->conf.transport, &transport);
 	cn_pool_stats(c->conf.pool, &pool);
 	cn_stats_update(c->conf.page, &s, c->now);
@@ -662,6 +665,7 @@ cn_ns cn_core_deadline(const struct cn_core *c)
 
 	at = cn_ns_min(at, cn_totem_deadline(c->totem));
 	at = cn_ns_min(at, c->progress_at);
+	at = cn_ns_min(at, cn_stall_meter_deadline(&c->stalls, c->now));
 	if (c->detector != NULL) {
 		at = cn_ns_min(at, cn_detector_deadline(c->detector));
 	}

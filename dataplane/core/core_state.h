@@ -10,6 +10,7 @@
 #include "dataplane/core/latency.h"
 #include "dataplane/core/pacer.h"
 #include "dataplane/core/stall.h"
+#include "dataplane/core/stall_meter.h"
 #include "dataplane/totem/wire.h"
 #include "rings/base/assert.h"
 #include "rings/ring/pool.h"
@@ -27,6 +28,7 @@ struct cn_core {
 	void *totem_mem;
 	struct cn_detector *detector; /**< NULL: none */
 	struct cn_core_stats stats;
+	struct cn_stall_meter stalls;
 	cn_ns now;         /**< time of the running step */
 	cn_ns last_step;   /**< of the one before; 0: none yet */
 	cn_ns stats_at;    /**< next publication of the counters, and look at the limits */

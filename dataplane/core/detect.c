@@ -154,6 +154,7 @@ bool cn_detect_receive(struct cn_core *c, const struct cn_frame *f)
 void cn_detect_publish(struct cn_core *c)
 {
 	if (c->detector != NULL && c->conf.snapshots != NULL) {
+		cn_detector_stalled(c->detector, (uint32_t)c->stats.stalled_percent);
 		cn_snapshot_take(c->detector, c->now, cn_snapshots_next(c->conf.snapshots));
 		cn_snapshots_publish(c->conf.snapshots);
 	}

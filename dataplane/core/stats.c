@@ -74,6 +74,8 @@ void cn_stats_init(struct cn_stats_page *p)
 	RING_VALUES(RING)
 	POOL_VALUES(POOL)
 	TOTEM_GAUGES(GAUGE)
+	cn_stats_page_gauges(
+		p, offsetof(struct cn_core_stats, stalled_percent) / sizeof(uint64_t), 1);
 	cn_stats_page_gauges(p, p->n - N_RING - N_POOL, N_RING + N_POOL);
 #undef GAUGE
 #undef NAME

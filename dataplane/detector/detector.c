@@ -205,6 +205,11 @@ void cn_detector_quorate(struct cn_detector *d, bool quorate)
 	touch(d);
 }
 
+void cn_detector_stalled(struct cn_detector *d, uint32_t percent)
+{
+	d->stall_flags = (uint16_t)(percent / 10 << CN_HEARTBEAT_STALL_SHIFT);
+}
+
 bool cn_detector_propose(struct cn_detector *d, struct cn_proposal *ret)
 {
 	if (!d->unproposed) {
@@ -565,7 +570,7 @@ static uint32_t encode(struct cn_detector *d, uint16_t flags)
 	struct cn_heartbeat *m = &d->packet;
 
 	m->head = me->head;
-	m->head.flags |= flags;
+	m->head.flags |= flags | d->stall_flags;
 	m->head.flags |= d->quorate && !d->broken && !d->ends_ring ? CN_HEARTBEAT_QUORATE : 0;
 	m->n = 0;
 	for (uint32_t i = 0; i < d->n; i++) {

@@ -92,6 +92,9 @@ void cn_detector_ring_down(struct cn_detector *d);
 /** Says whether the ring has quorum. @role owner */
 void cn_detector_quorate(struct cn_detector *d, bool quorate);
 
+/** Sets the share of time in which this node stalls, 0 to 100, for heartbeats. @role owner */
+void cn_detector_stalled(struct cn_detector *d, uint32_t percent);
+
 /** A packet for which cn_heartbeat_kind() is neither 0 nor a SEGMENT. @role owner */
 void cn_detector_on_packet(struct cn_detector *d, const uint8_t *data, uint32_t len, cn_ns now);
 

@@ -56,8 +56,9 @@ struct cn_detector {
 	void *env;
 	struct cn_detector_stats stats;
 
-	uint32_t n;  /**< nodes */
-	uint32_t me; /**< index of this one */
+	uint32_t n;           /**< nodes */
+	uint32_t me;          /**< index of this one */
+	uint16_t stall_flags; /**< only reported; see CN_HEARTBEAT_STALL_SHIFT */
 	bool quorate;
 	bool strangers;  /**< the ring has members that are not configured here */
 	bool broken;     /**< a member has restarted, or we were paused: the ring is dead */

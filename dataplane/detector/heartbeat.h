@@ -59,6 +59,15 @@ enum cn_heartbeat_flag {
 	CN_HEARTBEAT_QUORATE = 0x8    /**< its ring has quorum, and is not about to end */
 };
 
+/** The top bits of the flags: in how many tenths of its time the sender's poll thread stalls. */
+#define CN_HEARTBEAT_STALL_SHIFT 12u
+
+/** @return that share [%]. @role any */
+static inline uint32_t cn_heartbeat_stalled_percent(uint16_t flags)
+{
+	return 10 * CN_MIN((uint32_t)flags >> CN_HEARTBEAT_STALL_SHIFT, 10u);
+}
+
 /** What a heartbeat says of its sender. */
 struct cn_heartbeat_head {
 	uint32_t nodeid;

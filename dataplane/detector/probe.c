@@ -42,6 +42,7 @@ static void send_round(struct cn_detector *d, struct cn_detector_node *node, cn_
 	send_packet(d, &m, CN_PROBE_LEN, to);
 	p->round = m.round;
 	p->sent_at = now;
+	p->given_up_at = 0;
 	d->probes.due_at = cn_ns_min(d->probes.due_at, now + p->timeout_ns);
 	d->stats.probe_tx++;
 }
@@ -135,6 +136,7 @@ void cn_probe_on_time(struct cn_detector *d, cn_ns now)
 		if (now < p->sent_at + p->timeout_ns) {
 			d->probes.due_at = cn_ns_min(d->probes.due_at, p->sent_at + p->timeout_ns);
 		} else if (p->timeout_ns >= d->conf.interval_ns) {
+			p->given_up_at = p->sent_at;
 			p->sent_at = 0; /* the next check starts over */
 			p->multicast &= p->search.mtu != 0;
 		} else {
@@ -148,15 +150,23 @@ void cn_probe_on_time(struct cn_detector *d, cn_ns now)
 	}
 }
 
+static void measure_rtt(struct cn_detector *d, uint32_t idx, cn_ns sent_at, cn_ns now)
+{
+	struct cn_probe_path *p = &d->node[idx].probe;
+	cn_ns rtt = CN_MAX(now, sent_at + 1) - sent_at;
+
+	/* A long time is more often a busy node's than the path's, so it counts for a quarter. */
+	p->rtt_ns = p->rtt_ns != 0 && rtt > p->rtt_ns ? p->rtt_ns + (rtt - p->rtt_ns) / 4 : rtt;
+	d->node[d->me].row[idx].rtt_us =
+		(uint16_t)cn_ns_min((p->rtt_ns + CN_US(1) - 1) / CN_US(1), UINT16_MAX);
+}
+
 static void on_answer(struct cn_detector *d, uint32_t idx, uint32_t arrived, cn_ns now)
 {
 	struct cn_probe_path *p = &d->node[idx].probe;
 	struct cn_path *cell = &d->node[d->me].row[idx];
-	cn_ns rtt = CN_MAX(now, p->sent_at + 1) - p->sent_at;
 
-	/* A long time is more often a busy node's than the path's, so it counts for a quarter. */
-	p->rtt_ns = p->rtt_ns != 0 && rtt > p->rtt_ns ? p->rtt_ns + (rtt - p->rtt_ns) / 4 : rtt;
-	cell->rtt_us = (uint16_t)cn_ns_min((p->rtt_ns + CN_US(1) - 1) / CN_US(1), UINT16_MAX);
+	measure_rtt(d, idx, p->sent_at, now);
 	d->stats.probe_missed += arrived < p->search.len;
 	if (cn_mtu_search_next(&p->search, arrived)) {
 		p->timeout_ns = first_timeout(d, p);
@@ -200,6 +210,9 @@ bool cn_probe_on_packet(struct cn_detector *d, const uint8_t *data, uint32_t len
 	} else if (p->sent_at != 0 && m.search == p->search_id && m.round == p->round) {
 		on_answer(d, idx, m.len, now);
 		cn_probe_on_time(d, now); /* or the round's timeout would wake the owner */
+	} else if (p->given_up_at != 0 && m.search == p->search_id && m.round == p->round) {
+		measure_rtt(d, idx, p->given_up_at, now);
+		p->given_up_at = 0;
 	}
 	return true;
 }

@@ -26,8 +26,10 @@ struct cn_probe_path {
 	uint32_t their_search; /**< of the node's last probe to us */
 	uint16_t their_len;    /**< the longest probe of that search */
 	cn_ns sent_at;         /**< of our round; 0: no search runs */
-	cn_ns timeout_ns;      /**< after which it is repeated */
-	cn_ns rtt_ns;          /**< 0: not measured */
+	cn_ns given_up_at; /**< `sent_at` of a search that timed out; a late answer is still timed
+			    */
+	cn_ns timeout_ns;  /**< after which it is repeated */
+	cn_ns rtt_ns;      /**< 0: not measured */
 };
 
 /** All paths. */

@@ -30,6 +30,7 @@ static struct cn_snapshot_node describe(const struct cn_detector *d, uint32_t id
 		.state = idx == d->me ? CN_NODE_HEARD : state_of(node),
 		.end = node->end,
 		.fresh = idx == d->me || (heard_at != 0 && now < heard_at + d->conf.silence_ns / 2),
+		.rtt_ns = node->probe.rtt_ns,
 		.head = node->head};
 
 	if (n.state == CN_NODE_ENDED) {

@@ -34,6 +34,7 @@ struct cn_snapshot_node {
 	bool fresh;       /**< it was heard so lately that it is not about to fall silent */
 	cn_ns lost_at;    /**< CN_NODE_SILENT, CN_NODE_ENDED: since when; 0: not known */
 	cn_ns held_until; /**< our ring does not accept it before */
+	cn_ns rtt_ns;     /**< from this node, without the cap of a path's; 0: not measured */
 	struct cn_heartbeat_head head; /**< of its last heartbeat, however old; nodeid 0: none */
 };
 

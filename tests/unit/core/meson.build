@@ -15,7 +15,8 @@ test('core_no_malloc', executable('test_no_malloc', 'test_no_malloc.c',
 test('core_idle', executable('test_idle', 'test_idle.c',
   link_args: '-Wl,--wrap=sched_setscheduler',
   dependencies: [dep_unit, dep_core, dep_fake_transport, dep_threads]), suite: 'unit')
-foreach name : ['channel', 'copies', 'latency', 'recorder', 'senders', 'snapshots', 'stats']
+foreach name : ['channel', 'copies', 'latency', 'recorder', 'senders', 'snapshots', 'stall_meter',
+    'stats']
   test('core_' + name, executable('test_' + name, 'test_' + name + '.c',
     dependencies: [dep_unit, dep_core, dep_threads]), suite: 'unit')
 endforeach

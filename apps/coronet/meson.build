@@ -2,7 +2,7 @@
 coronet_cmd_conf = files('setup/cmd_conf.c')
 coronet_doctor = files('doctor/card_family.c', 'doctor/cmd_doctor.c', 'doctor/doctor.c',
   'doctor/doctor_card.c', 'doctor/doctor_host.c', 'doctor/doctor_hugepages.c',
-  'doctor/doctor_realtime.c')
+  'doctor/doctor_links.c', 'doctor/doctor_realtime.c')
 coronet_dpdk_ports = files('status/dpdk_ports.c')
 coronet_pages = files('stats/counters.c', 'stats/pages.c')
 coronet_rdma_status = files('status/rdma_status.c')
@@ -12,6 +12,7 @@ coronet_render = files('stats/render.c')
 dep_jansson = dependency('jansson', version: '>=2.11')
 coronet_status_lib = static_library('coronet_status',
   'diagnose/diagnose.c', 'diagnose/diagnose_paths.c', 'diagnose/diagnose_peers.c',
+  'diagnose/diagnose_links.c', 'diagnose/diagnose_votes.c',
   'diagnose/findings.c', 'status/json.c', 'status/matrix_output.c',
   'status/status_json.c', 'status/status_metrics.c', 'status/status_text.c',
   dependencies: [dep_jansson, dep_status])

@@ -8,7 +8,7 @@ config_src = files(
   'conf_diff.c',
   'conf_digest.c',
   'apply/conf_dpdk.c',
-  'resolve/conf_env.c',
+  'resolve/conf_env.c', 'resolve/conf_interface.c',
   'apply/conf_job.c',
   'apply/conf_knet.c',
   'resolve/conf_learn.c',

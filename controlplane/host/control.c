@@ -126,12 +126,14 @@ static void publish_status(struct cn_control *c)
 		cn_wrong_key_look(
 			&c->wrong_key, c->report.links, c->rekey.waits_for, c->now, &c->collected);
 	}
+	cn_local_links_look(&c->local_links, c->report.conf, &c->collected);
 	cn_status_page_write(c->status.map.base, &c->collected);
 	cn_stats_page_set(
 		counters, 0, (const uint64_t *)&memb, (uint32_t)(sizeof memb / sizeof(uint64_t)));
 	__atomic_store_n(&counters->updated_ns, c->now, __ATOMIC_RELEASE);
 	(void)cn_drop_log_poll(&c->drops, c->report.counters, &memb, c->now);
 	cn_detector_log_faults(&c->detector_log, &c->collected);
+	cn_device_log_look(&c->device_log, &c->collected);
 	if (c->report.links != NULL) {
 		cn_link_log_report(&c->link_log, c->report.links, c->conf.conf, c->now);
 	}

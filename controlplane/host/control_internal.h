@@ -24,8 +24,10 @@
 #include "controlplane/log/blackbox.h"
 #include "controlplane/log/log.h"
 #include "controlplane/status/detector_log.h"
+#include "controlplane/status/device_log.h"
 #include "controlplane/status/drop_log.h"
 #include "controlplane/status/link_log.h"
+#include "controlplane/status/local_links.h"
 #include "controlplane/status/status_collect.h"
 #include "controlplane/status/status_page.h"
 #include "controlplane/status/wrong_key.h"
@@ -113,6 +115,8 @@ struct cn_control {
 	struct cn_drop_log drops;
 	struct cn_wrong_key wrong_key;
 	struct cn_detector_log detector_log;
+	struct cn_device_log device_log;
+	struct cn_local_links local_links;
 	struct cn_link_log link_log;
 	uint64_t n_failures; /**< rings that the detector has ended for a failure */
 	struct cn_matrix_history history;

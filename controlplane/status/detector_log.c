@@ -128,6 +128,15 @@ static void log_path(const struct cn_status *s, uint32_t receiver, uint32_t send
 			"The path from node %u to node %u passes no multicast. Check IGMP snooping "
 			"and the firewalls, or use transport: udpu.",
 			from, to);
+	} else if (p->fault == CN_STATUS_FAULT_LOSS) {
+		cn_log(CN_LOG_TOTEM, LOG_WARNING,
+			"The path from node %u to node %u loses packets. Run coronet diagnose.",
+			from, to);
+	} else if (p->fault == CN_STATUS_FAULT_SLOW) {
+		cn_log(CN_LOG_TOTEM, LOG_WARNING,
+			"The path from node %u to node %u has a round trip above 65 ms. Run "
+			"coronet diagnose.",
+			from, to);
 	} else {
 		cn_log(CN_LOG_TOTEM, LOG_WARNING,
 			"The path from node %u to node %u has an MTU of only %u, so frames are "
@@ -180,9 +189,26 @@ static void log_settings(struct cn_detector_log *l, const struct cn_status *s)
 	l->settings = hash;
 }
 
+static void log_stalls(struct cn_detector_log *l, const struct cn_status *s)
+{
+	for (uint32_t i = 0; i < s->n_nodes; i++) {
+		uint32_t id = s->node[i].id;
+
+		if (s->n_nodes > 1 && cn_status_stalled_percent(s, id) != 0 &&
+			cn_ratelimit_admit(&l->stall_limit, l->now, CN_DETECTOR_LOG_PERIOD, 1)) {
+			cn_log(CN_LOG_TOTEM, LOG_WARNING,
+				"Node %u holds up the ring: its daemon often waits for a CPU. "
+				"Check "
+				"the load and the CPU limits of its host.",
+				id);
+		}
+	}
+}
+
 void cn_detector_log_faults(struct cn_detector_log *l, const struct cn_status *s)
 {
 	advance(l, s->written_ns);
 	log_paths(l, s);
 	log_settings(l, s);
+	log_stalls(l, s);
 }

@@ -19,9 +19,10 @@
 /** What has been logged. All zero at first. The fields are private. */
 struct cn_detector_log {
 	struct cn_ratelimit limit;
-	cn_ns now;                /**< of the call under way */
-	cn_ns paused_at;          /**< of the last pause that was logged */
-	uint64_t paths, settings; /**< hashes of the faults that were logged last */
+	struct cn_ratelimit stall_limit; /**< a stall is logged once a period while it lasts */
+	cn_ns now;                       /**< of the call under way */
+	cn_ns paused_at;                 /**< of the last pause that was logged */
+	uint64_t paths, settings;        /**< hashes of the faults that were logged last */
 };
 
 /**

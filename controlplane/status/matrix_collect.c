@@ -6,6 +6,7 @@
 #include "controlplane/status/matrix_collect.h"
 
 #include "controlplane/config/conf_digest.h"
+#include "controlplane/status/matrix_quality.h"
 #include "controlplane/status/matrix_query.h"
 
 #include <stdio.h>
@@ -120,6 +121,7 @@ static void follow_nodes(struct cn_matrix_history *h, const struct cn_snapshot *
 		h->n = snap->n;
 		memset(h->differs_at, 0, h->n * sizeof h->differs_at[0]);
 		memset(h->broken_at, 0, (size_t)h->n * h->n * sizeof h->broken_at[0]);
+		memset(h->poor_at, 0, (size_t)h->n * h->n * sizeof h->poor_at[0]);
 	}
 }
 
@@ -262,8 +264,9 @@ static void collect_words(const struct cn_conf *conf, struct cn_status *s)
 void cn_matrix_collect(struct cn_matrix_history *h, const struct cn_snapshot *snap,
 	const struct cn_conf *conf, struct cn_status *s)
 {
-	uint32_t headers =
-		conf->link[0].bind.sa.sa_family == AF_INET6 ? HEADERS_IPV6 : HEADERS_IPV4;
+	uint32_t headers = conf->link[cn_conf_first_link(conf)].bind.sa.sa_family == AF_INET6
+				   ? HEADERS_IPV6
+				   : HEADERS_IPV4;
 
 	if (snap->n == 0) {
 		return;
@@ -277,6 +280,7 @@ void cn_matrix_collect(struct cn_matrix_history *h, const struct cn_snapshot *sn
 		collect_peer(h, snap, i, witness, &s->peer[i]);
 		collect_paths(h, snap, i, witness, headers, s);
 	}
+	cn_matrix_quality_collect(h->poor_at, snap, s);
 }
 
 /** Has the node sent heartbeats, to us or to a node that we hear? */

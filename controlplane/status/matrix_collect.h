@@ -21,6 +21,7 @@ struct cn_matrix_history {
 	uint32_t id[CN_NODES_MAX];
 	cn_ns differs_at[CN_NODES_MAX];
 	cn_ns broken_at[CN_NODES_MAX * CN_NODES_MAX]; /**< only [n * n] are touched */
+	cn_ns poor_at[CN_NODES_MAX * CN_NODES_MAX];   /**< the same, of lossy and slow paths */
 };
 
 /**

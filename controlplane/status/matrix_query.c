@@ -25,6 +25,30 @@ uint32_t cn_status_peer_index(const struct cn_status *s, uint32_t id)
 	return idx;
 }
 
+uint32_t cn_status_stalled_percent(const struct cn_status *s, uint32_t id)
+{
+	uint32_t idx = cn_status_peer_index(s, id);
+	uint32_t percent = idx != s->n_peers ? s->quality[idx].stalled_percent : 0;
+
+	percent = id == s->node_id ? s->stalled_percent : percent;
+	return percent >= CN_MATRIX_STALLED_PERCENT ? percent : 0;
+}
+
+uint32_t cn_status_rtt_us(
+	const struct cn_status *s, uint32_t receiver, uint32_t sender, bool *ret_capped)
+{
+	uint32_t rtt_us = cn_status_path(s, receiver, sender)->rtt_us;
+	uint32_t exact_us = 0;
+
+	if (s->peer[receiver].id == s->node_id) {
+		exact_us = s->quality[sender].rtt_us;
+	} else if (s->peer[sender].id == s->node_id) {
+		exact_us = s->quality[receiver].rtt_us; /* a round trip has no direction */
+	}
+	*ret_capped = rtt_us == CN_STATUS_RTT_CAPPED && exact_us < rtt_us;
+	return rtt_us == CN_STATUS_RTT_CAPPED ? CN_MAX(rtt_us, exact_us) : rtt_us;
+}
+
 void cn_status_differences(
 	const struct cn_status *s, const struct cn_status_peer *peer, char ret[CN_MATRIX_KEYS_CAP])
 {

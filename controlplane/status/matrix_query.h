@@ -11,6 +11,9 @@
 /** Bytes that hold the keys of all groups of settings, and two versions. */
 #define CN_MATRIX_KEYS_CAP 512u
 
+/** A node that stalls for at least this share of its time holds up the ring [%]. */
+#define CN_MATRIX_STALLED_PERCENT 30u
+
 /** @return the path from sender to receiver. @role any */
 static inline const struct cn_status_path *cn_status_path(
 	const struct cn_status *s, uint32_t receiver, uint32_t sender)
@@ -23,6 +26,18 @@ bool cn_status_is_broken(const struct cn_status *s, uint32_t receiver, uint32_t 
 
 /** @return the index of a node; s->n_peers if it has none. @role any */
 uint32_t cn_status_peer_index(const struct cn_status *s, uint32_t id);
+
+/** @return the share of its time in which a node stalls, if that holds up the ring; else 0. @role
+ * any */
+uint32_t cn_status_stalled_percent(const struct cn_status *s, uint32_t id);
+
+/**
+ * @param ret_capped whether the real round trip may be longer
+ * @return the round trip of a path [us]; 0: not measured. Only the local node's are never capped
+ * @role any
+ */
+uint32_t cn_status_rtt_us(
+	const struct cn_status *s, uint32_t receiver, uint32_t sender, bool *ret_capped);
 
 /**
  * Lists the settings in which a node differs from the local one, for people.

@@ -5,13 +5,13 @@ dep_status = declare_dependency(link_with: status_lib, include_directories: root
   dependencies: dep_membership) # for the names of states and causes
 
 # The daemon's side. Unit tests compile the sources with a log and a loader of their own.
-status_collect_src = files('link_stats.c', 'matrix_collect.c', 'recent_errors.c',
-  'status_collect.c')
-status_log_src = files('detector_log.c', 'drop_log.c', 'link_log.c', 'membership_log.c',
-  'wrong_key.c')
+status_collect_src = files('link_stats.c', 'matrix_collect.c', 'matrix_quality.c',
+  'recent_errors.c', 'status_collect.c', 'votes_collect.c')
+status_log_src = files('detector_log.c', 'device_log.c', 'drop_log.c', 'link_log.c',
+  'membership_log.c', 'wrong_key.c')
 status_collect_deps = [dep_config, dep_loader, dep_log, dep_state_files, dep_status]
 status_collect_lib = static_library('status_collect', status_collect_src, status_log_src,
-  include_directories: root_inc,
+  'local_links.c', include_directories: root_inc,
   dependencies: status_collect_deps)
 dep_status_collect = declare_dependency(link_with: status_collect_lib,
   include_directories: root_inc,

@@ -15,44 +15,57 @@ static const struct {
 	const char *name; /**< in the data plane's page, or of `srp.` with membership's `memb.` */
 	size_t ipc;       /**< of a name with `ipc.`: offset in the clients' counters */
 	const char *text;
+	enum cn_status_sender sender;
 } rows[] = {
-#define PACKETS(name, text)                                        \
-	{                                                          \
-		CN_STATUS_ERROR_DROPPED, name, 0, "packets: " text \
+#define PACKETS(name, text)                                                                  \
+	{                                                                                    \
+		CN_STATUS_ERROR_DROPPED, name, 0, "packets: " text, CN_STATUS_SENDER_UNKNOWN \
 	}
-#define CLIENTS(field, text)                                                                       \
-	{                                                                                          \
-		CN_STATUS_ERROR_CLIENTS, "ipc." #field, offsetof(struct cn_ipc_stats, field), text \
+#define REFUSED(name, sender, text)                                                           \
+	{                                                                                     \
+		CN_STATUS_ERROR_DROPPED, name, 0, "packets: " text, CN_STATUS_SENDER_##sender \
+	}
+#define CLIENTS(field, text)                                                                  \
+	{                                                                                     \
+		CN_STATUS_ERROR_CLIENTS, "ipc." #field, offsetof(struct cn_ipc_stats, field), \
+			text, CN_STATUS_SENDER_UNKNOWN                                        \
 	}
 	PACKETS("srp.rx_drop_short", "truncated"),
 	PACKETS("srp.rx_drop_long", "too long for their type"),
-	PACKETS("srp.rx_drop_magic", "of another protocol"),
-	PACKETS("srp.rx_drop_version", "of another protocol version"),
+	REFUSED("srp.rx_drop_magic", REFUSED, "of another protocol"),
+	REFUSED("srp.rx_drop_version", REFUSED, "of another protocol version"),
 	PACKETS("srp.rx_drop_type", "of an unknown type"),
 	PACKETS("srp.rx_drop_count", "with a list that is too long"),
 	PACKETS("srp.rx_drop_field", "with a field out of range"),
 	PACKETS("srp.rx_drop_nobuf", "no buffer was free"),
 	PACKETS("srp.rx_drop_pack", "with malformed message packing"),
-	PACKETS("transport.rx_drop_source", "from addresses that are not configured"),
+	REFUSED("transport.rx_drop_source", REFUSED, "from addresses that are not configured"),
 	PACKETS("transport.rx_drop_nobuf", "no receive buffer was free"),
 	PACKETS("transport.rx_drop_trunc", "longer than the maximum frame size"),
-	PACKETS("rdma.rx_drop_auth", "sealed with another key, crypto_cipher or crypto_hash; "
-				     "the log names the node"),
+	REFUSED("knet.rx_drop_auth", OTHER_KEY, "not sealed with the cluster's key"),
+	REFUSED("knet.rx_drop_malformed", OTHER_KEY, "of another protocol, or damaged"),
+	REFUSED("knet.rx_drop_node", REFUSED, "of a node or link that is not configured"),
+	PACKETS("knet.rx_drop_compressed", "compressed by an unknown method, or damaged"),
+	REFUSED("rdma.rx_drop_auth", OTHER_KEY,
+		"sealed with another key, crypto_cipher or crypto_hash; "
+		"the log names the node"),
 	PACKETS("core.tx_dropped", "not sent, the transmit queue was full"),
 	PACKETS("core.to_control_dropped", "the control thread's queue was full"),
 	PACKETS("transport.tx_errors", "the send call failed"),
 	{CN_STATUS_ERROR_LATE, "srp.token_late", 0,
-		"tokens came later than totem.token_warning allows"},
+		"tokens came later than totem.token_warning allows", CN_STATUS_SENDER_UNKNOWN},
 	{CN_STATUS_ERROR_PAUSED, "core.pauses", 0,
-		"times this node was not scheduled for a token timeout"},
+		"times this node was not scheduled for a token timeout", CN_STATUS_SENDER_UNKNOWN},
 	{CN_STATUS_ERROR_BROKEN, "memb.operational_token_lost", 0,
-		"rings ended because the token was lost, or a member failed"},
+		"rings ended because the token was lost, or a member failed",
+		CN_STATUS_SENDER_UNKNOWN},
 	CLIENTS(cut_slow, "clients were disconnected: they read too slowly"),
 	CLIENTS(cut_backlog, "clients were disconnected: their backlog reached ipc.client_backlog"),
 	CLIENTS(cut_memory, "clients were disconnected: out of memory for their backlog"),
 	CLIENTS(cut_protocol, "clients were disconnected: they violated the IPC protocol"),
 	CLIENTS(slowed, "times clients close to ipc.client_backlog throttled the ring"),
 #undef PACKETS
+#undef REFUSED
 #undef CLIENTS
 };
 #define N_ROWS CN_ARRAY_LEN(rows)
@@ -106,6 +119,7 @@ void cn_recent_collect(const struct cn_recent *r, struct cn_status *s)
 			s->recent[s->n_recent++] =
 				(struct cn_status_recent){.count = r->now[i] - r->before[i],
 					.kind = rows[i].kind,
+					.sender = rows[i].sender,
 					.counter = cn_status_add_str(s, rows[i].name),
 					.description = cn_status_add_str(s, rows[i].text)};
 		}

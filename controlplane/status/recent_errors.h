@@ -13,7 +13,7 @@
 #include "rings/base/time.h"
 
 /** Most values that are watched. */
-#define CN_RECENT_CAP 32u
+#define CN_RECENT_CAP 40u
 /** Values are compared with those from one to two of these ago. */
 #define CN_RECENT_WINDOW CN_SEC(60)
 

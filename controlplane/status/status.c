@@ -4,6 +4,7 @@
  */
 #include "controlplane/status/status.h"
 
+#include "controlplane/engines/quorum_device.h"
 #include "controlplane/membership/membership.h"
 #include "rings/base/time.h"
 
@@ -72,6 +73,8 @@ static const char *check_scalars(const struct cn_status *s)
 		AT_MOST(n_slow_readers, CN_STATUS_SLOW_READERS_CAP),
 		AT_MOST(failed.n, CN_NODES_MAX),
 		AT_MOST(n_peers, CN_NODES_MAX),
+		AT_MOST(device, CN_DEVICE_N - 1),
+		AT_MOST(lacking_device.n, CN_NODES_MAX),
 	};
 #undef AT_MOST
 
@@ -152,6 +155,13 @@ const struct cn_status_knet_link *cn_status_knet_link(
 	const struct cn_status_knet_link *l = &s->knet[n - s->node][link];
 
 	return l->enabled != 0 ? l : NULL;
+}
+
+bool cn_status_has_wrong_key(const struct cn_status *s, uint32_t id)
+{
+	const struct cn_status_node *n = cn_status_find_node(s, id);
+
+	return n != NULL && s->knet[n - s->node][0].key == CN_STATUS_KEY_WRONG;
 }
 
 uint64_t cn_status_seconds_since(const struct cn_status *s, uint64_t at_ns)

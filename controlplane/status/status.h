@@ -10,6 +10,7 @@
 #ifndef CN_STATUS_H
 #define CN_STATUS_H
 
+#include "controlplane/status/status_enums.h"
 #include "controlplane/status/status_history.h"
 #include "controlplane/status/status_links.h"
 #include "controlplane/status/status_matrix.h"
@@ -41,33 +42,6 @@ struct cn_status_str {
 struct cn_status_ids {
 	uint32_t n;
 	uint32_t id[CN_NODES_MAX]; /**< [n] */
-};
-
-enum cn_status_quorum {
-	CN_STATUS_QUORUM_NO,
-	CN_STATUS_QUORUM_YES,
-	CN_STATUS_QUORUM_UNCOUNTED, /**< no quorum provider is configured: always quorate */
-	CN_STATUS_QUORUM_N
-};
-
-/** What limits the window. */
-enum cn_status_bound {
-	CN_STATUS_BOUND_PENDING,  /**< the members have not agreed on a window yet */
-	CN_STATUS_BOUND_CONFIG,   /**< totem.window_size */
-	CN_STATUS_BOUND_COROSYNC, /**< Corosync's default, as a member has announced nothing */
-	CN_STATUS_BOUND_OFFER,    /**< the largest window that this node offers */
-	CN_STATUS_BOUND_BUFFER,   /**< the smallest receive buffer of a member */
-	CN_STATUS_BOUND_N
-};
-
-/** What an error counter indicates. */
-enum cn_status_error {
-	CN_STATUS_ERROR_DROPPED,
-	CN_STATUS_ERROR_LATE,
-	CN_STATUS_ERROR_PAUSED,
-	CN_STATUS_ERROR_BROKEN,
-	CN_STATUS_ERROR_CLIENTS,
-	CN_STATUS_ERROR_N
 };
 
 /** A node of the node list. */
@@ -104,7 +78,7 @@ struct cn_status_recent {
 	uint32_t kind;                    /**< enum cn_status_error */
 	struct cn_status_str counter;     /**< its name in `coronet stats` */
 	struct cn_status_str description; /**< for people; it follows the count in a sentence */
-	uint32_t unused;
+	uint32_t sender;                  /**< enum cn_status_sender */
 };
 
 /** A file that the daemon cannot write. */
@@ -198,6 +172,15 @@ struct cn_status {
 	struct cn_status_history history;
 
 	struct cn_status_knet_link knet[CN_NODES_MAX][CN_STATUS_LINKS]; /**< indexed as `node` */
+
+	struct cn_status_str cluster_name;
+	uint32_t device;         /**< enum cn_device_state */
+	uint32_t quorum_at_risk; /**< votes are missing, and one more failure can cost quorum */
+	struct cn_status_ids lacking_device; /**< other members without the device's vote */
+
+	uint32_t stalled_percent; /**< of the local poll thread's time, in the last seconds */
+	struct cn_status_quality quality[CN_NODES_MAX]; /**< indexed as `peer` */
+	struct cn_status_knet_loss knet_loss[CN_NODES_MAX][CN_STATUS_LINKS]; /**< as `knet` */
 };
 
 /** Where the fields behind the strings begin. */
@@ -239,6 +222,9 @@ const struct cn_status_node *cn_status_find_node(const struct cn_status *s, uint
  */
 const struct cn_status_knet_link *cn_status_knet_link(
 	const struct cn_status *s, const struct cn_status_node *n, uint32_t link);
+
+/** @return whether no key opens the packets of a node. @role any */
+bool cn_status_has_wrong_key(const struct cn_status *s, uint32_t id);
 
 /** @return whole seconds from a time in s until s was written. @role any */
 uint64_t cn_status_seconds_since(const struct cn_status *s, uint64_t at_ns);

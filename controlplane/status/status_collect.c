@@ -5,7 +5,9 @@
  */
 #include "controlplane/status/status_collect.h"
 
+#include "controlplane/status/votes_collect.h"
 #include "controlplane/storage/file_health.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -49,6 +51,7 @@ static void collect_ring(const struct cn_status_source *src, struct cn_status *s
 	s->failed = src->failed;
 	s->history = src->past;
 	s->safe_delivery = (src->limits.features & CN_FEATURE_SAFE) != 0;
+	s->stalled_percent = (uint32_t)counter(src, "core.stalled_percent", 0);
 	s->late_behind = (uint32_t)counter(src, "srp.late_behind", 0);
 	/* Between two rings srp.aru_node still names a member of the old one. */
 	if (counter(src, "ring.window_size", 0) != 0) {
@@ -71,9 +74,7 @@ static void collect_quorum(const struct cn_status_source *src, struct cn_status 
 	/* The view is empty until the provider has decided for the first time. */
 	s->quorum =
 		q->quorate && q->view.n_members != 0 ? CN_STATUS_QUORUM_YES : CN_STATUS_QUORUM_NO;
-	s->votes = cn_map_u32(src->keys, "runtime.coronet.votes.total", 0);
-	s->expected_votes = cn_map_u32(src->keys, "runtime.coronet.votes.expected", 0);
-	s->quorum_votes = cn_map_u32(src->keys, "runtime.coronet.votes.quorum", 0);
+	cn_votes_collect(src->keys, src->conf, s);
 }
 
 static enum cn_status_bound window_bound(const struct cn_status_source *src)
@@ -244,6 +245,9 @@ static void collect_knet_links(const struct cn_status_source *src, struct cn_sta
 			.mtu = (uint16_t)CN_MIN(row->ip_mtu, UINT16_MAX),
 			.rtt_us = row->rtt_us,
 			.down_count = row->down_count};
+		s->knet_loss[n - s->node][row->link] =
+			(struct cn_status_knet_loss){.percent = row->loss_percent,
+				.is_lossy = row->lossy && row->loss_percent != 0};
 		if (!row->up) {
 			s->node[n - s->node].link[row->link].state = CN_STATUS_LINK_DOWN;
 		}
@@ -273,6 +277,9 @@ void cn_status_collect(const struct cn_status_source *src, cn_ns now, struct cn_
 	ret->node_id = src->me;
 	ret->daemon_version = cn_status_add_str(ret, src->version);
 	ret->memory = cn_status_add_str(ret, src->memory);
+	if (src->conf->totem.cluster_name != NULL) {
+		ret->cluster_name = cn_status_add_str(ret, src->conf->totem.cluster_name);
+	}
 	collect_ring(src, ret);
 	collect_quorum(src, ret);
 	collect_window(src, ret);

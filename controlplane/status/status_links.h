@@ -39,4 +39,10 @@ struct cn_status_knet_link {
 	uint32_t down_count;  /**< how often it was up and went down */
 };
 
+/** The loss of pings on such a link, in both directions together. */
+struct cn_status_knet_loss {
+	uint8_t percent;
+	uint8_t is_lossy; /**< pings are lost again and again, not in one outage */
+};
+
 #endif

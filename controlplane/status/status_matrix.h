@@ -50,15 +50,29 @@ enum cn_status_fault {
 	CN_STATUS_FAULT_UNHEARD,
 	CN_STATUS_FAULT_MULTICAST, /**< only unicast arrives */
 	CN_STATUS_FAULT_MTU,       /**< only shorter packets arrive */
+	CN_STATUS_FAULT_LOSS,      /**< many heartbeats are missed */
+	CN_STATUS_FAULT_SLOW,      /**< the round trip is capped, unlike that of other paths */
 	CN_STATUS_FAULT_N
 };
+
+/** The round trip of a path that takes so long or longer [us]. */
+#define CN_STATUS_RTT_CAPPED UINT16_MAX
 
 /** One direction between two nodes. */
 struct cn_status_path {
 	uint8_t flags;   /**< enum cn_status_path_flag; 0 unless the receiver is heard */
 	uint8_t fault;   /**< enum cn_status_fault */
-	uint16_t rtt_us; /**< as the receiver measures it; 0: not measured; saturates */
+	uint16_t rtt_us; /**< as the receiver measures it; 0: not measured */
 	uint16_t mtu;    /**< with the IP header, if less than the sender's [bytes]; else 0 */
+};
+
+/** How well a peer works. */
+struct cn_status_quality {
+	uint32_t rtt_us;           /**< from the local node, without a cap; 0: not measured */
+	uint8_t stalled_percent;   /**< as its heartbeats say; 0 for the local node */
+	uint8_t loss_to_percent;   /**< mean of the paths to it with CN_STATUS_FAULT_LOSS */
+	uint8_t loss_from_percent; /**< the same of the paths from it */
+	uint8_t unused;
 };
 
 #endif

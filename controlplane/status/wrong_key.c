@@ -5,6 +5,7 @@
 #include "controlplane/status/wrong_key.h"
 
 #include "controlplane/log/log.h"
+#include "controlplane/status/matrix_query.h"
 
 /* @param row [n] the links to one node */
 static bool is_wrong(
@@ -36,6 +37,17 @@ static void mark(struct cn_status *s, uint32_t node, enum cn_status_key key)
 	}
 }
 
+/** The node's daemon runs, so the notice that an earlier one has ended is outdated. */
+static void forget_end(struct cn_status *s, uint32_t node)
+{
+	uint32_t idx = cn_status_peer_index(s, node);
+
+	if (idx != s->n_peers && (s->peer[idx].state == CN_STATUS_PEER_STOPPED ||
+					 s->peer[idx].state == CN_STATUS_PEER_DIED)) {
+		s->peer[idx].state = CN_STATUS_PEER_SILENT;
+	}
+}
+
 static void log_node(struct cn_wrong_key_node *node, cn_ns now)
 {
 	if (cn_ratelimit_admit(&node->log_limit, now, CN_WRONG_KEY_INTERVAL, 1)) {
@@ -60,6 +72,7 @@ void cn_wrong_key_look(struct cn_wrong_key *w, const struct cn_links_report *rep
 		}
 		if (is_wrong(node, &report->row[first], end - first, now)) {
 			mark(s, node->id, CN_STATUS_KEY_WRONG);
+			forget_end(s, node->id);
 			log_node(node, now);
 		}
 		node++;

@@ -15,8 +15,8 @@ from checks import expect
 from test_slow_reader import Member
 
 # Hostile to HTML, JSON and Prometheus alike. The daemon shows the last two bytes as "?".
-GROUP = '<script>alert("\\")</script>\n\x7f'
-GROUP_SHOWN = '<script>alert("\\")</script>??'
+GROUP = 'Zürich台帳<script>alert("\\")</script>\n\x7f'
+GROUP_SHOWN = 'Zürich台帳<script>alert("\\")</script>??'
 # A reader counts as slow after little data, and is never disconnected.
 SLOW_READERS = "ipc {\n\tclient_patience: 600000\n\tclient_backlog: 16\n}\n"
 VOTEQUORUM = "quorum {\n\tprovider: corosync_votequorum\n}\n"

@@ -10,17 +10,12 @@ import subprocess
 import time
 
 import vsrun
+from findings import coronet, diagnose
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 # Lines of the status that a ring which is well has not, but a busy machine may bring about.
 SOMETIMES = {"recent", "missing", "unheard", "synchronisation"}
 SAMPLE = re.compile(r"# TYPE (coronet_\w+) (counter|gauge)\n(coronet_\w+) (\d+)\n")
-
-
-def coronet(run, *argv, node=1):
-    """Output of the command on a node; it must succeed."""
-    done = run.cluster.run(node, [os.path.join(run.build, "apps/coronet/coronet"), *argv])
-    return done.stdout
 
 
 def readme(run):
@@ -112,135 +107,6 @@ def forms(args):
         return f"{len(samples)} values; {rates} messages/s"
 
 
-def diagnose(run, node):
-    """What a node finds: (exit status, {kind: [sentence]})."""
-    done = run.cluster.run(node, [os.path.join(run.build, "apps/coronet/coronet"), "diagnose",
-                                  "--json"], check=False)
-    if done.returncode not in (0, 1):
-        raise vsrun.Failed(f"diagnose: {done.returncode}, {done.stderr}")
-    told = json.loads(done.stdout)
-    if told["healthy"] != (done.returncode == 0) or told["healthy"] != (not told["findings"]):
-        raise vsrun.Failed(f"diagnose: status {done.returncode}, {told}")
-    kinds = {}
-    for finding in told["findings"]:
-        kinds.setdefault(finding["kind"], []).append(finding["text"])
-    return done.returncode, kinds
-
-
-def faults(args):
-    """A ring that is well, a direction between two nodes that is blocked, a member that loses
-    much: each is named, and nothing else is. Without heartbeats, the link is inferred."""
-    with vsrun.Run(args.build, 3, {"failure_detection": "classic"}, seed=args.seed) as run:
-        run.up()
-        vsrun.wait_for(lambda: not {"missing", "forming"} & set(diagnose(run, 1)[1]), 60,
-                       "node 1 does not see that the ring is formed")
-        # The machine may be slow, which is told as well; then the ring may have to form anew.
-        slow = {"late", "paused", "broken", "slow"}
-        vsrun.wait_for(lambda: not set(diagnose(run, 1)[1]) - slow, 60,
-                       lambda: f"a ring that is well: {diagnose(run, 1)[1]}")
-        run.cluster.cut(1, 2)
-        for node in (2, 3):
-            vsrun.wait_for(lambda n=node: any(t.startswith("Node 2 does not hear node 1,")
-                                              for t in diagnose(run, n)[1].get("link", [])),
-                           60, f"node {node} does not find the link from 1 to 2")
-        vsrun.wait_for(lambda: "missing" in diagnose(run, 2)[1], 60, "nobody is missing")
-        text = diagnose(run, 2)[1]["link"][0]
-        for node in run.nodes:
-            wrong = [t for t in diagnose(run, node)[1].get("link", [])
-                     if not t.startswith("Node 2 does not hear node 1,")]
-            if wrong:
-                raise vsrun.Failed(f"node {node} blames a link that is well: {wrong}")
-        run.cluster.merge()
-        run.wait()
-        for node in run.nodes:
-            run.client(node, "--rate", 300)
-        run.cluster.loss(15, 3)
-        vsrun.wait_for(lambda: any(t.startswith("Node 3 is slow")
-                                   for n in run.nodes
-                                   for t in diagnose(run, n)[1].get("slow", [])),
-                       60, lambda: f"nobody finds node 3 slow: {coronet(run, 'stats', 'srp.')}")
-        run.cluster.heal()
-        return text
-
-
-def finds(run, node, kind, *patterns):
-    """Waits until the node's findings of this kind are exactly one for each pattern."""
-    def match():
-        texts = diagnose(run, node)[1].get(kind, [])
-        return len(texts) == len(patterns) and all(map(re.search, patterns, texts))
-
-    vsrun.wait_for(match, 30, lambda: f"node {node} does not find {patterns} as '{kind}', but "
-                                      f"{diagnose(run, node)[1]}")
-
-
-def paths(args):
-    """Every node names a path that is cut in one direction or in both, and no other path."""
-    with vsrun.Run(args.build, 3, quick=True, seed=args.seed) as run:
-        run.up()
-        run.cluster.cut(3, 1)
-        for node in run.nodes:
-            finds(run, node, "link", "^Node 1 does not hear node 3, .* from node 3 to node 1")
-        finds(run, 3, "excluded", "because node 1 does not hear node 3")
-        run.cluster.wait_log(2, "The path from node 3 to node 1 is broken")
-        if not re.search(r"^matrix: 1 +\. +[+\d]+ +X$", coronet(run, "status", node=2), re.M):
-            raise vsrun.Failed(f"status: {coronet(run, 'status', node=2)}")
-        run.cluster.merge()
-        run.cluster.cut(1, 2)
-        run.cluster.cut(2, 1)
-        finds(run, 3, "link", "^Node 1 and node 2 do not hear each other")
-        finds(run, 1, "link", "^Node 1 does not hear node 2,")
-        finds(run, 2, "link", "^Node 2 does not hear node 1,")
-        for node in run.nodes:
-            finds(run, node, "dropped")
-
-
-def files(args):
-    """A member with other keys, and a node that has missed an addition to the node list."""
-    with vsrun.Run(args.build, 4, {"config_version": 2}, quick=False, seed=args.seed) as run:
-        cluster = run.cluster
-        text = cluster.conf(cluster.nodes[3])
-        cluster.set_conf(3, text.replace("name: netns", "name: other\ntoken: 30000"))
-        run.up()
-        keys = r"from this node's in totem\.cluster_name; totem\.token\."
-        finds(run, 1, "config", f"of node 3 differs {keys}")
-        finds(run, 3, "config", f"of nodes 1, 2, 4 differs {keys}")
-        cluster.wait_log(2, "The configuration of node 3 differs")
-        cluster.stop(3)
-        cluster.set_conf(3, re.sub(r"\tnode {\n.*\n\t\tnodeid: 4\n[^}]*}\n", "", text)
-                         .replace("config_version: 2", "config_version: 1"))
-        cluster.start(3)
-        finds(run, 1, "config", r"node 3 .* the node list; config_version \(1 there, 2 here\)")
-        finds(run, 4, "config", "node 3 .* the node list")
-        finds(run, 3, "config", r"nodes 1, 2 .* node list; config_version \(2 there, 1 here\)")
-        finds(run, 3, "excluded", "its node list differs")
-        for node in run.nodes:
-            finds(run, node, "link")
-
-
-def endings(args):
-    """The log, the counters and the status tell a stopped daemon from a killed one."""
-    with vsrun.Run(args.build, 3, quick=False, seed=args.seed) as run:
-        run.up()
-        run.cluster.stop(3)
-        finds(run, 1, "missing", "Node 3 .* Its daemon was stopped")
-        run.cluster.wait_log(1, "Node 3 left the ring: its daemon was stopped")
-        if (re.search("processor failed|Failed to receive|token lost", run.cluster.log_text(1)) or
-                run.figures(1)["memb.operational_token_lost"] != 0):
-            raise vsrun.Failed(f"a clean leave is taken for a failure: {run.cluster.log_text(1)}")
-        run.cluster.kill(2)
-        finds(run, 1, "missing", "Node 2 .* crashed or was killed", "Node 3 .* was stopped")
-        finds(run, 1, "broken", " 1 rings ended")
-        for line in ("token lost", "A processor failed, forming new configuration",
-                     "Failed to receive the leave message. failed: 2\n", "Node 2 left .* killed"):
-            run.cluster.wait_log(1, line)
-        change = json.loads(coronet(run, "status", "--json"))["last_change"]
-        if change["failed"] != [2]:
-            raise vsrun.Failed(f"after a stop and a kill: {change}")
-        # The poll thread publishes its counters later than the control thread its status.
-        vsrun.wait_for(lambda: run.figures(1)["detector.ended"] == 2, 60,
-                       lambda: f"two daemons have ended: {run.figures(1)}")
-
-
 def quorum(args):
     """JSON, metrics and diagnose follow the votes of a cluster that loses one of its two nodes."""
     with vsrun.Run(args.build, 2, quick=True, seed=args.seed,
@@ -312,8 +178,7 @@ def gone(args):
 
 def main():
     args = vsrun.arguments(__doc__)
-    vsrun.parts(args, [("forms", forms), ("faults", faults), ("paths", paths), ("files", files),
-                       ("endings", endings), ("quorum", quorum),
+    vsrun.parts(args, [("forms", forms), ("quorum", quorum),
                        ("cleared pauses", cleared), ("daemon gone", gone)])
 
 

@@ -21,6 +21,10 @@ def screenshots(args, page, name):
     os.makedirs(os.path.dirname(path), exist_ok=True)
     page.screenshot(f"{path}-phone.png", width=390)
     expect(page.evaluate("document.documentElement.scrollWidth") <= 390, f"{name}: too wide")
+    clipped = page.evaluate("""[...document.querySelectorAll("#findings, #matrix th")]
+        .filter((e) => e.scrollHeight > e.clientHeight + 1 || e.scrollWidth > e.clientWidth + 1)
+        .map((e) => e.textContent)""")
+    expect(not clipped, f"{name}: clipped on a phone: {clipped}")
     page.screenshot(f"{path}-dark.png", scheme="dark")
     page.screenshot(f"{path}.png")
 
@@ -82,6 +86,27 @@ def names(args):
             check_events(page, server)
 
 
+def similar_names(args):
+    """Names that differ only at their end are whole; longer ones are still told apart."""
+    similar = ["prod-ledger-01", "prod-ledger-02", "prod-ledger-03",
+               "prod-ledger-frankfurt-rack7-04.example.org",
+               "prod-ledger-frankfurt-rack7-05.example.org"]
+    with served.cluster(args, 5) as run, Server(args.build, run.cluster.nodes[1].run_dir) as server:
+        for node, name in enumerate(similar, 1):
+            served.rename(run, node, name.encode())
+        run.up()
+        run.cluster.kill(4, 5)
+        with Page(server.url) as page:
+            page.wait_text("#findings", "next failure")
+            screenshots(args, page, "similar-names")
+            for labels in ("#ring g > text:last-child", "#matrix thead th", "#matrix tbody th"):
+                shown = page.texts(labels)
+                expect(shown[:3] == similar[:3] and "04" in shown[3] and "05" in shown[4], shown)
+            page.wait_text("header", "netns")
+            expect("netns" in page.evaluate("document.title"), "the title lacks the cluster's name")
+            check_events(page, server)
+
+
 def links(args):
     with served.cluster(args, transport=Knet(links=2)) as run:
         run.up()
@@ -111,5 +136,5 @@ def size(nodes):
 if __name__ == "__main__":
     os.umask(0o022)
     vsrun.parts(vsrun.arguments(__doc__),
-                [("faults", faults), ("names", names), ("links", links),
-                 size(1), size(12), size(32)])
+                [("faults", faults), ("names", names), ("similar", similar_names),
+                 ("links", links), size(1), size(12), size(32)])

@@ -12,6 +12,7 @@ import sys
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(os.path.dirname(HERE), "integration"))
 
+import findings  # noqa: E402
 import machines  # noqa: E402
 import netns  # noqa: E402
 import vsrun  # noqa: E402
@@ -40,8 +41,9 @@ QUORUM = f"""quorum {{
 class Voters(machines.Machines):
     """Two nodes with a quorum device, and the host of the arbiter, on which no engine runs."""
 
-    def __init__(self, kind):
+    def __init__(self, kind, build):
         super().__init__({i: kind for i in (*NODES, ARBITER)}, own=("/etc/corosync",))
+        self.build = build if isinstance(kind, netns.Coronet) else None
         self.devices = {}
         self.arbiter = None
         addrs = {i: self.cluster.nodes[i].addr for i in NODES}
@@ -88,6 +90,13 @@ class Voters(machines.Machines):
                 raise vsrun.Failed(f"{what}: the device of node {i} has ended with "
                                    f"{self.devices[i].returncode}\n{self.tail(i)}")
 
+    def reports(self, nodeid, log, **kinds):
+        """Waits for a coronetd's log line, and for its findings: {kind: their patterns}."""
+        if self.build is not None:
+            self.cluster.wait_log(nodeid, log)
+            for kind, patterns in kinds.items():
+                findings.finds(self, nodeid, kind, *patterns)
+
     def tail(self, nodeid):
         """Ends of the node's logs."""
         path = os.path.join(self.cluster.nodes[nodeid].dir, "corosync-qdevice.out")
@@ -129,22 +138,34 @@ def without_arbiter(v):
     """Its vote is missed where it is needed, and counts again when it is back."""
     v.stop_arbiter()
     v.expect("without the arbiter", {i: (2, True, NO_VOTE) for i in NODES})
+    for i in NODES:
+        v.reports(i, "device casts no vote, so the next failure can cost quorum",
+                  device=["arbiter is unreachable"], redundancy=["next failure .* 2 of 3 votes"])
     v.crash(2)
     v.expect("one node alone", {1: (1, False, NO_VOTE)})
     v.start_arbiter()
     v.expect("the arbiter is back", {1: (2, True, VOTE)})
     v.start(2)
     v.expect("all are back", WHOLE)
+    v.reports(1, "The quorum device votes again", device=[], redundancy=[])
 
 
-def whole(kind, count):
-    with Voters(kind) as v:
+def without_device(v):
+    """Both nodes report that the device's program has stopped on one."""
+    v.devices[2].terminate()
+    v.reports(2, "", device=["Start corosync-qdevice"], redundancy=["next failure"])
+    v.reports(1, "", device=["casts no vote on node 2,"], redundancy=[])
+
+
+def whole(args, kind, count):
+    with Voters(kind, args.build) as v:
         v.start_arbiter()
         v.start(*NODES)
         v.expect("at the start", WHOLE)
         crashes(v, count)
         cut(v)
         without_arbiter(v)
+        without_device(v)
         return f"{count} crashes, a cut ring, an arbiter that goes and comes"
 
 
@@ -160,9 +181,9 @@ def main():
     except netns.NetnsError as e:
         print(f"SKIP: {e}")
         return 77
-    named = [("coronetd", lambda _: whole(kind, 20 if args.full else 2))]
+    named = [("coronetd", lambda _: whole(args, kind, 20 if args.full else 2))]
     if args.full or args.only:
-        named.append(("corosync", lambda _: whole(netns.Corosync(), 2)))
+        named.append(("corosync", lambda _: whole(args, netns.Corosync(), 2)))
     vsrun.parts(args, named)
     return 0
 

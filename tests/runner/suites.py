@@ -21,7 +21,8 @@ PLAIN_ONLY = ("test_install.py", "test_service.py", "test_dpdk_silence.py", "tes
 LONG_UNDER_ASAN = ("integration/test_hostile_net.py",)
 # The planes hand the ring over under faults, report statistics, reload and store keys.
 TSAN_SCRIPTS = ("integration/test_ring.py", "integration/test_coronet.py", "interop/test_cfg.py",
-                "integration/test_shared_keys.py", "integration/test_embedded.py")
+                "integration/test_shared_keys.py", "integration/test_embedded.py",
+                "integration/test_diagnose.py")
 # Unit tests with a case that needs more of Linux than the emulator passes on.
 NOT_UNDER_QEMU = {
     "engine_assert": "reports an abort on standard error, which the test has blocked",
@@ -201,6 +202,7 @@ SUITES = {suite.name: suite for suite in (
           packages_full=CLUSTER),
     Suite("hostile", "slow", "real daemons against hostile clients and packets", CLUSTER),
     Suite("replicas", "slow", "the order book and the block store through faults", CLUSTER),
+    Suite("diagnosis", "slow", "findings and the manual's procedures, over udpu and knet", CLUSTER),
     Suite("dpdk", "slow", "real daemons on DPDK's virtual devices", CLUSTER),
     Suite("system", "slow", "installation, the systemd unit, hugepages", (*CLUSTER, "system")),
     Suite("monitoring", "slow", "Prometheus scrapes `coronet serve`; linters on its page",

@@ -6,8 +6,10 @@
  */
 #include "apps/coronet/diagnose/diagnose.h"
 
+#include "apps/coronet/diagnose/diagnose_links.h"
 #include "apps/coronet/diagnose/diagnose_paths.h"
 #include "apps/coronet/diagnose/diagnose_peers.h"
+#include "apps/coronet/diagnose/diagnose_votes.h"
 #include "controlplane/membership/membership.h"
 #include "controlplane/status/matrix_query.h"
 
@@ -20,14 +22,6 @@
 /** A backlog of clients that a short burst does not explain [bytes]. */
 #define BACKLOG_BYTES (1024u * 1024u)
 
-static void check_interface(const struct cn_status *s, struct cn_findings *f)
-{
-	if (!s->interface_up) {
-		cn_findings_add(f, "interface",
-			"The network interface of this node is down. Check its link and address.");
-	}
-}
-
 static void check_state(const struct cn_status *s, struct cn_findings *f)
 {
 	if (s->state != CN_STATE_OPERATIONAL) {
@@ -37,67 +31,14 @@ static void check_state(const struct cn_status *s, struct cn_findings *f)
 	}
 }
 
-static void check_quorum(const struct cn_status *s, struct cn_findings *f)
-{
-	if (s->quorum == CN_STATUS_QUORUM_NO) {
-		cn_findings_add(f, "quorum",
-			"This partition has no quorum. Start or reconnect the missing nodes.");
-	}
-}
-
-/** If all links are down, check_interface() has said so. */
-static void check_local_links(const struct cn_status *s, struct cn_findings *f)
-{
-	const struct cn_status_node *me = cn_status_find_node(s, s->node_id);
-
-	for (uint32_t i = 0; me != NULL && s->interface_up && i < CN_STATUS_LINKS; i++) {
-		const struct cn_status_link *l = &me->link[i];
-
-		if (l->state != CN_STATUS_LINK_NONE && l->state != CN_STATUS_LINK_UP) {
-			cn_findings_add(f, "link", "Link %u of this node at %s is %s.", i,
-				cn_status_str(s, l->address), cn_status_text_link(s, me, i));
-		}
-	}
-}
-
-/** Links to nodes outside the ring are left to check_missing(). */
-static void check_knet_links(const struct cn_status *s, struct cn_findings *f)
-{
-	for (uint32_t link = 0; link < CN_STATUS_LINKS; link++) {
-		struct cn_status_ids unreached = {0};
-		uint32_t port = 0;
-
-		for (const struct cn_status_node *n = s->node; n < s->node + s->n_nodes; n++) {
-			const struct cn_status_knet_link *l = cn_status_knet_link(s, n, link);
-
-			if (n->is_member && l != NULL && !l->connected) {
-				unreached.id[unreached.n++] = n->id;
-				port = l->port;
-			}
-		}
-		if (unreached.n != 0) {
-			cn_findings_add(f, "link",
-				"Link %u to %s is down: pings get no answer. Check its interfaces, "
-				"cables and switches, and that firewalls pass UDP port %u.",
-				link, cn_status_text_nodes(&unreached).text, port);
-		}
-	}
-}
-
-static bool has_key(
-	const struct cn_status *s, const struct cn_status_node *n, enum cn_status_key key)
-{
-	return s->knet[n - s->node][0].key == key;
-}
-
 static void check_keys(const struct cn_status *s, struct cn_findings *f)
 {
 	struct cn_status_ids wrong = {0};
 
 	for (const struct cn_status_node *n = s->node; n < s->node + s->n_nodes; n++) {
-		if (has_key(s, n, CN_STATUS_KEY_WRONG)) {
+		if (cn_status_has_wrong_key(s, n->id)) {
 			wrong.id[wrong.n++] = n->id;
-		} else if (has_key(s, n, CN_STATUS_KEY_LAGGING)) {
+		} else if (s->knet[n - s->node][0].key == CN_STATUS_KEY_LAGGING) {
 			cn_findings_add(f, "key",
 				"A key change waits for node %u, so the old settings are still in "
 				"use. Give all nodes the same key, crypto_cipher and crypto_hash, "
@@ -124,9 +65,7 @@ static void check_missing(const struct cn_status *s, struct cn_findings *f)
 			cn_findings_add(f, "missing",
 				"Node %u %s is configured but not in the ring.%s", n->id,
 				cn_status_str(s, n->name),
-				has_key(s, n, CN_STATUS_KEY_WRONG)
-					? ""
-					: cn_diagnose_peers_absence(s, n->id).text);
+				cn_diagnose_peers_absence(s, n->id).text);
 		}
 	}
 }
@@ -157,6 +96,36 @@ static void check_one_way(const struct cn_status *s, struct cn_findings *f)
 	}
 }
 
+static void check_stalls(const struct cn_status *s, struct cn_findings *f)
+{
+	for (const struct cn_status_node *n = s->node; n < s->node + s->n_nodes; n++) {
+		uint32_t percent = cn_status_stalled_percent(s, n->id);
+
+		if (percent != 0) {
+			cn_findings_add(f, "stalled",
+				"Node %u %s: its daemon has not run for %u %% of the last seconds. "
+				"Check "
+				"its host for load, CPU limits, swapping and a busy hypervisor.",
+				n->id, n->is_member ? "holds up the ring" : "stalls", percent);
+		}
+	}
+}
+
+/** The token shows only where a delay is noticed. A measured cause overrules such a suspicion. */
+static bool knows_cause_of_delay(const struct cn_status *s)
+{
+	bool known = cn_diagnose_links_any_lossy(s);
+
+	for (const struct cn_status_node *n = s->node; n < s->node + s->n_nodes; n++) {
+		known |= cn_status_stalled_percent(s, n->id) != 0;
+	}
+	for (uint32_t i = 0; i < s->n_peers * s->n_peers; i++) {
+		known |= s->path[i].fault == CN_STATUS_FAULT_LOSS ||
+			 s->path[i].fault == CN_STATUS_FAULT_SLOW;
+	}
+	return known;
+}
+
 static void check_sync(const struct cn_status *s, struct cn_findings *f)
 {
 	if (s->sync_waits_for.n != 0) {
@@ -177,14 +146,19 @@ static void check_recent(const struct cn_status *s, struct cn_findings *f)
 	};
 
 	for (const struct cn_status_recent *r = s->recent; r < s->recent + s->n_recent; r++) {
+		if (r->sender == CN_STATUS_SENDER_OTHER_KEY && cn_diagnose_peers_any_wrong_key(s)) {
+			continue; /* check_keys() has named the nodes */
+		}
 		cn_findings_add(f, cn_status_error_name(r->kind),
 			"%s: within the last two minutes %" PRIu64 " %s.", subjects[r->kind],
 			r->count, cn_status_str(s, r->description));
-		if (r->kind == CN_STATUS_ERROR_LATE && s->late_behind != 0) {
+		if (r->kind == CN_STATUS_ERROR_LATE && s->late_behind != 0 &&
+			!knows_cause_of_delay(s)) {
 			cn_findings_add(f, "late",
-				"Node %u was the last to send before the latest late token: it, or "
-				"a node after it in the ring, stalled. Check the load on those "
-				"hosts.",
+				"Node %u was the last to send before the latest late token, which "
+				"was "
+				"lost or held up there or further on in the ring. Check the "
+				"network and the load.",
 				s->late_behind);
 		}
 	}
@@ -192,7 +166,7 @@ static void check_recent(const struct cn_status *s, struct cn_findings *f)
 
 static void check_slow_node(const struct cn_status *s, struct cn_findings *f)
 {
-	if (s->slow_node != 0) {
+	if (s->slow_node != 0 && !knows_cause_of_delay(s)) {
 		cn_findings_add(f, "slow",
 			"Node %u is slow, or loses packets: it lacks messages in more than a "
 			"quarter of the token rotations, which delays the others. Check its load "
@@ -239,11 +213,9 @@ static void check_write_errors(const struct cn_status *s, struct cn_findings *f)
 
 /** In the order of their findings. */
 static void (*const rules[])(const struct cn_status *s, struct cn_findings *f) = {
-	check_interface,
 	check_state,
-	check_quorum,
-	check_local_links,
-	check_knet_links,
+	cn_diagnose_votes,
+	cn_diagnose_links,
 	check_keys,
 	check_missing,
 	cn_diagnose_peers_excluded,
@@ -251,6 +223,7 @@ static void (*const rules[])(const struct cn_status *s, struct cn_findings *f) =
 	cn_diagnose_paths,
 	check_one_way,
 	cn_diagnose_peers_unsteady,
+	check_stalls,
 	check_sync,
 	check_recent,
 	check_slow_node,

@@ -5,6 +5,7 @@
  */
 #include "apps/coronet/diagnose/diagnose_paths.h"
 
+#include "apps/coronet/diagnose/diagnose_links.h"
 #include "controlplane/status/matrix_query.h"
 
 /** The paths with one kind of fault that have not been reported yet. */
@@ -109,10 +110,10 @@ static void report_unheard(const struct cn_status *s, const struct bundle *b, st
 		cn_phrase_append(&p, "Node %u and %s do not hear each other", id, others.text);
 	} else if (is_total(s, b)) {
 		cn_findings_add(f, "link",
-			b->to ? "Node %u hears no other node, although they are running: its "
-				"firewall is probably closed. Let %s in."
-			      : "No other node hears node %u, although it is running: a firewall "
-				"probably drops what it sends. Let %s out, and in on the others.",
+			b->to ? "Node %u hears no other node, although they are running: check "
+				"that its firewall and its switch port let %s in."
+			      : "No other node hears node %u, although it is running: check that "
+				"the firewalls let %s out there, and in on the others.",
 			id, traffic);
 		return;
 	} else if (b->to) {
@@ -141,6 +142,38 @@ static void report_mtu(const char *where, uint32_t mtu, struct cn_findings *f)
 		where, mtu);
 }
 
+static void report_loss(const struct cn_status *s, const struct bundle *b, struct cn_findings *f)
+{
+	const struct cn_status_quality *q = &s->quality[b->idx];
+	uint32_t percent =
+		((b->to ? q->loss_to_percent : 0u) + (b->from ? q->loss_from_percent : 0u)) /
+		(b->to && b->from ? 2 : 1);
+	uint32_t link = cn_diagnose_links_only(s);
+	struct cn_phrase p = {0};
+
+	if (link != CN_STATUS_LINKS) {
+		cn_phrase_append(&p, "Link %u loses", link);
+	} else {
+		cn_phrase_append(&p, "The network loses");
+	}
+	cn_phrase_append(&p,
+		" packets %s: about %u %%. Check the interface, cable and switch port at ",
+		route_of(s, b).text, percent);
+	if (b->others.n > 1) {
+		cn_findings_add(f, "loss", "%snode %u.", p.text, s->peer[b->idx].id);
+	} else {
+		cn_findings_add(f, "loss", "%sboth nodes.", p.text);
+	}
+}
+
+static void report_slow(const char *where, struct cn_findings *f)
+{
+	cn_findings_add(f, "delay",
+		"The round trip %s is above 65 ms, unlike that of other paths, and the whole ring "
+		"waits for it: check that route for congestion.",
+		where);
+}
+
 /** Reports a fault that every working path of three or more nodes has. @return true if it did */
 static bool report_everywhere(const struct pending *p, struct cn_findings *f)
 {
@@ -156,7 +189,7 @@ static bool report_everywhere(const struct pending *p, struct cn_findings *f)
 			return false;
 		}
 	}
-	if (n <= 2 || p->fault == CN_STATUS_FAULT_UNHEARD) {
+	if (n <= 2 || (p->fault != CN_STATUS_FAULT_MTU && p->fault != CN_STATUS_FAULT_MULTICAST)) {
 		return false;
 	}
 	if (p->fault == CN_STATUS_FAULT_MTU) {
@@ -170,6 +203,13 @@ static bool report_everywhere(const struct pending *p, struct cn_findings *f)
 static void report_fault(
 	const struct cn_status *s, enum cn_status_fault fault, struct cn_findings *f)
 {
+	static const char *const kinds[CN_STATUS_FAULT_N] = {
+		[CN_STATUS_FAULT_UNHEARD] = "link",
+		[CN_STATUS_FAULT_MULTICAST] = "link",
+		[CN_STATUS_FAULT_MTU] = "mtu",
+		[CN_STATUS_FAULT_LOSS] = "loss",
+		[CN_STATUS_FAULT_SLOW] = "delay",
+	};
 	struct pending p = {.s = s, .fault = fault};
 	uint32_t n_left = 0;
 
@@ -186,6 +226,10 @@ static void report_fault(
 			report_unheard(s, &b, f);
 		} else if (fault == CN_STATUS_FAULT_MULTICAST) {
 			report_multicast(route_of(s, &b).text, f);
+		} else if (fault == CN_STATUS_FAULT_LOSS) {
+			report_loss(s, &b, f);
+		} else if (fault == CN_STATUS_FAULT_SLOW) {
+			report_slow(route_of(s, &b).text, f);
 		} else {
 			report_mtu(route_of(s, &b).text, b.mtu, f);
 		}
@@ -194,7 +238,7 @@ static void report_fault(
 		n_left += is_pending(&p, i / s->n_peers, i % s->n_peers);
 	}
 	if (n_left != 0) {
-		cn_findings_add(f, fault == CN_STATUS_FAULT_MTU ? "mtu" : "link",
+		cn_findings_add(f, kinds[fault],
 			"%u more paths have the same fault: coronet status shows them.", n_left);
 	}
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The rule of `coronet diagnose` for paths that are broken, pass no multicast, or have a small MTU.
+ * The rule of `coronet diagnose` for paths that are broken, pass no multicast, have a small MTU,
+ * lose packets or are slow.
  */
 #ifndef CN_DIAGNOSE_PATHS_H
 #define CN_DIAGNOSE_PATHS_H

@@ -8,6 +8,27 @@
 
 #include <inttypes.h>
 
+bool cn_diagnose_peers_any_wrong_key(const struct cn_status *s)
+{
+	bool any = false;
+
+	for (const struct cn_status_node *n = s->node; n < s->node + s->n_nodes; n++) {
+		any |= cn_status_has_wrong_key(s, n->id);
+	}
+	return any;
+}
+
+/** Do packets arrive that this node refuses? Then no firewall keeps their senders out. */
+static bool refuses_packets(const struct cn_status *s)
+{
+	bool any = false;
+
+	for (const struct cn_status_recent *r = s->recent; r < s->recent + s->n_recent; r++) {
+		any |= r->sender != CN_STATUS_SENDER_UNKNOWN;
+	}
+	return any;
+}
+
 /** @return the first node that says this of the sender; s->n_peers: none does */
 static uint32_t who_says(const struct cn_status *s, uint32_t sender, uint8_t flag)
 {
@@ -75,7 +96,10 @@ static void append_ended(const struct cn_status *s, const struct cn_status_peer 
 			" here: copy the file to it, and start it.",
 			age_s, peer->config_version, local->config_version);
 	} else {
-		cn_phrase_append(p, " Its daemon was stopped %" PRIu64 " s ago: start it.", age_s);
+		cn_phrase_append(p,
+			" Its daemon was stopped %" PRIu64
+			" s ago, and nothing was heard from it since: start it, or read its log.",
+			age_s);
 	}
 }
 
@@ -89,6 +113,9 @@ struct cn_phrase cn_diagnose_peers_absence(const struct cn_status *s, uint32_t i
 	if (idx == s->n_peers || me == s->n_peers || idx == me ||
 		peer->state == CN_STATUS_PEER_CLASSIC) {
 		return p;
+	}
+	if (!s->interface_up || cn_status_has_wrong_key(s, id)) {
+		return p; /* another finding has the cause */
 	}
 	if (peer->outranks) {
 		cn_phrase_append(&p, " It is running, in a ring without this node.");
@@ -105,16 +132,20 @@ struct cn_phrase cn_diagnose_peers_absence(const struct cn_status *s, uint32_t i
 			" s: its host is down, frozen or unreachable. Check the host and its "
 			"network.",
 			cn_status_seconds_since(s, peer->lost_ns));
+	} else if (refuses_packets(s) && !cn_diagnose_peers_any_wrong_key(s)) {
+		cn_phrase_append(&p,
+			" No heartbeat was accepted from it: start its daemon, or compare "
+			"its transport, key and addresses with this node's.");
 	} else {
 		cn_phrase_append(&p,
-			" No heartbeat was received from it: start its daemon, or check that the "
-			"firewalls pass %s.",
+			" No heartbeat was received from it: start its daemon, or check that its "
+			"node list has this node and that the network passes %s.",
 			cn_status_str(s, s->traffic));
 	}
 	return p;
 }
 
-/** Are there several other nodes, none of which is known to run or to have ended? */
+/** Are there several other nodes, from none of which any packet or notice of an end has come? */
 static bool is_isolated(const struct cn_status *s)
 {
 	uint32_t n_unheard = 0;
@@ -123,7 +154,9 @@ static bool is_isolated(const struct cn_status *s)
 		n_unheard +=
 			p->state == CN_STATUS_PEER_UNKNOWN || p->state == CN_STATUS_PEER_SILENT;
 	}
-	return s->interface_up && s->members.n == 1 && n_unheard > 1 && n_unheard == s->n_peers - 1;
+	return s->interface_up && s->members.n == 1 && n_unheard > 1 &&
+	       n_unheard == s->n_peers - 1 && !cn_diagnose_peers_any_wrong_key(s) &&
+	       !refuses_packets(s);
 }
 
 void cn_diagnose_peers_excluded(const struct cn_status *s, struct cn_findings *f)
@@ -132,8 +165,9 @@ void cn_diagnose_peers_excluded(const struct cn_status *s, struct cn_findings *f
 
 	if (is_isolated(s)) {
 		cn_findings_add(f, "excluded",
-			"This node hears no other node. If they are running, its firewall is "
-			"closed or its network is down: let %s in.",
+			"This node hears no other node. If they are running, reload them in case "
+			"this node is new to them, and check that the network and the firewalls "
+			"pass %s.",
 			cn_status_str(s, s->traffic));
 	}
 	for (uint32_t i = 0; i < s->n_peers && me != s->n_peers; i++) {

@@ -8,6 +8,9 @@
 
 #include "apps/coronet/diagnose/findings.h"
 
+/** @return whether the packets of some node cannot be authenticated. @role any */
+bool cn_diagnose_peers_any_wrong_key(const struct cn_status *s);
+
 /** @return why a node is not in the ring, as sentences after a blank; or nothing. @role any */
 struct cn_phrase cn_diagnose_peers_absence(const struct cn_status *s, uint32_t id);
 

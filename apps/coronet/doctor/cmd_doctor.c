@@ -4,6 +4,7 @@
  */
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/doctor/doctor.h"
+#include "apps/coronet/doctor/doctor_links.h"
 #include "controlplane/config/apply/conf_apply.h"
 #include "controlplane/preflight/preflight.h"
 
@@ -133,6 +134,8 @@ static int run(const char *path, uint32_t nodeid)
 	}
 	if (err == 0) {
 		bool addresses_ok = report_addresses(&d);
+
+		addresses_ok &= cn_doctor_links(&c, stdout) == 0;
 		status = examine(&c) == CN_CMD_OK && addresses_ok ? CN_CMD_OK : CN_CMD_FAILED;
 	} else {
 		say_why(&d, err);

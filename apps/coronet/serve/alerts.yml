@@ -25,11 +25,11 @@ groups:
           summary: "{{ $labels.instance }} has no quorum. Run coronet diagnose there."
 
       - alert: CoronetQuorumAtRisk
-        expr: coronet_votes == coronet_quorum_votes and coronet_votes < coronet_expected_votes
+        expr: coronet_quorum_at_risk == 1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} loses quorum with the next vote. Restore missing nodes."
+          summary: "{{ $labels.instance }} can lose quorum with the next failure. Restore the votes."
 
       - alert: CoronetNodeMissing
         expr: coronet_peer_member == 0
@@ -72,6 +72,13 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A reader slows the group {{ $labels.group }}. coronet diagnose names it."
+
+      - alert: CoronetRingHeldUp
+        expr: coronet_findings{kind=~"stalled|loss|delay"} > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "A node or a link slows the ring of {{ $labels.instance }}. Run coronet diagnose."
 
       - alert: CoronetDiskFailing
         expr: coronet_findings{kind="disk"} > 0

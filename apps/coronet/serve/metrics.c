@@ -28,6 +28,10 @@ static void print_identity(const struct cn_status *s, FILE *out)
 			{"node_name", cn_status_text_name(s, s->node_id)},
 			{"version", cn_status_str(s, s->daemon_version)}, {0}},
 		1);
+	cn_exposition_family(out, "cluster_info", "The name of the cluster; always 1.");
+	cn_exposition_sample(out, "cluster_info",
+		(const struct cn_label[]){{"cluster_name", cn_status_str(s, s->cluster_name)}, {0}},
+		1);
 }
 
 static void print_membership(const struct cn_status *s, FILE *out)
@@ -52,6 +56,9 @@ static void print_quorum(const struct cn_status *s, FILE *out)
 	cn_exposition_single(
 		out, "expected_votes", "Votes of a complete cluster.", s->expected_votes);
 	cn_exposition_single(out, "quorum_votes", "Votes that quorum needs.", s->quorum_votes);
+	cn_exposition_single(out, "quorum_at_risk",
+		"1 if votes are missing, and one more failure can cost quorum.",
+		s->quorum_at_risk != 0);
 }
 
 static void print_latencies(const struct cn_reader *r, FILE *out)

@@ -15,8 +15,10 @@ struct subject {
 	const struct cn_status_node *node;
 	const struct cn_sender *sender;    /**< NULL: it is no member */
 	const struct cn_status_path *path; /**< to the local node; NULL: it sends no heartbeats */
+	uint32_t rtt_us;                   /**< of that path */
 	const struct cn_status_link *link; /**< NULL in a family per node */
 	const struct cn_status_knet_link *knet; /**< NULL also without knet */
+	const struct cn_status_knet_loss *loss; /**< of that link */
 };
 
 static double member(const struct subject *s)
@@ -36,7 +38,7 @@ static double path_fault(const struct subject *s)
 
 static double path_rtt(const struct subject *s)
 {
-	return heard(s) > 0 && s->path->rtt_us != 0 ? s->path->rtt_us / 1e6 : NONE;
+	return heard(s) > 0 && s->rtt_us != 0 ? s->rtt_us / 1e6 : NONE;
 }
 
 static double messages(const struct subject *s)
@@ -75,6 +77,11 @@ static double link_failures(const struct subject *s)
 	return s->knet == NULL ? NONE : s->knet->down_count;
 }
 
+static double link_loss(const struct subject *s)
+{
+	return s->knet == NULL ? NONE : s->loss->percent / 100.0;
+}
+
 static const struct family {
 	const char *name;
 	bool per_link;
@@ -84,8 +91,8 @@ static const struct family {
 	{"peer_member", false, member, "1 if the node is in this node's ring."},
 	{"peer_heard", false, heard, "1 if the node's heartbeats arrive here."},
 	{"peer_path_fault", false, path_fault,
-		"1 if the node runs, but its path to here is broken, passes no multicast or has a "
-		"small MTU."},
+		"1 if the node runs, but its path to here is broken, lossy or slow, passes no "
+		"multicast or has a small MTU."},
 	{"peer_rtt_seconds", false, path_rtt, "Round-trip time of heartbeats to the node."},
 	{"peer_messages_total", false, messages,
 		"Messages of the node that were delivered here since it joined."},
@@ -96,6 +103,7 @@ static const struct family {
 	{"link_rtt_seconds", true, link_rtt, "Mean round-trip time of knet's pings."},
 	{"link_mtu_bytes", true, link_mtu, "Path MTU of the link, with the IP header."},
 	{"link_failures_total", true, link_failures, "Times that the link went down."},
+	{"link_loss_ratio", true, link_loss, "Share of knet's last pings that were lost."},
 };
 
 static struct subject subject_of(const struct cn_reader *r, const struct cn_status_node *node)
@@ -108,7 +116,10 @@ static struct subject subject_of(const struct cn_reader *r, const struct cn_stat
 
 	if (me != s->n_peers && peer != s->n_peers && peer != me &&
 		s->peer[peer].state != CN_STATUS_PEER_CLASSIC) {
+		bool capped;
+
 		subject.path = cn_status_path(s, me, peer);
+		subject.rtt_us = cn_status_rtt_us(s, me, peer, &capped);
 	}
 	return subject;
 }
@@ -145,6 +156,7 @@ static void print_node(const struct cn_reader *r, const struct family *f,
 	}
 	for (uint32_t i = 0; i < CN_STATUS_LINKS; i++) {
 		subject.link = &node->link[i];
+		subject.loss = &r->status.knet_loss[node - r->status.node][i];
 		subject.knet = cn_status_knet_link(&r->status, node, i);
 		if (subject.link->state != CN_STATUS_LINK_NONE) {
 			print_sample(&r->status, f, &subject, out);

@@ -6,6 +6,8 @@
 
 #include "controlplane/status/matrix_query.h"
 
+#include <string.h>
+
 /** Columns of one character come in blocks of so many, each headed by the id of its first. */
 #define BLOCK 10u
 /** Characters of a round trip and its mark. */
@@ -28,7 +30,7 @@ static char mark_of(const struct cn_status *s, uint32_t receiver, uint32_t sende
 		return '.';
 	}
 	if ((p->flags & CN_STATUS_PATH_HEARD) != 0) {
-		return p->mtu != 0 ? '<' : '+';
+		return p->mtu != 0 ? '<' : p->fault == CN_STATUS_FAULT_LOSS ? '~' : '+';
 	}
 	if ((p->flags & CN_STATUS_PATH_UNICAST) != 0) {
 		return 'u';
@@ -36,16 +38,31 @@ static char mark_of(const struct cn_status *s, uint32_t receiver, uint32_t sende
 	return p->fault != CN_STATUS_FAULT_NONE ? 'X' : '-';
 }
 
+/** A round trip as text. */
+struct rtt_text {
+	char text[sizeof ">4294967295<"];
+};
+
+/** @param mark follows the number, unless it is '+' */
+static struct rtt_text rtt_text(
+	const struct cn_status *s, uint32_t receiver, uint32_t sender, char mark)
+{
+	struct rtt_text t;
+	bool capped;
+	uint32_t rtt_us = cn_status_rtt_us(s, receiver, sender, &capped);
+
+	(void)snprintf(
+		t.text, sizeof t.text, "%s%u%.*s", capped ? ">" : "", rtt_us, mark != '+', &mark);
+	return t;
+}
+
 static void print_wide_row(const struct cn_status *s, uint32_t receiver, int width, FILE *out)
 {
 	for (uint32_t i = 0; i < s->n_peers; i++) {
-		uint32_t rtt_us = cn_status_path(s, receiver, i)->rtt_us;
 		char mark = mark_of(s, receiver, i);
 
-		if (mark == '+' && rtt_us != 0) {
-			(void)fprintf(out, " %*u", width, rtt_us);
-		} else if (mark == '<' && rtt_us != 0) {
-			(void)fprintf(out, " %*u<", width - 1, rtt_us);
+		if (strchr("+<~", mark) != NULL && cn_status_path(s, receiver, i)->rtt_us != 0) {
+			(void)fprintf(out, " %*s", width, rtt_text(s, receiver, i, mark).text);
 		} else {
 			(void)fprintf(out, " %*c", width, mark);
 		}
@@ -56,6 +73,7 @@ static void print_narrow_row(const struct cn_status *s, uint32_t receiver, FILE 
 {
 	uint32_t least = UINT32_MAX;
 	uint32_t most = 0;
+	uint32_t nearest = 0;
 	uint32_t farthest = 0;
 
 	for (uint32_t i = 0; i < s->n_peers; i++) {
@@ -63,13 +81,15 @@ static void print_narrow_row(const struct cn_status *s, uint32_t receiver, FILE 
 
 		(void)fprintf(out, "%s%c", i % BLOCK == 0 ? " " : "", mark_of(s, receiver, i));
 		if (p->rtt_us != 0 && (p->flags & CN_STATUS_PATH_UNICAST) != 0) {
+			nearest = p->rtt_us < least ? i : nearest;
 			least = CN_MIN(least, p->rtt_us);
-			farthest = p->rtt_us > most ? s->peer[i].id : farthest;
+			farthest = p->rtt_us > most ? i : farthest;
 			most = CN_MAX(most, p->rtt_us);
 		}
 	}
 	if (most != 0) {
-		(void)fprintf(out, "  %u-%u (%u)", least, most, farthest);
+		(void)fprintf(out, "  %s-%s (%u)", rtt_text(s, receiver, nearest, '+').text,
+			rtt_text(s, receiver, farthest, '+').text, s->peer[farthest].id);
 	}
 }
 
@@ -79,7 +99,7 @@ static void print_header(const struct cn_status *s, int id_width, FILE *out)
 
 	(void)fprintf(out,
 		"matrix: whom each row hears, with %s; + heard, X broken, - not heard, u no "
-		"multicast, < small MTU\n",
+		"multicast, < small MTU, ~ lossy\n",
 		wide ? "the round trip in us" : "its range of round trips in us (slowest node)");
 	(void)fprintf(out, "matrix: %*s", id_width, "");
 	for (uint32_t i = 0; i < s->n_peers; i += wide ? 1 : BLOCK) {
@@ -123,17 +143,22 @@ static json_t *row_json(const struct cn_status *s, uint32_t receiver)
 
 	for (uint32_t i = 0; i < s->n_peers; i++) {
 		const struct cn_status_path *p = cn_status_path(s, receiver, i);
+		bool capped;
+		json_t *entry;
 
 		if (i == receiver) {
 			continue;
 		}
-		json_array_append_new(
-			row, json_pack("{s:I, s:b, s:b, s:b, s:o, s:o}", "node",
-				     (json_int_t)s->peer[i].id, "heard",
-				     (p->flags & CN_STATUS_PATH_HEARD) != 0, "unicast",
-				     (p->flags & CN_STATUS_PATH_UNICAST) != 0, "broken",
-				     cn_status_is_broken(s, receiver, i), "rtt_us",
-				     number_or_null(p->rtt_us), "mtu", number_or_null(p->mtu)));
+		entry = json_pack("{s:I, s:b, s:b, s:b, s:b}", "node", (json_int_t)s->peer[i].id,
+			"heard", (p->flags & CN_STATUS_PATH_HEARD) != 0, "unicast",
+			(p->flags & CN_STATUS_PATH_UNICAST) != 0, "broken",
+			cn_status_is_broken(s, receiver, i), "lossy",
+			p->fault == CN_STATUS_FAULT_LOSS);
+		json_object_set_new(
+			entry, "rtt_us", number_or_null(cn_status_rtt_us(s, receiver, i, &capped)));
+		json_object_set_new(entry, "rtt_capped", json_boolean(capped));
+		json_object_set_new(entry, "mtu", number_or_null(p->mtu));
+		json_array_append_new(row, entry);
 	}
 	return row;
 }
@@ -160,9 +185,13 @@ json_t *cn_matrix_output_json(const struct cn_status *s)
 
 		cn_json_set_number(entry, "node", peer->id);
 		cn_json_set_string(entry, "state", states[peer->state]);
+		json_object_set_new(
+			entry, "wrong_key", json_boolean(cn_status_has_wrong_key(s, peer->id)));
 		cn_json_set_number(entry, "config_version", peer->config_version);
 		json_object_set_new(entry, "differs", differences_json(s, peer));
 		cn_json_set_number(entry, "paused_ms", peer->paused_ms);
+		cn_json_set_number(
+			entry, "stalled_percent", cn_status_stalled_percent(s, peer->id));
 		cn_json_set_number(entry, "held_seconds", peer->held_s);
 		json_object_set_new(entry, "from",
 			peer->state == CN_STATUS_PEER_HEARD ? row_json(s, i) : json_array());

@@ -53,6 +53,7 @@ static void set_ids(json_t *object, const char *key, const struct cn_status_ids 
 static void add_daemon(json_t *doc, const struct cn_status *s)
 {
 	cn_json_set_string(doc, "version", cn_status_str(s, s->daemon_version));
+	cn_json_set_string(doc, "cluster_name", cn_status_str(s, s->cluster_name));
 	cn_json_set_number(doc, "node", s->node_id);
 	cn_json_set_number(doc, "written_at_ms", s->written_ns / CN_MS(1));
 	cn_json_set_string(doc, "interface", s->interface_up ? "up" : "down");
@@ -88,6 +89,8 @@ static void add_quorum(json_t *doc, const struct cn_status *s)
 	set_optional(doc, "votes", counted, s->votes);
 	set_optional(doc, "expected_votes", counted, s->expected_votes);
 	set_optional(doc, "quorum_votes", counted, s->quorum_votes);
+	set_flag(doc, "quorum_at_risk", s->quorum_at_risk != 0);
+	cn_json_set_string(doc, "quorum_device", cn_status_text_device(s));
 }
 
 static void add_change(json_t *doc, const struct cn_status *s)
@@ -175,7 +178,8 @@ static json_t *add_node(json_t *array, const struct cn_status *s, uint32_t id)
 	return entry;
 }
 
-static void add_knet_link(json_t *entry, const struct cn_status_knet_link *l)
+static void add_knet_link(
+	json_t *entry, const struct cn_status_knet_link *l, const struct cn_status_knet_loss *loss)
 {
 	if (l != NULL) {
 		set_flag(entry, "connected", l->connected != 0);
@@ -183,6 +187,8 @@ static void add_knet_link(json_t *entry, const struct cn_status_knet_link *l)
 		cn_json_set_number(entry, "rtt_us", l->rtt_us);
 		cn_json_set_number(entry, "mtu", l->mtu);
 		cn_json_set_number(entry, "failures", l->down_count);
+		set_flag(entry, "lossy", loss->is_lossy != 0);
+		cn_json_set_number(entry, "loss_percent", loss->percent);
 	}
 }
 
@@ -203,7 +209,7 @@ static void add_links(json_t *links, const struct cn_status *s, const struct cn_
 		cn_json_set_string(entry, "state", cn_status_text_link(s, n, i));
 		set_flag(entry, "up", n->link[i].state == CN_STATUS_LINK_UP);
 		set_flag(entry, "local", n->id == s->node_id);
-		add_knet_link(entry, cn_status_knet_link(s, n, i));
+		add_knet_link(entry, cn_status_knet_link(s, n, i), &s->knet_loss[n - s->node][i]);
 	}
 }
 

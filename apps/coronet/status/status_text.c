@@ -6,6 +6,7 @@
 #include "apps/coronet/status/status_text.h"
 
 #include "apps/coronet/status/matrix_output.h"
+#include "controlplane/engines/quorum_device.h"
 #include "controlplane/membership/membership.h"
 #include "rings/base/time.h"
 
@@ -43,7 +44,8 @@ static void print_ring(const struct cn_status *s, FILE *out)
 }
 
 /** @return what follows the state of a link; empty for NULL */
-static struct cn_phrase describe_knet_link(const struct cn_status_knet_link *l)
+static struct cn_phrase describe_knet_link(
+	const struct cn_status_knet_link *l, const struct cn_status_knet_loss *loss)
 {
 	struct cn_phrase p = {0};
 
@@ -56,6 +58,9 @@ static struct cn_phrase describe_knet_link(const struct cn_status_knet_link *l)
 	}
 	if (l != NULL && l->down_count != 0) {
 		cn_phrase_append(&p, ", failures: %u", l->down_count);
+	}
+	if (loss->is_lossy) {
+		cn_phrase_append(&p, ", loses %u %% of the pings", loss->percent);
 	}
 	return p;
 }
@@ -73,7 +78,9 @@ static void print_links(const struct cn_status *s, const struct cn_status_node *
 		}
 		(void)fprintf(out, " at %s: %s%s\n", cn_status_str(s, n->link[i].address),
 			cn_status_text_link(s, n, i),
-			describe_knet_link(cn_status_knet_link(s, n, i)).text);
+			describe_knet_link(
+				cn_status_knet_link(s, n, i), &s->knet_loss[n - s->node][i])
+				.text);
 	}
 }
 
@@ -120,12 +127,18 @@ static void print_faults(const struct cn_status *s, FILE *out)
 void cn_status_text_print(const struct cn_status *s, uint64_t now_ns, FILE *out)
 {
 	(void)fprintf(out, "version: %s\n", cn_status_str(s, s->daemon_version));
+	if (s->cluster_name.offset != 0) {
+		(void)fprintf(out, "cluster: %s\n", cn_status_str(s, s->cluster_name));
+	}
 	(void)fprintf(out, "node: %u\n", s->node_id);
 	(void)fprintf(out, "interface: %s\n", s->interface_up ? "up" : "down");
 	print_ring(s, out);
 	(void)fprintf(out, "written: %.1f s ago\n",
 		(double)(now_ns - CN_MIN(s->written_ns, now_ns)) / (double)CN_SEC(1));
 	(void)fprintf(out, "quorum: %s\n", cn_status_text_quorum(s));
+	if (s->device != CN_DEVICE_NONE) {
+		(void)fprintf(out, "quorum device: %s\n", cn_status_text_device(s));
+	}
 	for (uint32_t i = 0; i < s->n_nodes; i++) {
 		print_links(s, &s->node[i], out);
 	}
@@ -159,6 +172,19 @@ const char *cn_status_text_quorum(const struct cn_status *s)
 	};
 
 	return words[s->quorum];
+}
+
+const char *cn_status_text_device(const struct cn_status *s)
+{
+	static const char *const words[CN_DEVICE_N] = {
+		[CN_DEVICE_NONE] = "none",
+		[CN_DEVICE_UNREGISTERED] = "unregistered",
+		[CN_DEVICE_SILENT] = "silent",
+		[CN_DEVICE_NO_VOTE] = "not voting",
+		[CN_DEVICE_VOTES] = "voting",
+	};
+
+	return words[s->device];
 }
 
 const char *cn_status_text_name(const struct cn_status *s, uint32_t id)

@@ -27,6 +27,8 @@ void cn_status_text_print(const struct cn_status *s, uint64_t now_ns, FILE *out)
 const char *cn_status_text_state(const struct cn_status *s);
 /** @return whether the node has quorum. @role any */
 const char *cn_status_text_quorum(const struct cn_status *s);
+/** @return the state of the quorum device. @role any */
+const char *cn_status_text_device(const struct cn_status *s);
 /** @return a node's name or address, or that it is not in the node list. @role any */
 const char *cn_status_text_name(const struct cn_status *s, uint32_t id);
 /** @return the state of a link that n has. @role any */

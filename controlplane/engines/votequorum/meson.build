@@ -5,7 +5,7 @@ vq_engine_lib = static_library('votequorum_engine',
   'votequorum.c',
   'vq_clients.c',
   'vq_conf.c',
-  'vq_extra.c',
+  'vq_device_keys.c', 'vq_extra.c',
   include_directories: root_inc,
   dependencies: [dep_vote, dep_state_files],
   pic: true)

@@ -144,6 +144,7 @@ void cn_vq_publish(struct cn_vq *e)
 	put_u32(e, VOTES "total", sums.total);
 	put_u32(e, VOTES "expected", sums.highest);
 	put_u32(e, VOTES "quorum", v->quorum);
+	cn_vq_publish_device(e);
 	put_u32(e, CN_KEY_OWN_VOTES, cn_vote_self(v)->votes);
 	put_u32(e, CN_KEY_SPARE_VOTES, cn_vote_spare(v));
 	if ((events & CN_VOTE_EV_RANGE) != 0) {

@@ -55,6 +55,8 @@ void cn_vq_announce(struct cn_vq *e, uint32_t due);
 CN_MUST_CHECK bool cn_vq_send(struct cn_vq *e, const struct cn_vq_wire *w);
 /** Publishes what has changed: keys, quorum, events. @role control */
 void cn_vq_publish(struct cn_vq *e);
+/** Publishes the keys of quorum_device.h. @role control */
+void cn_vq_publish_device(const struct cn_vq *e);
 /** The device has voted: a synchronisation that waits for it continues. @role control */
 void cn_vq_polled(struct cn_vq *e);
 /** Writes a line to the log. @role control */

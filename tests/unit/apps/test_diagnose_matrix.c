@@ -115,19 +115,17 @@ static void firewall__in_or_out__the_node(void **state)
 	cut(1, 3);
 	cut(2, 3);
 	expect(MISSING(3) " It is running, but node 3 does not hear node 1.\n"
-			  "Node 3 hears no other node, although they are running: its firewall is "
-			  "probably "
-			  "closed. Let UDP port 5405 in.\n");
+			  "Node 3 hears no other node, although they are running: check that its "
+			  "firewall and its switch port let UDP port 5405 in.\n");
 	sound_cluster(3, 3);
 	leave_out(3);
 	cut(3, 1);
 	cut(3, 2);
 	expect_among(
-		"\nNo other node hears node 3, although it is running: a firewall probably drops");
+		"\nNo other node hears node 3, although it is running: check that the firewalls");
 	cut(1, 3);
 	cut(2, 3);
-	expect_among(
-		"\nThis node hears no other node. If they are running, its firewall is closed");
+	expect_among("\nThis node hears no other node. If they are running, reload them");
 	assert_int_equal(s.n_one_way, 0);
 }
 
@@ -182,14 +180,15 @@ static void absent_node__by_its_end__the_cause(void **state)
 	expect(MISSING(3) " Its daemon crashed or was killed 5 s ago, while its host was up: read "
 			  "its log, and start it.\n");
 	node_of(3)->end = CN_END_STOPPED;
-	expect(MISSING(3) " Its daemon was stopped 6 s ago: start it.\n");
+	expect(MISSING(3) " Its daemon was stopped 6 s ago, and nothing was heard from it since: "
+			  "start it, or read its log.\n");
 	node_of(1)->head.config_version = node_of(2)->head.config_version = 8;
 	node_of(3)->head.config_version = 7;
 	expect(MISSING(3) " Its daemon stopped 7 s ago with config_version 7, which is lower than "
 			  "8 here: copy the file to it, and start it.\n");
 	node_of(3)->state = CN_NODE_UNKNOWN;
-	expect(MISSING(3) " No heartbeat was received from it: start its daemon, or check that the "
-			  "firewalls pass UDP port 5405.\n");
+	expect(MISSING(3) " No heartbeat was received from it: start its daemon, or check that its "
+			  "node list has this node and that the network passes UDP port 5405.\n");
 	node_of(3)->state = CN_NODE_CLASSIC;
 	expect(MISSING(3) "\n");
 }
@@ -328,8 +327,9 @@ static const char *drawn(void)
 
 static void matrix__few_nodes__round_trips_in_text_and_json(void **state)
 {
-	json_t *want = json_loads("{\"node\": 1, \"heard\": true, \"unicast\": true, \"broken\": "
-				  "false, \"rtt_us\": 90, \"mtu\": 1400}",
+	json_t *want = json_loads(
+		"{\"node\": 1, \"heard\": true, \"unicast\": true, \"broken\": "
+		"false, \"lossy\": false, \"rtt_us\": 90, \"rtt_capped\": false, \"mtu\": 1400}",
 		0, NULL);
 	json_t *doc;
 
@@ -372,6 +372,52 @@ static void matrix__64_nodes__a_character_for_each_path(void **state)
 	assert_memory_equal(drawn(), begins, sizeof begins - 1);
 }
 
+static void loss__lasting__the_node_that_the_paths_share(void **state)
+{
+	(void)state;
+	for (uint32_t me = 1; me <= 3; me++) {
+		sound_cluster(3, me);
+		says(1, 3)->loss_pct = 40;
+		says(2, 3)->loss_pct = 50;
+		says(2, 1)->loss_pct = 5;
+		expect(HEALTHY); /* as after one short outage */
+		assert_string_equal(after(CN_SEC(4)),
+			"Link 0 loses packets from node 3 to nodes 1, 2: about 45 %. Check the "
+			"interface, cable and switch port at node 3.\n");
+	}
+}
+
+static void stall__heartbeats_late_and_probes_slow__the_host_and_no_path(void **state)
+{
+	(void)state;
+	sound_cluster(3, 1);
+	node_of(3)->head.flags |= 9 << CN_HEARTBEAT_STALL_SHIFT;
+	says(1, 3)->loss_pct = says(2, 3)->loss_pct = 40;
+	says(3, 1)->rtt_us = CN_STATUS_RTT_CAPPED;
+	says(1, 2)->rtt_us = 80;
+	assert_string_equal(after(CN_SEC(20)),
+		"Node 3 holds up the ring: its daemon has not run for 90 % of the last seconds. "
+		"Check "
+		"its host for load, CPU limits, swapping and a busy hypervisor.\n");
+}
+
+static void round_trip__capped__exact_if_local_and_a_fault_unless_everywhere(void **state)
+{
+	(void)state;
+	sound_cluster(3, 1);
+	for (uint32_t id = 1; id <= 2; id++) {
+		says(id, 3)->rtt_us = says(3, id)->rtt_us = CN_STATUS_RTT_CAPPED;
+	}
+	node_of(3)->rtt_ns = CN_MS(300);
+	assert_string_equal(drawn(), "matrix:        1      2      3\n"
+				     "matrix: 1      .      + 300000\n"
+				     "matrix: 2      +      . >65535\n"
+				     "matrix: 3 300000 >65535      .\n");
+	assert_string_equal(after(CN_SEC(20)), HEALTHY);
+	says(1, 2)->rtt_us = 80;
+	assert_non_null(strstr(after(CN_SEC(20)), "trip between node 3 and nodes 1, 2 is above"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -389,6 +435,9 @@ int main(void)
 		cmocka_unit_test(overrules__inferred_link__unless_the_matrix_knows_nothing),
 		cmocka_unit_test(matrix__few_nodes__round_trips_in_text_and_json),
 		cmocka_unit_test(matrix__64_nodes__a_character_for_each_path),
+		cmocka_unit_test(loss__lasting__the_node_that_the_paths_share),
+		cmocka_unit_test(stall__heartbeats_late_and_probes_slow__the_host_and_no_path),
+		cmocka_unit_test(round_trip__capped__exact_if_local_and_a_fault_unless_everywhere),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -36,7 +36,8 @@ function showCharts() {
 
 /** @param {import("./summary.js").Verdict} verdict */
 function showVerdict(verdict) {
-  document.title = `${verdict.title} · Coronet`;
+  const cluster = shown && shown.status.cluster_name;
+  document.title = [verdict.title, cluster, "Coronet"].filter(Boolean).join(" · ");
   update(byId("verdict"), verdictView(verdict));
 }
 
@@ -45,12 +46,13 @@ function showStatus(status, timeline) {
   const nodes = listNodes(status);
   const latest = timeline.points[timeline.points.length - 1];
   const identity = `seen from ${nameOf(nodes, status.node)} · ring ${status.ring} · ` +
-    status.version.replace("Coronet", "version");
+    status.version;
 
   shown = { status, timeline };
   byId("details").hidden = false;
   byId("details").classList.remove("stale");
   showVerdict(judge(status));
+  update(byId("cluster"), [document.createTextNode(status.cluster_name || "Coronet")]);
   update(byId("identity"), [document.createTextNode(identity)]);
   update(byId("figures"), figures(status, latest));
   update(byId("findings"), findings(status));

@@ -3,16 +3,19 @@
 
 import { html } from "./dom.js";
 import { duration } from "./format.js";
-import { nameOf } from "./nodes.js";
+import { nameOf, shortNameOf } from "./nodes.js";
 
 /** The round trips from which a cell takes the next shade [µs]. */
 const SHADES = [100, 300, 1000, 10000];
 /** Up to so many nodes, columns have names and faults words; up to NUMBERED, cells have text. */
 const NAMED = 8;
 const NUMBERED = 16;
+/** The most characters of a name in a heading that wraps, and in one that does not. */
+const NAME_WRAPPED = 32;
+const NAME_UNWRAPPED = 16;
 
 /** @param {Path} path @returns {{style: string, word: string, sign: string, text: string}} */
-function describe({ heard, unicast, broken, mtu, rtt_us: rtt }) {
+function describe({ heard, unicast, broken, lossy, mtu, rtt_us: rtt, rtt_capped: capped }) {
   if (!heard && unicast) {
     return { style: "limited", word: "unicast", sign: "u", text: "no multicast arrives" };
   }
@@ -24,6 +27,12 @@ function describe({ heard, unicast, broken, mtu, rtt_us: rtt }) {
   }
   if (mtu !== null) {
     return { style: "limited", word: `MTU ${mtu}`, sign: "<", text: `the MTU is only ${mtu}` };
+  }
+  if (lossy) {
+    return { style: "limited", word: "lossy", sign: "~", text: "packets are lost" };
+  }
+  if (capped) {
+    return { style: "heat-4", word: "> 65 ms", sign: ">", text: "more than 65 ms" };
   }
   const shade = SHADES.filter((bound) => rtt !== null && rtt >= bound).length;
   return rtt === null ? { style: "heat-0", word: "heard", sign: "", text: "heard" }
@@ -43,8 +52,9 @@ function cell(path, receiver, nodes) {
 function heading({ node: id }, nodes, scope) {
   const node = nodes.get(id);
   const name = nameOf(nodes, id);
+  const length = nodes.size <= NAMED ? NAME_WRAPPED : NAME_UNWRAPPED;
   return html("th", { scope, title: name, class: node && node.member ? "" : "absent" },
-    scope === "row" || nodes.size <= NAMED ? name : String(id));
+    scope === "row" || nodes.size <= NAMED ? shortNameOf(nodes, id, length) : String(id));
 }
 
 /** @param {Peer} receiver @param {Peer[]} peers @param {Map<number, ClusterNode>} nodes */
@@ -53,7 +63,8 @@ function row(receiver, peers, nodes) {
     const why = { classic: "sends no heartbeats", unknown: "never heard", silent: "silent",
       stopped: "stopped", died: "died" }[receiver.state];
     return html("tr", {}, heading(receiver, nodes, "row"),
-      html("td", { class: "unheard", colspan: peers.length }, why));
+      html("td", { class: "unheard", colspan: peers.length },
+        receiver.wrong_key ? "another key" : why));
   }
   const paths = new Map(receiver.from.map((path) => [path.node, path]));
   return html("tr", {}, heading(receiver, nodes, "row"), ...peers.map((sender) => {
@@ -78,7 +89,8 @@ export function matrixView({ matrix: peers }, nodes) {
     return [html("p", { class: "empty" }, nodes.size < 2 ? "A single node has no paths."
       : "Paths are not measured, because the failure detector is off.")];
   }
-  const classes = [nodes.size > NAMED && "many", nodes.size > NUMBERED && "dense"];
+  const classes = [nodes.size > 4 && "several", nodes.size > NAMED && "many",
+    nodes.size > NUMBERED && "dense"];
   return [
     html("table", { class: classes.filter(Boolean).join(" ") },
       html("thead", {},

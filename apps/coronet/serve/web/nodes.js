@@ -2,7 +2,7 @@
 // The list of nodes that all views share, and the table of nodes and links.
 
 import { html } from "./dom.js";
-import { bytes, count, duration } from "./format.js";
+import { abbreviate, bytes, count, duration } from "./format.js";
 
 /** Why a node is no member, by what the failure detector knows of it. */
 const ABSENCE = {
@@ -21,7 +21,8 @@ export function listNodes(status) {
   return new Map(entries.map(({ node: id, name }) => {
     const peer = status.matrix.find((row) => row.node === id);
     const member = members.has(id);
-    const state = member ? "member" : ABSENCE[peer ? peer.state : "classic"];
+    const absence = peer && peer.wrong_key ? "another key" : ABSENCE[peer ? peer.state : "classic"];
+    const state = member ? "member" : absence;
     return [id, { id, name, member, state, local: id === status.node }];
   }));
 }
@@ -32,13 +33,20 @@ export function nameOf(nodes, id) {
   return node ? node.name : `node ${id}`;
 }
 
+/** @param {Map<number, ClusterNode>} nodes @param {number} id @param {number} length at most */
+export function shortNameOf(nodes, id, length) {
+  return abbreviate(nameOf(nodes, id), [...nodes.values()].map((node) => node.name), length);
+}
+
 /** @param {Link} link @param {ClusterNode} node */
 function linkLine(link, node) {
   const fault = node.member ? "bad" : "quiet";
   const up = link.up || link.connected;
   const notes = up ? [link.rtt_us && duration(link.rtt_us), link.in_use === false && "standby"]
     : [node.member && link.state];
-  return html("div", { class: `dot ${up ? "good" : fault}`, title: `link ${link.link}` },
+  const works = link.lossy ? "warn" : "good";
+  notes.push(link.lossy === true && `${link.loss_percent} % loss`);
+  return html("div", { class: `dot ${up ? works : fault}`, title: `link ${link.link}` },
     link.address, html("small", {}, notes.filter(Boolean).join(", ")));
 }
 

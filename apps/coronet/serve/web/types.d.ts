@@ -4,6 +4,7 @@
 interface Status {
   up: true;
   version: string;
+  cluster_name: string;
   node: number;
   ring: string;
   operational: boolean;
@@ -37,11 +38,14 @@ interface Link {
   connected?: boolean;
   rtt_us?: number;
   in_use?: boolean;
+  lossy?: boolean;
+  loss_percent?: number;
 }
 
 interface Peer {
   node: number;
   state: "unknown" | "heard" | "silent" | "stopped" | "died" | "classic";
+  wrong_key: boolean;
   from: Path[];
 }
 
@@ -50,7 +54,9 @@ interface Path {
   heard: boolean;
   unicast: boolean;
   broken: boolean;
+  lossy: boolean;
   rtt_us: number | null;
+  rtt_capped: boolean;
   mtu: number | null;
 }
 

@@ -1,0 +1,123 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Findings about links; see diagnose_links.h. Nodes with the same fault on a link share a line.
+ */
+#include "apps/coronet/diagnose/diagnose_links.h"
+
+#include "controlplane/status/matrix_query.h"
+
+uint32_t cn_diagnose_links_only(const struct cn_status *s)
+{
+	const struct cn_status_node *me = cn_status_find_node(s, s->node_id);
+	uint32_t only = CN_STATUS_LINKS;
+	uint32_t n = 0;
+
+	for (uint32_t link = 0; me != NULL && link < CN_STATUS_LINKS; link++) {
+		if (me->link[link].state != CN_STATUS_LINK_NONE) {
+			only = link;
+			n++;
+		}
+	}
+	return n == 1 ? only : CN_STATUS_LINKS;
+}
+
+bool cn_diagnose_links_any_lossy(const struct cn_status *s)
+{
+	bool any = false;
+
+	for (uint32_t i = 0; i < s->n_nodes * CN_STATUS_LINKS; i++) {
+		any |= s->knet_loss[i / CN_STATUS_LINKS][i % CN_STATUS_LINKS].is_lossy != 0;
+	}
+	return any;
+}
+
+/** Links to nodes outside the ring are left to the finding that these are missing. */
+static void check_down(const struct cn_status *s, uint32_t link, struct cn_findings *f)
+{
+	struct cn_status_ids unreached = {0};
+	uint32_t port = 0;
+
+	for (const struct cn_status_node *n = s->node; n < s->node + s->n_nodes; n++) {
+		const struct cn_status_knet_link *l = cn_status_knet_link(s, n, link);
+
+		/* A node that stalls answers no pings on any link. */
+		if (n->is_member && l != NULL && !l->connected &&
+			cn_status_stalled_percent(s, n->id) == 0) {
+			unreached.id[unreached.n++] = n->id;
+			port = l->port;
+		}
+	}
+	if (unreached.n != 0) {
+		cn_findings_add(f, "link",
+			"Link %u to %s is down: pings get no answer. Check its interfaces, cables "
+			"and switches, and that firewalls pass UDP port %u.",
+			link, cn_status_text_nodes(&unreached).text, port);
+	}
+}
+
+/** With one link, the matrix reports the same loss, and knows its direction too. */
+static bool is_in_matrix(const struct cn_status *s, uint32_t id)
+{
+	uint32_t idx = cn_status_peer_index(s, id);
+
+	return cn_diagnose_links_only(s) != CN_STATUS_LINKS && idx != s->n_peers &&
+	       (s->quality[idx].loss_to_percent != 0 || s->quality[idx].loss_from_percent != 0);
+}
+
+static void check_loss(const struct cn_status *s, uint32_t link, struct cn_findings *f)
+{
+	struct cn_status_ids lossy = {0};
+	uint32_t n_sound = 0;
+	uint32_t sum = 0;
+	struct cn_phrase where = {0};
+
+	for (const struct cn_status_node *n = s->node; n < s->node + s->n_nodes; n++) {
+		const struct cn_status_knet_loss *loss = &s->knet_loss[n - s->node][link];
+		const struct cn_status_knet_link *l = cn_status_knet_link(s, n, link);
+
+		if (loss->is_lossy && !is_in_matrix(s, n->id)) {
+			lossy.id[lossy.n++] = n->id;
+			sum += loss->percent;
+		}
+		n_sound += l != NULL && l->connected && !loss->is_lossy;
+	}
+	if (lossy.n == 0) {
+		return;
+	}
+	/* A sound path clears this node; lossy paths to all others have only this node in common.
+	 */
+	if (n_sound != 0) {
+		cn_phrase_append(&where, "%s", cn_status_text_nodes(&lossy).text);
+	} else if (lossy.n > 1) {
+		cn_phrase_append(&where, "node %u", s->node_id);
+	} else {
+		cn_phrase_append(&where, "both nodes");
+	}
+	cn_findings_add(f, "loss",
+		"Link %u loses packets between node %u and %s: %u %% of the last pings. Check the "
+		"link's interface, cable and switch port at %s.",
+		link, s->node_id, cn_status_text_nodes(&lossy).text, sum / lossy.n, where.text);
+}
+
+void cn_diagnose_links(const struct cn_status *s, struct cn_findings *f)
+{
+	const struct cn_status_node *me = cn_status_find_node(s, s->node_id);
+
+	if (!s->interface_up) {
+		cn_findings_add(f, "interface",
+			"The network interface of this node is down. Check its link and address.");
+		return;
+	}
+	for (uint32_t link = 0; me != NULL && link < CN_STATUS_LINKS; link++) {
+		const struct cn_status_link *own = &me->link[link];
+
+		if (own->state != CN_STATUS_LINK_NONE && own->state != CN_STATUS_LINK_UP) {
+			cn_findings_add(f, "link", "Link %u of this node at %s is %s.", link,
+				cn_status_str(s, own->address), cn_status_text_link(s, me, link));
+		}
+		if (own->state != CN_STATUS_LINK_DOWN) {
+			check_down(s, link, f);
+			check_loss(s, link, f);
+		}
+	}
+}

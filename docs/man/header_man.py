@@ -3,6 +3,7 @@
 """header_man.py HEADER LIBRARY SECTION-3-PAGE: the manual page of a client library, made from the
 comments of its public header, so that there is one text of what a function promises."""
 
+import os
 import re
 import sys
 
@@ -107,6 +108,10 @@ def main():
     header, library, target = sys.argv[1:]
     with open(header, encoding="utf-8") as f:
         source = f.read()
+    # A header of types alone, such as replica_status.h, is a part of its includer's page.
+    for part in re.findall(r"#include <coronet/(\w+_status\.h)>", source):
+        with open(os.path.join(os.path.dirname(header), part), encoding="utf-8") as f:
+            source += f.read()
     with open(target, "w", encoding="utf-8") as f:
         f.write(page(source, library))
 

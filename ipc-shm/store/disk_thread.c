@@ -74,12 +74,17 @@ static bool has_request(const struct cn_disk_thread *disk)
 	return submitted > atomic_load(&disk->executed);
 }
 
-static void complete(struct cn_disk_thread *disk)
+void cn_disk_thread_wake(struct cn_disk_thread *disk)
 {
-	atomic_fetch_add(&disk->executed, 1);
 	if (atomic_load(&disk->armed) && atomic_exchange(&disk->armed, false)) {
 		(void)eventfd_write(disk->eventfd, 1); /* it cannot overflow: arming clears it */
 	}
+}
+
+static void complete(struct cn_disk_thread *disk)
+{
+	atomic_fetch_add(&disk->executed, 1);
+	cn_disk_thread_wake(disk);
 }
 
 static void *run_requests(void *arg)

@@ -45,6 +45,9 @@ struct cn_store_request *cn_disk_thread_take(struct cn_disk_thread *disk);
  */
 bool cn_disk_thread_arm(struct cn_disk_thread *disk);
 
+/** Ends a sleep on cn_disk_thread_fd() that is armed, as a completion would. @role any */
+void cn_disk_thread_wake(struct cn_disk_thread *disk);
+
 /** @return an eventfd for poll() or epoll; do not read it @role owner */
 int cn_disk_thread_fd(const struct cn_disk_thread *disk);
 

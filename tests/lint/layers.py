@@ -81,7 +81,7 @@ LAYERS = {
     "ipc-shm/replica": [],
     "ipc-shm/store": ["rings/wake"],
     "ipc-shm/durable": [],
-    "ipc-shm/lib": ["ipc-shm/durable",
+    "ipc-shm/lib": ["ipc-shm/durable", "ipc-shm/store",
                     "ipc-shm/proto", "ipc-shm/client", "ipc-shm/lib", "ipc-shm/replica", "rings"],
     "apps": ["apps", "controlplane", "dataplane", "ipc-shm", "rings"],
     "apps/bench": ["rings/base"],  # runs against anybody's libcpg: nothing of ours but that API

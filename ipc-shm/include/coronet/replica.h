@@ -39,7 +39,7 @@ struct coronet_write {
 	const void *data; /**< [len] aligned to 8 */
 	size_t len;
 	struct coronet_member sender; /**< a replica, or any other member of the group */
-	uint64_t index;               /**< 1 for the first write of the history, and so on */
+	uint64_t index;               /**< 1 for the first write, and so on; durable: with gaps */
 	uint64_t number;              /**< from coronet_replica_write() if it is ours, else 0 */
 	/** Since 1970 [ns]; the same at every replica, and never decreasing. 0 unless durable. */
 	uint64_t time_ns;
@@ -125,7 +125,10 @@ struct coronet_replica_config {
 	bool own_state;
 	/** Outlive the daemon's restart instead of ending with CS_ERR_LIBRARY. Durable: always. */
 	bool rejoin;
-	/** With `own_state`: the state holds the writes up to here, and apply() gets the rest. */
+	/**
+	 * The state that the program starts with holds the writes up to here. With `own_state`,
+	 * apply() gets the rest. Without a directory, a new group starts from the highest.
+	 */
 	uint64_t state_index;
 	/** Log that is kept for replicas that return, and for replay [bytes]; 0: 64 MiB. */
 	uint64_t retention;
@@ -136,7 +139,8 @@ struct coronet_replica_config {
 /**
  * Makes this member a replica. Call it right after joining; from then on send and poll only with
  * the calls below: the others return CS_ERR_BAD_OPERATION. A new group starts from the present
- * state of its lowest member; a durable one from the empty state, which every start must bring.
+ * state of one member. A durable replica starts empty, unless it has `own_state` or creates a
+ * group.
  *
  * @param config copied
  * @return CS_OK; CS_ERR_INVALID_PARAM: a callback is missing, or a setting is out of range;
@@ -151,9 +155,10 @@ cs_error_t coronet_replicate(coronet_group_t group, const struct coronet_replica
  * the program has at its next start. Only a group of one, or a state that is brought along, needs
  * this. Call it on an operator's command, never at each start: the disk might just be unmounted.
  *
+ * @param name of the group, as for coronet_join()
  * @return CS_OK; CS_ERR_EXIST: it holds a replica; CS_ERR_BUSY; CS_ERR_ACCESS: errno tells why
  */
-cs_error_t coronet_replica_create(const char *directory);
+cs_error_t coronet_replica_create(const char *name, const char *directory);
 
 /**
  * Sends a write to all replicas. It changes the state when it comes back through apply(), here as
@@ -162,7 +167,7 @@ cs_error_t coronet_replica_create(const char *directory);
  * @param len    [bytes] 0 to CORONET_WRITE_MAX
  * @param number if not NULL, set to 1 for this replica's first write, and so on
  * @return CS_OK; CS_ERR_TRY_AGAIN: backpressure (512 KiB of own writes are under way, or
- *   several MiB if durable; a loading replica's backlog is short), or the replica is not ready:
+ *   4 MiB if durable; a loading replica's backlog is short), or the replica is not ready:
  *   poll, then try again; CS_ERR_TOO_BIG; CS_ERR_BAD_OPERATION: not a replica
  */
 cs_error_t coronet_replica_write(
@@ -178,8 +183,8 @@ cs_error_t coronet_replica_write(
 cs_error_t coronet_replica_read(coronet_group_t group, uint64_t *number);
 
 /**
- * With `own_state`: the program's state is synced up to this write, and `state_index` will never be
- * lower again. The log before it may go.
+ * With `own_state`: the program's state is synced up to this write, so the log before it may go. A
+ * start with a lower `state_index`, as after an unfinished restore, may need another's snapshot.
  *
  * @return CS_OK; CS_ERR_INVALID_PARAM: not applied yet; CS_ERR_BAD_OPERATION: no `own_state`
  */
@@ -187,8 +192,8 @@ cs_error_t coronet_replica_stored(coronet_group_t group, uint64_t index);
 
 /**
  * Handles what has arrived, runs the callbacks, and moves transfers on. In an event loop around
- * coronet_fd(), call it with timeout 0 until n is 0, and sleep for at most 100 ms. Ask for that
- * descriptor after coronet_replicate(); it then also covers the disk, and outlives the daemon.
+ * coronet_fd(), call it with timeout 0 until n is 0, and sleep for at most 100 ms. That
+ * descriptor also covers the disk, and stays the same when the replica joins again.
  *
  * @param timeout_ms how long it may sleep if nothing has arrived; negative: as long as it likes
  * @param n          if not NULL, set to the number of events handled

@@ -127,7 +127,8 @@ struct cn_group {
 	struct {
 		uint64_t summary;
 		cn_ns due_at;
-	} report; /**< see cn_group_report_due() */
+	} report;      /**< see cn_group_report_due() */
+	char why[512]; /**< what coronet_replica_explain() hands out */
 
 	struct cn_group *next_inherited; /**< in a child of fork(), which only keeps the memory */
 };

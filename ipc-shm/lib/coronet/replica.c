@@ -1,87 +1,38 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The calls of coronet/replica.h: they give the protocol of ipc-shm/replica a group, a clock and
- * memory. Its control messages are of a kind that no application sees.
- */
-#include "ipc-shm/replica/replica.h"
-
-#include "ipc-shm/lib/coronet/group_handle.h"
+/* The calls of coronet/replica.h, for both kinds of replica; replica_kind.h names the parts. */
+#include "ipc-shm/lib/coronet/replica_kind.h"
 #include "rings/base/clock.h"
 
-#include <limits.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 
-#define CONTROL_KIND 1u
 /** Events handled per poll. */
-#define BATCH 64u
-/** Own writes that may be under way [bytes]. */
-#define WINDOW             ((size_t)512 << 10)
+#define BATCH              64u
 #define DEFAULT_BACKLOG    ((size_t)64 << 20)
+#define DEFAULT_RETENTION  ((uint64_t)64 << 20)
 #define DEFAULT_TIMEOUT_MS 10000u
-/** The part of the backlog that stays in memory after use, for the next short wait [bytes]. */
-#define BACKLOG_KEPT ((size_t)64 << 10)
+/** Between two attempts to join again. */
+#define REJOIN_INTERVAL CN_MS(10)
 /** The size of the settings in programs that were built against release 0.2.0 [bytes]. */
 #define CONFIG_SIZE_0_2 offsetof(struct coronet_replica_config, directory)
 
-_Static_assert(WINDOW >= CORONET_WRITE_MAX + 24, "the longest write fits");
-
-/** One mapping. Its pages take memory only while they are in use. */
-struct replica {
-	struct cn_replica protocol;
-	struct cn_group *group; /**< NULL once a callback has left it */
-	bool polling;
-	size_t mapped; /**< [bytes] */
-	_Alignas(8) uint8_t chunk[CORONET_CHUNK_MAX];
-	uint8_t backlog[];
-};
-
-static bool host_send(void *env, const struct cn_replica_out *out)
+bool cn_replica_send_parts(struct cn_group *g, uint8_t kind, enum coronet_guarantee guarantee,
+	const struct cn_replica_part parts[2])
 {
-	struct replica *r = env;
-	size_t len = out->head_len + out->body_len;
+	size_t len = parts[0].len + parts[1].len;
 	void *buf;
 
-	if (cn_group_claim(r->group, out->control ? CONTROL_KIND : 0, len, &buf) != CS_OK) {
-		return false; /* if the group has failed, the next poll says so */
+	if (cn_group_claim(g, kind, len, &buf) != CS_OK) {
+		return false;
 	}
-	if (out->head_len != 0) {
-		memcpy(buf, out->head, out->head_len);
+	for (size_t i = 0; i < 2; i++) {
+		if (parts[i].len != 0) {
+			buf = mempcpy(buf, parts[i].data, parts[i].len);
+		}
 	}
-	if (out->body_len != 0) {
-		memcpy((uint8_t *)buf + out->head_len, out->body, out->body_len);
-	}
-	return cn_group_commit(r->group, len, out->safe ? CORONET_SAFE : CORONET_AGREED) == CS_OK;
+	return cn_group_commit(g, len, guarantee) == CS_OK;
 }
 
-static void host_release(void *env, size_t len)
-{
-	struct replica *r = env;
-	/* BACKLOG_KEPT is a multiple of every page size. */
-	size_t from = (sizeof *r / BACKLOG_KEPT + 2) * BACKLOG_KEPT;
-
-	if (sizeof *r + len > from) {
-		/* If it fails, as with locked memory, the pages just stay. */
-		(void)madvise((uint8_t *)r + from, sizeof *r + len - from, MADV_DONTNEED);
-	}
-}
-
-static uint8_t *host_resize_staging(void *env, uint8_t *buf, size_t len)
-{
-	(void)env;
-	if (len == 0) {
-		free(buf);
-		return NULL;
-	}
-	return realloc(buf, len);
-}
-
-static void destroy(struct replica *r)
-{
-	cn_replica_fini(&r->protocol);
-	(void)munmap(r, r->mapped);
-}
+/* The group's layer. */
 
 static cs_error_t layer_poll(
 	struct cn_group *g, struct coronet_event *events, size_t limit, size_t *n)
@@ -93,27 +44,29 @@ static cs_error_t layer_poll(
 	return CS_ERR_BAD_OPERATION; /* the protocol must not miss an event */
 }
 
-/** Keeps coronet_wait() in a callback from releasing the events that are being handled. */
+/** Also keeps coronet_wait() in a callback from releasing the events that are being handled. */
 static bool layer_busy(struct cn_group *g)
 {
-	return ((struct replica *)g->layer_env)->polling;
+	struct cn_replica_base *r = g->layer_env;
+
+	return r->polling || (r->kind->arm != NULL && !r->kind->arm(r));
 }
 
 static void layer_close(struct cn_group *g)
 {
-	struct replica *r = g->layer_env;
+	struct cn_replica_base *r = g->layer_env;
 
 	r->group = NULL;
-	cn_replica_fail(&r->protocol, CS_ERR_BAD_HANDLE);
+	r->kind->stop(r);
 	if (!r->polling) {
-		destroy(r);
+		r->kind->destroy(r);
 	}
 }
 
 static const struct cn_group_layer layer = {
 	.poll = layer_poll, .busy = layer_busy, .close = layer_close};
 
-static cs_error_t find(coronet_group_t group, struct replica **ret)
+static cs_error_t find(coronet_group_t group, struct cn_replica_base **ret)
 {
 	const struct cn_group *g = cn_group_get(group);
 
@@ -124,66 +77,81 @@ static cs_error_t find(coronet_group_t group, struct replica **ret)
 	return g->layer == &layer ? CS_OK : CS_ERR_BAD_OPERATION;
 }
 
-/** @return whether the settings are valid; *ret has their defaults filled in */
-static bool complete(const struct coronet_replica_config *c, struct coronet_replica_config *ret)
+/* Settings. */
+
+/** @return what is wrong with the settings, or NULL */
+static const char *fault_of(const struct coronet_replica_config *c)
 {
-	if (c == NULL || (c->size != sizeof *c && c->size != CONFIG_SIZE_0_2)) {
-		return false;
+	if (c->replicas == 0 || c->replicas > CORONET_REPLICAS_MAX) {
+		return "`replicas` must be 1 to 32.";
 	}
-	*ret = (struct coronet_replica_config){0};
-	memcpy(ret, c, c->size);
-	ret->backlog = c->backlog != 0 ? c->backlog : DEFAULT_BACKLOG;
-	ret->timeout_ms = c->timeout_ms != 0 ? c->timeout_ms : DEFAULT_TIMEOUT_MS;
-	return c->replicas != 0 && c->replicas <= CORONET_REPLICAS_MAX &&
-	       ret->backlog >= 2 * WINDOW * c->replicas && ret->backlog <= SIZE_MAX / 2 &&
-	       c->apply != NULL && c->snapshot_begin != NULL && c->snapshot_read != NULL &&
-	       c->snapshot_end != NULL && c->restore_begin != NULL && c->restore_chunk != NULL;
+	if (c->apply == NULL || c->snapshot_begin == NULL || c->snapshot_read == NULL ||
+		c->snapshot_end == NULL || c->restore_begin == NULL || c->restore_chunk == NULL) {
+		return "A callback is missing; only done(), restore_end() and readable() are "
+		       "optional.";
+	}
+	if (c->directory == NULL) {
+		return c->no_sync || c->own_state || c->id != 0
+			       ? "`id`, `no_sync` and `own_state` need a `directory`."
+			       : NULL;
+	}
+	if (c->directory[0] == '\0') {
+		return "`directory` is an empty string.";
+	}
+	if (c->bootstrap) {
+		return "`bootstrap` does not go with a `directory`: a new durable group begins "
+		       "when "
+		       "all its replicas run.";
+	}
+	return c->state_index != 0 && !c->own_state
+		       ? "With a `directory`, `state_index` needs `own_state`."
+		       : NULL;
 }
 
 CN_PUBLIC cs_error_t coronet_replicate(
 	coronet_group_t group, const struct coronet_replica_config *config)
 {
 	struct cn_group *g = cn_group_get(group);
-	struct coronet_replica_config c;
-	struct replica *r;
+	struct coronet_replica_config c = {0};
+	struct cn_replica_base *r = NULL;
+	cs_error_t err;
 
 	if (g == NULL) {
 		return CS_ERR_BAD_HANDLE;
 	}
-	if (!complete(config, &c)) {
-		return CS_ERR_INVALID_PARAM;
+	if (config == NULL || (config->size != sizeof c && config->size != CONFIG_SIZE_0_2)) {
+		return cn_replica_refuse(g, CS_ERR_INVALID_PARAM,
+			"The settings' `size` is not one that this library knows.");
+	}
+	memcpy(&c, config, config->size);
+	c.backlog = c.backlog != 0 ? c.backlog : DEFAULT_BACKLOG;
+	c.timeout_ms = c.timeout_ms != 0 ? c.timeout_ms : DEFAULT_TIMEOUT_MS;
+	c.retention = c.retention != 0 ? c.retention : DEFAULT_RETENTION;
+	if (fault_of(&c) != NULL) {
+		return cn_replica_refuse(g, CS_ERR_INVALID_PARAM, "%s", fault_of(&c));
 	}
 	if (g->layer != NULL) {
 		return CS_ERR_EXIST;
 	}
 	if (g->ring != 0 || g->claimed) {
-		return CS_ERR_BAD_OPERATION;
+		return cn_replica_refuse(g, CS_ERR_BAD_OPERATION,
+			"Call coronet_replicate() right after joining, before a poll or a claim.");
 	}
-	r = mmap(NULL, sizeof *r + c.backlog, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS,
-		-1, 0);
-	if (r == MAP_FAILED) {
-		return CS_ERR_NO_MEMORY;
+	g->why[0] = '\0';
+	err = (c.directory != NULL ? cn_replica_durable_open : cn_replica_memory_open)(g, &c, &r);
+	if (err == CS_OK) {
+		g->layer = &layer;
+		g->layer_env = r;
 	}
-	r->group = g;
-	r->mapped = sizeof *r + c.backlog;
-	cn_replica_init(&r->protocol, &c,
-		&(struct cn_replica_host){.self = g->link.self,
-			.window = WINDOW,
-			.backlog = r->backlog,
-			.chunk = r->chunk,
-			.env = r,
-			.send = host_send,
-			.release = host_release,
-			.resize_staging = host_resize_staging});
-	g->layer = &layer;
-	g->layer_env = r;
-	return CS_OK;
+	return err;
 }
+
+/* Writes and reads. */
 
 CN_PUBLIC cs_error_t coronet_replica_write(
 	coronet_group_t group, const void *data, size_t len, uint64_t *number)
 {
-	struct replica *r;
+	struct cn_replica_base *r;
 	cs_error_t err = find(group, &r);
 
 	if (err != CS_OK) {
@@ -192,40 +160,183 @@ CN_PUBLIC cs_error_t coronet_replica_write(
 	if (data == NULL && len != 0) {
 		return CS_ERR_INVALID_PARAM;
 	}
-	err = cn_replica_write(&r->protocol, data, len, number);
-	return err == CS_ERR_TRY_AGAIN && r->group->error != CS_OK ? r->group->error : err;
+	err = r->kind->write(r, data, len, number);
+	return err == CS_ERR_TRY_AGAIN && !r->config.rejoin && r->group->error != CS_OK
+		       ? r->group->error
+		       : err;
 }
 
-/** Handles one batch of events. *ret_sleep: how long the protocol can do without a call. */
-static cs_error_t turn(struct replica *r, size_t *ret_n, cn_ns *ret_sleep)
+CN_PUBLIC cs_error_t coronet_replica_read(coronet_group_t group, uint64_t *number)
 {
-	struct coronet_event events[BATCH];
-	cs_error_t err = cn_group_poll(r->group, events, BATCH, ret_n);
-	cn_ns now = cn_clock_now();
-	cn_ns next;
+	struct cn_replica_base *r;
+	cs_error_t err = find(group, &r);
 
 	if (err != CS_OK) {
 		return err;
 	}
-	r->polling = true;
-	for (size_t i = 0; i < *ret_n; i++) {
-		cn_replica_event(&r->protocol, &events[i],
-			events[i].type == CN_GROUP_EVENT_KIND + CONTROL_KIND, now);
+	return r->config.directory != NULL && r->config.readable != NULL
+		       ? cn_replica_durable_read(r, number)
+		       : CS_ERR_BAD_OPERATION;
+}
+
+CN_PUBLIC cs_error_t coronet_replica_stored(coronet_group_t group, uint64_t index)
+{
+	struct cn_replica_base *r;
+	cs_error_t err = find(group, &r);
+
+	if (err != CS_OK) {
+		return err;
 	}
-	next = cn_replica_tick(&r->protocol, now);
+	return r->config.own_state ? cn_replica_durable_stored(r, index) : CS_ERR_BAD_OPERATION;
+}
+
+/* Status. */
+
+static void describe(const struct cn_replica_base *r, struct cn_durable_status *ret)
+{
+	r->kind->describe(r, ret);
+	if (r->kind->error(r) == CS_OK && (r->detached || r->group->error != CS_OK)) {
+		ret->base.reason = CORONET_REASON_NO_DAEMON;
+	}
+}
+
+CN_PUBLIC cs_error_t coronet_replica_status(
+	coronet_group_t group, struct coronet_replica_status *status)
+{
+	struct cn_durable_status s;
+	struct cn_replica_base *r;
+	cs_error_t err = find(group, &r);
+
+	if (err != CS_OK) {
+		return err;
+	}
+	if (status == NULL) {
+		return CS_ERR_INVALID_PARAM;
+	}
+	describe(r, &s);
+	*status = s.base;
+	return CS_OK;
+}
+
+CN_PUBLIC const char *coronet_replica_explain(coronet_group_t group)
+{
+	struct cn_group *g = cn_group_get(group);
+	struct cn_durable_status s;
+
+	if (g == NULL) {
+		return "";
+	}
+	if (g->layer == &layer) {
+		describe(g->layer_env, &s);
+		cn_replica_explain(g->layer_env, &s, g->why, sizeof g->why);
+	}
+	return g->why;
+}
+
+/** Tells the daemons where the replica stands, if that has changed or was long ago. */
+static void report(const struct cn_replica_base *r, cn_ns now)
+{
+	bool durable = r->config.directory != NULL;
+	struct cn_replica_report out;
+	struct cn_durable_status s;
+
+	describe(r, &s);
+	if (!cn_group_report_due(r->group,
+		    (uint64_t)s.base.reason << 24 | s.voters.n << 16 | s.base.state << 8 |
+			    s.is_copy,
+		    now)) {
+		return;
+	}
+	out = (struct cn_replica_report){.index = s.base.index,
+		.lag = s.lag,
+		.loaded = s.base.loaded,
+		.disk_bytes = s.disk_len,
+		.disk_free = durable ? cn_replica_durable_free_space(r) : 0,
+		.rollbacks = s.base.rollbacks,
+		.id = s.base.id,
+		.reason = s.base.reason,
+		.state = (uint8_t)s.base.state,
+		.durable = durable,
+		.is_copy = s.is_copy,
+		.replicas = (uint8_t)(s.voters.n != 0 ? s.voters.n : r->config.replicas)};
+	memcpy(out.voters, s.voters.ids, s.voters.n * sizeof *out.voters);
+	cn_replica_explain(r, &s, out.why, sizeof out.why);
+	cn_group_report(r->group, &out, now);
+}
+
+/* Polling. */
+
+/** Tries to become a member again, if an attempt is due. @return CS_OK, or a final error */
+static cs_error_t rejoin(struct cn_replica_base *r)
+{
+	if (cn_clock_now() < r->rejoin_at) {
+		return CS_OK;
+	}
+	r->rejoin_error = cn_group_rejoin(r->group);
+	r->rejoin_at = cn_clock_now() + REJOIN_INTERVAL;
+	if (r->rejoin_error == CS_OK) {
+		r->detached = false;
+		r->kind->attach(r);
+	}
+	if (r->rejoin_error == CS_ERR_BAD_HANDLE) {
+		r->config.rejoin = false; /* the embedded node is closed */
+		return CS_ERR_LIBRARY;
+	}
+	return CS_OK;
+}
+
+/**
+ * Handles one batch of events.
+ *
+ * @param ret_n     not 0 if work is left
+ * @param ret_sleep how long the replica can do without a call
+ */
+static cs_error_t turn(struct cn_replica_base *r, size_t *ret_n, cn_ns *ret_sleep)
+{
+	struct coronet_event events[BATCH];
+	cs_error_t err = r->kind->error(r);
+	bool lost = false;
+	cn_ns now;
+	cn_ns next;
+
+	*ret_n = 0;
+	if (err == CS_OK && r->detached) {
+		err = r->config.rejoin ? rejoin(r) : CS_ERR_LIBRARY;
+	}
+	if (err == CS_OK && !r->detached) {
+		err = cn_group_poll(r->group, events, BATCH, ret_n);
+		lost = err == CS_ERR_LIBRARY && r->config.rejoin;
+	}
+	if (err != CS_OK && !lost) {
+		return err;
+	}
+	now = cn_clock_now();
+	r->polling = true;
+	r->resting = false;
+	for (size_t i = 0; i < *ret_n; i++) {
+		r->kind->event(r, &events[i], now);
+	}
+	if (lost) {
+		r->detached = true;
+		r->rejoin_at = now;
+		r->kind->detach(r);
+	}
+	next = r->kind->tick(r, now, ret_n);
 	r->polling = false;
-	*ret_sleep = next > now ? next - now : 0;
-	err = r->protocol.error;
 	if (r->group == NULL) {
-		destroy(r);
+		r->kind->destroy(r);
 		return CS_ERR_BAD_HANDLE;
 	}
-	return err;
+	report(r, now);
+	next = CN_MIN(next, r->detached ? r->rejoin_at : now + CN_REPLICA_REPORT_INTERVAL / 2);
+	*ret_n += *ret_n == 0 && next <= now;
+	*ret_sleep = next > now ? next - now : 0;
+	return r->kind->error(r);
 }
 
 CN_PUBLIC cs_error_t coronet_replica_poll(coronet_group_t group, int timeout_ms, size_t *n)
 {
-	struct replica *r;
+	struct cn_replica_base *r;
 	cs_error_t err = find(group, &r);
 	size_t n_events = 0;
 	cn_ns sleep = 0;
@@ -235,33 +346,21 @@ CN_PUBLIC cs_error_t coronet_replica_poll(coronet_group_t group, int timeout_ms,
 	}
 	/* With no time to sleep, coronet_wait() still arms the descriptor of an event loop. */
 	if (err == CS_OK && n_events == 0 && (timeout_ms != 0 || r->group->watched)) {
-		cn_ns most_ms = timeout_ms < 0 ? INT_MAX : (cn_ns)timeout_ms;
+		cn_ns sleep_ms = sleep / CN_MS(1) + 1;
 
-		err = coronet_wait(group, (int)CN_MIN(most_ms, sleep / CN_MS(1) + 1));
+		err = coronet_wait(group,
+			(int)(timeout_ms < 0 ? sleep_ms : CN_MIN((cn_ns)timeout_ms, sleep_ms)));
 		if (err == CS_ERR_TIMEOUT || err == CS_ERR_INTERRUPT) {
 			err = CS_OK;
-		} else if (err == CS_OK) {
+		} else if (err == CS_OK || err == CS_ERR_LIBRARY) {
 			err = turn(r, &n_events, &sleep);
+		}
+		if (err == CS_OK) {
+			r->resting = n_events == 0 && r->group->watched;
 		}
 	}
 	if (n != NULL) {
 		*n = n_events;
 	}
 	return err;
-}
-
-CN_PUBLIC cs_error_t coronet_replica_status(
-	coronet_group_t group, struct coronet_replica_status *status)
-{
-	struct replica *r;
-	cs_error_t err = find(group, &r);
-
-	if (err != CS_OK) {
-		return err;
-	}
-	if (status == NULL) {
-		return CS_ERR_INVALID_PARAM;
-	}
-	cn_replica_describe(&r->protocol, status);
-	return CS_OK;
 }

@@ -1,0 +1,289 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * A durable replica: gives the protocol of ipc-shm/durable a group, a directory with its disk
+ * thread, a wall clock and memory.
+ */
+#include "ipc-shm/lib/coronet/replica_kind.h"
+#include "ipc-shm/store/disk_thread.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/random.h>
+#include <sys/statvfs.h>
+#include <time.h>
+#include <unistd.h>
+
+_Static_assert(CN_DURABLE_REQUESTS_MAX < CN_DISK_QUEUE_MAX, "the disk's queue never fills");
+_Static_assert(CORONET_NAME_MAX == CN_STORE_NAME_MAX, "a directory holds any group's name");
+
+struct replica {
+	struct cn_replica_base base;
+	struct cn_durable *protocol; /**< a mapping of its own; NULL: not made yet */
+	struct cn_disk_thread *disk;
+	int dir_fd; /**< for the free space, wherever the program changes to; -1: none */
+	char name[CORONET_NAME_MAX + 1];
+	char path[];
+};
+
+static struct cn_durable *protocol_of(const struct cn_replica_base *r)
+{
+	return ((const struct replica *)r)->protocol;
+}
+
+/* The protocol's host. */
+
+static bool host_send(void *env, const void *head, size_t head_len, const void *body, size_t len)
+{
+	const struct replica *r = env;
+
+	return cn_replica_send_parts(r->base.group, CN_DURABLE_KIND, CORONET_AGREED,
+		(struct cn_replica_part[]){{head, head_len}, {body, len}});
+}
+
+static void host_publish(void *env, const void *record, size_t len)
+{
+	const struct replica *r = env;
+
+	cn_group_publish(r->base.group, record, len);
+}
+
+static void host_submit(void *env, struct cn_store_request *request)
+{
+	const struct replica *r = env;
+
+	cn_disk_thread_submit(r->disk, request);
+}
+
+static uint64_t host_wall_clock(void *env)
+{
+	struct timespec t;
+
+	(void)env;
+	(void)clock_gettime(CLOCK_REALTIME, &t); /* cannot fail */
+	return CN_SEC(t.tv_sec) + (uint64_t)t.tv_nsec;
+}
+
+/* The kind's operations. */
+
+static void event(struct cn_replica_base *r, const struct coronet_event *e, cn_ns now)
+{
+	struct cn_durable *d = protocol_of(r);
+
+	(void)now;
+	switch (e->type) {
+	case CN_GROUP_EVENT_KIND + CN_DURABLE_KIND:
+		cn_durable_message(d, e->sender, e->data, e->len);
+		break;
+	case CN_GROUP_EVENT_PROGRESS:
+		cn_durable_progress(d, e->sender, e->data, e->len);
+		break;
+	case CORONET_VIEW:
+		cn_durable_view(d, e->view);
+		break;
+	case CN_GROUP_EVENT_TRANSITIONAL:
+		cn_durable_transitional(d);
+		break;
+	case CN_GROUP_EVENT_REGULAR:
+		cn_durable_regular(d);
+		break;
+	default:
+		cn_durable_refuse(d);
+	}
+}
+
+static cn_ns tick(struct cn_replica_base *base, cn_ns now, size_t *n)
+{
+	const struct replica *r = (const struct replica *)base;
+	struct cn_store_request *request;
+
+	while ((request = cn_disk_thread_take(r->disk)) != NULL) {
+		cn_durable_complete(r->protocol, request);
+		++*n;
+	}
+	return cn_durable_tick(r->protocol, now);
+}
+
+static bool arm(struct cn_replica_base *r)
+{
+	return cn_disk_thread_arm(((struct replica *)r)->disk);
+}
+
+static void detach(struct cn_replica_base *r)
+{
+	cn_durable_detach(protocol_of(r));
+}
+
+static void attach(struct cn_replica_base *r)
+{
+	cn_durable_attach(protocol_of(r), r->group->link.self);
+}
+
+static cs_error_t final_error(const struct cn_replica_base *r)
+{
+	return cn_durable_error(protocol_of(r));
+}
+
+static cs_error_t take_write(struct cn_replica_base *r, const void *data, size_t len, uint64_t *ret)
+{
+	return cn_durable_write(protocol_of(r), data, len, ret);
+}
+
+static void describe(const struct cn_replica_base *r, struct cn_durable_status *ret)
+{
+	cn_durable_describe(protocol_of(r), ret);
+}
+
+static void stop(struct cn_replica_base *r)
+{
+	cn_durable_stop(protocol_of(r));
+}
+
+static void destroy(struct cn_replica_base *base)
+{
+	struct replica *r = (struct replica *)base;
+
+	cn_disk_thread_close(r->disk); /* first: open requests refer to the protocol's memory */
+	if (r->protocol != NULL) {
+		cn_durable_fini(r->protocol);
+		(void)munmap(r->protocol, cn_durable_size(&CN_DURABLE_LIMITS));
+	}
+	if (r->dir_fd >= 0) {
+		(void)close(r->dir_fd); /* nothing to flush */
+	}
+	free(r);
+}
+
+cs_error_t cn_replica_durable_read(struct cn_replica_base *base, uint64_t *ret_number)
+{
+	const struct replica *r = (const struct replica *)base;
+	cs_error_t err = cn_durable_read(r->protocol, ret_number);
+
+	if (err == CS_OK && base->resting) {
+		/* Only a tick sends the question, and the thread that polls may be asleep. */
+		base->resting = false;
+		cn_disk_thread_wake(r->disk);
+	}
+	return err;
+}
+
+cs_error_t cn_replica_durable_stored(struct cn_replica_base *r, uint64_t index)
+{
+	return cn_durable_stored(protocol_of(r), index);
+}
+
+uint64_t cn_replica_durable_free_space(const struct cn_replica_base *r)
+{
+	struct statvfs fs;
+
+	return fstatvfs(((const struct replica *)r)->dir_fd, &fs) == 0
+		       ? (uint64_t)fs.f_bavail * fs.f_frsize
+		       : 0;
+}
+
+/* Opening. */
+
+/** @param rc the -errno of opening a directory */
+static cs_error_t directory_error(int rc)
+{
+	if (rc == -EWOULDBLOCK) {
+		return CS_ERR_BUSY;
+	}
+	return rc == -ENOMEM ? CS_ERR_NO_MEMORY : CS_ERR_ACCESS;
+}
+
+static cs_error_t open_directory(struct replica *r)
+{
+	const struct cn_store_options options = {
+		.name = r->name, .replica = r->base.config.id, .no_sync = r->base.config.no_sync};
+	char text[CN_STORE_TEXT_MAX] = "";
+	int rc = cn_disk_thread_open(r->path, &options, text, &r->disk);
+
+	if (rc != 0) {
+		return cn_replica_refuse(r->base.group, directory_error(rc), "%s", text);
+	}
+	r->dir_fd = open(r->path, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	return CS_OK;
+}
+
+static cs_error_t open_protocol(struct replica *r)
+{
+	struct cn_durable_host host = {.limits = CN_DURABLE_LIMITS,
+		.default_id = r->base.group->link.self.node,
+		.env = r,
+		.send = host_send,
+		.publish = host_publish,
+		.submit = host_submit,
+		.wall_clock = host_wall_clock};
+	void *memory;
+
+	if (getentropy(&host.incarnation, sizeof host.incarnation) != 0) {
+		return cn_replica_refuse(r->base.group, CS_ERR_NO_RESOURCES,
+			"The kernel gives no random numbers: %m.");
+	}
+	host.incarnation |= 1;
+	memory = mmap(NULL, cn_durable_size(&host.limits), PROT_READ | PROT_WRITE,
+		MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	if (memory == MAP_FAILED) {
+		return cn_replica_refuse(r->base.group, CS_ERR_NO_MEMORY,
+			"There is no memory for the replica's %zu bytes.",
+			cn_durable_size(&host.limits));
+	}
+	r->protocol = cn_durable_init(memory, &r->base.config, &host);
+	return CS_OK;
+}
+
+/** This comes last, as it changes the membership for good. */
+static cs_error_t prepare_group(const struct replica *r)
+{
+	struct cn_group *g = r->base.group;
+	cs_error_t err = cn_group_options(
+		g, CN_GROUP_BOUNDARIES | CN_GROUP_PROGRESS | CN_GROUP_NO_BACKPRESSURE);
+
+	if (err == CS_ERR_NOT_SUPPORTED) {
+		return cn_replica_refuse(g, err,
+			"The daemon of this node is too old for durable replicas. Upgrade it, and "
+			"restart it.");
+	}
+	return err == CS_OK ? cn_group_watch(g, cn_disk_thread_fd(r->disk)) : err;
+}
+
+cs_error_t cn_replica_durable_open(struct cn_group *g, const struct coronet_replica_config *config,
+	struct cn_replica_base **ret)
+{
+	static const struct cn_replica_ops kind = {.event = event,
+		.tick = tick,
+		.arm = arm,
+		.detach = detach,
+		.attach = attach,
+		.error = final_error,
+		.write = take_write,
+		.describe = describe,
+		.stop = stop,
+		.destroy = destroy};
+	size_t path_size = strlen(config->directory) + 1;
+	struct replica *r = calloc(1, sizeof *r + path_size);
+	cs_error_t err;
+
+	if (r == NULL) {
+		return CS_ERR_NO_MEMORY;
+	}
+	memcpy(r->path, config->directory, path_size);
+	memcpy(r->name, g->link.origin.request.group.value, g->link.origin.request.group.len);
+	r->base = (struct cn_replica_base){.kind = &kind, .group = g, .config = *config};
+	r->base.config.directory = r->path;
+	r->base.config.rejoin = true;
+	r->dir_fd = -1;
+	err = open_directory(r);
+	err = err == CS_OK ? open_protocol(r) : err;
+	err = err == CS_OK ? prepare_group(r) : err;
+	if (err != CS_OK) {
+		destroy(&r->base);
+		return err;
+	}
+	attach(&r->base);
+	*ret = &r->base;
+	return CS_OK;
+}

@@ -1,0 +1,228 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The sentences of coronet_replica_explain(): what keeps a replica from working, and what to do. */
+#include "ipc-shm/lib/coronet/replica_kind.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+/** A sentence that is being written. It is cut off if it does not fit. */
+struct text {
+	char *buf;
+	size_t cap;
+};
+
+__attribute__((format(printf, 2, 3))) static void add(struct text t, const char *format, ...)
+{
+	size_t len = strlen(t.buf);
+	va_list args;
+
+	va_start(args, format);
+	(void)vsnprintf(t.buf + len, t.cap - len, format, args);
+	va_end(args);
+}
+
+cs_error_t cn_replica_refuse(struct cn_group *g, cs_error_t err, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	(void)vsnprintf(g->why, sizeof g->why, format, args);
+	va_end(args);
+	return err;
+}
+
+static bool contains(const struct cn_durable_ids *set, uint32_t id)
+{
+	for (uint32_t i = 0; i < set->n; i++) {
+		if (set->ids[i] == id) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/** Adds " LABEL: 1, 2." for the ids of `set` that are not in `except`, unless there are none. */
+static void add_ids(struct text t, const char *label, const struct cn_durable_ids *set,
+	const struct cn_durable_ids *except)
+{
+	uint32_t n = 0;
+
+	for (uint32_t i = 0; i < set->n; i++) {
+		if (except == NULL || !contains(except, set->ids[i])) {
+			add(t, "%s%s%s%" PRIu32, n == 0 ? " " : "", n == 0 ? label : "",
+				n == 0 ? ": " : ", ", set->ids[i]);
+			n++;
+		}
+	}
+	add(t, "%s", n != 0 ? "." : "");
+}
+
+static void no_daemon(struct text t, const struct cn_replica_base *r)
+{
+	if (!r->config.rejoin) {
+		add(t, "The node has stopped, or has disconnected this replica. Leave the group.");
+	} else if (r->rejoin_error == CS_ERR_NOT_SUPPORTED) {
+		add(t, "The daemon of this node is too old for durable replicas. Upgrade it.");
+	} else if (r->rejoin_error == CS_ERR_LIBRARY) {
+		add(t, "No daemon answers on this node. Start coronetd; the replica then joins "
+		       "again.");
+	} else {
+		add(t, "The replica has lost its membership, and is joining again (%s).",
+			cs_strerror(r->rejoin_error));
+	}
+}
+
+static void catching_up(struct text t, const struct cn_durable_status *s)
+{
+	if (s->base.donor.node != 0 && s->base.loaded != 0) {
+		add(t,
+			"The replica is loading a snapshot from node %" PRIu32 ", and has %" PRIu64
+			" bytes of it.",
+			s->base.donor.node, s->base.loaded);
+	} else if (s->lag != 0) {
+		add(t, "The replica is catching up: it is at index %" PRIu64 " of %" PRIu64 ".",
+			s->base.index, s->committed);
+	} else {
+		add(t, "The replica is loading its state.");
+	}
+}
+
+static void in_memory(struct text t, const struct cn_replica_base *r, uint32_t reason)
+{
+	uint32_t n = r->config.replicas;
+
+	if (r->kind->error(r) == CS_ERR_INVALID_PARAM) {
+		add(t, "The running replicas have another value of `replicas` than %" PRIu32 ".",
+			n);
+	} else if (r->kind->error(r) == CS_ERR_NO_SPACE || reason == CORONET_REASON_GROUP_FULL) {
+		add(t, "The group has its %" PRIu32 " replicas already. Stop one of them first.",
+			n);
+	} else if (reason == CORONET_REASON_NO_QUORUM) {
+		add(t, "The ring lacks quorum, or has a Corosync node. See `coronet status`.");
+	} else if (reason == CORONET_REASON_FEW_COPIES) {
+		add(t,
+			"Writes wait until a majority of the %" PRIu32
+			" replicas has loaded the state.",
+			n);
+	} else if (reason == CORONET_REASON_NEW_GROUP) {
+		add(t,
+			"A new group begins when all its %" PRIu32
+			" replicas run. Start the others.",
+			n);
+	} else if (reason == CORONET_REASON_ELECTION) {
+		add(t, "The replicas are agreeing on the history.");
+	} else if (reason == CORONET_REASON_FORGOTTEN) {
+		add(t,
+			"Too many replicas have restarted to be sure of the latest state. The "
+			"group goes "
+			"on when all %" PRIu32 " run.",
+			n);
+	} else if (reason != CORONET_REASON_NONE) {
+		add(t,
+			"Too few of the %" PRIu32
+			" replicas that know the latest state can be reached. "
+			"Start the others, or mend the network.",
+			n);
+	}
+}
+
+static void new_group(
+	struct text t, const struct cn_replica_base *r, const struct cn_durable_status *s)
+{
+	add(t, "%s is empty, and no running replica knows the group. ", r->config.directory);
+	if (r->config.replicas == 1) {
+		add(t, "Mount the disk; or, for a new group, run `coronet replica create` on it.");
+	} else {
+		add(t, "A new group begins when all its %" PRIu32 " replicas run.",
+			r->config.replicas);
+		add_ids(t, "Here", &s->present, NULL);
+	}
+}
+
+/** @return whether the store's text belongs to the reason */
+static bool durable(
+	struct text t, const struct cn_replica_base *r, const struct cn_durable_status *s)
+{
+	switch (s->base.reason) {
+	case CORONET_REASON_NEW_GROUP:
+		new_group(t, r, s);
+		return false;
+	case CORONET_REASON_NO_MAJORITY:
+		add(t, "A majority of the replicas cannot be reached. Start them, or mend the "
+		       "network.");
+		add_ids(t, "Voters", &s->voters, NULL);
+		add_ids(t, "Missing", &s->voters, &s->present);
+		break;
+	case CORONET_REASON_FORGOTTEN:
+		add(t, "Too few replicas have a sound log.");
+		add_ids(t, "Damaged or empty", &s->marked, NULL);
+		add_ids(t, "Missing", &s->voters, &s->present);
+		add(t, " Bring their disks back, or run `coronet replica recover`, which can lose "
+		       "writes.");
+		break;
+	case CORONET_REASON_ELECTION:
+		add(t, "The replicas are agreeing on the history.");
+		break;
+	case CORONET_REASON_CATCHING_UP:
+		catching_up(t, s);
+		break;
+	case CORONET_REASON_NOT_ADDED:
+		add(t, "Replica %" PRIu32 " does not vote. Add it with `coronet replica add`.",
+			s->base.id);
+		add_ids(t, "Voters", &s->voters, NULL);
+		break;
+	case CORONET_REASON_DISK_FULL:
+		add(t, "The disk of %s is full. The replica goes on when there is room.",
+			r->config.directory);
+		return false;
+	case CORONET_REASON_SETTINGS:
+		add(t, "The settings do not fit %s, or the other replicas.", r->config.directory);
+		return true;
+	case CORONET_REASON_IN_USE:
+		add(t,
+			"Another process is replica %" PRIu32
+			". Stop it, or give this one another id.",
+			s->base.id);
+		return false;
+	case CORONET_REASON_OTHER_GROUP:
+		add(t,
+			"%s belongs to another group of this name. Check the path; empty it to "
+			"join "
+			"this group.",
+			r->config.directory);
+		return false;
+	case CORONET_REASON_DISK_ERROR:
+		add(t,
+			"The disk of %s has failed. Mend or replace it, and start the replica "
+			"again.",
+			r->config.directory);
+		return true;
+	case CORONET_REASON_FORMAT:
+		add(t, "A later version has written %s. Upgrade libcoronet.", r->config.directory);
+		return false;
+	default:
+		return false;
+	}
+	return s->mark != CN_MARK_NONE;
+}
+
+void cn_replica_explain(const struct cn_replica_base *r, const struct cn_durable_status *status,
+	char *buf, size_t cap)
+{
+	struct text t = {buf, cap};
+
+	buf[0] = '\0';
+	if (status->base.reason == CORONET_REASON_NO_DAEMON) {
+		no_daemon(t, r);
+	} else if (r->config.directory != NULL) {
+		if (durable(t, r, status) && status->text != NULL && status->text[0] != '\0') {
+			add(t, " Cause: %s", status->text);
+		}
+	} else if (status->base.reason == CORONET_REASON_CATCHING_UP) {
+		catching_up(t, status);
+	} else {
+		in_memory(t, r, status->base.reason);
+	}
+}

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A replicated block store in memory. A write is acknowledged once no failover can undo it. A
- * replica that was away catches up from a copy-on-write snapshot while its donor keeps writing.
+ * A replicated block store, served from memory. A write is acknowledged once no crash can undo it.
+ * Snapshots copy on write, so writes go on while one is stored or sent to another replica.
  *
  *     cc block_store.c console.c -o block_store $(pkg-config --cflags --libs libcoronet)
- *     block_store REPLICAS MEBIBYTES [--bootstrap]      on each of REPLICAS nodes
+ *     block_store REPLICAS MEBIBYTES --dir DIR      on each of REPLICAS nodes
  *
  * Commands, besides those of console.h:
  *
@@ -190,7 +190,7 @@ int main(int argc, char **argv)
 {
 	static const struct console_service service = {.command = command, .make_up = make_up};
 	struct coronet_replica_config config = {.size = sizeof config,
-		.bootstrap = argc == 4 && strcmp(argv[3], "--bootstrap") == 0,
+		.rejoin = true,
 		.apply = apply,
 		.done = done,
 		.snapshot_begin = snapshot_begin,
@@ -202,11 +202,12 @@ int main(int argc, char **argv)
 	uint64_t mebibytes;
 	cs_error_t rc;
 
-	if (argc != 3 + config.bootstrap ||
+	if (argc < 3 || !console_options(argv + 3, &config) ||
 		!console_parse(argv[1], "", &replicas, 1, CORONET_REPLICAS_MAX) || replicas == 0 ||
 		!console_parse(argv[2], "", &mebibytes, 1, 1u << 20) || mebibytes < 5) {
-		(void)fputs("usage: block_store REPLICAS MEBIBYTES [--bootstrap]\n"
-			    "MEBIBYTES is at least 5, and the same for all replicas.\n",
+		(void)fputs(
+			"usage: block_store REPLICAS MEBIBYTES [OPTION...]\n"
+			"MEBIBYTES is at least 5, and the same for all replicas.\n" CONSOLE_OPTIONS,
 			stderr);
 		return 2;
 	}
@@ -222,9 +223,5 @@ int main(int argc, char **argv)
 	while (rc == CS_OK && console_serve(group, &service)) {
 		rc = coronet_replica_poll(group, 2, NULL);
 	}
-	if (rc != CS_OK) {
-		(void)fprintf(stderr, "block_store: %s\n", cs_strerror(rc));
-	}
-	(void)coronet_leave(group);
-	return rc != CS_OK;
+	return console_end("block_store", group, rc);
 }

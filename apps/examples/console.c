@@ -77,9 +77,9 @@ static void print_status(const struct coronet_replica_status *s)
 
 	printf("state=%s replicas=%" PRIu32 " current=%" PRIu32 " index=%" PRIu64 " donor=%" PRIu32
 	       " loaded=%" PRIu64 " backlog=%" PRIu64 " restarts=%" PRIu64 " refused=%" PRIu64
-	       " rollbacks=%" PRIu64 "\n",
+	       " rollbacks=%" PRIu64 " reason=%" PRIu32 " epoch=%" PRIu64 " logged=%" PRIu64 "\n",
 		states[s->state], s->replicas, s->current, s->index, s->donor.node, s->loaded,
-		s->backlog, s->restarts, s->refused, s->rollbacks);
+		s->backlog, s->restarts, s->refused, s->rollbacks, s->reason, s->epoch, s->logged);
 }
 
 static void execute(coronet_group_t group, const struct console_service *service, const char *line)
@@ -90,6 +90,8 @@ static void execute(coronet_group_t group, const struct console_service *service
 
 	if (rc == CS_OK && strcmp(line, "status") == 0) {
 		print_status(&status);
+	} else if (strcmp(line, "why") == 0) {
+		puts(coronet_replica_explain(group));
 	} else if (strcmp(line, "report") == 0) {
 		report();
 	} else if (console_parse(line, "load", &number, 1, 1000000000)) {
@@ -133,6 +135,34 @@ static bool read_commands(coronet_group_t group, const struct console_service *s
 		memmove(input.text, end, input.len);
 	}
 	return n > 0;
+}
+
+bool console_options(char **argv, struct coronet_replica_config *config)
+{
+	for (; *argv != NULL; argv++) {
+		if (strcmp(*argv, "--dir") == 0 && argv[1] != NULL) {
+			config->directory = *++argv;
+		} else if (strcmp(*argv, "--no-sync") == 0) {
+			config->no_sync = true;
+		} else if (strcmp(*argv, "--bootstrap") == 0) {
+			config->bootstrap = true;
+		} else {
+			return false;
+		}
+	}
+	return true;
+}
+
+int console_end(const char *program, coronet_group_t group, cs_error_t rc)
+{
+	const char *why = coronet_replica_explain(group);
+
+	if (rc != CS_OK) {
+		(void)fprintf(
+			stderr, "%s: %s%s%s\n", program, cs_strerror(rc), *why ? ": " : "", why);
+	}
+	(void)coronet_leave(group);
+	return rc != CS_OK;
 }
 
 bool console_serve(coronet_group_t group, const struct console_service *service)

@@ -4,6 +4,7 @@
  * It reads commands from standard input, and answers each with one line. Besides the service's:
  *
  *     status      where the replica stands
+ *     why         why it is not ready
  *     load RATE   makes up RATE writes per second, at most 64 at a time; 0 stops
  *     report      their rate, latency and longest pause since the last report
  */
@@ -21,6 +22,17 @@ struct console_service {
 	/** Sends one made-up write. */
 	cs_error_t (*make_up)(uint64_t *number);
 };
+
+#define CONSOLE_OPTIONS                                                                            \
+	"  --dir DIR    keep a log and snapshots there; without it, the state is in memory only\n" \
+	"  --no-sync    with --dir: acknowledge without waiting for the disk\n"                    \
+	"  --bootstrap  without --dir: start a new group with a majority of the replicas\n"
+
+/** Puts the options from argv[0] on into the settings. Returns false if one is unknown. */
+bool console_options(char **argv, struct coronet_replica_config *config);
+
+/** Tells why the program ends, unless rc is CS_OK, and leaves. Returns the exit status. */
+int console_end(const char *program, coronet_group_t group, cs_error_t rc);
 
 /** Does what is due, without waiting. Returns false at the end of the input. */
 bool console_serve(coronet_group_t group, const struct console_service *service);

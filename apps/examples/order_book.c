@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * A replicated limit order book with price-time matching. Any replica takes orders, all match them
- * in the same order, and a trader hears of an order only when no failover can undo it.
+ * in the same order, and a trader hears of an order only when no crash can undo it.
  *
  *     cc order_book.c console.c -o order_book $(pkg-config --cflags --libs libcoronet)
- *     order_book REPLICAS [--bootstrap]      on each of REPLICAS nodes
+ *     order_book REPLICAS --dir DIR      on each of REPLICAS nodes
  *
  * Commands, besides those of console.h:
  *
@@ -23,7 +23,7 @@
 #include <sys/queue.h>
 
 #define PRICES 10000u /* a price is 1 to PRICES - 1 ticks */
-/** Far more orders than the library lets be under way: 512 KiB, at 40 bytes each. */
+/** Far more orders than are ever applied and not done: 512 KiB, at 40 bytes each. */
 #define RESULTS 65536u
 
 enum side { BUY, SELL, CANCEL };
@@ -290,7 +290,7 @@ int main(int argc, char **argv)
 {
 	static const struct console_service service = {.command = command, .make_up = make_up};
 	struct coronet_replica_config config = {.size = sizeof config,
-		.bootstrap = argc == 3 && strcmp(argv[2], "--bootstrap") == 0,
+		.rejoin = true,
 		.apply = apply,
 		.done = done,
 		.snapshot_begin = snapshot_begin,
@@ -301,9 +301,9 @@ int main(int argc, char **argv)
 	uint64_t replicas;
 	cs_error_t rc;
 
-	if (argc != 2 + config.bootstrap ||
+	if (argc < 2 || !console_options(argv + 2, &config) ||
 		!console_parse(argv[1], "", &replicas, 1, CORONET_REPLICAS_MAX) || replicas == 0) {
-		(void)fputs("usage: order_book REPLICAS [--bootstrap]\n", stderr);
+		(void)fputs("usage: order_book REPLICAS [OPTION...]\n" CONSOLE_OPTIONS, stderr);
 		return 2;
 	}
 	config.replicas = (uint32_t)replicas;
@@ -316,9 +316,5 @@ int main(int argc, char **argv)
 	while (rc == CS_OK && console_serve(group, &service)) {
 		rc = coronet_replica_poll(group, 2, NULL);
 	}
-	if (rc != CS_OK) {
-		(void)fprintf(stderr, "order_book: %s\n", cs_strerror(rc));
-	}
-	(void)coronet_leave(group);
-	return rc != CS_OK;
+	return console_end("order_book", group, rc);
 }

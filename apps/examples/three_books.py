@@ -1,16 +1,17 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Three replicas of an order book on one host: one dies under load, returns and catches up.
+"""Three durable replicas of an order book on one host: one dies under load, and then all do.
 
 Started by ./quickstart --orderbook, on the nodes of three_nodes.py.
 """
 import hashlib
+import itertools
 import os
 import subprocess
 import sys
 import time
 
-from console import Console, ConsoleError, final_states
+from console import Console, ConsoleError, fields, final_states
 from three_nodes import Failed, Node, main, say, title
 
 TOKEN_MS = 150
@@ -23,7 +24,8 @@ def start_book(node: Node) -> Console:
     node.watch()
     node.change(lambda _: True, 0)
     return Console(f"the book of node {node.number}", subprocess.Popen(
-        [os.path.join(node.build, "apps/examples/order_book"), "3"], env=node.env, text=True,
+        [os.path.join(node.build, "apps/examples/order_book"), "3",
+         "--dir", os.path.join(node.dir, "book")], env=node.env, text=True,
         stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL))
 
 
@@ -47,6 +49,52 @@ def show_pause(books: list[Console]) -> None:
         say(f"node {number}: longest pause {book.report()['pause_us'] / 1000:.1f} ms")
 
 
+def place_orders(books: list[Console]) -> list[dict[int, int]]:
+    """Places orders that are too low to be matched, each with a quantity of its own, for a second.
+    Returns each book's quantities by write number. The last orders are still under way."""
+    placed: list[dict[int, int]] = [{} for _ in books]
+    began = time.monotonic()
+    for quantity, i in enumerate(itertools.cycle(range(len(books))), 1):
+        answer = books[i].ask(f"buy {1 + quantity % 900} {quantity}").split()
+        if answer[0] == "sent":
+            placed[i][int(answer[1])] = quantity
+        if time.monotonic() > began + 1 and all(book.outcomes for book in books):
+            break
+        if time.monotonic() > began + 60:
+            raise Failed("a book has had no order acknowledged")
+    return placed
+
+
+def kill_all(nodes: list[Node], conf: str, books: list[Console]) -> None:
+    """Kills everything under load, starts it again, and looks for what was acknowledged."""
+    placed = place_orders(books)
+    applied = max(int(book.status()["index"]) for book in books)
+    for process in [book.process for book in books] + [node.daemon for node in nodes]:
+        process.kill()
+    for node, book in zip(nodes, books):
+        node.kill()
+        book.kill()
+    marked = {f"{fields(line)['id']}:buy:{quantities[number]}"
+              for book, quantities in zip(books, placed)
+              for number, line in book.outcomes.items() if line.startswith("done")}
+    acknowledged = max(applied, *(int(order.split(":")[0]) for order in marked))
+    books.clear()
+
+    began = time.monotonic()
+    for node in nodes:
+        node.start(conf)
+    books.extend(start_book(node) for node in nodes)
+    there = min(int(book.wait_ready(3)["index"]) for book in books)
+    recovery = time.monotonic() - began
+    found = marked & {order.split("@")[0] for order in books[0].ask("book").split()}
+    say(f"orders acknowledged before the kill: {acknowledged}; there now: {there}")
+    say(f"of the last ones, {len(marked)} were noted as they were acknowledged; "
+        f"in the book: {len(found)}")
+    say(f"all three are ready {recovery * 1000:.0f} ms after the start of the daemons")
+    if there < acknowledged or found != marked:
+        raise Failed("acknowledged orders are lost")
+
+
 def trade(nodes: list[Node], conf: str, books: list[Console]) -> None:
     """The demonstration. `books` has the replicas that run."""
     title("Three nodes start, each with a replica of the book")
@@ -56,7 +104,7 @@ def trade(nodes: list[Node], conf: str, books: list[Console]) -> None:
     for book in books:
         book.wait_ready(3)
 
-    title("Each takes orders, 64 at a time; an order is acknowledged once all nodes have it")
+    title("Each takes orders, 64 at a time; an order is acknowledged once two disks have it")
     show_load(books)
 
     title("Node 3 is killed (SIGKILL) under that load")
@@ -69,7 +117,7 @@ def trade(nodes: list[Node], conf: str, books: list[Console]) -> None:
     time.sleep(0.5)
     show_pause(books)
 
-    title("Node 3 returns with an empty book, and gets a snapshot while the others trade")
+    title("Node 3 returns, reads its directory, and gets the rest while the others trade")
     began = time.monotonic()
     nodes[2].start(conf)
     books.append(start_book(nodes[2]))
@@ -80,6 +128,9 @@ def trade(nodes: list[Node], conf: str, books: list[Console]) -> None:
 
     title("All three take orders again")
     show_load(books)
+
+    title("All three nodes are killed (SIGKILL) under that load, and started again")
+    kill_all(nodes, conf, books)
 
     title("The books")
     texts = final_states(books, "book")

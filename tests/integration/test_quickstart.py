@@ -3,7 +3,7 @@
 """./quickstart on a fresh copy of the tree, as root and as an ordinary user: exit 0, three equal
 digests twice, a configuration change in between, nothing left running. Then with --keep: what it
 says to try next works, and ^C ends everything; and so does SIGTERM in the middle of a run.
---orderbook ends with three equal books.
+--orderbook kills all nodes and ends with three equal books. --help answers without a build.
 The short form leaves out the caller's own user, as whom the suite "quickstart" runs it.
 """
 
@@ -118,10 +118,24 @@ def order_book(argv, tree, env):
                           timeout=RUN_SECONDS, check=False)
     digests = re.findall(r"[1-9]\d* resting orders, SHA-256 ([0-9a-f]{64})", done.stdout)
     said = all(re.search(pattern, done.stdout)
-               for pattern in (r"orders per second: [1-9]", r"p99 \d", r"pause \d", "totem.token"))
+               for pattern in (r"orders per second: [1-9]", r"p99 \d", r"pause \d", "totem.token",
+                               r"before the kill: [1-9]\d*; there now: [1-9]", r"ready \d+ ms"))
     if done.returncode != 0 or len(digests) != 3 or len(set(digests)) != 1 or not said or is_left():
         return [f"--orderbook ends with {done.returncode}, leaving {is_left()}:\n{done.stdout}"]
     return []
+
+
+def usage(argv, tree, env):
+    """What is wrong with --help and with an unknown option, in a tree that is not built."""
+    bad = []
+    for option, status in (("--help", 0), ("--nonsense", 2)):
+        done = subprocess.run([*argv, option], cwd=tree, env=env, stdin=subprocess.DEVNULL,
+                              text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                              timeout=RUN_SECONDS, check=False)
+        listed = all(word in done.stdout for word in ("--orderbook", "--keep", "--port"))
+        if done.returncode != status or not listed or "Building" in done.stdout:
+            bad.append(f"{option} ends with {done.returncode}:\n{done.stdout}")
+    return bad
 
 
 def terminate(argv, tree, env):
@@ -155,6 +169,8 @@ def run_as(user, folder):
     if user is not None:
         subprocess.run(["chown", "-R", f"{user}:{user}", folder], check=True)
         argv = ["setpriv", "--reuid", str(user), "--regid", str(user), "--clear-groups", *argv]
+    if bad := usage(argv, tree, env):
+        return bad, 0
     began = built = None
     lines = []
     with subprocess.Popen(argv, cwd=tree, env=env, stdout=subprocess.PIPE, text=True,

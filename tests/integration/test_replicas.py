@@ -4,7 +4,8 @@
 partitions and merges: all replicas end equal, and no acknowledged write is lost.
 
 Beside the examples' own load, a thread sends marked writes to every replica. Each mark that was
-acknowledged must be in the final state. With --full the faults are repeated in random order.
+acknowledged must be in the final state. With --full the faults are repeated in random order. With
+a directory, all replicas are killed as well.
 """
 
 import os
@@ -16,6 +17,7 @@ import time
 
 import netns
 import vsrun
+from checks import expect_equal
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "..", "apps", "examples"))
@@ -70,6 +72,7 @@ class Service:
     def __init__(self, args, cluster, example):
         self.build, self.cluster, self.example = args.build, cluster, example
         self.running = {}
+        self.durable = False
         self.sent = []  # (console, write number, mark)
         self.stopping = threading.Event()
         self.marker = threading.Thread(target=self.send_marks, args=(0.3 if args.full else 0.06,),
@@ -82,6 +85,8 @@ class Service:
             stderr=subprocess.PIPE))
 
     def start(self, node, *options):
+        if self.durable:
+            options = ("--dir", os.path.join(self.cluster.nodes[node].dir, "replica"))
         self.running[node] = self.program(node, [*self.example.argv, *options])
         self.running[node].ask(self.example.load)
 
@@ -213,9 +218,20 @@ def faults(args, example):
     return on_cluster(args, example, body)
 
 
-def expect(got, wanted):
-    if got != wanted:
-        raise vsrun.Failed(f"{got!r} instead of {wanted!r}")
+def with_directory(service):
+    service.durable = True
+    service.marker.start()
+    for _ in range(3):
+        for node in NODES:
+            if node in service.running:
+                service.running.pop(node).kill()
+        for node in NODES:
+            service.start(node)
+        service.working(*NODES)
+        kill_replica(service, 1)
+        service.working(*NODES)
+    vsrun.wait_for(lambda: len(service.sent) > 100, 60, "too few marks are sent")
+    return service.verdict()
 
 
 def matching(service):
@@ -229,14 +245,15 @@ def matching(service):
                           ("sell 99 4", "id=9 quantity=4")):
         number = int(book.ask(line).split()[1])
         vsrun.wait_for(lambda n=number: n in book.outcomes, 60, f"no outcome of {line}")
-        expect(book.outcomes[number], f"done {number} {outcome}")
-    expect(book.ask("book"), "volume=15 4:buy:3@99")
+        expect_equal(line, book.outcomes[number], f"done {number} {outcome}")
+    expect_equal("the book", book.ask("book"), "volume=15 4:buy:3@99")
     for line in ("buy 0 1", "buy 10000 1", "buy -1 1", "buy 5", "buy 5 5 5", "hold"):
-        expect(book.ask(line), f"error: no such command, or a bad argument: {line}")
+        expect_equal(line, book.ask(line), f"error: no such command, or a bad argument: {line}")
     for replicas, error in (("1", "CS_ERR_NO_SPACE"), ("3", "CS_ERR_INVALID_PARAM")):
         misfit = service.program(2, ["order_book", replicas]).process
-        expect((misfit.wait(60), misfit.stderr.read()), (1, f"order_book: {error}\n"))
-    expect(book.ask("book"), "volume=15 4:buy:3@99")
+        expect_equal("the misfit", (misfit.wait(60), misfit.stderr.read().split(": ")[:2]),
+                     (1, ["order_book", error]))
+    expect_equal("the book", book.ask("book"), "volume=15 4:buy:3@99")
     return service.cluster.run(1, [os.path.join(service.build, "tests", "integration",
                                                 "replica_calls")]).stdout.strip()
 
@@ -245,7 +262,9 @@ def main():
     args = vsrun.arguments(__doc__)
     vsrun.parts(args, [("matching and misuse", lambda a: on_cluster(a, OrderBook, matching)),
                        ("order book", lambda a: faults(a, OrderBook)),
-                       ("block store", lambda a: faults(a, BlockStore))])
+                       ("block store", lambda a: faults(a, BlockStore)),
+                       ("durable book", lambda a: on_cluster(a, OrderBook, with_directory)),
+                       ("durable store", lambda a: on_cluster(a, BlockStore, with_directory))])
 
 
 if __name__ == "__main__":

@@ -22,3 +22,6 @@ foreach name : ['embedded_guest', 'embedded_node']
   executable(name, name + '.c', dependencies: dep_libcoronet_node)
 endforeach
 executable('replica_calls', 'replica_calls.c', dependencies: dep_libcoronet)
+executable('ledger', 'ledger.c', '../../apps/examples/console.c', include_directories: root_inc,
+  dependencies: dep_libcoronet_node)
+executable('durable_calls', 'durable_calls.c', dependencies: [dep_libcoronet, dep_threads])

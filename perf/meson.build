@@ -83,3 +83,18 @@ endif
 if not get_option('perf').disabled()
   executable('store-cost', 'store_cost.c', dependencies: [dep_assert_abort, dep_store])
 endif
+
+# The contenders of perf/durable/durable.
+if not get_option('perf').disabled()
+  foreach name, deps : {
+    'coronet': [dep_libcoronet_node],
+    'disk': [],
+    'etcd': [],
+    'raft': [dependency('raft', required: false, disabler: true),
+      dependency('libuv', required: false, disabler: true)],
+  }
+    executable('writes-' + name, 'durable/writes.c', 'durable/writes_' + name + '.c',
+      include_directories: root_inc,
+      dependencies: deps)
+  endforeach
+endif

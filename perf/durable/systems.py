@@ -1,0 +1,169 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The contenders of perf/durable/durable, each on three hosts, behind the commands of writes.c."""
+
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+import time
+
+import netns
+from console import Console, ConsoleError, fields
+
+HOSTS = (1, 2, 3)
+ETCD_LEADS = """import urllib.request as u
+page = u.build_opener(u.ProxyHandler({})).open("http://127.0.0.1:2379/metrics").read()
+print(int(b"\\netcd_server_is_leader 1" in page))"""
+
+
+class System:
+    """Three processes of one contender, with their directories in `folder`; a context manager."""
+
+    program = ""
+
+    def __init__(self, build: str, folder: str, **options: object) -> None:
+        self.build, self.options = build, options
+        self.base = tempfile.mkdtemp(prefix="coronet-durable-", dir=folder)
+        kind = netns.Coronet.of_build(build)
+        self.cluster = netns.Cluster({host: kind for host in HOSTS})
+        self.running: dict[int, Console] = {}
+
+    def __enter__(self) -> "System":
+        try:
+            self.prepare()
+            self.start()
+        except BaseException:
+            self.__exit__()
+            raise
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        for console in self.running.values():
+            console.kill()
+        self.cluster.close()
+        shutil.rmtree(self.base)
+        os.sync()  # or the next contender would pay for this one's files
+
+    def directory(self, host: int) -> str:
+        """Where a host keeps its log."""
+        path = os.path.join(self.base, str(host))
+        os.makedirs(path, mode=0o700, exist_ok=True)
+        return path
+
+    def prepare(self) -> None:
+        """Starts the servers that the processes need."""
+
+    def options_of(self, host: int) -> dict[str, object]:
+        """The command line of a host's process."""
+        return {"dir": self.directory(host), "host": host, **self.options}
+
+    def start(self) -> None:
+        """Starts the processes, and waits until they take writes."""
+        for host in HOSTS:
+            argv = [os.path.join(self.build, "perf", self.program),
+                    *(f"{name}={value}" for name, value in self.options_of(host).items())]
+            self.running[host] = Console(f"{self.program} on host {host}", self.cluster.popen(
+                host, argv, {"CORONET_NODEID": str(host)}, text=True, stdin=subprocess.PIPE,
+                stdout=subprocess.PIPE))
+        for console in self.running.values():
+            console.report()
+
+    def leader(self) -> int:
+        """The host where writes are fastest."""
+        return next(host for host, console in self.running.items() if console.report()["leads"])
+
+    def kill(self, host: int) -> None:
+        """SIGKILL for the process that has the host's log."""
+        self.running.pop(host).kill()
+
+    def load(self, host: int, size: int, window: int) -> dict[str, int]:
+        """Sets a host's load. Returns its figures until then."""
+        answer = self.running[host].ask(f"load {size} {window}")
+        return {name: int(value) for name, value in fields(answer).items()}
+
+    def measure(self, size: int, window: int, seconds: float) -> dict[str, int]:
+        """The figures of the leader's writes, after a warm-up."""
+        return self._measure([self.leader()], size, window, seconds)
+
+    def _measure(self, hosts: list[int], size: int, window: int, seconds: float) -> dict[str, int]:
+        for pause in (seconds / 4, seconds):
+            for host in hosts:
+                self.load(host, size, window)
+            time.sleep(pause)
+        reports = [self.load(host, size, 0) for host in hosts]
+        if any(report["failed"] or not report["writes"] for report in reports):
+            raise ConsoleError(f"{self.program}: writes have failed: {reports}")
+        time.sleep(0.2)  # for the writes in flight
+        return {name: sum(report[name] for report in reports) // len(hosts) for name in reports[0]}
+
+
+class Coronet(System):
+    """Durable replicas beside daemons."""
+
+    program = "writes-coronet"
+
+    def prepare(self) -> None:
+        self.cluster.start()
+        self.cluster.wait_ring(HOSTS)
+
+
+class Embedded(System):
+    """Durable replicas, each with its node in its process."""
+
+    program = "writes-coronet"
+
+    def options_of(self, host: int) -> dict[str, object]:
+        node = self.cluster.nodes[host]
+        return {**super().options_of(host), "conf": node.conf,
+                "engines": node.kind.engine_dir(node)}
+
+
+class Raft(System):
+    """libraft, in the writer's process."""
+
+    program = "writes-raft"
+
+
+class Etcd(System):
+    """etcd with its defaults, and a client on each host."""
+
+    program = "writes-etcd"
+
+    def __init__(self, build: str, folder: str, **options: object) -> None:
+        super().__init__(build, folder, **options)
+        self.servers: dict[int, "subprocess.Popen[bytes]"] = {}
+
+    def prepare(self) -> None:
+        urls = {host: f"http://{self.cluster.nodes[host].addr}:2380" for host in HOSTS}
+        for host, url in urls.items():
+            self.servers[host] = self.cluster.popen(host, [
+                "etcd", "--name", f"n{host}", "--data-dir", self.directory(host),
+                "--listen-peer-urls", url, "--initial-advertise-peer-urls", url,
+                "--listen-client-urls", "http://127.0.0.1:2379",
+                "--advertise-client-urls", "http://127.0.0.1:2379",
+                "--initial-cluster", ",".join(f"n{h}={u}" for h, u in urls.items())],
+                stderr=subprocess.DEVNULL)
+        self.leader()
+
+    def leader(self) -> int:
+        until = time.monotonic() + 60
+        while time.monotonic() < until:
+            said = {host: self.cluster.run(host, [sys.executable, "-c", ETCD_LEADS],
+                                           check=False).stdout.strip() for host in HOSTS}
+            if sorted(said.values()) == ["0", "0", "1"]:
+                return max(said, key=said.__getitem__)
+        raise ConsoleError("etcd elects no leader")
+
+    def kill(self, host: int) -> None:
+        super().kill(host)
+        self.servers[host].kill()
+
+
+class Disk(System):
+    """Three processes that write to the disk at once. The figures are those of one."""
+
+    program = "writes-disk"
+
+    def measure(self, size: int, window: int, seconds: float) -> dict[str, int]:
+        return self._measure(list(HOSTS), size, window, seconds)

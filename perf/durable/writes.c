@@ -1,0 +1,167 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The loop of writes.h. It reads commands from standard input, and answers each with one line:
+ *
+ *     load SIZE WINDOW   keeps WINDOW writes of SIZE bytes in flight, whenever this process leads
+ *     report             the figures since the last command
+ */
+#include "perf/durable/writes.h"
+
+#include "rings/base/clock.h"
+
+#include <inttypes.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define WINDOW_MAX 4096u
+#define LATENCY_US 100000u /* longer latencies count as this */
+
+static char **words;
+static size_t size, window;
+static uint64_t n_sent, n_ended;
+static cn_ns sent_at[WINDOW_MAX];
+
+static struct {
+	cn_ns since, last_commit, pause;
+	uint64_t n_acknowledged, n_failed, n_snapshots;
+	uint32_t by_latency[LATENCY_US + 1];
+} meter;
+/** Read once a poll, by the first callback: a clock for each write would cost more than some do. */
+static cn_ns polled_at;
+
+const char *writes_option(const char *name, const char *otherwise)
+{
+	size_t len = strlen(name);
+
+	for (char **w = words; *w != NULL; w++) {
+		if (strncmp(*w, name, len) == 0 && (*w)[len] == '=') {
+			return *w + len + 1;
+		}
+	}
+	return otherwise;
+}
+
+void writes_fail(const char *what, const char *why)
+{
+	(void)fprintf(stderr, "%s: %s\n", what, why);
+	_exit(1);
+}
+
+static cn_ns poll_time(void)
+{
+	if (polled_at == 0) {
+		polled_at = cn_clock_now();
+	}
+	return polled_at;
+}
+
+void writes_ended(bool acknowledged)
+{
+	uint64_t us = (poll_time() - sent_at[n_ended++ % WINDOW_MAX]) / 1000;
+
+	meter.n_acknowledged += acknowledged;
+	meter.n_failed += !acknowledged;
+	meter.by_latency[us < LATENCY_US ? us : LATENCY_US] += acknowledged;
+}
+
+void writes_committed(void)
+{
+	if (poll_time() - meter.last_commit > meter.pause) {
+		meter.pause = poll_time() - meter.last_commit;
+	}
+	meter.last_commit = poll_time();
+}
+
+void writes_snapshot_done(void)
+{
+	meter.n_snapshots++;
+}
+
+static uint32_t percentile(uint64_t percent)
+{
+	uint64_t n = 0;
+	uint32_t us = 0;
+
+	while ((n += meter.by_latency[us]) * 100 < meter.n_acknowledged * percent) {
+		us++;
+	}
+	return us;
+}
+
+static void execute(const char *line)
+{
+	char *end;
+
+	polled_at = 0;
+	writes_committed(); /* a pause that has not ended counts too */
+	if (strncmp(line, "load ", 5) == 0) {
+		size = strtoull(line + 5, &end, 10);
+		window = strtoull(end, NULL, 10);
+		if (size > WRITES_SIZE_MAX || window > WINDOW_MAX) {
+			writes_fail("too large", line);
+		}
+	}
+	printf("leads=%d writes=%" PRIu64 " failed=%" PRIu64 " per_second=%" PRIu64
+	       " p50_us=%" PRIu32 " p99_us=%" PRIu32 " pause_us=%" PRIu64 " snapshots=%" PRIu64
+	       "\n",
+		contender_leads(), meter.n_acknowledged, meter.n_failed,
+		meter.n_acknowledged * 1000000 / ((poll_time() - meter.since) / 1000 + 1),
+		percentile(50), percentile(99), meter.pause / 1000, meter.n_snapshots);
+	(void)fflush(stdout);
+	memset(&meter, 0, sizeof meter);
+	meter.since = meter.last_commit = cn_clock_now();
+}
+
+/** The caller sends one command, and waits for its answer. @return false: the input has ended */
+static bool read_command(void)
+{
+	char line[128];
+
+	if (poll(&(struct pollfd){.fd = STDIN_FILENO, .events = POLLIN}, 1, 0) != 1) {
+		return true;
+	}
+	if (fgets(line, sizeof line, stdin) == NULL) {
+		return false;
+	}
+	execute(line);
+	return true;
+}
+
+int main(int argc, char **argv)
+{
+	static _Alignas(4096) uint8_t data[WRITES_SIZE_MAX];
+	cn_ns read_at = 0;
+
+	words = argv + (argc > 0);
+	(void)signal(SIGPIPE, SIG_IGN);
+	for (size_t i = 0; i < sizeof data; i++) {
+		data[i] = (uint8_t)random();
+	}
+	contender_open();
+	meter.since = meter.last_commit = cn_clock_now();
+	for (;;) {
+		cn_ns now = cn_clock_now();
+		uint32_t n = 0;
+
+		if (now >= read_at) {
+			if (!read_command()) {
+				return 0;
+			}
+			now = cn_clock_now();
+			read_at = now + CN_MS(10);
+		}
+		for (; n < WRITES_BURST && n_sent - n_ended < window && contender_leads(); n++) {
+			memcpy(data, &n_sent, sizeof n_sent);
+			if (!contender_write(data, size)) {
+				break;
+			}
+			sent_at[n_sent++ % WINDOW_MAX] = now;
+		}
+		polled_at = 0;
+		contender_poll(n == WRITES_BURST ? 0 : 10);
+	}
+}

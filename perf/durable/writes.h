@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * One load generator for all contenders of perf/durable/durable, so that all do the same work for a
+ * write. writes.c has the loop; a contender's file connects it to one system.
+ */
+#ifndef CN_PERF_WRITES_H
+#define CN_PERF_WRITES_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#define WRITES_SIZE_MAX (1u << 20) /**< [bytes] */
+#define WRITES_BURST    256u       /**< most writes between two polls */
+
+/** The value of the command line's NAME=VALUE, or `otherwise`. */
+const char *writes_option(const char *name, const char *otherwise);
+
+/** Ends the program with this text. */
+__attribute__((noreturn)) void writes_fail(const char *what, const char *why);
+
+/** The oldest open write of this process has ended, acknowledged or not. */
+void writes_ended(bool acknowledged);
+
+/** This process has seen a write committed, whoever made it. */
+void writes_committed(void);
+
+/** This process has written a snapshot. */
+void writes_snapshot_done(void);
+
+/** Returns when the system takes writes. */
+void contender_open(void);
+
+/** True if this process may write: all but a leader's followers. */
+bool contender_leads(void);
+
+/** @param data aligned to 4,096. @return false: backpressure */
+bool contender_write(const void *data, size_t len);
+
+/** Sends and receives. If there is nothing to do, it waits in the system's own way. */
+void contender_poll(int timeout_ms);
+
+#endif

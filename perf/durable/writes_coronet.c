@@ -1,0 +1,129 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * A durable replica as a contender of writes.h. Options: dir, no_sync=1, state (what a snapshot
+ * has [bytes]; the state itself takes no memory), and conf and engines for an embedded node.
+ */
+#include "perf/durable/writes.h"
+
+#include <coronet/coronet.h>
+#include <stdlib.h>
+#include <string.h>
+
+static coronet_group_t group;
+static uint64_t state_len, unread;
+
+static void apply(void *context, const struct coronet_write *write)
+{
+	(void)context;
+	(void)write;
+	writes_committed();
+}
+
+static void done(void *context, uint64_t number, cs_error_t result)
+{
+	(void)context;
+	(void)number;
+	writes_ended(result == CS_OK);
+}
+
+static bool snapshot_begin(void *context)
+{
+	(void)context;
+	unread = state_len;
+	return true;
+}
+
+static long snapshot_read(void *context, void *buf)
+{
+	size_t len = unread < CORONET_CHUNK_MAX ? unread : CORONET_CHUNK_MAX;
+
+	(void)context;
+	memset(buf, 0x5a, len);
+	unread -= len;
+	return (long)len;
+}
+
+static void snapshot_end(void *context)
+{
+	(void)context;
+	if (unread == 0) {
+		writes_snapshot_done();
+	}
+}
+
+static void restore_begin(void *context)
+{
+	(void)context;
+}
+
+static bool restore_chunk(void *context, const void *data, size_t len)
+{
+	(void)context;
+	return len == 0 || *(const uint8_t *)data == 0x5a;
+}
+
+static void check(cs_error_t rc)
+{
+	if (rc != CS_OK) {
+		writes_fail(cs_strerror(rc), coronet_replica_explain(group));
+	}
+}
+
+static void join(void)
+{
+	struct coronet_node_options options = {.size = sizeof options,
+		.config_file = writes_option("conf", NULL),
+		.engine_dir = writes_option("engines", NULL)};
+	struct coronet_node *node;
+	char why[256];
+
+	if (options.config_file == NULL) {
+		check(coronet_join("writes", &group));
+	} else if (coronet_node_open(&options, &node, why, sizeof why) == CS_OK) {
+		check(coronet_node_join(node, "writes", &group));
+	} else {
+		writes_fail("the node", why);
+	}
+}
+
+void contender_open(void)
+{
+	struct coronet_replica_config config = {.size = sizeof config,
+		.replicas = 3,
+		.directory = writes_option("dir", "."),
+		.no_sync = writes_option("no_sync", NULL) != NULL,
+		.apply = apply,
+		.done = done,
+		.snapshot_begin = snapshot_begin,
+		.snapshot_read = snapshot_read,
+		.snapshot_end = snapshot_end,
+		.restore_begin = restore_begin,
+		.restore_chunk = restore_chunk};
+	struct coronet_replica_status status = {0};
+
+	state_len = strtoull(writes_option("state", "8"), NULL, 10);
+	join();
+	check(coronet_replicate(group, &config));
+	while (status.state != CORONET_REPLICA_READY) {
+		contender_poll(10);
+		check(coronet_replica_status(group, &status));
+	}
+}
+
+bool contender_leads(void)
+{
+	return true;
+}
+
+bool contender_write(const void *data, size_t len)
+{
+	cs_error_t rc = coronet_replica_write(group, data, len, NULL);
+
+	check(rc == CS_ERR_TRY_AGAIN ? CS_OK : rc);
+	return rc == CS_OK;
+}
+
+void contender_poll(int timeout_ms)
+{
+	check(coronet_replica_poll(group, timeout_ms, NULL));
+}

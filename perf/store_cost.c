@@ -90,8 +90,7 @@ static void append(uint32_t n, uint32_t len)
 
 static void bare_write(struct cn_fs *fs, int file, size_t len, uint64_t n)
 {
-	cn_assert(fs->write(fs, file, buffer, len, n * len % BARE_LEN) == 0);
-	cn_assert(fs->sync(fs, file) == 0);
+	cn_assert(fs->write_synced(fs, file, buffer, len, n * len % BARE_LEN) == 0);
 }
 
 static void lone_appends(struct cn_fs *fs, int file)

@@ -45,6 +45,10 @@ struct cn_fs {
 	int (*read)(struct cn_fs *fs, int file, void *buf, size_t len, uint64_t offset);
 	/** Writes all len bytes. */
 	int (*write)(struct cn_fs *fs, int file, const void *data, size_t len, uint64_t offset);
+	/** The same, and then these bytes survive a power failure; faster than write() and sync().
+	 */
+	int (*write_synced)(
+		struct cn_fs *fs, int file, const void *data, size_t len, uint64_t offset);
 	/** Reserves room for an empty file and makes it len zero bytes long. */
 	int (*allocate)(struct cn_fs *fs, int file, uint64_t len);
 	/** Starts to write the file's cached changes out, so that a later sync() is short. */

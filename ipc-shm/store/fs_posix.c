@@ -11,6 +11,7 @@
 #include <sys/file.h>
 #include <sys/random.h>
 #include <sys/stat.h>
+#include <sys/uio.h>
 #include <unistd.h>
 #include <xxhash.h>
 
@@ -148,12 +149,11 @@ static int read_all(struct cn_fs *fs, int file, void *buf, size_t len, uint64_t 
 	return 0;
 }
 
-static int write_all(struct cn_fs *fs, int file, const void *data, size_t len, uint64_t offset)
+static int write_with(int flags, int file, const void *data, size_t len, uint64_t offset)
 {
-	(void)fs;
 	for (size_t done = 0; done < len;) {
-		const ssize_t n =
-			pwrite(file, (const char *)data + done, len - done, (off_t)(offset + done));
+		const struct iovec rest = {(void *)((uintptr_t)data + done), len - done};
+		const ssize_t n = pwritev2(file, &rest, 1, (off_t)(offset + done), flags);
 
 		if (n == 0) {
 			return -EIO;
@@ -164,6 +164,18 @@ static int write_all(struct cn_fs *fs, int file, const void *data, size_t len, u
 		done += n < 0 ? 0 : (size_t)n;
 	}
 	return 0;
+}
+
+static int write_all(struct cn_fs *fs, int file, const void *data, size_t len, uint64_t offset)
+{
+	(void)fs;
+	return write_with(0, file, data, len, offset);
+}
+
+static int write_synced(struct cn_fs *fs, int file, const void *data, size_t len, uint64_t offset)
+{
+	(void)fs;
+	return write_with(RWF_DSYNC, file, data, len, offset);
 }
 
 static int allocate(struct cn_fs *fs, int file, uint64_t len)
@@ -239,6 +251,7 @@ static const struct cn_fs posix_calls = {
 	.size = size_of,
 	.read = read_all,
 	.write = write_all,
+	.write_synced = write_synced,
 	.allocate = allocate,
 	.write_back = write_back,
 	.sync = sync_file,

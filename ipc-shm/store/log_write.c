@@ -192,10 +192,8 @@ enum cn_io cn_log_append(struct cn_store *store, const void *entries, size_t len
 	}
 	first = (uint32_t)(store->last.index + 1 - store->segments[store->n_segments - 1].first);
 	cn_format_batch(entries, len, first, store->tail.key + store->tail_end, store->output);
-	rc = store->fs->write(store->fs, store->tail.file, store->output, span, store->tail_end);
-	if (rc == 0 && !store->options.no_sync) {
-		rc = store->fs->sync(store->fs, store->tail.file);
-	}
+	rc = (store->options.no_sync ? store->fs->write : store->fs->write_synced)(
+		store->fs, store->tail.file, store->output, span, store->tail_end);
 	if (rc < 0) {
 		return cn_store_say(store, CN_IO_ERROR, store->tail.name,
 			"offset %" PRIu64 ": cannot write: %s", store->tail_end, strerror(-rc));

@@ -174,9 +174,10 @@ static void store_names(struct cn_simfs *sim, uint32_t ppm)
 }
 
 /** Writes each dirty sector with a chance; all count as clean afterwards. */
-static void store_sectors(struct cn_simfs *sim, struct inode *inode, uint32_t ppm)
+static void store_sectors(
+	struct cn_simfs *sim, struct inode *inode, size_t first, size_t end, uint32_t ppm)
 {
-	for (size_t i = 0; i < inode->cap / SECTOR; i++) {
+	for (size_t i = first; i < end; i++) {
 		if (inode->dirty[i] && (ppm == CN_PPM || cn_rng_chance(&sim->rng, ppm))) {
 			memcpy(inode->stored + i * SECTOR, inode->cached + i * SECTOR, SECTOR);
 		}
@@ -415,24 +416,38 @@ static void write_back(struct cn_fs *fs, int file)
 	(void)inode_of(sim_of(fs), file); /* it promises nothing, so the worst case is no effect */
 }
 
-static int sync_file(struct cn_fs *fs, int file)
+/** Syncs the sectors from `first` up to `end`, and the file's length. */
+static int sync_sectors(struct cn_simfs *sim, int file, size_t first, size_t end)
 {
-	struct cn_simfs *sim = sim_of(fs);
 	struct inode *inode = inode_of(sim, file);
 
 	if (!survives(sim)) {
 		return -EIO;
 	}
 	if (sync_fails(sim)) {
-		store_sectors(sim, inode, choose_luck(sim));
+		store_sectors(sim, inode, first, end, choose_luck(sim));
 		if (cn_rng_chance(&sim->rng, CN_PPM / 3)) {
 			evict(inode);
 		}
 		return -EIO;
 	}
-	store_sectors(sim, inode, CN_PPM);
+	store_sectors(sim, inode, first, end, CN_PPM);
 	inode->stored_len = inode->cached_len;
 	return 0;
+}
+
+static int sync_file(struct cn_fs *fs, int file)
+{
+	return sync_sectors(sim_of(fs), file, 0, inode_of(sim_of(fs), file)->cap / SECTOR);
+}
+
+static int write_synced(struct cn_fs *fs, int file, const void *data, size_t len, uint64_t offset)
+{
+	const int rc = write_all(fs, file, data, len, offset);
+
+	return rc < 0 ? rc
+		      : sync_sectors(sim_of(fs), file, offset / SECTOR,
+				(offset + len + SECTOR - 1) / SECTOR);
 }
 
 static const struct cn_fs simulated_calls = {
@@ -449,6 +464,7 @@ static const struct cn_fs simulated_calls = {
 	.size = size_of,
 	.read = read_all,
 	.write = write_all,
+	.write_synced = write_synced,
 	.allocate = allocate,
 	.write_back = write_back,
 	.sync = sync_file,
@@ -517,7 +533,7 @@ void cn_simfs_power_fail(struct cn_simfs *sim)
 	for (struct inode *inode = sim->inodes; inode != NULL; inode = inode->next) {
 		const uint32_t ppm = choose_luck(sim);
 
-		store_sectors(sim, inode, ppm);
+		store_sectors(sim, inode, 0, inode->cap / SECTOR, ppm);
 		evict(inode);
 		if (!cn_rng_chance(&sim->rng, ppm)) {
 			cut(inode, cn_rng_range(&sim->rng, inode->stored_len, inode->cached_len));

@@ -38,7 +38,7 @@ _coronet() {
 			_coronet_words --help --version
 		else
 			_coronet_words conf config diagnose disable doctor dpdk enable engines \
-				groups help init members rdma serve stats status top version
+				groups help init members rdma replica serve stats status top version
 		fi
 		return
 	fi
@@ -46,6 +46,7 @@ _coronet() {
 	--transport) _coronet_words knet udpu udp dpdk rdma; return ;;
 	--config | --key) _coronet_paths -f; return ;;
 	--root) _coronet_paths -d; return ;;
+	--from | --since | --timeout) return ;;
 	-n | --count | --device | --interval | --listen | --name) return ;;
 	esac
 	case $command in
@@ -57,6 +58,7 @@ _coronet() {
 	dpdk) verbs='ports stats' ;;
 	init) options='--config --device --force --key --name --no-encryption --transport' ;;
 	rdma) verbs='stats status' ;;
+	replica) options='--from --since --timeout --yes' verbs='add dump recover remove verify' ;;
 	serve) options='--listen' ;;
 	stats) options='--prometheus' ;;
 	top) options='--count --interval' ;;
@@ -67,6 +69,8 @@ _coronet() {
 		_coronet_words "$verbs"
 	elif [[ $command == conf || $command == config || $command == doctor ]]; then
 		_coronet_paths -f
+	elif [[ $command == replica && ${COMP_WORDS[2]} =~ ^(dump|recover|verify)$ ]]; then
+		_coronet_paths -d
 	fi
 }
 

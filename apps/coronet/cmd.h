@@ -58,6 +58,15 @@ int cn_cmd_members(int argc, char **argv);
 int cn_cmd_groups(int argc, char **argv);
 
 /**
+ * `coronet replica add|remove|verify|dump|recover`: the voters and the directories of durable
+ * replicas. Parameters as above.
+ *
+ * @return enum cn_cmd_status
+ * @role any
+ */
+int cn_cmd_replica(int argc, char **argv);
+
+/**
  * `coronet config show [FILE]`: the configuration in effect, and where each value comes from.
  * Parameters and result as above.
  *

@@ -53,6 +53,16 @@ static const struct command {
 	{"config", cn_cmd_config, "the configuration in effect, and where each value comes from",
 		"usage: coronet config show [FILE]\n"
 		"With FILE, compare with it instead of the file that the daemon read.\n"},
+	{"replica", cn_cmd_replica, "resize a group of durable replicas, or work on a directory",
+		"usage: coronet replica add GROUP ID        let a running replica vote\n"
+		"       coronet replica remove GROUP ID     take its vote away\n"
+		"       coronet replica verify DIRECTORY    check a stopped replica's files\n"
+		"       coronet replica dump DIRECTORY      print its log as JSON lines\n"
+		"       coronet replica recover DIRECTORY   last resort: go on from it alone\n"
+		"  --timeout SECONDS  add, remove: give up after so long without progress (10)\n"
+		"  --from INDEX       dump: begin at this entry\n"
+		"  --since TIME       dump: begin at this time, such as 2026-03-01T09:30:00Z\n"
+		"  --yes              recover: do not ask\n"},
 	{"top", cn_cmd_top, "live view of the ring's traffic",
 		"usage: coronet top [--interval SECONDS] [--count N]\n"
 		"SECONDS may be 0.1 to 3600. Without --count it runs until q or Ctrl-C is "

@@ -19,6 +19,7 @@ coronet_status_lib = static_library('coronet_status',
 dep_coronet_status = declare_dependency(link_with: coronet_status_lib,
   dependencies: [dep_jansson, dep_status])
 
+subdir('replica')
 subdir('serve')
 
 coronet_exe = executable('coronet', 'main.c', coronet_cmd_conf, coronet_doctor,
@@ -30,7 +31,7 @@ coronet_exe = executable('coronet', 'main.c', coronet_cmd_conf, coronet_doctor,
   c_args: ['-DCN_VERSION="' + meson.project_version() + '"',
     '-DCN_UNIT_DIR="' + unit_dir + '"', '-DCN_SHARE_DIR="' + share_dir + '"'],
   dependencies: [dep_assert_abort, dep_coronet_serve, dep_coronet_status, dep_ipc_proto,
-    dep_libcmap, dep_libcpg, dep_authkey, dep_preflight],
+    dep_libcmap, dep_libcpg, dep_authkey, dep_preflight, dep_coronet_replica],
   install: true,
   build_rpath: transport_build_rpath,
   install_rpath: get_option('prefix') / get_option('libdir') / 'coronet' + ':' + transport_rpath)

@@ -475,6 +475,7 @@ enum cn_io cn_store_load(struct cn_store *store, struct cn_store_found *found)
 		.mark = state->mark,
 		.founders = state->state.founders,
 	};
+	found->damaged = store->damaged;
 	found->snapshot = store->snapshot;
 	found->snapshot_len = store->snapshot_len;
 	found->first = cn_log_first(store);

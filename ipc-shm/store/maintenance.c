@@ -8,7 +8,8 @@
  */
 #include "ipc-shm/store/store_parts.h"
 
-#define ZEROS_PER_STEP (256u << 10) /**< an append may queue behind so many [bytes] */
+/** An append may queue behind one step, so steps are short, yet under 1 % of appends [bytes]. */
+#define ZEROS_PER_STEP (512u << 10)
 
 static bool is_in_use(const struct cn_store *store, enum cn_file_kind kind, uint64_t number)
 {

@@ -2,7 +2,7 @@
 dep_xxhash = dependency('libxxhash', version: '>=0.8')
 store_lib = static_library('store',
   'disk_thread.c', 'entry.c', 'files.c', 'format.c', 'fs_posix.c', 'load.c', 'log_read.c',
-  'log_write.c', 'maintenance.c', 'snapshot.c', 'state_file.c', 'store.c',
+  'log_write.c', 'maintenance.c', 'offline.c', 'snapshot.c', 'state_file.c', 'store.c',
   include_directories: root_inc,
   dependencies: [dep_xxhash, dep_threads],
   gnu_symbol_visibility: 'hidden',

@@ -285,14 +285,14 @@ static void expect_epochs(const struct run *run, const struct cn_store_found *fo
 static void repair(struct run *run, const struct cn_store_found *found)
 {
 	const uint64_t index = found->snapshot.point.index;
+	const bool lost_snapshot = found->snapshot.point.chain != run->stored.snapshot.chain;
 
 	run->wanted = (struct model){CN_MAX(run->wanted.promise, found->state.promise),
 		found->snapshot.point, found->last.index, found->voters.n};
 	run->points[index] = found->snapshot.point;
 	run->voters[index] = found->has_snapshot ? found->snapshot.voters.n : 3;
 	/* What is left may be an earlier log, whose truncation is lost with a later segment. */
-	if (found->last.chain != run->points[found->last.index].chain ||
-		(index == 0 && run->stored.snapshot.index != 0)) {
+	if (found->last.chain != run->points[found->last.index].chain || lost_snapshot) {
 		run->wanted.last = index;
 		run->wanted.voters = run->voters[index];
 	}

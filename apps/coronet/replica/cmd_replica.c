@@ -1,0 +1,147 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* `coronet replica`: its verbs and their arguments. */
+#include "apps/coronet/cmd.h"
+#include "apps/coronet/replica/replica.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <getopt.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#define TIMEOUT_DEFAULT_S 10u
+#define TIMEOUT_MAX_S     86400u
+
+static const struct option options[] = {
+	{"from", required_argument, NULL, 'f'},
+	{"since", required_argument, NULL, 's'},
+	{"timeout", required_argument, NULL, 't'},
+	{"yes", no_argument, NULL, 'y'},
+	{0},
+};
+
+static const struct verb {
+	const char *name;
+	int (*run)(const struct cn_replica_args *args);
+	const char *options; /**< their letters in the table above */
+	bool takes_id;
+} verbs[] = {
+	{"add", cn_replica_cmd_add, "t", true},
+	{"remove", cn_replica_cmd_remove, "t", true},
+	{"verify", cn_replica_cmd_verify, "", false},
+	{"dump", cn_replica_cmd_dump, "fs", false},
+	{"recover", cn_replica_cmd_recover, "y", false},
+};
+
+static bool parse_number(const char *what, const char *text, uint64_t max, uint64_t *ret)
+{
+	char *end;
+	uint64_t value;
+
+	errno = 0;
+	value = strtoull(text, &end, 10);
+	if (!isdigit((unsigned char)text[0]) || *end != '\0' || errno != 0 || value == 0 ||
+		value > max) {
+		(void)cn_replica_cmd_fail(
+			"%s must be a number from 1 to %" PRIu64 ", not \"%s\"", what, max, text);
+		return false;
+	}
+	*ret = value;
+	return true;
+}
+
+/** Reads the date, and what there is of the time of day. Returns the rest, or NULL. */
+static const char *parse_calendar(const char *text, struct tm *ret)
+{
+	static const char *const formats[] = {"%FT%T", "%F %T", "%FT%R", "%F %R", "%F"};
+	const char *rest = NULL;
+
+	for (size_t i = 0; i < CN_ARRAY_LEN(formats) && rest == NULL; i++) {
+		*ret = (struct tm){.tm_isdst = -1};
+		rest = strptime(text, formats[i], ret);
+	}
+	return rest;
+}
+
+/** RFC 3339, as `dump` writes it; without a zone the time is local. */
+static bool parse_time(const char *text, uint64_t *ret_ns)
+{
+	struct tm tm;
+	const char *rest = parse_calendar(text, &tm);
+	uint64_t fraction_ns = 0;
+	time_t seconds = -1;
+
+	if (rest != NULL && *rest == '.') {
+		for (uint64_t unit = CN_MS(100); isdigit((unsigned char)*++rest); unit /= 10) {
+			fraction_ns += unit * (uint64_t)(*rest - '0');
+		}
+	}
+	if (rest != NULL && *rest == '\0') {
+		seconds = mktime(&tm);
+	} else if (rest != NULL && (rest = strptime(rest, "%z", &tm)) != NULL && *rest == '\0') {
+		const long offset = tm.tm_gmtoff; /* which timegm() resets */
+
+		seconds = timegm(&tm) - offset;
+	}
+	if (seconds < 0 || (uint64_t)seconds >= UINT64_MAX / CN_SEC(1)) {
+		(void)cn_replica_cmd_fail(
+			"--since needs a time such as 2026-03-01T09:30:00Z, not \"%s\"", text);
+		return false;
+	}
+	*ret_ns = CN_SEC(seconds) + fraction_ns;
+	return true;
+}
+
+static bool parse_option(int letter, struct cn_replica_args *args)
+{
+	uint64_t seconds = 0;
+
+	switch (letter) {
+	case 'f':
+		return parse_number("--from", optarg, INT64_MAX, &args->from);
+	case 's':
+		return parse_time(optarg, &args->since_ns);
+	case 't':
+		if (!parse_number("--timeout", optarg, TIMEOUT_MAX_S, &seconds)) {
+			return false;
+		}
+		args->timeout_ns = CN_SEC(seconds);
+		return true;
+	default:
+		args->yes = true;
+		return true;
+	}
+}
+
+static int run(const struct verb *verb, int argc, char **argv)
+{
+	struct cn_replica_args args = {.timeout_ns = CN_SEC(TIMEOUT_DEFAULT_S)};
+	uint64_t id = 0;
+	int letter;
+
+	opterr = 0;
+	while ((letter = getopt_long(argc, argv, "", options, NULL)) != -1) {
+		if (strchr(verb->options, letter) == NULL || !parse_option(letter, &args)) {
+			return CN_CMD_USAGE;
+		}
+	}
+	if (argc - optind != (verb->takes_id ? 2 : 1) ||
+		(verb->takes_id && !parse_number("ID", argv[optind + 1], UINT32_MAX, &id))) {
+		return CN_CMD_USAGE;
+	}
+	args.target = argv[optind];
+	args.id = (uint32_t)id;
+	return verb->run(&args);
+}
+
+int cn_cmd_replica(int argc, char **argv)
+{
+	for (size_t i = 0; argc >= 2 && i < CN_ARRAY_LEN(verbs); i++) {
+		if (strcmp(argv[1], verbs[i].name) == 0) {
+			return run(&verbs[i], argc - 1, argv + 1);
+		}
+	}
+	return CN_CMD_USAGE;
+}

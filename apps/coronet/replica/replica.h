@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* What the verbs of `coronet replica` share. Each verb returns an enum cn_cmd_status. */
+#ifndef CN_CMD_REPLICA_H
+#define CN_CMD_REPLICA_H
+
+#include "ipc-shm/store/offline.h"
+#include "rings/base/time.h"
+
+#define CN_TIME_TEXT_MAX   40u                       /**< [bytes] */
+#define CN_VOTERS_TEXT_MAX (12u * CN_VOTERS_MAX + 1) /**< [bytes] */
+
+/** The command line. */
+struct cn_replica_args {
+	const char *target; /**< the group, or the directory */
+	uint32_t id;
+	cn_ns timeout_ns;
+	uint64_t from;     /**< index; 0: the log's first */
+	uint64_t since_ns; /**< since 1970 */
+	bool yes;
+};
+
+/** `coronet replica add`. @return see above @role any */
+int cn_replica_cmd_add(const struct cn_replica_args *args);
+
+/** `coronet replica remove`. @return see above @role any */
+int cn_replica_cmd_remove(const struct cn_replica_args *args);
+
+/** `coronet replica verify`. @return see above @role any */
+int cn_replica_cmd_verify(const struct cn_replica_args *args);
+
+/** `coronet replica dump`. @return see above @role any */
+int cn_replica_cmd_dump(const struct cn_replica_args *args);
+
+/** `coronet replica recover`. @return see above @role any */
+int cn_replica_cmd_recover(const struct cn_replica_args *args);
+
+/* output.c */
+
+/** Writes a line to standard error. @return CN_CMD_FAILED @role any */
+__attribute__((format(printf, 1, 2))) int cn_replica_cmd_fail(const char *format, ...);
+
+/** Shows on standard error how far work has come that takes more than a second. @role any */
+void cn_replica_cmd_progress(const char *what, uint64_t done, uint64_t total);
+
+/** Removes that from a terminal. @role any */
+void cn_replica_cmd_progress_end(void);
+
+/** @return ret, with the time as RFC 3339 has it, in UTC @role any */
+const char *cn_replica_cmd_time(uint64_t time_ns, char ret[CN_TIME_TEXT_MAX]);
+
+/** @return ret, with the ids separated by commas @role any */
+const char *cn_replica_cmd_voters(const struct cn_voters *voters, char ret[CN_VOTERS_TEXT_MAX]);
+
+/* directory.c */
+
+/**
+ * cn_offline_open() with progress.
+ *
+ * @return false after saying why not; *ret is closed then
+ * @role any
+ */
+CN_MUST_CHECK bool cn_replica_cmd_open(const char *path, bool read_only, struct cn_offline *ret);
+
+/** Prints whose the directory is, and what it holds. @role any */
+void cn_replica_cmd_describe(const struct cn_offline *dir);
+
+/** @return why a replica has this mark @role any */
+const char *cn_replica_cmd_mark(enum cn_store_mark mark);
+
+#endif

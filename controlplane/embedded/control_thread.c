@@ -10,6 +10,7 @@
 #include "controlplane/log/log.h"
 #include "controlplane/preflight/preflight.h"
 #include "controlplane/storage/durable_file.h"
+#include "dataplane/transport/crypto/secret.h"
 #include "rings/wake/thread.h"
 
 #include <errno.h>
@@ -73,6 +74,7 @@ static cs_error_t load(struct cn_control_thread *t)
 		t->env.state_dirs = NULL;
 		t->env.is_daemon = true;
 		t->env.check = cn_preflight_embedded;
+		cn_secret_wipe_on_fork();
 		rc = cn_conf_load(t->config_file, &t->env, &t->diags, &t->tree, &t->conf);
 	}
 	for (size_t i = 0; i < t->diags.n; i++) {

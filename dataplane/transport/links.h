@@ -97,6 +97,7 @@ struct cn_link_status {
 	X(rx_drop_compressed, "compressed messages that are damaged, too long, or unknown")   \
 	X(rx_drop_library, "compressed messages whose library is missing, or not loaded yet") \
 	X(rx_drop_incomplete, "messages given up because a fragment was missing")             \
+	X(epochs_renewed, "new epochs after what may have been a restore from a snapshot")    \
 	X(link_switches, "times that a link was avoided because only another answered pings") \
 	X(mtu_searches_failed, "searches of a path's MTU in which no probe was answered")
 

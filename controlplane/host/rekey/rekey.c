@@ -143,7 +143,7 @@ void cn_rekey_served(struct cn_rekey *r, cn_ns now)
 	r->request.key = NULL;
 	r->busy = false;
 	r->phase = ring->phase;
-	r->epoch = ring->epoch;
+	r->epoch = r->epoch != 0 ? r->epoch : ring->epoch; /* follow_epoch() takes later ones */
 	if (ring->generation != r->generation) {
 		r->generation = ring->generation;
 		on_switched(r);
@@ -234,8 +234,22 @@ static void await_members(struct cn_rekey *r, const uint32_t *members, uint32_t 
 	}
 }
 
+/* The transport has begun a new epoch, so the watcher's packet has to be sealed again. */
+static void follow_epoch(struct cn_rekey *r)
+{
+	uint64_t epoch = r->ring != NULL ? cn_keyring_peek_epoch(r->ring) : 0;
+
+	if (r->epoch != 0 && epoch != r->epoch) {
+		r->epoch = epoch;
+		cn_crypto_reseed(r->sealer);
+		cn_crypto_reseed(r->next);
+		r->ops->switched(r->env);
+	}
+}
+
 void cn_rekey_poll(struct cn_rekey *r, const uint32_t *members, uint32_t n, cn_ns now)
 {
+	follow_epoch(r);
 	if (!r->busy && r->has_offer) {
 		take_offer(r);
 	}

@@ -28,7 +28,7 @@ struct cn_rekey_ops {
 	void (*request)(void *env, struct cn_keyring_request *request);
 	/** Tells all members that this key is accepted here. @return false: the queue is full */
 	bool (*announce)(void *env, uint64_t key_id);
-	/** The node sends with another key: cn_rekey.sealer has changed. */
+	/** The node sends with another key or epoch: cn_rekey.sealer or .epoch has changed. */
 	void (*switched)(void *env);
 };
 

@@ -42,9 +42,10 @@ EVP_CIPHER_CTX *cn_cbc_context(const char *name, const uint8_t *key, bool encryp
 
 void cn_cbc_run(EVP_CIPHER_CTX *ctx, uint8_t *data, uint32_t len)
 {
-	int done = EVP_Cipher(ctx, data, data, len);
+	int done = 0;
+	int ok = EVP_CipherUpdate(ctx, data, &done, data, (int)len);
 
-	cn_assert(done > 0);
+	cn_assert(ok == 1 && done == (int)len); /* without padding, no block is held back */
 }
 
 int cn_cbc_init(struct cn_cbc *c, enum cn_crypto_cipher cipher, const uint8_t *key)

@@ -13,6 +13,7 @@
 #include <openssl/evp.h>
 #include <openssl/rand.h>
 #include <string.h>
+#include <sys/random.h>
 
 #define POOL_LEN 1024u /* random bytes that are made at a time */
 #define SEED_LEN 32u
@@ -26,9 +27,10 @@ struct cn_crypto_key {
 	struct cn_hmac hmac;
 	uint64_t id;
 
-	/* IVs and nonces are AES-CTR's key stream under a random key. RAND_bytes() itself
-	 * allocates, locks and can fail. */
+	/* IVs and nonces are a counter, encrypted under a random key. RAND_bytes() itself
+	 * allocates, locks and can fail. The counter is ours, so that a reseed can move it. */
 	EVP_CIPHER_CTX *stream;
+	uint64_t counter[2];
 	uint32_t pool_left;
 	uint8_t pool[POOL_LEN];
 };
@@ -38,7 +40,7 @@ static int stream_init(struct cn_crypto_key *key)
 	if (RAND_priv_bytes(key->pool, SEED_LEN) != 1) {
 		return -ENOTSUP;
 	}
-	key->stream = cn_cbc_context("AES-256-CTR", key->pool, true);
+	key->stream = cn_cbc_context("AES-256-ECB", key->pool, true);
 	explicit_bzero(key->pool, SEED_LEN);
 	return key->stream != NULL ? 0 : -ENOTSUP;
 }
@@ -46,7 +48,10 @@ static int stream_init(struct cn_crypto_key *key)
 static void stream_take(struct cn_crypto_key *key, void *ret, uint32_t len)
 {
 	if (key->pool_left < len) {
-		memset(key->pool, 0, POOL_LEN);
+		for (uint32_t at = 0; at < POOL_LEN; at += CN_CBC_BLOCK) {
+			key->counter[0]++;
+			memcpy(key->pool + at, key->counter, CN_CBC_BLOCK);
+		}
 		cn_cbc_run(key->stream, key->pool, POOL_LEN);
 		key->pool_left = POOL_LEN;
 	}
@@ -240,4 +245,13 @@ uint64_t cn_crypto_random(struct cn_crypto_key *key)
 
 	stream_take(key, &bits, sizeof(bits));
 	return bits;
+}
+
+void cn_crypto_reseed(struct cn_crypto_key *key)
+{
+	/* Linux reseeds its own generator when a hypervisor announces a restore. A filter of
+	 * system calls may refuse; the stream then goes on as it was. */
+	if (key != NULL && getrandom(key->counter, sizeof(key->counter), GRND_NONBLOCK) > 0) {
+		key->pool_left = 0;
+	}
 }

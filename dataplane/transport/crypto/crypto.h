@@ -99,4 +99,10 @@ CN_MUST_CHECK bool cn_crypto_open(struct cn_crypto_key *key, struct cn_crypto_bu
 /** @return 64 unpredictable bits. `key` is not NULL. @role owner */
 uint64_t cn_crypto_random(struct cn_crypto_key *key);
 
+/**
+ * Makes the key's further IVs and random numbers differ from those of any copy of its memory. Takes
+ * one system call. Does nothing for NULL. @role owner
+ */
+void cn_crypto_reseed(struct cn_crypto_key *key);
+
 #endif

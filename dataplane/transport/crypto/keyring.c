@@ -68,12 +68,29 @@ struct cn_crypto_key *cn_keyring_retire(struct cn_keyring *ring)
 	return retired;
 }
 
+static void draw_epoch(struct cn_keyring *ring)
+{
+	__atomic_store_n(&ring->epoch, cn_crypto_random(ring->send) | 1, __ATOMIC_RELAXED);
+}
+
 uint64_t cn_keyring_epoch(struct cn_keyring *ring)
 {
 	if (ring->epoch == 0 && ring->send != NULL) {
-		ring->epoch = cn_crypto_random(ring->send) | 1;
+		draw_epoch(ring);
 	}
 	return ring->epoch;
+}
+
+uint64_t cn_keyring_peek_epoch(const struct cn_keyring *ring)
+{
+	return __atomic_load_n(&ring->epoch, __ATOMIC_RELAXED);
+}
+
+void cn_keyring_renew(struct cn_keyring *ring)
+{
+	cn_crypto_reseed(ring->send);
+	cn_crypto_reseed(ring->other);
+	draw_epoch(ring);
 }
 
 void cn_keyring_serve(struct cn_keyring_request *request)

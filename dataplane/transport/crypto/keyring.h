@@ -88,6 +88,12 @@ CN_MUST_CHECK struct cn_crypto_key *cn_keyring_retire(struct cn_keyring *ring);
  */
 uint64_t cn_keyring_epoch(struct cn_keyring *ring);
 
+/** @return the epoch as it is, without drawing one. @role any */
+uint64_t cn_keyring_peek_epoch(const struct cn_keyring *ring);
+
+/** Reseeds both keys and draws another epoch. `send` is not NULL. @role owner */
+void cn_keyring_renew(struct cn_keyring *ring);
+
 /** Takes the step of a request, and fills in the results. @role owner */
 void cn_keyring_serve(struct cn_keyring_request *request);
 

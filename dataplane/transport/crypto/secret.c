@@ -13,6 +13,13 @@
 /* Beyond this length memcpy() uses no further registers [bytes]. */
 #define COPY_MAX 2048u
 
+static bool wipe_on_fork; /* atomic */
+
+void cn_secret_wipe_on_fork(void)
+{
+	__atomic_store_n(&wipe_on_fork, true, __ATOMIC_RELAXED);
+}
+
 void *cn_secret_alloc(size_t len)
 {
 	void *secret = mmap(NULL, len, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
@@ -23,6 +30,9 @@ void *cn_secret_alloc(size_t len)
 	if (madvise(secret, len, MADV_DONTDUMP) != 0) {
 		munmap(secret, len);
 		return NULL;
+	}
+	if (__atomic_load_n(&wipe_on_fork, __ATOMIC_RELAXED)) {
+		(void)madvise(secret, len, MADV_WIPEONFORK); /* Linux before 4.14 refuses */
 	}
 	(void)mlock(secret, len); /* RLIMIT_MEMLOCK may forbid it, which is no reason not to run */
 	return secret;

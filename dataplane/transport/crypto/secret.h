@@ -12,6 +12,14 @@
 /** @return `len` (not 0) zeroed bytes in pages of their own; NULL: no memory. @role any */
 void *cn_secret_alloc(size_t len);
 
+/**
+ * Makes all later secrets read as zeros in the children of fork(), which inherit no memory lock and
+ * take part in no key change. Not for the daemon, which forks after it has read `totem.key`.
+ *
+ * @role any
+ */
+void cn_secret_wipe_on_fork(void);
+
 /** Wipes and frees what cn_secret_alloc(len) returned; NULL too. @role any */
 void cn_secret_free(void *secret, size_t len);
 

@@ -18,6 +18,7 @@
 #include "dataplane/transport/knet/mtu.h"
 #include "dataplane/transport/knet/reassembly.h"
 #include "dataplane/transport/knet/replay.h"
+#include "dataplane/transport/knet/rollback.h"
 #include "dataplane/transport/knet/window.h"
 #include "dataplane/transport/loop.h"
 
@@ -51,6 +52,7 @@ struct cn_knet_peer {
 	struct cn_knet_window window;
 	cn_ns challenge_at; /**< an unproven packet causes no ping before then */
 	struct cn_replay replay;
+	struct cn_rollback_clock clock;
 };
 
 /** Datagrams on their way to the driver. */
@@ -110,6 +112,7 @@ struct cn_knet {
 	uint64_t counter;        /**< of the last trailer sent */
 	bool changed;            /**< cn_knet_links_changed() has not told yet */
 	cn_ns due_at;            /**< no ping or probe is due sooner */
+	struct cn_rollback rollback;
 	struct cn_links_stats stats;
 	bool has_links;   /**< a link to some node is up */
 	cn_ns linked_at;  /**< since when */

@@ -17,6 +17,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
 /* after the four that it wants before it */
 #include <cmocka.h>
 
@@ -307,6 +309,78 @@ static void keyring_open__same_key_with_and_without_cipher__told_apart(void **st
 	cn_crypto_key_free(encrypts);
 }
 
+/** @return what `function` returns in a copy of this process */
+static uint64_t in_child(uint64_t (*function)(void *), void *arg)
+{
+	uint64_t result;
+	int fds[2];
+	pid_t pid;
+
+	assert_int_equal(pipe(fds), 0);
+	pid = fork();
+	if (pid == 0) {
+		result = function(arg);
+		_exit(write(fds[1], &result, sizeof(result)) != sizeof(result));
+	}
+	assert_int_equal(close(fds[1]), 0);
+	assert_int_equal(read(fds[0], &result, sizeof(result)), sizeof(result));
+	assert_int_equal(waitpid(pid, NULL, 0), pid);
+	assert_int_equal(close(fds[0]), 0);
+	return result;
+}
+
+static uint64_t next_iv(void *key)
+{
+	uint8_t room[ROOM];
+	uint64_t iv;
+
+	memcpy(&iv, sealed(key, room).data, sizeof(iv));
+	return iv;
+}
+
+static uint64_t next_iv_after_reseed(void *key)
+{
+	cn_crypto_reseed(key);
+	return next_iv(key);
+}
+
+static void crypto_reseed__copies_of_one_memory__different_ivs(void **state)
+{
+	struct cn_crypto_key *key = make(CN_CIPHER_AES256, CN_HASH_SHA256, CN_CRYPTO_KEY_MIN);
+
+	(void)state;
+	(void)next_iv(key); /* fills its pool */
+	assert_int_equal(in_child(next_iv, key), in_child(next_iv, key));
+	assert_int_not_equal(
+		in_child(next_iv_after_reseed, key), in_child(next_iv_after_reseed, key));
+	cn_crypto_key_free(key);
+}
+
+static uint64_t first_word(void *secret)
+{
+	return *(uint64_t *)secret;
+}
+
+/* The setting is for good, so a child makes it. @return what a grandchild finds in a secret */
+static uint64_t inherited_secret(void *wipe)
+{
+	uint64_t *secret;
+
+	if (*(bool *)wipe) {
+		cn_secret_wipe_on_fork();
+	}
+	secret = cn_secret_alloc(sizeof(*secret));
+	*secret = 7;
+	return in_child(first_word, secret);
+}
+
+static void secret_wipe_on_fork__child__finds_zeros(void **state)
+{
+	(void)state;
+	assert_int_equal(in_child(inherited_secret, &(bool){false}), 7);
+	assert_int_equal(in_child(inherited_secret, &(bool){true}), 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -321,6 +395,8 @@ int main(void)
 		cmocka_unit_test(crypto_key_id__cipher_hash_or_bytes_differ__another),
 		cmocka_unit_test(keyring__change_between_any_two__both_accepted_then_only_the_new),
 		cmocka_unit_test(keyring_open__same_key_with_and_without_cipher__told_apart),
+		cmocka_unit_test(crypto_reseed__copies_of_one_memory__different_ivs),
+		cmocka_unit_test(secret_wipe_on_fork__child__finds_zeros),
 	};
 
 	if (!cn_secret_hook_libcrypto()) {

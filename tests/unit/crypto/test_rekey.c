@@ -228,6 +228,18 @@ static void rekey__queue_full__announces_later(void **state)
 	assert_int_equal(n_announced, 1);
 }
 
+static void rekey__transport_renews_its_epoch__watcher_follows_once(void **state)
+{
+	uint64_t before = r.epoch;
+
+	(void)state;
+	cn_keyring_renew(r.ring);
+	run_for(CN_SEC(1));
+	assert_int_not_equal(r.epoch, before);
+	assert_int_equal(r.epoch, r.ring->epoch);
+	assert_int_equal(n_switched, 1);
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int main(void)
@@ -241,6 +253,7 @@ int main(void)
 		TEST(rekey__corosync_sends_before_our_file_is_read__switches_at_once),
 		TEST(rekey__poll_thread_follows_a_packet__noticed),
 		TEST(rekey__queue_full__announces_later),
+		TEST(rekey__transport_renews_its_epoch__watcher_follows_once),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Which datagrams make an endpoint send with the next key during a key change. Nodes 1 and 2 are
- * real endpoints; only node 1 has installed that key.
+ * Which datagrams make an endpoint send with the next key during a key change, and what a restore
+ * from a snapshot does to replay protection. Nodes 1 and 2 are real endpoints; only node 1 installs
+ * the next key, and only node 2 is restored.
  */
 #include "dataplane/transport/crypto/keyring.h"
 #include "dataplane/transport/knet/endpoint.h"
+#include "dataplane/transport/knet/state.h"
 #include "tests/unit/knet/frames.h"
 
 #define MTU 1500u
@@ -18,12 +20,12 @@ struct datagram {
 static struct node {
 	struct cn_knet *endpoint;
 	struct cn_keyring keys;
+	cn_ns clock;
 } nodes[3]; /* by id */
 static struct cn_pool *pool;
 static struct cn_transport_stats stats;
 static struct datagram wire[128];
 static uint32_t n_wire;
-static const cn_ns now = CN_SEC(1);
 
 static void put_on_wire(void *env, struct cn_knet_out *out, uint32_t n)
 {
@@ -44,7 +46,7 @@ static uint32_t deliver(struct datagram d)
 	struct cn_addr from = address_of(3 - d.to, 0);
 	struct cn_knet_in in = {.data = d.bytes, .len = d.len, .from = &from};
 	struct cn_frame *f;
-	uint32_t n = cn_knet_rx(nodes[d.to].endpoint, &in, 1, &f, now);
+	uint32_t n = cn_knet_rx(nodes[d.to].endpoint, &in, 1, &f, nodes[d.to].clock);
 
 	cn_pool_put(pool, n != 0 ? f : NULL);
 	return n;
@@ -56,7 +58,7 @@ static struct datagram sealed_frame(uint32_t len)
 	struct cn_tx tx = {.frame = frame_of(pool, CN_WIRE_MCAST, len), .to = 1};
 
 	n_wire = 0;
-	assert_int_equal(cn_knet_tx(nodes[2].endpoint, &tx, 1, now), 1);
+	assert_int_equal(cn_knet_tx(nodes[2].endpoint, &tx, 1, nodes[2].clock), 1);
 	cn_pool_put(pool, tx.frame);
 	return wire[n_wire - 1]; /* probes may precede it */
 }
@@ -97,10 +99,13 @@ static int setup(void **state)
 			.pool = pool,
 			.keyring = &nodes[i].keys};
 
+		links.link[0].ping_interval_ns = CN_MS(750);
+		links.link[0].ping_timeout_ns = CN_MS(1500);
 		nodes[i].keys = (struct cn_keyring){.send = key_of(CN_CIPHER_NONE, 'a')};
 		assert_int_equal(cn_knet_open(&conf, &driver, &nodes[i].endpoint), 0);
 		cn_knet_interface(nodes[i].endpoint, 0, MTU);
-		cn_knet_on_time(nodes[i].endpoint, now);
+		nodes[i].clock = CN_SEC(i);
+		cn_knet_on_time(nodes[i].endpoint, nodes[i].clock);
 	}
 	for (uint32_t i = 0; i < n_wire; i++) {
 		assert_int_equal(deliver(wire[i]), 0);
@@ -151,6 +156,75 @@ static void knet_rx__next_key_only_adds_a_cipher__no_switch_until_it_is_used(voi
 	assert_int_equal(nodes[1].keys.phase, CN_KEYRING_SWITCHED);
 }
 
+/** Lets both clocks run, and passes on all that the nodes send. */
+static void run_for(cn_ns time)
+{
+	for (cn_ns passed = 0; passed < time; passed += CN_MS(10)) {
+		n_wire = 0;
+		for (uint32_t i = 1; i <= 2; i++) {
+			nodes[i].clock += CN_MS(10);
+			cn_knet_on_time(nodes[i].endpoint, nodes[i].clock);
+		}
+		for (uint32_t i = 0; i < n_wire; i++) {
+			(void)deliver(wire[i]);
+		}
+	}
+}
+
+/** Node 2 sends frames after a snapshot, and is restored from it a minute later. */
+static void check_restore(bool with_clock)
+{
+	static struct cn_knet memory;
+	struct datagram recorded;
+	struct node snapshot;
+
+	run_for(CN_SEC(3));
+	snapshot = nodes[2];
+	memcpy(&memory, nodes[2].endpoint, sizeof memory);
+	for (uint32_t i = 0; i < 1000; i++) {
+		recorded = sealed_frame(100);
+		assert_int_equal(deliver(recorded), 1);
+	}
+	memcpy(nodes[2].endpoint, &memory, sizeof memory);
+	nodes[2] = snapshot;
+	nodes[2].clock += with_clock ? 0 : CN_SEC(60);
+	nodes[1].clock += CN_SEC(60);
+	run_for(CN_SEC(3));
+
+	assert_int_equal(deliver(recorded), 0);
+	for (uint32_t i = 0; i < 60; i++) {
+		assert_int_equal(deliver(sealed_frame(100)), 1);
+	}
+	assert_int_not_equal(nodes[2].keys.epoch, snapshot.keys.epoch);
+}
+
+static void knet_rx__sender_restored_with_its_clock__recording_refused(void **state)
+{
+	(void)state;
+	check_restore(true);
+}
+
+static void knet_rx__sender_restored_but_not_its_clock__recording_refused(void **state)
+{
+	(void)state;
+	check_restore(false);
+}
+
+static void knet_rx__clocks_drift_and_old_pings_return__epochs_stay(void **state)
+{
+	const uint64_t epochs[] = {nodes[1].keys.epoch, nodes[2].keys.epoch};
+	struct datagram old_ping = wire[0];
+
+	(void)state;
+	for (uint32_t i = 0; i < 1200; i++) {
+		run_for(CN_SEC(1));
+		nodes[1].clock += CN_US(500);
+		assert_int_equal(deliver(old_ping), 0);
+	}
+	assert_int_equal(nodes[1].keys.epoch, epochs[0]);
+	assert_int_equal(nodes[2].keys.epoch, epochs[1]);
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int main(void)
@@ -158,6 +232,9 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(knet_rx__recording_under_a_key_that_returns__no_switch_until_news),
 		TEST(knet_rx__next_key_only_adds_a_cipher__no_switch_until_it_is_used),
+		TEST(knet_rx__sender_restored_with_its_clock__recording_refused),
+		TEST(knet_rx__sender_restored_but_not_its_clock__recording_refused),
+		TEST(knet_rx__clocks_drift_and_old_pings_return__epochs_stay),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

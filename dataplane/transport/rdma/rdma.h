@@ -143,6 +143,7 @@ struct cn_rdma_cm {
 	bool drained;   /**< the device has reported that queue pair's last receive */
 	cn_ns drain_at; /**< end of the wait for that report; 0: no wait */
 	cn_ns revive_at; /**< next attempt; CN_NEVER: the poll thread reads what it received */
+	uint32_t n_revive_failed;
 	cn_ns listen_at; /**< next attempt, if we do not listen */
 	enum cn_rdma_repair repair;
 	cn_ns open_at; /**< next attempt, if the port is shut */

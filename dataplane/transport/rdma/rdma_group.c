@@ -18,6 +18,8 @@
 /** Back-off between attempts to join, and between those to revive datagrams. */
 #define BACKOFF_MIN CN_MS(50)
 #define BACKOFF_MAX CN_SEC(5)
+/** Attempts to revive datagrams, after which the whole port is reopened. */
+#define REVIVE_ATTEMPTS 5u
 /** Longest wait for the last receive of the datagrams' queue pair; see cn_rdma_qp_stop(). */
 #define DRAIN_MAX CN_MS(50)
 
@@ -136,6 +138,7 @@ void cn_rdma_group_halt(struct cn_rdma_cm *m, cn_ns now)
 	}
 	m->halted = true;
 	m->revive_at = CN_NEVER;
+	m->n_revive_failed = 0;
 	m->stats.device_errors++;
 	leave(m);
 	(void)m->port->v->qp_modify(m->port->ud, &a, IBV_QP_STATE); /* it may be there already */
@@ -149,6 +152,15 @@ void cn_rdma_group_revive(struct cn_rdma_cm *m, cn_ns now)
 	}
 	if (cn_rdma_port_revive(m->port) != 0) {
 		m->revive_at = now + BACKOFF_MIN;
+		/* irdma accepts the reset of a failed queue pair, but leaves it in error. */
+		if (++m->n_revive_failed == REVIVE_ATTEMPTS) {
+			cn_rdma_report_add(&m->report,
+				"%s cannot restart its queue pair for datagrams: the port is "
+				"reopened",
+				m->port->ctx->device->name);
+			m->revive_at = CN_NEVER;
+			cn_rdma_repair_begin(m, now);
+		}
 		return;
 	}
 	m->halted = false;

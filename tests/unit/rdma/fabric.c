@@ -386,6 +386,9 @@ static int qp_modify(struct ibv_qp *qp, struct ibv_qp_attr *a, int mask)
 		(a->qp_state == IBV_QPS_RTR && q->state != IBV_QPS_INIT)) {
 		return EINVAL;
 	}
+	if (q->state == IBV_QPS_ERR && a->qp_state == IBV_QPS_RESET && fabric.stays_in_error) {
+		return 0;
+	}
 	if (a->qp_state == IBV_QPS_ERR) {
 		fabric_fail_qp(q, IBV_WC_WR_FLUSH_ERR);
 	}

@@ -55,13 +55,15 @@ struct fabric {
 	uint32_t refuse_after;        /**< the next post is taken so far, then it fails; once */
 	bool deaf[FABRIC_HOSTS];      /**< groups are joined, but not forwarded to it */
 	bool hold;                    /**< what is sent is delivered by fabric_pump() only */
-	bool pump_at_arm;             /**< what is held arrives as a queue is being armed */
-	bool rnr_fatal;               /**< no receive buffer: an error at once, else waited for */
-	bool no_groups;               /**< devices have no multicast */
-	bool iwarp;                   /**< they are iWARP: no datagrams, no immediate data */
-	bool denied;                  /**< we may not open them */
-	uint16_t pkey_index;          /**< of the network device's partition */
-	uint16_t pkey;                /**< at every place of the table; 0: 0xffff */
+	/** The reset of a failed queue pair succeeds and does nothing: irdma_modify_qp_roce(). */
+	bool stays_in_error;
+	bool pump_at_arm;    /**< what is held arrives as a queue is being armed */
+	bool rnr_fatal;      /**< no receive buffer: an error at once, else waited for */
+	bool no_groups;      /**< devices have no multicast */
+	bool iwarp;          /**< they are iWARP: no datagrams, no immediate data */
+	bool denied;         /**< we may not open them */
+	uint16_t pkey_index; /**< of the network device's partition */
+	uint16_t pkey;       /**< at every place of the table; 0: 0xffff */
 	bool infiniband;     /**< ports are InfiniBand, and need a global header in every address */
 	bool no_last_wqe;    /**< IBV_EVENT_QP_LAST_WQE_REACHED never comes */
 	bool no_hello_flags; /**< each node sees the other's hello as 0.1.0 writes it */

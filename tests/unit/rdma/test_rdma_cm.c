@@ -347,6 +347,25 @@ static void completion__datagram_failed__queue_pair_revived(void **state)
 	bed_nothing_leaked(1);
 }
 
+static void completion__datagram_failed_for_good__port_reopened_and_group_joined(void **state)
+{
+	uint64_t by_group;
+
+	(void)state;
+	fabric.stays_in_error = true;
+	bed_form(2, CN_RDMA_DATA_MULTICAST);
+	cn_rdma_sq_fail(bed[0].t, &bed[0].t->ud);
+	bed_turn(1000);
+	assert_int_equal(bed[0].t->cm.stats.reopened, 1);
+	assert_int_equal(bed_connected(1), 1);
+	by_group = bed[0].t->rdma.rx_ud;
+	assert_int_equal(bed_send(2, CN_TO_ALL, 900, 3), 1);
+	bed_turn(2);
+	bed_expect(1, 900, 3);
+	assert_int_equal(bed[0].t->rdma.rx_ud, by_group + 1);
+	bed_nothing_leaked(1);
+}
+
 /** No poll finds the completion queue empty meanwhile. */
 static void completion__datagram_failed_under_traffic__queue_pair_revived(void **state)
 {
@@ -703,6 +722,7 @@ int main(void)
 		CASE(completion__error__connection_anew),
 		CASE(completion__receive_failed__connection_anew),
 		CASE(completion__datagram_failed__queue_pair_revived),
+		CASE(completion__datagram_failed_for_good__port_reopened_and_group_joined),
 		CASE(completion__datagram_failed_under_traffic__queue_pair_revived),
 		CASE(send__receiver_not_ready__waits_or_connection_anew),
 		CASE(post__refused__unless_full_connection_anew),

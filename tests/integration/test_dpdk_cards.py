@@ -12,7 +12,7 @@ import netns
 import vsrun
 from test_dpdk import GROUP, MULTICAST, has_dpdk
 
-FAMILIES = ("mlx5", "ice", "i40e", "ixgbe", "iavf", "ena", "sfc")
+FAMILIES = ("mlx5", "ice", "i40e", "ixgbe", "iavf", "ena", "sfc", "bnxt")
 # Small windows need few buffers, which leaves memory for deep receive queues.
 TOTEM = {"idle": "block", "window_frames": 2048}
 

@@ -57,6 +57,7 @@ static const struct cn_card_family families[] = {
 	{.name = "ena",
 		.vendor = AMAZON,
 		.devices = ena,
+		.is_virtual = true,
 		.advice = "its low-latency queues need write combining: igb_uio with "
 			  "wc_activate=1, or a vfio-pci that has it"},
 	{.name = "sfc", .vendor = SOLARFLARE},

@@ -11,6 +11,8 @@
 
 /** PCI vendor of the cards whose drivers are bifurcated. */
 #define CN_DRIVERS_MELLANOX 0x15b3u
+/** PCI vendor of ENA, whose control path needs an interrupt that uio_pci_generic lacks. */
+#define CN_DRIVERS_AMAZON 0x1d0fu
 
 /** One poll-mode driver. */
 struct cn_dpdk_driver {

@@ -110,8 +110,10 @@ static int check_pci(const char *device, char *errbuf, uint32_t errlen)
 	}
 	(void)snprintf(errbuf, errlen,
 		"device %s: it is bound to %s; bind it for DPDK with `modprobe vfio-pci` and "
-		"`dpdk-devbind.py -b vfio-pci %s` (with an IOMMU; uio_pci_generic without)",
-		pci, driver[0] != '\0' ? driver : "no driver", pci);
+		"`dpdk-devbind.py -b vfio-pci %s` (with an IOMMU; %s without)",
+		pci, driver[0] != '\0' ? driver : "no driver", pci,
+		cn_sysfs_number(dir, "vendor") == CN_DRIVERS_AMAZON ? "igb_uio"
+								    : "uio_pci_generic");
 	return -EBUSY;
 }
 

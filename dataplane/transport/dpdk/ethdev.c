@@ -22,6 +22,10 @@
 #define RX_OVERHEAD 256u
 /** Longest reason for a refusal [bytes]. */
 #define WHY_MAX (CN_EAL_LOG_MAX + 64u)
+/** Buffers that a receive queue may take beyond its budget, as for a driver's bulk refill. */
+#define RX_BUDGET_SLACK (CN_DPDK_DESCRIPTORS / 2)
+/** A receive queue is not shortened below this to meet its budget [descriptors]. */
+#define RX_DEPTH_MIN 64u
 
 /** @return DPDK's number of a device; UINT16_MAX: no driver has taken it */
 static uint16_t find_device(const char *device)
@@ -195,7 +199,17 @@ static int open_filter(struct cn_dpdk_port *p)
 	return is_isolated(p) ? cn_steer_vlan(p, macs, n + 2) : 0;
 }
 
-/** One attempt with `depth` receive descriptors. `why` [WHY_MAX] is set on failure. */
+/** @return buffers that the pool has for each receive queue */
+static uint32_t rx_budget(const struct cn_dpdk_port *p)
+{
+	return CN_MIN(cn_ethdev_rx_depth(p->conf), p->mem->rx_depth);
+}
+
+/**
+ * One attempt with `depth` receive descriptors. `why` [WHY_MAX] is set on failure.
+ *
+ * @return 0; -EOVERFLOW: the device took more buffers than its budget; another -errno
+ */
 static int try_start(struct cn_dpdk_port *p, uint32_t depth, char *why)
 {
 	unsigned before = rte_mempool_avail_count(p->mem->frames);
@@ -219,6 +233,12 @@ static int try_start(struct cn_dpdk_port *p, uint32_t depth, char *why)
 	}
 	/* virtio shortens a queue without saying so. The buffers that it took show by how much. */
 	posted = (before - CN_MIN(before, rte_mempool_avail_count(p->mem->frames))) / p->n_queues;
+	/* With scatter, bnxt fills a second ring, four times as long, from the same pool. */
+	if (posted > CN_MAX(rx_budget(p) + RX_BUDGET_SLACK, 2 * depth) && depth > RX_DEPTH_MIN) {
+		(void)rte_eth_dev_stop(p->id); /* it has just been started */
+		(void)snprintf(why, WHY_MAX, "%u descriptors take %u buffers", depth, posted);
+		return -EOVERFLOW;
+	}
 	p->rx_capacity =
 		CN_MIN(p->n_rx_desc, CN_MAX(rte_align32pow2(posted), CN_DPDK_DESCRIPTORS)) /
 		descriptors_per_packet(p);
@@ -240,14 +260,15 @@ static int start_with_less(struct cn_dpdk_port *p, char *errbuf, uint32_t errlen
 {
 	/* One queue can wake us, so with two the thread naps. */
 	bool interrupt = p->conf->idle == CN_DPDK_IDLE_BLOCK && p->n_queues == 1;
-	uint32_t depth = CN_MIN(CN_MIN(cn_ethdev_rx_depth(p->conf), p->mem->rx_depth),
-		CN_DPDK_RX_PACKETS * descriptors_per_packet(p));
+	uint32_t depth = CN_MIN(rx_budget(p), CN_DPDK_RX_PACKETS * descriptors_per_packet(p));
 	char why[WHY_MAX] = "";
 	int rc;
 
 	p->intr_wanted = interrupt;
 	while ((rc = try_start(p, depth, why)) != 0) {
-		if (p->intr_wanted) {
+		if (rc == -EOVERFLOW && depth > RX_DEPTH_MIN) {
+			depth /= 2;
+		} else if (p->intr_wanted) {
 			p->intr_wanted = false;
 		} else if (depth > CN_DPDK_DESCRIPTORS) {
 			p->intr_wanted = interrupt;

@@ -235,6 +235,7 @@ static void cn_doctor_examine__each_family__what_it_needs(void **state)
 		{"0x8086", "0x1889", "uio_pci_generic", NULL, 1,
 			"a virtual function does not work"},
 		{"0x1d0f", "0xec20", "igb_uio", NULL, 0, "wc_activate=1"},
+		{"0x1d0f", "0xec20", "uio_pci_generic", NULL, 1, "or igb_uio"},
 		{"0x1924", "0x0a03", "sfc", NULL, 1, "bound to sfc"},
 		{"0x8086", "0x100e", "vfio-pci", NULL, 0, "family unknown"},
 	};

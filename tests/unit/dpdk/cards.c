@@ -76,6 +76,14 @@ const struct card cards[CARDS_N] = {
 		.vendor = 0x1924,
 		.max_rx_desc = 4096,
 		.sfc_buffers = true},
+	/* Broadcom. bnxt_ring.h: AGG_RING_SIZE_FACTOR and MAX_RX_DESC_CNT. bnxt_rxr.c: the
+	 * aggregation ring is filled from the queue's mempool. */
+	{.name = "bnxt",
+		.driver = "net_bnxt",
+		.kernel_driver = "vfio-pci",
+		.vendor = 0x14e4,
+		.max_rx_desc = 8192,
+		.scatter_ring = true},
 };
 
 const struct card *card_find(const char *name)

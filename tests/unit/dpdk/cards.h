@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define CARDS_N 7u
+#define CARDS_N 8u
 
 /** Which raw item a card accepts behind UDP in a flow rule. */
 enum card_raw { CARD_RAW_NONE, CARD_RAW_RELATIVE, CARD_RAW_ABSOLUTE };
@@ -27,6 +27,7 @@ struct card {
 	uint16_t max_burst; /**< packets of a receive burst; 0: any */
 	bool bifurcated;    /**< shares port and MTU with the kernel */
 	bool fixed_scatter; /**< each packet takes the descriptors of the longest */
+	bool scatter_ring;  /**< with scatter, fills a second ring that is four times as long */
 	bool sfc_buffers;   /**< needs more than a frame's length in a buffer */
 	bool mtu_by_call;   /**< takes its MTU only from rte_eth_dev_set_mtu() */
 	bool no_interrupt;  /**< accepts the receive interrupt at configure, refuses it at start */

@@ -314,7 +314,7 @@ int rte_eth_rx_queue_setup(uint16_t port_id, uint16_t rx_queue_id, uint16_t nb_r
 	}
 	d->rx[rx_queue_id] = (struct fake_queue){.device = d,
 		.pool = mb_pool,
-		.n_desc = n,
+		.n_desc = d->card->scatter_ring && buffers > 1 ? 5 * n : n,
 		.capacity = d->card->fixed_scatter ? n / rte_align32pow2(buffers) : n};
 	return 0;
 }
@@ -386,6 +386,10 @@ int rte_eth_dev_start(uint16_t port_id)
 		return refuse(ENOTSUP, "uio has no receive interrupt");
 	}
 	fake_require(d->n_queues != 0, "starting a device that is not configured");
+	if (d->card->scatter_ring &&
+		rte_mempool_avail_count(d->rx[0].pool) < d->n_queues * d->rx[0].n_desc) {
+		return refuse(ENOMEM, "too few mbufs for the aggregation ring");
+	}
 	for (uint32_t i = 0; i < d->n_queues; i++) {
 		struct fake_queue *q = &d->rx[i];
 		q->posted = calloc(q->n_desc, sizeof *q->posted);

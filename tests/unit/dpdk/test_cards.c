@@ -120,7 +120,7 @@ static void capacity__jumbo_mtu__announced_packets_fit(void **state)
 
 	x->dpdk.port[0].mtu = 9000;
 	fixture_open(x);
-	assert_capacity(x, CN_MIN(x->card->max_rx_desc, 4096u));
+	assert_capacity(x, x->card->scatter_ring ? 512 : CN_MIN(x->card->max_rx_desc, 4096u));
 }
 
 static void capacity__little_memory__shorter_queue(void **state)
@@ -130,7 +130,7 @@ static void capacity__little_memory__shorter_queue(void **state)
 	x->dpdk.memory_mib = 32;
 	x->dpdk.port[0].mtu = 9000;
 	fixture_open(x);
-	assert_capacity(x, x->card->fixed_scatter ? 64 : 512);
+	assert_capacity(x, x->card->fixed_scatter ? 64 : x->card->scatter_ring ? 128 : 512);
 }
 
 static void capacity__driver_gives_less_than_it_offers__follows(void **state)
@@ -484,6 +484,17 @@ static void shared__bound_to_vfio__names_the_kernel_driver(void **state)
 	assert_contains(x->text, "dpdk-devbind.py -b mlx5_core " FAKE_PCI0);
 }
 
+static void open__unbound__names_a_driver_that_works_without_an_iommu(void **state)
+{
+	struct fixture *x = *state;
+
+	fake_sysfs_bind(FAKE_PCI0, "pci-stub");
+	assert_int_equal(fixture_try_open(x), -EBUSY);
+	assert_contains(x->text, x->card->bifurcated                 ? "mlx5_core"
+				 : strcmp(x->card->name, "ena") == 0 ? "igb_uio without"
+								     : "uio_pci_generic without");
+}
+
 /* Which cases run on which cards. */
 
 enum scope { ALL, RESETTING, BIFURCATED };
@@ -502,6 +513,7 @@ static const struct {
 	CASE(ALL, open__start_fails__error_has_the_drivers_words),
 	CASE(ALL, open__jumbo_frames__longest_packet_passes),
 	CASE(ALL, open__default_argument__added_unless_the_user_has_set_it),
+	CASE(ALL, open__unbound__names_a_driver_that_works_without_an_iommu),
 	CASE(ALL, capacity__enough_memory__as_deep_as_the_card),
 	CASE(ALL, capacity__jumbo_mtu__announced_packets_fit),
 	CASE(ALL, capacity__little_memory__shorter_queue),

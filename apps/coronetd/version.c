@@ -43,12 +43,12 @@ void cn_version_print(FILE *to)
 {
 	static const char *const transports[] = {"udpu", "udp", "knet", "dpdk", "rdma"};
 
-	(void)fprintf(to, "%s\n", cn_version_text());
-	/* pcsd and scripts take Corosync's version from `corosync -v`. */
+	/* pcs takes the first number that `corosync -v` prints for Corosync's version. */
 	if (strcmp(program_invocation_short_name, "corosync") == 0) {
 		(void)fprintf(to, "compatible with Corosync Cluster Engine, version '%s'\n",
 			CN_COROSYNC_VERSION);
 	}
+	(void)fprintf(to, "%s\n", cn_version_text());
 	for (size_t i = 0; i < sizeof transports / sizeof transports[0]; i++) {
 		(void)fprintf(to, "transport %s: %s\n", transports[i], yes_no(transports[i]));
 	}

@@ -7,6 +7,7 @@
 #include "controlplane/host/control_internal.h"
 #include "controlplane/status/link_stats.h"
 #include "dataplane/core/recorder.h"
+#include "rings/base/printable.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -290,6 +291,7 @@ static void name_of(uint32_t pid, char *ret, size_t cap)
 	}
 	(void)snprintf(ret + CN_MAX(n, 0), cap - (size_t)CN_MAX(n, 0), "%s", n > 0 ? "" : "?");
 	ret[strcspn(ret, "\n")] = '\0';
+	cn_printable_filter(ret, strlen(ret)); /* a client chooses its name */
 }
 
 static void client_key(const struct known *k, const char *name, char ret[KEY])

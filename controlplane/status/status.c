@@ -6,6 +6,7 @@
 
 #include "controlplane/engines/quorum_device.h"
 #include "controlplane/membership/membership.h"
+#include "rings/base/printable.h"
 #include "rings/base/time.h"
 
 #include <string.h>
@@ -35,6 +36,7 @@ struct cn_status_str cn_status_add_str(struct cn_status *s, const char *text)
 		return (struct cn_status_str){OMITTED};
 	}
 	memcpy(s->strings + str.offset, text, len);
+	cn_printable_filter(s->strings + str.offset, len - 1); /* it ends up on terminals */
 	s->strings_len += (uint32_t)len;
 	return str;
 }

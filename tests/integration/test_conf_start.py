@@ -5,6 +5,7 @@
 import contextlib
 import os
 import re
+import shutil
 import socket
 import subprocess
 import sys
@@ -262,6 +263,44 @@ def state_directory(args):
     return "ring id and shared key carried over"
 
 
+def unused_key(args):
+    """A file that relies on encryption by default is warned of, by -t and at the start."""
+    host = Host(args)
+    with open(f"{host.dir}/key", "wb") as f:
+        f.write(os.urandom(256))
+    warning = "there is a key but no crypto_cipher"
+    for key, totem, warned, logged in (
+            ("key", {}, True, "none, crypto_hash none"),
+            ("key", {"crypto_hash": "sha1"}, True, "none, crypto_hash sha1"),
+            ("key", {"crypto_cipher": "none"}, False, "none, crypto_hash none"),
+            ("key", {"secauth": "on"}, False, "aes256, crypto_hash sha256"),
+            ("absent", {}, False, "none, crypto_hash none")):
+        host.write(totem={"transport": "knet", "keyfile": f"{host.dir}/{key}", **totem})
+        status, said = host.run(*host.argv, "-t")
+        expect(status == 0 and (warning in said) == warned, f"-t with {totem}: {status}, {said}")
+        with host.daemon():
+            vsrun.wait_for(lambda text=logged: f"Encryption: crypto_cipher {text}" in host.logged(),
+                           60, host.logged)
+        expect((warning in host.logged()) == warned, f"with {totem}: {host.logged()}")
+
+
+def escape_sequences(args):
+    """Those in the names of nodes and of client processes do not reach a terminal."""
+    host = Host(args)
+    text = host.write().replace("name: node1", "name: node\x1b[2Jone")
+    with open(host.conf, "w", encoding="utf-8") as f:
+        f.write(text)
+    client = f"{host.dir}/tool\x1b[2J"
+    os.symlink(shutil.which("corosync-cmapctl"), client)
+    host.env.update(host.preload)
+    with host.daemon():
+        for argv, shown in (([host.coronet, "status"], "node?[2Jone"),
+                            ([client, "-m", "stats"], "tool?[2J")):
+            vsrun.wait_for(lambda a=argv, s=shown: s in host.run(*a)[1], 60,
+                           lambda a=argv: repr(host.run(*a)))
+            expect("\x1b" not in host.run(*argv)[1], f"{argv!r} prints an escape sequence")
+
+
 def name_and_pid_file(args):
     """Started as corosync, or by a unit with that alias, the daemon is found as Corosync is."""
     host = Host(args)
@@ -276,6 +315,10 @@ def name_and_pid_file(args):
     with host.daemon(name="/usr/sbin/corosync") as proc:
         expect(all(is_found(proc)), f"by argv[0]: {is_found(proc)}")
         expect(os.path.exists(f"{host.run_dir}/coronetd.pid"), "coronetd.pid is missing")
+    # pcs takes the first number for Corosync's version.
+    said = subprocess.run(["corosync", "-v"], executable=host.argv[0], capture_output=True,
+                          text=True, check=True).stdout
+    expect(re.search(r"\d+\.\d+", said)[0] == "3.1", f"corosync -v: {said}")
     expect(not os.path.exists(pid_file), "the pid file outlives the daemon")
     with host.daemon("-l", f"{host.dir}/lock", CORONET_UNIT_ALIAS=alias) as proc:
         expect(not any(is_found(proc)), "renamed without the alias")
@@ -296,7 +339,8 @@ def main():
     vsrun.parts(args, [
         ("one refusal", one_refusal), ("unusable state", unusable_state),
         ("reload", reload_refuses), ("addresses", addresses), ("DSCP", dscp),
-        ("state directory", state_directory), ("name", name_and_pid_file)])
+        ("state directory", state_directory), ("unused key", unused_key),
+        ("escape sequences", escape_sequences), ("name", name_and_pid_file)])
 
 
 if __name__ == "__main__":

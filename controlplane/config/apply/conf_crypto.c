@@ -161,6 +161,21 @@ void cn_conf_key_free(struct cn_conf_key *key)
 	cn_secret_free(key, sizeof(*key));
 }
 
+/* Corosync after 3.1.10 encrypts unless the file says otherwise, so its files need not ask. */
+static void warn_of_unused_key(const struct cn_conf_job *j)
+{
+	const char *path = j->c->totem.keyfile != NULL ? j->c->totem.keyfile : CN_CONF_KEYFILE;
+
+	if (j->c->totem.transport == CN_CONF_KNET && !cn_conf_job_written(j, "totem.secauth") &&
+		!cn_conf_job_written(j, "totem.crypto_cipher") &&
+		(cn_conf_job_written(j, CN_CONF_SECRET_PATH) || access(path, F_OK) == 0)) {
+		cn_conf_job_warn(j, "totem.crypto_cipher",
+			"there is a key but no crypto_cipher, so traffic is not encrypted; "
+			"Corosync after 3.1.10 would encrypt it. Set crypto_cipher: aes256 and "
+			"crypto_hash: sha256, or crypto_cipher: none");
+	}
+}
+
 int cn_conf_key_check(const struct cn_conf_job *j)
 {
 	static const char *const places[] = {
@@ -174,6 +189,7 @@ int cn_conf_key_check(const struct cn_conf_job *j)
 	if (rc == -ENOMEM) {
 		return rc;
 	}
+	warn_of_unused_key(j);
 	/* Another user's permissions say nothing about the daemon's. */
 	if (rc == 0 || (rc == -EACCES && !j->e->root && !j->e->is_daemon)) {
 		return 0;

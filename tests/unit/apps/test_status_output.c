@@ -201,13 +201,20 @@ static void json__nothing_known__null_and_empty_lists(void **state)
 		    "'unheard': [], 'recent': [], 'unwritable': [], 'engine': []");
 }
 
+/** As release 0.2.0 writes a name into the page: unfiltered. */
+static void add_raw_node(uint32_t id, const char *name)
+{
+	add_node(id, name, false);
+	memcpy(s.strings + s.node[s.n_nodes - 1].name.offset, name, strlen(name));
+}
+
 static void json__names_that_are_not_utf8__those_bytes_as_latin1(void **state)
 {
 	(void)state;
-	add_node(3, "\xe2\x82\xac \xe9t\xe9 \"\\\x01", false);
-	add_node(4, "\xed\xa0\x80", false); /* a surrogate */
-	add_node(5, "\xe0\x80\xaf", false); /* overlong */
-	add_node(6, "\xf0\x9f\x98\x80\xf0\x9f", false);
+	add_raw_node(3, "\xe2\x82\xac \xe9t\xe9 \"\\\x01");
+	add_raw_node(4, "\xed\xa0\x80"); /* a surrogate */
+	add_raw_node(5, "\xe0\x80\xaf"); /* overlong */
+	add_raw_node(6, "\xf0\x9f\x98\x80\xf0\x9f");
 	expect_json("'missing': [{'node': 3, 'name': '\\u20ac \\u00e9t\\u00e9 \\'\\\\\\u0001'},"
 		    "{'node': 4, 'name': '\\u00ed\\u00a0\\u0080'},"
 		    "{'node': 5, 'name': '\\u00e0\\u0080\\u00af'},"

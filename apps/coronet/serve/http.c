@@ -193,7 +193,7 @@ static bool has_body(struct MHD_Connection *connection)
 /** @return true if a Host header has no name in it that DNS could point at this server */
 static bool is_localhost_or_address(const char *host)
 {
-	size_t len = strcspn(host, ":");
+	size_t len = strcspn(host, ":/");
 
 	return host[0] == '[' || strspn(host, "0123456789.") == len ||
 	       (len == strlen("localhost") && strncasecmp(host, "localhost", len) == 0);
@@ -207,6 +207,7 @@ static enum MHD_Result on_request(void *env, struct MHD_Connection *connection, 
 	struct client *c = find_client(h, connection);
 	const union MHD_ConnectionInfo *request =
 		MHD_get_connection_info(connection, MHD_CONNECTION_INFO_REQUEST_HEADER_SIZE);
+	const char *host = header(connection, "Host");
 
 	(void)version, (void)body, (void)body_len, (void)context;
 	if (c == NULL) {
@@ -225,7 +226,12 @@ static enum MHD_Result on_request(void *env, struct MHD_Connection *connection, 
 		return refuse(
 			connection, MHD_HTTP_CONTENT_TOO_LARGE, "A request may have no body.\n");
 	}
-	if (h->is_loopback && !is_localhost_or_address(header(connection, "Host"))) {
+	/* An absolute URL names the host in place of the header (RFC 9112, 3.2.2). */
+	if (strncasecmp(path, "http://", strlen("http://")) == 0) {
+		host = path + strlen("http://");
+		path = strchr(host, '/') != NULL ? strchr(host, '/') : "/";
+	}
+	if (h->is_loopback && !is_localhost_or_address(host)) {
 		return refuse(connection, MHD_HTTP_MISDIRECTED_REQUEST,
 			"This server listens on loopback. Name it as localhost or by its "
 			"address.\n");

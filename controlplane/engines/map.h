@@ -209,15 +209,16 @@ static inline const char *cn_map_str(struct cn_map *m, const char *key)
 {
 	struct cn_map_value v;
 
-	return m->ops->get(m, key, &v) == 0 && v.type == CN_MAP_STR ? v.data : NULL;
+	return m->ops->get(m, key, &v) == 0 && v.type == CN_MAP_STR ? (const char *)v.data : NULL;
 }
 
 /** @return as set(). @role control */
 static inline int cn_map_set_num(
 	struct cn_map *m, const char *key, enum cn_map_type type, const void *num)
 {
-	return m->ops->set(m, key,
-		&(struct cn_map_value){.type = type, .len = cn_map_width(type), .data = num});
+	struct cn_map_value value = {type, cn_map_width(type), num};
+
+	return m->ops->set(m, key, &value);
 }
 
 /** @return as set(). @role control */
@@ -241,9 +242,9 @@ static inline int cn_map_set_u64(struct cn_map *m, const char *key, uint64_t v)
 /** @return as set(). @role control */
 static inline int cn_map_set_str(struct cn_map *m, const char *key, const char *v)
 {
-	return m->ops->set(m, key,
-		&(struct cn_map_value){
-			.type = CN_MAP_STR, .len = (uint32_t)strlen(v) + 1, .data = v});
+	struct cn_map_value value = {CN_MAP_STR, (uint32_t)strlen(v) + 1, v};
+
+	return m->ops->set(m, key, &value);
 }
 
 #endif

@@ -28,6 +28,12 @@ foreach library, header : {
     install: true,
     install_dir: get_option('mandir') / 'man3')
 endforeach
+custom_target('function_pages',
+  input: ['function_pages.py', man_made],
+  output: 'man3',
+  command: [find_program('python3'), '@INPUT0@', '@OUTPUT@', man_made],
+  install: true,
+  install_dir: get_option('mandir'))
 man_made += custom_target('coronet.conf.5',
   input: ['conf_man.py', '../reference/configuration.md', 'header_man.py'],
   output: 'coronet.conf.5',

@@ -19,6 +19,7 @@ import time
 import isolate
 import netns
 import vsrun
+from checks import expect
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.dirname(os.path.dirname(HERE))
@@ -117,6 +118,21 @@ def files(tree):
     clash = [f for f in tree.files if CLASHING.search(f) and "/coronet/" not in f]
     if astray or clash:
         raise vsrun.Failed(f"outside the prefix: {astray}; in Corosync's place: {clash}")
+
+
+def function_pages(tree):
+    """`man NAME` finds every function of libcoronet and libcoronet-node."""
+    for library in ("libcoronet.so", "libcoronet-node.so"):
+        symbols = run(["nm", "-D", "--defined-only", os.path.join(tree.lib, library)])
+        names = re.findall(r" T (coronet_\w+)", symbols)
+        expect(names, f"{library} has no functions")
+        for name in names:
+            path = os.path.join(tree.man, "man3", f"{name}.3")
+            expect(os.path.exists(path), f"{name}() has no manual page")
+            with open(path, encoding="utf-8") as f:
+                page = os.path.join(tree.man, f.read().removeprefix(".so ").strip())
+            with open(page, encoding="utf-8") as f:
+                expect(f".It Fn {name}\n" in f.read(), f"{page} does not describe {name}()")
 
 
 def build_engine(tree, folder):
@@ -255,7 +271,7 @@ def far_prefix(tree, folder):
                 "cn_cmd_enable(n - 1, v + 1) : cn_cmd_disable(n - 1, v + 1);\n}\n")
     run(["cc", "-std=gnu17", "-D_GNU_SOURCE", "-I", ROOT, f'-DCN_UNIT_DIR="{units}"',
          f'-DCN_SHARE_DIR="{tree.prefix}/share/coronet"', source,
-         os.path.join(ROOT, "apps", "coronet", "cmd_enable.c"), "-o", exe])
+         os.path.join(ROOT, "apps", "coronet", "setup", "cmd_enable.c"), "-o", exe])
     run([exe, "enable", "--root", root])
     os.makedirs(root + ETC, exist_ok=True)
     if os.access(SYSTEMD, os.X_OK) and os.path.exists(PACEMAKER):
@@ -369,6 +385,7 @@ def install(args):
     folder = isolate.directory()
     tree = Tree(args.build)
     files(tree)
+    function_pages(tree)
     switch(tree, folder)
     alone(tree, folder)
     far_prefix(tree, folder)

@@ -24,6 +24,10 @@ test('lint_debian', python,
   args: [files('debian.py'), '--root', lint_root, '--build', meson.project_build_root()],
   suite: 'lint')
 
+test('lint_installed_headers', python,
+  args: [files('installed_headers.py'), '--root', lint_root, '--build', meson.project_build_root()],
+  suite: 'lint', timeout: 120)
+
 test('lint_pure', files('pure.sh'),
   args: [totem_lib, membership_lib, sync_lib, cpg_wire_lib, cpg_engine_lib, replica_lib,
     knet_lib, durable_lib],
@@ -34,7 +38,7 @@ test('conf_doc', python,
   suite: 'lint')
 
 foreach name : ['contracts.py', 'debian.py', 'docs.py', 'format.sh', 'headers.sh', 'layers.py',
-  'new_files.py', 'pure.sh', 'roles.py', 'size.py', 'spdx.py', 'tidy.sh']
+  'installed_headers.py', 'new_files.py', 'pure.sh', 'roles.py', 'size.py', 'spdx.py', 'tidy.sh']
   test('can_fail_' + name.split('.')[0], python, args: [files('selftest.py'), name],
     suite: 'lint', timeout: 120)
 endforeach

@@ -204,6 +204,9 @@ cs_error_t coronet_replica_stored(coronet_group_t group, uint64_t index);
  */
 cs_error_t coronet_replica_poll(coronet_group_t group, int timeout_ms, size_t *n);
 
+/* In C++, a function with the name of a struct hides that struct's constructor. */
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wshadow"
 /**
  * Tells where the replica stood after its last poll. Only a poll reports that the daemon is gone.
  * Within restore_end(), `index` is the snapshot's.
@@ -211,6 +214,7 @@ cs_error_t coronet_replica_poll(coronet_group_t group, int timeout_ms, size_t *n
  * @return CS_OK; CS_ERR_BAD_OPERATION: not a replica
  */
 cs_error_t coronet_replica_status(coronet_group_t group, struct coronet_replica_status *status);
+#pragma GCC diagnostic pop
 
 /**
  * Says in a sentence, for a log, why the replica waits or has ended, or why coronet_replicate()

@@ -96,13 +96,21 @@ typedef enum {
 #define CS_TIME_NS_IN_MSEC 1000000ULL
 #define CS_TIME_NS_IN_USEC 1000ULL
 
-/** Monotonic time in nanoseconds. */
+/** Monotonic time in nanoseconds; the time of day in strict ISO C, which hides that clock. */
 static inline uint64_t cs_timestamp_get(void)
 {
+#ifdef CLOCK_MONOTONIC
 	struct timespec now;
 
 	clock_gettime(CLOCK_MONOTONIC, &now);
 	return (uint64_t)now.tv_sec * CS_TIME_NS_IN_SEC + (uint64_t)now.tv_nsec;
+#else
+	struct timeval now;
+
+	gettimeofday(&now, NULL);
+	return (uint64_t)now.tv_sec * CS_TIME_NS_IN_SEC +
+	       (uint64_t)now.tv_usec * CS_TIME_NS_IN_USEC;
+#endif
 }
 
 /** Turns a negative errno into the corresponding error; anything above -1 into CS_OK. */

@@ -50,10 +50,9 @@ _coronet() {
 	-n | --count | --device | --interval | --listen | --name) return ;;
 	esac
 	case $command in
-	conf) options='-n' verbs='check diff doc print' ;;
-	config) verbs='show' ;;
+	conf | config) options='-n' verbs='check diff doc print show' ;;
 	diagnose | status) options='--json' ;;
-	disable | enable) options='--root' ;;
+	disable | enable) options='--force --root' ;;
 	doctor) options='-n' ;;
 	dpdk) verbs='ports stats' ;;
 	init) options='--config --device --force --key --name --no-encryption --transport' ;;

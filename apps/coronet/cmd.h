@@ -67,10 +67,10 @@ int cn_cmd_groups(int argc, char **argv);
 int cn_cmd_replica(int argc, char **argv);
 
 /**
- * `coronet config show [FILE]`: the configuration in effect, and where each value comes from.
- * Parameters and result as above.
+ * `coronet conf`, also named `config`: shows the configuration in effect and where each value comes
+ * from, and passes the other verbs to cn_cmd_conf(). Parameters as above.
  *
- * @return enum cn_cmd_status
+ * @return as cn_cmd_conf()
  * @role any
  */
 int cn_cmd_config(int argc, char **argv);

@@ -17,6 +17,15 @@
 /** Exit status for a wrong command line. */
 #define WRONG 1
 
+#define CONF_USAGE(name)                                                                      \
+	"usage: coronet " name " check [-n NODEID] [FILE]   validate; silent if valid\n"      \
+	"       coronet " name " print [-n NODEID] [FILE]   all values, with defaults\n"      \
+	"       coronet " name " diff OLD NEW               what a reload would change\n"     \
+	"       coronet " name                                                                \
+	" show [FILE]                the daemon's values and their origin\n"                  \
+	"       coronet " name " doc                        the table of keys, as Markdown\n" \
+	"FILE is " CN_CONF_FILE " unless given; for show, the file that the daemon read.\n"
+
 static int help(int argc, char **argv);
 static int version(int argc, char **argv);
 
@@ -37,12 +46,9 @@ static const struct command {
 		"  --config FILE     where to write the configuration (" CN_CONF_FILE ")\n"
 		"  --key FILE        where to write the key (authkey beside the configuration)\n"
 		"  --force           replace both files if they exist\n"},
-	{"conf", cn_cmd_conf, "check, print, compare and document configurations",
-		"usage: coronet conf check [-n NODEID] [FILE]   validate; silent if valid\n"
-		"       coronet conf print [-n NODEID] [FILE]   all values, with defaults\n"
-		"       coronet conf diff OLD NEW               what a reload would change\n"
-		"       coronet conf doc                        the table of keys, as Markdown\n"
-		"FILE is " CN_CONF_FILE " unless given.\n"},
+	{"conf", cn_cmd_config, "check and compare configurations; show the one in effect",
+		CONF_USAGE("conf")},
+	{"config", cn_cmd_config, "another name for conf", CONF_USAGE("config")},
 	{"status", cn_cmd_status, "state of the daemon: ring, members, links, quorum, clients",
 		"usage: coronet status [--json]\n"},
 	{"diagnose", cn_cmd_diagnose, "find faults in the cluster, with causes and remedies",
@@ -50,9 +56,6 @@ static const struct command {
 	{"members", cn_cmd_members, "the members of the ring", "usage: coronet members\n"},
 	{"groups", cn_cmd_groups, "the process groups and their members",
 		"usage: coronet groups\n"},
-	{"config", cn_cmd_config, "the configuration in effect, and where each value comes from",
-		"usage: coronet config show [FILE]\n"
-		"With FILE, compare with it instead of the file that the daemon read.\n"},
 	{"replica", cn_cmd_replica, "resize a group of durable replicas, or work on a directory",
 		"usage: coronet replica add GROUP ID        let a running replica vote\n"
 		"       coronet replica remove GROUP ID     take its vote away\n"
@@ -84,9 +87,9 @@ static const struct command {
 		"usage: coronet doctor [-n NODEID] [FILE]\n"
 		"FILE is " CN_CONF_FILE " unless given.\n"},
 	{"enable", cn_cmd_enable, "let this host's services use coronetd as corosync.service",
-		"usage: coronet enable [--root DIRECTORY]\n"},
+		"usage: coronet enable [--force] [--root DIRECTORY]\n"},
 	{"disable", cn_cmd_disable, "undo what enable did",
-		"usage: coronet disable [--root DIRECTORY]\n"},
+		"usage: coronet disable [--force] [--root DIRECTORY]\n"},
 	{"version", version, "print the version", "usage: coronet version\n"},
 	{"help", help, "print this list, or how a command is used",
 		"usage: coronet help [COMMAND]\n"},

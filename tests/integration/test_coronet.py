@@ -81,7 +81,7 @@ def forms(args):
             raise vsrun.Failed(f"groups: {coronet(run, 'groups')}")
         conf = run.cluster.nodes[1].conf
         shown = coronet(run, "config", "show")
-        if shown != coronet(run, "config", "show", conf):
+        if shown != coronet(run, "conf", "show", conf):
             raise vsrun.Failed(f"config show does not know {conf}:\n{shown}")
         for value in (rf"^totem.transport = udpu \({conf}:\d+\)$",
                       rf"^totem.token = 600 \(computed: {conf}:\d+ says 500\)$",

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * `coronet config show`: the configuration in effect at the daemon, and where each value comes
+ * `coronet conf show`: the configuration in effect at the daemon, and where each value comes
  * from: the file, a client that has set it since, or the default. The values are those of the
- * daemon's database; the file is read here.
+ * daemon's database; the file is read here. The verbs that need no daemon go on to cmd_conf.c.
  */
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/stats/pages.h"
@@ -27,7 +27,7 @@
 
 static int complain(const char *what, cs_error_t err)
 {
-	(void)fprintf(stderr, "coronet config: %s: %s\n", what, cs_strerror(err));
+	(void)fprintf(stderr, "coronet conf: %s: %s\n", what, cs_strerror(err));
 	return CN_CMD_FAILED;
 }
 
@@ -236,7 +236,7 @@ static int show(const char *path)
 	cn_conf_tree_init(&t);
 	if (cn_conf_parse_file(&t, &d, path) != 0 || cn_conf_tree_seal(&t) != 0) {
 		(void)fprintf(stderr,
-			"coronet config: %s is not a valid configuration; run coronet conf check "
+			"coronet conf: %s is not a valid configuration; run coronet conf check "
 			"for details\n",
 			path);
 		status = CN_CMD_FAILED;
@@ -256,12 +256,15 @@ int cn_cmd_config(int argc, char **argv)
 	struct cn_pages pages;
 	char errbuf[256];
 
-	if (argc < 2 || argc > 3 || strcmp(argv[1], "show") != 0) {
+	if (argc < 2 || strcmp(argv[1], "show") != 0) {
+		return cn_cmd_conf(argc, argv);
+	}
+	if (argc > 3) {
 		return CN_CMD_USAGE;
 	}
 	/* It tells apart a daemon that is not there, hangs, or does not admit us. */
 	if (cn_pages_open(&pages, errbuf, sizeof errbuf) != 0) {
-		(void)fprintf(stderr, "coronet config: %s\n", errbuf);
+		(void)fprintf(stderr, "coronet conf: %s\n", errbuf);
 		return CN_CMD_FAILED;
 	}
 	cn_pages_close(&pages);

@@ -12,6 +12,7 @@
 #include <spawn.h>
 #include <stdbool.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -238,16 +239,23 @@ static int find_libraries(const char *root)
 }
 
 /** The root directory from the arguments; NULL: they are wrong. */
-static const char *take_root(int argc, char **argv)
+static const char *take_root(int argc, char **argv, bool *ret_force)
 {
-	if (argc == 1) {
-		return "";
+	const char *root = "";
+	bool force = false;
+
+	for (int i = 1; i < argc; i++) {
+		if (strcmp(argv[i], "--force") == 0) {
+			force = true;
+		} else if (strcmp(argv[i], "--root") == 0 && ++i < argc && argv[i][0] == '/' &&
+			   strlen(argv[i]) < PATH_MAX / 2) {
+			root = strcmp(argv[i], "/") == 0 ? "" : argv[i];
+		} else {
+			return NULL;
+		}
 	}
-	if (argc == 3 && strcmp(argv[1], "--root") == 0 && argv[2][0] == '/' &&
-		strlen(argv[2]) < PATH_MAX / 2) {
-		return strcmp(argv[2], "/") == 0 ? "" : argv[2];
-	}
-	return NULL;
+	*ret_force = force;
+	return root;
 }
 
 /** Makes those links that are missing; if one cannot be made, none. */
@@ -321,18 +329,36 @@ static int move_boot(const char *root, const struct link *from, const struct lin
 	return CN_CMD_OK;
 }
 
-static int enable(const char *root)
+/** True if the administrator has a corosync.service that is neither a mask nor an alias of ours. */
+static bool has_own_unit(const char *root)
+{
+	static const char *const folders[] = {ETC, "/run/systemd/system", LOCAL};
+	char path[PATH_MAX];
+	char file[PATH_MAX];
+	struct stat st;
+
+	for (size_t i = 0; i < CN_ARRAY_LEN(folders); i++) {
+		(void)snprintf(path, sizeof path, "%s%s/corosync.service", root, folders[i]);
+		if (realpath(path, file) != NULL && stat(file, &st) == 0) {
+			return st.st_size != 0 && strcmp(basename(file), "coronetd.service") != 0;
+		}
+	}
+	return false;
+}
+
+static int enable(const char *root, bool force)
 {
 	char path[PATH_MAX];
 	int rc = drop_links(old_links, CN_ARRAY_LEN(old_links), root);
 
-	if (rc == CN_CMD_OK && is_there(root, ETC "/corosync.service", path)) {
+	if (rc == CN_CMD_OK && !force && is_there(root, ETC "/corosync.service", path)) {
 		rc = refuse(path); /* it would hide ours */
 	}
 	if (rc == CN_CMD_OK) {
 		rc = make_links(root);
 	}
-	if (rc == CN_CMD_OK) {
+	/* Services require that unit, and coronetd.service conflicts with it. */
+	if (rc == CN_CMD_OK && !has_own_unit(root)) {
 		rc = move_boot(root, &boot_corosync, &boot_coronetd);
 	}
 	return rc == CN_CMD_OK ? find_libraries(root) : rc;
@@ -353,25 +379,27 @@ static int disable(const char *root)
 
 int cn_cmd_enable(int argc, char **argv)
 {
-	const char *root = take_root(argc, argv);
+	bool force = false;
+	const char *root = take_root(argc, argv, &force);
 	int rc;
 
 	if (root == NULL) {
 		return CN_CMD_USAGE;
 	}
 	/* Once enabled, both names are the same service. */
-	if (is_live(root) && runs("corosync.service") && !runs("coronetd.service")) {
+	if (!force && is_live(root) && runs("corosync.service") && !runs("coronetd.service")) {
 		(void)fprintf(stderr, "coronet: Corosync is running on this host: stop it first "
 				      "(systemctl stop corosync)\n");
 		return CN_CMD_FAILED;
 	}
-	rc = enable(root);
+	rc = enable(root, force);
 	return rc != CN_CMD_OK || !is_live(root) ? rc : reload("systemctl start coronetd");
 }
 
 int cn_cmd_disable(int argc, char **argv)
 {
-	const char *root = take_root(argc, argv);
+	bool force = false;
+	const char *root = take_root(argc, argv, &force);
 	int rc;
 
 	if (root == NULL) {
@@ -383,7 +411,7 @@ int cn_cmd_disable(int argc, char **argv)
 			"host: to go back, run apt-get install corosync\n");
 		return CN_CMD_FAILED;
 	}
-	if (is_live(root) && runs("coronetd.service")) {
+	if (!force && is_live(root) && runs("coronetd.service")) {
 		(void)fprintf(stderr, "coronet: coronetd is running on this host: stop it first "
 				      "(systemctl stop coronetd)\n");
 		return CN_CMD_FAILED;

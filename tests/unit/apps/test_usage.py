@@ -47,6 +47,8 @@ def main(coronet):
         status, out, err = run(coronet, *words)
         if (status, out) != (1, "") or not err.startswith('coronet: unknown command "nonsense"'):
             wrong.append(f"{words}: {status}, {out!r}, {err!r}")
+    if run(coronet, "config", "doc") != run(coronet, "conf", "doc"):
+        wrong.append("config is not another name for conf")
     with open("/dev/full", "wb") as full:
         for words in (["version"], ["version", "--help"], ["conf", "doc"]):
             done = subprocess.run([*EMULATOR, coronet, *words], stdout=full, stderr=subprocess.PIPE,

@@ -9,8 +9,13 @@
 divert()
 {
 	for file in /etc/corosync/corosync.conf /etc/default/corosync; do
-		dpkg-divert --quiet --package coronet-corosync --no-rename \
-			--divert "$file.distrib" "$1" "$file"
+		# A diversion by the administrator protects the file too, and would clash with ours.
+		case $(dpkg-divert --listpackage "$file") in
+		"" | coronet-corosync)
+			dpkg-divert --quiet --package coronet-corosync --no-rename \
+				--divert "$file.distrib" "$1" "$file"
+			;;
+		esac
 	done
 }
 

@@ -54,6 +54,12 @@ apt-get -q update
 cp /var/cache/apt/archives/*.deb /srv/packages
 """
 INDEX = "cd /srv/packages; dpkg-scanpackages . >Packages"
+# For the hosts.
+USE_ARCHIVE = """
+rm -f /etc/apt/sources.list.d/*
+echo 'deb [trusted=yes] file:/srv/packages ./' >/etc/apt/sources.list
+apt-get -q update
+"""
 
 
 class Archive:

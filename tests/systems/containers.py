@@ -166,9 +166,12 @@ class Host:
 
 
 def connect(addresses):
-    """Joins two hosts by a veth pair. addresses: {Host: IPv4 address in one /24}."""
-    one, other = addresses
-    call(["ip", "link", "add", "eth0", "netns", one.pid, "type", "veth",
-          "peer", "name", "eth0", "netns", other.pid])
+    """Joins hosts by a bridge in the first. addresses: {Host: IPv4 address in one /24}."""
+    first, *others = addresses
+    first.run("ip link add eth0 address 02:00:00:00:00:01 type bridge")
+    for host in others:
+        call(["ip", "link", "add", host.name, "netns", first.pid, "type", "veth",
+              "peer", "name", "eth0", "netns", host.pid])
+        first.run(f"ip link set {host.name} master eth0 up")
     for host, address in addresses.items():
         host.run(f"ip address add {address}/24 dev eth0; ip link set eth0 up")

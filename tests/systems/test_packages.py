@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """The Debian packages as a user meets them: built from a clone of this repository's HEAD, and
-installed on two fresh hosts that run systemd.
+installed on fresh hosts that run systemd.
 
 The steps follow docs/install.md and docs/migration.md. Each continues where the one before has left
 the hosts, so the first failure ends the run. Needs root.
@@ -17,15 +17,12 @@ import time
 
 import archive
 import containers
+import rolling_upgrade
 import vsrun
-from archive import APT, PREFIX, STACK
+from archive import APT, PREFIX, STACK, USE_ARCHIVE
+from checks import expect, expect_equal
 
 ADDRESSES = {"alpha": "10.77.0.1", "beta": "10.77.0.2"}
-USE_ARCHIVE = """
-rm -f /etc/apt/sources.list.d/*
-echo 'deb [trusted=yes] file:/srv/packages ./' >/etc/apt/sources.list
-apt-get -q update
-"""
 DEVICE = "\\n".join(("device {", "model: net", "votes: 1", "net {", f"host: {ADDRESSES['beta']}",
                      "algorithm: ffsplit", "tls: off", "}", "}"))
 # What must survive a swap: these files as they are, and a ring id.
@@ -33,17 +30,22 @@ KEPT = "md5sum /etc/corosync/corosync.conf /etc/corosync/authkey /var/lib/corosy
        "ls /var/lib/corosync/ringid_*"
 DANGLING = "find /etc/systemd /etc/ld.so.conf.d /usr/local /usr/lib/systemd /usr/sbin /usr/bin " \
            "/var/lib -xtype l -name 'coro*' -o -xtype l -lname '*coro*'"
+# Like Proxmox VE's pmxcfs, this client outlives the daemon and connects again and again.
+RETRYING_CLIENT = """
+import ctypes, pathlib, time
+cpg, handle = ctypes.CDLL("libcpg.so.4"), ctypes.c_uint64()
+while True:
+    if cpg.cpg_initialize(ctypes.byref(handle), None) == 1:
+        pathlib.Path("/run/connected").touch()
+        cpg.cpg_finalize(handle)
+    time.sleep(0.5)
+"""
+UNITS = "/etc/systemd/system"
 
 
-def expect(got, wanted, what):
-    """Fails the step unless the two are equal."""
-    if got != wanted:
-        raise vsrun.Failed(f"{what}: {got!r}, expected {wanted!r}")
-
-
-def daemon_pid(host):
-    """The process of coronetd.service; "0" if it does not run."""
-    return host.run("systemctl show -P MainPID coronetd")
+def daemon_pid(host, unit="coronetd"):
+    """The unit's main process; "0" if it does not run."""
+    return host.run(f"systemctl show -P MainPID {unit}")
 
 
 def wait_for_ring(*hosts):
@@ -53,19 +55,35 @@ def wait_for_ring(*hosts):
                       "grep -Eq '^(Nodes|members): +2'")
 
 
-def check_daemon(host, name, running=True):
+def check_daemon(host, name, running=True, unit=None):
     """This daemon (None: neither) starts with the host, and the libraries are its own."""
+    unit = unit or name
     enabled = host.run("ls /etc/systemd/system/multi-user.target.wants")
-    expect(re.findall(r"^(corosync|coronetd)\.service$", enabled, re.M), [name] if name else [],
-           "enabled units")
-    expect(host.run(DANGLING), "", "dangling links")
+    expect_equal("enabled units",
+                 re.findall(r"^(corosync|coronetd)\.service$", enabled, re.M),
+                 [unit] if unit else [])
+    expect_equal("dangling links", host.run(DANGLING), "")
     if name is None:
         return
     if running:
-        expect(host.run(f"basename $(readlink /proc/$(systemctl show -P MainPID {name})/exe)"),
-               name, "the running daemon")
+        expect_equal("the running daemon",
+                     host.run(f"basename $(readlink /proc/{daemon_pid(host, unit)}/exe)"),
+                     name)
     library = host.run("ldconfig -p | grep -m 1 libcpg.so.4")
-    expect("/coronet/" in library, name == "coronetd", f"libcpg is Coronet's ({library})")
+    expect_equal(f"libcpg is Coronet's ({library})", "/coronet/" in library, name == "coronetd")
+
+
+def apt(host, words, *said):
+    """Runs apt, which must print each of the texts, and leave no package half-configured."""
+    output = host.run(f"{APT} {words}")
+    expect_equal(f"not said by apt in\n{output}\n",
+                 [text for text in said if text not in output], [])
+    expect_equal(f"dpkg's audit after {words}", host.run("dpkg --audit"), "")
+
+
+def check_no_daemon(host):
+    """Neither daemon runs."""
+    expect_equal("a daemon runs", host.holds("pgrep -x 'corosync|coronetd'"), False)
 
 
 def check_resource(host):
@@ -91,6 +109,10 @@ class Trial:
         """dpkg-buildpackage and lintian; then `meson install`, after which the clone is deleted."""
         self.archive.build(self.folder)
 
+    def from_previous(self):
+        """A Pacemaker cluster keeps quorum through an upgrade from the previous release."""
+        rolling_upgrade.run(self.archive, self.folder)
+
     def install(self):
         """Installing starts nothing, and brings neither Corosync nor DPDK."""
         for name in ADDRESSES:
@@ -98,14 +120,14 @@ class Trial:
             self.cleanup.callback(host.close)
             setattr(self, name, host)
             host.wait_for_boot()
-            host.run(f"{USE_ARCHIVE}{APT} install coronet")
-            expect(daemon_pid(host), "0", "coronetd's process")
-            expect(host.run("dpkg -l | grep -E 'corosync|librte' || true"), "", "packages")
+            host.run(f"{USE_ARCHIVE}{APT} purge procps; {APT} install coronet")
+            expect_equal("coronetd's process", daemon_pid(host), "0")
+            expect_equal("packages", host.run("dpkg -l | grep -E 'corosync|librte' || true"), "")
             check_daemon(host, None)
         containers.connect({getattr(self, name): address for name, address in ADDRESSES.items()})
 
     def first_ring(self):
-        """`coronet init` and a start."""
+        """`coronet init`, a start and a reload."""
         self.alpha.run("coronet init " + " ".join(f"{n}={a}" for n, a in ADDRESSES.items()))
         files = self.alpha.run("tar -C /etc/corosync -c corosync.conf authkey | base64")
         self.beta.run(f"echo '{files}' | base64 -d | tar -C /etc/corosync -x")
@@ -113,6 +135,7 @@ class Trial:
             host.run("systemctl enable --now coronetd")
         wait_for_ring(self.alpha, self.beta)
         self.alpha.wait_for("coronet status | grep -q '^quorum: yes'")
+        self.alpha.run("systemctl reload coronetd")
         self.kept = self.alpha.run(f"echo state >/var/lib/corosync/witness; {KEPT}")
 
     def serve(self):
@@ -126,16 +149,17 @@ class Trial:
         self.beta.run(f"systemctl stop coronetd; systemd-run -u prefix {PREFIX}/sbin/coronetd -f")
         self.beta.wait_for(f"{PREFIX}/bin/coronet status | grep -q '^members: 2'")
         maps = self.beta.run("cat /proc/$(systemctl show -P MainPID prefix)/maps")
-        expect(set(re.findall(r" (/\w+)/\S*coronet\S*\.so", maps)), {"/opt"}, "its engines")
+        expect_equal("its engines", set(re.findall(r" (/\w+)/\S*coronet\S*\.so", maps)), {"/opt"})
         self.beta.run("systemctl stop prefix; systemctl start coronetd")
 
     def modules(self):
         """The transports load, and the example builds with the development files."""
-        expect(self.beta.run("coronetd -v | grep -E '^transport (dpdk|rdma): yes' || true"), "",
-               "transports without their packages")
+        expect_equal("transports without their packages",
+                     self.beta.run("coronetd -v | grep -E '^transport (dpdk|rdma): yes' || true"),
+                     "")
         self.beta.run(f"{APT} install coronet-dpdk coronet-rdma coronet-dev")
-        expect(self.beta.run("coronetd -v | grep -cE '^transport (dpdk|rdma): yes'"), "2",
-               "transports with their packages")
+        expect_equal("transports with their packages",
+                     self.beta.run("coronetd -v | grep -cE '^transport (dpdk|rdma): yes'"), "2")
         self.archive.builder.run("""cd /tmp; for name in coronet coronet-dev; do
                 dpkg -x /srv/packages/${name}_*.deb .
             done
@@ -149,7 +173,7 @@ class Trial:
         host = self.alpha
         host.run(f"{APT} install coronet-corosync logrotate {STACK}")
         host.run("systemctl disable sbd; systemctl restart coronetd")
-        expect(host.holds("dpkg -s corosync"), False, "Corosync is installed")
+        expect_equal("Corosync is installed", host.holds("dpkg -s corosync"), False)
         check_daemon(host, "coronetd")
         wait_for_ring(host)
         host.run("systemctl start pacemaker")
@@ -158,11 +182,11 @@ class Trial:
         host.run("pcs resource create dummy ocf:pacemaker:Dummy")
         check_resource(host)
         host.run("""pcs quorum status; pcs status corosync; crm corosync status
-            corosync -v | grep -q "version '3"; pgrep -x corosync
+            corosync -v | head -n 1 | grep -q "^[^0-9]*version '3"; pgrep -x corosync
             pcs cluster stop --force; test "$(systemctl is-active coronetd)" = inactive
             pcs cluster start; systemctl is-active coronetd""")
         check_resource(host)
-        expect("apt-get install corosync" in host.run("! coronet disable"), True, "a refusal")
+        expect("apt-get install corosync" in host.run("! coronet disable"), "a refusal")
 
     def sbd(self):
         """sbd watches the ring and Pacemaker."""
@@ -195,15 +219,15 @@ class Trial:
         pids = "systemctl show -P MainPID coronetd pacemaker"
         before = self.alpha.run(pids)
         said = self.alpha.run(f"{APT} reinstall coronet coronet-corosync")
-        expect(self.alpha.run(pids), before, "the processes")
-        expect("systemctl restart coronetd" in said, True, "apt says what to do")
+        expect_equal("the processes", self.alpha.run(pids), before)
+        expect("systemctl restart coronetd" in said, "apt says what to do")
         check_daemon(self.alpha, "coronetd")
 
-    def swap(self, words, daemon):
+    def swap(self, words, daemon, *said):
         """Runs apt on alpha, which must then be in the ring with this daemon and all its files."""
-        self.alpha.run(f"{APT} {words}")
+        apt(self.alpha, words, *said)
         check_daemon(self.alpha, daemon)
-        expect(self.alpha.run(KEPT), self.kept, f"configuration, key and state after {words}")
+        expect_equal(f"configuration, key and state after {words}", self.alpha.run(KEPT), self.kept)
         self.alpha.run("test -d /var/log/corosync; logrotate --debug /etc/logrotate.conf")
         wait_for_ring(self.alpha)
 
@@ -224,13 +248,26 @@ class Trial:
         self.swap("install --purge coronet-corosync", "coronetd")
         check_resource(self.alpha)
 
+    def running_client(self):
+        """Each swap names a client that needs a restart."""
+        connects = "rm -f /run/connected; sleep 1; test -e /run/connected"
+        self.alpha.run(f"systemd-run -u retrying python3 -c '{RETRYING_CLIENT}'")
+        self.alpha.wait_for(connects)
+        for package, daemon in (("corosync", "corosync"), ("coronet-corosync", "coronetd")):
+            self.swap(f"install {package}", daemon, "until you restart them", "retrying.service")
+            expect_equal("it connects without a restart", self.alpha.holds(connects), False)
+            self.alpha.run("systemctl restart retrying")
+            self.alpha.wait_for(connects)
+        self.alpha.run("systemctl stop retrying")
+
     def leave(self):
         """All our packages go at once."""
         self.swap("install corosync", "corosync")
         self.swap("install coronet-corosync", "coronetd")
         self.swap("install --purge corosync coronet-", "corosync")
-        expect(self.alpha.run("dpkg-divert --list 'coro*'; find /var/lib -name 'coronet*'"), "",
-               "what is left")
+        expect_equal("what is left",
+                     self.alpha.run("dpkg-divert --list 'coro*'; find /var/lib -name 'coronet*'"),
+                     "")
         check_resource(self.alpha)
 
     def beside_corosync(self):
@@ -239,10 +276,20 @@ class Trial:
         host.run(f"{APT} install corosync")
         check_daemon(host, "corosync")
         host.run("systemctl stop corosync; coronet enable; systemctl start coronetd")
-        before = daemon_pid(host)
-        said = host.run(f"{APT} reinstall corosync")
-        expect("Operation refused" in said, True, f"Corosync asks for a restart ({said})")
-        expect(daemon_pid(host), before, "coronetd's process")
+        ours, theirs = "/srv/packages/coronet_*.deb", "/srv/packages/corosync_*.deb"
+        for upgrade in (f"{APT} reinstall corosync",
+                        f"dpkg -i {ours} {theirs}",
+                        f"dpkg --unpack {theirs}; dpkg --configure corosync",
+                        # The run that installs dpkg's hook does not obey it yet.
+                        "rm /etc/dpkg/dpkg.cfg.d/coronet\n"
+                        f"dpkg --force-confmiss -i {ours} {theirs}"):
+            before = daemon_pid(host)
+            said = host.run(upgrade)
+            expect("Operation refused" in said, f"Corosync asks for a restart ({said})")
+            expect_equal("coronetd's process", daemon_pid(host), before)
+            host.run("systemctl reset-failed; systemctl restart coronetd")
+        # A library that an upgrade adds must get into the linker's cache.
+        host.run(f"rm /etc/ld.so.cache; dpkg -i {ours}")
         host.run("systemctl restart coronetd")
         check_daemon(host, "coronetd")
         for package, daemon in (("coronet-corosync", "coronetd"), ("corosync", "corosync")):
@@ -259,13 +306,69 @@ class Trial:
         for package in ("coronet-corosync", "corosync"):
             host.run(f"{APT} install {package}")
             check_daemon(host, None)
-            expect(host.holds("pgrep -x 'corosync|coronetd'"), False, "a daemon runs")
+            check_no_daemon(host)
         host.run(f"{APT} install coronet-corosync; systemctl enable --now corosync")
         check_daemon(host, "coronetd")
         host.run(f"{APT} remove coronet-corosync")
-        expect(host.run("systemctl is-enabled coronetd"), "enabled", "without coronet-corosync")
+        expect_equal("without coronet-corosync",
+                     host.run("systemctl is-enabled coronetd"), "enabled")
         host.run(f"{APT} remove coronet")
         check_daemon(host, None)
+
+    def own_unit(self):
+        """An edited copy of Corosync's unit stays in charge, and runs Coronet."""
+        host = self.beta
+        apt(host, "install corosync")
+        host.run(f"""cp /lib/systemd/system/corosync.service {UNITS}
+            dpkg-divert --local --no-rename /etc/default/corosync
+            systemctl daemon-reload; systemctl enable --now corosync""")
+        apt(host, "install coronet-corosync", "your own corosync.service")
+        check_daemon(host, "coronetd", unit="corosync")
+        wait_for_ring(host)
+        apt(host, "purge corosync")
+        check_daemon(host, "coronetd", unit="corosync")
+        apt(host, "reinstall coronet coronet-corosync", "systemctl restart corosync")
+        host.run("systemctl restart corosync")
+        check_daemon(host, "coronetd", unit="corosync")
+        host.run("dpkg-divert --local --no-rename --remove /etc/default/corosync")
+        apt(host, "install corosync")
+        check_daemon(host, "corosync")
+        host.run(f"systemctl stop corosync; rm {UNITS}/corosync.service; systemctl daemon-reload")
+
+    def masked(self):
+        """A mask of either name keeps the node out, and fails no swap or upgrade."""
+        host = self.beta
+        for unit in ("corosync", "coronetd"):
+            host.run(f"systemctl stop corosync; systemctl mask {unit}")
+            for words in ("install coronet-corosync", "reinstall coronet coronet-corosync"):
+                apt(host, words, f"systemctl unmask {unit}")
+                host.run("systemctl start multi-user.target")  # as at a boot
+                check_no_daemon(host)
+            host.run(f"systemctl unmask {unit}; systemctl start multi-user.target")
+            check_daemon(host, "coronetd")
+            host.run(f"systemctl stop coronetd; systemctl mask {unit}")
+            apt(host, "install corosync")
+            host.run(f"systemctl unmask {unit}; systemctl start multi-user.target")
+            check_daemon(host, "corosync")
+
+    def unstoppable(self):
+        """Where policy forbids apt to stop a daemon, both swaps finish and say what is left."""
+        host = self.beta
+        host.run("printf '#!/bin/sh\\nexit 101\\n' | install /dev/stdin /usr/sbin/policy-rc.d")
+        for package, daemon in (("coronet-corosync", "coronetd"), ("corosync", "corosync")):
+            apt(host, f"install {package}", "was not stopped and still runs")
+            host.run("systemctl stop corosync coronetd; systemctl start corosync")
+            check_daemon(host, daemon)
+        host.run("rm /usr/sbin/policy-rc.d")
+
+    def no_cluster(self):
+        """Without corosync.conf the unit fails, except on Proxmox VE, which has hosts like that."""
+        host = self.beta
+        apt(host, "install coronet-corosync")
+        host.run("systemctl stop coronetd; rm /etc/corosync/corosync.conf")
+        expect_equal("a start without the file", host.holds("systemctl start corosync"), False)
+        host.run("systemctl reset-failed; touch /usr/bin/pmxcfs; systemctl start corosync")
+        expect_equal("the unit", host.run("systemctl show -P ActiveState corosync"), "inactive")
 
     def pcs_setup(self):
         """pcs sets up a cluster of its own making."""
@@ -277,8 +380,9 @@ class Trial:
         self.alpha.wait_for("pcs status | grep -q 'Online:.* alpha'")
         self.alpha.run("coronet status")
 
-    STEPS = (build, install, first_ring, serve, prefix, modules, pacemaker, sbd, quorum_device,
-             upgrade, back_to_corosync, from_corosync, leave, beside_corosync, disabled, pcs_setup)
+    STEPS = (build, from_previous, install, first_ring, serve, prefix, modules, pacemaker, sbd,
+             quorum_device, upgrade, back_to_corosync, from_corosync, running_client, leave,
+             beside_corosync, disabled, own_unit, masked, unstoppable, no_cluster, pcs_setup)
 
 
 def main():

@@ -17,6 +17,7 @@ import tree
 STATISTICS_PAGE = "docs/reference/statistics.md"
 OPTIONS_PAGE = "docs/install.md"
 MESSAGES_PAGE = "docs/reference/log-messages.md"
+DECISIONS_PAGE = "docs/internals/decisions/README.md"
 OURS = ("apps", "controlplane", "dataplane", "ipc-shm", "rings")
 
 # (file, macro, what comes before each name in `coronet stats`)
@@ -198,6 +199,14 @@ def check_reference(root, write):
     return problems
 
 
+def check_decisions(root, pages):
+    """Problems with the index of the decisions."""
+    decisions = [page for page in pages if re.match(r"docs/internals/decisions/\d", page)]
+    index = tree.read(root, DECISIONS_PAGE) if DECISIONS_PAGE in pages else ""
+    return [f"{page} is not in {DECISIONS_PAGE}" for page in decisions
+            if f"({os.path.basename(page)})" not in index]
+
+
 def check_words(root):
     """Problems with what files speak of."""
     problems = []
@@ -227,6 +236,7 @@ def main():
     for path in pages:
         problems += check_links(args.root, path, tree.read(args.root, path))
     problems += check_names(args.root, pages) + check_words(args.root)
+    problems += check_decisions(args.root, pages)
     return tree.finish("docs", problems, f"{len(pages)} pages")
 
 

@@ -75,6 +75,8 @@ CASES = {
         r"big.c: lines 8\d\d", "big.h: lines 251", "gone.c: not needed any more",
         "more than \\d+ entries|size: "]),
     "headers.sh": (["{}"], None, ["uint32_t", "only_c.h", "guard CN_LEANS_H is used by"]),
+    "installed_headers.py": (["--root", "{}", "--build", "{}"], None, [
+        "c99: .*CLOCK_MONOTONIC", r"c\+\+11: .*hides constructor"]),
     "format.sh": (["{}"], prepare_format, ["rings/crooked.c"]),
     "tidy.sh": (["{}"], prepare_tidy, ["core.NullDereference"]),
     "new_files.py": (["--root", "{}", "--build", "{}"], prepare_new_files, [
@@ -99,7 +101,7 @@ CASES = {
         "nowhere.md leads nowhere", "#none: no such heading", "a path of one machine",
         "a word of how it was written", "core.mystery has no help text",
         "a generated table is stale", "the ring of %u nodes is on fire",
-        "there is no file d/gone.c", "main.c: there is no page"]),
+        "there is no file d/gone.c", "main.c: there is no page", "001-unlisted.md is not in"]),
 }
 
 

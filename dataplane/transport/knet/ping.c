@@ -312,6 +312,7 @@ static void peer_on_time(struct cn_knet *k, struct cn_knet_peer *p, cn_ns now)
 void cn_knet_on_time(struct cn_knet *k, cn_ns now)
 {
 	(void)cn_knet_send_flush(k, now); /* what is left has its own deadline */
+	cn_rollback_on_time(k, now);
 	if (k->key_generation != k->keyring->generation) {
 		/* A cipher pads to its block, so a result is exact only for the key it had. */
 		k->key_generation = k->keyring->generation;

@@ -108,29 +108,6 @@ static struct cn_knet_peer *admit(
 	return p;
 }
 
-/** A node that lives is heard several times within this: its pings, and its pongs to ours. */
-static cn_ns silence_limit(const struct cn_knet *k, uint32_t link)
-{
-	const struct cn_link_conf *l = &k->conf.link[link];
-
-	return CN_MAX(2 * CN_MAX(l->ping_timeout_ns, l->ping_interval_ns), CN_REPLAY_AGE);
-}
-
-/** After a restore from a snapshot, our counter and what we have seen of the others' are old. */
-static void renew_epoch(struct cn_knet *k, uint32_t link, cn_ns now)
-{
-	cn_keyring_renew(k->keyring);
-	k->stats.epochs_renewed++;
-	for (uint32_t i = 0; i < k->n_peers; i++) {
-		struct cn_knet_peer *p = k->order[i];
-
-		p->replay = (struct cn_replay){.state = CN_REPLAY_UNKNOWN};
-		p->clock = (struct cn_rollback_clock){0}; /* all show the same jump */
-		p->challenge_at = 0;
-		cn_knet_ping_challenge(k, p, link, now);
-	}
-}
-
 /**
  * Applies replay protection. While encryption is being turned on or off, clear packets pass anyway;
  * then it only learns the epochs.
@@ -145,11 +122,9 @@ static bool is_fresh(
 	if (k->keyring->send == NULL) {
 		return true;
 	}
-	v = cn_replay_check(&p->replay, packet, k->me, silence_limit(k, packet->link), now);
-	if (packet->type == CN_KNET_PING && packet->has_trailer &&
-		cn_rollback_suspected(&k->rollback, &p->clock, packet, v == CN_REPLAY_ACCEPT,
-			silence_limit(k, packet->link), now)) {
-		renew_epoch(k, packet->link, now);
+	v = cn_replay_check(&p->replay, packet, k->me, cn_knet_silence_limit(k, packet->link), now);
+	if (packet->type == CN_KNET_PING && packet->has_trailer) {
+		cn_rollback_on_ping(k, p, packet, v == CN_REPLAY_ACCEPT, now);
 	}
 	if (v == CN_REPLAY_ACCEPT) {
 		return true;

@@ -112,7 +112,7 @@ struct cn_knet {
 	uint64_t counter;        /**< of the last trailer sent */
 	bool changed;            /**< cn_knet_links_changed() has not told yet */
 	cn_ns due_at;            /**< no ping or probe is due sooner */
-	struct cn_rollback rollback;
+	cn_ns ran_at;            /**< when rollback.h last saw the clock; 0: never */
 	struct cn_links_stats stats;
 	bool has_links;   /**< a link to some node is up */
 	cn_ns linked_at;  /**< since when */
@@ -138,6 +138,14 @@ struct cn_knet {
 static inline struct cn_knet_peer *cn_knet_peer(struct cn_knet *k, uint32_t node)
 {
 	return node <= UINT16_MAX && k->slot_of[node] != 0 ? &k->peer[k->slot_of[node] - 1] : NULL;
+}
+
+/** @return a time within which a node that lives is heard several times. @role owner */
+static inline cn_ns cn_knet_silence_limit(const struct cn_knet *k, uint32_t link)
+{
+	const struct cn_link_conf *l = &k->conf.link[link];
+
+	return CN_MAX(2 * CN_MAX(l->ping_timeout_ns, l->ping_interval_ns), CN_REPLAY_AGE);
 }
 
 /** Removes the lowest link from a set that is not empty. @return its number. @role any */

@@ -188,7 +188,11 @@ static void check_restore(bool with_clock)
 	memcpy(nodes[2].endpoint, &memory, sizeof memory);
 	nodes[2] = snapshot;
 	nodes[2].clock += with_clock ? 0 : CN_SEC(60);
-	nodes[1].clock += CN_SEC(60);
+	for (uint32_t i = 0; i < 60; i++) {
+		n_wire = 0;
+		nodes[1].clock += CN_SEC(1);
+		cn_knet_on_time(nodes[1].endpoint, nodes[1].clock);
+	}
 	run_for(CN_SEC(3));
 
 	assert_int_equal(deliver(recorded), 0);
@@ -196,6 +200,7 @@ static void check_restore(bool with_clock)
 		assert_int_equal(deliver(sealed_frame(100)), 1);
 	}
 	assert_int_not_equal(nodes[2].keys.epoch, snapshot.keys.epoch);
+	assert_int_equal(nodes[1].endpoint->stats.epochs_renewed, 0);
 }
 
 static void knet_rx__sender_restored_with_its_clock__recording_refused(void **state)

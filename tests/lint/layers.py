@@ -93,6 +93,8 @@ LAYERS = {
 
 # (folder, header, why it is right that this folder knows this header all the same)
 EXCEPTIONS = [
+    ("controlplane/embedded", "dataplane/transport/crypto/secret.h",
+     "the application may fork, and its children must not inherit the key"),
     ("controlplane/engines", "ipc-shm/proto/service.h",
      "service numbers are one enumeration for clients, engines and the wire"),
     ("controlplane/engines", "ipc-shm/proto/codes.h", "same, and the errors clients are told"),

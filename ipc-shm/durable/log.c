@@ -96,6 +96,7 @@ static void loaded(struct cn_durable *d, const struct cn_store_request *r)
 	if (log->state.replica == 0) {
 		log->state.replica = d->config.id != 0 ? d->config.id : d->host.default_id;
 	}
+	log->state.founders.index = 0; /* without its state file, the store names a later set */
 	log->last = f->last;
 	log->voters[0] = f->voters;
 	log->voters[1] = f->voters_before;

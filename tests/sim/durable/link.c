@@ -149,7 +149,7 @@ static void watch_message(struct slot *s, const void *data, size_t len)
 	struct cn_durable_msg m;
 
 	if (!cn_durable_wire_decode(data, len, &m)) {
-		VIOLATE("D7", "replica %u sends a malformed message", s->node->id);
+		VIOLATE("D7", "replica %u sends a malformed message of kind %u", s->node->id, m.header.kind);
 	} else if (m.header.kind == CN_DURABLE_VOTERS) {
 		admin_check(s, &m.change);
 		strikes_aim(s, 2);

@@ -169,7 +169,8 @@ struct run {
 
 extern struct run run;
 
-#define VIOLATE(id, ...) cn_check_fail(&run.sim->check, id, CN_TRACE_NONE, __VA_ARGS__)
+/** Reports each predicate once a run. */
+#define VIOLATE(id, ...) (cn_check_has(&run.sim->check, id) ? (void)0 : cn_check_fail(&run.sim->check, id, CN_TRACE_NONE, __VA_ARGS__))
 
 static inline bool chance(uint32_t ppm)
 {

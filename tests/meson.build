@@ -5,6 +5,7 @@ if dep_cmocka.found()
   subdir('model')
   subdir('sim')
   subdir('unit/sim')
+  subdir('unit/durable')
   subdir('fuzz')
   subdir('integration/ipc')
 endif

@@ -38,6 +38,7 @@ struct cn_durable *cn_durable_init(void *memory, const struct coronet_replica_co
 
 	cn_assert(host->incarnation != 0 && host->default_id != 0);
 	cn_assert(limits->batch <= CN_ENTRY_SIZE_MAX && 2 * limits->batch <= limits->window);
+	cn_assert(!config->own_state || !config->no_sync);
 	memset(d, 0, sizeof *d);
 	d->config = *config;
 	d->host = *host;

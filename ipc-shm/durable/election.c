@@ -46,7 +46,7 @@ void cn_durable_on_propose(struct cn_durable *d, const struct cn_durable_msg *m,
 	e->n_ballots = 0;
 	e->moved = true;
 	e->due &= epoch <= e->due_above;
-	if (epoch > d->log.state.promise || CN_MUTANT(durable_promises_again)) {
+	if (epoch + CN_MUTANT(durable_promises_again) > d->log.state.promise) {
 		e->vote = CN_VOTE_DUE;
 	} else {
 		/* The refusal is a proposal, which names the promise by exceeding it. */

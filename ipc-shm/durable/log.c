@@ -76,7 +76,9 @@ static void meet_state(struct cn_durable *d)
 	} else {
 		if (d->apply.skip_to > log->last.index && log->state.mark == CN_MARK_NONE) {
 			log->state.mark = CN_MARK_DAMAGE;
-			cn_durable_set_text(d, "the log ends before the program's state_index");
+			cn_durable_set_text(d,
+				"the log ends before the program's state_index; if no other "
+				"replica is left, begin a new group from that state");
 		}
 		log->safe = CN_MAX(log->safe, CN_MIN(d->apply.skip_to, log->last.index));
 	}

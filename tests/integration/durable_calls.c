@@ -141,7 +141,7 @@ static void refused(struct coronet_replica_config config, cs_error_t error, cons
 
 static void bad_settings(void)
 {
-	struct coronet_replica_config c[] = {good, good, good, good, good, good};
+	struct coronet_replica_config c[] = {good, good, good, good, good, good, good};
 
 	c[0].bootstrap = true;
 	c[1].state_index = 5;
@@ -150,6 +150,7 @@ static void bad_settings(void)
 	c[3].directory = "no/parent";
 	c[4].directory = ".";
 	c[5].size = sizeof good + 8;
+	c[6].own_state = c[6].no_sync = true;
 	join("one");
 	refused(c[0], CS_ERR_INVALID_PARAM, "`bootstrap`");
 	refused(c[1], CS_ERR_INVALID_PARAM, "`own_state`");
@@ -158,6 +159,7 @@ static void bad_settings(void)
 	EXPECT(mkdir("foreign", 0700), 0);
 	refused(c[4], CS_ERR_ACCESS, "foreign");
 	refused(c[5], CS_ERR_INVALID_PARAM, "`size`");
+	refused(c[6], CS_ERR_INVALID_PARAM, "`no_sync`");
 	EXPECT(coronet_replica_read(group, NULL), CS_ERR_BAD_OPERATION);
 
 	/* A program of release 0.2.0 has something else behind its shorter settings. */

@@ -62,4 +62,4 @@ sim_durable = executable('sim_durable', 'durable/admin.c', 'durable/disk.c', 'du
   'durable/main.c', 'durable/program.c', 'durable/run.c', 'durable/strikes.c', 'seeds.c',
   link_args: '-Wl,--wrap=cn_observe_conf,--wrap=cn_observe_event',
   dependencies: [dep_sim, dep_durable, dep_simfs])
-test('sim_durable', sim_durable, suite: 'sim', timeout: 3600)
+test('sim_durable', sim_durable, env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 3600)

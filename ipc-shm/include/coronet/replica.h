@@ -116,7 +116,8 @@ struct coronet_replica_config {
 	const char *directory;
 	/** Names a durable replica within its group; 0: as in the directory, else the node's id. */
 	uint32_t id;
-	/** Acknowledge without a sync. A majority's power failure can then lose writes. */
+	/** Acknowledge without a sync; a majority's power failure can lose writes. No `own_state`.
+	 */
 	bool no_sync;
 	/**
 	 * The program keeps its state on disk itself, so no snapshots are taken but for other

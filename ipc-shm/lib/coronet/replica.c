@@ -103,6 +103,10 @@ static const char *fault_of(const struct coronet_replica_config *c)
 		       "when "
 		       "all its replicas run.";
 	}
+	if (c->own_state && c->no_sync) {
+		return "`own_state` does not go with `no_sync`: the state could keep writes that "
+		       "the logs lose.";
+	}
 	return c->state_index != 0 && !c->own_state
 		       ? "With a `directory`, `state_index` needs `own_state`."
 		       : NULL;

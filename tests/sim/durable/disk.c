@@ -48,6 +48,9 @@ void disk_create(struct slot *s)
 static void account(struct slot *s, const struct cn_store_request *r)
 {
 	run.marks[MARK_DISK_FULL] += r->result == CN_STORE_FULL;
+	if (r->result == CN_STORE_OK && r->op == CN_STORE_STATE) {
+		s->promised = r->state.promise;
+	}
 	if (r->result != CN_STORE_OK ||
 		(r->op != CN_STORE_APPEND && r->op != CN_STORE_SNAPSHOT_COMMIT)) {
 		return;

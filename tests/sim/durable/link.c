@@ -34,7 +34,7 @@ static struct event *push(struct slot *s, enum kind kind, const void *data, size
 	}
 	cn_list_init(&e->all);
 	cn_list_add_tail(&s->events, &e->all);
-	process_wake(s, run.sim->now + 1 + below(run.sim->opt.latency));
+	process_wake(s, run.sim->now + 1 + below(s->lag));
 	return e;
 }
 
@@ -144,17 +144,34 @@ bool link_poll(struct slot *s)
 	return !cn_list_empty(&s->events);
 }
 
+static void check_answer(struct slot *s, const struct cn_durable_answer *a)
+{
+	if (a->epoch != s->promised || (a->epoch <= s->answered && !s->harmed)) {
+		VIOLATE("D8", "replica %u answers in epoch %lu without a new promise", s->node->id,
+			a->epoch);
+	}
+	if (a->mark == CN_MARK_NONE && cn_durable_is_group(a->group) && a->last.index < s->owes &&
+		!run.lossy) {
+		VIOLATE("D8", "replica %u has forgotten index %lu, and is not marked", s->node->id,
+			s->owes);
+	}
+	s->answered = a->epoch;
+}
+
 static void watch_message(struct slot *s, const void *data, size_t len)
 {
 	struct cn_durable_msg m;
 
 	if (!cn_durable_wire_decode(data, len, &m)) {
-		VIOLATE("D7", "replica %u sends a malformed message of kind %u", s->node->id, m.header.kind);
+		VIOLATE("D7", "replica %u sends a malformed message of kind %u", s->node->id,
+			m.header.kind);
 	} else if (m.header.kind == CN_DURABLE_VOTERS) {
 		admin_check(s, &m.change);
 		strikes_aim(s, 2);
-	} else if (m.header.kind == CN_DURABLE_ANSWER || m.header.kind == CN_DURABLE_ENTRIES ||
-		   m.header.kind == CN_DURABLE_CHUNK) {
+	} else if (m.header.kind == CN_DURABLE_ANSWER) {
+		check_answer(s, &m.answer);
+		strikes_aim(s, 16);
+	} else if (m.header.kind == CN_DURABLE_ENTRIES || m.header.kind == CN_DURABLE_CHUNK) {
 		strikes_aim(s, 16);
 	}
 }

@@ -74,6 +74,7 @@ static void apply(void *context, const struct coronet_write *w)
 	memcpy(&id, w->data, sizeof id);
 	s->state.count++;
 	s->state.index = w->index;
+	s->owes = CN_MAX(s->owes, w->index);
 	s->state.hash = cn_hash(s->state.hash, w->data, w->len);
 	s->state.hash = cn_hash(s->state.hash, &w->time_ns, sizeof w->time_ns);
 	s->state.hash = cn_hash(s->state.hash, &w->sender, sizeof w->sender);

@@ -155,12 +155,12 @@ static void step(struct slot *s)
 	cn_ns next;
 
 	link_keep(s);
+	program_act(s);
 	disk_poll(s);
 	if (link_poll(s)) {
-		process_wake(s, run.sim->now + 1 + below(run.sim->opt.latency));
+		process_wake(s, run.sim->now + 1 + below(s->lag));
 	}
 	watch(s);
-	program_act(s);
 	next = cn_durable_tick(s->d, run.sim->now);
 	if (cn_durable_error(s->d) != CS_OK) {
 		process_fails(s);
@@ -242,7 +242,7 @@ static enum standing standing(void)
 	if (run.n_acked == 0 && (~live & ((1u << run.n_founders) - 1)) == 0) {
 		return ENOUGH;
 	}
-	if (best == NULL || best->log.last.epoch == 0 || (run.lossy && run.own_state)) {
+	if (best == NULL || best->log.last.epoch == 0) {
 		return TOO_FEW;
 	}
 	voters = cn_durable_or_founders(best, &best->log.voters[0]);
@@ -348,7 +348,7 @@ static void draw_replicas(const struct cn_sim_options *o)
 		run.resized || chance(CN_PPM / 8) ? 1 + (uint32_t)below(run.n_slots) : run.n_slots;
 	run.created = run.n_founders == 1 || chance(CN_PPM / 8);
 	run.no_sync = chance(CN_PPM / 6);
-	run.own_state = chance(CN_PPM / 4);
+	run.own_state = !run.no_sync && chance(CN_PPM / 3);
 	run.harsh = chance(run.no_sync ? CN_PPM / 2 : CN_PPM / 4);
 	run.limits = (struct cn_durable_limits){.window = WINDOW_MAX >> below(3),
 		.cache = CACHE_MAX >> below(5),
@@ -376,6 +376,7 @@ static void open_slot(struct slot *s, uint32_t idx, uint64_t seed)
 	s->fs = cn_simfs_open(seed * SLOTS_MAX + idx);
 	s->disk_delay = token / 64 << below(6);
 	s->write_ppm = (uint32_t)cn_rng_range(&run.rng, 5000, 100000) / run.burst;
+	s->lag = chance(CN_PPM / 6) ? token / 4 : run.sim->opt.latency;
 	s->saved = program_initial(s);
 	s->turn_at = CN_NEVER;
 	cn_list_init(&s->events);

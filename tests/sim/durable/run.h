@@ -13,7 +13,8 @@
  * D1: no acknowledged write is lost. D2: all replicas apply the same write, with the same time, at
  * an index. D3: a write is applied once, and in its writer's order. D4: no read is stale. D5: a
  * sound majority makes progress. D6: the set changes by the rules. D7: nobody is marked, refused or
- * rolled back without a cause.
+ * rolled back without a cause. D8: each answer rests on a stored promise of its own, and an
+ * unmarked one has all that its replica has ever applied.
  */
 #ifndef CN_SIM_DURABLE_RUN_H
 #define CN_SIM_DURABLE_RUN_H
@@ -105,6 +106,7 @@ struct slot {
 	uint64_t incarnation;
 	cn_ns idle_until; /**< it is paused, or not started yet */
 	cn_ns turn_at;
+	cn_ns lag; /**< until it reads an event, at most */
 	uint32_t write_ppm;
 	bool was_marked;
 
@@ -130,6 +132,8 @@ struct slot {
 	bool tear_power;             /**< the crash that is armed is a power failure */
 	bool harmed;                 /**< its disk has ever had a fault that may mark it */
 	bool suspect;                /**< and no repair has been seen since */
+	uint64_t promised, answered; /**< the last epoch that it has stored, and answered */
+	uint64_t owes;               /**< the highest index that it has ever applied */
 	struct cn_log_point reached; /**< the latest entry that it has ever had */
 
 	/* Its program. */
@@ -170,7 +174,10 @@ struct run {
 extern struct run run;
 
 /** Reports each predicate once a run. */
-#define VIOLATE(id, ...) (cn_check_has(&run.sim->check, id) ? (void)0 : cn_check_fail(&run.sim->check, id, CN_TRACE_NONE, __VA_ARGS__))
+#define VIOLATE(id, ...)                   \
+	(cn_check_has(&run.sim->check, id) \
+			? (void)0          \
+			: cn_check_fail(&run.sim->check, id, CN_TRACE_NONE, __VA_ARGS__))
 
 static inline bool chance(uint32_t ppm)
 {

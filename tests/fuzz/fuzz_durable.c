@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Fuzz target: the messages and the progress record of durable replicas. The input is ordered in a
+ * working group of two, and again while a third replica catches up. A forged message can mislead
+ * the replicas, or end one with an error; it must not break an invariant, crash or hang them.
+ */
+#include "ipc-shm/durable/wire.h"
+#include "rings/base/assert.h"
+#include "tests/fuzz/fuzz.h"
+#include "tests/unit/durable/bed.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static const uint8_t *input;
+static size_t input_len;
+
+/** Puts the input before the donor's reply to each of the third replica's first requests. */
+static void interfere(const void *data, size_t len)
+{
+	struct cn_durable_msg m;
+
+	if (cn_durable_wire_decode(data, len, &m) && input_len > 2 &&
+		m.header.kind + 1 == input[2] &&
+		(m.header.kind == CN_DURABLE_FETCH || m.header.kind == CN_DURABLE_PULL)) {
+		cn_bed_inject(input, input_len);
+		bed.watch = NULL;
+	}
+}
+
+static void disturb_group(void)
+{
+	static const uint8_t write[200];
+
+	cn_bed_open(2);
+	bed.limits.window = bed.limits.cache = 1u << 20;
+	bed.limits.log_min = 4000;
+	cn_bed_start(&bed.replicas[0]);
+	cn_bed_start(&bed.replicas[1]);
+	for (uint32_t i = 0; i < 30; i++) {
+		cn_bed_run(0);
+		cn_assert(cn_durable_write(bed.replicas[0].d, write, sizeof write, NULL) == CS_OK);
+	}
+	cn_bed_run(0);
+	bed.watch = interfere;
+	cn_bed_start(&bed.replicas[2]);
+	cn_bed_run(0);
+	cn_bed_inject(input, input_len);
+	cn_durable_progress(bed.replicas[0].d, (struct coronet_member){99, 99}, input, input_len);
+	cn_bed_run(CN_SEC(3));
+	cn_bed_close();
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	void *aligned = malloc(size + 1);
+	struct cn_durable_record record;
+	struct cn_durable_msg m;
+
+	cn_assert(aligned != NULL);
+	input = memcpy(aligned, data, size);
+	input_len = size;
+	if (cn_durable_wire_decode(input, size, &m)) {
+		cn_assert(cn_durable_wire_head_len(m.header.kind) + m.len == size);
+		disturb_group();
+	} else if (cn_durable_record_decode(input, size, &record) && size == sizeof record) {
+		disturb_group();
+	}
+	free(aligned);
+	return 0;
+}

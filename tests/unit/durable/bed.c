@@ -1,0 +1,322 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The group, the disks and the program of bed.h. */
+#include "tests/unit/durable/bed.h"
+
+#include "rings/base/assert.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/** Rounds in which time stands still; more are a livelock. */
+#define ROUNDS_MAX 100000u
+
+#define END (bed.replicas + CN_BED_REPLICAS)
+
+struct cn_bed_message {
+	struct cn_bed_message *next;
+	struct coronet_member sender;
+	size_t len;
+	uint64_t data[];
+};
+
+struct cn_durable_bed bed;
+
+/** Something was sent, published or submitted in this round. */
+static bool busy;
+
+/** The first replica from r on that runs and does not hang, or END. */
+static struct cn_bed_replica *awake(struct cn_bed_replica *r)
+{
+	while (r < END && (r->d == NULL || r->hangs)) {
+		r++;
+	}
+	return r;
+}
+
+static void apply(void *context, const struct coronet_write *write)
+{
+	(void)write;
+	((struct cn_bed_replica *)context)->n_applied++;
+}
+
+static void done(void *context, uint64_t number, cs_error_t result)
+{
+	(void)number;
+	((struct cn_bed_replica *)context)->n_done += result == CS_OK;
+}
+
+static bool snapshot_begin(void *context)
+{
+	struct cn_bed_replica *r = context;
+
+	r->frozen = r->n_applied;
+	r->snapshot_sent = false;
+	return true;
+}
+
+static long snapshot_read(void *context, void *buf)
+{
+	struct cn_bed_replica *r = context;
+	bool sent = r->snapshot_sent;
+
+	r->snapshot_sent = true;
+	memcpy(buf, &r->frozen, sizeof r->frozen);
+	return sent ? 0 : (long)sizeof r->frozen;
+}
+
+static void snapshot_end(void *context)
+{
+	(void)context;
+}
+
+static void restore_begin(void *context)
+{
+	((struct cn_bed_replica *)context)->n_applied = 0;
+}
+
+static bool restore_chunk(void *context, const void *data, size_t len)
+{
+	struct cn_bed_replica *r = context;
+	bool rejects = r->rejects_chunk || len != sizeof r->n_applied;
+
+	r->rejects_chunk = false;
+	if (!rejects) {
+		memcpy(&r->n_applied, data, len);
+	}
+	return !rejects;
+}
+
+static uint8_t *order(struct coronet_member sender, size_t len)
+{
+	struct cn_bed_message *m = malloc(sizeof *m + len);
+
+	cn_assert(m != NULL);
+	*m = (struct cn_bed_message){.sender = sender, .len = len};
+	*(bed.first == NULL ? &bed.first : &bed.last->next) = m;
+	bed.last = m;
+	busy = true;
+	return (uint8_t *)m->data;
+}
+
+void cn_bed_inject(const void *data, size_t len)
+{
+	memcpy(order((struct coronet_member){99, 99}, len), data, len);
+}
+
+static bool host_send(void *env, const void *head, size_t head_len, const void *body, size_t len)
+{
+	uint8_t *data = order(((struct cn_bed_replica *)env)->self, head_len + len);
+
+	memcpy(data, head, head_len);
+	if (len != 0) {
+		memcpy(data + head_len, body, len);
+	}
+	return true;
+}
+
+static void host_publish(void *env, const void *record, size_t len)
+{
+	memcpy(((struct cn_bed_replica *)env)->record, record, len);
+	busy = true;
+}
+
+static void host_submit(void *env, struct cn_store_request *request)
+{
+	struct cn_bed_replica *r = env;
+
+	r->requests[r->n_requests++] = request;
+	busy = true;
+}
+
+static uint64_t host_wall_clock(void *env)
+{
+	(void)env;
+	return bed.now;
+}
+
+void cn_bed_open(uint32_t replicas)
+{
+	bed = (struct cn_durable_bed){.limits = CN_DURABLE_LIMITS};
+	for (uint32_t i = 0; i < CN_BED_REPLICAS; i++) {
+		bed.replicas[i].fs = cn_simfs_open(i);
+		bed.replicas[i].config = (struct coronet_replica_config){.replicas = replicas,
+			.id = i + 1,
+			.timeout_ms = 10000,
+			.retention = 1,
+			.context = &bed.replicas[i],
+			.apply = apply,
+			.done = done,
+			.snapshot_begin = snapshot_begin,
+			.snapshot_read = snapshot_read,
+			.snapshot_end = snapshot_end,
+			.restore_begin = restore_begin,
+			.restore_chunk = restore_chunk};
+	}
+}
+
+static void deliver(void)
+{
+	while (bed.first != NULL) {
+		struct cn_bed_message *m = bed.first;
+		struct cn_durable_reply reply;
+
+		if (bed.watch != NULL) {
+			bed.watch(m->data, m->len);
+		}
+		if (cn_durable_reply_decode(m->data, m->len, &reply)) {
+			bed.reply = reply;
+		}
+		for (struct cn_bed_replica *r = awake(bed.replicas); r < END; r = awake(r + 1)) {
+			cn_durable_message(r->d, m->sender, m->data, m->len);
+		}
+		bed.first = m->next;
+		free(m);
+	}
+}
+
+void cn_bed_close(void)
+{
+	for (uint32_t i = 0; i < CN_BED_REPLICAS; i++) {
+		cn_bed_stop(&bed.replicas[i]);
+		cn_simfs_close(bed.replicas[i].fs);
+	}
+	deliver();
+}
+
+static void show_view(const struct coronet_member *left)
+{
+	struct coronet_view view = {
+		.n_members = bed.n_others, .left = left, .n_left = left != NULL};
+
+	for (uint32_t i = 0; i < CN_BED_REPLICAS; i++) {
+		view.n_members += bed.replicas[i].d != NULL;
+	}
+	for (struct cn_bed_replica *r = awake(bed.replicas); r < END; r = awake(r + 1)) {
+		cn_durable_view(r->d, &view);
+	}
+}
+
+static void open_store(struct cn_bed_replica *r)
+{
+	struct cn_store_options options = {
+		.name = "bed", .random = ++bed.n_starts, .segment_len = 32768};
+	char text[CN_STORE_TEXT_MAX];
+
+	cn_assert(cn_store_open(cn_simfs_fs(r->fs), &options, text, &r->store) == 0);
+}
+
+static void close_store(struct cn_bed_replica *r)
+{
+	cn_store_close(r->store);
+	cn_simfs_kill(r->fs);
+}
+
+void cn_bed_start(struct cn_bed_replica *r)
+{
+	struct cn_durable_host host = {.limits = bed.limits,
+		.default_id = 1,
+		.env = r,
+		.send = host_send,
+		.publish = host_publish,
+		.submit = host_submit,
+		.wall_clock = host_wall_clock};
+	void *memory = aligned_alloc(CN_CACHE_LINE, cn_durable_size(&bed.limits));
+
+	cn_assert(memory != NULL && r->d == NULL);
+	deliver();
+	open_store(r);
+	host.incarnation = bed.n_starts;
+	r->self = (struct coronet_member){1 + (uint32_t)(r - bed.replicas), bed.n_starts};
+	r->n_requests = 0;
+	memset(r->record, 0, sizeof r->record);
+	r->d = cn_durable_init(memory, &r->config, &host);
+	cn_durable_attach(r->d, r->self);
+	show_view(NULL);
+}
+
+void cn_bed_stop(struct cn_bed_replica *r)
+{
+	if (r->d == NULL) {
+		return;
+	}
+	deliver();
+	cn_durable_fini(r->d);
+	free(r->d);
+	r->d = NULL;
+	r->hangs = false;
+	r->hangs_at = 0;
+	r->n_applied = r->config.own_state ? r->n_applied : 0;
+	close_store(r);
+	show_view(&r->self);
+}
+
+void cn_bed_offline(
+	struct cn_bed_replica *r, struct cn_store_found *found, struct cn_store_request *request)
+{
+	open_store(r);
+	cn_store_execute(r->store, &(struct cn_store_request){.op = CN_STORE_LOAD, .found = found});
+	if (request != NULL) {
+		cn_store_execute(r->store, request);
+		cn_assert(request->result == CN_STORE_OK);
+	}
+	close_store(r);
+}
+
+void cn_bed_create(struct cn_bed_replica *r, uint64_t group)
+{
+	struct cn_store_found found;
+
+	cn_bed_offline(r, &found,
+		&(struct cn_store_request){.op = CN_STORE_STATE, .state.group = {group}});
+}
+
+static cn_ns turn(struct cn_bed_replica *r)
+{
+	cn_ns next;
+
+	for (uint32_t i = 0; i < r->n_requests; i++) {
+		cn_store_execute(r->store, r->requests[i]);
+		cn_durable_complete(r->d, r->requests[i]);
+	}
+	r->n_requests = 0;
+	while (cn_store_maintain(r->store)) {
+	}
+	for (const struct cn_bed_replica *peer = bed.replicas; peer < END; peer++) {
+		if (peer != r && peer->d != NULL && peer->record[0] != 0) {
+			cn_durable_progress(r->d, peer->self, peer->record, sizeof peer->record);
+		}
+	}
+	next = cn_durable_tick(r->d, bed.now);
+	cn_durable_check(r->d);
+	r->hangs = r->hangs_at != 0 && cn_bed_status(r).base.logged >= r->hangs_at;
+	return cn_durable_error(r->d) == CS_OK ? next : CN_NEVER;
+}
+
+void cn_bed_run(cn_ns duration)
+{
+	cn_ns end = bed.now + duration;
+
+	for (uint32_t n_rounds = 0;; n_rounds++) {
+		cn_ns next = CN_NEVER;
+
+		cn_assert(n_rounds < ROUNDS_MAX);
+		busy = false;
+		deliver();
+		for (struct cn_bed_replica *r = awake(bed.replicas); r < END; r = awake(r + 1)) {
+			next = cn_ns_min(next, turn(r));
+		}
+		if (!busy && next > end) {
+			break;
+		}
+		bed.now = busy ? bed.now : next;
+	}
+	bed.now = end;
+}
+
+struct cn_durable_status cn_bed_status(const struct cn_bed_replica *r)
+{
+	struct cn_durable_status status;
+
+	cn_durable_describe(r->d, &status);
+	return status;
+}

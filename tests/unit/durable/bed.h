@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * A few durable replicas with libcoronet's limits, in one group whose order never fails, each on a
+ * simulated disk. Time is virtual, and a run has no randomness. The program counts the writes.
+ */
+#ifndef CN_DURABLE_BED_H
+#define CN_DURABLE_BED_H
+
+#include "ipc-shm/durable/admin.h"
+#include "ipc-shm/store/store.h"
+#include "tests/sim/simfs.h"
+
+#define CN_BED_REPLICAS 6u
+
+struct cn_bed_replica {
+	struct coronet_replica_config
+		config; /**< for the next start; the callbacks are the bed's */
+	struct cn_simfs *fs;
+	struct cn_store *store;
+	struct cn_durable *d; /**< NULL while it does not run */
+	struct coronet_member self;
+	struct cn_store_request *requests[CN_DURABLE_REQUESTS_MAX];
+	uint32_t n_requests;
+	bool hangs;        /**< it misses all events */
+	uint64_t hangs_at; /**< not 0: it hangs once its log has this index */
+	uint64_t record[CN_DURABLE_RECORD_LEN / sizeof(uint64_t)];
+
+	uint64_t n_applied, frozen, n_done;
+	bool snapshot_sent, rejects_chunk;
+};
+
+struct cn_bed_message;
+
+struct cn_durable_bed {
+	struct cn_bed_replica replicas[CN_BED_REPLICAS];
+	struct cn_durable_limits limits; /**< for the next start; no larger than at first */
+	cn_ns now;
+	uint32_t n_starts;
+	uint32_t n_others; /**< members that are no replicas */
+	struct cn_bed_message *first, *last;
+	struct cn_durable_reply reply; /**< the last that was sent */
+	/** Optional. Sees each ordered message. */
+	void (*watch)(const void *data, size_t len);
+};
+
+/** There is one at a time. */
+extern struct cn_durable_bed bed;
+
+/** Makes empty disks; replica i has the id i + 1, and expects a group of `replicas`. */
+void cn_bed_open(uint32_t replicas);
+void cn_bed_close(void);
+
+void cn_bed_start(struct cn_bed_replica *r);
+/** Kills it, if it runs. */
+void cn_bed_stop(struct cn_bed_replica *r);
+
+/** Executes a request on the directory of a stopped replica, after loading it into *found. */
+void cn_bed_offline(
+	struct cn_bed_replica *r, struct cn_store_found *found, struct cn_store_request *request);
+/** Makes an empty directory begin a group with this id. */
+void cn_bed_create(struct cn_bed_replica *r, uint64_t group);
+
+/** Orders a message of a member that is no replica. */
+void cn_bed_inject(const void *data, size_t len);
+
+/** Runs until nothing is left to do within this time. */
+void cn_bed_run(cn_ns duration);
+
+struct cn_durable_status cn_bed_status(const struct cn_bed_replica *r);
+
+#endif

@@ -1,0 +1,6 @@
+durable_bed_lib = static_library('durable_bed', 'bed.c', dependencies: [dep_durable, dep_simfs])
+dep_durable_bed = declare_dependency(link_with: durable_bed_lib,
+  dependencies: [dep_durable, dep_simfs])
+test('durable', executable('test_durable', 'test_durable.c',
+    dependencies: [dep_unit, dep_durable_bed]),
+  env: {'MALLOC_PERTURB_': '0'}, suite: 'unit', timeout: 120)

@@ -1,0 +1,354 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * What durable replicas refuse or wait for, what they tell an administrator, and the real limits.
+ * tests/sim/durable has the faults.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "tests/unit/durable/bed.h"
+
+#include <string.h>
+
+static struct cn_bed_replica *const a = &bed.replicas[0];
+static struct cn_bed_replica *const b = &bed.replicas[1];
+static struct cn_bed_replica *const c = &bed.replicas[2];
+static struct cn_bed_replica *const d = &bed.replicas[3];
+
+#define assert_reason(r, name) assert_int_equal(cn_bed_status(r).base.reason, CORONET_REASON_##name)
+
+static void start(struct cn_bed_replica *r)
+{
+	cn_bed_start(r);
+	cn_bed_run(0);
+}
+
+static void write_some(struct cn_bed_replica *r, uint32_t n, size_t len)
+{
+	static const uint8_t data[CORONET_WRITE_MAX];
+
+	for (uint32_t i = 0; i < n; i++) {
+		assert_int_equal(cn_durable_write(r->d, data, len, NULL), CS_OK);
+		cn_bed_run(0);
+	}
+}
+
+/** A group of the first n replicas, with ten writes. */
+static void begin(uint32_t n)
+{
+	cn_bed_open(n);
+	bed.limits.log_min = 20000;
+	if (n == 1) {
+		cn_bed_create(a, 1);
+	}
+	for (uint32_t i = 0; i < n; i++) {
+		start(&bed.replicas[i]);
+	}
+	cn_bed_run(CN_SEC(1));
+	write_some(a, 10, 8);
+	assert_int_equal(a->n_done, 10);
+}
+
+static void wipe(struct cn_bed_replica *r)
+{
+	cn_bed_stop(r);
+	cn_simfs_replace(r->fs);
+}
+
+static enum cn_durable_outcome request(enum cn_durable_change change, uint32_t id)
+{
+	uint64_t buf[CN_DURABLE_ADMIN_MAX / sizeof(uint64_t)];
+	uint64_t nonce = bed.reply.nonce + 1;
+
+	cn_bed_inject(buf,
+		cn_durable_request_encode(&(struct cn_durable_request){change, id, nonce}, buf));
+	cn_bed_run(0);
+	assert_int_equal(bed.reply.nonce, nonce);
+	return bed.reply.outcome;
+}
+
+static void a_new_group_needs_all_replicas_and_no_timeout(void **state)
+{
+	(void)state;
+	cn_bed_open(3);
+	start(a);
+	start(b);
+	cn_bed_run(CN_SEC(60));
+	assert_reason(a, NEW_GROUP);
+	start(c);
+	assert_reason(a, NONE);
+	assert_reason(c, NONE);
+}
+
+static void a_silent_member_delays_a_new_group(void **state)
+{
+	(void)state;
+	cn_bed_open(2);
+	bed.n_others = 1;
+	start(a);
+	start(b);
+	assert_reason(a, NEW_GROUP);
+	cn_bed_run(CN_SEC(1));
+	assert_reason(a, NONE);
+}
+
+static void an_empty_directory_begins_no_group_of_one(void **state)
+{
+	(void)state;
+	begin(1);
+	wipe(a);
+	start(a);
+	cn_bed_run(CN_SEC(60));
+	assert_reason(a, NEW_GROUP);
+}
+
+static void empty_replicas_join_a_group_instead_of_beginning_one(void **state)
+{
+	(void)state;
+	begin(3);
+	for (uint32_t i = 3; i < 6; i++) {
+		cn_bed_start(&bed.replicas[i]);
+	}
+	cn_bed_run(CN_SEC(60));
+	for (uint32_t i = 3; i < 6; i++) {
+		assert_reason(&bed.replicas[i], NOT_ADDED);
+		assert_int_equal(bed.replicas[i].n_applied, 10);
+	}
+	assert_int_equal(cn_durable_write(d->d, "", 0, NULL), CS_ERR_TRY_AGAIN);
+}
+
+static void a_state_with_writes_begins_no_group(void **state)
+{
+	(void)state;
+	cn_bed_open(2);
+	a->config.own_state = true;
+	a->config.state_index = a->n_applied = 7;
+	start(a);
+	start(b);
+	cn_bed_run(CN_SEC(60));
+	assert_reason(a, NEW_GROUP);
+	assert_int_equal(a->n_applied, 7);
+}
+
+static void waiting_has_its_reason(void **state)
+{
+	(void)state;
+	begin(3);
+	wipe(b);
+	wipe(c);
+	cn_bed_run(0);
+	assert_reason(a, NO_MAJORITY);
+	start(b);
+	start(c);
+	cn_bed_run(CN_SEC(60));
+	assert_reason(a, FORGOTTEN);
+	assert_reason(c, FORGOTTEN);
+	assert_int_equal(cn_bed_status(a).marked.n, 2);
+	cn_durable_detach(a->d);
+	assert_reason(a, NO_DAEMON);
+}
+
+static void a_second_process_with_an_id_is_refused(void **state)
+{
+	(void)state;
+	begin(3);
+	d->config.id = 2;
+	start(d);
+	assert_int_equal(cn_durable_error(d->d), CS_ERR_EXIST);
+	assert_reason(d, IN_USE);
+	cn_bed_stop(d);
+	cn_bed_run(0);
+	write_some(b, 1, 8);
+	assert_int_equal(b->n_done, 1);
+}
+
+static void the_directory_of_another_group_is_refused_and_kept(void **state)
+{
+	struct cn_store_found found;
+	uint64_t epoch;
+
+	(void)state;
+	begin(3);
+	wipe(a);
+	wipe(b);
+	cn_bed_stop(c);
+	d->config.id = 3;
+	start(a);
+	start(b);
+	start(d);
+	write_some(a, 1, 8);
+	epoch = cn_bed_status(a).base.epoch;
+	start(c);
+	cn_bed_run(CN_SEC(2));
+	assert_reason(c, OTHER_GROUP);
+	assert_int_equal(cn_bed_status(a).base.epoch, epoch);
+	cn_bed_stop(c);
+	cn_bed_offline(c, &found, NULL);
+	assert_true(found.last.index > 10 && found.state.mark == CN_MARK_NONE);
+}
+
+static void the_set_changes_or_says_why_not(void **state)
+{
+	(void)state;
+	begin(1);
+	assert_int_equal(request(CN_DURABLE_REMOVE, 1), CN_DURABLE_LIMIT);
+	assert_int_equal(request(CN_DURABLE_ADD, 2), CN_DURABLE_ABSENT);
+	start(b);
+	start(c);
+	assert_reason(b, NOT_ADDED);
+	assert_int_equal(request(CN_DURABLE_ADD, 2), CN_DURABLE_DONE);
+	c->hangs = true;
+	write_some(b, 1, 8);
+	assert_int_equal(request(CN_DURABLE_ADD, 3), CN_DURABLE_CATCHING_UP);
+	cn_bed_stop(c);
+	start(c);
+	assert_int_equal(request(CN_DURABLE_ADD, 3), CN_DURABLE_DONE);
+	assert_int_equal(request(CN_DURABLE_ADD, 3), CN_DURABLE_DONE);
+	cn_bed_stop(c);
+	cn_bed_run(0);
+	assert_int_equal(request(CN_DURABLE_REMOVE, 1), CN_DURABLE_NO_MAJORITY);
+	assert_int_equal(request(CN_DURABLE_REMOVE, 3), CN_DURABLE_DONE);
+	assert_int_equal(bed.reply.voters.n, 2);
+}
+
+/** A and C have writes that B lacks, and A loses them. To B the set is still {A, B}. */
+static void half_of_a_changing_set_does_not_elect(void **state)
+{
+	(void)state;
+	begin(2);
+	start(c);
+	/* B takes the entry that announces the change, and misses the change itself. */
+	b->hangs_at = cn_bed_status(b).base.logged + 1;
+	assert_int_equal(request(CN_DURABLE_ADD, 3), CN_DURABLE_DONE);
+	write_some(a, 1, 8);
+	assert_int_equal(a->n_done, 11);
+	cn_bed_stop(b);
+	cn_bed_stop(c);
+	wipe(a);
+	start(a);
+	start(b);
+	cn_bed_run(CN_SEC(60));
+	assert_reason(b, FORGOTTEN);
+	start(c);
+	assert_int_equal(a->n_applied, 11);
+}
+
+/** The steps of `coronet replica recover`. */
+static void a_recovered_directory_goes_on_alone(void **state)
+{
+	struct cn_store_found found;
+	struct cn_store_request renew = {.op = CN_STORE_STATE};
+	struct {
+		struct cn_entry epoch, change;
+		struct cn_voters voters;
+	} batch = {.voters = {.n = 1, .ids = {1}}};
+
+	(void)state;
+	begin(3);
+	cn_bed_stop(a);
+	wipe(b);
+	cn_bed_stop(c);
+	cn_bed_offline(a, &found, NULL);
+	renew.state = found.state;
+	renew.state.group[0]++;
+	batch.epoch = batch.change = (struct cn_entry){.epoch = ++renew.state.promise,
+		.index = found.last.index + 1,
+		.time_ns = found.last.time_ns,
+		.kind = CN_ENTRY_EPOCH};
+	batch.voters.index = ++batch.change.index;
+	batch.change.kind = CN_ENTRY_VOTERS;
+	batch.change.len = sizeof batch.voters;
+	cn_entry_seal(&batch.epoch, found.last.chain);
+	cn_entry_seal(&batch.change, batch.epoch.chain);
+	cn_bed_offline(a, &found, &renew);
+	cn_bed_offline(a, &found,
+		&(struct cn_store_request){
+			.op = CN_STORE_APPEND, .data = &batch, .len = sizeof batch});
+	start(a);
+	write_some(a, 1, 8);
+	start(b);
+	assert_int_equal(request(CN_DURABLE_ADD, 2), CN_DURABLE_DONE);
+	assert_int_equal(b->n_applied, 11);
+	start(c);
+	cn_bed_run(CN_SEC(2));
+	assert_reason(c, OTHER_GROUP);
+}
+
+static void the_longest_and_the_empty_write_are_fetched(void **state)
+{
+	(void)state;
+	begin(3);
+	a->config.retention = b->config.retention = 64u << 20;
+	for (uint32_t i = 0; i < 3; i++) {
+		cn_bed_stop(&bed.replicas[i]);
+	}
+	start(a);
+	start(b);
+	assert_int_equal(cn_durable_write(a->d, "", CORONET_WRITE_MAX + 1, NULL), CS_ERR_TOO_BIG);
+	write_some(a, 20, CORONET_WRITE_MAX);
+	write_some(a, 1, 0);
+	start(c);
+	assert_int_equal(c->n_applied, 31);
+	assert_int_equal(cn_bed_status(c).counters.snapshots_fetched, 0);
+}
+
+static void a_rejected_snapshot_is_replaced_by_a_peers(void **state)
+{
+	(void)state;
+	begin(3);
+	write_some(a, 3, 10000);
+	cn_bed_stop(c);
+	c->rejects_chunk = true;
+	start(c);
+	cn_bed_run(CN_SEC(1));
+	assert_reason(c, NONE);
+	assert_int_equal(c->n_applied, 13);
+	assert_int_equal(cn_bed_status(c).counters.snapshots_fetched, 1);
+}
+
+static void a_state_ahead_of_its_log_marks_the_replica(void **state)
+{
+	(void)state;
+	begin(1);
+	cn_bed_stop(a);
+	a->config.own_state = true;
+	a->config.state_index = 1000;
+	start(a);
+	assert_reason(a, FORGOTTEN);
+	assert_non_null(strstr(cn_bed_status(a).text, "state_index"));
+}
+
+static int close_bed(void **state)
+{
+	(void)state;
+	cn_bed_close();
+	return 0;
+}
+
+#define TEST(f) cmocka_unit_test_teardown(f, close_bed)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(a_new_group_needs_all_replicas_and_no_timeout),
+		TEST(a_silent_member_delays_a_new_group),
+		TEST(an_empty_directory_begins_no_group_of_one),
+		TEST(empty_replicas_join_a_group_instead_of_beginning_one),
+		TEST(a_state_with_writes_begins_no_group),
+		TEST(waiting_has_its_reason),
+		TEST(a_second_process_with_an_id_is_refused),
+		TEST(the_directory_of_another_group_is_refused_and_kept),
+		TEST(the_set_changes_or_says_why_not),
+		TEST(half_of_a_changing_set_does_not_elect),
+		TEST(a_recovered_directory_goes_on_alone),
+		TEST(the_longest_and_the_empty_write_are_fetched),
+		TEST(a_rejected_snapshot_is_replaced_by_a_peers),
+		TEST(a_state_ahead_of_its_log_marks_the_replica),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -61,6 +61,7 @@ endif
 dep_cmocka = dependency('cmocka', required: get_option('tests'))
 
 subdir('rings')
+subdir('ipc-shm/proto') # the cpg engine reads what its clients write
 subdir('dataplane')
 subdir('ipc-shm')
 subdir('controlplane')

@@ -1,5 +1,4 @@
-# Shared-memory IPC: what both sides agree on, the server's two halves, the client libraries.
-subdir('proto')
+# Shared-memory IPC: the server's two halves, the client libraries. proto/ comes earlier.
 subdir('server')
 subdir('client')
 subdir('store')

@@ -38,7 +38,8 @@ _coronet() {
 			_coronet_words --help --version
 		else
 			_coronet_words conf config diagnose disable doctor dpdk enable engines \
-				groups help init members rdma replica serve stats status top version
+				groups help init members ok-to-stop rdma replica serve stats status \
+				top version
 		fi
 		return
 	fi
@@ -51,11 +52,12 @@ _coronet() {
 	esac
 	case $command in
 	conf | config) options='-n' verbs='check diff doc print show' ;;
-	diagnose | status) options='--json' ;;
+	diagnose | groups | status) options='--json' ;;
 	disable | enable) options='--force --root' ;;
 	doctor) options='-n' ;;
 	dpdk) verbs='ports stats' ;;
 	init) options='--config --device --force --key --name --no-encryption --transport' ;;
+	ok-to-stop) options='--wait' ;;
 	rdma) verbs='stats status' ;;
 	replica) options='--from --since --timeout --yes' verbs='add dump recover remove verify' ;;
 	serve) options='--listen' ;;

@@ -10,7 +10,7 @@
 enum cn_cmd_status {
 	CN_CMD_USAGE = -1, /**< wrong arguments: main.c prints the usage and sets the status */
 	CN_CMD_OK = 0,
-	CN_CMD_FOUND = 1, /**< `diagnose` alone: something is wrong with the cluster */
+	CN_CMD_FOUND = 1, /**< `diagnose`: something is wrong; `ok-to-stop`: it is not */
 	CN_CMD_FAILED = 2
 };
 
@@ -50,12 +50,20 @@ int cn_cmd_status(int argc, char **argv);
 int cn_cmd_members(int argc, char **argv);
 
 /**
- * `coronet groups`: the process groups and their members. Parameters and result as above.
+ * `coronet groups [--json]`: the process groups, members and replicas. Parameters as above.
  *
  * @return enum cn_cmd_status
  * @role any
  */
 int cn_cmd_groups(int argc, char **argv);
+
+/**
+ * `coronet ok-to-stop [--wait[=SECONDS]] [NODE]...`. Parameters as above.
+ *
+ * @return CN_CMD_OK: it is; CN_CMD_FOUND: it is not; CN_CMD_FAILED: not known; CN_CMD_USAGE
+ * @role any
+ */
+int cn_cmd_ok_to_stop(int argc, char **argv);
 
 /**
  * `coronet replica add|remove|verify|dump|recover`: the voters and the directories of durable

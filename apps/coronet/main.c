@@ -54,8 +54,14 @@ static const struct command {
 	{"diagnose", cn_cmd_diagnose, "find faults in the cluster, with causes and remedies",
 		"usage: coronet diagnose [--json]\n"},
 	{"members", cn_cmd_members, "the members of the ring", "usage: coronet members\n"},
-	{"groups", cn_cmd_groups, "the process groups and their members",
-		"usage: coronet groups\n"},
+	{"groups", cn_cmd_groups, "the process groups, their members and their replicas",
+		"usage: coronet groups [--json]\n"},
+	{"ok-to-stop", cn_cmd_ok_to_stop,
+		"whether quorum and all replicas can do without some nodes",
+		"usage: coronet ok-to-stop [--wait[=SECONDS]] [NODE]...\n"
+		"NODE is an id, a name or an address; without one, this node is meant.\n"
+		"Exits with 0 if they can, with 1 if not, and with 2 if that is not known.\n"
+		"  --wait  ask again until they can, or for at most SECONDS\n"},
 	{"replica", cn_cmd_replica, "resize a group of durable replicas, or work on a directory",
 		"usage: coronet replica add GROUP ID        let a running replica vote\n"
 		"       coronet replica remove GROUP ID     take its vote away\n"
@@ -99,7 +105,7 @@ static void print_commands(FILE *out)
 {
 	(void)fputs("usage: coronet COMMAND [ARGUMENTS]\n\n", out);
 	for (size_t i = 0; i < CN_ARRAY_LEN(commands); i++) {
-		(void)fprintf(out, "  %-10s %s\n", commands[i].name, commands[i].help);
+		(void)fprintf(out, "  %-11s %s\n", commands[i].name, commands[i].help);
 	}
 	(void)fputs(
 		"\ncoronet help COMMAND shows how a command is used. See also coronet(8).\n", out);
@@ -186,8 +192,8 @@ static int run(const struct command *c, int argc, char **argv)
 		return flushed(status);
 	}
 	(void)fputs(c->usage, stderr);
-	/* From `diagnose` WRONG would say that it has found something. */
-	return c->run == cn_cmd_diagnose ? CN_CMD_FAILED : WRONG;
+	/* From these two, WRONG would be an answer. */
+	return c->run == cn_cmd_diagnose || c->run == cn_cmd_ok_to_stop ? CN_CMD_FAILED : WRONG;
 }
 
 int main(int argc, char **argv)

@@ -13,6 +13,7 @@ dep_jansson = dependency('jansson', version: '>=2.11')
 coronet_status_lib = static_library('coronet_status',
   'diagnose/diagnose.c', 'diagnose/diagnose_paths.c', 'diagnose/diagnose_peers.c',
   'diagnose/diagnose_links.c', 'diagnose/diagnose_votes.c',
+  'diagnose/diagnose_replicas.c', 'groups/replica_output.c', 'groups/stop_check.c',
   'diagnose/findings.c', 'status/json.c', 'status/matrix_output.c',
   'status/status_json.c', 'status/status_metrics.c', 'status/status_text.c',
   dependencies: [dep_jansson, dep_status])
@@ -24,14 +25,14 @@ subdir('serve')
 
 coronet_exe = executable('coronet', 'main.c', coronet_cmd_conf, coronet_doctor,
   coronet_dpdk_ports, coronet_rdma_status, coronet_render,
-  'cmd_groups.c',
+  'groups/cmd_groups.c', 'groups/cmd_ok_to_stop.c',
   'setup/cmd_config.c', 'setup/cmd_enable.c', 'setup/cmd_init.c', 'setup/init_conf.c',
   'status/cmd_dpdk.c', 'status/cmd_rdma.c', 'status/cmd_status.c',
   'stats/cmd_stats.c', 'stats/cmd_top.c', 'stats/keyboard.c', coronet_pages,
   c_args: ['-DCN_VERSION="' + meson.project_version() + '"',
     '-DCN_UNIT_DIR="' + unit_dir + '"', '-DCN_SHARE_DIR="' + share_dir + '"'],
   dependencies: [dep_assert_abort, dep_coronet_serve, dep_coronet_status, dep_ipc_proto,
-    dep_libcmap, dep_libcpg, dep_authkey, dep_preflight, dep_coronet_replica],
+    dep_libcmap, dep_libcpg, dep_libvotequorum, dep_authkey, dep_preflight, dep_coronet_replica],
   install: true,
   build_rpath: transport_build_rpath,
   install_rpath: get_option('prefix') / get_option('libdir') / 'coronet' + ':' + transport_rpath)

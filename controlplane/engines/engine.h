@@ -191,6 +191,7 @@ struct cn_engine_control {
 struct cn_engine_backpressure;
 struct cn_engine_order;
 struct cn_engine_progress;
+struct cn_engine_replicas;
 struct cn_engine_short_headers;
 
 /** The table an engine exports. Const; lives as long as the module. */
@@ -234,6 +235,7 @@ struct cn_engine {
 	const struct cn_engine_short_headers *short_headers; /**< likewise */
 	const struct cn_engine_order *order;                 /**< likewise */
 	const struct cn_engine_progress *progress;           /**< likewise */
+	const struct cn_engine_replicas *replicas;           /**< likewise */
 };
 
 /** The one symbol of a module. */

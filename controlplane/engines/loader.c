@@ -209,6 +209,18 @@ uint32_t cn_loader_slow_readers(const struct cn_loader *l, struct cn_slow_reader
 	return cpg->engine->backpressure->slow_readers(cpg->e, ret, cap);
 }
 
+bool cn_loader_replicas(const struct cn_loader *l, cn_known_replica_fn fn, void *env)
+{
+	uint32_t idx = cn_loader_find(l, CN_SERVICE_CPG);
+	const struct cn_loader_engine *cpg = idx != UINT32_MAX ? cn_loader_get(l, idx) : NULL;
+
+	if (cpg == NULL || cn_engine_replicas(cpg->engine) == NULL) {
+		return false;
+	}
+	cpg->engine->replicas->each(cpg->e, fn, env);
+	return true;
+}
+
 void cn_loader_drain(struct cn_loader *l)
 {
 	uint64_t lost = __atomic_load_n(&l->n_lost, __ATOMIC_RELAXED);

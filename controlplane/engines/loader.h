@@ -8,6 +8,7 @@
 
 #include "controlplane/engines/engine.h"
 #include "dataplane/sync/backpressure.h"
+#include "dataplane/sync/replicas.h"
 #include "rings/base/bits.h"
 
 #include <stdbool.h>
@@ -111,6 +112,14 @@ const struct cn_quorum *cn_loader_quorum(const struct cn_loader *l);
  */
 uint32_t cn_loader_slow_readers(
 	const struct cn_loader *l, struct cn_slow_reader *ret, uint32_t cap);
+
+/**
+ * Lists the replicas of all groups; see struct cn_engine_replicas.
+ *
+ * @return false: no engine knows of replicas
+ * @role control
+ */
+bool cn_loader_replicas(const struct cn_loader *l, cn_known_replica_fn fn, void *env);
 
 /** Hands all notes made so far to the control halves. @role control */
 void cn_loader_drain(struct cn_loader *l);

@@ -10,6 +10,7 @@
 #include "controlplane/host/setup/realtime.h"
 #include "controlplane/host/setup/systemd_notify.h"
 #include "controlplane/log/log.h"
+#include "controlplane/status/replica_collect.h"
 #include "dataplane/core/idle.h"
 #include "rings/base/clock.h"
 
@@ -122,6 +123,7 @@ static void publish_status(struct cn_control *c)
 	cn_server_each(c->server, look_at_client, &c->report);
 	cn_recent_look(&c->recent, c->report.counters, counters, c->report.ipc, c->now);
 	cn_status_collect(&c->report, c->now, &c->collected);
+	cn_replica_collect(c->report.engines, &c->collected);
 	if (c->report.links != NULL) {
 		cn_wrong_key_look(
 			&c->wrong_key, c->report.links, c->rekey.waits_for, c->now, &c->collected);
@@ -132,6 +134,7 @@ static void publish_status(struct cn_control *c)
 		counters, 0, (const uint64_t *)&memb, (uint32_t)(sizeof memb / sizeof(uint64_t)));
 	__atomic_store_n(&counters->updated_ns, c->now, __ATOMIC_RELEASE);
 	(void)cn_drop_log_poll(&c->drops, c->report.counters, &memb, c->now);
+	cn_replica_log_status(&c->replica_log, &c->collected);
 	cn_detector_log_faults(&c->detector_log, &c->collected);
 	cn_device_log_look(&c->device_log, &c->collected);
 	if (c->report.links != NULL) {

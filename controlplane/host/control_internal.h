@@ -28,6 +28,7 @@
 #include "controlplane/status/drop_log.h"
 #include "controlplane/status/link_log.h"
 #include "controlplane/status/local_links.h"
+#include "controlplane/status/replica_log.h"
 #include "controlplane/status/status_collect.h"
 #include "controlplane/status/status_page.h"
 #include "controlplane/status/wrong_key.h"
@@ -118,6 +119,7 @@ struct cn_control {
 	struct cn_device_log device_log;
 	struct cn_local_links local_links;
 	struct cn_link_log link_log;
+	struct cn_replica_log replica_log;
 	uint64_t n_failures; /**< rings that the detector has ended for a failure */
 	struct cn_matrix_history history;
 	struct cn_status collected; /**< the next content of the status page */

@@ -6,6 +6,7 @@
 
 #include "controlplane/engines/quorum_device.h"
 #include "controlplane/membership/membership.h"
+#include "controlplane/status/replica_query.h"
 #include "rings/base/printable.h"
 #include "rings/base/time.h"
 
@@ -138,7 +139,7 @@ const char *cn_status_check(const struct cn_status *s)
 			return "recent";
 		}
 	}
-	return check_matrix(s);
+	return cn_replica_query_is_valid(&s->replicas) ? check_matrix(s) : "replicas";
 }
 
 const struct cn_status_node *cn_status_find_node(const struct cn_status *s, uint32_t id)

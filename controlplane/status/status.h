@@ -14,6 +14,7 @@
 #include "controlplane/status/status_history.h"
 #include "controlplane/status/status_links.h"
 #include "controlplane/status/status_matrix.h"
+#include "controlplane/status/status_replicas.h"
 #include "rings/base/bits.h"
 #include "rings/base/limits.h"
 
@@ -181,6 +182,8 @@ struct cn_status {
 	uint32_t stalled_percent; /**< of the local poll thread's time, in the last seconds */
 	struct cn_status_quality quality[CN_NODES_MAX]; /**< indexed as `peer` */
 	struct cn_status_knet_loss knet_loss[CN_NODES_MAX][CN_STATUS_LINKS]; /**< as `knet` */
+
+	struct cn_status_replicas replicas;
 };
 
 /** Where the fields behind the strings begin. */

@@ -57,6 +57,10 @@ static bool tell_all(struct cn_cpg *e)
 			if (p->live && !note(e, op, &p->group->name, p->node, p->pid)) {
 				return false; /* this bucket again: who is known is not added */
 			}
+			if (p->live && p->is_replica &&
+				!note(e, CN_CPG_COPY_REPLICA, &p->group->name, p->node, p->pid)) {
+				return false;
+			}
 		}
 	}
 	e->copy_behind = !note(e, CN_CPG_COPY_WHOLE, NULL, 0, 0);
@@ -166,7 +170,8 @@ static enum cn_verdict take_mcast(struct cn_cpg *e, const struct cn_svc_msg *m)
 	if (g != NULL && g->n_slow != 0) {
 		cn_cpg_backpressure_delivered(e, g, w.len);
 	}
-	if (g == NULL || cn_list_empty(&g->locals)) {
+	/* A part may be a replica's report, which nodes without a member need too. */
+	if (g == NULL || (cn_list_empty(&g->locals) && w.part == 0)) {
 		return CN_OK;
 	}
 	if (!cn_cpg_groups_has_node(&e->groups, g, m->node)) {
@@ -275,6 +280,13 @@ static uint32_t slow_readers(void *env, struct cn_slow_reader *ret, uint32_t cap
 	return cn_cpg_copy_slow_readers(e->copy, ret, cap);
 }
 
+static void each_replica(void *env, cn_known_replica_fn fn, void *fn_env)
+{
+	struct cn_cpg *e = env;
+
+	cn_cpg_copy_replicas(e->copy, fn, fn_env);
+}
+
 /* The module. */
 
 static void engine_exit(void *env)
@@ -346,6 +358,8 @@ static const struct cn_engine_backpressure backpressure = {
 	.slow_readers = slow_readers,
 };
 
+static const struct cn_engine_replicas replicas = {.each = each_replica};
+
 __attribute__((visibility("default"))) const struct cn_engine cn_engine_v1 = {
 	.abi = CN_ENGINE_ABI,
 	.size = sizeof(struct cn_engine),
@@ -364,4 +378,5 @@ __attribute__((visibility("default"))) const struct cn_engine cn_engine_v1 = {
 	.short_headers = &cn_cpg_short_ops,
 	.order = &cn_cpg_native_order_ops,
 	.progress = &cn_cpg_progress_ops,
+	.replicas = &replicas,
 };

@@ -4,7 +4,8 @@
  * ordered messages; cpg_clients.c what local clients ask for and are told; cpg_sync.c the exchange
  * of lists after a configuration change; cpg_groups.c the tables; cpg_backpressure.c slow
  * readers; cpg_short.c short headers; cpg_native.c libcoronet's members; cpg_progress.c their
- * progress records. cpg_copy.c is the control half, which knows nothing of this.
+ * progress records; cpg_reports.c the replicas' reports. cpg_copy.c is the control half, which
+ * knows nothing of this.
  *
  * Everything here is role data.
  *

@@ -7,6 +7,7 @@
 #include "dataplane/cpg/cpg.h"
 
 #include "dataplane/cpg/cpg_backpressure.h"
+#include "dataplane/cpg/cpg_reports.h"
 #include "ipc-shm/proto/compact.h"
 #include "ipc-shm/proto/native.h"
 #include "rings/base/assert.h"
@@ -725,6 +726,9 @@ void cn_cpg_clients_deliver(struct cn_cpg *e, struct cn_cpg_group *g, const stru
 {
 	struct cn_list *it;
 
+	if (CN_UNLIKELY(m->part != 0) && cn_cpg_reports_take(e, g, m, node, pid)) {
+		return;
+	}
 	CN_LIST_FOREACH (it, &g->locals) {
 		struct cn_cpg_client *c = CN_CONTAINER_OF(it, struct cn_cpg_client, in_group);
 		if (c->native.on) {

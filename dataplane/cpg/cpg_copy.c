@@ -21,11 +21,18 @@
 /** Least time between two log lines about slow readers [ns]. */
 #define SLOW_LOG_INTERVAL CN_SEC(1)
 
+/** What a member has last reported as a replica. */
+struct replica {
+	cn_ns reported_at; /**< 0: nothing */
+	struct cn_replica_report report;
+};
+
 struct entry {
 	struct cn_cpg_wire_name group;
 	uint32_t node;
 	uint32_t pid;
 	cn_ns slow_until; /**< listed as a slow reader before this time; CN_NEVER while it is one */
+	struct replica *replica; /**< NULL: it is none */
 };
 
 struct iteration {
@@ -48,6 +55,8 @@ struct cn_cpg_copy {
 	struct cn_ratelimit slow_log_limit;
 	uint64_t next_id;
 	struct iteration *iterations;
+	uint8_t report[CN_REPLICA_REPORT_MAX]; /**< [report_len] the pieces so far */
+	uint32_t report_len;
 };
 
 static int compare_names(const struct cn_cpg_wire_name *a, const struct cn_cpg_wire_name *b)
@@ -95,6 +104,13 @@ struct cn_cpg_copy *cn_cpg_copy_new(const struct cn_host *host)
 	return c;
 }
 
+static void clear(struct cn_cpg_copy *c)
+{
+	while (c->n != 0) {
+		free(c->entries[--c->n].replica);
+	}
+}
+
 void cn_cpg_copy_free(struct cn_cpg_copy *c)
 {
 	if (c == NULL) {
@@ -105,6 +121,7 @@ void cn_cpg_copy_free(struct cn_cpg_copy *c)
 		c->iterations = it->next;
 		free(it);
 	}
+	clear(c);
 	free(c->entries);
 	free(c);
 }
@@ -164,6 +181,28 @@ static void mark_slow(struct cn_cpg_copy *c, struct entry *e)
 	c->host->log(c->host->env, LOG_WARNING, text);
 }
 
+static void take_piece(struct cn_cpg_copy *c, const void *data)
+{
+	struct cn_cpg_copy_piece piece;
+
+	memcpy(&piece, data, sizeof piece);
+	cn_assert(piece.at + piece.len <= sizeof c->report);
+	memcpy(c->report + piece.at, piece.data, piece.len);
+	c->report_len = piece.at + piece.len;
+}
+
+/** A malformed report is ignored, so that its replica is soon shown as unresponsive. */
+static void take_replica(struct cn_cpg_copy *c, struct entry *e, bool has_reported)
+{
+	if (e->replica == NULL) {
+		e->replica = calloc(1, sizeof *e->replica); /* without memory: at its next report */
+	}
+	if (e->replica != NULL && has_reported &&
+		cn_replica_report_decode(c->report, c->report_len, &e->replica->report)) {
+		e->replica->reported_at = c->host->now(c->host->env);
+	}
+}
+
 void cn_cpg_copy_note(struct cn_cpg_copy *c, const void *data, uint32_t len)
 {
 	struct cn_cpg_copy_note note;
@@ -173,6 +212,10 @@ void cn_cpg_copy_note(struct cn_cpg_copy *c, const void *data, uint32_t len)
 
 	cn_assert(len == sizeof note);
 	memcpy(&note, data, sizeof note);
+	if (note.op == CN_CPG_COPY_PIECE) {
+		take_piece(c, data);
+		return;
+	}
 	e = (struct entry){.group = note.group, .node = note.node, .pid = note.pid};
 	at = lower_bound(c, &e);
 	known = at < c->n && compare(&c->entries[at], &e) == 0;
@@ -182,10 +225,13 @@ void cn_cpg_copy_note(struct cn_cpg_copy *c, const void *data, uint32_t len)
 		c->n++;
 		known = true;
 	} else if (note.op == CN_CPG_COPY_REMOVE && known) {
+		free(c->entries[at].replica);
 		c->n--;
 		memmove(&c->entries[at], &c->entries[at + 1], (c->n - at) * sizeof e);
 	} else if (note.op == CN_CPG_COPY_CLEAR) {
-		c->n = 0;
+		clear(c);
+	} else if ((note.op == CN_CPG_COPY_REPLICA || note.op == CN_CPG_COPY_REPORT) && known) {
+		take_replica(c, &c->entries[at], note.op == CN_CPG_COPY_REPORT);
 	} else if (note.op == CN_CPG_COPY_WHOLE) {
 		c->whole++;
 	} else if (note.op == CN_CPG_COPY_CAUGHT_UP && known) {
@@ -435,4 +481,27 @@ uint32_t cn_cpg_copy_slow_readers(
 		n++;
 	}
 	return n;
+}
+
+void cn_cpg_copy_replicas(const struct cn_cpg_copy *c, cn_known_replica_fn fn, void *env)
+{
+	const struct entry *last = NULL;
+
+	for (uint32_t i = 0; i < c->n; i++) {
+		const struct entry *e = &c->entries[i];
+		struct cn_slow_reader named;
+
+		if (e->replica == NULL) {
+			continue;
+		}
+		named = slow_reader_of(e);
+		fn(env, &(struct cn_known_replica){.group = named.group,
+				.is_first =
+					last == NULL || compare_names(&last->group, &e->group) != 0,
+				.node = e->node,
+				.pid = e->pid,
+				.reported_at = e->replica->reported_at,
+				.report = &e->replica->report});
+		last = e;
+	}
 }

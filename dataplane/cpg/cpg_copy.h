@@ -13,6 +13,7 @@
 #include "controlplane/engines/engine.h"
 #include "dataplane/cpg/cpg_wire.h"
 #include "dataplane/sync/backpressure.h"
+#include "dataplane/sync/replicas.h"
 
 #include <stddef.h>
 #include <stdint.h>
@@ -27,12 +28,15 @@ struct cn_cpg_copy;
 
 /** What a note says. */
 enum cn_cpg_copy_op {
-	CN_CPG_COPY_ADD,      /**< a process is in a group */
-	CN_CPG_COPY_REMOVE,   /**< it no longer is */
-	CN_CPG_COPY_CLEAR,    /**< forget everything, all of it is told again */
-	CN_CPG_COPY_WHOLE,    /**< all have been told again */
-	CN_CPG_COPY_SLOW,     /**< a process is in a group, and is a slow reader of it */
-	CN_CPG_COPY_CAUGHT_UP /**< it is no slow reader any more */
+	CN_CPG_COPY_ADD,       /**< a process is in a group */
+	CN_CPG_COPY_REMOVE,    /**< it no longer is */
+	CN_CPG_COPY_CLEAR,     /**< forget everything, all of it is told again */
+	CN_CPG_COPY_WHOLE,     /**< all have been told again */
+	CN_CPG_COPY_SLOW,      /**< a process is in a group, and is a slow reader of it */
+	CN_CPG_COPY_CAUGHT_UP, /**< it is no slow reader any more */
+	CN_CPG_COPY_REPLICA,   /**< a process is a replica */
+	CN_CPG_COPY_PIECE,     /**< a struct cn_cpg_copy_piece */
+	CN_CPG_COPY_REPORT     /**< the pieces before this note are that replica's report */
 };
 
 /** One note, as it crosses. */
@@ -42,6 +46,15 @@ struct cn_cpg_copy_note {
 	uint32_t pid;
 	struct cn_cpg_wire_name group;
 };
+
+/** A note with some bytes of a replica's report. */
+struct cn_cpg_copy_piece {
+	uint32_t op; /**< CN_CPG_COPY_PIECE */
+	uint16_t at; /**< where they begin in the report */
+	uint16_t len;
+	uint8_t data[sizeof(struct cn_cpg_copy_note) - 8];
+};
+_Static_assert(sizeof(struct cn_cpg_copy_piece) == sizeof(struct cn_cpg_copy_note), "one size");
 
 /**
  * @return NULL: out of memory
@@ -77,5 +90,7 @@ size_t cn_cpg_copy_status(const struct cn_cpg_copy *c, char *buf, size_t cap);
  */
 uint32_t cn_cpg_copy_slow_readers(
 	const struct cn_cpg_copy *c, struct cn_slow_reader *ret, uint32_t cap);
+/** Lists the replicas; see struct cn_engine_replicas. @role control */
+void cn_cpg_copy_replicas(const struct cn_cpg_copy *c, cn_known_replica_fn fn, void *env);
 
 #endif

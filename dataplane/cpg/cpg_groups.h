@@ -77,6 +77,7 @@ struct cn_cpg_proc {
 	bool live;          /**< in the group; else only announced */
 	bool listed;        /**< in its node's joinlist of this synchronisation */
 	bool slow;          /**< its node has announced it as a slow reader */
+	bool is_replica;    /**< the control half has been told so */
 	uint32_t ready_for; /**< if slow: the last round that it has asked for or was slow in */
 	struct cn_progress_record progress; /**< see cpg_progress.h */
 };

@@ -17,10 +17,11 @@ cpg_engine_lib = static_library('cpg_engine',
   'cpg_groups.c',
   'cpg_native.c',
   'cpg_progress.c',
+  'cpg_reports.c',
   'cpg_short.c',
   'cpg_sync.c',
   include_directories: root_inc,
-  dependencies: [dep_cpg_wire, dep_totem],
+  dependencies: [dep_cpg_wire, dep_replica_report, dep_totem],
   pic: true)
 dep_cpg_engine = declare_dependency(link_with: cpg_engine_lib, include_directories: root_inc,
-  dependencies: [dep_cpg_wire, dep_totem])
+  dependencies: [dep_cpg_wire, dep_replica_report, dep_totem])

@@ -52,7 +52,7 @@ def options(words, text):
 
 
 def coronet(args):
-    commands = re.findall(r"(?m)^  ([a-z]+) ", usage(args, "coronet/coronet"))
+    commands = re.findall(r"(?m)^  ([a-z-]+) ", usage(args, "coronet/coronet"))
     expect(["coronet", ""], commands)
     expect(["coronet", "help", ""], commands)
     for command in commands:

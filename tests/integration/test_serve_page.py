@@ -5,6 +5,7 @@ text, and loads nothing from elsewhere. Screenshots go to the folder `screenshot
 
 import os
 
+import layerrun
 import served
 import vsrun
 from chromium import Page
@@ -118,6 +119,29 @@ def links(args):
             check_events(page, server)
 
 
+def replicas(args):
+    reports = {("orders", 1): "4 1 1 3 18204417 0 0", ("orders", 2): "4 1 2 3 18161002 43415 0",
+               ("orders", 3): "2 0 3 3 9120000 0 0 It loads a snapshot from the replica on node 1.",
+               (NAME, 1): "4 1 0 2 5120 0 0", (NAME, 2): "4 1 0 2 5120 0 0"}
+    with served.cluster(args) as run, Server(args.build, run.cluster.nodes[1].run_dir) as server:
+        run.up()
+        with Page(server.url) as page:
+            page.wait_text("#figures", "3of 3")
+            expect(page.evaluate("document.getElementById('replica-card').hidden"), "an empty card")
+            members = {key: layerrun.member(args.build, run.cluster, key[1], key[0])
+                       for key in reports}
+            for key, member in members.items():
+                member.ask(f"report {reports[key]}")
+            page.wait_text('#replicas [data-node="3"]', "loading300 MB so far")
+            page.wait_text('#replicas [data-node="2"] .lagging', "43.4k")
+            page.wait_text("#replicas .group", f"{NAME}in memory2 of 2 copies")
+            page.wait_text("#findings", "no copy to spare")
+            screenshots(args, page, "replicas")
+            members["orders", 2].kill()
+            page.wait_text("#replicas .group .bad", "refuses writes")
+            check_events(page, server)
+
+
 def size(nodes):
     def part(args):
         with served.cluster(args, nodes) as run:
@@ -137,4 +161,4 @@ if __name__ == "__main__":
     os.umask(0o022)
     vsrun.parts(vsrun.arguments(__doc__),
                 [("faults", faults), ("names", names), ("similar", similar_names),
-                 ("links", links), size(1), size(12), size(32)])
+                 ("links", links), ("replicas", replicas), size(1), size(12), size(32)])

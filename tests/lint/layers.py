@@ -103,6 +103,8 @@ EXCEPTIONS = [
     ("controlplane/storage", "controlplane/engines/map.h", "same"),
     ("controlplane/status", "dataplane/transport/links.h",
      "the report on knet's links that the poll thread publishes; no code"),
+    ("dataplane/sync", "ipc-shm/proto/replica_report.h",
+     "the cpg engine's table hands the replicas' reports to the daemon"),
     ("dataplane/sync", "controlplane/engines/engine.h",
      "sync calls the engines' hooks, by the table that they fill"),
     ("dataplane/cpg", "controlplane/engines/engine.h",

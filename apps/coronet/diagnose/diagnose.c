@@ -9,6 +9,7 @@
 #include "apps/coronet/diagnose/diagnose_links.h"
 #include "apps/coronet/diagnose/diagnose_paths.h"
 #include "apps/coronet/diagnose/diagnose_peers.h"
+#include "apps/coronet/diagnose/diagnose_replicas.h"
 #include "apps/coronet/diagnose/diagnose_votes.h"
 #include "controlplane/membership/membership.h"
 #include "controlplane/status/matrix_query.h"
@@ -227,6 +228,7 @@ static void (*const rules[])(const struct cn_status *s, struct cn_findings *f) =
 	check_sync,
 	check_recent,
 	check_slow_node,
+	cn_diagnose_replicas,
 	check_slow_readers,
 	check_backlog,
 	check_write_errors,

@@ -86,3 +86,32 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "coronetd on {{ $labels.instance }} cannot write a file. Check its disk."
+
+      - alert: CoronetGroupRefusesWrites
+        expr: coronet_group_refuses_writes == 1 and on(instance) coronet_quorate == 1
+        for: 15s
+        labels: {severity: critical}
+        annotations:
+          summary: "The group {{ $labels.group }} refuses writes. coronet groups says why."
+
+      - alert: CoronetGroupLacksCopies
+        expr: coronet_group_copies + coronet_group_unknown_replicas < coronet_group_replicas
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The group {{ $labels.group }} lacks a copy. coronet groups says which."
+
+      - alert: CoronetGroupRolledBack
+        expr: coronet_group_rollbacks > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The group {{ $labels.group }} may have lost writes. Check its data."
+
+      - alert: CoronetReplicaDiskLow
+        expr: coronet_replica_disk_free_bytes < coronet_replica_disk_bytes
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            The replica of {{ $labels.group }} on node {{ $labels.node }} may have no room for its
+            next snapshot. Free some space.

@@ -9,6 +9,7 @@
 #include "apps/coronet/serve/embedded.h"
 #include "apps/coronet/serve/exposition.h"
 #include "apps/coronet/serve/metrics_peers.h"
+#include "apps/coronet/serve/metrics_replicas.h"
 #include "apps/coronet/stats/counters.h"
 #include "apps/coronet/status/status_metrics.h"
 #include "apps/coronet/status/status_text.h"
@@ -153,6 +154,7 @@ void cn_metrics_print(const struct cn_reader *r, cn_ns now, FILE *out)
 	print_slow_readers(&r->status, out);
 	print_latencies(r, out);
 	cn_metrics_peers_print(r, out);
+	cn_metrics_replicas_print(&r->status, out);
 	cn_counters_each(&r->pages, print_counter, out);
 	cn_status_metrics(&r->status, now, print_gauge, out);
 }

@@ -5,6 +5,7 @@
  */
 #include "apps/coronet/status/status_json.h"
 
+#include "apps/coronet/groups/replica_output.h"
 #include "apps/coronet/status/matrix_output.h"
 #include "apps/coronet/status/status_text.h"
 #include "controlplane/membership/membership.h"
@@ -321,6 +322,7 @@ json_t *cn_status_json(const struct cn_status *s)
 	add_recent(doc, s);
 	add_write_errors(doc, s);
 	add_slow_readers(doc, s);
+	cn_replica_output_json(s, doc);
 	add_engines(doc, s);
 	return doc;
 }

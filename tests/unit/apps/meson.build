@@ -6,7 +6,7 @@ endforeach
 test('apps_cmd_conf', executable('test_cmd_conf', 'test_cmd_conf.c', coronet_cmd_conf,
   dependencies: [dep_unit, dep_preflight]), suite: 'unit')
 
-foreach name : ['diagnose', 'status_output']
+foreach name : ['diagnose', 'replica_status', 'status_output']
   test('apps_' + name, executable('test_' + name, 'test_' + name + '.c',
     dependencies: [dep_unit, dep_coronet_status]), suite: 'unit')
 endforeach

@@ -7,6 +7,7 @@ import { CHARTS, chartView } from "./charts.js";
 import { byId, update } from "./dom.js";
 import { matrixView } from "./matrix.js";
 import { listNodes, nameOf, nodeTable } from "./nodes.js";
+import { replicaTable } from "./replicas.js";
 import { ringView } from "./ring.js";
 import { figures, findings, judge, verdictView } from "./summary.js";
 
@@ -56,6 +57,8 @@ function showStatus(status, timeline) {
   update(byId("identity"), [document.createTextNode(identity)]);
   update(byId("figures"), figures(status, latest));
   update(byId("findings"), findings(status));
+  byId("replica-card").hidden = status.replica_groups.length === 0;
+  update(byId("replicas"), replicaTable(status, nodes));
   update(byId("ring"), ringView(status, nodes, latest));
   update(byId("matrix"), matrixView(status, nodes));
   update(byId("changes"), changeList(status, nodes));

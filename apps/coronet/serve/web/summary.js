@@ -4,8 +4,9 @@
 import { html } from "./dom.js";
 import { count, duration, plural } from "./format.js";
 
-/** Kinds of findings that mean a node or a path is out of service now. */
-const SEVERE = new Set(["interface", "forming", "quorum", "missing", "link"]);
+/** Kinds of findings that mean a node, a path or a group is out of service, or data is lost. */
+const SEVERE = new Set(["interface", "forming", "quorum", "missing", "link", "writes",
+  "rollback"]);
 
 /** @typedef {{tone: string, title: string, text: string}} Verdict */
 

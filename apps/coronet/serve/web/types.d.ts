@@ -19,6 +19,7 @@ interface Status {
   matrix: Peer[];
   senders: { node: number; messages_per_second: number; bytes_per_second: number }[];
   changes: Change[];
+  replica_groups: ReplicaGroup[];
   diagnose: { findings: { kind: string; text: string }[] };
 }
 
@@ -58,6 +59,32 @@ interface Path {
   rtt_us: number | null;
   rtt_capped: boolean;
   mtu: number | null;
+}
+
+interface ReplicaGroup {
+  group: string;
+  durable: boolean;
+  size: number;
+  majority: number;
+  copies: number;
+  refuses_writes: boolean;
+  rollbacks: number;
+  replicas: Replica[];
+}
+
+interface Replica {
+  node: number;
+  pid: number;
+  state: "ready" | "loading" | "waiting" | "no_quorum" | "unresponsive" | "unknown";
+  copy: boolean;
+  why: string;
+  /** Absent if it has never reported. */
+  index?: number;
+  lag?: number;
+  loaded_bytes?: number;
+  /** Only if it is durable. */
+  disk_bytes?: number;
+  disk_free_bytes?: number;
 }
 
 interface Change {

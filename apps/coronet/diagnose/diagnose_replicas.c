@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The findings about groups of replicas; see diagnose_replicas.h. */
+#include "apps/coronet/diagnose/diagnose_replicas.h"
+
+#include "apps/coronet/groups/replica_output.h"
+
+/** Replicas that do not report are given the benefit of the doubt: nothing says that they fail. */
+static void check_copies(
+	const struct cn_status *s, const struct cn_replica_group *g, struct cn_findings *f)
+{
+	uint32_t n = g->n_copies + g->n_unreported;
+
+	if (g->refuses_writes) {
+		cn_findings_add(f, "writes",
+			"Group \"%s\" refuses writes.%s Bring a majority of its replicas back, and "
+			"stop none of those that run.",
+			g->name, cn_replica_output_causes(s, g).text);
+	} else if (n < g->replicas && n <= g->majority) {
+		cn_findings_add(f, "copies",
+			"Group \"%s\" has no copy to spare: it has %u of %u, and needs %u.%s Stop "
+			"no "
+			"node or replica until coronet ok-to-stop agrees.",
+			g->name, n, g->replicas, g->majority, cn_replica_output_causes(s, g).text);
+	} else if (n < g->replicas) {
+		cn_findings_add(f, "copies",
+			"Group \"%s\" has %u of its %u copies.%s Restore the others.", g->name, n,
+			g->replicas, cn_replica_output_causes(s, g).text);
+	}
+}
+
+void cn_diagnose_replicas(const struct cn_status *s, struct cn_findings *f)
+{
+	for (struct cn_replica_group g = {0}; cn_replica_query_next(s, &g);) {
+		check_copies(s, &g, f);
+		if (g.rollbacks != 0) {
+			cn_findings_add(f, "rollback",
+				"Group \"%s\" has gone on from an older state, so acknowledged "
+				"writes may be lost. The log says when. Check the program's data; "
+				"this finding ends when the replicas that saw it are restarted.",
+				g.name);
+		}
+	}
+	if (s->replicas.n_omitted != 0) {
+		cn_findings_add(f, "copies",
+			"%u replicas cannot be judged, because the status lists at most %u. Ask "
+			"their programs.",
+			s->replicas.n_omitted, CN_STATUS_REPLICAS_CAP);
+	}
+}

@@ -1,0 +1,248 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * `coronet ok-to-stop`: watches the status until every working replica has had time to report, and
+ * then asks stop_check.c. What was reported before the command began is not believed.
+ */
+#include "apps/coronet/cmd.h"
+#include "apps/coronet/groups/stop_check.h"
+#include "apps/coronet/stats/pages.h"
+#include "apps/coronet/status/status_text.h"
+#include "controlplane/membership/membership.h"
+#include "controlplane/status/replica_query.h"
+#include "rings/base/clock.h"
+
+#include <corosync/votequorum.h>
+#include <getopt.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+
+/** How long a ring is watched before its replicas' reports are judged. */
+#define WATCH (CN_REPLICA_REPORT_INTERVAL * 3 / 2)
+/** An attempt gives up if the ring has not been steady for that long within this time. */
+#define ATTEMPT_MAX CN_SEC(10)
+#define LOOK_MS     100
+/** Largest value of --wait: a week. */
+#define WAIT_SECONDS_MAX 604800u
+
+static struct cn_status status; /* too large for the stack */
+
+struct options {
+	cn_ns deadline; /**< 0: without --wait */
+	int n_names;
+	char **names; /**< [n_names] of the nodes */
+};
+
+/** @return false: the text is no decimal number up to max */
+static bool parse_number(const char *text, uint32_t max, uint32_t *ret)
+{
+	char *end;
+	unsigned long long n = strtoull(text, &end, 10);
+
+	if (text[0] < '0' || text[0] > '9' || *end != '\0' || n > max) {
+		return false;
+	}
+	*ret = (uint32_t)n;
+	return true;
+}
+
+static bool parse_options(int argc, char **argv, struct options *ret)
+{
+	static const struct option options[] = {{"wait", optional_argument, NULL, 'w'}, {0}};
+	int opt;
+
+	// NOLINTNEXTLINE(concurrency-mt-unsafe): the program has one thread
+	while ((opt = getopt_long(argc, argv, ":", options, NULL)) == 'w') {
+		uint32_t seconds = 0;
+
+		if (optarg != NULL && !parse_number(optarg, WAIT_SECONDS_MAX, &seconds)) {
+			return false;
+		}
+		ret->deadline = optarg != NULL ? cn_clock_now() + CN_SEC(seconds) : CN_NEVER;
+	}
+	ret->n_names = argc - optind;
+	ret->names = argv + optind;
+	return opt == -1;
+}
+
+/** Fills `status`. The daemon may be restarted meanwhile, so its pages are mapped each time. */
+static bool read_status(FILE *out)
+{
+	char errbuf[256];
+	struct cn_pages pages;
+	int rc = cn_pages_open(&pages, errbuf, sizeof errbuf);
+
+	if (rc == 0) {
+		rc = cn_pages_read_status(&pages, &status, errbuf, sizeof errbuf);
+		cn_pages_close(&pages);
+	}
+	if (rc != 0) {
+		(void)fprintf(out, "The daemon cannot be asked: %s.\n", errbuf);
+	}
+	return rc == 0;
+}
+
+/** @return the node with that id, name or address; 0: there is none */
+static uint32_t find_node(const char *name)
+{
+	uint32_t id = 0;
+	bool is_id = parse_number(name, UINT32_MAX, &id);
+
+	for (const struct cn_status_node *n = status.node; n < status.node + status.n_nodes; n++) {
+		bool found =
+			is_id ? n->id == id : strcmp(cn_status_str(&status, n->name), name) == 0;
+
+		for (uint32_t i = 0; i < CN_STATUS_LINKS && !is_id; i++) {
+			found |= strcmp(cn_status_str(&status, n->link[i].address), name) == 0;
+		}
+		if (found && name[0] != '\0') {
+			return n->id;
+		}
+	}
+	return cn_replica_query_has_id(status.members.id, status.members.n, id) ? id : 0;
+}
+
+/** @return false, after a message: a name is wrong */
+static bool find_nodes(const struct options *o, struct cn_status_ids *ret)
+{
+	*ret = (struct cn_status_ids){.n = o->n_names == 0, .id = {status.node_id}};
+	for (int i = 0; i < o->n_names; i++) {
+		uint32_t id = find_node(o->names[i]);
+
+		if (id == 0) {
+			(void)fprintf(stderr,
+				"coronet ok-to-stop: no node has the id, name or address \"%s\"\n",
+				o->names[i]);
+			return false;
+		}
+		if (!cn_replica_query_has_id(ret->id, ret->n, id) && ret->n < CN_NODES_MAX) {
+			ret->id[ret->n++] = id;
+		}
+	}
+	return true;
+}
+
+/** Leaves in `status` the end of a span of WATCH, from *ret_since, in one synchronised ring. */
+static bool watch(uint64_t *ret_since, FILE *out)
+{
+	cn_ns give_up_at = cn_clock_now() + ATTEMPT_MAX;
+	cn_ns since = 0;
+	uint64_t changed_at = 0;
+
+	while (read_status(out)) {
+		bool is_steady = status.state == CN_STATE_OPERATIONAL && status.window_size != 0;
+
+		if (!is_steady || since == 0 || status.change.at_ns != changed_at) {
+			since = is_steady ? cn_clock_now() : 0;
+			changed_at = status.change.at_ns;
+		} else if (status.written_ns >= since + WATCH) {
+			*ret_since = since;
+			return true;
+		}
+		if (cn_clock_now() >= give_up_at) {
+			(void)fputs("The ring keeps changing, or the daemon hangs. Run coronet "
+				    "diagnose.\n",
+				out);
+			break;
+		}
+		(void)poll(NULL, 0, LOOK_MS); /* a shorter sleep does no harm */
+	}
+	return false;
+}
+
+/** Adds up the votes of the nodes in question that are members. */
+static bool count_votes(struct cn_stop_question *q, FILE *out)
+{
+	votequorum_handle_t handle;
+	cs_error_t err;
+
+	q->votes = 0;
+	if (status.quorum != CN_STATUS_QUORUM_YES) {
+		return true;
+	}
+	err = votequorum_initialize(&handle, NULL);
+	if (err == CS_OK) {
+		for (uint32_t i = 0; i < q->nodes.n && err == CS_OK; i++) {
+			struct votequorum_info info = {0};
+
+			if (cn_replica_query_has_id(
+				    status.members.id, status.members.n, q->nodes.id[i])) {
+				err = votequorum_getinfo(handle, q->nodes.id[i], &info);
+				q->votes += info.node_votes;
+			}
+		}
+		(void)votequorum_finalize(handle); /* the answer is there */
+	}
+	if (err != CS_OK) {
+		(void)fprintf(out, "The nodes' votes cannot be read: %s.\n", cs_strerror(err));
+	}
+	return err == CS_OK;
+}
+
+/** One attempt, with the objections in `out`. @return false, after a message: a name is wrong */
+static bool attempt(
+	const struct options *o, struct cn_stop_question *q, FILE *out, enum cn_stop_answer *ret)
+{
+	*ret = CN_STOP_UNKNOWN;
+	if (!read_status(out)) {
+		return true;
+	}
+	if (!find_nodes(o, &q->nodes)) {
+		return false;
+	}
+	if (watch(&q->since_ns, out) && count_votes(q, out)) {
+		*ret = cn_stop_check(&status, q, out);
+	}
+	return true;
+}
+
+static int conclude(enum cn_stop_answer answer, const struct cn_stop_question *q, const char *why)
+{
+	switch (answer) {
+	case CN_STOP_YES:
+		(void)printf("It is safe to stop %s.\n", cn_status_text_nodes(&q->nodes).text);
+		return CN_CMD_OK;
+	case CN_STOP_NO:
+		(void)printf("Do not stop %s.\n%s", cn_status_text_nodes(&q->nodes).text, why);
+		return CN_CMD_FOUND;
+	case CN_STOP_UNKNOWN:
+	default:
+		(void)printf("It is not known whether stopping is safe.\n%s", why);
+		return CN_CMD_FAILED;
+	}
+}
+
+int cn_cmd_ok_to_stop(int argc, char **argv)
+{
+	static char why[16384];
+	static char told[sizeof why];
+	struct cn_stop_question q = {0};
+	struct options o = {0};
+
+	if (!parse_options(argc, argv, &o)) {
+		return CN_CMD_USAGE;
+	}
+	for (;;) {
+		FILE *out = fmemopen(memset(why, 0, sizeof why), sizeof why - 1, "w");
+		enum cn_stop_answer answer;
+		bool is_asked;
+
+		if (out == NULL) {
+			perror("coronet ok-to-stop");
+			return CN_CMD_FAILED;
+		}
+		is_asked = attempt(&o, &q, out, &answer);
+		(void)fclose(out); /* objections that do not fit are cut off */
+		if (!is_asked) {
+			return CN_CMD_FAILED;
+		}
+		if (answer == CN_STOP_YES || cn_clock_now() >= o.deadline) {
+			return conclude(answer, &q, why);
+		}
+		if (strcmp(why, told) != 0) {
+			(void)fprintf(stderr, "Waiting: %s", why);
+			memcpy(told, why, sizeof told);
+		}
+		(void)poll(NULL, 0, LOOK_MS); /* a shorter sleep does no harm */
+	}
+}

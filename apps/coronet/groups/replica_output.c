@@ -1,0 +1,190 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The replicas as text and as JSON; see replica_output.h. */
+#include "apps/coronet/groups/replica_output.h"
+
+#include <inttypes.h>
+
+/** Most replicas of one group whose causes are spelled out. */
+#define CAUSES_MAX 5u
+
+/* Text. */
+
+struct size_text {
+	char text[sizeof "999.9 kB"];
+};
+
+static struct size_text size_text(uint64_t bytes)
+{
+	const char *unit = "kMGTPE";
+	double value = (double)bytes / 1000;
+	struct size_text t;
+
+	for (; value >= 999.95; unit++) {
+		value /= 1000;
+	}
+	(void)snprintf(t.text, sizeof t.text, "%.1f %cB", value, *unit);
+	return t;
+}
+
+static void print_heading(const struct cn_status *s, const struct cn_replica_group *g, FILE *out)
+{
+	const struct cn_status_replica *voter = g->begin;
+
+	(void)fprintf(
+		out, "\nReplicas of %s (%s): ", g->name, g->durable ? "durable" : "in memory");
+	if (g->replicas == 0) {
+		(void)fputs("their number is not known", out);
+	} else {
+		(void)fprintf(
+			out, "%u of %u copies, %u needed", g->n_copies, g->replicas, g->majority);
+	}
+	while (voter < g->end && !(voter->durable != 0 && cn_replica_query_is_copy(s, voter))) {
+		voter++;
+	}
+	for (uint32_t i = 0; voter < g->end && i < voter->replicas; i++) {
+		(void)fprintf(out, "%s %u", i == 0 ? "; voters" : "",
+			s->replicas.voter[voter->voters_at + i]);
+	}
+	(void)fprintf(out, "%s%s\n", g->refuses_writes ? "; REFUSES WRITES" : "",
+		g->rollbacks != 0 ? "; HAS ROLLED BACK" : "");
+	(void)fprintf(out, "  %5s %8s  %-12s %12s %9s", "NODE", "PID", "STATE", "INDEX", "LAG");
+	(void)fputs(g->durable ? "    ID      DISK      FREE\n" : "\n", out);
+}
+
+static void print_replica(const struct cn_status *s, const struct cn_replica_group *g,
+	const struct cn_status_replica *r, FILE *out)
+{
+	enum cn_replica_condition condition = cn_replica_query_condition(s, r);
+	const char *why = cn_replica_query_why(s, r);
+
+	(void)fprintf(out, "  %5u %8u  ", r->node, r->pid);
+	if (condition == CN_REPLICA_UNREPORTED) {
+		(void)fputs(cn_replica_query_name(condition), out);
+	} else {
+		(void)fprintf(out, "%-12s %12" PRIu64 " %9" PRIu64,
+			cn_replica_query_name(condition), r->index, cn_replica_query_lag(s, g, r));
+	}
+	if (r->durable != 0) {
+		(void)fprintf(out, " %5u %9s %9s", r->id, size_text(r->disk_bytes).text,
+			size_text(r->disk_free).text);
+	}
+	if (why[0] != '\0') {
+		(void)fprintf(out, "\n%18s%s", "", why);
+	}
+	if (condition == CN_REPLICA_IS_LOADING && r->loaded != 0) {
+		(void)fprintf(
+			out, "\n%18s%s of a snapshot are loaded.", "", size_text(r->loaded).text);
+	}
+	(void)fputc('\n', out);
+}
+
+void cn_replica_output_print(const struct cn_status *s, FILE *out)
+{
+	for (struct cn_replica_group g = {0}; cn_replica_query_next(s, &g);) {
+		print_heading(s, &g, out);
+		for (const struct cn_status_replica *r = g.begin; r < g.end; r++) {
+			print_replica(s, &g, r, out);
+		}
+	}
+	if (s->replicas.n_omitted != 0) {
+		(void)fprintf(out, "\n%u more replicas are not shown: the limit is %u.\n",
+			s->replicas.n_omitted, CN_STATUS_REPLICAS_CAP);
+	}
+}
+
+struct cn_phrase cn_replica_output_causes(
+	const struct cn_status *s, const struct cn_replica_group *g)
+{
+	uint32_t n_present = (uint32_t)(g->end - g->begin);
+	struct cn_phrase p = {0};
+	uint32_t n = 0;
+
+	if (n_present < g->replicas) {
+		cn_phrase_append(&p, " %u of its replicas %s not running on any node of this ring.",
+			g->replicas - n_present, g->replicas - n_present == 1 ? "is" : "are");
+	}
+	for (const struct cn_status_replica *r = g->begin; r < g->end && n < CAUSES_MAX; r++) {
+		enum cn_replica_condition condition = cn_replica_query_condition(s, r);
+		const char *why = cn_replica_query_why(s, r);
+
+		if (condition != CN_REPLICA_IS_READY || r->is_copy == 0) {
+			cn_phrase_append(&p, " Process %u on node %u (%s)%s%s", r->pid, r->node,
+				cn_replica_query_name(condition), why[0] != '\0' ? ": " : ".", why);
+			n++;
+		}
+	}
+	return p;
+}
+
+/* JSON. */
+
+static void add_report(json_t *entry, const struct cn_status *s, const struct cn_replica_group *g,
+	const struct cn_status_replica *r)
+{
+	json_t *voters;
+
+	cn_json_set_number(entry, "report_age_ms",
+		(s->written_ns - CN_MIN(r->reported_ns, s->written_ns)) / CN_MS(1));
+	cn_json_set_number(entry, "index", r->index);
+	cn_json_set_number(entry, "lag", cn_replica_query_lag(s, g, r));
+	cn_json_set_number(entry, "loaded_bytes", r->loaded);
+	cn_json_set_number(entry, "rollbacks", r->rollbacks);
+	cn_json_set_number(entry, "reason", r->reason);
+	if (r->durable == 0) {
+		return;
+	}
+	cn_json_set_number(entry, "id", r->id);
+	cn_json_set_number(entry, "disk_bytes", r->disk_bytes);
+	cn_json_set_number(entry, "disk_free_bytes", r->disk_free);
+	voters = json_array();
+	for (uint32_t i = 0; i < r->replicas; i++) {
+		json_array_append_new(voters, json_integer(s->replicas.voter[r->voters_at + i]));
+	}
+	json_object_set_new(entry, "voters", voters);
+}
+
+static json_t *replica_json(const struct cn_status *s, const struct cn_replica_group *g,
+	const struct cn_status_replica *r)
+{
+	json_t *entry = json_object();
+
+	cn_json_set_number(entry, "node", r->node);
+	cn_json_set_number(entry, "pid", r->pid);
+	cn_json_set_string(entry, "state", cn_replica_query_name(cn_replica_query_condition(s, r)));
+	json_object_set_new(entry, "copy", json_boolean(cn_replica_query_is_copy(s, r)));
+	cn_json_set_string(entry, "why", cn_replica_query_why(s, r));
+	if (r->reported_ns != 0) {
+		add_report(entry, s, g, r);
+	}
+	return entry;
+}
+
+static json_t *group_json(const struct cn_status *s, const struct cn_replica_group *g)
+{
+	json_t *entry = json_object();
+	json_t *replicas = json_array();
+
+	cn_json_set_string(entry, "group", g->name);
+	json_object_set_new(entry, "durable", json_boolean(g->durable));
+	cn_json_set_number(entry, "size", g->replicas);
+	cn_json_set_number(entry, "majority", g->majority);
+	cn_json_set_number(entry, "copies", g->n_copies);
+	json_object_set_new(entry, "refuses_writes", json_boolean(g->refuses_writes));
+	cn_json_set_number(entry, "rollbacks", g->rollbacks);
+	for (const struct cn_status_replica *r = g->begin; r < g->end; r++) {
+		json_array_append_new(replicas, replica_json(s, g, r));
+	}
+	json_object_set_new(entry, "replicas", replicas);
+	return entry;
+}
+
+void cn_replica_output_json(const struct cn_status *s, json_t *doc)
+{
+	json_t *groups = json_array();
+
+	for (struct cn_replica_group g = {0}; cn_replica_query_next(s, &g);) {
+		json_array_append_new(groups, group_json(s, &g));
+	}
+	json_object_set_new(doc, "replica_groups", groups);
+	cn_json_set_number(doc, "replicas_omitted", s->replicas.n_omitted);
+}

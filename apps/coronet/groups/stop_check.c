@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Whether nodes may be stopped; see stop_check.h. */
+#include "apps/coronet/groups/stop_check.h"
+
+#include "apps/coronet/groups/replica_output.h"
+
+/** Options that lower the quorum later, or break a tie, are not relied on. */
+static enum cn_stop_answer check_quorum(
+	const struct cn_status *s, const struct cn_stop_question *q, FILE *out)
+{
+	uint32_t left = s->votes - CN_MIN(q->votes, s->votes);
+	uint32_t n_staying = 0;
+
+	for (uint32_t i = 0; i < s->members.n; i++) {
+		n_staying += !cn_replica_query_has_id(q->nodes.id, q->nodes.n, s->members.id[i]);
+	}
+	if (s->quorum == CN_STATUS_QUORUM_NO) {
+		(void)fputs("This node has no quorum, and cannot see the whole cluster.\n", out);
+	} else if (n_staying == 0) {
+		(void)fputs("No member of the ring would be left.\n", out);
+	} else if (s->quorum == CN_STATUS_QUORUM_YES && left < s->quorum_votes) {
+		(void)fprintf(out,
+			"The cluster would lose quorum: it would have %u of the %u votes "
+			"that it needs.\n",
+			left, s->quorum_votes);
+	} else {
+		return CN_STOP_YES;
+	}
+	return CN_STOP_NO;
+}
+
+static enum cn_stop_answer check_group(const struct cn_status *s, const struct cn_replica_group *g,
+	const struct cn_stop_question *q, FILE *out)
+{
+	uint32_t majority;
+	uint32_t left = cn_replica_query_copies(s, g,
+		(struct cn_replica_filter){.since_ns = q->since_ns, .without = &q->nodes},
+		&majority);
+	uint32_t n_unknown = 0;
+
+	if (left >= majority) {
+		return CN_STOP_YES;
+	}
+	for (const struct cn_status_replica *r = g->begin; r < g->end; r++) {
+		n_unknown += r->reported_ns == 0 &&
+			     !cn_replica_query_has_id(q->nodes.id, q->nodes.n, r->node);
+	}
+	if (left + n_unknown >= majority) {
+		(void)fprintf(out, "Group \"%s\" depends on replicas whose state is not known.%s\n",
+			g->name, cn_replica_output_causes(s, g).text);
+		return CN_STOP_UNKNOWN;
+	}
+	(void)fprintf(out, "Group \"%s\" would have %u of the %u copies that it needs.%s\n",
+		g->name, left, majority, cn_replica_output_causes(s, g).text);
+	return CN_STOP_NO;
+}
+
+enum cn_stop_answer cn_stop_check(
+	const struct cn_status *s, const struct cn_stop_question *q, FILE *out)
+{
+	enum cn_stop_answer answer = check_quorum(s, q, out);
+
+	for (struct cn_replica_group g = {0}; cn_replica_query_next(s, &g);) {
+		enum cn_stop_answer of_group = check_group(s, &g, q, out);
+
+		answer = CN_MAX(answer, of_group);
+	}
+	if (s->replicas.is_listed == 0) {
+		(void)fputs("The running daemon is too old to know of replicas. Ask on a node that "
+			    "has been upgraded.\n",
+			out);
+	} else if (s->replicas.n_omitted != 0) {
+		(void)fprintf(out,
+			"The cluster has more than the %u replicas that can be judged.\n",
+			CN_STATUS_REPLICAS_CAP);
+	} else {
+		return answer;
+	}
+	return answer == CN_STOP_NO ? CN_STOP_NO : CN_STOP_UNKNOWN;
+}

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The judgement of `coronet ok-to-stop`, from one status. It does no I/O but its output. */
+#ifndef CN_STOP_CHECK_H
+#define CN_STOP_CHECK_H
+
+#include "controlplane/status/status.h"
+
+#include <stdio.h>
+
+/** Ascending by severity. */
+enum cn_stop_answer { CN_STOP_YES, CN_STOP_UNKNOWN, CN_STOP_NO };
+
+struct cn_stop_question {
+	struct cn_status_ids nodes; /**< to be stopped */
+	uint32_t votes;             /**< of those of them that are members */
+	uint64_t since_ns; /**< earlier reports do not count: their replicas may hang by now */
+};
+
+/**
+ * Tells whether the ring keeps quorum, and every group its majority, without the nodes.
+ *
+ * @param s   valid, and of a ring that has been synchronised since q->since_ns
+ * @param out gets a line for each objection
+ * @return the answer
+ * @role any
+ */
+enum cn_stop_answer cn_stop_check(
+	const struct cn_status *s, const struct cn_stop_question *q, FILE *out);
+
+#endif

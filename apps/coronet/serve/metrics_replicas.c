@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The series for replicas; see metrics_replicas.h. */
+#include "apps/coronet/serve/metrics_replicas.h"
+
+#include "apps/coronet/serve/exposition.h"
+#include "controlplane/status/replica_query.h"
+
+#include <string.h>
+
+struct family {
+	const char *name;
+	const char *help;
+};
+
+enum { SIZE, MAJORITY, COPIES, UNKNOWN, REFUSES, ROLLBACKS, N_OF_GROUP };
+
+static const struct family of_group[N_OF_GROUP] = {
+	[SIZE] = {"group_replicas", "Replicas that the group has when all run."},
+	[MAJORITY] = {"group_majority", "Copies that the group needs."},
+	[COPIES] = {"group_copies", "Replicas that respond and can be part of a majority."},
+	[UNKNOWN] = {"group_unknown_replicas", "Replicas whose library sends no reports."},
+	[REFUSES] = {"group_refuses_writes", "1 if the group cannot acknowledge a write."},
+	[ROLLBACKS] = {"group_rollbacks",
+		"Times that its running replicas saw the group go on from an older state."},
+};
+
+/** Those from DISK on exist for durable replicas only. */
+enum { STATE, INDEX, LAG, DISK, DISK_FREE, N_OF_REPLICA };
+
+static const struct family of_replica[N_OF_REPLICA] = {
+	[STATE] = {"replica_state", "1 for the state that the replica is in."},
+	[INDEX] = {"replica_index", "Index of the last write that the replica has applied."},
+	[LAG] = {"replica_lag", "Writes by which the replica is behind its group."},
+	[DISK] = {"replica_disk_bytes", "Size of the replica's log and snapshots."},
+	[DISK_FREE] = {"replica_disk_free_bytes", "Free space on the replica's file system."},
+};
+
+static void print_group(const struct cn_replica_group *g, unsigned family, FILE *out)
+{
+	const uint64_t values[N_OF_GROUP] = {[SIZE] = g->replicas,
+		[MAJORITY] = g->majority,
+		[COPIES] = g->n_copies,
+		[UNKNOWN] = g->n_unreported,
+		[REFUSES] = g->refuses_writes,
+		[ROLLBACKS] = g->rollbacks};
+
+	cn_exposition_sample(out, of_group[family].name,
+		(const struct cn_label[]){{"group", g->name}, {0}}, (double)values[family]);
+}
+
+static void print_replica(const struct cn_status *s, const struct cn_replica_group *g,
+	const struct cn_status_replica *r, unsigned family, FILE *out)
+{
+	const uint64_t values[N_OF_REPLICA] = {[STATE] = 1,
+		[INDEX] = r->index,
+		[LAG] = cn_replica_query_lag(s, g, r),
+		[DISK] = r->disk_bytes,
+		[DISK_FREE] = r->disk_free};
+	char node[sizeof "4294967295"];
+	char pid[sizeof "4294967295"];
+
+	if ((family > STATE && r->reported_ns == 0) || (family >= DISK && r->durable == 0)) {
+		return;
+	}
+	(void)snprintf(node, sizeof node, "%u", r->node);
+	(void)snprintf(pid, sizeof pid, "%u", r->pid);
+	cn_exposition_sample(out, of_replica[family].name,
+		(const struct cn_label[]){{"group", g->name}, {"node", node}, {"pid", pid},
+			{family == STATE ? "state" : NULL,
+				cn_replica_query_name(cn_replica_query_condition(s, r))},
+			{0}},
+		(double)values[family]);
+}
+
+/** Names can differ in unprintable bytes alone, and a series that came twice would be refused. */
+static bool next_distinct(const struct cn_status *s, struct cn_replica_group *g)
+{
+	while (cn_replica_query_next(s, g)) {
+		const struct cn_status_replica *r = s->replicas.replica;
+
+		while (r < g->begin &&
+			strcmp(cn_status_str(s, (struct cn_status_str){r->group}), g->name) != 0) {
+			r++;
+		}
+		if (r == g->begin) {
+			return true;
+		}
+	}
+	return false;
+}
+
+void cn_metrics_replicas_print(const struct cn_status *s, FILE *out)
+{
+	for (unsigned i = 0; i < N_OF_GROUP; i++) {
+		cn_exposition_family(out, of_group[i].name, of_group[i].help);
+		for (struct cn_replica_group g = {0}; next_distinct(s, &g);) {
+			print_group(&g, i, out);
+		}
+	}
+	for (unsigned i = 0; i < N_OF_REPLICA; i++) {
+		cn_exposition_family(out, of_replica[i].name, of_replica[i].help);
+		for (struct cn_replica_group g = {0}; next_distinct(s, &g);) {
+			for (const struct cn_status_replica *r = g.begin; r < g.end; r++) {
+				print_replica(s, &g, r, i, out);
+			}
+		}
+	}
+}

@@ -1,0 +1,183 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Judges replicas and their groups; see replica_query.h. */
+#include "controlplane/status/replica_query.h"
+
+bool cn_replica_query_has_id(const uint32_t *ids, uint32_t n, uint32_t id)
+{
+	for (uint32_t i = 0; i < n; i++) {
+		if (ids[i] == id) {
+			return true;
+		}
+	}
+	return false;
+}
+
+bool cn_replica_query_is_valid(const struct cn_status_replicas *all)
+{
+	if (all->n > CN_STATUS_REPLICAS_CAP || all->n_voters > CN_STATUS_VOTERS_CAP) {
+		return false;
+	}
+	for (const struct cn_status_replica *r = all->replica; r < all->replica + all->n; r++) {
+		if (r->state > CN_REPLICA_REPORT_READY ||
+			(r->durable != 0 && (uint64_t)r->voters_at + r->replicas > all->n_voters)) {
+			return false;
+		}
+	}
+	return true;
+}
+
+/* One replica. */
+
+enum cn_replica_condition cn_replica_query_condition(
+	const struct cn_status *s, const struct cn_status_replica *r)
+{
+	if (r->reported_ns == 0) {
+		return CN_REPLICA_UNREPORTED;
+	}
+	return s->written_ns >= r->reported_ns + CN_REPLICA_REPORT_STALE
+		       ? CN_REPLICA_UNRESPONSIVE
+		       : (enum cn_replica_condition)r->state;
+}
+
+const char *cn_replica_query_name(enum cn_replica_condition condition)
+{
+	static const char *const names[CN_REPLICA_CONDITION_N] = {
+		[CN_REPLICA_UNREPORTED] = "unknown",
+		[CN_REPLICA_IS_WAITING] = "waiting",
+		[CN_REPLICA_IS_LOADING] = "loading",
+		[CN_REPLICA_IS_WITHOUT_QUORUM] = "no_quorum",
+		[CN_REPLICA_IS_READY] = "ready",
+		[CN_REPLICA_UNRESPONSIVE] = "unresponsive",
+	};
+
+	return names[condition];
+}
+
+bool cn_replica_query_is_copy(const struct cn_status *s, const struct cn_status_replica *r)
+{
+	return r->is_copy != 0 && cn_replica_query_condition(s, r) != CN_REPLICA_UNRESPONSIVE;
+}
+
+uint64_t cn_replica_query_lag(const struct cn_status *s, const struct cn_replica_group *g,
+	const struct cn_status_replica *r)
+{
+	enum cn_replica_condition condition = cn_replica_query_condition(s, r);
+
+	if (condition == CN_REPLICA_IS_READY || condition == CN_REPLICA_UNREPORTED) {
+		return r->lag;
+	}
+	return CN_MAX(r->lag, g->index - r->index);
+}
+
+const char *cn_replica_query_why(const struct cn_status *s, const struct cn_status_replica *r)
+{
+	enum cn_replica_condition condition = cn_replica_query_condition(s, r);
+
+	if (condition == CN_REPLICA_UNREPORTED) {
+		return "It sends no reports: its program uses the library of version 0.2.0.";
+	}
+	if (condition == CN_REPLICA_UNRESPONSIVE) {
+		return "Its reports have stopped: its program hangs, or does not poll.";
+	}
+	return cn_status_str(s, (struct cn_status_str){r->why});
+}
+
+/* A group. */
+
+static bool passes(
+	const struct cn_status *s, const struct cn_status_replica *r, struct cn_replica_filter f)
+{
+	return cn_replica_query_is_copy(s, r) &&
+	       (f.since_ns == 0 || (r->reported_ns >= f.since_ns && r->ring == s->ring_seq)) &&
+	       (f.without == NULL ||
+		       !cn_replica_query_has_id(f.without->id, f.without->n, r->node));
+}
+
+/** Counts the copies in the set that one replica names. An id that runs twice counts once. */
+static uint32_t copies_in_set(const struct cn_status *s, const struct cn_replica_group *g,
+	const struct cn_status_replica *namer, struct cn_replica_filter filter)
+{
+	const uint32_t *voters = &s->replicas.voter[namer->durable != 0 ? namer->voters_at : 0];
+	uint32_t counted[UINT8_MAX];
+	uint32_t n = 0;
+
+	for (const struct cn_status_replica *r = g->begin; r < g->end && n < namer->replicas; r++) {
+		if (!passes(s, r, filter) || r->durable != namer->durable) {
+			continue;
+		}
+		if (r->durable == 0 || (cn_replica_query_has_id(voters, namer->replicas, r->id) &&
+					       !cn_replica_query_has_id(counted, n, r->id))) {
+			counted[n++] = r->id;
+		}
+	}
+	return n;
+}
+
+/**
+ * Finds the replica whose set has the fewest copies to spare. One that is no copy may name a set
+ * that has long been changed, so it is asked only if there is no copy. @return NULL: none has a set
+ */
+static const struct cn_status_replica *worst_namer(const struct cn_status *s,
+	const struct cn_replica_group *g, struct cn_replica_filter filter)
+{
+	const struct cn_status_replica *worst = NULL;
+	int worst_rank = 0;
+
+	for (const struct cn_status_replica *r = g->begin; r < g->end; r++) {
+		int rank = (int)copies_in_set(s, g, r, filter) - r->replicas / 2 +
+			   (cn_replica_query_is_copy(s, r) ? 0 : 2 * UINT8_MAX);
+
+		if (r->replicas != 0 && (worst == NULL || rank < worst_rank)) {
+			worst = r;
+			worst_rank = rank;
+		}
+	}
+	return worst;
+}
+
+uint32_t cn_replica_query_copies(const struct cn_status *s, const struct cn_replica_group *g,
+	struct cn_replica_filter filter, uint32_t *ret_majority)
+{
+	const struct cn_status_replica *namer = worst_namer(s, g, filter);
+
+	*ret_majority = namer != NULL ? namer->replicas / 2u + 1 : 1;
+	return namer != NULL ? copies_in_set(s, g, namer, filter) : 0;
+}
+
+static void sum_up(const struct cn_status *s, struct cn_replica_group *g)
+{
+	const struct cn_status_replica *namer = worst_namer(s, g, (struct cn_replica_filter){0});
+	bool any_ready = false;
+
+	for (const struct cn_status_replica *r = g->begin; r < g->end; r++) {
+		any_ready |= cn_replica_query_condition(s, r) == CN_REPLICA_IS_READY;
+		g->durable |= r->durable != 0;
+		g->n_unreported += r->reported_ns == 0;
+		g->index = CN_MAX(g->index, r->index);
+		g->rollbacks = CN_MAX(g->rollbacks, r->rollbacks);
+	}
+	g->replicas = namer != NULL ? namer->replicas : 0;
+	g->n_copies = cn_replica_query_copies(s, g, (struct cn_replica_filter){0}, &g->majority);
+	/* A durable replica that is ready still cannot commit without the others' disks. */
+	g->refuses_writes =
+		g->n_unreported == 0 && (!any_ready || (g->durable && g->n_copies < g->majority));
+}
+
+bool cn_replica_query_next(const struct cn_status *s, struct cn_replica_group *g)
+{
+	const struct cn_status_replica *begin = g->end != NULL ? g->end : s->replicas.replica;
+	const struct cn_status_replica *last = s->replicas.replica + s->replicas.n;
+
+	if (begin == last) {
+		return false;
+	}
+	*g = (struct cn_replica_group){
+		.name = cn_status_str(s, (struct cn_status_str){begin->group}),
+		.begin = begin,
+		.end = begin};
+	while (g->end < last && g->end->group == begin->group) {
+		g->end++;
+	}
+	sum_up(s, g);
+	return true;
+}

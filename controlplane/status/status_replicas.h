@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The part of struct cn_status that lists the replicas of all groups on the ring's members, as each
+ * has last reported (ipc-shm/proto/replica_report.h). replica_query.h judges them.
+ */
+#ifndef CN_STATUS_REPLICAS_H
+#define CN_STATUS_REPLICAS_H
+
+#include <stdint.h>
+
+/** Most replicas that are listed, and most voters in all their distinct sets. */
+#define CN_STATUS_REPLICAS_CAP 512u
+#define CN_STATUS_VOTERS_CAP   2048u
+
+/** Members without a comment are those of struct cn_replica_report. */
+struct cn_status_replica {
+	uint64_t reported_ns; /**< 0: it has never reported, and the report's members are 0 */
+	uint64_t ring;
+	uint64_t index;
+	uint64_t lag;
+	uint64_t loaded;
+	uint64_t disk_bytes;
+	uint64_t disk_free;
+	uint64_t rollbacks;
+	uint32_t node;
+	uint32_t pid;
+	uint32_t group; /**< offset of the name in the strings; the same for a group's replicas */
+	uint32_t why;   /**< offset of the sentence */
+	uint32_t id;
+	uint32_t reason;
+	uint32_t voters_at; /**< of a durable one: where its `replicas` voters begin */
+	uint8_t state;
+	uint8_t durable;
+	uint8_t is_copy;
+	uint8_t replicas;
+};
+
+struct cn_status_replicas {
+	uint32_t is_listed; /**< 0: this daemon does not know of replicas */
+	uint32_t n;
+	uint32_t n_omitted; /**< those of the groups that did not fit */
+	uint32_t n_voters;
+	struct cn_status_replica replica[CN_STATUS_REPLICAS_CAP]; /**< [n] by group, node and pid */
+	uint32_t voter[CN_STATUS_VOTERS_CAP];                     /**< [n_voters] */
+};
+
+#endif

@@ -4,6 +4,12 @@ executable('zero_copy', 'zero_copy.c', dependencies: dep_libcpg)
 executable('text_log', 'text_log.c', dependencies: dep_libcpg)
 executable('order_book', 'order_book.c', 'console.c', dependencies: dep_libcoronet)
 executable('block_store', 'block_store.c', 'console.c', dependencies: dep_libcoronet)
+dep_nbdkit = dependency('nbdkit', required: false)
+if dep_nbdkit.found()
+  shared_module('replicated_disk', 'replicated_disk.c',
+    name_prefix: '',
+    dependencies: [dep_libcoronet, dep_nbdkit, dep_threads])
+endif
 
 # A service engine, built so that it stays true and installed as source.
 shared_module('notice', 'notice.c',
@@ -12,5 +18,5 @@ shared_module('notice', 'notice.c',
   gnu_symbol_visibility: 'hidden',
   link_args: ['-Wl,-z,defs', '-Wl,-z,now'])
 install_data('hello_cpg.c', 'text_log.c', 'order_book.c', 'block_store.c', 'console.c', 'console.h',
-  'notice.c', '../../controlplane/engines/engine_assert.c',
+  'replicated_disk.c', 'notice.c', '../../controlplane/engines/engine_assert.c',
   install_dir: get_option('datadir') / 'doc' / 'coronet' / 'examples')

@@ -3,7 +3,8 @@
 """./quickstart on a fresh copy of the tree, as root and as an ordinary user: exit 0, three equal
 digests twice, a configuration change in between, nothing left running. Then with --keep: what it
 says to try next works, and ^C ends everything; and so does SIGTERM in the middle of a run.
---orderbook kills all nodes and ends with three equal books. --help answers without a build.
+--orderbook kills all nodes and ends with three equal books, --disk with a disk that equals its
+image. --help answers without a build.
 The short form leaves out the caller's own user, as whom the suite "quickstart" runs it.
 """
 
@@ -125,6 +126,17 @@ def order_book(argv, tree, env):
     return []
 
 
+def disk(argv, tree, env):
+    """What is wrong with --disk, in a tree that is built."""
+    done = subprocess.run([*argv, "--disk"], cwd=tree, env=env, stdin=subprocess.DEVNULL,
+                          text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                          timeout=RUN_SECONDS, check=False)
+    digests = re.findall(r"SHA-256 ([0-9a-f]{64})", done.stdout)
+    if done.returncode != 0 or len(digests) != 2 or digests[0] != digests[1] or is_left():
+        return [f"--disk ends with {done.returncode}, leaving {is_left()}:\n{done.stdout}"]
+    return []
+
+
 def usage(argv, tree, env):
     """What is wrong with --help and with an unknown option, in a tree that is not built."""
     bad = []
@@ -191,7 +203,7 @@ def run_as(user, folder):
         bad.append(f"left running: {is_left()}")
     bad = [f"{b}\n{text[-3000:]}" for b in bad]
     return (bad or keep(argv, tree, env) or terminate(argv, tree, env)
-            or order_book(argv, tree, env)), took
+            or order_book(argv, tree, env) or disk(argv, tree, env)), took
 
 
 def main():

@@ -38,6 +38,7 @@ OTHER_SUITE = {
     "integration/test_progress.py": "replicas",
     "integration/test_replica_status.py": "replicas",
     "integration/test_replicas.py": "replicas",
+    "integration/test_replicated_disk.py": "disk",
     "integration/test_serve_page.py": "browser",
     "integration/test_serve_prometheus.py": "monitoring",
     "integration/test_security.py": "hostile",

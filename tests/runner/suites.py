@@ -202,6 +202,8 @@ SUITES = {suite.name: suite for suite in (
           packages_full=CLUSTER),
     Suite("hostile", "slow", "real daemons against hostile clients and packets", CLUSTER),
     Suite("replicas", "slow", "the order book and the block store through faults", CLUSTER),
+    Suite("disk", "slow", "the nbdkit plugin under qemu-io, nbdcopy and fio, through faults",
+          (*CLUSTER, "disk", "nbd")),
     Suite("diagnosis", "slow", "findings and the manual's procedures, over udpu and knet", CLUSTER),
     Suite("dpdk", "slow", "real daemons on DPDK's virtual devices", CLUSTER),
     Suite("system", "slow", "installation, the systemd unit, hugepages", (*CLUSTER, "system")),
@@ -210,7 +212,7 @@ SUITES = {suite.name: suite for suite in (
     Suite("interop", "slow", "with Debian's Corosync, its tools and Pacemaker",
           (*CLUSTER, "interop"), meson_suite("interop")),
     Suite("compat", "slow", "programs, state and daemons of release 0.1.0", CLUSTER),
-    Suite("quickstart", "slow", "./quickstart, as root and as an ordinary user", (),
+    Suite("quickstart", "slow", "./quickstart, as root and as an ordinary user", ("disk",),
           run_quickstart),
     Suite("vm", "slow", "RDMA over soft RoCE in a QEMU guest", (*CLUSTER, "vm")),
     Suite("arm64-syntax", "slow", "the sources pass the front end of gcc for arm64", ("cross",),
@@ -228,8 +230,8 @@ SUITES = {suite.name: suite for suite in (
           ("clang", "lint"), run_clang),
     Suite("options", "full", "release builds; builds without the optional parts", ("clang",),
           run_options),
-    Suite("perf", "full", "the benchmarks, on a release build", (*CLUSTER, "perf"),
-          build=RELEASE),
+    Suite("perf", "full", "the benchmarks, on a release build",
+          (*CLUSTER, "perf", "disk", "nbd"), build=RELEASE),
 )}
 
 

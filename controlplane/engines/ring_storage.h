@@ -12,5 +12,7 @@
 #define CN_KEY_OWN_VOTES "runtime.coronet.votes.own"
 /** u32: the result of cn_vote_spare(). Absent without a quorum provider. */
 #define CN_KEY_SPARE_VOTES "runtime.coronet.votes.spare"
+/** u32: the result of cn_vote_is_contested(), for libcoronet's `confirmed`. Absent likewise. */
+#define CN_KEY_CONTESTED "runtime.coronet.votes.contested"
 
 #endif

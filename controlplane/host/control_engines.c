@@ -4,6 +4,7 @@
  * tables. An engine that waits for memory delivers nothing, so what could not be had is tried for
  * again until it is.
  */
+#include "controlplane/engines/ring_storage.h"
 #include "controlplane/host/control_internal.h"
 
 #include "controlplane/log/log.h"
@@ -185,10 +186,12 @@ static enum cn_verdict precheck_message(void *env, const struct cn_svc_msg *m)
 static bool office_quorum(void *env, uint16_t ticket, bool quorate)
 {
 	struct cn_control *c = env;
+	/* An event that has changed the key since has also outdated the ticket. */
+	bool contested = cn_map_u32(cn_cmap_store_map(c->keys), CN_KEY_CONTESTED, 0) != 0;
 
-	return cn_channel_command(
-		c->planes.channel, &(struct cn_channel_item){.kind = CN_PLANES_CMD_QUORUM,
-					   .quorum = {.ticket = ticket, .quorate = quorate}});
+	return cn_channel_command(c->planes.channel,
+		&(struct cn_channel_item){.kind = CN_PLANES_CMD_QUORUM,
+			.quorum = {.ticket = ticket, .quorate = quorate, .contested = contested}});
 }
 
 int cn_control_office_open(struct cn_control *c)

@@ -119,6 +119,7 @@ struct cn_channel_item {
 		struct {
 			uint16_t ticket;
 			bool quorate;
+			bool contested;
 		} quorum;
 		uint8_t ipc[24]; /**< a message of the IPC server, whose type this layer lacks */
 	};

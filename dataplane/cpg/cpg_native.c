@@ -30,6 +30,13 @@ static void tell_config(struct cn_cpg *e, struct cn_cpg_client *c)
 	}
 }
 
+static enum cn_native_quorum quorum_of(const struct cn_order *o)
+{
+	return o->contested ? CN_NATIVE_QUORUM_CONTESTED
+	       : o->quorate ? CN_NATIVE_QUORUM
+			    : CN_NATIVE_NO_QUORUM;
+}
+
 static void tell_view(struct cn_cpg *e, struct cn_cpg_client *c, uint64_t seq)
 {
 	const struct cn_client_api *api = e->host->clients;
@@ -41,11 +48,11 @@ static void tell_view(struct cn_cpg *e, struct cn_cpg_client *c, uint64_t seq)
 	}
 	ev = api->event_claim(c->client, CN_EVENT_NATIVE_VIEW, sizeof *ev);
 	c->native.view_due = false;
-	c->native.quorate = e->order->quorate;
+	c->native.quorum = (uint8_t)quorum_of(e->order);
 	if (ev != NULL) {
 		*ev = (struct cn_event_native_view){.ring = e->order->ring,
 			.seq = seq,
-			.quorate = e->order->quorate,
+			.quorate = c->native.quorum,
 			.safe = e->order->safe};
 		api->event_commit(c->client);
 	}
@@ -172,7 +179,7 @@ static void settled(void *env)
 	CN_LIST_FOREACH (it, &e->clients) {
 		struct cn_cpg_client *c = CN_CONTAINER_OF(it, struct cn_cpg_client, all);
 		if (c->native.on && c->group != NULL &&
-			(c->native.view_due || c->native.quorate != e->order->quorate)) {
+			(c->native.view_due || c->native.quorum != quorum_of(e->order))) {
 			tell_view(e, c, e->order->seq + 1);
 		}
 	}

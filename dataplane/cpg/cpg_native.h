@@ -18,10 +18,10 @@ enum cn_cpg_config { CN_CPG_CONFIG_UNTOLD, CN_CPG_CONFIG_TRANSITIONAL, CN_CPG_CO
 
 /** A client's state as a native member. */
 struct cn_cpg_native {
-	bool on;       /**< it has joined as one, and not left */
-	bool view_due; /**< the ring has changed since its last view */
-	bool quorate;  /**< as its last view says */
-	bool configs;  /**< it has joined with CN_REQ_CPG_JOIN_CONFIGS */
+	bool on;        /**< it has joined as one, and not left */
+	bool view_due;  /**< the ring has changed since its last view */
+	uint8_t quorum; /**< enum cn_native_quorum, as its last view says */
+	bool configs;   /**< it has joined with CN_REQ_CPG_JOIN_CONFIGS */
 	enum cn_cpg_config config;
 };
 

@@ -20,6 +20,7 @@ struct cn_order {
 	uint64_t seq;
 	bool confirmed; /**< the message is stable, the configuration regular, and has quorum */
 	bool quorate;   /**< as last settled; false from TRANSITIONAL until it is settled again */
+	bool contested; /**< quorate, but the nodes outside the ring could have quorum too */
 	bool safe;      /**< all members deliver SAFE; false likewise */
 };
 

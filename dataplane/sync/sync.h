@@ -149,7 +149,7 @@ void cn_sync_limits(struct cn_sync *s, const struct cn_limits *limits, uint32_t 
  * @return nothing
  * @role data, between two frames
  */
-void cn_sync_quorum(struct cn_sync *s, uint16_t ticket, bool quorate);
+void cn_sync_quorum(struct cn_sync *s, uint16_t ticket, bool quorate, bool contested);
 
 /** @return true from TRANSITIONAL to the last barrier. @role data */
 bool cn_sync_running(const struct cn_sync *s);

@@ -29,13 +29,13 @@ void cn_sync_ask_quorum(struct cn_sync *s)
 		forward(s, &(struct cn_sync_event){.kind = CN_SYNC_EV_QUORUM, .turn = ticket});
 	} else {
 		/* Without a provider libquorum calls every partition quorate: that is no quorum. */
-		cn_sync_order_settle(&s->order, ticket, false);
+		cn_sync_order_settle(&s->order, ticket, false, false);
 	}
 }
 
-void cn_sync_quorum(struct cn_sync *s, uint16_t ticket, bool quorate)
+void cn_sync_quorum(struct cn_sync *s, uint16_t ticket, bool quorate, bool contested)
 {
-	cn_sync_order_settle(&s->order, ticket, quorate);
+	cn_sync_order_settle(&s->order, ticket, quorate, contested);
 }
 
 static void take_service(struct cn_sync *s, const struct cn_pack_body *body, const struct cn_msg *m)

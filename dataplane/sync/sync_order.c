@@ -5,6 +5,7 @@
 void cn_sync_order_transitional(struct cn_sync_order *o)
 {
 	o->now.quorate = false;
+	o->now.contested = false;
 	o->now.safe = false;
 	o->unsettled = false;
 }
@@ -22,13 +23,14 @@ uint16_t cn_sync_order_unsettle(struct cn_sync_order *o)
 	return ++o->ticket;
 }
 
-void cn_sync_order_settle(struct cn_sync_order *o, uint16_t ticket, bool quorate)
+void cn_sync_order_settle(struct cn_sync_order *o, uint16_t ticket, bool quorate, bool contested)
 {
 	if (!o->unsettled || ticket != o->ticket) {
 		return;
 	}
 	o->unsettled = false;
 	o->now.quorate = quorate;
+	o->now.contested = quorate && contested;
 	o->now.safe = o->safe;
 	o->ops->settled(o->engine);
 }

@@ -59,7 +59,7 @@ void cn_sync_order_regular(struct cn_sync_order *o, uint64_t ring_seq);
 uint16_t cn_sync_order_unsettle(struct cn_sync_order *o);
 
 /** Takes an answer, and tells the engine; one to an earlier question is ignored. @role data */
-void cn_sync_order_settle(struct cn_sync_order *o, uint16_t ticket, bool quorate);
+void cn_sync_order_settle(struct cn_sync_order *o, uint16_t ticket, bool quorate, bool contested);
 
 /** @return true if delivery has to wait for the answer. @role data */
 static inline bool cn_sync_order_waits(const struct cn_sync_order *o)

@@ -92,11 +92,20 @@ struct cn_event_native_part {
 };
 _Static_assert(sizeof(struct cn_event_native_part) == 24, "the part is aligned to 8");
 
+/** A view's quorum. Release 0.2.0 sends the first two, and takes all but 0 for quorum. */
+enum cn_native_quorum {
+	CN_NATIVE_NO_QUORUM,
+	CN_NATIVE_QUORUM,
+	/** Other nodes could have quorum too, so only a layer with a majority of its own may rely
+	 * on CN_EVENT_NATIVE_CONFIRMED. */
+	CN_NATIVE_QUORUM_CONTESTED
+};
+
 /** A view. */
 struct cn_event_native_view {
 	uint64_t ring;
 	uint64_t seq;
-	uint32_t quorate; /**< 0 or 1 */
+	uint32_t quorate; /**< enum cn_native_quorum */
 	uint32_t safe;    /**< 0 or 1 */
 };
 _Static_assert(sizeof(struct cn_event_native_view) == 24, "layout");

@@ -4,7 +4,7 @@
  * and writes a line for each event until its input ends. groupcheck.py judges the lines:
  *
  *   S member                                   itself
- *   V ring seq quorate safe members joined left     lists are comma-separated, "-" if empty
+ *   V ring seq quorate safe confirms members joined left     lists: with commas, or "-"
  *   M ring seq sender confirmed length text         text: the first word of the message
  *
  * The text of its own messages is "S" (SAFE) or "A" and a serial number.
@@ -37,7 +37,7 @@ static void print_event(const struct coronet_event *ev)
 	printf("%c %" PRIu64 " %" PRIu64, ev->type == CORONET_VIEW ? 'V' : 'M', ev->position.ring,
 		ev->position.seq);
 	if (ev->type == CORONET_VIEW) {
-		printf(" %d %d", ev->view->quorate, ev->view->safe);
+		printf(" %d %d %d", ev->view->quorate, ev->view->safe, ev->view->confirms);
 		print_list(ev->view->members, ev->view->n_members);
 		print_list(ev->view->joined, ev->view->n_joined);
 		print_list(ev->view->left, ev->view->n_left);

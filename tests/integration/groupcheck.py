@@ -10,7 +10,7 @@ import vsrun
 GROUP = "native"
 VOTEQUORUM = "quorum {\n\tprovider: corosync_votequorum\n}\n"
 
-View = collections.namedtuple("View", "position quorate safe members joined left")
+View = collections.namedtuple("View", "position quorate safe confirms members joined left")
 # view: the last one before it.
 Message = collections.namedtuple("Message", "position sender confirmed length text view")
 
@@ -40,8 +40,8 @@ class Member:
             if w[0] == "S":
                 self.name = w[1]
             elif w[0] == "V":
-                lists = [tuple(x.split(",")) if x != "-" else () for x in w[5:]]
-                self.view = View((int(w[1]), int(w[2])), w[3] == "1", w[4] == "1", *lists)
+                lists = [tuple(x.split(",")) if x != "-" else () for x in w[6:]]
+                self.view = View((int(w[1]), int(w[2])), *(x == "1" for x in w[3:6]), *lists)
                 self.events.append(self.view)
             else:
                 self.events.append(Message((int(w[1]), int(w[2])), w[3], w[4] == "1", int(w[5]),
@@ -95,15 +95,16 @@ def check_stream(m):
 
 
 def check_confirmed(m):
-    """In a view with quorum and SAFE every SAFE message is confirmed, up to a transitional
+    """In a view that confirms, every SAFE message is confirmed, up to a transitional
     configuration, which only a new ring follows. No other message is."""
     unconfirmed = None
     for e in m.events:
         if isinstance(e, View):
-            need(unconfirmed is None or e.position[0] > unconfirmed.position[0] or not e.quorate,
+            need(unconfirmed is None or e.position[0] > unconfirmed.position[0] or not e.confirms,
                  m, unconfirmed, "not confirmed in a regular configuration")
+            need(not e.confirms or e.quorate and e.safe, m, e, "confirms without quorum or SAFE")
             unconfirmed = None
-        elif not (e.view.quorate and e.view.safe) or e.text[:1] == "A":
+        elif not e.view.confirms or e.text[:1] == "A":
             need(not e.confirmed, m, e, "wrongly confirmed")
         elif e.confirmed:
             need(unconfirmed is None, m, unconfirmed, "a gap among the confirmed")
@@ -118,7 +119,7 @@ def check_pair(a, b):
     for e in a.events:
         if isinstance(e, View):
             other = views.get((e.position, e.members), e)
-            need(other[:4] == e[:4], a, e, f"node {b.nodeid} has {other}")
+            need(other[:5] == e[:5], a, e, f"node {b.nodeid} has {other}")
             continue
         place = places.get((e.sender, e.text))
         need(place in (None, e.position), a, e, f"node {b.nodeid} has it at {place}")
@@ -138,7 +139,6 @@ def verdict(members):
             if other is not m:
                 check_pair(m, other)
     got = [e for m in members for e in m.messages()]
-    late = [e for e in got if e.text[:1] == "S" and e.view.quorate and e.view.safe
-            and not e.confirmed]
+    late = [e for e in got if e.text[:1] == "S" and e.view.confirms and not e.confirmed]
     return (f"{len(got)} deliveries, {sum(e.confirmed for e in got)} confirmed, {len(late)} SAFE "
             "ones in transitional configurations")

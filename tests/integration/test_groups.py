@@ -10,6 +10,7 @@ import sys
 
 import groupcheck
 import vsrun
+from checks import expect
 
 SET_EXPECTED = """
 import ctypes
@@ -129,12 +130,30 @@ def faults(args):
         ring = three.view.position[0]
         run.cluster.run(3, [sys.executable, "-c", SET_EXPECTED], env=run.kind.load_env())
         three.reach(1, True)
-        if three.view.position[0] != ring or not any(e.confirmed for e in three.messages()[-50:]):
-            raise vsrun.Failed(f"quorum within ring {ring} confirms nothing: {three.view}")
+        # The other two have quorum if they start without it.
+        if three.view.position[0] != ring or three.view.confirms:
+            raise vsrun.Failed(f"quorum by hand in ring {ring}: {three.view}")
         run.up(1)
         members.append(groupcheck.Member(run, 1))
         members[-1].reach(2, True)
+        expect(members[-1].view.confirms, f"a majority does not confirm: {members[-1].view}")
         run.check_daemons()
+        return groupcheck.verdict(members)
+
+
+def two_quorums(args):
+    """With two_node both sides of a partition have quorum, so neither may confirm."""
+    extra = groupcheck.VOTEQUORUM.replace("}", "\ttwo_node: 1\n}")
+    with vsrun.Run(args.build, nodes=2, extra=extra) as run:
+        run.up()
+        members = [groupcheck.Member(run, i) for i in run.nodes]
+        for n_members, change in ((2, lambda: run.cluster.partition([1], [2])),
+                                  (1, run.cluster.merge), (2, run.check_daemons)):
+            for m in members:
+                m.reach(n_members, True)
+                confirmed = any(e.confirmed for e in m.messages()[-50:])
+                expect(confirmed == (n_members == 2), f"confirmed is {confirmed} in {m.view}")
+            change()
         return groupcheck.verdict(members)
 
 
@@ -150,4 +169,5 @@ def no_provider(args):
 if __name__ == "__main__":
     vsrun.parts(vsrun.arguments(__doc__),
                 [("calls", calls), ("busy", busy), ("manual", manual), ("hostile", hostile),
-                 ("bench", bench), ("faults", faults), ("no quorum provider", no_provider)])
+                 ("bench", bench), ("faults", faults), ("two quorums", two_quorums),
+                 ("no quorum provider", no_provider)])

@@ -3,7 +3,8 @@
  * Puts a replica on each of some nodes of an ordinary simulated cluster, with its faults. On top of
  * those, the replicas' processes start late, lag, pause, are killed or outlive their daemon. This
  * file stands in for libcoronet's group calls: it turns a cpg client's events into struct
- * coronet_event, and a ring has quorum if it has more than half of the nodes.
+ * coronet_event, and a ring has quorum if it has more than half of the nodes; with one seed in
+ * four, always.
  */
 #include "tests/sim/replica_run.h"
 
@@ -446,7 +447,8 @@ void __wrap_cn_observe_conf(struct cn_node *n, const struct cn_conf_change *c)
 	s->regular = c->kind == CN_CONF_REGULAR;
 	if (s->regular) {
 		s->ring = c->ring.seq;
-		s->quorate = c->n_members > run.sim->opt.n_nodes / 2;
+		/* Under some options of votequorum both sides of a partition have quorum. */
+		s->quorate = c->n_members > run.sim->opt.n_nodes / 2 || run.sim->opt.seed % 4 == 3;
 	}
 }
 

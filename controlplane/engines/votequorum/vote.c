@@ -380,6 +380,8 @@ void cn_vote_configure(struct cn_vote *v, const struct cn_vote_conf *conf)
 	v->conf.votes = conf->votes;
 	v->conf.expected = conf->expected;
 	v->conf.device_votes = conf->device_votes;
+	v->conf.listed_votes = conf->listed_votes;
+	v->conf.listed_voters = conf->listed_voters;
 	us->votes = conf->votes;
 	us->expected = expected_of(v);
 	v->device = conf->device_votes;
@@ -600,6 +602,46 @@ uint32_t cn_vote_spare(const struct cn_vote *v)
 		return 0;
 	}
 	return s.total > needed ? s.total - needed : 0;
+}
+
+/** @return the votes of the nodes that are not members */
+static uint32_t votes_outside(const struct cn_vote *v)
+{
+	struct sum s = sum_members(v);
+	uint32_t expected = CN_MAX(s.expected, v->conf.expected);
+	uint32_t all = v->conf.listed_votes != 0 ? v->conf.listed_votes
+						 : expected - CN_MIN(expected, v->device);
+	uint32_t voters = v->conf.listed_voters;
+
+	/* A member's votes may have been raised by hand, which takes none from the others. */
+	for (uint32_t i = 0; i < v->n; i++) {
+		voters -= voters != 0 && v->nodes[i].state == CN_VOTE_MEMBER &&
+			  v->nodes[i].votes != 0;
+	}
+	return CN_MAX(all - CN_MIN(all, s.total), voters);
+}
+
+/** @return the fewest votes of nodes with which some history of the cluster gives quorum */
+static uint32_t least_quorum(const struct cn_vote *v)
+{
+	const struct cn_vote_conf *c = &v->conf;
+	/* A node that restarts expects what its file says. last_man_standing can end at two. */
+	uint32_t expected = c->last_man ? CN_MIN(c->expected, 2u) : c->expected;
+	uint32_t least = c->tie != CN_VOTE_TIE_NONE ? expected / 2 : majority(expected);
+	bool master_wins = c->master_wins;
+
+	for (uint32_t i = 0; i < v->n; i++) {
+		master_wins |= (v->nodes[i].flags & CN_VOTE_MASTER) != 0;
+	}
+	if (c->two_node || master_wins || least <= v->device) {
+		return 1;
+	}
+	return least - v->device;
+}
+
+bool cn_vote_is_contested(const struct cn_vote *v)
+{
+	return votes_outside(v) >= least_quorum(v);
 }
 
 uint32_t cn_vote_take(struct cn_vote *v)

@@ -40,9 +40,11 @@ enum cn_vote_tie { CN_VOTE_TIE_NONE, CN_VOTE_TIE_LOWEST, CN_VOTE_TIE_HIGHEST, CN
 
 /** What is configured. */
 struct cn_vote_conf {
-	uint32_t votes;        /**< own */
-	uint32_t expected;     /**< of the cluster */
-	uint32_t device_votes; /**< 0: no device */
+	uint32_t votes;         /**< own */
+	uint32_t expected;      /**< of the cluster */
+	uint32_t device_votes;  /**< 0: no device */
+	uint32_t listed_votes;  /**< of the nodelist, without the device; 0: there is none */
+	uint32_t listed_voters; /**< its nodes that have votes */
 	bool two_node;
 	bool wait_for_all;
 	bool last_man;
@@ -243,6 +245,11 @@ struct cn_vote_sums cn_vote_sum(const struct cn_vote *v, const struct cn_vote_no
  * other members. 0 with a quorum device, or an option that lets less than a majority be quorate.
  * @param v state @return votes @role any */
 uint32_t cn_vote_spare(const struct cn_vote *v);
+
+/** Could the nodes outside this ring have quorum, now or later, without one of its members? The
+ * answer errs towards yes. Expected votes that are lowered by hand over there cannot be foreseen.
+ * @param v state @return true if so @role any */
+bool cn_vote_is_contested(const struct cn_vote *v);
 
 /** What has happened. @param v state @return enum cn_vote_event bits, once @role any */
 uint32_t cn_vote_take(struct cn_vote *v);

@@ -147,6 +147,7 @@ void cn_vq_publish(struct cn_vq *e)
 	cn_vq_publish_device(e);
 	put_u32(e, CN_KEY_OWN_VOTES, cn_vote_self(v)->votes);
 	put_u32(e, CN_KEY_SPARE_VOTES, cn_vote_spare(v));
+	put_u32(e, CN_KEY_CONTESTED, cn_vote_is_contested(v));
 	if ((events & CN_VOTE_EV_RANGE) != 0) {
 		put_u32(e, KEY("lowest_node_id"), v->lowest);
 		put_u32(e, KEY("highest_node_id"), v->highest);

@@ -13,10 +13,11 @@
 /** The nodes, as the list of them says. */
 struct list {
 	bool there;
-	bool equal;    /**< all have one vote */
-	uint32_t n;    /**< nodes */
-	uint32_t sum;  /**< of votes */
-	uint32_t mine; /**< votes */
+	bool equal;      /**< all have one vote */
+	uint32_t n;      /**< nodes */
+	uint32_t voters; /**< nodes with votes */
+	uint32_t sum;    /**< of votes */
+	uint32_t mine;   /**< votes */
 };
 
 static bool has(struct cn_map *keys, const char *key)
@@ -62,6 +63,7 @@ static struct list read_list(struct cn_map *keys)
 		l.equal = l.equal && votes == 1;
 		l.sum += votes;
 		l.n++;
+		l.voters += votes != 0;
 		if (pos == own) {
 			l.mine = votes;
 		}
@@ -224,6 +226,8 @@ const char *cn_vq_conf_read(
 	ret->timeout = cn_map_u32(keys, "quorum.device.timeout", 10000);
 	ret->sync_timeout = cn_map_u32(keys, "quorum.device.sync_timeout", 30000);
 	c->votes = l.there ? l.mine : cn_map_u32(keys, "quorum.votes", 1);
+	c->listed_votes = l.sum;
+	c->listed_voters = l.voters;
 	if (why == NULL) {
 		why = check_tie(&l, ret);
 	}

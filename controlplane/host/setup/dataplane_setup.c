@@ -134,7 +134,8 @@ static void delivery_command(void *env, const struct cn_channel_item *it)
 	} else if (it->kind == CN_PLANES_CMD_LIMITS) {
 		cn_sync_limits(p->sync, &it->limits.offer, it->limits.fixed);
 	} else if (it->kind == CN_PLANES_CMD_QUORUM) {
-		cn_sync_quorum(p->sync, it->quorum.ticket, it->quorum.quorate);
+		cn_sync_quorum(
+			p->sync, it->quorum.ticket, it->quorum.quorate, it->quorum.contested);
 	}
 }
 

@@ -77,6 +77,12 @@ struct coronet_view {
 	bool quorate;
 	/** SAFE is in effect. With a Corosync node in the ring it is delivered as AGREED. */
 	bool safe;
+	/**
+	 * SAFE messages are confirmed: the view is quorate and safe, and the nodes outside the ring
+	 * cannot have quorum by themselves. They can with `two_node`, a quorum device, a tie
+	 * breaker or `last_man_standing`, if enough of them are missing.
+	 */
+	bool confirms;
 };
 
 enum coronet_event_type {
@@ -89,11 +95,11 @@ enum coronet_event_type {
 struct coronet_event {
 	uint32_t type; /**< enum coronet_event_type */
 	/**
-	 * The message was delivered SAFE in a regular configuration with quorum, so every later
-	 * quorum has a node that received it, and all before it with the same position.ring. Only
-	 * these may be acknowledged to the outside. Apply the others all the same: their fate is
-	 * open, and another member may even see them confirmed. With `two_node`, or expected votes
-	 * that were lowered by hand, both sides of a partition can have quorum and confirm.
+	 * The message was delivered SAFE in a regular configuration whose view `confirms`, so every
+	 * later quorum has a node that received it, and all before it with the same position.ring.
+	 * Only these may be acknowledged to the outside. Apply the others all the same: their fate
+	 * is open, and another member may even see them confirmed. An administrator who gives other
+	 * nodes quorum by hand overrides this promise.
 	 */
 	bool confirmed;
 	bool own;                     /**< this member sent the message */

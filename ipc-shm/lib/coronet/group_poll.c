@@ -26,7 +26,8 @@ static inline void set_message(const struct cn_group *g, const struct cn_event_n
 	bool confirmed, const void *data, size_t len, struct coronet_event *ev)
 {
 	*ev = (struct coronet_event){.type = CORONET_MESSAGE,
-		.confirmed = confirmed,
+		/* Replicas count a majority of their own, so no other quorum can undo a write. */
+		.confirmed = confirmed && (g->view.shown.confirms || g->layer != NULL),
 		.own = m->nodeid == g->link.self.node && m->pid == g->link.self.pid,
 		.sender = {.node = m->nodeid, .pid = m->pid},
 		.position = {.ring = g->ring, .seq = m->seq},
@@ -140,6 +141,7 @@ static enum step take_view(
 	cn_group_view_end(&g->view, g->link.self);
 	g->view.shown.quorate = v.quorate != 0;
 	g->view.shown.safe = v.safe != 0;
+	g->view.shown.confirms = v.quorate == CN_NATIVE_QUORUM && v.safe != 0;
 	g->ring = v.ring;
 	/* There may be members and nodes that have neither. */
 	g->progress.due = g->progress.len != 0;

@@ -130,7 +130,7 @@ static void new_ring(uint32_t n_members)
 
 static void answer(bool quorate)
 {
-	cn_sync_quorum(w.sync, w.ticket, quorate);
+	cn_sync_quorum(w.sync, w.ticket, quorate, false);
 }
 
 /** A ring of node 1 whose quorum is not answered yet, and a client that has not joined. */
@@ -266,7 +266,7 @@ static void quorum__answer_to_an_earlier_question__ignored(void **state)
 	bed_expect(w.member, "message x\n");
 	configuration(CN_CONF_REGULAR, 1);
 	synchronise(false);
-	cn_sync_quorum(w.sync, earlier, true);
+	cn_sync_quorum(w.sync, earlier, true, false);
 	assert_false(cn_sync_ready(w.sync));
 }
 

@@ -565,6 +565,88 @@ static void vote_spare__majority__the_most_that_leaves_no_quorum_outside(void **
 	assert_int_equal(cn_vote_spare(&cluster[0]), 0);
 }
 
+static bool confirms(uint32_t mask)
+{
+	return quorate(mask) && !cn_vote_is_contested(&cluster[__builtin_ctz(mask)]);
+}
+
+/** A random part of the nodes forms a ring; nodes restart, and a device votes for any ring. */
+static uint32_t random_ring(const struct cn_vote_conf *conf, uint64_t *random)
+{
+	uint32_t mask = 0;
+	uint32_t windows;
+
+	while (mask == 0) {
+		*random = *random * 6364136223846793005u + 1442695040888963407u;
+		mask = (uint32_t)(*random >> 32) & all();
+	}
+	for (uint32_t i = 0; i < n_nodes; i++) {
+		if ((mask >> i & 1) != 0 && (*random >> 48 & 31) == i) {
+			cn_vote_init(&cluster[i], i + 1, conf, 0);
+		}
+		if ((mask >> i & 1) != 0 && conf->device_votes != 0) {
+			(void)cn_vote_flags(&cluster[i], CN_VOTE_CAST, 0);
+		}
+	}
+	windows = meet(mask);
+	for (uint32_t i = 0; i < n_nodes; i++) {
+		if ((windows >> i & 1) != 0) {
+			cn_vote_last_man(&cluster[i]);
+		}
+	}
+	return mask;
+}
+
+static void vote_is_contested__any_history__each_quorum_meets_each_ring_that_confirms(void **state)
+{
+	static const struct cn_vote_conf options[] = {{0}, {.two_node = true},
+		{.tie = CN_VOTE_TIE_LOWEST}, {.tie = CN_VOTE_TIE_HIGHEST}, {.last_man = true},
+		{.last_man = true, .tie = CN_VOTE_TIE_LOWEST}, {.device_votes = 1},
+		{.device_votes = 2}, {.expected = 2}};
+	uint64_t random = 1;
+
+	(void)state;
+	for (uint32_t k = 0; k < 5 * CN_ARRAY_LEN(options); k++) {
+		struct cn_vote_conf conf = options[k / 5];
+		uint32_t n = 2 + k % 5;
+		uint64_t quorums = 0, confirming = 0; /* a bit for each set of nodes */
+
+		conf.votes = 1;
+		conf.listed_votes = conf.listed_voters = n;
+		conf.expected = conf.expected != 0 ? conf.expected : n;
+		start(n, &conf);
+		(void)meet(all());
+		assert_true(!quorate(all()) || confirms(all()));
+		for (uint32_t step = 0; step < 300; step++) {
+			uint32_t mask = random_ring(&conf, &random);
+			const struct cn_vote *v = &cluster[__builtin_ctz(mask)];
+
+			quorums |= (uint64_t)v->quorate << mask;
+			confirming |= (uint64_t)(v->quorate && !cn_vote_is_contested(v)) << mask;
+		}
+		assert_true(k >= 5 || confirming == quorums); /* a plain majority loses nothing */
+		for (uint32_t i = 0; i < 64 * 64; i++) {
+			assert_true((quorums >> i / 64 & confirming >> i % 64 & 1) == 0 ||
+				    (i / 64 & i % 64) != 0);
+		}
+	}
+}
+
+static void vote_is_contested__votes_set_by_hand__the_missing_nodes_still_count(void **state)
+{
+	const struct cn_vote_conf conf = {
+		.votes = 1, .expected = 3, .listed_votes = 3, .listed_voters = 3};
+
+	(void)state;
+	start(3, &conf);
+	(void)meet(0x1);
+	cn_vote_set_expected(&cluster[0], 1);
+	assert_true(quorate(0x1) && !confirms(0x1));
+	(void)meet(0x2);
+	cn_vote_set_votes(&cluster[1], 2, 10);
+	assert_true(quorate(0x2) && !confirms(0x2));
+}
+
 static void vote_spare__quorum_without_a_majority_of_nodes__none(void **state)
 {
 	(void)state;
@@ -592,6 +674,10 @@ int main(void)
 		cmocka_unit_test(vote_set_expected__seven_on_three__quorum_is_four),
 		cmocka_unit_test(vote_set_votes__known_unknown_and_device__counted_or_ignored),
 		cmocka_unit_test(vote_spare__majority__the_most_that_leaves_no_quorum_outside),
+		cmocka_unit_test(
+			vote_is_contested__any_history__each_quorum_meets_each_ring_that_confirms),
+		cmocka_unit_test(
+			vote_is_contested__votes_set_by_hand__the_missing_nodes_still_count),
 		cmocka_unit_test(vote_spare__quorum_without_a_majority_of_nodes__none),
 		cmocka_unit_test(vote_configure__more_expected__barrier_follows),
 		cmocka_unit_test(vote_hear__more_nodes_than_places__the_dead_are_forgotten),

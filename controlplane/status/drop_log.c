@@ -66,6 +66,24 @@ static uint32_t tell_late(uint64_t now, uint64_t *told)
 	return 1;
 }
 
+static uint32_t tell_missed(const struct cn_stats_page *page, uint64_t *told)
+{
+	const struct cn_stat *missed = cn_stats_page_find(page, "srp.msg_missed");
+	const struct cn_stat *from = cn_stats_page_find(page, "srp.missed_from");
+	uint64_t n = missed != NULL && from != NULL ? news(value(missed), told) : 0;
+
+	if (n == 0) {
+		return 0;
+	}
+	cn_log(CN_LOG_TOTEM, LOG_WARNING,
+		"This node missed %llu messages that others delivered, the last from node %llu: "
+		"they began before it joined a ring with Corosync. Restart the clients that rely "
+		"on "
+		"every message.",
+		(unsigned long long)n, (unsigned long long)value(from));
+	return 1;
+}
+
 /** Only the DPDK transport can know: otherwise the kernel has the address. */
 static uint32_t tell_claims(const struct cn_stats_page *page, uint64_t *told)
 {
@@ -115,6 +133,7 @@ uint32_t cn_drop_log_poll(struct cn_drop_log *d, const struct cn_stats_page *pag
 	if (late != NULL) {
 		n += tell_late(value(late), &d->told_late);
 	}
+	n += tell_missed(page, &d->told_missed);
 	n += tell_claims(page, &d->told_claims);
 	if (n != 0) {
 		(void)cn_ratelimit_admit(&d->limit, now, CN_DROP_LOG_INTERVAL, 1);

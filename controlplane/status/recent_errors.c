@@ -59,6 +59,10 @@ static const struct {
 	{CN_STATUS_ERROR_BROKEN, "memb.operational_token_lost", 0,
 		"rings ended because the token was lost, or a member failed",
 		CN_STATUS_SENDER_UNKNOWN},
+	{CN_STATUS_ERROR_MISSED, "srp.msg_missed", 0,
+		"messages that began before this node joined a ring with Corosync were not "
+		"delivered here. Restart the clients that rely on every message",
+		CN_STATUS_SENDER_UNKNOWN},
 	CLIENTS(cut_slow, "clients were disconnected: they read too slowly"),
 	CLIENTS(cut_backlog, "clients were disconnected: their backlog reached ipc.client_backlog"),
 	CLIENTS(cut_memory, "clients were disconnected: out of memory for their backlog"),

@@ -180,6 +180,7 @@ const char *cn_status_error_name(enum cn_status_error kind)
 		[CN_STATUS_ERROR_PAUSED] = "paused",
 		[CN_STATUS_ERROR_BROKEN] = "broken",
 		[CN_STATUS_ERROR_CLIENTS] = "clients",
+		[CN_STATUS_ERROR_MISSED] = "missed",
 	};
 
 	return names[kind];

@@ -98,6 +98,10 @@ void cn_deliver_frame(struct cn_totem *t, uint32_t seq, const struct cn_frame *f
 	if (CN_UNLIKELY(v != CN_OK)) {
 		t->stats.verdict[v]++;
 		t->stats.frag_dropped += v == CN_DROP_FRAGMENT;
+		if (t->stats.msg_missed != t->rx.n_missed) {
+			t->stats.msg_missed = t->rx.n_missed;
+			t->stats.missed_from = in.node;
+		}
 	}
 }
 

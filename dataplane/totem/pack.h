@@ -64,7 +64,6 @@ struct cn_pack_sender {
 	uint32_t len;  /**< bytes in slot */
 	uint16_t next; /**< next entry of the same hash, or of the free ones; CN_PACK_NONE: last */
 	uint8_t last;  /**< number of the fragment that ended its last packet */
-	bool thrown;   /**< a beginning was missed: skip to where the next message begins */
 	bool outdated; /**< the message began in an earlier configuration: not to be delivered */
 };
 
@@ -84,6 +83,8 @@ struct cn_pack_rx {
 	uint32_t n_clean; /**< of the free ones, those at the beginning whose memory is untouched */
 	uint32_t n_idle;  /**< of the touched ones behind them, those not needed lately */
 	uint8_t *slots[CN_PACK_SLOTS]; /**< [n_slots] */
+	uint64_t
+		n_missed; /**< clients' messages of members that were dropped for their beginning */
 };
 
 /** One packet to be taken apart. */
@@ -150,13 +151,11 @@ void cn_pack_rx_slots(struct cn_pack_rx *rx, uint8_t *const *slots, uint32_t n);
 /**
  * Takes one packet apart and delivers the messages that it completes.
  *
- * All members of a ring must get the same result, so the peers' rules apply, odd ones included: a
- * packet that does not continue where its sender's last one ended is lost with all messages in it,
- * and so is everything up to the next packet that ends with a message, or in a message's first
- * fragment.
+ * A message whose beginning is missing is dropped, and nothing else is. Corosync also drops the
+ * complete messages behind it, until one of the sender's packets ends with a message.
  *
  * @return CN_OK; CN_DROP_PACK: header and content disagree, nothing has changed; CN_DROP_FRAGMENT:
- * a beginning is missing, nothing was delivered
+ * a part of a message was dropped
  * @role owner of rx; O(pieces), copies only what is not complete in this packet
  * @source Corosync 3.1.7 exec/totempg.c, totempg_deliver_fn()
  */

@@ -37,7 +37,9 @@
 	X(msg_tx, "messages sent")                                                               \
 	X(msg_delivered, "messages delivered")                                                   \
 	X(safe_delivered, "SAFE messages delivered as stable")                                   \
-	X(frag_dropped, "packets dropped because the beginning of a message was missing")        \
+	X(frag_dropped, "packets with a part of a message whose beginning was missing")          \
+	X(msg_missed, "messages that other members delivered, but that began before a merge")    \
+	X(missed_from, "node that had sent the last such message; 0: none")                      \
 	X(msg_interrupted, "own messages that were half sent when the ring changed")             \
 	X(window_full, "frames dropped because the window was full")                             \
 	X(tx_nobuf, "visits that sent less because no frame was free")                           \

@@ -99,6 +99,7 @@ void cn_pack_rx_init(struct cn_pack_rx *rx)
 	rx->n_slots = 0;
 	rx->n_clean = 0;
 	rx->n_idle = 0;
+	rx->n_missed = 0;
 }
 
 void cn_pack_rx_slots(struct cn_pack_rx *rx, uint8_t *const *slots, uint32_t n)
@@ -130,50 +131,6 @@ void cn_pack_rx_return(struct cn_pack_rx *rx, uint8_t *slot)
 	put_clean(rx, slot);
 }
 
-/**
- * A packet of a sender whose beginning was missed, or that does not go on where the last one ended.
- * Nothing of it is given out. What is kept follows the peers to the byte, so that all members that
- * have seen the same packets go on to throw away the same.
- */
-static void throw_away(struct cn_pack_rx *rx, const struct cn_pack_in *in,
-	const struct cn_pack_packet *p, struct cn_pack_sender *s)
-{
-	struct cn_pack_packet walk = *p;
-	uint32_t off, first, n;
-
-	if (p->fragmented == 0) {
-		close_sender(rx, in->set, in->node);
-		return;
-	}
-	if (s == NULL) {
-		s = in->member ? open_sender(rx, in->set, in->node) : NULL;
-	}
-	if (s == NULL || !cn_pack_wire_next(&walk, &off, &first)) {
-		return;
-	}
-	n = first;
-	while (cn_pack_wire_next(&walk, &off, &n)) {
-		/* to the last piece */
-	}
-	memcpy(s->slot + s->len, in->bytes + p->data_off, p->data_len);
-	if (s->thrown && p->fragmented == 1) {
-		/* With one piece only, the peers count it twice here; what they then take for a
-		 * beginning was never received. */
-		uint32_t end = s->len + p->data_len;
-
-		memset(s->slot + end, 0, CN_MIN(p->count == 1 ? first : 0, CN_SLOT_BYTES - end));
-		s->thrown = false;
-		s->len += first;
-	} else {
-		s->thrown = true;
-	}
-	if (p->count > 1) {
-		memmove(s->slot, s->slot + s->len, n);
-		s->len = 0;
-	}
-	s->len += n;
-}
-
 /** Keeps the last piece of a packet, which goes on in the sender's next one. */
 static void keep_rest(struct cn_pack_rx *rx, const struct cn_pack_in *in,
 	const struct cn_pack_packet *p, const uint8_t *piece, uint32_t n)
@@ -196,9 +153,13 @@ static void keep_rest(struct cn_pack_rx *rx, const struct cn_pack_in *in,
 	s->last = p->fragmented;
 }
 
-/** Gives out the messages that end in this packet; its walk is at the last piece afterwards. */
+/**
+ * Gives out the messages that end in this packet; its walk is at the last piece afterwards.
+ *
+ * @param torn the first piece continues a message whose beginning is missing, and is skipped
+ */
 static void give_out(const struct cn_pack_in *in, struct cn_pack_packet *p,
-	struct cn_pack_sender *s, cn_pack_deliver_fn deliver, void *arg)
+	struct cn_pack_sender *s, bool torn, cn_pack_deliver_fn deliver, void *arg)
 {
 	struct cn_msg m = {
 		.node = in->node, .seq = in->seq, .swapped = in->foreign, .safe = in->safe};
@@ -208,6 +169,9 @@ static void give_out(const struct cn_pack_in *in, struct cn_pack_packet *p,
 	for (uint32_t i = 0; i < full && cn_pack_wire_next(p, &off, &n); i++) {
 		m.data = in->bytes + off;
 		m.len = n;
+		if (i == 0 && torn) {
+			continue;
+		}
 		if (i == 0 && s != NULL && s->outdated) {
 			s->outdated = false;
 			continue;
@@ -221,11 +185,22 @@ static void give_out(const struct cn_pack_in *in, struct cn_pack_packet *p,
 	}
 }
 
+/** Does the packet go on where its sender's last one ended, and not beyond the longest message? */
+static bool continues(
+	const struct cn_pack_sender *s, const struct cn_pack_in *in, const struct cn_pack_packet *p)
+{
+	return s == NULL ? p->continuation == 0
+			 : p->continuation == s->last &&
+				   s->len + cn_frame_len(in->frame) < CN_SLOT_BYTES;
+}
+
 enum cn_verdict cn_pack_receive(
 	struct cn_pack_rx *rx, const struct cn_pack_in *in, cn_pack_deliver_fn deliver, void *arg)
 {
 	struct cn_pack_packet p;
 	struct cn_pack_sender *s;
+	enum cn_verdict v = CN_OK;
+	bool torn = false;
 	uint32_t off, n;
 
 	cn_dassert(in->node != 0);
@@ -233,16 +208,17 @@ enum cn_verdict cn_pack_receive(
 		return CN_DROP_PACK;
 	}
 	s = find(rx, in->set, in->node);
-	if (s != NULL && s->len + cn_frame_len(in->frame) >= CN_SLOT_BYTES) {
-		/* Longer than any message may be; a Corosync node ends here. */
-		s->len = 0;
-		s->thrown = true;
+	if (CN_UNLIKELY(!continues(s, in, &p))) {
+		close_sender(rx, in->set, in->node);
+		s = NULL;
+		v = CN_DROP_FRAGMENT;
+		torn = p.continuation != 0;
+		if (torn && p.fragmented != 0 && p.count <= 1) {
+			return v; /* the torn message goes on in the next packet */
+		}
+		rx->n_missed += torn && in->member && in->set == CN_OUT_NORMAL;
 	}
-	if ((s != NULL && s->thrown) || p.continuation != (s != NULL ? s->last : 0)) {
-		throw_away(rx, in, &p, s);
-		return CN_DROP_FRAGMENT;
-	}
-	give_out(in, &p, s, deliver, arg);
+	give_out(in, &p, s, torn, deliver, arg);
 	if (p.fragmented != 0) {
 		if (cn_pack_wire_next(&p, &off, &n)) {
 			keep_rest(rx, in, &p, in->bytes + off, n);
@@ -250,7 +226,7 @@ enum cn_verdict cn_pack_receive(
 	} else if (s != NULL) {
 		close_sender(rx, in->set, in->node);
 	}
-	return CN_OK;
+	return v;
 }
 
 void cn_pack_rx_forget(struct cn_pack_rx *rx, uint32_t node)
@@ -304,7 +280,7 @@ void cn_pack_rx_check(const struct cn_pack_rx *rx)
 				const struct cn_pack_sender *s = &rx->senders[at];
 
 				cn_assert(s->node != 0 && s->slot != NULL);
-				cn_assert(s->thrown || s->last == 0 || s->len <= CN_SLOT_BYTES);
+				cn_assert(s->last != 0 && s->len <= CN_SLOT_BYTES);
 				cn_assert(++n_open <= N_SENDERS);
 			}
 		}

@@ -3,16 +3,14 @@
 """Partitions and merges under load: rings of three coronetd, and mixed with Debian's corosync.
 
 A node that comes in by a merge has no beginning of the messages that the others' senders are in the
-middle of. Corosync's senders make a joiner miss up to hundreds of complete messages then, and no
-client is told. What must hold here, judged from what the clients wrote down:
+middle of. What must hold, judged from what the clients wrote down:
 
-  - in a ring of coronetd alone nothing is missing in equal views, and vscheck.py's rules all hold;
-  - beside corosync: of a coronetd's sender at most one message is missing at who joins, at each
-    merge: the one that it was in the middle of, which its old members must get as it is;
-  - without a merge a coronetd misses nothing, and nothing of its senders is missing;
-  - nobody gets a message twice, damaged, or in another order than the others.
+  - in a ring of coronetd alone nothing is missing in equal views;
+  - beside corosync, a node that joins misses at most one message of each other node at each merge:
+    the first. A coronetd counts and logs each such loss;
+  - outside these losses all of vscheck.py's rules hold.
 
-What is missing of corosync's own senders is counted and printed: it is theirs.
+What corosync misses of corosync's senders has no bound. It is counted and printed.
 """
 import collections
 import os
@@ -26,6 +24,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(HERE), "integration"))
 import netns  # noqa: E402
 import vscheck  # noqa: E402
 import vsrun  # noqa: E402
+from checks import expect  # noqa: E402
 
 NODES = (1, 2, 3)
 RINGS = {"three coronetd": "rrr", "two coronetd, one corosync": "rrc",
@@ -86,15 +85,26 @@ def losses(logs):
     return [Loss(*key, sorted(seqs)) for key, seqs in found.items()]
 
 
-def rules_beside_corosync(check):
-    """Lines of text on what must not be even beside a corosync."""
-    for log in check.logs:
-        check.end(log)
-        check.corrupt(log)
-        check.twice(log)
-        check.self_delivery(log)
-    check.order()
-    return [f"{rule}: {text}" for rule, texts in check.found.items() for text in texts[:5]]
+def restore(loss, logs):
+    """Puts what a node has missed into its clients' logs, at the place where others have it."""
+    keys = {(loss.sender, *seq) for seq in loss.seqs}
+    sections = [(log, s) for log in logs for s in log.sections if s.ring == loss.ring]
+    for log, mine in (pair for pair in sections if pair[0].me[0] == loss.receiver):
+        begin = 1 + next(i for i, e in enumerate(log.events) if e.key == loss.ring)
+        n_before = len(mine.events)
+        for theirs in (s for other, s in sections if moved_on_together(log, mine, other, s)):
+            have = {e.key for e in mine.events}
+            merged, rest = [], collections.deque(mine.events)
+            for e in theirs.events:
+                if e.key in keys and e.key not in have:
+                    merged.append(e._replace(t=merged[-1].t if merged else mine.begin_t))
+                elif e.key in have:
+                    while rest and (not merged or merged[-1].key != e.key):
+                        merged.append(rest.popleft())
+            mine.events = merged + list(rest)
+        if len(mine.events) != n_before:
+            log.events[begin:begin + n_before] = mine.events
+            log.n_until_left += len(mine.events) - n_before
 
 
 def has_merged(log, node, ring):
@@ -110,29 +120,50 @@ def has_merged(log, node, ring):
     return False
 
 
+def is_first(loss, logs):
+    """True if the loss is one message, and no client got an earlier one of its node in the ring."""
+    firsts = (next((e.key[1:] for e in s.events if e.kind == "M" and e.key[0] == loss.sender), None)
+              for log in logs if log.me[0] == loss.sender
+              for s in log.sections if s.ring == loss.ring)
+    return len(loss.seqs) == 1 and loss.seqs[0] in firsts
+
+
 def is_allowed(loss, logs, kind):
     """True for a loss that Corosync's way with fragments explains."""
     if kind[loss.sender] == kind[loss.receiver] == "c":
         return True
-    return (any(kind[n] == "c" for n in loss.ring.members)
-            and (kind[loss.sender] == "c" or len(loss.seqs) == 1)
+    return (any(kind[n] == "c" for n in loss.ring.members) and is_first(loss, logs)
             and any(has_merged(log, loss.sender, loss.ring)
                     for log in logs if log.me[0] == loss.receiver))
+
+
+def check_reports(run, nodeid, n_lost, mixed):
+    """A coronetd counts and logs at least what its clients are seen to have missed."""
+    counted = run.figures(nodeid)["srp.msg_missed"]
+    expect(counted >= n_lost if mixed else counted == 0,
+           f"node {nodeid} counts {counted} missed messages, and its clients lack {n_lost}")
+    if counted:
+        run.cluster.wait_log(nodeid, r"This node missed \d+ messages", 120)
 
 
 def judge(run, logs, letters):
     """Lines of text on what must not be, and one of what was counted."""
     kind = dict(zip(NODES, letters))
-    check = vscheck.Check(logs, run.faults, run.token_ms)
-    bad = check.run() if letters == "rrr" else rules_beside_corosync(check)
-    count = collections.Counter()
-    for loss in losses(check.logs):
+    logs = [log for log in logs if log.me is not None]
+    found = losses(logs)
+    bad, count = [], collections.Counter()
+    for loss in found:
         way = kind[loss.sender] + kind[loss.receiver]
         count[way] += len(loss.seqs)
-        if not is_allowed(loss, check.logs, kind):
+        if not is_allowed(loss, logs, kind):
             bad.append(f"node {loss.receiver}, {NAMES[way[1]]}, misses {len(loss.seqs)} messages "
                        f"of node {loss.sender}, {NAMES[way[0]]}, in ring "
                        f"{loss.ring.rep}.{loss.ring.seq}: {loss.seqs[:8]}")
+    for loss in found:
+        restore(loss, logs)
+    bad += vscheck.Check(logs, run.faults, run.token_ms).run()
+    for n in (n for n in NODES if kind[n] == "r" and not bad):
+        check_reports(run, n, sum(loss.receiver == n for loss in found), "c" in letters)
     text = ", ".join(f"{count[a + b]} of {NAMES[a]}'s at {NAMES[b]}"
                      for a in sorted(set(letters)) for b in sorted(set(letters)))
     return bad, f"missing in equal views: {text}"
@@ -195,7 +226,7 @@ def part(letters, transport):
                             random.Random(args.seed))
             time.sleep(1)
             run.finish()
-            logs = [vscheck.Log(c.path) for c in run.clients]
+            logs = [vscheck.Log(c.path, letters[c.nodeid - 1] == "c") for c in run.clients]
             bad, text = judge(run, logs, letters)
             got = sum(e.kind == "M" for log in logs for e in log.events)
             interrupted = sum(run.figures(n)["srp.msg_interrupted"]
@@ -236,9 +267,12 @@ def led_by_corosync(args):
 def main():
     args = vsrun.arguments(__doc__)
     vsrun.need_corosync()
+    knet = netns.Knet(crypto="openssl")
+    runs = [(name, letters, transport) for transport in ("udpu", knet, "udp")
+            for name, letters in RINGS.items()
+            if args.full or (letters, transport) in (("rrr", "udpu"), ("rrc", knet), ("rcc", "udpu"))]
     vsrun.parts(args, [(f"{name}, {transport}", part(letters, transport))
-                       for transport in (("udpu", "udp") if args.full else ("udpu",))
-                       for name, letters in RINGS.items()]
+                       for name, letters, transport in runs]
                 + [("halves led by corosync, udpu", led_by_corosync)])
     return 0
 

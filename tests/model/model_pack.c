@@ -3,8 +3,7 @@
  * Packing against assembly, and assembly against a naive twin. First: random messages of 5 bytes to
  * 1 MiB through packets of random size, over frames of one piece or of many, with messages begun
  * again now and then, come out as they went in. Second: random packets, lies included, have the
- * outcome of a twin that does what a Corosync receiver does: keep everything in one buffer, with an
- * index that wanders.
+ * outcome of a twin that takes one piece at a time.
  */
 #include "dataplane/totem/pack.h"
 #include "dataplane/totem/wire_layout.h"
@@ -168,12 +167,12 @@ static void pack__random_messages__come_out_as_they_went_in(void **state)
 
 /* Second: assembly against the twin. */
 
-/** A receiver's state for one sender, as Corosync keeps it. */
+/** A receiver's state for one sender. */
 struct twin {
-	uint8_t data[CN_SLOT_BYTES];
-	uint32_t index;
+	uint8_t data[CN_SLOT_BYTES]; /**< [len] of the message so far */
+	uint32_t len;
 	uint8_t last;
-	bool throw_away;
+	bool torn; /**< the message lacks a part */
 };
 
 struct digest {
@@ -206,40 +205,22 @@ struct drawn {
 
 static void twin_receive(struct twin *t, const struct drawn *p, struct digest *d)
 {
-	uint32_t full = p->n - (p->frag != 0);
+	const uint8_t *piece = p->data;
 
-	memcpy(t->data + t->index, p->data, p->data_len);
-	memset(t->data + t->index + p->data_len, 0, p->data_len); /* not what was there */
-	if (t->throw_away) {
-		if (p->frag <= 1) {
-			t->throw_away = false;
-			t->index += p->lens[0];
+	t->len = p->cont != 0 ? t->len : 0;
+	t->torn = p->cont != 0 && (t->torn || p->cont != t->last);
+	t->last = p->frag;
+	for (uint32_t i = 0; i < p->n; piece += p->lens[i++]) {
+		memcpy(t->data + t->len, piece, p->lens[i]);
+		t->len += p->lens[i];
+		if (i + 1 < p->n || p->frag == 0) {
+			if (!t->torn) {
+				digest_add(d, t->data, t->len);
+			}
+			t->len = 0;
+			t->torn = false;
 		}
-	} else if (p->cont == t->last) {
-		uint32_t at = 0;
-
-		t->last = p->frag;
-		for (uint32_t i = 0; i < full; i++) {
-			uint32_t end = t->index + p->lens[i];
-
-			digest_add(d, t->data + at, end - at);
-			at = end;
-			t->index = end;
-		}
-	} else {
-		t->throw_away = true;
 	}
-	if (p->frag == 0) {
-		t->last = 0;
-		t->index = 0;
-		t->throw_away = false;
-		return;
-	}
-	if (p->n > 1) {
-		memmove(t->data, t->data + t->index, p->lens[full]);
-		t->index = 0;
-	}
-	t->index += p->lens[full];
 }
 
 static uint32_t encode(const struct drawn *p, uint8_t *dst)

@@ -144,6 +144,7 @@ static void check_recent(const struct cn_status *s, struct cn_findings *f)
 		[CN_STATUS_ERROR_PAUSED] = "This node stalled",
 		[CN_STATUS_ERROR_BROKEN] = "The ring failed",
 		[CN_STATUS_ERROR_CLIENTS] = "Clients are too slow",
+		[CN_STATUS_ERROR_MISSED] = "Messages were missed",
 	};
 
 	for (const struct cn_status_recent *r = s->recent; r < s->recent + s->n_recent; r++) {

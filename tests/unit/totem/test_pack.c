@@ -368,16 +368,17 @@ static void pack_receive__fragments__put_together(void **state)
 		{1, 0, "j,k", "[ij][k]"}, {0, 0, "l", "[l]"});
 }
 
-static void pack_receive__joiner__loses_up_to_a_packets_end(void **state)
+static void pack_receive__joiner__loses_the_torn_message_only(void **state)
 {
-	/* A sender that always has more makes packets (1, 1); a joiner is healed by a 0 only. */
-	RUN({1, 1, "b,c,d", ""}, {1, 1, "e,f,g", ""}, {1, 1, "h,i", ""}, {1, 0, "j,k", ""},
-		{0, 0, "l", "[l]"});
+	/* A sender that always has more makes packets (1, 1). */
+	RUN({1, 1, "b,c,d", "[c]"}, {1, 1, "e,f,g", "[de][f]"}, {1, 0, "j,k", "[gj][k]"});
+	assert_int_equal(((struct fixture *)*state)->rx.n_missed, 1);
 }
 
 static void pack_receive__joiner_in_long_message__waits_for_its_end(void **state)
 {
-	RUN({3, 4, "mid", ""}, {4, 5, "mid", ""}, {5, 0, "end,lost", ""}, {0, 0, "new", "[new]"});
+	RUN({3, 4, "mid", ""}, {4, 5, "mid", ""}, {5, 0, "end,new", "[new]"});
+	assert_int_equal(((struct fixture *)*state)->rx.n_missed, 1);
 }
 
 static void pack_receive__joiner_end_alone__loses_one_message(void **state)
@@ -385,14 +386,13 @@ static void pack_receive__joiner_end_alone__loses_one_message(void **state)
 	RUN({4, 0, "end", ""}, {0, 1, "a,b", "[a]"}, {1, 0, "c", "[bc]"});
 }
 
-static void pack_receive__start_while_half_kept__lost(void **state)
+static void pack_receive__start_while_half_kept__the_half_is_lost(void **state)
 {
-	RUN({0, 1, "half", ""}, {0, 0, "whole", ""}, {0, 0, "next", "[next]"});
+	RUN({0, 1, "half", ""}, {0, 0, "whole", "[whole]"}, {0, 0, "next", "[next]"});
 }
 
-static void pack_receive__number_skipped__thrown_away_to_first_fragment(void **state)
+static void pack_receive__number_skipped__that_message_is_lost(void **state)
 {
-	/* Out of throw-away by a first fragment; then the peers' rule joins what they kept. */
 	RUN({0, 1, "ab", ""}, {2, 3, "ef", ""}, {3, 1, "gh,ij", ""}, {1, 0, "kl,mn", "[ijkl][mn]"},
 		{0, 0, "ok", "[ok]"});
 }
@@ -597,11 +597,11 @@ int main(void)
 		cmocka_unit_test(pack_tx_restart__half_sent__begins_again),
 		WITH_RX(pack_receive__whole_messages__given_out),
 		WITH_RX(pack_receive__fragments__put_together),
-		WITH_RX(pack_receive__joiner__loses_up_to_a_packets_end),
+		WITH_RX(pack_receive__joiner__loses_the_torn_message_only),
 		WITH_RX(pack_receive__joiner_in_long_message__waits_for_its_end),
 		WITH_RX(pack_receive__joiner_end_alone__loses_one_message),
-		WITH_RX(pack_receive__start_while_half_kept__lost),
-		WITH_RX(pack_receive__number_skipped__thrown_away_to_first_fragment),
+		WITH_RX(pack_receive__start_while_half_kept__the_half_is_lost),
+		WITH_RX(pack_receive__number_skipped__that_message_is_lost),
 		WITH_RX(pack_receive__lying_packet__changes_nothing),
 		WITH_RX(pack_receive__two_sets_and_senders__apart),
 		WITH_RX(pack_receive__no_member__whole_messages_only),

@@ -66,15 +66,18 @@ static uint32_t tell_late(uint64_t now, uint64_t *told)
 	return 1;
 }
 
-static uint32_t tell_missed(const struct cn_stats_page *page, uint64_t *told)
+static uint32_t tell_missed(struct cn_drop_log *d, const struct cn_stats_page *page, cn_ns now)
 {
 	const struct cn_stat *missed = cn_stats_page_find(page, "srp.msg_missed");
 	const struct cn_stat *from = cn_stats_page_find(page, "srp.missed_from");
-	uint64_t n = missed != NULL && from != NULL ? news(value(missed), told) : 0;
+	uint64_t n;
 
-	if (n == 0) {
+	if (missed == NULL || from == NULL || value(missed) == d->told_missed ||
+		!cn_ratelimit_admit(
+			&d->missed_limit, now, CN_DROP_LOG_INTERVAL, CN_DROP_LOG_MISSED_LINES)) {
 		return 0;
 	}
+	n = news(value(missed), &d->told_missed);
 	cn_log(CN_LOG_TOTEM, LOG_WARNING,
 		"This node missed %llu messages that others delivered, the last from node %llu: "
 		"they began before it joined a ring with Corosync. Restart the clients that rely "
@@ -114,10 +117,11 @@ uint32_t cn_drop_log_poll(struct cn_drop_log *d, const struct cn_stats_page *pag
 	const struct cn_stat *source = cn_stats_page_find(page, "transport.rx_drop_source");
 	const struct cn_stat *auth = cn_stats_page_find(page, "knet.rx_drop_auth");
 	const struct cn_stat *late = cn_stats_page_find(page, "srp.token_late");
+	uint32_t n_missed = tell_missed(d, page, now);
 	uint32_t n = 0;
 
 	if (!cn_ratelimit_is_idle(&d->limit, now)) {
-		return 0;
+		return n_missed;
 	}
 	for (uint32_t i = 0; verdicts != NULL && i < CN_VERDICT_N; i++) {
 		if (is_fault[i]) {
@@ -133,10 +137,9 @@ uint32_t cn_drop_log_poll(struct cn_drop_log *d, const struct cn_stats_page *pag
 	if (late != NULL) {
 		n += tell_late(value(late), &d->told_late);
 	}
-	n += tell_missed(page, &d->told_missed);
 	n += tell_claims(page, &d->told_claims);
 	if (n != 0) {
 		(void)cn_ratelimit_admit(&d->limit, now, CN_DROP_LOG_INTERVAL, 1);
 	}
-	return n;
+	return n + n_missed;
 }

@@ -14,9 +14,13 @@
 /** Drops are reported at most this often. */
 #define CN_DROP_LOG_INTERVAL CN_SEC(60)
 
+/** Lines about missed messages in that time. */
+#define CN_DROP_LOG_MISSED_LINES 10u
+
 /** Drops that have been reported. All zero at first. */
 struct cn_drop_log {
 	struct cn_ratelimit limit;
+	struct cn_ratelimit missed_limit; /**< no other line delays one about lost messages */
 	uint64_t told[CN_VERDICT_N];
 	uint64_t told_source; /**< datagrams from addresses that are not configured */
 	uint64_t told_auth;   /**< datagrams that no key opens */
@@ -28,7 +32,7 @@ struct cn_drop_log {
 /**
  * Logs which packets were dropped since the last report, by cause, how often the token came late,
  * and how often our address was claimed, unless that report was less than a minute ago. Ordinary
- * drops (late, double, of another ring) are not reported.
+ * drops (late, double, of another ring) are not reported. Missed messages are reported at once.
  *
  * @param page the data plane's counters
  * @param memb membership's, for packets that came while it owned the ring

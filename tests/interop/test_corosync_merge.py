@@ -143,7 +143,7 @@ def check_reports(run, nodeid, n_lost, mixed):
     expect(counted >= n_lost if mixed else counted == 0,
            f"node {nodeid} counts {counted} missed messages, and its clients lack {n_lost}")
     if counted:
-        run.cluster.wait_log(nodeid, r"This node missed \d+ messages", 120)
+        run.cluster.wait_log(nodeid, r"This node missed \d+ messages")
 
 
 def judge(run, logs, letters):

@@ -176,7 +176,7 @@ static void install(uint32_t nodes, bool quorate)
 		struct cn_bus_node *n = &cn_bus[id];
 		struct coronet_view v = {lists[0], lists[1], lists[2], list(nodes, lists[0]),
 			list(nodes & ~n->view, lists[1]), list(n->view & ~nodes, lists[2]), quorate,
-			true};
+			true, false};
 
 		if ((nodes & CN_BUS_BIT(id)) != 0) {
 			n->view = nodes;

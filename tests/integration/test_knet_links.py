@@ -13,10 +13,12 @@ import sys
 import knetfiles
 import netns
 import vsrun
+from checks import expect, expect_equal
 
 DEBIAN = "/etc/corosync/corosync.conf"
 EXAMPLE = os.path.join(netns.HERE, "..", "..", "docs", "examples", "knet.conf")
-PINGS = {"knet_ping_interval": 50, "knet_ping_timeout": 500}
+# No busy machine keeps a daemon from answering for so long.
+PINGS = {"knet_ping_interval": 50, "knet_ping_timeout": 4000}
 PORTS = {0: 5405, 1: 7001}
 
 
@@ -97,28 +99,29 @@ class Links:
             lambda: f"node {nodeid} shows {self.shown(nodeid)}, expected {connected}")
 
 
-def expect(what, look, pattern):
-    """Waits until look() matches. On a busy machine any link may be down for a moment."""
-    vsrun.wait_for(lambda: re.search(pattern, str(look())), 60,
-                   lambda: f"{what}: expected {pattern!r} in\n{look()}")
+def expect_match(what, text, pattern):
+    expect(re.search(pattern, str(text)), f"{what}: expected {pattern!r} in\n{text}")
 
 
 def link_fails(links):
-    """Link 1 of node 3 falls silent and returns, as node 1 sees it."""
+    """Link 1 of node 3 falls silent and returns, as node 1 sees it. No other link goes down."""
     c, program = links.cluster, coronet(links.args)
     all_up = {(n, k): True for n in (2, 3) for k in (0, 1)}
     c.silence(3, 1)
     links.wait(1, {**all_up, (3, 1): False})
-    expect("diagnose", lambda: c.run(1, [program, "diagnose"], check=False).stdout,
-           rf"Link 1 to node 3 is down.* port {PORTS[1]}\.")
-    expect("status", lambda: c.run(1, [program, "status"]).stdout,
-           r"link: 0 to node 3 at \S+: in the ring, in use, round trip \d+ us.*\n"
-           r"link: 1 to node 3 at \S+: down, failures: \d+\n")
-    expect("stats", lambda: stat(c, 1, "node3.link1.connected"), "^0$")
+    expect_match("diagnose", c.run(1, [program, "diagnose"], check=False).stdout,
+                 rf"Link 1 to node 3 is down.* port {PORTS[1]}\.")
+    expect_match("status", c.run(1, [program, "status"]).stdout,
+                 r"link: 0 to node 3 at \S+: in the ring, in use, round trip \d+ us.*\n"
+                 r"link: 1 to node 3 at \S+: down, failures: 1\b")
+    expect_equal("stats", stat(c, 1, "node3.link1.connected"), 0)
     c.wait_log(1, r"\[KNET *\] link: host: 3 link: 1 is down")
     c.silence(3, 1, False)
     links.wait(1, all_up)
     c.wait_log(1, r"(?s)host: 3 link: 1 is down.*rx: host: 3 link: 1 is up")
+    expect_equal("times that each link was down",
+                 {key: entry["failures"] for key, entry in links.shown(1).items()},
+                 {**dict.fromkeys(all_up, 0), (3, 1): 1})
 
 
 def replace_link(args):
@@ -141,7 +144,7 @@ def replace_link(args):
         for n in run.nodes:
             run.cluster.silence(n, 0)
         run.clients_have(run.clients[0].got() + 50, 60)
-        expect("the removed link", lambda: stat(run.cluster, 1, "node2.link0.connected"), "None")
+        expect_equal("the removed link", stat(run.cluster, 1, "node2.link0.connected"), None)
         for line in (rf"Link 1 added: local address fd77:78::1, port {PORTS[1]}\.",
                      r"Link 0 removed\.", r"host: 2 \(passive\) best link: 1"):
             run.cluster.wait_log(1, line)

@@ -71,7 +71,12 @@ def batches_lost(args, transport, nodeid, hook, longest):
     with vsrun.Run(args.build, 3, PATIENT, quick=False, seed=args.seed, transport=transport) as run:
         ring = begin(run, "--rate", 100, "--min", 3000, "--max", 3000)
         nft(run, nodeid, hook, f"meta l4proto udp meta length > {longest} drop")
-        go_on(run, 3000 if args.full else 600)
+        go_on(run, 150)
+        before = run.figures(1)["srp.mcast_retx"] + run.figures(2)["srp.mcast_retx"]
+        go_on(run, 3000 if args.full else 450)
+        again = run.figures(1)["srp.mcast_retx"] + run.figures(2)["srp.mcast_retx"] - before
+        # A refusal loses nothing. After a drop, each new try of offload loses a batch.
+        expect(hook == "input" or again < 50, f"{again} more frames were retransmitted")
         expect(any(run.figures(i)["transport.offload_pauses"] for i in run.nodes),
                "offload has paused nowhere")
         return end(run, ring)

@@ -25,7 +25,7 @@
 /** Faults of one run, and token timeouts that each lasts at most. */
 #define FAULTS         3U
 #define FAULT_TIMEOUTS 8U
-#define IDLE_TIMEOUTS  25U
+#define IDLE_TIMEOUTS  75U
 
 struct run {
 	struct cn_sim *sim;
@@ -121,11 +121,10 @@ static void check_ring(struct run *r, uint32_t first)
 	}
 }
 
-/** An idle ring sends little, so its links get few pings, and a token has only a few tries. */
+/** A rotating token is all that an idle ring sends, and it has only a few tries. */
 static void play_idle_fault(struct run *r)
 {
-	set_losses(
-		r, &(struct fault){.node = r->sim->opt.n_nodes, .sound = 1, .out_ppm = CN_PPM / 2});
+	set_losses(r, &(struct fault){.node = 1, .sound = 1, .out_ppm = CN_PPM / 2});
 	cn_scenario_wait(r->sim, IDLE_TIMEOUTS * TOKEN);
 }
 
@@ -141,7 +140,7 @@ static void play(struct run *r)
 	cn_scenario_wait(r->sim, TOKEN);
 	first = r->sim->trace.rec.n;
 	/* The first fault hits link 0, which passive mode prefers. */
-	if (r->sim->opt.seed % 3 == 0) {
+	if (r->sim->opt.lease == 0) {
 		play_idle_fault(r);
 	}
 	for (uint32_t i = 0; i < FAULTS; i++) {
@@ -173,7 +172,7 @@ static bool is_sound(uint32_t seed, bool transcript)
 	o.hold = o.retransmit * 8 / 10;
 	o.consensus = TOKEN * 12 / 10;
 	o.silence = below(&r, 4) != 0 ? TOKEN : 0;
-	o.lease = below(&r, 4) != 0 ? CN_MS(5) : 0;
+	o.lease = seed % 3 != 0 ? CN_MS(5) : 0;
 	r.sim = cn_sim_open(&o);
 	r.sim->max_events *= 10; /* a token that never parks */
 	play(&r);

@@ -22,7 +22,8 @@ INTRODUCTION = f"""## Failover
 
 A client on node 1 sends steadily while another node has a fault. The table gives its longest time
 without a delivery, and the membership changes that it sees. *Stalled* is the sum of the gaps longer
-than a second. Settings are the defaults, with votequorum, over udpu unless the row names
+than a second, and *no quorum* the time for which a sound node lacked it.
+Settings are the defaults, with votequorum, over udpu unless the row names
 another transport. Each figure is one trial.
 Lasting faults and Corosync's long timeouts are measured side by side, at normal priority and with
 50 ms between messages instead of 1 ms.
@@ -50,6 +51,11 @@ class Row:
         text = f"{number(outcome['ms'])} ms"
         if "starts" in outcome:
             return f"{text} (slowest of {outcome['starts']:g})"
+        if "two_sides_s" in outcome:
+            return f"{text} (two sides have quorum for {outcome['two_sides_s']:.1f} s)"
+        if "no_quorum_s" in outcome:
+            return (f"{text} (stalled {outcome['stalled_s']:.0f} s, no quorum "
+                    f"{outcome['no_quorum_s']:.1f} s)")
         if self.section == "lasting":
             return f"{text} (stalled {outcome['stalled_s']:.0f} s)"
         return text

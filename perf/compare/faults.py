@@ -97,6 +97,10 @@ class Sender:
         """Starts the figures anew, once the ring has settled."""
         self.wait_ring(members)
         time.sleep(SETTLE_S)
+        self.restart()
+
+    def restart(self) -> None:
+        """Starts the figures anew."""
         self._ask(b"r")
 
     def figures(self) -> Figures:

@@ -14,9 +14,9 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 SKIPPED = 77
-SMALL = ["--sections", "kill", "silence", "lasting", "start", "idle", "soak", "--nodes", "3", "4",
-         "--seconds", "5", "--starts", "1", "--start-nodes", "3", "--idle-nodes", "3",
-         "--minutes", "0.03"]
+SMALL = ["--sections", "kill", "silence", "lasting", "untidy", "start", "idle", "soak",
+         "--nodes", "3", "4", "--seconds", "5", "--starts", "1", "--start-nodes", "3",
+         "--idle-nodes", "3", "--minutes", "0.03"]
 PUBLISHED = {"README.md": "after a daemon is killed",
              "docs/performance.md": "| a host falls silent",
              "docs/img/failover.svg": "<circle"}

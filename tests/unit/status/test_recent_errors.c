@@ -71,6 +71,15 @@ static void recent__wrong_key_over_rdma__named(void **state)
 	assert_non_null(strstr(at(1), "dropped 3 packets: sealed with another key"));
 }
 
+static void recent__message_missed_beside_corosync__named(void **state)
+{
+	uint32_t place = cn_stats_page_add(&data, "srp.", "msg_missed");
+
+	(void)state;
+	cn_stats_page_set(&data, place, &(uint64_t){2}, 1);
+	assert_non_null(strstr(at(1), "missed 2 messages that began before this node joined"));
+}
+
 static void recent__both_pages_and_clients__summed(void **state)
 {
 	(void)state;
@@ -103,6 +112,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(recent__nothing_grows__no_line, begin),
 		cmocka_unit_test_setup(recent__wrong_key_over_rdma__named, begin),
+		cmocka_unit_test_setup(recent__message_missed_beside_corosync__named, begin),
 		cmocka_unit_test_setup(recent__both_pages_and_clients__summed, begin),
 		cmocka_unit_test_setup(
 			recent__time_passes__forgotten_after_one_to_two_windows, begin),

@@ -20,8 +20,9 @@ def notify(_handle: int, quorate: int, _ring: int, n_members: int, members: Any)
 def main() -> int:
     lib, callback = ctypes.CDLL("libquorum.so.5"), NOTIFY(notify)
     handle, kind = ctypes.c_uint64(), ctypes.c_uint32()
-    if (lib.quorum_initialize(ctypes.byref(handle), ctypes.byref(callback), ctypes.byref(kind))
-            != CS_OK or lib.quorum_trackstart(handle, CS_TRACK_CURRENT | CS_TRACK_CHANGES) != CS_OK):
+    if lib.quorum_initialize(*map(ctypes.byref, (handle, callback, kind))) != CS_OK:
+        return 1
+    if lib.quorum_trackstart(handle, CS_TRACK_CURRENT | CS_TRACK_CHANGES) != CS_OK:
         return 1
     lib.quorum_dispatch(handle, CS_DISPATCH_BLOCKING)
     return 0

@@ -13,6 +13,7 @@ import netns
 from clusterconf import Knet
 from faults import LINK_SETTLE_S, Figures, Sender, Subject, cluster_of, run_in, wait_until
 
+WATCH = str(Path(__file__).with_name("quorum_watch.py"))
 TOKEN_S = 3
 SECOND_CUT_TOKENS = 0.85
 BACK_FOR_S = 8
@@ -30,9 +31,8 @@ class Quorums:
         self.paths = {node: Path(cluster.nodes[node].dir, "quorum") for node in nodes}
         for node, path in self.paths.items():
             with path.open("w", encoding="ascii") as out:
-                cluster.popen(node, [sys.executable, str(Path(__file__).with_name("quorum_watch.py"))],
-                              stdout=out)
-        wait_until(lambda: all(path.stat().st_size for path in self.paths.values()), "quorum report")
+                cluster.popen(node, [sys.executable, WATCH], stdout=out)
+        wait_until(lambda: all(path.stat().st_size for path in self.paths.values()), "quorum")
         self.began = time.monotonic()
 
     def seconds(self, holds: Callable[[Views], bool]) -> float:
@@ -41,7 +41,8 @@ class Quorums:
                         for words in map(str.split, path.read_text(encoding="ascii").splitlines()))
         views: Views = {}
         total = 0.0
-        for (at, node, words), until in zip(events, [*(e[0] for e in events[1:]), time.monotonic()]):
+        ends = [*(event[0] for event in events[1:]), time.monotonic()]
+        for (at, node, words), until in zip(events, ends):
             views[node] = (words[0] == "1", set(map(int, words[1:])))
             if until > self.began and holds(views):
                 total += until - max(at, self.began)

@@ -268,9 +268,10 @@ def main():
     args = vsrun.arguments(__doc__)
     vsrun.need_corosync()
     knet = netns.Knet(crypto="openssl")
+    short = {"rrr": "udpu", "rrc": knet, "rcc": "udpu"}
     runs = [(name, letters, transport) for transport in ("udpu", knet, "udp")
             for name, letters in RINGS.items()
-            if args.full or (letters, transport) in (("rrr", "udpu"), ("rrc", knet), ("rcc", "udpu"))]
+            if args.full or transport == short[letters]]
     vsrun.parts(args, [(f"{name}, {transport}", part(letters, transport))
                        for name, letters, transport in runs]
                 + [("halves led by corosync, udpu", led_by_corosync)])

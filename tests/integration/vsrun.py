@@ -229,12 +229,14 @@ def sanitized(build):
 
 
 def wait_for(true, seconds, text):
-    """Waits until true() is; Failed with the text if that takes longer than that."""
-    until = time.monotonic() + seconds
+    """Waits until true() is; Failed with the text if that takes longer than that. true() often runs
+    a program, so a long wait asks less often."""
+    started = time.monotonic()
     while not true():
-        if time.monotonic() > until:
+        waited = time.monotonic() - started
+        if waited > seconds:
             raise Failed(text() if callable(text) else text)
-        time.sleep(0.02)
+        time.sleep(min(max(waited / 10, 0.02), 0.2))
 
 
 def read_until(proc, text, seconds=60):

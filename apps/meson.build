@@ -3,8 +3,8 @@ assert_abort_lib = static_library('assert_abort', 'assert_abort.c', include_dire
 dep_assert_abort = declare_dependency(link_with: assert_abort_lib)
 
 # What corosync-keygen and `coronet init` share.
-dep_authkey = declare_dependency(link_with: static_library('authkey', 'authkey.c', 'staged_file.c',
-  include_directories: root_inc, dependencies: dep_libcrypto))
+dep_authkey = declare_dependency(link_with: static_library('authkey', 'authkey.c',
+  include_directories: root_inc, dependencies: dep_libcrypto), dependencies: dep_state_files)
 
 # Where coronetd's unit lies, and the file that leads the dynamic linker to the client libraries:
 # `coronet enable` links to both.

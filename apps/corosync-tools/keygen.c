@@ -4,7 +4,7 @@
  */
 #include "apps/authkey.h"
 #include "apps/corosync-tools/cli.h"
-#include "apps/staged_file.h"
+#include "controlplane/storage/staged_file.h"
 
 #include <errno.h>
 #include <fcntl.h>

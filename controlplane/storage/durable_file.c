@@ -69,6 +69,17 @@ int cn_durable_file_write_all(int fd, const void *data, size_t len)
 	return 0;
 }
 
+int cn_durable_file_rename(const char *temp, const char *path, bool replace)
+{
+	/* Unlike RENAME_NOREPLACE, a hard link works on network file systems too. */
+	int rc = (replace ? rename(temp, path) : link(temp, path)) == 0 ? 0 : -errno;
+
+	if (rc != 0 || !replace) {
+		(void)unlink(temp);
+	}
+	return rc != 0 ? rc : sync_directory_of(path);
+}
+
 int cn_durable_file_replace_with(const char *path, cn_durable_file_fill_fn fill, void *arg)
 {
 	char temp[PATH_MAX];
@@ -83,14 +94,11 @@ int cn_durable_file_replace_with(const char *path, cn_durable_file_fill_fn fill,
 		return -errno;
 	}
 	rc = sync_and_close(fd, fill(fd, arg));
-	if (rc == 0 && rename(temp, path) != 0) {
-		rc = -errno;
-	}
 	if (rc != 0) {
 		(void)unlink(temp); /* if this fails too, the next attempt reuses the file */
 		return rc;
 	}
-	return sync_directory_of(path);
+	return cn_durable_file_rename(temp, path, true);
 }
 
 int cn_durable_file_replace(const char *path, const void *data, size_t len)

@@ -23,6 +23,16 @@ CN_MUST_CHECK int cn_durable_file_directory(const char *path);
 CN_MUST_CHECK int cn_durable_file_write_all(int fd, const void *data, size_t len);
 
 /**
+ * Gives a synced temporary file its final name, and syncs the directory. The temporary name is gone
+ * afterwards, whatever the result.
+ *
+ * @param replace a file of that name may be replaced
+ * @return 0; -EEXIST: there is one, and it may not; -errno
+ * @role any
+ */
+CN_MUST_CHECK int cn_durable_file_rename(const char *temp, const char *path, bool replace);
+
+/**
  * Replaces a file, or creates it with mode 0600, by way of "PATH.new". Allocates nothing.
  *
  * @param fill called once with the new file and arg

@@ -1,18 +1,16 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * One helper thread behind a mutex and a condition; the control thread only sets a number and looks
- * at a result. The file is replaced as a whole: written beside, synced, renamed; on a full disk it
- * is overwritten in place.
+ * The control thread only sets a number and looks at a result. The file is replaced as a whole:
+ * written beside, synced, renamed; on a full disk it is overwritten in place.
  */
 #include "controlplane/storage/number_store.h"
 #include "controlplane/storage/durable_file.h"
+#include "controlplane/storage/writer_thread.h"
 #include "rings/base/assert.h"
-#include "rings/wake/thread.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <pthread.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -27,13 +25,10 @@ struct cn_number_store {
 	char path[PATH_MAX];
 	uint32_t size; /**< of the number in the file [bytes] */
 	int eventfd;
-	pthread_t thread;
-	pthread_mutex_t lock;
-	pthread_cond_t wanted;
+	struct cn_writer_thread writer;
 	/* under the lock */
 	uint64_t want; /**< number to be written */
 	bool has_want;
-	bool stop;
 	bool has_result;
 	uint64_t result;
 	int result_rc;
@@ -52,38 +47,37 @@ static int write_file(struct cn_number_store *s, uint64_t v)
 		rc = cn_durable_file_overwrite(s->path, data, s->size);
 		rc = rc == -ENOENT ? full_rc : rc;
 	}
-	(void)pthread_mutex_lock(&s->lock);
+	cn_writer_thread_lock(&s->writer);
 	s->full_rc = full_rc;
-	(void)pthread_mutex_unlock(&s->lock);
+	cn_writer_thread_unlock(&s->writer);
 	return rc;
 }
 
-static void *store_main(void *arg)
+static void write_pending(void *arg)
 {
 	struct cn_number_store *s = arg;
+	uint64_t one = 1;
+	uint64_t v;
+	bool has_want;
+	int rc;
 
-	(void)pthread_mutex_lock(&s->lock); /* cannot fail: a normal mutex of ours */
-	while (!s->stop || s->has_want) {
-		uint64_t v = s->want;
-		uint64_t one = 1;
-		int rc;
-		if (!s->has_want) {
-			(void)pthread_cond_wait(&s->wanted, &s->lock);
-			continue;
-		}
-		s->has_want = false;
-		(void)pthread_mutex_unlock(&s->lock);
-		rc = write_file(s, v);
-		(void)pthread_mutex_lock(&s->lock);
-		s->has_result = true;
-		s->result = v;
-		s->result_rc = rc;
-		if (write(s->eventfd, &one, sizeof one) < 0) {
-			/* Full counter: it is readable already. */
-		}
+	cn_writer_thread_lock(&s->writer);
+	v = s->want;
+	has_want = s->has_want;
+	s->has_want = false;
+	cn_writer_thread_unlock(&s->writer);
+	if (!has_want) {
+		return;
 	}
-	(void)pthread_mutex_unlock(&s->lock);
-	return NULL;
+	rc = write_file(s, v);
+	cn_writer_thread_lock(&s->writer);
+	s->has_result = true;
+	s->result = v;
+	s->result_rc = rc;
+	if (write(s->eventfd, &one, sizeof one) < 0) {
+		/* Full counter: it is readable already. */
+	}
+	cn_writer_thread_unlock(&s->writer);
 }
 
 static int load(struct cn_number_store *s, uint64_t *ret)
@@ -127,16 +121,15 @@ int cn_number_store_open(const char *dir, const char *name, uint32_t size,
 		return -ENOMEM;
 	}
 	s->size = size;
+	cn_writer_thread_init(&s->writer, write_pending, s);
 	if (snprintf(s->path, sizeof s->path, "%s/%s", dir, name) >= (int)sizeof s->path) {
 		free(s);
 		return -ENAMETOOLONG;
 	}
-	(void)pthread_mutex_init(&s->lock, NULL);
-	(void)pthread_cond_init(&s->wanted, NULL);
 	s->eventfd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	rc = s->eventfd < 0 ? -errno : load(s, &v);
 	if (rc == 0) {
-		rc = cn_thread_start(&s->thread, NULL, store_main, s);
+		rc = cn_writer_thread_start(&s->writer);
 	}
 	if (rc != 0) {
 		if (s->eventfd >= 0) {
@@ -155,26 +148,19 @@ void cn_number_store_close(struct cn_number_store *s)
 	if (s == NULL) {
 		return;
 	}
-	(void)pthread_mutex_lock(&s->lock);
-	s->stop = true;
-	(void)pthread_cond_signal(&s->wanted);
-	(void)pthread_mutex_unlock(&s->lock);
-	if (!cn_durable_file_join(s->thread, CLOSE_SECONDS)) {
+	if (!cn_writer_thread_stop(&s->writer, CLOSE_SECONDS)) {
 		return;
 	}
 	(void)close(s->eventfd);
-	(void)pthread_cond_destroy(&s->wanted);
-	(void)pthread_mutex_destroy(&s->lock);
 	free(s);
 }
 
 void cn_number_store_write(struct cn_number_store *s, uint64_t v)
 {
-	(void)pthread_mutex_lock(&s->lock); /* held elsewhere for a few instructions only */
+	cn_writer_thread_lock(&s->writer);
 	s->want = v;
 	s->has_want = true;
-	(void)pthread_cond_signal(&s->wanted);
-	(void)pthread_mutex_unlock(&s->lock);
+	cn_writer_thread_submit(&s->writer);
 }
 
 int cn_number_store_write_now(struct cn_number_store *s, uint64_t v)
@@ -186,9 +172,9 @@ int cn_number_store_full(struct cn_number_store *s)
 {
 	int rc;
 
-	(void)pthread_mutex_lock(&s->lock);
+	cn_writer_thread_lock(&s->writer);
 	rc = s->full_rc;
-	(void)pthread_mutex_unlock(&s->lock);
+	cn_writer_thread_unlock(&s->writer);
 	return rc;
 }
 
@@ -205,12 +191,12 @@ int cn_number_store_result(struct cn_number_store *s, uint64_t *ret_value)
 	if (read(s->eventfd, &count, sizeof count) < 0 && errno != EAGAIN) {
 		return -errno;
 	}
-	(void)pthread_mutex_lock(&s->lock);
+	cn_writer_thread_lock(&s->writer);
 	if (s->has_result) {
 		s->has_result = false;
 		*ret_value = s->result;
 		rc = s->result_rc;
 	}
-	(void)pthread_mutex_unlock(&s->lock);
+	cn_writer_thread_unlock(&s->writer);
 	return rc;
 }

@@ -101,6 +101,7 @@ EXCEPTIONS = [
     ("controlplane/cmap", "controlplane/engines/map.h",
      "the maps are those that engines see, by the table that they fill"),
     ("controlplane/storage", "controlplane/engines/map.h", "same"),
+    ("apps/corosync-tools", "controlplane/storage/staged_file.h", "keygen writes the key"),
     ("controlplane/status", "dataplane/transport/links.h",
      "the report on knet's links that the poll thread publishes; no code"),
     ("dataplane/sync", "ipc-shm/proto/replica_report.h",

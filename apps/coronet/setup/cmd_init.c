@@ -7,9 +7,9 @@
 #include "apps/authkey.h"
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/setup/init_conf.h"
-#include "apps/staged_file.h"
 #include "controlplane/config/apply/conf_apply.h"
 #include "controlplane/preflight/preflight.h"
+#include "controlplane/storage/staged_file.h"
 
 #include <errno.h>
 #include <getopt.h>

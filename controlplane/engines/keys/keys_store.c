@@ -1,17 +1,16 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * One helper thread behind a mutex and a condition; see keys_store.h. A new file is written beside
- * the old one, synced and renamed; later bytes are appended and synced.
+ * See keys_store.h. A new file is written beside the old one, synced and renamed; later bytes are
+ * appended and synced.
  */
 #include "controlplane/engines/keys/keys_store.h"
 
 #include "controlplane/storage/durable_file.h"
-#include "rings/wake/thread.h"
+#include "controlplane/storage/writer_thread.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <pthread.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -35,11 +34,8 @@ struct cn_keys_store {
 	char path[PATH_MAX];
 	int dirfd;
 	int file_rc; /**< the thread's; not 0: why the file must be replaced before an append */
-	pthread_t thread;
-	pthread_mutex_t lock;
-	pthread_cond_t wanted;
+	struct cn_writer_thread writer;
 	/* under the lock */
-	bool stop;
 	uint8_t *whole; /**< to replace the file, or NULL */
 	size_t whole_len;
 	struct buffer more; /**< to be appended, after that */
@@ -60,18 +56,24 @@ static int look_for_room(const struct cn_keys_store *s, size_t len)
 	return (uint64_t)disk.f_bavail * disk.f_frsize < len ? -ENOSPC : 0;
 }
 
-/** Writes what was handed over. The lock is held before and after. */
-static void work(struct cn_keys_store *s)
+/** Writes what was handed over. */
+static void write_pending(void *arg)
 {
-	uint8_t *whole = s->whole;
-	size_t whole_len = s->whole_len;
-	struct buffer more = s->more;
-	uint64_t ticket = s->ticket;
+	struct cn_keys_store *s = arg;
+	uint8_t *whole;
+	size_t whole_len;
+	struct buffer more;
+	uint64_t ticket;
 	int rc = s->file_rc;
 
+	cn_writer_thread_lock(&s->writer);
+	whole = s->whole;
+	whole_len = s->whole_len;
+	more = s->more;
+	ticket = s->ticket;
 	s->whole = NULL;
 	s->more = (struct buffer){0};
-	(void)pthread_mutex_unlock(&s->lock); /* cannot fail: a normal mutex of ours */
+	cn_writer_thread_unlock(&s->writer);
 	if (whole != NULL) {
 		rc = look_for_room(s, whole_len);
 		rc = rc != 0 ? rc : cn_durable_file_replace(s->path, whole, whole_len);
@@ -82,27 +84,10 @@ static void work(struct cn_keys_store *s)
 	s->file_rc = rc;
 	free(whole);
 	free(more.data);
-	(void)pthread_mutex_lock(&s->lock);
+	cn_writer_thread_lock(&s->writer);
 	s->done = ticket;
 	s->done_rc = rc;
-}
-
-static void *store_main(void *arg)
-{
-	struct cn_keys_store *s = arg;
-
-	(void)pthread_mutex_lock(&s->lock);
-	for (;;) {
-		if (s->whole != NULL || s->more.len != 0) {
-			work(s);
-		} else if (s->stop) {
-			break;
-		} else {
-			(void)pthread_cond_wait(&s->wanted, &s->lock);
-		}
-	}
-	(void)pthread_mutex_unlock(&s->lock);
-	return NULL;
+	cn_writer_thread_unlock(&s->writer);
 }
 
 /** Reads the whole file. @return 0, also if there is none; -errno */
@@ -158,9 +143,8 @@ int cn_keys_store_open(const char *dir, uint32_t node, struct cn_keys_store **re
 	s->dirfd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	rc = s->dirfd < 0 ? -errno : load(s, ret_data, ret_len);
 	if (rc == 0) {
-		(void)pthread_mutex_init(&s->lock, NULL); /* cannot fail on Linux */
-		(void)pthread_cond_init(&s->wanted, NULL);
-		rc = cn_thread_start(&s->thread, NULL, store_main, s);
+		cn_writer_thread_init(&s->writer, write_pending, s);
+		rc = cn_writer_thread_start(&s->writer);
 		if (rc != 0) {
 			free(*ret_data);
 			*ret_data = NULL;
@@ -182,16 +166,10 @@ void cn_keys_store_close(struct cn_keys_store *s)
 	if (s == NULL) {
 		return;
 	}
-	(void)pthread_mutex_lock(&s->lock);
-	s->stop = true;
-	(void)pthread_cond_signal(&s->wanted);
-	(void)pthread_mutex_unlock(&s->lock);
-	if (!cn_durable_file_join(s->thread, CLOSE_SECONDS)) {
+	if (!cn_writer_thread_stop(&s->writer, CLOSE_SECONDS)) {
 		return;
 	}
 	(void)close(s->dirfd);
-	(void)pthread_cond_destroy(&s->wanted);
-	(void)pthread_mutex_destroy(&s->lock);
 	free(s);
 }
 
@@ -219,15 +197,14 @@ int cn_keys_store_append(struct cn_keys_store *s, const void *data, size_t len, 
 {
 	int rc;
 
-	(void)pthread_mutex_lock(&s->lock); /* held elsewhere for a few instructions only */
+	cn_writer_thread_lock(&s->writer);
 	rc = grow(&s->more, len);
 	if (rc == 0) {
 		memcpy(s->more.data + s->more.len, data, len);
 		s->more.len += len;
 		s->ticket = ticket;
-		(void)pthread_cond_signal(&s->wanted);
 	}
-	(void)pthread_mutex_unlock(&s->lock);
+	cn_writer_thread_submit(&s->writer);
 	return rc;
 }
 
@@ -235,14 +212,13 @@ void cn_keys_store_replace(struct cn_keys_store *s, uint8_t *data, size_t len, u
 {
 	uint8_t *old;
 
-	(void)pthread_mutex_lock(&s->lock);
+	cn_writer_thread_lock(&s->writer);
 	old = s->whole;
 	s->whole = data;
 	s->whole_len = len;
 	s->more.len = 0;
 	s->ticket = ticket;
-	(void)pthread_cond_signal(&s->wanted);
-	(void)pthread_mutex_unlock(&s->lock);
+	cn_writer_thread_submit(&s->writer);
 	free(old);
 }
 
@@ -250,9 +226,9 @@ int cn_keys_store_done(struct cn_keys_store *s, uint64_t *ret_ticket)
 {
 	int rc;
 
-	(void)pthread_mutex_lock(&s->lock);
+	cn_writer_thread_lock(&s->writer);
 	*ret_ticket = s->done;
 	rc = s->done_rc;
-	(void)pthread_mutex_unlock(&s->lock);
+	cn_writer_thread_unlock(&s->writer);
 	return rc;
 }

@@ -33,7 +33,7 @@ CN_MUST_CHECK int cn_staged_file_open(struct cn_staged_file *f, const char *path
 CN_MUST_CHECK int cn_staged_file_write(struct cn_staged_file *f, const void *data, size_t len);
 
 /**
- * Gives the file its final name.
+ * Gives the file its final name, and closes it.
  *
  * @param replace a file of that name may be replaced
  * @return 0; -EEXIST: there is one, and it may not; -errno

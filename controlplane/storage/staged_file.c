@@ -2,7 +2,9 @@
 /*
  * Writes a file under a temporary name and renames it when it is complete.
  */
-#include "apps/staged_file.h"
+#include "controlplane/storage/staged_file.h"
+
+#include "controlplane/storage/durable_file.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -80,32 +82,18 @@ int cn_staged_file_open(struct cn_staged_file *f, const char *path, mode_t mode)
 
 int cn_staged_file_write(struct cn_staged_file *f, const void *data, size_t len)
 {
-	for (size_t done = 0; done < len;) {
-		ssize_t n = write(f->fd, (const char *)data + done, len - done);
-		if (n < 0) {
-			return -errno;
-		}
-		done += (size_t)n;
-	}
-	return fsync(f->fd) == 0 ? 0 : -errno;
+	int rc = cn_durable_file_write_all(f->fd, data, len);
+
+	return rc != 0 || fsync(f->fd) == 0 ? rc : -errno;
 }
 
 int cn_staged_file_commit(struct cn_staged_file *f, bool replace)
 {
-	if (!replace) {
-		/* Unlike RENAME_NOREPLACE, a hard link works on network file systems too. */
-		if (link(f->temporary, f->path) != 0) {
-			return -errno;
-		}
-		cn_staged_file_close(f);
-		return 0;
-	}
-	if (rename(f->temporary, f->path) != 0) {
-		return -errno;
-	}
-	(void)close(f->fd);
+	int rc = cn_durable_file_rename(f->temporary, f->path, replace);
+
 	f->temporary[0] = '\0';
-	return 0;
+	(void)close(f->fd); /* synced by cn_staged_file_write() */
+	return rc;
 }
 
 void cn_staged_file_close(struct cn_staged_file *f)

@@ -21,7 +21,7 @@ import checks
 import isolate
 import netns
 import vscheck
-from checks import Failed, NotRun  # noqa: F401 (the scripts raise vsrun.NotRun)
+from checks import Failed as Failed, NotRun as NotRun  # noqa: F401 (exported to the scripts)
 
 # Settings under which a fault costs a second or two instead of eight.
 QUICK = {"token": 500, "token_coefficient": 100}

@@ -127,6 +127,14 @@ def lint(root, cache, linter, path, arguments):
     return f"{path}: refused by {linter}\n{done.stdout.decode(errors='replace').rstrip()}"
 
 
+def without_clean_python(root, checks):
+    """Drops the checks by flake8 if one run of it passes all their files: it is slow to start."""
+    paths = [path for linter, path, _ in checks if linter == "flake8"]
+    if paths and lint(root, None, "flake8", "", ["--jobs=1", *paths]) is None:
+        return [check for check in checks if check[0] != "flake8"]
+    return checks
+
+
 def options():
     """The command line, with absolute paths."""
     parser = tree.root_option(__doc__)
@@ -164,7 +172,8 @@ def main():
     with tempfile.TemporaryDirectory() as cache, \
             concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         checks = list(commands(args, files))
-        problems += filter(None, pool.map(lambda check: lint(args.root, cache, *check), checks))
+        problems += filter(None, pool.map(lambda check: lint(args.root, cache, *check),
+                                          without_clean_python(args.root, checks)))
     counts = [f"{linter} {sum(check[0] == linter for check in checks)}" for linter in args.linter]
     return tree.finish("new files", problems, ", ".join(counts))
 

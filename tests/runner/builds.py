@@ -38,7 +38,8 @@ class Build:
         return setarch if permitted.returncode == 0 else []
 
 
-CHECKED = ("-Dbuildtype=debugoptimized", "-Dwerror=true", "-Ddassert=on")
+# Line tables are enough for backtraces, and full debug information takes a fifth of the build.
+CHECKED = ("-Dbuildtype=debugoptimized", "-Dc_args=-g1", "-Dwerror=true", "-Ddassert=on")
 OPTIMIZED = ("-Dbuildtype=release", "-Dwerror=true")
 # -O1 -g1 halves the time to compile and adds a tenth to the time to run.
 SANITIZED = ("-Doptimization=1", "-Ddebug=true", "-Dc_args=-g1", "-Ddassert=on",

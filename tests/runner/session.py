@@ -3,8 +3,8 @@
 
 Whatever computes runs in the calling thread, one command after the other, each on all CPUs. Scripts
 with real daemons mostly wait, so a pool runs several of them meanwhile. Then the guests run one at
-a time, and checks without any timing use the CPU time that they leave. Checks that need the machine
-to themselves run last.
+a time. Checks without any timing use the CPU time that the pool and the guests leave. Checks that
+need the machine to themselves run last.
 """
 
 import concurrent.futures
@@ -37,7 +37,7 @@ class When(enum.Enum):
     NOW_NICE = "in the calling thread, at a lower priority than the pool"
     POOL = "beside other checks"
     GUEST = "after the pool, one at a time"
-    SPARE = "beside the guests, at a low priority"
+    SPARE = "beside the rest of the pool and the guests, at a low priority"
     ALONE = "after all others"
 
 
@@ -61,6 +61,7 @@ class Session:
         self.built = {}  # name of a build: its path, or None if it failed
         self._processes = Processes()
         self._pool = concurrent.futures.ThreadPoolExecutor(jobs + 1)
+        self._spare = concurrent.futures.ThreadPoolExecutor(1)
         self._futures = []
         self._later = {When.GUEST: [], When.SPARE: [], When.ALONE: []}
 
@@ -178,11 +179,11 @@ class Session:
 
     def finish(self):
         """Waits for the pool, then runs the checks that were put off."""
+        guests = self._later[When.GUEST]
+        nice = NICE_SPARE if guests or self._nice() else 0
+        spare = [self._spare.submit(run, nice) for run in self._later[When.SPARE]]
         for future in self._futures:
             future.result()
-        guests = self._later[When.GUEST]
-        spare = [self._pool.submit(run, NICE_SPARE if guests else 0)
-                 for run in self._later[When.SPARE]]
         for run in guests:
             run()
         for future in spare:
@@ -192,6 +193,8 @@ class Session:
 
     def close(self):
         """Ends whatever still runs or waits for its turn."""
-        self._pool.shutdown(wait=False, cancel_futures=True)
+        for pool in (self._pool, self._spare):
+            pool.shutdown(wait=False, cancel_futures=True)
         self._processes.stop_all()
-        self._pool.shutdown()
+        for pool in (self._pool, self._spare):
+            pool.shutdown()

@@ -23,6 +23,9 @@ LONG_UNDER_ASAN = ("integration/test_hostile_net.py",)
 TSAN_SCRIPTS = ("integration/test_ring.py", "integration/test_coronet.py", "interop/test_cfg.py",
                 "integration/test_shared_keys.py", "integration/test_embedded.py",
                 "integration/test_diagnose.py")
+# The daemon "$0" has the transports that need no library, and no optional part.
+ONLY_BUILT_IN = """"$0" --version; test "$("$0" --version | sed -n 's/: yes$//p' | xargs)" = \
+    'transport udpu transport udp transport knet'"""
 # Unit tests with a case that needs more of Linux than the emulator passes on.
 NOT_UNDER_QEMU = {
     "engine_assert": "reports an abort on standard error, which the test has blocked",
@@ -125,9 +128,8 @@ def run_options(session):
     bare = Build("no-options", "gcc", ("-Dwerror=true", *(f"-D{part}=disabled" for part in parts)))
     path = session.require("options", bare, "version")
     if path is not None:
-        only_udp_and_udpu = 'test "$("$0" --version | grep -c ": yes$")" = 2'
         session.check("options", bare, "version",
-                      ["sh", "-c", only_udp_and_udpu, os.path.join(path, "apps/coronetd/coronetd")])
+                      ["sh", "-c", ONLY_BUILT_IN, os.path.join(path, "apps/coronetd/coronetd")])
 
 
 def run_arm64_syntax(session):
@@ -204,6 +206,8 @@ SUITES = {suite.name: suite for suite in (
     Suite("replicas", "slow", "the order book and the block store through faults", CLUSTER),
     Suite("disk", "slow", "the nbdkit plugin under qemu-io, nbdcopy and fio, through faults",
           (*CLUSTER, "disk", "nbd")),
+    Suite("faults", "slow", "real daemons with failing disks, stuck threads, each form of UDP",
+          CLUSTER),
     Suite("diagnosis", "slow", "findings and the manual's procedures, over udpu and knet", CLUSTER),
     Suite("dpdk", "slow", "real daemons on DPDK's virtual devices", CLUSTER),
     Suite("system", "slow", "installation, the systemd unit, hugepages", (*CLUSTER, "system")),

@@ -132,9 +132,21 @@ def check(folder, name, old, new, **args):
     return vscheck.check(paths, **args)
 
 
+def before_the_join(folder):
+    """What is reported for a client that is told of ring 1.8, but joins only in the next."""
+    end = "T 30 1 12 1,2\nC 31 1.11,2.12||2.12.1\nE 40 dead\n"
+    traces = {"a": "H 1 1 11\nC 10 1.11||1.11.1\nT 11 1 4 1,2\nT 20 1 8 1,2\nS 21 1 100 0\n"
+                   "M 22 1 11 1 100 0 1\n" + end,
+              "b": "H 1 2 12\nT 20 1 8 1,2\n" + end}
+    for trace, text in traces.items():
+        with open(os.path.join(folder, trace), "w", encoding="ascii") as f:
+            f.write(text)
+    return vscheck.check([os.path.join(folder, trace) for trace in traces], faults=[0.001])
+
+
 def main():
-    bad = []
     with tempfile.TemporaryDirectory() as folder:
+        bad = before_the_join(folder)
         for name, (trace, old, new, args) in FINE.items():
             found = check(folder, trace, old, new, **args)
             if found:

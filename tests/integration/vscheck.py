@@ -48,7 +48,7 @@ class Section:
         self.ring = ring
         self.begin_t = begin_t
         self.events = []
-        self.joined_here = joined_here  # begins with the client's own join
+        self.joined_here = joined_here  # begins with the client's own join, or precedes it
         self.next = None                # the ring behind it; None: the trace ends here
         self.end_t = None               # when that was told
 
@@ -120,7 +120,8 @@ class Log:
                     current = Section(None, e.t, True)
                 if e.kind == "C" and any(j[:2] == self.me for j in e.key.joined):
                     # Nothing of the group comes before the own join, only rings.
-                    current.joined_here = True
+                    for section in (*result, current):
+                        section.joined_here = True
                 current.events.append(e)
             elif current is not None and current.ring is None:
                 current.ring = e.key  # the ring in which the join was: told right after it

@@ -171,7 +171,13 @@ static void watch(struct cn_durable *d)
 		e->deadline = CN_NEVER;
 	} else if (e->moved || e->deadline == CN_NEVER) {
 		e->deadline = d->now + e->timeout;
+		e->overslept = false;
+	} else if (d->now >= e->deadline + first / 4 && !e->overslept) {
+		/* This process did not run, and the progress may be among its unread events. */
+		e->deadline = d->now + first / 4;
+		e->overslept = true;
 	} else if (d->now >= e->deadline) {
+		e->overslept = false;
 		if (d->group.foreign_serves && !e->ever_served && !cn_durable_in_epoch(d)) {
 			cn_durable_fail(d, CORONET_REASON_OTHER_GROUP,
 				"the running replicas are of another group with the same name");

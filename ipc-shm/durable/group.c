@@ -155,12 +155,12 @@ struct cn_durable_peer *cn_durable_peer(struct cn_durable *d, uint64_t incarnati
 	return NULL;
 }
 
-/** A replica of another group may be in an epoch of the same number, but its messages are ignored.
- */
-static bool in_this_epoch(const struct cn_durable *d, const struct cn_durable_peer *p)
+static bool in_this_epoch(const struct cn_durable *d, const struct cn_durable_record *r)
 {
-	return p->spoke && p->record.epoch != 0 &&
-	       (p->record.epoch == d->election.epoch || CN_MUTANT(durable_any_record_counts));
+	if (CN_MUTANT(durable_any_record_counts)) {
+		return r->epoch != 0;
+	}
+	return r->epoch == d->election.epoch && r->proposer == d->election.proposer;
 }
 
 const struct cn_durable_record *cn_durable_record_of(const struct cn_durable *d, uint32_t id)
@@ -168,12 +168,12 @@ const struct cn_durable_record *cn_durable_record_of(const struct cn_durable *d,
 	const struct cn_durable_record *own = &d->history.published;
 
 	if (id == d->log.state.replica) {
-		return own->epoch == d->election.epoch && own->sound ? own : NULL;
+		return in_this_epoch(d, own) && own->sound ? own : NULL;
 	}
 	for (uint32_t i = 0; i < d->group.n_peers; i++) {
 		const struct cn_durable_peer *p = &d->group.peers[i];
 
-		if (p->id == id && in_this_epoch(d, p) && p->record.sound) {
+		if (p->id == id && in_this_epoch(d, &p->record) && p->record.sound) {
 			return &p->record;
 		}
 	}
@@ -194,7 +194,7 @@ struct cn_durable_peer *cn_durable_choose_donor(struct cn_durable *d, uint64_t i
 	for (uint32_t i = 0; i < d->group.n_peers; i++) {
 		struct cn_durable_peer *p = &d->group.peers[(from + i) % d->group.n_peers];
 
-		if (in_this_epoch(d, p) && p->record.logged >= index) {
+		if (in_this_epoch(d, &p->record) && p->record.logged >= index) {
 			d->catch_up.donor = p->incarnation;
 			return p;
 		}

@@ -54,6 +54,7 @@ static void publish(struct cn_durable *d)
 		.id = log->state.replica,
 		.incarnation = d->host.incarnation,
 		.epoch = d->election.epoch,
+		.proposer = d->election.proposer,
 		.logged = log->last.index,
 		.n_reads = d->history.n_reads};
 

@@ -63,6 +63,7 @@ struct cn_durable_election {
 	bool due;                          /**< this replica is to propose, */
 	uint64_t due_above;                /**< unless a higher epoch than this is proposed first */
 	bool moved;                        /**< there was progress since the last tick */
+	bool overslept; /**< the deadline was put off, because no tick came near it */
 	bool ever_served;
 	cn_ns timeout, deadline;
 	enum coronet_replica_reason obstacle; /**< why the answers so far decide nothing */

@@ -147,9 +147,9 @@ struct cn_durable_record {
 	uint32_t id;
 	uint64_t incarnation;
 	uint64_t epoch;
+	uint64_t proposer; /**< of that epoch; another group may have one of the same number */
 	uint64_t logged;
 	uint64_t n_reads; /**< READ messages of the epoch that it saw before any later promise */
-	uint64_t reserved;
 };
 _Static_assert(sizeof(struct cn_durable_record) == CN_DURABLE_RECORD_LEN, "wire layout");
 

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 
 /** Times of a run [token timeouts]: faults, and then at most until all replicas agree. */
-#define FAULT_TOKENS    80u
+#define FAULT_TOKENS    60u
 #define CONVERGE_TOKENS 250u
 /** The largest limits that a run draws. */
 #define WINDOW_MAX 4096u

@@ -288,7 +288,8 @@ static cn_ns turn(struct cn_bed_replica *r)
 	}
 	next = cn_durable_tick(r->d, bed.now);
 	cn_durable_check(r->d);
-	r->hangs = r->hangs_at != 0 && cn_bed_status(r).base.logged >= r->hangs_at;
+	r->hangs = (r->hangs_at_request && r->n_requests != 0) ||
+		   (r->hangs_at != 0 && cn_bed_status(r).base.logged >= r->hangs_at);
 	return cn_durable_error(r->d) == CS_OK ? next : CN_NEVER;
 }
 

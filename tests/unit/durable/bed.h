@@ -21,8 +21,9 @@ struct cn_bed_replica {
 	struct coronet_member self;
 	struct cn_store_request *requests[CN_DURABLE_REQUESTS_MAX];
 	uint32_t n_requests;
-	bool hangs;        /**< it misses all events */
-	uint64_t hangs_at; /**< not 0: it hangs once its log has this index */
+	bool hangs;            /**< it misses all events */
+	bool hangs_at_request; /**< it hangs once it waits for the disk */
+	uint64_t hangs_at;     /**< not 0: it hangs once its log has this index */
 	uint64_t record[CN_DURABLE_RECORD_LEN / sizeof(uint64_t)];
 
 	uint64_t n_applied, frozen, n_done;

@@ -322,6 +322,24 @@ static void a_state_ahead_of_its_log_marks_the_replica(void **state)
 	assert_non_null(strstr(cn_bed_status(a).text, "state_index"));
 }
 
+static void a_pause_of_its_own_is_no_timeout(void **state)
+{
+	uint64_t epoch;
+
+	(void)state;
+	begin(3);
+	epoch = cn_bed_status(a).base.epoch;
+	c->hangs_at_request = true;
+	write_some(a, 1, 8);
+	assert_true(c->hangs);
+	cn_bed_run(CN_SEC(60));
+	(void)cn_durable_tick(c->d, bed.now);
+	c->hangs = c->hangs_at_request = false;
+	cn_bed_run(CN_SEC(60));
+	assert_int_equal(c->n_applied, 11);
+	assert_int_equal(cn_bed_status(a).base.epoch, epoch);
+}
+
 static int close_bed(void **state)
 {
 	(void)state;
@@ -348,6 +366,7 @@ int main(void)
 		TEST(the_longest_and_the_empty_write_are_fetched),
 		TEST(a_rejected_snapshot_is_replaced_by_a_peers),
 		TEST(a_state_ahead_of_its_log_marks_the_replica),
+		TEST(a_pause_of_its_own_is_no_timeout),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

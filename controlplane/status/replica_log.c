@@ -3,6 +3,7 @@
 #include "controlplane/status/replica_log.h"
 
 #include "controlplane/log/log.h"
+#include "controlplane/membership/membership.h"
 #include "controlplane/status/replica_query.h"
 #include "rings/base/hash.h"
 
@@ -69,6 +70,11 @@ void cn_replica_log_status(struct cn_replica_log *l, const struct cn_status *s)
 			"Replicas changed %u more times in the last minute. coronet groups shows "
 			"how they stand.",
 			n_omitted);
+	}
+	/* Reports need the ring: around its change they are late through no fault of a replica. */
+	if (s->state != CN_STATE_OPERATIONAL ||
+		s->written_ns < s->change.at_ns + CN_REPLICA_REPORT_INTERVAL / 2) {
+		return;
 	}
 	for (struct cn_replica_group g = {0}; cn_replica_query_next(s, &g);) {
 		for (const struct cn_status_replica *r = g.begin; r < g.end; r++) {

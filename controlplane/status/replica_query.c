@@ -77,7 +77,8 @@ const char *cn_replica_query_why(const struct cn_status *s, const struct cn_stat
 		return "It sends no reports: its program uses the library of version 0.2.0.";
 	}
 	if (condition == CN_REPLICA_UNRESPONSIVE) {
-		return "Its reports have stopped: its program hangs, or does not poll.";
+		return "Its reports have stopped: its program hangs or does not poll, or the ring "
+		       "stands still.";
 	}
 	return cn_status_str(s, (struct cn_status_str){r->why});
 }

@@ -43,6 +43,7 @@ OTHER_SUITE = {
     "integration/test_killstep.py": "faults",
     "integration/test_stuck.py": "faults",
     "integration/test_udp_forms.py": "faults",
+    "integration/test_rolling_restart.py": "replicas",
     "integration/test_serve_page.py": "browser",
     "integration/test_serve_prometheus.py": "monitoring",
     "integration/test_security.py": "hostile",

@@ -184,6 +184,7 @@ static bool attempt(
 	const struct options *o, struct cn_stop_question *q, FILE *out, enum cn_stop_answer *ret)
 {
 	*ret = CN_STOP_UNKNOWN;
+	q->since_ns = 0;
 	if (!read_status(out)) {
 		return true;
 	}
@@ -236,7 +237,9 @@ int cn_cmd_ok_to_stop(int argc, char **argv)
 		if (!is_asked) {
 			return CN_CMD_FAILED;
 		}
-		if (answer == CN_STOP_YES || cn_clock_now() >= o.deadline) {
+		/* No waiting makes an old daemon know of replicas. */
+		if (answer == CN_STOP_YES || (q.since_ns != 0 && status.replicas.is_listed == 0) ||
+			cn_clock_now() >= o.deadline) {
 			return conclude(answer, &q, why);
 		}
 		if (strcmp(why, told) != 0) {

@@ -17,14 +17,14 @@ endforeach
 sim_lib = static_library('sim',
   'sim.c', 'net.c', 'node.c', 'load.c', 'faults.c', 'swarm.c', 'observe.c', 'cover.c',
   'disk.c', 'mutants.c', 'switch.c', 'packets.c', 'transcript.c',
-  'reader.c', 'load_source.c', 'lasting.c', 'observe_messages.c', 'knet_net.c',
+  'reader.c', 'load_source.c', 'lasting.c', 'observe_messages.c', 'knet_net.c', 'votes.c',
   include_directories: root_inc,
   dependencies: [dep_rings, dep_totem, dep_core, dep_membership, dep_effects, dep_sync,
-    dep_cpg_engine, dep_ipc_server, dep_knet, dep_fault])
+    dep_cpg_engine, dep_ipc_server, dep_knet, dep_vote, dep_fault])
 dep_sim = declare_dependency(link_with: [sim_lib, sim_check_lib], link_args: sim_wrap,
   include_directories: root_inc,
   dependencies: [dep_rings, dep_totem, dep_core, dep_membership, dep_effects, dep_sync,
-    dep_cpg_engine, dep_ipc_server, dep_knet, dep_fault])
+    dep_cpg_engine, dep_ipc_server, dep_knet, dep_vote, dep_fault])
 
 sim_run = executable('sim_run', 'sim_run.c', dependencies: dep_sim)
 sim_scenario = executable('sim_scenario', 'sim_scenario.c', 'scenario.c', 'scenario_ring.c',
@@ -44,6 +44,10 @@ test('sim_replica', sim_replica, suite: 'sim', timeout: 3600)
 sim_narrow = executable('sim_narrow', 'sim_narrow.c', 'scenario.c',
   link_args: '-Wl,--wrap=cn_observe_tx,--wrap=cn_totem_reconf', dependencies: dep_sim)
 test('sim_narrow', sim_narrow, suite: 'sim', timeout: 120)
+
+sim_quorum = executable('sim_quorum', 'sim_quorum.c', 'untidy.c', 'check_quorum.c',
+  dependencies: dep_sim)
+test('sim_quorum', sim_quorum, suite: 'sim', timeout: 3600)
 
 sim_links = executable('sim_links', 'sim_links.c', 'scenario.c', dependencies: dep_sim)
 test('sim_links', sim_links, suite: 'sim', timeout: 1200)

@@ -48,6 +48,10 @@ struct cn_net {
 	bool down[CN_SIM_NODES_MAX];
 	uint64_t deaf; /**< bits of indices: who receives no multicast */
 	uint8_t block[CN_SIM_NODES_MAX][CN_SIM_NODES_MAX]; /**< [from][to] */
+	struct {
+		uint32_t ppm;
+		cn_ns until;
+	} loss[CN_SIM_NODES_MAX][CN_SIM_NODES_MAX]; /**< [from][to] */
 	struct cn_switch_port port[CN_SIM_NODES_MAX];
 	uint64_t switch_drops;
 };
@@ -184,6 +188,8 @@ static void send_copy(struct cn_net *n, uint32_t from, uint32_t to, struct packe
 		return;
 	}
 	if (n->down[from] || n->down[to] || n->block[from][to] != 0 ||
+		(n->sim->now < n->loss[from][to].until &&
+			strikes(n, n->loss[from][to].ppm, CN_FAULT_LOSS)) ||
 		is_stuck(n, from, to, p->len) || strikes(n, o->loss_ppm, CN_FAULT_LOSS) ||
 		(token && strikes(n, o->token_loss_ppm, CN_FAULT_TOKEN_LOSS)) || damage(n, &sent)) {
 		return;
@@ -424,6 +430,12 @@ void cn_net_block(struct cn_net *n, uint32_t from, uint32_t to, bool on)
 {
 	cn_assert(on || n->block[from][to] != 0);
 	n->block[from][to] = (uint8_t)(n->block[from][to] + (on ? 1 : -1));
+}
+
+void cn_net_lose(struct cn_net *n, uint32_t from, uint32_t to, uint32_t ppm, cn_ns until)
+{
+	n->loss[from][to].ppm = ppm;
+	n->loss[from][to].until = until;
 }
 
 void cn_net_iface(struct cn_net *n, uint32_t idx, bool up)

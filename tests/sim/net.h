@@ -35,6 +35,9 @@ struct cn_transport *cn_net_join(
 /** Stops (or lets through again) everything that node `from` sends to node `to`. Counts nest. */
 void cn_net_block(struct cn_net *n, uint32_t from, uint32_t to, bool on);
 
+/** Until that time, this share of what node `from` sends to node `to` is lost [ppm]. */
+void cn_net_lose(struct cn_net *n, uint32_t from, uint32_t to, uint32_t ppm, cn_ns until);
+
 /** Takes a node's interface down or up. */
 void cn_net_iface(struct cn_net *n, uint32_t idx, bool up);
 

@@ -14,6 +14,7 @@
 #include "tests/sim/net.h"
 #include "tests/sim/observe.h"
 #include "tests/sim/sim.h"
+#include "tests/sim/votes.h"
 #include "tests/unit/support/fault.h"
 
 #include <stdlib.h>
@@ -104,13 +105,14 @@ static void finish_leave(struct cn_node *n);
 void cn_node_turn(void *env, uint64_t plane)
 {
 	struct cn_node *n = env;
+	cn_ns resumes = CN_MAX(n->paused_until, plane == CN_PLANE_CONTROL ? n->hung_until : 0);
 
 	if (!n->up || n->step_at[plane] != n->sim->now) {
 		return; /* an earlier turn has been found meanwhile, or the node is down */
 	}
-	if (n->paused_until > n->sim->now) {
-		n->step_at[plane] = n->paused_until;
-		cn_sim_at(n->sim, n->paused_until, cn_node_turn, n, plane);
+	if (resumes > n->sim->now) {
+		n->step_at[plane] = resumes;
+		cn_sim_at(n->sim, resumes, cn_node_turn, n, plane);
 		return;
 	}
 	n->step_at[plane] = CN_NEVER;
@@ -207,7 +209,9 @@ static void dl_conf(void *env, const struct cn_conf_change *c)
 	if (c->kind == CN_CONF_REGULAR && n->tail_open && n->out[CN_OUT_SYNC] != NULL) {
 		n->outdated = true;
 	}
-	if (c->kind == CN_CONF_REGULAR && n->sim->opt.counts_votes) { /* as votequorum would */
+	if (c->kind == CN_CONF_REGULAR && n->sim->votes != NULL) {
+		cn_votes_view(n->sim->votes, n, c->ring, c->members, c->n_members);
+	} else if (c->kind == CN_CONF_REGULAR && n->sim->opt.counts_votes) { /* a majority */
 		bool sent = cn_channel_command(
 			n->channel, &(struct cn_channel_item){.kind = CN_CMD_QUORATE,
 					    .quorate = c->n_members > n->sim->opt.n_nodes / 2});
@@ -304,6 +308,9 @@ static void sync_op_done(void *env, const struct cn_limits *limits)
 	cn_core_sync_done(n->core, limits);
 	if ((limits->features & CN_FEATURE_BACKPRESSURE) != 0) {
 		cn_load_backpressure_start(n->load);
+	}
+	if (n->sim->votes != NULL) {
+		cn_votes_activate(n->sim->votes, n);
 	}
 }
 
@@ -459,12 +466,12 @@ static void detector_conf(const struct cn_node *n, struct cn_peer *peers, struct
 	ret->nodes.peers = peers;
 	ret->detector = (struct cn_detector_conf){.me = n->id,
 		.incarnation = n->born,
-		.interval_ns = o->silence / 10,
+		.interval_ns = o->interval != 0 ? o->interval : o->silence / 10,
 		.silence_ns = o->silence,
 		.token_ns = o->silence,
 		.multicast = !o->unicast,
 		.counts_votes = o->counts_votes,
-		.votes = 1};
+		.votes = n->sim->votes != NULL ? n->sim->votes->weight[n->idx] : 1};
 }
 
 static void open_daemon(struct cn_node *n)
@@ -518,6 +525,7 @@ static void start(void *env, uint64_t arg)
 	n->born++;
 	n->joins = 0;
 	n->paused_until = 0;
+	n->hung_until = 0;
 	n->tail_open = false;
 	n->cut = false;
 	n->short_ring = false;
@@ -528,6 +536,9 @@ static void start(void *env, uint64_t arg)
 	n->proc = cn_trace_proc(&n->sim->trace, n->id, n->life);
 	cn_trace_start(&n->sim->trace, n->proc);
 	cn_disk_start(n);
+	if (n->sim->votes != NULL) {
+		cn_votes_start(n->sim->votes, n);
+	}
 	cn_trace_note(&n->sim->trace, n->proc, "starts; ring number on disk: %lu",
 		(unsigned long)n->disk.stored);
 	cn_observe_enter(n);
@@ -631,6 +642,11 @@ void cn_node_suspect(struct cn_node *n, uint32_t other)
 void cn_node_pause(struct cn_node *n, cn_ns until)
 {
 	n->paused_until = CN_MAX(n->paused_until, until);
+}
+
+bool cn_node_runs(const struct cn_node *n)
+{
+	return n->up && CN_MAX(n->paused_until, n->hung_until) <= n->sim->now;
 }
 
 struct cn_node *cn_node_open(struct cn_sim *sim, uint32_t idx)

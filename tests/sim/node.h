@@ -41,6 +41,7 @@ struct cn_node {
 	int32_t drift_ppm;
 	cn_ns clock_offset;
 	cn_ns paused_until;
+	cn_ns hung_until; /**< only the control plane is not scheduled */
 	cn_ns step_at[2]; /**< by plane: when its next turn is; CN_NEVER: nobody asked for one */
 
 	struct cn_disk disk;
@@ -101,6 +102,9 @@ void cn_node_leave(struct cn_node *n);
 void cn_node_suspect(struct cn_node *n, uint32_t other);
 /** The node is not scheduled until then. */
 void cn_node_pause(struct cn_node *n, cn_ns until);
+
+/** @return true if the node is up, and both its planes are scheduled. */
+bool cn_node_runs(const struct cn_node *n);
 
 /** A plane's turn, if it is due; an event of the simulator. env: the node, arg: enum cn_plane. */
 void cn_node_turn(void *env, uint64_t plane);

@@ -11,6 +11,7 @@
  *   load.c    clients of a node; load_source.c gives their messages to the core
  *   reader.c  clients that read slowly
  *   faults.c  partitions, crashes, pauses, and their end; lasting.c has those without an end
+ *   untidy.c  sequences of partial faults, on nodes with votequorum (votes.c)
  *   observe.c hooks on calls between the daemon's parts: they write the trace
  *   trace.c, spans.c, check_*.c   what happened, and whether it may
  *   scenario*.c               runs that are played step by step
@@ -38,6 +39,7 @@ struct cn_knet_net_conf;
 struct cn_net;
 struct cn_node;
 struct cn_faults;
+struct cn_votes;
 
 /** What is demanded of a run. */
 enum cn_sim_mode {
@@ -73,6 +75,7 @@ struct cn_sim_options {
 	cn_ns token, retransmit, hold, join, send_join, consensus, merge;
 	cn_ns lease;                        /**< 0: nobody announces the parked token */
 	cn_ns silence;                      /**< of the failure detector; 0: no node has one */
+	cn_ns interval;                     /**< between heartbeats; 0: a tenth of `silence` */
 	bool counts_votes;                  /**< a ring has quorum if it is a majority */
 	uint32_t window_size, max_messages; /**< 0: as the daemon's defaults, may be raised */
 	uint32_t window_frames;
@@ -129,9 +132,10 @@ struct cn_sim {
 	struct cn_cover cover;
 	struct cn_net *net;
 	struct cn_faults *faults;
-	uint32_t n_pids;     /**< clients so far, all nodes */
-	uint32_t n_messages; /**< messages of clients so far */
-	uint32_t budget;     /**< messages that clients may still send */
+	struct cn_votes *votes; /**< the caller's; NULL: a majority of the nodes has quorum */
+	uint32_t n_pids;        /**< clients so far, all nodes */
+	uint32_t n_messages;    /**< messages of clients so far */
+	uint32_t budget;        /**< messages that clients may still send */
 	struct cn_node *node[CN_SIM_NODES_MAX];
 	uint32_t n_core;
 	uint32_t core[CN_SIM_NODES_MAX];          /**< [n_core] nodes that are connected at the end,

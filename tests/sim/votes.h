@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Votequorum on simulated nodes: the daemon's own arithmetic (vote.h), fed with each ring's view
+ * and its members' reports as a synchronisation feeds it. The result goes to the failure detector.
+ */
+#ifndef CN_VOTES_H
+#define CN_VOTES_H
+
+#include "controlplane/engines/votequorum/vote.h"
+#include "dataplane/totem/ring_id.h"
+#include "rings/base/time.h"
+
+/** Most nodes of a run with votequorum. */
+#define CN_VOTES_NODES_MAX 7u
+
+struct cn_node;
+
+/** The votequorum of one node. */
+struct cn_voter {
+	struct cn_vote vote;
+	struct cn_vote settled;     /**< `vote` before the last view */
+	struct cn_vote_info report; /**< what the node tells the members of its newest ring */
+	struct cn_ring_id forming;  /**< the newest ring */
+	bool syncing;               /**< that ring's view is not in effect yet */
+	cn_ns last_man_at;          /**< the window of last_man_standing ends; 0: none runs */
+	uint64_t ring_seq;          /**< of the view in effect */
+	uint32_t members;           /**< of the view in effect; bits of indices */
+	bool quorate;               /**< as clients were last told */
+};
+
+struct cn_votes {
+	struct cn_vote_conf conf; /**< but for `votes` */
+	uint32_t weight[CN_VOTES_NODES_MAX];
+	cn_ns last_man_window;
+	/** Called when a node's view has come into effect. */
+	void (*activated)(void *env, uint32_t idx, bool was_quorate);
+	void *env;
+	struct cn_voter voter[CN_VOTES_NODES_MAX];
+};
+
+/** The node's daemon starts. */
+void cn_votes_start(struct cn_votes *v, const struct cn_node *n);
+
+/** The node has installed a ring. members: [n_members] ascending ids */
+void cn_votes_view(struct cn_votes *v, struct cn_node *n, struct cn_ring_id ring,
+	const uint32_t *members, uint32_t n_members);
+
+/** The node has synchronised with the members of its ring. */
+void cn_votes_activate(struct cn_votes *v, struct cn_node *n);
+
+/** @return true if the node would have quorum had its last view been `members` instead. */
+bool cn_votes_would_have(const struct cn_votes *v, uint32_t idx, uint32_t members);
+
+#endif

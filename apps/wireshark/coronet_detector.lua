@@ -11,6 +11,7 @@ local LAST_RESERVED = 0x1f
 local KINDS = {[HEARTBEAT] = "Heartbeat", [ENDED] = "Daemon ended", [PROBE] = "Probe",
     [PROBE_ASK] = "Probe query", [PROBE_ANSWER] = "Probe answer", [SEGMENT] = "Segment"}
 local DIGESTS = 12
+local TRAILER = 0x10
 
 local f = reader.fields("coronet.detector", "Failure detector", {
     kind = {"uint8", "Kind", names = KINDS, hex = true},
@@ -20,7 +21,17 @@ local f = reader.fields("coronet.detector", "Failure detector", {
         {0x1, "multicast", "Sent by multicast"},
         {0x2, "periodic", "Periodic"},
         {0x4, "agreed", "All chosen nodes have chosen the same"},
-        {0x8, "quorate", "Quorate"}}},
+        {0x8, "quorate", "Quorate"},
+        {0x10, "trailer", "Periodic count and losses follow"},
+        {0x20, "asks", "Asks for a heartbeat"},
+        {0x40, "withdrawn", "Gives its quorum up"},
+        {0x80, "hung", "Its control thread hangs"},
+        {0x100, "tie_breaker", "Wins a tie of votes"},
+        {0x200, "choice_wins_tie", "The chosen nodes win a tie"}}},
+    beat = {"uint16", "Periodic heartbeats sent"},
+    loss_count = {"uint8", "Paths with loss"},
+    loss_entry = {"uint16", "Index among the peers"},
+    loss = {"uint8", "Loss [%]"},
     votes = {"uint32", "Votes"},
     choice_votes = {"uint32", "Votes of the chosen nodes"},
     choice_present = {"uint32", "Most chosen nodes that already share a ring"},
@@ -36,7 +47,9 @@ local f = reader.fields("coronet.detector", "Failure detector", {
         {0x04, "accepted", "It may share a ring with the sender"},
         {0x08, "chosen", "It is in the ring that the sender wants"},
         {0x10, "held", "It is held down after failures"},
-        {0x20, "other_nodes", "Its nodelist differs"}}},
+        {0x20, "other_nodes", "Its nodelist differs"},
+        {0x40, "overdue", "Its heartbeat is overdue"},
+        {0x80, "expired", "Its lease to the sender has ended"}}},
     rtt = {"uint16", "Round-trip time [us]"},
     mtu = {"uint16", "Path MTU, if reduced"},
     clean = {"uint8", "Clean shutdown"},
@@ -85,7 +98,7 @@ end
 local function heartbeat(r, tree, packet, header)
     r:add(tree, f.incarnation)
     r:add(tree, f.seq)
-    r:add(tree, f.flags)
+    local flags = r:add(tree, f.flags)
     r:add(tree, f.votes)
     r:add(tree, f.choice_votes)
     r:add(tree, f.choice_present)
@@ -94,6 +107,13 @@ local function heartbeat(r, tree, packet, header)
     r:add(tree, f.config_version)
     r:add_bytes(tree, f.digests, 2 * DIGESTS)
     packet:summarise(tree, "Heartbeat node=%d hears=[%s]", header.node, peers(r, tree))
+    if flags % (2 * TRAILER) >= TRAILER then
+        r:add(tree, f.beat)
+        for _ = 1, r:add(tree, f.loss_count) do
+            r:add(tree, f.loss_entry)
+            r:add(tree, f.loss)
+        end
+    end
 end
 
 local function ended(r, tree, packet, header)

@@ -7,6 +7,8 @@
 #include "controlplane/engines/ring_storage.h"
 #include "controlplane/host/control_internal.h"
 
+#include "controlplane/engines/quorum_keys.h"
+#include "controlplane/engines/ring_storage.h"
 #include "controlplane/log/log.h"
 #include "dataplane/core/idle.h"
 #include "rings/base/clock.h"
@@ -149,14 +151,29 @@ void cn_control_engines_stopping(struct cn_control *c)
 	}
 }
 
+static bool same_rule(const struct cn_quorum_rule *a, const struct cn_quorum_rule *b)
+{
+	return a->ring_seq == b->ring_seq && a->needed == b->needed &&
+	       a->own_votes == b->own_votes && a->device_votes == b->device_votes &&
+	       a->tie_node == b->tie_node && a->quorate == b->quorate;
+}
+
 void cn_control_engines_quorum(struct cn_control *c)
 {
-	bool quorate = cn_loader_quorum(c->planes.loader)->quorate;
-	struct cn_channel_item it = {.kind = CN_CMD_QUORATE, .quorate = quorate};
+	const struct cn_quorum *quorum = cn_loader_quorum(c->planes.loader);
+	struct cn_map *keys = cn_cmap_store_map(c->keys);
+	struct cn_channel_item it = {.kind = CN_CMD_QUORATE,
+		.quorum_rule = {.ring_seq = (uint32_t)quorum->view.ring_seq,
+			.needed = cn_map_u32(keys, CN_KEY_NEEDED_VOTES, 0),
+			.own_votes = cn_map_u32(keys, CN_KEY_OWN_VOTES, 0),
+			.device_votes = cn_map_u32(keys, CN_KEY_DEVICE_VOTES, 0),
+			.tie_node = cn_map_u32(keys, CN_KEY_TIE_NODE, 0),
+			.quorate = quorum->quorate}};
 
 	/* A full channel is tried again in the next turn. */
-	if (quorate != c->quorate && cn_channel_command(c->planes.channel, &it)) {
-		c->quorate = quorate;
+	if (!same_rule(&it.quorum_rule, &c->quorum_rule) &&
+		cn_channel_command(c->planes.channel, &it)) {
+		c->quorum_rule = it.quorum_rule;
 	}
 }
 

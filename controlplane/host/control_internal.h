@@ -92,8 +92,8 @@ struct cn_control {
 	struct cn_rekey rekey;
 	struct cn_reload reload;
 	struct cn_precheck precheck;
-	bool quorate; /**< as the failure detector was last told */
-	bool synced;  /**< a synchronisation has been completed: clients may connect */
+	struct cn_quorum_rule quorum_rule; /**< as the failure detector was last told */
+	bool synced; /**< a synchronisation has been completed: clients may connect */
 	struct cn_linger linger;
 	bool more; /**< the office had work just now: there may be more */
 	cn_ns now;
@@ -201,7 +201,7 @@ void cn_control_guest_requests(struct cn_control *c);
 /** @return true while that application has not polled for a token timeout. @role control */
 bool cn_control_guest_is_paused(struct cn_control *c);
 
-/** Tells the failure detector if quorum was gained or lost. @role control */
+/** Tells the failure detector if quorum, or what it takes, has changed. @role control */
 void cn_control_engines_quorum(struct cn_control *c);
 
 /** The daemon leaves: engines send their last messages. @role control */

@@ -347,6 +347,9 @@ static void take_event(struct cn_effects_host *h, const struct cn_channel_item *
 			now);
 		command(h, &(struct cn_channel_item){.kind = CN_CMD_PROPOSAL});
 		break;
+	case CN_EVT_PING:
+		command(h, &(struct cn_channel_item){.kind = CN_CMD_PONG});
+		break;
 	case CN_EVT_SLOT:
 		if (h->ops->slot_idle != NULL) {
 			h->ops->slot_idle(h->env, it->slot);

@@ -32,7 +32,7 @@ static void enter(struct cn_memb *m, enum cn_memb_cause cause, uint32_t a)
 	m->retransmit_at = CN_NEVER;
 	m->loss_at = CN_NEVER;
 	m->join_at = m->disk_late ? CN_NEVER : m->now + m->conf.join_ns;
-	m->consensus_at = m->disk_late ? CN_NEVER : m->now + m->conf.consensus_ns;
+	m->consensus_at = m->disk_late ? CN_NEVER : m->now + cn_proposed_consensus(m);
 	cn_proc_set_clear(&m->agreed);
 	fits = cn_proc_set_add(&m->agreed, m->conf.totem.me);
 	cn_assert(fits);

@@ -96,6 +96,7 @@ struct cn_memb {
 
 	struct cn_proc_set chosen;  /**< the failure detector's last proposal */
 	struct cn_proc_set watched; /**< nodes that send heartbeats */
+	cn_ns silence_ns;           /**< of the failure detector */
 	bool by_proposal;           /**< proc is `chosen`; see proposed.h */
 
 	uint32_t foreign;     /**< whose frame of another ring ended our last one; 0: none */

@@ -57,6 +57,11 @@ cn_ns cn_proposed_retransmit(const struct cn_memb *m)
 	return cn_ns_min(m->conf.totem.retransmit_ns, m->by_proposal ? m->conf.join_ns : CN_NEVER);
 }
 
+cn_ns cn_proposed_consensus(const struct cn_memb *m)
+{
+	return CN_MAX(m->conf.consensus_ns, m->by_proposal ? m->silence_ns * 6 / 5 : 0);
+}
+
 uint8_t cn_proposed_mark(const struct cn_memb *m)
 {
 	if (!m->conf.detector) {
@@ -72,6 +77,7 @@ enum cn_verdict cn_proposed_keep(struct cn_memb *m, const struct cn_memb_event *
 		     cn_proc_set_from(&m->watched, p->watched, p->n_watched);
 
 	cn_assert(valid && cn_proc_set_has(&m->chosen, m->conf.totem.me));
+	m->silence_ns = p->silence_ns;
 	return CN_OK;
 }
 

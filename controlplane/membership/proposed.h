@@ -34,6 +34,13 @@ bool cn_proposed_takes_join(struct cn_memb *m);
  */
 cn_ns cn_proposed_retransmit(const struct cn_memb *m);
 
+/**
+ * @return how long GATHER waits for a node's JOIN. By proposal that outlasts the detector's
+ * timeout, since the node may be waiting for a lease to end
+ * @role control
+ */
+cn_ns cn_proposed_consensus(const struct cn_memb *m);
+
 /** @return `encapsulated` of our JOINs. @role control */
 uint8_t cn_proposed_mark(const struct cn_memb *m);
 

@@ -8,6 +8,7 @@
 #include "controlplane/log/log.h"
 #include "controlplane/membership/membership.h"
 #include "controlplane/status/matrix_query.h"
+#include "dataplane/detector/loss.h"
 #include "rings/base/hash.h"
 
 /** Sets the time, and says what the last period has omitted. */
@@ -51,6 +52,18 @@ static bool find_broken(
 	return false;
 }
 
+/** @return the highest loss on a path to or from the node [%]. */
+static uint32_t worst_loss(const struct cn_snapshot *snap, uint32_t idx)
+{
+	uint32_t worst = 0;
+
+	for (uint32_t i = 0; i < snap->n; i++) {
+		worst = CN_MAX(worst, (uint32_t)cn_snapshot_path(snap, idx, i)->loss_pct);
+		worst = CN_MAX(worst, (uint32_t)cn_snapshot_path(snap, i, idx)->loss_pct);
+	}
+	return worst;
+}
+
 static void log_left(const struct cn_snapshot *snap, uint32_t idx)
 {
 	const struct cn_snapshot_node *node = &snap->node[idx];
@@ -69,11 +82,21 @@ static void log_left(const struct cn_snapshot *snap, uint32_t idx)
 			"Node %u left the ring: no heartbeat within %llu ms. Check its host, and "
 			"the network from there to this node.",
 			node->id, (unsigned long long)(snap->silence_ns / CN_MS(1)));
+	} else if ((node->head.flags & CN_HEARTBEAT_HUNG) != 0) {
+		cn_log(CN_LOG_TOTEM, LOG_WARNING,
+			"Node %u left the ring: its daemon's main thread hangs. Check the disks "
+			"with its configuration and logs, or restart it.",
+			node->id);
 	} else if (find_broken(snap, idx, &sender, &receiver)) {
 		cn_log(CN_LOG_TOTEM, LOG_WARNING,
 			"Node %u left the ring: it is running, but node %u does not hear node %u. "
 			"Check the network and the firewalls in that direction.",
 			node->id, receiver, sender);
+	} else if (worst_loss(snap, idx) >= CN_LOSS_DOUBTFUL_PCT) {
+		cn_log(CN_LOG_TOTEM, LOG_WARNING,
+			"Node %u left the ring: its paths lose up to %u %% of their packets. Check "
+			"its network interface, cable and switch port.",
+			node->id, worst_loss(snap, idx));
 	} else {
 		cn_log(CN_LOG_TOTEM, LOG_WARNING,
 			"Node %u left the ring although this node hears it. Run coronet diagnose "

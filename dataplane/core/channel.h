@@ -11,6 +11,7 @@
 #ifndef CN_CHANNEL_H
 #define CN_CHANNEL_H
 
+#include "dataplane/detector/quorum_rule.h"
 #include "dataplane/totem/ring.h"
 #include "dataplane/transport/transport.h"
 #include "rings/base/bits.h"
@@ -43,7 +44,8 @@ enum cn_cmd_kind {
 	CN_CMD_PEERS,     /**< `peers.list`: a new node list, returned by CN_EVT_PEERS */
 	CN_CMD_SLOT,      /**< `slot` returns, with its pages released */
 	CN_CMD_PROPOSAL,  /**< the proposal returns */
-	CN_CMD_QUORATE,   /**< `quorate`: whether the ring has quorum */
+	CN_CMD_QUORATE,   /**< `quorum_rule`: whether the ring has quorum, and what that takes */
+	CN_CMD_PONG,      /**< the answer to CN_EVT_PING */
 	CN_CMD_KEYRING,   /**< `keyring`: a step of a key change, returned by CN_EVT_KEYRING */
 	CN_CMD_QUIT,      /**< leave the poll loop */
 	CN_CMD_OTHER = 64
@@ -62,6 +64,7 @@ enum cn_evt_kind {
 	CN_EVT_SLOT,      /**< `slot` is idle; returned by CN_CMD_SLOT. One at a time */
 	CN_EVT_SUSPECT,   /**< `suspect`: the transport found this node gone; may be lost */
 	CN_EVT_PROPOSAL,  /**< `proposal` of the failure detector; returned by CN_CMD_PROPOSAL */
+	CN_EVT_PING,      /**< is the control thread running? One at a time */
 	CN_EVT_CALL,      /**< a module has queued data for its other half; one at a time each */
 	CN_EVT_LINKS,     /**< the transport's links_report() shows a change; may be lost */
 	CN_EVT_KEYRING,   /**< `keyring` has been served. One at a time */
@@ -81,7 +84,7 @@ struct cn_channel_item {
 		uint32_t suspect; /**< node id */
 		const struct cn_proposal *proposal;
 		struct cn_keyring_request *keyring;
-		bool quorate;
+		struct cn_quorum_rule quorum_rule;
 		struct cn_limits synced;
 		struct {
 			struct cn_frame *frame;

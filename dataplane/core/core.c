@@ -430,8 +430,11 @@ static void take_command(struct cn_core *c, const struct cn_channel_item *it)
 		break;
 	case CN_CMD_QUORATE:
 		if (c->detector != NULL) {
-			cn_detector_quorate(c->detector, it->quorate);
+			cn_detector_quorum(c->detector, &it->quorum_rule);
 		}
+		break;
+	case CN_CMD_PONG:
+		cn_detector_on_pong(c->detector);
 		break;
 	case CN_CMD_KEYRING:
 		cn_keyring_serve(it->keyring);
@@ -611,6 +614,7 @@ static void count_latencies(struct cn_core *c)
 uint32_t cn_core_step(struct cn_core *c, cn_ns now)
 {
 	uint32_t work = 0;
+	uint32_t received;
 
 	note_pause(c, now);
 	c->now = now;
@@ -618,11 +622,12 @@ uint32_t cn_core_step(struct cn_core *c, cn_ns now)
 	/* Before receiving: what misses the token waits for a whole rotation. */
 	work += take_requests(c);
 	now = c->now;
-	work += receive(c);
+	received = receive(c);
+	work += received;
 	work += deliver_blocked(c);
 	run_progress(c);
 	cn_findings_report(c);
-	work += c->detector != NULL ? cn_detect_run(c) : 0;
+	work += c->detector != NULL ? cn_detect_run(c, received != 0) : 0;
 	if (work != 0 || c->worked) {
 		kick(c); /* a delivery, also the last of the step before, may have freed a sender */
 	}

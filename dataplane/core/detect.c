@@ -161,13 +161,17 @@ void cn_detect_publish(struct cn_core *c)
 }
 
 /* A snapshot precedes each event, so that the control plane can say why the ring changes. */
-uint32_t cn_detect_run(struct cn_core *c)
+uint32_t cn_detect_run(struct cn_core *c, bool more_waits)
 {
 	uint32_t work = 0;
 
-	if (c->now >= cn_detector_deadline(c->detector)) {
+	if (c->now >= cn_detector_deadline(c->detector) &&
+		!(more_waits && cn_detector_is_catching_up(c->detector, c->now))) {
 		cn_detector_on_time(c->detector, c->now);
 		take_limits(c);
+		if (cn_detector_ping(c->detector)) {
+			send_event(c, &(struct cn_channel_item){.kind = CN_EVT_PING});
+		}
 	}
 	probe_stall(c);
 	if (!c->proposal_lent && cn_detector_propose(c->detector, &c->proposal)) {

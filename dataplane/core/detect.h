@@ -33,10 +33,11 @@ bool cn_detect_receive(struct cn_core *c, const struct cn_frame *f);
 /**
  * Runs the detector's timers, lends its proposal to the control plane, and ends the ring for it.
  *
+ * @param more_waits true unless the receive queue was found empty
  * @return units of work done
  * @role data
  */
-uint32_t cn_detect_run(struct cn_core *c);
+uint32_t cn_detect_run(struct cn_core *c, bool more_waits);
 
 /** Publishes a snapshot of the detector; also to be called without one. @role data */
 void cn_detect_publish(struct cn_core *c);

@@ -17,6 +17,7 @@ struct cn_clique cn_clique_of(const struct cn_graph *g, const struct cn_node_set
 	for (uint32_t i = 0; i < g->n; i++) {
 		if (cn_node_set_has(nodes, i)) {
 			c.votes += CN_MIN(g->votes[i], UINT32_MAX - c.votes);
+			c.wins_tie |= cn_node_set_has(&g->tie_breakers, i);
 			in_ring[g->ring[i]]++;
 			c.present = CN_MAX(c.present, (uint32_t)in_ring[g->ring[i]]);
 		}
@@ -28,6 +29,9 @@ bool cn_clique_beats(const struct cn_clique *a, const struct cn_clique *b)
 {
 	if (a->votes != b->votes) {
 		return a->votes > b->votes;
+	}
+	if (a->wins_tie != b->wins_tie) {
+		return a->wins_tie;
 	}
 	if (a->present != b->present) {
 		return a->present > b->present;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The rule that chooses a ring: of the sets in which every node is connected to every other, the
- * one with the most votes, then the one that keeps the most members of a present ring, then the one
- * with the lowest ids. Pure.
+ * one with the most votes, then one with the node that wins a tie of votes, then the one that keeps
+ * the most members of a present ring, then the one with the lowest ids. Pure.
  */
 #ifndef CN_CLIQUE_H
 #define CN_CLIQUE_H
@@ -17,7 +17,8 @@
 struct cn_graph {
 	uint32_t n;
 	uint32_t votes[CN_NODES_MAX];
-	uint16_t ring[CN_NODES_MAX];                /**< below n; equal for members of one ring */
+	uint16_t ring[CN_NODES_MAX]; /**< below n; equal for members of one ring */
+	struct cn_node_set tie_breakers;
 	struct cn_node_set connected[CN_NODES_MAX]; /**< symmetric; each node to itself too */
 	struct cn_node_set stack[CN_NODES_MAX + 1]; /**< scratch of the search */
 };
@@ -26,6 +27,7 @@ struct cn_graph {
 struct cn_clique {
 	struct cn_node_set nodes;
 	uint32_t votes;   /**< saturates */
+	bool wins_tie;    /**< it has a tie breaker */
 	uint32_t present; /**< most of its nodes that are members of one ring */
 };
 

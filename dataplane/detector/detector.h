@@ -4,9 +4,15 @@
  * ring or not, and each says whom it hears. From that matrix every node chooses its ring by the
  * same rule (clique.h), and proposes it to membership. The poll core drives it.
  *
- *   detector.c   these calls; who is heard; sending heartbeats
- *   choose.c     whom this node accepts, and the choice of the ring
- *   heartbeat.c  the packets
+ *   detector.c   settings, nodes and ring; the order of the work
+ *   receive.c    what arrives; heartbeat.c has the packets
+ *   listen.c     silence, loss (loss.h), pauses, and a control thread that hangs
+ *   hold_down.c  how long a node that flaps stays out
+ *   accept.c     which paths are good enough, and whom to blame for the others
+ *   choose.c     the choice of the ring, and the agreement on it
+ *   lease.c      the bound on two sides with quorum; foresee.c counts the votes
+ *   propose.c    what membership is told
+ *   beat.c       sending heartbeats
  *   path_mtu.h   paths that carry only short packets
  *
  * @source docs/internals/protocol.md, "Failure detection"
@@ -16,6 +22,7 @@
 
 #include "dataplane/detector/heartbeat.h"
 #include "dataplane/detector/proposal.h"
+#include "dataplane/detector/quorum_rule.h"
 #include "rings/base/time.h"
 
 struct cn_detector;
@@ -43,6 +50,13 @@ typedef void (*cn_detector_send_fn)(
 	X(heartbeat_tx, "heartbeats sent")                                                         \
 	X(heartbeat_rx, "heartbeats received")                                                     \
 	X(dropped, "packets that were malformed, outdated, or from a node that is not configured") \
+	X(drop_malformed, "of those, the malformed ones")                                          \
+	X(drop_source, "of those, the ones from a node that is not configured")                    \
+	X(drop_stale, "of those, the heartbeats of a daemon that has ended")                       \
+	X(lossy, "times the path from a node began to lose half of its heartbeats")                \
+	X(withdrawn, "times this node gave its quorum up because too few nodes confirmed it")      \
+	X(control_hung, "times this node left the ring because its control thread hung")           \
+	X(choices, "times the ring was chosen again")                                              \
 	X(silent, "times a node was no longer heard")                                              \
 	X(ended, "times a daemon was reported to have ended, or had restarted")                    \
 	X(kept_out, "packets of other rings that were not allowed to end this one")                \
@@ -89,8 +103,14 @@ void cn_detector_ring(struct cn_detector *d, struct cn_ring_id id, const uint32_
 /** The ring has ended, and membership tries what was chosen. @role owner */
 void cn_detector_ring_down(struct cn_detector *d);
 
-/** Says whether the ring has quorum. @role owner */
-void cn_detector_quorate(struct cn_detector *d, bool quorate);
+/** Says whether the ring has quorum, and which others would. rule: copied @role owner */
+void cn_detector_quorum(struct cn_detector *d, const struct cn_quorum_rule *rule);
+
+/** @return true if the control thread is to be pinged now; one ping at a time. @role owner */
+bool cn_detector_ping(struct cn_detector *d);
+
+/** The control thread has answered the ping. @role owner */
+void cn_detector_on_pong(struct cn_detector *d);
 
 /** Sets the share of time in which this node stalls, 0 to 100, for heartbeats. @role owner */
 void cn_detector_stalled(struct cn_detector *d, uint32_t percent);
@@ -137,6 +157,13 @@ bool cn_detector_admits(struct cn_detector *d, uint32_t node, bool ordered);
  */
 bool cn_detector_wake(struct cn_detector *d, cn_ns now);
 
+/**
+ * @return true just after a pause. The owner then empties its receive queue before it calls
+ *         cn_detector_on_time(), so that an old heartbeat is not taken for an answer to a new one.
+ * @role owner
+ */
+bool cn_detector_is_catching_up(const struct cn_detector *d, cn_ns now);
+
 /** To be called when cn_detector_deadline() has come. @role owner */
 void cn_detector_on_time(struct cn_detector *d, cn_ns now);
 
@@ -158,6 +185,9 @@ bool cn_detector_ends_ring(const struct cn_detector *d);
  * @role owner
  */
 bool cn_detector_misses_multicast(const struct cn_detector *d);
+
+/** Asserts the invariants; cn_detector_on_time() does so after each change. O(n). @role owner */
+void cn_detector_check(const struct cn_detector *d);
 
 /** @return the counters, still the detector's. @role owner */
 const struct cn_detector_stats *cn_detector_stats(const struct cn_detector *d);

@@ -8,6 +8,9 @@
 
 #include "dataplane/detector/clique.h"
 #include "dataplane/detector/detector.h"
+#include "dataplane/detector/hold_down.h"
+#include "dataplane/detector/lease.h"
+#include "dataplane/detector/loss.h"
 #include "dataplane/detector/probe.h"
 #include "dataplane/detector/segment.h"
 #include "dataplane/detector/snapshot.h"
@@ -19,32 +22,46 @@ enum cn_detector_kind {
 	CN_KIND_CLASSIC  /**< Corosync, Coronet 0.1.0, or `failure_detection: classic` */
 };
 
-/** What a loss adds to a node's penalty. From CN_PENALTY_FREE on, it waits before it may join. */
-enum cn_penalty {
-	CN_PENALTY_RESTART = 1,
-	CN_PENALTY_ATTEMPT = 1, /**< it was tried, and the ring formed without it */
-	CN_PENALTY_SILENCE = 3,
-	CN_PENALTY_FREE = 3
+/** The state of the ring that was installed last. */
+enum cn_ring_state {
+	CN_RING_CURRENT,  /**< its members are the proposal */
+	CN_RING_OUTDATED, /**< the proposal differs, so the ring is to end */
+	CN_RING_DEAD,     /**< a member has restarted, or this node was paused: it ends anyway */
+	CN_RING_DOWN      /**< membership tries the proposal */
+};
+
+/** The last ping to this node's control thread, without which no ring forms. */
+enum cn_ping_state {
+	CN_PING_ANSWERED,
+	CN_PING_DUE,
+	CN_PING_SENT,
+	CN_PING_TIMED_OUT /**< the thread hangs, and this node accepts no other */
+};
+
+/** How much of cn_detector_on_time() has to be done again; each includes the one before. */
+enum cn_detector_work {
+	CN_WORK_NONE,
+	CN_WORK_REFRESH, /**< our row and the proposal; O(n) */
+	CN_WORK_CHOOSE   /**< the choice; O(n^2) */
 };
 
 /** One configured node. This node has an entry too, whose row is what it says itself. */
 struct cn_detector_node {
 	uint32_t id;
 	enum cn_detector_kind kind;
-	cn_ns unicast_at, multicast_at; /**< when it was last heard that way */
-	cn_ns heard_since;              /**< without a break; 0: it is not heard */
-	cn_ns row_at;                   /**< when `head` and `row` arrived */
+	cn_ns unicast_at, multicast_at; /**< when it was last heard that way; pauses move both */
+	cn_ns heartbeat_at;             /**< when `head` and `row` arrived */
 	uint64_t ended;                 /**< an incarnation that has ended */
-	cn_ns ended_at;
-	enum cn_node_end end; /**< only reported */
-	uint32_t penalty;
-	cn_ns penalty_at; /**< of the last loss */
-	cn_ns held_until; /**< no ring accepts it before, since an attempt has just failed */
-	bool member;      /**< of our last ring */
-	bool agreed;      /**< in the last choice that was agreed */
-	bool chosen;      /**< in our proposal */
-	bool tried;       /**< membership tries to form a ring with it */
-	bool asks;        /**< it has not seen agreement, so it may have missed our heartbeat */
+	cn_ns lost_at;                  /**< when it ended, or was last heard before a silence */
+	enum cn_node_end end;           /**< only reported */
+	bool member;                    /**< of our last ring */
+	bool agreed;                    /**< in the last choice that was agreed */
+	bool chosen;                    /**< in our proposal */
+	bool tried;                     /**< membership tries to form a ring with it */
+	bool awaits_answer;             /**< it may have missed our last heartbeat */
+	struct cn_loss loss;
+	struct cn_hold_down hold_down;
+	struct cn_lease lease;
 	struct cn_probe_path probe;
 	struct cn_heartbeat_head head;    /**< of its newest heartbeat; incarnation 0: none */
 	struct cn_path row[CN_NODES_MAX]; /**< what that says of each node, by index */
@@ -59,21 +76,30 @@ struct cn_detector {
 	uint32_t n;           /**< nodes */
 	uint32_t me;          /**< index of this one */
 	uint16_t stall_flags; /**< only reported; see CN_HEARTBEAT_STALL_SHIFT */
-	bool quorate;
-	bool strangers;  /**< the ring has members that are not configured here */
-	bool broken;     /**< a member has restarted, or we were paused: the ring is dead */
-	bool dirty;      /**< the choice has to be made again */
-	bool changed;    /**< our heartbeat has something new to say */
-	bool unproposed; /**< the proposal has changed since it was last taken */
-	bool ends_ring;  /**< the ring is not what is proposed */
-	bool left;
-	bool misses_multicast; /**< at the last periodic heartbeat */
-	cn_ns due_at;          /**< of cn_detector_on_time() */
-	cn_ns expires_at;      /**< a node will be silent then, or its hold-down ends */
-	cn_ns periodic_at;     /**< of the next periodic heartbeat */
-	cn_ns sent_at;         /**< of the last heartbeat */
-	cn_ns awake_at;        /**< the owner last ran */
-	cn_ns paused_at;       /**< its last long pause ended */
+	enum cn_ring_state ring;
+	enum cn_ping_state ping;
+	enum cn_standing standing;
+	enum cn_detector_work work;
+	struct cn_quorum_rule rule;
+	struct cn_node_set choice;     /**< the ring that our heartbeats announce */
+	struct cn_node_set reachable;  /**< over a path that is not broken, accepted or not */
+	struct cn_node_set candidates; /**< connected to us, and not taken by a better ring */
+	bool has_unconfigured_members; /**< the ring has nodes that our node list lacks */
+	bool row_unsent;               /**< our heartbeat has something new to say */
+	bool proposal_untaken;         /**< the proposal has changed since it was last taken */
+	bool misses_multicast;         /**< at the last periodic heartbeat */
+	bool left;                     /**< the daemon stops, and sends nothing more */
+	cn_ns due_at;                  /**< of cn_detector_on_time() */
+	cn_ns refresh_at;              /**< a silence, hold-down, lease or grace period ends */
+	cn_ns renew_at;                /**< from then on a lease is to be asked for */
+	cn_ns periodic_at;             /**< of the next periodic heartbeat */
+	cn_ns sent_at;                 /**< of the last heartbeat */
+	cn_ns asked_at;                /**< of the last one that asked for leases */
+	cn_ns pinged_at;               /**< of the last ping to the control thread */
+	cn_ns unbacked_at;             /**< when CN_STANDING_UNBACKED began */
+	cn_ns awake_at;                /**< the owner last ran */
+	cn_ns resumed_at;              /**< its last pause ended */
+	cn_ns paused_at;               /**< its last pause of more than conf.token_ns ended */
 
 	struct cn_heartbeat packet; /**< scratch */
 	uint8_t bytes[CN_HEARTBEAT_MAX];
@@ -87,39 +113,66 @@ struct cn_detector {
 /** @return the index of a node; d->n if it is not configured. O(log n). @role owner */
 uint32_t cn_detector_index(const struct cn_detector *d, uint32_t id);
 
+/** @return the configured members of the ring. O(n). @role owner */
+struct cn_node_set cn_detector_members(const struct cn_detector *d);
+
+/** @return true if every member of the ring sends heartbeats. O(n). @role owner */
+bool cn_detector_watches_all(const struct cn_detector *d);
+
+/** Counts a dropped packet by its cause. @role owner */
+void cn_detector_count_drop(struct cn_detector *d, enum cn_verdict verdict);
+
+/** Sets or clears a flag in what our row says of a node. @role owner */
+void cn_detector_say(struct cn_detector *d, uint32_t idx, enum cn_path_flag flag, bool on);
+
+/** Sets or clears a flag in what our heartbeats say of this node. @role owner */
+void cn_detector_announce(struct cn_detector *d, enum cn_heartbeat_flag flag, bool on);
+
+/** Makes cn_detector_on_time() due at once, for at least this work. @role owner */
+static inline void cn_detector_schedule(struct cn_detector *d, enum cn_detector_work work)
+{
+	d->work = CN_MAX(d->work, work);
+	d->due_at = 0;
+}
+
+/** @return true if the node with index `row` says this of that with index `column`. @role owner */
+static inline bool cn_detector_says(
+	const struct cn_detector *d, uint32_t row, uint32_t column, enum cn_path_flag flag)
+{
+	return (d->node[row].row[column].flags & flag) != 0;
+}
+
+/** @return true if the node's newest heartbeat has one of these flags. @role owner */
+static inline bool cn_detector_announces(const struct cn_detector *d, uint32_t idx, uint32_t flags)
+{
+	return (d->node[idx].head.flags & flags) != 0;
+}
+
 /** @return true if the node is in our ring, or in the one that is being formed. @role owner */
 static inline bool cn_detector_in_ring(const struct cn_detector_node *node)
 {
 	return node->member || node->chosen;
 }
 
-/** A node was lost, or could not join: it waits longer each time. @role owner */
-void cn_choose_penalize(
-	struct cn_detector *d, struct cn_detector_node *node, enum cn_penalty penalty, cn_ns now);
+/** @return true if our ring keeps outsiders away. One without quorum has more to gain than to
+ * lose. @role owner */
+static inline bool cn_detector_is_protected(const struct cn_detector *d)
+{
+	return d->rule.quorate || !d->conf.counts_votes;
+}
 
-/**
- * To be called before a new ring's members are noted. A node that returns to the others drops its
- * penalties against them: it lost them because it was cut off itself.
- *
- * @param members [n] of the new ring
- * @role owner
- */
-void cn_choose_forgive(struct cn_detector *d, const uint32_t *members, uint32_t n);
+/** @return the time between heartbeats while an answer is awaited, and the allowance for a late
+ * heartbeat: an eighth of the interval. @role owner */
+static inline cn_ns cn_detector_tick(const struct cn_detector *d)
+{
+	return d->conf.interval_ns / 8;
+}
 
-/**
- * @param since from when the node has been there without a break
- * @return the time before which our ring does not accept it
- * @role owner
- */
-cn_ns cn_choose_held_until(
-	const struct cn_detector *d, const struct cn_detector_node *node, cn_ns since);
-
-/**
- * Decides whom this node accepts and which ring it wants, from the matrix as it is now. Updates our
- * row, the proposal, and `changed`, `unproposed`, `ends_ring` and `expires_at`.
- *
- * @role owner; O(n^2), and the bounded search if paths are broken
- */
-void cn_choose(struct cn_detector *d, cn_ns now);
+/** @return true if `at` is still to come; our row is then refreshed at that time. @role owner */
+static inline bool cn_detector_awaits(struct cn_detector *d, cn_ns at, cn_ns now)
+{
+	d->refresh_at = now < at ? cn_ns_min(d->refresh_at, at) : d->refresh_at;
+	return now < at;
+}
 
 #endif

@@ -50,6 +50,50 @@ static void read_head(struct cn_rd *r, struct cn_heartbeat_head *h)
 	}
 }
 
+static enum cn_verdict read_trailer(struct cn_rd *r, struct cn_heartbeat *m)
+{
+	m->head.beat = cn_rd_u16(r);
+	for (uint32_t n = cn_rd_u8(r); n != 0; n--) {
+		uint16_t entry = cn_rd_u16(r);
+		uint8_t loss_pct = cn_rd_u8(r);
+
+		if (!cn_rd_ok(r) || entry >= m->n || loss_pct > 100) {
+			return cn_rd_ok(r) ? CN_DROP_FIELD : CN_DROP_SHORT;
+		}
+		m->path[entry].loss_pct = loss_pct;
+	}
+	return cn_rd_ok(r) ? CN_OK : CN_DROP_SHORT;
+}
+
+/** Release 0.2.0 ignores what follows the entries. */
+static void write_trailer(struct cn_wr *w, const struct cn_heartbeat *m)
+{
+	uint16_t n_with[UINT8_MAX + 1] = {0};
+	uint32_t least = 101;
+	uint32_t n = 0;
+	uint32_t n_least;
+
+	for (uint32_t i = 0; i < m->n; i++) {
+		n_with[m->path[i].loss_pct]++;
+	}
+	while (least > 1 && n < CN_HEARTBEAT_LOSSES_MAX) {
+		n += n_with[--least];
+	}
+	n_least = n_with[least] - (n - CN_MIN(n, CN_HEARTBEAT_LOSSES_MAX));
+	cn_wr_u16(w, m->head.beat);
+	cn_wr_u8(w, (uint8_t)CN_MIN(n, CN_HEARTBEAT_LOSSES_MAX));
+	for (uint32_t i = 0; i < m->n; i++) {
+		uint8_t loss_pct = m->path[i].loss_pct;
+
+		cn_assert(loss_pct <= 100);
+		if (loss_pct > least || (loss_pct == least && n_least != 0)) {
+			n_least -= loss_pct == least;
+			cn_wr_u16(w, (uint16_t)i);
+			cn_wr_u8(w, loss_pct);
+		}
+	}
+}
+
 enum cn_verdict cn_heartbeat_decode(const void *data, size_t len, struct cn_heartbeat *ret)
 {
 	struct cn_rd r;
@@ -73,13 +117,18 @@ enum cn_verdict cn_heartbeat_decode(const void *data, size_t len, struct cn_hear
 		}
 		ret->node[i] = (uint32_t)node;
 		ret->path[i].flags = cn_rd_u8(&r);
+		ret->path[i].loss_pct = 0;
 		ret->path[i].rtt_us = cn_rd_u16(&r);
 		ret->path[i].mtu = cn_rd_u16(&r);
 	}
 	if (!cn_rd_ok(&r)) {
 		return CN_DROP_SHORT;
 	}
-	return ret->head.incarnation != 0 ? CN_OK : CN_DROP_FIELD;
+	if (ret->head.incarnation == 0) {
+		return CN_DROP_FIELD;
+	}
+	ret->head.beat = 0;
+	return (ret->head.flags & CN_HEARTBEAT_TRAILER) != 0 ? read_trailer(&r, ret) : CN_OK;
 }
 
 uint32_t cn_heartbeat_encode(const struct cn_heartbeat *m, void *dst)
@@ -107,6 +156,9 @@ uint32_t cn_heartbeat_encode(const struct cn_heartbeat *m, void *dst)
 		cn_wr_u8(&w, m->path[i].flags);
 		cn_wr_u16(&w, m->path[i].rtt_us);
 		cn_wr_u16(&w, m->path[i].mtu);
+	}
+	if ((h->flags & CN_HEARTBEAT_TRAILER) != 0) {
+		write_trailer(&w, m);
 	}
 	return (uint32_t)(w.p - (uint8_t *)dst);
 }

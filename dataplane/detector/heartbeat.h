@@ -29,8 +29,10 @@ enum cn_detector_mark {
 /** So many of them, from the first, describe the node list. */
 #define CN_HEARTBEAT_LIST_DIGESTS 2u
 
+/** Most paths whose loss one heartbeat reports: the worst, so that it fits a narrow path. */
+#define CN_HEARTBEAT_LOSSES_MAX 16u
 /** Longest heartbeat. An entry takes 6 bytes if its id is at most 127 above the one before. */
-#define CN_HEARTBEAT_MAX (103u + 10u * CN_NODES_MAX)
+#define CN_HEARTBEAT_MAX (106u + 10u * CN_NODES_MAX + 3u * CN_HEARTBEAT_LOSSES_MAX)
 /** Length of the notice that a daemon has ended. */
 #define CN_ENDED_LEN (CN_WIRE_HOLD_CANCEL_LEN + 9u)
 
@@ -41,7 +43,10 @@ enum cn_path_flag {
 	CN_PATH_ACCEPTED = 0x4, /**< and it may be in a ring with the sender */
 	CN_PATH_CHOSEN = 0x8,   /**< it is in the ring that the sender wants */
 	CN_PATH_HELD = 0x10,    /**< it is heard, but has to wait because it was lost too often */
-	CN_PATH_OTHER_NODES = 0x20 /**< its node list differs; for nodes that it does not list */
+	CN_PATH_OTHER_NODES = 0x20, /**< its node list differs; for nodes that it does not list */
+	CN_PATH_OVERDUE =
+		0x40,          /**< its last heartbeat is too old for this one to renew its lease */
+	CN_PATH_EXPIRED = 0x80 /**< the sender lacks its lease, and needs leases for a quorum */
 };
 
 /** One cell of the matrix: what the row's node says of the column's. */
@@ -53,10 +58,16 @@ struct cn_path {
 };
 
 enum cn_heartbeat_flag {
-	CN_HEARTBEAT_MULTICAST = 0x1, /**< this copy was sent by multicast */
-	CN_HEARTBEAT_PERIODIC = 0x2,  /**< it was sent because the interval had passed */
-	CN_HEARTBEAT_AGREED = 0x4,    /**< all nodes that the sender chose have chosen the same */
-	CN_HEARTBEAT_QUORATE = 0x8    /**< its ring has quorum, and is not about to end */
+	CN_HEARTBEAT_MULTICAST = 0x1,  /**< this copy was sent by multicast */
+	CN_HEARTBEAT_PERIODIC = 0x2,   /**< it was sent because the interval had passed */
+	CN_HEARTBEAT_AGREED = 0x4,     /**< all nodes that the sender chose have chosen the same */
+	CN_HEARTBEAT_QUORATE = 0x8,    /**< its ring has quorum, and is not about to end */
+	CN_HEARTBEAT_TRAILER = 0x10,   /**< `beat` and the losses follow; not from release 0.2.0 */
+	CN_HEARTBEAT_ASKS = 0x20,      /**< for a heartbeat at once, since a lease runs out */
+	CN_HEARTBEAT_WITHDRAWN = 0x40, /**< it has lost its leases, and is giving its quorum up */
+	CN_HEARTBEAT_HUNG = 0x80,      /**< its control thread hangs, so it can form no ring */
+	CN_HEARTBEAT_TIE_BREAKER = 0x100,    /**< half of the votes are a quorum with the sender */
+	CN_HEARTBEAT_CHOICE_WINS_TIE = 0x200 /**< its choice has such a node */
 };
 
 /** The top bits of the flags: in how many tenths of its time the sender's poll thread stalls. */
@@ -74,6 +85,7 @@ struct cn_heartbeat_head {
 	uint64_t incarnation; /**< differs at each start of the daemon; not 0 */
 	uint32_t seq;         /**< counts its heartbeats; wraps */
 	uint16_t flags;       /**< enum cn_heartbeat_flag */
+	uint16_t beat;        /**< counts its periodic heartbeats; wraps */
 	uint32_t votes;
 	uint32_t choice_votes, choice_present; /**< the rank of its choice; see struct cn_clique */
 	struct cn_ring_id ring;                /**< that it installed last; rep 0: none */
@@ -111,7 +123,8 @@ static inline uint8_t cn_heartbeat_kind(const uint8_t *data, size_t len)
  *
  * @param ret undefined unless the result is CN_OK
  * @return CN_OK; CN_DROP_SHORT; CN_DROP_COUNT above CN_NODES_MAX entries; CN_DROP_FIELD for ids
- *         that do not rise, or incarnation 0; CN_DROP_TYPE; those of cn_wire_header_decode()
+ *         that do not rise, incarnation 0, or a wrong loss; CN_DROP_TYPE; those of
+ * cn_wire_header_decode()
  * @role any
  */
 CN_MUST_CHECK enum cn_verdict cn_heartbeat_decode(

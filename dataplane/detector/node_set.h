@@ -51,6 +51,12 @@ static inline uint32_t cn_node_set_outside(
 	return n;
 }
 
+/** @return how many nodes the set has. @role any */
+static inline uint32_t cn_node_set_count(const struct cn_node_set *s)
+{
+	return cn_node_set_outside(s, &(struct cn_node_set){0});
+}
+
 /** @return 0 if the sets are equal; above 0 if a has the lowest node that only one has. @role any
  */
 static inline int cn_node_set_compare(const struct cn_node_set *a, const struct cn_node_set *b)

@@ -181,18 +181,20 @@ static void on_answer(struct cn_detector *d, uint32_t idx, uint32_t arrived, cn_
 	}
 }
 
-bool cn_probe_on_packet(struct cn_detector *d, const uint8_t *data, uint32_t len, cn_ns now)
+enum cn_verdict cn_probe_on_packet(
+	struct cn_detector *d, const uint8_t *data, uint32_t len, cn_ns now)
 {
 	struct cn_probe_packet m;
 	struct cn_probe_path *p;
 	uint32_t idx;
+	enum cn_verdict v = cn_path_wire_probe_decode(data, len, &m);
 
-	if (cn_path_wire_probe_decode(data, len, &m) != CN_OK) {
-		return false;
+	if (v != CN_OK) {
+		return v;
 	}
 	idx = cn_detector_index(d, m.nodeid);
 	if (idx == d->n || idx == d->me || m.target != d->conf.me || d->left) {
-		return idx != d->n;
+		return idx != d->n ? CN_OK : CN_DROP_SOURCE;
 	}
 	p = &d->node[idx].probe;
 	if (m.kind == CN_PACKET_PROBE) {
@@ -214,7 +216,7 @@ bool cn_probe_on_packet(struct cn_detector *d, const uint8_t *data, uint32_t len
 		measure_rtt(d, idx, p->given_up_at, now);
 		p->given_up_at = 0;
 	}
-	return true;
+	return CN_OK;
 }
 
 void cn_path_mtu_longest(struct cn_detector *d, uint32_t longest)

@@ -57,7 +57,8 @@ void cn_probe_periodic(struct cn_detector *d, cn_ns now);
 /** Repeats the rounds that have timed out, and sets `due_at` and `search_mtu`. @role owner */
 void cn_probe_on_time(struct cn_detector *d, cn_ns now);
 
-/** One of the three probe packets. @return false if it is malformed or a stranger's @role owner */
-bool cn_probe_on_packet(struct cn_detector *d, const uint8_t *data, uint32_t len, cn_ns now);
+/** One of the three probe packets. @return CN_OK; CN_DROP_SOURCE; the decoder's @role owner */
+enum cn_verdict cn_probe_on_packet(
+	struct cn_detector *d, const uint8_t *data, uint32_t len, cn_ns now);
 
 #endif

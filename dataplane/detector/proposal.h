@@ -7,11 +7,13 @@
 #define CN_PROPOSAL_H
 
 #include "rings/base/limits.h"
+#include "rings/base/time.h"
 
 #include <stdint.h>
 
 /** Both lists are ascending, and include this node. */
 struct cn_proposal {
+	cn_ns silence_ns; /**< a chosen node may take so long to propose the same */
 	uint32_t n_chosen;
 	uint32_t n_watched;
 	uint32_t chosen[CN_NODES_MAX];  /**< the members that this node's ring should have */

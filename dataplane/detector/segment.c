@@ -83,11 +83,11 @@ const uint8_t *cn_path_mtu_reassemble(
 	struct cn_segments *s = &d->segments;
 	struct cn_reassembly *r;
 	struct cn_segment m;
+	enum cn_verdict v = cn_path_wire_segment_decode(data, len, &m);
 	uint32_t at;
 
-	if (cn_path_wire_segment_decode(data, len, &m) != CN_OK ||
-		cn_detector_index(d, m.nodeid) == d->n) {
-		d->stats.dropped++;
+	if (v != CN_OK || cn_detector_index(d, m.nodeid) == d->n) {
+		cn_detector_count_drop(d, v != CN_OK ? v : CN_DROP_SOURCE);
 		return NULL;
 	}
 	at = slot_of(s, &m);

@@ -33,12 +33,10 @@ static struct cn_snapshot_node describe(const struct cn_detector *d, uint32_t id
 		.rtt_ns = node->probe.rtt_ns,
 		.head = node->head};
 
-	if (n.state == CN_NODE_ENDED) {
-		n.lost_at = node->ended_at;
-	} else if (n.state == CN_NODE_SILENT) {
-		n.lost_at = node->penalty_at - cn_ns_min(node->penalty_at, d->conf.silence_ns);
-	} else if (node->heard_since != 0 || n.state == CN_NODE_CLASSIC) {
-		n.held_until = cn_choose_held_until(d, node, node->heard_since);
+	if (n.state == CN_NODE_ENDED || n.state == CN_NODE_SILENT) {
+		n.lost_at = node->lost_at;
+	} else if (cn_detector_says(d, d->me, idx, CN_PATH_HEARD) || n.state == CN_NODE_CLASSIC) {
+		n.held_until = cn_hold_down_until(d, idx);
 	}
 	return n;
 }

@@ -31,6 +31,19 @@
 	X(tail_unasked, "nobody is asked to acknowledge the last frame before a pause") \
 	X(one_way_suffices, "a path counts as sound if one direction works") \
 	X(no_hold_down, "a node that flaps is let in at once") \
+	X(lease_not_awaited, "a ring forms without a node that still holds a lease") \
+	X(never_withdraws, "a node keeps its quorum although its leases have ended") \
+	X(overdue_renews, "a lease is renewed by a node that has not heard its holder") \
+	X(pauses_add_up, "each pause of a node extends its leases") \
+	X(held_despite_quorum, "a node stays out although the quorum needs it") \
+	X(shrinks_below_quorum, "a ring without quorum forms while a quorum is being agreed") \
+	X(tie_ignored, "the choice ignores which node wins a tie of votes") \
+	X(counted_midway, "quorum is lost while the reports of a new ring are still coming") \
+	X(nobody_blamed, "a lossy path is judged without the other paths of its ends") \
+	X(loss_ignored, "a path is sound until it is silent") \
+	X(hang_unnoticed, "heartbeats vouch for a node whose control thread hangs") \
+	X(reboot_is_dropout, "a host that reboots is held down like one that flaps") \
+	X(loser_holds_down, "a node that was cut off holds the others down") \
 	X(any_incarnation, "a late notice of a daemon's end also ends its successor") \
 	X(pause_counts, "a node suspects others for a time in which it did not run") \
 	X(left_out_waits, "a node that is left alone waits for the token timeout") \

@@ -130,7 +130,7 @@ EXCEPTIONS = [
 ]
 
 PURE = ("rings/base", "dataplane/totem", "controlplane/membership", "dataplane/sync",
-        "dataplane/cpg", "dataplane/transport/knet", "ipc-shm/durable")
+        "dataplane/cpg", "dataplane/detector", "dataplane/transport/knet", "ipc-shm/durable")
 # Files in those folders that do the I/O for the rest, by the start of their path.
 PURE_DRIVERS = ("dataplane/transport/knet/kernel", "dataplane/transport/knet/decoders",
                 "dataplane/transport/knet/decompress.c")

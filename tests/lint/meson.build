@@ -29,8 +29,8 @@ test('lint_installed_headers', python,
   suite: 'lint', timeout: 120)
 
 test('lint_pure', files('pure.sh'),
-  args: [totem_lib, membership_lib, sync_lib, cpg_wire_lib, cpg_engine_lib, replica_lib,
-    knet_lib, durable_lib],
+  args: [totem_lib, detector_lib, membership_lib, sync_lib, cpg_wire_lib, cpg_engine_lib,
+    replica_lib, knet_lib, durable_lib],
   suite: 'lint')
 
 test('conf_doc', python,

@@ -22,12 +22,6 @@ static uint32_t all_nodes(const struct cn_untidy *u)
 	return (1u << u->sim->opt.n_nodes) - 1;
 }
 
-/** With `two_node` both sides have quorum by design, and a quorum device has its own timeouts. */
-static bool quorums_meet(const struct cn_untidy *u)
-{
-	return u->option != CN_UNTIDY_TWO_NODE && u->option != CN_UNTIDY_DEVICE;
-}
-
 /** Have these nodes, and the paths between them, had no fault for one and a half timeouts? */
 static bool is_sound(const struct cn_untidy *u, uint32_t set)
 {
@@ -44,29 +38,61 @@ static bool is_sound(const struct cn_untidy *u, uint32_t set)
 	return true;
 }
 
+/** Is the quorum with a ring that lacks the node? Where faults are on any node and path, one that
+ * stays with any ring will do: the node may have given way to a set that a further fault broke. */
+static bool is_quorum_elsewhere(const struct cn_untidy *u, uint32_t idx)
+{
+	bool elsewhere = u->node[idx].outvoted_by != 0;
+
+	for (uint32_t i = 0; i < u->sim->opt.n_nodes; i++) {
+		const struct cn_voter *v = &u->votes.voter[i];
+
+		elsewhere |= u->sim->node[i]->up && v->quorate &&
+			     ((v->members >> idx & 1) == 0 || u->kind == CN_UNTIDY_ANY);
+	}
+	return elsewhere;
+}
+
 /** Q2, as a node loses quorum. */
 static void on_quorum_lost(struct cn_untidy *u, uint32_t idx)
 {
-	for (uint32_t set = 1; set <= all_nodes(u) && u->node[idx].outvoted_by == 0; set++) {
+	for (uint32_t set = 1; set <= all_nodes(u) && !is_quorum_elsewhere(u, idx); set++) {
 		if ((set >> idx & 1) != 0 && is_sound(u, set) &&
-			cn_votes_would_have(&u->votes, idx, set)) {
+			cn_votes_would_have(&u->votes, &u->votes.voter[idx].settled, set)) {
 			u->node[idx].wronged_at = u->sim->now;
 		}
 	}
 }
 
-/** A ring has quorum: the nodes whose rings it replaces must lose theirs, and are not wronged. */
+/**
+ * Must a node give way to a newer ring that has quorum without it? Not if votequorum's options give
+ * the rest of its own ring a quorum too, and a quorum device has timeouts of its own. Leases bind
+ * only the daemons that the node has shared its ring with.
+ */
+static bool must_give_way(
+	const struct cn_untidy *u, const struct cn_voter *v, const struct cn_voter *winner)
+{
+	bool shared = false;
+
+	for (uint32_t i = 0; i < u->sim->opt.n_nodes; i++) {
+		shared |= ((v->members & winner->members) >> i & 1) != 0 &&
+			  u->votes.voter[i].started_at < v->activated_at;
+	}
+	return shared && v->quorate && v->ring_seq < winner->ring_seq &&
+	       u->option != CN_UNTIDY_DEVICE &&
+	       !cn_votes_would_have(&u->votes, v->syncing ? &v->settled : &v->vote,
+		       all_nodes(u) & ~winner->members);
+}
+
+/** A ring has quorum: the nodes outside it must lose theirs, and are not wronged. */
 static void on_quorum(struct cn_untidy *u, const struct cn_voter *winner)
 {
 	for (uint32_t i = 0; i < u->sim->opt.n_nodes; i++) {
-		const struct cn_voter *v = &u->votes.voter[i];
-
 		if ((winner->members >> i & 1) != 0) {
 			continue;
 		}
 		u->node[i].wronged_at = 0;
-		if (u->sim->node[i]->up && v->quorate && v->ring_seq < winner->ring_seq &&
-			(v->members & winner->members) != 0) {
+		if (u->sim->node[i]->up && must_give_way(u, &u->votes.voter[i], winner)) {
 			u->node[i].outvoted_by = CN_MAX(u->node[i].outvoted_by, winner->ring_seq);
 		}
 	}
@@ -123,7 +149,7 @@ static void check_overlap(struct cn_untidy *u, uint32_t idx, cn_ns step)
 	const struct cn_sim_options *o = &u->sim->opt;
 	struct cn_untidy_node *node = &u->node[idx];
 
-	if (node->outvoted_by == 0 || !u->votes.voter[idx].quorate || !quorums_meet(u) ||
+	if (node->outvoted_by == 0 || !u->votes.voter[idx].quorate ||
 		!cn_node_runs(u->sim->node[idx])) {
 		return;
 	}

@@ -247,7 +247,7 @@ void cn_lasting_goal(const struct cn_sim *s, struct cn_check_failover *ret)
 		.at = o->lasting.at,
 		.majority = kind != CN_LASTING_PATHS || has_majority(s),
 		.dead = dies ? o->lasting.a + 1 : 0,
-		.earliest = dies ? 0 : o->silence - interval,
+		.earliest = dies ? 0 : o->silence - interval * 9 / 8, /* a lease is that short */
 		.bound = (dies ? 0 : o->silence) + news + forming,
 		.changes = 1,
 		.lag = interval + news};

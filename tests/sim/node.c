@@ -212,9 +212,10 @@ static void dl_conf(void *env, const struct cn_conf_change *c)
 	if (c->kind == CN_CONF_REGULAR && n->sim->votes != NULL) {
 		cn_votes_view(n->sim->votes, n, c->ring, c->members, c->n_members);
 	} else if (c->kind == CN_CONF_REGULAR && n->sim->opt.counts_votes) { /* a majority */
-		bool sent = cn_channel_command(
-			n->channel, &(struct cn_channel_item){.kind = CN_CMD_QUORATE,
-					    .quorate = c->n_members > n->sim->opt.n_nodes / 2});
+		bool sent = cn_channel_command(n->channel,
+			&(struct cn_channel_item){.kind = CN_CMD_QUORATE,
+				.quorum_rule = {.ring_seq = (uint32_t)c->ring.seq,
+					.quorate = c->n_members > n->sim->opt.n_nodes / 2}});
 		cn_assert(sent);
 	}
 	cn_sync_conf_change(n->sync, c);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * sim_quorum: runs with untidy faults and votequorum (untidy.h), one for each seed.
+ * sim_quorum: runs with untidy faults and votequorum (untidy.h), one for each seed. It exits with 0
+ * if all are clean; with --until, if one violates that predicate.
  */
 #include "rings/base/assert.h"
 #include "tests/sim/mutants.h"
@@ -98,7 +99,10 @@ int main(int argc, char **argv)
 		worst_pct = CN_MAX(worst_pct, run.worst_overlap * 100 / run.sim->opt.interval);
 		cn_sim_close(run.sim);
 	}
+	if (found) {
+		printf("seed %lu violates %s\n", (unsigned long)running_seed - 1, r.until);
+	}
 	printf("%u of %lu runs failed; two sides had quorum for at most %lu %% of an interval\n",
 		n_failed, (unsigned long)(running_seed - r.first), (unsigned long)worst_pct);
-	return n_failed != 0;
+	return r.until != NULL ? !found : n_failed != 0;
 }

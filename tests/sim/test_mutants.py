@@ -21,8 +21,8 @@ SEEDS = 1000
 JOBS = 2
 # Predicates of programs with fixed plays; the test of each name runs it without a fault.
 PLAYS = {"M": "sim_narrow", "K": "sim_knet", "N": "sim_links", "S": "sim_store"}
-# Predicates of the replicas' swarms.
-SWARMS = {"R": "sim_replica", "D": "sim_durable"}
+# Predicates of the swarms for replicas and for quorum.
+SWARMS = {"Q": "sim_quorum", "R": "sim_replica", "D": "sim_durable"}
 
 # name in mutant.h: the predicate that must be among those violated
 MUTANTS = {
@@ -46,6 +46,19 @@ MUTANTS = {
     "tail_unasked": "P6",
     "one_way_suffices": "F1",
     "no_hold_down": "F1",
+    "lease_not_awaited": "Q1",
+    "never_withdraws": "Q1",
+    "overdue_renews": "Q1",
+    "pauses_add_up": "Q1",
+    "held_despite_quorum": "Q2",
+    "shrinks_below_quorum": "Q2",
+    "tie_ignored": "Q2",
+    "counted_midway": "Q2",
+    "nobody_blamed": "Q3",
+    "loss_ignored": "Q4",
+    "hang_unnoticed": "Q4",
+    "reboot_is_dropout": "Q5",
+    "loser_holds_down": "Q5",
     "any_incarnation": "F1",
     "pause_counts": "F2",
     "left_out_waits": "F3",
@@ -146,7 +159,8 @@ def build(path):
     ninja = ["ninja", "-C", path, "-j", str(JOBS), "tests/sim/sim_swarm", "tests/sim/sim_run",
              "tests/sim/sim_dassert", "tests/sim/sim_replica", "tests/sim/sim_durable",
              "tests/sim/sim_narrow",
-             "tests/sim/sim_knet", "tests/sim/sim_links", "tests/sim/sim_store"]
+             "tests/sim/sim_knet", "tests/sim/sim_links", "tests/sim/sim_quorum",
+             "tests/sim/sim_store"]
     for step in (setup, ninja, [os.path.join(path, "tests", "sim", "sim_dassert")]):
         code, out = call(step)
         if code != 0:

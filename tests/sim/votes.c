@@ -4,6 +4,7 @@
  */
 #include "tests/sim/votes.h"
 
+#include "controlplane/engines/votequorum/vote_outlook.h"
 #include "rings/base/assert.h"
 #include "tests/sim/node.h"
 #include "tests/sim/sim.h"
@@ -14,14 +15,21 @@ void cn_votes_start(struct cn_votes *v, const struct cn_node *n)
 	struct cn_vote_conf conf = v->conf;
 
 	cn_assert(n->idx < CN_VOTES_NODES_MAX);
-	*voter = (struct cn_voter){.syncing = true};
+	*voter = (struct cn_voter){.syncing = true, .started_at = n->sim->now};
 	conf.votes = v->weight[n->idx];
 	cn_vote_init(&voter->vote, n->id, &conf, 0);
 }
 
 static void tell_detector(const struct cn_voter *voter, struct cn_node *n)
 {
-	struct cn_channel_item it = {.kind = CN_CMD_QUORATE, .quorate = voter->quorate};
+	struct cn_vote_outlook outlook = cn_vote_outlook(&voter->vote);
+	struct cn_channel_item it = {.kind = CN_CMD_QUORATE,
+		.quorum_rule = {.ring_seq = (uint32_t)voter->ring_seq,
+			.needed = outlook.needed,
+			.own_votes = voter->vote.conf.votes,
+			.device_votes = voter->vote.device,
+			.tie_node = outlook.tie_node,
+			.quorate = voter->quorate}};
 	bool sent = cn_channel_command(n->channel, &it);
 
 	cn_assert(sent);
@@ -93,6 +101,7 @@ void cn_votes_activate(struct cn_votes *v, struct cn_node *n)
 	}
 	cn_vote_activate(&voter->vote);
 	voter->syncing = false;
+	voter->activated_at = n->sim->now;
 	voter->ring_seq = voter->forming.seq;
 	voter->quorate = voter->vote.quorate;
 	cn_trace_note(&n->sim->trace, n->proc, "has %s", voter->quorate ? "quorum" : "no quorum");
@@ -100,7 +109,7 @@ void cn_votes_activate(struct cn_votes *v, struct cn_node *n)
 	v->activated(v->env, n->idx, was_quorate);
 }
 
-bool cn_votes_would_have(const struct cn_votes *v, uint32_t idx, uint32_t members)
+bool cn_votes_would_have(const struct cn_votes *v, const struct cn_vote *from, uint32_t members)
 {
 	static struct cn_vote vote;
 	uint32_t ids[CN_VOTES_NODES_MAX];
@@ -111,8 +120,11 @@ bool cn_votes_would_have(const struct cn_votes *v, uint32_t idx, uint32_t member
 			ids[n++] = i + 1;
 		}
 	}
-	vote = v->voter[idx].settled;
+	vote = *from;
 	vote.conf.wait_for_all = false; /* the node had quorum, so it waits for nobody */
+	/* The detector foresees only the listed tie breaker that had quorum with the node. */
+	vote.conf.list[0] = cn_vote_outlook(from).tie_node;
+	vote.conf.n_list = CN_MIN(vote.conf.n_list, 1u);
 	bool window = cn_vote_view(&vote, ids, n);
 
 	(void)window; /* it would end later */

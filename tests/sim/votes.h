@@ -18,14 +18,15 @@ struct cn_node;
 /** The votequorum of one node. */
 struct cn_voter {
 	struct cn_vote vote;
-	struct cn_vote settled;     /**< `vote` before the last view */
-	struct cn_vote_info report; /**< what the node tells the members of its newest ring */
-	struct cn_ring_id forming;  /**< the newest ring */
-	bool syncing;               /**< that ring's view is not in effect yet */
-	cn_ns last_man_at;          /**< the window of last_man_standing ends; 0: none runs */
-	uint64_t ring_seq;          /**< of the view in effect */
-	uint32_t members;           /**< of the view in effect; bits of indices */
-	bool quorate;               /**< as clients were last told */
+	struct cn_vote settled;         /**< `vote` before the last view */
+	struct cn_vote_info report;     /**< what the node tells the members of its newest ring */
+	struct cn_ring_id forming;      /**< the newest ring */
+	bool syncing;                   /**< that ring's view is not in effect yet */
+	cn_ns last_man_at;              /**< the window of last_man_standing ends; 0: none runs */
+	cn_ns started_at, activated_at; /**< of its daemon, and of the view in effect */
+	uint64_t ring_seq;              /**< of the view in effect */
+	uint32_t members;               /**< of the view in effect; bits of indices */
+	bool quorate;                   /**< as clients were last told */
 };
 
 struct cn_votes {
@@ -48,7 +49,7 @@ void cn_votes_view(struct cn_votes *v, struct cn_node *n, struct cn_ring_id ring
 /** The node has synchronised with the members of its ring. */
 void cn_votes_activate(struct cn_votes *v, struct cn_node *n);
 
-/** @return true if the node would have quorum had its last view been `members` instead. */
-bool cn_votes_would_have(const struct cn_votes *v, uint32_t idx, uint32_t members);
+/** @return true if a node in the state `from` would have quorum in a view of `members`. */
+bool cn_votes_would_have(const struct cn_votes *v, const struct cn_vote *from, uint32_t members);
 
 #endif

@@ -5,7 +5,9 @@
  */
 #include "controlplane/engines/votequorum/vote.h"
 
+#include "controlplane/engines/votequorum/vote_outlook.h"
 #include "rings/base/assert.h"
+#include "rings/base/mutant.h"
 
 #include <string.h>
 
@@ -221,6 +223,19 @@ static bool device_wins(const struct cn_vote *v)
 	return false;
 }
 
+/** Has a node of the view not reported yet? Its votes are then missing from any count. */
+static bool awaits_report(const struct cn_vote *v)
+{
+	for (uint32_t i = 0; v->syncing && i < v->now.n; i++) {
+		const struct cn_vote_node *n = cn_vote_node(v, v->now.id[i]);
+
+		if (n == NULL || n->state == CN_VOTE_DEAD) {
+			return true;
+		}
+	}
+	return false;
+}
+
 static void decide(struct cn_vote *v, uint32_t total)
 {
 	struct cn_vote_node *us = self(v);
@@ -237,6 +252,11 @@ static void decide(struct cn_vote *v, uint32_t total)
 	}
 	quorate = quorate || (is_tie(v, total) && tie_wins(v)) ||
 		  (v->conf.master_wins && device_wins(v));
+	/* Where one node replaces another, wait_for_all must not begin between their reports. */
+	if (!quorate && v->quorate && v->conf.wait_for_all && awaits_report(v) &&
+		!CN_MUTANT(counted_midway)) {
+		return;
+	}
 	if (quorate) {
 		v->held = v->now;
 	}
@@ -405,6 +425,7 @@ bool cn_vote_view(struct cn_vote *v, const uint32_t *ids, uint32_t n)
 {
 	bool left = false;
 
+	v->syncing = true;
 	v->before = v->now;
 	v->now.n = CN_MIN(n, CN_NODES_MAX);
 	memcpy(v->now.id, ids, v->now.n * sizeof ids[0]);
@@ -424,6 +445,7 @@ bool cn_vote_view(struct cn_vote *v, const uint32_t *ids, uint32_t n)
 
 void cn_vote_activate(struct cn_vote *v)
 {
+	v->syncing = false;
 	recount(v, (struct count){0});
 }
 
@@ -642,6 +664,33 @@ static uint32_t least_quorum(const struct cn_vote *v)
 bool cn_vote_is_contested(const struct cn_vote *v)
 {
 	return votes_outside(v) >= least_quorum(v);
+}
+
+/** @return the node whose presence decides the next tie; 0: none. */
+static uint32_t tie_breaker(const struct cn_vote *v)
+{
+	for (uint32_t i = 0; v->conf.tie == CN_VOTE_TIE_LIST && i < v->conf.n_list; i++) {
+		if (in_view(&v->held, v->conf.list[i])) {
+			return v->conf.list[i];
+		}
+	}
+	return v->conf.tie == CN_VOTE_TIE_LOWEST    ? v->lowest
+	       : v->conf.tie == CN_VOTE_TIE_HIGHEST ? v->highest
+						    : 0;
+}
+
+struct cn_vote_outlook cn_vote_outlook(const struct cn_vote *v)
+{
+	uint32_t expected = cn_vote_self(v)->expected;
+	/* As is_tie() will see it, if each node has one vote. */
+	bool may_tie = v->quorate && v->quorum == majority(expected) &&
+		       v->held.n < v->quorum + expected / 2;
+
+	if (v->conf.wait_for_all && v->waiting) {
+		return (struct cn_vote_outlook){.needed = expected};
+	}
+	return (struct cn_vote_outlook){
+		.needed = v->quorum, .tie_node = may_tie ? tie_breaker(v) : 0};
 }
 
 uint32_t cn_vote_take(struct cn_vote *v)

@@ -69,6 +69,7 @@ struct cn_vote {
 	uint32_t device;                              /**< votes of the device */
 	uint32_t quorum;
 	bool quorate;
+	bool syncing;     /**< between cn_vote_view() and cn_vote_activate() */
 	bool waiting;     /**< wait_for_all is pending */
 	uint32_t lowest;  /**< of the last quorate partition; 0: none yet */
 	uint32_t highest; /**< same */
@@ -149,7 +150,6 @@ void cn_vote_hear_device(struct cn_vote *v, uint32_t sender, uint32_t votes);
 
 /**
  * Somebody has set the expected votes of all.
- * @param v        state
  * @param expected 0 is ignored
  * @return nothing @role any
  */

@@ -3,7 +3,9 @@
  * The votequorum engine: the provider of quorum. It connects the arithmetic (vote.h) with the ring,
  * the configuration, the clock and the quorum device.
  */
+#include "controlplane/engines/quorum_keys.h"
 #include "controlplane/engines/ring_storage.h"
+#include "controlplane/engines/votequorum/vote_outlook.h"
 #include "controlplane/engines/votequorum/vq.h"
 #include "controlplane/engines/votequorum/vq_extra.h"
 
@@ -140,6 +142,7 @@ void cn_vq_publish(struct cn_vq *e)
 	const struct cn_vote *v = &e->vote;
 	uint32_t events = cn_vote_take(&e->vote);
 	struct cn_vote_sums sums = cn_vote_sum(v, cn_vote_self(v));
+	struct cn_vote_outlook outlook = cn_vote_outlook(v);
 
 	put_u32(e, VOTES "total", sums.total);
 	put_u32(e, VOTES "expected", sums.highest);
@@ -148,6 +151,9 @@ void cn_vq_publish(struct cn_vq *e)
 	put_u32(e, CN_KEY_OWN_VOTES, cn_vote_self(v)->votes);
 	put_u32(e, CN_KEY_SPARE_VOTES, cn_vote_spare(v));
 	put_u32(e, CN_KEY_CONTESTED, cn_vote_is_contested(v));
+	put_u32(e, CN_KEY_NEEDED_VOTES, outlook.needed);
+	put_u32(e, CN_KEY_DEVICE_VOTES, v->device);
+	put_u32(e, CN_KEY_TIE_NODE, outlook.tie_node);
 	if ((events & CN_VOTE_EV_RANGE) != 0) {
 		put_u32(e, KEY("lowest_node_id"), v->lowest);
 		put_u32(e, KEY("highest_node_id"), v->highest);

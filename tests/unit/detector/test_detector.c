@@ -81,7 +81,8 @@ static void install(uint32_t first, uint32_t last, bool quorate)
 	for (uint32_t id = first; id <= last; id++) {
 		cn_detector_ring(node[id], (struct cn_ring_id){first, now}, &ids[first - 1],
 			last - first + 1, now);
-		cn_detector_quorate(node[id], quorate);
+		cn_detector_quorum(node[id],
+			&(struct cn_quorum_rule){.ring_seq = (uint32_t)now, .quorate = quorate});
 	}
 }
 

@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The cmap keys by which votequorum tells the failure detector which rings would have quorum
+ * (dataplane/detector/quorum_rule.h). All are u32, and absent with any other provider.
+ */
+#ifndef CN_QUORUM_KEYS_H
+#define CN_QUORUM_KEYS_H
+
+/** The votes that the next ring needs. */
+#define CN_KEY_NEEDED_VOTES "runtime.coronet.votes.needed"
+/** The votes of the quorum device; 0: there is none. */
+#define CN_KEY_DEVICE_VOTES "runtime.coronet.votes.device"
+/** The node with which the next ring needs one vote less; 0: none. */
+#define CN_KEY_TIE_NODE "runtime.coronet.votes.tie_node"
+
+#endif

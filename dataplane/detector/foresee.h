@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Foresees whether a set of nodes would have quorum, from the provider's rule (quorum_rule.h) and
+ * the votes in the heartbeats. A wrong answer makes a worse ring be tried, and nothing else.
+ */
+#ifndef CN_FORESEE_H
+#define CN_FORESEE_H
+
+#include "dataplane/detector/node_set.h"
+#include "dataplane/detector/quorum_rule.h"
+
+struct cn_detector;
+
+enum cn_foresight {
+	CN_FORESEE_NO,
+	CN_FORESEE_WITH_DEVICE, /**< if the quorum device votes for it */
+	CN_FORESEE_YES
+};
+
+/** Takes the provider's rule. @role owner */
+void cn_foresee_adopt(struct cn_detector *d, const struct cn_quorum_rule *rule);
+
+/** @return whether a ring of these nodes would have quorum. O(n). @role owner */
+enum cn_foresight cn_foresee_quorum(const struct cn_detector *d, const struct cn_node_set *nodes);
+
+/** @return the same for the choice that a node has announced. @role owner */
+enum cn_foresight cn_foresee_choice(const struct cn_detector *d, uint32_t idx);
+
+/** @return true if a tie goes to the set with this node, and all nodes know that rank. O(n).
+ * @role owner */
+bool cn_foresee_breaks_ties(const struct cn_detector *d);
+
+#endif

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * What the passing of time does to our row: silence, loss and hold-downs of other nodes, pauses of
+ * this one, and a control thread that hangs.
+ */
+#ifndef CN_LISTEN_H
+#define CN_LISTEN_H
+
+#include "rings/base/time.h"
+
+struct cn_detector;
+
+/** Updates whom our row calls heard and held, and `refresh_at`. O(n). @role owner */
+void cn_listen_refresh(struct cn_detector *d, cn_ns now);
+
+/** Once an interval: updates the loss in our row, and looks after the pings. O(n). @role owner */
+void cn_listen_periodic(struct cn_detector *d, cn_ns now);
+
+/** What the node has said no longer counts. @role owner */
+void cn_listen_forget(struct cn_detector *d, uint32_t idx);
+
+/** @return how many heartbeats the loss is averaged over. @role owner */
+uint64_t cn_listen_window(const struct cn_detector *d);
+
+#endif

@@ -193,7 +193,7 @@ static void op_down(void *env, struct cn_ring *r, enum cn_down why, struct cn_fr
 	tell_links(c, CN_LINKS_EVERY);
 	c->stats.handovers++;
 	if (c->detector != NULL) {
-		cn_detector_ring_down(c->detector);
+		cn_detect_ring_down(c, why);
 	}
 	cn_recorder_note(c->conf.recorder, c->now, CN_REC_DOWN, why, r->n_members, r->id.seq);
 	send_event(c, &(struct cn_channel_item){.kind = CN_EVT_DOWN,

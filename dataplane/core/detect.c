@@ -151,6 +151,14 @@ bool cn_detect_receive(struct cn_core *c, const struct cn_frame *f)
 	return true;
 }
 
+void cn_detect_ring_down(struct cn_core *c, enum cn_down why)
+{
+	cn_detector_ring_down(c->detector);
+	if (why == CN_DOWN_FAIL_RECV) {
+		cn_detector_resign(c->detector, c->now);
+	}
+}
+
 void cn_detect_publish(struct cn_core *c)
 {
 	if (c->detector != NULL && c->conf.snapshots != NULL) {

@@ -6,6 +6,7 @@
 #ifndef CN_DETECT_H
 #define CN_DETECT_H
 
+#include "dataplane/totem/ring.h"
 #include "rings/base/bits.h"
 #include "rings/base/frame.h"
 
@@ -38,6 +39,9 @@ bool cn_detect_receive(struct cn_core *c, const struct cn_frame *f);
  * @role data
  */
 uint32_t cn_detect_run(struct cn_core *c, bool more_waits);
+
+/** The ring was handed to the control plane. @role data */
+void cn_detect_ring_down(struct cn_core *c, enum cn_down why);
 
 /** Publishes a snapshot of the detector; also to be called without one. @role data */
 void cn_detect_publish(struct cn_core *c);

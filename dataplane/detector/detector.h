@@ -103,6 +103,9 @@ void cn_detector_ring(struct cn_detector *d, struct cn_ring_id id, const uint32_
 /** The ring has ended, and membership tries what was chosen. @role owner */
 void cn_detector_ring_down(struct cn_detector *d);
 
+/** This node has declared itself failed, so the others wait for none of its leases. @role owner */
+void cn_detector_resign(struct cn_detector *d, cn_ns now);
+
 /** Says whether the ring has quorum, and which others would. rule: copied @role owner */
 void cn_detector_quorum(struct cn_detector *d, const struct cn_quorum_rule *rule);
 

@@ -53,6 +53,14 @@ void cn_lease_resume(struct cn_detector *d, cn_ns now)
 	}
 }
 
+void cn_detector_resign(struct cn_detector *d, cn_ns now)
+{
+	for (uint32_t i = 0; i < d->n; i++) {
+		d->node[i].lease.held_until = cn_ns_min(d->node[i].lease.held_until, now);
+	}
+	cn_detector_schedule(d, CN_WORK_REFRESH);
+}
+
 bool cn_lease_is_running_out(const struct cn_detector *d, uint32_t idx, cn_ns now)
 {
 	cn_ns until = d->node[idx].lease.held_until;

@@ -36,7 +36,7 @@ OTHER_SUITE = {
     "integration/test_init_bypass.py": "dpdk",
     "integration/test_install.py": "system",
     "integration/test_network_faults.py": "hostile",
-    "integration/test_quorum_faults.py": "hostile",
+    "integration/test_quorum_faults.py": "faults",
     "integration/test_progress.py": "replicas",
     "integration/test_replica_status.py": "replicas",
     "integration/test_replicas.py": "replicas",

@@ -56,6 +56,15 @@ start_with_host()
 		warn "$unit does not start with the host; run: systemctl enable $unit"
 }
 
+# Corosync's postinst cannot enable a masked unit, and without this package coronetd.service ignores
+# the mask. So the boot link goes to the masked name now.
+hand_over_masked_boot()
+{
+	[ "$(unit_origin corosync.service)" = masked ] || return 0
+	ln -sf /lib/systemd/system/corosync.service $boot/ || true
+	rm -f $boot/coronetd.service
+}
+
 report_units()
 {
 	for unit in corosync.service coronetd.service; do

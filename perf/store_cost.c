@@ -166,7 +166,7 @@ static void snapshot_and_trim(uint64_t len)
 static void start(const char *path)
 {
 	const bool is_first = disk == NULL;
-	struct cn_store_found found;
+	struct cn_store_found found = {0};
 	char text[CN_STORE_TEXT_MAX];
 	struct rusage usage;
 	cn_ns begun;

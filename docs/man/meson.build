@@ -11,6 +11,7 @@ man_made = []
 foreach library, header : {
   'coronet_group': 'coronet/group.h',
   'coronet_replica': 'coronet/replica.h',
+  'coronet_replica_replay': 'coronet/replica_replay.h',
   'libcfg': 'corosync/cfg.h',
   'libcmap': 'corosync/cmap.h',
   'libcoronet': 'coronet/coronet.h',

@@ -186,7 +186,7 @@ int cn_disk_thread_open(const char *path, const struct cn_store_options *options
 	if (rc < 0) {
 		if (text[0] == '\0') {
 			(void)snprintf(text, CN_STORE_TEXT_MAX, "%s: cannot open: %s", path,
-				strerror(-rc));
+				strerrordesc_np(-rc));
 		}
 		cn_disk_thread_close(disk);
 		return rc;

@@ -38,7 +38,7 @@ enum cn_io cn_store_read_failed(struct cn_store *store, const char *file, uint64
 			"offset %" PRIu64 ": the file is too short", offset);
 	}
 	return cn_store_say(store, damage ? CN_IO_DAMAGE : CN_IO_UNAVAILABLE, file,
-		"offset %" PRIu64 ": cannot read: %s", offset, strerror(-rc));
+		"offset %" PRIu64 ": cannot read: %s", offset, strerrordesc_np(-rc));
 }
 
 enum cn_io cn_store_create_failed(struct cn_store *store, const char *file, int rc)
@@ -48,7 +48,7 @@ enum cn_io cn_store_create_failed(struct cn_store *store, const char *file, int 
 	if (rc == -ENOSPC || rc == -EDQUOT) {
 		io = CN_IO_FULL;
 	}
-	return cn_store_say(store, io, file, "cannot write: %s", strerror(-rc));
+	return cn_store_say(store, io, file, "cannot write: %s", strerrordesc_np(-rc));
 }
 
 int cn_store_open_file(struct cn_store *store, enum cn_file_kind kind, uint64_t number,

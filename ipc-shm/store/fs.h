@@ -51,6 +51,8 @@ struct cn_fs {
 		struct cn_fs *fs, int file, const void *data, size_t len, uint64_t offset);
 	/** Reserves room for an empty file and makes it len zero bytes long. */
 	int (*allocate)(struct cn_fs *fs, int file, uint64_t len);
+	/** Cuts a file down to len bytes; -EMLINK: it has a second name. */
+	int (*shrink)(struct cn_fs *fs, int file, uint64_t len);
 	/** Starts to write the file's cached changes out, so that a later sync() is short. */
 	void (*write_back)(struct cn_fs *fs, int file);
 	/** Makes the file's contents and length survive a power failure. */

@@ -60,7 +60,7 @@ static int list(struct cn_fs *fs, void (*visit)(void *context, const char *name)
 		const struct dirent *entry;
 
 		errno = 0;
-		entry = readdir(dir);
+		entry = readdir(dir); // NOLINT(concurrency-mt-unsafe): own stream
 		if (entry == NULL) {
 			break;
 		}
@@ -193,6 +193,18 @@ static int allocate(struct cn_fs *fs, int file, uint64_t len)
 	return -rc;
 }
 
+static int shrink(struct cn_fs *fs, int file, uint64_t len)
+{
+	struct stat st;
+
+	(void)fs;
+	/* A backup may have the same file under another name. */
+	if (fstat(file, &st) < 0 || st.st_nlink != 1) {
+		return -EMLINK;
+	}
+	return result(ftruncate(file, (off_t)len));
+}
+
 static void write_back(struct cn_fs *fs, int file)
 {
 	(void)fs;
@@ -253,6 +265,7 @@ static const struct cn_fs posix_calls = {
 	.write = write_all,
 	.write_synced = write_synced,
 	.allocate = allocate,
+	.shrink = shrink,
 	.write_back = write_back,
 	.sync = sync_file,
 };

@@ -130,7 +130,7 @@ static enum cn_io list_segments(struct load *load)
 
 	if (rc < 0 || load->out_of_memory) {
 		return cn_store_say(store, CN_IO_UNAVAILABLE, NULL, "cannot list: %s",
-			strerror(rc < 0 ? -rc : ENOMEM));
+			strerrordesc_np(rc < 0 ? -rc : ENOMEM));
 	}
 	if (load->n_numbers != 0) {
 		qsort(load->numbers, load->n_numbers, sizeof *load->numbers, compare_numbers);
@@ -366,7 +366,7 @@ static enum cn_io reopen_tail(struct load *load)
 	return rc == 0 ? CN_IO_OK
 		       : cn_store_say(store, CN_IO_ERROR, store->tail.name,
 				 "offset %" PRIu64 ": cannot write: %s", load->last_batch,
-				 strerror(-rc));
+				 strerrordesc_np(-rc));
 }
 
 static bool has_unsynced_appends(const struct cn_store *store)
@@ -425,6 +425,27 @@ static enum cn_io settle(struct load *load)
 	return CN_IO_OK;
 }
 
+/** Finds the damage that a replica would pass over, since it loses no entry by it. */
+static bool find_flaw(struct cn_store *store)
+{
+	struct cn_file_header header;
+
+	if (store->has_bad_copy) {
+		(void)cn_store_say(store, CN_IO_DAMAGE, CN_STATE_FILE,
+			"offset %u: one of the two copies is bad",
+			store->weaker_copy * CN_FS_BLOCK);
+		return true;
+	}
+	if (store->n_segments == 0 ||
+		store->segments[0].number == store->state.state.first_segment) {
+		return false;
+	}
+	if (read_segment_header(store, store->segments[0].number, &header) == CN_IO_OK) {
+		(void)explain_absence(store, header.segment.previous_segment);
+	}
+	return true;
+}
+
 static enum cn_io load_files(struct load *load)
 {
 	struct cn_store *store = load->store;
@@ -476,6 +497,7 @@ enum cn_io cn_store_load(struct cn_store *store, struct cn_store_found *found)
 		.founders = state->state.founders,
 	};
 	found->damaged = store->damaged;
+	found->flawed = store->options.read_only && !store->damaged && find_flaw(store);
 	found->snapshot = store->snapshot;
 	found->snapshot_len = store->snapshot_len;
 	found->first = cn_log_first(store);

@@ -5,12 +5,22 @@
  */
 #include "ipc-shm/store/log.h"
 
+#include "rings/base/assert.h"
+
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
 
 #define READ_AHEAD    (128u << 10) /**< [bytes] */
 #define READ_SPAN_MAX (1u << 20)   /**< of segments for one request, since appends wait [bytes] */
+
+static enum cn_io read_failed(struct cn_store *store, uint64_t offset, int rc)
+{
+	const enum cn_io io = cn_store_read_failed(store, store->reader.segment.name, offset, rc);
+
+	cn_assert(io != CN_IO_OK);
+	return io;
+}
 
 enum cn_io cn_log_select(struct cn_store *store, uint64_t number)
 {
@@ -26,7 +36,7 @@ enum cn_io cn_log_select(struct cn_store *store, uint64_t number)
 	rc = rc < 0 ? rc : store->fs->size(store->fs, reader->segment.file, &reader->file_len);
 	if (rc < 0) {
 		cn_store_close_file(store, &reader->segment);
-		return cn_store_read_failed(store, reader->segment.name, 0, rc);
+		return read_failed(store, 0, rc);
 	}
 	return CN_IO_OK;
 }
@@ -38,8 +48,7 @@ enum cn_io cn_log_fetch(struct cn_store *store, uint64_t offset, size_t len, siz
 	const uint64_t whole_blocks = reader->file_len / CN_FS_BLOCK * CN_FS_BLOCK;
 
 	if (offset + len > whole_blocks) {
-		return cn_store_read_failed(
-			store, reader->segment.name, reader->file_len, -ENODATA);
+		return read_failed(store, reader->file_len, -ENODATA);
 	}
 	if (offset < reader->window_offset ||
 		offset + len > reader->window_offset + reader->window_len) {
@@ -50,7 +59,7 @@ enum cn_io cn_log_fetch(struct cn_store *store, uint64_t offset, size_t len, siz
 		reader->window_offset = offset;
 		reader->window_len = rc < 0 ? 0 : wanted;
 		if (rc < 0) {
-			return cn_store_read_failed(store, reader->segment.name, offset, rc);
+			return read_failed(store, offset, rc);
 		}
 	}
 	*ret = (const void *)(reader->window + (offset - reader->window_offset));

@@ -196,7 +196,8 @@ enum cn_io cn_log_append(struct cn_store *store, const void *entries, size_t len
 		store->fs, store->tail.file, store->output, span, store->tail_end);
 	if (rc < 0) {
 		return cn_store_say(store, CN_IO_ERROR, store->tail.name,
-			"offset %" PRIu64 ": cannot write: %s", store->tail_end, strerror(-rc));
+			"offset %" PRIu64 ": cannot write: %s", store->tail_end,
+			strerrordesc_np(-rc));
 	}
 	store->tail_end += span;
 	store->tail_batches++;
@@ -257,6 +258,6 @@ enum cn_io cn_log_sync(struct cn_store *store)
 	}
 	cn_store_close_file(store, &file);
 	return rc == 0 ? CN_IO_OK
-		       : cn_store_say(
-				 store, CN_IO_ERROR, file.name, "cannot sync: %s", strerror(-rc));
+		       : cn_store_say(store, CN_IO_ERROR, file.name, "cannot sync: %s",
+				 strerrordesc_np(-rc));
 }

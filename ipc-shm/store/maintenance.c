@@ -10,6 +10,8 @@
 
 /** An append may queue behind one step, so steps are short, yet under 1 % of appends [bytes]. */
 #define ZEROS_PER_STEP (512u << 10)
+/** In which a segment's room is freed. */
+#define STEPS_PER_SEGMENT 4u
 
 static bool is_in_use(const struct cn_store *store, enum cn_file_kind kind, uint64_t number)
 {
@@ -83,13 +85,30 @@ bool cn_store_take_spare(struct cn_store *store, const char *name)
 	return store->fs->rename(store->fs, CN_SPARE_FILE, name) == 0;
 }
 
+/** Frees a long file piece by piece: the device may serve nothing else while it discards. */
+static void shrink_in_steps(struct cn_fs *fs, const char *name, uint64_t step)
+{
+	const int file = fs->open(fs, name, CN_FS_WRITE);
+	uint64_t len = 0;
+
+	if (file < 0) {
+		return;
+	}
+	for (int rc = fs->size(fs, file, &len); rc == 0 && len > step;) {
+		len -= step;
+		rc = fs->shrink(fs, file, len);
+	}
+	fs->close(fs, file);
+}
+
 static void delete_if_trash(void *context, const char *name)
 {
-	struct cn_fs *fs = context;
+	const struct cn_store *store = context;
 	uint64_t number;
 
 	if (cn_format_parse_name(name, &number) == CN_FILE_TRASH) {
-		(void)fs->remove(fs, name); /* the next round tries again */
+		shrink_in_steps(store->fs, name, store->options.segment_len / STEPS_PER_SEGMENT);
+		(void)store->fs->remove(store->fs, name); /* the next round tries again */
 	}
 }
 
@@ -149,7 +168,7 @@ bool cn_store_maintain(struct cn_store *store)
 
 	/* Pairs with the release in cn_store_discard_unused(). */
 	if (atomic_exchange_explicit(&work->has_trash, false, memory_order_acquire)) {
-		(void)store->fs->list(store->fs, delete_if_trash, store->fs); /* as for one file */
+		(void)store->fs->list(store->fs, delete_if_trash, store); /* as for one file */
 		return true;
 	}
 	if (is_wanted(spare)) {

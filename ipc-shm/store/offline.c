@@ -18,7 +18,7 @@ int cn_offline_open(
 	*ret = (struct cn_offline){.buf = malloc(CN_ENTRY_SIZE_MAX)};
 	rc = ret->buf == NULL ? -ENOMEM : cn_fs_posix_open(path, false, &ret->fs);
 	if (rc < 0) {
-		(void)snprintf(ret->text, sizeof ret->text, "%s: %s", path, strerror(-rc));
+		(void)snprintf(ret->text, sizeof ret->text, "%s: %s", path, strerrordesc_np(-rc));
 		return rc;
 	}
 	rc = cn_store_open(ret->fs, options, ret->text, &ret->store);

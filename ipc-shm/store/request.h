@@ -55,6 +55,7 @@ struct cn_store_found {
 	bool empty; /**< nothing was ever stored here; all else is zero, except `first` */
 	struct cn_store_state state; /**< with the mark, if loading has set one */
 	bool damaged;                /**< the files have damage now, and `text` says where */
+	bool flawed; /**< read-only: the same, but no entry after the snapshot is affected */
 	bool has_snapshot;
 	struct cn_snapshot_info snapshot; /**< zero without one */
 	uint64_t snapshot_len;            /**< of its file [bytes] */

@@ -54,15 +54,15 @@ static void note_name(void *context, const char *name)
 /** Takes the newer valid copy, if there is one. */
 static int read_copies(struct cn_store *store, int file)
 {
+	store->has_bad_copy = false;
 	for (unsigned i = 0; i < COPIES; i++) {
 		struct cn_file_header copy;
-		enum cn_header_check check;
+		const int rc = store->fs->read(
+			store->fs, file, &copy, sizeof copy, (uint64_t)i * CN_FS_BLOCK);
+		const enum cn_header_check check =
+			rc < 0 ? CN_HEADER_BAD : cn_format_check_header(&copy, CN_FILE_STATE);
 
-		if (store->fs->read(
-			    store->fs, file, &copy, sizeof copy, (uint64_t)i * CN_FS_BLOCK) < 0) {
-			continue;
-		}
-		check = cn_format_check_header(&copy, CN_FILE_STATE);
+		store->has_bad_copy |= check == CN_HEADER_BAD;
 		if (check == CN_HEADER_UNSUPPORTED) {
 			(void)cn_store_say(store, CN_IO_REFUSED, CN_STATE_FILE,
 				"written in a later format than %u, or in another byte order; use "
@@ -112,7 +112,7 @@ static int salvage(struct cn_store *store, const struct listing *listing)
 	if (io != CN_IO_OK && io != CN_IO_DAMAGE) {
 		return io == CN_IO_REFUSED ? -EPROTONOSUPPORT : -EIO;
 	}
-	if (io == CN_IO_DAMAGE && !listing->has_state_file) {
+	if (io == CN_IO_DAMAGE && !listing->has_state_file && listing->foreign[0] != '\0') {
 		(void)cn_store_say(store, CN_IO_REFUSED, NULL,
 			"it has no " CN_STATE_FILE ", and no file with a replica's header; name "
 			"another directory, or empty this one");
@@ -181,7 +181,7 @@ int cn_store_read_state(struct cn_store *store)
 	store->damaged = false;
 	if (rc < 0) {
 		(void)cn_store_say(
-			store, CN_IO_UNAVAILABLE, NULL, "cannot list: %s", strerror(-rc));
+			store, CN_IO_UNAVAILABLE, NULL, "cannot list: %s", strerrordesc_np(-rc));
 		return rc;
 	}
 	if (listing.has_state_file) {
@@ -244,7 +244,7 @@ enum cn_io cn_store_write_state(struct cn_store *store)
 	}
 	if (store->state_file < 0) {
 		return cn_store_say(store, CN_IO_UNAVAILABLE, CN_STATE_FILE, "cannot write: %s",
-			strerror(-store->state_file));
+			strerrordesc_np(-store->state_file));
 	}
 	for (unsigned i = CN_MUTANT(one_state_copy); i < COPIES; i++) {
 		const uint64_t offset = (uint64_t)store->weaker_copy * CN_FS_BLOCK;
@@ -253,7 +253,8 @@ enum cn_io cn_store_write_state(struct cn_store *store)
 		rc = rc < 0 ? rc : fs->sync(fs, store->state_file);
 		if (rc < 0) {
 			return cn_store_say(store, CN_IO_ERROR, CN_STATE_FILE,
-				"offset %" PRIu64 ": cannot write: %s", offset, strerror(-rc));
+				"offset %" PRIu64 ": cannot write: %s", offset,
+				strerrordesc_np(-rc));
 		}
 		store->weaker_copy = 1 - store->weaker_copy;
 	}

@@ -37,7 +37,7 @@ static int start(struct cn_store *store)
 	if (rc < 0) {
 		(void)cn_store_say(store, CN_IO_UNAVAILABLE, NULL, "cannot lock: %s",
 			rc == -EWOULDBLOCK ? "another process uses it; stop that one first"
-					   : strerror(-rc));
+					   : strerrordesc_np(-rc));
 		return rc;
 	}
 	store->locked = true;

@@ -82,6 +82,7 @@ struct cn_store {
 	struct cn_file_header state; /**< as the state file has it */
 	int state_file;              /**< negative until it is written */
 	bool has_state;
+	bool has_bad_copy;
 	unsigned weaker_copy; /**< of the two in that file; it is overwritten first */
 
 	struct cn_segment *segments; /**< [n_segments] with ascending numbers and first indexes */

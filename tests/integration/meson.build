@@ -25,3 +25,4 @@ executable('replica_calls', 'replica_calls.c', dependencies: dep_libcoronet)
 executable('ledger', 'ledger.c', '../../apps/examples/console.c', include_directories: root_inc,
   dependencies: dep_libcoronet_node)
 executable('durable_calls', 'durable_calls.c', dependencies: [dep_libcoronet, dep_threads])
+executable('replica_replay', 'replica_replay.c', dependencies: dep_libcoronet)

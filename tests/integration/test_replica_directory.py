@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""`coronet replica verify`, `dump` and `recover` on the sample directory of
+"""`coronet replica verify`, `dump` and `recover`, and a replay, on the sample directory of
 tests/unit/store/sample.h, and on damaged and foreign ones, which must stay as they are."""
 
 import base64
@@ -96,6 +96,10 @@ def damaged(args):
     path = sample()
     flip(path / "segment-000000000002", 8300)
     refused(args, path, "2: offset 8192: bad checksum", ("verify", "dump"))
+    (path / "segment-000000000002").unlink()
+    refused(args, path, "2: the file is missing; the state loses no write", ("verify",))
+    flip(path / "replica.state", 4200)
+    refused(args, path, "offset 4096: one of the two copies is bad", ("verify",))
     path = sample()
     flip(path / last, 4700)
     expect_equal("the last entry before the damage", dump(args, path, status=2)[-1]["index"], 13)
@@ -135,6 +139,33 @@ def recovered(args):
     replica(args, "recover", "--yes", path, says="group of one")
 
 
+def replayed(args):
+    def replay(state_index, last, mode, wanted):
+        got = subprocess.check_output([f"{args.build}/tests/integration/replica_replay", path,
+                                       str(state_index), str(last), mode], text=True)
+        expect(got.startswith(wanted), f"{state_index} to {last}: {got!r}, expected {wanted!r}")
+
+    path = sample()
+    before = contents(path)
+    replay(0, 0, "restore", "begin first second end 7 8 11 12 13 14 CS_OK \n")
+    replay(2, 8, "restore", "begin first second end 7 8 CS_OK")
+    replay(3, 11, "restore", "4 5 6 7 8 11 CS_OK")
+    replay(14, 0, "restore", "CS_OK")
+    replay(0, 7, "writes", "4 5 6 7 CS_OK")
+    replay(0, 0, "reject", "begin first CS_ERR_MESSAGE_ERROR")
+    for state_index, last in ((0, 5), (0, 15), (15, 0)):
+        replay(state_index, last, "restore", "CS_ERR_NOT_EXIST")
+    expect(contents(path) == before, "the directory has changed")
+    flip(path / "segment-000000000008", 4700)
+    replay(0, 0, "restore", f"CS_ERR_MESSAGE_ERROR {path}/segment-000000000008: offset 4608")
+    lock = os.open(path, os.O_RDONLY)
+    fcntl.flock(lock, fcntl.LOCK_EX)
+    replay(0, 0, "restore", "CS_ERR_BUSY")
+    os.close(lock)
+    path = path / "none"
+    replay(0, 0, "restore", "CS_ERR_ACCESS")
+
+
 def wrong_arguments(args):
     for *argv, says in (("usage",), ("grow", "usage"), ("verify", "usage"), ("add", "a", "usage"),
                         ("verify", "a", "b", "usage"), ("verify", "--yes", "a", "usage"),
@@ -148,4 +179,4 @@ def wrong_arguments(args):
 
 if __name__ == "__main__":
     vsrun.parts(vsrun.arguments(__doc__), [(part.__name__, part) for part in (
-        sound, damaged, foreign, recovered, wrong_arguments)])
+        sound, damaged, foreign, recovered, replayed, wrong_arguments)])

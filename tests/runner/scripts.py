@@ -39,6 +39,8 @@ OTHER_SUITE = {
     "integration/test_quorum_faults.py": "faults",
     "integration/test_progress.py": "replicas",
     "integration/test_replica_status.py": "replicas",
+    "integration/test_replica_directory.py": "replicas",
+    "integration/test_replica_operations.py": "replicas",
     "integration/test_replicas.py": "replicas",
     "integration/test_replicated_disk.py": "disk",
     "integration/test_killstep.py": "faults",

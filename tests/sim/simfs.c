@@ -411,6 +411,15 @@ static int allocate(struct cn_fs *fs, int file, uint64_t len)
 	return survives(sim) ? extend(sim, inode_of(sim, file), (size_t)len) : -EIO;
 }
 
+static int shrink(struct cn_fs *fs, int file, uint64_t len)
+{
+	if (!survives(sim_of(fs))) {
+		return -EIO;
+	}
+	cut(inode_of(sim_of(fs), file), (size_t)len);
+	return 0;
+}
+
 static void write_back(struct cn_fs *fs, int file)
 {
 	(void)inode_of(sim_of(fs), file); /* it promises nothing, so the worst case is no effect */
@@ -466,6 +475,7 @@ static const struct cn_fs simulated_calls = {
 	.write = write_all,
 	.write_synced = write_synced,
 	.allocate = allocate,
+	.shrink = shrink,
 	.write_back = write_back,
 	.sync = sync_file,
 };

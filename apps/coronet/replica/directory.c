@@ -124,6 +124,8 @@ int cn_replica_cmd_verify(const struct cn_replica_args *args)
 	cn_replica_cmd_describe(&dir);
 	if (dir.found.damaged) {
 		status = cn_replica_cmd_fail("%s; " REMEDY, dir.text);
+	} else if (dir.found.flawed) {
+		status = cn_replica_cmd_fail("%s; the state loses no write by this", dir.text);
 	} else {
 		status = verify_retained(&dir);
 	}

@@ -13,6 +13,7 @@
 #include <coronet/group.h>
 #include <coronet/node.h>
 #include <coronet/replica.h>
+#include <coronet/replica_replay.h>
 #include <corosync/corotypes.h>
 #include <stddef.h>
 #include <stdint.h>

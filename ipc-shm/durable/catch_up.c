@@ -9,10 +9,13 @@
 
 /** The search steps back from the end by this factor, since a conflict is mostly short. */
 #define STEP_FACTOR 8u
+/** How often the wait for a donor doubles, so that repeated requests do not swamp a slow ring. */
+#define BACKOFF_MAX 4u
 
 void cn_durable_rematch(struct cn_durable *d)
 {
 	d->catch_up.match = CN_MATCH_UNKNOWN;
+	d->catch_up.distrust = false;
 	d->catch_up.asked = 0;
 	d->log.appending = false;
 	d->receiver.wanted = false;
@@ -27,11 +30,22 @@ void cn_durable_diverged(struct cn_durable *d)
 
 void cn_durable_mismatch(struct cn_durable *d)
 {
-	if (d->catch_up.distrust) {
-		cn_durable_diverged(d); /* the search has ended at the snapshot */
-	}
+	bool searched = d->catch_up.distrust;
+
 	cn_durable_rematch(d);
-	d->catch_up.distrust = true;
+	if (d->log.last.epoch == d->election.epoch ||
+		(searched && d->log.last.index != d->log.snapshot.point.index)) {
+		/*
+		 * A message was damaged on its way. Entries that are published in this epoch must
+		 * stay, so the replica waits for the next, which its timeout calls.
+		 */
+		d->n_refused++;
+		cn_durable_end_epoch(d);
+	} else if (searched) {
+		cn_durable_diverged(d); /* the snapshot itself is not of this history */
+	} else {
+		d->catch_up.distrust = true;
+	}
 }
 
 static void begin_search(struct cn_durable *d)
@@ -142,7 +156,6 @@ static void take(struct cn_durable *d, const struct cn_durable_msg *m)
 		memcpy(copy, e, cn_entry_size(e->len));
 		at += cn_entry_size(e->len);
 		c->fetched_last = cn_entry_point(e);
-		c->distrust = false;
 		d->counters.fetched++;
 	}
 }
@@ -159,6 +172,7 @@ void cn_durable_on_entries(struct cn_durable *d, const struct cn_durable_msg *m)
 		return;
 	}
 	c->asked = 0;
+	c->backoff -= c->backoff != 0 && !c->repeated;
 	if (m->fetch.index != fetch_point(d)->index + 1) {
 		return;
 	}
@@ -204,8 +218,10 @@ static void ask(struct cn_durable *d)
 	}
 	m.fetch.to = donor->incarnation;
 	if (cn_durable_send(d, CN_DURABLE_FETCH, &m)) {
+		c->repeated = c->asked == index;
+		c->backoff += c->repeated && c->backoff < BACKOFF_MAX;
 		c->asked = index;
-		c->deadline = d->now + d->host.limits.first_timeout / 4;
+		c->deadline = d->now + (d->host.limits.first_timeout / 4 << c->backoff);
 		cn_durable_wake(d, c->deadline);
 	}
 }
@@ -226,7 +242,6 @@ void cn_durable_catch_up_tick(struct cn_durable *d)
 	}
 	if (c->match == CN_MATCH_TRUNCATING && d->log.last.index == c->lo) {
 		c->match = CN_MATCH_EQUAL;
-		c->distrust &= c->lo == d->log.snapshot.point.index;
 	}
 	if (d->receiver.wanted && d->receiver.pull.min_index > fetch_point(d)->index) {
 		return;

@@ -137,6 +137,7 @@ static void appended(struct cn_durable *d, const struct cn_store_request *r)
 	memcpy(d->log.voters, d->log.next_voters, sizeof d->log.voters);
 	cn_durable_queue_release(&d->catch_up.fetched, r->last.index);
 	d->counters.appends++;
+	d->apply.applied_len += d->host.limits.batch_cost;
 }
 
 static void truncated(struct cn_durable *d, const struct cn_store_request *r)

@@ -122,6 +122,8 @@ struct cn_durable_catch_up {
 	uint8_t *buf;
 	uint64_t donor; /**< an incarnation; it is kept for as long as it serves */
 	uint64_t asked; /**< the index of the open FETCH, or 0 */
+	bool repeated;  /**< it was sent more than once */
+	uint32_t backoff;
 	cn_ns deadline;
 	struct cn_durable_queue fetched;
 	struct cn_log_point fetched_last;
@@ -173,7 +175,7 @@ struct cn_durable_apply {
 	struct cn_log_point point; /**< the last entry that was applied */
 	struct cn_voters voters;   /**< in force there */
 	uint64_t last_write;       /**< the index of the last write among them */
-	uint64_t applied_len;      /**< of all entries that were applied [bytes] */
+	uint64_t applied_len;      /**< of all applied entries, and of `batch_cost` [bytes] */
 	uint64_t skip_to; /**< with own_state: the state began with the writes up to here */
 	uint64_t stored;  /**< likewise: it is on the program's disk up to here */
 	bool rejected;    /**< the program does not accept the directory's snapshot */

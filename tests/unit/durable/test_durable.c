@@ -10,6 +10,7 @@
 
 #include <cmocka.h>
 
+#include "ipc-shm/durable/wire.h"
 #include "tests/unit/durable/bed.h"
 
 #include <string.h>
@@ -340,6 +341,44 @@ static void a_pause_of_its_own_is_no_timeout(void **state)
 	assert_int_equal(cn_bed_status(a).base.epoch, epoch);
 }
 
+static void damage_first_write(const void *data, size_t len)
+{
+	uint64_t copy[16];
+
+	if (((const struct cn_durable_header *)data)->kind == CN_DURABLE_WRITES) {
+		memcpy(copy, data, len);
+		copy[len / sizeof *copy - 1] ^= 1;
+		cn_durable_message(c->d, a->self, copy, len);
+		c->hangs = true;
+		bed.watch = NULL;
+	}
+}
+
+/** C gets another write than A and B, so that no later entry of theirs follows its log. */
+static void a_damaged_write_is_replaced_in_the_next_epoch(void **state)
+{
+	(void)state;
+	begin(3);
+	bed.watch = damage_first_write;
+	write_some(a, 1, 8);
+	c->hangs = false;
+	cn_bed_run(0);
+	cn_bed_stop(b);
+	start(b);
+	write_some(a, 1, 8);
+	assert_int_equal(c->n_applied, 12);
+	assert_int_equal(cn_bed_status(c).counters.truncations, 1);
+	assert_int_equal(cn_bed_status(c).base.rollbacks, 1);
+}
+
+static void small_appends_bring_a_snapshot_sooner(void **state)
+{
+	(void)state;
+	begin(1);
+	write_some(a, 10, 8);
+	assert_int_equal(cn_bed_status(a).counters.snapshots_taken, 2);
+}
+
 static int close_bed(void **state)
 {
 	(void)state;
@@ -367,6 +406,8 @@ int main(void)
 		TEST(a_rejected_snapshot_is_replaced_by_a_peers),
 		TEST(a_state_ahead_of_its_log_marks_the_replica),
 		TEST(a_pause_of_its_own_is_no_timeout),
+		TEST(a_damaged_write_is_replaced_in_the_next_epoch),
+		TEST(small_appends_bring_a_snapshot_sooner),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

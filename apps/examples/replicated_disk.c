@@ -8,7 +8,7 @@
  *
  * Writes to a disk can be repeated, so a volume may hold committed writes beyond its index: those
  * are applied again before any read. That is why the volume is synced only now and then, and why a
- * snapshot is read from the live file and restored over the old one.
+ * snapshot is read from the live file.
  */
 #ifndef _GNU_SOURCE
 #define _GNU_SOURCE /* NOLINT(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
@@ -56,7 +56,7 @@ static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t polled = PTHREAD_COND_INITIALIZER;
 static coronet_group_t group;
 static struct outcomes writes, reads;
-static uint64_t applied, synced, snapshot_at;
+static uint64_t applied, synced, snapshot_at, n_restores;
 static bool running;
 
 /** Ends a node whose copy cannot follow the others'. They go on without it. */
@@ -111,29 +111,57 @@ static bool snapshot_begin(void *context)
 	return true;
 }
 
-/** The chunks cover the whole volume; a hole takes one. */
+/** Holes are left out. */
 static long snapshot_read(void *context, void *buf)
 {
 	struct extent *e = buf;
-	off_t at = (off_t)snapshot_at;
-	off_t data_at = lseek(volume_fd, at, SEEK_DATA);
-	ssize_t n_read = 0;
+	off_t at = lseek(volume_fd, (off_t)snapshot_at, SEEK_DATA);
+	ssize_t len;
 
 	(void)context;
-	if (at == size || (data_at < 0 && errno != ENXIO)) {
-		return at == size ? 0 : -1;
+	if (at < 0) {
+		return errno == ENXIO ? 0 : -1;
 	}
-	if (data_at == at && (n_read = pread(volume_fd, e->data, CHUNK_DATA_MAX, at)) <= 0) {
+	len = pread(volume_fd, e->data, CHUNK_DATA_MAX, at);
+	if (len <= 0) {
 		return -1;
 	}
-	snapshot_at = (uint64_t)((data_at < 0 ? size : data_at) + n_read);
-	*e = (struct extent){htole64((uint64_t)at), htole64(snapshot_at - (uint64_t)at)};
-	return (long)sizeof *e + n_read;
+	snapshot_at = (uint64_t)(at + len);
+	*e = (struct extent){htole64((uint64_t)at), htole64((uint64_t)len)};
+	return (long)sizeof *e + len;
 }
 
-static void nothing_to_do(void *context)
+static void snapshot_end(void *context)
 {
 	(void)context;
+}
+
+static void write_index(uint64_t index)
+{
+	uint64_t word = htole64(index);
+
+	if (pwrite(index_fd, &word, sizeof word, 0) != sizeof word) {
+		fail("cannot write the index", strerror(errno));
+	}
+	synced = index;
+}
+
+static void sync_file(int fd)
+{
+	if (fdatasync(fd) != 0) {
+		fail("cannot sync", strerror(errno));
+	}
+}
+
+/** The index goes first, so that a crash cannot leave it beside an emptied volume. */
+static void restore_begin(void *context)
+{
+	(void)context;
+	n_restores++;
+	applied = 0;
+	write_index(0);
+	sync_file(index_fd);
+	put_extent(&(struct extent){0, htole64((uint64_t)size)}, sizeof(struct extent));
 }
 
 static bool restore_chunk(void *context, const void *data, size_t len)
@@ -177,25 +205,26 @@ static void *poll_replica(void *arg)
 /** Syncs the volume once a second, so that the replica can trim its log. */
 static void *sync_volume(void *arg)
 {
-	for (bool more = true; more; sleep(more)) {
-		pthread_mutex_lock(&lock);
+	pthread_mutex_lock(&lock);
+	while (running) {
 		uint64_t index = applied;
-		uint64_t word = htole64(index);
-		more = running;
+		uint64_t n_restores_before = n_restores;
+
 		pthread_mutex_unlock(&lock);
-		if (index == synced) {
-			continue;
-		}
-		if (fdatasync(volume_fd) != 0 ||
-			pwrite(index_fd, &word, sizeof word, 0) != sizeof word ||
-			fdatasync(index_fd) != 0) {
-			fail("cannot sync the volume", strerror(errno));
-		}
-		synced = index;
+		sync_file(volume_fd);
 		pthread_mutex_lock(&lock);
-		(void)coronet_replica_stored(group, index); /* refused while a snapshot loads */
+		if (index != synced && n_restores == n_restores_before) {
+			write_index(index);
+		}
 		pthread_mutex_unlock(&lock);
+		sync_file(index_fd);
+		sleep(1);
+		pthread_mutex_lock(&lock);
+		if (n_restores == n_restores_before) {
+			(void)coronet_replica_stored(group, index);
+		}
 	}
+	pthread_mutex_unlock(&lock);
 	return arg;
 }
 
@@ -264,26 +293,37 @@ static int disk_zero(void *handle, uint32_t count, uint64_t offset, uint32_t fla
 	return disk_pwrite(handle, NULL, count, offset, flags);
 }
 
+/** Waits until the volume has every write that has returned on any node. */
+static bool await_fresh_volume(void)
+{
+	uint64_t number;
+
+	while (coronet_replica_read(group, &number) != CS_OK) {
+		if (!await_poll()) {
+			return false;
+		}
+	}
+	return await_outcome(&reads, number);
+}
+
 static int disk_pread(void *handle, void *buf, uint32_t count, uint64_t offset, uint32_t flags)
 {
-	uint64_t number = 0;
-	uint64_t n_failed;
-	bool alive = true;
+	uint64_t n_setbacks;
+	bool alive;
 
 	(void)handle;
 	(void)flags;
 	pthread_mutex_lock(&lock);
 	do {
-		n_failed = reads.n_failed;
-		while (alive && coronet_replica_read(group, &number) != CS_OK) {
-			alive = await_poll();
+		n_setbacks = reads.n_failed + n_restores;
+		alive = await_fresh_volume();
+		pthread_mutex_unlock(&lock);
+		if (alive && pread(volume_fd, buf, count, (off_t)offset) != count) {
+			fail("cannot read the volume", strerror(errno));
 		}
-		alive = alive && await_outcome(&reads, number);
-	} while (alive && reads.n_failed != n_failed);
+		pthread_mutex_lock(&lock);
+	} while (alive && reads.n_failed + n_restores != n_setbacks);
 	pthread_mutex_unlock(&lock);
-	if (alive && pread(volume_fd, buf, count, (off_t)offset) != count) {
-		fail("cannot read the volume", strerror(errno));
-	}
 	return alive ? 0 : -1;
 }
 
@@ -389,8 +429,8 @@ static int disk_after_fork(void)
 		.readable = readable,
 		.snapshot_begin = snapshot_begin,
 		.snapshot_read = snapshot_read,
-		.snapshot_end = nothing_to_do,
-		.restore_begin = nothing_to_do,
+		.snapshot_end = snapshot_end,
+		.restore_begin = restore_begin,
 		.restore_chunk = restore_chunk,
 		.restore_end = restore_end};
 	cs_error_t err = coronet_join(group_name, &group);

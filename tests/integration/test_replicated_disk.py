@@ -15,11 +15,12 @@ from checks import expect, expect_equal
 from nbd_disk import NODES, Disk
 
 SIZE = 32 << 20
+SECONDS = 180
 TOTEM = {"token": 1000, "token_coefficient": 0}
 
 
 def run(*command):
-    done = subprocess.run(command, capture_output=True, timeout=300, check=False)
+    done = subprocess.run(command, capture_output=True, timeout=SECONDS, check=False)
     expect(done.returncode == 0 and b"failed" not in done.stdout[:200],
            lambda: f"{' '.join(command)}: {(done.stdout + done.stderr)[-600:]}")
     return done.stdout
@@ -72,7 +73,7 @@ def fio_through_faults(disk, args):
             disk.cluster.wait_ring([server])
             expect(job.poll() is None, "fio ended before the last fault")
             disk.cluster.heal()
-            out = job.communicate(timeout=300)[0]
+            out = job.communicate(timeout=SECONDS)[0]
         expect(job.returncode == 0, f"fio: {out[-600:]}")
         content = run("nbdcopy", disk.uri(server), "-")
         disk.kill(*NODES)
@@ -122,6 +123,21 @@ def lost_files(disk, _args):
     return "an empty directory and a missing volume are filled again"
 
 
+def foreign_volume(disk, _args):
+    """Without its log, nothing shows that a volume is of this disk's history."""
+    run(*qemu_io(disk, 1, "write -P 5 0 4k"))
+    run(*qemu_io(disk, 3, "read -P 5 0 4k"))
+    index = os.path.join(disk.dir(3), "index")
+    vsrun.wait_for(lambda: os.path.getsize(index) != 0, 60, "the volume is not synced")
+    disk.kill(3)
+    shutil.rmtree(os.path.join(disk.dir(3), "replica"))
+    with open(os.path.join(disk.dir(3), "volume"), "r+b") as f:
+        f.write(b"x" * 8192)
+    disk.start(3)
+    run(*qemu_io(disk, 3, "read -P 5 0 4k", "read -P 0 4k 4k"))
+    return "it is emptied, and filled again"
+
+
 def start_and_stop(disk, _args):
     run(*qemu_io(disk, 1, "write -P 5 0 4k"))
     disk.kill(2, 3)
@@ -141,10 +157,16 @@ def on_disk(part):
     def run_part(args):
         with Disk(args.build, SIZE, totem=TOTEM) as disk:
             disk.start(*NODES)
-            return part(disk, args)
+            try:
+                return part(disk, args)
+            except subprocess.TimeoutExpired as e:
+                groups = [os.path.join(args.build, "apps", "coronet", "coronet"), "groups"]
+                told = disk.cluster.run(min(disk.servers), groups, check=False).stdout
+                raise vsrun.Failed(f"{e}\n{told}") from e
     return part.__name__.replace("_", " "), run_part
 
 
 if __name__ == "__main__":
     vsrun.parts(vsrun.arguments(__doc__), [on_disk(part) for part in (
-        reads_are_not_stale, fio_through_faults, kill_all_under_load, lost_files, start_and_stop)])
+        reads_are_not_stale, fio_through_faults, kill_all_under_load, lost_files, foreign_volume,
+        start_and_stop)])

@@ -22,7 +22,8 @@ from test_daemon import can_change_user
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 NAME = b'<b>"\\\xe9'  # the last byte is no UTF-8
-PEER2 = '{peer="2",peer_name="<b>\\"\\\\\xe9"}'
+NAME_SHOWN = '<b>"\\?'
+PEER2 = '{peer="2",peer_name="<b>\\"\\\\?"}'
 PEER3 = '{peer="3",peer_name="node3"}'
 NOBODY, MONITOR = 65534, 4711
 
@@ -58,7 +59,7 @@ def healthy(run, server):
         "coronet_delivery_latency_seconds_count": lambda n: n > 20,
         "coronet_token_interval_seconds_count": positive})
     status = server.json()
-    expect(status["member"][1]["name"] == NAME.decode("latin-1") and
+    expect(status["member"][1]["name"] == NAME_SHOWN and
            status["slow_readers"][0]["group"] == served.GROUP_SHOWN, f"names: {status}")
     vsrun.wait_for(lambda: any(point["sent"] > 0 and point["latency_mean_us"]
                                for point in server.json("/timeline.json")["points"]), 60,

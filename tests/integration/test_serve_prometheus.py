@@ -11,11 +11,12 @@ import subprocess
 import urllib.parse
 import urllib.request
 
+import layerrun
 import served
 import vsrun
 from checks import expect
 from served import Server
-from test_serve import NAME, ROOT
+from test_serve import NAME, NAME_SHOWN, ROOT
 
 RULES = os.path.join(ROOT, "apps/coronet/serve/alerts.yml")
 PROMETHEUS = "127.0.0.1:9090"  # in the test's own namespace
@@ -83,12 +84,17 @@ def scrape(args):
             run.up()
             run.client(1, "--rate", 100)
             served.start_slow_reader(run, 2)
+            replica = layerrun.member(args.build, run.cluster, 1)
+            replica.ask("report 1 0 1 3 1000000000 0 1")  # it waits, has rolled back, and is large
             wait_query("coronet_quorate == 1")
             got = wait_query('coronet_peer_rtt_seconds{peer="2"}')["peer_name"]
-            expect(got == NAME.decode("latin-1"), f"the node is called {got!r}")
+            expect(got == NAME_SHOWN, f"the node is called {got!r}")
             got = wait_query('ALERTS{alertname="CoronetSlowReader"}')["group"]
             expect(got == served.GROUP_SHOWN, f"the group is called {got!r}")
             wait_query("histogram_quantile(0.5, coronet_delivery_latency_seconds_bucket) > 0")
+            for alert in ("GroupRefusesWrites", "GroupLacksCopies", "GroupRolledBack",
+                          "ReplicaDiskLow"):
+                wait_query(f'ALERTS{{alertname="Coronet{alert}", group="g"}}')
             lint(run, server)
             run.cluster.kill(3)
             wait_query('ALERTS{alertname="CoronetNodeMissing", peer="3"}')

@@ -726,8 +726,11 @@ void cn_cpg_clients_deliver(struct cn_cpg *e, struct cn_cpg_group *g, const stru
 {
 	struct cn_list *it;
 
-	if (CN_UNLIKELY(m->part != 0) && cn_cpg_reports_take(e, g, m, node, pid)) {
-		return;
+	if (CN_UNLIKELY(m->part != 0)) {
+		if (cn_cpg_reports_take(e, g, m, node, pid)) {
+			return;
+		}
+		cn_cpg_progress_note_sender(g, node);
 	}
 	CN_LIST_FOREACH (it, &g->locals) {
 		struct cn_cpg_client *c = CN_CONTAINER_OF(it, struct cn_cpg_client, in_group);

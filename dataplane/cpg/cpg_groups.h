@@ -59,6 +59,10 @@ struct cn_cpg_group {
 	uint32_t delivered;  /**< bytes in this round, counted until they reach one node's credit */
 	uint32_t credit;     /**< bytes that this node may still send in this round */
 	struct cn_list held; /**< clients of this node that wait for credit, by in_held */
+
+	/* Who waits for progress records; see cpg_progress.h. */
+	uint32_t last_sender; /**< node of the latest message of libcoronet's own kinds */
+	uint32_t n_in_a_row;  /**< such messages of that node, up to CN_CPG_PROGRESS_SOLE */
 };
 
 /** A process in a group. */

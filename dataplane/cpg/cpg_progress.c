@@ -140,8 +140,15 @@ void cn_cpg_progress_publish(
 	}
 }
 
-/** Sends a process's record once to each other node that has a member of its group. */
-static void transmit(struct cn_cpg *e, const struct cn_cpg_proc *p)
+void cn_cpg_progress_note_sender(struct cn_cpg_group *g, uint32_t node)
+{
+	g->n_in_a_row =
+		node != g->last_sender ? 1 : CN_MIN(g->n_in_a_row + 1, CN_CPG_PROGRESS_SOLE);
+	g->last_sender = node;
+}
+
+/** Sends a process's record once to each other node with a member, or only to the last sender. */
+static void transmit(struct cn_cpg *e, const struct cn_cpg_proc *p, bool to_all)
 {
 	uint8_t body[CN_PROGRESS_WIRE_MAX];
 	uint32_t to[CN_NODES_MAX];
@@ -152,7 +159,8 @@ static void transmit(struct cn_cpg *e, const struct cn_cpg_proc *p)
 	CN_LIST_FOREACH (it, &p->group->procs) {
 		uint32_t node = CN_CONTAINER_OF(it, struct cn_cpg_proc, in_group)->node;
 
-		if (node != p->node && (n == 0 || to[n - 1] != node)) {
+		if (node != p->node && (n == 0 || to[n - 1] != node) &&
+			(to_all || node == p->group->last_sender)) {
 			to[n++] = node;
 		}
 	}
@@ -173,14 +181,19 @@ static const struct cn_cpg_proc *send_record(
 	struct cn_cpg *e, struct cn_cpg_client *c, cn_ns interval, cn_ns now)
 {
 	const struct cn_cpg_proc *p = e->progress.active ? proc_of(e, c) : NULL;
+	bool to_all;
 
 	if (p == NULL || p->progress.serial == 0) {
 		c->progress.repeat_at = CN_NEVER;
 		return NULL;
 	}
-	transmit(e, p);
+	to_all = interval != CN_CPG_PROGRESS_REPEAT_MIN ||
+		 p->group->n_in_a_row < CN_CPG_PROGRESS_SOLE;
+	transmit(e, p, to_all);
 	c->progress.interval = cn_ns_min(interval, CN_CPG_PROGRESS_REPEAT_MAX);
-	c->progress.repeat_at = now + c->progress.interval;
+	c->progress.repeat_at =
+		to_all ? now + c->progress.interval
+		       : cn_ns_min(c->progress.repeat_at, now + c->progress.interval);
 	set_timer(e, c, c->progress.repeat_at);
 	return p;
 }

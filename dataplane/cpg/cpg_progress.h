@@ -5,6 +5,10 @@
  * at growing intervals, so that nobody has to acknowledge it. Every node keeps the latest record of
  * each member for those of its clients that join later or are behind.
  *
+ * While one node alone sends to a group, only that node waits for an answer. New records then go at
+ * once to that node alone, and to the others with the first repetition, which they do not postpone.
+ * Among three replicas that saves four of six packets, and as many wake-ups, for each write.
+ *
  * Records belong to one ring. They flow from its last barrier to the transitional configuration,
  * and the library publishes its record again in the next. Everything here is role data.
  */
@@ -17,6 +21,8 @@
 /** The first repetition of a record comes after this time, and each interval is twice the last. */
 #define CN_CPG_PROGRESS_REPEAT_MIN CN_MS(2)
 #define CN_CPG_PROGRESS_REPEAT_MAX CN_MS(256)
+/** A node is a group's sole sender after so many messages in a row. */
+#define CN_CPG_PROGRESS_SOLE 32u
 /** A client has at most twice so many unread progress events, besides those that follow a view. */
 #define CN_CPG_PROGRESS_BATCH 128u
 
@@ -65,6 +71,9 @@ void cn_cpg_progress_unjoin(struct cn_cpg_progress_client *pc);
  */
 void cn_cpg_progress_publish(
 	struct cn_cpg *e, struct cn_cpg_client *c, const uint8_t *record, uint32_t len);
+
+/** A message of one of libcoronet's own kinds has come from this node. @role data */
+void cn_cpg_progress_note_sender(struct cn_cpg_group *g, uint32_t node);
 
 /** Gives a member the latest record of every other, if it wants them. @role data */
 void cn_cpg_progress_tell_all(struct cn_cpg *e, struct cn_cpg_client *c);

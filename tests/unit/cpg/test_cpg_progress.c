@@ -3,6 +3,7 @@
  * Progress records and the boundaries of configurations, between the cpg engines of three nodes.
  * The test is the network: it loses, delays and repeats their packets.
  */
+#include "dataplane/cpg/cpg.h"
 #include "tests/unit/cpg/bed.h"
 
 #include <string.h>
@@ -261,12 +262,44 @@ static void events__member_does_not_read__bounded_and_then_the_latest(void **sta
 	bed_expect(w.member[1], "progress 1/7 last\n");
 }
 
+/** The group of node 1 has got n messages of libcoronet's own kinds from a node. */
+static void note_messages(uint32_t node, uint32_t n)
+{
+	struct cn_cpg *e = w.node[0].e;
+	const struct cn_cpg_proc *p = CN_CONTAINER_OF(e->groups.all.next, struct cn_cpg_proc, all);
+
+	for (uint32_t i = 0; i < n; i++) {
+		cn_cpg_progress_note_sender(p->group, node);
+	}
+}
+
+static void publish__one_node_alone_sends__the_others_get_it_with_the_repetition(void **state)
+{
+	(void)state;
+	join(2);
+	note_messages(3, CN_CPG_PROGRESS_SOLE - 1);
+	assert_int_equal(publish("a").n_to, 2);
+	note_messages(3, 1);
+	assert_int_equal(publish("b").n_to, 1);
+	assert_int_equal(w.sent.to, 3);
+
+	assert_int_equal(bed_request(w.member[0], CN_REQ_NATIVE_PROGRESS, 0, "c", 1), CN_TAKE_DONE);
+	assert_true(run(0, CN_CPG_PROGRESS_REPEAT_MIN - 1) == CN_CPG_PROGRESS_REPEAT_MIN);
+	assert_int_equal(w.sent.n_to, 1);
+	(void)run(0, CN_CPG_PROGRESS_REPEAT_MIN);
+	assert_int_equal(w.sent.n_to, 2);
+
+	note_messages(2, 1);
+	assert_int_equal(publish("d").n_to, 2);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 	const struct CMUnitTest tests[] = {
 		TEST(publish__at_once__one_packet_for_the_groups_other_node),
 		TEST(publish__nothing_new__repeated_ever_more_seldom),
+		TEST(publish__one_node_alone_sends__the_others_get_it_with_the_repetition),
 		TEST(publish__empty_or_too_long__client_is_cut_off),
 		TEST(packet__overtaken_repeated_or_truncated__dropped),
 		TEST(packet__of_the_same_process_before_it_joined_again__dropped),

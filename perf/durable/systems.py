@@ -26,7 +26,9 @@ class System:
         self.build, self.options = build, options
         self.base = tempfile.mkdtemp(prefix="coronet-durable-", dir=folder)
         kind = netns.Coronet.of_build(build)
-        self.cluster = netns.Cluster({host: kind for host in HOSTS})
+        # As by default, the daemons have real-time priority if they may.
+        self.cluster = netns.Cluster({host: kind for host in HOSTS},
+                                     system={"sched_rr": None, "priority": None})
         self.running: dict[int, Console] = {}
 
     def __enter__(self) -> "System":

@@ -106,6 +106,7 @@ class Ledgers:
                 console.process.send_signal(signal.SIGCONT)
                 try:
                     told += f"\n  node {node}: {console.ask('status')} {console.ask('why')}"
+                    told += f"\n    its log ends: {self.cluster.log_text(node).splitlines()[-3:]}"
                 except ConsoleError:
                     told += f"\n  node {node} hangs"
             if errors := self.errors(node):

@@ -95,9 +95,11 @@ def rounds(args, plan, more, options=None, **settings):
             fault(g, dice, dice.sample(g.nodes, count), True)
             g.working()
         settled = True
-        for _ in range(len(plan), more * args.full):
-            count = dice.choice((1, 1, 2, len(g.nodes)))
-            dice.choice(kinds)(g, dice, dice.sample(g.nodes, count), settled)
+        for number in range(len(plan), more * args.full):
+            fault = dice.choice(kinds)
+            nodes = dice.sample(g.nodes, dice.choice((1, 1, 2, len(g.nodes))))
+            print(f"        round {number + 1}: {fault.__name__} {nodes}", flush=True)
+            fault(g, dice, nodes, settled)
             if settled := dice.random() < 2 / 3:
                 g.working()
             else:

@@ -59,7 +59,7 @@ _coronet() {
 	init) options='--config --device --force --key --name --no-encryption --transport' ;;
 	ok-to-stop) options='--wait' ;;
 	rdma) verbs='stats status' ;;
-	replica) options='--from --since --timeout --yes' verbs='add dump recover remove verify' ;;
+	replica) options='--from --since --timeout --yes' verbs='add create dump recover remove verify' ;;
 	serve) options='--listen' ;;
 	stats) options='--prometheus' ;;
 	top) options='--count --interval' ;;

@@ -65,6 +65,7 @@ static const struct command {
 	{"replica", cn_cmd_replica, "resize a group of durable replicas, or work on a directory",
 		"usage: coronet replica add GROUP ID        let a running replica vote\n"
 		"       coronet replica remove GROUP ID     take its vote away\n"
+		"       coronet replica create GROUP DIR    begin a group from one replica\n"
 		"       coronet replica verify DIRECTORY    check a stopped replica's files\n"
 		"       coronet replica dump DIRECTORY      print its log as JSON lines\n"
 		"       coronet replica recover DIRECTORY   last resort: go on from it alone\n"

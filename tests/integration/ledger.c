@@ -8,7 +8,7 @@
  *     ledger WITNESS WRITER REPLICAS [NAME=VALUE...]
  *
  * WRITER is unique to the process. The names are dir, id, no_sync, retention, bootstrap, backlog
- * and timeout_ms, as in the settings; create; size (of the longest write); own (a file for its own
+ * and timeout_ms, as in the settings; size (of the longest write); own (a file for its own
  * state); load_ms (what a restore takes); and conf and engines, for an embedded node. The commands
  * are those of console.h, and `dump FILE`.
  */
@@ -323,7 +323,7 @@ int main(int argc, char **argv)
 		.restore_begin = restore_begin,
 		.restore_chunk = restore_chunk,
 		.restore_end = restore_end};
-	cs_error_t rc = CS_OK;
+	cs_error_t rc;
 
 	require(argc >= 4, "usage: ledger WITNESS WRITER REPLICAS [NAME=VALUE...]");
 	options = argv + 4;
@@ -346,10 +346,7 @@ int main(int argc, char **argv)
 		load_own(text("own"));
 		config.state_index = n_ids;
 	}
-	if (number_of("create") != 0) {
-		rc = coronet_replica_create("ledger", config.directory);
-	}
-	rc = rc == CS_OK ? join() : rc;
+	rc = join();
 	rc = rc == CS_OK ? coronet_replicate(group, &config) : rc;
 	return console_end("ledger", group, rc == CS_OK ? serve() : rc);
 }

@@ -191,7 +191,12 @@ def intruders(g):
     spare = os.path.join(g.disk(1), "spare")
     refused(g, 1, "CS_ERR_BUSY", g.directory(1))
     refused(g, 1, "CS_ERR_EXIST", "replica 2", dir=spare + "1", id=2)
-    refused(g, 1, "CS_ERR_ACCESS", "another group", dir=spare + "2", id=7, create=1)
+    for directory, status, words in ((spare + "2", 0, "begins the group ledger"),
+                                     (spare + "2", 2, "holds a replica"),
+                                     (g.directory(1), 2, "in use"), ("/no/parent", 2, "No such")):
+        done = g.coronet(1, "replica", "create", "ledger", directory)
+        expect(done.returncode == status and words in done.stdout + done.stderr, f"create: {done}")
+    refused(g, 1, "CS_ERR_ACCESS", "another group", dir=spare + "2", id=7)
     learner = g.launch(1, dir=spare + "3", id=9)
     learner.wait("told that it does not vote", lambda s: s["reason"] == str(ledger.NOT_ADDED))
     expect("coronet replica add" in learner.ask("why"), "the reason has no remedy")

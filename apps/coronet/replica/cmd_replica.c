@@ -25,14 +25,15 @@ static const struct option options[] = {
 static const struct verb {
 	const char *name;
 	int (*run)(const struct cn_replica_args *args);
-	const char *options; /**< their letters in the table above */
-	bool takes_id;
+	const char *options;                           /**< their letters in the table above */
+	enum second { NOTHING, ID, DIRECTORY } second; /**< its second argument */
 } verbs[] = {
-	{"add", cn_replica_cmd_add, "t", true},
-	{"remove", cn_replica_cmd_remove, "t", true},
-	{"verify", cn_replica_cmd_verify, "", false},
-	{"dump", cn_replica_cmd_dump, "fs", false},
-	{"recover", cn_replica_cmd_recover, "y", false},
+	{"create", cn_replica_cmd_create, "", DIRECTORY},
+	{"add", cn_replica_cmd_add, "t", ID},
+	{"remove", cn_replica_cmd_remove, "t", ID},
+	{"verify", cn_replica_cmd_verify, "", NOTHING},
+	{"dump", cn_replica_cmd_dump, "fs", NOTHING},
+	{"recover", cn_replica_cmd_recover, "y", NOTHING},
 };
 
 static bool parse_number(const char *what, const char *text, uint64_t max, uint64_t *ret)
@@ -127,11 +128,12 @@ static int run(const struct verb *verb, int argc, char **argv)
 			return CN_CMD_USAGE;
 		}
 	}
-	if (argc - optind != (verb->takes_id ? 2 : 1) ||
-		(verb->takes_id && !parse_number("ID", argv[optind + 1], UINT32_MAX, &id))) {
+	if (argc - optind != (verb->second != NOTHING ? 2 : 1) ||
+		(verb->second == ID && !parse_number("ID", argv[optind + 1], UINT32_MAX, &id))) {
 		return CN_CMD_USAGE;
 	}
 	args.target = argv[optind];
+	args.directory = argv[optind + 1];
 	args.id = (uint32_t)id;
 	return verb->run(&args);
 }

@@ -11,13 +11,17 @@
 
 /** The command line. */
 struct cn_replica_args {
-	const char *target; /**< the group, or the directory */
+	const char *target;    /**< the group, or the directory */
+	const char *directory; /**< after a group */
 	uint32_t id;
 	cn_ns timeout_ns;
 	uint64_t from;     /**< index; 0: the log's first */
 	uint64_t since_ns; /**< since 1970 */
 	bool yes;
 };
+
+/** `coronet replica create`. @return see above @role any */
+int cn_replica_cmd_create(const struct cn_replica_args *args);
 
 /** `coronet replica add`. @return see above @role any */
 int cn_replica_cmd_add(const struct cn_replica_args *args);

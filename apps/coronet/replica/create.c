@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* `coronet replica create`: lets an empty directory begin a new group. */
+#include "apps/coronet/cmd.h"
+#include "apps/coronet/replica/replica.h"
+
+#include <coronet/replica.h>
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+int cn_replica_cmd_create(const struct cn_replica_args *args)
+{
+	const cs_error_t err = coronet_replica_create(args->target, args->directory);
+
+	if (err == CS_ERR_EXIST) {
+		return cn_replica_cmd_fail("%s holds a replica already", args->directory);
+	}
+	if (err == CS_ERR_BUSY) {
+		return cn_replica_cmd_fail("%s is in use: stop its replica first", args->directory);
+	}
+	if (err == CS_ERR_ACCESS) {
+		return cn_replica_cmd_fail("%s: %s", args->directory, strerror(errno));
+	}
+	if (err != CS_OK) {
+		return cn_replica_cmd_fail("GROUP must have 1 to %u bytes", CORONET_NAME_MAX);
+	}
+	printf("At its next start, the replica of %s begins the group %s as its only voter.\n",
+		args->directory, args->target);
+	return CN_CMD_OK;
+}

@@ -69,7 +69,7 @@ def kill_all(nodes: list[Node], conf: str, books: list[Console]) -> None:
     """Kills everything under load, starts it again, and looks for what was acknowledged."""
     placed = place_orders(books)
     applied = max(int(book.status()["index"]) for book in books)
-    for process in [book.process for book in books] + [node.daemon for node in nodes]:
+    for process in [book.process for book in books] + [n.daemon for n in nodes if n.daemon]:
         process.kill()
     for node, book in zip(nodes, books):
         node.kill()

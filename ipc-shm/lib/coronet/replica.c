@@ -333,7 +333,7 @@ static cs_error_t turn(struct cn_replica_base *r, size_t *ret_n, cn_ns *ret_slee
 	}
 	report(r, now);
 	next = CN_MIN(next, r->detached ? r->rejoin_at : now + CN_REPLICA_REPORT_INTERVAL / 2);
-	*ret_n += *ret_n == 0 && next <= now;
+	*ret_n += lost; /* so that the caller polls again at once */
 	*ret_sleep = next > now ? next - now : 0;
 	return r->kind->error(r);
 }

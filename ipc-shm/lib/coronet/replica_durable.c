@@ -98,12 +98,15 @@ static cn_ns tick(struct cn_replica_base *base, cn_ns now, size_t *n)
 {
 	const struct replica *r = (const struct replica *)base;
 	struct cn_store_request *request;
+	cn_ns next;
 
 	while ((request = cn_disk_thread_take(r->disk)) != NULL) {
 		cn_durable_complete(r->protocol, request);
 		++*n;
 	}
-	return cn_durable_tick(r->protocol, now);
+	next = cn_durable_tick(r->protocol, now);
+	*n += *n == 0 && next <= now; /* an event loop must not sleep on work that is left */
+	return next;
 }
 
 static bool arm(struct cn_replica_base *r)

@@ -166,19 +166,20 @@ static void sum_up(const struct cn_status *s, struct cn_replica_group *g)
 
 bool cn_replica_query_next(const struct cn_status *s, struct cn_replica_group *g)
 {
-	const struct cn_status_replica *begin = g->end != NULL ? g->end : s->replicas.replica;
-	const struct cn_status_replica *last = s->replicas.replica + s->replicas.n;
+	const struct cn_status_replica *all = s->replicas.replica;
+	size_t begin = g->end != NULL ? (size_t)(g->end - all) : 0;
+	size_t end = begin;
 
-	if (begin == last) {
+	if (begin == s->replicas.n) {
 		return false;
 	}
-	*g = (struct cn_replica_group){
-		.name = cn_status_str(s, (struct cn_status_str){begin->group}),
-		.begin = begin,
-		.end = begin};
-	while (g->end < last && g->end->group == begin->group) {
-		g->end++;
+	while (end < s->replicas.n && all[end].group == all[begin].group) {
+		end++;
 	}
+	*g = (struct cn_replica_group){
+		.name = cn_status_str(s, (struct cn_status_str){all[begin].group}),
+		.begin = all + begin,
+		.end = all + end};
 	sum_up(s, g);
 	return true;
 }

@@ -263,6 +263,7 @@ void cn_detector_on_time(struct cn_detector *d, cn_ns now)
 	if (d->left) {
 		return;
 	}
+	d->catch_up_until = 0;
 	if (now >= d->periodic_at) {
 		cn_listen_periodic(d, now);
 	}

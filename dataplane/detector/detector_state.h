@@ -99,6 +99,7 @@ struct cn_detector {
 	cn_ns unbacked_at;             /**< when CN_STANDING_UNBACKED began */
 	cn_ns awake_at;                /**< the owner last ran */
 	cn_ns resumed_at;              /**< its last pause ended */
+	cn_ns catch_up_until;          /**< timers may wait for the receive queue to be emptied */
 	cn_ns paused_at;               /**< its last pause of more than conf.token_ns ended */
 
 	struct cn_heartbeat packet; /**< scratch */

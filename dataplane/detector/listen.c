@@ -48,6 +48,8 @@ static void discount_pause(struct cn_detector *d, cn_ns pause, cn_ns now)
 	}
 	d->pinged_at = cn_ns_min(d->pinged_at + pause, now);
 	d->resumed_at = now;
+	/* Further pauses do not prolong that, or a saturated node would send no heartbeats. */
+	d->catch_up_until = d->catch_up_until != 0 ? d->catch_up_until : now + cn_detector_tick(d);
 	cn_lease_resume(d, now);
 	cn_detector_schedule(d, CN_WORK_REFRESH);
 }
@@ -81,7 +83,7 @@ bool cn_detector_wake(struct cn_detector *d, cn_ns now)
 
 bool cn_detector_is_catching_up(const struct cn_detector *d, cn_ns now)
 {
-	return now < d->resumed_at + cn_detector_tick(d);
+	return now < d->catch_up_until;
 }
 
 /* Loss. */

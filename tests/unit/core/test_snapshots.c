@@ -87,6 +87,8 @@ static const struct cn_snapshot_node *look(struct cn_detector *d, cn_ns now)
 static void take__life_of_a_node__each_state(void **state)
 {
 	static const uint32_t both[] = {1, 2};
+	static const uint32_t all[] = {1, 2, 3};
+	static const uint32_t others[] = {1, 3};
 	const struct cn_detector_conf conf = {.me = 1,
 		.incarnation = 1,
 		.interval_ns = CN_MS(300),
@@ -109,13 +111,19 @@ static void take__life_of_a_node__each_state(void **state)
 	assert_int_equal(snap.node[1].lost_at, CN_SEC(2));
 	beat(d, 8, 0, CN_SEC(6));
 	assert_int_equal(look(d, CN_SEC(6))->end, CN_END_DIED);
-	assert_true(snap.node[1].held_until > snap.at);
+	assert_int_equal(snap.node[1].held_until, 0);
 	cn_detector_ring(d, (struct cn_ring_id){.rep = 1, .seq = 4}, both, 2, CN_SEC(7));
 	assert_int_equal(look(d, CN_SEC(7))->end, CN_END_NONE);
 	cn_ended_encode(&(struct cn_ended){.nodeid = 2, .incarnation = 8, .clean = true}, ended);
 	cn_detector_on_packet(d, ended, sizeof ended, CN_SEC(8));
 	assert_int_equal(look(d, CN_SEC(8))->state, CN_NODE_ENDED);
 	assert_int_equal(snap.node[1].end, CN_END_STOPPED);
+	/* It drops out of a ring of three while its daemon runs. */
+	cn_detector_nodes(d, all, 3);
+	beat(d, 9, 0, CN_SEC(9));
+	cn_detector_ring(d, (struct cn_ring_id){.rep = 1, .seq = 8}, all, 3, CN_SEC(9));
+	cn_detector_ring(d, (struct cn_ring_id){.rep = 1, .seq = 12}, others, 2, CN_SEC(9));
+	assert_int_equal(look(d, CN_SEC(9))->held_until, CN_SEC(12));
 	free(d);
 }
 

@@ -240,6 +240,85 @@ static void a_heartbeat_survives_the_wire_and_no_part_of_it_does(void **state)
 	}
 }
 
+static void a_heartbeat_reports_its_worst_losses(void **state)
+{
+	static struct cn_heartbeat sent = {
+		.head = {.nodeid = 99, .incarnation = 9, .flags = CN_HEARTBEAT_TRAILER, .beat = 7},
+		.n = 40};
+	static struct cn_heartbeat got;
+	static uint8_t bytes[CN_HEARTBEAT_MAX];
+	uint32_t n_reported = 0;
+	uint32_t len;
+
+	(void)state;
+	for (uint32_t i = 0; i < sent.n; i++) {
+		sent.node[i] = i + 1;
+		sent.path[i].loss_pct = i == 39 ? 100 : 5;
+	}
+	len = cn_heartbeat_encode(&sent, bytes);
+	assert_int_equal(cn_heartbeat_decode(bytes, len, &got), CN_OK);
+	for (uint32_t i = 0; i < got.n; i++) {
+		n_reported += got.path[i].loss_pct != 0;
+	}
+	assert_int_equal(n_reported, CN_HEARTBEAT_LOSSES_MAX);
+	assert_int_equal(got.path[39].loss_pct, 100);
+	assert_int_equal(got.head.beat, 7);
+	bytes[len - 1] = 101;
+	assert_int_equal(cn_heartbeat_decode(bytes, len, &got), CN_DROP_FIELD);
+	while (len-- != 0) {
+		assert_int_equal(cn_heartbeat_decode(bytes, len, &got), CN_DROP_SHORT);
+	}
+}
+
+static void each_cause_of_a_drop_is_counted(void **state)
+{
+	static struct cn_heartbeat m = {.head = {.nodeid = 2, .incarnation = 9}};
+	static uint8_t bytes[CN_HEARTBEAT_MAX];
+	const struct cn_detector_stats *stats;
+
+	(void)state;
+	start(1, 2);
+	cn_detector_on_packet(node[1], bytes, cn_heartbeat_encode(&m, bytes) - 1, now);
+	cn_detector_on_packet(node[1], bytes, cn_heartbeat_encode(&m, bytes), now);
+	cn_ended_encode(&(struct cn_ended){.nodeid = 2, .incarnation = 9}, bytes);
+	cn_detector_on_packet(node[1], bytes, CN_ENDED_LEN, now);
+	cn_detector_on_packet(node[1], bytes, cn_heartbeat_encode(&m, bytes), now);
+	m.head.nodeid = 3;
+	cn_detector_on_packet(node[1], bytes, cn_heartbeat_encode(&m, bytes), now);
+	stats = cn_detector_stats(node[1]);
+	assert_true(
+		stats->drop_malformed == 1 && stats->drop_stale == 1 && stats->drop_source == 1);
+	assert_int_equal(stats->dropped, 3);
+}
+
+static void a_sound_cluster_does_not_choose_again(void **state)
+{
+	uint64_t choices;
+
+	(void)state;
+	for (uint32_t id = 1; id <= 5; id++) {
+		start(id, 5);
+	}
+	pass(CN_SEC(1));
+	install(1, 5, true);
+	pass(CN_SEC(1));
+	choices = cn_detector_stats(node[1])->choices;
+	pass(CN_SEC(30));
+	assert_int_equal(cn_detector_stats(node[1])->choices, choices);
+}
+
+static void pauses_in_a_row_put_the_timers_off_only_once(void **state)
+{
+	(void)state;
+	start(1, 2);
+	pass(CN_SEC(1));
+	for (int i = 0; i < 2; i++) {
+		now += CN_SEC(1);
+		assert_false(cn_detector_wake(node[1], now));
+		assert_int_equal(cn_detector_is_catching_up(node[1], now), i == 0);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -252,6 +331,12 @@ int main(void)
 		cmocka_unit_test_setup_teardown(
 			a_node_with_a_much_shorter_token_hears_the_others, reset, reset),
 		cmocka_unit_test_setup_teardown(a_clean_restart_ends_a_hold_down, reset, reset),
+		cmocka_unit_test_setup_teardown(each_cause_of_a_drop_is_counted, reset, reset),
+		cmocka_unit_test_setup_teardown(
+			a_sound_cluster_does_not_choose_again, reset, reset),
+		cmocka_unit_test_setup_teardown(
+			pauses_in_a_row_put_the_timers_off_only_once, reset, reset),
+		cmocka_unit_test(a_heartbeat_reports_its_worst_losses),
 		cmocka_unit_test(a_heartbeat_survives_the_wire_and_no_part_of_it_does),
 	};
 

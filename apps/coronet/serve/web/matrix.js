@@ -11,7 +11,7 @@ const SHADES = [100, 300, 1000, 10000];
 const NAMED = 8;
 const NUMBERED = 16;
 /** The most characters of a name in a heading that wraps, and in one that does not. */
-const NAME_WRAPPED = 32;
+const NAME_WRAPPED = 48;
 const NAME_UNWRAPPED = 16;
 
 /** @param {Path} path @returns {{style: string, word: string, sign: string, text: string}} */
@@ -53,7 +53,8 @@ function heading({ node: id }, nodes, scope) {
   const node = nodes.get(id);
   const name = nameOf(nodes, id);
   const length = nodes.size <= NAMED ? NAME_WRAPPED : NAME_UNWRAPPED;
-  return html("th", { scope, title: name, class: node && node.member ? "" : "absent" },
+  const style = node && node.member ? "" : "absent";
+  return html("th", { scope, title: name, class: style, "data-id": id },
     scope === "row" || nodes.size <= NAMED ? shortNameOf(nodes, id, length) : String(id));
 }
 
@@ -89,7 +90,7 @@ export function matrixView({ matrix: peers }, nodes) {
     return [html("p", { class: "empty" }, nodes.size < 2 ? "A single node has no paths."
       : "Paths are not measured, because the failure detector is off.")];
   }
-  const classes = [nodes.size > 4 && "several", nodes.size > NAMED && "many",
+  const classes = [nodes.size > 3 && "several", nodes.size > NAMED && "many",
     nodes.size > NUMBERED && "dense"];
   return [
     html("table", { class: classes.filter(Boolean).join(" ") },

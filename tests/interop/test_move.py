@@ -42,8 +42,8 @@ ROUNDS = {False: 1, True: 5}
 PAUSE = {False: 0.7, True: 4}
 
 # A node's daemon was replaced between two times [us]; others: clients of the other nodes;
-# discarded: its leave was, by all of them.
-Step = collections.namedtuple("Step", "node kind begin end others discarded timeouts")
+# discarded: its leave was, by all of them; logs: what they logged meanwhile.
+Step = collections.namedtuple("Step", "node kind begin end others discarded timeouts logs")
 
 
 class Move:
@@ -109,10 +109,10 @@ class Move:
             raise vsrun.Failed("a client of another node has lost its connection")
         if len(running) != len(CLIENTS) * len(NODES):
             raise vsrun.Failed("a client did not notice that its daemon had ended")
-        discarded = all("Discarding LEAVE message during flush" in cluster.log_text(n)[since:]
-                        for n, since in logged.items())
+        logs = {n: cluster.log_text(n)[since:] for n, since in logged.items()}
+        discarded = all("Discarding LEAVE message during flush" in log for log in logs.values())
         self.steps.append(Step(nodeid, kind.name, begin * 1e6, time.monotonic() * 1e6, others,
-                               discarded, sum(map(self.run.timeouts, logged)) - timeouts))
+                               discarded, sum(map(self.run.timeouts, logged)) - timeouts, logs))
         self.check_safe()
 
     def check_safe(self):
@@ -148,7 +148,8 @@ class Move:
             longest = max(longest, stop)
             if step.timeouts:
                 bad.append(f"step {number}, node {step.node} becomes {step.kind}: messages stopped "
-                           f"for {stop / 1e6:.2f} s, {step.timeouts} timeouts were waited for")
+                           f"for {stop / 1e6:.2f} s, {step.timeouts} timeouts were waited for"
+                           + "".join(f"\n--- node {n}\n{log}" for n, log in step.logs.items()))
         got = sum(e.kind == "M" for log in logs.values() for e in log.events)
         text = (f"{len(self.steps)} daemons replaced, {got} messages delivered; the longest time "
                 f"without one at the other nodes: {longest / 1e6:.2f} s; "

@@ -9,7 +9,7 @@ What must hold:
   - after each step there is one ring of three, with SAFE delivery only if all are coronetd;
   - at the clients of the nodes that a step does not touch nothing is lost: neither the connection,
     nor the membership, nor the quorum, nor a message, and no timeout is waited for;
-  - all traces together satisfy what test_corosync_merge.py demands beside a corosync.
+  - all traces together have one order, and no message is damaged, repeated or missing.
 
 The same with Pacemaker and a resource on top, on the file that pcs writes: knet, aes256 and sha256.
 After each step all nodes are online for all nodes, and the resource runs once.
@@ -129,8 +129,8 @@ class Move:
     def judge(self):
         """Failed with what must not be; else a line on what was seen."""
         logs = {c.path: vscheck.Log(c.path) for c in self.run.clients}
-        bad = merge.rules_beside_corosync(
-            vscheck.Check(logs.values(), self.run.faults, self.run.token_ms))
+        check = vscheck.Check(logs.values(), self.run.faults, self.run.token_ms)
+        bad = rules_beside_corosync(check)
         # Nobody comes with clients that had been elsewhere: no allowance is needed.
         bad += [f"node {x.receiver} misses messages of node {x.sender} in ring {x.ring}: "
                 f"{x.seqs[:8]}" for x in merge.losses(list(logs.values()))]
@@ -172,6 +172,17 @@ class PacemakerMove(Move):
 
     def start(self, nodeid):
         self.pacemaker.begin(nodeid)
+
+
+def rules_beside_corosync(check):
+    """Lines of text on what must not be even beside a corosync."""
+    for log in check.logs:
+        check.end(log)
+        check.corrupt(log)
+        check.twice(log)
+        check.self_delivery(log)
+    check.order()
+    return [f"{rule}: {text}" for rule, texts in check.found.items() for text in texts[:5]]
 
 
 def lost_members(events, replaced):

@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The two sides of the compat suite as installed trees: release 0.1.0 and the build under test.
+"""The sides of the compat suite as installed trees: the releases, and the build under test.
 
-The release is built from the git history, once, into $CORONET_COMPAT_CACHE (default: the parent of
+Each release is built from the git history, once, into $CORONET_COMPAT_CACHE (default: the parent of
 the build directory). Importing this module makes tests/integration importable.
 """
 
+import contextlib
+import copy
 import fcntl
 import glob
 import os
@@ -21,8 +23,10 @@ import isolate  # noqa: E402
 import netns  # noqa: E402
 import vsrun  # noqa: E402
 
-VERSION = "0.1.0"
-COMMIT = "8290ab1d076b19fe13565d129d93d38d743e39ac"
+# Oldest first. Each has all the names of the one before, as this suite has checked.
+RELEASES = {"0.1.0": "8290ab1d076b19fe13565d129d93d38d743e39ac",
+            "0.2.0": "021c5866578299f77c453cb1704e8bd25ed6a9e3"}
+NEWEST = list(RELEASES)[-1]
 # The product alone, unoptimized: the build time matters here and the speed does not.
 OPTIONS = ["-Dtests=disabled", "-Dperf=disabled", "-Doptimization=0", "-Ddebug=false"]
 VOTEQUORUM = "quorum {\n\tprovider: corosync_votequorum\n}\n"
@@ -60,7 +64,8 @@ class Tree:
                               timeout=PATIENCE)
 
     def compile(self, source, packages, *flags):
-        """Compiles one file against this tree by pkg-config alone; returns the output's path."""
+        """Compiles one file against this tree by pkg-config alone; returns the output's path.
+        flags may name more files."""
         found = run(["pkg-config", f"--define-variable=prefix={self.prefix}", "--cflags", "--libs",
                      *packages], env={**os.environ, "PKG_CONFIG_PATH": f"{self.libdir}/pkgconfig"})
         name = os.path.basename(source).removesuffix(".c") + (".so" if "-shared" in flags else "")
@@ -76,24 +81,37 @@ class Tree:
 
 
 def arguments(doc):
-    """vsrun.arguments() plus .old and .new (each a Tree) and .source, the release's source tree.
-    Exits with 77 where the release cannot be had."""
+    """vsrun.arguments() plus .new, the Tree of the build under test."""
     args = vsrun.arguments(doc)
     if vsrun.sanitized(args.build):
-        print("programs of the release cannot load libraries that are built with a sanitizer")
+        print("programs of a release cannot load libraries that are built with a sanitizer")
         sys.exit(77)
-    cache = os.environ.get("CORONET_COMPAT_CACHE") or os.path.dirname(args.build)
-    home = os.path.join(os.path.abspath(cache), f"release-{VERSION}")
     destdir = os.path.join(isolate.directory(), "installed")
-    os.makedirs(cache, exist_ok=True)
-    with open(home + ".lock", "w", encoding="ascii") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        if not os.path.isdir(f"{home}/installed"):
-            _build_release(home)
+    with _locked(args, "install"):
         _install(args.build, destdir)
-    args.source = f"{home}/source"
-    args.old, args.new = Tree(VERSION, f"{home}/installed"), Tree("today", destdir)
+    args.new = Tree("today", destdir)
     return args
+
+
+def beside(args, version):
+    """A copy of args with .old, the Tree of a release, and .source, its source tree."""
+    home = os.path.join(_cache(args), f"release-{version}")
+    with _locked(args, f"release-{version}"):
+        if not os.path.isdir(f"{home}/installed"):
+            _build_release(version, home)
+    args = copy.copy(args)
+    args.source, args.old = f"{home}/source", Tree(version, f"{home}/installed")
+    return args
+
+
+def parts(args, newest=(), every=()):
+    """Runs parts [(name, function(args of beside()))]. Those of `every` run with each release.
+    Those of `newest` compare names that each release passes on to the next, so they need the older
+    releases only with --full."""
+    vsrun.parts(args, [(f"{version}: {name}", lambda a, v=version, p=part: p(beside(a, v)))
+                       for version in reversed(RELEASES)
+                       for name, part in [*(newest if version == NEWEST or args.full else ()),
+                                          *every]])
 
 
 def run(argv, **kw):
@@ -111,20 +129,32 @@ def require(problems):
         raise vsrun.Failed("\n  ".join([f"{len(problems)} incompatible:", *problems]))
 
 
+def _cache(args):
+    return os.path.abspath(os.environ.get("CORONET_COMPAT_CACHE") or os.path.dirname(args.build))
+
+
+@contextlib.contextmanager
+def _locked(args, name):
+    os.makedirs(_cache(args), exist_ok=True)
+    with open(os.path.join(_cache(args), f"{name}.lock"), "w", encoding="ascii") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        yield
+
+
 def _install(build, destdir):
     run(["meson", "install", "-C", build, "--no-rebuild", "--quiet", "--destdir", destdir])
 
 
-def _build_release(home):
-    if not shutil.which("git") or subprocess.run(["git", "-C", ROOT, "cat-file", "-e", COMMIT],
+def _build_release(version, home):
+    commit = RELEASES[version]
+    if not shutil.which("git") or subprocess.run(["git", "-C", ROOT, "cat-file", "-e", commit],
                                                  capture_output=True, check=False).returncode:
-        print(f"release {VERSION} (commit {COMMIT[:7]}) is not in the git history of {ROOT}; "
-              "use a full clone")
-        sys.exit(77)
+        raise vsrun.NotRun(f"release {version} (commit {commit[:7]}) is not in the git history of "
+                           f"{ROOT}; use a full clone")
     shutil.rmtree(home, ignore_errors=True)
     source, build = f"{home}/source", f"{home}/build"
     os.makedirs(source)
-    run(["git", "-C", ROOT, "archive", "-o", f"{home}/source.tar", COMMIT])
+    run(["git", "-C", ROOT, "archive", "-o", f"{home}/source.tar", commit])
     run(["tar", "-xf", f"{home}/source.tar", "-C", source])
     os.remove(f"{home}/source.tar")
     run(["meson", "setup", *OPTIONS, build, source])

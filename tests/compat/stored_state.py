@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Lets one version write its state directories, and another open them.
 
-Run as a program, it records the state of release 0.1.0 in tests/data/compat/.
+Run as a program, it records the state of the newest release in tests/data/compat/.
 """
 
 import json
@@ -15,12 +15,16 @@ import shared_keys
 import netns
 import vsrun
 
-RECORDED = os.path.join(release.ROOT, "tests", "data", "compat", release.VERSION)
 TRACKING = release.VOTEQUORUM.replace("}", "\texpected_votes_tracking: 1\n}")
 # Node 1 logs every change of the keys. Node 3 joins late, so its file begins with a snapshot.
 NODES = (1, 3)
 NUMBERS = {"i8": -8, "u8": 8, "i16": -1600, "u16": 1600, "i32": -2**31, "u32": 2**32 - 1,
            "i64": -2**63, "u64": 2**64 - 1, "flt": 0.5, "dbl": -0.25}
+
+
+def recorded(version):
+    """The folder with the state that a release wrote."""
+    return os.path.join(release.ROOT, "tests", "data", "compat", version)
 
 
 def expected_votes(cluster, node):
@@ -90,6 +94,6 @@ def losses(expected, found):
 
 
 if __name__ == "__main__":
-    old = release.arguments(__doc__).old
-    shutil.rmtree(RECORDED, ignore_errors=True)
-    write(old, RECORDED)
+    old = release.beside(release.arguments(__doc__), release.NEWEST).old
+    shutil.rmtree(recorded(old.name), ignore_errors=True)
+    write(old, recorded(old.name))

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""The commands, flags and configuration keys of release 0.1.0 are all still there.
+"""The commands, flags and configuration keys of the releases are all still there.
 
 Both versions get the same command lines and configuration files, and must answer alike.
 """
@@ -67,6 +67,14 @@ coronet-bench --help
 coronet-bench -V
 coronet-bench --version
 """.strip().splitlines()
+SINCE_0_2_0 = """
+coronet init --name c --config {dir}/c.conf --key {dir}/key --force a=10.77.0.1 b=10.77.0.2
+coronet init --transport dpdk --device 0000:3b:00.0 --no-encryption --config {dir}/d.conf 10.77.0.1
+coronet serve --listen no-port
+coronetd -t -c {conf} -n 1 -l {dir}/pid
+coronet-bench latency --json -n 20 --api=native --pause=0.001 --histogram={dir}/histogram
+coronet-bench latency --json -n 20 --api=embedded --config={dir}/absent --node=1 --engines={dir}
+""".strip().splitlines()
 # Their exit status says whether they found something, which depends on the machine.
 JUDGES = ("coronet diagnose", "coronet doctor")
 # What a section needs before a key in it is checked.
@@ -74,8 +82,8 @@ SECTION_KEYS = {"totem.interface.N": {"linknumber": 0}, "dpdk.port.N": {"linknum
                 "logging.logger_subsys.NAME": {"subsys": "TOTEM"}}
 
 
-def usage_is_covered(old):
-    """Fails unless COMMANDS uses every command, mode and flag that the release's help offers."""
+def usage_is_covered(old, lines):
+    """Fails unless the lines use every command, mode and flag that the release's help offers."""
     listed = re.compile(r"^  ([a-z]+)  +\S", re.M)
     bench = old.run("coronet-bench", "--help").stdout
     offered = {"coronetd": surface.usage_words(old.run("coronetd", "--help").stdout),
@@ -84,14 +92,14 @@ def usage_is_covered(old):
         usage = old.run("coronet", name, "--help").stdout
         offered[f"coronet {name}"] = surface.usage_words(usage) | {name}
     for command, words in offered.items():
-        used = {word for line in COMMANDS if f"{line} ".startswith(f"{command} ")
+        used = {word for line in lines if f"{line} ".startswith(f"{command} ")
                 for word in re.split("[ =]", line)}
         if words - used:
             raise vsrun.Failed(f"COMMANDS does not try {command} with {sorted(words - used)}")
 
 
-def command_facts(tree):
-    """How each of COMMANDS ends, and the keys of coronet-bench's reports."""
+def command_facts(tree, lines):
+    """How each command line ends, and the keys of coronet-bench's reports."""
     facts = {}
     with netns.Cluster({1: tree.kind()}) as cluster:
         cluster.start()
@@ -99,7 +107,7 @@ def command_facts(tree):
         places = {"conf": cluster.nodes[1].conf, "dir": tempfile.mkdtemp(dir=cluster.dir)}
         vsrun.wait_for(lambda: cluster.run(1, [tree.program("coronet"), "members"]).stdout,
                        release.PATIENCE, f"{tree.name} lists no members")
-        for line in COMMANDS:
+        for line in lines:
             argvs = [[word.format(**places) for word in one.split()] for one in line.split(" & ")]
             procs = [cluster.popen(1, [tree.program(argv[0]), *argv[1:]], text=True,
                                    stdout=subprocess.PIPE, stderr=subprocess.PIPE)
@@ -115,10 +123,11 @@ def command_facts(tree):
 
 
 def commands(args):
-    usage_is_covered(args.old)
-    old = command_facts(args.old)
-    release.require(surface.compare(old, command_facts(args.new)))
-    return f"{len(COMMANDS)} command lines, {len(old) - len(COMMANDS)} keys of JSON reports"
+    lines = COMMANDS + (SINCE_0_2_0 if args.old.name != "0.1.0" else [])
+    usage_is_covered(args.old, lines)
+    old = command_facts(args.old, lines)
+    release.require(surface.compare(old, command_facts(args.new, lines)))
+    return f"{len(lines)} command lines, {len(old) - len(lines)} keys of JSON reports"
 
 
 def conf_with(section, key, value):
@@ -172,5 +181,5 @@ def configuration(args):
 
 
 if __name__ == "__main__":
-    vsrun.parts(release.arguments(__doc__),
-                [("commands and flags", commands), ("configuration keys", configuration)])
+    release.parts(release.arguments(__doc__),
+                  [("commands and flags", commands), ("configuration keys", configuration)])

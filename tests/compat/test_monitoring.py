@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""The JSON keys, metrics and cmap keys of release 0.1.0 are all still there, with their types.
+"""The JSON keys, metrics and cmap keys of the releases are all still there, with their types.
 
 A cluster of each version goes through the same faults, because many keys appear only then. What
 the release shows in each state is what today's version must show in it.
@@ -22,6 +22,8 @@ import vsrun
 INCIDENTAL = (".recent[]", ".unheard[]", ".findings[]")
 SHORT_PACKET = ("import socket, sys; "
                 "socket.socket(type=socket.SOCK_DGRAM).sendto(b'x', (sys.argv[1], 5405))")
+SCRAPE = ("import http.client; c = http.client.HTTPConnection('127.0.0.1', 9405); "
+          "c.request('GET', '/metrics'); print(c.getresponse().read().decode())")
 ALL_OPTIONS = """
 quorum {
     provider: corosync_votequorum
@@ -161,6 +163,27 @@ def beside_corosync(seen):
         seen.state(c, "mixed", settled, members=2, safe_delivery=0)
 
 
+def knet_links(seen):
+    """knet has keys and metrics for each link, and `coronet serve` a page of metrics."""
+    with netns.Cluster(dict.fromkeys((1, 2), seen.tree.kind()), netns.Knet(2, "openssl"),
+                       totem=vsrun.QUICK, extra=release.VOTEQUORUM) as c:
+        c.start()
+        c.wait_ring([1, 2])
+        seen.state(c, "knet", lambda status: settled(status) and all(
+            link["local"] or link.get("connected") and link.get("mtu") for link in status["link"]),
+            members=2)
+        seen.names(c, "knet")
+        c.popen(1, [seen.tree.program("coronet"), "serve"], stderr=subprocess.DEVNULL,
+                stdout=subprocess.DEVNULL)
+
+        def scraped():
+            return surface.metrics(c.run(1, [sys.executable, "-c", SCRAPE], check=False).stdout)
+
+        vsrun.wait_for(lambda: any("link" in name for name in scraped()), release.PATIENCE,
+                       f"{seen.tree.name} serves no metrics of links")
+        seen.facts.update(surface.labelled("knet: served", scraped()))
+
+
 def dpdk_port(seen):
     """The DPDK transport has metrics of its own."""
     if "transport dpdk: no" in seen.tree.run("coronetd", "--version").stdout:
@@ -174,6 +197,8 @@ def dpdk_port(seen):
 def compared(*scenarios):
     """A part that takes both versions through the scenarios."""
     def part(args):
+        if knet_links in scenarios and args.old.name == "0.1.0":
+            return "the release has no knet"
         old, new = Observer(args.old, args.source), Observer(args.new, args.source)
         for scenario in scenarios:
             scenario(old)
@@ -186,9 +211,9 @@ def compared(*scenarios):
 def main():
     args = release.arguments(__doc__)
     vsrun.need_corosync()
-    vsrun.parts(args, [("udp", compared(faults, one_way_link, stuck_synchronisation,
-                                        beside_corosync)),
-                       ("dpdk", compared(dpdk_port))])
+    release.parts(args, [("udp", compared(faults, one_way_link, stuck_synchronisation,
+                                          beside_corosync)),
+                         ("knet", compared(knet_links)), ("dpdk", compared(dpdk_port))])
 
 
 if __name__ == "__main__":

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Programs and an outside engine that are built against release 0.1.0 run on today's tree."""
+"""Programs and an outside engine that are built against a release run on today's tree."""
 
 import glob
 import json
@@ -17,6 +17,8 @@ import vsrun
 
 LIBRARIES = ["libcfg", "libcmap", "libcoronet", "libcorosync_common", "libcpg", "libquorum",
              "libsam", "libvotequorum"]
+# Beside those, since 0.2.0; test_groups.py runs it.
+NODE_LIBRARY = "libcoronet-node"
 # An engine states the size of its cn_engine, and the daemon owns the others: they may grow at the
 # end. A new enumerator changes the count that ends its list.
 MAY_GROW = re.compile(r"sizeof cn_(engine|client_api|host|manage|map_ops)$|CN_\w+_N$")
@@ -38,7 +40,7 @@ def files(args):
 
 def symbols(args):
     sonames = sorted(glob.glob("lib*.so.?", root_dir=args.old.libdir))
-    if [name.split(".")[0] for name in sonames] != LIBRARIES:
+    if [name.split(".")[0] for name in sonames if NODE_LIBRARY not in name] != LIBRARIES:
         raise vsrun.Failed(f"the release installs {sonames}, not {LIBRARIES}")
 
     def exported(tree):
@@ -115,7 +117,7 @@ def other_command(args):
             for what, key, truth in (("status", "quorum", "no"), ("diagnose", "healthy", False)):
                 done = ask(command, what)
                 answer = json.loads(done.stdout or "{}")
-                # The release's `status` prints what the daemon hands it, and always exits with 0.
+                # 0.1.0's `status` prints what the daemon hands it, and always exits with 0.
                 refused = key not in answer and (
                     "error" in answer or done.returncode > 0 and done.stderr)
                 if not refused and answer.get(key) != truth:
@@ -156,13 +158,14 @@ def engine(args):
 def main():
     args = release.arguments(__doc__)
     vsrun.need_corosync()
-    vsrun.parts(args, [
+    release.parts(args, newest=[
         ("installed files", files), ("symbols", symbols), ("headers", headers),
         ("all old", programs("old", "old", "old")),
+        ("old sources", programs("new", "new", "new"))
+    ], every=[
         ("old programs", programs("old", "new", "new")),
         ("old programs and libraries", programs("old", "old", "new")),
         ("old programs and daemon", programs("old", "new", "old")),
-        ("old sources", programs("new", "new", "new")),
         ("command of the other version", other_command), ("outside engine", engine)])
 
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""The ring id, shared keys and expected votes that release 0.1.0 stored open whole today, and what
+"""The ring id, shared keys and expected votes that a release stored open whole today, and what
 today's daemon stores opens in the release."""
 
 import json
@@ -30,7 +30,7 @@ def opens(reader, folder):
 def recorded(args):
     if sys.byteorder != "little":
         raise vsrun.NotRun("the recorded state is little-endian")
-    return opens(args.new, stored_state.RECORDED)
+    return opens(args.new, stored_state.recorded(args.old.name))
 
 
 def handed_over(writer, reader):
@@ -41,7 +41,7 @@ def handed_over(writer, reader):
 
 def control(args):
     """A node without the files must show all three losses, or the other parts prove nothing."""
-    lost = stored_state.losses(expected_in(stored_state.RECORDED),
+    lost = stored_state.losses(expected_in(stored_state.recorded(args.old.name)),
                                stored_state.open_state(args.new, None, 1))
     for what in ("shared.", "ring id", "expected votes"):
         if not any(line.startswith(what) for line in lost):
@@ -52,10 +52,10 @@ def control(args):
 def main():
     args = release.arguments(__doc__)
     vsrun.need_corosync()
-    vsrun.parts(args, [("recorded state of the release", recorded),
-                       ("fresh state of the release", lambda a: handed_over(a.old, a.new)),
-                       ("today's state in the release", lambda a: handed_over(a.new, a.old)),
-                       ("no state", control)])
+    release.parts(args, newest=[
+        ("fresh state of the release", lambda a: handed_over(a.old, a.new)), ("no state", control)
+    ], every=[("recorded state of the release", recorded),
+              ("today's state in the release", lambda a: handed_over(a.new, a.old))])
 
 
 if __name__ == "__main__":

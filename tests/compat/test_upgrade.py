@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Three nodes go from release 0.1.0 to today's version one by one, and back, under load.
+"""Three nodes go from a release to today's version one by one, and back, under load.
 
 Every node sends messages throughout, and vscheck.py judges their order. Shared keys are written
 while each node is replaced, and no acknowledged write may be lost.
@@ -18,6 +18,7 @@ import shared_keys
 import surface
 
 import disks
+import netns
 import vsrun
 
 # Messages that each client must get from each node in every mix of versions.
@@ -93,7 +94,9 @@ def check_features(run):
 
 def rolling(args):
     steps = [(n, args.new) for n in (1, 2, 3)] + [(n, args.old) for n in (1, 2, 3)]
+    first = args.old.name == "0.1.0"  # it has no knet, and no parked token
     with vsrun.Run(args.build, 3, seed=args.seed, kind=args.old.kind(),
+                   transport="udpu" if first else netns.Knet(2, "openssl"),
                    extra=release.VOTEQUORUM) as run:
         run.program = args.old.compile(f"{release.ROOT}/tests/integration/vsclient.c", ["libcpg"])
         run.up()
@@ -107,7 +110,7 @@ def rolling(args):
             run.joined()
             check_features(run)
             # A node of today's version, if one of the release is beside it.
-            mixed = (1, 1, None, 3, 3, None)[step]
+            mixed = (1, 1, None, 3, 3, None)[step] if first else None
             before = run.figures(mixed) if mixed else None
             total += shared_keys.contend(run.cluster, run.nodes, f"step{step}.", 15)
             written["shared.sum"] = shared_keys.fact(shared_keys.UINT32,
@@ -133,8 +136,12 @@ def unstored_ring(args):
 def main():
     args = release.arguments(__doc__)
     vsrun.need_corosync()
-    vsrun.parts(args, [("upgrade and back", rolling), ("beside a failed disk", failed_disk),
-                       ("unstored ring", unstored_ring)])
+    # The last two faults are handled by features that 0.1.0 lacks.
+    vsrun.parts(args, [
+        *((f"{version}: upgrade and back", lambda a, v=version: rolling(release.beside(a, v)))
+          for version in release.RELEASES),
+        ("0.1.0: beside a failed disk", lambda a: failed_disk(release.beside(a, "0.1.0"))),
+        ("0.1.0: unstored ring", lambda a: unstored_ring(release.beside(a, "0.1.0")))])
 
 
 if __name__ == "__main__":

@@ -69,7 +69,8 @@ OTHER_SCHEDULE = {
 # These start first, in this order, so that no long script runs by itself at the end.
 LONGEST = (
     "interop/test_corosync_merge.py",
-    "compat/test_upgrade.py",  # the first script of compat also builds the release
+    "compat/test_upgrade.py",  # builds the oldest release
+    "compat/test_groups.py",  # builds the newest
     "interop/test_corosync_ring.py",
     "integration/test_hostile_client.py",
     "integration/test_dpdk.py",

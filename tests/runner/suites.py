@@ -215,7 +215,7 @@ SUITES = {suite.name: suite for suite in (
           (*CLUSTER, "monitoring"), run_monitoring),
     Suite("interop", "slow", "with Debian's Corosync, its tools and Pacemaker",
           (*CLUSTER, "interop"), meson_suite("interop")),
-    Suite("compat", "slow", "programs, state and daemons of release 0.1.0", CLUSTER),
+    Suite("compat", "slow", "programs, state and daemons of the releases", CLUSTER),
     Suite("quickstart", "slow", "./quickstart, as root and as an ordinary user", ("disk",),
           run_quickstart),
     Suite("vm", "slow", "RDMA over soft RoCE in a QEMU guest", (*CLUSTER, "vm")),

@@ -20,8 +20,10 @@ LIBRARIES = ["libcfg", "libcmap", "libcoronet", "libcorosync_common", "libcpg", 
 # Beside those, since 0.2.0; test_groups.py runs it.
 NODE_LIBRARY = "libcoronet-node"
 # An engine states the size of its cn_engine, and the daemon owns the others: they may grow at the
-# end. A new enumerator changes the count that ends its list.
-MAY_GROW = re.compile(r"sizeof cn_(engine|client_api|host|manage|map_ops)$|CN_\w+_N$")
+# end. So may libcoronet's settings, which state their size, and what it lends to a callback. A new
+# member may take the place of reserved bytes. A new enumerator changes the count at its end.
+MAY_GROW = re.compile(r"sizeof cn_(engine|client_api|host|manage|map_ops)$|CN_\w+_N$|"
+                      r"sizeof coronet_(replica_config|node_options|write)$|coronet_\w+\.reserved$")
 # Programs load a library by its soname. The file behind that link is renamed when functions are
 # added.
 MINOR_VERSION = re.compile(r"\.so\.\d+\.\d+\.\d+$")

@@ -20,6 +20,17 @@ def compare(old, new):
             for name, value in sorted(old.items()) if new.get(name) != value]
 
 
+def null_aside(old, new):
+    """The facts of `new`, with the types of `old` where only null makes the difference: whether a
+    value is measured yet depends on the moment."""
+    def types(text):
+        return set(text.split(" or ")) - {"null"}
+
+    return {name: old[name] if name in old and (
+        types(old[name]) == types(value) or "null" in (old[name], value)) else value
+        for name, value in new.items()}
+
+
 def labelled(label, facts):
     """The facts with a label before each name."""
     return {f"{label} {name}": value for name, value in facts.items()}

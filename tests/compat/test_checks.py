@@ -86,6 +86,15 @@ def state(_args):
     return f"{len(faults)} faults refused"
 
 
+def nulls(_args):
+    old = of_json('{"rtt": 1, "node": null}')
+    for text, compatible in (('{"rtt": null, "node": 2}', True), ('{"rtt": 1}', False),
+                             ('{"rtt": "1", "node": null}', False)):
+        if bool(surface.compare(old, surface.null_aside(old, of_json(text)))) == compatible:
+            raise vsrun.Failed(f"{text} is misjudged")
+    return "2 faults refused"
+
+
 def nothing(_args):
     if not surface.compare({}, {}):
         raise vsrun.Failed("a parser that finds nothing would pass")
@@ -95,4 +104,4 @@ def nothing(_args):
 if __name__ == "__main__":
     vsrun.parts(vsrun.arguments(__doc__),
                 [*((name, refuses(*case)) for name, case in CASES.items()),
-                 ("stored state", state), ("no facts", nothing)])
+                 ("stored state", state), ("null", nulls), ("no facts", nothing)])

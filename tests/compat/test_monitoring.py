@@ -17,9 +17,9 @@ import surface
 import netns
 import vsrun
 
-# Arrays whose elements a busy machine may add in any state. Their keys are compared over all states
+# What a busy machine may add or change in any state. Their keys are compared over all states
 # together, and one state or another provokes each kind of element.
-INCIDENTAL = (".recent[]", ".unheard[]", ".findings[]")
+INCIDENTAL = (".recent[]", ".unheard[]", ".findings[]", ".last_change.")
 SHORT_PACKET = ("import socket, sys; "
                 "socket.socket(type=socket.SOCK_DGRAM).sendto(b'x', (sys.argv[1], 5405))")
 SCRAPE = ("import http.client; c = http.client.HTTPConnection('127.0.0.1', 9405); "
@@ -203,7 +203,8 @@ def compared(*scenarios):
         for scenario in scenarios:
             scenario(old)
             scenario(new)
-        release.require(surface.compare(old.all_facts(), new.all_facts()))
+        release.require(surface.compare(old.all_facts(),
+                                        surface.null_aside(old.all_facts(), new.all_facts())))
         return f"{len(old.all_facts())} names and types"
     return part
 

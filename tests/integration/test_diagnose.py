@@ -37,9 +37,10 @@ def faults(args, transport):
             run.client(node, "--rate", 300)
         run.cluster.loss(15, 3)
         # With knet the pings measure the loss, which overrules the suspicion.
-        vsrun.wait_for(lambda: any(re.search("Node 3 is slow|loses packets [^']* at node 3",
-                                             str(diagnose(run, n))) for n in run.nodes),
-                       60, lambda: f"nobody names node 3: {coronet(run, 'stats', 'srp.')}")
+        vsrun.wait_for(lambda: any(re.search("^Node 3 is slow|loses packets .* at node 3", text)
+                                   for n in run.nodes for texts in diagnose(run, n)[1].values()
+                                   for text in texts),
+                       60, lambda: f"nobody names node 3: {[diagnose(run, n) for n in run.nodes]}")
         run.cluster.heal()
         return text
 

@@ -182,6 +182,7 @@ def addresses(args):
     with open(hosts, "w", encoding="ascii") as f:
         f.write("127.0.0.1 localhost\n127.0.1.1 alpha\n10.77.0.2 beta\n")
     subprocess.run(["mount", "--bind", hosts, "/etc/hosts"], check=True)
+    subprocess.run(["ip", "addr", "add", "fe80::1/64", "dev", "lo", "nodad"], check=True)
     own = "10.77.0.1"
     cases = [
         ({1: own, 2: "127.0.0.2", 3: "10.77.0.3"}, "node 2 is a loopback address"),

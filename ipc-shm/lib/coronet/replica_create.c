@@ -13,7 +13,7 @@
 /** @return 0 or -errno */
 static int store_id(struct cn_store *store)
 {
-	struct cn_store_found found;
+	struct cn_store_found found = {0};
 	struct cn_store_request request = {.op = CN_STORE_LOAD, .found = &found};
 
 	cn_store_execute(store, &request);

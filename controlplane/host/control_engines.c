@@ -170,6 +170,8 @@ void cn_control_engines_quorum(struct cn_control *c)
 			.tie_node = cn_map_u32(keys, CN_KEY_TIE_NODE, 0),
 			.quorate = quorum->quorate}};
 
+	/* Until a provider has seen its first ring, `quorate` is only the default. */
+	it.quorum_rule.quorate &= it.quorum_rule.needed == 0 || quorum->view.n_members != 0;
 	/* A full channel is tried again in the next turn. */
 	if (!same_rule(&it.quorum_rule, &c->quorum_rule) &&
 		cn_channel_command(c->planes.channel, &it)) {

@@ -119,6 +119,10 @@ cn_ns cn_hold_down_until(const struct cn_detector *d, uint32_t idx)
 	if (d->node[idx].member || CN_MUTANT(no_hold_down)) {
 		return 0;
 	}
+	/* Without a provider both sides have quorum, and must not stay apart for long. */
+	if (!d->conf.counts_votes && d->rule.quorate) {
+		points = CN_MIN(points, DROPOUT_POINTS);
+	}
 	if (points < DROPOUT_POINTS || !cn_detector_is_protected(d) ||
 		h->contact_since > h->offended_at + MEMORY_UNITS * unit(d)) {
 		return h->retry_at;

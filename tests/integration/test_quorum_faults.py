@@ -99,15 +99,18 @@ def held_node_is_needed(args):
 
 
 def power_cycles(args):
-    """A host falls silent, and returns with a new daemon."""
+    """A host falls silent, and returns with a new daemon that starts before its port forwards."""
     with Watched(args, SECOND) as run:
         run.start()
         for _ in range(2):
             os.kill(*run.watchers(3), signal.SIGKILL)
             run.cluster.kill(3)
             run.reach([1, 2])
-            time.sleep(TOKEN_S / 2)
+            run.cluster.silence(3, 0)
             run.cluster.start(3)
+            run.reach([3])
+            time.sleep(TOKEN_S / 2)
+            run.cluster.silence(3, 0, False)
             run.returns()
             run.has_quorum(ALL)
 

@@ -30,7 +30,10 @@ static char mark_of(const struct cn_status *s, uint32_t receiver, uint32_t sende
 		return '.';
 	}
 	if ((p->flags & CN_STATUS_PATH_HEARD) != 0) {
-		return p->mtu != 0 ? '<' : p->fault == CN_STATUS_FAULT_LOSS ? '~' : '+';
+		if (p->fault == CN_STATUS_FAULT_LOSS) {
+			return '~';
+		}
+		return p->mtu != 0 ? '<' : '+';
 	}
 	if ((p->flags & CN_STATUS_PATH_UNICAST) != 0) {
 		return 'u';

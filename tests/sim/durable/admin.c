@@ -31,28 +31,17 @@ void admin_begin(void)
 	cn_sim_at(run.sim, run.sim->opt.token, request, NULL, 0);
 }
 
-static bool has_reached(uint32_t id, uint64_t epoch, uint64_t index)
-{
-	const struct cn_log_point *p = &run.slots[id - 1].reached;
-
-	return p->epoch > epoch || (p->epoch == epoch && p->index >= index);
-}
-
 void admin_check(const struct slot *s, const struct cn_durable_new_voters *offer)
 {
 	const struct cn_voters *old = &s->d->history.voters;
-	uint32_t n = 0;
 
-	for (uint32_t i = 0; i < old->n; i++) {
-		n += has_reached(old->ids[i], offer->epoch, old->index);
-	}
-	if (2 * n <= old->n) {
+	if (!disk_majority_has(old, offer->epoch, old->index)) {
 		VIOLATE("D6", "the set of index %lu changes before it is committed", old->index);
 	}
 	for (uint32_t i = 0; i < offer->voters.n; i++) {
 		uint32_t id = offer->voters.ids[i];
 
-		if (!cn_durable_is_voter(old, id) && !has_reached(id, offer->epoch, 0)) {
+		if (!cn_durable_is_voter(old, id) && !disk_has_reached(id, offer->epoch, 0)) {
 			VIOLATE("D6", "replica %u is added before it has caught up", id);
 		}
 	}

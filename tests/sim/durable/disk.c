@@ -61,19 +61,21 @@ static void account(struct slot *s, const struct cn_store_request *r)
 	}
 }
 
-/** An append that a crash cuts short may be on the disk all the same. */
-static void account_writes(const struct slot *s, const struct cn_store_request *r)
+bool disk_has_reached(uint32_t id, uint64_t epoch, uint64_t index)
 {
-	for (size_t at = 0; at < r->len;) {
-		const struct cn_entry *e = cn_entry_at((const uint8_t *)r->data + at, r->len - at);
-		uint32_t id;
+	const struct cn_log_point *p = &run.slots[id - 1].reached;
 
-		if (e->kind == CN_ENTRY_WRITE) {
-			memcpy(&id, cn_entry_data(e), sizeof id);
-			run.writes.at[id].on_disk |= 1u << s->idx;
-		}
-		at += cn_entry_size(e->len);
+	return p->epoch > epoch || (p->epoch == epoch && p->index >= index);
+}
+
+bool disk_majority_has(const struct cn_voters *voters, uint64_t epoch, uint64_t index)
+{
+	uint32_t n = 0;
+
+	for (uint32_t i = 0; i < voters->n; i++) {
+		n += disk_has_reached(voters->ids[i], epoch, index);
 	}
+	return 2 * n > voters->n;
 }
 
 static void schedule(struct slot *s);
@@ -85,9 +87,6 @@ static void execute(void *env, uint64_t incarnation)
 
 	if (run.sim->closing || s->d == NULL || incarnation != s->incarnation) {
 		return;
-	}
-	if (r->op == CN_STORE_APPEND) {
-		account_writes(s, r);
 	}
 	cn_store_execute(s->store, r);
 	while (chance(CN_PPM / 2) && cn_store_maintain(s->store)) {
@@ -118,6 +117,12 @@ void disk_submit(void *env, struct cn_store_request *request)
 	struct slot *s = env;
 
 	cn_assert(s->n_submitted - s->n_taken < CN_DURABLE_REQUESTS_MAX);
+	if (request->op == CN_STORE_SNAPSHOT_BEGIN &&
+		(request->snapshot.flags & CN_SNAPSHOT_EXTERNAL) &&
+		request->snapshot.protocol[CN_SNAPSHOT_LAST_WRITE] > s->saved.index) {
+		VIOLATE("D1", "replica %u gives up log that its program has not stored",
+			s->node->id);
+	}
 	s->requests[s->n_submitted % CN_DURABLE_REQUESTS_MAX] = request;
 	if (s->n_submitted++ == s->n_executed) {
 		schedule(s);

@@ -171,6 +171,8 @@ static void watch_message(struct slot *s, const void *data, size_t len)
 	} else if (m.header.kind == CN_DURABLE_ANSWER) {
 		check_answer(s, &m.answer);
 		strikes_aim(s, 16);
+	} else if (m.header.kind == CN_DURABLE_FETCH) {
+		strikes_aim_at_donor(m.fetch.to);
 	} else if (m.header.kind == CN_DURABLE_ENTRIES || m.header.kind == CN_DURABLE_CHUNK) {
 		strikes_aim(s, 16);
 	}
@@ -253,7 +255,7 @@ void link_publish(void *env, const void *record, size_t len)
 
 	cn_assert(len == sizeof s->record);
 	memcpy(s->record, record, len);
-	s->record_serial = ++run.n_records;
+	s->record_serial = s->last_serial = ++run.n_records;
 	for (uint32_t i = 0; i < run.n_slots; i++) {
 		carry(s, &run.slots[i], run.sim->opt.latency);
 	}

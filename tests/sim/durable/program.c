@@ -58,9 +58,6 @@ static void extend_history(const struct slot *s, uint32_t id, uint64_t time_ns)
 	if (run.history.n != 0 && time_ns < run.history.at[run.history.n - 1].time_ns) {
 		VIOLATE("D2", "the time falls at index %lu", s->state.index);
 	}
-	if (!run.resized && 2 * (uint32_t)__builtin_popcount(w->on_disk) <= run.n_founders) {
-		VIOLATE("D1", "index %lu is committed without a majority's disks", s->state.index);
-	}
 	*CN_TRACE_PUSH(&run.history) = (struct fact){id, time_ns, s->state};
 	w->ordinal = run.history.n;
 }
@@ -123,10 +120,19 @@ static void done(void *context, uint64_t number, cs_error_t result)
 static void readable(void *context, uint64_t number, cs_error_t result)
 {
 	struct slot *s = context;
+	const struct read *asked = &s->reads[number % CN_ARRAY_LEN(s->reads)];
+	uint32_t n_heard = 0;
 
 	cn_assert(number == ++s->n_reads_done && result == CS_OK && s->whole);
-	if (!run.lossy && s->state.count < s->read_needs[number % CN_ARRAY_LEN(s->read_needs)]) {
+	if (!run.lossy && s->state.count < asked->n_applied) {
 		VIOLATE("D4", "a read at replica %u is stale", s->node->id);
+	}
+	/* Without word from a majority, only the ring's timeouts would keep it fresh. */
+	for (uint32_t i = 0; i < run.n_slots; i++) {
+		n_heard += run.slots[i].last_serial > asked->n_records;
+	}
+	if (!run.resized && 2 * n_heard <= run.n_founders) {
+		VIOLATE("D4", "a read at replica %u has not heard a majority", s->node->id);
 	}
 	run.marks[MARK_READ]++;
 }
@@ -231,9 +237,10 @@ void program_start(struct slot *s, struct coronet_replica_config *config)
 
 static void read_one(struct slot *s)
 {
-	if (s->n_reads - s->n_reads_done < CN_ARRAY_LEN(s->read_needs) &&
+	if (s->n_reads - s->n_reads_done < CN_ARRAY_LEN(s->reads) &&
 		cn_durable_read(s->d, &s->n_reads) == CS_OK) {
-		s->read_needs[s->n_reads % CN_ARRAY_LEN(s->read_needs)] = run.history.n;
+		s->reads[s->n_reads % CN_ARRAY_LEN(s->reads)] =
+			(struct read){run.history.n, run.n_records};
 	}
 }
 

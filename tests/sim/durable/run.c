@@ -152,6 +152,8 @@ static void process_fails(struct slot *s)
 
 static void step(struct slot *s)
 {
+	const struct cn_durable_history *h = &s->d->history;
+	uint64_t commit;
 	cn_ns next;
 
 	link_keep(s);
@@ -161,7 +163,12 @@ static void step(struct slot *s)
 		process_wake(s, run.sim->now + 1 + below(s->lag));
 	}
 	watch(s);
+	commit = h->commit;
 	next = cn_durable_tick(s->d, run.sim->now);
+	if (h->commit > commit && !disk_majority_has(&h->voters, s->d->election.epoch, h->commit)) {
+		VIOLATE("D1", "index %lu is committed, but no majority has it in this epoch",
+			h->commit);
+	}
 	if (cn_durable_error(s->d) != CS_OK) {
 		process_fails(s);
 		return;
@@ -359,6 +366,7 @@ static void draw_replicas(const struct cn_sim_options *o)
 	run.strikes = (uint32_t)(chance(CN_PPM / 2) ? cn_rng_u64(&run.rng) & cn_rng_u64(&run.rng)
 						    : cn_rng_u64(&run.rng)) &
 		      ((1u << N_STRIKES) - 1);
+	run.donor_hangs = chance(CN_PPM / 2);
 	run.strike_period = o->token * cn_rng_range(&run.rng, 2, 12);
 	run.aimed_ppm = (uint32_t)below(CN_PPM);
 	run.record_loss_ppm = chance(CN_PPM / 2) ? (uint32_t)below(CN_PPM / 2) : 0;

@@ -85,7 +85,6 @@ struct state {
 struct write {
 	uint64_t writer, number;
 	uint32_t ordinal; /**< its place in the history, from 1; 0: nobody has applied it */
-	uint32_t on_disk; /**< bits of the slots that have appended it */
 };
 
 /** A write of the history. */
@@ -93,6 +92,11 @@ struct fact {
 	uint32_t id;
 	uint64_t time_ns;
 	struct state after;
+};
+
+/** How far the run was when a read was asked. */
+struct read {
+	uint64_t n_applied, n_records;
 };
 
 /** A node's replica, through all its processes. */
@@ -120,6 +124,7 @@ struct slot {
 	struct coronet_member members[VIEW_MAX]; /**< of the last view that was queued */
 	uint64_t record[CN_DURABLE_RECORD_LEN / sizeof(uint64_t)];
 	uint64_t record_serial;   /**< 0: there is no record */
+	uint64_t last_serial;     /**< the same, but it outlives the membership */
 	uint64_t seen[SLOTS_MAX]; /**< the serial of each slot's record that was queued here */
 	bool underway[SLOTS_MAX]; /**< its record travels to that slot */
 
@@ -142,8 +147,8 @@ struct slot {
 	uint32_t n_chunks; /**< of the open snapshot, read so far; or of a restore */
 	uint32_t n_restored;
 	uint64_t n_written, n_done, n_applied, n_reads, n_reads_done;
-	uint64_t last_number;   /**< the write that shows progress after the faults; 0: none yet */
-	uint64_t read_needs[8]; /**< by number: the writes that had been applied anywhere before */
+	uint64_t last_number; /**< the write that shows progress after the faults; 0: none yet */
+	struct read reads[8]; /**< by number */
 };
 
 /** The hooks have no argument for it. */
@@ -158,6 +163,7 @@ struct run {
 	uint64_t retention;
 	bool no_sync, own_state, created, resized;
 	bool harsh;       /**< a majority's disks may be harmed */
+	bool donor_hangs; /**< the first that is asked after the other faults, for good */
 	uint32_t strikes; /**< bits of enum strike */
 	uint32_t aimed_ppm, record_loss_ppm, burst, n_chunks;
 	cn_ns strike_period;
@@ -223,6 +229,9 @@ void disk_close(struct slot *s, bool power_failure);
 void disk_submit(void *env, struct cn_store_request *request);
 /** Hands the replica its completions. */
 void disk_poll(struct slot *s);
+/** Whether this replica's disk has ever had that entry, or a later one. */
+bool disk_has_reached(uint32_t id, uint64_t epoch, uint64_t index);
+bool disk_majority_has(const struct cn_voters *voters, uint64_t epoch, uint64_t index);
 
 /* program.c */
 /** Starts the program, and fills in its part of the settings. */
@@ -241,5 +250,7 @@ void admin_check(const struct slot *s, const struct cn_durable_new_voters *offer
 void strikes_begin(void);
 /** This is a bad moment for a fault, so one may follow at once. */
 void strikes_aim(struct slot *s, uint32_t one_in);
+/** The process of this incarnation is asked for entries. */
+void strikes_aim_at_donor(uint64_t incarnation);
 
 #endif

@@ -167,3 +167,14 @@ void strikes_aim(struct slot *s, uint32_t one_in)
 			strike, chance(CN_PPM / 2) ? s : NULL, 0);
 	}
 }
+
+void strikes_aim_at_donor(uint64_t incarnation)
+{
+	for (struct slot *s = run.slots; s < run.slots + run.n_slots; s++) {
+		if (run.donor_hangs && is_healed() && run.n_acked != 0 &&
+			s->incarnation == incarnation) {
+			run.donor_hangs = false;
+			s->idle_until = CN_NEVER;
+		}
+	}
+}

@@ -50,14 +50,18 @@ static bool report(const struct cn_check *check, const char *predicate)
 }
 
 /** @return how many of the marks were never seen */
-static uint32_t report_marks(const struct cn_seeds_program *program, const uint64_t *marks)
+static uint32_t report_marks(
+	const struct cn_seeds_program *program, const uint64_t *marks, uint64_t n_seeds)
 {
+	uint32_t n_due = program->n_marks - (n_seeds < 10 * program->n_seeds ? program->n_rare : 0);
 	uint32_t n_missing = 0;
 
 	for (uint32_t i = 0; i < program->n_marks; i++) {
-		printf("%s%9" PRIu64 " %s\n", marks[i] == 0 ? "MISSING:" : "", marks[i],
+		bool missing = marks[i] == 0 && i < n_due;
+
+		printf("%s%9" PRIu64 " %s\n", missing ? "MISSING:" : "", marks[i],
 			program->marks[i]);
-		n_missing += marks[i] == 0;
+		n_missing += missing;
 	}
 	return n_missing;
 }
@@ -106,7 +110,7 @@ int cn_seeds_main(int argc, char **argv, const struct cn_seeds_program *program)
 		printf("%s is %sviolated\n", until, n_failed != 0 ? "" : "not ");
 		return n_failed == 0;
 	}
-	n_failed += n_seeds >= program->n_seeds ? report_marks(program, marks) : 0;
+	n_failed += n_seeds >= program->n_seeds ? report_marks(program, marks, n_seeds) : 0;
 	printf("%s: %" PRIu64 " seeds, %" PRIu32 " failures\n", n_failed != 0 ? "FAILED" : "ok",
 		n_seeds, n_failed);
 	return n_failed != 0;

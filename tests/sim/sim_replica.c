@@ -11,5 +11,5 @@ int main(int argc, char **argv)
 
 	return cn_seeds_main(argc, argv,
 		&(struct cn_seeds_program){
-			"sim_replica", 150, CN_MODEL_N_MARKS, marks, cn_replica_run});
+			"sim_replica", 150, CN_MODEL_N_MARKS, 0, marks, cn_replica_run});
 }

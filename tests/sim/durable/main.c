@@ -10,5 +10,6 @@ int main(int argc, char **argv)
 	static const char *const marks[] = {MARKS(TEXT)};
 
 	return cn_seeds_main(argc, argv,
-		&(struct cn_seeds_program){"sim_durable", 100, N_MARKS, marks, cn_durable_run});
+		&(struct cn_seeds_program){
+			"sim_durable", 100, N_MARKS, N_RARE_MARKS, marks, cn_durable_run});
 }

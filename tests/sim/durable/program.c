@@ -58,7 +58,8 @@ static void extend_history(const struct slot *s, uint32_t id, uint64_t time_ns)
 	if (run.history.n != 0 && time_ns < run.history.at[run.history.n - 1].time_ns) {
 		VIOLATE("D2", "the time falls at index %lu", s->state.index);
 	}
-	*CN_TRACE_PUSH(&run.history) = (struct fact){id, time_ns, s->state};
+	*CN_TRACE_PUSH(&run.history) =
+		(struct fact){id, s->d->apply.point.epoch, time_ns, s->state};
 	w->ordinal = run.history.n;
 }
 
@@ -86,7 +87,7 @@ static void apply(void *context, const struct coronet_write *w)
 	}
 }
 
-static void write_one(struct slot *s)
+void program_write(struct slot *s)
 {
 	uint32_t data[WRITE_MAX / sizeof(uint32_t)] = {run.writes.n};
 	size_t len = cn_rng_range(&run.rng, sizeof data[0], sizeof data);
@@ -113,7 +114,7 @@ static void done(void *context, uint64_t number, cs_error_t result)
 	run.n_acked = CN_MAX(run.n_acked, (uint32_t)s->state.count);
 	strikes_aim(s, 64);
 	if (!is_healed() && run.writes.n < WRITES_MAX && chance(CN_PPM / 4)) {
-		write_one(s);
+		program_write(s);
 	}
 }
 
@@ -252,7 +253,7 @@ void program_act(struct slot *s)
 	}
 	if (is_healed()) {
 		if (s->last_number == 0) {
-			write_one(s);
+			program_write(s);
 			read_one(s);
 		}
 		return;
@@ -262,7 +263,24 @@ void program_act(struct slot *s)
 	}
 	if (run.writes.n < WRITES_MAX && chance(s->write_ppm)) {
 		for (uint64_t n = 1 + below(run.burst); n != 0; n--) {
-			write_one(s);
+			program_write(s);
 		}
+	}
+}
+
+void program_check_epoch(struct slot *s)
+{
+	uint32_t n = run.history.n;
+
+	if (!cn_durable_in_epoch(s->d) || s->checked_epoch == s->d->election.epoch || run.lossy) {
+		return;
+	}
+	s->checked_epoch = s->d->election.epoch;
+	while (n != 0 && run.history.at[n - 1].epoch >= s->checked_epoch) {
+		n--;
+	}
+	if (n != 0 && (run.history.at[n - 1].after.index > s->d->history.base.index ||
+			      run.history.at[n - 1].epoch > s->d->history.base.epoch)) {
+		VIOLATE("D1", "epoch %lu begins without write %u", s->checked_epoch, n);
 	}
 }

@@ -163,6 +163,7 @@ static void step(struct slot *s)
 		process_wake(s, run.sim->now + 1 + below(s->lag));
 	}
 	watch(s);
+	program_check_epoch(s);
 	commit = h->commit;
 	next = cn_durable_tick(s->d, run.sim->now);
 	if (h->commit > commit && !disk_majority_has(&h->voters, s->d->election.epoch, h->commit)) {
@@ -362,7 +363,7 @@ static void draw_replicas(const struct cn_sim_options *o)
 		.batch = 512,
 		.log_min = 500 + cn_rng_scale(&run.rng, 32000),
 		.first_timeout = 2 * o->token};
-	run.retention = cn_rng_scale(&run.rng, 1u << 20);
+	run.retention = chance(CN_PPM / 2) ? 0 : cn_rng_scale(&run.rng, 1u << 20);
 	run.strikes = (uint32_t)(chance(CN_PPM / 2) ? cn_rng_u64(&run.rng) & cn_rng_u64(&run.rng)
 						    : cn_rng_u64(&run.rng)) &
 		      ((1u << N_STRIKES) - 1);

@@ -22,6 +22,7 @@
 #include "ipc-shm/durable/parts.h"
 #include "ipc-shm/store/store.h"
 #include "rings/base/list.h"
+#include "tests/sim/durable/marks.h"
 #include "tests/sim/node.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/simfs.h"
@@ -29,36 +30,6 @@
 #define SLOTS_MAX 5u
 /** Members of a view: besides the replicas, dead processes whose leave is still to come. */
 #define VIEW_MAX 64u
-
-/** X(name, what has happened): all must occur in a swarm. */
-/* clang-format off */
-#define MARKS(X) \
-	X(ACKED, "writes acknowledged") \
-	X(UNKNOWN, "writes reported as unknown after a snapshot") \
-	X(RESENT, "writes sent again") \
-	X(READ, "reads answered") \
-	X(ELECTED, "epochs begun, by replica") \
-	X(TRUNCATED, "logs truncated") \
-	X(FETCHED, "entries fetched from a peer") \
-	X(SNAPSHOT, "own snapshots") \
-	X(TRANSFER, "snapshots fetched from a peer") \
-	X(TRANSFER_LOST, "transfers given up") \
-	X(REATTACHED, "replicas that joined again with open writes") \
-	X(TORN, "processes ended within a request to the store") \
-	X(BLACKOUT, "power failures of all nodes") \
-	X(DISK_FAILED, "requests that met damage or an I/O error") \
-	X(DISK_FULL, "requests that met a full disk") \
-	X(REPAIRED, "marks cleared") \
-	X(ROLLBACK, "runs with a reported loss, without syncs") \
-	X(ADDED, "offers of a larger set") \
-	X(REMOVED, "offers of a smaller set") \
-	X(CREATED, "groups begun from a brought state") \
-	X(CONVERGED, "runs that ended with all replicas equal and writing") \
-	X(WAITED, "runs that ended waiting, with too many replicas marked")
-/* clang-format on */
-
-#define MARK_ENUMERATOR(name, text) MARK_##name,
-enum mark { MARKS(MARK_ENUMERATOR) N_MARKS };
 
 enum strike {
 	STRIKE_KILL,
@@ -90,7 +61,7 @@ struct write {
 /** A write of the history. */
 struct fact {
 	uint32_t id;
-	uint64_t time_ns;
+	uint64_t epoch, time_ns;
 	struct state after;
 };
 
@@ -113,6 +84,7 @@ struct slot {
 	cn_ns lag; /**< until it reads an event, at most */
 	uint32_t write_ppm;
 	bool was_marked;
+	uint64_t checked_epoch; /**< whose history was compared with the run's */
 
 	/* Its membership. */
 	uint32_t pid;  /**< 0: none */
@@ -238,6 +210,9 @@ bool disk_majority_has(const struct cn_voters *voters, uint64_t epoch, uint64_t 
 void program_start(struct slot *s, struct coronet_replica_config *config);
 /** Writes, reads or saves its state, if it likes. */
 void program_act(struct slot *s);
+void program_write(struct slot *s);
+/** Checks that a new epoch continues all that earlier ones have committed. */
+void program_check_epoch(struct slot *s);
 /** The state that the history begins with at this slot. */
 struct state program_initial(const struct slot *s);
 

@@ -122,7 +122,13 @@ static void hit(struct slot *s, enum strike kind)
 		/* Some processes hang for good, and stay members. */
 		s->idle_until = run.n_acked != 0 && chance(CN_PPM / 16) ? CN_NEVER : until(32);
 	} else if (kind == STRIKE_DISCONNECT && s->d != NULL) {
+		cn_ns back = run.sim->now + below(24 * run.sim->opt.token);
+
+		/* As at its backlog's bound: it misses its own write, and much that follows. */
+		program_write(s);
 		link_drop(s);
+		s->idle_until = CN_MAX(s->idle_until, back);
+		process_wake(s, 0);
 	} else if (kind == STRIKE_ISOLATE) {
 		isolate(s);
 	} else if (kind == STRIKE_SLOW_DISK) {

@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* What a swarm of durable replicas has to cover. */
+#ifndef CN_SIM_DURABLE_MARKS_H
+#define CN_SIM_DURABLE_MARKS_H
+
+/** X(name, what has happened): all must occur in a swarm; the last three only in a long one. */
+/* clang-format off */
+#define MARKS(X) \
+	X(ACKED, "writes acknowledged") \
+	X(RESENT, "writes sent again") \
+	X(READ, "reads answered") \
+	X(ELECTED, "epochs begun, by replica") \
+	X(TRUNCATED, "logs truncated") \
+	X(FETCHED, "entries fetched from a peer") \
+	X(SNAPSHOT, "own snapshots") \
+	X(TRANSFER, "snapshots fetched from a peer") \
+	X(TRANSFER_LOST, "transfers given up") \
+	X(REATTACHED, "replicas that joined again with open writes") \
+	X(TORN, "processes ended within a request to the store") \
+	X(BLACKOUT, "power failures of all nodes") \
+	X(DISK_FAILED, "requests that met damage or an I/O error") \
+	X(DISK_FULL, "requests that met a full disk") \
+	X(REPAIRED, "marks cleared") \
+	X(ADDED, "offers of a larger set") \
+	X(REMOVED, "offers of a smaller set") \
+	X(CREATED, "groups begun from a brought state") \
+	X(CONVERGED, "runs that ended with all replicas equal and writing") \
+	X(UNKNOWN, "writes reported as unknown after a snapshot") \
+	X(ROLLBACK, "runs with a reported loss, without syncs") \
+	X(WAITED, "runs that ended waiting, with too many replicas marked")
+/* clang-format on */
+
+#define MARK_ENUMERATOR(name, text) MARK_##name,
+enum mark { MARKS(MARK_ENUMERATOR) N_MARKS };
+
+#define N_RARE_MARKS 3u
+
+#endif

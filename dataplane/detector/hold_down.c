@@ -49,8 +49,15 @@ void cn_hold_down_contact(struct cn_detector *d, uint32_t idx, bool in_contact, 
 	if (in_contact && h->contact_since == 0) {
 		h->contact_since = now;
 	} else if (!in_contact && h->contact_since != 0) {
+		/* A node that has dropped out and returned, and is lost again outside, flaps too.
+		 */
+		bool again = !d->node[idx].member && h->contact_since > h->offended_at;
+
 		h->contact_since = 0;
 		note_offence(d, h, now);
+		if (again && h->dropouts != 0) {
+			charge(d, h, &h->dropouts, now);
+		}
 	}
 }
 

@@ -45,30 +45,33 @@ def cluster(args, how, first=None):
     return netns.Cluster({1: first or kind, 2: kind, 3: stuck}, extra=LIMIT)
 
 
-def left_out(args, how):
-    with cluster(args, how) as c:
+def waits(args):
+    with cluster(args, "wait") as c:
         c.start(1, 2)
         c.wait_ring([1, 2])
         c.start(3)
         for i in (1, 2):
             said(c, [i], "is waiting for node 3")
         said(c, [1, 2], "forming a ring without")  # the first ends the other's wait
-        if how == "wait":
-            said(c, [3], "timed out on this node")
-            status = c.nodes[3].daemon.wait(60)
-            if status != 20:
-                raise vsrun.Failed(f"node 3 ended with {status}")
+        said(c, [3], "timed out on this node")
+        status = c.nodes[3].daemon.wait(60)
+        if status != 20:
+            raise vsrun.Failed(f"node 3 ended with {status}")
         time.sleep(1)
         c.wait_ring([1, 2])
     return "left out"
 
 
-def waits(args):
-    return left_out(args, "wait")
-
-
 def blocks(args):
-    return left_out(args, "block")
+    """Its heartbeats report the hang, so it is left out whatever the synchronisation's timeout."""
+    with cluster(args, "block") as c:
+        c.start(1, 2)
+        c.wait_ring([1, 2])
+        c.start(3)
+        said(c, [1, 2], "Node 3 left the ring")
+        time.sleep(1)
+        c.wait_ring([1, 2])
+    return "left out"
 
 
 def mixed(args):

@@ -169,6 +169,7 @@ static bool count_votes(struct cn_stop_question *q, FILE *out)
 				    status.members.id, status.members.n, q->nodes.id[i])) {
 				err = votequorum_getinfo(handle, q->nodes.id[i], &info);
 				q->votes += info.node_votes;
+				q->device_votes = info.qdevice_votes;
 			}
 		}
 		(void)votequorum_finalize(handle); /* the answer is there */

@@ -3,12 +3,25 @@
 #include "apps/coronet/groups/stop_check.h"
 
 #include "apps/coronet/groups/replica_output.h"
+#include "controlplane/engines/quorum_device.h"
+
+/** Each node counts the device's votes only if its own corosync-qdevice casts them. */
+static bool stays_without_device(const struct cn_status *s, const struct cn_stop_question *q)
+{
+	for (uint32_t i = 0; s->device == CN_DEVICE_VOTES && i < s->lacking_device.n; i++) {
+		if (!cn_replica_query_has_id(q->nodes.id, q->nodes.n, s->lacking_device.id[i])) {
+			return true;
+		}
+	}
+	return false;
+}
 
 /** Options that lower the quorum later, or break a tie, are not relied on. */
 static enum cn_stop_answer check_quorum(
 	const struct cn_status *s, const struct cn_stop_question *q, FILE *out)
 {
-	uint32_t left = s->votes - CN_MIN(q->votes, s->votes);
+	uint32_t lost = q->votes + (stays_without_device(s, q) ? q->device_votes : 0);
+	uint32_t left = s->votes - CN_MIN(lost, s->votes);
 	uint32_t n_staying = 0;
 
 	for (uint32_t i = 0; i < s->members.n; i++) {

@@ -13,6 +13,7 @@ enum cn_stop_answer { CN_STOP_YES, CN_STOP_UNKNOWN, CN_STOP_NO };
 struct cn_stop_question {
 	struct cn_status_ids nodes; /**< to be stopped */
 	uint32_t votes;             /**< of those of them that are members */
+	uint32_t device_votes;      /**< of the quorum device, where it votes */
 	uint64_t since_ns; /**< earlier reports do not count: their replicas may hang by now */
 };
 

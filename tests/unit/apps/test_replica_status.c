@@ -2,6 +2,7 @@
 /* What `diagnose` and `ok-to-stop` make of the replicas in a status of three healthy nodes. */
 #include "apps/coronet/diagnose/diagnose.h"
 #include "apps/coronet/groups/stop_check.h"
+#include "controlplane/engines/quorum_device.h"
 #include "controlplane/status/replica_query.h"
 #include "tests/unit/apps/status_fixture.h"
 
@@ -47,8 +48,10 @@ static int begin(void **state)
 /** Asks about node 1, which has one vote. */
 static enum cn_stop_answer may_stop(void)
 {
-	struct cn_stop_question q = {
-		.nodes = {.n = 1, .id = {1}}, .votes = 1, .since_ns = s.written_ns - CN_SEC(2)};
+	struct cn_stop_question q = {.nodes = {.n = 1, .id = {1}},
+		.votes = 1,
+		.device_votes = 1,
+		.since_ns = s.written_ns - CN_SEC(2)};
 	FILE *out = capture();
 	enum cn_stop_answer answer = cn_stop_check(&s, &q, out);
 
@@ -161,6 +164,17 @@ static void quorum_would_be_lost_or_is__no(void **state)
 	assert_int_equal(may_stop(), CN_STOP_NO);
 }
 
+static void staying_node_lacks_the_device__its_vote_is_not_counted(void **state)
+{
+	(void)state;
+	s.device = CN_DEVICE_VOTES;
+	s.votes = 4;
+	s.quorum_votes = 3;
+	assert_int_equal(may_stop(), CN_STOP_YES);
+	s.lacking_device = (struct cn_status_ids){.n = 1, .id = {2}};
+	assert_int_equal(may_stop(), CN_STOP_NO);
+}
+
 static void rollback__finding(void **state)
 {
 	(void)state;
@@ -191,6 +205,7 @@ int main(void)
 		TEST(voters_are_being_changed__both_sets_need_their_majority),
 		TEST(something_is_not_known__never_yes),
 		TEST(quorum_would_be_lost_or_is__no),
+		TEST(staying_node_lacks_the_device__its_vote_is_not_counted),
 		TEST(rollback__finding),
 		TEST(check__voters_or_state_out_of_range__refused),
 	};

@@ -10,8 +10,8 @@
 #include <errno.h>
 #include <sys/random.h>
 
-/** @return 0 or -errno */
-static int store_id(struct cn_store *store)
+/** @return 0 or -errno; -EEXIST: the directory holds a replica */
+static int load_unused(struct cn_store *store, struct cn_store_state *ret)
 {
 	struct cn_store_found found = {0};
 	struct cn_store_request request = {.op = CN_STORE_LOAD, .found = &found};
@@ -25,7 +25,15 @@ static int store_id(struct cn_store *store)
 		found.state.mark != CN_MARK_NONE) {
 		return -EEXIST;
 	}
-	request = (struct cn_store_request){.op = CN_STORE_STATE, .state = found.state};
+	*ret = found.state;
+	return 0;
+}
+
+/** @return 0 or -errno */
+static int store_id(struct cn_store *store, const struct cn_store_state *state)
+{
+	struct cn_store_request request = {.op = CN_STORE_STATE, .state = *state};
+
 	if (getentropy(request.state.group, sizeof request.state.group) != 0) {
 		return -errno;
 	}
@@ -36,11 +44,23 @@ static int store_id(struct cn_store *store)
 	return request.result == CN_STORE_OK ? 0 : -EIO;
 }
 
+/** With options->read_only, it only checks that the directory is unused. @return 0 or -errno */
+static int create(struct cn_fs *fs, const struct cn_store_options *options)
+{
+	char text[CN_STORE_TEXT_MAX];
+	struct cn_store_state state = {0};
+	struct cn_store *store = NULL;
+	int rc = cn_store_open(fs, options, text, &store);
+
+	rc = rc == 0 ? load_unused(store, &state) : rc;
+	rc = rc == 0 && !options->read_only ? store_id(store, &state) : rc;
+	cn_store_close(store);
+	return rc;
+}
+
 CN_PUBLIC cs_error_t coronet_replica_create(const char *name, const char *directory)
 {
-	struct cn_store_options options = {.name = name};
-	char text[CN_STORE_TEXT_MAX];
-	struct cn_store *store = NULL;
+	struct cn_store_options options = {.name = name, .read_only = true};
 	struct cn_fs *fs = NULL;
 	struct cn_req_cpg_join join;
 	cs_error_t err =
@@ -52,9 +72,10 @@ CN_PUBLIC cs_error_t coronet_replica_create(const char *name, const char *direct
 	}
 	rc = getentropy(&options.random, sizeof options.random) == 0 ? 0 : -errno;
 	rc = rc == 0 ? cn_fs_posix_open(directory, true, &fs) : rc;
-	rc = rc == 0 ? cn_store_open(fs, &options, text, &store) : rc;
-	rc = rc == 0 ? store_id(store) : rc;
-	cn_store_close(store);
+	/* Loading for writing changes a replica's files, so a refusal has to come before it. */
+	rc = rc == 0 ? create(fs, &options) : rc;
+	options.read_only = false;
+	rc = rc == 0 ? create(fs, &options) : rc;
 	cn_fs_posix_close(fs);
 	errno = -rc;
 	switch (rc) {

@@ -7,11 +7,16 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 int cn_replica_cmd_create(const struct cn_replica_args *args)
 {
-	const cs_error_t err = coronet_replica_create(args->target, args->directory);
+	cs_error_t err;
 
+	if (access(args->directory, F_OK) == 0 && !cn_replica_cmd_become_owner(args->directory)) {
+		return CN_CMD_FAILED;
+	}
+	err = coronet_replica_create(args->target, args->directory);
 	if (err == CS_ERR_EXIST) {
 		return cn_replica_cmd_fail("%s holds a replica already", args->directory);
 	}

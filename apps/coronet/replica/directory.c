@@ -4,9 +4,12 @@
 #include "apps/coronet/replica/replica.h"
 #include "rings/base/printable.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #define REMEDY "start the replica: a sound majority repairs it"
 
@@ -27,6 +30,18 @@ bool cn_replica_cmd_open(const char *path, bool read_only, struct cn_offline *re
 		cn_offline_close(ret);
 	}
 	return rc == 0;
+}
+
+bool cn_replica_cmd_become_owner(const char *path)
+{
+	struct stat st;
+
+	if (stat(path, &st) == 0 && (geteuid() != 0 || st.st_uid == 0 ||
+					    (setegid(st.st_gid) == 0 && seteuid(st.st_uid) == 0))) {
+		return true;
+	}
+	(void)cn_replica_cmd_fail("%s: cannot act as its owner: %s", path, strerror(errno));
+	return false;
 }
 
 const char *cn_replica_cmd_mark(enum cn_store_mark mark)

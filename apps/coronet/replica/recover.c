@@ -10,7 +10,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -93,19 +92,6 @@ static int recover(struct cn_offline *dir)
 	return CN_CMD_OK;
 }
 
-/** New files must belong to the replica's user, who could not write root's. */
-static bool become_owner(const char *path)
-{
-	struct stat st;
-
-	if (stat(path, &st) == 0 && (geteuid() != 0 || st.st_uid == 0 ||
-					    (setegid(st.st_gid) == 0 && seteuid(st.st_uid) == 0))) {
-		return true;
-	}
-	(void)cn_replica_cmd_fail("%s: cannot act as its owner: %s", path, strerror(errno));
-	return false;
-}
-
 int cn_replica_cmd_recover(const struct cn_replica_args *args)
 {
 	struct cn_offline dir;
@@ -126,7 +112,7 @@ int cn_replica_cmd_recover(const struct cn_replica_args *args)
 		}
 	}
 	cn_offline_close(&dir);
-	if (status != CN_CMD_OK || !become_owner(args->target) ||
+	if (status != CN_CMD_OK || !cn_replica_cmd_become_owner(args->target) ||
 		!cn_replica_cmd_open(args->target, false, &dir)) {
 		return CN_CMD_FAILED;
 	}

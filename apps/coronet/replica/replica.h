@@ -65,6 +65,14 @@ const char *cn_replica_cmd_voters(const struct cn_voters *voters, char ret[CN_VO
  */
 CN_MUST_CHECK bool cn_replica_cmd_open(const char *path, bool read_only, struct cn_offline *ret);
 
+/**
+ * Lets root act as a directory's owner: the replica's user could not write root's new files.
+ *
+ * @return false, after a message
+ * @role any
+ */
+bool cn_replica_cmd_become_owner(const char *path);
+
 /** Prints whose the directory is, and what it holds. @role any */
 void cn_replica_cmd_describe(const struct cn_offline *dir);
 

@@ -152,6 +152,14 @@ static void begin_restore(struct cn_durable *d)
 	struct cn_durable_apply *a = &d->apply;
 
 	cn_durable_snapshot_close(d);
+	/*
+	 * Writes of this epoch may lie behind the snapshot. The state shows their outcome only once
+	 * it has a later epoch's first entry, so the replica must not be ready before.
+	 */
+	if (d->window.n_done < d->window.n_ever_sent && cn_durable_epoch_is(d, d->window.epoch)) {
+		cn_durable_end_epoch(d);
+		cn_durable_call_election(d);
+	}
 	/* The snapshot may hold own writes, which then never come through apply(). */
 	while (d->window.n_done < d->window.n_ever_sent && !CN_MUTANT(durable_resends_blindly)) {
 		cn_durable_finish_write(d, CS_ERR_FAILED_OPERATION);

@@ -110,7 +110,14 @@ static bool begin_transfer(struct cn_durable *d, const struct cn_durable_peer *p
 		d->apply.point.index < CN_MAX(p->pull.min_index, d->apply.skip_to)) {
 		return false;
 	}
-	cn_durable_snapshot_close(d); /* an own one can wait, and a peer cannot */
+	/* An own snapshot gives way only once, or a failing peer would keep the log growing. */
+	if (d->snapshot.reader == CN_READER_DISK) {
+		if (d->snapshot.yielded) {
+			return false;
+		}
+		d->snapshot.yielded = true;
+	}
+	cn_durable_snapshot_close(d);
 	if (!cn_durable_snapshot_open(d, CN_READER_PEER, &o->chunk.snapshot)) {
 		return false;
 	}

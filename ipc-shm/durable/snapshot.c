@@ -136,6 +136,7 @@ void cn_durable_file_committed(struct cn_durable *d, bool ok)
 		return;
 	}
 	d->counters.snapshots_taken++;
+	s->yielded = false;
 	s->base_len = s->info_len;
 	if (d->log.phase == CN_LOG_CREATING) {
 		d->log.phase = CN_LOG_OPEN;

@@ -74,6 +74,11 @@ void cn_durable_file_abandon(struct cn_durable *d)
 static void step_done(struct cn_durable *d, const struct cn_store_request *r)
 {
 	d->snapshot.n_written += r->op == CN_STORE_SNAPSHOT_WRITE;
+	if (r->result == CN_STORE_FULL) {
+		d->snapshot.full = d->snapshot.received;
+	} else if (r->result == CN_STORE_OK && r->op == CN_STORE_SNAPSHOT_WRITE) {
+		d->snapshot.full = false;
+	}
 	if (r->result != CN_STORE_OK) {
 		cn_durable_file_abandon(d);
 	}

@@ -53,10 +53,10 @@ enum coronet_replica_reason cn_durable_reason(const struct cn_durable *d)
 	if (d->final_reason != CORONET_REASON_NONE) {
 		return d->final_reason;
 	}
-	if (d->log.full) {
+	if (d->log.full || (d->receiver.wanted && d->snapshot.full)) {
 		return CORONET_REASON_DISK_FULL;
 	}
-	if (CN_LIKELY(cn_durable_current(d))) {
+	if (CN_LIKELY(cn_durable_current(d) && !d->receiver.wanted)) {
 		return cn_durable_is_voter(&d->history.voters, d->log.state.replica)
 			       ? CORONET_REASON_NONE
 			       : CORONET_REASON_NOT_ADDED;
@@ -104,7 +104,8 @@ static void describe_group(const struct cn_durable *d, struct cn_durable_status 
 		bool current = r != NULL && r->logged > d->history.base.index;
 
 		ret->base.current += current;
-		ret->is_copy |= current && voters->ids[i] == d->log.state.replica && !d->log.full;
+		ret->is_copy |= current && voters->ids[i] == d->log.state.replica && !d->log.full &&
+				!d->receiver.wanted;
 	}
 }
 

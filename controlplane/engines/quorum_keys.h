@@ -8,7 +8,7 @@
 
 /** The votes that the next ring needs. */
 #define CN_KEY_NEEDED_VOTES "runtime.coronet.votes.needed"
-/** The votes of the quorum device; 0: there is none. */
+/** The votes that the quorum device's vote may be worth; 0: there is no device. */
 #define CN_KEY_DEVICE_VOTES "runtime.coronet.votes.device"
 /** The node with which the next ring needs one vote less; 0: none. */
 #define CN_KEY_TIE_NODE "runtime.coronet.votes.tie_node"

@@ -12,6 +12,7 @@ struct cn_vote;
 
 struct cn_vote_outlook {
 	uint32_t needed;   /**< votes */
+	uint32_t device;   /**< votes that the quorum device's vote may be worth */
 	uint32_t tie_node; /**< a view with this node needs one less; 0: none */
 };
 

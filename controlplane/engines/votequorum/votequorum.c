@@ -152,7 +152,7 @@ void cn_vq_publish(struct cn_vq *e)
 	put_u32(e, CN_KEY_SPARE_VOTES, cn_vote_spare(v));
 	put_u32(e, CN_KEY_CONTESTED, cn_vote_is_contested(v));
 	put_u32(e, CN_KEY_NEEDED_VOTES, outlook.needed);
-	put_u32(e, CN_KEY_DEVICE_VOTES, v->device);
+	put_u32(e, CN_KEY_DEVICE_VOTES, outlook.device);
 	put_u32(e, CN_KEY_TIE_NODE, outlook.tie_node);
 	if ((events & CN_VOTE_EV_RANGE) != 0) {
 		put_u32(e, KEY("lowest_node_id"), v->lowest);

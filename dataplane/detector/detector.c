@@ -193,6 +193,7 @@ void cn_detector_ring(
 		}
 	}
 	cn_assert(cn_node_set_has(&known, d->me));
+	d->resigned = false;
 	cn_hold_down_ring(d, &known, now);
 	for (uint32_t i = 0; i < d->n; i++) {
 		struct cn_detector_node *node = &d->node[i];

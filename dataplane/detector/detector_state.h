@@ -79,6 +79,7 @@ struct cn_detector {
 	enum cn_ring_state ring;
 	enum cn_ping_state ping;
 	enum cn_standing standing;
+	bool resigned; /**< no lease is renewed until the next ring */
 	enum cn_detector_work work;
 	struct cn_quorum_rule rule;
 	struct cn_node_set choice;     /**< the ring that our heartbeats announce */

@@ -27,7 +27,7 @@ void cn_lease_renew(struct cn_detector *d, uint32_t idx, cn_ns now)
 	/* A heartbeat that has waited in the receive queue shows nothing of the time since. */
 	cn_ns heard_at = cn_ns_min(now, d->sent_at + d->conf.interval_ns + cn_detector_tick(d));
 
-	if (!cn_detector_says(d, idx, d->me, CN_PATH_HEARD) ||
+	if (d->resigned || !cn_detector_says(d, idx, d->me, CN_PATH_HEARD) ||
 		(cn_detector_says(d, idx, d->me, CN_PATH_OVERDUE) && !CN_MUTANT(overdue_renews))) {
 		return;
 	}
@@ -55,6 +55,7 @@ void cn_lease_resume(struct cn_detector *d, cn_ns now)
 
 void cn_detector_resign(struct cn_detector *d, cn_ns now)
 {
+	d->resigned = true;
 	for (uint32_t i = 0; i < d->n; i++) {
 		d->node[i].lease.held_until = cn_ns_min(d->node[i].lease.held_until, now);
 	}

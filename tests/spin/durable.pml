@@ -40,8 +40,8 @@
 #define IS_MAJORITY(those, set) (2 * COUNT((those) & (set)) > COUNT(set))
 
 /*
- * An entry names the election that made it and the voters from there on: their set, and whether a
- * change of it is announced. The writes of one history differ by their index alone.
+ * An entry names the election that made it and the voters from there on: their set, and whether it
+ * is changing. The writes of one history differ by their index alone.
  */
 #define CHANGING         64
 #define FORKED           128 /* a write that is not in the election's history */
@@ -248,17 +248,33 @@ inline write(x)
 #define MAY_CHANGE(r) \
 	(FIRST_ENTRY_IS_COMMITTED && LAST_CHANGE_IS_COMMITTED && COUNT(CHANGED(r)) > LOST_DISKS)
 
-/* Adds or removes a replica. In case of a lost disk, an even set announces its change first. */
+/* Only a lost disk needs the flag, so a search without one is spared its entries. */
+#define NEEDS_FLAG(set) (LOST_DISKS != 0 && COUNT(set) == 2)
+#ifdef WITHOUT_FLAG_ON_NEW_SET
+#define NEW_VOTERS(set) (set)
+#else
+#define NEW_VOTERS(set) ((set) | NEEDS_FLAG(set) * CHANGING)
+#endif
+#define IS_FLAGGED ((LAST(HISTORY) & CHANGING) != 0)
+
+/* Adds or removes a replica. An even set is flagged before it is replaced, and while it is new. */
 inline change(r, x)
 {
 	if
-	:: LOST_DISKS != 0 && COUNT(LAST(HISTORY)) == 2 && (LAST(HISTORY) & CHANGING) == 0 ->
+	:: NEEDS_FLAG(LAST(HISTORY)) && !IS_FLAGGED ->
 		append(HISTORY, ENTRY(x, SET_OF(LAST(HISTORY)) | CHANGING))
 	:: else ->
 		n_changes++;
-		append(HISTORY, ENTRY(x, CHANGED(r)))
+		append(HISTORY, ENTRY(x, NEW_VOTERS(CHANGED(r))))
 	fi;
 	commit(x)
+}
+
+#define MAY_UNFLAG (IS_FLAGGED && FIRST_ENTRY_IS_COMMITTED && LAST_CHANGE_IS_COMMITTED)
+
+inline unflag(x)
+{
+	append(HISTORY, ENTRY(x, SET_OF(LAST(HISTORY))))
 }
 
 /* Disks. */
@@ -348,6 +364,7 @@ proctype Answers(byte r; byte x)
 end:	do
 	:: d_step { x > ME.met && MAY_PROMISE -> answer(r, x) }
 	:: d_step { n_changes < CHANGES && IS_OPEN && MAY_CHANGE(r) -> change(r, x) }
+	:: d_step { r == 0 && IS_OPEN && MAY_UNFLAG -> unflag(x) }
 	:: d_step { r == 0 && n_writes < WRITES && IS_OPEN -> write(x) }
 	od
 }

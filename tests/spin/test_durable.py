@@ -16,7 +16,8 @@ MODEL = os.path.join(os.path.dirname(os.path.abspath(__file__)), "durable.pml")
 # Bounds beside the model's defaults. FIRST_SET=3 begins with two replicas, which the third joins.
 GROWS = "FIRST_SET=3 CHANGES=1 WRITES=0 LOG_MAX=4"
 SHRINKS = "CHANGES=2 WRITES=0 LOST_DISKS=0 LOG_MAX=4"
-SHORT = ("", "ELECTIONS=2 CHANGES=2 LOG_MAX=4", "ELECTIONS=2 " + GROWS)
+SHORT = ("", "ELECTIONS=2 CHANGES=2 LOG_MAX=4", "ELECTIONS=2 " + GROWS,
+         "RISING_EPOCHS CHANGES=1 WRITES=0")
 LONG = (GROWS, "LOG_MAX=4 WRITES=2", "CHANGES=1 WRITES=0 LOG_MAX=4", SHRINKS)
 
 # Each rule, and bounds within which its absence shows.
@@ -34,6 +35,7 @@ RULES = {
     "MARK": "",
     "REPAIR_BEFORE_UNMARKING": "",
     "MAJORITY_DURING_CHANGE": GROWS,
+    "FLAG_ON_NEW_SET": "RISING_EPOCHS CHANGES=1 WRITES=0",
     "LATEST_SET": SHRINKS,
     "SINGLE_CHANGE": "CHANGES=1 WRITES=0 LOST_DISKS=0",
     "COMMITTED_CHANGE": SHRINKS,

@@ -63,8 +63,8 @@ static uint32_t count(const struct cn_durable *d, const struct cn_voters *voters
 }
 
 /**
- * Half of a set meets each of its majorities. It can miss a majority of the next set, so a set that
- * is about to change needs more than half.
+ * Half of a set meets each of its majorities. It can miss a majority of the set before or after, so
+ * a set that is new or about to change needs more than half.
  */
 static bool remembers(const struct cn_durable *d, const struct cn_voters *voters, enum trust trust)
 {

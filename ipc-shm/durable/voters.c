@@ -87,6 +87,9 @@ static struct cn_voters wished_set(const struct cn_durable *d)
 	if (d->wish.request.change == CN_DURABLE_ADD) {
 		cn_durable_add_id(next.ids, &next.n, d->wish.request.id);
 	}
+	/* Until it is committed, a later epoch may go on with the old set, unseen by half of this.
+	 */
+	next.flags = next.n % 2 == 0 ? CN_VOTERS_CHANGING : 0;
 	return next;
 }
 
@@ -150,11 +153,17 @@ static void offer(struct cn_durable *d, const struct cn_voters *next)
 	}
 }
 
+/** The present set and the epoch's first entry are committed. */
+static bool is_settled(const struct cn_durable *d)
+{
+	return cn_durable_serving(d) && d->history.commit >= d->history.voters.index;
+}
+
 static void pursue(struct cn_durable *d)
 {
 	const struct cn_durable_history *h = &d->history;
 	struct cn_durable_wish *w = &d->wish;
-	bool settled = cn_durable_serving(d) && h->commit >= h->voters.index;
+	bool settled = is_settled(d);
 	struct cn_durable_msg m = {.reply = {.nonce = w->request.nonce,
 					   .outcome = CN_DURABLE_UNDER_WAY,
 					   .committed = h->commit,
@@ -178,6 +187,7 @@ static void pursue(struct cn_durable *d)
 		if (m.reply.outcome != CN_DURABLE_UNDER_WAY &&
 			m.reply.outcome != CN_DURABLE_CATCHING_UP) {
 			w->request.id = 0;
+			cn_durable_wake(d, d->now);
 		}
 	}
 }
@@ -187,6 +197,13 @@ void cn_durable_voters_tick(struct cn_durable *d)
 	struct cn_durable_wish *w = &d->wish;
 
 	if (w->request.id == 0) {
+		/* The set is committed and stays, so half of it may elect again. */
+		if ((d->history.voters.flags & CN_VOTERS_CHANGING) && is_settled(d)) {
+			struct cn_voters next = d->history.voters;
+
+			next.flags &= ~CN_VOTERS_CHANGING;
+			offer(d, &next);
+		}
 		return;
 	}
 	if (w->expires == CN_NEVER) {
@@ -194,6 +211,7 @@ void cn_durable_voters_tick(struct cn_durable *d)
 	}
 	if (d->now >= w->expires) {
 		w->request.id = 0;
+		cn_durable_wake(d, d->now);
 	} else if (cn_durable_in_epoch(d)) {
 		pursue(d);
 	}

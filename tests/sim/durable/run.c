@@ -271,6 +271,7 @@ static enum standing standing(void)
 static const struct slot *straggler(void)
 {
 	const struct slot *first = NULL;
+	bool has_voter = false;
 
 	for (const struct slot *s = run.slots; s < run.slots + run.n_slots; s++) {
 		enum coronet_replica_reason reason;
@@ -284,17 +285,18 @@ static const struct slot *straggler(void)
 		}
 		reason = cn_durable_reason(s->d);
 		first = first != NULL ? first : s;
+		has_voter |= reason == CORONET_REASON_NONE;
 		if ((reason != CORONET_REASON_NOT_ADDED &&
 			    (reason != CORONET_REASON_NONE || s->last_number == 0)) ||
 			memcmp(&s->state, &first->state, sizeof s->state) != 0) {
 			return s;
 		}
 	}
-	if (first != NULL && !run.lossy && first->state.count != run.history.n) {
+	if (has_voter && !run.lossy && first->state.count != run.history.n) {
 		VIOLATE("D1", "the replicas end with %lu of %u writes", first->state.count,
 			run.history.n);
 	}
-	return first != NULL ? NULL : run.slots;
+	return has_voter ? NULL : run.slots;
 }
 
 /** Runs on after the faults, until all replicas agree or cannot be expected to. */

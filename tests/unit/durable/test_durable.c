@@ -238,6 +238,44 @@ static void half_of_a_changing_set_does_not_elect(void **state)
 	assert_int_equal(a->n_applied, 11);
 }
 
+/** C and D have an entry that adds D. A and B go on without it, and A loses what they commit. */
+static void half_of_an_uncommitted_set_does_not_elect(void **state)
+{
+	(void)state;
+	begin(3);
+	start(d);
+	a->hangs = b->hangs = true;
+	assert_int_equal(request(CN_DURABLE_ADD, 4), CN_DURABLE_UNDER_WAY);
+	for (uint32_t i = 4; i-- > 0;) {
+		cn_bed_stop(&bed.replicas[i]);
+	}
+	start(a);
+	start(b);
+	write_some(a, 1, 8);
+	assert_int_equal(a->n_done, 11);
+	cn_bed_stop(b);
+	wipe(a);
+	start(a);
+	start(c);
+	start(d);
+	cn_bed_run(CN_SEC(60));
+	assert_reason(c, FORGOTTEN);
+	start(b);
+	assert_int_equal(c->n_applied, 11);
+}
+
+static void a_pair_that_has_grown_repairs_a_lost_disk(void **state)
+{
+	(void)state;
+	begin(1);
+	start(b);
+	assert_int_equal(request(CN_DURABLE_ADD, 2), CN_DURABLE_DONE);
+	wipe(a);
+	start(a);
+	assert_reason(a, NONE);
+	assert_int_equal(a->n_applied, 10);
+}
+
 /** The steps of `coronet replica recover`. */
 static void a_recovered_directory_goes_on_alone(void **state)
 {
@@ -401,6 +439,8 @@ int main(void)
 		TEST(the_directory_of_another_group_is_refused_and_kept),
 		TEST(the_set_changes_or_says_why_not),
 		TEST(half_of_a_changing_set_does_not_elect),
+		TEST(half_of_an_uncommitted_set_does_not_elect),
+		TEST(a_pair_that_has_grown_repairs_a_lost_disk),
 		TEST(a_recovered_directory_goes_on_alone),
 		TEST(the_longest_and_the_empty_write_are_fetched),
 		TEST(a_rejected_snapshot_is_replaced_by_a_peers),

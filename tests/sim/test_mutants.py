@@ -98,7 +98,7 @@ MUTANTS = {
     "failure_unmarked": "S4",
     "one_state_copy": "S1",
     "snapshot_unsynced": "S2",
-    "durable_transitional_adds": "D1",
+    "durable_transitional_adds": "D2",
     "durable_write_any_epoch": "D3",
     "durable_never_resends": "D5",
     "durable_resends_early": "D3",

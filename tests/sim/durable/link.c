@@ -106,10 +106,18 @@ static void note_message(const struct slot *s, const struct event *e)
 
 static void handle(struct slot *s, const struct event *e)
 {
+	const uint64_t head = s->d->history.head.index;
+
+	s->transitional &= s->d->group.link != CN_LINK_JOINING;
 	switch (e->kind) {
 	case MESSAGE:
 		cn_durable_message(s->d, e->sender, e->data, e->len);
 		note_message(s, e);
+		/* Another side may number another entry, but seldom gets to commit it. */
+		if (s->transitional && s->d->history.head.index != head) {
+			VIOLATE("D2", "replica %u numbers an entry in a transitional configuration",
+				s->node->id);
+		}
 		break;
 	case RECORD:
 		cn_durable_progress(s->d, e->sender, e->data, e->len);
@@ -122,10 +130,12 @@ static void handle(struct slot *s, const struct event *e)
 		note(s, "view of %u", e->n_members);
 		break;
 	case TRANSITIONAL:
+		s->transitional = true;
 		cn_durable_transitional(s->d);
 		note(s, "transitional");
 		break;
 	case REGULAR:
+		s->transitional = false;
 		cn_durable_regular(s->d);
 		note(s, "regular");
 		break;

@@ -11,10 +11,11 @@
  *   strikes.c  faults of processes, power and disks
  *
  * D1: no acknowledged write is lost. D2: all replicas apply the same write, with the same time, at
- * an index. D3: a write is applied once, and in its writer's order. D4: no read is stale. D5: a
- * sound majority makes progress. D6: the set changes by the rules. D7: nobody is marked, refused or
- * rolled back without a cause. D8: each answer rests on a stored promise of its own, and an
- * unmarked one has all that its replica has ever applied.
+ * an index, and number entries only in a regular configuration. D3: a write is applied once, and in
+ * its writer's order. D4: no read is stale. D5: a sound majority makes progress. D6: the set
+ * changes by the rules. D7: nobody is marked, refused or rolled back without a cause. D8: each
+ * answer rests on a stored promise of its own, and an unmarked one has all that its replica has
+ * ever applied.
  */
 #ifndef CN_SIM_DURABLE_RUN_H
 #define CN_SIM_DURABLE_RUN_H
@@ -92,6 +93,7 @@ struct slot {
 	bool regular;  /**< the node's configuration */
 	bool told;     /**< the last boundary that was queued is a regular one */
 	struct cn_list events;
+	bool transitional; /**< the last configuration among the events that were read */
 	uint32_t n_members;
 	struct coronet_member members[VIEW_MAX]; /**< of the last view that was queued */
 	uint64_t record[CN_DURABLE_RECORD_LEN / sizeof(uint64_t)];

@@ -150,9 +150,9 @@ def written_by_tools(args):
     results = {name: read(name, "print") for name in ("pcs-udp", "crmsh-udpu")}
     results = {name: None if r[0] == 0 and not r[2] else r[2] for name, r in results.items()}
     results["pcs-knet"] = unless(read("pcs-knet", "check"), 8, r":23: .*sctp.*only udp")
-    results["nozzle"] = unless(
-        conf(args, "check", sub("transport: udpu", "transport: knet") + "nozzle {\nname: n\n}\n"),
-        0, "no nozzle device is created")
+    knet = sub("transport: udpu", "transport: knet\ncrypto_cipher: none")  # the host may have a key
+    results["nozzle"] = unless(conf(args, "check", knet + "nozzle {\nname: n\n}\n"),
+                               0, "no nozzle device is created")
     results["two rings"] = unless(read("crmsh-two-rings", "check"), 8,
                                   "transport: knet, link_mode instead of rrp_mode")
     return judge(results)

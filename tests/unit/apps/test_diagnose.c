@@ -220,8 +220,7 @@ static void diagnose__largest_cluster_missing__every_node_and_later_rules(void *
 	s.slow_node = 2;
 	json_decref(diagnose_json(CN_NODES_MAX - 1));
 	assert_int_equal(diagnose(), CN_NODES_MAX - 1);
-	assert_non_null(
-		strstr(output, "Node 384 \xff is configured but not in the ring.\nNode 2 is"));
+	assert_non_null(strstr(output, "Node 384 ? is configured but not in the ring.\nNode 2 is"));
 }
 
 int main(void)

@@ -60,7 +60,7 @@ static void metrics__name_with_any_bytes__escaped_and_utf8(void **state)
 	(void)state;
 	add_node(3, "a\"b\\c\nd\xff\xc3\xa9", false);
 	expect_lines("\ncoronet_peer_member{peer=\"3\",peer_name="
-		     "\"a\\\"b\\\\c\\nd\xc3\xbf\xc3\xa9\"} 0\n");
+		     "\"a\\\"b\\\\c?d?\xc3\xa9\"} 0\n");
 }
 
 static void metrics__histogram__cumulative_in_seconds(void **state)

@@ -21,7 +21,8 @@ char *cn_large_conf_text(unsigned n_nodes)
 	if (out == NULL) {
 		return NULL;
 	}
-	(void)fputs("totem {\nversion: 2\n}\nquorum {\nprovider: corosync_votequorum\n}\n"
+	(void)fputs("totem {\nversion: 2\ncrypto_cipher: none\n}\n"
+		    "quorum {\nprovider: corosync_votequorum\n}\n"
 		    "nodelist {\n",
 		out);
 	for (unsigned id = 1; id <= n_nodes; id++) {

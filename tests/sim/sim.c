@@ -18,7 +18,7 @@
 #include <string.h>
 
 /** Events of one run, for each pair of nodes; one with more is a storm, and ends there. */
-#define EVENTS_A_PAIR 20000u
+#define EVENTS_A_PAIR 25000u
 /** And beside these. */
 #define EVENTS_MORE 500000u
 /** Frames that a node of an idle ring may hold: a last packet, a token, what has just arrived. */

@@ -13,12 +13,7 @@ foreach name : ['format', 'headers']
   test('lint_' + name, files(name + '.sh'), args: lint_root, suite: 'lint', timeout: 120)
 endforeach
 
-new_files = [files('new_files.py'), '--root', lint_root, '--build', meson.project_build_root()]
-test('lint_new_scripts', python,
-  args: [new_files, '--linter', 'flake8', '--linter', 'mypy', '--linter', 'shellcheck',
-    '--linter', 'luacheck'],
-  suite: 'lint', timeout: 600, priority: 1)
-# clang-tidy takes minutes, so tests/run has it in the suite tidy of the slow tier.
+# new_files.py takes minutes, so tests/run has it in the suite tidy of the slow tier.
 
 test('lint_debian', python,
   args: [files('debian.py'), '--root', lint_root, '--build', meson.project_build_root()],

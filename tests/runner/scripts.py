@@ -16,6 +16,7 @@ FOLDERS = {"sim": When.NOW_NICE, "spin": When.NOW_NICE, "integration": When.POOL
 # Too slow for the default tier, or in need of packages that it does not install.
 OTHER_SUITE = {
     "sim/test_mutants.py": "mutants",
+    "sim/test_swarm.py": "swarm",
     "integration/test_diagnose.py": "diagnosis",
     "integration/test_diagnose_causes.py": "diagnosis",
     "integration/test_diagnose_delays.py": "diagnosis",

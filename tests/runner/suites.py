@@ -42,11 +42,14 @@ def meson_suite(name):
 
 
 def run_sim(session):
-    """The scenarios, and the proof that the simulator has the per-packet assertions."""
+    """The scenarios, the proof of the per-packet assertions, and a sample of the suite swarm."""
     session.meson("sim", GCC, "sim")
     path = session.require("sim", GCC, "sim_dassert")
     if path is not None:
         session.check("sim", GCC, "sim_dassert", [os.path.join(path, "tests/sim/sim_dassert")])
+        session.check("sim", GCC, "sim_swarm",
+                      [os.path.join(path, "tests/sim/sim_swarm"), "--no-coverage",
+                       "--jobs", str(session.jobs), "--seeds", "100"], When.NOW_NICE)
 
 
 def run_tidy(session):
@@ -54,8 +57,7 @@ def run_tidy(session):
     path = session.require("tidy", GCC, "tidy_new_files")
     if path is not None:
         session.check("tidy", GCC, "tidy_new_files",
-                      [os.path.join(ROOT, "tests/lint/new_files.py"), "--linter", "clang-tidy",
-                       "--build", path], When.SPARE)
+                      [os.path.join(ROOT, "tests/lint/new_files.py"), "--build", path], When.SPARE)
 
 
 def run_fuzz(session):
@@ -186,7 +188,7 @@ CLUSTER = ("cluster",)
 
 # The steps run in this order.
 SUITES = {suite.name: suite for suite in (
-    Suite("lint", "default", "rules of the source tree, and linters on new scripts", ("lint",),
+    Suite("lint", "default", "rules of the source tree", ("lint",),
           meson_suite("lint")),
     Suite("unit", "default", "one unit at a time, against fakes", (), meson_suite("unit")),
     Suite("model", "default", "random operations against naive implementations", (),
@@ -194,7 +196,8 @@ SUITES = {suite.name: suite for suite in (
     Suite("sim", "default", "whole clusters in virtual time, with checkers", (), run_sim),
     Suite("integration", "default", "real daemons in network namespaces; the IPC as a whole",
           CLUSTER, meson_suite("integration")),
-    Suite("tidy", "slow", "clang-tidy on new C files", ("lint",), run_tidy),
+    Suite("tidy", "slow", "the linters and the type checker on new files", ("lint",), run_tidy),
+    Suite("swarm", "slow", "a thousand simulated clusters, which must cover every fault"),
     Suite("mutants", "slow", "the simulator must find deliberate protocol faults"),
     Suite("spin", "slow", "a model of durable replicas, whole and without each rule", ("spin",)),
     Suite("fuzz", "slow", "the corpora with blind mutations, and libFuzzer", ("clang",), run_fuzz),

@@ -146,6 +146,11 @@ def check_reports(run, nodeid, n_lost, mixed):
         run.cluster.wait_log(nodeid, r"This node missed \d+ messages")
 
 
+def logs_of(run, letters):
+    """What the clients have written down."""
+    return [vscheck.Log(c.path, letters[c.nodeid - 1] == "c") for c in run.clients]
+
+
 def judge(run, logs, letters):
     """Lines of text on what must not be, and one of what was counted."""
     kind = dict(zip(NODES, letters))
@@ -226,7 +231,7 @@ def part(letters, transport):
                             random.Random(args.seed))
             time.sleep(1)
             run.finish()
-            logs = [vscheck.Log(c.path, letters[c.nodeid - 1] == "c") for c in run.clients]
+            logs = logs_of(run, letters)
             bad, text = judge(run, logs, letters)
             got = sum(e.kind == "M" for log in logs for e in log.events)
             interrupted = sum(run.figures(n)["srp.msg_interrupted"]

@@ -19,7 +19,6 @@ sys.path.insert(0, os.path.join(os.path.dirname(HERE), "integration"))
 
 import netns  # noqa: E402
 import test_corosync_merge as merge  # noqa: E402
-import vscheck  # noqa: E402
 import vsrun  # noqa: E402
 from test_dpdk import has_dpdk  # noqa: E402
 
@@ -99,7 +98,7 @@ def kill_each(run, letters, seconds):
         client(n)
         time.sleep(seconds)
     run.finish()
-    bad, text = merge.judge(run, [vscheck.Log(c.path) for c in run.clients], letters)
+    bad, text = merge.judge(run, merge.logs_of(run, letters), letters)
     if bad:
         raise vsrun.Failed("\n".join(bad[:20] + [text]))
     return text
@@ -174,7 +173,7 @@ def bypass(args):
             kills += 1
         cut = run.figures(1)["dpdk.0.tx_fragmented"]
         run.finish()
-        bad, text = merge.judge(run, [vscheck.Log(c.path) for c in run.clients], "rcc")
+        bad, text = merge.judge(run, merge.logs_of(run, "rcc"), "rcc")
         if bad:
             raise vsrun.Failed("\n".join(bad[:20] + [text]))
         if not cut:

@@ -130,7 +130,8 @@ def function_pages(tree):
             path = os.path.join(tree.man, "man3", f"{name}.3")
             expect(os.path.exists(path), f"{name}() has no manual page")
             with open(path, encoding="utf-8") as f:
-                page = os.path.join(tree.man, f.read().removeprefix(".so ").strip())
+                link = re.fullmatch(r"\.so (\S+)\s*", f.read())
+            page = os.path.join(tree.man, link[1]) if link else path
             with open(page, encoding="utf-8") as f:
                 expect(f".It Fn {name}\n" in f.read(), f"{page} does not describe {name}()")
 

@@ -34,7 +34,7 @@ function M.dissect(r, parent, packet, header)
         reader.malformed("A name of %d bytes and a record of %d", name_length, length)
     end
     local start, name = r.pos, r:peek(name_length):gsub("[^ -~]", "?")
-    r:skip(name_length)
+    r:range(name_length)
     r:add_since(start, tree, f.group, name)
     r:add_bytes(tree, f.record, length)
     packet:summarise(tree, "Progress node=%d pid=%d group=%s", header.node, pid, name)

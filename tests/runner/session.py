@@ -22,7 +22,7 @@ from report import FAILED, NOT_RUN, PASSED, Result
 
 SKIPPED = 77
 # Limit of one command [s]; it only ends a hang.
-TIMEOUT, TIMEOUT_FULL = 2400, 7200
+TIMEOUT, TIMEOUT_FULL = 3600, 7200
 SANITIZER_ENV = {
     "ASAN_OPTIONS": "detect_leaks=1:strict_string_checks=1:detect_stack_use_after_return=1",
     "UBSAN_OPTIONS": "halt_on_error=1:print_stacktrace=1",

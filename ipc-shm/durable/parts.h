@@ -82,7 +82,7 @@ void cn_durable_log_tick(struct cn_durable *d);
 
 /* catch_up.c */
 
-/** Has the log compared with the history anew. @role owner */
+/** Restarts the comparison of log and history. @role owner */
 void cn_durable_rematch(struct cn_durable *d);
 /** The history's next entry does not follow a log that seemed to be its prefix. @role owner */
 void cn_durable_mismatch(struct cn_durable *d);

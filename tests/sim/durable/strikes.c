@@ -15,7 +15,7 @@ static cn_ns until(uint32_t tokens)
 
 /**
  * Disks are harmed once the group has begun, and one founder's never: a group whose disks are all
- * empty begins anew. Most runs harm one at a time, so that progress can be demanded.
+ * empty starts over. Most runs harm one at a time, so that progress can be demanded.
  */
 static bool may_harm(struct slot *s)
 {

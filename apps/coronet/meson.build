@@ -2,11 +2,13 @@
 coronet_cmd_conf = files('setup/cmd_conf.c')
 coronet_doctor = files('doctor/card_family.c', 'doctor/cmd_doctor.c', 'doctor/doctor.c',
   'doctor/doctor_card.c', 'doctor/doctor_host.c', 'doctor/doctor_hugepages.c',
-  'doctor/doctor_links.c', 'doctor/doctor_realtime.c')
+  'doctor/doctor_links.c',
+  'doctor/doctor_realtime.c')
 coronet_dpdk_ports = files('status/dpdk_ports.c')
 coronet_pages = files('stats/counters.c', 'stats/pages.c')
 coronet_rdma_status = files('status/rdma_status.c')
 coronet_render = files('stats/render.c')
+coronet_top_members = files('stats/top_members.c')
 
 # What is made of a struct cn_status: text, JSON, metrics and findings.
 dep_jansson = dependency('jansson', version: '>=2.11')
@@ -14,7 +16,8 @@ coronet_status_lib = static_library('coronet_status',
   'diagnose/diagnose.c', 'diagnose/diagnose_paths.c', 'diagnose/diagnose_peers.c',
   'diagnose/diagnose_links.c', 'diagnose/diagnose_votes.c',
   'diagnose/diagnose_replicas.c', 'groups/replica_output.c', 'groups/stop_check.c',
-  'diagnose/findings.c', 'status/json.c', 'status/matrix_output.c',
+  'diagnose/findings.c', 'status/fold.c', 'status/json.c', 'status/links_output.c',
+  'status/matrix_output.c',
   'status/status_json.c', 'status/status_metrics.c', 'status/status_text.c',
   dependencies: [dep_jansson, dep_status])
 dep_coronet_status = declare_dependency(link_with: coronet_status_lib,
@@ -28,7 +31,7 @@ coronet_exe = executable('coronet', 'main.c', coronet_cmd_conf, coronet_doctor,
   'groups/cmd_groups.c', 'groups/cmd_ok_to_stop.c',
   'setup/cmd_config.c', 'setup/cmd_enable.c', 'setup/cmd_init.c', 'setup/init_conf.c',
   'status/cmd_dpdk.c', 'status/cmd_rdma.c', 'status/cmd_status.c',
-  'stats/cmd_stats.c', 'stats/cmd_top.c', 'stats/keyboard.c', coronet_pages,
+  'stats/cmd_stats.c', 'stats/cmd_top.c', 'stats/keyboard.c', coronet_pages, coronet_top_members,
   c_args: ['-DCN_VERSION="' + meson.project_version() + '"',
     '-DCN_UNIT_DIR="' + unit_dir + '"', '-DCN_SHARE_DIR="' + share_dir + '"'],
   dependencies: [dep_assert_abort, dep_coronet_serve, dep_coronet_status, dep_ipc_proto,

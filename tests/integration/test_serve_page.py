@@ -157,8 +157,26 @@ def size(nodes):
     return f"{nodes} nodes", part
 
 
+def folded(args):
+    """Three of 128 configured nodes run, which folds every view as 128 running ones would."""
+    with served.cluster(args, 128) as run:
+        run.cluster.start(1, 2, 3)
+        run.cluster.wait_ring([1, 2, 3])
+        with Server(args.build, run.cluster.nodes[1].run_dir) as server, Page(server.url) as page:
+            page.wait_text("#findings", "123 more nodes went unheard")
+            page.wait_text("#nodes .folded", "113 more nodes with a fault")
+            run.cluster.cut(3, 2)
+            page.wait_text('#matrix .broken[data-from="3"][data-to="2"]', "broken")
+            expect(len(page.texts("#matrix tbody tr")) == 3, "the matrix is not folded")
+            screenshots(args, page, "folded")
+            page.evaluate("document.getElementById('show-all').click()")
+            page.wait_text('#nodes [data-node="128"]', "never heard")
+            check_events(page, server)
+
+
 if __name__ == "__main__":
     os.umask(0o022)
     vsrun.parts(vsrun.arguments(__doc__),
                 [("faults", faults), ("names", names), ("similar", similar_names),
-                 ("links", links), ("replicas", replicas), size(1), size(12), size(32)])
+                 ("links", links), ("replicas", replicas), ("folded", folded), size(1), size(12),
+                 size(32)])

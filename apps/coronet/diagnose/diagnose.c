@@ -34,12 +34,14 @@ static void check_state(const struct cn_status *s, struct cn_findings *f)
 
 static void check_keys(const struct cn_status *s, struct cn_findings *f)
 {
+	struct cn_findings_series lagging = {0};
 	struct cn_status_ids wrong = {0};
 
 	for (const struct cn_status_node *n = s->node; n < s->node + s->n_nodes; n++) {
 		if (cn_status_has_wrong_key(s, n->id)) {
 			wrong.id[wrong.n++] = n->id;
-		} else if (s->knet[n - s->node][0].key == CN_STATUS_KEY_LAGGING) {
+		} else if (s->knet[n - s->node][0].key == CN_STATUS_KEY_LAGGING &&
+			   cn_findings_admit(f, &lagging, n->id)) {
 			cn_findings_add(f, "key",
 				"A key change waits for node %u, so the old settings are still in "
 				"use. Give all nodes the same key, crypto_cipher and crypto_hash, "
@@ -48,6 +50,7 @@ static void check_keys(const struct cn_status *s, struct cn_findings *f)
 				n->id);
 		}
 	}
+	cn_findings_fold(f, &lagging, "key", "held up the key change");
 	if (wrong.n != 0) {
 		cn_findings_add(f, "key",
 			"Packets from %s cannot be authenticated: the key, transport, "
@@ -59,15 +62,32 @@ static void check_keys(const struct cn_status *s, struct cn_findings *f)
 	}
 }
 
+/** One series for each state, so that a crash is not folded away among many silent hosts. */
 static void check_missing(const struct cn_status *s, struct cn_findings *f)
 {
+	static const char *const predicates[CN_STATUS_PEER_N] = {
+		[CN_STATUS_PEER_UNKNOWN] = "went unheard since this daemon started",
+		[CN_STATUS_PEER_HEARD] = "stayed outside the ring while running",
+		[CN_STATUS_PEER_SILENT] = "fell silent",
+		[CN_STATUS_PEER_STOPPED] = "stopped",
+		[CN_STATUS_PEER_DIED] = "crashed",
+		[CN_STATUS_PEER_CLASSIC] = "stayed outside the ring",
+	};
+	struct cn_findings_series series[CN_STATUS_PEER_N] = {0};
+
 	for (const struct cn_status_node *n = s->node; n < s->node + s->n_nodes; n++) {
-		if (!n->is_member) {
+		uint32_t idx = cn_status_peer_index(s, n->id);
+		uint32_t state = idx != s->n_peers ? s->peer[idx].state : CN_STATUS_PEER_CLASSIC;
+
+		if (!n->is_member && cn_findings_admit(f, &series[state], n->id)) {
 			cn_findings_add(f, "missing",
 				"Node %u %s is configured but not in the ring.%s", n->id,
 				cn_status_str(s, n->name),
 				cn_diagnose_peers_absence(s, n->id).text);
 		}
+	}
+	for (uint32_t state = 0; state < CN_STATUS_PEER_N; state++) {
+		cn_findings_fold(f, &series[state], "missing", predicates[state]);
 	}
 }
 
@@ -99,10 +119,12 @@ static void check_one_way(const struct cn_status *s, struct cn_findings *f)
 
 static void check_stalls(const struct cn_status *s, struct cn_findings *f)
 {
+	struct cn_findings_series series = {0};
+
 	for (const struct cn_status_node *n = s->node; n < s->node + s->n_nodes; n++) {
 		uint32_t percent = cn_status_stalled_percent(s, n->id);
 
-		if (percent != 0) {
+		if (percent != 0 && cn_findings_admit(f, &series, n->id)) {
 			cn_findings_add(f, "stalled",
 				"Node %u %s: its daemon has not run for %u %% of the last seconds. "
 				"Check "
@@ -110,6 +132,7 @@ static void check_stalls(const struct cn_status *s, struct cn_findings *f)
 				n->id, n->is_member ? "holds up the ring" : "stalls", percent);
 		}
 	}
+	cn_findings_fold(f, &series, "stalled", "stalled");
 }
 
 /** The token shows only where a delay is noticed. A measured cause overrules such a suspicion. */
@@ -244,12 +267,13 @@ static uint32_t apply_rules(const struct cn_status *s, struct cn_findings f)
 }
 
 /** The sentence that follows the findings; empty if the ring has never changed. */
-static void describe_change(const struct cn_status *s, char ret[CN_FINDINGS_SENTENCE_CAP])
+static void describe_change(
+	const struct cn_status *s, enum cn_detail detail, char ret[CN_FINDINGS_SENTENCE_CAP])
 {
 	ret[0] = '\0';
 	if (s->change.at_ns != 0) {
 		(void)snprintf(ret, CN_FINDINGS_SENTENCE_CAP, "The ring last changed %s.",
-			cn_status_text_change(s).text);
+			cn_status_text_change(s, detail).text);
 	}
 }
 
@@ -266,35 +290,37 @@ bool cn_diagnose_is_current(const struct cn_status *s, cn_ns now, char *errbuf, 
 	return age <= CN_DIAGNOSE_STALE;
 }
 
-uint32_t cn_diagnose_print(const struct cn_status *s, FILE *out)
+uint32_t cn_diagnose_print(const struct cn_status *s, enum cn_detail detail, FILE *out)
 {
-	uint32_t n = apply_rules(s, (struct cn_findings){.out = out});
+	uint32_t n = apply_rules(
+		s, (struct cn_findings){.out = out, .folds = cn_fold_applies(s, detail)});
 	char change[CN_FINDINGS_SENTENCE_CAP];
 
 	if (n == 0) {
 		(void)fputs("Nothing is wrong as far as this node can tell.\n", out);
 	}
-	describe_change(s, change);
+	describe_change(s, detail, change);
 	if (change[0] != '\0') {
 		(void)fprintf(out, "%s\n", change);
 	}
 	return n;
 }
 
-json_t *cn_diagnose_json(const struct cn_status *s)
+json_t *cn_diagnose_json(const struct cn_status *s, enum cn_detail detail)
 {
 	json_t *array = json_array();
-	uint32_t n = apply_rules(s, (struct cn_findings){.array = array});
+	uint32_t n = apply_rules(
+		s, (struct cn_findings){.array = array, .folds = cn_fold_applies(s, detail)});
 	char change[CN_FINDINGS_SENTENCE_CAP];
 
-	describe_change(s, change);
+	describe_change(s, detail, change);
 	return json_pack("{s:b, s:o, s:o}", "healthy", n == 0, "change", cn_json_string(change),
 		"findings", array);
 }
 
 uint32_t cn_diagnose_print_json(const struct cn_status *s, FILE *out)
 {
-	json_t *document = cn_diagnose_json(s);
+	json_t *document = cn_diagnose_json(s, CN_DETAIL_ALL);
 	size_t n = json_array_size(json_object_get(document, "findings"));
 
 	cn_json_print(document, out);

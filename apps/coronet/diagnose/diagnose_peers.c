@@ -228,22 +228,28 @@ void cn_diagnose_peers_settings(const struct cn_status *s, struct cn_findings *f
 
 void cn_diagnose_peers_unsteady(const struct cn_status *s, struct cn_findings *f)
 {
+	struct cn_findings_series paused = {0};
+	struct cn_findings_series held = {0};
+
 	for (uint32_t i = 0; i < s->n_peers; i++) {
 		const struct cn_status_peer *p = &s->peer[i];
 		struct cn_phrase wait = {0};
 
 		/* The local node's pauses are among its recent errors. */
-		if (p->paused_ms != 0 && p->id != s->node_id) {
+		if (p->paused_ms != 0 && p->id != s->node_id &&
+			cn_findings_admit(f, &paused, p->id)) {
 			cn_findings_add(f, "paused",
 				"Node %u stalled recently: it was not scheduled for %u ms. Find "
 				"what stalled its host (swap, a snapshot, a migration), or raise "
 				"totem.token.",
 				p->id, p->paused_ms);
 		}
+		if ((p->held_s == 0 && who_says(s, i, CN_STATUS_PATH_HELD) == s->n_peers) ||
+			!cn_findings_admit(f, &held, p->id)) {
+			continue;
+		}
 		if (p->held_s != 0) {
 			cn_phrase_append(&wait, " for %u s more", p->held_s);
-		} else if (who_says(s, i, CN_STATUS_PATH_HELD) == s->n_peers) {
-			continue;
 		}
 		cn_findings_add(f, "flapping",
 			"Node %u is kept out of the ring%s, because it failed recently; each "
@@ -251,4 +257,6 @@ void cn_diagnose_peers_unsteady(const struct cn_status *s, struct cn_findings *f
 			"network.",
 			p->id, wait.text);
 	}
+	cn_findings_fold(f, &paused, "paused", "stalled recently");
+	cn_findings_fold(f, &held, "flapping", "went into a hold-down");
 }

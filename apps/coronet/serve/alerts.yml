@@ -32,11 +32,12 @@ groups:
           summary: "{{ $labels.instance }} can lose quorum with the next failure. Restore the votes."
 
       - alert: CoronetNodeMissing
-        expr: coronet_peer_member == 0
+        # One alert for a node, not one from each node that misses it.
+        expr: count by (job, peer, peer_name) (coronet_peer_member == 0)
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.peer_name }} is not in the ring of {{ $labels.instance }}."
+          summary: "{{ $labels.peer_name }} is missing from the ring at {{ $value }} nodes."
 
       - alert: CoronetPathFault
         expr: coronet_peer_path_fault == 1

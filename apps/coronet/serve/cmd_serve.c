@@ -21,7 +21,16 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
+#define METRICS_TYPE "text/plain; version=0.0.4; charset=utf-8"
+
+/** The argument of a route whose document has two forms. */
+struct form {
+	const struct server *server;
+	enum cn_detail detail;
+};
+
 struct server {
+	struct form whole, folded;
 	struct cn_http *http;
 	int signal_fd;
 	struct cn_reader reader;
@@ -47,19 +56,20 @@ static void print_json(json_t *document, FILE *body)
 	json_decref(document);
 }
 
-static bool render_metrics(const void *server, FILE *body)
+static bool render_metrics(const void *form, FILE *body)
 {
-	const struct server *s = server;
+	const struct form *f = form;
 
-	cn_metrics_print(&s->reader, cn_clock_now(), body);
+	cn_metrics_print(&f->server->reader, f->detail, cn_clock_now(), body);
 	return true; /* Prometheus stores coronet_up 0 only from a successful scrape */
 }
 
-static bool render_status(const void *server, FILE *body)
+static bool render_status(const void *form, FILE *body)
 {
-	const struct server *s = server;
+	const struct form *f = form;
+	const struct server *s = f->server;
 
-	print_json(cn_documents_status(&s->reader, &s->timeline, epoch_ns()), body);
+	print_json(cn_documents_status(&s->reader, &s->timeline, f->detail, epoch_ns()), body);
 	return s->reader.up;
 }
 
@@ -82,11 +92,15 @@ static bool render_file(const void *file, FILE *body)
 static void add_routes(struct server *s)
 {
 	const struct cn_http_route routes[] = {
-		{"/metrics", "text/plain; version=0.0.4; charset=utf-8", render_metrics, s},
-		{"/status.json", "application/json", render_status, s},
+		{"/metrics", METRICS_TYPE, render_metrics, &s->whole},
+		{"/metrics/summary", METRICS_TYPE, render_metrics, &s->folded},
+		{"/status.json", "application/json", render_status, &s->whole},
+		{"/summary.json", "application/json", render_status, &s->folded},
 		{"/timeline.json", "application/json", render_timeline, s},
 	};
 
+	s->whole = (struct form){s, CN_DETAIL_ALL};
+	s->folded = (struct form){s, CN_DETAIL_FOLDED};
 	for (size_t i = 0; i < CN_ARRAY_LEN(routes); i++) {
 		cn_http_add(s->http, routes[i]);
 	}

@@ -74,19 +74,33 @@ static json_t *senders_json(const struct cn_status *s, const struct cn_timeline 
 	return array;
 }
 
-json_t *cn_documents_status(const struct cn_reader *r, const struct cn_timeline *t, cn_ns epoch_ns)
+static json_t *unsound_json(const struct cn_status *s)
+{
+	json_t *array = json_array();
+
+	for (const struct cn_status_node *n = s->node; n < s->node + s->n_nodes; n++) {
+		if (!cn_fold_node_is_sound(s, n)) {
+			json_array_append_new(array, json_integer(n->id));
+		}
+	}
+	return array;
+}
+
+json_t *cn_documents_status(const struct cn_reader *r, const struct cn_timeline *t,
+	enum cn_detail detail, cn_ns epoch_ns)
 {
 	json_t *doc;
 
 	if (!r->up) {
 		return json_pack("{s:b, s:o}", "up", false, "error", cn_json_string(r->error));
 	}
-	doc = cn_status_json(&r->status);
+	doc = cn_status_json(&r->status, detail);
 	json_object_set_new(doc, "up", json_true());
 	json_object_set_new(doc, "token_holder", id_or_null(t->latest.totals.holder));
-	json_object_set_new(doc, "diagnose", cn_diagnose_json(&r->status));
+	json_object_set_new(doc, "diagnose", cn_diagnose_json(&r->status, detail));
 	json_object_set_new(doc, "changes", changes_json(&r->status.history, epoch_ns));
 	json_object_set_new(doc, "senders", senders_json(&r->status, t));
+	json_object_set_new(doc, "unsound", unsound_json(&r->status));
 	return doc;
 }
 

@@ -8,16 +8,19 @@
 
 #include "apps/coronet/serve/reader.h"
 #include "apps/coronet/serve/timeline.h"
+#include "apps/coronet/status/fold.h"
 #include "apps/coronet/status/json.h"
 
 /**
  * Builds /status.json: `coronet status --json` with the findings, the last changes and the token.
  *
+ * @param detail   CN_DETAIL_FOLDED makes /summary.json
  * @param epoch_ns the Unix time at which the monotonic clock was 0
  * @return a new object
  * @role any
  */
-json_t *cn_documents_status(const struct cn_reader *r, const struct cn_timeline *t, cn_ns epoch_ns);
+json_t *cn_documents_status(const struct cn_reader *r, const struct cn_timeline *t,
+	enum cn_detail detail, cn_ns epoch_ns);
 
 /** Builds /timeline.json. @param now monotonic. @return a new object. @role any */
 json_t *cn_documents_timeline(const struct cn_timeline *t, cn_ns epoch_ns, cn_ns now);

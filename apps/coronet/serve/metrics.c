@@ -97,7 +97,7 @@ static void print_tallies(FILE *out, const char *name, const char *label, json_t
 
 static void print_findings(const struct cn_status *s, FILE *out)
 {
-	json_t *diagnosis = cn_diagnose_json(s);
+	json_t *diagnosis = cn_diagnose_json(s, CN_DETAIL_ALL);
 	json_t *findings = json_object_get(diagnosis, "findings");
 	json_t *counts = json_object();
 
@@ -140,7 +140,7 @@ static void print_gauge(void *out, const char *name, uint64_t value)
 	print_counter(out, name, CN_RENDER_GAUGE, value);
 }
 
-void cn_metrics_print(const struct cn_reader *r, cn_ns now, FILE *out)
+void cn_metrics_print(const struct cn_reader *r, enum cn_detail detail, cn_ns now, FILE *out)
 {
 	cn_exposition_single(
 		out, "up", "1 if the daemon answers and its status is current.", r->up);
@@ -153,7 +153,7 @@ void cn_metrics_print(const struct cn_reader *r, cn_ns now, FILE *out)
 	print_findings(&r->status, out);
 	print_slow_readers(&r->status, out);
 	print_latencies(r, out);
-	cn_metrics_peers_print(r, out);
+	cn_metrics_peers_print(r, detail, out);
 	cn_metrics_replicas_print(&r->status, out);
 	cn_counters_each(&r->pages, print_counter, out);
 	cn_status_metrics(&r->status, now, print_gauge, out);

@@ -7,10 +7,16 @@
 #define CN_METRICS_H
 
 #include "apps/coronet/serve/reader.h"
+#include "apps/coronet/status/fold.h"
 
 #include <stdio.h>
 
-/** Writes all series; of a daemon that is down only coronet_up. @role any */
-void cn_metrics_print(const struct cn_reader *r, cn_ns now, FILE *out);
+/**
+ * Writes the series; of a daemon that is down only coronet_up.
+ *
+ * @param detail CN_DETAIL_FOLDED makes /metrics/summary
+ * @role any
+ */
+void cn_metrics_print(const struct cn_reader *r, enum cn_detail detail, cn_ns now, FILE *out);
 
 #endif

@@ -164,12 +164,44 @@ static void print_node(const struct cn_reader *r, const struct family *f,
 	}
 }
 
-void cn_metrics_peers_print(const struct cn_reader *r, FILE *out)
+static void print_paths(const struct cn_status *s, FILE *out)
 {
+	struct cn_fold_paths sum = cn_fold_paths(s);
+	const struct {
+		const char *state;
+		uint32_t n;
+	} counts[] = {{"sound", sum.n_sound}, {"faulty", sum.n_faulty}, {"unknown", sum.n_unknown}};
+
+	cn_exposition_family(out, "paths", "Paths between all configured nodes, by state.");
+	for (size_t i = 0; i < CN_ARRAY_LEN(counts) && s->n_peers != 0; i++) {
+		cn_exposition_sample(out, "paths",
+			(const struct cn_label[]){{"state", counts[i].state}, {0}}, counts[i].n);
+	}
+	if (sum.rtt_max_us != 0) {
+		cn_exposition_single(out, "paths_rtt_max_seconds",
+			"Longest round-trip time of any sound path.", sum.rtt_max_us / 1e6);
+	}
+}
+
+void cn_metrics_peers_print(const struct cn_reader *r, enum cn_detail detail, FILE *out)
+{
+	const struct cn_status *s = &r->status;
+	const struct cn_status_node *shown[CN_NODES_MAX];
+	uint32_t n_shown = 0;
+
+	for (const struct cn_status_node *n = s->node; n < s->node + s->n_nodes; n++) {
+		if (!cn_fold_applies(s, detail) || n->id == s->node_id ||
+			!cn_fold_node_is_sound(s, n)) {
+			shown[n_shown++] = n;
+		}
+	}
+	print_paths(s, out);
+	cn_exposition_single(out, "folded_peers",
+		"Sound members that have no series of their own here.", s->n_nodes - n_shown);
 	for (const struct family *f = families; f < families + CN_ARRAY_LEN(families); f++) {
 		cn_exposition_family(out, f->name, f->help);
-		for (uint32_t i = 0; i < r->status.n_nodes; i++) {
-			print_node(r, f, &r->status.node[i], out);
+		for (uint32_t i = 0; i < n_shown; i++) {
+			print_node(r, f, shown[i], out);
 		}
 	}
 }

@@ -7,10 +7,11 @@
 #define CN_METRICS_PEERS_H
 
 #include "apps/coronet/serve/reader.h"
+#include "apps/coronet/status/fold.h"
 
 #include <stdio.h>
 
-/** @param r is up. @role any */
-void cn_metrics_peers_print(const struct cn_reader *r, FILE *out);
+/** Folded, a sound peer has no series. @param r is up. @role any */
+void cn_metrics_peers_print(const struct cn_reader *r, enum cn_detail detail, FILE *out);
 
 #endif

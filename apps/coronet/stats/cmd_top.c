@@ -7,6 +7,7 @@
 #include "apps/coronet/stats/keyboard.h"
 #include "apps/coronet/stats/pages.h"
 #include "apps/coronet/stats/render.h"
+#include "apps/coronet/stats/top_members.h"
 #include "apps/coronet/status/status_text.h"
 #include "controlplane/status/status_page.h"
 #include "dataplane/core/senders.h"
@@ -26,18 +27,23 @@
 struct options {
 	double interval_s;
 	unsigned long count; /**< looks; 0: without end */
+	enum cn_detail detail;
 };
 
 static bool take_options(int argc, char **argv, struct options *ret)
 {
 	static const struct option options[] = {{"interval", required_argument, NULL, 'i'},
-		{"count", required_argument, NULL, 'c'}, {0}};
+		{"count", required_argument, NULL, 'c'}, {"all", no_argument, NULL, 'a'}, {0}};
 	int opt;
 
 	*ret = (struct options){.interval_s = 1};
 	// NOLINTNEXTLINE(concurrency-mt-unsafe): the program has one thread
 	while ((opt = getopt_long(argc, argv, ":", options, NULL)) != -1) {
 		char *end = optarg;
+		if (opt == 'a') {
+			ret->detail = CN_DETAIL_ALL;
+			continue;
+		}
 		if (opt == 'i') {
 			ret->interval_s = strtod(optarg, &end);
 		} else if (opt == 'c') {
@@ -85,18 +91,6 @@ static bool look(const struct cn_pages *pages, struct sight *ret)
 	return ret->all.ns < written + SILENT_NS && is_served();
 }
 
-/** Each member, and what it sends. */
-static void print_members(
-	const struct cn_status *s, const struct sight *from, const struct sight *to)
-{
-	for (const uint32_t *id = s->members.id; id < s->members.id + s->members.n; id++) {
-		struct cn_render_flow f = cn_render_flow(
-			&from->senders, &to->senders, *id, to->all.ns - from->all.ns);
-		(void)printf("member: %-22s%6.0f /s   %14.2f MB/s\n",
-			cn_status_text_member(s, *id).text, f.messages, f.bytes / 1e6);
-	}
-}
-
 static void print_rates(const struct cn_render_sample *from, const struct cn_render_sample *to)
 {
 	struct cn_render_rates r = cn_render_rates(from, to);
@@ -117,7 +111,8 @@ static void print_rates(const struct cn_render_sample *from, const struct cn_ren
 }
 
 /** The rates come from the counters, so they are shown for a daemon of any version. */
-static void show(const struct cn_pages *pages, const struct sight *from, const struct sight *to)
+static void show(const struct cn_pages *pages, enum cn_detail detail, const struct sight *from,
+	const struct sight *to)
 {
 	static struct cn_status s;
 	char errbuf[256];
@@ -129,7 +124,8 @@ static void show(const struct cn_pages *pages, const struct sight *from, const s
 	}
 	(void)printf("state: %s\n", cn_status_text_state(&s));
 	(void)printf("ring: %s\n", cn_status_text_ring(&s).text);
-	print_members(&s, from, to);
+	cn_top_members_print(
+		&s, detail, &from->senders, &to->senders, to->all.ns - from->all.ns, stdout);
 	print_rates(&from->all, &to->all);
 	(void)printf("%-22s%14u %%    %14u %% submit queue (fullest of each)\n", "delivery queue",
 		s.delivery_fill, s.submit_fill);
@@ -158,7 +154,7 @@ int cn_cmd_top(int argc, char **argv)
 		}
 		lives = look(&pages, &to);
 		(void)fputs(terminal ? "\033[H\033[J" : (n != 0 ? "\n" : ""), stdout);
-		show(&pages, &from, &to);
+		show(&pages, o.detail, &from, &to);
 		(void)fputs(terminal ? "\nPress q to quit.\n" : "", stdout);
 		(void)fflush(stdout);
 		from = to;

@@ -13,16 +13,23 @@
 
 static struct cn_status status; /* too large for the stack */
 
-/** Parses the arguments of a command that takes --json alone. @return false: they are wrong */
-static bool parse_json_option(int argc, char **argv, bool *ret_json)
+struct options {
+	bool json; /**< JSON is for programs, so it is never folded */
+	enum cn_detail detail;
+};
+
+/** Parses the arguments of `status` and `diagnose`. @return false: they are wrong */
+static bool parse_options(int argc, char **argv, struct options *ret)
 {
-	static const struct option options[] = {{"json", no_argument, NULL, 'j'}, {0}};
+	static const struct option options[] = {
+		{"json", no_argument, NULL, 'j'}, {"all", no_argument, NULL, 'a'}, {0}};
 	int opt;
 
-	*ret_json = false;
+	*ret = (struct options){.detail = CN_DETAIL_FOLDED};
 	// NOLINTNEXTLINE(concurrency-mt-unsafe): the program has one thread
-	while ((opt = getopt_long(argc, argv, ":", options, NULL)) == 'j') {
-		*ret_json = true;
+	while ((opt = getopt_long(argc, argv, ":", options, NULL)) == 'j' || opt == 'a') {
+		ret->json |= opt == 'j';
+		ret->detail = CN_DETAIL_ALL;
 	}
 	return opt == -1 && optind == argc;
 }
@@ -49,16 +56,16 @@ static int read_status(const char *command)
 
 int cn_cmd_status(int argc, char **argv)
 {
-	bool json;
-	int rc = parse_json_option(argc, argv, &json) ? read_status(argv[0]) : CN_CMD_USAGE;
+	struct options o;
+	int rc = parse_options(argc, argv, &o) ? read_status(argv[0]) : CN_CMD_USAGE;
 
 	if (rc != CN_CMD_OK) {
 		return rc;
 	}
-	if (json) {
-		cn_json_print(cn_status_json(&status), stdout);
+	if (o.json) {
+		cn_json_print(cn_status_json(&status, o.detail), stdout);
 	} else {
-		cn_status_text_print(&status, cn_clock_now(), stdout);
+		cn_status_text_print(&status, o.detail, cn_clock_now(), stdout);
 	}
 	return CN_CMD_OK;
 }
@@ -67,8 +74,8 @@ int cn_cmd_diagnose(int argc, char **argv)
 {
 	char errbuf[256];
 	uint32_t n;
-	bool json;
-	int rc = parse_json_option(argc, argv, &json) ? read_status(argv[0]) : CN_CMD_USAGE;
+	struct options o;
+	int rc = parse_options(argc, argv, &o) ? read_status(argv[0]) : CN_CMD_USAGE;
 
 	if (rc != CN_CMD_OK) {
 		return rc;
@@ -76,7 +83,8 @@ int cn_cmd_diagnose(int argc, char **argv)
 	if (!cn_diagnose_is_current(&status, cn_clock_now(), errbuf, sizeof errbuf)) {
 		return fail(argv[0], errbuf);
 	}
-	n = json ? cn_diagnose_print_json(&status, stdout) : cn_diagnose_print(&status, stdout);
+	n = o.json ? cn_diagnose_print_json(&status, stdout)
+		   : cn_diagnose_print(&status, o.detail, stdout);
 	return n == 0 ? CN_CMD_OK : CN_CMD_FOUND;
 }
 

@@ -13,6 +13,8 @@
 /** Characters of a round trip and its mark. */
 #define CELL 6
 
+_Static_assert(CN_FOLD_MATRIX_NODES <= CN_MATRIX_OUTPUT_WIDE, "a folded matrix has wide rows");
+
 static const char *const states[CN_STATUS_PEER_N] = {
 	[CN_STATUS_PEER_UNKNOWN] = "unknown",
 	[CN_STATUS_PEER_HEARD] = "heard",
@@ -59,13 +61,14 @@ static struct rtt_text rtt_text(
 	return t;
 }
 
-static void print_wide_row(const struct cn_status *s, uint32_t receiver, int width, FILE *out)
+static void print_wide_row(const struct cn_status *s, const struct cn_fold_peers *shown,
+	uint32_t receiver, int width, FILE *out)
 {
-	for (uint32_t i = 0; i < s->n_peers; i++) {
-		char mark = mark_of(s, receiver, i);
+	for (const uint32_t *i = shown->idx; i < shown->idx + shown->n; i++) {
+		char mark = mark_of(s, receiver, *i);
 
-		if (strchr("+<~", mark) != NULL && cn_status_path(s, receiver, i)->rtt_us != 0) {
-			(void)fprintf(out, " %*s", width, rtt_text(s, receiver, i, mark).text);
+		if (strchr("+<~", mark) != NULL && cn_status_path(s, receiver, *i)->rtt_us != 0) {
+			(void)fprintf(out, " %*s", width, rtt_text(s, receiver, *i, mark).text);
 		} else {
 			(void)fprintf(out, " %*c", width, mark);
 		}
@@ -96,40 +99,58 @@ static void print_narrow_row(const struct cn_status *s, uint32_t receiver, FILE 
 	}
 }
 
-static void print_header(const struct cn_status *s, int id_width, FILE *out)
+static void print_header(
+	const struct cn_status *s, const struct cn_fold_peers *shown, int id_width, FILE *out)
 {
-	bool wide = s->n_peers <= CN_MATRIX_OUTPUT_WIDE;
+	bool wide = shown->n <= CN_MATRIX_OUTPUT_WIDE;
 
 	(void)fprintf(out,
 		"matrix: whom each row hears, with %s; + heard, X broken, - not heard, u no "
 		"multicast, < small MTU, ~ lossy\n",
 		wide ? "the round trip in us" : "its range of round trips in us (slowest node)");
 	(void)fprintf(out, "matrix: %*s", id_width, "");
-	for (uint32_t i = 0; i < s->n_peers; i += wide ? 1 : BLOCK) {
-		int width = i + BLOCK < s->n_peers ? -(int)BLOCK : 0;
+	for (uint32_t i = 0; i < shown->n; i += wide ? 1 : BLOCK) {
+		int width = i + BLOCK < shown->n ? -(int)BLOCK : 0;
 
-		(void)fprintf(out, " %*u", wide ? CN_MAX(id_width, CELL) : width, s->peer[i].id);
+		(void)fprintf(out, " %*u", wide ? CN_MAX(id_width, CELL) : width,
+			s->peer[shown->idx[i]].id);
 	}
 	(void)fputc('\n', out);
 }
 
-void cn_matrix_output_print(const struct cn_status *s, FILE *out)
+static void print_paths(const struct cn_status *s, FILE *out)
 {
+	struct cn_fold_paths sum = cn_fold_paths(s);
+
+	(void)fprintf(out, "paths: %u sound, %u faulty, %u unknown", sum.n_sound, sum.n_faulty,
+		sum.n_unknown);
+	if (sum.rtt_max_us != 0) {
+		(void)fprintf(out, "; round trip %u-%u us", sum.rtt_min_us, sum.rtt_max_us);
+	}
+	(void)fputs("; the matrix has the worst\n", out);
+}
+
+void cn_matrix_output_print(const struct cn_status *s, enum cn_detail detail, FILE *out)
+{
+	struct cn_fold_peers shown = cn_fold_peers(s, detail);
 	int id_width;
 
-	if (s->n_peers == 0) {
+	if (shown.n == 0) {
 		return;
 	}
+	if (cn_fold_applies(s, detail)) {
+		print_paths(s, out);
+	}
 	id_width = snprintf(NULL, 0, "%u", s->peer[s->n_peers - 1].id);
-	print_header(s, id_width, out);
-	for (uint32_t i = 0; i < s->n_peers; i++) {
-		(void)fprintf(out, "matrix: %*u", id_width, s->peer[i].id);
-		if (s->peer[i].state != CN_STATUS_PEER_HEARD) {
-			(void)fprintf(out, " (%s)", states[s->peer[i].state]);
-		} else if (s->n_peers <= CN_MATRIX_OUTPUT_WIDE) {
-			print_wide_row(s, i, CN_MAX(id_width, CELL), out);
+	print_header(s, &shown, id_width, out);
+	for (const uint32_t *i = shown.idx; i < shown.idx + shown.n; i++) {
+		(void)fprintf(out, "matrix: %*u", id_width, s->peer[*i].id);
+		if (s->peer[*i].state != CN_STATUS_PEER_HEARD) {
+			(void)fprintf(out, " (%s)", states[s->peer[*i].state]);
+		} else if (shown.n <= CN_MATRIX_OUTPUT_WIDE) {
+			print_wide_row(s, &shown, *i, CN_MAX(id_width, CELL), out);
 		} else {
-			print_narrow_row(s, i, out);
+			print_narrow_row(s, *i, out);
 		}
 		(void)fputc('\n', out);
 	}
@@ -140,11 +161,13 @@ static json_t *number_or_null(uint32_t value)
 	return value != 0 ? json_integer(value) : json_null();
 }
 
-static json_t *row_json(const struct cn_status *s, uint32_t receiver)
+static json_t *row_json(
+	const struct cn_status *s, const struct cn_fold_peers *shown, uint32_t receiver)
 {
 	json_t *row = json_array();
 
-	for (uint32_t i = 0; i < s->n_peers; i++) {
+	for (uint32_t column = 0; column < shown->n; column++) {
+		uint32_t i = shown->idx[column];
 		const struct cn_status_path *p = cn_status_path(s, receiver, i);
 		bool capped;
 		json_t *entry;
@@ -178,14 +201,17 @@ static json_t *differences_json(const struct cn_status *s, const struct cn_statu
 	return array;
 }
 
-json_t *cn_matrix_output_json(const struct cn_status *s)
+json_t *cn_matrix_output_json(const struct cn_status *s, enum cn_detail detail)
 {
+	struct cn_fold_peers shown = cn_fold_peers(s, detail);
 	json_t *array = json_array();
 
-	for (uint32_t i = 0; i < s->n_peers; i++) {
+	for (uint32_t i = 0, row = 0; i < s->n_peers; i++) {
 		const struct cn_status_peer *peer = &s->peer[i];
+		bool is_shown = row < shown.n && shown.idx[row] == i;
 		json_t *entry = json_object();
 
+		row += is_shown;
 		cn_json_set_number(entry, "node", peer->id);
 		cn_json_set_string(entry, "state", states[peer->state]);
 		json_object_set_new(
@@ -197,8 +223,31 @@ json_t *cn_matrix_output_json(const struct cn_status *s)
 			entry, "stalled_percent", cn_status_stalled_percent(s, peer->id));
 		cn_json_set_number(entry, "held_seconds", peer->held_s);
 		json_object_set_new(entry, "from",
-			peer->state == CN_STATUS_PEER_HEARD ? row_json(s, i) : json_array());
+			is_shown && peer->state == CN_STATUS_PEER_HEARD ? row_json(s, &shown, i)
+									: json_array());
 		json_array_append_new(array, entry);
 	}
 	return array;
+}
+
+json_t *cn_matrix_output_paths_json(const struct cn_status *s, enum cn_detail detail)
+{
+	struct cn_fold_paths sum = cn_fold_paths(s);
+	json_t *paths = json_object();
+
+	cn_json_set_number(paths, "sound", sum.n_sound);
+	cn_json_set_number(paths, "faulty", sum.n_faulty);
+	cn_json_set_number(paths, "unknown", sum.n_unknown);
+	json_object_set_new(paths, "rtt_min_us", number_or_null(sum.rtt_min_us));
+	json_object_set_new(paths, "rtt_max_us", number_or_null(sum.rtt_max_us));
+	if (cn_fold_applies(s, detail)) {
+		struct cn_fold_peers shown = cn_fold_peers(s, detail);
+		json_t *ids = json_array();
+
+		for (uint32_t i = 0; i < shown.n; i++) {
+			json_array_append_new(ids, json_integer(s->peer[shown.idx[i]].id));
+		}
+		json_object_set_new(paths, "shown", ids);
+	}
+	return paths;
 }

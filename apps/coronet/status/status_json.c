@@ -103,7 +103,7 @@ static void add_change(json_t *doc, const struct cn_status *s)
 		json_object_set_new(doc, "last_change", json_null());
 		return;
 	}
-	cn_json_set_string(doc, "change", cn_status_text_change(s).text);
+	cn_json_set_string(doc, "change", cn_status_text_change(s, CN_DETAIL_ALL).text);
 	change = set_child(doc, "last_change", json_object());
 	cn_json_set_number(change, "seconds_ago", cn_status_seconds_since(s, c->at_ns));
 	cn_json_set_number(change, "cause", c->cause);
@@ -305,7 +305,7 @@ static void add_engines(json_t *doc, const struct cn_status *s)
 	}
 }
 
-json_t *cn_status_json(const struct cn_status *s)
+json_t *cn_status_json(const struct cn_status *s, enum cn_detail detail)
 {
 	json_t *doc = json_object();
 
@@ -318,7 +318,8 @@ json_t *cn_status_json(const struct cn_status *s)
 	add_clients(doc, s);
 	add_nodes(doc, s);
 	add_one_way(doc, s);
-	json_object_set_new(doc, "matrix", cn_matrix_output_json(s));
+	json_object_set_new(doc, "matrix", cn_matrix_output_json(s, detail));
+	json_object_set_new(doc, "paths", cn_matrix_output_paths_json(s, detail));
 	add_recent(doc, s);
 	add_write_errors(doc, s);
 	add_slow_readers(doc, s);

@@ -5,6 +5,7 @@
  */
 #include "apps/coronet/status/status_text.h"
 
+#include "apps/coronet/status/links_output.h"
 #include "apps/coronet/status/matrix_output.h"
 #include "controlplane/engines/quorum_device.h"
 #include "controlplane/membership/membership.h"
@@ -13,7 +14,7 @@
 #include <inttypes.h>
 #include <stdarg.h>
 
-/** Nodes that a phrase names; it counts the others. */
+/** Nodes that a phrase or a folded list names; the others are counted, or given as ranges. */
 #define NODES_NAMED 8u
 
 void cn_phrase_append(struct cn_phrase *p, const char *fmt, ...)
@@ -27,13 +28,18 @@ void cn_phrase_append(struct cn_phrase *p, const char *fmt, ...)
 	p->len = CN_MIN(p->len + (size_t)CN_MAX(n, 0), sizeof p->text - 1);
 }
 
-static void print_ring(const struct cn_status *s, FILE *out)
+static void print_ring(const struct cn_status *s, enum cn_detail detail, FILE *out)
 {
 	(void)fprintf(out, "state: %s\n", cn_status_text_state(s));
 	(void)fprintf(out, "ring: %s\n", cn_status_text_ring(s).text);
 	(void)fprintf(out, "members: %u\n", s->members.n);
-	for (uint32_t i = 0; i < s->members.n; i++) {
-		(void)fprintf(out, "member: %s\n", cn_status_text_member(s, s->members.id[i]).text);
+	if (cn_fold_applies(s, detail)) {
+		(void)fprintf(out, "member ids: %s\n", cn_status_text_ranges(&s->members).text);
+	}
+	for (const uint32_t *id = s->members.id; id < s->members.id + s->members.n; id++) {
+		if (!cn_fold_applies(s, detail) || *id == s->node_id) {
+			(void)fprintf(out, "member: %s\n", cn_status_text_member(s, *id).text);
+		}
 	}
 	(void)fprintf(out, "safe delivery (runtime.coronet.safe): %u\n", s->safe_delivery);
 	if (!s->safe_delivery) {
@@ -43,55 +49,22 @@ static void print_ring(const struct cn_status *s, FILE *out)
 	}
 }
 
-/** @return what follows the state of a link; empty for NULL */
-static struct cn_phrase describe_knet_link(
-	const struct cn_status_knet_link *l, const struct cn_status_knet_loss *loss)
+static void print_missing(const struct cn_status *s, enum cn_detail detail, FILE *out)
 {
-	struct cn_phrase p = {0};
+	struct cn_status_ids missing = cn_status_text_missing(s);
 
-	if (l != NULL && l->connected) {
-		cn_phrase_append(&p, ", %s, round trip %u us",
-			l->carries_data ? "in use" : "standby", l->rtt_us);
+	if (cn_fold_applies(s, detail) && missing.n > NODES_NAMED) {
+		(void)fprintf(out, "missing ids: %s\n", cn_status_text_ranges(&missing).text);
+		return;
 	}
-	if (l != NULL && l->connected && l->mtu != 0) {
-		cn_phrase_append(&p, ", MTU %u", l->mtu);
-	}
-	if (l != NULL && l->down_count != 0) {
-		cn_phrase_append(&p, ", failures: %u", l->down_count);
-	}
-	if (loss->is_lossy) {
-		cn_phrase_append(&p, ", loses %u %% of the pings", loss->percent);
-	}
-	return p;
-}
-
-static void print_links(const struct cn_status *s, const struct cn_status_node *n, FILE *out)
-{
-	for (uint32_t i = 0; i < CN_STATUS_LINKS; i++) {
-		if (n->link[i].state == CN_STATUS_LINK_NONE) {
-			continue;
-		}
-		if (n->id == s->node_id) {
-			(void)fprintf(out, "link: %u of this node", i);
-		} else {
-			(void)fprintf(out, "link: %u to node %u", i, n->id);
-		}
-		(void)fprintf(out, " at %s: %s%s\n", cn_status_str(s, n->link[i].address),
-			cn_status_text_link(s, n, i),
-			describe_knet_link(
-				cn_status_knet_link(s, n, i), &s->knet_loss[n - s->node][i])
-				.text);
+	for (const uint32_t *id = missing.id; id < missing.id + missing.n; id++) {
+		(void)fprintf(out, "missing: %u %s\n", *id, cn_status_text_name(s, *id));
 	}
 }
 
 /** The lines that a healthy cluster does not have. */
 static void print_faults(const struct cn_status *s, FILE *out)
 {
-	for (const struct cn_status_node *n = s->node; n < s->node + s->n_nodes; n++) {
-		if (!n->is_member) {
-			(void)fprintf(out, "missing: %u %s\n", n->id, cn_status_str(s, n->name));
-		}
-	}
 	for (const struct cn_status_one_way *w = s->one_way; w < s->one_way + s->n_one_way; w++) {
 		(void)fprintf(out,
 			"unheard: node %u does not hear node %u, seen %" PRIu64 " times, %" PRIu64
@@ -124,7 +97,8 @@ static void print_faults(const struct cn_status *s, FILE *out)
 	}
 }
 
-void cn_status_text_print(const struct cn_status *s, uint64_t now_ns, FILE *out)
+void cn_status_text_print(
+	const struct cn_status *s, enum cn_detail detail, uint64_t now_ns, FILE *out)
 {
 	(void)fprintf(out, "version: %s\n", cn_status_str(s, s->daemon_version));
 	if (s->cluster_name.offset != 0) {
@@ -132,20 +106,19 @@ void cn_status_text_print(const struct cn_status *s, uint64_t now_ns, FILE *out)
 	}
 	(void)fprintf(out, "node: %u\n", s->node_id);
 	(void)fprintf(out, "interface: %s\n", s->interface_up ? "up" : "down");
-	print_ring(s, out);
+	print_ring(s, detail, out);
 	(void)fprintf(out, "written: %.1f s ago\n",
 		(double)(now_ns - CN_MIN(s->written_ns, now_ns)) / (double)CN_SEC(1));
 	(void)fprintf(out, "quorum: %s\n", cn_status_text_quorum(s));
 	if (s->device != CN_DEVICE_NONE) {
 		(void)fprintf(out, "quorum device: %s\n", cn_status_text_device(s));
 	}
-	for (uint32_t i = 0; i < s->n_nodes; i++) {
-		print_links(s, &s->node[i], out);
-	}
-	cn_matrix_output_print(s, out);
+	cn_links_output_print(s, detail, out);
+	cn_matrix_output_print(s, detail, out);
 	if (s->change.at_ns != 0) {
-		(void)fprintf(out, "change: %s\n", cn_status_text_change(s).text);
+		(void)fprintf(out, "change: %s\n", cn_status_text_change(s, detail).text);
 	}
+	print_missing(s, detail, out);
 	print_faults(s, out);
 	(void)fprintf(out, "window: %s\n", cn_status_text_window(s).text);
 	(void)fprintf(out, "receive buffer: %u frames\n", s->rx_capacity);
@@ -155,6 +128,9 @@ void cn_status_text_print(const struct cn_status *s, uint64_t now_ns, FILE *out)
 	(void)fprintf(out, "fullest submit queue (%%): %u\n", s->submit_fill);
 	for (uint32_t i = 0; i < s->n_engines; i++) {
 		(void)fprintf(out, "engine: %s\n", cn_status_text_engine(s, &s->engine[i]).text);
+	}
+	if (cn_fold_applies(s, detail)) {
+		(void)fputs("folded: --all lists every member, link and path\n", out);
 	}
 }
 
@@ -261,15 +237,49 @@ struct cn_phrase cn_status_text_window(const struct cn_status *s)
 	return p;
 }
 
-static void append_ids(struct cn_phrase *p, const char *title, const struct cn_status_ids *ids)
+struct cn_phrase cn_status_text_ranges(const struct cn_status_ids *ids)
 {
+	struct cn_phrase p = {0};
+
+	for (uint32_t first = 0, last = 0; first < ids->n; first = ++last) {
+		while (last + 1 < ids->n && ids->id[last + 1] == ids->id[last] + 1) {
+			last++;
+		}
+		cn_phrase_append(&p, "%s%u", first == 0 ? "" : ", ", ids->id[first]);
+		if (last != first) {
+			cn_phrase_append(&p, "-%u", ids->id[last]);
+		}
+	}
+	return p;
+}
+
+struct cn_status_ids cn_status_text_missing(const struct cn_status *s)
+{
+	struct cn_status_ids missing = {0};
+
+	for (const struct cn_status_node *n = s->node; n < s->node + s->n_nodes; n++) {
+		if (!n->is_member) {
+			missing.id[missing.n++] = n->id;
+		}
+	}
+	return missing;
+}
+
+static void append_ids(
+	struct cn_phrase *p, const char *title, const struct cn_status_ids *ids, bool folds)
+{
+	if (folds && ids->n != 0) {
+		cn_phrase_append(p, "%s %s", title, cn_status_text_ranges(ids).text);
+		return;
+	}
 	for (uint32_t i = 0; i < ids->n; i++) {
 		cn_phrase_append(p, "%s %u", i == 0 ? title : "", ids->id[i]);
 	}
 }
 
-struct cn_phrase cn_status_text_change(const struct cn_status *s)
+struct cn_phrase cn_status_text_change(const struct cn_status *s, enum cn_detail detail)
 {
+	bool folds = cn_fold_applies(s, detail);
 	const struct cn_status_change *c = &s->change;
 	struct cn_phrase p = {0};
 
@@ -278,9 +288,9 @@ struct cn_phrase cn_status_text_change(const struct cn_status *s)
 	if (c->node != 0) {
 		cn_phrase_append(&p, ", node %u", c->node);
 	}
-	append_ids(&p, "; joined:", &c->joined);
-	append_ids(&p, "; left:", &c->left);
-	append_ids(&p, "; failed:", &s->failed);
+	append_ids(&p, "; joined:", &c->joined, folds);
+	append_ids(&p, "; left:", &c->left, folds);
+	append_ids(&p, "; failed:", &s->failed, folds);
 	return p;
 }
 

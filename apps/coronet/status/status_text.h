@@ -6,6 +6,7 @@
 #ifndef CN_STATUS_TEXT_H
 #define CN_STATUS_TEXT_H
 
+#include "apps/coronet/status/fold.h"
 #include "controlplane/status/status_page.h"
 
 #include <stdio.h>
@@ -13,15 +14,16 @@
 /** A phrase, returned by value. It has space for three lists of all nodes. */
 struct cn_phrase {
 	size_t len;
-	char text[3 * CN_NODES_MAX * sizeof " 4294967295" + 256];
+	char text[3 * CN_NODES_MAX * sizeof ", 4294967295" + 256];
 };
 
 /** Appends to a phrase, as far as there is space. @role any */
 __attribute__((format(printf, 2, 3))) void cn_phrase_append(
 	struct cn_phrase *p, const char *fmt, ...);
 
-/** Prints the whole status. @param now_ns monotonic time @role any */
-void cn_status_text_print(const struct cn_status *s, uint64_t now_ns, FILE *out);
+/** Prints the status. @param now_ns monotonic time @role any */
+void cn_status_text_print(
+	const struct cn_status *s, enum cn_detail detail, uint64_t now_ns, FILE *out);
 
 /** @return the name of membership's state. @role any */
 const char *cn_status_text_state(const struct cn_status *s);
@@ -44,7 +46,11 @@ struct cn_phrase cn_status_text_engine(const struct cn_status *s, const struct c
 /** @return the window and what limits it. @role any */
 struct cn_phrase cn_status_text_window(const struct cn_status *s);
 /** @return when and why the ring changed last, which it must have. @role any */
-struct cn_phrase cn_status_text_change(const struct cn_status *s);
+struct cn_phrase cn_status_text_change(const struct cn_status *s, enum cn_detail detail);
+/** @return every id of a list, with runs as ranges: "1-40, 42". @role any */
+struct cn_phrase cn_status_text_ranges(const struct cn_status_ids *ids);
+/** @return the configured nodes that are not in the ring. @role any */
+struct cn_status_ids cn_status_text_missing(const struct cn_status *s);
 /** @return "node 1" or "nodes 1, 2"; of a long list, the first few and a count. @role any */
 struct cn_phrase cn_status_text_nodes(const struct cn_status_ids *ids);
 /** @return which step of a synchronisation waits for which nodes. @role any */

@@ -18,7 +18,7 @@
 static uint32_t diagnose(void)
 {
 	FILE *out = capture();
-	uint32_t n = cn_diagnose_print(&s, out);
+	uint32_t n = cn_diagnose_print(&s, CN_DETAIL_ALL, out);
 
 	assert_int_equal(fclose(out), 0);
 	return n;

@@ -59,7 +59,7 @@ static const char *after(cn_ns time)
 	collect();
 	snap.at += time;
 	collect();
-	(void)cn_diagnose_print(&s, out);
+	(void)cn_diagnose_print(&s, CN_DETAIL_ALL, out);
 	assert_int_equal(fclose(out), 0);
 	return output;
 }
@@ -320,7 +320,7 @@ static const char *drawn(void)
 
 	(void)after(CN_SEC(1));
 	out = capture();
-	cn_matrix_output_print(&s, out);
+	cn_matrix_output_print(&s, CN_DETAIL_ALL, out);
 	assert_int_equal(fclose(out), 0);
 	return strchr(output, '\n') + 1;
 }
@@ -346,7 +346,7 @@ static void matrix__few_nodes__round_trips_in_text_and_json(void **state)
 				     "matrix: 2    90<      .      +      -\n"
 				     "matrix: 3      u      X      .      -\n"
 				     "matrix: 4 (died)\n");
-	doc = cn_matrix_output_json(&s);
+	doc = cn_matrix_output_json(&s, CN_DETAIL_ALL);
 	assert_true(json_equal(
 		json_array_get(json_object_get(json_array_get(doc, 1), "from"), 0), want));
 	assert_string_equal(

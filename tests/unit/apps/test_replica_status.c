@@ -63,7 +63,7 @@ static enum cn_stop_answer may_stop(void)
 /** @param kind of the only finding; NULL: there is none */
 static void expect_finding(const char *kind, const char *part)
 {
-	json_t *doc = cn_diagnose_json(&s);
+	json_t *doc = cn_diagnose_json(&s, CN_DETAIL_ALL);
 	json_t *findings = json_object_get(doc, "findings");
 	json_t *first = json_array_get(findings, 0);
 

@@ -36,7 +36,7 @@ static const char *metrics(void)
 {
 	FILE *out = capture();
 
-	cn_metrics_print(read_status(), s.written_ns, out);
+	cn_metrics_print(read_status(), CN_DETAIL_ALL, s.written_ns, out);
 	assert_int_equal(fclose(out), 0);
 	return output;
 }
@@ -106,7 +106,7 @@ static void status__history_wrapped_and_lists_cut__newest_first(void **state)
 	s.history.n_changes = CN_STATUS_HISTORY_CAP + 2;
 	s.history.change[1] = (struct cn_status_past_change){
 		.at_ns = CN_SEC(2), .cause = UINT32_MAX, .left.n = CN_STATUS_HISTORY_IDS + 5};
-	doc = cn_documents_status(read_status(), &timeline, CN_SEC(1000));
+	doc = cn_documents_status(read_status(), &timeline, CN_DETAIL_ALL, CN_SEC(1000));
 	changes = json_object_get(doc, "changes");
 	newest = json_array_get(changes, 0);
 	assert_int_equal(json_array_size(changes), CN_STATUS_HISTORY_CAP);

@@ -20,7 +20,7 @@ static const char *text(void)
 {
 	FILE *out = capture();
 
-	cn_status_text_print(&s, s.written_ns + CN_MS(300), out);
+	cn_status_text_print(&s, CN_DETAIL_ALL, s.written_ns + CN_MS(300), out);
 	assert_int_equal(fclose(out), 0);
 	return output;
 }
@@ -28,7 +28,7 @@ static const char *text(void)
 /** Expects these keys of the JSON form to have these values. An apostrophe stands for a quote. */
 static void expect_json(const char *keys)
 {
-	json_t *got = cn_status_json(&s);
+	json_t *got = cn_status_json(&s, CN_DETAIL_ALL);
 	const char *key;
 	json_t *value;
 	json_t *want;
@@ -187,7 +187,7 @@ static void text_and_json__slow_readers__named(void **state)
 
 static void json__nothing_known__null_and_empty_lists(void **state)
 {
-	json_t *doc = cn_status_json(&s);
+	json_t *doc = cn_status_json(&s, CN_DETAIL_ALL);
 
 	(void)state;
 	assert_null(json_object_get(doc, "change"));

@@ -25,6 +25,8 @@ let shown = null;
  */
 let pointer = null;
 
+const showAll = /** @type {HTMLInputElement} */ (byId("show-all"));
+
 function showCharts() {
   if (shown === null) {
     return;
@@ -62,7 +64,8 @@ function showStatus(status, timeline) {
   update(byId("ring"), ringView(status, nodes, latest));
   update(byId("matrix"), matrixView(status, nodes));
   update(byId("changes"), changeList(status, nodes));
-  update(byId("nodes"), nodeTable(status, nodes));
+  byId("fold").hidden = status.paths.shown === undefined;
+  update(byId("nodes"), nodeTable(status, nodes, showAll.checked));
   showCharts();
 }
 
@@ -84,7 +87,7 @@ async function get(path) {
 
 async function refresh() {
   /** @type {[Status | Down, Timeline] | null} */
-  const answer = await Promise.all([get("status.json"), get("timeline.json")]).catch(() => null);
+  const answer = await Promise.all([get("summary.json"), get("timeline.json")]).catch(() => null);
 
   setTimeout(refresh, INTERVAL_MS);
   if (answer === null) {
@@ -106,5 +109,10 @@ for (const box of Object.keys(CHARTS).map(byId)) {
     showCharts();
   });
 }
+showAll.addEventListener("change", () => {
+  if (shown !== null) {
+    update(byId("nodes"), nodeTable(shown.status, listNodes(shown.status), showAll.checked));
+  }
+});
 window.addEventListener("resize", showCharts);
 refresh();

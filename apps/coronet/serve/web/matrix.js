@@ -2,7 +2,7 @@
 // The matrix of who hears whom. As in `coronet status`, a row is a receiver and a column a sender.
 
 import { html } from "./dom.js";
-import { duration } from "./format.js";
+import { count, duration } from "./format.js";
 import { nameOf, shortNameOf } from "./nodes.js";
 
 /** The round trips from which a cell takes the next shade [µs]. */
@@ -84,12 +84,22 @@ function legend() {
     ...entries.map(([style, text]) => html("span", {}, html("i", { class: style }), text)));
 }
 
-/** @param {Status} status @param {Map<number, ClusterNode>} nodes */
-export function matrixView({ matrix: peers }, nodes) {
-  if (peers.length < 2) {
-    return [html("p", { class: "empty" }, nodes.size < 2 ? "A single node has no paths."
+/** What a folded matrix leaves out. @param {Paths} paths */
+function summary({ sound, faulty, unknown, rtt_min_us: min, rtt_max_us: max }) {
+  const range = min !== null && max !== null ? ` (${duration(min)} to ${duration(max)})` : "";
+  return html("p", { class: "folded" }, `${count(sound)} paths are sound${range}, ` +
+    `${count(faulty)} faulty and ${count(unknown)} unknown. The matrix has the worst.`);
+}
+
+/** @param {Status} status @param {Map<number, ClusterNode>} all */
+export function matrixView({ matrix, paths }, all) {
+  if (matrix.length < 2) {
+    return [html("p", { class: "empty" }, all.size < 2 ? "A single node has no paths."
       : "Paths are not measured, because the failure detector is off.")];
   }
+  const { shown = [...all.keys()] } = paths;
+  const nodes = new Map([...all].filter(([id]) => shown.includes(id)));
+  const peers = matrix.filter((peer) => nodes.has(peer.node));
   const classes = [nodes.size > 3 && "several", nodes.size > NAMED && "many",
     nodes.size > NUMBERED && "dense"];
   return [
@@ -98,5 +108,6 @@ export function matrixView({ matrix: peers }, nodes) {
         html("tr", {}, html("td", {}), ...peers.map((peer) => heading(peer, nodes, "col")))),
       html("tbody", {}, ...peers.map((peer) => row(peer, peers, nodes)))),
     legend(),
+    ...paths.shown === undefined ? [] : [summary(paths)],
   ];
 }

@@ -2,7 +2,10 @@
 // The list of nodes that all views share, and the table of nodes and links.
 
 import { html } from "./dom.js";
-import { abbreviate, bytes, count, duration } from "./format.js";
+import { abbreviate, bytes, count, duration, plural } from "./format.js";
+
+/** Rows of a large cluster's table: nodes with a fault, and the busiest of the others. */
+const FOLDED = { unsound: 12, busiest: 5 };
 
 /** Why a node is no member, by what the failure detector knows of it. */
 const ABSENCE = {
@@ -63,13 +66,34 @@ function row(status, node) {
     html("td", { class: "number" }, sender ? bytes(sender.bytes_per_second) : "–"));
 }
 
-/** @param {Status} status @param {Map<number, ClusterNode>} nodes */
-export function nodeTable(status, nodes) {
+/** @param {Status} status @returns {Set<number>} the nodes that a folded table shows */
+function notable({ node, unsound, senders }) {
+  const busiest = senders.filter((sender) => sender.messages_per_second > 0)
+    .sort((a, b) => b.messages_per_second - a.messages_per_second).slice(0, FOLDED.busiest);
+  return new Set([node, ...unsound.slice(0, FOLDED.unsound), ...busiest.map((s) => s.node)]);
+}
+
+/** @param {Status} status @param {ClusterNode[]} folded */
+function foldedRow({ unsound }, folded) {
+  const faulty = folded.filter((node) => unsound.includes(node.id)).length;
+  const sound = folded.length - faulty;
+  const parts = [faulty !== 0 && `${plural(faulty, "more node")} with a fault`,
+    sound !== 0 && `${plural(sound, "more member")} without a fault`];
+  return html("tr", { class: "folded" }, html("td", {}),
+    html("td", { colspan: 5 }, parts.filter(Boolean).join(", ")));
+}
+
+/** @param {Status} status @param {Map<number, ClusterNode>} nodes @param {boolean} all */
+export function nodeTable(status, nodes, all) {
+  const ids = all || status.paths.shown === undefined ? nodes : notable(status);
+  const shown = [...nodes.values()].filter((node) => ids.has(node.id));
+  const folded = [...nodes.values()].filter((node) => !ids.has(node.id));
   const head = html("tr", {},
     html("th", { class: "number" }, "Id"),
     ...["Name", "State", "Links"].map((title) => html("th", {}, title)),
     ...["Messages/s", "Data/s"].map((title) => html("th", { class: "number" }, title)));
   return [html("table", {},
     html("thead", {}, head),
-    html("tbody", {}, ...[...nodes.values()].map((node) => row(status, node))))];
+    html("tbody", {}, ...shown.map((node) => row(status, node)),
+      folded.length !== 0 && foldedRow(status, folded)))];
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The parts of /status.json and /timeline.json that the page uses. Only the type checker reads this.
+// The parts of /summary.json and /timeline.json that the page uses. Only the type checker reads this.
 
 interface Status {
   up: true;
@@ -17,6 +17,8 @@ interface Status {
   missing: { node: number; name: string }[];
   link: Link[];
   matrix: Peer[];
+  paths: Paths;
+  unsound: number[];
   senders: { node: number; messages_per_second: number; bytes_per_second: number }[];
   changes: Change[];
   replica_groups: ReplicaGroup[];
@@ -48,6 +50,16 @@ interface Peer {
   state: "unknown" | "heard" | "silent" | "stopped" | "died" | "classic";
   wrong_key: boolean;
   from: Path[];
+}
+
+interface Paths {
+  sound: number;
+  faulty: number;
+  unknown: number;
+  rtt_min_us: number | null;
+  rtt_max_us: number | null;
+  /** Only in a large cluster: the nodes whose paths the matrix has. */
+  shown?: number[];
 }
 
 interface Path {

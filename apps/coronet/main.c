@@ -27,6 +27,8 @@
 	"FILE is " CN_CONF_FILE " unless given; for show, the file that the daemon read.\n"
 
 static int help(int argc, char **argv);
+#define ALL_USAGE "  --all  fold nothing in a cluster of more than 32 nodes\n"
+
 static int version(int argc, char **argv);
 
 static const struct command {
@@ -42,6 +44,9 @@ static const struct command {
 		"  --name CLUSTER    name of the cluster (coronet)\n"
 		"  --transport NAME  knet, udpu, udp, dpdk or rdma (knet)\n"
 		"  --device DEVICE   for dpdk, once per link: the PCI address of the port\n"
+		"  --profile NAME    default, or latency: a token of 100 ms, busy-polling, "
+		"AES-GCM\n"
+		"  --poll-core CPU   for latency: a CPU that the poll thread has to itself\n"
 		"  --no-encryption   send in the clear, as udpu and udp always do\n"
 		"  --config FILE     where to write the configuration (" CN_CONF_FILE ")\n"
 		"  --key FILE        where to write the key (authkey beside the configuration)\n"
@@ -50,9 +55,9 @@ static const struct command {
 		CONF_USAGE("conf")},
 	{"config", cn_cmd_config, "another name for conf", CONF_USAGE("config")},
 	{"status", cn_cmd_status, "state of the daemon: ring, members, links, quorum, clients",
-		"usage: coronet status [--json]\n"},
+		"usage: coronet status [--all] [--json]\n" ALL_USAGE},
 	{"diagnose", cn_cmd_diagnose, "find faults in the cluster, with causes and remedies",
-		"usage: coronet diagnose [--json]\n"},
+		"usage: coronet diagnose [--all] [--json]\n" ALL_USAGE},
 	{"members", cn_cmd_members, "the members of the ring", "usage: coronet members\n"},
 	{"groups", cn_cmd_groups, "the process groups, their members and their replicas",
 		"usage: coronet groups [--json]\n"},
@@ -74,9 +79,9 @@ static const struct command {
 		"  --since TIME       dump: begin at this time, such as 2026-03-01T09:30:00Z\n"
 		"  --yes              recover: do not ask\n"},
 	{"top", cn_cmd_top, "live view of the ring's traffic",
-		"usage: coronet top [--interval SECONDS] [--count N]\n"
+		"usage: coronet top [--all] [--interval SECONDS] [--count N]\n"
 		"SECONDS may be 0.1 to 3600. Without --count it runs until q or Ctrl-C is "
-		"pressed.\n"},
+		"pressed.\n" ALL_USAGE},
 	{"serve", cn_cmd_serve, "serve metrics, the status and a live page over HTTP",
 		"usage: coronet serve [--listen ADDRESS:PORT]\n"
 		"The default is " CN_LISTENER_DEFAULT ". Port 0 picks a free one.\n"},

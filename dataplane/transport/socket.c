@@ -14,9 +14,6 @@
 
 /** Assumed if the interface does not say. */
 #define MTU_DEFAULT 1500u
-/** What the kernel queues for a neighbour that does not answer, for some seconds, charged to the
- * sending socket (net.ipv4.neigh.default.unres_qlen_bytes) [bytes]. */
-#define NEIGH_QUEUE 212992u
 /** What the kernel charges a socket for a datagram of an Ethernet link [bytes]. */
 #define SKB_ORDINARY 2368u
 
@@ -249,7 +246,8 @@ uint32_t cn_socket_receive_buffer(int fd, uint32_t want)
 
 uint32_t cn_socket_send_buffer(int fd, uint32_t want, uint32_t n_peers)
 {
-	return set_buffer(fd, SO_SNDBUF, SO_SNDBUFFORCE, want + n_peers * NEIGH_QUEUE);
+	return set_buffer(
+		fd, SO_SNDBUF, SO_SNDBUFFORCE, want + n_peers * CN_SOCKET_NEIGHBOUR_QUEUE);
 }
 
 struct cn_socket_buffers cn_socket_measure(enum cn_family family, uint32_t want)

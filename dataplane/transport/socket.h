@@ -14,6 +14,9 @@
 
 /** Buffer that a Corosync node has at least [bytes]; ours ask for the same. */
 #define CN_SOCKET_BUF_DEFAULT 2179072u
+/** What the kernel queues for a neighbour that does not answer, for some seconds, charged to the
+ * sending socket (net.ipv4.neigh.default.unres_qlen_bytes) [bytes]. */
+#define CN_SOCKET_NEIGHBOUR_QUEUE 212992u
 /** Least that the kernel charges a socket for a message: its bookkeeping [bytes]. */
 #define CN_SOCKET_SKB_OVERHEAD 768u
 

@@ -24,6 +24,10 @@ REFUSED = [
     ([], 1, "name the nodes"),
     (["--colour", "a=10.0.0.1"], 1, "unrecognized option '--colour'"),
     (["--transport", "sctp", "a=10.0.0.1"], 1, 'transport "sctp": choose knet'),
+    (["--profile", "fast", "a=10.0.0.1"], 1, 'profile "fast": choose default or latency'),
+    (["--poll-core", "1", "a=10.0.0.1"], 1, "only for --profile latency"),
+    (["--profile", "latency", "--poll-core", "1\n}", "a=10.0.0.1"], 1, "a CPU's number"),
+    (["--profile", "latency", "--poll-core", "4096", "a=10.0.0.1"], 1, "0 to 4095"),
     (["--name", "a\n}", "a=10.0.0.1"], 1, "cluster name .* only letters"),
     (["--name", "", "a=10.0.0.1"], 1, "cluster name .* 1 to 253"),
     (["a b=10.0.0.1"], 1, 'node name "a b"'),
@@ -139,6 +143,21 @@ def udp(args):
     Folder(args).written("--transport", "udp", *ONE_LINK)
 
 
+def latency(args):
+    """Only the files: whether a ring keeps a token of 100 ms depends on the machine's load."""
+    folder = Folder(args)
+    text, out = folder.written("--profile", "latency", *ONE_LINK)
+    for line in ("token: 100", "busy_poll: 2000", "crypto_gcm: yes", "silent or stalls for 100 ms"):
+        expect(line in text + out, f"no {line!r} in\n{text}{out}")
+    done = subprocess.run([f"{args.build}/apps/coronet/coronet", "doctor", "-n", "1",
+                           f"{folder.path}/corosync.conf"], capture_output=True, text=True,
+                          timeout=60, check=False)
+    expect("\nok   token 100 ms: " in done.stdout, done.stdout + done.stderr)
+    text, _ = Folder(args).written("--profile", "latency", "--poll-core", "0", "--transport",
+                                   "udpu", *ONE_LINK)
+    expect("idle: spin\n\tpoll_core: 0\n" in text and "crypto" not in text, text)
+
+
 def overwriting(args):
     folder = Folder(args)
     folder.written(*ONE_LINK)
@@ -171,4 +190,5 @@ def refusals(args):
 
 if __name__ == "__main__":
     vsrun.parts(vsrun.arguments(__doc__), [("knet", knet), ("udpu and udp", udp),
-                                           ("overwriting", overwriting), ("refusals", refusals)])
+                                           ("latency", latency), ("overwriting", overwriting),
+                                           ("refusals", refusals)])

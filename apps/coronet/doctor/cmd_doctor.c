@@ -10,6 +10,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 /** Hugepages for frames at the standard MTU: a fixed part, and 4 KiB per frame of the window. */
@@ -64,11 +65,38 @@ static void fill_dpdk(
 	}
 }
 
+/** Asks the kernel, since root in a container lacks the capability too. */
+static enum cn_doctor_sockets probe_sockets(void)
+{
+	int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	int size = BUFSIZ;
+	bool may_force = setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, &size, sizeof size) == 0;
+
+	if (fd >= 0) {
+		(void)close(fd);
+	}
+	return may_force ? CN_DOCTOR_SOCKETS_UNCAPPED : CN_DOCTOR_SOCKETS_CAPPED;
+}
+
+static void fill_addresses(const struct cn_conf *c, struct cn_doctor_patient *p)
+{
+	for (const struct cn_conf_node *n = c->nodes; n < c->nodes + c->n_nodes; n++) {
+		for (uint32_t link = 0; link < CN_CONF_LINKS; link++) {
+			p->n_ipv4_addresses += n->ring[link].sa.sa.sa_family == AF_INET;
+			p->n_ipv6_addresses += n->ring[link].sa.sa.sa_family == AF_INET6;
+		}
+	}
+}
+
 static int examine(const struct cn_conf *c)
 {
 	struct cn_doctor_patient p = {.root = "",
 		.rdma = c->totem.transport == CN_CONF_RDMA,
 		.spins_realtime = c->system.sched_rr && c->totem.poll_core_exclusive,
+		.has_priority = c->system.sched_rr || c->totem.poll_core_exclusive,
+		.token_ms =
+			c->detector.silence_ms != 0 ? c->detector.silence_ms : c->totem.silence_ms,
+		.n_nodes = (uint32_t)c->n_nodes,
 		.rdma_device = c->rdma.device};
 	char names[CN_DOCTOR_CORES][40];
 
@@ -77,6 +105,8 @@ static int examine(const struct cn_conf *c)
 	} else {
 		p.core[p.n_cores++] = (struct cn_doctor_core){
 			.cpu = c->totem.poll_core, .spins = c->totem.idle != CN_CONF_BLOCK};
+		p.sockets = p.rdma ? CN_DOCTOR_SOCKETS_NONE : probe_sockets();
+		fill_addresses(c, &p);
 	}
 	if (c->ipc.hugepages == CN_CONF_HUGEPAGES_YES) {
 		p.hugepages_mib += FIXED_MIB + c->totem.window_frames / WINDOW_FRAMES_PER_MIB;

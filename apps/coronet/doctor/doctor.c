@@ -6,6 +6,8 @@
 
 #include "apps/coronet/doctor/doctor_card.h"
 #include "apps/coronet/doctor/doctor_hugepages.h"
+#include "apps/coronet/doctor/doctor_large.h"
+#include "apps/coronet/doctor/doctor_latency.h"
 #include "apps/coronet/doctor/doctor_realtime.h"
 
 #include <ctype.h>
@@ -306,6 +308,8 @@ uint32_t cn_doctor_examine(const struct cn_doctor_patient *p, FILE *out)
 	cn_doctor_hugepages(&x);
 	clocksource(&x);
 	cn_doctor_realtime(&x);
+	cn_doctor_latency(&x);
+	cn_doctor_large(&x);
 	if (p->rdma) {
 		rdma(&x);
 	}

@@ -21,6 +21,13 @@ struct cn_doctor_core {
 	const char *devargs; /**< dpdk.port.device as written, with its arguments; or NULL */
 };
 
+/** How the kernel limits the buffers of the daemon's sockets. */
+enum cn_doctor_sockets {
+	CN_DOCTOR_SOCKETS_NONE, /**< the transport bypasses the kernel */
+	CN_DOCTOR_SOCKETS_CAPPED,
+	CN_DOCTOR_SOCKETS_UNCAPPED /**< CAP_NET_ADMIN lifts the limits */
+};
+
 /** What is looked at. */
 struct cn_doctor_patient {
 	const char *root;        /**< where proc, sys and dev are: "" on a host */
@@ -29,6 +36,11 @@ struct cn_doctor_patient {
 	bool rdma;               /**< the transport is rdma */
 	const char *rdma_device; /**< its device; NULL: the one that has the address */
 	bool spins_realtime;     /**< busy-polling threads are to have real-time priority */
+	bool has_priority;       /**< the daemon asks for real-time priority, or has a CPU alone */
+	uint32_t token_ms;       /**< for which a node may be silent; 0: not known */
+	uint32_t n_nodes;
+	uint32_t n_ipv4_addresses, n_ipv6_addresses; /**< that the kernel has to resolve */
+	enum cn_doctor_sockets sockets;
 	uint32_t n_cores;
 	struct cn_doctor_core core[CN_DOCTOR_CORES];
 };

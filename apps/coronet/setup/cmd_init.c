@@ -58,15 +58,28 @@ static bool set_paths(struct init *in, const char *conf, const char *key)
 	return make_absolute(key != NULL ? key : beside, in->key_file);
 }
 
+static bool add_nodes(struct cn_init_conf *c, int n, char **nodes)
+{
+	bool ok = n != 0 ||
+		  cn_init_conf_refuse("name the nodes, as in: coronet init a=10.0.0.1 b=10.0.0.2");
+
+	for (int i = 0; ok && i < n; i++) {
+		ok = cn_init_conf_add_node(c, nodes[i]);
+	}
+	return ok;
+}
+
 static bool read_arguments(struct init *in, int argc, char **argv)
 {
 	static const struct option longs[] = {{"name", required_argument, NULL, 'n'},
 		{"transport", required_argument, NULL, 't'},
 		{"device", required_argument, NULL, 'd'}, {"no-encryption", no_argument, NULL, 'e'},
 		{"config", required_argument, NULL, 'c'}, {"key", required_argument, NULL, 'k'},
-		{"force", no_argument, NULL, 'f'}, {0}};
+		{"force", no_argument, NULL, 'f'}, {"profile", required_argument, NULL, 'p'},
+		{"poll-core", required_argument, NULL, 'P'}, {0}};
 	struct cn_init_conf *c = &in->conf;
 	const char *transport = "knet";
+	const char *profile = "default";
 	const char *conf = CN_CONF_FILE;
 	const char *key = NULL;
 	int opt;
@@ -86,6 +99,12 @@ static bool read_arguments(struct init *in, int argc, char **argv)
 				c->device[c->n_devices - 1] = optarg;
 			}
 			break;
+		case 'p':
+			profile = optarg;
+			break;
+		case 'P':
+			c->poll_core = optarg;
+			break;
 		case 'e':
 			c->wants_encryption = false;
 			break;
@@ -102,17 +121,9 @@ static bool read_arguments(struct init *in, int argc, char **argv)
 			return false;
 		}
 	}
-	if (optind == argc) {
-		return cn_init_conf_refuse(
-			"name the nodes, as in: coronet init a=10.0.0.1 b=10.0.0.2");
-	}
-	for (int i = optind; i < argc; i++) {
-		if (!cn_init_conf_add_node(c, argv[i])) {
-			return false;
-		}
-	}
-	return cn_init_conf_set_transport(c, transport) && set_paths(in, conf, key) &&
-	       cn_init_conf_check(c);
+	return add_nodes(c, argc - optind, argv + optind) &&
+	       cn_init_conf_set_transport(c, transport) && cn_init_conf_set_profile(c, profile) &&
+	       set_paths(in, conf, key) && cn_init_conf_check(c);
 }
 
 static bool may_write(const struct init *in, const char *path)
@@ -273,6 +284,10 @@ static void print_summary(const struct cn_init_conf *c)
 	if (!cn_init_conf_encrypts(c)) {
 		puts("The key is unused: any host that reaches the nodes can forge their "
 		     "messages.");
+	}
+	if (c->profile == CN_INIT_LATENCY) {
+		puts("A host that is silent or stalls for 100 ms is left out of the ring; `coronet "
+		     "doctor`\nlooks for what could stall it.");
 	}
 	if (c->n_nodes == 2) {
 		puts("Both nodes must be up once; then either goes on alone, so set up fencing.");

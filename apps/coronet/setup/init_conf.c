@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * From the arguments of `coronet init` to the text of a corosync.conf. The text is the same for all
- * nodes, and leaves every timeout at its default.
+ * nodes. Without a profile it leaves every timeout at its default.
  */
 #include "apps/coronet/setup/init_conf.h"
 
@@ -9,6 +9,7 @@
 
 #include <arpa/inet.h>
 #include <stdarg.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* No value made of these can end a line or a section of the file. */
@@ -17,6 +18,8 @@
 #define DEVICE_CHARS  NAME_CHARS ":,=/"
 /** Longest name, address or device [bytes], as for a host name. */
 #define WORD_MAX 253u
+/** The highest value of totem.poll_core. */
+#define CPU_MAX 4095u
 
 static const struct cn_init_transport transports[] = {
 	{"knet", CN_CONF_LINKS, true},
@@ -48,6 +51,13 @@ bool cn_init_conf_set_transport(struct cn_init_conf *c, const char *name)
 	}
 	return cn_init_conf_refuse(
 		"--transport \"%s\": choose knet, udpu, udp, dpdk or rdma", name);
+}
+
+bool cn_init_conf_set_profile(struct cn_init_conf *c, const char *name)
+{
+	c->profile = strcmp(name, "latency") == 0 ? CN_INIT_LATENCY : CN_INIT_DEFAULT;
+	return c->profile != CN_INIT_DEFAULT || strcmp(name, "default") == 0 ||
+	       cn_init_conf_refuse("--profile \"%s\": choose default or latency", name);
 }
 
 bool cn_init_conf_uses(const struct cn_init_conf *c, const char *transport)
@@ -185,6 +195,22 @@ static bool check_devices(const struct cn_init_conf *c)
 	return true;
 }
 
+static bool check_poll_core(const struct cn_init_conf *c)
+{
+	const char *cpu = c->poll_core;
+
+	if (cpu == NULL) {
+		return true;
+	}
+	if (cpu[0] == '\0' || cpu[strspn(cpu, "0123456789")] != '\0' ||
+		strtoul(cpu, NULL, 10) > CPU_MAX) {
+		return cn_init_conf_refuse(
+			"--poll-core \"%s\": give a CPU's number, 0 to %u", cpu, CPU_MAX);
+	}
+	return c->profile == CN_INIT_LATENCY ||
+	       cn_init_conf_refuse("--poll-core is only for --profile latency");
+}
+
 bool cn_init_conf_check(const struct cn_init_conf *c)
 {
 	size_t len = strlen(c->key_file);
@@ -196,7 +222,24 @@ bool cn_init_conf_check(const struct cn_init_conf *c)
 			c->key_file);
 	}
 	return check_word("cluster name", c->cluster_name, NAME_CHARS) && check_links(c) &&
-	       check_devices(c);
+	       check_devices(c) && check_poll_core(c);
+}
+
+static void print_latency(const struct cn_init_conf *c, FILE *out)
+{
+	fputs("\t# A host that is silent for this many ms is left out, even if it only stalls.\n"
+	      "\ttoken: 100\n",
+		out);
+	if (c->poll_core != NULL) {
+		fprintf(out,
+			"\t# The poll thread never sleeps, so keep other programs off its CPU.\n"
+			"\tidle: spin\n\tpoll_core: %s\n\tpoll_core_exclusive: yes\n",
+			c->poll_core);
+	} else {
+		fputs("\t# Messages up to this many us apart find the poll thread awake.\n"
+		      "\tbusy_poll: 2000\n",
+			out);
+	}
 }
 
 static void print_totem(const struct cn_init_conf *c, FILE *out)
@@ -210,7 +253,13 @@ static void print_totem(const struct cn_init_conf *c, FILE *out)
 		fprintf(out, "\tcrypto_cipher: aes256\n\tcrypto_hash: sha256\n\tkeyfile: %s\n",
 			c->key_file);
 	}
+	if (c->profile == CN_INIT_LATENCY) {
+		print_latency(c, out);
+	}
 	fputs("}\n", out);
+	if (c->profile == CN_INIT_LATENCY && cn_init_conf_encrypts(c)) {
+		fputs("\ncoronet {\n\tcrypto_gcm: yes\n}\n", out);
+	}
 }
 
 static void print_dpdk(const struct cn_init_conf *c, FILE *out)

@@ -28,9 +28,16 @@ struct cn_init_node {
 	unsigned n_links;
 };
 
+enum cn_init_profile {
+	CN_INIT_DEFAULT,
+	CN_INIT_LATENCY /**< a short token timeout, busy-polling and AES-GCM */
+};
+
 struct cn_init_conf {
 	const char *cluster_name;
 	const struct cn_init_transport *transport;
+	enum cn_init_profile profile;
+	const char *poll_core; /**< a CPU's number; NULL: the poll thread is not pinned */
 	bool wants_encryption;
 	const char *key_file; /**< an absolute path */
 	const char *device[CN_CONF_PORTS];
@@ -44,6 +51,9 @@ bool cn_init_conf_refuse(const char *format, ...) __attribute__((format(printf, 
 
 /** Chooses the transport by name. @return false: there is none such, as reported @role any */
 bool cn_init_conf_set_transport(struct cn_init_conf *c, const char *name);
+
+/** Chooses the profile by name. @return false: there is none such, as reported @role any */
+bool cn_init_conf_set_profile(struct cn_init_conf *c, const char *name);
 
 /**
  * Adds a node.

@@ -418,6 +418,65 @@ static void cn_cmd_doctor__a_warning_before_the_error__only_the_error_said(void 
 	assert_null(strstr(said, "nonsense"));
 }
 
+static void cn_doctor_examine__short_token__each_cause_of_a_stall(void **state)
+{
+	static const struct {
+		const char *file, *sound, *faulty, *found;
+	} table[] = {
+		{"/proc/stat", "cpu  500 0 100 390 5 0 0 5 0 0", "cpu  500 0 100 350 0 0 0 50 0 0",
+			"FIX  steal time: 5.0 %"},
+		{"/proc/sys/kernel/printk", "4\t4\t1\t7", "7\t4\t1\t7", "add loglevel=4"},
+		{CPU "/cpu0/cpuidle/state1/disable", "1", "0", "takes up to 170 us to wake"},
+	};
+	struct cn_doctor_patient p = patient();
+
+	(void)state;
+	put("/sys/class/tty/console/active", "tty0 ttyS0");
+	put(CPU "/cpu0/cpuidle/state0/latency", "2");
+	put(CPU "/cpu0/cpuidle/state1/latency", "170");
+	p.has_priority = true;
+	for (size_t i = 0; i < CN_ARRAY_LEN(table); i++) {
+		put(table[i].file, table[i].sound);
+	}
+	for (size_t i = 0; i < CN_ARRAY_LEN(table); i++) {
+		put(table[i].file, table[i].faulty);
+		p.token_ms = 3000;
+		assert_int_equal(examine(&p), 0);
+		p.token_ms = 100;
+		assert_int_equal(examine(&p), 1);
+		assert_non_null(strstr(said, table[i].found));
+		put(table[i].file, table[i].sound);
+	}
+	assert_int_equal(examine(&p), 0);
+	p.has_priority = false;
+	assert_int_equal(examine(&p), 1);
+	assert_non_null(strstr(said, "set system.sched_rr: yes"));
+}
+
+static void cn_doctor_examine__large_cluster__limits_to_raise(void **state)
+{
+	struct cn_doctor_patient p = patient();
+
+	(void)state;
+	put("/proc/sys/net/ipv4/neigh/default/gc_thresh2", "512");
+	put("/proc/sys/net/ipv4/neigh/default/gc_thresh3", "1024");
+	put("/proc/sys/net/core/rmem_max", "212992");
+	put("/proc/sys/net/core/wmem_max", "212992");
+	p.sockets = CN_DOCTOR_SOCKETS_CAPPED;
+	p.n_nodes = p.n_ipv4_addresses = 32;
+	assert_int_equal(examine(&p), 0);
+	p.n_nodes = p.n_ipv4_addresses = 128;
+	assert_int_equal(examine(&p), 2);
+	assert_non_null(strstr(said, "`sysctl net.core.rmem_max=2179072`"));
+	assert_non_null(strstr(said, "`sysctl net.core.wmem_max=29442048`"));
+	p.sockets = CN_DOCTOR_SOCKETS_UNCAPPED;
+	assert_int_equal(examine(&p), 0);
+	p.n_ipv4_addresses = 3 * 128;
+	assert_int_equal(examine(&p), 2);
+	assert_non_null(strstr(said, "`sysctl net.ipv4.neigh.default.gc_thresh2=768`"));
+	assert_non_null(strstr(said, "`sysctl net.ipv4.neigh.default.gc_thresh3=1536`"));
+}
+
 int main(void)
 {
 #define ON_A_HOST(f) cmocka_unit_test_setup_teardown(f, healthy, clean)
@@ -432,6 +491,8 @@ int main(void)
 		ON_A_HOST(cn_doctor_examine__intel_card_in_iwarp_mode__told_to_switch),
 		ON_A_HOST(cn_doctor_examine__poll_thread__not_pinned_or_nowhere),
 		ON_A_HOST(cn_doctor_examine__rdma__each_thing_that_is_missing),
+		ON_A_HOST(cn_doctor_examine__short_token__each_cause_of_a_stall),
+		ON_A_HOST(cn_doctor_examine__large_cluster__limits_to_raise),
 		cmocka_unit_test(cn_doctor_list_has__lists__as_the_kernel_writes_them),
 		cmocka_unit_test(cn_cmd_doctor__arguments__exit_status),
 		ON_A_HOST(cn_cmd_doctor__a_warning_before_the_error__only_the_error_said),

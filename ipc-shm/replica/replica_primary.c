@@ -267,11 +267,8 @@ static const struct cn_replica_status *best_state(const struct cn_replica *r, bo
 	return best;
 }
 
-/**
- * An election that needs the votes of `bootstrap` may overlook an absent replica's writes, so it
- * begins a new lineage. With all present, an unknown lineage is replaced at no risk.
- */
-static void choose_lineage(struct cn_replica *r, uint32_t of_winner, bool all)
+/** @return whether a majority has been in a primary component since it started */
+static bool majority_remembers(const struct cn_replica *r)
 {
 	uint32_t n_former_members = 0;
 
@@ -280,8 +277,43 @@ static void choose_lineage(struct cn_replica *r, uint32_t of_winner, bool all)
 
 		n_former_members += takes_part(r, &r->peers[i]) && s->voter && s->seen.ring != 0;
 	}
+	return is_majority(r, n_former_members);
+}
+
+/**
+ * A minority of survivors may have been cut off long before the others restarted. A state that a
+ * program has brought along then wins if it has more writes. All must elect alike, so this rule
+ * rests while a replica of release 0.2.0 takes part.
+ */
+static const struct cn_replica_status *or_longer_brought(
+	const struct cn_replica *r, const struct cn_replica_status *survivor)
+{
+	const struct cn_replica_status *best = survivor;
+
+	for (uint32_t i = 0; i < r->n_peers; i++) {
+		const struct cn_replica_status *s = &r->peers[i].status;
+
+		if (!takes_part(r, &r->peers[i])) {
+			continue;
+		}
+		if (!s->after_0_2) {
+			return survivor;
+		}
+		if (s->complete && s->held.ring == 0 && s->held.index > best->held.index) {
+			best = s;
+		}
+	}
+	return best;
+}
+
+/**
+ * An election that needs the votes of `bootstrap` may overlook an absent replica's writes, so it
+ * begins a new lineage. With all present, an unknown lineage is replaced at no risk.
+ */
+static void choose_lineage(struct cn_replica *r, uint32_t of_winner, bool all)
+{
 	r->lineage = of_winner;
-	if (all ? of_winner == 0 : !is_majority(r, n_former_members)) {
+	if (all ? of_winner == 0 : !majority_remembers(r)) {
 		r->lineage = (uint32_t)(cn_replica_identity(r->view.first_status, r->peers[0].id) >>
 					33) |
 			     1u;
@@ -315,6 +347,9 @@ static void try_election(struct cn_replica *r)
 	winner = best_state(r, !all);
 	if (winner == NULL) {
 		return;
+	}
+	if (!majority_remembers(r)) {
+		winner = or_longer_brought(r, winner);
 	}
 	if (!is_latest(r, &winner->held)) {
 		r->n_rollbacks++;

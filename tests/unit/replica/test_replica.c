@@ -360,6 +360,44 @@ static void election__states_brought_along__the_highest_index_wins(void **state)
 	assert_int_equal(cn_bus_status(3).rollbacks, 0);
 }
 
+/** Replica 3 is cut off with one write. The others start again, and bring so many. */
+static void restart_beside_survivor(uint64_t state_index)
+{
+	start_three();
+	assert_int_equal(cn_bus_write(3, 7), CS_OK);
+	settle();
+	cn_bus_view(N3, false);
+	cn_bus[3].state = 33;
+	cn_bus_start(1, false);
+	cn_bus_start_at(2, state_index);
+}
+
+static void election__state_brought_beside_a_survivor__the_longer_wins(void **state)
+{
+	(void)state;
+	restart_beside_survivor(1000);
+	cn_bus_view(ALL, true);
+	settle();
+	assert_all_have(ALL, 2);
+	assert_int_equal(cn_bus_status(3).index, 1000);
+	assert_int_equal(cn_bus_status(3).rollbacks, 1);
+
+	restart_beside_survivor(1);
+	cn_bus_view(ALL, true);
+	settle();
+	assert_all_have(ALL, 33);
+}
+
+static void election__state_brought_beside_an_old_release__the_survivor_wins(void **state)
+{
+	(void)state;
+	restart_beside_survivor(1000);
+	cn_bus[1].replica.own.after_0_2 = false;
+	cn_bus_view(ALL, true);
+	settle();
+	assert_all_have(ALL, 33);
+}
+
 static void merge__history_was_bootstrapped_again__counts_a_rollback(void **state)
 {
 	(void)state;
@@ -624,6 +662,8 @@ int main(void)
 		cmocka_unit_test(transfer__no_memory_for_staging__restores_in_place),
 		cmocka_unit_test(detach__daemons_restart_in_turn__the_newest_state_wins),
 		cmocka_unit_test(election__states_brought_along__the_highest_index_wins),
+		cmocka_unit_test(election__state_brought_beside_a_survivor__the_longer_wins),
+		cmocka_unit_test(election__state_brought_beside_an_old_release__the_survivor_wins),
 		cmocka_unit_test(merge__history_was_bootstrapped_again__counts_a_rollback),
 		cmocka_unit_test(transfer__other_members_come_and_go__times_out_as_without_them),
 		cmocka_unit_test(election__other_members_come_and_go__is_not_postponed),

@@ -89,7 +89,8 @@ static struct cn_voters wished_set(const struct cn_durable *d)
 	}
 	/* Until it is committed, a later epoch may go on with the old set, unseen by half of this.
 	 */
-	next.flags = next.n % 2 == 0 ? CN_VOTERS_CHANGING : 0;
+	next.flags =
+		next.n % 2 == 0 && !CN_MUTANT(durable_new_set_unflagged) ? CN_VOTERS_CHANGING : 0;
 	return next;
 }
 

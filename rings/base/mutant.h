@@ -105,6 +105,7 @@
 	X(durable_adds_absent, "a replica is added before it has caught up") \
 	X(durable_changes_overlap, "the set changes before its last change is committed") \
 	X(durable_change_unannounced, "an even set changes while half of it can still elect") \
+	X(durable_new_set_unflagged, "half of a new even set can elect before it is committed") \
 	X(long_frames_stuck, "a frame that is too long for a path is not sent in segments") \
 	X(stall_not_probed, "the path to a member that misses frames is not probed at once") \
 	X(loss_shrinks_frames, "one lost probe is taken for a narrow path") \

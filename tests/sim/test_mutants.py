@@ -125,6 +125,7 @@ MUTANTS = {
     "durable_adds_absent": "D6",
     "durable_changes_overlap": "D6",
     "durable_change_unannounced": "D6",
+    "durable_new_set_unflagged": "D6",
     "long_frames_stuck": "M1",
     "stall_not_probed": "M1",
     "loss_shrinks_frames": "M3",

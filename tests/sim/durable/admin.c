@@ -48,6 +48,11 @@ void admin_check(const struct slot *s, const struct cn_durable_new_voters *offer
 	if (offer->voters.n != old->n && old->n % 2 == 0 && !(old->flags & CN_VOTERS_CHANGING)) {
 		VIOLATE("D6", "a set of %u changes while half of it can elect", old->n);
 	}
+	if (offer->voters.n != old->n && offer->voters.n % 2 == 0 &&
+		!(offer->voters.flags & CN_VOTERS_CHANGING)) {
+		VIOLATE("D6", "half of a new set of %u can elect before it is committed",
+			offer->voters.n);
+	}
 	run.marks[MARK_ADDED] += offer->voters.n > old->n;
 	run.marks[MARK_REMOVED] += offer->voters.n < old->n;
 }

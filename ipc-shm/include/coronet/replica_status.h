@@ -31,15 +31,14 @@ enum coronet_replica_reason {
 	CORONET_REASON_NO_QUORUM = 7,   /**< the ring lacks quorum, or has a Corosync node */
 	CORONET_REASON_NOT_ADDED = 8,   /**< its id is not among the group's voting replicas */
 	CORONET_REASON_DISK_FULL = 9,   /**< it goes on when there is room */
-	CORONET_REASON_OLD_NODE = 10,   /**< a node of the group cannot serve durable replicas */
+	CORONET_REASON_OLD_NODE = 10,   /**< this node's daemon is too old for durable replicas */
 	CORONET_REASON_FEW_COPIES = 20, /**< in memory: a majority has yet to load the state */
 	CORONET_REASON_GROUP_FULL = 21, /**< in memory: `replicas` others are members */
 	/* The rest are final. */
 	CORONET_REASON_SETTINGS = 32,    /**< invalid, or at odds with the directory or the group */
 	CORONET_REASON_IN_USE = 33,      /**< another process has the directory, or the id */
 	CORONET_REASON_OTHER_GROUP = 34, /**< the directory belongs to another group */
-	CORONET_REASON_DISK_ERROR = 35,  /**< a file cannot be opened, read, written or synced */
-	CORONET_REASON_FORMAT = 36       /**< a later version wrote the directory */
+	CORONET_REASON_DISK_ERROR = 35   /**< a file cannot be opened, read, written or synced */
 };
 
 struct coronet_replica_status {

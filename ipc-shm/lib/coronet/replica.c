@@ -200,7 +200,10 @@ static void describe(const struct cn_replica_base *r, struct cn_durable_status *
 {
 	r->kind->describe(r, ret);
 	if (r->kind->error(r) == CS_OK && (r->detached || r->group->error != CS_OK)) {
-		ret->base.reason = CORONET_REASON_NO_DAEMON;
+		bool too_old =
+			r->config.directory != NULL && r->rejoin_error == CS_ERR_NOT_SUPPORTED;
+
+		ret->base.reason = too_old ? CORONET_REASON_OLD_NODE : CORONET_REASON_NO_DAEMON;
 	}
 }
 

@@ -63,8 +63,6 @@ static void no_daemon(struct text t, const struct cn_replica_base *r)
 {
 	if (!r->config.rejoin) {
 		add(t, "The node has stopped, or has disconnected this replica. Leave the group.");
-	} else if (r->rejoin_error == CS_ERR_NOT_SUPPORTED) {
-		add(t, "The daemon of this node is too old for durable replicas. Upgrade it.");
 	} else if (r->rejoin_error == CS_ERR_LIBRARY) {
 		add(t, "No daemon answers on this node. Start coronetd; the replica then joins "
 		       "again.");
@@ -199,8 +197,8 @@ static bool durable(
 			"again.",
 			r->config.directory);
 		return true;
-	case CORONET_REASON_FORMAT:
-		add(t, "A later version has written %s. Upgrade libcoronet.", r->config.directory);
+	case CORONET_REASON_OLD_NODE:
+		add(t, "The daemon of this node is too old for durable replicas. Upgrade it.");
 		return false;
 	default:
 		return false;

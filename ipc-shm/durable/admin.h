@@ -12,6 +12,11 @@
 /** Longest request or reply [bytes]. */
 #define CN_DURABLE_ADMIN_MAX 256u
 
+/** In cn_voters.flags: the set is new or about to change, so half of it cannot elect. */
+#define CN_VOTERS_CHANGING 1u
+/** Likewise: `coronet replica recover` has appended the set, and an epoch's first entry before. */
+#define CN_VOTERS_RECOVERED 2u
+
 enum cn_durable_change { CN_DURABLE_ADD = 1, CN_DURABLE_REMOVE = 2 };
 
 struct cn_durable_request {

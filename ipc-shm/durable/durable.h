@@ -31,7 +31,7 @@ struct cn_durable_limits {
 	size_t cache;        /**< the latest entries in memory [bytes]; a power of 2 */
 	size_t batch;        /**< of one read of the log [bytes]; the longest entry must fit */
 	uint64_t log_min;    /**< log that is applied between two snapshots, at least [bytes] */
-	uint64_t batch_cost; /**< counts towards that for each append, which pads a block [bytes] */
+	bool counts_padding; /**< the log counts with its length on disk, not that of its entries */
 	cn_ns first_timeout; /**< for an election without progress; it doubles up to 8 times that */
 };
 
@@ -40,7 +40,7 @@ struct cn_durable_limits {
 		.cache = 32u << 20,                     \
 		.batch = CN_ENTRY_SIZE_MAX,             \
 		.log_min = 64u << 20,                   \
-		.batch_cost = 1024,                     \
+		.counts_padding = true,                 \
 		.first_timeout = CN_SEC(1)})
 
 /** What a replica runs on. No operation may call back into the protocol. */

@@ -7,6 +7,25 @@
 
 /** The timeout doubles up to this multiple of the first. */
 #define TIMEOUT_GROWTH 8u
+/** No group holds so many elections while one replica is away. */
+#define EPOCH_LEAP_MAX ((uint64_t)1 << 32)
+
+bool cn_durable_note_epoch(struct cn_durable *d, uint64_t epoch)
+{
+	uint64_t known = CN_MAX(d->election.highest, d->log.state.promise);
+
+	/*
+	 * One wrong message must not use up the epochs for good. Half a leap keeps this replica's
+	 * next proposal acceptable to the others, and still reaches an epoch that is genuine.
+	 */
+	if (epoch > known + EPOCH_LEAP_MAX) {
+		d->election.highest = known + EPOCH_LEAP_MAX / 2;
+		d->n_refused++;
+		return false;
+	}
+	d->election.highest = CN_MAX(d->election.highest, epoch);
+	return true;
+}
 
 void cn_durable_call_election(struct cn_durable *d)
 {
@@ -27,8 +46,7 @@ void cn_durable_on_propose(struct cn_durable *d, const struct cn_durable_msg *m,
 	uint64_t epoch = m->propose.epoch;
 	bool wins = e->phase == CN_ELECTION_NONE || epoch > e->epoch;
 
-	e->highest = CN_MAX(e->highest, epoch);
-	if (d->group.link != CN_LINK_REGULAR) {
+	if (!cn_durable_note_epoch(d, epoch) || d->group.link != CN_LINK_REGULAR) {
 		return;
 	}
 	/* The sender has not seen the present election, or is in no group and follows its own. */
@@ -86,8 +104,8 @@ void cn_durable_on_answer(struct cn_durable *d, const struct cn_durable_msg *m)
 	struct cn_durable_election *e = &d->election;
 	struct cn_durable_ballot *b = &e->ballots[e->n_ballots];
 
-	e->highest = CN_MAX(e->highest, m->answer.epoch);
-	if (e->phase == CN_ELECTION_NONE || e->n_ballots == CN_DURABLE_PEERS_MAX ||
+	if (!cn_durable_note_epoch(d, m->answer.epoch) || e->phase == CN_ELECTION_NONE ||
+		e->n_ballots == CN_DURABLE_PEERS_MAX ||
 		((m->answer.epoch != e->epoch || m->answer.proposer != e->proposer) &&
 			!CN_MUTANT(durable_any_answer_counts))) {
 		return;

@@ -138,9 +138,8 @@ void cn_durable_progress(
 		return; /* of its own earlier membership */
 	}
 	p = enter(d, sender, r.id, r.incarnation);
-	if (p != NULL) {
+	if (p != NULL && cn_durable_note_epoch(d, r.epoch)) {
 		p->record = r;
-		d->election.highest = CN_MAX(d->election.highest, r.epoch);
 	}
 }
 

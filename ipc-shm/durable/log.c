@@ -7,6 +7,8 @@
 
 /** Failures of the disk, without a repair between them, that end the replica. */
 #define FAILURES_MAX 4u
+/** A failure that has set no mark needs no repair, and counts for so many first timeouts. */
+#define FAILURE_TIMEOUTS 60u
 
 bool cn_durable_has_history(const struct cn_durable *d)
 {
@@ -30,6 +32,11 @@ void cn_durable_disk_failed(struct cn_durable *d)
 	if (d->log.phase == CN_LOG_UNLOADED) {
 		return;
 	}
+	if (d->log.phase == CN_LOG_OPEN && d->log.state.mark == CN_MARK_NONE &&
+		d->now - d->log.failed_at > FAILURE_TIMEOUTS * d->host.limits.first_timeout) {
+		d->log.n_failures = 0;
+	}
+	d->log.failed_at = d->now;
 	d->counters.disk_failures++;
 	if (++d->log.n_failures == FAILURES_MAX) {
 		cn_durable_fail(d, CORONET_REASON_DISK_ERROR, NULL);
@@ -57,6 +64,19 @@ static bool succeeded(struct cn_durable *d, const struct cn_store_request *r)
 	return r->result == CN_STORE_OK;
 }
 
+/**
+ * The directory is fresh from `coronet replica recover`, and the program's own state has writes
+ * that the log has lost. That state is the best that is left, so the group begins from it.
+ */
+static bool is_ahead_of_recovery(const struct cn_durable *d)
+{
+	const struct cn_durable_log *log = &d->log;
+
+	return (log->voters[0].flags & CN_VOTERS_RECOVERED) &&
+	       log->voters[0].index == log->last.index && log->state.mark == CN_MARK_NONE &&
+	       d->apply.skip_to + 1 >= log->last.index;
+}
+
 /** Compares a state that the program keeps itself with what the directory has. */
 static void meet_state(struct cn_durable *d)
 {
@@ -66,7 +86,8 @@ static void meet_state(struct cn_durable *d)
 	if (!d->config.own_state && (log->snapshot.flags & CN_SNAPSHOT_EXTERNAL)) {
 		cn_durable_fail(d, CORONET_REASON_SETTINGS,
 			"the directory was written with own_state, and does not hold the state");
-	} else if (d->apply.skip_to == 0 || !cn_durable_is_group(log->state.group)) {
+	} else if (d->apply.skip_to == 0 || !cn_durable_is_group(log->state.group) ||
+		   is_ahead_of_recovery(d)) {
 		return;
 	} else if (log->phase == CN_LOG_CREATING) {
 		cn_durable_fail(d, CORONET_REASON_SETTINGS,
@@ -76,9 +97,7 @@ static void meet_state(struct cn_durable *d)
 	} else {
 		if (d->apply.skip_to > log->last.index && log->state.mark == CN_MARK_NONE) {
 			log->state.mark = CN_MARK_DAMAGE;
-			cn_durable_set_text(d,
-				"the log ends before the program's state_index; if no other "
-				"replica is left, begin a new group from that state");
+			cn_durable_set_text(d, "the log ends before the program's state_index");
 		}
 		log->safe = CN_MAX(log->safe, CN_MIN(d->apply.skip_to, log->last.index));
 	}
@@ -104,11 +123,12 @@ static void loaded(struct cn_durable *d, const struct cn_store_request *r)
 	log->voters[1] = f->voters_before;
 	log->snapshot = f->snapshot;
 	log->snapshot_len = f->snapshot_len;
+	log->padding = f->padding;
 	log->safe = CN_MAX(CN_MIN(log->safe, f->last.index), f->snapshot.point.index);
 	log->trimmed = 0;
 	creates = cn_durable_is_group(f->state.group) && f->state.founders.n == 0 &&
 		  !cn_durable_established(d);
-	log->phase = creates ? CN_LOG_CREATING : CN_LOG_OPEN;
+	log->phase = creates || is_ahead_of_recovery(d) ? CN_LOG_CREATING : CN_LOG_OPEN;
 	if (d->apply.phase == CN_STATE_UNKNOWN) {
 		meet_state(d);
 	}
@@ -137,7 +157,7 @@ static void appended(struct cn_durable *d, const struct cn_store_request *r)
 	memcpy(d->log.voters, d->log.next_voters, sizeof d->log.voters);
 	cn_durable_queue_release(&d->catch_up.fetched, r->last.index);
 	d->counters.appends++;
-	d->apply.applied_len += d->host.limits.batch_cost;
+	d->log.padding += r->padding;
 }
 
 static void truncated(struct cn_durable *d, const struct cn_store_request *r)
@@ -165,6 +185,7 @@ static void installed(struct cn_durable *d, const struct cn_store_request *r)
 	if (r->result == CN_STORE_OK) {
 		log->snapshot = d->snapshot.info;
 		log->snapshot_len = r->len;
+		log->padding = 0;
 		log->last = r->last;
 		log->safe = CN_MAX(log->safe, log->snapshot.point.index);
 		if (log->last.index == log->snapshot.point.index) {

@@ -14,10 +14,13 @@ static struct cn_snapshot_info describe(const struct cn_durable *d)
 
 	info.protocol[CN_SNAPSHOT_LAST_WRITE] = d->apply.last_write;
 	if (d->log.phase == CN_LOG_CREATING) {
-		/* A brought state takes the place of a first entry, so that others must fetch it.
-		 */
-		info.point = (struct cn_log_point){.index = 1, .chain = d->log.state.group[0]};
-		info.voters = (struct cn_voters){.n = 1, .ids = {d->log.state.replica}};
+		/* A brought state takes the place of the log, so that others must fetch it. */
+		info.point = d->log.last;
+		info.point.index = CN_MAX(info.point.index, d->apply.skip_to) + 1;
+		info.point.chain = d->log.state.group[0];
+		info.voters = (struct cn_voters){
+			.index = d->log.voters[0].index, .n = 1, .ids = {d->log.state.replica}};
+		info.protocol[CN_SNAPSHOT_LAST_WRITE] = d->apply.skip_to;
 	}
 	return info;
 }
@@ -154,11 +157,13 @@ static bool is_due(const struct cn_durable *d)
 {
 	uint64_t enough =
 		CN_MAX(d->host.limits.log_min, d->config.own_state ? 0 : d->log.snapshot_len);
+	uint64_t log_len = d->apply.applied_len - d->snapshot.base_len +
+			   (d->host.limits.counts_padding ? d->log.padding : 0);
 
 	if (d->log.phase == CN_LOG_CREATING) {
 		return true;
 	}
-	return d->apply.applied_len - d->snapshot.base_len >= enough && d->apply.last_write != 0 &&
+	return log_len >= enough && d->apply.last_write != 0 &&
 	       d->apply.point.index > d->log.snapshot.point.index &&
 	       d->apply.point.index <= d->log.safe;
 }

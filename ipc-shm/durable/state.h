@@ -96,12 +96,14 @@ struct cn_durable_log {
 	struct cn_voters next_voters[2]; /**< the same after the open append */
 	struct cn_snapshot_info snapshot;
 	uint64_t snapshot_len, disk_len;
+	uint64_t padding; /**< of the batches that were appended since that snapshot [bytes] */
 	uint64_t safe;    /**< the entries up to here are on this disk and committed */
 	uint64_t trimmed; /**< the index of the last TRIM */
 	bool appending;   /**< the cache's and fetched entries continue this log */
 	bool full;
-	uint32_t n_failures; /**< since the mark was last cleared */
-	cn_ns retry_at;      /**< CN_NEVER until the next tick */
+	uint32_t n_failures; /**< since the last repair, or long time without a failure */
+	cn_ns failed_at;
+	cn_ns retry_at; /**< CN_NEVER until the next tick */
 };
 
 /** catch_up.c */
@@ -177,7 +179,7 @@ struct cn_durable_apply {
 	struct cn_log_point point; /**< the last entry that was applied */
 	struct cn_voters voters;   /**< in force there */
 	uint64_t last_write;       /**< the index of the last write among them */
-	uint64_t applied_len;      /**< of all applied entries, and of `batch_cost` [bytes] */
+	uint64_t applied_len;      /**< of all applied entries [bytes] */
 	uint64_t skip_to; /**< with own_state: the state began with the writes up to here */
 	uint64_t stored;  /**< likewise: it is on the program's disk up to here */
 	bool rejected;    /**< the program does not accept the directory's snapshot */

@@ -14,10 +14,6 @@
 /** Epochs and indexes stay below this, so that adding to them cannot overflow. */
 #define CN_DURABLE_NUMBER_END ((uint64_t)1 << 62)
 
-/** In cn_voters.flags: the set is new or about to change, so half of it does not suffice to elect.
- */
-#define CN_VOTERS_CHANGING 1u
-
 enum cn_durable_kind {
 	CN_DURABLE_PROPOSE = 1,
 	CN_DURABLE_ANSWER,

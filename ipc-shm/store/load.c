@@ -143,7 +143,6 @@ static enum cn_io list_segments(struct load *load)
 
 static void note_entry(struct cn_store_found *found, const struct cn_entry *entry, uint64_t epoch)
 {
-	found->log_len += cn_entry_size(entry->len);
 	if (entry->kind == CN_ENTRY_VOTERS) {
 		found->voters_before = found->voters;
 		memcpy(&found->voters, cn_entry_data(entry), sizeof found->voters);
@@ -185,6 +184,9 @@ static enum cn_io check_entries(struct load *load, uint64_t last)
 		load->has_snapshot_point |= entry->index == snapshot->index;
 		store->last = cn_entry_point(entry);
 		offset += cn_entry_size(entry->len);
+	}
+	if (store->last.index > snapshot->index) {
+		load->found->padding += batch->end - batch->offset - batch->len;
 	}
 	return CN_IO_OK;
 }

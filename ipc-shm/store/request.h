@@ -61,8 +61,8 @@ struct cn_store_found {
 	uint64_t snapshot_len;            /**< of its file [bytes] */
 	uint64_t first;                   /**< lowest index in the log; last.index + 1 if none */
 	struct cn_log_point last;         /**< the last entry, or else the snapshot's point */
-	uint64_t log_len;                 /**< of the entries after the snapshot [bytes] */
-	struct cn_voters voters;          /**< the latest: an entry's, the snapshot's or founders */
+	uint64_t padding;        /**< of the batches after the snapshot: all but entries [bytes] */
+	struct cn_voters voters; /**< the latest: an entry's, the snapshot's or founders */
 	struct cn_voters voters_before; /**< if an entry named `voters`: the previous; else equal */
 	/** The latest epochs that begin after the snapshot, oldest first. */
 	struct cn_epoch_start epochs[CN_STORE_EPOCHS_MAX];
@@ -79,7 +79,7 @@ enum cn_store_op {
 	CN_STORE_LOAD,
 	/** Stores `state`. An empty directory needs this before any other change. */
 	CN_STORE_STATE,
-	/** Appends the sealed entries in data[len], which follow the last one. Sets `last`. */
+	/** Appends the sealed entries in data[len], behind the last. Sets `last` and `padding`. */
 	CN_STORE_APPEND,
 	/** Removes the entries after `index`, which is not below the snapshot's. Sets `last`. */
 	CN_STORE_TRUNCATE,
@@ -146,6 +146,7 @@ struct cn_store_request {
 
 	enum cn_store_result result;
 	struct cn_log_point last;
+	uint64_t padding;             /**< what the batch takes on disk beyond `len` [bytes] */
 	uint64_t first;               /**< always set: the lowest index that the log has now */
 	uint64_t disk_len;            /**< always set: of segments and snapshot [bytes] */
 	char text[CN_STORE_TEXT_MAX]; /**< always set: empty, or file, offset and cause */

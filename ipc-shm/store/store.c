@@ -159,6 +159,7 @@ static enum cn_io dispatch(struct cn_store *store, struct cn_store_request *requ
 	case CN_STORE_STATE:
 		return store_state(store, &request->state);
 	case CN_STORE_APPEND:
+		request->padding = CN_BATCH_SPAN(request->len) - request->len;
 		return cn_log_append(store, request->data, request->len);
 	case CN_STORE_TRUNCATE:
 		return cn_log_truncate(store, request->index);

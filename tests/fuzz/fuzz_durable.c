@@ -34,7 +34,7 @@ static void disturb_group(void)
 
 	cn_bed_open(2);
 	bed.limits.window = bed.limits.cache = 1u << 20;
-	bed.limits.log_min = 4000;
+	bed.limits.log_min = 14000;
 	cn_bed_start(&bed.replicas[0]);
 	cn_bed_start(&bed.replicas[1]);
 	for (uint32_t i = 0; i < 30; i++) {

@@ -5,6 +5,7 @@
  */
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/replica/replica.h"
+#include "ipc-shm/durable/admin.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -51,7 +52,10 @@ static bool append_own_epoch(struct cn_offline *dir, uint64_t epoch)
 		struct cn_entry epoch;
 		struct cn_entry change;
 		struct cn_voters voters;
-	} batch = {.voters = {.index = last->index + 2, .n = 1, .ids = {dir->found.state.replica}}};
+	} batch = {.voters = {.index = last->index + 2,
+			   .n = 1,
+			   .flags = CN_VOTERS_RECOVERED,
+			   .ids = {dir->found.state.replica}}};
 	struct cn_store_request append = {
 		.op = CN_STORE_APPEND, .data = &batch, .len = sizeof batch};
 

@@ -41,8 +41,11 @@ static void apply(void *context, const struct coronet_write *write)
 
 static void done(void *context, uint64_t number, cs_error_t result)
 {
+	struct cn_bed_replica *r = context;
+
 	(void)number;
-	((struct cn_bed_replica *)context)->n_done += result == CS_OK;
+	r->n_done += result == CS_OK;
+	r->n_unknown += result != CS_OK;
 }
 
 static bool snapshot_begin(void *context)
@@ -50,18 +53,16 @@ static bool snapshot_begin(void *context)
 	struct cn_bed_replica *r = context;
 
 	r->frozen = r->n_applied;
-	r->snapshot_sent = false;
-	return true;
+	r->n_chunks_sent = 0;
+	return !r->refuses_snapshots;
 }
 
 static long snapshot_read(void *context, void *buf)
 {
 	struct cn_bed_replica *r = context;
-	bool sent = r->snapshot_sent;
 
-	r->snapshot_sent = true;
 	memcpy(buf, &r->frozen, sizeof r->frozen);
-	return sent ? 0 : (long)sizeof r->frozen;
+	return r->n_chunks_sent++ > r->n_copies ? 0 : (long)sizeof r->frozen;
 }
 
 static void snapshot_end(void *context)
@@ -86,15 +87,32 @@ static bool restore_chunk(void *context, const void *data, size_t len)
 	return !rejects;
 }
 
+static void enqueue(struct cn_bed_message *m)
+{
+	*(bed.first == NULL ? &bed.first : &bed.last->next) = m;
+	bed.last = m;
+	busy = true;
+}
+
+void cn_bed_hold(void)
+{
+	cn_assert(bed.first != NULL && bed.first == bed.last);
+	bed.held = bed.first;
+	bed.first = NULL;
+}
+
+void cn_bed_release(void)
+{
+	enqueue(bed.held);
+}
+
 static uint8_t *order(struct coronet_member sender, size_t len)
 {
 	struct cn_bed_message *m = malloc(sizeof *m + len);
 
 	cn_assert(m != NULL);
 	*m = (struct cn_bed_message){.sender = sender, .len = len};
-	*(bed.first == NULL ? &bed.first : &bed.last->next) = m;
-	bed.last = m;
-	busy = true;
+	enqueue(m);
 	return (uint8_t *)m->data;
 }
 
@@ -124,6 +142,9 @@ static void host_submit(void *env, struct cn_store_request *request)
 {
 	struct cn_bed_replica *r = env;
 
+	if (r->n_requests == 0) {
+		r->completes_at = bed.now + r->disk_delay;
+	}
 	r->requests[r->n_requests++] = request;
 	busy = true;
 }
@@ -274,11 +295,13 @@ static cn_ns turn(struct cn_bed_replica *r)
 {
 	cn_ns next;
 
-	for (uint32_t i = 0; i < r->n_requests; i++) {
-		cn_store_execute(r->store, r->requests[i]);
-		cn_durable_complete(r->d, r->requests[i]);
+	if (bed.now >= r->completes_at) {
+		for (uint32_t i = 0; i < r->n_requests; i++) {
+			cn_store_execute(r->store, r->requests[i]);
+			cn_durable_complete(r->d, r->requests[i]);
+		}
+		r->n_requests = 0;
 	}
-	r->n_requests = 0;
 	while (cn_store_maintain(r->store)) {
 	}
 	for (const struct cn_bed_replica *peer = bed.replicas; peer < END; peer++) {
@@ -287,7 +310,11 @@ static cn_ns turn(struct cn_bed_replica *r)
 		}
 	}
 	next = cn_durable_tick(r->d, bed.now);
+	next = r->n_requests != 0 ? cn_ns_min(next, r->completes_at) : next;
 	cn_durable_check(r->d);
+	if (bed.after_turn != NULL) {
+		bed.after_turn(r);
+	}
 	r->hangs = (r->hangs_at_request && r->n_requests != 0) ||
 		   (r->hangs_at != 0 && cn_bed_status(r).base.logged >= r->hangs_at);
 	return cn_durable_error(r->d) == CS_OK ? next : CN_NEVER;

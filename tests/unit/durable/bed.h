@@ -21,13 +21,17 @@ struct cn_bed_replica {
 	struct coronet_member self;
 	struct cn_store_request *requests[CN_DURABLE_REQUESTS_MAX];
 	uint32_t n_requests;
+	cn_ns disk_delay;      /**< from a request to its completion */
+	cn_ns completes_at;    /**< the open requests */
 	bool hangs;            /**< it misses all events */
 	bool hangs_at_request; /**< it hangs once it waits for the disk */
 	uint64_t hangs_at;     /**< not 0: it hangs once its log has this index */
 	uint64_t record[CN_DURABLE_RECORD_LEN / sizeof(uint64_t)];
 
-	uint64_t n_applied, frozen, n_done;
-	bool snapshot_sent, rejects_chunk;
+	uint64_t n_applied, frozen, n_done, n_unknown;
+	uint32_t n_copies; /**< a snapshot repeats the state so often */
+	uint32_t n_chunks_sent;
+	bool rejects_chunk, refuses_snapshots;
 };
 
 struct cn_bed_message;
@@ -38,10 +42,12 @@ struct cn_durable_bed {
 	cn_ns now;
 	uint32_t n_starts;
 	uint32_t n_others; /**< members that are no replicas */
-	struct cn_bed_message *first, *last;
+	struct cn_bed_message *first, *last, *held;
 	struct cn_durable_reply reply; /**< the last that was sent */
 	/** Optional. Sees each ordered message. */
 	void (*watch)(const void *data, size_t len);
+	/** Optional. Sees a replica after each of its ticks. */
+	void (*after_turn)(struct cn_bed_replica *r);
 };
 
 /** There is one at a time. */
@@ -63,6 +69,10 @@ void cn_bed_create(struct cn_bed_replica *r, uint64_t group);
 
 /** Orders a message of a member that is no replica. */
 void cn_bed_inject(const void *data, size_t len);
+
+/** Takes the only message that is under way out of the order, until cn_bed_release(). */
+void cn_bed_hold(void);
+void cn_bed_release(void);
 
 /** Runs until nothing is left to do within this time. */
 void cn_bed_run(cn_ns duration);

@@ -13,6 +13,7 @@
 #include "ipc-shm/durable/wire.h"
 #include "tests/unit/durable/bed.h"
 
+#include <errno.h>
 #include <string.h>
 
 static struct cn_bed_replica *const a = &bed.replicas[0];
@@ -42,7 +43,7 @@ static void write_some(struct cn_bed_replica *r, uint32_t n, size_t len)
 static void begin(uint32_t n)
 {
 	cn_bed_open(n);
-	bed.limits.log_min = 20000;
+	bed.limits.log_min = 80000;
 	if (n == 1) {
 		cn_bed_create(a, 1);
 	}
@@ -276,21 +277,16 @@ static void a_pair_that_has_grown_repairs_a_lost_disk(void **state)
 	assert_int_equal(a->n_applied, 10);
 }
 
-/** The steps of `coronet replica recover`. */
-static void a_recovered_directory_goes_on_alone(void **state)
+/** The steps of `coronet replica recover` on A's directory. */
+static void recover(void)
 {
 	struct cn_store_found found;
 	struct cn_store_request renew = {.op = CN_STORE_STATE};
 	struct {
 		struct cn_entry epoch, change;
 		struct cn_voters voters;
-	} batch = {.voters = {.n = 1, .ids = {1}}};
+	} batch = {.voters = {.n = 1, .flags = CN_VOTERS_RECOVERED, .ids = {1}}};
 
-	(void)state;
-	begin(3);
-	cn_bed_stop(a);
-	wipe(b);
-	cn_bed_stop(c);
 	cn_bed_offline(a, &found, NULL);
 	renew.state = found.state;
 	renew.state.group[0]++;
@@ -307,6 +303,16 @@ static void a_recovered_directory_goes_on_alone(void **state)
 	cn_bed_offline(a, &found,
 		&(struct cn_store_request){
 			.op = CN_STORE_APPEND, .data = &batch, .len = sizeof batch});
+}
+
+static void a_recovered_directory_goes_on_alone(void **state)
+{
+	(void)state;
+	begin(3);
+	cn_bed_stop(a);
+	wipe(b);
+	cn_bed_stop(c);
+	recover();
 	start(a);
 	write_some(a, 1, 8);
 	start(b);
@@ -315,6 +321,48 @@ static void a_recovered_directory_goes_on_alone(void **state)
 	start(c);
 	cn_bed_run(CN_SEC(2));
 	assert_reason(c, OTHER_GROUP);
+}
+
+/** A's log lacks so many writes that its own state has. */
+static void recover_with_state_ahead(uint64_t n_lost)
+{
+	struct cn_store_found found;
+	uint64_t index;
+
+	begin(3);
+	index = cn_bed_status(a).base.index;
+	a->config.own_state = true;
+	a->config.state_index = index;
+	cn_bed_stop(a);
+	wipe(b);
+	wipe(c);
+	cn_bed_offline(a, &found,
+		&(struct cn_store_request){.op = CN_STORE_TRUNCATE, .index = index - n_lost});
+	recover();
+	start(a);
+	assert_reason(a, NONE);
+	write_some(a, 1, 8);
+	start(b);
+	assert_int_equal(request(CN_DURABLE_ADD, 2), CN_DURABLE_DONE);
+	assert_int_equal(b->n_applied, 11);
+
+	a->config.state_index = cn_bed_status(a).base.index;
+	cn_bed_stop(a);
+	start(a);
+	write_some(a, 1, 8);
+	assert_int_equal(a->n_applied, 12);
+	assert_int_equal(b->n_applied, 12);
+}
+
+static void a_recovered_group_goes_on_from_a_state_ahead_of_its_log(void **state)
+{
+	(void)state;
+	/* The two entries of the recovery take the indexes of lost writes, or of only some. */
+	for (uint64_t n_lost = 0; n_lost < 4; n_lost++) {
+		recover_with_state_ahead(n_lost);
+		cn_bed_close();
+	}
+	recover_with_state_ahead(9);
 }
 
 static void the_longest_and_the_empty_write_are_fetched(void **state)
@@ -409,12 +457,188 @@ static void a_damaged_write_is_replaced_in_the_next_epoch(void **state)
 	assert_int_equal(cn_bed_status(c).base.rollbacks, 1);
 }
 
-static void small_appends_bring_a_snapshot_sooner(void **state)
+/** A lone write takes a block, also one from before the start; `log_min` is about 20 blocks. */
+static void the_log_counts_with_its_length_on_disk(void **state)
 {
 	(void)state;
 	begin(1);
-	write_some(a, 10, 8);
-	assert_int_equal(cn_bed_status(a).counters.snapshots_taken, 2);
+	cn_bed_stop(a);
+	start(a);
+	write_some(a, 5, 8);
+	assert_int_equal(cn_bed_status(a).counters.snapshots_taken, 0);
+	write_some(a, 6, 8);
+	assert_int_equal(cn_bed_status(a).counters.snapshots_taken, 1);
+}
+
+static void the_highest_epoch_does_not_end_all_elections(void **state)
+{
+	struct cn_durable_msg m = {
+		.header = {.magic = CN_DURABLE_MAGIC, .id = 9, .incarnation = 99}};
+	struct cn_store_found found;
+
+	(void)state;
+	begin(3);
+	cn_bed_stop(c);
+	cn_bed_offline(c, &found, NULL);
+	memcpy(m.header.group, found.state.group, sizeof m.header.group);
+	m.header.kind = CN_DURABLE_PROPOSE;
+	m.propose.epoch = CN_DURABLE_NUMBER_END - 1;
+	cn_bed_inject(&m, cn_durable_wire_head_len(CN_DURABLE_PROPOSE));
+	m.header.kind = CN_DURABLE_ANSWER;
+	m.answer = (struct cn_durable_answer){.epoch = CN_DURABLE_NUMBER_END - 1, .replicas = 3};
+	for (uint32_t i = 0; i < 4; i++) {
+		cn_bed_inject(&m, cn_durable_wire_head_len(CN_DURABLE_ANSWER));
+	}
+	cn_bed_run(0);
+	assert_int_equal(cn_bed_status(a).base.refused, 5);
+	start(c); /* with a promise that is several leaps behind */
+	cn_bed_run(CN_SEC(60));
+	cn_bed_stop(b);
+	cn_bed_run(CN_SEC(60));
+	write_some(c, 1, 8);
+	assert_int_equal(a->n_applied, 11);
+}
+
+static int (*real_open)(struct cn_fs *fs, const char *name, unsigned flags);
+
+static int open_once_in_vain(struct cn_fs *fs, const char *name, unsigned flags)
+{
+	if (strncmp(name, "segment-", 8) != 0) {
+		return real_open(fs, name, flags);
+	}
+	fs->open = real_open;
+	return -EMFILE;
+}
+
+/** A finds no descriptor for its next segment, which sets no mark. */
+static void lack_a_descriptor(void)
+{
+	struct cn_fs *fs = cn_simfs_fs(a->fs);
+
+	real_open = fs->open;
+	fs->open = open_once_in_vain;
+	while (fs->open != real_open) {
+		write_some(b, 1, 8);
+	}
+	cn_bed_run(CN_SEC(2));
+}
+
+static void only_failures_in_close_succession_end_a_replica(void **state)
+{
+	(void)state;
+	begin(3);
+	for (uint32_t i = 0; i < 6; i++) {
+		cn_bed_run(CN_SEC(100));
+		lack_a_descriptor();
+		assert_reason(a, NONE);
+	}
+	for (uint32_t i = 0; i < 3; i++) {
+		lack_a_descriptor();
+	}
+	assert_reason(a, DISK_ERROR);
+}
+
+/** C misses more writes than its cache holds and the others' logs keep, within one epoch. */
+static void leave_c_behind(void)
+{
+	c->disk_delay = CN_SEC(60);
+	write_some(a, 81, 10000);
+	cn_bed_run(CN_SEC(11)); /* the donors keep their logs for `timeout_ms` */
+	c->disk_delay = c->completes_at = 0;
+}
+
+/** A group of three whose caches hold few writes. */
+static void begin_with_small_caches(void)
+{
+	begin(3);
+	bed.limits.cache = 65536;
+	for (uint32_t i = 0; i < 3; i++) {
+		cn_bed_stop(&bed.replicas[i]);
+		start(&bed.replicas[i]);
+	}
+}
+
+static uint64_t n_applied_when_ready;
+
+static void note_when_c_is_ready(struct cn_bed_replica *r)
+{
+	if (r == c && c->n_unknown != 0 && n_applied_when_ready == 0 &&
+		cn_durable_reason(c->d) == CORONET_REASON_NONE) {
+		n_applied_when_ready = c->n_applied;
+	}
+}
+
+static void release_at_the_first_chunk(const void *data, size_t len)
+{
+	(void)len;
+	if (((const struct cn_durable_header *)data)->kind == CN_DURABLE_CHUNK) {
+		bed.watch = NULL;
+		cn_bed_release();
+	}
+}
+
+/** C's write is ordered behind the snapshot that C loads, and is reported as unknown. */
+static void a_ready_state_shows_the_outcome_of_unknown_writes(void **state)
+{
+	(void)state;
+	begin_with_small_caches();
+	assert_int_equal(cn_durable_write(c->d, "", 0, NULL), CS_OK);
+	cn_bed_hold();
+	leave_c_behind();
+	bed.watch = release_at_the_first_chunk;
+	bed.after_turn = note_when_c_is_ready;
+	cn_bed_run(CN_SEC(2));
+	write_some(a, 1, 8);
+	assert_int_equal(c->n_unknown, 1);
+	assert_int_equal(a->n_applied, 93);
+	assert_true(n_applied_when_ready >= 92);
+}
+
+static void a_replica_without_room_for_a_snapshot_says_so(void **state)
+{
+	(void)state;
+	begin_with_small_caches();
+	leave_c_behind();
+	cn_simfs_set_full(c->fs, true);
+	cn_bed_run(CN_SEC(2));
+	assert_reason(c, DISK_FULL);
+	assert_false(cn_bed_status(c).is_copy);
+	cn_simfs_set_full(c->fs, false);
+	cn_bed_run(CN_SEC(2));
+	assert_reason(c, NONE);
+	assert_int_equal(c->n_applied, 91);
+}
+
+static void a_replica_that_waits_for_a_snapshot_is_no_copy(void **state)
+{
+	(void)state;
+	begin_with_small_caches();
+	leave_c_behind();
+	a->refuses_snapshots = b->refuses_snapshots = true;
+	cn_bed_run(CN_SEC(2));
+	assert_reason(c, CATCHING_UP);
+	assert_false(cn_bed_status(c).is_copy);
+}
+
+/** C asks for a snapshot more often than its donors take to write one of their own. */
+static void a_failing_receiver_lets_its_donors_take_snapshots(void **state)
+{
+	uint64_t n_taken;
+
+	(void)state;
+	begin_with_small_caches();
+	leave_c_behind();
+	cn_simfs_set_full(c->fs, true);
+	cn_bed_run(CN_SEC(2));
+	n_taken = cn_bed_status(a).counters.snapshots_taken;
+	a->n_copies = b->n_copies = 40;
+	a->disk_delay = b->disk_delay = CN_MS(50);
+	for (uint32_t i = 0; i < 7; i++) {
+		write_some(a, 1, 10000);
+		cn_bed_run(CN_MS(200));
+	}
+	cn_bed_run(CN_SEC(10));
+	assert_int_equal(cn_bed_status(a).counters.snapshots_taken, n_taken + 1);
 }
 
 static int close_bed(void **state)
@@ -442,12 +666,19 @@ int main(void)
 		TEST(half_of_an_uncommitted_set_does_not_elect),
 		TEST(a_pair_that_has_grown_repairs_a_lost_disk),
 		TEST(a_recovered_directory_goes_on_alone),
+		TEST(a_recovered_group_goes_on_from_a_state_ahead_of_its_log),
 		TEST(the_longest_and_the_empty_write_are_fetched),
 		TEST(a_rejected_snapshot_is_replaced_by_a_peers),
 		TEST(a_state_ahead_of_its_log_marks_the_replica),
 		TEST(a_pause_of_its_own_is_no_timeout),
 		TEST(a_damaged_write_is_replaced_in_the_next_epoch),
-		TEST(small_appends_bring_a_snapshot_sooner),
+		TEST(the_log_counts_with_its_length_on_disk),
+		TEST(the_highest_epoch_does_not_end_all_elections),
+		TEST(only_failures_in_close_succession_end_a_replica),
+		TEST(a_ready_state_shows_the_outcome_of_unknown_writes),
+		TEST(a_replica_without_room_for_a_snapshot_says_so),
+		TEST(a_replica_that_waits_for_a_snapshot_is_no_copy),
+		TEST(a_failing_receiver_lets_its_donors_take_snapshots),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -143,6 +143,7 @@ static enum cn_io list_segments(struct load *load)
 
 static void note_entry(struct cn_store_found *found, const struct cn_entry *entry, uint64_t epoch)
 {
+	found->log_len += cn_entry_size(entry->len);
 	if (entry->kind == CN_ENTRY_VOTERS) {
 		found->voters_before = found->voters;
 		memcpy(&found->voters, cn_entry_data(entry), sizeof found->voters);

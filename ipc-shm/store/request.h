@@ -61,8 +61,9 @@ struct cn_store_found {
 	uint64_t snapshot_len;            /**< of its file [bytes] */
 	uint64_t first;                   /**< lowest index in the log; last.index + 1 if none */
 	struct cn_log_point last;         /**< the last entry, or else the snapshot's point */
-	uint64_t padding;        /**< of the batches after the snapshot: all but entries [bytes] */
-	struct cn_voters voters; /**< the latest: an entry's, the snapshot's or founders */
+	uint64_t log_len;                 /**< of the entries after the snapshot [bytes] */
+	uint64_t padding;                 /**< what their batches take beyond that [bytes] */
+	struct cn_voters voters;          /**< the latest: an entry's, the snapshot's or founders */
 	struct cn_voters voters_before; /**< if an entry named `voters`: the previous; else equal */
 	/** The latest epochs that begin after the snapshot, oldest first. */
 	struct cn_epoch_start epochs[CN_STORE_EPOCHS_MAX];

@@ -52,6 +52,11 @@ bool cn_proposed_takes_join(struct cn_memb *m)
 	       (cn_proc_set_add(&theirs, j->system_from) && cn_proc_set_equal(&theirs, &m->proc));
 }
 
+bool cn_proposed_permits(const struct cn_memb *m, const struct cn_proc_set *wanted)
+{
+	return !m->by_proposal || cn_proc_set_within(&m->leased, wanted);
+}
+
 cn_ns cn_proposed_retransmit(const struct cn_memb *m)
 {
 	return cn_ns_min(m->conf.totem.retransmit_ns, m->by_proposal ? m->conf.join_ns : CN_NEVER);
@@ -74,7 +79,8 @@ enum cn_verdict cn_proposed_keep(struct cn_memb *m, const struct cn_memb_event *
 {
 	const struct cn_proposal *p = ev->proposal;
 	bool valid = cn_proc_set_from(&m->chosen, p->chosen, p->n_chosen) &&
-		     cn_proc_set_from(&m->watched, p->watched, p->n_watched);
+		     cn_proc_set_from(&m->watched, p->watched, p->n_watched) &&
+		     cn_proc_set_from(&m->leased, p->leased, p->n_leased);
 
 	cn_assert(valid && cn_proc_set_has(&m->chosen, m->conf.totem.me));
 	m->silence_ns = p->silence_ns;

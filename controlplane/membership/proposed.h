@@ -6,6 +6,7 @@
  * ordinary GATHER, until the next ring is installed.
  *
  * The failed list and its timeouts stay, for nodes whose heartbeats come but whose JOINs do not.
+ * The ring without such a node forms once its lease has ended.
  */
 #ifndef CN_PROPOSED_H
 #define CN_PROPOSED_H
@@ -26,6 +27,9 @@ void cn_proposed_follow(struct cn_memb *m);
  * @role control
  */
 bool cn_proposed_takes_join(struct cn_memb *m);
+
+/** @return false while a ring of these nodes would leave out one with a lease. @role control */
+bool cn_proposed_permits(const struct cn_memb *m, const struct cn_proc_set *wanted);
 
 /**
  * @return after how long the tokens of a forming ring are retransmitted: soon, if it forms by

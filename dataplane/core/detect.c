@@ -19,6 +19,7 @@
 #define STALL_VISITS 16u
 
 _Static_assert(CN_SEGMENT_MAX <= CN_WIRE_COMMIT_MAX, "a segment fits the scratch");
+_Static_assert(CN_WIRE_JOIN_MAX <= CN_WIRE_COMMIT_MAX, "a JOIN fits the scratch");
 
 static void send_packet(
 	void *env, const uint8_t *data, uint32_t len, const uint32_t *to, uint32_t n)
@@ -122,6 +123,17 @@ struct cn_frame *cn_detect_reassemble(struct cn_core *c, struct cn_frame *segmen
 	return f;
 }
 
+static void pass_failed_list(struct cn_core *c, const struct cn_frame *f)
+{
+	uint32_t len = CN_MIN(f->total, (uint32_t)sizeof c->commit_bytes);
+	struct cn_join j;
+
+	cn_frame_copy(f, 0, c->commit_bytes, len);
+	if (cn_wire_join_decode(c->commit_bytes, len, &j) == CN_OK) {
+		cn_detector_on_failed_list(c->detector, j.nodeid, j.failed, j.n_failed, c->now);
+	}
+}
+
 bool cn_detect_receive(struct cn_core *c, const struct cn_frame *f)
 {
 	struct cn_wire_header h;
@@ -138,6 +150,9 @@ bool cn_detect_receive(struct cn_core *c, const struct cn_frame *f)
 	}
 	if (c->detector == NULL || cn_wire_header_decode(f->data, f->len, &h) != CN_OK) {
 		return true;
+	}
+	if (h.type == CN_WIRE_JOIN && h.nodeid != c->conf.detector.me) {
+		pass_failed_list(c, f);
 	}
 	if (h.type == CN_WIRE_JOIN || h.type == CN_WIRE_MERGE_DETECT) {
 		return cn_detector_on_membership(c->detector, h.nodeid,
@@ -206,5 +221,7 @@ void cn_detect_sending(struct cn_core *c, struct cn_frame *f)
 	} else if (type_of(f) == CN_WIRE_JOIN &&
 		   cn_wire_header_decode(f->data, f->len, &h) == CN_OK && h.nodeid == 0) {
 		cn_detector_leave(c->detector);
+	} else if (type_of(f) == CN_WIRE_JOIN) {
+		pass_failed_list(c, f);
 	}
 }

@@ -46,7 +46,8 @@ void cn_detect_ring_down(struct cn_core *c, enum cn_down why);
 /** Publishes a snapshot of the detector; also to be called without one. @role data */
 void cn_detect_publish(struct cn_core *c);
 
-/** A frame is about to be sent. Marks a MERGE DETECT, and precedes a leave. @role data */
+/** A frame is about to be sent. Marks a MERGE DETECT, precedes a leave, and shows the detector a
+ * JOIN's failed list. @role data */
 void cn_detect_sending(struct cn_core *c, struct cn_frame *f);
 
 /** A frame that is longer than c->split_above was sent: sends its segments. @role data */

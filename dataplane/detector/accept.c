@@ -73,6 +73,15 @@ static struct cn_node_set find_culprits(
 	return culprits;
 }
 
+/** Nodes that hear different rows may blame different nodes. One that relied on a path between two
+ * others that these refuse would keep the outsider away that they need for a quorum. */
+static bool is_refused_by_an_end(const struct cn_detector *d, uint32_t a, uint32_t b)
+{
+	return a != d->me && b != d->me &&
+	       (!cn_detector_says(d, a, b, CN_PATH_ACCEPTED) ||
+		       !cn_detector_says(d, b, a, CN_PATH_ACCEPTED));
+}
+
 static bool is_usable(const struct cn_detector *d, uint32_t a, uint32_t b,
 	const struct cn_node_set *culprits, uint32_t refusals)
 {
@@ -88,7 +97,8 @@ static bool is_usable(const struct cn_detector *d, uint32_t a, uint32_t b,
 	if ((refusals & REFUSE_LOSS) == 0) {
 		return state != PATH_BROKEN;
 	}
-	return state == PATH_SOUND || (state == PATH_DOUBTFUL && !blamed && !to_outsider);
+	return state == PATH_SOUND || (state == PATH_DOUBTFUL && !blamed && !to_outsider &&
+					      !is_refused_by_an_end(d, a, b));
 }
 
 /** A member refuses an outsider that lacks a path to another member that it keeps. So outsiders
@@ -161,7 +171,8 @@ static uint32_t relax(const struct cn_detector *d, uint32_t refusals)
 void cn_accept_nodes(struct cn_detector *d)
 {
 	const struct cn_node_set *usable = &d->graph.connected[d->me];
-	uint32_t refusals = REFUSE_LOSS | (cn_detector_is_protected(d) ? REFUSE_ADMISSION : 0);
+	bool guards = cn_detector_is_protected(d) && !d->waives_admission;
+	uint32_t refusals = REFUSE_LOSS | (guards ? REFUSE_ADMISSION : 0);
 	struct cn_node_set known = {0};
 	struct cn_node_set culprits;
 

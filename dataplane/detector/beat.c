@@ -15,7 +15,6 @@
 static uint32_t encode(struct cn_detector *d, uint16_t flags, cn_ns now)
 {
 	const struct cn_detector_node *me = &d->node[d->me];
-	cn_ns lately = d->conf.interval_ns + cn_detector_tick(d);
 	struct cn_heartbeat *m = &d->packet;
 
 	m->head = me->head;
@@ -27,7 +26,7 @@ static uint32_t encode(struct cn_detector *d, uint16_t flags, cn_ns now)
 			m->node[m->n] = d->node[i].id;
 			m->path[m->n] = me->row[i];
 			m->path[m->n++].flags |=
-				now > d->node[i].heartbeat_at + lately ? CN_PATH_OVERDUE : 0;
+				cn_lease_is_renewed(d, i, now) ? 0 : CN_PATH_OVERDUE;
 		}
 	}
 	return cn_heartbeat_encode(m, d->bytes);

@@ -31,6 +31,20 @@ uint32_t cn_detector_index(const struct cn_detector *d, uint32_t id)
 	return lo < d->n && d->node[lo].id == id ? lo : d->n;
 }
 
+struct cn_node_set cn_detector_set_of(const struct cn_detector *d, const uint32_t *ids, uint32_t n)
+{
+	struct cn_node_set set = {0};
+
+	for (uint32_t k = 0; k < n; k++) {
+		uint32_t idx = cn_detector_index(d, ids[k]);
+
+		if (idx != d->n) {
+			cn_node_set_put(&set, idx, true);
+		}
+	}
+	return set;
+}
+
 struct cn_node_set cn_detector_members(const struct cn_detector *d)
 {
 	struct cn_node_set members = {0};
@@ -183,24 +197,14 @@ void cn_detector_nodes(struct cn_detector *d, const uint32_t *nodes, uint32_t n)
 void cn_detector_ring(
 	struct cn_detector *d, struct cn_ring_id id, const uint32_t *members, uint32_t n, cn_ns now)
 {
-	struct cn_node_set known = {0};
+	struct cn_node_set known = cn_detector_set_of(d, members, n);
 
-	for (uint32_t k = 0; k < n; k++) {
-		uint32_t idx = cn_detector_index(d, members[k]);
-
-		if (idx != d->n) {
-			cn_node_set_put(&known, idx, true);
-		}
-	}
 	cn_assert(cn_node_set_has(&known, d->me));
-	d->resigned = false;
+	cn_lease_ring(d, &known);
 	cn_hold_down_ring(d, &known, now);
 	for (uint32_t i = 0; i < d->n; i++) {
 		struct cn_detector_node *node = &d->node[i];
 
-		if (node->member && !cn_node_set_has(&known, i)) {
-			cn_lease_void(d, i);
-		}
 		node->member = cn_node_set_has(&known, i);
 		node->tried = false;
 		if (node->member && node->head.incarnation != 0) {

@@ -106,6 +106,10 @@ void cn_detector_ring_down(struct cn_detector *d);
 /** This node has declared itself failed, so the others wait for none of its leases. @role owner */
 void cn_detector_resign(struct cn_detector *d, cn_ns now);
 
+/** A JOIN is sent or has arrived, with this failed list. nodes: [n] @role owner */
+void cn_detector_on_failed_list(
+	struct cn_detector *d, uint32_t from, const uint32_t *nodes, uint32_t n, cn_ns now);
+
 /** Says whether the ring has quorum, and which others would. rule: copied @role owner */
 void cn_detector_quorum(struct cn_detector *d, const struct cn_quorum_rule *rule);
 

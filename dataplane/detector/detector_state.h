@@ -52,13 +52,15 @@ struct cn_detector_node {
 	cn_ns unicast_at, multicast_at; /**< when it was last heard that way; pauses move both */
 	cn_ns heartbeat_at;             /**< when `head` and `row` arrived */
 	uint64_t ended;                 /**< an incarnation that has ended */
-	cn_ns lost_at;                  /**< when it ended, or was last heard before a silence */
-	enum cn_node_end end;           /**< only reported */
-	bool member;                    /**< of our last ring */
-	bool agreed;                    /**< in the last choice that was agreed */
-	bool chosen;                    /**< in our proposal */
-	bool tried;                     /**< membership tries to form a ring with it */
-	bool awaits_answer;             /**< it may have missed our last heartbeat */
+	uint64_t left_seq;    /**< of our last ring with it, if we have one without it since */
+	cn_ns lost_at;        /**< when it ended, or was last heard before a silence */
+	enum cn_node_end end; /**< only reported */
+	bool member;          /**< of our last ring */
+	bool agreed;          /**< in the last choice that was agreed */
+	bool chosen;          /**< in our proposal */
+	bool leased;          /**< our proposal says that it holds a lease */
+	bool tried;           /**< membership tries to form a ring with it */
+	bool awaits_answer;   /**< it may have missed our last heartbeat */
 	struct cn_loss loss;
 	struct cn_hold_down hold_down;
 	struct cn_lease lease;
@@ -79,7 +81,8 @@ struct cn_detector {
 	enum cn_ring_state ring;
 	enum cn_ping_state ping;
 	enum cn_standing standing;
-	bool resigned; /**< no lease is renewed until the next ring */
+	bool resigned;         /**< no lease is renewed until the next ring */
+	bool waives_admission; /**< as the last resort before it withdraws */
 	enum cn_detector_work work;
 	struct cn_quorum_rule rule;
 	struct cn_node_set choice;     /**< the ring that our heartbeats announce */
@@ -114,6 +117,9 @@ struct cn_detector {
 
 /** @return the index of a node; d->n if it is not configured. O(log n). @role owner */
 uint32_t cn_detector_index(const struct cn_detector *d, uint32_t id);
+
+/** @return those of ids[n] that are configured. O(n log n). @role owner */
+struct cn_node_set cn_detector_set_of(const struct cn_detector *d, const uint32_t *ids, uint32_t n);
 
 /** @return the configured members of the ring. O(n). @role owner */
 struct cn_node_set cn_detector_members(const struct cn_detector *d);

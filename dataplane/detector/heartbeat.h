@@ -44,8 +44,7 @@ enum cn_path_flag {
 	CN_PATH_CHOSEN = 0x8,   /**< it is in the ring that the sender wants */
 	CN_PATH_HELD = 0x10,    /**< it is heard, but has to wait because it was lost too often */
 	CN_PATH_OTHER_NODES = 0x20, /**< its node list differs; for nodes that it does not list */
-	CN_PATH_OVERDUE =
-		0x40,          /**< its last heartbeat is too old for this one to renew its lease */
+	CN_PATH_OVERDUE = 0x40,     /**< this heartbeat does not renew its lease; see lease.h */
 	CN_PATH_EXPIRED = 0x80 /**< the sender lacks its lease, and needs leases for a quorum */
 };
 

@@ -46,6 +46,7 @@ void cn_hold_down_contact(struct cn_detector *d, uint32_t idx, bool in_contact, 
 {
 	struct cn_hold_down *h = &d->node[idx].hold_down;
 
+	h->rechosen &= cn_detector_says(d, d->me, idx, CN_PATH_CHOSEN);
 	if (in_contact && h->contact_since == 0) {
 		h->contact_since = now;
 	} else if (!in_contact && h->contact_since != 0) {
@@ -100,6 +101,11 @@ void cn_hold_down_ring(struct cn_detector *d, const struct cn_node_set *members,
 		struct cn_hold_down *h = &node->hold_down;
 		bool runs = node->kind == CN_KIND_WATCHED && node->end == CN_END_NONE;
 
+		/* The others may be forming a ring with it, and would leave us out if we held it.
+		 */
+		h->rechosen = !cn_node_set_has(members, i) && node->member &&
+			      now < h->contact_since + d->conf.interval_ns &&
+			      cn_detector_says(d, d->me, i, CN_PATH_CHOSEN);
 		if (cn_node_set_has(members, i)) {
 			continue;
 		}
@@ -123,7 +129,7 @@ cn_ns cn_hold_down_until(const struct cn_detector *d, uint32_t idx)
 	const struct cn_hold_down *h = &d->node[idx].hold_down;
 	uint32_t points = CN_MIN(h->dropouts * DROPOUT_POINTS + h->failures, POINTS_MAX);
 
-	if (d->node[idx].member || CN_MUTANT(no_hold_down)) {
+	if (d->node[idx].member || h->rechosen || CN_MUTANT(no_hold_down)) {
 		return 0;
 	}
 	/* Without a provider both sides have quorum, and must not stay apart for long. */

@@ -15,9 +15,10 @@ struct cn_detector;
 
 /** Of one node. All zero: it has done no harm, and is not in contact. */
 struct cn_hold_down {
-	uint8_t dropouts;    /**< times its present daemon was lost from our ring */
-	uint8_t failures;    /**< crashes as a member, and attempts to join that failed */
-	cn_ns offended_at;   /**< when either last grew, or its contact last broke */
+	uint8_t dropouts;  /**< times its present daemon was lost from our ring */
+	uint8_t failures;  /**< crashes as a member, and attempts to join that failed */
+	bool rechosen;     /**< it returned while the ring without it formed, and is chosen since */
+	cn_ns offended_at; /**< when either last grew, or its contact last broke */
 	cn_ns contact_since; /**< both nodes have heard each other without a break; 0: they do not
 			      */
 	cn_ns retry_at;      /**< an attempt has just failed, and no other begins before */

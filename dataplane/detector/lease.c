@@ -31,9 +31,11 @@ void cn_lease_renew(struct cn_detector *d, uint32_t idx, cn_ns now)
 		(cn_detector_says(d, idx, d->me, CN_PATH_OVERDUE) && !CN_MUTANT(overdue_renews))) {
 		return;
 	}
-	if (lease->held_until <= now) {
+	if (lease->held_until <= now || lease->waived) {
 		cn_detector_schedule(d, CN_WORK_REFRESH);
 	}
+	lease->waived &= !cn_detector_announces(d, idx, CN_HEARTBEAT_AGREED) ||
+			 !cn_detector_says(d, idx, d->me, CN_PATH_CHOSEN);
 	if (heard_at + d->conf.silence_ns - cn_detector_tick(d) > lease->held_until) {
 		lease->held_until = heard_at + d->conf.silence_ns - cn_detector_tick(d);
 		lease->extended = false;
@@ -66,7 +68,9 @@ bool cn_lease_is_running_out(const struct cn_detector *d, uint32_t idx, cn_ns no
 {
 	cn_ns until = d->node[idx].lease.held_until;
 
-	return now < until && until <= now + d->conf.silence_ns / 2;
+	return now < until &&
+	       (until <= now + d->conf.silence_ns / 2 ||
+		       (d->node[idx].lease.waived && d->standing == CN_STANDING_UNBACKED));
 }
 
 /* One expired lease is no reason to suspect a node: that takes silence, or a quorum at stake. */
@@ -103,28 +107,79 @@ static bool counts_on(const struct cn_detector *d, uint32_t idx, uint32_t other)
 		       !cn_detector_announces(d, idx, CN_HEARTBEAT_AGREED));
 }
 
-/** An outsider neither grants nor holds a lease before it is chosen. */
+/** An outsider neither grants nor holds a lease before it is accepted. */
 static bool grants(const struct cn_detector *d, uint32_t grantor, uint32_t holder)
 {
-	return d->node[grantor].member && d->node[holder].member
-		       ? counts_on(d, grantor, holder)
-		       : cn_detector_says(d, grantor, holder, CN_PATH_CHOSEN);
+	return counts_on(d, grantor, holder) &&
+	       ((d->node[grantor].member && d->node[holder].member) ||
+		       cn_detector_says(d, grantor, holder, CN_PATH_ACCEPTED));
 }
 
+/** Has the node installed no ring since we left it out? It then takes us for a member. */
+static bool is_left_behind(const struct cn_detector_node *node)
+{
+	return !node->member && node->left_seq != 0 && node->head.ring.seq <= node->left_seq;
+}
+
+/** Like grants(), as the node with index `peer` may see it. */
+static bool may_grant(const struct cn_detector *d, uint32_t peer, uint32_t grantor, uint32_t holder)
+{
+	return is_left_behind(&d->node[peer]) ? counts_on(d, grantor, holder)
+					      : grants(d, grantor, holder);
+}
+
+/* A node that we have outvoted must lose its quorum, even if we would take it back at once. */
+bool cn_lease_is_renewed(const struct cn_detector *d, uint32_t idx, cn_ns now)
+{
+	const struct cn_detector_node *node = &d->node[idx];
+
+	return now <= node->heartbeat_at + d->conf.interval_ns + cn_detector_tick(d) &&
+	       !node->lease.revoked && !(d->rule.quorate && is_left_behind(node));
+}
+
+/** A grantor stops waiting when it hears that we do not count on it, and may never hear that we do
+ * again. So its lease backs us only once it has agreed on a ring with us anew. */
+static void update_waivers(struct cn_detector *d)
+{
+	for (uint32_t i = 0; i < d->n; i++) {
+		d->node[i].lease.waived |= d->node[i].member && !grants(d, d->me, i);
+	}
+}
+
+/** Nothing backs the quorum of an earlier ring once a ring without quorum is installed: another
+ * change could keep votequorum from noticing that one. */
 static bool is_backed(const struct cn_detector *d, cn_ns now)
 {
+	struct cn_node_set members = cn_detector_members(d);
 	struct cn_node_set backers = {0};
 
 	for (uint32_t i = 0; i < d->n; i++) {
 		cn_node_set_put(&backers, i,
 			i == d->me || (grants(d, i, d->me) && grants(d, d->me, i) &&
+					      !d->node[i].lease.waived &&
 					      now < d->node[i].lease.held_until));
 	}
-	return cn_foresee_quorum(d, &backers) != CN_FORESEE_NO;
+	return cn_foresee_quorum(d, &backers) != CN_FORESEE_NO &&
+	       cn_foresee_quorum(d, &members) != CN_FORESEE_NO;
+}
+
+/** The nodes that we rely on for a quorum may have chosen a ring without us. Half of the grace
+ * period is left for an outsider to make a better one, and stays accepted until that forms. */
+static void waive_admission(struct cn_detector *d, cn_ns now)
+{
+	bool waives = (d->standing == CN_STANDING_UNBACKED &&
+			      !cn_detector_awaits(d, d->unbacked_at + grace(d) / 2, now)) ||
+		      (d->waives_admission && d->ring != CN_RING_CURRENT);
+
+	if (waives != d->waives_admission) {
+		d->waives_admission = waives;
+		cn_detector_schedule(d, CN_WORK_CHOOSE);
+	}
 }
 
 void cn_lease_judge(struct cn_detector *d, cn_ns now)
 {
+	update_waivers(d);
 	if (!d->rule.quorate || !leases_apply(d) || is_backed(d, now) ||
 		CN_MUTANT(never_withdraws)) {
 		d->standing = CN_STANDING_BACKED;
@@ -137,13 +192,88 @@ void cn_lease_judge(struct cn_detector *d, cn_ns now)
 		d->standing = CN_STANDING_WITHDRAWN;
 		d->stats.withdrawn++;
 	}
+	if (d->standing == CN_STANDING_UNBACKED) {
+		d->renew_at = cn_ns_min(d->renew_at, now); /* for the waived leases */
+	}
+	waive_admission(d, now);
 	cn_detector_announce(d, CN_HEARTBEAT_WITHDRAWN, d->standing == CN_STANDING_WITHDRAWN);
 }
 
-void cn_lease_void(struct cn_detector *d, uint32_t idx)
+void cn_lease_ring(struct cn_detector *d, const struct cn_node_set *members)
 {
-	d->node[idx].lease.granted = false;
-	d->node[idx].lease.granted_until = 0;
+	d->resigned = false;
+	for (uint32_t i = 0; i < d->n; i++) {
+		struct cn_lease *lease = &d->node[i].lease;
+
+		lease->revoked = false;
+		if (d->node[i].member && !cn_node_set_has(members, i)) {
+			d->node[i].left_seq = d->node[d->me].head.ring.seq;
+			lease->waived = false;
+		}
+	}
+}
+
+/* The holder may not hear of it, and then withdraws a grace period after its lease has ended. */
+static void revoke_failed(struct cn_detector *d, const struct cn_node_set *failed, cn_ns now)
+{
+	for (uint32_t i = 0; i < d->n; i++) {
+		struct cn_lease *lease = &d->node[i].lease;
+
+		if (lease->revoked != cn_node_set_has(failed, i)) {
+			lease->revoked = !lease->revoked;
+			if (lease->granted) {
+				lease->granted_until = now + d->conf.silence_ns + grace(d);
+			}
+			lease->granted = false;
+			cn_detector_schedule(d, CN_WORK_REFRESH);
+		}
+	}
+}
+
+void cn_detector_on_failed_list(
+	struct cn_detector *d, uint32_t from, const uint32_t *nodes, uint32_t n, cn_ns now)
+{
+	uint32_t sender = cn_detector_index(d, from);
+	struct cn_node_set failed = cn_detector_set_of(d, nodes, n);
+
+	if (!leases_apply(d) || sender == d->n) {
+		return;
+	}
+	if (sender == d->me) {
+		revoke_failed(d, &failed, now);
+	} else if (cn_node_set_has(&failed, d->me)) {
+		/* Spares the sender its wait. If the JOIN is stale, a renewal comes in time. */
+		struct cn_lease *lease = &d->node[sender].lease;
+
+		lease->held_until = cn_ns_min(lease->held_until, now + grace(d));
+		cn_detector_schedule(d, CN_WORK_REFRESH);
+	}
+}
+
+/** A node that goes alone to lose quorum harms nobody, and must not be late. */
+static bool may_ignore_leases(const struct cn_detector *d, const struct cn_node_set *ring)
+{
+	return !leases_apply(d) || CN_MUTANT(lease_not_awaited) ||
+	       (cn_node_set_count(ring) == 1 && cn_foresee_quorum(d, ring) == CN_FORESEE_NO);
+}
+
+struct cn_node_set cn_lease_holders(struct cn_detector *d, cn_ns now)
+{
+	struct cn_node_set holders = {0};
+	struct cn_node_set ring = {0};
+
+	for (uint32_t i = 0; i < d->n; i++) {
+		const struct cn_detector_node *node = &d->node[i];
+		bool has_left = node->head.ring.seq > d->node[d->me].head.ring.seq;
+
+		cn_node_set_put(&ring, i, i == d->me || (node->chosen && !node->lease.revoked));
+		cn_node_set_put(&holders, i,
+			!has_left && (node->member || is_left_behind(node)) &&
+				counts_on(d, i, d->me) &&
+				(node->lease.granted ||
+					cn_detector_awaits(d, node->lease.granted_until, now)));
+	}
+	return may_ignore_leases(d, &ring) ? (struct cn_node_set){0} : holders;
 }
 
 bool cn_lease_permits(struct cn_detector *d, const struct cn_node_set *proposal, cn_ns now)
@@ -152,18 +282,16 @@ bool cn_lease_permits(struct cn_detector *d, const struct cn_node_set *proposal,
 
 	for (uint32_t i = 0; i < d->n; i++) {
 		struct cn_lease *lease = &d->node[i].lease;
+		bool granted = may_grant(d, i, d->me, i) && !lease->revoked;
 
-		if (lease->granted || grants(d, d->me, i)) {
+		if (lease->granted || granted) {
 			lease->granted_until = d->node[i].heartbeat_at + d->conf.silence_ns;
 		}
-		lease->granted = grants(d, d->me, i);
-		if (!cn_node_set_has(proposal, i) && grants(d, i, d->me) &&
+		lease->granted = granted;
+		if (!cn_node_set_has(proposal, i) && may_grant(d, i, i, d->me) &&
 			cn_detector_awaits(d, lease->granted_until, now)) {
 			permits = false;
 		}
 	}
-	/* A node that goes alone to lose quorum harms nobody, and must not be late. */
-	return permits || !leases_apply(d) || CN_MUTANT(lease_not_awaited) ||
-	       (cn_node_set_count(proposal) == 1 &&
-		       cn_foresee_quorum(d, proposal) == CN_FORESEE_NO);
+	return permits || may_ignore_leases(d, proposal);
 }

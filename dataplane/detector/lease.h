@@ -3,8 +3,9 @@
  * Leases bound the time for which two sides have quorum. Votequorum changes its mind only in a new
  * ring, so a node that is left out must form one, although it may not hear that it is left out.
  *
- *   The grantor  A node proposes no ring without a member, or a node that it had chosen, until that
+ *   The grantor  A node proposes no ring without a member, or a node that it accepted, until that
  *                one has agreed on another ring or a timeout has passed since its last heartbeat.
+ *                Nor does Totem form one: a node on its failed list has its lease revoked first.
  *   The holder   A heartbeat whose sender has heard us lately renews our lease from it. A node with
  *                quorum whose leases no longer add up to one withdraws into a ring of its own.
  *
@@ -34,10 +35,15 @@ struct cn_lease {
 	cn_ns granted_until; /**< that node's from us */
 	bool granted;        /**< our heartbeats still renew it */
 	bool extended;       /**< `held_until` was moved for a pause, which happens once */
+	bool revoked;        /**< that node is on our failed list, so `granted_until` is final */
+	bool waived;         /**< that node may believe that we do not count on it */
 };
 
 /** The node's newest heartbeat is in the matrix. @role owner */
 void cn_lease_renew(struct cn_detector *d, uint32_t idx, cn_ns now);
+
+/** @return true if a heartbeat that we send now renews the node's lease. @role owner */
+bool cn_lease_is_renewed(const struct cn_detector *d, uint32_t idx, cn_ns now);
 
 /** This node was not scheduled: leases last until their grantors could answer. @role owner */
 void cn_lease_resume(struct cn_detector *d, cn_ns now);
@@ -51,8 +57,11 @@ void cn_lease_expire(struct cn_detector *d, cn_ns now);
 /** Updates `standing` from the leases and the choice. O(n). @role owner */
 void cn_lease_judge(struct cn_detector *d, cn_ns now);
 
-/** Totem has formed a ring without the node, so its lease holds nothing up. @role owner */
-void cn_lease_void(struct cn_detector *d, uint32_t idx);
+/** Totem has formed a ring of these nodes; `member` still describes the last. @role owner */
+void cn_lease_ring(struct cn_detector *d, const struct cn_node_set *members);
+
+/** @return the members that Totem's failed list must not remove yet. O(n). @role owner */
+struct cn_node_set cn_lease_holders(struct cn_detector *d, cn_ns now);
 
 /** @return true if no lease that we have granted forbids this proposal. O(n). @role owner */
 bool cn_lease_permits(struct cn_detector *d, const struct cn_node_set *proposal, cn_ns now);

@@ -11,13 +11,15 @@
 
 #include <stdint.h>
 
-/** Both lists are ascending, and include this node. */
+/** The lists are ascending, and the first two include this node. */
 struct cn_proposal {
 	cn_ns silence_ns; /**< a chosen node may take so long to propose the same */
 	uint32_t n_chosen;
 	uint32_t n_watched;
+	uint32_t n_leased;
 	uint32_t chosen[CN_NODES_MAX];  /**< the members that this node's ring should have */
 	uint32_t watched[CN_NODES_MAX]; /**< nodes that send heartbeats, or did when last heard */
+	uint32_t leased[CN_NODES_MAX];  /**< members that no ring may leave out yet; see lease.h */
 };
 
 #endif

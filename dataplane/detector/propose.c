@@ -68,6 +68,18 @@ static void set_proposal(struct cn_detector *d, const struct cn_node_set *nodes)
 	}
 }
 
+static void set_leased(struct cn_detector *d, cn_ns now)
+{
+	struct cn_node_set holders = cn_lease_holders(d, now);
+
+	for (uint32_t i = 0; i < d->n; i++) {
+		bool leased = d->node[i].chosen && cn_node_set_has(&holders, i);
+
+		d->proposal_untaken |= leased != d->node[i].leased;
+		d->node[i].leased = leased;
+	}
+}
+
 static void compare_with_ring(struct cn_detector *d)
 {
 	/* Beside a member without heartbeats, only Totem's own timeouts remove a member. */
@@ -94,6 +106,7 @@ void cn_propose(struct cn_detector *d, cn_ns now)
 	if (cn_lease_permits(d, &wanted, now)) {
 		set_proposal(d, &wanted);
 	}
+	set_leased(d, now);
 	compare_with_ring(d);
 }
 
@@ -104,10 +117,14 @@ bool cn_detector_propose(struct cn_detector *d, struct cn_proposal *ret)
 	}
 	ret->n_chosen = 0;
 	ret->n_watched = 0;
+	ret->n_leased = 0;
 	ret->silence_ns = d->conf.silence_ns;
 	for (uint32_t i = 0; i < d->n; i++) {
 		if (d->node[i].chosen) {
 			ret->chosen[ret->n_chosen++] = d->node[i].id;
+		}
+		if (d->node[i].leased) {
+			ret->leased[ret->n_leased++] = d->node[i].id;
 		}
 		if (d->node[i].kind == CN_KIND_WATCHED) {
 			ret->watched[ret->n_watched++] = d->node[i].id;

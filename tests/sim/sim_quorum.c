@@ -17,8 +17,26 @@
 #define SEEDS_SHORT (2u * CN_UNTIDY_N * CN_UNTIDY_OPTION_N)
 #define SEEDS_FULL  5000u
 
+/** Seeds that once failed, played before all others unless the command line names the first. As in
+ * regress.txt, a seed is another run after any change of what nodes send or when. */
+static const uint64_t regress[] = {
+	421,  /* Q1: a consensus timeout removed a node that was cut off, before its lease ended */
+	930,  /* Q1: the same, while its heartbeats still arrived and its lease was renewed */
+	648,  /* Q1: a node went alone, forgot the leases it had granted, and joined a new quorum */
+	726,  /* Q1: outsiders backed the quorum of a node that had already installed a ring of one
+	       */
+	2808, /* Q1: leases were not awaited, or were renewed, for a node that was still in the old
+		 ring */
+	642,  /* Q2: a node relied on a doubtful path that one of its ends refused */
+	1044, /* Q2: a tie breaker kept its quorum through a ring of one, and then gave way in vain
+	       */
+	1302, /* Q2: a node kept an outsider away, while its members chose a ring without quorum */
+	3026, /* Q2: outsiders that accepted a node, but had not agreed yet, did not back it */
+	1371, /* Q3: the first to install a ring held a node down that all had chosen again */
+};
+
 struct request {
-	uint64_t first, n_seeds;
+	uint64_t n_regress, first, n_seeds;
 	bool transcript;
 	const char *until; /**< the predicate at whose first violation to stop; NULL: none */
 };
@@ -46,6 +64,7 @@ static bool parse(int argc, char **argv, struct request *r)
 			return false;
 		}
 		r->first = c == 's' || c == 'f' ? strtoull(optarg, NULL, 10) : r->first;
+		r->n_regress = c == 's' || c == 'f' ? 0 : r->n_regress;
 		r->n_seeds = c == 's' ? 1 : c == 'n' ? strtoull(optarg, NULL, 10) : r->n_seeds;
 		r->transcript |= c == 't';
 		r->until = c == 'u' ? optarg : r->until;
@@ -76,9 +95,10 @@ int main(int argc, char **argv)
 {
 	static struct cn_untidy run;
 	const char *full = getenv("CORONET_TEST_FULL");
-	struct request r = {
+	struct request r = {.n_regress = CN_ARRAY_LEN(regress),
 		.n_seeds = full != NULL && strcmp(full, "1") == 0 ? SEEDS_FULL : SEEDS_SHORT};
 	uint64_t worst_pct = 0;
+	uint64_t n_runs = 0;
 	uint32_t n_failed = 0;
 	bool found = false;
 
@@ -88,7 +108,9 @@ int main(int argc, char **argv)
 			stderr);
 		return 2;
 	}
-	for (running_seed = r.first; running_seed < r.first + r.n_seeds && !found; running_seed++) {
+	for (; n_runs < r.n_regress + r.n_seeds && !found; n_runs++) {
+		running_seed =
+			n_runs < r.n_regress ? regress[n_runs] : r.first + n_runs - r.n_regress;
 		memset(&run, 0, sizeof run);
 		cn_untidy_run(&run, running_seed);
 		if (r.transcript) {
@@ -100,9 +122,9 @@ int main(int argc, char **argv)
 		cn_sim_close(run.sim);
 	}
 	if (found) {
-		printf("seed %lu violates %s\n", (unsigned long)running_seed - 1, r.until);
+		printf("seed %lu violates %s\n", (unsigned long)running_seed, r.until);
 	}
 	printf("%u of %lu runs failed; two sides had quorum for at most %lu %% of an interval\n",
-		n_failed, (unsigned long)(running_seed - r.first), (unsigned long)worst_pct);
+		n_failed, (unsigned long)n_runs, (unsigned long)worst_pct);
 	return r.until != NULL ? !found : n_failed != 0;
 }

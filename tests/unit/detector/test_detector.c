@@ -107,6 +107,7 @@ static int reset(void **state)
 		ids[id - 1] = id;
 	}
 	now = CN_SEC(1);
+	cut_off = 0;
 	return 0;
 }
 
@@ -319,6 +320,65 @@ static void pauses_in_a_row_put_the_timers_off_only_once(void **state)
 	}
 }
 
+static void start_ring_of_three(void)
+{
+	for (uint32_t id = 1; id <= 3; id++) {
+		start(id, 3);
+	}
+	pass(CN_SEC(1));
+	install(1, 3, true);
+	pass(CN_SEC(1));
+}
+
+static void a_node_that_chooses_the_others_again_unheard_withdraws(void **state)
+{
+	(void)state;
+	start_ring_of_three();
+	assert_true(cn_detector_ping(node[3]));
+	while (cn_detector_stats(node[3])->control_hung == 0) {
+		pass(CN_MS(5));
+	}
+	cut_off = 3; /* its last heartbeat has agreed on a ring of its own */
+	cn_detector_on_pong(node[3]);
+	pass(CN_MS(200));
+	assert_int_equal(proposed(1), 2);
+	assert_int_equal(cn_detector_stats(node[3])->withdrawn, 1);
+}
+
+/** Nodes 1 and 2 put node 3 on their failed lists. @return how long node 1 waits for its lease */
+static cn_ns wait_for_failed_node(bool joins_arrive)
+{
+	const uint32_t failed = 3;
+	static struct cn_proposal p;
+	cn_ns begin;
+
+	start_ring_of_three();
+	assert_true(cn_detector_propose(node[1], &p));
+	assert_int_equal(p.n_leased, 2);
+	for (uint32_t id = 1; id <= 2; id++) {
+		cn_detector_on_failed_list(node[id], id, &failed, 1, now);
+		if (joins_arrive) {
+			cn_detector_on_failed_list(node[failed], id, &failed, 1, now);
+		}
+	}
+	for (begin = now; p.n_leased == 2 && now < begin + CN_SEC(10); pass(CN_MS(5))) {
+		(void)cn_detector_propose(node[1], &p);
+	}
+	return now - begin;
+}
+
+static void a_failed_node_keeps_its_lease_to_the_end(void **state)
+{
+	(void)state;
+	assert_in_range(wait_for_failed_node(false), CN_MS(2600), CN_MS(3200));
+}
+
+static void a_node_that_hears_that_it_has_failed_is_not_waited_for(void **state)
+{
+	(void)state;
+	assert_in_range(wait_for_failed_node(true), 0, CN_MS(200));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -336,6 +396,12 @@ int main(void)
 			a_sound_cluster_does_not_choose_again, reset, reset),
 		cmocka_unit_test_setup_teardown(
 			pauses_in_a_row_put_the_timers_off_only_once, reset, reset),
+		cmocka_unit_test_setup_teardown(
+			a_node_that_chooses_the_others_again_unheard_withdraws, reset, reset),
+		cmocka_unit_test_setup_teardown(
+			a_failed_node_keeps_its_lease_to_the_end, reset, reset),
+		cmocka_unit_test_setup_teardown(
+			a_node_that_hears_that_it_has_failed_is_not_waited_for, reset, reset),
 		cmocka_unit_test(a_heartbeat_reports_its_worst_losses),
 		cmocka_unit_test(a_heartbeat_survives_the_wire_and_no_part_of_it_does),
 	};

@@ -23,13 +23,10 @@ static const uint64_t regress[] = {
 	421,  /* Q1: a consensus timeout removed a node that was cut off, before its lease ended */
 	930,  /* Q1: the same, while its heartbeats still arrived and its lease was renewed */
 	648,  /* Q1: a node went alone, forgot the leases it had granted, and joined a new quorum */
-	726,  /* Q1: outsiders backed the quorum of a node that had already installed a ring of one
-	       */
-	2808, /* Q1: leases were not awaited, or were renewed, for a node that was still in the old
-		 ring */
+	726,  /* Q1: outsiders backed a node that had already installed a ring of one */
+	2808, /* Q1: a node that was still in the old ring had its lease renewed */
 	642,  /* Q2: a node relied on a doubtful path that one of its ends refused */
-	1044, /* Q2: a tie breaker kept its quorum through a ring of one, and then gave way in vain
-	       */
+	1044, /* Q2: a tie breaker gave way to a set that then failed to form */
 	1302, /* Q2: a node kept an outsider away, while its members chose a ring without quorum */
 	3026, /* Q2: outsiders that accepted a node, but had not agreed yet, did not back it */
 	1371, /* Q3: the first to install a ring held a node down that all had chosen again */

@@ -345,6 +345,19 @@ static void a_node_that_chooses_the_others_again_unheard_withdraws(void **state)
 	assert_int_equal(cn_detector_stats(node[3])->withdrawn, 1);
 }
 
+/* Its ring has ended because it receives no frames, but heartbeats still arrive. */
+static void a_node_that_has_resigned_withdraws(void **state)
+{
+	(void)state;
+	start_ring_of_three();
+	cn_detector_ring_down(node[3]);
+	cn_detector_resign(node[3], now);
+	pass(CN_MS(400));
+	assert_int_equal(cn_detector_stats(node[3])->withdrawn, 1);
+	assert_int_equal(proposed(3), 1);
+	assert_int_equal(proposed(1), 2);
+}
+
 /** Nodes 1 and 2 put node 3 on their failed lists. @return how long node 1 waits for its lease */
 static cn_ns wait_for_failed_node(bool joins_arrive)
 {
@@ -398,6 +411,7 @@ int main(void)
 			pauses_in_a_row_put_the_timers_off_only_once, reset, reset),
 		cmocka_unit_test_setup_teardown(
 			a_node_that_chooses_the_others_again_unheard_withdraws, reset, reset),
+		cmocka_unit_test_setup_teardown(a_node_that_has_resigned_withdraws, reset, reset),
 		cmocka_unit_test_setup_teardown(
 			a_failed_node_keeps_its_lease_to_the_end, reset, reset),
 		cmocka_unit_test_setup_teardown(

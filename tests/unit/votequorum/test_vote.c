@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 #include "controlplane/engines/votequorum/vote.h"
+#include "controlplane/engines/votequorum/vote_outlook.h"
 
 #include <cmocka.h>
 #include <stdio.h>
@@ -432,6 +433,20 @@ static void vote_master_wins__alone_of_four__quorate_until_withdrawn(void **stat
 	assert_false(quorate(1));
 }
 
+/* The failure detector withdraws a node from a ring whose quorum the outlook does not explain. */
+static void vote_outlook__master_wins__the_device_is_worth_a_quorum(void **state)
+{
+	struct cn_vote_conf conf = {.votes = 1, .expected = 6, .device_votes = 1};
+
+	(void)state;
+	start(5, &conf);
+	(void)meet(31);
+	assert_int_equal(cn_vote_outlook(&cluster[0]).needed, 4);
+	assert_int_equal(cn_vote_outlook(&cluster[0]).device, 1);
+	cn_vote_master_wins(&cluster[0], true);
+	assert_int_equal(cn_vote_outlook(&cluster[0]).device, 4);
+}
+
 static void vote_wait_for_all__lost_and_back__waits_again(void **state)
 {
 	struct cn_vote_conf conf = {.votes = 1, .expected = 3, .wait_for_all = true};
@@ -669,6 +684,7 @@ int main(void)
 		cmocka_unit_test(vote_list__losing_half_makes_its_ring_anew__still_loses),
 		cmocka_unit_test(
 			vote_tie__one_of_three_left_in_two_steps__loses_however_often_it_is_alone),
+		cmocka_unit_test(vote_outlook__master_wins__the_device_is_worth_a_quorum),
 		cmocka_unit_test(vote_master_wins__alone_of_four__quorate_until_withdrawn),
 		cmocka_unit_test(vote_wait_for_all__lost_and_back__waits_again),
 		cmocka_unit_test(vote_set_expected__seven_on_three__quorum_is_four),

@@ -84,7 +84,10 @@ function legend() {
     ...entries.map(([style, text]) => html("span", {}, html("i", { class: style }), text)));
 }
 
-/** What a folded matrix leaves out. @param {Paths} paths */
+/**
+ * What a folded matrix leaves out.
+ * @param {Paths} paths
+ */
 function summary({ sound, faulty, unknown, rtt_min_us: min, rtt_max_us: max }) {
   const range = min !== null && max !== null ? ` (${duration(min)} to ${duration(max)})` : "";
   return html("p", { class: "folded" }, `${count(sound)} paths are sound${range}, ` +

@@ -43,7 +43,7 @@ if dep_verbs.found() and not get_option('perf').disabled()
     dependencies: [dep_core, dep_transport])
 endif
 
-# Calls of libcmap; perf/compare/cmap runs it with either side's library.
+# Calls of libcmap; perf/compare/compare runs it with either side's library.
 if not get_option('perf').disabled()
   executable('cmap-load', 'compare/cmap_load.c', dependencies: [dep_assert_abort, dep_libcmap])
 endif
@@ -55,22 +55,20 @@ if not get_option('perf').disabled()
   executable('raw-udp', 'compare/raw_udp.c', 'compare/hosts.c', include_directories: root_inc)
 endif
 
-# A sender or reader with a set rate, for perf/compare/slow_reader.
+# A sender or reader with a set rate, for the section neighbours of perf/compare/compare.
 if not get_option('perf').disabled()
   executable('paced-load', 'compare/paced_load.c', dependencies: [dep_assert_abort, dep_libcpg])
 endif
 
-# Two embedded nodes, and the raw devices that perf/embedded/embedded holds them against.
+# The contenders of stream/stream.h. Aeron's is compiled by perf/compare/compare.
 if not get_option('perf').disabled()
-  pingpong_deps = [dep_assert_abort, dep_bench]
-  executable('node-load', 'embedded/node_load.c', 'embedded/pingpong.c',
-    dependencies: [pingpong_deps, dep_libcoronet_node])
-  executable('raw-socket', 'embedded/raw_socket.c', 'embedded/pingpong.c',
-    dependencies: pingpong_deps)
-  if dep_dpdk.found()
-    executable('raw-dpdk', 'embedded/raw_dpdk.c', 'embedded/pingpong.c',
-      dependencies: [pingpong_deps, dep_dpdk])
-  endif
+  stream_deps = {'coronet': dep_libcoronet_node, 'socket': []}
+  stream_deps += dep_dpdk.found() ? {'dpdk': dep_dpdk} : {}
+  foreach name, deps : stream_deps
+    executable('stream-' + name, 'stream/stream.c', 'stream/stream_' + name + '.c',
+      include_directories: root_inc,
+      dependencies: deps)
+  endforeach
 endif
 
 # A sender that times the gaps between deliveries, for perf/compare/failover.

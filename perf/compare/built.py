@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The build that a comparison measures. Used by compare, cmap and memory."""
+"""The build that a comparison measures."""
 
 import os
 import subprocess

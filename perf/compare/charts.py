@@ -1,21 +1,103 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The plots of a comparison: which rows each shows, and its labels."""
+"""The plots of the manual, and the README's headline: which figures each shows."""
 
-import cases
+from dataclasses import dataclass
+
 import plot
-from cases import row_name
-from results import (CORONET, COROSYNC, FLOOR, FLOOR_POLLING, KNET, RAW_UDP, REFERENCES, SYSTEMS,
-                     Table, number)
+from cpg_load import MEGABYTES, MESSAGES, SIZES
+from results import Cell, Results, Sheet, number, split_unit
+from section import CORONET, COROSYNC, P50, P99
+from sections import aeron, corosync, failover, replicas
+from tables import Table, times_better
 
-# The systems that are drawn. A baseline is in the tables only.
-COLOURS = {COROSYNC: "orange", KNET: "purple", CORONET: "blue", FLOOR: "grey",
-           FLOOR_POLLING: "green", RAW_UDP: "grey"}
-SERIES = {system: plot.Series(SYSTEMS[system], colour, system in REFERENCES)
-          for system, colour in COLOURS.items()}
+SERIES = {COROSYNC: plot.Series("Corosync", "orange"), CORONET: plot.Series("Coronet", "blue"),
+          "libraft": plot.Series("libraft", "green"), "aeron": plot.Series("Aeron", "purple")}
 
 
-def panel(table: Table, rows: list[str]) -> plot.Panel:
-    return {SERIES[system]: [table.median(row, system) for row in rows] for system in SERIES}
+@dataclass(frozen=True)
+class Pair:
+    """A figure of Coronet's beside a peer's."""
+
+    title: str
+    detail: str
+    section: str
+    case: str
+    figure: str
+    peer: str = COROSYNC
+    system: str = CORONET
+
+    def cells(self, results: Results) -> tuple[Cell, Cell]:
+        """The peer's, and Coronet's."""
+        sheet = results.get(self.section, Sheet())
+        return (sheet.cell(self.case, self.peer, self.figure),
+                sheet.cell(self.case, self.system, self.figure))
+
+
+HEADLINE = [
+    Pair("A peer's answer", "64 B, median", "default", corosync.ANSWER.name, P50),
+    Pair("Small messages", "64 B, to two receivers", "default", corosync.ONE_SENDER["64 B"].name,
+         MESSAGES),
+    Pair("Large messages", "64 KB, to two receivers", "default", corosync.ONE_SENDER["64 KB"].name,
+         MEGABYTES),
+    Pair("A durable write", "128 B, median", "durable", replicas.ONE, P50, "libraft", "default"),
+    Pair("A daemon is killed", "time without delivery", "failover", failover.KILLED_BY_DEFAULT,
+         failover.PAUSE)]
+
+
+def headline(results: Results) -> Table:
+    lines = [["", "Coronet", "beside", "ratio"]]
+    for pair in HEADLINE:
+        theirs, ours = pair.cells(results)
+        if ours.median:
+            lines.append([f"{pair.title}: {pair.detail} [{split_unit(pair.figure)[1]}]", str(ours),
+                          f"{SERIES[pair.peer].title}: {theirs}" if theirs.median else "",
+                          times_better(ours, theirs, pair.figure)])
+    return lines
+
+
+def bar(series: plot.Series, value: float, figure: str, remark: str = "") -> plot.Bar:
+    unit = split_unit(figure)[1].replace("us", "µs")
+    return plot.Bar(series, value, f"{number(value)} {unit}", remark)
+
+
+def headline_bars(results: Results) -> str | None:
+    groups = {}
+    for pair in HEADLINE:
+        theirs, ours = pair.cells(results)
+        if theirs.median and ours.median:
+            groups[pair.title, pair.detail] = [
+                bar(SERIES[pair.peer], theirs.median, pair.figure),
+                bar(SERIES[CORONET], ours.median, pair.figure,
+                    f"{times_better(ours, theirs, pair.figure)}× as fast")]
+    return plot.bars("Three nodes, as coronet init configures them",
+                     "knet, encrypted, on links that carry one packet at a time. libraft does not "
+                     "encrypt.", groups) if groups else None
+
+
+def aeron_bars(results: Results) -> str | None:
+    """Aeron's bar of a rate is that of its best setting."""
+    ours = {"embedded": plot.Series("Coronet, embedded", "blue"),
+            "embedded-no-offload": plot.Series("the same without offload", "grey")}
+    shown = [(("A peer's answer", "median; shorter is better"), "answer", aeron.ROUND_TRIP, P50)]
+    shown += [((f"{size} to {receivers}", "longer is better"), "rates",
+               aeron.flood(size, receivers), MESSAGES)
+              for receivers in aeron.RECEIVERS for size in SIZES]
+    groups = {}
+    for title, section, case, figure in shown:
+        sheet = results.get(section, Sheet())
+        settings = aeron.AERONS if section == "rates" else ("aeron",)
+        values = {SERIES["aeron"]: max(sheet.cell(case, s, figure).median or 0 for s in settings),
+                  **{series: sheet.cell(case, s, figure).median for s, series in ours.items()}}
+        if bars := [bar(series, value, figure) for series, value in values.items() if value]:
+            groups[title] = bars
+    return plot.bars("Coronet beside Aeron", "Each in the caller's thread, or Aeron as suits it "
+                     "best. Each group has its own scale.", groups) if groups else None
+
+
+def panel(results: Results, figure: str, points: list[tuple[str, str]]) -> plot.Panel:
+    """A line for Corosync and one for Coronet, through points given by section and case."""
+    return {SERIES[system]: [results.get(section, Sheet()).cell(case, system, figure).median
+                             for section, case in points] for system in (COROSYNC, CORONET)}
 
 
 def lines(title: str, subtitle: str, panels: dict[str, plot.Panel], axes: plot.Axes) -> str | None:
@@ -24,73 +106,29 @@ def lines(title: str, subtitle: str, panels: dict[str, plot.Panel], axes: plot.A
     return plot.lines(title, subtitle, panels, axes)
 
 
-def latency(table: Table) -> str | None:
-    groups = {}
-    for label, case in ((("Own delivery", "back to back"), cases.OWN),
-                        (("Own delivery", "after a pause of 1 ms"), cases.PACED),
-                        (("A peer's answer", "there and back"), cases.ANSWER),
-                        (("SAFE own delivery", "Corosync has none"), cases.SAFE)):
-        row = table.rows.get(row_name(case, "p50"))
-        bars = []
-        for system in SERIES:
-            if row and (value := row.median(system)):
-                ratio = row.ratio(system, COROSYNC) if system == CORONET else None
-                bars.append(plot.Bar(SERIES[system], value, f"{number(value)} µs",
-                                     f"{ratio:.1f}× as fast as Corosync" if ratio else ""))
-        if bars:
-            groups[label] = bars
-    if not groups:
-        return None
-    return plot.bars("Latency of a 64-byte message on three nodes",
-                     "Median; shorter is better. The floor is the same path without any protocol.",
-                     groups)
-
-
-def load(table: Table) -> str | None:
-    ticks = {float(rate): f"{rate // 10 ** 6}M" if rate >= 10 ** 6 else f"{rate // 1000}k"
-             for rate in cases.RATES}
-    panels = {title: panel(table, [row_name(cases.OpenLoop(rate), figure) for rate in cases.RATES])
-              for title, figure in (("Median", "p50"), ("99th percentile", "p99"))}
+def load_lines(results: Results) -> str | None:
+    points = [("load", case.name) for case in corosync.OFFERED]
+    ticks = {float(case.rate): f"{case.rate // 1000}k" for case in corosync.OFFERED}
     return lines("Latency against offered load",
                  "Microseconds from the intended send to own delivery. A line ends where the "
-                 "system saturates.", panels, plot.Axes("messages a second", ticks, True))
+                 "system saturates.",
+                 {"Median": panel(results, P50, points),
+                  "99th percentile": panel(results, P99, points)},
+                 plot.Axes("messages a second", ticks, True))
 
 
-def nodes(table: Table) -> str | None:
-    counts = cases.NODE_COUNTS
-    panels = {"Receivers on two other nodes": [cases.ring_of(n, 2) for n in counts],
-              "Receivers on all other nodes": [cases.ring_of(n, n - 1) for n in counts]}
-    drawn = {title: panel(table, [row_name(case, "p50") for case in some])
-             for title, some in panels.items()}
-    two, every = drawn.values()
-    every |= {SERIES[system]: two[SERIES[system]] for system in REFERENCES}
-    return lines("Latency against the number of nodes",
-                 "Microseconds from send to own delivery, median. All nodes share one machine.",
-                 drawn, plot.Axes("nodes", {n: str(n) for n in counts}, False))
+def failover_lines(results: Results) -> str | None:
+    sizes = failover.RING_SIZES
+    return lines("Time without delivery after a failure",
+                 "Milliseconds, with default settings; lower is better.",
+                 {fault.capitalize(): panel(results, failover.PAUSE,
+                                            [("failover", failover.on(n, fault)) for n in sizes])
+                  for fault in (failover.KILLED, failover.SILENT)},
+                 plot.Axes("nodes", {float(n): str(n) for n in sizes}, True))
 
 
-def throughput(table: Table) -> str | None:
-    def megabytes(flood: cases.Flood, system: str) -> float | None:
-        value = table.median(flood.name, system)
-        in_messages = flood.units()[cases.VALUE] == "msg/s"
-        return value * flood.size / 1e6 if value and in_messages else value
-
-    panels = {title: {SERIES[system]: [megabytes(flood(size), system) for size in cases.SIZES]
-                      for system in SERIES}
-              for title, flood in (("One sender, two receivers", cases.one_sender),
-                                   ("Three senders, total", cases.three_senders))}
-    ceiling = table.median(cases.one_sender("64 KB").name, RAW_UDP)
-    panels["One sender, two receivers"][SERIES[RAW_UDP]] = [ceiling] * len(cases.SIZES)
-    ticks = {float(size): name for name, size in cases.SIZES.items()}
-    return lines("Throughput against message size", "MB/s that each member receives.", panels,
-                 plot.Axes("message size", ticks, True))
-
-
-CHARTS = {"latency.svg": latency, "load.svg": load, "nodes.svg": nodes,
-          "throughput.svg": throughput}
-
-
-def draw(table: Table) -> dict[str, str]:
-    """The plots for which the table has values, by their file names."""
-    drawn = {name: chart(table) for name, chart in CHARTS.items()}
-    return {name: svg for name, svg in drawn.items() if svg}
+# By the name of its file: what a plot shows, and how it is drawn. None: there is nothing to draw.
+CHARTS = {"headline": ("Coronet beside Corosync and libraft", headline_bars),
+          "aeron": ("Coronet beside Aeron", aeron_bars),
+          "load": ("Latency against offered load", load_lines),
+          "failover": ("Time without delivery after a failure", failover_lines)}

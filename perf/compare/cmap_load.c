@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What libcmap's calls take, by its public interface only: run by perf/compare/cmap with either
+ * What libcmap's calls take, by its public interface only: run by perf/compare/compare with either
  * side's library. Fills the database with KEYS keys, then times COUNT calls of each kind and prints
  * the median and the 99th percentile of each in nanoseconds, a line each: NAME P50 P99.
  *

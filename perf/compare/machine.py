@@ -1,26 +1,34 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""What a published result says about the machine on which it was measured."""
+"""What /proc says about the machine and its processes."""
 
 import os
 import platform
+import re
+import shutil
 import subprocess
+from pathlib import Path
 
 
-def machine() -> dict[str, object]:
-    model = "unknown processor"
-    with open("/proc/cpuinfo", encoding="utf-8") as f:
-        for line in f:
-            if line.startswith("model name"):
-                model = line.partition(":")[2].strip()
-                break
-    return {"processor": model, "cores": len(os.sched_getaffinity(0)),
-            "kernel": platform.release(), "corosync": version(["corosync", "-v"])}
+def proc_field(path: str, key: str) -> str:
+    found = re.search(rf"^{key}\s*:\s*(.*)", Path(path).read_text(encoding="utf-8"), re.M)
+    return found[1] if found else ""
 
 
-def version(argv: list[str]) -> str | None:
-    try:
-        out = subprocess.run(argv, capture_output=True, text=True, check=False,
-                             env={**os.environ, "PATH": os.environ["PATH"] + ":/usr/sbin"}).stdout
-    except FileNotFoundError:
-        return None
-    return next(iter(out.splitlines()), None)
+def cpuinfo(key: str) -> str:
+    """A field of the first CPU; empty if the kernel has none."""
+    return proc_field("/proc/cpuinfo", key)
+
+
+def peak_mb(pid: int) -> float:
+    """A process's peak resident memory."""
+    return int(proc_field(f"/proc/{pid}/status", "VmHWM").split()[0]) * 1024 / 1e6
+
+
+def description() -> str:
+    """What a published result says about where it was measured."""
+    text = (f"{len(os.sched_getaffinity(0))} cores of {cpuinfo('model name') or 'an unknown CPU'}, "
+            f"Linux {platform.release().partition('-')[0]}")
+    if shutil.which("corosync"):
+        said = subprocess.run(["corosync", "-v"], capture_output=True, text=True, check=False)
+        text += "".join(f", Corosync {v}" for v in re.findall(r"version '(.*?)'", said.stdout))
+    return text

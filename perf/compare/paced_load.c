@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * A member of a group that sends or reads at a set rate, by libcpg's public interface only. Run by
- * perf/compare/slow_reader. It prints "ready" once it has joined, and runs until it is killed.
+ * perf/compare/compare. It prints "ready" once it has joined, and runs until it is killed.
  *
  *     paced-load GROUP SEND READ BURST
  *

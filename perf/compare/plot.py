@@ -86,14 +86,15 @@ def document(title: str, subtitle: str, legend: list[Series], height: float,
 
 
 def bars(title: str, subtitle: str, groups: dict[tuple[str, str], list[Bar]]) -> str:
-    """Horizontal bars on one linear scale. A group's key is its title and a second line."""
+    """Horizontal bars, each group on a linear scale of its own. A group's key is its title and a
+    second line."""
     left, pitch = 190, 19
     every = [bar for group in groups.values() for bar in group]
-    scale = (WIDTH - left - 260) / max(bar.value for bar in every)
     shapes: list[str] = []
     y: float = TOP
     for (name, note), group in groups.items():
         height = max(len(group), 2) * pitch
+        scale = (WIDTH - left - 260) / max(bar.value for bar in group)
         shapes += [line([(MARGIN, y), (WIDTH - MARGIN, y)], "grid", 1),
                    text(MARGIN, y + 23, name, "ink", attributes=' font-weight="600"'),
                    text(MARGIN, y + 23 + pitch, note)]

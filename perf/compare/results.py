@@ -1,127 +1,150 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The samples of a comparison, their medians and ratios, and their form as JSON."""
+"""The samples of a run, their medians and spreads, and the file that holds them."""
 
+import json
 import math
+import re
 import statistics
-from dataclasses import dataclass, field
-from typing import Any
+from dataclasses import asdict, dataclass, field
+from pathlib import Path
 
-COROSYNC = "corosync-udpu"
-KNET = "corosync-knet"
-KNET_AES = "corosync-knet-aes"
-CORONET = "coronet-udpu"
-CORONET_KNET = "coronet-knet"
-CORONET_AES = "coronet-knet-aes"
-BASELINE = "baseline"
-FLOOR = "floor"
-FLOOR_POLLING = "floor-polling"
-RAW_UDP = "raw-udp"
-
-# Every system and its title, in the order of the columns.
-SYSTEMS = {COROSYNC: "Corosync", KNET: "Corosync knet", KNET_AES: "Corosync aes256",
-           BASELINE: "baseline", CORONET: "Coronet", CORONET_KNET: "Coronet knet",
-           CORONET_AES: "Coronet aes256",
-           FLOOR: "floor", FLOOR_POLLING: "floor, polling", RAW_UDP: "raw UDP"}
-REFERENCES = (FLOOR, FLOOR_POLLING, RAW_UDP)
+# What one turn of a system through a case gives. A name ends in its unit, as "p50 [us]" does.
+Figures = dict[str, float]
 
 # The latency of a system that does not keep up with the offered load. It sorts above every real
 # sample, so a median is finite only if most turns kept up.
 SATURATED = math.inf
+# A figure whose turns lie further apart than this share of their median is marked.
+SPREAD_MAX = 0.15
+RATE_UNITS = ("msg/s", "MB/s", "1/s")
 
 
-@dataclass
-class Row:
-    """One measured quantity: each system's samples, and the reasons for its void turns."""
-
-    section: str
-    name: str
-    unit: str
-    samples: dict[str, list[float]] = field(default_factory=dict)
-    void: dict[str, list[str]] = field(default_factory=dict)
-
-    @property
-    def higher_is_better(self) -> bool:
-        return self.unit in ("msg/s", "MB/s")
-
-    def has(self, system: str) -> bool:
-        return system in self.samples or system in self.void
-
-    def median(self, system: str) -> float | None:
-        """None if the system has no sample, has a void turn, or is saturated."""
-        if system in self.void or system not in self.samples:
-            return None
-        value = statistics.median(self.samples[system])
-        return None if value == SATURATED else value
-
-    def ratio(self, system: str, other: str) -> float | None:
-        """How many times better `system` is than `other`."""
-        ours, theirs = self.median(system), self.median(other)
-        if not ours or not theirs:
-            return None
-        return ours / theirs if self.higher_is_better else theirs / ours
-
-    def cell(self, system: str) -> str:
-        """The median as text, or why there is none."""
-        value = self.median(system)
-        if value is not None:
-            return number(value)
-        if system in self.void:
-            return "void"
-        return "saturated" if system in self.samples else ""
+def split_unit(figure: str) -> tuple[str, str]:
+    """The name and the unit of a figure. Either may be empty."""
+    name, _, unit = figure.partition("[")
+    return name.strip(), unit.rstrip("]")
 
 
-class Table:
-    """All rows by name, in the order in which they were first measured."""
-
-    def __init__(self) -> None:
-        self.rows: dict[str, Row] = {}
-
-    def row(self, section: str, name: str, unit: str) -> Row:
-        """The row of that name, which is added if it is new."""
-        return self.rows.setdefault(name, Row(section, name, unit))
-
-    def median(self, name: str, system: str) -> float | None:
-        return self.rows[name].median(system) if name in self.rows else None
-
-    def section(self, section: str) -> list[Row]:
-        return [row for row in self.rows.values() if row.section == section]
-
-    def any_void(self) -> bool:
-        return any(row.void for row in self.rows.values())
-
-    def to_json(self) -> list[dict[str, Any]]:
-        """JSON has no infinity, so a saturated sample is null."""
-        return [{"section": row.section, "name": row.name, "unit": row.unit,
-                 "higher_is_better": row.higher_is_better,
-                 "systems": {s: {"median": row.median(s),
-                                 "samples": [None if x == SATURATED else x
-                                             for x in row.samples.get(s, [])],
-                                 "void": row.void.get(s, [])} for s in systems_of([row])},
-                 "ratios": {f"{CORONET}/{s}": row.ratio(CORONET, s) for s in systems_of([row])
-                            if s != CORONET and row.has(CORONET)}}
-                for row in self.rows.values()]
-
-    @classmethod
-    def from_json(cls, rows: list[dict[str, Any]]) -> "Table":
-        """Raises KeyError, TypeError, AttributeError or ValueError if to_json did not write it."""
-        table = cls()
-        for item in rows:
-            row = table.row(item["section"], item["name"], item["unit"])
-            for system, found in item["systems"].items():
-                if found["samples"]:
-                    row.samples[system] = [SATURATED if x is None else float(x)
-                                           for x in found["samples"]]
-                if found["void"]:
-                    row.void[system] = found["void"]
-        return table
-
-
-def systems_of(rows: list[Row]) -> list[str]:
-    """The systems that take part in any of these rows."""
-    return [system for system in SYSTEMS if any(row.has(system) for row in rows)]
+def more_is_better(figure: str) -> bool:
+    return split_unit(figure)[1] in RATE_UNITS
 
 
 def number(value: float) -> str:
     """Three significant digits: turns differ by more than that."""
     rounded = float(f"{value:.3g}")
     return f"{rounded:,.0f}" if rounded >= 100 else f"{rounded:.3g}"
+
+
+@dataclass
+class Cell:
+    """One figure of one system in one case: a sample for each turn."""
+
+    samples: list[float] = field(default_factory=list)
+    void: bool = False  # a turn has failed, so the others do not count
+
+    @property
+    def median(self) -> float | None:
+        """None if there is no sample, a turn is void, or the system is saturated."""
+        value = statistics.median(self.samples) if self.samples and not self.void else SATURATED
+        return None if value == SATURATED else value
+
+    @property
+    def spread(self) -> float | None:
+        """The range of the samples as a share of their median. Of five or more, the highest and
+        the lowest are left out, since they do not move the median."""
+        kept = sorted(self.samples)[1:-1] if len(self.samples) >= 5 else self.samples
+        if len(kept) < 2 or not self.median:
+            return None
+        return (max(kept) - min(kept)) / self.median
+
+    @property
+    def unsteady(self) -> bool:
+        return (self.spread or 0) > SPREAD_MAX
+
+    def __str__(self) -> str:
+        if self.median is not None:
+            return number(self.median) + "†" * self.unsteady
+        return "void" if self.void else "saturated" if self.samples else ""
+
+
+@dataclass
+class Sheet:
+    """What one section has measured."""
+
+    machine: str = ""
+    date: str = ""
+    seconds: float = 0
+    # The options that have shortened or narrowed the section. Such a sheet is not published.
+    draft: list[str] = field(default_factory=list)
+    skipped: str = ""  # why the section could not run
+    failed: str = ""  # why it has not come to its end
+    notes: list[str] = field(default_factory=list)
+    # By case, system and figure.
+    samples: dict[str, dict[str, dict[str, list[float]]]] = field(default_factory=dict)
+    # Why a turn has failed, by case and system.
+    void: dict[str, dict[str, str]] = field(default_factory=dict)
+
+    def add(self, case: str, system: str, figures: Figures) -> None:
+        of_system = self.samples.setdefault(case, {}).setdefault(system, {})
+        for figure, value in figures.items():
+            of_system.setdefault(figure, []).append(value)
+
+    def add_void(self, case: str, system: str, reason: str) -> None:
+        self.add(case, system, {})
+        self.void.setdefault(case, {}).setdefault(system, reason)
+
+    def cell(self, case: str, system: str, figure: str) -> Cell:
+        return Cell(self.samples.get(case, {}).get(system, {}).get(figure, []),
+                    system in self.void.get(case, {}))
+
+    def figures(self, case: str) -> list[str]:
+        return list(dict.fromkeys(name for names in self.samples[case].values() for name in names))
+
+    def has(self, system: str) -> bool:
+        return any(system in systems for systems in self.samples.values())
+
+    @property
+    def sound(self) -> bool:
+        return not (self.failed or self.void)
+
+    @property
+    def whole(self) -> bool:
+        """Measuring the section again would add nothing."""
+        return self.sound and not (self.draft or self.skipped)
+
+
+# By section.
+Results = dict[str, Sheet]
+
+
+def save(path: Path, results: Results) -> None:
+    """Writes the samples, and beside them the spreads for a reader. Infinity becomes null."""
+    sheets = {name: {**asdict(sheet), "spreads": {
+        f"{case}; {system}; {figure}": spread
+        for case, systems in sheet.samples.items() for system, figures in systems.items()
+        for figure in figures if (spread := sheet.cell(case, system, figure).spread) is not None}}
+        for name, sheet in results.items()}
+    short = json.loads(json.dumps(sheets), parse_float=lambda text: float(f"{float(text):.5g}"),
+                       parse_constant=lambda _: None)
+    text = re.sub(r"\[\n[-+\s\d.,enul]*\]", lambda m: json.dumps(json.loads(m[0])),
+                  json.dumps(short, indent=1))
+    new = path.with_name(path.name + ".new")
+    new.write_text(text + "\n", encoding="utf-8")
+    new.replace(path)
+
+
+def load(path: Path) -> Results:
+    """What save() has written; nothing if there is no such file. Raises ValueError for others."""
+    if not path.exists():
+        return {}
+    try:
+        results = {}
+        for name, fields in json.loads(path.read_text(encoding="utf-8")).items():
+            del fields["spreads"]
+            sheet = results[name] = Sheet(**fields)
+            for figures in (f for systems in sheet.samples.values() for f in systems.values()):
+                for samples in figures.values():
+                    samples[:] = [SATURATED if x is None else float(x) for x in samples]
+        return results
+    except (ValueError, KeyError, TypeError, AttributeError) as e:
+        raise ValueError(f"{path} is not a result of compare: {e!r}") from e

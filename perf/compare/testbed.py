@@ -1,17 +1,73 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The network of a comparison. It is built once, and the systems run on it in turn."""
+"""The hosts and links on which the systems run, and the configuration of their rings."""
 
 import os
+import subprocess
 import time
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
+from dataclasses import dataclass, field
 from pathlib import Path
 
 import netns
-from clusterconf import Knet, conf_text
+from clusterconf import conf_text
 
 # The daemons are still synchronising when the first of them reports the ring [s].
-SETTLE = 0.2
+SETTLE_S = 0.2
+
+
+@dataclass(frozen=True)
+class Link:
+    """What a host's interface does to the packets that it sends.
+
+    A veth hands an offloaded batch to the receiver in one piece, which no wire can. A link that
+    `splits` has the sending kernel cut each batch into packets, and nothing joins them again. A
+    network card would take the cutting off the CPU, and join some of what it receives, so this link
+    is the harder one for a system that uses offload."""
+
+    splits: bool = True
+    rate: str | None = None  # as tc takes it
+    loss: float = 0  # [%]
+
+
+WIRE, VETH = Link(), Link(splits=False)
+
+
+@dataclass(frozen=True)
+class Setup:
+    """What runs on the hosts of a ring, and its configuration."""
+
+    kind: netns.Kind
+    transport: str = "udpu"
+    totem: Mapping[str, object] = field(default_factory=dict)
+    realtime: bool = True  # the daemons' default, where it is allowed
+    link: Link = WIRE
+    # A command `coronet init` without its nodes. Its file then takes the place of the above.
+    init: Sequence[str] = ()
+    extra: str = ""  # more sections
+
+
+def init_command(build: str, *options: str) -> list[str]:
+    return [os.path.join(build, "apps", "coronet", "coronet"), "init", *options]
+
+
+def configure_by_init(cluster: netns.Cluster, hosts: Sequence[int], command: Sequence[str],
+                      extra: str = "") -> None:
+    """Gives hosts 1 to n the file and key of `coronet init`, but their own state and log."""
+    path = Path(cluster.dir, "init.conf")
+    cluster.run(1, [*command, "--force", "--config", str(path), "--key", cluster.keyfile,
+                    *(f"node{host}={cluster.nodes[host].addr}" for host in hosts)])
+    text = path.read_text(encoding="utf-8").replace("to_syslog: yes",
+                                                    "to_syslog: no\n\tto_stderr: yes")
+    for host in hosts:
+        cluster.set_conf(host, f"{text}{extra}system {{\n\tmove_to_root_cgroup: no\n"
+                               f"\tstate_dir: {cluster.nodes[host].state_dir}\n}}\n")
+
+
+def split_batches(cluster: netns.Cluster, splits: bool = True) -> None:
+    """See Link."""
+    for node in cluster.nodes.values():
+        node.ip("link", "set", "eth0", "gso_max_segs", "1" if splits else "65535")
 
 
 def datagrams_received(netstat: str, dev: str) -> int:
@@ -26,66 +82,92 @@ def datagrams_received(netstat: str, dev: str) -> int:
     return total - sum(int(rest.split()[1]) for name, _, rest in interfaces if name.strip() == "lo")
 
 
+class Bare(netns.Kind):
+    """What a host runs until it is configured: no daemon, and programs that need none."""
+
+    def env(self, node: netns.Node) -> dict[str, str]:
+        return {}
+
+
 class Testbed:
-    """Hosts on one bridge. A ring of n nodes uses hosts 1 to n; the others stay silent."""
+    """Hosts 1 to n on one bridge, with links like WIRE; a context manager."""
 
-    def __init__(self, hosts: int, link: str | None, loss: float) -> None:
-        self.cluster = netns.Cluster({n: netns.Kind() for n in range(1, hosts + 1)})
-        self.loss = loss
-        if link:
-            self.cluster.rate(link)
+    def __init__(self, n_hosts: int) -> None:
+        self.cluster = netns.Cluster({host: Bare() for host in range(1, n_hosts + 1)})
+        split_batches(self.cluster)
 
-    def _proc(self, node: int) -> Path:
-        holder = self.cluster.nodes[node].holder
+    def __enter__(self) -> "Testbed":
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.cluster.close()
+
+    def address(self, host: int) -> str:
+        return str(self.cluster.nodes[host].addr)
+
+    def proc(self, host: int) -> Path:
+        """The folder in /proc of a process on the host."""
+        holder = self.cluster.nodes[host].holder
         assert holder is not None
         return Path(f"/proc/{holder.pid}")
 
-    def hosts(self, nodes: int) -> list[str]:
-        """The first hosts as floor and raw-udp take them."""
-        return [f"{self._proc(n)}/ns/net={self.cluster.nodes[n].addr}" for n in range(1, nodes + 1)]
-
-    def datagrams(self) -> int:
-        """How many have crossed the bridge so far."""
-        return sum(datagrams_received(*((self._proc(n) / "net" / name).read_text(encoding="ascii")
-                                        for name in ("netstat", "dev")))
-                   for n in self.cluster.nodes)
+    def datagrams(self, hosts: Sequence[int]) -> int:
+        """How many these hosts have received so far."""
+        return sum(datagrams_received(*((self.proc(host) / "net" / name).read_text(encoding="ascii")
+                                        for name in ("netstat", "dev"))) for host in hosts)
 
     @contextmanager
-    def ring(self, kind: netns.Kind, nodes: int, transport: str | Knet,
-             totem: Mapping[str, object], sched_rr: bool) -> Iterator[None]:
-        """Runs fresh daemons. With `sched_rr`, their scheduling is left at its default."""
+    def linked(self, link: Link) -> Iterator[None]:
+        """All hosts have this link for a while."""
         cluster = self.cluster
-        members = list(range(1, nodes + 1))
-        addresses = {n: cluster.nodes[n].addr for n in members}
-        system = {"sched_rr": None, "priority": None} if sched_rr else {}
-        if isinstance(transport, Knet):
-            Path(cluster.keyfile).write_bytes(os.urandom(256))
-            os.chmod(cluster.keyfile, 0o600)
-            totem = {**transport.totem(cluster.keyfile), **totem}
-            transport = "knet"
-        for n in members:
-            node = cluster.nodes[n]
-            node.kind = kind
-            cluster.set_conf(n, conf_text(addresses, transport, totem,
-                                          {"state_dir": node.state_dir, **system}))
-            if os.path.exists(node.log):
-                os.remove(node.log)
-        cluster.forget(*members)
+        if link.loss:
+            cluster.loss(link.loss)
+        if link.rate:
+            cluster.rate(link.rate)
+        if not link.splits:
+            split_batches(cluster, False)
         try:
-            cluster.start(*members)
-            cluster.wait_ring(members, nodeids=[1])
-            time.sleep(SETTLE)
-            if self.loss:
-                cluster.loss(self.loss, *members)
             yield
         finally:
-            if self.loss:
-                cluster.loss(0, *members)
-            cluster.stop(*members)
+            if link.loss:
+                cluster.loss(0)
+            for node in cluster.nodes.values() if link.rate else ():
+                subprocess.run(node.enter_argv("tc qdisc del dev eth0 root".split()), check=True)
+            if link != WIRE:
+                split_batches(cluster)
 
-    def require_daemons(self, nodes: int) -> None:
-        """Raises NetnsError if a daemon has ended, which makes its ring's other rows pointless."""
-        for n in range(1, nodes + 1):
-            if not self.cluster.alive(n):
-                tail = "\n".join(self.cluster.log_text(n).splitlines()[-8:])
-                raise netns.NetnsError(f"the daemon of node {n} has ended; its log ends:\n{tail}")
+    def configure(self, setup: Setup, hosts: Sequence[int]) -> None:
+        """Prepares these hosts for a ring without a past."""
+        addresses = {host: self.address(host) for host in hosts}
+        system = {"sched_rr": None, "priority": None} if setup.realtime else {}
+        for host in hosts:
+            node = self.cluster.nodes[host]
+            node.kind = setup.kind
+            text = conf_text(addresses, setup.transport, setup.totem,
+                             {"state_dir": node.state_dir, **system}, setup.extra)
+            self.cluster.set_conf(host, setup.kind.conf(node, text))
+            Path(node.log).unlink(missing_ok=True)
+        if setup.init:
+            configure_by_init(self.cluster, hosts, setup.init, setup.extra)
+        self.cluster.forget(*hosts)
+
+    @contextmanager
+    def ring(self, setup: Setup, hosts: Sequence[int]) -> Iterator[None]:
+        """Runs fresh daemons. They get the setup's link once their ring stands."""
+        self.configure(setup, hosts)
+        try:
+            self.cluster.start(*hosts)
+            self.cluster.wait_ring(hosts, nodeids=hosts[:1])
+            time.sleep(SETTLE_S)
+            with self.linked(setup.link):
+                yield
+            self.require_daemons(hosts)
+        finally:
+            self.cluster.stop(*hosts)
+
+    def require_daemons(self, hosts: Sequence[int]) -> None:
+        """Raises NetnsError if a daemon has ended, which makes its ring's other cases pointless."""
+        for host in hosts:
+            if not self.cluster.alive(host):
+                tail = "\n".join(self.cluster.log_text(host).splitlines()[-8:])
+                raise netns.NetnsError(f"the daemon of host {host} has ended; its log:\n{tail}")

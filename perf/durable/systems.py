@@ -10,6 +10,7 @@ import time
 
 import netns
 from console import Console, ConsoleError, fields
+from testbed import configure_by_init, init_command, split_batches
 
 HOSTS = (1, 2, 3)
 ETCD_LEADS = """import urllib.request as u
@@ -33,6 +34,7 @@ class System:
 
     def __enter__(self) -> "System":
         try:
+            split_batches(self.cluster)
             self.prepare()
             self.start()
         except BaseException:
@@ -108,6 +110,14 @@ class Coronet(System):
     def prepare(self) -> None:
         self.cluster.start()
         self.cluster.wait_ring(HOSTS)
+
+
+class Default(Coronet):
+    """The same on the ring that `coronet init` configures."""
+
+    def prepare(self) -> None:
+        configure_by_init(self.cluster, HOSTS, init_command(self.build))
+        super().prepare()
 
 
 class Embedded(System):

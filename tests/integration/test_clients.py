@@ -124,7 +124,7 @@ def stopped_too_long(args):
 
 def idle_handles(args):
     """A thousand handles that do nothing cost little memory, and stay out of the polled set while
-    another client works. perf/compare/bystander reports that client's latency."""
+    another client works. perf/compare/compare reports that client's latency."""
     count, round_trips = 1000, 200
     bench = os.path.join(args.build, "apps", "bench", "coronet-bench")
     with vsrun.Run(args.build, 1, quick=not args.full, seed=args.seed) as run:

@@ -4,38 +4,42 @@
 manual's pages."""
 
 import argparse
-import json
+import contextlib
+import io
 import shutil
-import subprocess
 import sys
 import tempfile
 import unittest
 from pathlib import Path
+from unittest import mock
 from xml.etree import ElementTree
 
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "perf/compare"))
 
-import cases  # noqa: E402
-import contenders  # noqa: E402
-import summary  # noqa: E402
+import publish  # noqa: E402 (first, since it sets the path for the others)
+import charts  # noqa: E402
+import cpg_load  # noqa: E402
+import driver  # noqa: E402
+import goals  # noqa: E402
+import results  # noqa: E402
+import tables  # noqa: E402
 import testbed  # noqa: E402
-from results import CORONET, COROSYNC, SATURATED, Row, Table, number  # noqa: E402
+from results import SATURATED, Cell, Sheet, more_is_better, number  # noqa: E402
+from section import CORONET, COROSYNC, P50, P99, Void  # noqa: E402
+from sections import SECTIONS  # noqa: E402
 
-PAGES = ("README.md", "docs/performance.md")
 
-
-def made_up_table():
-    """Every row, with Coronet four times as good as Corosync."""
-    table = Table()
-    for stage in cases.stages(cases.SECTIONS):
-        for section, case in stage.cases:
-            for figure, unit in case.units().items():
-                row = table.row(section, cases.row_name(case, figure), unit)
-                row.samples[CORONET] = [49380 if row.higher_is_better else 20]
-                if case != cases.SAFE:
-                    row.samples[COROSYNC] = [12345 if row.higher_is_better else 80]
-    return table
+def made_up_result():
+    """Every figure of the goals and the headline, with Coronet four times as good as the others."""
+    found = {name: Sheet(machine="2 cores of X, Linux 1") for name in SECTIONS}
+    wanted = [(g.section, g.case, g.figure, g.system, g.others) for g in goals.GOALS]
+    wanted += [(p.section, p.case, p.figure, p.system, [p.peer]) for p in charts.HEADLINE]
+    for section, case, figure, system, others in wanted:
+        ours, theirs = (49380, 12345) if more_is_better(figure) else (20, 80)
+        for name, value in {system: ours, **dict.fromkeys(others, theirs)}.items():
+            found[section].add(case, name, {figure: value})
+    return found
 
 
 class Parsers(unittest.TestCase):
@@ -48,131 +52,153 @@ class Parsers(unittest.TestCase):
 
     def test_only_a_good_report_counts(self):
         def check(output):
-            return contenders.checked_report("node 2", 1, output, "first\nlast words\n")
+            return cpg_load.checked_report("node 2", 1, output, "first\nlast words\n")
 
         self.assertTrue(check('a warning\n{\n"order_equal": true, "good": true}')["good"])
         for output, reason in (('{\n"order_equal": false, "good": false}', "different orders"),
                                ('{\n"order_equal": true, "good": false}', "node 2: messages lost"),
                                ('{\n"order_eq', "node 2: status 1: last words"),
                                ("", "last words")):
-            self.assertRaisesRegex(contenders.Void, reason, check, output)
+            self.assertRaisesRegex(Void, reason, check, output)
 
-    def test_selection_keeps_only_the_stages_needed(self):
-        self.assertEqual([(s.nodes, s.sched_rr) for s in cases.stages(["no-rr"])], [(3, False)])
-        self.assertEqual([s.cases for s in cases.stages(cases.SECTIONS, "1 KB, three")],
-                         [[("throughput", cases.three_senders("1 KB"))]])
-        self.assertEqual(cases.stages(["load"], "1 KB"), [])
 
-    def test_wrong_command_lines_are_named(self):
-        for words, said in ((["--sections", "speed"], "'speed' is none of latency"),
-                            (["--only", "baseline"], "needs --baseline"),
-                            (["--rows", "no such"], "contains 'no such'")):
-            done = subprocess.run([ROOT / "perf/compare/compare", *words], capture_output=True,
-                                  text=True, check=False)
-            self.assertEqual(done.returncode, 2)
-            self.assertIn(said, done.stderr)
+class CommandLine(unittest.TestCase):
+    def run_with(self, *words, sheet=None):
+        """The exit status, the sections that were started, and what went to standard error."""
+        with mock.patch.object(sys, "argv", ["compare", "--build", str(ROOT), *words]), \
+                mock.patch.object(driver, "measure", return_value=sheet or Sheet()) as measure, \
+                contextlib.redirect_stdout(io.StringIO()), \
+                contextlib.redirect_stderr(io.StringIO()) as errors:
+            try:
+                status = driver.main("", list(SECTIONS.values()))
+            except SystemExit as ended:
+                status = ended.code
+        return status, [call.args[0].name for call in measure.call_args_list], errors.getvalue()
+
+    def test_wrong_words_are_named(self):
+        for words, said in ((["--sections", "speed"], "'speed' is none of default"),
+                            (["--sections", "cmap", "--only", "aeron"], "'aeron' is none of"),
+                            (["--aeron", "/nowhere"], "is no folder"),
+                            (["--continue"], "needs --json")):
+            status, started, errors = self.run_with(*words)
+            self.assertEqual((status, started), (2, []))
+            self.assertIn(said, errors)
+
+    def test_a_broken_section_stops_no_other(self):
+        status, started, _ = self.run_with("--sections", "cmap,load", sheet=Sheet(failed="crash"))
+        self.assertEqual((status, started), (1, ["cmap", "load"]))
+
+    def test_continue_measures_what_is_not_whole(self):
+        with tempfile.TemporaryDirectory() as tmp:
+            path = Path(tmp, "result.json")
+            results.save(path, {"cmap": Sheet(notes=["kept"]), "load": Sheet(draft=["--quick"]),
+                                "apis": Sheet(void={"case": {"cpg": "lost"}})})
+            _, started, _ = self.run_with("--json", str(path), "--continue",
+                                          "--sections", "cmap", "load", "apis", "nodes")
+            self.assertEqual(started, ["load", "apis", "nodes"])
+            self.assertEqual(results.load(path)["cmap"].notes, ["kept"])
+            self.assertTrue(all(sheet.whole for sheet in results.load(path).values()))
 
 
 class Statistics(unittest.TestCase):
     def test_datagrams_of_joining_and_leaving_are_subtracted(self):
         wire = [1000]
 
-        def run(single):
+        def send(single):
             messages = 1 if single else 101
             wire[0] += 50 + 3 * messages
-            return {"sent": {"messages": messages},
-                    "latency_ns": {"p50": 1500, "p99": 2000, "p99_9": 3000}}
+            return {"sent": {"messages": messages}, "latency_ns": {"p50": 1500, "p99": 2000}}
 
-        self.assertEqual(contenders.in_flight_figures(cases.OWN, lambda: wire[0], run),
-                         {"p50": 1.5, "p99": 2, "p99.9": 3, "datagrams": 3})
+        case = cpg_load.InFlight("own", datagrams=True)
+        self.assertEqual(cpg_load.in_flight_figures(case, lambda: wire[0], send),
+                         {P50: 1.5, P99: 2, cpg_load.DATAGRAMS: 3})
 
     def test_median_needs_most_turns_unsaturated_and_none_void(self):
-        row = Row("load", "x", "us", {"a": [9, SATURATED, 1], "b": [1, SATURATED], "c": [1]},
-                  {"c": ["lost"]})
-        self.assertEqual([row.cell(s) for s in "abcd"], ["9", "saturated", "void", ""])
-        self.assertIsNone(row.ratio("a", "c"))
+        cells = Cell([9, 9, SATURATED, 9, 1]), Cell([1, SATURATED]), Cell([1], void=True), Cell()
+        self.assertEqual(list(map(str, cells)), ["9", "saturated", "void", ""])
+
+    def test_a_spread_above_15_percent_is_marked(self):
+        for samples, text in (([100, 110, 96], "100"), ([100, 110, 94], "100†"), ([100], "100"),
+                              ([1, 96, 100, 110, 900], "100"), ([90, 94, 100, 110, 111], "100†")):
+            self.assertEqual(str(Cell(samples)), text)
 
     def test_numbers_have_three_digits(self):
         self.assertEqual([number(x) for x in (0.12345, 99.96, 999.9, 1234567)],
                          ["0.123", "100", "1,000", "1,230,000"])
 
-    def test_json_keeps_saturated_and_void_turns(self):
-        table = Table()
-        row = table.row("load", "x", "us")
-        row.samples[CORONET], row.void[COROSYNC] = [1.5, SATURATED], ["lost"]
-        text = json.dumps(table.to_json(), allow_nan=False)
-        self.assertEqual(Table.from_json(json.loads(text)).rows, table.rows)
+    def test_the_file_keeps_saturated_and_void_turns(self):
+        sheet = Sheet()
+        for value in (1.5, SATURATED, 2):
+            sheet.add("case", CORONET, {P50: value})
+        sheet.add_void("case", COROSYNC, "lost")
+        with tempfile.TemporaryDirectory() as tmp:
+            path = Path(tmp, "result.json")
+            results.save(path, {"load": sheet})
+            self.assertIn("[1.5, null, 2]", path.read_text(encoding="utf-8"))
+            self.assertEqual(results.load(path), {"load": sheet})
 
-    def test_key_figures_are_shares_of_the_right_row(self):
-        table = made_up_table()
-        table.rows[cases.row_name(cases.SAFE, "p50")].samples[CORONET] = [60]
-        text = summary.text(table)
-        self.assertRegex(text, r"own delivery, p50 +Corosync +0.25 +<= 0.25 +met")
-        self.assertRegex(text, r"against AGREED +Corosync +0.75 +<= 0.7 +missed")
-        self.assertRegex(text, r"64 B, one sender, alone +Corosync +4 +>= 30 +missed")
-        self.assertNotIn("baseline", text)
+    def test_a_rate_is_held_against_the_best_of_aeron(self):
+        found = made_up_result()
+        found["rates"].samples["1 KB to two"]["aeron-multicast"] = {cpg_load.MESSAGES: [98760]}
+        text = tables.aligned(goals.table(found))
+        self.assertRegex(text, r"without offload, 1 KB to one: times Aeron's best +4 +≥ 1.1 +met")
+        self.assertRegex(text, r"without offload, 1 KB to two: .* +0.5 +≥ 1.1 +missed")
+        self.assertRegex(text, r"paced: share of Corosync's +0.25 +≤ 0.5 +met")
 
 
 class Publishing(unittest.TestCase):
     def setUp(self):
         self.tree = Path(tempfile.mkdtemp())
         self.addCleanup(shutil.rmtree, self.tree)
-        (self.tree / "docs").mkdir()
         (self.tree / "perf/results").mkdir(parents=True)
-        for page in PAGES:
-            shutil.copy(ROOT / page, self.tree / page)
+        shutil.copy(ROOT / "README.md", self.tree)
 
-    def publish(self, table=None):
-        """Runs publish.py on the copies. Returns its outcome and the pages' texts."""
-        if table:
-            result = {"options": ["--runs", "1"], "header": "a made-up machine",
-                      "machine": {"cores": 2, "processor": "X"}, "rows": table.to_json()}
-            (self.tree / "perf/results/performance.json").write_text(json.dumps(result), "utf-8")
-        done = subprocess.run([ROOT / "perf/compare/publish.py", "--root", self.tree],
-                              capture_output=True, text=True, check=False)
-        return done, [(self.tree / page).read_text(encoding="utf-8") for page in PAGES]
+    def store_and_publish(self, found):
+        results.save(self.tree / publish.RESULT, found)
+        publish.publish(self.tree, draft=False)
 
-    def assert_unchanged(self, pages):
-        self.assertEqual(pages, [(ROOT / page).read_text(encoding="utf-8") for page in PAGES])
+    def text(self, name):
+        return (self.tree / name).read_text(encoding="utf-8")
 
     def test_figures_reach_pages_and_plots(self):
-        table = made_up_table()
-        table.rows["8 KB, three senders, sum"].void[COROSYNC] = ["messages lost"]
-        for figure in ("p50", "p99"):
-            table.rows[f"64 B at 1,000,000 msg/s: {figure}"].samples[COROSYNC] = [SATURATED]
-        done, (readme, page) = self.publish(table)
-        self.assertEqual(done.returncode, 0, done.stderr)
-        for part in ("one sender [msg/s] | 12,300 | 49,400 | 4.0 |", "[us] | 80 | 20 | 4.0 |",
-                     "## Using it"):
-            self.assertIn(part, readme)
-        for part in ("| 8 KB, three senders, sum [MB/s] | void | 49,400 |  |",
-                     "| own delivery | 80 / 80 | 20 / 20 | 4.0 / 4.0 |",
-                     "| 1,000,000 msg/s | saturated | 20 / 20 |  |",
-                     "compare --runs 1 --json", "a made-up machine"):
-            self.assertIn(part, page)
-        plots = {path.stem: ElementTree.parse(path) for path in self.tree.glob("docs/img/*.svg")}
-        # Two panels of two lines each, less the void and the saturated points.
-        self.assertEqual({name: len(svg.findall("{*}circle")) for name, svg in plots.items()},
-                         {"latency": 0, "load": 4 * 7 - 2, "nodes": 4 * 4, "throughput": 4 * 5 - 1})
-        _, theirs, ours, *_ = (float(r.get("width")) for r in plots["latency"].findall("{*}rect"))
+        found = made_up_result()
+        found["nodes"].add_void("16 nodes", COROSYNC, "messages lost")
+        found["load"].add("1,000 msg/s", COROSYNC, {P50: SATURATED, P99: SATURATED})
+        found["load"].add("1,000 msg/s", CORONET, {P50: 20, P99: 30})
+        found["rdma"] = Sheet(machine="another", skipped="there is no guest")
+        self.store_and_publish(found)
+        for part in ("[msg/s] | 49,400 | Corosync: 12,300 | 4.0 |", "| 20 | libraft: 80 | 4.0 |",
+                     "share 2 cores of X.", "## Using it"):
+            self.assertIn(part, self.text("README.md"))
+        for part in ("| 16 nodes, p50 [us] | void | 20 |  |",
+                     "| 1,000 msg/s, p50 / p99 [us] | saturated | 20 / 30 |  |",
+                     "| Coronet, daemon | 20 / 20 |", "`coronet init` | 80 / 20 |",
+                     "Not measured: there is no guest.", "Linux 1; `rdma` on another"):
+            self.assertIn(part, self.text(publish.PAGE))
+        plot = ElementTree.fromstring(self.text("docs/img/headline.svg"))
+        _, theirs, ours, *_ = (float(rect.get("width")) for rect in plot.findall("{*}rect"))
         self.assertAlmostEqual(theirs / ours, 4, places=2)
 
-    def test_incomplete_result_changes_nothing(self):
-        table = made_up_table()
-        del table.rows["1 MB, three senders, sum"]
-        done, pages = self.publish(table)
-        self.assertEqual(done.returncode, 1)
-        self.assertIn("no row '1 MB, three senders, sum'", done.stderr)
-        self.assert_unchanged(pages)
+    def test_the_page_has_each_section_once(self):
+        template = publish.TEMPLATE.read_text(encoding="utf-8")
+        self.assertEqual([name for name in SECTIONS if template.count(f"{{{{{name}}}}}") != 1], [])
 
+    def test_a_partial_or_shortened_run_changes_nothing(self):
+        found = made_up_result()
+        found["load"].draft = ["--quick"]
+        self.assertRaisesRegex(ValueError, "load was measured with --quick",
+                               self.store_and_publish, found)
+        del found["cmap"]
+        self.assertRaisesRegex(ValueError, "lacks cmap", self.store_and_publish, found)
+        self.assertEqual(self.text("README.md"), (ROOT / "README.md").read_text(encoding="utf-8"))
+        self.assertFalse((self.tree / "docs").exists())
+
+    @unittest.skipUnless((ROOT / publish.RESULT).exists(), "no result is stored")
     def test_the_manual_shows_the_stored_result(self):
-        for result in ("performance.json", "performance-knet.json", "failover.json"):
-            shutil.copy(ROOT / "perf/results" / result, self.tree / "perf/results")
-        done, pages = self.publish()
-        self.assertEqual(done.returncode, 0, done.stderr)
-        self.assert_unchanged(pages)
-        for plot in self.tree.glob("docs/img/*.svg"):
-            self.assertEqual(plot.read_bytes(), (ROOT / "docs/img" / plot.name).read_bytes())
+        found = results.load(ROOT / publish.RESULT)
+        publish.require_whole(found)
+        for name, text in publish.pages(ROOT, found).items():
+            self.assertEqual(text, (ROOT / name).read_text(encoding="utf-8"), "run publish.py")
 
 
 if __name__ == "__main__":

@@ -4,7 +4,7 @@
 
 Each attack of hostile_client.c runs on a node whose other clients send throughout, judged by
 vscheck.py at the end; it goes on until another honest client has made its round trips
-(perf/compare/bystander reports their latency). An attack on a service of the control plane is made
+(perf/compare/compare reports their latency). An attack on a service of the control plane is made
 beside a client that asks each of them without end (honestcalls.py). Afterwards the daemon has the
 descriptors and client mappings it had, no more memory, and nothing has appeared in /dev/shm or in
 the runtime directory.

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Resident memory of coronetd: at most 64 KiB for each idle handle, nothing for one that is gone.
 
-perf/compare/memory measures; --full does so with 1,000 handles, too, with more clients that
+memory_use.py measures; --full does so with 1,000 handles, too, with more clients that
 come and go, and beside Debian's corosync.
 """
 import os
@@ -11,7 +11,7 @@ import subprocess
 import vsrun
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-MEMORY = os.path.join(os.path.dirname(os.path.dirname(HERE)), "perf", "compare", "memory")
+MEMORY = os.path.join(HERE, "memory_use.py")
 # A sanitizer's own bookkeeping counts as the daemon's, and it keeps 256 MiB of what was freed: then
 # it is shown only that nothing explodes.
 LIMIT_KIB = {False: 64, True: 1024}

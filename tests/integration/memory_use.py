@@ -20,12 +20,8 @@ import resource
 import sys
 import time
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-sys.path.insert(0, os.path.join(ROOT, "tests", "integration"))
-
-import built  # noqa: E402
-import isolate  # noqa: E402
-import netns  # noqa: E402
+import isolate
+import netns
 
 CS_OK, CS_ERR_TRY_AGAIN = 1, 6
 KIB = 1024
@@ -174,7 +170,7 @@ def table(systems, args):
 def parse():
     p = argparse.ArgumentParser(description=__doc__,
                                 formatter_class=argparse.RawDescriptionHelpFormatter)
-    built.argument(p)
+    p.add_argument("--build", metavar="DIR", help="meson build folder")
     p.add_argument("--handles", default="0,25,300,1000", metavar="N,...",
                    help="idle handles of each row (0,25,300,1000)")
     p.add_argument("--limit", type=float, default=64, metavar="KIB",
@@ -203,7 +199,7 @@ def main():
         return hold(args.hold)
     if args.come_and_go is not None:
         return come_and_go(args.come_and_go)
-    args.build = built.folder(args.build)
+    args.build = os.path.abspath(args.build)
     args.bench = f"{args.build}/apps/bench/coronet-bench"
     isolate.enter_or_skip()
     systems = []

@@ -1,0 +1,87 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The figures that Coronet is tuned toward. They are shown, never enforced."""
+
+from dataclasses import dataclass
+
+from cpg_load import MEGABYTES, MESSAGES, SIZES
+from results import Cell, Results, more_is_better, number
+from section import CORONET, COROSYNC, P50, P99
+from sections import aeron, bypass, corosync, failover
+from tables import Table
+
+
+
+@dataclass(frozen=True)
+class Goal:
+    """A system's figure, divided by the highest of the same figure of `others`, if it has any."""
+
+    label: str
+    bound: float  # the least of a rate, the most of anything else
+    section: str
+    case: str
+    figure: str
+    system: str = CORONET
+    others: tuple[str, ...] = ()
+
+    def reached(self, results: Results) -> tuple[float, list[Cell]] | None:
+        """The value, and the cells that it comes from."""
+        if self.section not in results:
+            return None
+        ours, *theirs = (results[self.section].cell(self.case, system, self.figure)
+                         for system in (self.system, *self.others))
+        best = max(theirs, key=lambda cell: cell.median or 0, default=Cell([1]))
+        if ours.median is None or not best.median or any(cell.void for cell in theirs):
+            return None
+        return ours.median / best.median, [ours, best]
+
+
+def beside_aeron() -> list[Goal]:
+    goals = [Goal(f"{label}, {figure[:3]}: times {title}", 1, "answer", aeron.ROUND_TRIP, figure,
+                  system, (other,))
+             for label, system, title, other in (
+                 ("embedded round trip without offload", "embedded-no-offload", "Aeron's", "aeron"),
+                 ("embedded round trip with multicast", "embedded-multicast", "Aeron's", "aeron"),
+                 ("round trip through the daemon", "daemon", "Aeron's driver's", "aeron-driver"))
+             for figure in (P50, P99)]
+    floods = [aeron.flood(size, receivers) for receivers in aeron.RECEIVERS for size in SIZES]
+    return goals + [Goal(f"rate {label}, {case}: times Aeron's best", 1.1, "rates", case, MESSAGES,
+                         system, aeron.AERONS)
+                    for label, system in (("without offload", "embedded-no-offload"),
+                                          ("with offload", "embedded")) for case in floods]
+
+
+LARGE = corosync.ONE_SENDER["64 KB"].name
+GOALS = [
+    *beside_aeron(),
+    Goal("DPDK, a peer's answer: times the bare device's", 2, "dpdk", bypass.ROUND_TRIP, P50,
+         others=("bare",)),
+    Goal("DPDK: cycles a message", 150, "dpdk", bypass.FLOOD, bypass.CYCLES),
+    Goal("RDMA, a token's hop: times `ib_write_lat`", 1.3, "rdma", bypass.HOP, P50,
+         others=("perftest",)),
+    Goal("64 KB to two: share of raw UDP", 0.4, "throughput", LARGE, MEGABYTES, others=("raw",)),
+    Goal("the same on a veth", 0.4, "throughput", LARGE, MEGABYTES, "veth", ("raw-veth",)),
+    Goal("own delivery, paced: share of Corosync's", 0.5, "latency", corosync.PACED.name, P50,
+         others=(COROSYNC,)),
+    Goal("own delivery on 16 nodes: share of Corosync's", 0.33, "nodes", corosync.RINGS[16].name,
+         P50, others=(COROSYNC,)),
+    Goal("64 KB with AES-GCM: share of the clear rate", 0.8, "default", LARGE, MEGABYTES, "gcm",
+         ("clear",)),
+    Goal("the same on a veth", 0.8, "default", corosync.LARGE_ON_VETH.name, MEGABYTES, "gcm",
+         ("clear",)),
+    Goal("`--profile latency`: pause for a silent host [ms]", 120, "failover",
+         failover.SILENT_IN_PROFILE, failover.PAUSE),
+    Goal("`--profile latency`: false alarms under load", 0, "alarms", failover.UNDER_LOAD,
+         failover.CHANGES)]
+
+
+def table(results: Results) -> Table:
+    """The goals for which there are figures."""
+    lines = [["", "reached", "goal", ""]]
+    for goal in GOALS:
+        if found := goal.reached(results):
+            value, sources = found
+            at_least = more_is_better(goal.figure)
+            met = value >= goal.bound if at_least else value <= goal.bound
+            lines.append([goal.label, number(value) + "†" * any(c.unsteady for c in sources),
+                          f"{'≥' if at_least else '≤'} {goal.bound:g}", "met" if met else "missed"])
+    return lines

@@ -1,0 +1,15 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Every section of the benchmark by its name, in the order in which they run."""
+
+from sections import aeron, bypass, clients, corosync, examples, failover, pacing, replicas
+
+SECTIONS = {section.name: section for section in (
+    corosync.DEFAULT, corosync.LATENCY, corosync.LOAD, corosync.NODES, corosync.THROUGHPUT,
+    corosync.APIS, corosync.NETWORK,
+    aeron.ANSWERS, aeron.RATES,
+    bypass.DPDK, bypass.DPDK_HOP, bypass.RDMA,
+    clients.FOOTPRINT, clients.CMAP, clients.NEIGHBOURS, clients.MISBEHAVING,
+    pacing.PACING,
+    *failover.SECTIONS,
+    # These come last: a disk is busy for a while after they have ended.
+    examples.TRANSFER, replicas.WRITES, replicas.PAUSES, replicas.RESTARTS, examples.DISK)}

@@ -1,0 +1,85 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The transports that bypass the kernel, on virtual devices, beside the bare device."""
+
+import os
+import re
+import subprocess
+from functools import partial
+
+import guest
+import netns
+import test_rdma
+from cpg_load import MESSAGES
+from machine import cpuinfo
+from results import Figures
+from section import CORONET, P50, Ratio, Run, Section, Skipped, Void
+from stream_load import ANSWER, Memif, one_turn
+from testbed import Setup, Testbed
+
+ROUND_TRIP, FLOOD, HOP = "a peer's answer", "64 B, one sender", "a token's hop"
+CYCLES = "at the busier end [cycles a message]"
+HOP_ROUNDS = 5000
+
+
+def two_cpus() -> None:
+    if len(os.sched_getaffinity(0)) < 2:
+        raise Skipped("it needs two CPUs")
+
+
+def dpdk(run: Run) -> None:
+    two_cpus()
+    bare, kind = run.program("perf/stream-dpdk"), netns.CoronetDpdk.of_build(run.options.build)
+    kind.port = {"idle": "spin"}
+    with Testbed(2) as bed:
+        nodes = Memif(bed, run.program("perf/stream-coronet"), Setup(kind))
+        for _ in run.turns():
+            one_turn(run, {"bare": Memif(bed, bare)}, 2, {ROUND_TRIP: ANSWER}, 0.4)
+            one_turn(run, {CORONET: nodes}, 2, {ROUND_TRIP: ANSWER, FLOOD: "64"}, 0.4)
+    if mhz := float(cpuinfo("cpu MHz") or 0):
+        run.note(f"Cycles are time at the CPU's nominal {mhz / 1e3:.1f} GHz.")
+        for rate in run.sheet.cell(FLOOD, CORONET, MESSAGES).samples:
+            run.sheet.add(FLOOD, CORONET, {CYCLES: mhz * 1e6 / rate})
+
+
+def hop_p50(output: str, variant: str) -> Figures:
+    """A line of the table that dpdk-hop and rdma-hop print."""
+    found = re.search(rf"^{variant} +([\d.]+) ", output, re.M)
+    if not found:
+        raise Void(f"no hop of '{variant}' in: {output}")
+    return {P50: float(found[1])}
+
+
+def dpdk_hop(run: Run) -> None:
+    two_cpus()
+    argv = [run.program("perf/dpdk-hop"), str(HOP_ROUNDS)]
+    subprocess.run("ip link set lo up".split(), check=True)
+    for _ in run.turns():
+        with run.attempt([HOP], "dpdk"):
+            output = subprocess.run(argv, stdout=subprocess.PIPE, text=True, check=True).stdout
+            for system, variant in (("udp", "udp, block"), ("dpdk", "dpdk, spin")):
+                run.record(HOP, system, partial(hop_p50, output, variant))
+
+
+def rdma(run: Run) -> None:
+    rounds = 200 if run.options.quick else test_rdma.HOP_ROUNDS
+    argv = [run.program("perf/rdma-hop"), test_rdma.address(1), test_rdma.address(2), str(rounds),
+            "rdma, spin"]
+    try:
+        guest.kernel.need("ib_write_lat", "perftest")
+        with guest.Guest() as host:
+            host.run(["vmctl", "rxe", "2"])
+            for _ in run.turns(7):
+                run.record(HOP, "perftest",
+                           lambda: {P50: test_rdma.perftest(host, "ib_write_lat", rounds)})
+                run.record(HOP, CORONET, lambda: hop_p50(host.run(argv).text, "rdma, spin"))
+    except guest.Unavailable as reason:
+        raise Skipped(f"there is no guest: {reason}") from None
+
+
+DPDK = Section("dpdk", "embedded nodes on DPDK's memif", dpdk, 20,
+               {"bare": "the bare device", CORONET: "Coronet"})
+DPDK_HOP = Section("dpdk-hop", "a token's hop over DPDK, beside kernel UDP", dpdk_hop, 15,
+                   {"udp": "kernel UDP, `idle: block`", "dpdk": "DPDK, `idle: spin`"},
+                   (Ratio("ratio", "dpdk", "udp"),))
+RDMA = Section("rdma", "a token's hop over soft RoCE in QEMU, beside perftest", rdma, 60,
+               {"perftest": "`ib_write_lat`", CORONET: "Coronet"})

@@ -1,0 +1,130 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Two programs of apps/examples at work: the replicated disk, and the block store's transfer."""
+
+import json
+import os
+import subprocess
+import tempfile
+import time
+from functools import partial
+from pathlib import Path
+
+import vsrun
+from console import Console, final_states
+from cpg_load import THREE
+from faults import VOTES
+from machine import peak_mb
+from nbd_disk import Disk
+from results import Figures
+from section import CORONET, Ratio, Run, Section, Skipped, Void
+from testbed import Setup, Testbed, split_batches
+
+# Each write is followed by a flush, since the replicated disk has no writes that are not durable.
+JOBS = {"4 KiB random, each synced": "--rw=randwrite --bs=4k --fsync=1",
+        "1 MiB sequential, each synced": "--rw=write --bs=1m --fsync=1",
+        "1 MiB sequential, 4 in flight, synced at the end":
+            "--rw=write --bs=1m --iodepth=4 --end_fsync=1"}
+BLOCK = 4096
+# The block store's load leaves so many of its mebibytes alone.
+RESERVED_MIB = 4
+# Blocks that each replica writes in a second, and the titles of those rates.
+WRITE_RATES = {"slow": 1000, "fast": 10000}
+
+
+def fio(uri: str, job: str) -> Figures:
+    out = subprocess.run(["fio", "--name=disk", "--ioengine=nbd", f"--uri={uri}",
+                          "--output-format=json", *job.split()],
+                         stdout=subprocess.PIPE, text=True, check=True).stdout
+    result = json.loads(out[out.index("{"):])["jobs"][0]["write"]
+    return {"[1/s]": result["iops"]} if "4k" in job else {"[MB/s]": result["bw_bytes"] / 1e6}
+
+
+def serve_file(replicated: Disk, path: Path) -> str:
+    """Starts nbdkit's file plugin on host 1, and returns its URI."""
+    socket = os.path.join(replicated.cluster.dir, "plain")
+    with path.open("wb") as f:
+        f.truncate(replicated.size)
+    replicated.cluster.popen(1, ["nbdkit", "-f", "-U", socket, "file", str(path)])
+    vsrun.wait_for(partial(os.path.exists, socket), 60, "nbdkit does not start")
+    return f"nbd+unix://?socket={socket}"
+
+
+def disk(run: Run) -> None:
+    size = (16 if run.options.quick else 256) << 20
+    timed = f"--time_based --runtime={round(run.seconds(1) * 1e3)}ms"
+    try:
+        with tempfile.TemporaryDirectory(dir=run.options.dir) as folder, \
+                Disk(run.options.build, size, folder) as replicated:
+            split_batches(replicated.cluster)
+            replicated.start(*THREE)
+            uris = {"file": serve_file(replicated, Path(folder, "plain")),
+                    CORONET: replicated.uri(1)}
+            for uri in uris.values():
+                fio(uri, "--rw=write --bs=1m --end_fsync=1")  # allocates the files
+            for case, job in JOBS.items():
+                for _ in run.turns(3):
+                    for system, uri in uris.items():
+                        run.record(case, system, partial(fio, uri, f"{job} {timed}"))
+    except vsrun.NotRun as reason:
+        raise Skipped(f"it {reason}") from None
+
+
+def one_transfer(bed: Testbed, program: str, mebibytes: int, rate: int) -> dict[str, Figures]:
+    """Two replicas write while the third joins, and its donor is killed at half of the snapshot."""
+    def start(host: int, *options: str) -> Console:
+        return Console(f"the store of host {host}", bed.cluster.popen(
+            host, [program, "3", str(mebibytes + RESERVED_MIB), *options],
+            text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE))
+
+    def pause(*some: Console) -> Figures:
+        return {"[ms]": max(store.report()["pause_us"] for store in some) / 1e3}
+
+    def beyond_state(store: Console) -> float:
+        return peak_mb(store.process.pid) - size / 1e6
+
+    size = mebibytes << 20
+    stores = {host: start(host, "--bootstrap") for host in (1, 2)}
+    stores[1].wait_ready(2)
+    stores[1].ask("load 1000000000")
+    stores[1].wait("full", lambda status: int(status["index"]) * BLOCK >= size)
+    for store in stores.values():
+        store.ask(f"load {rate}")
+    time.sleep(1)
+    found = {"longest pause between acknowledgements, before": pause(*stores.values())}
+    for store in stores.values():  # the peak becomes the present resident memory
+        Path(f"/proc/{store.process.pid}/clear_refs").write_text("5", encoding="ascii")
+
+    joiner = start(3)
+    half = joiner.wait("half loaded", lambda status: int(status["loaded"]) >= size // 2)
+    donor = stores.pop(int(half["donor"]))
+    (survivor,) = stores.values()
+    found["the same until the kill"] = pause(donor, survivor)
+    first_donor = beyond_state(donor)
+    donor.process.kill()
+    killed = time.monotonic()
+    end = joiner.wait("ready", lambda status: status["state"] == "ready")
+    found["the same until the joiner is ready"] = pause(survivor)
+    found["the second snapshot"] = {"[MB/s]": size / 1e6 / (time.monotonic() - killed)}
+    found["peak memory beyond the state"] = {"donor [MB]": max(first_donor, beyond_state(survivor)),
+                                             "joiner [MB]": beyond_state(joiner)}
+    if end["restarts"] != "1" or len(set(final_states([survivor, joiner], "checksum"))) != 1:
+        raise Void(f"the transfer did not start again once, or the stores differ: {end}")
+    return found
+
+
+def transfer(run: Run) -> None:
+    program = run.program("apps/examples/block_store")
+    mebibytes = 100 if run.options.quick else 512
+    run.note(f"The state has {mebibytes} MiB.")
+    for _ in run.turns(1):
+        for system, rate in WRITE_RATES.items():
+            with run.attempt(["the transfer"], system), Testbed(3) as bed, \
+                    bed.ring(Setup(run.coronet(), realtime=False, extra=VOTES), THREE):
+                for case, figures in one_transfer(bed, program, mebibytes, rate).items():
+                    run.sheet.add(case, system, figures)
+
+
+DISK = Section("disk", "fio on the replicated disk, beside nbdkit's file plugin", disk, 35,
+               {"file": "file plugin", CORONET: "replicated"}, (Ratio("share", other="file"),))
+TRANSFER = Section("transfer", "a state transfer whose donor is killed halfway", transfer, 25,
+                   {system: f"{rate:,} writes/s" for system, rate in WRITE_RATES.items()})

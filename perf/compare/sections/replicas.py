@@ -1,0 +1,186 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Durable replicas beside libraft, etcd and the bare disk: writes, faults, and starts."""
+
+import os
+import shutil
+import signal
+import subprocess
+import time
+from collections.abc import Callable
+from functools import partial
+
+import isolate
+import systems
+from machine import peak_mb
+from results import Figures
+from section import CORONET, P50, P99, Columns, Ratio, Run, Section
+from systems import HOSTS, System
+
+SMALL, LARGE, BLOCK, MIB = 128, 65536, 4096, 1 << 20
+ONE, MANY, BULK = "one in flight", "1,024 in flight", "writes of 64 KiB"
+UNSYNCED = "one in flight, without a sync"
+PAUSE = "longest pause [ms]"
+AWAY_S = 5
+# The pause after a leader's death is over within this time [s].
+ELECTION_S = 4
+
+
+def installed(run: Run) -> dict[str, type[System]]:
+    """The contenders that can run here."""
+    run.program(f"perf/{systems.Coronet.program}")
+    found: dict[str, type[System]] = {CORONET: systems.Coronet, "embedded": systems.Embedded,
+                                      "default": systems.Default, "disk": systems.Disk}
+    if os.path.exists(os.path.join(run.options.build, "perf", systems.Raft.program)):
+        found["libraft"] = systems.Raft
+    else:
+        run.note("libraft was not installed.")
+    if shutil.which("etcd"):
+        found["etcd"] = systems.Etcd
+    else:
+        run.note("etcd was not installed.")
+    return found
+
+
+def write_figures(system: System, case: str, seconds: float) -> Figures:
+    """The bare disk writes a block where the others write 128 bytes, and 1 MiB for 64 KiB."""
+    bare = isinstance(system, systems.Disk)
+    if case == MANY:
+        return {"[1/s]": system.measure(SMALL, 1024, seconds)["per_second"]}
+    if case == BULK:
+        size, window = (MIB, 1) if bare else (LARGE, 64)
+        return {"[MB/s]": system.measure(size, window, seconds)["per_second"] * size / 1e6}
+    report = system.measure(BLOCK if bare else SMALL, 1, seconds)
+    return {P50: report["p50_us"], P99: report["p99_us"]}
+
+
+def writes(run: Run) -> None:
+    disk, tmpfs = run.options.dir, os.path.join(isolate.directory(), "tmpfs")
+    os.mkdir(tmpfs)
+    subprocess.run(["mount", "-t", "tmpfs", "tmpfs", tmpfs], check=True)
+    kinds = installed(run)
+    starts: list[tuple[str, str, dict[str, object], list[str]]] = [
+        (CORONET, disk, {}, [ONE, MANY, BULK]),
+        ("embedded", disk, {}, [ONE, MANY, BULK]),
+        ("default", disk, {}, [ONE]),
+        ("libraft", disk, {}, [ONE, MANY, BULK]),
+        ("etcd", disk, {"patient": 1}, [ONE, MANY, BULK]),
+        ("disk", disk, {}, [ONE, BULK]),
+        (CORONET, disk, {"no_sync": 1}, [UNSYNCED]),
+        ("embedded", disk, {"no_sync": 1}, [UNSYNCED]),
+        ("libraft", tmpfs, {}, [UNSYNCED])]
+    for _ in run.turns(3):
+        for name, folder, options, cases in starts:
+            todo = [case for case in cases if run.wants(case, name)]
+            if name in kinds and todo:
+                with run.attempt(todo, name), \
+                        kinds[name](run.options.build, folder, **options) as system:
+                    for case in todo:
+                        seconds = max(run.seconds(0.4 if case == UNSYNCED else 0.8), 0.3)
+                        run.record(case, name, partial(write_figures, system, case, seconds))
+
+
+Fault = Callable[[System, int], None]
+
+
+def hang(system: System, host: int) -> None:
+    system.running[host].process.send_signal(signal.SIGSTOP)
+
+
+def hang_and_return(system: System, host: int) -> None:
+    hang(system, host)
+    time.sleep(AWAY_S)
+    system.running[host].process.send_signal(signal.SIGCONT)
+    system.load(host, SMALL, 1)
+    while not system.running[host].report()["writes"]:
+        time.sleep(0.05)
+
+
+def snapshot(system: System, host: int) -> None:
+    system.load(host, LARGE, 1)
+    while not system.running[host].report()["snapshots"]:
+        time.sleep(0.05)
+    system.load(host, LARGE, 0)
+
+
+def pause(run: Run, kind: type[System], fault: Fault) -> Figures:
+    """The longest time without a commit at another host than the leader's, which has the fault.
+    That other host writes, one at a time; if only leaders can, then whoever leads."""
+    state = 10 ** 8 if fault is snapshot else 8
+    with kind(run.options.build, run.options.dir, state=state) as system:
+        victim = system.leader()
+        witness = next(host for host in HOSTS if host != victim)
+        for host in HOSTS if kind is systems.Raft else (witness,):
+            system.load(host, SMALL, 1)
+        time.sleep(0.5)
+        system.running[witness].report()
+        fault(system, victim)
+        time.sleep(1 if kind is systems.Coronet else ELECTION_S)
+        return {PAUSE: system.running[witness].report()["pause_us"] / 1e3}
+
+
+def pauses(run: Run) -> None:
+    faults: dict[str, Fault] = {
+        "no fault": lambda system, host: None,
+        "its daemon is killed": lambda system, host: system.cluster.kill(host),
+        f"it hangs for {AWAY_S} s, and catches up": hang_and_return,
+        "all write a snapshot of 100 MB": snapshot}
+    kinds = installed(run)
+    for _ in run.turns(1):
+        for name in (name for name in PAUSES.systems if name in kinds):
+            run.record("a replica, or the leader, is killed", name,
+                       partial(pause, run, kinds[name], lambda system, host: system.kill(host)))
+        for case, fault in faults.items():
+            run.record(case, CORONET, partial(pause, run, systems.Coronet, fault))
+
+
+def evict(folder: str) -> float:
+    """Drops a directory's files from the page cache. Returns their size [MB]."""
+    total = 0
+    for entry in os.scandir(folder):
+        with open(entry.path, "rb") as f:
+            os.fsync(f.fileno())
+            os.posix_fadvise(f.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+        total += entry.stat().st_size
+    return total / 1e6
+
+
+def restart(run: Run, megabytes: int) -> Figures:
+    """A start from a snapshot with half as much log behind it."""
+    def peak() -> float:
+        return max(peak_mb(console.process.pid) for console in system.running.values())
+
+    with systems.Coronet(run.options.build, run.options.dir, state=megabytes * 10 ** 6) as system:
+        system.load(1, LARGE, 1)
+        waiting, written = set(HOSTS), 0
+        while waiting or written * LARGE < megabytes * 10 ** 6 / 2:
+            time.sleep(0.02)
+            reports = {host: system.running[host].report() for host in HOSTS}
+            waiting -= {host for host in HOSTS if reports[host]["snapshots"]}
+            written += reports[1]["writes"]
+        system.load(1, LARGE, 0)
+        time.sleep(1)  # for the snapshots' last syncs
+        writing = peak()
+        for host in HOSTS:
+            system.kill(host)
+        stored = max(evict(system.directory(host)) for host in HOSTS)
+        began = time.monotonic()
+        system.start()
+        return {"directory [MB]": stored, "start of all three [s]": time.monotonic() - began,
+                "peak memory, writing [MB]": writing, "peak memory, starting [MB]": peak()}
+
+
+def restarts(run: Run) -> None:
+    for _ in run.turns(1):
+        for megabytes in (100,) if run.options.quick else (100, 400):
+            run.record(f"a snapshot of {megabytes} MB", CORONET, partial(restart, run, megabytes))
+
+
+WRITES = Section(
+    "durable", "acknowledged writes beside libraft, etcd and the bare disk", writes, 110,
+    {"disk": "the disk", "etcd": "etcd", "libraft": "libraft", CORONET: "Coronet",
+     "embedded": "Coronet, embedded", "default": "Coronet, `coronet init`"},
+    (Ratio("ratio to libraft", other="libraft"), Ratio("embedded", "embedded", "libraft")))
+PAUSES = Section("replica-faults", "the longest time without a commit, through a fault", pauses, 40,
+                 {"etcd": "etcd", "libraft": "libraft", CORONET: "Coronet"})
+RESTARTS = Section("replica-start", "start time and memory with a large state and log", restarts,
+                   25, {CORONET: "Coronet"}, columns=Columns.FIGURES)

@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * A group of libcoronet as a contender of stream.h: through the host's daemon, or with the options
+ * conf and engines on an embedded node. Unlike the other contenders it orders all messages, and
+ * delivers each to its sender too.
+ */
+#include "perf/stream/stream.h"
+
+#include <coronet/coronet.h>
+
+#define BATCH    256u
+#define SLEEP_MS 10
+
+static coronet_group_t group;
+static uint32_t n_members;
+
+static void check(cs_error_t rc, const char *call)
+{
+	if (rc != CS_OK) {
+		stream_fail(call, cs_strerror(rc));
+	}
+}
+
+static void join(void)
+{
+	struct coronet_node_options options = {.size = sizeof options,
+		.config_file = stream_option("conf"),
+		.node_id = stream_number("host"),
+		.engine_dir = stream_option("engines")};
+	struct coronet_node *node;
+	char why[512];
+
+	if (options.config_file == NULL) {
+		check(coronet_join("stream", &group), "coronet_join");
+	} else if (coronet_node_open(&options, &node, why, sizeof why) == CS_OK) {
+		check(coronet_node_join(node, "stream", &group), "coronet_node_join");
+	} else {
+		stream_fail("coronet_node_open", why);
+	}
+}
+
+void contender_open(void)
+{
+	join();
+	while (n_members < stream_number("hosts")) {
+		if (!contender_poll()) {
+			contender_sleep();
+		}
+	}
+}
+
+bool contender_send(const void *data, size_t len)
+{
+	cs_error_t rc = coronet_send(group, data, len, CORONET_AGREED);
+
+	check(rc == CS_ERR_TRY_AGAIN ? CS_OK : rc, "coronet_send");
+	return rc == CS_OK;
+}
+
+bool contender_poll(void)
+{
+	static struct coronet_event events[BATCH];
+	size_t n;
+
+	check(coronet_poll(group, events, BATCH, &n), "coronet_poll");
+	for (const struct coronet_event *e = events; e < events + n; e++) {
+		if (e->type == CORONET_VIEW) {
+			n_members = e->view->n_members;
+		} else if (e->type == CORONET_MESSAGE && !e->own) {
+			stream_received(e->data, e->len);
+		}
+	}
+	return n != 0;
+}
+
+void contender_sleep(void)
+{
+	(void)coronet_wait(group, SLEEP_MS); /* the next poll reports an error */
+}

@@ -87,7 +87,7 @@ def aeron_bars(results: Results) -> str | None:
         sheet = results.get(section, Sheet())
         settings = aeron.AERONS if section == "rates" else ("aeron",)
         values = {SERIES["aeron"]: max(sheet.cell(case, s, figure).median or 0 for s in settings),
-                  **{series: sheet.cell(case, s, figure).median for s, series in ours.items()}}
+                  **{series: sheet.cell(case, s, figure).median or 0 for s, series in ours.items()}}
         if bars := [bar(series, value, figure) for series, value in values.items() if value]:
             groups[title] = bars
     return plot.bars("Coronet beside Aeron", "Each in the caller's thread, or Aeron as suits it "

@@ -218,7 +218,8 @@ class Daemons(Contender):
         sender = ["pingpong" if case.answer else "latency"]
         sender += ["--safe"] if case.safe else []
         sender += [f"--pause={PAUSE_US / 1e6}"] if case.paced else []
-        others = [["echo" if case.answer else "receive"]] + [["receive"]] * (len(self.hosts) - 2)
+        others = [["echo" if case.answer and i == 0 else "receive"]
+                  for i in range(len(self.hosts) - 1)]
 
         def send(single: bool) -> Report:
             # The default warm-up could take all messages of a short sample on a large ring.

@@ -120,6 +120,7 @@ def measure(section: Section, args: argparse.Namespace) -> Sheet:
                     select.select([ended], [], [], limit)  # child.wait() would poll
             finally:
                 child.terminate()
+                child.wait()
         sheet = results.load(path).get(section.name, Sheet(failed="its process has crashed"))
     sheet.date = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
     sheet.seconds = round(time.monotonic() - began, 1)

@@ -10,7 +10,6 @@ from sections import aeron, bypass, corosync, failover
 from tables import Table
 
 
-
 @dataclass(frozen=True)
 class Goal:
     """A system's figure, divided by the highest of the same figure of `others`, if it has any."""

@@ -141,10 +141,10 @@ class AeronBuild:
     @classmethod
     def of(cls, run: Run) -> "AeronBuild | None":
         """Compiles the client, and notes the version. None without --aeron."""
-        top = run.options.aeron
-        if top is None:
+        if run.options.aeron is None:
             run.note("Aeron was not measured: `--aeron` named no build.")
             return None
+        top = run.options.aeron
 
         def find(name: str) -> Path:
             for path in top.rglob(name):
@@ -198,7 +198,9 @@ class Aeron(Contender):
 
         # The slowest receiver sets the pace, as it does in a ring, so that none loses anything.
         paced = f"fc=min,g:/{n_hosts - 1}"
-        words = {"invoker": 1, **spinning(host, n_hosts)} if self.invoker else {"idle": "yield"}
+        words: Words = {"idle": "yield"}
+        if self.invoker:
+            words = {"invoker": 1, **spinning(host, n_hosts)}
         if self.multicast:
             out = f"aeron:udp?endpoint=239.77.0.1:20001|interface={self.bed.address(host)}|{paced}"
         elif host == 1 and n_hosts > 2:

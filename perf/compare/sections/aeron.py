@@ -33,7 +33,8 @@ def coronets(run: Run, bed: Testbed) -> dict[str, Contender]:
 
 def answer(run: Run) -> None:
     with Testbed(2) as bed:
-        every = {"socket": Socket(bed, run.program("perf/stream-socket")), **coronets(run, bed)}
+        every = coronets(run, bed)
+        every["socket"] = Socket(bed, run.program("perf/stream-socket"))
         if build := AeronBuild.of(run):
             aeron = partial(Aeron, bed, build.client, build)
             every |= {"aeron": aeron(), "aeron-multicast": aeron(multicast=True),

@@ -7,6 +7,7 @@ import subprocess
 from functools import partial
 
 import guest
+import kernel
 import netns
 import test_rdma
 from cpg_load import MESSAGES
@@ -65,14 +66,14 @@ def rdma(run: Run) -> None:
     argv = [run.program("perf/rdma-hop"), test_rdma.address(1), test_rdma.address(2), str(rounds),
             "rdma, spin"]
     try:
-        guest.kernel.need("ib_write_lat", "perftest")
+        kernel.need("ib_write_lat", "perftest")
         with guest.Guest() as host:
             host.run(["vmctl", "rxe", "2"])
             for _ in run.turns(7):
                 run.record(HOP, "perftest",
                            lambda: {P50: test_rdma.perftest(host, "ib_write_lat", rounds)})
                 run.record(HOP, CORONET, lambda: hop_p50(host.run(argv).text, "rdma, spin"))
-    except guest.Unavailable as reason:
+    except kernel.Unavailable as reason:
         raise Skipped(f"there is no guest: {reason}") from None
 
 

@@ -118,6 +118,8 @@ def transfer(run: Run) -> None:
     run.note(f"The state has {mebibytes} MiB.")
     for _ in run.turns(1):
         for system, rate in WRITE_RATES.items():
+            if not run.wants("", system):
+                continue
             with run.attempt(["the transfer"], system), Testbed(3) as bed, \
                     bed.ring(Setup(run.coronet(), realtime=False, extra=VOTES), THREE):
                 for case, figures in one_transfer(bed, program, mebibytes, rate).items():

@@ -82,6 +82,10 @@ def writes(run: Run) -> None:
 Fault = Callable[[System, int], None]
 
 
+def kill_daemon(system: System, host: int) -> None:
+    system.cluster.kill(host)
+
+
 def hang(system: System, host: int) -> None:
     system.running[host].process.send_signal(signal.SIGSTOP)
 
@@ -121,7 +125,7 @@ def pause(run: Run, kind: type[System], fault: Fault) -> Figures:
 def pauses(run: Run) -> None:
     faults: dict[str, Fault] = {
         "no fault": lambda system, host: None,
-        "its daemon is killed": lambda system, host: system.cluster.kill(host),
+        "its daemon is killed": kill_daemon,
         f"it hangs for {AWAY_S} s, and catches up": hang_and_return,
         "all write a snapshot of 100 MB": snapshot}
     kinds = installed(run)

@@ -26,10 +26,11 @@ from testbed import Setup, Testbed
 ANSWER = "answer"
 Words = dict[str, object]
 
-# Aeron's settings that differ from its defaults, each for a higher rate on this testbed.
+# Aeron's settings that differ from its defaults. The smallest terms that take a message of 64 KB
+# stay in the CPU's cache, and give its highest rates here. The environment overrides them.
 AERON_SETTINGS = {
-    "AERON_TERM_BUFFER_LENGTH": "2m", "AERON_TERM_BUFFER_SPARSE_FILE": "false",
-    "AERON_RCV_INITIAL_WINDOW_LENGTH": "1m",
+    "AERON_TERM_BUFFER_LENGTH": "512k", "AERON_TERM_BUFFER_SPARSE_FILE": "false",
+    "AERON_RCV_INITIAL_WINDOW_LENGTH": "256k",
     "AERON_SOCKET_SO_RCVBUF": "4m", "AERON_SOCKET_SO_SNDBUF": "4m",
     "AERON_NETWORK_PUBLICATION_MAX_MESSAGES_PER_SEND": "16",
     "AERON_SENDER_IO_VECTOR_CAPACITY": "16", "AERON_RECEIVER_IO_VECTOR_CAPACITY": "16",

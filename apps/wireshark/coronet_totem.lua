@@ -12,7 +12,7 @@ local M = {}
 local LITTLE_ENDIAN, BIG_ENDIAN = "\x70\xc0\x03", "\xc0\x70\x03" -- magic and version
 local TOKEN, MCAST, MERGE_DETECT, JOIN, COMMIT, HOLD_CANCEL = 0, 1, 2, 3, 4, 5
 -- Values of the header's `encapsulated` byte.
-local RECOVERY, PARKED, PARKED_ASK = 1, 3, 4
+local RECOVERY, PARKED, HANDOVER, HANDOVER_ASK = 1, 3, 5, 6
 local COMMIT_MEMBER_LEN = 24
 
 local f = reader.fields("coronet.totem", "Totem", {
@@ -52,6 +52,7 @@ local f = reader.fields("coronet.totem", "Totem", {
     stable = {"uint32", "Stable up to"},
     stamp = {"uint32", "Timestamp [1.024 us]"},
     echo = {"uint32", "Echoed timestamp [1.024 us]"},
+    next_holder = {"uint32", "Token goes to"},
     park = {"uint32", "PARK flags", bits = {
         {0x01, "holder", "Sender holds the token"},
         {0x02, "ask", "Acknowledge at once"},
@@ -80,8 +81,17 @@ local function token(r, tree, packet)
     end
 end
 
+--- The end of a frame that also hands the parked token over.
+local function trailer(r, tree, packet)
+    local holder = r:add(tree, f.next_holder)
+    r:add(tree, f.token_seq)
+    r:add(tree, f.aru)
+    r:add(tree, f.echo)
+    packet:summarise(nil, "handover to=%d", holder)
+end
+
 local function mcast(r, tree, packet, header)
-    local parked = header.subtype == PARKED or header.subtype == PARKED_ASK
+    local parked = header.subtype >= PARKED and header.subtype <= HANDOVER_ASK
     r:add(tree, f.origin)
     local seq = r:add(tree, f.seq)
     r:add(tree, parked and f.stamp or f.sender_seq)
@@ -103,6 +113,9 @@ local function mcast(r, tree, packet, header)
         M.dissect(r, tree, packet, header.depth + 1)
     else
         packing.dissect(r, header.parent, packet, frame)
+    end
+    if parked and header.subtype >= HANDOVER then
+        trailer(r, tree, packet)
     end
 end
 

@@ -534,8 +534,9 @@ static uint32_t show_and_flush(struct cn_core *c)
 
 	if (c->n_outbox != 0) {
 		/* If the token follows our messages, the next holder is waiting to answer them. */
-		bool hands_over =
-			c->outbox[0].to == CN_TO_ALL && c->outbox[c->n_outbox - 1].to != CN_TO_ALL;
+		const struct cn_tx *last = &c->outbox[c->n_outbox - 1];
+		bool hands_over = (c->outbox[0].to == CN_TO_ALL && last->to != CN_TO_ALL) ||
+				  cn_packet_has_trailer(last->frame->data, last->frame->len);
 
 		if (!hands_over) {
 			c->conf.source->show(c->conf.source_env, SHOW_FIRST_MAX);

@@ -7,6 +7,7 @@
 #include "dataplane/totem/pack_wire.h"
 
 #include "rings/base/bytes.h"
+#include "rings/base/packet.h"
 
 #include <string.h>
 
@@ -59,13 +60,15 @@ enum cn_verdict cn_pack_wire_decode(
 	uint8_t head[CN_PACK_WIRE_HEADER_LEN];
 	struct cn_pack_packet p, look;
 	struct cn_rd r;
+	uint32_t trailer = cn_packet_has_trailer(f->data, f->len) ? CN_PACKET_TRAILER_LEN : 0;
 	uint32_t len = cn_frame_len(f);
 	uint32_t sum = 0;
 
 	cn_assert(off <= len);
-	if (len - off < CN_PACK_WIRE_HEADER_LEN) {
+	if (len - off < CN_PACK_WIRE_HEADER_LEN + trailer) {
 		return CN_DROP_PACK;
 	}
+	len -= trailer;
 	cn_frame_copy(f, off, head, sizeof head);
 	r = cn_rd_init(head, sizeof head, foreign);
 	cn_rd_skip(&r, 4); /* version and type: 0, checked by nobody */

@@ -50,7 +50,8 @@ struct cn_pack_body {
 };
 
 /**
- * Decodes the header of a packet and checks that its table and pieces fill the frame exactly.
+ * Decodes the header of a packet and checks that its table and pieces fill the frame exactly,
+ * up to its trailer if it has one.
  *
  * @param f       first piece of a frame; the message is one MCAST, of which the headers before off
  *                have been decoded

@@ -227,36 +227,53 @@ static void take_packet(
 	}
 }
 
-enum cn_verdict cn_park_on_packet(struct cn_totem *t, const struct cn_frame *f, cn_ns now)
+/** Validates a packet of this ring, and takes it. */
+static enum cn_verdict receive(struct cn_totem *t, const struct cn_park_packet *m, cn_ns now)
 {
 	struct cn_ring *r = t->ring;
-	struct cn_park_packet m;
 	struct cn_park_peer *peer;
-	enum cn_verdict v = cn_park_wire_decode(cn_instance_flat(t, f), f->total, &m);
 
-	if (v != CN_OK) {
-		return v;
-	}
-	if (!cn_ring_id_equal(&m.ring, &r->id)) {
-		return CN_DROP_RING;
-	}
-	if (m.nodeid == r->me) {
+	if (m->nodeid == r->me) {
 		return CN_DROP_DUP; /* our own multicast, looped back */
 	}
 	if (!is_possible(t)) {
 		return CN_DROP_STATE;
 	}
-	peer = peer_of(t, m.nodeid);
-	if (peer == NULL || (m.target != 0 && m.target != r->me) ||
-		(int32_t)(m.seq - r->aru) >= (int32_t)CN_WINDOW_SLOTS) {
+	peer = peer_of(t, m->nodeid);
+	if (peer == NULL || (m->target != 0 && m->target != r->me) ||
+		(int32_t)(m->seq - r->aru) >= (int32_t)CN_WINDOW_SLOTS) {
 		return CN_DROP_FIELD;
 	}
-	t->stats.park_rx++;
-	follow_token(t, &m, now);
+	follow_token(t, m, now);
 	if (t->park.state != CN_PARK_ROTATING) { /* otherwise the rotating token has overtaken it */
-		take_packet(t, peer, &m, now);
+		take_packet(t, peer, m, now);
 	}
 	return CN_OK;
+}
+
+enum cn_verdict cn_park_on_packet(struct cn_totem *t, const struct cn_frame *f, cn_ns now)
+{
+	struct cn_park_packet m;
+	enum cn_verdict v = cn_park_wire_decode(cn_instance_flat(t, f), f->total, &m);
+
+	if (v != CN_OK) {
+		return v;
+	}
+	v = cn_ring_id_equal(&m.ring, &t->ring->id) ? receive(t, &m, now) : CN_DROP_RING;
+	t->stats.park_rx += v == CN_OK;
+	return v;
+}
+
+void cn_park_on_trailer(
+	struct cn_totem *t, const struct cn_frame *f, const struct cn_mcast_hdr *h, cn_ns now)
+{
+	struct cn_park_packet m;
+
+	cn_park_wire_trailer_decode(f, h, &m);
+	m.target = CN_MUTANT(handover_to_all) ? t->ring->me : m.target;
+	if (m.target == t->ring->me) {
+		(void)receive(t, &m, now); /* the frame's messages stand, whatever the verdict */
+	}
 }
 
 /** A new frame that a parked holder has numbered. */
@@ -300,8 +317,8 @@ void cn_park_on_frame(struct cn_totem *t, const struct cn_mcast_hdr *h, uint8_t 
 		cn_window_get(&t->ring->win, h->seq) != NULL) {
 		return;
 	}
-	if (mark == CN_WIRE_PARKED || mark == CN_WIRE_PARKED_ASK) {
-		take_frame(t, h, mark == CN_WIRE_PARKED_ASK, now);
+	if (cn_park_kind_is_parked(mark)) {
+		take_frame(t, h, cn_park_kind_asks(mark), now);
 	}
 	if (h->guarantee == 1) {
 		cn_park_safe(t, h->seq);

@@ -52,6 +52,17 @@ CN_MUST_CHECK enum cn_verdict cn_park_on_packet(
 void cn_park_on_frame(struct cn_totem *t, const struct cn_mcast_hdr *h, uint8_t mark, cn_ns now);
 
 /**
+ * A frame with a trailer has been stored: its target takes the token. Copies of the frame are not
+ * looked at, since a HANDOVER packet repeats the hand-over.
+ *
+ * @param f lent
+ * @param h its header
+ * @role owner of t
+ */
+void cn_park_on_trailer(
+	struct cn_totem *t, const struct cn_frame *f, const struct cn_mcast_hdr *h, cn_ns now);
+
+/**
  * Does whatever is due while the token is parked, and sets t->park.due_at. Also to be called when a
  * message has begun to wait.
  *

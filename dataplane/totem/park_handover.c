@@ -3,9 +3,11 @@
  * The parked token changes hands directly. A member with messages asks all members, because it
  * needs their acknowledgements for its lease anyway, and need not know who holds the token. The
  * holder gives the token up for good when it sends the HANDOVER, and retransmits that until it sees
- * that the token has arrived.
+ * that the token has arrived. The first copy rides in the holder's last frame if it can, so that a
+ * request or an answer is one datagram.
  */
 #include "dataplane/totem/park_parts.h"
+#include "dataplane/totem/send.h"
 #include "dataplane/totem/seq.h"
 #include "rings/base/mutant.h"
 
@@ -65,9 +67,23 @@ static uint32_t lease_for(const struct cn_totem *t, const struct cn_park_peer *p
 	return peer->stamp - cn_park_stamp(cn_ns_min(age, CN_SEC(1000))) - 1;
 }
 
+/** @return our newest frame if it is unsent and can carry the token; otherwise NULL. */
+static struct cn_frame *carrier(const struct cn_totem *t)
+{
+	struct cn_frame *f;
+
+	if (t->unsent == 0 || ((t->ring->limits.features & CN_FEATURE_FRAME_HANDOVER) == 0 &&
+				      !CN_MUTANT(trailer_unannounced))) {
+		return NULL;
+	}
+	f = cn_window_get(&t->ring->win, t->park.seq);
+	return f->len + CN_PACKET_TRAILER_LEN <= t->conf.mcast_max ? f : NULL;
+}
+
 static void hand_over(struct cn_totem *t, uint32_t idx, cn_ns now)
 {
 	struct cn_park *p = &t->park;
+	struct cn_frame *f = carrier(t);
 
 	cn_assert(idx < t->ring->n_members && t->ring->members[idx] != t->ring->me);
 	cn_park_become(t, CN_PARK_HERE,
@@ -78,7 +94,14 @@ static void hand_over(struct cn_totem *t, uint32_t idx, cn_ns now)
 	cn_park_packet_init(t, t->ring->members[idx], CN_PARK_HANDOVER, now, &p->handover);
 	p->handover.token_seq++;
 	p->handover.echo = lease_for(t, &t->park_peers[idx]);
-	cn_park_packet_send(t, &p->handover);
+	if (f != NULL) {
+		cn_park_wire_trailer_append(&p->handover, f);
+		t->stats.frame_handovers++;
+	}
+	cn_send_unsent(t, 0);
+	if (f == NULL) {
+		cn_park_packet_send(t, &p->handover);
+	}
 	cn_park_retry_arm(t, &p->handover_retry, now);
 	t->stats.token_handovers++;
 	t->stats.token_holder = p->handover.target;

@@ -101,8 +101,8 @@ static void stamp_frames(struct cn_totem *t, uint32_t n, cn_ns now)
 	}
 }
 
-/** Numbers and sends what window and lease allow. @return frames sent */
-static uint32_t send_frames(struct cn_totem *t, cn_ns now)
+/** Numbers what window and lease allow; cn_send_unsent() sends it. @return frames numbered */
+static uint32_t number_frames(struct cn_totem *t, cn_ns now)
 {
 	struct cn_park *p = &t->park;
 	bool leased = t->ring->n_members == 1 || covers(t, p->lease_from, now) ||
@@ -116,7 +116,6 @@ static uint32_t send_frames(struct cn_totem *t, cn_ns now)
 		leased || CN_MUTANT(marks_ignored) ? CN_OUT_NORMAL : CN_OUT_MARKED);
 	if (n != 0) {
 		stamp_frames(t, n, now);
-		cn_send_unsent(t, 0);
 	}
 	return n;
 }
@@ -212,18 +211,20 @@ cn_ns cn_park_hold(struct cn_totem *t, cn_ns now)
 		cn_park_rotate(t, now);
 		return CN_NEVER;
 	}
-	sent = send_frames(t, now) != 0;
+	sent = number_frames(t, now) != 0;
 	waiting = cn_park_mark_waiting(t, now);
 	wanted = p->n_wants != 0 && !(CN_MUTANT(want_ignored) && waiting);
 	/* A hand-over would also hide an overdue round from the next holder. */
 	if (wanted &&
 		(p->n_wants > 1 || waiting || (p->open.at != 0 && p->open_retry.count != 0))) {
+		cn_send_unsent(t, 0);
 		cn_park_rotate(t, now);
 		return CN_NEVER;
 	}
 	if (!waiting) {
 		cn_park_offer(t, sent, now);
 	}
+	cn_send_unsent(t, 0);
 	if (p->state == CN_PARK_HERE && !waiting && is_idle(t, now)) {
 		cn_park_move_on(t, now);
 	}

@@ -92,9 +92,10 @@ void cn_park_want(struct cn_totem *t, cn_ns now);
 void cn_park_wanted(struct cn_totem *t, struct cn_park_peer *peer, bool wants);
 
 /**
- * Hands the token to the one member that wants it, or that is expected to answer.
+ * Hands the token to the one member that wants it, or that is expected to answer. Frames that
+ * are still unsent then leave first, and the last of them may carry the token.
  *
- * @param sent true if the holder has just sent frames
+ * @param sent true if the holder has just numbered frames
  * @role owner of t
  */
 void cn_park_offer(struct cn_totem *t, bool sent, cn_ns now);

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The PARK packet, from bytes to its struct and back; see park_wire.h.
+ * The PARK packet and a frame's trailer, from bytes to their struct and back; see park_wire.h.
  */
 #include "dataplane/totem/park_wire.h"
 
-#include "dataplane/totem/wire.h"
 #include "rings/base/assert.h"
 #include "rings/base/bytes.h"
 
@@ -72,4 +71,40 @@ void cn_park_wire_encode(const struct cn_park_packet *m, void *dst)
 	for (uint32_t i = 0; i < m->n_missing; i++) {
 		cn_wr_u32(&w, m->missing[i]);
 	}
+}
+
+void cn_park_wire_trailer_append(const struct cn_park_packet *m, struct cn_frame *f)
+{
+	struct cn_wr w = cn_wr_init(f->data + f->len, CN_PACKET_TRAILER_LEN);
+	uint8_t *kind = &f->data[CN_PACKET_KIND_AT];
+
+	cn_assert(f->next == NULL && (m->flags & CN_PARK_HANDOVER) != 0 && m->n_missing == 0);
+	cn_wr_u32(&w, m->target);
+	cn_wr_u32(&w, m->token_seq);
+	cn_wr_u32(&w, m->aru);
+	cn_wr_u32(&w, m->echo);
+	*kind = cn_park_kind_asks(*kind) ? CN_WIRE_HANDOVER_ASK : CN_WIRE_HANDOVER;
+	f->len += CN_PACKET_TRAILER_LEN;
+	f->total = f->len;
+}
+
+void cn_park_wire_trailer_decode(
+	const struct cn_frame *f, const struct cn_mcast_hdr *h, struct cn_park_packet *ret)
+{
+	uint8_t trailer[CN_PACKET_TRAILER_LEN];
+	struct cn_rd r;
+
+	cn_frame_copy(f, f->total - CN_PACKET_TRAILER_LEN, trailer, sizeof trailer);
+	r = cn_rd_init(trailer, sizeof trailer, h->foreign);
+	ret->nodeid = h->system_from;
+	ret->target = cn_rd_u32(&r);
+	ret->ring = h->ring;
+	ret->flags = CN_PARK_HANDOVER;
+	ret->token_seq = cn_rd_u32(&r);
+	ret->seq = h->seq;
+	ret->aru = cn_rd_u32(&r);
+	ret->stable = h->node_id;
+	ret->stamp = h->this_seqno;
+	ret->echo = cn_rd_u32(&r);
+	ret->n_missing = 0;
 }

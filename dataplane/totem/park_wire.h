@@ -1,26 +1,24 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What members send while the token is parked: the PARK packet, and marks in the header of ordered
- * frames. A PARK packet is a HOLD CANCEL with a body, so a Corosync node or an older Coronet that
- * overhears one takes it for another ring's and says nothing. Pure.
+ * What members send while the token is parked: the PARK packet, and ordered frames of the kinds in
+ * enum cn_parked_kind. A PARK packet is a HOLD CANCEL with a body, so a Corosync node or an older
+ * Coronet that overhears one takes it for another ring's and says nothing. Pure.
+ *
+ * In a parked holder's frame, this_seqno is the holder's timestamp and node_id its stable number.
+ * A trailer adds target, token_seq, aru and echo, and so makes the frame a whole HANDOVER too.
  */
 #ifndef CN_PARK_WIRE_H
 #define CN_PARK_WIRE_H
 
 #include "dataplane/totem/ring_id.h"
-#include "dataplane/totem/wire_layout.h"
+#include "dataplane/totem/wire.h"
 #include "rings/base/bits.h"
+#include "rings/base/frame.h"
 #include "rings/base/time.h"
 #include "rings/base/verdict.h"
 
 #include <stddef.h>
 #include <stdint.h>
-
-/** `encapsulated` of an MCAST that a parked holder numbered. In that MCAST,
- * this_seqno is the holder's timestamp and node_id its stable number. */
-#define CN_WIRE_PARKED 3u
-/** `encapsulated` of such an MCAST that every member is to acknowledge at once. */
-#define CN_WIRE_PARKED_ASK 4u
 
 /** Length of a PARK packet that lists n missing frames [bytes]. */
 #define CN_PARK_WIRE_BYTES(n) (CN_WIRE_HOLD_CANCEL_LEN + 32u + (size_t)4 * (n))
@@ -50,6 +48,18 @@ struct cn_park_packet {
 	uint32_t n_missing;                /**< 0..CN_WIRE_RTR_MAX */
 	uint32_t missing[CN_WIRE_RTR_MAX]; /**< [n_missing] frames for the target to retransmit */
 };
+
+/** @return true if a parked holder has numbered the MCAST of this kind. @role any */
+static inline bool cn_park_kind_is_parked(uint8_t kind)
+{
+	return kind >= CN_WIRE_PARKED && kind <= CN_WIRE_HANDOVER_ASK;
+}
+
+/** @return true if an MCAST of this kind is to be acknowledged at once. @role any */
+static inline bool cn_park_kind_asks(uint8_t kind)
+{
+	return kind == CN_WIRE_PARKED_ASK || kind == CN_WIRE_HANDOVER_ASK;
+}
 
 /** A timestamp counts units of 2^10 ns, and wraps after 73 minutes. */
 #define CN_PARK_STAMP_SHIFT 10u
@@ -88,5 +98,24 @@ CN_MUST_CHECK enum cn_verdict cn_park_wire_decode(
  * @role any
  */
 void cn_park_wire_encode(const struct cn_park_packet *m, void *dst);
+
+/**
+ * Makes a parked holder's frame carry a HANDOVER.
+ *
+ * @param m its seq, stamp and stable are those of the frame's header
+ * @param f not sent yet; one piece, with room for CN_PACKET_TRAILER_LEN more bytes
+ * @role any
+ */
+void cn_park_wire_trailer_append(const struct cn_park_packet *m, struct cn_frame *f);
+
+/**
+ * Decodes the HANDOVER that a frame carries.
+ *
+ * @param f an MCAST for which cn_packet_has_trailer() holds
+ * @param h its header, from cn_wire_mcast_decode(), which has checked the length
+ * @role any
+ */
+void cn_park_wire_trailer_decode(
+	const struct cn_frame *f, const struct cn_mcast_hdr *h, struct cn_park_packet *ret);
 
 #endif

@@ -54,6 +54,8 @@ struct cn_limits {
 #define CN_FEATURE_SHORT_HEADERS 0x200u
 /** All members take the progress records of groups, which travel outside the order. */
 #define CN_FEATURE_PROGRESS 0x400u
+/** All members take the parked token from the trailer of a frame. */
+#define CN_FEATURE_FRAME_HANDOVER 0x800u
 
 /** Why the data plane gave its ring up. */
 enum cn_down {

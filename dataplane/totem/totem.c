@@ -215,6 +215,9 @@ static enum cn_verdict on_mcast(struct cn_totem *t, struct cn_frame *f, cn_ns no
 	while (cn_window_get(&r->win, r->aru + 1) != NULL) {
 		r->aru++;
 	}
+	if (cn_packet_has_trailer(head, f->total)) {
+		cn_park_on_trailer(t, f, &h, now);
+	}
 	return CN_OK;
 }
 

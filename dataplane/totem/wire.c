@@ -172,6 +172,9 @@ enum cn_verdict cn_wire_mcast_decode(const void *data, size_t len, struct cn_mca
 	if (len > CN_WIRE_MCAST_MAX) {
 		return CN_DROP_LONG;
 	}
+	if (len < CN_WIRE_MCAST_LEN + CN_PACKET_TRAILER_LEN && cn_packet_has_trailer(data, len)) {
+		return CN_DROP_SHORT;
+	}
 	r = body_rd(data, CN_WIRE_MCAST_LEN, h.foreign);
 	ret->nodeid = h.nodeid;
 	ret->system_from = cn_rd_u32(&r);

@@ -144,8 +144,8 @@ CN_MUST_CHECK enum cn_verdict cn_wire_token_decode(
  *             only those in its first
  * @param len  length of the whole message [bytes]
  * @param ret  the header
- * @return CN_OK, CN_DROP_SHORT, CN_DROP_LONG above CN_WIRE_MCAST_MAX, the header's verdicts,
- *         CN_DROP_TYPE
+ * @return CN_OK; CN_DROP_SHORT, also without room for the trailer of its kind; CN_DROP_LONG above
+ *         CN_WIRE_MCAST_MAX; the header's verdicts; CN_DROP_TYPE
  * @role any
  * @source Corosync 3.1.7 exec/totemsrp.c, struct mcast
  */

@@ -8,6 +8,7 @@
 #ifndef CN_PACKET_H
 #define CN_PACKET_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -25,6 +26,17 @@ enum cn_wire_type {
 	CN_WIRE_HOLD_CANCEL = 5,
 	CN_WIRE_TYPE_N
 };
+
+/** Kinds of an MCAST that a parked holder has numbered (dataplane/totem/park_wire.h). */
+enum cn_parked_kind {
+	CN_WIRE_PARKED = 3,
+	CN_WIRE_PARKED_ASK = 4,  /**< every member is to acknowledge it at once */
+	CN_WIRE_HANDOVER = 5,    /**< its trailer hands the token over */
+	CN_WIRE_HANDOVER_ASK = 6 /**< both */
+};
+
+/** Length of that trailer, which ends the frame and begins with the next holder's id [bytes]. */
+#define CN_PACKET_TRAILER_LEN 16u
 
 /** Kinds of a HOLD CANCEL, with the header of each codec. Any other is a plain HOLD CANCEL. */
 enum cn_packet_kind {
@@ -93,6 +105,14 @@ static inline enum cn_packet_class cn_packet_classify(const uint8_t *data, size_
 	default:
 		return CN_CLASS_INVALID;
 	}
+}
+
+/** @return true if data[len] begins an MCAST whose trailer hands the token over. @role any */
+static inline bool cn_packet_has_trailer(const uint8_t *data, size_t len)
+{
+	return cn_packet_classify(data, len) == CN_CLASS_ORDERED &&
+	       (data[CN_PACKET_KIND_AT] == CN_WIRE_HANDOVER ||
+		       data[CN_PACKET_KIND_AT] == CN_WIRE_HANDOVER_ASK);
 }
 
 #endif

@@ -223,7 +223,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 			w.waits += len % 8;
 			cn_totem_kick(w.t, w.now);
 		} else if (op == 2) {
-			limits.features = CN_FEATURE_SAFE | (len % 2 != 0 ? CN_FEATURE_PARK : 0);
+			limits.features = CN_FEATURE_SAFE | (len % 2 != 0 ? CN_FEATURE_PARK : 0) |
+					  (len % 4 == 3 ? CN_FEATURE_FRAME_HANDOVER : 0);
 			cn_totem_sync_done(w.t, &limits);
 		} else {
 			len = CN_MIN(len, (uint32_t)(size - at));

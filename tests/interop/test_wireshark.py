@@ -115,9 +115,9 @@ def totem(order, kind, subtype, layout, *numbers):
     return struct.pack(f"{order}HBBBII{layout}", 0xC070, 3, kind, subtype, 7, 0, *numbers)
 
 
-def mcast(order, seq, piece, fragmented=0, continuation=0):
-    return totem(order, 1, 2, "IIIIQII4xBBHH", 7, seq, 0, 7, 42, 0, 0, fragmented, continuation, 1,
-                 len(piece)) + piece
+def mcast(order, seq, piece, fragmented=0, continuation=0, kind=2):
+    return totem(order, 1, kind, "IIIIQII4xBBHH", 7, seq, 0, 7, 42, 0, 0, fragmented, continuation,
+                 1, len(piece)) + piece
 
 
 def service(order, ident, layout, *numbers):
@@ -151,6 +151,8 @@ def samples(order):
                                 "expected=5 quorate wait_for_all"),
         (mcast(order, 2, cpg[:50], 1), "MCAST ring=7.2a seq=2; first fragment"),
         (mcast(order, 3, cpg[50:], 0, 1), f"MCAST ring=7.2a seq=3; {cpg_info}"),
+        (mcast(order, 9, cpg, kind=5) + struct.pack(order + "4I", 300, 1, 9, 0),
+         f"MCAST ring=7.2a seq=9 parked; {cpg_info}; handover to=300"),
         # Frame 5 is missing, so frame 6 must not be joined to frame 4.
         (mcast(order, 4, cpg[:50], 1), "MCAST ring=7.2a seq=4; first fragment"),
         (mcast(order, 6, cpg[50:], 0, 1), "MCAST ring=7.2a seq=6; last fragment"),

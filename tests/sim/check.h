@@ -4,7 +4,7 @@
  * predicate. They know the predicates and the trace, but not the code that made the trace.
  *
  * 1.1 to 7.2 are the specifications of extended virtual synchrony, X1 to X11 properties of our
- * implementation, L1 to L3 progress once faults have ended, B1 to B4 backpressure, P1 to P6 the
+ * implementation, L1 to L3 progress once faults have ended, B1 to B4 backpressure, P1 to P7 the
  * parked token, F1 to F4 failover. docs/internals/testing.md lists them all.
  *
  * @source Moser, Amir, Melliar-Smith, Agarwal: Extended Virtual Synchrony, ICDCS 1994
@@ -94,7 +94,7 @@ void cn_check_evs(const struct cn_trace *t, struct cn_check *ret);
 /** 1.1, 2.3, 2.4, 6.1, 6.2: the events can be put into one order. O(records). */
 void cn_check_graph(const struct cn_trace *t, struct cn_check *ret);
 
-/** X1 to X9, P1 to P6: configurations, tokens, frames. O(records times members of a ring). */
+/** X1 to X9, P1 to P7: configurations, tokens, frames. O(records times members of a ring). */
 void cn_check_order(
 	const struct cn_trace *t, const struct cn_check_limits *limits, struct cn_check *ret);
 

@@ -10,6 +10,7 @@
  *   P4  the holder is at most a window ahead of the slowest member
  *   P5  once a member has asked for the token, the holder sends at most one visit's frames
  *   P6  the last frame before a pause is followed by a round within one lease
+ *   P7  a frame carries the token only in a ring whose members have all announced that
  */
 #include "dataplane/totem/park_wire.h"
 #include "rings/base/bits.h"
@@ -289,6 +290,10 @@ static void on_frame_tx(struct state *s, uint32_t i, const struct cn_trace_rec *
 	}
 	s->park->frame[first] = (struct sent){.at = r->at, .from = node, .stable = f->stable};
 	check_owner(s, i, r, "numbers a frame");
+	if (f->hands_over && (s->proc[r->proc].features & CN_FEATURE_FRAME_HANDOVER) == 0) {
+		cn_check_fail(s->ret, "P7", i,
+			"node %u puts the token into a frame that a member cannot read", node);
+	}
 	check_stable(s, i, r, f->stable);
 	check_tail(s, i, r);
 	k->high = pos_of(s, r->ring, r->a);

@@ -15,7 +15,7 @@ void cn_check_confs(const struct cn_spans *s, struct cn_check *ret);
 /** X3, X5, X6: what is delivered of the frames of a ring, and in which configuration. */
 void cn_check_prefix(const struct cn_spans *s, struct cn_check *ret);
 
-/** X4, X7, X8, X9, P1 to P6: tokens and frames. */
+/** X4, X7, X8, X9, P1 to P7: tokens and frames. */
 void cn_check_token(
 	const struct cn_trace *t, const struct cn_check_limits *limits, struct cn_check *ret);
 

@@ -354,6 +354,7 @@ static void on_record(struct state *s, uint32_t i, const struct cn_trace_rec *r)
 		*p = (struct where){.conf = CN_TRACE_NONE, .install = CN_TRACE_NONE};
 	} else if (r->kind == CN_TR_SYNCED) {
 		p->synced = r->c != 0;
+		p->features = r->hash;
 	} else if (r->kind == CN_TR_INSTALL) {
 		p->install = r->a;
 	} else if (r->kind == CN_TR_DELIVER) {

@@ -49,10 +49,11 @@ struct state {
 	struct cn_check_park *park;
 	CN_TRACE_VEC(struct holder) holder;
 	struct where {
-		uint32_t conf;    /**< configuration it is in, or NONE */
-		uint32_t install; /**< its last install object, or NONE */
-		bool synced;      /**< all members of conf have announced themselves */
-	} * proc;                 /**< [t->proc.n] */
+		uint32_t conf;     /**< configuration it is in, or NONE */
+		uint32_t install;  /**< its last install object, or NONE */
+		bool synced;       /**< all members of conf have announced themselves */
+		uint64_t features; /**< what they have in common */
+	} * proc;                  /**< [t->proc.n] */
 };
 
 static inline struct holder *holder(struct state *s, uint32_t ring, uint32_t node)
@@ -91,7 +92,7 @@ static inline uint32_t who_lacks(struct state *s, uint32_t ring, uint32_t pos)
 void cn_check_park_open(struct state *s);
 void cn_check_park_close(struct state *s);
 
-/** P1 to P6 for record i, after check_token.c has seen it. */
+/** P1 to P7 for record i, after check_token.c has seen it. */
 void cn_check_park_record(struct state *s, uint32_t i, const struct cn_trace_rec *r);
 
 #endif

@@ -71,6 +71,7 @@ enum cn_cover_fault {
 	X(PARKED, "tokens parked")                                                   \
 	X(UNPARKED, "parked tokens that rotated again")                              \
 	X(HANDED_OVER, "parked tokens handed over")                                  \
+	X(TRAILER, "parked tokens handed over in a frame")                           \
 	X(PARK_AGAIN, "PARK packets sent again")                                     \
 	X(RELEASED, "synchronisations with a member of release 0.1.0")               \
 	X(LASTING, "runs with a lasting fault")                                      \

@@ -284,12 +284,14 @@ static uint64_t features_of(const struct cn_node *n)
 	const struct cn_sim_options *o = &n->sim->opt;
 	uint64_t released =
 		CN_FEATURE_SAFE | CN_FEATURE_RESTART | CN_FEATURE_ACCELERATED | CN_FEATURE_OWED;
+	uint64_t parking = CN_FEATURE_PARK |
+			   ((o->no_trailers >> n->idx & 1) == 0 ? CN_FEATURE_FRAME_HANDOVER : 0);
 
 	if ((o->released >> n->idx & 1) != 0) {
 		return released;
 	}
 	return released | CN_FEATURE_BACKPRESSURE | CN_FEATURE_SHORT_HEADERS |
-	       (o->lease != 0 ? CN_FEATURE_PARK : 0);
+	       (o->lease != 0 ? parking : 0);
 }
 
 static void sync_op_done(void *env, const struct cn_limits *limits)
@@ -303,7 +305,8 @@ static void sync_op_done(void *env, const struct cn_limits *limits)
 	r->c = n->announced;
 	r->hash = limits->features;
 	n->sim->cover.mark[CN_MARK_SILENT] += !n->announced;
-	n->sim->cover.mark[CN_MARK_RELEASED] += n->announced && limits->features != features_of(n);
+	n->sim->cover.mark[CN_MARK_RELEASED] +=
+		n->announced && (limits->features & CN_FEATURE_BACKPRESSURE) == 0;
 	n->cut = n->cut && !n->short_ring; /* such a message is restarted in any ring */
 	n->short_ring = (limits->features & CN_FEATURE_SHORT_HEADERS) != 0;
 	cn_core_sync_done(n->core, limits);
@@ -568,6 +571,7 @@ void cn_node_count(const struct cn_node *n)
 	c->mark[CN_MARK_PARKED] += t->token_parked;
 	c->mark[CN_MARK_UNPARKED] += t->token_unparked;
 	c->mark[CN_MARK_HANDED_OVER] += t->token_handovers;
+	c->mark[CN_MARK_TRAILER] += t->frame_handovers;
 	c->mark[CN_MARK_PARK_AGAIN] += t->park_retx;
 	c->mark[CN_MARK_ACCELERATED] += t->mcast_behind;
 	c->mark[CN_MARK_TOKEN_AGAIN] += t->token_retx;

@@ -100,8 +100,9 @@ static void tx_mcast(struct cn_sim *s, uint32_t proc, const uint8_t *data, uint3
 	uint32_t ring = cn_trace_ring(t, h.ring);
 	f.originator = h.system_from;
 	f.recovery = h.recovery;
-	f.asks = data[4] == CN_WIRE_PARKED_ASK;
-	f.parked = f.asks || data[4] == CN_WIRE_PARKED;
+	f.asks = cn_park_kind_asks(data[CN_PACKET_KIND_AT]);
+	f.parked = cn_park_kind_is_parked(data[CN_PACKET_KIND_AT]);
+	f.hands_over = cn_packet_has_trailer(data, len);
 	f.stable = h.node_id;
 	if (!h.recovery) {
 		read_packet(data, len, h.foreign, &f);
@@ -179,6 +180,37 @@ static bool tx_park(struct cn_trace *t, uint32_t proc, const uint8_t *data, uint
 	return true;
 }
 
+/**
+ * The HANDOVER packet that says what a frame's trailer says. The trace has that packet behind the
+ * frame, so that the checkers know one form of hand-over.
+ *
+ * @param ret [CN_PARK_WIRE_BYTES(0) bytes]
+ * @return its target; 0: the frame has no trailer
+ */
+static uint32_t handover_in(const struct cn_frame *f, uint8_t *ret)
+{
+	struct cn_mcast_hdr h;
+	struct cn_park_packet m;
+
+	if (!cn_packet_has_trailer(f->data, f->len) ||
+		cn_wire_mcast_decode(f->data, f->total, &h) != CN_OK || h.system_from == 0) {
+		return 0;
+	}
+	cn_park_wire_trailer_decode(f, &h, &m);
+	cn_park_wire_encode(&m, ret);
+	return m.target;
+}
+
+static void tx_trailer(struct cn_trace *t, uint32_t proc, const uint8_t *data, uint32_t len)
+{
+	struct cn_frame f = {.data = (uint8_t *)(uintptr_t)data, .len = len, .total = len};
+	uint8_t packet[CN_PARK_WIRE_BYTES(0)];
+
+	if (handover_in(&f, packet) != 0 && tx_park(t, proc, packet, sizeof packet)) {
+		t->rec.at[t->rec.n - 1].b = 1;
+	}
+}
+
 void cn_observe_tx(struct cn_sim *s, uint32_t proc, const uint8_t *data, uint32_t len)
 {
 	if (len <= 3) {
@@ -186,6 +218,7 @@ void cn_observe_tx(struct cn_sim *s, uint32_t proc, const uint8_t *data, uint32_
 	}
 	if (data[3] == CN_WIRE_MCAST) {
 		tx_mcast(s, proc, data, len);
+		tx_trailer(&s->trace, proc, data, len);
 	} else if (data[3] == CN_WIRE_TOKEN) {
 		tx_token(s, proc, data, len);
 	} else if (!tx_park(&s->trace, proc, data, len) && s->trace.packets) {
@@ -410,16 +443,16 @@ bool __wrap_cn_channel_event(struct cn_channel *ch, const struct cn_channel_item
 	return __real_cn_channel_event(ch, it);
 }
 
-static void rx_park(struct cn_node *n, const struct cn_frame *f)
+static void rx_park(struct cn_node *n, const uint8_t *data, uint32_t len)
 {
 	struct cn_trace *t = &n->sim->trace;
 	struct cn_park_packet m;
 	uint32_t idx;
 
-	if (f->next != NULL || cn_park_wire_decode(f->data, f->len, &m) != CN_OK) {
+	if (cn_park_wire_decode(data, len, &m) != CN_OK) {
 		return;
 	}
-	idx = cn_trace_map_get(&t->park_of, cn_trace_bytes(0, f->data, f->len));
+	idx = cn_trace_map_get(&t->park_of, cn_trace_bytes(0, data, len));
 	if (idx != CN_TRACE_NONE && m.nodeid != n->id) { /* neither damaged nor looped back */
 		struct cn_trace_rec *r = cn_trace_add(t, CN_TR_PARK_RX, n->proc);
 
@@ -432,6 +465,7 @@ static void rx_park(struct cn_node *n, const struct cn_frame *f)
  * deliveries each token reached the ordering core. */
 enum cn_verdict __wrap_cn_totem_on_frame(struct cn_totem *t, struct cn_frame *f, cn_ns now)
 {
+	uint8_t handover[CN_PARK_WIRE_BYTES(0)];
 	struct cn_token tok;
 
 	if (running != NULL && running->sim->n_events % CHECK_EVERY == 0) {
@@ -444,8 +478,10 @@ enum cn_verdict __wrap_cn_totem_on_frame(struct cn_totem *t, struct cn_frame *f,
 		r->ring = cn_trace_ring(trace, tok.ring);
 		r->a = tok.token_seq;
 	}
-	if (running != NULL) {
-		rx_park(running, f);
+	if (running != NULL && handover_in(f, handover) == running->id) {
+		rx_park(running, handover, sizeof handover);
+	} else if (running != NULL && f->next == NULL) {
+		rx_park(running, f->data, f->len);
 	}
 	return __real_cn_totem_on_frame(t, f, now);
 }

@@ -91,6 +91,7 @@ struct cn_sim_options {
 	bool unicast;      /**< ordered frames go to the ring's members only, as with udpu */
 	uint64_t silent;   /**< bit of its index: a node that announces nothing, as Corosync does */
 	uint64_t released; /**< the same for a node with the features of Coronet 0.1.0 */
+	uint64_t no_trailers; /**< for one that, like 0.2.0, takes no token from a frame */
 
 	struct cn_lasting lasting; /**< instead of `faults` */
 	cn_ns fault_period;        /**< mean time between two faults */

@@ -249,7 +249,7 @@ static void draw_pacing(uint64_t seed, struct cn_sim_options *o)
 
 /**
  * Most runs may park the token, with a lease from a fraction of a round trip to many. In some the
- * clients act that often too, and some have nodes of release 0.1.0. Drawn apart as well.
+ * clients act that often too, and some have a node of release 0.1.0 or 0.2.0. Drawn apart as well.
  */
 static void draw_parking(uint64_t seed, struct cn_sim_options *o)
 {
@@ -266,6 +266,9 @@ static void draw_parking(uint64_t seed, struct cn_sim_options *o)
 	}
 	if (cn_rng_chance(&r, RELEASED_SHARE)) {
 		o->released = 1ul << cn_rng_below(&r, o->n_nodes);
+	}
+	if (cn_rng_below(&r, 4) == 0) {
+		o->no_trailers = 1ul << cn_rng_below(&r, o->n_nodes);
 	}
 }
 

@@ -34,6 +34,8 @@ MUTANTS = {
     "request_early": "X9",
     "handover_keeps_token": "P1",
     "handover_twice": "P1",
+    "handover_to_all": "P1",
+    "trailer_unannounced": "P7",
     "handover_renews_lease": "P2",
     "lease_ignored": "P2",
     "lease_from_arrival": "P2",

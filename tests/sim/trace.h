@@ -36,7 +36,8 @@ enum cn_trace_kind {
 	CN_TR_TOKEN_RX, /**< the token with number a of ring reaches proc's ordering core */
 	CN_TR_FRAME_TX, /**< proc sends frame a of ring: see struct cn_trace_frame, index b */
 	CN_TR_FRAME_RX, /**< frame a of ring reaches proc's core */
-	CN_TR_PARK,     /**< proc sends a PARK packet on ring: see struct cn_trace_park, index a */
+	CN_TR_PARK,     /**< proc sends a PARK packet on ring: see struct cn_trace_park, index a.
+			   b is 1 if it is the trailer of the frame before */
 	CN_TR_PARK_RX,  /**< the PARK packet with index a reaches proc's ordering core */
 	CN_TR_RELEASE, /**< proc gives ring up: it has freed all frames up to a, knew b as stable */
 	CN_TR_INSTALL, /**< proc's control plane hands over struct cn_trace_install, index a */

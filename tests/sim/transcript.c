@@ -111,7 +111,7 @@ static void print_park(const struct cn_trace *t, const struct cn_trace_rec *r, F
 	if (r->kind == CN_TR_PARK_RX) {
 		fprintf(out, "receives park from %" PRIu32, k->from);
 	} else if (k->target != 0) {
-		fprintf(out, "park to %" PRIu32, k->target);
+		fprintf(out, "%s to %" PRIu32, r->b != 0 ? "trailer" : "park", k->target);
 	} else {
 		fprintf(out, "park to all");
 	}

@@ -413,7 +413,7 @@ static int open_sync(struct cn_planes *p)
 		.features = CN_FEATURE_SAFE | CN_FEATURE_RESTART | CN_FEATURE_AGREE |
 			    CN_FEATURE_ACCELERATED | CN_FEATURE_OWED | CN_FEATURE_PARK |
 			    CN_FEATURE_SHORT_HEADERS | CN_FEATURE_PROGRESS |
-			    (p->caps.links > 1 ? CN_FEATURE_LINKS : 0),
+			    CN_FEATURE_FRAME_HANDOVER | (p->caps.links > 1 ? CN_FEATURE_LINKS : 0),
 		.window = CN_PLANES_WINDOW_OFFER,
 		.rx_capacity = p->caps.rx_capacity};
 	void *mem = cn_arena_carve(p->arena, cn_sync_size(), CN_CACHE_LINE);

@@ -12,9 +12,9 @@
  *   FN.SEQ.ORIGIN.HASH            a frame with one message is sent; gN.SEQ it is received
  *   kN.TOKEN.SEQ.ARU.WANT.BY      a token is sent; BY: who set its aru (0: all have all)
  *   qN.TOKEN                      it is received                eN.FREED.STABLE  a release
- *   fN.SEQ.ASKS.STABLE            a parked holder sends a frame
+ *   fN.SEQ.ASKS.STABLE.TRAILER    a parked holder sends a frame
  *   pN.TO.FLAGS.TOKEN.ARU.STABLE  a PARK packet is sent         uN.I  the I-th of them arrives
- *   yN.ALL                        a synchronisation ends; ALL: 1, all members announced themselves
+ *   yN.ALL.FEATURES               a synchronisation ends; ALL: 1, all members announced themselves
  *   iN.NODES                      an install, with the nodes that come along
  *   vN.NODES.LEFT.JOINED cN.a     the client is told of a change (0: nobody); receives a (a!
  * damaged) aN                            its groups take the new view  oN               the client
@@ -172,6 +172,7 @@ static void write_parked_frame(struct writer *w, uint32_t proc, uint32_t ring, c
 	f->parked = true;
 	f->asks = v[1] != 0;
 	f->stable = v[2];
+	f->hands_over = v[3] != 0;
 }
 
 static void write_park(struct writer *w, uint32_t proc, uint32_t ring, const uint32_t *v)
@@ -266,7 +267,9 @@ static bool write_ring_word(
 		r->a = v[0];
 		r->b = v[1];
 	} else if (kind == 'y') {
-		cn_trace_add(&w->t, CN_TR_SYNCED, proc)->c = v[0];
+		r = cn_trace_add(&w->t, CN_TR_SYNCED, proc);
+		r->c = v[0];
+		r->hash = v[1];
 	} else {
 		return false;
 	}
@@ -582,6 +585,7 @@ static const struct trace_case park_rows[] = {
 		PARKED "p2.0.8.1 f1.1 u1.3 f1.2"},
 	{"P6", "unacknowledged", parked, PARKED "f1.1 @6001 p1.0.3.1.1",
 		PARKED "f1.1 @6000 p1.0.3.1.1"},
+	{"P7", "cannot read", parked, PARKED "f1.1.0.0.1", PARKED "y1.1.2048 f1.1.0.0.1"},
 };
 
 /** Is there a report of the row's predicate, in its words? */

@@ -25,6 +25,7 @@ static const uint32_t sizes[] = {3, 16, 64};
 
 static struct cn_sim *sim;
 static struct cn_switch_conf net_switch; /* all zero: sending takes no time */
+static uint64_t no_trailers;             /* as in struct cn_sim_options */
 static uint32_t pid[CN_SIM_NODES_MAX];
 
 static void pass(cn_ns time)
@@ -49,6 +50,7 @@ static void open_ring(uint32_t n, cn_ns lease)
 	o.unicast = true;
 	o.window_size = 50;
 	o.net_switch = net_switch;
+	o.no_trailers = no_trailers;
 	sim = cn_sim_open(&o);
 	for (uint32_t i = 0; i < n; i++) {
 		cn_node_start_at(sim->node[i], 0);
@@ -124,7 +126,7 @@ static uint32_t datagrams_since(uint32_t from)
 			(r->kind == CN_TR_PARK && t->park.at[r->a].target == 0)) {
 			n += sim->opt.n_nodes - 1;
 		} else {
-			n += r->kind == CN_TR_PARK || r->kind == CN_TR_TOKEN;
+			n += (r->kind == CN_TR_PARK && r->b == 0) || r->kind == CN_TR_TOKEN;
 		}
 	}
 	return n;
@@ -178,6 +180,31 @@ static void a_message_takes_few_datagrams(void **state)
 		assert_hops(send_one(2, false), 0, 1);
 	}
 	assert_in_range(datagrams_since(from), 2 * 200, 3 * 200);
+	close_ring();
+}
+
+/** Datagrams of 200 messages that nodes 1 and 2 send in turn. */
+static uint32_t datagrams_in_turns(void)
+{
+	uint32_t from = 0;
+
+	for (uint32_t k = 0; k < 210; k++) {
+		from = k == 10 ? sim->trace.rec.n : from;
+		(void)send_one(1 + k % 2, false);
+	}
+	return datagrams_since(from);
+}
+
+static void an_answer_is_one_datagram_to_each_member(void **state)
+{
+	(void)state;
+	open_ring(3, LEASE);
+	assert_in_range(datagrams_in_turns(), 2 * 200, 5 * 200 / 2);
+	close_ring();
+	no_trailers = 4; /* node 3 */
+	open_ring(3, LEASE);
+	no_trailers = 0;
+	assert_in_range(datagrams_in_turns(), 3 * 200, 7 * 200 / 2);
 	close_ring();
 }
 
@@ -319,6 +346,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(hops_do_not_grow_with_the_ring),
 		cmocka_unit_test(a_message_takes_few_datagrams),
+		cmocka_unit_test(an_answer_is_one_datagram_to_each_member),
 		cmocka_unit_test(a_holder_that_is_cut_off_stops_within_a_lease),
 		cmocka_unit_test(a_lost_last_frame_is_repaired_within_two_leases),
 		cmocka_unit_test(an_idle_ring_notices_a_broken_path),

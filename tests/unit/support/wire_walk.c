@@ -92,6 +92,7 @@ static enum cn_verdict packet_walk(const uint8_t *data, size_t len, bool foreign
 		end = off + n;
 		lens[i++] = (uint16_t)n;
 	}
+	end += cn_packet_has_trailer(data, len) ? CN_PACKET_TRAILER_LEN : 0;
 	cn_assert(i == p.count && end == len);
 	head = cn_pack_wire_encode(again, p.fragmented, p.continuation, lens, p.count);
 	cn_assert(head == p.data_off - CN_WIRE_MCAST_LEN);

@@ -3,9 +3,12 @@
  * The parked token in cases that the simulator does not reach: forged packets, an empty pool, a
  * reload, and numbers that wrap while it stays parked.
  */
+#include "dataplane/totem/pack_wire.h"
 #include "dataplane/totem/park_wire.h"
 #include "dataplane/totem/seq.h"
 #include "tests/unit/totem/token_bed.h"
+
+#include <stdlib.h>
 
 #define HOLDER 2u
 /** Numbers begin here, so that they wrap. */
@@ -66,9 +69,10 @@ static void open_parked(void)
 		node(id)->ring->token_seq = FIRST - 1;
 		node(id)->ring->stable = node(id)->ring->sent_aru = FIRST;
 	}
-	cluster_sync_done(&fx.c, &(struct cn_limits){.window_size = 50,
-					 .max_messages = 17,
-					 .features = CN_FEATURE_SAFE | CN_FEATURE_PARK});
+	cluster_sync_done(&fx.c,
+		&(struct cn_limits){.window_size = 50,
+			.max_messages = 17,
+			.features = CN_FEATURE_SAFE | CN_FEATURE_PARK | CN_FEATURE_FRAME_HANDOVER});
 	assert_int_equal(cluster_token(&fx.c, 1, tok(FIRST, FIRST, FIRST, 0)), CN_OK);
 	(void)pass(CN_MS(1));
 	send_one(HOLDER);
@@ -262,7 +266,7 @@ static void reconf__lease_0_at_any_node__rotates_until_it_is_set_again(void **st
 	assert_ring_works();
 }
 
-/** The third member hears only frames, and these do not carry the token's number. */
+/** The third member hears only frames, and does not read their trailers. */
 static void handover__two_take_turns_across_the_wrap__the_third_keeps_up(void **state)
 {
 	(void)state;
@@ -272,6 +276,109 @@ static void handover__two_take_turns_across_the_wrap__the_third_keeps_up(void **
 	}
 	assert_true(stats(1)->token_handovers + stats(2)->token_handovers > CN_SEQ_SHIFT);
 	assert_ring_works();
+}
+
+/** Nodes 1 and 2 take turns until the token leaves with each message; node 1 has it then. */
+static void open_in_turns(void)
+{
+	open_parked();
+	for (uint32_t i = 0; i < 10; i++) {
+		send_one(1 + i % 2);
+	}
+	assert_int_equal(stats(1)->token_holder, 1);
+}
+
+/** Node 1 sends, and its frame reaches node 3 only. @return the copy for node 2; free() it */
+static struct cluster_packet *intercept_trailer(void)
+{
+	struct cluster_packet *p;
+
+	cluster_send(&fx.c, 1, CN_OUT_NORMAL, 64, 0);
+	while ((p = cluster_take(&fx.c))->to != 2) {
+		(void)cluster_inject(&fx.c, p->to, p->bytes, p->len);
+		free(p);
+	}
+	assert_true(cn_packet_has_trailer(p->bytes, p->len));
+	return p;
+}
+
+static void trailer__frame_lost__a_packet_repeats_the_handover(void **state)
+{
+	uint64_t n;
+
+	(void)state;
+	open_in_turns();
+	free(intercept_trailer());
+	n = node(1)->n_delivered;
+	(void)pass(2 * fx.conf.lease_ns);
+	assert_int_equal(stats(2)->token_holder, 2);
+	assert_int_equal(node(2)->n_delivered, n);
+	assert_ring_works();
+}
+
+static void trailer__frame_comes_again__gives_no_second_token(void **state)
+{
+	struct cluster_packet *p;
+
+	(void)state;
+	open_in_turns();
+	p = intercept_trailer();
+	assert_int_equal(cluster_inject(&fx.c, 2, p->bytes, p->len), CN_OK);
+	assert_int_equal(stats(2)->token_holder, 2);
+	(void)pass(CN_US(100));
+	send_one(2);
+	assert_int_equal(cluster_inject(&fx.c, 2, p->bytes, p->len), CN_DROP_DUP);
+	assert_int_equal(stats(2)->token_holder, 1);
+	free(p);
+	assert_ring_works();
+}
+
+static void trailer__in_a_chain_of_pieces__is_read(void **state)
+{
+	(void)state;
+	open_in_turns();
+	for (fx.c.chain = 105; fx.c.chain < 140; fx.c.chain++) {
+		send_one(1);
+		assert_int_equal(stats(2)->token_holder, 2);
+		send_one(2);
+	}
+}
+
+static void trailer__truncated_or_for_no_member__gives_no_token(void **state)
+{
+	static const uint32_t stranger = 77;
+	struct cluster_packet *p;
+
+	(void)state;
+	open_in_turns();
+	p = intercept_trailer();
+	assert_int_equal(
+		cluster_inject(&fx.c, 2, p->bytes, CN_WIRE_MCAST_LEN + CN_PACKET_TRAILER_LEN - 1),
+		CN_DROP_SHORT);
+	memcpy(p->bytes + p->len - CN_PACKET_TRAILER_LEN, &stranger, sizeof stranger);
+	assert_int_equal(cluster_inject(&fx.c, 2, p->bytes, p->len), CN_OK);
+	assert_int_equal(stats(2)->token_holder, 1);
+	assert_int_equal(node(2)->digest, node(1)->digest);
+	free(p);
+	assert_ring_works();
+}
+
+static void trailer__no_room_in_the_frame__a_packet_hands_over(void **state)
+{
+	uint32_t fills = fx.conf.mcast_max - CN_WIRE_MCAST_LEN - CN_PACK_WIRE_HEADER_LEN - 2;
+
+	(void)state;
+	open_in_turns();
+	for (uint32_t room = CN_PACKET_TRAILER_LEN - 1; room <= CN_PACKET_TRAILER_LEN; room++) {
+		uint64_t before = stats(1)->frame_handovers;
+
+		cluster_send(&fx.c, 1, CN_OUT_NORMAL, fills - room, 0);
+		(void)pass(CN_US(100));
+		assert_int_equal(stats(2)->token_holder, 2);
+		assert_int_equal(stats(1)->frame_handovers - before, room == CN_PACKET_TRAILER_LEN);
+		assert_int_equal(node(2)->digest, node(1)->digest);
+		send_one(2);
+	}
 }
 
 int main(void)
@@ -287,6 +394,11 @@ int main(void)
 		TEST(holder__no_free_frame__keeps_the_ring_without_spinning),
 		TEST(reconf__lease_0_at_any_node__rotates_until_it_is_set_again),
 		TEST(handover__two_take_turns_across_the_wrap__the_third_keeps_up),
+		TEST(trailer__frame_lost__a_packet_repeats_the_handover),
+		TEST(trailer__frame_comes_again__gives_no_second_token),
+		TEST(trailer__in_a_chain_of_pieces__is_read),
+		TEST(trailer__truncated_or_for_no_member__gives_no_token),
+		TEST(trailer__no_room_in_the_frame__a_packet_hands_over),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -47,6 +47,17 @@ static inline bool cn_vital_is_heartbeat(const struct cn_frame *f)
 	return cn_packet_classify(f->data, f->len) == CN_CLASS_LIVENESS;
 }
 
+/** @return the node to which a frame of ours hands the token over; 0: none. @role any */
+static inline uint32_t cn_vital_next_holder(const struct cn_frame *f)
+{
+	uint32_t node = 0;
+
+	if (cn_packet_has_trailer(f->data, f->len) && f->total >= CN_PACKET_TRAILER_LEN) {
+		cn_frame_copy(f, f->total - CN_PACKET_TRAILER_LEN, &node, sizeof node);
+	}
+	return node;
+}
+
 /** The magic that tells the byte order, and the place of the target. */
 #define CN_VITAL_MAGIC     0xC070u
 #define CN_VITAL_TARGET_AT 9u

@@ -321,9 +321,14 @@ static void add_outs(struct cn_knet *k, struct cn_knet_peer *p, uint32_t first, 
 	}
 }
 
-/** Addresses the batch's datagrams from `first` on like the frame `tx`. */
+/**
+ * Addresses the batch's datagrams from `first` on like the frame `tx`. A node that gets the token
+ * with that frame is expected to answer, so it is served first.
+ */
 static void address(struct cn_knet *k, const struct cn_tx *tx, uint32_t first, cn_ns now)
 {
+	struct cn_knet_peer *holder;
+
 	if (first == k->batch.n_datagrams) {
 		return;
 	}
@@ -331,8 +336,12 @@ static void address(struct cn_knet *k, const struct cn_tx *tx, uint32_t first, c
 		add_outs(k, cn_knet_peer(k, tx->to), first, now);
 		return;
 	}
+	holder = cn_knet_peer(k, cn_vital_next_holder(tx->frame));
+	if (holder != NULL && is_receiver(tx, holder)) {
+		add_outs(k, holder, first, now);
+	}
 	for (uint32_t i = 0; i < k->n_peers; i++) {
-		if (is_receiver(tx, k->order[i])) {
+		if (k->order[i] != holder && is_receiver(tx, k->order[i])) {
 			add_outs(k, k->order[i], first, now);
 		}
 	}

@@ -45,6 +45,7 @@ struct cn_udp_run {
 	uint32_t first;   /**< item */
 	uint32_t n;       /**< items to all, of one length but for the last */
 	uint32_t segment; /**< that length [bytes] */
+	uint32_t start;   /**< place of the peer that gets them first */
 	bool ring;        /**< they are for the ring's members only */
 	bool tail;        /**< the item behind them goes to one node, in the same send */
 };

@@ -6,6 +6,7 @@
  */
 #include "dataplane/transport/udp/udp.h"
 
+#include "dataplane/transport/vital.h"
 #include "rings/base/assert.h"
 #include "rings/base/clock.h"
 
@@ -205,6 +206,15 @@ static struct cn_udp_peer *find_peer(struct cn_transport *t, uint32_t node)
 	return NULL;
 }
 
+/** The node that gets the token with a run is expected to answer, so it is served first. */
+static void choose_start(struct cn_transport *t, const struct cn_tx *tx, struct cn_udp_run *r)
+{
+	uint32_t node = r->n != 0 ? cn_vital_next_holder(tx[r->first + r->n - 1].frame) : 0;
+	const struct cn_udp_peer *p = node != 0 ? find_peer(t, node) : NULL;
+
+	r->start = p != NULL ? (uint32_t)(p - t->peers) : 0;
+}
+
 void cn_udp_tx_members(struct cn_transport *t, const uint32_t *nodes, uint32_t n)
 {
 	for (uint32_t i = 0; i < t->n_peers; i++) {
@@ -248,7 +258,7 @@ static struct cn_udp_peer *destination(struct cn_transport *t, const struct cn_u
 	struct cn_udp_peer *to = target;
 
 	if (takes_body(t, r, dest)) {
-		to = is_multicast(t) ? &t->group : &t->peers[dest];
+		to = is_multicast(t) ? &t->group : &t->peers[(r->start + dest) % t->n_peers];
 		if (r->ring && to->outside && to != target) {
 			return NULL;
 		}
@@ -316,6 +326,7 @@ uint32_t cn_udp_tx(struct cn_transport *t, const struct cn_tx *tx, uint32_t n)
 		uint32_t dest = 0;
 		if (!resume(t, tx, n, at, &r, &dest)) {
 			r = next_run(t, tx, n, at);
+			choose_start(t, tx, &r);
 			loop_run(t, tx, &r);
 		}
 		if (t->state != CN_LINK_UP) {

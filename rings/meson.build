@@ -16,6 +16,7 @@ rings_lib = static_library('rings',
   'wake/wake.c',
   'wake/bell.c',
   'wake/linger.c',
+  'wake/slice.c',
   include_directories: root_inc,
   dependencies: dep_hugetlbfs,
   gnu_symbol_visibility: 'hidden')

@@ -9,13 +9,12 @@
 #include "dataplane/core/core.h"
 #include "dataplane/core/demotion.h"
 #include "rings/base/cpu.h"
+#include "rings/wake/slice.h"
 
 #include <poll.h>
 #include <sched.h>
 #include <time.h>
 
-/** Turns that `yield` spins before it gives the processor up. */
-#define YIELD_SPINS 64u
 /** A transport that can only be polled is looked at this often while nothing else happens. */
 #define NAP CN_US(50)
 /** A real-time thread busy-polls only once work has kept coming for STEADY_MIN, with no gap longer
@@ -107,10 +106,30 @@ static bool wait_real_time(
 	return block(conf, now, deadline);
 }
 
+/** Waiting at normal priority. Once the thread has not slept for STEADY_MIN, it yields with the
+ * default time slice, as its clients do. @return true if it slept */
+static bool wait_normal(
+	struct cn_idle_waiter *w, const struct cn_core_conf *conf, cn_ns now, cn_ns deadline)
+{
+	bool polls = cn_linger_continues(&w->linger, now, conf->linger_ns);
+	bool steady = polls && w->awake_since != 0 && now - w->awake_since >= STEADY_MIN;
+
+	if (steady != w->default_slice) {
+		w->default_slice = steady;
+		cn_slice_ask(steady ? CN_SLICE_DEFAULT : CN_SLICE_SHORT);
+	}
+	if (!polls) {
+		w->awake_since = 0;
+		return block(conf, now, deadline);
+	}
+	w->awake_since = w->awake_since != 0 ? w->awake_since : now;
+	cn_linger_yield(&w->linger, now);
+	return false;
+}
+
 void cn_idle_worked(
 	struct cn_idle_waiter *w, const struct cn_core_conf *conf, cn_ns now, uint32_t work)
 {
-	w->spins = 0;
 	cn_linger_worked(&w->linger);
 	if (conf->demotion == NULL) {
 		return;
@@ -136,20 +155,13 @@ bool cn_idle_wait(
 		cn_cpu_relax();
 		return false;
 	case CN_IDLE_YIELD:
-		if (++w->spins > YIELD_SPINS) {
-			w->spins = 0;
-			(void)sched_yield(); /* cannot fail on Linux */
-		} else {
-			cn_cpu_relax();
-		}
+		/* At once: the client that has to answer may be waiting for this CPU. */
+		(void)sched_yield(); /* cannot fail on Linux */
 		return false;
 	case CN_IDLE_BLOCK:
 	default:
 		/* The next frame of a busy ring comes sooner than a sleeping thread wakes. */
-		if (conf->demotion != NULL) {
-			return wait_real_time(w, conf, now, deadline);
-		}
-		return !cn_linger_turn(&w->linger, now, conf->linger_ns) &&
-		       block(conf, now, deadline);
+		return conf->demotion != NULL ? wait_real_time(w, conf, now, deadline)
+					      : wait_normal(w, conf, now, deadline);
 	}
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * How an idle poll core waits: spin (a whole core, lowest latency), yield (spin, then sched_yield),
- * block (sleep on descriptors; the default). Also the loop's clock. No wake-up is lost: before a
- * sleep every queue is armed and looked at again.
+ * How an idle poll core waits: spin (a whole core, lowest latency), yield (sched_yield at each
+ * turn), block (sleep on descriptors; the default). Also the loop's clock. No wake-up is lost:
+ * before a sleep every queue is armed and looked at again.
  */
 #ifndef CN_IDLE_H
 #define CN_IDLE_H
@@ -19,8 +19,10 @@ struct cn_core_conf;
 
 /** State of one waiting thread. All zero at first. */
 struct cn_idle_waiter {
-	unsigned spins;          /**< idle turns in a row */
 	struct cn_linger linger; /**< CN_IDLE_BLOCK */
+	/* Of a thread at normal priority. */
+	cn_ns awake_since;  /**< its first turn without work since it slept; 0: none */
+	bool default_slice; /**< it has given up its short time slice */
 	/* Of a real-time thread. */
 	cn_ns worked_at;    /**< the last turn with work */
 	cn_ns steady_since; /**< the first turn with work after the last long gap */

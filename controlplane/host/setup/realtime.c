@@ -9,7 +9,7 @@
 #include "controlplane/config/rt_budget.h"
 #include "controlplane/log/log.h"
 #include "rings/base/bits.h"
-#include "rings/base/time.h"
+#include "rings/wake/slice.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -19,7 +19,6 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 #ifndef MADV_DONTNEED_LOCKED
@@ -31,21 +30,6 @@
 /** The nice values that "max" and "min" mean: the best one is the lowest. */
 #define NICE_MAX (-20)
 #define NICE_MIN 19
-/** The shortest time slice that the kernel grants; whoever runs in short ones is let run soon. */
-#define SLICE CN_US(100)
-
-/** The kernel's struct sched_attr, first version; its header has a struct sched_param that libc's
- * has, too. */
-struct sched_attr_v0 {
-	uint32_t size;
-	uint32_t policy;
-	uint64_t flags;
-	int32_t nice;
-	uint32_t priority;
-	uint64_t runtime; /**< the slice of an ordinary thread [ns]; before Linux 6.12 ignored */
-	uint64_t deadline;
-	uint64_t period;
-};
 
 void cn_realtime_lock_memory(void)
 {
@@ -154,20 +138,6 @@ static int try_real_time(enum cn_conf_cgroup leave)
 	return rc;
 }
 
-/** A thread that computes for microseconds and then waits has no use for a slice of milliseconds:
- * what it gets for a short one is to run sooner when it is woken beside threads that compute. */
-static void ask_short_slice(void)
-{
-	const struct sched_attr_v0 attr = {.size = sizeof attr,
-		.policy = SCHED_OTHER,
-		.nice = getpriority(PRIO_PROCESS, 0),
-		.runtime = SLICE};
-
-	if (sched_getscheduler(0) == SCHED_OTHER) {            /* else somebody else has decided */
-		(void)syscall(SYS_sched_setattr, 0, &attr, 0); /* refused: as it was */
-	}
-}
-
 /** A thread that never sleeps may be real-time only where nothing else wants to run. */
 static bool is_alone(const struct cn_conf *conf, enum cn_conf_idle idle, int32_t core)
 {
@@ -256,6 +226,11 @@ static bool enter(const struct cn_conf *conf)
 
 bool cn_realtime_enter(const struct cn_conf *conf)
 {
-	ask_short_slice(); /* first: a real-time thread keeps it for when it is demoted */
-	return enter(conf);
+	if (enter(conf)) {
+		return true;
+	}
+	if (!busy_polls(conf)) {
+		cn_slice_ask(CN_SLICE_SHORT);
+	}
+	return false;
 }

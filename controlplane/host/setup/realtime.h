@@ -26,8 +26,8 @@ void cn_realtime_drop_memory(void *mem, size_t len);
 /**
  * Makes the calling thread real-time, if the configuration asks for it and the poll thread either
  * sleeps when idle or has a CPU of its own and no real-time budget; logs why not. Where it is not
- * wanted or not allowed, it sets the nice value. In any case it asks for a short time slice. To be
- * called before other threads are made, which inherit this.
+ * wanted or not allowed, it sets the nice value, and asks for a short time slice if the poll thread
+ * sleeps. To be called before other threads are made, which inherit this.
  *
  * @return true: it is; the poll thread may be as well, below it. @role control
  */

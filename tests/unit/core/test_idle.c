@@ -10,6 +10,7 @@
 #include "dataplane/core/demotion.h"
 #include "rings/base/clock.h"
 #include "rings/ring/pool.h"
+#include "rings/wake/slice.h"
 #include "rings/wake/wake.h"
 #include "tests/unit/support/fake_transport.h"
 
@@ -52,6 +53,23 @@ int __wrap_sched_setscheduler(pid_t tid, int policy, const struct sched_param *s
 		__atomic_store_n(&promoted, tid, __ATOMIC_RELAXED);
 	}
 	return 0;
+}
+
+static enum cn_slice own_slice; /**< the last that was asked for; atomic */
+static unsigned n_yields;       /**< atomic */
+
+void __wrap_cn_slice_ask(enum cn_slice slice);
+void __wrap_cn_slice_ask(enum cn_slice slice)
+{
+	__atomic_store_n(&own_slice, slice, __ATOMIC_RELAXED);
+}
+
+int __real_sched_yield(void);
+int __wrap_sched_yield(void);
+int __wrap_sched_yield(void)
+{
+	__atomic_add_fetch(&n_yields, 1, __ATOMIC_RELAXED);
+	return __real_sched_yield();
 }
 
 /** A loop with nothing to do but answer: commands of a kind of ours, and a client's doorbell. */
@@ -366,6 +384,35 @@ static bool rt_idle(struct rt_loop *rt, cn_ns after)
 	return cn_idle_wait(&rt->w, &rt->lp.conf, rt->now, rt->now + 1);
 }
 
+static void idle_wait__yield__yields_at_each_turn(void **state)
+{
+	struct rt_loop *rt = *state;
+
+	rt->lp.conf.idle = CN_IDLE_YIELD;
+	n_yields = 0;
+	assert_false(rt_idle(rt, CN_US(1)));
+	assert_false(rt_idle(rt, CN_US(1)));
+	assert_int_equal(n_yields, 2);
+}
+
+static void idle_wait__normal_priority__polls_with_the_default_slice(void **state)
+{
+	struct rt_loop *rt = *state;
+	struct cn_core_conf normal = rt->lp.conf;
+
+	normal.demotion = NULL;
+	own_slice = CN_SLICE_SHORT;
+	for (unsigned turn = 0; turn < 30; turn++) {
+		rt->now += CN_US(50);
+		rt->w.linger = (struct cn_linger){0}; /* work has come, and no yield was late */
+		assert_false(cn_idle_wait(&rt->w, &normal, rt->now, rt->now + 1));
+		assert_int_equal(own_slice, turn < 20 ? CN_SLICE_SHORT : CN_SLICE_DEFAULT);
+	}
+	rt->now += normal.linger_ns;
+	assert_true(cn_idle_wait(&rt->w, &normal, rt->now, rt->now + 1));
+	assert_int_equal(own_slice, CN_SLICE_SHORT);
+}
+
 static void idle_wait__real_time_and_sparse_work__sleeps_at_once(void **state)
 {
 	struct rt_loop *rt = *state;
@@ -461,6 +508,8 @@ int main(void)
 		cmocka_unit_test(idle_wait__block__no_wakeup_is_lost),
 		cmocka_unit_test(idle_wait__yield_and_spin__answered_too),
 		cmocka_unit_test(idle_wait__lingering__sleeps_while_others_want_the_processor),
+		RT_TEST(idle_wait__yield__yields_at_each_turn),
+		RT_TEST(idle_wait__normal_priority__polls_with_the_default_slice),
 		RT_TEST(idle_wait__real_time_and_sparse_work__sleeps_at_once),
 		RT_TEST(idle_wait__real_time_and_busy__polls_demoted_and_sleeps_promoted),
 		RT_TEST(idle_wait__real_time_and_a_long_polling_time__polls_through_the_gaps),

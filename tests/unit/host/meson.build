@@ -22,7 +22,7 @@ test('host_realtime', executable('test_realtime', 'test_realtime.c', realtime_sr
     '-Wl,--wrap=sched_setscheduler', '-Wl,--wrap=setpriority', '-Wl,--wrap=open64',
     '-Wl,--wrap=write', '-Wl,--wrap=syscall',
     '-Wl,--wrap=sched_getscheduler'],
-  dependencies: dep_unit), suite: 'unit')
+  dependencies: [dep_unit, dep_rings]), suite: 'unit')
 test('host_patience', executable('test_patience', 'test_patience.c',
   dependencies: [dep_unit, dep_health]), suite: 'unit')
 test('host_pulse', executable('test_pulse', 'test_pulse.c',

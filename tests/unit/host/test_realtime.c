@@ -228,7 +228,8 @@ static void enter__by_configuration_and_what_is_allowed__real_time_or_told_why_n
 		slice = 0;
 		assert_true(cn_realtime_enter(&conf) == table[i].result);
 		assert_int_equal(real_time, table[i].called ? 99 : 0);
-		assert_int_equal(slice, CN_US(100));
+		assert_int_equal(
+			slice, !table[i].result && table[i].idle == CN_CONF_BLOCK ? CN_US(100) : 0);
 		assert_int_equal(told_priority, table[i].priority);
 	}
 }

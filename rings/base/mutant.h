@@ -21,7 +21,7 @@
 	X(handover_twice, "a copy of a handed-over token is accepted") \
 	X(handover_renews_lease, "a handed-over token comes with a new lease") \
 	X(handover_to_all, "every member takes the token from a frame's trailer") \
-	X(trailer_unannounced, "a frame carries the token although a member has not announced that") \
+	X(trailer_unannounced, "a frame carries the token to a ring that cannot read it") \
 	X(lease_ignored, "a parked holder numbers messages without a lease") \
 	X(lease_from_arrival, "a lease runs from the acknowledgement's arrival") \
 	X(marks_ignored, "a slow round also frees the messages that came after it began") \

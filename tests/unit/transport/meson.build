@@ -12,6 +12,9 @@ test('transport_udp_change', executable('test_udp_change', 'test_udp_change.c',
   link_with: net_lib, link_args: '-Wl,--wrap=bind,--wrap=clock_gettime,--wrap=freeifaddrs,' +
     '--wrap=getifaddrs,--wrap=if_nametoindex,--wrap=sendmmsg,--wrap=sendto',
   dependencies: [dep_unit, dep_transport]), suite: 'unit')
+test('transport_udp_order', executable('test_udp_order', 'test_udp_order.c',
+  link_with: net_lib, link_args: '-Wl,--wrap=sendmmsg',
+  dependencies: [dep_unit, dep_transport]), suite: 'unit')
 test('transport_offload', executable('test_offload', 'test_offload.c',
   dependencies: [dep_unit, dep_core]), suite: 'unit')
 test('transport_registry', executable('test_registry', 'test_registry.c',

@@ -117,32 +117,6 @@ static void udp_tx__to_all__next_node_first(void **state)
 	net_close(&net);
 }
 
-static void udp_tx__frame_carries_the_token__its_target_first(void **state)
-{
-	static const uint32_t target = 3;
-	struct net net;
-	struct cn_tx tx = {.to = CN_TO_ALL};
-
-	(void)state;
-	net_open(&net, &(struct net_want){.n = 3});
-	tx.frame = net_frame(&net, 0, 100, 1);
-	tx.frame->data[CN_PACKET_TYPE_AT] = CN_WIRE_MCAST;
-	tx.frame->data[CN_PACKET_KIND_AT] = CN_WIRE_HANDOVER;
-	memcpy(tx.frame->data + 100 - CN_PACKET_TRAILER_LEN, &target, sizeof target);
-	budget = 1;
-	assert_int_equal(net.ops->tx(net.node[0].t, &tx, 1), 0);
-	budget = -1;
-	net_receive(&net, 2, 1);
-	net_poll(&net, 1);
-	assert_int_equal(net.node[1].n_got, 0);
-	assert_int_equal(net.ops->tx(net.node[0].t, &tx, 1), 1);
-	net_receive(&net, 1, 1);
-	net_poll(&net, 2);
-	assert_int_equal(net.node[2].n_got, 1);
-	net_put(&net, 0, tx.frame);
-	net_close(&net);
-}
-
 static void udp_tx__to_one_node__only_it_receives(void **state)
 {
 	struct net net;
@@ -783,7 +757,6 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(udp_tx__to_all__every_other_node_receives),
 		cmocka_unit_test(udp_tx__to_all__next_node_first),
-		cmocka_unit_test(udp_tx__frame_carries_the_token__its_target_first),
 		cmocka_unit_test(udp_tx__to_one_node__only_it_receives),
 		cmocka_unit_test(udp_tx__unknown_node__dealt_with_and_counted),
 		cmocka_unit_test(udp_tx__to_itself__comes_back),

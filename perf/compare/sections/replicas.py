@@ -19,7 +19,7 @@ from systems import HOSTS, System
 SMALL, LARGE, BLOCK, MIB = 128, 65536, 4096, 1 << 20
 ONE, MANY, BULK = "one in flight", "1,024 in flight", "writes of 64 KiB"
 UNSYNCED = "one in flight, without a sync"
-PAUSE = "longest pause [ms]"
+PAUSE = "[ms]"
 AWAY_S = 5
 # The pause after a leader's death is over within this time [s].
 ELECTION_S = 4
@@ -183,7 +183,8 @@ WRITES = Section(
     "durable", "acknowledged writes beside libraft, etcd and the bare disk", writes, 110,
     {"disk": "the disk", "etcd": "etcd", "libraft": "libraft", CORONET: "Coronet",
      "embedded": "Coronet, embedded", "default": "Coronet, `coronet init`"},
-    (Ratio("ratio to libraft", other="libraft"), Ratio("embedded", "embedded", "libraft")))
+    (Ratio("ratio to libraft", other="libraft"),
+     Ratio("the same, embedded", "embedded", "libraft")))
 PAUSES = Section("replica-faults", "the longest time without a commit, through a fault", pauses, 40,
                  {"etcd": "etcd", "libraft": "libraft", CORONET: "Coronet"})
 RESTARTS = Section("replica-start", "start time and memory with a large state and log", restarts,

@@ -69,13 +69,8 @@ static bool parse_options(int argc, char **argv, struct options *ret)
 static bool read_status(FILE *out)
 {
 	char errbuf[256];
-	struct cn_pages pages;
-	int rc = cn_pages_open(&pages, errbuf, sizeof errbuf);
+	int rc = cn_pages_fetch_status(&status, errbuf, sizeof errbuf);
 
-	if (rc == 0) {
-		rc = cn_pages_read_status(&pages, &status, errbuf, sizeof errbuf);
-		cn_pages_close(&pages);
-	}
 	if (rc != 0) {
 		(void)fprintf(out, "The daemon cannot be asked: %s.\n", errbuf);
 	}

@@ -136,3 +136,15 @@ int cn_pages_read_status(
 	}
 	return rc;
 }
+
+int cn_pages_fetch_status(struct cn_status *ret, char *errbuf, size_t errlen)
+{
+	struct cn_pages pages;
+	int rc = cn_pages_open(&pages, errbuf, errlen);
+
+	if (rc == 0) {
+		rc = cn_pages_read_status(&pages, ret, errbuf, errlen);
+		cn_pages_close(&pages);
+	}
+	return rc;
+}

@@ -50,4 +50,7 @@ const void *cn_pages_find(const struct cn_pages *p, uint32_t kind, uint32_t size
 CN_MUST_CHECK int cn_pages_read_status(
 	const struct cn_pages *p, struct cn_status *ret, char *errbuf, size_t errlen);
 
+/** Attaches, reads the status and detaches. @return 0, or -errno with errbuf filled. @role any */
+CN_MUST_CHECK int cn_pages_fetch_status(struct cn_status *ret, char *errbuf, size_t errlen);
+
 #endif

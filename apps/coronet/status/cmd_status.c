@@ -44,13 +44,8 @@ static int fail(const char *command, const char *why)
 static int read_status(const char *command)
 {
 	char errbuf[256];
-	struct cn_pages pages;
-	int rc = cn_pages_open(&pages, errbuf, sizeof errbuf);
+	int rc = cn_pages_fetch_status(&status, errbuf, sizeof errbuf);
 
-	if (rc == 0) {
-		rc = cn_pages_read_status(&pages, &status, errbuf, sizeof errbuf);
-		cn_pages_close(&pages);
-	}
 	return rc == 0 ? CN_CMD_OK : fail(command, errbuf);
 }
 

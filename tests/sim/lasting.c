@@ -169,11 +169,11 @@ static void strike(void *env, uint64_t arg)
 		n->unlisted = f->b + 1;
 		s->broken[f->a] |= 1ul << f->b;
 		s->broken[f->b] |= 1ul << f->a;
-		/* fallthrough */
+		__attribute__((fallthrough));
 	case CN_LASTING_RESTART:
 		cn_node_start_at(n, s->now + s->opt.silence / 4);
 		cn_sim_at(s, s->now + s->opt.silence / 2, notify, s, n->born);
-		/* fallthrough */
+		__attribute__((fallthrough));
 	case CN_LASTING_KILL:
 		kill_node(s);
 		break;
@@ -184,7 +184,7 @@ static void strike(void *env, uint64_t arg)
 		break;
 	case CN_LASTING_PATH:
 		block(s, f->b, f->a, true);
-		/* fallthrough */
+		__attribute__((fallthrough));
 	case CN_LASTING_ONE_WAY:
 		block(s, f->a, f->b, true);
 		break;

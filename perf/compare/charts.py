@@ -75,10 +75,9 @@ def headline_bars(results: Results) -> str | None:
 
 
 def aeron_bars(results: Results) -> str | None:
-    """Aeron's bar of a rate is that of its best setting."""
     ours = {"embedded": plot.Series("Coronet, embedded", "blue"),
             "embedded-no-offload": plot.Series("the same without offload", "grey")}
-    shown = [(("A peer's answer", "median; shorter is better"), "answer", aeron.ROUND_TRIP, P50)]
+    shown = [(("A peer's answer", "shorter is better"), "answer", aeron.ROUND_TRIP, P50)]
     shown += [((f"{size} to {receivers}", "longer is better"), "rates",
                aeron.flood(size, receivers), MESSAGES)
               for receivers in aeron.RECEIVERS for size in SIZES]
@@ -90,8 +89,8 @@ def aeron_bars(results: Results) -> str | None:
                   **{series: sheet.cell(case, s, figure).median or 0 for s, series in ours.items()}}
         if bars := [bar(series, value, figure) for series, value in values.items() if value]:
             groups[title] = bars
-    return plot.bars("Coronet beside Aeron", "Each in the caller's thread, or Aeron as suits it "
-                     "best. Each group has its own scale.", groups) if groups else None
+    return plot.bars("Coronet beside Aeron", "Medians, on links that carry one packet at a time. "
+                     "Aeron's rate is that of its best setting.", groups) if groups else None
 
 
 def panel(results: Results, figure: str, points: list[tuple[str, str]]) -> plot.Panel:

@@ -99,7 +99,7 @@ def bars(title: str, subtitle: str, groups: dict[tuple[str, str], list[Bar]]) ->
                    text(MARGIN, y + 23, name, "ink", attributes=' font-weight="600"'),
                    text(MARGIN, y + 23 + pitch, note)]
         for i, bar in enumerate(group):
-            top, length = y + 11 + i * pitch, bar.value * scale
+            top, length = y + 11 + i * pitch, max(bar.value * scale, 1.5)
             shapes += [f'<rect x="{left}" y="{top:.0f}" width="{length:.1f}" height="15" rx="2" '
                        f'class="{bar.series.colour}"/>',
                        text(left + length + 7, top + 12, bar.label, "ink")]

@@ -114,7 +114,7 @@ def one_transfer(bed: Testbed, program: str, mebibytes: int, rate: int) -> dict[
 
 def transfer(run: Run) -> None:
     program = run.program("apps/examples/block_store")
-    mebibytes = 100 if run.options.quick else 512
+    mebibytes = 100 if run.options.quick else 256
     run.note(f"The state has {mebibytes} MiB.")
     for _ in run.turns(1):
         for system, rate in WRITE_RATES.items():

@@ -40,7 +40,8 @@ def beside_aeron() -> list[Goal]:
              for label, system, title, other in (
                  ("embedded round trip without offload", "embedded-no-offload", "Aeron's", "aeron"),
                  ("embedded round trip with multicast", "embedded-multicast", "Aeron's", "aeron"),
-                 ("round trip through the daemon", "daemon", "Aeron's driver's", "aeron-driver"))
+                 ("round trip through the daemon", "daemon", "Aeron's driver's", "aeron-driver"),
+                 ("the same with `idle: yield`", "daemon-yield", "Aeron's", "aeron-driver"))
              for figure in (P50, P99)]
     floods = [aeron.flood(size, receivers) for receivers in aeron.RECEIVERS for size in SIZES]
     return goals + [Goal(f"rate {label}, {case}: times Aeron's best", 1.1, "rates", case, MESSAGES,

@@ -129,8 +129,8 @@ static enum cn_exit_status prepare(const struct daemon *d, char *errbuf, size_t 
 	for (size_t i = 0; i < d->diags.n; i++) {
 		cn_log(CN_LOG_MAIN, LOG_WARNING, "Configuration: %s", d->diags.d[i].text);
 	}
-	cn_log(CN_LOG_MAIN, LOG_NOTICE, "Encryption: crypto_cipher %s, crypto_hash %s.",
-		c->totem.crypto_cipher, c->totem.crypto_hash);
+	cn_log(CN_LOG_MAIN, LOG_NOTICE, "Encryption: crypto_cipher %s, crypto_hash %s%s.",
+		c->totem.crypto_cipher, c->totem.crypto_hash, c->crypto_gcm ? ", crypto_gcm" : "");
 	if (d->is_corosync && d->options.pid_file == NULL &&
 		cn_daemonize_second_pid_file(CN_COROSYNC_PID_FILE, why, sizeof why) != CN_EXIT_OK) {
 		cn_log(CN_LOG_MAIN, LOG_WARNING,

@@ -1,6 +1,7 @@
 -- SPDX-License-Identifier: BSD-3-Clause
 -- knet's framing. A datagram is a packet, a packet and its HMAC, or an IV, the encrypted packet and
 -- the HMAC. Nothing on the wire tells which, so the preferences do. The HMAC is not verified.
+-- A datagram with AES-GCM has a head of its own, which is shown; it is not decrypted.
 
 local aes = require("coronet_aes")
 local packets = require("coronet_packet")
@@ -16,6 +17,7 @@ local COMPRESSION = {[0] = "none", "zlib", "lz4", "lz4hc", "lzo2", "lzma", "bzip
 local HEADER_LEN, DATA_HEADER_LEN, BLOCK_LEN = 6, 14, 16
 local PING_LEN, TRAILER_LEN = 26, 16
 local HAS_TRAILER = 0x80
+local GCM_MAGIC, GCM_OVERHEAD, OFFER_LEN = "GC", 32, 66
 local TOTEM_CHANNEL = 0
 -- Largest step of the sequence number between two packets of a batch.
 local BATCH_STEP_MAX = 64
@@ -41,6 +43,10 @@ local f = reader.fields("coronet.knet", "knet", {
     receivers = {"uint32", "Replay protection: receiver, or a bit for each", hex = true},
     counter = {"bytes", "Replay protection: counter"},
     encrypted = {"bytes", "Encrypted packet"},
+    gcm_offer = {"bytes", "Offer of AES-GCM"},
+    gcm_session = {"uint32", "AES-GCM: session", hex = true},
+    gcm_counter = {"uint32", "AES-GCM: counter"},
+    gcm_clock = {"uint32", "AES-GCM: sender's clock (ns)"},
     hmac = {"bytes", "HMAC (not verified)"},
 })
 M.fields = f
@@ -82,6 +88,9 @@ local function link_check(r, tree, packet, node, kind)
         r:add_bytes(tree, f.cookie, 16)
         r:add(tree, f.last_seq)
         r:add(tree, f.periodic)
+        if r:left() >= OFFER_LEN then
+            r:add_bytes(tree, f.gcm_offer, OFFER_LEN)
+        end
     else
         r:add_bytes(tree, f.size, 2)
     end
@@ -174,8 +183,20 @@ local function authenticated_packet(r, tree, hmac_len)
     return body
 end
 
+local function gcm(r, tree, packet)
+    r:skip(#GCM_MAGIC)
+    packet:summarise(tree, "knet data node=%d, AES-GCM", (r:add(tree, f.node)))
+    r:add(tree, f.gcm_session)
+    r:add(tree, f.gcm_counter)
+    r:add(tree, f.gcm_clock)
+    r:add_bytes(tree, f.encrypted)
+end
+
 local function opaque(r, parent, packet, crypto)
     local tree = r:subtree(parent, f.tree)
+    if r:left() > GCM_OVERHEAD and r:peek():sub(1, #GCM_MAGIC) == GCM_MAGIC then
+        return gcm(r, tree, packet)
+    end
     if r:left() < 3 * BLOCK_LEN then
         reader.malformed("Neither Totem nor knet, and too short to be encrypted")
     end

@@ -128,6 +128,7 @@ static void publish_status(struct cn_control *c)
 		cn_wrong_key_look(
 			&c->wrong_key, c->report.links, c->rekey.waits_for, c->now, &c->collected);
 	}
+	cn_control_rekey_status(c);
 	cn_local_links_look(&c->local_links, c->report.conf, &c->collected);
 	cn_status_page_write(c->status.map.base, &c->collected);
 	cn_stats_page_set(

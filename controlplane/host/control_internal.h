@@ -193,6 +193,9 @@ void cn_control_reload_signal(struct cn_control *c);
 CN_MUST_CHECK int cn_control_rekey_load(void *env, const struct cn_conf *conf,
 	const struct cn_conf_tree *tree, char *errbuf, size_t errlen);
 
+/** Adds to the collected status what is in effect of AES-GCM. @role control */
+void cn_control_rekey_status(struct cn_control *c);
+
 /** Settings of membership, from the configuration in effect. @return nothing. @role control */
 void cn_control_memb_conf(const struct cn_control *c, struct cn_memb_conf *ret);
 

@@ -10,6 +10,7 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <string.h>
 
 /* The cfg service's message about a key change, and its first phase; see cfg_wire.h. */
 #define CFG_FN_CRYPTO   4u
@@ -77,4 +78,27 @@ int cn_control_rekey_load(void *env, const struct cn_conf *conf, const struct cn
 	/* Now, since the rest of a reload may wait for the disk. */
 	cn_rekey_poll(&c->rekey, c->members, c->n_members, c->now);
 	return 0;
+}
+
+void cn_control_rekey_status(struct cn_control *c)
+{
+	static const uint8_t shown[CN_GCM_STATE_N] = {
+		[CN_GCM_OFF] = CN_STATUS_GCM_PENDING, /* the transport has not followed yet */
+		[CN_GCM_PENDING] = CN_STATUS_GCM_PENDING,
+		[CN_GCM_DECLINED] = CN_STATUS_GCM_DECLINED,
+		[CN_GCM_FOREIGN] = CN_STATUS_GCM_COROSYNC,
+		[CN_GCM_ACTIVE] = CN_STATUS_GCM_ACTIVE};
+	bool has_cipher = strcmp(c->conf.conf->totem.crypto_cipher, "none") != 0;
+	struct cn_status *s = &c->collected;
+
+	s->wants_gcm = cn_gcm_is_wanted(c->rekey.sessions);
+	for (uint32_t i = 0; i < s->n_nodes; i++) {
+		if (!s->wants_gcm || s->node[i].id == s->node_id) {
+			s->gcm[i] = CN_STATUS_GCM_OFF;
+		} else if (!has_cipher) {
+			s->gcm[i] = CN_STATUS_GCM_NO_CIPHER;
+		} else {
+			s->gcm[i] = shown[cn_gcm_published(c->rekey.sessions, s->node[i].id)];
+		}
+	}
 }

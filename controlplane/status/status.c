@@ -128,6 +128,9 @@ const char *cn_status_check(const struct cn_status *s)
 		if (!is_valid_node(&s->node[i])) {
 			return "node";
 		}
+		if (s->gcm[i] >= CN_STATUS_GCM_N) {
+			return "gcm";
+		}
 	}
 	for (uint32_t i = 0; i < s->n_engines; i++) {
 		if (s->engine[i].on_data_plane > 1 || s->engine[i].is_configured > 1) {

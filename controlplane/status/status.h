@@ -184,6 +184,9 @@ struct cn_status {
 	struct cn_status_knet_loss knet_loss[CN_NODES_MAX][CN_STATUS_LINKS]; /**< as `knet` */
 
 	struct cn_status_replicas replicas;
+
+	uint32_t wants_gcm;        /**< coronet.crypto_gcm */
+	uint8_t gcm[CN_NODES_MAX]; /**< enum cn_status_gcm; indexed as `node` */
 };
 
 /** Where the fields behind the strings begin. */

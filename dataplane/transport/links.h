@@ -80,13 +80,16 @@ struct cn_link_status {
 	X(tx_sealed, "packets encrypted or signed")                                           \
 	X(tx_sealed_overhead, "bytes that this added")                                        \
 	X(tx_seal_failed, "packets that could not be encrypted, and were not sent")           \
+	X(tx_gcm, "packets encrypted with AES-GCM")                                           \
 	X(tx_fragmented, "messages sent in fragments")                                        \
 	X(rx_opened, "packets whose tag was valid")                                           \
+	X(rx_gcm, "those of them that had AES-GCM")                                           \
 	X(rx_reassembled, "messages received in fragments")                                   \
 	X(rx_decompressed, "compressed messages read")                                        \
 	X(rx_compressed_bytes, "their bytes as received")                                     \
 	X(rx_decompressed_bytes, "their bytes after decompression")                           \
 	X(rx_drop_auth, "datagrams that no key opens")                                        \
+	X(rx_drop_session, "AES-GCM datagrams whose key their sender has not announced here") \
 	X(rx_drop_replay, "replays, and packets of a node that has not yet answered a ping")  \
 	X(rx_drop_malformed, "packets that are too short or have a field outside its range")  \
 	X(rx_drop_node, "packets that name a node or link that is not configured")            \
@@ -98,6 +101,7 @@ struct cn_link_status {
 	X(rx_drop_library, "compressed messages whose library is missing, or not loaded yet") \
 	X(rx_drop_incomplete, "messages given up because a fragment was missing")             \
 	X(epochs_renewed, "new epochs after what may have been a restore from a snapshot")    \
+	X(gcm_keys_derived, "AES-GCM keys derived")                                           \
 	X(link_switches, "times that a link was avoided because only another answered pings") \
 	X(mtu_searches_failed, "searches of a path's MTU in which no probe was answered")
 

@@ -123,6 +123,9 @@
 	X(counter_unchecked, "knet accepts a packet whose counter it has seen") \
 	X(any_epoch, "knet accepts the packets of a node's earlier run") \
 	X(old_pong_proves, "a recorded pong proves its sender's epoch") \
+	X(gcm_salt_fixed, "a node derives the same AES-GCM key in each run") \
+	X(gcm_survives_restore, "a node that notices a restore keeps its AES-GCM keys") \
+	X(gcm_unacknowledged, "a node seals with an AES-GCM key that its peer may lack") \
 	X(joins_unlimited, "every change of the lists is answered with a JOIN at once") \
 	X(ring_id_reused, "the stored ring number is forgotten at a restart") \
 	X(unstored_seq_used, "an ordinary ring number is used although the disk has failed") \

@@ -25,6 +25,8 @@ import vsrun
 MESSAGES = 30
 # This node's daemon gets SIGKILL, so each version also takes over from a crash of the other.
 KILLED = 2
+# A release ignores this, and today's nodes use it among themselves.
+GCM = "coronet {\n\tcrypto_gcm: yes\n}\n"
 
 
 def write_until(stop, writer, prefix):
@@ -97,7 +99,7 @@ def rolling(args):
     first = args.old.name == "0.1.0"  # it has no knet, and no parked token
     with vsrun.Run(args.build, 3, seed=args.seed, kind=args.old.kind(),
                    transport="udpu" if first else netns.Knet(2, "openssl"),
-                   extra=release.VOTEQUORUM) as run:
+                   extra=release.VOTEQUORUM + ("" if first else GCM)) as run:
         run.program = args.old.compile(f"{release.ROOT}/tests/integration/vsclient.c", ["libcpg"])
         run.up()
         for nodeid in run.nodes:

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Fuzz target: the knet endpoint of node 1, which has two links to node 2. The first byte chooses
- * the link mode, whether there is a key, and whether node 2 sends trailers. Its packets follow,
- * each behind four bytes: FLAG_*, the milliseconds that pass before it, and its length, low byte
- * first.
+ * the link mode, whether there is a key, whether node 2 sends trailers (from 128), and whether both
+ * have AES-GCM (from 192), which node 2 then uses on link 1. Its packets follow, each behind four
+ * bytes: FLAG_*, the milliseconds that pass before it, and its length, low byte first.
  *
  * A packet without a valid tag must cause nothing. Frames must be within the core's limits, and
  * what the endpoint sends must fit the interface and open with the key.
  */
-#include "dataplane/transport/crypto/keyring.h"
+#include "dataplane/transport/crypto/gcm.h"
 #include "dataplane/transport/knet/decompress.h"
 #include "dataplane/transport/knet/endpoint.h"
 #include "dataplane/transport/knet/wire.h"
@@ -35,6 +35,21 @@ static struct cn_decompress *decompressor;
 static struct cn_pool *pool;
 static uint8_t last_ping[2][CN_KNET_PING_LEN];
 static uint32_t n_sent;
+static struct cn_gcm_shared setting; /* of both nodes */
+static struct cn_gcm second;         /* node 2's sessions */
+static struct cn_gcm_peer first;     /* what node 2 knows of node 1's */
+
+static void take_ping(const struct cn_crypto_buf *buf, uint32_t link)
+{
+	struct cn_knet_packet ping;
+	enum cn_verdict v = cn_knet_wire_decode(buf->data, buf->len, &ping);
+
+	cn_assert(v == CN_OK);
+	memcpy(last_ping[link], buf->data, CN_KNET_PING_LEN);
+	bool awaited = cn_gcm_read_offer(&second, &first, ping.ping.offer, ping.ping.offer_len,
+		ping.trailer.counter, second.now);
+	cn_assert(!awaited || setting.wanted);
+}
 
 static void check_sent(void *env, struct cn_knet_out *out, uint32_t n)
 {
@@ -48,10 +63,11 @@ static void check_sent(void *env, struct cn_knet_out *out, uint32_t n)
 			cn_assert(o->node == 2 && o->link < 2 &&
 				  buf.len + cn_address_headers(o->to) <= MTU);
 			memcpy(copy, o->datagram->iov_base, buf.len);
-			bool opened = cn_keyring_open(&keyring, &buf);
+			bool opened = cn_gcm_open(&second, &first, 1, &buf) == CN_GCM_OPENED ||
+				      cn_keyring_open(&keyring, &buf);
 			cn_assert(opened);
 			if (buf.data[1] == CN_KNET_PING) {
-				memcpy(last_ping[o->link], buf.data, CN_KNET_PING_LEN);
+				take_ping(&buf, o->link);
 			}
 		}
 	}
@@ -100,6 +116,10 @@ static void configure(struct cn_knet *k, uint8_t settings)
 
 	keyring.send = settings % 2 != 0 ? the_key : NULL;
 	keyring.generation++;
+	keyring.shared = &setting;
+	setting.wanted = settings >= 192;
+	second = (struct cn_gcm){.node = 2, .ring = &keyring};
+	first = (struct cn_gcm_peer){0};
 	for (uint8_t i = 0; i < 2; i++) {
 		links.link[i] = (struct cn_link_conf){.local = address_of(1, i),
 			.pong_count = 1,
@@ -138,13 +158,20 @@ static struct cn_crypto_buf build(
 static void receive(struct cn_knet *k, uint8_t flags, const uint8_t *data, uint32_t len, cn_ns now)
 {
 	struct cn_crypto_key *key = (flags & FLAG_UNSEALED) == 0 ? keyring.send : NULL;
-	struct cn_crypto_buf buf = build(flags, data, len, key);
+	bool gcm = second.mode == CN_GCM_SEALING && (flags & FLAG_LINK) != 0;
+	struct cn_crypto_buf buf = build(flags, data, len, gcm ? the_key : key);
 	const struct cn_addr from = address_of(2, flags & FLAG_LINK);
 	struct cn_frame *f = NULL;
 	cn_ns deadline = cn_knet_deadline(k);
 	char line[512];
 
-	cn_crypto_seal(key, &buf, 1);
+	if (gcm) {
+		cn_gcm_seal(&second, buf.data, buf.len, buf.data - CN_GCM_HEAD);
+		buf = (struct cn_crypto_buf){buf.data - CN_GCM_HEAD, buf.len + CN_GCM_OVERHEAD};
+		buf.data[len % buf.len] ^= key == NULL;
+	} else {
+		cn_crypto_seal(key, &buf, 1);
+	}
 	n_sent = 0;
 	uint32_t n = cn_knet_rx(
 		k, &(struct cn_knet_in){buf.data, buf.len, flags & FLAG_LINK, &from}, 1, &f, now);
@@ -162,17 +189,21 @@ static void receive(struct cn_knet *k, uint8_t flags, const uint8_t *data, uint3
 	free(buf.data);
 }
 
-/** With a key, node 2 is heard only after a pong: a Corosync's, or one with a trailer of zeros. */
+/** With a key, node 2 is heard only after a pong: a Corosync's, or one with the epoch 0. */
 static void prove(struct cn_knet *k, bool has_trailer, cn_ns now)
 {
-	uint8_t pong[CN_KNET_PING_LEN + CN_KNET_TRAILER];
+	uint8_t pong[CN_KNET_PING_LEN + CN_GCM_OFFER_LEN + CN_KNET_TRAILER];
 	uint32_t len = cn_knet_wire_encode(
 		&(struct cn_knet_packet){.type = CN_KNET_PONG, .node = 2}, pong);
 
-	if (has_trailer) {
-		len = cn_knet_wire_add_trailer(pong, len, &(struct cn_knet_trailer){.to = 1});
-	}
 	cn_knet_on_time(k, now);
+	if (cn_gcm_update(&second, now)) {
+		len += cn_gcm_write_offer(&second, &first, pong + len);
+	}
+	if (has_trailer) {
+		len = cn_knet_wire_add_trailer(
+			pong, len, &(struct cn_knet_trailer){.to = 1, .counter = setting.wanted});
+	}
 	receive(k, FLAG_ECHO, pong, len, now);
 }
 

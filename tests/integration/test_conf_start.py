@@ -283,6 +283,10 @@ def unused_key(args):
             vsrun.wait_for(lambda text=logged: f"Encryption: crypto_cipher {text}" in host.logged(),
                            60, host.logged)
         expect((warning in host.logged()) == warned, f"with {totem}: {host.logged()}")
+    with open(host.conf, "a", encoding="utf-8") as f:
+        f.write("coronet {\n\tcrypto_gcm: yes\n}\n")
+    status, said = host.run(*host.argv, "-t")
+    expect(status == 0 and "crypto_gcm has no effect without a cipher" in said, said)
 
 
 def escape_sequences(args):

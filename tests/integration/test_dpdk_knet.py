@@ -38,6 +38,7 @@ def mixed(mode):
                  "interface": [{"linknumber": n, "knet_ping_interval": 200,
                                 "knet_ping_timeout": 1000} for n in (0, 1)]}
         with vsrun.Run(args.build, 3, totem, seed=args.seed, kind=kinds,
+                       extra="coronet {\n\tcrypto_gcm: yes\n}\n",
                        transport=netns.Knet(links=2, crypto="openssl", mode=mode)) as run:
             run.up()
             ring = run.wait()
@@ -53,8 +54,8 @@ def mixed(mode):
             if run.wait() != ring:
                 raise vsrun.Failed(f"the ring was {ring}, and is {run.wait()}")
             figures = run.figures(1)
-            if not figures["knet.rx_opened"] or figures["knet.rx_drop_auth"]:
-                raise vsrun.Failed(f"node 1 has opened {figures['knet.rx_opened']} packets, and "
+            if not figures["knet.rx_gcm"] or figures["knet.rx_drop_auth"]:
+                raise vsrun.Failed(f"node 1 has opened {figures['knet.rx_gcm']} with AES-GCM, and "
                                    f"refused {figures['knet.rx_drop_auth']}")
             if args.full:
                 run.kill(1)

@@ -1,23 +1,30 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """What docs/security.md promises of an encrypted knet ring: packets without the key and replays
-change nothing, the key changes by reload, a wrong key is named, and the key shows up nowhere."""
+change nothing, the key changes by reload, a wrong key is named, the key shows up nowhere, and
+AES-GCM is in effect between the nodes that set it."""
 
+import hmac
+import json
 import os
 import random
 import re
 import signal
 import socket
 import struct
+import subprocess
 import threading
+import time
 
 import liar
 import netns
 import vsrun
+from checks import expect
 
 KNET = netns.Knet(crypto="openssl")
 # With segmentation offload a recording would hold batches instead of datagrams.
 RECORDABLE = {"udp_offload": "no"}
+GCM = "coronet {\n\tcrypto_gcm: yes\n}\n"
 PAGE = os.sysconf("SC_PAGE_SIZE")
 LIGHT = ("--rate", 200, "--max", 3000)
 
@@ -73,11 +80,12 @@ class Recorder:
         return len(pairs)
 
 
-def without_the_key(args):
+def without_the_key(args, extra=""):
     """Noise, damaged recordings and well-formed clear packets, from the members' addresses."""
     count = 1_000_000 if args.full else 50_000
     rng = random.Random(args.seed)
-    with vsrun.Run(args.build, quick=False, transport=KNET, totem=RECORDABLE) as run:
+    began = time.monotonic()
+    with vsrun.Run(args.build, quick=False, transport=KNET, totem=RECORDABLE, extra=extra) as run:
         recorder = Recorder(run.nodes)
         run.up()
         for i in run.nodes:
@@ -96,7 +104,7 @@ def without_the_key(args):
         for _ in range(20):  # a full socket buffer loses some
             for data in packets * (1 + (count - refused) // len(packets)):
                 recorder.wires[1].send(data, 2)
-            refused = run.figures(1)["knet.rx_drop_auth"]
+            refused = count_refused(run, [1])
             if refused >= count:
                 break
         else:
@@ -106,6 +114,9 @@ def without_the_key(args):
         lines = re.findall("not sealed|cannot be authenticated", run.cluster.log_text(1))
         if ring_of(run) != ring or len(lines) > 30:  # one a minute
             raise vsrun.Failed(f"the ring has changed, or the log has {len(lines)} lines on it")
+        # In 10 s each of the three nodes begins one session.
+        derived = run.figures(1)["knet.gcm_keys_derived"]
+        expect(derived <= 3 * (2 + (time.monotonic() - began) // 10), f"{derived} keys derived")
         run.finish()
         return f"{refused} refused; {run.verdict()}"
 
@@ -126,10 +137,11 @@ def replay_changes_nothing(run, recorder):
     return sent
 
 
-def replays(args, **totem):
+def replays(args, extra="", **totem):
     """Records a start, traffic, a crash and a clean stop; replays it all to the same daemons, with
     one of them gone, and after all have restarted."""
-    with vsrun.Run(args.build, quick=False, transport=KNET, totem={**RECORDABLE, **totem}) as run:
+    with vsrun.Run(args.build, quick=False, transport=KNET, totem={**RECORDABLE, **totem},
+                   extra=extra) as run:
         recorder = Recorder(run.nodes)
         run.up()
         run.client(1, *LIGHT)
@@ -187,21 +199,39 @@ def wait_logged(run, nodes, text, times):
                                    f"{run.cluster.log_text(i)[-2000:]}")
 
 
-def key_change(args, corosync=()):
-    """Under load: another key, only another cipher, a hash only, nothing, and a key again."""
-    ours = [i for i in (1, 2, 3) if i not in corosync]
+def count_refused(run, nodes):
+    return sum(figures["knet.rx_drop_auth"] + figures["knet.rx_drop_session"]
+               for figures in map(run.figures, nodes))
+
+
+def await_gcm(run, node, **states):
+    """Waits until a node's status has these lists of peers."""
+    def shown():
+        return json.loads(coronet(run, node, "status", "--json"))["gcm"]
+
+    vsrun.wait_for(lambda: states.items() <= shown().items(), 60,
+                   lambda: f"node {node} should have {states}: {shown()}")
+
+
+def kinds_of(args, corosync):
     try:
-        kinds = {i: netns.Coronet.of_build(args.build) if i in ours else netns.Corosync()
-                 for i in (1, 2, 3)}
+        return {i: netns.Corosync() if i in corosync else netns.Coronet.of_build(args.build)
+                for i in (1, 2, 3)}
     except netns.NetnsError as e:
         raise vsrun.NotRun(str(e)) from e
+
+
+def key_change(args, corosync=(), extra=""):
+    """Under load: another key, only another cipher, a hash only, nothing, and a key again."""
+    ours = [i for i in (1, 2, 3) if i not in corosync]
+    kinds = kinds_of(args, corosync)
     steps = (("aes256", "sha256"), ("aes128", "sha256"), ("none", "sha1"), ("none", "none"),
              ("aes192", "sha384"))
     if corosync:
         # A change of the overhead can make libknet's MTU search fail, which disables its links.
         # Three Corosync nodes lose their ring that way too.
         steps = steps[:2]
-    with vsrun.Run(args.build, quick=False, transport=KNET, kind=kinds) as run:
+    with vsrun.Run(args.build, quick=False, transport=KNET, kind=kinds, extra=extra) as run:
         run.up()
         for i in run.nodes:
             run.client(i, *LIGHT)
@@ -219,7 +249,9 @@ def key_change(args, corosync=()):
             keep_going(run)
         if ring_of(run) != ring:
             raise vsrun.Failed(f"the ring has changed:\n{run.cluster.log_text(1)[-3000:]}")
-        refused = sum(run.figures(i)["knet.rx_drop_auth"] for i in ours)
+        if extra:
+            await_gcm(run, 1, active=ours[1:])
+        refused = count_refused(run, ours)
         if refused and not corosync:
             raise vsrun.Failed(f"{refused} packets came under a key that was not accepted")
         run.finish()
@@ -257,6 +289,71 @@ def wrong_key(args):
         wait_logged(run, run.nodes, "Key change: this node sends", 1)
         if ring_of(run) != ring:
             raise vsrun.Failed("the ring has changed")
+
+
+def await_gcm_traffic(run, node):
+    before = run.figures(node)["knet.rx_gcm"]
+    vsrun.wait_for(lambda: run.figures(node)["knet.rx_gcm"] > before + 20, 60,
+                   f"node {node} gets nothing with AES-GCM")
+
+
+def gcm_node_by_node(args):
+    """Under load, AES-GCM is turned on and off by one reload for each node."""
+    with vsrun.Run(args.build, quick=False, transport=netns.Knet(2, "openssl", "rr")) as run:
+        run.up()
+        for i in run.nodes:
+            run.client(i, *LIGHT)
+        run.clients_have(100, 60)
+        ring = ring_of(run)
+        for nodes in ([1], [1, 2], [1, 2, 3], [2, 3], [3], []):
+            for i, node in run.cluster.nodes.items():
+                run.cluster.set_conf(i, run.cluster.conf(node) + (GCM if i in nodes else ""))
+            reload_all(run)
+            for i in run.nodes:
+                await_gcm(run, i, wanted=i in nodes,
+                          active=[k for k in nodes if k != i and i in nodes],
+                          declined=[k for k in run.nodes if k not in nodes and i in nodes])
+            if nodes == [1, 2]:
+                diagnoses(run, 1, "crypto_gcm is not in effect with node 3: the setting is off")
+                expect("AES-GCM: node 2: in effect" in coronet(run, 1, "status"), "no such line")
+                expect(run.figures(3)["knet.rx_gcm"] == 0, "node 3 has opened AES-GCM")
+            if len(nodes) > 1:
+                await_gcm_traffic(run, nodes[-1])
+        expect(count_refused(run, run.nodes) == 0, "the changes have cost packets")
+        expect(ring_of(run) == ring, f"the ring has changed:\n{run.cluster.log_text(1)[-3000:]}")
+        run.finish()
+        return run.verdict()
+
+
+def gcm_beside_corosync(args):
+    """Corosync reads the same file, and shares a ring with two nodes that use AES-GCM."""
+    with vsrun.Run(args.build, quick=False, transport=KNET, kind=kinds_of(args, (2,)),
+                   extra=GCM) as run:
+        run.up()
+        for i in run.nodes:
+            run.client(i, *LIGHT)
+        await_gcm(run, 1, active=[3], corosync=[2])
+        diagnoses(run, 1, "crypto_gcm is not in effect with node 2: Corosync lacks it")
+        await_gcm_traffic(run, 3)
+        keep_going(run)
+        run.finish()
+        return run.verdict()
+
+
+def session_keys(key, recorded):
+    """The AES-GCM keys that the recorded pings offer under this cluster key."""
+    extracted = hmac.digest(b"coronet aes-gcm 1", key, "sha256")
+    found = set()
+    for source, _, data in recorded:
+        if len(data) != 160 or hmac.digest(key, data[:-32], "sha256") != data[-32:]:
+            continue
+        clear = subprocess.run(["openssl", "enc", "-d", "-aes-256-cbc", "-K", key[:32].hex(),
+                                "-iv", data[:16].hex()], input=data[16:-32], check=True,
+                               capture_output=True).stdout
+        if clear[1] == 0x81:
+            found |= {hmac.digest(extracted, clear[at:at + 16] + struct.pack("!IBB", source, 32, 1),
+                                  "sha256") for at in (36, 60)}
+    return found | {extracted}
 
 
 def memory_of(pid):
@@ -317,7 +414,8 @@ def configure_key(run, as_text):
 
 def secrecy(args):
     """Starts with a key in the configuration, changes to a key file, and back."""
-    with vsrun.Run(args.build, nodes=2, quick=False, transport=KNET, totem=RECORDABLE) as run:
+    with vsrun.Run(args.build, nodes=2, quick=False, transport=KNET, totem=RECORDABLE,
+                   extra=GCM) as run:
         node = run.cluster.nodes[1]
         keys = [configure_key(run, as_text=True)]
         recorder = Recorder(run.nodes)
@@ -328,16 +426,19 @@ def secrecy(args):
             reload_all(run)
             wait_logged(run, run.nodes, "Key change: this node sends", n)
         wait_logged(run, run.nodes, "Key change: complete", 1)
-        recorder.stop()
         found = places(run, 1)
+        secret = memory_of(node.daemon.pid)[1]
+        recorder.stop()
+        derived = session_keys(keys[-1] + b"\0", recorder.recorded)
+        expect(any(holds(secret, key) for key in derived), "no derived key is in secret memory")
         found["a core dump after the start"] = started
         found["the wire"] = b"".join(data for _, _, data in recorder.recorded)
-        leaks = [name for name, data in found.items() if any(holds(data, key) for key in keys)]
+        leaks = [name for name, data in found.items()
+                 if any(holds(data, key) for key in (*keys, *derived))]
         if leaks:
             raise vsrun.Failed(f"a key is in: {', '.join(leaks)}")
         if b"totem.key (str) = (secret)" not in found["cmap"]:
             raise vsrun.Failed(f"cmap has no totem.key: {found['cmap']}")
-        secret = memory_of(node.daemon.pid)[1]
         kept = [holds(secret, key) for key in keys]
         if kept != [False, False, True]:
             raise vsrun.Failed(f"secret memory should hold only the last key: {kept}")
@@ -346,12 +447,17 @@ def secrecy(args):
 
 def main():
     args = vsrun.arguments(__doc__)
-    parts = [("packets without the key", without_the_key), ("replays", replays),
-             ("key change", key_change),
+    parts = [("packets without the key", lambda a: without_the_key(a, GCM)),
+             ("replays", lambda a: replays(a, GCM)),
+             ("key change", lambda a: key_change(a, extra=GCM)),
              ("key change beside Corosync", lambda a: key_change(a, corosync=(2,))),
-             ("wrong key", wrong_key), ("secrecy", secrecy)]
+             ("wrong key", wrong_key), ("secrecy", secrecy),
+             ("AES-GCM node by node", gcm_node_by_node),
+             ("AES-GCM beside Corosync", gcm_beside_corosync)]
     if args.full:
-        parts += [("replays, hash only", lambda a: replays(a, crypto_cipher="none")),
+        parts += [("packets without the key, CBC", without_the_key), ("replays, CBC", replays),
+                  ("key change, CBC", key_change),
+                  ("replays, hash only", lambda a: replays(a, crypto_cipher="none")),
                   ("key change beside two of Corosync", lambda a: key_change(a, corosync=(2, 3)))]
     vsrun.parts(args, parts)
 

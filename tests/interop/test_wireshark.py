@@ -218,6 +218,19 @@ def ciphers(_):
                (["1", "2"], ["8"]))
 
 
+def gcm(_):
+    """A datagram with AES-GCM is named, with the key and without; so is the offer in a ping."""
+    sealed = b"GC" + bytes.fromhex("0002 89abcdef 00000007 00000009") + bytes(range(60))
+    for prefs in ({}, stored_key()):
+        rows = sound_packets(tshark.write("gcm", [sealed]), [".knet.node", ".knet.gcm_counter"],
+                             prefs=prefs)
+        expect("sender and counter", (rows[0][".knet.node"], rows[0][".knet.gcm_counter"]),
+               (["2"], ["7"]))
+    ping = bytes.fromhex("018100020080") + bytes(20) + b"\1" * 66 + bytes(16)
+    rows = sound_packets(tshark.write("offer", [ping]), [".knet.gcm_offer"])
+    expect("offers", len(rows[0][".knet.gcm_offer"]), 1)
+
+
 def damaged(args):
     """Every prefix of the samples, cut by the capture or by the sender, and random damage."""
     whole = [datagram for datagram, _ in samples("<")]
@@ -282,7 +295,7 @@ def main():
     vsrun.parts(args, [
         ("stored captures", stored), ("votes", votes), ("encryption", encryption),
         ("byte orders", byte_orders), ("preferences", preferences), ("ciphers", ciphers),
-        ("damaged", damaged),
+        ("AES-GCM", gcm), ("damaged", damaged),
         *((f"live, {t}", lambda args, t=t: live(args, t)) for t in transports)])
 
 

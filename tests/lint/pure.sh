@@ -25,7 +25,7 @@ log.c.o       cn_entry_follows  same
 catch_up.c.o  cn_entry_follows  same
 '
 # What a knet endpoint is given to work with: keys, frames, decoders, and the lengths of probes.
-knet_uses='^cn_(crypto|keyring|pool|decompress|mtu_search)_'
+knet_uses='^cn_(crypto|keyring|gcm|pool|decompress|mtu_search)_'
 
 allowed='^(memcpy|memmove|memset|memcmp|cn_assert_fail|__mem(cpy|move|set)_chk)$'
 compiler='^(__stack_chk_fail|_GLOBAL_OFFSET_TABLE_|__popcountdi2|__odr_asan.*)$'

@@ -4,6 +4,7 @@
  */
 #include "tests/sim/knet_world.h"
 
+#include "dataplane/transport/knet/state.h"
 #include "dataplane/transport/vital.h"
 #include "rings/ring/pool.h"
 
@@ -27,6 +28,12 @@ struct cn_knet_world_packet {
 	uint8_t link;
 	uint32_t len;
 	uint8_t data[];
+};
+
+struct cn_knet_world_snapshot {
+	uint32_t idx;
+	struct cn_keyring keyring;
+	struct cn_knet endpoint;
 };
 
 void cn_knet_world_fail(struct cn_knet_world *w, const char *format, ...)
@@ -104,11 +111,53 @@ void cn_knet_world_replay(struct cn_knet_world *w)
 	w->n_old_messages = w->n_messages;
 }
 
+/* The network's key opens whatever has the form of AES-GCM by chance. */
+static bool has_gcm(struct cn_knet_world *w, const struct iovec *datagram)
+{
+	uint8_t copy[CN_KNET_WORLD_MTU];
+	struct cn_crypto_buf buf = {copy, (uint32_t)datagram->iov_len};
+
+	if (cn_gcm_claimed_sender(datagram->iov_base, buf.len) - 1 >= w->n_nodes) {
+		return false;
+	}
+	memcpy(copy, datagram->iov_base, buf.len);
+	return !cn_crypto_open(w->key, &buf);
+}
+
+/* The clock in a nonce is left out, so that K8 holds by the counter alone. The same datagram may
+ * go to several nodes and links. */
+static void check_nonce(struct cn_knet_world *w, uint32_t from, const struct iovec *datagram)
+{
+	struct cn_knet_world_nonce seen = {0};
+	uint32_t words[3];
+	uint32_t at;
+
+	memcpy(seen.head, datagram->iov_base, sizeof words);
+	memcpy(words, seen.head, sizeof words);
+	memcpy(&seen.tag, (uint8_t *)datagram->iov_base + datagram->iov_len - 16, sizeof seen.tag);
+	seen.tag |= 1;
+	at = (words[0] + words[1] + __builtin_bswap32(words[2])) * 40503U % CN_KNET_WORLD_NONCES;
+	while (w->nonce[at].tag != 0 && memcmp(w->nonce[at].head, seen.head, sizeof words) != 0) {
+		at = (at + 1) % CN_KNET_WORLD_NONCES;
+	}
+	if (w->nonce[at].tag == 0) {
+		w->n_nonces++;
+		cn_assert(w->n_nonces < CN_KNET_WORLD_NONCES);
+		w->nonce[at] = seen;
+	} else if (w->nonce[at].tag != seen.tag) {
+		cn_knet_world_fail(w, "K8: node %u seals two packets with one key and counter %u",
+			from + 1, __builtin_bswap32(words[2]));
+	}
+}
+
 static uint8_t type_of(struct cn_knet_world *w, const struct iovec *datagram)
 {
 	uint8_t copy[CN_KNET_WORLD_MTU];
 	struct cn_crypto_buf buf = {copy, (uint32_t)datagram->iov_len};
 
+	if (has_gcm(w, datagram)) {
+		return CN_KNET_DATA;
+	}
 	memcpy(copy, datagram->iov_base, buf.len);
 	bool opened = cn_crypto_open(w->key, &buf);
 	cn_assert(opened);
@@ -122,6 +171,11 @@ static void transmit(struct cn_knet_world *w, uint32_t from, const struct cn_kne
 	uint32_t ip_len = len + cn_address_headers(out->to);
 
 	cn_assert(ip_len <= CN_KNET_WORLD_MTU);
+	if (has_gcm(w, out->datagram)) {
+		check_nonce(w, from, out->datagram);
+	} else if (w->gcm_required && !out->control) {
+		cn_knet_world_fail(w, "K9: node %u sends data without AES-GCM", from + 1);
+	}
 	if (path->cut || (path->mtu != 0 && ip_len > path->mtu) ||
 		cn_rng_chance(&w->rng, w->noise.loss)) {
 		return;
@@ -289,7 +343,7 @@ void cn_knet_world_run(struct cn_knet_world *w, cn_ns span)
 
 static struct cn_crypto_key *make_key(const struct cn_knet_world *w)
 {
-	const uint8_t bytes[CN_CRYPTO_KEY_MIN] = {1, 2, 3};
+	const uint8_t bytes[CN_CRYPTO_KEY_MIN] = {1, 2, 3, w->n_key_changes};
 	struct cn_crypto_key *key = NULL;
 
 	if (w->hash != CN_HASH_NONE) {
@@ -310,8 +364,9 @@ static void start_node(struct cn_knet_world *w, uint32_t idx)
 	void *mem = aligned_alloc(CN_CACHE_LINE, cn_pool_size(&pool));
 
 	cn_assert(mem != NULL);
-	*node = (struct cn_knet_world_node){
-		.world = w, .pool = cn_pool_init(mem, &pool), .keyring = {.send = make_key(w)}};
+	*node = (struct cn_knet_world_node){.world = w,
+		.pool = cn_pool_init(mem, &pool),
+		.keyring = {.send = make_key(w), .shared = &w->gcm[idx]}};
 	for (uint32_t link = 0; link < w->n_links; link++) {
 		links.link[link].local = address_of(idx, link);
 		for (uint32_t i = 0; i < w->n_nodes; i++) {
@@ -343,12 +398,43 @@ static void stop_node(struct cn_knet_world_node *node)
 	cn_assert(leaked == 0);
 	free(node->pool);
 	cn_crypto_key_free(node->keyring.send);
+	cn_crypto_key_free(node->keyring.other);
 }
 
 void cn_knet_world_restart(struct cn_knet_world *w, uint32_t idx)
 {
 	stop_node(&w->node[idx]);
 	start_node(w, idx);
+}
+
+struct cn_knet_world_snapshot *cn_knet_world_snapshot(struct cn_knet_world *w, uint32_t idx)
+{
+	struct cn_knet_world_snapshot *s = malloc(sizeof *s);
+
+	cn_assert(s != NULL);
+	s->idx = idx;
+	s->keyring = w->node[idx].keyring;
+	memcpy(&s->endpoint, w->node[idx].endpoint, sizeof s->endpoint);
+	return s;
+}
+
+void cn_knet_world_restore(struct cn_knet_world *w, struct cn_knet_world_snapshot *s)
+{
+	w->node[s->idx].keyring = s->keyring;
+	memcpy(w->node[s->idx].endpoint, &s->endpoint, sizeof s->endpoint);
+	w->started_at[s->idx] = w->now;
+	free(s);
+}
+
+void cn_knet_world_change_key(struct cn_knet_world *w, uint32_t idx)
+{
+	w->n_key_changes++;
+	for (struct cn_knet_world_node *node = w->node; node < w->node + w->n_nodes; node++) {
+		cn_crypto_key_free(cn_keyring_install(&node->keyring, make_key(w)));
+	}
+	cn_keyring_switch(&w->node[idx].keyring);
+	cn_crypto_key_free(w->key);
+	w->key = make_key(w);
 }
 
 void cn_knet_world_start(struct cn_knet_world *w)

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * knet endpoints on a simulated network, in virtual time, without Totem above them. Nodes send
- * numbered messages, and each delivery is checked for K1, K2 and K7 of sim_knet.c. Node i has id i
- * + 1.
+ * numbered messages, and each delivery is checked for K1, K2 and K7 of sim_knet.c, each datagram
+ * for K8 and K9. Node i has id i + 1.
  */
 #ifndef CN_SIM_KNET_WORLD_H
 #define CN_SIM_KNET_WORLD_H
 
-#include "dataplane/transport/crypto/keyring.h"
+#include "dataplane/transport/crypto/gcm.h"
 #include "dataplane/transport/knet/endpoint.h"
 #include "tests/sim/rng.h"
 
@@ -15,6 +15,7 @@
 #define CN_KNET_WORLD_LINKS     3U
 #define CN_KNET_WORLD_MESSAGES  32768U
 #define CN_KNET_WORLD_IN_FLIGHT 16384U
+#define CN_KNET_WORLD_NONCES    65536U
 /** IP MTU of every interface [bytes]. */
 #define CN_KNET_WORLD_MTU 1500U
 
@@ -51,7 +52,14 @@ struct cn_knet_world_message {
 	uint8_t delivered;
 };
 
+/** A datagram with AES-GCM that was sent. */
+struct cn_knet_world_nonce {
+	uint8_t head[CN_GCM_HEAD]; /**< names the key, and holds the nonce */
+	uint64_t tag;              /**< its first bytes; 0: the entry is free */
+};
+
 struct cn_knet_world_packet;
+struct cn_knet_world_snapshot;
 
 struct cn_knet_world {
 	/* Set before cn_knet_world_start(). */
@@ -70,6 +78,8 @@ struct cn_knet_world {
 				      [CN_KNET_WORLD_LINKS];
 	/** Longest time between two deliveries from one node to another, since it was zeroed. */
 	cn_ns longest_pause_ns;
+	struct cn_gcm_shared gcm[CN_KNET_WORLD_NODES]; /**< each node's setting of AES-GCM */
+	bool gcm_required;                             /**< data without AES-GCM violates K9 */
 	bool recording; /**< packets are kept for cn_knet_world_replay() */
 
 	cn_ns now;
@@ -84,7 +94,10 @@ struct cn_knet_world {
 	uint64_t n_packets;
 	uint32_t n_recorded;
 	struct cn_knet_world_packet *recorded[CN_KNET_WORLD_IN_FLIGHT / 2];
-	uint32_t n_old_messages;   /**< those sent before the last replay, which must not arrive */
+	uint32_t n_old_messages; /**< those sent before the last replay, which must not arrive */
+	uint32_t n_nonces;
+	struct cn_knet_world_nonce nonce[CN_KNET_WORLD_NONCES]; /**< a hash table */
+	uint8_t n_key_changes;
 	struct cn_crypto_key *key; /**< the network's copy, to tell the types of packets */
 };
 
@@ -96,6 +109,15 @@ void cn_knet_world_stop(struct cn_knet_world *w);
 
 /** Replaces a node by a new one, which remembers nothing. @role any */
 void cn_knet_world_restart(struct cn_knet_world *w, uint32_t idx);
+
+/** @return a copy of a node's memory, for one cn_knet_world_restore(). @role any */
+struct cn_knet_world_snapshot *cn_knet_world_snapshot(struct cn_knet_world *w, uint32_t idx);
+
+/** Puts the copy back and frees it. The node has not restarted or changed keys since. @role any */
+void cn_knet_world_restore(struct cn_knet_world *w, struct cn_knet_world_snapshot *s);
+
+/** All nodes drop their previous key, and accept a new one; node `idx` uses it. @role any */
+void cn_knet_world_change_key(struct cn_knet_world *w, uint32_t idx);
 
 /**
  * A node sends a message, unless its endpoint has no room.

@@ -10,6 +10,10 @@
  *   K6  where no packet is lost, every message arrives: also after faults, from a node that has
  *       just restarted, and over a narrow path
  *   K7  with a key, a replay of a whole run delivers nothing and costs no message or link
+ *   K8  no key of AES-GCM seals two packets with one nonce: on any links, through restarts, key
+ *       changes, and a restore from a snapshot
+ *   K9  turning AES-GCM on and off, and changing its keys, costs no message; once all nodes have
+ *       the setting, all data has AES-GCM
  */
 #include "dataplane/transport/knet/wire.h"
 #include "tests/sim/knet_world.h"
@@ -21,7 +25,8 @@
 #define PAUSE_MAX CN_MS(50)
 /** Longer than any packet travels. */
 #define DRAIN CN_MS(20)
-/** Seeds of each play, which cover the three link modes with each of three kinds of key. */
+/** Seeds of each play, which cover the three link modes with each of three kinds of key. With a
+ * cipher, all nodes have AES-GCM at one seed, some at the next, and none at the third. */
 #define SEEDS      9U
 #define SEEDS_FULL 900U
 
@@ -57,13 +62,9 @@ static void load(struct cn_knet_world *w, cn_ns span, cn_ns period)
 	}
 }
 
-/** Sends for a while; all of it must arrive. */
-static void expect_delivery(struct cn_knet_world *w, const char *predicate, cn_ns span)
+/** All messages from `first` on have arrived. */
+static void expect_delivered(struct cn_knet_world *w, const char *predicate, uint32_t first)
 {
-	uint32_t first = w->n_messages;
-
-	load(w, span, span / 50);
-	cn_knet_world_run(w, DRAIN);
 	if (w->n_messages == first) {
 		cn_knet_world_fail(w, "%s: no message is accepted", predicate);
 	}
@@ -74,6 +75,16 @@ static void expect_delivery(struct cn_knet_world *w, const char *predicate, cn_n
 				predicate, m - w->message, m->from + 1U, m->len);
 		}
 	}
+}
+
+/** Sends for a while; all of it must arrive. */
+static void expect_delivery(struct cn_knet_world *w, const char *predicate, cn_ns span)
+{
+	uint32_t first = w->n_messages;
+
+	load(w, span, span / 50);
+	cn_knet_world_run(w, DRAIN);
+	expect_delivered(w, predicate, first);
 }
 
 static const struct cn_links_report *report_of(struct cn_knet_world *w, uint32_t idx)
@@ -228,19 +239,72 @@ static void replays(struct cn_knet_world *w)
 	}
 }
 
+static void want_gcm(struct cn_knet_world *w, uint32_t set)
+{
+	for (uint32_t i = 0; i < w->n_nodes; i++) {
+		cn_gcm_want(&w->gcm[i], (set >> i & 1) != 0);
+	}
+}
+
+/** Data is under way on all links while settings and keys change. */
+static void changes_gcm(struct cn_knet_world *w)
+{
+	want_gcm(w, UINT32_MAX - 1);
+	cn_knet_world_run(w, CN_MS(50));
+	drop_everywhere(w, CN_KNET_PING, 1); /* the one with the first node's offer */
+	want_gcm(w, UINT32_MAX);
+	load(w, DRAIN, DRAIN / 4);
+	drop_everywhere(w, CN_KNET_PING, 0);
+	for (uint32_t round = 0; round < 12; round++) {
+		want_gcm(w, below(w, 1U << w->n_nodes) | below(w, 1U << w->n_nodes));
+		load(w, 6 * w->latency_ns * w->n_links, w->latency_ns / 2);
+		if (round % 4 == 3) {
+			cn_knet_world_change_key(w, below(w, w->n_nodes));
+			load(w, 6 * w->latency_ns * w->n_links, w->latency_ns / 2);
+		}
+	}
+	want_gcm(w, UINT32_MAX);
+	load(w, timeout_of(w), timeout_of(w) / 4);
+	w->gcm_required = w->n_links == 1; /* a change of links repeats tokens with CBC */
+	load(w, 5 * CN_GCM_STEP, CN_MS(250));
+	cn_knet_world_run(w, DRAIN);
+	expect_delivered(w, "K9", 0);
+}
+
+/** A node restarts, and later is restored from a snapshot. It has data to send at once. */
+static void restores(struct cn_knet_world *w)
+{
+	uint32_t idx = below(w, w->n_nodes);
+	struct cn_knet_world_snapshot *snapshot;
+
+	want_gcm(w, UINT32_MAX);
+	cn_knet_world_run(w, CN_MS(50));
+	expect_delivery(w, "K6", CN_MS(50));
+	cn_knet_world_restart(w, idx);
+	cn_knet_world_run(w, CN_MS(50));
+	snapshot = cn_knet_world_snapshot(w, idx);
+	expect_delivery(w, "K6", CN_MS(50));
+	cn_knet_world_run(w, 3 * timeout_of(w) + CN_SEC(1));
+	cn_knet_world_restore(w, snapshot);
+	load(w, DRAIN, DRAIN / 4);
+	expect_delivery(w, "K6", CN_MS(50));
+}
+
 static const struct play {
 	const char *name;
 	void (*play)(struct cn_knet_world *w);
 	uint32_t min_links;
-	bool needs_key;
+	enum { NEEDS_NOTHING, NEEDS_HASH, NEEDS_CIPHER } needs;
 } plays[] = {
-	{"storms", storms, 1, false},
-	{"loses_pings", loses_pings, 1, false},
-	{"loses_probes", loses_probes, 1, false},
-	{"cuts", cuts, 2, false},
-	{"restarts", restarts, 1, false},
-	{"narrows", narrows, 1, false},
-	{"replays", replays, 1, true},
+	{"storms", storms, 1, NEEDS_NOTHING},
+	{"loses_pings", loses_pings, 1, NEEDS_NOTHING},
+	{"loses_probes", loses_probes, 1, NEEDS_NOTHING},
+	{"cuts", cuts, 2, NEEDS_NOTHING},
+	{"restarts", restarts, 1, NEEDS_NOTHING},
+	{"narrows", narrows, 1, NEEDS_NOTHING},
+	{"replays", replays, 1, NEEDS_HASH},
+	{"changes_gcm", changes_gcm, 1, NEEDS_CIPHER},
+	{"restores", restores, 1, NEEDS_CIPHER},
 };
 
 /** @return true if no predicate is violated */
@@ -253,8 +317,9 @@ static bool is_sound(const struct play *p, uint32_t seed)
 	w->n_nodes = 2 + below(w, CN_KNET_WORLD_NODES - 1);
 	w->n_links = p->min_links + below(w, CN_KNET_WORLD_LINKS + 1 - p->min_links);
 	w->latency_ns = cn_rng_range(&w->rng, CN_US(10), CN_US(500));
-	w->hash = seed / 3 % 3 != 0 || p->needs_key ? CN_HASH_SHA256 : CN_HASH_NONE;
-	w->cipher = seed / 3 % 3 == 2 ? CN_CIPHER_AES256 : CN_CIPHER_NONE;
+	w->hash = seed / 3 % 3 != 0 || p->needs != NEEDS_NOTHING ? CN_HASH_SHA256 : CN_HASH_NONE;
+	w->cipher =
+		seed / 3 % 3 == 2 || p->needs == NEEDS_CIPHER ? CN_CIPHER_AES256 : CN_CIPHER_NONE;
 	w->links.mode = (enum cn_link_mode)(seed % 3);
 	w->links.mtu_interval_ns = CN_SEC(30);
 
@@ -267,6 +332,7 @@ static bool is_sound(const struct play *p, uint32_t seed)
 			.ping_interval_ns = timeout / 2,
 			.ping_timeout_ns = timeout};
 	}
+	want_gcm(w, (const uint32_t[]){UINT32_MAX, 0xB, 0}[(seed + seed / 9) % 3]);
 	cn_knet_world_start(w);
 	p->play(w);
 	cn_knet_world_stop(w);

@@ -143,6 +143,9 @@ MUTANTS = {
     "counter_unchecked": "K7",
     "any_epoch": "K7",
     "old_pong_proves": "K7",
+    "gcm_salt_fixed": "K8",
+    "gcm_survives_restore": "K8",
+    "gcm_unacknowledged": "K9",
 }
 
 

@@ -359,7 +359,11 @@ def unforwarded(g, build):
 
 def encrypted(g, build, data):
     """A ring with a key, under load: a node is killed and returns, and the key is changed by a
-    reload, which keeps the ring."""
+    reload, which keeps the ring. Node 3 gets AES-GCM only with that reload."""
+    def turn_gcm_on(i):
+        with open(os.path.join(r.dir, f"n{i}", "conf"), "a", encoding="utf-8") as f:
+            f.write("coronet {\n\tcrypto_gcm: yes\n}\n")
+
     def write_key():
         with open(os.path.join(r.dir, "key"), "wb") as f:
             f.write(os.urandom(256))
@@ -368,6 +372,8 @@ def encrypted(g, build, data):
     r = Ring(g, build, data, "block", name, crypto_cipher="aes256", crypto_hash="sha256",
              keyfile=f"/run/share/{name}/key")
     write_key()
+    turn_gcm_on(1)
+    turn_gcm_on(2)
     for i in NODES:
         r.start(i)
     r.form()
@@ -381,15 +387,18 @@ def encrypted(g, build, data):
     r.form()
     r.client(2)
     before = r.sequence()
+    if not r.stat(2, "rx_gcm") or r.stat(3, "rx_gcm"):
+        raise Failed("only nodes 1 and 2 should have AES-GCM:\n" + r.story(2) + r.story(3))
     write_key()
+    turn_gcm_on(3)
     r.daemons[1].signal(signal.SIGHUP)
     deadline = time.monotonic() + test_dpdk.PATIENCE
     while not all(KEY_CHANGED in d.text for d in r.daemons.values()):
         if time.monotonic() > deadline:
             raise Failed("the key has not changed:\n" + "".join(r.story(i) for i in NODES))
         time.sleep(0.2)
-    if r.sequence() != before or not all(r.stat(i, "tx_sealed") for i in NODES):
-        raise Failed("a new ring, or nothing sealed:\n" + "".join(r.story(i) for i in NODES))
+    if r.sequence() != before or not all(r.stat(i, "rx_gcm") for i in NODES):
+        raise Failed("a new ring, or no AES-GCM:\n" + "".join(r.story(i) for i in NODES))
     text = r.verdict()
     r.stop()
     ended_well(r)

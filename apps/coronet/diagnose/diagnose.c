@@ -11,6 +11,7 @@
 #include "apps/coronet/diagnose/diagnose_peers.h"
 #include "apps/coronet/diagnose/diagnose_replicas.h"
 #include "apps/coronet/diagnose/diagnose_votes.h"
+#include "apps/coronet/status/gcm_output.h"
 #include "controlplane/membership/membership.h"
 #include "controlplane/status/matrix_query.h"
 
@@ -63,6 +64,30 @@ static void check_keys(const struct cn_status *s, struct cn_findings *f)
 }
 
 /** One series for each state, so that a crash is not folded away among many silent hosts. */
+static void check_gcm(const struct cn_status *s, struct cn_findings *f)
+{
+	static const char *const reasons[CN_STATUS_GCM_N] = {
+		[CN_STATUS_GCM_DECLINED] =
+			"the setting is off there, or Coronet is older than 0.3.0. That traffic "
+			"has crypto_cipher and crypto_hash, which is slower. Upgrade and set it "
+			"there",
+		[CN_STATUS_GCM_COROSYNC] =
+			"Corosync lacks it. That traffic has crypto_cipher and crypto_hash, which "
+			"is slower. Run Coronet there, or turn the setting off",
+		[CN_STATUS_GCM_NO_CIPHER] =
+			"crypto_cipher is none, so traffic is not encrypted. Set crypto_cipher and "
+			"crypto_hash on all nodes, with knet or rdma"};
+	struct cn_status_ids nodes;
+
+	for (uint32_t state = 0; state < CN_STATUS_GCM_N; state++) {
+		cn_gcm_output_nodes(s, state, &nodes);
+		if (nodes.n != 0 && reasons[state] != NULL) {
+			cn_findings_add(f, "gcm", "crypto_gcm is not in effect with %s: %s.",
+				cn_status_text_nodes(&nodes).text, reasons[state]);
+		}
+	}
+}
+
 static void check_missing(const struct cn_status *s, struct cn_findings *f)
 {
 	static const char *const predicates[CN_STATUS_PEER_N] = {
@@ -256,6 +281,7 @@ static void (*const rules[])(const struct cn_status *s, struct cn_findings *f) =
 	check_slow_readers,
 	check_backlog,
 	check_write_errors,
+	check_gcm,
 };
 
 static uint32_t apply_rules(const struct cn_status *s, struct cn_findings f)

@@ -16,7 +16,8 @@ struct subject {
 	const struct cn_sender *sender;    /**< NULL: it is no member */
 	const struct cn_status_path *path; /**< to the local node; NULL: it sends no heartbeats */
 	uint32_t rtt_us;                   /**< of that path */
-	const struct cn_status_link *link; /**< NULL in a family per node */
+	enum cn_status_gcm gcm;
+	const struct cn_status_link *link;      /**< NULL in a family per node */
 	const struct cn_status_knet_link *knet; /**< NULL also without knet */
 	const struct cn_status_knet_loss *loss; /**< of that link */
 };
@@ -49,6 +50,11 @@ static double messages(const struct subject *s)
 static double bytes(const struct subject *s)
 {
 	return s->sender == NULL ? NONE : (double)s->sender->bytes;
+}
+
+static double gcm(const struct subject *s)
+{
+	return s->gcm == CN_STATUS_GCM_OFF ? NONE : s->gcm == CN_STATUS_GCM_ACTIVE;
 }
 
 static double link_up(const struct subject *s)
@@ -98,6 +104,8 @@ static const struct family {
 		"Messages of the node that were delivered here since it joined."},
 	{"peer_message_bytes_total", false, bytes,
 		"Bytes of the node's messages that were delivered here since it joined."},
+	{"peer_gcm", false, gcm,
+		"With crypto_gcm: 1 if data to the node is encrypted with AES-GCM."},
 	{"link_up", true, link_up, "1 if the node is reached over the link."},
 	{"link_active", true, link_active, "1 if knet sends data over the link."},
 	{"link_rtt_seconds", true, link_rtt, "Mean round-trip time of knet's pings."},
@@ -111,8 +119,9 @@ static struct subject subject_of(const struct cn_reader *r, const struct cn_stat
 	const struct cn_status *s = &r->status;
 	uint32_t me = cn_status_peer_index(s, s->node_id);
 	uint32_t peer = cn_status_peer_index(s, node->id);
-	struct subject subject = {
-		.node = node, .sender = cn_senders_find(&r->counters->senders, node->id)};
+	struct subject subject = {.node = node,
+		.gcm = s->gcm[node - s->node],
+		.sender = cn_senders_find(&r->counters->senders, node->id)};
 
 	if (me != s->n_peers && peer != s->n_peers && peer != me &&
 		s->peer[peer].state != CN_STATUS_PEER_CLASSIC) {

@@ -6,6 +6,7 @@
 #include "apps/coronet/status/status_json.h"
 
 #include "apps/coronet/groups/replica_output.h"
+#include "apps/coronet/status/gcm_output.h"
 #include "apps/coronet/status/matrix_output.h"
 #include "apps/coronet/status/status_text.h"
 #include "controlplane/membership/membership.h"
@@ -317,6 +318,7 @@ json_t *cn_status_json(const struct cn_status *s, enum cn_detail detail)
 	add_window(doc, s);
 	add_clients(doc, s);
 	add_nodes(doc, s);
+	json_object_set_new(doc, "gcm", cn_gcm_output_json(s));
 	add_one_way(doc, s);
 	json_object_set_new(doc, "matrix", cn_matrix_output_json(s, detail));
 	json_object_set_new(doc, "paths", cn_matrix_output_paths_json(s, detail));

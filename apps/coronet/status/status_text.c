@@ -5,6 +5,7 @@
  */
 #include "apps/coronet/status/status_text.h"
 
+#include "apps/coronet/status/gcm_output.h"
 #include "apps/coronet/status/links_output.h"
 #include "apps/coronet/status/matrix_output.h"
 #include "controlplane/engines/quorum_device.h"
@@ -114,6 +115,7 @@ void cn_status_text_print(
 		(void)fprintf(out, "quorum device: %s\n", cn_status_text_device(s));
 	}
 	cn_links_output_print(s, detail, out);
+	cn_gcm_output_print(s, out);
 	cn_matrix_output_print(s, detail, out);
 	if (s->change.at_ns != 0) {
 		(void)fprintf(out, "change: %s\n", cn_status_text_change(s, detail).text);

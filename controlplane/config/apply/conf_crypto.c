@@ -143,6 +143,7 @@ int cn_conf_key_read(const struct cn_conf *c, const struct cn_conf_tree *t, char
 	}
 	key->cipher = index_of(ciphers, CN_ARRAY_LEN(ciphers), c->totem.crypto_cipher);
 	key->hash = index_of(hashes, CN_ARRAY_LEN(hashes), c->totem.crypto_hash);
+	key->gcm = c->crypto_gcm;
 	if (key->hash != CN_HASH_NONE) {
 		rc = path == NULL && text != NULL ? from_text(text->secret, key, errbuf, errlen)
 						  : from_file(path != NULL ? path : CN_CONF_KEYFILE,
@@ -190,6 +191,11 @@ int cn_conf_key_check(const struct cn_conf_job *j)
 		return rc;
 	}
 	warn_of_unused_key(j);
+	if (j->c->crypto_gcm && strcmp(j->c->totem.crypto_cipher, "none") == 0) {
+		cn_conf_job_warn(j, "coronet.crypto_gcm",
+			"crypto_gcm has no effect without a cipher, so traffic is not encrypted. "
+			"Set totem.crypto_cipher: aes256 and crypto_hash: sha256");
+	}
 	/* Another user's permissions say nothing about the daemon's. */
 	if (rc == 0 || (rc == -EACCES && !j->e->root && !j->e->is_daemon)) {
 		return 0;

@@ -12,10 +12,11 @@
 /** Where the key is unless totem.keyfile or totem.key is written. */
 #define CN_CONF_KEYFILE "/etc/corosync/authkey"
 
-/** What cn_crypto_key_alloc() needs. */
+/** What a keyring is made of. */
 struct cn_conf_key {
 	enum cn_crypto_cipher cipher;
 	enum cn_crypto_hash hash; /**< CN_HASH_NONE: traffic is clear, and there are no bytes */
+	bool gcm;                 /**< coronet.crypto_gcm */
 	uint32_t len;
 	uint8_t bytes[CN_CRYPTO_KEY_MAX];
 };

@@ -490,6 +490,11 @@ const struct cn_schema_row cn_schema_rows[] = {
 		.help = "Members that hold up a synchronisation for this time are left out of "
 			"the ring, if all others are Coronet nodes. With a quorum device the "
 			"time is its `sync_timeout` plus 5 s, if that is longer. 0: never."},
+	{"coronet.crypto_gcm", BOOL(NO_YES), RELOAD, CONF(crypto_gcm), .deflt = "no",
+		.help = "Encrypts data with [AES-GCM](../security.md#aes-gcm), which is faster, "
+			"between nodes that both set this (knet, rdma). Needs "
+			"`totem.crypto_cipher`, which gives the key length and serves all other "
+			"nodes."},
 	{"coronet.**", STR, RESTART, FLAGS(KEPT), .help = "Reserved."},
 	/* Parts that come later. */
 	{"resources.watchdog_device", STR, RESTART, .deflt_doc = "no watchdog",

@@ -52,8 +52,14 @@ int cn_rekey_init(struct cn_rekey *r, const struct cn_conf_key *key)
 	if (r->ring == NULL) {
 		return -ENOMEM;
 	}
+	*r->ring = (struct cn_keyring){0};
+	r->sessions = aligned_alloc(CN_CACHE_LINE, sizeof(*r->sessions));
+	if (r->sessions == NULL) {
+		return -ENOMEM;
+	}
+	*r->sessions = (struct cn_gcm_shared){.wanted = key->gcm};
 	rc = pair_alloc(key, &pair);
-	*r->ring = (struct cn_keyring){.send = pair.data};
+	*r->ring = (struct cn_keyring){.send = pair.data, .shared = r->sessions};
 	r->sealer = pair.control;
 	r->epoch = cn_keyring_epoch(r->ring);
 	return rc;
@@ -66,6 +72,7 @@ void cn_rekey_fini(struct cn_rekey *r)
 		cn_crypto_key_free(r->ring->other);
 		free(r->ring);
 	}
+	free(r->sessions);
 	cn_crypto_key_free(r->request.key);
 	cn_crypto_key_free(r->sealer);
 	cn_crypto_key_free(r->next);
@@ -87,6 +94,7 @@ int cn_rekey_offer(struct cn_rekey *r, const struct cn_conf_key *key)
 		pair_free(&r->offer);
 		r->offer = pair;
 		r->has_offer = true;
+		cn_gcm_want(r->sessions, key->gcm);
 	}
 	return rc;
 }

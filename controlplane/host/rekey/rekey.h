@@ -15,6 +15,7 @@
 
 #include "controlplane/config/apply/conf_crypto.h"
 #include "controlplane/engines/manage.h"
+#include "dataplane/transport/crypto/gcm_shared.h"
 #include "dataplane/transport/crypto/keyring.h"
 #include "rings/base/limits.h"
 #include "rings/base/time.h"
@@ -43,6 +44,7 @@ struct cn_rekey {
 	void *env;
 	uint32_t me;
 	struct cn_keyring *ring;           /**< lent to the transport */
+	struct cn_gcm_shared *sessions;    /**< same, through `ring` */
 	struct cn_keyring_request request; /**< the poll thread's while `busy` */
 	bool busy;
 	enum cn_keyring_phase phase;  /**< of the keyring, as last seen */
@@ -76,7 +78,8 @@ void cn_rekey_fini(struct cn_rekey *r);
 void cn_rekey_reloading(struct cn_rekey *r);
 
 /**
- * Offers the key that a reload has read; cn_rekey_poll() changes to it if it is new.
+ * Offers the key that a reload has read; cn_rekey_poll() changes to it if it is new. AES-GCM is
+ * turned on or off at once, since each pair of nodes agrees on that by itself.
  *
  * @return as cn_crypto_key_alloc(); on failure nothing changes. @role control
  */

@@ -5,6 +5,7 @@
 #include "dataplane/transport/crypto/crypto.h"
 
 #include "dataplane/transport/crypto/cbc.h"
+#include "dataplane/transport/crypto/gcm_keys.h"
 #include "dataplane/transport/crypto/hmac.h"
 #include "dataplane/transport/crypto/secret.h"
 
@@ -25,6 +26,7 @@ struct cn_crypto_key {
 	enum cn_crypto_cipher cipher;
 	struct cn_cbc cbc;
 	struct cn_hmac hmac;
+	struct cn_gcm_keys gcm_keys;
 	uint64_t id;
 
 	/* IVs and nonces are a counter, encrypted under a random key. RAND_bytes() itself
@@ -91,6 +93,9 @@ int cn_crypto_key_alloc(enum cn_crypto_cipher cipher, enum cn_crypto_hash hash,
 	if (r == 0 && cipher != CN_CIPHER_NONE) {
 		r = cn_cbc_init(&key->cbc, cipher, bytes);
 	}
+	if (r == 0 && cipher != CN_CIPHER_NONE) {
+		r = cn_gcm_keys_init(&key->gcm_keys, cipher, bytes, len);
+	}
 	cn_secret_scrub();
 	if (r < 0) {
 		cn_crypto_key_free(key);
@@ -104,6 +109,7 @@ void cn_crypto_key_free(struct cn_crypto_key *key)
 {
 	if (key != NULL) {
 		cn_cbc_fini(&key->cbc);
+		cn_gcm_keys_fini(&key->gcm_keys);
 		EVP_CIPHER_CTX_free(key->stream);
 		cn_secret_free(key, sizeof(*key));
 	}
@@ -237,6 +243,11 @@ bool cn_crypto_open(struct cn_crypto_key *key, struct cn_crypto_buf *buf)
 	buf->data += cn_crypto_head(key);
 	buf->len = len;
 	return true;
+}
+
+struct cn_gcm_keys *cn_crypto_gcm_keys(struct cn_crypto_key *key)
+{
+	return encrypts(key) ? &key->gcm_keys : NULL;
 }
 
 uint64_t cn_crypto_random(struct cn_crypto_key *key)

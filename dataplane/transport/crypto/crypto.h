@@ -50,6 +50,7 @@ struct cn_crypto_buf {
 };
 
 struct cn_crypto_key;
+struct cn_gcm_keys;
 
 /**
  * Builds a key, in secret memory (secret.h).
@@ -95,6 +96,9 @@ void cn_crypto_seal(struct cn_crypto_key *key, struct cn_crypto_buf *bufs, uint3
  * @role owner
  */
 CN_MUST_CHECK bool cn_crypto_open(struct cn_crypto_key *key, struct cn_crypto_buf *buf);
+
+/** @return the AES-GCM keys that derive from a key; NULL: no key, or no cipher. @role owner */
+struct cn_gcm_keys *cn_crypto_gcm_keys(struct cn_crypto_key *key);
 
 /** @return 64 unpredictable bits. `key` is not NULL. @role owner */
 uint64_t cn_crypto_random(struct cn_crypto_key *key);

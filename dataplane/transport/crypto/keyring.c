@@ -25,6 +25,15 @@ bool cn_keyring_open(struct cn_keyring *ring, struct cn_crypto_buf *buf)
 	       !cn_keyring_authenticates(ring);
 }
 
+struct cn_crypto_key *cn_keyring_choose(struct cn_keyring *ring, uint64_t key_id)
+{
+	ring->opened_next = false; /* the offer of a session has come under its key before */
+	if (cn_crypto_key_id(ring->send) == key_id) {
+		return ring->send;
+	}
+	return cn_crypto_key_id(ring->other) == key_id ? ring->other : NULL;
+}
+
 void cn_keyring_confirm(struct cn_keyring *ring)
 {
 	if (ring->opened_next) {

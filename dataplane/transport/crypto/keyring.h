@@ -12,6 +12,8 @@
 
 #include "dataplane/transport/crypto/crypto.h"
 
+struct cn_gcm_shared;
+
 /** What the second slot holds. */
 enum cn_keyring_phase {
 	CN_KEYRING_STEADY,    /**< nothing */
@@ -24,9 +26,10 @@ struct cn_keyring {
 	struct cn_crypto_key *send;
 	struct cn_crypto_key *other;
 	enum cn_keyring_phase phase;
-	uint32_t generation; /**< rises when `send` changes, and with it the overhead */
-	uint64_t epoch;      /**< see cn_keyring_epoch(); 0: not drawn yet */
-	bool opened_next;    /**< the last datagram was opened with the next key */
+	uint32_t generation;          /**< rises when `send` changes, and with it the overhead */
+	uint64_t epoch;               /**< see cn_keyring_epoch(); 0: not drawn yet */
+	bool opened_next;             /**< the last datagram was opened with the next key */
+	struct cn_gcm_shared *shared; /**< outlives the keyring; NULL: no AES-GCM */
 };
 
 /** What the control thread asks of a keyring. */
@@ -51,6 +54,13 @@ struct cn_keyring_request {
  * @return false: no key fits, and clear traffic is not accepted. @role owner
  */
 CN_MUST_CHECK bool cn_keyring_open(struct cn_keyring *ring, struct cn_crypto_buf *buf);
+
+/**
+ * Takes the place of cn_keyring_open() for a datagram that names its key.
+ *
+ * @return the key with this cn_crypto_key_id(); NULL: neither has it. @role owner
+ */
+struct cn_crypto_key *cn_keyring_choose(struct cn_keyring *ring, uint64_t key_id);
 
 /**
  * Says that the datagram opened last is well-formed and no replay. If it came under the next key,

@@ -3,8 +3,11 @@ dep_libcrypto = dependency('libcrypto', version: '>=3.0')
 dep_secret = declare_dependency(
   link_with: static_library('secret', 'secret.c', include_directories: root_inc))
 crypto_lib = static_library('transport_crypto',
+  'aes_gcm.c',
   'cbc.c',
   'crypto.c',
+  'gcm.c',
+  'gcm_keys.c',
   'hmac.c',
   'keyring.c',
   'secret_heap.c',

@@ -278,6 +278,7 @@ int cn_knet_open(const struct cn_transport_conf *conf, const struct cn_knet_driv
 	k->pool = conf->pool;
 	k->keyring = conf->keyring != NULL ? conf->keyring : &k->no_keys;
 	k->key_generation = k->keyring->generation;
+	k->sessions = (struct cn_gcm){.node = k->me, .ring = k->keyring};
 	k->driver = *driver;
 	k->conf = *conf->links;
 	k->reports.reading = 1;

@@ -5,6 +5,7 @@
  */
 #include "dataplane/transport/knet/state.h"
 
+#include "dataplane/transport/knet/offer.h"
 #include "rings/base/mutant.h"
 
 /** What the driver has left is offered again after so long. */
@@ -117,7 +118,7 @@ static void send_ping(struct cn_knet *k, struct cn_knet_peer *p, uint32_t link,
 		memcpy(packet.ping.echo + CN_REPLAY_NONCE_AT, &p->replay.nonce,
 			sizeof p->replay.nonce);
 	}
-	cn_knet_send_single(k, p, link, &packet, NULL, 0);
+	cn_knet_offer_send(k, p, &packet);
 }
 
 /**
@@ -126,13 +127,16 @@ static void send_ping(struct cn_knet *k, struct cn_knet_peer *p, uint32_t link,
  */
 static void send_periodic(struct cn_knet *k, struct cn_knet_peer *p, uint32_t link, cn_ns now)
 {
-	struct cn_knet_ping ping = {.seq = CN_MAX(k->seq, (uint16_t)1), .periodic = true};
-
-	send_ping(k, p, link, ping, now);
+	cn_knet_ping_now(k, p, link, now);
 	if (!p->greeted) {
-		ping.seq = 0;
-		send_ping(k, p, link, ping, now);
+		send_ping(k, p, link, (struct cn_knet_ping){.seq = 0, .periodic = true}, now);
 	}
+}
+
+void cn_knet_ping_now(struct cn_knet *k, struct cn_knet_peer *p, uint32_t link, cn_ns now)
+{
+	send_ping(k, p, link,
+		(struct cn_knet_ping){.seq = CN_MAX(k->seq, (uint16_t)1), .periodic = true}, now);
 }
 
 void cn_knet_ping_challenge(struct cn_knet *k, struct cn_knet_peer *p, uint32_t link, cn_ns now)
@@ -182,7 +186,7 @@ static void repeat_pong(
 	pong.type = CN_KNET_PONG;
 	pong.node = (uint16_t)k->me;
 	for (uint32_t i = 0; i < CN_MIN(conf->pong_count, REPEATED_PONGS_MAX); i++) {
-		cn_knet_send_single(k, p, ping->link, &pong, NULL, 0);
+		cn_knet_offer_send(k, p, &pong);
 	}
 }
 
@@ -268,7 +272,7 @@ void cn_knet_ping_answer(
 
 	answer.type = packet->type == CN_KNET_PING ? CN_KNET_PONG : CN_KNET_PROBE_REPLY;
 	answer.node = (uint16_t)k->me;
-	cn_knet_send_single(k, p, packet->link, &answer, NULL, 0);
+	cn_knet_offer_send(k, p, &answer);
 }
 
 void cn_knet_ping_receive(
@@ -313,6 +317,7 @@ void cn_knet_on_time(struct cn_knet *k, cn_ns now)
 {
 	(void)cn_knet_send_flush(k, now); /* what is left has its own deadline */
 	cn_rollback_on_time(k, now);
+	cn_knet_offer_on_time(k, now);
 	if (k->key_generation != k->keyring->generation) {
 		/* A cipher pads to its block, so a result is exact only for the key it had. */
 		k->key_generation = k->keyring->generation;

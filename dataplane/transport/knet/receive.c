@@ -6,6 +6,7 @@
 #include "dataplane/transport/knet/state.h"
 
 #include "dataplane/transport/knet/decompress.h"
+#include "dataplane/transport/knet/offer.h"
 #include "dataplane/transport/vital.h"
 #include "rings/base/assert.h"
 
@@ -62,6 +63,40 @@ static bool is_from_sender(const struct cn_knet *k, const struct cn_knet_peer *p
 }
 
 /**
+ * @param ret_sealer the node whose session has opened it; NULL: it has another form
+ * @return false: dropped and counted
+ */
+static bool open_datagram(struct cn_knet *k, const struct cn_knet_in *in, struct cn_crypto_buf *buf,
+	struct cn_knet_peer **ret_sealer)
+{
+	struct cn_knet_peer *p = cn_knet_peer(k, cn_gcm_claimed_sender(in->data, in->len));
+	enum cn_gcm_opened opened =
+		p != NULL ? cn_gcm_open(&k->sessions, &p->sessions, p->node, buf) : CN_GCM_UNNAMED;
+	bool refused = opened == CN_GCM_UNNAMED && !cn_keyring_open(k->keyring, buf);
+
+	/* An unknown session is no sign of a wrong key: this node may have restarted. */
+	if (refused && p != NULL) {
+		k->stats.rx_drop_session++;
+		return false;
+	}
+	if (refused || opened == CN_GCM_FORGED) {
+		k->stats.rx_drop_auth++;
+		blame_key(k, in);
+		return false;
+	}
+	k->stats.rx_opened += buf->len != in->len;
+	k->stats.rx_gcm += opened == CN_GCM_OPENED;
+	*ret_sealer = opened == CN_GCM_OPENED ? p : NULL;
+	return true;
+}
+
+/** A session seals its own node's data only, so its key can forge no offer and no proof. */
+static bool suits_session(const struct cn_knet_peer *sealer, const struct cn_knet_packet *packet)
+{
+	return packet->type == CN_KNET_DATA && packet->has_trailer && packet->node == sealer->node;
+}
+
+/**
  * Opens, decodes and checks a datagram.
  *
  * @return its sender; NULL: dropped and counted
@@ -71,16 +106,15 @@ static struct cn_knet_peer *admit(
 {
 	struct cn_crypto_buf buf = {.data = in->data, .len = in->len};
 	struct cn_link_counters *c;
+	struct cn_knet_peer *sealer;
 	struct cn_knet_peer *p;
 
 	cn_dassert(in->link < CN_LINKS_MAX);
-	if (!cn_keyring_open(k->keyring, &buf)) {
-		k->stats.rx_drop_auth++;
-		blame_key(k, in);
+	if (!open_datagram(k, in, &buf, &sealer)) {
 		return NULL;
 	}
-	k->stats.rx_opened += buf.len != in->len;
-	if (cn_knet_wire_decode(buf.data, buf.len, ret) != CN_OK) {
+	if (cn_knet_wire_decode(buf.data, buf.len, ret) != CN_OK ||
+		(sealer != NULL && !suits_session(sealer, ret))) {
 		k->stats.rx_drop_malformed++;
 		if (buf.len == in->len) {
 			blame_key(k, in); /* this node has none, and the sender may have one */
@@ -131,6 +165,7 @@ static bool is_fresh(
 	}
 	if (v == CN_REPLAY_PROVEN) {
 		cn_knet_window_clear(&p->window);
+		p->sessions = (struct cn_gcm_peer){0};
 		p->challenge_at = 0;
 		return true;
 	}
@@ -243,6 +278,7 @@ uint32_t cn_knet_rx(struct cn_knet *k, const struct cn_knet_in *in, uint32_t n,
 		}
 		cn_keyring_confirm(k->keyring);
 		if (packet.type != CN_KNET_DATA) {
+			cn_knet_offer_receive(k, p, &packet, now);
 			cn_knet_ping_receive(k, p, &packet, now);
 		} else if (ret == NULL) {
 			n_frames++;

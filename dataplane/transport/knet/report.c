@@ -5,6 +5,7 @@
  */
 #include "dataplane/transport/knet/state.h"
 
+#include "dataplane/transport/knet/offer.h"
 #include "rings/base/stats_page.h"
 
 /** Set in `spare` while that report is newer than the reader's. */
@@ -63,6 +64,7 @@ void cn_knet_report_publish(struct cn_knet *k)
 	struct cn_knet_reports *all = &k->reports;
 	struct cn_links_report *r = &all->buffer[all->writing];
 
+	cn_knet_offer_publish(k);
 	r->stats = k->stats;
 	r->mtu = data_mtu(k, k->datagram_max);
 	r->n = 0;
@@ -109,10 +111,10 @@ void cn_knet_page_names(struct cn_knet *k, struct cn_stats_page *p)
 
 void cn_knet_page_publish(struct cn_knet *k, struct cn_stats_page *p)
 {
+	cn_knet_report_publish(k);
 #define VALUE(name, help) k->stats.name,
 	const uint64_t values[] = {CN_LINKS_STATS(VALUE)};
 #undef VALUE
 
 	cn_stats_page_set(p, k->page_at, values, CN_ARRAY_LEN(values));
-	cn_knet_report_publish(k);
 }

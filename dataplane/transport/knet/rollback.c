@@ -51,11 +51,13 @@ static bool was_absent(struct cn_knet *k, cn_ns now)
 static void renew(struct cn_knet *k, cn_ns now)
 {
 	cn_keyring_renew(k->keyring);
+	cn_gcm_restart(&k->sessions, now);
 	k->stats.epochs_renewed++;
 	for (uint32_t i = 0; i < k->n_peers; i++) {
 		struct cn_knet_peer *p = k->order[i];
 
 		p->replay = (struct cn_replay){.state = CN_REPLAY_UNKNOWN};
+		p->sessions = (struct cn_gcm_peer){0};
 		p->clock = (struct cn_rollback_clock){0}; /* all show the same jump */
 		for (uint32_t set = p->links.configured; set != 0;) {
 			p->challenge_at = 0;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Begins a new epoch (replay.h) if this node may have been restored from a snapshot of its memory,
- * after which it would use its counters and IVs a second time. Pure.
+ * after which it would use its counters, IVs and AES-GCM nonces a second time. Pure.
  *
  * If the monotonic clock was not restored, it has jumped. If it was, nothing on this host need show
  * the restore; but the pings of other Coronet nodes carry their clocks, which have jumped ahead of

@@ -6,6 +6,8 @@
  */
 #include "dataplane/transport/knet/state.h"
 
+#include "dataplane/transport/knet/offer.h"
+#include "dataplane/transport/knet/seal.h"
 #include "dataplane/transport/vital.h"
 #include "rings/base/assert.h"
 #include "rings/base/mutant.h"
@@ -60,22 +62,6 @@ static uint32_t receivers_of(const struct cn_knet *k, const struct cn_tx *tx)
 	return set;
 }
 
-/** Seals packets[n], and describes the datagrams in ret[n]. */
-static void seal(struct cn_knet *k, struct cn_crypto_buf *packets, uint32_t n, struct iovec *ret)
-{
-	struct cn_crypto_key *key = k->keyring->send;
-
-	for (uint32_t i = 0; key != NULL && i < n; i++) {
-		k->stats.tx_sealed++;
-		k->stats.tx_sealed_overhead +=
-			cn_crypto_sealed_len(key, packets[i].len) - packets[i].len;
-	}
-	cn_crypto_seal(key, packets, n);
-	for (uint32_t i = 0; i < n; i++) {
-		ret[i] = (struct iovec){.iov_base = packets[i].data, .iov_len = packets[i].len};
-	}
-}
-
 /** Counts what the driver has done with the datagrams from `first` on. */
 static void count_sent(struct cn_knet *k, struct cn_link_counters *c, const struct iovec *first,
 	const struct cn_knet_out *out)
@@ -126,7 +112,7 @@ void cn_knet_send_single(struct cn_knet *k, struct cn_knet_peer *p, uint32_t lin
 
 		add_trailer(k, to_all ? cn_knet_receiver_bit(p->node) : p->node, &buf);
 	}
-	seal(k, &buf, 1, &datagram);
+	cn_knet_seal_packets(k, &buf, 1, &datagram);
 	k->driver.send(k->driver.env, &out, 1);
 	count_sent(k, c, &datagram, &out);
 	c->tx_errors += out.n;
@@ -368,45 +354,6 @@ static bool route(struct cn_knet *k, const struct cn_tx *tx)
 	return p != NULL;
 }
 
-/** Copies the batch's packets without their trailers, and seals the copies. */
-static void seal_plain(struct cn_knet *k)
-{
-	struct cn_knet_batch *b = &k->batch;
-	struct cn_crypto_key *key = k->keyring->send;
-	uint8_t *at = b->plain.bytes;
-
-	for (uint32_t i = 0; i < b->n_datagrams; i++) {
-		struct cn_crypto_buf *copy = &b->plain.packet[i];
-
-		copy->data = memcpy(at + cn_crypto_head(key), b->packet[i].data, b->packet[i].len);
-		copy->len = cn_knet_wire_remove_trailer(copy->data, b->packet[i].len);
-		at += cn_crypto_sealed_len(key, copy->len);
-	}
-	seal(k, b->plain.packet, b->n_datagrams, b->plain.datagram);
-}
-
-/** Seals the batch in each form that one of its receivers needs: twice in a mixed ring. */
-static void seal_batch(struct cn_knet *k)
-{
-	struct cn_knet_batch *b = &k->batch;
-	uint32_t n_plain = 0;
-
-	for (uint32_t i = 0; k->keyring->send != NULL && i < b->n_outs; i++) {
-		struct cn_knet_out *out = &b->out[i];
-
-		if (cn_knet_peer(k, out->node)->replay.state != CN_REPLAY_EPOCH) {
-			out->datagram = b->plain.datagram + (out->datagram - b->datagram);
-			n_plain++;
-		}
-	}
-	if (n_plain != 0) {
-		seal_plain(k);
-	}
-	if (n_plain != b->n_outs) {
-		seal(k, b->packet, b->n_datagrams, b->datagram);
-	}
-}
-
 /** Fills the empty batch. @return frames taken, at least one */
 static uint32_t fill_batch(struct cn_knet *k, const struct cn_tx *tx, uint32_t n, cn_ns now)
 {
@@ -437,7 +384,7 @@ static uint32_t fill_batch(struct cn_knet *k, const struct cn_tx *tx, uint32_t n
 		}
 	}
 	address(k, &tx[i - 1], first, now);
-	seal_batch(k);
+	cn_knet_seal_batch(k);
 	b->moved_at = now;
 	return i;
 }
@@ -507,6 +454,10 @@ uint32_t cn_knet_tx(struct cn_knet *k, const struct cn_tx *tx, uint32_t n, cn_ns
 	if (k->due_at == 0) {
 		cn_knet_on_time(k, now); /* the first ping to a node precedes all data */
 	}
+	if (k->sessions.mode == CN_GCM_SEALING) {
+		cn_rollback_on_time(k, now); /* after a restore, data may precede the timers */
+	}
+	cn_knet_offer_on_time(k, now);
 	while (cn_knet_send_flush(k, now) && at < n) {
 		at += fill_batch(k, tx + at, n - at, now);
 	}

@@ -4,14 +4,17 @@
  *
  *   endpoint.c  settings: nodes, links, interfaces; the length of packets
  *   send.c      frames to datagrams, in batches
+ *   seal.c      the encryption of a batch, in each form that a receiver needs
  *   receive.c   datagrams to frames
  *   ping.c      pings, probes and their timers
+ *   offer.c     the agreement on AES-GCM
  *   report.c    what the control thread sees
  *   check.c     the invariants
  */
 #ifndef CN_KNET_STATE_H
 #define CN_KNET_STATE_H
 
+#include "dataplane/transport/crypto/gcm.h"
 #include "dataplane/transport/crypto/keyring.h"
 #include "dataplane/transport/knet/endpoint.h"
 #include "dataplane/transport/knet/linkstate.h"
@@ -53,6 +56,7 @@ struct cn_knet_peer {
 	cn_ns challenge_at; /**< an unproven packet causes no ping before then */
 	struct cn_replay replay;
 	struct cn_rollback_clock clock;
+	struct cn_gcm_peer sessions;
 };
 
 /** Datagrams on their way to the driver. */
@@ -75,6 +79,11 @@ struct cn_knet_batch {
 		struct iovec datagram[CN_KNET_BATCH_DATAGRAMS];
 		uint8_t bytes[CN_KNET_BATCH_BYTES];
 	} plain;
+	/** The same packets, for the nodes that have agreed on AES-GCM. */
+	struct {
+		struct iovec datagram[CN_KNET_BATCH_DATAGRAMS];
+		uint8_t bytes[CN_KNET_BATCH_BYTES];
+	} gcm;
 };
 
 /** A message that only a timeout would repeat; it is sent again when its link is left. */
@@ -101,6 +110,7 @@ struct cn_knet {
 	struct cn_pool *pool;
 	struct cn_keyring *keyring; /**< never NULL */
 	struct cn_keyring no_keys;  /**< serves if none is configured */
+	struct cn_gcm sessions;
 	struct cn_knet_driver driver;
 	struct cn_links_conf conf;
 	uint32_t interface_mtu[CN_LINKS_MAX];
@@ -203,6 +213,9 @@ void cn_knet_send_kept(struct cn_knet *k, struct cn_knet_peer *p, uint32_t link,
 bool cn_knet_send_flush(struct cn_knet *k, cn_ns now);
 
 /* ping.c */
+
+/** Pings a node out of turn. @role owner */
+void cn_knet_ping_now(struct cn_knet *k, struct cn_knet_peer *p, uint32_t link, cn_ns now);
 
 /** Takes a ping, a probe or an answer, on a link that is configured. @role owner */
 void cn_knet_ping_receive(

@@ -102,6 +102,8 @@ enum cn_verdict cn_knet_wire_decode(const uint8_t *bytes, uint32_t len, struct c
 		cn_rd_copy(&r, ret->ping.echo, sizeof ret->ping.echo);
 		ret->ping.seq = read_be16(&r);
 		ret->ping.periodic = cn_rd_u8(&r) != 0;
+		ret->ping.offer_len = (uint32_t)cn_rd_left(&r);
+		ret->ping.offer = cn_rd_take(&r, ret->ping.offer_len);
 		break;
 	case CN_KNET_PROBE:
 	case CN_KNET_PROBE_REPLY:

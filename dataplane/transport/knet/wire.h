@@ -52,6 +52,9 @@ struct cn_knet_ping {
 	uint8_t echo[CN_KNET_ECHO_LEN];
 	uint16_t seq;  /**< the pinger's last; 0 in a periodic ping: it has restarted */
 	bool periodic; /**< else it only announces `seq` */
+	/** [offer_len] what follows, within the packet: an offer of gcm.h. Decoding only. */
+	const uint8_t *offer;
+	uint32_t offer_len;
 };
 
 #define CN_KNET_COUNTER_MAX (UINT64_MAX >> 8)
@@ -91,7 +94,7 @@ CN_MUST_CHECK enum cn_verdict cn_knet_wire_decode(
 	const uint8_t *bytes, uint32_t len, struct cn_knet_packet *ret);
 
 /**
- * Encodes a packet, without payload, filler or trailer.
+ * Encodes a packet, without payload, offer, filler or trailer.
  *
  * @param dst [the length of its type]
  * @return that length

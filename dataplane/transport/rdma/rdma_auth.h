@@ -7,6 +7,8 @@
  *
  * Both sides greet as soon as they can send. A greeting says whether its sender still waits for its
  * challenge; if so, it is answered.
+ *
+ * A greeting also carries the offer of AES-GCM (gcm.h), and is repeated when that changes.
  */
 #ifndef CN_RDMA_AUTH_H
 #define CN_RDMA_AUTH_H
@@ -38,5 +40,20 @@ static inline bool cn_rdma_auth_due(const struct cn_transport *t)
 
 /** Adapts the connections to the keyring; they may date from a time without a key. @role data */
 void cn_rdma_auth_review(struct cn_transport *t);
+
+/** Renews this node's sessions if that is due. To be called before frames are sealed. @role data */
+void cn_rdma_auth_update_sessions(struct cn_transport *t);
+
+/** Greets the peers that lack this node's latest offer. @role data */
+void cn_rdma_auth_send_offers(struct cn_transport *t);
+
+/** @return how frames to a peer are sealed. @role data */
+enum cn_rdma_form cn_rdma_auth_form(const struct cn_transport *t, const struct cn_rdma_peer *p);
+
+/** @return how a multicast is sealed: so that every peer that lives can open it. @role data */
+enum cn_rdma_form cn_rdma_auth_group_form(const struct cn_transport *t);
+
+/** Shows the control thread what is in effect for each peer. @role data */
+void cn_rdma_auth_publish(struct cn_transport *t);
 
 #endif

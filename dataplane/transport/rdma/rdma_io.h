@@ -12,11 +12,12 @@ uint32_t cn_rdma_tx(struct cn_transport *t, const struct cn_tx *tx, uint32_t n);
 /** The same. @return as there. @role data */
 uint32_t cn_rdma_rx(struct cn_transport *t, struct cn_frame **ret, uint32_t max);
 
-/** Tells peers whether we hear them by multicast, if that has changed. @role data */
+/** Tells peers what has changed: how we hear their multicasts, and our offer. @role data */
 void cn_rdma_tx_group(struct cn_transport *t);
 
-/** Seals and posts a greeting of len bytes, unless the send queue is full. @role data */
-void cn_rdma_tx_greeting(struct cn_transport *t, struct cn_rdma_link *l, void *data, uint32_t len);
+/** Seals and posts a greeting of len bytes. @return false: no room, or no buffer. @role data */
+CN_MUST_CHECK bool cn_rdma_tx_greeting(
+	struct cn_transport *t, struct cn_rdma_link *l, void *data, uint32_t len);
 
 /**
  * Takes completions: those of sends are handled, those of receives wait for cn_rdma_rx().

@@ -4,6 +4,7 @@
  */
 #include "dataplane/transport/rdma/rdma_page.h"
 
+#include "dataplane/transport/rdma/rdma_auth.h"
 #include "rings/base/stats_page.h"
 
 #include <stdio.h>
@@ -106,4 +107,5 @@ void cn_rdma_page_publish(struct cn_transport *t, struct cn_stats_page *p)
 	at += N_CM_STATS;
 	cn_stats_page_set(p, at, &number, 1);
 	publish_peers(t, p, at + 1);
+	cn_rdma_auth_publish(t);
 }

@@ -157,6 +157,7 @@ struct cn_rdma_link {
 	bool used;               /**< it has become its peer's connection */
 	uint64_t challenge;      /**< ours; 0: not sent yet */
 	uint64_t peer_challenge;
+	bool owes_offer;        /**< the peer lacks our latest offer of AES-GCM */
 	uint64_t next_number;   /**< of the sealed piece that is to come */
 	uint32_t n_left;        /**< pieces of a frame that are still to come; 0: between frames */
 	struct cn_frame *first; /**< those that are there */
@@ -193,6 +194,8 @@ struct cn_rdma_peer {
 	uint32_t ud_qpn;
 	struct ibv_ah *ah;
 	struct cn_rdma_replay replay;
+	struct cn_gcm_peer sessions;
+	cn_ns heard_at; /**< cn_gcm.now when a datagram of it was last accepted */
 };
 
 /** A peer as the manager sees it. */

@@ -153,6 +153,7 @@ static void heard(struct cn_transport *t, const struct ibv_wc *wc, const uint8_t
 	t->untold = t->untold || p->unheard;
 	p->unheard = false;
 	p->awaited = false;
+	p->heard_at = t->sealer.sessions.now;
 	if (p->link != NULL || p->asked || (p->known && p->ud_qpn == wc->src_qp) ||
 		!t->port->groups || !named || cn_rdma_auth_required(t)) {
 		return;

@@ -5,6 +5,7 @@
 #include "dataplane/transport/rdma/rdma_seal.h"
 
 #include "dataplane/transport/rdma/rdma_hello.h"
+#include "dataplane/transport/rdma/rdma_link.h"
 #include "dataplane/transport/rdma/rdma_mem.h"
 #include "rings/base/bytes.h"
 
@@ -46,12 +47,29 @@ static bool read_header(const struct cn_crypto_buf *buf, struct cn_rdma_header *
 	       h->n_pieces <= (h->content == CN_RDMA_FRAME ? CN_RDMA_PIECES_MAX : 1);
 }
 
-/** One message with len bytes of a frame, from `off` on. NULL: no buffer */
-static struct cn_frame *seal_piece(struct cn_transport *t, const struct cn_rdma_header *h,
-	const struct cn_frame *f, uint32_t off, uint32_t len)
+/** Seals plain[len] where it is; with CBC only at the next finish. @return the message's length */
+static uint32_t seal(struct cn_transport *t, enum cn_rdma_form form, uint8_t *plain, uint32_t len)
 {
 	struct cn_rdma_sealer *s = &t->sealer;
-	const struct cn_crypto_key *key = t->keys->send;
+
+	if (form == CN_RDMA_GCM) {
+		cn_gcm_seal(&s->sessions, plain, len, plain - CN_GCM_HEAD);
+		t->rdma.tx_sealed++;
+		t->rdma.tx_gcm++;
+		return len + CN_GCM_OVERHEAD;
+	}
+	if (s->n_pending == CN_RDMA_SEAL_BATCH) {
+		cn_rdma_seal_finish(t);
+	}
+	s->pending[s->n_pending++] = (struct cn_crypto_buf){plain, len};
+	return cn_crypto_sealed_len(t->keys->send, len);
+}
+
+/** One message with len bytes of a frame, from `off` on. NULL: no buffer */
+static struct cn_frame *seal_piece(struct cn_transport *t, const struct cn_rdma_header *h,
+	enum cn_rdma_form form, const struct cn_frame *f, uint32_t off, uint32_t len)
+{
+	struct cn_rdma_sealer *s = &t->sealer;
 	struct cn_rdma_buf *b = cn_rdma_mem_take(&t->port->mem);
 
 	if (b == NULL) {
@@ -59,24 +77,20 @@ static struct cn_frame *seal_piece(struct cn_transport *t, const struct cn_rdma_
 		return NULL;
 	}
 	struct cn_frame *m = &b->frame;
-	uint8_t *plain = m->buf + cn_crypto_head(key);
+	uint8_t *plain = m->buf + cn_crypto_head(t->keys->send);
 
 	write_header(plain, h);
 	cn_frame_copy(f, off, plain + CN_RDMA_SEAL_HEADER, len);
-	if (s->n_pending == CN_RDMA_SEAL_BATCH) {
-		cn_rdma_seal_finish(t);
-	}
-	s->pending[s->n_pending++] = (struct cn_crypto_buf){plain, CN_RDMA_SEAL_HEADER + len};
 	m->data = m->buf;
-	m->len = cn_crypto_sealed_len(key, CN_RDMA_SEAL_HEADER + len);
+	m->len = seal(t, form, plain, CN_RDMA_SEAL_HEADER + len);
 	m->next = NULL;
 	m->priv = s->taken;
 	s->taken = m;
 	return m;
 }
 
-struct cn_frame *cn_rdma_seal_frame(
-	struct cn_transport *t, const struct cn_frame *f, struct cn_rdma_header h, uint32_t max)
+struct cn_frame *cn_rdma_seal_frame(struct cn_transport *t, const struct cn_frame *f,
+	struct cn_rdma_header h, enum cn_rdma_form form, uint32_t max)
 {
 	struct cn_rdma_sealer *s = &t->sealer;
 	uint32_t room = CN_MIN(max, t->port->mem.elem_size) - cn_rdma_seal_overhead(t->keys);
@@ -93,7 +107,7 @@ struct cn_frame *cn_rdma_seal_frame(
 		uint32_t off = h.piece * room;
 
 		h.number = ++s->number[h.stream];
-		*link = seal_piece(t, &h, f, off, CN_MIN(room, f->total - off));
+		*link = seal_piece(t, &h, form, f, off, CN_MIN(room, f->total - off));
 		if (*link == NULL) {
 			return NULL;
 		}
@@ -124,20 +138,47 @@ void cn_rdma_seal_release(struct cn_transport *t)
 	}
 }
 
+/** @param ret how it was sealed, if at all. @return false: dropped and counted */
+static bool open_message(
+	struct cn_transport *t, uint32_t from, struct cn_crypto_buf *buf, enum cn_rdma_form *ret)
+{
+	struct cn_gcm *s = &t->sealer.sessions;
+	const struct cn_rdma_peer *p = s->mode != CN_GCM_IDLE ? cn_rdma_link_peer(t, from) : NULL;
+	enum cn_gcm_opened opened =
+		p != NULL ? cn_gcm_open(s, &p->sessions, from, buf) : CN_GCM_UNNAMED;
+
+	if (opened == CN_GCM_FORGED) {
+		t->rdma.rx_drop_auth++;
+		return false;
+	}
+	if (opened == CN_GCM_UNNAMED && !cn_keyring_open(t->keys, buf)) {
+		/* A node that starts hears multicasts before it has any peer's offer. */
+		bool is_gcm = cn_gcm_claimed_sender(buf->data, buf->len) != 0;
+
+		t->rdma.rx_drop_session += is_gcm;
+		t->rdma.rx_drop_auth += !is_gcm;
+		return false;
+	}
+	t->rdma.rx_gcm += opened == CN_GCM_OPENED;
+	*ret = opened == CN_GCM_OPENED ? CN_RDMA_GCM : CN_RDMA_CONFIGURED;
+	return true;
+}
+
 enum cn_rdma_opened cn_rdma_seal_open(struct cn_transport *t, uint32_t from,
 	struct cn_crypto_buf *buf, struct cn_rdma_header *ret)
 {
 	uint32_t len = buf->len;
+	enum cn_rdma_form form;
 
-	if (!cn_keyring_open(t->keys, buf)) {
-		t->rdma.rx_drop_auth++;
+	if (!open_message(t, from, buf, &form)) {
 		return CN_RDMA_DROPPED;
 	}
 	if (buf->len == len) {
 		return CN_RDMA_CLEAR; /* no tag was taken off */
 	}
 	if (!read_header(buf, ret) || ret->from != from ||
-		(ret->to != CN_TO_ALL && ret->to != t->conf.me)) {
+		(ret->to != CN_TO_ALL && ret->to != t->conf.me) ||
+		(form == CN_RDMA_GCM && ret->content != CN_RDMA_FRAME)) {
 		t->rdma.rx_drop_header++;
 		return CN_RDMA_DROPPED;
 	}

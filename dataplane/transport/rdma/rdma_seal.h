@@ -7,11 +7,13 @@
  * Numbers count within an epoch, a random value that a node draws once. A receiver learns a peer's
  * epoch and its current numbers when it authenticates a connection (rdma_auth.h). It then accepts
  * each later number once, so a recorded message is refused, also after a restart of either side.
+ *
+ * Frames to peers that have agreed on it are sealed with AES-GCM (gcm.h), in the same layout.
  */
 #ifndef CN_RDMA_SEAL_H
 #define CN_RDMA_SEAL_H
 
-#include "dataplane/transport/crypto/keyring.h"
+#include "dataplane/transport/crypto/gcm.h"
 #include "dataplane/transport/transport.h"
 
 /** Length of struct cn_rdma_header on the wire, where its fields are big-endian [bytes]. */
@@ -33,6 +35,13 @@ enum cn_rdma_stream {
 	CN_RDMA_STREAM_CONTROL, /**< other datagrams, which may have a traffic class of their own */
 	CN_RDMA_STREAM_CONNECTED, /**< messages of all connections */
 	CN_RDMA_STREAM_N
+};
+
+/** How a message is sealed. */
+enum cn_rdma_form {
+	CN_RDMA_CONFIGURED, /**< with the configured cipher and hash */
+	CN_RDMA_GCM,
+	CN_RDMA_FORM_N
 };
 
 /** The header of a sealed message. */
@@ -59,6 +68,7 @@ struct cn_rdma_sealer {
 	uint64_t epoch;                    /**< 0: not drawn yet */
 	uint64_t number[CN_RDMA_STREAM_N]; /**< the last that was used */
 	struct cn_frame *taken;            /**< buffers until the next release, linked by priv */
+	struct cn_gcm sessions;
 	uint32_t n_pending;
 	struct cn_crypto_buf pending[CN_RDMA_SEAL_BATCH]; /**< not encrypted yet */
 };
@@ -75,14 +85,15 @@ static inline uint32_t cn_rdma_seal_overhead(const struct cn_keyring *keys)
 /**
  * Copies a frame into sealed messages. The transport has a key to send with.
  *
- * @param h   content, stream and receiver; the rest is filled in
- * @param max longest message [bytes], more than the overhead
+ * @param h    content, stream and receiver; the rest is filled in
+ * @param form CN_RDMA_GCM only for a frame whose receivers have agreed on it
+ * @param max  longest message [bytes], more than the overhead
  * @return the messages as a chain, valid until cn_rdma_seal_release(), and to be posted only after
  * cn_rdma_seal_finish(); NULL: no buffer, which is counted
  * @role data
  */
-CN_MUST_CHECK struct cn_frame *cn_rdma_seal_frame(
-	struct cn_transport *t, const struct cn_frame *f, struct cn_rdma_header h, uint32_t max);
+CN_MUST_CHECK struct cn_frame *cn_rdma_seal_frame(struct cn_transport *t, const struct cn_frame *f,
+	struct cn_rdma_header h, enum cn_rdma_form form, uint32_t max);
 
 /** Encrypts the pending messages together, which is faster than one by one. @role data */
 void cn_rdma_seal_finish(struct cn_transport *t);

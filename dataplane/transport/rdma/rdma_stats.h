@@ -12,6 +12,7 @@
 	X(tx_posts, "posts of work requests, each of one or more")                            \
 	X(tx_group, "frames sent by multicast")                                               \
 	X(tx_sealed, "messages encrypted or signed")                                          \
+	X(tx_gcm, "messages encrypted with AES-GCM")                                          \
 	X(tx_rc, "frames sent over a connection")                                             \
 	X(tx_ud, "frames sent as a datagram to one node")                                     \
 	X(tx_inline, "pieces sent inside the work request")                                   \
@@ -24,12 +25,14 @@
 	X(post_errors, "posts that the device refused")                                       \
 	X(rx_rc, "messages received over connections")                                        \
 	X(rx_ud, "datagrams received")                                                        \
+	X(rx_gcm, "messages decrypted with AES-GCM")                                          \
 	X(rx_joined, "frames put together from pieces")                                       \
 	X(rx_drop_short, "datagrams or pieces too short to be one")                           \
 	X(rx_drop_source, "datagrams of nodes or addresses that are not configured")          \
 	X(rx_drop_stale, "pieces of a connection that has ended")                             \
 	X(rx_drop_long, "frames of pieces that are longer than a message may be")             \
 	X(rx_drop_auth, "messages that no key opens")                                         \
+	X(rx_drop_session, "AES-GCM messages whose key their sender has not announced here")  \
 	X(rx_drop_header, "sealed messages that are malformed, or for another node")          \
 	X(rx_drop_replay, "sealed messages that came before, or of a node not authenticated") \
 	X(refills, "batches of receive buffers given to the device")                          \

@@ -16,6 +16,7 @@
  */
 #include "dataplane/transport/rdma/rdma_io.h"
 
+#include "dataplane/transport/rdma/rdma_auth.h"
 #include "dataplane/transport/rdma/rdma_link.h"
 #include "dataplane/transport/rdma/rdma_sq.h"
 #include "dataplane/transport/vital.h"
@@ -27,7 +28,8 @@
 struct outgoing {
 	struct cn_frame *frame;
 	uint32_t to;
-	struct cn_frame *sealed; /**< for all of its connections; NULL: not sealed yet */
+	enum cn_rdma_form form;                  /**< for the receivers whose turn it is */
+	struct cn_frame *sealed[CN_RDMA_FORM_N]; /**< for connections; NULL: not sealed yet */
 };
 
 static void count_sent(struct cn_transport *t, const struct cn_frame *f, uint64_t *by)
@@ -65,7 +67,7 @@ static struct cn_frame *seal_datagram(struct cn_transport *t, const struct outgo
 		.stream = ordered ? CN_RDMA_STREAM_ORDERED : CN_RDMA_STREAM_CONTROL,
 		.to = o->to};
 
-	return cn_rdma_seal_frame(t, o->frame, h, t->face.mtu);
+	return cn_rdma_seal_frame(t, o->frame, h, o->form, t->face.mtu);
 }
 
 static uint32_t datagram_len(const struct cn_transport *t, const struct cn_frame *f)
@@ -146,7 +148,7 @@ static bool send_piece(struct cn_transport *t, struct cn_rdma_link *l, struct cn
 	return sent;
 }
 
-/** A frame to all is sealed once, in pieces that every connection takes. NULL: no buffer */
+/** A frame is sealed once in each form, in pieces that every connection takes. NULL: no buffer */
 static struct cn_frame *seal_connected(
 	struct cn_transport *t, struct outgoing *o, const struct cn_rdma_link *l)
 {
@@ -154,16 +156,16 @@ static struct cn_frame *seal_connected(
 		.content = CN_RDMA_FRAME, .stream = CN_RDMA_STREAM_CONNECTED, .to = o->to};
 	uint32_t max = l->elem;
 
-	if (o->sealed != NULL) {
-		return o->sealed;
+	if (o->sealed[o->form] != NULL) {
+		return o->sealed[o->form];
 	}
 	for (uint32_t i = 0; o->to == CN_TO_ALL && i < t->n_peers; i++) {
 		if (t->peer[i].link != NULL) {
 			max = CN_MIN(max, t->peer[i].link->elem);
 		}
 	}
-	o->sealed = cn_rdma_seal_frame(t, o->frame, h, max);
-	return o->sealed;
+	o->sealed[o->form] = cn_rdma_seal_frame(t, o->frame, h, o->form, max);
+	return o->sealed[o->form];
 }
 
 static void send_connected(struct cn_transport *t, struct outgoing *o, struct cn_rdma_link *l)
@@ -225,17 +227,19 @@ static bool send_sealed(
 	struct cn_rdma_header h = {
 		.content = content, .stream = CN_RDMA_STREAM_CONNECTED, .to = l->node};
 	const struct cn_frame f = {.data = data, .len = len, .total = len};
-	struct cn_frame *m =
-		cn_rdma_sq_room(&l->sq) != 0 ? cn_rdma_seal_frame(t, &f, h, l->elem) : NULL;
+	struct cn_frame *m = cn_rdma_sq_room(&l->sq) != 0
+				     ? cn_rdma_seal_frame(t, &f, h, CN_RDMA_CONFIGURED, l->elem)
+				     : NULL;
 
 	return m != NULL && cn_rdma_sq_add(t, &l->sq, m, 0) != NULL;
 }
 
-void cn_rdma_tx_greeting(struct cn_transport *t, struct cn_rdma_link *l, void *data, uint32_t len)
+bool cn_rdma_tx_greeting(struct cn_transport *t, struct cn_rdma_link *l, void *data, uint32_t len)
 {
-	/* If it is lost, the connection is made anew at its deadline. */
-	(void)send_sealed(t, l, CN_RDMA_GREETING, data, len);
+	bool sent = send_sealed(t, l, CN_RDMA_GREETING, data, len);
+
 	flush(t);
+	return sent;
 }
 
 static bool send_word(struct cn_transport *t, struct cn_rdma_link *l, uint32_t word)
@@ -258,6 +262,7 @@ static enum cn_rdma_hears hears(const struct cn_transport *t, const struct cn_rd
 void cn_rdma_tx_group(struct cn_transport *t)
 {
 	t->untold = false;
+	cn_rdma_auth_send_offers(t);
 	for (uint32_t i = 0; i < t->n_peers; i++) {
 		struct cn_rdma_link *l = t->peer[i].link;
 		enum cn_rdma_hears hear = hears(t, &t->peer[i]);
@@ -278,6 +283,7 @@ void cn_rdma_tx_group(struct cn_transport *t)
 /** @return false: not enough room for it now */
 static bool send_to(struct cn_transport *t, struct outgoing *o, struct cn_rdma_peer *p)
 {
+	o->form = cn_rdma_auth_form(t, p);
 	if (p->link != NULL) {
 		send_connected(t, o, p->link);
 		return true;
@@ -316,6 +322,7 @@ static bool send_all(struct cn_transport *t, struct cn_frame *f)
 	if (t->group_control != NULL && cn_vital_class(f->data, f->len) == CN_POOL_RESERVE) {
 		ah = t->group_control;
 	}
+	o.form = group ? cn_rdma_auth_group_form(t) : CN_RDMA_CONFIGURED;
 	if (group && !send_datagram(t, &o, ah, t->group_qpn, t->group_qkey)) {
 		return false;
 	}
@@ -345,6 +352,7 @@ void cn_rdma_tx_token(struct cn_transport *t)
 	struct cn_rdma_peer *p = cn_rdma_link_peer(t, k->to);
 
 	k->len = 0;
+	cn_rdma_auth_update_sessions(t);
 	if (!t->up) {
 		t->stats.tx_down++;
 	} else if (p == NULL) {
@@ -412,6 +420,7 @@ uint32_t cn_rdma_tx(struct cn_transport *t, const struct cn_tx *tx, uint32_t n)
 {
 	uint32_t at = 0;
 
+	cn_rdma_auth_update_sessions(t);
 	while (at < n && send_one(t, &tx[at])) {
 		at++;
 	}

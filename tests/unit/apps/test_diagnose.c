@@ -160,6 +160,18 @@ static void diagnose__ring_faults__one_finding_each(void **state)
 	expect_only("clients", "2 more processes read their groups too slowly.");
 }
 
+static void diagnose__gcm_without_effect__says_why(void **state)
+{
+	(void)state;
+	s.gcm[1] = CN_STATUS_GCM_PENDING;
+	assert_int_equal(diagnose(), 0);
+	s.gcm[1] = CN_STATUS_GCM_COROSYNC;
+	expect_only("gcm",
+		"crypto_gcm is not in effect with node 2: Corosync lacks it. That "
+		"traffic has crypto_cipher and crypto_hash, which is slower. Run Coronet "
+		"there, or turn the setting off.");
+}
+
 static void diagnose__links__only_the_local_ones(void **state)
 {
 	(void)state;
@@ -234,6 +246,7 @@ int main(void)
 		CASE(diagnose__knet_link_down__named_for_members_only),
 		CASE(diagnose__key_wrong_or_lagging__names_the_node),
 		CASE(diagnose__ring_faults__one_finding_each),
+		CASE(diagnose__gcm_without_effect__says_why),
 		CASE(diagnose__links__only_the_local_ones),
 		CASE(diagnose__one_way_link__if_often_and_lately),
 		CASE(diagnose__recent_errors__by_kind),

@@ -185,6 +185,20 @@ static void text_and_json__slow_readers__named(void **state)
 				       "slow reader: 2 more\n"));
 }
 
+static void text_and_json__gcm__nodes_by_state(void **state)
+{
+	(void)state;
+	assert_null(strstr(text(), "AES-GCM"));
+	add_node(3, "clara", true);
+	s.wants_gcm = 1;
+	s.gcm[1] = CN_STATUS_GCM_ACTIVE;
+	s.gcm[2] = CN_STATUS_GCM_DECLINED;
+	expect_json("'gcm': {'wanted': true, 'active': [2], 'pending': [], 'declined': [3],"
+		    "'corosync': [], 'no_cipher': []}");
+	assert_non_null(strstr(text(), "\nAES-GCM: node 2: in effect\n"
+				       "AES-GCM: node 3: not set there, or an older Coronet\n"));
+}
+
 static void json__nothing_known__null_and_empty_lists(void **state)
 {
 	json_t *doc = cn_status_json(&s, CN_DETAIL_ALL);
@@ -274,6 +288,7 @@ int main(void)
 		CASE(json__everything__the_keys_of_0_1_0),
 		CASE(json__everything__typed_keys),
 		CASE(text_and_json__slow_readers__named),
+		CASE(text_and_json__gcm__nodes_by_state),
 		CASE(json__nothing_known__null_and_empty_lists),
 		CASE(json__names_that_are_not_utf8__those_bytes_as_latin1),
 		CASE(text__largest_lists__nothing_is_cut_silently),

@@ -7,3 +7,5 @@ test('crypto_rekey', executable('test_rekey', 'test_rekey.c', rekey_src,
   dependencies: [dep_unit, dep_crypto]), suite: 'unit')
 test('crypto_replay', executable('test_replay', 'test_replay.c',
   dependencies: [dep_unit, dep_knet]), suite: 'unit')
+test('crypto_gcm', executable('test_gcm', 'test_gcm.c',
+  dependencies: [dep_unit, dep_crypto]), suite: 'unit')

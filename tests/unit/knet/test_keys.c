@@ -230,6 +230,101 @@ static void knet_rx__clocks_drift_and_old_pings_return__epochs_stay(void **state
 	assert_int_equal(nodes[2].keys.epoch, epochs[1]);
 }
 
+/* AES-GCM. */
+
+static void turn_gcm_on(void)
+{
+	static struct cn_gcm_shared on = {.wanted = true};
+
+	for (uint32_t i = 1; i <= 2; i++) {
+		change_key(i, key_of(CN_CIPHER_AES256, 'a'));
+		nodes[i].keys.shared = &on;
+	}
+	run_for(CN_MS(100));
+	assert_int_equal(deliver(sealed_frame(100)), 1);
+	assert_int_equal(nodes[1].endpoint->stats.rx_gcm, 1);
+}
+
+/** @return what a holder of this session's key can make of a packet of node 2 */
+static struct datagram forged(struct cn_gcm *broken, struct cn_knet_packet packet)
+{
+	struct datagram d = {.to = 1};
+	uint8_t *bytes = d.bytes + CN_GCM_HEAD;
+	uint32_t len = cn_knet_wire_encode(&packet, bytes) + 100;
+
+	len = cn_knet_wire_add_trailer(bytes, len,
+		&(struct cn_knet_trailer){.epoch = nodes[2].keys.epoch,
+			.counter = ++nodes[2].endpoint->counter,
+			.to = 1});
+	cn_gcm_seal(broken, bytes, len, d.bytes);
+	d.len = len + CN_GCM_OVERHEAD;
+	return d;
+}
+
+static const struct cn_knet_packet any_data = {
+	.type = CN_KNET_DATA, .node = 2, .data.n_fragments = 1};
+
+static void knet_rx__ping_under_a_session__refused(void **state)
+{
+	(void)state;
+	turn_gcm_on();
+	assert_int_equal(deliver(forged(&nodes[2].endpoint->sessions, any_data)), 1);
+	n_wire = 0;
+	assert_int_equal(deliver(forged(&nodes[2].endpoint->sessions,
+				 (struct cn_knet_packet){.type = CN_KNET_PING, .node = 2})),
+		0);
+	assert_int_equal(n_wire, 0);
+	assert_int_equal(nodes[1].endpoint->stats.rx_drop_malformed, 1);
+}
+
+static void knet_rx__sender_restored_with_its_clock__its_sessions_end(void **state)
+{
+	struct cn_gcm before;
+
+	(void)state;
+	turn_gcm_on();
+	before = nodes[2].endpoint->sessions;
+	check_restore(true);
+	assert_int_equal(deliver(forged(&before, any_data)), 0);
+	assert_int_equal(nodes[1].endpoint->stats.rx_drop_session, 2); /* with the recording */
+	assert_int_equal(deliver(forged(&nodes[2].endpoint->sessions, any_data)), 1);
+}
+
+static void knet_tx__restored_unnoticed__counter_repeats_but_not_the_nonce(void **state)
+{
+	struct cn_gcm snapshot;
+	struct datagram first, second;
+
+	(void)state;
+	turn_gcm_on();
+	snapshot = nodes[2].endpoint->sessions;
+	first = sealed_frame(100);
+	nodes[2].endpoint->sessions = snapshot;
+	nodes[2].clock++;
+	second = sealed_frame(100);
+	assert_memory_equal(first.bytes, second.bytes, 12);
+	assert_memory_not_equal(first.bytes, second.bytes, CN_GCM_HEAD);
+}
+
+static void knet_rx__old_pings_without_an_offer__gcm_stays(void **state)
+{
+	struct datagram old[CN_ARRAY_LEN(wire)];
+	uint32_t n_old = n_wire;
+
+	(void)state;
+	memcpy(old, wire, sizeof old);
+	turn_gcm_on();
+	for (uint32_t i = 1; i <= 2; i++) {
+		assert_null(cn_keyring_install(&nodes[i].keys, key_of(CN_CIPHER_NONE, 'a')));
+	}
+	for (uint32_t i = 0; i < n_old; i++) {
+		assert_int_equal(deliver(old[i]), 0);
+	}
+	assert_int_not_equal(nodes[2].endpoint->stats.rx_drop_replay, 0);
+	assert_int_equal(deliver(sealed_frame(100)), 1);
+	assert_int_equal(nodes[1].endpoint->stats.rx_gcm, 2);
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int main(void)
@@ -240,6 +335,10 @@ int main(void)
 		TEST(knet_rx__sender_restored_with_its_clock__recording_refused),
 		TEST(knet_rx__sender_restored_but_not_its_clock__recording_refused),
 		TEST(knet_rx__clocks_drift_and_old_pings_return__epochs_stay),
+		TEST(knet_rx__ping_under_a_session__refused),
+		TEST(knet_rx__sender_restored_with_its_clock__its_sessions_end),
+		TEST(knet_tx__restored_unnoticed__counter_repeats_but_not_the_nonce),
+		TEST(knet_rx__old_pings_without_an_offer__gcm_stays),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

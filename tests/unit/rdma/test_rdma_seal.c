@@ -10,6 +10,7 @@
 
 #include <cmocka.h>
 
+#include "dataplane/transport/rdma/rdma_auth.h"
 #include "dataplane/transport/rdma/rdma_hello.h"
 #include "tests/unit/rdma/bed.h"
 
@@ -311,6 +312,109 @@ static void accept__numbers_in_any_order__each_once_within_the_window(void **sta
 	assert_false(cn_rdma_seal_accept(&r, &(struct cn_rdma_header){.epoch = 8, .number = 2000}));
 }
 
+/* AES-GCM. */
+
+static struct cn_gcm_shared settings[FABRIC_HOSTS];
+
+/** Sets it on the nodes whose bits are in `set`; each follows when it next sends. */
+static void want_gcm(uint32_t set)
+{
+	for (uint32_t i = 0; i < FABRIC_HOSTS; i++) {
+		cn_gcm_want(&settings[i], (set >> i & 1) != 0);
+		bed_keys[i].shared = &settings[i];
+		if (bed[i].t != NULL) {
+			assert_int_equal(bed_ops->tx(bed[i].t, NULL, 0), 0);
+		}
+	}
+}
+
+/** Node 1 sends a frame to all three. @return those that have opened it with AES-GCM, as a set */
+static uint32_t gcm_receivers(uint32_t len)
+{
+	const uint64_t before[] = {bed[1].t->rdma.rx_gcm, bed[2].t->rdma.rx_gcm};
+
+	pass(CN_TO_ALL, len);
+	bed_expect(3, len, VALUE);
+	return (bed[1].t->rdma.rx_gcm != before[0]) * 2U +
+	       (bed[2].t->rdma.rx_gcm != before[1]) * 4U;
+}
+
+static void gcm__turned_on_and_off_node_by_node__used_where_agreed(void **state)
+{
+	static const struct {
+		uint32_t wanted, connected, multicast;
+	} steps[] = {{1, 0, 0}, {3, 2, 0}, {7, 6, 6}, {5, 4, 0}, {7, 6, 6}, {6, 0, 0}};
+
+	(void)state;
+	bed_form(3, CN_RDMA_DATA_MULTICAST);
+	for (uint32_t i = 0; i < CN_ARRAY_LEN(steps); i++) {
+		want_gcm(steps[i].wanted);
+		(void)gcm_receivers(300); /* while the offers are under way */
+		bed_turn(4);
+		assert_int_equal(gcm_receivers(300), steps[i].multicast);
+		assert_int_equal(gcm_receivers(CN_FRAME_MAX), steps[i].connected);
+		cn_rdma_auth_publish(bed[0].t);
+		assert_int_equal(cn_gcm_published(&settings[0], 2) == CN_GCM_ACTIVE,
+			(steps[i].connected & 2) != 0);
+	}
+	for (uint32_t node = 1; node <= 3; node++) {
+		assert_int_equal(bed[node - 1].t->cm.stats.cm_lost, 0);
+		bed_nothing_leaked(node);
+	}
+}
+
+static void gcm__sessions_are_replaced__every_frame_has_it(void **state)
+{
+	(void)state;
+	want_gcm(7);
+	bed_form(3, CN_RDMA_DATA_MULTICAST);
+	for (uint32_t i = 0; i < 6; i++) {
+		bed[0].t->sealer.sessions.step_at = bed[0].t->sealer.sessions.now;
+		assert_int_equal(gcm_receivers(300), 6);
+		bed_turn(4);
+	}
+	assert_int_equal(bed[0].t->sealer.sessions.n_derived, 4);
+}
+
+static void gcm__a_node_is_gone__multicast_keeps_it(void **state)
+{
+	uint64_t before;
+
+	(void)state;
+	want_gcm(3);
+	bed_form(3, CN_RDMA_DATA_MULTICAST);
+	assert_int_equal(gcm_receivers(300), 0);
+	bed_close(3);
+	bed_turn(10);
+	before = bed[1].t->rdma.rx_gcm;
+	pass(CN_TO_ALL, 300);
+	assert_int_equal(bed[1].t->rdma.rx_gcm, before + 1);
+}
+
+static void gcm__recorded_run__is_refused_and_ends_no_agreement(void **state)
+{
+	(void)state;
+	fabric.tap = record;
+	bed_form(2, CN_RDMA_DATA_MULTICAST); /* these greetings have no offer */
+	want_gcm(3);
+	bed_turn(4);
+	pass_each_kind();
+	for (uint32_t node = 0; node <= 2; node++) {
+		if (node != 0) {
+			bed_close(node);
+			assert_int_equal(bed_open(node, 2), 0);
+			bed_turn(1500);
+		}
+		play();
+		assert_int_equal(bed[1].n_got, 0);
+		assert_int_equal(bed[1].t->rdma.rx_drop_auth, 0);
+		assert_int_equal(cn_rdma_auth_form(bed[1].t, &bed[1].t->peer[0]), CN_RDMA_GCM);
+		uint64_t before = bed[1].t->rdma.rx_gcm;
+		pass_each_kind();
+		assert_true(bed[1].t->rdma.rx_gcm >= before + 3);
+	}
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -328,6 +432,10 @@ int main(void)
 		CASE(connect__other_key__is_never_used_and_logged_once),
 		CASE(lost__peer_disconnects__is_no_suspicion),
 		CASE(accept__numbers_in_any_order__each_once_within_the_window),
+		CASE(gcm__turned_on_and_off_node_by_node__used_where_agreed),
+		CASE(gcm__sessions_are_replaced__every_frame_has_it),
+		CASE(gcm__a_node_is_gone__multicast_keeps_it),
+		CASE(gcm__recorded_run__is_refused_and_ends_no_agreement),
 	};
 
 	return BED_RUN(tests);

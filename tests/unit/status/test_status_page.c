@@ -161,6 +161,7 @@ static void read__field_out_of_range__named(void **state)
 		BAD(n_recent, CN_STATUS_RECENT_CAP + 1, "n_recent"),
 		BAD(n_slow_readers, CN_STATUS_SLOW_READERS_CAP + 1, "n_slow_readers"),
 		BAD(node[0].is_member, 2, "node"),
+		BAD(gcm[0], CN_STATUS_GCM_N, "gcm"),
 		BAD(node[0].link[7].state, CN_STATUS_LINK_N, "node"),
 		BAD(engine[0].is_configured, 2, "engine"),
 		BAD(n_write_errors, CN_STATUS_WRITE_ERRORS_CAP + 1, "n_write_errors"),

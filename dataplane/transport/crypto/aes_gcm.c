@@ -1,0 +1,148 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * AES-GCM by the functions of a libcrypto provider; see aes_gcm.h.
+ */
+#include "dataplane/transport/crypto/aes_gcm.h"
+
+#include "dataplane/transport/crypto/secret.h"
+#include "rings/base/assert.h"
+
+#include <errno.h>
+#include <openssl/core_names.h>
+#include <openssl/evp.h>
+#include <openssl/params.h>
+#include <openssl/provider.h>
+#include <string.h>
+
+static void take_function(struct cn_aes_gcm_cipher *c, const OSSL_DISPATCH *d)
+{
+	switch (d->function_id) {
+	case OSSL_FUNC_CIPHER_NEWCTX:
+		c->newctx = OSSL_FUNC_cipher_newctx(d);
+		break;
+	case OSSL_FUNC_CIPHER_FREECTX:
+		c->freectx = OSSL_FUNC_cipher_freectx(d);
+		break;
+	case OSSL_FUNC_CIPHER_ENCRYPT_INIT:
+		c->encrypt_init = OSSL_FUNC_cipher_encrypt_init(d);
+		break;
+	case OSSL_FUNC_CIPHER_DECRYPT_INIT:
+		c->decrypt_init = OSSL_FUNC_cipher_decrypt_init(d);
+		break;
+	case OSSL_FUNC_CIPHER_UPDATE:
+		c->update = OSSL_FUNC_cipher_update(d);
+		break;
+	case OSSL_FUNC_CIPHER_FINAL:
+		c->final = OSSL_FUNC_cipher_final(d);
+		break;
+	case OSSL_FUNC_CIPHER_GET_CTX_PARAMS:
+		c->get_params = OSSL_FUNC_cipher_get_ctx_params(d);
+		break;
+	default:
+		break;
+	}
+}
+
+/* An algorithm's names are separated by colons, and EVP calls the cipher by the first. */
+static bool is_named(const OSSL_ALGORITHM *a, const char *name)
+{
+	size_t len = strcspn(a->algorithm_names, ":");
+
+	return strlen(name) == len && strncmp(a->algorithm_names, name, len) == 0;
+}
+
+static void take_functions(struct cn_aes_gcm_cipher *c)
+{
+	const OSSL_PROVIDER *provider = EVP_CIPHER_get0_provider(c->fetched);
+	int no_cache = 0;
+	const OSSL_ALGORITHM *all =
+		OSSL_PROVIDER_query_operation(provider, OSSL_OP_CIPHER, &no_cache);
+
+	for (const OSSL_ALGORITHM *a = all; a != NULL && a->algorithm_names != NULL; a++) {
+		if (is_named(a, EVP_CIPHER_get0_name(c->fetched))) {
+			for (const OSSL_DISPATCH *d = a->implementation; d->function_id != 0; d++) {
+				take_function(c, d);
+			}
+			break;
+		}
+	}
+	OSSL_PROVIDER_unquery_operation(provider, OSSL_OP_CIPHER, all);
+}
+
+int cn_aes_gcm_cipher_init(struct cn_aes_gcm_cipher *c, enum cn_crypto_cipher cipher)
+{
+	static const char *const names[] = {[CN_CIPHER_AES128] = "AES-128-GCM",
+		[CN_CIPHER_AES192] = "AES-192-GCM",
+		[CN_CIPHER_AES256] = "AES-256-GCM"};
+
+	c->fetched = EVP_CIPHER_fetch(NULL, names[cipher], NULL);
+	if (c->fetched == NULL) {
+		return -ENOTSUP;
+	}
+	c->key_len = (uint32_t)EVP_CIPHER_get_key_length(c->fetched);
+	take_functions(c);
+	return c->newctx != NULL && c->freectx != NULL && c->encrypt_init != NULL &&
+			       c->decrypt_init != NULL && c->update != NULL && c->final != NULL &&
+			       c->get_params != NULL
+		       ? 0
+		       : -ENOTSUP;
+}
+
+void cn_aes_gcm_cipher_fini(struct cn_aes_gcm_cipher *c)
+{
+	EVP_CIPHER_free(c->fetched);
+}
+
+int cn_aes_gcm_init(struct cn_aes_gcm *g, const struct cn_aes_gcm_cipher *c)
+{
+	void *provider = OSSL_PROVIDER_get0_provider_ctx(EVP_CIPHER_get0_provider(c->fetched));
+
+	cn_secret_capture(true);
+	*g = (struct cn_aes_gcm){.cipher = c, .state = c->newctx(provider)};
+	cn_secret_capture(false);
+	return g->state != NULL ? 0 : -ENOMEM;
+}
+
+void cn_aes_gcm_fini(struct cn_aes_gcm *g)
+{
+	if (g->state != NULL) {
+		g->cipher->freectx(g->state);
+	}
+}
+
+void cn_aes_gcm_set_key(struct cn_aes_gcm *g, const uint8_t *key)
+{
+	/* GCM uses AES in one direction only, so this key schedule also opens. */
+	int ok = g->cipher->encrypt_init(g->state, key, g->cipher->key_len, NULL, 0, NULL);
+
+	cn_assert(ok == 1);
+}
+
+void cn_aes_gcm_seal(struct cn_aes_gcm *g, const uint8_t *nonce, const uint8_t *clear, uint32_t len,
+	uint8_t *ret)
+{
+	const struct cn_aes_gcm_cipher *c = g->cipher;
+	OSSL_PARAM tag[] = {
+		OSSL_PARAM_octet_string(OSSL_CIPHER_PARAM_AEAD_TAG, ret + len, CN_AES_GCM_TAG_LEN),
+		OSSL_PARAM_END};
+	size_t done = 0;
+	size_t rest = 0;
+	bool ok = c->encrypt_init(g->state, NULL, 0, nonce, CN_AES_GCM_NONCE_LEN, NULL) == 1 &&
+		  c->update(g->state, ret, &done, len, clear, len) == 1 &&
+		  c->final(g->state, ret + len, &rest, 0) == 1 && c->get_params(g->state, tag) == 1;
+
+	cn_assert(ok && done == len); /* GCM holds no bytes back */
+}
+
+bool cn_aes_gcm_open(struct cn_aes_gcm *g, const uint8_t *nonce, uint8_t *data, uint32_t len)
+{
+	const struct cn_aes_gcm_cipher *c = g->cipher;
+	const OSSL_PARAM tag[] = {
+		OSSL_PARAM_octet_string(OSSL_CIPHER_PARAM_AEAD_TAG, data + len, CN_AES_GCM_TAG_LEN),
+		OSSL_PARAM_END};
+	size_t done = 0;
+
+	return c->decrypt_init(g->state, NULL, 0, nonce, CN_AES_GCM_NONCE_LEN, tag) == 1 &&
+	       c->update(g->state, data, &done, len, data, len) == 1 &&
+	       c->final(g->state, data + len, &done, 0) == 1;
+}

@@ -11,7 +11,6 @@
 #include "rings/wake/thread.h"
 
 #include <errno.h>
-#include <sched.h>
 #include <semaphore.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -21,8 +20,8 @@
 #include <sys/random.h>
 #include <unistd.h>
 
-/** How long the disk thread looks for the next request before it sleeps. */
-#define LINGER_NS CN_US(50)
+/** After so long without a request, the disk counts as idle. */
+#define IDLE_NS CN_MS(10)
 
 struct worker {
 	pthread_t thread;
@@ -44,6 +43,7 @@ struct cn_disk_thread {
 	int eventfd;
 	struct worker requests;
 	struct worker maintenance;
+	_Atomic enum cn_store_urgency wake_at; /**< the least for which maintenance is woken */
 };
 
 static void wake(struct worker *worker)
@@ -53,16 +53,27 @@ static void wake(struct worker *worker)
 	}
 }
 
+static bool is_woken_by(struct worker *worker, cn_ns deadline)
+{
+	const struct timespec at = {(time_t)(deadline / CN_SEC(1)), (long)(deadline % CN_SEC(1))};
+
+	return (deadline == CN_NEVER ? sem_wait(&worker->wake)
+				     : sem_clockwait(&worker->wake, CLOCK_MONOTONIC, &at)) == 0;
+}
+
+/** @param deadline CN_NEVER: none */
 static void sleep_unless(struct cn_disk_thread *disk, struct worker *worker,
-	bool (*has_work)(const struct cn_disk_thread *disk))
+	bool (*has_work)(const struct cn_disk_thread *disk), cn_ns deadline)
 {
 	atomic_store(&worker->asleep, true);
-	if ((has_work(disk) || atomic_load(&disk->stopping)) &&
-		atomic_exchange(&worker->asleep, false)) {
+	if (!has_work(disk) && !atomic_load(&disk->stopping) && is_woken_by(worker, deadline)) {
 		return;
 	}
-	while (sem_wait(&worker->wake) < 0) {
-		cn_assert(errno == EINTR);
+	/* Whoever has cleared the flag posts, and that post must not end the next sleep. */
+	if (!atomic_exchange(&worker->asleep, false)) {
+		while (sem_wait(&worker->wake) < 0) {
+			cn_assert(errno == EINTR);
+		}
 	}
 }
 
@@ -87,10 +98,16 @@ static void complete(struct cn_disk_thread *disk)
 	cn_disk_thread_wake(disk);
 }
 
+static bool has_maintenance(const struct cn_disk_thread *disk)
+{
+	/* The first load orders the rest after the work that the last completion has asked for. */
+	(void)atomic_load(&disk->executed);
+	return cn_store_maintenance_due(disk->store) >= atomic_load(&disk->wake_at);
+}
+
 static void *run_requests(void *arg)
 {
 	struct cn_disk_thread *disk = arg;
-	cn_ns idle_since = 0;
 
 	for (;;) {
 		const bool stopping = atomic_load(&disk->stopping);
@@ -99,34 +116,38 @@ static void *run_requests(void *arg)
 			cn_store_execute(disk->store,
 				disk->queue[atomic_load(&disk->executed) % CN_DISK_QUEUE_MAX]);
 			complete(disk);
-			if (cn_store_needs_maintenance(disk->store)) {
+			if (has_maintenance(disk)) {
 				wake(&disk->maintenance);
 			}
-			idle_since = cn_clock_now();
 		} else if (stopping) {
 			return NULL;
-		} else if (cn_clock_now() - idle_since < LINGER_NS) {
-			(void)sched_yield(); /* the owner may need this CPU */
 		} else {
-			sleep_unless(disk, &disk->requests, has_request);
+			sleep_unless(disk, &disk->requests, has_request, CN_NEVER);
 		}
 	}
-}
-
-static bool needs_maintenance(const struct cn_disk_thread *disk)
-{
-	/* Orders this after the work that the last completion has asked for. */
-	(void)atomic_load(&disk->executed);
-	return cn_store_needs_maintenance(disk->store);
 }
 
 static void *run_maintenance(void *arg)
 {
 	struct cn_disk_thread *disk = arg;
+	uint64_t submitted = 0;
+	cn_ns idle_at = 0;
 
 	while (!atomic_load(&disk->stopping)) {
-		if (!cn_store_maintain(disk->store)) {
-			sleep_unless(disk, &disk->maintenance, needs_maintenance);
+		const enum cn_store_urgency due = cn_store_maintenance_due(disk->store);
+
+		if (submitted != atomic_load(&disk->submitted) || has_request(disk)) {
+			submitted = atomic_load(&disk->submitted);
+			idle_at = cn_clock_now() + IDLE_NS;
+		}
+		if (due == CN_DUE_NEVER) {
+			atomic_store(&disk->wake_at, CN_DUE_WHEN_IDLE);
+			sleep_unless(disk, &disk->maintenance, has_maintenance, CN_NEVER);
+		} else if (due == CN_DUE_WHEN_IDLE && cn_clock_now() < idle_at) {
+			atomic_store(&disk->wake_at, CN_DUE_NOW);
+			sleep_unless(disk, &disk->maintenance, has_maintenance, idle_at);
+		} else {
+			(void)cn_store_maintain(disk->store); /* the next round asks again */
 		}
 	}
 	return NULL;

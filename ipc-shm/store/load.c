@@ -362,7 +362,6 @@ static enum cn_io reopen_tail(struct load *load)
 		rc = rc < 0 ? rc : store->fs->sync(store->fs, store->tail.file);
 	}
 	store->tail_end = load->end;
-	store->tail_batches = 0;
 	if ((load->is_torn && !CN_MUTANT(torn_batch_overwritten)) || store->damaged) {
 		cn_store_close_file(store, &store->tail);
 	}
@@ -423,7 +422,7 @@ static enum cn_io settle(struct load *load)
 	if (!store->damaged) {
 		cn_store_discard_unused(store);
 	}
-	cn_store_want_spare(store, true);
+	cn_store_want_spare(store);
 	store->owed = CN_MARK_NONE;
 	return CN_IO_OK;
 }

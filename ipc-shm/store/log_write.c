@@ -12,8 +12,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-/** From this average batch on, writing zeros first costs more than the syncs gain [bytes]. */
-#define BULK_BATCH (32u << 10)
 /** A segment that is made on the spot is slow to sync, so it is this many times shorter. */
 #define UNPREPARED_DIVISOR 16u
 
@@ -113,8 +111,6 @@ static enum cn_io create_segment(struct cn_store *store, struct cn_segment *segm
 enum cn_io cn_log_start_segment(struct cn_store *store, struct cn_log_point previous, size_t span)
 {
 	struct cn_segment segment = {.number = store->next_number++, .first = previous.index + 1};
-	const bool is_bulk =
-		store->tail_batches != 0 && store->tail_end / store->tail_batches >= BULK_BATCH;
 	const size_t n_expected = store->n_segments + 1;
 	struct cn_open_file file = {.file = -1};
 	enum cn_io io = create_segment(store, &segment, &previous, span, &file);
@@ -125,7 +121,6 @@ enum cn_io cn_log_start_segment(struct cn_store *store, struct cn_log_point prev
 	cn_store_close_file(store, &store->tail);
 	store->tail = file;
 	store->tail_end = CN_FS_BLOCK;
-	store->tail_batches = 0;
 	io = cn_log_add_segment(store, &segment);
 	if (io != CN_IO_OK) {
 		return io;
@@ -142,7 +137,7 @@ enum cn_io cn_log_start_segment(struct cn_store *store, struct cn_log_point prev
 		store->damaged = false;
 		cn_store_discard_unused(store);
 	}
-	cn_store_want_spare(store, !is_bulk);
+	cn_store_want_spare(store);
 	return CN_IO_OK;
 }
 
@@ -200,8 +195,8 @@ enum cn_io cn_log_append(struct cn_store *store, const void *entries, size_t len
 			strerrordesc_np(-rc));
 	}
 	store->tail_end += span;
-	store->tail_batches++;
 	store->last = last;
+	cn_store_pace_spare(store, span);
 	return CN_IO_OK;
 }
 

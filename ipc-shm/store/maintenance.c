@@ -1,17 +1,22 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The slow work that appends must not wait for: deleting files, and preparing the next segment.
- * Requests hand a file over by renaming it, so the two threads share no more than two flags.
+ * Requests hand a file over by renaming it, so the two threads share no descriptor.
  *
  * A sync of blocks that were written before changes no metadata, and so needs no commit of the
- * file system's journal. That is why the spare segment is filled with zeros.
+ * file system's journal. That is why the spare segment is filled with zeros. An append's sync also
+ * waits for the zeros that are on their way, so under load they are spread evenly over the appends.
  */
 #include "ipc-shm/store/store_parts.h"
 
-/** An append may queue behind one step, so steps are short, yet under 1 % of appends [bytes]. */
-#define ZEROS_PER_STEP (512u << 10)
+/** An append may wait for one step [bytes]. */
+#define ZEROS_PER_STEP (64u << 10)
+/** From this mean batch on, writing zeros first costs more than the syncs gain [bytes]. */
+#define BULK_BATCH (32u << 10)
+/** The mean is that of about so many batches. */
+#define MEAN_BATCHES 32u
 /** In which a segment's room is freed. */
-#define STEPS_PER_SEGMENT 4u
+#define STEPS_PER_SEGMENT 16u
 
 static bool is_in_use(const struct cn_store *store, enum cn_file_kind kind, uint64_t number)
 {
@@ -60,17 +65,28 @@ void cn_store_discard_unused(struct cn_store *store)
 	atomic_store_explicit(&store->maintenance.has_trash, true, memory_order_release);
 }
 
-void cn_store_want_spare(struct cn_store *store, bool zeroed)
+void cn_store_want_spare(struct cn_store *store)
 {
 	_Atomic enum cn_spare *spare = &store->maintenance.spare;
 
 	/* Pairs with the release in cn_store_maintain(). */
 	if (atomic_load_explicit(spare, memory_order_acquire) == CN_SPARE_NONE) {
-		atomic_store_explicit(spare,
-			zeroed && !store->options.no_sync ? CN_SPARE_WANTED_ZEROED
-							  : CN_SPARE_WANTED,
-			memory_order_release);
+		atomic_store_explicit(&store->maintenance.zeros_due, 0, memory_order_relaxed);
+		atomic_store_explicit(spare, CN_SPARE_WANTED, memory_order_release);
 	}
+}
+
+void cn_store_pace_spare(struct cn_store *store, size_t span)
+{
+	struct cn_maintenance *work = &store->maintenance;
+	/* The spare is to be ready when the last eighth of the present segment begins. */
+	const uint64_t goal = store->segments[store->n_segments - 1].len / 8 * 7;
+	const uint64_t due = store->options.segment_len * CN_MIN(store->tail_end, goal) / goal;
+
+	store->mean_span += span / MEAN_BATCHES - store->mean_span / MEAN_BATCHES;
+	atomic_store_explicit(&work->skips_zeros,
+		store->options.no_sync || store->mean_span >= BULK_BATCH, memory_order_relaxed);
+	atomic_store_explicit(&work->zeros_due, (uint32_t)due, memory_order_relaxed);
 }
 
 bool cn_store_take_spare(struct cn_store *store, const char *name)
@@ -118,30 +134,46 @@ static int create_spare(struct cn_store *store)
 	struct cn_maintenance *work = &store->maintenance;
 
 	(void)fs->remove(fs, CN_SPARE_FILE); /* an earlier run's may be unfinished */
-	work->spare_zeroed = 0;
 	work->spare_file = fs->open(fs, CN_SPARE_FILE, CN_FS_WRITE | CN_FS_CREATE | CN_FS_DIRECT);
 	return work->spare_file < 0
 		       ? work->spare_file
 		       : fs->allocate(fs, work->spare_file, store->options.segment_len);
 }
 
-/** Does one step, and returns the spare's new state. After a failure, appends do without. */
-static enum cn_spare prepare_spare(struct cn_store *store, enum cn_spare wanted)
+/** Under load the next append's sync takes the zeros along; without load they would pile up. */
+static int add_zeros(struct cn_store *store, uint32_t offset)
 {
 	static _Alignas(CN_FS_BLOCK) uint8_t zeros[ZEROS_PER_STEP];
 	struct cn_fs *fs = store->fs;
 	struct cn_maintenance *work = &store->maintenance;
+	const uint32_t len = CN_MIN(store->options.segment_len - offset, ZEROS_PER_STEP);
+	const bool is_due = offset < atomic_load_explicit(&work->zeros_due, memory_order_relaxed);
+	const int rc =
+		(is_due ? fs->write : fs->write_synced)(fs, work->spare_file, zeros, len, offset);
+
+	fs->write_back(fs, work->spare_file);
+	atomic_store_explicit(&work->spare_zeroed, offset + len, memory_order_relaxed);
+	return rc;
+}
+
+static bool lacks_zeros(const struct cn_store *store, uint32_t zeroed)
+{
+	return zeroed < store->options.segment_len &&
+	       !atomic_load_explicit(&store->maintenance.skips_zeros, memory_order_relaxed);
+}
+
+/** Does one step, and returns the spare's new state. After a failure, appends do without. */
+static enum cn_spare prepare_spare(struct cn_store *store)
+{
+	struct cn_fs *fs = store->fs;
+	struct cn_maintenance *work = &store->maintenance;
+	const uint32_t zeroed = atomic_load_explicit(&work->spare_zeroed, memory_order_relaxed);
 	int rc = work->spare_file < 0 ? create_spare(store) : 0;
-	const uint64_t left = store->options.segment_len - work->spare_zeroed;
 
-	if (rc == 0 && wanted == CN_SPARE_WANTED_ZEROED && left != 0) {
-		const size_t len = (size_t)CN_MIN(left, sizeof zeros);
-
-		rc = fs->write(fs, work->spare_file, zeros, len, work->spare_zeroed);
-		work->spare_zeroed += len;
+	if (rc == 0 && lacks_zeros(store, zeroed)) {
+		rc = add_zeros(store, zeroed);
 		if (rc == 0) {
-			fs->write_back(fs, work->spare_file);
-			return wanted;
+			return CN_SPARE_WANTED;
 		}
 	}
 	rc = rc < 0 ? rc : fs->sync(fs, work->spare_file);
@@ -149,15 +181,11 @@ static enum cn_spare prepare_spare(struct cn_store *store, enum cn_spare wanted)
 		fs->close(fs, work->spare_file);
 	}
 	work->spare_file = -1;
+	atomic_store_explicit(&work->spare_zeroed, 0, memory_order_relaxed);
 	if (rc < 0) {
 		(void)fs->remove(fs, CN_SPARE_FILE); /* frees its room, if it was made at all */
 	}
 	return rc < 0 ? CN_SPARE_NONE : CN_SPARE_READY;
-}
-
-static bool is_wanted(enum cn_spare spare)
-{
-	return spare == CN_SPARE_WANTED || spare == CN_SPARE_WANTED_ZEROED;
 }
 
 bool cn_store_maintain(struct cn_store *store)
@@ -171,15 +199,23 @@ bool cn_store_maintain(struct cn_store *store)
 		(void)store->fs->list(store->fs, delete_if_trash, store); /* as for one file */
 		return true;
 	}
-	if (is_wanted(spare)) {
-		atomic_store_explicit(
-			&work->spare, prepare_spare(store, spare), memory_order_release);
+	if (spare == CN_SPARE_WANTED) {
+		atomic_store_explicit(&work->spare, prepare_spare(store), memory_order_release);
 	}
-	return is_wanted(spare);
+	return spare == CN_SPARE_WANTED;
 }
 
-bool cn_store_needs_maintenance(const struct cn_store *store)
+enum cn_store_urgency cn_store_maintenance_due(const struct cn_store *store)
 {
-	return atomic_load_explicit(&store->maintenance.has_trash, memory_order_relaxed) ||
-	       is_wanted(atomic_load_explicit(&store->maintenance.spare, memory_order_relaxed));
+	const struct cn_maintenance *work = &store->maintenance;
+	const uint32_t zeroed = atomic_load_explicit(&work->spare_zeroed, memory_order_relaxed);
+	const uint32_t due = atomic_load_explicit(&work->zeros_due, memory_order_relaxed);
+
+	if (atomic_load_explicit(&work->has_trash, memory_order_relaxed)) {
+		return CN_DUE_NOW;
+	}
+	if (atomic_load_explicit(&work->spare, memory_order_relaxed) != CN_SPARE_WANTED) {
+		return CN_DUE_NEVER;
+	}
+	return lacks_zeros(store, zeroed) && zeroed >= due ? CN_DUE_WHEN_IDLE : CN_DUE_NOW;
 }

@@ -66,6 +66,7 @@ int cn_store_open(struct cn_fs *fs, const struct cn_store_options *options,
 	store->snapshot_file.file = -1;
 	store->next_snapshot_file.file = -1;
 	store->maintenance.spare_file = -1;
+	atomic_init(&store->maintenance.skips_zeros, options->no_sync);
 	rc = start(store);
 	if (rc < 0) {
 		memcpy(text, store->text, CN_STORE_TEXT_MAX);
@@ -137,7 +138,7 @@ static enum cn_io store_state(struct cn_store *store, const struct cn_store_stat
 	}
 	io = cn_store_write_state(store);
 	if (io == CN_IO_OK) {
-		cn_store_want_spare(store, true);
+		cn_store_want_spare(store);
 	}
 	return io;
 }

@@ -55,8 +55,14 @@ bool cn_store_is_quick(const struct cn_store *store, const struct cn_store_reque
  */
 bool cn_store_maintain(struct cn_store *store);
 
-/** @return true if cn_store_maintain() has work @role any */
-bool cn_store_needs_maintenance(const struct cn_store *store);
+enum cn_store_urgency {
+	CN_DUE_NEVER,     /**< cn_store_maintain() has no work */
+	CN_DUE_WHEN_IDLE, /**< its next step can wait, and would delay appends */
+	CN_DUE_NOW
+};
+
+/** @return when cn_store_maintain() is to be called; only a request brings it forward @role any */
+enum cn_store_urgency cn_store_maintenance_due(const struct cn_store *store);
 
 /** With no_sync, syncs the log, so that a reboot sets no mark. No request follows. @role owner */
 void cn_store_finish(struct cn_store *store);

@@ -56,15 +56,18 @@ struct cn_log_reader {
 	struct cn_batch batch;
 };
 
-enum cn_spare { CN_SPARE_NONE, CN_SPARE_WANTED, CN_SPARE_WANTED_ZEROED, CN_SPARE_READY };
+enum cn_spare { CN_SPARE_NONE, CN_SPARE_WANTED, CN_SPARE_READY };
 
 /** What requests and maintenance share, and then what belongs to maintenance alone. */
 struct cn_maintenance {
-	/** Requests leave NONE and READY; maintenance leaves the other two. */
+	/** Requests leave NONE and READY; maintenance leaves WANTED. */
 	_Atomic enum cn_spare spare;
 	atomic_bool has_trash;
+	/* These three only time the work, so relaxed accesses suffice. */
+	atomic_bool skips_zeros;       /**< by requests: the spare is only allocated */
+	_Atomic uint32_t zeros_due;    /**< by requests: of the spare, by now [bytes] */
+	_Atomic uint32_t spare_zeroed; /**< by maintenance [bytes] */
 	int spare_file;
-	uint64_t spare_zeroed; /**< [bytes] */
 };
 
 struct cn_store {
@@ -93,7 +96,7 @@ struct cn_store {
 	struct cn_log_point last;
 	struct cn_open_file tail; /**< the last segment, if batches may be added to it */
 	uint64_t tail_end;        /**< offset of the next batch */
-	uint64_t tail_batches;
+	size_t mean_span;         /**< of the latest batches [bytes] */
 	struct cn_log_reader reader;
 
 	struct cn_snapshot_info snapshot;
@@ -152,7 +155,9 @@ enum cn_io cn_store_load(struct cn_store *store, struct cn_store_found *found);
 /** Renames to trash the segments and snapshots that do not count. @role owner */
 void cn_store_discard_unused(struct cn_store *store);
 /** Has a spare segment prepared, unless there is one. @role owner */
-void cn_store_want_spare(struct cn_store *store, bool zeroed);
+void cn_store_want_spare(struct cn_store *store);
+/** Paces that work by the append of `span` bytes that was just made. @role owner */
+void cn_store_pace_spare(struct cn_store *store, size_t span);
 /** Gives the spare segment this name. @return false if none is ready @role owner */
 bool cn_store_take_spare(struct cn_store *store, const char *name);
 

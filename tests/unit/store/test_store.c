@@ -126,7 +126,9 @@ static void load(struct cn_store_options options)
 {
 	cn_store_close(store);
 	store = NULL;
-	options.segment_len = CN_SAMPLE_SEGMENT_LEN;
+	if (options.segment_len == 0) {
+		options.segment_len = CN_SAMPLE_SEGMENT_LEN;
+	}
 	assert_int_equal(cn_store_open(fs, &options, text, &store), 0);
 	assert_int_equal(execute((struct cn_store_request){.op = CN_STORE_LOAD, .found = &found}),
 		CN_STORE_OK);
@@ -321,6 +323,65 @@ static void only_an_unfinished_run_without_syncs_is_marked_by_a_reboot(void **st
 	assert_int_equal(found.state.mark, CN_MARK_REBOOT);
 }
 
+#define PACED_SEGMENT_LEN (512u << 10)
+
+/** Appends one entry of so many bytes, and does the maintenance that is due. @return its steps */
+static uint32_t append_and_maintain(uint32_t len)
+{
+	static uint64_t buf[CN_ENTRY_SIZE_MAX / 8];
+	struct cn_entry *entry = (void *)buf;
+	uint32_t n_steps = 0;
+
+	*entry = (struct cn_entry){
+		.epoch = 3, .index = request.last.index + 1, .len = len, .kind = CN_ENTRY_WRITE};
+	cn_entry_seal(entry, request.last.chain);
+	assert_int_equal(execute((struct cn_store_request){
+				 .op = CN_STORE_APPEND, .data = entry, .len = cn_entry_size(len)}),
+		CN_STORE_OK);
+	for (; cn_store_maintenance_due(store) == CN_DUE_NOW; n_steps++) {
+		assert_true(cn_store_maintain(store));
+	}
+	return n_steps;
+}
+
+/** Leaves the log at the start of a segment of the usual length. */
+static void begin_prepared_segment(void)
+{
+	restore();
+	load((struct cn_store_options){.segment_len = PACED_SEGMENT_LEN});
+	while (cn_store_maintain(store)) {
+	}
+	while (request.disk_len < PACED_SEGMENT_LEN) {
+		(void)append_and_maintain(8);
+	}
+}
+
+static void small_appends_pace_the_zeros_of_the_next_segment(void **state)
+{
+	uint64_t disk_len;
+
+	(void)state;
+	begin_prepared_segment();
+	assert_int_equal(cn_store_maintenance_due(store), CN_DUE_WHEN_IDLE);
+	for (disk_len = request.disk_len; request.disk_len == disk_len;) {
+		assert_in_range(append_and_maintain(8), 0, 2); /* the last zeros, and the sync */
+	}
+	assert_int_equal(request.disk_len, disk_len + PACED_SEGMENT_LEN);
+}
+
+static void long_appends_need_no_zeros(void **state)
+{
+	(void)state;
+	begin_prepared_segment();
+	for (uint32_t i = 0; i < 8; i++) {
+		(void)append_and_maintain(200000);
+	}
+	for (uint32_t i = 0; i < 4; i++) {
+		assert_in_range(append_and_maintain(200000), 0, 1);
+		assert_int_equal(cn_store_maintenance_due(store), CN_DUE_NEVER);
+	}
+}
+
 static struct cn_store_request *await(struct cn_disk_thread *disk)
 {
 	struct pollfd fd = {.fd = cn_disk_thread_fd(disk), .events = POLLIN};
@@ -387,6 +448,8 @@ int main(int argc, char **argv)
 		TEST(damage_is_located_marked_and_kept),
 		TEST(zeros_before_a_later_batch_are_damage),
 		TEST(only_an_unfinished_run_without_syncs_is_marked_by_a_reboot),
+		TEST(small_appends_pace_the_zeros_of_the_next_segment),
+		TEST(long_appends_need_no_zeros),
 		TEST(the_disk_thread_completes_in_order),
 	};
 

@@ -20,13 +20,13 @@ def compare(old, new):
             for name, value in sorted(old.items()) if new.get(name) != value]
 
 
-def null_aside(old, new):
-    """The facts of `new`, with the types of `old` where only null makes the difference: whether a
-    value is measured yet depends on the moment."""
+def null_aside(old, new, momentary):
+    """The facts of `new`, with the types of `old` where only null makes the difference, for names
+    that end in one of `momentary`. Any other value that has turned into null is a break."""
     def types(text):
         return set(text.split(" or ")) - {"null"}
 
-    return {name: old[name] if name in old and (
+    return {name: old[name] if name in old and name.endswith(momentary) and (
         types(old[name]) == types(value) or "null" in (old[name], value)) else value
         for name, value in new.items()}
 

@@ -87,12 +87,15 @@ def state(_args):
 
 
 def nulls(_args):
-    old = of_json('{"rtt": 1, "node": null}')
-    for text, compatible in (('{"rtt": null, "node": 2}', True), ('{"rtt": 1}', False),
-                             ('{"rtt": "1", "node": null}', False)):
-        if bool(surface.compare(old, surface.null_aside(old, of_json(text)))) == compatible:
+    old = of_json('{"rtt": 1, "node": null, "votes": 3}')
+    for text, compatible in (('{"rtt": null, "node": 2, "votes": 3}', True),
+                             ('{"rtt": 1, "votes": 3}', False),
+                             ('{"rtt": "1", "node": null, "votes": 3}', False),
+                             ('{"rtt": 1, "node": null, "votes": null}', False)):
+        new = surface.null_aside(old, of_json(text), (".rtt", ".node"))
+        if bool(surface.compare(old, new)) == compatible:
             raise vsrun.Failed(f"{text} is misjudged")
-    return "2 faults refused"
+    return "3 faults refused"
 
 
 def nothing(_args):

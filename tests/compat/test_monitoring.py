@@ -20,6 +20,10 @@ import vsrun
 # What a busy machine may add or change in any state. Their keys are compared over all states
 # together, and one state or another provokes each kind of element.
 INCIDENTAL = (".recent[]", ".unheard[]", ".findings[]", ".last_change.")
+# Values that are null until they are measured. The healthy state waits for them.
+MEASURED = (".rtt_us", ".mtu")
+# Values that may be null in any state.
+MOMENTARY = (*MEASURED, ".slow_node", ".last_change.node")
 SHORT_PACKET = ("import socket, sys; "
                 "socket.socket(type=socket.SOCK_DGRAM).sendto(b'x', (sys.argv[1], 5405))")
 SCRAPE = ("import http.client; c = http.client.HTTPConnection('127.0.0.1', 9405); "
@@ -104,6 +108,12 @@ def settled(status):
             "synchronisation" not in status)
 
 
+def measured(status):
+    """True once a settled ring has measured all its paths."""
+    return settled(status) and not any(path.endswith(MEASURED) and "null" in kind
+                                       for path, kind in surface.json_types(status).items())
+
+
 def faults(seen):
     """Three nodes that count votes: healthy, then with one fault after the other."""
     kinds = dict.fromkeys((1, 2, 3), seen.tree.kind())
@@ -114,7 +124,7 @@ def faults(seen):
                     "--timeout", "600"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         vsrun.wait_for(lambda: "watched node 1 pid " in seen.coronet(c, "groups"), release.PATIENCE,
                        f"{seen.tree.name} does not list the group")
-        seen.state(c, "healthy", settled, members=3, quorum="yes", interface="up", safe_delivery=1)
+        seen.state(c, "healthy", measured, members=3, quorum="yes", interface="up", safe_delivery=1)
         vsrun.wait_for(lambda: c.run(1, ["corosync-cmapctl", "resources.system."]).stdout
                        .count(".last_updated ") == 2, release.PATIENCE, "no resource is measured")
         seen.names(c, "healthy")
@@ -203,9 +213,9 @@ def compared(*scenarios):
         for scenario in scenarios:
             scenario(old)
             scenario(new)
-        release.require(surface.compare(old.all_facts(),
-                                        surface.null_aside(old.all_facts(), new.all_facts())))
-        return f"{len(old.all_facts())} names and types"
+        was = old.all_facts()
+        release.require(surface.compare(was, surface.null_aside(was, new.all_facts(), MOMENTARY)))
+        return f"{len(was)} names and types"
     return part
 
 

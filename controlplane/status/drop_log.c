@@ -87,6 +87,22 @@ static uint32_t tell_missed(struct cn_drop_log *d, const struct cn_stats_page *p
 	return 1;
 }
 
+static uint32_t tell_unrecovered(const struct cn_stats_page *page, uint64_t *told)
+{
+	const struct cn_stat *missed = cn_stats_page_find(page, "srp.frames_missed");
+	uint64_t n = missed != NULL ? news(value(missed), told) : 0;
+
+	if (n == 0) {
+		return 0;
+	}
+	cn_log(CN_LOG_TOTEM, LOG_WARNING,
+		"This node missed %llu frames that others delivered: their sender left, and "
+		"Corosync had freed them too early. Restart the clients that rely on every "
+		"message.",
+		(unsigned long long)n);
+	return 1;
+}
+
 /** Only the DPDK transport can know: otherwise the kernel has the address. */
 static uint32_t tell_claims(const struct cn_stats_page *page, uint64_t *told)
 {
@@ -137,6 +153,7 @@ uint32_t cn_drop_log_poll(struct cn_drop_log *d, const struct cn_stats_page *pag
 	if (late != NULL) {
 		n += tell_late(value(late), &d->told_late);
 	}
+	n += tell_unrecovered(page, &d->told_frames);
 	n += tell_claims(page, &d->told_claims);
 	if (n != 0) {
 		(void)cn_ratelimit_admit(&d->limit, now, CN_DROP_LOG_INTERVAL, 1);

@@ -26,6 +26,7 @@ struct cn_drop_log {
 	uint64_t told_auth;   /**< datagrams that no key opens */
 	uint64_t told_late;   /**< tokens that came late */
 	uint64_t told_missed; /**< messages that began before a merge */
+	uint64_t told_frames; /**< frames that recovery did not bring */
 	uint64_t told_claims; /**< of other stations to our address */
 };
 

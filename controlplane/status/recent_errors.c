@@ -63,6 +63,10 @@ static const struct {
 		"messages that began before this node joined a ring with Corosync were not "
 		"delivered here. Restart the clients that rely on every message",
 		CN_STATUS_SENDER_UNKNOWN},
+	{CN_STATUS_ERROR_MISSED, "srp.frames_missed", 0,
+		"frames of a node that left were not delivered here: Corosync had freed them too "
+		"early. Restart the clients that rely on every message",
+		CN_STATUS_SENDER_UNKNOWN},
 	CLIENTS(cut_slow, "clients were disconnected: they read too slowly"),
 	CLIENTS(cut_backlog, "clients were disconnected: their backlog reached ipc.client_backlog"),
 	CLIENTS(cut_memory, "clients were disconnected: out of memory for their backlog"),

@@ -36,6 +36,17 @@ static bool deliver_old(struct cn_totem *t)
 	return true;
 }
 
+/** Recovery brings every frame that a member has delivered, unless a Corosync has freed it too
+ * early (see lower_stored_aru() in token_forward.c). */
+static void count_missed(struct cn_totem *t)
+{
+	const struct cn_ring *old = t->in->old;
+
+	if (old != NULL && cn_seq_lt(old->high_delivered, t->in->old_safe)) {
+		t->stats.frames_missed += t->in->old_safe - old->high_delivered;
+	}
+}
+
 static bool is_obliged(const struct cn_install *in, uint32_t node)
 {
 	for (uint32_t i = 0; i < in->n_obliged; i++) {
@@ -106,6 +117,7 @@ bool cn_install_work(struct cn_totem *t)
 	struct cn_install *in = t->in;
 
 	if (t->stage == CN_INSTALL_OLD && deliver_old(t)) {
+		count_missed(t);
 		t->stage = CN_INSTALL_TRANS;
 	}
 	if (t->stage == CN_INSTALL_TRANS && cn_deliver_ready(t)) {

@@ -6,6 +6,7 @@
 
 #include "dataplane/totem/instance.h"
 #include "dataplane/totem/send.h"
+#include "dataplane/totem/seq.h"
 #include "rings/base/assert.h"
 
 #include <string.h>
@@ -108,6 +109,24 @@ void cn_token_pass(struct cn_totem *t, cn_ns now)
 	}
 }
 
+/**
+ * Corosync frees the frames below the aru of two tokens in a row, even if the second is a copy of
+ * the first. A member after it may still lack those frames, and loses them if their sender fails.
+ * So a retransmitted token claims only what all members have. Our next visit raises the aru again.
+ */
+static void lower_stored_aru(struct cn_ring *r)
+{
+	struct cn_token tok;
+	enum cn_verdict v = cn_wire_token_decode(r->token, r->token_len, &tok);
+
+	cn_assert(v == CN_OK);
+	if (cn_seq_lt(r->stable, tok.aru)) {
+		tok.aru = r->stable;
+		tok.aru_addr = r->me;
+		r->token_len = (uint32_t)cn_wire_token_encode(&tok, r->token, sizeof r->token);
+	}
+}
+
 void cn_token_repeat(struct cn_totem *t, cn_ns now)
 {
 	struct cn_ring *r = t->ring;
@@ -118,6 +137,9 @@ void cn_token_repeat(struct cn_totem *t, cn_ns now)
 		return;
 	}
 	t->stats.token_retx++;
+	if (t->announced && r->limits.features == 0) {
+		lower_stored_aru(r);
+	}
 	send_token(t, 2 * r->retransmit_wait, now);
 	/* The representative may be a Corosync: this sets its count of idle rotations back. */
 	if (early && r->limits.features == 0 && !r->rep && r->next == r->members[0]) {

@@ -41,6 +41,7 @@
 	X(frag_dropped, "packets with a part of a message whose beginning was missing")          \
 	X(msg_missed, "messages that other members delivered, but that began before a merge")    \
 	X(missed_from, "node that had sent the last such message; 0: none")                      \
+	X(frames_missed, "frames that another member delivered, but recovery did not bring")     \
 	X(msg_interrupted, "own messages that were half sent when the ring changed")             \
 	X(window_full, "frames dropped because the window was full")                             \
 	X(tx_nobuf, "visits that sent less because no frame was free")                           \

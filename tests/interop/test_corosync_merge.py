@@ -8,6 +8,8 @@ middle of. What must hold, judged from what the clients wrote down:
   - in a ring of coronetd alone nothing is missing in equal views;
   - beside corosync, a node that joins misses at most one message of each other node at each merge:
     the first. A coronetd counts and logs each such loss;
+  - beside two corosyncs, a node may miss the last messages of a node that is cut off, if one
+    corosync has retransmitted a token to the other. A coronetd counts and logs that too;
   - outside these losses all of vscheck.py's rules hold.
 
 What corosync misses of corosync's senders has no bound. It is counted and printed.
@@ -39,6 +41,10 @@ CLIENTS = {True: (("--min", 2000, "--max", 60000, "--rate", 0, "--safe", 0),
 # There it is the links that make the backlog.
 MIXED_LINK = "50mbit"
 MERGES = {False: 3, True: 20}
+
+# Counters of losses, and their lines in the log.
+REPORTS = {"msg_missed": r"This node missed \d+ messages",
+           "frames_missed": r"This node missed \d+ frames"}
 
 Loss = collections.namedtuple("Loss", "sender receiver ring seqs")
 
@@ -128,22 +134,38 @@ def is_first(loss, logs):
     return len(loss.seqs) == 1 and loss.seqs[0] in firsts
 
 
+def is_tail(loss, logs):
+    """True if the sender's node is cut off at the end of the ring, and the receiver has got nothing
+    of the same processes after what it misses."""
+    first = {pid: n for pid, n in reversed(loss.seqs)}
+    sections = [s for log in logs if log.me[0] == loss.receiver
+                for s in log.sections if s.ring == loss.ring]
+    return all(s.left(lambda x: x[0] == loss.sender and x[2] == vscheck.NODEDOWN) is not None
+               and all(max(of_senders(s)[loss.sender, pid], default=0) < n
+                       for pid, n in first.items()) for s in sections)
+
+
+def is_freed_early(loss, logs, kind):
+    """True for a loss that a token explains which one Corosync has retransmitted to another."""
+    return sum(kind[n] == "c" for n in loss.ring.members) > 1 and is_tail(loss, logs)
+
+
 def is_allowed(loss, logs, kind):
-    """True for a loss that Corosync's way with fragments explains."""
-    if kind[loss.sender] == kind[loss.receiver] == "c":
+    """True for a loss that Corosync's way with fragments or with tokens explains."""
+    if kind[loss.sender] == kind[loss.receiver] == "c" or is_freed_early(loss, logs, kind):
         return True
     return (any(kind[n] == "c" for n in loss.ring.members) and is_first(loss, logs)
             and any(has_merged(log, loss.sender, loss.ring)
                     for log in logs if log.me[0] == loss.receiver))
 
 
-def check_reports(run, nodeid, n_lost, mixed):
+def check_reports(run, nodeid, counter, n_lost, possible):
     """A coronetd counts and logs at least what its clients are seen to have missed."""
-    counted = run.figures(nodeid)["srp.msg_missed"]
-    expect(counted >= n_lost if mixed else counted == 0,
-           f"node {nodeid} counts {counted} missed messages, and its clients lack {n_lost}")
+    counted = run.figures(nodeid).get(f"srp.{counter}", 0)
+    expect(counted >= n_lost if possible else counted == 0,
+           f"node {nodeid} has srp.{counter} {counted}, and its clients show {n_lost} losses")
     if counted:
-        run.cluster.wait_log(nodeid, r"This node missed \d+ messages")
+        run.cluster.wait_log(nodeid, REPORTS[counter])
 
 
 def logs_of(run, letters):
@@ -164,11 +186,14 @@ def judge(run, logs, letters):
             bad.append(f"node {loss.receiver}, {NAMES[way[1]]}, misses {len(loss.seqs)} messages "
                        f"of node {loss.sender}, {NAMES[way[0]]}, in ring "
                        f"{loss.ring.rep}.{loss.ring.seq}: {loss.seqs[:8]}")
+    tails = [loss for loss in found if is_freed_early(loss, logs, kind)]
     for loss in found:
         restore(loss, logs)
     bad += vscheck.Check(logs, run.faults, run.token_ms).run()
     for n in (n for n in NODES if kind[n] == "r" and not bad):
-        check_reports(run, n, sum(loss.receiver == n for loss in found), "c" in letters)
+        n_lost, n_tails = (sum(loss.receiver == n for loss in some) for some in (found, tails))
+        check_reports(run, n, "msg_missed", n_lost - n_tails, "c" in letters)
+        check_reports(run, n, "frames_missed", n_tails, letters.count("c") > 1)
     text = ", ".join(f"{count[a + b]} of {NAMES[a]}'s at {NAMES[b]}"
                      for a in sorted(set(letters)) for b in sorted(set(letters)))
     return bad, f"missing in equal views: {text}"
@@ -246,6 +271,44 @@ def part(letters, transport):
     return act
 
 
+def repeated_token(letters):
+    """Node 2's last frames reach only node 3, a corosync, which also gets that token twice. Then
+    node 2 is cut off, so that only node 3 can retransmit the frames."""
+    def act(args):
+        with vsrun.Run(args.build, 3, {"token": 2000}, seed=args.seed, transport="udpu") as run:
+            for n, letter in zip(NODES, letters):
+                if letter == "c":
+                    run.cluster.nodes[n].kind = netns.Corosync()
+            run.up()
+            for n in NODES:
+                run.client(n, "--min", 24, "--max", 400, "--rate", 200, "--safe", 0)
+            # A client is compared with others only in the rings after the one that it has joined.
+            run.joined()
+            run.clients_have(50, 60)
+            run.fault()
+            run.cluster.partition([1], [2, 3])
+            run.wait([1])
+            run.cluster.merge()
+            run.wait(list(NODES))
+            run.clients_have(max(c.got() for c in run.clients) + 200, 60)
+            run.fault()
+            run.cluster.pause(2)  # the token stops there, and messages queue up
+            run.cluster.cut(2, 1)
+            run.cluster.cut(1, 2)
+            run.cluster.resume(2)
+            time.sleep(run.token_ms / 1000 / 3)  # longer than the token's retransmit timeout
+            run.cluster.partition([2], [1, 3])
+            run.wait([1, 3])
+            run.cluster.merge()
+            run.wait(list(NODES))
+            run.finish()
+            bad, text = judge(run, logs_of(run, letters), letters)
+            if bad:
+                raise vsrun.Failed("\n".join(bad[:20] + [text]))
+            return f"{text}; frames missed: {run.figures(1)['srp.frames_missed']}"
+    return act
+
+
 def led_by_corosync(args):
     """Two halves, each of a corosync as the representative and a coronetd that alone has clients.
     They send so often that neither half is ever at rest, and yet the halves find each other."""
@@ -279,7 +342,9 @@ def main():
             if args.full or transport == short[letters]]
     vsrun.parts(args, [(f"{name}, {transport}", part(letters, transport))
                        for name, letters, transport in runs]
-                + [("halves led by corosync, udpu", led_by_corosync)])
+                + [("a coronetd repeats a token, udpu", repeated_token("rrc")),
+                   *([("a corosync repeats a token, udpu", repeated_token("rcc"))] * args.full),
+                   ("halves led by corosync, udpu", led_by_corosync)])
     return 0
 
 

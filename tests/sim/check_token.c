@@ -172,6 +172,20 @@ static void restart_rotation(struct state *s, uint32_t ring, const struct cn_tra
 	}
 }
 
+/** Is a retransmitted token the first copy, but for an aru that its sender has lowered? Only a
+ * mixed ring has such tokens. */
+static bool is_lowered_copy(
+	struct state *s, const struct cn_trace_rec *r, const struct cn_trace_rec *first)
+{
+	const struct cn_trace_token *is = &s->t->token.at[r->a];
+	const struct cn_trace_token *was = &s->t->token.at[first->a];
+
+	return r->proc == first->proc && !holder(s, r->ring, node_of(s, r))->raised &&
+	       is->seq == was->seq && is->fcc == was->fcc && is->rtr.n == was->rtr.n &&
+	       is->aru_addr == node_of(s, r) && (int32_t)(is->aru - was->aru) < 0 &&
+	       who_lacks(s, r->ring, aru_of(s, r->ring, is)) == 0;
+}
+
 static void on_token(struct state *s, uint32_t i, const struct cn_trace_rec *r)
 {
 	struct ring *g = &s->ring[r->ring];
@@ -179,7 +193,9 @@ static void on_token(struct state *s, uint32_t i, const struct cn_trace_rec *r)
 	uint32_t known = cn_trace_map_get(&g->token, tok->token_seq);
 
 	if (known != CN_TRACE_NONE) {
-		if (s->t->rec.at[known].hash != r->hash) {
+		if (is_lowered_copy(s, r, &s->t->rec.at[known])) {
+			g->lowered = true;
+		} else if (s->t->rec.at[known].hash != r->hash) {
 			cn_check_fail(s->ret, "X7", i,
 				"node %u sends a second token with number %u", node_of(s, r),
 				tok->token_seq);
@@ -215,7 +231,8 @@ static bool is_raised(const struct state *s, const struct cn_trace_rec *r)
  * The token visits a node. Since the node sent it last, every other member has had it once. If one
  * of them lacked a frame that the aru covered, it lowered the aru, and nobody else has raised it
  * since. So all members have the frames that the aru covered when the node sent the token and still
- * covers when it comes back: they are stable. X7: this is true, and never taken back.
+ * covers when it comes back: they are stable. X7: this is true, and never taken back but by a
+ * retransmitted token of a mixed ring.
  */
 static void on_token_rx(struct state *s, uint32_t i, const struct cn_trace_rec *r)
 {
@@ -232,7 +249,7 @@ static void on_token_rx(struct state *s, uint32_t i, const struct cn_trace_rec *
 	h->visited = true;
 	h->raised = is_raised(s, r);
 	h->token_seq = r->a;
-	if (stable < h->shown) {
+	if (stable < h->shown && !s->ring[r->ring].lowered) {
 		cn_check_fail(s->ret, "X7", i, "node %u: what is stable falls from %u to %u", node,
 			h->shown + base, stable + base);
 	}

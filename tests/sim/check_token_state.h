@@ -36,6 +36,7 @@ struct ring {
 	uint32_t recovered;        /**< last frame of its recovery, since the base */
 	struct cn_trace_map token; /**< token_seq -> record of its first sending */
 	uint32_t rotates_from;     /**< seq of the token when it last began to rotate */
+	bool lowered;              /**< a token was retransmitted with a lower aru */
 };
 
 struct cn_check_park;

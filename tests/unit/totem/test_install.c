@@ -157,6 +157,18 @@ static void install__hole__rest_behind_it_of_obliged_only(void **state)
 	assert_string_equal(events(), "abTehR");
 	assert_int_equal(n->ring->win.n_held, 0); /* what lies behind old_high is put as well */
 	assert_int_equal(n->installed, 2);
+	assert_int_equal(
+		cn_totem_stats(n->t)->frames_missed, 0); /* no member has filled the hole */
+}
+
+static void install__another_member_delivered_more__counted_as_missed(void **state)
+{
+	(void)state;
+	down();
+	put(n->ring, 1, 1, 0, 'a');
+	install(1, 4);
+	assert_string_equal(events(), "aTR");
+	assert_int_equal(cn_totem_stats(n->t)->frames_missed, 3);
 }
 
 static void install__old_messages_were_delivered__only_the_rest(void **state)
@@ -621,6 +633,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(install__first__both_configurations),
 		TEST(install__hole__rest_behind_it_of_obliged_only),
+		TEST(install__another_member_delivered_more__counted_as_missed),
 		TEST(install__old_messages_were_delivered__only_the_rest),
 		TEST(install__safe_not_known_stable__after_transitional),
 		TEST(install__safe_known_stable__before_transitional),

@@ -178,6 +178,23 @@ static void token__no_answer__sent_again_then_lost(void **state)
 	assert_int_equal(cn_totem_stats(fx.c.node[0].t)->token_retx, 4);
 }
 
+static void token__sent_again_in_a_mixed_ring__claims_only_what_is_stable(void **state)
+{
+	struct cn_totem *t;
+
+	(void)state;
+	open_with(3);
+	cluster_sync_done(&fx.c, &(struct cn_limits){50, 17, 0});
+	t = fx.c.node[1].t;
+	receive(2, 5, 0, 0, 0);
+	(void)give(2, tok(5, 0, 3, 1));
+	assert_string_equal(give(2, tok(5, 3, 5, 0)), "T 3 5/4/5/0/0/0/0\n");
+	fx.c.now += fx.conf.retransmit_ns;
+	cn_totem_on_time(t, fx.c.now);
+	assert_string_equal(sent(), "T 3 5/4/3/2/0/0/0\n");
+	assert_string_equal(give(2, tok(5, 6, 3, 2)), "T 3 5/7/5/0/0/0/0\n");
+}
+
 /** A ring of three with these features, in which node 2 has waited for a repeated token. */
 static struct cn_totem *open_after_loss(uint64_t features)
 {
@@ -360,6 +377,7 @@ int main(void)
 		TEST(token__what_waits_may_not_be_sent__kept_for_a_millisecond),
 		TEST(token__requests_of_others__member_sends_hold_cancel),
 		TEST(token__no_answer__sent_again_then_lost),
+		TEST(token__sent_again_in_a_mixed_ring__claims_only_what_is_stable),
 		TEST(token__after_a_lost_one__sent_again_early),
 		TEST(token__a_minute_after_a_lost_one__not_sent_again_early),
 		TEST(token__frames_go_on_being_lost__still_sent_again_early),

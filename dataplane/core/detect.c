@@ -192,6 +192,7 @@ uint32_t cn_detect_run(struct cn_core *c, bool more_waits)
 		!(more_waits && cn_detector_is_catching_up(c->detector, c->now))) {
 		cn_detector_on_time(c->detector, c->now);
 		take_limits(c);
+		cn_totem_stay(c->totem, cn_detector_stay(c->detector));
 		if (cn_detector_ping(c->detector)) {
 			send_event(c, &(struct cn_channel_item){.kind = CN_EVT_PING});
 		}

@@ -103,6 +103,15 @@ void cn_detector_ring(struct cn_detector *d, struct cn_ring_id id, const uint32_
 /** The ring has ended, and membership tries what was chosen. @role owner */
 void cn_detector_ring_down(struct cn_detector *d);
 
+/**
+ * A node that receives no frames leaves by itself, which blames it for any broken path to it.
+ *
+ * @return how long it should wait for the detector's choice first: 0, unless its ring has no
+ *         quorum without it. O(n)
+ * @role owner
+ */
+cn_ns cn_detector_stay(const struct cn_detector *d);
+
 /** This node has declared itself failed, so the others wait for none of its leases. @role owner */
 void cn_detector_resign(struct cn_detector *d, cn_ns now);
 

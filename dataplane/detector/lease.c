@@ -55,6 +55,18 @@ void cn_lease_resume(struct cn_detector *d, cn_ns now)
 	}
 }
 
+cn_ns cn_detector_stay(const struct cn_detector *d)
+{
+	struct cn_node_set others = cn_detector_members(d);
+
+	cn_node_set_put(&others, d->me, false);
+	if (!d->rule.quorate || !leases_apply(d) || CN_MUTANT(needed_node_leaves) ||
+		cn_foresee_quorum(d, &others) != CN_FORESEE_NO) {
+		return 0;
+	}
+	return 2 * d->conf.silence_ns; /* to notice a silence, and for the leases to end */
+}
+
 void cn_detector_resign(struct cn_detector *d, cn_ns now)
 {
 	d->resigned = true;

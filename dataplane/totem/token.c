@@ -123,7 +123,9 @@ static void visit(struct cn_totem *t, struct cn_token *tok, struct visit *v, cn_
 	update_counts(t, tok, counted + v->mcasts);
 	r->aru_count = tok->aru == last_aru && tok->aru_addr != 0 ? r->aru_count + 1 : 0;
 	r->aru_addr = tok->aru_addr;
-	if (r->aru_count > t->conf.fail_recv && tok->aru_addr == r->me) {
+	t->aru_still_at = r->aru_count <= 1 ? now : t->aru_still_at;
+	if (r->aru_count > t->conf.fail_recv && tok->aru_addr == r->me &&
+		now - t->aru_still_at >= t->stay_ns) {
 		cn_send_unsent(t, 0);
 		cn_instance_give_up(t, CN_DOWN_FAIL_RECV, NULL);
 		return;

@@ -502,6 +502,11 @@ void cn_totem_slow(struct cn_totem *t, uint32_t part)
 	t->slow = part;
 }
 
+void cn_totem_stay(struct cn_totem *t, cn_ns time)
+{
+	t->stay_ns = time;
+}
+
 uint8_t *cn_totem_slot_lend(struct cn_totem *t)
 {
 	cn_assert(!t->busy);

@@ -209,6 +209,10 @@ void cn_totem_order_down(struct cn_totem *t, enum cn_down why);
  */
 void cn_totem_slow(struct cn_totem *t, uint32_t part);
 
+/** A node that receives no frames leaves only after this time too [ns], besides conf.fail_recv
+ * rotations. It is 0 at first. @role owner of t */
+void cn_totem_stay(struct cn_totem *t, cn_ns time);
+
 /** Lends an assembly buffer that is idle. @return see cn_pack_rx_lend(). @role owner of t */
 uint8_t *cn_totem_slot_lend(struct cn_totem *t);
 /** Takes it back. @role owner of t */

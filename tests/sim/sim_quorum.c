@@ -29,6 +29,8 @@ static const uint64_t regress[] = {
 	1044, /* Q2: a tie breaker gave way to a set that then failed to form */
 	1302, /* Q2: a node kept an outsider away, while its members chose a ring without quorum */
 	3026, /* Q2: outsiders that accepted a node, but had not agreed yet, did not back it */
+	4322, /* Q2: a node left for fail_recv_const, although the quorum needed it */
+	4484, /* Q2: the same, with four nodes */
 	1371, /* Q3: the first to install a ring held a node down that all had chosen again */
 };
 

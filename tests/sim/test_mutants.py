@@ -54,6 +54,7 @@ MUTANTS = {
     "pauses_add_up": "Q1",
     "held_despite_quorum": "Q2",
     "shrinks_below_quorum": "Q2",
+    "needed_node_leaves": "Q2",
     "tie_ignored": "Q2",
     "counted_midway": "Q2",
     "nobody_blamed": "Q3",

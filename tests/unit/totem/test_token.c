@@ -269,6 +269,24 @@ static void token__own_aru_stands_still__failed_to_receive(void **state)
 	assert_int_equal(visits, 41);
 }
 
+static void token__own_aru_stands_still_but_told_to_stay__leaves_later(void **state)
+{
+	struct cn_token t = tok(10, 0, 0, 2);
+	uint32_t visits = 0;
+
+	(void)state;
+	fx.conf.fail_recv = 40;
+	open_with(3);
+	cn_totem_stay(fx.c.node[1].t, CN_MS(100));
+	for (; fx.c.node[1].down == NULL && visits < 1000; visits++) {
+		t.token_seq += 3;
+		(void)cluster_token(&fx.c, 2, t);
+		fx.c.now += CN_MS(1);
+	}
+	assert_int_equal(fx.c.node[1].why, CN_DOWN_FAIL_RECV);
+	assert_int_equal(visits, 101);
+}
+
 /* Tokens that are not ours, or lie. */
 
 static void token__seen_before_or_of_another_ring__dropped(void **state)
@@ -526,6 +544,7 @@ int main(void)
 		TEST(token__thirty_requests__list_is_full),
 		TEST(token__nobody_answers__ring_given_up),
 		TEST(token__own_aru_stands_still__failed_to_receive),
+		TEST(token__own_aru_stands_still_but_told_to_stay__leaves_later),
 		TEST(token__seen_before_or_of_another_ring__dropped),
 		TEST(token__aru_of_a_stranger__dropped),
 		TEST(token__number_lies__ring_given_up),

@@ -55,6 +55,7 @@ struct cn_memb_recovery {
 		*install; /**< allocated before the recovery starts, so that its end cannot fail */
 	struct cn_ring *lost; /**< the core gave the ring up: handled when its call ends */
 	enum cn_down lost_why;
+	cn_ns entered_at;
 	struct cn_proc_set owed; /**< senders whose frames a transitional member says it owes */
 	uint32_t safe;           /**< highest seq that a transitional member delivered */
 	uint32_t next;           /**< next old seq that may have to be sent again */

@@ -57,6 +57,12 @@ bool cn_proposed_permits(const struct cn_memb *m, const struct cn_proc_set *want
 	return !m->by_proposal || cn_proc_set_within(&m->leased, wanted);
 }
 
+bool cn_proposed_is_overdue(const struct cn_memb *m)
+{
+	return m->by_proposal && m->now - m->r.entered_at > m->silence_ns &&
+	       !cn_proc_set_within(&m->chosen, &m->fresh);
+}
+
 cn_ns cn_proposed_retransmit(const struct cn_memb *m)
 {
 	return cn_ns_min(m->conf.totem.retransmit_ns, m->by_proposal ? m->conf.join_ns : CN_NEVER);

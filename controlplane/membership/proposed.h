@@ -32,6 +32,15 @@ bool cn_proposed_takes_join(struct cn_memb *m);
 bool cn_proposed_permits(const struct cn_memb *m, const struct cn_proc_set *wanted);
 
 /**
+ * A recovery goes on when the proposal grows. The added nodes wait in GATHER meanwhile, and would
+ * give its members up at their consensus timeout, which is a fifth longer than the detector's.
+ *
+ * @return true if the recovery has lasted too long for that
+ * @role control
+ */
+bool cn_proposed_is_overdue(const struct cn_memb *m);
+
+/**
  * @return after how long the tokens of a forming ring are retransmitted: soon, if it forms by
  *         proposal, since a member drops the commit token while its own proposal lags behind
  * @role control

@@ -65,6 +65,7 @@ enum cn_verdict cn_recovery_enter(struct cn_memb *m)
 	struct cn_ring *ring;
 
 	memset(&m->r, 0, sizeof m->r);
+	m->r.entered_at = m->now;
 	ring = take_memory(m);
 	if (ring == NULL) {
 		return CN_DROP_NOBUF;
@@ -621,6 +622,9 @@ enum cn_verdict cn_recovery_time(struct cn_memb *m, const struct cn_memb_event *
 	(void)ev;
 	cn_totem_on_time(m->rec, m->now);
 	settle(m);
+	if (m->state == CN_STATE_RECOVERY && cn_proposed_is_overdue(m)) {
+		cn_recovery_interrupt(m, CN_CAUSE_DETECTOR, 0);
+	}
 	if (m->state == CN_STATE_RECOVERY && m->now >= m->retransmit_at) {
 		/* Until we have sent a token of the ring, the commit token was sent last. */
 		if (cn_totem_ring(m->rec)->token_len == 0) {

@@ -25,12 +25,14 @@ static const uint64_t regress[] = {
 	648,  /* Q1: a node went alone, forgot the leases it had granted, and joined a new quorum */
 	726,  /* Q1: outsiders backed a node that had already installed a ring of one */
 	2808, /* Q1: a node that was still in the old ring had its lease renewed */
+	2442, /* Q1: last_man_standing lowered the quorum of a node that was about to withdraw */
 	642,  /* Q2: a node relied on a doubtful path that one of its ends refused */
 	1044, /* Q2: a tie breaker gave way to a set that then failed to form */
 	1302, /* Q2: a node kept an outsider away, while its members chose a ring without quorum */
 	3026, /* Q2: outsiders that accepted a node, but had not agreed yet, did not back it */
 	4322, /* Q2: a node left for fail_recv_const, although the quorum needed it */
 	4484, /* Q2: the same, with four nodes */
+	2940, /* Q2: a node gave up two members that were stuck in the recovery of a smaller ring */
 	1371, /* Q3: the first to install a ring held a node down that all had chosen again */
 };
 

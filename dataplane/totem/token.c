@@ -91,6 +91,18 @@ static void pass_on(struct cn_totem *t, struct cn_token *tok, const struct visit
 	}
 }
 
+/** Leaves the ring. While this node is to stay, the retransmit timer passes the token on instead,
+ * so that the stalled ring does not spin. */
+static void fail_to_receive(struct cn_totem *t, struct cn_token *tok, cn_ns now)
+{
+	if (now - t->aru_still_at >= t->stay_ns) {
+		cn_instance_give_up(t, CN_DOWN_FAIL_RECV, NULL);
+		return;
+	}
+	t->ring->token_seq = tok->token_seq++;
+	cn_token_store(t, tok, false, now);
+}
+
 /** An accepted token whose numbers are sane: the protocol's steps up to passing it on. */
 static void visit(struct cn_totem *t, struct cn_token *tok, struct visit *v, cn_ns now)
 {
@@ -124,10 +136,9 @@ static void visit(struct cn_totem *t, struct cn_token *tok, struct visit *v, cn_
 	r->aru_count = tok->aru == last_aru && tok->aru_addr != 0 ? r->aru_count + 1 : 0;
 	r->aru_addr = tok->aru_addr;
 	t->aru_still_at = r->aru_count <= 1 ? now : t->aru_still_at;
-	if (r->aru_count > t->conf.fail_recv && tok->aru_addr == r->me &&
-		now - t->aru_still_at >= t->stay_ns) {
+	if (r->aru_count > t->conf.fail_recv && tok->aru_addr == r->me) {
 		cn_send_unsent(t, 0);
-		cn_instance_give_up(t, CN_DOWN_FAIL_RECV, NULL);
+		fail_to_receive(t, tok, now);
 		return;
 	}
 

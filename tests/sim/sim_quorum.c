@@ -32,6 +32,7 @@ static const uint64_t regress[] = {
 	3026, /* Q2: outsiders that accepted a node, but had not agreed yet, did not back it */
 	4322, /* Q2: a node left for fail_recv_const, although the quorum needed it */
 	4484, /* Q2: the same, with four nodes */
+	1190, /* STORM: the token spun while such a node stayed */
 	2940, /* Q2: a node gave up two members that were stuck in the recovery of a smaller ring */
 	1371, /* Q3: the first to install a ring held a node down that all had chosen again */
 };

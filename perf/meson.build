@@ -82,7 +82,7 @@ if not get_option('perf').disabled()
   executable('store-cost', 'store_cost.c', dependencies: [dep_assert_abort, dep_store])
 endif
 
-# The contenders of perf/durable/durable.
+# The contenders of durable/writes.h.
 if not get_option('perf').disabled()
   foreach name, deps : {
     'coronet': [dep_libcoronet_node],

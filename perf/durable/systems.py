@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The contenders of perf/durable/durable, each on three hosts, behind the commands of writes.c."""
+"""The contenders of sections/replicas.py, each on three hosts, behind the commands of writes.c."""
 
 import os
 import shutil

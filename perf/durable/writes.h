@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * One load generator for all contenders of perf/durable/durable, so that all do the same work for a
+ * One load generator for all contenders of perf/compare/compare, so that all do the same work for a
  * write. writes.c has the loop; a contender's file connects it to one system.
  */
 #ifndef CN_PERF_WRITES_H

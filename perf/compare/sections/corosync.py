@@ -113,7 +113,7 @@ RATIOS = (Ratio(), Ratio("over the baseline", other=BASELINE))
 
 DEFAULT = Section(
     "default", "as `coronet init` configures a ring: knet, encrypted; with AES-GCM; in the clear",
-    default, 70, {**DAEMONS, "gcm": "Coronet, AES-GCM", "clear": "Coronet, in the clear"}, RATIOS)
+    default, 80, {**DAEMONS, "gcm": "Coronet, AES-GCM", "clear": "Coronet, in the clear"}, RATIOS)
 LATENCY = Section("latency", "one message in flight", latency, 35,
                   {**DAEMONS, "floor": "floor"}, RATIOS)
 LOAD = Section("load", "latency against offered load", load, 35, DAEMONS, RATIOS)

@@ -138,6 +138,7 @@ def measure_all(sections: list[Section], args: argparse.Namespace) -> bool:
     if args.resume:
         sections = [s for s in sections if s.name not in kept or not kept[s.name].whole]
     if args.json:
+        args.json.parent.mkdir(parents=True, exist_ok=True)
         results.save(args.json, kept)  # a path that cannot be written shows now
     for section in sections:
         print(f"== {section.name}: {section.summary}", flush=True)

@@ -161,7 +161,6 @@ static void read__field_out_of_range__named(void **state)
 		BAD(n_recent, CN_STATUS_RECENT_CAP + 1, "n_recent"),
 		BAD(n_slow_readers, CN_STATUS_SLOW_READERS_CAP + 1, "n_slow_readers"),
 		BAD(node[0].is_member, 2, "node"),
-		BAD(gcm[0], CN_STATUS_GCM_N, "gcm"),
 		BAD(node[0].link[7].state, CN_STATUS_LINK_N, "node"),
 		BAD(engine[0].is_configured, 2, "engine"),
 		BAD(n_write_errors, CN_STATUS_WRITE_ERRORS_CAP + 1, "n_write_errors"),
@@ -175,6 +174,9 @@ static void read__field_out_of_range__named(void **state)
 		*cases[i].field = cases[i].value;
 		expect_error(sizeof *page, -EBADMSG, cases[i].text);
 	}
+	cn_status_page_write(page, &status);
+	page->status.gcm[0] = CN_STATUS_GCM_N;
+	expect_error(sizeof *page, -EBADMSG, "bad gcm");
 	cn_status_page_write(page, &status);
 	expect_error(4096, -EBADMSG, "bad size"); /* the mapping ends early */
 }

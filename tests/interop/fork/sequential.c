@@ -451,7 +451,7 @@ static void other_programs(void)
 
 /* Resource limits. A SIGXFSZ would end the scenario. */
 
-static void set_limit(int resource, rlim_t value)
+static void set_limit(__rlimit_resource_t resource, rlim_t value)
 {
 	struct rlimit limit;
 

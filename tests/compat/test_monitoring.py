@@ -21,9 +21,9 @@ import vsrun
 # together, and one state or another provokes each kind of element.
 INCIDENTAL = (".recent[]", ".unheard[]", ".findings[]", ".last_change.")
 # Values that are null until they are measured. The healthy state waits for them.
-MEASURED = (".rtt_us", ".mtu")
-# Values that may be null in any state.
-MOMENTARY = (*MEASURED, ".slow_node", ".last_change.node")
+MEASURED = (".rtt_us",)
+# Values that may be null in any state, like the MTU of a path that is not narrow.
+MOMENTARY = (*MEASURED, ".mtu", ".slow_node", ".last_change.node")
 SHORT_PACKET = ("import socket, sys; "
                 "socket.socket(type=socket.SOCK_DGRAM).sendto(b'x', (sys.argv[1], 5405))")
 SCRAPE = ("import http.client; c = http.client.HTTPConnection('127.0.0.1', 9405); "

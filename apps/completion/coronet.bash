@@ -45,24 +45,27 @@ _coronet() {
 	fi
 	case $option in
 	--transport) _coronet_words knet udpu udp dpdk rdma; return ;;
+	--profile) _coronet_words default latency; return ;;
 	--config | --key) _coronet_paths -f; return ;;
 	--root) _coronet_paths -d; return ;;
 	--from | --since | --timeout) return ;;
-	-n | --count | --device | --interval | --listen | --name) return ;;
+	-n | --count | --device | --interval | --listen | --name | --poll-core) return ;;
 	esac
 	case $command in
 	conf | config) options='-n' verbs='check diff doc print show' ;;
-	diagnose | groups | status) options='--json' ;;
+	diagnose | status) options='--all --json' ;;
 	disable | enable) options='--force --root' ;;
 	doctor) options='-n' ;;
 	dpdk) verbs='ports stats' ;;
-	init) options='--config --device --force --key --name --no-encryption --transport' ;;
+	groups) options='--json' ;;
+	init) options='--config --device --force --key --name --no-encryption --poll-core --profile
+		--transport' ;;
 	ok-to-stop) options='--wait' ;;
 	rdma) verbs='stats status' ;;
 	replica) options='--from --since --timeout --yes' verbs='add create dump recover remove verify' ;;
 	serve) options='--listen' ;;
 	stats) options='--prometheus' ;;
-	top) options='--count --interval' ;;
+	top) options='--all --count --interval' ;;
 	esac
 	if [[ $word == -* ]]; then
 		_coronet_words "$options" --help

@@ -186,9 +186,10 @@ static void print_paths(const struct cn_status *s, FILE *out)
 		cn_exposition_sample(out, "paths",
 			(const struct cn_label[]){{"state", counts[i].state}, {0}}, counts[i].n);
 	}
+	cn_exposition_family(
+		out, "paths_rtt_max_seconds", "Longest round-trip time of any sound path.");
 	if (sum.rtt_max_us != 0) {
-		cn_exposition_single(out, "paths_rtt_max_seconds",
-			"Longest round-trip time of any sound path.", sum.rtt_max_us / 1e6);
+		cn_exposition_sample(out, "paths_rtt_max_seconds", NULL, sum.rtt_max_us / 1e6);
 	}
 }
 

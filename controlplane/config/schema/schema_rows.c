@@ -165,7 +165,7 @@ const struct cn_schema_row cn_schema_rows[] = {
 		.help = "If this node makes no progress for so many rotations, although others "
 			"send again what it lacks, a new ring forms. If nobody can send a "
 			"missing packet again, the ring ends after 50 rotations, whatever this "
-			"value is."},
+			"value is. A node that the quorum needs first waits twice `token`."},
 	{"totem.seqno_unchanged_const", U32, RUNTIME, .unit = "rotations", .deflt = "30",
 		CONF(totem.seqno_unchanged_rotations), FLAGS(ZERO),
 		.help = "After so many rotations without traffic the token is held."},

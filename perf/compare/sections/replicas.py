@@ -175,7 +175,7 @@ def restart(run: Run, megabytes: int) -> Figures:
 
 def restarts(run: Run) -> None:
     for _ in run.turns(1):
-        for megabytes in (100,) if run.options.quick else (100, 400):
+        for megabytes in (100,) if run.options.quick else (100, 1000):
             run.record(f"a snapshot of {megabytes} MB", CORONET, partial(restart, run, megabytes))
 
 

@@ -100,16 +100,17 @@ static void print_folded(const struct cn_status *s, uint32_t link, FILE *out)
 	struct link_summary sum = {0};
 
 	for (const struct cn_status_node *n = s->node; n < s->node + s->n_nodes; n++) {
-		if (n->id == s->node_id) {
-			print_link(s, n, link, out);
-		} else if (!n->is_member || n->link[link].state == CN_STATUS_LINK_NONE) {
+		bool is_local = n->id == s->node_id;
+
+		if (!is_local && (!n->is_member || n->link[link].state == CN_STATUS_LINK_NONE)) {
 			continue;
-		} else if (cn_fold_link_is_sound(s, n, link)) {
+		}
+		if (!is_local && cn_fold_link_is_sound(s, n, link)) {
 			add_sound(&sum, cn_status_knet_link(s, n, link));
-		} else if (sum.n_faulty++ >= FAULTY_LINES) {
-			sum.folded.id[sum.folded.n++] = n->id;
-		} else {
+		} else if (is_local || sum.n_faulty++ < FAULTY_LINES) {
 			print_link(s, n, link, out);
+		} else {
+			sum.folded.id[sum.folded.n++] = n->id;
 		}
 	}
 	print_summary(&sum, link, out);

@@ -11,6 +11,8 @@
 #define GAP_PER_NODE CN_US(250)
 /** A long pause is reported for so many token timeouts. */
 #define PAUSE_REPORT_TIMEOUTS 100u
+/** The notice of a clean stop is sent so often: without it, the others wait for our leases. */
+#define ENDED_COPIES 3u
 
 static uint32_t encode(struct cn_detector *d, uint16_t flags, cn_ns now)
 {
@@ -130,6 +132,8 @@ void cn_detector_leave(struct cn_detector *d)
 		}
 	}
 	cn_ended_encode(&m, d->bytes);
-	d->send(d->env, d->bytes, CN_ENDED_LEN, d->to, n);
+	for (uint32_t i = 0; i < ENDED_COPIES; i++) {
+		d->send(d->env, d->bytes, CN_ENDED_LEN, d->to, n);
+	}
 	d->left = true;
 }

@@ -78,11 +78,14 @@ void cn_detector_resign(struct cn_detector *d, cn_ns now)
 
 bool cn_lease_is_running_out(const struct cn_detector *d, uint32_t idx, cn_ns now)
 {
-	cn_ns until = d->node[idx].lease.held_until;
+	const struct cn_detector_node *node = &d->node[idx];
+	bool unbacked = d->standing == CN_STANDING_UNBACKED;
 
-	return now < until &&
-	       (until <= now + d->conf.silence_ns / 2 ||
-		       (d->node[idx].lease.waived && d->standing == CN_STANDING_UNBACKED));
+	if (now >= node->lease.held_until) { /* a new member may never have had this lease */
+		return unbacked && node->member && idx != d->me && !CN_MUTANT(newcomer_unleased);
+	}
+	return node->lease.held_until <= now + d->conf.silence_ns / 2 ||
+	       (unbacked && node->lease.waived);
 }
 
 /* One expired lease is no reason to suspect a node: that takes silence, or a quorum at stake. */
@@ -127,10 +130,12 @@ static bool grants(const struct cn_detector *d, uint32_t grantor, uint32_t holde
 		       cn_detector_says(d, grantor, holder, CN_PATH_ACCEPTED));
 }
 
-/** Has the node installed no ring since we left it out? It then takes us for a member. */
+/** Has the node installed no ring since we left it out? It then takes us for a member. A
+ * restarted daemon that has no ring yet does not. */
 static bool is_left_behind(const struct cn_detector_node *node)
 {
-	return !node->member && node->left_seq != 0 && node->head.ring.seq <= node->left_seq;
+	return !node->member && node->left_seq != 0 && node->head.ring.seq <= node->left_seq &&
+	       (node->head.ring.seq != 0 || CN_MUTANT(newcomer_unleased));
 }
 
 /** Like grants(), as the node with index `peer` may see it. */
@@ -205,7 +210,7 @@ void cn_lease_judge(struct cn_detector *d, cn_ns now)
 		d->stats.withdrawn++;
 	}
 	if (d->standing == CN_STANDING_UNBACKED) {
-		d->renew_at = cn_ns_min(d->renew_at, now); /* for the waived leases */
+		d->renew_at = cn_ns_min(d->renew_at, now); /* for waived and missing leases */
 	}
 	waive_admission(d, now);
 	cn_detector_announce(d, CN_HEARTBEAT_WITHDRAWN, d->standing == CN_STANDING_WITHDRAWN);

@@ -48,7 +48,8 @@ bool cn_lease_is_renewed(const struct cn_detector *d, uint32_t idx, cn_ns now);
 /** This node was not scheduled: leases last until their grantors could answer. @role owner */
 void cn_lease_resume(struct cn_detector *d, cn_ns now);
 
-/** @return true if the node is to be asked for a heartbeat, as our lease runs out. @role owner */
+/** @return true if the node is to be asked for a heartbeat, as our lease runs out or is
+ * missing. @role owner */
 bool cn_lease_is_running_out(const struct cn_detector *d, uint32_t idx, cn_ns now);
 
 /** Sets CN_PATH_EXPIRED in our row, and `renew_at`. O(n). @role owner */

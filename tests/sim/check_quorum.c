@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Q1 to Q5, the predicates of runs with untidy faults; see untidy.h. They look at the running
+ * Q1 to Q6, the predicates of runs with untidy faults; see untidy.h. They look at the running
  * nodes whenever a view comes into effect, and many times in each heartbeat interval.
  */
 #include "tests/sim/node.h"
@@ -122,12 +122,30 @@ static void check_left_out(struct cn_untidy *u, uint32_t idx)
 	}
 }
 
+/** Q6. Q2 takes a node for sound only some time after its start. */
+static void check_rejoined(struct cn_untidy *u, uint32_t idx, bool was_quorate)
+{
+	const struct cn_voter *v = &u->votes.voter[idx];
+	struct cn_untidy_node *node = &u->node[idx];
+	cn_ns now = u->sim->now;
+
+	if (!was_quorate && v->quorate && v->members == all_nodes(u) && now >= u->end &&
+		v->started_at > u->struck_at) {
+		node->rejoined_at = now;
+	} else if (was_quorate && !v->quorate && node->rejoined_at > u->struck_at) {
+		cn_check_fail(&u->sim->check, "Q6", CN_TRACE_NONE,
+			"node %u rejoins at %lu ms, and loses quorum at %lu ms without a fault",
+			idx + 1, ms(node->rejoined_at), ms(now));
+	}
+}
+
 static void on_activated(void *env, uint32_t idx, bool was_quorate)
 {
 	struct cn_untidy *u = env;
 	const struct cn_voter *v = &u->votes.voter[idx];
 	struct cn_untidy_node *node = &u->node[idx];
 
+	check_rejoined(u, idx, was_quorate);
 	if (was_quorate && !v->quorate) {
 		on_quorum_lost(u, idx);
 	}

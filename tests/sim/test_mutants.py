@@ -52,6 +52,7 @@ MUTANTS = {
     "never_withdraws": "Q1",
     "overdue_renews": "Q1",
     "pauses_add_up": "Q1",
+    "newcomer_unleased": "Q6",
     "held_despite_quorum": "Q2",
     "shrinks_below_quorum": "Q2",
     "needed_node_leaves": "Q2",

@@ -138,6 +138,7 @@ static void stop_daemon(struct cn_untidy *u, uint32_t idx, cn_ns length)
 	struct cn_node *n = u->sim->node[idx];
 
 	if (cn_node_runs(n)) {
+		u->struck_at = u->sim->now;
 		cn_node_leave(n);
 		pass(u, u->sim->opt.interval / 10);
 	}
@@ -284,7 +285,12 @@ static void play_outages(struct cn_untidy *u)
 		if (!is_switch) {
 			power_cycle(u, u->culprit, length);
 		}
-		pass(u, length + tokens(u, 150, 300));
+		pass(u, length + u->sim->opt.plane_delay + 1);
+		if (!is_switch) { /* a slow start: the others choose the node before it has a ring
+				   */
+			u->sim->node[u->culprit]->hung_until = u->sim->now + CN_MS(5);
+		}
+		pass(u, tokens(u, 150, 300));
 	}
 }
 

@@ -14,6 +14,7 @@
  *   Q3  where all faults are one node's, no other node is left out
  *   Q4  a node with a lasting fault costs the others few changes and little time without a ring
  *   Q5  once the faults have ended, the ring is whole within a hold-down that fits the harm
+ *   Q6  a daemon that has restarted keeps its first quorum, until the next fault
  */
 #ifndef CN_UNTIDY_H
 #define CN_UNTIDY_H
@@ -53,6 +54,7 @@ struct cn_untidy_node {
 	uint64_t outvoted_by; /**< the newest ring that had quorum without it, after its own */
 	cn_ns outvoted_for;   /**< running time for which it has kept quorum since */
 	cn_ns wronged_at;     /**< it lost a quorum that a sound set would have had; 0: no */
+	cn_ns rejoined_at;    /**< it gained quorum in the whole ring, when no fault was left */
 	uint32_t changes;     /**< of its ring since the first fault */
 	cn_ns ringless_for;   /**< time without a ring since the first fault */
 };
@@ -77,7 +79,7 @@ struct cn_untidy {
 /** Draws a run and plays it. The result is in u->sim->check. u: zeroed */
 void cn_untidy_run(struct cn_untidy *u, uint64_t seed);
 
-/** Watches the run from now on, for Q1 to Q5. */
+/** Watches the run from now on, for Q1 to Q6. */
 void cn_check_quorum_begin(struct cn_untidy *u);
 
 /** The last fault has begun: runs until the ring is whole, or should be. */

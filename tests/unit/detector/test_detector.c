@@ -19,6 +19,7 @@ static uint32_t ids[NODES];
 static uint64_t bytes_sent;
 static cn_ns now;
 static uint32_t cut_off; /* id; 0: none */
+static uint32_t to_lose; /* the next so many datagrams */
 
 static void send_packet(
 	void *env, const uint8_t *data, uint32_t len, const uint32_t *to, uint32_t n)
@@ -27,7 +28,9 @@ static void send_packet(
 
 	for (uint32_t i = 0; i < n; i++) {
 		bytes_sent += len + HEADERS;
-		if (node[to[i]] != NULL && from != cut_off && to[i] != cut_off) {
+		if (to_lose != 0) {
+			to_lose--;
+		} else if (node[to[i]] != NULL && from != cut_off && to[i] != cut_off) {
 			cn_detector_on_packet(node[to[i]], data, len, now);
 		}
 	}
@@ -358,6 +361,37 @@ static void a_node_that_has_resigned_withdraws(void **state)
 	assert_int_equal(proposed(1), 2);
 }
 
+/* Its ring number starts anew, so the others take it for a node that is still in their old ring. */
+static void a_member_without_a_lease_asks_for_one(void **state)
+{
+	(void)state;
+	start_ring_of_three();
+	cn_detector_leave(node[3]);
+	pass(CN_MS(500));
+	install(1, 2, true);
+	for (uint64_t beats = cn_detector_stats(node[1])->heartbeat_tx;
+		cn_detector_stats(node[1])->heartbeat_tx == beats;) {
+		pass(CN_MS(5)); /* the next periodic heartbeat is then an interval away */
+	}
+	start(3, 3);
+	cn_detector_ring(node[3], (struct cn_ring_id){3, 4}, &ids[2], 1, now);
+	pass(CN_MS(50));
+	assert_int_equal(proposed(3), 3);
+	install(1, 3, true);
+	pass(CN_SEC(1));
+	assert_int_equal(cn_detector_stats(node[3])->withdrawn, 0);
+}
+
+static void a_clean_stop_is_noticed_although_datagrams_are_lost(void **state)
+{
+	(void)state;
+	start_ring_of_three();
+	to_lose = 4;
+	cn_detector_leave(node[3]);
+	pass(CN_MS(50));
+	assert_int_equal(proposed(1), 2);
+}
+
 /** Nodes 1 and 2 put node 3 on their failed lists. @return how long node 1 waits for its lease */
 static cn_ns wait_for_failed_node(bool joins_arrive)
 {
@@ -398,6 +432,10 @@ int main(void)
 		cmocka_unit_test_setup_teardown(
 			sixty_four_nodes_stay_below_a_megabit, reset, reset),
 		cmocka_unit_test_setup_teardown(a_changed_node_list_keeps_the_ring, reset, reset),
+		cmocka_unit_test_setup_teardown(
+			a_member_without_a_lease_asks_for_one, reset, reset),
+		cmocka_unit_test_setup_teardown(
+			a_clean_stop_is_noticed_although_datagrams_are_lost, reset, reset),
 		cmocka_unit_test_setup_teardown(two_rings_with_quorum_merge_at_once, reset, reset),
 		cmocka_unit_test_setup_teardown(
 			a_node_that_flapped_keeps_no_sound_node_out, reset, reset),

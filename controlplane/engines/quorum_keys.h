@@ -12,5 +12,7 @@
 #define CN_KEY_DEVICE_VOTES "runtime.coronet.votes.device"
 /** The node with which the next ring needs one vote less; 0: none. */
 #define CN_KEY_TIE_NODE "runtime.coronet.votes.tie_node"
+/** 1: a ring has quorum only with all nodes, or with one that has it already. */
+#define CN_KEY_WAITS_FOR_ALL "runtime.coronet.votes.wait_for_all"
 
 #endif

@@ -155,7 +155,8 @@ static bool same_rule(const struct cn_quorum_rule *a, const struct cn_quorum_rul
 {
 	return a->ring_seq == b->ring_seq && a->needed == b->needed &&
 	       a->own_votes == b->own_votes && a->device_votes == b->device_votes &&
-	       a->tie_node == b->tie_node && a->quorate == b->quorate;
+	       a->tie_node == b->tie_node && a->wait_for_all == b->wait_for_all &&
+	       a->quorate == b->quorate;
 }
 
 void cn_control_engines_quorum(struct cn_control *c)
@@ -168,6 +169,7 @@ void cn_control_engines_quorum(struct cn_control *c)
 			.own_votes = cn_map_u32(keys, CN_KEY_OWN_VOTES, 0),
 			.device_votes = cn_map_u32(keys, CN_KEY_DEVICE_VOTES, 0),
 			.tie_node = cn_map_u32(keys, CN_KEY_TIE_NODE, 0),
+			.wait_for_all = cn_map_u32(keys, CN_KEY_WAITS_FOR_ALL, 0) != 0,
 			.quorate = quorum->quorate}};
 
 	/* Until a provider has seen its first ring, `quorate` is only the default. */

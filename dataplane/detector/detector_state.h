@@ -53,6 +53,7 @@ struct cn_detector_node {
 	cn_ns heartbeat_at;             /**< when `head` and `row` arrived */
 	uint64_t ended;                 /**< an incarnation that has ended */
 	uint64_t left_seq;    /**< of our last ring with it, if we have one without it since */
+	uint64_t quorate_seq; /**< of the last ring in which it said that it has quorum */
 	cn_ns lost_at;        /**< when it ended, or was last heard before a silence */
 	enum cn_node_end end; /**< only reported */
 	bool member;          /**< of our last ring */

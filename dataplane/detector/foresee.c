@@ -7,8 +7,25 @@
 #include "dataplane/detector/detector_state.h"
 #include "rings/base/mutant.h"
 
+/** A node that waits for all is excused by one that still has quorum. */
+static bool may_stop_waiting(const struct cn_detector *d)
+{
+	for (uint32_t i = 0; i < d->n && d->rule.wait_for_all && !d->rule.quorate; i++) {
+		const struct cn_detector_node *node = &d->node[i];
+
+		if (node->unicast_at != 0 && node->quorate_seq != 0 &&
+			node->quorate_seq == node->head.ring.seq) {
+			return !CN_MUTANT(waits_beside_quorum);
+		}
+	}
+	return false;
+}
+
 static uint64_t votes_needed(const struct cn_detector *d)
 {
+	if (may_stop_waiting(d)) {
+		return d->rule.needed / 2 + 1;
+	}
 	return d->rule.needed != 0 ? d->rule.needed : d->n / 2 + 1;
 }
 

@@ -29,6 +29,10 @@ static struct cn_node_set still_possible(const struct cn_detector *d)
 {
 	struct cn_node_set possible = d->reachable;
 
+	/* That set may yet fail to form, and with wait_for_all a lost quorum does not return. */
+	if (d->rule.wait_for_all && !CN_MUTANT(gives_way_early)) {
+		return possible;
+	}
 	for (uint32_t i = 0; i < d->n; i++) {
 		if (i != d->me && cn_detector_announces(d, i, CN_HEARTBEAT_AGREED) &&
 			!cn_detector_says(d, i, d->me, CN_PATH_CHOSEN) &&

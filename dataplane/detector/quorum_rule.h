@@ -16,6 +16,7 @@ struct cn_quorum_rule {
 	uint32_t own_votes;    /**< of this node */
 	uint32_t device_votes; /**< that a quorum device may add */
 	uint32_t tie_node;     /**< a set with this node needs one vote less; 0: none */
+	bool wait_for_all;     /**< nodes without quorum do not regain it among themselves */
 	bool quorate;
 };
 

@@ -91,6 +91,9 @@ static void take_row(struct cn_detector *d, uint32_t idx, const struct cn_heartb
 	}
 	node->head = m->head;
 	node->heartbeat_at = now;
+	if (cn_detector_announces(d, idx, CN_HEARTBEAT_QUORATE)) {
+		node->quorate_seq = m->head.ring.seq;
+	}
 	cn_lease_renew(d, idx, now);
 	if (cn_detector_announces(d, idx, CN_HEARTBEAT_TRAILER) &&
 		!cn_detector_announces(d, idx, CN_HEARTBEAT_MULTICAST)) {

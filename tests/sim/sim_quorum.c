@@ -25,7 +25,7 @@ static const uint64_t regress[] = {
 	648,  /* Q1: a node went alone, forgot the leases it had granted, and joined a new quorum */
 	726,  /* Q1: outsiders backed a node that had already installed a ring of one */
 	2808, /* Q1: a node that was still in the old ring had its lease renewed */
-	2442, /* Q1: last_man_standing lowered the quorum of a node that was about to withdraw */
+	2442, /* Q2: with wait_for_all, two nodes gave way to a set that then failed to form */
 	642,  /* Q2: a node relied on a doubtful path that one of its ends refused */
 	1044, /* Q2: a tie breaker gave way to a set that then failed to form */
 	1302, /* Q2: a node kept an outsider away, while its members chose a ring without quorum */
@@ -34,6 +34,7 @@ static const uint64_t regress[] = {
 	4484, /* Q2: the same, with four nodes */
 	1190, /* STORM: the token spun while such a node stayed */
 	2940, /* Q2: a node gave up two members that were stuck in the recovery of a smaller ring */
+	792,  /* Q2: a node that waited for all chose a lossy path to a node with quorum */
 	1371, /* Q3: the first to install a ring held a node down that all had chosen again */
 };
 

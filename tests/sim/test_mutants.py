@@ -57,6 +57,8 @@ MUTANTS = {
     "shrinks_below_quorum": "Q2",
     "needed_node_leaves": "Q2",
     "tie_ignored": "Q2",
+    "gives_way_early": "Q2",
+    "waits_beside_quorum": "Q2",
     "counted_midway": "Q2",
     "nobody_blamed": "Q3",
     "loss_ignored": "Q4",

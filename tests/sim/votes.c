@@ -29,6 +29,7 @@ static void tell_detector(const struct cn_voter *voter, struct cn_node *n)
 			.own_votes = voter->vote.conf.votes,
 			.device_votes = voter->vote.device,
 			.tie_node = outlook.tie_node,
+			.wait_for_all = outlook.wait_for_all,
 			.quorate = voter->quorate}};
 	bool sent = cn_channel_command(n->channel, &it);
 

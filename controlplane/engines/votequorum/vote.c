@@ -687,12 +687,14 @@ struct cn_vote_outlook cn_vote_outlook(const struct cn_vote *v)
 		       v->held.n < v->quorum + expected / 2;
 
 	if (v->conf.wait_for_all && v->waiting) {
-		return (struct cn_vote_outlook){.needed = expected, .device = v->device};
+		return (struct cn_vote_outlook){
+			.needed = expected, .device = v->device, .wait_for_all = true};
 	}
 	/* With master_wins the device's vote is a quorum by itself. */
 	return (struct cn_vote_outlook){.needed = v->quorum,
 		.device = v->conf.master_wins ? v->quorum : v->device,
-		.tie_node = may_tie ? tie_breaker(v) : 0};
+		.tie_node = may_tie ? tie_breaker(v) : 0,
+		.wait_for_all = v->conf.wait_for_all};
 }
 
 uint32_t cn_vote_take(struct cn_vote *v)

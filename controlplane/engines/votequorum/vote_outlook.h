@@ -6,6 +6,7 @@
 #ifndef CN_VOTE_OUTLOOK_H
 #define CN_VOTE_OUTLOOK_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct cn_vote;
@@ -14,6 +15,7 @@ struct cn_vote_outlook {
 	uint32_t needed;   /**< votes */
 	uint32_t device;   /**< votes that the quorum device's vote may be worth */
 	uint32_t tie_node; /**< a view with this node needs one less; 0: none */
+	bool wait_for_all; /**< nodes that have lost quorum do not regain it among themselves */
 };
 
 /** @return what the next view needs. @role any */

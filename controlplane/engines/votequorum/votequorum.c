@@ -154,6 +154,7 @@ void cn_vq_publish(struct cn_vq *e)
 	put_u32(e, CN_KEY_NEEDED_VOTES, outlook.needed);
 	put_u32(e, CN_KEY_DEVICE_VOTES, outlook.device);
 	put_u32(e, CN_KEY_TIE_NODE, outlook.tie_node);
+	put_u32(e, CN_KEY_WAITS_FOR_ALL, outlook.wait_for_all);
 	if ((events & CN_VOTE_EV_RANGE) != 0) {
 		put_u32(e, KEY("lowest_node_id"), v->lowest);
 		put_u32(e, KEY("highest_node_id"), v->highest);

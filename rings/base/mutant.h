@@ -43,7 +43,7 @@
 	X(shrinks_below_quorum, "a ring without quorum forms while a quorum is being agreed") \
 	X(tie_ignored, "the choice ignores which node wins a tie of votes") \
 	X(gives_way_early, "with wait_for_all, a node gives way to a ring that has not formed") \
-	X(waits_beside_quorum, "a node that waits for all takes lossy paths, though others have quorum") \
+	X(waits_beside_quorum, "a node that waits for all takes a lossy path to a quorum") \
 	X(counted_midway, "quorum is lost while the reports of a new ring are still coming") \
 	X(nobody_blamed, "a lossy path is judged without the other paths of its ends") \
 	X(loss_ignored, "a path is sound until it is silent") \

@@ -65,6 +65,12 @@ def lossy_link(args):
         return end(run, ring)
 
 
+def refused(run, nodeid):
+    """Sends that a node's kernel has refused, other than the probes of the path's MTU."""
+    figures = run.figures(nodeid)
+    return figures["transport.tx_errors"] - figures["detector.probe_missed"]
+
+
 def batches_lost(args, transport, nodeid, hook, longest):
     """A filter sees a batch as one packet. At the output the sender gets an error, at another
     node's input none."""
@@ -72,11 +78,11 @@ def batches_lost(args, transport, nodeid, hook, longest):
         ring = begin(run, "--rate", 100, "--min", 3000, "--max", 3000)
         nft(run, nodeid, hook, f"meta l4proto udp meta length > {longest} drop")
         go_on(run, 150)
-        before = run.figures(1)["srp.mcast_retx"] + run.figures(2)["srp.mcast_retx"]
+        before = refused(run, nodeid)
         go_on(run, 3000 if args.full else 450)
-        again = run.figures(1)["srp.mcast_retx"] + run.figures(2)["srp.mcast_retx"] - before
-        # A refusal loses nothing. After a drop, each new try of offload loses a batch.
-        expect(hook == "input" or again < 50, f"{again} more frames were retransmitted")
+        again = refused(run, nodeid) - before
+        # Each new try of offload is refused once. Retransmissions would also count a late CPU.
+        expect(again < 25, f"{again} more sends were refused")
         expect(any(run.figures(i)["transport.offload_pauses"] for i in run.nodes),
                "offload has paused nowhere")
         return end(run, ring)

@@ -5,7 +5,7 @@ digests twice, a configuration change in between, nothing left running. Then wit
 says to try next works, and ^C ends everything; and so does SIGTERM in the middle of a run.
 --orderbook kills all nodes and ends with three equal books, --disk with a disk that equals its
 image. --help answers without a build.
-The short form leaves out the caller's own user, as whom the suite "quickstart" runs it.
+The short form leaves out root.
 """
 
 import argparse

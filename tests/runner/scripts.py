@@ -63,7 +63,7 @@ OTHER_SCHEDULE = {
     "integration/test_dpdk_silence.py": When.ALONE,
     # Takes all hugepages of the host, which other daemons would map.
     "integration/test_hugepages.py": When.ALONE,
-    # Uses the host's loopback ports, as ./quickstart does, so the two must not overlap.
+    # Compiles the product, on all CPUs.
     "integration/test_quickstart.py": When.NOW,
 }
 

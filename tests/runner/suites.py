@@ -95,12 +95,6 @@ def run_tsan(session):
             scripts.start(session, "tsan", build, script, long=False)
 
 
-def run_quickstart(session):
-    """./quickstart makes a build of its own."""
-    session.check("quickstart", Build("own", "gcc", ()), "quickstart",
-                  [os.path.join(ROOT, "quickstart")])
-
-
 def run_monitoring(session):
     """The page's linters need Node.js, which the default tier does without."""
     session.check("monitoring", GCC, "lint_web", [os.path.join(ROOT, "tests/lint/web.sh")],
@@ -219,8 +213,8 @@ SUITES = {suite.name: suite for suite in (
     Suite("interop", "slow", "with Debian's Corosync, its tools and Pacemaker",
           (*CLUSTER, "interop"), meson_suite("interop")),
     Suite("compat", "slow", "programs, state and daemons of the releases", CLUSTER),
-    Suite("quickstart", "slow", "./quickstart, as root and as an ordinary user", ("disk",),
-          run_quickstart),
+    Suite("quickstart", "slow", "./quickstart as an ordinary user; with --full also as root",
+          ("disk",)),
     Suite("vm", "slow", "RDMA over soft RoCE in a QEMU guest", (*CLUSTER, "vm")),
     Suite("arm64-syntax", "slow", "the sources pass the front end of gcc for arm64", ("cross",),
           run_arm64_syntax),

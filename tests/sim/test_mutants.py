@@ -6,6 +6,9 @@ seed at which the protocol without the fault breaks none.
 
 Called by tests/run and by people: tests/sim/test_mutants.py --build DIR [--full] [--only NAME]
 The build that has the faults stands beside --build, as mutants.
+
+mutant_seeds.txt names the seed to try first for each fault, which spares most of the search. A
+change of the protocol may outdate a seed; that only costs time, and --record writes the file anew.
 """
 
 import argparse
@@ -17,6 +20,7 @@ import time
 
 SKIPPED = 77
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+FIRST_SEEDS = os.path.join(ROOT, "tests", "sim", "mutant_seeds.txt")
 SEEDS = 1000
 JOBS = 2
 # Predicates of programs with fixed plays; the test of each name runs it without a fault.
@@ -208,20 +212,44 @@ def predicates(program, seed, *options):
     return found
 
 
-def judge(sound, path, name):
-    """Whether the fault was caught, and a line about where."""
+def shown_by(sound, path, name, seed):
+    """A line about the seed if it shows the fault's predicate, and nothing without the fault."""
+    predicate = MUTANTS[name]
+    found = predicates(programs(path, predicate)[1], seed, "--mutant", name)
+    if predicate not in found or predicates(programs(sound, predicate)[1], seed):
+        return None
+    also = " ".join(p for p in found if p != predicate)
+    return f"{predicate:<3} seed {seed:>3}" + (f", also {also}" if also else "")
+
+
+def judge(sound, path, name, first_seeds):
+    """Whether the fault was caught, and a line about where. Notes a new seed in first_seeds."""
     predicate = MUTANTS[name]
     if predicate[0] in PLAYS:
         out = call([os.path.join(path, "tests", "sim", PLAYS[predicate[0]]), "--mutant", name])[1]
         seen = re.search(rf"^violated: {predicate}: (\w+, seed \d+)", out, re.M)
         return bool(seen), f"{predicate:<3} " + (seen[1] if seen else "not reported")
+    if name in first_seeds and (text := shown_by(sound, path, name, first_seeds[name])):
+        return True, text
     seeds, last = violating(path, name, predicate)
     for seed in seeds:
-        found = predicates(programs(path, predicate)[1], seed, "--mutant", name)
-        if predicate in found and not predicates(programs(sound, predicate)[1], seed):
-            also = " ".join(p for p in found if p != predicate)
-            return True, f"{predicate:<3} seed {seed:>3}" + (f", also {also}" if also else "")
+        if text := shown_by(sound, path, name, seed):
+            first_seeds[name] = seed
+            return True, text + ", found by a search"
     return False, f"{predicate} not reported where nothing else is wrong: {seeds}; {last}"
+
+
+def read_first_seeds():
+    """{fault: seed} of mutant_seeds.txt."""
+    with open(FIRST_SEEDS, encoding="ascii") as f:
+        return dict(re.findall(r"^(\w+) (\d+)$", f.read(), re.M))
+
+
+def write_first_seeds(seeds):
+    """Replaces mutant_seeds.txt."""
+    with open(FIRST_SEEDS, "w", encoding="ascii") as f:
+        f.write("# A seed that shows each fault; written by test_mutants.py --record.\n")
+        f.writelines(f"{name} {seeds[name]}\n" for name in MUTANTS if name in seeds)
 
 
 def faults(sound):
@@ -244,6 +272,7 @@ def main():
     parser.add_argument("--build", required=True, help="build directory of the sound protocol")
     parser.add_argument("--full", action="store_true", help="(the short form is complete)")
     parser.add_argument("--only", choices=list(MUTANTS), action="append", help="only this fault")
+    parser.add_argument("--record", action="store_true", help="update mutant_seeds.txt")
     args = parser.parse_args()
     sound = os.path.abspath(args.build)
     if not os.path.exists(os.path.join(sound, "tests", "sim", "sim_run")):
@@ -256,12 +285,15 @@ def main():
         print(f"{error}\nFAILED: the simulator with the faults does not build")
         return 1
     missed = 0
+    first_seeds = read_first_seeds()
     for name in args.only or MUTANTS:
         started = time.monotonic()
-        caught, text = judge(sound, path, name)
+        caught, text = judge(sound, path, name, first_seeds)
         missed += not caught
         print(f"{'caught' if caught else 'MISSED'} {name:<20} {text} "
               f"({time.monotonic() - started:.0f} s): {described[name]}", flush=True)
+    if args.record:
+        write_first_seeds(first_seeds)
     print(f"{'FAILED' if missed else 'ok'}: {missed} faults not seen")
     return 1 if missed else 0
 

@@ -161,6 +161,24 @@ static void on_activated(void *env, uint32_t idx, bool was_quorate)
 	}
 }
 
+/** Has the node installed one ring with all that have outvoted it? They are one side again, though
+ * loss may delay that ring's view. */
+static bool has_merged(const struct cn_untidy *u, uint32_t idx)
+{
+	uint32_t n_winners = 0;
+	uint32_t n_merged = 0;
+
+	for (uint32_t i = 0; i < u->sim->opt.n_nodes; i++) {
+		const struct cn_voter *v = &u->votes.voter[i];
+
+		if (v->quorate && v->ring_seq == u->node[idx].outvoted_by) {
+			n_winners++;
+			n_merged += cn_ring_id_equal(&v->forming, &u->votes.voter[idx].forming);
+		}
+	}
+	return n_winners != 0 && n_merged == n_winners;
+}
+
 /** Q1. The node forms a ring by itself in a few turns of its planes. */
 static void check_overlap(struct cn_untidy *u, uint32_t idx, cn_ns step)
 {
@@ -168,7 +186,7 @@ static void check_overlap(struct cn_untidy *u, uint32_t idx, cn_ns step)
 	struct cn_untidy_node *node = &u->node[idx];
 
 	if (node->outvoted_by == 0 || !u->votes.voter[idx].quorate ||
-		!cn_node_runs(u->sim->node[idx])) {
+		!cn_node_runs(u->sim->node[idx]) || has_merged(u, idx)) {
 		return;
 	}
 	node->outvoted_for += step;

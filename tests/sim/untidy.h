@@ -8,7 +8,8 @@
  *   votes.c         votequorum
  *
  *   Q1  a node keeps quorum for at most 1.5 heartbeat intervals, and the time to form a ring, after
- *       others have gained it without that node. Time in which the node does not run is not counted
+ *       others have gained it without that node. Not counted is the time in which the node does not
+ *       run, or synchronises a ring with those others
  *   Q2  a node does not lose quorum while it is in a sound set that has the votes, unless another
  *       set gets the quorum
  *   Q3  where all faults are one node's, no other node is left out

@@ -8,34 +8,32 @@
 #include "dataplane/detector/foresee.h"
 #include "rings/base/mutant.h"
 
-/** A path in both directions. The first three are also the classes of its worse direction. */
-enum path_state {
-	PATH_SOUND = CN_LOSS_SOUND,
-	PATH_DOUBTFUL = CN_LOSS_DOUBTFUL,
-	PATH_LOSSY = CN_LOSS_LOSSY,
-	PATH_BROKEN
-};
-
 /** Reasons to refuse a path that is not broken; bits. */
 enum refusal { REFUSE_LOSS = 1, REFUSE_ADMISSION = 2 };
 
-static bool hears(const struct cn_detector *d, uint32_t receiver, uint32_t sender)
+static void classify_paths(struct cn_detector *d)
 {
-	return cn_detector_says(d, receiver, sender, CN_PATH_HEARD) &&
-	       !cn_detector_says(d, receiver, sender, CN_PATH_EXPIRED) &&
-	       !cn_detector_announces(d, receiver, CN_HEARTBEAT_WITHDRAWN | CN_HEARTBEAT_HUNG);
+	struct cn_path_classes *p = &d->paths;
+
+	cn_relation_paths(d, CN_HEARS, CN_MUTANT(one_way_suffices) ? CN_EITHER_END : CN_BOTH_ENDS,
+		p->working);
+	cn_relation_paths(d, CN_HOLDS_DOWN, CN_EITHER_END, p->held);
+	cn_relation_paths(d, CN_ACCEPTS, CN_BOTH_ENDS, p->accepted);
+	if (!CN_MUTANT(loss_ignored)) {
+		cn_relation_paths(d, CN_FINDS_UNSOUND, CN_EITHER_END, p->unsound);
+		cn_relation_paths(d, CN_FINDS_LOSSY, CN_EITHER_END, p->lossy);
+	}
 }
 
-static enum path_state state_of(const struct cn_detector *d, uint32_t a, uint32_t b)
+/** @return a node, and the other ends of its working paths, except those in `refused[idx]`. */
+static struct cn_node_set working_except(
+	const struct cn_detector *d, uint32_t idx, const struct cn_node_set *refused)
 {
-	uint8_t loss_pct = CN_MAX(d->node[a].row[b].loss_pct, d->node[b].row[a].loss_pct);
-	bool works = CN_MUTANT(one_way_suffices) ? hears(d, a, b) || hears(d, b, a)
-						 : hears(d, a, b) && hears(d, b, a);
+	struct cn_node_set ends = d->paths.working[idx];
 
-	if (!works) {
-		return PATH_BROKEN;
-	}
-	return CN_MUTANT(loss_ignored) ? PATH_SOUND : (enum path_state)cn_loss_class(loss_pct);
+	cn_node_set_remove(&ends, &refused[idx]);
+	cn_node_set_put(&ends, idx, true);
+	return ends;
 }
 
 /**
@@ -52,20 +50,23 @@ static struct cn_node_set find_culprits(
 	uint16_t n_unsound[CN_NODES_MAX] = {0};
 
 	for (uint32_t a = 0; a < d->n; a++) {
-		for (uint32_t b = 0; b < a && cn_node_set_has(known, a); b++) {
-			bool unsound = cn_node_set_has(known, b) && state_of(d, a, b) != PATH_SOUND;
+		struct cn_node_set sound = working_except(d, a, d->paths.unsound);
 
-			n_unsound[a] += unsound;
-			n_unsound[b] += unsound;
-		}
+		n_unsound[a] = cn_node_set_has(known, a)
+				       ? (uint16_t)cn_node_set_outside(known, &sound)
+				       : 0;
 	}
 	for (uint32_t a = 0; a < d->n && !CN_MUTANT(nobody_blamed); a++) {
-		for (uint32_t b = 0; b < d->n && n_unsound[a] > 1; b++) {
-			enum path_state state =
-				b != a && n_unsound[b] != 0 ? state_of(d, a, b) : PATH_SOUND;
+		struct cn_node_set tolerable = working_except(d, a, d->paths.lossy);
+		struct cn_node_set bad = *known;
+		/* Blame only decides about paths that lose packets. */
+		bool matters = n_unsound[a] > 1 && !cn_node_set_is_empty(&d->paths.unsound[a]);
 
-			if ((state == PATH_LOSSY && n_unsound[a] >= n_unsound[b]) ||
-				(state == PATH_BROKEN && n_unsound[a] > n_unsound[b])) {
+		cn_node_set_remove(&bad, &tolerable);
+		for (uint32_t b; matters && cn_node_set_pop(&bad, &b);) {
+			bool lossy = cn_node_set_has(&d->paths.working[a], b);
+
+			if (lossy ? n_unsound[a] >= n_unsound[b] : n_unsound[a] > n_unsound[b]) {
 				cn_node_set_put(&culprits, a, true);
 			}
 		}
@@ -73,32 +74,30 @@ static struct cn_node_set find_culprits(
 	return culprits;
 }
 
-/** Nodes that hear different rows may blame different nodes. One that relied on a path between two
- * others that these refuse would keep the outsider away that they need for a quorum. */
-static bool is_refused_by_an_end(const struct cn_detector *d, uint32_t a, uint32_t b)
+/**
+ * A doubtful path is used between members that are not to blame. Nodes that hear different rows may
+ * blame different nodes, so a path between two others must also be accepted by its ends: a node
+ * that relied on it would keep the outsider away that they need for a quorum.
+ *
+ * @param trusted the members that are not to blame
+ * @return a node, and the other ends of its paths that are not refused for their loss
+ */
+static struct cn_node_set good_enough(
+	const struct cn_detector *d, uint32_t idx, const struct cn_node_set *trusted)
 {
-	return a != d->me && b != d->me &&
-	       (!cn_detector_says(d, a, b, CN_PATH_ACCEPTED) ||
-		       !cn_detector_says(d, b, a, CN_PATH_ACCEPTED));
-}
+	struct cn_node_set ends = working_except(d, idx, d->paths.unsound);
+	struct cn_node_set doubtful = working_except(d, idx, d->paths.lossy);
+	struct cn_node_set accepted = d->paths.accepted[idx];
 
-static bool is_usable(const struct cn_detector *d, uint32_t a, uint32_t b,
-	const struct cn_node_set *culprits, uint32_t refusals)
-{
-	enum path_state state = state_of(d, a, b);
-	bool to_outsider = !d->node[a].member || !d->node[b].member;
-	bool blamed = cn_node_set_has(culprits, a) || cn_node_set_has(culprits, b);
-
-	if ((refusals & REFUSE_ADMISSION) != 0 &&
-		(cn_detector_says(d, a, b, CN_PATH_HELD) ||
-			cn_detector_says(d, b, a, CN_PATH_HELD))) {
-		return false;
+	cn_node_set_keep(&doubtful, trusted);
+	if (idx != d->me) {
+		cn_node_set_put(&accepted, d->me, true);
+		cn_node_set_keep(&doubtful, &accepted);
 	}
-	if ((refusals & REFUSE_LOSS) == 0) {
-		return state != PATH_BROKEN;
+	if (cn_node_set_has(trusted, idx)) {
+		cn_node_set_add(&ends, &doubtful);
 	}
-	return state == PATH_SOUND || (state == PATH_DOUBTFUL && !blamed && !to_outsider &&
-					      !is_refused_by_an_end(d, a, b));
+	return ends;
 }
 
 /** A member refuses an outsider that lacks a path to another member that it keeps. So outsiders
@@ -110,12 +109,18 @@ static void require_all_members(struct cn_detector *d)
 
 	for (uint32_t outsider = 0; outsider < d->n; outsider++) {
 		struct cn_node_set reached = g->connected[outsider];
+		struct cn_node_set asked = reached;
 
-		for (uint32_t i = 0; i < d->n && !d->node[outsider].member; i++) {
-			struct cn_node_set kept = g->connected[i];
+		if (d->node[outsider].member || cn_node_set_outside(&members, &reached) == 0) {
+			continue;
+		}
+		cn_node_set_keep(&asked, &members);
+		for (uint32_t i; cn_node_set_pop(&asked, &i);) {
+			struct cn_node_set lacking = g->connected[i];
 
-			cn_node_set_keep(&kept, &members);
-			if (d->node[i].member && cn_node_set_outside(&kept, &reached) != 0) {
+			cn_node_set_keep(&lacking, &members);
+			cn_node_set_remove(&lacking, &reached);
+			if (!cn_node_set_is_empty(&lacking)) {
 				cn_node_set_put(&g->connected[i], outsider, false);
 				cn_node_set_put(&g->connected[outsider], i, false);
 			}
@@ -126,14 +131,18 @@ static void require_all_members(struct cn_detector *d)
 static void connect_usable(
 	struct cn_detector *d, const struct cn_node_set *culprits, uint32_t refusals)
 {
-	for (uint32_t a = 0; a < d->n; a++) {
-		d->graph.connected[a] = (struct cn_node_set){0};
-		for (uint32_t b = 0; b <= a; b++) {
-			bool usable = b == a || is_usable(d, a, b, culprits, refusals);
+	struct cn_node_set trusted = cn_detector_members(d);
 
-			cn_node_set_put(&d->graph.connected[a], b, usable);
-			cn_node_set_put(&d->graph.connected[b], a, usable);
+	cn_node_set_remove(&trusted, culprits);
+	for (uint32_t i = 0; i < d->n; i++) {
+		struct cn_node_set *usable = &d->graph.connected[i];
+
+		*usable = (refusals & REFUSE_LOSS) != 0 ? good_enough(d, i, &trusted)
+							: d->paths.working[i];
+		if ((refusals & REFUSE_ADMISSION) != 0) {
+			cn_node_set_remove(usable, &d->paths.held[i]);
 		}
+		cn_node_set_put(usable, i, true);
 	}
 	if ((refusals & REFUSE_ADMISSION) != 0) {
 		require_all_members(d);
@@ -176,11 +185,11 @@ void cn_accept_nodes(struct cn_detector *d)
 	struct cn_node_set known = {0};
 	struct cn_node_set culprits;
 
-	d->reachable = (struct cn_node_set){0};
+	classify_paths(d);
+	d->reachable = d->paths.working[d->me];
+	cn_node_set_put(&d->reachable, d->me, true);
 	for (uint32_t i = 0; i < d->n; i++) {
 		cn_node_set_put(&known, i, i == d->me || d->node[i].unicast_at != 0);
-		cn_node_set_put(
-			&d->reachable, i, i == d->me || state_of(d, d->me, i) != PATH_BROKEN);
 	}
 	culprits = find_culprits(d, &known);
 	connect_usable(d, &culprits, refusals);

@@ -10,12 +10,24 @@
 #ifndef CN_ACCEPT_H
 #define CN_ACCEPT_H
 
+#include "dataplane/detector/node_set.h"
+
 struct cn_detector;
+
+/** Scratch: for each node, the other ends of its paths that are so. Loss counts by the worse
+ * direction. */
+struct cn_path_classes {
+	struct cn_node_set working[CN_NODES_MAX]; /**< not broken */
+	struct cn_node_set unsound[CN_NODES_MAX]; /**< doubtful or lossy */
+	struct cn_node_set lossy[CN_NODES_MAX];
+	struct cn_node_set held[CN_NODES_MAX];     /**< one end holds the other down */
+	struct cn_node_set accepted[CN_NODES_MAX]; /**< by both ends */
+};
 
 /**
  * Sets CN_PATH_ACCEPTED in our row, and d->reachable. Uses d->graph as scratch.
  *
- * @role owner; O(n^2), and up to two bounded searches if a path is refused
+ * @role owner; O(n^2 / 64), and up to two bounded searches if a path is refused
  */
 void cn_accept_nodes(struct cn_detector *d);
 

@@ -9,22 +9,36 @@
 #include "dataplane/detector/foresee.h"
 #include "rings/base/mutant.h"
 
+/**
+ * @param firsts the results for the nodes before this one
+ * @return the index of the first node that has the same ring
+ */
+static uint16_t first_in_ring(const struct cn_detector *d, uint32_t idx, struct cn_node_set *firsts)
+{
+	const struct cn_ring_id *ring = &d->node[idx].head.ring;
+	struct cn_node_set earlier = *firsts;
+
+	/* A representative has the lowest id of its ring. */
+	for (uint32_t i;
+		ring->rep != d->node[idx].id && ring->rep != 0 && cn_node_set_pop(&earlier, &i);) {
+		if (cn_ring_id_equal(&d->node[i].head.ring, ring)) {
+			return (uint16_t)i;
+		}
+	}
+	cn_node_set_put(firsts, idx, true);
+	return (uint16_t)idx;
+}
+
 /** Gives the graph what ranks a set: each node's votes, present ring, and say in a tie. */
 static void rank_nodes(struct cn_detector *d)
 {
 	struct cn_graph *g = &d->graph;
+	struct cn_node_set firsts = {0};
 
 	cn_detector_announce(d, CN_HEARTBEAT_TIE_BREAKER, cn_foresee_breaks_ties(d));
 	g->n = d->n;
 	for (uint32_t i = 0; i < d->n; i++) {
-		const struct cn_ring_id *ring = &d->node[i].head.ring;
-		uint16_t first = 0;
-
-		while (first < i &&
-			(ring->rep == 0 || !cn_ring_id_equal(&d->node[first].head.ring, ring))) {
-			first++;
-		}
-		g->ring[i] = first;
+		g->ring[i] = first_in_ring(d, i, &firsts);
 		g->votes[i] = d->node[i].head.votes;
 		cn_node_set_put(
 			&g->tie_breakers, i, cn_detector_announces(d, i, CN_HEARTBEAT_TIE_BREAKER));
@@ -34,31 +48,23 @@ static void rank_nodes(struct cn_detector *d)
 /** Connects the nodes that accept each other. */
 static void connect_accepted(struct cn_detector *d)
 {
-	for (uint32_t a = 0; a < d->n; a++) {
-		d->graph.connected[a] = (struct cn_node_set){0};
-		for (uint32_t b = 0; b < d->n; b++) {
-			bool forth = cn_detector_says(d, a, b, CN_PATH_ACCEPTED);
-			bool back = cn_detector_says(d, b, a, CN_PATH_ACCEPTED);
-
-			cn_node_set_put(&d->graph.connected[a], b,
-				a == b || (CN_MUTANT(one_way_suffices) ? forth || back
-								       : forth && back));
-		}
+	cn_relation_paths(d, CN_ACCEPTS, CN_MUTANT(one_way_suffices) ? CN_EITHER_END : CN_BOTH_ENDS,
+		d->graph.connected);
+	for (uint32_t i = 0; i < d->n; i++) {
+		cn_node_set_put(&d->graph.connected[i], i, true);
 	}
 }
 
 /** The choice that a node has announced. */
-static struct cn_clique choice_of(const struct cn_detector *d, uint32_t idx)
+static struct cn_clique choice_of(struct cn_detector *d, uint32_t idx)
 {
 	const struct cn_detector_node *node = &d->node[idx];
-	struct cn_clique c = {.votes = node->head.choice_votes,
+	struct cn_clique c = {.nodes = *cn_relation_row(d, idx, CN_CHOOSES),
+		.votes = node->head.choice_votes,
 		.wins_tie = cn_detector_announces(d, idx, CN_HEARTBEAT_CHOICE_WINS_TIE),
 		.present = node->head.choice_present};
 
-	for (uint32_t i = 0; i < d->n; i++) {
-		cn_node_set_put(
-			&c.nodes, i, i == idx || cn_detector_says(d, idx, i, CN_PATH_CHOSEN));
-	}
+	cn_node_set_put(&c.nodes, idx, true);
 	return c;
 }
 
@@ -80,7 +86,7 @@ static void consider_others(
 
 /** Takes out the nodes that have agreed on a better ring without us. @return true if any had */
 static bool drop_taken(
-	const struct cn_detector *d, const struct cn_clique *best, struct cn_node_set *among)
+	struct cn_detector *d, const struct cn_clique *best, struct cn_node_set *among)
 {
 	bool dropped = false;
 

@@ -69,6 +69,7 @@ void cn_detector_say(struct cn_detector *d, uint32_t idx, enum cn_path_flag flag
 {
 	if (cn_detector_says(d, d->me, idx, flag) != on) {
 		d->node[d->me].row[idx].flags ^= (uint8_t)flag;
+		d->node[d->me].bits.valid = false;
 		d->row_unsent = true;
 		cn_detector_schedule(d, CN_WORK_CHOOSE);
 	}
@@ -78,6 +79,7 @@ void cn_detector_announce(struct cn_detector *d, enum cn_heartbeat_flag flag, bo
 {
 	if (cn_detector_announces(d, d->me, flag) != on) {
 		d->node[d->me].head.flags ^= (uint16_t)flag;
+		d->node[d->me].bits.valid = false;
 		d->row_unsent = true;
 		cn_detector_schedule(d, CN_WORK_CHOOSE);
 	}
@@ -185,6 +187,9 @@ void cn_detector_nodes(struct cn_detector *d, const uint32_t *nodes, uint32_t n)
 			cn_assert(d->n < CN_NODES_MAX && nodes[i] != 0);
 			insert_node(d, nodes[i]);
 		}
+	}
+	for (uint32_t i = 0; i < d->n; i++) {
+		d->node[i].bits.valid = false;
 	}
 	d->me = cn_detector_index(d, d->conf.me);
 	d->proposal_untaken = true;

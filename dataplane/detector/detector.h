@@ -8,6 +8,7 @@
  *   receive.c    what arrives; heartbeat.c has the packets
  *   listen.c     silence, loss (loss.h), pauses, and a control thread that hangs
  *   hold_down.c  how long a node that flaps stays out
+ *   relation.c   the matrix as bitmaps
  *   accept.c     which paths are good enough, and whom to blame for the others
  *   choose.c     the choice of the ring, and the agreement on it
  *   lease.c      the bound on two sides with quorum; foresee.c counts the votes

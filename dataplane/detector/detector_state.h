@@ -6,12 +6,14 @@
 #ifndef CN_DETECTOR_STATE_H
 #define CN_DETECTOR_STATE_H
 
+#include "dataplane/detector/accept.h"
 #include "dataplane/detector/clique.h"
 #include "dataplane/detector/detector.h"
 #include "dataplane/detector/hold_down.h"
 #include "dataplane/detector/lease.h"
 #include "dataplane/detector/loss.h"
 #include "dataplane/detector/probe.h"
+#include "dataplane/detector/relation.h"
 #include "dataplane/detector/segment.h"
 #include "dataplane/detector/snapshot.h"
 
@@ -42,7 +44,7 @@ enum cn_ping_state {
 enum cn_detector_work {
 	CN_WORK_NONE,
 	CN_WORK_REFRESH, /**< our row and the proposal; O(n) */
-	CN_WORK_CHOOSE   /**< the choice; O(n^2) */
+	CN_WORK_CHOOSE   /**< the choice; O(n^2 / 64) */
 };
 
 /** One configured node. This node has an entry too, whose row is what it says itself. */
@@ -67,6 +69,7 @@ struct cn_detector_node {
 	struct cn_lease lease;
 	struct cn_probe_path probe;
 	struct cn_heartbeat_head head;    /**< of its newest heartbeat; incarnation 0: none */
+	struct cn_row_bits bits;          /**< derived from `head` and `row` */
 	struct cn_path row[CN_NODES_MAX]; /**< what that says of each node, by index */
 };
 
@@ -110,6 +113,7 @@ struct cn_detector {
 	struct cn_heartbeat packet; /**< scratch */
 	uint8_t bytes[CN_HEARTBEAT_MAX];
 	uint32_t to[CN_NODES_MAX];
+	struct cn_path_classes paths;
 	struct cn_graph graph;
 	struct cn_probes probes;
 	struct cn_segments segments;

@@ -34,6 +34,8 @@ void cn_listen_forget(struct cn_detector *d, uint32_t idx)
 	node->lease = (struct cn_lease){0};
 	node->probe = (struct cn_probe_path){0};
 	*ours = (struct cn_path){.flags = ours->flags};
+	node->bits.valid = false;
+	d->node[d->me].bits.valid = false;
 	cn_detector_schedule(d, CN_WORK_CHOOSE);
 }
 
@@ -102,6 +104,7 @@ static void measure_loss(struct cn_detector *d, uint32_t idx, cn_ns now)
 
 	if (cn_loss_class(loss_pct) != cn_loss_class(ours->loss_pct)) {
 		d->stats.lossy += cn_loss_class(loss_pct) == CN_LOSS_LOSSY;
+		d->node[d->me].bits.valid = false;
 		cn_detector_schedule(d, CN_WORK_CHOOSE);
 	}
 	ours->loss_pct = loss_pct;

@@ -16,6 +16,7 @@ detector_lib = static_library('detector',
   'probe.c',
   'propose.c',
   'receive.c',
+  'relation.c',
   'segment.c',
   'snapshot.c',
   dependencies: dep_totem)

@@ -39,6 +39,46 @@ static inline void cn_node_set_keep(struct cn_node_set *s, const struct cn_node_
 	}
 }
 
+/** Puts the nodes of `other` into s. @role any */
+static inline void cn_node_set_add(struct cn_node_set *s, const struct cn_node_set *other)
+{
+	for (uint32_t w = 0; w < CN_NODE_SET_WORDS; w++) {
+		s->word[w] |= other->word[w];
+	}
+}
+
+/** Takes the nodes of `other` out of s. @role any */
+static inline void cn_node_set_remove(struct cn_node_set *s, const struct cn_node_set *other)
+{
+	for (uint32_t w = 0; w < CN_NODE_SET_WORDS; w++) {
+		s->word[w] &= ~other->word[w];
+	}
+}
+
+/** @return true if the set has no node. @role any */
+static inline bool cn_node_set_is_empty(const struct cn_node_set *s)
+{
+	uint64_t any = 0;
+
+	for (uint32_t w = 0; w < CN_NODE_SET_WORDS; w++) {
+		any |= s->word[w];
+	}
+	return any == 0;
+}
+
+/** Takes the lowest node out of the set. @return false if it was empty @role any */
+static inline bool cn_node_set_pop(struct cn_node_set *s, uint32_t *ret_idx)
+{
+	for (uint32_t w = 0; w < CN_NODE_SET_WORDS; w++) {
+		if (s->word[w] != 0) {
+			*ret_idx = 64 * w + (uint32_t)__builtin_ctzll(s->word[w]);
+			s->word[w] &= s->word[w] - 1;
+			return true;
+		}
+	}
+	return false;
+}
+
 /** @return how many nodes of s are not in `other`. @role any */
 static inline uint32_t cn_node_set_outside(
 	const struct cn_node_set *s, const struct cn_node_set *other)
@@ -46,7 +86,9 @@ static inline uint32_t cn_node_set_outside(
 	uint32_t n = 0;
 
 	for (uint32_t w = 0; w < CN_NODE_SET_WORDS; w++) {
-		n += (uint32_t)__builtin_popcountll(s->word[w] & ~other->word[w]);
+		uint64_t outside = s->word[w] & ~other->word[w];
+
+		n += outside != 0 ? (uint32_t)__builtin_popcountll(outside) : 0;
 	}
 	return n;
 }

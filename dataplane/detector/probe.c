@@ -85,17 +85,15 @@ void cn_probe_update(struct cn_detector *d, cn_ns now)
 	all->any_mtu = UINT32_MAX;
 	for (uint32_t i = 0; i < d->n; i++) {
 		struct cn_detector_node *from = &d->node[i];
+		struct cn_node_set narrow = *cn_relation_row(d, i, CN_FINDS_NARROW);
 
 		if (!from->probe.begun) {
 			begin(d, from, now);
 		}
 		/* Every member retransmits the frames of every other, so all rows count. */
-		for (uint32_t k = 0; k < d->n; k++) {
+		for (uint32_t k; cn_node_set_pop(&narrow, &k);) {
 			uint32_t mtu = from->row[k].mtu;
 
-			if (mtu < CN_PATH_MTU_MIN) {
-				continue;
-			}
 			all->any_mtu = CN_MIN(all->any_mtu, mtu);
 			if (cn_detector_in_ring(from) && cn_detector_in_ring(&d->node[k])) {
 				all->ring_mtu = CN_MIN(all->ring_mtu, mtu);
@@ -177,6 +175,7 @@ static void on_answer(struct cn_detector *d, uint32_t idx, uint32_t arrived, cn_
 	p->multicast &= p->search.mtu != 0;
 	if (cell->mtu != p->search.mtu) {
 		cell->mtu = (uint16_t)p->search.mtu;
+		d->node[d->me].bits.valid = false;
 		cn_probe_update(d, now);
 	}
 }

@@ -101,6 +101,7 @@ static void take_row(struct cn_detector *d, uint32_t idx, const struct cn_heartb
 			cn_detector_announces(d, idx, CN_HEARTBEAT_PERIODIC));
 	}
 	if (matters) {
+		node->bits.valid = false;
 		cn_detector_schedule(d, CN_WORK_CHOOSE);
 	}
 }

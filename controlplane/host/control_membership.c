@@ -10,6 +10,7 @@
 #include "controlplane/log/log.h"
 #include "controlplane/status/membership_log.h"
 #include "dataplane/core/recorder.h"
+#include "rings/base/scale.h"
 
 /** The status and the log show a change of a link after this time at the latest. */
 #define LINKS_DELAY CN_MS(10)
@@ -34,6 +35,14 @@ static void refine_cause(struct cn_control *c, struct cn_memb_trace *t)
 	}
 }
 
+/** The status has n^2 paths, so while a large cluster changes, it keeps to its periodic renewal. */
+static void renew_status(struct cn_control *c, cn_ns delay)
+{
+	if (!cn_scale_is_large(c->collected.n_peers)) {
+		c->status_at = cn_ns_min(c->status_at, c->now + delay);
+	}
+}
+
 static void op_trace(void *env, const struct cn_memb_trace *trace)
 {
 	struct cn_control *c = env;
@@ -48,7 +57,7 @@ static void op_trace(void *env, const struct cn_memb_trace *trace)
 	if (t->from == CN_STATE_OPERATIONAL || t->from == CN_STATE_START) {
 		c->report.forming_ns = c->now;
 	}
-	c->status_at = c->now;
+	renew_status(c, 0);
 }
 
 static void op_installing(void *env, const struct cn_install *in)
@@ -63,7 +72,7 @@ static void op_installing(void *env, const struct cn_install *in)
 	cn_membership_log_ring(in);
 	cn_membership_log_failed(&r->failed);
 	cn_detector_log_change(&c->detector_log, r->snapshot, &r->change);
-	c->status_at = c->now;
+	renew_status(c, 0);
 }
 
 static void op_link_state(void *env, uint32_t state)
@@ -125,7 +134,7 @@ static void op_event(void *env, const struct cn_channel_item *it)
 		c->more = true;
 	} else if (it->kind == CN_EVT_LINKS) {
 		/* Not at once: many links change together, and membership may be busy with them. */
-		c->status_at = cn_ns_min(c->status_at, c->now + LINKS_DELAY);
+		renew_status(c, LINKS_DELAY);
 		/* At once, since this also loads the library for a peer's compressed messages. */
 		cn_uplink_log(&c->planes.uplink, c->planes.transport);
 	} else if (it->kind == CN_EVT_PEERS) {

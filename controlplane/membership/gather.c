@@ -31,7 +31,7 @@ static void enter(struct cn_memb *m, enum cn_memb_cause cause, uint32_t a)
 	cn_proposed_follow(m);
 	m->retransmit_at = CN_NEVER;
 	m->loss_at = CN_NEVER;
-	m->join_at = m->disk_late ? CN_NEVER : m->now + m->conf.join_ns;
+	m->join_at = m->disk_late ? CN_NEVER : m->now + cn_proposed_join_interval(m);
 	m->consensus_at = m->disk_late ? CN_NEVER : m->now + cn_proposed_consensus(m);
 	cn_proc_set_clear(&m->agreed);
 	fits = cn_proc_set_add(&m->agreed, m->conf.totem.me);
@@ -44,7 +44,12 @@ static void enter(struct cn_memb *m, enum cn_memb_cause cause, uint32_t a)
 void cn_gather_enter(struct cn_memb *m, enum cn_memb_cause cause, uint32_t a)
 {
 	enter(m, cause, a);
-	if (!m->disk_late) {
+	if (m->disk_late) {
+		return;
+	}
+	if (cn_proposed_first_receiver(m) != CN_TO_ALL) {
+		join_send(m, false, cn_proposed_first_receiver(m));
+	} else {
 		join_request(m);
 	}
 }
@@ -527,7 +532,7 @@ enum cn_verdict cn_gather_time(struct cn_memb *m, const struct cn_memb_event *ev
 		join_send_all(m);
 	}
 	if (m->now >= m->join_at) {
-		m->join_at = m->now + m->conf.join_ns;
+		m->join_at = m->now + cn_proposed_join_interval(m);
 		join_request(m);
 	}
 	return CN_OK;

@@ -9,6 +9,13 @@
 #include "dataplane/detector/heartbeat.h"
 #include "dataplane/detector/proposal.h"
 #include "rings/base/assert.h"
+#include "rings/base/mutant.h"
+#include "rings/base/scale.h"
+
+/** The commit token and the representative's JOIN are repeated within so many `totem.join`. */
+#define RETRY_JOINS_MAX 4u
+/** Each member sends all others at least so many JOINs before they would give it up. */
+#define JOINS_A_CONSENSUS 8u
 
 void cn_proposed_begin(struct cn_memb *m)
 {
@@ -63,9 +70,34 @@ bool cn_proposed_is_overdue(const struct cn_memb *m)
 	       !cn_proc_set_within(&m->chosen, &m->fresh);
 }
 
+static uint32_t scale_factor(const struct cn_memb *m)
+{
+	return m->by_proposal && !CN_MUTANT(joins_to_all) ? cn_scale_factor(m->proc.n) : 1;
+}
+
+uint32_t cn_proposed_first_receiver(const struct cn_memb *m)
+{
+	bool collected =
+		scale_factor(m) > 1 && m->failed.n == 0 && m->proc.id[0] != m->conf.totem.me;
+
+	return collected ? m->proc.id[0] : CN_TO_ALL;
+}
+
+cn_ns cn_proposed_join_interval(const struct cn_memb *m)
+{
+	uint32_t factor = scale_factor(m);
+	uint32_t joins = m->proc.id[0] == m->conf.totem.me ? CN_MIN(factor, RETRY_JOINS_MAX)
+							   : factor * factor;
+	cn_ns longest = CN_MAX(cn_proposed_consensus(m) / JOINS_A_CONSENSUS, m->conf.join_ns);
+
+	return cn_ns_min(joins * m->conf.join_ns, longest);
+}
+
 cn_ns cn_proposed_retransmit(const struct cn_memb *m)
 {
-	return cn_ns_min(m->conf.totem.retransmit_ns, m->by_proposal ? m->conf.join_ns : CN_NEVER);
+	cn_ns soon = CN_MIN(scale_factor(m), RETRY_JOINS_MAX) * m->conf.join_ns;
+
+	return cn_ns_min(m->conf.totem.retransmit_ns, m->by_proposal ? soon : CN_NEVER);
 }
 
 cn_ns cn_proposed_consensus(const struct cn_memb *m)

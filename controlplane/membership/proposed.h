@@ -54,6 +54,18 @@ cn_ns cn_proposed_retransmit(const struct cn_memb *m);
  */
 cn_ns cn_proposed_consensus(const struct cn_memb *m);
 
+/**
+ * Only the representative acts on agreement, so a large ring that forms by proposal tells only that
+ * node at first. Its JOINs reach all, and are answered.
+ *
+ * @return who gets our JOIN on entering GATHER: the representative, or CN_TO_ALL
+ * @role control
+ */
+uint32_t cn_proposed_first_receiver(const struct cn_memb *m);
+
+/** @return after how long our JOIN is repeated, to all. @role control */
+cn_ns cn_proposed_join_interval(const struct cn_memb *m);
+
 /** @return `encapsulated` of our JOINs. @role control */
 uint8_t cn_proposed_mark(const struct cn_memb *m);
 

@@ -40,15 +40,14 @@ static enum cn_status_fault fault_of(const struct cn_snapshot *snap, const struc
 	uint32_t receiver, uint32_t sender)
 {
 	const struct cn_path *p = cn_snapshot_path(snap, receiver, sender);
+	bool lossy = p->loss_pct >= CN_MATRIX_LOSSY_PERCENT;
+	bool poor = lossy || p->rtt_us == CN_STATUS_RTT_CAPPED;
 
-	if (receiver == sender || (p->flags & CN_PATH_UNICAST) == 0 || stalls(s, receiver) ||
-		stalls(s, sender)) {
+	if (!poor || receiver == sender || (p->flags & CN_PATH_UNICAST) == 0 ||
+		stalls(s, receiver) || stalls(s, sender)) {
 		return CN_STATUS_FAULT_NONE;
 	}
-	if (p->loss_pct >= CN_MATRIX_LOSSY_PERCENT) {
-		return CN_STATUS_FAULT_LOSS;
-	}
-	return p->rtt_us == CN_STATUS_RTT_CAPPED ? CN_STATUS_FAULT_SLOW : CN_STATUS_FAULT_NONE;
+	return lossy ? CN_STATUS_FAULT_LOSS : CN_STATUS_FAULT_SLOW;
 }
 
 /** @return the mean loss of the lossy paths to a node, or from it [%] */
@@ -70,6 +69,7 @@ static uint8_t mean_loss(
 void cn_matrix_quality_collect(cn_ns *poor_at, const struct cn_snapshot *snap, struct cn_status *s)
 {
 	bool slow_counts = has_fast_path(s);
+	bool any_loss = false;
 
 	for (uint32_t i = 0; i < snap->n; i++) {
 		collect_node(snap, i, &s->quality[i]);
@@ -87,10 +87,11 @@ void cn_matrix_quality_collect(cn_ns *poor_at, const struct cn_snapshot *snap, s
 		} else if (snap->at >= poor_at[i] + beats * snap->interval_ns &&
 			   s->path[i].fault == CN_STATUS_FAULT_NONE) {
 			s->path[i].fault = (uint8_t)fault;
+			any_loss |= fault == CN_STATUS_FAULT_LOSS;
 		}
 	}
 	for (uint32_t i = 0; i < snap->n; i++) {
-		s->quality[i].loss_to_percent = mean_loss(snap, s, i, true);
-		s->quality[i].loss_from_percent = mean_loss(snap, s, i, false);
+		s->quality[i].loss_to_percent = any_loss ? mean_loss(snap, s, i, true) : 0;
+		s->quality[i].loss_from_percent = any_loss ? mean_loss(snap, s, i, false) : 0;
 	}
 }

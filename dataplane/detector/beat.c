@@ -6,9 +6,14 @@
 
 #include "dataplane/detector/detector_state.h"
 #include "rings/base/frame.h"
+#include "rings/base/mutant.h"
+#include "rings/base/scale.h"
 
 /** Least time between two heartbeats, for each node: a change makes n nodes send to n. */
 #define GAP_PER_NODE CN_US(250)
+/** A large cluster sends so much news at that pace, which is enough for one fault. Further news, as
+ * while its nodes start, goes no faster than repetitions. */
+#define NEWS_BURST 3u
 /** A long pause is reported for so many token timeouts. */
 #define PAUSE_REPORT_TIMEOUTS 100u
 /** The notice of a clean stop is sent so often: without it, the others wait for our leases. */
@@ -22,6 +27,7 @@ static uint32_t encode(struct cn_detector *d, uint16_t flags, cn_ns now)
 	m->head = me->head;
 	m->head.flags |= flags | d->stall_flags | CN_HEARTBEAT_TRAILER;
 	m->head.flags |= d->rule.quorate && d->ring == CN_RING_CURRENT ? CN_HEARTBEAT_QUORATE : 0;
+	m->head.flags |= cn_scale_is_large(d->n) ? CN_HEARTBEAT_LIST_HASH : 0;
 	m->n = 0;
 	for (uint32_t i = 0; i < d->n; i++) {
 		if (me->row[i].flags != 0) {
@@ -29,14 +35,43 @@ static uint32_t encode(struct cn_detector *d, uint16_t flags, cn_ns now)
 			m->path[m->n] = me->row[i];
 			m->path[m->n++].flags |=
 				cn_lease_is_renewed(d, i, now) ? 0 : CN_PATH_OVERDUE;
+		} else if ((flags & CN_HEARTBEAT_COMPACT) != 0) {
+			m->path[m->n++] = (struct cn_path){0};
 		}
 	}
 	return cn_heartbeat_encode(m, d->bytes);
 }
 
-/** Sends a heartbeat to the first n nodes of d->to, and with `to_group` by multicast too. */
+/** Only a whole row has the round-trip times, so each periodic heartbeat takes it to one node. */
+static bool gets_compact(const struct cn_detector *d, uint32_t idx, uint16_t flags)
+{
+	const struct cn_heartbeat_head *ours = &d->node[d->me].head;
+	bool its_turn = (flags & CN_HEARTBEAT_PERIODIC) != 0 && (d->me + ours->beat) % d->n == idx;
+
+	return cn_scale_is_large(d->n) && cn_detector_announces(d, idx, CN_HEARTBEAT_LIST_HASH) &&
+	       d->node[idx].head.list_hash == ours->list_hash && !its_turn &&
+	       !CN_MUTANT(rows_whole);
+}
+
+/** Sends the form that `flags` names to those of the nodes that get it. */
+static void send_form(struct cn_detector *d, struct cn_node_set to, uint16_t flags, cn_ns now)
+{
+	uint32_t n = 0;
+
+	for (uint32_t i; cn_node_set_pop(&to, &i);) {
+		if (gets_compact(d, i, flags) == ((flags & CN_HEARTBEAT_COMPACT) != 0)) {
+			d->to[n++] = d->node[i].id;
+		}
+	}
+	if (n != 0) {
+		d->send(d->env, d->bytes, encode(d, flags, now), d->to, n);
+		d->stats.heartbeat_tx += n;
+	}
+}
+
+/** @param to_all true if `to` is all who need our news; it then goes by multicast too */
 static void send_heartbeat(
-	struct cn_detector *d, uint32_t n, bool to_group, uint16_t flags, cn_ns now)
+	struct cn_detector *d, const struct cn_node_set *to, bool to_all, uint16_t flags, cn_ns now)
 {
 	static const uint32_t group = CN_TO_ALL;
 	struct cn_heartbeat_head *head = &d->node[d->me].head;
@@ -46,13 +81,13 @@ static void send_heartbeat(
 	}
 	head->seq++;
 	d->sent_at = now;
-	d->row_unsent = false;
-	if (n == 0) {
-		return;
+	if (to_all) {
+		d->broadcast_at = now;
+		d->row_unsent = false;
 	}
-	d->send(d->env, d->bytes, encode(d, flags, now), d->to, n);
-	d->stats.heartbeat_tx += n;
-	if (to_group && d->conf.multicast) {
+	send_form(d, *to, flags | CN_HEARTBEAT_COMPACT, now);
+	send_form(d, *to, flags, now);
+	if (to_all && d->conf.multicast && !cn_node_set_is_empty(to)) {
 		d->send(d->env, d->bytes, encode(d, flags | CN_HEARTBEAT_MULTICAST, now), &group,
 			1);
 		d->stats.heartbeat_tx++;
@@ -61,25 +96,55 @@ static void send_heartbeat(
 
 void cn_beat_periodic(struct cn_detector *d, cn_ns now)
 {
-	uint32_t n = 0;
+	struct cn_node_set to = {0};
 
 	for (uint32_t i = 0; i < d->n; i++) {
-		if (i != d->me) {
-			d->to[n++] = d->node[i].id;
-		}
+		cn_node_set_put(&to, i, i != d->me);
 		d->node[i].awaits_answer = false;
 	}
 	d->node[d->me].head.beat++;
-	send_heartbeat(d, n, true, CN_HEARTBEAT_PERIODIC, now);
+	send_heartbeat(d, &to, true, CN_HEARTBEAT_PERIODIC, now);
 	d->periodic_at = now + d->conf.interval_ns;
+}
+
+/** @return after how long a heartbeat that awaits answers is repeated: a tick, up to an interval.
+ */
+static cn_ns repeat_time(const struct cn_detector *d)
+{
+	uint32_t ticks = CN_MUTANT(heartbeats_unpaced) ? 1 : cn_scale_factor(d->n);
+
+	return cn_ns_min(ticks * cn_detector_tick(d), d->conf.interval_ns);
+}
+
+/** @return when all are to hear our news, or our choice again. */
+static cn_ns next_broadcast(const struct cn_detector *d)
+{
+	cn_ns credit = (NEWS_BURST - 1) * repeat_time(d);
+
+	if (d->arrivals.awaited) {
+		return CN_NEVER;
+	}
+	if (d->row_unsent) {
+		return cn_scale_is_large(d->n) ? CN_MAX(d->news_repaid_at, credit) - credit : 0;
+	}
+	return cn_detector_announces(d, d->me, CN_HEARTBEAT_AGREED)
+		       ? CN_NEVER
+		       : d->broadcast_at + repeat_time(d);
+}
+
+/** @return when leases may be asked for again: soon, if our quorum depends on the answers. */
+static cn_ns next_ask(const struct cn_detector *d)
+{
+	return d->asked_at +
+	       (d->standing == CN_STANDING_UNBACKED ? cn_detector_tick(d) : repeat_time(d));
 }
 
 void cn_beat_extra(struct cn_detector *d, cn_ns now)
 {
-	bool to_all = d->row_unsent || !cn_detector_announces(d, d->me, CN_HEARTBEAT_AGREED);
-	bool may_ask = now >= d->asked_at + cn_detector_tick(d);
+	bool to_all = now >= next_broadcast(d);
+	bool may_ask = now >= next_ask(d);
+	struct cn_node_set to = {0};
 	uint16_t flags = 0;
-	uint32_t n = 0;
 
 	if (now < cn_beat_extra_at(d)) {
 		return;
@@ -89,30 +154,32 @@ void cn_beat_extra(struct cn_detector *d, cn_ns now)
 		bool heard = node->unicast_at != 0 || node->multicast_at != 0;
 		bool asks = may_ask && cn_lease_is_running_out(d, i, now);
 
-		if (heard && (to_all || asks || node->awaits_answer)) {
-			d->to[n++] = node->id;
-		}
+		cn_node_set_put(&to, i, heard && (to_all || asks || node->awaits_answer));
 		flags |= asks ? CN_HEARTBEAT_ASKS : 0;
 		node->awaits_answer = false;
 	}
 	d->asked_at = may_ask && now >= d->renew_at ? now : d->asked_at;
-	send_heartbeat(d, n, to_all, flags, now);
+	if (to_all && d->row_unsent) {
+		d->news_repaid_at = cn_ns_min(CN_MAX(d->news_repaid_at, now) + repeat_time(d),
+			now + NEWS_BURST * repeat_time(d));
+	}
+	send_heartbeat(d, &to, to_all, flags, now);
 }
 
 cn_ns cn_beat_extra_at(const struct cn_detector *d)
 {
 	bool agreed = cn_detector_announces(d, d->me, CN_HEARTBEAT_AGREED);
-	cn_ns tick = cn_detector_tick(d);
-	cn_ns ask_at = CN_MAX(d->renew_at, d->asked_at + tick);
-	bool urgent = d->row_unsent;
+	cn_ns due_at = cn_ns_min(next_broadcast(d), CN_MAX(d->renew_at, next_ask(d)));
+	cn_ns gap = agreed ? 0 : cn_detector_tick(d);
+	bool owes_answer = false;
 
-	for (uint32_t i = 0; i < d->n && agreed; i++) {
-		urgent |= d->node[i].awaits_answer;
+	for (uint32_t i = 0; i < d->n; i++) {
+		owes_answer |= d->node[i].awaits_answer;
 	}
-	if (urgent) {
-		return d->sent_at + cn_ns_min(d->n * GAP_PER_NODE, tick);
+	if (d->row_unsent || (agreed && owes_answer)) {
+		gap = cn_ns_min(d->n * GAP_PER_NODE, cn_detector_tick(d));
 	}
-	return agreed ? ask_at : d->sent_at + tick;
+	return CN_MAX(owes_answer ? 0 : due_at, d->sent_at + gap);
 }
 
 void cn_detector_stalled(struct cn_detector *d, uint32_t percent)

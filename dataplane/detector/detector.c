@@ -11,8 +11,14 @@
 #include "dataplane/detector/listen.h"
 #include "dataplane/detector/propose.h"
 #include "rings/base/assert.h"
+#include "rings/base/hash.h"
+#include "rings/base/scale.h"
 
+#include <endian.h>
 #include <string.h>
+
+/** A large cluster collects arrivals for so long, for each node, and then acts on all of them. */
+#define BATCH_PER_NODE CN_US(20)
 
 uint32_t cn_detector_index(const struct cn_detector *d, uint32_t id)
 {
@@ -79,7 +85,6 @@ void cn_detector_announce(struct cn_detector *d, enum cn_heartbeat_flag flag, bo
 {
 	if (cn_detector_announces(d, d->me, flag) != on) {
 		d->node[d->me].head.flags ^= (uint16_t)flag;
-		d->node[d->me].bits.valid = false;
 		d->row_unsent = true;
 		cn_detector_schedule(d, CN_WORK_CHOOSE);
 	}
@@ -170,6 +175,18 @@ static void remove_node(struct cn_detector *d, uint32_t at)
 	}
 }
 
+static uint32_t list_hash(const struct cn_detector *d)
+{
+	uint64_t hash = CN_HASH_INIT;
+
+	for (uint32_t i = 0; i < d->n; i++) {
+		uint32_t id = htole32(d->node[i].id);
+
+		hash = cn_hash(hash, &id, sizeof id);
+	}
+	return (uint32_t)(hash ^ hash >> 32);
+}
+
 void cn_detector_nodes(struct cn_detector *d, const uint32_t *nodes, uint32_t n)
 {
 	for (uint32_t at = d->n; at-- != 0;) {
@@ -190,8 +207,10 @@ void cn_detector_nodes(struct cn_detector *d, const uint32_t *nodes, uint32_t n)
 	}
 	for (uint32_t i = 0; i < d->n; i++) {
 		d->node[i].bits.valid = false;
+		d->node[i].row_hash = 0;
 	}
 	d->me = cn_detector_index(d, d->conf.me);
+	d->node[d->me].head.list_hash = list_hash(d);
 	d->proposal_untaken = true;
 	d->periodic_at = 0;
 	cn_detector_schedule(d, CN_WORK_CHOOSE);
@@ -225,6 +244,7 @@ void cn_detector_ring(
 void cn_detector_ring_down(struct cn_detector *d)
 {
 	d->ring = CN_RING_DOWN;
+	cn_arrivals_on_join(d, d->me);
 	for (uint32_t i = 0; i < d->n; i++) {
 		d->node[i].tried |= d->node[i].chosen;
 	}
@@ -261,6 +281,7 @@ static void refresh(struct cn_detector *d, cn_ns now)
 	choose_again(d, now);
 	cn_lease_judge(d, now);
 	choose_again(d, now); /* if this node has withdrawn, or no longer has */
+	cn_arrivals_judge(d, now);
 	cn_propose(d, now);
 	if (d->proposal_untaken && !proposal_untaken) {
 		cn_probe_update(d, now); /* the ring's frames must fit the paths of the proposal */
@@ -274,6 +295,7 @@ void cn_detector_on_time(struct cn_detector *d, cn_ns now)
 		return;
 	}
 	d->catch_up_until = 0;
+	d->ran_at = now;
 	if (now >= d->periodic_at) {
 		cn_listen_periodic(d, now);
 	}
@@ -294,7 +316,14 @@ void cn_detector_on_time(struct cn_detector *d, cn_ns now)
 
 cn_ns cn_detector_deadline(const struct cn_detector *d)
 {
-	return d->left ? CN_NEVER : cn_ns_min(d->due_at, d->probes.due_at);
+	cn_ns due_at = d->due_at;
+
+	if (due_at == 0 && cn_scale_is_large(d->n)) {
+		cn_ns batch = cn_ns_min(d->n * BATCH_PER_NODE, cn_detector_tick(d) / 4);
+
+		due_at = cn_ns_min(d->ran_at + batch, d->refresh_at); /* leases end on time */
+	}
+	return d->left ? CN_NEVER : cn_ns_min(due_at, d->probes.due_at);
 }
 
 const struct cn_detector_stats *cn_detector_stats(const struct cn_detector *d)

@@ -12,6 +12,7 @@
  *   accept.c     which paths are good enough, and whom to blame for the others
  *   choose.c     the choice of the ring, and the agreement on it
  *   lease.c      the bound on two sides with quorum; foresee.c counts the votes
+ *   arrivals.c   a large cluster admits starting nodes in batches
  *   propose.c    what membership is told
  *   beat.c       sending heartbeats
  *   path_mtu.h   paths that carry only short packets

@@ -7,6 +7,7 @@
 #define CN_DETECTOR_STATE_H
 
 #include "dataplane/detector/accept.h"
+#include "dataplane/detector/arrivals.h"
 #include "dataplane/detector/clique.h"
 #include "dataplane/detector/detector.h"
 #include "dataplane/detector/hold_down.h"
@@ -69,7 +70,8 @@ struct cn_detector_node {
 	struct cn_lease lease;
 	struct cn_probe_path probe;
 	struct cn_heartbeat_head head;    /**< of its newest heartbeat; incarnation 0: none */
-	struct cn_row_bits bits;          /**< derived from `head` and `row` */
+	uint64_t row_hash;                /**< of that heartbeat, while `row` is as it said; or 0 */
+	struct cn_row_bits bits;          /**< derived from `row` */
 	struct cn_path row[CN_NODES_MAX]; /**< what that says of each node, by index */
 };
 
@@ -89,6 +91,7 @@ struct cn_detector {
 	bool waives_admission; /**< as the last resort before it withdraws */
 	enum cn_detector_work work;
 	struct cn_quorum_rule rule;
+	struct cn_arrivals arrivals;
 	struct cn_node_set choice;     /**< the ring that our heartbeats announce */
 	struct cn_node_set reachable;  /**< over a path that is not broken, accepted or not */
 	struct cn_node_set candidates; /**< connected to us, and not taken by a better ring */
@@ -102,7 +105,10 @@ struct cn_detector {
 	cn_ns renew_at;                /**< from then on a lease is to be asked for */
 	cn_ns periodic_at;             /**< of the next periodic heartbeat */
 	cn_ns sent_at;                 /**< of the last heartbeat */
-	cn_ns asked_at;                /**< of the last one that asked for leases */
+	cn_ns broadcast_at;            /**< of the last one to all */
+	cn_ns news_repaid_at;          /**< from then on a whole burst of news may be sent */
+	cn_ns ran_at;                  /**< of the last cn_detector_on_time() */
+	cn_ns asked_at;                /**< of the last heartbeat that asked for leases */
 	cn_ns pinged_at;               /**< of the last ping to the control thread */
 	cn_ns unbacked_at;             /**< when CN_STANDING_UNBACKED began */
 	cn_ns awake_at;                /**< the owner last ran */

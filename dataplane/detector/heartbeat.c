@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The failure detector's packets, from bytes to structs and back; see heartbeat.h. A heartbeat's
- * node ids are differences in LEB128, which keeps 64 nodes' heartbeats below 1 Mbit/s.
+ * node ids are differences in LEB128, as are the lengths of its runs.
  */
 #include "dataplane/detector/heartbeat.h"
 
 #include "dataplane/detector/envelope.h"
 #include "rings/base/assert.h"
 #include "rings/base/bytes.h"
+#include "rings/base/hash.h"
 
 /** @return the number; one above 2^32 if it goes on for more than five bytes. */
 static uint64_t read_leb128(struct cn_rd *r)
@@ -50,6 +51,23 @@ static void read_head(struct cn_rd *r, struct cn_heartbeat_head *h)
 	}
 }
 
+static bool is_compact(const struct cn_heartbeat *m)
+{
+	return (m->head.flags & CN_HEARTBEAT_COMPACT) != 0;
+}
+
+static bool has_list_hash(const struct cn_heartbeat_head *h)
+{
+	return (h->flags & CN_HEARTBEAT_TRAILER) != 0 && (h->flags & CN_HEARTBEAT_LIST_HASH) != 0;
+}
+
+/** Adds a path that ends a run, or has a loss, to the hash of a compact row. */
+static void hash_path(struct cn_heartbeat *m, uint32_t idx)
+{
+	m->row_hash = cn_hash(m->row_hash, &idx, sizeof idx);
+	m->row_hash = cn_hash(m->row_hash, &m->path[idx], sizeof m->path[idx]);
+}
+
 static enum cn_verdict read_trailer(struct cn_rd *r, struct cn_heartbeat *m)
 {
 	m->head.beat = cn_rd_u16(r);
@@ -61,7 +79,11 @@ static enum cn_verdict read_trailer(struct cn_rd *r, struct cn_heartbeat *m)
 			return cn_rd_ok(r) ? CN_DROP_FIELD : CN_DROP_SHORT;
 		}
 		m->path[entry].loss_pct = loss_pct;
+		if (is_compact(m)) {
+			hash_path(m, entry);
+		}
 	}
+	m->head.list_hash = has_list_hash(&m->head) ? cn_rd_u32(r) : 0;
 	return cn_rd_ok(r) ? CN_OK : CN_DROP_SHORT;
 }
 
@@ -92,42 +114,113 @@ static void write_trailer(struct cn_wr *w, const struct cn_heartbeat *m)
 			cn_wr_u8(w, loss_pct);
 		}
 	}
+	if (has_list_hash(&m->head)) {
+		cn_wr_u32(w, m->head.list_hash);
+	}
+}
+
+static enum cn_verdict read_entries(struct cn_rd *r, struct cn_heartbeat *m)
+{
+	uint64_t node = 0;
+
+	m->n = cn_rd_u16(r);
+	if (m->n > CN_NODES_MAX) {
+		return CN_DROP_COUNT;
+	}
+	for (uint32_t i = 0; i < m->n; i++) {
+		uint64_t step = read_leb128(r);
+
+		node += step;
+		if (step == 0 || node > UINT32_MAX) {
+			return CN_DROP_FIELD;
+		}
+		m->node[i] = (uint32_t)node;
+		m->path[i].flags = cn_rd_u8(r);
+		m->path[i].loss_pct = 0;
+		m->path[i].rtt_us = cn_rd_u16(r);
+		m->path[i].mtu = cn_rd_u16(r);
+	}
+	return CN_OK;
+}
+
+static void write_entries(struct cn_wr *w, const struct cn_heartbeat *m)
+{
+	cn_wr_u16(w, (uint16_t)m->n);
+	for (uint32_t i = 0; i < m->n; i++) {
+		write_leb128(w, m->node[i] - (i != 0 ? m->node[i - 1] : 0));
+		cn_wr_u8(w, m->path[i].flags);
+		cn_wr_u16(w, m->path[i].rtt_us);
+		cn_wr_u16(w, m->path[i].mtu);
+	}
+}
+
+static enum cn_verdict read_runs(struct cn_rd *r, struct cn_heartbeat *m)
+{
+	if (cn_rd_u16(r) != 0 || !has_list_hash(&m->head)) {
+		return CN_DROP_FIELD;
+	}
+	m->n = 0;
+	m->row_hash = CN_HASH_INIT;
+	for (uint64_t len; (len = read_leb128(r)) != 0;) {
+		struct cn_path path = {.flags = cn_rd_u8(r)};
+
+		path.rtt_us = cn_rd_u8(r) != 0 ? CN_PATH_RTT_SLOW : 0;
+		path.mtu = cn_rd_u16(r);
+		if (len > CN_NODES_MAX - m->n) {
+			return CN_DROP_COUNT;
+		}
+		for (uint32_t i = 0; i < len; i++) {
+			m->path[m->n + i] = path;
+		}
+		m->n += (uint32_t)len;
+		hash_path(m, m->n - 1);
+	}
+	return CN_OK;
+}
+
+static bool is_slow(const struct cn_path *path)
+{
+	return path->rtt_us == CN_PATH_RTT_SLOW;
+}
+
+/** The runs follow an empty list of entries, which is all that release 0.2.0 would read. */
+static void write_runs(struct cn_wr *w, const struct cn_heartbeat *m)
+{
+	cn_wr_u16(w, 0);
+	for (uint32_t first = 0, end = 1; first < m->n; end++) {
+		const struct cn_path *path = &m->path[first];
+
+		if (end == m->n || m->path[end].flags != path->flags ||
+			m->path[end].mtu != path->mtu || is_slow(&m->path[end]) != is_slow(path)) {
+			write_leb128(w, end - first);
+			cn_wr_u8(w, path->flags);
+			cn_wr_u8(w, is_slow(path));
+			cn_wr_u16(w, path->mtu);
+			first = end;
+		}
+	}
+	write_leb128(w, 0);
 }
 
 enum cn_verdict cn_heartbeat_decode(const void *data, size_t len, struct cn_heartbeat *ret)
 {
 	struct cn_rd r;
-	uint64_t node = 0;
 	enum cn_verdict v = cn_envelope_read(data, len, CN_PACKET_HEARTBEAT, &ret->head.nodeid, &r);
 
 	if (v != CN_OK) {
 		return v;
 	}
 	read_head(&r, &ret->head);
-	ret->n = cn_rd_u16(&r);
-	if (ret->n > CN_NODES_MAX) {
-		return CN_DROP_COUNT;
-	}
-	for (uint32_t i = 0; i < ret->n; i++) {
-		uint64_t step = read_leb128(&r);
-
-		node += step;
-		if (step == 0 || node > UINT32_MAX) {
-			return cn_rd_ok(&r) ? CN_DROP_FIELD : CN_DROP_SHORT;
-		}
-		ret->node[i] = (uint32_t)node;
-		ret->path[i].flags = cn_rd_u8(&r);
-		ret->path[i].loss_pct = 0;
-		ret->path[i].rtt_us = cn_rd_u16(&r);
-		ret->path[i].mtu = cn_rd_u16(&r);
-	}
-	if (!cn_rd_ok(&r)) {
-		return CN_DROP_SHORT;
+	ret->row_hash = 0;
+	v = is_compact(ret) ? read_runs(&r, ret) : read_entries(&r, ret);
+	if (v != CN_OK || !cn_rd_ok(&r)) {
+		return cn_rd_ok(&r) ? v : CN_DROP_SHORT;
 	}
 	if (ret->head.incarnation == 0) {
 		return CN_DROP_FIELD;
 	}
 	ret->head.beat = 0;
+	ret->head.list_hash = 0;
 	return (ret->head.flags & CN_HEARTBEAT_TRAILER) != 0 ? read_trailer(&r, ret) : CN_OK;
 }
 
@@ -136,7 +229,7 @@ uint32_t cn_heartbeat_encode(const struct cn_heartbeat *m, void *dst)
 	const struct cn_heartbeat_head *h = &m->head;
 	struct cn_wr w = cn_envelope_write(dst, CN_HEARTBEAT_MAX, CN_PACKET_HEARTBEAT, h->nodeid);
 
-	cn_assert(m->n < CN_NODES_MAX);
+	cn_assert(m->n <= CN_NODES_MAX);
 	cn_wr_u64(&w, h->incarnation);
 	cn_wr_u32(&w, h->seq);
 	cn_wr_u16(&w, h->flags);
@@ -150,12 +243,10 @@ uint32_t cn_heartbeat_encode(const struct cn_heartbeat *m, void *dst)
 	for (uint32_t i = 0; i < CN_HEARTBEAT_DIGESTS; i++) {
 		cn_wr_u16(&w, h->digest[i]);
 	}
-	cn_wr_u16(&w, (uint16_t)m->n);
-	for (uint32_t i = 0; i < m->n; i++) {
-		write_leb128(&w, m->node[i] - (i != 0 ? m->node[i - 1] : 0));
-		cn_wr_u8(&w, m->path[i].flags);
-		cn_wr_u16(&w, m->path[i].rtt_us);
-		cn_wr_u16(&w, m->path[i].mtu);
+	if (is_compact(m)) {
+		write_runs(&w, m);
+	} else {
+		write_entries(&w, m);
 	}
 	if ((h->flags & CN_HEARTBEAT_TRAILER) != 0) {
 		write_trailer(&w, m);

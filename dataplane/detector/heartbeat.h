@@ -32,7 +32,7 @@ enum cn_detector_mark {
 /** Most paths whose loss one heartbeat reports: the worst, so that it fits a narrow path. */
 #define CN_HEARTBEAT_LOSSES_MAX 16u
 /** Longest heartbeat. An entry takes 6 bytes if its id is at most 127 above the one before. */
-#define CN_HEARTBEAT_MAX (106u + 10u * CN_NODES_MAX + 3u * CN_HEARTBEAT_LOSSES_MAX)
+#define CN_HEARTBEAT_MAX (110u + 10u * CN_NODES_MAX + 3u * CN_HEARTBEAT_LOSSES_MAX)
 /** Length of the notice that a daemon has ended. */
 #define CN_ENDED_LEN (CN_WIRE_HOLD_CANCEL_LEN + 9u)
 
@@ -47,6 +47,9 @@ enum cn_path_flag {
 	CN_PATH_OVERDUE = 0x40,     /**< this heartbeat does not renew its lease; see lease.h */
 	CN_PATH_EXPIRED = 0x80 /**< the sender lacks its lease, and needs leases for a quorum */
 };
+
+/** A round-trip time that is too long to be told [us]. */
+#define CN_PATH_RTT_SLOW UINT16_MAX
 
 /** One cell of the matrix: what the row's node says of the column's. */
 struct cn_path {
@@ -65,8 +68,11 @@ enum cn_heartbeat_flag {
 	CN_HEARTBEAT_ASKS = 0x20,      /**< for a heartbeat at once, since a lease runs out */
 	CN_HEARTBEAT_WITHDRAWN = 0x40, /**< it has lost its leases, and is giving its quorum up */
 	CN_HEARTBEAT_HUNG = 0x80,      /**< its control thread hangs, so it can form no ring */
-	CN_HEARTBEAT_TIE_BREAKER = 0x100,    /**< half of the votes are a quorum with the sender */
-	CN_HEARTBEAT_CHOICE_WINS_TIE = 0x200 /**< its choice has such a node */
+	CN_HEARTBEAT_TIE_BREAKER = 0x100,     /**< half of the votes are a quorum with the sender */
+	CN_HEARTBEAT_CHOICE_WINS_TIE = 0x200, /**< its choice has such a node */
+	CN_HEARTBEAT_LIST_HASH = 0x400, /**< that ends the trailer: the sender reads compact rows */
+	CN_HEARTBEAT_COMPACT =
+		0x800 /**< the row is compact; needs the two flags for its list_hash */
 };
 
 /** The top bits of the flags: in how many tenths of its time the sender's poll thread stalls. */
@@ -91,13 +97,20 @@ struct cn_heartbeat_head {
 	uint32_t paused_ms; /**< how long it was not scheduled, if that was lately; else 0 */
 	uint64_t config_version;
 	uint16_t digest[CN_HEARTBEAT_DIGESTS];
+	uint32_t list_hash; /**< of the ids of its configured nodes */
 };
 
+/**
+ * A compact row is for a node with the same `list_hash`. It has a path for each configured node, so
+ * `node` is unused, and of round-trip times only CN_PATH_RTT_SLOW. Equal neighbours travel as one
+ * run, which makes its length depend on the faults and not on the nodes.
+ */
 struct cn_heartbeat {
 	struct cn_heartbeat_head head;
 	uint32_t n;                  /**< other nodes that it hears, at least in part */
 	uint32_t node[CN_NODES_MAX]; /**< [n] strictly ascending from 1 */
 	struct cn_path path[CN_NODES_MAX];
+	uint64_t row_hash; /**< set by the decoder: equal for equal compact rows; 0: not compact */
 };
 
 /** The daemon of a node has ended. */
@@ -122,7 +135,7 @@ static inline uint8_t cn_heartbeat_kind(const uint8_t *data, size_t len)
  *
  * @param ret undefined unless the result is CN_OK
  * @return CN_OK; CN_DROP_SHORT; CN_DROP_COUNT above CN_NODES_MAX entries; CN_DROP_FIELD for ids
- *         that do not rise, incarnation 0, or a wrong loss; CN_DROP_TYPE; those of
+ *         that do not rise, incarnation 0, a wrong loss or run; CN_DROP_TYPE; those of
  * cn_wire_header_decode()
  * @role any
  */

@@ -253,7 +253,11 @@ void cn_detector_on_failed_list(
 	uint32_t sender = cn_detector_index(d, from);
 	struct cn_node_set failed = cn_detector_set_of(d, nodes, n);
 
-	if (!leases_apply(d) || sender == d->n) {
+	if (sender == d->n) {
+		return;
+	}
+	cn_arrivals_on_join(d, sender);
+	if (!leases_apply(d)) {
 		return;
 	}
 	if (sender == d->me) {

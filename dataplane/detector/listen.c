@@ -29,6 +29,7 @@ void cn_listen_forget(struct cn_detector *d, uint32_t idx)
 
 	memset(node->row, 0, d->n * sizeof node->row[0]);
 	node->head.flags = 0;
+	node->row_hash = 0;
 	node->unicast_at = 0;
 	node->multicast_at = 0;
 	node->lease = (struct cn_lease){0};

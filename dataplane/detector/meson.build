@@ -1,6 +1,7 @@
 # The failure detector. Pure: no clock, no socket, no allocator.
 detector_lib = static_library('detector',
   'accept.c',
+  'arrivals.c',
   'beat.c',
   'check.c',
   'choose.c',

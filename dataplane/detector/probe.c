@@ -8,6 +8,7 @@
 #include "dataplane/detector/detector_state.h"
 #include "dataplane/detector/path_mtu.h"
 #include "rings/base/mutant.h"
+#include "rings/base/scale.h"
 
 /** A path is checked at most once in so many heartbeat intervals. */
 #define CHECK_INTERVALS 10u
@@ -49,8 +50,10 @@ static void send_round(struct cn_detector *d, struct cn_detector_node *node, cn_
 
 static cn_ns first_timeout(const struct cn_detector *d, const struct cn_probe_path *p)
 {
-	return p->rtt_ns != 0 ? TIMEOUT_RTTS * p->rtt_ns + TIMEOUT_EXTRA
-			      : d->conf.interval_ns / TIMEOUT_FIRST_PARTS + TIMEOUT_EXTRA;
+	cn_ns timeout = p->rtt_ns != 0 ? TIMEOUT_RTTS * p->rtt_ns
+				       : d->conf.interval_ns / TIMEOUT_FIRST_PARTS;
+
+	return cn_scale_factor(d->n) * (timeout + TIMEOUT_EXTRA);
 }
 
 /** Begins a search, unless one runs or the node's heartbeats are not heard. */
@@ -80,6 +83,9 @@ void cn_probe_init(struct cn_probes *all)
 void cn_probe_update(struct cn_detector *d, cn_ns now)
 {
 	struct cn_probes *all = &d->probes;
+	/* Over knet probes only time round trips, which a large cluster leaves to the periodic
+	 * ones. */
+	bool urgent = all->longest > CN_PATH_MTU_MIN || !cn_scale_is_large(d->n);
 
 	all->ring_mtu = UINT32_MAX;
 	all->any_mtu = UINT32_MAX;
@@ -87,7 +93,7 @@ void cn_probe_update(struct cn_detector *d, cn_ns now)
 		struct cn_detector_node *from = &d->node[i];
 		struct cn_node_set narrow = *cn_relation_row(d, i, CN_FINDS_NARROW);
 
-		if (!from->probe.begun) {
+		if (urgent && !from->probe.begun) {
 			begin(d, from, now);
 		}
 		/* Every member retransmits the frames of every other, so all rows count. */
@@ -102,12 +108,28 @@ void cn_probe_update(struct cn_detector *d, cn_ns now)
 	}
 }
 
+/** A path's turn is rare in a large cluster, where one late answer would mark it as slow for long.
+ */
+static void recheck_slow(struct cn_detector *d, cn_ns now)
+{
+	for (uint32_t i = d->node[d->me].head.beat % CHECK_INTERVALS; i < d->n;
+		i += CHECK_INTERVALS) {
+		if (d->node[d->me].row[i].rtt_us == CN_PATH_RTT_SLOW) {
+			begin(d, &d->node[i], now);
+			return;
+		}
+	}
+}
+
 void cn_probe_periodic(struct cn_detector *d, cn_ns now)
 {
 	struct cn_probes *all = &d->probes;
 	uint32_t turns = CN_MAX(d->n, CHECK_INTERVALS);
 	uint32_t idx;
 
+	if (cn_scale_is_large(d->n)) {
+		recheck_slow(d, now);
+	}
 	if (all->rest != 0) {
 		all->rest--;
 		return;
@@ -156,7 +178,7 @@ static void measure_rtt(struct cn_detector *d, uint32_t idx, cn_ns sent_at, cn_n
 	/* A long time is more often a busy node's than the path's, so it counts for a quarter. */
 	p->rtt_ns = p->rtt_ns != 0 && rtt > p->rtt_ns ? p->rtt_ns + (rtt - p->rtt_ns) / 4 : rtt;
 	d->node[d->me].row[idx].rtt_us =
-		(uint16_t)cn_ns_min((p->rtt_ns + CN_US(1) - 1) / CN_US(1), UINT16_MAX);
+		(uint16_t)cn_ns_min((p->rtt_ns + CN_US(1) - 1) / CN_US(1), CN_PATH_RTT_SLOW);
 }
 
 static void on_answer(struct cn_detector *d, uint32_t idx, uint32_t arrived, cn_ns now)

@@ -10,7 +10,7 @@
 
 static struct cn_node_set wanted_ring(struct cn_detector *d)
 {
-	bool agreed = cn_detector_announces(d, d->me, CN_HEARTBEAT_AGREED);
+	bool agreed = cn_detector_announces(d, d->me, CN_HEARTBEAT_AGREED) && !d->arrivals.awaited;
 	struct cn_node_set wanted = {0};
 
 	for (uint32_t i = 0; i < d->n; i++) {

@@ -71,24 +71,45 @@ static bool path_matters(const struct cn_path *was, const struct cn_path *is)
 	       cn_loss_class(was->loss_pct) != cn_loss_class(is->loss_pct);
 }
 
-/** Takes the newest heartbeat of a node into the matrix. */
-static void take_row(struct cn_detector *d, uint32_t idx, const struct cn_heartbeat *m, cn_ns now)
+/** @return true if the choice depends on something that has changed. */
+static bool take_paths(struct cn_detector *d, struct cn_path *row, const struct cn_heartbeat *m)
 {
-	struct cn_detector_node *node = &d->node[idx];
-	bool matters = head_matters(&node->head, &m->head);
+	bool compact = (m->head.flags & CN_HEARTBEAT_COMPACT) != 0;
+	bool matters = false;
 
 	for (uint32_t i = 0, k = 0; i < d->n; i++) {
 		struct cn_path path = {0};
 
-		while (k < m->n && m->node[k] < d->node[i].id) {
+		while (!compact && k < m->n && m->node[k] < d->node[i].id) {
 			k++;
 		}
-		if (k < m->n && m->node[k] == d->node[i].id) {
+		if (compact) {
+			path = m->path[i];
+			if (path.flags != 0 && path.rtt_us == 0 &&
+				row[i].rtt_us != CN_PATH_RTT_SLOW) {
+				path.rtt_us = row[i].rtt_us;
+			}
+		} else if (k < m->n && m->node[k] == d->node[i].id) {
 			path = m->path[k];
 		}
-		matters |= path_matters(&node->row[i], &path);
-		node->row[i] = path;
+		matters = matters || path_matters(&row[i], &path);
+		row[i] = path;
 	}
+	return matters;
+}
+
+/** Takes the newest heartbeat of a node into the matrix. */
+static void take_row(struct cn_detector *d, uint32_t idx, const struct cn_heartbeat *m, cn_ns now)
+{
+	struct cn_detector_node *node = &d->node[idx];
+	bool same = m->row_hash != 0 && m->row_hash == node->row_hash;
+	bool changed = !same && take_paths(d, node->row, m);
+
+	if (changed || head_matters(&node->head, &m->head)) {
+		cn_detector_schedule(d, CN_WORK_CHOOSE);
+	}
+	node->bits.valid &= !changed;
+	node->row_hash = m->row_hash;
 	node->head = m->head;
 	node->heartbeat_at = now;
 	if (cn_detector_announces(d, idx, CN_HEARTBEAT_QUORATE)) {
@@ -99,10 +120,6 @@ static void take_row(struct cn_detector *d, uint32_t idx, const struct cn_heartb
 		!cn_detector_announces(d, idx, CN_HEARTBEAT_MULTICAST)) {
 		cn_loss_count(&node->loss, cn_listen_window(d), m->head.beat,
 			cn_detector_announces(d, idx, CN_HEARTBEAT_PERIODIC));
-	}
-	if (matters) {
-		node->bits.valid = false;
-		cn_detector_schedule(d, CN_WORK_CHOOSE);
 	}
 }
 
@@ -133,7 +150,11 @@ static void note_arrival(
 /** A node with other settings may have a shorter timeout, so it is answered at its own pace. */
 static bool wants_answer(const struct cn_detector *d, const struct cn_heartbeat_head *h)
 {
-	return (h->flags & CN_HEARTBEAT_AGREED) == 0 || (h->flags & CN_HEARTBEAT_ASKS) != 0 ||
+	/* Until we have agreed too, our heartbeats are repeated anyway. */
+	bool lags = (h->flags & CN_HEARTBEAT_AGREED) == 0 &&
+		    cn_detector_announces(d, d->me, CN_HEARTBEAT_AGREED);
+
+	return lags || (h->flags & CN_HEARTBEAT_ASKS) != 0 ||
 	       ((h->flags & CN_HEARTBEAT_PERIODIC) != 0 &&
 		       digests_differ(h->digest, d->conf.digest, CN_HEARTBEAT_LIST_DIGESTS,
 			       CN_HEARTBEAT_DIGESTS));
@@ -153,9 +174,17 @@ static enum cn_verdict on_heartbeat(struct cn_detector *d, const struct cn_heart
 	if (h->incarnation == node->ended && now - node->lost_at < d->conf.silence_ns) {
 		return CN_DROP_STALE;
 	}
+	/* Our node list has changed. The sender learns that from our next heartbeat. */
+	if ((h->flags & CN_HEARTBEAT_COMPACT) != 0 &&
+		(h->list_hash != d->node[d->me].head.list_hash || m->n != d->n)) {
+		return CN_DROP_STALE;
+	}
 	d->stats.heartbeat_rx++;
 	if (node->head.incarnation != 0 && node->head.incarnation != h->incarnation) {
 		end_incarnation(d, idx, false, now);
+	}
+	if (node->head.incarnation == 0) {
+		cn_arrivals_note(d, now);
 	}
 	if (is_newest(d, idx, h, now)) {
 		take_row(d, idx, m, now);

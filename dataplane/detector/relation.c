@@ -37,14 +37,17 @@ static void derive(struct cn_detector *d, uint32_t idx)
 		}
 		before = has;
 	}
-	if (cn_detector_announces(d, idx, CN_HEARTBEAT_WITHDRAWN | CN_HEARTBEAT_HUNG)) {
-		node->bits.of[CN_HEARS] = (struct cn_node_set){0};
-	}
 }
 
 const struct cn_node_set *cn_relation_row(
 	struct cn_detector *d, uint32_t idx, enum cn_relation relation)
 {
+	static const struct cn_node_set nobody;
+
+	if (relation == CN_HEARS &&
+		cn_detector_announces(d, idx, CN_HEARTBEAT_WITHDRAWN | CN_HEARTBEAT_HUNG)) {
+		return &nobody;
+	}
 	if (!d->node[idx].bits.valid) {
 		derive(d, idx);
 	}

@@ -23,7 +23,7 @@ enum cn_relation {
 };
 
 struct cn_row_bits {
-	bool valid; /**< cleared by whoever changes the row, or its sender's flags */
+	bool valid; /**< cleared by whoever changes the row */
 	struct cn_node_set of[CN_RELATIONS];
 };
 

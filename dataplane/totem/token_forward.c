@@ -8,6 +8,8 @@
 #include "dataplane/totem/send.h"
 #include "dataplane/totem/seq.h"
 #include "rings/base/assert.h"
+#include "rings/base/mutant.h"
+#include "rings/base/scale.h"
 
 #include <string.h>
 
@@ -17,6 +19,9 @@
  * timeout.
  */
 #define REPEAT_EARLY CN_MS(10)
+/** The default retransmit timeout grows to a minute with the nodes. So a large ring always begins
+ * with this much for each member: a copy costs little beside a rotation. */
+#define REPEAT_PER_MEMBER CN_MS(2)
 
 /** Sends what the transport has been given. */
 static void flush(struct cn_totem *t)
@@ -90,9 +95,16 @@ void cn_token_first(struct cn_totem *t, bool retrans_flg, cn_ns now)
 static cn_ns first_wait(const struct cn_totem *t, cn_ns now)
 {
 	bool forming = t->conf.recovery || t->sync_active;
-	bool early = now < t->lossy_until && (forming || t->ring->limits.features != 0);
+	uint32_t n = t->ring->n_members;
 
-	return early ? REPEAT_EARLY : t->conf.retransmit_ns;
+	if (!forming && t->ring->limits.features == 0) {
+		return t->conf.retransmit_ns;
+	}
+	if (now < t->lossy_until) {
+		return REPEAT_EARLY;
+	}
+	return cn_scale_is_large(n) && !CN_MUTANT(lost_token_waits) ? n * REPEAT_PER_MEMBER
+								    : t->conf.retransmit_ns;
 }
 
 void cn_token_pass(struct cn_totem *t, cn_ns now)

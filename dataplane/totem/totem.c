@@ -19,6 +19,7 @@
 #include "dataplane/totem/wire.h"
 #include "rings/base/assert.h"
 #include "rings/base/mutant.h"
+#include "rings/base/scale.h"
 
 #include <string.h>
 
@@ -403,9 +404,13 @@ static void run_timers(struct cn_totem *t, cn_ns now)
 		cn_park_run(t, now);
 	}
 	if (r->merge_at <= now) {
+		/* A large ring synchronises for long, and its features are unknown until then. */
+		bool mixed = r->limits.features == 0 &&
+			     (t->announced || !cn_scale_is_large(r->n_members));
+
 		r->merge_at = CN_NEVER;
 		/* A Corosync that is the representative does not look for others under load. */
-		if ((r->rep || r->limits.features == 0) && !t->conf.recovery) {
+		if ((r->rep || mixed) && !t->conf.recovery) {
 			send_merge_detect(t);
 		}
 	}

@@ -28,7 +28,6 @@ SETTLE_S = 0.3
 # A listener sends only after this many of the sender's pauses without a delivery.
 LISTENER_PAUSES = 5
 FLAP_DOWN_S, FLAP_UP_S = 4, 2
-IDLE_S = 3
 # libknet's timeout is ten times as long at first, and has fallen to its setting after so long.
 LINK_SETTLE_S = 10
 # A link is cut for so long, and watched for as long after its return.
@@ -261,24 +260,6 @@ def pacemaker(subject: Subject) -> Figures:
         hosts.cluster.kill(*home)
         wait_until(lambda: bool(running() - home), "move of the resource", 0.005)
         return {"ms": (time.monotonic() - began) * 1e3}
-
-
-def bytes_sent(node: netns.Node) -> int:
-    assert node.holder is not None
-    counters = Path(f"/proc/{node.holder.pid}/net/dev").read_text(encoding="ascii")
-    return int(counters.partition("eth0:")[2].split()[8])
-
-
-def idle_traffic(subject: Subject, nodes: int) -> Figures:
-    """What the busiest node of an idle ring sends, with Ethernet headers."""
-    with cluster_of(subject, nodes) as cluster:
-        cluster.start()
-        cluster.wait_ring(list(cluster.nodes), nodeids=[1])
-        time.sleep(1)
-        began, before = time.monotonic(), {n: bytes_sent(n) for n in cluster.nodes.values()}
-        time.sleep(IDLE_S)
-        most = max(bytes_sent(node) - sent for node, sent in before.items())
-        return {"kbit_s": most * 8 / 1e3 / (time.monotonic() - began)}
 
 
 def soak(subject: Subject, minutes: float) -> Figures:

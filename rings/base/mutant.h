@@ -130,6 +130,11 @@
 	X(gcm_salt_fixed, "a node derives the same AES-GCM key in each run") \
 	X(gcm_survives_restore, "a node that notices a restore keeps its AES-GCM keys") \
 	X(gcm_unacknowledged, "a node seals with an AES-GCM key that its peer may lack") \
+	X(rows_whole, "a large cluster's heartbeats list every node") \
+	X(heartbeats_unpaced, "a large cluster sends news as often as a small one") \
+	X(admits_singly, "a large cluster forms a ring for each node that starts") \
+	X(joins_to_all, "a large cluster repeats its JOINs to all as often as a small one") \
+	X(lost_token_waits, "a large ring retransmits its token only after token_retransmit") \
 	X(joins_unlimited, "every change of the lists is answered with a JOIN at once") \
 	X(ring_id_reused, "the stored ring number is forgotten at a restart") \
 	X(unstored_seq_used, "an ordinary ring number is used although the disk has failed") \

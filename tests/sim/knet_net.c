@@ -19,15 +19,14 @@
 
 /** IP MTU of every link; a frame of 1427 bytes fits one datagram. */
 #define LINK_MTU 1500U
-/** cn_knet_check() runs at one poll of so many. */
-#define CHECK_EVERY 16U
+/** cn_knet_check() runs at one poll of so many for each node, since it visits all. */
+#define CHECK_EVERY 4U
 
-/** Precedes a datagram on the network, in place of IP and UDP. No Totem frame begins with MARK. */
+/** Precedes a datagram on the network, in place of IP and UDP. No frame has the type MARK. */
 struct header {
-	uint8_t mark;
-	uint8_t from; /**< index of the node */
+	uint16_t from; /**< index of the node */
 	uint8_t link;
-	uint8_t not_a_token; /**< MARK, where net.c looks for a frame's type */
+	uint8_t mark; /**< MARK, where net.c looks for a frame's type */
 };
 #define MARK 0xffU
 
@@ -47,7 +46,7 @@ static struct cn_addr address_of(uint32_t idx, uint32_t link)
 {
 	return (struct cn_addr){.family = CN_FAMILY_IPV4,
 		.port = 5405,
-		.bytes = {10, 0, (uint8_t)link, (uint8_t)(idx + 1)}};
+		.bytes = {10, (uint8_t)link, (uint8_t)((idx + 1) >> 8), (uint8_t)(idx + 1)}};
 }
 
 static void send_datagrams(void *env, struct cn_knet_out *out, uint32_t n)
@@ -57,11 +56,13 @@ static void send_datagrams(void *env, struct cn_knet_out *out, uint32_t n)
 	uint8_t packet[sizeof(struct header) + LINK_MTU];
 
 	for (struct cn_knet_out *o = out; o < out + n; o++) {
-		struct header h = {MARK, (uint8_t)t->node->idx, o->link, MARK};
+		struct header h = {(uint16_t)t->node->idx, o->link, MARK};
 
 		for (; o->n != 0; o->n--, o->datagram++) {
 			cn_assert(o->datagram->iov_len + cn_address_headers(o->to) <= LINK_MTU);
-			if (cn_rng_chance(&t->rng, conf->loss_ppm[h.from][o->node - 1][h.link])) {
+			if (h.from < CN_SIM_NODES_MAX && o->node <= CN_SIM_NODES_MAX &&
+				cn_rng_chance(
+					&t->rng, conf->loss_ppm[h.from][o->node - 1][h.link])) {
 				continue;
 			}
 			memcpy(packet, &h, sizeof h);
@@ -149,7 +150,7 @@ static uint32_t op_rx(struct cn_transport *t, struct cn_frame **ret, uint32_t ma
 		cn_observe_rx(t->node->sim, t->node->proc, t->flat, cn_frame_len(ret[i]));
 	}
 	cn_knet_on_time(t->endpoint, cn_node_clock(t->node));
-	if (t->n_polls++ % CHECK_EVERY == 0) {
+	if (t->n_polls++ % (CHECK_EVERY * t->node->sim->opt.n_nodes) == 0) {
 		cn_knet_check(t->endpoint);
 	}
 	arm_timer(t);
@@ -235,7 +236,7 @@ struct cn_transport *cn_knet_net_open(struct cn_node *node, struct cn_transport 
 {
 	const struct cn_sim_options *o = &node->sim->opt;
 	struct cn_transport *t = calloc(1, sizeof *t);
-	struct cn_peer peers[CN_SIM_NODES_MAX] = {0};
+	struct cn_peer peers[CN_NODES_MAX] = {0};
 	struct cn_links_conf links = {.mode = o->knet->mode, .mtu_interval_ns = CN_SEC(30)};
 	const struct cn_transport_conf conf = {.size = sizeof conf,
 		.me = node->id,

@@ -52,6 +52,9 @@ test('sim_quorum', sim_quorum, suite: 'sim', timeout: 3600)
 sim_links = executable('sim_links', 'sim_links.c', 'scenario.c', dependencies: dep_sim)
 test('sim_links', sim_links, suite: 'sim', timeout: 1200)
 
+sim_scale = executable('sim_scale', 'sim_scale.c', 'scale_play.c', 'scenario.c',
+  dependencies: dep_sim)
+
 sim_knet = executable('sim_knet', 'sim_knet.c', 'knet_world.c', 'mutants.c',
   dependencies: [dep_knet, dep_assert_abort])
 test('sim_knet', sim_knet, suite: 'sim', timeout: 600)

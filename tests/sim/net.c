@@ -6,6 +6,7 @@
  */
 #include "tests/sim/net.h"
 
+#include "dataplane/detector/node_set.h"
 #include "dataplane/totem/wire_layout.h"
 #include "dataplane/transport/vital.h"
 #include "rings/base/assert.h"
@@ -36,25 +37,33 @@ struct cn_transport {
 	uint32_t proc;
 	uint32_t n, head; /**< receive buffer: n packets from head on */
 	struct packet **queue;
-	uint64_t members; /**< bits of indices: who gets frames for the ring's members */
+	struct cn_node_set members; /**< who gets frames for the ring's members */
 	struct cn_transport_stats stats;
+};
+
+/** The faults of one direction between two nodes. */
+struct path {
+	uint32_t n_blocks;
+	uint32_t loss_ppm;
+	cn_ns loss_until;
 };
 
 struct cn_net {
 	struct cn_sim *sim;
 	struct cn_rng rng;
 	bool calm;
-	struct cn_transport *end[CN_SIM_NODES_MAX]; /**< NULL: nobody listens */
-	bool down[CN_SIM_NODES_MAX];
+	struct cn_transport *end[CN_NODES_MAX]; /**< NULL: nobody listens */
+	bool down[CN_NODES_MAX];
 	uint64_t deaf; /**< bits of indices: who receives no multicast */
-	uint8_t block[CN_SIM_NODES_MAX][CN_SIM_NODES_MAX]; /**< [from][to] */
-	struct {
-		uint32_t ppm;
-		cn_ns until;
-	} loss[CN_SIM_NODES_MAX][CN_SIM_NODES_MAX]; /**< [from][to] */
-	struct cn_switch_port port[CN_SIM_NODES_MAX];
+	struct cn_switch_port port[CN_NODES_MAX];
 	uint64_t switch_drops;
+	struct path path[]; /**< [from][to] */
 };
+
+static struct path *path_of(struct cn_net *n, uint32_t from, uint32_t to)
+{
+	return &n->path[from * n->sim->opt.n_nodes + to];
+}
 
 static void packet_put(struct packet *p)
 {
@@ -166,11 +175,22 @@ static bool is_stuck(struct cn_net *n, uint32_t from, uint32_t to, uint32_t len)
 {
 	uint64_t narrow = n->sim->opt.narrow;
 
-	if (n->calm || len <= NARROW || ((narrow >> from ^ narrow >> to) & 1) == 0) {
+	if (n->calm || len <= NARROW ||
+		cn_sim_mask_has(narrow, from) == cn_sim_mask_has(narrow, to)) {
 		return false;
 	}
 	n->sim->cover.fault[CN_FAULT_NARROW]++;
 	return true;
+}
+
+/** @return how long the datagram waits for its sender's CPU. */
+static cn_ns charge_sender(struct cn_sim *s, uint32_t from, uint32_t len)
+{
+	struct cn_cpu *cpu = &s->node[from]->cpu;
+
+	cpu->work.datagrams++;
+	cpu->work.bytes += len;
+	return cn_cpu_spend(cpu, cn_cpu_datagram(&s->opt.cpu, len), s->now);
 }
 
 /** @param queued how long the packet takes to leave its sender */
@@ -180,6 +200,7 @@ static void send_copy(struct cn_net *n, uint32_t from, uint32_t to, struct packe
 	bool token = p->len > 3 && p->data[3] == CN_WIRE_TOKEN;
 	cn_sim_fn next = o->net_switch.port_mbit != 0 ? forward : arrive;
 	cn_ns delay = queued + o->latency + (o->jitter != 0 ? cn_rng_below(&n->rng, o->jitter) : 0);
+	const struct path *path = path_of(n, from, to);
 	struct packet *sent = p;
 
 	if (from == to) { /* the kernel's loop: nothing happens to it but that it takes a moment */
@@ -187,9 +208,9 @@ static void send_copy(struct cn_net *n, uint32_t from, uint32_t to, struct packe
 			arrive);
 		return;
 	}
-	if (n->down[from] || n->down[to] || n->block[from][to] != 0 ||
-		(n->sim->now < n->loss[from][to].until &&
-			strikes(n, n->loss[from][to].ppm, CN_FAULT_LOSS)) ||
+	delay += charge_sender(n->sim, from, p->len);
+	if (n->down[from] || n->down[to] || path->n_blocks != 0 ||
+		(n->sim->now < path->loss_until && strikes(n, path->loss_ppm, CN_FAULT_LOSS)) ||
 		is_stuck(n, from, to, p->len) || strikes(n, o->loss_ppm, CN_FAULT_LOSS) ||
 		(token && strikes(n, o->token_loss_ppm, CN_FAULT_TOKEN_LOSS)) || damage(n, &sent)) {
 		return;
@@ -241,9 +262,9 @@ static int op_peers_set(struct cn_transport *t, const struct cn_peer *p, uint32_
 
 static void op_members(struct cn_transport *t, const uint32_t *nodes, uint32_t n)
 {
-	t->members = 0;
+	t->members = (struct cn_node_set){0};
 	for (uint32_t i = 0; i < n; i++) {
-		t->members |= 1ul << (nodes[i] - 1);
+		cn_node_set_put(&t->members, (nodes[i] - 1) % CN_NODES_MAX, true);
 	}
 }
 
@@ -255,11 +276,11 @@ static bool is_for(const struct cn_transport *t, const struct cn_tx *tx, uint32_
 	if (tx->to != CN_TO_ALL) {
 		return tx->to == to + 1;
 	}
-	if ((t->net->deaf >> to & 1) != 0 && to != t->idx) {
+	if (cn_sim_mask_has(t->net->deaf, to) && to != t->idx) {
 		return false;
 	}
-	return !tx->ring || !o->unicast || (o->silent >> t->idx & 1) != 0 ||
-	       (t->members >> to & 1) != 0;
+	return !tx->ring || !o->unicast || cn_sim_mask_has(o->silent, t->idx) ||
+	       cn_node_set_has(&t->members, to);
 }
 
 static struct packet *to_packet(const struct cn_frame *f)
@@ -324,16 +345,27 @@ static struct cn_frame *to_frame(struct cn_transport *t, const struct packet *p)
 	return f;
 }
 
+/** Takes the oldest packet out of the receive buffer. */
+static struct packet *dequeue(struct cn_transport *t)
+{
+	struct cn_sim *s = t->net->sim;
+	struct packet *p = t->queue[t->head];
+
+	cn_assert(t->n != 0);
+	t->head = (t->head + 1) % s->opt.rx_queue;
+	t->n--;
+	cn_cpu_spend(&s->node[t->idx]->cpu, cn_cpu_datagram(&s->opt.cpu, p->len), s->now);
+	return p;
+}
+
 static uint32_t op_rx(struct cn_transport *t, struct cn_frame **ret, uint32_t max)
 {
 	uint32_t got = 0;
 
 	while (got < max && t->n != 0) {
-		struct packet *p = t->queue[t->head];
+		struct packet *p = dequeue(t);
 		struct cn_frame *f = to_frame(t, p);
 
-		t->head = (t->head + 1) % t->net->sim->opt.rx_queue;
-		t->n--;
 		if (f == NULL) {
 			t->stats.rx_drop_nobuf++;
 		} else {
@@ -400,7 +432,8 @@ const struct cn_transport_ops cn_net_ops = {
 
 struct cn_net *cn_net_open(struct cn_sim *sim)
 {
-	struct cn_net *n = calloc(1, sizeof *n);
+	size_t n_paths = (size_t)sim->opt.n_nodes * sim->opt.n_nodes;
+	struct cn_net *n = calloc(1, sizeof *n + n_paths * sizeof n->path[0]);
 
 	cn_assert(n != NULL);
 	n->sim = sim;
@@ -428,14 +461,16 @@ struct cn_transport *cn_net_join(
 
 void cn_net_block(struct cn_net *n, uint32_t from, uint32_t to, bool on)
 {
-	cn_assert(on || n->block[from][to] != 0);
-	n->block[from][to] = (uint8_t)(n->block[from][to] + (on ? 1 : -1));
+	struct path *path = path_of(n, from, to);
+
+	cn_assert(on || path->n_blocks != 0);
+	path->n_blocks = on ? path->n_blocks + 1 : path->n_blocks - 1;
 }
 
 void cn_net_lose(struct cn_net *n, uint32_t from, uint32_t to, uint32_t ppm, cn_ns until)
 {
-	n->loss[from][to].ppm = ppm;
-	n->loss[from][to].until = until;
+	path_of(n, from, to)->loss_ppm = ppm;
+	path_of(n, from, to)->loss_until = until;
 }
 
 void cn_net_iface(struct cn_net *n, uint32_t idx, bool up)
@@ -475,12 +510,10 @@ void cn_net_send_datagram(struct cn_transport *t, uint32_t to, uint8_t *data, ui
 
 uint32_t cn_net_take_datagram(struct cn_transport *t, uint8_t *ret)
 {
-	struct packet *p = t->queue[t->head];
+	struct packet *p = dequeue(t);
 	uint32_t len = p->len;
 
-	cn_assert(t->n != 0 && len <= CN_FRAME_MAX);
-	t->head = (t->head + 1) % t->net->sim->opt.rx_queue;
-	t->n--;
+	cn_assert(len <= CN_FRAME_MAX);
 	memcpy(ret, p->data, len);
 	packet_put(p);
 	return len;

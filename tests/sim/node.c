@@ -110,12 +110,15 @@ void cn_node_turn(void *env, uint64_t plane)
 	if (!n->up || n->step_at[plane] != n->sim->now) {
 		return; /* an earlier turn has been found meanwhile, or the node is down */
 	}
+	resumes = CN_MAX(resumes, n->cpu.busy_until);
 	if (resumes > n->sim->now) {
 		n->step_at[plane] = resumes;
 		cn_sim_at(n->sim, resumes, cn_node_turn, n, plane);
 		return;
 	}
 	n->step_at[plane] = CN_NEVER;
+	n->cpu.work.steps++;
+	cn_cpu_spend(&n->cpu, n->sim->opt.cpu.step_ns, n->sim->now);
 	cn_observe_enter(n);
 	if (plane == CN_PLANE_DATA) {
 		data_turn(n);
@@ -141,6 +144,7 @@ void cn_node_wake(struct cn_node *n, enum cn_plane plane)
 		s->cover.fault[CN_FAULT_STALL]++;
 		at += cn_rng_below(&s->sched, s->opt.stall_max + 1);
 	}
+	at = CN_MAX(at, n->cpu.busy_until);
 	if (at < n->step_at[plane]) {
 		n->step_at[plane] = at;
 		cn_sim_at(s, at, cn_node_turn, n, plane);
@@ -201,9 +205,13 @@ static void dl_conf(void *env, const struct cn_conf_change *c)
 	struct cn_node *n = env;
 
 	cn_observe_conf(n, c);
+	if (c->kind == CN_CONF_REGULAR) {
+		n->n_members = c->n_members;
+		n->n_rings++;
+	}
 	n->open_ring = true;
 	for (uint32_t i = 0; i < c->n_members; i++) {
-		n->open_ring &= (n->sim->opt.silent >> (c->members[i] - 1) & 1) == 0;
+		n->open_ring &= !cn_sim_mask_has(n->sim->opt.silent, c->members[i] - 1);
 	}
 	n->cut |= c->kind == CN_CONF_TRANSITIONAL && n->tail_open && !cn_sync_running(n->sync);
 	if (c->kind == CN_CONF_REGULAR && n->tail_open && n->out[CN_OUT_SYNC] != NULL) {
@@ -240,7 +248,7 @@ static const struct cn_out *dl_sync_next(void *env)
 	struct cn_node *n = env;
 
 	n->out[CN_OUT_SYNC] = cn_sync_next(n->sync);
-	if ((n->sim->opt.silent >> n->idx & 1) != 0 && is_announcement(n->out[CN_OUT_SYNC])) {
+	if (cn_sim_mask_has(n->sim->opt.silent, n->idx) && is_announcement(n->out[CN_OUT_SYNC])) {
 		cn_sync_sent(n->sync);
 		n->out[CN_OUT_SYNC] = cn_sync_next(n->sync);
 	}
@@ -284,10 +292,11 @@ static uint64_t features_of(const struct cn_node *n)
 	const struct cn_sim_options *o = &n->sim->opt;
 	uint64_t released =
 		CN_FEATURE_SAFE | CN_FEATURE_RESTART | CN_FEATURE_ACCELERATED | CN_FEATURE_OWED;
-	uint64_t parking = CN_FEATURE_PARK |
-			   ((o->no_trailers >> n->idx & 1) == 0 ? CN_FEATURE_FRAME_HANDOVER : 0);
+	uint64_t parking =
+		CN_FEATURE_PARK |
+		(cn_sim_mask_has(o->no_trailers, n->idx) ? 0 : CN_FEATURE_FRAME_HANDOVER);
 
-	if ((o->released >> n->idx & 1) != 0) {
+	if (cn_sim_mask_has(o->released, n->idx)) {
 		return released;
 	}
 	return released | CN_FEATURE_BACKPRESSURE | CN_FEATURE_SHORT_HEADERS |
@@ -372,7 +381,7 @@ static void totem_conf(const struct cn_node *n, struct cn_totem_conf *ret)
 	ret->hold_ns = o->hold;
 	ret->merge_ns = o->merge;
 	ret->lease_ns = o->lease;
-	ret->merge_busy = o->unicast && (o->silent >> n->idx & 1) == 0;
+	ret->merge_busy = o->unicast && !cn_sim_mask_has(o->silent, n->idx);
 	ret->window_size = o->window_size != 0 ? o->window_size : 50;
 	ret->max_messages = o->max_messages != 0 ? o->max_messages : 17;
 	ret->fail_recv = o->fail_recv;
@@ -425,7 +434,7 @@ static cn_ns fault_clock(void *env)
 static void open_net(struct cn_node *n)
 {
 	const struct cn_sim_options *o = &n->sim->opt;
-	struct cn_peer peers[CN_SIM_NODES_MAX] = {0};
+	struct cn_peer peers[CN_NODES_MAX] = {0};
 	struct cn_transport_conf opened = {.size = sizeof opened,
 		.me = n->id,
 		.peers = peers,
@@ -460,7 +469,7 @@ static void detector_conf(const struct cn_node *n, struct cn_peer *peers, struct
 {
 	const struct cn_sim_options *o = &n->sim->opt;
 
-	if (o->silence == 0 || ((o->silent | o->released) >> n->idx & 1) != 0) {
+	if (o->silence == 0 || cn_sim_mask_has(o->silent | o->released, n->idx)) {
 		return;
 	}
 	for (uint32_t i = 0; i < o->n_nodes; i++) {
@@ -490,7 +499,7 @@ static void open_daemon(struct cn_node *n)
 	struct cn_channel_conf channel = {.size = sizeof channel,
 		.n_frames = 2 * (2 * n->sim->opt.window_frames + SLACK + RESERVE),
 		.n_other = N_OTHER};
-	struct cn_peer peers[CN_SIM_NODES_MAX] = {0};
+	struct cn_peer peers[CN_NODES_MAX] = {0};
 	int rc;
 
 	open_pools(n);

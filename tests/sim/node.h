@@ -12,6 +12,7 @@
 #include "dataplane/sync/sync.h"
 #include "rings/base/frame.h"
 #include "rings/base/time.h"
+#include "tests/sim/cpu.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/rng.h"
 #include "tests/sim/trace.h"
@@ -44,10 +45,14 @@ struct cn_node {
 	cn_ns hung_until; /**< only the control plane is not scheduled */
 	cn_ns step_at[2]; /**< by plane: when its next turn is; CN_NEVER: nobody asked for one */
 
+	struct cn_cpu cpu;
 	struct cn_disk disk;
 
 	cn_ns joins_since; /**< on its own clock; for X11 */
 	uint32_t joins;    /**< sent to all since then */
+
+	uint32_t n_members; /**< of its last regular configuration */
+	uint32_t n_rings;   /**< regular configurations so far */
 
 	/* the daemon */
 	struct cn_pool *pool[2]; /**< by plane */

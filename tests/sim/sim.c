@@ -88,7 +88,7 @@ struct cn_sim *cn_sim_open(const struct cn_sim_options *opt)
 {
 	struct cn_sim *s = calloc(1, sizeof *s);
 
-	cn_assert(s != NULL && opt->n_nodes != 0 && opt->n_nodes <= CN_SIM_NODES_MAX);
+	cn_assert(s != NULL && opt->n_nodes != 0 && opt->n_nodes <= CN_NODES_MAX);
 	s->opt = *opt;
 	s->sched = cn_rng_init(opt->seed, 2);
 	s->rng = cn_rng_init(opt->seed, 3);

@@ -23,6 +23,7 @@
 #include "rings/base/time.h"
 #include "tests/sim/check.h"
 #include "tests/sim/cover.h"
+#include "tests/sim/cpu.h"
 #include "tests/sim/lasting.h"
 #include "tests/sim/rng.h"
 #include "tests/sim/switch.h"
@@ -31,8 +32,15 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/** Most nodes of one run. */
+/** Most nodes of a run with random faults, which names them in masks of 64 bits. A run that is
+ * played step by step may have CN_NODES_MAX. */
 #define CN_SIM_NODES_MAX 64u
+
+/** @return true if the mask names the node with this index. */
+static inline bool cn_sim_mask_has(uint64_t mask, uint32_t idx)
+{
+	return idx < CN_SIM_NODES_MAX && (mask >> idx & 1) != 0;
+}
 
 struct cn_fault_rates;
 struct cn_knet_net_conf;
@@ -71,6 +79,7 @@ struct cn_sim_options {
 	cn_ns disk_delay;  /**< a write takes up to this */
 	uint32_t rx_queue; /**< frames a node's receive buffer holds */
 	struct cn_switch_conf net_switch;
+	struct cn_cpu_speed cpu;
 
 	cn_ns token, retransmit, hold, join, send_join, consensus, merge;
 	cn_ns lease;                        /**< 0: nobody announces the parked token */
@@ -83,7 +92,7 @@ struct cn_sim_options {
 	uint32_t pacing_mbit;
 	uint32_t fail_recv, seqno_unchanged, miss_count, hole_rotations;
 	uint32_t seq_base;                      /**< number before the first frame of each ring */
-	uint32_t mtu[CN_SIM_NODES_MAX];         /**< longest first-sent MCAST [bytes] */
+	uint32_t mtu[CN_NODES_MAX];             /**< longest first-sent MCAST [bytes] */
 	const struct cn_fault_rates *rx_faults; /**< each node receives through fault.c; or NULL */
 	const struct cn_knet_net_conf *knet;    /**< links below Totem (knet_net.h); or NULL */
 	/** Bits of indices: nodes whose paths to and from the others carry no long frames. */
@@ -137,11 +146,11 @@ struct cn_sim {
 	uint32_t n_pids;        /**< clients so far, all nodes */
 	uint32_t n_messages;    /**< messages of clients so far */
 	uint32_t budget;        /**< messages that clients may still send */
-	struct cn_node *node[CN_SIM_NODES_MAX];
+	struct cn_node *node[CN_NODES_MAX];
 	uint32_t n_core;
-	uint32_t core[CN_SIM_NODES_MAX];          /**< [n_core] nodes that are connected at the end,
-						     ascending */
-	uint32_t rings_at_loss[CN_SIM_NODES_MAX]; /**< rings known when a node lost its storage */
+	uint32_t core[CN_SIM_NODES_MAX];      /**< [n_core] nodes that are connected at the end,
+						 ascending */
+	uint32_t rings_at_loss[CN_NODES_MAX]; /**< rings known when a node lost its storage */
 	uint64_t
 		broken[CN_SIM_NODES_MAX]; /**< bits of indices: paths that a lasting fault breaks */
 	struct cn_check check;

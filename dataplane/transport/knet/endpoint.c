@@ -121,6 +121,7 @@ static void apply_settings(struct cn_knet *k)
 				configured |= 1u << link;
 			}
 			p->links.link[link].ping_at = 0; /* its interval may be shorter now */
+			p->links.link[link].slack_ns = cn_knet_linkstate_slack(k->n_peers + 1);
 			p->path[link].load = 0;
 		}
 		p->links.configured = (uint8_t)configured;

@@ -7,9 +7,15 @@
 #include "rings/base/assert.h"
 #include "rings/base/bits.h"
 #include "rings/base/mutant.h"
+#include "rings/base/scale.h"
 
 /** A pong is late after two round-trip times and this much more. */
 #define PATIENCE_EXTRA CN_MS(4)
+/** The most that a large cluster adds to that. */
+#define SLACK_MAX CN_MS(250)
+/** The default ping interval grows to a minute with the nodes, so a large cluster asks a link that
+ * does not answer this often: data for a node waits for its first pong. */
+#define SILENT_INTERVAL CN_SEC(2)
 /** The ping that checks on data follows it no sooner, so that it delays no answer to that data. */
 #define CHECK_DELAY CN_MS(1)
 /** A link goes down only with so many pings unanswered. */
@@ -105,9 +111,21 @@ void cn_knet_linkstate_choose(struct cn_knet_linkstate *s, const struct cn_links
 	s->chosen = (uint8_t)usable;
 }
 
+cn_ns cn_knet_linkstate_slack(uint32_t n_nodes)
+{
+	uint32_t factor = cn_scale_factor(n_nodes);
+
+	return cn_ns_min((factor * factor - 1) * PATIENCE_EXTRA, SLACK_MAX);
+}
+
+static cn_ns check_interval(const struct cn_knet_link *l)
+{
+	return CN_KNET_CHECK_INTERVAL + 4 * l->slack_ns;
+}
+
 cn_ns cn_knet_linkstate_patience(const struct cn_knet_link *l)
 {
-	return 2 * l->rtt_ns + PATIENCE_EXTRA;
+	return 2 * l->rtt_ns + PATIENCE_EXTRA + l->slack_ns;
 }
 
 /** The first unanswered ping may have been sent long after the last pong, and gets its own time. */
@@ -150,6 +168,8 @@ void cn_knet_linkstate_on_due(
 	}
 	if (l->pongs != 0) {
 		wait = CN_MAX(wait / REPEATS_AN_INTERVAL, cn_knet_linkstate_patience(l));
+	} else if (l->slack_ns != 0) {
+		wait = cn_ns_min(wait, SILENT_INTERVAL);
 	}
 	if (l->pongs != 0 && can_switch(s, conf)) {
 		wait = cn_ns_min(wait, cn_knet_linkstate_patience(l) << CN_MIN(l->unanswered, 16u));
@@ -180,13 +200,13 @@ static cn_ns next_ping_after(
 	const struct cn_knet_link *l, const struct cn_link_conf *conf, cn_ns sent_at)
 {
 	if (l->data_at > sent_at) {
-		return CN_KNET_CHECK_INTERVAL; /* no pong vouches for that data yet */
+		return check_interval(l); /* no pong vouches for that data yet */
 	}
 	if (!l->up || l->loss.penalty == 0) {
 		return interval_of(conf);
 	}
-	return cn_ns_min(
-		interval_of(conf), l->loss.lossy ? CN_KNET_LOSS_INTERVAL : CN_KNET_CHECK_INTERVAL);
+	return cn_ns_min(interval_of(conf),
+		CN_MAX(l->loss.lossy ? CN_KNET_LOSS_INTERVAL : 0, check_interval(l)));
 }
 
 bool cn_knet_linkstate_on_pong(struct cn_knet_linkstate *s, const struct cn_links_conf *conf,
@@ -256,8 +276,8 @@ void cn_knet_linkstate_on_data(
 	}
 	l->data_at = now;
 	if (l->unanswered == 0) {
-		l->ping_at = cn_ns_min(l->ping_at,
-			CN_MAX(now + CHECK_DELAY, l->pinged_at + CN_KNET_CHECK_INTERVAL));
+		l->ping_at = cn_ns_min(
+			l->ping_at, CN_MAX(now + CHECK_DELAY, l->pinged_at + check_interval(l)));
 	}
 }
 

@@ -37,6 +37,7 @@ struct cn_knet_link {
 	cn_ns data_at;       /**< when data was last sent, if there is another link to change to */
 	cn_ns ping_at;       /**< when the next is due */
 	cn_ns rtt_ns;        /**< recent round-trip time, for timeouts */
+	cn_ns slack_ns;      /**< cn_knet_linkstate_slack(); the owner's to set */
 	cn_ns mean_ns;       /**< mean round-trip time, for the report, as are the following */
 	cn_ns mean_min_ns;
 	cn_ns mean_max_ns;
@@ -85,6 +86,9 @@ void cn_knet_linkstate_on_restart(struct cn_knet_linkstate *s);
 /** Data was sent on a link, which may bring its ping forward. @role owner */
 void cn_knet_linkstate_on_data(
 	struct cn_knet_linkstate *s, const struct cn_links_conf *conf, uint32_t link, cn_ns now);
+
+/** @return how much later answers may come, and checks be made, among so many nodes. @role any */
+cn_ns cn_knet_linkstate_slack(uint32_t n_nodes);
 
 /** @return how long an answer may take on this link before it counts as late. @role owner */
 cn_ns cn_knet_linkstate_patience(const struct cn_knet_link *l);

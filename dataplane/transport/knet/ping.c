@@ -7,6 +7,7 @@
 
 #include "dataplane/transport/knet/offer.h"
 #include "rings/base/mutant.h"
+#include "rings/base/scale.h"
 
 /** What the driver has left is offered again after so long. */
 #define RETRY_INTERVAL CN_US(50)
@@ -183,6 +184,9 @@ static void repeat_pong(
 	if (k->has_links && now > k->linked_at + conf->ping_interval_ns + LIBKNET_PING_DELAY) {
 		return;
 	}
+	if (ping->has_trailer) {
+		return; /* a Coronet node needs only one */
+	}
 	pong.type = CN_KNET_PONG;
 	pong.node = (uint16_t)k->me;
 	for (uint32_t i = 0; i < CN_MIN(conf->pong_count, REPEATED_PONGS_MAX); i++) {
@@ -220,6 +224,19 @@ static void send_round(struct cn_knet *k, struct cn_knet_peer *p, uint32_t link)
 	cn_knet_send_single(k, p, link, &packet, NULL, 0);
 }
 
+/** A large cluster gives each path its own moment in the interval, so that probes come in no
+ * bursts. */
+static cn_ns next_search(const struct cn_knet *k, const struct cn_knet_peer *p, cn_ns now)
+{
+	cn_ns interval = k->conf.mtu_interval_ns;
+	cn_ns phase = interval / k->n_peers * (k->me + k->slot_of[p->node]);
+
+	if (interval == 0) {
+		return CN_NEVER;
+	}
+	return now + interval - (cn_scale_is_large(k->n_peers + 1) ? (now + phase) % interval : 0);
+}
+
 /** @param reply NULL: the search's time has come */
 static void search(struct cn_knet *k, struct cn_knet_peer *p, uint32_t link,
 	const struct cn_knet_packet *reply, cn_ns now)
@@ -235,7 +252,7 @@ static void search(struct cn_knet *k, struct cn_knet_peer *p, uint32_t link,
 	if (step == CN_KNET_MTU_PROBE) {
 		send_round(k, p, link);
 	} else if (step == CN_KNET_MTU_DONE) {
-		m->due_at = k->conf.mtu_interval_ns != 0 ? now + k->conf.mtu_interval_ns : CN_NEVER;
+		m->due_at = next_search(k, p, now);
 	} else if (step == CN_KNET_MTU_FAILED) {
 		m->due_at = now + SEARCH_RETRY;
 		k->stats.mtu_searches_failed++;

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Every section of the benchmark by its name, in the order in which they run."""
 
-from sections import aeron, bypass, clients, corosync, examples, failover, pacing, replicas
+from sections import aeron, bypass, clients, corosync, examples, failover, large, pacing, replicas
 
 SECTIONS = {section.name: section for section in (
     corosync.DEFAULT, corosync.LATENCY, corosync.LOAD, corosync.NODES, corosync.THROUGHPUT,
@@ -10,6 +10,6 @@ SECTIONS = {section.name: section for section in (
     bypass.DPDK, bypass.DPDK_HOP, bypass.RDMA,
     clients.FOOTPRINT, clients.CMAP, clients.NEIGHBOURS, clients.MISBEHAVING,
     pacing.PACING,
-    *failover.SECTIONS,
+    *failover.SECTIONS, large.LARGE,
     # These come last: a disk is busy for a while after they have ended.
     examples.TRANSFER, replicas.WRITES, replicas.PAUSES, replicas.RESTARTS, examples.DISK)}

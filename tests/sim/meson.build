@@ -54,6 +54,7 @@ test('sim_links', sim_links, suite: 'sim', timeout: 1200)
 
 sim_scale = executable('sim_scale', 'sim_scale.c', 'scale_play.c', 'scenario.c',
   dependencies: dep_sim)
+test('sim_scale', sim_scale, env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 300)
 
 sim_knet = executable('sim_knet', 'sim_knet.c', 'knet_world.c', 'mutants.c',
   dependencies: [dep_knet, dep_assert_abort])

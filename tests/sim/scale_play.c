@@ -14,10 +14,8 @@
 #include <stdio.h>
 
 /** One way through a switch. */
-#define HOP      CN_US(10)
-#define INTERVAL (CN_SCALE_TOKEN / 10)
-/** A phase that takes longer has failed. */
-#define PATIENCE CN_SEC(20)
+#define HOP          CN_US(10)
+#define START_SPREAD CN_SEC(2)
 /** Small datagrams that the daemon's default receive buffer holds. */
 #define RX_QUEUE 4096U
 /** Ethernet, IP and UDP; the IV, half a block of padding, the replay trailer and the HMAC. */
@@ -69,12 +67,12 @@ static uint32_t begin(struct cn_sim *s, enum cn_scale_phase phase)
 	switch (phase) {
 	case CN_SCALE_START:
 		for (uint32_t i = 0; i < n; i++) {
-			cn_node_start_at(s->node[i], cn_rng_below(&s->rng, INTERVAL));
+			cn_node_start_at(s->node[i], cn_rng_below(&s->rng, START_SPREAD));
 		}
-		cn_scenario_wait(s, INTERVAL);
+		cn_scenario_wait(s, START_SPREAD);
 		return n;
 	case CN_SCALE_IDLE:
-		cn_scenario_wait(s, 3 * INTERVAL);
+		cn_scenario_wait(s, 3 * CN_SCALE_INTERVAL);
 		return n;
 	case CN_SCALE_KILL:
 		kill_daemon(s, s->node[0]); /* the representative */
@@ -135,7 +133,7 @@ static struct cn_scale_cost play(struct cn_sim *s, enum cn_scale_phase phase)
 		s->node[i]->n_rings = 0;
 	}
 	n_members = begin(s, phase);
-	while (!has_formed(s, n_members) && s->now < began + PATIENCE &&
+	while (!has_formed(s, n_members) && s->now < began + CN_SCALE_PATIENCE &&
 		s->n_events < s->max_events) {
 		cn_scenario_wait(s, CN_MS(1));
 	}
@@ -153,7 +151,8 @@ void cn_scale_play(
 	for (enum cn_scale_phase phase = 0; phase < CN_SCALE_PHASES; phase++) {
 		ret[phase] = formed ? play(s, phase) : (struct cn_scale_cost){.time = CN_NEVER};
 		formed = ret[phase].time != CN_NEVER;
-		cn_scenario_wait(s, formed ? INTERVAL + cn_rng_below(&s->rng, INTERVAL) : 0);
+		cn_scenario_wait(s,
+			formed ? CN_SCALE_INTERVAL + cn_rng_below(&s->rng, CN_SCALE_INTERVAL) : 0);
 	}
 	if (conf->n_nodes <= CN_SIM_NODES_MAX) {
 		cn_sim_check(s);

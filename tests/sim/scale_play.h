@@ -9,12 +9,15 @@
 #include "tests/sim/sim.h"
 
 /** `totem.token`, as the file leaves it. */
-#define CN_SCALE_TOKEN CN_SEC(3)
+#define CN_SCALE_TOKEN    CN_SEC(3)
+#define CN_SCALE_INTERVAL (CN_SCALE_TOKEN / 10)
+/** A phase that takes longer has failed. */
+#define CN_SCALE_PATIENCE CN_SEC(20)
 
 /** In the order in which they are played. */
 enum cn_scale_phase {
-	CN_SCALE_START,  /**< all nodes start within a heartbeat interval */
-	CN_SCALE_IDLE,   /**< a second without anything */
+	CN_SCALE_START,  /**< all nodes start within two seconds */
+	CN_SCALE_IDLE,   /**< three heartbeat intervals, about a second */
 	CN_SCALE_KILL,   /**< a daemon dies, and its watcher reports that */
 	CN_SCALE_SILENT, /**< a host falls silent */
 	CN_SCALE_SPLIT,  /**< the others are cut into halves */

@@ -24,7 +24,8 @@ FIRST_SEEDS = os.path.join(ROOT, "tests", "sim", "mutant_seeds.txt")
 SEEDS = 1000
 JOBS = 2
 # Predicates of programs with fixed plays; the test of each name runs it without a fault.
-PLAYS = {"M": "sim_narrow", "K": "sim_knet", "N": "sim_links", "S": "sim_store"}
+PLAYS = {"M": "sim_narrow", "K": "sim_knet", "N": "sim_links", "S": "sim_store",
+         "G": "sim_scale"}
 # Predicates of the swarms for replicas and for quorum.
 SWARMS = {"Q": "sim_quorum", "R": "sim_replica", "D": "sim_durable"}
 
@@ -136,6 +137,11 @@ MUTANTS = {
     "durable_changes_overlap": "D6",
     "durable_change_unannounced": "D6",
     "durable_new_set_unflagged": "D6",
+    "admits_singly": "G1",
+    "rows_whole": "G3",
+    "heartbeats_unpaced": "G5",
+    "joins_to_all": "G5",
+    "lost_token_waits": "G6",
     "long_frames_stuck": "M1",
     "stall_not_probed": "M1",
     "loss_shrinks_frames": "M3",
@@ -174,7 +180,7 @@ def build(path):
              "tests/sim/sim_dassert", "tests/sim/sim_replica", "tests/sim/sim_durable",
              "tests/sim/sim_narrow",
              "tests/sim/sim_knet", "tests/sim/sim_links", "tests/sim/sim_quorum",
-             "tests/sim/sim_store"]
+             "tests/sim/sim_store", "tests/sim/sim_scale"]
     for step in (setup, ninja, [os.path.join(path, "tests", "sim", "sim_dassert")]):
         code, out = call(step)
         if code != 0:
@@ -284,17 +290,17 @@ def main():
     if error is not None:
         print(f"{error}\nFAILED: the simulator with the faults does not build")
         return 1
-    missed = 0
+    missed = []
     first_seeds = read_first_seeds()
     for name in args.only or MUTANTS:
         started = time.monotonic()
         caught, text = judge(sound, path, name, first_seeds)
-        missed += not caught
+        missed += [] if caught else [name]
         print(f"{'caught' if caught else 'MISSED'} {name:<20} {text} "
               f"({time.monotonic() - started:.0f} s): {described[name]}", flush=True)
     if args.record:
         write_first_seeds(first_seeds)
-    print(f"{'FAILED' if missed else 'ok'}: {missed} faults not seen")
+    print(f"{'FAILED' if missed else 'ok'}: {len(missed)} faults not seen", *missed)
     return 1 if missed else 0
 
 

@@ -11,7 +11,7 @@ local LAST_RESERVED = 0x1f
 local KINDS = {[HEARTBEAT] = "Heartbeat", [ENDED] = "Daemon ended", [PROBE] = "Probe",
     [PROBE_ASK] = "Probe query", [PROBE_ANSWER] = "Probe answer", [SEGMENT] = "Segment"}
 local DIGESTS = 12
-local TRAILER = 0x10
+local TRAILER, LIST_HASH, COMPACT = 0x10, 0x400, 0x800
 
 local f = reader.fields("coronet.detector", "Failure detector", {
     kind = {"uint8", "Kind", names = KINDS, hex = true},
@@ -27,7 +27,12 @@ local f = reader.fields("coronet.detector", "Failure detector", {
         {0x40, "withdrawn", "Gives its quorum up"},
         {0x80, "hung", "Its control thread hangs"},
         {0x100, "tie_breaker", "Wins a tie of votes"},
-        {0x200, "choice_wins_tie", "The chosen nodes win a tie"}}},
+        {0x200, "choice_wins_tie", "The chosen nodes win a tie"},
+        {0x400, "has_list_hash", "Reads compact rows"},
+        {0x800, "compact", "Its row is compact"}}},
+    list_hash = {"uint32", "Hash of the configured node ids", hex = true},
+    run = {"uint32", "Run of configured nodes"},
+    slow = {"uint8", "Round trip above 65 ms"},
     beat = {"uint16", "Periodic heartbeats sent"},
     loss_count = {"uint8", "Paths with loss"},
     loss_entry = {"uint16", "Index among the peers"},
@@ -95,6 +100,29 @@ local function peers(r, tree)
     return table.concat(ids, " ")
 end
 
+-- A compact row: runs of equal paths, in the order of the configured nodes. Returns their number.
+local function runs(r, tree)
+    local count = 0
+    while true do
+        local start = r.pos
+        local length = leb128(r)
+        if length == 0 then
+            return count
+        elseif length > 0xffff then
+            reader.malformed("A run is longer than any node list")
+        end
+        local run = r:add_since(start, tree, f.run, length)
+        r:add(run, f.path)
+        r:add(run, f.slow)
+        r:add(run, f.mtu)
+        count = count + 1
+    end
+end
+
+local function has(flags, flag)
+    return flags % (2 * flag) >= flag
+end
+
 local function heartbeat(r, tree, packet, header)
     r:add(tree, f.incarnation)
     r:add(tree, f.seq)
@@ -106,12 +134,20 @@ local function heartbeat(r, tree, packet, header)
     r:add(tree, f.paused)
     r:add(tree, f.config_version)
     r:add_bytes(tree, f.digests, 2 * DIGESTS)
-    packet:summarise(tree, "Heartbeat node=%d hears=[%s]", header.node, peers(r, tree))
-    if flags % (2 * TRAILER) >= TRAILER then
+    local heard = peers(r, tree)
+    if has(flags, COMPACT) then
+        packet:summarise(tree, "Heartbeat node=%d runs=%d", header.node, runs(r, tree))
+    else
+        packet:summarise(tree, "Heartbeat node=%d hears=[%s]", header.node, heard)
+    end
+    if has(flags, TRAILER) then
         r:add(tree, f.beat)
         for _ = 1, r:add(tree, f.loss_count) do
             r:add(tree, f.loss_entry)
             r:add(tree, f.loss)
+        end
+        if has(flags, LIST_HASH) then
+            r:add(tree, f.list_hash)
         end
     end
 end

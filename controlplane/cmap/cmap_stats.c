@@ -23,6 +23,8 @@ struct cn_cmap_stats {
 	void *env;
 	cn_ns at; /**< when it was brought up to date */
 	bool busy;
+	bool tracked;    /**< a key has ever been */
+	bool unobserved; /**< this refresh is for nobody */
 };
 
 static struct cn_cmap_stats *of(struct cn_map *m)
@@ -102,6 +104,7 @@ static int op_track(struct cn_map *m, const struct cn_map_track *t, uint64_t *re
 	if (prefix && (t->mask & CN_MAP_MODIFY) != 0) {
 		return -ENOTSUP;
 	}
+	s->tracked = true;
 	refresh(s, FRESH);
 	return s->inner->ops->track(s->inner, t, ret);
 }
@@ -201,5 +204,13 @@ struct cn_map *cn_cmap_stats_map(struct cn_cmap_stats *s)
 
 void cn_cmap_stats_poll(struct cn_cmap_stats *s)
 {
+	s->unobserved = !s->tracked;
 	refresh(s, FRESH);
+	s->at = s->unobserved ? 0 : s->at;
+	s->unobserved = false;
+}
+
+bool cn_cmap_stats_is_observed(const struct cn_cmap_stats *s)
+{
+	return !s->unobserved;
 }

@@ -35,4 +35,8 @@ struct cn_map *cn_cmap_stats_map(struct cn_cmap_stats *s);
 /** Looks at the values for those who track them. To be called now and then. @role control */
 void cn_cmap_stats_poll(struct cn_cmap_stats *s);
 
+/** @return false in a refresh that nobody reads or tracks: it may skip costly keys. @role control
+ */
+bool cn_cmap_stats_is_observed(const struct cn_cmap_stats *s);
+
 #endif

@@ -46,11 +46,12 @@ static uint32_t encode(struct cn_detector *d, uint16_t flags, cn_ns now)
 static bool gets_compact(const struct cn_detector *d, uint32_t idx, uint16_t flags)
 {
 	const struct cn_heartbeat_head *ours = &d->node[d->me].head;
+	/* A node that we have not heard needs to learn no more than that. */
+	bool may_read = d->node[idx].head.incarnation == 0 ||
+			d->node[idx].head.list_hash == ours->list_hash;
 	bool its_turn = (flags & CN_HEARTBEAT_PERIODIC) != 0 && (d->me + ours->beat) % d->n == idx;
 
-	return cn_scale_is_large(d->n) && cn_detector_announces(d, idx, CN_HEARTBEAT_LIST_HASH) &&
-	       d->node[idx].head.list_hash == ours->list_hash && !its_turn &&
-	       !CN_MUTANT(rows_whole);
+	return cn_scale_is_large(d->n) && may_read && !its_turn && !CN_MUTANT(rows_whole);
 }
 
 /** Sends the form that `flags` names to those of the nodes that get it. */

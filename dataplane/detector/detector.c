@@ -184,7 +184,7 @@ static uint32_t list_hash(const struct cn_detector *d)
 
 		hash = cn_hash(hash, &id, sizeof id);
 	}
-	return (uint32_t)(hash ^ hash >> 32);
+	return (uint32_t)(hash ^ hash >> 32) | 1;
 }
 
 void cn_detector_nodes(struct cn_detector *d, const uint32_t *nodes, uint32_t n)

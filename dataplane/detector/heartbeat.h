@@ -97,7 +97,7 @@ struct cn_heartbeat_head {
 	uint32_t paused_ms; /**< how long it was not scheduled, if that was lately; else 0 */
 	uint64_t config_version;
 	uint16_t digest[CN_HEARTBEAT_DIGESTS];
-	uint32_t list_hash; /**< of the ids of its configured nodes */
+	uint32_t list_hash; /**< of the ids of its configured nodes; 0: it reads no compact rows */
 };
 
 /**

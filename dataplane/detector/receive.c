@@ -160,7 +160,14 @@ static bool wants_answer(const struct cn_detector *d, const struct cn_heartbeat_
 			       CN_HEARTBEAT_DIGESTS));
 }
 
-static enum cn_verdict on_heartbeat(struct cn_detector *d, const struct cn_heartbeat *m, cn_ns now)
+/** @return true if the row is compact, and for another node list than ours. */
+static bool is_unreadable(const struct cn_detector *d, const struct cn_heartbeat *m)
+{
+	return (m->head.flags & CN_HEARTBEAT_COMPACT) != 0 &&
+	       (m->head.list_hash != d->node[d->me].head.list_hash || m->n != d->n);
+}
+
+static enum cn_verdict on_heartbeat(struct cn_detector *d, struct cn_heartbeat *m, cn_ns now)
 {
 	const struct cn_heartbeat_head *h = &m->head;
 	uint32_t idx = peer_index(d, h->nodeid);
@@ -174,10 +181,16 @@ static enum cn_verdict on_heartbeat(struct cn_detector *d, const struct cn_heart
 	if (h->incarnation == node->ended && now - node->lost_at < d->conf.silence_ns) {
 		return CN_DROP_STALE;
 	}
-	/* Our node list has changed. The sender learns that from our next heartbeat. */
-	if ((h->flags & CN_HEARTBEAT_COMPACT) != 0 &&
-		(h->list_hash != d->node[d->me].head.list_hash || m->n != d->n)) {
-		return CN_DROP_STALE;
+	if (is_unreadable(d, m)) {
+		/* Our node list has changed. The sender learns that from our next heartbeat. */
+		if (h->incarnation == node->head.incarnation &&
+			cn_detector_says(d, idx, d->me, CN_PATH_UNICAST)) {
+			return CN_DROP_STALE;
+		}
+		/* The sender has yet to hear us, and an empty row says that too. */
+		m->head.flags &= (uint16_t)~CN_HEARTBEAT_COMPACT;
+		m->n = 0;
+		m->row_hash = 0;
 	}
 	d->stats.heartbeat_rx++;
 	if (node->head.incarnation != 0 && node->head.incarnation != h->incarnation) {

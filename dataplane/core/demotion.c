@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Demotion and its watchdog; see demotion.h. The watchdog blocks on a timer, which a thread that
- * gets the CPU postpones before it expires. The timer repeats until that thread stops it: an expiry
- * that comes between setting the timer and the demotion would otherwise be the last.
+ * gets the CPU postpones before it expires. The timer does not repeat, or the watchdog would take
+ * CPU time for as long as the promoted thread waits behind others of its priority.
  */
 #include "dataplane/core/demotion.h"
 
@@ -19,19 +19,19 @@ struct cn_demotion {
 	int priority;
 	int timer_fd;
 	pthread_t watchdog;
-	pid_t tid;   /**< the thread that is demoted; atomic */
-	bool quit;   /**< atomic */
-	cn_ns until; /**< when the timer expires; CN_NEVER: not demoted. Owned by role data */
+	pid_t tid;     /**< the thread that is demoted; atomic */
+	bool demoting; /**< between setting the timer and the demotion; atomic */
+	bool quit;     /**< atomic */
+	cn_ns until;   /**< when the timer expires; CN_NEVER: not demoted. Owned by role data */
 };
 
-/** Makes the timer expire at this interval; 0 stops it. */
-static void set_timer(const struct cn_demotion *d, cn_ns interval)
+/** Makes the timer expire once, after this time; 0 stops it. */
+static void set_timer(const struct cn_demotion *d, cn_ns time)
 {
-	const struct timespec ts = {.tv_nsec = (long)interval};
+	const struct timespec ts = {.tv_nsec = (long)time};
 
 	/* It fails only for a bad descriptor or time. */
-	(void)timerfd_settime(
-		d->timer_fd, 0, &(struct itimerspec){.it_value = ts, .it_interval = ts}, NULL);
+	(void)timerfd_settime(d->timer_fd, 0, &(struct itimerspec){.it_value = ts}, NULL);
 }
 
 /** Makes a thread real-time; tid 0 is the caller. */
@@ -40,6 +40,17 @@ static void promote(const struct cn_demotion *d, pid_t tid)
 	/* The process has the permission: the watchdog runs at a higher priority. */
 	(void)sched_setscheduler(
 		tid, SCHED_RR, &(struct sched_param){.sched_priority = d->priority});
+}
+
+/** An expiry that comes before its demotion must not be the last. */
+static void on_expiry(const struct cn_demotion *d, pid_t tid)
+{
+	/* Pairs with the stores in cn_demotion_renew(). */
+	if (__atomic_load_n(&d->demoting, __ATOMIC_ACQUIRE) &&
+		sched_getscheduler(tid) != SCHED_OTHER) {
+		set_timer(d, CN_DEMOTION_MAX);
+	}
+	promote(d, tid);
 }
 
 /** @role helper */
@@ -57,7 +68,7 @@ static void *watchdog_main(void *arg)
 			return NULL;
 		}
 		if (n > 0) {
-			promote(d, __atomic_load_n(&d->tid, __ATOMIC_RELAXED));
+			on_expiry(d, __atomic_load_n(&d->tid, __ATOMIC_RELAXED));
 		}
 	}
 }
@@ -98,15 +109,22 @@ void cn_demotion_close(struct cn_demotion *d)
 
 void cn_demotion_renew(struct cn_demotion *d, cn_ns now)
 {
+	bool demotes;
+
 	if (d->until == CN_NEVER) {
 		__atomic_store_n(&d->tid, gettid(), __ATOMIC_RELAXED); /* see watchdog_main() */
 	} else if (now + CN_DEMOTION_MAX / 2 < d->until) {
 		return;
 	}
+	demotes = d->until == CN_NEVER || sched_getscheduler(0) != SCHED_OTHER;
 	d->until = now + CN_DEMOTION_MAX;
+	__atomic_store_n(&d->demoting, demotes, __ATOMIC_RELEASE); /* see on_expiry() */
 	set_timer(d, CN_DEMOTION_MAX);
-	/* At a renewal too, since the watchdog may have acted. Lowering is always allowed. */
-	(void)sched_setscheduler(0, SCHED_OTHER, &(struct sched_param){0});
+	if (demotes) {
+		(void)sched_setscheduler(
+			0, SCHED_OTHER, &(struct sched_param){0});       /* always allowed */
+		__atomic_store_n(&d->demoting, false, __ATOMIC_RELEASE); /* as above */
+	}
 }
 
 void cn_demotion_end(struct cn_demotion *d)

@@ -213,6 +213,18 @@ uint32_t cn_detect_run(struct cn_core *c, bool more_waits)
 	return work;
 }
 
+uint32_t cn_detect_heartbeats(struct cn_core *c)
+{
+	uint64_t before = c->n_heartbeats;
+
+	if (c->detector != NULL) {
+		const struct cn_detector_stats *s = cn_detector_stats(c->detector);
+
+		c->n_heartbeats = s->heartbeat_tx + s->heartbeat_rx;
+	}
+	return (uint32_t)(c->n_heartbeats - before);
+}
+
 void cn_detect_sending(struct cn_core *c, struct cn_frame *f)
 {
 	struct cn_wire_header h;

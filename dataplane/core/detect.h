@@ -61,4 +61,7 @@ void cn_detect_split(struct cn_core *c, const struct cn_frame *f, uint32_t to);
  */
 struct cn_frame *cn_detect_reassemble(struct cn_core *c, struct cn_frame *segment);
 
+/** @return how many heartbeats were sent and received since the last call. @role data */
+uint32_t cn_detect_heartbeats(struct cn_core *c);
+
 #endif

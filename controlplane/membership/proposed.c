@@ -77,8 +77,8 @@ static uint32_t scale_factor(const struct cn_memb *m)
 
 uint32_t cn_proposed_first_receiver(const struct cn_memb *m)
 {
-	bool collected =
-		scale_factor(m) > 1 && m->failed.n == 0 && m->proc.id[0] != m->conf.totem.me;
+	bool collected = scale_factor(m) > 1 && m->failed.n == 0 && m->conf.send_join_ns == 0 &&
+			 m->proc.id[0] != m->conf.totem.me;
 
 	return collected ? m->proc.id[0] : CN_TO_ALL;
 }
@@ -86,8 +86,9 @@ uint32_t cn_proposed_first_receiver(const struct cn_memb *m)
 cn_ns cn_proposed_join_interval(const struct cn_memb *m)
 {
 	uint32_t factor = scale_factor(m);
-	uint32_t joins = m->proc.id[0] == m->conf.totem.me ? CN_MIN(factor, RETRY_JOINS_MAX)
-							   : factor * factor;
+	uint32_t joins = m->proc.id[0] == m->conf.totem.me || m->failed.n != 0
+				 ? CN_MIN(factor, RETRY_JOINS_MAX)
+				 : factor * factor;
 	cn_ns longest = CN_MAX(cn_proposed_consensus(m) / JOINS_A_CONSENSUS, m->conf.join_ns);
 
 	return cn_ns_min(joins * m->conf.join_ns, longest);

@@ -5,6 +5,7 @@
 #include "dataplane/detector/arrivals.h"
 
 #include "dataplane/detector/detector_state.h"
+#include "dataplane/detector/foresee.h"
 #include "rings/base/mutant.h"
 #include "rings/base/scale.h"
 
@@ -35,12 +36,15 @@ void cn_arrivals_judge(struct cn_detector *d, cn_ns now)
 {
 	struct cn_node_set members = cn_detector_members(d);
 	bool sound = d->ring == CN_RING_CURRENT && d->standing == CN_STANDING_BACKED &&
-		     cn_node_set_outside(&members, &d->reachable) == 0;
+		     cn_node_set_outside(&members, &d->choice) == 0;
+	bool regains_quorum = !cn_detector_is_protected(d) && cn_node_set_count(&members) > 1 &&
+			      cn_foresee_quorum(d, &d->reachable) != CN_FORESEE_NO;
 	bool all_here = true;
 
 	for (uint32_t i = 0; i < d->n; i++) {
 		all_here &= i == d->me || d->node[i].unicast_at != 0 ||
 			    d->node[i].kind == CN_KIND_CLASSIC;
 	}
-	d->arrivals.awaited = sound && !all_here && cn_detector_awaits(d, d->arrivals.until, now);
+	d->arrivals.awaited = sound && !regains_quorum && !all_here &&
+			      cn_detector_awaits(d, d->arrivals.until, now);
 }

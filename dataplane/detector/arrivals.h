@@ -3,7 +3,7 @@
  * Admits the nodes of a large cluster in batches. Daemons that are started together appear one by
  * one, and a ring for each would cost every node work in proportion to n^2. So while daemons keep
  * appearing and others are still missing, a ring that has no fault does not grow, and leaves its
- * news to the periodic heartbeats.
+ * news to the periodic heartbeats. A ring of several nodes that can gain quorum does not wait.
  */
 #ifndef CN_ARRIVALS_H
 #define CN_ARRIVALS_H

@@ -11,8 +11,8 @@
 
 /** Least time between two heartbeats, for each node: a change makes n nodes send to n. */
 #define GAP_PER_NODE CN_US(250)
-/** A large cluster sends so much news at that pace, which is enough for one fault. Further news, as
- * while its nodes start, goes no faster than repetitions. */
+/** A paced node sends so much news at once, which is enough for one change. Further news, as while
+ * the nodes start, mostly waits for a repetition. */
 #define NEWS_BURST 3u
 /** A long pause is reported for so many token timeouts. */
 #define PAUSE_REPORT_TIMEOUTS 100u
@@ -117,16 +117,21 @@ static cn_ns repeat_time(const struct cn_detector *d)
 	return cn_ns_min(ticks * cn_detector_tick(d), d->conf.interval_ns);
 }
 
+static cn_ns news_spacing(const struct cn_detector *d)
+{
+	return CN_MUTANT(heartbeats_unpaced) ? 0 : NEWS_BURST * repeat_time(d);
+}
+
 /** @return when all are to hear our news, or our choice again. */
 static cn_ns next_broadcast(const struct cn_detector *d)
 {
-	cn_ns credit = (NEWS_BURST - 1) * repeat_time(d);
+	cn_ns credit = (NEWS_BURST - 1) * news_spacing(d);
 
 	if (d->arrivals.awaited) {
 		return CN_NEVER;
 	}
 	if (d->row_unsent) {
-		return cn_scale_is_large(d->n) ? CN_MAX(d->news_repaid_at, credit) - credit : 0;
+		return cn_detector_is_paced(d) ? CN_MAX(d->news_repaid_at, credit) - credit : 0;
 	}
 	return cn_detector_announces(d, d->me, CN_HEARTBEAT_AGREED)
 		       ? CN_NEVER
@@ -161,8 +166,8 @@ void cn_beat_extra(struct cn_detector *d, cn_ns now)
 	}
 	d->asked_at = may_ask && now >= d->renew_at ? now : d->asked_at;
 	if (to_all && d->row_unsent) {
-		d->news_repaid_at = cn_ns_min(CN_MAX(d->news_repaid_at, now) + repeat_time(d),
-			now + NEWS_BURST * repeat_time(d));
+		d->news_repaid_at = cn_ns_min(CN_MAX(d->news_repaid_at, now) + news_spacing(d),
+			now + NEWS_BURST * news_spacing(d));
 	}
 	send_heartbeat(d, &to, to_all, flags, now);
 }

@@ -14,7 +14,6 @@
 #include "rings/base/hash.h"
 #include "rings/base/scale.h"
 
-#include <endian.h>
 #include <string.h>
 
 /** A large cluster collects arrivals for so long, for each node, and then acts on all of them. */
@@ -180,9 +179,10 @@ static uint32_t list_hash(const struct cn_detector *d)
 	uint64_t hash = CN_HASH_INIT;
 
 	for (uint32_t i = 0; i < d->n; i++) {
-		uint32_t id = htole32(d->node[i].id);
-
-		hash = cn_hash(hash, &id, sizeof id);
+		for (uint32_t shift = 0; shift < 32;
+			shift += 8) { /* the same in either byte order */
+			hash = cn_hash(hash, &(uint8_t){(uint8_t)(d->node[i].id >> shift)}, 1);
+		}
 	}
 	return (uint32_t)(hash ^ hash >> 32) | 1;
 }

@@ -17,6 +17,7 @@
 #include "dataplane/detector/relation.h"
 #include "dataplane/detector/segment.h"
 #include "dataplane/detector/snapshot.h"
+#include "rings/base/scale.h"
 
 /** What kind of daemon a node ran when it was last heard. */
 enum cn_detector_kind {
@@ -178,6 +179,13 @@ static inline bool cn_detector_in_ring(const struct cn_detector_node *node)
 static inline bool cn_detector_is_protected(const struct cn_detector *d)
 {
 	return d->rule.quorate || !d->conf.counts_votes;
+}
+
+/** @return true if extra heartbeats are rationed: in a large cluster, but not while a quorum
+ * depends on quick agreement. @role owner */
+static inline bool cn_detector_is_paced(const struct cn_detector *d)
+{
+	return cn_scale_is_large(d->n) && !(d->rule.quorate && d->conf.counts_votes);
 }
 
 /** @return the time between heartbeats while an answer is awaited, and the allowance for a late

@@ -154,10 +154,30 @@ static bool wants_answer(const struct cn_detector *d, const struct cn_heartbeat_
 	bool lags = (h->flags & CN_HEARTBEAT_AGREED) == 0 &&
 		    cn_detector_announces(d, d->me, CN_HEARTBEAT_AGREED);
 
-	return lags || (h->flags & CN_HEARTBEAT_ASKS) != 0 ||
+	return (lags && !cn_detector_is_paced(d)) || (h->flags & CN_HEARTBEAT_ASKS) != 0 ||
 	       ((h->flags & CN_HEARTBEAT_PERIODIC) != 0 &&
 		       digests_differ(h->digest, d->conf.digest, CN_HEARTBEAT_LIST_DIGESTS,
 			       CN_HEARTBEAT_DIGESTS));
+}
+
+/**
+ * Nodes that send at the same moment wake each other once an interval, not n times. A large cluster
+ * follows only the first node that it hears: its round can take half an interval, and the last
+ * heartbeats of one would then start the next.
+ *
+ * @return true if a periodic heartbeat of this node makes ours due
+ */
+static bool sets_our_phase(const struct cn_detector *d, uint32_t idx, cn_ns now)
+{
+	uint32_t first = 0;
+
+	if (!cn_scale_is_large(d->n)) {
+		return d->periodic_at < now + d->conf.interval_ns / 2;
+	}
+	while (first != d->me && d->node[first].unicast_at == 0) {
+		first++;
+	}
+	return idx == first && d->periodic_at < now + d->conf.interval_ns * 3 / 4;
 }
 
 /** @return true if the row is compact, and for another node list than ours. */
@@ -208,9 +228,7 @@ static enum cn_verdict on_heartbeat(struct cn_detector *d, struct cn_heartbeat *
 		node->awaits_answer = true;
 		cn_detector_schedule(d, CN_WORK_NONE);
 	}
-	/* Nodes that send at the same moment wake each other once an interval, not n times. */
-	if ((h->flags & CN_HEARTBEAT_PERIODIC) != 0 &&
-		d->periodic_at < now + d->conf.interval_ns / 2) {
+	if ((h->flags & CN_HEARTBEAT_PERIODIC) != 0 && sets_our_phase(d, idx, now)) {
 		d->periodic_at = 0;
 		cn_detector_schedule(d, CN_WORK_NONE);
 	}

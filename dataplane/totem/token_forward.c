@@ -86,6 +86,12 @@ void cn_token_first(struct cn_totem *t, bool retrans_flg, cn_ns now)
 	cn_token_store(t, &tok, true, now);
 }
 
+/** In a recovery, membership sets the retransmit timeout. */
+static bool is_large(const struct cn_totem *t)
+{
+	return cn_scale_is_large(t->ring->n_members) && !t->conf.recovery;
+}
+
 /**
  * How long a token that leaves now may stay away. Corosync counts copies of a token as idle
  * rotations: its representative would hold the token before the others know that they have to ask
@@ -95,7 +101,6 @@ void cn_token_first(struct cn_totem *t, bool retrans_flg, cn_ns now)
 static cn_ns first_wait(const struct cn_totem *t, cn_ns now)
 {
 	bool forming = t->conf.recovery || t->sync_active;
-	uint32_t n = t->ring->n_members;
 
 	if (!forming && t->ring->limits.features == 0) {
 		return t->conf.retransmit_ns;
@@ -103,8 +108,8 @@ static cn_ns first_wait(const struct cn_totem *t, cn_ns now)
 	if (now < t->lossy_until) {
 		return REPEAT_EARLY;
 	}
-	return cn_scale_is_large(n) && !CN_MUTANT(lost_token_waits) ? n * REPEAT_PER_MEMBER
-								    : t->conf.retransmit_ns;
+	return is_large(t) && !CN_MUTANT(lost_token_waits) ? t->ring->n_members * REPEAT_PER_MEMBER
+							   : t->conf.retransmit_ns;
 }
 
 void cn_token_pass(struct cn_totem *t, cn_ns now)
@@ -149,7 +154,7 @@ void cn_token_repeat(struct cn_totem *t, cn_ns now)
 		return;
 	}
 	t->stats.token_retx++;
-	if (t->announced && r->limits.features == 0) {
+	if ((t->announced || is_large(t)) && r->limits.features == 0) {
 		lower_stored_aru(r);
 	}
 	send_token(t, 2 * r->retransmit_wait, now);

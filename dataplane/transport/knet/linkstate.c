@@ -11,8 +11,6 @@
 
 /** A pong is late after two round-trip times and this much more. */
 #define PATIENCE_EXTRA CN_MS(4)
-/** The most that a large cluster adds to that. */
-#define SLACK_MAX CN_MS(250)
 /** The default ping interval grows to a minute with the nodes, so a large cluster asks a link that
  * does not answer this often: data for a node waits for its first pong. */
 #define SILENT_INTERVAL CN_SEC(2)
@@ -113,14 +111,12 @@ void cn_knet_linkstate_choose(struct cn_knet_linkstate *s, const struct cn_links
 
 cn_ns cn_knet_linkstate_slack(uint32_t n_nodes)
 {
-	uint32_t factor = cn_scale_factor(n_nodes);
-
-	return cn_ns_min((factor * factor - 1) * PATIENCE_EXTRA, SLACK_MAX);
+	return (cn_scale_factor(n_nodes) - 1) * PATIENCE_EXTRA;
 }
 
 static cn_ns check_interval(const struct cn_knet_link *l)
 {
-	return CN_KNET_CHECK_INTERVAL + 4 * l->slack_ns;
+	return CN_KNET_CHECK_INTERVAL + l->slack_ns;
 }
 
 cn_ns cn_knet_linkstate_patience(const struct cn_knet_link *l)

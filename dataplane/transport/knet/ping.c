@@ -237,6 +237,12 @@ static cn_ns next_search(const struct cn_knet *k, const struct cn_knet_peer *p, 
 	return now + interval - (cn_scale_is_large(k->n_peers + 1) ? (now + phase) % interval : 0);
 }
 
+/** At the start of a large cluster, a probe queues behind those of all other nodes. */
+static cn_ns probe_timeout(const struct cn_knet_link *l)
+{
+	return cn_knet_linkstate_patience(l) + 8 * l->slack_ns;
+}
+
 /** @param reply NULL: the search's time has come */
 static void search(struct cn_knet *k, struct cn_knet_peer *p, uint32_t link,
 	const struct cn_knet_packet *reply, cn_ns now)
@@ -244,10 +250,10 @@ static void search(struct cn_knet *k, struct cn_knet_peer *p, uint32_t link,
 	struct cn_knet_mtu *m = &p->path[link].mtu;
 	uint32_t found = m->found;
 	uint32_t proven = cn_knet_mtu_proven(m);
-	enum cn_knet_mtu_step step =
-		reply != NULL ? cn_knet_mtu_on_reply(m, reply->probe_id, now)
-			      : cn_knet_mtu_on_due(m, cn_knet_link_room(k, link),
-					cn_knet_linkstate_patience(&p->links.link[link]), now);
+	enum cn_knet_mtu_step step = reply != NULL
+					     ? cn_knet_mtu_on_reply(m, reply->probe_id, now)
+					     : cn_knet_mtu_on_due(m, cn_knet_link_room(k, link),
+						       probe_timeout(&p->links.link[link]), now);
 
 	if (step == CN_KNET_MTU_PROBE) {
 		send_round(k, p, link);

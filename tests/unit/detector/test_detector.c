@@ -114,7 +114,7 @@ static int reset(void **state)
 	return 0;
 }
 
-static void sixty_four_nodes_stay_below_a_megabit(void **state)
+static void sixty_four_nodes_send_compact_rows(void **state)
 {
 	(void)state;
 	for (uint32_t id = 1; id <= NODES; id++) {
@@ -124,7 +124,60 @@ static void sixty_four_nodes_stay_below_a_megabit(void **state)
 	assert_int_equal(proposed(NODES), NODES);
 	bytes_sent = 0;
 	pass(CN_SEC(6));
-	assert_in_range(bytes_sent * 8 / 6 / NODES, 100000, 1000000);
+	assert_in_range(bytes_sent * 8 / 6 / NODES, 100000, 330000);
+}
+
+/* The last node's rows have other indices than the others': it does not list node 1. */
+static void a_large_cluster_hears_a_node_with_another_list(void **state)
+{
+	(void)state;
+	for (uint32_t id = NODES - 2; id <= NODES; id++) {
+		start(id, NODES);
+	}
+	cn_detector_nodes(node[NODES], &ids[1], NODES - 1);
+	pass(CN_SEC(2));
+	assert_int_equal(proposed(NODES), 3);
+	install(NODES - 2, NODES, false);
+	for (uint32_t id = NODES - 2; id < NODES; id++) {
+		cn_detector_nodes(node[id], &ids[1], NODES - 1);
+		pass(CN_SEC(4));
+		assert_int_equal(proposed(id), 3);
+		assert_false(cn_detector_ends_ring(node[id]));
+		assert_int_equal(cn_detector_stats(node[id])->silent, 0);
+	}
+}
+
+static void a_compact_row_decodes_whole_or_not_at_all(void **state)
+{
+	static struct cn_heartbeat sent = {.n = CN_NODES_MAX,
+		.head = {.nodeid = 1,
+			.incarnation = 1,
+			.list_hash = 7,
+			.flags = CN_HEARTBEAT_TRAILER | CN_HEARTBEAT_LIST_HASH |
+				 CN_HEARTBEAT_COMPACT},
+		.path = {[1] = {.flags = 3},
+			[2] = {.flags = 3, .loss_pct = 40},
+			[3] = {.flags = 3, .rtt_us = CN_PATH_RTT_SLOW},
+			[383] = {.flags = 1, .mtu = 900}}};
+	static struct cn_heartbeat got;
+	uint8_t bytes[CN_HEARTBEAT_MAX];
+	uint32_t len = cn_heartbeat_encode(&sent, bytes);
+	uint64_t row_hash;
+
+	(void)state;
+	for (uint32_t cut = 0; cut < len; cut++) {
+		assert_int_not_equal(cn_heartbeat_decode(bytes, cut, &got), CN_OK);
+	}
+	assert_int_equal(cn_heartbeat_decode(bytes, len, &got), CN_OK);
+	assert_memory_equal(got.path, sent.path, sizeof sent.path);
+	assert_int_equal(got.head.list_hash, 7);
+	row_hash = got.row_hash;
+	sent.path[2].loss_pct++;
+	assert_int_equal(
+		cn_heartbeat_decode(bytes, cn_heartbeat_encode(&sent, bytes), &got), CN_OK);
+	assert_int_not_equal(got.row_hash, row_hash);
+	bytes[103]++; /* the length of the first run */
+	assert_int_equal(cn_heartbeat_decode(bytes, len, &got), CN_DROP_COUNT);
 }
 
 static void a_changed_node_list_keeps_the_ring(void **state)
@@ -429,8 +482,11 @@ static void a_node_that_hears_that_it_has_failed_is_not_waited_for(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup_teardown(sixty_four_nodes_send_compact_rows, reset, reset),
 		cmocka_unit_test_setup_teardown(
-			sixty_four_nodes_stay_below_a_megabit, reset, reset),
+			a_large_cluster_hears_a_node_with_another_list, reset, reset),
+		cmocka_unit_test_setup_teardown(
+			a_compact_row_decodes_whole_or_not_at_all, reset, reset),
 		cmocka_unit_test_setup_teardown(a_changed_node_list_keeps_the_ring, reset, reset),
 		cmocka_unit_test_setup_teardown(
 			a_member_without_a_lease_asks_for_one, reset, reset),

@@ -7,7 +7,7 @@ import plot
 from cpg_load import MEGABYTES, MESSAGES, SIZES
 from results import Cell, Results, Sheet, number, split_unit
 from section import CORONET, COROSYNC, P50, P99
-from sections import aeron, corosync, failover, replicas
+from sections import aeron, corosync, failover, large, replicas
 from tables import Table, times_better
 
 SERIES = {COROSYNC: plot.Series("Corosync", "orange"), CORONET: plot.Series("Coronet", "blue"),
@@ -126,8 +126,17 @@ def failover_lines(results: Results) -> str | None:
                  plot.Axes("nodes", {float(n): str(n) for n in sizes}, True))
 
 
+def large_lines(results: Results) -> str | None:
+    points = [("large", large.of(n)) for n in large.SIZES]
+    return lines("Large clusters on one machine", "Seconds, over encrypted knet; lower is better.",
+                 {split_unit(figure)[0].capitalize(): panel(results, figure, points)
+                  for figure in (large.START, large.PAUSE)},
+                 plot.Axes("nodes", {float(n): str(n) for n in large.SIZES}, True))
+
+
 # By the name of its file: what a plot shows, and how it is drawn. None: there is nothing to draw.
 CHARTS = {"headline": ("Coronet beside Corosync and libraft", headline_bars),
           "aeron": ("Coronet beside Aeron", aeron_bars),
           "load": ("Latency against offered load", load_lines),
+          "large": ("Large clusters on one machine", large_lines),
           "failover": ("Time without delivery after a failure", failover_lines)}

@@ -115,14 +115,9 @@ def run_in(node: netns.Node, argv: list[str], text: str) -> None:
 @contextmanager
 def cluster_of(subject: Subject, nodes: int, transport: str | Knet = "udpu",
                totem: dict[str, object] | None = None) -> Iterator[netns.Cluster]:
-    """Hosts with permanent ARP entries: by default, all namespaces together may learn 1,024."""
     with netns.Cluster(dict.fromkeys(range(1, nodes + 1), subject.kind), transport, totem=totem,
                        **subject.settings()) as cluster:
-        macs = {node: f"02:00:00:00:00:{node.id:02x}" for node in cluster.nodes.values()}
-        for node, mac in macs.items():
-            run_in(node, ["ip", "-batch", "-"], f"link set eth0 address {mac}\n" + "".join(
-                f"neigh replace {peer.addr} lladdr {macs[peer]} dev eth0 nud permanent\n"
-                for peer in macs if peer is not node))
+        cluster.fix_neighbours()
         try:
             yield cluster
         finally:

@@ -18,6 +18,7 @@ import shared_keys
 import surface
 
 import disks
+import many_nodes
 import netns
 import vsrun
 
@@ -127,6 +128,16 @@ def rolling(args):
     return f"{len(steps)} replacements, {len(written)} keys; {verdict}"
 
 
+def large(args):
+    """The representative is of the release, and of today's version while that one is down."""
+    kinds = {i: (args.old if i % 16 == 1 else args.new).kind()
+             for i in range(1, many_nodes.FEWEST + 1)}
+    with many_nodes.started(args.build, len(kinds), kinds) as run:
+        run.program = args.old.compile(f"{release.ROOT}/tests/integration/vsclient.c", ["libcpg"])
+        many_nodes.restart(run, 1)
+        return many_nodes.keep_one_ring(run, 5)
+
+
 def failed_disk(args):
     return disks.private_numbers_beside(args, args.old.kind())
 
@@ -142,6 +153,7 @@ def main():
     vsrun.parts(args, [
         *((f"{version}: upgrade and back", lambda a, v=version: rolling(release.beside(a, v)))
           for version in release.RELEASES),
+        *[("0.2.0: a large cluster", lambda a: large(release.beside(a, "0.2.0")))] * args.full,
         ("0.1.0: beside a failed disk", lambda a: failed_disk(release.beside(a, "0.1.0"))),
         ("0.1.0: unstored ring", lambda a: unstored_ring(release.beside(a, "0.1.0")))])
 

@@ -364,13 +364,30 @@ class Cluster:
     def __exit__(self, *exc):
         self.close()
 
+    def fix_neighbours(self):
+        """Makes the ARP entries permanent: by default, all namespaces together may learn 1,024."""
+        macs = {node: f"02:00:00:00:00:{node.id:02x}" for node in self.nodes.values()}
+        for node, mac in macs.items():
+            script = f"link set eth0 address {mac}\n" + "".join(
+                f"neigh replace {peer.addr} lladdr {macs[peer]} dev eth0 nud permanent\n"
+                for peer in macs if peer is not node)
+            subprocess.run(node.enter_argv(["ip", "-batch", "-"]), input=script, text=True,
+                           check=True)
+
+    @staticmethod
+    def unfilter_bridge():
+        """Spares each packet br_netfilter, if that is loaded. It holds for this namespace alone."""
+        setting = "/proc/sys/net/bridge/bridge-nf-call-iptables"
+        if os.access(setting, os.W_OK):
+            _write(setting, "0")
+
     # --- daemons -------------------------------------------------------------------------------
 
     def set_conf(self, nodeid, text):
         """Gives one node another configuration file; it is read at the node's next start."""
         _write(self.nodes[nodeid].conf, text)
 
-    def start(self, *nodeids):
+    def start(self, *nodeids, prefix=()):
         """Starts the daemons of these nodes (default: of all that do not run)."""
         for node in self._pick(nodeids):
             if self.alive(node.id):
@@ -378,8 +395,15 @@ class Cluster:
             log = open(node.log, "ab")
             with log:
                 node.daemon = subprocess.Popen(
-                    node.enter_argv(node.kind.argv(node)), stdin=subprocess.DEVNULL, stdout=log,
-                    stderr=log, env=self.env(node.id), cwd=node.dir)
+                    node.enter_argv([*prefix, *node.kind.argv(node)]), stdin=subprocess.DEVNULL,
+                    stdout=log, stderr=log, env=self.env(node.id), cwd=node.dir)
+
+    def start_paused(self):
+        """Prepares a start of all daemons at one moment, by resume(). Otherwise the first of many
+        would take the CPUs from the launch of the others."""
+        self.start(prefix=["sh", "-c", 'kill -STOP $$ && exec "$@"', "sh"])
+        for node in self.nodes.values():
+            os.waitid(os.P_PID, node.daemon.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
 
     def stop(self, *nodeids, timeout=30):
         """SIGTERM, then waits for the end; SIGKILL and NetnsError if that takes longer than

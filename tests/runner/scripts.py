@@ -36,6 +36,8 @@ OTHER_SUITE = {
     "integration/test_hugepages.py": "system",
     "integration/test_init_bypass.py": "dpdk",
     "integration/test_install.py": "system",
+    "integration/test_many_nodes.py": "large",
+    "sim/test_scale.py": "large",
     "integration/test_network_faults.py": "hostile",
     "integration/test_quorum_faults.py": "faults",
     "integration/test_progress.py": "replicas",
@@ -61,6 +63,8 @@ OTHER_SUITE = {
 OTHER_SCHEDULE = {
     # Traces the system calls of a polling thread, which needs a CPU to itself.
     "integration/test_dpdk_silence.py": When.ALONE,
+    # Its daemons need all CPUs.
+    "integration/test_many_nodes.py": When.ALONE,
     # Takes all hugepages of the host, which other daemons would map.
     "integration/test_hugepages.py": When.ALONE,
     # Compiles the product, on all CPUs.

@@ -206,6 +206,7 @@ SUITES = {suite.name: suite for suite in (
     Suite("faults", "slow", "real daemons with failing disks, stuck threads, each form of UDP",
           CLUSTER),
     Suite("diagnosis", "slow", "findings and the manual's procedures, over udpu and knet", CLUSTER),
+    Suite("large", "slow", "clusters of many nodes, simulated and real", CLUSTER),
     Suite("dpdk", "slow", "real daemons on DPDK's virtual devices", CLUSTER),
     Suite("system", "slow", "installation, the systemd unit, hugepages", (*CLUSTER, "system")),
     Suite("monitoring", "slow", "Prometheus scrapes `coronet serve`; linters on its page",

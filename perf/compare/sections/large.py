@@ -43,9 +43,10 @@ def idle(cluster: netns.Cluster) -> Figures:
 
 
 def start(subject: Subject, cluster: netns.Cluster) -> float | None:
-    """From the launch of the first daemon to a delivery in the whole ring [s]; None: too long."""
+    """From the launch of the daemons to a delivery in the whole ring [s]; None: too long."""
+    cluster.start_paused()
     began = time.monotonic()
-    cluster.start()
+    cluster.resume()
     try:
         cluster.wait_ring(list(cluster.nodes), nodeids=[1], timeout=START_LIMIT_S)
     except netns.NetnsError:
@@ -56,17 +57,10 @@ def start(subject: Subject, cluster: netns.Cluster) -> float | None:
     return time.monotonic() - began
 
 
-def unfilter_bridge() -> None:
-    """The bridge stands for a switch, whose work a host does not pay for. The setting belongs to
-    this run's own network namespace, and exists only where br_netfilter is loaded."""
-    setting = Path("/proc/sys/net/bridge/bridge-nf-call-iptables")
-    if setting.exists():
-        setting.write_text("0", encoding="ascii")
-
-
 def life(subject: Subject, nodes: int) -> Figures:
     """A start, an idle time and a kill. Empty if no ring forms."""
     with faults.cluster_of(subject, nodes, Knet(1, "openssl")) as cluster:
+        cluster.unfilter_bridge()
         if (started := start(subject, cluster)) is None:
             return {}
         resting = idle(cluster)
@@ -80,11 +74,11 @@ def life(subject: Subject, nodes: int) -> Figures:
 
 def large(run: Run) -> None:
     run.program("perf/steady-sender")
-    unfilter_bridge()
+    sizes = (4,) if run.options.quick else SIZES
     for system, kind in run.daemons().items():
         # A storm among real-time Corosync daemons would starve this program.
         subject = Subject(kind, run.options.build, alone=system != COROSYNC)
-        for nodes in (n for n in ((4,) if run.options.quick else SIZES) if run.wants(of(n), system)):
+        for nodes in (n for n in sizes if run.wants(of(n), system)):
             figures: Figures = {}
             with run.attempt([of(nodes)], system):
                 for _ in run.turns(3 if system == CORONET else 1):

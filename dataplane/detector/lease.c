@@ -145,13 +145,21 @@ static bool may_grant(const struct cn_detector *d, uint32_t peer, uint32_t grant
 					      : grants(d, grantor, holder);
 }
 
-/* A node that we have outvoted must lose its quorum, even if we would take it back at once. */
+/** Has a ring of ours had quorum without the node, which is still in an earlier one? It must then
+ * lose its quorum, even if we would take it back at once, or have lost ours since. */
+static bool is_outvoted(const struct cn_detector *d, const struct cn_detector_node *node)
+{
+	bool had_quorum = node->left_seq <= d->outvoted_seq && !CN_MUTANT(outvoted_renewed);
+
+	return is_left_behind(node) && (d->rule.quorate || had_quorum);
+}
+
 bool cn_lease_is_renewed(const struct cn_detector *d, uint32_t idx, cn_ns now)
 {
 	const struct cn_detector_node *node = &d->node[idx];
 
 	return now <= node->heartbeat_at + d->conf.interval_ns + cn_detector_tick(d) &&
-	       !node->lease.revoked && !(d->rule.quorate && is_left_behind(node));
+	       !node->lease.revoked && !is_outvoted(d, node);
 }
 
 /** A grantor stops waiting when it hears that we do not count on it, and may never hear that we do
@@ -219,6 +227,10 @@ void cn_lease_judge(struct cn_detector *d, cn_ns now)
 void cn_lease_ring(struct cn_detector *d, const struct cn_node_set *members)
 {
 	d->resigned = false;
+	/* Another member may get that quorum, even if the ring ends before we do. */
+	if (cn_foresee_quorum(d, members) == CN_FORESEE_YES) {
+		d->outvoted_seq = d->node[d->me].head.ring.seq;
+	}
 	for (uint32_t i = 0; i < d->n; i++) {
 		struct cn_lease *lease = &d->node[i].lease;
 

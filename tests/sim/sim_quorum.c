@@ -7,6 +7,7 @@
 #include "tests/sim/mutants.h"
 #include "tests/sim/transcript.h"
 #include "tests/sim/untidy.h"
+#include "tests/sim/untidy_directed.h"
 
 #include <getopt.h>
 #include <stdio.h>
@@ -16,30 +17,32 @@
 /** Seeds of the short form, which has each kind of run with each option twice, and of the long. */
 #define SEEDS_SHORT (2u * CN_UNTIDY_N * CN_UNTIDY_OPTION_N)
 #define SEEDS_FULL  5000u
+/** Runs of the directed plays. They come first, unless the command line names a seed. */
+#define SEEDS_DIRECTED (4u * CN_DIRECTED_N)
 
-/** Seeds that once failed, played before all others unless the command line names the first. As in
- * regress.txt, a seed is another run after any change of what nodes send or when. */
+/** Seeds that once failed, played after the directed ones. As in regress.txt,
+ * a seed is another run after any change of what nodes send or when. */
 static const uint64_t regress[] = {
 	421,  /* Q1: a consensus timeout removed a node that was cut off, before its lease ended */
 	930,  /* Q1: the same, while its heartbeats still arrived and its lease was renewed */
 	648,  /* Q1: a node went alone, forgot the leases it had granted, and joined a new quorum */
 	726,  /* Q1: outsiders backed a node that had already installed a ring of one */
 	2808, /* Q1: a node that was still in the old ring had its lease renewed */
-	2442, /* Q2: with wait_for_all, two nodes gave way to a set that then failed to form */
-	642,  /* Q2: a node relied on a doubtful path that one of its ends refused */
-	1044, /* Q2: a tie breaker gave way to a set that then failed to form */
-	1302, /* Q2: a node kept an outsider away, while its members chose a ring without quorum */
-	3026, /* Q2: outsiders that accepted a node, but had not agreed yet, did not back it */
-	4322, /* Q2: a node left for fail_recv_const, although the quorum needed it */
-	4484, /* Q2: the same, with four nodes */
-	1190, /* STORM: the token spun while such a node stayed */
+	16332, /* Q1: the same, by a node that had lost its own quorum since */
+	642,   /* Q2: a node relied on a doubtful path that one of its ends refused */
+	1044,  /* Q2: a tie breaker gave way to a set that then failed to form */
+	1302,  /* Q2: a node kept an outsider away, while its members chose a ring without quorum */
+	3026,  /* Q2: outsiders that accepted a node, but had not agreed yet, did not back it */
+	4322,  /* Q2: a node left for fail_recv_const, although the quorum needed it */
+	4484,  /* Q2: the same, with four nodes */
+	1190,  /* STORM: the token spun while such a node stayed */
 	2940, /* Q2: a node gave up two members that were stuck in the recovery of a smaller ring */
 	792,  /* Q2: a node that waited for all chose a lossy path to a node with quorum */
 	1371, /* Q3: the first to install a ring held a node down that all had chosen again */
 };
 
 struct request {
-	uint64_t n_regress, first, n_seeds;
+	uint64_t n_fixed, first, n_seeds;
 	bool transcript;
 	const char *until; /**< the predicate at whose first violation to stop; NULL: none */
 };
@@ -67,12 +70,20 @@ static bool parse(int argc, char **argv, struct request *r)
 			return false;
 		}
 		r->first = c == 's' || c == 'f' ? strtoull(optarg, NULL, 10) : r->first;
-		r->n_regress = c == 's' || c == 'f' ? 0 : r->n_regress;
+		r->n_fixed = c == 's' || c == 'f' ? 0 : r->n_fixed;
 		r->n_seeds = c == 's' ? 1 : c == 'n' ? strtoull(optarg, NULL, 10) : r->n_seeds;
 		r->transcript |= c == 't';
 		r->until = c == 'u' ? optarg : r->until;
 	}
 	return optind == argc;
+}
+
+static uint64_t seed_of(const struct request *r, uint64_t run)
+{
+	if (run >= r->n_fixed) {
+		return r->first + run - r->n_fixed;
+	}
+	return run < SEEDS_DIRECTED ? CN_DIRECTED_FIRST + run : regress[run - SEEDS_DIRECTED];
 }
 
 /** Prints each predicate that the run violates, once. @return true if `until` is one of them */
@@ -98,7 +109,7 @@ int main(int argc, char **argv)
 {
 	static struct cn_untidy run;
 	const char *full = getenv("CORONET_TEST_FULL");
-	struct request r = {.n_regress = CN_ARRAY_LEN(regress),
+	struct request r = {.n_fixed = SEEDS_DIRECTED + CN_ARRAY_LEN(regress),
 		.n_seeds = full != NULL && strcmp(full, "1") == 0 ? SEEDS_FULL : SEEDS_SHORT};
 	uint64_t worst_pct = 0;
 	uint64_t n_runs = 0;
@@ -111,9 +122,8 @@ int main(int argc, char **argv)
 			stderr);
 		return 2;
 	}
-	for (; n_runs < r.n_regress + r.n_seeds && !found; n_runs++) {
-		running_seed =
-			n_runs < r.n_regress ? regress[n_runs] : r.first + n_runs - r.n_regress;
+	for (; n_runs < r.n_fixed + r.n_seeds && !found; n_runs++) {
+		running_seed = seed_of(&r, n_runs);
 		memset(&run, 0, sizeof run);
 		cn_untidy_run(&run, running_seed);
 		if (r.transcript) {

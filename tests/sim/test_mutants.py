@@ -56,6 +56,7 @@ MUTANTS = {
     "lease_not_awaited": "Q1",
     "never_withdraws": "Q1",
     "overdue_renews": "Q1",
+    "outvoted_renewed": "Q1",
     "pauses_add_up": "Q1",
     "newcomer_unleased": "Q6",
     "held_despite_quorum": "Q2",

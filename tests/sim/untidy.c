@@ -8,6 +8,7 @@
 #include "dataplane/detector/heartbeat.h"
 #include "tests/sim/net.h"
 #include "tests/sim/node.h"
+#include "tests/sim/untidy_directed.h"
 
 /** The longest hold-down, and the longest heartbeat interval, as the manual gives them. */
 #define HOLD_DOWN_MAX CN_SEC(48)
@@ -57,8 +58,7 @@ static void strike(struct cn_untidy *u, uint32_t a, uint32_t b, cn_ns length)
 	u->end = CN_MAX(u->end, u->sim->now + length);
 }
 
-static void lose_one_way(
-	struct cn_untidy *u, uint32_t from, uint32_t to, uint32_t pct, cn_ns length)
+void cn_untidy_lose(struct cn_untidy *u, uint32_t from, uint32_t to, uint32_t pct, cn_ns length)
 {
 	struct cn_sim *s = u->sim;
 
@@ -72,10 +72,10 @@ static void lose_on_path(
 	struct cn_untidy *u, uint32_t a, uint32_t b, enum direction dir, uint32_t pct, cn_ns length)
 {
 	if ((dir & INBOUND) != 0) {
-		lose_one_way(u, b, a, pct, length);
+		cn_untidy_lose(u, b, a, pct, length);
 	}
 	if ((dir & OUTBOUND) != 0) {
-		lose_one_way(u, a, b, pct, length);
+		cn_untidy_lose(u, a, b, pct, length);
 	}
 }
 
@@ -89,7 +89,7 @@ static void lose_at_node(
 	}
 }
 
-static void freeze(struct cn_untidy *u, uint32_t idx, cn_ns length)
+void cn_untidy_freeze(struct cn_untidy *u, uint32_t idx, cn_ns length)
 {
 	struct cn_node *n = u->sim->node[idx];
 
@@ -99,7 +99,7 @@ static void freeze(struct cn_untidy *u, uint32_t idx, cn_ns length)
 	strike(u, idx, idx, length);
 }
 
-static void hang(struct cn_untidy *u, uint32_t idx, cn_ns length)
+void cn_untidy_hang(struct cn_untidy *u, uint32_t idx, cn_ns length)
 {
 	struct cn_node *n = u->sim->node[idx];
 
@@ -116,8 +116,7 @@ static void power_cycle(struct cn_untidy *u, uint32_t idx, cn_ns length)
 	strike(u, idx, idx, length);
 }
 
-/** The daemon is killed, and its watcher tells the nodes that it reaches. */
-static void kill_daemon(struct cn_untidy *u, uint32_t idx, cn_ns length)
+void cn_untidy_kill(struct cn_untidy *u, uint32_t idx, cn_ns length)
 {
 	struct cn_sim *s = u->sim;
 	uint8_t notice[CN_ENDED_LEN];
@@ -148,7 +147,7 @@ static void stop_daemon(struct cn_untidy *u, uint32_t idx, cn_ns length)
 static void end_daemon(struct cn_untidy *u, uint32_t idx, cn_ns length)
 {
 	static void (*const ways[])(struct cn_untidy *, uint32_t, cn_ns) = {
-		power_cycle, kill_daemon, stop_daemon};
+		power_cycle, cn_untidy_kill, stop_daemon};
 
 	ways[cn_rng_below(&u->rng, CN_ARRAY_LEN(ways))](u, idx, length);
 }
@@ -165,9 +164,9 @@ static void fail_node(struct cn_untidy *u, uint32_t idx)
 	if (roll < 4) {
 		lose_at_node(u, idx, any_direction(u), any_share(u), tokens(u, 20, 600));
 	} else if (roll < 6) {
-		freeze(u, idx, tokens(u, 10, 150));
+		cn_untidy_freeze(u, idx, tokens(u, 10, 150));
 	} else if (roll < 7) {
-		hang(u, idx, tokens(u, 20, 600));
+		cn_untidy_hang(u, idx, tokens(u, 20, 600));
 	} else {
 		end_daemon(u, idx, tokens(u, 10, 400));
 	}
@@ -211,7 +210,7 @@ static void play_cascade(struct cn_untidy *u)
 	for (uint64_t n = cn_rng_below(&u->rng, 2) * 8; n != 0; n--) {
 		cn_ns frozen = tokens(u, 30, 90);
 
-		freeze(u, u->culprit, frozen);
+		cn_untidy_freeze(u, u->culprit, frozen);
 		pass(u, frozen + tokens(u, 2, 10));
 	}
 }
@@ -260,9 +259,9 @@ static void play_lasting(struct cn_untidy *u)
 		lose_at_node(u, u->culprit, dir, (uint32_t)cn_rng_range(&u->rng, 65, 99),
 			until - u->sim->now);
 	} else if (roll < 3) {
-		hang(u, u->culprit, until - u->sim->now);
+		cn_untidy_hang(u, u->culprit, until - u->sim->now);
 		pass(u, tokens(u, 0, 300));
-		kill_daemon(u, other_node(u, u->culprit), tokens(u, 10, 50));
+		cn_untidy_kill(u, other_node(u, u->culprit), tokens(u, 10, 50));
 	} else {
 		while (u->sim->now < until) {
 			lose_at_node(u, u->culprit, dir, 100, down);
@@ -333,13 +332,15 @@ static void draw_votes(struct cn_untidy *u, const struct cn_sim_options *o)
 	}
 }
 
-static void draw_options(struct cn_untidy *u, uint64_t seed, struct cn_sim_options *o)
+static void draw_options(struct cn_untidy *u, uint64_t seed, const struct cn_directed *directed,
+	struct cn_sim_options *o)
 {
 	static const cn_ns timeouts[] = {CN_SEC(1), CN_SEC(3), CN_SEC(10)};
 	cn_ns hop = CN_US(20) + cn_rng_scale(&u->rng, CN_US(300));
 	cn_ns token = timeouts[cn_rng_below(&u->rng, CN_ARRAY_LEN(timeouts))];
+	uint32_t n_nodes = directed != NULL ? directed->n_nodes : draw_nodes(u);
 
-	cn_lasting_options(draw_nodes(u), token, hop, (struct cn_lasting){0}, o);
+	cn_lasting_options(n_nodes, token, hop, (struct cn_lasting){0}, o);
 	o->seed = seed;
 	o->interval = cn_ns_min(token / 10, INTERVAL_MAX);
 	o->join = CN_MS(50);
@@ -362,6 +363,9 @@ static void draw_options(struct cn_untidy *u, uint64_t seed, struct cn_sim_optio
 		u->knet.n_links = (uint32_t)cn_rng_range(&u->rng, 1, 2);
 		o->knet = &u->knet;
 	}
+	if (directed != NULL && directed->adjust != NULL) {
+		directed->adjust(o);
+	}
 }
 
 void cn_untidy_run(struct cn_untidy *u, uint64_t seed)
@@ -374,12 +378,17 @@ void cn_untidy_run(struct cn_untidy *u, uint64_t seed)
 		[CN_UNTIDY_LASTING] = play_lasting,
 		[CN_UNTIDY_OUTAGES] = play_outages,
 	};
+	const struct cn_directed *directed = cn_directed_of(seed);
 	struct cn_sim_options o;
 
 	u->rng = cn_rng_init(seed, 29);
 	u->kind = (enum cn_untidy_kind)(seed % CN_UNTIDY_N);
 	u->option = (enum cn_untidy_option)(seed / CN_UNTIDY_N % CN_UNTIDY_OPTION_N);
-	draw_options(u, seed, &o);
+	if (directed != NULL) {
+		u->kind = CN_UNTIDY_ANY;
+		u->option = directed->option;
+	}
+	draw_options(u, seed, directed, &o);
 	draw_votes(u, &o);
 	u->sim = cn_sim_open(&o);
 	u->sim->votes = &u->votes;
@@ -393,7 +402,7 @@ void cn_untidy_run(struct cn_untidy *u, uint64_t seed)
 		cn_node_start_at(u->sim->node[i], cn_rng_below(&u->rng, o.interval));
 	}
 	pass(u, u->begin);
-	plays[u->kind](u);
+	(directed != NULL ? directed->play : plays[u->kind])(u);
 	cn_check_quorum_end(u);
 	cn_sim_check(u->sim);
 }

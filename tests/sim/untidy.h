@@ -3,15 +3,16 @@
  * Runs with untidy faults: sequences of cuts, one-way loss of any share and rhythm, freezes, hung
  * control threads and reboots, spaced by fractions of totem.token. The nodes run votequorum.
  *
- *   untidy.c        what a seed means, and the faults
- *   check_quorum.c  the predicates
- *   votes.c         votequorum
+ *   untidy.c           what a seed means, and the faults
+ *   untidy_directed.c  fixed sequences of faults
+ *   check_quorum.c     the predicates
+ *   votes.c            votequorum
  *
  *   Q1  a node keeps quorum for at most 1.5 heartbeat intervals, and the time to form a ring, after
  *       others have gained it without that node. Not counted is the time in which the node does not
  *       run, or synchronises a ring with those others
  *   Q2  a node does not lose quorum while it is in a sound set that has the votes, unless another
- *       set gets the quorum
+ *       set gets the quorum. A directed play may name nodes that keep it in any case
  *   Q3  where all faults are one node's, no other node is left out
  *   Q4  a node with a lasting fault costs the others few changes and little time without a ring
  *   Q5  once the faults have ended, the ring is whole within a hold-down that fits the harm
@@ -66,6 +67,7 @@ struct cn_untidy {
 	enum cn_untidy_kind kind;
 	enum cn_untidy_option option;
 	uint32_t culprit;   /**< index of the node that has all faults, in runs that have one */
+	uint32_t keepers;   /**< a bit for each index of a node that must not lose quorum now */
 	cn_ns begin, end;   /**< of the faults */
 	cn_ns whole_within; /**< of their end */
 	cn_ns struck_at;    /**< when the last fault began */
@@ -79,6 +81,20 @@ struct cn_untidy {
 
 /** Draws a run and plays it. The result is in u->sim->check. u: zeroed */
 void cn_untidy_run(struct cn_untidy *u, uint64_t seed);
+
+/* Faults. Each begins now, and ends after `length`. Nodes are given by index. */
+
+/** One direction of a path loses this percentage of its packets. */
+void cn_untidy_lose(struct cn_untidy *u, uint32_t from, uint32_t to, uint32_t pct, cn_ns length);
+
+/** The node is not scheduled. */
+void cn_untidy_freeze(struct cn_untidy *u, uint32_t idx, cn_ns length);
+
+/** The node's control thread hangs. */
+void cn_untidy_hang(struct cn_untidy *u, uint32_t idx, cn_ns length);
+
+/** The daemon is killed, and its watcher tells the nodes that it reaches. */
+void cn_untidy_kill(struct cn_untidy *u, uint32_t idx, cn_ns length);
 
 /** Watches the run from now on, for Q1 to Q6. */
 void cn_check_quorum_begin(struct cn_untidy *u);

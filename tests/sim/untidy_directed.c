@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The directed plays; see untidy_directed.h. Each begins with a whole ring that has quorum.
+ */
+#include "tests/sim/untidy_directed.h"
+
+#include "tests/sim/node.h"
+
+/** Indices of the nodes with these ids. */
+enum { NODE_1, NODE_2, NODE_3, NODE_4 };
+
+static void pass(struct cn_untidy *u, cn_ns time)
+{
+	cn_sim_until(u->sim, u->sim->now + time);
+}
+
+static void cut(struct cn_untidy *u, uint32_t a, uint32_t b, cn_ns length)
+{
+	cn_untidy_lose(u, a, b, 100, length);
+	cn_untidy_lose(u, b, a, 100, length);
+}
+
+/** Runs until a node gives its ring up, or the faults end. */
+static void await_change(struct cn_untidy *u, uint32_t idx)
+{
+	const struct cn_sim *s = u->sim;
+
+	while (cn_memb_state(cn_effects_memb(s->node[idx]->effects)) == CN_STATE_OPERATIONAL &&
+		s->now < u->end && s->n_events < s->max_events) {
+		pass(u, s->opt.interval / 32);
+	}
+}
+
+/** Node 3 is outvoted while it is frozen. When it wakes, node 1 has lost that quorum, and is slow
+ * to form a ring. Its heartbeats must not back node 3's old quorum. */
+static void play_outvoted(struct cn_untidy *u)
+{
+	cn_ns token = u->sim->opt.silence;
+
+	cn_untidy_freeze(u, NODE_3, 3 * token);
+	pass(u, 2 * token);
+	cn_untidy_kill(u, NODE_2, 3 * token);
+	pass(u, token - u->sim->opt.interval);
+	cn_untidy_hang(u, NODE_1, token * 3 / 4);
+}
+
+/** Nodes 1 and 2 agree on a ring without node 3, but node 2 dies before it forms. */
+static void play_agreed_in_vain(struct cn_untidy *u)
+{
+	cn_ns token = u->sim->opt.silence;
+
+	u->keepers = 1u << NODE_1 | 1u << NODE_3;
+	cut(u, NODE_2, NODE_3, 3 * token);
+	pass(u, token * 3 / 4);
+	cn_untidy_hang(u, NODE_2, token);
+	await_change(u, NODE_1);
+	pass(u, u->sim->opt.interval / 16);
+	cn_untidy_kill(u, NODE_2, 3 * token);
+}
+
+/** Node 3 is left out for its lossy path from node 1, and waits for all. When nodes 1 and 2 lose
+ * each other, it must join the one that it hears well. */
+static void play_waiting_outsider(struct cn_untidy *u)
+{
+	cn_ns token = u->sim->opt.silence;
+
+	u->keepers = 1u << NODE_2;
+	/* In bursts, since random loss could add up to a silence. */
+	for (cn_ns until = u->sim->now + 6 * token; u->sim->now < until;) {
+		cn_untidy_lose(u, NODE_1, NODE_3, 100, 3 * u->sim->opt.interval);
+		pass(u, 4 * u->sim->opt.interval);
+	}
+	cut(u, NODE_1, NODE_2, 3 * token);
+}
+
+/** The quorum needs all three nodes that run. Node 3 gets the token but no frame of node 1, for
+ * less than a timeout. */
+static void play_missed_frames(struct cn_untidy *u)
+{
+	cn_ns token = u->sim->opt.silence;
+
+	u->keepers = 1u << NODE_1 | 1u << NODE_2 | 1u << NODE_3;
+	cn_untidy_kill(u, NODE_4, 3 * token);
+	pass(u, token / 2);
+	cn_untidy_lose(u, NODE_1, NODE_3, 100, token * 2 / 3);
+}
+
+static void miss_frames_soon(struct cn_sim_options *o)
+{
+	o->fail_recv = 100;
+	o->load_period = o->silence / 32;
+	o->load_budget = 1000;
+}
+
+const struct cn_directed *cn_directed_of(uint64_t seed)
+{
+	static const struct cn_directed plays[CN_DIRECTED_N] = {
+		{play_outvoted, 3, CN_UNTIDY_MAJORITY, NULL},
+		{play_agreed_in_vain, 3, CN_UNTIDY_WAIT_FOR_ALL, NULL},
+		{play_waiting_outsider, 3, CN_UNTIDY_WAIT_FOR_ALL, NULL},
+		{play_missed_frames, 4, CN_UNTIDY_MAJORITY, miss_frames_soon},
+	};
+
+	return seed >= CN_DIRECTED_FIRST ? &plays[(seed - CN_DIRECTED_FIRST) % CN_DIRECTED_N]
+					 : NULL;
+}

@@ -128,12 +128,27 @@ static void require_all_members(struct cn_detector *d)
 	}
 }
 
+/** A member whose lease we have waived stays blamed until it answers. Its row may be stale, and a
+ * choice that returned to it would leave our quorum without a lease. */
+static struct cn_node_set trusted_members(
+	const struct cn_detector *d, const struct cn_node_set *culprits)
+{
+	struct cn_node_set trusted = {0};
+
+	for (uint32_t i = 0; i < d->n; i++) {
+		bool waived = i != d->me && d->node[i].lease.waived && !CN_MUTANT(waived_trusted);
+
+		cn_node_set_put(&trusted, i, d->node[i].member && !waived);
+	}
+	cn_node_set_remove(&trusted, culprits);
+	return trusted;
+}
+
 static void connect_usable(
 	struct cn_detector *d, const struct cn_node_set *culprits, uint32_t refusals)
 {
-	struct cn_node_set trusted = cn_detector_members(d);
+	struct cn_node_set trusted = trusted_members(d, culprits);
 
-	cn_node_set_remove(&trusted, culprits);
 	for (uint32_t i = 0; i < d->n; i++) {
 		struct cn_node_set *usable = &d->graph.connected[i];
 

@@ -34,8 +34,11 @@ void cn_lease_renew(struct cn_detector *d, uint32_t idx, cn_ns now)
 	if (lease->held_until <= now || lease->waived) {
 		cn_detector_schedule(d, CN_WORK_REFRESH);
 	}
-	lease->waived &= !cn_detector_announces(d, idx, CN_HEARTBEAT_AGREED) ||
-			 !cn_detector_says(d, idx, d->me, CN_PATH_CHOSEN);
+	if (lease->waived && cn_detector_announces(d, idx, CN_HEARTBEAT_AGREED) &&
+		cn_detector_says(d, idx, d->me, CN_PATH_CHOSEN)) {
+		lease->waived = false;
+		cn_detector_schedule(d, CN_WORK_CHOOSE);
+	}
 	if (heard_at + d->conf.silence_ns - cn_detector_tick(d) > lease->held_until) {
 		lease->held_until = heard_at + d->conf.silence_ns - cn_detector_tick(d);
 		lease->extended = false;

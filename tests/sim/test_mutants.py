@@ -62,6 +62,7 @@ MUTANTS = {
     "held_despite_quorum": "Q2",
     "shrinks_below_quorum": "Q2",
     "needed_node_leaves": "Q2",
+    "waived_trusted": "Q2",
     "tie_ignored": "Q2",
     "gives_way_early": "Q2",
     "waits_beside_quorum": "Q2",

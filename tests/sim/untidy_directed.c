@@ -58,19 +58,33 @@ static void play_agreed_in_vain(struct cn_untidy *u)
 	cn_untidy_kill(u, NODE_2, 3 * token);
 }
 
-/** Node 3 is left out for its lossy path from node 1, and waits for all. When nodes 1 and 2 lose
- * each other, it must join the one that it hears well. */
+/** Node 3 is left out for its lossy path from node 1, and then waits for all. The loss comes in
+ * bursts, since random loss could add up to a silence. */
+static void make_outsider(struct cn_untidy *u)
+{
+	const struct cn_sim *s = u->sim;
+
+	for (cn_ns until = s->now + 6 * s->opt.silence; s->now < until;) {
+		cn_untidy_lose(u, NODE_1, NODE_3, 100, 3 * s->opt.interval);
+		pass(u, 4 * s->opt.interval);
+	}
+}
+
+/** Nodes 1 and 2 both ask for the outsider, which must join the one that it hears well. */
 static void play_waiting_outsider(struct cn_untidy *u)
 {
-	cn_ns token = u->sim->opt.silence;
-
 	u->keepers = 1u << NODE_2;
-	/* In bursts, since random loss could add up to a silence. */
-	for (cn_ns until = u->sim->now + 6 * token; u->sim->now < until;) {
-		cn_untidy_lose(u, NODE_1, NODE_3, 100, 3 * u->sim->opt.interval);
-		pass(u, 4 * u->sim->opt.interval);
-	}
-	cut(u, NODE_1, NODE_2, 3 * token);
+	make_outsider(u);
+	cn_untidy_lose(u, NODE_1, NODE_2, 100, 3 * u->sim->opt.silence);
+}
+
+/** Node 2 blames node 1 and chooses the outsider. The outsider's loss fades while node 1's lease is
+ * awaited, and with it the blame; but node 1 is cut off. */
+static void play_fading_blame(struct cn_untidy *u)
+{
+	u->keepers = 1u << NODE_2;
+	make_outsider(u);
+	cut(u, NODE_1, NODE_2, 3 * u->sim->opt.silence);
 }
 
 /** The quorum needs all three nodes that run. Node 3 gets the token but no frame of node 1, for
@@ -99,6 +113,7 @@ const struct cn_directed *cn_directed_of(uint64_t seed)
 		{play_agreed_in_vain, 3, CN_UNTIDY_WAIT_FOR_ALL, NULL},
 		{play_waiting_outsider, 3, CN_UNTIDY_WAIT_FOR_ALL, NULL},
 		{play_missed_frames, 4, CN_UNTIDY_MAJORITY, miss_frames_soon},
+		{play_fading_blame, 3, CN_UNTIDY_WAIT_FOR_ALL, NULL},
 	};
 
 	return seed >= CN_DIRECTED_FIRST ? &plays[(seed - CN_DIRECTED_FIRST) % CN_DIRECTED_N]

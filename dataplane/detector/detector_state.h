@@ -88,8 +88,6 @@ struct cn_detector {
 	enum cn_ring_state ring;
 	enum cn_ping_state ping;
 	enum cn_standing standing;
-	uint64_t outvoted_seq; /**< of our last ring that was followed by one with a quorum's votes
-				*/
 	bool resigned;         /**< no lease is renewed until the next ring */
 	bool waives_admission; /**< as the last resort before it withdraws */
 	enum cn_detector_work work;

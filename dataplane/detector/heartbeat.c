@@ -71,6 +71,7 @@ static void hash_path(struct cn_heartbeat *m, uint32_t idx)
 static enum cn_verdict read_trailer(struct cn_rd *r, struct cn_heartbeat *m)
 {
 	m->head.beat = cn_rd_u16(r);
+	m->head.quorum_seq = cn_rd_u64(r);
 	for (uint32_t n = cn_rd_u8(r); n != 0; n--) {
 		uint16_t entry = cn_rd_u16(r);
 		uint8_t loss_pct = cn_rd_u8(r);
@@ -103,6 +104,7 @@ static void write_trailer(struct cn_wr *w, const struct cn_heartbeat *m)
 	}
 	n_least = n_with[least] - (n - CN_MIN(n, CN_HEARTBEAT_LOSSES_MAX));
 	cn_wr_u16(w, m->head.beat);
+	cn_wr_u64(w, m->head.quorum_seq);
 	cn_wr_u8(w, (uint8_t)CN_MIN(n, CN_HEARTBEAT_LOSSES_MAX));
 	for (uint32_t i = 0; i < m->n; i++) {
 		uint8_t loss_pct = m->path[i].loss_pct;
@@ -220,6 +222,7 @@ enum cn_verdict cn_heartbeat_decode(const void *data, size_t len, struct cn_hear
 		return CN_DROP_FIELD;
 	}
 	ret->head.beat = 0;
+	ret->head.quorum_seq = 0;
 	ret->head.list_hash = 0;
 	return (ret->head.flags & CN_HEARTBEAT_TRAILER) != 0 ? read_trailer(&r, ret) : CN_OK;
 }

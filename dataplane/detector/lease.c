@@ -152,7 +152,8 @@ static bool may_grant(const struct cn_detector *d, uint32_t peer, uint32_t grant
  * lose its quorum, even if we would take it back at once, or have lost ours since. */
 static bool is_outvoted(const struct cn_detector *d, const struct cn_detector_node *node)
 {
-	bool had_quorum = node->left_seq <= d->outvoted_seq && !CN_MUTANT(outvoted_renewed);
+	bool had_quorum =
+		node->left_seq < d->node[d->me].head.quorum_seq && !CN_MUTANT(outvoted_renewed);
 
 	return is_left_behind(node) && (d->rule.quorate || had_quorum);
 }
@@ -174,6 +175,24 @@ static void update_waivers(struct cn_detector *d)
 	}
 }
 
+/** The votes suffice: another member may get the quorum, even if the ring ends before we do. */
+static void note_quorum(struct cn_detector *d)
+{
+	struct cn_heartbeat_head *head = &d->node[d->me].head;
+	struct cn_node_set members = cn_detector_members(d);
+
+	if (d->rule.needed != 0 && cn_foresee_quorum(d, &members) == CN_FORESEE_YES) {
+		head->quorum_seq = head->ring.seq;
+	}
+}
+
+/** An outsider that has outvoted us still renews our lease: it cannot tell that we have quorum. */
+static bool has_outvoted_us(const struct cn_detector *d, const struct cn_detector_node *node)
+{
+	return !node->member && node->head.quorum_seq > d->node[d->me].head.ring.seq &&
+	       !CN_MUTANT(outvoter_backs);
+}
+
 /** Nothing backs the quorum of an earlier ring once a ring without quorum is installed: another
  * change could keep votequorum from noticing that one. */
 static bool is_backed(const struct cn_detector *d, cn_ns now)
@@ -185,6 +204,7 @@ static bool is_backed(const struct cn_detector *d, cn_ns now)
 		cn_node_set_put(&backers, i,
 			i == d->me || (grants(d, i, d->me) && grants(d, d->me, i) &&
 					      !d->node[i].lease.waived &&
+					      !has_outvoted_us(d, &d->node[i]) &&
 					      now < d->node[i].lease.held_until));
 	}
 	return cn_foresee_quorum(d, &backers) != CN_FORESEE_NO &&
@@ -207,6 +227,7 @@ static void waive_admission(struct cn_detector *d, cn_ns now)
 
 void cn_lease_judge(struct cn_detector *d, cn_ns now)
 {
+	note_quorum(d);
 	update_waivers(d);
 	if (!d->rule.quorate || !leases_apply(d) || is_backed(d, now) ||
 		CN_MUTANT(never_withdraws)) {
@@ -230,10 +251,6 @@ void cn_lease_judge(struct cn_detector *d, cn_ns now)
 void cn_lease_ring(struct cn_detector *d, const struct cn_node_set *members)
 {
 	d->resigned = false;
-	/* Another member may get that quorum, even if the ring ends before we do. */
-	if (cn_foresee_quorum(d, members) == CN_FORESEE_YES) {
-		d->outvoted_seq = d->node[d->me].head.ring.seq;
-	}
 	for (uint32_t i = 0; i < d->n; i++) {
 		struct cn_lease *lease = &d->node[i].lease;
 

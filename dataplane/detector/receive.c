@@ -61,7 +61,7 @@ static bool head_matters(const struct cn_heartbeat_head *was, const struct cn_he
 {
 	return ((was->flags ^ is->flags) & CHOICE_FLAGS) != 0 || was->votes != is->votes ||
 	       was->choice_votes != is->choice_votes || was->choice_present != is->choice_present ||
-	       !cn_ring_id_equal(&was->ring, &is->ring) ||
+	       !cn_ring_id_equal(&was->ring, &is->ring) || was->quorum_seq != is->quorum_seq ||
 	       digests_differ(was->digest, is->digest, 0, CN_HEARTBEAT_LIST_DIGESTS);
 }
 

@@ -37,6 +37,7 @@
 	X(never_withdraws, "a node keeps its quorum although its leases have ended") \
 	X(overdue_renews, "a lease is renewed by a node that has not heard its holder") \
 	X(outvoted_renewed, "a node that has lost quorum renews the lease of one it outvoted") \
+	X(outvoter_backs, "an outsider that has had a newer quorum backs an older one") \
 	X(waived_trusted, "the choice returns to a doubtful member whose lease is waived") \
 	X(pauses_add_up, "each pause of a node extends its leases") \
 	X(newcomer_unleased, "a restarted node is given no lease, and asks for none") \

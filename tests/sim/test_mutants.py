@@ -57,6 +57,7 @@ MUTANTS = {
     "never_withdraws": "Q1",
     "overdue_renews": "Q1",
     "outvoted_renewed": "Q1",
+    "outvoter_backs": "Q1",
     "pauses_add_up": "Q1",
     "newcomer_unleased": "Q6",
     "held_despite_quorum": "Q2",

@@ -44,6 +44,17 @@ static void play_outvoted(struct cn_untidy *u)
 	cn_untidy_hang(u, NODE_1, token * 3 / 4);
 }
 
+/** The same, but node 1 was no member of node 3's ring. */
+static void play_outvoted_by_outsider(struct cn_untidy *u)
+{
+	cn_ns token = u->sim->opt.silence;
+
+	cut(u, NODE_1, NODE_2, 3 * token);
+	cut(u, NODE_1, NODE_3, 3 * token);
+	pass(u, token * 11 / 4);
+	play_outvoted(u);
+}
+
 /** Nodes 1 and 2 agree on a ring without node 3, but node 2 dies before it forms. */
 static void play_agreed_in_vain(struct cn_untidy *u)
 {
@@ -114,6 +125,7 @@ const struct cn_directed *cn_directed_of(uint64_t seed)
 		{play_waiting_outsider, 3, CN_UNTIDY_WAIT_FOR_ALL, NULL},
 		{play_missed_frames, 4, CN_UNTIDY_MAJORITY, miss_frames_soon},
 		{play_fading_blame, 3, CN_UNTIDY_WAIT_FOR_ALL, NULL},
+		{play_outvoted_by_outsider, 3, CN_UNTIDY_MAJORITY, NULL},
 	};
 
 	return seed >= CN_DIRECTED_FIRST ? &plays[(seed - CN_DIRECTED_FIRST) % CN_DIRECTED_N]

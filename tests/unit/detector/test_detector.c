@@ -299,8 +299,11 @@ static void a_heartbeat_survives_the_wire_and_no_part_of_it_does(void **state)
 
 static void a_heartbeat_reports_its_worst_losses(void **state)
 {
-	static struct cn_heartbeat sent = {
-		.head = {.nodeid = 99, .incarnation = 9, .flags = CN_HEARTBEAT_TRAILER, .beat = 7},
+	static struct cn_heartbeat sent = {.head = {.nodeid = 99,
+						   .incarnation = 9,
+						   .flags = CN_HEARTBEAT_TRAILER,
+						   .beat = 7,
+						   .quorum_seq = 1ull << 40},
 		.n = 40};
 	static struct cn_heartbeat got;
 	static uint8_t bytes[CN_HEARTBEAT_MAX];
@@ -320,6 +323,7 @@ static void a_heartbeat_reports_its_worst_losses(void **state)
 	assert_int_equal(n_reported, CN_HEARTBEAT_LOSSES_MAX);
 	assert_int_equal(got.path[39].loss_pct, 100);
 	assert_int_equal(got.head.beat, 7);
+	assert_int_equal(got.head.quorum_seq, 1ull << 40);
 	bytes[len - 1] = 101;
 	assert_int_equal(cn_heartbeat_decode(bytes, len, &got), CN_DROP_FIELD);
 	while (len-- != 0) {

@@ -128,7 +128,7 @@ static void require_all_members(struct cn_detector *d)
 	}
 }
 
-/** A member whose lease we have waived stays blamed until it answers. Its row may be stale, and a
+/** A member whose lease is abandoned stays blamed. Its row may be stale, and a
  * choice that returned to it would leave our quorum without a lease. */
 static struct cn_node_set trusted_members(
 	const struct cn_detector *d, const struct cn_node_set *culprits)
@@ -136,9 +136,7 @@ static struct cn_node_set trusted_members(
 	struct cn_node_set trusted = {0};
 
 	for (uint32_t i = 0; i < d->n; i++) {
-		bool waived = i != d->me && d->node[i].lease.waived && !CN_MUTANT(waived_trusted);
-
-		cn_node_set_put(&trusted, i, d->node[i].member && !waived);
+		cn_node_set_put(&trusted, i, d->node[i].member && !cn_lease_is_abandoned(d, i));
 	}
 	cn_node_set_remove(&trusted, culprits);
 	return trusted;

@@ -32,17 +32,22 @@ void cn_lease_renew(struct cn_detector *d, uint32_t idx, cn_ns now)
 		return;
 	}
 	if (lease->held_until <= now || lease->waived) {
-		cn_detector_schedule(d, CN_WORK_REFRESH);
+		cn_detector_schedule(d, lease->waived ? CN_WORK_CHOOSE : CN_WORK_REFRESH);
 	}
-	if (lease->waived && cn_detector_announces(d, idx, CN_HEARTBEAT_AGREED) &&
-		cn_detector_says(d, idx, d->me, CN_PATH_CHOSEN)) {
-		lease->waived = false;
-		cn_detector_schedule(d, CN_WORK_CHOOSE);
-	}
+	lease->waived &= !cn_detector_announces(d, idx, CN_HEARTBEAT_AGREED) ||
+			 !cn_detector_says(d, idx, d->me, CN_PATH_CHOSEN);
 	if (heard_at + d->conf.silence_ns - cn_detector_tick(d) > lease->held_until) {
 		lease->held_until = heard_at + d->conf.silence_ns - cn_detector_tick(d);
 		lease->extended = false;
 	}
+}
+
+bool cn_lease_is_abandoned(const struct cn_detector *d, uint32_t idx)
+{
+	const struct cn_lease *lease = &d->node[idx].lease;
+
+	return idx != d->me && lease->waived && !CN_MUTANT(waived_trusted) &&
+	       lease->held_until + 3 * d->conf.interval_ns < d->ran_at + d->conf.silence_ns;
 }
 
 void cn_lease_resume(struct cn_detector *d, cn_ns now)

@@ -45,6 +45,10 @@ void cn_lease_renew(struct cn_detector *d, uint32_t idx, cn_ns now);
 /** @return true if a heartbeat that we send now renews the node's lease. @role owner */
 bool cn_lease_is_renewed(const struct cn_detector *d, uint32_t idx, cn_ns now);
 
+/** @return true if we have waived the node's lease, and it has not renewed that for three
+ * intervals. @role owner */
+bool cn_lease_is_abandoned(const struct cn_detector *d, uint32_t idx);
+
 /** This node was not scheduled: leases last until their grantors could answer. @role owner */
 void cn_lease_resume(struct cn_detector *d, cn_ns now);
 

@@ -34,7 +34,7 @@ local f = reader.fields("coronet.detector", "Failure detector", {
     run = {"uint32", "Run of configured nodes"},
     slow = {"uint8", "Round trip above 65 ms"},
     beat = {"uint16", "Periodic heartbeats sent"},
-    quorum_seq = {"uint64", "Last ring with quorum"},
+    quorum_age = {"uint32", "Age of the last ring with quorum (1: this one; 0: none)"},
     loss_count = {"uint8", "Paths with loss"},
     loss_entry = {"uint16", "Index among the peers"},
     loss = {"uint8", "Loss [%]"},
@@ -143,7 +143,8 @@ local function heartbeat(r, tree, packet, header)
     end
     if has(flags, TRAILER) then
         r:add(tree, f.beat)
-        r:add(tree, f.quorum_seq)
+        local start = r.pos
+        r:add_since(start, tree, f.quorum_age, leb128(r))
         for _ = 1, r:add(tree, f.loss_count) do
             r:add(tree, f.loss_entry)
             r:add(tree, f.loss)

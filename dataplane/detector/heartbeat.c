@@ -68,10 +68,25 @@ static void hash_path(struct cn_heartbeat *m, uint32_t idx)
 	m->row_hash = cn_hash(m->row_hash, &m->path[idx], sizeof m->path[idx]);
 }
 
+static uint64_t read_quorum_seq(struct cn_rd *r, uint64_t ring_seq)
+{
+	uint64_t age = read_leb128(r);
+
+	return age != 0 && age <= CN_MIN(ring_seq, (uint64_t)UINT32_MAX) ? ring_seq - age + 1 : 0;
+}
+
+/** As an age, which mostly takes one byte: 1 for the sender's ring number, 0 for none in range. */
+static void write_quorum_seq(struct cn_wr *w, const struct cn_heartbeat_head *h)
+{
+	uint64_t age = h->ring.seq - h->quorum_seq + 1;
+
+	write_leb128(w, h->quorum_seq != 0 && age <= UINT32_MAX ? (uint32_t)age : 0);
+}
+
 static enum cn_verdict read_trailer(struct cn_rd *r, struct cn_heartbeat *m)
 {
 	m->head.beat = cn_rd_u16(r);
-	m->head.quorum_seq = cn_rd_u64(r);
+	m->head.quorum_seq = read_quorum_seq(r, m->head.ring.seq);
 	for (uint32_t n = cn_rd_u8(r); n != 0; n--) {
 		uint16_t entry = cn_rd_u16(r);
 		uint8_t loss_pct = cn_rd_u8(r);
@@ -104,7 +119,7 @@ static void write_trailer(struct cn_wr *w, const struct cn_heartbeat *m)
 	}
 	n_least = n_with[least] - (n - CN_MIN(n, CN_HEARTBEAT_LOSSES_MAX));
 	cn_wr_u16(w, m->head.beat);
-	cn_wr_u64(w, m->head.quorum_seq);
+	write_quorum_seq(w, &m->head);
 	cn_wr_u8(w, (uint8_t)CN_MIN(n, CN_HEARTBEAT_LOSSES_MAX));
 	for (uint32_t i = 0; i < m->n; i++) {
 		uint8_t loss_pct = m->path[i].loss_pct;

@@ -32,7 +32,7 @@ enum cn_detector_mark {
 /** Most paths whose loss one heartbeat reports: the worst, so that it fits a narrow path. */
 #define CN_HEARTBEAT_LOSSES_MAX 16u
 /** Longest heartbeat. An entry takes 6 bytes if its id is at most 127 above the one before. */
-#define CN_HEARTBEAT_MAX (118u + 10u * CN_NODES_MAX + 3u * CN_HEARTBEAT_LOSSES_MAX)
+#define CN_HEARTBEAT_MAX (115u + 10u * CN_NODES_MAX + 3u * CN_HEARTBEAT_LOSSES_MAX)
 /** Length of the notice that a daemon has ended. */
 #define CN_ENDED_LEN (CN_WIRE_HOLD_CANCEL_LEN + 9u)
 

@@ -303,6 +303,7 @@ static void a_heartbeat_reports_its_worst_losses(void **state)
 						   .incarnation = 9,
 						   .flags = CN_HEARTBEAT_TRAILER,
 						   .beat = 7,
+						   .ring.seq = (1ull << 40) + 300,
 						   .quorum_seq = 1ull << 40},
 		.n = 40};
 	static struct cn_heartbeat got;

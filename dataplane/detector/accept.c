@@ -128,8 +128,9 @@ static void require_all_members(struct cn_detector *d)
 	}
 }
 
-/** A member whose lease is abandoned stays blamed. Its row may be stale, and a
- * choice that returned to it would leave our quorum without a lease. */
+/** A choice that returned to a member by its stale row would leave our quorum without that one's
+ * lease. Only then does it stay blamed: the others do not share this blame, and may keep it in our
+ * place. */
 static struct cn_node_set trusted_members(
 	const struct cn_detector *d, const struct cn_node_set *culprits)
 {
@@ -137,6 +138,9 @@ static struct cn_node_set trusted_members(
 
 	for (uint32_t i = 0; i < d->n; i++) {
 		cn_node_set_put(&trusted, i, d->node[i].member && !cn_lease_is_abandoned(d, i));
+	}
+	if (!d->rule.quorate || cn_foresee_quorum(d, &trusted) != CN_FORESEE_NO) {
+		trusted = cn_detector_members(d);
 	}
 	cn_node_set_remove(&trusted, culprits);
 	return trusted;

@@ -32,7 +32,8 @@ void cn_lease_renew(struct cn_detector *d, uint32_t idx, cn_ns now)
 		return;
 	}
 	if (lease->held_until <= now || lease->waived) {
-		cn_detector_schedule(d, lease->waived ? CN_WORK_CHOOSE : CN_WORK_REFRESH);
+		cn_detector_schedule(
+			d, cn_lease_is_abandoned(d, idx) ? CN_WORK_CHOOSE : CN_WORK_REFRESH);
 	}
 	lease->waived &= !cn_detector_announces(d, idx, CN_HEARTBEAT_AGREED) ||
 			 !cn_detector_says(d, idx, d->me, CN_PATH_CHOSEN);

@@ -29,6 +29,7 @@ static void enter(struct cn_memb *m, enum cn_memb_cause cause, uint32_t a)
 	cn_assert(fits); /* lists from the wire leave room for us */
 
 	cn_proposed_follow(m);
+	m->gather_at = m->now;
 	m->retransmit_at = CN_NEVER;
 	m->loss_at = CN_NEVER;
 	m->join_at = m->disk_late ? CN_NEVER : m->now + cn_proposed_join_interval(m);

@@ -121,6 +121,7 @@ struct cn_memb {
 	cn_ns loss_at;
 	cn_ns retransmit_at; /**< of the commit token */
 
+	cn_ns gather_at;       /**< when GATHER was last entered; no timer */
 	cn_ns joins_repaid_at; /**< when a whole CN_JOIN_BURST may be sent again; no timer */
 
 	struct cn_commit commit; /**< as last sent, or to be sent */

@@ -70,9 +70,10 @@ bool cn_proposed_is_overdue(const struct cn_memb *m)
 	       !cn_proc_set_within(&m->chosen, &m->fresh);
 }
 
+/** A JOIN to all also reaches the nodes outside the proposal. */
 static uint32_t scale_factor(const struct cn_memb *m)
 {
-	return m->by_proposal && !CN_MUTANT(joins_to_all) ? cn_scale_factor(m->proc.n) : 1;
+	return m->by_proposal && !CN_MUTANT(joins_to_all) ? cn_scale_factor(m->watched.n) : 1;
 }
 
 uint32_t cn_proposed_first_receiver(const struct cn_memb *m)
@@ -88,10 +89,15 @@ cn_ns cn_proposed_join_interval(const struct cn_memb *m)
 	uint32_t factor = scale_factor(m);
 	uint32_t joins = m->proc.id[0] == m->conf.totem.me || m->failed.n != 0
 				 ? CN_MIN(factor, RETRY_JOINS_MAX)
-				 : factor * factor;
+				 : 2 * factor * factor;
 	cn_ns longest = CN_MAX(cn_proposed_consensus(m) / JOINS_A_CONSENSUS, m->conf.join_ns);
+	/* Answers that stay away are more likely late than lost. */
+	cn_ns backoff = cn_ns_min(m->now - m->gather_at, m->silence_ns) / 2;
 
-	return cn_ns_min(joins * m->conf.join_ns, longest);
+	if (factor == 1) {
+		return m->conf.join_ns;
+	}
+	return cn_ns_min(joins * m->conf.join_ns + backoff, longest);
 }
 
 cn_ns cn_proposed_retransmit(const struct cn_memb *m)

@@ -222,7 +222,12 @@ bool cn_knet_linkstate_on_pong(struct cn_knet_linkstate *s, const struct cn_link
 	take_sample(l, lc, now - sent_at);
 	l->proven_at = CN_MAX(l->proven_at, sent_at);
 	if (l->unanswered != 0) {
-		l->ping_at = l->pinged_at + next_ping_after(l, lc, sent_at);
+		/* After a partition all links have a penalty, and a sole link's decides nothing. */
+		bool relaxed =
+			l->slack_ns != 0 && l->loss.penalty != 0 && !has_several(s->configured);
+
+		l->ping_at = l->pinged_at + (relaxed ? cn_ns_min(interval_of(lc), SILENT_INTERVAL)
+						     : next_ping_after(l, lc, sent_at));
 	}
 	l->unanswered = 0;
 	l->avoided = false;

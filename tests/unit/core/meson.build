@@ -13,7 +13,8 @@ test('core_no_malloc', executable('test_no_malloc', 'test_no_malloc.c',
     '-Wl,--wrap=aligned_alloc', '-Wl,--wrap=free'],
   dependencies: dep_world), suite: 'unit')
 test('core_idle', executable('test_idle', 'test_idle.c',
-  link_args: '-Wl,--wrap=sched_setscheduler,--wrap=sched_yield,--wrap=cn_slice_ask',
+  link_args: ['-Wl,--wrap=sched_setscheduler,--wrap=sched_getscheduler',
+    '-Wl,--wrap=sched_yield,--wrap=cn_slice_ask'],
   dependencies: [dep_unit, dep_core, dep_fake_transport, dep_threads]), suite: 'unit')
 foreach name : ['channel', 'copies', 'latency', 'recorder', 'senders', 'snapshots', 'stall_meter',
     'stats']

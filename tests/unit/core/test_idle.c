@@ -39,6 +39,23 @@
 static int own_policy;     /**< what the thread under test has last chosen for itself */
 static unsigned n_changes; /**< how often it has chosen */
 static pid_t promoted;     /**< the thread that the watchdog has made real-time; atomic */
+static int reported_policy = SCHED_OTHER; /**< by sched_getscheduler(); atomic */
+static bool demotes_late;                 /**< the thread is preempted just before its demotion */
+
+static void await_promotion(void)
+{
+	for (int ms = 0; __atomic_exchange_n(&promoted, 0, __ATOMIC_RELAXED) != gettid(); ms++) {
+		assert_true(ms < PATIENCE_MS);
+		(void)poll(NULL, 0, 1); /* a sleep */
+	}
+}
+
+int __wrap_sched_getscheduler(pid_t tid);
+int __wrap_sched_getscheduler(pid_t tid)
+{
+	(void)tid;
+	return __atomic_load_n(&reported_policy, __ATOMIC_RELAXED);
+}
 
 int __wrap_sched_setscheduler(pid_t tid, int policy, const struct sched_param *sp);
 int __wrap_sched_setscheduler(pid_t tid, int policy, const struct sched_param *sp)
@@ -47,6 +64,9 @@ int __wrap_sched_setscheduler(pid_t tid, int policy, const struct sched_param *s
 		abort();
 	}
 	if (tid == 0) {
+		if (demotes_late) {
+			await_promotion();
+		}
 		own_policy = policy;
 		n_changes++;
 	} else if (policy == SCHED_RR) {
@@ -482,22 +502,33 @@ static void idle_worked__never_idle__is_real_time_again(void **state)
 	assert_int_equal(own_policy, SCHED_RR);
 }
 
-static void demotion__thread_gets_no_cpu__the_watchdog_promotes_it(void **state)
+static void demotion__thread_gets_no_cpu__the_watchdog_promotes_it_once(void **state)
 {
 	struct rt_loop *rt = *state;
 
+	__atomic_store_n(&promoted, 0, __ATOMIC_RELAXED);
 	cn_demotion_renew(rt->lp.conf.demotion, rt->now);
-	/* Twice: the first promotion may have come before the demotion. */
-	for (unsigned i = 0; i < 2; i++) {
-		for (int ms = 0; __atomic_exchange_n(&promoted, 0, __ATOMIC_RELAXED) != gettid();
-			ms++) {
-			assert_true(ms < PATIENCE_MS);
-			(void)poll(NULL, 0, 1); /* a sleep */
-		}
-	}
+	await_promotion();
+	(void)poll(NULL, 0, 20); /* a sleep */
+	assert_int_equal(__atomic_load_n(&promoted, __ATOMIC_RELAXED), 0);
+	__atomic_store_n(&reported_policy, SCHED_RR, __ATOMIC_RELAXED);
 	cn_demotion_renew(rt->lp.conf.demotion, rt->now + CN_DEMOTION_MAX);
+	__atomic_store_n(&reported_policy, SCHED_OTHER, __ATOMIC_RELAXED);
 	assert_int_equal(n_changes, 2); /* it does not busy-poll with the restored priority */
 	assert_int_equal(own_policy, SCHED_OTHER);
+}
+
+static void demotion__timer_expires_before_it__the_watchdog_comes_again(void **state)
+{
+	struct rt_loop *rt = *state;
+
+	__atomic_store_n(&promoted, 0, __ATOMIC_RELAXED);
+	__atomic_store_n(&reported_policy, SCHED_RR, __ATOMIC_RELAXED);
+	demotes_late = true;
+	cn_demotion_renew(rt->lp.conf.demotion, rt->now);
+	demotes_late = false;
+	__atomic_store_n(&reported_policy, SCHED_OTHER, __ATOMIC_RELAXED);
+	await_promotion();
 }
 
 #define RT_TEST(name) cmocka_unit_test_setup_teardown(name, rt_open, rt_close)
@@ -516,7 +547,8 @@ int main(void)
 		RT_TEST(idle_wait__real_time_and_backed_off__stays_real_time),
 		RT_TEST(idle_wait__real_time_and_bulk__sleeps_demoted_until_it_is_over),
 		RT_TEST(idle_worked__never_idle__is_real_time_again),
-		RT_TEST(demotion__thread_gets_no_cpu__the_watchdog_promotes_it),
+		RT_TEST(demotion__thread_gets_no_cpu__the_watchdog_promotes_it_once),
+		RT_TEST(demotion__timer_expires_before_it__the_watchdog_comes_again),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -176,7 +176,7 @@ static void a_compact_row_decodes_whole_or_not_at_all(void **state)
 	assert_int_equal(
 		cn_heartbeat_decode(bytes, cn_heartbeat_encode(&sent, bytes), &got), CN_OK);
 	assert_int_not_equal(got.row_hash, row_hash);
-	bytes[103]++; /* the length of the first run */
+	bytes[101]++; /* the length of the first run */
 	assert_int_equal(cn_heartbeat_decode(bytes, len, &got), CN_DROP_COUNT);
 }
 

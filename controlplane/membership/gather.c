@@ -363,6 +363,7 @@ enum cn_verdict cn_gather_ring_down(struct cn_memb *m, const struct cn_memb_even
 			m, m->in.mcast.system_from, m->in.mcast.ring.seq, CN_CAUSE_FOREIGN);
 	case CN_DOWN_MERGE_DETECT:
 		cn_hearing_merge(&m->hearing, m->in.merge.system_from);
+		cn_proposed_on_merge(m);
 		return down_by_foreign(
 			m, m->in.merge.system_from, m->in.merge.ring.seq, CN_CAUSE_MERGE);
 	case CN_DOWN_JOIN:

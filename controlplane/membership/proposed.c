@@ -38,16 +38,29 @@ void cn_proposed_follow(struct cn_memb *m)
 	}
 }
 
+static bool sender_has_heartbeats(const struct cn_memb *m)
+{
+	return m->in.mark == CN_MARK_HEARTBEATS || m->in.mark == CN_MARK_CHOSEN;
+}
+
+void cn_proposed_on_merge(struct cn_memb *m)
+{
+	uint32_t from = m->in.merge.nodeid;
+
+	if (!sender_has_heartbeats(m) && from != m->conf.totem.me) {
+		cn_proc_set_remove(&m->watched, from);
+	}
+}
+
 bool cn_proposed_takes_join(struct cn_memb *m)
 {
 	const struct cn_join *j = &m->in.join;
-	bool marked = m->in.mark == CN_MARK_HEARTBEATS || m->in.mark == CN_MARK_CHOSEN;
 	struct cn_proc_set theirs;
 
 	if (!m->conf.detector) {
 		return true;
 	}
-	if (marked && !cn_proc_set_has(&m->proc, j->system_from)) {
+	if (sender_has_heartbeats(m) && !cn_proc_set_has(&m->proc, j->system_from)) {
 		return false;
 	}
 	if (m->in.mark != CN_MARK_CHOSEN && j->system_from != m->conf.totem.me) {

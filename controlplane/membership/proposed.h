@@ -20,6 +20,15 @@ void cn_proposed_begin(struct cn_memb *m);
 void cn_proposed_follow(struct cn_memb *m);
 
 /**
+ * A MERGE DETECT has ended the ring. If its sender has restarted without heartbeats, the proposal
+ * that says so is still to come. A first JOIN without the sender could start a commit token that a
+ * member then refuses, which costs a token timeout.
+ *
+ * @role control
+ */
+void cn_proposed_on_merge(struct cn_memb *m);
+
+/**
  * Decides whether the lists of the checked JOIN count. One from a node that gathers in the
  * ordinary way makes us do so too.
  *

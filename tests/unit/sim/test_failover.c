@@ -3,7 +3,9 @@
  * The bounds of failover, in virtual time with the default timeouts. Every run is also held against
  * all predicates, so a lasting fault costs the majority one change and no more (F1).
  */
+#include "controlplane/host/effects.h"
 #include "tests/sim/load.h"
+#include "tests/sim/net.h"
 #include "tests/sim/node.h"
 #include "tests/sim/observe.h"
 #include "tests/sim/sim.h"
@@ -135,6 +137,66 @@ static void sixteen_nodes_start_without_a_timeout(void **state)
 	}
 }
 
+static bool is_one_ring(void)
+{
+	for (uint32_t i = 0; i < sim->opt.n_nodes; i++) {
+		const struct cn_node *n = sim->node[i];
+
+		if (cn_memb_state(cn_effects_memb(n->effects)) != CN_STATE_OPERATIONAL ||
+			!cn_ring_id_equal(&n->ring, &sim->node[0]->ring)) {
+			return false;
+		}
+	}
+	return true;
+}
+
+static void isolate(uint32_t idx, bool on)
+{
+	for (uint32_t i = 0; i < sim->opt.n_nodes; i++) {
+		if (i != idx) {
+			cn_net_block(sim->net, idx, i, on);
+			cn_net_block(sim->net, i, idx, on);
+		}
+	}
+}
+
+/** Its links come up late, as libknet's do, so its first packet may be a MERGE DETECT. */
+static void restart_as_corosync(uint32_t idx)
+{
+	cn_node_leave(sim->node[idx]);
+	cn_sim_until(sim, sim->now + TOKEN / 3);
+	sim->opt.silent |= UINT64_C(1) << idx;
+	isolate(idx, true);
+	cn_node_start_at(sim->node[idx], sim->now);
+	cn_sim_until(sim, sim->now + TOKEN / 3 + cn_rng_below(&sim->rng, TOKEN));
+	isolate(idx, false);
+}
+
+static void a_node_that_returns_as_corosync_costs_no_timeout(void **state)
+{
+	struct cn_sim_options o;
+	uint32_t late = 0;
+
+	(void)state;
+	for (uint32_t seed = 1; seed <= 60; seed++) {
+		cn_lasting_options(3, TOKEN, HOP, (struct cn_lasting){0}, &o);
+		o.seed = seed;
+		o.steady = false;
+		o.jitter = HOP;
+		o.plane_delay = 4 * HOP;
+		sim = cn_sim_open(&o);
+		for (uint32_t i = 0; i < o.n_nodes; i++) {
+			cn_node_start_at(sim->node[i], 0);
+		}
+		cn_sim_until(sim, TOKEN);
+		restart_as_corosync(seed % o.n_nodes);
+		cn_sim_until(sim, sim->now + TOKEN / 3);
+		late += !is_one_ring();
+		cn_sim_close(sim);
+	}
+	assert_int_equal(late, 0);
+}
+
 static void loss_and_freezes_raise_no_suspicion(void **state)
 {
 	struct cn_lasting fault = {.kind = CN_LASTING_FREEZES, .at = CN_SEC(20)};
@@ -160,6 +222,7 @@ int main(void)
 		cmocka_unit_test(a_silent_host_costs_the_token_timeout_once),
 		cmocka_unit_test(a_lasting_fault_costs_one_stall),
 		cmocka_unit_test(sixteen_nodes_start_without_a_timeout),
+		cmocka_unit_test(a_node_that_returns_as_corosync_costs_no_timeout),
 		cmocka_unit_test(loss_and_freezes_raise_no_suspicion),
 	};
 

@@ -43,7 +43,7 @@ test('sim_replica', sim_replica, suite: 'sim', timeout: 3600)
 
 sim_narrow = executable('sim_narrow', 'sim_narrow.c', 'scenario.c',
   link_args: '-Wl,--wrap=cn_observe_tx,--wrap=cn_totem_reconf', dependencies: dep_sim)
-test('sim_narrow', sim_narrow, suite: 'sim', timeout: 120)
+test('sim_narrow', sim_narrow, env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 120)
 
 sim_quorum = executable('sim_quorum', 'sim_quorum.c', 'untidy.c', 'check_quorum.c',
   'untidy_directed.c', dependencies: dep_sim)

@@ -67,6 +67,20 @@ def phases():
     return [] if ended == wanted else [f"the checks that were put off end as {ended}"]
 
 
+def background():
+    """A spare check does not wait for the calling thread's last check."""
+    report = Report(io.StringIO())
+    with tempfile.TemporaryDirectory() as tmp:
+        pipe = os.path.join(tmp, "pipe")
+        os.mkfifo(pipe)
+        run = session.Session(report, tmp, jobs=1, full=False)
+        for program, when in (("tee", session.When.SPARE), ("cat", session.When.NOW)):
+            run.check("sim", builds.GCC, program, ["timeout", "20", program, pipe], when)
+        run.finish()
+        run.close()
+    return [] if report.count("passed") == 2 else ["a spare check does not run in the background"]
+
+
 def summary():
     """The summary repeats the end of a failed check's output, and no output of one that passed."""
     report = Report(io.StringIO())
@@ -160,8 +174,8 @@ def ci_failures():
 
 def main():
     """Exit status 0 if each case ends as it should."""
-    problems = (outcomes() + phases() + summary() + tables() + installation() + ci_total()
-                + ci_failures())
+    problems = (outcomes() + phases() + background() + summary() + tables() + installation()
+                + ci_total() + ci_failures())
     print("\n".join(problems))
     return 1 if problems else 0
 

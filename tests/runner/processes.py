@@ -9,7 +9,7 @@ import threading
 
 from builds import ROOT
 
-# Niceness beside real daemons, and beside an emulated guest, which is short of CPU time already.
+# Niceness beside real daemons, and of checks that only use the CPU time that others leave.
 NICE, NICE_SPARE = 5, 10
 # A command that was told to stop gets this long to remove its namespaces and files [s].
 GRACE = 10

@@ -10,7 +10,7 @@ import os
 from builds import ROOT
 from session import When
 
-FOLDERS = {"sim": When.NOW_NICE, "spin": When.NOW_NICE, "integration": When.POOL,
+FOLDERS = {"sim": When.NOW_NICE, "spin": When.SPARE, "integration": When.POOL,
            "interop": When.POOL, "compat": When.POOL, "vm": When.GUEST, "perf": When.ALONE}
 
 # Too slow for the default tier, or in need of packages that it does not install.

@@ -3,8 +3,9 @@
 
 Whatever computes runs in the calling thread, one command after the other, each on all CPUs. Scripts
 with real daemons mostly wait, so a pool runs several of them meanwhile. Then the guests run one at
-a time. Checks without any timing use the CPU time that the pool and the guests leave. Checks that
-need the machine to themselves run last.
+a time. Once the pool has ended, checks without any timing use the CPU time that the others leave:
+while meson configures, while a suite waits for its last test, and beside a guest. Checks that need
+the machine to themselves run last.
 """
 
 import concurrent.futures
@@ -14,6 +15,7 @@ import json
 import os
 import re
 import shutil
+import threading
 import time
 
 import builds
@@ -37,7 +39,7 @@ class When(enum.Enum):
     NOW_NICE = "in the calling thread, at a lower priority than the pool"
     POOL = "beside other checks"
     GUEST = "after the pool, one at a time"
-    SPARE = "beside the rest of the pool and the guests, at a low priority"
+    SPARE = "in the background, at a low priority, once the pool or the calling thread is done"
     ALONE = "after all others"
 
 
@@ -63,7 +65,9 @@ class Session:
         self._pool = concurrent.futures.ThreadPoolExecutor(jobs + 1)
         self._spare = concurrent.futures.ThreadPoolExecutor(1)
         self._futures = []
-        self._later = {When.GUEST: [], When.SPARE: [], When.ALONE: []}
+        self._spare_futures = []
+        self._finishing = threading.Event()
+        self._later = {When.GUEST: [], When.ALONE: []}
 
     def _execute(self, command, long=False, nice=0, **variables):
         """(exit status or None, output) of a command in the environment of the tests."""
@@ -160,8 +164,16 @@ class Session:
             self._later[when].append(run)
         elif when is When.POOL:
             self._futures.append(self._pool.submit(run))
+        elif when is When.SPARE:
+            self._spare_futures.append(self._spare.submit(self._run_spare, run))
         else:
             run(self._nice() if when is When.NOW_NICE else 0)
+
+    def _run_spare(self, run):
+        """While both the pool and the calling thread work, they leave no CPU time."""
+        while self._nice() and not self._finishing.wait(1):
+            pass
+        run(NICE_SPARE)
 
     def _check(self, suite, build, name, command, nice=0):
         self.report.write(f"  {suite}/{build.name}: {name} ...")
@@ -179,14 +191,12 @@ class Session:
 
     def finish(self):
         """Waits for the pool, then runs the checks that were put off."""
-        guests = self._later[When.GUEST]
-        nice = NICE_SPARE if guests or self._nice() else 0
-        spare = [self._spare.submit(run, nice) for run in self._later[When.SPARE]]
+        self._finishing.set()
         for future in self._futures:
             future.result()
-        for run in guests:
+        for run in self._later[When.GUEST]:
             run()
-        for future in spare:
+        for future in self._spare_futures:
             future.result()
         for run in self._later[When.ALONE]:
             run()

@@ -53,7 +53,7 @@ def run_sim(session):
 
 
 def run_tidy(session):
-    """Minutes of CPU time without a timeout that matters, so it runs beside the guests."""
+    """Minutes of CPU time without a timeout that matters, so it runs in the background."""
     path = session.require("tidy", GCC, "tidy_new_files")
     if path is not None:
         session.check("tidy", GCC, "tidy_new_files",
@@ -75,7 +75,7 @@ def run_asan(session):
         session.check("asan", ASAN, "sim_swarm",
                       [os.path.join(path, "tests/sim/sim_swarm"), "--no-coverage",
                        "--jobs", str(session.jobs), "--seeds", "1000" if session.full else "100"],
-                      When.NOW_NICE)
+                      When.NOW_NICE if session.full else When.SPARE)
     if not session.full:
         return
     for script in scripts.find():
@@ -133,7 +133,7 @@ def run_arm64_syntax(session):
     path = session.require("arm64-syntax", GCC, "syntax")
     if path is not None:
         session.check("arm64-syntax", GCC, "syntax",
-                      [os.path.join(SYSTEMS, "arm64_syntax.py"), "--build", path], When.NOW_NICE)
+                      [os.path.join(SYSTEMS, "arm64_syntax.py"), "--build", path], When.SPARE)
 
 
 def run_arm64(session):

@@ -38,7 +38,8 @@ bool cn_proc_set_has(const struct cn_proc_set *s, uint32_t node)
 
 bool cn_proc_set_add(struct cn_proc_set *s, uint32_t node)
 {
-	uint32_t i = lower_bound(s, node);
+	/* Lists mostly come in ascending order. */
+	uint32_t i = s->n != 0 && s->id[s->n - 1] < node ? s->n : lower_bound(s, node);
 
 	cn_assert(node != 0);
 	if (i < s->n && s->id[i] == node) {

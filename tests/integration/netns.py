@@ -478,7 +478,8 @@ class Cluster:
         does not come to that, at once if one of their daemons has ended."""
         probe = os.path.join(HERE, "ringprobe.py")
         text = ",".join(str(m) for m in members)
-        procs = {i: self.popen(i, [sys.executable, probe, str(timeout), text],
+        # -S: importing the site's packages can take half of a probe's CPU time.
+        procs = {i: self.popen(i, [sys.executable, "-S", probe, str(timeout), text],
                                self.nodes[i].kind.load_env(), stdout=subprocess.PIPE, text=True)
                  for i in (nodeids or members)}
         while any(p.poll() is None for p in procs.values()):

@@ -24,6 +24,7 @@ class Build:
     options: tuple
     slowdown: int = 1  # multiplies the timeouts of its meson tests
     only: re.Pattern = None  # compile only what the meson tests with a matching name need
+    without: tuple = ()  # of these folders, compile only what a meson test needs
     folder: str = None  # below --out; by default the name
     # The runtimes of gcc 12's ThreadSanitizer and clang 14's AddressSanitizer crash at start where
     # the kernel randomizes more than 28 address bits.
@@ -71,12 +72,23 @@ def test_names(path, suite, only):
 
 
 def test_targets(path, only):
-    """The ninja targets that the tests with a matching name run or load."""
-    tests = [t for t in introspect(path, "tests") if only.search(t["name"])]
+    """The ninja targets that the tests run or load; with `only`, those with a matching name."""
+    tests = [t for t in introspect(path, "tests") if only is None or only.search(t["name"])]
     files = {t["id"]: t["filename"] for t in introspect(path, "targets")}
     needed = {t["cmd"][0] for t in tests}
     needed.update(f for t in tests for target in t["depends"] for f in files.get(target, []))
     return sorted(os.path.relpath(p, path) for p in needed if p.startswith(path + os.sep))
+
+
+def targets(path, build):
+    """The ninja targets of a build that is configured at this path; none stands for all."""
+    if build.only:
+        return test_targets(path, build.only)
+    if not build.without:
+        return []
+    files = [os.path.relpath(f, path) for t in introspect(path, "targets")
+             if t["build_by_default"] for f in t["filename"]]
+    return [f for f in files if not f.startswith(build.without)] + test_targets(path, None)
 
 
 def optional_parts():

@@ -109,7 +109,7 @@ class Session:
             shutil.rmtree(path)  # an earlier setup was interrupted
         status, output = self._execute(command, nice=self._nice(), **compilers)
         if status == 0:
-            targets = builds.test_targets(path, build.only) if build.only else []
+            targets = builds.targets(path, build)
             command = ["ninja", "-C", path, "--quiet", "-j", str(self.jobs), *targets]
             status, output = self._execute(command, nice=self._nice(), **compilers)
         return (PASSED, "") if status == 0 else (FAILED, " ".join(command) + "\n" + output)

@@ -17,6 +17,8 @@ SYSTEMS = os.path.join(ROOT, "tests", "systems")
 PLAIN_ONLY = ("test_install.py", "test_service.py", "test_dpdk_silence.py", "test_quickstart.py",
               "test_serve_page.py", "test_serve_prometheus.py", "test_vscheck.py",
               "test_dpdk_prefix.py")
+# Most programs of these folders are run by scripts only.
+FOR_SCRIPTS = ("apps/", "perf/", "tests/integration/", "tests/interop/")
 # In its long form under AddressSanitizer too: only there a leak of a few bytes shows.
 LONG_UNDER_ASAN = ("integration/test_hostile_net.py",)
 # The planes hand the ring over under faults, report statistics, reload and store keys.
@@ -68,6 +70,7 @@ def run_fuzz(session):
 
 def run_asan(session):
     """What a sanitizer finds lies in what is done, not in how often: most forms stay short."""
+    session.build(ASAN if session.full else dataclasses.replace(ASAN, without=FOR_SCRIPTS))
     for suite in ("unit", "model", "fuzz", "sim", "integration"):
         session.meson("asan", ASAN, suite, long=suite == "fuzz")
     path = session.require("asan", ASAN, "sim_swarm")

@@ -29,10 +29,10 @@ if [ "$status" != 0 ] && [ ! -s "$tmp/differ" ]; then
 	exit 1
 fi
 
-# Removes the layout on which versions disagree: that of macro definitions, and `} * member`.
+# Removes the layout on which versions disagree: macro definitions, `} * member`, `(type) ~`.
 common_layout()
 {
-	sed -e 's/} \* /} */' -e '/} \*/s/  */ /g' \
+	sed -e 's/} \* /} */' -e '/} \*/s/  */ /g' -e 's/) ~/)~/g' \
 		-e '/^#define/{' -e ':join' -e '/\\$/{N;s/\\\n//;b join' -e '}' \
 		-e 's/[ \t]//g' -e '}'
 }
@@ -54,5 +54,5 @@ if [ "$status" != 0 ]; then
 fi
 echo "format: $(wc -l <"$tmp/list") files"
 [ "$tolerated" = 0 ] ||
-	echo "format: in $tolerated of them clang-format $version would lay out macros or" \
-		"\`} * member\` otherwise; only version 14 judges those"
+	echo "format: in $tolerated of them clang-format $version would lay out macros," \
+		"casts or \`} * member\` otherwise; only version 14 judges those"

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * One turn of the poll loop, and the operations that the ordering core asks of it. While the
- * control plane owns the ring every received frame crosses to it in order of arrival, and its
- * frames are sent.
+ * One turn of the poll loop. While the control plane owns the ring every received frame crosses to
+ * it in order of arrival, and its frames are sent.
  *
  * No allocation, lock or log here. Sending is batched: a token goes out with the frames before it
  * in one call of the transport, those after it follow in the next, and then messages are delivered.
@@ -18,6 +17,7 @@
 #include "dataplane/core/pacer.h"
 #include "dataplane/core/recorder.h"
 #include "dataplane/core/stats.h"
+#include "dataplane/core/totem_ops.h"
 #include "dataplane/detector/path_mtu.h"
 #include "dataplane/detector/path_wire.h"
 #include "dataplane/totem/wire.h"
@@ -38,8 +38,6 @@
 #define BLOCKED_INTERVAL CN_MS(1)
 /** Longest sleep: the age of the counters shows whether the loop lives. */
 #define SLEEP_MAX CN_SEC(10)
-/** Clients that are woken before frames or a token are sent; the others are woken afterwards. */
-#define SHOW_FIRST_MAX 4u
 /** Visits of the token in a row at which the aru stood still; then something may be wrong. */
 #define STILL 3u
 
@@ -48,174 +46,6 @@ _Static_assert(CN_PACKET_TYPE_AT == offsetof(struct cn_wire_layout_header, type)
 		       CN_VITAL_MAGIC == CN_WIRE_MAGIC &&
 		       CN_VITAL_TARGET_AT == offsetof(struct cn_wire_layout_header, target_nodeid),
 	"what transports look at");
-
-/* Operations of the ordering core. */
-
-static struct cn_frame *op_alloc(void *env, uint32_t len, bool reserve)
-{
-	struct cn_core *c = env;
-	struct cn_frame *f =
-		cn_pool_alloc(c->conf.pool, len, reserve ? CN_POOL_RESERVE : CN_POOL_NORMAL);
-
-	if (f != NULL) {
-		cn_dassert(f->next == NULL);
-		f->refs = 1;
-	}
-	return f;
-}
-
-static void op_put(void *env, struct cn_frame *f)
-{
-	frame_put(env, f);
-}
-
-static void op_tx(void *env, struct cn_frame *f, uint32_t to)
-{
-	struct cn_core *c = env;
-
-	if (c->detector != NULL && type_of(f) == CN_WIRE_MERGE_DETECT) {
-		cn_detect_sending(c, f);
-	}
-	cn_outbox_add(c, f, to);
-	if (CN_UNLIKELY(f->total > c->split_above)) {
-		cn_detect_split(c, f, to);
-	}
-}
-
-static void op_flush(void *env)
-{
-	struct cn_core *c = env;
-
-	if (c->conf.show_first && c->n_outbox != 0 && c->outbox[c->n_outbox - 1].to != CN_TO_ALL) {
-		c->conf.source->show(c->conf.source_env, SHOW_FIRST_MAX); /* ahead of the token */
-	}
-	(void)cn_outbox_flush(c); /* the rest goes with the next step */
-}
-
-static const struct cn_out *op_next(void *env, enum cn_out_set set)
-{
-	struct cn_core *c = env;
-
-	if (CN_LIKELY(set == CN_OUT_NORMAL)) {
-		return c->conf.source->next(c->conf.source_env);
-	}
-	return set == CN_OUT_SYNC ? c->conf.delivery->sync_next(c->conf.delivery_env)
-				  : c->conf.source->next_marked(c->conf.source_env);
-}
-
-static void op_mark(void *env)
-{
-	struct cn_core *c = env;
-
-	c->conf.source->mark(c->conf.source_env);
-}
-
-static void op_done(void *env, enum cn_out_set set)
-{
-	struct cn_core *c = env;
-
-	if (set == CN_OUT_SYNC) {
-		c->conf.delivery->sync_sent(c->conf.delivery_env);
-	} else {
-		c->conf.source->sent(c->conf.source_env);
-		c->probe.sent = true;
-	}
-}
-
-static uint32_t op_backlog(void *env, enum cn_out_set set)
-{
-	struct cn_core *c = env;
-
-	return set == CN_OUT_SYNC ? c->conf.delivery->sync_backlog(c->conf.delivery_env)
-				  : c->conf.source->backlog(c->conf.source_env);
-}
-
-static bool op_ready(void *env)
-{
-	struct cn_core *c = env;
-
-	if (c->conf.send_first && c->n_outbox != 0) {
-		(void)cn_outbox_flush(c); /* the rest goes at the end of the step */
-	}
-	return c->conf.delivery->ready == NULL || c->conf.delivery->ready(c->conf.delivery_env);
-}
-
-static void op_deliver(void *env, const struct cn_msg *m)
-{
-	struct cn_core *c = env;
-
-	c->conf.delivery->message(c->conf.delivery_env, m);
-}
-
-static void op_conf(void *env, const struct cn_conf_change *change)
-{
-	struct cn_core *c = env;
-
-	if (change->kind == CN_CONF_REGULAR) {
-		c->alone = change->n_members == 1;
-		cn_recorder_note(c->conf.recorder, c->now, CN_REC_INSTALL, change->ring.rep,
-			change->n_members, change->ring.seq);
-	}
-	c->conf.delivery->conf(c->conf.delivery_env, change);
-}
-
-static void op_installed(void *env, struct cn_install *in)
-{
-	struct cn_core *c = env;
-
-	c->stats.installs++;
-	send_event(c, &(struct cn_channel_item){.kind = CN_EVT_INSTALLED, .install = in});
-}
-
-/** Tells the transport what the members do with several links. */
-static void tell_links(struct cn_core *c, enum cn_links what)
-{
-	if (c->conf.transport_ops->links != NULL) {
-		c->conf.transport_ops->links(c->conf.transport, what);
-	}
-}
-
-static bool op_admits(void *env, uint32_t node, bool ordered)
-{
-	struct cn_core *c = env;
-
-	return c->detector == NULL || cn_detector_admits(c->detector, node, ordered);
-}
-
-static void op_down(void *env, struct cn_ring *r, enum cn_down why, struct cn_frame *trigger)
-{
-	struct cn_core *c = env;
-
-	/* The ring's frames now belong to the control plane; a holder on this side would free them
-	 * while it uses them. */
-	(void)cn_outbox_send(c, c->n_outbox); /* unpaced; what is left is dropped */
-	cn_outbox_drop(c);
-	tell_links(c, CN_LINKS_EVERY);
-	c->stats.handovers++;
-	if (c->detector != NULL) {
-		cn_detect_ring_down(c, why);
-	}
-	cn_recorder_note(c->conf.recorder, c->now, CN_REC_DOWN, why, r->n_members, r->id.seq);
-	send_event(c, &(struct cn_channel_item){.kind = CN_EVT_DOWN,
-			      .down = {.ring = r, .trigger = trigger, .why = why}});
-}
-
-static const struct cn_totem_ops totem_ops = {
-	.alloc = op_alloc,
-	.put = op_put,
-	.tx = op_tx,
-	.flush = op_flush,
-	.next = op_next,
-	.done = op_done,
-	.backlog = op_backlog,
-	.mark = op_mark,
-	.ready = op_ready,
-	.deliver = op_deliver,
-	.conf = op_conf,
-	.installed = op_installed,
-	.admits = op_admits,
-	.down = op_down,
-};
 
 /* Received frames. */
 
@@ -750,7 +580,7 @@ int cn_core_open(const struct cn_core_conf *conf, struct cn_core **ret)
 	c->path_mtu = UINT32_MAX;
 	c->split_above = UINT32_MAX;
 	c->pacer.rate_mbit = conf->totem.pacing_mbit;
-	c->totem = cn_totem_init(c->totem_mem, &conf->totem, &totem_ops, c);
+	c->totem = cn_totem_init(c->totem_mem, &conf->totem, &cn_core_totem_ops, c);
 	c->totem_stats = cn_totem_stats(c->totem);
 	*ret = c;
 	return 0;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The inside of a poll core, shared by core.c and outbox.c.
+ * The inside of a poll core, shared by the files of this folder.
  */
 #ifndef CN_CORE_STATE_H
 #define CN_CORE_STATE_H
@@ -19,6 +19,8 @@
 #define RX_BURST 128u
 /** Most frames that wait to be sent: a whole window, its retransmissions and a token. */
 #define OUTBOX_CAP 2048u
+/** Clients that are woken before frames or a token are sent; the others are woken afterwards. */
+#define SHOW_FIRST_MAX 4u
 /** Commands taken by one step. */
 #define COMMAND_BURST 256u
 
@@ -81,6 +83,14 @@ static inline void frame_put(struct cn_core *c, struct cn_frame *f)
 		cn_pool_put(c->conf.pool, f);
 	} else {
 		send_event(c, &(struct cn_channel_item){.kind = CN_EVT_PUT, .frame = f});
+	}
+}
+
+/** Tells the transport what the members do with several links. */
+static inline void tell_links(struct cn_core *c, enum cn_links what)
+{
+	if (c->conf.transport_ops->links != NULL) {
+		c->conf.transport_ops->links(c->conf.transport, what);
 	}
 }
 

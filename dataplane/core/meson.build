@@ -18,6 +18,7 @@ core_lib = static_library('core',
   'stall_meter.c',
   'stats.c',
   'stepper.c',
+  'totem_ops.c',
   include_directories: root_inc,
   dependencies: [dep_crypto, dep_rings, dep_totem, dep_detector, dep_registry])
 dep_core = declare_dependency(link_with: core_lib, include_directories: root_inc,

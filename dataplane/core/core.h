@@ -33,6 +33,8 @@ struct cn_delivery_ops {
 	bool (*ready)(void *env);
 	/** A message, in total order; group prefix included. */
 	void (*message)(void *env, const struct cn_msg *m);
+	/** Offers messages in place of message(). False: it takes none. Or NULL. */
+	bool (*batch)(void *env, struct cn_batch *b);
 	/** A configuration change, at its place in the order. */
 	void (*conf)(void *env, const struct cn_conf_change *c);
 	/** First waiting message of the synchronisation, or NULL; stays first until sync_sent(). */
@@ -59,6 +61,8 @@ struct cn_source_ops {
 	/** First waiting message, or NULL; stays first until sent(). Clients in turn, by bytes. */
 	const struct cn_out *(*next)(void *env);
 	void (*sent)(void *env);
+	/** As sent(), and may put the next messages into space: they are sent too. Or NULL. */
+	void (*sent_batch)(void *env, struct cn_batch_space *space);
 	/** Marks the messages that wait, at least next()'s. Needed only with CN_FEATURE_PARK. */
 	void (*mark)(void *env);
 	/** As next(), but only a marked message; NULL also if next() has named another. */

@@ -49,7 +49,7 @@ void cn_senders_members(struct cn_senders *s, const uint32_t *members, uint32_t 
 	s->last = 0;
 }
 
-void cn_senders_count(struct cn_senders *s, uint32_t node, uint32_t len)
+void cn_senders_count(struct cn_senders *s, uint32_t node, uint32_t n, uint32_t len)
 {
 	struct cn_sender *e = &s->of[s->last];
 
@@ -61,6 +61,6 @@ void cn_senders_count(struct cn_senders *s, uint32_t node, uint32_t len)
 		s->last = at;
 		e = &s->of[at];
 	}
-	CN_FIGURE_ADD(e->messages, 1);
+	CN_FIGURE_ADD(e->messages, n);
 	CN_FIGURE_ADD(e->bytes, len);
 }

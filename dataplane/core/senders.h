@@ -47,15 +47,15 @@ struct cn_senders_page {
 void cn_senders_members(struct cn_senders *s, const uint32_t *members, uint32_t n);
 
 /**
- * Counts a message, unless its sender has left before it is delivered.
+ * Counts n messages, unless their sender has left before they are delivered.
  *
  * @param s    of this data plane
- * @param node who has sent it
- * @param len  its length [bytes]
+ * @param node who has sent them
+ * @param len  of all together [bytes]
  * @return nothing
  * @role data
  */
-void cn_senders_count(struct cn_senders *s, uint32_t node, uint32_t len);
+void cn_senders_count(struct cn_senders *s, uint32_t node, uint32_t n, uint32_t len);
 
 /** @return the figures of a node; NULL: it is no member. @role any */
 static inline const struct cn_sender *cn_senders_find(const struct cn_senders *s, uint32_t node)

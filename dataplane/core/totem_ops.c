@@ -78,6 +78,18 @@ static void op_done(void *env, enum cn_out_set set)
 	}
 }
 
+static void op_done_batch(void *env, struct cn_batch_space *space)
+{
+	struct cn_core *c = env;
+
+	if (c->conf.source->sent_batch != NULL) {
+		c->conf.source->sent_batch(c->conf.source_env, space);
+	} else {
+		c->conf.source->sent(c->conf.source_env);
+	}
+	c->probe.sent = true;
+}
+
 static uint32_t op_backlog(void *env, enum cn_out_set set)
 {
 	struct cn_core *c = env;
@@ -101,6 +113,13 @@ static void op_deliver(void *env, const struct cn_msg *m)
 	struct cn_core *c = env;
 
 	c->conf.delivery->message(c->conf.delivery_env, m);
+}
+
+static bool op_deliver_batch(void *env, struct cn_batch *b)
+{
+	struct cn_core *c = env;
+
+	return c->conf.delivery->batch != NULL && c->conf.delivery->batch(c->conf.delivery_env, b);
 }
 
 static void op_conf(void *env, const struct cn_conf_change *change)
@@ -155,10 +174,12 @@ const struct cn_totem_ops cn_core_totem_ops = {
 	.flush = op_flush,
 	.next = op_next,
 	.done = op_done,
+	.done_batch = op_done_batch,
 	.backlog = op_backlog,
 	.mark = op_mark,
 	.ready = op_ready,
 	.deliver = op_deliver,
+	.deliver_batch = op_deliver_batch,
 	.conf = op_conf,
 	.installed = op_installed,
 	.admits = op_admits,

@@ -7,6 +7,7 @@
 #include "dataplane/cpg/cpg.h"
 
 #include "dataplane/cpg/cpg_backpressure.h"
+#include "dataplane/cpg/cpg_batch.h"
 #include "ipc-shm/proto/request.h"
 #include "rings/base/assert.h"
 
@@ -379,4 +380,5 @@ __attribute__((visibility("default"))) const struct cn_engine cn_engine_v1 = {
 	.order = &cn_cpg_native_order_ops,
 	.progress = &cn_cpg_progress_ops,
 	.replicas = &replicas,
+	.batches = &cn_cpg_batch_ops,
 };

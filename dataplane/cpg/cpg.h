@@ -28,6 +28,8 @@
 /** Most local processes in groups: a joinlist fits in one message. */
 #define CN_CPG_LOCAL_MAX 7270u
 
+/** cpg_guarantee_t of a SAFE message. */
+#define CN_CPG_GUARANTEE_SAFE 3u
 /** Bytes in front of a service message. */
 #define CN_CPG_PREFIX CN_PACK_WIRE_PREFIX_A_LEN
 

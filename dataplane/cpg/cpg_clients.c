@@ -15,8 +15,6 @@
 #include <errno.h>
 #include <string.h>
 
-/** cpg_guarantee_t of a SAFE message. */
-#define GUARANTEE_SAFE 3u
 /** CPG_MODEL_V1_DELIVER_INITIAL_TOTEM_CONF */
 #define FLAG_INITIAL_TOTEM 1u
 
@@ -386,7 +384,7 @@ static inline const struct cn_out *send_payload(struct cn_cpg *e, struct cn_cpg_
 	c->out = (struct cn_out){.head = c->head,
 		.body = r->body + skip,
 		.body_len = m.len,
-		.safe = (uint8_t)r->flags == GUARANTEE_SAFE};
+		.safe = (uint8_t)r->flags == CN_CPG_GUARANTEE_SAFE};
 	/* A rewritten request can follow the leave, which frees the number. */
 	if (m.number != 0 && !c->leave_sent) {
 		c->out.head_len = cn_short_encode(&m, c->head);

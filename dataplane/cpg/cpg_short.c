@@ -142,12 +142,20 @@ void cn_cpg_short_forget(struct cn_cpg *e)
 	t->active = false;
 }
 
+const struct cn_cpg_proc *cn_cpg_short_sender(
+	const struct cn_cpg_short *t, const struct cn_short_msg *m, uint32_t node)
+{
+	const struct cn_cpg_proc *p = t->procs[m->number];
+
+	return p != NULL && p->node == node && check_of(p) == m->check ? p : NULL;
+}
+
 static enum cn_verdict take_message(void *env, const struct cn_short_msg *m, uint32_t node)
 {
 	struct cn_cpg *e = env;
-	const struct cn_cpg_proc *p = e->numbers.procs[m->number];
+	const struct cn_cpg_proc *p = cn_cpg_short_sender(&e->numbers, m, node);
 
-	if (CN_UNLIKELY(p == NULL || p->node != node || check_of(p) != m->check)) {
+	if (CN_UNLIKELY(p == NULL)) {
 		return CN_DROP_STATE;
 	}
 	if (CN_UNLIKELY(m->len > CN_CPG_DELIVER_MAX)) {

@@ -56,6 +56,10 @@ void cn_cpg_short_left(struct cn_cpg *e, struct cn_cpg_proc *p);
  */
 void cn_cpg_short_stop_sending(struct cn_cpg *e);
 
+/** @return the process of that node which a header names; NULL: it has none such. @role data */
+const struct cn_cpg_proc *cn_cpg_short_sender(
+	const struct cn_cpg_short *t, const struct cn_short_msg *m, uint32_t node);
+
 /** The regular configuration: forgets all numbers. @role data */
 void cn_cpg_short_forget(struct cn_cpg *e);
 

@@ -12,6 +12,7 @@ dep_cpg_wire = declare_dependency(link_with: cpg_wire_lib, dependencies: dep_syn
 cpg_engine_lib = static_library('cpg_engine',
   'cpg.c',
   'cpg_backpressure.c',
+  'cpg_batch.c',
   'cpg_clients.c',
   'cpg_copy.c',
   'cpg_groups.c',

@@ -13,6 +13,9 @@
 
 #include "controlplane/engines/engine.h"
 
+/** From the `seq` of a message to that of the next in its frame. */
+#define CN_ORDER_STEP 2u
+
 /** Where delivery is. The synchronisation writes it before it hands a message to the engine. */
 struct cn_order {
 	uint64_t ring; /**< sequence number of the ring in which the message was sent */

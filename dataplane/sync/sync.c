@@ -582,6 +582,7 @@ struct cn_sync *cn_sync_init(void *mem, const struct cn_sync_conf *conf,
 		}
 		if (number == CN_SERVICE_CPG && on_this_plane(&services[i])) {
 			s->short_headers = cn_engine_short_headers(services[i].engine);
+			s->batches = cn_engine_batches(services[i].engine);
 			s->progress = cn_engine_progress(services[i].engine);
 			s->cpg = services[i].e;
 			s->order.ops = cn_engine_order(services[i].engine);

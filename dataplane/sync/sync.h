@@ -127,6 +127,7 @@ struct cn_sync *cn_sync_init(void *mem, const struct cn_sync_conf *conf,
  */
 bool cn_sync_ready(struct cn_sync *s);
 void cn_sync_message(struct cn_sync *s, const struct cn_msg *m);
+bool cn_sync_batch(struct cn_sync *s, struct cn_batch *b);
 void cn_sync_conf_change(struct cn_sync *s, const struct cn_conf_change *c);
 const struct cn_out *cn_sync_next(struct cn_sync *s);
 void cn_sync_sent(struct cn_sync *s);

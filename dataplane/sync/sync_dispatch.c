@@ -11,10 +11,10 @@
 #include "rings/base/assert.h"
 
 /** Relaxed: figures, which the control thread reads. */
-static void count(struct cn_sync_count *c, bool own)
+static void count(struct cn_sync_count *c, uint32_t n, bool own)
 {
-	CN_FIGURE_ADD(c->rx, 1);
-	CN_FIGURE_ADD(c->tx, own);
+	CN_FIGURE_ADD(c->rx, n);
+	CN_FIGURE_ADD(c->tx, own ? n : 0);
 }
 
 void cn_sync_ask_quorum(struct cn_sync *s)
@@ -75,7 +75,7 @@ static void take_service(struct cn_sync *s, const struct cn_pack_body *body, con
 		cn_sync_hear_early(s, m->node);
 	}
 	if (h.function < CN_SYNC_FUNCTIONS) {
-		count(&s->counts[h.service][h.function], m->node == s->conf.me);
+		count(&s->counts[h.service][h.function], 1, m->node == s->conf.me);
 	}
 	if (backpressure) {
 		v = svc->engine->backpressure->message(svc->e, &msg);
@@ -119,7 +119,7 @@ static void take_short(struct cn_sync *s, const struct cn_msg *m)
 		s->stats.malformed++;
 		return;
 	}
-	count(&s->counts[CN_EXEC_CPG][msg.part == 0 ? CN_SHORT_FN_MCAST : CN_SHORT_FN_PARTIAL],
+	count(&s->counts[CN_EXEC_CPG][msg.part == 0 ? CN_SHORT_FN_MCAST : CN_SHORT_FN_PARTIAL], 1,
 		m->node == s->conf.me);
 	if (CN_UNLIKELY(s->short_headers->message(s->cpg, &msg, m->node) != CN_OK)) {
 		s->stats.refused++;
@@ -134,6 +134,44 @@ void cn_sync_message(struct cn_sync *s, const struct cn_msg *m)
 	} else {
 		take_prefixed(s, m);
 	}
+}
+
+/** Ends the batch before the first message that does not begin with the first one's header. */
+static void keep_same_header(struct cn_batch *b, const uint8_t *header)
+{
+	uint32_t at = cn_batch_len(b, 0);
+	uint32_t n = 1;
+
+	while (n < b->n && cn_batch_len(b, n) >= CN_SHORT_LEN &&
+		memcmp(b->data + at, header, CN_SHORT_LEN) == 0) {
+		at += cn_batch_len(b, n++);
+	}
+	b->n = n;
+	b->bytes = b->fragments_len + at;
+}
+
+bool cn_sync_batch(struct cn_sync *s, struct cn_batch *b)
+{
+	struct cn_fragment first = b->n_fragments != 0 ? b->fragments[0]
+						       : (struct cn_fragment){.data = b->data,
+								 .len = cn_batch_len(b, 0)};
+	struct cn_sync_order order = s->order;
+	struct cn_short_msg header;
+
+	if (s->batches == NULL || s->short_headers == NULL ||
+		cn_short_decode(first.data, first.len, false, &header) != CN_OK ||
+		header.part != 0) {
+		return false;
+	}
+	keep_same_header(b, first.data);
+	cn_sync_order_message(&order, &(struct cn_msg){.seq = b->seq, .safe = b->safe});
+	if (!s->batches->deliver(s->cpg, &header, b, &order.now)) {
+		return false;
+	}
+	order.now.seq += (uint64_t)CN_ORDER_STEP * (b->n - 1);
+	s->order = order;
+	count(&s->counts[CN_EXEC_CPG][CN_SHORT_FN_MCAST], b->n, b->node == s->conf.me);
+	return true;
 }
 
 bool cn_sync_ready(struct cn_sync *s)

@@ -40,7 +40,7 @@ static inline void cn_sync_order_message(struct cn_sync_order *o, const struct c
 		o->now.seq = frames << CN_SYNC_ORDER_SHIFT;
 		o->frame = m->seq;
 	}
-	o->now.seq += 2;
+	o->now.seq += CN_ORDER_STEP;
 	o->now.confirmed = m->safe && o->now.safe && o->now.quorate && !o->unsettled;
 }
 

@@ -6,6 +6,7 @@
 #ifndef CN_SYNC_STATE_H
 #define CN_SYNC_STATE_H
 
+#include "dataplane/sync/batches.h"
 #include "dataplane/sync/progress.h"
 #include "dataplane/sync/short_headers.h"
 #include "dataplane/sync/sync.h"
@@ -42,6 +43,7 @@ struct cn_sync {
 	uint8_t index[CN_SERVICES_MAX]; /**< by service number: place in services[] + 1, 0: not
 					   loaded */
 	const struct cn_engine_short_headers *short_headers; /**< the cpg engine's; or NULL */
+	const struct cn_engine_batches *batches;             /**< likewise */
 	const struct cn_engine_progress *progress;           /**< likewise */
 	void *cpg;                                           /**< that engine's own pointer */
 	struct cn_sync_order order;

@@ -65,16 +65,32 @@ bool cn_deliver_must_wait(
 	       field(cn_instance_head(f, buf, sizeof buf), FIELD(guarantee)) == 1;
 }
 
+static void count(struct cn_totem *t, uint32_t n_messages, bool safe)
+{
+	t->stats.msg_delivered += n_messages;
+	if (safe && (t->at->limits.features & CN_FEATURE_SAFE) != 0) {
+		t->stats.safe_delivered += n_messages;
+	}
+}
+
 /** One message of the packet that is being taken apart. */
 static void deliver_message(void *arg, const struct cn_msg *m)
 {
 	struct cn_totem *t = arg;
 
-	t->stats.msg_delivered++;
-	if (m->safe && (t->at->limits.features & CN_FEATURE_SAFE) != 0) {
-		t->stats.safe_delivered++;
-	}
+	count(t, 1, m->safe);
 	t->ops->deliver(t->env, m);
+}
+
+static bool deliver_batch(void *arg, struct cn_batch *b)
+{
+	struct cn_totem *t = arg;
+
+	if (t->ops->deliver_batch == NULL || !t->ops->deliver_batch(t->env, b)) {
+		return false;
+	}
+	count(t, b->n, b->safe);
+	return true;
 }
 
 void cn_deliver_frame(struct cn_totem *t, uint32_t seq, const struct cn_frame *f)
@@ -94,6 +110,8 @@ void cn_deliver_frame(struct cn_totem *t, uint32_t seq, const struct cn_frame *f
 	in.member = cn_ring_has(t->at, in.node);
 	in.foreign = is_foreign(bytes);
 	in.safe = field(bytes, FIELD(guarantee)) == 1;
+	in.stays = bytes == f->data && t->in == NULL;
+	in.deliver_batch = deliver_batch;
 	v = cn_pack_receive(&t->rx, &in, deliver_message, t);
 	if (CN_UNLIKELY(v != CN_OK)) {
 		t->stats.verdict[v]++;
@@ -135,6 +153,7 @@ void cn_deliver_run(struct cn_totem *t)
 void cn_deliver_free(struct cn_totem *t, struct cn_ring *r, uint32_t seq)
 {
 	cn_assert((uint32_t)(seq - r->win.low) < CN_WINDOW_SLOTS);
+	cn_pack_rx_release(&t->rx, seq);
 	for (uint32_t at = r->win.low; at != seq;) {
 		struct cn_frame *f = cn_window_take(&r->win, ++at);
 

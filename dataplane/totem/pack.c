@@ -104,6 +104,26 @@ static inline bool append_whole(struct making *k, struct cn_pack_tx *tx, const s
 	return true;
 }
 
+/** Ends a message of append_whole(), and lets the source add more. @return how many it added */
+static uint32_t append_batch(
+	struct making *k, struct cn_pack_tx *tx, const struct cn_pack_source *src)
+{
+	uint32_t at = table_end(k->reserve) + k->fill;
+	struct cn_batch_space space = {.data = k->dst + at,
+		.lens = tx->lens + k->count,
+		.cap = k->cap - at,
+		.max = CN_MIN(k->reserve, CN_PACK_PIECES) - k->count};
+
+	if (src->set != CN_OUT_NORMAL || src->ops->done_batch == NULL || space.max == 0) {
+		src->ops->done(src->env, src->set);
+		return 0;
+	}
+	src->ops->done_batch(src->env, &space);
+	k->count += space.n;
+	k->fill += space.bytes;
+	return space.n;
+}
+
 /** Has m to wait for a frame of its own kind, or for one that holds all of it? */
 static bool waits_for_next(const struct making *k, const struct cn_out *m, uint32_t off)
 {
@@ -151,8 +171,7 @@ void cn_pack_fill(struct cn_pack_tx *tx, const struct cn_pack_source *src, uint8
 		uint32_t n;
 
 		if (m != NULL && append_whole(&k, tx, m)) {
-			ret->n_done++;
-			src->ops->done(src->env, src->set);
+			ret->n_done += 1 + append_batch(&k, tx, src);
 			continue;
 		}
 		if (m == NULL || waits_for_next(&k, m, tx->off)) {

@@ -43,9 +43,9 @@ struct cn_pack_tx {
 	uint16_t lens[CN_PACK_PIECES]; /**< the table of the packet that is being made */
 };
 
-/** Where a packet's messages come from: two operations of the core's table. */
+/** Where a packet's messages come from: three operations of the core's table. */
 struct cn_pack_source {
-	const struct cn_totem_ops *ops; /**< only next() and done() are called */
+	const struct cn_totem_ops *ops; /**< only next(), done() and done_batch() are called */
 	void *env;
 	enum cn_out_set set;
 };
@@ -73,6 +73,20 @@ struct cn_pack_sender {
 #define CN_PACK_NONE 0xFFFFu
 #define CN_PACK_HASH 512u
 
+/** Fragments that stay in their frames, at most. */
+#define CN_PACK_FRAGMENTS 256u
+
+/**
+ * The unfinished message that grew last. Its newest fragments are still in their frames, from where
+ * a batch copies them straight to the clients. Its sender's `len` counts them.
+ */
+struct cn_pack_in_place {
+	struct cn_pack_sender *sender; /**< NULL: none */
+	uint32_t seq;                  /**< of the oldest of those frames */
+	uint32_t n;
+	struct cn_fragment of[CN_PACK_FRAGMENTS]; /**< [n] the first is what its slot has */
+};
+
 /** Assembly of what arrives. Treat its fields as private. */
 struct cn_pack_rx {
 	struct cn_pack_sender senders[CN_PACK_SETS * CN_NODES_MAX];
@@ -83,6 +97,7 @@ struct cn_pack_rx {
 	uint32_t n_clean; /**< of the free ones, those at the beginning whose memory is untouched */
 	uint32_t n_idle;  /**< of the touched ones behind them, those not needed lately */
 	uint8_t *slots[CN_PACK_SLOTS]; /**< [n_slots] */
+	struct cn_pack_in_place in_place;
 	uint64_t
 		n_missed; /**< clients' messages of members that were dropped for their beginning */
 };
@@ -97,6 +112,9 @@ struct cn_pack_in {
 	bool member;         /**< the sender is a member: only then unfinished messages are kept */
 	bool foreign;        /**< it is of the other byte order */
 	bool safe;           /**< its guarantee is SAFE */
+	bool stays;          /**< `bytes` is valid until cn_pack_rx_release() for seq */
+	/** Is offered messages ahead of `deliver`, with the same arg; may not call rx. Or NULL. */
+	bool (*deliver_batch)(void *arg, struct cn_batch *b);
 };
 
 /** Takes a message that is complete; m lives for the call. Must not call cn_pack_receive(). */
@@ -161,6 +179,9 @@ void cn_pack_rx_slots(struct cn_pack_rx *rx, uint8_t *const *slots, uint32_t n);
  */
 CN_MUST_CHECK enum cn_verdict cn_pack_receive(
 	struct cn_pack_rx *rx, const struct cn_pack_in *in, cn_pack_deliver_fn deliver, void *arg);
+
+/** Copies what is still needed of the frames up to seq, before they go. @role owner of rx */
+void cn_pack_rx_release(struct cn_pack_rx *rx, uint32_t seq);
 
 /**
  * Lends a buffer that was written to but not needed since the previous call, so that its pages can

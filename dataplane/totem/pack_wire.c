@@ -54,15 +54,36 @@ static inline uint16_t table_next(struct cn_pack_packet *p)
 	return CN_UNLIKELY(p->foreign) ? __builtin_bswap16(v) : v;
 }
 
+/** 65,535 lengths of 65,535 do not wrap the sum. */
+static uint32_t table_sum(const struct cn_pack_packet *p)
+{
+	uint32_t sum = 0;
+
+	if (CN_UNLIKELY(p->foreign || p->data_off > p->table->len)) {
+		struct cn_pack_packet walk = *p;
+
+		for (uint32_t i = 0; i < p->count; i++) {
+			sum += table_next(&walk);
+		}
+		return sum;
+	}
+	for (size_t i = 0; i < p->count; i++) {
+		uint16_t len;
+
+		memcpy(&len, p->table->data + p->table_off + i * sizeof len, sizeof len);
+		sum += len;
+	}
+	return sum;
+}
+
 enum cn_verdict cn_pack_wire_decode(
 	const struct cn_frame *f, uint32_t off, bool foreign, struct cn_pack_packet *ret)
 {
 	uint8_t head[CN_PACK_WIRE_HEADER_LEN];
-	struct cn_pack_packet p, look;
+	struct cn_pack_packet p;
 	struct cn_rd r;
 	uint32_t trailer = cn_packet_has_trailer(f->data, f->len) ? CN_PACKET_TRAILER_LEN : 0;
 	uint32_t len = cn_frame_len(f);
-	uint32_t sum = 0;
 
 	cn_assert(off <= len);
 	if (len - off < CN_PACK_WIRE_HEADER_LEN + trailer) {
@@ -86,12 +107,7 @@ enum cn_verdict cn_pack_wire_decode(
 	p.table = f;
 	p.table_off = off + CN_PACK_WIRE_HEADER_LEN;
 
-	/* 65,535 lengths of 65,535 do not wrap the sum. */
-	look = p;
-	for (uint32_t i = 0; i < p.count; i++) {
-		sum += table_next(&look);
-	}
-	if (sum != p.data_len) {
+	if (table_sum(&p) != p.data_len) {
 		return CN_DROP_PACK;
 	}
 	*ret = p;

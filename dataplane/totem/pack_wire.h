@@ -78,6 +78,14 @@ CN_MUST_CHECK enum cn_verdict cn_pack_wire_decode(
 CN_MUST_CHECK bool cn_pack_wire_next(
 	struct cn_pack_packet *p, uint32_t *ret_off, uint32_t *ret_len);
 
+/** Moves the walk over its next n pieces, which have so many bytes together. @role any */
+static inline void cn_pack_wire_skip(struct cn_pack_packet *p, uint32_t n, uint32_t bytes)
+{
+	p->left -= n;
+	p->table_off += 2 * n;
+	p->next_off += bytes;
+}
+
 /**
  * Writes header and table of a packet, in host order; the pieces follow it back to back.
  *

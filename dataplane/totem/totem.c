@@ -94,6 +94,7 @@ static void go_down(struct cn_totem *t)
 	struct cn_ring *r = t->ring;
 	struct cn_frame *trigger = t->down_trigger;
 
+	cn_pack_rx_release(&t->rx, r->high_delivered);
 	t->ring = NULL;
 	t->at = NULL;
 	t->down_wanted = false;
@@ -149,6 +150,9 @@ struct cn_ring *cn_totem_release(struct cn_totem *t)
 	struct cn_ring *r = t->ring;
 
 	cn_assert(!t->busy && t->in == NULL && !t->down_wanted);
+	if (r != NULL) {
+		cn_pack_rx_release(&t->rx, r->high_delivered);
+	}
 	t->park = (struct cn_park){0};
 	t->ring = NULL;
 	t->at = NULL;

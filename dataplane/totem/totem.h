@@ -13,6 +13,7 @@
 
 #include "dataplane/totem/ring.h"
 #include "dataplane/totem/totem_stats.h"
+#include "rings/base/batch.h"
 #include "rings/base/frame.h"
 #include "rings/base/limits.h"
 #include "rings/base/msg.h"
@@ -76,6 +77,8 @@ struct cn_totem_ops {
 	const struct cn_out *(*next)(void *env, enum cn_out_set set);
 	/** The message that next() named is completely in frames now. */
 	void (*done)(void *env, enum cn_out_set set);
+	/** done() for CN_OUT_NORMAL, which may also put the next messages into space. Or NULL. */
+	void (*done_batch)(void *env, struct cn_batch_space *space);
 	/** Bytes that wait in this set, roughly; for flow control. */
 	uint32_t (*backlog)(void *env, enum cn_out_set set);
 	/** Marks the waiting messages, at least the first. Only called with CN_FEATURE_PARK. */
@@ -89,6 +92,8 @@ struct cn_totem_ops {
 	bool (*ready)(void *env);
 	/** A message, in total order. May call cn_totem_sync_done() and cn_totem_order_down(). */
 	void (*deliver)(void *env, const struct cn_msg *m);
+	/** Offers messages in place of deliver(). False: it takes none. Or NULL. */
+	bool (*deliver_batch)(void *env, struct cn_batch *b);
 	/** A configuration change, at its place in the order. */
 	void (*conf)(void *env, const struct cn_conf_change *c);
 	/** The install object is done with; it and its old ring, now empty, are env's. */

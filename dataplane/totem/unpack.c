@@ -7,6 +7,7 @@
 #include "dataplane/totem/pack.h"
 
 #include "dataplane/totem/pack_wire.h"
+#include "dataplane/totem/seq.h"
 #include "dataplane/totem/wire_layout.h"
 #include "rings/base/assert.h"
 
@@ -67,6 +68,51 @@ static struct cn_pack_sender *open_sender(struct cn_pack_rx *rx, uint32_t set, u
 	return s;
 }
 
+/** Copies the fragments that are still in their frames into their sender's buffer. */
+static void copy_fragments(struct cn_pack_in_place *f)
+{
+	if (f->sender != NULL) {
+		uint8_t *to = f->sender->slot + f->of[0].len;
+
+		for (uint32_t i = 1; i < f->n; i++) {
+			memcpy(to, f->of[i].data, f->of[i].len);
+			to += f->of[i].len;
+		}
+		f->sender = NULL;
+	}
+}
+
+static void drop_fragments(struct cn_pack_in_place *f, const struct cn_pack_sender *s)
+{
+	if (f->sender == s) {
+		f->sender = NULL;
+	}
+}
+
+static void add_fragment(struct cn_pack_in_place *f, struct cn_pack_sender *s,
+	const struct cn_pack_in *in, struct cn_fragment fragment)
+{
+	if (f->sender != s || f->n == CN_PACK_FRAGMENTS) {
+		copy_fragments(f);
+		f->sender = s;
+		f->seq = in->seq;
+		f->of[0] = (struct cn_fragment){.data = s->slot, .len = s->len};
+		f->n = 1;
+	}
+	f->of[f->n++] = fragment;
+	s->len += fragment.len;
+	if (!in->stays) {
+		copy_fragments(f);
+	}
+}
+
+void cn_pack_rx_release(struct cn_pack_rx *rx, uint32_t seq)
+{
+	if (rx->in_place.sender != NULL && cn_seq_lte(rx->in_place.seq, seq)) {
+		copy_fragments(&rx->in_place);
+	}
+}
+
 static void close_sender(struct cn_pack_rx *rx, uint32_t set, uint32_t node)
 {
 	uint16_t *link = head_of(rx, set, node);
@@ -79,6 +125,7 @@ static void close_sender(struct cn_pack_rx *rx, uint32_t set, uint32_t node)
 		struct cn_pack_sender *s = &rx->senders[at];
 
 		*link = s->next;
+		drop_fragments(&rx->in_place, s);
 		cn_dassert(s->slot != NULL && rx->n_slots < CN_PACK_SLOTS);
 		rx->slots[rx->n_slots++] = s->slot;
 		*s = (struct cn_pack_sender){.next = rx->free_sender};
@@ -100,6 +147,7 @@ void cn_pack_rx_init(struct cn_pack_rx *rx)
 	rx->n_clean = 0;
 	rx->n_idle = 0;
 	rx->n_missed = 0;
+	rx->in_place.sender = NULL;
 }
 
 void cn_pack_rx_slots(struct cn_pack_rx *rx, uint8_t *const *slots, uint32_t n)
@@ -145,41 +193,87 @@ static void keep_rest(struct cn_pack_rx *rx, const struct cn_pack_in *in,
 		return;
 	}
 	if (p->count > 1) {
+		drop_fragments(&rx->in_place, s);
 		s->len = 0;
 		s->outdated = false;
 	}
-	memcpy(s->slot + s->len, piece, n);
-	s->len += n;
+	add_fragment(&rx->in_place, s, in, (struct cn_fragment){.data = piece, .len = n});
 	s->last = p->fragmented;
+}
+
+/** @return the messages that end in this packet and are not given out yet */
+static uint32_t n_ending(const struct cn_pack_packet *p)
+{
+	return p->left - (p->fragmented != 0);
+}
+
+/**
+ * Offers those messages as a batch, and moves the walk over the ones that are taken.
+ *
+ * @param begun the sender, if the first of them began in an earlier packet; else NULL
+ * @return false: none is taken
+ */
+static bool offer_batch(const struct cn_pack_rx *rx, const struct cn_pack_in *in,
+	struct cn_pack_packet *p, const struct cn_pack_sender *begun, void *arg)
+{
+	struct cn_fragment copied;
+	struct cn_batch b = {.data = in->bytes + p->next_off,
+		.lens = in->bytes + p->data_off - (size_t)2 * p->left,
+		.n = n_ending(p),
+		.node = in->node,
+		.seq = in->seq,
+		.safe = in->safe};
+
+	if (in->deliver_batch == NULL || in->foreign) {
+		return false;
+	}
+	if (begun != NULL && begun == rx->in_place.sender) {
+		uint32_t first = rx->in_place.of[0].len == 0;
+
+		b.fragments = rx->in_place.of + first;
+		b.n_fragments = rx->in_place.n - first;
+	} else if (begun != NULL) {
+		copied = (struct cn_fragment){.data = begun->slot, .len = begun->len};
+		b.fragments = &copied;
+		b.n_fragments = 1;
+	}
+	b.fragments_len = begun != NULL ? begun->len : 0;
+	if (!in->deliver_batch(arg, &b)) {
+		return false;
+	}
+	cn_pack_wire_skip(p, b.n, b.bytes - b.fragments_len);
+	return true;
 }
 
 /**
  * Gives out the messages that end in this packet; its walk is at the last piece afterwards.
  *
- * @param torn the first piece continues a message whose beginning is missing, and is skipped
+ * @param begun as for offer_batch()
  */
-static void give_out(const struct cn_pack_in *in, struct cn_pack_packet *p,
-	struct cn_pack_sender *s, bool torn, cn_pack_deliver_fn deliver, void *arg)
+static void give_out(struct cn_pack_rx *rx, const struct cn_pack_in *in, struct cn_pack_packet *p,
+	const struct cn_pack_sender *begun, cn_pack_deliver_fn deliver, void *arg)
 {
 	struct cn_msg m = {
 		.node = in->node, .seq = in->seq, .swapped = in->foreign, .safe = in->safe};
-	uint32_t full = p->fragmented != 0 ? p->count - 1u : p->count;
-	uint32_t off, n;
+	bool offers = true;
+	uint32_t off;
 
-	for (uint32_t i = 0; i < full && cn_pack_wire_next(p, &off, &n); i++) {
+	for (; n_ending(p) != 0; begun = NULL) {
+		if (offers && (begun != NULL || n_ending(p) > 1) &&
+			offer_batch(rx, in, p, begun, arg)) {
+			continue;
+		}
+		/* A refusal would come again, unless it was for a header in two fragments. */
+		offers = begun != NULL;
+		if (!cn_pack_wire_next(p, &off, &m.len)) {
+			return;
+		}
 		m.data = in->bytes + off;
-		m.len = n;
-		if (i == 0 && torn) {
-			continue;
-		}
-		if (i == 0 && s != NULL && s->outdated) {
-			s->outdated = false;
-			continue;
-		}
-		if (i == 0 && s != NULL && s->len != 0) {
-			memcpy(s->slot + s->len, m.data, n);
-			m.data = s->slot;
-			m.len = s->len + n;
+		if (begun != NULL) {
+			copy_fragments(&rx->in_place);
+			memcpy(begun->slot + begun->len, m.data, m.len);
+			m.data = begun->slot;
+			m.len += begun->len;
 		}
 		deliver(arg, &m);
 	}
@@ -201,6 +295,7 @@ enum cn_verdict cn_pack_receive(
 	struct cn_pack_sender *s;
 	enum cn_verdict v = CN_OK;
 	bool torn = false;
+	bool skipped; /* the first piece, which ends a message that is not to be delivered */
 	uint32_t off, n;
 
 	cn_dassert(in->node != 0);
@@ -218,7 +313,9 @@ enum cn_verdict cn_pack_receive(
 		}
 		rx->n_missed += torn && in->member && in->set == CN_OUT_NORMAL;
 	}
-	give_out(in, &p, s, torn, deliver, arg);
+	skipped = n_ending(&p) != 0 && (torn || (s != NULL && s->outdated)) &&
+		  cn_pack_wire_next(&p, &off, &n);
+	give_out(rx, in, &p, skipped ? NULL : s, deliver, arg);
 	if (p.fragmented != 0) {
 		if (cn_pack_wire_next(&p, &off, &n)) {
 			keep_rest(rx, in, &p, in->bytes + off, n);

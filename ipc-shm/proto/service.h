@@ -83,6 +83,34 @@ struct cn_backpressure_ops {
 	const struct cn_out *(*report)(void *svc, struct cn_client *c, enum cn_lag lag);
 };
 
+/** Longest body of a request in a batch [bytes]. */
+#define CN_BATCH_BODY_MAX 65535u
+
+/** For a service that need not see each of a client's messages. */
+struct cn_batch_ops {
+	/**
+	 * @return true if, as things stand, any request of this type and these flags is
+	 *   CN_TAKE_SEND, and goes out AGREED, as its body behind a head that is always the same.
+	 *   Then request(), or outgoing() and sent(), may be left out for such requests.
+	 */
+	bool (*is_uniform)(void *svc, struct cn_client *c, const struct cn_request *r);
+	/** request() was left out n times. */
+	void (*accepted)(void *svc, struct cn_client *c, uint32_t n);
+	/** outgoing() and sent() were left out n times. */
+	void (*sent)(void *svc, struct cn_client *c, uint32_t n);
+};
+
+struct cn_batch;
+
+/** How each message of a batch becomes an event: `head` replaces its first `skip` bytes. */
+struct cn_batch_form {
+	uint16_t type;
+	uint32_t skip; /**< [bytes] each message has them, in one fragment */
+	const void *head;
+	uint32_t head_len; /**< [bytes] at least 8 */
+	uint32_t step;     /**< added after each event to the uint64_t that ends the head */
+};
+
 /** State that a client's library looks at before it sends. */
 enum cn_gate {
 	CN_GATE_OPEN, /**< send */
@@ -135,6 +163,11 @@ struct cn_client_api {
 	/** From now on the client slows no sender; it is cut off at the bound of its backlog. */
 	void (*no_backpressure)(struct cn_client *c);
 	struct cn_event_offsets (*offsets)(struct cn_client *c);
+	/** True if the ring has space for a batch's events, with heads of head_len bytes. */
+	bool (*batch_fits)(struct cn_client *c, const struct cn_batch *b, uint32_t head_len);
+	/** Commits the events of a batch that fits. */
+	void (*batch_write)(
+		struct cn_client *c, const struct cn_batch *b, const struct cn_batch_form *form);
 };
 
 #endif

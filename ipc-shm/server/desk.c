@@ -7,6 +7,7 @@
 #include "ipc-shm/server/desk.h"
 
 #include "ipc-shm/server/desk_state.h"
+#include "ipc-shm/server/flow_batch.h"
 #include "ipc-shm/server/intake.h"
 #include "ipc-shm/server/port.h"
 #include "ipc-shm/server/watermark.h"
@@ -193,6 +194,7 @@ static void open_client(struct cn_desk *d, struct cn_client *c)
 	if (c->service < CN_SERVICES_MAX) {
 		c->ops = d->services[c->service].ops;
 		c->svc = d->services[c->service].svc;
+		c->batches = c->service == CN_SERVICE_CPG ? d->conf.batches : NULL;
 	}
 	c->refusal = c->ops == NULL ? -ENOSYS : c->ops->opened(c->svc, c);
 	c->opened = c->refusal == 0;
@@ -413,6 +415,16 @@ static __attribute__((noinline)) bool commit_anywhere(struct cn_desk *d, struct 
 	return true;
 }
 
+static void schedule_publication(struct cn_desk *d, struct cn_client *c)
+{
+	if (cn_list_empty(&c->dirty)) {
+		cn_list_add_tail(&d->dirty, &c->dirty);
+	}
+	if (c->flow.ring.head - c->flow.ring.published >= PUBLISH_BYTES) {
+		cn_desk_show_client(d, c);
+	}
+}
+
 static void event_commit(struct cn_client *c)
 {
 	struct cn_desk *d = c->desk;
@@ -422,12 +434,23 @@ static void event_commit(struct cn_client *c)
 	if (!cn_flow_commit_roomy(&c->flow) && !commit_anywhere(d, c)) {
 		return;
 	}
-	if (cn_list_empty(&c->dirty)) {
-		cn_list_add_tail(&d->dirty, &c->dirty);
-	}
-	if (c->flow.ring.head - c->flow.ring.published >= PUBLISH_BYTES) {
-		cn_desk_show_client(d, c);
-	}
+	schedule_publication(d, c);
+}
+
+static bool batch_fits(struct cn_client *c, const struct cn_batch *b, uint32_t head_len)
+{
+	return cn_flow_batch_fits(&c->flow, b, head_len);
+}
+
+static void batch_write(
+	struct cn_client *c, const struct cn_batch *b, const struct cn_batch_form *form)
+{
+	struct cn_desk *d = c->desk;
+
+	cn_flow_batch_write(&c->flow, b, form);
+	CN_FIGURE_ADD(d->stats->events, b->n);
+	CN_FIGURE_ADD(d->stats->event_bytes, b->bytes + b->n * form->head_len - b->n * form->skip);
+	schedule_publication(d, c);
 }
 
 /** What the service has told anybody before it answers can be dispatched then. */
@@ -522,6 +545,8 @@ const struct cn_client_api cn_desk_api = {
 	.schedule_report = schedule_report,
 	.no_backpressure = no_backpressure,
 	.offsets = offsets,
+	.batch_fits = batch_fits,
+	.batch_write = batch_write,
 };
 
 bool cn_desk_update_lag(struct cn_desk *d, struct cn_client *c)

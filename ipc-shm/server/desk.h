@@ -18,6 +18,7 @@
 #include "ipc-shm/proto/service.h"
 #include "ipc-shm/proto/shared.h"
 #include "ipc-shm/server/desk_item.h"
+#include "rings/base/batch.h"
 #include "rings/base/bits.h"
 #include "rings/base/limits.h"
 #include "rings/base/msg.h"
@@ -42,6 +43,7 @@ struct cn_desk_conf {
 			      the client's memory */
 	/** Of service CN_SERVICE_CPG; NULL: slow clients slow the whole ring. */
 	const struct cn_backpressure_ops *backpressure;
+	const struct cn_batch_ops *batches; /**< of that service too; or NULL */
 	/** An event to the control half. @return false: no room, it is tried again. @role owner */
 	bool (*event)(void *env, const struct cn_desk_item *it);
 	/** Whether requests have had enough time: the next poll continues with the next client.
@@ -120,6 +122,8 @@ void cn_desk_mark(void *desk);
 const struct cn_out *cn_desk_next_marked(void *desk);
 /** Source: it is in frames now. @role owner */
 void cn_desk_sent(void *desk);
+/** Source: the same; then puts that client's next messages into space. @role owner */
+void cn_desk_sent_batch(void *desk, struct cn_batch_space *space);
 /** Source: lets at most `max` clients see their events, and rings. @role owner */
 void cn_desk_show(void *desk, uint32_t max);
 /** Source. @return bytes that wait to be sent @role owner */

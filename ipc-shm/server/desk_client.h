@@ -44,6 +44,7 @@ struct cn_client {
 	uint8_t *copy;     /**< [copy_max] where a request is copied to; NULL: nowhere */
 	uint32_t copy_max; /**< longest request that is allowed then [bytes] */
 	const struct cn_client_ops *ops;
+	const struct cn_batch_ops *batches; /**< or NULL */
 	void *svc;
 	void *priv; /**< the service's */
 

@@ -205,6 +205,33 @@ void cn_desk_sent(void *desk)
 	}
 }
 
+void cn_desk_sent_batch(void *desk, struct cn_batch_space *space)
+{
+	struct cn_desk *d = desk;
+	struct cn_client *c = d->cur;
+	struct cn_request like = request_of(&d->cur_rec);
+	uint32_t head_len = d->out->head_len;
+	uint64_t head = 0;
+	uint64_t before;
+
+	if (c == NULL || d->cur_last || c->kept < 2 || c->batches == NULL ||
+		!cn_list_empty(&d->reports) || !cn_list_empty(&d->leaving) ||
+		head_len > sizeof head || !c->batches->is_uniform(c->svc, c, &like)) {
+		cn_desk_sent(d);
+		return;
+	}
+	memcpy(&head, d->out->head, head_len);
+	cn_desk_sent(d);
+	before = cn_intake_backlog(c);
+	cn_intake_send_batch(c, like, head, head_len, space);
+	d->to_send -= before - cn_intake_backlog(c);
+	if (cn_intake_backlog(c) == 0) {
+		cn_list_del(&c->ready);
+	}
+	CN_FIGURE_ADD(d->stats->messages, space->n);
+	CN_FIGURE_ADD(d->stats->message_bytes, space->bytes);
+}
+
 uint32_t cn_desk_backlog(void *desk)
 {
 	struct cn_desk *d = desk;

@@ -47,6 +47,66 @@ static bool decided(struct cn_client *c, enum cn_take take, uint64_t at)
 	return true;
 }
 
+/** Is this a request of the same batch as `like`, and does it end within `left` bytes? */
+static bool is_like(struct cn_spsc_var_hdr hdr, struct cn_request like, uint64_t left)
+{
+	return hdr.type == like.type && hdr.flags == like.flags && hdr.len <= CN_BATCH_BODY_MAX &&
+	       CN_SPSC_VAR_BYTES(hdr.len) <= left;
+}
+
+/** Accepts at most `max` further requests like the last one. @return how many */
+static uint32_t scan_batch(struct cn_client *c, const struct cn_request *like, uint32_t max)
+{
+	const uint8_t *records = cn_spsc_var_at(&c->submit, c->scan);
+	uint64_t end = CN_MIN(c->submit.published, c->stop);
+	uint64_t at = 0;
+	uint32_t n = 0;
+
+	if (c->scan >= end || c->deaf || c->batches == NULL ||
+		!c->batches->is_uniform(c->svc, c, like)) {
+		return 0;
+	}
+	for (uint64_t bytes = end - c->scan; n < max && at < bytes; n++) {
+		struct cn_spsc_var_hdr hdr = cn_spsc_var_header_read(records + at);
+
+		if (!is_like(hdr, *like, bytes - at)) {
+			break;
+		}
+		at += CN_SPSC_VAR_BYTES(hdr.len);
+	}
+	c->scan += at;
+	c->kept += n;
+	c->batches->accepted(c->svc, c, n);
+	return n;
+}
+
+void cn_intake_send_batch(struct cn_client *c, struct cn_request like, uint64_t head,
+	uint32_t head_len, struct cn_batch_space *space)
+{
+	struct cn_batch_space s = *space;
+	uint32_t max = CN_MIN(s.max, c->kept);
+	uint64_t at = c->send;
+
+	while (s.n < max && at < c->scan && s.bytes < c->credit && !cn_intake_is_skipped(c, at)) {
+		const uint8_t *record = cn_spsc_var_at(&c->submit, at);
+		struct cn_spsc_var_hdr hdr = cn_spsc_var_header_read(record);
+
+		if (!is_like(hdr, like, c->scan - at) || sizeof head + hdr.len > s.cap - s.bytes) {
+			break;
+		}
+		memcpy(s.data + s.bytes, &head, sizeof head);
+		memcpy(s.data + s.bytes + head_len, record + sizeof hdr, hdr.len);
+		s.lens[s.n++] = (uint16_t)(head_len + hdr.len);
+		s.bytes += head_len + hdr.len;
+		at += CN_SPSC_VAR_BYTES(hdr.len);
+	}
+	c->send = at;
+	c->kept -= s.n;
+	c->credit -= s.bytes;
+	c->batches->sent(c->svc, c, s.n);
+	*space = s;
+}
+
 int cn_intake_scan(struct cn_client *c, uint32_t max)
 {
 	bool held = c->waiting;
@@ -84,6 +144,7 @@ int cn_intake_scan(struct cn_client *c, uint32_t max)
 		}
 		held = false;
 		n++;
+		n += (int)scan_batch(c, &req, max - (uint32_t)n);
 	}
 	cn_intake_release(c);
 	return err < 0 ? err : n;

@@ -13,6 +13,7 @@
 
 #include "ipc-shm/server/desk_client.h"
 #include "rings/base/assert.h"
+#include "rings/base/batch.h"
 #include "rings/base/bits.h"
 
 #include <errno.h>
@@ -60,13 +61,32 @@ static inline void cn_intake_release(struct cn_client *c)
 	cn_spsc_var_release(&c->submit, c->send);
 }
 
+/**
+ * Sends the next requests, as long as they are like the last one and the client has credit. It
+ * stops at anything else, also at a malformed record, which cn_intake_first() then finds.
+ *
+ * @param like     the last one, which the service has called uniform
+ * @param head     its first head_len bytes go in front of each body
+ * @role owner
+ */
+void cn_intake_send_batch(struct cn_client *c, struct cn_request like, uint64_t head,
+	uint32_t head_len, struct cn_batch_space *space);
+
+/** @return true if scanning has handled the record at pos. @role owner */
+static inline bool cn_intake_is_skipped(const struct cn_client *c, uint64_t pos)
+{
+	uint64_t at = (pos & (c->ring_cap - 1)) / CN_SPSC_VAR_ALIGN;
+
+	return (c->skip[at / 64] >> (at % 64) & 1) != 0;
+}
+
 /** Sets or clears the mark of a record that scanning has handled. @return the old one. @role owner
  */
 static inline bool cn_intake_skipped(struct cn_client *c, uint64_t pos, bool set)
 {
 	uint64_t at = (pos & (c->ring_cap - 1)) / CN_SPSC_VAR_ALIGN;
 	uint64_t bit = (uint64_t)1 << (at % 64);
-	bool was = (c->skip[at / 64] & bit) != 0;
+	bool was = cn_intake_is_skipped(c, pos);
 
 	if (set) {
 		c->skip[at / 64] |= bit;

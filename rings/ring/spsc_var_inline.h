@@ -65,17 +65,37 @@ static inline int cn_spsc_var_claim(struct cn_spsc_var_prod *p, uint32_t len, ui
 	return 0;
 }
 
-static inline void cn_spsc_var_commit(
-	struct cn_spsc_var_prod *p, uint32_t len, uint16_t type, uint16_t flags)
+/** @return the free space, contiguous, for several records at once. @role any (the producer) */
+static inline uint8_t *cn_spsc_var_space(const struct cn_spsc_var_prod *p)
+{
+	return p->data + (p->head & (p->cap - 1));
+}
+
+/** Begins a record in the free space. @return its payload. @role any (the producer) */
+static inline uint8_t *cn_spsc_var_header_write(
+	uint8_t *at, uint32_t len, uint16_t type, uint16_t flags)
 {
 	struct cn_spsc_var_hdr hdr = {.len = len, .type = type, .flags = flags};
 	uint64_t word;
 
-	cn_assert(p->open && len <= p->claimed);
 	memcpy(&word, &hdr, sizeof word);
 	/* relaxed: the publication orders it; atomic: a hostile consumer may read at any time */
-	__atomic_store_n(
-		(uint64_t *)(void *)(p->data + (p->head & (p->cap - 1))), word, __ATOMIC_RELAXED);
+	__atomic_store_n((uint64_t *)(void *)at, word, __ATOMIC_RELAXED);
+	return at + sizeof hdr;
+}
+
+/** Commits the records in the first bytes of the free space. @role any (the producer) */
+static inline void cn_spsc_var_commit_space(struct cn_spsc_var_prod *p, uint64_t bytes)
+{
+	cn_assert(!p->open && bytes <= p->cap - (p->head - p->released));
+	p->head += bytes;
+}
+
+static inline void cn_spsc_var_commit(
+	struct cn_spsc_var_prod *p, uint32_t len, uint16_t type, uint16_t flags)
+{
+	cn_assert(p->open && len <= p->claimed);
+	(void)cn_spsc_var_header_write(cn_spsc_var_space(p), len, type, flags); /* it is filled */
 	p->head += CN_SPSC_VAR_BYTES(len);
 	p->open = false;
 }
@@ -90,13 +110,24 @@ static inline uint64_t cn_spsc_var_publish(struct cn_spsc_var_prod *p)
 	return p->published;
 }
 
+/** @return a copy of a published record's header, unchecked. @role any (the consumer) */
+static inline struct cn_spsc_var_hdr cn_spsc_var_header_read(const uint8_t *at)
+{
+	/* Indexes are multiples of the alignment, so that a whole header is there. relaxed: ordered
+	 * by the acquire of the index; atomic so that it is read exactly once. */
+	uint64_t word = __atomic_load_n((const uint64_t *)(const void *)at, __ATOMIC_RELAXED);
+	struct cn_spsc_var_hdr hdr;
+
+	memcpy(&hdr, &word, sizeof hdr);
+	return hdr;
+}
+
 static inline int cn_spsc_var_next(
 	struct cn_spsc_var_cons *c, uint64_t *cursor, struct cn_spsc_var_rec *ret)
 {
 	uint64_t at = *cursor;
 	const uint8_t *rec = c->data + (at & (c->cap - 1));
 	struct cn_spsc_var_hdr hdr;
-	uint64_t word;
 
 	cn_assert(at >= c->released && at <= c->published && at % CN_SPSC_VAR_ALIGN == 0);
 	if (c->bad || (at == c->published && !cn_spsc_var_look_published(c))) {
@@ -105,10 +136,7 @@ static inline int cn_spsc_var_next(
 	if (at == c->published) {
 		return 0;
 	}
-	/* Indexes are multiples of the alignment, so that a whole header is there. relaxed: ordered
-	 * by the acquire of the index; atomic so that it is read exactly once. */
-	word = __atomic_load_n((const uint64_t *)(const void *)rec, __ATOMIC_RELAXED);
-	memcpy(&hdr, &word, sizeof hdr);
+	hdr = cn_spsc_var_header_read(rec);
 	if (CN_UNLIKELY(CN_SPSC_VAR_BYTES(hdr.len) > c->published - at)) {
 		c->bad = true;
 		return -EPROTO;

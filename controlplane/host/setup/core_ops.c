@@ -33,8 +33,19 @@ static void delivery_message(void *env, const struct cn_msg *m)
 {
 	struct cn_planes *p = env;
 
-	cn_senders_count(senders_of(p), m->node, m->len);
+	cn_senders_count(senders_of(p), m->node, 1, m->len);
 	cn_sync_message(p->sync, m);
+}
+
+static bool delivery_batch(void *env, struct cn_batch *b)
+{
+	struct cn_planes *p = env;
+
+	if (!cn_sync_batch(p->sync, b)) {
+		return false;
+	}
+	cn_senders_count(senders_of(p), b->node, b->n, b->bytes);
+	return true;
 }
 
 static void delivery_conf(void *env, const struct cn_conf_change *c)
@@ -101,6 +112,7 @@ static void delivery_command(void *env, const struct cn_channel_item *it)
 const struct cn_delivery_ops cn_core_ops_delivery = {
 	.ready = delivery_ready,
 	.message = delivery_message,
+	.batch = delivery_batch,
 	.conf = delivery_conf,
 	.sync_next = delivery_sync_next,
 	.sync_sent = delivery_sync_sent,
@@ -114,6 +126,7 @@ const struct cn_source_ops cn_core_ops_source = {
 	.show = cn_desk_show,
 	.next = cn_desk_next,
 	.sent = cn_desk_sent,
+	.sent_batch = cn_desk_sent_batch,
 	.mark = cn_desk_mark,
 	.next_marked = cn_desk_next_marked,
 	.backlog = cn_desk_backlog,

@@ -18,6 +18,14 @@ const struct cn_engine_backpressure *cn_cpg_setup_backpressure(const struct cn_l
 	return cpg != NULL ? cn_engine_backpressure(cpg->engine) : NULL;
 }
 
+const struct cn_batch_ops *cn_cpg_setup_batches(const struct cn_loader *loader)
+{
+	const struct cn_loader_engine *cpg = find_cpg(loader);
+	const struct cn_engine_batches *ops = cpg != NULL ? cn_engine_batches(cpg->engine) : NULL;
+
+	return ops != NULL ? &ops->clients : NULL;
+}
+
 static void send_packet(
 	void *env, const uint8_t *body, uint32_t len, const uint32_t *to, uint32_t n)
 {

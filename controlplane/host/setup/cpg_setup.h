@@ -6,9 +6,13 @@
 #include "controlplane/engines/loader.h"
 #include "dataplane/core/progress.h"
 #include "dataplane/sync/backpressure.h"
+#include "dataplane/sync/batches.h"
 
 /** @return backpressure per group; NULL: no cpg engine, or one built without it. @role control */
 const struct cn_engine_backpressure *cn_cpg_setup_backpressure(const struct cn_loader *loader);
+
+/** @return batches of requests; NULL: no cpg engine, or one built without them. @role control */
+const struct cn_batch_ops *cn_cpg_setup_batches(const struct cn_loader *loader);
 
 /**
  * Gives the engine's progress records their way to the network.

@@ -331,6 +331,7 @@ static int open_desk(struct cn_planes *p, uint32_t n_clients)
 		.page = p->ipc.map.base,
 		.port = cn_office_port(p->office),
 		.backpressure = backpressure != NULL ? backpressure->clients : NULL,
+		.batches = cn_cpg_setup_batches(p->loader),
 		.event = desk_event,
 		.env = p};
 

@@ -33,12 +33,12 @@ static void expect(uint32_t node, uint64_t messages, uint64_t bytes)
 static void senders_count__members__each_its_own(void **state)
 {
 	(void)state;
-	cn_senders_count(&s, 1, 10); /* there is no ring yet */
+	cn_senders_count(&s, 1, 1, 10); /* there is no ring yet */
 	cn_senders_members(&s, (const uint32_t[]){2, 5, 9}, 3);
-	cn_senders_count(&s, 9, 10);
-	cn_senders_count(&s, 9, 10);
-	cn_senders_count(&s, 2, 1);
-	cn_senders_count(&s, 7, 99);
+	cn_senders_count(&s, 9, 1, 10);
+	cn_senders_count(&s, 9, 1, 10);
+	cn_senders_count(&s, 2, 1, 1);
+	cn_senders_count(&s, 7, 1, 99);
 	expect(2, 1, 1);
 	expect(5, 0, 0);
 	expect(9, 2, 20);
@@ -51,7 +51,7 @@ static void senders_members__change__who_stays_keeps_its_figures(void **state)
 	(void)state;
 	cn_senders_members(&s, (const uint32_t[]){2, 5, 9}, 3);
 	for (uint32_t node = 2; node < 10; node++) {
-		cn_senders_count(&s, node, node);
+		cn_senders_count(&s, node, 1, node);
 	}
 	cn_senders_members(&s, (const uint32_t[]){1, 3, 5, 9, 11}, 5);
 	expect(1, 0, 0);
@@ -79,7 +79,7 @@ static void senders_members__as_many_as_can_be__all_found(void **state)
 	cn_senders_members(&s, members, CN_NODES_MAX);
 	cn_senders_members(&s, members, CN_NODES_MAX);
 	for (uint32_t i = 0; i < CN_NODES_MAX; i++) {
-		cn_senders_count(&s, members[i], i);
+		cn_senders_count(&s, members[i], 1, i);
 		expect(members[i], 1, i);
 	}
 }

@@ -238,7 +238,7 @@ class Memif(Contender):
     def words(self, host: int, n_hosts: int) -> Words:
         node = self.bed.cluster.nodes[host]
         return {**spinning(host, n_hosts), **(
-            {"conf": node.conf, "engines": node.kind.engine_dir(node)} if self.setup
+            {"conf": node.conf, "engines": node.kind.engine_dir(node), "node": host} if self.setup
             else {"device": self.device(host)})}
 
     def started(self, host: int) -> None:

@@ -2,7 +2,8 @@
 /*
  * A group of libcoronet as a contender of stream.h: through the host's daemon, or with the options
  * conf and engines on an embedded node. Unlike the other contenders it orders all messages, and
- * delivers each to its sender too.
+ * delivers each to its sender too. The option node names the local node, which also makes the
+ * kernel loop its multicasts back, for other nodes on the same host.
  */
 #include "perf/stream/stream.h"
 
@@ -25,7 +26,7 @@ static void join(void)
 {
 	struct coronet_node_options options = {.size = sizeof options,
 		.config_file = stream_option("conf"),
-		.node_id = stream_number("host"),
+		.node_id = stream_option("node") != NULL ? stream_number("node") : 0,
 		.engine_dir = stream_option("engines")};
 	struct coronet_node *node;
 	char why[512];

@@ -114,22 +114,23 @@ static bool read_socket(struct cn_transport *t, enum cn_udp_fd which, uint32_t m
 static bool refill(struct cn_transport *t)
 {
 	struct pollfd fds[2];
+	uint32_t max = t->rx_empty < BUSY_POLL_READS ? CN_UDP_RX_BATCH : 1;
 
 	if (t->fd[CN_UDP_FD_OWN] < 0) {
 		return false;
 	}
 	if (t->fd[CN_UDP_FD_GROUP] < 0) {
-		return read_socket(
-			t, CN_UDP_FD_OWN, t->rx_empty < BUSY_POLL_READS ? CN_UDP_RX_BATCH : 1);
+		return read_socket(t, CN_UDP_FD_OWN, max);
 	}
 	/* Polled in this order: a token that is there came before the group was seen empty. */
 	fds[0] = (struct pollfd){.fd = t->fd[CN_UDP_FD_OWN], .events = POLLIN};
 	fds[1] = (struct pollfd){.fd = t->fd[CN_UDP_FD_GROUP], .events = POLLIN};
 	t->stats.rx_calls++;
 	if (poll(fds, 2, 0) <= 0) {
+		t->rx_empty = CN_MIN(t->rx_empty + 1, BUSY_POLL_READS);
 		return false;
 	}
-	if (fds[1].revents != 0 && read_socket(t, CN_UDP_FD_GROUP, CN_UDP_RX_BATCH)) {
+	if (fds[1].revents != 0 && read_socket(t, CN_UDP_FD_GROUP, max)) {
 		return true;
 	}
 	/* Only one: later ones may have come after the look at the group. */

@@ -93,7 +93,7 @@ struct cn_nic_polls {
 	uint64_t busy;   /**< those that brought something */
 	uint64_t late;   /**< those that came CN_DPDK_LATE after the last one */
 	uint64_t sleeps; /**< on the receive interrupt */
-	uint64_t tsc;    /**< spent in bursts [TSC cycles] */
+	uint64_t tsc;    /**< spent in bursts, estimated from samples [TSC cycles] */
 };
 
 /** What a device is started with, at first and after each reset. Constant once the port is open. */

@@ -242,6 +242,10 @@ void cn_nic_tick(struct cn_dpdk_port *p)
 
 /* Receiving and sleeping: the thread's that drives the device. */
 
+/** One poll in so many is timed: reading the TSC takes as long as an empty burst. A prime, so that
+ * no rhythm of the traffic picks them. */
+#define TIMED_POLLS UINT64_C(31)
+
 /** The token behind what was sent before it, which lies in the other queue by now. A queue that
  * does not become empty is no ring's: then the token goes first. Only an empty burst shows that the
  * queue is empty, since drivers limit the length of a burst (ixgbe to 32). */
@@ -329,8 +333,11 @@ uint32_t cn_nic_poll(struct cn_dpdk_port *p, struct rte_mbuf **ret, uint32_t max
 	}
 	CN_FIGURE_ADD(p->polled.polls, 1);
 	CN_FIGURE_ADD(p->polled.busy, n != 0);
-	p->polled_tsc = rte_rdtsc();
-	CN_FIGURE_ADD(p->polled.tsc, p->polled_tsc - tsc);
+	p->polled_tsc = tsc;
+	if (p->polled.polls % TIMED_POLLS == 1) {
+		CN_FIGURE_ADD(
+			p->polled.tsc, (rte_rdtsc() - tsc) * CN_MIN(p->polled.polls, TIMED_POLLS));
+	}
 	return n;
 }
 

@@ -41,6 +41,7 @@ struct cn_desk_conf {
 	struct cn_port *port;     /**< the control plane's own way to the ring, or NULL */
 	uint32_t copy_max; /**< services get copies of requests, up to this many bytes; 0: they read
 			      the client's memory */
+	uint32_t park_above; /**< idle clients are parked only if there are more clients */
 	/** Of service CN_SERVICE_CPG; NULL: slow clients slow the whole ring. */
 	const struct cn_backpressure_ops *backpressure;
 	const struct cn_batch_ops *batches; /**< of that service too; or NULL */

@@ -163,7 +163,8 @@ static uint32_t serve(struct cn_desk *d, struct cn_client *c)
 	}
 	if (c->gone) {
 		cn_desk_finish(d, c);
-	} else if (n == 0 && !c->waiting && !c->deaf && d->now - c->active_ns > CN_DESK_PARK_NS) {
+	} else if (n == 0 && !c->waiting && !c->deaf && d->now - c->active_ns > CN_DESK_PARK_NS &&
+		   d->stats->clients > d->conf.park_above) {
 		park(d, c);
 	}
 	return (uint32_t)n;

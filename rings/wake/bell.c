@@ -21,6 +21,17 @@ void cn_bell_init(uint64_t *armed)
 	__atomic_store_n(armed, (uint64_t)0, __ATOMIC_RELAXED);
 }
 
+uint64_t cn_bell_mute(uint64_t *armed)
+{
+	return __atomic_exchange_n(armed, (uint64_t)0, __ATOMIC_ACQ_REL);
+}
+
+void cn_bell_unmute(uint64_t *armed, uint64_t before)
+{
+	(void)__atomic_exchange_n(
+		armed, before, __ATOMIC_ACQ_REL); /* the daemon leaves a 0 alone */
+}
+
 bool cn_bell_ring(uint64_t *armed, uint64_t published)
 {
 	struct cn_bell_ring r = cn_bell_ring_begin(published);

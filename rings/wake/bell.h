@@ -70,6 +70,18 @@ struct cn_bell_ring {
 void cn_bell_init(uint64_t *armed);
 
 /**
+ * For a client that runs the daemon's side itself: publications until cn_bell_unmute() send no
+ * byte. The client reads the ring after that, and does not sleep while records wait.
+ *
+ * @return the word as it was, for cn_bell_unmute()
+ * @role any (the client)
+ */
+CN_MUST_CHECK uint64_t cn_bell_mute(uint64_t *armed);
+
+/** Ends cn_bell_mute(), which has returned `before`. @role any (the client) */
+void cn_bell_unmute(uint64_t *armed, uint64_t before);
+
+/**
  * Rings after a publication, if the client rests. A hostile client can make it answer anything, at
  * the price of one byte a publication.
  *

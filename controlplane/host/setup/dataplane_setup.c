@@ -44,6 +44,9 @@
 #define COROSYNC_MESSAGES 17u
 /** Frames after the token that a switch can buffer if all arrive at one port. */
 #define ACCELERATED_MULTICAST 15u
+/** So many clients of an embedded node are always polled. A parked one would make a system call to
+ * wake its own thread. */
+#define EMBEDDED_UNPARKED 4u
 /** Real-time priority of the poll thread; the control thread has one more. */
 #define POLL_PRIORITY 98
 
@@ -330,6 +333,7 @@ static int open_desk(struct cn_planes *p, uint32_t n_clients)
 		.patience = CN_MS(p->conf->ipc.client_patience_ms),
 		.page = p->ipc.map.base,
 		.port = cn_office_port(p->office),
+		.park_above = p->embedded ? EMBEDDED_UNPARKED : 0,
 		.backpressure = backpressure != NULL ? backpressure->clients : NULL,
 		.batches = cn_cpg_setup_batches(p->loader),
 		.event = desk_event,

@@ -9,6 +9,9 @@
 
 /** How far ahead the submit queue is prefetched [bytes]: a commit waits for its own stores. */
 #define PREFETCH 512u
+/** Polls after a wait in which an embedded node does not signal this group. A caller that makes
+ * more is busy-polling: one signal is then cheaper than muting each step. */
+#define MUTED_STEPS 16u
 
 _Static_assert(CORONET_NAME_MAX == CN_REQ_CPG_NAME_MAX, "the daemon's limit");
 _Static_assert(CORONET_MESSAGE_MAX == CN_REQ_CPG_PAYLOAD_MAX, "the daemon's limit");
@@ -279,6 +282,7 @@ CN_PUBLIC cs_error_t coronet_wait(coronet_group_t group, int timeout_ms)
 	if (has_record(g)) {
 		return CS_OK;
 	}
+	g->muted_steps = MUTED_STEPS;
 	/* No yielding first: where members share CPUs with the daemons, it delays the delivery. */
 	if (!arm(g)) {
 		return has_record(g) ? CS_OK : g->error;

@@ -109,10 +109,11 @@ struct cn_group {
 	uint8_t claim_kind;
 	uint32_t claim_len; /**< [bytes] */
 
-	uint64_t cursor; /**< next record of the delivery queue */
-	uint64_t ring;   /**< of the last view */
-	bool watched;    /**< the application has the descriptor */
-	bool detached;   /**< the link is closed, and its queues are gone */
+	uint64_t cursor;      /**< next record of the delivery queue */
+	uint64_t ring;        /**< of the last view */
+	bool watched;         /**< the application has the descriptor */
+	bool detached;        /**< the link is closed, and its queues are gone */
+	uint32_t muted_steps; /**< of an embedded node, that are still to run without the bell */
 	struct cn_group_view view;
 	struct cn_group_large large;
 

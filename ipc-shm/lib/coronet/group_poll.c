@@ -4,6 +4,7 @@
  * daemon is trusted: a record that contradicts itself ends the membership instead of the program.
  */
 #include "ipc-shm/lib/coronet/group_layer.h"
+#include "rings/wake/bell.h"
 
 #include <string.h>
 
@@ -250,6 +251,26 @@ void cn_group_release(struct cn_group *g)
 	}
 }
 
+/**
+ * Runs an embedded node. This thread reads the queue next, so the node need not wake it with a
+ * system call. That holds only if no descriptor has to show events that a poll leaves behind.
+ */
+static cs_error_t step_node(struct cn_group *g)
+{
+	uint64_t *armed = &g->link.deliver.ctl->armed;
+	uint64_t before;
+	cs_error_t err;
+
+	if (g->muted_steps == 0 || g->watched || g->layer != NULL) {
+		return g->link.ops->progress(g->link.env);
+	}
+	g->muted_steps--;
+	before = cn_bell_mute(armed);
+	err = g->link.ops->progress(g->link.env);
+	cn_bell_unmute(armed, before);
+	return err;
+}
+
 cs_error_t cn_group_poll(
 	struct cn_group *g, struct coronet_event *events, size_t limit, size_t *ret_n)
 {
@@ -261,7 +282,7 @@ cs_error_t cn_group_poll(
 	}
 	cn_group_release(g);
 	if (g->link.ops->progress != NULL && g->error == CS_OK) {
-		g->error = g->link.ops->progress(g->link.env);
+		g->error = step_node(g);
 	}
 	step = take(g, events, limit, ret_n);
 	if (CN_UNLIKELY(g->progress.due)) {

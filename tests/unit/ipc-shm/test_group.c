@@ -3,6 +3,7 @@
  * libcoronet's groups on records that a running daemon seldom writes: several changes in one view,
  * broken chains of parts, and malformed records; and without memory.
  */
+#include "rings/wake/bell.h"
 #include "tests/unit/ipc-shm/group_bed.h"
 
 #include <string.h>
@@ -213,6 +214,55 @@ static void open__all_handles_in_use__refused(void **state)
 	}
 }
 
+static bool signalled;
+
+/** A step of an embedded node that delivers a message. */
+static cs_error_t deliver_and_signal(void *env)
+{
+	struct cn_spsc_var_ctl *ctl = env;
+	struct cn_event_native_message m = {.nodeid = 2};
+
+	assert_true(group_bed_put(CN_EVENT_NATIVE_MESSAGE, &m, sizeof m, "", 0));
+	signalled = cn_bell_ring(&ctl->armed, ctl->published);
+	return CS_OK;
+}
+
+static cs_error_t arm(void *env, uint64_t cursor)
+{
+	((struct cn_spsc_var_ctl *)env)->armed = cursor | 1;
+	return CS_OK;
+}
+
+static int no_fd(void *env)
+{
+	(void)env;
+	return -1;
+}
+
+static void poll__own_step_after_a_wait__signals_only_a_descriptor(void **state)
+{
+	static struct cn_group_link_ops ops = {
+		.progress = deliver_and_signal, .arm = arm, .fd = no_fd};
+	struct cn_group *g = cn_group_get(group);
+
+	(void)state;
+	ops.close = g->link.ops->close;
+	g->link.ops = &ops;
+	g->link.env = g->link.deliver.ctl;
+	assert_int_equal(coronet_wait(group, 0), CS_ERR_TIMEOUT);
+	expect_poll(CS_OK, 1);
+	assert_false(signalled);
+	assert_int_equal(deliver_and_signal(g->link.env), CS_OK); /* another group's step */
+	assert_true(signalled);
+	expect_poll(CS_OK, 2);
+	assert_false(signalled);
+
+	assert_int_equal(coronet_wait(group, 0), CS_ERR_TIMEOUT);
+	g->watched = true;
+	expect_poll(CS_OK, 1);
+	assert_true(signalled);
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -224,6 +274,7 @@ int main(void)
 		CASE(poll__message_of_the_library__hidden_from_the_application),
 		CASE(poll__no_memory__the_event_stays_next),
 		CASE(poll__malformed_record__earlier_events_then_an_error_for_good),
+		CASE(poll__own_step_after_a_wait__signals_only_a_descriptor),
 		CASE(open__all_handles_in_use__refused),
 	};
 

@@ -77,7 +77,7 @@ struct cn_totem_ops {
 	const struct cn_out *(*next)(void *env, enum cn_out_set set);
 	/** The message that next() named is completely in frames now. */
 	void (*done)(void *env, enum cn_out_set set);
-	/** done() for CN_OUT_NORMAL, which may also put the next messages into space. Or NULL. */
+	/** done(), except in CN_OUT_SYNC; may also put the next messages into space. Or NULL. */
 	void (*done_batch)(void *env, struct cn_batch_space *space);
 	/** Bytes that wait in this set, roughly; for flow control. */
 	uint32_t (*backlog)(void *env, enum cn_out_set set);

@@ -85,9 +85,10 @@ void cn_intake_send_batch(struct cn_client *c, struct cn_request like, uint64_t 
 {
 	struct cn_batch_space s = *space;
 	uint32_t max = CN_MIN(s.max, c->kept);
+	uint64_t end = s.marked ? CN_MIN(c->mark, c->scan) : c->scan;
 	uint64_t at = c->send;
 
-	while (s.n < max && at < c->scan && s.bytes < c->credit && !cn_intake_is_skipped(c, at)) {
+	while (s.n < max && at < end && s.bytes < c->credit && !cn_intake_is_skipped(c, at)) {
 		const uint8_t *record = cn_spsc_var_at(&c->submit, at);
 		struct cn_spsc_var_hdr hdr = cn_spsc_var_header_read(record);
 

@@ -115,8 +115,7 @@ static void sync_forward(void *env, const struct cn_sync_event *ev)
 
 static const struct cn_out *next(void *desk, enum cn_out_set set)
 {
-	(void)set;
-	return cn_desk_next(desk);
+	return set == CN_OUT_MARKED ? cn_desk_next_marked(desk) : cn_desk_next(desk);
 }
 
 static void done(void *desk, enum cn_out_set set)
@@ -155,11 +154,11 @@ static void release_frames(struct node *n, uint32_t seq)
 }
 
 /** Builds a frame and delivers it. @return false: no message waits */
-static bool send_frame(struct node *n)
+static bool send_frame(struct node *n, enum cn_out_set set)
 {
 	static const struct cn_totem_ops ops = {
 		.next = next, .done = done, .done_batch = done_batch};
-	struct cn_pack_source source = {.ops = &ops, .env = n->desk, .set = CN_OUT_NORMAL};
+	struct cn_pack_source source = {.ops = &ops, .env = n->desk, .set = set};
 	struct cn_frame f = {.data = n->frames[(n->seq + 1) % WINDOW]};
 	uint8_t *packet = f.data + CN_WIRE_MCAST_LEN;
 	struct cn_pack_filled filled;
@@ -290,12 +289,14 @@ static void step(struct node *n, bool first_reads)
 		(void)put(&n->clients[i], CN_REQ_CPG_LEAVE, 0, "", 0);
 	} else if (what < 20) {
 		join(n, i);
+	} else if (what < 40) {
+		cn_desk_mark(n->desk);
 	} else if (what < 140) {
 		submit(n, &n->clients[i]);
 	} else if (what < 220) {
 		uint32_t left = below(n, 120);
 
-		while (left != 0 && send_frame(n)) {
+		while (left != 0 && send_frame(n, what < 170 ? CN_OUT_MARKED : CN_OUT_NORMAL)) {
 			left--;
 		}
 	} else if (i != 0 || first_reads) {

@@ -202,6 +202,46 @@ __attribute__((noinline)) static enum step take_other(
 	}
 }
 
+static bool is_message(uint16_t type, uint32_t len)
+{
+	return (type == CN_EVENT_NATIVE_MESSAGE || type == CN_EVENT_NATIVE_CONFIRMED) &&
+	       len >= sizeof(struct cn_event_native_message);
+}
+
+/** Takes a whole message, and those that follow it at the cursor. @return how many, up to limit */
+static size_t take_messages(struct cn_group *restrict g, struct cn_spsc_var_rec rec,
+	struct coronet_event *restrict events, size_t limit)
+{
+	const uint8_t *next = cn_spsc_var_at(&g->link.deliver, g->cursor);
+	uint64_t left = g->link.deliver.published - g->cursor;
+	size_t n = 0;
+
+	for (;;) {
+		struct cn_event_native_message m;
+		struct cn_spsc_var_hdr hdr;
+
+		memcpy(&m, rec.data, sizeof m);
+		set_message(g, &m, rec.type == CN_EVENT_NATIVE_CONFIRMED, rec.data + sizeof m,
+			rec.len - sizeof m, &events[n++]);
+		if (n == limit || left == 0) {
+			break;
+		}
+		if (left > PREFETCH + CN_CACHE_LINE) {
+			__builtin_prefetch(next + PREFETCH);
+			__builtin_prefetch(next + PREFETCH + CN_CACHE_LINE);
+		}
+		hdr = cn_spsc_var_header_read(next);
+		if (!is_message(hdr.type, hdr.len) || CN_SPSC_VAR_BYTES(hdr.len) > left) {
+			break;
+		}
+		rec = (struct cn_spsc_var_rec){.data = next + sizeof hdr, .len = hdr.len, .type = hdr.type};
+		next += CN_SPSC_VAR_BYTES(hdr.len);
+		left -= CN_SPSC_VAR_BYTES(hdr.len);
+	}
+	g->cursor = g->link.deliver.published - left;
+	return n;
+}
+
 /** Fills events up to the limit. @return the step that ended it */
 static enum step take(struct cn_group *g, struct coronet_event *events, size_t limit, size_t *ret_n)
 {
@@ -209,7 +249,6 @@ static enum step take(struct cn_group *g, struct coronet_event *events, size_t l
 	size_t n = 0;
 
 	while (n < limit && step <= STEP_EVENT) {
-		struct cn_event_native_message m;
 		struct cn_spsc_var_rec rec;
 		uint64_t at = g->cursor;
 		int got = cn_spsc_var_next(&g->link.deliver, &g->cursor, &rec);
@@ -218,16 +257,8 @@ static enum step take(struct cn_group *g, struct coronet_event *events, size_t l
 			step = got == 0 ? STEP_NONE : STEP_BAD;
 			break;
 		}
-		if (g->link.deliver.published - at > PREFETCH + CN_CACHE_LINE) {
-			__builtin_prefetch(rec.data + PREFETCH);
-			__builtin_prefetch(rec.data + PREFETCH + CN_CACHE_LINE);
-		}
-		if (CN_LIKELY((rec.type == CN_EVENT_NATIVE_MESSAGE ||
-				      rec.type == CN_EVENT_NATIVE_CONFIRMED) &&
-			      rec.len >= sizeof m)) {
-			memcpy(&m, rec.data, sizeof m);
-			set_message(g, &m, rec.type == CN_EVENT_NATIVE_CONFIRMED,
-				rec.data + sizeof m, rec.len - sizeof m, &events[n++]);
+		if (CN_LIKELY(is_message(rec.type, rec.len))) {
+			n += take_messages(g, rec, events + n, limit - n);
 			continue;
 		}
 		step = take_other(g, &rec, &events[n]);

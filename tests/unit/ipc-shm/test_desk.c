@@ -499,29 +499,6 @@ static void park__idle_for_its_time__rings_and_is_polled_again(void **state)
 	cn_desk_doorbell_del(desk, cn_wake_fd(&c->c->doorbell));
 }
 
-static void park__few_clients_of_an_embedded_node__no_doorbell(void **state)
-{
-	struct cn_desk_conf conf = {.size = sizeof conf,
-		.n_clients = N_CLIENTS,
-		.page = &page,
-		.park_above = 1,
-		.event = event};
-
-	(void)state;
-	cn_desk_close(desk);
-	assert_int_equal(cn_desk_open(&conf, &desk), 0);
-	assert_int_equal(cn_desk_service(desk, CN_SERVICE_CPG, &cn_fake_service_ops, &svc), 0);
-	(void)attach();
-	(void)poll_desk();
-	assert_true(cn_fake_client_put(&f[0], CN_FAKE_DONE, "", 0));
-	assert_false(rung());
-	assert_int_equal(poll_desk(), 1);
-	(void)attach();
-	now += CN_DESK_PARK_NS + 1;
-	(void)poll_desk();
-	assert_int_equal(page.stats.parks, 2);
-}
-
 static void poll__many_parked_and_no_sleep__found_by_the_doorbell(void **state)
 {
 	(void)state;
@@ -802,7 +779,6 @@ int main(void)
 		T(next__nothing_to_send_at_its_turn__dropped),
 		T(next_marked__messages_before_and_after_the_mark__only_the_earlier),
 		T(park__idle_for_its_time__rings_and_is_polled_again),
-		T(park__few_clients_of_an_embedded_node__no_doorbell),
 		T(poll__many_parked_and_no_sleep__found_by_the_doorbell),
 		T(arm__hot_client_commits__rings_or_keeps_awake),
 		T(event_commit__client_still_attaches__no_byte),

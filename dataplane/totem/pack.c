@@ -112,7 +112,8 @@ static uint32_t append_batch(
 	struct cn_batch_space space = {.data = k->dst + at,
 		.lens = tx->lens + k->count,
 		.cap = k->cap - at,
-		.max = CN_MIN(k->reserve, CN_PACK_PIECES) - k->count, .marked = src->set == CN_OUT_MARKED};
+		.max = CN_MIN(k->reserve, CN_PACK_PIECES) - k->count,
+		.marked = src->set == CN_OUT_MARKED};
 
 	if (src->set == CN_OUT_SYNC || src->ops->done_batch == NULL || space.max == 0) {
 		src->ops->done(src->env, src->set);

@@ -392,6 +392,14 @@ static void *event_claim(struct cn_client *c, uint16_t type, uint32_t len)
 	return CN_LIKELY(room != NULL) ? room : claim_anywhere(c, type, len);
 }
 
+static void check_congestion(struct cn_desk *d, struct cn_client *c)
+{
+	if (cn_list_empty(&c->tight) && cn_flow_tight(&c->flow)) {
+		cn_list_add_tail(&d->tight, &c->tight);
+		d->n_tight++;
+	}
+}
+
 /** Commits for a client that may be slow. @return false: it is cut off */
 static __attribute__((noinline)) bool commit_anywhere(struct cn_desk *d, struct cn_client *c)
 {
@@ -408,10 +416,7 @@ static __attribute__((noinline)) bool commit_anywhere(struct cn_desk *d, struct 
 	if (backlog != 0) {
 		(void)cn_desk_update_lag(d, c); /* the delivery counts as work already */
 	}
-	if (cn_list_empty(&c->tight) && cn_flow_tight(&c->flow)) {
-		cn_list_add_tail(&d->tight, &c->tight);
-		d->n_tight++;
-	}
+	check_congestion(d, c);
 	return true;
 }
 
@@ -448,6 +453,7 @@ static void batch_write(
 	struct cn_desk *d = c->desk;
 
 	cn_flow_batch_write(&c->flow, b, form);
+	check_congestion(d, c);
 	CN_FIGURE_ADD(d->stats->events, b->n);
 	CN_FIGURE_ADD(d->stats->event_bytes, b->bytes + b->n * form->head_len - b->n * form->skip);
 	schedule_publication(d, c);

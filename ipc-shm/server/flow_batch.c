@@ -12,8 +12,7 @@
 
 bool cn_flow_batch_fits(struct cn_flow *f, const struct cn_batch *b, uint32_t head_len)
 {
-	uint64_t need = b->bytes + b->n * (CN_SPSC_VAR_BYTES(head_len) + CN_SPSC_VAR_ALIGN) +
-			CN_FLOW_EVENT_MAX;
+	uint64_t need = b->bytes + b->n * (CN_SPSC_VAR_BYTES(head_len) + CN_SPSC_VAR_ALIGN);
 	uint64_t known = f->ring.cap - (f->ring.head - f->ring.released);
 
 	return !f->closed && !f->ring.bad && f->backlog == 0 &&

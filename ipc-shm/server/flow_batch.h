@@ -7,11 +7,7 @@
 #include "ipc-shm/server/flow.h"
 #include "rings/base/batch.h"
 
-/**
- * @return true if no event waits, and the queue has space for the batch and then for the largest
- *   event, so that the client does not become congested
- * @role owner
- */
+/** @return true if no event waits, and the queue has space for the batch. @role owner */
 CN_MUST_CHECK bool cn_flow_batch_fits(
 	struct cn_flow *f, const struct cn_batch *b, uint32_t head_len);
 

@@ -9,7 +9,8 @@
 
 #include <coronet/coronet.h>
 
-#define BATCH    256u
+/** More than a flood sends between two polls, or its sender would never catch up with its own. */
+#define BATCH    512u
 #define SLEEP_MS 10
 
 static coronet_group_t group;

@@ -47,7 +47,7 @@ struct cn_batch_space {
 	uint16_t *lens; /**< [max] for their lengths */
 	uint32_t cap;   /**< [bytes] at most UINT16_MAX */
 	uint32_t max;
-	bool marked; /**< only for messages that the source has marked */
+	bool marked;    /**< only for messages that the source has marked */
 	uint32_t n;     /**< messages that were put there; 0 at first */
 	uint32_t bytes; /**< of those; 0 at first */
 };

@@ -234,7 +234,8 @@ static size_t take_messages(struct cn_group *restrict g, struct cn_spsc_var_rec 
 		if (!is_message(hdr.type, hdr.len) || CN_SPSC_VAR_BYTES(hdr.len) > left) {
 			break;
 		}
-		rec = (struct cn_spsc_var_rec){.data = next + sizeof hdr, .len = hdr.len, .type = hdr.type};
+		rec = (struct cn_spsc_var_rec){
+			.data = next + sizeof hdr, .len = hdr.len, .type = hdr.type};
 		next += CN_SPSC_VAR_BYTES(hdr.len);
 		left -= CN_SPSC_VAR_BYTES(hdr.len);
 	}

@@ -20,7 +20,11 @@ static bool event(void *env, const struct cn_desk_item *it)
 static void poll__idle_clients__parked_only_above_the_limit(void **state)
 {
 	static struct cn_ipc_page page;
-	struct cn_desk_conf conf = {.size = sizeof conf, .n_clients = 2, .page = &page, .park_above = 1, .event = event};
+	struct cn_desk_conf conf = {.size = sizeof conf,
+		.n_clients = 2,
+		.page = &page,
+		.park_above = 1,
+		.event = event};
 	struct cn_fake_service svc = {.api = &cn_desk_api};
 	struct cn_fake_client f[2];
 	struct cn_desk *desk;
@@ -30,7 +34,8 @@ static void poll__idle_clients__parked_only_above_the_limit(void **state)
 	assert_int_equal(cn_desk_service(desk, CN_SERVICE_CPG, &cn_fake_service_ops, &svc), 0);
 	for (uint32_t i = 0; i < 2; i++) {
 		cn_fake_client_open(&f[i], 1ull << 32 | i, CN_SERVICE_CPG);
-		cn_desk_command(desk, &(struct cn_desk_item){.kind = CN_DESK_CMD_OPEN, .client = f[i].c});
+		cn_desk_command(
+			desk, &(struct cn_desk_item){.kind = CN_DESK_CMD_OPEN, .client = f[i].c});
 		assert_int_equal(cn_desk_poll(desk, CN_SEC(1 + i)), 0);
 		assert_int_equal(cn_wake_ring(&f[0].doorbell), i >= conf.park_above);
 	}

@@ -205,6 +205,15 @@ void cn_desk_sent(void *desk)
 	}
 }
 
+/** Is the message after the offered one the same client's? The port waits for the end of a frame.
+ */
+static bool keeps_turn(const struct cn_desk *d)
+{
+	return d->cur != NULL && !d->cur_last && d->cur->kept > 1 &&
+	       d->ready.next == &d->cur->ready && cn_list_empty(&d->reports) &&
+	       cn_list_empty(&d->leaving);
+}
+
 void cn_desk_sent_batch(void *desk, struct cn_batch_space *space)
 {
 	struct cn_desk *d = desk;
@@ -214,9 +223,8 @@ void cn_desk_sent_batch(void *desk, struct cn_batch_space *space)
 	uint64_t head = 0;
 	uint64_t before;
 
-	if (c == NULL || d->cur_last || c->kept < 2 || c->batches == NULL ||
-		!cn_list_empty(&d->reports) || !cn_list_empty(&d->leaving) ||
-		head_len > sizeof head || !c->batches->is_uniform(c->svc, c, &like)) {
+	if (!keeps_turn(d) || c->batches == NULL || head_len > sizeof head ||
+		!c->batches->is_uniform(c->svc, c, &like)) {
 		cn_desk_sent(d);
 		return;
 	}

@@ -332,6 +332,22 @@ static void install__halves__of_those_who_stay_go_on_after_sync(void **state)
 	assert_int_equal(n->log[2].len, 2);
 }
 
+static void down__half_still_in_its_frame__copied_before_the_ring_goes(void **state)
+{
+	struct cn_frame *f;
+
+	(void)state;
+	cluster_sync_done(&c, &corosync_limits);
+	half(1, 1);
+	f = cn_window_get(&n->ring->win, 1);
+	down();
+	f->data[f->len - 1] = '?'; /* the frame is the control plane's now */
+	install(1, 0);
+	cn_totem_sync_done(n->t, &corosync_limits);
+	assert_int_equal(rest(1, 1), CN_OK);
+	assert_string_equal(events(), "TRH");
+}
+
 static void install__halves__dropped_at_sync_done_if_begun_again(void **state)
 {
 	(void)state;
@@ -643,6 +659,7 @@ int main(void)
 		TEST(install__all_recovery_moved_away__goes_on_behind),
 		TEST(install__not_ready__goes_on_later_while_the_token_runs),
 		TEST(install__halves__of_those_who_stay_go_on_after_sync),
+		TEST(down__half_still_in_its_frame__copied_before_the_ring_goes),
 		TEST(install__halves__dropped_at_sync_done_if_begun_again),
 		TEST(install__half_of_synchronisation__put_together_and_dropped),
 		TEST(install__half_sent_beside_corosync__its_end_is_alone),

@@ -7,7 +7,8 @@ killed node with no timeout waited for. The kernel has nothing left of a daemon 
 killed or not. A token's hop is measured beside perftest's one-way time on the same two devices, and
 reported. A node whose datagrams the device has stopped is heard again, and so is one whose address
 was taken away and came back. Nodes form a ring although the network forwards no multicasts, and
-although their MTUs differ. With --full, also with a key, which a reload changes.
+although their MTUs differ. With --full, also with a key, which a reload changes, and with durable
+replicas.
 With a build of AddressSanitizer and UBSan (tests/run --full) they have
 found nothing."""
 
@@ -19,6 +20,7 @@ import subprocess
 import sys
 import time
 
+import durable_book
 import guest
 import test_dpdk
 import vmtest
@@ -405,6 +407,18 @@ def encrypted(g, build, data):
     return text
 
 
+def durable(g, build, data):
+    """Durable replicas, whose progress records are packets of their own."""
+    r = Ring(g, build, data, "block", f"durable-{data}")
+    for i in NODES:
+        r.start(i)
+    r.form()
+    durable_book.check(r, build)
+    r.stop()
+    ended_well(r)
+    return "acknowledged orders outlive all replicas"
+
+
 def perftest(g, program, rounds):
     """Median of one way by perftest [us], a process on a processor each, as rdma-hop has it."""
     common = [program, "-x", "1", "-s", str(TOKEN_BYTES), "-n", str(rounds), "-F"]
@@ -470,6 +484,8 @@ def main():
             ("rc", lambda: ring(g, args.build, "rc", "block", kills["rc"]))]
             + [(f"{data}, {idle}", lambda d=data, i=idle: ring(g, args.build, d, i, NODES))
                for data, idle in more if args.full]
+            + [(f"durable, {data}", lambda d=data: durable(g, args.build, d))
+               for data in ("multicast", "rc") if args.full]
             + [(f"encrypted, {data}", lambda d=data: encrypted(g, args.build, d))
                for data in ("multicast", "rc") if args.full])
 

@@ -1,0 +1,64 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Durable replicas of the order book on a ring in the guest, whatever its transport."""
+
+import os
+import re
+import signal
+import time
+
+from test_dpdk import NODES, PATIENCE
+from vmtest import Failed
+
+
+class Book:
+    """One node's replica. Its commands go through a FIFO, since a guest's process has no input."""
+
+    def __init__(self, ring, build, node):
+        directory = f"/run/book-{ring.model}-{node}"
+        self.guest, self.fifo = ring.g, f"{directory}.in"
+        self.guest.run(["sh", "-c", 'test -p "$0" || mkfifo "$0"', self.fifo])
+        self.process = self.guest.popen(
+            ["sh", "-c", 'exec "$@" <>"$0"', self.fifo,
+             os.path.join(build, "apps", "examples", "order_book"), len(NODES), "--dir", directory],
+            env=ring.env(node))
+
+    def ask(self, command, pattern, repeat=False):
+        """Waits until the answer to a command matches."""
+        known, deadline = len(self.process.text), time.monotonic() + PATIENCE
+        due = True
+        while not re.search(pattern, self.process.text[known:]):
+            if self.process.poll() is not None or time.monotonic() > deadline:
+                raise Failed(f"{command}: no {pattern} in:\n{self.process.text[-1000:]}")
+            if due:
+                self.guest.run(["sh", "-c", 'echo "$1" >"$0"', self.fifo, command])
+            due = repeat
+            time.sleep(0.1)
+
+
+def start_all(ring, build):
+    """The replicas of all nodes, once they are ready."""
+    books = [Book(ring, build, node) for node in NODES]
+    for book in books:
+        book.ask("status", f"state=ready .* current={len(NODES)} ", repeat=True)
+    return books
+
+
+def kill_all(books):
+    for book in books:
+        book.process.signal(signal.SIGKILL)
+    for book in books:
+        book.process.wait(PATIENCE)
+
+
+def check(ring, build):
+    """Each node's order is acknowledged by progress records, and outlives all replicas."""
+    books = start_all(ring, build)
+    for node, book in zip(NODES, books):
+        book.ask(f"buy {node} 7", "done 1 ")
+    kill_all(books)
+    books = start_all(ring, build)
+    for node, book in zip(NODES, books):
+        book.ask("book", "volume=0" + "".join(rf" \d+:buy:7@{price}" for price in NODES) + "\n")
+        if ring.counter(node, "core.progress_rx") == 0:
+            raise Failed(f"node {node} got no progress record outside the order")
+    kill_all(books)

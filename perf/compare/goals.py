@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from cpg_load import MEGABYTES, MESSAGES, SIZES
 from results import Cell, Results, more_is_better, number
 from section import CORONET, COROSYNC, P50, P99
-from sections import aeron, bypass, corosync, failover
+from sections import aeron, bypass, corosync, failover, replicas
 from tables import Table
 
 
@@ -50,6 +50,22 @@ def beside_aeron() -> list[Goal]:
                                           ("with offload", "embedded")) for case in floods]
 
 
+def of_replicas() -> list[Goal]:
+    writes = (("one in flight, p50: share of libraft's", 0.9, replicas.ONE, P50, "libraft"),
+              ("one in flight, p99: share of libraft's", 0.9, replicas.ONE, P99, "libraft"),
+              ("1,024 in flight: times libraft's rate", 3, replicas.MANY, replicas.RATE, "libraft"),
+              ("without a sync, p50: share of libraft's", 0.7, replicas.UNSYNCED, P50, "libraft"),
+              ("64 KiB: share of the disk's rate", 0.5, replicas.BULK, replicas.BANDWIDTH, "disk"))
+    pauses = {replicas.KILLED: 20, replicas.DAEMON_KILLED: 20, replicas.HANGS: 10,
+              replicas.RETURNS: 10, replicas.SNAPSHOT: 10}
+    goals = [Goal(title, bound, replicas.WRITES.name, case, figure, system, (other,))
+             for label, bound, case, figure, other in writes
+             for title, system in ((f"durable writes, {label}", CORONET),
+                                   ("the same, embedded", "embedded"))]
+    return goals + [Goal(f"longest pause: {case} [ms]", bound, replicas.PAUSES.name, case,
+                         replicas.PAUSE) for case, bound in pauses.items()]
+
+
 LARGE = corosync.ONE_SENDER["64 KB"].name
 GOALS = [
     *beside_aeron(),
@@ -71,7 +87,8 @@ GOALS = [
     Goal("`--profile latency`: pause for a silent host [ms]", 120, "failover",
          failover.SILENT_IN_PROFILE, failover.PAUSE),
     Goal("`--profile latency`: false alarms under load", 0, "alarms", failover.UNDER_LOAD,
-         failover.CHANGES)]
+         failover.CHANGES),
+    *of_replicas()]
 
 
 def table(results: Results) -> Table:

@@ -19,8 +19,10 @@ from systems import HOSTS, System
 SMALL, LARGE, BLOCK, MIB = 128, 65536, 4096, 1 << 20
 ONE, MANY, BULK = "one in flight", "1,024 in flight", "writes of 64 KiB"
 UNSYNCED = "one in flight, without a sync"
-PAUSE = "[ms]"
-AWAY_S = 5
+RATE, BANDWIDTH, PAUSE = "[1/s]", "[MB/s]", "[ms]"
+NO_FAULT, KILLED = "no fault", "a replica, or the leader, is killed"
+DAEMON_KILLED, SNAPSHOT = "a replica's daemon is killed", "all write a snapshot of 100 MB"
+HANGS, RETURNS = "a replica hangs for a minute", "it returns, and catches up"
 # The pause after a leader's death is over within this time [s].
 ELECTION_S = 4
 
@@ -45,10 +47,10 @@ def write_figures(system: System, case: str, seconds: float) -> Figures:
     """The bare disk writes a block where the others write 128 bytes, and 1 MiB for 64 KiB."""
     bare = isinstance(system, systems.Disk)
     if case == MANY:
-        return {"[1/s]": system.measure(SMALL, 1024, seconds)["per_second"]}
+        return {RATE: system.measure(SMALL, 1024, seconds)["per_second"]}
     if case == BULK:
         size, window = (MIB, 1) if bare else (LARGE, 64)
-        return {"[MB/s]": system.measure(size, window, seconds)["per_second"] * size / 1e6}
+        return {BANDWIDTH: system.measure(size, window, seconds)["per_second"] * size / 1e6}
     report = system.measure(BLOCK if bare else SMALL, 1, seconds)
     return {P50: report["p50_us"], P99: report["p99_us"]}
 
@@ -82,17 +84,20 @@ def writes(run: Run) -> None:
 Fault = Callable[[System, int], None]
 
 
+def kill_replica(system: System, host: int) -> None:
+    system.kill(host)
+
+
 def kill_daemon(system: System, host: int) -> None:
     system.cluster.kill(host)
 
 
-def hang(system: System, host: int) -> None:
+def hang(seconds: float, system: System, host: int) -> None:
     system.running[host].process.send_signal(signal.SIGSTOP)
+    time.sleep(seconds)
 
 
-def hang_and_return(system: System, host: int) -> None:
-    hang(system, host)
-    time.sleep(AWAY_S)
+def resume(system: System, host: int) -> None:
     system.running[host].process.send_signal(signal.SIGCONT)
     system.load(host, SMALL, 1)
     while not system.running[host].report()["writes"]:
@@ -106,35 +111,39 @@ def snapshot(system: System, host: int) -> None:
     system.load(host, LARGE, 0)
 
 
-def pause(run: Run, kind: type[System], fault: Fault) -> Figures:
-    """The longest time without a commit at another host than the leader's, which has the fault.
-    That other host writes, one at a time; if only leaders can, then whoever leads."""
-    state = 10 ** 8 if fault is snapshot else 8
-    with kind(run.options.build, run.options.dir, state=state) as system:
+def trial(run: Run, name: str, kind: type[System], faults: dict[str, Fault]) -> None:
+    """Records the longest time without a commit through each of the faults, which strike the
+    leader's host in turn. Another host writes, one at a time; if only leaders can, whoever leads.
+    """
+    state = 10 ** 8 if SNAPSHOT in faults else 8
+    with run.attempt(faults, name), kind(run.options.build, run.options.dir, state=state) as system:
         victim = system.leader()
         witness = next(host for host in HOSTS if host != victim)
-        for host in HOSTS if kind is systems.Raft else (witness,):
-            system.load(host, SMALL, 1)
+        for host in HOSTS if kind in (systems.Raft, systems.Disk) else (witness,):
+            system.load(host, BLOCK if kind is systems.Disk else SMALL, 1)
         time.sleep(0.5)
         system.running[witness].report()
-        fault(system, victim)
-        time.sleep(1 if kind is systems.Coronet else ELECTION_S)
-        return {PAUSE: system.running[witness].report()["pause_us"] / 1e3}
+        for case, fault in faults.items():
+            fault(system, victim)
+            time.sleep(ELECTION_S if kind in (systems.Raft, systems.Etcd) else 1)
+            run.sheet.add(case, name, {PAUSE: system.running[witness].report()["pause_us"] / 1e3})
 
 
 def pauses(run: Run) -> None:
-    faults: dict[str, Fault] = {
-        "no fault": lambda system, host: None,
-        "its daemon is killed": kill_daemon,
-        f"it hangs for {AWAY_S} s, and catches up": hang_and_return,
-        "all write a snapshot of 100 MB": snapshot}
+    # Each has its systems, its usual number of turns, and its faults.
+    trials: list[tuple[tuple[str, ...], int, dict[str, Fault]]] = [
+        (("disk", CORONET), 3, {NO_FAULT: lambda system, host: None}),
+        (("etcd", "libraft"), 1, {KILLED: kill_replica}),
+        ((CORONET,), 3, {KILLED: kill_replica}),
+        ((CORONET,), 3, {DAEMON_KILLED: kill_daemon}),
+        ((CORONET,), 1, {HANGS: partial(hang, 1 if run.options.quick else 60), RETURNS: resume}),
+        ((CORONET,), 3, {SNAPSHOT: snapshot})]
     kinds = installed(run)
-    for _ in run.turns(1):
-        for name in (name for name in PAUSES.systems if name in kinds):
-            run.record("a replica, or the leader, is killed", name,
-                       partial(pause, run, kinds[name], lambda system, host: system.kill(host)))
-        for case, fault in faults.items():
-            run.record(case, CORONET, partial(pause, run, systems.Coronet, fault))
+    for names, turns, faults in trials:
+        for _ in run.turns(turns):
+            for name in names:
+                if name in kinds and any(run.wants(case, name) for case in faults):
+                    trial(run, name, kinds[name], faults)
 
 
 def evict(folder: str) -> float:
@@ -185,7 +194,7 @@ WRITES = Section(
      "embedded": "Coronet, embedded", "default": "Coronet, `coronet init`"},
     (Ratio("ratio to libraft", other="libraft"),
      Ratio("the same, embedded", "embedded", "libraft")))
-PAUSES = Section("replica-faults", "the longest time without a commit, through a fault", pauses, 40,
-                 {"etcd": "etcd", "libraft": "libraft", CORONET: "Coronet"})
+PAUSES = Section("replica-faults", "the longest time without a commit, through a fault", pauses,
+                 130, {"disk": "the disk", "etcd": "etcd", "libraft": "libraft", CORONET: "Coronet"})
 RESTARTS = Section("replica-start", "start time and memory with a large state and log", restarts,
                    25, {CORONET: "Coronet"}, columns=Columns.FIGURES)

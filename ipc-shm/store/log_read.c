@@ -11,7 +11,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define READ_AHEAD    (128u << 10) /**< [bytes] */
+#define READ_AHEAD    (256u << 10) /**< [bytes] */
 #define READ_SPAN_MAX (1u << 20)   /**< of segments for one request, since appends wait [bytes] */
 
 static enum cn_io read_failed(struct cn_store *store, uint64_t offset, int rc)
@@ -41,6 +41,23 @@ enum cn_io cn_log_select(struct cn_store *store, uint64_t number)
 	return CN_IO_OK;
 }
 
+/** Keeps what the window has from `offset` on, which is less than len bytes, and reads the rest. */
+static int move_window(struct cn_store *store, uint64_t offset, size_t len)
+{
+	struct cn_log_reader *reader = &store->reader;
+	const uint64_t end = reader->window_offset + reader->window_len;
+	const size_t kept =
+		offset >= reader->window_offset && offset < end ? (size_t)(end - offset) : 0;
+	int rc;
+
+	memmove(reader->window, reader->window + reader->window_len - kept, kept);
+	rc = store->fs->read(
+		store->fs, reader->segment.file, reader->window + kept, len - kept, offset + kept);
+	reader->window_offset = offset;
+	reader->window_len = rc < 0 ? 0 : len;
+	return rc;
+}
+
 enum cn_io cn_log_fetch(struct cn_store *store, uint64_t offset, size_t len, size_t ahead,
 	const struct cn_sector **ret)
 {
@@ -53,11 +70,8 @@ enum cn_io cn_log_fetch(struct cn_store *store, uint64_t offset, size_t len, siz
 	if (offset < reader->window_offset ||
 		offset + len > reader->window_offset + reader->window_len) {
 		const size_t wanted = (size_t)CN_MIN(CN_MAX(len, ahead), whole_blocks - offset);
-		const int rc = store->fs->read(
-			store->fs, reader->segment.file, reader->window, wanted, offset);
+		const int rc = move_window(store, offset, wanted);
 
-		reader->window_offset = offset;
-		reader->window_len = rc < 0 ? 0 : wanted;
 		if (rc < 0) {
 			return read_failed(store, offset, rc);
 		}

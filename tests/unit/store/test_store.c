@@ -382,6 +382,40 @@ static void long_appends_need_no_zeros(void **state)
 	}
 }
 
+static int (*plain_read)(struct cn_fs *fs, int file, void *buf, size_t len, uint64_t offset);
+static uint64_t bytes_read;
+
+static int counting_read(struct cn_fs *self, int file, void *buf, size_t len, uint64_t offset)
+{
+	bytes_read += len;
+	return plain_read(self, file, buf, len, offset);
+}
+
+static void a_pass_over_the_log_reads_each_block_once(void **state)
+{
+	static uint64_t buf[CN_ENTRY_SIZE_MAX / 8];
+	const uint32_t len = 65536;
+	const uint64_t n = 28;
+	uint64_t end;
+
+	(void)state;
+	begin_prepared_segment();
+	for (uint64_t i = 0; i < n; i++) {
+		(void)append_and_maintain(len);
+	}
+	end = request.last.index + 1;
+	plain_read = fs->read;
+	fs->read = counting_read;
+	for (uint64_t index = end - n; index < end; index = request.last.index + 1) {
+		const struct cn_store_request read = {
+			.op = CN_STORE_READ, .index = index, .buf = buf, .cap = sizeof buf};
+
+		assert_int_equal(execute(read), CN_STORE_OK);
+	}
+	fs->read = plain_read;
+	assert_in_range(bytes_read, n * len, n * len * 5 / 4); /* with padding and unused ends */
+}
+
 static struct cn_store_request *await(struct cn_disk_thread *disk)
 {
 	struct pollfd fd = {.fd = cn_disk_thread_fd(disk), .events = POLLIN};
@@ -450,6 +484,7 @@ int main(int argc, char **argv)
 		TEST(only_an_unfinished_run_without_syncs_is_marked_by_a_reboot),
 		TEST(small_appends_pace_the_zeros_of_the_next_segment),
 		TEST(long_appends_need_no_zeros),
+		TEST(a_pass_over_the_log_reads_each_block_once),
 		TEST(the_disk_thread_completes_in_order),
 	};
 

@@ -23,6 +23,8 @@ RATE, BANDWIDTH, PAUSE = "[1/s]", "[MB/s]", "[ms]"
 NO_FAULT, KILLED = "no fault", "a replica, or the leader, is killed"
 DAEMON_KILLED, SNAPSHOT = "a replica's daemon is killed", "all write a snapshot of 100 MB"
 HANGS, RETURNS = "a replica hangs for a minute", "it returns, and catches up"
+# The log before the first snapshot, which a start does not read [bytes].
+FIRST_SNAPSHOT = 64 * MIB
 # The pause after a leader's death is over within this time [s].
 ELECTION_S = 4
 
@@ -165,7 +167,7 @@ def restart(run: Run, megabytes: int) -> Figures:
     with systems.Coronet(run.options.build, run.options.dir, state=megabytes * 10 ** 6) as system:
         system.load(1, LARGE, 1)
         waiting, written = set(HOSTS), 0
-        while waiting or written * LARGE < megabytes * 10 ** 6 / 2:
+        while waiting or written * LARGE < FIRST_SNAPSHOT + megabytes * 10 ** 6 / 2:
             time.sleep(0.02)
             reports = {host: system.running[host].report() for host in HOSTS}
             waiting -= {host for host in HOSTS if reports[host]["snapshots"]}

@@ -29,7 +29,7 @@ struct cn_fs {
 	/** Locks the directory until unlock() or the process's end; -EWOULDBLOCK: it is in use. */
 	int (*lock)(struct cn_fs *fs, bool shared);
 	void (*unlock)(struct cn_fs *fs);
-	/** Calls visit() for each name. visit() may rename or remove that file. */
+	/** Calls visit() for each name. visit() may create, rename and remove files. */
 	int (*list)(
 		struct cn_fs *fs, void (*visit)(void *context, const char *name), void *context);
 	int (*rename)(struct cn_fs *fs, const char *from, const char *to);

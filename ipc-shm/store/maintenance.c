@@ -69,7 +69,7 @@ void cn_store_want_spare(struct cn_store *store)
 {
 	_Atomic enum cn_spare *spare = &store->maintenance.spare;
 
-	/* Pairs with the release in cn_store_maintain(). */
+	/* Pairs with the release in advance_spare(). */
 	if (atomic_load_explicit(spare, memory_order_acquire) == CN_SPARE_NONE) {
 		atomic_store_explicit(&store->maintenance.zeros_due, 0, memory_order_relaxed);
 		atomic_store_explicit(spare, CN_SPARE_WANTED, memory_order_release);
@@ -93,39 +93,12 @@ bool cn_store_take_spare(struct cn_store *store, const char *name)
 {
 	_Atomic enum cn_spare *spare = &store->maintenance.spare;
 
-	/* Pairs with the release in cn_store_maintain(). */
+	/* Pairs with the release in advance_spare(). */
 	if (atomic_load_explicit(spare, memory_order_acquire) != CN_SPARE_READY) {
 		return false;
 	}
 	atomic_store_explicit(spare, CN_SPARE_NONE, memory_order_relaxed);
 	return store->fs->rename(store->fs, CN_SPARE_FILE, name) == 0;
-}
-
-/** Frees a long file piece by piece: the device may serve nothing else while it discards. */
-static void shrink_in_steps(struct cn_fs *fs, const char *name, uint64_t step)
-{
-	const int file = fs->open(fs, name, CN_FS_WRITE);
-	uint64_t len = 0;
-
-	if (file < 0) {
-		return;
-	}
-	for (int rc = fs->size(fs, file, &len); rc == 0 && len > step;) {
-		len -= step;
-		rc = fs->shrink(fs, file, len);
-	}
-	fs->close(fs, file);
-}
-
-static void delete_if_trash(void *context, const char *name)
-{
-	const struct cn_store *store = context;
-	uint64_t number;
-
-	if (cn_format_parse_name(name, &number) == CN_FILE_TRASH) {
-		shrink_in_steps(store->fs, name, store->options.segment_len / STEPS_PER_SEGMENT);
-		(void)store->fs->remove(store->fs, name); /* the next round tries again */
-	}
 }
 
 static int create_spare(struct cn_store *store)
@@ -188,34 +161,78 @@ static enum cn_spare prepare_spare(struct cn_store *store)
 	return rc < 0 ? CN_SPARE_NONE : CN_SPARE_READY;
 }
 
-bool cn_store_maintain(struct cn_store *store)
+/** @return false if no spare is wanted */
+static bool advance_spare(struct cn_store *store)
 {
-	struct cn_maintenance *work = &store->maintenance;
-	/* Pairs with the release in cn_store_want_spare(). */
-	const enum cn_spare spare = atomic_load_explicit(&work->spare, memory_order_acquire);
+	_Atomic enum cn_spare *spare = &store->maintenance.spare;
 
-	/* Pairs with the release in cn_store_discard_unused(). */
-	if (atomic_exchange_explicit(&work->has_trash, false, memory_order_acquire)) {
-		(void)store->fs->list(store->fs, delete_if_trash, store); /* as for one file */
-		return true;
+	/* Pairs with the release in cn_store_want_spare(). */
+	if (atomic_load_explicit(spare, memory_order_acquire) != CN_SPARE_WANTED) {
+		return false;
 	}
-	if (spare == CN_SPARE_WANTED) {
-		atomic_store_explicit(&work->spare, prepare_spare(store), memory_order_release);
-	}
-	return spare == CN_SPARE_WANTED;
+	atomic_store_explicit(spare, prepare_spare(store), memory_order_release);
+	return true;
 }
 
-enum cn_store_urgency cn_store_maintenance_due(const struct cn_store *store)
+static enum cn_store_urgency spare_due(const struct cn_store *store)
 {
 	const struct cn_maintenance *work = &store->maintenance;
 	const uint32_t zeroed = atomic_load_explicit(&work->spare_zeroed, memory_order_relaxed);
 	const uint32_t due = atomic_load_explicit(&work->zeros_due, memory_order_relaxed);
 
-	if (atomic_load_explicit(&work->has_trash, memory_order_relaxed)) {
-		return CN_DUE_NOW;
-	}
 	if (atomic_load_explicit(&work->spare, memory_order_relaxed) != CN_SPARE_WANTED) {
 		return CN_DUE_NEVER;
 	}
 	return lacks_zeros(store, zeroed) && zeroed >= due ? CN_DUE_WHEN_IDLE : CN_DUE_NOW;
+}
+
+/**
+ * Frees a long file piece by piece: the device may serve nothing else while it discards. That can
+ * take longer than a segment lasts, so the spare keeps its pace meanwhile.
+ */
+static void shrink_in_steps(struct cn_store *store, const char *name)
+{
+	struct cn_fs *fs = store->fs;
+	const uint64_t step = store->options.segment_len / STEPS_PER_SEGMENT;
+	const int file = fs->open(fs, name, CN_FS_WRITE);
+	uint64_t len = 0;
+
+	if (file < 0) {
+		return;
+	}
+	for (int rc = fs->size(fs, file, &len); rc == 0 && len > step;) {
+		len -= step;
+		rc = fs->shrink(fs, file, len);
+		while (spare_due(store) == CN_DUE_NOW && advance_spare(store)) {
+		}
+	}
+	fs->close(fs, file);
+}
+
+static void delete_if_trash(void *context, const char *name)
+{
+	struct cn_store *store = context;
+	uint64_t number;
+
+	if (cn_format_parse_name(name, &number) == CN_FILE_TRASH) {
+		shrink_in_steps(store, name);
+		(void)store->fs->remove(store->fs, name); /* the next round tries again */
+	}
+}
+
+bool cn_store_maintain(struct cn_store *store)
+{
+	/* Pairs with the release in cn_store_discard_unused(). */
+	if (atomic_exchange_explicit(&store->maintenance.has_trash, false, memory_order_acquire)) {
+		(void)store->fs->list(store->fs, delete_if_trash, store); /* as for one file */
+		return true;
+	}
+	return advance_spare(store);
+}
+
+enum cn_store_urgency cn_store_maintenance_due(const struct cn_store *store)
+{
+	return atomic_load_explicit(&store->maintenance.has_trash, memory_order_relaxed)
+		       ? CN_DUE_NOW
+		       : spare_due(store);
 }

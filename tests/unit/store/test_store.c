@@ -325,12 +325,10 @@ static void only_an_unfinished_run_without_syncs_is_marked_by_a_reboot(void **st
 
 #define PACED_SEGMENT_LEN (512u << 10)
 
-/** Appends one entry of so many bytes, and does the maintenance that is due. @return its steps */
-static uint32_t append_and_maintain(uint32_t len)
+static void append(uint32_t len)
 {
 	static uint64_t buf[CN_ENTRY_SIZE_MAX / 8];
 	struct cn_entry *entry = (void *)buf;
-	uint32_t n_steps = 0;
 
 	*entry = (struct cn_entry){
 		.epoch = 3, .index = request.last.index + 1, .len = len, .kind = CN_ENTRY_WRITE};
@@ -338,6 +336,14 @@ static uint32_t append_and_maintain(uint32_t len)
 	assert_int_equal(execute((struct cn_store_request){
 				 .op = CN_STORE_APPEND, .data = entry, .len = cn_entry_size(len)}),
 		CN_STORE_OK);
+}
+
+/** Appends one entry of so many bytes, and does the maintenance that is due. @return its steps */
+static uint32_t append_and_maintain(uint32_t len)
+{
+	uint32_t n_steps = 0;
+
+	append(len);
 	for (; cn_store_maintenance_due(store) == CN_DUE_NOW; n_steps++) {
 		assert_true(cn_store_maintain(store));
 	}
@@ -380,6 +386,32 @@ static void long_appends_need_no_zeros(void **state)
 		assert_in_range(append_and_maintain(200000), 0, 1);
 		assert_int_equal(cn_store_maintenance_due(store), CN_DUE_NEVER);
 	}
+}
+
+static int (*plain_shrink)(struct cn_fs *fs, int file, uint64_t len);
+static uint32_t n_shrinks;
+
+static int shrink_beside_an_append(struct cn_fs *self, int file, uint64_t len)
+{
+	assert_int_not_equal(cn_store_maintenance_due(store), CN_DUE_NOW);
+	append(20000);
+	n_shrinks++;
+	return plain_shrink(self, file, len);
+}
+
+static void the_next_segment_does_not_wait_for_a_deletion(void **state)
+{
+	static const uint8_t data[2 * PACED_SEGMENT_LEN];
+
+	(void)state;
+	begin_prepared_segment();
+	write_file("trash-000000000001", data, sizeof data);
+	load((struct cn_store_options){.segment_len = PACED_SEGMENT_LEN});
+	plain_shrink = fs->shrink;
+	fs->shrink = shrink_beside_an_append;
+	assert_true(cn_store_maintain(store));
+	fs->shrink = plain_shrink;
+	assert_true(n_shrinks > 16);
 }
 
 static int (*plain_read)(struct cn_fs *fs, int file, void *buf, size_t len, uint64_t offset);
@@ -484,6 +516,7 @@ int main(int argc, char **argv)
 		TEST(only_an_unfinished_run_without_syncs_is_marked_by_a_reboot),
 		TEST(small_appends_pace_the_zeros_of_the_next_segment),
 		TEST(long_appends_need_no_zeros),
+		TEST(the_next_segment_does_not_wait_for_a_deletion),
 		TEST(a_pass_over_the_log_reads_each_block_once),
 		TEST(the_disk_thread_completes_in_order),
 	};

@@ -348,7 +348,11 @@ void cn_durable_log_tick(struct cn_durable *d)
 		return;
 	}
 	update_state(d);
-	if (!trim(d) && may_try(d)) {
+	/* A snapshot's commit and the trim take several syncs each: no write waits for both. */
+	if (log->io.request.op == CN_STORE_SNAPSHOT_COMMIT && may_try(d)) {
+		change(d);
+	}
+	if (!log->io.open && !trim(d) && may_try(d)) {
 		change(d);
 	}
 }

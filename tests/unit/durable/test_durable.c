@@ -470,6 +470,22 @@ static void the_log_counts_with_its_length_on_disk(void **state)
 	assert_int_equal(cn_bed_status(a).counters.snapshots_taken, 1);
 }
 
+static void entries_are_appended_between_a_snapshot_and_the_trim(void **state)
+{
+	(void)state;
+	begin(1);
+	a->disk_delay = CN_MS(1);
+	for (uint32_t i = 0; i < 1000 && cn_bed_status(a).counters.snapshots_taken == 1; i++) {
+		write_some(a, 1, 8);
+		cn_bed_run(CN_MS(1));
+	}
+	assert_int_equal(cn_bed_status(a).counters.snapshots_taken, 2);
+	assert_int_equal(a->requests[0]->op, CN_STORE_APPEND);
+	write_some(a, 1, 8);
+	cn_bed_run(CN_MS(1));
+	assert_int_equal(a->requests[0]->op, CN_STORE_TRIM);
+}
+
 static void the_highest_epoch_does_not_end_all_elections(void **state)
 {
 	struct cn_durable_msg m = {
@@ -673,6 +689,7 @@ int main(void)
 		TEST(a_pause_of_its_own_is_no_timeout),
 		TEST(a_damaged_write_is_replaced_in_the_next_epoch),
 		TEST(the_log_counts_with_its_length_on_disk),
+		TEST(entries_are_appended_between_a_snapshot_and_the_trim),
 		TEST(the_highest_epoch_does_not_end_all_elections),
 		TEST(only_failures_in_close_succession_end_a_replica),
 		TEST(a_ready_state_shows_the_outcome_of_unknown_writes),

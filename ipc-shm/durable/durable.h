@@ -94,7 +94,7 @@ struct cn_durable_status {
 	struct cn_durable_counters counters;
 };
 
-/** @return the memory that a replica needs [bytes]; most is touched only under load. @role any */
+/** @return the memory that a replica needs [bytes]. @role any */
 size_t cn_durable_size(const struct cn_durable_limits *limits);
 
 /**

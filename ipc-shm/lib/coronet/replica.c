@@ -334,11 +334,26 @@ static cs_error_t turn(struct cn_replica_base *r, size_t *ret_n, cn_ns *ret_slee
 		r->kind->destroy(r);
 		return CS_ERR_BAD_HANDLE;
 	}
+	if (*ret_n != 0) {
+		cn_linger_worked(&r->linger);
+	}
 	report(r, now);
 	next = CN_MIN(next, r->detached ? r->rejoin_at : now + CN_REPLICA_REPORT_INTERVAL / 2);
 	*ret_n += lost; /* so that the caller polls again at once */
 	*ret_sleep = next > now ? next - now : 0;
 	return r->kind->error(r);
+}
+
+/** As turn(), again and again, until there is an event or it is time to sleep. */
+static cs_error_t busy_poll(struct cn_replica_base *r, size_t *ret_n, cn_ns *ret_sleep)
+{
+	cs_error_t err = CS_OK;
+
+	while (err == CS_OK && *ret_n == 0 &&
+		cn_linger_turn(&r->linger, cn_clock_now(), r->busy_poll)) {
+		err = turn(r, ret_n, ret_sleep);
+	}
+	return err;
 }
 
 CN_PUBLIC cs_error_t coronet_replica_poll(coronet_group_t group, int timeout_ms, size_t *n)
@@ -350,6 +365,9 @@ CN_PUBLIC cs_error_t coronet_replica_poll(coronet_group_t group, int timeout_ms,
 
 	if (err == CS_OK) {
 		err = r->polling ? CS_ERR_BAD_OPERATION : turn(r, &n_events, &sleep);
+	}
+	if (err == CS_OK && timeout_ms != 0) {
+		err = busy_poll(r, &n_events, &sleep);
 	}
 	/* With no time to sleep, coronet_wait() still arms the descriptor of an event loop. */
 	if (err == CS_OK && n_events == 0 && (timeout_ms != 0 || r->group->watched)) {

@@ -8,6 +8,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <sched.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -15,6 +16,9 @@
 #include <sys/statvfs.h>
 #include <time.h>
 #include <unistd.h>
+
+/** About a fast disk's sync. Each commit would otherwise wake a replica two or three times. */
+#define BUSY_POLL CN_US(300)
 
 _Static_assert(CN_DURABLE_REQUESTS_MAX < CN_DISK_QUEUE_MAX, "the disk's queue never fills");
 _Static_assert(CORONET_NAME_MAX == CN_STORE_NAME_MAX, "a directory holds any group's name");
@@ -227,8 +231,9 @@ static cs_error_t open_protocol(struct replica *r)
 			"The kernel gives no random numbers: %m.");
 	}
 	host.incarnation |= 1;
+	/* The buffers are rings, so writes would otherwise fault each page in, one by one. */
 	memory = mmap(NULL, cn_durable_size(&host.limits), PROT_READ | PROT_WRITE,
-		MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+		MAP_PRIVATE | MAP_ANONYMOUS | MAP_POPULATE, -1, 0);
 	if (memory == MAP_FAILED) {
 		return cn_replica_refuse(r->base.group, CS_ERR_NO_MEMORY,
 			"There is no memory for the replica's %zu bytes.",
@@ -278,6 +283,8 @@ cs_error_t cn_replica_durable_open(struct cn_group *g, const struct coronet_repl
 	r->base = (struct cn_replica_base){.kind = &kind, .group = g, .config = *config};
 	r->base.config.directory = r->path;
 	r->base.config.rejoin = true;
+	/* A real-time thread does not yield to the threads that it waits for. */
+	r->base.busy_poll = sched_getscheduler(0) == SCHED_OTHER ? BUSY_POLL : 0;
 	r->dir_fd = -1;
 	err = open_directory(r);
 	err = err == CS_OK ? open_protocol(r) : err;

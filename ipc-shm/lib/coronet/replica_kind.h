@@ -10,6 +10,7 @@
 
 #include "ipc-shm/durable/durable.h"
 #include "ipc-shm/lib/coronet/group_layer.h"
+#include "rings/wake/linger.h"
 
 struct cn_replica_ops;
 
@@ -29,6 +30,8 @@ struct cn_replica_base {
 	bool detached;                        /**< it has lost its membership */
 	cn_ns rejoin_at;                      /**< while detached: the next attempt */
 	cs_error_t rejoin_error;              /**< while detached: of the last attempt */
+	cn_ns busy_poll; /**< how long it polls after an event, before it sleeps */
+	struct cn_linger linger;
 };
 
 /** The operations of a kind. Only event(), tick(), detach() and destroy() run callbacks. */

@@ -7,10 +7,12 @@
 
 #include <poll.h>
 #include <pthread.h>
+#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -265,6 +267,35 @@ static void restart(void)
 	EXPECT(coronet_leave(group), CS_OK);
 }
 
+static _Thread_local unsigned n_yields;
+
+/** Takes the place of the C library's, also in libcoronet. */
+__attribute__((visibility("default"))) int sched_yield(void)
+{
+	n_yields++;
+	return (int)syscall(SYS_sched_yield);
+}
+
+/** @return whether the polls up to an empty one have yielded */
+static bool yields_with(int timeout_ms)
+{
+	n_yields = 0;
+	for (size_t n = 1; n != 0;) {
+		EXPECT(coronet_replica_poll(group, timeout_ms, &n), CS_OK);
+	}
+	return n_yields != 0;
+}
+
+static void busy_polling(int policy, bool expected)
+{
+	EXPECT(sched_setscheduler(0, policy, &(struct sched_param){0}), 0);
+	join("one");
+	EXPECT(coronet_replicate(group, &good), CS_OK);
+	EXPECT(yields_with(0), false);
+	EXPECT(yields_with(1), expected);
+	EXPECT(coronet_leave(group), CS_OK);
+}
+
 int main(int argc, char **argv)
 {
 	EXPECT(argc == 2 && chdir(argv[1]) == 0, true);
@@ -272,6 +303,8 @@ int main(int argc, char **argv)
 	create();
 	write_and_read_beside_a_loop();
 	restart();
+	busy_polling(SCHED_OTHER, true);
+	busy_polling(SCHED_BATCH, false);
 	printf("%u checks of the calls\n", n_checks);
 	return 0;
 }

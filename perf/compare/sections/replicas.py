@@ -196,7 +196,8 @@ WRITES = Section(
      "embedded": "Coronet, embedded", "default": "Coronet, `coronet init`"},
     (Ratio("ratio to libraft", other="libraft"),
      Ratio("the same, embedded", "embedded", "libraft")))
-PAUSES = Section("replica-faults", "the longest time without a commit, through a fault", pauses,
-                 130, {"disk": "the disk", "etcd": "etcd", "libraft": "libraft", CORONET: "Coronet"})
+PAUSES = Section(
+    "replica-faults", "the longest time without a commit, through a fault", pauses, 130,
+    {"disk": "the disk", "etcd": "etcd", "libraft": "libraft", CORONET: "Coronet"})
 RESTARTS = Section("replica-start", "start time and memory with a large state and log", restarts,
                    25, {CORONET: "Coronet"}, columns=Columns.FIGURES)

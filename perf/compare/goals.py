@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from cpg_load import MEGABYTES, MESSAGES, SIZES
 from results import Cell, Results, more_is_better, number
 from section import CORONET, COROSYNC, P50, P99
-from sections import aeron, bypass, corosync, failover, replicas
+from sections import aeron, bypass, corosync, failover, large, replicas
 from tables import Table
 
 
@@ -88,7 +88,10 @@ GOALS = [
          failover.SILENT_IN_PROFILE, failover.PAUSE),
     Goal("`--profile latency`: false alarms under load", 0, "alarms", failover.UNDER_LOAD,
          failover.CHANGES),
-    *of_replicas()]
+    *of_replicas(),
+    *(Goal(f"{large.of(nodes)}: {figure}", bound, large.LARGE.name, large.of(nodes), figure)
+      for nodes, bounds in ((64, (3, 0.4, 25)), (128, (15, 1.5, 70)))
+      for figure, bound in zip((large.START, large.PAUSE, large.IDLE_CPU), bounds))]
 
 
 def table(results: Results) -> Table:

@@ -65,6 +65,7 @@ static int op_set(struct cn_map *m, const char *key, const struct cn_map_value *
 	if (strncmp(key, CLEAR, sizeof CLEAR - 1) != 0) {
 		return -EACCES;
 	}
+	refresh(s, FRESH); /* keys that nobody has read yet are cleared too */
 	rc = s->ops->clear(s->env, key + sizeof CLEAR - 1);
 	s->at = 0;
 	return rc;

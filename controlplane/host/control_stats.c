@@ -532,9 +532,7 @@ static void refresh(void *env, struct cn_map *m)
 	set_measures(c, m, tokens, gathers);
 	take_misses(c, m);
 	links = cn_control_links(c);
-	/* Each link has some thirty keys. A new one needs its entry, so that it can be cleared. */
-	if (links != NULL &&
-		(cn_cmap_stats_is_observed(c->stats) || c->computed->links.n != links->n + 1)) {
+	if (links != NULL && cn_cmap_stats_is_observed(c->stats)) { /* some thirty keys a link */
 		cn_link_stats_publish(&c->computed->links, links, c->planes.totem.me, m);
 	}
 	if (c->now >= c->computed->clients_at) {

@@ -174,7 +174,7 @@ static enum cn_cs try_join(
 	c->initial_totem = (r->flags & FLAG_INITIAL_TOTEM) != 0;
 	c->native.on = native;
 	c->native.configs = native && (r->flags & CN_REQ_CPG_JOIN_CONFIGS) != 0 &&
-			    e->host->clients->size >= sizeof *e->host->clients;
+			    e->host->clients->size > offsetof(struct cn_client_api, offsets);
 	e->n_joined++;
 	e->n_native += native;
 	return CN_CS_OK;

@@ -164,7 +164,7 @@ static void note_entry(struct cn_store_found *found, const struct cn_entry *entr
 static enum cn_io check_entries(struct load *load, uint64_t last)
 {
 	struct cn_store *store = load->store;
-	const struct cn_batch *batch = &store->reader.batch;
+	const struct cn_log_batch *batch = &store->reader.batch;
 	const struct cn_log_point *snapshot = &store->snapshot.point;
 
 	for (size_t offset = 0; offset < batch->len && store->last.index < last;) {

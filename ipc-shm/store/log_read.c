@@ -105,7 +105,7 @@ static enum cn_io check_sector(struct cn_store *store, const struct cn_sector *s
 }
 
 /** Finds the end of the entries in `room` bytes. False if they are not consecutive from first. */
-static bool measure_entries(struct cn_batch *batch, size_t room)
+static bool measure_entries(struct cn_log_batch *batch, size_t room)
 {
 	batch->len = 0;
 	batch->last = batch->first - 1;
@@ -127,7 +127,7 @@ static bool measure_entries(struct cn_batch *batch, size_t room)
 enum cn_io cn_log_read_batch(
 	struct cn_store *store, const struct cn_segment *segment, uint64_t offset, size_t ahead)
 {
-	struct cn_batch *batch = &store->reader.batch;
+	struct cn_log_batch *batch = &store->reader.batch;
 	const struct cn_sector *sectors = NULL;
 	size_t n_sectors;
 	enum cn_io io;
@@ -208,7 +208,7 @@ static size_t segment_of(const struct cn_store *store, uint64_t index)
 /** Makes reader.batch the one that has this entry of the log. */
 static enum cn_io seek(struct cn_store *store, const struct cn_segment *segment, uint64_t index)
 {
-	const struct cn_batch *batch = &store->reader.batch;
+	const struct cn_log_batch *batch = &store->reader.batch;
 	const bool is_near = batch->segment == segment->number && batch->first <= index;
 	uint64_t offset = batch->end;
 	enum cn_io io;
@@ -235,7 +235,7 @@ static enum cn_io seek(struct cn_store *store, const struct cn_segment *segment,
 }
 
 /** The offset of an entry among those of reader.batch. */
-static size_t offset_in_batch(const struct cn_batch *batch, uint64_t index)
+static size_t offset_in_batch(const struct cn_log_batch *batch, uint64_t index)
 {
 	size_t offset = 0;
 
@@ -255,7 +255,7 @@ uint64_t cn_log_first(const struct cn_store *store)
 
 enum cn_io cn_log_point_at(struct cn_store *store, uint64_t index, struct cn_log_point *ret)
 {
-	const struct cn_batch *batch = &store->reader.batch;
+	const struct cn_log_batch *batch = &store->reader.batch;
 	enum cn_io io;
 
 	if (index == store->last.index || index == store->snapshot.point.index) {
@@ -271,7 +271,7 @@ enum cn_io cn_log_point_at(struct cn_store *store, uint64_t index, struct cn_log
 }
 
 /** Adds entries of reader.batch from `index` up to `last`. False if the buffer is full. */
-static bool copy_entries(const struct cn_batch *batch, uint64_t index, uint64_t last,
+static bool copy_entries(const struct cn_log_batch *batch, uint64_t index, uint64_t last,
 	struct cn_store_request *request)
 {
 	const uint8_t *next = batch->entries + offset_in_batch(batch, index);
@@ -293,7 +293,7 @@ static bool copy_entries(const struct cn_batch *batch, uint64_t index, uint64_t 
 
 enum cn_io cn_log_read(struct cn_store *store, struct cn_store_request *request)
 {
-	const struct cn_batch *batch = &store->reader.batch;
+	const struct cn_log_batch *batch = &store->reader.batch;
 	uint64_t index = request->index;
 
 	request->len = 0;

@@ -37,7 +37,7 @@ struct cn_open_file {
 };
 
 /** The batch that was read last. */
-struct cn_batch {
+struct cn_log_batch {
 	uint64_t segment; /**< by number; 0: there is no batch */
 	uint64_t offset;
 	uint64_t end;     /**< offset of the next one */
@@ -53,7 +53,7 @@ struct cn_log_reader {
 	uint8_t *window; /**< [CN_BATCH_SPAN_MAX] a copy of a part of that segment */
 	uint64_t window_offset;
 	size_t window_len;
-	struct cn_batch batch;
+	struct cn_log_batch batch;
 };
 
 enum cn_spare { CN_SPARE_NONE, CN_SPARE_WANTED, CN_SPARE_READY };

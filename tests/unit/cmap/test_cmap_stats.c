@@ -21,11 +21,13 @@ static uint64_t counter;
 static bool client;
 static char cleared[32];
 static unsigned n_told;
+static bool observed; /* in the last refresh */
 
 static void refresh(void *env, struct cn_map *map)
 {
 	(void)env;
 	assert_int_equal(cn_map_set_u64(map, "stats.srp.count", counter), 0);
+	observed = cn_cmap_stats_is_observed(stats);
 	if (client) {
 		assert_int_equal(cn_map_set_u64(map, "stats.ipcs.x", 1), 0);
 	} else {
@@ -88,6 +90,18 @@ static void stats_get__time_passes__values_of_now(void **state)
 	assert_string_equal(m->ops->next(m, "stats.", NULL, NULL), "stats.srp.count");
 }
 
+static void stats_poll__no_tracker__unobserved_until_read_or_cleared(void **state)
+{
+	(void)state;
+	cn_cmap_stats_poll(stats);
+	assert_false(observed);
+	assert_true(cn_map_u64(m, "stats.srp.count", 0) == 5 && observed);
+	now += CN_MS(2);
+	cn_cmap_stats_poll(stats);
+	assert_int_equal(cn_map_set_u64(m, "stats.clear.knet", 1), 0);
+	assert_true(observed);
+}
+
 static void stats_set__only_clearing__the_rest_is_refused(void **state)
 {
 	struct cn_map_value v = {.type = CN_MAP_STR, .len = 2, .data = "1"};
@@ -140,6 +154,7 @@ int main(void)
 #define CASE(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 	const struct CMUnitTest tests[] = {
 		CASE(stats_get__time_passes__values_of_now),
+		CASE(stats_poll__no_tracker__unobserved_until_read_or_cleared),
 		CASE(stats_set__only_clearing__the_rest_is_refused),
 		CASE(stats_track__prefix_and_key__told_when_looked_at),
 	};

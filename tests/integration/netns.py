@@ -135,6 +135,8 @@ class Coronet(Kind):
         os.makedirs(folder, exist_ok=True)
         for engine in self.engines:
             link = os.path.join(folder, os.path.basename(engine))
+            if os.path.islink(link) and os.readlink(link) != str(engine):
+                os.unlink(link)  # the node has run another build
             if not os.path.lexists(link):
                 os.symlink(engine, link)
         return folder

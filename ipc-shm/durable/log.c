@@ -121,6 +121,10 @@ static void loaded(struct cn_durable *d, const struct cn_store_request *r)
 	log->last = f->last;
 	log->voters[0] = f->voters;
 	log->voters[1] = f->voters_before;
+	if (f->voters.index > f->last.index) {
+		/* A broken snapshot's header has named the set. Peers would refuse it. */
+		log->voters[0] = log->voters[1] = log->state.founders;
+	}
 	log->snapshot = f->snapshot;
 	log->snapshot_len = f->snapshot_len;
 	log->padding = f->padding;

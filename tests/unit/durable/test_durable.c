@@ -486,6 +486,30 @@ static void entries_are_appended_between_a_snapshot_and_the_trim(void **state)
 	assert_int_equal(a->requests[0]->op, CN_STORE_TRIM);
 }
 
+static void an_unfinished_snapshot_without_a_state_file_is_repaired(void **state)
+{
+	struct cn_store_found found;
+	struct cn_fs *fs;
+
+	(void)state;
+	begin(2);
+	cn_bed_stop(b);
+	cn_bed_offline(b, &found, NULL);
+	wipe(b);
+	cn_bed_offline(
+		b, &found, &(struct cn_store_request){.op = CN_STORE_STATE, .state = found.state});
+	cn_bed_offline(b, &found,
+		&(struct cn_store_request){.op = CN_STORE_SNAPSHOT_BEGIN,
+			.snapshot = {
+				.point.index = 9, .voters = {.index = 5, .n = 2, .ids = {1, 2}}}});
+	fs = cn_simfs_fs(b->fs);
+	assert_int_equal(fs->remove(fs, "replica.state"), 0);
+	start(b);
+	cn_bed_run(CN_SEC(10));
+	assert_reason(b, NONE);
+	assert_int_equal(b->n_applied, 10);
+}
+
 static void the_highest_epoch_does_not_end_all_elections(void **state)
 {
 	struct cn_durable_msg m = {
@@ -690,6 +714,7 @@ int main(void)
 		TEST(a_damaged_write_is_replaced_in_the_next_epoch),
 		TEST(the_log_counts_with_its_length_on_disk),
 		TEST(entries_are_appended_between_a_snapshot_and_the_trim),
+		TEST(an_unfinished_snapshot_without_a_state_file_is_repaired),
 		TEST(the_highest_epoch_does_not_end_all_elections),
 		TEST(only_failures_in_close_succession_end_a_replica),
 		TEST(a_ready_state_shows_the_outcome_of_unknown_writes),

@@ -90,9 +90,16 @@ def majority(args):
         flip_bit(g, 1)
         empty(g, 2)
         g.start()
-        said = {node: g.waits(node, ledger.FORGOTTEN) for node in (1, 3)}
+        said = {}
+
+        def both_are_named():
+            """During an election, a replica names only those that have answered so far."""
+            said.update({node: g.waits(node, ledger.FORGOTTEN) for node in (1, 3)})
+            return all("1, 2" in text for text in said.values())
+
+        vsrun.wait_for(both_are_named, 60, lambda: f"the reasons are {said}")
         g.silent(*g.nodes, seconds=1.5)
-        expect(all("1, 2" in text and "coronet replica recover" in text for text in said.values())
+        expect(all("coronet replica recover" in text for text in said.values())
                and os.path.basename(segment(g, 1)) in said[1], f"the reasons are {said}")
         g.kill(2)
         delete_directory(g, 2)

@@ -106,16 +106,21 @@ local function runs(r, tree)
     local count = 0
     while true do
         local start = r.pos
-        local length = leb128(r)
+        local word = leb128(r)
+        local length, form = math.floor(word / 3), word % 3
         if length == 0 then
             return count
         elseif length > 0xffff then
             reader.malformed("A run is longer than any node list")
         end
         local run = r:add_since(start, tree, f.run, length)
-        r:add(run, f.path)
-        r:add(run, f.slow)
-        r:add(run, f.mtu)
+        if form >= 1 then -- otherwise it is like the run before the last
+            r:add(run, f.path)
+        end
+        if form == 2 then
+            r:add(run, f.slow)
+            r:add(run, f.mtu)
+        end
         count = count + 1
     end
 end

@@ -171,18 +171,35 @@ static void write_entries(struct cn_wr *w, const struct cn_heartbeat *m)
 	}
 }
 
+/** A run begins with its length times RUN_FORMS, plus its form. The length 0 ends the row. */
+enum run_form {
+	RUN_ALTERNATES, /**< like the run before the last, as where every other node is missing */
+	RUN_FLAGS,      /**< they follow; the paths are neither slow nor narrow */
+	RUN_WHOLE,      /**< flags, slowness and MTU follow */
+	RUN_FORMS
+};
+
 static enum cn_verdict read_runs(struct cn_rd *r, struct cn_heartbeat *m)
 {
+	struct cn_path before_last = {0};
+
 	if (cn_rd_u16(r) != 0 || !has_list_hash(&m->head)) {
 		return CN_DROP_FIELD;
 	}
 	m->n = 0;
 	m->row_hash = CN_HASH_INIT;
-	for (uint64_t len; (len = read_leb128(r)) != 0;) {
-		struct cn_path path = {.flags = cn_rd_u8(r)};
+	for (uint64_t word; (word = read_leb128(r)) >= RUN_FORMS;) {
+		uint64_t len = word / RUN_FORMS;
+		struct cn_path path = before_last;
 
-		path.rtt_us = cn_rd_u8(r) != 0 ? CN_PATH_RTT_SLOW : 0;
-		path.mtu = cn_rd_u16(r);
+		if (word % RUN_FORMS != RUN_ALTERNATES) {
+			path = (struct cn_path){.flags = cn_rd_u8(r)};
+		}
+		if (word % RUN_FORMS == RUN_WHOLE) {
+			path.rtt_us = cn_rd_u8(r) != 0 ? CN_PATH_RTT_SLOW : 0;
+			path.mtu = cn_rd_u16(r);
+		}
+		before_last = m->n != 0 ? m->path[m->n - 1] : before_last;
 		if (len > CN_NODES_MAX - m->n) {
 			return CN_DROP_COUNT;
 		}
@@ -200,19 +217,38 @@ static bool is_slow(const struct cn_path *path)
 	return path->rtt_us == CN_PATH_RTT_SLOW;
 }
 
+static bool are_alike(const struct cn_path *a, const struct cn_path *b)
+{
+	return a->flags == b->flags && a->mtu == b->mtu && is_slow(a) == is_slow(b);
+}
+
+static void write_run(struct cn_wr *w, uint32_t len, const struct cn_path *path, bool alternates)
+{
+	enum run_form form = path->mtu != 0 || is_slow(path) ? RUN_WHOLE : RUN_FLAGS;
+
+	form = alternates ? RUN_ALTERNATES : form;
+	write_leb128(w, len * RUN_FORMS + form);
+	if (form != RUN_ALTERNATES) {
+		cn_wr_u8(w, path->flags);
+	}
+	if (form == RUN_WHOLE) {
+		cn_wr_u8(w, is_slow(path));
+		cn_wr_u16(w, path->mtu);
+	}
+}
+
 /** The runs follow an empty list of entries, which is all that release 0.2.0 would read. */
 static void write_runs(struct cn_wr *w, const struct cn_heartbeat *m)
 {
+	struct cn_path before_last = {0};
+
 	cn_wr_u16(w, 0);
 	for (uint32_t first = 0, end = 1; first < m->n; end++) {
 		const struct cn_path *path = &m->path[first];
 
-		if (end == m->n || m->path[end].flags != path->flags ||
-			m->path[end].mtu != path->mtu || is_slow(&m->path[end]) != is_slow(path)) {
-			write_leb128(w, end - first);
-			cn_wr_u8(w, path->flags);
-			cn_wr_u8(w, is_slow(path));
-			cn_wr_u16(w, path->mtu);
+		if (end == m->n || !are_alike(&m->path[end], path)) {
+			write_run(w, end - first, path, are_alike(path, &before_last));
+			before_last = first != 0 ? m->path[first - 1] : before_last;
 			first = end;
 		}
 	}

@@ -158,6 +158,7 @@ static void a_compact_row_decodes_whole_or_not_at_all(void **state)
 		.path = {[1] = {.flags = 3},
 			[2] = {.flags = 3, .loss_pct = 40},
 			[3] = {.flags = 3, .rtt_us = CN_PATH_RTT_SLOW},
+			[5] = {.flags = 3, .rtt_us = CN_PATH_RTT_SLOW},
 			[383] = {.flags = 1, .mtu = 900}}};
 	static struct cn_heartbeat got;
 	uint8_t bytes[CN_HEARTBEAT_MAX];
@@ -176,7 +177,7 @@ static void a_compact_row_decodes_whole_or_not_at_all(void **state)
 	assert_int_equal(
 		cn_heartbeat_decode(bytes, cn_heartbeat_encode(&sent, bytes), &got), CN_OK);
 	assert_int_not_equal(got.row_hash, row_hash);
-	bytes[101]++; /* the length of the first run */
+	bytes[101] += 3; /* the length of the first run */
 	assert_int_equal(cn_heartbeat_decode(bytes, len, &got), CN_DROP_COUNT);
 }
 

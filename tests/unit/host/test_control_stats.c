@@ -56,6 +56,12 @@ int cn_cmap_stats_open(const struct cn_cmap_stats_ops *ops, void *env, struct cn
 	return 0;
 }
 
+bool cn_cmap_stats_is_observed(const struct cn_cmap_stats *s)
+{
+	(void)s;
+	return true;
+}
+
 void cn_cmap_stats_close(struct cn_cmap_stats *s)
 {
 	assert_null(s);

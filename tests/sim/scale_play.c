@@ -14,8 +14,10 @@
 #include <stdio.h>
 
 /** One way through a switch. */
-#define HOP          CN_US(10)
-#define START_SPREAD CN_SEC(2)
+#define HOP CN_US(10)
+/** The nodes start in so many waves. Each lasts a tenth of the time to the next. */
+#define WAVES    5U
+#define WAVE_GAP CN_MS(750)
 /** Small datagrams that the daemon's default receive buffer holds. */
 #define RX_QUEUE 4096U
 /** Ethernet, IP and UDP; the IV, half a block of padding, the replay trailer and the HMAC. */
@@ -67,9 +69,10 @@ static uint32_t begin(struct cn_sim *s, enum cn_scale_phase phase)
 	switch (phase) {
 	case CN_SCALE_START:
 		for (uint32_t i = 0; i < n; i++) {
-			cn_node_start_at(s->node[i], cn_rng_below(&s->rng, START_SPREAD));
+			cn_node_start_at(s->node[i],
+				i % WAVES * WAVE_GAP + cn_rng_below(&s->rng, WAVE_GAP / 10));
 		}
-		cn_scenario_wait(s, START_SPREAD);
+		cn_scenario_wait(s, (WAVES - 1) * WAVE_GAP + WAVE_GAP / 10);
 		return n;
 	case CN_SCALE_IDLE:
 		cn_scenario_wait(s, 3 * CN_SCALE_INTERVAL);

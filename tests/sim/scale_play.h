@@ -16,7 +16,7 @@
 
 /** In the order in which they are played. */
 enum cn_scale_phase {
-	CN_SCALE_START,  /**< all nodes start within two seconds */
+	CN_SCALE_START,  /**< all nodes start in waves, within about three seconds */
 	CN_SCALE_IDLE,   /**< three heartbeat intervals, about a second */
 	CN_SCALE_KILL,   /**< a daemon dies, and its watcher reports that */
 	CN_SCALE_SILENT, /**< a host falls silent */

@@ -3,11 +3,10 @@
  * sim_scale: reports what the phases of scale_play.h cost at growing sizes, and checks:
  *
  *   G1  each phase ends in the right ring, after few others; also with slow CPUs, and with loss
- *   G2  a node's datagrams for a change grow no faster than the cluster
- *   G3  an idle node sends less than 3 Mbit/s for 384 nodes, and in proportion for fewer
- *   G4  a silent host costs totem.token, and at most a tenth more
- *   G5  slow CPUs make a change take longer, but add little to its datagrams
- *   G6  with loss, a kill costs less than totem.token
+ *   G2  a node's datagrams for a change, beside its periodic heartbeats, grow no faster than the
+ * cluster G3  an idle node sends less than 3 Mbit/s for 384 nodes, and in proportion for fewer G4
+ * a silent host costs totem.token, and at most a tenth more G5  slow CPUs make a change take
+ * longer, but add little to its datagrams G6  with loss, a kill costs less than totem.token
  */
 #include "rings/base/assert.h"
 #include "tests/sim/mutants.h"
@@ -105,7 +104,8 @@ static void check_growth(const struct run *r, const struct run *smallest)
 	const struct cn_scale_cost *idle = &r->cost[CN_SCALE_IDLE];
 
 	for (enum cn_scale_phase phase = 0; phase < CN_SCALE_PHASES; phase++) {
-		at_most("G2", r, phase, per_peer(r, phase), per_peer(smallest, phase) + CHANCE);
+		at_most("G2", r, phase, beyond_periodic(r, phase),
+			beyond_periodic(smallest, phase) + CHANCE);
 	}
 	at_most("G3", r, CN_SCALE_IDLE, 8 * (double)idle->mean.bytes / seconds(idle->time),
 		IDLE_BITS_MAX * r->conf.n_nodes / CN_NODES_MAX);

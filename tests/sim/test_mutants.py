@@ -21,7 +21,7 @@ import time
 SKIPPED = 77
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 FIRST_SEEDS = os.path.join(ROOT, "tests", "sim", "mutant_seeds.txt")
-SEEDS = 1000
+SEEDS = 3000
 JOBS = 2
 # Predicates of programs with fixed plays; the test of each name runs it without a fault.
 PLAYS = {"M": "sim_narrow", "K": "sim_knet", "N": "sim_links", "S": "sim_store",

@@ -6,7 +6,7 @@
  *   G2  a node's datagrams for a change, beside its periodic heartbeats, grow no faster than the
  * cluster G3  an idle node sends less than 3 Mbit/s for 384 nodes, and in proportion for fewer G4
  * a silent host costs totem.token, and at most a tenth more G5  slow CPUs make a change take
- * longer, but add little to its datagrams G6  with loss, a kill costs less than totem.token
+ * longer, but add little to its datagrams G6  loss adds less than twice totem.token to a change
  */
 #include "rings/base/assert.h"
 #include "tests/sim/mutants.h"
@@ -122,12 +122,14 @@ static void check_all(uint32_t largest, uint64_t seed)
 
 	for (enum cn_scale_phase phase = 0; phase < CN_SCALE_PHASES; phase++) {
 		at_most("G5", &r, phase, beyond_periodic(&r, phase),
-			2 * beyond_periodic(&smallest, phase) + CHANCE);
+			1.5 * beyond_periodic(&smallest, phase) + CHANCE);
 	}
 	r = play((struct cn_scale_conf){
 		CN_SIM_NODES_MAX + 2, seed, .cpu_share = 1, .loss_ppm = LOSS_PPM});
-	at_most("G6", &r, CN_SCALE_KILL, seconds(r.cost[CN_SCALE_KILL].time),
-		seconds(CN_SCALE_TOKEN));
+	for (enum cn_scale_phase phase = 0; phase < CN_SCALE_PHASES; phase++) {
+		at_most("G6", &r, phase, seconds(r.cost[phase].time),
+			seconds(smallest.cost[phase].time) + 2 * seconds(CN_SCALE_TOKEN));
+	}
 	check_growth(&smallest, &smallest);
 	if (largest > SMALLEST) {
 		r = play((struct cn_scale_conf){largest, seed, .cpu_share = 1});

@@ -151,7 +151,11 @@ void cn_knet_ping_challenge(struct cn_knet *k, struct cn_knet_peer *p, uint32_t 
 void cn_knet_ping_announce(struct cn_knet *k, cn_ns now)
 {
 	for (uint32_t i = 0; i < k->n_peers; i++) {
-		for (uint32_t set = k->order[i]->links.up; set != 0;) {
+		/* A large cluster's heartbeats use the numbers up in seconds, and announce them. */
+		bool knows = cn_scale_is_large(k->n_peers + 1) &&
+			     (uint16_t)(k->seq - k->order[i]->sent_seq) < 2 * CN_NODES_MAX;
+
+		for (uint32_t set = knows ? 0 : k->order[i]->links.up; set != 0;) {
 			send_ping(k, k->order[i], cn_knet_pop_link(&set),
 				(struct cn_knet_ping){.seq = k->seq}, now);
 		}

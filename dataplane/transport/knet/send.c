@@ -283,6 +283,7 @@ static void add_outs(struct cn_knet *k, struct cn_knet_peer *p, uint32_t first, 
 	if (p->replay.state == CN_REPLAY_UNKNOWN && cn_keyring_authenticates(k->keyring)) {
 		return;
 	}
+	p->sent_seq = k->seq;
 	for (uint32_t set = links_for(k, p); set != 0;) {
 		uint32_t link = cn_knet_pop_link(&set);
 		struct cn_knet_path *path = &p->path[link];

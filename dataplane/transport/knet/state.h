@@ -46,10 +46,11 @@ struct cn_knet_path {
 
 /** Another node. */
 struct cn_knet_peer {
-	uint32_t node; /**< 0: the slot is free */
-	bool outside;  /**< not a member of the ring */
-	bool greeted;  /**< it has answered the ping that says that our numbers restart */
-	uint8_t turn;  /**< with CN_LINK_RR, the set of the one link that this batch takes */
+	uint32_t node;     /**< 0: the slot is free */
+	bool outside;      /**< not a member of the ring */
+	uint16_t sent_seq; /**< about that of the last message that was sent to it */
+	bool greeted;      /**< it has answered the ping that says that our numbers restart */
+	uint8_t turn;      /**< with CN_LINK_RR, the set of the one link that this batch takes */
 	struct cn_knet_linkstate links;
 	struct cn_knet_path path[CN_LINKS_MAX];
 	struct cn_knet_window window;

@@ -243,9 +243,13 @@ def key_change(args, corosync=(), extra=""):
             set_totem(run, run.nodes, crypto_cipher=cipher, crypto_hash=digest)
             reload_all(run)
             wait_logged(run, ours, "Key change: this node sends", n)
+            if corosync and n < len(steps):
+                # Corosync switches at once. A node that still lacks the frames which it refused
+                # meanwhile would never get to the next reload.
+                wait_logged(run, ours, "Key change: complete", n)
             keep_going(run)
         if args.full or not corosync:  # Corosync has dropped the old key long before
-            wait_logged(run, ours, "Key change: complete", 1)
+            wait_logged(run, ours, "Key change: complete", len(steps) if corosync else 1)
             keep_going(run)
         if ring_of(run) != ring:
             raise vsrun.Failed(f"the ring has changed:\n{run.cluster.log_text(1)[-3000:]}")
@@ -425,7 +429,11 @@ def secrecy(args):
             keys.append(configure_key(run, as_text=n == 2))
             reload_all(run)
             wait_logged(run, run.nodes, "Key change: this node sends", n)
-        wait_logged(run, run.nodes, "Key change: complete", 1)
+            if corosync and n < len(steps):
+                # Corosync switches at once. A node that still lacks the frames which it refused
+                # meanwhile would never get to the next reload.
+                wait_logged(run, ours, "Key change: complete", n)
+        wait_logged(run, run.nodes, "Key change: complete", len(steps) if corosync else 1)
         found = places(run, 1)
         secret = memory_of(node.daemon.pid)[1]
         recorder.stop()

@@ -19,6 +19,9 @@ uint32_t cn_status_peer_index(const struct cn_status *s, uint32_t id)
 {
 	uint32_t idx = 0;
 
+	if (id - 1 < s->n_peers && s->peer[id - 1].id == id) {
+		return id - 1; /* ids mostly count from 1 */
+	}
 	while (idx < s->n_peers && s->peer[idx].id != id) {
 		idx++;
 	}

@@ -24,6 +24,10 @@ uint32_t cn_detector_index(const struct cn_detector *d, uint32_t id)
 	uint32_t lo = 0;
 	uint32_t hi = d->n;
 
+	if (id - 1 < d->n && d->node[id - 1].id == id) {
+		return id -
+		       1; /* ids mostly count from 1, and each step of a search misses the cache */
+	}
 	while (lo < hi) {
 		uint32_t mid = (lo + hi) / 2;
 

@@ -23,10 +23,11 @@ def wait_ring(run):
 
 
 @contextmanager
-def started(build, nodes, kind=None):
-    """A vsrun.Run whose ring stands."""
+def started(build, nodes, kind=None, realtime=False):
+    """A vsrun.Run whose ring stands. With `realtime`, the daemons have their default priority."""
+    system = {"sched_rr": None, "priority": None} if realtime else {}
     with vsrun.Run(build, nodes, quick=False, kind=kind, transport=netns.Knet(1, "openssl"),
-                   extra=VOTES) as run:
+                   system=system, extra=VOTES) as run:
         try:
             run.cluster.fix_neighbours()
             run.cluster.unfilter_bridge()

@@ -91,5 +91,5 @@ def large(run: Run) -> None:
                 break
 
 
-LARGE = Section("large", "start, idle cost and a kill, on up to 128 nodes", large, 300, DAEMONS,
+LARGE = Section("large", "start, idle cost and a kill, on up to 128 nodes", large, 430, DAEMONS,
                 columns=Columns.FIGURES)

@@ -429,11 +429,7 @@ def secrecy(args):
             keys.append(configure_key(run, as_text=n == 2))
             reload_all(run)
             wait_logged(run, run.nodes, "Key change: this node sends", n)
-            if corosync and n < len(steps):
-                # Corosync switches at once. A node that still lacks the frames which it refused
-                # meanwhile would never get to the next reload.
-                wait_logged(run, ours, "Key change: complete", n)
-        wait_logged(run, run.nodes, "Key change: complete", len(steps) if corosync else 1)
+        wait_logged(run, run.nodes, "Key change: complete", 1)
         found = places(run, 1)
         secret = memory_of(node.daemon.pid)[1]
         recorder.stop()

@@ -54,7 +54,7 @@ typedef void (*cn_detector_send_fn)(
 	X(dropped, "packets that were malformed, outdated, or from a node that is not configured") \
 	X(drop_malformed, "of those, the malformed ones")                                          \
 	X(drop_source, "of those, the ones from a node that is not configured")                    \
-	X(drop_stale, "of those, the heartbeats of a daemon that has ended")                       \
+	X(drop_stale, "of those, heartbeats of an ended daemon, or compact for another node list") \
 	X(lossy, "times the path from a node began to lose half of its heartbeats")                \
 	X(withdrawn, "times this node gave its quorum up because too few nodes confirmed it")      \
 	X(control_hung, "times this node left the ring because its control thread hung")           \

@@ -90,7 +90,7 @@ static void delivery_publish(void *env)
 	}
 }
 
-/** Commands of the modules: the desk's, and memory for an engine. */
+/** Commands of the modules: the client poller's, and memory for an engine. */
 static void delivery_command(void *env, const struct cn_channel_item *it)
 {
 	struct cn_planes *p = env;

@@ -46,7 +46,8 @@ sim_narrow = executable('sim_narrow', 'sim_narrow.c', 'scenario.c',
 test('sim_narrow', sim_narrow, env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 120)
 
 sim_quorum = executable('sim_quorum', 'sim_quorum.c', 'untidy.c', 'check_quorum.c',
-  'untidy_directed.c', dependencies: dep_sim)
+  'untidy_directed.c', 'detector_notes.c', link_args: '-Wl,--wrap=cn_detector_check',
+  dependencies: dep_sim)
 test('sim_quorum', sim_quorum, suite: 'sim', timeout: 3600)
 
 sim_links = executable('sim_links', 'sim_links.c', 'scenario.c', dependencies: dep_sim)

@@ -4,6 +4,7 @@
  * if all are clean; with --until, if one violates that predicate.
  */
 #include "rings/base/assert.h"
+#include "tests/sim/detector_notes.h"
 #include "tests/sim/mutants.h"
 #include "tests/sim/transcript.h"
 #include "tests/sim/untidy.h"
@@ -121,6 +122,9 @@ int main(int argc, char **argv)
 			    "[--mutant NAME]\n       sim_quorum --seed N [--transcript]\n",
 			stderr);
 		return 2;
+	}
+	if (r.transcript) {
+		cn_detector_notes_begin(&run.sim);
 	}
 	for (; n_runs < r.n_fixed + r.n_seeds && !found; n_runs++) {
 		running_seed = seed_of(&r, n_runs);

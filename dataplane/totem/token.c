@@ -91,6 +91,9 @@ static void pass_on(struct cn_totem *t, struct cn_token *tok, const struct visit
 	}
 }
 
+/** Least rotations while a node stays: in a large ring, token_retransmit outlasts the stay. */
+#define STAY_ROTATIONS 16u
+
 /** Leaves the ring. While this node is to stay, the retransmit timer passes the token on instead,
  * so that the stalled ring does not spin. */
 static void fail_to_receive(struct cn_totem *t, struct cn_token *tok, cn_ns now)
@@ -101,6 +104,8 @@ static void fail_to_receive(struct cn_totem *t, struct cn_token *tok, cn_ns now)
 	}
 	t->ring->token_seq = tok->token_seq++;
 	cn_token_store(t, tok, false, now);
+	t->ring->retransmit_at =
+		cn_ns_min(t->ring->retransmit_at, now + t->stay_ns / STAY_ROTATIONS);
 }
 
 /** An accepted token whose numbers are sane: the protocol's steps up to passing it on. */

@@ -281,6 +281,9 @@ static void token__own_aru_stands_still_but_told_to_stay__leaves_later(void **st
 	for (; fx.c.node[1].down == NULL && visits < 1000; visits++) {
 		t.token_seq += 3;
 		(void)cluster_token(&fx.c, 2, t);
+		if (visits == 50) { /* the token is held, but only for a part of the stay */
+			assert_true(cn_totem_deadline(fx.c.node[1].t) <= fx.c.now + CN_MS(7));
+		}
 		fx.c.now += CN_MS(1);
 	}
 	assert_int_equal(fx.c.node[1].why, CN_DOWN_FAIL_RECV);

@@ -65,7 +65,7 @@ def failover(run: Run) -> None:
         *(Case(on(n, KILLED), n, partial(lost, nodes=n), ours, 3 if n < 32 else 1) for n in sizes),
         Case(KILLED_BY_DEFAULT, 3, lost_by_init, ours, 5),
         Case("the token's holder is killed", 3, partial(lost, nodes=3, holder=True), ours, 3),
-        *(Case(on(n, SILENT), n, partial(lost, nodes=n, silent=True)) for n in sizes),
+        *(Case(on(n, SILENT), n, partial(lost, nodes=n, silent=True), ours) for n in sizes),
         Case(SILENT_IN_PROFILE, 3, partial(lost_by_init, silent=True, options=LATENCY_PROFILE),
              ours, 5, ours)], BRIEF)
 
@@ -99,7 +99,7 @@ def recovery(run: Run) -> None:
     """The rest of what takes Corosync seconds. Its trials wait side by side."""
     nodes, ours = 3 if run.options.quick else 16, (CORONET,)
     cases = [Case("the pause when one of two links is cut and restored (knet)", 3,
-                  partial(faults.link_lost, mode="passive"), ours),
+                  partial(faults.link_lost, mode="passive"), ours, 3),
              Case(f"from a common start to a ring of {nodes}, the slowest of three", nodes,
                   partial(faults.starts, nodes=nodes, count=3), ours)]
     if shutil.which("pacemakerd"):

@@ -14,6 +14,8 @@ add_project_arguments(cc.get_supported_arguments([
   '-Wimplicit-fallthrough', '-Wswitch-enum', '-Wduplicated-cond',
   '-Wlogical-op',
   '-fstack-protector-strong', '-fno-strict-aliasing',
+  # Most code ends up in libraries too. Without these, no global function is inlined there.
+  '-fno-semantic-interposition', '-fno-plt',
 ]), language: 'c')
 add_project_arguments('-D_GNU_SOURCE', language: 'c')
 finds_bugs = get_option('buildtype') == 'debug' or get_option('fuzz') or get_option('mutant') != ''

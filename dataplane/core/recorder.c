@@ -29,7 +29,7 @@ struct cn_recorder *cn_recorder_init(void *mem, uint32_t cap)
 {
 	struct cn_recorder *r = mem;
 
-	cn_assert(CN_IS_POW2(cap) && cap >= 2);
+	cn_assert(mem != NULL && CN_IS_POW2(cap) && cap >= 2);
 	memset(r, 0, sizeof *r);
 	r->cap = cap;
 	return r;

@@ -34,6 +34,9 @@ local f = reader.fields("coronet.detector", "Failure detector", {
     run = {"uint32", "Run of configured nodes"},
     slow = {"uint8", "Round trip above 65 ms"},
     beat = {"uint16", "Periodic heartbeats sent"},
+    needed = {"uint32", "Votes needed for quorum"},
+    more_flags = {"uint8", "Further flags", bits = {
+        {0x1, "tentative", "A chosen node has not agreed yet"}}},
     quorum_age = {"uint32", "Age of the last ring with quorum (1: this one; 0: none)"},
     loss_count = {"uint8", "Paths with loss"},
     loss_entry = {"uint16", "Index among the peers"},
@@ -150,6 +153,9 @@ local function heartbeat(r, tree, packet, header)
         r:add(tree, f.beat)
         local start = r.pos
         r:add_since(start, tree, f.quorum_age, leb128(r))
+        start = r.pos
+        r:add_since(start, tree, f.needed, leb128(r))
+        r:add(tree, f.more_flags)
         for _ = 1, r:add(tree, f.loss_count) do
             r:add(tree, f.loss_entry)
             r:add(tree, f.loss)

@@ -52,6 +52,18 @@ void cn_proposed_on_merge(struct cn_memb *m)
 	}
 }
 
+/** Proposals differ while one node waits for a lease, which may begin long after GATHER did. The
+ * sender of such a JOIN is not silent, so it gets up to one more consensus timeout. */
+static void await_leases(struct cn_memb *m)
+{
+	cn_ns timeout = cn_proposed_consensus(m);
+
+	if (m->state == CN_STATE_GATHER && !CN_MUTANT(grantor_given_up)) {
+		m->consensus_at = CN_MAX(
+			m->consensus_at, cn_ns_min(m->now, m->gather_at + timeout) + timeout);
+	}
+}
+
 bool cn_proposed_takes_join(struct cn_memb *m)
 {
 	const struct cn_join *j = &m->in.join;
@@ -68,8 +80,12 @@ bool cn_proposed_takes_join(struct cn_memb *m)
 	}
 	theirs = m->in.proc;
 	/* A leave does not list its sender. */
-	return !m->by_proposal ||
-	       (cn_proc_set_add(&theirs, j->system_from) && cn_proc_set_equal(&theirs, &m->proc));
+	if (!m->by_proposal || (cn_proc_set_add(&theirs, j->system_from) &&
+				       cn_proc_set_equal(&theirs, &m->proc))) {
+		return true;
+	}
+	await_leases(m);
+	return false;
 }
 
 bool cn_proposed_permits(const struct cn_memb *m, const struct cn_proc_set *wanted)

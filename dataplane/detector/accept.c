@@ -25,6 +25,35 @@ static void classify_paths(struct cn_detector *d)
 	}
 }
 
+/** @return the members, and the nodes that are agreed to join: others may have that ring already.
+ */
+static struct cn_node_set admitted_nodes(const struct cn_detector *d)
+{
+	struct cn_node_set admitted = {0};
+
+	for (uint32_t i = 0; i < d->n; i++) {
+		cn_node_set_put(&admitted, i,
+			d->node[i].member || (d->node[i].agreed && !CN_MUTANT(joiner_doubted)));
+	}
+	return admitted;
+}
+
+/** Between admitted nodes, a path that an end refuses counts as lossy until it is sound. If blame
+ * wavered with the loss, the first to see it fade would choose the culprit in place of the others.
+ */
+static void keep_refusals(struct cn_path_classes *p, const struct cn_node_set *admitted)
+{
+	struct cn_node_set rest = *admitted;
+
+	for (uint32_t i; !CN_MUTANT(blame_fades) && cn_node_set_pop(&rest, &i);) {
+		struct cn_node_set refused = p->unsound[i];
+
+		cn_node_set_keep(&refused, admitted);
+		cn_node_set_remove(&refused, &p->accepted[i]);
+		cn_node_set_add(&p->lossy[i], &refused);
+	}
+}
+
 /** @return a node, and the other ends of its working paths, except those in `refused[idx]`. */
 static struct cn_node_set working_except(
 	const struct cn_detector *d, uint32_t idx, const struct cn_node_set *refused)
@@ -40,11 +69,12 @@ static struct cn_node_set working_except(
  * Finds the nodes to blame: for each path that is lossy or broken, the end that has more paths that
  * are not sound. A node's paths reach a threshold one by one, and judging the first alone would
  * leave out either of its ends. A lossy path with equal ends blames both, as when a switch fails.
+ * A broken path to an outsider blames nobody, since a starting node's paths appear one by one.
  *
  * @param known the nodes whose rows we have
  */
-static struct cn_node_set find_culprits(
-	const struct cn_detector *d, const struct cn_node_set *known)
+static struct cn_node_set find_culprits(const struct cn_detector *d,
+	const struct cn_node_set *known, const struct cn_node_set *admitted)
 {
 	struct cn_node_set culprits = {0};
 	uint16_t n_unsound[CN_NODES_MAX] = {0};
@@ -66,7 +96,8 @@ static struct cn_node_set find_culprits(
 		for (uint32_t b; matters && cn_node_set_pop(&bad, &b);) {
 			bool lossy = cn_node_set_has(&d->paths.working[a], b);
 
-			if (lossy ? n_unsound[a] >= n_unsound[b] : n_unsound[a] > n_unsound[b]) {
+			if (lossy ? n_unsound[a] >= n_unsound[b]
+				  : n_unsound[a] > n_unsound[b] && cn_node_set_has(admitted, b)) {
 				cn_node_set_put(&culprits, a, true);
 			}
 		}
@@ -75,11 +106,7 @@ static struct cn_node_set find_culprits(
 }
 
 /**
- * A doubtful path is used between members that are not to blame. Nodes that hear different rows may
- * blame different nodes, so a path between two others must also be accepted by its ends: a node
- * that relied on it would keep the outsider away that they need for a quorum.
- *
- * @param trusted the members that are not to blame
+ * @param trusted the nodes between which a doubtful path is used
  * @return a node, and the other ends of its paths that are not refused for their loss
  */
 static struct cn_node_set good_enough(
@@ -87,13 +114,8 @@ static struct cn_node_set good_enough(
 {
 	struct cn_node_set ends = working_except(d, idx, d->paths.unsound);
 	struct cn_node_set doubtful = working_except(d, idx, d->paths.lossy);
-	struct cn_node_set accepted = d->paths.accepted[idx];
 
 	cn_node_set_keep(&doubtful, trusted);
-	if (idx != d->me) {
-		cn_node_set_put(&accepted, d->me, true);
-		cn_node_set_keep(&doubtful, &accepted);
-	}
 	if (cn_node_set_has(trusted, idx)) {
 		cn_node_set_add(&ends, &doubtful);
 	}
@@ -128,33 +150,13 @@ static void require_all_members(struct cn_detector *d)
 	}
 }
 
-/** A choice that returned to a member by its stale row would leave our quorum without that one's
- * lease. Only then does it stay blamed: the others do not share this blame, and may keep it in our
- * place. */
-static struct cn_node_set trusted_members(
-	const struct cn_detector *d, const struct cn_node_set *culprits)
-{
-	struct cn_node_set trusted = {0};
-
-	for (uint32_t i = 0; i < d->n; i++) {
-		cn_node_set_put(&trusted, i, d->node[i].member && !cn_lease_is_abandoned(d, i));
-	}
-	if (!d->rule.quorate || cn_foresee_quorum(d, &trusted) != CN_FORESEE_NO) {
-		trusted = cn_detector_members(d);
-	}
-	cn_node_set_remove(&trusted, culprits);
-	return trusted;
-}
-
 static void connect_usable(
-	struct cn_detector *d, const struct cn_node_set *culprits, uint32_t refusals)
+	struct cn_detector *d, const struct cn_node_set *trusted, uint32_t refusals)
 {
-	struct cn_node_set trusted = trusted_members(d, culprits);
-
 	for (uint32_t i = 0; i < d->n; i++) {
 		struct cn_node_set *usable = &d->graph.connected[i];
 
-		*usable = (refusals & REFUSE_LOSS) != 0 ? good_enough(d, i, &trusted)
+		*usable = (refusals & REFUSE_LOSS) != 0 ? good_enough(d, i, trusted)
 							: d->paths.working[i];
 		if ((refusals & REFUSE_ADMISSION) != 0) {
 			cn_node_set_remove(usable, &d->paths.held[i]);
@@ -178,7 +180,7 @@ static bool has_sole_quorum(struct cn_detector *d)
 		cn_node_set_put(&refused, i,
 			cn_node_set_has(&d->reachable, i) && !cn_node_set_has(&best.nodes, i));
 	}
-	return cn_foresee_quorum(d, &best.nodes) == CN_FORESEE_YES &&
+	return cn_foresee_is_undisputed(d, &best.nodes) &&
 	       cn_foresee_quorum(d, &refused) != CN_FORESEE_YES;
 }
 
@@ -199,21 +201,24 @@ void cn_accept_nodes(struct cn_detector *d)
 	const struct cn_node_set *usable = &d->graph.connected[d->me];
 	bool guards = cn_detector_is_protected(d) && !d->waives_admission;
 	uint32_t refusals = REFUSE_LOSS | (guards ? REFUSE_ADMISSION : 0);
+	struct cn_node_set trusted = admitted_nodes(d);
 	struct cn_node_set known = {0};
 	struct cn_node_set culprits;
 
 	classify_paths(d);
+	keep_refusals(&d->paths, &trusted);
 	d->reachable = d->paths.working[d->me];
 	cn_node_set_put(&d->reachable, d->me, true);
 	for (uint32_t i = 0; i < d->n; i++) {
 		cn_node_set_put(&known, i, i == d->me || d->node[i].unicast_at != 0);
 	}
-	culprits = find_culprits(d, &known);
-	connect_usable(d, &culprits, refusals);
+	culprits = find_culprits(d, &known, &trusted);
+	cn_node_set_remove(&trusted, &culprits);
+	connect_usable(d, &trusted, refusals);
 	while (relax(d, refusals) != refusals && cn_node_set_outside(&d->reachable, usable) != 0 &&
 		!has_sole_quorum(d)) {
 		refusals = relax(d, refusals);
-		connect_usable(d, &culprits, refusals);
+		connect_usable(d, &trusted, refusals);
 	}
 	for (uint32_t i = 0; i < d->n; i++) {
 		cn_detector_say(d, i, CN_PATH_ACCEPTED, i != d->me && cn_node_set_has(usable, i));

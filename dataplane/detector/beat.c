@@ -133,9 +133,7 @@ static cn_ns next_broadcast(const struct cn_detector *d)
 	if (d->row_unsent) {
 		return cn_detector_is_paced(d) ? CN_MAX(d->news_repaid_at, credit) - credit : 0;
 	}
-	return cn_detector_announces(d, d->me, CN_HEARTBEAT_AGREED)
-		       ? CN_NEVER
-		       : d->broadcast_at + repeat_time(d);
+	return cn_detector_has_decided(d, d->me) ? CN_NEVER : d->broadcast_at + repeat_time(d);
 }
 
 /** @return when leases may be asked for again: soon, if our quorum depends on the answers. */
@@ -174,15 +172,15 @@ void cn_beat_extra(struct cn_detector *d, cn_ns now)
 
 cn_ns cn_beat_extra_at(const struct cn_detector *d)
 {
-	bool agreed = cn_detector_announces(d, d->me, CN_HEARTBEAT_AGREED);
+	bool decided = cn_detector_has_decided(d, d->me);
 	cn_ns due_at = cn_ns_min(next_broadcast(d), CN_MAX(d->renew_at, next_ask(d)));
-	cn_ns gap = agreed ? 0 : cn_detector_tick(d);
+	cn_ns gap = decided ? 0 : cn_detector_tick(d);
 	bool owes_answer = false;
 
 	for (uint32_t i = 0; i < d->n; i++) {
 		owes_answer |= d->node[i].awaits_answer;
 	}
-	if (d->row_unsent || (agreed && owes_answer)) {
+	if (d->row_unsent || (decided && owes_answer)) {
 		gap = cn_ns_min(d->n * GAP_PER_NODE, cn_detector_tick(d));
 	}
 	return CN_MAX(owes_answer ? 0 : due_at, d->sent_at + gap);

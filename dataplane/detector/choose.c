@@ -84,15 +84,14 @@ static void consider_others(
 	d->stats.search_cut++;
 }
 
-/** Takes out the nodes that have agreed on a better ring without us. @return true if any had */
+/** Takes out the nodes that have decided on a better ring without us. @return true if any had */
 static bool drop_taken(
 	struct cn_detector *d, const struct cn_clique *best, struct cn_node_set *among)
 {
 	bool dropped = false;
 
 	for (uint32_t i = 0; i < d->n; i++) {
-		if (i != d->me && cn_node_set_has(among, i) &&
-			cn_detector_announces(d, i, CN_HEARTBEAT_AGREED) &&
+		if (i != d->me && cn_node_set_has(among, i) && cn_detector_has_decided(d, i) &&
 			!cn_detector_says(d, i, d->me, CN_PATH_CHOSEN)) {
 			struct cn_clique theirs = choice_of(d, i);
 			bool taken = cn_clique_beats(&theirs, best);
@@ -118,11 +117,30 @@ static struct cn_clique best_choice(struct cn_detector *d, struct cn_node_set *r
 	return best;
 }
 
+/** A node of the choice may not hear another, and the ring would then fail to form. So a ring with
+ * quorum lets no member give way before all nodes of the choice have agreed. */
+static bool is_tentative(const struct cn_detector *d, const struct cn_node_set *choice)
+{
+	bool leaves_out = false;
+	bool all_agree = true;
+
+	for (uint32_t i = 0; i < d->n; i++) {
+		if (cn_node_set_has(choice, i)) {
+			all_agree &= cn_detector_announces(d, i, CN_HEARTBEAT_AGREED);
+		} else {
+			leaves_out |= d->node[i].member && cn_node_set_has(&d->reachable, i);
+		}
+	}
+	return leaves_out && !all_agree && d->rule.quorate && d->conf.counts_votes &&
+	       !CN_MUTANT(decides_alone);
+}
+
 /** Announces the choice, and whether all its nodes have announced the same. */
 static void announce(struct cn_detector *d, const struct cn_clique *choice)
 {
 	struct cn_heartbeat_head *head = &d->node[d->me].head;
 	bool agreed = true;
+	bool was_tentative = head->tentative;
 
 	for (uint32_t i = 0; i < d->n; i++) {
 		bool chosen = i != d->me && cn_node_set_has(&choice->nodes, i);
@@ -136,6 +154,8 @@ static void announce(struct cn_detector *d, const struct cn_clique *choice)
 	}
 	cn_detector_announce(d, CN_HEARTBEAT_AGREED, agreed);
 	cn_detector_announce(d, CN_HEARTBEAT_CHOICE_WINS_TIE, choice->wins_tie);
+	head->tentative = agreed && is_tentative(d, &choice->nodes);
+	d->row_unsent |= head->tentative != was_tentative;
 	head->choice_votes = choice->votes;
 	head->choice_present = choice->present;
 }

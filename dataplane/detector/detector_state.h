@@ -168,6 +168,12 @@ static inline bool cn_detector_announces(const struct cn_detector *d, uint32_t i
 	return (d->node[idx].head.flags & flags) != 0;
 }
 
+/** @return true if the node has agreed on its choice, and that is not tentative. @role owner */
+static inline bool cn_detector_has_decided(const struct cn_detector *d, uint32_t idx)
+{
+	return cn_heartbeat_is_decided(&d->node[idx].head);
+}
+
 /** @return true if the node is in our ring, or in the one that is being formed. @role owner */
 static inline bool cn_detector_in_ring(const struct cn_detector_node *node)
 {

@@ -55,6 +55,7 @@ void cn_foresee_adopt(struct cn_detector *d, const struct cn_quorum_rule *rule)
 	if (d->standing == CN_STANDING_UNBACKED && d->ring == CN_RING_DOWN && rule->quorate) {
 		d->rule.needed = CN_MAX(rule->needed, needed);
 	}
+	head->needed = rule->wait_for_all && !rule->quorate ? rule->needed / 2 + 1 : d->rule.needed;
 	head->votes = rule->needed != 0 ? rule->own_votes : d->conf.votes;
 	/* The provider is right where it gives our ring a quorum that the rule does not explain. */
 	if (rule->quorate && rule->ring_seq == (uint32_t)head->ring.seq &&
@@ -75,6 +76,18 @@ static enum cn_foresight judge(const struct cn_detector *d, uint64_t votes)
 enum cn_foresight cn_foresee_quorum(const struct cn_detector *d, const struct cn_node_set *nodes)
 {
 	return judge(d, votes_of(d, nodes));
+}
+
+bool cn_foresee_is_undisputed(const struct cn_detector *d, const struct cn_node_set *nodes)
+{
+	uint64_t needed = votes_needed(d);
+
+	for (uint32_t i = 0; i < d->n && !CN_MUTANT(lowers_alone); i++) {
+		if (d->node[i].member && cn_node_set_has(nodes, i)) {
+			needed = CN_MAX(needed, (uint64_t)d->node[i].head.needed);
+		}
+	}
+	return votes_of(d, nodes) >= needed;
 }
 
 enum cn_foresight cn_foresee_choice(const struct cn_detector *d, uint32_t idx)

@@ -30,4 +30,8 @@ enum cn_foresight cn_foresee_choice(const struct cn_detector *d, uint32_t idx);
  * @role owner */
 bool cn_foresee_breaks_ties(const struct cn_detector *d);
 
+/** @return true if the nodes have a quorum without the device, also by the rule of each member
+ * among them: last_man_standing lowers the quorum on one node after the other. O(n). @role owner */
+bool cn_foresee_is_undisputed(const struct cn_detector *d, const struct cn_node_set *nodes);
+
 #endif

@@ -32,7 +32,7 @@ enum cn_detector_mark {
 /** Most paths whose loss one heartbeat reports: the worst, so that it fits a narrow path. */
 #define CN_HEARTBEAT_LOSSES_MAX 16u
 /** Longest heartbeat. An entry takes 6 bytes if its id is at most 127 above the one before. */
-#define CN_HEARTBEAT_MAX (115u + 10u * CN_NODES_MAX + 3u * CN_HEARTBEAT_LOSSES_MAX)
+#define CN_HEARTBEAT_MAX (121u + 10u * CN_NODES_MAX + 3u * CN_HEARTBEAT_LOSSES_MAX)
 /** Length of the notice that a daemon has ended. */
 #define CN_ENDED_LEN (CN_WIRE_HOLD_CANCEL_LEN + 9u)
 
@@ -96,10 +96,18 @@ struct cn_heartbeat_head {
 	struct cn_ring_id ring;                /**< that it installed last; rep 0: none */
 	uint32_t paused_ms;  /**< how long it was not scheduled, if that was lately; else 0 */
 	uint64_t quorum_seq; /**< of its last ring that had a quorum's votes; in the trailer */
+	uint32_t needed; /**< votes that it takes for a quorum; in the trailer, and 0 without one */
+	bool tentative;  /**< it has agreed, but a node of its choice has not; in the trailer */
 	uint64_t config_version;
 	uint16_t digest[CN_HEARTBEAT_DIGESTS];
 	uint32_t list_hash; /**< of the ids of its configured nodes; 0: it reads no compact rows */
 };
+
+/** @return true if the nodes outside the sender's choice are to give way to it. @role any */
+static inline bool cn_heartbeat_is_decided(const struct cn_heartbeat_head *h)
+{
+	return (h->flags & CN_HEARTBEAT_AGREED) != 0 && !h->tentative;
+}
 
 /**
  * A compact row is for a node with the same `list_hash`. It has a path for each configured node, so

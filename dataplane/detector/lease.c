@@ -32,8 +32,7 @@ void cn_lease_renew(struct cn_detector *d, uint32_t idx, cn_ns now)
 		return;
 	}
 	if (lease->held_until <= now || lease->waived) {
-		cn_detector_schedule(
-			d, cn_lease_is_abandoned(d, idx) ? CN_WORK_CHOOSE : CN_WORK_REFRESH);
+		cn_detector_schedule(d, CN_WORK_REFRESH);
 	}
 	lease->waived &= !cn_detector_announces(d, idx, CN_HEARTBEAT_AGREED) ||
 			 !cn_detector_says(d, idx, d->me, CN_PATH_CHOSEN);
@@ -41,14 +40,6 @@ void cn_lease_renew(struct cn_detector *d, uint32_t idx, cn_ns now)
 		lease->held_until = heard_at + d->conf.silence_ns - cn_detector_tick(d);
 		lease->extended = false;
 	}
-}
-
-bool cn_lease_is_abandoned(const struct cn_detector *d, uint32_t idx)
-{
-	const struct cn_lease *lease = &d->node[idx].lease;
-
-	return idx != d->me && lease->waived && !CN_MUTANT(waived_trusted) &&
-	       lease->held_until + 3 * d->conf.interval_ns < d->ran_at + d->conf.silence_ns;
 }
 
 void cn_lease_resume(struct cn_detector *d, cn_ns now)
@@ -70,7 +61,7 @@ cn_ns cn_detector_stay(const struct cn_detector *d)
 
 	cn_node_set_put(&others, d->me, false);
 	if (!d->rule.quorate || !leases_apply(d) || CN_MUTANT(needed_node_leaves) ||
-		cn_foresee_quorum(d, &others) != CN_FORESEE_NO) {
+		cn_foresee_quorum(d, &others) == CN_FORESEE_YES) {
 		return 0;
 	}
 	return 2 * d->conf.silence_ns; /* to notice a silence, and for the leases to end */
@@ -122,13 +113,12 @@ void cn_lease_expire(struct cn_detector *d, cn_ns now)
 	}
 }
 
-/** Does a node still count on another? It does until it has agreed on a ring without that one, so
+/** Does a node still count on another? It does until it has decided on a ring without that one, so
  * that nobody gives way to a ring that then fails to form. */
 static bool counts_on(const struct cn_detector *d, uint32_t idx, uint32_t other)
 {
 	return cn_detector_says(d, idx, other, CN_PATH_CHOSEN) ||
-	       (cn_detector_says(d, idx, other, CN_PATH_HEARD) &&
-		       !cn_detector_announces(d, idx, CN_HEARTBEAT_AGREED));
+	       (cn_detector_says(d, idx, other, CN_PATH_HEARD) && !cn_detector_has_decided(d, idx));
 }
 
 /** An outsider neither grants nor holds a lease before it is accepted. */

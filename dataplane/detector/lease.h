@@ -4,7 +4,7 @@
  * ring, so a node that is left out must form one, although it may not hear that it is left out.
  *
  *   The grantor  A node proposes no ring without a member, or a node that it accepted, until that
- *                one has agreed on another ring or a timeout has passed since its last heartbeat.
+ *                one has decided on another ring or a timeout has passed since its last heartbeat.
  *                Nor does Totem form one: a node on its failed list has its lease revoked first.
  *   The holder   A heartbeat whose sender has heard us lately renews our lease from it. A node with
  *                quorum whose leases no longer add up to one withdraws into a ring of its own.
@@ -44,10 +44,6 @@ void cn_lease_renew(struct cn_detector *d, uint32_t idx, cn_ns now);
 
 /** @return true if a heartbeat that we send now renews the node's lease. @role owner */
 bool cn_lease_is_renewed(const struct cn_detector *d, uint32_t idx, cn_ns now);
-
-/** @return true if we have waived the node's lease, and it has not renewed that for three
- * intervals. @role owner */
-bool cn_lease_is_abandoned(const struct cn_detector *d, uint32_t idx);
 
 /** This node was not scheduled: leases last until their grantors could answer. @role owner */
 void cn_lease_resume(struct cn_detector *d, cn_ns now);

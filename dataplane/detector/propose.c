@@ -24,7 +24,7 @@ static struct cn_node_set wanted_ring(struct cn_detector *d)
 	return wanted;
 }
 
-/** @return the nodes that we reach, but for those that have agreed on a quorum without us. */
+/** @return the nodes that we reach, but for those that have decided on a quorum without us. */
 static struct cn_node_set still_possible(const struct cn_detector *d)
 {
 	struct cn_node_set possible = d->reachable;
@@ -34,7 +34,7 @@ static struct cn_node_set still_possible(const struct cn_detector *d)
 		return possible;
 	}
 	for (uint32_t i = 0; i < d->n; i++) {
-		if (i != d->me && cn_detector_announces(d, i, CN_HEARTBEAT_AGREED) &&
+		if (i != d->me && cn_detector_has_decided(d, i) &&
 			!cn_detector_says(d, i, d->me, CN_PATH_CHOSEN) &&
 			cn_foresee_choice(d, i) != CN_FORESEE_NO) {
 			cn_node_set_put(&possible, i, false);

@@ -62,6 +62,7 @@ static bool head_matters(const struct cn_heartbeat_head *was, const struct cn_he
 	return ((was->flags ^ is->flags) & CHOICE_FLAGS) != 0 || was->votes != is->votes ||
 	       was->choice_votes != is->choice_votes || was->choice_present != is->choice_present ||
 	       !cn_ring_id_equal(&was->ring, &is->ring) || was->quorum_seq != is->quorum_seq ||
+	       was->needed != is->needed || was->tentative != is->tentative ||
 	       digests_differ(was->digest, is->digest, 0, CN_HEARTBEAT_LIST_DIGESTS);
 }
 
@@ -150,9 +151,8 @@ static void note_arrival(
 /** A node with other settings may have a shorter timeout, so it is answered at its own pace. */
 static bool wants_answer(const struct cn_detector *d, const struct cn_heartbeat_head *h)
 {
-	/* Until we have agreed too, our heartbeats are repeated anyway. */
-	bool lags = (h->flags & CN_HEARTBEAT_AGREED) == 0 &&
-		    cn_detector_announces(d, d->me, CN_HEARTBEAT_AGREED);
+	/* Until we have decided too, our heartbeats are repeated anyway. */
+	bool lags = !cn_heartbeat_is_decided(h) && cn_detector_has_decided(d, d->me);
 
 	return (lags && !cn_detector_is_paced(d)) || (h->flags & CN_HEARTBEAT_ASKS) != 0 ||
 	       ((h->flags & CN_HEARTBEAT_PERIODIC) != 0 &&

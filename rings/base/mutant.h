@@ -38,7 +38,11 @@
 	X(overdue_renews, "a lease is renewed by a node that has not heard its holder") \
 	X(outvoted_renewed, "a node that has lost quorum renews the lease of one it outvoted") \
 	X(outvoter_backs, "an outsider that has had a newer quorum backs an older one") \
-	X(waived_trusted, "the choice returns to a doubtful member whose lease is waived") \
+	X(blame_fades, "a refused path is used again as soon as it is only doubtful") \
+	X(joiner_doubted, "a doubtful node is refused while the agreed ring with it forms") \
+	X(decides_alone, "a member gives way to a set whose nodes have not all agreed") \
+	X(grantor_given_up, "a node that waits for a lease is marked failed") \
+	X(lowers_alone, "a node refuses a member that another still needs for quorum") \
 	X(pauses_add_up, "each pause of a node extends its leases") \
 	X(newcomer_unleased, "a restarted node is given no lease, and asks for none") \
 	X(needed_node_leaves, "a node that the quorum needs leaves when it misses frames") \

@@ -61,6 +61,9 @@ static void on_quorum_lost(struct cn_untidy *u, uint32_t idx)
 			"at %lu ms node %u loses a quorum that it can keep", ms(u->sim->now),
 			idx + 1);
 	}
+	if (u->votes.voter[idx].lowered_late) {
+		return; /* the others may have gone on under the old quorum; see docs/limits.md */
+	}
 	for (uint32_t set = 1; set <= all_nodes(u) && !is_quorum_elsewhere(u, idx); set++) {
 		if ((set >> idx & 1) != 0 && is_sound(u, set) &&
 			cn_votes_would_have(&u->votes, &u->votes.voter[idx].settled, set)) {

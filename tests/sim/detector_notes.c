@@ -49,9 +49,9 @@ static void take_note(struct cn_sim *s, const struct cn_detector *d)
 	FILE *out = fmemopen(note, sizeof note - 1, "w");
 
 	cn_assert(out != NULL && d->me < CN_VOTES_NODES_MAX);
-	(void)fprintf(out, "detector: %s%s",
+	(void)fprintf(out, "detector: %s%s%s",
 		word(cn_detector_announces(d, d->me, CN_HEARTBEAT_AGREED), "agreed, "),
-		standings[d->standing]);
+		word(d->node[d->me].head.tentative, "tentative, "), standings[d->standing]);
 	for (uint32_t i = 0; i < d->n; i++) {
 		if (i != d->me) {
 			describe_peer(d, i, out);

@@ -40,6 +40,9 @@ static const uint64_t regress[] = {
 	2940, /* Q2: a node gave up two members that were stuck in the recovery of a smaller ring */
 	792,  /* Q2: a node that waited for all chose a lossy path to a node with quorum */
 	1371, /* Q3: the first to install a ring held a node down that all had chosen again */
+	12316, /* Q3: a culprit's loss fell below the threshold, and it was chosen again */
+	7256,  /* Q2: a node left for fail_recv_const, and took the device's vote with it */
+	15535, /* Q2: nodes that waited for a lease marked a sound one failed */
 };
 
 struct request {

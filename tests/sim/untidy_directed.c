@@ -4,6 +4,7 @@
  */
 #include "tests/sim/untidy_directed.h"
 
+#include "rings/base/assert.h"
 #include "tests/sim/node.h"
 
 /** Indices of the nodes with these ids. */
@@ -69,16 +70,21 @@ static void play_agreed_in_vain(struct cn_untidy *u)
 	cn_untidy_kill(u, NODE_2, 3 * token);
 }
 
-/** Node 3 is left out for its lossy path from node 1, and then waits for all. The loss comes in
- * bursts, since random loss could add up to a silence. */
-static void make_outsider(struct cn_untidy *u)
+/** Makes a path lossy. The loss comes in bursts, since random loss could add up to a silence. */
+static void lose_in_bursts(struct cn_untidy *u, uint32_t from, uint32_t to, cn_ns length)
 {
 	const struct cn_sim *s = u->sim;
 
-	for (cn_ns until = s->now + 6 * s->opt.silence; s->now < until;) {
-		cn_untidy_lose(u, NODE_1, NODE_3, 100, 3 * s->opt.interval);
+	for (cn_ns until = s->now + length; s->now < until;) {
+		cn_untidy_lose(u, from, to, 100, 3 * s->opt.interval);
 		pass(u, 4 * s->opt.interval);
 	}
+}
+
+/** Node 3 is left out for its lossy path from node 1, and then waits for all. */
+static void make_outsider(struct cn_untidy *u)
+{
+	lose_in_bursts(u, NODE_1, NODE_3, 6 * u->sim->opt.silence);
 }
 
 /** Nodes 1 and 2 both ask for the outsider, which must join the one that it hears well. */
@@ -110,6 +116,54 @@ static void play_missed_frames(struct cn_untidy *u)
 	cn_untidy_lose(u, NODE_1, NODE_3, 100, token * 2 / 3);
 }
 
+/** Node 1 is the last to install the ring with node 3, whose path turns doubtful meanwhile. */
+static void play_late_installer(struct cn_untidy *u)
+{
+	const struct cn_sim *s = u->sim;
+	cn_ns token = s->opt.silence;
+
+	u->keepers = 1u << NODE_1 | 1u << NODE_2;
+	cn_untidy_kill(u, NODE_3, token);
+	pass(u, token);
+	while (u->votes.voter[NODE_3].vote.now.n != 3 || !u->votes.voter[NODE_3].syncing) {
+		cn_assert(s->now < u->end + token);
+		pass(u, CN_US(5));
+	}
+	cn_untidy_hang(u, NODE_1, token * 3 / 4);
+	cn_untidy_lose(u, NODE_3, NODE_1, 100, token * 2 / 3);
+}
+
+/** The window of last_man_standing ends only on node 3, as if the others had joined later. They
+ * still need the lossy path that it could now do without. */
+static void play_lone_window(struct cn_untidy *u)
+{
+	cn_ns token = u->sim->opt.silence;
+
+	u->keepers = 1u << NODE_1 | 1u << NODE_2 | 1u << NODE_3;
+	cn_untidy_kill(u, NODE_4, 8 * token);
+	pass(u, token / 2);
+	u->votes.voter[NODE_1].last_man_at = 0;
+	u->votes.voter[NODE_2].last_man_at = 0;
+	lose_in_bursts(u, NODE_2, NODE_3, 5 * token);
+}
+
+/** Node 4 loses its path to node 1. The others choose a ring without it, which cannot form: node 1
+ * has just stopped hearing node 3, and is then cut off. */
+static void play_doomed_choice(struct cn_untidy *u)
+{
+	cn_ns token = u->sim->opt.silence;
+
+	u->keepers = 1u << NODE_2 | 1u << NODE_3 | 1u << NODE_4;
+	cut(u, NODE_1, NODE_4, 4 * token);
+	pass(u, token * 7 / 8);
+	cn_untidy_lose(u, NODE_3, NODE_1, 100, 3 * token);
+	pass(u, token * 3 / 8);
+	cn_untidy_lose(u, NODE_2, NODE_1, 100, 3 * token);
+	pass(u, token / 4);
+	cut(u, NODE_1, NODE_2, 3 * token);
+	cut(u, NODE_1, NODE_3, 3 * token);
+}
+
 static void miss_frames_soon(struct cn_sim_options *o)
 {
 	o->fail_recv = 100;
@@ -126,6 +180,9 @@ const struct cn_directed *cn_directed_of(uint64_t seed)
 		{play_missed_frames, 4, CN_UNTIDY_MAJORITY, miss_frames_soon},
 		{play_fading_blame, 3, CN_UNTIDY_WAIT_FOR_ALL, NULL},
 		{play_outvoted_by_outsider, 3, CN_UNTIDY_MAJORITY, NULL},
+		{play_late_installer, 3, CN_UNTIDY_MAJORITY, NULL},
+		{play_lone_window, 4, CN_UNTIDY_LAST_MAN, NULL},
+		{play_doomed_choice, 4, CN_UNTIDY_MAJORITY, NULL},
 	};
 
 	return seed >= CN_DIRECTED_FIRST ? &plays[(seed - CN_DIRECTED_FIRST) % CN_DIRECTED_N]

@@ -45,6 +45,8 @@ static void end_window(void *env, uint64_t arg)
 	if (n->up && !voter->syncing && voter->last_man_at != 0 &&
 		n->sim->now >= voter->last_man_at && cn_node_runs(n)) {
 		voter->last_man_at = 0;
+		voter->lowered_late =
+			cn_memb_state(cn_effects_memb(n->effects)) != CN_STATE_OPERATIONAL;
 		cn_vote_last_man(&voter->vote);
 		tell_detector(voter, n);
 		cn_node_wake(n, CN_PLANE_DATA);
@@ -108,6 +110,17 @@ void cn_votes_activate(struct cn_votes *v, struct cn_node *n)
 	cn_trace_note(&n->sim->trace, n->proc, "has %s", voter->quorate ? "quorum" : "no quorum");
 	tell_detector(voter, n);
 	v->activated(v->env, n->idx, was_quorate);
+	voter->lowered_late = false;
+}
+
+static bool has_member(const struct cn_vote *vote, uint32_t id)
+{
+	bool has = false;
+
+	for (uint32_t i = 0; i < vote->now.n; i++) {
+		has |= vote->now.id[i] == id;
+	}
+	return has;
 }
 
 bool cn_votes_would_have(const struct cn_votes *v, const struct cn_vote *from, uint32_t members)
@@ -131,9 +144,15 @@ bool cn_votes_would_have(const struct cn_votes *v, const struct cn_vote *from, u
 	(void)window; /* it would end later */
 	cast_device(&vote, (members & 1) != 0);
 	for (uint32_t i = 0; i < n; i++) {
-		cn_vote_hear(&vote, &(struct cn_vote_info){.node = ids[i],
-					    .votes = v->weight[ids[i] - 1],
-					    .expected = cn_vote_self(&vote)->expected});
+		/* A member has its own last_man_standing_window; a joiner adopts our figure. */
+		bool member = ids[i] != from->self && has_member(from, ids[i]);
+		const struct cn_vote *rule = member ? &v->voter[ids[i] - 1].vote : &vote;
+
+		cn_vote_hear(
+			&vote, &(struct cn_vote_info){.node = ids[i],
+				       .votes = v->weight[ids[i] - 1],
+				       .expected = cn_vote_self(rule)->expected,
+				       .flags = member && v->conf.last_man ? CN_VOTE_QUORATE : 0});
 	}
 	cn_vote_activate(&vote);
 	return vote.quorate;

@@ -304,6 +304,8 @@ static void a_heartbeat_reports_its_worst_losses(void **state)
 						   .incarnation = 9,
 						   .flags = CN_HEARTBEAT_TRAILER,
 						   .beat = 7,
+						   .needed = 193,
+						   .tentative = true,
 						   .ring.seq = (1ull << 40) + 300,
 						   .quorum_seq = 1ull << 40},
 		.n = 40};
@@ -325,6 +327,8 @@ static void a_heartbeat_reports_its_worst_losses(void **state)
 	assert_int_equal(n_reported, CN_HEARTBEAT_LOSSES_MAX);
 	assert_int_equal(got.path[39].loss_pct, 100);
 	assert_int_equal(got.head.beat, 7);
+	assert_int_equal(got.head.needed, 193);
+	assert_true(got.head.tentative);
 	assert_int_equal(got.head.quorum_seq, 1ull << 40);
 	bytes[len - 1] = 101;
 	assert_int_equal(cn_heartbeat_decode(bytes, len, &got), CN_DROP_FIELD);

@@ -117,22 +117,22 @@ static struct cn_clique best_choice(struct cn_detector *d, struct cn_node_set *r
 	return best;
 }
 
-/** A node of the choice may not hear another, and the ring would then fail to form. So a ring with
- * quorum lets no member give way before all nodes of the choice have agreed. */
+/** A node of the choice may not hear another, and the ring would then fail to form. So no node
+ * with quorum is told to give way before all nodes of the choice have agreed. */
 static bool is_tentative(const struct cn_detector *d, const struct cn_node_set *choice)
 {
-	bool leaves_out = false;
+	bool costs_quorum = false;
 	bool all_agree = true;
 
 	for (uint32_t i = 0; i < d->n; i++) {
 		if (cn_node_set_has(choice, i)) {
 			all_agree &= cn_detector_announces(d, i, CN_HEARTBEAT_AGREED);
-		} else {
-			leaves_out |= d->node[i].member && cn_node_set_has(&d->reachable, i);
+		} else if (cn_node_set_has(&d->reachable, i)) {
+			costs_quorum |= d->node[i].member ? d->rule.quorate
+							  : cn_detector_has_quorum(&d->node[i]);
 		}
 	}
-	return leaves_out && !all_agree && d->rule.quorate && d->conf.counts_votes &&
-	       !CN_MUTANT(decides_alone);
+	return costs_quorum && !all_agree && d->conf.counts_votes && !CN_MUTANT(decides_alone);
 }
 
 /** Announces the choice, and whether all its nodes have announced the same. */

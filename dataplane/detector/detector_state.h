@@ -174,6 +174,12 @@ static inline bool cn_detector_has_decided(const struct cn_detector *d, uint32_t
 	return cn_heartbeat_is_decided(&d->node[idx].head);
 }
 
+/** @return true if the node has said that its last ring has quorum. @role owner */
+static inline bool cn_detector_has_quorum(const struct cn_detector_node *node)
+{
+	return node->quorate_seq != 0 && node->quorate_seq == node->head.ring.seq;
+}
+
 /** @return true if the node is in our ring, or in the one that is being formed. @role owner */
 static inline bool cn_detector_in_ring(const struct cn_detector_node *node)
 {

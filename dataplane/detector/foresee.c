@@ -13,8 +13,7 @@ static bool may_stop_waiting(const struct cn_detector *d)
 	for (uint32_t i = 0; i < d->n && d->rule.wait_for_all && !d->rule.quorate; i++) {
 		const struct cn_detector_node *node = &d->node[i];
 
-		if (node->unicast_at != 0 && node->quorate_seq != 0 &&
-			node->quorate_seq == node->head.ring.seq) {
+		if (node->unicast_at != 0 && cn_detector_has_quorum(node)) {
 			return !CN_MUTANT(waits_beside_quorum);
 		}
 	}

@@ -43,6 +43,7 @@ static const uint64_t regress[] = {
 	12316, /* Q3: a culprit's loss fell below the threshold, and it was chosen again */
 	7256,  /* Q2: a node left for fail_recv_const, and took the device's vote with it */
 	15535, /* Q2: nodes that waited for a lease marked a sound one failed */
+	18494, /* Q2: an outsider decided on a set whose other nodes could not agree */
 };
 
 struct request {

@@ -6,18 +6,36 @@
 
 #include <string.h>
 
+typedef uint64_t lanes __attribute__((vector_size(16)));
+
+/** @return the sum of the 32-bit words in n blocks of two vectors. The lanes of `all` wrap, but
+ * less their upper words they are the exact sums of the lower ones. */
+static uint64_t sum_blocks(const uint8_t *p, size_t n)
+{
+	lanes all = {0};
+	lanes upper = {0};
+
+	for (; n != 0; n--, p += 2 * sizeof(lanes)) {
+		lanes a, b;
+
+		memcpy(&a, p, sizeof a);
+		memcpy(&b, p + sizeof a, sizeof b);
+		all += a + b;
+		upper += (a >> 32) + (b >> 32);
+	}
+	all += upper - (upper << 32);
+	return all[0] + all[1];
+}
+
 uint64_t cn_netsum_bytes(const void *data, size_t len)
 {
-	const uint8_t *p = data;
-	uint64_t acc = 0;
+	const size_t block = 2 * sizeof(lanes);
+	const uint8_t *p = (const uint8_t *)data + len / block * block;
+	uint64_t acc = sum_blocks(data, len / block);
 	uint32_t word;
 	uint16_t half = 0;
 
-	for (; len >= 16; len -= 16, p += 16) {
-		uint32_t w[4];
-		memcpy(w, p, sizeof w);
-		acc += (uint64_t)w[0] + w[1] + w[2] + w[3];
-	}
+	len %= block;
 	for (; len >= 4; len -= 4, p += 4) {
 		memcpy(&word, p, sizeof word);
 		acc += word;

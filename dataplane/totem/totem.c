@@ -203,6 +203,7 @@ static enum cn_verdict on_mcast(struct cn_totem *t, struct cn_frame *f, cn_ns no
 	}
 	t->stats.mcast_rx++;
 	if (t->park.state != CN_PARK_ROTATING) {
+		// NOLINTNEXTLINE(*-core.CallAndMessage): the decoder has checked the length
 		cn_park_on_frame(
 			t, &h, head[offsetof(struct cn_wire_layout_header, encapsulated)], now);
 	}

@@ -171,6 +171,7 @@ static void print_client(const struct cn_trace_rec *r, FILE *out)
 	}
 }
 
+// NOLINTNEXTLINE(readability-function-size): a case for each kind
 static void print_what(const struct cn_trace *t, const struct cn_trace_rec *r, FILE *out)
 {
 	switch ((enum cn_trace_kind)r->kind) {

@@ -5,6 +5,7 @@
  */
 #include "controlplane/config/resolve/conf_names.h"
 
+#include "rings/base/assert.h"
 #include "rings/base/hash.h"
 
 #include <errno.h>
@@ -17,9 +18,11 @@ static bool is_same_question(const struct cn_conf_answer *a, const struct cn_con
 	if (a->what != b->what) {
 		return false;
 	}
-	return a->what == CN_CONF_ASKED_NAME
-		       ? cn_conf_addr_equal(&a->addr, &b->addr)
-		       : a->version == b->version && strcmp(a->text, b->text) == 0;
+	if (a->what == CN_CONF_ASKED_NAME) {
+		return cn_conf_addr_equal(&a->addr, &b->addr);
+	}
+	cn_assert(a->text != NULL && b->text != NULL);
+	return a->version == b->version && strcmp(a->text, b->text) == 0;
 }
 
 /** The slot of a question, or the free one where it belongs. The table is at most half full. */
@@ -30,8 +33,10 @@ static uint32_t *slot_of(const struct cn_conf_names *names, const struct cn_conf
 				  ? cn_conf_addr_text(&question->addr, address, sizeof address)
 				  : question->text;
 	size_t mask = 2 * names->cap - 1;
-	size_t i = cn_hash32(key, strlen(key)) & mask;
+	size_t i;
 
+	cn_assert(key != NULL);
+	i = cn_hash32(key, strlen(key)) & mask;
 	while (names->index[i] != 0 &&
 		!is_same_question(&names->a[names->index[i] - 1], question)) {
 		i = (i + 1) & mask;
@@ -126,6 +131,7 @@ static void add(struct cn_conf_names *names, const struct cn_conf_answer *what, 
 	if (names->n == names->cap && !grow(names)) {
 		return;
 	}
+	cn_assert(names->a != NULL);
 	if (text != NULL) {
 		a.text = strdup(text);
 		if (a.text == NULL) {

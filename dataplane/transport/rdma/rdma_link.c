@@ -351,6 +351,7 @@ static void take_closed(struct cn_transport *t, struct cn_rdma_link *l)
 	}
 }
 
+// NOLINTNEXTLINE(readability-function-size): a case for each kind
 static void take_note(struct cn_transport *t, const struct cn_rdma_note *n)
 {
 	struct cn_rdma_link *l = n->p;

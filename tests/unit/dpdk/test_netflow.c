@@ -69,7 +69,7 @@ static void write__offload__pseudo_header_sum(void **state)
 static void write__dscp__in_both_headers(void **state)
 {
 	(void)state;
-	for (uint8_t family = CN_FAMILY_IPV4; family <= CN_FAMILY_IPV6; family++) {
+	for (uint8_t family = CN_FAMILY_IPV4; family <= (uint8_t)CN_FAMILY_IPV6; family++) {
 		struct cn_netwire_self self = segment_self(family, 0);
 		struct cn_netwire_self peer = segment_peer(family, 0);
 		struct cn_netflow flow;

@@ -10,6 +10,7 @@
 #include <netinet/udp.h>
 #include <stdio.h>
 #include <sys/ioctl.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 /** Assumed if the interface does not say. */
@@ -324,4 +325,49 @@ uint32_t cn_socket_segment_of(struct mmsghdr *m)
 		}
 	}
 	return m->msg_len;
+}
+
+/*
+ * Sending and receiving. A lone datagram is mostly one that somebody waits for, so it takes the
+ * call for which the kernel copies the least. glibc's wrappers are bypassed: as cancellation points
+ * they cost two atomic operations, and a step of the poll loop must not be cancelled halfway.
+ */
+
+/** @return the result of a call for one message, as sendmmsg() and recvmmsg() give it. */
+static int one_message(struct mmsghdr *m, long len)
+{
+	if (len < 0) {
+		return -1;
+	}
+	m->msg_len = (uint32_t)len;
+	return 1;
+}
+
+int cn_socket_send(int fd, struct mmsghdr *m, uint32_t n)
+{
+	const struct msghdr *h = &m->msg_hdr;
+
+	if (n != 1 || h->msg_iovlen != 1 || h->msg_controllen != 0) {
+		return (int)syscall(SYS_sendmmsg, fd, m, n, MSG_DONTWAIT);
+	}
+	return one_message(m, syscall(SYS_sendto, fd, h->msg_iov->iov_base, h->msg_iov->iov_len,
+				      MSG_DONTWAIT, h->msg_name, h->msg_namelen));
+}
+
+int cn_socket_receive(int fd, struct mmsghdr *m, uint32_t n)
+{
+	struct msghdr *h = &m->msg_hdr;
+	long room = (long)h->msg_iov->iov_len;
+	long len;
+
+	if (n != 1) {
+		return (int)syscall(SYS_recvmmsg, fd, m, n, MSG_DONTWAIT, NULL);
+	}
+	if (h->msg_controllen != 0) {
+		return one_message(m, syscall(SYS_recvmsg, fd, h, MSG_DONTWAIT));
+	}
+	len = syscall(SYS_recvfrom, fd, h->msg_iov->iov_base, room, MSG_DONTWAIT | MSG_TRUNC,
+		h->msg_name, &h->msg_namelen);
+	h->msg_flags = len > room ? MSG_TRUNC : 0;
+	return one_message(m, CN_MIN(len, room));
 }

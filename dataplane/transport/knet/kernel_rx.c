@@ -31,7 +31,7 @@ static void read_link(struct cn_transport *t, uint32_t link, uint32_t max)
 			.msg_control = t->rx_control[i],
 			.msg_controllen = sizeof t->rx_control[i]};
 	}
-	k = recvmmsg(t->link[link].fd, &t->rx_msgs[t->rx_n], max, MSG_DONTWAIT, NULL);
+	k = cn_socket_receive(t->link[link].fd, &t->rx_msgs[t->rx_n], max);
 	t->stats.rx_calls++;
 	t->stats.rx_errors += k < 0 && errno != EAGAIN && errno != EINTR;
 	t->rx_n += k > 0 ? (uint32_t)k : 0;

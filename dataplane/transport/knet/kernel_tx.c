@@ -106,7 +106,7 @@ static bool flush(struct cn_transport *t, struct cn_knet_socket *s)
 
 	t->tx_n = 0;
 	while (at < n) {
-		int k = sendmmsg(s->fd, &t->tx_msgs[at], n - at, MSG_DONTWAIT);
+		int k = cn_socket_send(s->fd, &t->tx_msgs[at], n - at);
 
 		t->stats.tx_calls++;
 		if (k < 0 && (errno == EAGAIN || errno == ENOBUFS)) {

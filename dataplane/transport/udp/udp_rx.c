@@ -89,9 +89,9 @@ static bool read_socket(struct cn_transport *t, enum cn_udp_fd which, uint32_t m
 			.msg_iov = &t->rx_iov[i],
 			.msg_iovlen = 1,
 			.msg_control = t->rx_control[i],
-			.msg_controllen = sizeof t->rx_control[i]};
+			.msg_controllen = t->conf.offload ? sizeof t->rx_control[i] : 0};
 	}
-	k = recvmmsg(t->fd[which], t->rx_msgs, max, MSG_DONTWAIT, NULL);
+	k = cn_socket_receive(t->fd[which], t->rx_msgs, max);
 	t->stats.rx_calls++;
 	t->rx_empty = k > 0 ? 0 : CN_MIN(t->rx_empty + 1, BUSY_POLL_READS);
 	if (k > 0) {

@@ -148,7 +148,7 @@ static uint32_t flush_sends(struct cn_transport *t)
 	bool room = true;
 
 	while (room && at < t->n_tx_msgs) {
-		int k = sendmmsg(fd, &t->tx_msgs[at], t->n_tx_msgs - at, MSG_DONTWAIT);
+		int k = cn_socket_send(fd, &t->tx_msgs[at], t->n_tx_msgs - at);
 		t->stats.tx_calls++;
 		if (k > 0) {
 			for (uint32_t i = at; i < at + (uint32_t)k; i++) {

@@ -1,19 +1,19 @@
-# Transports on the loopback interface of this host. sendmmsg and recvmmsg are wrapped, so
+# Transports on the loopback interface of this host. Sending and receiving are wrapped, so
 # that a full buffer and a flood can be had when a case wants one.
 net_lib = static_library('test_net', 'net.c', include_directories: root_inc,
   dependencies: [dep_unit, dep_transport])
 test('transport_udp', executable('test_udp', 'test_udp.c',
-  link_with: net_lib, link_args: '-Wl,--wrap=sendmmsg,--wrap=recvmmsg',
+  link_with: net_lib, link_args: '-Wl,--wrap=cn_socket_send,--wrap=cn_socket_receive',
   dependencies: [dep_unit, dep_transport]), suite: 'unit')
 test('transport_udp_form', executable('test_udp_form', 'test_udp_form.c',
   link_with: net_lib, link_args: '-Wl,--wrap=getsockopt,--wrap=setsockopt',
   dependencies: [dep_unit, dep_transport]), suite: 'unit')
 test('transport_udp_change', executable('test_udp_change', 'test_udp_change.c',
   link_with: net_lib, link_args: '-Wl,--wrap=bind,--wrap=clock_gettime,--wrap=freeifaddrs,' +
-    '--wrap=getifaddrs,--wrap=if_nametoindex,--wrap=sendmmsg,--wrap=sendto',
+    '--wrap=getifaddrs,--wrap=if_nametoindex,--wrap=cn_socket_send,--wrap=sendto',
   dependencies: [dep_unit, dep_transport]), suite: 'unit')
 test('transport_udp_order', executable('test_udp_order', 'test_udp_order.c',
-  link_with: net_lib, link_args: '-Wl,--wrap=sendmmsg',
+  link_with: net_lib, link_args: '-Wl,--wrap=cn_socket_send',
   dependencies: [dep_unit, dep_transport]), suite: 'unit')
 test('transport_offload', executable('test_offload', 'test_offload.c',
   dependencies: [dep_unit, dep_core]), suite: 'unit')

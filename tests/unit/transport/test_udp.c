@@ -27,10 +27,10 @@ static int budget = -1;
 /** errno of the next call; 0: none. */
 static int fail_with;
 
-int __real_sendmmsg(int fd, struct mmsghdr *m, unsigned int n, int flags);
-int __wrap_sendmmsg(int fd, struct mmsghdr *m, unsigned int n, int flags);
+int __real_cn_socket_send(int fd, struct mmsghdr *m, unsigned int n);
+int __wrap_cn_socket_send(int fd, struct mmsghdr *m, unsigned int n);
 
-int __wrap_sendmmsg(int fd, struct mmsghdr *m, unsigned int n, int flags)
+int __wrap_cn_socket_send(int fd, struct mmsghdr *m, unsigned int n)
 {
 	if (fail_with != 0) {
 		errno = fail_with;
@@ -38,7 +38,7 @@ int __wrap_sendmmsg(int fd, struct mmsghdr *m, unsigned int n, int flags)
 		return -1;
 	}
 	if (budget < 0) {
-		return __real_sendmmsg(fd, m, n, flags);
+		return __real_cn_socket_send(fd, m, n);
 	}
 	if (budget == 0) {
 		budget = -1;
@@ -47,7 +47,7 @@ int __wrap_sendmmsg(int fd, struct mmsghdr *m, unsigned int n, int flags)
 	}
 	n = CN_MIN(n, (unsigned int)budget);
 	budget = 0;
-	return __real_sendmmsg(fd, m, n, flags);
+	return __real_cn_socket_send(fd, m, n);
 }
 
 /* A socket into which somebody writes faster than we read. */
@@ -55,14 +55,14 @@ int __wrap_sendmmsg(int fd, struct mmsghdr *m, unsigned int n, int flags)
 static bool flooded;
 static uint32_t n_reads;
 
-int __real_recvmmsg(int fd, struct mmsghdr *m, unsigned int n, int flags, struct timespec *wait);
-int __wrap_recvmmsg(int fd, struct mmsghdr *m, unsigned int n, int flags, struct timespec *wait);
+int __real_cn_socket_receive(int fd, struct mmsghdr *m, unsigned int n);
+int __wrap_cn_socket_receive(int fd, struct mmsghdr *m, unsigned int n);
 
-int __wrap_recvmmsg(int fd, struct mmsghdr *m, unsigned int n, int flags, struct timespec *wait)
+int __wrap_cn_socket_receive(int fd, struct mmsghdr *m, unsigned int n)
 {
 	n_reads++;
 	if (!flooded) {
-		return __real_recvmmsg(fd, m, n, flags, wait);
+		return __real_cn_socket_receive(fd, m, n);
 	}
 	for (unsigned int i = 0; i < n; i++) {
 		m[i].msg_len = 70;

@@ -124,10 +124,10 @@ int __wrap_bind(int fd, const struct sockaddr *sa, socklen_t len)
 /** errno of the next call; 0: none. */
 static int fail_with;
 
-int __real_sendmmsg(int fd, struct mmsghdr *m, unsigned int n, int flags);
-int __wrap_sendmmsg(int fd, struct mmsghdr *m, unsigned int n, int flags);
+int __real_cn_socket_send(int fd, struct mmsghdr *m, unsigned int n);
+int __wrap_cn_socket_send(int fd, struct mmsghdr *m, unsigned int n);
 
-int __wrap_sendmmsg(int fd, struct mmsghdr *m, unsigned int n, int flags)
+int __wrap_cn_socket_send(int fd, struct mmsghdr *m, unsigned int n)
 {
 	if (fail_with != 0) {
 		errno = fail_with;
@@ -135,7 +135,7 @@ int __wrap_sendmmsg(int fd, struct mmsghdr *m, unsigned int n, int flags)
 		return -1;
 	}
 	if (!played) {
-		return __real_sendmmsg(fd, m, n, flags);
+		return __real_cn_socket_send(fd, m, n);
 	}
 	sent = ((const struct sockaddr_in6 *)m[0].msg_hdr.msg_name)->sin6_scope_id;
 	return (int)n;

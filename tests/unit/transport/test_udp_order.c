@@ -18,18 +18,18 @@
 
 static unsigned n_calls;
 
-int __real_sendmmsg(int fd, struct mmsghdr *m, unsigned int n, int flags);
-int __wrap_sendmmsg(int fd, struct mmsghdr *m, unsigned int n, int flags);
+int __real_cn_socket_send(int fd, struct mmsghdr *m, unsigned int n);
+int __wrap_cn_socket_send(int fd, struct mmsghdr *m, unsigned int n);
 
 /** Every second call finds the buffer full. */
-int __wrap_sendmmsg(int fd, struct mmsghdr *m, unsigned int n, int flags)
+int __wrap_cn_socket_send(int fd, struct mmsghdr *m, unsigned int n)
 {
 	(void)n;
 	if (n_calls++ % 2 != 0) {
 		errno = EAGAIN;
 		return -1;
 	}
-	return __real_sendmmsg(fd, m, 1, flags);
+	return __real_cn_socket_send(fd, m, 1);
 }
 
 static void udp_tx__frame_carries_the_token__its_target_first(void **state)

@@ -21,7 +21,7 @@ def folder(name):
         return os.path.abspath(name)
     if not os.path.exists(os.path.join(FOLDER, "build.ninja")):
         print(f"building Coronet in {FOLDER}", file=sys.stderr, flush=True)
-        subprocess.run(["meson", "setup", FOLDER, ROOT, "-Dbuildtype=release", "-Dtests=disabled"],
-                       stdout=subprocess.DEVNULL, check=True)
+        subprocess.run(["meson", "setup", FOLDER, ROOT, "-Dbuildtype=release", "-Db_lto=true",
+                        "-Dtests=disabled"], stdout=subprocess.DEVNULL, check=True)
     subprocess.run(["ninja", "-C", FOLDER, "--quiet"], stdout=sys.stderr, check=True)
     return FOLDER

@@ -114,9 +114,10 @@ def run_clang(session):
 
 
 def run_options(session):
-    """Release builds with both compilers; then without each optional part, and without all."""
+    """Release builds with both compilers, and with LTO; then without each optional part, or all."""
     for build in (RELEASE, CLANG_RELEASE):
         session.meson("options", build, "unit")
+    session.build(Build("lto", "gcc", (*builds.OPTIMIZED, "-Db_lto=true", "-Dtests=disabled")))
     parts = builds.optional_parts()
     for left_out in parts:
         # The question is whether it compiles and links. So it is not optimized, and one directory

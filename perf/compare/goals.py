@@ -47,6 +47,7 @@ def beside_aeron() -> list[Goal]:
     return goals + [Goal(f"rate {label}, {case}: times Aeron's best", 1.1, "rates", case, MESSAGES,
                          system, aeron.AERONS)
                     for label, system in (("without offload", "embedded-no-offload"),
+                                          ("with IP fragments", "embedded-fragments"),
                                           ("with offload", "embedded")) for case in floods]
 
 

@@ -12,6 +12,7 @@ from testbed import VETH, Setup, Testbed
 
 ROUND_TRIP = "round trip"
 NO_OFFLOAD = {"udp_offload": "no"}
+FRAGMENTS = {**NO_OFFLOAD, "netmtu": "65000"}
 RECEIVERS = {"one": 1, "two": 2}
 AERONS = ("aeron", "aeron-fragments", "aeron-multicast", "aeron-driver")
 
@@ -25,6 +26,7 @@ def coronets(run: Run, bed: Testbed) -> dict[str, Contender]:
     return {
         "embedded": Embedded(bed, program, setup),
         "embedded-no-offload": Embedded(bed, program, replace(setup, totem=NO_OFFLOAD)),
+        "embedded-fragments": Embedded(bed, program, replace(setup, totem=FRAGMENTS)),
         "embedded-multicast": Embedded(bed, program, replace(setup, transport="udp")),
         "embedded-veth": Embedded(bed, program, replace(setup, link=VETH)),
         "daemon": Native(bed, program, setup),
@@ -79,6 +81,7 @@ RATES = Section(
         "aeron-multicast": "Aeron, invoker, IP fragments, multicast",
         "embedded": "Coronet, embedded",
         "embedded-no-offload": "Coronet, embedded, `udp_offload: no`",
+        "embedded-fragments": "Coronet, embedded, `udp_offload: no`, IP fragments",
         "embedded-multicast": "Coronet, embedded, multicast",
         "embedded-veth": "Coronet, embedded, veth",
         "aeron-driver": "Aeron, driver process, IP fragments",

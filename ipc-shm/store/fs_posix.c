@@ -174,8 +174,14 @@ static int write_all(struct cn_fs *fs, int file, const void *data, size_t len, u
 
 static int write_synced(struct cn_fs *fs, int file, const void *data, size_t len, uint64_t offset)
 {
-	(void)fs;
-	return write_with(RWF_DSYNC, file, data, len, offset);
+	int rc = write_with(RWF_DSYNC, file, data, len, offset);
+
+	if (rc != -EOPNOTSUPP) {
+		return rc;
+	}
+	/* Emulators and sandboxes may lack pwritev2(). */
+	rc = write_all(fs, file, data, len, offset);
+	return rc < 0 ? rc : result(fdatasync(file));
 }
 
 static int allocate(struct cn_fs *fs, int file, uint64_t len)

@@ -30,6 +30,7 @@ ONLY_BUILT_IN = """"$0" --version; test "$("$0" --version | sed -n 's/: yes$//p'
     'transport udpu transport udp transport knet'"""
 # Unit tests with a case that needs more of Linux than the emulator passes on.
 NOT_UNDER_QEMU = {
+    "crypto_secret": "ignores MADV_WIPEONFORK",
     "engine_assert": "reports an abort on standard error, which the test has blocked",
     "host_realtime": "ignores the madvise() that drops pages",
     "ipc_dispatch": "has no robust futexes",

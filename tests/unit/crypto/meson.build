@@ -9,3 +9,5 @@ test('crypto_replay', executable('test_replay', 'test_replay.c',
   dependencies: [dep_unit, dep_knet]), suite: 'unit')
 test('crypto_gcm', executable('test_gcm', 'test_gcm.c',
   dependencies: [dep_unit, dep_crypto]), suite: 'unit')
+test('crypto_secret', executable('test_secret', 'test_secret.c',
+  dependencies: [dep_unit, dep_crypto]), suite: 'unit')

@@ -356,31 +356,6 @@ static void crypto_reseed__copies_of_one_memory__different_ivs(void **state)
 	cn_crypto_key_free(key);
 }
 
-static uint64_t first_word(void *secret)
-{
-	return *(uint64_t *)secret;
-}
-
-/* The setting is for good, so a child makes it. @return what a grandchild finds in a secret */
-static uint64_t inherited_secret(void *wipe)
-{
-	uint64_t *secret;
-
-	if (*(bool *)wipe) {
-		cn_secret_wipe_on_fork();
-	}
-	secret = cn_secret_alloc(sizeof(*secret));
-	*secret = 7;
-	return in_child(first_word, secret);
-}
-
-static void secret_wipe_on_fork__child__finds_zeros(void **state)
-{
-	(void)state;
-	assert_int_equal(in_child(inherited_secret, &(bool){false}), 7);
-	assert_int_equal(in_child(inherited_secret, &(bool){true}), 0);
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -396,7 +371,6 @@ int main(void)
 		cmocka_unit_test(keyring__change_between_any_two__both_accepted_then_only_the_new),
 		cmocka_unit_test(keyring_open__same_key_with_and_without_cipher__told_apart),
 		cmocka_unit_test(crypto_reseed__copies_of_one_memory__different_ivs),
-		cmocka_unit_test(secret_wipe_on_fork__child__finds_zeros),
 	};
 
 	if (!cn_secret_hook_libcrypto()) {

@@ -263,6 +263,25 @@ static void addresses__table__as_the_standards_say(void **state)
 	assert_memory_equal(out, ll, 16);
 }
 
+static void netsum__any_length__as_word_by_word(void **state)
+{
+	uint8_t bytes[1501];
+	uint64_t sum = 0;
+
+	(void)state;
+	for (uint32_t i = 0; i < sizeof bytes; i++) {
+		bytes[i] = (uint8_t)(255 - i * i % 23); /* high, so that the lanes wrap */
+	}
+	for (uint32_t len = 1; len < sizeof bytes; len++) {
+		uint16_t word = 0;
+
+		((uint8_t *)&word)[(len - 1) % 2] = bytes[len];
+		sum += word;
+		assert_int_equal(
+			cn_netsum_fold(cn_netsum_bytes(bytes + 1, len)), cn_netsum_fold(sum));
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -275,6 +294,7 @@ int main(void)
 		cmocka_unit_test(classify__tag_taken_off_by_the_device__datagram),
 		cmocka_unit_test(classify__sum_known_to_be_good__not_looked_at),
 		cmocka_unit_test(check_udp__ipv6_without_sum__dropped),
+		cmocka_unit_test(netsum__any_length__as_word_by_word),
 		cmocka_unit_test(addresses__table__as_the_standards_say),
 	};
 

@@ -82,6 +82,7 @@ static void send_heartbeat(
 	}
 	head->seq++;
 	d->sent_at = now;
+	cn_lease_sending(d, now);
 	if (to_all) {
 		d->broadcast_at = now;
 		d->row_unsent = false;

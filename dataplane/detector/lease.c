@@ -21,6 +21,15 @@ static bool leases_apply(const struct cn_detector *d)
 	return d->conf.counts_votes && cn_detector_watches_all(d);
 }
 
+/** A heartbeat that arrives within a tick of the waiver may have crossed it on the way. */
+static bool ends_waiver(const struct cn_detector *d, uint32_t idx, cn_ns now)
+{
+	return cn_detector_announces(d, idx, CN_HEARTBEAT_AGREED) &&
+	       cn_detector_says(d, idx, d->me, CN_PATH_CHOSEN) &&
+	       (now >= d->node[idx].lease.waived_at + cn_detector_tick(d) ||
+		       CN_MUTANT(waiver_crossed));
+}
+
 void cn_lease_renew(struct cn_detector *d, uint32_t idx, cn_ns now)
 {
 	struct cn_lease *lease = &d->node[idx].lease;
@@ -34,8 +43,7 @@ void cn_lease_renew(struct cn_detector *d, uint32_t idx, cn_ns now)
 	if (lease->held_until <= now || lease->waived) {
 		cn_detector_schedule(d, CN_WORK_REFRESH);
 	}
-	lease->waived &= !cn_detector_announces(d, idx, CN_HEARTBEAT_AGREED) ||
-			 !cn_detector_says(d, idx, d->me, CN_PATH_CHOSEN);
+	lease->waived &= !ends_waiver(d, idx, now);
 	if (heard_at + d->conf.silence_ns - cn_detector_tick(d) > lease->held_until) {
 		lease->held_until = heard_at + d->conf.silence_ns - cn_detector_tick(d);
 		lease->extended = false;
@@ -168,6 +176,15 @@ static void update_waivers(struct cn_detector *d)
 {
 	for (uint32_t i = 0; i < d->n; i++) {
 		d->node[i].lease.waived |= d->node[i].member && !grants(d, d->me, i);
+	}
+}
+
+void cn_lease_sending(struct cn_detector *d, cn_ns now)
+{
+	for (uint32_t i = 0; i < d->n; i++) {
+		if (d->node[i].lease.waived && !grants(d, d->me, i)) {
+			d->node[i].lease.waived_at = now;
+		}
 	}
 }
 

@@ -33,6 +33,7 @@ enum cn_standing {
 struct cn_lease {
 	cn_ns held_until;    /**< ours from that node */
 	cn_ns granted_until; /**< that node's from us */
+	cn_ns waived_at;     /**< of our last heartbeat that did not count on that node */
 	bool granted;        /**< our heartbeats still renew it */
 	bool extended;       /**< `held_until` was moved for a pause, which happens once */
 	bool revoked;        /**< that node is on our failed list, so `granted_until` is final */
@@ -44,6 +45,9 @@ void cn_lease_renew(struct cn_detector *d, uint32_t idx, cn_ns now);
 
 /** @return true if a heartbeat that we send now renews the node's lease. @role owner */
 bool cn_lease_is_renewed(const struct cn_detector *d, uint32_t idx, cn_ns now);
+
+/** A heartbeat leaves with our present row. O(n). @role owner */
+void cn_lease_sending(struct cn_detector *d, cn_ns now);
 
 /** This node was not scheduled: leases last until their grantors could answer. @role owner */
 void cn_lease_resume(struct cn_detector *d, cn_ns now);

@@ -58,6 +58,7 @@ MUTANTS = {
     "overdue_renews": "Q1",
     "outvoted_renewed": "Q1",
     "outvoter_backs": "Q1",
+    "waiver_crossed": "Q1",
     "pauses_add_up": "Q1",
     "newcomer_unleased": "Q6",
     "held_despite_quorum": "Q2",

@@ -4,6 +4,8 @@
  */
 #include "tests/sim/untidy_directed.h"
 
+#include "dataplane/core/core_state.h"
+#include "dataplane/detector/detector_state.h"
 #include "rings/base/assert.h"
 #include "tests/sim/node.h"
 
@@ -164,6 +166,30 @@ static void play_doomed_choice(struct cn_untidy *u)
 	cut(u, NODE_1, NODE_3, 3 * token);
 }
 
+/** Node 2 gives up the tie breaker, whose only heartbeat to get through crosses that news. */
+static void play_crossed_waiver(struct cn_untidy *u)
+{
+	struct cn_sim *s = u->sim;
+	struct cn_detector *grantor = s->node[NODE_1]->core->detector;
+	const struct cn_detector *holder = s->node[NODE_2]->core->detector;
+	uint32_t seq;
+
+	cn_untidy_lose(u, NODE_1, NODE_2, 100, 3 * s->opt.silence);
+	pass(u, s->opt.silence - 2 * s->opt.interval);
+	while (!holder->node[NODE_1].lease.waived && s->now < u->end) {
+		pass(u, CN_US(5));
+	}
+	cn_untidy_lose(u, NODE_1, NODE_2, 0, s->opt.interval);
+	seq = grantor->node[NODE_1].head.seq;
+	grantor->periodic_at = 0;
+	cn_detector_schedule(grantor, CN_WORK_NONE);
+	cn_node_wake(s->node[NODE_1], CN_PLANE_DATA);
+	while (grantor->node[NODE_1].head.seq == seq) {
+		pass(u, CN_US(5));
+	}
+	cn_untidy_lose(u, NODE_1, NODE_2, 100, 2 * s->opt.silence);
+}
+
 static void miss_frames_soon(struct cn_sim_options *o)
 {
 	o->fail_recv = 100;
@@ -183,6 +209,7 @@ const struct cn_directed *cn_directed_of(uint64_t seed)
 		{play_late_installer, 3, CN_UNTIDY_MAJORITY, NULL},
 		{play_lone_window, 4, CN_UNTIDY_LAST_MAN, NULL},
 		{play_doomed_choice, 4, CN_UNTIDY_MAJORITY, NULL},
+		{play_crossed_waiver, 2, CN_UNTIDY_TIE_LOWEST, NULL},
 	};
 
 	return seed >= CN_DIRECTED_FIRST ? &plays[(seed - CN_DIRECTED_FIRST) % CN_DIRECTED_N]

@@ -110,3 +110,20 @@ report_clients()
 		"daemon until you restart them:"
 	ps -o pid,comm,unit:64 -p "$(echo "$pids" | paste -s -d ,)" >&2 || true
 }
+
+# Names the enabled services that have stopped with the daemon, such as corosync-qdevice: nothing
+# starts them again before the next boot.
+report_dependents()
+{
+	[ -d /run/systemd/system ] || return 0
+	stopped=
+	for link in "$boot"/*.service; do
+		unit=${link##*/}
+		if systemctl show -P Requires "$unit" 2>/dev/null | grep -qwE 'coro(sync|netd)\.service' &&
+			! systemctl --quiet is-active "$unit"; then
+			stopped="$stopped $unit"
+		fi
+	done
+	[ -z "$stopped" ] || warn "these enabled services need the daemon and do not run; once it" \
+		"does, run: systemctl start$stopped"
+}

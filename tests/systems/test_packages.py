@@ -260,6 +260,21 @@ class Trial:
             self.alpha.wait_for(connects)
         self.alpha.run("systemctl stop retrying")
 
+    def dependents(self):
+        """Each swap names a service that has stopped with the daemon, and obeys a drop-in."""
+        self.alpha.run(f"""cd {UNITS}; mkdir -p corosync.service.d
+            printf '%s\\n' [Unit] Requires=corosync.service [Service] 'ExecStart=sleep 1d' \\
+                [Install] WantedBy=multi-user.target >voter.service
+            printf '%s\\n' [Service] ExecStart= 'ExecStart=env LOCAL=1 /usr/sbin/corosync -f' \\
+                >corosync.service.d/10-local.conf
+            systemctl daemon-reload; systemctl enable voter""")
+        for package, daemon in (("corosync", "corosync"), ("coronet-corosync", "coronetd")):
+            self.alpha.run("systemctl start voter")
+            self.swap(f"install {package}", daemon, "need the daemon", "voter.service")
+            self.alpha.run(f"grep -q LOCAL=1 /proc/{daemon_pid(self.alpha, daemon)}/environ")
+        self.alpha.run(f"""systemctl disable voter; cd {UNITS}
+            rm voter.service corosync.service.d/10-local.conf; systemctl daemon-reload""")
+
     def leave(self):
         """All our packages go at once."""
         self.swap("install corosync", "corosync")
@@ -381,8 +396,8 @@ class Trial:
         self.alpha.run("coronet status")
 
     STEPS = (build, from_previous, install, first_ring, serve, prefix, modules, pacemaker, sbd,
-             quorum_device, upgrade, back_to_corosync, from_corosync, running_client, leave,
-             beside_corosync, disabled, own_unit, masked, unstoppable, no_cluster, pcs_setup)
+             quorum_device, upgrade, back_to_corosync, from_corosync, running_client, dependents,
+             leave, beside_corosync, disabled, own_unit, masked, unstoppable, no_cluster, pcs_setup)
 
 
 def main():

@@ -129,6 +129,10 @@ def interface_returns(args, transport):
         # The watcher finds the new interface too.
         run.cluster.kill(3)
         run.cluster.wait_log(1, "Node 3 left the ring: its daemon crashed", WAIT_S)
+        run.cluster.cable(3, 0, False)
+        doctor = [f"{run.build}/apps/coronet/coronet", "doctor", "-n", "3", node.conf]
+        vsrun.wait_for(lambda: "has no carrier" in run.cluster.run(3, doctor, check=False).stdout,
+                       WAIT_S, "the doctor takes the other interface for the ring's")
         run.stop()
 
 

@@ -63,7 +63,6 @@ static void check_keys(const struct cn_status *s, struct cn_findings *f)
 	}
 }
 
-/** One series for each state, so that a crash is not folded away among many silent hosts. */
 static void check_gcm(const struct cn_status *s, struct cn_findings *f)
 {
 	static const char *const reasons[CN_STATUS_GCM_N] = {
@@ -88,6 +87,7 @@ static void check_gcm(const struct cn_status *s, struct cn_findings *f)
 	}
 }
 
+/** One series for each state, so that a crash is not folded away among many silent hosts. */
 static void check_missing(const struct cn_status *s, struct cn_findings *f)
 {
 	static const char *const predicates[CN_STATUS_PEER_N] = {

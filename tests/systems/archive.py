@@ -41,7 +41,8 @@ cd /build/coronet
 export PATH="/usr/lib/ccache:$PATH"
 eval "$(DEB_BUILD_MAINT_OPTIONS=hardening=+all dpkg-buildflags --export=sh)"
 rm -rf out/debian {PREFIX}
-meson setup out/debian --prefix={PREFIX} --buildtype=plain -Dtests=disabled -Dperf=disabled
+meson setup out/debian --prefix={PREFIX} --buildtype=plain -Db_lto=true \
+    -Dtests=disabled -Dperf=disabled
 meson install -C out/debian
 cd /
 rm -rf /build/coronet

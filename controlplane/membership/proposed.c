@@ -53,7 +53,7 @@ void cn_proposed_on_merge(struct cn_memb *m)
 }
 
 /** Proposals differ while one node waits for a lease, which may begin long after GATHER did. The
- * sender of such a JOIN is not silent, so it gets up to one more consensus timeout. */
+ * sender of such a JOIN is not silent, so GATHER waits up to one more consensus timeout. */
 static void await_leases(struct cn_memb *m)
 {
 	cn_ns timeout = cn_proposed_consensus(m);

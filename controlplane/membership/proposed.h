@@ -32,7 +32,7 @@ void cn_proposed_on_merge(struct cn_memb *m);
  * Decides whether the lists of the checked JOIN count. One from a node that gathers in the
  * ordinary way makes us do so too.
  *
- * @return false if it is to be ignored: its sender is not chosen, or has another proposal
+ * @return false if they do not: its sender is not chosen, or has another proposal
  * @role control
  */
 bool cn_proposed_takes_join(struct cn_memb *m);

@@ -145,7 +145,7 @@ static bool outranks(const struct cn_snapshot *snap, uint32_t idx)
 	const struct cn_heartbeat_head *theirs = &snap->node[idx].head;
 	const struct cn_heartbeat_head *ours = &snap->node[snap->me].head;
 
-	if (idx == snap->me || (theirs->flags & CN_HEARTBEAT_AGREED) == 0 ||
+	if (idx == snap->me || !cn_heartbeat_is_decided(theirs) ||
 		(cn_snapshot_path(snap, idx, snap->me)->flags & CN_PATH_CHOSEN) != 0) {
 		return false;
 	}

@@ -38,22 +38,6 @@ static struct cn_node_set admitted_nodes(const struct cn_detector *d)
 	return admitted;
 }
 
-/** Between admitted nodes, a path that an end refuses counts as lossy until it is sound. If blame
- * wavered with the loss, the first to see it fade would choose the culprit in place of the others.
- */
-static void keep_refusals(struct cn_path_classes *p, const struct cn_node_set *admitted)
-{
-	struct cn_node_set rest = *admitted;
-
-	for (uint32_t i; !CN_MUTANT(blame_fades) && cn_node_set_pop(&rest, &i);) {
-		struct cn_node_set refused = p->unsound[i];
-
-		cn_node_set_keep(&refused, admitted);
-		cn_node_set_remove(&refused, &p->accepted[i]);
-		cn_node_set_add(&p->lossy[i], &refused);
-	}
-}
-
 /** @return a node, and the other ends of its working paths, except those in `refused[idx]`. */
 static struct cn_node_set working_except(
 	const struct cn_detector *d, uint32_t idx, const struct cn_node_set *refused)
@@ -65,11 +49,41 @@ static struct cn_node_set working_except(
 	return ends;
 }
 
+/** Between admitted nodes, a path that an end refuses stays refused until it is sound. Otherwise
+ * the first nodes to see the blame fade would choose the culprit in place of the others.
+ * @return a node, and the other ends of its working paths that are neither lossy nor refused so */
+static struct cn_node_set tolerable_paths(
+	const struct cn_detector *d, uint32_t idx, const struct cn_node_set *admitted)
+{
+	struct cn_node_set ends = working_except(d, idx, d->paths.lossy);
+	struct cn_node_set refused = d->paths.unsound[idx];
+
+	if (cn_node_set_has(admitted, idx) && !CN_MUTANT(blame_fades)) {
+		cn_node_set_keep(&refused, admitted);
+		cn_node_set_remove(&refused, &d->paths.accepted[idx]);
+		cn_node_set_remove(&ends, &refused);
+	}
+	return ends;
+}
+
+/** Is node a to blame for its path to b, which is broken, lossy or still refused? */
+static bool is_to_blame(const struct cn_detector *d, uint32_t a, uint32_t b,
+	const uint16_t *n_unsound, const struct cn_node_set *admitted)
+{
+	if (!cn_node_set_has(&d->paths.working[a], b)) {
+		/* An outsider may be starting, and its paths then appear one by one. */
+		return n_unsound[a] > n_unsound[b] && cn_node_set_has(admitted, b);
+	}
+	if (cn_node_set_has(&d->paths.lossy[a], b)) {
+		return n_unsound[a] >= n_unsound[b]; /* both ends, as when a switch fails */
+	}
+	return n_unsound[b] == 1; /* if b could be the reason, blame would spread from it */
+}
+
 /**
- * Finds the nodes to blame: for each path that is lossy or broken, the end that has more paths that
+ * Finds the nodes to blame: for each path that is not tolerable, the end that has more paths that
  * are not sound. A node's paths reach a threshold one by one, and judging the first alone would
- * leave out either of its ends. A lossy path with equal ends blames both, as when a switch fails.
- * A broken path to an outsider blames nobody, since a starting node's paths appear one by one.
+ * leave out either of its ends.
  *
  * @param known the nodes whose rows we have
  */
@@ -87,17 +101,14 @@ static struct cn_node_set find_culprits(const struct cn_detector *d,
 				       : 0;
 	}
 	for (uint32_t a = 0; a < d->n && !CN_MUTANT(nobody_blamed); a++) {
-		struct cn_node_set tolerable = working_except(d, a, d->paths.lossy);
+		struct cn_node_set tolerable = tolerable_paths(d, a, admitted);
 		struct cn_node_set bad = *known;
 		/* Blame only decides about paths that lose packets. */
 		bool matters = n_unsound[a] > 1 && !cn_node_set_is_empty(&d->paths.unsound[a]);
 
 		cn_node_set_remove(&bad, &tolerable);
 		for (uint32_t b; matters && cn_node_set_pop(&bad, &b);) {
-			bool lossy = cn_node_set_has(&d->paths.working[a], b);
-
-			if (lossy ? n_unsound[a] >= n_unsound[b]
-				  : n_unsound[a] > n_unsound[b] && cn_node_set_has(admitted, b)) {
+			if (is_to_blame(d, a, b, n_unsound, admitted)) {
 				cn_node_set_put(&culprits, a, true);
 			}
 		}
@@ -113,7 +124,7 @@ static struct cn_node_set good_enough(
 	const struct cn_detector *d, uint32_t idx, const struct cn_node_set *trusted)
 {
 	struct cn_node_set ends = working_except(d, idx, d->paths.unsound);
-	struct cn_node_set doubtful = working_except(d, idx, d->paths.lossy);
+	struct cn_node_set doubtful = tolerable_paths(d, idx, trusted);
 
 	cn_node_set_keep(&doubtful, trusted);
 	if (cn_node_set_has(trusted, idx)) {
@@ -206,7 +217,6 @@ void cn_accept_nodes(struct cn_detector *d)
 	struct cn_node_set culprits;
 
 	classify_paths(d);
-	keep_refusals(&d->paths, &trusted);
 	d->reachable = d->paths.working[d->me];
 	cn_node_set_put(&d->reachable, d->me, true);
 	for (uint32_t i = 0; i < d->n; i++) {

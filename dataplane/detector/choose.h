@@ -4,8 +4,8 @@
  *
  * A node sees only the rows of those that it hears, so it cannot work out everybody's ring. It
  * picks the best fully connected set that includes itself, without the nodes that have already
- * agreed on a better one. The best set of all is seen whole by its members and is agreed first, the
- * best of the remaining nodes next, and so on.
+ * decided on a better one. The best set of all is seen whole by its members and is agreed first,
+ * the best of the remaining nodes next, and so on.
  */
 #ifndef CN_CHOOSE_H
 #define CN_CHOOSE_H

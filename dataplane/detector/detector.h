@@ -108,8 +108,8 @@ void cn_detector_ring_down(struct cn_detector *d);
 /**
  * A node that receives no frames leaves by itself, which blames it for any broken path to it.
  *
- * @return how long it should wait for the detector's choice first: 0, unless its ring has no
- *         quorum without it. O(n)
+ * @return how long it should wait for the detector's choice first: 0, unless the other
+ *         members lack the votes without it. O(n)
  * @role owner
  */
 cn_ns cn_detector_stay(const struct cn_detector *d);

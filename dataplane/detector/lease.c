@@ -21,12 +21,13 @@ static bool leases_apply(const struct cn_detector *d)
 	return d->conf.counts_votes && cn_detector_watches_all(d);
 }
 
-/** A heartbeat that arrives within a tick of the waiver may have crossed it on the way. */
-static bool ends_waiver(const struct cn_detector *d, uint32_t idx, cn_ns now)
+/** A heartbeat may have crossed the waiver on its way, and then waited in the receive queue. So it
+ * counts only after one of ours that left a tick later, when that queue had been read. */
+static bool ends_waiver(const struct cn_detector *d, uint32_t idx)
 {
 	return cn_detector_announces(d, idx, CN_HEARTBEAT_AGREED) &&
 	       cn_detector_says(d, idx, d->me, CN_PATH_CHOSEN) &&
-	       (now >= d->node[idx].lease.waived_at + cn_detector_tick(d) ||
+	       (d->sent_at >= d->node[idx].lease.waived_at + cn_detector_tick(d) ||
 		       CN_MUTANT(waiver_crossed));
 }
 
@@ -43,7 +44,7 @@ void cn_lease_renew(struct cn_detector *d, uint32_t idx, cn_ns now)
 	if (lease->held_until <= now || lease->waived) {
 		cn_detector_schedule(d, CN_WORK_REFRESH);
 	}
-	lease->waived &= !ends_waiver(d, idx, now);
+	lease->waived &= !ends_waiver(d, idx);
 	if (heard_at + d->conf.silence_ns - cn_detector_tick(d) > lease->held_until) {
 		lease->held_until = heard_at + d->conf.silence_ns - cn_detector_tick(d);
 		lease->extended = false;
@@ -165,9 +166,11 @@ static bool is_outvoted(const struct cn_detector *d, const struct cn_detector_no
 bool cn_lease_is_renewed(const struct cn_detector *d, uint32_t idx, cn_ns now)
 {
 	const struct cn_detector_node *node = &d->node[idx];
+	/* The proposed ring may form even if our choice has returned to a member that it lacks. */
+	bool left_out = node->member && !node->chosen;
 
 	return now <= node->heartbeat_at + d->conf.interval_ns + cn_detector_tick(d) &&
-	       !node->lease.revoked && !is_outvoted(d, node);
+	       !node->lease.revoked && !left_out && !is_outvoted(d, node);
 }
 
 /** A grantor stops waiting when it hears that we do not count on it, and may never hear that we do

@@ -56,17 +56,18 @@ static bool is_quorum_elsewhere(const struct cn_untidy *u, uint32_t idx)
 /** Q2, as a node loses quorum. */
 static void on_quorum_lost(struct cn_untidy *u, uint32_t idx)
 {
+	const struct cn_voter *v = &u->votes.voter[idx];
+	/* A quorum that is lowered too late does not count; see docs/limits.md. */
+	const struct cn_vote *rule = v->lowered_late ? &v->unlowered : &v->settled;
+
 	if ((u->keepers >> idx & 1) != 0) {
 		cn_check_fail(&u->sim->check, "Q2", CN_TRACE_NONE,
 			"at %lu ms node %u loses a quorum that it can keep", ms(u->sim->now),
 			idx + 1);
 	}
-	if (u->votes.voter[idx].lowered_late) {
-		return; /* the others may have gone on under the old quorum; see docs/limits.md */
-	}
 	for (uint32_t set = 1; set <= all_nodes(u) && !is_quorum_elsewhere(u, idx); set++) {
 		if ((set >> idx & 1) != 0 && is_sound(u, set) &&
-			cn_votes_would_have(&u->votes, &u->votes.voter[idx].settled, set)) {
+			cn_votes_would_have(&u->votes, rule, set)) {
 			u->node[idx].wronged_at = u->sim->now;
 		}
 	}

@@ -188,6 +188,7 @@ static void play_crossed_waiver(struct cn_untidy *u)
 		pass(u, CN_US(5));
 	}
 	cn_untidy_lose(u, NODE_1, NODE_2, 100, 2 * s->opt.silence);
+	cn_untidy_freeze(u, NODE_2, cn_rng_below(&u->rng, s->opt.interval / 3));
 }
 
 static void miss_frames_soon(struct cn_sim_options *o)

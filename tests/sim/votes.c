@@ -47,6 +47,7 @@ static void end_window(void *env, uint64_t arg)
 		voter->last_man_at = 0;
 		voter->lowered_late =
 			cn_memb_state(cn_effects_memb(n->effects)) != CN_STATE_OPERATIONAL;
+		voter->unlowered = voter->vote;
 		cn_vote_last_man(&voter->vote);
 		tell_detector(voter, n);
 		cn_node_wake(n, CN_PLANE_DATA);
@@ -144,14 +145,16 @@ bool cn_votes_would_have(const struct cn_votes *v, const struct cn_vote *from, u
 	(void)window; /* it would end later */
 	cast_device(&vote, (members & 1) != 0);
 	for (uint32_t i = 0; i < n; i++) {
-		/* A member has its own last_man_standing_window; a joiner adopts our figure. */
-		bool member = ids[i] != from->self && has_member(from, ids[i]);
-		const struct cn_vote *rule = member ? &v->voter[ids[i] - 1].vote : &vote;
+		/* A member has its own last_man_standing_window; a new daemon adopts our figure. */
+		bool member = ids[i] != from->self && has_member(from, ids[i]) &&
+			      v->voter[ids[i] - 1].vote.held.n != 0;
+		const struct cn_vote *rule = member ? &v->voter[ids[i] - 1].vote : from;
 
 		cn_vote_hear(
 			&vote, &(struct cn_vote_info){.node = ids[i],
 				       .votes = v->weight[ids[i] - 1],
-				       .expected = cn_vote_self(rule)->expected,
+				       .expected = CN_MAX(cn_vote_self(rule)->expected,
+					       cn_vote_self(&vote)->expected),
 				       .flags = member && v->conf.last_man ? CN_VOTE_QUORATE : 0});
 	}
 	cn_vote_activate(&vote);

@@ -23,6 +23,7 @@ struct cn_voter {
 	struct cn_ring_id forming;      /**< the newest ring */
 	bool syncing;                   /**< that ring's view is not in effect yet */
 	cn_ns last_man_at;              /**< the window of last_man_standing ends; 0: none runs */
+	struct cn_vote unlowered;       /**< as it was before that window ended */
 	bool lowered_late;              /**< that window ended after the ring had */
 	cn_ns started_at, activated_at; /**< of its daemon, and of the view in effect */
 	uint64_t ring_seq;              /**< of the view in effect */

@@ -2,7 +2,7 @@
 /*
  * Detectors by themselves, on a network without delay: what the simulator's runs do not reach.
  */
-#include "dataplane/detector/detector.h"
+#include "dataplane/detector/detector_state.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -179,6 +179,21 @@ static void a_compact_row_decodes_whole_or_not_at_all(void **state)
 	assert_int_not_equal(got.row_hash, row_hash);
 	bytes[101] += 3; /* the length of the first run */
 	assert_int_equal(cn_heartbeat_decode(bytes, len, &got), CN_DROP_COUNT);
+}
+
+/* The ring without node 3 may form as long as it is proposed, whatever the choice is by then. */
+static void a_member_outside_the_proposal_gets_no_lease(void **state)
+{
+	(void)state;
+	for (uint32_t id = 1; id <= 3; id++) {
+		start(id, 3);
+	}
+	pass(CN_SEC(1));
+	install(1, 3, true);
+	pass(CN_SEC(1));
+	assert_true(cn_lease_is_renewed(node[1], 2, now));
+	node[1]->node[2].chosen = false;
+	assert_false(cn_lease_is_renewed(node[1], 2, now));
 }
 
 static void a_changed_node_list_keeps_the_ring(void **state)
@@ -498,6 +513,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(
 			a_compact_row_decodes_whole_or_not_at_all, reset, reset),
 		cmocka_unit_test_setup_teardown(a_changed_node_list_keeps_the_ring, reset, reset),
+		cmocka_unit_test_setup_teardown(
+			a_member_outside_the_proposal_gets_no_lease, reset, reset),
 		cmocka_unit_test_setup_teardown(
 			a_member_without_a_lease_asks_for_one, reset, reset),
 		cmocka_unit_test_setup_teardown(

@@ -399,7 +399,10 @@ def encrypted(g, build, data):
         if time.monotonic() > deadline:
             raise Failed("the key has not changed:\n" + "".join(r.story(i) for i in NODES))
         time.sleep(0.2)
-    if r.sequence() != before or not all(r.stat(i, "rx_gcm") for i in NODES):
+    sealed = {i: r.stat(i, "rx_gcm") for i in NODES}
+    while time.monotonic() < deadline and any(r.stat(i, "rx_gcm") == sealed[i] for i in NODES):
+        time.sleep(0.2)
+    if r.sequence() != before or any(r.stat(i, "rx_gcm") == sealed[i] for i in NODES):
         raise Failed("a new ring, or no AES-GCM:\n" + "".join(r.story(i) for i in NODES))
     text = r.verdict()
     r.stop()

@@ -94,6 +94,11 @@ void cn_rdma_auth_greeting(struct cn_transport *t, struct cn_rdma_link *l,
 		p->sessions = (struct cn_gcm_peer){0};
 	}
 	if (l->authentic && h->epoch == p->replay.epoch &&
+		h->number > p->replay.newest[CN_RDMA_STREAM_CONNECTED]) {
+		cn_keyring_confirm(t->keys); /* the frames of the offered session will not */
+		cn_rdma_auth_update_sessions(t);
+	}
+	if (l->authentic && h->epoch == p->replay.epoch &&
 		cn_gcm_read_offer(&t->sealer.sessions, &p->sessions, content->data + GREETING_LEN,
 			content->len - GREETING_LEN, h->number, cn_clock_now())) {
 		l->owes_offer = true;

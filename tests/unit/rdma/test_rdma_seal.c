@@ -376,6 +376,24 @@ static void gcm__sessions_are_replaced__every_frame_has_it(void **state)
 	assert_int_equal(bed[0].t->sealer.sessions.n_derived, 4);
 }
 
+/* Frames with AES-GCM confirm no key, so the offer of their session has to. */
+static void gcm__a_node_switches_to_the_next_key__the_others_follow(void **state)
+{
+	(void)state;
+	want_gcm(7);
+	bed_form(3, CN_RDMA_DATA_MULTICAST);
+	for (uint32_t i = 0; i < 3; i++) {
+		assert_null(cn_keyring_install(
+			&bed_keys[i], bed_key(CN_CIPHER_AES256, CN_HASH_SHA256, 2)));
+	}
+	cn_keyring_switch(&bed_keys[0]);
+	want_gcm(7);
+	bed_turn(8);
+	assert_int_equal(bed_keys[1].phase, CN_KEYRING_SWITCHED);
+	assert_int_equal(bed_keys[2].phase, CN_KEYRING_SWITCHED);
+	assert_int_equal(gcm_receivers(300), 6);
+}
+
 static void gcm__a_node_is_gone__multicast_keeps_it(void **state)
 {
 	uint64_t before;
@@ -434,6 +452,7 @@ int main(void)
 		CASE(accept__numbers_in_any_order__each_once_within_the_window),
 		CASE(gcm__turned_on_and_off_node_by_node__used_where_agreed),
 		CASE(gcm__sessions_are_replaced__every_frame_has_it),
+		CASE(gcm__a_node_switches_to_the_next_key__the_others_follow),
 		CASE(gcm__a_node_is_gone__multicast_keeps_it),
 		CASE(gcm__recorded_run__is_refused_and_ends_no_agreement),
 	};

@@ -147,7 +147,8 @@ def latency(args):
     """Only the files: whether a ring keeps a token of 100 ms depends on the machine's load."""
     folder = Folder(args)
     text, out = folder.written("--profile", "latency", *ONE_LINK)
-    for line in ("token: 100", "busy_poll: 2000", "crypto_gcm: yes", "silent or stalls for 100 ms"):
+    for line in ("token: 100", "token_retransmit: 30", "busy_poll: 2000", "crypto_gcm: yes",
+                 "silent or stalls for 100 ms"):
         expect(line in text + out, f"no {line!r} in\n{text}{out}")
     done = subprocess.run([f"{args.build}/apps/coronet/coronet", "doctor", "-n", "1",
                            f"{folder.path}/corosync.conf"], capture_output=True, text=True,

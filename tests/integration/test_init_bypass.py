@@ -26,6 +26,9 @@ def dpdk(args):
     ring(args, [*argv, "--no-encryption", *ONE_LINK[:2]], ["form: udpu", "not encrypted"], kind)
     text, _ = Folder(args).written(*argv, "--device", "0000:3b:00.1", *TWO_LINKS)
     expect("linknumber: 1\n\t\tdevice: 0000:3b:00.1\n" in text, text)
+    text, _ = Folder(args).written(*argv, "--device", "0000:3b:00.1", "--profile", "latency",
+                                   "--poll-core", "0", *TWO_LINKS)
+    expect("device: 0000:3b:00.1\n\t\tidle: block\n" in text, text)
 
 
 def rdma(args):

@@ -92,8 +92,8 @@ static int examine(const struct cn_conf *c)
 {
 	struct cn_doctor_patient p = {.root = "",
 		.rdma = c->totem.transport == CN_CONF_RDMA,
-		.spins_realtime = c->system.sched_rr && c->totem.poll_core_exclusive,
-		.has_priority = c->system.sched_rr || c->totem.poll_core_exclusive,
+		.sched_rr = c->system.sched_rr,
+		.exclusive = c->totem.poll_core_exclusive,
 		.token_ms =
 			c->detector.silence_ms != 0 ? c->detector.silence_ms : c->totem.silence_ms,
 		.n_nodes = (uint32_t)c->n_nodes,

@@ -35,8 +35,8 @@ struct cn_doctor_patient {
 	bool hugepages_required; /**< without them the daemon does not start */
 	bool rdma;               /**< the transport is rdma */
 	const char *rdma_device; /**< its device; NULL: the one that has the address */
-	bool spins_realtime;     /**< busy-polling threads are to have real-time priority */
-	bool has_priority;       /**< the daemon asks for real-time priority, or has a CPU alone */
+	bool sched_rr;           /**< system.sched_rr */
+	bool exclusive;          /**< totem.poll_core_exclusive */
 	uint32_t token_ms;       /**< for which a node may be silent; 0: not known */
 	uint32_t n_nodes;
 	uint32_t n_ipv4_addresses, n_ipv6_addresses; /**< that the kernel has to resolve */

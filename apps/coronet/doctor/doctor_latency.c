@@ -20,7 +20,20 @@
 
 static void priority(struct cn_doctor *x)
 {
-	if (x->p->has_priority) {
+	bool spins_on_shared_cpu = false;
+
+	for (const struct cn_doctor_core *c = x->p->core; c < x->p->core + x->p->n_cores; c++) {
+		spins_on_shared_cpu |= c->spins && (c->cpu < 0 || !x->p->exclusive);
+	}
+	if (spins_on_shared_cpu) {
+		cn_doctor_say(x, false,
+			"token %u ms: a thread that busy-polls on a shared CPU gets no real-time "
+			"priority: set idle: block, or poll_core and totem.poll_core_exclusive",
+			x->p->token_ms);
+	} else if (x->p->exclusive && x->p->core[0].cpu >= 0) {
+		cn_doctor_say(x, true, "token %u ms: the poll thread has a CPU of its own",
+			x->p->token_ms);
+	} else if (x->p->sched_rr) {
 		cn_doctor_say(x, true, "token %u ms: the daemon asks for real-time priority",
 			x->p->token_ms);
 	} else {

@@ -16,7 +16,7 @@ void cn_doctor_realtime(struct cn_doctor *x)
 	for (uint32_t i = 0; i < x->p->n_cores && i < CN_DOCTOR_CORES; i++) {
 		spins |= x->p->core[i].spins;
 	}
-	if (!spins || !x->p->spins_realtime) {
+	if (!spins || !x->p->sched_rr || !x->p->exclusive) {
 		return;
 	}
 	if (cn_rt_budget_is_limited(x->p->root, &b)) {

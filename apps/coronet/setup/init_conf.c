@@ -228,7 +228,9 @@ bool cn_init_conf_check(const struct cn_init_conf *c)
 static void print_latency(const struct cn_init_conf *c, FILE *out)
 {
 	fputs("\t# A host that is silent for this many ms is left out, even if it only stalls.\n"
-	      "\ttoken: 100\n",
+	      "\ttoken: 100\n"
+	      "\t# A lost token is sent again after this many ms, however many nodes there are.\n"
+	      "\ttoken_retransmit: 30\n",
 		out);
 	if (c->poll_core != NULL) {
 		fprintf(out,
@@ -258,7 +260,10 @@ static void print_totem(const struct cn_init_conf *c, FILE *out)
 	}
 	fputs("}\n", out);
 	if (c->profile == CN_INIT_LATENCY && cn_init_conf_encrypts(c)) {
-		fputs("\ncoronet {\n\tcrypto_gcm: yes\n}\n", out);
+		fputs("\ncoronet {\n\t# AES-GCM: turn it off where hosts are restored from memory "
+		      "snapshots.\n"
+		      "\tcrypto_gcm: yes\n}\n",
+			out);
 	}
 }
 
@@ -266,8 +271,10 @@ static void print_dpdk(const struct cn_init_conf *c, FILE *out)
 {
 	fprintf(out, "\ndpdk {\n\tform: %s\n", cn_init_conf_encrypts(c) ? "knet" : "udpu");
 	for (unsigned i = 0; i < c->n_devices; i++) {
-		fprintf(out, "\tport {\n\t\tlinknumber: %u\n\t\tdevice: %s\n\t}\n", i,
-			c->device[i]);
+		bool shares_cpu = i != 0 && c->poll_core != NULL; /* that CPU is the first port's */
+
+		fprintf(out, "\tport {\n\t\tlinknumber: %u\n\t\tdevice: %s\n%s\t}\n", i,
+			c->device[i], shares_cpu ? "\t\tidle: block\n" : "");
 	}
 	fputs("}\n", out);
 }

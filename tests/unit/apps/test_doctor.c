@@ -135,9 +135,10 @@ static void cn_doctor_examine__real_time_budget__found_for_a_spinning_thread(voi
 	for (size_t i = 0; i < CN_ARRAY_LEN(table); i++) {
 		put("/proc/sys/kernel/sched_rt_runtime_us", table[i].system);
 		put("/sys/fs/cgroup/cpu/a/b/cpu.rt_runtime_us", table[i].group);
-		p.spins_realtime = false;
+		p.exclusive = true;
+		p.sched_rr = false;
 		assert_int_equal(examine(&p), 0);
-		p.spins_realtime = true;
+		p.sched_rr = true;
 		assert_int_equal(examine(&p), table[i].found != NULL);
 		assert_non_null(
 			strstr(said, table[i].found != NULL ? table[i].found : "not throttled"));
@@ -434,7 +435,7 @@ static void cn_doctor_examine__short_token__each_cause_of_a_stall(void **state)
 	put("/sys/class/tty/console/active", "tty0 ttyS0");
 	put(CPU "/cpu0/cpuidle/state0/latency", "2");
 	put(CPU "/cpu0/cpuidle/state1/latency", "170");
-	p.has_priority = true;
+	p.exclusive = true;
 	for (size_t i = 0; i < CN_ARRAY_LEN(table); i++) {
 		put(table[i].file, table[i].sound);
 	}
@@ -448,7 +449,14 @@ static void cn_doctor_examine__short_token__each_cause_of_a_stall(void **state)
 		put(table[i].file, table[i].sound);
 	}
 	assert_int_equal(examine(&p), 0);
-	p.has_priority = false;
+	assert_non_null(strstr(said, "has a CPU of its own"));
+	p.exclusive = false;
+	p.sched_rr = true;
+	assert_int_equal(examine(&p), 1);
+	assert_non_null(strstr(said, "busy-polls on a shared CPU"));
+	p.core[0].spins = false;
+	assert_int_equal(examine(&p), 0);
+	p.sched_rr = false;
 	assert_int_equal(examine(&p), 1);
 	assert_non_null(strstr(said, "set system.sched_rr: yes"));
 }

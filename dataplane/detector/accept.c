@@ -207,6 +207,16 @@ static uint32_t relax(const struct cn_detector *d, uint32_t refusals)
 	return (refusals & REFUSE_ADMISSION) != 0 ? REFUSE_LOSS : 0;
 }
 
+/** Connects the nodes that accept each other. */
+static void connect_accepted(struct cn_detector *d)
+{
+	cn_relation_paths(d, CN_ACCEPTS, CN_MUTANT(one_way_suffices) ? CN_EITHER_END : CN_BOTH_ENDS,
+		d->graph.connected);
+	for (uint32_t i = 0; i < d->n; i++) {
+		cn_node_set_put(&d->graph.connected[i], i, true);
+	}
+}
+
 void cn_accept_nodes(struct cn_detector *d)
 {
 	const struct cn_node_set *usable = &d->graph.connected[d->me];
@@ -232,5 +242,10 @@ void cn_accept_nodes(struct cn_detector *d)
 	}
 	for (uint32_t i = 0; i < d->n; i++) {
 		cn_detector_say(d, i, CN_PATH_ACCEPTED, i != d->me && cn_node_set_has(usable, i));
+	}
+	connect_accepted(d);
+	/* An outsider accepts the members one by one, and may have more votes than the last. */
+	if ((refusals & REFUSE_ADMISSION) != 0 && !CN_MUTANT(outsider_replaces)) {
+		require_all_members(d);
 	}
 }

@@ -45,16 +45,6 @@ static void rank_nodes(struct cn_detector *d)
 	}
 }
 
-/** Connects the nodes that accept each other. */
-static void connect_accepted(struct cn_detector *d)
-{
-	cn_relation_paths(d, CN_ACCEPTS, CN_MUTANT(one_way_suffices) ? CN_EITHER_END : CN_BOTH_ENDS,
-		d->graph.connected);
-	for (uint32_t i = 0; i < d->n; i++) {
-		cn_node_set_put(&d->graph.connected[i], i, true);
-	}
-}
-
 /** The choice that a node has announced. */
 static struct cn_clique choice_of(struct cn_detector *d, uint32_t idx)
 {
@@ -166,7 +156,6 @@ void cn_choose(struct cn_detector *d)
 
 	rank_nodes(d);
 	cn_accept_nodes(d);
-	connect_accepted(d);
 	choice = best_choice(d, &d->candidates);
 	announce(d, &choice);
 	d->choice = choice.nodes;

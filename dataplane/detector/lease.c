@@ -166,11 +166,9 @@ static bool is_outvoted(const struct cn_detector *d, const struct cn_detector_no
 bool cn_lease_is_renewed(const struct cn_detector *d, uint32_t idx, cn_ns now)
 {
 	const struct cn_detector_node *node = &d->node[idx];
-	/* The proposed ring may form even if our choice has returned to a member that it lacks. */
-	bool left_out = node->member && !node->chosen;
 
 	return now <= node->heartbeat_at + d->conf.interval_ns + cn_detector_tick(d) &&
-	       !node->lease.revoked && !left_out && !is_outvoted(d, node);
+	       !node->lease.revoked && !is_outvoted(d, node);
 }
 
 /** A grantor stops waiting when it hears that we do not count on it, and may never hear that we do

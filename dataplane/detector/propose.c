@@ -60,6 +60,20 @@ static void keep_quorum(const struct cn_detector *d, struct cn_node_set *wanted)
 	}
 }
 
+/** The proposal stands while a lease is awaited. It takes back the members that are wanted again,
+ * since our heartbeats back their quorum. */
+static struct cn_node_set while_waiting(
+	const struct cn_detector *d, const struct cn_node_set *wanted)
+{
+	struct cn_node_set nodes = {0};
+
+	for (uint32_t i = 0; i < d->n; i++) {
+		cn_node_set_put(&nodes, i,
+			d->node[i].chosen || (d->node[i].member && cn_node_set_has(wanted, i)));
+	}
+	return nodes;
+}
+
 static void set_proposal(struct cn_detector *d, const struct cn_node_set *nodes)
 {
 	for (uint32_t i = 0; i < d->n; i++) {
@@ -107,9 +121,10 @@ void cn_propose(struct cn_detector *d, cn_ns now)
 	struct cn_node_set wanted = wanted_ring(d);
 
 	keep_quorum(d, &wanted);
-	if (cn_lease_permits(d, &wanted, now)) {
-		set_proposal(d, &wanted);
+	if (!cn_lease_permits(d, &wanted, now)) {
+		wanted = while_waiting(d, &wanted);
 	}
+	set_proposal(d, &wanted);
 	set_leased(d, now);
 	compare_with_ring(d);
 }

@@ -43,6 +43,7 @@
 	X(decides_alone, "a member gives way to a set whose nodes have not all agreed") \
 	X(grantor_given_up, "a node that waits for a lease is marked failed") \
 	X(waiver_crossed, "a heartbeat that crossed a waiver restores the lease") \
+	X(outsider_replaces, "an outsider is chosen before it has accepted all members") \
 	X(lowers_alone, "a node refuses a member that another still needs for quorum") \
 	X(pauses_add_up, "each pause of a node extends its leases") \
 	X(newcomer_unleased, "a restarted node is given no lease, and asks for none") \

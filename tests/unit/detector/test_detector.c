@@ -3,6 +3,7 @@
  * Detectors by themselves, on a network without delay: what the simulator's runs do not reach.
  */
 #include "dataplane/detector/detector_state.h"
+#include "dataplane/detector/propose.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -181,8 +182,8 @@ static void a_compact_row_decodes_whole_or_not_at_all(void **state)
 	assert_int_equal(cn_heartbeat_decode(bytes, len, &got), CN_DROP_COUNT);
 }
 
-/* The ring without node 3 may form as long as it is proposed, whatever the choice is by then. */
-static void a_member_outside_the_proposal_gets_no_lease(void **state)
+/* Node 3's lease is renewed, so the proposed ring without it must not form. */
+static void a_member_that_is_chosen_again_is_proposed_at_once(void **state)
 {
 	(void)state;
 	for (uint32_t id = 1; id <= 3; id++) {
@@ -191,9 +192,10 @@ static void a_member_outside_the_proposal_gets_no_lease(void **state)
 	pass(CN_SEC(1));
 	install(1, 3, true);
 	pass(CN_SEC(1));
-	assert_true(cn_lease_is_renewed(node[1], 2, now));
 	node[1]->node[2].chosen = false;
-	assert_false(cn_lease_is_renewed(node[1], 2, now));
+	cn_node_set_put(&node[1]->choice, 1, false); /* node 2's lease forbids that */
+	cn_propose(node[1], now);
+	assert_int_equal(proposed(1), 3);
 }
 
 static void a_changed_node_list_keeps_the_ring(void **state)
@@ -514,7 +516,7 @@ int main(void)
 			a_compact_row_decodes_whole_or_not_at_all, reset, reset),
 		cmocka_unit_test_setup_teardown(a_changed_node_list_keeps_the_ring, reset, reset),
 		cmocka_unit_test_setup_teardown(
-			a_member_outside_the_proposal_gets_no_lease, reset, reset),
+			a_member_that_is_chosen_again_is_proposed_at_once, reset, reset),
 		cmocka_unit_test_setup_teardown(
 			a_member_without_a_lease_asks_for_one, reset, reset),
 		cmocka_unit_test_setup_teardown(

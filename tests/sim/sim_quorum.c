@@ -42,7 +42,6 @@ static const uint64_t regress[] = {
 	1371, /* Q3: the first to install a ring held a node down that all had chosen again */
 	12316, /* Q3: a culprit's loss fell below the threshold, and it was chosen again */
 	13875, /* Q3: one path stayed refused, but its lossy end was no longer blamed */
-	2229,  /* Q3: an outsider with more votes replaced the last member that it accepted */
 	7256,  /* Q2: a node left for fail_recv_const, and took the device's vote with it */
 	15535, /* Q2: nodes that waited for a lease marked a sound one failed */
 	18494, /* Q2: an outsider decided on a set whose other nodes could not agree */

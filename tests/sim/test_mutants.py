@@ -73,7 +73,7 @@ MUTANTS = {
     "gives_way_early": "Q2",
     "waits_beside_quorum": "Q2",
     "counted_midway": "Q2",
-    "outsider_replaces": "Q3",
+    "outsider_replaces": "Q2",
     "nobody_blamed": "Q3",
     "loss_ignored": "Q4",
     "hang_unnoticed": "Q4",

@@ -191,6 +191,19 @@ static void play_crossed_waiver(struct cn_untidy *u)
 	cn_untidy_freeze(u, NODE_2, cn_rng_below(&u->rng, s->opt.interval / 3));
 }
 
+/** Node 4 returns with two votes, and is the last to learn that node 1 hears it. */
+static void play_heavy_outsider(struct cn_untidy *u)
+{
+	cn_ns interval = u->sim->opt.interval;
+
+	u->keepers = 1u << NODE_1 | 1u << NODE_2 | 1u << NODE_3;
+	u->votes.weight[NODE_4] = 2;
+	cn_untidy_kill(u, NODE_4, interval);
+	cn_untidy_lose(u, NODE_4, NODE_1, 100, 4 * interval);
+	pass(u, 4 * interval);
+	cn_untidy_lose(u, NODE_1, NODE_4, 100, 3 * interval);
+}
+
 static void miss_frames_soon(struct cn_sim_options *o)
 {
 	o->fail_recv = 100;
@@ -211,6 +224,7 @@ const struct cn_directed *cn_directed_of(uint64_t seed)
 		{play_lone_window, 4, CN_UNTIDY_LAST_MAN, NULL},
 		{play_doomed_choice, 4, CN_UNTIDY_MAJORITY, NULL},
 		{play_crossed_waiver, 2, CN_UNTIDY_TIE_LOWEST, NULL},
+		{play_heavy_outsider, 4, CN_UNTIDY_MAJORITY, NULL},
 	};
 
 	return seed >= CN_DIRECTED_FIRST ? &plays[(seed - CN_DIRECTED_FIRST) % CN_DIRECTED_N]

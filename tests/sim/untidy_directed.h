@@ -10,7 +10,7 @@
 
 /** The seeds from this one on take the directed plays in turn. */
 #define CN_DIRECTED_FIRST 1000000u
-#define CN_DIRECTED_N     10u
+#define CN_DIRECTED_N     11u
 
 struct cn_directed {
 	void (*play)(struct cn_untidy *u);

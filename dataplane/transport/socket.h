@@ -123,10 +123,10 @@ bool cn_socket_may_blame_offload(int error);
 /** @return the length of the datagrams that a message was coalesced from, or its own. @role any */
 uint32_t cn_socket_segment_of(struct mmsghdr *m);
 
-/** As sendmmsg() with MSG_DONTWAIT, by the cheapest system call that will do. @role any */
+/** Sends by the cheapest system call, without waiting. @return as sendmmsg(). @role any */
 int cn_socket_send(int fd, struct mmsghdr *m, uint32_t n);
 
-/** As recvmmsg() with MSG_DONTWAIT, likewise. Each message has one buffer. @role any */
+/** Receives likewise; each message has one buffer. @return as recvmmsg(). @role any */
 int cn_socket_receive(int fd, struct mmsghdr *m, uint32_t n);
 
 #endif

@@ -22,6 +22,8 @@ coronetd_exe = executable('coronetd',
   'version.c',
   c_args: coronetd_args,
   dependencies: [dep_host, dep_jemalloc, dep_preflight],
+  # With LTO the linker sees no call of malloc(), and would drop jemalloc.
+  link_args: '-Wl,--no-as-needed',
   link_depends: coronet_watch_exe,
   build_rpath: transport_build_rpath,
   install_rpath: transport_rpath,

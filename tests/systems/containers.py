@@ -6,6 +6,7 @@ systemd, has a network of its own, and discards its changes. Importing this modu
 tests/integration importable.
 """
 
+import contextlib
 import os
 import shutil
 import signal
@@ -159,6 +160,9 @@ class Host:
     def close(self):
         """Switches the host off."""
         if self._nspawn.poll() is None:
+            if not self.pid:  # its systemd would outlive systemd-nspawn
+                with contextlib.suppress(vsrun.Failed):
+                    self.wait_for_boot()
             os.kill(int(self.pid or self._nspawn.pid), signal.SIGKILL)
         self._nspawn.wait()
         self._cgroup.remove()

@@ -136,6 +136,7 @@ class Trial:
         wait_for_ring(self.alpha, self.beta)
         self.alpha.wait_for("coronet status | grep -q '^quorum: yes'")
         self.alpha.run("systemctl reload coronetd")
+        self.alpha.run(f"grep -q libjemalloc /proc/{daemon_pid(self.alpha)}/maps")
         self.kept = self.alpha.run(f"echo state >/var/lib/corosync/witness; {KEPT}")
 
     def serve(self):

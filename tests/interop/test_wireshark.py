@@ -145,8 +145,8 @@ def samples(order):
          "PARK ring=7.2a seq=9 aru=8 holder handover"),
         (totem(order, 5, 0x10, "12xQ66xHBBHH2BBHH", 1, 2, 1, 3, 50, 0, 0xAB, 0x02, 3, 50, 0),
          "Heartbeat node=7 hears=[1 300]"),
-        (totem(order, 5, 0x10, "12xQ4xH62xBBBBBBHBHBBI", 1, 0xC10, 3, 4, 3, 41, 15, 0, 0, 0,
-               9, 1, 0, 77), "Heartbeat node=7 runs=3"),
+        (totem(order, 5, 0x10, "12xQ4xH62xBBBBBBHBH4BI", 1, 0xC10, 3, 4, 3, 41, 15, 0, 0, 0,
+               9, 1, 23, 1, 0, 77), "Heartbeat node=7 runs=3"),
         (totem(order, 5, 0x30, "12xQQQIIBB6s16s", 42, 2, 9, 7, 4711, 6, 16, b"orders", b"x"),
          "Progress node=7 pid=4711 group=orders"),
         (mcast(order, 1, vote), "MCAST ring=7.2a seq=1; votequorum node info node=7 votes=2 "

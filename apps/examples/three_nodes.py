@@ -238,11 +238,24 @@ def keep(nodes, base, build):
     print()
 
 
-def end(number, _frame):
-    """The daemons do not outlive us: a second signal must not stop us from stopping them."""
+def ignore_signals() -> None:
+    """The daemons do not outlive us: a signal must not stop us from stopping them."""
     for s in ENDS:
         signal.signal(s, signal.SIG_IGN)
+
+
+def end(number, _frame):
+    ignore_signals()
     sys.exit(128 + number)
+
+
+def kill_children() -> None:
+    """A signal that arrives inside Popen() leaves a child process of which we have no handle."""
+    for pid in (int(name) for name in os.listdir("/proc") if name.isdigit()):
+        with contextlib.suppress(ChildProcessError):  # not our child
+            if os.waitpid(pid, os.WNOHANG)[0] == 0:
+                os.kill(pid, signal.SIGKILL)
+                os.waitpid(pid, 0)
 
 
 def main(demonstration=demonstrate, token=400, coefficient=100):
@@ -271,8 +284,10 @@ def main(demonstration=demonstrate, token=400, coefficient=100):
     except (Failed, subprocess.TimeoutExpired) as e:
         failed = str(e)
     finally:
+        ignore_signals()
         for node in nodes:
             node.stop()
+        kill_children()
         if failed is None:
             shutil.rmtree(base)
     if failed is not None:

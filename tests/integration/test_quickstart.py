@@ -25,6 +25,13 @@ NOBODY = 65534
 # Timeouts for a run that hangs [s].
 RUN_SECONDS = 180
 BUILD_SECONDS = 900
+# The demonstration gets SIGTERM when its first daemon runs, but Popen() has not yet returned.
+SIGNAL_IN_POPEN = """
+import runpy, signal, subprocess
+start = subprocess.Popen
+subprocess.Popen = lambda *a, **kw: (start(*a, **kw), signal.raise_signal(signal.SIGTERM))
+runpy.run_path("apps/examples/three_nodes.py", run_name="__main__")
+"""
 
 
 def copy_tree(folder):
@@ -170,6 +177,15 @@ def terminate(argv, tree, env):
     return []
 
 
+def terminate_in_popen(argv, tree, env):
+    """What is wrong if that signal comes while a daemon is being started."""
+    done = subprocess.run([*argv[:-1], "python3", "-c", SIGNAL_IN_POPEN, "--build=out/quickstart"],
+                          cwd=tree, env=env, timeout=RUN_SECONDS, check=False)
+    if (left := is_left()) or done.returncode != 128 + signal.SIGTERM:
+        return [f"SIGTERM inside Popen(): status {done.returncode}, left: {left}"]
+    return []
+
+
 def run_as(user, folder):
     """One run on a copy of its own; returns what is wrong and how long it took after the build."""
     tree = copy_tree(folder)
@@ -203,7 +219,8 @@ def run_as(user, folder):
         bad.append(f"left running: {is_left()}")
     bad = [f"{b}\n{text[-3000:]}" for b in bad]
     return (bad or keep(argv, tree, env) or terminate(argv, tree, env)
-            or order_book(argv, tree, env) or disk(argv, tree, env)), took
+            or terminate_in_popen(argv, tree, env) or order_book(argv, tree, env)
+            or disk(argv, tree, env)), took
 
 
 def main():

@@ -313,6 +313,36 @@ static void beside_libcpg(void)
 	await_child(child);
 }
 
+/** @return the queues of 2 MiB that are resident in this process */
+static unsigned long resident_queues(void)
+{
+	FILE *status = fopen("/proc/self/status", "re");
+	unsigned long kib = 0;
+	char line[256];
+
+	CHECK(status != NULL);
+	while (fgets(line, sizeof line, status) != NULL) {
+		if (strstr(line, "RssShmem:") == line) {
+			kib = strtoul(strchr(line, ':') + 1, NULL, 10);
+		}
+	}
+	(void)fclose(status);
+	return kib / 2048;
+}
+
+static void eight_groups_are_prefaulted(void)
+{
+	coronet_group_t groups[9];
+
+	for (unsigned long i = 0; i < 9; i++) {
+		groups[i] = join((char[]){(char)('a' + i), '\0'}, 1);
+		CHECK(resident_queues() == (i < 8 ? 2 * i + 2 : 16));
+	}
+	for (size_t i = 0; i < 9; i++) {
+		OK(coronet_leave(groups[i]));
+	}
+}
+
 /** Both a sleeper and a spinner learn of the daemon's death, after their last events. */
 static void orphan(void)
 {
@@ -355,5 +385,6 @@ int main(int argc, char **argv)
 	child_is_a_stranger();
 	child_does_not_keep_its_parent();
 	beside_libcpg();
+	eight_groups_are_prefaulted(); /* last: the groups that were left must not count */
 	return 0;
 }

@@ -25,7 +25,8 @@ def program(args, name):
 
 
 def calls(args):
-    with vsrun.Run(args.build, nodes=1, extra=groupcheck.VOTEQUORUM) as run:
+    normal_pages = "ipc {\n    hugepages: no\n}\n"  # group_calls counts those
+    with vsrun.Run(args.build, nodes=1, extra=groupcheck.VOTEQUORUM + normal_pages) as run:
         run.up()
         run.cluster.run(1, [program(args, "group_calls")])
         orphan = run.cluster.popen(1, [program(args, "group_calls"), "orphan"],

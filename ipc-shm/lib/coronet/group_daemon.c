@@ -13,11 +13,19 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <time.h>
 #include <unistd.h>
 
 /** After so long without an event, the kernel is asked whether the daemon lives. */
 #define SILENCE CN_MS(20)
+/** Groups of a process whose queues are prefaulted; hundreds of idle ones would take gigabytes. */
+#define PREFAULTED_MAX 8u
+/** Prefaulted between two steps of an embedded node, whose ring waits meanwhile [bytes]. */
+#define PREFAULT_CHUNK 32768u
+
+/** Links with `prefaulted`. Atomic, and relaxed: it orders nothing. */
+static uint32_t n_prefaulted;
 
 struct link {
 	struct cn_conn *conn;
@@ -25,6 +33,7 @@ struct link {
 	uint32_t n_calls;                /**< requests that have an answer */
 	uint64_t published;              /**< of the delivery queue, at the last idle() */
 	cn_ns alive_at;                  /**< when the daemon was last known to live */
+	bool prefaulted;
 };
 
 /** An embedded node answers only while it is run. If it has ended, its hang-up ends the wait. */
@@ -138,8 +147,40 @@ static int fd_of(void *env)
 	return l->conn->fd;
 }
 
+static void prefault_queue(const struct link *l, const struct cn_shm_map *m)
+{
+	size_t size = m->size / 2; /* a queue is mapped twice */
+
+	for (size_t at = 0; at < size; at += PREFAULT_CHUNK) {
+		/* If this fails, as it does before Linux 5.14, pages come at their first use. */
+		if (madvise((uint8_t *)m->base + at, CN_MIN(size - at, (size_t)PREFAULT_CHUNK),
+			    MADV_POPULATE_WRITE) != 0) {
+			return;
+		}
+		if (l->node != NULL) {
+			(void)l->node->step(); /* the join reports a node that has ended */
+		}
+	}
+}
+
+/**
+ * Allocates the queues' pages. Otherwise, until both queues have wrapped, a few percent of small
+ * messages wait for a page fault that takes as long as a round trip.
+ */
+static void prefault(struct link *l)
+{
+	l->prefaulted = __atomic_fetch_add(&n_prefaulted, 1, __ATOMIC_RELAXED) < PREFAULTED_MAX;
+	if (!l->prefaulted) {
+		(void)__atomic_fetch_sub(&n_prefaulted, 1, __ATOMIC_RELAXED);
+		return;
+	}
+	prefault_queue(l, &l->conn->map[CN_ATTACH_SUBMIT]);
+	prefault_queue(l, &l->conn->map[CN_ATTACH_DELIVER]);
+}
+
 static void free_link(struct link *l)
 {
+	(void)__atomic_fetch_sub(&n_prefaulted, l->prefaulted, __ATOMIC_RELAXED);
 	cn_conn_free(l->conn);
 	free(l);
 }
@@ -177,6 +218,7 @@ cs_error_t cn_group_daemon_join(const struct coronet_node *node, const struct cn
 	err = cn_conn_open_at(node, CN_SERVICE_CPG, &l->conn);
 	if (err == CS_OK) {
 		cn_fork_hook_remove(&l->conn->first_fork); /* no child shares it */
+		prefault(l); /* before the join, from which on the other members wait for us */
 		err = call(l, CN_REQ_CPG_JOIN, join, sizeof *join, &answer);
 	}
 	if (err != CS_OK) {

@@ -27,9 +27,10 @@ RUN_SECONDS = 180
 BUILD_SECONDS = 900
 # The demonstration gets SIGTERM when its first daemon runs, but Popen() has not yet returned.
 SIGNAL_IN_POPEN = """
-import runpy, signal, subprocess
+import runpy, signal, subprocess, time
 start = subprocess.Popen
-subprocess.Popen = lambda *a, **kw: (start(*a, **kw), signal.raise_signal(signal.SIGTERM))
+subprocess.Popen = lambda *a, **kw: (start(*a, **kw), time.sleep(1),
+                                     signal.raise_signal(signal.SIGTERM))
 runpy.run_path("apps/examples/three_nodes.py", run_name="__main__")
 """
 

@@ -249,13 +249,14 @@ def end(number, _frame):
     sys.exit(128 + number)
 
 
-def kill_children() -> None:
-    """A signal that arrives inside Popen() leaves a child process of which we have no handle."""
+def children() -> set[int]:
+    """The child processes that are running."""
+    running = set()
     for pid in (int(name) for name in os.listdir("/proc") if name.isdigit()):
         with contextlib.suppress(ChildProcessError):  # not our child
             if os.waitpid(pid, os.WNOHANG)[0] == 0:
-                os.kill(pid, signal.SIGKILL)
-                os.waitpid(pid, 0)
+                running.add(pid)
+    return running
 
 
 def main(demonstration=demonstrate, token=400, coefficient=100):
@@ -264,6 +265,7 @@ def main(demonstration=demonstrate, token=400, coefficient=100):
     parser.add_argument("--keep", action="store_true", help="leave the ring running at the end")
     parser.add_argument("--port", type=int, default=PORT, help="UDP port of the ring (%(default)s)")
     args = parser.parse_args()
+    inherited = children()  # from the shell, such as a tee that takes our output
     heeded = [s for s in ENDS if signal.getsignal(s) != signal.SIG_IGN]  # nohup ignores one
     for s in heeded:
         signal.signal(s, end)
@@ -287,7 +289,10 @@ def main(demonstration=demonstrate, token=400, coefficient=100):
         ignore_signals()
         for node in nodes:
             node.stop()
-        kill_children()
+        # A signal that arrives inside Popen() leaves a child of which we have no handle.
+        for pid in children() - inherited:
+            os.kill(pid, signal.SIGKILL)
+            os.waitpid(pid, 0)
         if failed is None:
             shutil.rmtree(base)
     if failed is not None:

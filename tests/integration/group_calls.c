@@ -333,11 +333,21 @@ static unsigned long resident_queues(void)
 static void eight_groups_are_prefaulted(void)
 {
 	coronet_group_t groups[9];
+	pid_t child;
 
 	for (unsigned long i = 0; i < 9; i++) {
 		groups[i] = join((char[]){(char)('a' + i), '\0'}, 1);
 		CHECK(resident_queues() == (i < 8 ? 2 * i + 2 : 16));
 	}
+	child = fork();
+	if (child == 0) {
+		unsigned long inherited = resident_queues();
+
+		(void)join("of the child", 1);
+		CHECK(resident_queues() == inherited + 2);
+		_exit(0);
+	}
+	await_child(child);
 	for (size_t i = 0; i < 9; i++) {
 		OK(coronet_leave(groups[i]));
 	}

@@ -165,7 +165,8 @@ static void prefault_queue(const struct link *l, const struct cn_shm_map *m)
 
 /**
  * Allocates the queues' pages. Otherwise, until both queues have wrapped, a few percent of small
- * messages wait for a page fault that takes as long as a round trip.
+ * messages wait for an allocation that can take as long as a round trip. The daemon's own mapping
+ * still faults once for each page, which is much cheaper.
  */
 static void prefault(struct link *l)
 {
@@ -178,9 +179,14 @@ static void prefault(struct link *l)
 	prefault_queue(l, &l->conn->map[CN_ATTACH_DELIVER]);
 }
 
-static void free_link(struct link *l)
+static void uncount_prefaulted(const struct link *l)
 {
 	(void)__atomic_fetch_sub(&n_prefaulted, l->prefaulted, __ATOMIC_RELAXED);
+}
+
+static void free_link(struct link *l)
+{
+	uncount_prefaulted(l);
 	cn_conn_free(l->conn);
 	free(l);
 }
@@ -190,6 +196,7 @@ static void close_link(void *env, bool forked)
 	struct link *l = env;
 
 	if (forked) {
+		uncount_prefaulted(l);
 		(void)close(l->conn->fd); /* nothing to flush */
 		cn_wake_close(&l->conn->doorbell);
 		return;

@@ -68,9 +68,9 @@ def pages(root: Path, found: Results) -> dict[str, str]:
         raise ValueError("README.md has no markers for the headline")
     headline = (f"{image('headline', IMAGES)}\n\n{tables.markdown(charts.headline(found))}\n\n"
                 "The ring is encrypted, as `coronet init` writes it. Its three nodes are network "
-                f"namespaces that share\n{machines(found).partition(',')[0]}, on links that carry "
-                f"one packet at a time. [Performance]({PAGE}) has the method\nand all figures, "
-                f"also [beside Aeron]({PAGE}#beside-aeron).")
+                f"namespaces that share\n{machines(found).partition(',')[0]}. Latencies and rates "
+                f"are of links that carry one packet at a time.\n[Performance]({PAGE}) has the "
+                f"method and all figures, also [beside Aeron]({PAGE}#beside-aeron).")
     headline += " † varied by more than 15 %.\n" if "†" in headline else "\n"
     return {PAGE: page, "README.md": head + begin + headline + rest[rest.index(END):],
             **{f"{IMAGES}/{name}.svg": svg for name, svg in plots.items()}}

@@ -168,7 +168,7 @@ class Publishing(unittest.TestCase):
         found["rdma"] = Sheet(machine="another", skipped="there is no guest")
         self.store_and_publish(found)
         for part in ("[msg/s] | 49,400 | Corosync: 12,300 | 4.0 |", "| 20 | libraft: 80 | 4.0 |",
-                     "2 cores of X, on links", "## Using it"):
+                     "2 cores of X. ", "## Using it"):
             self.assertIn(part, self.text("README.md"))
         for part in ("| 16 nodes, p50 [us] | void | 20 |  |",
                      "| 1,000 msg/s, p50 / p99 [us] | saturated | 20 / 30 |  |",

@@ -1,7 +1,7 @@
 # Shared-memory IPC: the server's two halves, the client libraries. proto/ comes earlier.
 subdir('server')
 subdir('client')
-subdir('store')
-subdir('replica')
-subdir('durable')
+subdir('replication/disk_log')
+subdir('replication/memory')
+subdir('replication/consensus')
 subdir('lib')

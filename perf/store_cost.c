@@ -5,7 +5,7 @@
  *
  * usage: store-cost EMPTY_DIRECTORY [MEGABYTES]     (of log and of snapshot; 100)
  */
-#include "ipc-shm/store/disk_thread.h"
+#include "ipc-shm/replication/disk_log/disk_thread.h"
 #include "rings/base/assert.h"
 #include "rings/base/clock.h"
 

@@ -6,7 +6,7 @@
 
 #include "controlplane/membership/gather.h"
 #include "controlplane/membership/recovery.h"
-#include "dataplane/detector/heartbeat.h"
+#include "dataplane/detector/heartbeat/heartbeat.h"
 #include "dataplane/detector/proposal.h"
 #include "rings/base/assert.h"
 #include "rings/base/mutant.h"

@@ -8,7 +8,7 @@
 #include "controlplane/log/log.h"
 #include "controlplane/membership/membership.h"
 #include "controlplane/status/matrix_query.h"
-#include "dataplane/detector/loss.h"
+#include "dataplane/detector/heartbeat/loss.h"
 #include "rings/base/hash.h"
 
 /** Sets the time, and says what the last period has omitted. */

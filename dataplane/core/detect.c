@@ -7,8 +7,8 @@
 #include "dataplane/core/core_state.h"
 #include "dataplane/core/outbox.h"
 #include "dataplane/core/snapshots.h"
-#include "dataplane/detector/path_mtu.h"
-#include "dataplane/detector/path_wire.h"
+#include "dataplane/detector/path_mtu/path_mtu.h"
+#include "dataplane/detector/path_mtu/path_wire.h"
 #include "dataplane/transport/vital.h"
 
 #include <errno.h>

@@ -4,12 +4,12 @@
  */
 #include "dataplane/detector/detector.h"
 
-#include "dataplane/detector/beat.h"
-#include "dataplane/detector/choose.h"
+#include "dataplane/detector/choice/choose.h"
+#include "dataplane/detector/choice/foresee.h"
+#include "dataplane/detector/choice/propose.h"
 #include "dataplane/detector/detector_state.h"
-#include "dataplane/detector/foresee.h"
-#include "dataplane/detector/listen.h"
-#include "dataplane/detector/propose.h"
+#include "dataplane/detector/heartbeat/beat.h"
+#include "dataplane/detector/heartbeat/listen.h"
 #include "rings/base/assert.h"
 #include "rings/base/hash.h"
 #include "rings/base/scale.h"

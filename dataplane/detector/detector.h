@@ -22,7 +22,7 @@
 #ifndef CN_DETECTOR_H
 #define CN_DETECTOR_H
 
-#include "dataplane/detector/heartbeat.h"
+#include "dataplane/detector/heartbeat/heartbeat.h"
 #include "dataplane/detector/proposal.h"
 #include "dataplane/detector/quorum_rule.h"
 #include "rings/base/time.h"

@@ -6,16 +6,16 @@
 #ifndef CN_DETECTOR_STATE_H
 #define CN_DETECTOR_STATE_H
 
-#include "dataplane/detector/accept.h"
-#include "dataplane/detector/arrivals.h"
-#include "dataplane/detector/clique.h"
+#include "dataplane/detector/choice/accept.h"
+#include "dataplane/detector/choice/arrivals.h"
+#include "dataplane/detector/choice/clique.h"
+#include "dataplane/detector/choice/hold_down.h"
+#include "dataplane/detector/choice/lease.h"
+#include "dataplane/detector/choice/relation.h"
 #include "dataplane/detector/detector.h"
-#include "dataplane/detector/hold_down.h"
-#include "dataplane/detector/lease.h"
-#include "dataplane/detector/loss.h"
-#include "dataplane/detector/probe.h"
-#include "dataplane/detector/relation.h"
-#include "dataplane/detector/segment.h"
+#include "dataplane/detector/heartbeat/loss.h"
+#include "dataplane/detector/path_mtu/probe.h"
+#include "dataplane/detector/path_mtu/segment.h"
 #include "dataplane/detector/snapshot.h"
 #include "rings/base/scale.h"
 

@@ -6,7 +6,7 @@
 #ifndef CN_SNAPSHOT_H
 #define CN_SNAPSHOT_H
 
-#include "dataplane/detector/heartbeat.h"
+#include "dataplane/detector/heartbeat/heartbeat.h"
 #include "rings/base/time.h"
 
 struct cn_detector;

@@ -41,9 +41,9 @@ enum cn_parked_kind {
 /** Kinds of a HOLD CANCEL, with the header of each codec. Any other is a plain HOLD CANCEL. */
 enum cn_packet_kind {
 	CN_PACKET_PARK = 0x03,          /**< dataplane/totem/park_wire.h */
-	CN_PACKET_HEARTBEAT = 0x10,     /**< dataplane/detector/heartbeat.h */
+	CN_PACKET_HEARTBEAT = 0x10,     /**< dataplane/detector/heartbeat/heartbeat.h */
 	CN_PACKET_ENDED = 0x11,         /**< same */
-	CN_PACKET_PROBE = 0x12,         /**< dataplane/detector/path_wire.h */
+	CN_PACKET_PROBE = 0x12,         /**< dataplane/detector/path_mtu/path_wire.h */
 	CN_PACKET_PROBE_ASK = 0x13,     /**< same */
 	CN_PACKET_PROBE_ANSWER = 0x14,  /**< same */
 	CN_PACKET_SEGMENT = 0x15,       /**< same */

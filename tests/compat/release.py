@@ -29,6 +29,7 @@ RELEASES = {"0.1.0": "8290ab1d076b19fe13565d129d93d38d743e39ac",
 NEWEST = list(RELEASES)[-1]
 # The product alone, unoptimized: the build time matters here and the speed does not.
 OPTIONS = ["-Dtests=disabled", "-Dperf=disabled", "-Doptimization=0", "-Ddebug=false"]
+VSCLIENT = f"{ROOT}/tests/integration/programs/vsclient.c"
 VOTEQUORUM = "quorum {\n\tprovider: corosync_votequorum\n}\n"
 # Limit of every wait for a condition [s].
 PATIENCE = 60

@@ -60,7 +60,7 @@ def groups(args):
 def embedded(args):
     """The release's application has a node of either version in a ring with both daemons."""
     program = built(args, "embedded_node", "libcoronet-node")
-    client = args.old.compile(f"{release.ROOT}/tests/integration/vsclient.c", ["libcpg"])
+    client = args.old.compile(release.VSCLIENT, ["libcpg"])
     for libraries in (args.new, args.old):
         kinds = {1: libraries.kind(), 2: args.new.kind(), 3: args.old.kind()}
         kinds[1].daemon = program

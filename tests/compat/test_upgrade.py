@@ -101,7 +101,7 @@ def rolling(args):
     with vsrun.Run(args.build, 3, seed=args.seed, kind=args.old.kind(),
                    transport="udpu" if first else netns.Knet(2, "openssl"),
                    extra=release.VOTEQUORUM + ("" if first else GCM)) as run:
-        run.program = args.old.compile(f"{release.ROOT}/tests/integration/vsclient.c", ["libcpg"])
+        run.program = args.old.compile(release.VSCLIENT, ["libcpg"])
         run.up()
         for nodeid in run.nodes:
             run.client(nodeid, "--rate", args.rate)
@@ -133,7 +133,7 @@ def large(args):
     kinds = {i: (args.old if i % 16 == 1 else args.new).kind()
              for i in range(1, many_nodes.FEWEST + 1)}
     with many_nodes.started(args.build, len(kinds), kinds) as run:
-        run.program = args.old.compile(f"{release.ROOT}/tests/integration/vsclient.c", ["libcpg"])
+        run.program = args.old.compile(release.VSCLIENT, ["libcpg"])
         many_nodes.restart(run, 1)
         return many_nodes.keep_one_ring(run, 5)
 

@@ -4,8 +4,8 @@
  * three bytes: the milliseconds that pass before it, and its length, low byte first. What the
  * detector sends must decode, and its limits must be usable.
  */
-#include "dataplane/detector/path_mtu.h"
-#include "dataplane/detector/path_wire.h"
+#include "dataplane/detector/path_mtu/path_mtu.h"
+#include "dataplane/detector/path_mtu/path_wire.h"
 #include "rings/base/assert.h"
 #include "tests/fuzz/fuzz.h"
 

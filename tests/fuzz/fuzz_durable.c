@@ -4,7 +4,7 @@
  * working group of two, and again while a third replica catches up. A forged message can mislead
  * the replicas, or end one with an error; it must not break an invariant, crash or hang them.
  */
-#include "ipc-shm/durable/wire.h"
+#include "ipc-shm/replication/consensus/wire.h"
 #include "rings/base/assert.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/unit/durable/bed.h"

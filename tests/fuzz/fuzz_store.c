@@ -5,10 +5,10 @@
  * it are reached. Whatever then loads must read as a chain, take an append, and load again
  * unmarked.
  */
-#include "ipc-shm/store/format.h"
+#include "ipc-shm/replication/disk_log/format.h"
 #include "rings/base/bytes.h"
 #include "tests/fuzz/fuzz.h"
-#include "tests/sim/simfs.h"
+#include "tests/sim/disk_log/simfs.h"
 #include "tests/unit/store/sample.h"
 
 #include <stdio.h>

@@ -1,28 +1,30 @@
 # Real daemons in network namespaces: the programs that the test_*.py here run in them.
-executable('vsclient', 'vsclient.c', dependencies: dep_libcpg)
-executable('killstep', 'killstep.c', dependencies: dep_libcpg)
-executable('group_calls', 'group_calls.c', dependencies: [dep_libcoronet, dep_libcpg])
+executable('vsclient', 'programs/vsclient.c', dependencies: dep_libcpg)
+executable('killstep', 'programs/killstep.c', dependencies: dep_libcpg)
+executable('group_calls', 'programs/group_calls.c', dependencies: [dep_libcoronet, dep_libcpg])
 group_objects = libcoronet.extract_objects(group_core, 'group_daemon.c')
-executable('group_kinds', 'group_kinds.c', dependencies: dep_ipc_client, objects: group_objects)
-executable('group_busy', 'group_busy.c', dependencies: dep_ipc_client, objects: group_objects,
+executable('group_kinds', 'programs/group_kinds.c', dependencies: dep_ipc_client,
+  objects: group_objects)
+executable('group_busy', 'programs/group_busy.c', dependencies: dep_ipc_client,
+  objects: group_objects,
   link_args: '-Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=pthread_mutex_lock')
-executable('layer_member', 'layer_member.c', dependencies: dep_ipc_client,
+executable('layer_member', 'programs/layer_member.c', dependencies: dep_ipc_client,
   link_with: libcoronet_node, objects: [group_objects, libcoronet.extract_objects('group_node.c')])
-executable('group_member', 'group_member.c', dependencies: dep_libcoronet)
-executable('hostile_client', 'hostile.c', 'hostile_client.c', 'hostile_services.c',
-  dependencies: dep_ipc_client)
-executable('send_frames', 'send_frames.c', dependencies: [dep_assert_abort, dep_transport])
+executable('group_member', 'programs/group_member.c', dependencies: dep_libcoronet)
+executable('hostile_client', 'programs/hostile.c', 'programs/hostile_client.c',
+  'programs/hostile_services.c', dependencies: dep_ipc_client)
+executable('send_frames', 'programs/send_frames.c', dependencies: [dep_assert_abort, dep_transport])
 # Preloaded into a daemon by test_dpdk_silence.py and, in the guest, by tests/vm/test_dpdk.py.
-shared_library('no_malloc', 'no_malloc.c')
+shared_library('no_malloc', 'programs/no_malloc.c')
 # Preloaded into a daemon by disks.py.
-shared_library('bad_disk', 'bad_disk.c')
-shared_module('stuck', 'stuck.c', name_prefix: '', include_directories: root_inc,
+shared_library('bad_disk', 'programs/bad_disk.c')
+shared_module('stuck', 'programs/stuck.c', name_prefix: '', include_directories: root_inc,
   gnu_symbol_visibility: 'hidden')
 foreach name : ['embedded_guest', 'embedded_node']
-  executable(name, name + '.c', dependencies: dep_libcoronet_node)
+  executable(name, 'programs' / name + '.c', dependencies: dep_libcoronet_node)
 endforeach
-executable('replica_calls', 'replica_calls.c', dependencies: dep_libcoronet)
-executable('ledger', 'ledger.c', '../../apps/examples/console.c', include_directories: root_inc,
-  dependencies: dep_libcoronet_node)
-executable('durable_calls', 'durable_calls.c', dependencies: [dep_libcoronet, dep_threads])
-executable('replica_replay', 'replica_replay.c', dependencies: dep_libcoronet)
+executable('replica_calls', 'programs/replica_calls.c', dependencies: dep_libcoronet)
+executable('ledger', 'programs/ledger.c', '../../apps/examples/console.c',
+  include_directories: root_inc, dependencies: dep_libcoronet_node)
+executable('durable_calls', 'programs/durable_calls.c', dependencies: [dep_libcoronet, dep_threads])
+executable('replica_replay', 'programs/replica_replay.c', dependencies: dep_libcoronet)

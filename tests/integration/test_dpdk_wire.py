@@ -10,6 +10,7 @@ import os
 import socket
 import sys
 
+import harness  # noqa: F401
 import netns
 import vsrun
 from test_dpdk import GROUP, has_dpdk

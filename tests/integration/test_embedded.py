@@ -8,6 +8,7 @@ import signal
 import subprocess
 import sys
 
+import harness  # noqa: F401
 import netns
 import test_dpdk
 import vsrun

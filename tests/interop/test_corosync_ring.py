@@ -17,6 +17,7 @@ import time
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(os.path.dirname(HERE), "integration"))
 
+import harness  # noqa: E402,F401
 import netns  # noqa: E402
 import test_corosync_merge as merge  # noqa: E402
 import vsrun  # noqa: E402

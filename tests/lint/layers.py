@@ -78,11 +78,11 @@ LAYERS = {
     "ipc-shm/proto": ["rings/ring", "rings/wake"],
     "ipc-shm/server": ["ipc-shm/proto", "rings"],
     "ipc-shm/client": ["ipc-shm/proto", "rings"],
-    "ipc-shm/replica": [],
-    "ipc-shm/store": ["rings/wake"],
-    "ipc-shm/durable": [],
-    "ipc-shm/lib": ["ipc-shm/durable", "ipc-shm/store",
-                    "ipc-shm/proto", "ipc-shm/client", "ipc-shm/lib", "ipc-shm/replica", "rings"],
+    "ipc-shm/replication/memory": [],
+    "ipc-shm/replication/disk_log": ["rings/wake"],
+    "ipc-shm/replication/consensus": [],
+    "ipc-shm/lib": ["ipc-shm/replication", "ipc-shm/proto", "ipc-shm/client", "ipc-shm/lib",
+                    "rings"],
     "apps": ["apps", "controlplane", "dataplane", "ipc-shm", "rings"],
     "apps/bench": ["rings/base"],  # runs against anybody's libcpg: nothing of ours but that API
     "apps/corosync-tools": ["apps"],  # the public client libraries only
@@ -118,26 +118,30 @@ EXCEPTIONS = [
     ("dataplane/transport", "dataplane/transport/dpdk/dpdk_conf.h",
      "a module must agree with the daemon on the size of its settings"),
     ("dataplane/transport", "dataplane/transport/rdma/rdma_conf.h", "same"),
-    ("dataplane/transport/knet", "dataplane/detector/mtu_search.h",
+    ("dataplane/transport/knet", "dataplane/detector/path_mtu/mtu_search.h",
      "one way to choose the lengths of probes; it knows nothing of the detector"),
     ("controlplane/embedded", "ipc-shm/client/local_node.h",
      "libcoronet calls the node by the table that it fills"),
-    ("ipc-shm/durable", "ipc-shm/store/entry.h", "the layout of entries; pure"),
-    ("ipc-shm/durable", "ipc-shm/store/request.h", "what it asks of its directory; no code"),
+    ("ipc-shm/replication/consensus", "ipc-shm/replication/disk_log/entry.h",
+     "the layout of entries; pure"),
+    ("ipc-shm/replication/consensus", "ipc-shm/replication/disk_log/request.h",
+     "what it asks of its directory; no code"),
     ("perf", "tests/unit/dpdk/segment.h", "frames from a second station, as the tests build them"),
     ("perf", "tests/unit/support/large_conf.h", "the configuration whose cost a test counts"),
     ("perf", "tests/unit/rdma/fabric.h", "connections without a device, as the tests make them"),
 ]
 
 PURE = ("rings/base", "dataplane/totem", "controlplane/membership", "dataplane/sync",
-        "dataplane/cpg", "dataplane/detector", "dataplane/transport/knet", "ipc-shm/durable")
+        "dataplane/cpg", "dataplane/detector", "dataplane/transport/knet",
+        "ipc-shm/replication/consensus")
 # Files in those folders that do the I/O for the rest, by the start of their path.
 PURE_DRIVERS = ("dataplane/transport/knet/kernel", "dataplane/transport/knet/decoders",
                 "dataplane/transport/knet/decompress.c")
 PURE_SYSTEM = {"stdint.h", "stddef.h", "stdbool.h", "string.h", "limits.h", "inttypes.h"}
 # (file, system header, reason)
 PURE_EXCEPTIONS = [
-    ("ipc-shm/durable/durable.h", "coronet/replica.h", "the program's settings and callbacks"),
+    ("ipc-shm/replication/consensus/durable.h", "coronet/replica.h",
+     "the program's settings and callbacks"),
     ("rings/base/clock.h", "time.h", "the one clock; pure.sh refuses protocol code that reads it"),
     ("dataplane/transport/knet/endpoint.c", "errno.h", "its settings are refused with -errno"),
     ("dataplane/transport/knet/endpoint.c", "stdlib.h", "memory is taken when it opens"),

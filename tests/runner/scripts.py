@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The executable tests/FOLDER/test_*.py: to which suite each belongs and how it is scheduled.
 
-A script needs no entry here. By default it belongs to the suite that its folder names.
+A script needs no entry here. By default it belongs to the suite that its innermost folder names.
 """
 
 import glob
@@ -17,43 +17,9 @@ FOLDERS = {"sim": When.NOW_NICE, "spin": When.SPARE, "integration": When.POOL,
 OTHER_SUITE = {
     "sim/test_mutants.py": "mutants",
     "sim/test_swarm.py": "swarm",
-    "integration/test_diagnose.py": "diagnosis",
-    "integration/test_diagnose_causes.py": "diagnosis",
-    "integration/test_diagnose_delays.py": "diagnosis",
-    "integration/test_procedures.py": "diagnosis",
-    "integration/test_disk_failing.py": "faults",
-    "integration/test_dpdk.py": "dpdk",
-    "integration/test_dpdk_cards.py": "dpdk",
-    "integration/test_dpdk_knet.py": "dpdk",
-    "integration/test_dpdk_prefix.py": "dpdk",
-    "integration/test_dpdk_silence.py": "dpdk",
-    "integration/test_durable.py": "replicas",
-    "integration/test_durable_cases.py": "replicas",
-    "integration/test_durable_disks.py": "replicas",
-    "integration/test_embedded_bypass.py": "dpdk",
-    "integration/test_hostile_client.py": "hostile",
-    "integration/test_hostile_net.py": "hostile",
-    "integration/test_hugepages.py": "system",
-    "integration/test_init_bypass.py": "dpdk",
-    "integration/test_install.py": "system",
     "integration/test_many_nodes.py": "large",
     "sim/test_scale.py": "large",
-    "integration/test_network_faults.py": "hostile",
-    "integration/test_quorum_faults.py": "faults",
-    "integration/test_progress.py": "replicas",
-    "integration/test_replica_status.py": "replicas",
-    "integration/test_replica_directory.py": "replicas",
-    "integration/test_replica_operations.py": "replicas",
-    "integration/test_replicas.py": "replicas",
-    "integration/test_replicated_disk.py": "disk",
-    "integration/test_killstep.py": "faults",
-    "integration/test_stuck.py": "faults",
-    "integration/test_udp_forms.py": "faults",
-    "integration/test_rolling_restart.py": "replicas",
-    "integration/test_serve_page.py": "browser",
-    "integration/test_serve_prometheus.py": "monitoring",
-    "integration/test_security.py": "hostile",
-    "integration/test_service.py": "system",
+    "integration/monitoring/test_serve_page.py": "browser",
     "integration/test_quickstart.py": "quickstart",
     "vm/test_dlm.py": "vm-drivers",
     "vm/test_dpdk.py": "vm-drivers",
@@ -62,11 +28,11 @@ OTHER_SUITE = {
 
 OTHER_SCHEDULE = {
     # Traces the system calls of a polling thread, which needs a CPU to itself.
-    "integration/test_dpdk_silence.py": When.ALONE,
+    "integration/dpdk/test_dpdk_silence.py": When.ALONE,
     # Its daemons need all CPUs.
     "integration/test_many_nodes.py": When.ALONE,
     # Takes all hugepages of the host, which other daemons would map.
-    "integration/test_hugepages.py": When.ALONE,
+    "integration/system/test_hugepages.py": When.ALONE,
     # Compiles the product, on all CPUs.
     "integration/test_quickstart.py": When.NOW,
 }
@@ -77,17 +43,17 @@ LONGEST = (
     "compat/test_upgrade.py",  # builds the oldest release
     "compat/test_groups.py",  # builds the newest
     "interop/test_corosync_ring.py",
-    "integration/test_hostile_client.py",
-    "integration/test_dpdk.py",
+    "integration/hostile/test_hostile_client.py",
+    "integration/dpdk/test_dpdk.py",
     "interop/test_quorum.py",
     "interop/test_cfg.py",
     "interop/test_pacemaker.py",
-    "integration/test_hostile_net.py",
-    "integration/test_diagnose_delays.py",
+    "integration/hostile/test_hostile_net.py",
+    "integration/diagnosis/test_diagnose_delays.py",
     "integration/test_ring.py",
-    "integration/test_udp_forms.py",
+    "integration/faults/test_udp_forms.py",
     "integration/test_shared_keys.py",
-    "integration/test_stuck.py",
+    "integration/faults/test_stuck.py",
 )
 
 
@@ -95,18 +61,19 @@ def find():
     """All scripts as FOLDER/NAME, in the order in which to start them."""
     tests = os.path.join(ROOT, "tests")
     found = [os.path.relpath(path, tests) for folder in FOLDERS
-             for path in sorted(glob.glob(os.path.join(tests, folder, "test_*.py")))]
+             for path in sorted(glob.glob(os.path.join(tests, folder, "**", "test_*.py"),
+                                          recursive=True))]
     return [s for s in LONGEST if s in found] + [s for s in found if s not in LONGEST]
 
 
 def suite_of(script):
     """Name of the suite to which a script belongs."""
-    return OTHER_SUITE.get(script, os.path.dirname(script))
+    return OTHER_SUITE.get(script, script.split("/")[-2])
 
 
 def schedule_of(script):
     """How a script is scheduled."""
-    return OTHER_SCHEDULE.get(script, FOLDERS[os.path.dirname(script)])
+    return OTHER_SCHEDULE.get(script, FOLDERS[script.split("/")[0]])
 
 
 def start(session, suite, build, script, long=True):

@@ -20,11 +20,11 @@ PLAIN_ONLY = ("test_install.py", "test_service.py", "test_dpdk_silence.py", "tes
 # Most programs of these folders are run by scripts only.
 FOR_SCRIPTS = ("apps/", "perf/", "tests/integration/", "tests/interop/")
 # In its long form under AddressSanitizer too: only there a leak of a few bytes shows.
-LONG_UNDER_ASAN = ("integration/test_hostile_net.py",)
+LONG_UNDER_ASAN = ("integration/hostile/test_hostile_net.py",)
 # The planes hand the ring over under faults, report statistics, reload and store keys.
 TSAN_SCRIPTS = ("integration/test_ring.py", "integration/test_coronet.py", "interop/test_cfg.py",
                 "integration/test_shared_keys.py", "integration/test_embedded.py",
-                "integration/test_diagnose.py")
+                "integration/diagnosis/test_diagnose.py")
 # The daemon "$0" has the transports that need no library, and no optional part.
 ONLY_BUILT_IN = """"$0" --version; test "$("$0" --version | sed -n 's/: yes$//p' | xargs)" = \
     'transport udpu transport udp transport knet'"""
@@ -84,7 +84,7 @@ def run_asan(session):
         return
     for script in scripts.find():
         folder, name = os.path.split(script)
-        if folder == "integration" and name not in PLAIN_ONLY:
+        if folder.startswith("integration") and name not in PLAIN_ONLY:
             scripts.start(session, "asan", ASAN, script, long=script in LONG_UNDER_ASAN)
     scripts.start(session, "asan", ASAN, "vm/test_rdma.py", long=False)
 

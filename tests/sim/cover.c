@@ -4,7 +4,7 @@
  */
 #include "tests/sim/cover.h"
 
-#include "tests/sim/trace.h"
+#include "tests/sim/check/trace.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -1,10 +1,10 @@
 # The simulator and its checkers. sim_check knows the trace only; sim_lib runs the daemon's own
 # code.
 sim_check_lib = static_library('sim_check',
-  'trace.c', 'check.c', 'spans.c', 'check_evs.c', 'check_graph.c', 'check_order.c', 'check_confs.c',
-  'check_prefix.c', 'check_token.c', 'check_cpg.c', 'check_missing.c',
-  'check_live.c', 'check_backpressure.c', 'check_park.c', 'check_failover.c',
-  include_directories: root_inc)
+  'check/trace.c', 'check/check.c', 'check/spans.c', 'check/check_evs.c', 'check/check_graph.c',
+  'check/check_order.c', 'check/check_confs.c', 'check/check_prefix.c', 'check/check_token.c',
+  'check/check_cpg.c', 'check/check_missing.c', 'check/check_live.c', 'check/check_backpressure.c',
+  'check/check_park.c', 'check/check_failover.c', include_directories: root_inc)
 dep_sim_check = declare_dependency(link_with: sim_check_lib, include_directories: root_inc)
 
 # Calls between the daemon's libraries that observe.c looks at.
@@ -15,55 +15,56 @@ foreach name : ['cn_memb_step', 'cn_channel_command', 'cn_channel_event', 'cn_ri
 endforeach
 
 sim_lib = static_library('sim',
-  'sim.c', 'net.c', 'node.c', 'load.c', 'faults.c', 'swarm.c', 'observe.c', 'cover.c',
-  'disk.c', 'mutants.c', 'switch.c', 'packets.c', 'transcript.c',
-  'reader.c', 'load_source.c', 'lasting.c', 'observe_messages.c', 'knet_net.c', 'votes.c',
-  include_directories: root_inc,
-  dependencies: [dep_rings, dep_totem, dep_core, dep_membership, dep_effects, dep_sync,
-    dep_cpg_engine, dep_ipc_server, dep_knet, dep_vote, dep_fault])
+  'sim.c', 'cluster/net.c', 'cluster/node.c', 'cluster/load.c', 'cluster/faults.c', 'swarm.c',
+  'cluster/observe.c', 'cover.c', 'cluster/disk.c', 'mutants.c', 'cluster/switch.c',
+  'cluster/packets.c', 'transcript.c', 'cluster/reader.c', 'cluster/load_source.c',
+  'cluster/lasting.c', 'cluster/observe_messages.c', 'knet/knet_net.c', 'quorum/votes.c',
+  include_directories: root_inc, dependencies: [dep_rings, dep_totem, dep_core, dep_membership,
+  dep_effects, dep_sync, dep_cpg_engine, dep_ipc_server, dep_knet, dep_vote, dep_fault])
 dep_sim = declare_dependency(link_with: [sim_lib, sim_check_lib], link_args: sim_wrap,
   include_directories: root_inc,
   dependencies: [dep_rings, dep_totem, dep_core, dep_membership, dep_effects, dep_sync,
     dep_cpg_engine, dep_ipc_server, dep_knet, dep_vote, dep_fault])
 
 sim_run = executable('sim_run', 'sim_run.c', dependencies: dep_sim)
-sim_scenario = executable('sim_scenario', 'sim_scenario.c', 'scenario.c', 'scenario_ring.c',
-  'scenario_message.c', dependencies: dep_sim)
+sim_scenario = executable('sim_scenario', 'scenario/sim_scenario.c', 'scenario/scenario.c',
+  'scenario/scenario_ring.c', 'scenario/scenario_message.c', dependencies: dep_sim)
 test('sim_scenarios', sim_scenario, args: ['--compare', meson.current_source_dir() / 'golden'],
   suite: 'sim')
 sim_swarm = executable('sim_swarm', 'sim_swarm.c', dependencies: dep_sim)
 # Not a meson test: it fails in a build without -Ddassert=on. tests/run and test_mutants.py run it.
 executable('sim_dassert', 'sim_dassert.c', dependencies: dep_totem)
 
-sim_replica = executable('sim_replica', 'sim_replica.c', 'replica_run.c', 'replica_model.c',
-  'seeds.c',
+sim_replica = executable('sim_replica', 'replica/sim_replica.c', 'replica/replica_run.c',
+  'replica/replica_model.c', 'seeds.c',
   link_args: ['-Wl,--wrap=cn_observe_conf,--wrap=cn_observe_message,--wrap=cn_observe_event'],
   dependencies: [dep_sim, dep_replica])
 test('sim_replica', sim_replica, suite: 'sim', timeout: 3600)
 
-sim_narrow = executable('sim_narrow', 'sim_narrow.c', 'scenario.c',
+sim_narrow = executable('sim_narrow', 'scenario/sim_narrow.c', 'scenario/scenario.c',
   link_args: '-Wl,--wrap=cn_observe_tx,--wrap=cn_totem_reconf', dependencies: dep_sim)
 test('sim_narrow', sim_narrow, env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 120)
 
-sim_quorum = executable('sim_quorum', 'sim_quorum.c', 'untidy.c', 'check_quorum.c',
-  'untidy_directed.c', 'detector_notes.c', link_args: '-Wl,--wrap=cn_detector_check',
-  dependencies: dep_sim)
+sim_quorum = executable('sim_quorum', 'quorum/sim_quorum.c', 'quorum/untidy.c',
+  'quorum/check_quorum.c', 'quorum/untidy_directed.c', 'quorum/detector_notes.c',
+  link_args: '-Wl,--wrap=cn_detector_check', dependencies: dep_sim)
 test('sim_quorum', sim_quorum, suite: 'sim', timeout: 3600)
 
-sim_links = executable('sim_links', 'sim_links.c', 'scenario.c', dependencies: dep_sim)
+sim_links = executable('sim_links', 'knet/sim_links.c', 'scenario/scenario.c',
+  dependencies: dep_sim)
 test('sim_links', sim_links, suite: 'sim', timeout: 1200)
 
-sim_scale = executable('sim_scale', 'sim_scale.c', 'scale_play.c', 'scenario.c',
-  dependencies: dep_sim)
+sim_scale = executable('sim_scale', 'scale/sim_scale.c', 'scale/scale_play.c',
+  'scenario/scenario.c', dependencies: dep_sim)
 test('sim_scale', sim_scale, env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 300)
 
-sim_knet = executable('sim_knet', 'sim_knet.c', 'knet_world.c', 'mutants.c',
+sim_knet = executable('sim_knet', 'knet/sim_knet.c', 'knet/knet_world.c', 'mutants.c',
   dependencies: [dep_knet, dep_assert_abort])
 test('sim_knet', sim_knet, suite: 'sim', timeout: 600)
 
-simfs_lib = static_library('simfs', 'simfs.c', include_directories: root_inc)
+simfs_lib = static_library('simfs', 'disk_log/simfs.c', include_directories: root_inc)
 dep_simfs = declare_dependency(link_with: simfs_lib, dependencies: dep_store)
-sim_store = executable('sim_store', 'sim_store.c', 'mutants.c',
+sim_store = executable('sim_store', 'disk_log/sim_store.c', 'mutants.c',
   dependencies: [dep_simfs, dep_assert_abort])
 test('sim_store', sim_store, env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 300)
 

@@ -3,7 +3,7 @@
 #ifndef CN_SEEDS_H
 #define CN_SEEDS_H
 
-#include "tests/sim/check.h"
+#include "tests/sim/check/check.h"
 
 struct cn_seeds_program {
 	const char *name;

@@ -8,11 +8,11 @@
 #include "ipc-shm/server/watermark.h"
 #include "rings/base/assert.h"
 #include "rings/base/bits.h"
-#include "tests/sim/faults.h"
-#include "tests/sim/load.h"
-#include "tests/sim/net.h"
-#include "tests/sim/node.h"
-#include "tests/sim/reader.h"
+#include "tests/sim/cluster/faults.h"
+#include "tests/sim/cluster/load.h"
+#include "tests/sim/cluster/net.h"
+#include "tests/sim/cluster/node.h"
+#include "tests/sim/cluster/reader.h"
 
 #include <stdlib.h>
 #include <string.h>

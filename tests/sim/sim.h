@@ -21,13 +21,13 @@
 #define CN_SIM_H
 
 #include "rings/base/time.h"
-#include "tests/sim/check.h"
+#include "tests/sim/check/check.h"
+#include "tests/sim/check/trace.h"
+#include "tests/sim/cluster/cpu.h"
+#include "tests/sim/cluster/lasting.h"
+#include "tests/sim/cluster/switch.h"
 #include "tests/sim/cover.h"
-#include "tests/sim/cpu.h"
-#include "tests/sim/lasting.h"
 #include "tests/sim/rng.h"
-#include "tests/sim/switch.h"
-#include "tests/sim/trace.h"
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -7,7 +7,7 @@
 #include "tests/sim/swarm.h"
 
 #include "rings/base/bits.h"
-#include "tests/sim/disk.h"
+#include "tests/sim/cluster/disk.h"
 
 #include <string.h>
 

@@ -6,8 +6,8 @@
 #ifndef CN_TRANSCRIPT_H
 #define CN_TRANSCRIPT_H
 
-#include "tests/sim/check.h"
-#include "tests/sim/trace.h"
+#include "tests/sim/check/check.h"
+#include "tests/sim/check/trace.h"
 
 #include <stdbool.h>
 #include <stdio.h>

@@ -5,7 +5,7 @@
  */
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/replica/replica.h"
-#include "ipc-shm/durable/admin.h"
+#include "ipc-shm/replication/consensus/admin.h"
 
 #include <errno.h>
 #include <inttypes.h>

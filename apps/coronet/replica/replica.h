@@ -3,7 +3,7 @@
 #ifndef CN_CMD_REPLICA_H
 #define CN_CMD_REPLICA_H
 
-#include "ipc-shm/store/offline.h"
+#include "ipc-shm/replication/disk_log/offline.h"
 #include "rings/base/time.h"
 
 #define CN_TIME_TEXT_MAX   40u                       /**< [bytes] */

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * `coronet replica add` and `remove`. The command joins the group as a plain member, and repeats
- * its request until a replica reports the change as committed (ipc-shm/durable/admin.h).
+ * its request until a replica reports the change as committed
+ * (ipc-shm/replication/consensus/admin.h).
  */
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/replica/replica.h"
-#include "ipc-shm/durable/admin.h"
 #include "ipc-shm/lib/coronet/group_layer.h"
+#include "ipc-shm/replication/consensus/admin.h"
 #include "rings/base/clock.h"
 
 #include <inttypes.h>

@@ -7,7 +7,7 @@
 #define CN_WATCHER_PROTO_H
 
 #include "controlplane/config/conf.h"
-#include "dataplane/detector/heartbeat.h"
+#include "dataplane/detector/heartbeat/heartbeat.h"
 #include "dataplane/transport/knet/notice.h"
 
 #include <net/if.h>

@@ -9,7 +9,7 @@
 #ifndef CN_KNET_MTU_H
 #define CN_KNET_MTU_H
 
-#include "dataplane/detector/mtu_search.h"
+#include "dataplane/detector/path_mtu/mtu_search.h"
 #include "rings/base/time.h"
 
 /** Zeroed: nothing is known, and a search is due. */

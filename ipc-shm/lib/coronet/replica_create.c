@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * coronet_replica_create(): stores a group's id, without founders, in an empty directory. The
- * protocol of ipc-shm/durable takes that as the order to begin the group.
+ * protocol of ipc-shm/replication/consensus takes that as the order to begin the group.
  */
 #include "ipc-shm/lib/coronet/group_handle.h"
-#include "ipc-shm/store/store.h"
+#include "ipc-shm/replication/disk_log/store.h"
 
 #include <coronet/replica.h>
 #include <errno.h>

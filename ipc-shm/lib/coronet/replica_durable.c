@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A durable replica: gives the protocol of ipc-shm/durable a group, a directory with its disk
- * thread, a wall clock and memory.
+ * A durable replica: gives the protocol of ipc-shm/replication/consensus a group, a directory with
+ * its disk thread, a wall clock and memory.
  */
 #include "ipc-shm/lib/coronet/replica_kind.h"
-#include "ipc-shm/store/disk_thread.h"
+#include "ipc-shm/replication/disk_log/disk_thread.h"
 
 #include <errno.h>
 #include <fcntl.h>

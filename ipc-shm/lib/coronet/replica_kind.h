@@ -2,14 +2,14 @@
 /*
  * What the two kinds of replica have in common. replica.c has the public calls: it feeds a kind
  * with the group's events, joins again when the daemon is lost, and reports to the administrator.
- * replica_memory.c hosts the protocol of ipc-shm/replica, replica_durable.c that of ipc-shm/durable
- * and its directory. replica_explain.c has the sentences for people.
+ * replica_memory.c hosts the protocol of ipc-shm/replication/memory, replica_durable.c that of
+ * ipc-shm/replication/consensus and its directory. replica_explain.c has the sentences for people.
  */
 #ifndef CN_REPLICA_KIND_H
 #define CN_REPLICA_KIND_H
 
-#include "ipc-shm/durable/durable.h"
 #include "ipc-shm/lib/coronet/group_layer.h"
+#include "ipc-shm/replication/consensus/durable.h"
 #include "rings/wake/linger.h"
 
 struct cn_replica_ops;

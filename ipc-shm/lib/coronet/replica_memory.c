@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A replica without a directory: gives the protocol of ipc-shm/replica a group and memory. Its
- * control messages are of a kind that no application sees.
+ * A replica without a directory: gives the protocol of ipc-shm/replication/memory a group and
+ * memory. Its control messages are of a kind that no application sees.
  */
 #include "ipc-shm/lib/coronet/replica_kind.h"
-#include "ipc-shm/replica/replica.h"
+#include "ipc-shm/replication/memory/replica.h"
 
 #include <stdlib.h>
 #include <sys/mman.h>

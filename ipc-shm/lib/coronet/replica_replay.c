@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* coronet_replica_replay(): a stopped replica's snapshot and log, through a program's callbacks. */
 #include "ipc-shm/lib/coronet/group_handle.h"
-#include "ipc-shm/store/offline.h"
+#include "ipc-shm/replication/disk_log/offline.h"
 
 #include <coronet/replica_replay.h>
 #include <errno.h>

@@ -4,10 +4,10 @@
  * carries progress records beside the ring, where they are lost, repeated and overtake messages.
  */
 #include "ipc-shm/proto/request.h"
+#include "tests/sim/cluster/load.h"
+#include "tests/sim/cluster/load_state.h"
+#include "tests/sim/cluster/observe.h"
 #include "tests/sim/durable/run.h"
-#include "tests/sim/load.h"
-#include "tests/sim/load_state.h"
-#include "tests/sim/observe.h"
 
 /** Sends that find the queue full [ppm]. */
 #define QUEUE_FULL_PPM 10000u

@@ -2,7 +2,7 @@
 /* What a seed means, the life of a replica's process, and the verdict at the end of a run. */
 #include "tests/sim/durable/run.h"
 
-#include "tests/sim/faults.h"
+#include "tests/sim/cluster/faults.h"
 #include "tests/sim/swarm.h"
 
 #include <stdarg.h>

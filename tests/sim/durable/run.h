@@ -20,13 +20,13 @@
 #ifndef CN_SIM_DURABLE_RUN_H
 #define CN_SIM_DURABLE_RUN_H
 
-#include "ipc-shm/durable/parts.h"
-#include "ipc-shm/store/store.h"
+#include "ipc-shm/replication/consensus/parts.h"
+#include "ipc-shm/replication/disk_log/store.h"
 #include "rings/base/list.h"
+#include "tests/sim/cluster/node.h"
+#include "tests/sim/disk_log/simfs.h"
 #include "tests/sim/durable/marks.h"
-#include "tests/sim/node.h"
 #include "tests/sim/sim.h"
-#include "tests/sim/simfs.h"
 
 #define SLOTS_MAX 5u
 /** Members of a view: besides the replicas, dead processes whose leave is still to come. */

@@ -3,8 +3,8 @@
  * Faults of the replicas' processes, power and disks, on top of the ring's. They come at random,
  * and at bad moments: an acknowledgement, an answer, a change of the set, a step of a recovery.
  */
+#include "tests/sim/cluster/faults.h"
 #include "tests/sim/durable/run.h"
-#include "tests/sim/faults.h"
 
 static cn_ns until(uint32_t tokens)
 {

@@ -2,7 +2,7 @@
 /*
  * The rule that chooses a ring, against trying every set; and its bound.
  */
-#include "dataplane/detector/clique.h"
+#include "dataplane/detector/choice/clique.h"
 #include "tests/sim/rng.h"
 
 #include <setjmp.h>

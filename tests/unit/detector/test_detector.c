@@ -2,8 +2,8 @@
 /*
  * Detectors by themselves, on a network without delay: what the simulator's runs do not reach.
  */
+#include "dataplane/detector/choice/propose.h"
 #include "dataplane/detector/detector_state.h"
-#include "dataplane/detector/propose.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

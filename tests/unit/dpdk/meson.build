@@ -18,7 +18,7 @@ if dep_dpdk.found()
     'segment.c', dependencies: [dep_unit, dep_transport, dep_dpdk]), suite: 'unit')
   test('dpdk_steer', executable('test_steer', 'test_steer.c',
     dependencies: [dep_unit, dep_transport, dep_dpdk]), suite: 'unit')
-  # Real cards' drivers, as a model; tests/integration/test_dpdk_cards.py puts daemons on them.
+  # Real cards' drivers, as a model; tests/integration/dpdk/test_dpdk_cards.py puts daemons on them.
   dep_fake_ethdev = declare_dependency(dependencies: [dep_dpdk, dep_threads],
     link_whole: static_library('fake_ethdev', 'cards.c', 'fake_burst.c', 'fake_ethdev.c',
       'fake_flow.c', include_directories: root_inc, dependencies: dep_dpdk))

@@ -6,9 +6,9 @@
 #ifndef CN_DURABLE_BED_H
 #define CN_DURABLE_BED_H
 
-#include "ipc-shm/durable/admin.h"
-#include "ipc-shm/store/store.h"
-#include "tests/sim/simfs.h"
+#include "ipc-shm/replication/consensus/admin.h"
+#include "ipc-shm/replication/disk_log/store.h"
+#include "tests/sim/disk_log/simfs.h"
 
 #define CN_BED_REPLICAS 6u
 

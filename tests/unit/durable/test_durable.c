@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "ipc-shm/durable/wire.h"
+#include "ipc-shm/replication/consensus/wire.h"
 #include "tests/unit/durable/bed.h"
 
 #include <errno.h>

@@ -6,7 +6,7 @@
 #ifndef CN_BUS_H
 #define CN_BUS_H
 
-#include "ipc-shm/replica/replica.h"
+#include "ipc-shm/replication/memory/replica.h"
 
 #define CN_BUS_NODES   3u
 #define CN_BUS_CHUNKS  20u

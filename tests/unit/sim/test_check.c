@@ -30,7 +30,7 @@
 #include <cmocka.h>
 
 #include "rings/base/bits.h"
-#include "tests/sim/check_parts.h"
+#include "tests/sim/check/check_parts.h"
 
 #include <ctype.h>
 #include <stdlib.h>

@@ -15,7 +15,7 @@
 #include <cmocka.h>
 
 #include "rings/base/bits.h"
-#include "tests/sim/check.h"
+#include "tests/sim/check/check.h"
 
 #include <stdlib.h>
 

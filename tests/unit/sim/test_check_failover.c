@@ -3,7 +3,7 @@
  * The checker of F1 to F4, with traces written by hand. Three nodes have a ring from time 10; at
  * 1000 node 3 is cut off.
  */
-#include "tests/sim/check.h"
+#include "tests/sim/check/check.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

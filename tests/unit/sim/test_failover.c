@@ -4,10 +4,10 @@
  * all predicates, so a lasting fault costs the majority one change and no more (F1).
  */
 #include "controlplane/host/effects.h"
-#include "tests/sim/load.h"
-#include "tests/sim/net.h"
-#include "tests/sim/node.h"
-#include "tests/sim/observe.h"
+#include "tests/sim/cluster/load.h"
+#include "tests/sim/cluster/net.h"
+#include "tests/sim/cluster/node.h"
+#include "tests/sim/cluster/observe.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/swarm.h"
 

@@ -3,9 +3,9 @@
  * Rings of the simulator's nodes that must deliver everything while the network goes on losing
  * packets. What they deliver is held against all predicates.
  */
-#include "tests/sim/load.h"
-#include "tests/sim/node.h"
-#include "tests/sim/observe.h"
+#include "tests/sim/cluster/load.h"
+#include "tests/sim/cluster/node.h"
+#include "tests/sim/cluster/observe.h"
 #include "tests/sim/swarm.h"
 #include "tests/unit/support/fault.h"
 

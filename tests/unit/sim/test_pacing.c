@@ -4,10 +4,10 @@
  * receivers' ports of 10 Gbit/s with 32 KiB each. Every run is held against all predicates.
  */
 #include "dataplane/core/core.h"
-#include "tests/sim/load.h"
-#include "tests/sim/net.h"
-#include "tests/sim/node.h"
-#include "tests/sim/observe.h"
+#include "tests/sim/cluster/load.h"
+#include "tests/sim/cluster/net.h"
+#include "tests/sim/cluster/node.h"
+#include "tests/sim/cluster/observe.h"
 #include "tests/sim/swarm.h"
 
 #include <inttypes.h>

@@ -4,10 +4,10 @@
  * hops from submit to delivery, the datagrams a message, the lease, repair, and the wait for the
  * token. All predicates of the simulator are checked in each run too.
  */
-#include "tests/sim/load.h"
-#include "tests/sim/net.h"
-#include "tests/sim/node.h"
-#include "tests/sim/observe.h"
+#include "tests/sim/cluster/load.h"
+#include "tests/sim/cluster/net.h"
+#include "tests/sim/cluster/node.h"
+#include "tests/sim/cluster/observe.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/swarm.h"
 

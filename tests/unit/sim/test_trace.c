@@ -10,9 +10,9 @@
 
 #include <cmocka.h>
 
+#include "tests/sim/check/trace.h"
 #include "tests/sim/cover.h"
 #include "tests/sim/rng.h"
-#include "tests/sim/trace.h"
 
 #include <stdio.h>
 #include <stdlib.h>

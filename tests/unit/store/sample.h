@@ -11,7 +11,7 @@
 #ifndef CN_STORE_SAMPLE_H
 #define CN_STORE_SAMPLE_H
 
-#include "ipc-shm/store/store.h"
+#include "ipc-shm/replication/disk_log/store.h"
 
 #define CN_SAMPLE_SEGMENT_LEN (4 * CN_FS_BLOCK)
 #define CN_SAMPLE_ENTRY_MAX   8192u /**< [bytes] */

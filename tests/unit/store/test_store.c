@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The store on real directories: the stored format, what it refuses, what it says about damage,
- * and the disk thread. tests/sim/sim_store.c has the crashes.
+ * and the disk thread. tests/sim/disk_log/sim_store.c has the crashes.
  *
  * usage: test_store DIRECTORY_OF_VERSION_1
  */
@@ -12,8 +12,8 @@
 
 #include <cmocka.h>
 
-#include "ipc-shm/store/disk_thread.h"
-#include "ipc-shm/store/format.h"
+#include "ipc-shm/replication/disk_log/disk_thread.h"
+#include "ipc-shm/replication/disk_log/format.h"
 #include "tests/unit/store/sample.h"
 
 #include <errno.h>

@@ -1,0 +1,251 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Judges the paths of the matrix; see accept.h.
+ */
+#include "dataplane/detector/choice/accept.h"
+
+#include "dataplane/detector/choice/foresee.h"
+#include "dataplane/detector/detector_state.h"
+#include "rings/base/mutant.h"
+
+/** Reasons to refuse a path that is not broken; bits. */
+enum refusal { REFUSE_LOSS = 1, REFUSE_ADMISSION = 2 };
+
+static void classify_paths(struct cn_detector *d)
+{
+	struct cn_path_classes *p = &d->paths;
+
+	cn_relation_paths(d, CN_HEARS, CN_MUTANT(one_way_suffices) ? CN_EITHER_END : CN_BOTH_ENDS,
+		p->working);
+	cn_relation_paths(d, CN_HOLDS_DOWN, CN_EITHER_END, p->held);
+	cn_relation_paths(d, CN_ACCEPTS, CN_BOTH_ENDS, p->accepted);
+	if (!CN_MUTANT(loss_ignored)) {
+		cn_relation_paths(d, CN_FINDS_UNSOUND, CN_EITHER_END, p->unsound);
+		cn_relation_paths(d, CN_FINDS_LOSSY, CN_EITHER_END, p->lossy);
+	}
+}
+
+/** @return the members, and the nodes that are agreed to join: others may have that ring already.
+ */
+static struct cn_node_set admitted_nodes(const struct cn_detector *d)
+{
+	struct cn_node_set admitted = {0};
+
+	for (uint32_t i = 0; i < d->n; i++) {
+		cn_node_set_put(&admitted, i,
+			d->node[i].member || (d->node[i].agreed && !CN_MUTANT(joiner_doubted)));
+	}
+	return admitted;
+}
+
+/** @return a node, and the other ends of its working paths, except those in `refused[idx]`. */
+static struct cn_node_set working_except(
+	const struct cn_detector *d, uint32_t idx, const struct cn_node_set *refused)
+{
+	struct cn_node_set ends = d->paths.working[idx];
+
+	cn_node_set_remove(&ends, &refused[idx]);
+	cn_node_set_put(&ends, idx, true);
+	return ends;
+}
+
+/** Between admitted nodes, a path that an end refuses stays refused until it is sound. Otherwise
+ * the first nodes to see the blame fade would choose the culprit in place of the others.
+ * @return a node, and the other ends of its working paths that are neither lossy nor refused so */
+static struct cn_node_set tolerable_paths(
+	const struct cn_detector *d, uint32_t idx, const struct cn_node_set *admitted)
+{
+	struct cn_node_set ends = working_except(d, idx, d->paths.lossy);
+	struct cn_node_set refused = d->paths.unsound[idx];
+
+	if (cn_node_set_has(admitted, idx) && !CN_MUTANT(blame_fades)) {
+		cn_node_set_keep(&refused, admitted);
+		cn_node_set_remove(&refused, &d->paths.accepted[idx]);
+		cn_node_set_remove(&ends, &refused);
+	}
+	return ends;
+}
+
+/** Is node a to blame for its path to b, which is broken, lossy or still refused? */
+static bool is_to_blame(const struct cn_detector *d, uint32_t a, uint32_t b,
+	const uint16_t *n_unsound, const struct cn_node_set *admitted)
+{
+	if (!cn_node_set_has(&d->paths.working[a], b)) {
+		/* An outsider may be starting, and its paths then appear one by one. */
+		return n_unsound[a] > n_unsound[b] && cn_node_set_has(admitted, b);
+	}
+	if (cn_node_set_has(&d->paths.lossy[a], b)) {
+		return n_unsound[a] >= n_unsound[b]; /* both ends, as when a switch fails */
+	}
+	return n_unsound[b] == 1; /* if b could be the reason, blame would spread from it */
+}
+
+/**
+ * Finds the nodes to blame: for each path that is not tolerable, the end that has more paths that
+ * are not sound. A node's paths reach a threshold one by one, and judging the first alone would
+ * leave out either of its ends.
+ *
+ * @param known the nodes whose rows we have
+ */
+static struct cn_node_set find_culprits(const struct cn_detector *d,
+	const struct cn_node_set *known, const struct cn_node_set *admitted)
+{
+	struct cn_node_set culprits = {0};
+	uint16_t n_unsound[CN_NODES_MAX] = {0};
+
+	for (uint32_t a = 0; a < d->n; a++) {
+		struct cn_node_set sound = working_except(d, a, d->paths.unsound);
+
+		n_unsound[a] = cn_node_set_has(known, a)
+				       ? (uint16_t)cn_node_set_outside(known, &sound)
+				       : 0;
+	}
+	for (uint32_t a = 0; a < d->n && !CN_MUTANT(nobody_blamed); a++) {
+		struct cn_node_set tolerable = tolerable_paths(d, a, admitted);
+		struct cn_node_set bad = *known;
+		/* Blame only decides about paths that lose packets. */
+		bool matters = n_unsound[a] > 1 && !cn_node_set_is_empty(&d->paths.unsound[a]);
+
+		cn_node_set_remove(&bad, &tolerable);
+		for (uint32_t b; matters && cn_node_set_pop(&bad, &b);) {
+			if (is_to_blame(d, a, b, n_unsound, admitted)) {
+				cn_node_set_put(&culprits, a, true);
+			}
+		}
+	}
+	return culprits;
+}
+
+/**
+ * @param trusted the nodes between which a doubtful path is used
+ * @return a node, and the other ends of its paths that are not refused for their loss
+ */
+static struct cn_node_set good_enough(
+	const struct cn_detector *d, uint32_t idx, const struct cn_node_set *trusted)
+{
+	struct cn_node_set ends = working_except(d, idx, d->paths.unsound);
+	struct cn_node_set doubtful = tolerable_paths(d, idx, trusted);
+
+	cn_node_set_keep(&doubtful, trusted);
+	if (cn_node_set_has(trusted, idx)) {
+		cn_node_set_add(&ends, &doubtful);
+	}
+	return ends;
+}
+
+/** A member refuses an outsider that lacks a path to another member that it keeps. So outsiders
+ * replace no member, and the members do not change rings one by one as their hold-downs end. */
+static void require_all_members(struct cn_detector *d)
+{
+	struct cn_graph *g = &d->graph;
+	struct cn_node_set members = cn_detector_members(d);
+
+	for (uint32_t outsider = 0; outsider < d->n; outsider++) {
+		struct cn_node_set reached = g->connected[outsider];
+		struct cn_node_set asked = reached;
+
+		if (d->node[outsider].member || cn_node_set_outside(&members, &reached) == 0) {
+			continue;
+		}
+		cn_node_set_keep(&asked, &members);
+		for (uint32_t i; cn_node_set_pop(&asked, &i);) {
+			struct cn_node_set lacking = g->connected[i];
+
+			cn_node_set_keep(&lacking, &members);
+			cn_node_set_remove(&lacking, &reached);
+			if (!cn_node_set_is_empty(&lacking)) {
+				cn_node_set_put(&g->connected[i], outsider, false);
+				cn_node_set_put(&g->connected[outsider], i, false);
+			}
+		}
+	}
+}
+
+static void connect_usable(
+	struct cn_detector *d, const struct cn_node_set *trusted, uint32_t refusals)
+{
+	for (uint32_t i = 0; i < d->n; i++) {
+		struct cn_node_set *usable = &d->graph.connected[i];
+
+		*usable = (refusals & REFUSE_LOSS) != 0 ? good_enough(d, i, trusted)
+							: d->paths.working[i];
+		if ((refusals & REFUSE_ADMISSION) != 0) {
+			cn_node_set_remove(usable, &d->paths.held[i]);
+		}
+		cn_node_set_put(usable, i, true);
+	}
+	if ((refusals & REFUSE_ADMISSION) != 0) {
+		require_all_members(d);
+	}
+}
+
+/** Does the graph give us a set with quorum, and leave none to the nodes that it refuses? With
+ * `two_node` those would be a second side with quorum. */
+static bool has_sole_quorum(struct cn_detector *d)
+{
+	struct cn_node_set refused = {0};
+	struct cn_clique best;
+
+	d->stats.search_cut += !cn_clique_search(&d->graph, &d->graph.connected[d->me], &best);
+	for (uint32_t i = 0; i < d->n; i++) {
+		cn_node_set_put(&refused, i,
+			cn_node_set_has(&d->reachable, i) && !cn_node_set_has(&best.nodes, i));
+	}
+	return cn_foresee_is_undisputed(d, &best.nodes) &&
+	       cn_foresee_quorum(d, &refused) != CN_FORESEE_YES;
+}
+
+/** @return the refusals that remain when the least important one is dropped. */
+static uint32_t relax(const struct cn_detector *d, uint32_t refusals)
+{
+	/* Without votes there is no quorum to admit a node for. With a member that sends no
+	 * heartbeats its votes are unknown, and Totem's timeouts will make the ring anyway. */
+	if (!d->conf.counts_votes || (d->rule.quorate && !cn_detector_watches_all(d)) ||
+		CN_MUTANT(held_despite_quorum)) {
+		return REFUSE_ADMISSION;
+	}
+	return (refusals & REFUSE_ADMISSION) != 0 ? REFUSE_LOSS : 0;
+}
+
+/** Connects the nodes that accept each other. */
+static void connect_accepted(struct cn_detector *d)
+{
+	cn_relation_paths(d, CN_ACCEPTS, CN_MUTANT(one_way_suffices) ? CN_EITHER_END : CN_BOTH_ENDS,
+		d->graph.connected);
+	for (uint32_t i = 0; i < d->n; i++) {
+		cn_node_set_put(&d->graph.connected[i], i, true);
+	}
+}
+
+void cn_accept_nodes(struct cn_detector *d)
+{
+	const struct cn_node_set *usable = &d->graph.connected[d->me];
+	bool guards = cn_detector_is_protected(d) && !d->waives_admission;
+	uint32_t refusals = REFUSE_LOSS | (guards ? REFUSE_ADMISSION : 0);
+	struct cn_node_set trusted = admitted_nodes(d);
+	struct cn_node_set known = {0};
+	struct cn_node_set culprits;
+
+	classify_paths(d);
+	d->reachable = d->paths.working[d->me];
+	cn_node_set_put(&d->reachable, d->me, true);
+	for (uint32_t i = 0; i < d->n; i++) {
+		cn_node_set_put(&known, i, i == d->me || d->node[i].unicast_at != 0);
+	}
+	culprits = find_culprits(d, &known, &trusted);
+	cn_node_set_remove(&trusted, &culprits);
+	connect_usable(d, &trusted, refusals);
+	while (relax(d, refusals) != refusals && cn_node_set_outside(&d->reachable, usable) != 0 &&
+		!has_sole_quorum(d)) {
+		refusals = relax(d, refusals);
+		connect_usable(d, &trusted, refusals);
+	}
+	for (uint32_t i = 0; i < d->n; i++) {
+		cn_detector_say(d, i, CN_PATH_ACCEPTED, i != d->me && cn_node_set_has(usable, i));
+	}
+	connect_accepted(d);
+	/* An outsider accepts the members one by one, and may have more votes than the last. */
+	if ((refusals & REFUSE_ADMISSION) != 0 && !CN_MUTANT(outsider_replaces)) {
+		require_all_members(d);
+	}
+}

@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The failure detector's arithmetic of votes; see foresee.h.
+ */
+#include "dataplane/detector/choice/foresee.h"
+
+#include "dataplane/detector/detector_state.h"
+#include "rings/base/mutant.h"
+
+/** A node that waits for all is excused by one that still has quorum. */
+static bool may_stop_waiting(const struct cn_detector *d)
+{
+	for (uint32_t i = 0; i < d->n && d->rule.wait_for_all && !d->rule.quorate; i++) {
+		const struct cn_detector_node *node = &d->node[i];
+
+		if (node->unicast_at != 0 && cn_detector_has_quorum(node)) {
+			return !CN_MUTANT(waits_beside_quorum);
+		}
+	}
+	return false;
+}
+
+static uint64_t votes_needed(const struct cn_detector *d)
+{
+	if (may_stop_waiting(d)) {
+		return d->rule.needed / 2 + 1;
+	}
+	return d->rule.needed != 0 ? d->rule.needed : d->n / 2 + 1;
+}
+
+/** The tie breaker's presence is worth the one vote that half of them lack. */
+static uint64_t votes_of(const struct cn_detector *d, const struct cn_node_set *nodes)
+{
+	uint64_t votes = 0;
+
+	for (uint32_t i = 0; i < d->n; i++) {
+		if (cn_node_set_has(nodes, i)) {
+			votes += (uint64_t)d->node[i].head.votes +
+				 (d->node[i].id == d->rule.tie_node);
+		}
+	}
+	return votes;
+}
+
+void cn_foresee_adopt(struct cn_detector *d, const struct cn_quorum_rule *rule)
+{
+	struct cn_heartbeat_head *head = &d->node[d->me].head;
+	struct cn_node_set members = cn_detector_members(d);
+	uint32_t needed = d->rule.needed;
+
+	d->rule = *rule;
+	/* last_man_standing may lower the quorum after the ring has ended. The nodes that have gone
+	 * on do not know of that, so it must not restore this node's backing. */
+	if (d->standing == CN_STANDING_UNBACKED && d->ring == CN_RING_DOWN && rule->quorate) {
+		d->rule.needed = CN_MAX(rule->needed, needed);
+	}
+	head->needed = rule->wait_for_all && !rule->quorate ? rule->needed / 2 + 1 : d->rule.needed;
+	head->votes = rule->needed != 0 ? rule->own_votes : d->conf.votes;
+	/* The provider is right where it gives our ring a quorum that the rule does not explain. */
+	if (rule->quorate && rule->ring_seq == (uint32_t)head->ring.seq &&
+		cn_detector_watches_all(d) && cn_foresee_quorum(d, &members) == CN_FORESEE_NO) {
+		d->rule.device_votes = (uint32_t)(votes_needed(d) - votes_of(d, &members));
+	}
+}
+
+static enum cn_foresight judge(const struct cn_detector *d, uint64_t votes)
+{
+	if (votes >= votes_needed(d)) {
+		return CN_FORESEE_YES;
+	}
+	return votes + d->rule.device_votes >= votes_needed(d) ? CN_FORESEE_WITH_DEVICE
+							       : CN_FORESEE_NO;
+}
+
+enum cn_foresight cn_foresee_quorum(const struct cn_detector *d, const struct cn_node_set *nodes)
+{
+	return judge(d, votes_of(d, nodes));
+}
+
+bool cn_foresee_is_undisputed(const struct cn_detector *d, const struct cn_node_set *nodes)
+{
+	uint64_t needed = votes_needed(d);
+
+	for (uint32_t i = 0; i < d->n && !CN_MUTANT(lowers_alone); i++) {
+		if (d->node[i].member && cn_node_set_has(nodes, i)) {
+			needed = CN_MAX(needed, (uint64_t)d->node[i].head.needed);
+		}
+	}
+	return votes_of(d, nodes) >= needed;
+}
+
+enum cn_foresight cn_foresee_choice(const struct cn_detector *d, uint32_t idx)
+{
+	return judge(d, (uint64_t)d->node[idx].head.choice_votes +
+				cn_detector_announces(d, idx, CN_HEARTBEAT_CHOICE_WINS_TIE));
+}
+
+bool cn_foresee_breaks_ties(const struct cn_detector *d)
+{
+	bool breaks = d->rule.quorate && d->rule.tie_node == d->conf.me && !CN_MUTANT(tie_ignored);
+
+	for (uint32_t i = 0; i < d->n; i++) {
+		breaks &= !cn_detector_says(d, d->me, i, CN_PATH_HEARD) ||
+			  cn_detector_announces(d, i, CN_HEARTBEAT_TRAILER);
+	}
+	return breaks;
+}

@@ -1,0 +1,145 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Counts the harm that each node has done to our ring, and derives its hold-down; see hold_down.h.
+ */
+#include "dataplane/detector/choice/hold_down.h"
+
+#include "dataplane/detector/detector_state.h"
+#include "rings/base/mutant.h"
+
+/** The unit of all times here is totem.token, or this if that is longer. */
+#define UNIT_MAX CN_SEC(3)
+/** A dropout counts as so many failures, and so many failures cost the first hold-down. */
+#define DROPOUT_POINTS 3u
+/** Each further point doubles the hold-down, from one unit to 2^4. */
+#define DOUBLINGS_MAX 4u
+#define POINTS_MAX    (DROPOUT_POINTS + DOUBLINGS_MAX)
+/** All is forgotten after so many units without an offence. */
+#define MEMORY_UNITS 100u
+
+static cn_ns unit(const struct cn_detector *d)
+{
+	return cn_ns_min(d->conf.token_ns, UNIT_MAX);
+}
+
+static void clear(struct cn_hold_down *h)
+{
+	h->dropouts = 0;
+	h->failures = 0;
+}
+
+static void note_offence(const struct cn_detector *d, struct cn_hold_down *h, cn_ns now)
+{
+	if (now > h->offended_at + MEMORY_UNITS * unit(d)) {
+		clear(h);
+	}
+	h->offended_at = now;
+}
+
+static void charge(const struct cn_detector *d, struct cn_hold_down *h, uint8_t *count, cn_ns now)
+{
+	note_offence(d, h, now);
+	*count = (uint8_t)CN_MIN(*count + 1u, POINTS_MAX);
+}
+
+void cn_hold_down_contact(struct cn_detector *d, uint32_t idx, bool in_contact, cn_ns now)
+{
+	struct cn_hold_down *h = &d->node[idx].hold_down;
+
+	h->rechosen &= cn_detector_says(d, d->me, idx, CN_PATH_CHOSEN);
+	if (in_contact && h->contact_since == 0) {
+		h->contact_since = now;
+	} else if (!in_contact && h->contact_since != 0) {
+		/* A node that has dropped out and returned, and is lost again outside, flaps too.
+		 */
+		bool again = !d->node[idx].member && h->contact_since > h->offended_at;
+
+		h->contact_since = 0;
+		note_offence(d, h, now);
+		if (again && h->dropouts != 0) {
+			charge(d, h, &h->dropouts, now);
+		}
+	}
+}
+
+void cn_hold_down_ended(struct cn_detector *d, uint32_t idx, bool clean, cn_ns now)
+{
+	struct cn_hold_down *h = &d->node[idx].hold_down;
+
+	h->contact_since = 0;
+	if (clean) { /* so an operator can end a hold-down by restarting the daemon */
+		clear(h);
+		return;
+	}
+	/* The end explains the last dropout: a host that reboots falls silent first. */
+	if (d->node[idx].member || h->dropouts != 0) {
+		charge(d, h, &h->failures, now);
+	}
+	h->dropouts = CN_MUTANT(reboot_is_dropout) ? h->dropouts : 0;
+}
+
+void cn_hold_down_forgive(struct cn_detector *d)
+{
+	for (uint32_t i = 0; i < d->n && !CN_MUTANT(loser_holds_down); i++) {
+		clear(&d->node[i].hold_down);
+	}
+}
+
+void cn_hold_down_ring(struct cn_detector *d, const struct cn_node_set *members, cn_ns now)
+{
+	uint32_t n_before = 0;
+	uint32_t n_kept = 0;
+	uint32_t n_members = 0;
+
+	for (uint32_t i = 0; i < d->n; i++) {
+		n_before += d->node[i].member;
+		n_kept += d->node[i].member && cn_node_set_has(members, i);
+		n_members += cn_node_set_has(members, i);
+	}
+	for (uint32_t i = 0; i < d->n; i++) {
+		struct cn_detector_node *node = &d->node[i];
+		struct cn_hold_down *h = &node->hold_down;
+		bool runs = node->kind == CN_KIND_WATCHED && node->end == CN_END_NONE;
+
+		/* The others may be forming a ring with it, and would leave us out if we held it.
+		 */
+		h->rechosen = !cn_node_set_has(members, i) && node->member &&
+			      now < h->contact_since + d->conf.interval_ns &&
+			      cn_detector_says(d, d->me, i, CN_PATH_CHOSEN);
+		if (cn_node_set_has(members, i)) {
+			continue;
+		}
+		if (node->member && runs) {
+			charge(d, h, &h->dropouts, now);
+		} else if (node->tried) {
+			/* A majority waits to see whether the node is about to fall silent. */
+			cn_ns wait = 2 * n_members > d->n ? unit(d) : d->conf.interval_ns;
+
+			charge(d, h, &h->failures, now);
+			h->retry_at = node->kind == CN_KIND_WATCHED ? now + wait : 0;
+		}
+	}
+	if (2 * n_kept <= n_before) {
+		cn_hold_down_forgive(d);
+	}
+}
+
+cn_ns cn_hold_down_until(const struct cn_detector *d, uint32_t idx)
+{
+	const struct cn_hold_down *h = &d->node[idx].hold_down;
+	uint32_t points = CN_MIN(h->dropouts * DROPOUT_POINTS + h->failures, POINTS_MAX);
+
+	if (d->node[idx].member || h->rechosen || CN_MUTANT(no_hold_down)) {
+		return 0;
+	}
+	/* Without a provider both sides have quorum, and must not stay apart for long. */
+	if (!d->conf.counts_votes && d->rule.quorate) {
+		points = CN_MIN(points, DROPOUT_POINTS);
+	}
+	if (points < DROPOUT_POINTS || !cn_detector_is_protected(d) ||
+		h->contact_since > h->offended_at + MEMORY_UNITS * unit(d)) {
+		return h->retry_at;
+	}
+	return CN_MAX(h->retry_at,
+		CN_MAX(h->contact_since, h->offended_at) + (unit(d) << (points - DROPOUT_POINTS)));
+}

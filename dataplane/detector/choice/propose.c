@@ -1,0 +1,160 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The proposal, and whether it ends the ring; see propose.h.
+ */
+#include "dataplane/detector/choice/propose.h"
+
+#include "dataplane/detector/choice/foresee.h"
+#include "dataplane/detector/detector_state.h"
+#include "rings/base/mutant.h"
+
+static struct cn_node_set wanted_ring(struct cn_detector *d)
+{
+	bool agreed = cn_detector_announces(d, d->me, CN_HEARTBEAT_AGREED) && !d->arrivals.awaited;
+	struct cn_node_set wanted = {0};
+
+	for (uint32_t i = 0; i < d->n; i++) {
+		d->node[i].agreed = agreed ? cn_node_set_has(&d->choice, i) : d->node[i].agreed;
+		cn_node_set_put(&wanted, i, d->node[i].agreed);
+	}
+	if (cn_node_set_outside(&wanted, &d->candidates) != 0 ||
+		!cn_clique_is_connected(&d->graph, &wanted)) {
+		cn_node_set_keep(&wanted, &d->choice);
+	}
+	return wanted;
+}
+
+/** @return the nodes that we reach, but for those that have decided on a quorum without us. */
+static struct cn_node_set still_possible(const struct cn_detector *d)
+{
+	struct cn_node_set possible = d->reachable;
+
+	/* That set may yet fail to form, and with wait_for_all a lost quorum does not return. */
+	if (d->rule.wait_for_all && !CN_MUTANT(gives_way_early)) {
+		return possible;
+	}
+	for (uint32_t i = 0; i < d->n; i++) {
+		if (i != d->me && cn_detector_has_decided(d, i) &&
+			!cn_detector_says(d, i, d->me, CN_PATH_CHOSEN) &&
+			cn_foresee_choice(d, i) != CN_FORESEE_NO) {
+			cn_node_set_put(&possible, i, false);
+		}
+	}
+	return possible;
+}
+
+/** The matrix changes a row at a time, so the choice may lack quorum for a moment. A node that has
+ * quorum then proposes a ring that would keep it, until one is agreed or the node withdraws. */
+static void keep_quorum(const struct cn_detector *d, struct cn_node_set *wanted)
+{
+	struct cn_node_set possible = still_possible(d);
+
+	if (!d->rule.quorate || !cn_detector_watches_all(d) || CN_MUTANT(shrinks_below_quorum)) {
+		return;
+	}
+	if (cn_foresee_quorum(d, &d->choice) > cn_foresee_quorum(d, wanted)) {
+		*wanted = d->choice;
+	} else if (cn_foresee_quorum(d, wanted) == CN_FORESEE_NO &&
+		   cn_foresee_quorum(d, &possible) != CN_FORESEE_NO) {
+		*wanted = possible;
+	}
+}
+
+/** The proposal stands while a lease is awaited. It takes back the members that are wanted again,
+ * since our heartbeats back their quorum. */
+static struct cn_node_set while_waiting(
+	const struct cn_detector *d, const struct cn_node_set *wanted)
+{
+	struct cn_node_set nodes = {0};
+
+	for (uint32_t i = 0; i < d->n; i++) {
+		cn_node_set_put(&nodes, i,
+			d->node[i].chosen || (d->node[i].member && cn_node_set_has(wanted, i)));
+	}
+	return nodes;
+}
+
+static void set_proposal(struct cn_detector *d, const struct cn_node_set *nodes)
+{
+	for (uint32_t i = 0; i < d->n; i++) {
+		struct cn_detector_node *node = &d->node[i];
+		bool chosen = cn_node_set_has(nodes, i);
+
+		d->proposal_untaken |= chosen != node->chosen;
+		node->tried &= chosen || node->kind != CN_KIND_WATCHED;
+		node->chosen = chosen;
+	}
+}
+
+static void set_leased(struct cn_detector *d, cn_ns now)
+{
+	struct cn_node_set holders = cn_lease_holders(d, now);
+
+	for (uint32_t i = 0; i < d->n; i++) {
+		bool leased = d->node[i].chosen && cn_node_set_has(&holders, i);
+
+		d->proposal_untaken |= leased != d->node[i].leased;
+		d->node[i].leased = leased;
+	}
+}
+
+static void compare_with_ring(struct cn_detector *d)
+{
+	/* Beside a member without heartbeats, only Totem's own timeouts remove a member. */
+	bool may_remove = cn_detector_watches_all(d) || CN_MUTANT(fast_beside_classic);
+	bool differs = false;
+
+	if (d->ring == CN_RING_DOWN || (d->ring == CN_RING_DEAD && may_remove)) {
+		return;
+	}
+	for (uint32_t i = 0; i < d->n; i++) {
+		const struct cn_detector_node *node = &d->node[i];
+
+		differs |= node->chosen ? !node->member : node->member && may_remove;
+	}
+	differs &= !CN_MUTANT(left_out_waits) || cn_node_set_count(&d->choice) > 1;
+	d->ring = differs ? CN_RING_OUTDATED : CN_RING_CURRENT;
+}
+
+void cn_propose(struct cn_detector *d, cn_ns now)
+{
+	struct cn_node_set wanted = wanted_ring(d);
+
+	keep_quorum(d, &wanted);
+	if (!cn_lease_permits(d, &wanted, now)) {
+		wanted = while_waiting(d, &wanted);
+	}
+	set_proposal(d, &wanted);
+	set_leased(d, now);
+	compare_with_ring(d);
+}
+
+bool cn_detector_propose(struct cn_detector *d, struct cn_proposal *ret)
+{
+	if (!d->proposal_untaken) {
+		return false;
+	}
+	ret->n_chosen = 0;
+	ret->n_watched = 0;
+	ret->n_leased = 0;
+	ret->silence_ns = d->conf.silence_ns;
+	for (uint32_t i = 0; i < d->n; i++) {
+		if (d->node[i].chosen) {
+			ret->chosen[ret->n_chosen++] = d->node[i].id;
+		}
+		if (d->node[i].leased) {
+			ret->leased[ret->n_leased++] = d->node[i].id;
+		}
+		if (d->node[i].kind == CN_KIND_WATCHED) {
+			ret->watched[ret->n_watched++] = d->node[i].id;
+		}
+	}
+	d->proposal_untaken = false;
+	return true;
+}
+
+bool cn_detector_ends_ring(const struct cn_detector *d)
+{
+	return (d->ring == CN_RING_OUTDATED || d->ring == CN_RING_DEAD) && !d->proposal_untaken &&
+	       d->work == CN_WORK_NONE && !d->left;
+}

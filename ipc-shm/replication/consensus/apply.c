@@ -1,0 +1,241 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The program's state: it is restored from the directory's snapshot, and given the entries that are
+ * both committed and on the own disk, from the cache or else from the log.
+ */
+#include "ipc-shm/replication/consensus/parts.h"
+
+/** Entries that one tick applies from the cache, so that appends and records are not held up. */
+#define APPLY_MAX 4096u
+
+uint64_t cn_durable_held(const struct cn_durable *d)
+{
+	return CN_MAX(d->apply.point.index, d->apply.skip_to);
+}
+
+void cn_durable_discard_state(struct cn_durable *d)
+{
+	struct cn_durable_apply *a = &d->apply;
+
+	a->phase = CN_STATE_STALE;
+	a->point = (struct cn_log_point){0};
+	a->last_write = a->skip_to = a->stored = 0;
+	d->snapshot.planned = false;
+}
+
+void cn_durable_roll_back(struct cn_durable *d, uint64_t index)
+{
+	d->history.commit = CN_MIN(d->history.commit, index);
+	d->log.safe = CN_MIN(d->log.safe, index);
+	if (cn_durable_held(d) > index) {
+		d->n_rollbacks++;
+		cn_durable_discard_state(d);
+	}
+}
+
+void cn_durable_adopt(struct cn_durable *d, const struct cn_snapshot_info *info)
+{
+	d->apply.phase = CN_STATE_WHOLE;
+	d->apply.point = info->point;
+	d->apply.voters = info->voters;
+	d->apply.last_write = info->protocol[CN_SNAPSHOT_LAST_WRITE];
+	d->snapshot.base_len = d->apply.applied_len;
+}
+
+cs_error_t cn_durable_stored(struct cn_durable *d, uint64_t index)
+{
+	if (!d->config.own_state) {
+		return CS_ERR_BAD_OPERATION;
+	}
+	if (index > cn_durable_held(d)) {
+		return CS_ERR_INVALID_PARAM;
+	}
+	d->apply.stored = CN_MAX(d->apply.stored, index);
+	return CS_OK;
+}
+
+static void apply_entry(struct cn_durable *d, const struct cn_entry *e)
+{
+	struct cn_durable_apply *a = &d->apply;
+	struct coronet_write w;
+
+	cn_assert(e->index == a->point.index + 1);
+	a->point = cn_entry_point(e);
+	a->applied_len += cn_entry_size(e->len);
+	if (e->kind == CN_ENTRY_VOTERS) {
+		memcpy(&a->voters, cn_entry_data(e), sizeof a->voters);
+	}
+	if (e->kind != CN_ENTRY_WRITE) {
+		return;
+	}
+	a->last_write = e->index;
+	if (e->index <= a->skip_to) {
+		return;
+	}
+	w = (struct coronet_write){.data = cn_entry_data(e),
+		.len = e->len,
+		.sender = {e->node, e->pid},
+		.index = e->index,
+		.time_ns = e->time_ns};
+	if (e->writer == d->host.incarnation && e->number == d->window.n_done + 1 &&
+		e->number <= d->window.n_ever_sent) {
+		w.number = e->number;
+	}
+	d->config.apply(d->config.context, &w);
+	if (w.number != 0) {
+		cn_durable_finish_write(d, CS_OK);
+	}
+}
+
+static void arrived(struct cn_durable *d, const struct cn_store_request *r)
+{
+	(void)r;
+	d->apply.arrived = true;
+}
+
+static void read_disk(struct cn_durable *d, enum cn_store_op op, uint64_t index, size_t cap)
+{
+	struct cn_durable_apply *a = &d->apply;
+
+	a->io.request.index = index;
+	a->io.request.buf = a->buf;
+	a->io.request.cap = cap;
+	cn_durable_submit(d, &a->io, op, arrived);
+}
+
+/** Entries behind `limit` were not known to be committed, and may have been replaced since. */
+static void apply_read(struct cn_durable *d, const struct cn_store_request *r)
+{
+	struct cn_durable_apply *a = &d->apply;
+
+	for (size_t at = 0; at < r->len && cn_durable_alive(d);) {
+		const struct cn_entry *e = (const void *)(a->buf + at);
+
+		if (e->index != a->point.index + 1 || e->index > CN_MIN(a->limit, d->log.safe)) {
+			break;
+		}
+		apply_entry(d, e);
+		at += cn_entry_size(e->len);
+	}
+}
+
+static void apply_log(struct cn_durable *d)
+{
+	struct cn_durable_apply *a = &d->apply;
+	struct cn_durable_queue *cache = &d->history.cache;
+
+	for (uint32_t n = 0; a->point.index < d->log.safe && cn_durable_alive(d); n++) {
+		cn_durable_queue_release(cache, a->point.index);
+		if (!cn_durable_queue_has(cache, a->point.index + 1)) {
+			a->limit = d->log.safe;
+			read_disk(d, CN_STORE_READ, a->point.index + 1, d->host.limits.batch);
+			return;
+		}
+		if (n == APPLY_MAX) {
+			cn_durable_wake(d, d->now);
+			return;
+		}
+		apply_entry(d, cn_durable_queue_front(cache));
+	}
+}
+
+static void end_restore(struct cn_durable *d)
+{
+	cn_durable_adopt(d, &d->apply.restoring);
+	if (d->config.restore_end != NULL && cn_durable_alive(d)) {
+		d->config.restore_end(d->config.context);
+	}
+}
+
+static void begin_restore(struct cn_durable *d)
+{
+	struct cn_durable_apply *a = &d->apply;
+
+	cn_durable_snapshot_close(d);
+	/*
+	 * Writes of this epoch may lie behind the snapshot. The state shows their outcome only once
+	 * it has a later epoch's first entry, so the replica must not be ready before.
+	 */
+	if (d->window.n_done < d->window.n_ever_sent && cn_durable_epoch_is(d, d->window.epoch)) {
+		cn_durable_end_epoch(d);
+		cn_durable_call_election(d);
+	}
+	/* The snapshot may hold own writes, which then never come through apply(). */
+	while (d->window.n_done < d->window.n_ever_sent && !CN_MUTANT(durable_resends_blindly)) {
+		cn_durable_finish_write(d, CS_ERR_FAILED_OPERATION);
+	}
+	if (!cn_durable_alive(d)) {
+		return;
+	}
+	cn_durable_discard_state(d);
+	a->phase = CN_STATE_RESTORING;
+	a->restoring = d->log.snapshot;
+	a->restored = 0;
+	d->config.restore_begin(d->config.context);
+	if (a->restoring.point.index == 0) {
+		end_restore(d); /* the history begins with the empty state */
+	} else {
+		a->io.request.cursor = 0;
+		read_disk(d, CN_STORE_SNAPSHOT_READ, a->restoring.point.index, CORONET_CHUNK_MAX);
+	}
+}
+
+static void restore_chunk(struct cn_durable *d, const struct cn_store_request *r)
+{
+	struct cn_durable_apply *a = &d->apply;
+
+	if (r->result != CN_STORE_OK) {
+		a->phase = CN_STATE_STALE;
+	} else if (r->len == 0) {
+		end_restore(d);
+	} else if (d->config.restore_chunk(d->config.context, a->buf, r->len)) {
+		a->restored += r->len;
+		read_disk(d, CN_STORE_SNAPSHOT_READ, a->restoring.point.index, CORONET_CHUNK_MAX);
+	} else {
+		a->phase = CN_STATE_STALE;
+		a->rejected = true;
+		d->n_restarts++;
+		cn_durable_set_text(d, "the program has rejected a chunk of the snapshot");
+	}
+}
+
+/** The state is stale, or older than the directory's snapshot. */
+static void renew(struct cn_durable *d)
+{
+	struct cn_durable_apply *a = &d->apply;
+	const struct cn_snapshot_info *s = &d->log.snapshot;
+	bool external = (s->flags & CN_SNAPSHOT_EXTERNAL) != 0;
+
+	if (a->phase == CN_STATE_WHOLE && (external || a->skip_to != 0) &&
+		a->skip_to >= s->protocol[CN_SNAPSHOT_LAST_WRITE]) {
+		cn_durable_adopt(d, s); /* the program has kept all that is in it */
+	} else if (external || a->rejected) {
+		a->phase = CN_STATE_STALE;
+		cn_durable_want_snapshot(d, s->point.index);
+	} else {
+		begin_restore(d);
+	}
+}
+
+void cn_durable_apply_tick(struct cn_durable *d)
+{
+	struct cn_durable_apply *a = &d->apply;
+	const struct cn_store_request *r = &a->io.request;
+
+	if (a->arrived) {
+		a->arrived = false;
+		if (a->phase == CN_STATE_RESTORING) {
+			restore_chunk(d, r);
+		} else if (a->phase == CN_STATE_WHOLE && r->op == CN_STORE_READ &&
+			   r->result == CN_STORE_OK) {
+			apply_read(d, r);
+		}
+	}
+	if (!a->io.open && cn_durable_alive(d) &&
+		(a->phase == CN_STATE_STALE || a->point.index < d->log.snapshot.point.index)) {
+		renew(d);
+	}
+	if (!a->io.open && a->phase == CN_STATE_WHOLE) {
+		apply_log(d);
+	}
+}

@@ -1,0 +1,252 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Brings the log in line with an epoch's history: finds the last entry that they share, has the
+ * rest removed, and fetches from a peer what the cache does not hold. Checksums are chained, so if
+ * the history's next entry follows one of the log, all up to that one are equal. One request is
+ * open at a time, which paces the traffic by the ring, the donor and the own disk.
+ */
+#include "ipc-shm/replication/consensus/parts.h"
+
+/** The search steps back from the end by this factor, since a conflict is mostly short. */
+#define STEP_FACTOR 8u
+/** How often the wait for a donor doubles, so that repeated requests do not swamp a slow ring. */
+#define BACKOFF_MAX 4u
+
+void cn_durable_rematch(struct cn_durable *d)
+{
+	d->catch_up.match = CN_MATCH_UNKNOWN;
+	d->catch_up.distrust = false;
+	d->catch_up.asked = 0;
+	d->log.appending = false;
+	d->receiver.wanted = false;
+	cn_durable_queue_clear(&d->catch_up.fetched);
+}
+
+void cn_durable_diverged(struct cn_durable *d)
+{
+	cn_durable_fail(d, CORONET_REASON_OTHER_GROUP,
+		"the directory holds writes that the group's history has lost");
+}
+
+void cn_durable_mismatch(struct cn_durable *d)
+{
+	bool searched = d->catch_up.distrust;
+
+	cn_durable_rematch(d);
+	if (d->log.last.epoch == d->election.epoch ||
+		(searched && d->log.last.index != d->log.snapshot.point.index)) {
+		/*
+		 * A message was damaged on its way. Entries that are published in this epoch must
+		 * stay, so the replica waits for the next, which its timeout calls.
+		 */
+		d->n_refused++;
+		cn_durable_end_epoch(d);
+	} else if (searched) {
+		cn_durable_diverged(d); /* the snapshot itself is not of this history */
+	} else {
+		d->catch_up.distrust = true;
+	}
+}
+
+static void begin_search(struct cn_durable *d)
+{
+	struct cn_durable_catch_up *c = &d->catch_up;
+	const struct cn_log_point *last = &d->log.last;
+	const struct cn_log_point *base = &d->history.base;
+
+	/* An epoch numbers its entries once, so of two logs that end in it, one is a prefix. */
+	if (!c->distrust && (last->epoch == d->election.epoch ||
+				    (last->epoch == base->epoch && last->index <= base->index))) {
+		c->match = CN_MATCH_EQUAL;
+		return;
+	}
+	c->lo = d->log.snapshot.point.index;
+	c->hi = CN_MIN(last->index, base->index) + 1;
+	c->step = 1;
+	c->match = CN_MATCH_SEARCHING;
+	if (c->lo >= c->hi) {
+		cn_durable_diverged(d);
+	}
+}
+
+static void narrow(struct cn_durable *d, bool equal)
+{
+	struct cn_durable_catch_up *c = &d->catch_up;
+
+	if (equal || CN_MUTANT(durable_keeps_conflict)) {
+		c->lo = c->probe.index;
+	} else {
+		c->hi = c->probe.index;
+		c->step = CN_MIN(c->step, c->hi) * STEP_FACTOR;
+	}
+	c->match = CN_MATCH_SEARCHING;
+	c->asked = 0;
+}
+
+static void probe_at(struct cn_durable *d, struct cn_log_point point)
+{
+	d->catch_up.probe = point;
+	d->catch_up.match = CN_MATCH_PROBING;
+	if (point.index == d->history.base.index) {
+		narrow(d, cn_durable_same_point(&point, &d->history.base));
+	}
+}
+
+static void probe_read(struct cn_durable *d, const struct cn_store_request *r)
+{
+	if (d->catch_up.match != CN_MATCH_READING) {
+		return;
+	}
+	if (r->result == CN_STORE_OK && r->len != 0) {
+		probe_at(d, cn_entry_point(r->buf));
+	} else {
+		cn_durable_rematch(d); /* a snapshot has overtaken the search */
+	}
+}
+
+static void search(struct cn_durable *d)
+{
+	struct cn_durable_catch_up *c = &d->catch_up;
+	uint64_t index = c->hi - CN_MIN(c->step, (c->hi - c->lo) / 2);
+
+	if (c->hi == c->lo + 1) {
+		c->match = CN_MATCH_TRUNCATING;
+	} else if (index == d->log.last.index) {
+		probe_at(d, d->log.last);
+	} else {
+		c->match = CN_MATCH_READING;
+		c->io.request.index = index;
+		c->io.request.buf = c->buf;
+		c->io.request.cap = d->host.limits.batch;
+		cn_durable_submit(d, &c->io, CN_STORE_READ, probe_read);
+	}
+}
+
+/** The point that the next fetched entry must follow. */
+static const struct cn_log_point *fetch_point(const struct cn_durable *d)
+{
+	const struct cn_durable_catch_up *c = &d->catch_up;
+
+	if (c->match == CN_MATCH_PROBING) {
+		return &c->probe;
+	}
+	return cn_durable_queue_empty(&c->fetched) ? &d->log.last : &c->fetched_last;
+}
+
+static void take(struct cn_durable *d, const struct cn_durable_msg *m)
+{
+	struct cn_durable_catch_up *c = &d->catch_up;
+
+	c->fetched_last = *fetch_point(d);
+	for (size_t at = 0; at < m->len;) {
+		const struct cn_entry *e = (const void *)(m->data + at);
+		struct cn_entry *copy;
+
+		if (!cn_entry_follows(e, &c->fetched_last) || e->index > d->history.head.index) {
+			if (at == 0) {
+				cn_durable_mismatch(d);
+			}
+			d->n_refused += at != 0;
+			return;
+		}
+		copy = cn_durable_queue_push(&c->fetched, e->index, e->len);
+		if (copy == NULL) {
+			return;
+		}
+		memcpy(copy, e, cn_entry_size(e->len));
+		at += cn_entry_size(e->len);
+		c->fetched_last = cn_entry_point(e);
+		d->counters.fetched++;
+	}
+}
+
+void cn_durable_on_entries(struct cn_durable *d, const struct cn_durable_msg *m)
+{
+	struct cn_durable_catch_up *c = &d->catch_up;
+
+	if (!cn_durable_epoch_is(d, m->fetch.epoch)) {
+		return;
+	}
+	d->election.moved |= m->len != 0; /* the majority may be waiting for this replica */
+	if (m->fetch.to != d->host.incarnation || m->fetch.index != c->asked) {
+		return;
+	}
+	c->asked = 0;
+	c->backoff -= c->backoff != 0 && !c->repeated;
+	if (m->fetch.index != fetch_point(d)->index + 1) {
+		return;
+	}
+	if (m->len == 0) {
+		c->donor = m->header.incarnation;
+		cn_durable_want_snapshot(d, m->fetch.index);
+	} else if (c->match == CN_MATCH_PROBING) {
+		narrow(d, cn_entry_follows((const void *)m->data, &c->probe));
+	} else {
+		take(d, m);
+	}
+}
+
+static bool lacks_entries(const struct cn_durable *d)
+{
+	const struct cn_durable_ring *fetched = &d->catch_up.fetched.ring;
+	uint64_t next = fetch_point(d)->index + 1;
+
+	return next <= d->history.head.index && !cn_durable_queue_has(&d->history.cache, next) &&
+	       fetched->end - fetched->start <= d->host.limits.batch;
+}
+
+static void ask(struct cn_durable *d)
+{
+	struct cn_durable_catch_up *c = &d->catch_up;
+	uint64_t index = fetch_point(d)->index + 1;
+	const struct cn_durable_peer *donor;
+	struct cn_durable_msg m = {.fetch = {.epoch = d->election.epoch,
+					   .index = index,
+					   .only_one = c->match == CN_MATCH_PROBING}};
+
+	if (c->asked == index) {
+		if (!cn_durable_reached(d, c->deadline)) {
+			return;
+		}
+		if (!CN_MUTANT(durable_donor_kept)) {
+			cn_durable_change_donor(d);
+		}
+	}
+	donor = cn_durable_choose_donor(d, index);
+	if (donor == NULL) {
+		return; /* until a record shows one */
+	}
+	m.fetch.to = donor->incarnation;
+	if (cn_durable_send(d, CN_DURABLE_FETCH, &m)) {
+		c->repeated = c->asked == index;
+		c->backoff += c->repeated && c->backoff < BACKOFF_MAX;
+		c->asked = index;
+		c->deadline = d->now + (d->host.limits.first_timeout / 4 << c->backoff);
+		cn_durable_wake(d, c->deadline);
+	}
+}
+
+void cn_durable_catch_up_tick(struct cn_durable *d)
+{
+	struct cn_durable_catch_up *c = &d->catch_up;
+
+	if (!cn_durable_in_epoch(d)) {
+		return;
+	}
+	/* The search needs a log that stands still. */
+	if (c->match == CN_MATCH_UNKNOWN && !d->log.io.open && !c->io.open) {
+		begin_search(d);
+	}
+	while (c->match == CN_MATCH_SEARCHING && cn_durable_alive(d)) {
+		search(d);
+	}
+	if (c->match == CN_MATCH_TRUNCATING && d->log.last.index == c->lo) {
+		c->match = CN_MATCH_EQUAL;
+	}
+	if (d->receiver.wanted && d->receiver.pull.min_index > fetch_point(d)->index) {
+		return;
+	}
+	if (c->match == CN_MATCH_PROBING || (c->match == CN_MATCH_EQUAL && lacks_entries(d))) {
+		ask(d);
+	}
+}

@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* A whole durable replica, and the questions about it that all files of this folder ask. */
+#ifndef CN_DURABLE_CORE_H
+#define CN_DURABLE_CORE_H
+
+#include "ipc-shm/replication/consensus/state.h"
+#include "rings/base/assert.h"
+#include "rings/base/mutant.h"
+
+#include <string.h>
+
+/** The field of cn_snapshot_info.protocol with the index of the snapshot's last write. */
+#define CN_SNAPSHOT_LAST_WRITE 0
+
+struct cn_durable {
+	struct coronet_replica_config config;
+	struct cn_durable_host host;
+	uint64_t started_ns;
+	cn_ns now, wake_at;
+	bool ticking;
+	uint32_t n_open; /**< requests to the store */
+
+	cs_error_t error; /**< once it is not CS_OK, nothing happens any more */
+	enum coronet_replica_reason final_reason;
+	char text[CN_STORE_TEXT_MAX];
+	uint64_t n_refused, n_restarts, n_rollbacks;
+	struct cn_durable_counters counters;
+
+	struct cn_durable_history history;
+	struct cn_durable_window window;
+	struct cn_durable_reads reads;
+	struct cn_durable_apply apply;
+	struct cn_durable_log log;
+	struct cn_durable_catch_up catch_up;
+	struct cn_durable_receiver receiver;
+	struct cn_durable_donor donor;
+	struct cn_durable_snapshot snapshot;
+	struct cn_durable_wish wish;
+	struct cn_durable_group group;
+	struct cn_durable_election election;
+};
+
+static inline bool cn_durable_alive(const struct cn_durable *d)
+{
+	return d->error == CS_OK;
+}
+
+/** An election is decided, and its epoch has not ended. */
+static inline bool cn_durable_in_epoch(const struct cn_durable *d)
+{
+	return d->election.phase == CN_ELECTION_DECIDED;
+}
+
+static inline bool cn_durable_epoch_is(const struct cn_durable *d, uint64_t epoch)
+{
+	return cn_durable_in_epoch(d) && d->election.epoch == epoch;
+}
+
+/** The epoch's first entry is committed. */
+static inline bool cn_durable_serving(const struct cn_durable *d)
+{
+	return cn_durable_in_epoch(d) && d->history.commit > d->history.base.index;
+}
+
+/** This replica has promised the epoch, and its log is a prefix of the history. */
+static inline bool cn_durable_follows(const struct cn_durable *d)
+{
+	return cn_durable_in_epoch(d) && d->election.vote >= CN_VOTE_STORED &&
+	       d->catch_up.match == CN_MATCH_EQUAL;
+}
+
+/** The state has the epoch's first entry, and so all that earlier epochs have left. */
+static inline bool cn_durable_current(const struct cn_durable *d)
+{
+	return cn_durable_in_epoch(d) && d->apply.phase == CN_STATE_WHOLE &&
+	       d->apply.point.index > d->history.base.index;
+}
+
+static inline bool cn_durable_is_group(const uint64_t group[2])
+{
+	return (group[0] | group[1]) != 0;
+}
+
+static inline bool cn_durable_same_group(const uint64_t a[2], const uint64_t b[2])
+{
+	return a[0] == b[0] && a[1] == b[1];
+}
+
+static inline bool cn_durable_same_point(const struct cn_log_point *a, const struct cn_log_point *b)
+{
+	return a->epoch == b->epoch && a->index == b->index && a->chain == b->chain;
+}
+
+#endif

@@ -1,0 +1,200 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The protocol of durable replicas: Raft's log and Zab's election, with the ring's order in place
+ * of a leader. It is sans-I/O. docs/internals/durable.md has the rules and names the files.
+ *
+ * The host passes on events and disk completions, which only change the state, and then calls
+ * cn_durable_tick(), which acts on them as one batch. The program's callbacks run in the tick
+ * alone, and may call cn_durable_write(), _read(), _stored(), _describe() and _stop().
+ */
+#ifndef CN_DURABLE_H
+#define CN_DURABLE_H
+
+#include "ipc-shm/replication/disk_log/request.h"
+#include "rings/base/bits.h"
+#include "rings/base/time.h"
+
+#include <coronet/replica.h>
+
+/** The kind of native message that all ordered messages of this protocol have. */
+#define CN_DURABLE_KIND 2u
+/** Disk requests that can be open at once. */
+#define CN_DURABLE_REQUESTS_MAX 16u
+/** Length of a progress record [bytes]. */
+#define CN_DURABLE_RECORD_LEN 48u
+
+struct cn_durable;
+
+/** Sizes and times. libcoronet uses CN_DURABLE_LIMITS; the simulator makes them small. */
+struct cn_durable_limits {
+	size_t window;       /**< own open writes, as entries [bytes]; a power of 2 */
+	size_t cache;        /**< the latest entries in memory [bytes]; a power of 2 */
+	size_t batch;        /**< of one read of the log [bytes]; the longest entry must fit */
+	uint64_t log_min;    /**< log that is applied between two snapshots, at least [bytes] */
+	bool counts_padding; /**< the log counts with its length on disk, not that of its entries */
+	cn_ns first_timeout; /**< for an election without progress; it doubles up to 8 times that */
+};
+
+#define CN_DURABLE_LIMITS                               \
+	((struct cn_durable_limits){.window = 4u << 20, \
+		.cache = 32u << 20,                     \
+		.batch = CN_ENTRY_SIZE_MAX,             \
+		.log_min = 64u << 20,                   \
+		.counts_padding = true,                 \
+		.first_timeout = CN_SEC(1)})
+
+/** What a replica runs on. No operation may call back into the protocol. */
+struct cn_durable_host {
+	struct cn_durable_limits limits;
+	uint64_t incarnation; /**< random and not zero; new for each cn_durable_init() */
+	uint32_t default_id;  /**< if neither config.id nor the directory names one; not zero */
+	void *env;
+	/** Sends head and body as one AGREED message of CN_DURABLE_KIND; false: no room now. */
+	bool (*send)(void *env, const void *head, size_t head_len, const void *body, size_t len);
+	/** Replaces this member's progress record. */
+	void (*publish)(void *env, const void *record, size_t len);
+	/** Queues a request for the store; cn_durable_complete() gives it back. */
+	void (*submit)(void *env, struct cn_store_request *request);
+	/** The time since 1970 [ns]. */
+	uint64_t (*wall_clock)(void *env);
+};
+
+/** Replicas' ids, ascending. */
+struct cn_durable_ids {
+	uint32_t n;
+	uint32_t ids[CN_VOTERS_MAX];
+};
+
+struct cn_durable_counters {
+	uint64_t elections;         /**< epochs that it saw begin */
+	uint64_t appends;           /**< batches written to the log */
+	uint64_t truncations;       /**< of entries that conflicted with the history */
+	uint64_t fetched;           /**< entries taken from a peer's log */
+	uint64_t resent;            /**< own writes that were sent again in a later epoch */
+	uint64_t snapshots_taken;   /**< own ones, written to the directory */
+	uint64_t snapshots_sent;    /**< to peers, whole */
+	uint64_t snapshots_fetched; /**< from peers, whole */
+	uint64_t disk_failures;     /**< requests that met damage or an I/O error */
+};
+
+/** All that a status, a report or a sentence about a replica needs. */
+struct cn_durable_status {
+	struct coronet_replica_status base; /**< complete, with `reason` */
+	/** It votes, is not marked, has the epoch's first entry, and its disk takes writes. */
+	bool is_copy;
+	uint32_t mark;                 /**< its own enum cn_store_mark */
+	uint64_t lag;                  /**< committed entries that it has not applied */
+	uint64_t committed;            /**< the highest index that it knows to be committed */
+	uint64_t disk_len;             /**< of log and snapshot [bytes] */
+	struct cn_durable_ids voters;  /**< as far as it knows; none before a group has begun */
+	struct cn_durable_ids present; /**< replicas in the view, voters or not, with itself */
+	struct cn_durable_ids marked;  /**< those that may have forgotten, by the last election */
+	/** The store's last explanation of damage or an error, or the cause of a final reason. */
+	const char *text;
+	struct cn_durable_counters counters;
+};
+
+/** @return the memory that a replica needs [bytes]. @role any */
+size_t cn_durable_size(const struct cn_durable_limits *limits);
+
+/**
+ * Starts a replica that is not attached to its group yet. Its first tick loads the directory.
+ *
+ * A directory whose state has a group id, but no founders, mark, snapshot or entry, begins a new
+ * group from the program's present state: that is what coronet_replica_create() stores.
+ *
+ * @param memory [cn_durable_size()] aligned to 64; need not be zero
+ * @param config valid, with the defaults of `timeout_ms` and `retention` filled in; copied
+ * @return the replica, at the start of `memory`
+ * @role owner
+ */
+struct cn_durable *cn_durable_init(void *memory, const struct coronet_replica_config *config,
+	const struct cn_durable_host *host);
+
+/**
+ * Makes the replica inert: no callback or operation follows, except snapshot_end() in
+ * cn_durable_fini(). Open disk requests still refer to its memory.
+ *
+ * @role owner
+ */
+void cn_durable_stop(struct cn_durable *d);
+
+/** Stops the replica, and releases a snapshot of the program's that is open. @role owner */
+void cn_durable_fini(struct cn_durable *d);
+
+/** It has joined its group as `self`; the next event is its first view. @role owner */
+void cn_durable_attach(struct cn_durable *d, struct coronet_member self);
+
+/** It has lost its membership. Log, state, open writes and reads stay. @role owner */
+void cn_durable_detach(struct cn_durable *d);
+
+/** A view. The first after cn_durable_attach() is taken to be regular. @role owner */
+void cn_durable_view(struct cn_durable *d, const struct coronet_view *view);
+
+/** The regular configuration has ended. @role owner */
+void cn_durable_transitional(struct cn_durable *d);
+
+/** A regular configuration begins. @role owner */
+void cn_durable_regular(struct cn_durable *d);
+
+/**
+ * An ordered message of CN_DURABLE_KIND, own or not. Untrusted.
+ *
+ * @param data aligned to 8; not used after the call
+ * @role owner
+ */
+void cn_durable_message(
+	struct cn_durable *d, struct coronet_member sender, const void *data, size_t len);
+
+/** Counts a message of another kind. Only a replica's write can enter the log. @role owner */
+void cn_durable_refuse(struct cn_durable *d);
+
+/** The progress record of another member of the view. Untrusted. @role owner */
+void cn_durable_progress(
+	struct cn_durable *d, struct coronet_member sender, const void *record, size_t len);
+
+/** The oldest open disk request is complete. @role owner */
+void cn_durable_complete(struct cn_durable *d, struct cn_store_request *request);
+
+/**
+ * Does what is due: appends, publishes, applies, sends. Call it after each batch of events and
+ * completions, and before sleeping if a write or read was made since.
+ *
+ * @return when to call it again if nothing arrives: `now` if work is left; or CN_NEVER
+ * @role owner
+ */
+cn_ns cn_durable_tick(struct cn_durable *d, cn_ns now);
+
+/**
+ * @return CS_OK while it runs, else the final error of coronet_replica_poll(), with a final
+ *   reason; CS_ERR_BAD_HANDLE after cn_durable_stop()
+ * @role owner
+ */
+cs_error_t cn_durable_error(const struct cn_durable *d);
+
+/**
+ * Takes a write. It is sent at once if no own write is on its way through the ring, and else with
+ * others at the next tick.
+ *
+ * @return as coronet_replica_write(), or cn_durable_error()
+ * @role owner
+ */
+CN_MUST_CHECK cs_error_t cn_durable_write(
+	struct cn_durable *d, const void *data, size_t len, uint64_t *ret_number);
+
+/** @return as coronet_replica_read(), or cn_durable_error(). @role owner */
+CN_MUST_CHECK cs_error_t cn_durable_read(struct cn_durable *d, uint64_t *ret_number);
+
+/** @return as coronet_replica_stored(). @role owner */
+CN_MUST_CHECK cs_error_t cn_durable_stored(struct cn_durable *d, uint64_t index);
+
+/** @return why it is not ready, or CORONET_REASON_NONE; cheaper than the status. @role owner */
+enum coronet_replica_reason cn_durable_reason(const struct cn_durable *d);
+
+/** Fills in the status; `text` is valid until the next completion or tick. @role owner */
+void cn_durable_describe(const struct cn_durable *d, struct cn_durable_status *ret);
+
+/** Asserts the invariants of the whole replica. @role owner */
+void cn_durable_check(const struct cn_durable *d);
+
+#endif

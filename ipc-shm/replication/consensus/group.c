@@ -1,0 +1,221 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The replica's place in its group: configurations, views, and what it knows of its peers. */
+#include "ipc-shm/replication/consensus/parts.h"
+
+static bool same_member(struct coronet_member a, struct coronet_member b)
+{
+	return a.node == b.node && a.pid == b.pid;
+}
+
+void cn_durable_attach(struct cn_durable *d, struct coronet_member self)
+{
+	cn_durable_detach(d);
+	d->group.link = CN_LINK_JOINING;
+	d->group.self = self;
+}
+
+void cn_durable_detach(struct cn_durable *d)
+{
+	d->group.link = CN_LINK_DETACHED;
+	d->group.n_peers = 0;
+	d->group.foreign_serves = false;
+	cn_durable_end_epoch(d);
+}
+
+void cn_durable_transitional(struct cn_durable *d)
+{
+	/* From here on, two sides of a partition may deliver different messages. */
+	if (!CN_MUTANT(durable_transitional_adds)) {
+		d->group.link = CN_LINK_TRANSITIONAL;
+		cn_durable_end_epoch(d);
+	}
+}
+
+void cn_durable_regular(struct cn_durable *d)
+{
+	d->group.link = CN_LINK_REGULAR;
+	cn_durable_end_epoch(d);
+	cn_durable_call_election(d);
+}
+
+static bool has_left(const struct coronet_view *view, struct coronet_member member)
+{
+	for (uint32_t i = 0; i < view->n_left; i++) {
+		if (same_member(view->left[i], member)) {
+			return true;
+		}
+	}
+	return false;
+}
+
+void cn_durable_view(struct cn_durable *d, const struct coronet_view *view)
+{
+	struct cn_durable_group *g = &d->group;
+	uint32_t n = 0;
+
+	for (uint32_t i = 0; i < g->n_peers; i++) {
+		if (!has_left(view, g->peers[i].member)) {
+			g->peers[n++] = g->peers[i];
+		}
+	}
+	if (n != g->n_peers) {
+		cn_durable_call_election(d);
+	}
+	g->n_peers = n;
+	g->n_members = view->n_members;
+	g->changed_at = CN_NEVER;
+	g->foreign_serves &= view->n_left == 0;
+	if (g->link == CN_LINK_JOINING) {
+		cn_durable_regular(d);
+	}
+}
+
+/** @return the member's entry, made or renewed if need be; NULL if the table is full */
+static struct cn_durable_peer *enter(
+	struct cn_durable *d, struct coronet_member member, uint32_t id, uint64_t incarnation)
+{
+	struct cn_durable_group *g = &d->group;
+	struct cn_durable_peer *p = g->peers;
+
+	while (p < g->peers + g->n_peers && !same_member(p->member, member)) {
+		p++;
+	}
+	if (p == g->peers + CN_DURABLE_PEERS_MAX) {
+		d->n_refused++;
+		return NULL;
+	}
+	if (p == g->peers + g->n_peers) {
+		g->n_peers++;
+	} else if (p->id == id && p->incarnation == incarnation) {
+		return p;
+	}
+	*p = (struct cn_durable_peer){.member = member, .id = id, .incarnation = incarnation};
+	return p;
+}
+
+static bool is_foreign(const struct cn_durable *d, const struct cn_durable_header *header)
+{
+	return cn_durable_is_group(header->group) && cn_durable_established(d) &&
+	       !cn_durable_same_group(header->group, d->log.state.group);
+}
+
+bool cn_durable_admit(struct cn_durable *d, struct coronet_member sender,
+	const struct cn_durable_header *header, bool *ret_new)
+{
+	struct cn_durable_peer *p;
+
+	*ret_new = false;
+	if (header->incarnation == d->host.incarnation) {
+		return true;
+	}
+	if (is_foreign(d, header)) {
+		d->n_refused++;
+		d->group.foreign_serves |= (header->flags & CN_DURABLE_SERVING) != 0;
+		d->group.notice_due |= header->kind == CN_DURABLE_PROPOSE && cn_durable_serving(d);
+		return false;
+	}
+	/* The message counts even if the table is full: all replicas must number it alike. */
+	p = enter(d, sender, header->id, header->incarnation);
+	if (p != NULL) {
+		*ret_new = !p->spoke;
+		p->spoke = true;
+		p->has_history = (header->flags & CN_DURABLE_HAS_HISTORY) != 0;
+	}
+	return true;
+}
+
+void cn_durable_progress(
+	struct cn_durable *d, struct coronet_member sender, const void *record, size_t len)
+{
+	struct cn_durable_record r;
+	struct cn_durable_peer *p;
+
+	if (!cn_durable_record_decode(record, len, &r)) {
+		d->n_refused++;
+		return;
+	}
+	if (r.incarnation == d->host.incarnation) {
+		return; /* of its own earlier membership */
+	}
+	p = enter(d, sender, r.id, r.incarnation);
+	if (p != NULL && cn_durable_note_epoch(d, r.epoch)) {
+		p->record = r;
+	}
+}
+
+struct cn_durable_peer *cn_durable_peer(struct cn_durable *d, uint64_t incarnation)
+{
+	/* From the end: a process that has joined again may still be listed as its old member. */
+	for (uint32_t i = d->group.n_peers; i-- > 0;) {
+		if (d->group.peers[i].incarnation == incarnation) {
+			return &d->group.peers[i];
+		}
+	}
+	return NULL;
+}
+
+static bool in_this_epoch(const struct cn_durable *d, const struct cn_durable_record *r)
+{
+	if (CN_MUTANT(durable_any_record_counts)) {
+		return r->epoch != 0;
+	}
+	return r->epoch == d->election.epoch && r->proposer == d->election.proposer;
+}
+
+const struct cn_durable_record *cn_durable_record_of(const struct cn_durable *d, uint32_t id)
+{
+	const struct cn_durable_record *own = &d->history.published;
+
+	if (id == d->log.state.replica) {
+		return in_this_epoch(d, own) && own->sound ? own : NULL;
+	}
+	for (uint32_t i = 0; i < d->group.n_peers; i++) {
+		const struct cn_durable_peer *p = &d->group.peers[i];
+
+		if (p->id == id && in_this_epoch(d, &p->record) && p->record.sound) {
+			return &p->record;
+		}
+	}
+	return NULL;
+}
+
+static uint32_t donor_position(struct cn_durable *d)
+{
+	const struct cn_durable_peer *p = cn_durable_peer(d, d->catch_up.donor);
+
+	return p != NULL ? (uint32_t)(p - d->group.peers) : 0;
+}
+
+struct cn_durable_peer *cn_durable_choose_donor(struct cn_durable *d, uint64_t index)
+{
+	uint32_t from = donor_position(d);
+
+	for (uint32_t i = 0; i < d->group.n_peers; i++) {
+		struct cn_durable_peer *p = &d->group.peers[(from + i) % d->group.n_peers];
+
+		if (in_this_epoch(d, &p->record) && p->record.logged >= index) {
+			d->catch_up.donor = p->incarnation;
+			return p;
+		}
+	}
+	return NULL;
+}
+
+void cn_durable_change_donor(struct cn_durable *d)
+{
+	if (d->group.n_peers != 0) {
+		d->catch_up.donor =
+			d->group.peers[(donor_position(d) + 1) % d->group.n_peers].incarnation;
+	}
+}
+
+void cn_durable_group_tick(struct cn_durable *d)
+{
+	if (d->group.changed_at == CN_NEVER) {
+		d->group.changed_at = d->now;
+	}
+	if (d->group.notice_due) {
+		d->group.notice_due =
+			!cn_durable_send(d, CN_DURABLE_NOTICE, &(struct cn_durable_msg){0});
+	}
+}

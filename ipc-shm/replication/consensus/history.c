@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * An epoch's entries: each replica numbers them by the ring's order, publishes how far its log has
+ * them, and learns from all records which are committed.
+ */
+#include "ipc-shm/replication/consensus/parts.h"
+
+void cn_durable_number(struct cn_durable *d, const struct cn_entry *entry, const void *data)
+{
+	struct cn_durable_history *h = &d->history;
+	struct cn_entry *e = cn_durable_queue_push(&h->cache, h->head.index + 1, entry->len);
+
+	if (e == NULL) {
+		e = h->scratch; /* for its checksum; the entry itself will be fetched from a peer */
+	}
+	*e = *entry;
+	e->epoch = d->election.epoch;
+	e->index = h->head.index + 1;
+	e->time_ns = CN_MUTANT(durable_time_falls) ? entry->time_ns
+						   : CN_MAX(entry->time_ns, h->head.time_ns);
+	if (entry->len != 0) {
+		memcpy(e + 1, data, entry->len);
+	}
+	cn_entry_seal(e, h->head.chain);
+	h->head = cn_entry_point(e);
+}
+
+void cn_durable_begin_epoch(
+	struct cn_durable *d, const struct cn_log_point *base, const struct cn_voters *voters)
+{
+	struct cn_durable_history *h = &d->history;
+
+	if (!cn_durable_same_point(&h->head, base)) {
+		cn_durable_queue_clear(&h->cache);
+	}
+	cn_durable_roll_back(d, base->index);
+	h->base = h->head = *base;
+	h->voters = *voters;
+	h->n_reads = 0;
+	d->election.phase = CN_ELECTION_DECIDED;
+	d->election.obstacle = CORONET_REASON_NONE;
+	d->election.moved = true;
+	d->counters.elections++;
+	cn_durable_rematch(d);
+	cn_durable_number(d,
+		&(struct cn_entry){.kind = CN_ENTRY_EPOCH, .time_ns = d->election.time_ns}, NULL);
+}
+
+static void publish(struct cn_durable *d)
+{
+	const struct cn_durable_log *log = &d->log;
+	struct cn_durable_record r = {.magic = CN_DURABLE_MAGIC,
+		.sound = log->state.mark == CN_MARK_NONE && log->stored.mark == CN_MARK_NONE,
+		.id = log->state.replica,
+		.incarnation = d->host.incarnation,
+		.epoch = d->election.epoch,
+		.proposer = d->election.proposer,
+		.logged = log->last.index,
+		.n_reads = d->history.n_reads};
+
+	if (CN_MUTANT(durable_publishes_unsynced) && log->appending &&
+		cn_durable_queue_has(&d->history.cache, r.logged + 1)) {
+		r.logged = d->history.head.index;
+	}
+	if (memcmp(&r, &d->history.published, sizeof r) != 0) {
+		d->history.published = r;
+		d->host.publish(d->host.env, &r, sizeof r);
+	}
+}
+
+/** The highest index that a majority of the voters has published in this epoch. */
+static uint64_t on_majority(const struct cn_durable *d)
+{
+	const struct cn_voters *voters = &d->history.voters;
+	uint64_t descending[CN_VOTERS_MAX] = {0};
+
+	for (uint32_t v = 0; v < voters->n; v++) {
+		const struct cn_durable_record *r = cn_durable_record_of(d, voters->ids[v]);
+		uint64_t logged = r != NULL ? r->logged : 0;
+		uint32_t i = v;
+
+		for (; i > 0 && descending[i - 1] < logged; i--) {
+			descending[i] = descending[i - 1];
+		}
+		descending[i] = logged;
+	}
+	return descending[CN_MUTANT(durable_one_commits) ? 0 : voters->n / 2];
+}
+
+void cn_durable_history_tick(struct cn_durable *d)
+{
+	struct cn_durable_history *h = &d->history;
+	uint64_t index;
+
+	if (!cn_durable_in_epoch(d)) {
+		return;
+	}
+	if (cn_durable_follows(d) ||
+		(CN_MUTANT(durable_publishes_unmatched) && d->election.vote >= CN_VOTE_STORED)) {
+		publish(d);
+	}
+	/* A record can overtake the messages that it counts, and with them a change of the set. */
+	index = on_majority(d);
+	index = CN_MIN(index, h->head.index);
+	/* An earlier epoch's entry can still be replaced, until this epoch's first follows it. */
+	if (index > h->commit && (index > h->base.index || CN_MUTANT(durable_commits_old_epoch))) {
+		h->commit = index;
+		d->election.moved = true;
+	}
+	if (d->catch_up.match == CN_MATCH_EQUAL) {
+		d->log.safe = CN_MAX(d->log.safe, CN_MIN(h->commit, d->log.last.index));
+	}
+}

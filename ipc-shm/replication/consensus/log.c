@@ -1,0 +1,362 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The directory: loading it, and every change of its state, log and snapshot. One such request is
+ * open at a time, so entries gather while the previous batch is synced.
+ */
+#include "ipc-shm/replication/consensus/parts.h"
+
+/** Failures of the disk, without a repair between them, that end the replica. */
+#define FAILURES_MAX 4u
+/** A failure that has set no mark needs no repair, and counts for so many first timeouts. */
+#define FAILURE_TIMEOUTS 60u
+
+bool cn_durable_has_history(const struct cn_durable *d)
+{
+	return d->log.last.epoch != 0 || d->log.state.mark != CN_MARK_NONE;
+}
+
+bool cn_durable_established(const struct cn_durable *d)
+{
+	return cn_durable_is_group(d->log.state.group) &&
+	       (d->log.last.index != 0 || d->log.state.mark != CN_MARK_NONE);
+}
+
+const struct cn_voters *cn_durable_or_founders(
+	const struct cn_durable *d, const struct cn_voters *voters)
+{
+	return voters->index != 0 ? voters : &d->log.state.founders;
+}
+
+void cn_durable_disk_failed(struct cn_durable *d)
+{
+	if (d->log.phase == CN_LOG_UNLOADED) {
+		return;
+	}
+	if (d->log.phase == CN_LOG_OPEN && d->log.state.mark == CN_MARK_NONE &&
+		d->now - d->log.failed_at > FAILURE_TIMEOUTS * d->host.limits.first_timeout) {
+		d->log.n_failures = 0;
+	}
+	d->log.failed_at = d->now;
+	d->counters.disk_failures++;
+	if (++d->log.n_failures == FAILURES_MAX) {
+		cn_durable_fail(d, CORONET_REASON_DISK_ERROR, NULL);
+	}
+	/* Loading again finds out what is left, and sets the mark. */
+	d->log.phase = CN_LOG_UNLOADED;
+	d->log.retry_at = CN_NEVER;
+	cn_durable_end_epoch(d);
+	cn_durable_rematch(d);
+	cn_durable_receiver_give_up(d);
+	cn_durable_file_abandon(d);
+}
+
+/** @return whether the request has succeeded; if not, the log is set to try or load again */
+static bool succeeded(struct cn_durable *d, const struct cn_store_request *r)
+{
+	if (r->result == CN_STORE_OK) {
+		d->log.full = false;
+	} else if (r->result == CN_STORE_FULL) {
+		d->log.full = true;
+		d->log.retry_at = CN_NEVER;
+	} else if (r->result != CN_STORE_FAILED) {
+		cn_durable_fail(d, CORONET_REASON_DISK_ERROR, NULL);
+	}
+	return r->result == CN_STORE_OK;
+}
+
+/**
+ * The directory is fresh from `coronet replica recover`, and the program's own state has writes
+ * that the log has lost. That state is the best that is left, so the group begins from it.
+ */
+static bool is_ahead_of_recovery(const struct cn_durable *d)
+{
+	const struct cn_durable_log *log = &d->log;
+
+	return (log->voters[0].flags & CN_VOTERS_RECOVERED) &&
+	       log->voters[0].index == log->last.index && log->state.mark == CN_MARK_NONE &&
+	       d->apply.skip_to + 1 >= log->last.index;
+}
+
+/** Compares a state that the program keeps itself with what the directory has. */
+static void meet_state(struct cn_durable *d)
+{
+	struct cn_durable_log *log = &d->log;
+
+	d->apply.phase = CN_STATE_WHOLE;
+	if (!d->config.own_state && (log->snapshot.flags & CN_SNAPSHOT_EXTERNAL)) {
+		cn_durable_fail(d, CORONET_REASON_SETTINGS,
+			"the directory was written with own_state, and does not hold the state");
+	} else if (d->apply.skip_to == 0 || !cn_durable_is_group(log->state.group) ||
+		   is_ahead_of_recovery(d)) {
+		return;
+	} else if (log->phase == CN_LOG_CREATING) {
+		cn_durable_fail(d, CORONET_REASON_SETTINGS,
+			"a state that begins a new group must have state_index 0");
+	} else if (log->state.mark == CN_MARK_EMPTY) {
+		cn_durable_discard_state(d);
+	} else {
+		if (d->apply.skip_to > log->last.index && log->state.mark == CN_MARK_NONE) {
+			log->state.mark = CN_MARK_DAMAGE;
+			cn_durable_set_text(d, "the log ends before the program's state_index");
+		}
+		log->safe = CN_MAX(log->safe, CN_MIN(d->apply.skip_to, log->last.index));
+	}
+}
+
+static void loaded(struct cn_durable *d, const struct cn_store_request *r)
+{
+	struct cn_durable_log *log = &d->log;
+	const struct cn_store_found *f = &log->found;
+	bool creates;
+
+	if (!succeeded(d, r)) {
+		log->phase = CN_LOG_UNLOADED;
+		return;
+	}
+	log->state = log->stored = f->state;
+	if (log->state.replica == 0) {
+		log->state.replica = d->config.id != 0 ? d->config.id : d->host.default_id;
+	}
+	log->state.founders.index = 0; /* without its state file, the store names a later set */
+	log->last = f->last;
+	log->voters[0] = f->voters;
+	log->voters[1] = f->voters_before;
+	if (f->voters.index > f->last.index) {
+		/* A broken snapshot's header has named the set. Peers would refuse it. */
+		log->voters[0] = log->voters[1] = log->state.founders;
+	}
+	log->snapshot = f->snapshot;
+	log->snapshot_len = f->snapshot_len;
+	log->padding = f->padding;
+	log->safe = CN_MAX(CN_MIN(log->safe, f->last.index), f->snapshot.point.index);
+	log->trimmed = 0;
+	creates = cn_durable_is_group(f->state.group) && f->state.founders.n == 0 &&
+		  !cn_durable_established(d);
+	log->phase = creates || is_ahead_of_recovery(d) ? CN_LOG_CREATING : CN_LOG_OPEN;
+	if (d->apply.phase == CN_STATE_UNKNOWN) {
+		meet_state(d);
+	}
+	cn_durable_call_election(d);
+}
+
+static void state_stored(struct cn_durable *d, const struct cn_store_request *r)
+{
+	if (!succeeded(d, r)) {
+		return;
+	}
+	d->log.stored = r->state;
+	if (d->election.vote == CN_VOTE_STORING && r->state.promise == d->election.epoch) {
+		d->election.vote = CN_VOTE_STORED;
+	}
+}
+
+static void appended(struct cn_durable *d, const struct cn_store_request *r)
+{
+	cn_durable_queue_unpin(&d->history.cache);
+	cn_durable_queue_unpin(&d->catch_up.fetched);
+	if (!succeeded(d, r)) {
+		return;
+	}
+	d->log.last = r->last;
+	memcpy(d->log.voters, d->log.next_voters, sizeof d->log.voters);
+	cn_durable_queue_release(&d->catch_up.fetched, r->last.index);
+	d->counters.appends++;
+	d->log.padding += r->padding;
+}
+
+static void truncated(struct cn_durable *d, const struct cn_store_request *r)
+{
+	struct cn_durable_log *log = &d->log;
+
+	if (!succeeded(d, r)) {
+		return;
+	}
+	log->last = r->last;
+	/* A set is appended only once the one before is committed, so at most one is removed. */
+	if (log->voters[0].index > log->last.index) {
+		log->voters[0] = log->voters[1];
+	}
+	if (log->voters[0].index > log->last.index) {
+		cn_durable_diverged(d);
+	}
+	d->counters.truncations++;
+}
+
+static void installed(struct cn_durable *d, const struct cn_store_request *r)
+{
+	struct cn_durable_log *log = &d->log;
+
+	if (r->result == CN_STORE_OK) {
+		log->snapshot = d->snapshot.info;
+		log->snapshot_len = r->len;
+		log->padding = 0;
+		log->last = r->last;
+		log->safe = CN_MAX(log->safe, log->snapshot.point.index);
+		if (log->last.index == log->snapshot.point.index) {
+			log->voters[0] = log->voters[1] = log->snapshot.voters;
+		}
+	}
+	cn_durable_file_committed(d, r->result == CN_STORE_OK);
+}
+
+static void trimmed(struct cn_durable *d, const struct cn_store_request *r)
+{
+	if (r->result == CN_STORE_OK) {
+		d->log.retry_at = 0; /* there may be room now */
+	}
+}
+
+/** The queue that has the entry behind the log's last, if that may be appended; or NULL. */
+static struct cn_durable_queue *source(struct cn_durable *d)
+{
+	uint64_t next = d->log.last.index + 1;
+
+	if (!d->log.appending) {
+		return NULL;
+	}
+	if (cn_durable_queue_has(&d->history.cache, next)) {
+		return &d->history.cache;
+	}
+	return cn_durable_queue_has(&d->catch_up.fetched, next) ? &d->catch_up.fetched : NULL;
+}
+
+static void note_voters(struct cn_durable_log *log, const uint8_t *batch, size_t len)
+{
+	for (size_t at = 0; at < len;) {
+		const struct cn_entry *e = (const void *)(batch + at);
+
+		if (e->kind == CN_ENTRY_VOTERS) {
+			log->next_voters[1] = log->next_voters[0];
+			memcpy(&log->next_voters[0], cn_entry_data(e), sizeof(struct cn_voters));
+		}
+		at += cn_entry_size(e->len);
+	}
+}
+
+static void append(struct cn_durable *d, struct cn_durable_queue *q)
+{
+	struct cn_durable_log *log = &d->log;
+	struct cn_store_request *r = &log->io.request;
+	size_t cap = CN_MIN(4 * d->host.limits.batch, CN_STORE_BATCH_MAX);
+	const struct cn_entry *first = cn_durable_queue_pin(q, log->last.index + 1, cap, &r->len);
+
+	if (!cn_entry_follows(first, &log->last)) {
+		cn_durable_queue_unpin(q);
+		cn_durable_mismatch(d);
+		cn_durable_wake(d, d->now);
+		return;
+	}
+	r->data = first;
+	memcpy(log->next_voters, log->voters, sizeof log->voters);
+	if (d->history.voters.index > log->last.index) {
+		note_voters(log, r->data, r->len);
+	}
+	cn_durable_submit(d, &log->io, CN_STORE_APPEND, appended);
+}
+
+/** Moves the promise and the mark on, in the state that is to be stored. */
+static void update_state(struct cn_durable *d)
+{
+	struct cn_durable_log *log = &d->log;
+
+	/*
+	 * What has gathered is appended before the promise: replicas that have seen the same order
+	 * then have the same log, and none needs to fetch or truncate.
+	 */
+	if (d->election.vote == CN_VOTE_DUE && (source(d) == NULL || log->full)) {
+		log->appending = false;
+		log->state.promise = d->election.epoch;
+		d->election.vote = CN_VOTE_STORING;
+		if (CN_MUTANT(durable_promises_again) && log->stored.promise == d->election.epoch) {
+			d->election.vote = CN_VOTE_STORED;
+		}
+	}
+	if (!cn_durable_follows(d)) {
+		return;
+	}
+	log->appending = true;
+	if (log->state.mark != CN_MARK_NONE && (log->last.index > d->history.base.index ||
+						       CN_MUTANT(durable_mark_cleared_early))) {
+		log->state.mark = CN_MARK_NONE;
+		log->n_failures = 0;
+		d->text[0] = '\0';
+	}
+}
+
+/** After a failure or a full disk, the next attempt waits. */
+static bool may_try(struct cn_durable *d)
+{
+	struct cn_durable_log *log = &d->log;
+
+	if (log->retry_at == CN_NEVER) {
+		log->retry_at = d->now + (d->host.limits.first_timeout / 16 << log->n_failures);
+	}
+	return cn_durable_reached(d, log->retry_at);
+}
+
+static void change(struct cn_durable *d)
+{
+	struct cn_durable_log *log = &d->log;
+	struct cn_store_request *r = &log->io.request;
+
+	/* The state goes first: a mark before any repair, a group's id before its entries. */
+	if (memcmp(&log->state, &log->stored, sizeof log->state) != 0) {
+		r->state = log->state;
+		cn_durable_submit(d, &log->io, CN_STORE_STATE, state_stored);
+	} else if (d->snapshot.file == CN_FILE_WHOLE) {
+		cn_durable_submit(d, &log->io, CN_STORE_SNAPSHOT_COMMIT, installed);
+	} else if (d->catch_up.match == CN_MATCH_TRUNCATING && cn_durable_in_epoch(d) &&
+		   d->election.vote >= CN_VOTE_STORED && log->last.index > d->catch_up.lo) {
+		r->index = d->catch_up.lo;
+		cn_durable_roll_back(d, r->index);
+		cn_durable_submit(d, &log->io, CN_STORE_TRUNCATE, truncated);
+	} else if (source(d) != NULL) {
+		append(d, source(d));
+	} else {
+		log->full = false; /* nothing waits for room */
+	}
+}
+
+static bool trim(struct cn_durable *d)
+{
+	struct cn_durable_log *log = &d->log;
+	uint64_t index = log->snapshot.point.index;
+
+	if (index > log->trimmed && !log->full) {
+		uint64_t unneeded = cn_durable_unneeded(d);
+
+		index = CN_MIN(index, unneeded);
+	}
+	if (index <= log->trimmed) {
+		return false;
+	}
+	log->trimmed = log->io.request.index = index;
+	log->io.request.keep = d->config.retention;
+	cn_durable_submit(d, &log->io, CN_STORE_TRIM, trimmed);
+	return true;
+}
+
+void cn_durable_log_tick(struct cn_durable *d)
+{
+	struct cn_durable_log *log = &d->log;
+
+	if (log->io.open) {
+		return;
+	}
+	if (log->phase == CN_LOG_UNLOADED) {
+		if (d->n_open == 0 && may_try(d)) {
+			log->phase = CN_LOG_LOADING;
+			log->io.request.found = &log->found;
+			cn_durable_submit(d, &log->io, CN_STORE_LOAD, loaded);
+		}
+		return;
+	}
+	update_state(d);
+	/* A snapshot's commit and the trim take several syncs each: no write waits for both. */
+	if (log->io.request.op == CN_STORE_SNAPSHOT_COMMIT && may_try(d)) {
+		change(d);
+	}
+	if (!log->io.open && !trim(d) && may_try(d)) {
+		change(d);
+	}
+}

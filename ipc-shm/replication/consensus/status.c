@@ -1,0 +1,172 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* What a durable replica says about itself, and the check of its invariants. */
+#include "ipc-shm/replication/consensus/parts.h"
+
+static const struct cn_voters *known_voters(const struct cn_durable *d)
+{
+	return d->history.voters.n != 0 ? &d->history.voters
+					: cn_durable_or_founders(d, &d->log.voters[0]);
+}
+
+static struct cn_durable_ids present(const struct cn_durable *d)
+{
+	struct cn_durable_ids list = {0};
+
+	if (d->log.state.replica != 0) {
+		cn_durable_add_id(list.ids, &list.n, d->log.state.replica);
+	}
+	for (uint32_t i = 0; i < d->group.n_peers; i++) {
+		if (d->group.peers[i].spoke) {
+			cn_durable_add_id(list.ids, &list.n, d->group.peers[i].id);
+		}
+	}
+	return list;
+}
+
+static uint32_t n_voters_present(const struct cn_durable *d)
+{
+	struct cn_durable_ids list = present(d);
+	uint32_t n = 0;
+
+	for (uint32_t i = 0; i < list.n; i++) {
+		n += cn_durable_is_voter(known_voters(d), list.ids[i]);
+	}
+	return n;
+}
+
+static enum coronet_replica_reason without_epoch(const struct cn_durable *d)
+{
+	enum coronet_replica_reason obstacle = d->election.obstacle;
+
+	if (obstacle == CORONET_REASON_FORGOTTEN || obstacle == CORONET_REASON_NEW_GROUP) {
+		return obstacle;
+	}
+	if (obstacle == CORONET_REASON_NO_MAJORITY &&
+		2 * n_voters_present(d) <= known_voters(d)->n) {
+		return obstacle;
+	}
+	return CORONET_REASON_ELECTION;
+}
+
+enum coronet_replica_reason cn_durable_reason(const struct cn_durable *d)
+{
+	if (d->final_reason != CORONET_REASON_NONE) {
+		return d->final_reason;
+	}
+	if (d->log.full || (d->receiver.wanted && d->snapshot.full)) {
+		return CORONET_REASON_DISK_FULL;
+	}
+	if (CN_LIKELY(cn_durable_current(d) && !d->receiver.wanted)) {
+		return cn_durable_is_voter(&d->history.voters, d->log.state.replica)
+			       ? CORONET_REASON_NONE
+			       : CORONET_REASON_NOT_ADDED;
+	}
+	if (d->group.link == CN_LINK_DETACHED) {
+		return CORONET_REASON_NO_DAEMON;
+	}
+	if (d->log.phase != CN_LOG_OPEN || d->apply.phase == CN_STATE_RESTORING) {
+		return CORONET_REASON_CATCHING_UP;
+	}
+	if (!cn_durable_in_epoch(d)) {
+		return without_epoch(d);
+	}
+	if (d->apply.phase != CN_STATE_WHOLE) {
+		/* It needs a peer's snapshot. */
+		return d->group.n_peers == 0 ? CORONET_REASON_FORGOTTEN
+					     : CORONET_REASON_CATCHING_UP;
+	}
+	if (d->receiver.wanted || d->catch_up.asked != 0 || d->apply.io.open) {
+		return CORONET_REASON_CATCHING_UP;
+	}
+	return CORONET_REASON_ELECTION;
+}
+
+static void describe_group(const struct cn_durable *d, struct cn_durable_status *ret)
+{
+	const struct cn_voters *voters = known_voters(d);
+
+	ret->voters.n = voters->n;
+	memcpy(ret->voters.ids, voters->ids, sizeof voters->ids);
+	ret->present = present(d);
+	for (uint32_t i = 0; i < d->election.n_ballots; i++) {
+		const struct cn_durable_ballot *b = &d->election.ballots[i];
+
+		if (b->answer.mark != CN_MARK_NONE || !cn_durable_is_group(b->answer.group)) {
+			cn_durable_add_id(ret->marked.ids, &ret->marked.n, b->id);
+		}
+	}
+	if (!cn_durable_in_epoch(d)) {
+		return;
+	}
+	ret->base.replicas = n_voters_present(d);
+	for (uint32_t i = 0; i < voters->n; i++) {
+		const struct cn_durable_record *r = cn_durable_record_of(d, voters->ids[i]);
+		bool current = r != NULL && r->logged > d->history.base.index;
+
+		ret->base.current += current;
+		ret->is_copy |= current && voters->ids[i] == d->log.state.replica && !d->log.full &&
+				!d->receiver.wanted;
+	}
+}
+
+void cn_durable_describe(const struct cn_durable *d, struct cn_durable_status *ret)
+{
+	enum coronet_replica_reason reason = cn_durable_reason(d);
+	const struct cn_durable_apply *a = &d->apply;
+	bool receiving = d->receiver.phase == CN_RECEIVER_ACTIVE;
+
+	*ret = (struct cn_durable_status){.mark = d->log.state.mark,
+		.lag = d->history.commit - CN_MIN(d->history.commit, a->point.index),
+		.committed = d->history.commit,
+		.disk_len = d->log.disk_len,
+		.text = d->text,
+		.counters = d->counters};
+	ret->base = (struct coronet_replica_status){
+		.state = reason == CORONET_REASON_NONE          ? CORONET_REPLICA_READY
+			 : reason == CORONET_REASON_CATCHING_UP ? CORONET_REPLICA_LOADING
+								: CORONET_REPLICA_WAITING,
+		.complete = a->phase == CN_STATE_WHOLE,
+		.index = CN_MAX(a->last_write, a->skip_to),
+		.donor = receiving ? d->receiver.donor : (struct coronet_member){0},
+		.loaded = receiving                        ? d->receiver.bytes
+			  : a->phase == CN_STATE_RESTORING ? a->restored
+							   : 0,
+		.restarts = d->n_restarts,
+		.refused = d->n_refused,
+		.rollbacks = d->n_rollbacks,
+		.reason = reason,
+		.id = d->log.state.replica,
+		.epoch = d->log.stored.promise,
+		.logged = d->log.last.index};
+	describe_group(d, ret);
+}
+
+void cn_durable_check(const struct cn_durable *d)
+{
+	const struct cn_durable_history *h = &d->history;
+	const struct cn_durable_window *w = &d->window;
+	const struct cn_durable_log *log = &d->log;
+
+	if (!cn_durable_alive(d)) {
+		return;
+	}
+	cn_durable_queue_check(&h->cache);
+	cn_durable_queue_check(&d->catch_up.fetched);
+	cn_assert(cn_durable_queue_empty(&h->cache) || h->cache.next == h->head.index + 1);
+	cn_assert(h->base.index <= h->head.index && h->commit <= h->head.index);
+	cn_assert(log->safe <= log->last.index && log->snapshot.point.index <= log->last.index);
+	cn_assert(log->stored.promise <= log->state.promise);
+	cn_assert(w->n_done <= w->n_sent && w->n_sent <= w->n_ever_sent);
+	cn_assert(w->n_ever_sent <= w->n_written && (w->cost == 0) == (w->n_done == w->n_written));
+	cn_assert(w->ring.start <= w->unsent && w->unsent <= w->ring.end);
+	cn_assert(d->reads.n_done <= d->reads.n_asked);
+	cn_assert(d->n_open <= CN_DURABLE_REQUESTS_MAX);
+	cn_assert(d->election.phase == CN_ELECTION_NONE ||
+		  (d->group.link == CN_LINK_REGULAR && log->phase == CN_LOG_OPEN));
+	if (d->election.vote >= CN_VOTE_STORED) {
+		cn_assert(log->stored.promise == d->election.epoch);
+	}
+	if (cn_durable_follows(d)) {
+		cn_assert(log->last.index <= h->head.index);
+	}
+}

@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Writes: an own one is kept until it is applied, and sent again in each epoch that lacks it. Those
+ * that gather while a message is on its way share the next.
+ */
+#include "ipc-shm/replication/consensus/parts.h"
+
+/** Writes are sent without waiting for a tick once they fill a message so far [bytes]. */
+#define MESSAGE_LEN ((size_t)32 << 10)
+
+/** In the window, a write is as long as on the wire. */
+static size_t size_at(const struct cn_durable_ring *ring, uint64_t *offset)
+{
+	const struct cn_durable_write *w = cn_durable_ring_at(ring, offset);
+
+	return cn_durable_write_size(w->len);
+}
+
+static bool send_some(struct cn_durable *d)
+{
+	struct cn_durable_window *w = &d->window;
+	struct cn_durable_msg m;
+	uint64_t end;
+	uint64_t n = 0;
+
+	m.data = cn_durable_ring_at(&w->ring, &w->unsent);
+	end = w->unsent;
+	do {
+		size_t size = size_at(&w->ring, &end);
+
+		end += size;
+		n++;
+	} while (end - w->unsent < MESSAGE_LEN && cn_durable_ring_continues(&w->ring, end));
+	m.len = (size_t)(end - w->unsent);
+	m.writes = (struct cn_durable_writes){.epoch = w->epoch,
+		.number = w->n_sent + 1,
+		.time_ns = d->host.wall_clock(d->host.env)};
+	if (!cn_durable_send(d, CN_DURABLE_WRITES, &m)) {
+		return false;
+	}
+	w->unsent = end;
+	w->n_sent += n;
+	w->n_ever_sent = CN_MAX(w->n_ever_sent, w->n_sent);
+	return true;
+}
+
+void cn_durable_writes_tick(struct cn_durable *d)
+{
+	struct cn_durable_window *w = &d->window;
+
+	if (CN_MUTANT(durable_resends_early) ? !cn_durable_in_epoch(d) : !cn_durable_current(d)) {
+		return;
+	}
+	/* The state has all that earlier epochs have left, so what is still open was lost. */
+	if (w->epoch != d->election.epoch) {
+		w->epoch = d->election.epoch;
+		d->counters.resent += w->n_sent - w->n_done;
+		if (!CN_MUTANT(durable_never_resends)) {
+			w->unsent = w->ring.start;
+			w->n_sent = w->n_done;
+		}
+		w->n_delivered = w->n_sent;
+	}
+	while (w->n_sent < w->n_written && send_some(d)) {
+	}
+}
+
+/** All writers' open writes must fit the cache, since only the cache has an entry at first. */
+static bool has_room(const struct cn_durable *d, size_t cost)
+{
+	const struct cn_durable_window *w = &d->window;
+
+	return w->cost == 0 ||
+	       (w->cost + cost <= d->host.limits.window &&
+		       2 * (w->cost + cost) * d->history.voters.n <= d->host.limits.cache);
+}
+
+cs_error_t cn_durable_write(
+	struct cn_durable *d, const void *data, size_t len, uint64_t *ret_number)
+{
+	struct cn_durable_window *w = &d->window;
+	struct cn_durable_write *head;
+	size_t size = cn_durable_write_size(len);
+
+	if (!cn_durable_alive(d)) {
+		return d->error;
+	}
+	if (len > d->host.limits.batch - sizeof(struct cn_entry)) {
+		return CS_ERR_TOO_BIG;
+	}
+	if (cn_durable_reason(d) != CORONET_REASON_NONE ||
+		!has_room(d, cn_entry_size((uint32_t)len))) {
+		return CS_ERR_TRY_AGAIN;
+	}
+	head = cn_durable_ring_push(&w->ring, size);
+	if (head == NULL) {
+		return CS_ERR_TRY_AGAIN;
+	}
+	memset((uint8_t *)head + size - 8, 0, 8); /* the padding */
+	head->len = len;
+	if (len != 0) {
+		memcpy(head + 1, data, len);
+	}
+	w->cost += cn_entry_size((uint32_t)len);
+	w->n_written++;
+	if (ret_number != NULL) {
+		*ret_number = w->n_written;
+	}
+	if (w->ring.end - w->unsent >= MESSAGE_LEN ||
+		(!d->ticking && w->n_delivered == w->n_sent)) {
+		cn_durable_writes_tick(d);
+	}
+	return CS_OK;
+}
+
+void cn_durable_finish_write(struct cn_durable *d, cs_error_t result)
+{
+	struct cn_durable_window *w = &d->window;
+	const struct cn_durable_write *head = cn_durable_ring_at(&w->ring, &w->ring.start);
+
+	w->cost -= cn_entry_size((uint32_t)head->len);
+	w->ring.start += cn_durable_write_size(head->len);
+	w->n_done++;
+	if (w->n_sent < w->n_done) {
+		w->n_sent = w->n_delivered = w->n_done;
+		w->unsent = w->ring.start;
+	}
+	if (d->config.done != NULL && cn_durable_alive(d)) {
+		d->config.done(d->config.context, w->n_done, result);
+	}
+}
+
+void cn_durable_on_writes(
+	struct cn_durable *d, struct coronet_member sender, const struct cn_durable_msg *m)
+{
+	struct cn_entry e = {.kind = CN_ENTRY_WRITE,
+		.time_ns = m->writes.time_ns,
+		.writer = m->header.incarnation,
+		.number = m->writes.number,
+		.node = sender.node,
+		.pid = sender.pid};
+
+	if (!cn_durable_epoch_is(
+		    d, CN_MUTANT(durable_write_any_epoch) ? d->election.epoch : m->writes.epoch)) {
+		return;
+	}
+	for (size_t at = 0; at < m->len; e.number++) {
+		struct cn_durable_write w;
+
+		memcpy(&w, m->data + at, sizeof w);
+		e.len = (uint32_t)w.len;
+		cn_durable_number(d, &e, m->data + at + sizeof w);
+		at += cn_durable_write_size(w.len);
+	}
+	if (e.writer == d->host.incarnation) {
+		d->window.n_delivered = e.number - 1;
+	}
+}

@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * One directory of a file system, as the store needs it. fs_posix.c has the real one, and
+ * tests/sim/disk_log/simfs.c one that fails in every way a disk can. Calls block, and return 0 or
+ * -errno. Two threads may call at once, for different files.
+ */
+#ifndef CN_FS_H
+#define CN_FS_H
+
+#include "rings/base/bits.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#define CN_FS_BLOCK 4096u /**< [bytes] */
+
+enum cn_fs_flags {
+	CN_FS_WRITE = 1,
+	CN_FS_CREATE = 2, /**< with CN_FS_WRITE; the name must be new */
+	/** May bypass the page cache: addresses, offsets and lengths are multiples of a block. */
+	CN_FS_DIRECT = 4,
+};
+
+struct cn_fs {
+	const char *path; /**< for messages */
+	uint64_t boot[2]; /**< changes when the page cache is lost; not zero */
+
+	/** Locks the directory until unlock() or the process's end; -EWOULDBLOCK: it is in use. */
+	int (*lock)(struct cn_fs *fs, bool shared);
+	void (*unlock)(struct cn_fs *fs);
+	/** Calls visit() for each name. visit() may create, rename and remove files. */
+	int (*list)(
+		struct cn_fs *fs, void (*visit)(void *context, const char *name), void *context);
+	int (*rename)(struct cn_fs *fs, const char *from, const char *to);
+	int (*remove)(struct cn_fs *fs, const char *name);
+	/** Makes every earlier creation, renaming and removal survive a power failure. */
+	int (*sync_names)(struct cn_fs *fs);
+
+	/** Returns a file's descriptor, or -errno. flags: enum cn_fs_flags. */
+	int (*open)(struct cn_fs *fs, const char *name, unsigned flags);
+	void (*close)(struct cn_fs *fs, int file);
+	int (*size)(struct cn_fs *fs, int file, uint64_t *ret);
+	/** Reads all len bytes; -ENODATA: the file ends before. */
+	int (*read)(struct cn_fs *fs, int file, void *buf, size_t len, uint64_t offset);
+	/** Writes all len bytes. */
+	int (*write)(struct cn_fs *fs, int file, const void *data, size_t len, uint64_t offset);
+	/** The same, and then these bytes survive a power failure; faster than write() and sync().
+	 */
+	int (*write_synced)(
+		struct cn_fs *fs, int file, const void *data, size_t len, uint64_t offset);
+	/** Reserves room for an empty file and makes it len zero bytes long. */
+	int (*allocate)(struct cn_fs *fs, int file, uint64_t len);
+	/** Cuts a file down to len bytes; -EMLINK: it has a second name. */
+	int (*shrink)(struct cn_fs *fs, int file, uint64_t len);
+	/** Starts to write the file's cached changes out, so that a later sync() is short. */
+	void (*write_back)(struct cn_fs *fs, int file);
+	/** Makes the file's contents and length survive a power failure. */
+	int (*sync)(struct cn_fs *fs, int file);
+};
+
+/**
+ * Opens a real directory.
+ *
+ * @param create make it if it is missing; its parent must exist
+ * @return 0 or -errno
+ * @role any
+ */
+CN_MUST_CHECK int cn_fs_posix_open(const char *path, bool create, struct cn_fs **ret);
+
+/** Closes what cn_fs_posix_open() gave, or NULL. @role owner */
+void cn_fs_posix_close(struct cn_fs *fs);
+
+#endif

@@ -1,0 +1,508 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Loading a directory: it checks the snapshot and the log after it, tells a torn last batch from
+ * damage, and syncs what it reports. It removes nothing that is damaged, since an operator may
+ * need the rest; the next new segment does that.
+ */
+#include "ipc-shm/replication/disk_log/log.h"
+#include "ipc-shm/replication/disk_log/snapshot.h"
+#include "ipc-shm/replication/disk_log/store_parts.h"
+#include "rings/base/mutant.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define SCAN_AHEAD (1u << 20) /**< [bytes] */
+
+struct load {
+	struct cn_store *store;
+	struct cn_store_found *found;
+	char damage[CN_STORE_TEXT_MAX]; /**< the first that was met */
+	uint64_t *numbers;              /**< [n_numbers] of the segments that the state covers */
+	size_t n_numbers;
+	size_t cap_numbers;
+	bool out_of_memory;
+	bool has_snapshot_point; /**< the log has the snapshot's last entry, or begins after it */
+	bool is_torn;
+	uint64_t last_batch; /**< offset in the segment that was checked last; 0: it has none */
+	uint64_t end;        /**< offset after that batch */
+	uint64_t checked;    /**< [bytes] of earlier segments */
+	uint64_t to_check;
+};
+
+/** Notes damage, and lets loading go on; any other failure ends it. */
+static enum cn_io tolerate(struct load *load, enum cn_io io)
+{
+	if (io != CN_IO_DAMAGE) {
+		return io;
+	}
+	if (load->damage[0] == '\0') {
+		memcpy(load->damage, load->store->text, sizeof load->damage);
+	}
+	load->store->damaged = true;
+	return CN_IO_OK;
+}
+
+static void note_segment(void *context, const char *name)
+{
+	struct load *load = context;
+	const struct cn_file_header *state = &load->store->state;
+	uint64_t number;
+
+	if (cn_format_parse_name(name, &number) != CN_FILE_SEGMENT ||
+		number < state->state.first_segment || number > state->state.last_segment) {
+		return;
+	}
+	if (load->n_numbers == load->cap_numbers) {
+		const size_t cap = 2 * load->cap_numbers + 16;
+		uint64_t *grown = reallocarray(load->numbers, cap, sizeof *grown);
+
+		if (grown == NULL) {
+			load->out_of_memory = true;
+			return;
+		}
+		load->numbers = grown;
+		load->cap_numbers = cap;
+	}
+	load->numbers[load->n_numbers++] = number;
+}
+
+static int compare_numbers(const void *a, const void *b)
+{
+	const uint64_t x = *(const uint64_t *)a;
+	const uint64_t y = *(const uint64_t *)b;
+
+	return (x > y) - (x < y);
+}
+
+static enum cn_io read_segment_header(
+	struct cn_store *store, uint64_t number, struct cn_file_header *ret)
+{
+	const enum cn_io io = cn_log_select(store, number);
+
+	return io != CN_IO_OK
+		       ? io
+		       : cn_store_read_header(store, &store->reader.segment, CN_FILE_SEGMENT, ret);
+}
+
+/** Enters a segment in the table. One with a bad header is left out, as if it were missing. */
+static enum cn_io enter_segment(struct load *load, uint64_t number)
+{
+	struct cn_store *store = load->store;
+	struct cn_file_header header;
+	enum cn_io io = read_segment_header(store, number, &header);
+	size_t n;
+
+	if (io != CN_IO_OK) {
+		return io == CN_IO_DAMAGE ? CN_IO_OK : io;
+	}
+	io = cn_log_add_segment(
+		store, &(struct cn_segment){
+			       number, header.segment.previous.index + 1, header.segment.len});
+	n = store->n_segments;
+	/* Before a missing segment lie entries that it may have made void. */
+	if (io == CN_IO_OK && n > 1 &&
+		store->segments[n - 2].number != header.segment.previous_segment &&
+		header.segment.previous.index <= store->snapshot.point.index) {
+		cn_log_keep_segments(store, n - 1, 1);
+	}
+	return io;
+}
+
+/** Says why a segment that the log needs is not in the table. */
+static enum cn_io explain_absence(struct cn_store *store, uint64_t number)
+{
+	struct cn_file_header header;
+	const enum cn_io io = read_segment_header(store, number, &header);
+
+	return io != CN_IO_OK ? io
+			      : cn_store_say(store, CN_IO_DAMAGE, store->reader.segment.name,
+					"offset 0: the segment does not fit the others");
+}
+
+static enum cn_io list_segments(struct load *load)
+{
+	struct cn_store *store = load->store;
+	const int rc = store->fs->list(store->fs, note_segment, load);
+	enum cn_io io = CN_IO_OK;
+
+	if (rc < 0 || load->out_of_memory) {
+		return cn_store_say(store, CN_IO_UNAVAILABLE, NULL, "cannot list: %s",
+			strerrordesc_np(rc < 0 ? -rc : ENOMEM));
+	}
+	if (load->n_numbers != 0) {
+		qsort(load->numbers, load->n_numbers, sizeof *load->numbers, compare_numbers);
+	}
+	for (size_t i = 0; i < load->n_numbers && io == CN_IO_OK; i++) {
+		io = enter_segment(load, load->numbers[i]);
+	}
+	return io;
+}
+
+static void note_entry(struct cn_store_found *found, const struct cn_entry *entry, uint64_t epoch)
+{
+	found->log_len += cn_entry_size(entry->len);
+	if (entry->kind == CN_ENTRY_VOTERS) {
+		found->voters_before = found->voters;
+		memcpy(&found->voters, cn_entry_data(entry), sizeof found->voters);
+		found->voters.index = entry->index;
+	}
+	if (entry->epoch == epoch) {
+		return;
+	}
+	if (found->n_epochs == CN_STORE_EPOCHS_MAX) {
+		found->n_epochs--;
+		memmove(found->epochs, found->epochs + 1, found->n_epochs * sizeof *found->epochs);
+		found->more_epochs = true;
+	}
+	found->epochs[found->n_epochs++] = (struct cn_epoch_start){entry->epoch, entry->index};
+}
+
+/** Follows the chain through the batch that was just read, up to the entry `last`. */
+static enum cn_io check_entries(struct load *load, uint64_t last)
+{
+	struct cn_store *store = load->store;
+	const struct cn_log_batch *batch = &store->reader.batch;
+	const struct cn_log_point *snapshot = &store->snapshot.point;
+
+	for (size_t offset = 0; offset < batch->len && store->last.index < last;) {
+		const struct cn_entry *entry = (const void *)(batch->entries + offset);
+
+		if (!cn_entry_follows(entry, &store->last) ||
+			(entry->index == snapshot->index &&
+				(entry->chain != snapshot->chain ||
+					entry->epoch != snapshot->epoch))) {
+			return cn_store_say(store, CN_IO_DAMAGE, store->reader.segment.name,
+				"offset %" PRIu64 ": entry %" PRIu64
+				" breaks the chain of checksums",
+				batch->offset, entry->index);
+		}
+		if (entry->index > snapshot->index) {
+			note_entry(load->found, entry, store->last.epoch);
+		}
+		load->has_snapshot_point |= entry->index == snapshot->index;
+		store->last = cn_entry_point(entry);
+		offset += cn_entry_size(entry->len);
+	}
+	if (store->last.index > snapshot->index) {
+		load->found->padding += batch->end - batch->offset - batch->len;
+	}
+	return CN_IO_OK;
+}
+
+/** After the last whole batch there may be sectors of one torn batch, and otherwise only zeros. */
+static enum cn_io check_rest(struct load *load, const struct cn_segment *segment)
+{
+	struct cn_store *store = load->store;
+	const struct cn_open_file *file = &store->reader.segment;
+
+	for (uint64_t offset = load->end; offset < segment->len; offset += CN_SECTOR) {
+		const uint64_t in_block = offset % CN_FS_BLOCK;
+		const struct cn_sector *sector = NULL;
+		const enum cn_io io =
+			cn_log_fetch(store, offset - in_block, CN_FS_BLOCK, SCAN_AHEAD, &sector);
+		enum cn_sector_check check;
+
+		if (io != CN_IO_OK) {
+			return io;
+		}
+		sector += in_block / CN_SECTOR;
+		check = cn_format_check_sector(sector, file->key + offset);
+		if (check == CN_SECTOR_BAD) {
+			return cn_store_say(store, CN_IO_DAMAGE, file->name,
+				"offset %" PRIu64 ": bad checksum", offset);
+		}
+		if (check == CN_SECTOR_VALID &&
+			sector->position != (offset - load->end) / CN_SECTOR) {
+			return cn_store_say(store, CN_IO_DAMAGE, file->name,
+				"offset %" PRIu64 ": a batch has zeros in it, but is not the last",
+				load->end);
+		}
+		load->is_torn |= check == CN_SECTOR_VALID;
+	}
+	return CN_IO_OK;
+}
+
+/** Checks the entries of a segment whose header fits the log so far. */
+static enum cn_io check_segment(struct load *load, size_t idx)
+{
+	struct cn_store *store = load->store;
+	const struct cn_segment *segment = &store->segments[idx];
+	const bool is_last = idx + 1 == store->n_segments;
+	const uint64_t last = is_last ? UINT64_MAX : segment[1].first - 1;
+	enum cn_io io = CN_IO_OK;
+
+	load->last_batch = 0;
+	load->end = CN_FS_BLOCK;
+	while (io == CN_IO_OK && store->last.index < last) {
+		io = cn_log_read_batch(store, segment, load->end, SCAN_AHEAD);
+		io = io != CN_IO_OK ? io : check_entries(load, last);
+		if (io == CN_IO_OK) {
+			load->last_batch = load->end;
+			load->end = store->reader.batch.end;
+		}
+		if (store->options.progress != NULL) {
+			store->options.progress(
+				store->options.context, load->checked + load->end, load->to_check);
+		}
+	}
+	load->checked += segment->len;
+	if (io == CN_IO_DAMAGE && is_last && CN_MUTANT(damage_taken_as_torn)) {
+		return CN_IO_OK;
+	}
+	if (io == CN_IO_GONE) {
+		return is_last ? check_rest(load, segment) : CN_IO_DAMAGE;
+	}
+	return io;
+}
+
+/** Checks that a segment begins where the log has got to; the first one sets that place. */
+static enum cn_io check_start(struct load *load, size_t idx, bool is_first)
+{
+	struct cn_store *store = load->store;
+	const struct cn_log_point *snapshot = &store->snapshot.point;
+	struct cn_file_header header;
+	const enum cn_io io = read_segment_header(store, store->segments[idx].number, &header);
+	const struct cn_log_point *previous = &header.segment.previous;
+
+	if (io != CN_IO_OK) {
+		return io;
+	}
+	if (is_first && previous->index < snapshot->index) {
+		store->last = *previous;
+		return CN_IO_OK;
+	}
+	if (previous->index != store->last.index || previous->chain != store->last.chain) {
+		return header.segment.previous_segment == 0
+			       ? explain_absence(store, header.number)
+			       : explain_absence(store, header.segment.previous_segment);
+	}
+	load->has_snapshot_point |= is_first;
+	return CN_IO_OK;
+}
+
+/** If the log broke off because the next segment is missing, names that one instead. */
+static enum cn_io blame_gap(struct cn_store *store, size_t idx)
+{
+	char text[CN_STORE_TEXT_MAX];
+	struct cn_file_header next;
+
+	memcpy(text, store->text, sizeof text);
+	if (idx + 1 < store->n_segments &&
+		read_segment_header(store, store->segments[idx + 1].number, &next) == CN_IO_OK &&
+		next.segment.previous_segment != store->segments[idx].number) {
+		return explain_absence(store, next.segment.previous_segment);
+	}
+	memcpy(store->text, text, sizeof text);
+	return CN_IO_DAMAGE;
+}
+
+/** Checks the log from the segment with the snapshot's end on, and cuts the table at damage. */
+static enum cn_io check_log(struct load *load)
+{
+	struct cn_store *store = load->store;
+	const uint64_t last_number = store->state.state.last_segment;
+	size_t from = 0;
+	size_t n_valid;
+	enum cn_io io = CN_IO_OK;
+
+	load->to_check = store->segments_len;
+	while (from + 1 < store->n_segments &&
+		store->segments[from + 1].first <= store->snapshot.point.index + 1) {
+		load->to_check -= store->segments[from++].len;
+	}
+	for (n_valid = from; n_valid < store->n_segments && io == CN_IO_OK;) {
+		io = check_start(load, n_valid, n_valid == from);
+		if (io == CN_IO_OK) {
+			io = check_segment(load, n_valid);
+			io = io == CN_IO_DAMAGE ? blame_gap(store, n_valid) : io;
+			n_valid++;
+		}
+	}
+	if (io == CN_IO_OK && last_number != 0 &&
+		(n_valid == 0 || store->segments[n_valid - 1].number != last_number)) {
+		io = explain_absence(store, last_number);
+	} else if (io == CN_IO_OK && n_valid != 0 && !load->has_snapshot_point) {
+		io = cn_store_say(store, CN_IO_DAMAGE, store->reader.segment.name,
+			"offset %" PRIu64 ": the log ends before the snapshot", load->end);
+	}
+	if (!load->has_snapshot_point) {
+		n_valid = 0;
+		store->last = store->snapshot.point;
+	}
+	cn_log_keep_segments(store, 0, n_valid);
+	return io;
+}
+
+/** A killed process or a failed sync may have left the last batch in the page cache only. */
+static enum cn_io reopen_tail(struct load *load)
+{
+	struct cn_store *store = load->store;
+	const uint64_t number = store->segments[store->n_segments - 1].number;
+	const size_t span = load->last_batch == 0 ? 0 : (size_t)(load->end - load->last_batch);
+	const struct cn_sector *sectors = NULL;
+	enum cn_io io = cn_log_select(store, number);
+	int rc;
+
+	if (io == CN_IO_OK && span != 0) {
+		io = cn_log_fetch(store, load->last_batch, span, 0, &sectors);
+	}
+	if (io != CN_IO_OK) {
+		return io;
+	}
+	rc = cn_store_open_file(store, CN_FILE_SEGMENT, number,
+		CN_FS_WRITE | cn_store_segment_flags(store), &store->tail);
+	if (rc < 0) {
+		return cn_store_create_failed(store, store->tail.name, rc);
+	}
+	if (span != 0 && !CN_MUTANT(tail_not_rewritten)) {
+		rc = store->fs->write(store->fs, store->tail.file, sectors, span, load->last_batch);
+		rc = rc < 0 ? rc : store->fs->sync(store->fs, store->tail.file);
+	}
+	store->tail_end = load->end;
+	if ((load->is_torn && !CN_MUTANT(torn_batch_overwritten)) || store->damaged) {
+		cn_store_close_file(store, &store->tail);
+	}
+	return rc == 0 ? CN_IO_OK
+		       : cn_store_say(store, CN_IO_ERROR, store->tail.name,
+				 "offset %" PRIu64 ": cannot write: %s", load->last_batch,
+				 strerrordesc_np(-rc));
+}
+
+static bool has_unsynced_appends(const struct cn_store *store)
+{
+	return (store->state.state.boot[0] | store->state.state.boot[1]) != 0;
+}
+
+/** Sets the mark and its explanation. An earlier mark stays. */
+static void set_mark(struct load *load)
+{
+	struct cn_store *store = load->store;
+	struct cn_file_header *state = &store->state;
+	enum cn_store_mark mark = store->damaged ? CN_MARK_DAMAGE : store->owed;
+
+	if (has_unsynced_appends(store) && !CN_MUTANT(reboot_unnoticed) &&
+		memcmp(state->state.boot, store->fs->boot, sizeof state->state.boot) != 0) {
+		mark = CN_MARK_REBOOT; /* holes in the log are to be expected then */
+		(void)cn_store_say(store, CN_IO_DAMAGE, NULL,
+			"the machine has restarted while writes were not synced");
+		memcpy(load->damage, store->text, sizeof load->damage);
+	}
+	if (state->mark == CN_MARK_NONE) {
+		state->mark = mark;
+	}
+	state->promise = CN_MAX(state->promise, store->last.epoch);
+}
+
+/** Puts on the disk all that loading is about to report. */
+static enum cn_io settle(struct load *load)
+{
+	struct cn_store *store = load->store;
+	const int rc = store->fs->sync_names(store->fs);
+	enum cn_io io = rc < 0 ? cn_store_create_failed(store, NULL, rc) : CN_IO_OK;
+
+	if (io == CN_IO_OK && store->n_segments != 0) {
+		io = reopen_tail(load);
+	}
+	if (io == CN_IO_OK && has_unsynced_appends(store) && !store->options.no_sync) {
+		io = cn_log_sync(store);
+	}
+	if (io != CN_IO_OK) {
+		return io;
+	}
+	for (size_t i = 0; i < CN_ARRAY_LEN(store->fs->boot); i++) {
+		store->state.state.boot[i] = store->options.no_sync ? store->fs->boot[i] : 0;
+	}
+	io = cn_store_write_state(store);
+	if (io != CN_IO_OK) {
+		return io;
+	}
+	if (!store->damaged) {
+		cn_store_discard_unused(store);
+	}
+	cn_store_want_spare(store);
+	store->owed = CN_MARK_NONE;
+	return CN_IO_OK;
+}
+
+/** Finds the damage that a replica would pass over, since it loses no entry by it. */
+static bool find_flaw(struct cn_store *store)
+{
+	struct cn_file_header header;
+
+	if (store->has_bad_copy) {
+		(void)cn_store_say(store, CN_IO_DAMAGE, CN_STATE_FILE,
+			"offset %u: one of the two copies is bad",
+			store->weaker_copy * CN_FS_BLOCK);
+		return true;
+	}
+	if (store->n_segments == 0 ||
+		store->segments[0].number == store->state.state.first_segment) {
+		return false;
+	}
+	if (read_segment_header(store, store->segments[0].number, &header) == CN_IO_OK) {
+		(void)explain_absence(store, header.segment.previous_segment);
+	}
+	return true;
+}
+
+static enum cn_io load_files(struct load *load)
+{
+	struct cn_store *store = load->store;
+	struct cn_store_found *found = load->found;
+	enum cn_io io = tolerate(load, store->damaged ? CN_IO_DAMAGE : CN_IO_OK);
+
+	if (store->state.state.snapshot != 0) {
+		io = tolerate(load, cn_snapshot_load(store));
+	}
+	found->has_snapshot = store->snapshot_file.file >= 0;
+	found->voters = found->has_snapshot ? store->snapshot.voters : store->state.state.founders;
+	found->voters_before = found->voters;
+	store->last = store->snapshot.point;
+	io = io != CN_IO_OK ? io : list_segments(load);
+	io = io != CN_IO_OK ? io : tolerate(load, check_log(load));
+	if (io != CN_IO_OK) {
+		return io;
+	}
+	set_mark(load);
+	return store->options.read_only ? CN_IO_OK : settle(load);
+}
+
+enum cn_io cn_store_load(struct cn_store *store, struct cn_store_found *found)
+{
+	const struct cn_file_header *state = &store->state;
+	struct load load = {.store = store, .found = found};
+	enum cn_io io;
+
+	cn_store_reset(store);
+	*found = (struct cn_store_found){.first = 1};
+	if (cn_store_read_state(store) < 0) {
+		return CN_IO_UNAVAILABLE;
+	}
+	if (!store->has_state) {
+		found->empty = true;
+		return CN_IO_OK;
+	}
+	io = load_files(&load);
+	free(load.numbers);
+	if (io != CN_IO_OK) {
+		return io;
+	}
+	memcpy(store->text, load.damage, sizeof store->text);
+	found->state = (struct cn_store_state){
+		.group = {state->group[0], state->group[1]},
+		.promise = state->promise,
+		.replica = state->replica,
+		.mark = state->mark,
+		.founders = state->state.founders,
+	};
+	found->damaged = store->damaged;
+	found->flawed = store->options.read_only && !store->damaged && find_flaw(store);
+	found->snapshot = store->snapshot;
+	found->snapshot_len = store->snapshot_len;
+	found->first = cn_log_first(store);
+	found->last = store->last;
+	return CN_IO_OK;
+}

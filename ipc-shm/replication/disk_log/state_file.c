@@ -1,0 +1,262 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The state file. It has two copies of one sector, in separate blocks, which are written and
+ * synced one after the other. So either copy has all that was ever reported as stored, and damage
+ * to one of them loses nothing.
+ */
+#include "ipc-shm/replication/disk_log/store_parts.h"
+
+#include "rings/base/mutant.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#define COPIES 2u
+
+/** What the names in the directory tell. */
+struct listing {
+	bool has_state_file;
+	char foreign[CN_FILE_NAME_MAX]; /**< the start of one such name */
+	uint64_t first_segment;
+	uint64_t last_segment;
+	uint64_t first_snapshot; /**< a later one may be unfinished */
+	uint64_t highest;
+};
+
+static void keep_lowest(uint64_t *lowest, uint64_t number)
+{
+	if (*lowest == 0 || number < *lowest) {
+		*lowest = number;
+	}
+}
+
+static void note_name(void *context, const char *name)
+{
+	struct listing *listing = context;
+	uint64_t number;
+	const enum cn_file_kind kind = cn_format_parse_name(name, &number);
+
+	if (kind == CN_FILE_STATE) {
+		listing->has_state_file = true;
+	} else if (kind == CN_FILE_FOREIGN) {
+		(void)snprintf(listing->foreign, sizeof listing->foreign, "%s", name);
+	} else if (kind == CN_FILE_SNAPSHOT) {
+		keep_lowest(&listing->first_snapshot, number);
+	} else if (kind == CN_FILE_SEGMENT) {
+		keep_lowest(&listing->first_segment, number);
+		listing->last_segment = CN_MAX(listing->last_segment, number);
+	}
+	listing->highest = CN_MAX(listing->highest, number);
+}
+
+/** Takes the newer valid copy, if there is one. */
+static int read_copies(struct cn_store *store, int file)
+{
+	store->has_bad_copy = false;
+	for (unsigned i = 0; i < COPIES; i++) {
+		struct cn_file_header copy;
+		const int rc = store->fs->read(
+			store->fs, file, &copy, sizeof copy, (uint64_t)i * CN_FS_BLOCK);
+		const enum cn_header_check check =
+			rc < 0 ? CN_HEADER_BAD : cn_format_check_header(&copy, CN_FILE_STATE);
+
+		store->has_bad_copy |= check == CN_HEADER_BAD;
+		if (check == CN_HEADER_UNSUPPORTED) {
+			(void)cn_store_say(store, CN_IO_REFUSED, CN_STATE_FILE,
+				"written in a later format than %u, or in another byte order; use "
+				"the version of Coronet that wrote it",
+				CN_FORMAT_VERSION);
+			return -EPROTONOSUPPORT;
+		}
+		if (check == CN_HEADER_VALID &&
+			(!store->has_state || copy.number > store->state.number)) {
+			store->state = copy;
+			store->has_state = true;
+			store->weaker_copy = 1 - i;
+		}
+	}
+	return 0;
+}
+
+static enum cn_io salvage_from(struct cn_store *store, enum cn_file_kind kind, uint64_t number)
+{
+	struct cn_open_file file = {.file = -1};
+	struct cn_file_header header;
+	const int rc = cn_store_open_file(store, kind, number, 0, &file);
+	const enum cn_io io = rc < 0 ? cn_store_read_failed(store, file.name, 0, rc)
+				     : cn_store_read_header(store, &file, kind, &header);
+
+	cn_store_close_file(store, &file);
+	if (io == CN_IO_OK) {
+		store->state = header;
+		memset(store->state.room, 0, sizeof store->state.room);
+		store->state.state.founders =
+			kind == CN_FILE_SEGMENT ? header.segment.founders : header.snapshot.voters;
+	}
+	return io;
+}
+
+/** Every file's header has the identity, so the log outlives the state file for an operator. */
+static int salvage(struct cn_store *store, const struct listing *listing)
+{
+	enum cn_io io = salvage_from(store, CN_FILE_SEGMENT, listing->last_segment);
+
+	if (io == CN_IO_DAMAGE) {
+		io = salvage_from(store, CN_FILE_SEGMENT, listing->first_segment);
+	}
+	if (io == CN_IO_DAMAGE) {
+		io = salvage_from(store, CN_FILE_SNAPSHOT, listing->first_snapshot);
+	}
+	if (io != CN_IO_OK && io != CN_IO_DAMAGE) {
+		return io == CN_IO_REFUSED ? -EPROTONOSUPPORT : -EIO;
+	}
+	if (io == CN_IO_DAMAGE && !listing->has_state_file && listing->foreign[0] != '\0') {
+		(void)cn_store_say(store, CN_IO_REFUSED, NULL,
+			"it has no " CN_STATE_FILE ", and no file with a replica's header; name "
+			"another directory, or empty this one");
+		return -ENOTEMPTY;
+	}
+	store->state.state.first_segment = listing->first_segment;
+	store->state.state.last_segment = listing->last_segment;
+	store->state.state.snapshot = listing->first_snapshot;
+	store->state.mark = CN_MARK_DAMAGE;
+	store->has_state = true;
+	store->damaged = true;
+	(void)cn_store_say(store, CN_IO_DAMAGE, CN_STATE_FILE, "%s",
+		listing->has_state_file ? "offsets 0 and 4096: both copies are bad"
+					: "the file is missing");
+	return 0;
+}
+
+static int check_owner(struct cn_store *store)
+{
+	const struct cn_file_header *state = &store->state;
+	char name[CN_STORE_NAME_MAX + 1] = {0};
+
+	memcpy(name, state->name, sizeof state->name);
+	if (name[0] != '\0' && store->name[0] != '\0' && strcmp(name, store->name) != 0) {
+		(void)cn_store_say(store, CN_IO_REFUSED, NULL,
+			"it belongs to the group \"%s\", not \"%s\"; name another directory", name,
+			store->name);
+		return -EEXIST;
+	}
+	if (state->replica != 0 && store->options.replica != 0 &&
+		state->replica != store->options.replica) {
+		(void)cn_store_say(store, CN_IO_REFUSED, NULL,
+			"it belongs to replica %" PRIu32 ", not %" PRIu32
+			"; use that id, or name another directory",
+			state->replica, store->options.replica);
+		return -EEXIST;
+	}
+	if (name[0] != '\0') {
+		memcpy(store->name, name, sizeof name);
+	}
+	memcpy(store->state.name, store->name, sizeof store->state.name);
+	return 0;
+}
+
+static int read_state_file(struct cn_store *store)
+{
+	const int file = store->fs->open(store->fs, CN_STATE_FILE, 0);
+	int rc;
+
+	if (file < 0) {
+		(void)cn_store_read_failed(store, CN_STATE_FILE, 0, file);
+		return file;
+	}
+	rc = read_copies(store, file);
+	store->fs->close(store->fs, file);
+	return rc;
+}
+
+int cn_store_read_state(struct cn_store *store)
+{
+	struct listing listing = {0};
+	int rc = store->fs->list(store->fs, note_name, &listing);
+
+	store->state = (struct cn_file_header){.salt = store->options.random};
+	store->has_state = false;
+	store->damaged = false;
+	if (rc < 0) {
+		(void)cn_store_say(
+			store, CN_IO_UNAVAILABLE, NULL, "cannot list: %s", strerrordesc_np(-rc));
+		return rc;
+	}
+	if (listing.has_state_file) {
+		rc = read_state_file(store);
+	}
+	if (rc < 0 || store->has_state) {
+		/* Nothing is left to find out. */
+	} else if (listing.has_state_file || listing.last_segment + listing.first_snapshot != 0) {
+		rc = salvage(store, &listing);
+	} else if (listing.foreign[0] != '\0') {
+		(void)cn_store_say(store, CN_IO_REFUSED, NULL,
+			"it holds \"%s\" and no replica; name a replica's directory, or an empty "
+			"one",
+			listing.foreign);
+		rc = -ENOTEMPTY;
+	}
+	/* The state may name a file that is missing; its number is not used again. */
+	store->next_number = 1 + CN_MAX(listing.highest, CN_MAX(store->state.state.last_segment,
+								 store->state.state.snapshot));
+	return rc < 0 ? rc : check_owner(store);
+}
+
+/** The file gets its name only when it is whole: half of one would count as damage. */
+static enum cn_io create(struct cn_store *store)
+{
+	struct cn_fs *fs = store->fs;
+	uint8_t *blocks = (uint8_t *)store->output;
+	int file;
+	int rc;
+
+	memset(blocks + CN_FS_BLOCK, 0, CN_FS_BLOCK);
+	memcpy(blocks + CN_FS_BLOCK, &store->state, sizeof store->state);
+	(void)fs->remove(fs, CN_NEW_STATE_FILE); /* a crash may have left one */
+	file = fs->open(fs, CN_NEW_STATE_FILE, CN_FS_WRITE | CN_FS_CREATE);
+	if (file < 0) {
+		return cn_store_create_failed(store, CN_NEW_STATE_FILE, file);
+	}
+	rc = fs->write(fs, file, blocks, (size_t)COPIES * CN_FS_BLOCK, 0);
+	rc = rc < 0 ? rc : fs->sync(fs, file);
+	rc = rc < 0 ? rc : fs->rename(fs, CN_NEW_STATE_FILE, CN_STATE_FILE);
+	rc = rc < 0 ? rc : fs->sync_names(fs);
+	fs->close(fs, file);
+	store->has_state = store->has_state || rc == 0;
+	return rc < 0 ? cn_store_create_failed(store, CN_STATE_FILE, rc) : CN_IO_OK;
+}
+
+enum cn_io cn_store_write_state(struct cn_store *store)
+{
+	struct cn_fs *fs = store->fs;
+
+	store->state.number++;
+	cn_format_seal_header(&store->state, CN_FILE_STATE);
+	memset(store->output, 0, CN_FS_BLOCK);
+	memcpy(store->output, &store->state, sizeof store->state);
+	if (store->state_file < 0 && store->has_state) {
+		store->state_file = fs->open(fs, CN_STATE_FILE, CN_FS_WRITE);
+	}
+	if (!store->has_state || store->state_file == -ENOENT) {
+		return create(store);
+	}
+	if (store->state_file < 0) {
+		return cn_store_say(store, CN_IO_UNAVAILABLE, CN_STATE_FILE, "cannot write: %s",
+			strerrordesc_np(-store->state_file));
+	}
+	for (unsigned i = CN_MUTANT(one_state_copy); i < COPIES; i++) {
+		const uint64_t offset = (uint64_t)store->weaker_copy * CN_FS_BLOCK;
+		int rc = fs->write(fs, store->state_file, store->output, CN_FS_BLOCK, offset);
+
+		rc = rc < 0 ? rc : fs->sync(fs, store->state_file);
+		if (rc < 0) {
+			return cn_store_say(store, CN_IO_ERROR, CN_STATE_FILE,
+				"offset %" PRIu64 ": cannot write: %s", offset,
+				strerrordesc_np(-rc));
+		}
+		store->weaker_copy = 1 - store->weaker_copy;
+	}
+	return CN_IO_OK;
+}

@@ -1,0 +1,196 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""Quorum under untidy faults, with real daemons: cuts in steps, hold-downs, loss, a hung thread.
+
+Each deadline is several times what the manual gives, and shorter than the timeout or hold-down
+that must not be waited for. tests/sim/sim_quorum checks the exact bounds.
+"""
+import ctypes
+import os
+import signal
+import subprocess
+import time
+
+import harness  # noqa: F401
+import vsrun
+from checks import expect
+from test_failover import ALL, VOTES, WAIT_S, Run
+
+TOKEN_S = 1.0
+SECOND = {"token": 1000}
+# Less than the second hold-down, which is 8 token timeouts.
+RETURN_S = 6
+NO_QUORUM = "This partition has no quorum."
+PTRACE_DETACH, PTRACE_SEIZE, PTRACE_INTERRUPT = 17, 0x4206, 0x4207
+
+
+class Watched(Run):
+    """A whole cluster with quorum, which notices when a node loses that."""
+
+    def __init__(self, args, totem, nodes=3, option=None):
+        super().__init__(args, totem, nodes)
+        if option:
+            for i, node in self.cluster.nodes.items():
+                self.cluster.set_conf(i, self.cluster.conf(node).replace(
+                    VOTES, VOTES.replace("}", f"\t{option}: 1\n}}")))
+        self.losses = {}
+
+    def start(self):
+        self.begin(self.nodes)
+        self.has_quorum(self.nodes)
+        self.losses = {i: self.cluster.log_text(i).count(NO_QUORUM) for i in self.nodes}
+
+    def has_quorum(self, members):
+        """Waits until these nodes are a ring, and the last word of each is that it has quorum."""
+        self.reach(members)
+        for i in members:
+            vsrun.wait_for(
+                lambda i=i: self.cluster.log_text(i).rpartition("This partition has ")[2]
+                .startswith("quorum"), WAIT_S, f"node {i} has no quorum in the ring {members}")
+
+    def lost_quorum(self, nodeid):
+        return self.cluster.log_text(nodeid).count(NO_QUORUM) > self.losses[nodeid]
+
+    def expect_quorum_kept(self, nodeids):
+        for i in nodeids:
+            expect(not self.lost_quorum(i), lambda i=i: f"node {i} lost quorum: {self.rings(i)}")
+
+    def returns(self):
+        """Waits for the whole ring, but not for as long as a second hold-down."""
+        vsrun.wait_for(lambda: self.all_rings(1)[-1] == self.nodes, RETURN_S,
+                       lambda: f"the ring is not whole: {self.rings(1)}")
+
+
+def cut_in_steps(args, cut_off, first):
+    """A node loses one path, and all of them just before that times out."""
+    token_s = 5
+    others = [i for i in ALL if i != cut_off]
+    with Watched(args, {"token": token_s * 1000}) as run:
+        run.start()
+        subprocess.run(["nft", "-f", "-"], text=True, check=True, input=(
+            "table bridge cut {\nchain forward {\ntype filter hook forward priority 0;\n"
+            f"iifname cnv{first} oifname cnv{cut_off} drop\n"
+            f"iifname cnv{cut_off} oifname cnv{first} drop\n}}\n}}\n"))
+        try:
+            time.sleep(0.75 * token_s)
+            run.cluster.silence(cut_off, 0)
+            run.reach(others)
+            vsrun.wait_for(lambda: run.lost_quorum(cut_off), 0.4 * token_s,
+                           f"node {cut_off} keeps quorum beside the ring {others}")
+        finally:
+            subprocess.run(["nft", "delete", "table", "bridge", "cut"], check=True)
+        run.expect_quorum_kept(others)
+
+
+def held_node_is_needed(args):
+    """Node 3 is held down when node 2 stops. With wait_for_all a lost quorum would not return."""
+    with Watched(args, SECOND, option="wait_for_all") as run:
+        run.start()
+        for _ in range(2):
+            run.has_quorum(ALL)
+            run.cluster.silence(3, 0)
+            run.reach([1, 2])
+            run.reach([3])
+            run.cluster.silence(3, 0, False)
+        time.sleep(TOKEN_S)
+        expect(run.all_rings(1)[-1] == [1, 2], "node 3 is not held down, so nothing is shown")
+        run.cluster.stop(2)
+        run.has_quorum([1, 3])
+        run.expect_quorum_kept([1])
+
+
+def power_cycles(args):
+    """A host falls silent, and returns with a new daemon that starts before its port forwards."""
+    with Watched(args, SECOND) as run:
+        run.start()
+        for _ in range(2):
+            os.kill(*run.watchers(3), signal.SIGKILL)
+            run.cluster.kill(3)
+            run.reach([1, 2])
+            run.cluster.silence(3, 0)
+            run.cluster.start(3)
+            run.reach([3])
+            time.sleep(TOKEN_S / 2)
+            run.cluster.silence(3, 0, False)
+            run.returns()
+            run.has_quorum(ALL)
+
+
+def switch_failures(args):
+    """All nodes lose each other, and two of them meet again before the third."""
+    with Watched(args, SECOND) as run:
+        run.start()
+        for _ in range(3):
+            for i in ALL:
+                run.cluster.silence(i, 0)
+            for i in ALL:
+                run.reach([i])
+            for i in (1, 2):
+                run.cluster.silence(i, 0, False)
+            run.reach([1, 2])
+            run.cluster.silence(3, 0, False)
+            run.returns()
+            run.reach(ALL)
+
+
+def lossy_node(args):
+    """The lowest id has the loss, so that no tie goes against it by chance."""
+    with Watched(args, SECOND) as run:
+        run.start()
+        run.cluster.loss(90, 1)
+        time.sleep((30 if args.full else 6) * TOKEN_S)
+        run.reach([2, 3])
+        run.expect_quorum_kept([2, 3])
+        for i in (2, 3):
+            expect(run.rings(i).count([2, 3]) == 1, f"node {i} had the rings {run.rings(i)}")
+
+
+def deaf_in_turns(args):
+    """Node 4 receives nothing for three quarters of the time, and is heard all along."""
+    with Watched(args, SECOND, nodes=4) as run:
+        run.start()
+        for _ in range(15 if args.full else 4):
+            for deaf, tokens in ((True, 1.5), (False, 0.5)):
+                run.cluster.deaf(4, deaf)
+                time.sleep(tokens * TOKEN_S)
+        run.expect_quorum_kept([1, 2, 3])
+        expect(1 <= run.rings(1).count([1, 2, 3]) <= 2, f"node 1 had the rings {run.rings(1)}")
+
+
+def hung_control_thread(args):
+    """ptrace stops node 3's first thread, as a read from a dead disk would. Node 5 then stops."""
+    def ptrace(request):
+        pid = run.cluster.nodes[3].daemon.pid
+        if ctypes.CDLL(None, use_errno=True).ptrace(request, pid, None, None) != 0:
+            raise vsrun.NotRun(f"ptrace: {os.strerror(ctypes.get_errno())}")
+
+    with Watched(args, SECOND, nodes=5) as run:
+        run.start()
+        ptrace(PTRACE_SEIZE)
+        ptrace(PTRACE_INTERRUPT)
+        try:
+            run.cluster.stop(5)
+            run.expect([1, 2, 4], quiet_s=(20 if args.full else 3) * TOKEN_S)
+            expect(run.timeouts(1) == 0, "a timeout of Totem was waited for")
+            run.cluster.wait_log(1, "Node 3 left the ring: its daemon's main thread hangs")
+        finally:
+            ptrace(PTRACE_DETACH)
+        run.reach([1, 2, 3, 4])
+        run.expect_quorum_kept([1, 2, 4])
+
+
+def main():
+    args = vsrun.arguments(__doc__)
+    vsrun.parts(args, [
+        ("cuts in steps", lambda a: cut_in_steps(a, 3, 1)),
+        *([("cuts in steps, lowest id", lambda a: cut_in_steps(a, 1, 2))] if args.full else []),
+        ("a held node is needed", held_node_is_needed),
+        ("power cycles", power_cycles),
+        ("switch failures", switch_failures),
+        ("a lossy node", lossy_node),
+        ("a node is deaf in turns", deaf_in_turns),
+        ("a hung control thread", hung_control_thread)])
+
+
+if __name__ == "__main__":
+    main()

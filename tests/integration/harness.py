@@ -1,0 +1,15 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Puts the modules of tests/integration and its subfolders on the import path.
+
+Each subfolder has a symbolic link to this file, so that its scripts run by themselves.
+"""
+
+import os
+import sys
+
+FOLDER = os.path.dirname(os.path.realpath(__file__))
+ROOT = os.path.dirname(os.path.dirname(FOLDER))
+
+sys.dont_write_bytecode = True
+sys.path += [FOLDER, *sorted(entry.path for entry in os.scandir(FOLDER) if entry.is_dir()),
+             os.path.join(ROOT, "apps", "examples")]

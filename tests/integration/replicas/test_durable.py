@@ -1,0 +1,123 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""Durable replicas on real daemons and embedded nodes, under load, through rounds of kills of one,
+two or all, restarts of daemons, partitions, freezes and power failures: no acknowledged write is
+lost, no applied one is taken back, and no read is stale.
+
+The short form has each kind of fault once. With --full there are 200 rounds in random order, and
+every third fault strikes before the group has recovered from the one before.
+"""
+
+import random
+import time
+
+import harness  # noqa: F401
+import netns
+import vsrun
+from ledger import Ledgers
+
+
+def others(g, nodes):
+    return [n for n in g.nodes if n not in nodes]
+
+
+def meanwhile(g, dice, struck, settled):
+    """The time that a fault lasts. A majority that it has spared goes on."""
+    if settled and len(struck) == 1:
+        g.working(*others(g, struck))
+    else:
+        time.sleep(dice.uniform(0, 0.7))
+
+
+def kill(g, dice, nodes, settled):
+    g.kill(*nodes)
+    meanwhile(g, dice, nodes, settled)
+    g.start(*nodes)
+
+
+def kill_hosts(g, dice, nodes, settled):
+    g.cluster.kill(*nodes)
+    kill(g, dice, nodes, settled)
+
+
+def restart_daemons(g, dice, nodes, settled):
+    """The replicas stay, and join again by themselves."""
+    if daemons := [n for n in nodes if n not in g.embedded]:
+        dice.choice((g.cluster.kill, g.cluster.stop))(*daemons)
+        meanwhile(g, dice, daemons, settled)
+        g.start(*daemons)
+
+
+def cut_off(g, dice, nodes, settled):
+    """Each of the nodes is alone."""
+    g.cluster.partition(others(g, nodes))
+    meanwhile(g, dice, nodes, settled)
+    g.cluster.merge()
+
+
+def freeze(g, dice, nodes, settled):
+    g.freeze(*nodes)
+    meanwhile(g, dice, nodes, settled)
+    g.freeze(*nodes, on=False)
+
+
+def freeze_daemons(g, dice, nodes, settled):
+    g.cluster.pause(*nodes)
+    meanwhile(g, dice, nodes, settled)
+    g.cluster.resume(*nodes)
+
+
+def lose_packets(g, dice, nodes, _settled):
+    g.cluster.loss(20, *nodes)
+    time.sleep(dice.uniform(0.2, 0.7))
+    g.cluster.loss(0, *nodes)
+
+
+def cut_power(g, dice, nodes, settled):
+    g.power_failure(*nodes)
+    meanwhile(g, dice, nodes, settled)
+    g.start(*nodes)
+
+
+SHORT = [(kill, 1), (kill, 2), (kill_hosts, 3), (restart_daemons, 1), (restart_daemons, 3),
+         (cut_off, 1), (cut_off, 3), (freeze, 1), (freeze_daemons, 1), (lose_packets, 1)]
+BRIEF = [(kill, 1), (kill_hosts, 3), (cut_off, 1), (restart_daemons, 2)]
+POWER = [(cut_power, 1), (cut_power, 2), (cut_power, 3), (cut_power, 3)]
+
+
+def rounds(args, plan, more, options=None, **settings):
+    """Runs the plan, and with --full further random faults, up to `more` rounds in all."""
+    dice = random.Random(args.seed)
+    kinds = sorted({fault for fault, _ in SHORT + plan}, key=lambda fault: fault.__name__)
+    with Ledgers(args, options={"size": 65536, "retention": 1, **(options or {})}, **settings) as g:
+        g.start()
+        g.whole()
+        for fault, count in plan:
+            fault(g, dice, dice.sample(g.nodes, count), True)
+            g.working()
+        settled = True
+        for number in range(len(plan), more * args.full):
+            fault = dice.choice(kinds)
+            nodes = dice.sample(g.nodes, dice.choice((1, 1, 2, len(g.nodes))))
+            print(f"        round {number + 1}: {fault.__name__} {nodes}", flush=True)
+            fault(g, dice, nodes, settled)
+            if settled := dice.random() < 2 / 3:
+                g.working()
+            else:
+                time.sleep(dice.uniform(0, 0.3))
+        g.whole()
+        return f"{max(len(plan), more * args.full)} rounds; {g.verdict()}"
+
+
+def main():
+    args = vsrun.arguments(__doc__)
+    vsrun.parts(args, [
+        ("udpu", lambda a: rounds(a, SHORT, 40)),
+        ("power failures", lambda a: rounds(a, POWER, 200, disks=True)),
+        ("own state", lambda a: rounds(a, POWER[1:3], 30, {"own": 1}, disks=True)),
+        ("knet with a key", lambda a: rounds(a, BRIEF, 30, transport=netns.Knet(crypto="openssl"))),
+        ("embedded", lambda a: rounds(a, BRIEF, 30, embedded=(1, 2)))])
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,183 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""`coronet replica verify`, `dump` and `recover`, and a replay, on the sample directory of
+tests/unit/store/sample.h, and on damaged and foreign ones, which must stay as they are."""
+
+import base64
+import fcntl
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+
+import harness  # noqa: F401
+import isolate
+import vsrun
+from checks import expect, expect_equal
+
+ROOT = pathlib.Path(__file__).resolve().parents[3]
+VERBS = ("verify", "dump", "recover")
+
+
+def sample():
+    """A fresh copy."""
+    path = pathlib.Path(isolate.directory(), "copy")
+    shutil.rmtree(path, ignore_errors=True)
+    return shutil.copytree(ROOT / "tests/data/replica/v1", path)
+
+
+def contents(path):
+    return {file.name: file.read_bytes() for file in path.iterdir()}
+
+
+def replica(args, *argv, status=0, says="", answer="no\n"):
+    """Runs the command, which must end with this status and mention `says`. Returns its output."""
+    done = subprocess.run([f"{args.build}/apps/coronet/coronet", "replica", *map(str, argv)],
+                          input=answer, capture_output=True, text=True, check=False,
+                          env={**os.environ, "TZ": "CET-1"})
+    expect(done.returncode == status and says in (done.stderr if status else done.stdout),
+           f"{argv}: expected status {status} and {says!r}, got {done}")
+    return done.stdout
+
+
+def dump(args, *argv, **wanted):
+    return [json.loads(line) for line in replica(args, "dump", *argv, **wanted).splitlines()]
+
+
+def flip(file, offset):
+    data = bytearray(file.read_bytes())
+    data[offset] ^= 1
+    file.write_bytes(data)
+
+
+def sound(args):
+    path = sample()
+    before = contents(path)
+    text = replica(args, "verify", path, says="is sound")
+    for line in ("voters     1, 2, 3, 4", "log        index 4 to 14", "at index 6",
+                 "last entry epoch 3, index 14, 2026-01-01T00:00:14"):
+        expect(line in text, f"{line!r} is not in {text}")
+    entries = dump(args, path)
+    expect_equal("indexes", [entry["index"] for entry in entries], list(range(4, 15)))
+    expect_equal("a long write", base64.b64decode(entries[8]["data"]),
+                 b"write 12".ljust(5000, b"\0"))
+    for option, value, first in (("--from", 13, 13), ("--since", "2026-01-01T00:00:07Z", 7),
+                                 ("--since", "2026-01-01T02:00:07.5+02:00", 8),
+                                 ("--since", "2026-01-01 01:00:12", 12), ("--from", 15, 15),
+                                 ("--since", "2025-12-31", 4), ("--since", "2027-01-01", 15)):
+        expect_equal(f"{option} {value}", dump(args, path, option, value), entries[first - 4:])
+    dump(args, path, "--from", 3, status=2, says="begins at index 4")
+    manual = (ROOT / "docs/replica-operations.md").read_text(encoding="utf-8")
+    expect_equal("the manual's example", [json.loads(line) for line in manual.splitlines()
+                                          if line.startswith('    {"index"')], entries[5:8])
+    replica(args, "recover", path, status=2, says="nothing is changed")
+    replica(args, "recover", path, status=2, says="nothing is changed", answer="")
+    expect(contents(path) == before, "the directory has changed")
+
+
+def refused(args, path, says, verbs=VERBS):
+    before = contents(path)
+    for verb in verbs:
+        replica(args, verb, path, status=2, says=says)
+    expect(contents(path) == before, f"the directory has changed: {says}")
+
+
+def damaged(args):
+    last = "segment-000000000008"
+    for harm, says in (
+            (lambda p: flip(p / last, 4700), f"{last}: offset 4608: bad checksum"),
+            (lambda p: os.truncate(p / last, 5000), f"{last}: offset 5000: the file is too short"),
+            (lambda p: (p / last).unlink(), f"{last}: the file is missing"),
+            (lambda p: flip(p / "snapshot-000000000003", 530), "3: offset 512: bad checksum"),
+            (lambda p: (p / "replica.state").unlink(), "replica.state: the file is missing")):
+        path = sample()
+        harm(path)
+        refused(args, path, says)
+    path = sample()
+    flip(path / "segment-000000000002", 8300)
+    refused(args, path, "2: offset 8192: bad checksum", ("verify", "dump"))
+    (path / "segment-000000000002").unlink()
+    refused(args, path, "2: the file is missing; the state loses no write", ("verify",))
+    flip(path / "replica.state", 4200)
+    refused(args, path, "offset 4096: one of the two copies is bad", ("verify",))
+    path = sample()
+    flip(path / last, 4700)
+    expect_equal("the last entry before the damage", dump(args, path, status=2)[-1]["index"], 13)
+
+
+def foreign(args):
+    path = sample()
+    lock = os.open(path, os.O_RDONLY)
+    fcntl.flock(lock, fcntl.LOCK_EX)
+    refused(args, path, "another process uses it")
+    os.close(lock)
+    # What the same machine with the other byte order would have stored as the checksum.
+    state = bytearray((path / "replica.state").read_bytes())
+    state[8:16] = state[8:16][::-1]
+    (path / "replica.state").write_bytes(state)
+    refused(args, path, "another byte order")
+    for file in path.iterdir():
+        file.unlink()
+    refused(args, path, "it is empty")
+    (path / "notes\033[2J").write_text("mine")
+    refused(args, path, 'holds "notes?[2J" and no replica')
+    for verb in VERBS:
+        replica(args, verb, path / "none", status=2, says="No such file or directory")
+    expect(not (path / "none").exists(), "a directory was made")
+
+
+def recovered(args):
+    path = sample()
+    flip(path / "segment-000000000008", 4700)
+    before = replica(args, "verify", path, status=2).splitlines()[0]
+    replica(args, "recover", path, answer="yes\n", says="after index 13 (2026-01-01T00:00:13")
+    after = replica(args, "verify", path, says="voters     2\n").splitlines()[0]
+    expect(after != before, "the group has kept its id")
+    expect_equal("the log's end", [(e["index"], e["epoch"], e["kind"])
+                                   for e in dump(args, path, "--from", 13)],
+                 [(13, 3, "write"), (14, 4, "epoch"), (15, 4, "voters")])
+    replica(args, "recover", "--yes", path, says="group of one")
+
+
+def replayed(args):
+    def replay(state_index, last, mode, wanted):
+        got = subprocess.check_output([f"{args.build}/tests/integration/replica_replay", path,
+                                       str(state_index), str(last), mode], text=True)
+        expect(got.startswith(wanted), f"{state_index} to {last}: {got!r}, expected {wanted!r}")
+
+    path = sample()
+    before = contents(path)
+    replay(0, 0, "restore", "begin first second end 7 8 11 12 13 14 CS_OK \n")
+    replay(2, 8, "restore", "begin first second end 7 8 CS_OK")
+    replay(3, 11, "restore", "4 5 6 7 8 11 CS_OK")
+    replay(14, 0, "restore", "CS_OK")
+    replay(0, 7, "writes", "4 5 6 7 CS_OK")
+    replay(0, 0, "reject", "begin first CS_ERR_MESSAGE_ERROR")
+    for state_index, last in ((0, 5), (0, 15), (15, 0)):
+        replay(state_index, last, "restore", "CS_ERR_NOT_EXIST")
+    expect(contents(path) == before, "the directory has changed")
+    flip(path / "segment-000000000008", 4700)
+    replay(0, 0, "restore", f"CS_ERR_MESSAGE_ERROR {path}/segment-000000000008: offset 4608")
+    lock = os.open(path, os.O_RDONLY)
+    fcntl.flock(lock, fcntl.LOCK_EX)
+    replay(0, 0, "restore", "CS_ERR_BUSY")
+    os.close(lock)
+    path = path / "none"
+    replay(0, 0, "restore", "CS_ERR_ACCESS")
+
+
+def wrong_arguments(args):
+    for *argv, says in (("usage",), ("grow", "usage"), ("verify", "usage"), ("add", "a", "usage"),
+                        ("verify", "a", "b", "usage"), ("verify", "--yes", "a", "usage"),
+                        ("add", "a", "0", "ID must be"), ("remove", "a", 1 << 32, "ID must be"),
+                        ("add", "--timeout", "soon", "a", "1", "--timeout must be"),
+                        ("dump", "--from", "-1", "a", "--from must be"),
+                        ("dump", "--since", "2026-01-01T00:00x", "a", "needs a time"),
+                        ("dump", "--since", "9999-01-01", "a", "needs a time")):
+        replica(args, *argv, status=1, says=says)
+
+
+if __name__ == "__main__":
+    vsrun.parts(vsrun.arguments(__doc__), [(part.__name__, part) for part in (
+        sound, damaged, foreign, recovered, replayed, wrong_arguments)])

@@ -1,0 +1,640 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The simulated directory: each file and the list of names exist once cached and once on disk. */
+#include "tests/sim/disk_log/simfs.h"
+
+#include "tests/sim/rng.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define SECTOR    512u
+#define NAME_CAP  32u
+#define FILES_MAX 16u /**< open at once */
+#define NEVER     UINT64_MAX
+
+struct inode {
+	struct inode *next;
+	uint8_t *cached; /**< [cap] zero from cached_len on */
+	uint8_t *stored; /**< [cap] */
+	bool *dirty;     /**< [cap / SECTOR] */
+	size_t cap;
+	size_t cached_len;
+	size_t stored_len;
+	bool is_referenced; /**< during free_unreferenced() only */
+};
+
+struct link {
+	char name[NAME_CAP];
+	struct inode *inode;
+};
+
+struct names {
+	struct link *links;
+	size_t n;
+};
+
+/** A creation has no `from`, a removal no `to`. */
+struct name_change {
+	char from[NAME_CAP];
+	char to[NAME_CAP];
+	struct inode *inode;
+};
+
+struct cn_simfs {
+	struct cn_fs fs;
+	struct cn_rng rng;
+	struct inode *inodes;
+	struct names cached;
+	struct names stored;
+	struct name_change *unsynced; /**< [n_unsynced] from `stored` to `cached` */
+	size_t n_unsynced;
+	struct {
+		struct inode *inode;
+		unsigned flags;
+	} files[FILES_MAX];
+	uint64_t changes;
+	uint64_t crash_at; /**< value of `changes` */
+	uint64_t syncs_left;
+	bool crashed;
+	bool full;
+	bool locked;
+};
+
+static struct cn_simfs *sim_of(struct cn_fs *fs)
+{
+	return CN_CONTAINER_OF(fs, struct cn_simfs, fs);
+}
+
+static void *grow(void *array, size_t old_len, size_t len)
+{
+	uint8_t *grown = realloc(array, len);
+
+	cn_assert(grown != NULL);
+	memset(grown + old_len, 0, len - old_len);
+	return grown;
+}
+
+/** Counts a call that changes something. False if the process does not get to finish it. */
+static bool survives(struct cn_simfs *sim)
+{
+	sim->crashed |= sim->changes++ == sim->crash_at;
+	return !sim->crashed;
+}
+
+/** The chance that an unsynced item is on the disk. All and nothing are common in practice. */
+static uint32_t choose_luck(struct cn_simfs *sim)
+{
+	static const uint32_t ppm[] = {0, CN_PPM / 10, CN_PPM / 2, CN_PPM / 10 * 9, CN_PPM};
+
+	return ppm[cn_rng_below(&sim->rng, CN_ARRAY_LEN(ppm))];
+}
+
+static struct link *find(const struct names *names, const char *name)
+{
+	for (size_t i = 0; i < names->n; i++) {
+		if (strcmp(names->links[i].name, name) == 0) {
+			return &names->links[i];
+		}
+	}
+	return NULL;
+}
+
+static void apply(struct names *names, const struct name_change *change)
+{
+	struct link *link = find(names, change->from);
+
+	if (link != NULL && link->inode == change->inode) {
+		*link = names->links[--names->n];
+	}
+	if (change->to[0] == '\0') {
+		return;
+	}
+	link = find(names, change->to);
+	if (link == NULL) {
+		const size_t len = names->n * sizeof *link;
+
+		names->links = grow(names->links, len, len + sizeof *link);
+		link = &names->links[names->n++];
+		memcpy(link->name, change->to, NAME_CAP);
+	}
+	link->inode = change->inode;
+}
+
+static void change_name(struct cn_simfs *sim, const char *from, const char *to, struct inode *inode)
+{
+	const size_t len = sim->n_unsynced * sizeof *sim->unsynced;
+	struct name_change *change;
+
+	cn_assert(strlen(from) < NAME_CAP && strlen(to) < NAME_CAP);
+	sim->unsynced = grow(sim->unsynced, len, len + sizeof *change);
+	change = &sim->unsynced[sim->n_unsynced++];
+	memcpy(change->from, from, strlen(from));
+	memcpy(change->to, to, strlen(to));
+	change->inode = inode;
+	apply(&sim->cached, change);
+}
+
+/** No change of names may be unsynced. */
+static void free_unreferenced(struct cn_simfs *sim)
+{
+	for (size_t i = 0; i < sim->stored.n; i++) {
+		sim->stored.links[i].inode->is_referenced = true;
+	}
+	for (size_t i = 0; i < FILES_MAX; i++) {
+		if (sim->files[i].inode != NULL) {
+			sim->files[i].inode->is_referenced = true;
+		}
+	}
+	for (struct inode **at = &sim->inodes; *at != NULL;) {
+		struct inode *inode = *at;
+
+		if (inode->is_referenced) {
+			inode->is_referenced = false;
+			at = &inode->next;
+			continue;
+		}
+		*at = inode->next;
+		free(inode->cached);
+		free(inode->stored);
+		free(inode->dirty);
+		free(inode);
+	}
+}
+
+static void store_names(struct cn_simfs *sim, uint32_t ppm)
+{
+	for (size_t i = 0; i < sim->n_unsynced; i++) {
+		if (ppm == CN_PPM || cn_rng_chance(&sim->rng, ppm)) {
+			apply(&sim->stored, &sim->unsynced[i]);
+		}
+	}
+	sim->n_unsynced = 0;
+	free_unreferenced(sim);
+}
+
+/** Writes each dirty sector with a chance; all count as clean afterwards. */
+static void store_sectors(
+	struct cn_simfs *sim, struct inode *inode, size_t first, size_t end, uint32_t ppm)
+{
+	for (size_t i = first; i < end; i++) {
+		if (inode->dirty[i] && (ppm == CN_PPM || cn_rng_chance(&sim->rng, ppm))) {
+			memcpy(inode->stored + i * SECTOR, inode->cached + i * SECTOR, SECTOR);
+		}
+		inode->dirty[i] = false;
+	}
+}
+
+/** Forgets the clean sectors of the cache, which differ from the disk after a failed sync. */
+static void evict(struct inode *inode)
+{
+	for (size_t i = 0; i < inode->cap / SECTOR; i++) {
+		if (!inode->dirty[i]) {
+			memcpy(inode->cached + i * SECTOR, inode->stored + i * SECTOR, SECTOR);
+		}
+	}
+}
+
+static void cut(struct inode *inode, size_t len)
+{
+	if (len < inode->cap) {
+		memset(inode->cached + len, 0, inode->cap - len);
+		memset(inode->stored + len, 0, inode->cap - len);
+	}
+	inode->cached_len = len;
+	inode->stored_len = CN_MIN(inode->stored_len, len);
+}
+
+static int extend(const struct cn_simfs *sim, struct inode *inode, size_t len)
+{
+	if (len <= inode->cached_len) {
+		return 0;
+	}
+	if (sim->full) {
+		return -ENOSPC;
+	}
+	if (len > inode->cap) {
+		const size_t cap = CN_ALIGN_UP(CN_MAX(len, 2 * inode->cap), (size_t)SECTOR);
+
+		inode->cached = grow(inode->cached, inode->cap, cap);
+		inode->stored = grow(inode->stored, inode->cap, cap);
+		inode->dirty = grow(inode->dirty, inode->cap / SECTOR, cap / SECTOR);
+		inode->cap = cap;
+	}
+	inode->cached_len = len;
+	return 0;
+}
+
+static int lock(struct cn_fs *fs, bool shared)
+{
+	struct cn_simfs *sim = sim_of(fs);
+
+	(void)shared;
+	if (sim->locked) {
+		return -EWOULDBLOCK;
+	}
+	sim->locked = true;
+	return 0;
+}
+
+static void unlock(struct cn_fs *fs)
+{
+	sim_of(fs)->locked = false;
+}
+
+static int list(struct cn_fs *fs, void (*visit)(void *context, const char *name), void *context)
+{
+	const struct cn_simfs *sim = sim_of(fs);
+	const size_t n = sim->cached.n;
+	struct link *copy;
+
+	if (sim->crashed || n == 0) {
+		return sim->crashed ? -EIO : 0;
+	}
+	copy = memcpy(grow(NULL, 0, n * sizeof *copy), sim->cached.links, n * sizeof *copy);
+	for (size_t i = 0; i < n; i++) {
+		visit(context, copy[i].name);
+	}
+	free(copy);
+	return 0;
+}
+
+static int rename_file(struct cn_fs *fs, const char *from, const char *to)
+{
+	struct cn_simfs *sim = sim_of(fs);
+	const struct link *link = find(&sim->cached, from);
+
+	if (!survives(sim)) {
+		return -EIO;
+	}
+	if (link == NULL) {
+		return -ENOENT;
+	}
+	change_name(sim, from, to, link->inode);
+	return 0;
+}
+
+static int remove_file(struct cn_fs *fs, const char *name)
+{
+	return rename_file(fs, name, "");
+}
+
+static bool sync_fails(struct cn_simfs *sim)
+{
+	return sim->syncs_left != NEVER && sim->syncs_left-- == 0; /* which wraps to NEVER */
+}
+
+static int sync_names(struct cn_fs *fs)
+{
+	struct cn_simfs *sim = sim_of(fs);
+
+	if (!survives(sim) || sync_fails(sim)) {
+		return -EIO;
+	}
+	store_names(sim, CN_PPM);
+	return 0;
+}
+
+static int create(struct cn_simfs *sim, const char *name)
+{
+	struct inode *inode;
+
+	if (!survives(sim)) {
+		return -EIO;
+	}
+	if (find(&sim->cached, name) != NULL) {
+		return -EEXIST;
+	}
+	if (sim->full) {
+		return -ENOSPC;
+	}
+	inode = grow(NULL, 0, sizeof *inode);
+	inode->next = sim->inodes;
+	sim->inodes = inode;
+	change_name(sim, "", name, inode);
+	return 0;
+}
+
+static int open_file(struct cn_fs *fs, const char *name, unsigned flags)
+{
+	struct cn_simfs *sim = sim_of(fs);
+	const int rc = flags & CN_FS_CREATE ? create(sim, name) : 0;
+	const struct link *link = find(&sim->cached, name);
+	unsigned file = 0;
+
+	if (rc < 0 || sim->crashed) {
+		return rc < 0 ? rc : -EIO;
+	}
+	if (link == NULL) {
+		return -ENOENT;
+	}
+	while (sim->files[file].inode != NULL) {
+		file++;
+		cn_assert(file < FILES_MAX);
+	}
+	sim->files[file].inode = link->inode;
+	sim->files[file].flags = flags;
+	return (int)file;
+}
+
+static struct inode *inode_of(const struct cn_simfs *sim, int file)
+{
+	cn_assert(file >= 0 && file < (int)FILES_MAX && sim->files[file].inode != NULL);
+	return sim->files[file].inode;
+}
+
+static void close_file(struct cn_fs *fs, int file)
+{
+	(void)inode_of(sim_of(fs), file); /* asserts that it is open */
+	sim_of(fs)->files[file].inode = NULL;
+}
+
+static int size_of(struct cn_fs *fs, int file, uint64_t *ret)
+{
+	*ret = inode_of(sim_of(fs), file)->cached_len;
+	return 0;
+}
+
+static void assert_aligned(
+	const struct cn_simfs *sim, int file, const void *buf, size_t len, uint64_t offset)
+{
+	cn_assert(!(sim->files[file].flags & CN_FS_DIRECT) ||
+		  ((uintptr_t)buf | len | offset) % CN_FS_BLOCK == 0);
+}
+
+static int read_all(struct cn_fs *fs, int file, void *buf, size_t len, uint64_t offset)
+{
+	const struct cn_simfs *sim = sim_of(fs);
+	const struct inode *inode = inode_of(sim, file);
+
+	assert_aligned(sim, file, buf, len, offset);
+	if (sim->crashed) {
+		return -EIO;
+	}
+	if (offset > inode->cached_len || len > inode->cached_len - offset) {
+		return -ENODATA;
+	}
+	if (len != 0) {
+		memcpy(buf, inode->cached + offset, len);
+	}
+	return 0;
+}
+
+static int write_all(struct cn_fs *fs, int file, const void *data, size_t len, uint64_t offset)
+{
+	struct cn_simfs *sim = sim_of(fs);
+	struct inode *inode = inode_of(sim, file);
+	int rc;
+
+	assert_aligned(sim, file, data, len, offset);
+	cn_assert(sim->files[file].flags & CN_FS_WRITE);
+	if (sim->crashed) {
+		return -EIO;
+	}
+	if (!survives(sim)) {
+		len = (size_t)cn_rng_range(&sim->rng, 0, len / SECTOR) * SECTOR;
+	}
+	rc = len == 0 ? 0 : extend(sim, inode, (size_t)offset + len);
+	if (rc == 0 && len != 0) {
+		memcpy(inode->cached + offset, data, len);
+		for (uint64_t i = offset / SECTOR; i <= (offset + len - 1) / SECTOR; i++) {
+			inode->dirty[i] = true;
+		}
+	}
+	return sim->crashed ? -EIO : rc;
+}
+
+static int allocate(struct cn_fs *fs, int file, uint64_t len)
+{
+	struct cn_simfs *sim = sim_of(fs);
+
+	return survives(sim) ? extend(sim, inode_of(sim, file), (size_t)len) : -EIO;
+}
+
+static int shrink(struct cn_fs *fs, int file, uint64_t len)
+{
+	if (!survives(sim_of(fs))) {
+		return -EIO;
+	}
+	cut(inode_of(sim_of(fs), file), (size_t)len);
+	return 0;
+}
+
+static void write_back(struct cn_fs *fs, int file)
+{
+	(void)inode_of(sim_of(fs), file); /* it promises nothing, so the worst case is no effect */
+}
+
+/** Syncs the sectors from `first` up to `end`, and the file's length. */
+static int sync_sectors(struct cn_simfs *sim, int file, size_t first, size_t end)
+{
+	struct inode *inode = inode_of(sim, file);
+
+	if (!survives(sim)) {
+		return -EIO;
+	}
+	if (sync_fails(sim)) {
+		store_sectors(sim, inode, first, end, choose_luck(sim));
+		if (cn_rng_chance(&sim->rng, CN_PPM / 3)) {
+			evict(inode);
+		}
+		return -EIO;
+	}
+	store_sectors(sim, inode, first, end, CN_PPM);
+	inode->stored_len = inode->cached_len;
+	return 0;
+}
+
+static int sync_file(struct cn_fs *fs, int file)
+{
+	return sync_sectors(sim_of(fs), file, 0, inode_of(sim_of(fs), file)->cap / SECTOR);
+}
+
+static int write_synced(struct cn_fs *fs, int file, const void *data, size_t len, uint64_t offset)
+{
+	const int rc = write_all(fs, file, data, len, offset);
+
+	return rc < 0 ? rc
+		      : sync_sectors(sim_of(fs), file, offset / SECTOR,
+				(offset + len + SECTOR - 1) / SECTOR);
+}
+
+static const struct cn_fs simulated_calls = {
+	.path = "simfs",
+	.boot = {1},
+	.lock = lock,
+	.unlock = unlock,
+	.list = list,
+	.rename = rename_file,
+	.remove = remove_file,
+	.sync_names = sync_names,
+	.open = open_file,
+	.close = close_file,
+	.size = size_of,
+	.read = read_all,
+	.write = write_all,
+	.write_synced = write_synced,
+	.allocate = allocate,
+	.shrink = shrink,
+	.write_back = write_back,
+	.sync = sync_file,
+};
+
+struct cn_simfs *cn_simfs_open(uint64_t seed)
+{
+	struct cn_simfs *sim = grow(NULL, 0, sizeof *sim);
+
+	sim->fs = simulated_calls;
+	sim->rng = cn_rng_init(seed, 0xd15c);
+	sim->crash_at = NEVER;
+	sim->syncs_left = NEVER;
+	return sim;
+}
+
+void cn_simfs_close(struct cn_simfs *sim)
+{
+	if (sim != NULL) {
+		memset(sim->files, 0, sizeof sim->files);
+		sim->locked = false;
+		cn_simfs_replace(sim);
+		free(sim->cached.links);
+		free(sim->stored.links);
+		free(sim->unsynced);
+		free(sim);
+	}
+}
+
+struct cn_fs *cn_simfs_fs(struct cn_simfs *sim)
+{
+	return &sim->fs;
+}
+
+void cn_simfs_crash_after(struct cn_simfs *sim, uint64_t n)
+{
+	sim->crash_at = sim->changes + n;
+}
+
+bool cn_simfs_has_crashed(const struct cn_simfs *sim)
+{
+	return sim->crashed;
+}
+
+void cn_simfs_kill(struct cn_simfs *sim)
+{
+	cn_assert(!sim->locked);
+	for (size_t i = 0; i < FILES_MAX; i++) {
+		cn_assert(sim->files[i].inode == NULL);
+	}
+	sim->crashed = false;
+	sim->crash_at = NEVER;
+}
+
+void cn_simfs_power_fail(struct cn_simfs *sim)
+{
+	cn_simfs_kill(sim);
+	store_names(sim, choose_luck(sim));
+	sim->cached.n = 0;
+	for (size_t i = 0; i < sim->stored.n; i++) {
+		struct name_change change = {.inode = sim->stored.links[i].inode};
+
+		memcpy(change.to, sim->stored.links[i].name, NAME_CAP);
+		apply(&sim->cached, &change);
+	}
+	for (struct inode *inode = sim->inodes; inode != NULL; inode = inode->next) {
+		const uint32_t ppm = choose_luck(sim);
+
+		store_sectors(sim, inode, 0, inode->cap / SECTOR, ppm);
+		evict(inode);
+		if (!cn_rng_chance(&sim->rng, ppm)) {
+			cut(inode, cn_rng_range(&sim->rng, inode->stored_len, inode->cached_len));
+		}
+		inode->stored_len = inode->cached_len;
+	}
+	sim->fs.boot[0]++;
+}
+
+void cn_simfs_replace(struct cn_simfs *sim)
+{
+	cn_simfs_kill(sim);
+	sim->cached.n = 0;
+	sim->stored.n = 0;
+	sim->full = false;
+	sim->syncs_left = NEVER;
+	store_names(sim, 0);
+}
+
+void cn_simfs_set_full(struct cn_simfs *sim, bool full)
+{
+	sim->full = full;
+}
+
+void cn_simfs_fail_sync(struct cn_simfs *sim, uint64_t n)
+{
+	sim->syncs_left = n;
+}
+
+/** A random file that is not empty. */
+static const struct link *choose_file(struct cn_simfs *sim, const char *prefix)
+{
+	const struct link *chosen = NULL;
+	uint64_t n = 0;
+
+	for (size_t i = 0; i < sim->cached.n; i++) {
+		const struct link *link = &sim->cached.links[i];
+
+		if (strncmp(link->name, prefix, strlen(prefix)) == 0 &&
+			link->inode->cached_len != 0 && cn_rng_below(&sim->rng, ++n) == 0) {
+			chosen = link;
+		}
+	}
+	return chosen;
+}
+
+bool cn_simfs_flip_bit(struct cn_simfs *sim, const char *prefix)
+{
+	const struct link *link = choose_file(sim, prefix);
+
+	if (link != NULL) {
+		const uint64_t bit = cn_rng_below(&sim->rng, link->inode->cached_len * 8);
+
+		link->inode->cached[bit / 8] ^= (uint8_t)(1u << bit % 8);
+		link->inode->stored[bit / 8] ^= (uint8_t)(1u << bit % 8);
+	}
+	return link != NULL;
+}
+
+bool cn_simfs_truncate_file(struct cn_simfs *sim, const char *prefix)
+{
+	const struct link *link = choose_file(sim, prefix);
+
+	if (link != NULL) {
+		cut(link->inode, cn_rng_below(&sim->rng, link->inode->cached_len));
+	}
+	return link != NULL;
+}
+
+bool cn_simfs_delete_file(struct cn_simfs *sim, const char *prefix)
+{
+	const struct link *link = choose_file(sim, prefix);
+
+	if (link != NULL) {
+		change_name(sim, link->name, "", link->inode);
+		store_names(sim, CN_PPM);
+	}
+	return link != NULL;
+}
+
+uint64_t cn_simfs_used(const struct cn_simfs *sim)
+{
+	uint64_t used = 0;
+
+	for (size_t i = 0; i < sim->cached.n; i++) {
+		used += sim->cached.links[i].inode->cached_len;
+	}
+	return used;
+}
+
+uint64_t cn_simfs_changes(const struct cn_simfs *sim)
+{
+	return sim->changes;
+}

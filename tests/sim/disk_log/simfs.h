@@ -1,0 +1,63 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * A simulated directory for ipc-shm/replication/disk_log, determined by its seed. Like a real one
+ * it has a page cache and a disk. A kill leaves the cache. A power failure keeps any subset of the
+ * unsynced sectors, lengths and changes of names. A failed sync drops pages that the cache may
+ * still show.
+ */
+#ifndef CN_SIMFS_H
+#define CN_SIMFS_H
+
+#include "ipc-shm/replication/disk_log/fs.h"
+
+struct cn_simfs;
+
+/** An empty directory. Running out of memory is an assertion. */
+struct cn_simfs *cn_simfs_open(uint64_t seed);
+
+/** Takes NULL. */
+void cn_simfs_close(struct cn_simfs *sim);
+
+/** For cn_store_open(); valid until cn_simfs_close(). */
+struct cn_fs *cn_simfs_fs(struct cn_simfs *sim);
+
+/**
+ * The process stops within its next n + 1 calls that change something; a write may be cut short.
+ * All later calls fail without an effect. Disregard the request during which that happens, close
+ * the store, and call cn_simfs_kill() or cn_simfs_power_fail().
+ */
+void cn_simfs_crash_after(struct cn_simfs *sim, uint64_t n);
+
+/** True once that has happened. */
+bool cn_simfs_has_crashed(const struct cn_simfs *sim);
+
+/** The process is gone, and another may start. The store must be closed. */
+void cn_simfs_kill(struct cn_simfs *sim);
+
+/** The same, but the page cache is lost and the boot id changes. */
+void cn_simfs_power_fail(struct cn_simfs *sim);
+
+/** A new, empty disk. The store must be closed. */
+void cn_simfs_replace(struct cn_simfs *sim);
+
+/** While it is full, files are neither created nor made longer. */
+void cn_simfs_set_full(struct cn_simfs *sim, bool full);
+
+/** n more syncs succeed, and the next one fails. */
+void cn_simfs_fail_sync(struct cn_simfs *sim, uint64_t n);
+
+/*
+ * Damage, at any time, to a random place in a random file whose name begins with `prefix` ("" for
+ * any). False if there is no such file.
+ */
+bool cn_simfs_flip_bit(struct cn_simfs *sim, const char *prefix);
+bool cn_simfs_truncate_file(struct cn_simfs *sim, const char *prefix);
+bool cn_simfs_delete_file(struct cn_simfs *sim, const char *prefix);
+
+/** The length of all files [bytes]. */
+uint64_t cn_simfs_used(const struct cn_simfs *sim);
+
+/** How many calls have changed something, or tried to. */
+uint64_t cn_simfs_changes(const struct cn_simfs *sim);
+
+#endif

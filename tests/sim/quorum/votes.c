@@ -1,0 +1,162 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Votequorum on simulated nodes; see votes.h. A quorum device votes for the ring that has node 1.
+ */
+#include "tests/sim/quorum/votes.h"
+
+#include "controlplane/engines/votequorum/vote_outlook.h"
+#include "rings/base/assert.h"
+#include "tests/sim/cluster/node.h"
+#include "tests/sim/sim.h"
+
+void cn_votes_start(struct cn_votes *v, const struct cn_node *n)
+{
+	struct cn_voter *voter = &v->voter[n->idx];
+	struct cn_vote_conf conf = v->conf;
+
+	cn_assert(n->idx < CN_VOTES_NODES_MAX);
+	*voter = (struct cn_voter){.syncing = true, .started_at = n->sim->now};
+	conf.votes = v->weight[n->idx];
+	cn_vote_init(&voter->vote, n->id, &conf, 0);
+}
+
+static void tell_detector(const struct cn_voter *voter, struct cn_node *n)
+{
+	struct cn_vote_outlook outlook = cn_vote_outlook(&voter->vote);
+	struct cn_channel_item it = {.kind = CN_CMD_QUORATE,
+		.quorum_rule = {.ring_seq = (uint32_t)voter->ring_seq,
+			.needed = outlook.needed,
+			.own_votes = voter->vote.conf.votes,
+			.device_votes = voter->vote.device,
+			.tie_node = outlook.tie_node,
+			.wait_for_all = outlook.wait_for_all,
+			.quorate = voter->quorate}};
+	bool sent = cn_channel_command(n->channel, &it);
+
+	cn_assert(sent);
+}
+
+static void end_window(void *env, uint64_t arg)
+{
+	struct cn_node *n = env;
+	struct cn_voter *voter = &n->sim->votes->voter[n->idx];
+
+	(void)arg;
+	if (n->up && !voter->syncing && voter->last_man_at != 0 &&
+		n->sim->now >= voter->last_man_at && cn_node_runs(n)) {
+		voter->last_man_at = 0;
+		voter->lowered_late =
+			cn_memb_state(cn_effects_memb(n->effects)) != CN_STATE_OPERATIONAL;
+		voter->unlowered = voter->vote;
+		cn_vote_last_man(&voter->vote);
+		tell_detector(voter, n);
+		cn_node_wake(n, CN_PLANE_DATA);
+	}
+}
+
+static void cast_device(struct cn_vote *vote, bool has_first)
+{
+	uint32_t cast = vote->conf.device_votes != 0 && has_first ? CN_VOTE_CAST : 0;
+
+	(void)cn_vote_flags(vote, cast, CN_VOTE_CAST & ~cast); /* each view has a report */
+}
+
+static struct cn_vote_info report_of(const struct cn_vote *vote)
+{
+	const struct cn_vote_node *self = cn_vote_self(vote);
+
+	return (struct cn_vote_info){.node = self->id,
+		.votes = self->votes,
+		.expected = self->expected,
+		.flags = self->flags};
+}
+
+void cn_votes_view(struct cn_votes *v, struct cn_node *n, struct cn_ring_id ring,
+	const uint32_t *members, uint32_t n_members)
+{
+	struct cn_voter *voter = &v->voter[n->idx];
+
+	if (!voter->syncing || voter->ring_seq == 0) {
+		voter->settled = voter->vote;
+	}
+	voter->syncing = true;
+	voter->forming = ring;
+	if (cn_vote_view(&voter->vote, members, n_members)) {
+		voter->last_man_at = n->sim->now + v->last_man_window;
+		cn_sim_at(n->sim, voter->last_man_at, end_window, n, 0);
+	}
+	cast_device(&voter->vote, members[0] == 1);
+	voter->report = report_of(&voter->vote);
+}
+
+void cn_votes_activate(struct cn_votes *v, struct cn_node *n)
+{
+	struct cn_voter *voter = &v->voter[n->idx];
+	const struct cn_vote_view *view = &voter->vote.now;
+	bool was_quorate = voter->quorate;
+
+	voter->members = 0;
+	for (uint32_t i = 0; i < view->n; i++) {
+		/* The order of the reports is the token's, from any member on. */
+		uint32_t idx = view->id[(i + voter->forming.seq) % view->n] - 1;
+
+		cn_vote_hear(&voter->vote, &v->voter[idx].report);
+		voter->members |= 1u << idx;
+	}
+	cn_vote_activate(&voter->vote);
+	voter->syncing = false;
+	voter->activated_at = n->sim->now;
+	voter->ring_seq = voter->forming.seq;
+	voter->quorate = voter->vote.quorate;
+	cn_trace_note(&n->sim->trace, n->proc, "has %s", voter->quorate ? "quorum" : "no quorum");
+	tell_detector(voter, n);
+	v->activated(v->env, n->idx, was_quorate);
+	voter->lowered_late = false;
+}
+
+static bool has_member(const struct cn_vote *vote, uint32_t id)
+{
+	bool has = false;
+
+	for (uint32_t i = 0; i < vote->now.n; i++) {
+		has |= vote->now.id[i] == id;
+	}
+	return has;
+}
+
+bool cn_votes_would_have(const struct cn_votes *v, const struct cn_vote *from, uint32_t members)
+{
+	static struct cn_vote vote;
+	uint32_t ids[CN_VOTES_NODES_MAX];
+	uint32_t n = 0;
+
+	for (uint32_t i = 0; i < CN_VOTES_NODES_MAX; i++) {
+		if ((members >> i & 1) != 0) {
+			ids[n++] = i + 1;
+		}
+	}
+	vote = *from;
+	vote.conf.wait_for_all = false; /* the node had quorum, so it waits for nobody */
+	/* The detector foresees only the listed tie breaker that had quorum with the node. */
+	vote.conf.list[0] = cn_vote_outlook(from).tie_node;
+	vote.conf.n_list = CN_MIN(vote.conf.n_list, 1u);
+	bool window = cn_vote_view(&vote, ids, n);
+
+	(void)window; /* it would end later */
+	cast_device(&vote, (members & 1) != 0);
+	for (uint32_t i = 0; i < n; i++) {
+		/* A member has its own last_man_standing_window; a new daemon adopts our figure. */
+		bool member = ids[i] != from->self && has_member(from, ids[i]) &&
+			      v->voter[ids[i] - 1].vote.held.n != 0;
+		const struct cn_vote *rule = member ? &v->voter[ids[i] - 1].vote : from;
+
+		cn_vote_hear(
+			&vote, &(struct cn_vote_info){.node = ids[i],
+				       .votes = v->weight[ids[i] - 1],
+				       .expected = CN_MAX(cn_vote_self(rule)->expected,
+					       cn_vote_self(&vote)->expected),
+				       .flags = member && v->conf.last_man ? CN_VOTE_QUORATE : 0});
+	}
+	cn_vote_activate(&vote);
+	return vote.quorate;
+}

@@ -44,6 +44,7 @@ struct cn_file_header {
 			uint64_t last_segment;
 			uint64_t snapshot;
 			uint64_t boot[2]; /**< during which appends may be unsynced; else zero */
+			uint64_t committed;
 		} state;
 		struct {
 			struct cn_voters founders;

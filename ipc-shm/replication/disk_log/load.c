@@ -497,6 +497,7 @@ enum cn_io cn_store_load(struct cn_store *store, struct cn_store_found *found)
 		.replica = state->replica,
 		.mark = state->mark,
 		.founders = state->state.founders,
+		.committed = state->state.committed,
 	};
 	found->damaged = store->damaged;
 	found->flawed = store->options.read_only && !store->damaged && find_flaw(store);

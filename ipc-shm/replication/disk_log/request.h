@@ -31,6 +31,7 @@ struct cn_store_state {
 	uint32_t replica;          /**< its id */
 	uint32_t mark;             /**< enum cn_store_mark */
 	struct cn_voters founders; /**< the voters until a snapshot or an entry names others */
+	uint64_t committed;        /**< the log is committed at least up to this index */
 };
 
 /** The program keeps this state on disk itself; the snapshot has no chunks of it. */

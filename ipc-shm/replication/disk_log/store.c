@@ -133,6 +133,7 @@ static enum cn_io store_state(struct cn_store *store, const struct cn_store_stat
 	header->replica = state->replica;
 	header->mark = state->mark;
 	header->state.founders = state->founders;
+	header->state.committed = state->committed;
 	if (store->options.no_sync) {
 		memcpy(header->state.boot, store->fs->boot, sizeof header->state.boot);
 	}

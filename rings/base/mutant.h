@@ -91,6 +91,17 @@
 	X(reboot_unnoticed, "a replica without syncs is not marked after a reboot") \
 	X(names_unsynced, "the directory is not synced after a segment is made") \
 	X(failure_unmarked, "a failed sync sets no mark") \
+	X(zeros_taken_as_torn, "a log that ends below the watermark passes as torn") \
+	X(watermark_unsynced, "the watermark is not synced at a promise, a pause or a stop") \
+	X(lost_cache_unnoticed, "only a reboot is taken to lose unsynced appends") \
+	X(old_state_trusted, "a state file below the watermark is believed") \
+	X(later_segments_deleted, "segments that an old state file does not name are deleted") \
+	X(files_unchecked, "a file that is deleted while in use goes unnoticed") \
+	X(deleted_state_forgotten, "a directory that is emptied while in use counts as new") \
+	X(shortage_marks, "an overwrite that lacks space counts as a failed disk") \
+	X(refused_batch_overwritten, "the log goes on in the place of a refused batch") \
+	X(refused_state_kept, "the store goes on from a state that the disk has refused") \
+	X(voters_unsynced, "without syncs, a change of the voters is not synced either") \
 	X(one_state_copy, "a promise is stored in one copy of the state file only") \
 	X(snapshot_unsynced, "a snapshot replaces the previous one before it is synced") \
 	X(durable_transitional_adds, "writes are numbered in a transitional configuration") \

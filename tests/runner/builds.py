@@ -12,7 +12,7 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 
 # The meson tests in which two threads take part. ThreadSanitizer sees nothing between processes.
 THREADED = re.compile(r"rings_|stress_rings|ipc_(?!processes)|core_|link|planes|host_|"
-                      r"model_(spsc|bell|pool)|(keys|number)_store|conf_names|rdma_parts")
+                      r"model_(spsc|bell|pool)|(keys_|number_|^)store|conf_names|rdma_parts")
 
 
 @dataclasses.dataclass(frozen=True)

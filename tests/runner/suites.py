@@ -24,7 +24,8 @@ LONG_UNDER_ASAN = ("integration/hostile/test_hostile_net.py",)
 # The planes hand the ring over under faults, report statistics, reload and store keys.
 TSAN_SCRIPTS = ("integration/test_ring.py", "integration/test_coronet.py", "interop/test_cfg.py",
                 "integration/test_shared_keys.py", "integration/test_embedded.py",
-                "integration/diagnosis/test_diagnose.py")
+                "integration/diagnosis/test_diagnose.py",
+                "integration/replicas/test_durable_files.py")
 # The daemon "$0" has the transports that need no library, and no optional part.
 ONLY_BUILT_IN = """"$0" --version; test "$("$0" --version | sed -n 's/: yes$//p' | xargs)" = \
     'transport udpu transport udp transport knet'"""

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The sentences of coronet_replica_explain(): what keeps a replica from working, and what to do. */
 #include "ipc-shm/lib/coronet/replica_kind.h"
+#include "ipc-shm/replication/disk_log/store.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -139,6 +140,27 @@ static void new_group(
 	}
 }
 
+/** @return whether the store's text adds to the sentence */
+static bool disk_trouble(struct text t, const char *directory, const struct cn_durable_status *s)
+{
+	const char *remedy = cn_store_remedy(s->disk_error);
+	const bool waits = s->base.reason == CORONET_REASON_DISK_FULL;
+
+	if (remedy != NULL) {
+		add(t, "The replica cannot use its directory. %s. %s", remedy,
+			waits ? "The replica then goes on." : "Then start the replica again.");
+	} else if (waits) {
+		add(t, "The disk of %s is full. The replica goes on when there is room.",
+			directory);
+	} else {
+		add(t,
+			"The disk of %s has failed. Mend or replace it, and start the replica "
+			"again.",
+			directory);
+	}
+	return remedy != NULL || !waits;
+}
+
 /** @return whether the store's text belongs to the reason */
 static bool durable(
 	struct text t, const struct cn_replica_base *r, const struct cn_durable_status *s)
@@ -172,9 +194,8 @@ static bool durable(
 		add_ids(t, "Voters", &s->voters, NULL);
 		break;
 	case CORONET_REASON_DISK_FULL:
-		add(t, "The disk of %s is full. The replica goes on when there is room.",
-			r->config.directory);
-		return false;
+	case CORONET_REASON_DISK_ERROR:
+		return disk_trouble(t, r->config.directory, s);
 	case CORONET_REASON_SETTINGS:
 		add(t, "The settings do not fit %s, or the other replicas.", r->config.directory);
 		return true;
@@ -191,12 +212,6 @@ static bool durable(
 			"this group.",
 			r->config.directory);
 		return false;
-	case CORONET_REASON_DISK_ERROR:
-		add(t,
-			"The disk of %s has failed. Mend or replace it, and start the replica "
-			"again.",
-			r->config.directory);
-		return true;
 	case CORONET_REASON_OLD_NODE:
 		add(t, "The daemon of this node is too old for durable replicas. Upgrade it.");
 		return false;

@@ -162,6 +162,9 @@ void cn_durable_complete(struct cn_durable *d, struct cn_store_request *request)
 	/* Requests behind one that has failed would hide its cause. */
 	if (request->text[0] != '\0' && d->log.phase != CN_LOG_UNLOADED) {
 		cn_durable_set_text(d, request->text);
+		if (request->result == CN_STORE_FULL || request->result == CN_STORE_FAILED) {
+			d->log.error = request->error;
+		}
 	}
 	if (request->result == CN_STORE_FAILED) {
 		cn_durable_disk_failed(d);

@@ -91,6 +91,7 @@ struct cn_durable_status {
 	struct cn_durable_ids marked;  /**< those that may have forgotten, by the last election */
 	/** The store's last explanation of damage or an error, or the cause of a final reason. */
 	const char *text;
+	int disk_error; /**< the errno behind DISK_FULL or DISK_ERROR, or 0 */
 	struct cn_durable_counters counters;
 };
 

@@ -38,7 +38,8 @@ void cn_durable_disk_failed(struct cn_durable *d)
 	}
 	d->log.failed_at = d->now;
 	d->counters.disk_failures++;
-	if (++d->log.n_failures == FAILURES_MAX) {
+	d->log.full = cn_store_is_shortage(d->log.error);
+	if (!d->log.full && ++d->log.n_failures == FAILURES_MAX) {
 		cn_durable_fail(d, CORONET_REASON_DISK_ERROR, NULL);
 	}
 	/* Loading again finds out what is left, and sets the mark. */
@@ -130,6 +131,7 @@ static void loaded(struct cn_durable *d, const struct cn_store_request *r)
 	log->padding = f->padding;
 	log->safe = CN_MAX(CN_MIN(log->safe, f->last.index), f->snapshot.point.index);
 	log->trimmed = 0;
+	log->check_at = CN_NEVER;
 	creates = cn_durable_is_group(f->state.group) && f->state.founders.n == 0 &&
 		  !cn_durable_established(d);
 	log->phase = creates || is_ahead_of_recovery(d) ? CN_LOG_CREATING : CN_LOG_OPEN;
@@ -204,6 +206,12 @@ static void trimmed(struct cn_durable *d, const struct cn_store_request *r)
 	if (r->result == CN_STORE_OK) {
 		d->log.retry_at = 0; /* there may be room now */
 	}
+}
+
+static void checked(struct cn_durable *d, const struct cn_store_request *r)
+{
+	(void)r; /* a failure has the directory loaded again */
+	d->log.check_at = CN_NEVER;
 }
 
 /** The queue that has the entry behind the log's last, if that may be appended; or NULL. */
@@ -289,7 +297,11 @@ static bool may_try(struct cn_durable *d)
 	struct cn_durable_log *log = &d->log;
 
 	if (log->retry_at == CN_NEVER) {
-		log->retry_at = d->now + (d->host.limits.first_timeout / 16 << log->n_failures);
+		/* A shortage may last, and each loading reads the whole log. */
+		const uint32_t doublings =
+			log->full && log->phase == CN_LOG_UNLOADED ? FAILURES_MAX : log->n_failures;
+
+		log->retry_at = d->now + (d->host.limits.first_timeout / 16 << doublings);
 	}
 	return cn_durable_reached(d, log->retry_at);
 }
@@ -336,6 +348,23 @@ static bool trim(struct cn_durable *d)
 	return true;
 }
 
+/** Has the store check that its files are still in place. The interval runs from a check's end. */
+static bool check_files(struct cn_durable *d)
+{
+	struct cn_durable_log *log = &d->log;
+
+	if (log->check_at == CN_NEVER) {
+		log->check_at = d->now + d->host.limits.first_timeout;
+	}
+	/* An election must not wait for the sync of an idle log's check. */
+	if (d->election.vote == CN_VOTE_STORING || d->election.vote == CN_VOTE_DUE ||
+		!cn_durable_reached(d, log->check_at)) {
+		return false;
+	}
+	cn_durable_submit(d, &log->io, CN_STORE_CHECK, checked);
+	return true;
+}
+
 void cn_durable_log_tick(struct cn_durable *d)
 {
 	struct cn_durable_log *log = &d->log;
@@ -352,6 +381,9 @@ void cn_durable_log_tick(struct cn_durable *d)
 		return;
 	}
 	update_state(d);
+	if (check_files(d)) {
+		return;
+	}
 	/* A snapshot's commit and the trim take several syncs each: no write waits for both. */
 	if (log->io.request.op == CN_STORE_SNAPSHOT_COMMIT && may_try(d)) {
 		change(d);

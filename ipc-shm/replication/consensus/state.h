@@ -96,11 +96,13 @@ struct cn_durable_log {
 	struct cn_voters next_voters[2]; /**< the same after the open append */
 	struct cn_snapshot_info snapshot;
 	uint64_t snapshot_len, disk_len;
-	uint64_t padding; /**< of the batches that were appended since that snapshot [bytes] */
-	uint64_t safe;    /**< the entries up to here are on this disk and committed */
-	uint64_t trimmed; /**< the index of the last TRIM */
-	bool appending;   /**< the cache's and fetched entries continue this log */
-	bool full;
+	uint64_t padding;    /**< of the batches that were appended since that snapshot [bytes] */
+	uint64_t safe;       /**< the entries up to here are on this disk and committed */
+	uint64_t trimmed;    /**< the index of the last TRIM */
+	bool appending;      /**< the cache's and fetched entries continue this log */
+	bool full;           /**< or short of descriptors or memory */
+	int error;           /**< the errno of the last request that failed, or 0 */
+	cn_ns check_at;      /**< of the next CN_STORE_CHECK */
 	uint32_t n_failures; /**< since the last repair, or long time without a failure */
 	cn_ns failed_at;
 	cn_ns retry_at; /**< CN_NEVER until the next tick */

@@ -120,6 +120,7 @@ void cn_durable_describe(const struct cn_durable *d, struct cn_durable_status *r
 		.committed = d->history.commit,
 		.disk_len = d->log.disk_len,
 		.text = d->text,
+		.disk_error = d->log.error,
 		.counters = d->counters};
 	ret->base = (struct coronet_replica_status){
 		.state = reason == CORONET_REASON_NONE          ? CORONET_REPLICA_READY

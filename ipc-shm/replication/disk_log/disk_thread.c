@@ -6,6 +6,7 @@
  */
 #include "ipc-shm/replication/disk_log/disk_thread.h"
 
+#include "ipc-shm/replication/disk_log/thread_placement.h"
 #include "rings/base/assert.h"
 #include "rings/base/clock.h"
 #include "rings/wake/thread.h"
@@ -18,6 +19,7 @@
 #include <string.h>
 #include <sys/eventfd.h>
 #include <sys/random.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 /** After so long without a request, the disk counts as idle. */
@@ -120,6 +122,7 @@ static void *run_requests(void *arg)
 				wake(&disk->maintenance);
 			}
 		} else if (stopping) {
+			cn_store_finish(disk->store);
 			return NULL;
 		} else {
 			sleep_unless(disk, &disk->requests, has_request, CN_NEVER);
@@ -189,7 +192,32 @@ static int start_all(struct cn_disk_thread *disk, const char *path,
 	}
 	rc = cn_store_open(disk->fs, options, text, &disk->store);
 	rc = rc < 0 ? rc : start(disk, &disk->requests, run_requests, "coronet-disk");
-	return rc < 0 ? rc : start(disk, &disk->maintenance, run_maintenance, "coronet-files");
+	rc = rc < 0 ? rc : start(disk, &disk->maintenance, run_maintenance, "coronet-files");
+	if (rc == 0 && (cn_thread_placement_apply(disk->requests.thread) < 0 ||
+			       cn_thread_placement_apply(disk->maintenance.thread) < 0)) {
+		(void)snprintf(text, CN_STORE_TEXT_MAX,
+			CN_DISK_CPUS_VARIABLE
+			" must list CPUs that the process may use, as in 0,4-7");
+		return -EINVAL;
+	}
+	return rc;
+}
+
+static void explain_failure(const char *path, int error, char text[CN_STORE_TEXT_MAX])
+{
+	/* The store's own texts for these two have a remedy. */
+	const char *remedy =
+		error == EEXIST || error == EWOULDBLOCK ? NULL : cn_store_remedy(error);
+
+	if (text[0] == '\0') {
+		(void)snprintf(text, CN_STORE_TEXT_MAX, "%s: cannot open: %s", path,
+			strerrordesc_np(error));
+	}
+	if (remedy != NULL) {
+		const size_t len = strlen(text);
+
+		(void)snprintf(text + len, CN_STORE_TEXT_MAX - len, ". %s.", remedy);
+	}
 }
 
 int cn_disk_thread_open(const char *path, const struct cn_store_options *options,
@@ -205,10 +233,7 @@ int cn_disk_thread_open(const char *path, const struct cn_store_options *options
 		rc = start_all(disk, path, &own, text);
 	}
 	if (rc < 0) {
-		if (text[0] == '\0') {
-			(void)snprintf(text, CN_STORE_TEXT_MAX, "%s: cannot open: %s", path,
-				strerrordesc_np(-rc));
-		}
+		explain_failure(path, -rc, text);
 		cn_disk_thread_close(disk);
 		return rc;
 	}
@@ -224,15 +249,20 @@ void cn_disk_thread_close(struct cn_disk_thread *disk)
 	atomic_store(&disk->stopping, true);
 	join(&disk->requests);
 	join(&disk->maintenance);
-	if (disk->store != NULL) {
-		cn_store_finish(disk->store);
-	}
 	cn_store_close(disk->store);
 	cn_fs_posix_close(disk->fs);
 	if (disk->eventfd >= 0) {
 		(void)close(disk->eventfd);
 	}
 	free(disk);
+}
+
+/** A write beyond RLIMIT_FSIZE raises SIGXFSZ, which only the disk's threads are sure to block. */
+static bool caller_may_write(void)
+{
+	struct rlimit limit;
+
+	return getrlimit(RLIMIT_FSIZE, &limit) == 0 && limit.rlim_cur > UINT32_MAX;
 }
 
 void cn_disk_thread_submit(struct cn_disk_thread *disk, struct cn_store_request *request)
@@ -243,7 +273,7 @@ void cn_disk_thread_submit(struct cn_disk_thread *disk, struct cn_store_request 
 	disk->queue[submitted % CN_DISK_QUEUE_MAX] = request;
 	/* While no request is open the store is ours, and two hand-overs take longer than a copy.
 	 */
-	if (!has_request(disk) && cn_store_is_quick(disk->store, request)) {
+	if (!has_request(disk) && cn_store_is_quick(disk->store, request) && caller_may_write()) {
 		cn_store_execute(disk->store, request);
 		complete(disk);
 		atomic_store(&disk->submitted, submitted + 1);

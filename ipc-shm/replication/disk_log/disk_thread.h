@@ -14,7 +14,7 @@ struct cn_disk_thread;
 
 /**
  * Opens the directory, which is made if it is missing, and starts the threads with all signals
- * blocked. options->random is chosen here.
+ * blocked, placed as thread_placement.h says. options->random is chosen here.
  *
  * @return as cn_store_open()
  * @role any

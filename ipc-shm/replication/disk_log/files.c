@@ -2,6 +2,8 @@
 /* Opening the store's numbered files, and saying what is wrong with one. */
 #include "ipc-shm/replication/disk_log/log.h"
 #include "ipc-shm/replication/disk_log/store_parts.h"
+#include "ipc-shm/replication/disk_log/watermark.h"
+#include "rings/base/mutant.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -23,7 +25,56 @@ enum cn_io cn_store_say(
 	va_start(args, format);
 	(void)vsnprintf(store->text + len, sizeof store->text - (size_t)len, format, args);
 	va_end(args);
+	store->error = 0;
 	return io;
+}
+
+enum cn_io cn_store_cannot(
+	struct cn_store *store, enum cn_io io, const char *file, const char *verb, int rc)
+{
+	(void)cn_store_say(store, io, file, "cannot %s: %s", verb, strerrordesc_np(-rc));
+	store->error = -rc;
+	return io;
+}
+
+static void cannot_at(
+	struct cn_store *store, const char *file, uint64_t offset, const char *verb, int rc)
+{
+	(void)cn_store_say(store, CN_IO_ERROR, file, "offset %" PRIu64 ": cannot %s: %s", offset,
+		verb, strerrordesc_np(-rc));
+	store->error = -rc;
+}
+
+const char *cn_store_remedy(int error)
+{
+	switch (error) {
+	case EACCES:
+	case EPERM:
+		return "Make the program's user the owner of the directory and its files (chown "
+		       "-R), with permission to write";
+	case EROFS:
+		return "Mount the file system for writing; the kernel's log tells if an error has "
+		       "made it read-only";
+	case ENOENT:
+		return "Mount the disk, or make the parent directory";
+	case EWOULDBLOCK:
+		return "Stop the other process that uses the directory";
+	case EEXIST:
+		return "Put this replica's own directory back";
+	case EMFILE:
+		return "Raise the process's limit on open files (RLIMIT_NOFILE), or close "
+		       "descriptors";
+	case ENFILE:
+		return "Raise the host's limit on open files (fs.file-max)";
+	case ENOMEM:
+		return "Free memory, or raise the process's limit";
+	case EFBIG:
+		return "Raise the process's limit on the size of files (RLIMIT_FSIZE)";
+	case EDQUOT:
+		return "Raise the disk quota, which is full";
+	default:
+		return NULL;
+	}
 }
 
 enum cn_io cn_store_read_failed(struct cn_store *store, const char *file, uint64_t offset, int rc)
@@ -37,18 +88,34 @@ enum cn_io cn_store_read_failed(struct cn_store *store, const char *file, uint64
 		return cn_store_say(store, CN_IO_DAMAGE, file,
 			"offset %" PRIu64 ": the file is too short", offset);
 	}
-	return cn_store_say(store, damage ? CN_IO_DAMAGE : CN_IO_UNAVAILABLE, file,
-		"offset %" PRIu64 ": cannot read: %s", offset, strerrordesc_np(-rc));
+	cannot_at(store, file, offset, "read", rc);
+	return damage ? CN_IO_DAMAGE : CN_IO_UNAVAILABLE;
+}
+
+/*
+ * A copy-on-write file system needs space even to overwrite. Nothing in a refused write was
+ * acknowledged, so the refusal harms no more than a crash at that moment.
+ */
+enum cn_io cn_store_write_failed(struct cn_store *store, const char *file, uint64_t offset, int rc)
+{
+	cannot_at(store, file, offset, "write", rc);
+	return cn_store_is_shortage(-rc) && !CN_MUTANT(shortage_marks) ? CN_IO_FULL : CN_IO_ERROR;
 }
 
 enum cn_io cn_store_create_failed(struct cn_store *store, const char *file, int rc)
 {
-	enum cn_io io = rc == -EIO ? CN_IO_ERROR : CN_IO_UNAVAILABLE;
+	const enum cn_io io = rc == -EIO ? CN_IO_ERROR : CN_IO_UNAVAILABLE;
 
-	if (rc == -ENOSPC || rc == -EDQUOT) {
-		io = CN_IO_FULL;
-	}
-	return cn_store_say(store, io, file, "cannot write: %s", strerrordesc_np(-rc));
+	return cn_store_cannot(
+		store, cn_store_is_shortage(-rc) ? CN_IO_FULL : io, file, "write", rc);
+}
+
+struct cn_fs_stamp cn_store_stamp(const struct cn_store *store, int file)
+{
+	struct cn_fs_stamp stamp = {0};
+
+	(void)store->fs->stamp(store->fs, NULL, file, &stamp);
+	return stamp;
 }
 
 int cn_store_open_file(struct cn_store *store, enum cn_file_kind kind, uint64_t number,
@@ -80,6 +147,8 @@ void cn_store_reset(struct cn_store *store)
 		store->fs->close(store->fs, store->state_file);
 	}
 	store->state_file = -1;
+	cn_watermark_close(store);
+	store->checked = (struct cn_store_checked){0};
 	cn_store_close_file(store, &store->tail);
 	cn_store_close_file(store, &store->reader.segment);
 	cn_store_close_file(store, &store->snapshot_file);

@@ -50,7 +50,7 @@ enum cn_file_kind cn_format_parse_name(const char *name, uint64_t *ret_number)
 		return CN_FILE_STATE;
 	}
 	if (strcmp(name, CN_NEW_STATE_FILE) == 0 || strcmp(name, CN_SPARE_FILE) == 0 ||
-		strcmp(name, "lost+found") == 0) {
+		strcmp(name, CN_WATERMARK_FILE) == 0 || strcmp(name, "lost+found") == 0) {
 		return CN_FILE_IGNORED;
 	}
 	return CN_FILE_FOREIGN;

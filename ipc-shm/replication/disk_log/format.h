@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The bytes and names of a replica's files, without any I/O. Whoever changes them raises
+ * The bytes and names of a replica's files, without any I/O. Whoever changes a layout raises
  * CN_FORMAT_VERSION, keeps reading the old ones, and updates docs/reference/replica-directory.md.
  */
 #ifndef CN_STORE_FORMAT_H
@@ -14,6 +14,7 @@
 
 #define CN_STATE_FILE     "replica.state"
 #define CN_NEW_STATE_FILE "replica.state.new"
+#define CN_WATERMARK_FILE "replica.watermark"
 #define CN_SPARE_FILE     "segment.spare"
 
 enum cn_file_kind {
@@ -21,7 +22,7 @@ enum cn_file_kind {
 	CN_FILE_SEGMENT,
 	CN_FILE_SNAPSHOT,
 	CN_FILE_TRASH,   /**< given up, and waiting to be deleted */
-	CN_FILE_IGNORED, /**< unfinished, or the file system's own */
+	CN_FILE_IGNORED, /**< holds nothing of a replica by itself */
 	CN_FILE_FOREIGN,
 };
 
@@ -79,6 +80,14 @@ struct cn_chunk_header {
 	uint64_t checksum; /**< of the chunk, the salt, the snapshot's number and the offset */
 	uint64_t len;
 };
+
+/** The watermark file: how far the other files had got at least. */
+struct cn_watermark_record {
+	uint64_t checksum;     /**< of the rest and the salt */
+	uint64_t state_number; /**< how often the state file was written */
+	uint64_t log_end;      /**< the last segment's number << 32 | the number of entries in it */
+};
+_Static_assert(sizeof(struct cn_watermark_record) == 24, "layout on disk");
 
 enum cn_header_check { CN_HEADER_VALID, CN_HEADER_BAD, CN_HEADER_UNSUPPORTED };
 enum cn_sector_check { CN_SECTOR_VALID, CN_SECTOR_ZERO, CN_SECTOR_BAD };

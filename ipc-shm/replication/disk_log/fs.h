@@ -9,6 +9,7 @@
 
 #include "rings/base/bits.h"
 
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -22,13 +23,24 @@ enum cn_fs_flags {
 	CN_FS_DIRECT = 4,
 };
 
+/** Changes when a file is written or replaced. */
+struct cn_fs_stamp {
+	uint64_t inode;
+	uint64_t len;
+	uint64_t modified;
+};
+
 struct cn_fs {
 	const char *path; /**< for messages */
-	uint64_t boot[2]; /**< changes when the page cache is lost; not zero */
+	uint64_t boot[2]; /**< changes with each reboot; not zero */
 
 	/** Locks the directory until unlock() or the process's end; -EWOULDBLOCK: it is in use. */
 	int (*lock)(struct cn_fs *fs, bool shared);
 	void (*unlock)(struct cn_fs *fs);
+	/** True if the path has ceased to name the open directory. */
+	bool (*is_detached)(struct cn_fs *fs);
+	/** Opens and locks what the path names now, and makes that directory if it is missing. */
+	int (*reattach)(struct cn_fs *fs);
 	/** Calls visit() for each name. visit() may create, rename and remove files. */
 	int (*list)(
 		struct cn_fs *fs, void (*visit)(void *context, const char *name), void *context);
@@ -41,6 +53,8 @@ struct cn_fs {
 	int (*open)(struct cn_fs *fs, const char *name, unsigned flags);
 	void (*close)(struct cn_fs *fs, int file);
 	int (*size)(struct cn_fs *fs, int file, uint64_t *ret);
+	/** Of the file with this name; if name is NULL, of the open `file`. */
+	int (*stamp)(struct cn_fs *fs, const char *name, int file, struct cn_fs_stamp *ret);
 	/** Reads all len bytes; -ENODATA: the file ends before. */
 	int (*read)(struct cn_fs *fs, int file, void *buf, size_t len, uint64_t offset);
 	/** Writes all len bytes. */
@@ -57,12 +71,20 @@ struct cn_fs {
 	void (*write_back)(struct cn_fs *fs, int file);
 	/** Makes the file's contents and length survive a power failure. */
 	int (*sync)(struct cn_fs *fs, int file);
+
+	/**
+	 * A word of shared memory that outlives the process and the mount, but no reboot. It
+	 * belongs to this directory and `key`, starts as 0, and is valid until the next of these
+	 * two calls. Returns NULL if there is none.
+	 */
+	_Atomic uint64_t *(*map_word)(struct cn_fs *fs, uint64_t key, bool create);
+	void (*remove_word)(struct cn_fs *fs, uint64_t key);
 };
 
 /**
  * Opens a real directory.
  *
- * @param create make it if it is missing; its parent must exist
+ * @param create make it if it is missing; its parent must exist. It must be writable
  * @return 0 or -errno
  * @role any
  */

@@ -5,19 +5,29 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <linux/fs.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/ioctl.h>
+#include <sys/mman.h>
 #include <sys/random.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
 #include <unistd.h>
 #include <xxhash.h>
 
+#define WORD_NAME_MAX 64u
+
 struct posix_fs {
 	struct cn_fs fs; /**< first */
 	int directory;
+	char *absolute;         /**< the path, whatever working directory the program changes to */
+	struct stat root;       /**< the "/" at which that path begins */
+	_Atomic uint64_t *word; /**< the mapping of map_word(), or NULL */
 	char path[];
 };
 
@@ -88,6 +98,17 @@ static int sync_names(struct cn_fs *fs)
 	return result(fsync(directory_of(fs)));
 }
 
+/** Btrfs then overwrites in place, which needs no free space. Other file systems refuse. */
+static void disable_copy_on_write(int fd)
+{
+	int flags = 0;
+
+	if (ioctl(fd, FS_IOC_GETFLAGS, &flags) == 0) {
+		flags |= FS_NOCOW_FL;
+		(void)ioctl(fd, FS_IOC_SETFLAGS, &flags);
+	}
+}
+
 static int open_file(struct cn_fs *fs, const char *name, unsigned flags)
 {
 	/* O_NONBLOCK: a FIFO with one of our names must not hang us. */
@@ -95,6 +116,9 @@ static int open_file(struct cn_fs *fs, const char *name, unsigned flags)
 			 (flags & CN_FS_CREATE ? O_CREAT | O_EXCL : 0);
 	const int file = openat(directory_of(fs), name, mode, 0640);
 
+	if (file >= 0 && (flags & CN_FS_CREATE)) {
+		disable_copy_on_write(file);
+	}
 	if (file >= 0) {
 		/* A file system without direct I/O refuses, and the page cache serves as well. */
 		(void)fcntl(file, F_SETFL, flags & CN_FS_DIRECT ? O_DIRECT : 0);
@@ -117,6 +141,18 @@ static int size_of(struct cn_fs *fs, int file, uint64_t *ret)
 		return -errno;
 	}
 	*ret = (uint64_t)st.st_size;
+	return 0;
+}
+
+static int stamp(struct cn_fs *fs, const char *name, int file, struct cn_fs_stamp *ret)
+{
+	struct stat st;
+
+	if ((name != NULL ? fstatat(directory_of(fs), name, &st, 0) : fstat(file, &st)) < 0) {
+		return -errno;
+	}
+	*ret = (struct cn_fs_stamp){st.st_ino, (uint64_t)st.st_size,
+		(uint64_t)st.st_mtim.tv_sec << 32 | (uint64_t)st.st_mtim.tv_nsec};
 	return 0;
 }
 
@@ -257,9 +293,139 @@ static int sync_parent(int directory)
 	return rc == -EINVAL || rc == -EROFS ? 0 : rc;
 }
 
+/** @return a descriptor, or -errno */
+static int open_directory(const char *path, bool create)
+{
+	const bool is_new = create && mkdir(path, 0750) == 0;
+	int directory;
+	int rc;
+
+	if (create && !is_new && errno != EEXIST) {
+		return -errno;
+	}
+	directory = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (directory < 0 || !create) {
+		return result(directory);
+	}
+	if (is_new) {
+		disable_copy_on_write(directory);
+	}
+	rc = faccessat(directory, ".", W_OK | X_OK, AT_EACCESS) < 0 &&
+			     (errno == EACCES || errno == EROFS)
+		     ? -errno
+		     : sync_parent(directory);
+	if (rc < 0) {
+		(void)close(directory);
+	}
+	return rc < 0 ? rc : directory;
+}
+
+static bool is_same_file(const struct stat *a, const struct stat *b)
+{
+	return a->st_dev == b->st_dev && a->st_ino == b->st_ino;
+}
+
+static bool is_detached(struct cn_fs *fs)
+{
+	const struct posix_fs *posix = (const struct posix_fs *)fs;
+	struct stat opened;
+	struct stat named;
+
+	/* After a chroot() the path means something else, and shows nothing. */
+	if (fstat(posix->directory, &opened) < 0 || stat("/", &named) < 0 ||
+		!is_same_file(&named, &posix->root)) {
+		return false;
+	}
+	return stat(posix->absolute, &named) < 0 ? errno == ENOENT || errno == ENOTDIR
+						 : !is_same_file(&named, &opened);
+}
+
+static int reattach(struct cn_fs *fs)
+{
+	const int directory = open_directory(((const struct posix_fs *)fs)->absolute, true);
+	int rc;
+
+	if (directory < 0) {
+		return directory;
+	}
+	rc = result(flock(directory, LOCK_EX | LOCK_NB));
+	/* The descriptor keeps its number, since the maintenance thread may be using it. */
+	rc = rc < 0 ? rc : result(dup3(directory, directory_of(fs), O_CLOEXEC));
+	(void)close(directory);
+	return CN_MIN(rc, 0);
+}
+
+static void unmap_word(struct posix_fs *posix)
+{
+	if (posix->word != NULL) {
+		(void)munmap((void *)(uintptr_t)posix->word, sizeof *posix->word);
+	}
+	posix->word = NULL;
+}
+
+/** The inode's number tells a directory from its copies. @return the directory's owner */
+static uid_t name_word(const struct cn_fs *fs, uint64_t key, char ret[WORD_NAME_MAX])
+{
+	struct stat st = {0};
+
+	(void)fstat(directory_of(fs), &st); /* a file system that has failed stores no more */
+	(void)snprintf(ret, WORD_NAME_MAX, "/coronet-replica-%016" PRIx64 "-%" PRIu64, key,
+		(uint64_t)st.st_ino);
+	return st.st_uid;
+}
+
+static _Atomic uint64_t *map_word(struct cn_fs *fs, uint64_t key, bool create)
+{
+	struct posix_fs *posix = (struct posix_fs *)fs;
+	char name[WORD_NAME_MAX];
+	const uid_t owner = name_word(fs, key, name);
+	const int fd = shm_open(name, O_RDWR | (create ? O_CREAT : 0), 0600);
+	struct stat st;
+
+	unmap_word(posix);
+	if (fd < 0) {
+		return NULL;
+	}
+	/* Any user can make files in /dev/shm. A page that is not allocated may raise SIGBUS. */
+	if (fstat(fd, &st) == 0 && (st.st_uid == owner || st.st_uid == geteuid()) &&
+		posix_fallocate(fd, 0, sizeof *posix->word) == 0) {
+		void *word =
+			mmap(NULL, sizeof *posix->word, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+
+		posix->word = word != MAP_FAILED ? word : NULL;
+	}
+	(void)close(fd);
+	return posix->word;
+}
+
+static void remove_word(struct cn_fs *fs, uint64_t key)
+{
+	char name[WORD_NAME_MAX];
+
+	unmap_word((struct posix_fs *)fs);
+	(void)name_word(fs, key, name);
+	(void)shm_unlink(name); /* or else the next reboot does */
+}
+
+/** Symbolic links stay unresolved: the next start follows them anew. @return 0 or -errno */
+static int remember_place(struct posix_fs *posix)
+{
+	char cwd[PATH_MAX] = "";
+	char *absolute;
+
+	if ((posix->path[0] != '/' && getcwd(cwd, sizeof cwd) == NULL) ||
+		stat("/", &posix->root) < 0 || asprintf(&absolute, "%s/%s", cwd, posix->path) < 0) {
+		return -errno;
+	}
+	posix->absolute = absolute;
+	return 0;
+}
+
 static const struct cn_fs posix_calls = {
 	.lock = lock,
 	.unlock = unlock,
+	.is_detached = is_detached,
+	.reattach = reattach,
 	.list = list,
 	.rename = rename_file,
 	.remove = remove_file,
@@ -267,6 +433,7 @@ static const struct cn_fs posix_calls = {
 	.open = open_file,
 	.close = close_file,
 	.size = size_of,
+	.stamp = stamp,
 	.read = read_all,
 	.write = write_all,
 	.write_synced = write_synced,
@@ -274,29 +441,24 @@ static const struct cn_fs posix_calls = {
 	.shrink = shrink,
 	.write_back = write_back,
 	.sync = sync_file,
+	.map_word = map_word,
+	.remove_word = remove_word,
 };
 
 int cn_fs_posix_open(const char *path, bool create, struct cn_fs **ret)
 {
 	const size_t len = strlen(path) + 1;
-	struct posix_fs *posix;
+	struct posix_fs *posix = calloc(1, sizeof *posix + len);
 	int rc;
 
-	if (create && mkdir(path, 0750) < 0 && errno != EEXIST) {
-		return -errno;
-	}
-	posix = malloc(sizeof *posix + len);
 	if (posix == NULL) {
 		return -ENOMEM;
 	}
 	posix->fs = posix_calls;
 	posix->fs.path = memcpy(posix->path, path, len);
 	read_boot_id(posix->fs.boot);
-	posix->directory = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	rc = result(posix->directory);
-	if (rc >= 0 && create) {
-		rc = sync_parent(posix->directory);
-	}
+	posix->directory = open_directory(path, create);
+	rc = posix->directory < 0 ? posix->directory : remember_place(posix);
 	if (rc < 0) {
 		cn_fs_posix_close(&posix->fs);
 		return rc;
@@ -307,8 +469,15 @@ int cn_fs_posix_open(const char *path, bool create, struct cn_fs **ret)
 
 void cn_fs_posix_close(struct cn_fs *fs)
 {
-	if (fs != NULL && directory_of(fs) >= 0) {
-		(void)close(directory_of(fs));
+	struct posix_fs *posix = (struct posix_fs *)fs;
+
+	if (posix == NULL) {
+		return;
 	}
-	free(fs);
+	if (posix->directory >= 0) {
+		(void)close(posix->directory);
+	}
+	unmap_word(posix);
+	free(posix->absolute);
+	free(posix);
 }

@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Loading a directory: it checks the snapshot and the log after it, tells a torn last batch from
- * damage, and syncs what it reports. It removes nothing that is damaged, since an operator may
- * need the rest; the next new segment does that.
+ * Loading a directory: classify the snapshot and the log after it, let recovery.c decide, and sync
+ * what is reported. Damaged files stay until the next new segment, since an operator may need the
+ * rest. While classifying, CN_IO_GONE stands for zeros in the place of entries.
  */
 #include "ipc-shm/replication/disk_log/log.h"
+#include "ipc-shm/replication/disk_log/recovery.h"
 #include "ipc-shm/replication/disk_log/snapshot.h"
 #include "ipc-shm/replication/disk_log/store_parts.h"
+#include "ipc-shm/replication/disk_log/watermark.h"
+#include "rings/base/assert.h"
 #include "rings/base/mutant.h"
 
 #include <errno.h>
@@ -25,23 +28,24 @@ struct load {
 	size_t cap_numbers;
 	bool out_of_memory;
 	bool has_snapshot_point; /**< the log has the snapshot's last entry, or begins after it */
-	bool is_torn;
+	enum cn_found_files files;
+	enum cn_recovery_action action;
 	uint64_t last_batch; /**< offset in the segment that was checked last; 0: it has none */
 	uint64_t end;        /**< offset after that batch */
 	uint64_t checked;    /**< [bytes] of earlier segments */
 	uint64_t to_check;
 };
 
-/** Notes damage, and lets loading go on; any other failure ends it. */
-static enum cn_io tolerate(struct load *load, enum cn_io io)
+/** Classifies damage, and lets loading go on; any other failure ends it. */
+static enum cn_io classify(struct load *load, enum cn_io io)
 {
-	if (io != CN_IO_DAMAGE) {
+	if (io != CN_IO_DAMAGE && io != CN_IO_GONE) {
 		return io;
 	}
 	if (load->damage[0] == '\0') {
 		memcpy(load->damage, load->store->text, sizeof load->damage);
 	}
-	load->store->damaged = true;
+	load->files = CN_MAX(load->files, io == CN_IO_GONE ? CN_FILES_HOLE : CN_FILES_BROKEN);
 	return CN_IO_OK;
 }
 
@@ -98,9 +102,9 @@ static enum cn_io enter_segment(struct load *load, uint64_t number)
 	if (io != CN_IO_OK) {
 		return io == CN_IO_DAMAGE ? CN_IO_OK : io;
 	}
-	io = cn_log_add_segment(
-		store, &(struct cn_segment){
-			       number, header.segment.previous.index + 1, header.segment.len});
+	io = cn_log_add_segment(store,
+		&(struct cn_segment){number, header.segment.previous.index + 1, header.segment.len,
+			cn_store_stamp(store, store->reader.segment.file)});
 	n = store->n_segments;
 	/* Before a missing segment lie entries that it may have made void. */
 	if (io == CN_IO_OK && n > 1 &&
@@ -129,8 +133,8 @@ static enum cn_io list_segments(struct load *load)
 	enum cn_io io = CN_IO_OK;
 
 	if (rc < 0 || load->out_of_memory) {
-		return cn_store_say(store, CN_IO_UNAVAILABLE, NULL, "cannot list: %s",
-			strerrordesc_np(rc < 0 ? -rc : ENOMEM));
+		return cn_store_cannot(
+			store, CN_IO_UNAVAILABLE, NULL, "list", rc < 0 ? rc : -ENOMEM);
 	}
 	if (load->n_numbers != 0) {
 		qsort(load->numbers, load->n_numbers, sizeof *load->numbers, compare_numbers);
@@ -216,11 +220,19 @@ static enum cn_io check_rest(struct load *load, const struct cn_segment *segment
 		}
 		if (check == CN_SECTOR_VALID &&
 			sector->position != (offset - load->end) / CN_SECTOR) {
-			return cn_store_say(store, CN_IO_DAMAGE, file->name,
+			return cn_store_say(store, CN_IO_GONE, file->name,
 				"offset %" PRIu64 ": a batch has zeros in it, but is not the last",
 				load->end);
 		}
-		load->is_torn |= check == CN_SECTOR_VALID;
+		if (check == CN_SECTOR_VALID) {
+			load->files = CN_MAX(load->files, CN_FILES_TORN);
+		}
+	}
+	if (store->last.index < cn_watermark_index(store) && !CN_MUTANT(zeros_taken_as_torn)) {
+		return cn_store_say(store, CN_IO_GONE, file->name,
+			"offset %" PRIu64 ": zeros in the place of the entries %" PRIu64
+			" to %" PRIu64,
+			load->end, store->last.index + 1, cn_watermark_index(store));
 	}
 	return CN_IO_OK;
 }
@@ -252,10 +264,7 @@ static enum cn_io check_segment(struct load *load, size_t idx)
 	if (io == CN_IO_DAMAGE && is_last && CN_MUTANT(damage_taken_as_torn)) {
 		return CN_IO_OK;
 	}
-	if (io == CN_IO_GONE) {
-		return is_last ? check_rest(load, segment) : CN_IO_DAMAGE;
-	}
-	return io;
+	return io == CN_IO_GONE && is_last ? check_rest(load, segment) : io;
 }
 
 /** Checks that a segment begins where the log has got to; the first one sets that place. */
@@ -284,7 +293,7 @@ static enum cn_io check_start(struct load *load, size_t idx, bool is_first)
 }
 
 /** If the log broke off because the next segment is missing, names that one instead. */
-static enum cn_io blame_gap(struct cn_store *store, size_t idx)
+static enum cn_io blame_gap(struct cn_store *store, size_t idx, enum cn_io io)
 {
 	char text[CN_STORE_TEXT_MAX];
 	struct cn_file_header next;
@@ -296,7 +305,7 @@ static enum cn_io blame_gap(struct cn_store *store, size_t idx)
 		return explain_absence(store, next.segment.previous_segment);
 	}
 	memcpy(store->text, text, sizeof text);
-	return CN_IO_DAMAGE;
+	return io;
 }
 
 /** Checks the log from the segment with the snapshot's end on, and cuts the table at damage. */
@@ -317,7 +326,8 @@ static enum cn_io check_log(struct load *load)
 		io = check_start(load, n_valid, n_valid == from);
 		if (io == CN_IO_OK) {
 			io = check_segment(load, n_valid);
-			io = io == CN_IO_DAMAGE ? blame_gap(store, n_valid) : io;
+			io = io == CN_IO_DAMAGE || io == CN_IO_GONE ? blame_gap(store, n_valid, io)
+								    : io;
 			n_valid++;
 		}
 	}
@@ -325,7 +335,7 @@ static enum cn_io check_log(struct load *load)
 		(n_valid == 0 || store->segments[n_valid - 1].number != last_number)) {
 		io = explain_absence(store, last_number);
 	} else if (io == CN_IO_OK && n_valid != 0 && !load->has_snapshot_point) {
-		io = cn_store_say(store, CN_IO_DAMAGE, store->reader.segment.name,
+		io = cn_store_say(store, CN_IO_GONE, store->reader.segment.name,
 			"offset %" PRIu64 ": the log ends before the snapshot", load->end);
 	}
 	if (!load->has_snapshot_point) {
@@ -336,7 +346,11 @@ static enum cn_io check_log(struct load *load)
 	return io;
 }
 
-/** A killed process or a failed sync may have left the last batch in the page cache only. */
+/**
+ * A killed process or a failed sync may have left the last batch in the page cache only.
+ *
+ * @source rules SYNC_BEFORE_ANSWERING and SYNC_BEFORE_PUBLISHING of the Promela model
+ */
 static enum cn_io reopen_tail(struct load *load)
 {
 	struct cn_store *store = load->store;
@@ -362,38 +376,46 @@ static enum cn_io reopen_tail(struct load *load)
 		rc = rc < 0 ? rc : store->fs->sync(store->fs, store->tail.file);
 	}
 	store->tail_end = load->end;
-	if ((load->is_torn && !CN_MUTANT(torn_batch_overwritten)) || store->damaged) {
-		cn_store_close_file(store, &store->tail);
+	if (load->action != CN_RECOVERY_CONTINUE &&
+		(store->damaged || !CN_MUTANT(torn_batch_overwritten))) {
+		cn_log_close_tail(store);
 	}
 	return rc == 0 ? CN_IO_OK
-		       : cn_store_say(store, CN_IO_ERROR, store->tail.name,
-				 "offset %" PRIu64 ": cannot write: %s", load->last_batch,
-				 strerrordesc_np(-rc));
+		       : cn_store_write_failed(store, store->tail.name, load->last_batch, rc);
 }
 
-static bool has_unsynced_appends(const struct cn_store *store)
+static enum cn_found_cache classify_cache(const struct cn_store *store)
 {
-	return (store->state.state.boot[0] | store->state.state.boot[1]) != 0;
+	if (!cn_watermark_is_unsynced(store)) {
+		return CN_CACHE_SYNCED;
+	}
+	return memcmp(store->state.state.boot, store->fs->boot, sizeof store->fs->boot) == 0 ||
+			       CN_MUTANT(reboot_unnoticed)
+		       ? CN_CACHE_UNSYNCED
+		       : CN_CACHE_REBOOTED;
 }
 
-/** Sets the mark and its explanation. An earlier mark stays. */
-static void set_mark(struct load *load)
+/** Applies the rule for what was found. An earlier mark stays. */
+static void decide(struct load *load)
 {
 	struct cn_store *store = load->store;
 	struct cn_file_header *state = &store->state;
-	enum cn_store_mark mark = store->damaged ? CN_MARK_DAMAGE : store->owed;
+	const struct cn_recovery_rule *rule =
+		cn_recovery_decide(load->files, classify_cache(store));
 
-	if (has_unsynced_appends(store) && !CN_MUTANT(reboot_unnoticed) &&
-		memcmp(state->state.boot, store->fs->boot, sizeof state->state.boot) != 0) {
-		mark = CN_MARK_REBOOT; /* holes in the log are to be expected then */
-		(void)cn_store_say(store, CN_IO_DAMAGE, NULL,
-			"the machine has restarted while writes were not synced");
+	load->action = rule->action;
+	store->damaged = rule->action == CN_RECOVERY_AWAIT_REPAIR;
+	if (rule->cause != NULL) {
+		(void)cn_store_say(store, CN_IO_DAMAGE, NULL, "%s", rule->cause);
 		memcpy(load->damage, store->text, sizeof load->damage);
 	}
 	if (state->mark == CN_MARK_NONE) {
-		state->mark = mark;
+		state->mark = rule->mark != CN_MARK_NONE ? rule->mark : store->owed;
 	}
 	state->promise = CN_MAX(state->promise, store->last.epoch);
+	cn_assert(!store->damaged || (state->mark != CN_MARK_NONE && load->damage[0] != '\0'));
+	cn_assert(store->last.index >= store->snapshot.point.index);
+	cn_assert(cn_log_first(store) <= store->snapshot.point.index + 1);
 }
 
 /** Puts on the disk all that loading is about to report. */
@@ -406,15 +428,13 @@ static enum cn_io settle(struct load *load)
 	if (io == CN_IO_OK && store->n_segments != 0) {
 		io = reopen_tail(load);
 	}
-	if (io == CN_IO_OK && has_unsynced_appends(store) && !store->options.no_sync) {
+	if (io == CN_IO_OK && cn_watermark_is_unsynced(store) && !store->options.no_sync) {
 		io = cn_log_sync(store);
 	}
 	if (io != CN_IO_OK) {
 		return io;
 	}
-	for (size_t i = 0; i < CN_ARRAY_LEN(store->fs->boot); i++) {
-		store->state.state.boot[i] = store->options.no_sync ? store->fs->boot[i] : 0;
-	}
+	cn_watermark_set_unsynced(store, store->options.no_sync);
 	io = cn_store_write_state(store);
 	if (io != CN_IO_OK) {
 		return io;
@@ -452,21 +472,21 @@ static enum cn_io load_files(struct load *load)
 {
 	struct cn_store *store = load->store;
 	struct cn_store_found *found = load->found;
-	enum cn_io io = tolerate(load, store->damaged ? CN_IO_DAMAGE : CN_IO_OK);
+	enum cn_io io = classify(load, store->damaged ? CN_IO_DAMAGE : CN_IO_OK);
 
 	if (store->state.state.snapshot != 0) {
-		io = tolerate(load, cn_snapshot_load(store));
+		io = classify(load, cn_snapshot_load(store));
 	}
 	found->has_snapshot = store->snapshot_file.file >= 0;
 	found->voters = found->has_snapshot ? store->snapshot.voters : store->state.state.founders;
 	found->voters_before = found->voters;
 	store->last = store->snapshot.point;
 	io = io != CN_IO_OK ? io : list_segments(load);
-	io = io != CN_IO_OK ? io : tolerate(load, check_log(load));
+	io = io != CN_IO_OK ? io : classify(load, check_log(load));
 	if (io != CN_IO_OK) {
 		return io;
 	}
-	set_mark(load);
+	decide(load);
 	return store->options.read_only ? CN_IO_OK : settle(load);
 }
 
@@ -478,6 +498,14 @@ enum cn_io cn_store_load(struct cn_store *store, struct cn_store_found *found)
 
 	cn_store_reset(store);
 	*found = (struct cn_store_found){.first = 1};
+	if (!store->options.read_only && store->fs->is_detached(store->fs)) {
+		const int rc = store->fs->reattach(store->fs);
+
+		if (rc < 0) {
+			return cn_store_cannot(store, CN_IO_UNAVAILABLE, NULL,
+				"open it again after its removal", rc);
+		}
+	}
 	if (cn_store_read_state(store) < 0) {
 		return CN_IO_UNAVAILABLE;
 	}

@@ -6,6 +6,7 @@
  */
 #include "ipc-shm/replication/disk_log/log.h"
 
+#include "rings/base/assert.h"
 #include "rings/base/mutant.h"
 
 #include <inttypes.h>
@@ -43,12 +44,14 @@ enum cn_io cn_log_add_segment(struct cn_store *store, const struct cn_segment *s
 {
 	const size_t n = segments_before(store, segment->first);
 
+	cn_assert(n == 0 || store->segments[n - 1].number < segment->number);
 	if (n == store->cap_segments) {
 		const size_t cap = 2 * n + 16;
 		struct cn_segment *grown = reallocarray(store->segments, cap, sizeof *grown);
 
 		if (grown == NULL) {
-			return cn_store_say(store, CN_IO_UNAVAILABLE, NULL, "out of memory");
+			return cn_store_cannot(
+				store, CN_IO_UNAVAILABLE, NULL, "add a segment", -ENOMEM);
 		}
 		store->segments = grown;
 		store->cap_segments = cap;
@@ -108,6 +111,17 @@ static enum cn_io create_segment(struct cn_store *store, struct cn_segment *segm
 	return CN_IO_OK;
 }
 
+void cn_log_close_tail(struct cn_store *store)
+{
+	if (store->tail.file >= 0) {
+		struct cn_segment *last = &store->segments[store->n_segments - 1];
+
+		cn_assert(last->number == store->tail.number);
+		last->stamp = cn_store_stamp(store, store->tail.file);
+		cn_store_close_file(store, &store->tail);
+	}
+}
+
 enum cn_io cn_log_start_segment(struct cn_store *store, struct cn_log_point previous, size_t span)
 {
 	struct cn_segment segment = {.number = store->next_number++, .first = previous.index + 1};
@@ -118,7 +132,9 @@ enum cn_io cn_log_start_segment(struct cn_store *store, struct cn_log_point prev
 	if (io != CN_IO_OK) {
 		return io;
 	}
-	cn_store_close_file(store, &store->tail);
+	cn_assert(previous.index >= store->snapshot.point.index &&
+		  previous.index <= store->last.index);
+	cn_log_close_tail(store);
 	store->tail = file;
 	store->tail_end = CN_FS_BLOCK;
 	io = cn_log_add_segment(store, &segment);
@@ -156,6 +172,19 @@ static bool follow(const uint8_t *entries, size_t len, struct cn_log_point *last
 	return true;
 }
 
+bool cn_log_names_voters(const void *entries, size_t len)
+{
+	const struct cn_entry *entry;
+
+	for (size_t at = 0; (entry = cn_entry_at((const uint8_t *)entries + at, len - at)) != NULL;
+		at += cn_entry_size(entry->len)) {
+		if (entry->kind == CN_ENTRY_VOTERS) {
+			return true;
+		}
+	}
+	return false;
+}
+
 bool cn_log_has_room(const struct cn_store *store, size_t len)
 {
 	return store->tail.file >= 0 &&
@@ -181,6 +210,7 @@ enum cn_io cn_log_append(struct cn_store *store, const void *entries, size_t len
 			return io;
 		}
 	}
+	cn_assert(cn_log_has_room(store, len) && !store->damaged);
 	if (store->reader.segment.number == store->tail.number &&
 		store->reader.window_offset + store->reader.window_len > store->tail_end) {
 		store->reader.window_len = 0; /* it has zeros in the place of this batch */
@@ -190,9 +220,10 @@ enum cn_io cn_log_append(struct cn_store *store, const void *entries, size_t len
 	rc = (store->options.no_sync ? store->fs->write : store->fs->write_synced)(
 		store->fs, store->tail.file, store->output, span, store->tail_end);
 	if (rc < 0) {
-		return cn_store_say(store, CN_IO_ERROR, store->tail.name,
-			"offset %" PRIu64 ": cannot write: %s", store->tail_end,
-			strerrordesc_np(-rc));
+		if (!CN_MUTANT(refused_batch_overwritten)) {
+			cn_log_close_tail(store); /* the batch may be torn */
+		}
+		return cn_store_write_failed(store, store->tail.name, store->tail_end, rc);
 	}
 	store->tail_end += span;
 	store->last = last;
@@ -233,6 +264,7 @@ enum cn_io cn_log_trim(struct cn_store *store, uint64_t index, uint64_t keep)
 		return CN_IO_OK;
 	}
 	cn_log_keep_segments(store, n, store->n_segments - n);
+	cn_assert(store->segments[0].first <= store->snapshot.point.index + 1);
 	store->state.state.first_segment = store->segments[0].number;
 	io = cn_store_write_state(store);
 	if (io == CN_IO_OK) {
@@ -249,7 +281,10 @@ enum cn_io cn_log_sync(struct cn_store *store)
 	for (size_t i = 0; i < store->n_segments && rc == 0; i++) {
 		rc = cn_store_open_file(
 			store, CN_FILE_SEGMENT, store->segments[i].number, CN_FS_WRITE, &file);
-		rc = rc < 0 ? rc : store->fs->sync(store->fs, file.file);
+		if (rc < 0) {
+			return cn_store_cannot(store, CN_IO_UNAVAILABLE, file.name, "open", rc);
+		}
+		rc = store->fs->sync(store->fs, file.file);
 	}
 	cn_store_close_file(store, &file);
 	return rc == 0 ? CN_IO_OK

@@ -4,11 +4,14 @@
  * in the order of their submission. A request and its buffers belong to the store until then.
  * Whatever a request has changed is on the disk when it completes with CN_STORE_OK, except for
  * the chunks of an unfinished snapshot, and for appends if the store does not wait for the disk.
+ * An append that names new voters is always synced, with the log before it.
  */
 #ifndef CN_STORE_REQUEST_H
 #define CN_STORE_REQUEST_H
 
 #include "ipc-shm/replication/disk_log/entry.h"
+
+#include <errno.h>
 
 #define CN_STORE_BATCH_MAX  (1u << 20) /**< of one append [bytes] */
 #define CN_STORE_CHUNK_MAX  65536u     /**< of a snapshot [bytes] */
@@ -19,9 +22,9 @@
 enum cn_store_mark {
 	CN_MARK_NONE = 0,
 	CN_MARK_EMPTY = 1,    /**< an empty directory in a known group; set by the protocol */
-	CN_MARK_DAMAGE = 2,   /**< a bad checksum, or a missing or short file */
+	CN_MARK_DAMAGE = 2,   /**< a bad checksum, or a missing, short or outdated file */
 	CN_MARK_IO_ERROR = 3, /**< a read, write or sync has failed */
-	CN_MARK_REBOOT = 4,   /**< appends were not synced, and the kernel has started again */
+	CN_MARK_REBOOT = 4,   /**< appends were not synced, and the page cache was lost */
 };
 
 /** What a replica remembers besides its log. */
@@ -112,11 +115,21 @@ enum cn_store_op {
 	 * at least `keep` bytes of such segments.
 	 */
 	CN_STORE_TRIM,
+	/**
+	 * Fails if a file or the directory was deleted, replaced or changed by somebody else;
+	 * loading then tells whether anything is lost. Also syncs the watermark if the log has
+	 * paused since the last check. Submit it about once a second.
+	 */
+	CN_STORE_CHECK,
 };
 
 enum cn_store_result {
 	CN_STORE_OK,
-	/** The disk is full. Nothing has changed, but an unfinished snapshot is given up. */
+	/**
+	 * A shortage, which `error` names. Nothing has changed, but an unfinished snapshot is given
+	 * up. As after a crash, loading may find the entries of such an append, until the next
+	 * succeeds.
+	 */
 	CN_STORE_FULL,
 	/** A read asked for entries that are trimmed, or for a snapshot that is replaced. */
 	CN_STORE_GONE,
@@ -124,7 +137,8 @@ enum cn_store_result {
 	CN_STORE_REFUSED,
 	/**
 	 * An I/O error, or damage. The store has tried to sync a mark, and fails every request
-	 * until CN_STORE_LOAD succeeds, which reports the mark.
+	 * until CN_STORE_LOAD succeeds, which reports the mark. A shortage in a step that cannot be
+	 * undone ends so too, but sets no mark.
 	 */
 	CN_STORE_FAILED,
 };
@@ -147,11 +161,19 @@ struct cn_store_request {
 	};
 
 	enum cn_store_result result;
+	int error; /**< always set: the errno behind `text`, or 0 */
 	struct cn_log_point last;
 	uint64_t padding;             /**< what the batch takes on disk beyond `len` [bytes] */
 	uint64_t first;               /**< always set: the lowest index that the log has now */
 	uint64_t disk_len;            /**< always set: of segments and snapshot [bytes] */
 	char text[CN_STORE_TEXT_MAX]; /**< always set: empty, or file, offset and cause */
 };
+
+/** True if this errno harms no file and passes: space, descriptors or memory are short. */
+static inline bool cn_store_is_shortage(int error)
+{
+	return error == ENOSPC || error == EDQUOT || error == EFBIG || error == EMFILE ||
+	       error == ENFILE || error == ENOMEM;
+}
 
 #endif

@@ -69,6 +69,7 @@ enum cn_io cn_snapshot_load(struct cn_store *store)
 	}
 	store->snapshot = header.snapshot;
 	store->snapshot_len = file_len;
+	store->snapshot_stamp = cn_store_stamp(store, file->file);
 	return CN_IO_OK;
 }
 
@@ -163,6 +164,7 @@ static enum cn_io install(struct cn_store *store, bool keep_log)
 	store->next_snapshot_file = (struct cn_open_file){.file = -1};
 	store->snapshot = store->next_snapshot;
 	store->snapshot_len = store->next_snapshot_len;
+	store->snapshot_stamp = cn_store_stamp(store, store->snapshot_file.file);
 	store->state.state.snapshot = store->snapshot_file.number;
 	if (!keep_log) {
 		cn_store_close_file(store, &store->tail);

@@ -3,9 +3,13 @@
  * The state file. It has two copies of one sector, in separate blocks, which are written and
  * synced one after the other. So either copy has all that was ever reported as stored, and damage
  * to one of them loses nothing.
+ *
+ * @source Raft's persistent state; rule SYNC_BEFORE_ANSWERING of the Promela model
  */
 #include "ipc-shm/replication/disk_log/store_parts.h"
 
+#include "ipc-shm/replication/disk_log/watermark.h"
+#include "rings/base/assert.h"
 #include "rings/base/mutant.h"
 
 #include <errno.h>
@@ -62,6 +66,10 @@ static int read_copies(struct cn_store *store, int file)
 		const enum cn_header_check check =
 			rc < 0 ? CN_HEADER_BAD : cn_format_check_header(&copy, CN_FILE_STATE);
 
+		if (cn_store_is_shortage(-rc)) {
+			(void)cn_store_cannot(store, CN_IO_UNAVAILABLE, CN_STATE_FILE, "read", rc);
+			return rc;
+		}
 		store->has_bad_copy |= check == CN_HEADER_BAD;
 		if (check == CN_HEADER_UNSUPPORTED) {
 			(void)cn_store_say(store, CN_IO_REFUSED, CN_STATE_FILE,
@@ -80,16 +88,41 @@ static int read_copies(struct cn_store *store, int file)
 	return 0;
 }
 
-static enum cn_io salvage_from(struct cn_store *store, enum cn_file_kind kind, uint64_t number)
+static enum cn_io read_header_of(
+	struct cn_store *store, enum cn_file_kind kind, uint64_t number, struct cn_file_header *ret)
 {
 	struct cn_open_file file = {.file = -1};
-	struct cn_file_header header;
 	const int rc = cn_store_open_file(store, kind, number, 0, &file);
 	const enum cn_io io = rc < 0 ? cn_store_read_failed(store, file.name, 0, rc)
-				     : cn_store_read_header(store, &file, kind, &header);
+				     : cn_store_read_header(store, &file, kind, ret);
 
 	cn_store_close_file(store, &file);
+	return io;
+}
+
+static void set_damaged(struct cn_store *store, const char *cause)
+{
+	store->state.mark = CN_MARK_DAMAGE;
+	store->has_state = true;
+	store->damaged = true;
+	(void)cn_store_say(store, CN_IO_DAMAGE, CN_STATE_FILE, "%s", cause);
+}
+
+static void name_all_files(struct cn_store *store, const struct listing *listing)
+{
+	store->state.state.first_segment = listing->first_segment;
+	store->state.state.last_segment = listing->last_segment;
+	store->state.state.snapshot = listing->first_snapshot;
+}
+
+static enum cn_io salvage_from(struct cn_store *store, enum cn_file_kind kind, uint64_t number)
+{
+	struct cn_file_header header = {0};
+	const enum cn_io io = read_header_of(store, kind, number, &header);
+
 	if (io == CN_IO_OK) {
+		header.number = store->state.number;
+		header.promise = CN_MAX(header.promise, store->state.promise);
 		store->state = header;
 		memset(store->state.room, 0, sizeof store->state.room);
 		store->state.state.founders =
@@ -118,15 +151,111 @@ static int salvage(struct cn_store *store, const struct listing *listing)
 			"another directory, or empty this one");
 		return -ENOTEMPTY;
 	}
-	store->state.state.first_segment = listing->first_segment;
-	store->state.state.last_segment = listing->last_segment;
-	store->state.state.snapshot = listing->first_snapshot;
-	store->state.mark = CN_MARK_DAMAGE;
-	store->has_state = true;
-	store->damaged = true;
-	(void)cn_store_say(store, CN_IO_DAMAGE, CN_STATE_FILE, "%s",
-		listing->has_state_file ? "offsets 0 and 4096: both copies are bad"
-					: "the file is missing");
+	name_all_files(store, listing);
+	set_damaged(store, listing->has_state_file ? "offsets 0 and 4096: both copies are bad"
+						   : "the file is missing");
+	return 0;
+}
+
+/** A search for a segment that was written after the state. */
+struct search {
+	struct cn_store *store;
+	enum cn_io io; /**< CN_IO_DAMAGE: there is one */
+};
+
+/** A received snapshot has emptied the log. Its old segments may be left, but none continues it. */
+static enum cn_io expect_replaced_log(struct cn_store *store, uint64_t number)
+{
+	struct cn_file_header snapshot = {0};
+	struct cn_file_header segment = {0};
+	enum cn_io io =
+		read_header_of(store, CN_FILE_SNAPSHOT, store->state.state.snapshot, &snapshot);
+
+	io = io != CN_IO_OK ? io : read_header_of(store, CN_FILE_SEGMENT, number, &segment);
+	return io == CN_IO_OK && number > snapshot.number &&
+			       segment.segment.previous.chain == snapshot.snapshot.point.chain
+		       ? CN_IO_DAMAGE
+		       : io;
+}
+
+/** A segment gets its first batch only after the state names it. */
+static void search_later_segment(void *context, const char *name)
+{
+	struct search *search = context;
+	struct cn_store *store = search->store;
+	const struct cn_file_header *state = &store->state;
+	struct cn_sector first;
+	uint64_t number;
+	int file;
+	int rc;
+
+	if (search->io != CN_IO_OK || cn_format_parse_name(name, &number) != CN_FILE_SEGMENT ||
+		number <= state->state.last_segment) {
+		return;
+	}
+	rc = file = store->fs->open(store->fs, name, 0);
+	if (file >= 0) {
+		rc = store->fs->read(store->fs, file, &first, sizeof first, CN_FS_BLOCK);
+		store->fs->close(store->fs, file);
+	}
+	if (rc < 0 && rc != -ENODATA) {
+		search->io = cn_store_read_failed(store, name, CN_FS_BLOCK, rc);
+	} else if (rc == 0 && first.n_sectors != 0) {
+		search->io = state->state.last_segment == 0 && state->state.snapshot != 0
+				     ? expect_replaced_log(store, number)
+				     : CN_IO_DAMAGE;
+	}
+}
+
+/** Salvages a state that is older than the watermark or a segment: it would have entries deleted.
+ */
+static int check_age(struct cn_store *store, const struct listing *listing)
+{
+	struct search search = {store, CN_IO_OK};
+	int rc = cn_watermark_read(store);
+
+	if (rc < 0) {
+		(void)cn_store_cannot(store, CN_IO_UNAVAILABLE, CN_WATERMARK_FILE, "read", rc);
+		return rc;
+	}
+	if (store->state.number < store->watermark.record.state_number) {
+		store->state.number = store->watermark.record.state_number;
+		search.io = CN_MUTANT(old_state_trusted) ? CN_IO_OK : CN_IO_DAMAGE;
+	}
+	if (store->damaged) {
+		return 0;
+	}
+	rc = CN_MUTANT(later_segments_deleted)
+		     ? 0
+		     : store->fs->list(store->fs, search_later_segment, &search);
+	if (rc < 0) {
+		search.io = cn_store_cannot(store, CN_IO_UNAVAILABLE, NULL, "list", rc);
+	}
+	if (search.io != CN_IO_DAMAGE) {
+		return search.io == CN_IO_OK ? 0 : -EIO;
+	}
+	if (listing->last_segment > store->state.state.last_segment) {
+		(void)salvage_from(
+			store, CN_FILE_SEGMENT, listing->last_segment); /* for a later identity */
+	}
+	name_all_files(store, listing);
+	set_damaged(store, "the file is older than the others in the directory");
+	return 0;
+}
+
+/** A running replica knows its state, whatever has become of the file. */
+static int recall(struct cn_store *store)
+{
+	if (store->has_state && store->state.salt != store->last_written.salt) {
+		(void)cn_store_say(store, CN_IO_REFUSED, NULL,
+			"another replica's files have replaced those in use");
+		store->error = EEXIST;
+		return -EEXIST;
+	}
+	if (!store->has_state || store->state.number < store->last_written.number) {
+		store->state = store->last_written;
+		set_damaged(store, "the file was deleted or replaced while in use");
+	}
 	return 0;
 }
 
@@ -180,12 +309,14 @@ int cn_store_read_state(struct cn_store *store)
 	store->has_state = false;
 	store->damaged = false;
 	if (rc < 0) {
-		(void)cn_store_say(
-			store, CN_IO_UNAVAILABLE, NULL, "cannot list: %s", strerrordesc_np(-rc));
+		(void)cn_store_cannot(store, CN_IO_UNAVAILABLE, NULL, "list", rc);
 		return rc;
 	}
 	if (listing.has_state_file) {
 		rc = read_state_file(store);
+	}
+	if (rc == 0 && store->last_written.number != 0 && !CN_MUTANT(deleted_state_forgotten)) {
+		rc = recall(store);
 	}
 	if (rc < 0 || store->has_state) {
 		/* Nothing is left to find out. */
@@ -201,6 +332,7 @@ int cn_store_read_state(struct cn_store *store)
 	/* The state may name a file that is missing; its number is not used again. */
 	store->next_number = 1 + CN_MAX(listing.highest, CN_MAX(store->state.state.last_segment,
 								 store->state.state.snapshot));
+	rc = rc < 0 || !store->has_state ? rc : check_age(store, &listing);
 	return rc < 0 ? rc : check_owner(store);
 }
 
@@ -223,28 +355,19 @@ static enum cn_io create(struct cn_store *store)
 	rc = rc < 0 ? rc : fs->sync(fs, file);
 	rc = rc < 0 ? rc : fs->rename(fs, CN_NEW_STATE_FILE, CN_STATE_FILE);
 	rc = rc < 0 ? rc : fs->sync_names(fs);
+	store->state_stamp = cn_store_stamp(store, file);
 	fs->close(fs, file);
 	store->has_state = store->has_state || rc == 0;
 	return rc < 0 ? cn_store_create_failed(store, CN_STATE_FILE, rc) : CN_IO_OK;
 }
 
-enum cn_io cn_store_write_state(struct cn_store *store)
+static enum cn_io overwrite(struct cn_store *store)
 {
 	struct cn_fs *fs = store->fs;
 
-	store->state.number++;
-	cn_format_seal_header(&store->state, CN_FILE_STATE);
-	memset(store->output, 0, CN_FS_BLOCK);
-	memcpy(store->output, &store->state, sizeof store->state);
-	if (store->state_file < 0 && store->has_state) {
-		store->state_file = fs->open(fs, CN_STATE_FILE, CN_FS_WRITE);
-	}
-	if (!store->has_state || store->state_file == -ENOENT) {
-		return create(store);
-	}
 	if (store->state_file < 0) {
-		return cn_store_say(store, CN_IO_UNAVAILABLE, CN_STATE_FILE, "cannot write: %s",
-			strerrordesc_np(-store->state_file));
+		return cn_store_cannot(
+			store, CN_IO_UNAVAILABLE, CN_STATE_FILE, "write", store->state_file);
 	}
 	for (unsigned i = CN_MUTANT(one_state_copy); i < COPIES; i++) {
 		const uint64_t offset = (uint64_t)store->weaker_copy * CN_FS_BLOCK;
@@ -252,11 +375,33 @@ enum cn_io cn_store_write_state(struct cn_store *store)
 
 		rc = rc < 0 ? rc : fs->sync(fs, store->state_file);
 		if (rc < 0) {
-			return cn_store_say(store, CN_IO_ERROR, CN_STATE_FILE,
-				"offset %" PRIu64 ": cannot write: %s", offset,
-				strerrordesc_np(-rc));
+			return cn_store_write_failed(store, CN_STATE_FILE, offset, rc);
 		}
 		store->weaker_copy = 1 - store->weaker_copy;
 	}
+	store->state_stamp = cn_store_stamp(store, store->state_file);
 	return CN_IO_OK;
+}
+
+enum cn_io cn_store_write_state(struct cn_store *store)
+{
+	enum cn_io io;
+
+	cn_assert(store->locked && !store->options.read_only);
+	cn_assert(!store->damaged || store->state.mark != CN_MARK_NONE);
+	store->state.number++;
+	cn_format_seal_header(&store->state, CN_FILE_STATE);
+	memset(store->output, 0, CN_FS_BLOCK);
+	memcpy(store->output, &store->state, sizeof store->state);
+	if (store->state_file < 0 && store->has_state) {
+		store->state_file = store->fs->open(store->fs, CN_STATE_FILE, CN_FS_WRITE);
+	}
+	io = !store->has_state || store->state_file == -ENOENT ? create(store) : overwrite(store);
+	if (io == CN_IO_OK) {
+		store->last_written = store->state;
+	}
+	/* After a refusal either state may be on the disk, and only loading tells which. */
+	return io == CN_IO_FULL && store->has_state && !CN_MUTANT(refused_state_kept)
+		       ? CN_IO_UNAVAILABLE
+		       : io;
 }

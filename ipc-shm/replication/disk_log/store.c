@@ -5,6 +5,7 @@
 #include "ipc-shm/replication/disk_log/log.h"
 #include "ipc-shm/replication/disk_log/snapshot.h"
 #include "ipc-shm/replication/disk_log/store_parts.h"
+#include "ipc-shm/replication/disk_log/watermark.h"
 #include "rings/base/assert.h"
 #include "rings/base/mutant.h"
 
@@ -61,6 +62,7 @@ int cn_store_open(struct cn_fs *fs, const struct cn_store_options *options,
 		store->options.segment_len = CN_STORE_SEGMENT_LEN;
 	}
 	store->state_file = -1;
+	store->watermark.file = -1;
 	store->tail.file = -1;
 	store->reader.segment.file = -1;
 	store->snapshot_file.file = -1;
@@ -75,20 +77,6 @@ int cn_store_open(struct cn_fs *fs, const struct cn_store_options *options,
 	}
 	*ret = store;
 	return 0;
-}
-
-void cn_store_finish(struct cn_store *store)
-{
-	if (store->loaded && store->has_state && store->options.no_sync &&
-		!store->options.read_only) {
-		if (cn_log_sync(store) == CN_IO_OK) {
-			memset(store->state.state.boot, 0, sizeof store->state.state.boot);
-		} else if (store->state.mark == CN_MARK_NONE) {
-			store->state.mark = CN_MARK_IO_ERROR;
-		}
-		(void)cn_store_write_state(store); /* or else a reboot sets a mark */
-	}
-	store->loaded = false;
 }
 
 void cn_store_close(struct cn_store *store)
@@ -134,9 +122,7 @@ static enum cn_io store_state(struct cn_store *store, const struct cn_store_stat
 	header->mark = state->mark;
 	header->state.founders = state->founders;
 	header->state.committed = state->committed;
-	if (store->options.no_sync) {
-		memcpy(header->state.boot, store->fs->boot, sizeof header->state.boot);
-	}
+	cn_watermark_set_unsynced(store, store->options.no_sync);
 	io = cn_store_write_state(store);
 	if (io == CN_IO_OK) {
 		cn_store_want_spare(store);
@@ -150,7 +136,8 @@ static bool is_allowed(const struct cn_store *store, enum cn_store_op op)
 		return true;
 	}
 	return !store->options.read_only &&
-	       (store->has_state || op == CN_STORE_STATE || op == CN_STORE_SNAPSHOT_ABORT);
+	       (store->has_state || op == CN_STORE_STATE || op == CN_STORE_SNAPSHOT_ABORT ||
+		       op == CN_STORE_CHECK);
 }
 
 static enum cn_io dispatch(struct cn_store *store, struct cn_store_request *request)
@@ -181,16 +168,46 @@ static enum cn_io dispatch(struct cn_store *store, struct cn_store_request *requ
 		return cn_snapshot_read(store, request);
 	case CN_STORE_TRIM:
 		return cn_log_trim(store, request->index, request->keep);
+	case CN_STORE_CHECK:
+		return cn_store_check(store);
 	}
 	cn_never("a request without a valid operation");
+}
+
+/** Does a request, and raises the watermark to what it has stored. */
+static enum cn_io perform(struct cn_store *store, struct cn_store_request *request)
+{
+	enum cn_io io = dispatch(store, request);
+
+	if (io != CN_IO_OK || store->options.read_only || !store->has_state) {
+		return io;
+	}
+	cn_watermark_raise(store);
+	if (request->op != CN_STORE_APPEND) {
+		return cn_watermark_write(
+			store, request->op == CN_STORE_STATE || request->op == CN_STORE_LOAD);
+	}
+	if (!cn_log_names_voters(request->data, request->len)) {
+		return store->options.no_sync && store->watermark.word != NULL
+			       ? CN_IO_OK
+			       : cn_watermark_write(store, false);
+	}
+	/* A log that fell back to an earlier set of voters could elect with too few. */
+	if (store->options.no_sync && !CN_MUTANT(voters_unsynced)) {
+		io = cn_log_sync(store);
+	}
+	return io != CN_IO_OK ? io : cn_watermark_write(store, true);
 }
 
 /**
  * Stops the store, and tries to put a mark on the disk. The sync that has failed is not repeated:
  * the kernel may have dropped the pages, and would report success.
+ *
+ * @source Rebello et al., Can Applications Recover from fsync Failures? (ATC 2020)
  */
 static enum cn_store_result fail(struct cn_store *store, enum cn_store_mark mark)
 {
+	const int error = store->error;
 	char cause[CN_STORE_TEXT_MAX];
 
 	store->loaded = false;
@@ -203,6 +220,7 @@ static enum cn_store_result fail(struct cn_store *store, enum cn_store_mark mark
 		store->state.mark = mark;
 		(void)cn_store_write_state(store); /* or else the next loading does */
 		memcpy(store->text, cause, sizeof cause);
+		store->error = error;
 	}
 	return CN_STORE_FAILED;
 }
@@ -234,9 +252,10 @@ void cn_store_execute(struct cn_store *store, struct cn_store_request *request)
 		request->result = CN_STORE_FAILED; /* with the text of the first failure */
 	} else {
 		store->text[0] = '\0';
+		store->error = 0;
 		request->result = result_of(
 			store, is_allowed(store, request->op)
-				       ? dispatch(store, request)
+				       ? perform(store, request)
 				       : cn_store_say(store, CN_IO_REFUSED, NULL,
 						 "it is open for reading, or has no identity yet"));
 	}
@@ -247,6 +266,7 @@ void cn_store_execute(struct cn_store *store, struct cn_store_request *request)
 	if (request->op != CN_STORE_READ) {
 		request->last = store->last;
 	}
+	request->error = request->result == CN_STORE_OK ? 0 : store->error;
 	request->first = cn_log_first(store);
 	request->disk_len = store->segments_len + store->snapshot_len;
 	memcpy(request->text, store->text, strlen(store->text) + 1);
@@ -255,5 +275,24 @@ void cn_store_execute(struct cn_store *store, struct cn_store_request *request)
 bool cn_store_is_quick(const struct cn_store *store, const struct cn_store_request *request)
 {
 	return store->options.no_sync && request->op == CN_STORE_APPEND &&
-	       request->len <= QUICK_APPEND_MAX && cn_log_has_room(store, request->len);
+	       request->len <= QUICK_APPEND_MAX && cn_log_has_room(store, request->len) &&
+	       !cn_log_names_voters(request->data, request->len);
+}
+
+void cn_store_finish(struct cn_store *store)
+{
+	if (store->loaded && store->has_state && !store->options.read_only) {
+		enum cn_io io = store->options.no_sync ? cn_log_sync(store) : CN_IO_OK;
+
+		if (io == CN_IO_OK && store->options.no_sync) {
+			cn_watermark_set_unsynced(store, false);
+			io = cn_store_write_state(store);
+		}
+		if (io == CN_IO_OK) {
+			cn_watermark_raise(store);
+			io = cn_watermark_write(store, true);
+		}
+		(void)result_of(store, io); /* a failed sync marks */
+	}
+	store->loaded = false;
 }

@@ -64,7 +64,7 @@ enum cn_store_urgency {
 /** @return when cn_store_maintain() is to be called; only a request brings it forward @role any */
 enum cn_store_urgency cn_store_maintenance_due(const struct cn_store *store);
 
-/** With no_sync, syncs the log, so that a reboot sets no mark. No request follows. @role owner */
+/** Syncs watermark and log, so that a reboot sets no mark. No request follows. @role owner */
 void cn_store_finish(struct cn_store *store);
 
 /** Unlocks and frees, and writes nothing: on its own, it equals a kill. Takes NULL. @role owner */
@@ -72,5 +72,8 @@ void cn_store_close(struct cn_store *store);
 
 /** @return the name of the group; empty while it is unknown @role owner */
 const char *cn_store_name(const struct cn_store *store);
+
+/** @return what mends a failure with this errno; NULL if the disk is full or bad @role any */
+const char *cn_store_remedy(int error);
 
 #endif

@@ -18,14 +18,15 @@ enum cn_io {
 	CN_IO_REFUSED,
 	CN_IO_DAMAGE,      /**< a file is not as it was written */
 	CN_IO_ERROR,       /**< a write or sync has failed, so nobody knows what is on the disk */
-	CN_IO_UNAVAILABLE, /**< no memory, descriptor or permission; the files are unharmed */
+	CN_IO_UNAVAILABLE, /**< the store must be loaded again, but no harm to a file is known */
 };
 
 /** A segment has the entries from `first` up to the next segment's; later ones are void. */
 struct cn_segment {
 	uint64_t number;
 	uint64_t first;
-	uint64_t len; /**< of the file [bytes] */
+	uint64_t len;             /**< of the file [bytes] */
+	struct cn_fs_stamp stamp; /**< as the store has left the file */
 };
 
 /** A file that is open; `file` is negative if there is none. */
@@ -70,11 +71,27 @@ struct cn_maintenance {
 	int spare_file;
 };
 
+/** watermark.c */
+struct cn_watermark {
+	struct cn_watermark_record record; /**< the highest that is known; it outlasts a reload */
+	bool is_written;                   /**< the file has that record */
+	int file;                          /**< negative until it is written */
+	_Atomic uint64_t *word; /**< with no_sync: `log_end` in shared memory; may be NULL */
+};
+
+/** check.c: what the last check has seen. */
+struct cn_store_checked {
+	uint64_t tail; /**< by number */
+	uint64_t tail_end;
+	size_t turn; /**< counts the segments that were checked */
+};
+
 struct cn_store {
 	struct cn_fs *fs;
 	struct cn_store_options options;
 	char name[CN_STORE_NAME_MAX + 1];
 	char text[CN_STORE_TEXT_MAX];
+	int error; /**< the errno behind the text, or 0 */
 	bool locked;
 	bool loaded;              /**< and no request has failed since */
 	bool damaged;             /**< the state file still names what loading has rejected */
@@ -82,8 +99,10 @@ struct cn_store {
 	uint64_t next_number;     /**< for a new file */
 	struct cn_sector *output; /**< [CN_BATCH_SPAN_MAX] */
 
-	struct cn_file_header state; /**< as the state file has it */
-	int state_file;              /**< negative until it is written */
+	struct cn_file_header state;        /**< as the state file has it */
+	int state_file;                     /**< negative until it is written */
+	struct cn_file_header last_written; /**< by this process; its number is 0 if none was */
+	struct cn_fs_stamp state_stamp;
 	bool has_state;
 	bool has_bad_copy;
 	unsigned weaker_copy; /**< of the two in that file; it is overwritten first */
@@ -102,10 +121,13 @@ struct cn_store {
 	struct cn_snapshot_info snapshot;
 	struct cn_open_file snapshot_file; /**< open exactly if there is a valid snapshot */
 	uint64_t snapshot_len;
+	struct cn_fs_stamp snapshot_stamp;
 	struct cn_snapshot_info next_snapshot;
 	struct cn_open_file next_snapshot_file;
 	uint64_t next_snapshot_len;
 
+	struct cn_watermark watermark;
+	struct cn_store_checked checked;
 	struct cn_maintenance maintenance;
 };
 
@@ -114,6 +136,13 @@ struct cn_store {
 /** Sets the text to "DIRECTORY/FILE: ...", or "DIRECTORY: ...". @return io @role owner */
 __attribute__((format(printf, 4, 5))) enum cn_io cn_store_say(
 	struct cn_store *store, enum cn_io io, const char *file, const char *format, ...);
+/** Sets the text to "...: cannot VERB: CAUSE", and the error to -rc. @return io @role owner */
+enum cn_io cn_store_cannot(
+	struct cn_store *store, enum cn_io io, const char *file, const char *verb, int rc);
+/** Explains a failure to overwrite a file that counts. @return full or error @role owner */
+enum cn_io cn_store_write_failed(struct cn_store *store, const char *file, uint64_t offset, int rc);
+/** @return of an open file; zero after a failure, which no check accepts @role owner */
+struct cn_fs_stamp cn_store_stamp(const struct cn_store *store, int file);
 /** Explains a failure to open or read a file. @return damage or unavailable @role owner */
 enum cn_io cn_store_read_failed(struct cn_store *store, const char *file, uint64_t offset, int rc);
 /** Explains a failure to write a file that does not count yet. @return its class @role owner */
@@ -136,7 +165,8 @@ struct cn_file_header cn_store_new_header(const struct cn_store *store, uint64_t
 /* state_file.c */
 
 /**
- * Reads the state, or else salvages it from the other files and sets `damaged`. Writes nothing.
+ * Reads the state and the watermark. If the state is missing or older than the other files,
+ * salvages it from those and sets `damaged`. Writes nothing.
  *
  * @return as cn_store_open()
  * @role owner
@@ -149,6 +179,11 @@ enum cn_io cn_store_write_state(struct cn_store *store);
 
 /** CN_STORE_LOAD. @return how it ended @role owner */
 enum cn_io cn_store_load(struct cn_store *store, struct cn_store_found *found);
+
+/* check.c */
+
+/** CN_STORE_CHECK. @return how it ended @role owner */
+enum cn_io cn_store_check(struct cn_store *store);
 
 /* maintenance.c */
 

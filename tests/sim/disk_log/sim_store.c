@@ -3,14 +3,17 @@
  * The store alone on the simulated disk, against a model of what it has reported as stored.
  *
  *   S1  unless it is marked, loading finds the model, with or without an interrupted request
- *   S2  kills, power failures and full disks mark nobody
+ *   S2  kills, power failures, and a lack of space or descriptors mark nobody
  *   S3  reads give exactly the entries and chunks that were stored
  *   S4  a failed sync marks
  *   S5  files that were given up are deleted
+ *   S6  the next check notices a file that vanishes while in use, and the identity survives
+ *   S7  an old state file costs no entry, also without a watermark
+ *   S8  a change of the voters survives a power failure, also without syncs
  *
  * usage: sim_store [--seeds N] [--mutant NAME]
  */
-#include "ipc-shm/replication/disk_log/store.h"
+#include "ipc-shm/replication/disk_log/format.h"
 #include "tests/sim/disk_log/simfs.h"
 #include "tests/sim/mutants.h"
 #include "tests/sim/rng.h"
@@ -30,7 +33,18 @@ struct model {
 	uint32_t voters; /**< their number */
 };
 
-enum fault { CRASH, FULL, FAILED_SYNC, DAMAGE, N_FAULTS };
+enum fault {
+	CRASH,
+	FULL,
+	NO_OVERWRITES,
+	NO_DESCRIPTORS,
+	FAILED_SYNC,
+	DAMAGE,
+	ZEROS,
+	STALE_FILE,
+	N_FAULTS
+};
+enum ending { POWER_FAILURE, KILL, LOST_CACHE, CLEAN_STOP, N_ENDINGS };
 
 struct run {
 	const char *play;
@@ -42,8 +56,9 @@ struct run {
 	bool was_unsynced; /**< no store with syncs has loaded since one without */
 	bool may_be_marked;
 	bool must_be_marked;
-	bool is_damaged; /**< the files may have damage that nobody has met yet */
-	bool is_full;
+	bool is_damaged;  /**< the files may have damage that nobody has met yet */
+	bool is_full;     /**< or short of descriptors */
+	uint64_t refused; /**< the last chain of a batch whose write has met a shortage */
 	struct model stored;
 	struct model wanted; /**< if the open request succeeds */
 	struct cn_log_point points[INDEX_MAX];
@@ -73,15 +88,23 @@ static bool execute(struct run *run, struct cn_store_request request)
 	cn_store_execute(run->store, &run->request);
 	if (cn_simfs_has_crashed(run->disk)) {
 		run->request.result = CN_STORE_FAILED;
+	} else if (run->request.result == CN_STORE_FAILED &&
+		   cn_store_is_shortage(run->request.error)) {
+		expect(run, run->is_full, "S2", "a shortage without a cause");
 	} else if (run->request.result == CN_STORE_FAILED) {
 		expect(run, run->may_be_marked, "S2", "a request fails without a cause");
 		/* A second fault can keep the mark off the disk; S1 then has to hold. */
-		run->must_be_marked = request.op != CN_STORE_LOAD && !run->is_damaged;
+		run->must_be_marked =
+			request.op != CN_STORE_LOAD && !run->is_damaged && !run->is_full;
 	} else if (run->request.result == CN_STORE_OK) {
 		run->stored = run->wanted;
+		run->refused = request.op == CN_STORE_APPEND ? 0 : run->refused;
 	} else {
 		expect(run, run->request.result == CN_STORE_FULL ? run->is_full : run->is_damaged,
 			"S3", "a request is turned down without a cause");
+		if (request.op == CN_STORE_APPEND && strstr(run->request.text, "offset") != NULL) {
+			run->refused = run->points[run->wanted.last].chain;
+		}
 		run->wanted = run->stored;
 	}
 	return run->request.result == CN_STORE_OK;
@@ -238,6 +261,11 @@ static void read_snapshot(struct run *run)
 	}
 }
 
+static void check(struct run *run)
+{
+	execute(run, (struct cn_store_request){.op = CN_STORE_CHECK});
+}
+
 static void maintain(struct run *run)
 {
 	for (uint64_t n = below(run, 5); n > 0; n--) {
@@ -250,7 +278,7 @@ static bool step(struct run *run)
 {
 	static void (*const steps[])(struct run *) = {append, append, append, append, append,
 		append, maintain, maintain, promise, truncate_log, take_snapshot, trim, read_log,
-		read_snapshot};
+		read_snapshot, check};
 
 	(run->stored.promise == 0 ? promise : steps[below(run, CN_ARRAY_LEN(steps))])(run);
 	return run->request.result != CN_STORE_FAILED && !cn_simfs_has_crashed(run->disk);
@@ -292,7 +320,8 @@ static void repair(struct run *run, const struct cn_store_found *found)
 	run->points[index] = found->snapshot.point;
 	run->voters[index] = found->has_snapshot ? found->snapshot.voters.n : 3;
 	/* What is left may be an earlier log, whose truncation is lost with a later segment. */
-	if (found->last.chain != run->points[found->last.index].chain || lost_snapshot) {
+	if (found->last.chain != run->points[found->last.index].chain ||
+		found->last.index > run->stored.last || lost_snapshot) {
 		run->wanted.last = index;
 		run->wanted.voters = run->voters[index];
 	}
@@ -326,12 +355,22 @@ static bool load(struct run *run)
 	const struct model before = run->stored;
 	const struct model after = run->wanted;
 
-	open_store(run);
+	if (run->store == NULL) {
+		open_store(run);
+	}
 	if (!execute(run, (struct cn_store_request){.op = CN_STORE_LOAD, .found = &found})) {
 		expect(run, cn_simfs_has_crashed(run->disk), "S1", "loading fails");
 		return false;
 	}
 	cn_simfs_crash_after(run->disk, UINT32_MAX);
+	if (run->refused != 0 && found.last.chain == run->refused &&
+		found.last.index > before.last && found.snapshot.point.index <= before.last) {
+		/* A refused batch has reached the disk whole. The model has not kept its entries.
+		 */
+		execute(run,
+			(struct cn_store_request){.op = CN_STORE_TRUNCATE, .index = before.last});
+		execute(run, (struct cn_store_request){.op = CN_STORE_LOAD, .found = &found});
+	}
 	if (found.state.mark != CN_MARK_NONE) {
 		expect(run, run->may_be_marked || run->is_damaged, "S2", "a mark without a cause");
 		run->is_damaged |= found.state.mark == CN_MARK_REBOOT || run->was_unsynced;
@@ -358,12 +397,20 @@ static bool load(struct run *run)
 	return true;
 }
 
-static void stop(struct run *run, bool power_fails)
+static void stop(struct run *run, enum ending ending)
 {
+	static void (*const endings[])(struct cn_simfs *) = {[POWER_FAILURE] = cn_simfs_power_fail,
+		[KILL] = cn_simfs_kill,
+		[LOST_CACHE] = cn_simfs_lose_cache,
+		[CLEAN_STOP] = cn_simfs_power_fail};
+
+	if (ending == CLEAN_STOP) {
+		cn_store_finish(run->store);
+	}
 	cn_store_close(run->store);
 	run->store = NULL;
-	(power_fails ? cn_simfs_power_fail : cn_simfs_kill)(run->disk);
-	run->may_be_marked |= power_fails && (run->no_sync || run->was_unsynced);
+	endings[ending](run->disk);
+	run->may_be_marked |= ending != KILL && (run->no_sync || run->was_unsynced);
 	run->was_unsynced |= run->no_sync;
 }
 
@@ -401,14 +448,14 @@ static uint64_t crash_everywhere(uint64_t seed)
 		for (unsigned i = 0; i < 30 && step(run); i++) {
 		}
 		crashed = cn_simfs_has_crashed(run->disk);
-		stop(run, at % 2 == 0);
+		stop(run, at % 2 == 0 ? POWER_FAILURE : KILL);
 		load(run);
-		stop(run, true); /* what loading has reported must be on the disk */
+		stop(run, POWER_FAILURE); /* what loading has reported must be on the disk */
 		load(run);
 		for (unsigned i = 0; i < 6; i++) {
 			step(run);
 		}
-		stop(run, true);
+		stop(run, POWER_FAILURE);
 		load(run);
 		read_log(run);
 		end(run);
@@ -424,6 +471,15 @@ static void inject(struct run *run, enum fault fault)
 	if (fault == FULL) {
 		run->is_full = true;
 		cn_simfs_set_full(run->disk, true);
+	} else if (fault == NO_OVERWRITES) {
+		run->is_full = true;
+		cn_simfs_refuse_overwrites(run->disk, true);
+	} else if (fault == NO_DESCRIPTORS) {
+		run->is_full = true;
+		cn_simfs_refuse_opens(run->disk, true);
+	} else if (fault == ZEROS || fault == STALE_FILE) {
+		run->may_be_marked = run->is_damaged = true;
+		(void)(fault == ZEROS ? cn_simfs_zero_range : cn_simfs_restore_file)(run->disk, "");
 	} else if (fault == FAILED_SYNC) {
 		run->may_be_marked = true;
 		cn_simfs_fail_sync(run->disk, below(run, 8));
@@ -446,6 +502,9 @@ static void suffer(uint64_t seed)
 	for (unsigned round = 0; round < 12; round++) {
 		bool works = true;
 
+		if (n_faults > STALE_FILE && below(run, 2) == 0) {
+			cn_simfs_back_up(run->disk);
+		}
 		for (uint64_t n = below(run, 12); n > 0 && works; n--) {
 			works = step(run);
 		}
@@ -457,13 +516,135 @@ static void suffer(uint64_t seed)
 		}
 		run->is_full = false;
 		cn_simfs_set_full(run->disk, false);
+		cn_simfs_refuse_overwrites(run->disk, false);
+		cn_simfs_refuse_opens(run->disk, false);
 		cn_simfs_fail_sync(run->disk, UINT64_MAX);
+		for (uint64_t n = below(run, 3); n > 0 && works; n--) {
+			works = step(run);
+		}
+		if (!cn_simfs_has_crashed(run->disk) && below(run, 4) == 0 && load(run)) {
+			continue; /* as a running replica does after a failure */
+		}
 		do {
-			stop(run, below(run, 2) == 0);
+			stop(run, (enum ending)below(run, N_ENDINGS));
 			cn_simfs_crash_after(run->disk, below(run, 24));
 			run->no_sync = seed % 5 == 0 && below(run, 2) == 0;
 		} while (!load(run));
 	}
+	end(run);
+}
+
+static struct run *begin_with_log(const char *play, uint64_t seed, bool no_sync)
+{
+	struct run *run = begin(play, seed);
+
+	run->no_sync = no_sync;
+	load(run);
+	for (uint64_t n = 1 + below(run, 20); n > 0; n--) {
+		step(run);
+	}
+	return run;
+}
+
+/** Loads, and leaves the judgement to the caller. */
+static struct cn_store_found inspect(struct run *run)
+{
+	struct cn_store_found found;
+
+	if (run->store == NULL) {
+		open_store(run);
+	}
+	expect(run, execute(run, (struct cn_store_request){.op = CN_STORE_LOAD, .found = &found}),
+		"S1", "loading fails");
+	return found;
+}
+
+static void vanish(uint64_t seed)
+{
+	struct run *run = begin_with_log("vanish", seed, false);
+	const uint64_t what = below(run, 3);
+
+	append(run);
+	run->may_be_marked = run->is_damaged = true;
+	if (what == 0) {
+		cn_simfs_delete_all(run->disk);
+	} else {
+		cn_assert(cn_simfs_delete_file(run->disk, what == 1 ? "segment-" : CN_STATE_FILE));
+	}
+	check(run);
+	expect(run, run->request.result == CN_STORE_FAILED, "S6", "the check passes");
+	expect(run, inspect(run).state.promise == run->stored.promise, "S6", "the promise is lost");
+	load(run);
+	check(run);
+	expect(run, run->request.result == CN_STORE_OK, "S6", "the check fails after the repair");
+	end(run);
+}
+
+static void restore_old_state(uint64_t seed)
+{
+	struct run *run = begin_with_log("old state", seed, false);
+	struct cn_store_found found;
+
+	cn_simfs_back_up(run->disk);
+	for (unsigned i = 0; i < 2 * SEGMENT_LEN / CN_FS_BLOCK; i++) {
+		append(run);
+	}
+	stop(run, CLEAN_STOP);
+	expect(run, cn_simfs_restore_file(run->disk, CN_STATE_FILE), "S1", "the watermark is lost");
+	cn_assert(below(run, 2) == 0 || cn_simfs_delete_file(run->disk, CN_WATERMARK_FILE));
+	for (unsigned i = 0; i < 2; i++) {
+		found = inspect(run);
+		expect(run,
+			found.state.mark == CN_MARK_DAMAGE && found.last.index == run->stored.last,
+			"S7", "entries are lost, or there is no mark");
+		stop(run, KILL);
+	}
+	end(run);
+}
+
+/** After a promise, a pause or a clean stop, a power failure leaves the watermark as it is. */
+static void zero_after_power_failure(uint64_t seed)
+{
+	struct run *run = begin_with_log("zeros", seed, false);
+	const uint64_t occasion = below(run, 3);
+
+	append(run);
+	if (occasion == 0) {
+		promise(run);
+	} else if (occasion == 1) {
+		check(run);
+		check(run);
+	}
+	stop(run, occasion == 2 ? CLEAN_STOP : POWER_FAILURE);
+	expect(run, cn_simfs_zero_range(run->disk, "segment-"), "S1", "the watermark is lost");
+	run->is_damaged = true;
+	load(run);
+	end(run);
+}
+
+/** One copy of the state, or the watermark, can go bad without a loss, and so without a mark. */
+static void damage_redundancy(uint64_t seed)
+{
+	struct run *run = begin_with_log("redundancy", seed, false);
+
+	for (unsigned i = 0; i < 8; i++) {
+		promise(run);
+		stop(run, KILL);
+		cn_assert(cn_simfs_flip_bit(run->disk, "replica."));
+		load(run);
+	}
+	end(run);
+}
+
+static void change_voters_without_syncs(uint64_t seed)
+{
+	struct run *run = begin_with_log("voters", seed, true);
+
+	for (const uint32_t before = run->stored.voters; run->stored.voters == before;) {
+		append(run);
+	}
+	stop(run, POWER_FAILURE);
+	expect(run, inspect(run).voters.n == run->stored.voters, "S8", "an earlier set is back");
 	end(run);
 }
 
@@ -506,6 +687,13 @@ int main(int argc, char **argv)
 			stay_small(seed);
 		}
 		suffer(seed);
+		if (seed % 10 == 0) {
+			vanish(seed);
+			damage_redundancy(seed);
+			restore_old_state(seed);
+			zero_after_power_failure(seed);
+			change_voters_without_syncs(seed);
+		}
 	}
 	printf("ok: %" PRIu64 " seeds, and a crash at each of %" PRIu64 " places\n", n_seeds,
 		n_crashes);

@@ -2,6 +2,7 @@
 /* The simulated directory: each file and the list of names exist once cached and once on disk. */
 #include "tests/sim/disk_log/simfs.h"
 
+#include "ipc-shm/replication/disk_log/format.h"
 #include "tests/sim/rng.h"
 
 #include <errno.h>
@@ -21,6 +22,9 @@ struct inode {
 	size_t cap;
 	size_t cached_len;
 	size_t stored_len;
+	uint64_t number;
+	uint64_t n_writes;
+	bool lost_writes;   /**< in a power failure, and it was not written since */
 	bool is_referenced; /**< during free_unreferenced() only */
 };
 
@@ -47,6 +51,8 @@ struct cn_simfs {
 	struct inode *inodes;
 	struct names cached;
 	struct names stored;
+	struct names backup;
+	uint64_t n_inodes;            /**< ever made */
 	struct name_change *unsynced; /**< [n_unsynced] from `stored` to `cached` */
 	size_t n_unsynced;
 	struct {
@@ -56,8 +62,13 @@ struct cn_simfs {
 	uint64_t changes;
 	uint64_t crash_at; /**< value of `changes` */
 	uint64_t syncs_left;
+	_Atomic uint64_t word;
+	uint64_t word_key; /**< 0: there is no word */
 	bool crashed;
 	bool full;
+	bool refuses_overwrites;
+	bool refuses_opens;
+	bool spares_watermark; /**< in power failures */
 	bool locked;
 };
 
@@ -140,6 +151,9 @@ static void free_unreferenced(struct cn_simfs *sim)
 {
 	for (size_t i = 0; i < sim->stored.n; i++) {
 		sim->stored.links[i].inode->is_referenced = true;
+	}
+	for (size_t i = 0; i < sim->backup.n; i++) {
+		sim->backup.links[i].inode->is_referenced = true;
 	}
 	for (size_t i = 0; i < FILES_MAX; i++) {
 		if (sim->files[i].inode != NULL) {
@@ -248,6 +262,9 @@ static int list(struct cn_fs *fs, void (*visit)(void *context, const char *name)
 	const size_t n = sim->cached.n;
 	struct link *copy;
 
+	if (sim->refuses_opens) {
+		return -EMFILE;
+	}
 	if (sim->crashed || n == 0) {
 		return sim->crashed ? -EIO : 0;
 	}
@@ -295,10 +312,18 @@ static int sync_names(struct cn_fs *fs)
 	return 0;
 }
 
+static struct inode *new_inode(struct cn_simfs *sim)
+{
+	struct inode *inode = grow(NULL, 0, sizeof *inode);
+
+	inode->number = ++sim->n_inodes;
+	inode->next = sim->inodes;
+	sim->inodes = inode;
+	return inode;
+}
+
 static int create(struct cn_simfs *sim, const char *name)
 {
-	struct inode *inode;
-
 	if (!survives(sim)) {
 		return -EIO;
 	}
@@ -308,17 +333,14 @@ static int create(struct cn_simfs *sim, const char *name)
 	if (sim->full) {
 		return -ENOSPC;
 	}
-	inode = grow(NULL, 0, sizeof *inode);
-	inode->next = sim->inodes;
-	sim->inodes = inode;
-	change_name(sim, "", name, inode);
+	change_name(sim, "", name, new_inode(sim));
 	return 0;
 }
 
 static int open_file(struct cn_fs *fs, const char *name, unsigned flags)
 {
 	struct cn_simfs *sim = sim_of(fs);
-	const int rc = flags & CN_FS_CREATE ? create(sim, name) : 0;
+	const int rc = sim->refuses_opens ? -EMFILE : flags & CN_FS_CREATE ? create(sim, name) : 0;
 	const struct link *link = find(&sim->cached, name);
 	unsigned file = 0;
 
@@ -391,17 +413,19 @@ static int write_all(struct cn_fs *fs, int file, const void *data, size_t len, u
 	if (sim->crashed) {
 		return -EIO;
 	}
-	if (!survives(sim)) {
+	if (!survives(sim) || sim->refuses_overwrites) {
 		len = (size_t)cn_rng_range(&sim->rng, 0, len / SECTOR) * SECTOR;
 	}
 	rc = len == 0 ? 0 : extend(sim, inode, (size_t)offset + len);
 	if (rc == 0 && len != 0) {
 		memcpy(inode->cached + offset, data, len);
+		inode->n_writes++;
+		inode->lost_writes = false;
 		for (uint64_t i = offset / SECTOR; i <= (offset + len - 1) / SECTOR; i++) {
 			inode->dirty[i] = true;
 		}
 	}
-	return sim->crashed ? -EIO : rc;
+	return sim->crashed ? -EIO : sim->refuses_overwrites ? -ENOSPC : rc;
 }
 
 static int allocate(struct cn_fs *fs, int file, uint64_t len)
@@ -459,11 +483,48 @@ static int write_synced(struct cn_fs *fs, int file, const void *data, size_t len
 				(offset + len + SECTOR - 1) / SECTOR);
 }
 
+static bool is_detached(struct cn_fs *fs)
+{
+	(void)fs;
+	return false;
+}
+
+static int stamp(struct cn_fs *fs, const char *name, int file, struct cn_fs_stamp *ret)
+{
+	const struct link *link = name != NULL ? find(&sim_of(fs)->cached, name) : NULL;
+	const struct inode *inode;
+
+	if (name != NULL && link == NULL) {
+		return -ENOENT;
+	}
+	inode = link != NULL ? link->inode : inode_of(sim_of(fs), file);
+	*ret = (struct cn_fs_stamp){inode->number, inode->cached_len, inode->n_writes};
+	return 0;
+}
+
+static _Atomic uint64_t *map_word(struct cn_fs *fs, uint64_t key, bool may_create)
+{
+	struct cn_simfs *sim = sim_of(fs);
+
+	if (may_create && sim->word_key != key) {
+		sim->word_key = key;
+		sim->word = 0;
+	}
+	return sim->word_key == key ? &sim->word : NULL;
+}
+
+static void remove_word(struct cn_fs *fs, uint64_t key)
+{
+	cn_assert(sim_of(fs)->word_key == key);
+	sim_of(fs)->word_key = 0;
+}
+
 static const struct cn_fs simulated_calls = {
 	.path = "simfs",
 	.boot = {1},
 	.lock = lock,
 	.unlock = unlock,
+	.is_detached = is_detached,
 	.list = list,
 	.rename = rename_file,
 	.remove = remove_file,
@@ -471,6 +532,7 @@ static const struct cn_fs simulated_calls = {
 	.open = open_file,
 	.close = close_file,
 	.size = size_of,
+	.stamp = stamp,
 	.read = read_all,
 	.write = write_all,
 	.write_synced = write_synced,
@@ -478,6 +540,8 @@ static const struct cn_fs simulated_calls = {
 	.shrink = shrink,
 	.write_back = write_back,
 	.sync = sync_file,
+	.map_word = map_word,
+	.remove_word = remove_word,
 };
 
 struct cn_simfs *cn_simfs_open(uint64_t seed)
@@ -499,6 +563,7 @@ void cn_simfs_close(struct cn_simfs *sim)
 		cn_simfs_replace(sim);
 		free(sim->cached.links);
 		free(sim->stored.links);
+		free(sim->backup.links);
 		free(sim->unsynced);
 		free(sim);
 	}
@@ -529,8 +594,17 @@ void cn_simfs_kill(struct cn_simfs *sim)
 	sim->crash_at = NEVER;
 }
 
-void cn_simfs_power_fail(struct cn_simfs *sim)
+static struct inode *watermark_of(const struct cn_simfs *sim)
 {
+	const struct link *link = find(&sim->cached, CN_WATERMARK_FILE);
+
+	return link != NULL ? link->inode : NULL;
+}
+
+void cn_simfs_lose_cache(struct cn_simfs *sim)
+{
+	const struct inode *spared = sim->spares_watermark ? watermark_of(sim) : NULL;
+
 	cn_simfs_kill(sim);
 	store_names(sim, choose_luck(sim));
 	sim->cached.n = 0;
@@ -541,8 +615,9 @@ void cn_simfs_power_fail(struct cn_simfs *sim)
 		apply(&sim->cached, &change);
 	}
 	for (struct inode *inode = sim->inodes; inode != NULL; inode = inode->next) {
-		const uint32_t ppm = choose_luck(sim);
+		const uint32_t ppm = inode == spared ? CN_PPM : choose_luck(sim);
 
+		inode->lost_writes |= ppm != CN_PPM && inode->cap != 0 && inode->dirty[0];
 		store_sectors(sim, inode, 0, inode->cap / SECTOR, ppm);
 		evict(inode);
 		if (!cn_rng_chance(&sim->rng, ppm)) {
@@ -550,7 +625,13 @@ void cn_simfs_power_fail(struct cn_simfs *sim)
 		}
 		inode->stored_len = inode->cached_len;
 	}
+}
+
+void cn_simfs_power_fail(struct cn_simfs *sim)
+{
+	cn_simfs_lose_cache(sim);
 	sim->fs.boot[0]++;
+	sim->word_key = 0;
 }
 
 void cn_simfs_replace(struct cn_simfs *sim)
@@ -558,7 +639,8 @@ void cn_simfs_replace(struct cn_simfs *sim)
 	cn_simfs_kill(sim);
 	sim->cached.n = 0;
 	sim->stored.n = 0;
-	sim->full = false;
+	sim->backup.n = 0;
+	sim->full = sim->refuses_overwrites = sim->spares_watermark = false;
 	sim->syncs_left = NEVER;
 	store_names(sim, 0);
 }
@@ -566,6 +648,16 @@ void cn_simfs_replace(struct cn_simfs *sim)
 void cn_simfs_set_full(struct cn_simfs *sim, bool full)
 {
 	sim->full = full;
+}
+
+void cn_simfs_refuse_overwrites(struct cn_simfs *sim, bool refuse)
+{
+	sim->refuses_overwrites = refuse;
+}
+
+void cn_simfs_refuse_opens(struct cn_simfs *sim, bool refuse)
+{
+	sim->refuses_opens = refuse;
 }
 
 void cn_simfs_fail_sync(struct cn_simfs *sim, uint64_t n)
@@ -583,6 +675,7 @@ static const struct link *choose_file(struct cn_simfs *sim, const char *prefix)
 		const struct link *link = &sim->cached.links[i];
 
 		if (strncmp(link->name, prefix, strlen(prefix)) == 0 &&
+			(prefix[0] != '\0' || strcmp(link->name, CN_WATERMARK_FILE) != 0) &&
 			link->inode->cached_len != 0 && cn_rng_below(&sim->rng, ++n) == 0) {
 			chosen = link;
 		}
@@ -622,6 +715,80 @@ bool cn_simfs_delete_file(struct cn_simfs *sim, const char *prefix)
 		store_names(sim, CN_PPM);
 	}
 	return link != NULL;
+}
+
+void cn_simfs_delete_all(struct cn_simfs *sim)
+{
+	sim->cached.n = 0;
+	sim->stored.n = 0;
+	store_names(sim, 0);
+}
+
+static struct inode *copy_of(struct cn_simfs *sim, const struct inode *original)
+{
+	struct inode *copy = new_inode(sim);
+
+	copy->cap = CN_MAX(original->cap, SECTOR);
+	copy->cached = grow(NULL, 0, copy->cap);
+	copy->stored = grow(NULL, 0, copy->cap);
+	copy->dirty = grow(NULL, 0, copy->cap / SECTOR);
+	copy->cached_len = copy->stored_len = original->cached_len;
+	if (original->cached_len != 0) {
+		memcpy(copy->cached, original->cached, original->cached_len);
+		memcpy(copy->stored, original->cached, original->cached_len);
+	}
+	return copy;
+}
+
+void cn_simfs_back_up(struct cn_simfs *sim)
+{
+	sim->backup.n = 0;
+	for (size_t i = 0; i < sim->cached.n; i++) {
+		struct name_change change = {.inode = copy_of(sim, sim->cached.links[i].inode)};
+
+		memcpy(change.to, sim->cached.links[i].name, NAME_CAP);
+		apply(&sim->backup, &change);
+	}
+}
+
+/** As choose_file(), for damage that only the watermark shows. */
+static const struct link *choose_file_below_watermark(struct cn_simfs *sim, const char *prefix)
+{
+	const struct inode *watermark = watermark_of(sim);
+
+	if (watermark != NULL && watermark->lost_writes) {
+		return NULL;
+	}
+	sim->spares_watermark = true;
+	return choose_file(sim, prefix);
+}
+
+bool cn_simfs_zero_range(struct cn_simfs *sim, const char *prefix)
+{
+	const struct link *link = choose_file_below_watermark(sim, prefix);
+
+	if (link != NULL) {
+		const size_t n = (link->inode->cached_len + SECTOR - 1) / SECTOR;
+		const size_t first = cn_rng_below(&sim->rng, n);
+		const size_t wanted = cn_rng_scale(&sim->rng, 8 * n);
+		const size_t len = CN_MIN(wanted, n - first) * SECTOR;
+
+		memset(link->inode->cached + first * SECTOR, 0, len);
+		memset(link->inode->stored + first * SECTOR, 0, len);
+	}
+	return link != NULL;
+}
+
+bool cn_simfs_restore_file(struct cn_simfs *sim, const char *prefix)
+{
+	const struct link *link = choose_file_below_watermark(sim, prefix);
+	const struct link *old = link != NULL ? find(&sim->backup, link->name) : NULL;
+
+	if (old != NULL) {
+		change_name(sim, "", old->name, copy_of(sim, old->inode));
+		store_names(sim, CN_PPM);
+	}
+	return old != NULL;
 }
 
 uint64_t cn_simfs_used(const struct cn_simfs *sim)

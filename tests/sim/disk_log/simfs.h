@@ -37,22 +37,46 @@ void cn_simfs_kill(struct cn_simfs *sim);
 /** The same, but the page cache is lost and the boot id changes. */
 void cn_simfs_power_fail(struct cn_simfs *sim);
 
+/** The page cache is lost without a reboot: the file system has failed, and is mounted again. */
+void cn_simfs_lose_cache(struct cn_simfs *sim);
+
 /** A new, empty disk. The store must be closed. */
 void cn_simfs_replace(struct cn_simfs *sim);
 
 /** While it is full, files are neither created nor made longer. */
 void cn_simfs_set_full(struct cn_simfs *sim, bool full);
 
+/** A full copy-on-write disk: every write fails with ENOSPC, after any part of it was made. */
+void cn_simfs_refuse_overwrites(struct cn_simfs *sim, bool refuse);
+
+/** The process has no free descriptor: opening and listing fail with EMFILE. */
+void cn_simfs_refuse_opens(struct cn_simfs *sim, bool refuse);
+
 /** n more syncs succeed, and the next one fails. */
 void cn_simfs_fail_sync(struct cn_simfs *sim, uint64_t n);
 
 /*
  * Damage, at any time, to a random place in a random file whose name begins with `prefix` ("" for
- * any). False if there is no such file.
+ * any but the watermark file). False if there is no such file.
  */
 bool cn_simfs_flip_bit(struct cn_simfs *sim, const char *prefix);
 bool cn_simfs_truncate_file(struct cn_simfs *sim, const char *prefix);
 bool cn_simfs_delete_file(struct cn_simfs *sim, const char *prefix);
+
+/** Deletes every file, at any time. */
+void cn_simfs_delete_all(struct cn_simfs *sim);
+
+/** Copies all files, for cn_simfs_restore_file(). */
+void cn_simfs_back_up(struct cn_simfs *sim);
+
+/*
+ * Damage that leaves valid checksums: sectors become zeros, or a file is replaced by its copy from
+ * the last backup. Only the watermark file shows such damage, and a power failure can take that
+ * file's last seconds. That double fault is a stated limit, so these return false after such a
+ * loss, and later power failures spare the watermark file.
+ */
+bool cn_simfs_zero_range(struct cn_simfs *sim, const char *prefix);
+bool cn_simfs_restore_file(struct cn_simfs *sim, const char *prefix);
 
 /** The length of all files [bytes]. */
 uint64_t cn_simfs_used(const struct cn_simfs *sim);

@@ -540,6 +540,7 @@ static void the_highest_epoch_does_not_end_all_elections(void **state)
 }
 
 static int (*real_open)(struct cn_fs *fs, const char *name, unsigned flags);
+static int open_error;
 
 static int open_once_in_vain(struct cn_fs *fs, const char *name, unsigned flags)
 {
@@ -547,14 +548,15 @@ static int open_once_in_vain(struct cn_fs *fs, const char *name, unsigned flags)
 		return real_open(fs, name, flags);
 	}
 	fs->open = real_open;
-	return -EMFILE;
+	return -open_error;
 }
 
-/** A finds no descriptor for its next segment, which sets no mark. */
-static void lack_a_descriptor(void)
+/** A cannot open its next segment, which sets no mark. */
+static void fail_to_open(int error)
 {
 	struct cn_fs *fs = cn_simfs_fs(a->fs);
 
+	open_error = error;
 	real_open = fs->open;
 	fs->open = open_once_in_vain;
 	while (fs->open != real_open) {
@@ -568,12 +570,15 @@ static void only_failures_in_close_succession_end_a_replica(void **state)
 	(void)state;
 	begin(3);
 	for (uint32_t i = 0; i < 6; i++) {
+		fail_to_open(EMFILE); /* a shortage is no failure */
+	}
+	for (uint32_t i = 0; i < 6; i++) {
 		cn_bed_run(CN_SEC(100));
-		lack_a_descriptor();
+		fail_to_open(EACCES);
 		assert_reason(a, NONE);
 	}
 	for (uint32_t i = 0; i < 3; i++) {
-		lack_a_descriptor();
+		fail_to_open(EACCES);
 	}
 	assert_reason(a, DISK_ERROR);
 }

@@ -14,6 +14,7 @@
 
 #include "ipc-shm/replication/disk_log/disk_thread.h"
 #include "ipc-shm/replication/disk_log/format.h"
+#include "ipc-shm/replication/disk_log/recovery.h"
 #include "tests/unit/store/sample.h"
 
 #include <errno.h>
@@ -323,6 +324,25 @@ static void only_an_unfinished_run_without_syncs_is_marked_by_a_reboot(void **st
 	assert_int_equal(found.state.mark, CN_MARK_REBOOT);
 }
 
+static void one_rule_decides_each_start(void **state)
+{
+	(void)state;
+	for (enum cn_found_files files = 0; files < CN_N_FOUND_FILES; files++) {
+		for (enum cn_found_cache cache = 0; cache < CN_N_FOUND_CACHE; cache++) {
+			const struct cn_recovery_rule *rule = cn_recovery_decide(files, cache);
+			const bool has_lost = files >= CN_FILES_HOLE;
+
+			assert_int_equal(
+				rule->mark != CN_MARK_NONE, has_lost || cache == CN_CACHE_REBOOTED);
+			assert_int_equal(rule->action == CN_RECOVERY_AWAIT_REPAIR, has_lost);
+			assert_int_equal(
+				rule->action == CN_RECOVERY_CONTINUE, files == CN_FILES_WHOLE);
+			/* This mark lets a group go on with a loss, which only no_sync allows. */
+			assert_true(rule->mark != CN_MARK_REBOOT || cache != CN_CACHE_SYNCED);
+		}
+	}
+}
+
 #define PACED_SEGMENT_LEN (512u << 10)
 
 static void append(uint32_t len)
@@ -465,6 +485,7 @@ static struct cn_store_request *await(struct cn_disk_thread *disk)
 static void append_through_thread(bool no_sync, uint64_t n)
 {
 	static uint64_t entries[4][CN_SAMPLE_ENTRY_MAX / 8];
+	struct cn_store_request check = {.op = CN_STORE_CHECK};
 	struct cn_store_request requests[4] = {{.op = CN_STORE_LOAD, .found = &found}};
 	const struct cn_store_options options = {.segment_len = 1u << 16, .no_sync = no_sync};
 	struct cn_disk_thread *disk;
@@ -486,6 +507,8 @@ static void append_through_thread(bool no_sync, uint64_t n)
 		for (size_t i = 0; i < depth; i++) {
 			assert_ptr_equal(await(disk), &requests[i]);
 		}
+		cn_disk_thread_submit(disk, &check);
+		assert_ptr_equal(await(disk), &check);
 	}
 	assert_null(cn_disk_thread_take(disk));
 	cn_disk_thread_close(disk);
@@ -514,6 +537,7 @@ int main(int argc, char **argv)
 		TEST(damage_is_located_marked_and_kept),
 		TEST(zeros_before_a_later_batch_are_damage),
 		TEST(only_an_unfinished_run_without_syncs_is_marked_by_a_reboot),
+		TEST(one_rule_decides_each_start),
 		TEST(small_appends_pace_the_zeros_of_the_next_segment),
 		TEST(long_appends_need_no_zeros),
 		TEST(the_next_segment_does_not_wait_for_a_deletion),

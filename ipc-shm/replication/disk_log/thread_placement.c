@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Where the disk's threads run; see thread_placement.h. */
+#include "ipc-shm/replication/disk_log/thread_placement.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <sched.h>
+#include <stdbool.h>
+#include <stdlib.h>
+#include <string.h>
+
+/** What taskset or systemd gave the process, before the program pinned any thread. */
+static cpu_set_t initial_cpus;
+
+__attribute__((constructor)) static void record_initial_cpus(void)
+{
+	(void)sched_getaffinity(
+		0, sizeof initial_cpus, &initial_cpus); /* or else the set is empty */
+}
+
+static bool parse_cpus(const char *list, cpu_set_t *cpus)
+{
+	CPU_ZERO(cpus);
+	while (isdigit((unsigned char)*list)) {
+		char *end;
+		const unsigned long first = strtoul(list, &end, 10);
+		const unsigned long last = *end == '-' && isdigit((unsigned char)end[1])
+						   ? strtoul(end + 1, &end, 10)
+						   : first;
+
+		if (first > last || last >= CPU_SETSIZE) {
+			return false;
+		}
+		for (unsigned long cpu = first; cpu <= last; cpu++) {
+			CPU_SET(cpu, cpus);
+		}
+		if (*end != ',') {
+			return *end == '\0';
+		}
+		list = end + 1;
+	}
+	return false;
+}
+
+int cn_thread_placement_apply(pthread_t thread)
+{
+	const char *list = secure_getenv(CN_DISK_CPUS_VARIABLE);
+	const int policy = sched_getscheduler(0) & ~SCHED_RESET_ON_FORK;
+	const bool is_realtime = policy == SCHED_FIFO || policy == SCHED_RR;
+	cpu_set_t cpus = initial_cpus;
+
+	if (is_realtime) {
+		/* Lowering a policy needs no privilege. */
+		(void)pthread_setschedparam(thread, SCHED_OTHER, &(struct sched_param){0});
+	}
+	if (list != NULL && list[0] != '\0') {
+		return parse_cpus(list, &cpus) &&
+				       pthread_setaffinity_np(thread, sizeof cpus, &cpus) == 0
+			       ? 0
+			       : -EINVAL;
+	}
+	if (is_realtime && CPU_COUNT(&cpus) == 1) {
+		memset(&cpus, 0xff, sizeof cpus);
+	}
+	(void)pthread_setaffinity_np(
+		thread, sizeof cpus, &cpus); /* or else the caller's CPUs stay */
+	return 0;
+}

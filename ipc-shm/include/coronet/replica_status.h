@@ -57,11 +57,12 @@ struct coronet_replica_status {
 	 * or of unknown origin. Acknowledged writes may have been lost.
 	 */
 	uint64_t rollbacks;
-	uint32_t reason;      /**< enum coronet_replica_reason */
-	uint32_t id;          /**< of a durable replica */
-	uint64_t epoch;       /**< durable: grows with each election */
-	uint64_t logged;      /**< durable: index of the last write in its own log on disk */
-	uint64_t reserved[1]; /**< zero */
+	uint32_t reason; /**< enum coronet_replica_reason */
+	uint32_t id;     /**< of a durable replica */
+	uint64_t epoch;  /**< durable: grows with each election */
+	uint64_t logged; /**< durable: index of the last write in its own log on disk */
+	uint32_t voters; /**< durable: how many replicas vote, running or not; 0: not known yet */
+	uint32_t reserved[1]; /**< zero */
 };
 
 #endif

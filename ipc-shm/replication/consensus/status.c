@@ -85,7 +85,7 @@ static void describe_group(const struct cn_durable *d, struct cn_durable_status 
 {
 	const struct cn_voters *voters = known_voters(d);
 
-	ret->voters.n = voters->n;
+	ret->base.voters = ret->voters.n = voters->n;
 	memcpy(ret->voters.ids, voters->ids, sizeof voters->ids);
 	ret->present = present(d);
 	for (uint32_t i = 0; i < d->election.n_ballots; i++) {

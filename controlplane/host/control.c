@@ -63,6 +63,7 @@ static void begin_report(struct cn_control *c)
 		.history = &c->history,
 		.version = c->conf.version,
 		.memory = c->memory,
+		.hugepage_budget = (uint64_t)c->conf.conf->ipc.hugepage_budget_mib << 20,
 		.me = c->planes.totem.me,
 		.counts_votes = provider != NULL && provider[0] != '\0',
 		.rx_capacity = c->planes.caps.rx_capacity,
@@ -118,6 +119,7 @@ static void publish_status(struct cn_control *c)
 	c->report.links = cn_control_links(c);
 	c->report.state = cn_memb_state(cn_effects_memb(c->effects));
 	c->report.n_clients = cn_server_clients(c->server);
+	c->report.hugepage_bytes = cn_server_hugepage_bytes(c->server);
 	c->report.delivery_fill = 0;
 	c->report.submit_fill = 0;
 	cn_server_each(c->server, look_at_client, &c->report);

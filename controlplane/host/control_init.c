@@ -122,6 +122,7 @@ static int open_server(struct cn_control *c)
 		.n_clients = CN_SERVER_CLIENTS,
 		.dir = c->conf.runtime_dir,
 		.hugepages = cn_uplink_hugepages(c->conf.conf),
+		.hugepage_budget = (uint64_t)c->conf.conf->ipc.hugepage_budget_mib << 20,
 		.plain_told = cn_planes_lacks_hugepages(&c->planes),
 		.desk = c->planes.desk,
 		.own_desk = cn_office_desk(c->office),

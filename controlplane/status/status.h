@@ -187,6 +187,9 @@ struct cn_status {
 
 	uint32_t wants_gcm;        /**< coronet.crypto_gcm */
 	uint8_t gcm[CN_NODES_MAX]; /**< enum cn_status_gcm; indexed as `node` */
+
+	uint64_t hugepage_bytes;  /**< in clients' queues */
+	uint64_t hugepage_budget; /**< the limit of that [bytes] */
 };
 
 /** Where the fields behind the strings begin. */

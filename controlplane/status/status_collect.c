@@ -105,6 +105,8 @@ static void collect_clients(const struct cn_status_source *src, struct cn_status
 	s->n_clients = src->n_clients;
 	s->delivery_fill = src->delivery_fill;
 	s->submit_fill = src->submit_fill;
+	s->hugepage_bytes = src->hugepage_bytes;
+	s->hugepage_budget = src->hugepage_budget;
 	s->client_backlog = __atomic_load_n(&src->ipc->backlog, __ATOMIC_RELAXED);
 }
 

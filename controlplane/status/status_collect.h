@@ -55,6 +55,9 @@ struct cn_status_source {
 	uint32_t n_clients;
 	uint32_t delivery_fill; /**< of the fullest queue to a client [%] */
 	uint32_t submit_fill;   /**< of the fullest queue from a client [%] */
+
+	uint64_t hugepage_bytes;  /**< in clients' queues */
+	uint64_t hugepage_budget; /**< the limit of that [bytes] */
 };
 
 /** Writes the whole status as of now. @role control */

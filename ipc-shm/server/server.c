@@ -6,6 +6,7 @@
 #include "ipc-shm/server/server.h"
 
 #include "ipc-shm/server/desk.h"
+#include "ipc-shm/server/hugepage_budget.h"
 #include "ipc-shm/server/report.h"
 #include "ipc-shm/server/session.h"
 #include "rings/base/assert.h"
@@ -34,6 +35,7 @@
 struct cn_server {
 	struct cn_server_conf conf;
 	struct cn_report report;
+	struct cn_hugepage_budget hugepages;
 	struct cn_server_page pages[CN_ATTACH_PAGES_MAX];
 	char *dir;
 	int listener;
@@ -79,6 +81,9 @@ int cn_server_open(const struct cn_server_conf *conf, struct cn_server **ret)
 	}
 	s->conf = *conf;
 	s->report = (struct cn_report){.ops = conf->ops, .env = conf->env};
+	s->hugepages = (struct cn_hugepage_budget){.want = conf->hugepages,
+		.limit = conf->hugepage_budget,
+		.logged_shortage = conf->plain_told};
 	s->listener = -1;
 	s->retry = CN_NEVER;
 	s->resume = CN_NEVER;
@@ -210,6 +215,11 @@ out:
 uint32_t cn_server_clients(const struct cn_server *s)
 {
 	return s->n_sessions;
+}
+
+uint64_t cn_server_hugepage_bytes(const struct cn_server *s)
+{
+	return s->hugepages.used;
 }
 
 /** How full a ring is [%]. A client may write anything into its index. */
@@ -417,10 +427,10 @@ static void accept_some(struct cn_server *s, cn_ns now)
 
 /* The handshake. */
 
-/* Makes a client's memory. Logs why not if it fails, and once if there are no hugepages. */
+/* Makes a client's memory. Logs why not if it fails. */
 static enum cn_cs make_memory(struct cn_server *s, struct cn_session *ss, cn_ns now)
 {
-	int err = cn_session_build(ss, s->conf.hugepages);
+	int err = cn_session_build(ss, cn_hugepage_budget_want(&s->hugepages, ss));
 
 	if (err != 0) {
 		cn_report_refusal(&s->report, now,
@@ -430,15 +440,7 @@ static enum cn_cs make_memory(struct cn_server *s, struct cn_session *ss, cn_ns 
 			err == -ENOTSUP ? "no hugepages are free" : strerrordesc_np(-err));
 		return err == -ENOMEM || err == -ENOTSUP ? CN_CS_NO_MEMORY : CN_CS_LIBRARY;
 	}
-	if (s->conf.hugepages == CN_HUGEPAGES_AUTO && !s->conf.plain_told &&
-		(ss->shm[CN_ATTACH_SUBMIT].kind == CN_HUGEPAGES_PLAIN ||
-			ss->shm[CN_ATTACH_DELIVER].kind == CN_HUGEPAGES_PLAIN)) {
-		s->conf.plain_told = true;
-		cn_report(&s->report, LOG_WARNING,
-			"no hugepages are left: the queues of process %u and later clients use "
-			"normal pages; raise vm.nr_hugepages",
-			ss->pid);
-	}
+	cn_hugepage_budget_charge(&s->hugepages, ss, &s->report);
 	return CN_CS_OK;
 }
 
@@ -642,6 +644,7 @@ static void forget(struct cn_server *s, struct cn_session *ss)
 	if (ss->client != NULL) {
 		cn_desk_doorbell_del(desk_of(s, ss), cn_wake_fd(&ss->client->doorbell));
 	}
+	cn_hugepage_budget_refund(&s->hugepages, ss);
 	s->n_going -= ss->state == CN_SESSION_GOING;
 	s->slots[(uint32_t)ss->id] = NULL;
 	s->n_sessions--;

@@ -62,7 +62,8 @@ struct cn_server_conf {
 	uint32_t size;      /**< sizeof this struct */
 	uint32_t n_clients; /**< at most this many; as many as the desk has slots */
 	const char *dir;    /**< runtime directory, whose last part is made; NULL: do not listen */
-	enum cn_hugepages_want hugepages; /**< for the rings' data */
+	enum cn_hugepages_want hugepages; /**< for the queues of groups */
+	uint64_t hugepage_budget;         /**< the most that those may take [bytes] */
 	bool plain_told; /**< it has already been logged that there are no hugepages */
 	struct cn_desk *desk;
 	/** Desk of the services that are served on this thread, or NULL. It gets commands by call;
@@ -206,5 +207,8 @@ void cn_server_each(const struct cn_server *s,
  * @role control
  */
 uint32_t cn_server_clients(const struct cn_server *s);
+
+/** @return how much of the hugepage budget is in use [bytes]. @role control */
+uint64_t cn_server_hugepage_bytes(const struct cn_server *s);
 
 #endif

@@ -40,6 +40,7 @@ struct cn_session {
 	uint32_t replies;         /**< answers given by the control thread */
 	uint32_t in_len;          /**< bytes in `in` */
 	struct cn_client *client; /**< the desk's from OPENING until it is released */
+	uint64_t hugepage_bytes;  /**< charged to the hugepage budget */
 	struct cn_shm shm[CN_SESSION_SHMS];
 	struct cn_shm_map map[CN_SESSION_SHMS];
 	/** What the client has sent, until it is complete. */

@@ -88,18 +88,19 @@ def settled(cluster):
 
 
 def idle(kind, transport, count):
-    """Memory of a daemon before and with so many idle handles [bytes]."""
+    """Memory of a daemon before and with so many idle handles, less the hugepages that are
+    within its budget [bytes]."""
     with netns.Cluster({1: kind}, transport=transport) as cluster:
         cluster.start()
         cluster.wait_ring([1])
-        before = settled(cluster)
+        before, huge = settled(cluster), cluster.hugepages(1)
         if count == 0:
             return before, before
         holder = cluster.popen(1, [sys.executable, os.path.abspath(__file__), "--hold", str(count)],
                                kind.load_env(), stdin=-1, stdout=-1, text=True)
         if holder.stdout.readline() != "ready\n":
             raise netns.NetnsError(f"{kind.name} does not take {count} handles")
-        after = settled(cluster)
+        after = settled(cluster) - cluster.budgeted(1, huge)
         holder.stdin.close()
         holder.wait(60)
         return before, after

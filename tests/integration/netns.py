@@ -631,14 +631,22 @@ class Cluster:
                 pass  # it has ended meanwhile
         return found
 
-    def memory(self, nodeid):
+    def memory(self, nodeid, kinds=("VmRSS:", "HugetlbPages:")):
         """Resident memory of the node's daemon, huge pages included [bytes]."""
         total = 0
         with open(f"/proc/{self.nodes[nodeid].daemon.pid}/status", encoding="ascii") as f:
             for line in f:
-                if line.startswith(("VmRSS:", "HugetlbPages:")):
+                if line.startswith(kinds):
                     total += int(line.split()[1]) * 1024
         return total
+
+    def hugepages(self, nodeid):
+        """The part of memory() that is hugepages [bytes]."""
+        return self.memory(nodeid, "HugetlbPages:")
+
+    def budgeted(self, nodeid, before):
+        """How much of the growth of hugepages() the default ipc.hugepage_budget allows [bytes]."""
+        return min(self.hugepages(nodeid) - before, 64 << 20)
 
     # --- end -----------------------------------------------------------------------------------
 

@@ -131,7 +131,7 @@ def idle_handles(args):
         run.up()
         work = [bench, "latency", "--count", str(round_trips), "--warmup", "0"]
         run.cluster.run(1, work)  # first use of every path
-        before = run.cluster.memory(1)
+        before, huge = run.cluster.memory(1), run.cluster.hugepages(1)
         parks = counter(run, 1, "parks")
         holder = call(run, 1, "hold", count, stdin=subprocess.PIPE)
         line = holder.stdout.readline()
@@ -139,7 +139,7 @@ def idle_handles(args):
             raise vsrun.Failed(f"{count} handles: {line}")
         vsrun.wait_for(lambda: counter(run, 1, "parks") - parks >= count, 60,
                        f"not all of {count} idle handles are parked")
-        each = (run.cluster.memory(1) - before) / count / 1024
+        each = (run.cluster.memory(1) - before - run.cluster.budgeted(1, huge)) / count / 1024
         parks = counter(run, 1, "parks")
         run.cluster.run(1, work)
         parks = counter(run, 1, "parks") - parks

@@ -143,8 +143,11 @@ def run_ci(tmp, default, slow):
     os.mkdir(os.path.join(tmp, "out"))
     fake(tmp, "apt-get", "")
     fake(tmp, "tests/run", f'if [ "$*" = --slow ]; then {slow}\nelse {default}; fi')
+    with open(os.path.join(tmp, "nr_hugepages"), "w", encoding="ascii") as pool:
+        pool.write("7\n")
     return subprocess.run([os.path.join(tmp, ".ci", "run")], check=False,
-                          env={**os.environ, "PATH": f"{tmp}:{os.environ['PATH']}"},
+                          env={**os.environ, "CORONET_VM_SYSCTLS": tmp,
+                               "PATH": f"{tmp}:{os.environ['PATH']}"},
                           capture_output=True, text=True)
 
 
@@ -169,13 +172,20 @@ def ci_failures():
         done = run_ci(tmp, f'echo "{failure}2 passed, 1 failed" >out/report.txt; exit 1',
                       'echo "4 passed, 0 failed" | tee out/report-slow.txt')
     wanted = f"4 passed, 0 failed\n{failure}Both tiers:\n6 passed, 1 failed\n"
-    return [] if done.stdout == wanted else [f".ci/run prints {done.stdout!r}"]
+    return [] if done.stdout.endswith(wanted) else [f".ci/run prints {done.stdout!r}"]
+
+
+def ci_hugepages():
+    """.ci/run reserves hugepages for the default tier, and gives them back though that fails."""
+    with tempfile.TemporaryDirectory() as tmp:
+        done = run_ci(tmp, "cat nr_hugepages; exit 1", "cat nr_hugepages")
+    return [] if "\n512\n7\n" in done.stdout else [f".ci/run's hugepages: {done.stdout!r}"]
 
 
 def main():
     """Exit status 0 if each case ends as it should."""
     problems = (outcomes() + phases() + background() + summary() + tables() + installation()
-                + ci_total() + ci_failures())
+                + ci_total() + ci_failures() + ci_hugepages())
     print("\n".join(problems))
     return 1 if problems else 0
 

@@ -169,6 +169,8 @@ static void add_clients(json_t *doc, const struct cn_status *s)
 	cn_json_set_number(doc, "fullest_ring_to_a_client", s->delivery_fill);
 	cn_json_set_number(doc, "fullest_ring_from_a_client", s->submit_fill);
 	cn_json_set_number(doc, "client_backlog_bytes", s->client_backlog);
+	cn_json_set_number(doc, "client_hugepage_bytes", s->hugepage_bytes);
+	cn_json_set_number(doc, "client_hugepage_budget_bytes", s->hugepage_budget);
 }
 
 static json_t *add_node(json_t *array, const struct cn_status *s, uint32_t id)

@@ -126,6 +126,10 @@ void cn_status_text_print(
 	(void)fprintf(out, "receive buffer: %u frames\n", s->rx_capacity);
 	(void)fprintf(out, "memory: %s\n", cn_status_str(s, s->memory));
 	(void)fprintf(out, "clients: %u\n", s->n_clients);
+	if (s->hugepage_bytes != 0) {
+		(void)fprintf(out, "hugepages of clients: %u of %u MiB\n",
+			(unsigned)(s->hugepage_bytes >> 20), (unsigned)(s->hugepage_budget >> 20));
+	}
 	(void)fprintf(out, "fullest delivery queue (%%): %u\n", s->delivery_fill);
 	(void)fprintf(out, "fullest submit queue (%%): %u\n", s->submit_fill);
 	for (uint32_t i = 0; i < s->n_engines; i++) {

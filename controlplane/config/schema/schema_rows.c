@@ -474,7 +474,13 @@ const struct cn_schema_row cn_schema_rows[] = {
 		.help = "Directory for data that must survive the daemon's end."},
 	/* Ipc. */
 	{"ipc.hugepages", WORD("auto|yes|no"), RESTART, CONF(ipc.hugepages), .deflt = "auto",
-		.help = "Put the rings on hugepages. `auto`: if the host has some."},
+		.help = "Put frames, and the queues of groups, on hugepages. `auto`: if the host "
+			"has some."},
+	{"ipc.hugepage_budget", U32, RESTART, .unit = "MiB", .max = 65536, .deflt = "64",
+		CONF(ipc.hugepage_budget_mib),
+		.help = "Hugepages for clients' queues. Each libcpg handle or libcoronet group "
+			"takes 4 MiB while the budget lasts; further ones, and all other "
+			"handles, use normal pages."},
 	{"ipc.client_backlog", U32, RESTART, .unit = "MiB", .min = 2, .max = 65536, .deflt = "64",
 		CONF(ipc.client_backlog_mib),
 		.help = "Undelivered data that is kept for one slow client. When half of this "

@@ -8,6 +8,7 @@ run where they cannot be had. The second part holds those that the host has.
 """
 
 import contextlib
+import json
 import mmap
 import os
 import re
@@ -27,6 +28,16 @@ CS_OK, CS_ERR_NO_MEMORY = 1, 8
 # What the test reserves: frames of a daemon, and rings of a few clients, two pages each.
 RESERVE, EACH = 32, 2
 HELD = 3
+OTHER_HANDLES = """
+import ctypes, sys
+for library, call in (("cmap.so.4", "cmap"), ("cfg.so.7", "corosync_cfg"),
+                      ("quorum.so.5", "quorum")):
+    initialize = ctypes.CDLL("lib" + library)[call + "_initialize"]
+    for _ in range(10):
+        assert initialize(ctypes.byref(ctypes.c_uint64()), None, ctypes.byref(ctypes.c_int())) == 1
+print("ready", flush=True)
+sys.stdin.read()
+"""
 
 
 def pool(count=None):
@@ -115,9 +126,10 @@ def expect(cluster, what, is_so):
         raise vsrun.Failed(f"{what}; the daemon's log:\n{cluster.log_text(1)}")
 
 
-def make(kind, want):
+def make(kind, want, budget_mib=65536):
     """A ring of one node with this ipc.hugepages."""
-    cluster = netns.Cluster({1: kind}, extra=f"ipc {{\n\thugepages: {want}\n}}\n")
+    cluster = netns.Cluster({1: kind}, extra=f"ipc {{\n\thugepages: {want}\n"
+                            f"\thugepage_budget: {budget_mib}\n}}\n")
     cluster.start()
     return cluster
 
@@ -188,6 +200,38 @@ def present(args):
     return f"{HELD} clients on hugepages; with {held} of them the pages were used up"
 
 
+def within_budget(cluster, args):
+    def status(*options):
+        return cluster.run(1, [f"{args.build}/apps/coronet/coronet", "status", *options]).stdout
+
+    def uses(mib):
+        """Each page is mapped twice, so there is a mapping for each MiB."""
+        return (ring_pages(cluster.nodes[1].daemon.pid).count(2048) == mib
+                and json.loads(status("--json"))["client_hugepage_bytes"] == mib << 20)
+
+    cluster.wait_ring([1])
+    others = cluster.popen(1, [sys.executable, "-c", OTHER_HANDLES],
+                           cluster.nodes[1].kind.load_env(), stdin=-1, stdout=-1, text=True)
+    ready = others.stdout.readline()
+    expect(cluster, "handles without a group take hugepages", lambda: ready and uses(0))
+    for _ in range(2):
+        holder = hold(cluster, 5)
+        expect(cluster, "not two clients within the budget", lambda: uses(8))
+        expect(cluster, "the status lacks the budget", lambda: "clients: 8 of 10 MiB" in status())
+        holder.kill()
+        expect(cluster, "the budget is not refunded", lambda: uses(0))
+    expect(cluster, "not one notice", lambda: told(cluster, "hugepage budget is spent") == 1)
+
+
+def budget(args):
+    with reserved(RESERVE) as there:
+        if not there:
+            raise vsrun.NotRun("the host does not give hugepages")
+        for want in ("auto", "yes"):
+            with make(netns.Coronet.of_build(args.build), want, 10) as cluster:
+                within_budget(cluster, args)
+
+
 def absent(args):
     """auto: normal pages, and one warning however many clients come. yes: no start."""
     with used_up():
@@ -216,7 +260,8 @@ def without_pages(kind):
 
 def main():
     args = vsrun.arguments(__doc__)
-    vsrun.parts(args, [("a host with hugepages", present), ("a host without", absent)])
+    vsrun.parts(args, [("a host with hugepages", present), ("the budget", budget),
+                       ("a host without", absent)])
 
 
 if __name__ == "__main__":

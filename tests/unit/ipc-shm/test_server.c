@@ -168,7 +168,7 @@ static struct cn_server_conf server_conf(const char *where)
 	return (struct cn_server_conf){.size = sizeof(struct cn_server_conf),
 		.n_clients = N_CLIENTS,
 		.dir = where,
-		.hugepages = CN_HUGEPAGES_NO,
+		.hugepages = CN_HUGEPAGES_AUTO,
 		.desk = desk,
 		.pages = pages,
 		.n_pages = 1,
@@ -318,7 +318,7 @@ static void attach__no_hugepages__told_once(void **state)
 	struct cn_client *c;
 
 	cn_server_close(server);
-	conf.hugepages = CN_HUGEPAGES_AUTO;
+	conf.hugepage_budget = UINT64_MAX;
 	assert_int_equal(cn_server_open(&conf, &server), 0);
 	cn_hugepages_info(&host);
 	for (int i = 0; i < 2; i++) {

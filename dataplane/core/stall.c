@@ -4,10 +4,8 @@
  */
 #include "dataplane/core/stall.h"
 
-#include "rings/base/scale.h"
-
-/** A large ring retransmits its token early, and may just be slow until it has waited so long. */
-#define LARGE_RING_WAIT CN_SEC(2)
+/** Early copies of a token show no stall, unless their timeout has grown to this. */
+#define LONG_WAIT CN_SEC(2)
 
 static bool retransmits_in_vain(struct cn_stall *s, const struct cn_ring *ring, cn_ns now)
 {
@@ -33,8 +31,7 @@ bool cn_stall_look(struct cn_stall *s, const struct cn_totem_stats *stats,
 	s->mcast_retx = stats->mcast_retx;
 	if (ring != NULL) {
 		s->ringless_since = 0;
-		token &= !cn_scale_is_large(ring->n_members) ||
-			 ring->retransmit_wait >= cn_ns_min(retransmit_ns, LARGE_RING_WAIT);
+		token &= ring->retransmit_wait >= cn_ns_min(retransmit_ns, LONG_WAIT);
 		return token || (frames && retransmits_in_vain(s, ring, now));
 	}
 	s->n_retransmits = 0;

@@ -27,8 +27,8 @@ struct cn_stall {
  *
  * @param ring          NULL: there is none
  * @param retransmit_ns totem.token_retransmit
- * @return true if the token was retransmitted, frames were in vain, or no ring has formed for
- *         retransmit_ns
+ * @return true if frames were retransmitted in vain, or if for retransmit_ns the token has stayed
+ *         away or no ring has formed
  * @role data
  */
 bool cn_stall_look(struct cn_stall *s, const struct cn_totem_stats *stats,

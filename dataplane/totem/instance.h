@@ -70,6 +70,10 @@ struct cn_totem {
 		uint32_t
 			excess_visits; /**< visits in a row at which fcc exceeded the frames sent */
 	} fcc;
+	struct {
+		cn_ns began_at;    /**< when we passed the token on; 0: this one is not timed */
+		cn_ns estimate_ns; /**< of a busy ring; 0: none yet. See token_forward.c */
+	} rotation;
 	struct cn_park park;
 	struct cn_park_history park_history;
 
@@ -115,6 +119,8 @@ static inline void cn_instance_begin(struct cn_totem *t, struct cn_ring *r)
 	t->announced = false;
 	t->hole_count = 0;
 	t->visit_at = 0;
+	t->rotation.began_at = 0;
+	t->rotation.estimate_ns = 0;
 	t->aru_score = 0;
 	t->stats.aru_node = 0;
 	t->park_history = (struct cn_park_history){0};

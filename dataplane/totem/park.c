@@ -68,6 +68,7 @@ static void restart_rotation(struct cn_totem *t, uint32_t seq)
 	r->pbl = 0;
 	t->due_seq = r->stable;
 	t->hole_count = 0;
+	t->rotation.began_at = 0;
 }
 
 void cn_park_token_arrived(struct cn_totem *t, const struct cn_token *tok)

@@ -207,6 +207,7 @@ enum cn_verdict cn_token_receive(struct cn_totem *t, const struct cn_frame *f, c
 		return CN_DROP_FIELD;
 	}
 	cn_park_token_arrived(t, &tok);
+	cn_token_returned(t, now);
 	cn_token_stats_visit(t, &tok, now);
 	if (!is_sane(r, &tok)) {
 		cn_instance_give_up(t, CN_DOWN_HOLE, NULL);

@@ -22,6 +22,8 @@
 /** The default retransmit timeout grows to a minute with the nodes. So a large ring always begins
  * with this much for each member: a copy costs little beside a rotation. */
 #define REPEAT_PER_MEMBER CN_MS(2)
+/** Least timeout of a busy ring: a token that is less late probably waits for a CPU. */
+#define REPEAT_MIN CN_MS(2)
 
 /** Sends what the transport has been given. */
 static void flush(struct cn_totem *t)
@@ -112,12 +114,57 @@ static cn_ns first_wait(const struct cn_totem *t, cn_ns now)
 							   : t->conf.retransmit_ns;
 }
 
+/** Will the stored token come back without being held by the representative? */
+static bool is_busy(const struct cn_totem *t)
+{
+	const struct cn_ring *r = t->ring;
+
+	return r->seq_unchanged < t->conf.seqno_unchanged || r->sent_seq != r->last_seq ||
+	       CN_MUTANT(idle_token_repeated);
+}
+
+/** The retransmit timeout of a busy ring; CN_NEVER until a rotation has been measured. */
+static cn_ns measured_wait(const struct cn_totem *t)
+{
+	if (t->rotation.estimate_ns == 0 || CN_MUTANT(rotation_unmeasured)) {
+		return CN_NEVER;
+	}
+	return CN_MAX(2 * t->rotation.estimate_ns, REPEAT_MIN);
+}
+
+void cn_token_returned(struct cn_totem *t, cn_ns now)
+{
+	cn_ns estimate = t->rotation.estimate_ns;
+	cn_ns sample;
+
+	if (t->rotation.began_at == 0) {
+		return;
+	}
+	/* A sample may contain other members' timeouts, so the estimate is slow to rise. */
+	sample = cn_ns_min(now - t->rotation.began_at, measured_wait(t));
+	if (estimate == 0) {
+		t->rotation.estimate_ns = sample;
+	} else if (sample > estimate) {
+		t->rotation.estimate_ns += (sample - estimate) / 8;
+	} else {
+		t->rotation.estimate_ns -= (estimate - sample) / 2;
+	}
+	t->rotation.began_at = 0;
+}
+
 void cn_token_pass(struct cn_totem *t, cn_ns now)
 {
+	cn_ns wait = first_wait(t, now);
+	bool busy = is_busy(t);
+
 	if (t->ring->token_len == 0) {
 		return;
 	}
-	send_token(t, first_wait(t, now), now);
+	t->rotation.began_at = busy ? now : 0;
+	if (busy && t->ring->limits.features != 0) {
+		wait = cn_ns_min(wait, measured_wait(t));
+	}
+	send_token(t, wait, now);
 	flush(t);
 	if (t->unsent != 0) {
 		t->stats.mcast_behind += t->unsent;
@@ -151,6 +198,12 @@ void cn_token_repeat(struct cn_totem *t, cn_ns now)
 
 	r->retransmit_at = now + t->conf.retransmit_ns;
 	if (r->token_len == 0) {
+		return;
+	}
+	/* A frame that was numbered after our token shows that the token has arrived. */
+	if (early && r->limits.features != 0 && cn_seq_lt(r->sent_seq, r->high_seq) &&
+		!CN_MUTANT(arrived_token_repeated)) {
+		r->retransmit_wait = t->conf.retransmit_ns;
 		return;
 	}
 	t->stats.token_retx++;

@@ -26,6 +26,9 @@ void cn_token_first(struct cn_totem *t, bool retrans_flg, cn_ns now);
  */
 void cn_token_pass(struct cn_totem *t, cn_ns now);
 
+/** A new token has come: measures the rotation, for the retransmit timeout. @role owner of t */
+void cn_token_returned(struct cn_totem *t, cn_ns now);
+
 /** The retransmit timer has come: sends the stored token, if any, again. @role owner of t */
 void cn_token_repeat(struct cn_totem *t, cn_ns now);
 

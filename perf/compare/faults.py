@@ -18,6 +18,7 @@ from typing import Any
 import machines
 import netns
 from clusterconf import Knet
+from cpg_load import BENCH
 
 Figures = dict[str, float]
 
@@ -32,6 +33,8 @@ FLAP_DOWN_S, FLAP_UP_S = 4, 2
 LINK_SETTLE_S = 10
 # A link is cut for so long, and watched for as long after its return.
 LINK_CUT_S = 4
+# Longer than the default totem.token_retransmit of three nodes.
+TOKEN_REPAIR_S = 1.2
 # A system whose starts wait for timeouts gets fewer of them.
 STARTS_BUDGET_S = 25
 
@@ -156,6 +159,27 @@ def link_lost(subject: Subject, mode: str) -> Figures:
         for silent in (True, False):
             cluster.silence(1, 0, silent)
             time.sleep(LINK_CUT_S)
+        return sender.figures()
+
+
+def token_lost(subject: Subject) -> Figures:
+    """Three nodes send, so that the token rotates. Node 2's firewall drops exactly one token."""
+    # A Totem packet's type is its fourth byte, and a token's is 0.
+    rules = ("table inet token {\nchain input {\ntype filter hook input priority 0;\n"
+             "udp dport 5405 @th,88,8 0 numgen inc mod 1000000000 100 counter drop\n}\n}\n")
+    load = [os.path.join(subject.build, BENCH), "rate", "--rate=20000", "--members=3",
+            f"--duration={PATIENCE_S}"]
+    with cluster_of(subject, 3) as cluster:
+        cluster.start()
+        sender = Sender(subject, cluster)
+        sender.wait_ring(3)
+        for node in cluster.nodes:
+            cluster.popen(node, load, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        sender.begin(3)
+        run_in(cluster.nodes[2], ["nft", "-f", "-"], rules)
+        wait_until(lambda: "packets 1 " in cluster.run(2, ["nft", "list table inet token"]).stdout,
+                   "token to drop", SETTLE_S)
+        time.sleep(TOKEN_REPAIR_S)
         return sender.figures()
 
 

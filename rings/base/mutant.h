@@ -154,6 +154,9 @@
 	X(heartbeats_unpaced, "a large cluster sends news as often as a small one") \
 	X(admits_singly, "a large cluster forms a ring for each node that starts") \
 	X(joins_to_all, "a large cluster repeats its JOINs to all as often as a small one") \
+	X(rotation_unmeasured, "a busy ring retransmits its token as late as an idle one") \
+	X(idle_token_repeated, "a token that may be held is retransmitted early") \
+	X(arrived_token_repeated, "a token is retransmitted although later frames have come") \
 	X(lost_token_waits, "a large ring retransmits its token only after token_retransmit") \
 	X(joins_unlimited, "every change of the lists is answered with a JOIN at once") \
 	X(ring_id_reused, "the stored ring number is forgotten at a restart") \

@@ -45,6 +45,10 @@ sim_narrow = executable('sim_narrow', 'scenario/sim_narrow.c', 'scenario/scenari
   link_args: '-Wl,--wrap=cn_observe_tx,--wrap=cn_totem_reconf', dependencies: dep_sim)
 test('sim_narrow', sim_narrow, env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 120)
 
+sim_token_loss = executable('sim_token_loss', 'scenario/sim_token_loss.c',
+  dependencies: [dep_sim, dep_assert_abort])
+test('sim_token_loss', sim_token_loss, env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 120)
+
 sim_quorum = executable('sim_quorum', 'quorum/sim_quorum.c', 'quorum/untidy.c',
   'quorum/check_quorum.c', 'quorum/untidy_directed.c', 'quorum/detector_notes.c',
   link_args: '-Wl,--wrap=cn_detector_check', dependencies: dep_sim)

@@ -25,7 +25,7 @@ SEEDS = 3000
 JOBS = 2
 # Predicates of programs with fixed plays; the test of each name runs it without a fault.
 PLAYS = {"M": "sim_narrow", "K": "sim_knet", "N": "sim_links", "S": "sim_store",
-         "G": "sim_scale"}
+         "G": "sim_scale", "T": "sim_token_loss"}
 # Predicates of the swarms for replicas and for quorum.
 SWARMS = {"Q": "sim_quorum", "R": "sim_replica", "D": "sim_durable"}
 
@@ -161,6 +161,9 @@ MUTANTS = {
     "rows_whole": "G3",
     "heartbeats_unpaced": "G5",
     "joins_to_all": "G5",
+    "rotation_unmeasured": "T1",
+    "idle_token_repeated": "T2",
+    "arrived_token_repeated": "T3",
     "lost_token_waits": "G6",
     "long_frames_stuck": "M1",
     "stall_not_probed": "M1",
@@ -198,7 +201,7 @@ def build(path):
         setup.append("--reconfigure")
     ninja = ["ninja", "-C", path, "-j", str(JOBS), "tests/sim/sim_swarm", "tests/sim/sim_run",
              "tests/sim/sim_dassert", "tests/sim/sim_replica", "tests/sim/sim_durable",
-             "tests/sim/sim_narrow",
+             "tests/sim/sim_narrow", "tests/sim/sim_token_loss",
              "tests/sim/sim_knet", "tests/sim/sim_links", "tests/sim/sim_quorum",
              "tests/sim/sim_store", "tests/sim/sim_scale"]
     for step in (setup, ninja, [os.path.join(path, "tests", "sim", "sim_dassert")]):

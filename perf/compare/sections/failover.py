@@ -100,6 +100,7 @@ def recovery(run: Run) -> None:
     nodes, ours = 3 if run.options.quick else 16, (CORONET,)
     cases = [Case("the pause when one of two links is cut and restored (knet)", 3,
                   partial(faults.link_lost, mode="passive"), ours, 3),
+             Case("the pause when one token is lost", 3, faults.token_lost, (CORONET, COROSYNC), 3),
              Case(f"from a common start to a ring of {nodes}, the slowest of three", nodes,
                   partial(faults.starts, nodes=nodes, count=3), ours)]
     if shutil.which("pacemakerd"):
@@ -145,8 +146,8 @@ trial_section = partial(Section, systems=TITLES, columns=Columns.FIGURES)
 FAILOVER = trial_section("failover", "a daemon is killed, or a host falls silent", failover, 110)
 LASTING_FAULTS = trial_section("lasting", "faults that stay", lasting, 40)
 UNTIDY = trial_section("untidy", "partial loss, and one fault after another", untidy, 65)
-RECOVERY = Section("recovery", "a link is cut; Pacemaker moves a resource; all nodes start",
-                   recovery, 60, TITLES, (Ratio(),))
+RECOVERY = Section("recovery", "a link or a token is lost; Pacemaker fails over; all nodes start",
+                   recovery, 75, TITLES, (Ratio(),))
 SOAK = trial_section("soak", "overload, frozen daemons and loss", soak, 1210, on_request=True)
 ALARMS = trial_section("alarms", "false alarms of `--profile latency` under load", alarms, 1205,
                        systems=OURS, on_request=True)

@@ -57,6 +57,7 @@ struct cn_net {
 	uint64_t deaf; /**< bits of indices: who receives no multicast */
 	struct cn_switch_port port[CN_NODES_MAX];
 	uint64_t switch_drops;
+	uint32_t lose_nth;  /**< counts datagrams down to the one that is lost */
 	struct path path[]; /**< [from][to] */
 };
 
@@ -193,6 +194,17 @@ static cn_ns charge_sender(struct cn_sim *s, uint32_t from, uint32_t len)
 	return cn_cpu_spend(cpu, cn_cpu_datagram(&s->opt.cpu, len), s->now);
 }
 
+/** Is it an ordered frame that does not hand the parked token to the node with index `to`? */
+static bool is_plain_frame(const struct packet *p, uint32_t to)
+{
+	uint32_t holder = 0;
+
+	if (cn_packet_has_trailer(p->data, p->len)) {
+		memcpy(&holder, p->data + p->len - CN_PACKET_TRAILER_LEN, sizeof holder);
+	}
+	return cn_packet_classify(p->data, p->len) == CN_CLASS_ORDERED && holder != to + 1;
+}
+
 /** @param queued how long the packet takes to leave its sender */
 static void send_copy(struct cn_net *n, uint32_t from, uint32_t to, struct packet *p, cn_ns queued)
 {
@@ -209,6 +221,9 @@ static void send_copy(struct cn_net *n, uint32_t from, uint32_t to, struct packe
 		return;
 	}
 	delay += charge_sender(n->sim, from, p->len);
+	if (n->lose_nth != 0 && !is_plain_frame(p, to) && --n->lose_nth == 0) {
+		return;
+	}
 	if (n->down[from] || n->down[to] || path->n_blocks != 0 ||
 		(n->sim->now < path->loss_until && strikes(n, path->loss_ppm, CN_FAULT_LOSS)) ||
 		is_stuck(n, from, to, p->len) || strikes(n, o->loss_ppm, CN_FAULT_LOSS) ||
@@ -471,6 +486,11 @@ void cn_net_lose(struct cn_net *n, uint32_t from, uint32_t to, uint32_t ppm, cn_
 {
 	path_of(n, from, to)->loss_ppm = ppm;
 	path_of(n, from, to)->loss_until = until;
+}
+
+void cn_net_lose_nth(struct cn_net *n, uint32_t nth)
+{
+	n->lose_nth = nth;
 }
 
 void cn_net_iface(struct cn_net *n, uint32_t idx, bool up)

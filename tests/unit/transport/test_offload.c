@@ -71,6 +71,10 @@ static void stall_look__retransmissions__a_stall_only_without_progress(void **st
 	stats.mcast_retx++;
 	assert_true(cn_stall_look(&s, &stats, &ring, RETRANSMIT, now));
 	stats.token_retx++;
+	ring.retransmit_wait = RETRANSMIT / 2;
+	assert_false(cn_stall_look(&s, &stats, &ring, RETRANSMIT, now));
+	ring.retransmit_wait = RETRANSMIT;
+	stats.token_retx++;
 	assert_true(cn_stall_look(&s, &stats, &ring, RETRANSMIT, now));
 	assert_false(cn_stall_look(&s, &stats, NULL, RETRANSMIT, now));
 	assert_true(cn_stall_look(&s, &stats, NULL, RETRANSMIT, now + RETRANSMIT));

@@ -82,7 +82,7 @@ if not get_option('perf').disabled()
   executable('store-cost', 'store_cost.c', dependencies: [dep_assert_abort, dep_store])
 endif
 
-# The contenders of durable/writes.h.
+# The contenders of apps/bench/writes/writes.h.
 if not get_option('perf').disabled()
   foreach name, deps : {
     'coronet': [dep_libcoronet_node],
@@ -91,8 +91,8 @@ if not get_option('perf').disabled()
     'raft': [dependency('raft', required: false, disabler: true),
       dependency('libuv', required: false, disabler: true)],
   }
-    executable('writes-' + name, 'durable/writes.c', 'durable/writes_' + name + '.c',
-      include_directories: root_inc,
-      dependencies: deps)
+    executable('writes-' + name,
+      name == 'coronet' ? writes_coronet_source : 'durable/writes_' + name + '.c',
+      dependencies: [dep_writes, deps])
   endforeach
 endif

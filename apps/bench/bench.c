@@ -7,6 +7,7 @@
 #include "apps/bench/load_options.h"
 #include "apps/bench/load_report.h"
 #include "apps/bench/load_session.h"
+#include "apps/bench/suite_exec.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -29,6 +30,9 @@ int main(int argc, char **argv)
 	FILE *histogram = NULL;
 	int status = 1;
 
+	if (argc > 1 && strcmp(argv[1], "suite") == 0) {
+		return cn_suite_exec(argc - 2, argv + 2);
+	}
 	switch (cn_load_options_parse(argc, argv, stdout, stderr, &opt)) {
 	case CN_LOAD_PARSED_EXIT:
 		return fflush(stdout) == 0 ? 0 : 1;

@@ -19,6 +19,14 @@ static uint64_t cell_top(uint32_t cell);
 static double share_of_line(uint32_t line);
 static double deviation(const struct cn_histogram *h);
 
+const struct cn_percentile cn_histogram_reported[CN_HISTOGRAM_REPORTED] = {
+	{"p50", "p50", 500000},
+	{"p90", "p90", 900000},
+	{"p99", "p99", 990000},
+	{"p99_9", "p99.9", 999000},
+	{"p99_99", "p99.99", 999900},
+};
+
 void cn_histogram_record(struct cn_histogram *h, uint64_t value_ns)
 {
 	if (h->count == 0 || value_ns < h->min) {

@@ -21,6 +21,16 @@
 /** Percentiles are given in parts per million, so that p99.99 is a whole number. */
 #define CN_HISTOGRAM_PPM 1000000u
 
+struct cn_percentile {
+	const char *key;  /**< for programs */
+	const char *text; /**< for people */
+	uint32_t ppm;
+};
+
+/** The percentiles that reports give, ascending. */
+#define CN_HISTOGRAM_REPORTED 5u
+extern const struct cn_percentile cn_histogram_reported[CN_HISTOGRAM_REPORTED];
+
 /** A histogram. Zeroed memory is an empty one; read the totals freely, write through the calls. */
 struct cn_histogram {
 	uint64_t count; /**< values recorded */

@@ -62,6 +62,7 @@ static const char help_text[] =
 	"  integrity    as throughput, but every byte of each payload is checked by everyone\n"
 	"  receive      only receive\n"
 	"  echo         receive, and answer the pingpong process\n"
+	"  suite        measure a whole cluster over ssh; see coronet-bench suite --help\n"
 	"\n"
 	"What is sent:\n"
 	"  -s, --size=BYTES     length of a message, 16 to 20M; suffix K or M: times 1024 or\n"

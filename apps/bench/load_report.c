@@ -10,19 +10,6 @@
 
 #include <inttypes.h>
 
-/* key in JSON, text, parts per million */
-static const struct {
-	const char *key;
-	const char *text;
-	uint32_t ppm;
-} percentiles[] = {
-	{"p50", "p50", 500000},
-	{"p90", "p90", 900000},
-	{"p99", "p99", 990000},
-	{"p99_9", "p99.9", 999000},
-	{"p99_99", "p99.99", 999900},
-};
-
 static const char *const role_names[CN_LOAD_ROLE_N] = {
 	[CN_LOAD_RECEIVER] = "receiver",
 	[CN_LOAD_SENDER] = "sender",
@@ -88,9 +75,9 @@ static void print_latency_text(const struct cn_load_session *s, FILE *out)
 	}
 	fprintf(out, "latency, us:  min %.1f  mean %.1f", (double)h->min / 1e3,
 		(double)cn_histogram_mean(h) / 1e3);
-	for (size_t i = 0; i < CN_ARRAY_LEN(percentiles); i++) {
-		fprintf(out, "  %s %.1f", percentiles[i].text,
-			(double)cn_histogram_percentile(h, percentiles[i].ppm) / 1e3);
+	for (size_t i = 0; i < CN_HISTOGRAM_REPORTED; i++) {
+		fprintf(out, "  %s %.1f", cn_histogram_reported[i].text,
+			(double)cn_histogram_percentile(h, cn_histogram_reported[i].ppm) / 1e3);
 	}
 	fprintf(out, "  max %.1f  (%" PRIu64 " timed)\n", (double)h->max / 1e3, h->count);
 }
@@ -147,9 +134,9 @@ static void print_latency_json(const struct cn_histogram *h, FILE *out)
 		"  \"latency_ns\": {\"count\": %" PRIu64 ", \"min\": %" PRIu64
 		", \"mean\": %" PRIu64,
 		h->count, h->min, cn_histogram_mean(h));
-	for (size_t i = 0; i < CN_ARRAY_LEN(percentiles); i++) {
-		fprintf(out, ", \"%s\": %" PRIu64, percentiles[i].key,
-			cn_histogram_percentile(h, percentiles[i].ppm));
+	for (size_t i = 0; i < CN_HISTOGRAM_REPORTED; i++) {
+		fprintf(out, ", \"%s\": %" PRIu64, cn_histogram_reported[i].key,
+			cn_histogram_percentile(h, cn_histogram_reported[i].ppm));
 	}
 	fprintf(out, ", \"max\": %" PRIu64 "},\n", h->max);
 }

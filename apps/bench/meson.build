@@ -10,8 +10,18 @@ bench_lib = static_library('bench', 'histogram.c', 'load_cpg.c', 'load_modes.c',
   include_directories: root_inc)
 dep_bench = declare_dependency(link_with: bench_lib, include_directories: root_inc,
   dependencies: dep_libcpg.partial_dependency(compile_args: true, includes: true))
-executable('coronet-bench', 'bench.c', dependencies: [dep_assert_abort, dep_bench, dep_libcpg],
+suite_dir = get_option('prefix') / get_option('libexecdir') / 'coronet' / 'bench-suite'
+executable('coronet-bench', 'bench.c', 'suite_exec.c',
+  c_args: '-DCN_SUITE_DIR="@0@"'.format(suite_dir),
+  dependencies: [dep_assert_abort, dep_bench, dep_libcpg],
   build_rpath: meson.project_build_root() / 'ipc-shm/lib/coronet:' +
     meson.project_build_root() / 'controlplane/embedded',
   install: true,
   install_rpath: get_option('prefix') / get_option('libdir') / 'coronet')
+
+# The load generator for durable writes, which perf/ also links with other systems.
+dep_writes = declare_dependency(sources: files('writes/writes.c'),
+  dependencies: [dep_assert_abort, dep_bench])
+writes_coronet_source = files('writes/writes_coronet.c')
+
+subdir('suite')

@@ -90,10 +90,26 @@ _coronetd() {
 	esac
 }
 
+_coronet_bench_suite() {
+	case $option in
+	--api) _coronet_words cpg native ;;
+	--output) _coronet_paths -f ;;
+	--dir | --duration | --hosts | --rates | --remote | --sizes | --ssh | --timeout) ;;
+	*)
+		_coronet_words -h --api --dir --duration --help --hosts --no-durable --output \
+			--rates --remote --sizes --spin --ssh --timeout
+		;;
+	esac
+}
+
 _coronet_bench() {
 	local word option
 
 	_coronet_context
+	if ((COMP_CWORD > 1)) && [[ ${COMP_WORDS[1]} == suite ]]; then
+		_coronet_bench_suite
+		return
+	fi
 	case $option in
 	--api) _coronet_words cpg native embedded; return ;;
 	--verify) _coronet_words edges full; return ;;
@@ -108,7 +124,7 @@ _coronet_bench() {
 			--pause --rate --safe --seed --size --spin --timeout --verify --version \
 			--warmup --zero-copy
 	else
-		_coronet_words echo integrity latency pingpong rate receive throughput
+		_coronet_words echo integrity latency pingpong rate receive suite throughput
 	fi
 }
 

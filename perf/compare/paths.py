@@ -12,3 +12,4 @@ sys.dont_write_bytecode = True
 sys.path[:0] = [str(ROOT / folder) for folder in (
     "tests/vm", "tests/integration", "tests/integration/disk", "tests/integration/hostile",
     "tests/interop", "apps/examples", "perf/durable")]
+sys.path.append(str(ROOT / "apps/bench/suite"))  # for plot.py

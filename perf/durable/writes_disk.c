@@ -3,7 +3,7 @@
  * The bare disk as a contender of writes.h: direct, synced writes of whole blocks into a file of
  * `dir` that has been written before, so that no metadata changes.
  */
-#include "perf/durable/writes.h"
+#include "apps/bench/writes/writes.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -5,7 +5,7 @@
  * forwarded to a dead leader; `patient=1` takes that limit away. Calls can end out of order, so
  * only the latencies with one in flight mean anything.
  */
-#include "perf/durable/writes.h"
+#include "apps/bench/writes/writes.h"
 
 #include <arpa/inet.h>
 #include <errno.h>

@@ -3,7 +3,7 @@
  * Debian's libraft, with its libuv backend, as a contender of writes.h. Options: dir, and host (1
  * to 3). The writes between two polls are one batch. The state is empty, and no snapshot is taken.
  */
-#include "perf/durable/writes.h"
+#include "apps/bench/writes/writes.h"
 
 #include <raft.h>
 #include <raft/uv.h>

@@ -73,6 +73,7 @@ def coronetd(args):
 def bench(args):
     text = usage(args, "bench/coronet-bench")
     options(["coronet-bench", "rate"], text)
+    options(["coronet-bench", "suite"], usage(args, "bench/coronet-bench", "suite"))
     expect(["coronet-bench", ""], re.findall(r"(?m)^  ([a-z]+) ", text))
     expect(["coronet-bench", "rate", "--api", "="], ("cpg", "native", "embedded"))
     expect(["coronet-bench", "rate", "--verify", "=", "f"], ["full"])

@@ -215,6 +215,7 @@ SUITES = {suite.name: suite for suite in (
     Suite("large", "slow", "clusters of many nodes, simulated and real", CLUSTER),
     Suite("dpdk", "slow", "real daemons on DPDK's virtual devices", CLUSTER),
     Suite("system", "slow", "installation, the systemd unit, hugepages", (*CLUSTER, "system")),
+    Suite("bench", "slow", "`coronet-bench suite` over ssh", (*CLUSTER, "bench")),
     Suite("monitoring", "slow", "Prometheus scrapes `coronet serve`; linters on its page",
           (*CLUSTER, "monitoring"), run_monitoring),
     Suite("interop", "slow", "with Debian's Corosync, its tools and Pacemaker",

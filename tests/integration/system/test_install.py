@@ -201,6 +201,7 @@ def embedded_node(tree, folder, conf, env):
     out = os.path.join(folder, "embedded_node")
     run(["cc", os.path.join(harness.FOLDER, "programs", "embedded_node.c"), "-o", out,
          *tree.pkg_config("--cflags", "--libs", "libcoronet-node")], cwd=folder)
+    run([tree.bin["coronet-bench"], "suite", "--help"])
     run([tree.bin["coronet-bench"], "latency", "-n", "100", "--warmup", "0", "--api=embedded",
          "--config", conf], env=env)
 

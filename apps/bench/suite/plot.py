@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Bar and line plots as SVG for the manual. The output is a few kilobytes of stable text, so a new
-measurement gives a readable diff.
+"""Bar and line plots as SVG for the suite's page and the manual. The output is a few kilobytes of
+stable text, so a new measurement gives a readable diff.
 
 A plot follows the reader's light or dark colour scheme. It has a background of its own, so it stays
 readable on a page that follows another."""

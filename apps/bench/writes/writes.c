@@ -5,8 +5,9 @@
  *     load SIZE WINDOW   keeps WINDOW writes of SIZE bytes in flight, whenever this process leads
  *     report             the figures since the last command
  */
-#include "perf/durable/writes.h"
+#include "apps/bench/writes/writes.h"
 
+#include "apps/bench/histogram.h"
 #include "rings/base/clock.h"
 
 #include <inttypes.h>
@@ -18,7 +19,6 @@
 #include <unistd.h>
 
 #define WINDOW_MAX 4096u
-#define LATENCY_US 100000u /* longer latencies count as this */
 
 static char **words;
 static size_t size, window;
@@ -27,8 +27,8 @@ static cn_ns sent_at[WINDOW_MAX];
 
 static struct {
 	cn_ns since, last_commit, pause;
-	uint64_t n_acknowledged, n_failed, n_snapshots;
-	uint32_t by_latency[LATENCY_US + 1];
+	uint64_t n_failed, n_snapshots;
+	struct cn_histogram latency; /**< of the acknowledged writes */
 } meter;
 /** Read once a poll, by the first callback: a clock for each write would cost more than some do. */
 static cn_ns polled_at;
@@ -61,11 +61,13 @@ static cn_ns poll_time(void)
 
 void writes_ended(bool acknowledged)
 {
-	uint64_t us = (poll_time() - sent_at[n_ended++ % WINDOW_MAX]) / 1000;
+	cn_ns latency = poll_time() - sent_at[n_ended++ % WINDOW_MAX];
 
-	meter.n_acknowledged += acknowledged;
-	meter.n_failed += !acknowledged;
-	meter.by_latency[us < LATENCY_US ? us : LATENCY_US] += acknowledged;
+	if (acknowledged) {
+		cn_histogram_record(&meter.latency, latency);
+	} else {
+		meter.n_failed++;
+	}
 }
 
 void writes_committed(void)
@@ -81,15 +83,19 @@ void writes_snapshot_done(void)
 	meter.n_snapshots++;
 }
 
-static uint32_t percentile(uint64_t percent)
+static void print_figures(void)
 {
-	uint64_t n = 0;
-	uint32_t us = 0;
+	const struct cn_histogram *h = &meter.latency;
 
-	while ((n += meter.by_latency[us]) * 100 < meter.n_acknowledged * percent) {
-		us++;
+	printf("leads=%d writes=%" PRIu64 " failed=%" PRIu64 " per_second=%" PRIu64,
+		contender_leads(), h->count, meter.n_failed,
+		h->count * 1000000 / ((poll_time() - meter.since) / 1000 + 1));
+	for (size_t i = 0; i < CN_HISTOGRAM_REPORTED; i++) {
+		printf(" %s_us=%" PRIu64, cn_histogram_reported[i].key,
+			cn_histogram_percentile(h, cn_histogram_reported[i].ppm) / 1000);
 	}
-	return us;
+	printf(" max_us=%" PRIu64 " pause_us=%" PRIu64 " snapshots=%" PRIu64 "\n", h->max / 1000,
+		meter.pause / 1000, meter.n_snapshots);
 }
 
 static void execute(const char *line)
@@ -105,12 +111,7 @@ static void execute(const char *line)
 			writes_fail("too large", line);
 		}
 	}
-	printf("leads=%d writes=%" PRIu64 " failed=%" PRIu64 " per_second=%" PRIu64
-	       " p50_us=%" PRIu32 " p99_us=%" PRIu32 " pause_us=%" PRIu64 " snapshots=%" PRIu64
-	       "\n",
-		contender_leads(), meter.n_acknowledged, meter.n_failed,
-		meter.n_acknowledged * 1000000 / ((poll_time() - meter.since) / 1000 + 1),
-		percentile(50), percentile(99), meter.pause / 1000, meter.n_snapshots);
+	print_figures();
 	(void)fflush(stdout);
 	memset(&meter, 0, sizeof meter);
 	meter.since = meter.last_commit = cn_clock_now();

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A durable replica as a contender of writes.h. Options: dir, no_sync=1, state (what a snapshot
- * has [bytes]; the state itself takes no memory), and conf and engines for an embedded node.
+ * A durable replica as a contender of writes.h. Options: dir, group, replicas, no_sync=1, state
+ * (what a snapshot has [bytes]; the state itself takes no memory), and conf and engines for an
+ * embedded node.
  */
-#include "perf/durable/writes.h"
+#include "apps/bench/writes/writes.h"
 
 #include <coronet/coronet.h>
 #include <stdlib.h>
@@ -74,13 +75,14 @@ static void join(void)
 	struct coronet_node_options options = {.size = sizeof options,
 		.config_file = writes_option("conf", NULL),
 		.engine_dir = writes_option("engines", NULL)};
+	const char *name = writes_option("group", "writes");
 	struct coronet_node *node;
 	char why[256];
 
 	if (options.config_file == NULL) {
-		check(coronet_join("writes", &group));
+		check(coronet_join(name, &group));
 	} else if (coronet_node_open(&options, &node, why, sizeof why) == CS_OK) {
-		check(coronet_node_join(node, "writes", &group));
+		check(coronet_node_join(node, name, &group));
 	} else {
 		writes_fail("the node", why);
 	}
@@ -89,7 +91,7 @@ static void join(void)
 void contender_open(void)
 {
 	struct coronet_replica_config config = {.size = sizeof config,
-		.replicas = 3,
+		.replicas = (uint32_t)strtoul(writes_option("replicas", "3"), NULL, 10),
 		.directory = writes_option("dir", "."),
 		.no_sync = writes_option("no_sync", NULL) != NULL,
 		.apply = apply,

@@ -1,0 +1,126 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The suite's end on each host, which ssh starts. A request is a line of JSON, [NAME, ARGUMENT...];
+its answer is PREFIX and {"result": ...} or {"error": TEXT}. An empty line is a heartbeat, and is
+echoed. When the input ends or falls silent, the agent kills its processes and removes its files."""
+
+import json
+import os
+import select
+import shutil
+import subprocess
+import tempfile
+import threading
+import time
+from collections.abc import Callable
+from contextlib import suppress
+from pathlib import Path
+from queue import SimpleQueue
+from typing import Any
+
+import inventory
+
+PREFIX = b"coronet-bench-answer "
+HEARTBEATS = 10  # in each timeout
+
+
+class Agent:
+    """Works on one request at a time, in a thread beside the one that reads them."""
+
+    def __init__(self, bench: Path) -> None:
+        self.bench = bench
+        self.requests: SimpleQueue[bytes] = SimpleQueue()
+        self.creating = threading.Lock()  # of the process and the directory; close() keeps it
+        self.writing = threading.Lock()
+        self.process: subprocess.Popen[str] | None = None
+        self.directory: str | None = None
+
+    def work(self) -> None:
+        handlers: dict[str, Callable[..., object]] = {
+            "describe": lambda directory: inventory.describe(self.bench, directory),
+            "bench": self.run_bench, "replica": self.start_replica, "writes": self.time_writes}
+        while True:
+            try:
+                name, *arguments = json.loads(self.requests.get())
+                answer = {"result": handlers[name](*arguments)}
+            except (OSError, ValueError, LookupError) as error:
+                answer = {"error": str(error)}
+            with self.creating:  # a process that close() has killed is no failure to report
+                self.send(PREFIX + json.dumps(answer).encode())
+
+    def send(self, line: bytes) -> None:
+        with self.writing, suppress(BrokenPipeError), open(1, "wb", closefd=False) as output:
+            output.write(line + b"\n")
+
+    def start(self, program: Path, *arguments: str) -> "subprocess.Popen[str]":
+        with self.creating:
+            # The parent-death signal ends the process even if the agent is killed.
+            self.process = subprocess.Popen(
+                ["setpriv", "--pdeathsig", "KILL", str(program), *arguments], text=True,
+                stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+            return self.process
+
+    def run_bench(self, *arguments: str) -> Any:
+        process = self.start(self.bench, "--json", *arguments)
+        report, said = process.communicate()
+        if process.returncode != 0:
+            raise OSError(said.strip().removeprefix("coronet-bench: ")
+                          or ("messages were lost, damaged or reordered" if report else
+                              f"coronet-bench ended with status {process.returncode}"))
+        return json.loads(report)
+
+    def start_replica(self, parent: str, group: str, replicas: int) -> None:
+        """Returns once the group takes writes."""
+        with self.creating:
+            self.directory = tempfile.mkdtemp(prefix="coronet-bench-", dir=parent)
+        self.start(Path(__file__).with_name("durable-writes"), f"dir={self.directory}",
+                   f"group={group}", f"replicas={replicas}")
+        self.command_replica("report")
+
+    def command_replica(self, command: str) -> dict[str, int]:
+        """A command of writes/writes.c, and the figures since the one before."""
+        assert self.process and self.process.stdin and self.process.stdout and self.process.stderr
+        with suppress(BrokenPipeError):
+            os.write(self.process.stdin.fileno(), command.encode() + b"\n")
+        words = self.process.stdout.readline().split()
+        if not words:
+            said = self.process.stderr.read().strip() or f"status {self.process.wait()}"
+            raise OSError(f"the durable replica has ended: {said}")
+        return {key: int(value) for key, value in (word.split("=") for word in words)}
+
+    def time_writes(self, size: int, in_flight: int, seconds: float) -> dict[str, int]:
+        self.command_replica(f"load {size} {in_flight}")
+        time.sleep(seconds / 10)
+        self.command_replica("report")  # discards the warm-up
+        time.sleep(seconds)
+        return self.command_replica("load 0 0")
+
+    def close(self) -> None:
+        self.creating.acquire()
+        if self.process:
+            self.process.kill()
+            self.process.wait()
+        if self.directory:
+            shutil.rmtree(self.directory)
+
+
+def serve(bench: Path, timeout: float) -> int:
+    agent = Agent(bench)
+    threading.Thread(target=agent.work, daemon=True).start()
+    unread = b""
+    timeout *= 2  # so that the suite names a silent host before the others miss its process
+    try:
+        while select.select([0], [], [], timeout)[0]:
+            data = os.read(0, 1 << 16)
+            if not data:
+                return 0
+            *lines, unread = (unread + data).split(b"\n")
+            for line in lines:
+                if line:
+                    agent.requests.put(line)
+                else:
+                    agent.send(b"")
+        raise TimeoutError(f"the suite was silent for {timeout:g} s")
+    except KeyboardInterrupt:
+        raise InterruptedError("the agent was stopped by a signal") from None
+    finally:
+        agent.close()

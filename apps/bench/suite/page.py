@@ -1,0 +1,124 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The suite's results as one HTML page, which loads nothing and has no script."""
+
+from collections.abc import Callable, Iterable
+from html import escape
+from itertools import cycle
+
+import plot
+from steps import LATENCY_BYTES, PERCENTILES, Row
+
+STYLE = """
+:root { color-scheme: light dark }
+body { font: 15px/1.5 system-ui, sans-serif; max-width: 820px; margin: 2em auto; padding: 0 1em }
+@media (prefers-color-scheme: dark) { body { background: #0d1117 } }
+h2 { margin-top: 2em }
+svg { max-width: 100%; height: auto }
+table { border-collapse: collapse; width: 100%; font-size: 13px }
+th, td { padding: .3em .6em; border-bottom: 1px solid #8884; text-align: right }
+tr > :first-child, .hosts td { text-align: left }
+.error { border-left: 4px solid #d1242f; padding-left: 1em; white-space: pre-line }
+"""
+HOST_FACTS = {"node": "Node", "version": "Version", "transport": "Transport", "cipher": "Cipher",
+              "driver": "Driver", "pages": "Packet buffers", "idle": "totem.idle", "cpu": "CPUs",
+              "kernel": "Kernel", "disk": "Disk"}
+TITLES = {"delivery": "delivery", "rate": "offered/s", "peer": "peer", "senders": "senders",
+          "bytes": "bytes", "in_flight": "in flight", "per_second": "achieved/s",
+          "mb_per_second": "MB/s", "samples": "samples",
+          **{key: f"{key.replace('_', '.')} [µs]" for key in PERCENTILES}}
+
+
+def cell(value: str | float | None) -> str:
+    if value is None or isinstance(value, str):
+        return escape(value or "–")
+    return f"{value:,.1f}" if isinstance(value, float) and value < 100 else f"{value:,.0f}"
+
+
+def table_row(values: Iterable[str | float | None], tag: str = "td") -> str:
+    return "<tr>" + "".join(f"<{tag}>{cell(value)}</{tag}>" for value in values) + "</tr>\n"
+
+
+def table(rows: list[Row]) -> str:
+    flat = [{**row, **row.get("latency_us", {})} for row in rows]
+    keys = [key for key in TITLES if key in flat[0]]
+    return ("<table>" + table_row((TITLES[key] for key in keys), "th")
+            + "".join(table_row(row[key] for key in keys) for row in flat) + "</table>")
+
+
+def fact(hosts: dict[str, Row], key: str) -> str:
+    """One value if all hosts agree, or else each with its hosts."""
+    names: dict[str, list[str]] = {}
+    for name, host in hosts.items():
+        names.setdefault(str(host[key] or "–"), []).append(name)
+    return "; ".join(f"{', '.join(those)}: {value}" if len(names) > 1 else value
+                     for value, those in names.items())
+
+
+def panel(lines: dict[str, list[float | None]]) -> plot.Panel:
+    colours = cycle(("blue", "orange", "green", "purple", "grey"))
+    return {plot.Series(title, next(colours)): values for title, values in lines.items()}
+
+
+def chart(title: str, setup: str, panels: dict[str, plot.Panel], axes: plot.Axes) -> str:
+    """Nothing if there is no line to draw."""
+    has_values = any(any(values) for lines in panels.values() for values in lines.values())
+    return plot.lines(title, setup, panels, axes) if has_values and len(axes.x_ticks) > 1 else ""
+
+
+def latency_chart(rows: list[Row], setup: str) -> str:
+    keys = [key for key in PERCENTILES if key != "max"]
+    panels = {delivery: panel({f"{row['rate']:,}/s": [row["latency_us"][key] for key in keys]
+                               for row in rows if row["delivery"] == delivery})
+              for delivery in dict.fromkeys(row["delivery"] for row in rows)}
+    ticks = {float(PERCENTILES[key]): key.replace("_", ".") for key in keys}
+    return chart("Latency [µs]", setup, panels, plot.Axes("percentile", ticks, True))
+
+
+def rate_chart(title: str, legend: str, x: str, y: str) -> Callable[[list[Row], str], str]:
+    """Rows for which the format `legend` gives the same text are one line."""
+    def draw(rows: list[Row], setup: str) -> str:
+        lines: dict[str, list[float | None]] = {}
+        for row in rows:
+            lines.setdefault(legend.format(**row), []).append(row[y])
+        axes = plot.Axes(TITLES[x], {row[x]: f"{row[x]:,}" for row in rows}, False)
+        return chart(title, setup, {"": panel(lines)}, axes)
+
+    return draw
+
+
+SECTIONS = (
+    ("latency", "Latency at fixed rates",
+     f"From the moment that a message of {LATENCY_BYTES} bytes is due until its sender has it "
+     "back. Agreed delivery need not cross the network; safe delivery waits until every node has "
+     "the message. A dash stands for a percentile with too few samples.", latency_chart),
+    ("round_trip", "Round trips",
+     "One message in flight, until the answer of a process on the peer is delivered.", None),
+    ("throughput", "Rates by size", "What the slowest host received. All hosts saw the same order.",
+     rate_chart("Payload [MB/s]", "{senders} sending", "bytes", "mb_per_second")),
+    ("durable", "Durable writes",
+     "A replica on each host. A write counts once a majority has it on disk.",
+     rate_chart("Writes a second", "{bytes:,} bytes", "in_flight", "per_second")))
+
+
+def render(results: Row) -> str:
+    hosts = results["hosts"]
+    sender, first = next(iter(hosts.items()))
+    title = escape(f"Coronet on {', '.join(hosts)}")
+    setup = ", ".join(" or ".join(dict.fromkeys(host[key] for host in hosts.values()))
+                      for key in ("version", "transport", "driver", "pages"))
+    parts = [f'<!DOCTYPE html>\n<html lang="en"><meta charset="utf-8"><title>{title}</title>',
+             f'<meta name="viewport" content="width=device-width"><style>{STYLE}</style>',
+             f"<h1>{title}</h1>",
+             f"<p>{results['started']}, in a ring of {first['ring_size']}, with {escape(sender)} "
+             f"as the sender. Each step took {results['duration_s']:g} s. Clients used the "
+             f"{results['api']} API, and {'spun' if results['spin'] else 'slept'} to wait.</p>"]
+    if results["error"]:
+        parts.append(f'<p class="error">The run is incomplete: {escape(results["error"])}</p>')
+    parts += ['<table class="hosts">',
+              *(table_row((name, fact(hosts, key))) for key, name in HOST_FACTS.items()),
+              "</table>"]
+    for key, heading, method, draw in SECTIONS:
+        if rows := results[key]:
+            parts += [f"<h2>{heading}</h2><p>{method}</p>", draw(rows, setup) if draw else "",
+                      table(rows)]
+    return "\n".join(parts) + "\n</html>\n"

@@ -1,0 +1,181 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""`coronet-bench suite` on three nodes, each with Debian's sshd: its results, its errors, and that
+it leaves nothing behind."""
+
+import contextlib
+import json
+import os
+import re
+import signal
+import subprocess
+import time
+from pathlib import Path
+from xml.etree import ElementTree
+
+import harness  # noqa: F401 (before the modules that need it)
+import netns
+import vsrun
+from checks import NotRun, expect, expect_equal
+
+SSHD = "/usr/sbin/sshd"
+NODES = (1, 2, 3)
+BRIEF = ("--duration=0.1", "--rates=1K", "--sizes=64")
+
+
+def wait_until(what, is_so):
+    deadline = time.monotonic() + 60
+    while not is_so():
+        expect(time.monotonic() < deadline, f"not within a minute: {what}")
+        time.sleep(0.02)
+
+
+def processes(pattern):
+    return subprocess.run(["pgrep", "-f", "--", pattern], capture_output=True,
+                          check=False).stdout.split()
+
+
+class Lab:
+    """A ring whose nodes ssh knows as n1, n2... The suite runs on the first."""
+
+    def __init__(self, cluster, build):
+        self.cluster, self.dir = cluster, Path(cluster.dir)
+        self.bench = f"{build}/apps/bench/coronet-bench"
+        self.disk, key = self.dir / "disk", self.dir / "key"
+        self.disk.mkdir()
+        subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key], check=True)
+        (self.dir / "known").write_text("* " + key.with_suffix(".pub").read_text())
+        (self.dir / "ssh").write_text(
+            f"IdentityFile {key}\nIdentitiesOnly yes\nUserKnownHostsFile {self.dir}/known\n"
+            "KexAlgorithms curve25519-sha256\nHost closed\nPort 23\n"
+            "Host n1 again closed\nHostName 127.0.0.1\n"
+            + "".join(f"Host n{n.id}\nHostName {n.addr}\n" for n in cluster.nodes.values()))
+        cluster.start()
+        for node in cluster.nodes.values():
+            self.start_sshd(node, key)
+        cluster.wait_ring(list(cluster.nodes))
+
+    def start_sshd(self, node, key):
+        conf, pid_file = Path(node.dir, "sshd.conf"), Path(node.dir, "sshd.pid")
+        Path(node.run_dir, "sshd").mkdir(0o755)
+        conf.write_text(f"HostKey {key}\nAuthorizedKeysFile {key}.pub\nStrictModes no\n"
+                        f"PidFile {pid_file}\nPasswordAuthentication no\n"
+                        f"SetEnv HOME={node.dir} CORONET_RUNTIME_DIR={node.run_dir}\n")
+        self.cluster.popen(node.id, [SSHD, "-D", "-f", str(conf), "-E", f"{node.dir}/sshd.log"])
+        wait_until("sshd listens", pid_file.exists)
+
+    def start(self, *options):
+        hosts = ",".join(f"n{node}" for node in self.cluster.nodes)
+        return self.cluster.popen(
+            1, [self.bench, "suite", f"--hosts={hosts}", f"--ssh=ssh -F {self.dir}/ssh",
+                f"--remote=printf 'a login script'; {self.bench}", f"--dir={self.disk}",
+                f"--output={self.dir}/out", *options],
+            stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+
+    def start_long_step(self, *options):
+        suite = self.start("--duration=600", "--rates=100", *options)
+        wait_until("load on all hosts", lambda: len(processes("--group=coronet-bench-")) == 3)
+        return suite
+
+    def is_clean(self):
+        return not processes("apps/bench/") and not any(self.disk.iterdir())
+
+    def ends(self, suite, status, pattern):
+        said = suite.communicate(timeout=240)[0]
+        expect(suite.returncode == status and re.search(pattern, said) and "Traceback" not in said,
+               f"status {suite.returncode}, wanted {status} and {pattern!r}:\n{said}")
+        wait_until("no process and no file is left", self.is_clean)
+
+    def results(self):
+        return json.loads((self.dir / "out.json").read_text()), (self.dir / "out.html").read_text()
+
+
+@contextlib.contextmanager
+def lab_of(args, kind=netns.Coronet, nodes=NODES):
+    if not os.path.exists(SSHD) or Path("/proc/self/uid_map").read_text().split()[2] == "1":
+        raise NotRun("needs openssh-server, and root for its privilege separation")
+    with netns.Cluster(dict.fromkeys(nodes, kind.of_build(args.build))) as cluster:
+        yield Lab(cluster, args.build)
+
+
+def whole_run(args):
+    with lab_of(args) as lab:
+        lab.ends(lab.start("--duration=0.3", "--rates=1K,40K", "--sizes=64,8K"), 0, r"\[16/16\]")
+        results, page = lab.results()
+    expect_equal("nodes", [host["node"] for host in results["hosts"].values()], list(NODES))
+    for key, pattern in {"transport": "udpu$", "driver": r"veth \(eth0", "version": r"Coronet \d",
+                         "pages": "(huge|normal )pages$"}.items():
+        value = results["hosts"]["n2"][key]
+        expect(re.match(pattern, value) and value in page, f"{key}: {value}")
+    expect_equal("samples", [row["samples"] for row in results["latency"]], [270, 10800] * 2)
+    few, many = (list(row["latency_us"].values()) for row in results["latency"][:2])
+    expect(few.count(None) == 2 and many == sorted(many) and many[0] > 0, f"{few}, {many}")
+    for key, rows in {"round_trip": 2, "throughput": 4, "durable": 6}.items():
+        expect(len(results[key]) == rows and any(row["per_second"] for row in results[key]),
+               f"{key}: {results[key]}")
+    plots = [ElementTree.fromstring(svg) for svg in re.findall(r"(?s)<svg.*?</svg>", page)]
+    expect_equal("points", [len(plot.findall("{*}circle")) for plot in plots],
+                 [16, 4, sum(row["per_second"] > 0 for row in results["durable"])])
+
+
+def on_dpdk(args):
+    if not any(Path(args.build, "dataplane").rglob("coronet-dpdk.so")):
+        raise NotRun("the DPDK transport is not built")
+    with lab_of(args, netns.CoronetDpdk, [1]) as lab:
+        lab.ends(lab.start(*BRIEF, "--api=cpg", "--no-durable"), 0,
+                 "dpdk, net_af_packet0,iface=eth0, normal pages")
+
+
+def refusals(args):
+    with lab_of(args) as lab:
+        for option, status, pattern in (
+                ("--hosts=n1,-v", 2, "no list of"),
+                ("--sizes=8", 2, "'8' is no number from 16"),
+                (f"--output={lab.dir}/absent/out", 2, "cannot write"),
+                ("--hosts=n1,closed", 1, "closed: ssh ended .*Connection refused"),
+                ("--hosts=n1,again", 1, "again: the same node as n1"),
+                (f"--remote={lab.dir}/absent", 1, r"n\d: .*install Coronet there"),
+                (f"--dir={lab.dir}/absent", 1, r"n\d: cannot write to .*--dir")):
+            lab.ends(lab.start(option), status, pattern)
+        expect(not (lab.dir / "out.json").exists(), "results without a measurement")
+
+
+def suite_ends(args):
+    with lab_of(args) as lab:
+        for number, status, pattern in ((signal.SIGTERM, 1, "interrupted"),
+                                        (signal.SIGKILL, -signal.SIGKILL, "latency")):
+            suite = lab.start_long_step()
+            suite.send_signal(number)
+            lab.ends(suite, status, pattern)
+
+
+def daemon_dies(args):
+    """During the durable writes, which the other two could go on with."""
+    with lab_of(args) as lab:
+        suite = lab.start(*BRIEF)
+        next(line for line in suite.stdout if "durable" in line)
+        lab.cluster.kill(3)
+        lab.ends(suite, 1, "n3: ")
+        results, page = lab.results()
+        expect("n3: " in results["error"] and results["throughput"] and "incomplete" in page,
+               f"the results of a failed run: {results}")
+
+
+def host_is_cut_off(args):
+    """From the suite only, so that nothing but the agent can end the host's load."""
+    with lab_of(args) as lab:
+        suite = lab.start_long_step("--timeout=8")
+        lab.cluster.run(3, ["nft", "table inet ssh { chain input { type filter hook input "
+                            "priority 0; tcp dport 22 drop; }; }"])
+        lab.ends(suite, 1, "n3: .*silent for 8 s")
+
+
+def main():
+    vsrun.parts(vsrun.arguments(__doc__), [
+        ("a whole run", whole_run), ("on DPDK", on_dpdk), ("refusals", refusals),
+        ("the suite is ended", suite_ends), ("a daemon dies", daemon_dies),
+        ("a host is cut off", host_is_cut_off)])
+
+
+if __name__ == "__main__":
+    main()

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * coronet-watch: waits for the end of the daemon that started it, tells the daemon's peers, and
- * exits. The peers form a ring without the node at once, so the report has to be certain: only a
- * process descriptor counts, which becomes readable when the daemon's last thread is gone.
+ * exits. The peers form a ring without the node at once, so the report has to be certain: the
+ * kernel hands over the page's mutex only after it has killed every thread of the daemon.
  */
 #include "controlplane/host/watcher/watcher_proto.h"
 
@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -21,49 +22,28 @@
 /** The notice may be lost, so it is sent after each of these pauses [ms]. */
 static const int pauses_ms[] = {0, 2, 8, 20};
 
-/** Standard input stays. Whoever reads the daemon's output must not have to wait for us. */
+/** Standard input and output stay. Whoever reads the daemon's output must not have to wait for us.
+ */
 static void close_inherited(void)
 {
-	if (syscall(SYS_close_range, STDOUT_FILENO, ~0u, 0) != 0) {
-		for (int fd = STDOUT_FILENO; fd < FD_LIMIT; fd++) {
+	if (syscall(SYS_close_range, STDERR_FILENO, ~0u, 0) != 0) {
+		for (int fd = STDERR_FILENO; fd < FD_LIMIT; fd++) {
 			(void)close(fd);
 		}
 	}
 }
 
-/** Takes the daemon's next message, if one waits. @return false: none, or none of this build */
-static bool receive(struct cn_watcher_msg *ret)
+/** @return NULL: standard input is no page of this build */
+static struct cn_watcher_page *map_page(void)
 {
-	static struct cn_watcher_msg m;
-	ssize_t len = recv(STDIN_FILENO, &m, sizeof m, MSG_DONTWAIT | MSG_TRUNC);
+	struct cn_watcher_page *page;
+	struct stat st;
 
-	if (m.n_peers > CN_ARRAY_LEN(m.peers) || len != (ssize_t)CN_WATCHER_MSG_LEN(m.n_peers) ||
-		m.notice_len > sizeof m.notice) {
-		return false;
+	if (fstat(STDIN_FILENO, &st) != 0 || st.st_size != sizeof *page) {
+		return NULL;
 	}
-	memcpy(ret, &m, (size_t)len);
-	return true;
-}
-
-/** Keeps m current meanwhile. @return true once the daemon has ended; false: we cannot tell */
-static bool wait_for_end(struct cn_watcher_msg *m)
-{
-	struct pollfd fds[] = {{.fd = (int)syscall(SYS_pidfd_open, m->daemon, 0), .events = POLLIN},
-		{.fd = STDIN_FILENO, .events = POLLIN}};
-
-	if (fds[0].fd < 0) {
-		return getppid() != m->daemon;
-	}
-	/* A daemon that ended before the call may have left its id to another process. */
-	while (getppid() == m->daemon && (fds[0].revents & POLLIN) == 0) {
-		if (poll(fds, CN_ARRAY_LEN(fds), -1) < 0 && errno != EINTR) {
-			return false;
-		}
-		if (fds[1].revents != 0 && !receive(m)) {
-			fds[1].fd = -1;
-		}
-	}
-	return true;
+	page = mmap(NULL, sizeof *page, PROT_READ | PROT_WRITE, MAP_SHARED, STDIN_FILENO, 0);
+	return page != MAP_FAILED ? page : NULL;
 }
 
 /** @return the interface that has this link-local address, preferably that of its zone */
@@ -151,9 +131,11 @@ static void send_notices(const struct cn_watcher_msg *m, uint32_t link)
 
 int main(void)
 {
-	static struct cn_watcher_msg m;
+	struct cn_watcher_page *page = map_page();
+	struct cn_watcher_msg *m;
+	int err;
 
-	if (!receive(&m)) {
+	if (page == NULL) {
 		(void)fputs(CN_WATCHER_NAME ": coronetd of the same version starts this program; "
 					    "see coronetd(8)\n",
 			stderr);
@@ -163,19 +145,18 @@ int main(void)
 	/* A daemon is often killed because memory is short. Without the right, we are only slower.
 	 */
 	(void)mlockall(MCL_CURRENT | MCL_ONFAULT);
-	if (!wait_for_end(&m)) {
+	err = pthread_mutex_lock(&page->running);
+	if (err != 0 && err != EOWNERDEAD) {
 		return CN_WATCHER_CANNOT_WAIT;
 	}
-	while (receive(&m)) {
-		/* A reload may have come just before the end. */
-	}
+	m = &page->msg[page->current % CN_ARRAY_LEN(page->msg)];
 	for (uint32_t link = 0; link < CN_CONF_LINKS; link++) {
-		set_scopes(&m, link);
+		set_scopes(m, link);
 	}
 	for (size_t i = 0; i < CN_ARRAY_LEN(pauses_ms); i++) {
 		(void)poll(NULL, 0, pauses_ms[i]);
 		for (uint32_t link = 0; link < CN_CONF_LINKS; link++) {
-			send_notices(&m, link);
+			send_notices(m, link);
 		}
 	}
 	return CN_WATCHER_REPORTED;

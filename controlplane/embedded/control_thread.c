@@ -34,10 +34,11 @@ struct cn_control_thread {
 	struct cn_core *core;
 
 	/* The thread's own. */
-	struct coronet_node_options options; /**< its strings are the three below */
+	struct coronet_node_options options; /**< its strings are the four below */
 	char config_file[PATH_MAX];
 	char runtime_dir[PATH_MAX];
 	char engine_dir[PATH_MAX];
+	char watcher_program[PATH_MAX];
 	struct cn_control_guest guest;
 	struct cn_conf_env env;
 	struct cn_conf_diags diags;
@@ -183,12 +184,13 @@ static int copy_path(const char **path, char copy[PATH_MAX])
 
 static cs_error_t copy_options(struct cn_control_thread *t, const struct coronet_node_options *o)
 {
-	static const char *const names[] = {"config_file", "runtime_dir", "engine_dir"};
-	const char **paths[] = {
-		&t->options.config_file, &t->options.runtime_dir, &t->options.engine_dir};
-	char *copies[] = {t->config_file, t->runtime_dir, t->engine_dir};
+	static const char *const names[] = {
+		"config_file", "runtime_dir", "engine_dir", "watcher_program"};
+	const char **paths[] = {&t->options.config_file, &t->options.runtime_dir,
+		&t->options.engine_dir, &t->options.watcher_program};
+	char *copies[] = {t->config_file, t->runtime_dir, t->engine_dir, t->watcher_program};
 
-	t->options = *o;
+	memcpy(&t->options, o, o->size);
 	for (size_t i = 0; i < CN_ARRAY_LEN(names); i++) {
 		bool empty = *paths[i] != NULL && **paths[i] == '\0';
 		int rc = empty ? -ENOENT : copy_path(paths[i], copies[i]);
@@ -205,6 +207,10 @@ static cs_error_t start(struct cn_control_thread *t)
 {
 	int rc = pipe2(t->requests, O_CLOEXEC | O_NONBLOCK) == 0 ? 0 : -errno;
 
+	if (t->options.watcher) {
+		t->guest.watcher = t->options.watcher_program != NULL ? t->options.watcher_program
+								      : CN_WATCHER_PATH;
+	}
 	t->guest.request_fd = t->requests[0];
 	if (rc == 0) {
 		rc = cn_thread_start(&t->thread, NULL, control_main, t);

@@ -12,6 +12,7 @@
 #include "controlplane/log/log.h"
 #include "controlplane/status/replica_collect.h"
 #include "dataplane/core/idle.h"
+#include "dataplane/transport/socket.h"
 #include "rings/base/clock.h"
 
 #include <errno.h>
@@ -389,16 +390,29 @@ enum cn_exit_status cn_control_run(struct cn_control *c)
 	return c->exit_status;
 }
 
-/** The watcher sends through the kernel, and an embedded node leaves its process alone. */
+/** The watcher sends UDP through the kernel, which has a DPDK port's address only with AF_XDP. */
+static bool kernel_reaches_peers(const struct cn_planes *p)
+{
+	struct cn_socket_interface interface = {0};
+
+	if (strcmp(p->transport_ops->name, "dpdk") == 0) {
+		return cn_socket_find(&p->uplink.tc.local, "", &interface) == 0;
+	}
+	return strcmp(p->transport_ops->name, "rdma") != 0;
+}
+
 static void start_watcher(struct cn_control *c)
 {
-	const struct cn_planes *p = &c->planes;
+	const struct cn_control_guest *guest = c->conf.guest;
+	const struct cn_watcher_conf how = {.program = guest != NULL ? guest->watcher : NULL,
+		.incarnation = c->planes.detector.incarnation,
+		.keys = &c->rekey,
+		.epfd = c->epfd,
+		.tag = CN_CONTROL_WATCHER};
 
-	if (p->detector.incarnation != 0 && c->conf.guest == NULL &&
-		(strcmp(p->transport_ops->name, "udp") == 0 ||
-			strcmp(p->transport_ops->name, "knet") == 0)) {
-		cn_watcher_start(&c->watcher, c->conf.conf, &c->rekey, p->detector.incarnation,
-			c->epfd, CN_CONTROL_WATCHER);
+	if (how.incarnation != 0 && (guest == NULL || guest->watcher != NULL) &&
+		kernel_reaches_peers(&c->planes)) {
+		cn_watcher_start(&c->watcher, &how, c->conf.conf);
 	}
 }
 
@@ -441,6 +455,7 @@ struct cn_core *cn_control_core(struct cn_control *c)
 void cn_control_close(struct cn_control *c)
 {
 	if (c != NULL) {
+		cn_watcher_report(&c->watcher);
 		cn_control_parts_close(c);
 		free(c);
 	}

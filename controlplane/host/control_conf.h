@@ -23,6 +23,7 @@ struct cn_control_guest {
 	/** A non-blocking pipe of ints: a client's connected socket, or CN_CONTROL_REQUEST_STOP. */
 	int request_fd;
 	const cn_ns *polled_at; /**< the data plane's last step, or CN_NEVER; atomic */
+	const char *watcher;    /**< path of coronet-watch; NULL: start no process */
 };
 
 /** What the loop is built from. Pointers outlive it. */

@@ -117,8 +117,15 @@ def killed(args, transport, victim, senders, **cluster):
         return run.end()
 
 
+def embedded(args, cls=netns.Coronet):
+    """A kind of node that is an application, which has asked for a watcher."""
+    kind = cls.of_build(args.build, ["-W", f"{args.build}/apps/coronetd/coronet-watch"])
+    kind.daemon = f"{args.build}/tests/integration/embedded_node"
+    return kind
+
+
 def watcher(args):
-    """It holds one descriptor of the daemon's, follows a reload, outlasts SIGTERM, does not report
+    """It holds only its page and its pipe, follows a reload, outlasts SIGTERM, does not report
     a stopped daemon, and is gone after a clean stop."""
     with Run(args, LONG) as run:
         cluster = run.cluster
@@ -132,7 +139,7 @@ def watcher(args):
         run.mark()
         (pid,) = run.watchers(1)
         held = sorted(os.readlink(f"/proc/{pid}/fd/{fd}") for fd in os.listdir(f"/proc/{pid}/fd"))
-        if len(held) != 2 or "pidfd" not in held[0] or "socket" not in held[1]:
+        if len(held) != 2 or "coronet-watch" not in held[0] or "pipe" not in held[1]:
             raise vsrun.Failed(f"the watcher holds {held}")
         os.kill(pid, signal.SIGTERM)
         cluster.pause(1)
@@ -284,6 +291,7 @@ def main():
     vsrun.parts(vsrun.arguments(__doc__), [
         ("a daemon is killed", lambda a: killed(a, "udpu", 3, ALL, family=6)),
         ("the token's holder is killed", lambda a: killed(a, "udp", 1, [1])),
+        ("an embedded node is killed", lambda a: killed(a, "udpu", 3, ALL, kind=embedded(a))),
         ("the watcher", watcher),
         ("the watcher is killed first", watcher_killed_first),
         ("classic", classic),

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The daemon's side of coronet-watch; see watcher.h. The watcher is a program of its own and not a
- * fork, so it shares no memory with the daemon, and tools that look for the daemon by name or by
+ * fork, so it has none of the daemon's keys, and tools that look for the daemon by name or by
  * executable find one process.
  */
 #include "controlplane/host/watcher/watcher.h"
@@ -10,15 +10,21 @@
 #include "controlplane/log/log.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
+#include <poll.h>
 #include <signal.h>
 #include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+/** Longest wait for a watcher to send its notices, which takes it 30 ms [ms]. */
+#define REPORT_MS 1000
 
 static void log_missing(const char *why)
 {
@@ -47,7 +53,8 @@ static int find_program(char *ret)
  *
  * @return 0; an errno, as posix_spawn() does
  */
-static int set_attributes(posix_spawnattr_t *attr, posix_spawn_file_actions_t *files, int input)
+static int set_attributes(
+	posix_spawnattr_t *attr, posix_spawn_file_actions_t *files, int input, int output)
 {
 	sigset_t all;
 	int err = posix_spawnattr_setflags(attr, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETPGROUP);
@@ -55,11 +62,12 @@ static int set_attributes(posix_spawnattr_t *attr, posix_spawn_file_actions_t *f
 	(void)sigfillset(&all);
 	err = err != 0 ? err : posix_spawnattr_setsigmask(attr, &all);
 	err = err != 0 ? err : posix_spawn_file_actions_adddup2(files, input, STDIN_FILENO);
+	err = err != 0 ? err : posix_spawn_file_actions_adddup2(files, output, STDOUT_FILENO);
 	return err;
 }
 
 /** @return 0; -errno */
-static int spawn(const char *path, int input, pid_t *ret)
+static int spawn(const char *path, int input, int output, pid_t *ret)
 {
 	char name[] = CN_WATCHER_NAME;
 	char *const argv[] = {name, NULL};
@@ -73,7 +81,7 @@ static int spawn(const char *path, int input, pid_t *ret)
 	}
 	err = posix_spawn_file_actions_init(&files);
 	if (err == 0) {
-		err = set_attributes(&attr, &files, input);
+		err = set_attributes(&attr, &files, input, output);
 		err = err != 0 ? err : posix_spawn(ret, path, &files, &attr, argv, envp);
 		(void)posix_spawn_file_actions_destroy(&files);
 	}
@@ -85,9 +93,10 @@ static void fill_notice(
 	const struct cn_watcher *w, const struct cn_conf *conf, struct cn_watcher_msg *m)
 {
 	struct cn_ended ended = {
-		.nodeid = conf->nodes[conf->local].nodeid, .incarnation = w->incarnation};
-	struct cn_knet_notice_sender from = {
-		.node = (uint16_t)ended.nodeid, .key = w->keys->sealer, .epoch = w->keys->epoch};
+		.nodeid = conf->nodes[conf->local].nodeid, .incarnation = w->conf.incarnation};
+	struct cn_knet_notice_sender from = {.node = (uint16_t)ended.nodeid,
+		.key = w->conf.keys->sealer,
+		.epoch = w->conf.keys->epoch};
 	uint8_t message[CN_ENDED_LEN];
 
 	cn_ended_encode(&ended, message);
@@ -114,61 +123,101 @@ static void fill_link(const struct cn_conf *conf, uint32_t link, struct cn_watch
 	}
 }
 
-/** @return 0; -errno */
-static int send_settings(const struct cn_watcher *w, const struct cn_conf *conf)
+void cn_watcher_reconf(struct cn_watcher *w, const struct cn_conf *conf)
 {
-	struct cn_watcher_msg *m = calloc(1, sizeof *m);
-	int rc;
+	struct cn_watcher_msg *m;
 
-	if (m == NULL) {
-		return -ENOMEM;
+	if (w->page == NULL) {
+		return;
 	}
-	m->daemon = getpid();
+	m = &w->page->msg[!w->page->current];
+	memset(m, 0, offsetof(struct cn_watcher_msg, peers));
 	m->dscp = conf->totem.ip_dscp;
 	fill_notice(w, conf, m);
-	for (uint32_t link = 0; link < (cn_conf_is_knet(conf) ? CN_CONF_LINKS : 1); link++) {
-		fill_link(conf, link, m);
+	for (uint32_t link = 0; link < CN_CONF_LINKS; link++) {
+		if (link == 0 || conf->link[link].has_addresses) {
+			fill_link(conf, link, m);
+		}
 	}
-	rc = send(w->fd, m, CN_WATCHER_MSG_LEN(m->n_peers), MSG_DONTWAIT | MSG_NOSIGNAL) < 0
-		     ? -errno
-		     : 0;
-	free(m);
+	/* Pairs with the watcher's lock of the mutex. */
+	__atomic_store_n(&w->page->current, !w->page->current, __ATOMIC_RELEASE);
+}
+
+/** Maps the page, and locks its mutex. @return 0; -errno */
+static int map_page(struct cn_watcher *w, int fd)
+{
+	struct cn_watcher_page *page;
+	pthread_mutexattr_t attr;
+	int err;
+
+	if (ftruncate(fd, sizeof *page) != 0) {
+		return -errno;
+	}
+	page = mmap(NULL, sizeof *page, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+	if (page == MAP_FAILED) {
+		return -errno;
+	}
+	w->page = page;
+	(void)pthread_mutexattr_init(&attr);
+	(void)pthread_mutexattr_setpshared(&attr, PTHREAD_PROCESS_SHARED);
+	(void)pthread_mutexattr_setrobust(&attr, PTHREAD_MUTEX_ROBUST);
+	err = pthread_mutex_init(&page->running, &attr);
+	(void)pthread_mutexattr_destroy(&attr);
+	return -(err != 0 ? err : pthread_mutex_lock(&page->running));
+}
+
+/** A watcher that still runs then reports the node's end. */
+static void release_page(struct cn_watcher *w)
+{
+	if (w->page != NULL) {
+		(void)pthread_mutex_unlock(&w->page->running);
+		(void)munmap(w->page, sizeof *w->page);
+		w->page = NULL;
+	}
+}
+
+/** @return 0; -errno */
+static int start_process(struct cn_watcher *w, const char *path, int page_fd)
+{
+	struct epoll_event ev = {.events = EPOLLHUP, .data.u32 = w->conf.tag};
+	int fds[2];
+	int rc;
+
+	if (pipe2(fds, O_CLOEXEC) != 0) {
+		return -errno;
+	}
+	w->fd = fds[0];
+	rc = epoll_ctl(w->conf.epfd, EPOLL_CTL_ADD, w->fd, &ev) == 0
+		     ? spawn(path, page_fd, fds[1], &w->pid)
+		     : -errno;
+	(void)close(fds[1]);
+	if (rc != 0) {
+		(void)close(w->fd);
+	}
 	return rc;
 }
 
-void cn_watcher_start(struct cn_watcher *w, const struct cn_conf *conf, const struct cn_rekey *keys,
-	uint64_t incarnation, int epfd, uint32_t tag)
+void cn_watcher_start(
+	struct cn_watcher *w, const struct cn_watcher_conf *how, const struct cn_conf *conf)
 {
-	struct epoll_event ev = {.events = EPOLLRDHUP, .data.u32 = tag};
-	char path[PATH_MAX] = "/proc/self/exe";
+	char beside[PATH_MAX] = "/proc/self/exe";
+	const char *path = how->program != NULL ? how->program : beside;
 	char why[PATH_MAX + 64];
-	int fds[2];
-	int rc = find_program(path);
+	int fd = memfd_create(CN_WATCHER_NAME, MFD_CLOEXEC);
+	int rc = fd >= 0 ? map_page(w, fd) : -errno;
 
-	if (rc == 0 && socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, fds) != 0) {
-		rc = -errno;
-	} else if (rc == 0) {
-		*w = (struct cn_watcher){.fd = fds[0], .incarnation = incarnation, .keys = keys};
-		rc = epoll_ctl(epfd, EPOLL_CTL_ADD, w->fd, &ev) == 0 ? send_settings(w, conf)
-								     : -errno;
-		rc = rc == 0 ? spawn(path, fds[1], &w->pid) : rc;
-		(void)close(fds[1]);
-		if (rc != 0) {
-			(void)close(w->fd);
-			*w = (struct cn_watcher){0};
-		}
+	w->conf = *how;
+	cn_watcher_reconf(w, conf);
+	rc = rc == 0 && how->program == NULL ? find_program(beside) : rc;
+	rc = rc == 0 ? start_process(w, path, fd) : rc;
+	if (fd >= 0) {
+		(void)close(fd);
 	}
 	if (rc != 0) {
+		release_page(w);
+		*w = (struct cn_watcher){0};
 		(void)snprintf(why, sizeof why, "%s: %s", path, strerrordesc_np(-rc));
 		log_missing(why);
-	}
-}
-
-void cn_watcher_reconf(struct cn_watcher *w, const struct cn_conf *conf)
-{
-	if (w->pid != 0 && send_settings(w, conf) != 0) {
-		cn_watcher_stop(w);
-		log_missing("it did not accept the new node list");
 	}
 }
 
@@ -179,6 +228,9 @@ static int reap(struct cn_watcher *w)
 
 	while (waitpid(w->pid, &status, 0) < 0 && errno == EINTR) {
 	}
+	release_page(w);
+	/* A close alone would not do if a child of the application has the pipe too. */
+	(void)epoll_ctl(w->conf.epfd, EPOLL_CTL_DEL, w->fd, NULL);
 	(void)close(w->fd);
 	*w = (struct cn_watcher){0};
 	return status;
@@ -196,17 +248,32 @@ void cn_watcher_lost(struct cn_watcher *w)
 	if (WIFSIGNALED(status)) {
 		(void)snprintf(why, sizeof why, "it was killed by signal %d", WTERMSIG(status));
 	} else if (WEXITSTATUS(status) == CN_WATCHER_CANNOT_WAIT) {
-		(void)snprintf(why, sizeof why, "it needs pidfd_open(2), from Linux 5.3");
+		(void)snprintf(why, sizeof why, "it cannot lock a robust mutex");
 	} else {
 		(void)snprintf(why, sizeof why, "it exited with status %d", WEXITSTATUS(status));
 	}
 	log_missing(why);
 }
 
+static void stop_within(struct cn_watcher *w, int timeout_ms)
+{
+	if (w->pid == 0) {
+		return;
+	}
+	/* An application may have reaped a watcher that has ended, whose id is then free. */
+	if (poll(&(struct pollfd){.fd = w->fd}, 1, timeout_ms) <= 0) {
+		(void)kill(w->pid, SIGKILL);
+	}
+	(void)reap(w);
+}
+
 void cn_watcher_stop(struct cn_watcher *w)
 {
-	if (w->pid != 0) {
-		(void)kill(w->pid, SIGKILL); /* not reaped yet, so the id is still its own */
-		(void)reap(w);
-	}
+	stop_within(w, 0);
+}
+
+void cn_watcher_report(struct cn_watcher *w)
+{
+	release_page(w);
+	stop_within(w, REPORT_MS);
 }

@@ -12,25 +12,33 @@
 
 #include <sys/types.h>
 
+struct cn_watcher_page; /* watcher_proto.h */
+
+/** Pointers outlive the watcher. */
+struct cn_watcher_conf {
+	const char *program;  /**< NULL: coronet-watch in the directory of this executable */
+	uint64_t incarnation; /**< the failure detector's */
+	const struct cn_rekey *keys;
+	int epfd; /**< reports `tag` when cn_watcher_lost() is due */
+	uint32_t tag;
+};
+
 /** Zeroed: there is no watcher. */
 struct cn_watcher {
 	pid_t pid;
-	int fd; /**< its socket; hangs up when it ends */
-	uint64_t incarnation;
-	const struct cn_rekey *keys;
+	int fd; /**< a pipe that hangs up when it ends */
+	struct cn_watcher_page *page;
+	struct cn_watcher_conf conf;
 };
 
 /**
- * Starts the process.
+ * Starts the process, which takes the end of the calling thread for that of the node.
  *
- * @param w           zeroed; stays so on failure
- * @param keys        outlive it
- * @param incarnation the failure detector's
- * @param epfd        epoll instance that reports `tag` when cn_watcher_lost() is due
+ * @param w zeroed; stays so on failure
  * @role control, at start
  */
-void cn_watcher_start(struct cn_watcher *w, const struct cn_conf *conf, const struct cn_rekey *keys,
-	uint64_t incarnation, int epfd, uint32_t tag);
+void cn_watcher_start(
+	struct cn_watcher *w, const struct cn_watcher_conf *how, const struct cn_conf *conf);
 
 /** Passes new nodes or a new key's notice on, if there is a watcher. Never waits. @role control */
 void cn_watcher_reconf(struct cn_watcher *w, const struct cn_conf *conf);
@@ -40,5 +48,8 @@ void cn_watcher_lost(struct cn_watcher *w);
 
 /** Ends and reaps the process, if there is one. It reports nothing. @role control */
 void cn_watcher_stop(struct cn_watcher *w);
+
+/** Has the process report the end of a node that has stopped, and reaps it. @role control */
+void cn_watcher_report(struct cn_watcher *w);
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What the daemon tells coronet-watch, whose standard input is a SOCK_SEQPACKET socket. Both
- * programs are of one build. Each message replaces the one before; nothing is sent back.
+ * What the daemon shares with coronet-watch. The watcher's standard input is an anonymous file with
+ * a struct cn_watcher_page, and its standard output a pipe by which the daemon notices its end.
  */
 #ifndef CN_WATCHER_PROTO_H
 #define CN_WATCHER_PROTO_H
@@ -11,13 +11,13 @@
 #include "dataplane/transport/knet/notice.h"
 
 #include <net/if.h>
+#include <pthread.h>
 
 /** The program's name. It lies in the daemon's directory. */
 #define CN_WATCHER_NAME "coronet-watch"
 
-/** Only the first n_peers entries of `peers` travel. */
+/** What to send, and where. */
 struct cn_watcher_msg {
-	int32_t daemon; /**< process id of the watcher's parent */
 	uint8_t dscp;
 	uint32_t notice_len;
 	uint8_t notice[CN_ENDED_LEN + CN_KNET_NOTICE_OVERHEAD]; /**< the datagram to be sent */
@@ -32,15 +32,22 @@ struct cn_watcher_msg {
 	} peers[CN_NODES_MAX * CN_CONF_LINKS];
 };
 
-/** Length of a message with n peers [bytes]. */
-#define CN_WATCHER_MSG_LEN(n) \
-	(offsetof(struct cn_watcher_msg, peers) + (size_t)(n) * sizeof(struct cn_watcher_peer))
+struct cn_watcher_page {
+	/**
+	 * A robust mutex, which the control thread holds for as long as the node runs. The kernel
+	 * releases it as the process begins to exit. A pidfd would fire only after the memory is
+	 * freed and the devices are closed, which takes tens of milliseconds with DPDK.
+	 */
+	pthread_mutex_t running;
+	uint32_t current; /**< of `msg`; the daemon may die while it writes the other */
+	struct cn_watcher_msg msg[2];
+};
 
 /** Exit status of the watcher. */
 enum cn_watcher_exit {
 	CN_WATCHER_REPORTED,
-	CN_WATCHER_BAD_INPUT = 2, /**< standard input is not that socket, or of another build */
-	CN_WATCHER_CANNOT_WAIT    /**< pidfd_open() or poll() has failed */
+	CN_WATCHER_BAD_INPUT = 2, /**< standard input is not that file, or of another build */
+	CN_WATCHER_CANNOT_WAIT    /**< the mutex cannot be locked */
 };
 
 #endif

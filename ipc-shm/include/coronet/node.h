@@ -56,6 +56,13 @@ struct coronet_node_options {
 	const char *engine_dir; /**< as with `coronetd -E`; NULL: the installed engines */
 	coronet_log_fn log;     /**< NULL: log lines are dropped */
 	void *log_context;
+	/**
+	 * Start coronet-watch as a child process, which tells the other nodes at once if this
+	 * process dies; otherwise they wait for totem.token. The child ends with the node, and
+	 * raises SIGCHLD.
+	 */
+	bool watcher;
+	const char *watcher_program; /**< its path; NULL: the installed one */
 };
 
 /**

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * An application with an embedded node, which takes the place of coronetd in test_embedded.py and
- * has its command line. It is a member of the groups "left" and "right", sleeps in epoll without a
- * timeout, prints its views and log lines, and answers each message of another member by a copy.
+ * has its command line; -W names a watcher. It is a member of the groups "left" and "right", sleeps
+ * in epoll without a timeout, prints its views and log lines, and answers each message of another
+ * member by a copy.
  *
  * SIGUSR1 stops polling and resumes it, SIGUSR2 closes the node and opens it again, SIGTERM closes
  * it. Exit status 0: closed; 3: the node has stopped by itself; 1: anything else.
@@ -140,13 +141,16 @@ static void read_options(int argc, char **argv)
 	/* NOLINTBEGIN(concurrency-mt-unsafe): there is one thread yet */
 	options.runtime_dir = getenv("CORONET_RUNTIME_DIR");
 	options.log = print_line;
-	while ((c = getopt(argc, argv, "fc:n:E:")) != -1) {
+	while ((c = getopt(argc, argv, "fc:n:E:W:")) != -1) {
 		if (c == 'c') {
 			options.config_file = optarg;
 		} else if (c == 'n') {
 			options.node_id = (uint32_t)strtoul(optarg, NULL, 10);
 		} else if (c == 'E') {
 			options.engine_dir = optarg;
+		} else if (c == 'W') {
+			options.watcher = true;
+			options.watcher_program = optarg;
 		}
 	}
 	/* NOLINTEND(concurrency-mt-unsafe) */

@@ -3,7 +3,7 @@ coronet_cmd_conf = files('setup/cmd_conf.c')
 coronet_doctor = files('doctor/card_family.c', 'doctor/cmd_doctor.c', 'doctor/doctor.c',
   'doctor/doctor_card.c', 'doctor/doctor_host.c', 'doctor/doctor_hugepages.c',
   'doctor/doctor_large.c', 'doctor/doctor_latency.c', 'doctor/doctor_links.c',
-  'doctor/doctor_realtime.c')
+  'doctor/doctor_realtime.c', 'doctor/doctor_xdp.c')
 coronet_dpdk_ports = files('status/dpdk_ports.c')
 coronet_pages = files('stats/counters.c', 'stats/pages.c')
 coronet_rdma_status = files('status/rdma_status.c')
@@ -36,7 +36,8 @@ coronet_exe = executable('coronet', 'main.c', coronet_cmd_conf, coronet_doctor,
   c_args: ['-DCN_VERSION="' + meson.project_version() + '"',
     '-DCN_UNIT_DIR="' + unit_dir + '"', '-DCN_SHARE_DIR="' + share_dir + '"'],
   dependencies: [dep_assert_abort, dep_coronet_serve, dep_coronet_status, dep_ipc_proto,
-    dep_libcmap, dep_libcpg, dep_libvotequorum, dep_authkey, dep_preflight, dep_coronet_replica],
+    dep_libcmap, dep_libcpg, dep_libvotequorum, dep_authkey, dep_preflight, dep_coronet_replica,
+    dep_xdp_interface],
   install: true,
   build_rpath: transport_build_rpath,
   install_rpath: get_option('prefix') / get_option('libdir') / 'coronet' + ':' + transport_rpath)

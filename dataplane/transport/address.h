@@ -50,6 +50,13 @@ static inline bool cn_address_same(const struct cn_addr *a, const struct cn_addr
 	return cn_address_same_host(a, b) && a->port == b->port;
 }
 
+/** @return true if the first `bits` bits of two addresses are equal. @role any */
+static inline bool cn_address_in_network(const uint8_t *a, const uint8_t *b, uint32_t bits)
+{
+	return memcmp(a, b, bits / 8) == 0 &&
+	       (bits % 8 == 0 || (a[bits / 8] ^ b[bits / 8]) >> (8 - bits % 8) == 0);
+}
+
 /** @return bytes of the IP and UDP headers of a datagram to this address. @role any */
 static inline uint32_t cn_address_headers(const struct cn_addr *a)
 {

@@ -40,20 +40,22 @@ knet_lib = static_library('knet',
 dep_knet = declare_dependency(include_directories: root_inc, link_with: knet_lib,
   dependencies: [dep_rings, dep_crypto, dep_decompress])
 
+dep_socket = declare_dependency(include_directories: root_inc,
+  link_with: static_library('socket', 'socket.c', include_directories: root_inc))
+
 registry_lib = static_library('transport',
   'knet/kernel.c',
   'knet/kernel_rx.c',
   'knet/kernel_tx.c',
   'offload.c',
   'registry.c',
-  'socket.c',
   'udp/udp.c',
   'udp/udp_rx.c',
   'udp/udp_sock.c',
   'udp/udp_tx.c',
   c_args: [transport_version, '-DCN_TRANSPORT_DIR="' + transport_dir + '"'],
   include_directories: root_inc,
-  dependencies: [dep_rings, dep_knet])
+  dependencies: [dep_rings, dep_knet, dep_socket])
 # A sanitizer calls dlopen() from its own library, for which only the older DT_RPATH counts.
 dep_registry = declare_dependency(link_with: registry_lib, include_directories: root_inc,
   link_args: get_option('b_sanitize') != 'none' ? ['-Wl,--disable-new-dtags'] : [],

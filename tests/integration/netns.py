@@ -28,6 +28,7 @@ import sys
 import time
 
 import isolate
+from checks import NotRun
 from clusterconf import Knet, conf_text
 
 PREFIX = "10.77.0"
@@ -54,6 +55,8 @@ class Kind:
     name = ""
     # The kernel's network stack of the node's namespace stays out of it.
     bypass = False
+    # The kernel has the node's address, but its packet filter does not see the ring.
+    xdp = False
     # Interfaces of a node: eth0, eth1.
     links = 1
 
@@ -174,7 +177,8 @@ class CoronetDpdk(Coronet):
         form = next((f for f in ("udp", "knet") if f"\ttransport: {f}\n" in text), "udpu")
         text = text.replace(f"\ttransport: {form}\n", "\ttransport: dpdk\n")
         bits = 64 if ":" in node.addr else 24
-        port = {"linknumber": 0, "device": self.device, "address": f"{node.addr}/{bits}",
+        port = {"linknumber": 0, "device": self.device,
+                **({"address": f"{node.addr}/{bits}"} if self.bypass or not self.xdp else {}),
                 **({"gateway": node.gateway} if node.gateway else {}), **self.port}
         dpdk = {"form": form, "memory": 64, "hugepages": "no", **self.dpdk}
         lines = "".join(f"\t{k}: {v}\n" for k, v in dpdk.items())
@@ -189,6 +193,28 @@ class CoronetDpdk(Coronet):
             items = "".join(f"\t\t{k}: {v}\n" for k, v in p.items())
             lines += f"\tport {{\n{items}\t}}\n"
         return text + f"dpdk {{\n{lines}}}\n"
+
+
+class CoronetXdp(CoronetDpdk):
+    """A coronetd that shares the node's interface and address with the kernel, through AF_XDP."""
+
+    name = "coronet-xdp"
+    bypass = False
+    xdp = True
+    device = "eth0"
+
+    def __init__(self, *args, **kw):
+        super().__init__(*args, **kw)
+        self.dpdk["memory"] = 96
+
+    @classmethod
+    def of_build(cls, build, args=()):
+        if not os.path.exists(os.path.join(build, "dataplane/transport/dpdk/xdp/filter.bpf.o")):
+            raise NotRun("this build has no XDP program")
+        with open("/proc/self/uid_map", encoding="ascii") as f:
+            if f.read().split() != ["0", "0", str(2**32 - 1)]:
+                raise NotRun("loading an XDP program needs root")
+        return super().of_build(build, args)
 
 
 class Node:
@@ -301,7 +327,7 @@ class Node:
         if self.is_mute:
             # Who brings a host of its own must notice it by whatever the link carries.
             rules_out.append("drop" if self.kind.bypass else "meta l4proto udp drop")
-        if self.kind.bypass:
+        if self.kind.bypass or self.kind.xdp:
             self.rules_apply_outside(rules_in, rules_out)
             return
         chains = ""

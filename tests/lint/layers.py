@@ -98,6 +98,8 @@ EXCEPTIONS = [
     ("controlplane/engines", "ipc-shm/proto/service.h",
      "service numbers are one enumeration for clients, engines and the wire"),
     ("controlplane/engines", "ipc-shm/proto/codes.h", "same, and the errors clients are told"),
+    ("controlplane/config/apply", "dataplane/transport/dpdk/device_name.h",
+     "one reading of dpdk.port.device; needs no DPDK"),
     ("controlplane/cmap", "controlplane/engines/map.h",
      "the maps are those that engines see, by the table that they fill"),
     ("controlplane/storage", "controlplane/engines/map.h", "same"),

@@ -5,6 +5,7 @@
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/doctor/doctor.h"
 #include "apps/coronet/doctor/doctor_links.h"
+#include "apps/coronet/doctor/doctor_xdp.h"
 #include "controlplane/config/apply/conf_apply.h"
 #include "controlplane/preflight/preflight.h"
 
@@ -166,6 +167,7 @@ static int run(const char *path, uint32_t nodeid)
 		bool addresses_ok = report_addresses(&d);
 
 		addresses_ok &= cn_doctor_links(&c, stdout) == 0;
+		addresses_ok &= cn_doctor_xdp(&c, stdout) == 0;
 		status = examine(&c) == CN_CMD_OK && addresses_ok ? CN_CMD_OK : CN_CMD_FAILED;
 	} else {
 		say_why(&d, err);

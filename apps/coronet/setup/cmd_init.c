@@ -298,10 +298,14 @@ static void print_network_step(const struct cn_init_conf *c)
 {
 	unsigned n_links = c->node[0].n_links;
 
-	if (cn_init_conf_uses(c, "dpdk")) {
+	if (cn_init_conf_takes_card(c)) {
 		puts("  - On each node, correct `device` if its card is another, and add\n"
 		     "    `address: ADDRESS/BITS` to the port unless the network is a /24 or /64.\n"
 		     "    Its host name must be its name in the node list.");
+	} else if (cn_init_conf_uses(c, "dpdk")) {
+		puts("  - On each node, correct `device` if another interface has its address. "
+		     "The\n"
+		     "    host keeps the interface, but its firewall does not see the ring.");
 	} else if (cn_init_conf_uses(c, "rdma")) {
 		puts("  - Make sure that each node's address is that of its RDMA port.");
 	} else if (n_links > 1) {

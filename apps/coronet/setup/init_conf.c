@@ -5,6 +5,8 @@
  */
 #include "apps/coronet/setup/init_conf.h"
 
+#include "dataplane/transport/dpdk/device_name.h"
+
 #include "rings/base/bits.h"
 
 #include <arpa/inet.h>
@@ -148,6 +150,16 @@ bool cn_init_conf_add_node(struct cn_init_conf *c, char *text)
 	return check_word("node name", node->name, NAME_CHARS);
 }
 
+bool cn_init_conf_takes_card(const struct cn_init_conf *c)
+{
+	bool takes = false;
+
+	for (unsigned i = 0; i < c->n_devices; i++) {
+		takes = takes || !cn_device_name_is_interface(c->device[i]);
+	}
+	return takes && cn_init_conf_uses(c, "dpdk");
+}
+
 static bool check_links(const struct cn_init_conf *c)
 {
 	unsigned n_links = c->node[0].n_links;
@@ -160,7 +172,7 @@ static bool check_links(const struct cn_init_conf *c)
 				n_links, i + 1, c->node[i].n_links);
 		}
 		/* A DPDK port's address is unknown to the kernel, so only the name tells a node. */
-		if (c->node[i].name == NULL && (n_links > 1 || cn_init_conf_uses(c, "dpdk"))) {
+		if (c->node[i].name == NULL && (n_links > 1 || cn_init_conf_takes_card(c))) {
 			return cn_init_conf_refuse("with several links or DPDK each node needs its "
 						   "host name: write NAME=%s",
 				c->node[i].address[0]);
@@ -181,7 +193,7 @@ static bool check_devices(const struct cn_init_conf *c)
 		if (c->n_devices != c->node[0].n_links) {
 			return cn_init_conf_refuse(
 				"transport dpdk needs one --device per link, such "
-				"as --device 0000:3b:00.0; %u needed, %u given",
+				"as --device eth0 or 0000:3b:00.0; %u needed, %u given",
 				c->node[0].n_links, c->n_devices);
 		}
 	} else if (c->n_devices != 0) {

@@ -76,4 +76,7 @@ bool cn_init_conf_encrypts(const struct cn_init_conf *c);
 /** Prints a checked configuration as the text of a corosync.conf. @role any */
 void cn_init_conf_print(const struct cn_init_conf *c, FILE *out);
 
+/** @return whether DPDK gets a device that the kernel does not share. @role any */
+bool cn_init_conf_takes_card(const struct cn_init_conf *c);
+
 #endif

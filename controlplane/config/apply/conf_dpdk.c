@@ -4,6 +4,8 @@
  */
 #include "controlplane/config/apply/conf_dpdk.h"
 
+#include "dataplane/transport/dpdk/device_name.h"
+
 #include <arpa/inet.h>
 #include <stdlib.h>
 #include <string.h>
@@ -156,7 +158,8 @@ static void settle_address(struct cn_conf_job *j, unsigned i)
 			p->address, i, node->text != NULL ? node->text : "-");
 		return;
 	}
-	if (p->prefix_len == 0) {
+	/* A port on a kernel interface takes the kernel's prefix length when it starts. */
+	if (p->prefix_len == 0 && (p->device == NULL || !cn_device_name_is_interface(p->device))) {
 		p->prefix_len = p->addr.sa.sa_family == AF_INET ? PREFIX4 : PREFIX6;
 		cn_conf_job_warn(j,
 			port_key(i, p->address != NULL ? "address" : "device", key, sizeof key),
@@ -179,7 +182,8 @@ static void check_port(struct cn_conf_job *j, unsigned i)
 
 	if (p->configured && p->device == NULL) {
 		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, port_key(i, "address", key, sizeof key),
-			"port %u has no device: write a PCI address as 0000:3b:00.0, or a virtual "
+			"port %u has no device: write a PCI address as 0000:3b:00.0, an interface "
+			"as eth0, or a virtual "
 			"device as net_af_packet0,iface=eth0",
 			i);
 	}

@@ -556,15 +556,19 @@ const struct cn_schema_row cn_schema_rows[] = {
 		.help = "Open DPDK's telemetry socket."},
 	{"dpdk.port.#.device", STR, RESTART, PORT(device), .deflt_doc = "none, must be written",
 		FLAGS(BARE | HASH),
-		.help = "A PCI address like `0000:3b:00.0`, bound to vfio-pci or "
-			"uio_pci_generic (a ConnectX: to its kernel driver), or a virtual device. "
+		.help = "A network interface like `eth0`, which the node shares with the kernel "
+			"through AF_XDP; "
+			"a PCI address like `0000:3b:00.0`, bound to vfio-pci or "
+			"uio_pci_generic (a ConnectX: to its kernel driver); or a virtual device. "
 			"Driver arguments follow after commas, as in "
 			"`net_af_packet0,iface=eth0`."},
 	{"dpdk.port.#.address", STR, RESTART, PORT(address),
-		.deflt_doc = "the node list's, /24 or /64", FLAGS(BARE),
+		.deflt_doc = "the node list's, with the interface's prefix length, or /24 or /64",
+		FLAGS(BARE),
 		.help = "Address and prefix length, like `10.77.0.1/24`. The address "
 			"determines which node of the nodelist this host is."},
-	{"dpdk.port.#.gateway", STR, RESTART, PORT(gateway), .deflt_doc = "none", FLAGS(BARE),
+	{"dpdk.port.#.gateway", STR, RESTART, PORT(gateway),
+		.deflt_doc = "none; on a shared interface the kernel's", FLAGS(BARE),
 		.help = "Router to nodes in other networks."},
 	{"dpdk.port.#.vlan", U16, RESTART, PORT(vlan), .min = 0, .max = 4094, .deflt = "0",
 		.help = "VLAN tag of all frames; 0: untagged."},

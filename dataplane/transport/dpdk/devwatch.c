@@ -28,7 +28,9 @@ void cn_devwatch_ask_link(struct cn_dpdk_port *p)
 {
 	struct rte_eth_link link = {0};
 
-	if (rte_eth_link_get_nowait(p->id, &link) == 0) {
+	if (p->conf->xdp != NULL) {
+		__atomic_store_n(&p->said.up, cn_xdp_link_up(p->conf->xdp), __ATOMIC_RELAXED);
+	} else if (rte_eth_link_get_nowait(p->id, &link) == 0) {
 		__atomic_store_n(
 			&p->said.up, link.link_status == RTE_ETH_LINK_UP, __ATOMIC_RELAXED);
 	}

@@ -63,7 +63,7 @@ struct cn_devwatch {
  * Asks a device for the state of its link, and waits for the answer.
  *
  * @param p open port
- * @role any, one thread at a time
+ * @role control, or helper; one at a time
  */
 void cn_devwatch_ask_link(struct cn_dpdk_port *p);
 

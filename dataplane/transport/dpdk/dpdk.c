@@ -30,18 +30,48 @@
 
 /** The memory is taken before the transport is opened, for the pool that open() gets. */
 static struct cn_dpdk_memory memory;
+/** The ports for which it was taken, with what an AF_XDP port learns from the kernel. */
+static struct cn_dpdk_conf prepared;
+
+static void release_interfaces(void)
+{
+	for (uint32_t i = 0; i < prepared.n_ports; i++) {
+		cn_xdp_close(prepared.port[i].xdp);
+		prepared.port[i].xdp = NULL;
+	}
+}
+
+static int take_interfaces(
+	const struct cn_transport_conf *conf, uint32_t buffer_len, char *errbuf, uint32_t errlen)
+{
+	release_interfaces(); /* of an embedded node whose start has failed */
+	prepared = *conf->dpdk;
+	for (uint32_t i = 0; i < prepared.n_ports; i++) {
+		int rc = cn_xdp_open(conf, i, buffer_len, &prepared.port[i], errbuf, errlen);
+		if (rc != 0) {
+			cn_eal_blame(&prepared, prepared.port[i].line, errbuf, errlen);
+			return rc;
+		}
+	}
+	return 0;
+}
 
 static int dpdk_memory(const struct cn_transport_conf *conf, struct cn_pool_conf *pool,
 	char *errbuf, uint32_t errlen)
 {
-	int rc = cn_eal_start(conf->dpdk, errbuf, errlen);
+	int rc = take_interfaces(conf, cn_mempool_buffer_len(conf->dpdk, pool), errbuf, errlen);
 
 	if (rc == 0) {
+		rc = cn_eal_start(&prepared, errbuf, errlen);
+	}
+	if (rc == 0) {
 		cn_mempool_close(&memory); /* of an embedded node that was closed */
-		rc = cn_mempool_open(conf->dpdk, pool, &memory, errbuf, errlen);
+		rc = cn_mempool_open(&prepared, pool, &memory, errbuf, errlen);
 	}
 	if (rc == 0) {
 		cn_mempool_describe(&memory, errbuf, errlen);
+	} else {
+		release_interfaces();
 	}
 	return rc;
 }
@@ -101,6 +131,7 @@ static void dpdk_close(struct cn_transport *t)
 	for (uint32_t i = 0; i < t->dpdk.n_ports; i++) {
 		cn_nic_close(&t->port[i]);
 	}
+	release_interfaces();
 	free(t);
 }
 
@@ -112,7 +143,7 @@ static int open_ports(struct cn_transport *t, char *errbuf, uint32_t errlen)
 	for (uint32_t i = 0; i < t->dpdk.n_ports; i++) {
 		struct cn_dpdk_port *p = &t->port[i];
 		int rc;
-		p->conf = &t->dpdk.port[i];
+		p->conf = prepared.port[i].xdp != NULL ? &prepared.port[i] : &t->dpdk.port[i];
 		p->number = i;
 		p->mem = t->mem;
 		p->ttl = t->conf.broadcast ? CN_DPDK_TTL : t->conf.ttl;

@@ -3,7 +3,8 @@
  * The DPDK transport's internals; for its own files only. dpdk.c implements the interface,
  * mempool.c allocates memory, ethdev.c starts a device, nic.c, nic_rx.c and nic_tx.c drive it,
  * fragment.c cuts and joins packets, trunk.c combines the ports, pump.c polls those that do not own
- * the ring, devwatch.c asks the devices for their state, dpdk_knet.c speaks knet.
+ * the ring, devwatch.c asks the devices for their state, dpdk_knet.c speaks knet, xdp/ shares an
+ * interface with the kernel.
  *
  * A frame of the data plane's pool is the private area of an mbuf: a received message stays where
  * the device wrote it, also in the window, and is sent again by reference.
@@ -19,6 +20,7 @@
 #include "dataplane/transport/dpdk/netflow.h"
 #include "dataplane/transport/dpdk/nethost.h"
 #include "dataplane/transport/dpdk/nic_stats.h"
+#include "dataplane/transport/dpdk/xdp/xdp.h"
 #include "dataplane/transport/loop.h"
 #include "dataplane/transport/transport.h"
 #include "rings/base/limits.h"
@@ -116,6 +118,7 @@ struct cn_dpdk_port {
 	uint32_t number; /**< of its link */
 	uint16_t id;     /**< DPDK's number */
 	bool open;
+	bool is_xdp;          /**< its driver is af_xdp, with or without conf->xdp */
 	bool multi_segs;      /**< sends chains */
 	bool tx_prepare;      /**< checksum offload is configured, so bursts have to be prepared */
 	bool tx_offload;      /**< and no packet was refused yet; atomic */

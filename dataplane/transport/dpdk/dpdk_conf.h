@@ -12,6 +12,10 @@
 #define CN_DPDK_PORTS 2u
 /** Longest packet of a port unless told otherwise [bytes]. */
 #define CN_DPDK_MTU 1500u
+/** Longest device with its arguments [bytes]. */
+#define CN_DPDK_DEVICE_MAX 492u
+
+struct cn_xdp; /* xdp/xdp.h */
 
 /** Whether hugepages are taken. */
 enum cn_dpdk_hugepages { CN_DPDK_HUGEPAGES_AUTO, CN_DPDK_HUGEPAGES_YES, CN_DPDK_HUGEPAGES_NO };
@@ -21,10 +25,11 @@ enum cn_dpdk_idle { CN_DPDK_IDLE_BLOCK, CN_DPDK_IDLE_YIELD, CN_DPDK_IDLE_SPIN };
 
 /** One port. Strings outlive the transport. */
 struct cn_dpdk_port_conf {
-	const char *device;       /**< PCI address, or virtual device with arguments */
+	const char *device;       /**< see device_name.h */
+	struct cn_xdp *xdp;       /**< set by the transport if the kernel shares the interface */
 	uint32_t line;            /**< where it stands in the configuration file; 0: nowhere */
 	struct cn_addr local;     /**< own address and receiving port */
-	uint8_t prefix_len;       /**< of the segment [bits] */
+	uint8_t prefix_len;       /**< of the segment [bits]; 0: the kernel's */
 	struct cn_addr gateway;   /**< family NONE: there is none */
 	uint16_t vlan;            /**< 0: untagged */
 	uint8_t control_priority; /**< in the tag of tokens and membership packets, 0 to 7 */

@@ -4,6 +4,7 @@
  */
 #include "dataplane/transport/dpdk/drivers.h"
 
+#include "dataplane/transport/dpdk/device_name.h"
 #include "rings/base/bits.h"
 
 #include <stdio.h>
@@ -44,22 +45,10 @@ const struct cn_dpdk_driver *cn_drivers_of_kernel(const char *kernel_driver)
 	return NULL;
 }
 
-/** @return true if one of the device's arguments has the key of `arg` */
-static bool has_key(const char *device, const char *arg)
-{
-	size_t len = strcspn(arg, "=");
-
-	for (const char *s = strchr(device, ','); s != NULL; s = strchr(s + 1, ',')) {
-		if (strcspn(s + 1, "=,") == len && strncmp(s + 1, arg, len) == 0) {
-			return true;
-		}
-	}
-	return false;
-}
-
 void cn_drivers_devargs(const struct cn_dpdk_driver *d, const char *device, char *ret, size_t cap)
 {
-	if (d == NULL || d->default_arg == NULL || has_key(device, d->default_arg)) {
+	if (d == NULL || d->default_arg == NULL ||
+		cn_device_name_arg(device, d->default_arg) != NULL) {
 		(void)snprintf(ret, cap, "%s", device);
 	} else {
 		(void)snprintf(ret, cap, "%s,%s", device, d->default_arg);

@@ -9,6 +9,7 @@
 #include "dataplane/transport/dpdk/drivers.h"
 #include "dataplane/transport/dpdk/eal_log.h"
 #include "dataplane/transport/dpdk/sysfs.h"
+#include "dataplane/transport/dpdk/xdp/xdp.h"
 #include "rings/base/assert.h"
 
 #include <ctype.h>
@@ -29,8 +30,6 @@
 /** Arguments at most, and bytes of one. */
 #define ARGS_MAX (12u + CN_DPDK_PORTS)
 #define ARG_LEN  576u
-/** Longest device with its arguments: an option and a default argument have to fit too [bytes]. */
-#define DEVICE_MAX 492u
 /** Hugepages that the advice adds for the daemon's other buffers [MiB]. */
 #define HUGE_SPARE 128u
 
@@ -78,6 +77,11 @@ bool cn_eal_is_pci(const char *device)
 		}
 	}
 	return colons == 1 || colons == 2;
+}
+
+const char *cn_eal_device(const struct cn_dpdk_port_conf *port)
+{
+	return port->xdp != NULL ? port->xdp->devargs : port->device;
 }
 
 static int check_pci(const char *device, char *errbuf, uint32_t errlen)
@@ -192,7 +196,7 @@ static void fill_args(const struct cn_dpdk_conf *conf, struct args *a)
 	for (uint32_t i = 0; i < conf->n_ports; i++) {
 		bool is_pci = cn_eal_is_pci(conf->port[i].device);
 		char devargs[ARG_LEN - 20];
-		devargs_of(conf->port[i].device, devargs, sizeof devargs);
+		devargs_of(cn_eal_device(&conf->port[i]), devargs, sizeof devargs);
 		add(a, "%s=%s", is_pci ? "--allow" : "--vdev", devargs);
 		pci = pci || is_pci;
 	}
@@ -244,7 +248,7 @@ static int probe_again(const struct cn_dpdk_conf *conf)
 		(void)rte_eal_hotplug_remove(cn_eal_is_pci(name) ? "pci" : "vdev", name);
 	}
 	for (uint32_t i = 0; i < conf->n_ports && rc == 0; i++) {
-		devargs_of(conf->port[i].device, devargs, sizeof devargs);
+		devargs_of(cn_eal_device(&conf->port[i]), devargs, sizeof devargs);
 		rc = rte_dev_probe(devargs);
 		if (rc == 0) {
 			note_device(devargs);
@@ -262,7 +266,7 @@ static int init(const struct cn_dpdk_conf *conf)
 	rc = init_quietly(&a);
 	env.started = rc == 0;
 	for (uint32_t i = 0; i < conf->n_ports && rc == 0; i++) {
-		note_device(conf->port[i].device);
+		note_device(cn_eal_device(&conf->port[i]));
 	}
 	return rc;
 }
@@ -285,7 +289,7 @@ static int look_first(const struct cn_dpdk_conf *conf, char *errbuf, uint32_t er
 
 	for (uint32_t i = 0; i < conf->n_ports && rc == 0; i++) {
 		line = conf->port[i].line;
-		if (strlen(conf->port[i].device) > DEVICE_MAX) {
+		if (strlen(conf->port[i].device) > CN_DPDK_DEVICE_MAX) {
 			(void)snprintf(errbuf, errlen, "port %u: the device's name is too long", i);
 			rc = -ENAMETOOLONG;
 		} else if (cn_eal_is_pci(conf->port[i].device)) {
@@ -302,7 +306,7 @@ static int look_first(const struct cn_dpdk_conf *conf, char *errbuf, uint32_t er
 static uint32_t line_to_blame(const struct cn_dpdk_conf *conf, const char *error)
 {
 	for (uint32_t i = 0; i < conf->n_ports; i++) {
-		const char *device = conf->port[i].device;
+		const char *device = cn_eal_device(&conf->port[i]);
 		char name[64];
 		(void)snprintf(
 			name, sizeof name, "%.*s", (int)CN_MIN(strcspn(device, ","), 63), device);

@@ -5,6 +5,7 @@
  */
 #include "dataplane/transport/dpdk/ethdev.h"
 
+#include "dataplane/transport/dpdk/device_name.h"
 #include "dataplane/transport/dpdk/eal.h"
 #include "dataplane/transport/dpdk/eal_log.h"
 #include "dataplane/transport/dpdk/igmp.h"
@@ -28,8 +29,9 @@
 #define RX_DEPTH_MIN 64u
 
 /** @return DPDK's number of a device; UINT16_MAX: no driver has taken it */
-static uint16_t find_device(const char *device)
+static uint16_t find_device(const struct cn_dpdk_port_conf *conf)
 {
+	const char *device = cn_eal_device(conf);
 	struct rte_dev_iterator it;
 	char name[NAME_MAX_LEN];
 	uint16_t id;
@@ -53,7 +55,7 @@ static uint16_t find_device(const char *device)
 
 int cn_ethdev_socket(const struct cn_dpdk_port_conf *conf)
 {
-	uint16_t id = find_device(conf->device);
+	uint16_t id = find_device(conf);
 
 	return id == UINT16_MAX ? SOCKET_ID_ANY : rte_eth_dev_socket_id(id);
 }
@@ -61,9 +63,12 @@ int cn_ethdev_socket(const struct cn_dpdk_port_conf *conf)
 uint32_t cn_ethdev_rx_depth(const struct cn_dpdk_port_conf *conf)
 {
 	struct rte_eth_dev_info info;
-	uint16_t id = find_device(conf->device);
+	uint16_t id = find_device(conf);
 	uint32_t limit = CN_DPDK_RX_PACKETS;
 
+	if (cn_device_name_is_xdp(conf->device)) {
+		return CN_XDP_SLOW_PATH_SLOTS;
+	}
 	/* A virtual device accepts any number, but its own arguments size its queues. */
 	if (!cn_eal_is_pci(conf->device) || id == UINT16_MAX ||
 		rte_eth_dev_info_get(id, &info) != 0) {
@@ -137,6 +142,12 @@ static bool is_isolated(const struct cn_dpdk_port *p)
 	return p->dev.driver->kernel_driver != NULL && p->conf->vlan != 0;
 }
 
+/** Only the first is used, but af_xdp wants one for each receive queue. */
+static uint16_t tx_queues(const struct cn_dpdk_port *p)
+{
+	return p->is_xdp ? p->n_queues : 1;
+}
+
 static int configure(const struct cn_dpdk_port *p)
 {
 	struct rte_eth_conf conf = {.rxmode.offloads = p->dev.rx_offloads,
@@ -146,7 +157,7 @@ static int configure(const struct cn_dpdk_port *p)
 	int rc = is_isolated(p) ? cn_steer_isolate(p) : 0;
 
 	if (rc == 0) {
-		rc = rte_eth_dev_configure(p->id, p->n_queues, 1, &conf);
+		rc = rte_eth_dev_configure(p->id, p->n_queues, tx_queues(p), &conf);
 	}
 	/* ena, and mlx5 in some releases, apply an MTU only through this call. */
 	if (rc == 0 && p->dev.mtu != CN_DPDK_MTU && cn_eal_is_pci(p->conf->device)) {
@@ -162,10 +173,13 @@ static int start(const struct cn_dpdk_port *p)
 	int rc = 0;
 
 	for (uint16_t q = 0; q < p->n_queues && rc == 0; q++) {
-		rc = rte_eth_rx_queue_setup(p->id, q, p->n_rx_desc, socket, NULL, p->mem->frames);
+		rc = p->conf->xdp != NULL ? cn_xsk_setup(p->id, q, p->n_rx_desc, p->mem->frames,
+						    &p->conf->xdp->sockets[q])
+					  : rte_eth_rx_queue_setup(p->id, q, p->n_rx_desc, socket,
+						    NULL, p->mem->frames);
 	}
-	if (rc == 0) {
-		rc = rte_eth_tx_queue_setup(p->id, 0, p->n_tx_desc, socket, NULL);
+	for (uint16_t q = 0; q < tx_queues(p) && rc == 0; q++) {
+		rc = rte_eth_tx_queue_setup(p->id, q, p->n_tx_desc, socket, NULL);
 	}
 	return rc == 0 ? rte_eth_dev_start(p->id) : rc;
 }
@@ -179,6 +193,11 @@ static int open_filter(struct cn_dpdk_port *p)
 	uint64_t packed = 0;
 	uint32_t n;
 
+	if (p->conf->xdp != NULL) { /* the slow path's socket has opened the card's filter */
+		memcpy(&packed, p->conf->xdp->interface.upper.mac, sizeof self.mac.b);
+		__atomic_store_n(&p->said.mac, packed, __ATOMIC_RELAXED);
+		return 0;
+	}
 	(void)rte_eth_macaddr_get(p->id, &macs[0]); /* the port is valid */
 	memcpy(self.mac.b, &macs[0], sizeof self.mac.b);
 	memcpy(&packed, &macs[0], sizeof macs[0]);
@@ -234,7 +253,9 @@ static int try_start(struct cn_dpdk_port *p, uint32_t depth, char *why)
 	/* virtio shortens a queue without saying so. The buffers that it took show by how much. */
 	posted = (before - CN_MIN(before, rte_mempool_avail_count(p->mem->frames))) / p->n_queues;
 	/* With scatter, bnxt fills a second ring, four times as long, from the same pool. */
-	if (posted > CN_MAX(rx_budget(p) + RX_BUDGET_SLACK, 2 * depth) && depth > RX_DEPTH_MIN) {
+	if (cn_eal_is_pci(p->conf->device) &&
+		posted > CN_MAX(rx_budget(p) + RX_BUDGET_SLACK, 2 * depth) &&
+		depth > RX_DEPTH_MIN) {
 		(void)rte_eth_dev_stop(p->id); /* it has just been started */
 		(void)snprintf(why, WHY_MAX, "%u descriptors take %u buffers", depth, posted);
 		return -EOVERFLOW;
@@ -288,6 +309,33 @@ static int start_with_less(struct cn_dpdk_port *p, char *errbuf, uint32_t errlen
 	return 0;
 }
 
+/** af_xdp gets one attempt: its driver cannot set a queue up again. */
+static int start_xdp(struct cn_dpdk_port *p, char *errbuf, uint32_t errlen)
+{
+	const struct cn_xdp *xdp = p->conf->xdp;
+	char text[WHY_MAX];
+	int rc;
+
+	p->n_queues = xdp != NULL ? (uint16_t)xdp->interface.n_queues : 1;
+	rc = try_start(p, rx_budget(p), text);
+	if (rc != 0) {
+		(void)snprintf(errbuf, errlen,
+			"device %s: AF_XDP needs root, and on most cards an MTU of at most %u and "
+			"LRO off; %s",
+			p->conf->device, CN_XDP_MTU_MAX, text);
+		return rc;
+	}
+	if (xdp != NULL && xdp->interface.misses_queues) {
+		cn_xdp_interface_advise_queues(&xdp->interface, p->conf, text, sizeof text);
+		cn_eal_log_add("%s", text);
+	}
+	if (p->conf->queues > 1) {
+		remark(p, "the token gets no queue of its own", "af_xdp has no flow rules", errbuf,
+			errlen);
+	}
+	return 0;
+}
+
 /** A queue of its own for the token, or one for all and a remark. */
 static int start_queues(struct cn_dpdk_port *p, uint16_t max_queues, char *errbuf, uint32_t errlen)
 {
@@ -318,7 +366,7 @@ static int start_queues(struct cn_dpdk_port *p, uint16_t max_queues, char *errbu
 static int claim(
 	struct cn_dpdk_port *p, struct rte_eth_dev_info *info, char *errbuf, uint32_t errlen)
 {
-	p->id = find_device(p->conf->device);
+	p->id = find_device(p->conf);
 	if (p->id == UINT16_MAX || rte_eth_dev_info_get(p->id, info) != 0) {
 		(void)snprintf(errbuf, errlen,
 			"device %s: no DPDK driver claimed it; check its arguments, and that the "
@@ -349,7 +397,9 @@ int cn_ethdev_open(
 	p->dev.group = *group;
 	p->is_group = group->family != CN_FAMILY_NONE;
 	choose_offloads(p, &info);
-	rc = start_queues(p, info.max_rx_queues, errbuf, errlen);
+	p->is_xdp = cn_device_name_is_xdp(p->conf->device);
+	rc = p->is_xdp ? start_xdp(p, errbuf, errlen)
+		       : start_queues(p, info.max_rx_queues, errbuf, errlen);
 	if (rc != 0) {
 		return rc;
 	}

@@ -16,13 +16,15 @@
  * Segments are the mbufs of the longest packet: a port's mtu may be above the size of a frame.
  * Pieces are what fragments refer to messages by: one for each mbuf that a fragment has a part of.
  *
- * Receive queues are as deep as the devices offer, or as dpdk.memory allows.
+ * Receive queues are as deep as the devices offer, or as dpdk.memory allows. The af_xdp driver
+ * takes a fixed number of buffers for each of its queues.
  *
  * They lie on the NUMA node of port 0's device, which DPDK has found by now: the ring's own port. A
  * window's frames are one pool, whichever port they came by.
  */
 #include "dataplane/transport/dpdk/mempool.h"
 
+#include "dataplane/transport/dpdk/device_name.h"
 #include "dataplane/transport/dpdk/dpdk.h"
 #include "dataplane/transport/dpdk/eal.h"
 #include "dataplane/transport/dpdk/ethdev.h"
@@ -113,15 +115,16 @@ static struct rte_mempool *make(const struct pool_want *w, char *errbuf, uint32_
 }
 
 /** Only a real device has to find a buffer's bytes side by side in physical memory; net_af_xdp
- * hands buffers to one. On plain pages that costs a page a buffer. */
+ * hands buffers to one unless it copies. On plain pages that costs a page a buffer. */
 static bool is_any_page(const struct cn_dpdk_conf *conf)
 {
 	bool real = cn_eal_has_hugepages();
 
 	for (uint32_t i = 0; i < conf->n_ports; i++) {
 		const char *device = conf->port[i].device;
+		const struct cn_xdp *xdp = conf->port[i].xdp;
 		real = real || cn_eal_is_pci(device) ||
-		       strncmp(device, "net_af_xdp", strlen("net_af_xdp")) == 0;
+		       (xdp != NULL ? !xdp->copies : cn_device_name_is_xdp(device));
 	}
 	return !real;
 }
@@ -135,6 +138,18 @@ static uint32_t segments_of(const struct cn_dpdk_conf *conf, const struct cn_poo
 		mtu = CN_MAX(mtu, conf->port[i].mtu);
 	}
 	return (mtu + CN_NETWIRE_ETH + CN_NETWIRE_TAG + pool->elem_size - 1) / pool->elem_size;
+}
+
+uint32_t cn_mempool_buffer_len(const struct cn_dpdk_conf *conf, const struct cn_pool_conf *pool)
+{
+	uint32_t len = CN_MIN(pool->elem_size, ELEM_MAX);
+
+	for (uint32_t i = 0; i < conf->n_ports; i++) {
+		if (cn_device_name_is_xdp(conf->port[i].device)) {
+			len = CN_MIN(len, CN_XDP_BUFFER_MAX);
+		}
+	}
+	return len;
 }
 
 uint32_t cn_mempool_frames(const struct cn_dpdk_conf *conf, const struct cn_pool_conf *pool)
@@ -170,6 +185,11 @@ static uint32_t extra_frames(const struct cn_dpdk_conf *conf, uint32_t depth)
 		const struct cn_dpdk_port_conf *port = &conf->port[i];
 		n += CN_MAX(port->queues, 1u) *
 		     (CN_MIN(depth, cn_ethdev_rx_depth(port)) - CN_DPDK_DESCRIPTORS);
+		if (port->xdp != NULL) {
+			n += port->xdp->interface.n_queues * CN_XDP_FILL_BUFFERS;
+		} else if (cn_device_name_is_xdp(port->device) && depth > CN_DPDK_DESCRIPTORS) {
+			n += CN_XDP_FILL_BUFFERS; /* if memory is short, reassembly goes without */
+		}
 	}
 	return n;
 }
@@ -202,7 +222,7 @@ int cn_mempool_open(const struct cn_dpdk_conf *conf, struct cn_pool_conf *pool,
 	struct pool_want headers = frames;
 	struct pool_want pieces = frames;
 
-	pool->elem_size = CN_MIN(pool->elem_size, ELEM_MAX); /* a longer message takes two */
+	pool->elem_size = cn_mempool_buffer_len(conf, pool); /* a longer message is a chain */
 	frames.name = "frames";
 	frames.n = cn_mempool_frames(conf, pool);
 	frames.room = RTE_PKTMBUF_HEADROOM + pool->elem_size;

@@ -14,6 +14,8 @@ dpdk_net_lib = static_library('dpdk_net',
 dep_dpdk_net = declare_dependency(link_with: dpdk_net_lib, include_directories: root_inc,
   dependencies: [dep_rings])
 
+subdir('xdp')
+
 # DPDK's flags choose an instruction set: nobody else may see them.
 if dep_dpdk.found()
   dpdk_lib = static_library('dpdk',
@@ -35,10 +37,11 @@ if dep_dpdk.found()
     'steer.c',
     'sysfs.c',
     'trunk.c',
+    xdp_sources,
     c_args: ['-include', 'dataplane/transport/dpdk/lcore.h'],
     include_directories: root_inc,
-    dependencies: [dep_rings, dep_dpdk_net, dep_knet, dep_dpdk])
+    dependencies: [dep_rings, dep_dpdk_net, dep_knet, dep_dpdk, dep_xdp_interface, dep_bpf])
   optional_transports += {'dpdk': declare_dependency(link_with: dpdk_lib,
-    dependencies: [dep_rings, dep_dpdk_net, dep_knet,
+    dependencies: [dep_rings, dep_dpdk_net, dep_knet, dep_xdp_interface, dep_bpf,
       dep_dpdk.partial_dependency(links: true, link_args: true)])}
 endif

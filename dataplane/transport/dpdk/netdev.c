@@ -82,11 +82,8 @@ static uint16_t vlan_of(const struct interface *i)
 
 static bool in_subnet(const struct cn_dpdk_port_conf *conf, uint8_t family, const uint8_t *addr)
 {
-	uint32_t whole = conf->prefix_len / 8u;
-	uint32_t rest = conf->prefix_len % 8u;
-
-	return family == conf->local.family && memcmp(addr, conf->local.bytes, whole) == 0 &&
-	       (rest == 0 || (addr[whole] ^ conf->local.bytes[whole]) >> (8 - rest) == 0);
+	return family == conf->local.family &&
+	       cn_address_in_network(addr, conf->local.bytes, conf->prefix_len);
 }
 
 /** @return the bytes of a kernel address that would lose its traffic to the port, or NULL */

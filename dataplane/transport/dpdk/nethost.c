@@ -44,21 +44,9 @@ void cn_nethost_restart(struct cn_nethost *h, cn_ns now)
 	h->report_at = cn_igmp_groups(&h->conf.self, groups) != 0 ? now : CN_NEVER;
 }
 
-static bool is_on_segment(const struct cn_nethost *h, const uint8_t *addr)
-{
-	uint32_t bits = h->conf.prefix_len;
-	const uint8_t *own = h->conf.self.local.bytes;
-
-	cn_dassert(bits <= 8 * cn_netwire_addr_len(h->conf.self.local.family));
-	if (memcmp(addr, own, bits / 8) != 0) {
-		return false;
-	}
-	return bits % 8 == 0 || ((addr[bits / 8] ^ own[bits / 8]) >> (8 - bits % 8)) == 0;
-}
-
 uint32_t cn_nethost_route(struct cn_nethost *h, const uint8_t *addr, cn_ns now)
 {
-	if (is_on_segment(h, addr)) {
+	if (cn_address_in_network(addr, h->conf.self.local.bytes, h->conf.prefix_len)) {
 		return cn_neigh_want(&h->neigh, addr, now);
 	}
 	if (h->conf.gateway.family == CN_FAMILY_NONE) {
@@ -96,6 +84,10 @@ static uint32_t take_said(
 	}
 	if (said->answers) {
 		cn_neigh_answer(&h->neigh, said->addr, now);
+	}
+	if (h->conf.shares_address) {
+		h->stats.arp_claimed += said->claims;
+		return 0;
 	}
 	if (said->claims) {
 		h->stats.arp_claimed++;
@@ -241,8 +233,9 @@ static uint32_t take_control(struct cn_nethost *h, const struct cn_netwire_packe
 	/* An echo request to a group is answered by nobody: one frame, many answers. */
 	if (p->proto != CN_NETWIRE_PROTO_IGMP && msg[0] == (v6 ? ECHO6 : ECHO4) &&
 		is_for_us(h, p) && head_len(h) + len <= CN_NETHOST_FRAME_MAX) {
-		return may_echo(h, p, now) ? echo(h, p, frame, v6 ? ECHO6_REPLY : ECHO4_REPLY, out)
-					   : 0;
+		return !h->conf.shares_address && may_echo(h, p, now)
+			       ? echo(h, p, frame, v6 ? ECHO6_REPLY : ECHO4_REPLY, out)
+			       : 0;
 	}
 	/* Of an answer to our own question it matters only that it came. */
 	h->answered = p->from_node && p->proto != CN_NETWIRE_PROTO_IGMP &&
@@ -303,6 +296,9 @@ uint32_t cn_nethost_due(struct cn_nethost *h, cn_ns now, uint8_t *out)
 {
 	uint32_t len;
 
+	if (h->conf.shares_address) {
+		return due_question(h, now, out);
+	}
 	if (h->n_announced < CN_NETHOST_ANNOUNCES && now >= h->announce_at) {
 		h->n_announced++;
 		h->announce_at = now + CN_NETHOST_ANNOUNCE;

@@ -48,6 +48,8 @@ struct cn_nethost_conf {
 	struct cn_netwire_self self;
 	uint8_t prefix_len;     /**< of the segment [bits] */
 	struct cn_addr gateway; /**< where other networks are; family NONE: nowhere */
+	/** The kernel has the address too, and does all answering, announcing and reporting. */
+	bool shares_address;
 };
 
 /** The host. */

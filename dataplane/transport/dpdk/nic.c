@@ -37,6 +37,8 @@ static void open_host(struct cn_dpdk_port *p, const struct cn_addr *group)
 	struct cn_nethost_conf hc = {
 		.prefix_len = p->conf->prefix_len, .gateway = p->conf->gateway};
 
+	hc.shares_address =
+		p->conf->xdp != NULL && p->conf->xdp->interface.mode == CN_XDP_SHARED_ADDRESS;
 	hc.self.vlan = p->conf->vlan;
 	hc.self.dscp = p->dscp;
 	hc.self.local = p->conf->local;
@@ -90,6 +92,9 @@ int cn_nic_open(struct cn_dpdk_port *p, const struct cn_addr *group, char *errbu
 	if (p->intr_wanted) {
 		p->intr_fd = epoll_create1(EPOLL_CLOEXEC); /* without it the thread naps */
 		p->intr_look = true;
+	} else if (p->conf->xdp != NULL && p->conf->idle == CN_DPDK_IDLE_BLOCK) {
+		p->intr_fd = epoll_create1(EPOLL_CLOEXEC);
+		p->intr_there = cn_xdp_watch(p->conf->xdp, p->intr_fd);
 	}
 	rc = cn_fragment_open(p);
 	if (rc != 0) {
@@ -323,6 +328,8 @@ uint32_t cn_nic_poll(struct cn_dpdk_port *p, struct rte_mbuf **ret, uint32_t max
 		for (; n < max && p->rxq_at < p->n_rxq; n++) {
 			ret[n] = p->rxq[p->rxq_at++];
 		}
+	} else if (p->is_xdp && p->conf->xdp != NULL) {
+		n = cn_xdp_rx(p->conf->xdp, p->id, p->mem->frames, ret, max);
 	} else if (p->n_queues == 1) {
 		n = rte_eth_rx_burst(p->id, 0, ret, (uint16_t)max);
 	} else {
@@ -376,6 +383,10 @@ bool cn_nic_wait_arm(struct cn_dpdk_port *p)
 		return false;
 	}
 	p->polled_tsc = 0;
+	if (p->conf->xdp != NULL) { /* its sockets are readable for as long as a packet waits */
+		CN_FIGURE_ADD(p->polled.sleeps, p->intr_there);
+		return true;
+	}
 	find_interrupt(p);
 	if (cn_nic_wait_fd(p) < 0) {
 		return true;

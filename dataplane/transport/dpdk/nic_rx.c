@@ -98,6 +98,17 @@ static bool is_sum_right(
 	return left == 0 && cn_netsum_end(s.acc) == 0;
 }
 
+/** A kernel on the same machine, as behind a veth, leaves the checksum to a card that the packet
+ * never passes, and XDP has no flag for that. Such a packet has the sum of its pseudo header. */
+static bool is_sum_deferred(
+	const struct cn_dpdk_port *p, const struct cn_netwire_packet *pk, const uint8_t *udp)
+{
+	uint16_t pseudo = cn_netsum_fold(cn_netwire_pseudo(
+		pk->family, pk->src, pk->dst, CN_NETWIRE_PROTO_UDP, pk->end - pk->l4));
+
+	return p->is_xdp && memcmp(udp + 6, &pseudo, sizeof pseudo) == 0;
+}
+
 /** Makes frames of a chain of mbufs: len bytes of it from `off` on. @return the first */
 static struct cn_frame *to_frame(
 	struct cn_dpdk_port *p, struct rte_mbuf *m, uint32_t off, uint32_t len)
@@ -155,9 +166,10 @@ static struct cn_frame *take_datagram(
 		return NULL;
 	}
 	k = cn_netwire_check_udp(&p->host.conf.self, pk, udp);
-	if (k == CN_NETWIRE_DATAGRAM && (sum_flags == RTE_MBUF_F_RX_L4_CKSUM_BAD ||
-						(sum_flags == RTE_MBUF_F_RX_L4_CKSUM_UNKNOWN &&
-							!is_sum_right(m, pk, udp)))) {
+	if (k == CN_NETWIRE_DATAGRAM &&
+		(sum_flags == RTE_MBUF_F_RX_L4_CKSUM_BAD ||
+			(sum_flags == RTE_MBUF_F_RX_L4_CKSUM_UNKNOWN && !is_sum_right(m, pk, udp) &&
+				!is_sum_deferred(p, pk, udp)))) {
 		k = CN_NETWIRE_DROP_udp_sum;
 	}
 	if (k != CN_NETWIRE_DATAGRAM) {
@@ -195,6 +207,11 @@ static struct cn_frame *take(struct cn_dpdk_port *p, struct rte_mbuf *m)
 			return NULL;
 		}
 		flags |= CN_NETWIRE_UNTAGGED;
+	} else if (self->vlan != 0 && p->conf->xdp != NULL &&
+		   cn_netsum_get16(rte_pktmbuf_mtod_offset(m, const uint8_t *, 12)) !=
+			   CN_NETWIRE_TYPE_VLAN) {
+		flags |= CN_NETWIRE_UNTAGGED; /* XDP is not told of a tag that the card has stripped
+					       */
 	}
 	k = cn_netwire_classify(
 		self, rte_pktmbuf_mtod(m, const uint8_t *), m->data_len, m->pkt_len, &pk, flags);

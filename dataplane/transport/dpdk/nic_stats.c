@@ -58,7 +58,10 @@ void cn_nic_stats_publish(const struct cn_dpdk_port *p, struct cn_stats_page *pa
 	const uint64_t polls[N_POLLS] = {n_polls,
 		__atomic_load_n(&p->polled.busy, __ATOMIC_RELAXED),
 		__atomic_load_n(&p->polled.late, __ATOMIC_RELAXED),
-		__atomic_load_n(&p->polled.sleeps, __ATOMIC_RELAXED), link->repeats};
+		__atomic_load_n(&p->polled.sleeps, __ATOMIC_RELAXED),
+		p->conf->xdp != NULL ? __atomic_load_n(&p->conf->xdp->rx_slow, __ATOMIC_RELAXED)
+				     : 0,
+		link->repeats};
 
 	for (uint32_t i = 0; i < p->host.neigh.n; i++) {
 		stations += p->host.neigh.e[i].wanted && p->host.neigh.e[i].known;

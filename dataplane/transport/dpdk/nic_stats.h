@@ -33,11 +33,12 @@ struct cn_dpdk_stats {
 };
 
 /* Counters of the thread that drives its device, and of its link: name, help */
-#define CN_DPDK_POLLS(X)                                                          \
-	X(polls, "receive bursts asked for")                                      \
-	X(polls_busy, "receive polls that returned packets")                      \
-	X(polls_late, "polls 100 us or more after the last one, without a sleep") \
-	X(sleeps, "sleeps on the receive interrupt")                              \
+#define CN_DPDK_POLLS(X)                                                             \
+	X(polls, "receive bursts asked for")                                         \
+	X(polls_busy, "receive polls that returned packets")                         \
+	X(polls_late, "polls 100 us or more after the last one, without a sleep")    \
+	X(sleeps, "sleeps on the receive interrupt")                                 \
+	X(rx_slow_path, "AF_XDP: packets that came through the kernel, as ARP does") \
 	X(link_repeats, "tokens repeated on another link")
 
 /* State of a port: name, help */

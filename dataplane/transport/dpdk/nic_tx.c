@@ -109,8 +109,9 @@ static struct rte_mbuf *build(
 	bool chain = can_chain(p, f, flow);
 	/* By reference: only what lies in mbufs. */
 	bool reference = !is_small(f) && chain && f->home == CN_PLANE_DATA;
-	struct rte_mbuf *m =
-		rte_pktmbuf_alloc(reference || is_small(f) ? p->mem->headers : p->mem->frames);
+	/* af_xdp would copy a packet of another pool once more. */
+	struct rte_mbuf *m = rte_pktmbuf_alloc(
+		reference || (is_small(f) && !p->is_xdp) ? p->mem->headers : p->mem->frames);
 
 	if (m == NULL) {
 		return NULL;

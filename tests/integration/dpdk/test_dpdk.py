@@ -100,14 +100,14 @@ def fallback(args):
 
 
 def ring(transport, family, mixed, idle="yield", mtu=1500, netmtu=None, port=None,
-         memory=64):
+         memory=64, cls=netns.CoronetDpdk):
     """One ring: its load goes on through every fault. port: directives of the ports."""
     def part(args):
         totem = {"ip_version": f"ipv{family}", "idle": idle}
         if netmtu is not None:
             totem["netmtu"] = netmtu
         extra = MULTICAST % GROUP[family] if transport == "udp" else ""
-        bypass, plain = (k.of_build(args.build) for k in (netns.CoronetDpdk, netns.Coronet))
+        bypass, plain = (k.of_build(args.build) for k in (cls, netns.Coronet))
         bypass.port.update(port or {})
         bypass.dpdk["memory"] = memory
         kinds = {1: plain if mixed else bypass, 2: bypass, 3: plain if mixed else bypass}

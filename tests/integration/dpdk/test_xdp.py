@@ -1,0 +1,336 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""DPDK through AF_XDP on an interface that the host goes on using: each form of the ring, the
+host's own traffic, cards with several queues, a start after a kill, and what is refused."""
+
+import contextlib
+import json
+import os
+import re
+import signal
+import subprocess
+import sys
+
+import harness  # noqa: F401
+import netns
+import test_dpdk
+import test_failover
+import test_init
+import vsrun
+from checks import expect
+from test_dpdk import counter
+
+HERE = os.path.dirname(os.path.abspath(__file__))
+KEYED = netns.Knet(crypto="openssl")
+ECHO_SERVER = """
+import socket
+server = socket.create_server(("", 7000))
+print("listening", flush=True)
+peer = server.accept()[0]
+while data := peer.recv(65536):
+    peer.sendall(data)
+"""
+# Has 1 MB echoed for each line of its input, all over one connection.
+ECHO_CLIENT = """
+import socket, sys
+peer = socket.create_connection((sys.argv[1], 7000))
+for line in sys.stdin:
+    for _ in range(50):
+        peer.sendall(bytes(20000))
+        assert len(peer.recv(20000, socket.MSG_WAITALL)) == 20000
+    print("echoed", flush=True)
+"""
+# More datagrams to the ring's port than the port has buffers for.
+FLOOD = """
+import socket, sys
+out = socket.socket(type=socket.SOCK_DGRAM)
+for _ in range(5000):
+    out.sendto(bytes(100), (sys.argv[1], 5405))
+"""
+
+
+def xdp(args, device="eth0", own_address=False, **port):
+    kind = netns.CoronetXdp.of_build(args.build)
+    kind.device, kind.bypass, kind.port = device, own_address, port
+    return kind
+
+
+def pair(args, kind, other=None, **how):
+    """Node 1 is of this kind, and node 2 by default on kernel sockets."""
+    return vsrun.Run(args.build, 2, quick=False, seed=args.seed,
+                     kind={1: kind, 2: other or netns.Coronet.of_build(args.build)}, **how)
+
+
+def ip(run, node, *commands):
+    for command in commands:
+        run.cluster.nodes[node].ip(*command.split())
+
+
+def link(run, name="eth0"):
+    return json.loads(run.cluster.run(1, ["ip", "-d", "-j", "link", "show", name]).stdout)[0]
+
+
+def doctor(run):
+    return run.cluster.run(1, [f"{run.build}/apps/coronet/coronet", "doctor", "-n", "1",
+                               run.cluster.nodes[1].conf], check=False).stdout
+
+
+def exchange(run):
+    """Forms the ring, and checks the order. Returns node 1's figures."""
+    run.up()
+    for node in run.nodes:
+        run.client(node, "--rate", 1000)
+    run.clients_have(1000, 60)
+    vsrun.wait_for(lambda: counter(run, 1, "dpdk.0.rx_packets") > 500, 60, "node 1 counts little")
+    run.finish()
+    run.verdict(least=1000)
+    return run.figures(1)
+
+
+def bypasses(run):
+    """The ring works, and all but a few of its packets pass the kernel by."""
+    figures = exchange(run)
+    slow, every = figures["dpdk.0.rx_slow_path"], figures["dpdk.0.rx_packets"]
+    expect(slow < every / 4, f"{slow} of {every} packets came through the kernel")
+    return figures
+
+
+def form(transport, family, device="eth0"):
+    def part(args):
+        extra = test_dpdk.MULTICAST % test_dpdk.GROUP[family] if transport == "udp" else ""
+        with pair(args, xdp(args, device), totem={"ip_version": f"ipv{family}"},
+                  transport=transport, family=family, extra=extra) as run:
+            figures = bypasses(run)
+            expect(figures["dpdk.0.sleeps"] > 0, "the poll thread never sleeps on its sockets")
+            expect(figures["dpdk.0.arp_answered"] == 0, "the port answers in the kernel's place")
+            expect(link(run)["promiscuity"] == 0, "the interface is promiscuous")
+            if transport == "udp":
+                groups = run.cluster.run(1, ["ip", "maddr"]).stdout
+                expect(test_dpdk.GROUP[family] in groups, f"the kernel reports only {groups}")
+            run.stop()
+            expect("xdp" not in link(run), "the XDP program outlasts the daemon")
+    return part
+
+
+@contextlib.contextmanager
+def tcp_connection(run, address):
+    """Yields a check that one connection from node 2 to node 1 still carries data."""
+    server = run.cluster.popen(1, [sys.executable, "-Sc", ECHO_SERVER], stdout=subprocess.PIPE)
+    vsrun.read_until(server, "listening")
+    client = run.cluster.popen(2, [sys.executable, "-Sc", ECHO_CLIENT, address],
+                               stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0)
+
+    def lives(when):
+        for node in run.nodes:
+            ip(run, node, "neigh flush all")  # so that ARP has to work too
+        client.stdin.write(b"\n")
+        expect("echoed" in vsrun.read_until(client, "echoed"), f"the host is cut off {when}")
+    lives("from the start")
+    yield lives
+    lives("at the end")
+
+
+def host_stays(args):
+    """Only a report can end the ring here, so the kill also shows that the watcher works."""
+    with pair(args, xdp(args), totem=test_failover.LONG) as run, \
+            tcp_connection(run, run.cluster.nodes[1].addr) as lives:
+        run.up()
+        lives("beside the daemon")
+        expect(re.search(r"^ok .*AF_XDP on 1 queue of eth0", doctor(run), re.M), doctor(run))
+        run.cluster.pause(1)
+        run.cluster.run(2, [sys.executable, "-Sc", FLOOD, run.cluster.nodes[1].addr])
+        lives("by a stopped daemon with full queues")
+        run.kill(1)
+        run.wait([2])
+        lives("after a kill")
+        bypasses(run)
+        lives("after a restart")
+        run.stop()
+
+
+def own_address(args):
+    """The ring has addresses and a VLAN that the kernels do not know, on the hosts' interfaces."""
+    kind = xdp(args, "net_af_xdp0,iface=eth0", own_address=True, vlan=12)
+    with pair(args, kind, kind) as run:
+        for node in run.nodes:
+            ip(run, node, f"addr add 10.78.0.{node}/24 dev eth0")
+        with tcp_connection(run, "10.78.0.1"):
+            expect(bypasses(run)["dpdk.0.rx_slow_path"] > 0, "ARP has not come by the slow path")
+
+
+def unused_interface(args):
+    """DPDK's own form and XDP program."""
+    with pair(args, xdp(args, "net_af_xdp0,iface=eth0", own_address=True)) as run:
+        expect(exchange(run)["dpdk.0.rx_slow_path"] == 0, "there is a slow path")
+        run.stop()
+
+
+def fragments(args):
+    with pair(args, xdp(args), totem={"netmtu": 4000}, mtu=1400) as run:
+        figures = exchange(run)
+        expect(figures["dpdk.0.rx_joined"] > 0 and figures["dpdk.0.mtu"] == 1400, str(figures))
+
+
+def jumbo_frames(args):
+    """Packets that fit no buffer take the slow path."""
+    with pair(args, xdp(args, mtu=3000), totem={"netmtu": 2900}, mtu=3000) as run:
+        expect(exchange(run)["dpdk.0.dev_rx_missed"] == 0, "the kernel has dropped long packets")
+
+
+@contextlib.contextmanager
+def multiqueue_pair(args, kind, n_queues, **how):
+    """Node 1's card is a tap with several queues, over which multiqueue.py spreads the packets."""
+    kind.device, kind.dpdk["memory"] = "tap0", 256
+    with pair(args, kind, **how) as run:
+        ip(run, 1, "addr flush dev eth0", "link set eth0 arp off")
+        vsrun.read_until(run.cluster.popen(
+            1, [sys.executable, f"{HERE}/multiqueue.py", "eth0", "tap0", str(n_queues)],
+            stdout=subprocess.PIPE), "ready")
+        ip(run, 1, f"addr add {run.cluster.nodes[1].addr}/24 dev tap0")
+        run.cluster.run(2, ["ethtool", "-K", "eth0", "tx", "off"])
+        if run.cluster.run(1, ["ethtool", "-l", "tap0"], check=False).returncode != 0:
+            raise vsrun.NotRun("this kernel's tap does not report its queues")
+        yield run
+
+
+def queues(n_queues, bound):
+    def part(args):
+        with multiqueue_pair(args, xdp(args), n_queues) as run:
+            figures = bypasses(run) if bound == n_queues else exchange(run)
+            expect(figures["dpdk.0.queues"] == bound, f"{figures['dpdk.0.queues']} queues")
+            for text in (run.cluster.log_text(1), doctor(run)):
+                expect(("ethtool -N tap0 flow-type udp4 dst-port 5405" in text)
+                       == (bound < n_queues), text)
+            if bound < n_queues:
+                expect(figures["dpdk.0.rx_slow_path"] > 50, "the other queues' packets are lost")
+            run.stop()
+    return part
+
+
+def router(args):
+    """The gateway is the kernel's."""
+    kind = xdp(args)
+    with pair(args, kind, kind, behind=[2]) as run:
+        for node in run.cluster.nodes.values():
+            gateway, node.gateway = node.gateway, None
+            run.cluster.set_conf(node.id, kind.conf(node, run.cluster.conf(node)))
+            if node.id == 1:
+                refused(run, "add a route, or set dpdk.port.gateway")
+            ip(run, node.id, f"route add default via {gateway}")
+        bypasses(run)
+
+
+def two_links(args):
+    """A pulled cable and an interface that goes down cost no membership change."""
+    kind = xdp(args)
+    kind.dpdk["memory"] = 128
+    with pair(args, kind, kind, transport=netns.Knet(2, "openssl")) as run:
+        run.up()
+        ring = run.wait()
+        for switch in (lambda up: run.cluster.cable(1, 0, up),
+                       lambda up: ip(run, 1, f"link set eth0 {'up' if up else 'down'}")):
+            for up in (False, True):
+                switch(up)
+                vsrun.wait_for(lambda up=up: counter(run, 1, "dpdk.0.link_up") == up, 60,
+                               f"link_up is not {up}")
+        exchange(run)
+        expect(run.wait() == ring, "the ring has changed")
+        ip(run, 1, "link del eth1")
+        run.cluster.wait_log(1, "interface eth1 was deleted")
+        run.stop()
+
+
+def embedded(args):
+    """The node is closed and opened again in one process, and then killed."""
+    with multiqueue_pair(args, test_failover.embedded(args, netns.CoronetXdp), 2,
+                         totem=test_failover.LONG) as run:
+        run.up()
+        run.cluster.wait_log(1, "view of right")
+        run.cluster.nodes[1].daemon.send_signal(signal.SIGUSR2)
+        run.cluster.wait_log(1, r"(?s)(ready to provide service.*){2}|cannot open the node")
+        bypasses(run)
+        run.kill(1)
+        run.wait([2])
+
+
+def refused(run, remedy, by_doctor=True, conf=None):
+    """A daemon on node 1 ends with this remedy, and leaves the interface as it was."""
+    node, before = run.cluster.nodes[1], link(run).get("xdp")
+    argv = [conf if conf and word == node.conf else word for word in node.kind.argv(node)]
+    done = run.cluster.run(1, argv, check=False, env={"CORONET_RUNTIME_DIR": f"{node.dir}/second"})
+    expect(done.returncode > 0 and remedy in done.stderr, f"not {remedy!r}: {done}")
+    expect(link(run).get("xdp") == before, "the XDP program has changed")
+    if by_doctor:
+        expect(re.search(f"^FIX .*{re.escape(remedy)}", doctor(run), re.M), doctor(run))
+
+
+def refusals(args):
+    kind = xdp(args)
+    with pair(args, kind) as run:
+        node = run.cluster.nodes[1]
+
+        def use(device, **port):
+            kind.device, kind.port = device, port
+            run.cluster.set_conf(1, kind.conf(node, run.cluster.conf(node)))
+        use("eth7")
+        refused(run, "`ip link` lists them")
+        use("lo")
+        refused(run, "write `device: eth0`")
+        use("eth0", vlan=7)
+        refused(run, "remove dpdk.port.vlan")
+        use("eth0")
+        ip(run, 1, "link set eth0 down")
+        refused(run, "ip link set eth0 up")
+        ip(run, 1, "link set eth0 up")
+        subprocess.run("ip link set cnv1 mtu 9000".split(), check=True)
+        refused(run, "MTU is too large", by_doctor=False)
+        subprocess.run("ip link set cnv1 mtu 1500".split(), check=True)
+        subprocess.run(["clang", "-target", "bpf", "-O2", "-xc", "-c", "-o", f"{node.dir}/o", "-"],
+                       input=b'__attribute__((section("xdp"))) int firewall() { return 2; }',
+                       check=True)
+        ip(run, 1, f"link set eth0 xdp object {node.dir}/o section xdp")
+        refused(run, 'another XDP program, "firewall"')
+        ip(run, 1, "link set eth0 xdp off", "addr flush dev eth0")
+        refused(run, "does not have the node's address")
+        ip(run, 1, "link add br0 up type bridge", "link set eth0 master br0",
+           f"addr add {node.addr}/24 dev br0")
+        refused(run, "br0 is no Ethernet card")
+        ip(run, 1, "link del br0", f"addr add {node.addr}/24 dev eth0")
+        run.up()
+        with open(f"{node.dir}/second.conf", "w", encoding="utf-8") as f:
+            f.write(kind.conf(node, run.cluster.conf(node)).replace(node.state_dir, node.dir))
+        refused(run, "give each a card of its own", by_doctor=False, conf=f.name)
+        exchange(run)
+
+
+def init(args):
+    test_init.ring(args, ["--transport", "dpdk", "--device", "eth0", "10.77.0.1", "10.77.0.2"],
+                   ["form: knet", "device: eth0"], xdp(args))
+
+
+def faults(transport, family, mixed):
+    return test_dpdk.ring(transport, family, mixed, "block", memory=96, cls=netns.CoronetXdp)
+
+
+PARTS = [("the host keeps its traffic", host_stays),
+         ("multicast, IPv4, DPDK's form", form("udp", 4, "net_af_xdp0,iface=eth0")),
+         ("multicast, IPv6", form("udp", 6)),
+         ("knet with a key, IPv6", form(KEYED, 6)),
+         ("an own address in a VLAN", own_address),
+         ("an unused interface", unused_interface),
+         ("fragments", fragments),
+         ("jumbo frames", jumbo_frames),
+         ("4 queues", queues(4, 4)),
+         ("24 queues", queues(24, 16)),
+         ("a router", router),
+         ("two links", two_links),
+         ("embedded", embedded),
+         ("refusals", refusals),
+         ("coronet init", init)]
+FULL_PARTS = [("faults, udpu", faults("udpu", 4, False)),
+              ("faults, multicast beside sockets", faults("udp", 6, True)),
+              ("faults, knet beside sockets", faults(KEYED, 4, True))]
+
+if __name__ == "__main__":
+    ARGS = vsrun.arguments(__doc__)
+    vsrun.parts(ARGS, PARTS + FULL_PARTS * ARGS.full)

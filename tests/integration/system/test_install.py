@@ -202,6 +202,8 @@ def embedded_node(tree, folder, conf, env):
     run(["cc", os.path.join(harness.FOLDER, "programs", "embedded_node.c"), "-o", out,
          *tree.pkg_config("--cflags", "--libs", "libcoronet-node")], cwd=folder)
     run([tree.bin["coronet-bench"], "suite", "--help"])
+    if "not found" in run(["env", "-i", "ldd", tree.tools + "/bench-suite/durable-writes"]):
+        raise vsrun.Failed("the suite's durable-writes does not find its libraries")
     run([tree.bin["coronet-bench"], "latency", "-n", "100", "--warmup", "0", "--api=embedded",
          "--config", conf], env=env)
 

@@ -21,6 +21,7 @@ import isolate
 import machine
 import results
 import tables
+from checks import NotRun
 from results import Results, Sheet
 from section import Options, Run, Section, Skipped, say
 from sections import SECTIONS
@@ -97,7 +98,7 @@ def measure_inside(section: Section, args: argparse.Namespace, path: Path) -> No
         isolate.enter()
         sheet.machine = machine.description()
         section.measure(Run(options, sheet))
-    except (Skipped, isolate.Unavailable) as reason:
+    except (Skipped, NotRun, isolate.Unavailable) as reason:
         sheet.skipped = str(reason)
     except KeyboardInterrupt:
         sheet.failed = "it was interrupted, or took too long"

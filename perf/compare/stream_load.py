@@ -46,6 +46,12 @@ def spinning(host: int, n_hosts: int) -> Words:
     return {"idle": "spin", "cpu": cpus[host - 1]} if n_hosts <= len(cpus) else {"idle": "yield"}
 
 
+def pin(pid: int, host: int) -> None:
+    """Moves all threads of a process to the CPU on which the host's loop would spin."""
+    for thread in os.listdir(f"/proc/{pid}/task"):
+        os.sched_setaffinity(int(thread), [sorted(os.sched_getaffinity(0))[host - 1]])
+
+
 @dataclass
 class Contender:
     """A program of perf/stream, and what it needs around it."""
@@ -121,14 +127,18 @@ class Native(Contender):
 
     setup: Setup
     idle: str = "sleep"
+    pinned: bool = False  # a host's daemon and client share a CPU
 
     @contextmanager
     def prepared(self, hosts: Sequence[int]) -> Iterator[None]:
         with self.bed.ring(self.setup, hosts):
+            for node in self.bed.cluster.nodes.values():
+                if self.pinned and node.daemon:
+                    pin(node.daemon.pid, node.id)
             yield
 
     def words(self, host: int, n_hosts: int) -> Words:
-        return {"idle": self.idle}
+        return {**(spinning(host, n_hosts) if self.pinned else {}), "idle": self.idle}
 
 
 @dataclass(frozen=True)
@@ -176,6 +186,7 @@ class Aeron(Contender):
     datagram: int = AERON_PACKET
     multicast: bool = False
     invoker: bool = True
+    pinned: bool = False  # a host's driver process and client share a CPU
 
     def environment(self) -> dict[str, str]:
         return {**AERON_SETTINGS, "AERON_MTU_LENGTH": str(self.datagram), **self.build.environment,
@@ -189,8 +200,10 @@ class Aeron(Contender):
                 shutil.rmtree(f"{self.bed.proc(host)}/root{AERON_SETTINGS['AERON_DIR']}",
                               ignore_errors=True)
                 if not self.invoker:
-                    stack.callback(finish, self.bed.cluster.popen(
-                        host, [self.build.driver], self.environment()), 0)
+                    driver = self.bed.cluster.popen(host, [self.build.driver], self.environment())
+                    stack.callback(finish, driver, 0)
+                    if self.pinned:
+                        pin(driver.pid, host)
             yield
 
     def words(self, host: int, n_hosts: int) -> Words:
@@ -199,7 +212,7 @@ class Aeron(Contender):
 
         # The slowest receiver sets the pace, as it does in a ring, so that none loses anything.
         paced = f"fc=min,g:/{n_hosts - 1}"
-        words: Words = {"idle": "yield"}
+        words: Words = {**(spinning(host, n_hosts) if self.pinned else {}), "idle": "yield"}
         if self.invoker:
             words = {"invoker": 1, **spinning(host, n_hosts)}
         if self.multicast:

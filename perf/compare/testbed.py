@@ -171,3 +171,27 @@ class Testbed:
             if not self.cluster.alive(host):
                 tail = "\n".join(self.cluster.log_text(host).splitlines()[-8:])
                 raise netns.NetnsError(f"the daemon of host {host} has ended; its log:\n{tail}")
+
+
+class Pair(Testbed):
+    """Two hosts on one veth pair, without a bridge between them."""
+
+    def __init__(self) -> None:
+        super().__init__(2)
+        nodes = self.cluster.nodes
+        for node in nodes.values():
+            node.ip("link", "del", "eth0")
+        nodes[1].ip(*"link add eth0 type veth peer name eth0 netns".split(), self.proc(2).name)
+        for node in nodes.values():
+            node.ip("link", "set", "eth0", "addrgenmode", "none")
+            node.ip("addr", "add", f"{node.addr}/24", "dev", "eth0")
+            node.ip("link", "set", "eth0", "up")
+        split_batches(self.cluster)
+
+    def __enter__(self) -> "Pair":
+        return self
+
+    def detach_xdp(self) -> None:
+        """The XDP program of a killed contender would slow the next one's sockets."""
+        for node in self.cluster.nodes.values():
+            node.ip("link", "set", "eth0", "xdp", "off")

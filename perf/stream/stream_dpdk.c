@@ -13,7 +13,7 @@
 
 /** Of Ethernet, IPv4 and UDP [bytes]. */
 #define HEADERS     42u
-#define MBUFS       4095u
+#define MBUFS       8191u
 #define MBUF_CACHE  256u
 #define DESCRIPTORS 1024u
 #define BURST       32u

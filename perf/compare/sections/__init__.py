@@ -1,13 +1,14 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Every section of the benchmark by its name, in the order in which they run."""
 
-from sections import aeron, bypass, clients, corosync, examples, failover, large, pacing, replicas
+from sections import (aeron, bypass, clients, corosync, examples, failover, large, pacing, replicas,
+                      xdp)
 
 SECTIONS = {section.name: section for section in (
     corosync.DEFAULT, corosync.LATENCY, corosync.LOAD, corosync.NODES, corosync.THROUGHPUT,
     corosync.APIS, corosync.NETWORK,
     aeron.ANSWERS, aeron.RATES,
-    bypass.DPDK, bypass.DPDK_HOP, bypass.RDMA,
+    xdp.XDP, bypass.DPDK, bypass.DPDK_HOP, bypass.RDMA,
     clients.FOOTPRINT, clients.CMAP, clients.NEIGHBOURS, clients.MISBEHAVING,
     pacing.PACING,
     *failover.SECTIONS, large.LARGE,

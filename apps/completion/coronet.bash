@@ -62,7 +62,8 @@ _coronet() {
 		--transport' ;;
 	ok-to-stop) options='--wait' ;;
 	rdma) verbs='stats status' ;;
-	replica) options='--from --since --timeout --yes' verbs='add create dump recover remove verify' ;;
+	replica) options='--from --own-state --since --timeout --yes'
+		verbs='add create dump recover remove verify' ;;
 	serve) options='--listen' ;;
 	stats) options='--prometheus' ;;
 	top) options='--all --count --interval' ;;

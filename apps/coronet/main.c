@@ -78,6 +78,7 @@ static const struct command {
 		"  --timeout SECONDS  add, remove: give up after so long without progress (10)\n"
 		"  --from INDEX       dump: begin at this entry\n"
 		"  --since TIME       dump: begin at this time, such as 2026-03-01T09:30:00Z\n"
+		"  --own-state        recover: do without a damaged snapshot\n"
 		"  --yes              recover: do not ask\n"},
 	{"top", cn_cmd_top, "live view of the ring's traffic",
 		"usage: coronet top [--all] [--interval SECONDS] [--count N]\n"

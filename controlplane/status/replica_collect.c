@@ -53,6 +53,12 @@ static void add(void *env, const struct cn_known_replica *known)
 		all->n = c->first;
 		return;
 	}
+	c->s->replica_health[all->n] =
+		(struct cn_status_replica_health){.sync_ns = CN_MAX(r->sync_ns, r->wait_ns),
+			.skew_ns = r->skew_ns,
+			.warning = r->warning,
+			.caveat = r->caveat,
+			.is_known = r->clock_ns != 0};
 	all->replica[all->n++] = (struct cn_status_replica){.reported_ns = known->reported_at,
 		.ring = r->ring,
 		.index = r->index,

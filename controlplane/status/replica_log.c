@@ -35,12 +35,15 @@ static struct cn_replica_logged log_replica(struct cn_replica_log *l, const stru
 	struct cn_replica_logged now = {.key = key_of(group, r),
 		.rollbacks = r->rollbacks,
 		.reason = r->reason,
+		.warning = cn_replica_query_warning(s, r),
 		.condition = condition};
 	struct cn_replica_logged before = find(l, now.key);
 	const char *why = cn_replica_query_why(s, r);
-	bool is_well = condition == CN_REPLICA_IS_READY || condition == CN_REPLICA_IS_LOADING;
+	bool is_well = (condition == CN_REPLICA_IS_READY || condition == CN_REPLICA_IS_LOADING) &&
+		       now.warning == CN_WARNING_NONE;
 
-	if ((now.condition != before.condition || now.reason != before.reason) &&
+	if ((now.condition != before.condition || now.reason != before.reason ||
+		    now.warning != before.warning) &&
 		cn_ratelimit_admit(
 			&l->limit, s->written_ns, CN_REPLICA_LOG_PERIOD, CN_REPLICA_LOG_LINES)) {
 		cn_log(CN_LOG_CPG, is_well ? LOG_NOTICE : LOG_WARNING,

@@ -18,6 +18,7 @@ struct cn_replica_logged {
 	uint64_t key; /**< a hash of its group, node and process */
 	uint64_t rollbacks;
 	uint32_t reason;
+	uint32_t warning;
 	uint32_t condition; /**< enum cn_replica_condition */
 };
 

@@ -69,6 +69,34 @@ uint64_t cn_replica_query_lag(const struct cn_status *s, const struct cn_replica
 	return CN_MAX(r->lag, g->index - r->index);
 }
 
+const struct cn_status_replica_health *cn_replica_query_health(
+	const struct cn_status *s, const struct cn_status_replica *r)
+{
+	return &s->replica_health[r - s->replicas.replica];
+}
+
+uint32_t cn_replica_query_warning(const struct cn_status *s, const struct cn_status_replica *r)
+{
+	return cn_replica_query_condition(s, r) != CN_REPLICA_UNRESPONSIVE
+		       ? cn_replica_query_health(s, r)->warning
+		       : CN_WARNING_NONE;
+}
+
+const char *cn_replica_query_warning_name(uint32_t warning)
+{
+	static const char *const names[CN_WARNING_N] = {
+		[CN_WARNING_NONE] = "none",
+		[CN_WARNING_TWO_GROUPS] = "histories",
+		[CN_WARNING_DISK] = "replica_disk",
+		[CN_WARNING_BEHIND] = "replica_lag",
+		[CN_WARNING_CALLBACK] = "replica_callback",
+		[CN_WARNING_UNSTORED] = "replica_log",
+		[CN_WARNING_CLOCK] = "replica_clock",
+	};
+
+	return warning < CN_WARNING_N ? names[warning] : "replica";
+}
+
 const char *cn_replica_query_why(const struct cn_status *s, const struct cn_status_replica *r)
 {
 	enum cn_replica_condition condition = cn_replica_query_condition(s, r);
@@ -153,11 +181,14 @@ static void sum_up(const struct cn_status *s, struct cn_replica_group *g)
 	for (const struct cn_status_replica *r = g->begin; r < g->end; r++) {
 		any_ready |= cn_replica_query_condition(s, r) == CN_REPLICA_IS_READY;
 		g->durable |= r->durable != 0;
+		g->is_split |= cn_replica_query_warning(s, r) == CN_WARNING_TWO_GROUPS;
 		g->n_unreported += r->reported_ns == 0;
 		g->index = CN_MAX(g->index, r->index);
 		g->rollbacks = CN_MAX(g->rollbacks, r->rollbacks);
 	}
 	g->replicas = namer != NULL ? namer->replicas : 0;
+	g->voters =
+		namer != NULL && namer->durable != 0 ? &s->replicas.voter[namer->voters_at] : NULL;
 	g->n_copies = cn_replica_query_copies(s, g, (struct cn_replica_filter){0}, &g->majority);
 	/* A durable replica that is ready still cannot commit without the others' disks. */
 	g->refuses_writes =

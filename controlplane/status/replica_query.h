@@ -26,11 +26,14 @@ struct cn_replica_group {
 	const struct cn_status_replica *begin;
 	const struct cn_status_replica *end;
 	bool durable;
-	uint32_t replicas;     /**< when all run; 0: none has said so */
-	uint32_t majority;     /**< of those */
-	uint32_t n_copies;     /**< that respond, and can be part of a majority */
+	uint32_t replicas; /**< when all run; 0: none has said so */
+	const uint32_t
+		*voters;   /**< [replicas] their ids, zero before it has begun; NULL in memory */
+	uint32_t majority; /**< of those */
+	uint32_t n_copies; /**< that respond, and can be part of a majority */
 	uint32_t n_unreported; /**< of which nothing is known */
 	bool refuses_writes;   /**< for certain, whatever the unreported ones do */
+	bool is_split;         /**< two histories work under its name */
 	uint64_t index;        /**< the highest that any has reported */
 	uint64_t rollbacks;    /**< likewise */
 };
@@ -82,6 +85,16 @@ bool cn_replica_query_is_copy(const struct cn_status *s, const struct cn_status_
  */
 uint64_t cn_replica_query_lag(const struct cn_status *s, const struct cn_replica_group *g,
 	const struct cn_status_replica *r);
+
+/** @return the rest of a replica's report. @role any */
+const struct cn_status_replica_health *cn_replica_query_health(
+	const struct cn_status *s, const struct cn_status_replica *r);
+
+/** @return the warning of a replica that responds; a later release may have others. @role any */
+uint32_t cn_replica_query_warning(const struct cn_status *s, const struct cn_status_replica *r);
+
+/** @return a warning's word in findings and JSON. @role any */
+const char *cn_replica_query_warning_name(uint32_t warning);
 
 /** @return a sentence on what keeps a replica from working; or "". @role any */
 const char *cn_replica_query_why(const struct cn_status *s, const struct cn_status_replica *r);

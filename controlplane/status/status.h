@@ -190,6 +190,9 @@ struct cn_status {
 
 	uint64_t hugepage_bytes;  /**< in clients' queues */
 	uint64_t hugepage_budget; /**< the limit of that [bytes] */
+
+	struct cn_status_replica_health
+		replica_health[CN_STATUS_REPLICAS_CAP]; /**< as `replicas` */
 };
 
 /** Where the fields behind the strings begin. */

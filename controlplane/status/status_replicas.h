@@ -35,6 +35,15 @@ struct cn_status_replica {
 	uint8_t replicas;
 };
 
+/** The rest of a report; zero from a replica or a daemon of release 0.3.0. */
+struct cn_status_replica_health {
+	uint64_t sync_ns; /**< of the last sync, or of the open request if that is longer */
+	int64_t skew_ns;
+	uint32_t warning;
+	uint16_t caveat;
+	uint16_t is_known;
+};
+
 struct cn_status_replicas {
 	uint32_t is_listed; /**< 0: this daemon does not know of replicas */
 	uint32_t n;

@@ -19,6 +19,7 @@
 #include "dataplane/cpg/cpg_groups.h"
 #include "dataplane/cpg/cpg_native.h"
 #include "dataplane/cpg/cpg_progress.h"
+#include "dataplane/cpg/cpg_reports.h"
 #include "dataplane/cpg/cpg_short.h"
 #include "dataplane/cpg/cpg_wire.h"
 #include "dataplane/totem/pack_wire.h"
@@ -125,6 +126,7 @@ struct cn_cpg {
 
 	struct cn_cpg_progress progress;
 	struct cn_cpg_short numbers;
+	struct cn_cpg_reports reports;
 };
 
 /* In cpg_clients.c. */

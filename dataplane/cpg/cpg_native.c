@@ -46,6 +46,7 @@ static void tell_view(struct cn_cpg *e, struct cn_cpg_client *c, uint64_t seq)
 	if (c->native.config == CN_CPG_CONFIG_UNTOLD && !e->syncing) {
 		tell_config(e, c);
 	}
+	cn_cpg_reports_recall(e, c);
 	ev = api->event_claim(c->client, CN_EVENT_NATIVE_VIEW, sizeof *ev);
 	c->native.view_due = false;
 	c->native.quorum = (uint8_t)quorum_of(e->order);

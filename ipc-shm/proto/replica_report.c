@@ -4,8 +4,9 @@
 
 #include "rings/base/bytes.h"
 
-#define FLAG_DURABLE 0x1u
-#define FLAG_COPY    0x2u
+#define FLAG_DURABLE  0x1u
+#define FLAG_COPY     0x2u
+#define FLAG_EXTENDED 0x4u /**< the fields from `commit` on follow the sentence */
 
 #define HOST_IS_BIG_ENDIAN (__BYTE_ORDER__ == __ORDER_BIG_ENDIAN__)
 
@@ -19,9 +20,42 @@ static void put_u64(struct cn_wr *w, uint64_t v)
 	cn_wr_u64(w, HOST_IS_BIG_ENDIAN ? __builtin_bswap64(v) : v);
 }
 
+static void put_extension(struct cn_wr *w, const struct cn_replica_report *r)
+{
+	put_u64(w, r->commit.group[0]);
+	put_u64(w, r->commit.group[1]);
+	put_u64(w, r->commit.voters_index);
+	put_u64(w, r->commit.time_ns);
+	put_u64(w, r->commit.epoch);
+	put_u64(w, r->commit.index);
+	put_u64(w, r->clock_ns);
+	put_u64(w, (uint64_t)r->skew_ns);
+	put_u64(w, r->sync_ns);
+	put_u64(w, r->wait_ns);
+	put_u32(w, r->warning);
+	cn_wr_u8(w, r->caveat);
+}
+
+static void get_extension(struct cn_rd *rd, struct cn_replica_report *r)
+{
+	r->commit.group[0] = cn_rd_u64(rd);
+	r->commit.group[1] = cn_rd_u64(rd);
+	r->commit.voters_index = cn_rd_u64(rd);
+	r->commit.time_ns = cn_rd_u64(rd);
+	r->commit.epoch = cn_rd_u64(rd);
+	r->commit.index = cn_rd_u64(rd);
+	r->clock_ns = cn_rd_u64(rd);
+	r->skew_ns = (int64_t)cn_rd_u64(rd);
+	r->sync_ns = cn_rd_u64(rd);
+	r->wait_ns = cn_rd_u64(rd);
+	r->warning = cn_rd_u32(rd);
+	r->caveat = cn_rd_u8(rd);
+}
+
 size_t cn_replica_report_encode(const struct cn_replica_report *r, uint8_t *dst)
 {
 	struct cn_wr w = cn_wr_init(dst, CN_REPLICA_REPORT_MAX);
+	const bool extended = r->clock_ns != 0;
 	uint8_t why_len = 0;
 
 	cn_assert(r->replicas <= CN_REPLICA_REPORT_VOTERS);
@@ -38,13 +72,17 @@ size_t cn_replica_report_encode(const struct cn_replica_report *r, uint8_t *dst)
 	put_u32(&w, r->id);
 	put_u32(&w, r->reason);
 	cn_wr_u8(&w, r->state);
-	cn_wr_u8(&w, (uint8_t)((r->durable ? FLAG_DURABLE : 0) | (r->is_copy ? FLAG_COPY : 0)));
+	cn_wr_u8(&w, (uint8_t)((r->durable ? FLAG_DURABLE : 0) | (r->is_copy ? FLAG_COPY : 0) |
+			       (extended ? FLAG_EXTENDED : 0)));
 	cn_wr_u8(&w, r->replicas);
 	cn_wr_u8(&w, why_len);
 	for (uint32_t i = 0; r->durable && i < r->replicas; i++) {
 		put_u32(&w, r->voters[i]);
 	}
 	cn_wr_copy(&w, r->why, why_len);
+	if (extended) {
+		put_extension(&w, r);
+	}
 	return (size_t)(w.p - dst);
 }
 
@@ -82,9 +120,32 @@ bool cn_replica_report_decode(const uint8_t *data, size_t len, struct cn_replica
 
 		r.why[i] = (char)(byte >= ' ' && byte <= '~' ? byte : '?');
 	}
+	if (flags & FLAG_EXTENDED) {
+		get_extension(&rd, &r);
+	}
 	if (!cn_rd_ok(&rd)) {
 		return false;
 	}
 	*ret = r;
 	return true;
+}
+
+bool cn_replica_report_supersedes(
+	const struct cn_replica_report *r, const struct cn_replica_report *kept)
+{
+	const struct cn_commit_point *a = &r->commit;
+	const struct cn_commit_point *b = &kept->commit;
+
+	/* A replica of release 0.3.0 tells only the voters. */
+	if (!cn_commit_point_is_set(a)) {
+		return r->durable && r->is_copy && !cn_commit_point_is_set(b);
+	}
+	if (!cn_commit_point_is_set(b) || cn_group_id_replaces(a->group, b->group)) {
+		return true;
+	}
+	if (a->group[0] == b->group[0] && a->group[1] == b->group[1]) {
+		return r->is_copy ? !cn_commit_point_is_later(b, a)
+				  : cn_commit_point_is_later(a, b);
+	}
+	return r->is_copy && !cn_group_id_replaces(b->group, a->group);
 }

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The status that a replica reports for the administrator. It travels as an ordered message of kind
- * CN_NATIVE_KIND_REPORT, which every daemon takes for its status page and gives to no member. The
- * encoding is little-endian; a later version may append fields. Pure.
+ * CN_NATIVE_KIND_REPORT, which every daemon takes for its status page and passes on to the group's
+ * durable replicas. The encoding is little-endian; a later version may append fields. Pure.
  */
 #ifndef CN_REPLICA_REPORT_H
 #define CN_REPLICA_REPORT_H
 
+#include "ipc-shm/proto/commit_point.h"
 #include "rings/base/bits.h"
 #include "rings/base/time.h"
 
@@ -23,7 +24,7 @@
 /** Bytes of the sentence, with its terminator. */
 #define CN_REPLICA_REPORT_WHY 200u
 /** Longest encoding [bytes]. */
-#define CN_REPLICA_REPORT_MAX (72u + 4u * CN_REPLICA_REPORT_VOTERS + CN_REPLICA_REPORT_WHY)
+#define CN_REPLICA_REPORT_MAX (160u + 4u * CN_REPLICA_REPORT_VOTERS + CN_REPLICA_REPORT_WHY)
 
 /** The values of enum coronet_replica_state. */
 enum cn_replica_report_state {
@@ -31,6 +32,18 @@ enum cn_replica_report_state {
 	CN_REPLICA_REPORT_LOADING = 2,
 	CN_REPLICA_REPORT_NO_QUORUM = 3,
 	CN_REPLICA_REPORT_READY = 4
+};
+
+/** What threatens a durable replica or its group, although it may be ready. The numbers travel. */
+enum cn_replica_warning {
+	CN_WARNING_NONE = 0,
+	CN_WARNING_TWO_GROUPS = 1, /**< another history works under the same name */
+	CN_WARNING_DISK = 2,       /**< a request to its disk is overdue */
+	CN_WARNING_BEHIND = 3,     /**< it does not keep up with the majority */
+	CN_WARNING_CALLBACK = 4,   /**< the program fails to save or restore a snapshot */
+	CN_WARNING_UNSTORED = 5,   /**< own_state: the log grows, as the program stores nothing */
+	CN_WARNING_CLOCK = 6,      /**< its clock differs from the majority's */
+	CN_WARNING_N
 };
 
 /** Zero what does not apply. */
@@ -48,13 +61,22 @@ struct cn_replica_report {
 	bool durable;
 	/**
 	 * It can be part of a majority now: it has caught up with the history; a durable one also
-	 * votes, is not marked, and its disk takes writes.
+	 * votes, is not marked, and keeps up.
 	 */
 	bool is_copy;
 	/** The number that majorities are of: the voting set's size, or else `replicas`. */
 	uint8_t replicas;
 	uint32_t voters[CN_REPLICA_REPORT_VOTERS]; /**< [replicas] their ids, if it is durable */
 	char why[CN_REPLICA_REPORT_WHY];           /**< a sentence for people; or empty */
+
+	/* Of durable replicas, from release 0.4.0 on. */
+	struct cn_commit_point commit; /**< the latest that it knows of */
+	uint64_t clock_ns;             /**< its wall clock */
+	int64_t skew_ns;               /**< by which that is ahead of the majority's */
+	cn_ns sync_ns;                 /**< that its last synced write took */
+	cn_ns wait_ns;                 /**< that its disk has spent on the open request */
+	uint32_t warning;              /**< enum cn_replica_warning, which `why` explains */
+	uint8_t caveat;                /**< enum cn_fs_caveat, of its directory */
 };
 
 /**
@@ -71,5 +93,15 @@ size_t cn_replica_report_encode(const struct cn_replica_report *r, uint8_t *dst)
  */
 CN_MUST_CHECK bool cn_replica_report_decode(
 	const uint8_t *data, size_t len, struct cn_replica_report *ret);
+
+/**
+ * A node remembers one report of each durable group, beyond the life of its members.
+ *
+ * @param kept all zero at first
+ * @return whether r is to be remembered instead
+ * @role any
+ */
+bool cn_replica_report_supersedes(
+	const struct cn_replica_report *r, const struct cn_replica_report *kept);
 
 #endif

@@ -132,6 +132,22 @@
 	X(durable_changes_overlap, "the set changes before its last change is committed") \
 	X(durable_change_unannounced, "an even set changes while half of it can still elect") \
 	X(durable_new_set_unflagged, "half of a new even set can elect before it is committed") \
+	X(durable_outdated_answers, "a log that lacks a known commit answers first") \
+	X(durable_sole_voter_hurries, "a sole voter elects before it has heard the other members") \
+	X(durable_founds_beside_known, "empty directories begin a group where one is known") \
+	X(durable_replaced_goes_on, "a group goes on beside the one that has replaced it") \
+	X(durable_truncates_committed, "committed entries give way to a history without them") \
+	X(durable_commit_unstored, "a restart forgets which entries are committed") \
+	X(durable_trusts_index_0, "a lost state passes for the one that began the group") \
+	X(durable_recovers_again, "a repeated recovery appends its entries again") \
+	X(durable_slow_is_copy, "a replica that does not keep up counts as a copy") \
+	X(durable_change_unproven, "the set changes to one whose disks take no writes") \
+	X(durable_fixed_timeouts, "timeouts ignore how long the disks take") \
+	X(durable_no_backoff, "a failing callback is called again at once") \
+	X(durable_rejects_for_good, "a snapshot that was rejected once is not offered again") \
+	X(durable_own_clock, "entries take their time from one clock") \
+	X(durable_twin_by_clock, "clocks decide between two processes with one id") \
+	X(durable_holds_any_log, "the log that is held for a peer has no bound") \
 	X(long_frames_stuck, "a frame that is too long for a path is not sent in segments") \
 	X(stall_not_probed, "the path to a member that misses frames is not probed at once") \
 	X(loss_shrinks_frames, "one lost probe is taken for a narrow path") \

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Fuzz target: the messages and the progress record of durable replicas. The input is ordered in a
+ * Fuzz target: the messages, records and reports of durable replicas. The input is ordered in a
  * working group of two, and again while a third replica catches up. A forged message can mislead
  * the replicas, or end one with an error; it must not break an invariant, crash or hang them.
  */
@@ -35,6 +35,10 @@ static void disturb_group(void)
 	cn_bed_open(2);
 	bed.limits.window = bed.limits.cache = 1u << 20;
 	bed.limits.log_min = 14000;
+	/* The group's id has the time of its founding, and the corpus names that id. */
+	for (uint32_t i = 0; i < CN_BED_REPLICAS; i++) {
+		bed.replicas[i].clock_offset = -(int64_t)CN_BED_EPOCH;
+	}
 	cn_bed_start(&bed.replicas[0]);
 	cn_bed_start(&bed.replicas[1]);
 	for (uint32_t i = 0; i < 30; i++) {
@@ -47,6 +51,7 @@ static void disturb_group(void)
 	cn_bed_run(0);
 	cn_bed_inject(input, input_len);
 	cn_durable_progress(bed.replicas[0].d, (struct coronet_member){99, 99}, input, input_len);
+	cn_durable_hear(bed.replicas[0].d, (struct coronet_member){99, 99}, input, input_len);
 	cn_bed_run(CN_SEC(3));
 	cn_bed_close();
 }
@@ -55,6 +60,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	void *aligned = malloc(size + 1);
 	struct cn_durable_record record;
+	struct cn_replica_report report;
 	struct cn_durable_msg m;
 
 	cn_assert(aligned != NULL);
@@ -63,7 +69,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (cn_durable_wire_decode(input, size, &m)) {
 		cn_assert(cn_durable_wire_head_len(m.header.kind) + m.len == size);
 		disturb_group();
-	} else if (cn_durable_record_decode(input, size, &record) && size == sizeof record) {
+	} else if ((cn_durable_record_decode(input, size, &record) && size == sizeof record) ||
+		   (cn_replica_report_decode(input, size, &report) && report.clock_ns != 0)) {
 		disturb_group();
 	}
 	free(aligned);

@@ -18,6 +18,8 @@ executable('send_frames', 'programs/send_frames.c', dependencies: [dep_assert_ab
 shared_library('no_malloc', 'programs/no_malloc.c')
 # Preloaded into a daemon by disks.py.
 shared_library('bad_disk', 'programs/bad_disk.c')
+# Preloaded into a replica by test_durable_edges.py.
+shared_library('slow_host', 'programs/slow_host.c')
 shared_module('stuck', 'programs/stuck.c', name_prefix: '', include_directories: root_inc,
   gnu_symbol_visibility: 'hidden')
 foreach name : ['embedded_guest', 'embedded_node']

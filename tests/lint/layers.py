@@ -128,6 +128,8 @@ EXCEPTIONS = [
      "the layout of entries; pure"),
     ("ipc-shm/replication/consensus", "ipc-shm/replication/disk_log/request.h",
      "what it asks of its directory; no code"),
+    ("ipc-shm/replication/consensus", "ipc-shm/proto/replica_report.h",
+     "replicas read each other's reports; pure"),
     ("perf", "tests/unit/dpdk/segment.h", "frames from a second station, as the tests build them"),
     ("perf", "tests/unit/support/large_conf.h", "the configuration whose cost a test counts"),
     ("perf", "tests/unit/rdma/fabric.h", "connections without a device, as the tests make them"),

@@ -20,6 +20,7 @@ cpg_copy.c.o  snprintf  same
 knet_endpoint.c.o  calloc  cn_knet_open() takes all memory, on the control thread
 knet_endpoint.c.o  free    same
 history.c.o   cn_entry_seal     entry.c of the store only computes, with libxxhash
+recover.c.o   cn_entry_seal     same
 wire.c.o      cn_entry_at       same
 log.c.o       cn_entry_follows  same
 catch_up.c.o  cn_entry_follows  same

@@ -28,6 +28,8 @@ PLAYS = {"M": "sim_narrow", "K": "sim_knet", "N": "sim_links", "S": "sim_store",
          "G": "sim_scale", "T": "sim_token_loss"}
 # Predicates of the swarms for replicas and for quorum.
 SWARMS = {"Q": "sim_quorum", "R": "sim_replica", "D": "sim_durable"}
+# Its directed plays stand in MUTANTS by their names, in place of a predicate.
+EDGES = "tests/unit/durable/test_durable_edges"
 
 # name in mutant.h: the predicate that must be among those violated
 MUTANTS = {
@@ -157,6 +159,22 @@ MUTANTS = {
     "durable_changes_overlap": "D6",
     "durable_change_unannounced": "D6",
     "durable_new_set_unflagged": "D6",
+    "durable_outdated_answers": "a_backup_waits_for_the_commit_that_a_node_remembers",
+    "durable_sole_voter_hurries": "an_old_set_does_not_outvote_the_real_one",
+    "durable_founds_beside_known": "empty_directories_found_nothing_beside_a_known_group",
+    "durable_replaced_goes_on": "a_replaced_group_ends",
+    "durable_truncates_committed": "the_last_copy_is_kept",
+    "durable_commit_unstored": "the_last_copy_is_kept",
+    "durable_trusts_index_0": "a_creator_that_has_lost_its_state_fetches_it",
+    "durable_recovers_again": "a_recovery_can_be_repeated_after_any_step",
+    "durable_slow_is_copy": "D9",
+    "durable_change_unproven": "no_change_rests_on_a_hung_disk",
+    "durable_fixed_timeouts": "writes_go_at_the_pace_of_slow_disks",
+    "durable_no_backoff": "a_rejected_snapshot_is_fetched_with_backoff",
+    "durable_rejects_for_good": "a_sole_voter_offers_its_snapshot_again",
+    "durable_own_clock": "D10",
+    "durable_twin_by_clock": "a_clone_ends_whatever_its_clock",
+    "durable_holds_any_log": "the_log_that_is_held_for_a_peer_has_a_bound",
     "admits_singly": "G1",
     "rows_whole": "G3",
     "heartbeats_unpaced": "G5",
@@ -201,7 +219,7 @@ def build(path):
         setup.append("--reconfigure")
     ninja = ["ninja", "-C", path, "-j", str(JOBS), "tests/sim/sim_swarm", "tests/sim/sim_run",
              "tests/sim/sim_dassert", "tests/sim/sim_replica", "tests/sim/sim_durable",
-             "tests/sim/sim_narrow", "tests/sim/sim_token_loss",
+             "tests/sim/sim_narrow", "tests/sim/sim_token_loss", EDGES,
              "tests/sim/sim_knet", "tests/sim/sim_links", "tests/sim/sim_quorum",
              "tests/sim/sim_store", "tests/sim/sim_scale"]
     for step in (setup, ninja, [os.path.join(path, "tests", "sim", "sim_dassert")]):
@@ -254,6 +272,9 @@ def shown_by(sound, path, name, seed):
 def judge(sound, path, name, first_seeds):
     """Whether the fault was caught, and a line about where. Notes a new seed in first_seeds."""
     predicate = MUTANTS[name]
+    if predicate.islower():
+        out = call([os.path.join(path, EDGES), name, predicate])[1]
+        return f"[  FAILED  ] {predicate}" in out, predicate
     if predicate[0] in PLAYS:
         out = call([os.path.join(path, "tests", "sim", PLAYS[predicate[0]]), "--mutant", name])[1]
         seen = re.search(rf"^violated: {predicate}: (\w+, seed \d+)", out, re.M)

@@ -4,6 +4,9 @@
 
 #include "apps/coronet/groups/replica_output.h"
 
+/** The log that a replica writes between two snapshots, and a spare segment [bytes]. */
+#define LOG_ROOM ((uint64_t)100 << 20)
+
 /** Replicas that do not report are given the benefit of the doubt: nothing says that they fail. */
 static void check_copies(
 	const struct cn_status *s, const struct cn_replica_group *g, struct cn_findings *f)
@@ -18,8 +21,7 @@ static void check_copies(
 	} else if (n < g->replicas && n <= g->majority) {
 		cn_findings_add(f, "copies",
 			"Group \"%s\" has no copy to spare: it has %u of %u, and needs %u.%s Stop "
-			"no "
-			"node or replica until coronet ok-to-stop agrees.",
+			"no node or replica until coronet ok-to-stop agrees.",
 			g->name, n, g->replicas, g->majority, cn_replica_output_causes(s, g).text);
 	} else if (n < g->replicas) {
 		cn_findings_add(f, "copies",
@@ -28,10 +30,32 @@ static void check_copies(
 	}
 }
 
+static void check_replica(const struct cn_status *s, const struct cn_replica_group *g,
+	const struct cn_status_replica *r, struct cn_findings *f)
+{
+	const uint32_t warning = cn_replica_query_warning(s, r);
+
+	if (warning != CN_WARNING_NONE) {
+		cn_findings_add(f, cn_replica_query_warning_name(warning),
+			"Replica %u of group \"%s\" on node %u: %s", r->id, g->name, r->node,
+			cn_replica_query_why(s, r));
+	}
+	if (cn_replica_query_health(s, r)->is_known != 0 &&
+		r->disk_free < CN_MAX(r->disk_bytes, LOG_ROOM)) {
+		cn_findings_add(f, "replica_space",
+			"Replica %u of group \"%s\" on node %u has %llu MiB free, which may not "
+			"hold its log and its next snapshot. Make room.",
+			r->id, g->name, r->node, (unsigned long long)(r->disk_free >> 20));
+	}
+}
+
 void cn_diagnose_replicas(const struct cn_status *s, struct cn_findings *f)
 {
 	for (struct cn_replica_group g = {0}; cn_replica_query_next(s, &g);) {
 		check_copies(s, &g, f);
+		for (const struct cn_status_replica *r = g.begin; r < g.end; r++) {
+			check_replica(s, &g, r, f);
+		}
 		if (g.rollbacks != 0) {
 			cn_findings_add(f, "rollback",
 				"Group \"%s\" has gone on from an older state, so acknowledged "

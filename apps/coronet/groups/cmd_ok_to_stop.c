@@ -17,8 +17,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/** How long a ring is watched before its replicas' reports are judged. */
-#define WATCH (CN_REPLICA_REPORT_INTERVAL * 3 / 2)
+/** How long a ring is watched. An idle replica takes two seconds to notice that its disk hangs. */
+#define WATCH (CN_REPLICA_REPORT_INTERVAL * 5 / 2)
 /** An attempt gives up if the ring has not been steady for that long within this time. */
 #define ATTEMPT_MAX CN_SEC(10)
 #define LOOK_MS     100

@@ -2,6 +2,8 @@
 /* The replicas as text and as JSON; see replica_output.h. */
 #include "apps/coronet/groups/replica_output.h"
 
+#include "ipc-shm/replication/disk_log/fs_caveat.h"
+
 #include <inttypes.h>
 
 /** Most replicas of one group whose causes are spelled out. */
@@ -45,7 +47,8 @@ static void print_heading(const struct cn_status *s, const struct cn_replica_gro
 		(void)fprintf(out, "%s %u", i == 0 ? "; voters" : "",
 			s->replicas.voter[voter->voters_at + i]);
 	}
-	(void)fprintf(out, "%s%s\n", g->refuses_writes ? "; REFUSES WRITES" : "",
+	(void)fprintf(out, "%s%s%s\n", g->is_split ? "; TWO HISTORIES" : "",
+		g->refuses_writes ? "; REFUSES WRITES" : "",
 		g->rollbacks != 0 ? "; HAS ROLLED BACK" : "");
 	(void)fprintf(out, "  %5s %8s  %-12s %12s %9s", "NODE", "PID", "STATE", "INDEX", "LAG");
 	(void)fputs(g->durable ? "    ID      DISK      FREE\n" : "\n", out);
@@ -56,6 +59,7 @@ static void print_replica(const struct cn_status *s, const struct cn_replica_gro
 {
 	enum cn_replica_condition condition = cn_replica_query_condition(s, r);
 	const char *why = cn_replica_query_why(s, r);
+	const char *caveat = cn_fs_caveat_text(cn_replica_query_health(s, r)->caveat);
 
 	(void)fprintf(out, "  %5u %8u  ", r->node, r->pid);
 	if (condition == CN_REPLICA_UNREPORTED) {
@@ -70,6 +74,9 @@ static void print_replica(const struct cn_status *s, const struct cn_replica_gro
 	}
 	if (why[0] != '\0') {
 		(void)fprintf(out, "\n%18s%s", "", why);
+	}
+	if (caveat[0] != '\0') {
+		(void)fprintf(out, "\n%18sThe directory is on %s.", "", caveat);
 	}
 	if (condition == CN_REPLICA_IS_LOADING && r->loaded != 0) {
 		(void)fprintf(
@@ -92,22 +99,54 @@ void cn_replica_output_print(const struct cn_status *s, FILE *out)
 	}
 }
 
+static bool runs(const struct cn_replica_group *g, uint32_t id)
+{
+	for (const struct cn_status_replica *r = g->begin; r < g->end; r++) {
+		if (r->id == id) {
+			return true;
+		}
+	}
+	return false;
+}
+
+/** Goes by ids where there are some: a replica that does not vote must not hide a dead voter. */
+static void append_absent(const struct cn_replica_group *g, struct cn_phrase *p)
+{
+	const bool has_ids = g->voters != NULL && g->voters[0] != 0;
+	uint32_t n = has_ids ? 0 : g->replicas - CN_MIN(g->replicas, (uint32_t)(g->end - g->begin));
+	struct cn_phrase ids = {0};
+
+	for (uint32_t i = 0; has_ids && i < g->replicas; i++) {
+		if (!runs(g, g->voters[i])) {
+			cn_phrase_append(
+				&ids, "%s %u", n++ == 0 ? ": start voter" : ",", g->voters[i]);
+		}
+	}
+	if (n != 0) {
+		cn_phrase_append(p,
+			" %u of its replicas %s not running on any node of this ring%s.", n,
+			n == 1 ? "is" : "are", ids.text);
+	}
+}
+
+static bool is_non_voter(const struct cn_replica_group *g, const struct cn_status_replica *r)
+{
+	return g->n_copies != 0 && g->voters != NULL && r->id != 0 &&
+	       !cn_replica_query_has_id(g->voters, g->replicas, r->id);
+}
+
 struct cn_phrase cn_replica_output_causes(
 	const struct cn_status *s, const struct cn_replica_group *g)
 {
-	uint32_t n_present = (uint32_t)(g->end - g->begin);
 	struct cn_phrase p = {0};
 	uint32_t n = 0;
 
-	if (n_present < g->replicas) {
-		cn_phrase_append(&p, " %u of its replicas %s not running on any node of this ring.",
-			g->replicas - n_present, g->replicas - n_present == 1 ? "is" : "are");
-	}
+	append_absent(g, &p);
 	for (const struct cn_status_replica *r = g->begin; r < g->end && n < CAUSES_MAX; r++) {
 		enum cn_replica_condition condition = cn_replica_query_condition(s, r);
 		const char *why = cn_replica_query_why(s, r);
 
-		if (condition != CN_REPLICA_IS_READY || r->is_copy == 0) {
+		if ((condition != CN_REPLICA_IS_READY || r->is_copy == 0) && !is_non_voter(g, r)) {
 			cn_phrase_append(&p, " Process %u on node %u (%s)%s%s", r->pid, r->node,
 				cn_replica_query_name(condition), why[0] != '\0' ? ": " : ".", why);
 			n++;
@@ -121,6 +160,7 @@ struct cn_phrase cn_replica_output_causes(
 static void add_report(json_t *entry, const struct cn_status *s, const struct cn_replica_group *g,
 	const struct cn_status_replica *r)
 {
+	const struct cn_status_replica_health *health = cn_replica_query_health(s, r);
 	json_t *voters;
 
 	cn_json_set_number(entry, "report_age_ms",
@@ -136,6 +176,14 @@ static void add_report(json_t *entry, const struct cn_status *s, const struct cn
 	cn_json_set_number(entry, "id", r->id);
 	cn_json_set_number(entry, "disk_bytes", r->disk_bytes);
 	cn_json_set_number(entry, "disk_free_bytes", r->disk_free);
+	if (health->is_known != 0) {
+		cn_json_set_string(entry, "file_system_caveat", cn_fs_caveat_text(health->caveat));
+		cn_json_set_number(entry, "sync_us", health->sync_ns / CN_US(1));
+		json_object_set_new(
+			entry, "clock_skew_ms", json_integer(health->skew_ns / (int64_t)CN_MS(1)));
+		cn_json_set_string(entry, "warning",
+			cn_replica_query_warning_name(cn_replica_query_warning(s, r)));
+	}
 	voters = json_array();
 	for (uint32_t i = 0; i < r->replicas; i++) {
 		json_array_append_new(voters, json_integer(s->replicas.voter[r->voters_at + i]));

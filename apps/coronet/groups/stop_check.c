@@ -51,6 +51,11 @@ static enum cn_stop_answer check_group(const struct cn_status *s, const struct c
 		&majority);
 	uint32_t n_unknown = 0;
 
+	if (g->is_split) {
+		(void)fprintf(
+			out, "Group \"%s\" has two histories. Run coronet diagnose.\n", g->name);
+		return CN_STOP_NO;
+	}
 	if (left >= majority) {
 		return CN_STOP_YES;
 	}

@@ -16,6 +16,7 @@
 
 static const struct option options[] = {
 	{"from", required_argument, NULL, 'f'},
+	{"own-state", no_argument, NULL, 'o'},
 	{"since", required_argument, NULL, 's'},
 	{"timeout", required_argument, NULL, 't'},
 	{"yes", no_argument, NULL, 'y'},
@@ -33,7 +34,7 @@ static const struct verb {
 	{"remove", cn_replica_cmd_remove, "t", ID},
 	{"verify", cn_replica_cmd_verify, "", NOTHING},
 	{"dump", cn_replica_cmd_dump, "fs", NOTHING},
-	{"recover", cn_replica_cmd_recover, "y", NOTHING},
+	{"recover", cn_replica_cmd_recover, "oy", NOTHING},
 };
 
 static bool parse_number(const char *what, const char *text, uint64_t max, uint64_t *ret)
@@ -102,6 +103,9 @@ static bool parse_option(int letter, struct cn_replica_args *args)
 	switch (letter) {
 	case 'f':
 		return parse_number("--from", optarg, INT64_MAX, &args->from);
+	case 'o':
+		args->own_state = true;
+		return true;
 	case 's':
 		return parse_time(optarg, &args->since_ns);
 	case 't':

@@ -19,11 +19,12 @@ static void show_loading(void *context, uint64_t done, uint64_t total)
 	cn_replica_cmd_progress("checking the snapshot and the log", done, total);
 }
 
-bool cn_replica_cmd_open(const char *path, bool read_only, struct cn_offline *ret)
+bool cn_replica_cmd_open(const char *path, struct cn_store_options options, struct cn_offline *ret)
 {
-	const struct cn_store_options options = {.read_only = read_only, .progress = show_loading};
-	const int rc = cn_offline_open(path, &options, ret);
+	int rc;
 
+	options.progress = show_loading;
+	rc = cn_offline_open(path, &options, ret);
 	cn_replica_cmd_progress_end();
 	if (rc < 0) {
 		(void)cn_replica_cmd_fail("%s", ret->text);
@@ -133,7 +134,8 @@ int cn_replica_cmd_verify(const struct cn_replica_args *args)
 	struct cn_offline dir;
 	int status;
 
-	if (!cn_replica_cmd_open(args->target, true, &dir)) {
+	if (!cn_replica_cmd_open(
+		    args->target, (struct cn_store_options){.read_only = true}, &dir)) {
 		return CN_CMD_FAILED;
 	}
 	cn_replica_cmd_describe(&dir);

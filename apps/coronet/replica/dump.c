@@ -93,7 +93,8 @@ int cn_replica_cmd_dump(const struct cn_replica_args *args)
 	struct cn_offline dir;
 	int status;
 
-	if (!cn_replica_cmd_open(args->target, true, &dir)) {
+	if (!cn_replica_cmd_open(
+		    args->target, (struct cn_store_options){.read_only = true}, &dir)) {
 		return CN_CMD_FAILED;
 	}
 	status = dump(&dir, args);

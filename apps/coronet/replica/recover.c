@@ -3,15 +3,14 @@
  * `coronet replica recover`: makes one directory a group of its own. That group has a new id, so a
  * replica of the old one that comes back can neither vote in it nor overwrite it.
  */
+#include "ipc-shm/replication/consensus/recover.h"
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/replica/replica.h"
-#include "ipc-shm/replication/consensus/admin.h"
 
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 static void warn(const struct cn_offline *dir)
@@ -21,15 +20,21 @@ static void warn(const struct cn_offline *dir)
 
 	cn_replica_cmd_describe(dir);
 	(void)printf(
-		"\nThis makes replica %" PRIu32 " the only voter of a new group with this "
-		"history.\nWrites after index %" PRIu64 " (%s) WILL BE LOST,\n"
+		"\nThis makes replica %" PRIu32
+		" the only voter of a new group with this history.\nWrites after index %" PRIu64
+		" (%s) WILL BE LOST,\n"
 		"also if they were acknowledged. Compare the last entry with that of every other "
 		"replica\nthat is left: the highest epoch, and then the highest index, loses "
-		"least.\nStop the other replicas first, and empty their directories before they "
-		"start again.\n",
+		"least.\nStop the other replicas first, and move their directories aside before "
+		"they start again.\n",
 		found->state.replica, found->last.index,
 		cn_replica_cmd_time(found->last.time_ns, time));
-	if (found->damaged) {
+	if (found->salvaged) {
+		(void)cn_replica_cmd_fail(
+			"%s; the snapshot will be deleted, so keep a copy. The program must have "
+			"own_state, with all writes up to index %" PRIu64,
+			dir->text, found->snapshot.point.index);
+	} else if (found->damaged) {
 		(void)cn_replica_cmd_fail(
 			"%s; all after the damage will be deleted, so keep a copy", dir->text);
 	}
@@ -44,71 +49,46 @@ static bool is_confirmed(void)
 	return fgets(answer, sizeof answer, stdin) != NULL && strcmp(answer, "yes\n") == 0;
 }
 
-/** Appends the first entry of an epoch, and the set of one. */
-static bool append_own_epoch(struct cn_offline *dir, uint64_t epoch)
-{
-	const struct cn_log_point *last = &dir->found.last;
-	struct {
-		struct cn_entry epoch;
-		struct cn_entry change;
-		struct cn_voters voters;
-	} batch = {.voters = {.index = last->index + 2,
-			   .n = 1,
-			   .flags = CN_VOTERS_RECOVERED,
-			   .ids = {dir->found.state.replica}}};
-	struct cn_store_request append = {
-		.op = CN_STORE_APPEND, .data = &batch, .len = sizeof batch};
-
-	batch.epoch = (struct cn_entry){.epoch = epoch,
-		.index = last->index + 1,
-		.time_ns = CN_MAX(CN_SEC(time(NULL)), last->time_ns),
-		.kind = CN_ENTRY_EPOCH};
-	batch.change = batch.epoch;
-	batch.change.index++;
-	batch.change.kind = CN_ENTRY_VOTERS;
-	batch.change.len = sizeof batch.voters;
-	cn_entry_seal(&batch.epoch, last->chain);
-	cn_entry_seal(&batch.change, batch.epoch.chain);
-	return cn_offline_execute(dir, &append);
-}
-
-/** The directory is marked until the last step, so a crash in between starts no group. */
 static int recover(struct cn_offline *dir)
 {
-	struct cn_store_request marked = {.op = CN_STORE_STATE, .state = dir->found.state};
-	struct cn_store_request sound;
+	struct cn_durable_recovery plan;
+	uint32_t random;
 
-	if (getentropy(marked.state.group, sizeof marked.state.group) != 0) {
+	if (getentropy(&random, sizeof random) != 0) {
 		return cn_replica_cmd_fail("no random number for the group: %s", strerror(errno));
 	}
-	marked.state.promise++;
-	marked.state.mark = CN_MARK_DAMAGE;
-	sound = marked;
-	sound.state.mark = CN_MARK_NONE;
-	if (!cn_offline_execute(dir, &marked) || !append_own_epoch(dir, marked.state.promise) ||
-		!cn_offline_execute(dir, &sound)) {
-		return cn_replica_cmd_fail("%s; mend that, and run the command again", dir->text);
+	cn_durable_plan_recovery(&dir->found, random, &plan);
+	for (uint32_t i = 0; i < plan.n_steps; i++) {
+		if (!cn_offline_execute(dir, &plan.steps[i])) {
+			return cn_replica_cmd_fail(
+				"%s; mend that, and run the command again", dir->text);
+		}
 	}
 	(void)printf("Replica %" PRIu32
-		     " is now a group of one. Start it, then start the others with "
-		     "empty directories,\nand add each with: coronet replica add GROUP ID\n",
-		sound.state.replica);
+		     " is now a group of one. Start it, then start the others with empty "
+		     "directories,\nand add each with: coronet replica add GROUP ID\n",
+		dir->found.state.replica);
 	return CN_CMD_OK;
 }
 
 int cn_replica_cmd_recover(const struct cn_replica_args *args)
 {
+	struct cn_store_options options = {
+		.read_only = true, .salvage_len = args->own_state ? UINT64_MAX : CN_STORE_NOTE_LEN};
 	struct cn_offline dir;
 	struct cn_log_point shown;
 	int status = CN_CMD_OK;
 
-	if (!cn_replica_cmd_open(args->target, true, &dir)) {
+	if (!cn_replica_cmd_open(args->target, options, &dir)) {
 		return CN_CMD_FAILED;
 	}
 	shown = dir.found.last;
 	if (shown.index == 0 || dir.found.state.replica == 0) {
-		status = cn_replica_cmd_fail("%s; no state can be recovered from this directory",
-			dir.found.damaged ? dir.text : "its log is empty");
+		status = cn_replica_cmd_fail("%s; no state can be recovered from this directory%s",
+			dir.found.damaged ? dir.text : "its log is empty",
+			dir.found.damaged && !args->own_state
+				? ", unless the program keeps its own: see --own-state"
+				: "");
 	} else {
 		warn(&dir);
 		if (!args->yes && !is_confirmed()) {
@@ -116,8 +96,9 @@ int cn_replica_cmd_recover(const struct cn_replica_args *args)
 		}
 	}
 	cn_offline_close(&dir);
+	options.read_only = false;
 	if (status != CN_CMD_OK || !cn_replica_cmd_become_owner(args->target) ||
-		!cn_replica_cmd_open(args->target, false, &dir)) {
+		!cn_replica_cmd_open(args->target, options, &dir)) {
 		return CN_CMD_FAILED;
 	}
 	status = dir.found.last.chain == shown.chain

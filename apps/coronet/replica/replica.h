@@ -17,6 +17,7 @@ struct cn_replica_args {
 	cn_ns timeout_ns;
 	uint64_t from;     /**< index; 0: the log's first */
 	uint64_t since_ns; /**< since 1970 */
+	bool own_state;
 	bool yes;
 };
 
@@ -63,7 +64,8 @@ const char *cn_replica_cmd_voters(const struct cn_voters *voters, char ret[CN_VO
  * @return false after saying why not; *ret is closed then
  * @role any
  */
-CN_MUST_CHECK bool cn_replica_cmd_open(const char *path, bool read_only, struct cn_offline *ret);
+CN_MUST_CHECK bool cn_replica_cmd_open(
+	const char *path, struct cn_store_options options, struct cn_offline *ret);
 
 /**
  * Lets root act as a directory's owner: the replica's user could not write root's new files.

@@ -125,8 +125,8 @@ static int conclude(const struct change *change)
 			name, id);
 	case CN_DURABLE_NO_MAJORITY:
 		return cn_replica_cmd_fail(
-			"%s: after that change too few voters would be running and "
-			"sound; the voters are %s: start those that are stopped first",
+			"%s: after that change too few voters would be running and keeping up; the "
+			"voters are %s: coronet groups shows which is stopped, full or slow",
 			name, voters);
 	case CN_DURABLE_LIMIT:
 		return cn_replica_cmd_fail(
@@ -136,13 +136,11 @@ static int conclude(const struct change *change)
 		return cn_replica_cmd_fail(
 			change->is_alone ? "%s: this group has no members; see coronet groups"
 					 : "%s: no replica answers; they lack a majority, or have "
-					   "no directories; see "
-					   "coronet groups",
+					   "no directories; see coronet groups",
 			name);
 	default:
-		return cn_replica_cmd_fail(
-			"%s: the change is not committed yet, and may still take "
-			"effect; run the command again",
+		return cn_replica_cmd_fail("%s: the change is not committed yet, and may still "
+					   "take effect; run the command again",
 			name);
 	}
 }
@@ -163,9 +161,8 @@ static int resize(const struct cn_replica_args *args, enum cn_durable_change kin
 	err = err != CS_OK ? err : pursue(&change);
 	(void)coronet_leave(change.group); /* the end of the process leaves too */
 	if (err != CS_OK) {
-		return cn_replica_cmd_fail(
-			"%s: the daemon is gone or too old (%s), and the change may "
-			"or may not take effect; run the command again",
+		return cn_replica_cmd_fail("%s: the daemon is gone or too old (%s), and the change "
+					   "may or may not take effect; run the command again",
 			args->target, cs_strerror(err));
 	}
 	return conclude(&change);

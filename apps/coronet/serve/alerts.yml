@@ -108,6 +108,15 @@ groups:
         annotations:
           summary: "The group {{ $labels.group }} may have lost writes. Check its data."
 
+      - alert: CoronetReplicaWarns
+        expr: coronet_replica_warning == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            The replica of {{ $labels.group }} on node {{ $labels.node }} warns of its disk, its
+            program, its clock or a second history. Run coronet diagnose.
+
       - alert: CoronetReplicaDiskLow
         expr: coronet_replica_disk_free_bytes < coronet_replica_disk_bytes
         for: 5m

@@ -24,8 +24,8 @@ static const struct family of_group[N_OF_GROUP] = {
 		"Times that its running replicas saw the group go on from an older state."},
 };
 
-/** Those from DISK on exist for durable replicas only. */
-enum { STATE, INDEX, LAG, DISK, DISK_FREE, N_OF_REPLICA };
+/** Those from DISK on exist for durable replicas only, and from SYNC on since release 0.4.0. */
+enum { STATE, INDEX, LAG, DISK, DISK_FREE, SYNC, SKEW, WARNING, N_OF_REPLICA };
 
 static const struct family of_replica[N_OF_REPLICA] = {
 	[STATE] = {"replica_state", "1 for the state that the replica is in."},
@@ -33,6 +33,9 @@ static const struct family of_replica[N_OF_REPLICA] = {
 	[LAG] = {"replica_lag", "Writes by which the replica is behind its group."},
 	[DISK] = {"replica_disk_bytes", "Size of the replica's log and snapshots."},
 	[DISK_FREE] = {"replica_disk_free_bytes", "Free space on the replica's file system."},
+	[SYNC] = {"replica_sync_seconds", "Time of the replica's last sync, or of one that hangs."},
+	[SKEW] = {"replica_clock_skew_seconds", "Lead of the replica's clock over its group's."},
+	[WARNING] = {"replica_warning", "1 if coronet diagnose has a warning of the replica."},
 };
 
 static void print_group(const struct cn_replica_group *g, unsigned family, FILE *out)
@@ -51,15 +54,20 @@ static void print_group(const struct cn_replica_group *g, unsigned family, FILE 
 static void print_replica(const struct cn_status *s, const struct cn_replica_group *g,
 	const struct cn_status_replica *r, unsigned family, FILE *out)
 {
-	const uint64_t values[N_OF_REPLICA] = {[STATE] = 1,
-		[INDEX] = r->index,
-		[LAG] = cn_replica_query_lag(s, g, r),
-		[DISK] = r->disk_bytes,
-		[DISK_FREE] = r->disk_free};
+	const struct cn_status_replica_health *health = cn_replica_query_health(s, r);
+	const double values[N_OF_REPLICA] = {[STATE] = 1,
+		[INDEX] = (double)r->index,
+		[LAG] = (double)cn_replica_query_lag(s, g, r),
+		[DISK] = (double)r->disk_bytes,
+		[DISK_FREE] = (double)r->disk_free,
+		[SYNC] = (double)health->sync_ns / (double)CN_SEC(1),
+		[SKEW] = (double)health->skew_ns / (double)CN_SEC(1),
+		[WARNING] = cn_replica_query_warning(s, r) != CN_WARNING_NONE};
 	char node[sizeof "4294967295"];
 	char pid[sizeof "4294967295"];
 
-	if ((family > STATE && r->reported_ns == 0) || (family >= DISK && r->durable == 0)) {
+	if ((family > STATE && r->reported_ns == 0) || (family >= DISK && r->durable == 0) ||
+		(family >= SYNC && health->is_known == 0)) {
 		return;
 	}
 	(void)snprintf(node, sizeof node, "%u", r->node);
@@ -69,7 +77,7 @@ static void print_replica(const struct cn_status *s, const struct cn_replica_gro
 			{family == STATE ? "state" : NULL,
 				cn_replica_query_name(cn_replica_query_condition(s, r))},
 			{0}},
-		(double)values[family]);
+		values[family]);
 }
 
 /** Names can differ in unprintable bytes alone, and a series that came twice would be refused. */

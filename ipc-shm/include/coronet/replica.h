@@ -16,9 +16,13 @@
  * disks of a majority, and survives any crashes, power failures and partitions, and the loss of a
  * minority's disks. Without one, it survives as long as a running replica holds it in memory, and
  * writes also need the ring's quorum. docs/replicas.md says exactly what survives what.
+ * Durable replicas apply only their own writes: a message of a plain member of the group is counted
+ * in `refused` and dropped, even if its sender sees it `confirmed`.
  *
  * The rules for threads and errors are those of coronet/group.h. Threads can share a replica under
  * one mutex, while one of them sleeps on coronet_fd() without it. coronet_leave() ends a replica.
+ * A durable replica starts two threads for its disk; the variable CORONET_DISK_CPUS names their
+ *CPUs.
  */
 #ifndef CORONET_REPLICA_H_DEFINED
 #define CORONET_REPLICA_H_DEFINED
@@ -38,7 +42,7 @@ extern "C" {
 struct coronet_write {
 	const void *data; /**< [len] aligned to 8 */
 	size_t len;
-	struct coronet_member sender; /**< a replica, or any other member of the group */
+	struct coronet_member sender; /**< a replica; without a directory, any member */
 	uint64_t index;               /**< 1 for the first write, and so on; durable: with gaps */
 	uint64_t number;              /**< from coronet_replica_write() if it is ours, else 0 */
 	/** Since 1970 [ns]; the same at every replica, and never decreasing. 0 unless durable. */
@@ -106,7 +110,7 @@ struct coronet_replica_config {
 	void (*restore_begin)(void *context);
 	/**
 	 * Adds one chunk, exactly as snapshot_read() made it, aligned to 8. Returns false if it is
-	 * not valid; the transfer then starts again.
+	 * not valid; the transfer then starts again (durable: after up to 8 s).
 	 */
 	bool (*restore_chunk)(void *context, const void *data, size_t len);
 	/** Optional. The snapshot is complete; apply() continues with the first write after it. */
@@ -155,6 +159,7 @@ cs_error_t coronet_replicate(coronet_group_t group, const struct coronet_replica
  * Prepares an empty directory so that its replica begins a new durable group, from the state that
  * the program has at its next start. Only a group of one, or a state that is brought along, needs
  * this. Call it on an operator's command, never at each start: the disk might just be unmounted.
+ * That replica is the only voter, whatever `replicas` is; `coronet replica add` adds the others.
  *
  * @param name of the group, as for coronet_join()
  * @return CS_OK; CS_ERR_EXIST: it holds a replica; CS_ERR_BUSY; CS_ERR_ACCESS: errno tells why
@@ -201,7 +206,7 @@ cs_error_t coronet_replica_stored(coronet_group_t group, uint64_t index);
  * @return CS_OK, also after a timeout or a signal; CS_ERR_BAD_OPERATION: not a replica, or called
  *   from a callback. These are final, so leave the group: CS_ERR_INVALID_PARAM: the running
  *   replicas have another value of `replicas`; CS_ERR_NO_SPACE: that many run already;
- *   CS_ERR_EXIST: its id is in use; CS_ERR_ACCESS: the disk has failed, or is another group's
+ *   CS_ERR_EXIST: its id is in use; CS_ERR_ACCESS: the disk has failed, or has another history
  */
 cs_error_t coronet_replica_poll(coronet_group_t group, int timeout_ms, size_t *n);
 
@@ -219,7 +224,8 @@ cs_error_t coronet_replica_status(coronet_group_t group, struct coronet_replica_
 
 /**
  * Says in a sentence, for a log, why the replica waits or has ended, or why coronet_replicate()
- * failed: which file or replicas, and what to do.
+ * failed: which file or replicas, and what to do. A ready replica warns here of a slow disk, a
+ * failing callback or a wrong clock.
  *
  * @return never NULL; empty if all is well. Valid until the next call on this handle
  */

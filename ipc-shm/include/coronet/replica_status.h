@@ -35,10 +35,12 @@ enum coronet_replica_reason {
 	CORONET_REASON_FEW_COPIES = 20, /**< in memory: a majority has yet to load the state */
 	CORONET_REASON_GROUP_FULL = 21, /**< in memory: `replicas` others are members */
 	/* The rest are final. */
-	CORONET_REASON_SETTINGS = 32,    /**< invalid, or at odds with the directory or the group */
-	CORONET_REASON_IN_USE = 33,      /**< another process has the directory, or the id */
-	CORONET_REASON_OTHER_GROUP = 34, /**< the directory belongs to another group */
-	CORONET_REASON_DISK_ERROR = 35   /**< a file cannot be opened, read, written or synced */
+	CORONET_REASON_SETTINGS = 32, /**< invalid, or at odds with the directory or the group */
+	CORONET_REASON_IN_USE = 33,   /**< another process has the directory, or the id */
+	CORONET_REASON_OTHER_GROUP =
+		34, /**< the directory is another group's, or a replaced one's */
+	CORONET_REASON_DISK_ERROR = 35, /**< a file cannot be opened, read, written or synced */
+	CORONET_REASON_DIVERGED = 36    /**< it has committed writes that the group has lost */
 };
 
 struct coronet_replica_status {

@@ -19,7 +19,12 @@ enum cn_group_option {
 	/** CN_GROUP_EVENT_PROGRESS. */
 	CN_GROUP_PROGRESS = 0x2,
 	/** A slow member slows nobody, and is disconnected at ipc.client_backlog. */
-	CN_GROUP_NO_BACKPRESSURE = 0x4
+	CN_GROUP_NO_BACKPRESSURE = 0x4,
+	/**
+	 * With CN_GROUP_PROGRESS: the replicas' reports, as messages of CN_NATIVE_KIND_REPORT. One
+	 * of node 0 is what this node remembers of the group. A daemon of release 0.3.0 gives none.
+	 */
+	CN_GROUP_REPORTS = 0x8
 };
 
 /** Further types of struct coronet_event. Their position is zero. */

@@ -72,8 +72,10 @@ static enum step take_kind(struct cn_group *g, uint32_t kind, struct coronet_eve
 			       : STEP_NONE;
 	}
 	ev->type = CN_GROUP_EVENT_KIND + kind;
-	/* An older daemon passes reports on. */
-	return g->layer != NULL && kind != CN_NATIVE_KIND_REPORT ? STEP_EVENT : STEP_NONE;
+	if (kind == CN_NATIVE_KIND_REPORT && (g->options & CN_GROUP_REPORTS) == 0) {
+		return STEP_NONE;
+	}
+	return g->layer != NULL ? STEP_EVENT : STEP_NONE;
 }
 
 static enum step take_part(

@@ -248,25 +248,13 @@ static void report(const struct cn_replica_base *r, cn_ns now)
 	struct cn_durable_status s;
 
 	describe(r, &s);
-	if (!cn_group_report_due(r->group,
-		    (uint64_t)s.base.reason << 24 | s.voters.n << 16 | s.base.state << 8 |
-			    s.is_copy,
-		    now)) {
+	if (!cn_group_report_due(r->group, cn_durable_summary(&s), now)) {
 		return;
 	}
-	out = (struct cn_replica_report){.index = s.base.index,
-		.lag = s.lag,
-		.loaded = s.base.loaded,
-		.disk_bytes = s.disk_len,
-		.disk_free = durable ? cn_replica_durable_free_space(r) : 0,
-		.rollbacks = s.base.rollbacks,
-		.id = s.base.id,
-		.reason = s.base.reason,
-		.state = (uint8_t)s.base.state,
-		.durable = durable,
-		.is_copy = s.is_copy,
-		.replicas = (uint8_t)(s.voters.n != 0 ? s.voters.n : r->config.replicas)};
-	memcpy(out.voters, s.voters.ids, s.voters.n * sizeof *out.voters);
+	cn_durable_report(&s, r->config.replicas, &out);
+	out.durable = durable;
+	out.caveat = r->caveat;
+	out.disk_free = durable ? cn_replica_durable_free_space(r) : 0;
 	cn_replica_explain(r, &s, out.why, sizeof out.why);
 	cn_group_report(r->group, &out, now);
 }

@@ -5,6 +5,8 @@
  */
 #include "ipc-shm/lib/coronet/replica_kind.h"
 #include "ipc-shm/replication/disk_log/disk_thread.h"
+#include "ipc-shm/replication/disk_log/fs_caveat.h"
+#include "rings/base/clock.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -70,6 +72,12 @@ static uint64_t host_wall_clock(void *env)
 	return CN_SEC(t.tv_sec) + (uint64_t)t.tv_nsec;
 }
 
+static cn_ns host_clock(void *env)
+{
+	(void)env;
+	return cn_clock_now();
+}
+
 /* The kind's operations. */
 
 static void event(struct cn_replica_base *r, const struct coronet_event *e, cn_ns now)
@@ -83,6 +91,9 @@ static void event(struct cn_replica_base *r, const struct coronet_event *e, cn_n
 		break;
 	case CN_GROUP_EVENT_PROGRESS:
 		cn_durable_progress(d, e->sender, e->data, e->len);
+		break;
+	case CN_GROUP_EVENT_KIND + CN_NATIVE_KIND_REPORT:
+		cn_durable_hear(d, e->sender, e->data, e->len);
 		break;
 	case CORONET_VIEW:
 		cn_durable_view(d, e->view);
@@ -212,6 +223,7 @@ static cs_error_t open_directory(struct replica *r)
 		return cn_replica_refuse(r->base.group, directory_error(rc), "%s", text);
 	}
 	r->dir_fd = open(r->path, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	r->base.caveat = (uint8_t)cn_fs_caveat_of(r->dir_fd);
 	return CS_OK;
 }
 
@@ -223,6 +235,7 @@ static cs_error_t open_protocol(struct replica *r)
 		.send = host_send,
 		.publish = host_publish,
 		.submit = host_submit,
+		.clock = host_clock,
 		.wall_clock = host_wall_clock};
 	void *memory;
 
@@ -247,8 +260,8 @@ static cs_error_t open_protocol(struct replica *r)
 static cs_error_t prepare_group(const struct replica *r)
 {
 	struct cn_group *g = r->base.group;
-	cs_error_t err = cn_group_options(
-		g, CN_GROUP_BOUNDARIES | CN_GROUP_PROGRESS | CN_GROUP_NO_BACKPRESSURE);
+	cs_error_t err = cn_group_options(g, CN_GROUP_BOUNDARIES | CN_GROUP_PROGRESS |
+						     CN_GROUP_NO_BACKPRESSURE | CN_GROUP_REPORTS);
 
 	if (err == CS_ERR_NOT_SUPPORTED) {
 		return cn_replica_refuse(g, err,

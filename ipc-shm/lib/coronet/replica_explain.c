@@ -115,14 +115,12 @@ static void in_memory(struct text t, const struct cn_replica_base *r, uint32_t r
 	} else if (reason == CORONET_REASON_FORGOTTEN) {
 		add(t,
 			"Too many replicas have restarted to be sure of the latest state. The "
-			"group goes "
-			"on when all %" PRIu32 " run.",
+			"group goes on when all %" PRIu32 " run.",
 			n);
 	} else if (reason != CORONET_REASON_NONE) {
 		add(t,
-			"Too few of the %" PRIu32
-			" replicas that know the latest state can be reached. "
-			"Start the others, or mend the network.",
+			"Too few of the %" PRIu32 " replicas that know the latest state can be "
+			"reached. Start the others, or mend the network.",
 			n);
 	}
 }
@@ -130,6 +128,13 @@ static void in_memory(struct text t, const struct cn_replica_base *r, uint32_t r
 static void new_group(
 	struct text t, const struct cn_replica_base *r, const struct cn_durable_status *s)
 {
+	if (s->remembered.n != 0) {
+		add(t, "The directory is empty, but this node knows the group.");
+		add_ids(t, "Missing", &s->remembered, &s->present);
+		add(t, " Mount the disk, or start the voters. To begin anew without them, run "
+		       "`coronet replica create`.");
+		return;
+	}
 	add(t, "%s is empty, and no running replica knows the group. ", r->config.directory);
 	if (r->config.replicas == 1) {
 		add(t, "Mount the disk; or, for a new group, run `coronet replica create` on it.");
@@ -161,6 +166,78 @@ static bool disk_trouble(struct text t, const char *directory, const struct cn_d
 	return remedy != NULL || !waits;
 }
 
+static void forgotten(struct text t, const struct cn_durable_status *s)
+{
+	bool all_here = true;
+
+	if (!s->base.complete && s->base.replicas != 0) {
+		add(t, "The program's own state is older than the log's start, and no other "
+		       "replica runs. Start one, or restore the program's files.");
+		return;
+	}
+	for (uint32_t i = 0; i < s->voters.n; i++) {
+		all_here &= contains(&s->present, s->voters.ids[i]);
+	}
+	if (s->outdated && s->marked.n == 0) {
+		add(t, "No log here has all that was committed; is one from a backup?");
+	} else {
+		add(t, "Too few replicas have a sound log.");
+	}
+	add_ids(t, "Damaged or empty", &s->marked, NULL);
+	add_ids(t, "Missing", &s->voters, &s->present);
+	add(t, " %s. Only if that cannot be, run `coronet replica recover`, which can lose writes.",
+		all_here && s->marked.n != 0 ? "Bring their disks back"
+					     : "Start the other replicas");
+}
+
+static double seconds(uint64_t ns)
+{
+	return (double)ns / (double)CN_SEC(1);
+}
+
+static void warn(struct text t, const struct cn_replica_base *r, const struct cn_durable_status *s)
+{
+	switch (s->warning) {
+	case CN_WARNING_TWO_GROUPS:
+		add(t,
+			"Two histories take writes under this name; this one is %016" PRIx64
+			"%016" PRIx64 ". Stop the replicas of one, and keep their directories.",
+			s->commit.group[0], s->commit.group[1]);
+		break;
+	case CN_WARNING_DISK:
+		add(t,
+			"The disk has not answered for %.0f s, so this is no copy. Check the disk "
+			"of %s.",
+			seconds(s->wait_ns), r->config.directory);
+		break;
+	case CN_WARNING_BEHIND:
+		add(t,
+			"The replica does not keep up, so it is no copy. A sync takes %.3f s. "
+			"Check the program, its link, and the disk of %s.",
+			seconds(s->sync_ns), r->config.directory);
+		break;
+	case CN_WARNING_CALLBACK:
+		add(t,
+			"The program's %s() fails, and is tried again. Mend it: without snapshots, "
+			"logs grow and replicas cannot catch up.",
+			s->failed_callback);
+		break;
+	case CN_WARNING_UNSTORED:
+		add(t, "The log grows until the program stores its state and calls "
+		       "coronet_replica_stored().");
+		break;
+	case CN_WARNING_CLOCK:
+		add(t,
+			"The clock differs by %+.0f s from the one that the group follows. "
+			"Synchronise the hosts' clocks.",
+			(double)s->skew_ns / (double)CN_SEC(1));
+		break;
+	case CN_WARNING_NONE:
+	case CN_WARNING_N:
+		break;
+	}
+}
+
 /** @return whether the store's text belongs to the reason */
 static bool durable(
 	struct text t, const struct cn_replica_base *r, const struct cn_durable_status *s)
@@ -176,11 +253,7 @@ static bool durable(
 		add_ids(t, "Missing", &s->voters, &s->present);
 		break;
 	case CORONET_REASON_FORGOTTEN:
-		add(t, "Too few replicas have a sound log.");
-		add_ids(t, "Damaged or empty", &s->marked, NULL);
-		add_ids(t, "Missing", &s->voters, &s->present);
-		add(t, " Bring their disks back, or run `coronet replica recover`, which can lose "
-		       "writes.");
+		forgotten(t, s);
 		break;
 	case CORONET_REASON_ELECTION:
 		add(t, "The replicas are agreeing on the history.");
@@ -189,9 +262,12 @@ static bool durable(
 		catching_up(t, s);
 		break;
 	case CORONET_REASON_NOT_ADDED:
-		add(t, "Replica %" PRIu32 " does not vote. Add it with `coronet replica add`.",
+		add(t,
+			"Replica %" PRIu32
+			" does not vote. If it is meant to, run `coronet replica add`.",
 			s->base.id);
 		add_ids(t, "Voters", &s->voters, NULL);
+		add_ids(t, "Missing", &s->voters, &s->present);
 		break;
 	case CORONET_REASON_DISK_FULL:
 	case CORONET_REASON_DISK_ERROR:
@@ -207,9 +283,14 @@ static bool durable(
 		return false;
 	case CORONET_REASON_OTHER_GROUP:
 		add(t,
-			"%s belongs to another group of this name. Check the path; empty it to "
-			"join "
-			"this group.",
+			"%s belongs to another group of this name, and may hold the only copy of "
+			"writes. Check the path. To join, move it aside and keep it.",
+			r->config.directory);
+		return true;
+	case CORONET_REASON_DIVERGED:
+		add(t,
+			"The group has lost committed writes that %s has. Keep it. To go on from "
+			"it, run `coronet replica recover`; to join without them, move it aside.",
 			r->config.directory);
 		return false;
 	case CORONET_REASON_OLD_NODE:
@@ -230,6 +311,10 @@ void cn_replica_explain(const struct cn_replica_base *r, const struct cn_durable
 	if (status->base.reason == CORONET_REASON_NO_DAEMON) {
 		no_daemon(t, r);
 	} else if (r->config.directory != NULL) {
+		if (status->warning != CN_WARNING_NONE && r->kind->error(r) == CS_OK) {
+			warn(t, r, status);
+			add(t, "%s", status->base.reason != CORONET_REASON_NONE ? " " : "");
+		}
 		if (durable(t, r, status) && status->text != NULL && status->text[0] != '\0') {
 			add(t, " Cause: %s", status->text);
 		}

@@ -31,6 +31,7 @@ struct cn_replica_base {
 	cn_ns rejoin_at;                      /**< while detached: the next attempt */
 	cs_error_t rejoin_error;              /**< while detached: of the last attempt */
 	cn_ns busy_poll; /**< how long it polls after an event, before it sleeps */
+	uint8_t caveat;  /**< enum cn_fs_caveat, of the directory */
 	struct cn_linger linger;
 };
 

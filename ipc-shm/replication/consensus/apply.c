@@ -23,14 +23,21 @@ void cn_durable_discard_state(struct cn_durable *d)
 	d->snapshot.planned = false;
 }
 
-void cn_durable_roll_back(struct cn_durable *d, uint64_t index)
+bool cn_durable_roll_back(struct cn_durable *d, uint64_t index)
 {
+	/* With syncs, a disk must have fallen back, and this may be the last copy. */
+	if (!d->config.no_sync && !CN_MUTANT(durable_truncates_committed) &&
+		(d->log.safe > index || d->log.committed > index || cn_durable_held(d) > index)) {
+		cn_durable_diverged(d);
+		return false;
+	}
 	d->history.commit = CN_MIN(d->history.commit, index);
 	d->log.safe = CN_MIN(d->log.safe, index);
 	if (cn_durable_held(d) > index) {
 		d->n_rollbacks++;
 		cn_durable_discard_state(d);
 	}
+	return true;
 }
 
 void cn_durable_adopt(struct cn_durable *d, const struct cn_snapshot_info *info)
@@ -141,7 +148,10 @@ static void apply_log(struct cn_durable *d)
 
 static void end_restore(struct cn_durable *d)
 {
+	cn_assert(d->apply.phase == CN_STATE_RESTORING);
 	cn_durable_adopt(d, &d->apply.restoring);
+	d->apply.n_rejections = 0;
+	cn_durable_note_callback(d, NULL);
 	if (d->config.restore_end != NULL && cn_durable_alive(d)) {
 		d->config.restore_end(d->config.context);
 	}
@@ -195,8 +205,24 @@ static void restore_chunk(struct cn_durable *d, const struct cn_store_request *r
 		a->phase = CN_STATE_STALE;
 		a->rejected = true;
 		d->n_restarts++;
-		cn_durable_set_text(d, "the program has rejected a chunk of the snapshot");
+		a->retry_at = d->now + 2 * cn_durable_backoff(d, ++a->n_rejections);
+		cn_durable_note_callback(d, "restore_chunk");
 	}
+}
+
+/**
+ * Whether the state that the program began with holds all that the directory's snapshot stands for.
+ * A state that was brought to the group has index 0, and so has a lost one. Only a sole voter,
+ * which has nobody to ask, takes index 0 for the brought state.
+ */
+static bool has_kept(const struct cn_durable *d, const struct cn_snapshot_info *s)
+{
+	if (d->apply.skip_to < s->protocol[CN_SNAPSHOT_LAST_WRITE]) {
+		return false;
+	}
+	return d->apply.skip_to != 0 ||
+	       ((s->flags & CN_SNAPSHOT_EXTERNAL) &&
+		       (cn_durable_is_sole_voter(d) || CN_MUTANT(durable_trusts_index_0)));
 }
 
 /** The state is stale, or older than the directory's snapshot. */
@@ -206,9 +232,13 @@ static void renew(struct cn_durable *d)
 	const struct cn_snapshot_info *s = &d->log.snapshot;
 	bool external = (s->flags & CN_SNAPSHOT_EXTERNAL) != 0;
 
-	if (a->phase == CN_STATE_WHOLE && (external || a->skip_to != 0) &&
-		a->skip_to >= s->protocol[CN_SNAPSHOT_LAST_WRITE]) {
-		cn_durable_adopt(d, s); /* the program has kept all that is in it */
+	/* No peer's snapshot has come, and the program's refusal may have passed. */
+	if (a->rejected && d->receiver.phase == CN_RECEIVER_IDLE && cn_durable_file_idle(d) &&
+		!CN_MUTANT(durable_rejects_for_good) && cn_durable_reached(d, a->retry_at)) {
+		a->rejected = d->receiver.wanted = false;
+	}
+	if (a->phase == CN_STATE_WHOLE && has_kept(d, s)) {
+		cn_durable_adopt(d, s);
 	} else if (external || a->rejected) {
 		a->phase = CN_STATE_STALE;
 		cn_durable_want_snapshot(d, s->point.index);

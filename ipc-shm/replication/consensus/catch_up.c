@@ -4,6 +4,9 @@
  * rest removed, and fetches from a peer what the cache does not hold. Checksums are chained, so if
  * the history's next entry follows one of the log, all up to that one are equal. One request is
  * open at a time, which paces the traffic by the ring, the donor and the own disk.
+ *
+ * @source Raft's log matching (Ongaro's thesis, 3.5). tests/spin/durable.pml: EQUAL_LOG,
+ *   KEEPING_EQUAL_ENTRIES
  */
 #include "ipc-shm/replication/consensus/parts.h"
 
@@ -20,12 +23,6 @@ void cn_durable_rematch(struct cn_durable *d)
 	d->log.appending = false;
 	d->receiver.wanted = false;
 	cn_durable_queue_clear(&d->catch_up.fetched);
-}
-
-void cn_durable_diverged(struct cn_durable *d)
-{
-	cn_durable_fail(d, CORONET_REASON_OTHER_GROUP,
-		"the directory holds writes that the group's history has lost");
 }
 
 void cn_durable_mismatch(struct cn_durable *d)
@@ -54,6 +51,7 @@ static void begin_search(struct cn_durable *d)
 	const struct cn_log_point *last = &d->log.last;
 	const struct cn_log_point *base = &d->history.base;
 
+	cn_assert(c->match == CN_MATCH_UNKNOWN && !d->log.appending);
 	/* An epoch numbers its entries once, so of two logs that end in it, one is a prefix. */
 	if (!c->distrust && (last->epoch == d->election.epoch ||
 				    (last->epoch == base->epoch && last->index <= base->index))) {
@@ -73,6 +71,7 @@ static void narrow(struct cn_durable *d, bool equal)
 {
 	struct cn_durable_catch_up *c = &d->catch_up;
 
+	cn_assert(c->match == CN_MATCH_PROBING && c->lo < c->probe.index && c->probe.index < c->hi);
 	if (equal || CN_MUTANT(durable_keeps_conflict)) {
 		c->lo = c->probe.index;
 	} else {
@@ -85,6 +84,7 @@ static void narrow(struct cn_durable *d, bool equal)
 
 static void probe_at(struct cn_durable *d, struct cn_log_point point)
 {
+	cn_assert(d->catch_up.match == CN_MATCH_SEARCHING || d->catch_up.match == CN_MATCH_READING);
 	d->catch_up.probe = point;
 	d->catch_up.match = CN_MATCH_PROBING;
 	if (point.index == d->history.base.index) {
@@ -109,6 +109,7 @@ static void search(struct cn_durable *d)
 	struct cn_durable_catch_up *c = &d->catch_up;
 	uint64_t index = c->hi - CN_MIN(c->step, (c->hi - c->lo) / 2);
 
+	cn_assert(c->match == CN_MATCH_SEARCHING && c->lo < c->hi);
 	if (c->hi == c->lo + 1) {
 		c->match = CN_MATCH_TRUNCATING;
 	} else if (index == d->log.last.index) {
@@ -221,7 +222,8 @@ static void ask(struct cn_durable *d)
 		c->repeated = c->asked == index;
 		c->backoff += c->repeated && c->backoff < BACKOFF_MAX;
 		c->asked = index;
-		c->deadline = d->now + (d->host.limits.first_timeout / 4 << c->backoff);
+		c->deadline = d->now +
+			      cn_durable_paced(d, d->host.limits.first_timeout / 4 << c->backoff);
 		cn_durable_wake(d, c->deadline);
 	}
 }

@@ -3,7 +3,7 @@
 #ifndef CN_DURABLE_CORE_H
 #define CN_DURABLE_CORE_H
 
-#include "ipc-shm/replication/consensus/state.h"
+#include "ipc-shm/replication/consensus/reports.h"
 #include "rings/base/assert.h"
 #include "rings/base/mutant.h"
 
@@ -15,7 +15,6 @@
 struct cn_durable {
 	struct coronet_replica_config config;
 	struct cn_durable_host host;
-	uint64_t started_ns;
 	cn_ns now, wake_at;
 	bool ticking;
 	uint32_t n_open; /**< requests to the store */
@@ -35,7 +34,9 @@ struct cn_durable {
 	struct cn_durable_receiver receiver;
 	struct cn_durable_donor donor;
 	struct cn_durable_snapshot snapshot;
-	struct cn_durable_wish wish;
+	struct cn_durable_config_request config_request;
+	struct cn_durable_health health;
+	struct cn_durable_reports reports;
 	struct cn_durable_group group;
 	struct cn_durable_election election;
 };
@@ -89,6 +90,26 @@ static inline bool cn_durable_same_group(const uint64_t a[2], const uint64_t b[2
 static inline bool cn_durable_same_point(const struct cn_log_point *a, const struct cn_log_point *b)
 {
 	return a->epoch == b->epoch && a->index == b->index && a->chain == b->chain;
+}
+
+/** Of two logs, the one whose last entry has the higher epoch is later, and then the longer. */
+static inline bool cn_durable_is_later(const struct cn_log_point *a, const struct cn_log_point *b)
+{
+	if (a->epoch != b->epoch && !CN_MUTANT(durable_longest_log_wins)) {
+		return a->epoch > b->epoch;
+	}
+	return a->index > b->index;
+}
+
+/** A log with this mark can become the history. */
+static inline bool cn_durable_may_compete(uint32_t mark)
+{
+	return mark == CN_MARK_NONE || mark == CN_MARK_REBOOT;
+}
+
+static inline bool cn_durable_same_member(struct coronet_member a, struct coronet_member b)
+{
+	return a.node == b.node && a.pid == b.pid;
 }
 
 #endif

@@ -8,7 +8,7 @@
 static void hold(struct cn_durable *d, struct cn_durable_peer *p, uint64_t index)
 {
 	p->hold_index = index;
-	p->hold_until = d->now + CN_MS(d->config.timeout_ms);
+	p->hold_until = d->now + cn_durable_paced(d, CN_MS(d->config.timeout_ms));
 }
 
 uint64_t cn_durable_unneeded(struct cn_durable *d)
@@ -23,6 +23,17 @@ uint64_t cn_durable_unneeded(struct cn_durable *d)
 		}
 	}
 	return index;
+}
+
+uint64_t cn_durable_hold_limit(const struct cn_durable *d)
+{
+	/* Beyond the length of a snapshot, the peer is better served by a new one. */
+	uint64_t len = CN_MAX(d->host.limits.log_min, d->log.snapshot_len);
+
+	for (uint32_t i = 0; i < d->group.n_peers; i++) {
+		len = CN_MAX(len, d->group.peers[i].sent_len);
+	}
+	return CN_MAX(len, d->config.retention);
 }
 
 void cn_durable_on_fetch(struct cn_durable *d, const struct cn_durable_msg *m)
@@ -102,7 +113,7 @@ static void end_transfer(struct cn_durable *d)
 	}
 }
 
-static bool begin_transfer(struct cn_durable *d, const struct cn_durable_peer *p)
+static bool begin_transfer(struct cn_durable *d, struct cn_durable_peer *p)
 {
 	struct cn_durable_donor *o = &d->donor;
 
@@ -123,7 +134,7 @@ static bool begin_transfer(struct cn_durable *d, const struct cn_durable_peer *p
 	}
 	o->chunk.to = p->incarnation;
 	o->chunk.transfer = p->pull.transfer;
-	o->chunk.n_before = 0;
+	o->chunk.n_before = p->sent_len = 0;
 	o->chunk_len = -1;
 	return true;
 }
@@ -151,7 +162,7 @@ static void serve_pull(struct cn_durable *d, struct cn_durable_peer *p)
 static bool send_chunks(struct cn_durable *d)
 {
 	struct cn_durable_donor *o = &d->donor;
-	const struct cn_durable_peer *p = cn_durable_peer(d, o->chunk.to);
+	struct cn_durable_peer *p = cn_durable_peer(d, o->chunk.to);
 
 	if (p == NULL || d->snapshot.reader != CN_READER_PEER ||
 		cn_durable_reached(d, p->hold_until)) {
@@ -171,6 +182,7 @@ static bool send_chunks(struct cn_durable *d)
 			break;
 		}
 		o->chunk.n_before++;
+		p->sent_len += m.len;
 		o->chunk_len = -1;
 		if (m.len == 0) {
 			d->counters.snapshots_sent++;

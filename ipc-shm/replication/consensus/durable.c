@@ -43,7 +43,6 @@ struct cn_durable *cn_durable_init(void *memory, const struct coronet_replica_co
 	d->config = *config;
 	d->host = *host;
 	d->error = CS_OK;
-	d->started_ns = host->wall_clock(host->env);
 	cn_durable_ring_init(&d->window.ring, carve(&rest, limits->window), limits->window);
 	cn_durable_ring_init(&d->history.cache.ring, carve(&rest, limits->cache), limits->cache);
 	cn_durable_ring_init(&d->catch_up.fetched.ring, carve(&rest, FETCHED_LEN), FETCHED_LEN);
@@ -141,7 +140,9 @@ void cn_durable_submit(struct cn_durable *d, struct cn_durable_io *io, enum cn_s
 	io->request.op = op;
 	io->open = true;
 	io->done = done;
-	d->n_open++;
+	if (d->n_open++ == 0 && cn_durable_alive(d)) {
+		d->health.busy_since = d->host.clock(d->host.env);
+	}
 	if (cn_durable_alive(d)) {
 		d->host.submit(d->host.env, &io->request);
 	}
@@ -157,6 +158,7 @@ void cn_durable_complete(struct cn_durable *d, struct cn_store_request *request)
 	if (!cn_durable_alive(d)) {
 		return;
 	}
+	cn_durable_time_request(d, request);
 	d->log.first = request->first;
 	d->log.disk_len = request->disk_len;
 	/* Requests behind one that has failed would hide its cause. */
@@ -242,16 +244,19 @@ cn_ns cn_durable_tick(struct cn_durable *d, cn_ns now)
 	 */
 	static void (*const steps[])(struct cn_durable *) = {cn_durable_catch_up_tick,
 		cn_durable_log_tick, cn_durable_history_tick, cn_durable_apply_tick,
-		cn_durable_writes_tick, cn_durable_reads_tick, cn_durable_group_tick,
-		cn_durable_election_tick, cn_durable_voters_tick, cn_durable_donor_tick,
-		cn_durable_receiver_tick, cn_durable_snapshot_tick, cn_durable_log_tick};
+		cn_durable_writes_tick, cn_durable_reads_tick, cn_durable_reports_tick,
+		cn_durable_group_tick, cn_durable_election_tick, cn_durable_voters_tick,
+		cn_durable_donor_tick, cn_durable_receiver_tick, cn_durable_snapshot_tick,
+		cn_durable_log_tick, cn_durable_health_tick};
 
 	cn_assert(!d->ticking);
 	d->now = now;
 	d->wake_at = CN_NEVER;
 	d->ticking = true;
 	if (d->log.phase == CN_LOG_OPEN) {
-		for (size_t i = 0; i < CN_ARRAY_LEN(steps) && cn_durable_alive(d); i++) {
+		for (size_t i = 0; i < CN_ARRAY_LEN(steps) && cn_durable_alive(d) &&
+				   d->log.phase == CN_LOG_OPEN;
+			i++) {
 			steps[i](d);
 		}
 	} else if (cn_durable_alive(d)) {
@@ -261,5 +266,6 @@ cn_ns cn_durable_tick(struct cn_durable *d, cn_ns now)
 		cn_durable_log_tick(d);
 	}
 	d->ticking = false;
+	cn_durable_check_scalars(d);
 	return cn_durable_alive(d) ? d->wake_at : now;
 }

@@ -10,6 +10,7 @@
 #ifndef CN_DURABLE_H
 #define CN_DURABLE_H
 
+#include "ipc-shm/proto/replica_report.h"
 #include "ipc-shm/replication/disk_log/request.h"
 #include "rings/base/bits.h"
 #include "rings/base/time.h"
@@ -55,6 +56,8 @@ struct cn_durable_host {
 	void (*publish)(void *env, const void *record, size_t len);
 	/** Queues a request for the store; cn_durable_complete() gives it back. */
 	void (*submit)(void *env, struct cn_store_request *request);
+	/** The time that cn_durable_tick() is given. */
+	cn_ns (*clock)(void *env);
 	/** The time since 1970 [ns]. */
 	uint64_t (*wall_clock)(void *env);
 };
@@ -80,7 +83,7 @@ struct cn_durable_counters {
 /** All that a status, a report or a sentence about a replica needs. */
 struct cn_durable_status {
 	struct coronet_replica_status base; /**< complete, with `reason` */
-	/** It votes, is not marked, has the epoch's first entry, and its disk takes writes. */
+	/** It votes, is not marked, has applied the epoch's first entry, and keeps up. */
 	bool is_copy;
 	uint32_t mark;                 /**< its own enum cn_store_mark */
 	uint64_t lag;                  /**< committed entries that it has not applied */
@@ -93,6 +96,17 @@ struct cn_durable_status {
 	const char *text;
 	int disk_error; /**< the errno behind DISK_FULL or DISK_ERROR, or 0 */
 	struct cn_durable_counters counters;
+	/** The voters of a group that the node remembers, if the directory is empty. */
+	struct cn_durable_ids remembered;
+	bool outdated;               /**< no log that is here reaches `commit` */
+	const char *failed_callback; /**< its name, or NULL */
+	bool waits_for_disk;         /**< `wait_ns` is long enough for the peers to know at once */
+	/* As in struct cn_replica_report. */
+	struct cn_commit_point commit;
+	uint64_t clock_ns;
+	int64_t skew_ns;
+	cn_ns sync_ns, wait_ns;
+	enum cn_replica_warning warning;
 };
 
 /** @return the memory that a replica needs [bytes]. @role any */
@@ -154,6 +168,10 @@ void cn_durable_refuse(struct cn_durable *d);
 void cn_durable_progress(
 	struct cn_durable *d, struct coronet_member sender, const void *record, size_t len);
 
+/** A member's report, own or not; or of node 0, what the node remembers. Untrusted. @role owner */
+void cn_durable_hear(
+	struct cn_durable *d, struct coronet_member sender, const void *data, size_t len);
+
 /** The oldest open disk request is complete. @role owner */
 void cn_durable_complete(struct cn_durable *d, struct cn_store_request *request);
 
@@ -194,6 +212,13 @@ enum coronet_replica_reason cn_durable_reason(const struct cn_durable *d);
 
 /** Fills in the status; `text` is valid until the next completion or tick. @role owner */
 void cn_durable_describe(const struct cn_durable *d, struct cn_durable_status *ret);
+
+/** @return a number that changes whenever a report is due at once. @role any */
+uint64_t cn_durable_summary(const struct cn_durable_status *s);
+
+/** Fills in a report, except for `ring`, `disk_free` and `why`. @role any */
+void cn_durable_report(
+	const struct cn_durable_status *s, uint32_t replicas, struct cn_replica_report *ret);
 
 /** Asserts the invariants of the whole replica. @role owner */
 void cn_durable_check(const struct cn_durable *d);

@@ -2,6 +2,9 @@
 /*
  * Proposals, promises and answers. All members of a regular configuration see them in one order, so
  * those that saw a proposal agree on the answers to it, and on the place where its epoch begins.
+ *
+ * @source Zab's discovery phase (Junqueira, Reed and Serafini, DSN 2011). tests/spin/durable.pml:
+ *   STRICT_PROMISE, SYNC_BEFORE_ANSWERING, LEAVING_OLD_EPOCH, REGULAR_CONFIGURATION
  */
 #include "ipc-shm/replication/consensus/parts.h"
 
@@ -9,6 +12,9 @@
 #define TIMEOUT_GROWTH 8u
 /** No group holds so many elections while one replica is away. */
 #define EPOCH_LEAP_MAX ((uint64_t)1 << 32)
+/** Bits of a rank for the epoch and the index of a log; the result stays below any clock. */
+#define RANK_EPOCH_BITS 20u
+#define RANK_INDEX_BITS 40u
 
 bool cn_durable_note_epoch(struct cn_durable *d, uint64_t epoch)
 {
@@ -56,6 +62,7 @@ void cn_durable_on_propose(struct cn_durable *d, const struct cn_durable_msg *m,
 		}
 		return;
 	}
+	cn_assert(d->log.phase == CN_LOG_OPEN);
 	e->phase = CN_ELECTION_OPEN;
 	e->epoch = epoch;
 	e->proposer = m->header.incarnation;
@@ -73,7 +80,24 @@ void cn_durable_on_propose(struct cn_durable *d, const struct cn_durable_msg *m,
 	}
 }
 
-/** Of two processes with one id, the one that may have forgotten gives way, or else the later. */
+/**
+ * Ranks a process that has been ready before one that has not, and then the later log first.
+ * Release 0.3.0 sends the time of its start instead, which lies between those two classes.
+ */
+static uint64_t own_rank(const struct cn_durable *d)
+{
+	const uint64_t epoch_max = ((uint64_t)1 << RANK_EPOCH_BITS) - 1;
+	const uint64_t index_max = ((uint64_t)1 << RANK_INDEX_BITS) - 1;
+
+	if (CN_MUTANT(durable_twin_by_clock)) {
+		return d->host.wall_clock(d->host.env);
+	}
+	return (uint64_t)(d->window.epoch == 0) << 63 |
+	       (epoch_max - CN_MIN(d->log.last.epoch, epoch_max)) << RANK_INDEX_BITS |
+	       (index_max - CN_MIN(d->log.last.index, index_max));
+}
+
+/** Of two processes with one id, a marked or empty one gives way, or else the higher rank. */
 static bool gives_way(const struct cn_durable_ballot *a, const struct cn_durable_ballot *b)
 {
 	bool a_sound = a->has_history && a->answer.mark == CN_MARK_NONE;
@@ -82,9 +106,8 @@ static bool gives_way(const struct cn_durable_ballot *a, const struct cn_durable
 	if (a_sound != b_sound) {
 		return b_sound;
 	}
-	return a->answer.started_ns != b->answer.started_ns
-		       ? a->answer.started_ns > b->answer.started_ns
-		       : a->incarnation > b->incarnation;
+	return a->answer.rank != b->answer.rank ? a->answer.rank > b->answer.rank
+						: a->incarnation > b->incarnation;
 }
 
 /** Both have answered one proposal, so neither is a predecessor whose leave is still to come. */
@@ -121,6 +144,23 @@ void cn_durable_on_answer(struct cn_durable *d, const struct cn_durable_msg *m)
 	}
 }
 
+/**
+ * A group that the node remembers begins again only if all its voters are here, and empty.
+ *
+ * @source tests/spin/founding.pml: KNOWN_VOTERS
+ */
+static bool lacks_remembered_voter(const struct cn_durable *d)
+{
+	const struct cn_durable_ids *voters = &d->reports.remembered_voters;
+	struct cn_durable_ids here = cn_durable_present(d);
+	const uint32_t n_here = here.n;
+
+	for (uint32_t i = 0; i < voters->n; i++) {
+		cn_durable_add_id(here.ids, &here.n, voters->ids[i]);
+	}
+	return here.n != n_here && !CN_MUTANT(durable_founds_beside_known);
+}
+
 static bool may_found(const struct cn_durable *d)
 {
 	for (uint32_t i = 0; i < d->group.n_peers; i++) {
@@ -130,7 +170,36 @@ static bool may_found(const struct cn_durable *d)
 	}
 	/* A state that holds writes comes from some group, whose directories may be unmounted. */
 	return !cn_durable_has_history(d) && d->apply.skip_to == 0 &&
-	       d->group.n_peers < d->config.replicas;
+	       d->group.n_peers < d->config.replicas && !lacks_remembered_voter(d);
+}
+
+/**
+ * A log that lacks a known commit must not complete a majority before a log that has the commit is
+ * among the answers. With sound disks that only orders the answers; after a disk has fallen back,
+ * the group waits for a true copy.
+ *
+ * @source tests/spin/durable.pml: KNOWN_COMMIT
+ */
+static bool may_answer(struct cn_durable *d)
+{
+	const struct cn_durable_group *g = &d->group;
+
+	if (cn_durable_in_epoch(d) || !cn_durable_may_compete(d->log.stored.mark)) {
+		return true;
+	}
+	if (cn_durable_is_outdated(d) && !CN_MUTANT(durable_outdated_answers)) {
+		return false;
+	}
+	if (!cn_durable_is_sole_voter(d) || CN_MUTANT(durable_sole_voter_hurries)) {
+		return true;
+	}
+	/* A created directory begins no group beside one that works. */
+	if (g->foreign_serves && d->log.last.epoch == 0) {
+		return false;
+	}
+	/* A sole voter's answer decides at once, so the other members are heard first. */
+	return CN_MAX(d->reports.n, d->election.n_ballots) + 1 >= g->n_members ||
+	       cn_durable_reached(d, g->joined_at + d->host.limits.first_timeout / 2);
 }
 
 static void answer(struct cn_durable *d)
@@ -141,7 +210,7 @@ static void answer(struct cn_durable *d)
 	struct cn_durable_msg m = {.answer = {.epoch = e->epoch,
 					   .proposer = e->proposer,
 					   .group = {s->group[0], s->group[1]},
-					   .started_ns = d->started_ns,
+					   .rank = own_rank(d),
 					   .last = d->log.last,
 					   .mark = s->mark,
 					   .replicas = (uint16_t)d->config.replicas,
@@ -150,10 +219,11 @@ static void answer(struct cn_durable *d)
 					   .voters = *cn_durable_or_founders(d, &d->log.voters[0]),
 					   .founders = s->founders}};
 
+	cn_assert(e->vote == CN_VOTE_STORED && s->promise == e->epoch);
 	if (cn_durable_send(d, CN_DURABLE_ANSWER, &m)) {
 		e->vote = CN_VOTE_SENT;
 	}
-	/* It has got its first entry since the proposal, so the group needs no founding. */
+	/* This replica has logged an entry since the proposal, so the group exists. */
 	if (e->phase == CN_ELECTION_OPEN && cn_durable_established(d) &&
 		!cn_durable_is_group(e->group)) {
 		cn_durable_call_election(d);
@@ -165,7 +235,7 @@ static void propose(struct cn_durable *d)
 	struct cn_durable_election *e = &d->election;
 	struct cn_durable_msg m = {
 		.propose = {.epoch = CN_MAX(e->highest, d->log.state.promise) + 1,
-			.time_ns = d->host.wall_clock(d->host.env)}};
+			.time_ns = cn_durable_epoch_timestamp(d)}};
 
 	if (cn_durable_send(d, CN_DURABLE_PROPOSE, &m)) {
 		e->highest = m.propose.epoch;
@@ -173,16 +243,21 @@ static void propose(struct cn_durable *d)
 	}
 }
 
-/** Calls an election if something is open and nothing has moved for the length of the timeout. */
+/**
+ * Calls an election if something is open and nothing has moved for the length of the timeout. A new
+ * election would only add to the work of slow disks, so their time does not count.
+ */
 static void watch(struct cn_durable *d)
 {
 	struct cn_durable_election *e = &d->election;
 	cn_ns first = d->host.limits.first_timeout;
 	bool open = !cn_durable_serving(d) || d->history.commit < d->history.head.index ||
 		    d->reads.round == CN_ROUND_ORDERED;
+	cn_ns allowance = open && e->phase != CN_ELECTION_NONE ? cn_durable_disk_allowance(d) : 0;
 
 	if (cn_durable_serving(d)) {
 		e->ever_served = true;
+		e->served_at = d->now;
 		e->timeout = first;
 	}
 	if (!open) {
@@ -190,11 +265,11 @@ static void watch(struct cn_durable *d)
 	} else if (e->moved || e->deadline == CN_NEVER) {
 		e->deadline = d->now + e->timeout;
 		e->overslept = false;
-	} else if (d->now >= e->deadline + first / 4 && !e->overslept) {
+	} else if (d->now >= e->deadline + allowance + first / 4 && !e->overslept) {
 		/* This process did not run, and the progress may be among its unread events. */
 		e->deadline = d->now + first / 4;
 		e->overslept = true;
-	} else if (d->now >= e->deadline) {
+	} else if (d->now >= e->deadline + allowance) {
 		e->overslept = false;
 		if (d->group.foreign_serves && !e->ever_served && !cn_durable_in_epoch(d)) {
 			cn_durable_fail(d, CORONET_REASON_OTHER_GROUP,
@@ -207,7 +282,7 @@ static void watch(struct cn_durable *d)
 		}
 	}
 	e->moved = false;
-	cn_durable_wake(d, e->deadline);
+	cn_durable_wake(d, e->deadline + allowance);
 }
 
 void cn_durable_election_tick(struct cn_durable *d)
@@ -216,7 +291,7 @@ void cn_durable_election_tick(struct cn_durable *d)
 		return;
 	}
 	watch(d);
-	if (d->election.vote == CN_VOTE_STORED) {
+	if (d->election.vote == CN_VOTE_STORED && may_answer(d)) {
 		answer(d);
 	}
 	if (d->election.due) {

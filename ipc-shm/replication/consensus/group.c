@@ -2,11 +2,6 @@
 /* The replica's place in its group: configurations, views, and what it knows of its peers. */
 #include "ipc-shm/replication/consensus/parts.h"
 
-static bool same_member(struct coronet_member a, struct coronet_member b)
-{
-	return a.node == b.node && a.pid == b.pid;
-}
-
 void cn_durable_attach(struct cn_durable *d, struct coronet_member self)
 {
 	cn_durable_detach(d);
@@ -17,7 +12,8 @@ void cn_durable_attach(struct cn_durable *d, struct coronet_member self)
 void cn_durable_detach(struct cn_durable *d)
 {
 	d->group.link = CN_LINK_DETACHED;
-	d->group.n_peers = 0;
+	d->group.n_peers = d->group.n_members = d->reports.n = 0;
+	d->reports.echo_ns = 0;
 	d->group.foreign_serves = false;
 	cn_durable_end_epoch(d);
 }
@@ -38,10 +34,10 @@ void cn_durable_regular(struct cn_durable *d)
 	cn_durable_call_election(d);
 }
 
-static bool has_left(const struct coronet_view *view, struct coronet_member member)
+bool cn_durable_has_left(const struct coronet_view *view, struct coronet_member member)
 {
 	for (uint32_t i = 0; i < view->n_left; i++) {
-		if (same_member(view->left[i], member)) {
+		if (cn_durable_same_member(view->left[i], member)) {
 			return true;
 		}
 	}
@@ -54,7 +50,7 @@ void cn_durable_view(struct cn_durable *d, const struct coronet_view *view)
 	uint32_t n = 0;
 
 	for (uint32_t i = 0; i < g->n_peers; i++) {
-		if (!has_left(view, g->peers[i].member)) {
+		if (!cn_durable_has_left(view, g->peers[i].member)) {
 			g->peers[n++] = g->peers[i];
 		}
 	}
@@ -62,6 +58,10 @@ void cn_durable_view(struct cn_durable *d, const struct coronet_view *view)
 		cn_durable_call_election(d);
 	}
 	g->n_peers = n;
+	if (view->n_members + view->n_left > g->n_members) {
+		g->joined_at = CN_NEVER;
+	}
+	cn_durable_reports_view(d, view);
 	g->n_members = view->n_members;
 	g->changed_at = CN_NEVER;
 	g->foreign_serves &= view->n_left == 0;
@@ -77,7 +77,7 @@ static struct cn_durable_peer *enter(
 	struct cn_durable_group *g = &d->group;
 	struct cn_durable_peer *p = g->peers;
 
-	while (p < g->peers + g->n_peers && !same_member(p->member, member)) {
+	while (p < g->peers + g->n_peers && !cn_durable_same_member(p->member, member)) {
 		p++;
 	}
 	if (p == g->peers + CN_DURABLE_PEERS_MAX) {
@@ -99,6 +99,15 @@ static bool is_foreign(const struct cn_durable *d, const struct cn_durable_heade
 	       !cn_durable_same_group(header->group, d->log.state.group);
 }
 
+void cn_durable_meet_group(struct cn_durable *d, const uint64_t group[2])
+{
+	if (cn_durable_established(d) && cn_group_id_replaces(group, d->log.state.group) &&
+		!CN_MUTANT(durable_replaced_goes_on)) {
+		cn_durable_fail(d, CORONET_REASON_OTHER_GROUP,
+			"`coronet replica recover` has replaced this directory's group");
+	}
+}
+
 bool cn_durable_admit(struct cn_durable *d, struct coronet_member sender,
 	const struct cn_durable_header *header, bool *ret_new)
 {
@@ -110,8 +119,11 @@ bool cn_durable_admit(struct cn_durable *d, struct coronet_member sender,
 	}
 	if (is_foreign(d, header)) {
 		d->n_refused++;
-		d->group.foreign_serves |= (header->flags & CN_DURABLE_SERVING) != 0;
-		d->group.notice_due |= header->kind == CN_DURABLE_PROPOSE && cn_durable_serving(d);
+		d->group.notice_due |= header->kind == CN_DURABLE_PROPOSE;
+		if (header->flags & CN_DURABLE_SERVING) {
+			d->group.foreign_serves = true;
+			cn_durable_meet_group(d, header->group);
+		}
 		return false;
 	}
 	/* The message counts even if the table is full: all replicas must number it alike. */
@@ -211,10 +223,9 @@ void cn_durable_change_donor(struct cn_durable *d)
 
 void cn_durable_group_tick(struct cn_durable *d)
 {
-	if (d->group.changed_at == CN_NEVER) {
-		d->group.changed_at = d->now;
-	}
-	if (d->group.notice_due) {
+	d->group.changed_at = cn_ns_min(d->group.changed_at, d->now);
+	d->group.joined_at = cn_ns_min(d->group.joined_at, d->now);
+	if (d->group.notice_due && cn_durable_serving(d)) {
 		d->group.notice_due =
 			!cn_durable_send(d, CN_DURABLE_NOTICE, &(struct cn_durable_msg){0});
 	}

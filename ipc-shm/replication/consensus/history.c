@@ -2,6 +2,9 @@
 /*
  * An epoch's entries: each replica numbers them by the ring's order, publishes how far its log has
  * them, and learns from all records which are committed.
+ *
+ * @source Raft's commit rule (Ongaro's thesis, 3.6.2). tests/spin/durable.pml: MAJORITY,
+ *   FIRST_ENTRY, SYNC_BEFORE_PUBLISHING
  */
 #include "ipc-shm/replication/consensus/parts.h"
 
@@ -10,6 +13,7 @@ void cn_durable_number(struct cn_durable *d, const struct cn_entry *entry, const
 	struct cn_durable_history *h = &d->history;
 	struct cn_entry *e = cn_durable_queue_push(&h->cache, h->head.index + 1, entry->len);
 
+	cn_assert(cn_durable_in_epoch(d));
 	if (e == NULL) {
 		e = h->scratch; /* for its checksum; the entry itself will be fetched from a peer */
 	}
@@ -30,10 +34,13 @@ void cn_durable_begin_epoch(
 {
 	struct cn_durable_history *h = &d->history;
 
+	cn_assert(d->election.phase == CN_ELECTION_OPEN);
+	if (!cn_durable_roll_back(d, base->index)) {
+		return;
+	}
 	if (!cn_durable_same_point(&h->head, base)) {
 		cn_durable_queue_clear(&h->cache);
 	}
-	cn_durable_roll_back(d, base->index);
 	h->base = h->head = *base;
 	h->voters = *voters;
 	h->n_reads = 0;
@@ -58,6 +65,7 @@ static void publish(struct cn_durable *d)
 		.logged = log->last.index,
 		.n_reads = d->history.n_reads};
 
+	cn_assert(log->stored.promise == r.epoch);
 	if (CN_MUTANT(durable_publishes_unsynced) && log->appending &&
 		cn_durable_queue_has(&d->history.cache, r.logged + 1)) {
 		r.logged = d->history.head.index;

@@ -2,6 +2,8 @@
 /*
  * The directory: loading it, and every change of its state, log and snapshot. One such request is
  * open at a time, so entries gather while the previous batch is synced.
+ *
+ * @source tests/spin/durable.pml: SYNC_BEFORE_ANSWERING, REPAIR_BEFORE_UNMARKING
  */
 #include "ipc-shm/replication/consensus/parts.h"
 
@@ -25,6 +27,31 @@ const struct cn_voters *cn_durable_or_founders(
 	const struct cn_durable *d, const struct cn_voters *voters)
 {
 	return voters->index != 0 ? voters : &d->log.state.founders;
+}
+
+bool cn_durable_is_sole_voter(const struct cn_durable *d)
+{
+	const struct cn_voters *voters = cn_durable_or_founders(d, &d->log.voters[0]);
+
+	return voters->n == 1 && voters->ids[0] == d->log.state.replica;
+}
+
+/** The directory keeps this index, so that no later process removes those entries. */
+static uint64_t committed(const struct cn_durable *d)
+{
+	return d->config.no_sync || CN_MUTANT(durable_commit_unstored)
+		       ? 0
+		       : CN_MAX(d->log.committed, d->log.safe);
+}
+
+void cn_durable_diverged(struct cn_durable *d)
+{
+	cn_assert(d->log.phase == CN_LOG_OPEN || d->log.phase == CN_LOG_DIVERGED);
+	d->log.phase = CN_LOG_DIVERGED;
+	d->log.state.committed = committed(d);
+	cn_durable_end_epoch(d);
+	cn_durable_rematch(d);
+	cn_durable_wake(d, d->now);
 }
 
 void cn_durable_disk_failed(struct cn_durable *d)
@@ -95,12 +122,11 @@ static void meet_state(struct cn_durable *d)
 			"a state that begins a new group must have state_index 0");
 	} else if (log->state.mark == CN_MARK_EMPTY) {
 		cn_durable_discard_state(d);
-	} else {
-		if (d->apply.skip_to > log->last.index && log->state.mark == CN_MARK_NONE) {
-			log->state.mark = CN_MARK_DAMAGE;
-			cn_durable_set_text(d, "the log ends before the program's state_index");
-		}
-		log->safe = CN_MAX(log->safe, CN_MIN(d->apply.skip_to, log->last.index));
+	} else if (log->state.mark == CN_MARK_NONE && d->apply.skip_to > log->last.index) {
+		log->state.mark = CN_MARK_DAMAGE;
+		cn_durable_set_text(d, "the log ends before the program's state_index");
+	} else if (log->state.mark == CN_MARK_NONE) {
+		log->safe = CN_MAX(log->safe, d->apply.skip_to);
 	}
 }
 
@@ -108,6 +134,8 @@ static void loaded(struct cn_durable *d, const struct cn_store_request *r)
 {
 	struct cn_durable_log *log = &d->log;
 	const struct cn_store_found *f = &log->found;
+	/* Damage can bring back entries that were removed, so a marked log vouches for none. */
+	const uint64_t vouched = f->state.mark == CN_MARK_NONE ? f->last.index : 0;
 	bool creates;
 
 	if (!succeeded(d, r)) {
@@ -129,8 +157,9 @@ static void loaded(struct cn_durable *d, const struct cn_store_request *r)
 	log->snapshot = f->snapshot;
 	log->snapshot_len = f->snapshot_len;
 	log->padding = f->padding;
-	log->safe = CN_MAX(CN_MIN(log->safe, f->last.index), f->snapshot.point.index);
-	log->trimmed = 0;
+	log->committed = CN_MIN(f->state.committed, vouched);
+	log->safe = CN_MAX(CN_MIN(log->safe, vouched), f->snapshot.point.index);
+	log->trimmed = log->capped = 0;
 	log->check_at = CN_NEVER;
 	creates = cn_durable_is_group(f->state.group) && f->state.founders.n == 0 &&
 		  !cn_durable_established(d);
@@ -254,6 +283,7 @@ static void append(struct cn_durable *d, struct cn_durable_queue *q)
 		cn_durable_wake(d, d->now);
 		return;
 	}
+	cn_assert(log->appending && !log->io.open);
 	r->data = first;
 	memcpy(log->next_voters, log->voters, sizeof log->voters);
 	if (d->history.voters.index > log->last.index) {
@@ -267,13 +297,21 @@ static void update_state(struct cn_durable *d)
 {
 	struct cn_durable_log *log = &d->log;
 
+	/* A created directory has its first snapshot, and is the group's only founder. */
+	if (log->state.founders.n == 0 && log->last.epoch == 0 && log->last.index != 0 &&
+		log->state.mark == CN_MARK_NONE) {
+		log->state.founders = log->snapshot.voters;
+	}
 	/*
 	 * What has gathered is appended before the promise: replicas that have seen the same order
 	 * then have the same log, and none needs to fetch or truncate.
 	 */
 	if (d->election.vote == CN_VOTE_DUE && (source(d) == NULL || log->full)) {
+		cn_assert(d->election.phase != CN_ELECTION_NONE &&
+			  log->state.promise <= d->election.epoch);
 		log->appending = false;
 		log->state.promise = d->election.epoch;
+		log->state.committed = committed(d);
 		d->election.vote = CN_VOTE_STORING;
 		if (CN_MUTANT(durable_promises_again) && log->stored.promise == d->election.epoch) {
 			d->election.vote = CN_VOTE_STORED;
@@ -306,6 +344,20 @@ static bool may_try(struct cn_durable *d)
 	return cn_durable_reached(d, log->retry_at);
 }
 
+static void truncate_log(struct cn_durable *d, uint64_t index)
+{
+	struct cn_durable_log *log = &d->log;
+
+	/* The state need not come from a damaged log's entries, so this shows no loss. */
+	if (log->state.mark != CN_MARK_NONE && log->safe <= index && cn_durable_held(d) > index) {
+		cn_durable_discard_state(d);
+	}
+	if (cn_durable_roll_back(d, index)) {
+		log->io.request.index = index;
+		cn_durable_submit(d, &log->io, CN_STORE_TRUNCATE, truncated);
+	}
+}
+
 static void change(struct cn_durable *d)
 {
 	struct cn_durable_log *log = &d->log;
@@ -315,13 +367,13 @@ static void change(struct cn_durable *d)
 	if (memcmp(&log->state, &log->stored, sizeof log->state) != 0) {
 		r->state = log->state;
 		cn_durable_submit(d, &log->io, CN_STORE_STATE, state_stored);
+	} else if (log->phase == CN_LOG_DIVERGED) {
+		cn_durable_fail(d, CORONET_REASON_DIVERGED, "the group has lost committed entries");
 	} else if (d->snapshot.file == CN_FILE_WHOLE) {
 		cn_durable_submit(d, &log->io, CN_STORE_SNAPSHOT_COMMIT, installed);
 	} else if (d->catch_up.match == CN_MATCH_TRUNCATING && cn_durable_in_epoch(d) &&
 		   d->election.vote >= CN_VOTE_STORED && log->last.index > d->catch_up.lo) {
-		r->index = d->catch_up.lo;
-		cn_durable_roll_back(d, r->index);
-		cn_durable_submit(d, &log->io, CN_STORE_TRUNCATE, truncated);
+		truncate_log(d, d->catch_up.lo);
 	} else if (source(d) != NULL) {
 		append(d, source(d));
 	} else {
@@ -339,11 +391,17 @@ static bool trim(struct cn_durable *d)
 
 		index = CN_MIN(index, unneeded);
 	}
-	if (index <= log->trimmed) {
+	if (index > log->trimmed) {
+		log->trimmed = log->io.request.index = index;
+		log->io.request.keep = d->config.retention;
+	} else if (CN_MAX(log->trimmed, log->capped) < log->snapshot.point.index &&
+		   !CN_MUTANT(durable_holds_any_log)) {
+		/* A peer that never catches up must not fill this disk. */
+		log->capped = log->io.request.index = log->snapshot.point.index;
+		log->io.request.keep = cn_durable_hold_limit(d);
+	} else {
 		return false;
 	}
-	log->trimmed = log->io.request.index = index;
-	log->io.request.keep = d->config.retention;
 	cn_durable_submit(d, &log->io, CN_STORE_TRIM, trimmed);
 	return true;
 }
@@ -381,6 +439,7 @@ void cn_durable_log_tick(struct cn_durable *d)
 		return;
 	}
 	update_state(d);
+	log->io.request.committed = committed(d);
 	if (check_files(d)) {
 		return;
 	}

@@ -1,10 +1,10 @@
 # The protocol of durable replicas. It is sans-I/O, so the simulator links it too.
 durable_lib = static_library('durable',
-  'apply.c', 'catch_up.c', 'donor.c', 'durable.c', 'election.c', 'group.c', 'history.c', 'log.c',
-  'queue.c', 'reads.c', 'receiver.c', 'snapshot.c', 'status.c', 'tally.c', 'voters.c', 'wire.c',
-  'writes.c',
+  'apply.c', 'catch_up.c', 'donor.c', 'durable.c', 'election.c', 'group.c', 'health.c',
+  'history.c', 'log.c', 'median.c', 'queue.c', 'reads.c', 'receiver.c', 'recover.c', 'reports.c',
+  'snapshot.c', 'status.c', 'tally.c', 'voters.c', 'wire.c', 'writes.c',
   include_directories: replica_inc,
   gnu_symbol_visibility: 'hidden',
   pic: true)
 dep_durable = declare_dependency(link_with: durable_lib, include_directories: replica_inc,
-  dependencies: dep_store)
+  dependencies: [dep_replica_report, dep_store])

@@ -23,6 +23,10 @@ void cn_durable_submit(struct cn_durable *d, struct cn_durable_io *io, enum cn_s
 
 /* group.c */
 
+/** @return whether the view lists this member as gone. @role owner */
+bool cn_durable_has_left(const struct coronet_view *view, struct coronet_member member);
+/** Ends the replica if a recovery has replaced its group by this one. @role owner */
+void cn_durable_meet_group(struct cn_durable *d, const uint64_t group[2]);
 /** Notes who has sent a message. @return false if it is to be ignored. @role owner */
 bool cn_durable_admit(struct cn_durable *d, struct coronet_member sender,
 	const struct cn_durable_header *header, bool *ret_new);
@@ -77,6 +81,10 @@ bool cn_durable_established(const struct cn_durable *d);
 /** @return these voters if an entry has named them, else the founders. @role owner */
 const struct cn_voters *cn_durable_or_founders(
 	const struct cn_durable *d, const struct cn_voters *voters);
+/** @return whether the log's last set has this replica and no other. @role owner */
+bool cn_durable_is_sole_voter(const struct cn_durable *d);
+/** Ends a replica whose log cannot be cut back to the history, and keeps that log. @role owner */
+void cn_durable_diverged(struct cn_durable *d);
 /** Leaves the epoch, and has the directory loaded again. @role owner */
 void cn_durable_disk_failed(struct cn_durable *d);
 /** Submits the next change of the directory. @role owner */
@@ -88,8 +96,6 @@ void cn_durable_log_tick(struct cn_durable *d);
 void cn_durable_rematch(struct cn_durable *d);
 /** The history's next entry does not follow a log that seemed to be its prefix. @role owner */
 void cn_durable_mismatch(struct cn_durable *d);
-/** Ends a replica whose log cannot be cut back to the history. @role owner */
-void cn_durable_diverged(struct cn_durable *d);
 /** Takes what a donor has read. @role owner */
 void cn_durable_on_entries(struct cn_durable *d, const struct cn_durable_msg *m);
 /** Searches, and fetches. @role owner */
@@ -116,6 +122,8 @@ void cn_durable_on_fetch(struct cn_durable *d, const struct cn_durable_msg *m);
 void cn_durable_on_pull(struct cn_durable *d, const struct cn_durable_msg *m);
 /** @return the highest index that no peer needs from this log. @role owner */
 uint64_t cn_durable_unneeded(struct cn_durable *d);
+/** @return the most log before the snapshot that is held for peers [bytes]. @role owner */
+uint64_t cn_durable_hold_limit(const struct cn_durable *d);
 /** Serves those requests. @role owner */
 void cn_durable_donor_tick(struct cn_durable *d);
 
@@ -150,8 +158,8 @@ void cn_durable_snapshot_tick(struct cn_durable *d);
 uint64_t cn_durable_held(const struct cn_durable *d);
 /** Has the state built again from the snapshot and the log. @role owner */
 void cn_durable_discard_state(struct cn_durable *d);
-/** The history goes on differently behind this index. @role owner */
-void cn_durable_roll_back(struct cn_durable *d, uint64_t index);
+/** The history goes on differently behind this index. @return false: diverged. @role owner */
+CN_MUST_CHECK bool cn_durable_roll_back(struct cn_durable *d, uint64_t index);
 /** The program's state is that of this snapshot. @role owner */
 void cn_durable_adopt(struct cn_durable *d, const struct cn_snapshot_info *info);
 /** Restores, and applies. @role owner */
@@ -173,6 +181,15 @@ void cn_durable_writes_tick(struct cn_durable *d);
 void cn_durable_on_read(struct cn_durable *d, const struct cn_durable_msg *m);
 /** Reports the reads that are ready, and sends the next READ. @role owner */
 void cn_durable_reads_tick(struct cn_durable *d);
+
+/* status.c */
+
+/** @return the latest set that this replica knows. @role owner */
+const struct cn_voters *cn_durable_known_voters(const struct cn_durable *d);
+/** @return the replicas in the view that have spoken, and this one. @role owner */
+struct cn_durable_ids cn_durable_present(const struct cn_durable *d);
+/** Asserts the invariants that take constant time. @role owner */
+void cn_durable_check_scalars(const struct cn_durable *d);
 
 /* voters.c */
 

@@ -3,6 +3,8 @@
  * Reads that cannot be stale. One ordered message stands for all reads that have gathered. Every
  * write that was acknowledged before is ordered before it, unless a later epoch has begun; that is
  * ruled out once a majority's records show that they saw the message in this epoch.
+ *
+ * @source Raft's read index (Ongaro's thesis, 6.4)
  */
 #include "ipc-shm/replication/consensus/parts.h"
 

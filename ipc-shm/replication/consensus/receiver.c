@@ -65,7 +65,7 @@ void cn_durable_on_chunk(struct cn_durable *d, const struct cn_durable_msg *m)
 	r->heard = true;
 	if (m->len == 0) {
 		r->phase = CN_RECEIVER_IDLE;
-		r->deadline = d->now + d->host.limits.first_timeout / 8;
+		r->deadline = d->now + cn_durable_backoff(d, r->n_attempts++);
 	}
 }
 
@@ -120,7 +120,7 @@ static void go_on(struct cn_durable *d)
 
 	if (r->heard) {
 		r->heard = false;
-		r->deadline = d->now + CN_MS(d->config.timeout_ms);
+		r->deadline = d->now + cn_durable_paced(d, CN_MS(d->config.timeout_ms));
 	}
 	if (cn_durable_peer(d, r->pull.to) == NULL || cn_durable_reached(d, r->deadline) ||
 		(r->pull.n_received != 0 && d->snapshot.file != CN_FILE_OPEN)) {
@@ -134,6 +134,9 @@ void cn_durable_receiver_tick(struct cn_durable *d)
 {
 	struct cn_durable_receiver *r = &d->receiver;
 
+	if (!r->wanted && cn_durable_current(d)) {
+		r->n_attempts = 0;
+	}
 	if (r->phase == CN_RECEIVER_IDLE) {
 		begin(d);
 	}
@@ -143,7 +146,7 @@ void cn_durable_receiver_tick(struct cn_durable *d)
 	if (r->phase == CN_RECEIVER_ENDED) {
 		(void)pull(d, 0); /* else the donor's timeout ends its part */
 		r->phase = CN_RECEIVER_IDLE;
-		r->deadline = d->now + d->host.limits.first_timeout / 8;
+		r->deadline = d->now + cn_durable_backoff(d, r->n_attempts++);
 		cn_durable_wake(d, r->deadline);
 	}
 }

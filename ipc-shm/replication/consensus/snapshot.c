@@ -30,6 +30,7 @@ bool cn_durable_snapshot_open(
 {
 	cn_assert(d->snapshot.reader == CN_READER_NONE && d->apply.phase == CN_STATE_WHOLE);
 	if (!cn_durable_alive(d) || !d->config.snapshot_begin(d->config.context)) {
+		cn_durable_note_callback(d, "snapshot_begin");
 		return false;
 	}
 	d->snapshot.reader = reader;
@@ -54,7 +55,14 @@ long cn_durable_snapshot_read(struct cn_durable *d, void *buf)
 {
 	long len = cn_durable_alive(d) ? d->config.snapshot_read(d->config.context, buf) : -1;
 
-	return len <= (long)CORONET_CHUNK_MAX ? len : -1;
+	if (len < 0 || len > (long)CORONET_CHUNK_MAX) {
+		cn_durable_note_callback(d, "snapshot_read");
+		return -1;
+	}
+	if (len == 0) {
+		cn_durable_note_callback(d, NULL);
+	}
+	return len;
 }
 
 bool cn_durable_file_idle(const struct cn_durable *d)
@@ -137,6 +145,7 @@ void cn_durable_file_committed(struct cn_durable *d, bool ok)
 		return;
 	}
 	d->apply.rejected = false;
+	s->n_failures = 0;
 	if (s->received) {
 		d->counters.snapshots_fetched++;
 		s->base_len = d->apply.applied_len;
@@ -162,6 +171,11 @@ static bool is_due(const struct cn_durable *d)
 
 	if (d->log.phase == CN_LOG_CREATING) {
 		return true;
+	}
+	/* Once the program has stored a write, a start with index 0 must show as a lost state. */
+	if ((d->log.snapshot.flags & CN_SNAPSHOT_EXTERNAL) && d->apply.stored != 0 &&
+		d->log.snapshot.protocol[CN_SNAPSHOT_LAST_WRITE] == 0) {
+		enough = 0;
 	}
 	return log_len >= enough && d->apply.last_write != 0 &&
 	       d->apply.point.index > d->log.snapshot.point.index &&
@@ -199,7 +213,7 @@ static void take(struct cn_durable *d)
 		s->info_len = d->apply.applied_len;
 		cn_durable_file_begin(d, &info, false);
 	} else {
-		s->retry_at = d->now + d->host.limits.first_timeout;
+		s->retry_at = d->now + cn_durable_backoff(d, ++s->n_failures);
 		cn_durable_wake(d, s->retry_at);
 	}
 }
@@ -236,7 +250,7 @@ void cn_durable_snapshot_tick(struct cn_durable *d)
 	}
 	if (s->file == CN_FILE_ABANDONED && !s->io.open) {
 		s->file = CN_FILE_NONE;
-		s->retry_at = d->now + d->host.limits.first_timeout;
+		s->retry_at = d->now + cn_durable_backoff(d, ++s->n_failures);
 		cn_durable_submit(d, &s->io, CN_STORE_SNAPSHOT_ABORT, step_done);
 	}
 }

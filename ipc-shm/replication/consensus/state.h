@@ -31,6 +31,7 @@ struct cn_durable_peer {
 	struct cn_durable_pull pull;
 	uint64_t hold_index; /**< it needs the log behind this index, */
 	cn_ns hold_until;    /**< unless it is silent until then */
+	uint64_t sent_len;   /**< of the last snapshot that it was sent [bytes] */
 };
 
 /** group.c */
@@ -39,6 +40,7 @@ struct cn_durable_group {
 	struct coronet_member self;
 	uint32_t n_members;
 	cn_ns changed_at;    /**< the last view; CN_NEVER until the next tick */
+	cn_ns joined_at;     /**< the last view with a new member; likewise */
 	bool foreign_serves; /**< replicas of another group work under this group's name */
 	bool notice_due;
 	uint32_t n_peers;
@@ -66,6 +68,7 @@ struct cn_durable_election {
 	bool overslept; /**< the deadline was put off, because no tick came near it */
 	bool ever_served;
 	cn_ns timeout, deadline;
+	cn_ns served_at;                      /**< the last tick in a working epoch */
 	enum coronet_replica_reason obstacle; /**< why the answers so far decide nothing */
 	uint32_t n_ballots;
 	struct cn_durable_ballot ballots[CN_DURABLE_PEERS_MAX];
@@ -85,7 +88,13 @@ struct cn_durable_history {
 
 /** log.c: the directory. */
 struct cn_durable_log {
-	enum { CN_LOG_UNLOADED, CN_LOG_LOADING, CN_LOG_CREATING, CN_LOG_OPEN } phase;
+	enum {
+		CN_LOG_UNLOADED,
+		CN_LOG_LOADING,
+		CN_LOG_CREATING,
+		CN_LOG_OPEN,
+		CN_LOG_DIVERGED /**< the replica ends once `state.committed` is stored */
+	} phase;
 	struct cn_durable_io io; /**< one at a time, for all that changes the fields below */
 	struct cn_store_found found;
 	struct cn_store_state state;  /**< as it is to be */
@@ -98,6 +107,8 @@ struct cn_durable_log {
 	uint64_t snapshot_len, disk_len;
 	uint64_t padding;    /**< of the batches that were appended since that snapshot [bytes] */
 	uint64_t safe;       /**< the entries up to here are on this disk and committed */
+	uint64_t committed;  /**< the same, by the state file or a report; applies nothing */
+	uint64_t capped;     /**< the snapshot at which the log held for peers was last limited */
 	uint64_t trimmed;    /**< the index of the last TRIM */
 	bool appending;      /**< the cache's and fetched entries continue this log */
 	bool full;           /**< or short of descriptors or memory */
@@ -139,9 +150,10 @@ struct cn_durable_receiver {
 	bool wanted;
 	struct cn_durable_pull pull; /**< as last sent, but with the present `n_received` */
 	struct coronet_member donor;
-	bool heard;     /**< a chunk has come since the last tick */
-	uint64_t bytes; /**< so far */
-	cn_ns deadline; /**< IDLE: of the next attempt; ACTIVE: of the next chunk */
+	bool heard;          /**< a chunk has come since the last tick */
+	uint64_t bytes;      /**< so far */
+	uint32_t n_attempts; /**< since the replica last had a current state */
+	cn_ns deadline;      /**< IDLE: of the next attempt; ACTIVE: of the next chunk */
 };
 
 /** donor.c */
@@ -166,9 +178,10 @@ struct cn_durable_snapshot {
 	bool full;    /**< the last write of a received one has met a full disk */
 	bool yielded; /**< an own one has given way to a peer's, and none was taken since */
 	struct cn_snapshot_info info;
-	uint64_t info_len; /**< `applied_len` at that snapshot, */
-	uint64_t base_len; /**< and at the last one */
-	bool planned;      /**< with own_state: `info` waits for cn_durable_stored() */
+	uint64_t info_len;   /**< `applied_len` at that snapshot, */
+	uint64_t base_len;   /**< and at the last one */
+	bool planned;        /**< with own_state: `info` waits for cn_durable_stored() */
+	uint32_t n_failures; /**< of snapshots in a row */
 	cn_ns retry_at;
 	struct cn_durable_io io, chunk_io[CN_DURABLE_CHUNKS];
 	uint64_t n_submitted, n_written; /**< chunks of all files */
@@ -182,9 +195,11 @@ struct cn_durable_apply {
 	struct cn_voters voters;   /**< in force there */
 	uint64_t last_write;       /**< the index of the last write among them */
 	uint64_t applied_len;      /**< of all applied entries [bytes] */
-	uint64_t skip_to; /**< with own_state: the state began with the writes up to here */
-	uint64_t stored;  /**< likewise: it is on the program's disk up to here */
-	bool rejected;    /**< the program does not accept the directory's snapshot */
+	uint64_t skip_to;      /**< with own_state: the state began with the writes up to here */
+	uint64_t stored;       /**< likewise: it is on the program's disk up to here */
+	bool rejected;         /**< the program does not accept the directory's snapshot */
+	uint32_t n_rejections; /**< in a row */
+	cn_ns retry_at;        /**< of that snapshot, unless a peer's has come */
 	struct cn_snapshot_info restoring;
 	uint64_t restored; /**< [bytes] */
 	struct cn_durable_io io;
@@ -212,7 +227,7 @@ struct cn_durable_reads {
 };
 
 /** voters.c: the administrator's last request. */
-struct cn_durable_wish {
+struct cn_durable_config_request {
 	struct cn_durable_request request; /**< `id` is zero if there is none */
 	bool fresh;                        /**< it has no reply yet */
 	cn_ns expires;

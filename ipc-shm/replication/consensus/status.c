@@ -2,13 +2,13 @@
 /* What a durable replica says about itself, and the check of its invariants. */
 #include "ipc-shm/replication/consensus/parts.h"
 
-static const struct cn_voters *known_voters(const struct cn_durable *d)
+const struct cn_voters *cn_durable_known_voters(const struct cn_durable *d)
 {
 	return d->history.voters.n != 0 ? &d->history.voters
 					: cn_durable_or_founders(d, &d->log.voters[0]);
 }
 
-static struct cn_durable_ids present(const struct cn_durable *d)
+struct cn_durable_ids cn_durable_present(const struct cn_durable *d)
 {
 	struct cn_durable_ids list = {0};
 
@@ -25,11 +25,11 @@ static struct cn_durable_ids present(const struct cn_durable *d)
 
 static uint32_t n_voters_present(const struct cn_durable *d)
 {
-	struct cn_durable_ids list = present(d);
+	struct cn_durable_ids list = cn_durable_present(d);
 	uint32_t n = 0;
 
 	for (uint32_t i = 0; i < list.n; i++) {
-		n += cn_durable_is_voter(known_voters(d), list.ids[i]);
+		n += cn_durable_is_voter(cn_durable_known_voters(d), list.ids[i]);
 	}
 	return n;
 }
@@ -38,11 +38,23 @@ static enum coronet_replica_reason without_epoch(const struct cn_durable *d)
 {
 	enum coronet_replica_reason obstacle = d->election.obstacle;
 
+	/* A replica that holds its answer back may see no tally. */
+	if (d->election.phase == CN_ELECTION_OPEN && cn_durable_is_outdated(d)) {
+		const cn_ns steady = d->now - cn_ns_min(d->now, CN_MAX(d->group.changed_at,
+									d->election.served_at));
+
+		if (2 * n_voters_present(d) <= cn_durable_known_voters(d)->n) {
+			return CORONET_REASON_NO_MAJORITY;
+		}
+		return steady > d->host.limits.first_timeout + cn_durable_disk_allowance(d)
+			       ? CORONET_REASON_FORGOTTEN
+			       : CORONET_REASON_ELECTION;
+	}
 	if (obstacle == CORONET_REASON_FORGOTTEN || obstacle == CORONET_REASON_NEW_GROUP) {
 		return obstacle;
 	}
 	if (obstacle == CORONET_REASON_NO_MAJORITY &&
-		2 * n_voters_present(d) <= known_voters(d)->n) {
+		2 * n_voters_present(d) <= cn_durable_known_voters(d)->n) {
 		return obstacle;
 	}
 	return CORONET_REASON_ELECTION;
@@ -71,9 +83,9 @@ enum coronet_replica_reason cn_durable_reason(const struct cn_durable *d)
 		return without_epoch(d);
 	}
 	if (d->apply.phase != CN_STATE_WHOLE) {
-		/* It needs a peer's snapshot. */
-		return d->group.n_peers == 0 ? CORONET_REASON_FORGOTTEN
-					     : CORONET_REASON_CATCHING_UP;
+		/* The state has to come from a peer's snapshot. */
+		return d->group.n_peers == 0 && !d->apply.rejected ? CORONET_REASON_FORGOTTEN
+								   : CORONET_REASON_CATCHING_UP;
 	}
 	if (d->receiver.wanted || d->catch_up.asked != 0 || d->apply.io.open) {
 		return CORONET_REASON_CATCHING_UP;
@@ -83,11 +95,11 @@ enum coronet_replica_reason cn_durable_reason(const struct cn_durable *d)
 
 static void describe_group(const struct cn_durable *d, struct cn_durable_status *ret)
 {
-	const struct cn_voters *voters = known_voters(d);
+	const struct cn_voters *voters = cn_durable_known_voters(d);
 
 	ret->base.voters = ret->voters.n = voters->n;
 	memcpy(ret->voters.ids, voters->ids, sizeof voters->ids);
-	ret->present = present(d);
+	ret->present = cn_durable_present(d);
 	for (uint32_t i = 0; i < d->election.n_ballots; i++) {
 		const struct cn_durable_ballot *b = &d->election.ballots[i];
 
@@ -96,6 +108,8 @@ static void describe_group(const struct cn_durable *d, struct cn_durable_status 
 		}
 	}
 	if (!cn_durable_in_epoch(d)) {
+		ret->outdated = cn_durable_is_outdated(d);
+		ret->remembered = d->reports.remembered_voters;
 		return;
 	}
 	ret->base.replicas = n_voters_present(d);
@@ -104,8 +118,8 @@ static void describe_group(const struct cn_durable *d, struct cn_durable_status 
 		bool current = r != NULL && r->logged > d->history.base.index;
 
 		ret->base.current += current;
-		ret->is_copy |= current && voters->ids[i] == d->log.state.replica && !d->log.full &&
-				!d->receiver.wanted;
+		ret->is_copy |= current && voters->ids[i] == d->log.state.replica &&
+				ret->base.reason == CORONET_REASON_NONE;
 	}
 }
 
@@ -121,6 +135,7 @@ void cn_durable_describe(const struct cn_durable *d, struct cn_durable_status *r
 		.disk_len = d->log.disk_len,
 		.text = d->text,
 		.disk_error = d->log.error,
+		.commit = d->reports.known,
 		.counters = d->counters};
 	ret->base = (struct coronet_replica_status){
 		.state = reason == CORONET_REASON_NONE          ? CORONET_REPLICA_READY
@@ -140,9 +155,41 @@ void cn_durable_describe(const struct cn_durable *d, struct cn_durable_status *r
 		.epoch = d->log.stored.promise,
 		.logged = d->log.last.index};
 	describe_group(d, ret);
+	cn_durable_describe_health(d, ret);
 }
 
-void cn_durable_check(const struct cn_durable *d)
+uint64_t cn_durable_summary(const struct cn_durable_status *s)
+{
+	/* Epochs and sets only grow, so their sum changes with each. */
+	return (s->base.epoch + s->commit.epoch + s->commit.voters_index) << 32 |
+	       s->base.reason << 24 | s->voters.n << 16 | s->base.state << 12 |
+	       (uint32_t)s->warning << 4 | (uint32_t)s->waits_for_disk << 1 | s->is_copy;
+}
+
+void cn_durable_report(
+	const struct cn_durable_status *s, uint32_t replicas, struct cn_replica_report *ret)
+{
+	*ret = (struct cn_replica_report){.index = s->base.index,
+		.lag = s->lag,
+		.loaded = s->base.loaded,
+		.disk_bytes = s->disk_len,
+		.rollbacks = s->base.rollbacks,
+		.id = s->base.id,
+		.reason = s->base.reason,
+		.state = (uint8_t)s->base.state,
+		.durable = true,
+		.is_copy = s->is_copy,
+		.replicas = (uint8_t)(s->voters.n != 0 ? s->voters.n : replicas),
+		.commit = s->commit,
+		.clock_ns = s->clock_ns,
+		.skew_ns = s->skew_ns,
+		.sync_ns = s->sync_ns,
+		.wait_ns = s->wait_ns,
+		.warning = s->warning};
+	memcpy(ret->voters, s->voters.ids, s->voters.n * sizeof *ret->voters);
+}
+
+void cn_durable_check_scalars(const struct cn_durable *d)
 {
 	const struct cn_durable_history *h = &d->history;
 	const struct cn_durable_window *w = &d->window;
@@ -151,8 +198,6 @@ void cn_durable_check(const struct cn_durable *d)
 	if (!cn_durable_alive(d)) {
 		return;
 	}
-	cn_durable_queue_check(&h->cache);
-	cn_durable_queue_check(&d->catch_up.fetched);
 	cn_assert(cn_durable_queue_empty(&h->cache) || h->cache.next == h->head.index + 1);
 	cn_assert(h->base.index <= h->head.index && h->commit <= h->head.index);
 	cn_assert(log->safe <= log->last.index && log->snapshot.point.index <= log->last.index);
@@ -169,5 +214,14 @@ void cn_durable_check(const struct cn_durable *d)
 	}
 	if (cn_durable_follows(d)) {
 		cn_assert(log->last.index <= h->head.index);
+	}
+}
+
+void cn_durable_check(const struct cn_durable *d)
+{
+	cn_durable_check_scalars(d);
+	if (cn_durable_alive(d)) {
+		cn_durable_queue_check(&d->history.cache);
+		cn_durable_queue_check(&d->catch_up.fetched);
 	}
 }

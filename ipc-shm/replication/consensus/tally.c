@@ -2,6 +2,10 @@
 /*
  * What the answers of an election decide: the history, the founding of a group, or nothing yet. The
  * decision depends on the answers and the view alone, so that it is the same at every replica.
+ *
+ * @source Raft's election restriction (Ongaro's thesis, 3.6.1); Protocol-Aware Recovery (Alagappan
+ *   et al., FAST 2018). tests/spin/durable.pml: LATEST_EPOCH, LATEST_SET, MARK,
+ *   MAJORITY_DURING_CHANGE; founding.pml: ALL_FOUNDERS, EMPTY_FOUNDERS
  */
 #include "ipc-shm/replication/consensus/parts.h"
 
@@ -21,14 +25,6 @@ static bool trusted(const struct cn_durable *d, const struct cn_durable_answer *
 	       (a->mark == CN_MARK_NONE || (trust == REBOOTED && a->mark == CN_MARK_REBOOT));
 }
 
-static bool later(const struct cn_log_point *a, const struct cn_log_point *b)
-{
-	if (a->epoch != b->epoch && !CN_MUTANT(durable_longest_log_wins)) {
-		return a->epoch > b->epoch;
-	}
-	return a->index > b->index;
-}
-
 static const struct cn_durable_answer *latest(const struct cn_durable *d, enum trust trust)
 {
 	const struct cn_durable_answer *best = NULL;
@@ -37,7 +33,7 @@ static const struct cn_durable_answer *latest(const struct cn_durable *d, enum t
 		const struct cn_durable_answer *a = &d->election.ballots[i].answer;
 
 		if (trusted(d, a, trust) && a->voters.n != 0 &&
-			(best == NULL || later(&a->last, &best->last))) {
+			(best == NULL || cn_durable_is_later(&a->last, &best->last))) {
 			best = a;
 		}
 	}
@@ -66,7 +62,8 @@ static uint32_t count(const struct cn_durable *d, const struct cn_voters *voters
  * Half of a set meets each of its majorities. It can miss a majority of the set before or after, so
  * a set that is new or about to change needs more than half.
  */
-static bool remembers(const struct cn_durable *d, const struct cn_voters *voters, enum trust trust)
+static bool has_intact_quorum(
+	const struct cn_durable *d, const struct cn_voters *voters, enum trust trust)
 {
 	bool changing = (voters->flags & CN_VOTERS_CHANGING) != 0;
 
@@ -85,9 +82,11 @@ static void decide(struct cn_durable *d, const struct cn_durable_answer *winner)
 {
 	struct cn_store_state *s = &d->log.state;
 
+	cn_assert(winner->voters.n != 0);
 	if (!cn_durable_same_group(s->group, winner->group)) {
 		if (cn_durable_established(d)) {
-			cn_durable_end_epoch(d); /* another group got its first entry to it since */
+			cn_durable_end_epoch(
+				d); /* this replica has joined another group meanwhile */
 			return;
 		}
 		if (s->mark == CN_MARK_NONE && !CN_MUTANT(durable_empty_is_sound)) {
@@ -109,13 +108,16 @@ static void elect(struct cn_durable *d)
 	const struct cn_durable_answer *best = latest(d, SOUND);
 
 	if (best != NULL && 2 * count(d, &best->voters, ANY) > best->voters.n &&
-		remembers(d, &best->voters, SOUND)) {
+		has_intact_quorum(d, &best->voters, SOUND)) {
+		/* The replicas that have answered did not know of a commit that they lack. */
+		d->n_rollbacks += cn_durable_same_group(best->group, d->reports.known.group) &&
+				  !cn_durable_reaches_commit(d, &best->last, &best->voters);
 		decide(d, best);
 		return;
 	}
 	best = latest(d, REBOOTED);
 	if (best != NULL && count(d, &best->voters, ANY) == best->voters.n &&
-		remembers(d, &best->voters, REBOOTED)) {
+		has_intact_quorum(d, &best->voters, REBOOTED)) {
 		d->n_rollbacks++;
 		decide(d, best);
 		return;
@@ -140,7 +142,8 @@ static const struct cn_durable_answer *all_stored(
 			cn_durable_same_group(b->answer.group, a->group) &&
 			memcmp(&b->answer.founders, &a->founders, sizeof a->founders) == 0) {
 			cn_durable_add_id(found.ids, &found.n, b->id);
-			best = later(&b->answer.last, &best->last) ? &b->answer : best;
+			best = cn_durable_is_later(&b->answer.last, &best->last) ? &b->answer
+										 : best;
 		}
 	}
 	return found.n != 0 && found.n == a->founders.n && best->voters.n != 0 ? best : NULL;
@@ -179,7 +182,7 @@ static bool all_present(const struct cn_durable *d, struct cn_voters *ret)
 }
 
 /** A new group takes two elections: one to store its id everywhere, and one that finds it there. */
-static void found(struct cn_durable *d)
+static void bootstrap(struct cn_durable *d)
 {
 	struct cn_durable_election *e = &d->election;
 	const struct cn_durable_answer *best = all_stored(d, &e->ballots[e->n_ballots - 1].answer);
@@ -204,11 +207,12 @@ void cn_durable_tally(struct cn_durable *d)
 {
 	bool begun = false;
 
+	cn_assert(d->election.phase == CN_ELECTION_OPEN && d->election.n_ballots != 0);
 	for (uint32_t i = 0; i < d->election.n_ballots; i++) {
 		begun |= d->election.ballots[i].has_history;
 	}
 	if (!begun) {
-		found(d);
+		bootstrap(d);
 	} else if (cn_durable_is_group(d->election.group)) {
 		elect(d);
 	} else {

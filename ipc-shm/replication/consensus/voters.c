@@ -3,11 +3,14 @@
  * Changes of the voting set. Each replica judges an administrator's request, and offers the next
  * set once it knows the present one and the epoch's first entry to be committed. The first offer in
  * the order becomes an entry, and is in force from there on.
+ *
+ * @source Raft's single-server changes (Ongaro's thesis, 4.1). tests/spin/durable.pml:
+ *   SINGLE_CHANGE, COMMITTED_CHANGE, COMMITTED_FIRST_ENTRY, FLAG_ON_NEW_SET
  */
 #include "ipc-shm/replication/consensus/parts.h"
 
 /** A request that is not repeated is forgotten after so many first timeouts. */
-#define WISH_TIMEOUTS 3u
+#define REQUEST_TIMEOUTS 3u
 
 bool cn_durable_is_voter(const struct cn_voters *voters, uint32_t id)
 {
@@ -68,27 +71,26 @@ void cn_durable_on_voters(
 
 void cn_durable_on_request(struct cn_durable *d, const struct cn_durable_msg *m)
 {
-	d->wish.request = m->request;
-	d->wish.fresh = true;
-	d->wish.expires = CN_NEVER;
-	d->wish.commit = d->history.commit;
+	d->config_request.request = m->request;
+	d->config_request.fresh = true;
+	d->config_request.expires = CN_NEVER;
+	d->config_request.commit = d->history.commit;
 }
 
-static struct cn_voters wished_set(const struct cn_durable *d)
+static struct cn_voters requested_set(const struct cn_durable *d)
 {
 	const struct cn_voters *now = &d->history.voters;
 	struct cn_voters next = {.index = now->index};
 
 	for (uint32_t i = 0; i < now->n; i++) {
-		if (now->ids[i] != d->wish.request.id) {
+		if (now->ids[i] != d->config_request.request.id) {
 			next.ids[next.n++] = now->ids[i];
 		}
 	}
-	if (d->wish.request.change == CN_DURABLE_ADD) {
-		cn_durable_add_id(next.ids, &next.n, d->wish.request.id);
+	if (d->config_request.request.change == CN_DURABLE_ADD) {
+		cn_durable_add_id(next.ids, &next.n, d->config_request.request.id);
 	}
-	/* Until it is committed, a later epoch may go on with the old set, unseen by half of this.
-	 */
+	/* While the new set is not committed, a later epoch may go on with the old one. */
 	next.flags =
 		next.n % 2 == 0 && !CN_MUTANT(durable_new_set_unflagged) ? CN_VOTERS_CHANGING : 0;
 	return next;
@@ -109,29 +111,39 @@ static bool progress_of(const struct cn_durable *d, uint32_t id, uint64_t *ret)
 	return found;
 }
 
+/** Whether a majority of this set keeps up, and has logged this index. */
+static bool majority_has(const struct cn_durable *d, const struct cn_voters *voters, uint64_t index)
+{
+	uint32_t n = 0;
+
+	for (uint32_t i = 0; i < voters->n; i++) {
+		const struct cn_durable_record *r = cn_durable_record_of(d, voters->ids[i]);
+
+		n += r != NULL && ((r->logged >= index && cn_durable_keeps_up(d, r->logged)) ||
+					  CN_MUTANT(durable_change_unproven));
+	}
+	return 2 * n > voters->n;
+}
+
 /** @return CN_DURABLE_UNDER_WAY if nothing but earlier entries keeps the set from changing */
 static enum cn_durable_outcome judge(
 	const struct cn_durable *d, const struct cn_voters *next, uint64_t *ret_index)
 {
-	const struct cn_durable_request *wish = &d->wish.request;
-	uint32_t n_sound = 0;
+	const struct cn_durable_request *request = &d->config_request.request;
 
 	if (next->n == 0 || next->n == d->history.voters.n) {
 		return CN_DURABLE_LIMIT;
 	}
-	if (wish->change == CN_DURABLE_ADD && !CN_MUTANT(durable_adds_absent)) {
-		if (!progress_of(d, wish->id, ret_index)) {
+	if (request->change == CN_DURABLE_ADD && !CN_MUTANT(durable_adds_absent)) {
+		if (!progress_of(d, request->id, ret_index)) {
 			return CN_DURABLE_ABSENT;
 		}
-		if (cn_durable_record_of(d, wish->id) == NULL ||
-			*ret_index < CN_MAX(d->wish.commit, d->history.base.index + 1)) {
+		if (cn_durable_record_of(d, request->id) == NULL ||
+			*ret_index < CN_MAX(d->config_request.commit, d->history.base.index + 1)) {
 			return CN_DURABLE_CATCHING_UP;
 		}
 	}
-	for (uint32_t i = 0; i < next->n; i++) {
-		n_sound += cn_durable_record_of(d, next->ids[i]) != NULL;
-	}
-	return 2 * n_sound > next->n ? CN_DURABLE_UNDER_WAY : CN_DURABLE_NO_MAJORITY;
+	return majority_has(d, next, 0) ? CN_DURABLE_UNDER_WAY : CN_DURABLE_NO_MAJORITY;
 }
 
 static void offer(struct cn_durable *d, const struct cn_voters *next)
@@ -139,18 +151,24 @@ static void offer(struct cn_durable *d, const struct cn_voters *next)
 	const struct cn_voters *now = &d->history.voters;
 	struct cn_durable_msg m = {.change = {.epoch = d->election.epoch, .voters = *next}};
 
-	if (d->wish.sent_epoch == d->election.epoch && d->wish.sent_index == now->index) {
+	if (d->config_request.sent_epoch == d->election.epoch &&
+		d->config_request.sent_index == now->index) {
 		return;
 	}
-	/* A majority of an even set must first learn that half of it no longer elects. */
-	if (now->n % 2 == 0 && !(now->flags & CN_VOTERS_CHANGING) &&
-		!CN_MUTANT(durable_change_unannounced)) {
+	cn_assert(cn_durable_in_epoch(d) && next->n != 0 && next->index == now->index);
+	/*
+	 * An entry announces the change. It tells an even set that half of it no longer elects, and
+	 * shows whether the disks of the next set take writes: a set that cannot commit is final.
+	 */
+	if (!(now->flags & CN_VOTERS_CHANGING) && !CN_MUTANT(durable_change_unannounced)) {
 		m.change.voters = *now;
-		m.change.voters.flags |= CN_VOTERS_CHANGING;
+		m.change.voters.flags = CN_VOTERS_CHANGING;
+	} else if (!majority_has(d, next, now->index)) {
+		return;
 	}
 	if (cn_durable_send(d, CN_DURABLE_VOTERS, &m)) {
-		d->wish.sent_epoch = d->election.epoch;
-		d->wish.sent_index = now->index;
+		d->config_request.sent_epoch = d->election.epoch;
+		d->config_request.sent_index = now->index;
 	}
 }
 
@@ -163,7 +181,7 @@ static bool is_settled(const struct cn_durable *d)
 static void pursue(struct cn_durable *d)
 {
 	const struct cn_durable_history *h = &d->history;
-	struct cn_durable_wish *w = &d->wish;
+	struct cn_durable_config_request *w = &d->config_request;
 	bool settled = is_settled(d);
 	struct cn_durable_msg m = {.reply = {.nonce = w->request.nonce,
 					   .outcome = CN_DURABLE_UNDER_WAY,
@@ -174,7 +192,7 @@ static void pursue(struct cn_durable *d)
 		(w->request.change == CN_DURABLE_ADD)) {
 		m.reply.outcome = settled ? CN_DURABLE_DONE : CN_DURABLE_UNDER_WAY;
 	} else if (settled || CN_MUTANT(durable_changes_overlap)) {
-		struct cn_voters next = wished_set(d);
+		struct cn_voters next = requested_set(d);
 
 		m.reply.outcome = judge(d, &next, &m.reply.index);
 		if (m.reply.outcome == CN_DURABLE_UNDER_WAY) {
@@ -195,7 +213,7 @@ static void pursue(struct cn_durable *d)
 
 void cn_durable_voters_tick(struct cn_durable *d)
 {
-	struct cn_durable_wish *w = &d->wish;
+	struct cn_durable_config_request *w = &d->config_request;
 
 	if (w->request.id == 0) {
 		/* The set is committed and stays, so half of it may elect again. */
@@ -208,7 +226,7 @@ void cn_durable_voters_tick(struct cn_durable *d)
 		return;
 	}
 	if (w->expires == CN_NEVER) {
-		w->expires = d->now + WISH_TIMEOUTS * d->host.limits.first_timeout;
+		w->expires = d->now + REQUEST_TIMEOUTS * d->host.limits.first_timeout;
 	}
 	if (d->now >= w->expires) {
 		w->request.id = 0;

@@ -63,7 +63,7 @@ struct cn_durable_answer {
 	uint64_t epoch;
 	uint64_t proposer;
 	uint64_t group[2];
-	uint64_t started_ns; /**< of two processes with one id, the later is refused */
+	uint64_t rank; /**< of two processes with one id, the higher is refused */
 	struct cn_log_point last;
 	uint32_t mark;
 	uint16_t replicas; /**< as configured */

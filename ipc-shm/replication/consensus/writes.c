@@ -32,9 +32,8 @@ static bool send_some(struct cn_durable *d)
 		n++;
 	} while (end - w->unsent < MESSAGE_LEN && cn_durable_ring_continues(&w->ring, end));
 	m.len = (size_t)(end - w->unsent);
-	m.writes = (struct cn_durable_writes){.epoch = w->epoch,
-		.number = w->n_sent + 1,
-		.time_ns = d->host.wall_clock(d->host.env)};
+	m.writes = (struct cn_durable_writes){
+		.epoch = w->epoch, .number = w->n_sent + 1, .time_ns = cn_durable_timestamp(d)};
 	if (!cn_durable_send(d, CN_DURABLE_WRITES, &m)) {
 		return false;
 	}

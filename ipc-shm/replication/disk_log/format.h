@@ -86,8 +86,9 @@ struct cn_watermark_record {
 	uint64_t checksum;     /**< of the rest and the salt */
 	uint64_t state_number; /**< how often the state file was written */
 	uint64_t log_end;      /**< the last segment's number << 32 | the number of entries in it */
+	uint64_t committed;    /**< as in the state of that number, but later */
 };
-_Static_assert(sizeof(struct cn_watermark_record) == 24, "layout on disk");
+_Static_assert(sizeof(struct cn_watermark_record) == 32, "layout on disk");
 
 enum cn_header_check { CN_HEADER_VALID, CN_HEADER_BAD, CN_HEADER_UNSUPPORTED };
 enum cn_sector_check { CN_SECTOR_VALID, CN_SECTOR_ZERO, CN_SECTOR_BAD };

@@ -468,6 +468,32 @@ static bool find_flaw(struct cn_store *store)
 	return true;
 }
 
+/** A program that keeps its own state needs only the log, so a lost snapshot can be made up. */
+static bool salvage_snapshot(struct cn_store *store)
+{
+	struct cn_open_file file = {.file = -1};
+	struct cn_file_header first;
+	uint64_t len = UINT64_MAX;
+
+	if (store->options.salvage_len == 0 || store->snapshot_file.file >= 0) {
+		return false;
+	}
+	if (cn_store_open_file(store, CN_FILE_SNAPSHOT, store->state.state.snapshot, 0, &file) >=
+		0) {
+		(void)store->fs->size(store->fs, file.file, &len); /* or else it counts as long */
+	}
+	cn_store_close_file(store, &file);
+	if (len > store->options.salvage_len ||
+		read_segment_header(store, store->state.state.first_segment, &first) != CN_IO_OK ||
+		first.segment.previous.index == 0) {
+		return false;
+	}
+	store->snapshot = (struct cn_snapshot_info){.point = first.segment.previous,
+		.voters = store->state.state.founders,
+		.flags = CN_SNAPSHOT_EXTERNAL};
+	return true;
+}
+
 static enum cn_io load_files(struct load *load)
 {
 	struct cn_store *store = load->store;
@@ -476,6 +502,7 @@ static enum cn_io load_files(struct load *load)
 
 	if (store->state.state.snapshot != 0) {
 		io = classify(load, cn_snapshot_load(store));
+		found->salvaged = io == CN_IO_OK && salvage_snapshot(store);
 	}
 	found->has_snapshot = store->snapshot_file.file >= 0;
 	found->voters = found->has_snapshot ? store->snapshot.voters : store->state.state.founders;

@@ -61,6 +61,7 @@ struct cn_store_found {
 	bool damaged;                /**< the files have damage now, and `text` says where */
 	bool flawed; /**< read-only: the same, but no entry after the snapshot is affected */
 	bool has_snapshot;
+	bool salvaged; /**< by the option `salvage_len`; `snapshot` has yet to be stored */
 	struct cn_snapshot_info snapshot; /**< zero without one */
 	uint64_t snapshot_len;            /**< of its file [bytes] */
 	uint64_t first;                   /**< lowest index in the log; last.index + 1 if none */
@@ -149,9 +150,10 @@ struct cn_store_request {
 	uint64_t tag; /**< the caller's */
 	uint64_t index;
 	uint64_t cursor;
-	uint64_t keep;    /**< [bytes] */
-	const void *data; /**< aligned to 8 */
-	void *buf;        /**< aligned to 8 */
+	uint64_t committed; /**< APPEND, CHECK: replaces the state's, without a sync of its own */
+	uint64_t keep;      /**< [bytes] */
+	const void *data;   /**< aligned to 8 */
+	void *buf;          /**< aligned to 8 */
 	size_t cap;
 	size_t len;
 	union {

@@ -12,6 +12,9 @@
 #define WRITE_BACK_EVERY (256u << 10) /**< [bytes] */
 #define SYNC_EVERY       (2u << 20)   /**< [bytes] */
 
+_Static_assert(CN_STORE_NOTE_LEN == sizeof(struct cn_file_header) + sizeof(struct cn_chunk_header),
+	"layout on disk");
+
 /** Reads the chunk at *offset into buf[cap], and moves *offset on unless it is the end. */
 static enum cn_io read_chunk(
 	struct cn_store *store, uint64_t *offset, void *buf, size_t cap, size_t *ret_len)

@@ -332,6 +332,11 @@ int cn_store_read_state(struct cn_store *store)
 	/* The state may name a file that is missing; its number is not used again. */
 	store->next_number = 1 + CN_MAX(listing.highest, CN_MAX(store->state.state.last_segment,
 								 store->state.state.snapshot));
+	if (rc == 0 && !store->has_state) {
+		/* The files may have vanished between the opening and the first loading. */
+		store->watermark.record = (struct cn_watermark_record){0};
+		store->watermark.word = NULL;
+	}
 	rc = rc < 0 || !store->has_state ? rc : check_age(store, &listing);
 	return rc < 0 ? rc : check_owner(store);
 }

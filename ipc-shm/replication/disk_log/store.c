@@ -182,6 +182,9 @@ static enum cn_io perform(struct cn_store *store, struct cn_store_request *reque
 	if (io != CN_IO_OK || store->options.read_only || !store->has_state) {
 		return io;
 	}
+	if (request->op == CN_STORE_APPEND || request->op == CN_STORE_CHECK) {
+		store->state.state.committed = request->committed;
+	}
 	cn_watermark_raise(store);
 	if (request->op != CN_STORE_APPEND) {
 		return cn_watermark_write(

@@ -13,6 +13,9 @@
 #define CN_STORE_NAME_MAX    128u        /**< of a group [bytes] */
 #define CN_STORE_SEGMENT_LEN (16u << 20) /**< the default [bytes] */
 
+/** The file of an external snapshot: a header, and the end of its chunks [bytes]. */
+#define CN_STORE_NOTE_LEN 528u
+
 struct cn_store;
 
 struct cn_store_options {
@@ -22,6 +25,11 @@ struct cn_store_options {
 	uint32_t segment_len; /**< [bytes] a multiple of CN_FS_BLOCK, at least two; 0: default */
 	bool no_sync;         /**< an append completes once it is written */
 	bool read_only;       /**< only loads and reads; a mark is reported, but not stored */
+	/**
+	 * For a recovery: a damaged snapshot whose file has at most this length [bytes] is taken
+	 * for an external one at the start of the log. 0: none is.
+	 */
+	uint64_t salvage_len;
 	/** Optional. Called now and then by CN_STORE_LOAD, with the bytes checked and in all. */
 	void (*progress)(void *context, uint64_t done, uint64_t total);
 	void *context;

@@ -55,6 +55,9 @@ int cn_watermark_read(struct cn_store *store)
 		watermark->record.state_number =
 			CN_MAX(watermark->record.state_number, stored.state_number);
 		merge_log_end(store, stored.log_end);
+		if (stored.state_number == store->state.number) {
+			store->state.state.committed = stored.committed;
+		}
 	}
 	fs->close(fs, file);
 	return 0;
@@ -83,8 +86,10 @@ void cn_watermark_raise(struct cn_store *store)
 	}
 	cn_assert(store->state.number >= watermark->record.state_number);
 	if (log_end != watermark->record.log_end ||
+		store->state.state.committed != watermark->record.committed ||
 		store->state.number != watermark->record.state_number) {
 		watermark->record.log_end = log_end;
+		watermark->record.committed = store->state.state.committed;
 		watermark->record.state_number = store->state.number;
 		watermark->is_written = false;
 	}

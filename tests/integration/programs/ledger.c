@@ -9,8 +9,8 @@
  *
  * WRITER is unique to the process. The names are dir, id, no_sync, retention, bootstrap, backlog
  * and timeout_ms, as in the settings; size (of the longest write); own (a file for its own
- * state); load_ms (what a restore takes); and conf and engines, for an embedded node. The commands
- * are those of console.h, and `dump FILE`.
+ * state); load_ms (what a restore takes); rejects (a file: while it exists, restores fail); and
+ * conf and engines, for an embedded node. The commands are those of console.h, and `dump FILE`.
  */
 #include "apps/examples/console.h"
 
@@ -240,7 +240,7 @@ static bool restore_chunk(void *context, const void *data, size_t len)
 	require(restoring && len % 8 == 0 && len / 8 <= WRITES_MAX - n_ids, "a chunk");
 	memcpy(ids + n_ids, data, len);
 	n_ids += len / 8;
-	return true;
+	return text("rejects") == NULL || access(text("rejects"), F_OK) != 0;
 }
 
 static void restore_end(void *context)

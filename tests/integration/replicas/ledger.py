@@ -141,6 +141,10 @@ class Ledgers:
 
     # --- processes -----------------------------------------------------------------------------
 
+    def environment(self, node):
+        """The variables that a replica gets on this node."""
+        return {"CORONET_NODEID": str(node)}
+
     def launch(self, node, **options):
         """A process of ledger.c that is not counted among those that run."""
         place = self.cluster.nodes[node]
@@ -155,7 +159,7 @@ class Ledgers:
                 *(f"{name}={value}" for name, value in options.items() if value is not None)]
         with open(os.path.join(place.dir, "ledger.log"), "ab") as log:
             return Console(f"the replica of node {node}", self.cluster.popen(
-                node, argv, {"CORONET_NODEID": str(node)}, text=True, stdin=subprocess.PIPE,
+                node, argv, self.environment(node), text=True, stdin=subprocess.PIPE,
                 stdout=subprocess.PIPE, stderr=log))
 
     def start(self, *nodes, **options):
@@ -167,6 +171,27 @@ class Ledgers:
         self.running.update(new)
         for console in new.values():
             console.ask(f"load {self.rate}")
+
+    def create(self):
+        """Begins the group on node 1 alone, and adds the others. Each then has a snapshot."""
+        self.admin(1, "create", "ledger", self.directory(1))
+        self.start(1, replicas=1)
+        self.working(1)
+        self.add(*self.nodes[1:])
+
+    def add(self, *nodes):
+        """Starts these replicas, and gives them a vote."""
+        self.start(*nodes)
+        for node in nodes:
+            self.running[node].wait("caught up", lambda status: status["reason"] == str(NOT_ADDED))
+            self.admin(node, "add", "--timeout=60", "ledger", str(node))
+
+    def admin(self, node, *argv):
+        """Runs `coronet replica`, which must succeed. Returns its output."""
+        done = self.coronet(node, "replica", *argv)
+        if done.returncode != 0:
+            raise vsrun.Failed(str(done))
+        return done.stdout
 
     def kill(self, *nodes):
         """SIGKILL for these replicas, all at once. Failed if one had ended by itself."""

@@ -15,8 +15,8 @@ from ledger import Ledgers
 
 ROOT = harness.ROOT
 # Longer than ok-to-stop takes when it has no objection.
-LOAD_MS = 4000
-# Writes so long that a durable replica soon has a snapshot to load at its start.
+LOAD_MS = 5000
+# Writes so long that a durable replica also takes snapshots on the way.
 SNAPSHOTS = {"size": 16384}
 
 
@@ -31,7 +31,7 @@ def upgrade(args, durable):
     """A restart takes the node's replica with it, as it does to a program that is upgraded too."""
     options = SNAPSHOTS if durable and args.full else None
     with Ledgers(args, durable=durable, options=options) as group:
-        group.start()
+        (group.create if durable else group.start)()
         group.whole()
         waits = 0
         for node in group.nodes:
@@ -48,6 +48,7 @@ def upgrade(args, durable):
             group.cluster.wait_ring(group.nodes)
             group.start(node, load_ms=LOAD_MS)
         group.whole()
+        expect(waits > 0, "ok-to-stop has never had to wait for a loading replica")
         return f"{waits} waits; {group.verdict()}"
 
 

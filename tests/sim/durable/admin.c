@@ -3,7 +3,7 @@
  * An administrator who adds and removes replicas at random, and does not wait for the replies. Each
  * set that a replica offers is checked against what the disks have had.
  */
-#include "tests/sim/durable/run.h"
+#include "tests/sim/durable/parts.h"
 
 static void request(void *env, uint64_t arg)
 {
@@ -14,13 +14,15 @@ static void request(void *env, uint64_t arg)
 		return;
 	}
 	if (s->d != NULL && s->pid != 0 && run.n_acked != 0) {
-		if (run.wish.id == 0 || chance(CN_PPM / 2)) {
-			run.wish.id = 1 + (uint32_t)below(run.n_slots);
-			run.wish.change = cn_durable_is_voter(&s->d->history.voters, run.wish.id)
-						  ? CN_DURABLE_REMOVE
-						  : CN_DURABLE_ADD;
+		if (run.request.id == 0 || chance(CN_PPM / 2)) {
+			run.request.id = 1 + (uint32_t)below(run.n_slots);
+			run.request.change =
+				!run.grows && cn_durable_is_voter(
+						      &s->d->history.voters, run.request.id)
+					? CN_DURABLE_REMOVE
+					: CN_DURABLE_ADD;
 		}
-		(void)link_send(s, buf, cn_durable_request_encode(&run.wish, buf), NULL, 0);
+		(void)link_send(s, buf, cn_durable_request_encode(&run.request, buf), NULL, 0);
 	}
 	cn_sim_at(run.sim, run.sim->now + cn_rng_scale(&run.rng, 8 * run.sim->opt.token), request,
 		env, arg);

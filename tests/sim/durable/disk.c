@@ -1,23 +1,25 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Stands in for the disk thread: executes the store's requests in order, each after a delay. */
-#include "tests/sim/durable/run.h"
+#include "ipc-shm/replication/consensus/recover.h"
+#include "tests/sim/durable/parts.h"
 
 #define SEGMENT_LEN 32768u
 
-bool disk_open(struct slot *s)
+int disk_open(struct slot *s)
 {
 	struct cn_store_options options = {.name = "sim",
 		.random = cn_rng_u64(&run.rng),
 		.segment_len = SEGMENT_LEN,
 		.no_sync = run.no_sync};
 	char text[CN_STORE_TEXT_MAX];
+	int rc;
 
 	s->n_submitted = s->n_executed = s->n_taken = 0;
-	if (cn_store_open(cn_simfs_fs(s->fs), &options, text, &s->store) != 0) {
+	rc = cn_store_open(cn_simfs_fs(s->fs), &options, text, &s->store);
+	if (rc != 0) {
 		note(s, "%s", text);
-		return false;
 	}
-	return true;
+	return rc;
 }
 
 void disk_close(struct slot *s, bool power_failure)
@@ -37,11 +39,53 @@ void disk_create(struct slot *s)
 	struct cn_store_request load = {.op = CN_STORE_LOAD, .found = &found};
 	struct cn_store_request state = {.op = CN_STORE_STATE, .state.group = {27, 28}};
 
-	cn_assert(disk_open(s));
+	cn_assert(disk_open(s) == 0);
 	cn_store_execute(s->store, &load);
 	cn_store_execute(s->store, &state);
 	cn_assert(state.result == CN_STORE_OK);
 	disk_close(s, false);
+}
+
+/** @return false if it was interrupted, or the directory has no entry */
+static bool recover_once(struct slot *s)
+{
+	struct cn_store_found found;
+	struct cn_store_request load = {.op = CN_STORE_LOAD, .found = &found};
+	struct cn_durable_recovery plan;
+
+	cn_store_execute(s->store, &load);
+	if (load.result != CN_STORE_OK || found.last.index == 0) {
+		return false;
+	}
+	cn_durable_plan_recovery(&found, (uint32_t)cn_rng_u64(&run.rng), &plan);
+	for (uint32_t i = 0; i < plan.n_steps; i++) {
+		cn_store_execute(s->store, &plan.steps[i]);
+		if (plan.steps[i].result != CN_STORE_OK || cn_simfs_has_crashed(s->fs)) {
+			return false;
+		}
+	}
+	run.recovered = true;
+	memcpy(run.group, plan.steps[0].state.group, sizeof run.group);
+	program_restart_history(plan.steps[0].state.promise);
+	return true;
+}
+
+bool disk_recover(struct slot *s)
+{
+	bool done = false;
+
+	/* The first attempt may be cut short, and is repeated even if it was not. */
+	for (uint32_t i = (uint32_t)below(2); i < CN_GROUP_ID_ANCESTORS && (i < 2 || !done); i++) {
+		if (disk_open(s) != 0) {
+			return false;
+		}
+		if (i == 0) {
+			cn_simfs_crash_after(s->fs, below(32));
+		}
+		done = recover_once(s);
+		disk_close(s, i == 0 && !run.no_sync);
+	}
+	return done;
 }
 
 /** Keeps the book of what each disk has had, for the predicates. */
@@ -107,7 +151,7 @@ static void execute(void *env, uint64_t incarnation)
 
 static void schedule(struct slot *s)
 {
-	cn_ns at = run.sim->now + cn_rng_scale(&run.rng, s->disk_delay);
+	cn_ns at = run.sim->now + run.sync_time + cn_rng_scale(&run.rng, s->disk_delay);
 
 	cn_sim_at(run.sim, CN_MAX(at, s->disk_slow_until), execute, s, s->incarnation);
 }

@@ -7,7 +7,7 @@
 #include "tests/sim/cluster/load.h"
 #include "tests/sim/cluster/load_state.h"
 #include "tests/sim/cluster/observe.h"
-#include "tests/sim/durable/run.h"
+#include "tests/sim/durable/parts.h"
 
 /** Sends that find the queue full [ppm]. */
 #define QUEUE_FULL_PPM 10000u
@@ -15,7 +15,7 @@
 /** An event that a process has not read yet. */
 struct event {
 	struct cn_list all;
-	enum kind { MESSAGE, RECORD, VIEW, TRANSITIONAL, REGULAR } kind;
+	enum kind { MESSAGE, RECORD, REPORT, VIEW, TRANSITIONAL, REGULAR } kind;
 	struct coronet_member sender;
 	uint32_t n_members; /**< of a view, whose data is the members that have left */
 	size_t len;
@@ -36,6 +36,11 @@ static struct event *push(struct slot *s, enum kind kind, const void *data, size
 	cn_list_add_tail(&s->events, &e->all);
 	process_wake(s, run.sim->now + 1 + below(s->lag));
 	return e;
+}
+
+void link_push_report(struct slot *s, struct coronet_member sender, const void *data, size_t len)
+{
+	push(s, REPORT, data, len)->sender = sender;
 }
 
 static bool is_member(const struct slot *s)
@@ -104,15 +109,33 @@ static void note_message(const struct slot *s, const struct event *e)
 	}
 }
 
+/** Only an election after reboots without syncs may begin a loss; the history restarts there. */
+static void check_rollback(const struct slot *s)
+{
+	const struct cn_durable_election *e = &s->d->election;
+
+	for (uint32_t i = 0; i < e->n_ballots; i++) {
+		if (e->ballots[i].answer.mark == CN_MARK_REBOOT && e->epoch > run.first_epoch &&
+			!is_replaced(s)) {
+			run.marks[MARK_ROLLBACK]++;
+			program_restart_history(e->epoch);
+		}
+	}
+}
+
 static void handle(struct slot *s, const struct event *e)
 {
 	const uint64_t head = s->d->history.head.index;
+	const uint64_t n_rollbacks = s->d->n_rollbacks;
 
 	s->transitional &= s->d->group.link != CN_LINK_JOINING;
 	switch (e->kind) {
 	case MESSAGE:
 		cn_durable_message(s->d, e->sender, e->data, e->len);
 		note_message(s, e);
+		if (s->d->n_rollbacks != n_rollbacks) {
+			check_rollback(s);
+		}
 		/* Another side may number another entry, but seldom gets to commit it. */
 		if (s->transitional && s->d->history.head.index != head) {
 			VIOLATE("D2", "replica %u numbers an entry in a transitional configuration",
@@ -122,7 +145,11 @@ static void handle(struct slot *s, const struct event *e)
 	case RECORD:
 		cn_durable_progress(s->d, e->sender, e->data, e->len);
 		break;
+	case REPORT:
+		cn_durable_hear(s->d, e->sender, e->data, e->len);
+		break;
 	case VIEW:
+		s->report_at = 0;
 		cn_durable_view(s->d,
 			&(struct coronet_view){.n_members = e->n_members,
 				.left = (const void *)e->data,
@@ -135,6 +162,7 @@ static void handle(struct slot *s, const struct event *e)
 		note(s, "transitional");
 		break;
 	case REGULAR:
+		s->report_at = 0;
 		s->transitional = false;
 		cn_durable_regular(s->d);
 		note(s, "regular");
@@ -160,8 +188,7 @@ static void check_answer(struct slot *s, const struct cn_durable_answer *a)
 		VIOLATE("D8", "replica %u answers in epoch %lu without a new promise", s->node->id,
 			a->epoch);
 	}
-	if (a->mark == CN_MARK_NONE && cn_durable_is_group(a->group) && a->last.index < s->owes &&
-		!run.lossy) {
+	if (a->mark == CN_MARK_NONE && cn_durable_is_group(a->group) && a->last.index < s->owes) {
 		VIOLATE("D8", "replica %u has forgotten index %lu, and is not marked", s->node->id,
 			s->owes);
 	}
@@ -172,6 +199,9 @@ static void watch_message(struct slot *s, const void *data, size_t len)
 {
 	struct cn_durable_msg m;
 
+	if (reports_is_one(data, len)) {
+		return;
+	}
 	if (!cn_durable_wire_decode(data, len, &m)) {
 		VIOLATE("D7", "replica %u sends a malformed message of kind %u", s->node->id,
 			m.header.kind);
@@ -288,6 +318,7 @@ static void push_view(struct slot *s, const uint8_t *body)
 
 	memcpy(&c, body, sizeof c);
 	cn_assert(c.n_members <= VIEW_MAX);
+	reports_recall(s);
 	e = push(s, VIEW, NULL, c.n_left * sizeof *left);
 	left = (void *)e->data;
 	for (uint32_t i = 0; i < c.n_members + c.n_left; i++) {
@@ -340,7 +371,11 @@ void __wrap_cn_observe_event(
 	} else if (s->n_members != 0) {
 		cn_assert(type == CN_EVENT_CPG_DELIVER);
 		memcpy(&d, body, sizeof d);
-		push(s, MESSAGE, body + sizeof d, len - sizeof d)->sender =
-			(struct coronet_member){d.nodeid, d.pid};
+		struct coronet_member sender = {d.nodeid, d.pid};
+		if (reports_is_one(body + sizeof d, len - sizeof d)) {
+			reports_deliver(s, sender, body + sizeof d, len - sizeof d);
+		} else {
+			push(s, MESSAGE, body + sizeof d, len - sizeof d)->sender = sender;
+		}
 	}
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* sim_durable: runs durable replicas in the simulator, for one seed or many. */
-#include "tests/sim/durable/run.h"
+#include "tests/sim/durable/parts.h"
 #include "tests/sim/seeds.h"
 
 #define TEXT(name, text) text,

@@ -24,10 +24,20 @@
 	X(ADDED, "offers of a larger set") \
 	X(REMOVED, "offers of a smaller set") \
 	X(CREATED, "groups begun from a brought state") \
+	X(GROWN, "starts of an empty spare that only its node's memory keeps from founding") \
+	X(CALLBACK, "callbacks that failed") \
+	X(WRONG_CLOCK, "writes applied beside a wrong clock") \
+	X(REVIVED, "runs that needed their hung and retired replicas back") \
+	X(RECOVERED, "recoveries") \
+	X(REPLACED, "replicas that ended beside their successor") \
+	X(STOPPED, "stops that ok-to-stop allowed") \
+	X(NOT_STOPPED, "stops that it refused") \
+	X(SLOW, "runs whose disks all became slower than the timeout") \
+	X(STATE_LOST, "programs that lost their own state") \
 	X(CONVERGED, "runs that ended with all replicas equal and writing") \
 	X(UNKNOWN, "writes reported as unknown after a snapshot") \
 	X(ROLLBACK, "runs with a reported loss, without syncs") \
-	X(WAITED, "runs that ended waiting, with too many replicas marked")
+	X(WAITED, "runs that needed a recovery, with too many replicas marked")
 /* clang-format on */
 
 #define MARK_ENUMERATOR(name, text) MARK_##name,

@@ -5,7 +5,7 @@
  * everything that any replica sees later is compared with that.
  */
 #include "rings/base/hash.h"
-#include "tests/sim/durable/run.h"
+#include "tests/sim/durable/parts.h"
 
 #define WRITE_MAX 100u
 /** Writes of one run. */
@@ -20,17 +20,32 @@ struct state program_initial(const struct slot *s)
 	return (struct state){.hash = run.created && s->idx == 0 ? BROUGHT : 0};
 }
 
-static struct state state_at(uint64_t count)
+void program_restart_history(uint64_t epoch)
 {
-	return count != 0 ? run.history.at[count - 1].after
-			  : (struct state){.hash = run.created ? BROUGHT : 0};
+	run.n_restarts++;
+	run.first_epoch = epoch;
+	run.n_before = run.history.n = 0;
+	for (uint32_t i = 0; i < run.writes.n; i++) {
+		run.writes.at[i].ordinal = 0;
+	}
+	for (uint32_t i = 0; i < run.n_slots; i++) {
+		run.slots[i].owes = 0;
+	}
+}
+
+/** After a restart of the history, the hash in its first state stands for all earlier writes. */
+static bool is_in_history(const struct slot *s)
+{
+	return s->state.epoch >= run.first_epoch && !is_replaced(s);
 }
 
 static void check_state(const struct slot *s)
 {
-	struct state expected = state_at(CN_MIN(s->state.count, run.history.n));
+	const uint64_t n = CN_MIN(s->state.count - run.n_before, run.history.n);
+	const struct state expected = n != 0 ? run.history.at[n - 1].after
+					     : (struct state){.hash = run.created ? BROUGHT : 0};
 
-	if (!run.lossy && memcmp(&s->state, &expected, sizeof expected) != 0) {
+	if (is_in_history(s) && memcmp(&s->state, &expected, sizeof expected) != 0) {
 		VIOLATE(s->state.count <= run.n_acked && s->state.count != 0 ? "D1" : "D2",
 			"replica %u differs from the history at its write %lu, index %lu",
 			s->node->id, s->state.count, s->state.index);
@@ -58,6 +73,9 @@ static void extend_history(const struct slot *s, uint32_t id, uint64_t time_ns)
 	if (run.history.n != 0 && time_ns < run.history.at[run.history.n - 1].time_ns) {
 		VIOLATE("D2", "the time falls at index %lu", s->state.index);
 	}
+	if (time_ns > true_time() + CLOCK_ERROR / 2 && !run.recovered) {
+		VIOLATE("D10", "index %lu has the time of a wrong clock", s->state.index);
+	}
 	*CN_TRACE_PUSH(&run.history) =
 		(struct fact){id, s->d->apply.point.epoch, time_ns, s->state};
 	w->ordinal = run.history.n;
@@ -72,12 +90,20 @@ static void apply(void *context, const struct coronet_write *w)
 	memcpy(&id, w->data, sizeof id);
 	s->state.count++;
 	s->state.index = w->index;
-	s->owes = CN_MAX(s->owes, w->index);
+	s->state.epoch = s->d->apply.point.epoch;
+	run.marks[MARK_WRONG_CLOCK] += s->clock_offset != 0;
 	s->state.hash = cn_hash(s->state.hash, w->data, w->len);
 	s->state.hash = cn_hash(s->state.hash, &w->time_ns, sizeof w->time_ns);
 	s->state.hash = cn_hash(s->state.hash, &w->sender, sizeof w->sender);
-	if (!run.lossy && s->state.count == run.history.n + 1) {
-		extend_history(s, id, w->time_ns);
+	if (is_in_history(s)) {
+		s->owes = CN_MAX(s->owes, w->index);
+		if (run.history.n == 0) {
+			run.n_before = s->state.count - 1;
+			memcpy(run.group, s->d->log.state.group, sizeof run.group);
+		}
+		if (s->state.count == run.n_before + run.history.n + 1) {
+			extend_history(s, id, w->time_ns);
+		}
 	}
 	check_state(s);
 	if (w->number != 0) {
@@ -125,22 +151,26 @@ static void readable(void *context, uint64_t number, cs_error_t result)
 	uint32_t n_heard = 0;
 
 	cn_assert(number == ++s->n_reads_done && result == CS_OK && s->whole);
-	if (!run.lossy && s->state.count < asked->n_applied) {
+	if (asked->n_restarts == run.n_restarts && !is_replaced(s) &&
+		s->state.count < asked->n_applied) {
 		VIOLATE("D4", "a read at replica %u is stale", s->node->id);
 	}
 	/* Without word from a majority, only the ring's timeouts would keep it fresh. */
 	for (uint32_t i = 0; i < run.n_slots; i++) {
 		n_heard += run.slots[i].last_serial > asked->n_records;
 	}
-	if (!run.resized && 2 * n_heard <= run.n_founders) {
+	if (!run.resized && !run.recovered && 2 * n_heard <= run.n_founders) {
 		VIOLATE("D4", "a read at replica %u has not heard a majority", s->node->id);
 	}
 	run.marks[MARK_READ]++;
 }
 
-static bool fails(void)
+static bool fails(const struct slot *s)
 {
-	return !is_healed() && chance(FAILS_PPM);
+	const bool failed = run.sim->now < s->fails_until || (!is_healed() && chance(FAILS_PPM));
+
+	run.marks[MARK_CALLBACK] += failed;
+	return failed;
 }
 
 static bool snapshot_begin(void *context)
@@ -150,7 +180,7 @@ static bool snapshot_begin(void *context)
 	cn_assert(s->whole && !s->snapshot_open);
 	s->frozen = s->state;
 	s->n_chunks = 0;
-	s->snapshot_open = !fails();
+	s->snapshot_open = !fails(s);
 	return s->snapshot_open;
 }
 
@@ -166,7 +196,7 @@ static long snapshot_read(void *context, void *buf)
 	}
 	words[0] = s->n_chunks++;
 	memcpy(words + 1, &s->frozen, sizeof s->frozen);
-	return fails() ? -1 : (long)(sizeof *words + sizeof s->frozen);
+	return fails(s) ? -1 : (long)(sizeof *words + sizeof s->frozen);
 }
 
 static void snapshot_end(void *context)
@@ -197,7 +227,7 @@ static bool restore_chunk(void *context, const void *data, size_t len)
 	cn_assert(words[0] == s->n_restored++);
 	cn_assert(words[0] == 0 || memcmp(&s->state, words + 1, sizeof s->state) == 0);
 	memcpy(&s->state, words + 1, sizeof s->state);
-	return true;
+	return !fails(s);
 }
 
 static void restore_end(void *context)
@@ -241,7 +271,7 @@ static void read_one(struct slot *s)
 	if (s->n_reads - s->n_reads_done < CN_ARRAY_LEN(s->reads) &&
 		cn_durable_read(s->d, &s->n_reads) == CS_OK) {
 		s->reads[s->n_reads % CN_ARRAY_LEN(s->reads)] =
-			(struct read){run.history.n, run.n_records};
+			(struct read){run.n_before + run.history.n, run.n_records, run.n_restarts};
 	}
 }
 
@@ -272,10 +302,15 @@ void program_check_epoch(struct slot *s)
 {
 	uint32_t n = run.history.n;
 
-	if (!cn_durable_in_epoch(s->d) || s->checked_epoch == s->d->election.epoch || run.lossy) {
+	if (!cn_durable_in_epoch(s->d) || s->checked_epoch == s->d->election.epoch ||
+		is_replaced(s)) {
 		return;
 	}
 	s->checked_epoch = s->d->election.epoch;
+	if (cn_durable_is_group(run.group) &&
+		!cn_durable_same_group(run.group, s->d->log.state.group)) {
+		VIOLATE("D12", "replica %u begins an epoch of a second group", s->node->id);
+	}
 	while (n != 0 && run.history.at[n - 1].epoch >= s->checked_epoch) {
 		n--;
 	}

@@ -1,17 +1,18 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What a seed means, the life of a replica's process, and the verdict at the end of a run. */
+/* What a seed means, and the life of a replica's process. */
 #include "tests/sim/durable/run.h"
 
 #include "tests/sim/cluster/faults.h"
+#include "tests/sim/durable/parts.h"
 #include "tests/sim/swarm.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-/** Times of a run [token timeouts]: faults, and then at most until all replicas agree. */
+/** Times of a run [token timeouts]: faults, and then at most until its end. */
 #define FAULT_TOKENS    60u
-#define CONVERGE_TOKENS 250u
+#define CONVERGE_TOKENS 2000u
 /** The largest limits that a run draws. */
 #define WINDOW_MAX 4096u
 #define CACHE_MAX  32768u
@@ -45,14 +46,23 @@ static uint64_t wall_clock(void *env)
 {
 	const struct slot *s = env;
 
-	return run.sim->now + s->idx * run.sim->opt.token + below(run.sim->opt.token);
+	return true_time() + (uint64_t)s->clock_offset + s->idx * run.sim->opt.token +
+	       below(run.sim->opt.token);
+}
+
+static cn_ns monotonic_clock(void *env)
+{
+	(void)env;
+	return run.sim->now;
 }
 
 static void process_start(struct slot *s)
 {
 	static void *memory[SLOTS_MAX];
-	struct coronet_replica_config config = {/* Spares must not begin a group of their own. */
-		.replicas = s->spare ? CORONET_REPLICAS_MAX : run.n_founders,
+	/* Where no node's memory prevents it, spares must not begin a group of their own. */
+	const bool may_found = !s->spare || (run.grows && s->kept.durable);
+	struct coronet_replica_config config = {
+		.replicas = may_found && !run.recovered ? run.replicas : CORONET_REPLICAS_MAX,
 		.timeout_ms = (uint32_t)(6 * run.sim->opt.token / CN_MS(1)) + 1,
 		.no_sync = run.no_sync,
 		.retention = run.retention};
@@ -63,7 +73,9 @@ static void process_start(struct slot *s)
 		.send = link_send,
 		.publish = link_publish,
 		.submit = disk_submit,
+		.clock = monotonic_clock,
 		.wall_clock = wall_clock};
+	int rc;
 
 	if (memory[s->idx] == NULL) {
 		struct cn_durable_limits most = {.window = WINDOW_MAX, .cache = CACHE_MAX};
@@ -71,7 +83,11 @@ static void process_start(struct slot *s)
 		memory[s->idx] = aligned_alloc(CN_CACHE_LINE, cn_durable_size(&most));
 		cn_assert(memory[s->idx] != NULL);
 	}
-	if (!disk_open(s)) {
+	rc = disk_open(s);
+	if (cn_store_is_shortage(-rc)) {
+		return;
+	}
+	if (rc != 0) {
 		if (!s->harmed) {
 			VIOLATE("D7", "the sound directory of replica %u is refused", s->node->id);
 		}
@@ -79,6 +95,7 @@ static void process_start(struct slot *s)
 		return;
 	}
 	s->incarnation = host.incarnation;
+	run.marks[MARK_GROWN] += s->spare && may_found && s->reached.index == 0;
 	s->was_marked = false;
 	program_start(s, &config);
 	s->d = cn_durable_init(memory[s->idx], &config, &host);
@@ -115,12 +132,8 @@ static void watch(struct slot *s)
 	const struct cn_durable *d = s->d;
 	bool marked = d->log.state.mark != CN_MARK_NONE;
 
-	if (d->n_rollbacks != 0 && !run.lossy) {
-		run.lossy = run.no_sync;
-		run.marks[MARK_ROLLBACK]++;
-		if (!run.no_sync) {
-			VIOLATE("D1", "replica %u takes applied writes back", s->node->id);
-		}
+	if (d->n_rollbacks != 0 && (!run.no_sync || run.n_restarts == 0)) {
+		VIOLATE("D1", "replica %u takes applied writes back", s->node->id);
 	}
 	if (marked && !s->harmed && !s->spare) {
 		VIOLATE("D7", "replica %u is marked without a cause: %s", s->node->id, d->text);
@@ -131,20 +144,25 @@ static void watch(struct slot *s)
 		strikes_aim(s, 1);
 	}
 	s->was_marked |= marked;
-	if (d->n_refused != 0) {
+	if (d->n_refused != 0 && !run.recovered) {
 		VIOLATE("D7", "replica %u refuses a message", s->node->id);
 	}
 }
 
 static void process_fails(struct slot *s)
 {
-	bool diverged = s->d->final_reason == CORONET_REASON_OTHER_GROUP;
+	const enum coronet_replica_reason reason = s->d->final_reason;
+	const bool diverged = reason == CORONET_REASON_DIVERGED;
+	const bool replaced = reason == CORONET_REASON_OTHER_GROUP && is_replaced(s);
 
-	if (diverged ? !run.lossy : !s->harmed || s->d->final_reason != CORONET_REASON_DISK_ERROR) {
+	if (diverged ? !run.no_sync || run.n_restarts == 0
+		     : !replaced && (!s->harmed || reason != CORONET_REASON_DISK_ERROR)) {
 		VIOLATE(diverged ? "D1" : "D7", "replica %u ends: %s", s->node->id, s->d->text);
 	}
+	run.marks[MARK_REPLACED] += replaced;
 	process_end(s, false);
-	if (diverged) {
+	if (diverged || replaced) {
+		s->saved = (struct state){0};
 		s->harmed = true;
 		cn_simfs_replace(s->fs);
 	}
@@ -174,6 +192,7 @@ static void step(struct slot *s)
 		process_fails(s);
 		return;
 	}
+	reports_send(s);
 	if (chance(CN_PPM / 8)) {
 		cn_durable_check(s->d);
 	}
@@ -218,117 +237,6 @@ void process_wake(struct slot *s, cn_ns at)
 	}
 }
 
-static bool is_live(const struct slot *s)
-{
-	return !s->node->retired && s->idle_until != CN_NEVER && (!s->spare || run.n_acked != 0);
-}
-
-/** How the live replicas stand to the set of the latest log that counts. */
-enum standing { TOO_FEW, TOO_MANY_MARKED, ENOUGH };
-
-static enum standing standing(void)
-{
-	const struct cn_durable *best = NULL;
-	const struct cn_voters *voters;
-	uint32_t live = 0;
-	uint32_t sound = 0;
-
-	for (uint32_t i = 0; i < run.n_slots; i++) {
-		const struct cn_durable *d = run.slots[i].d;
-
-		live |= (uint32_t)is_live(&run.slots[i]) << i;
-		if (is_live(&run.slots[i]) && d != NULL && d->log.state.mark == CN_MARK_NONE &&
-			cn_durable_is_group(d->log.state.group)) {
-			sound |= 1u << i;
-			if (best == NULL || d->log.last.epoch > best->log.last.epoch ||
-				(d->log.last.epoch == best->log.last.epoch &&
-					d->log.last.index > best->log.last.index)) {
-				best = d;
-			}
-		}
-	}
-	if (run.n_acked == 0 && (~live & ((1u << run.n_founders) - 1)) == 0) {
-		return ENOUGH;
-	}
-	if (best == NULL || best->log.last.epoch == 0) {
-		return TOO_FEW;
-	}
-	voters = cn_durable_or_founders(best, &best->log.voters[0]);
-	uint32_t n_live = 0;
-	uint32_t n_sound = 0;
-	for (uint32_t i = 0; i < voters->n; i++) {
-		n_live += live >> (voters->ids[i] - 1) & 1;
-		n_sound += sound >> (voters->ids[i] - 1) & 1;
-	}
-	if (2 * n_live <= voters->n) {
-		return TOO_FEW;
-	}
-	return 2 * n_sound >= voters->n + (voters->flags & CN_VOTERS_CHANGING) ? ENOUGH
-									       : TOO_MANY_MARKED;
-}
-
-/** @return a live replica that is behind, marked or has not written since the faults; or NULL */
-static const struct slot *straggler(void)
-{
-	const struct slot *first = NULL;
-	bool has_voter = false;
-
-	for (const struct slot *s = run.slots; s < run.slots + run.n_slots; s++) {
-		enum coronet_replica_reason reason;
-
-		if (!is_live(s)) {
-			continue;
-		}
-		if (s->d == NULL || s->d->log.stored.mark != CN_MARK_NONE ||
-			s->n_done != s->n_written || s->n_reads_done != s->n_reads) {
-			return s;
-		}
-		reason = cn_durable_reason(s->d);
-		first = first != NULL ? first : s;
-		has_voter |= reason == CORONET_REASON_NONE;
-		if ((reason != CORONET_REASON_NOT_ADDED &&
-			    (reason != CORONET_REASON_NONE || s->last_number == 0)) ||
-			memcmp(&s->state, &first->state, sizeof s->state) != 0) {
-			return s;
-		}
-	}
-	if (has_voter && !run.lossy && first->state.count != run.history.n) {
-		VIOLATE("D1", "the replicas end with %lu of %u writes", first->state.count,
-			run.history.n);
-	}
-	return has_voter ? NULL : run.slots;
-}
-
-/** Runs on after the faults, until all replicas agree or cannot be expected to. */
-static void converge(void)
-{
-	const struct cn_sim_options *o = &run.sim->opt;
-
-	for (uint32_t i = 0; i < run.n_slots; i++) {
-		process_wake(&run.slots[i], run.sim->now + 1);
-	}
-	while (run.sim->check.n == 0) {
-		const struct slot *s;
-
-		cn_sim_until(run.sim, run.sim->now + o->token);
-		s = straggler();
-		if (s == NULL) {
-			run.marks[MARK_CONVERGED]++;
-			run.marks[MARK_CREATED] += run.created;
-			return;
-		}
-		if (run.sim->now > o->heal_at + o->bound && standing() != ENOUGH) {
-			run.marks[MARK_WAITED] += standing() == TOO_MANY_MARKED;
-			return;
-		}
-		if (run.sim->now >= o->end || run.sim->n_events >= run.sim->max_events) {
-			note(s, "is stuck");
-			VIOLATE("D5", "replica %u makes no progress; its reason is %u", s->node->id,
-				s->d != NULL ? cn_durable_reason(s->d) : 0);
-		}
-	}
-}
-
 /** Takes a run of the swarm without its clients, and without what only slows the ring. */
 static void draw_ring(uint64_t seed, struct cn_sim_options *o)
 {
@@ -357,6 +265,12 @@ static void draw_replicas(const struct cn_sim_options *o)
 	run.n_founders =
 		run.resized || chance(CN_PPM / 8) ? 1 + (uint32_t)below(run.n_slots) : run.n_slots;
 	run.created = run.n_founders == 1 || chance(CN_PPM / 8);
+	run.replicas = run.n_founders;
+	run.n_founders = run.created ? 1 : run.n_founders;
+	run.resized |= run.created;
+	run.spared = (uint32_t)below(run.n_founders);
+	run.has_reports = chance(2 * CN_PPM / 3);
+	run.grows = run.resized && run.has_reports && chance(CN_PPM / 2);
 	run.no_sync = chance(CN_PPM / 6);
 	run.own_state = !run.no_sync && chance(CN_PPM / 3);
 	run.harsh = chance(run.no_sync ? CN_PPM / 2 : CN_PPM / 4);
@@ -407,13 +321,19 @@ void cn_durable_run(uint64_t seed, bool verbose, uint64_t *marks, struct cn_chec
 	draw_ring(seed, &o);
 	draw_replicas(&o);
 	if (verbose) {
-		printf("%u nodes, %u founders; no_sync %d, own_state %d, created %d, resized %d\n",
+		printf("%u nodes, %u founders; no_sync %d, own_state %d, created %d, resized %d, "
+		       "reports %d\n",
 			run.n_slots, run.n_founders, run.no_sync, run.own_state, run.created,
-			run.resized);
+			run.resized, run.has_reports);
 	}
 	run.sim = cn_sim_open(&o);
 	for (uint32_t i = 0; i < run.n_slots; i++) {
 		open_slot(&run.slots[i], i, seed);
+	}
+	run.sim->max_events *= 4;
+	if (run.has_reports && !run.resized && run.n_founders >= 2 && chance(CN_PPM / 2)) {
+		run.slots[below(run.n_slots)].clock_offset =
+			chance(CN_PPM / 2) ? CLOCK_ERROR : -CLOCK_ERROR;
 	}
 	cn_faults_begin(run.sim->faults);
 	strikes_begin();
@@ -423,7 +343,7 @@ void cn_durable_run(uint64_t seed, bool verbose, uint64_t *marks, struct cn_chec
 	while (run.sim->now < o.heal_at && run.sim->check.n == 0) {
 		cn_sim_until(run.sim, run.sim->now + o.token);
 	}
-	converge();
+	ending_run();
 	*ret = run.sim->check;
 	for (uint32_t i = 0; i < run.n_slots; i++) {
 		process_end(&run.slots[i], false);

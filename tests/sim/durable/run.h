@@ -3,7 +3,10 @@
  * Durable replicas in the simulator: the real protocol and store, above the real ring and a
  * simulated disk. Each node has one replica, whose process outlives its daemon.
  *
- *   run.c      what a seed means, the life of a process, and the end of a run
+ *   run.c      what a seed means, and the life of a process
+ *   ending.c   the end of a run: all replicas come back, and are compared
+ *   operator.c `coronet replica recover`, and the predicate on `coronet ok-to-stop`
+ *   reports.c  the replicas' reports, and what nodes remember of them
  *   link.c     stands in for libcoronet's group: events, sending, progress records
  *   disk.c     executes the store's requests, after a delay
  *   program.c  the replicated program, and the predicates on what it sees
@@ -15,7 +18,9 @@
  * its writer's order. D4: no read is stale. D5: a sound majority makes progress. D6: the set
  * changes by the rules. D7: nobody is marked, refused or rolled back without a cause. D8: each
  * answer rests on a stored promise of its own, and an unmarked one has all that its replica has
- * ever applied.
+ * ever applied. D9: a stop that `ok-to-stop` allows leaves a group that writes. D10: one wrong
+ * clock does not move the log's time. D11: slow disks cause no elections. D12: no second group
+ * begins.
  */
 #ifndef CN_SIM_DURABLE_RUN_H
 #define CN_SIM_DURABLE_RUN_H
@@ -31,6 +36,8 @@
 #define SLOTS_MAX 5u
 /** Members of a view: besides the replicas, dead processes whose leave is still to come. */
 #define VIEW_MAX 64u
+/** Of a wrong clock. */
+#define CLOCK_ERROR ((int64_t)CN_SEC(8 * 3600))
 
 enum strike {
 	STRIKE_KILL,
@@ -42,6 +49,8 @@ enum strike {
 	STRIKE_ISOLATE,
 	STRIKE_SLOW_DISK,
 	STRIKE_FULL_DISK,
+	STRIKE_CALLBACKS,
+	STRIKE_LOSE_CACHE, /**< without a reboot */
 	STRIKE_FAIL_SYNC,
 	STRIKE_DAMAGE,
 	STRIKE_REPLACE,
@@ -51,6 +60,7 @@ enum strike {
 /** The program's state: so many writes of the history. */
 struct state {
 	uint64_t count, index, hash;
+	uint64_t epoch; /**< of the last write */
 };
 
 /** A write that some replica has taken. */
@@ -68,7 +78,7 @@ struct fact {
 
 /** How far the run was when a read was asked. */
 struct read {
-	uint64_t n_applied, n_records;
+	uint64_t n_applied, n_records, n_restarts;
 };
 
 /** A node's replica, through all its processes. */
@@ -102,6 +112,14 @@ struct slot {
 	uint64_t seen[SLOTS_MAX]; /**< the serial of each slot's record that was queued here */
 	bool underway[SLOTS_MAX]; /**< its record travels to that slot */
 
+	/* Its reports. */
+	uint64_t summary;
+	cn_ns report_at, reported_at;
+	struct cn_replica_report report; /**< the last that was delivered */
+	struct cn_replica_report kept;   /**< by its node, */
+	uint32_t kept_born;              /**< until that start of the daemon ends */
+	int64_t clock_offset;
+
 	/* Its disk. */
 	struct cn_simfs *fs;
 	struct cn_store *store;
@@ -118,6 +136,7 @@ struct slot {
 	/* Its program. */
 	struct state state, saved, frozen;
 	bool whole, snapshot_open;
+	cn_ns fails_until; /**< all its callbacks for snapshots */
 	uint32_t n_chunks; /**< of the open snapshot, read so far; or of a restore */
 	uint32_t n_restored;
 	uint64_t n_written, n_done, n_applied, n_reads, n_reads_done;
@@ -133,6 +152,11 @@ struct run {
 	bool verbose;
 
 	uint32_t n_slots, n_founders;
+	uint32_t replicas; /**< as configured */
+	uint32_t spared;   /**< the founder whose directory is never emptied or damaged */
+	bool has_reports;  /**< the daemons pass them on, as those of release 0.3.0 do not */
+	bool grows; /**< the set only grows, spares could found a group, and nodes forget nothing */
+	cn_ns sync_time; /**< that each request to a disk takes at least */
 	struct cn_durable_limits limits;
 	uint64_t retention;
 	bool no_sync, own_state, created, resized;
@@ -142,12 +166,16 @@ struct run {
 	uint32_t aimed_ppm, record_loss_ppm, burst, n_chunks;
 	cn_ns strike_period;
 
-	bool lossy; /**< a replica has reported a loss, so that the history may have forked */
+	uint64_t group[2]; /**< the id of the history; zero before its first write */
+	bool recovered;
+	uint64_t n_restarts;  /**< of `history`, after reported losses */
+	uint64_t first_epoch; /**< of `history` */
+	uint64_t n_before;    /**< writes before `history`; known once that has one */
 	uint64_t n_incarnations, n_records;
 	uint32_t n_acked; /**< the ordinal of the latest write that was acknowledged */
 	CN_TRACE_VEC(struct write) writes;
 	CN_TRACE_VEC(struct fact) history;
-	struct cn_durable_request wish;
+	struct cn_durable_request request;
 	struct slot slots[SLOTS_MAX];
 };
 
@@ -169,65 +197,20 @@ static inline uint64_t below(uint64_t n)
 	return cn_rng_below(&run.rng, n);
 }
 
+static inline uint64_t true_time(void)
+{
+	return CN_SEC(1800000000) + run.sim->now;
+}
+
 static inline bool is_healed(void)
 {
 	return run.sim->now >= run.sim->opt.heal_at;
 }
 
-/* run.c */
-/** Runs one seed, adds to marks[N_MARKS], and reports the violations. */
-void cn_durable_run(uint64_t seed, bool verbose, uint64_t *marks, struct cn_check *ret);
-/** The process gets a turn at that time, or sooner. */
-void process_wake(struct slot *s, cn_ns at);
-/** Ends the process, if there is one; the next starts some time later. */
-void process_end(struct slot *s, bool power_failure);
-/** Writes a line of the transcript. */
-void note(const struct slot *s, const char *format, ...) __attribute__((format(printf, 2, 3)));
-
-/* link.c */
-/** Joins, or notices that the daemon is gone. */
-void link_keep(struct slot *s);
-/** Ends the membership, and drops its unread events. */
-void link_drop(struct slot *s);
-/** Hands the replica some of its events. @return whether more are waiting */
-bool link_poll(struct slot *s);
-bool link_send(void *env, const void *head, size_t head_len, const void *body, size_t len);
-void link_publish(void *env, const void *record, size_t len);
-
-/* disk.c */
-/** Makes the directory one that begins a new group. */
-void disk_create(struct slot *s);
-/** @return false if the store refuses the directory */
-bool disk_open(struct slot *s);
-void disk_close(struct slot *s, bool power_failure);
-void disk_submit(void *env, struct cn_store_request *request);
-/** Hands the replica its completions. */
-void disk_poll(struct slot *s);
-/** Whether this replica's disk has ever had that entry, or a later one. */
-bool disk_has_reached(uint32_t id, uint64_t epoch, uint64_t index);
-bool disk_majority_has(const struct cn_voters *voters, uint64_t epoch, uint64_t index);
-
-/* program.c */
-/** Starts the program, and fills in its part of the settings. */
-void program_start(struct slot *s, struct coronet_replica_config *config);
-/** Writes, reads or saves its state, if it likes. */
-void program_act(struct slot *s);
-void program_write(struct slot *s);
-/** Checks that a new epoch continues all that earlier ones have committed. */
-void program_check_epoch(struct slot *s);
-/** The state that the history begins with at this slot. */
-struct state program_initial(const struct slot *s);
-
-/* admin.c */
-void admin_begin(void);
-/** Checks a set that this replica offers. */
-void admin_check(const struct slot *s, const struct cn_durable_new_voters *offer);
-
-/* strikes.c */
-void strikes_begin(void);
-/** This is a bad moment for a fault, so one may follow at once. */
-void strikes_aim(struct slot *s, uint32_t one_in);
-/** The process of this incarnation is asked for entries. */
-void strikes_aim_at_donor(uint64_t incarnation);
+/** The replica is of a group that a recovery has replaced. */
+static inline bool is_replaced(const struct slot *s)
+{
+	return run.recovered && !cn_durable_same_group(s->d->log.state.group, run.group);
+}
 
 #endif

@@ -4,7 +4,7 @@
  * and at bad moments: an acknowledgement, an answer, a change of the set, a step of a recovery.
  */
 #include "tests/sim/cluster/faults.h"
-#include "tests/sim/durable/run.h"
+#include "tests/sim/durable/parts.h"
 
 static cn_ns until(uint32_t tokens)
 {
@@ -14,12 +14,13 @@ static cn_ns until(uint32_t tokens)
 }
 
 /**
- * Disks are harmed once the group has begun, and one founder's never: a group whose disks are all
- * empty starts over. Most runs harm one at a time, so that progress can be demanded.
+ * Disks are harmed once the group has begun. One founder keeps its files, since a group whose disks
+ * are all empty starts over. Most runs harm one at a time, so that no recovery is needed.
  */
-static bool may_harm(struct slot *s)
+static bool may_harm(struct slot *s, bool loses_files)
 {
-	if (run.n_acked == 0 || s->idx == 0 || run.slots[0].reached.epoch == 0) {
+	if (run.n_acked == 0 || (loses_files && s->idx == run.spared) ||
+		run.slots[run.spared].reached.epoch == 0) {
 		return false;
 	}
 	for (uint32_t i = 0; i < run.n_slots; i++) {
@@ -34,7 +35,7 @@ static bool may_harm(struct slot *s)
 /** Without syncs, a power failure marks a replica as a harmed disk does. */
 static bool may_lose_power(struct slot *s)
 {
-	return !run.no_sync || may_harm(s);
+	return !run.no_sync || may_harm(s, false);
 }
 
 static void lose_power(struct slot *s)
@@ -77,12 +78,35 @@ static void isolate(const struct slot *s)
 		end_isolation, NULL, 0);
 }
 
-static void end_full_disk(void *env, uint64_t arg)
+static void (*const shortages[])(struct cn_simfs *, bool) = {
+	cn_simfs_set_full, cn_simfs_refuse_overwrites, cn_simfs_refuse_opens};
+
+static void end_shortage(void *env, uint64_t which)
 {
-	(void)arg;
 	if (!run.sim->closing) {
-		cn_simfs_set_full(((struct slot *)env)->fs, false);
+		shortages[which](((struct slot *)env)->fs, false);
 	}
+}
+
+/** Replicas hold the same data, so their disks often fill together. */
+static void begin_shortage(const struct slot *victim)
+{
+	const uint64_t which = below(CN_ARRAY_LEN(shortages));
+	const bool all = chance(CN_PPM / 4);
+
+	for (struct slot *s = run.slots; s < run.slots + run.n_slots; s++) {
+		if (all || s == victim) {
+			shortages[which](s->fs, true);
+			cn_sim_at(run.sim, until(32), end_shortage, s, which);
+		}
+	}
+}
+
+static bool delete_all(struct cn_simfs *fs, const char *prefix)
+{
+	(void)prefix;
+	cn_simfs_delete_all(fs);
+	return true;
 }
 
 static void harm(struct slot *s, enum strike kind)
@@ -95,11 +119,11 @@ static void harm(struct slot *s, enum strike kind)
 		s->saved = chance(CN_PPM / 2) ? s->saved : (struct state){0};
 	} else {
 		static bool (*const damages[])(struct cn_simfs *, const char *) = {
-			cn_simfs_flip_bit, cn_simfs_truncate_file, cn_simfs_delete_file};
+			cn_simfs_flip_bit, cn_simfs_truncate_file, cn_simfs_delete_file, delete_all,
+			cn_simfs_zero_range, cn_simfs_restore_file};
 		uint64_t which = below(CN_ARRAY_LEN(damages));
 
-		/* A running process would go on writing to a file that is gone. */
-		if (which != 0 || chance(CN_PPM / 2)) {
+		if (chance(CN_PPM / 2)) {
 			process_end(s, false);
 		}
 		(void)damages[which](s->fs, "");
@@ -134,9 +158,13 @@ static void hit(struct slot *s, enum strike kind)
 	} else if (kind == STRIKE_SLOW_DISK) {
 		s->disk_slow_until = until(16);
 	} else if (kind == STRIKE_FULL_DISK) {
-		cn_simfs_set_full(s->fs, true);
-		cn_sim_at(run.sim, until(32), end_full_disk, s, 0);
-	} else if (kind >= STRIKE_FAIL_SYNC && may_harm(s)) {
+		begin_shortage(s);
+	} else if (kind == STRIKE_LOSE_CACHE && may_lose_power(s)) {
+		process_end(s, false);
+		cn_simfs_lose_cache(s->fs);
+	} else if (kind == STRIKE_CALLBACKS) {
+		s->fails_until = until(32);
+	} else if (kind >= STRIKE_FAIL_SYNC && may_harm(s, kind != STRIKE_FAIL_SYNC)) {
 		harm(s, kind);
 	}
 }
@@ -154,6 +182,7 @@ static void strike(void *env, uint64_t is_periodic)
 	}
 	hit(s, (enum strike)kind);
 	if (is_periodic) {
+		cn_simfs_back_up(run.slots[below(run.n_slots)].fs);
 		cn_sim_at(
 			run.sim, run.sim->now + 1 + below(2 * run.strike_period), strike, NULL, 1);
 	}

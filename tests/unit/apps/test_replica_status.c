@@ -182,6 +182,28 @@ static void rollback__finding(void **state)
 	expect_finding("rollback", "may be lost");
 }
 
+static void voter_is_dead_beside_a_non_voter__the_voter_is_named(void **state)
+{
+	(void)state;
+	replica[2].id = 4;
+	replica[2].is_copy = 0;
+	expect_finding("copies", "start voter 3. Stop no node");
+}
+
+static void warning_or_little_space__finding(void **state)
+{
+	(void)state;
+	s.replica_health[1].is_known = 1;
+	expect_finding("replica_space", "on node 2 has 0 MiB free");
+	replica[1].disk_free = 1u << 30;
+	s.replica_health[1].warning = CN_WARNING_N;
+	expect_finding("replica", "on node 2");
+	assert_int_equal(may_stop(), CN_STOP_YES);
+	s.replica_health[1].warning = CN_WARNING_TWO_GROUPS;
+	expect_finding("histories", "on node 2");
+	assert_int_equal(may_stop(), CN_STOP_NO);
+}
+
 static void check__voters_or_state_out_of_range__refused(void **state)
 {
 	(void)state;
@@ -207,6 +229,8 @@ int main(void)
 		TEST(quorum_would_be_lost_or_is__no),
 		TEST(staying_node_lacks_the_device__its_vote_is_not_counted),
 		TEST(rollback__finding),
+		TEST(voter_is_dead_beside_a_non_voter__the_voter_is_named),
+		TEST(warning_or_little_space__finding),
 		TEST(check__voters_or_state_out_of_range__refused),
 	};
 

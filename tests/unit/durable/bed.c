@@ -2,6 +2,7 @@
 /* The group, the disks and the program of bed.h. */
 #include "tests/unit/durable/bed.h"
 
+#include "ipc-shm/replication/consensus/recover.h"
 #include "rings/base/assert.h"
 
 #include <stdlib.h>
@@ -15,6 +16,7 @@
 struct cn_bed_message {
 	struct cn_bed_message *next;
 	struct coronet_member sender;
+	bool is_report;
 	size_t len;
 	uint64_t data[];
 };
@@ -27,7 +29,7 @@ static bool busy;
 /** The first replica from r on that runs and does not hang, or END. */
 static struct cn_bed_replica *awake(struct cn_bed_replica *r)
 {
-	while (r < END && (r->d == NULL || r->hangs)) {
+	while (r < END && (r->d == NULL || r->hangs || r->cut_off)) {
 		r++;
 	}
 	return r;
@@ -35,8 +37,10 @@ static struct cn_bed_replica *awake(struct cn_bed_replica *r)
 
 static void apply(void *context, const struct coronet_write *write)
 {
-	(void)write;
-	((struct cn_bed_replica *)context)->n_applied++;
+	struct cn_bed_replica *r = context;
+
+	r->n_applied++;
+	r->time_ns = write->time_ns;
 }
 
 static void done(void *context, uint64_t number, cs_error_t result)
@@ -54,6 +58,7 @@ static bool snapshot_begin(void *context)
 
 	r->frozen = r->n_applied;
 	r->n_chunks_sent = 0;
+	r->n_snapshots++;
 	return !r->refuses_snapshots;
 }
 
@@ -72,13 +77,16 @@ static void snapshot_end(void *context)
 
 static void restore_begin(void *context)
 {
-	((struct cn_bed_replica *)context)->n_applied = 0;
+	struct cn_bed_replica *r = context;
+
+	r->n_applied = 0;
+	r->n_restores++;
 }
 
 static bool restore_chunk(void *context, const void *data, size_t len)
 {
 	struct cn_bed_replica *r = context;
-	bool rejects = r->rejects_chunk || len != sizeof r->n_applied;
+	bool rejects = r->rejects_chunk || r->rejects_always || len != sizeof r->n_applied;
 
 	r->rejects_chunk = false;
 	if (!rejects) {
@@ -151,6 +159,11 @@ static void host_submit(void *env, struct cn_store_request *request)
 
 static uint64_t host_wall_clock(void *env)
 {
+	return CN_BED_EPOCH + bed.now + (uint64_t)((struct cn_bed_replica *)env)->clock_offset;
+}
+
+static cn_ns host_clock(void *env)
+{
 	(void)env;
 	return bed.now;
 }
@@ -175,21 +188,32 @@ void cn_bed_open(uint32_t replicas)
 	}
 }
 
+static void deliver_one(const struct cn_bed_message *m)
+{
+	struct cn_replica_report report;
+	struct cn_durable_reply reply;
+
+	if (m->is_report) {
+		cn_assert(cn_replica_report_decode((const uint8_t *)m->data, m->len, &report));
+		bed.kept = cn_replica_report_supersedes(&report, &bed.kept) ? report : bed.kept;
+	} else if (bed.watch != NULL) {
+		bed.watch(m->data, m->len);
+	}
+	if (cn_durable_reply_decode(m->data, m->len, &reply)) {
+		bed.reply = reply;
+	}
+	for (struct cn_bed_replica *r = awake(bed.replicas); r < END; r = awake(r + 1)) {
+		(m->is_report ? cn_durable_hear : cn_durable_message)(
+			r->d, m->sender, m->data, m->len);
+	}
+}
+
 static void deliver(void)
 {
 	while (bed.first != NULL) {
 		struct cn_bed_message *m = bed.first;
-		struct cn_durable_reply reply;
 
-		if (bed.watch != NULL) {
-			bed.watch(m->data, m->len);
-		}
-		if (cn_durable_reply_decode(m->data, m->len, &reply)) {
-			bed.reply = reply;
-		}
-		for (struct cn_bed_replica *r = awake(bed.replicas); r < END; r = awake(r + 1)) {
-			cn_durable_message(r->d, m->sender, m->data, m->len);
-		}
+		deliver_one(m);
 		bed.first = m->next;
 		free(m);
 	}
@@ -208,19 +232,25 @@ static void show_view(const struct coronet_member *left)
 {
 	struct coronet_view view = {
 		.n_members = bed.n_others, .left = left, .n_left = left != NULL};
+	uint8_t kept[CN_REPLICA_REPORT_MAX];
+	size_t len = cn_replica_report_encode(&bed.kept, kept);
 
 	for (uint32_t i = 0; i < CN_BED_REPLICAS; i++) {
-		view.n_members += bed.replicas[i].d != NULL;
+		view.n_members += bed.replicas[i].d != NULL && !bed.replicas[i].cut_off;
 	}
 	for (struct cn_bed_replica *r = awake(bed.replicas); r < END; r = awake(r + 1)) {
+		cn_durable_hear(r->d, (struct coronet_member){0}, kept, len);
 		cn_durable_view(r->d, &view);
+		r->report_at = 0;
 	}
 }
 
 static void open_store(struct cn_bed_replica *r)
 {
-	struct cn_store_options options = {
-		.name = "bed", .random = ++bed.n_starts, .segment_len = 32768};
+	struct cn_store_options options = {.name = "bed",
+		.random = ++bed.n_starts,
+		.segment_len = 32768,
+		.no_sync = r->config.no_sync};
 	char text[CN_STORE_TEXT_MAX];
 
 	cn_assert(cn_store_open(cn_simfs_fs(r->fs), &options, text, &r->store) == 0);
@@ -240,6 +270,7 @@ void cn_bed_start(struct cn_bed_replica *r)
 		.send = host_send,
 		.publish = host_publish,
 		.submit = host_submit,
+		.clock = host_clock,
 		.wall_clock = host_wall_clock};
 	void *memory = aligned_alloc(CN_CACHE_LINE, cn_durable_size(&bed.limits));
 
@@ -264,11 +295,72 @@ void cn_bed_stop(struct cn_bed_replica *r)
 	cn_durable_fini(r->d);
 	free(r->d);
 	r->d = NULL;
-	r->hangs = false;
+	r->hangs = r->cut_off = false;
 	r->hangs_at = 0;
 	r->n_applied = r->config.own_state ? r->n_applied : 0;
 	close_store(r);
 	show_view(&r->self);
+}
+
+void cn_bed_cut_off(struct cn_bed_replica *r, bool cut_off)
+{
+	deliver();
+	r->cut_off = cut_off;
+	if (cut_off) {
+		cn_durable_detach(r->d);
+	} else {
+		cn_durable_attach(r->d, r->self);
+	}
+	show_view(cut_off ? &r->self : NULL);
+}
+
+static void copy_file(void *context, const char *name)
+{
+	struct cn_fs **fs = context;
+	const int from = fs[0]->open(fs[0], name, 0);
+	const int to = fs[1]->open(fs[1], name, CN_FS_WRITE | CN_FS_CREATE);
+	uint64_t len = 0;
+	void *data;
+
+	cn_assert(from >= 0 && to >= 0 && fs[0]->size(fs[0], from, &len) == 0);
+	data = malloc(len + 1);
+	cn_assert(data != NULL && fs[0]->read(fs[0], from, data, len, 0) == 0);
+	cn_assert(fs[1]->write(fs[1], to, data, len, 0) == 0);
+	free(data);
+	fs[0]->close(fs[0], from);
+	fs[1]->close(fs[1], to);
+}
+
+struct cn_simfs *cn_bed_back_up(const struct cn_bed_replica *r)
+{
+	struct cn_simfs *backup = cn_simfs_open(++bed.n_starts);
+	struct cn_fs *fs[] = {cn_simfs_fs(r->fs), cn_simfs_fs(backup)};
+
+	cn_assert(r->d == NULL && fs[0]->list(fs[0], copy_file, fs) == 0);
+	return backup;
+}
+
+void cn_bed_restore(struct cn_bed_replica *r, struct cn_simfs *backup)
+{
+	cn_bed_stop(r);
+	cn_simfs_close(r->fs);
+	r->fs = backup;
+}
+
+void cn_bed_recover(struct cn_bed_replica *r, uint32_t n_steps)
+{
+	struct cn_durable_recovery plan;
+	struct cn_store_found found;
+
+	open_store(r);
+	cn_store_execute(
+		r->store, &(struct cn_store_request){.op = CN_STORE_LOAD, .found = &found});
+	cn_durable_plan_recovery(&found, bed.n_starts, &plan);
+	for (uint32_t i = 0; i < CN_MIN(n_steps, plan.n_steps); i++) {
+		cn_store_execute(r->store, &plan.steps[i]);
+		cn_assert(plan.steps[i].result == CN_STORE_OK);
+	}
+	close_store(r);
 }
 
 void cn_bed_offline(
@@ -288,7 +380,25 @@ void cn_bed_create(struct cn_bed_replica *r, uint64_t group)
 	struct cn_store_found found;
 
 	cn_bed_offline(r, &found,
-		&(struct cn_store_request){.op = CN_STORE_STATE, .state.group = {group}});
+		&(struct cn_store_request){.op = CN_STORE_STATE, .state.group = {group, group}});
+}
+
+static void report(struct cn_bed_replica *r)
+{
+	const struct cn_durable_status status = cn_bed_status(r);
+	uint8_t buf[CN_REPLICA_REPORT_MAX];
+	struct cn_replica_report out;
+	size_t len;
+
+	if (cn_durable_summary(&status) == r->summary && bed.now < r->report_at) {
+		return;
+	}
+	r->summary = cn_durable_summary(&status);
+	r->report_at = bed.now + CN_REPLICA_REPORT_INTERVAL;
+	cn_durable_report(&status, r->config.replicas, &out);
+	len = cn_replica_report_encode(&out, buf);
+	memcpy(order(r->self, len), buf, len);
+	bed.last->is_report = true;
 }
 
 static cn_ns turn(struct cn_bed_replica *r)
@@ -305,19 +415,20 @@ static cn_ns turn(struct cn_bed_replica *r)
 	while (cn_store_maintain(r->store)) {
 	}
 	for (const struct cn_bed_replica *peer = bed.replicas; peer < END; peer++) {
-		if (peer != r && peer->d != NULL && peer->record[0] != 0) {
+		if (peer != r && peer->d != NULL && !peer->cut_off && peer->record[0] != 0) {
 			cn_durable_progress(r->d, peer->self, peer->record, sizeof peer->record);
 		}
 	}
 	next = cn_durable_tick(r->d, bed.now);
 	next = r->n_requests != 0 ? cn_ns_min(next, r->completes_at) : next;
 	cn_durable_check(r->d);
+	report(r);
 	if (bed.after_turn != NULL) {
 		bed.after_turn(r);
 	}
 	r->hangs = (r->hangs_at_request && r->n_requests != 0) ||
 		   (r->hangs_at != 0 && cn_bed_status(r).base.logged >= r->hangs_at);
-	return cn_durable_error(r->d) == CS_OK ? next : CN_NEVER;
+	return cn_durable_error(r->d) == CS_OK ? cn_ns_min(next, r->report_at) : CN_NEVER;
 }
 
 void cn_bed_run(cn_ns duration)

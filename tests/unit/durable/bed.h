@@ -11,6 +11,8 @@
 #include "tests/sim/disk_log/simfs.h"
 
 #define CN_BED_REPLICAS 6u
+/** What right wall clocks show at the start of a run. */
+#define CN_BED_EPOCH CN_SEC(1800000000)
 
 struct cn_bed_replica {
 	struct coronet_replica_config
@@ -26,12 +28,18 @@ struct cn_bed_replica {
 	bool hangs;            /**< it misses all events */
 	bool hangs_at_request; /**< it hangs once it waits for the disk */
 	uint64_t hangs_at;     /**< not 0: it hangs once its log has this index */
+	bool cut_off;
+	int64_t clock_offset;
+	uint64_t summary; /**< of its last report */
+	cn_ns report_at;
 	uint64_t record[CN_DURABLE_RECORD_LEN / sizeof(uint64_t)];
 
 	uint64_t n_applied, frozen, n_done, n_unknown;
+	uint64_t time_ns; /**< of the last write that it has applied */
+	uint32_t n_restores, n_snapshots;
 	uint32_t n_copies; /**< a snapshot repeats the state so often */
 	uint32_t n_chunks_sent;
-	bool rejects_chunk, refuses_snapshots;
+	bool rejects_chunk, rejects_always, refuses_snapshots;
 };
 
 struct cn_bed_message;
@@ -44,6 +52,7 @@ struct cn_durable_bed {
 	uint32_t n_others; /**< members that are no replicas */
 	struct cn_bed_message *first, *last, *held;
 	struct cn_durable_reply reply; /**< the last that was sent */
+	struct cn_replica_report kept; /**< by all nodes; a restart of their daemons zeroes it */
 	/** Optional. Sees each ordered message. */
 	void (*watch)(const void *data, size_t len);
 	/** Optional. Sees a replica after each of its ticks. */
@@ -60,6 +69,15 @@ void cn_bed_close(void);
 void cn_bed_start(struct cn_bed_replica *r);
 /** Kills it, if it runs. */
 void cn_bed_stop(struct cn_bed_replica *r);
+
+/** Takes a running replica out of the group, or lets it join again. */
+void cn_bed_cut_off(struct cn_bed_replica *r, bool cut_off);
+/** @return a new disk with the files of a stopped replica */
+struct cn_simfs *cn_bed_back_up(const struct cn_bed_replica *r);
+/** Stops a replica, and gives it that disk. */
+void cn_bed_restore(struct cn_bed_replica *r, struct cn_simfs *backup);
+/** Takes at most so many steps of `coronet replica recover`. */
+void cn_bed_recover(struct cn_bed_replica *r, uint32_t n_steps);
 
 /** Executes a request on the directory of a stopped replica, after loading it into *found. */
 void cn_bed_offline(

@@ -4,3 +4,6 @@ dep_durable_bed = declare_dependency(link_with: durable_bed_lib,
 test('durable', executable('test_durable', 'test_durable.c',
     dependencies: [dep_unit, dep_durable_bed]),
   env: {'MALLOC_PERTURB_': '0'}, suite: 'unit', timeout: 120)
+test('durable_edges', executable('test_durable_edges', 'test_durable_edges.c',
+    '../../sim/mutants.c', dependencies: [dep_unit, dep_durable_bed]),
+  env: {'MALLOC_PERTURB_': '0'}, suite: 'unit', timeout: 120)

@@ -3,75 +3,11 @@
  * What durable replicas refuse or wait for, what they tell an administrator, and the real limits.
  * tests/sim/durable has the faults.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
-
 #include "ipc-shm/replication/consensus/wire.h"
-#include "tests/unit/durable/bed.h"
+#include "tests/unit/durable/steps.h"
 
 #include <errno.h>
 #include <string.h>
-
-static struct cn_bed_replica *const a = &bed.replicas[0];
-static struct cn_bed_replica *const b = &bed.replicas[1];
-static struct cn_bed_replica *const c = &bed.replicas[2];
-static struct cn_bed_replica *const d = &bed.replicas[3];
-
-#define assert_reason(r, name) assert_int_equal(cn_bed_status(r).base.reason, CORONET_REASON_##name)
-
-static void start(struct cn_bed_replica *r)
-{
-	cn_bed_start(r);
-	cn_bed_run(0);
-}
-
-static void write_some(struct cn_bed_replica *r, uint32_t n, size_t len)
-{
-	static const uint8_t data[CORONET_WRITE_MAX];
-
-	for (uint32_t i = 0; i < n; i++) {
-		assert_int_equal(cn_durable_write(r->d, data, len, NULL), CS_OK);
-		cn_bed_run(0);
-	}
-}
-
-/** A group of the first n replicas, with ten writes. */
-static void begin(uint32_t n)
-{
-	cn_bed_open(n);
-	bed.limits.log_min = 80000;
-	if (n == 1) {
-		cn_bed_create(a, 1);
-	}
-	for (uint32_t i = 0; i < n; i++) {
-		start(&bed.replicas[i]);
-	}
-	cn_bed_run(CN_SEC(1));
-	write_some(a, 10, 8);
-	assert_int_equal(a->n_done, 10);
-}
-
-static void wipe(struct cn_bed_replica *r)
-{
-	cn_bed_stop(r);
-	cn_simfs_replace(r->fs);
-}
-
-static enum cn_durable_outcome request(enum cn_durable_change change, uint32_t id)
-{
-	uint64_t buf[CN_DURABLE_ADMIN_MAX / sizeof(uint64_t)];
-	uint64_t nonce = bed.reply.nonce + 1;
-
-	cn_bed_inject(buf,
-		cn_durable_request_encode(&(struct cn_durable_request){change, id, nonce}, buf));
-	cn_bed_run(0);
-	assert_int_equal(bed.reply.nonce, nonce);
-	return bed.reply.outcome;
-}
 
 static void a_new_group_needs_all_replicas_and_no_timeout(void **state)
 {
@@ -245,7 +181,7 @@ static void half_of_an_uncommitted_set_does_not_elect(void **state)
 	(void)state;
 	begin(3);
 	start(d);
-	a->hangs = b->hangs = true;
+	a->hangs_at = b->hangs_at = cn_bed_status(a).base.logged + 1;
 	assert_int_equal(request(CN_DURABLE_ADD, 4), CN_DURABLE_UNDER_WAY);
 	for (uint32_t i = 4; i-- > 0;) {
 		cn_bed_stop(&bed.replicas[i]);
@@ -277,34 +213,6 @@ static void a_pair_that_has_grown_repairs_a_lost_disk(void **state)
 	assert_int_equal(a->n_applied, 10);
 }
 
-/** The steps of `coronet replica recover` on A's directory. */
-static void recover(void)
-{
-	struct cn_store_found found;
-	struct cn_store_request renew = {.op = CN_STORE_STATE};
-	struct {
-		struct cn_entry epoch, change;
-		struct cn_voters voters;
-	} batch = {.voters = {.n = 1, .flags = CN_VOTERS_RECOVERED, .ids = {1}}};
-
-	cn_bed_offline(a, &found, NULL);
-	renew.state = found.state;
-	renew.state.group[0]++;
-	batch.epoch = batch.change = (struct cn_entry){.epoch = ++renew.state.promise,
-		.index = found.last.index + 1,
-		.time_ns = found.last.time_ns,
-		.kind = CN_ENTRY_EPOCH};
-	batch.voters.index = ++batch.change.index;
-	batch.change.kind = CN_ENTRY_VOTERS;
-	batch.change.len = sizeof batch.voters;
-	cn_entry_seal(&batch.epoch, found.last.chain);
-	cn_entry_seal(&batch.change, batch.epoch.chain);
-	cn_bed_offline(a, &found, &renew);
-	cn_bed_offline(a, &found,
-		&(struct cn_store_request){
-			.op = CN_STORE_APPEND, .data = &batch, .len = sizeof batch});
-}
-
 static void a_recovered_directory_goes_on_alone(void **state)
 {
 	(void)state;
@@ -312,7 +220,7 @@ static void a_recovered_directory_goes_on_alone(void **state)
 	cn_bed_stop(a);
 	wipe(b);
 	cn_bed_stop(c);
-	recover();
+	cn_bed_recover(a, UINT32_MAX);
 	start(a);
 	write_some(a, 1, 8);
 	start(b);
@@ -338,7 +246,7 @@ static void recover_with_state_ahead(uint64_t n_lost)
 	wipe(c);
 	cn_bed_offline(a, &found,
 		&(struct cn_store_request){.op = CN_STORE_TRUNCATE, .index = index - n_lost});
-	recover();
+	cn_bed_recover(a, UINT32_MAX);
 	start(a);
 	assert_reason(a, NONE);
 	write_some(a, 1, 8);
@@ -441,7 +349,7 @@ static void damage_first_write(const void *data, size_t len)
 }
 
 /** C gets another write than A and B, so that no later entry of theirs follows its log. */
-static void a_damaged_write_is_replaced_in_the_next_epoch(void **state)
+static void a_replica_that_has_applied_a_damaged_write_ends(void **state)
 {
 	(void)state;
 	begin(3);
@@ -452,9 +360,8 @@ static void a_damaged_write_is_replaced_in_the_next_epoch(void **state)
 	cn_bed_stop(b);
 	start(b);
 	write_some(a, 1, 8);
-	assert_int_equal(c->n_applied, 12);
-	assert_int_equal(cn_bed_status(c).counters.truncations, 1);
-	assert_int_equal(cn_bed_status(c).base.rollbacks, 1);
+	assert_int_equal(b->n_applied, 12);
+	assert_reason(c, DIVERGED);
 }
 
 /** A lone write takes a block, also one from before the start; `log_min` is about 20 blocks. */
@@ -686,15 +593,6 @@ static void a_failing_receiver_lets_its_donors_take_snapshots(void **state)
 	assert_int_equal(cn_bed_status(a).counters.snapshots_taken, n_taken + 1);
 }
 
-static int close_bed(void **state)
-{
-	(void)state;
-	cn_bed_close();
-	return 0;
-}
-
-#define TEST(f) cmocka_unit_test_teardown(f, close_bed)
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -716,7 +614,7 @@ int main(void)
 		TEST(a_rejected_snapshot_is_replaced_by_a_peers),
 		TEST(a_state_ahead_of_its_log_marks_the_replica),
 		TEST(a_pause_of_its_own_is_no_timeout),
-		TEST(a_damaged_write_is_replaced_in_the_next_epoch),
+		TEST(a_replica_that_has_applied_a_damaged_write_ends),
 		TEST(the_log_counts_with_its_length_on_disk),
 		TEST(entries_are_appended_between_a_snapshot_and_the_trim),
 		TEST(an_unfinished_snapshot_without_a_state_file_is_repaired),

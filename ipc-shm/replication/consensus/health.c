@@ -1,0 +1,148 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Whether a replica keeps up, and how long to wait for disks and callbacks. Slow is measured
+ * against the majority: if all disks take seconds, the timeouts grow with them and all replicas are
+ * copies.
+ */
+#include "ipc-shm/replication/consensus/parts.h"
+
+/** Syncs that one step can take: a promise, a new segment and an append. */
+#define STEP_SYNCS 8u
+/** Syncs count with at most so many first timeouts, so that a hung disk delays nothing for good. */
+#define SYNC_TIMEOUTS_MAX 8u
+/** The wait after a failure doubles so often, from an eighth of the first timeout. */
+#define BACKOFF_DOUBLINGS 6u
+/** A callback that is not called again counts as failing for so many first timeouts. */
+#define CALLBACK_TIMEOUTS 30u
+/** With own_state, a log of so many times `log_min` without a snapshot is a warning. */
+#define UNSTORED_FACTOR 16u
+/** A skew of so many first timeouts is a warning. */
+#define SKEW_TIMEOUTS 2u
+
+void cn_durable_time_request(struct cn_durable *d, const struct cn_store_request *r)
+{
+	const cn_ns now = d->host.clock(d->host.env);
+
+	if (r->op == CN_STORE_APPEND || r->op == CN_STORE_STATE) {
+		d->health.sync_ns = now - d->health.busy_since;
+	} else if (r->op == CN_STORE_CHECK) {
+		/* An idle replica forgets a slow sync by degrees: a check has less to write. */
+		d->health.sync_ns = CN_MAX(now - d->health.busy_since, d->health.sync_ns / 2);
+	}
+	d->health.busy_since = now;
+}
+
+static cn_ns waited(const struct cn_durable *d)
+{
+	return d->n_open != 0 && d->log.phase == CN_LOG_OPEN
+		       ? d->now - CN_MIN(d->now, d->health.busy_since)
+		       : 0;
+}
+
+static cn_ns step_time(const struct cn_durable *d, cn_ns sync)
+{
+	return CN_MUTANT(durable_fixed_timeouts)
+		       ? 0
+		       : STEP_SYNCS *
+				 cn_ns_min(sync, SYNC_TIMEOUTS_MAX * d->host.limits.first_timeout);
+}
+
+cn_ns cn_durable_paced(const struct cn_durable *d, cn_ns timeout)
+{
+	return timeout + step_time(d, cn_durable_majority_sync(d));
+}
+
+cn_ns cn_durable_disk_allowance(const struct cn_durable *d)
+{
+	cn_ns slowest = CN_MAX(d->health.sync_ns, waited(d));
+
+	for (uint32_t i = 0; i < d->reports.n; i++) {
+		slowest = CN_MAX(slowest, d->reports.of[i].sync_ns);
+		slowest = CN_MAX(slowest, d->reports.of[i].wait_ns);
+	}
+	return step_time(d, slowest);
+}
+
+cn_ns cn_durable_backoff(const struct cn_durable *d, uint32_t n_failures)
+{
+	return d->host.limits.first_timeout / 8
+	       << (CN_MUTANT(durable_no_backoff) ? 0 : CN_MIN(n_failures, BACKOFF_DOUBLINGS));
+}
+
+void cn_durable_note_callback(struct cn_durable *d, const char *failed)
+{
+	d->health.failed_callback = failed;
+	d->health.failed_at = d->now;
+}
+
+bool cn_durable_keeps_up(const struct cn_durable *d, uint64_t index)
+{
+	return index >= CN_MIN(d->health.overdue, d->history.commit);
+}
+
+void cn_durable_health_tick(struct cn_durable *d)
+{
+	struct cn_durable_health *h = &d->health;
+	const cn_ns first = d->host.limits.first_timeout;
+
+	if (h->overdue != d->history.commit && cn_durable_reached(d, h->next_at)) {
+		h->overdue = h->next_overdue;
+		h->next_overdue = d->history.commit;
+		h->next_at = d->now + cn_durable_paced(d, first);
+		cn_durable_wake(d, h->next_at);
+	}
+	/* The report of a hung disk must not wait for another event. */
+	if (d->n_open != 0 && cn_durable_reached(d, h->busy_since + first / 4)) {
+		(void)cn_durable_reached(d, h->busy_since + cn_durable_paced(d, first) + 1);
+	}
+	if (d->now - h->failed_at > CALLBACK_TIMEOUTS * first) {
+		h->failed_callback = NULL;
+	}
+}
+
+/** @return why a replica that has caught up is no copy all the same, or CN_WARNING_NONE */
+static enum cn_replica_warning slowness(const struct cn_durable *d)
+{
+	const cn_ns first = d->host.limits.first_timeout;
+
+	if (waited(d) > first && waited(d) > cn_durable_paced(d, first)) {
+		return CN_WARNING_DISK;
+	}
+	/* A program that reads its events late does not know how far the commit is. */
+	if (cn_durable_reason(d) == CORONET_REASON_NONE &&
+		(!cn_durable_keeps_up(d, d->apply.point.index) || d->reports.echo_ns > first)) {
+		return CN_WARNING_BEHIND;
+	}
+	return CN_WARNING_NONE;
+}
+
+static enum cn_replica_warning lesser_warning(const struct cn_durable *d, int64_t skew_ns)
+{
+	const int64_t tolerance = (int64_t)(SKEW_TIMEOUTS * d->host.limits.first_timeout);
+
+	if (d->health.failed_callback != NULL) {
+		return CN_WARNING_CALLBACK;
+	}
+	if (d->snapshot.planned && d->apply.applied_len - d->snapshot.base_len + d->log.padding >
+					   UNSTORED_FACTOR * d->host.limits.log_min) {
+		return CN_WARNING_UNSTORED;
+	}
+	return skew_ns > tolerance || skew_ns < -tolerance ? CN_WARNING_CLOCK : CN_WARNING_NONE;
+}
+
+void cn_durable_describe_health(const struct cn_durable *d, struct cn_durable_status *ret)
+{
+	ret->clock_ns = d->host.wall_clock(d->host.env);
+	ret->skew_ns = (int64_t)(ret->clock_ns - cn_durable_majority_clock(d, ret->clock_ns));
+	ret->sync_ns = d->health.sync_ns;
+	ret->wait_ns = waited(d);
+	ret->waits_for_disk = ret->wait_ns >= d->host.limits.first_timeout / 4;
+	ret->failed_callback = d->health.failed_callback;
+	ret->warning = slowness(d);
+	ret->is_copy &= ret->warning == CN_WARNING_NONE || CN_MUTANT(durable_slow_is_copy);
+	if (d->group.foreign_serves && cn_durable_serving(d)) {
+		ret->warning = CN_WARNING_TWO_GROUPS;
+	} else if (ret->warning == CN_WARNING_NONE) {
+		ret->warning = lesser_warning(d, ret->skew_ns);
+	}
+}

@@ -1,0 +1,209 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The end of a run. The replicas that the faults have left must agree, if they are enough. Then all
+ * come back, by a recovery if need be, meet one more trial, and must agree in any case.
+ */
+#include "tests/sim/durable/parts.h"
+
+/** Until all replicas agree, at most [token timeouts]. */
+#define SETTLE_TOKENS 300u
+
+bool ending_is_live(const struct slot *s)
+{
+	return !s->node->retired && s->idle_until != CN_NEVER && (!s->spare || run.n_acked != 0);
+}
+
+/** How the live replicas stand to the set of the latest log that counts. */
+enum standing { TOO_FEW, TOO_MANY_MARKED, ENOUGH };
+
+static enum standing standing(void)
+{
+	const struct cn_durable *best = NULL;
+	const struct cn_voters *voters;
+	uint32_t live = 0;
+	uint32_t sound = 0;
+
+	for (uint32_t i = 0; i < run.n_slots; i++) {
+		const struct cn_durable *d = run.slots[i].d;
+
+		live |= (uint32_t)ending_is_live(&run.slots[i]) << i;
+		if (ending_is_live(&run.slots[i]) && d != NULL &&
+			d->log.state.mark == CN_MARK_NONE &&
+			cn_durable_is_group(d->log.state.group)) {
+			sound |= 1u << i;
+			if (best == NULL || d->log.last.epoch > best->log.last.epoch ||
+				(d->log.last.epoch == best->log.last.epoch &&
+					d->log.last.index > best->log.last.index)) {
+				best = d;
+			}
+		}
+	}
+	if (run.n_acked == 0 && (~live & ((1u << run.n_founders) - 1)) == 0) {
+		return ENOUGH;
+	}
+	if (best == NULL || best->log.last.epoch == 0) {
+		return TOO_FEW;
+	}
+	voters = cn_durable_or_founders(best, &best->log.voters[0]);
+	uint32_t n_live = 0;
+	uint32_t n_sound = 0;
+	for (uint32_t i = 0; i < voters->n; i++) {
+		n_live += live >> (voters->ids[i] - 1) & 1;
+		n_sound += sound >> (voters->ids[i] - 1) & 1;
+	}
+	if (2 * n_live <= voters->n) {
+		return TOO_FEW;
+	}
+	return 2 * n_sound >= voters->n + (voters->flags & CN_VOTERS_CHANGING) ? ENOUGH
+									       : TOO_MANY_MARKED;
+}
+
+/** @return a live replica that is behind, marked or has not written since the faults; or NULL */
+static const struct slot *straggler(void)
+{
+	const struct slot *first = NULL;
+	bool has_voter = false;
+
+	for (const struct slot *s = run.slots; s < run.slots + run.n_slots; s++) {
+		enum coronet_replica_reason reason;
+
+		if (!ending_is_live(s)) {
+			continue;
+		}
+		if (s->d == NULL || is_replaced(s) || s->d->log.stored.mark != CN_MARK_NONE ||
+			s->n_done != s->n_written || s->n_reads_done != s->n_reads) {
+			return s;
+		}
+		reason = cn_durable_reason(s->d);
+		first = first != NULL ? first : s;
+		has_voter |= reason == CORONET_REASON_NONE;
+		if ((reason != CORONET_REASON_NOT_ADDED &&
+			    (reason != CORONET_REASON_NONE || s->last_number == 0)) ||
+			memcmp(&s->state, &first->state, sizeof s->state) != 0) {
+			return s;
+		}
+	}
+	if (has_voter && first->state.count != run.n_before + run.history.n) {
+		VIOLATE("D1", "the replicas end with %lu of %u writes", first->state.count,
+			run.history.n);
+	}
+	return has_voter ? NULL : run.slots;
+}
+
+void ending_wait(uint32_t tokens)
+{
+	cn_sim_until(run.sim, run.sim->now + tokens * run.sim->opt.token);
+}
+
+static bool settle(bool may_be_too_few)
+{
+	const cn_ns since = run.sim->now;
+
+	for (uint32_t i = 0; i < run.n_slots; i++) {
+		run.slots[i].last_number = 0;
+		process_wake(&run.slots[i], run.sim->now + 1);
+	}
+	while (run.sim->check.n == 0) {
+		const struct slot *s;
+
+		ending_wait(1);
+		s = straggler();
+		if (s == NULL) {
+			return true;
+		}
+		if (may_be_too_few && run.sim->now > since + run.sim->opt.bound &&
+			standing() != ENOUGH) {
+			break;
+		}
+		if (run.sim->now >= since + SETTLE_TOKENS * run.sim->opt.token ||
+			run.sim->n_events >= run.sim->max_events) {
+			note(s, "is stuck");
+			VIOLATE("D5", "replica %u makes no progress; its reason is %u", s->node->id,
+				s->d != NULL ? cn_durable_reason(s->d) : 0);
+		}
+	}
+	return false;
+}
+
+static void revive(void)
+{
+	run.donor_hangs = false;
+	for (struct slot *s = run.slots; s < run.slots + run.n_slots; s++) {
+		s->idle_until = 0;
+		if (s->node->retired) {
+			s->node->retired = false;
+			cn_node_start_at(s->node, run.sim->now);
+		}
+	}
+}
+
+uint64_t ending_n_incidents(void)
+{
+	uint64_t n = run.n_incarnations + run.marks[MARK_DISK_FAILED];
+
+	for (const struct slot *s = run.slots; s < run.slots + run.n_slots; s++) {
+		n += s->d != NULL ? s->d->counters.disk_failures : 0;
+	}
+	return n;
+}
+
+static void slow_all_disks(void)
+{
+	const uint64_t epoch = run.slots[0].d->election.epoch;
+	const uint64_t n_incidents = ending_n_incidents();
+	const uint64_t ring = run.slots[0].node->ring.seq;
+
+	run.marks[MARK_SLOW]++;
+	run.sync_time = run.limits.first_timeout + below(3 * run.limits.first_timeout);
+	if (settle(true) && ending_n_incidents() == n_incidents &&
+		run.slots[0].node->ring.seq == ring && run.slots[0].d->election.epoch > epoch + 1) {
+		VIOLATE("D11", "slow disks have cost %lu elections",
+			run.slots[0].d->election.epoch - epoch);
+	}
+	run.sync_time = 0;
+}
+
+static void lose_own_state(struct slot *s)
+{
+	/* A sole voter cannot tell a lost state from the one that it has brought. */
+	if (!cn_durable_is_sole_voter(s->d)) {
+		run.marks[MARK_STATE_LOST]++;
+		process_end(s, false);
+		s->saved = (struct state){0};
+	}
+}
+
+/** Damage may come to light at any start, so each trial can leave too many replicas marked. */
+static bool settle_all(void)
+{
+	revive();
+	if (settle(true) || run.sim->check.n != 0) {
+		return run.sim->check.n == 0;
+	}
+	run.marks[MARK_WAITED]++;
+	operator_recover();
+	return settle(false);
+}
+
+void ending_run(void)
+{
+	if (!settle(true)) {
+		run.marks[MARK_REVIVED]++;
+	} else if (chance(CN_PPM / 2)) {
+		operator_stop_one();
+	}
+	if (!settle_all()) {
+		return;
+	}
+	if (run.own_state && chance(CN_PPM / 2)) {
+		lose_own_state(&run.slots[below(run.n_founders)]);
+	} else if (chance(CN_PPM / 6)) {
+		slow_all_disks();
+	} else if (chance(CN_PPM / 6)) {
+		operator_recover();
+	}
+	if (settle_all()) {
+		run.marks[MARK_CONVERGED]++;
+		run.marks[MARK_CREATED] += run.created;
+	}
+}

@@ -1,0 +1,96 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* What the files of this folder call in each other; run.h names their jobs. */
+#ifndef CN_SIM_DURABLE_PARTS_H
+#define CN_SIM_DURABLE_PARTS_H
+
+#include "tests/sim/durable/run.h"
+
+/* run.c */
+/** Runs one seed, adds to marks[N_MARKS], and reports the violations. */
+void cn_durable_run(uint64_t seed, bool verbose, uint64_t *marks, struct cn_check *ret);
+/** The process gets a turn at that time, or sooner. */
+void process_wake(struct slot *s, cn_ns at);
+/** Ends the process, if there is one; the next starts some time later. */
+void process_end(struct slot *s, bool power_failure);
+/** Writes a line of the transcript. */
+void note(const struct slot *s, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+/* link.c */
+/** Joins, or notices that the daemon is gone. */
+void link_keep(struct slot *s);
+/** Ends the membership, and drops its unread events. */
+void link_drop(struct slot *s);
+/** Hands the replica some of its events. @return whether more are waiting */
+bool link_poll(struct slot *s);
+bool link_send(void *env, const void *head, size_t head_len, const void *body, size_t len);
+void link_publish(void *env, const void *record, size_t len);
+
+/** Queues a report, or with node 0 the one that the node remembers. */
+void link_push_report(struct slot *s, struct coronet_member sender, const void *data, size_t len);
+
+/* reports.c */
+/** Sends the replica's report, if one is due. */
+void reports_send(struct slot *s);
+bool reports_is_one(const void *data, size_t len);
+void reports_deliver(struct slot *s, struct coronet_member sender, const uint8_t *data, size_t len);
+/** Precedes a view. */
+void reports_recall(struct slot *s);
+/** The answer of `coronet ok-to-stop`, by the reports since that time. */
+bool reports_allow_stop(const struct slot *victim, cn_ns since);
+
+/* ending.c */
+/** Runs on after the faults, and judges. */
+void ending_run(void);
+/** Counts starts and failed requests; damage that was hidden so far adds to them. */
+uint64_t ending_n_incidents(void);
+bool ending_is_live(const struct slot *s);
+/** Lets time pass [token timeouts]. */
+void ending_wait(uint32_t tokens);
+
+/* operator.c */
+/** Runs `coronet replica recover` on the best directory. */
+void operator_recover(void);
+/** Hangs some disks, and stops a replica if `coronet ok-to-stop` agrees. */
+void operator_stop_one(void);
+
+/* disk.c */
+/** Makes the directory one that begins a new group. */
+void disk_create(struct slot *s);
+/** Recovers a stopped replica; the power may fail in between. @return whether it is done */
+bool disk_recover(struct slot *s);
+/** @return as cn_store_open() */
+int disk_open(struct slot *s);
+void disk_close(struct slot *s, bool power_failure);
+void disk_submit(void *env, struct cn_store_request *request);
+/** Hands the replica its completions. */
+void disk_poll(struct slot *s);
+/** Whether this replica's disk has ever had that entry, or a later one. */
+bool disk_has_reached(uint32_t id, uint64_t epoch, uint64_t index);
+bool disk_majority_has(const struct cn_voters *voters, uint64_t epoch, uint64_t index);
+
+/* program.c */
+/** Starts the program, and fills in its part of the settings. */
+void program_start(struct slot *s, struct coronet_replica_config *config);
+/** Writes, reads or saves its state, if it likes. */
+void program_act(struct slot *s);
+void program_write(struct slot *s);
+/** Checks that a new epoch continues all that earlier ones have committed. */
+void program_check_epoch(struct slot *s);
+/** A loss was reported: only the writes from this epoch on are compared. */
+void program_restart_history(uint64_t epoch);
+/** The state that the history begins with at this slot. */
+struct state program_initial(const struct slot *s);
+
+/* admin.c */
+void admin_begin(void);
+/** Checks a set that this replica offers. */
+void admin_check(const struct slot *s, const struct cn_durable_new_voters *offer);
+
+/* strikes.c */
+void strikes_begin(void);
+/** This is a bad moment for a fault, so one may follow at once. */
+void strikes_aim(struct slot *s, uint32_t one_in);
+/** The process of this incarnation is asked for entries. */
+void strikes_aim_at_donor(uint64_t incarnation);
+
+#endif

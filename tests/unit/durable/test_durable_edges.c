@@ -1,0 +1,592 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Directed plays at the edges of the promise: disks that fall back or are slow, second groups, lost
+ * states, failing callbacks and wrong clocks. tests/sim/test_mutants.py runs one play with one rule
+ * taken out: test_durable_edges [MUTANT PLAY]
+ */
+#include "ipc-shm/replication/disk_log/format.h"
+#include "tests/sim/mutants.h"
+#include "tests/unit/durable/steps.h"
+
+#define HOUR ((int64_t)CN_SEC(3600))
+
+#define assert_warning(r, name) assert_int_equal(cn_bed_status(r).warning, CN_WARNING_##name)
+
+static void restart_daemons(void)
+{
+	bed.kept = (struct cn_replica_report){0};
+}
+
+static void restart(struct cn_bed_replica *r)
+{
+	cn_bed_stop(r);
+	start(r);
+}
+
+static struct cn_simfs *back_up(struct cn_bed_replica *r)
+{
+	struct cn_simfs *backup;
+
+	cn_bed_stop(r);
+	backup = cn_bed_back_up(r);
+	start(r);
+	return backup;
+}
+
+/** A created group of A alone, with one write, that takes no snapshots. */
+static void create(void)
+{
+	cn_bed_create(a, 1);
+	start(a);
+	write_some(a, 1, 8);
+}
+
+static void add_b_and_c(void)
+{
+	start(b);
+	start(c);
+	assert_int_equal(request(CN_DURABLE_ADD, 2), CN_DURABLE_DONE);
+	assert_int_equal(request(CN_DURABLE_ADD, 3), CN_DURABLE_DONE);
+}
+
+/* Disks that fall back. */
+
+static void a_creator_without_syncs_remembers_its_set(void **state)
+{
+	(void)state;
+	cn_bed_open(3);
+	a->config.no_sync = b->config.no_sync = c->config.no_sync = true;
+	create();
+	add_b_and_c();
+	write_some(b, 30, 8);
+	cn_bed_stop(a);
+	cn_bed_cut_off(b, true);
+	cn_bed_cut_off(c, true);
+	cn_simfs_power_fail(a->fs);
+	restart_daemons();
+	start(a);
+	cn_bed_run(CN_SEC(5));
+	assert_reason(a, NO_MAJORITY);
+	cn_bed_cut_off(b, false);
+	cn_bed_cut_off(c, false);
+	cn_bed_run(CN_SEC(1));
+	assert_int_equal(a->n_applied, 31);
+}
+
+static void an_old_set_does_not_outvote_the_real_one(void **state)
+{
+	struct cn_simfs *backup;
+
+	(void)state;
+	cn_bed_open(3);
+	create();
+	backup = back_up(a);
+	add_b_and_c();
+	write_some(b, 5, 8);
+	cn_bed_restore(a, backup);
+	cn_bed_stop(b);
+	cn_bed_stop(c);
+	restart_daemons();
+	b->disk_delay = c->disk_delay = CN_MS(50);
+	cn_bed_start(b);
+	cn_bed_start(c);
+	start(a);
+	cn_bed_run(CN_SEC(5));
+	assert_reason(a, NONE);
+	assert_int_equal(a->n_applied, 6);
+}
+
+/** A and B commit 20 writes without C. Then A is cut off, and B goes back to a backup. */
+static void lose_writes_at_b(void)
+{
+	struct cn_simfs *backup;
+
+	cn_bed_open(3);
+	start(a);
+	start(b);
+	start(c);
+	backup = back_up(b);
+	cn_bed_stop(c);
+	cn_bed_run(0);
+	write_some(a, 20, 8);
+	cn_bed_run(CN_SEC(2));
+	cn_bed_cut_off(a, true);
+	cn_bed_restore(b, backup);
+}
+
+static void a_backup_waits_for_the_commit_that_a_node_remembers(void **state)
+{
+	(void)state;
+	lose_writes_at_b();
+	start(b);
+	start(c);
+	cn_bed_run(CN_SEC(30));
+	assert_reason(b, FORGOTTEN);
+	assert_reason(c, FORGOTTEN);
+	cn_bed_cut_off(a, false);
+	cn_bed_run(0);
+	assert_int_equal(b->n_applied, 20);
+	assert_int_equal(c->n_applied, 20);
+}
+
+/** Nobody remembers, so B and C go on, with so many writes. */
+static void fork_history(uint32_t n_writes, bool a_is_killed)
+{
+	uint64_t logged;
+
+	lose_writes_at_b();
+	logged = cn_bed_status(a).base.logged;
+	restart_daemons();
+	start(b);
+	start(c);
+	write_some(b, n_writes, 8);
+	if (a_is_killed) {
+		restart(a);
+	} else {
+		cn_bed_cut_off(a, false);
+	}
+	for (uint32_t i = 0; i < 2; i++) {
+		cn_bed_run(CN_SEC(5));
+		assert_reason(a, DIVERGED);
+		assert_int_equal(cn_bed_status(a).base.logged, logged);
+		restart(a);
+	}
+	assert_int_not_equal(cn_bed_status(b).base.rollbacks, 0);
+	write_some(b, 1, 8);
+	assert_int_equal(c->n_applied, n_writes + 1);
+}
+
+static void the_last_copy_is_kept(void **state)
+{
+	(void)state;
+	fork_history(0, false);
+	cn_bed_close();
+	fork_history(3, true);
+	cn_bed_close();
+	fork_history(40, false);
+}
+
+static void files_that_vanish_before_they_are_loaded_are_repaired(void **state)
+{
+	(void)state;
+	begin(3);
+	cn_bed_stop(c);
+	cn_bed_start(c);
+	cn_simfs_delete_all(c->fs);
+	cn_bed_run(CN_SEC(1));
+	assert_int_equal(c->n_applied, 10);
+}
+
+/** C logs a write alone, removes it for the others' history, and loses the segment that says so. */
+static void an_entry_that_damage_brings_back_is_removed_again(void **state)
+{
+	char name[CN_FILE_NAME_MAX];
+	struct cn_fs *fs;
+	uint64_t number = 20;
+
+	(void)state;
+	cn_bed_open(3);
+	start(a);
+	start(b);
+	start(c);
+	write_some(c, 1, 8);
+	a->hangs = b->hangs = true;
+	write_some(c, 1, 8);
+	for (struct cn_bed_replica *r = a; r <= c; r++) {
+		cn_bed_stop(r);
+	}
+	start(a);
+	start(b);
+	start(c);
+	write_some(a, 1, 8);
+	fs = cn_simfs_fs(c->fs);
+	do {
+		cn_format_name(CN_FILE_SEGMENT, --number, name);
+	} while (fs->remove(fs, name) != 0);
+	cn_bed_run(CN_SEC(5));
+	assert_reason(c, NONE);
+	assert_int_equal(cn_bed_status(c).counters.truncations, 2);
+	assert_int_equal(cn_bed_status(c).base.rollbacks, 0);
+}
+
+/* Second groups. */
+
+static void empty_directories_found_nothing_beside_a_known_group(void **state)
+{
+	(void)state;
+	begin(3);
+	wipe(c);
+	cn_bed_cut_off(a, true);
+	cn_bed_cut_off(b, true);
+	start(c);
+	start(d);
+	start(d + 1);
+	cn_bed_run(CN_SEC(30));
+	assert_reason(d, NEW_GROUP);
+	cn_bed_cut_off(a, false);
+	cn_bed_cut_off(b, false);
+	cn_bed_run(CN_SEC(1));
+	assert_int_equal(d->n_applied, 10);
+}
+
+static void two_groups_under_one_name_are_a_warning(void **state)
+{
+	(void)state;
+	begin(2);
+	cn_bed_cut_off(a, true);
+	cn_bed_cut_off(b, true);
+	restart_daemons();
+	start(c);
+	start(d);
+	cn_bed_cut_off(a, false);
+	cn_bed_cut_off(b, false);
+	cn_bed_run(CN_SEC(2));
+	assert_warning(a, TWO_GROUPS);
+	assert_warning(d, TWO_GROUPS);
+	cn_bed_stop(c);
+	cn_bed_stop(d);
+	cn_bed_run(CN_SEC(2));
+	assert_warning(a, NONE);
+}
+
+static void a_replaced_group_ends(void **state)
+{
+	(void)state;
+	begin(3);
+	cn_bed_cut_off(a, true);
+	cn_bed_cut_off(b, true);
+	cn_bed_stop(c);
+	cn_bed_recover(c, UINT32_MAX);
+	cn_bed_recover(c, UINT32_MAX);
+	start(c);
+	cn_bed_cut_off(a, false);
+	cn_bed_cut_off(b, false);
+	cn_bed_run(0);
+	assert_reason(a, OTHER_GROUP);
+	assert_reason(b, OTHER_GROUP);
+	write_some(c, 1, 8);
+	/* The nodes remember the successor while it is stopped. */
+	cn_bed_stop(c);
+	restart(a);
+	restart(b);
+	assert_reason(b, OTHER_GROUP);
+}
+
+static void a_creation_beside_a_working_group_ends(void **state)
+{
+	(void)state;
+	begin(3);
+	cn_bed_create(d, 7);
+	start(d);
+	cn_bed_run(CN_SEC(3));
+	assert_reason(d, OTHER_GROUP);
+	assert_warning(a, NONE);
+}
+
+/* A state that the program keeps. */
+
+static void create_from_own_state(void)
+{
+	cn_bed_open(3);
+	a->config.own_state = true;
+	a->n_applied = 1000;
+	create();
+}
+
+static void a_creator_that_has_lost_its_state_fetches_it(void **state)
+{
+	(void)state;
+	create_from_own_state();
+	add_b_and_c();
+	a->n_applied = 0;
+	restart(a);
+	cn_bed_run(CN_SEC(1));
+	assert_reason(a, NONE);
+	assert_int_equal(a->n_applied, 1001);
+}
+
+static void a_sole_voter_that_has_lost_its_stored_state_waits(void **state)
+{
+	(void)state;
+	create_from_own_state();
+	a->n_applied = 1000;
+	restart(a);
+	assert_int_equal(a->n_applied, 1001);
+	assert_int_equal(cn_durable_stored(a->d, cn_bed_status(a).base.index), CS_OK);
+	cn_bed_run(0);
+	a->n_applied = 0;
+	restart(a);
+	assert_reason(a, FORGOTTEN);
+}
+
+/** A's log lacks a write that its state has. A first recovery gets so far. */
+static void recover_twice(uint32_t n_steps)
+{
+	struct cn_store_found found;
+
+	begin(3);
+	a->config.own_state = true;
+	a->config.state_index = cn_bed_status(a).base.index;
+	cn_bed_stop(a);
+	wipe(b);
+	wipe(c);
+	cn_bed_offline(a, &found,
+		&(struct cn_store_request){
+			.op = CN_STORE_TRUNCATE, .index = a->config.state_index - 1});
+	cn_bed_recover(a, n_steps);
+	cn_bed_recover(a, UINT32_MAX);
+	start(a);
+	add_b_and_c();
+	assert_int_equal(a->n_applied, 10);
+	assert_int_equal(b->n_applied, 10);
+}
+
+static void a_recovery_can_be_repeated_after_any_step(void **state)
+{
+	(void)state;
+	for (uint32_t n_steps = 1; n_steps < 3; n_steps++) {
+		recover_twice(n_steps);
+		cn_bed_close();
+	}
+	recover_twice(UINT32_MAX);
+}
+
+static void a_state_that_is_never_stored_is_a_warning(void **state)
+{
+	(void)state;
+	cn_bed_open(1);
+	bed.limits.log_min = 10000;
+	a->config.own_state = true;
+	create();
+	write_some(a, 20, 10000);
+	assert_warning(a, UNSTORED);
+	assert_int_equal(cn_durable_stored(a->d, cn_bed_status(a).base.index), CS_OK);
+	cn_bed_run(0);
+	assert_warning(a, NONE);
+}
+
+/* Slow disks. */
+
+static void a_hung_disk_is_no_copy(void **state)
+{
+	(void)state;
+	begin(3);
+	c->disk_delay = CN_SEC(20);
+	write_some(a, 1, 8);
+	cn_bed_run(CN_MS(1100));
+	assert_warning(c, DISK);
+	assert_false(cn_bed_status(c).is_copy);
+	assert_true(cn_bed_status(b).is_copy);
+	c->disk_delay = 0;
+	cn_bed_run(CN_SEC(20));
+	assert_true(cn_bed_status(c).is_copy);
+}
+
+static void a_disk_that_falls_behind_is_no_copy(void **state)
+{
+	(void)state;
+	cn_bed_open(3);
+	create();
+	add_b_and_c();
+	c->disk_delay = CN_MS(900);
+	write_some(a, 20, CORONET_WRITE_MAX);
+	cn_bed_run(CN_MS(2500));
+	assert_warning(c, BEHIND);
+	assert_false(cn_bed_status(c).is_copy);
+}
+
+static void no_change_rests_on_a_hung_disk(void **state)
+{
+	(void)state;
+	begin(3);
+	b->disk_delay = CN_SEC(600);
+	for (uint32_t i = 0; i < 6; i++) {
+		assert_int_not_equal(request(CN_DURABLE_REMOVE, 3), CN_DURABLE_DONE);
+		cn_bed_run(CN_MS(500));
+	}
+	assert_int_equal(request(CN_DURABLE_REMOVE, 3), CN_DURABLE_NO_MAJORITY);
+	write_some(a, 1, 8);
+	assert_int_equal(a->n_done, 11);
+	assert_int_equal(request(CN_DURABLE_REMOVE, 2), CN_DURABLE_DONE);
+}
+
+/** The disks from `first` on take so long, through an election and five writes. */
+static void write_slowly(struct cn_bed_replica *first, cn_ns delay)
+{
+	uint64_t epoch;
+
+	begin(3);
+	for (struct cn_bed_replica *r = first; r <= c; r++) {
+		r->disk_delay = delay;
+	}
+	epoch = cn_bed_status(a).base.epoch;
+	cn_bed_stop(c);
+	for (uint32_t i = 0; i < 5; i++) {
+		cn_bed_run(5 * delay);
+		write_some(a, 1, 8);
+	}
+	cn_bed_run(5 * delay);
+	assert_int_equal(a->n_done, 15);
+	assert_int_equal(cn_bed_status(a).base.epoch, epoch + 1);
+	assert_true(cn_bed_status(b).is_copy);
+}
+
+static void writes_go_at_the_pace_of_slow_disks(void **state)
+{
+	(void)state;
+	write_slowly(a, CN_MS(1200));
+	cn_bed_close();
+	write_slowly(a, CN_SEC(12));
+	cn_bed_close();
+	write_slowly(b, CN_SEC(4));
+}
+
+static void the_log_that_is_held_for_a_peer_has_a_bound(void **state)
+{
+	(void)state;
+	begin(3);
+	cn_bed_stop(c);
+	cn_bed_run(0);
+	write_some(a, 2, 8);
+	start(c); /* its donor holds the log for 10 s from now */
+	c->hangs = true;
+	write_some(a, 200, 10000);
+	assert_in_range(cn_bed_status(a).disk_len, 0, 5 * bed.limits.log_min);
+	assert_in_range(cn_bed_status(b).disk_len, 0, 5 * bed.limits.log_min);
+}
+
+/* Callbacks that fail. */
+
+static void a_rejected_snapshot_is_fetched_with_backoff(void **state)
+{
+	(void)state;
+	begin(1);
+	b->rejects_always = true;
+	start(b);
+	cn_bed_run(CN_SEC(30));
+	assert_in_range(b->n_restores, 4, 12);
+	assert_string_equal(cn_bed_status(b).failed_callback, "restore_chunk");
+	b->rejects_always = false;
+	cn_bed_run(CN_SEC(10));
+	assert_int_equal(b->n_applied, 10);
+	assert_warning(b, NONE);
+}
+
+static void a_sole_voter_offers_its_snapshot_again(void **state)
+{
+	(void)state;
+	begin(1);
+	a->rejects_chunk = true;
+	restart(a);
+	assert_warning(a, CALLBACK);
+	cn_bed_run(CN_SEC(1));
+	assert_reason(a, NONE);
+	assert_int_equal(a->n_applied, 10);
+}
+
+static void a_refused_snapshot_is_a_warning(void **state)
+{
+	(void)state;
+	begin(1);
+	a->refuses_snapshots = true;
+	write_some(a, 10, 10000);
+	cn_bed_run(CN_SEC(60));
+	assert_in_range(a->n_snapshots, 4, 16);
+	assert_warning(a, CALLBACK);
+	a->refuses_snapshots = false;
+	cn_bed_run(CN_SEC(10));
+	assert_warning(a, NONE);
+}
+
+/* Clocks. */
+
+static void expect_true_time(struct cn_bed_replica *writer)
+{
+	cn_bed_run(CN_SEC(5));
+	write_some(writer, 1, 8);
+	assert_int_equal(a->time_ns, CN_BED_EPOCH + bed.now);
+}
+
+static void one_wrong_clock_decides_nothing(void **state)
+{
+	(void)state;
+	begin(3);
+	for (int64_t offset = -8 * HOUR; offset <= 8 * HOUR; offset += 16 * HOUR) {
+		c->clock_offset = offset;
+		restart(c);
+		expect_true_time(a);
+		expect_true_time(c);
+		assert_warning(c, CLOCK);
+		assert_warning(a, NONE);
+		cn_bed_stop(b);
+		expect_true_time(a);
+		expect_true_time(c);
+		start(b);
+	}
+	c->clock_offset = 0;
+	expect_true_time(c);
+	assert_warning(c, NONE);
+}
+
+static void a_non_voter_follows_no_single_clock(void **state)
+{
+	(void)state;
+	begin(2);
+	start(c);
+	b->clock_offset = HOUR;
+	cn_bed_stop(a);
+	cn_bed_run(CN_SEC(2));
+	assert_int_equal(cn_bed_status(c).skew_ns, 0);
+}
+
+static void a_clone_ends_whatever_its_clock(void **state)
+{
+	(void)state;
+	begin(3);
+	cn_bed_restore(d, back_up(b));
+	write_some(b, 1, 8);
+	d->config.id = 2;
+	d->clock_offset = -HOUR;
+	start(d);
+	assert_reason(d, IN_USE);
+	assert_reason(b, NONE);
+}
+
+int main(int argc, char **argv)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(a_creator_without_syncs_remembers_its_set),
+		TEST(an_old_set_does_not_outvote_the_real_one),
+		TEST(a_backup_waits_for_the_commit_that_a_node_remembers),
+		TEST(the_last_copy_is_kept),
+		TEST(an_entry_that_damage_brings_back_is_removed_again),
+		TEST(a_non_voter_follows_no_single_clock),
+		TEST(files_that_vanish_before_they_are_loaded_are_repaired),
+		TEST(empty_directories_found_nothing_beside_a_known_group),
+		TEST(two_groups_under_one_name_are_a_warning),
+		TEST(a_replaced_group_ends),
+		TEST(a_creation_beside_a_working_group_ends),
+		TEST(a_creator_that_has_lost_its_state_fetches_it),
+		TEST(a_sole_voter_that_has_lost_its_stored_state_waits),
+		TEST(a_recovery_can_be_repeated_after_any_step),
+		TEST(a_state_that_is_never_stored_is_a_warning),
+		TEST(a_hung_disk_is_no_copy),
+		TEST(a_disk_that_falls_behind_is_no_copy),
+		TEST(no_change_rests_on_a_hung_disk),
+		TEST(writes_go_at_the_pace_of_slow_disks),
+		TEST(the_log_that_is_held_for_a_peer_has_a_bound),
+		TEST(a_rejected_snapshot_is_fetched_with_backoff),
+		TEST(a_sole_voter_offers_its_snapshot_again),
+		TEST(a_refused_snapshot_is_a_warning),
+		TEST(one_wrong_clock_decides_nothing),
+		TEST(a_clone_ends_whatever_its_clock),
+	};
+
+	if (argc == 3) {
+		if (!cn_sim_mutant_choose(argv[1])) {
+			return 2;
+		}
+		cmocka_set_test_filter(argv[2]);
+	}
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * A model of the durable replicas: election, commit, marks and a change of the set, for three
- * replicas with any number of power failures and one lost disk. test_durable.py checks it with
- * spin, whole and with each rule left out (-DWITHOUT_...).
+ * replicas with any number of power failures and one disk that is lost or falls back.
+ * test_durable.py checks it with spin, whole and with each rule left out (-DWITHOUT_...).
+ * founding.pml has the beginning of a group.
  *
  * The ring is abstracted to what it guarantees. Elections are numbered in the order in which they
  * are proposed, and a replica meets any of them, at any time, but never goes back to an earlier
@@ -27,6 +28,12 @@
 #endif
 #ifndef LOST_DISKS
 #define LOST_DISKS 1
+#endif
+#ifndef REBOOTS
+#define REBOOTS 0 /* without syncs */
+#endif
+#ifndef BACKUPS
+#define BACKUPS 0 /* that are put back */
 #endif
 #ifndef FIRST_SET
 #define FIRST_SET 7
@@ -79,7 +86,8 @@ typedef Election {
 Replica replica[N];
 Election election[ELECTIONS + 1];
 Log acknowledged;
-byte n_writes, n_changes, n_lost;
+byte n_writes, n_changes, n_lost, n_fallen;
+byte known; /* the index that was acknowledged when a backup was put back; nodes remember it */
 
 hidden byte k, candidate, holders;
 
@@ -158,6 +166,16 @@ inline commit(x)
 #define IS_LATER(a, b) \
 	(EPOCH_OF(LAST(a)) > EPOCH_OF(LAST(b)) || \
 	 EPOCH_OF(LAST(a)) == EPOCH_OF(LAST(b)) && a.n > b.n)
+#endif
+
+/* A log that lacks the known commit answers only after one that has it. */
+#define KNOWN_EPOCH EPOCH_OF(acknowledged.at[known])
+#define REACHES(log) \
+	(EPOCH_OF(LAST(log)) > KNOWN_EPOCH || EPOCH_OF(LAST(log)) == KNOWN_EPOCH && log.n >= known)
+#ifdef WITHOUT_KNOWN_COMMIT
+#define MAY_ANSWER true
+#else
+#define MAY_ANSWER (ME.marked || REACHES(ME.log) || REACHES(HISTORY))
 #endif
 
 #ifdef WITHOUT_LATEST_SET
@@ -246,10 +264,10 @@ inline write(x)
 #endif
 /* The only disk of a group of one is no minority. */
 #define MAY_CHANGE(r) \
-	(FIRST_ENTRY_IS_COMMITTED && LAST_CHANGE_IS_COMMITTED && COUNT(CHANGED(r)) > LOST_DISKS)
+	(FIRST_ENTRY_IS_COMMITTED && LAST_CHANGE_IS_COMMITTED && COUNT(CHANGED(r)) > LOST_DISKS + REBOOTS)
 
 /* Only a lost disk needs the flag, so a search without one is spared its entries. */
-#define NEEDS_FLAG(set) (LOST_DISKS != 0 && COUNT(set) == 2)
+#define NEEDS_FLAG(set) (LOST_DISKS + REBOOTS != 0 && COUNT(set) == 2)
 #ifdef WITHOUT_FLAG_ON_NEW_SET
 #define NEW_VOTERS(set) (set)
 #else
@@ -332,6 +350,41 @@ inline lose_disk(r)
 }
 
 /*
+ * A reboot without syncs loses the log behind the last change of the set. The replica is marked, but
+ * a sole voter is all of its set, and goes on. For larger sets that last resort is left out.
+ */
+#ifdef WITHOUT_SYNCED_SETS
+#define IS_UNSYNCED (ME.log.n != 0)
+#else
+#define IS_UNSYNCED (ME.log.n != 0 && VOTERS_OF(LAST(ME.log)) == VOTERS_OF(ME.log.at[ME.log.n - 1]))
+#endif
+#define MAY_REBOOT (n_fallen < REBOOTS && COUNT(LAST(acknowledged)) > 1 && IS_UNSYNCED)
+
+inline reboot(r)
+{
+	n_fallen++;
+	do
+	:: IS_UNSYNCED -> LAST(ME.log) = FIRST_SET; ME.log.n--
+	:: else -> break
+	od;
+	ME.marked = SET_OF(LAST(ME.log)) != BIT(r);
+	restart(r)
+}
+
+/* A backup sets no mark. The replica was stopped for it, so its records have been read by then. */
+inline put_back(r, length)
+{
+	n_fallen++;
+	known = acknowledged.n;
+	truncate(ME.log, length);
+	ME.promise = EPOCH_OF(LAST(ME.log));
+	for (k : 1 .. ELECTIONS) {
+		election[k].published[r] = 0
+	}
+	restart(r)
+}
+
+/*
  * Any other crash leaves the disk as it is, and the replica does nothing until its next election:
  * that needs no step. Without changes the replicas are alike, so the lost disk can be the first.
  */
@@ -341,6 +394,10 @@ end:	do
 	:: d_step { IS_BEHIND -> sync(r) }
 	:: d_step { IS_BEHIND && CONFLICTS && ME.log.n > ME.matched -> tear(r) }
 	:: d_step { n_lost < LOST_DISKS && (r == 0 || CHANGES != 0) && ME.promise != 0 -> lose_disk(r) }
+	:: d_step { MAY_REBOOT -> reboot(r) }
+	:: d_step { n_fallen < BACKUPS && ME.log.n > 0 -> put_back(r, 0) }
+	:: d_step { n_fallen < BACKUPS && ME.log.n > 1 -> put_back(r, 1) }
+	:: d_step { n_fallen < BACKUPS && ME.log.n > 2 -> put_back(r, 2) }
 #ifdef WITHOUT_SYNC_BEFORE_PUBLISHING
 	:: d_step { ME.matched != 0 -> ME.matched--; tear(r) }
 #endif
@@ -362,7 +419,7 @@ end:	do
 proctype Answers(byte r; byte x)
 {
 end:	do
-	:: d_step { x > ME.met && MAY_PROMISE -> answer(r, x) }
+	:: d_step { x > ME.met && MAY_PROMISE && MAY_ANSWER -> answer(r, x) }
 	:: d_step { n_changes < CHANGES && IS_OPEN && MAY_CHANGE(r) -> change(r, x) }
 	:: d_step { r == 0 && IS_OPEN && MAY_UNFLAG -> unflag(x) }
 	:: d_step { r == 0 && n_writes < WRITES && IS_OPEN -> write(x) }

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Checks the model of durable replicas (durable.pml) exhaustively with spin, and shows that it
-loses an acknowledged write without each of its rules."""
+"""Checks the models of durable replicas (durable.pml, founding.pml) exhaustively with spin, and
+shows that they lose an acknowledged write without each of their rules."""
 
 import argparse
 import os
@@ -11,14 +11,18 @@ import subprocess
 import sys
 import tempfile
 
-MODEL = os.path.join(os.path.dirname(os.path.abspath(__file__)), "durable.pml")
+FOLDER = os.path.dirname(os.path.abspath(__file__))
 
 # Bounds beside the model's defaults. FIRST_SET=3 begins with two replicas, which the third joins.
 GROWS = "FIRST_SET=3 CHANGES=1 WRITES=0 LOG_MAX=4"
 SHRINKS = "CHANGES=2 WRITES=0 LOST_DISKS=0 LOG_MAX=4"
+# A created group of one grows, and then a disk falls back.
+CREATED = "RISING_EPOCHS FIRST_SET=1 CHANGES=1 LOST_DISKS=0 ELECTIONS=2 LOG_MAX=4"
 SHORT = ("", "ELECTIONS=2 CHANGES=2 LOG_MAX=4", "ELECTIONS=2 " + GROWS,
-         "RISING_EPOCHS CHANGES=1 WRITES=0")
-LONG = (GROWS, "LOG_MAX=4 WRITES=2", "CHANGES=1 WRITES=0 LOG_MAX=4", SHRINKS)
+         "RISING_EPOCHS CHANGES=1 WRITES=0", "FOUNDING", CREATED + " REBOOTS=1",
+         CREATED + " BACKUPS=1")
+LONG = (GROWS, "LOG_MAX=4 WRITES=2", "CHANGES=1 WRITES=0 LOG_MAX=4", SHRINKS,
+        "RISING_EPOCHS LOST_DISKS=0 BACKUPS=1")
 
 # Each rule, and bounds within which its absence shows.
 RULES = {
@@ -40,17 +44,23 @@ RULES = {
     "SINGLE_CHANGE": "CHANGES=1 WRITES=0 LOST_DISKS=0",
     "COMMITTED_CHANGE": SHRINKS,
     "COMMITTED_FIRST_ENTRY": "RISING_EPOCHS FIRST_SET=3 " + SHRINKS,
+    "SYNCED_SETS": CREATED + " REBOOTS=1",
+    "KNOWN_COMMIT": CREATED + " BACKUPS=1",
+    "ALL_FOUNDERS": "FOUNDING",
+    "EMPTY_FOUNDERS": "FOUNDING",
+    "KNOWN_VOTERS": "FOUNDING",
 }
 
 
 def search(settings, optimize):
     """Explores every state, or up to the first error. Returns the error or None, and the count."""
+    model = os.path.join(FOLDER, "founding.pml" if "FOUNDING" in settings else "durable.pml")
     with tempfile.TemporaryDirectory() as folder:
         def run(*command):
             return subprocess.run(command, cwd=folder, check=True, text=True,
                                   stdout=subprocess.PIPE).stdout
 
-        run("spin", *("-D" + s for s in settings.split()), "-a", MODEL)
+        run("spin", *("-D" + s for s in settings.split()), "-a", model)
         run("gcc", optimize, "-w", "-DSAFETY", "-DNOREDUCE", "-DMEMLIM=8000", "-o", "pan", "pan.c")
         out = run("./pan", "-n", "-w22")
     error = re.search(r"^pan:1: (.*)", out, re.M)
@@ -76,7 +86,7 @@ def main():
         failed |= error is not None
     for rule in args.only or RULES:
         error, states = search(f"WITHOUT_{rule} {RULES[rule]}", "-O0")
-        lost = error is not None and error.startswith("assertion violated (acknowledged")
+        lost = error is not None and re.match(r"assertion violated \(+acknowledged", error)
         print(f"without {rule}: {'loses a write' if lost else f'FAILED: {error}'}; {states} states",
               flush=True)
         failed |= not lost

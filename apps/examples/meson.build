@@ -4,9 +4,16 @@ executable('zero_copy', 'zero_copy.c', dependencies: dep_libcpg)
 executable('text_log', 'text_log.c', dependencies: dep_libcpg)
 executable('order_book', 'order_book.c', 'console.c', dependencies: dep_libcoronet)
 executable('block_store', 'block_store.c', 'console.c', dependencies: dep_libcoronet)
-dep_nbdkit = dependency('nbdkit', required: false)
+
+# apps/disk as one file, which builds outside the tree by the command in docs/disk.md.
+disk_in_one_file = custom_target('replicated_disk.c', input: disk_sources,
+  output: 'replicated_disk.c',
+  command: [find_program('sed'), '/^#include "/d', '@INPUT@'],
+  capture: true,
+  install: true,
+  install_dir: get_option('datadir') / 'doc' / 'coronet' / 'examples')
 if dep_nbdkit.found()
-  shared_module('replicated_disk', 'replicated_disk.c',
+  shared_module('replicated_disk', disk_in_one_file,
     name_prefix: '',
     dependencies: [dep_libcoronet, dep_nbdkit, dep_threads])
 endif
@@ -18,5 +25,5 @@ shared_module('notice', 'notice.c',
   gnu_symbol_visibility: 'hidden',
   link_args: ['-Wl,-z,defs', '-Wl,-z,now'])
 install_data('hello_cpg.c', 'text_log.c', 'order_book.c', 'block_store.c', 'console.c', 'console.h',
-  'replicated_disk.c', 'notice.c', '../../controlplane/engines/engine_assert.c',
+  'notice.c', '../../controlplane/engines/engine_assert.c',
   install_dir: get_option('datadir') / 'doc' / 'coronet' / 'examples')

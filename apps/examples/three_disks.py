@@ -36,7 +36,7 @@ def serve(node: Node) -> subprocess.Popen[bytes]:
     os.mkdir(folder)
     server = subprocess.Popen(
         ["nbdkit", "--exit-with-parent", "-U", socket_of(node),
-         os.path.join(node.build, "apps/examples/replicated_disk.so"),
+         os.path.join(node.build, "apps/disk/nbdkit-coronet-plugin.so"),
          f"dir={folder}", f"size={SIZE}"], env=node.env, stdin=subprocess.DEVNULL)
     while not os.path.exists(socket_of(node)):
         if server.poll() is not None:

@@ -15,7 +15,7 @@ import tree
 # Debian implies the first two, and has another name for the third.
 IMPLIED = {"gcc", "libc6-dev", "pkg-config"}
 # The build at hand may lack their libraries.
-OPTIONAL = {"coronet-dpdk", "coronet-rdma"}
+OPTIONAL = {"coronet-disk", "coronet-dpdk", "coronet-rdma"}
 
 
 def introspect(build, name):
@@ -26,7 +26,7 @@ def introspect(build, name):
 def installed(build):
     """The paths that the package build installs, without the leading slash."""
     options = {option["name"]: option["value"] for option in introspect(build, "buildoptions")}
-    libdir = re.compile(f"^{re.escape(options['libdir'])}/(?!systemd|sysusers)")
+    libdir = re.compile(f"^{re.escape(options['libdir'])}/(?!ocf|systemd|sysusers)")
     return sorted("usr/" + libdir.sub("lib/TRIPLET/", os.path.relpath(path, options["prefix"]))
                   for path in introspect(build, "installed").values())
 

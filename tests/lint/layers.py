@@ -86,6 +86,7 @@ LAYERS = {
     "apps": ["apps", "controlplane", "dataplane", "ipc-shm", "rings"],
     "apps/bench": ["rings/base"],  # runs against anybody's libcpg: nothing of ours but that API
     "apps/corosync-tools": ["apps"],  # the public client libraries only
+    "apps/disk": [],  # libcoronet only: it also builds outside the tree
     "apps/examples": ["controlplane/engines"],  # one is an engine
     "perf": ["perf", "apps", "controlplane", "dataplane", "ipc-shm", "rings"],
     "tests": ["tests", "perf", "apps", "controlplane", "dataplane", "ipc-shm", "rings"],

@@ -16,7 +16,7 @@ SYSTEMS = os.path.join(ROOT, "tests", "systems")
 # Not for a sanitizer's build: these install it, count its system calls, or use nothing of it.
 PLAIN_ONLY = ("test_install.py", "test_service.py", "test_dpdk_silence.py", "test_quickstart.py",
               "test_serve_page.py", "test_serve_prometheus.py", "test_vscheck.py",
-              "test_dpdk_prefix.py")
+              "test_dpdk_prefix.py", "test_disk_manual.py")
 # Most programs of these folders are run by scripts only.
 FOR_SCRIPTS = ("apps/", "perf/", "tests/integration/", "tests/interop/")
 # In its long form under AddressSanitizer too: only there a leak of a few bytes shows.
@@ -208,7 +208,7 @@ SUITES = {suite.name: suite for suite in (
     Suite("hostile", "slow", "real daemons against hostile clients and packets", CLUSTER),
     Suite("replicas", "slow", "the order book and the block store through faults", CLUSTER),
     Suite("disk", "slow", "the nbdkit plugin under qemu-io, nbdcopy and fio, through faults",
-          (*CLUSTER, "disk", "nbd")),
+          (*CLUSTER, "disk", "nbd"), packages_full=("failover",)),
     Suite("faults", "slow", "real daemons with failing disks, stuck threads, each form of UDP",
           CLUSTER),
     Suite("diagnosis", "slow", "findings and the manual's procedures, over udpu and knet", CLUSTER),

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The replicated disk of apps/examples on a cluster of three, for its test and its benchmark."""
+"""The replicated disk on a cluster of three, for its tests and its benchmark."""
 
 import contextlib
 import os
@@ -16,6 +16,7 @@ class Disk:
     """A cluster whose nodes each serve the disk at a socket; a context manager."""
 
     def __init__(self, build, size, folder=None, **cluster):
+        # The plugin as one file, which every release builds. test_disk_manual.py runs the other.
         self.plugin = os.path.join(build, "apps", "examples", "replicated_disk.so")
         for tool in ("nbdkit", "nbdcopy", "qemu-io", "fio"):
             if shutil.which(tool) is None or not os.path.exists(self.plugin):
@@ -23,6 +24,8 @@ class Disk:
         kind = netns.Coronet.of_build(build)
         self.cluster = netns.Cluster({n: kind for n in NODES}, **cluster)
         self.size, self.folder, self.servers = size, folder or self.cluster.dir, {}
+        # By node: another plugin, and more parameters.
+        self.plugins, self.parameters = {}, {}
 
     def __enter__(self):
         return self
@@ -40,8 +43,15 @@ class Disk:
         return "nbd+unix://?socket=" + self.socket(node)
 
     def command(self, node, size=None):
-        return ["nbdkit", "-f", "-U", self.socket(node), self.plugin, f"dir={self.dir(node)}",
-                f"size={size or self.size}"]
+        return ["nbdkit", "-f", "-U", self.socket(node), self.plugins.get(node, self.plugin),
+                f"dir={self.dir(node)}", f"size={size or self.size}",
+                *self.parameters.get(node, ())]
+
+    def errors(self, node):
+        """What the node's servers have written to standard error."""
+        with open(self.socket(node) + ".log", "a+", encoding="utf-8") as f:
+            f.seek(0)
+            return f.read()
 
     def start(self, *nodes):
         """Starts the nodes' daemons unless they run, and their servers."""
@@ -49,18 +59,39 @@ class Disk:
         self.cluster.wait_ring(list(NODES))
         for node in nodes:
             os.makedirs(self.dir(node), exist_ok=True)
-            self.servers[node] = self.cluster.popen(node, self.command(node),
-                                                    env=self.cluster.nodes[node].kind.load_env(),
-                                                    stdin=subprocess.DEVNULL)
+            with open(self.socket(node) + ".log", "ab") as log:
+                self.servers[node] = self.cluster.popen(
+                    node, self.command(node), self.cluster.nodes[node].kind.load_env(), stderr=log)
         for node in nodes:
-            vsrun.wait_for(lambda n=node: os.path.exists(self.socket(n)), 60, "nbdkit is not up")
+            vsrun.wait_for(lambda n=node: os.path.exists(self.socket(n))
+                           or self.servers[n].poll() is not None, 60, "nbdkit is not up")
 
     def kill(self, *nodes):
         """SIGKILL for the nodes' servers and daemons."""
         for node in nodes:
             self.servers[node].kill()
         self.cluster.kill(*nodes)
+        self.kill_servers(*nodes)
+
+    def kill_servers(self, *nodes):
+        """The daemons go on."""
         for node in nodes:
+            self.servers[node].kill()
             self.servers.pop(node).wait()
             with contextlib.suppress(FileNotFoundError):
                 os.unlink(self.socket(node))
+
+
+def part(function, size, start=NODES, **cluster):
+    """Makes function(disk, args) a part for vsrun.parts(), with servers on the nodes `start`."""
+    def run(args):
+        with Disk(args.build, size, **cluster) as disk:
+            disk.start(*start)
+            try:
+                return function(disk, args)
+            except (subprocess.TimeoutExpired, OSError, vsrun.Failed) as e:
+                groups = [os.path.join(args.build, "apps", "coronet", "coronet"), "groups"]
+                told = disk.cluster.run(min(disk.servers, default=1), groups, check=False).stdout
+                errors = "".join(disk.errors(node)[-1000:] for node in NODES)
+                raise vsrun.Failed(f"{e}\n{told}{errors}") from e
+    return function.__name__.replace("_", " "), run

@@ -13,7 +13,7 @@ import time
 import harness  # noqa: F401
 import vsrun
 from checks import expect, expect_equal
-from nbd_disk import NODES, Disk
+from nbd_disk import NODES, part
 
 SIZE = 32 << 20
 SECONDS = 180
@@ -154,20 +154,7 @@ def start_and_stop(disk, _args):
     return "a wrong size is refused; nbdkit ends while a write waits for a majority"
 
 
-def on_disk(part):
-    def run_part(args):
-        with Disk(args.build, SIZE, totem=TOTEM) as disk:
-            disk.start(*NODES)
-            try:
-                return part(disk, args)
-            except subprocess.TimeoutExpired as e:
-                groups = [os.path.join(args.build, "apps", "coronet", "coronet"), "groups"]
-                told = disk.cluster.run(min(disk.servers), groups, check=False).stdout
-                raise vsrun.Failed(f"{e}\n{told}") from e
-    return part.__name__.replace("_", " "), run_part
-
-
 if __name__ == "__main__":
-    vsrun.parts(vsrun.arguments(__doc__), [on_disk(part) for part in (
+    vsrun.parts(vsrun.arguments(__doc__), [part(function, SIZE, totem=TOTEM) for function in (
         reads_are_not_stale, fio_through_faults, kill_all_under_load, lost_files, foreign_volume,
         start_and_stop)])

@@ -62,9 +62,12 @@ def remounted(kind, args):
 
 def all_full(kind, args):
     """Each directory shares its blocks with a copy, so even an overwrite needs space."""
-    with OnFileSystem(args, kind, options={"size": 65536}) as g:
+    with OnFileSystem(args, kind) as g:
         g.start()
         g.whole()
+        vsrun.wait_for(lambda: all(any("/segment-" in path and os.path.getsize(path) == 16 << 20
+                                       for path in g.files(node)) for node in g.nodes), 60,
+                       "no segment has the usual length")
         g.kill(*g.nodes)
         for node in g.nodes:
             original = g.directory(node) + ".original"

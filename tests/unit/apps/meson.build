@@ -27,3 +27,6 @@ test('apps_usage', find_program('python3'), args: [files('test_usage.py'), coron
   suite: 'unit')
 test('apps_serve', executable('test_serve', 'test_serve.c', coronet_pages, coronet_render,
   dependencies: [dep_unit, dep_coronet_serve]), suite: 'unit')
+test('disk_record', executable('test_disk_record', 'test_disk_record.c',
+  '../../../apps/disk/record.c', include_directories: root_inc, dependencies: dep_unit),
+  suite: 'unit')

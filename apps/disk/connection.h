@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The requests of NBD clients, each in a thread of nbdkit. Without a majority they wait, as for a
+ * slow disk. All return 0 or -errno; -ESHUTDOWN: the client has gone, or nbdkit is ending.
+ */
+#ifndef CN_DISK_CONNECTION_H
+#define CN_DISK_CONNECTION_H
+
+#include "apps/disk/record.h"
+#include "apps/disk/settings.h"
+
+/** One connection. The server's lock guards what changes. */
+struct cn_connection {
+	bool is_read_only; /**< and so it fences nobody */
+	bool has_written;
+	bool is_fencing;      /**< one of its requests is logging a CONNECT */
+	uint64_t id;          /**< cn_record.client; 0 until its CONNECT is accepted */
+	uint64_t seen;        /**< cn_record.seen */
+	uint64_t last_ticket; /**< of the writes that this node had begun when it connected */
+	uint64_t size;        /**< of the disk when it connected [bytes] */
+};
+
+/**
+ * Fences the earlier clients. If that takes long, it is left to the first request, unless the disk
+ * is exclusive.
+ *
+ * @param client zero but for `is_read_only`
+ * @return -EPERM: the disk cannot be exclusive yet
+ * @role any
+ */
+int cn_connection_open(struct cn_connection *client);
+
+/**
+ * Commits a WRITE or an ALLOCATE of any length.
+ *
+ * @return -EPERM: a later client has the disk; -ENOSPC
+ * @role any
+ */
+int cn_connection_write(struct cn_connection *client, struct cn_record range);
+
+/** Reads what every write that has returned on any node has left. @return as above @role any */
+int cn_connection_read(struct cn_connection *client, void *buf, uint32_t len, uint64_t offset);
+
+/** Lists the holes and the data from `offset` on, as fresh as a read. @return as above @role any */
+int cn_connection_map(struct cn_connection *client, uint32_t len, uint64_t offset, bool only_first,
+	struct nbdkit_extents *extents);
+
+#endif

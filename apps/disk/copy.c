@@ -1,0 +1,172 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The replica's state machine; see copy.h. */
+#include "apps/disk/copy.h"
+
+#include <inttypes.h>
+
+#define CHUNK_DATA_MAX (CORONET_CHUNK_MAX - 4096u)
+
+struct cn_copy cn_copy;
+
+/** The snapshot that is being read. */
+static struct snapshot {
+	struct cn_disk_state state; /**< its size is 0 once it is sent */
+	uint64_t offset, end;
+	bool is_in_data; /**< the last chunk was not all zeros */
+} snapshot;
+
+static void put_range(struct cn_record record)
+{
+	const uint64_t size = cn_copy_size();
+
+	if (!cn_record_fits(&record, size)) {
+		if (!cn_copy.is_clipped) {
+			nbdkit_error("%s: a write at %" PRIu64
+				     " does not fit the volume; the log grows until all nodes run "
+				     "with the same size=, in a release after 0.3.0",
+				cn_settings.dir, record.offset);
+		}
+		cn_copy.is_clipped = true;
+		record.len = record.offset < size ? size - record.offset : 0;
+	}
+	cn_volume_apply(&record);
+}
+
+/** The log or a snapshot has set the size. */
+static void follow_size(void)
+{
+	if (cn_settings.size < cn_copy.applied.state.first_size) {
+		cn_volume_refuse_size(cn_copy_size());
+	}
+	cn_volume_resize(cn_copy_size());
+	cn_copy.is_clipped = false;
+}
+
+enum cn_record_verdict cn_copy_apply(const struct coronet_write *write)
+{
+	enum cn_record_verdict verdict = CN_RECORD_INVALID;
+	struct cn_record record = {0};
+
+	if (cn_record_decode(write->data, write->len, &record)) {
+		verdict = cn_record_judge(&cn_copy.applied.state, &record, write->index);
+	}
+	if (verdict == CN_RECORD_ACCEPTED && record.kind == CN_RECORD_SIZE) {
+		follow_size();
+	} else if (verdict == CN_RECORD_ACCEPTED && record.kind <= CN_RECORD_ALLOCATE) {
+		put_range(record);
+	} else if (verdict == CN_RECORD_INVALID && record.kind != CN_RECORD_SIZE) {
+		nbdkit_error("%s: write %" PRIu64 " does not fit the disk, and is dropped; check "
+			     "size= and group= on node %" PRIu32,
+			cn_settings.dir, write->index, write->sender.node);
+	}
+	cn_copy.applied.index = write->index;
+	/* A start does not trust data without a checkpoint. */
+	if (cn_copy.origin != CN_VOLUME_CHECKPOINTED && !cn_copy.is_clipped) {
+		cn_volume_sync();
+		cn_volume_write_checkpoint(&cn_copy.applied);
+		cn_volume_sync_checkpoint();
+		cn_copy.origin = CN_VOLUME_CHECKPOINTED;
+	}
+	return verdict;
+}
+
+static bool snapshot_begin(void *context)
+{
+	(void)context;
+	snapshot = (struct snapshot){.state = cn_copy.applied.state, .end = cn_copy_size()};
+	return !cn_copy.is_clipped;
+}
+
+/** Holes are left out. Finding one waits for a sync on ZFS, so only zeros prompt a search. */
+static long snapshot_read(void *context, void *buf)
+{
+	uint8_t *data = (uint8_t *)buf + CN_RECORD_HEADER_MAX;
+	struct cn_record chunk = {.kind = CN_RECORD_EXTENT, .data = data};
+
+	(void)context;
+	if (snapshot.state.size != 0) {
+		cn_record_encode_state(&snapshot.state, data);
+		snapshot.state.size = 0;
+		chunk.kind = CN_RECORD_STATE;
+		chunk.len = CN_DISK_STATE_LEN;
+		return (long)cn_record_encode(&chunk, buf);
+	}
+	chunk.offset = snapshot.is_in_data ? snapshot.offset
+					   : cn_volume_next_data(snapshot.offset, snapshot.end);
+	chunk.len = snapshot.end - chunk.offset < CHUNK_DATA_MAX ? snapshot.end - chunk.offset
+								 : CHUNK_DATA_MAX;
+	if (chunk.len == 0 || !cn_volume_read(data, chunk.len, chunk.offset)) {
+		return chunk.len == 0 ? 0 : -1;
+	}
+	snapshot.offset = chunk.offset + chunk.len;
+	snapshot.is_in_data = !cn_volume_is_zero(data, chunk.len);
+	chunk.data = snapshot.is_in_data ? data : NULL;
+	return (long)cn_record_encode(&chunk, buf);
+}
+
+static void snapshot_end(void *context)
+{
+	(void)context;
+}
+
+/** The checkpoint goes first, so that a crash cannot leave it beside an emptied volume. */
+static void restore_begin(void *context)
+{
+	(void)context;
+	if (cn_copy.origin == CN_VOLUME_IMAGE) {
+		cn_volume_refuse_image();
+	}
+	cn_copy = (struct cn_copy){
+		.origin = CN_VOLUME_CHECKPOINTED, .n_restores = cn_copy.n_restores + 1};
+	cn_volume_write_checkpoint(&cn_copy.applied);
+	cn_volume_sync_checkpoint();
+	cn_volume_resize(0);
+	cn_volume_resize(cn_copy_size());
+}
+
+static bool restore_chunk(void *context, const void *data, size_t len)
+{
+	struct cn_record chunk;
+
+	(void)context;
+	if (!cn_record_decode(data, len, &chunk)) {
+		return false;
+	}
+	if (chunk.kind == CN_RECORD_EXTENT) {
+		put_range(chunk);
+		return true;
+	}
+	if (chunk.kind != CN_RECORD_STATE || chunk.data == NULL || chunk.len != CN_DISK_STATE_LEN) {
+		return false;
+	}
+	cn_copy.applied.state = cn_record_decode_state(chunk.data);
+	follow_size();
+	return true;
+}
+
+void cn_copy_restored(uint64_t index)
+{
+	cn_copy.applied.index = index;
+}
+
+void cn_copy_open(struct coronet_replica_config *config)
+{
+	cn_copy.origin = cn_volume_open(&cn_copy.applied);
+	if (cn_settings.size < cn_copy.applied.state.first_size) {
+		cn_disk_exit(CN_EXIT_FAILED,
+			"the volume has another size, %" PRIu64
+			" bytes: correct size=; a disk cannot shrink",
+			cn_copy_size());
+	}
+	/* The upgrade is the record that gives an adopted image its first checkpoint. */
+	if (cn_copy.origin == CN_VOLUME_IMAGE && !cn_settings.upgrade) {
+		cn_disk_exit(CN_EXIT_REFUSED, "an image cannot be adopted with upgrade=false");
+	}
+	config->own_state = true;
+	config->state_index = cn_copy.applied.index;
+	config->snapshot_begin = snapshot_begin;
+	config->snapshot_read = snapshot_read;
+	config->snapshot_end = snapshot_end;
+	config->restore_begin = restore_begin;
+	config->restore_chunk = restore_chunk;
+}

@@ -1,0 +1,136 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The callbacks that nbdkit knows the replicated disk by. */
+#include "apps/disk/connection.h"
+#include "apps/disk/server.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define THREAD_MODEL NBDKIT_THREAD_MODEL_PARALLEL
+
+/** Clients of this export cannot write, and take the disk from nobody. */
+#define READ_ONLY_EXPORT "readonly"
+
+static int to_nbdkit(int rc)
+{
+	if (rc < 0) {
+		nbdkit_set_error(-rc);
+	}
+	return rc < 0 ? -1 : 0;
+}
+
+static void *disk_open(int readonly)
+{
+	struct cn_connection *client = calloc(1, sizeof *client);
+	const char *name = nbdkit_export_name();
+
+	if (client == NULL) {
+		nbdkit_error("no memory for a client");
+		return NULL;
+	}
+	client->is_read_only = readonly || (name != NULL && strcmp(name, READ_ONLY_EXPORT) == 0);
+	if (cn_connection_open(client) != 0) {
+		free(client);
+		return NULL;
+	}
+	return client;
+}
+
+static int64_t disk_get_size(void *handle)
+{
+	return (int64_t)((const struct cn_connection *)handle)->size;
+}
+
+static int disk_can_write(void *handle)
+{
+	return !((const struct cn_connection *)handle)->is_read_only;
+}
+
+/** A second connection would take an exclusive disk from the first. */
+static int disk_can_multi_conn(void *handle)
+{
+	return !cn_settings.exclusive || !disk_can_write(handle);
+}
+
+static int disk_can_fua(void *handle)
+{
+	(void)handle;
+	return NBDKIT_FUA_NATIVE;
+}
+
+static int disk_pread(void *handle, void *buf, uint32_t count, uint64_t offset, uint32_t flags)
+{
+	(void)flags;
+	return to_nbdkit(cn_connection_read(handle, buf, count, offset));
+}
+
+static int disk_extents(void *handle, uint32_t count, uint64_t offset, uint32_t flags,
+	struct nbdkit_extents *extents)
+{
+	return to_nbdkit(
+		cn_connection_map(handle, count, offset, flags & NBDKIT_FLAG_REQ_ONE, extents));
+}
+
+static int disk_pwrite(
+	void *handle, const void *buf, uint32_t count, uint64_t offset, uint32_t flags)
+{
+	const struct cn_record range = {
+		.kind = CN_RECORD_WRITE, .offset = offset, .len = count, .data = buf};
+
+	(void)flags;
+	return to_nbdkit(cn_connection_write(handle, range));
+}
+
+static int disk_trim(void *handle, uint32_t count, uint64_t offset, uint32_t flags)
+{
+	return disk_pwrite(handle, NULL, count, offset, flags);
+}
+
+static int disk_zero(void *handle, uint32_t count, uint64_t offset, uint32_t flags)
+{
+	const struct cn_record range = {
+		.kind = flags & NBDKIT_FLAG_MAY_TRIM ? CN_RECORD_WRITE : CN_RECORD_ALLOCATE,
+		.offset = offset,
+		.len = count};
+
+	return to_nbdkit(cn_connection_write(handle, range));
+}
+
+/** Every write that has returned is on the disks of a majority already. */
+static int disk_flush(void *handle, uint32_t flags)
+{
+	(void)handle;
+	(void)flags;
+	return 0;
+}
+
+static struct nbdkit_plugin plugin = {.name = "coronet",
+	.description = "a disk that Coronet replicates",
+	.config_help =
+		"dir=DIR         (required) this node's volume and log; it must exist\n"
+		"size=SIZE       (required) of the disk, such as 10G; the same on all nodes\n"
+		"group=NAME      tells the disks of a cluster apart (disk)\n"
+		"replicas=N      with how many nodes the disk begins (3)\n"
+		"exclusive=true  only the latest client may write\n"
+		"grow=true       a larger size= enlarges the disk on all nodes\n"
+		"upgrade=false   keep the log readable for the plugin of 0.3.0",
+	.config = cn_settings_parse,
+	.config_complete = cn_settings_check,
+	.get_ready = cn_nbd_server_prepare,
+	.after_fork = cn_nbd_server_start,
+	.cleanup = cn_nbd_server_stop,
+	.open = disk_open,
+	.close = free,
+	.get_size = disk_get_size,
+	.can_write = disk_can_write,
+	.can_fua = disk_can_fua,
+	.can_multi_conn = disk_can_multi_conn,
+	.pread = disk_pread,
+	.extents = disk_extents,
+	.pwrite = disk_pwrite,
+	.zero = disk_zero,
+	.trim = disk_trim,
+	.flush = disk_flush};
+
+struct nbdkit_plugin *plugin_init(void);
+NBDKIT_REGISTER_PLUGIN(plugin)

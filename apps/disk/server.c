@@ -1,0 +1,252 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The replica and its two threads; see server.h. */
+#include "apps/disk/server.h"
+
+#include "apps/disk/upgrade.h"
+
+#include <limits.h>
+#include <poll.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#define POLL_TIMEOUT_MS 100
+/** A daemon that is forming a ring is asked so often, once in each POLL_TIMEOUT_MS. */
+#define JOIN_TRIES 600
+
+struct cn_nbd_server cn_nbd_server = {
+	.lock = PTHREAD_MUTEX_INITIALIZER, .polled = PTHREAD_COND_INITIALIZER};
+
+static struct coronet_replica_config replica_config = {.size = sizeof replica_config};
+static TAILQ_HEAD(, cn_submission) submissions = TAILQ_HEAD_INITIALIZER(submissions);
+static uint64_t server_id;
+static pthread_t poller, checkpointer;
+static bool is_running;
+
+bool cn_nbd_server_submit(struct cn_record record, struct cn_submission *submission)
+{
+	static uint8_t message[CN_RECORD_HEADER_MAX + CN_NBD_DATA_MAX];
+	uint64_t number;
+
+	record.server = server_id;
+	if (coronet_replica_write(cn_nbd_server.group, message, cn_record_encode(&record, message),
+		    &number) != CS_OK) {
+		return false;
+	}
+	*submission = (struct cn_submission){.number = number, .verdict = CN_RECORD_FENCED};
+	TAILQ_INSERT_TAIL(&submissions, submission, link);
+	return true;
+}
+
+void cn_nbd_server_abandon(struct cn_submission *submission)
+{
+	if (submission->number != 0) {
+		TAILQ_REMOVE(&submissions, submission, link);
+		submission->number = 0;
+	}
+}
+
+/** Ends a node that has an image, and turns out not to begin a group of its own. */
+static struct coronet_replica_status checked_status(void)
+{
+	struct coronet_replica_status status;
+
+	(void)coronet_replica_status(cn_nbd_server.group, &status); /* it is a replica */
+	if (cn_copy.origin == CN_VOLUME_IMAGE &&
+		(status.voters > 1 ||
+			(status.reason == CORONET_REASON_NEW_GROUP && status.logged == 0))) {
+		cn_volume_refuse_image();
+	}
+	return status;
+}
+
+static void apply(void *context, const struct coronet_write *write)
+{
+	struct cn_submission *oldest = TAILQ_FIRST(&submissions);
+	enum cn_record_verdict verdict;
+
+	(void)context;
+	if (cn_copy.origin == CN_VOLUME_IMAGE && write->number == 0) {
+		cn_volume_refuse_image();
+	}
+	verdict = cn_copy_apply(write);
+	if (oldest != NULL && oldest->number == write->number) {
+		oldest->verdict = verdict;
+		oldest->index = write->index;
+	}
+}
+
+static void write_done(void *context, uint64_t number, cs_error_t result)
+{
+	struct cn_submission *oldest = TAILQ_FIRST(&submissions);
+
+	(void)context;
+	(void)result; /* apply() has set the verdict of a success */
+	if (oldest != NULL && oldest->number == number) {
+		cn_nbd_server_abandon(oldest);
+	}
+}
+
+static void readable(void *context, uint64_t number, cs_error_t result)
+{
+	(void)context;
+	cn_nbd_server.last_read = number;
+	cn_nbd_server.n_failed_reads += result != CS_OK;
+}
+
+static void restore_end(void *context)
+{
+	(void)context;
+	cn_copy_restored(checked_status().index);
+}
+
+/** Compares size= with the disk's, and logs it if that is due. @return a descriptor to sleep on */
+static int settle_size(void)
+{
+	static struct cn_submission resize;
+	const struct coronet_replica_status status = checked_status();
+	const uint64_t logged = cn_copy.applied.state.size;
+	bool is_due = cn_settings.size > logged;
+	int fd = -1;
+
+	cn_nbd_server.is_ready = status.state == CORONET_REPLICA_READY;
+	if (logged == 0) {
+		const enum cn_upgrade upgrade = cn_upgrade_poll(&status, &fd);
+
+		is_due = upgrade == CN_UPGRADE_DUE;
+		cn_nbd_server.is_admitted = cn_nbd_server.is_ready && upgrade == CN_UPGRADE_BLOCKED;
+	} else {
+		cn_upgrade_leave();
+		/* A replica that is catching up may yet find that the disk has grown. */
+		if (is_due && !cn_settings.grow &&
+			(cn_nbd_server.is_ready || status.reason == CORONET_REASON_NOT_ADDED)) {
+			cn_volume_refuse_size(logged);
+		}
+		cn_nbd_server.is_admitted = cn_nbd_server.is_ready && !is_due;
+	}
+	if (is_due && cn_nbd_server.is_ready && resize.number == 0) {
+		const struct cn_record record = {
+			.kind = CN_RECORD_SIZE, .offset = logged, .len = cn_settings.size};
+
+		(void)cn_nbd_server_submit(record, &resize); /* or else after the next poll */
+	}
+	return fd;
+}
+
+static void *poll_replica(void *arg)
+{
+	struct pollfd fds[] = {{.events = POLLIN}, {.events = POLLIN}};
+	size_t n = 0;
+
+	pthread_mutex_lock(&cn_nbd_server.lock);
+	(void)coronet_fd(cn_nbd_server.group, &fds[0].fd);
+	while (is_running) {
+		if (coronet_replica_poll(cn_nbd_server.group, 0, &n) != CS_OK) {
+			cn_disk_exit(CN_EXIT_FAILED, "the replica has ended: %s",
+				coronet_replica_explain(cn_nbd_server.group));
+		}
+		fds[1].fd = settle_size();
+		pthread_mutex_unlock(&cn_nbd_server.lock);
+		pthread_cond_broadcast(&cn_nbd_server.polled);
+		(void)poll(fds, 2, n == 0 ? POLL_TIMEOUT_MS : 0);
+		pthread_mutex_lock(&cn_nbd_server.lock);
+	}
+	pthread_mutex_unlock(&cn_nbd_server.lock);
+	return arg;
+}
+
+/** Syncs the volume once a second, so that the replica can trim its log. */
+static void *take_checkpoints(void *arg)
+{
+	struct cn_copy stored = {0};
+
+	pthread_mutex_lock(&cn_nbd_server.lock);
+	while (is_running) {
+		const struct cn_copy synced = cn_copy;
+
+		pthread_mutex_unlock(&cn_nbd_server.lock);
+		cn_volume_sync();
+		pthread_mutex_lock(&cn_nbd_server.lock);
+		if (cn_copy.n_restores == synced.n_restores && !synced.is_clipped &&
+			(synced.applied.index != stored.applied.index ||
+				synced.n_restores != stored.n_restores)) {
+			cn_volume_write_checkpoint(&synced.applied);
+			stored = synced;
+		}
+		pthread_mutex_unlock(&cn_nbd_server.lock);
+		cn_volume_sync_checkpoint();
+		sleep(1);
+		pthread_mutex_lock(&cn_nbd_server.lock);
+		if (cn_copy.n_restores == stored.n_restores) {
+			(void)coronet_replica_stored(cn_nbd_server.group, stored.applied.index);
+		}
+	}
+	pthread_mutex_unlock(&cn_nbd_server.lock);
+	return arg;
+}
+
+static coronet_group_t join_group(const char *name)
+{
+	coronet_group_t group = 0;
+	cs_error_t err = coronet_join(name, &group);
+
+	for (int i = 0; i < JOIN_TRIES && err == CS_ERR_TRY_AGAIN; i++) {
+		(void)poll(NULL, 0, POLL_TIMEOUT_MS);
+		err = coronet_join(name, &group);
+	}
+	if (err != CS_OK) {
+		cn_disk_exit(CN_EXIT_FAILED, "cannot join the group; does coronetd run?: %s",
+			cs_strerror(err));
+	}
+	return group;
+}
+
+int cn_nbd_server_prepare(void)
+{
+	cn_copy_open(&replica_config);
+	/* Only a probe, since a membership does not pass through fork(). */
+	(void)coronet_leave(join_group("coronet-disk.probe"));
+	return 0;
+}
+
+int cn_nbd_server_start(void)
+{
+	static char directory[PATH_MAX + sizeof "/replica"];
+
+	(void)snprintf(directory, sizeof directory, "%s/replica", cn_settings.dir);
+	replica_config.directory = directory;
+	/* A group of one is never founded, so an image cannot end up beside empty volumes. */
+	replica_config.replicas = cn_copy.origin == CN_VOLUME_IMAGE ? 1 : cn_settings.replicas;
+	replica_config.apply = apply;
+	replica_config.done = write_done;
+	replica_config.readable = readable;
+	replica_config.restore_end = restore_end;
+	cn_nbd_server.group = join_group(cn_settings.group);
+	if (cn_settings.upgrade && cn_copy.applied.state.size == 0) {
+		/* Early, so that the other voters wait for this one. Each poll tries again. */
+		(void)cn_upgrade_join();
+	}
+	if (coronet_replicate(cn_nbd_server.group, &replica_config) != CS_OK) {
+		cn_disk_exit(CN_EXIT_FAILED, "cannot become a replica: %s",
+			coronet_replica_explain(cn_nbd_server.group));
+	}
+	if (getentropy(&server_id, sizeof server_id) != 0) {
+		cn_disk_exit(CN_EXIT_FAILED, "the kernel gives no random numbers");
+	}
+	is_running = true;
+	if (pthread_create(&poller, NULL, poll_replica, NULL) != 0 ||
+		pthread_create(&checkpointer, NULL, take_checkpoints, NULL) != 0) {
+		cn_disk_exit(CN_EXIT_FAILED, "cannot start a thread: raise the limit on processes");
+	}
+	return 0;
+}
+
+void cn_nbd_server_stop(void)
+{
+	pthread_mutex_lock(&cn_nbd_server.lock);
+	is_running = false;
+	pthread_mutex_unlock(&cn_nbd_server.lock);
+	pthread_join(poller, NULL);
+	pthread_join(checkpointer, NULL);
+	cn_upgrade_leave();
+	(void)coronet_leave(cn_nbd_server.group);
+}

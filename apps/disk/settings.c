@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The plugin's parameters; see settings.h. */
+#include "apps/disk/settings.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+struct cn_settings cn_settings = {.group = "disk", .replicas = 3, .upgrade = true};
+
+static int parse_flag(const char *value, bool *ret)
+{
+	const int flag = nbdkit_parse_bool(value);
+
+	*ret = flag == 1;
+	return flag < 0 ? -1 : 0;
+}
+
+int cn_settings_parse(const char *key, const char *value)
+{
+	if (strcmp(key, "dir") == 0) {
+		cn_settings.dir = nbdkit_absolute_path(value);
+		return cn_settings.dir != NULL ? 0 : -1;
+	}
+	if (strcmp(key, "size") == 0) {
+		const int64_t size = nbdkit_parse_size(value);
+
+		cn_settings.size = (uint64_t)size;
+		return size >= 0 ? 0 : -1;
+	}
+	if (strcmp(key, "group") == 0) {
+		cn_settings.group = value;
+		return 0;
+	}
+	if (strcmp(key, "replicas") == 0) {
+		return nbdkit_parse_uint32_t(key, value, &cn_settings.replicas);
+	}
+	if (strcmp(key, "exclusive") == 0) {
+		return parse_flag(value, &cn_settings.exclusive);
+	}
+	if (strcmp(key, "grow") == 0) {
+		return parse_flag(value, &cn_settings.grow);
+	}
+	if (strcmp(key, "upgrade") == 0) {
+		return parse_flag(value, &cn_settings.upgrade);
+	}
+	nbdkit_error("unknown parameter %s; see --help", key);
+	return -1;
+}
+
+int cn_settings_check(void)
+{
+	if (cn_settings.dir == NULL || cn_settings.size == 0) {
+		nbdkit_error("dir= and size= are required");
+		return -1;
+	}
+	if (!cn_settings.upgrade && (cn_settings.exclusive || cn_settings.grow)) {
+		nbdkit_error("exclusive= and grow= do not work with upgrade=false");
+		return -1;
+	}
+	return 0;
+}
+
+void cn_disk_exit(enum cn_exit_status status, const char *format, ...)
+{
+	char text[1024];
+	va_list args;
+
+	va_start(args, format);
+	(void)vsnprintf(text, sizeof text, format, args);
+	va_end(args);
+	nbdkit_error("%s: %s", cn_settings.dir, text);
+	_exit((int)status);
+}

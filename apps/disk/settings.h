@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The replicated disk is a plugin for nbdkit. Each node keeps the volume in a file, and any node
+ * serves it. A write returns once a majority has it on disk, and no read is stale. docs/disk.md is
+ * the manual. This file has the plugin's parameters, and the ways in which a node ends.
+ */
+#ifndef CN_DISK_SETTINGS_H
+#define CN_DISK_SETTINGS_H
+
+#ifndef _GNU_SOURCE
+#define _GNU_SOURCE /* NOLINT(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+#endif
+#define NBDKIT_API_VERSION 2
+
+#include <nbdkit-plugin.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+/** Constant once nbdkit has passed all parameters. */
+extern struct cn_settings {
+	const char *dir;
+	const char *group;
+	uint64_t size; /**< [bytes] */
+	uint32_t replicas;
+	bool exclusive;
+	bool grow;
+	bool upgrade;
+} cn_settings;
+
+enum cn_exit_status {
+	CN_EXIT_FAILED = 1,
+	CN_EXIT_REFUSED = 78, /**< a restart with the same settings would not help */
+};
+
+/** nbdkit's .config. @return 0 or -1 @role owner */
+int cn_settings_parse(const char *key, const char *value);
+
+/** nbdkit's .config_complete. @return 0 or -1 @role owner */
+int cn_settings_check(void);
+
+/** Logs "DIR: ..." and ends this node. The others go on without it. @role any */
+__attribute__((noreturn, format(printf, 2, 3))) void cn_disk_exit(
+	enum cn_exit_status status, const char *format, ...);
+
+#endif

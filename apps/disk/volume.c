@@ -1,0 +1,302 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The files `volume` and `index`; see volume.h. */
+#include "apps/disk/volume.h"
+
+#include <dirent.h>
+#include <endian.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#define ZEROS_LEN 65536u
+/** Space that writes leave free, for the log's next segments [bytes]. */
+#define SPACE_RESERVE (32u << 20)
+
+/** The file `index`. That of 0.3.0 ends after the first field. */
+struct stored_checkpoint {
+	uint64_t index; /**< little-endian */
+	uint8_t state[CN_DISK_STATE_LEN];
+};
+
+static int dir_fd, volume_fd, index_fd;
+static bool is_new; /**< this run has made the volume */
+
+static void require(bool has_succeeded, const char *what)
+{
+	if (!has_succeeded) {
+		cn_disk_exit(CN_EXIT_FAILED, "cannot %s: %s", what, strerror(errno));
+	}
+}
+
+static void write_all(int fd, const void *data, size_t len, uint64_t offset)
+{
+	for (size_t done = 0; done < len;) {
+		const ssize_t n = pwrite(
+			fd, (const uint8_t *)data + done, len - done, (off_t)(offset + done));
+
+		require(n > 0, fd == volume_fd ? "write the volume" : "write the index");
+		done += (size_t)n;
+	}
+}
+
+bool cn_volume_read(void *buf, size_t len, uint64_t offset)
+{
+	const ssize_t n = pread(volume_fd, buf, len, (off_t)offset);
+
+	require(n >= 0, "read the volume");
+	return (size_t)n == len;
+}
+
+bool cn_volume_is_zero(const void *data, size_t len)
+{
+	const uint8_t *bytes = data;
+
+	return len == 0 || (bytes[0] == 0 && memcmp(bytes, bytes + 1, len - 1) == 0);
+}
+
+static uint64_t seek_before(uint64_t offset, int whence, uint64_t end)
+{
+	const off_t found = lseek(volume_fd, (off_t)offset, whence);
+
+	require(found >= 0 || errno == ENXIO, "find the volume's holes");
+	return found >= 0 && (uint64_t)found < end ? (uint64_t)found : end;
+}
+
+uint64_t cn_volume_next_data(uint64_t offset, uint64_t end)
+{
+	return seek_before(offset, SEEK_DATA, end);
+}
+
+uint64_t cn_volume_next_hole(uint64_t offset, uint64_t end)
+{
+	return seek_before(offset, SEEK_HOLE, end);
+}
+
+/** Moves *offset to the next piece that is not all zeros. @return its length; 0: there is none */
+static size_t find_nonzero(uint64_t *offset, uint64_t end)
+{
+	static uint8_t piece[ZEROS_LEN];
+
+	while ((*offset = cn_volume_next_data(*offset, end)) < end) {
+		const size_t len = end - *offset < ZEROS_LEN ? end - *offset : ZEROS_LEN;
+
+		if (!cn_volume_read(piece, len, *offset) || !cn_volume_is_zero(piece, len)) {
+			return len;
+		}
+		*offset += len;
+	}
+	return 0;
+}
+
+static void punch_hole(uint64_t offset, uint64_t len)
+{
+	static uint8_t zeros[ZEROS_LEN];
+	const uint64_t end = offset + len;
+
+	if (fallocate(volume_fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, (off_t)offset,
+		    (off_t)len) == 0) {
+		return;
+	}
+	require(errno == EOPNOTSUPP || errno == ENOSYS, "write the volume");
+	for (size_t n; (n = find_nonzero(&offset, end)) != 0; offset += n) {
+		write_all(volume_fd, zeros, n, offset);
+	}
+}
+
+void cn_volume_apply(const struct cn_record *record)
+{
+	int error;
+
+	if (record->data != NULL || record->len == 0) {
+		write_all(volume_fd, record->data, record->len, record->offset);
+		return;
+	}
+	punch_hole(record->offset, record->len);
+	error = record->kind == CN_RECORD_ALLOCATE
+			? posix_fallocate(volume_fd, (off_t)record->offset, (off_t)record->len)
+			: 0;
+	if (error != 0) {
+		nbdkit_error("%s: cannot reserve %" PRIu64 " bytes, so they stay a hole: %s",
+			cn_settings.dir, record->len, strerror(error));
+		punch_hole(record->offset, record->len);
+	}
+}
+
+bool cn_volume_has_space(uint64_t offset, uint64_t len)
+{
+	struct statvfs fs;
+	struct stat st;
+
+	if (fstatvfs(volume_fd, &fs) != 0 || fs.f_blocks == 0 ||
+		(uint64_t)fs.f_bavail * fs.f_frsize >= len + SPACE_RESERVE) {
+		return true;
+	}
+	/* Preallocated ranges look like holes to lseek(). */
+	return (fstat(volume_fd, &st) == 0 && st.st_blocks >= st.st_size / 512) ||
+	       cn_volume_next_hole(offset, offset + len) == offset + len;
+}
+
+void cn_volume_resize(uint64_t size)
+{
+	require(ftruncate(volume_fd, (off_t)size) == 0, "set the volume's size");
+}
+
+void cn_volume_sync(void)
+{
+	struct stat opened;
+	struct stat named;
+
+	require(fdatasync(volume_fd) == 0 && fstat(volume_fd, &opened) == 0, "sync the volume");
+	if (fstatat(dir_fd, "volume", &named, 0) == 0 ? named.st_ino != opened.st_ino
+						      : errno == ENOENT) {
+		/* The checkpoint must not vouch for a file that has taken the volume's place. */
+		require(ftruncate(index_fd, 0) == 0 && fsync(index_fd) == 0, "write the index");
+		cn_disk_exit(CN_EXIT_FAILED, "the volume was deleted or replaced while in use; "
+					     "start nbdkit again, and the other nodes fill it");
+	}
+}
+
+void cn_volume_write_checkpoint(const struct cn_checkpoint *checkpoint)
+{
+	struct stored_checkpoint stored = {.index = htole64(checkpoint->index)};
+
+	cn_record_encode_state(&checkpoint->state, stored.state);
+	write_all(index_fd, &stored, sizeof stored, 0); /* one sector, so it cannot tear */
+}
+
+void cn_volume_sync_checkpoint(void)
+{
+	require(fdatasync(index_fd) == 0, "sync the index");
+}
+
+void cn_volume_refuse_image(void)
+{
+	cn_disk_exit(CN_EXIT_REFUSED,
+		"the volume holds data that the other nodes lack. To adopt it as a new disk, run "
+		"`coronet replica create %s %s/replica`, start this node, then the others with "
+		"empty directories, "
+		"and add each with `coronet replica add`. To join an existing disk, move the "
+		"volume away",
+		cn_settings.group, cn_settings.dir);
+}
+
+void cn_volume_refuse_size(uint64_t size)
+{
+	if (is_new) {
+		(void)unlinkat(dir_fd, "volume", 0); /* or else the next start says so */
+	}
+	cn_disk_exit(CN_EXIT_REFUSED,
+		"size=%" PRIu64 " is refused, since the disk has %" PRIu64
+		" bytes; give all nodes the same size=, or enlarge the disk with grow=true",
+		cn_settings.size, size);
+}
+
+/** True if the replica's directory has a file whose name begins so. */
+static bool replica_has(const char *prefix)
+{
+	const int fd = openat(dir_fd, "replica", O_DIRECTORY | O_CLOEXEC);
+	DIR *dir = fd < 0 ? NULL : fdopendir(fd);
+	bool found = false;
+
+	if (dir == NULL) {
+		require(errno == ENOENT, "open replica/");
+		return false;
+	}
+	for (const struct dirent *entry; !found && (entry = readdir(dir)) != NULL;) {
+		found = strncmp(entry->d_name, prefix, strlen(prefix)) == 0;
+	}
+	(void)closedir(dir);
+	return found;
+}
+
+static int open_in_dir(const char *name)
+{
+	const int fd = openat(dir_fd, name, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+
+	require(fd >= 0, "open the volume");
+	return fd;
+}
+
+/** Nothing shows whether data without a checkpoint came from the log, or is somebody's only copy.
+ */
+static void set_volume_aside(void)
+{
+	errno = EEXIST;
+	require(faccessat(dir_fd, "volume.unknown", F_OK, 0) != 0 &&
+			renameat(dir_fd, "volume", dir_fd, "volume.unknown") == 0,
+		"rename a volume without an index to volume.unknown");
+	nbdkit_error("%s: the volume has no index, and is filled again; delete volume.unknown "
+		     "unless you need its old content",
+		cn_settings.dir);
+	(void)close(volume_fd);
+	volume_fd = open_in_dir("volume");
+}
+
+static void check_length(uint64_t len, uint64_t logged_size)
+{
+	const bool fits = logged_size == 0 ? len == cn_settings.size
+					   : len >= logged_size &&
+						     (cn_settings.size <= len || cn_settings.grow);
+
+	if (!fits) {
+		cn_disk_exit(CN_EXIT_FAILED,
+			"the volume has another size, %" PRIu64
+			" bytes: correct size=, %sor remove a damaged volume",
+			len, logged_size != 0 ? "set grow=true, " : "");
+	}
+}
+
+enum cn_volume_origin cn_volume_open(struct cn_checkpoint *ret)
+{
+	struct stored_checkpoint stored = {0};
+	uint64_t offset = 0;
+	ssize_t index_len;
+	struct stat st;
+
+	dir_fd = open(cn_settings.dir, O_DIRECTORY | O_CLOEXEC);
+	require(dir_fd >= 0, "open the volume");
+	if (flock(dir_fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
+		cn_disk_exit(CN_EXIT_FAILED, "another process uses it; stop that one first");
+	}
+	index_fd = open_in_dir("index");
+	volume_fd = open_in_dir("volume");
+	index_len = pread(index_fd, &stored, sizeof stored, 0);
+	require(index_len >= 0 && fstat(volume_fd, &st) == 0 && fsync(dir_fd) == 0,
+		"open the volume");
+	require(lseek(volume_fd, (off_t)cn_settings.size, SEEK_SET) >= 0,
+		"have a file of that size=");
+	*ret = (struct cn_checkpoint){le64toh(stored.index), cn_record_decode_state(stored.state)};
+	/* A checkpoint at index 0 is that of an unfinished restore, whose data is worthless. */
+	if (st.st_size != 0 && (ret->index != 0 || index_len == 0)) {
+		check_length((uint64_t)st.st_size, ret->state.size);
+	}
+	if (st.st_size != 0 && ret->index != 0) {
+		return CN_VOLUME_CHECKPOINTED;
+	}
+	*ret = (struct cn_checkpoint){0};
+	if (index_len == 0 && find_nonzero(&offset, (uint64_t)st.st_size) != 0) {
+		if (!replica_has("replica.state")) {
+			cn_volume_refuse_image();
+		}
+		if (!replica_has("segment-")) {
+			cn_volume_sync();
+			return CN_VOLUME_IMAGE;
+		}
+		set_volume_aside();
+	}
+	is_new = st.st_size == 0;
+	if (index_len != 0) {
+		cn_volume_resize(0);
+	}
+	require(fsync(volume_fd) == 0 && ftruncate(index_fd, 0) == 0 && fsync(index_fd) == 0 &&
+			fsync(dir_fd) == 0,
+		"create the volume");
+	cn_volume_resize(cn_settings.size);
+	return CN_VOLUME_EMPTY;
+}

@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * This node's copy of the disk: the raw image `volume`, and the file `index` with the checkpoint up
+ * to which that image is synced. Records can be applied twice, so the image may be further. A call
+ * that cannot write ends the node.
+ */
+#ifndef CN_DISK_VOLUME_H
+#define CN_DISK_VOLUME_H
+
+#include "apps/disk/record.h"
+#include "apps/disk/settings.h"
+
+struct cn_checkpoint {
+	uint64_t index; /**< of the last record; 0: none */
+	struct cn_disk_state state;
+};
+
+/** What a start has found in the volume. */
+enum cn_volume_origin {
+	CN_VOLUME_EMPTY,
+	CN_VOLUME_CHECKPOINTED,
+	CN_VOLUME_IMAGE, /**< the user's data, which only a group that begins here may have */
+};
+
+/** Locks the directory, and opens, makes or refuses the volume. @return its origin @role owner */
+enum cn_volume_origin cn_volume_open(struct cn_checkpoint *ret);
+
+/** Ends the node with the steps for adopting an image. @role any */
+__attribute__((noreturn)) void cn_volume_refuse_image(void);
+
+/** Ends the node, whose size= is not the disk's. Removes a volume that this run made. @role any */
+__attribute__((noreturn)) void cn_volume_refuse_size(uint64_t size);
+
+/** Sets the length. What is cut off reads as zeros if the volume grows again. @role owner */
+void cn_volume_resize(uint64_t size);
+
+/** Applies an EXTENT, WRITE or ALLOCATE that fits. @role owner */
+void cn_volume_apply(const struct cn_record *record);
+
+/** @return false if the volume ends before, as it may during a restore @role any */
+bool cn_volume_read(void *buf, size_t len, uint64_t offset);
+
+/** @return where data begins from `offset` on, or else `end` @role any */
+uint64_t cn_volume_next_data(uint64_t offset, uint64_t end);
+
+/** @return where a hole begins from `offset` on, or else `end` @role any */
+uint64_t cn_volume_next_hole(uint64_t offset, uint64_t end);
+
+/** @return false if filling this range's holes would leave the log too little space @role any */
+bool cn_volume_has_space(uint64_t offset, uint64_t len);
+
+/** Syncs the image, and ends the node if the file was deleted or replaced. @role any */
+void cn_volume_sync(void);
+
+/** The image must be synced up to there. @role owner */
+void cn_volume_write_checkpoint(const struct cn_checkpoint *checkpoint);
+
+/** Makes the last checkpoint survive a power failure. @role any */
+void cn_volume_sync_checkpoint(void);
+
+/** @return true if all len bytes are zero @role any */
+bool cn_volume_is_zero(const void *data, size_t len);
+
+#endif

@@ -1,0 +1,341 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""The replicated disk at its edges: clients that move, nodes that do not fit, what NBD demands of a
+server, and the plugin of 0.3.0."""
+
+import concurrent.futures
+import contextlib
+import errno
+import json
+import os
+import pathlib
+import shutil
+import signal
+import subprocess
+import time
+
+import harness
+import nbd_client as nbd
+import vsrun
+from checks import expect, expect_equal
+from nbd_disk import NODES, part
+
+MIB = 1 << 20
+SIZE = 64 * MIB
+# Long, so that a link returns before the ring drops its node.
+TOTEM = {"token": 3000, "token_coefficient": 0}
+RELEASE_0_3_0 = "d68ae5d6"
+
+
+def connect(disk, node, export=b""):
+    return nbd.Client(disk.socket(node), export)
+
+
+def everywhere(disk, offset, data):
+    for node in disk.servers:
+        connect(disk, node, b"readonly").expect(offset, data)
+
+
+def volume(disk, node):
+    return pathlib.Path(disk.dir(node), "volume")
+
+
+def expect_end(disk, node, says):
+    status = disk.servers[node].wait(60)
+    expect(status != 0 and says in disk.errors(node).splitlines()[-1],
+           f"node {node} has ended with {status}, expected {says!r}")
+    disk.kill_servers(node)
+
+
+def cut_off_with_open_write(disk, data):
+    """Returns the client of node 1 whose write is open."""
+    client = connect(disk, 1)
+    client.write(0, b"before")
+    disk.cluster.partition([1], [2, 3])
+    client.send(nbd.WRITE, data=data)
+    time.sleep(0.1)  # for nbdkit to pass it on; if it has not, the move is only easier
+    return client
+
+
+def a_dead_write_is_dropped(disk, args):
+    """The link returns within the token's timeout, so node 1's daemon still has the write."""
+    for i in range(12 if args.full else 2):
+        with cut_off_with_open_write(disk, b"dead  ").socket:
+            disk.kill_servers(1)
+        moved = connect(disk, 2)
+        moved.send(nbd.WRITE, data=b"new %2d" % i)
+        time.sleep(0.1)
+        disk.cluster.heal()
+        expect_equal("the moved client's error", moved.error(), 0)
+        disk.start(1)
+        everywhere(disk, 0, b"new %2d" % i)
+
+
+def only_a_waiting_client_passes_a_fence(disk, _args):
+    """Node 1 keeps running, and sends both writes again after the merge."""
+    waiting = connect(disk, 1)
+    waiting.write(4096, b"before")
+    gone = cut_off_with_open_write(disk, b"dead")
+    waiting.send(nbd.WRITE, 4096, data=b"waited")
+    gone.socket.close()
+    connect(disk, 2).write(0, b"newer")
+    disk.cluster.heal()
+    expect_equal("the waiting client's error", waiting.error(), 0)
+    for _ in range(2):  # a replay gives the same verdicts
+        everywhere(disk, 0, b"newer")
+        everywhere(disk, 4096, b"waited")
+        disk.kill_servers(*NODES)
+        disk.start(*NODES)
+
+
+def only_the_latest_client_writes(disk, _args):
+    disk.parameters = {1: ["exclusive=true"], 2: ["exclusive=true"]}
+    disk.start(*NODES)
+    first = cut_off_with_open_write(disk, b"late")
+    latest = connect(disk, 2)
+    latest.write(0, b"newer")
+    disk.cluster.heal()
+    expect_equal("the first client's error", first.error(), errno.EPERM)
+    everywhere(disk, 0, b"newer")
+    for node in (2, 3, 1):
+        latest.write(0, b"node %d" % node)
+        earlier, latest = latest, connect(disk, node)
+        latest.expect(0, b"node %d" % node)
+        earlier.write(0, b"late", errno.EPERM)
+
+
+@contextlib.contextmanager
+def writing(disk, *nodes):
+    """A client on each of these nodes writes and checks a range of its own meanwhile."""
+    def write(node):
+        client, count = connect(disk, node), 0
+        while not ended or count < 10:
+            data = b"%8d" % (count := count + 1) * 40000
+            client.write(node * MIB, data)
+            client.expect(node * MIB, data)
+            time.sleep(0.05)
+        return data
+
+    ended = False
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        jobs = {node: pool.submit(write, node) for node in nodes}
+        try:
+            yield
+        finally:
+            ended = True
+    for node, job in jobs.items():
+        everywhere(disk, node * MIB, job.result())
+
+
+def two_writers_beside_new_clients(disk, _args):
+    with writing(disk, 1, 2):
+        for i in range(30):
+            connect(disk, NODES[i % 3]).write(0, b"%d" % i)
+
+
+def another_size_is_refused(disk, _args):
+    """At the disk's beginning, and then as a larger and as a smaller newcomer."""
+    disk.start(2, 3)
+    for size in (640, 640, 32):
+        shutil.rmtree(disk.dir(1), ignore_errors=True)
+        disk.parameters[1] = [f"size={size}M"]
+        disk.start(1)
+        write = subprocess.run(["qemu-io", "-f", "raw", "-c", f"write {size - 1}M 4k", disk.uri(1)],
+                               capture_output=True, timeout=120, check=False)
+        expect(b"wrote" not in write.stdout, "the odd node has taken a write")
+        expect_end(disk, 1, f"the disk has {SIZE} bytes")
+        connect(disk, 2).write(0, b"%d" % size)
+    disk.parameters.clear()
+    disk.start(1)
+    everywhere(disk, 0, b"32")
+
+
+def an_image_is_refused(disk, _args):
+    image = b"an image".ljust(SIZE, b"\0")
+    os.mkdir(disk.dir(1))
+    volume(disk, 1).write_bytes(image)
+    disk.start(1)
+    expect_end(disk, 1, "coronet replica create")
+    # The same beside a directory that has only waited for its group.
+    volume(disk, 1).unlink()
+    disk.start(1, 2)
+    vsrun.wait_for(pathlib.Path(disk.dir(1), "replica/replica.state").exists, 60, "no directory")
+    disk.kill_servers(1)
+    volume(disk, 1).write_bytes(image)
+    disk.start(1, 3)
+    expect_end(disk, 1, "coronet replica create")
+    expect(volume(disk, 1).read_bytes() == image, "the image has changed")
+    volume(disk, 1).unlink()
+    disk.start(1)
+    connect(disk, 1).write(4, b"disk")
+    volume(disk, 1).with_suffix(".new").write_bytes(image)
+    volume(disk, 1).with_suffix(".new").rename(volume(disk, 1))
+    expect_end(disk, 1, "replaced while in use")
+    disk.start(1)
+    everywhere(disk, 0, b"\0\0\0\0disk")
+    expect(volume(disk, 1).with_suffix(".unknown").read_bytes() == image, "the image is lost")
+
+
+def holes_are_shown(disk, _args):
+    connect(disk, 1).write(1 << 39, b"x" * 2 * MIB)
+    runs = json.loads(subprocess.check_output(["nbdinfo", "--map", "--json", disk.uri(2)]))
+    expect_equal("the data", [(run["offset"], run["length"]) for run in runs if run["type"] == 0],
+                 [(1 << 39, 2 * MIB)])
+
+
+def zeroing_keeps_its_space(disk, _args):
+    client = connect(disk, 1)
+    for flags, wanted in ((nbd.NO_HOLE, 8), (0, 0)):
+        client.write(0, b"x" * MIB)
+        client.request(nbd.ZERO, 0, length=8 * MIB, flags=flags)
+        everywhere(disk, 0, bytes(MIB))
+        expect_equal("MiB in use", [volume(disk, n).stat().st_blocks >> 11 for n in NODES],
+                     [wanted] * 3)
+
+
+def start_on(disk, *mount):
+    for node in NODES:
+        os.mkdir(disk.dir(node))
+        disk.cluster.run(node, ["mount", *mount, "none", disk.dir(node)])
+    disk.start(*NODES)
+    return connect(disk, 1)
+
+
+def trimming_without_holes(disk, _args):
+    client = start_on(disk, "-t", "ramfs")
+    client.write(0, b"x" * MIB)
+    client.request(nbd.TRIM, 512, length=MIB - 1024)
+    everywhere(disk, 0, b"x" * 512 + bytes(MIB - 1024) + b"x" * 512)
+
+
+def a_request_for_too_much_space(disk, _args):
+    client = start_on(disk, "-t", "tmpfs", "-o", "size=90M")
+    client.request(nbd.ZERO, 0, errno.ENOSPC, length=SIZE, flags=nbd.NO_HOLE)
+    client.write(0, b"fits")
+    everywhere(disk, 0, b"fits")
+
+
+def writes_before_a_disconnect(disk, args):
+    everywhere(disk, 0, b"\0")
+    for i in range(3 if args.full else 1):
+        client, data = connect(disk, 1), b"%d" % i * 32 * MIB
+        client.send(nbd.WRITE, data=data)
+        client.send(nbd.DISCONNECT)
+        while client.socket.recv(4096):
+            pass
+        connect(disk, 2).expect(0, data)
+
+
+def shutdown_and_no_daemon(disk, _args):
+    client = connect(disk, 1)
+    client.write(0, b"x")
+    disk.kill(2, 3)
+    client.send(nbd.WRITE, data=b"y")
+    client.write(SIZE, b"z", errno.ENOSPC)  # nbdkit answers this itself, so it has read both
+    time.sleep(0.2)
+    disk.servers[1].send_signal(signal.SIGTERM)
+    expect_equal("the open write's error", client.error(), errno.ESHUTDOWN)
+    done = disk.cluster.run(2, [word for word in disk.command(2) if word != "-f"], check=False,
+                            env=disk.cluster.nodes[2].kind.load_env())
+    expect(done.returncode != 0 and "does coronetd run?" in done.stderr, f"without -f: {done}")
+
+
+def old_plugin(disk, args):
+    source = subprocess.run(["git", "-C", harness.ROOT, "show",
+                             f"{RELEASE_0_3_0}:apps/examples/replicated_disk.c"],
+                            capture_output=True, check=False)
+    if source.returncode != 0:
+        raise vsrun.NotRun("release 0.3.0 is not in the git history; use a full clone")
+    path = os.path.join(disk.cluster.dir, "old.so")
+    subprocess.run(["cc", "-shared", "-fPIC", f"-I{harness.ROOT}/ipc-shm/include", "-xc", "-", "-o",
+                    path, f"-L{args.build}/ipc-shm/lib/coronet", "-lcoronet"], input=source.stdout,
+                   check=True)
+    return path
+
+
+def logged_size(disk, node):
+    return int.from_bytes(pathlib.Path(disk.dir(node), "index").read_bytes()[8:16], "little")
+
+
+def upgraded_node_by_node(disk, args):
+    """Node 3 is away while all that run are new, and must still be able to return as it was."""
+    old = old_plugin(disk, args)
+    disk.plugins = dict.fromkeys(NODES, old)
+    disk.start(*NODES)
+    connect(disk, 1).write(0, b"from 0.3.0")
+    vsrun.wait_for(lambda: all(os.path.getsize(f"{disk.dir(n)}/index") for n in NODES), 60,
+                   "the volumes are not synced")
+    steps = [(1, disk.plugin), (2, disk.plugin), (3, old)]
+    steps += [(3, disk.plugin, "upgrade=false"), (3, old)] * args.full
+    for node, plugin, *parameters in (*steps, (3, disk.plugin)):
+        with writing(disk, *(n for n in NODES if n != node)):
+            disk.kill_servers(node)
+            connect(disk, node % 3 + 1).request(nbd.ZERO, 4096, length=4096, flags=nbd.NO_HOLE)
+            disk.plugins[node], disk.parameters[node] = plugin, parameters
+            disk.start(node)
+            everywhere(disk, 0, b"from 0.3.0")
+    vsrun.wait_for(lambda: all(logged_size(disk, n) == SIZE for n in NODES), 60, "no upgrade")
+    expect(not any(volume(disk, n).with_suffix(".unknown").exists() for n in NODES),
+           "a volume of 0.3.0 was set aside")
+
+
+def an_old_node_with_another_size(disk, args):
+    disk.plugins[3], disk.parameters[3] = old_plugin(disk, args), ["size=640M"]
+    disk.start(*NODES)
+    connect(disk, 3).write(600 * MIB, b"beyond")
+    connect(disk, 1).write(0, b"alive")
+    disk.kill_servers(*NODES)
+    shutil.rmtree(disk.dir(3))
+    disk.plugins, disk.parameters = {}, {}
+    disk.start(*NODES)
+    everywhere(disk, 0, b"alive")
+    vsrun.wait_for(lambda: all(logged_size(disk, n) == SIZE for n in NODES), 60, "no upgrade")
+
+
+def snapshots_between_releases(disk, args):
+    """Node 2 is filled by 0.3.0, and then fills it, with few searches for holes."""
+    if not shutil.which("strace"):
+        raise vsrun.NotRun("needs strace")
+    data, trace = os.urandom(4 * MIB) + bytes(4 * MIB), pathlib.Path(disk.cluster.dir, "trace")
+    disk.plugins = dict.fromkeys((1, 3), old_plugin(disk, args))
+    disk.start(*NODES)
+    client = connect(disk, 1)
+    client.write(0, data[:4 * MIB])
+    while any(list(pathlib.Path(disk.dir(n)).glob("replica/segment-*001")) for n in NODES):
+        client.write(0, data[:4 * MIB])
+    disk.kill_servers(2)
+    shutil.rmtree(disk.dir(2))
+    disk.start(2)
+    everywhere(disk, 0, data)
+    disk.kill_servers(1, 3)
+    volume(disk, 1).unlink()
+    with subprocess.Popen(["strace", "-f", "-e", "lseek", "-o", trace, "-p",
+                           str(disk.servers[2].pid)], stderr=subprocess.PIPE) as tracer:
+        try:
+            tracer.stderr.readline()
+            disk.start(1)
+            everywhere(disk, 0, data)
+        finally:
+            tracer.terminate()
+    searches = trace.read_text(encoding="utf-8").count("SEEK_DATA")
+    expect(0 < searches < 10, f"{searches} searches in one run of data")
+
+
+def main():
+    args = vsrun.arguments(__doc__)
+    quick = {"token": 1000, "token_coefficient": 0}
+    vsrun.parts(args, [
+        part(a_dead_write_is_dropped, SIZE, totem=TOTEM),
+        part(holes_are_shown, 1 << 40, totem=TOTEM),
+        *(part(function, SIZE, totem=quick) for function in (
+            only_a_waiting_client_passes_a_fence, two_writers_beside_new_clients,
+            zeroing_keeps_its_space, shutdown_and_no_daemon)),
+        part(writes_before_a_disconnect, SIZE, totem=TOTEM),
+        *(part(function, SIZE, (), totem=quick) for function in (
+            only_the_latest_client_writes, another_size_is_refused, an_image_is_refused,
+            trimming_without_holes, a_request_for_too_much_space, upgraded_node_by_node,
+            *[an_old_node_with_another_size, snapshots_between_releases] * args.full))])
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,249 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""The steps of docs/disk.md as they are written there, with the installed files. The nodes have no
+systemd, so `systemctl` is played here from the installed unit."""
+
+import contextlib
+import functools
+import os
+import pathlib
+import re
+import shutil
+import signal
+import subprocess
+import sys
+
+import harness
+import isolate
+import netns
+import vsrun
+from checks import expect, expect_equal
+from nbd_client import Client
+
+sys.path.append(os.path.join(harness.ROOT, "tests", "interop"))
+import machines  # noqa: E402
+
+MANUAL = pathlib.Path(harness.ROOT, "docs/disk.md").read_text(encoding="utf-8")
+NODES = (1, 2, 3)
+GIB = 1 << 30
+ADDRESS = f"{netns.PREFIX}.100"
+CLUSTER = {"totem": {"token": 1000, "token_coefficient": 0},
+           "extra": "quorum {\n\tprovider: corosync_votequorum\n}\n"}
+
+
+def section(heading):
+    return MANUAL.split(f"\n## {heading}\n")[1].split("\n## ")[0].replace("192.0.2.100", ADDRESS)
+
+
+@functools.cache
+def installed(build):
+    root = pathlib.Path(isolate.directory(), "installed")
+    subprocess.run(["meson", "install", "-C", build, "--no-rebuild", "--quiet", "--destdir", root],
+                   check=True)
+    if not shutil.which("nbdkit") or not any(root.rglob("nbdkit-coronet-plugin.so")):
+        raise vsrun.NotRun("needs nbdkit, and a build with nbdkit-plugin-dev")
+    return root
+
+
+class Site:
+    """Nodes with an /etc/default and a /var/lib of their own."""
+
+    def __init__(self, args, nodes=NODES, own=()):
+        self.root = installed(args.build)
+        self.kinds = dict.fromkeys(nodes, netns.Coronet.of_build(args.build))
+        self.cluster = netns.Cluster(self.kinds, own=("/etc/default", "/srv", "/var/lib", *own),
+                                     **CLUSTER)
+        self.env = {"PATH": f"{args.build}/apps/coronet:{os.environ['PATH']}"}
+        text = self.find("coronet-disk@.service").read_text().replace("%i", "data")
+        self.unit = dict(re.findall(r"(?m)^(\w+)=(.*)$", text))
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, kind, *_):
+        if kind is not None:
+            print(self.shell(1, "set +e; coronet groups; grep -v debug: /run/errors; true"))
+        for node in self.kinds:
+            for pid in self.cluster.processes_of(node):  # nbdkit has forked
+                with contextlib.suppress(ProcessLookupError):
+                    os.kill(pid, signal.SIGKILL)
+        self.cluster.close()
+
+    def start_daemons(self):
+        self.cluster.start()
+        self.cluster.wait_ring(list(self.kinds))
+
+    def find(self, name):
+        return next(self.root.rglob(name))
+
+    def path(self, node, path):
+        return pathlib.Path(f"/proc/{self.cluster.nodes[node].holder.pid}/root{path}")
+
+    def shell(self, node, script):
+        return self.cluster.run(node, ["sh", "-ec", script], env=self.env).stdout
+
+    def client(self, node):
+        return Client(self.path(node, "/run/coronet-disk/data/socket"))
+
+    def start_unit(self, node):
+        """With -v, nbdkit keeps its standard error after the fork."""
+        unit = self.unit
+        command = re.sub(r"\S+\.so", lambda plugin: f"{self.root}{plugin[0]}", unit["ExecStart"])
+        self.shell(node, f"""
+            mkdir -p /run/{unit["RuntimeDirectory"]} /var/lib/{unit["StateDirectory"]}
+            . {unit["EnvironmentFile"]}
+            {command} -v --log=stderr >/run/errors 2>&1 || {{ cat /run/errors; exit 1; }}
+            until [ -s {unit["PIDFile"]} ]; do sleep 0.02; done""")
+
+    def stop_unit(self, node, how=signal.SIGTERM):
+        pid = int(self.path(node, self.unit["PIDFile"]).read_text())
+        os.kill(pid, how)
+        vsrun.wait_for(lambda: pid not in self.cluster.processes_of(node), 60, "nbdkit goes on")
+        self.shell(node, f"""flock /var/lib/{self.unit["StateDirectory"]} true
+                             rm -r /run/{self.unit["RuntimeDirectory"]}""")
+
+    def follow(self, heading):
+        steps = re.findall(r"(?m)^    (?:each|node(\d))# (.*(?:\n {8}.*)*)", section(heading))
+        expect(steps, f"no commands under {heading}")
+        for where, command in steps:
+            for node in [int(where)] if where else NODES:
+                if command == "systemctl restart coronet-disk@data":
+                    self.stop_unit(node)
+                if re.fullmatch("systemctl (enable --now|restart) coronet-disk@data", command):
+                    self.start_unit(node)
+                else:
+                    self.shell(node, command)
+
+
+def the_unit(args):
+    if not shutil.which("systemd-analyze"):
+        raise vsrun.NotRun("needs systemd-analyze")
+    unit = next(installed(args.build).rglob("coronet-disk@.service"))
+    done = subprocess.run(["systemd-analyze", "verify", "--man=no", unit], text=True,
+                          capture_output=True, check=False)
+    expect(done.returncode == 0 and "coronet-disk" not in done.stderr, done.stderr)
+
+
+def starting_and_growing(args):
+    with Site(args, (*NODES, 4)) as site:
+        site.start_daemons()
+        for heading in ("Starting a disk", "Adding a node", "Enlarging a disk"):
+            site.follow(heading)
+        site.client(3).write(19 * GIB, b"grown")
+        site.stop_unit(4, signal.SIGKILL)
+        site.start_unit(4)  # whose file still has the first size
+        for node in site.kinds:
+            site.client(node).expect(0, b"\7" * 4096)
+            expect_equal("the size", site.client(node).size, 20 * GIB)
+            site.client(node).expect(19 * GIB, b"grown")
+
+
+def adopting(args):
+    data = os.urandom(1 << 20)
+    with Site(args) as site:
+        site.start_daemons()
+        with open(site.path(1, "/srv/data.img"), "wb") as f:
+            f.seek(10 * GIB - len(data))
+            f.write(data)
+        site.follow("Adopting an image")
+        site.stop_unit(1, signal.SIGKILL)
+        site.client(2).write(0, b"written")
+        site.start_unit(1)
+        for node in NODES:
+            site.client(node).expect(10 * GIB - len(data), data)
+            site.client(node).expect(0, b"written")
+
+
+def without_the_package(args):
+    """Node 1 runs the commands a second time."""
+    with Site(args) as site:
+        site.start_daemons()
+        prefix = site.find("sbin").parent
+        script = "\n".join(re.findall(r"(?m)^    (.*)$", section("Without the package")))
+        for theirs, ours in (("/usr/share", prefix / "share"), ("nbdkit", "exec nbdkit"),
+                             ("/usr/lib/x86_64-linux-gnu/coronet", site.find("pkgconfig").parent),
+                             ("pkg-config", f"pkg-config --define-variable=prefix={prefix}")):
+            script = script.replace(theirs, str(ours))
+
+        def serve(node):
+            server = site.cluster.popen(node, ["sh", "-ec", f"cd /srv\n{script}"])
+            vsrun.wait_for(lambda: "/run/disk.sock" in site.shell(node, "ss -xl"), 120,
+                           "nbdkit does not listen")
+            return server
+
+        first, *_ = map(serve, NODES)
+        Client(site.path(2, "/run/disk.sock")).write(0, b"written")
+        first.terminate()
+        expect_equal("nbdkit's status", first.wait(60), 0)
+        serve(1)
+        Client(site.path(1, "/run/disk.sock")).expect(0, b"written")
+
+
+@contextlib.contextmanager
+def under_pacemaker(args):
+    """Node 4 is the client's host, and runs no daemon."""
+    if not os.path.exists("/usr/lib/ocf/resource.d/heartbeat/IPaddr2") or \
+            not os.path.exists(machines.PACEMAKERD):
+        raise vsrun.NotRun("needs pacemaker and resource-agents")
+    try:
+        machines.check_user()
+    except netns.NetnsError as e:
+        raise vsrun.NotRun(str(e)) from e
+    with Site(args, (*NODES, 4), [p for p in machines.DISK if "/var/lib" not in p]) as site:
+        agents = shutil.copytree("/usr/lib/ocf/resource.d", f"{site.cluster.dir}/agents",
+                                 ignore_dangling_symlinks=True, symlinks=True)
+        shutil.copytree(site.find("disk-export").parent, f"{agents}/coronet", dirs_exist_ok=True)
+        for node in NODES:
+            site.shell(node, f"mount --bind {agents} /usr/lib/ocf/resource.d")
+            site.cluster.nodes[node].own.append("/var/lib/pacemaker")  # as a part of /var/lib
+            conf = pathlib.Path(site.cluster.nodes[node].conf).read_text(encoding="utf-8")
+            site.cluster.set_conf(node, re.sub(r"node {[^}]*nodeid: 4[^}]*}", "", conf))
+        hosts = machines.Machines(NODES, existing=site.cluster)
+        hosts.boot(*NODES)
+        vsrun.wait_for(lambda: len((hosts.crm_mon(1) or [()])[0]) == 3, 120,
+                       lambda: hosts.log_tail(1))
+        yield site, hosts
+
+
+def failover(args):
+    """One client lives through the end of a disk service, and then of a whole node."""
+    def exporter():
+        found = []
+        vsrun.wait_for(lambda: found.extend((hosts.crm_mon(1) or [(), {}])[1].get("export", ()))
+                       or found, 120, lambda: hosts.log_tail(1))
+        return int(found[0].removeprefix("node"))
+
+    def io(command, wanted):
+        print(command, file=client.stdin, flush=True)
+        answer = client.stdout.readline()
+        expect(f"{wanted} 65536/65536" in answer, f"{command}: {answer}")
+        client.stdout.readline()
+
+    with under_pacemaker(args) as (site, hosts):
+        site.follow("Failover under Pacemaker")
+        first = exporter()
+        command = re.search(r"(?m)^    (qemu-io .*)$", section("Failover under Pacemaker"))[1]
+        client = site.cluster.popen(4, ["timeout", "400", *command.split()], text=True,
+                                    stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        io("write -P 1 0 64k", "wrote")
+        site.stop_unit(first, signal.SIGKILL)
+        vsrun.wait_for(lambda: exporter() != first, 120, "the export does not move")
+        io("write -P 2 64k 64k", "wrote")
+        site.start_unit(first)
+        site.shell(first, "crm_resource --cleanup")
+        second = exporter()
+        site.cluster.cable(second, 0, False)
+        hosts.crash(second)
+        io("write -P 3 128k 64k", "wrote")
+        for i in range(3):
+            io(f"read -P {i + 1} {64 * i}k 64k", "read")
+
+
+def main():
+    args = vsrun.arguments(__doc__)
+    vsrun.parts(args, [(part.__name__.replace("_", " "), part) for part in (
+        starting_and_growing, adopting, without_the_package, *[the_unit, failover] * args.full)])
+
+
+if __name__ == "__main__":
+    main()

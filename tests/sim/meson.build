@@ -66,7 +66,8 @@ sim_knet = executable('sim_knet', 'knet/sim_knet.c', 'knet/knet_world.c', 'mutan
   dependencies: [dep_knet, dep_assert_abort])
 test('sim_knet', sim_knet, suite: 'sim', timeout: 600)
 
-simfs_lib = static_library('simfs', 'disk_log/simfs.c', include_directories: root_inc)
+simfs_lib = static_library('simfs', 'disk_log/simfs.c', 'disk_log/simfs_damage.c',
+  include_directories: root_inc)
 dep_simfs = declare_dependency(link_with: simfs_lib, dependencies: dep_store)
 sim_store = executable('sim_store', 'disk_log/sim_store.c', 'mutants.c',
   dependencies: [dep_simfs, dep_assert_abort])

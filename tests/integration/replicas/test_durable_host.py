@@ -172,7 +172,8 @@ def threads(args):
             with process:
                 print("status", file=process.stdin, flush=True)
                 process.stdout.readline()
-                ids = [int(task.name) for task in pathlib.Path(f"/proc/{process.pid}/task").iterdir()
+                tasks = pathlib.Path(f"/proc/{process.pid}/task").iterdir()
+                ids = [int(task.name) for task in tasks
                        if (task / "comm").read_text().strip() in ("coronet-disk", "coronet-files")]
                 expect_equal(f"policies and CPUs with {setting!r}",
                              [(os.sched_getscheduler(i), os.sched_getaffinity(i) & cpus)

@@ -3,81 +3,18 @@
 #include "tests/sim/disk_log/simfs.h"
 
 #include "ipc-shm/replication/disk_log/format.h"
-#include "tests/sim/rng.h"
+#include "tests/sim/disk_log/simfs_parts.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-
-#define SECTOR    512u
-#define NAME_CAP  32u
-#define FILES_MAX 16u /**< open at once */
-#define NEVER     UINT64_MAX
-
-struct inode {
-	struct inode *next;
-	uint8_t *cached; /**< [cap] zero from cached_len on */
-	uint8_t *stored; /**< [cap] */
-	bool *dirty;     /**< [cap / SECTOR] */
-	size_t cap;
-	size_t cached_len;
-	size_t stored_len;
-	uint64_t number;
-	uint64_t n_writes;
-	bool lost_writes;   /**< in a power failure, and it was not written since */
-	bool is_referenced; /**< during free_unreferenced() only */
-};
-
-struct link {
-	char name[NAME_CAP];
-	struct inode *inode;
-};
-
-struct names {
-	struct link *links;
-	size_t n;
-};
-
-/** A creation has no `from`, a removal no `to`. */
-struct name_change {
-	char from[NAME_CAP];
-	char to[NAME_CAP];
-	struct inode *inode;
-};
-
-struct cn_simfs {
-	struct cn_fs fs;
-	struct cn_rng rng;
-	struct inode *inodes;
-	struct names cached;
-	struct names stored;
-	struct names backup;
-	uint64_t n_inodes;            /**< ever made */
-	struct name_change *unsynced; /**< [n_unsynced] from `stored` to `cached` */
-	size_t n_unsynced;
-	struct {
-		struct inode *inode;
-		unsigned flags;
-	} files[FILES_MAX];
-	uint64_t changes;
-	uint64_t crash_at; /**< value of `changes` */
-	uint64_t syncs_left;
-	_Atomic uint64_t word;
-	uint64_t word_key; /**< 0: there is no word */
-	bool crashed;
-	bool full;
-	bool refuses_overwrites;
-	bool refuses_opens;
-	bool spares_watermark; /**< in power failures */
-	bool locked;
-};
 
 static struct cn_simfs *sim_of(struct cn_fs *fs)
 {
 	return CN_CONTAINER_OF(fs, struct cn_simfs, fs);
 }
 
-static void *grow(void *array, size_t old_len, size_t len)
+void *simfs_grow(void *array, size_t old_len, size_t len)
 {
 	uint8_t *grown = realloc(array, len);
 
@@ -101,7 +38,7 @@ static uint32_t choose_luck(struct cn_simfs *sim)
 	return ppm[cn_rng_below(&sim->rng, CN_ARRAY_LEN(ppm))];
 }
 
-static struct link *find(const struct names *names, const char *name)
+struct link *simfs_find(const struct names *names, const char *name)
 {
 	for (size_t i = 0; i < names->n; i++) {
 		if (strcmp(names->links[i].name, name) == 0) {
@@ -111,9 +48,9 @@ static struct link *find(const struct names *names, const char *name)
 	return NULL;
 }
 
-static void apply(struct names *names, const struct name_change *change)
+void simfs_apply(struct names *names, const struct name_change *change)
 {
-	struct link *link = find(names, change->from);
+	struct link *link = simfs_find(names, change->from);
 
 	if (link != NULL && link->inode == change->inode) {
 		*link = names->links[--names->n];
@@ -121,29 +58,29 @@ static void apply(struct names *names, const struct name_change *change)
 	if (change->to[0] == '\0') {
 		return;
 	}
-	link = find(names, change->to);
+	link = simfs_find(names, change->to);
 	if (link == NULL) {
 		const size_t len = names->n * sizeof *link;
 
-		names->links = grow(names->links, len, len + sizeof *link);
+		names->links = simfs_grow(names->links, len, len + sizeof *link);
 		link = &names->links[names->n++];
 		memcpy(link->name, change->to, NAME_CAP);
 	}
 	link->inode = change->inode;
 }
 
-static void change_name(struct cn_simfs *sim, const char *from, const char *to, struct inode *inode)
+void simfs_change_name(struct cn_simfs *sim, const char *from, const char *to, struct inode *inode)
 {
 	const size_t len = sim->n_unsynced * sizeof *sim->unsynced;
 	struct name_change *change;
 
 	cn_assert(strlen(from) < NAME_CAP && strlen(to) < NAME_CAP);
-	sim->unsynced = grow(sim->unsynced, len, len + sizeof *change);
+	sim->unsynced = simfs_grow(sim->unsynced, len, len + sizeof *change);
 	change = &sim->unsynced[sim->n_unsynced++];
 	memcpy(change->from, from, strlen(from));
 	memcpy(change->to, to, strlen(to));
 	change->inode = inode;
-	apply(&sim->cached, change);
+	simfs_apply(&sim->cached, change);
 }
 
 /** No change of names may be unsynced. */
@@ -176,11 +113,11 @@ static void free_unreferenced(struct cn_simfs *sim)
 	}
 }
 
-static void store_names(struct cn_simfs *sim, uint32_t ppm)
+void simfs_store_names(struct cn_simfs *sim, uint32_t ppm)
 {
 	for (size_t i = 0; i < sim->n_unsynced; i++) {
 		if (ppm == CN_PPM || cn_rng_chance(&sim->rng, ppm)) {
-			apply(&sim->stored, &sim->unsynced[i]);
+			simfs_apply(&sim->stored, &sim->unsynced[i]);
 		}
 	}
 	sim->n_unsynced = 0;
@@ -209,7 +146,7 @@ static void evict(struct inode *inode)
 	}
 }
 
-static void cut(struct inode *inode, size_t len)
+void simfs_cut(struct inode *inode, size_t len)
 {
 	if (len < inode->cap) {
 		memset(inode->cached + len, 0, inode->cap - len);
@@ -230,9 +167,9 @@ static int extend(const struct cn_simfs *sim, struct inode *inode, size_t len)
 	if (len > inode->cap) {
 		const size_t cap = CN_ALIGN_UP(CN_MAX(len, 2 * inode->cap), (size_t)SECTOR);
 
-		inode->cached = grow(inode->cached, inode->cap, cap);
-		inode->stored = grow(inode->stored, inode->cap, cap);
-		inode->dirty = grow(inode->dirty, inode->cap / SECTOR, cap / SECTOR);
+		inode->cached = simfs_grow(inode->cached, inode->cap, cap);
+		inode->stored = simfs_grow(inode->stored, inode->cap, cap);
+		inode->dirty = simfs_grow(inode->dirty, inode->cap / SECTOR, cap / SECTOR);
 		inode->cap = cap;
 	}
 	inode->cached_len = len;
@@ -268,7 +205,7 @@ static int list(struct cn_fs *fs, void (*visit)(void *context, const char *name)
 	if (sim->crashed || n == 0) {
 		return sim->crashed ? -EIO : 0;
 	}
-	copy = memcpy(grow(NULL, 0, n * sizeof *copy), sim->cached.links, n * sizeof *copy);
+	copy = memcpy(simfs_grow(NULL, 0, n * sizeof *copy), sim->cached.links, n * sizeof *copy);
 	for (size_t i = 0; i < n; i++) {
 		visit(context, copy[i].name);
 	}
@@ -279,7 +216,7 @@ static int list(struct cn_fs *fs, void (*visit)(void *context, const char *name)
 static int rename_file(struct cn_fs *fs, const char *from, const char *to)
 {
 	struct cn_simfs *sim = sim_of(fs);
-	const struct link *link = find(&sim->cached, from);
+	const struct link *link = simfs_find(&sim->cached, from);
 
 	if (!survives(sim)) {
 		return -EIO;
@@ -287,7 +224,7 @@ static int rename_file(struct cn_fs *fs, const char *from, const char *to)
 	if (link == NULL) {
 		return -ENOENT;
 	}
-	change_name(sim, from, to, link->inode);
+	simfs_change_name(sim, from, to, link->inode);
 	return 0;
 }
 
@@ -308,13 +245,13 @@ static int sync_names(struct cn_fs *fs)
 	if (!survives(sim) || sync_fails(sim)) {
 		return -EIO;
 	}
-	store_names(sim, CN_PPM);
+	simfs_store_names(sim, CN_PPM);
 	return 0;
 }
 
-static struct inode *new_inode(struct cn_simfs *sim)
+struct inode *simfs_new_inode(struct cn_simfs *sim)
 {
-	struct inode *inode = grow(NULL, 0, sizeof *inode);
+	struct inode *inode = simfs_grow(NULL, 0, sizeof *inode);
 
 	inode->number = ++sim->n_inodes;
 	inode->next = sim->inodes;
@@ -327,13 +264,13 @@ static int create(struct cn_simfs *sim, const char *name)
 	if (!survives(sim)) {
 		return -EIO;
 	}
-	if (find(&sim->cached, name) != NULL) {
+	if (simfs_find(&sim->cached, name) != NULL) {
 		return -EEXIST;
 	}
 	if (sim->full) {
 		return -ENOSPC;
 	}
-	change_name(sim, "", name, new_inode(sim));
+	simfs_change_name(sim, "", name, simfs_new_inode(sim));
 	return 0;
 }
 
@@ -341,7 +278,7 @@ static int open_file(struct cn_fs *fs, const char *name, unsigned flags)
 {
 	struct cn_simfs *sim = sim_of(fs);
 	const int rc = sim->refuses_opens ? -EMFILE : flags & CN_FS_CREATE ? create(sim, name) : 0;
-	const struct link *link = find(&sim->cached, name);
+	const struct link *link = simfs_find(&sim->cached, name);
 	unsigned file = 0;
 
 	if (rc < 0 || sim->crashed) {
@@ -440,7 +377,7 @@ static int shrink(struct cn_fs *fs, int file, uint64_t len)
 	if (!survives(sim_of(fs))) {
 		return -EIO;
 	}
-	cut(inode_of(sim_of(fs), file), (size_t)len);
+	simfs_cut(inode_of(sim_of(fs), file), (size_t)len);
 	return 0;
 }
 
@@ -491,7 +428,7 @@ static bool is_detached(struct cn_fs *fs)
 
 static int stamp(struct cn_fs *fs, const char *name, int file, struct cn_fs_stamp *ret)
 {
-	const struct link *link = name != NULL ? find(&sim_of(fs)->cached, name) : NULL;
+	const struct link *link = name != NULL ? simfs_find(&sim_of(fs)->cached, name) : NULL;
 	const struct inode *inode;
 
 	if (name != NULL && link == NULL) {
@@ -546,7 +483,7 @@ static const struct cn_fs simulated_calls = {
 
 struct cn_simfs *cn_simfs_open(uint64_t seed)
 {
-	struct cn_simfs *sim = grow(NULL, 0, sizeof *sim);
+	struct cn_simfs *sim = simfs_grow(NULL, 0, sizeof *sim);
 
 	sim->fs = simulated_calls;
 	sim->rng = cn_rng_init(seed, 0xd15c);
@@ -594,25 +531,25 @@ void cn_simfs_kill(struct cn_simfs *sim)
 	sim->crash_at = NEVER;
 }
 
-static struct inode *watermark_of(const struct cn_simfs *sim)
+struct inode *simfs_watermark_of(const struct cn_simfs *sim)
 {
-	const struct link *link = find(&sim->cached, CN_WATERMARK_FILE);
+	const struct link *link = simfs_find(&sim->cached, CN_WATERMARK_FILE);
 
 	return link != NULL ? link->inode : NULL;
 }
 
 void cn_simfs_lose_cache(struct cn_simfs *sim)
 {
-	const struct inode *spared = sim->spares_watermark ? watermark_of(sim) : NULL;
+	const struct inode *spared = sim->spares_watermark ? simfs_watermark_of(sim) : NULL;
 
 	cn_simfs_kill(sim);
-	store_names(sim, choose_luck(sim));
+	simfs_store_names(sim, choose_luck(sim));
 	sim->cached.n = 0;
 	for (size_t i = 0; i < sim->stored.n; i++) {
 		struct name_change change = {.inode = sim->stored.links[i].inode};
 
 		memcpy(change.to, sim->stored.links[i].name, NAME_CAP);
-		apply(&sim->cached, &change);
+		simfs_apply(&sim->cached, &change);
 	}
 	for (struct inode *inode = sim->inodes; inode != NULL; inode = inode->next) {
 		const uint32_t ppm = inode == spared ? CN_PPM : choose_luck(sim);
@@ -621,7 +558,8 @@ void cn_simfs_lose_cache(struct cn_simfs *sim)
 		store_sectors(sim, inode, 0, inode->cap / SECTOR, ppm);
 		evict(inode);
 		if (!cn_rng_chance(&sim->rng, ppm)) {
-			cut(inode, cn_rng_range(&sim->rng, inode->stored_len, inode->cached_len));
+			simfs_cut(inode,
+				cn_rng_range(&sim->rng, inode->stored_len, inode->cached_len));
 		}
 		inode->stored_len = inode->cached_len;
 	}
@@ -642,7 +580,7 @@ void cn_simfs_replace(struct cn_simfs *sim)
 	sim->backup.n = 0;
 	sim->full = sim->refuses_overwrites = sim->spares_watermark = false;
 	sim->syncs_left = NEVER;
-	store_names(sim, 0);
+	simfs_store_names(sim, 0);
 }
 
 void cn_simfs_set_full(struct cn_simfs *sim, bool full)
@@ -663,132 +601,6 @@ void cn_simfs_refuse_opens(struct cn_simfs *sim, bool refuse)
 void cn_simfs_fail_sync(struct cn_simfs *sim, uint64_t n)
 {
 	sim->syncs_left = n;
-}
-
-/** A random file that is not empty. */
-static const struct link *choose_file(struct cn_simfs *sim, const char *prefix)
-{
-	const struct link *chosen = NULL;
-	uint64_t n = 0;
-
-	for (size_t i = 0; i < sim->cached.n; i++) {
-		const struct link *link = &sim->cached.links[i];
-
-		if (strncmp(link->name, prefix, strlen(prefix)) == 0 &&
-			(prefix[0] != '\0' || strcmp(link->name, CN_WATERMARK_FILE) != 0) &&
-			link->inode->cached_len != 0 && cn_rng_below(&sim->rng, ++n) == 0) {
-			chosen = link;
-		}
-	}
-	return chosen;
-}
-
-bool cn_simfs_flip_bit(struct cn_simfs *sim, const char *prefix)
-{
-	const struct link *link = choose_file(sim, prefix);
-
-	if (link != NULL) {
-		const uint64_t bit = cn_rng_below(&sim->rng, link->inode->cached_len * 8);
-
-		link->inode->cached[bit / 8] ^= (uint8_t)(1u << bit % 8);
-		link->inode->stored[bit / 8] ^= (uint8_t)(1u << bit % 8);
-	}
-	return link != NULL;
-}
-
-bool cn_simfs_truncate_file(struct cn_simfs *sim, const char *prefix)
-{
-	const struct link *link = choose_file(sim, prefix);
-
-	if (link != NULL) {
-		cut(link->inode, cn_rng_below(&sim->rng, link->inode->cached_len));
-	}
-	return link != NULL;
-}
-
-bool cn_simfs_delete_file(struct cn_simfs *sim, const char *prefix)
-{
-	const struct link *link = choose_file(sim, prefix);
-
-	if (link != NULL) {
-		change_name(sim, link->name, "", link->inode);
-		store_names(sim, CN_PPM);
-	}
-	return link != NULL;
-}
-
-void cn_simfs_delete_all(struct cn_simfs *sim)
-{
-	sim->cached.n = 0;
-	sim->stored.n = 0;
-	store_names(sim, 0);
-}
-
-static struct inode *copy_of(struct cn_simfs *sim, const struct inode *original)
-{
-	struct inode *copy = new_inode(sim);
-
-	copy->cap = CN_MAX(original->cap, SECTOR);
-	copy->cached = grow(NULL, 0, copy->cap);
-	copy->stored = grow(NULL, 0, copy->cap);
-	copy->dirty = grow(NULL, 0, copy->cap / SECTOR);
-	copy->cached_len = copy->stored_len = original->cached_len;
-	if (original->cached_len != 0) {
-		memcpy(copy->cached, original->cached, original->cached_len);
-		memcpy(copy->stored, original->cached, original->cached_len);
-	}
-	return copy;
-}
-
-void cn_simfs_back_up(struct cn_simfs *sim)
-{
-	sim->backup.n = 0;
-	for (size_t i = 0; i < sim->cached.n; i++) {
-		struct name_change change = {.inode = copy_of(sim, sim->cached.links[i].inode)};
-
-		memcpy(change.to, sim->cached.links[i].name, NAME_CAP);
-		apply(&sim->backup, &change);
-	}
-}
-
-/** As choose_file(), for damage that only the watermark shows. */
-static const struct link *choose_file_below_watermark(struct cn_simfs *sim, const char *prefix)
-{
-	const struct inode *watermark = watermark_of(sim);
-
-	if (watermark != NULL && watermark->lost_writes) {
-		return NULL;
-	}
-	sim->spares_watermark = true;
-	return choose_file(sim, prefix);
-}
-
-bool cn_simfs_zero_range(struct cn_simfs *sim, const char *prefix)
-{
-	const struct link *link = choose_file_below_watermark(sim, prefix);
-
-	if (link != NULL) {
-		const size_t n = (link->inode->cached_len + SECTOR - 1) / SECTOR;
-		const size_t first = cn_rng_below(&sim->rng, n);
-		const size_t wanted = cn_rng_scale(&sim->rng, 8 * n);
-		const size_t len = CN_MIN(wanted, n - first) * SECTOR;
-
-		memset(link->inode->cached + first * SECTOR, 0, len);
-		memset(link->inode->stored + first * SECTOR, 0, len);
-	}
-	return link != NULL;
-}
-
-bool cn_simfs_restore_file(struct cn_simfs *sim, const char *prefix)
-{
-	const struct link *link = choose_file_below_watermark(sim, prefix);
-	const struct link *old = link != NULL ? find(&sim->backup, link->name) : NULL;
-
-	if (old != NULL) {
-		change_name(sim, "", old->name, copy_of(sim, old->inode));
-		store_names(sim, CN_PPM);
-	}
-	return old != NULL;
 }
 
 uint64_t cn_simfs_used(const struct cn_simfs *sim)

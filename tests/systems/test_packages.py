@@ -153,6 +153,18 @@ class Trial:
         expect_equal("its engines", set(re.findall(r" (/\w+)/\S*coronet\S*\.so", maps)), {"/opt"})
         self.beta.run("systemctl stop prefix; systemctl start coronetd")
 
+    def disk(self):
+        """The unit of the replicated disk starts twice, and ends with its package."""
+        for host in (self.alpha, self.beta):
+            host.run(f"""{APT} install coronet-disk
+                echo 'OPTIONS="size=64M replicas=2"' >/etc/default/coronet-disk-data
+                systemctl enable --now coronet-disk@data""")
+        self.beta.wait_for("test -s /var/lib/coronet-disk/data/index")
+        self.beta.run("systemctl restart coronet-disk@data; test -S /run/coronet-disk/data/socket")
+        for host in (self.alpha, self.beta):
+            host.run(f"{APT} purge coronet-disk; test -s /var/lib/coronet-disk/data/volume")
+            expect_equal("nbdkit's process", daemon_pid(host, "coronet-disk@data"), "0")
+
     def modules(self):
         """The transports load, and the example builds with the development files."""
         expect_equal("transports without their packages",
@@ -396,9 +408,10 @@ class Trial:
         self.alpha.wait_for("pcs status | grep -q 'Online:.* alpha'")
         self.alpha.run("coronet status")
 
-    STEPS = (build, from_previous, install, first_ring, serve, prefix, modules, pacemaker, sbd,
-             quorum_device, upgrade, back_to_corosync, from_corosync, running_client, dependents,
-             leave, beside_corosync, disabled, own_unit, masked, unstoppable, no_cluster, pcs_setup)
+    STEPS = (build, from_previous, install, first_ring, serve, prefix, disk, modules, pacemaker,
+             sbd, quorum_device, upgrade, back_to_corosync, from_corosync, running_client,
+             dependents, leave, beside_corosync, disabled, own_unit, masked, unstoppable,
+             no_cluster, pcs_setup)
 
 
 def main():

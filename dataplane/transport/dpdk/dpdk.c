@@ -145,6 +145,7 @@ static int open_ports(struct cn_transport *t, char *errbuf, uint32_t errlen)
 		int rc;
 		p->conf = prepared.port[i].xdp != NULL ? &prepared.port[i] : &t->dpdk.port[i];
 		p->number = i;
+		p->is_only = t->dpdk.n_ports == 1;
 		p->mem = t->mem;
 		p->ttl = t->conf.broadcast ? CN_DPDK_TTL : t->conf.ttl;
 		p->dscp = t->conf.dscp;

@@ -118,14 +118,15 @@ struct cn_dpdk_port {
 	uint32_t number; /**< of its link */
 	uint16_t id;     /**< DPDK's number */
 	bool open;
-	bool is_xdp;          /**< its driver is af_xdp, with or without conf->xdp */
-	bool multi_segs;      /**< sends chains */
-	bool tx_prepare;      /**< checksum offload is configured, so bursts have to be prepared */
-	bool tx_offload;      /**< and no packet was refused yet; atomic */
-	bool up;              /**< link state; the port's own thread reads it, too */
-	bool is_group;        /**< multicast form */
-	uint8_t ttl;          /**< of what goes to the group */
-	uint8_t dscp;         /**< of UDP packets sent */
+	bool is_only;    /**< there is no second port, which could refer to a frame's mbuf too */
+	bool is_xdp;     /**< its driver is af_xdp, with or without conf->xdp */
+	bool multi_segs; /**< sends chains */
+	bool tx_prepare; /**< checksum offload is configured, so bursts have to be prepared */
+	bool tx_offload; /**< and no packet was refused yet; atomic */
+	bool up;         /**< link state; the port's own thread reads it, too */
+	bool is_group;   /**< multicast form */
+	uint8_t ttl;     /**< of what goes to the group */
+	uint8_t dscp;    /**< of UDP packets sent */
 	uint8_t control_dscp; /**< of tokens and membership packets */
 	bool marks_control;   /**< their DSCP or VLAN priority differs from that of data */
 	bool only_listed;     /**< drop packets from other addresses */

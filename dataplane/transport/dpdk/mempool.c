@@ -31,6 +31,7 @@
 
 #include <errno.h>
 #include <rte_errno.h>
+#include <rte_mbuf_pool_ops.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -83,19 +84,40 @@ struct pool_want {
 	bool any_page; /**< a buffer may lie across the end of a page */
 };
 
+/** A stack hands out the buffers that were freed last, and so are in the CPU's cache; DPDK's
+ * default ring cycles through all. Some devices want a kind of pool of their own. @return 0; -errno
+ */
+static int choose_ops(struct rte_mempool *m)
+{
+	if (rte_mbuf_platform_mempool_ops() == NULL &&
+		rte_mempool_set_ops_byname(m, "lf_stack", NULL) == 0) {
+		return 0;
+	}
+	return rte_mempool_set_ops_byname(m, rte_mbuf_best_mempool_ops(), NULL);
+}
+
 static struct rte_mempool *make_at(const struct pool_want *w, int socket)
 {
 	struct rte_pktmbuf_pool_private sizes = {
 		.mbuf_data_room_size = (uint16_t)w->room, .mbuf_priv_size = w->priv};
-
-	if (!w->any_page) { /* some devices want a kind of pool of their own, and get it here */
-		return rte_pktmbuf_pool_create(
-			w->name, w->n, CN_DPDK_CACHE, w->priv, (uint16_t)w->room, socket);
-	}
-	return rte_mempool_create(w->name, w->n,
+	struct rte_mempool *m = rte_mempool_create_empty(w->name, w->n,
 		(uint32_t)sizeof(struct rte_mbuf) + w->priv + w->room, CN_DPDK_CACHE, sizeof sizes,
-		rte_pktmbuf_pool_init, &sizes, rte_pktmbuf_init, NULL, socket,
-		RTE_MEMPOOL_F_NO_IOVA_CONTIG);
+		socket, w->any_page ? RTE_MEMPOOL_F_NO_IOVA_CONTIG : 0);
+	int rc;
+
+	if (m == NULL) {
+		return NULL;
+	}
+	rte_pktmbuf_pool_init(m, &sizes);
+	rc = choose_ops(m);
+	rc = rc == 0 ? rte_mempool_populate_default(m) : rc;
+	if (rc < 0) {
+		rte_mempool_free(m);
+		rte_errno = -rc;
+		return NULL;
+	}
+	(void)rte_mempool_obj_iter(m, rte_pktmbuf_init, NULL); /* it returns their number */
+	return m;
 }
 
 static struct rte_mempool *make(const struct pool_want *w, char *errbuf, uint32_t errlen)

@@ -102,6 +102,30 @@ static bool copy(
 	return true;
 }
 
+/**
+ * Spares a device without chains the copy: the headers go in front of the message, in its own mbuf.
+ *
+ * @return NULL: the frame is in no single mbuf, or a packet with other headers is still on its way
+ */
+static struct rte_mbuf *in_place(struct cn_frame *f, const struct cn_netflow *flow)
+{
+	struct rte_mbuf *m;
+
+	if (f->home != CN_PLANE_DATA || f->next != NULL || f->data != f->buf) {
+		return NULL;
+	}
+	m = cn_dpdk_mbuf(f);
+	if (rte_mbuf_refcnt_read(m) != 1) {
+		return NULL;
+	}
+	rte_mbuf_refcnt_set(m, 2);
+	m->data_off = (uint16_t)(RTE_PKTMBUF_HEADROOM - flow->len);
+	m->data_len = (uint16_t)(flow->len + f->len);
+	m->pkt_len = m->data_len;
+	m->ol_flags = 0;
+	return m;
+}
+
 /** The packet with room for its headers in front, its message behind. NULL: no buffer */
 static struct rte_mbuf *build(
 	struct cn_dpdk_port *p, struct cn_frame *f, const struct cn_netflow *flow)
@@ -109,10 +133,14 @@ static struct rte_mbuf *build(
 	bool chain = can_chain(p, f, flow);
 	/* By reference: only what lies in mbufs. */
 	bool reference = !is_small(f) && chain && f->home == CN_PLANE_DATA;
-	/* af_xdp would copy a packet of another pool once more. */
-	struct rte_mbuf *m = rte_pktmbuf_alloc(
-		reference || (is_small(f) && !p->is_xdp) ? p->mem->headers : p->mem->frames);
+	struct rte_mbuf *m = !chain && !is_small(f) && p->is_only ? in_place(f, flow) : NULL;
 
+	if (m != NULL) {
+		return m;
+	}
+	/* af_xdp would copy a packet of another pool once more. */
+	m = rte_pktmbuf_alloc(
+		reference || (is_small(f) && !p->is_xdp) ? p->mem->headers : p->mem->frames);
 	if (m == NULL) {
 		return NULL;
 	}

@@ -103,6 +103,8 @@ def form(transport, family, device="eth0"):
             figures = bypasses(run)
             expect(figures["dpdk.0.sleeps"] > 0, "the poll thread never sleeps on its sockets")
             expect(figures["dpdk.0.arp_answered"] == 0, "the port answers in the kernel's place")
+            expect(transport == KEYED or figures["dpdk.0.tx_copied"] + 100
+                   < figures["dpdk.0.tx_packets"], "no frame was sent in place")
             expect(link(run)["promiscuity"] == 0, "the interface is promiscuous")
             if transport == "udp":
                 groups = run.cluster.run(1, ["ip", "maddr"]).stdout

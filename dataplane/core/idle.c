@@ -26,6 +26,8 @@
  * A real-time thread would preempt its clients at every message, and so get only small batches. */
 #define BULK_WORK 128u
 #define BULK_TIME CN_MS(20)
+/** Where spinning never pays, as with a peer on the same CPU, it follows one turn in so many. */
+#define SPIN_BACKOFF_MAX 4096u
 
 /** Who has rung. To know it saves a call to each of the others at every wake-up. */
 struct rung {
@@ -127,9 +129,48 @@ static bool wait_normal(
 	return false;
 }
 
+/**
+ * Yields at once after work, since the client that has to answer may be waiting for this CPU. If
+ * that brings nothing, it spins for a moment: a thread that went on yielding to a polling client
+ * would meet a peer's answer a context switch late.
+ */
+static void wait_yielding(struct cn_idle_waiter *w, cn_ns now)
+{
+	switch (w->yield.next) {
+	case CN_YIELD_ALWAYS:
+		break;
+	case CN_YIELD_ONCE:
+		w->yield.next = CN_YIELD_BEGIN_SPIN;
+		break;
+	case CN_YIELD_BEGIN_SPIN:
+		w->yield.next = CN_YIELD_SPINNING;
+		w->yield.spin_until = now + CN_IDLE_ANSWER_SPIN;
+		return;
+	case CN_YIELD_SPINNING:
+		if (now < w->yield.spin_until) {
+			return;
+		}
+		w->yield.next = CN_YIELD_ALWAYS;
+		w->yield.n_skips = w->yield.backoff;
+		w->yield.backoff = CN_MIN(2 * w->yield.backoff + 2, SPIN_BACKOFF_MAX);
+		break;
+	}
+	(void)sched_yield(); /* cannot fail on Linux */
+}
+
+static void worked_yielding(struct cn_idle_waiter *w)
+{
+	if (w->yield.next == CN_YIELD_SPINNING) {
+		w->yield.backoff = w->yield.backoff * 7 / 8;
+	}
+	w->yield.next = w->yield.n_skips == 0 ? CN_YIELD_ONCE : CN_YIELD_ALWAYS;
+	w->yield.n_skips -= w->yield.n_skips != 0;
+}
+
 void cn_idle_worked(
 	struct cn_idle_waiter *w, const struct cn_core_conf *conf, cn_ns now, uint32_t work)
 {
+	worked_yielding(w);
 	cn_linger_worked(&w->linger);
 	if (conf->demotion == NULL) {
 		return;
@@ -155,8 +196,7 @@ bool cn_idle_wait(
 		cn_cpu_relax();
 		return false;
 	case CN_IDLE_YIELD:
-		/* At once: the client that has to answer may be waiting for this CPU. */
-		(void)sched_yield(); /* cannot fail on Linux */
+		wait_yielding(w, now);
 		return false;
 	case CN_IDLE_BLOCK:
 	default:

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * How an idle poll core waits: spin (a whole core, lowest latency), yield (sched_yield at each
- * turn), block (sleep on descriptors; the default). Also the loop's clock. No wake-up is lost:
+ * How an idle poll core waits: spin (a whole core, lowest latency), yield (sched_yield at most
+ * turns), block (sleep on descriptors; the default). Also the loop's clock. No wake-up is lost:
  * before a sleep every queue is armed and looked at again.
  */
 #ifndef CN_IDLE_H
@@ -17,9 +17,26 @@ struct cn_core_conf;
 /** Descriptors of a transport at most. */
 #define CN_IDLE_TRANSPORT_FDS 8u
 
+/** Longest time for which CN_IDLE_YIELD spins for a peer's answer: a round trip in a rack. */
+#define CN_IDLE_ANSWER_SPIN CN_US(30)
+
+/** What CN_IDLE_YIELD does at its next idle turn. */
+enum cn_idle_yield {
+	CN_YIELD_ALWAYS,
+	CN_YIELD_ONCE,       /**< there was work: its client gets the CPU */
+	CN_YIELD_BEGIN_SPIN, /**< that client has had its turn */
+	CN_YIELD_SPINNING
+};
+
 /** State of one waiting thread. All zero at first. */
 struct cn_idle_waiter {
 	struct cn_linger linger; /**< CN_IDLE_BLOCK */
+	struct {
+		enum cn_idle_yield next;
+		cn_ns spin_until;
+		uint32_t backoff; /**< grows with each spin that was in vain */
+		uint32_t n_skips; /**< turns with work that no spin follows yet */
+	} yield;
 	/* Of a thread at normal priority. */
 	cn_ns awake_since;  /**< its first turn without work since it slept; 0: none */
 	bool default_slice; /**< it has given up its short time slice */

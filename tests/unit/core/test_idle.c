@@ -415,6 +415,30 @@ static void idle_wait__yield__yields_at_each_turn(void **state)
 	assert_int_equal(n_yields, 2);
 }
 
+/** Work, and then three idle turns until the answer. @return how many of them have yielded */
+static unsigned yields_until_answer(struct rt_loop *rt, cn_ns delay)
+{
+	rt_work(rt, 1, 1);
+	n_yields = 0;
+	assert_false(rt_idle(rt, 1) || rt_idle(rt, 1) || rt_idle(rt, delay));
+	return n_yields;
+}
+
+static void idle_wait__yield_after_work__spins_while_that_pays(void **state)
+{
+	struct rt_loop *rt = *state;
+	unsigned n_spins = 0;
+
+	rt->lp.conf.idle = CN_IDLE_YIELD;
+	for (unsigned i = 0; i < 100; i++) {
+		assert_int_equal(yields_until_answer(rt, CN_IDLE_ANSWER_SPIN / 2), 1);
+	}
+	for (unsigned i = 0; i < 1000; i++) {
+		n_spins += yields_until_answer(rt, CN_IDLE_ANSWER_SPIN) < 3;
+	}
+	assert_in_range(n_spins, 2, 10);
+}
+
 static void idle_wait__normal_priority__polls_with_the_default_slice(void **state)
 {
 	struct rt_loop *rt = *state;
@@ -540,6 +564,7 @@ int main(void)
 		cmocka_unit_test(idle_wait__yield_and_spin__answered_too),
 		cmocka_unit_test(idle_wait__lingering__sleeps_while_others_want_the_processor),
 		RT_TEST(idle_wait__yield__yields_at_each_turn),
+		RT_TEST(idle_wait__yield_after_work__spins_while_that_pays),
 		RT_TEST(idle_wait__normal_priority__polls_with_the_default_slice),
 		RT_TEST(idle_wait__real_time_and_sparse_work__sleeps_at_once),
 		RT_TEST(idle_wait__real_time_and_busy__polls_demoted_and_sleeps_promoted),

@@ -12,6 +12,7 @@ from tables import Table, times_better
 
 SERIES = {COROSYNC: plot.Series("Corosync", "orange"), CORONET: plot.Series("Coronet", "blue"),
           "libraft": plot.Series("libraft", "green"), "aeron": plot.Series("Aeron", "purple")}
+SERIES["aeron-driver"] = SERIES["aeron"]
 
 
 @dataclass(frozen=True)
@@ -34,6 +35,11 @@ class Pair:
 
 
 HEADLINE = [
+    Pair("AF_XDP: an answer", "64 B, daemon, median", "xdp", aeron.ROUND_TRIP, P50,
+         "aeron-driver", "daemon"),
+    Pair("AF_XDP: an answer", "64 B, embedded, median", "xdp", aeron.ROUND_TRIP, P50, "aeron",
+         "embedded"),
+    Pair("AF_XDP: messages", "1 KB, daemon", "xdp", "1 KB", MESSAGES, "aeron-driver", "daemon"),
     Pair("A peer's answer", "64 B, median", "default", corosync.ANSWER.name, P50),
     Pair("Small messages", "64 B, to two receivers", "default", corosync.ONE_SENDER["64 B"].name,
          MESSAGES),
@@ -45,7 +51,7 @@ HEADLINE = [
 
 
 def headline(results: Results) -> Table:
-    lines = [["", "Coronet", "beside", "ratio"]]
+    lines = [["", "Coronet", "beside", "times as fast"]]
     for pair in HEADLINE:
         theirs, ours = pair.cells(results)
         if ours.median:
@@ -69,9 +75,9 @@ def headline_bars(results: Results) -> str | None:
                 bar(SERIES[pair.peer], theirs.median, pair.figure),
                 bar(SERIES[CORONET], ours.median, pair.figure,
                     f"{times_better(ours, theirs, pair.figure)}× as fast")]
-    return plot.bars("Three nodes, as coronet init configures them",
-                     "knet, encrypted, on links that carry one packet at a time. libraft does not "
-                     "encrypt.", groups) if groups else None
+    return plot.bars("Coronet beside its peers, on virtual devices",
+                     "AF_XDP: two nodes, in the clear. The rest: three, on sockets; all but "
+                     "libraft encrypt.", groups) if groups else None
 
 
 def aeron_bars(results: Results) -> str | None:
@@ -135,7 +141,7 @@ def large_lines(results: Results) -> str | None:
 
 
 # By the name of its file: what a plot shows, and how it is drawn. None: there is nothing to draw.
-CHARTS = {"headline": ("Coronet beside Corosync and libraft", headline_bars),
+CHARTS = {"headline": ("Coronet beside Aeron, Corosync and libraft", headline_bars),
           "aeron": ("Coronet beside Aeron", aeron_bars),
           "load": ("Latency against offered load", load_lines),
           "large": ("Large clusters on one machine", large_lines),

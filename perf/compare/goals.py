@@ -51,6 +51,15 @@ def beside_aeron() -> list[Goal]:
                                           ("with offload", "embedded")) for case in floods]
 
 
+def on_xdp() -> list[Goal]:
+    wanted = [(f"round trip, {figure[:3]}", 0.7, aeron.ROUND_TRIP, figure) for figure in (P50, P99)]
+    wanted += [(f"rate at {size}", 1.5, size, MESSAGES) for size in SIZES]
+    return [Goal(f"AF_XDP, {system}, {label}: times Aeron's", bound, "xdp", case, figure, system,
+                 (other,))
+            for system, other in (("embedded", "aeron"), ("daemon", "aeron-driver"))
+            for label, bound, case, figure in wanted]
+
+
 def of_replicas() -> list[Goal]:
     writes = (("one in flight, p50: share of libraft's", 0.9, replicas.ONE, P50, "libraft"),
               ("one in flight, p99: share of libraft's", 0.9, replicas.ONE, P99, "libraft"),
@@ -69,8 +78,9 @@ def of_replicas() -> list[Goal]:
 
 LARGE = corosync.ONE_SENDER["64 KB"].name
 GOALS = [
+    *on_xdp(),
     *beside_aeron(),
-    Goal("DPDK, a peer's answer: times the bare device's", 2, "dpdk", bypass.ROUND_TRIP, P50,
+    Goal("DPDK, a peer's answer: times the bare device's", 1.5, "dpdk", bypass.ROUND_TRIP, P50,
          others=("bare",)),
     Goal("DPDK: cycles a message", 150, "dpdk", bypass.FLOOD, bypass.CYCLES),
     Goal("RDMA, a token's hop: times `ib_write_lat`", 1.3, "rdma", bypass.HOP, P50,

@@ -67,10 +67,11 @@ def pages(root: Path, found: Results) -> dict[str, str]:
     if END not in rest:
         raise ValueError("README.md has no markers for the headline")
     headline = (f"{image('headline', IMAGES)}\n\n{tables.markdown(charts.headline(found))}\n\n"
-                "The ring is encrypted, as `coronet init` writes it. Its three nodes are network "
-                f"namespaces that share\n{machines(found).partition(',')[0]}. Latencies and rates "
-                f"are of links that carry one packet at a time.\n[Performance]({PAGE}) has the "
-                f"method and all figures, also [beside Aeron]({PAGE}#beside-aeron).")
+                f"The hosts are network namespaces that share {machines(found).partition(',')[0]}. "
+                "Their devices are virtual (veth), and carry one\npacket at a time. The AF_XDP "
+                "rows are of two nodes in the clear, with hugepages. The others are of three "
+                "nodes on\nkernel sockets, encrypted as `coronet init` writes it. "
+                f"[Performance]({PAGE}) has the method and all figures.")
     headline += " † varied by more than 15 %.\n" if "†" in headline else "\n"
     return {PAGE: page, "README.md": head + begin + headline + rest[rest.index(END):],
             **{f"{IMAGES}/{name}.svg": svg for name, svg in plots.items()}}

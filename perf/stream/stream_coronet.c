@@ -3,7 +3,8 @@
  * A group of libcoronet as a contender of stream.h: through the host's daemon, or with the options
  * conf and engines on an embedded node. Unlike the other contenders it orders all messages, and
  * delivers each to its sender too. The option node names the local node, which also makes the
- * kernel loop its multicasts back, for other nodes on the same host.
+ * kernel loop its multicasts back, for other nodes on the same host. The option watcher is the path
+ * of coronet-watch.
  */
 #include "perf/stream/stream.h"
 
@@ -28,7 +29,9 @@ static void join(void)
 	struct coronet_node_options options = {.size = sizeof options,
 		.config_file = stream_option("conf"),
 		.node_id = stream_option("node") != NULL ? stream_number("node") : 0,
-		.engine_dir = stream_option("engines")};
+		.engine_dir = stream_option("engines"),
+		.watcher = stream_option("watcher") != NULL,
+		.watcher_program = stream_option("watcher")};
 	struct coronet_node *node;
 	char why[512];
 

@@ -8,7 +8,7 @@ SECTIONS = {section.name: section for section in (
     corosync.DEFAULT, corosync.LATENCY, corosync.LOAD, corosync.NODES, corosync.THROUGHPUT,
     corosync.APIS, corosync.NETWORK,
     aeron.ANSWERS, aeron.RATES,
-    xdp.XDP, bypass.DPDK, bypass.DPDK_HOP, bypass.RDMA,
+    xdp.XDP, xdp.KILLS, bypass.DPDK, bypass.DPDK_HOP, bypass.RDMA,
     clients.FOOTPRINT, clients.CMAP, clients.NEIGHBOURS, clients.MISBEHAVING,
     pacing.PACING,
     *failover.SECTIONS, large.LARGE,

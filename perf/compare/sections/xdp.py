@@ -1,19 +1,24 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Coronet on AF_XDP beside Aeron: two hosts on one veth pair, each with a CPU of its own."""
+"""Coronet on AF_XDP beside Aeron: two hosts on one veth pair, each with a CPU of its own.
+Also what a kill costs there."""
 
-from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+import time
+from dataclasses import replace
 from functools import partial
 
+import faults
 import hugepages
 import netns
 from cpg_load import SIZES
-from section import Columns, Run, Section, Skipped
+from results import Figures
+from section import CORONET, Columns, Run, Section, Skipped
 from sections.aeron import NO_OFFLOAD, ROUND_TRIP
 from sections.bypass import two_cpus
+from sections.failover import BRIEF, OURS
 from stream_load import (ANSWER, Aeron, AeronBuild, Contender, Embedded, Native, Words, one_turn,
                          spinning)
 from testbed import Pair, Setup
+from trials import Case, run_trials
 
 # For two nodes: DPDK's buffers, the control plane's, and a client's queues.
 HUGEPAGES_MIB = 384
@@ -21,12 +26,6 @@ HUGEPAGES_MIB = 384
 
 class BareDevice(Contender):
     """DPDK's af_xdp driver with the arguments that Coronet gives it."""
-
-    @contextmanager
-    def prepared(self, hosts: Sequence[int]) -> Iterator[None]:
-        for host in hosts:  # the kernel's own packets would be taken for messages
-            self.bed.cluster.nodes[host].ip("neigh", "flush", "all")
-        yield
 
     def words(self, host: int, n_hosts: int) -> Words:
         return {**spinning(host, n_hosts),
@@ -63,6 +62,34 @@ def xdp(run: Run) -> None:
                     bed.detach_xdp()
 
 
+def embedded_killed(subject: faults.Subject) -> Figures:
+    """Node 3 is an application that has asked for a watcher."""
+    with faults.cluster_of(subject, 3) as cluster:
+        node = cluster.nodes[3]
+        cluster.start(1, 2)
+        application = cluster.popen(3, [
+            f"{subject.build}/perf/stream-coronet", "host=3", "hosts=3", "idle=sleep",
+            f"conf={node.conf}", f"engines={node.kind.engine_dir(node)}",
+            f"watcher={subject.build}/apps/coronetd/coronet-watch"])
+        sender = faults.Sender(subject, cluster)
+        sender.begin(3)
+        application.kill()
+        sender.wait_ring(2)
+        time.sleep(faults.SETTLE_S)
+        return sender.figures()
+
+
+def kills(run: Run) -> None:
+    on_xdp = partial(replace, kind=netns.CoronetXdp.of_build(run.options.build))
+    case = partial(Case, alone=(CORONET,), turns=5, systems=(CORONET,))
+    run_trials(run, [
+        case("a daemon on AF_XDP", 3, lambda subject: faults.node_lost(on_xdp(subject), 3)),
+        case("an embedded node on AF_XDP", 3, lambda subject: embedded_killed(on_xdp(subject))),
+        case("an embedded node on sockets", 3, embedded_killed)], BRIEF)
+
+
+KILLS = Section("kills", "a node on AF_XDP, or an embedded one, is killed", kills, 35, OURS,
+                columns=Columns.FIGURES)
 XDP = Section("xdp", "AF_XDP on the hosts' own interfaces, beside Aeron", xdp, 90, {
     "bare": "the bare device",
     "aeron": "Aeron, invoker",

@@ -525,6 +525,32 @@ static void the_disk_thread_completes_in_order(void **state)
 	assert_true(found.last.index == 300 && found.state.mark == CN_MARK_NONE);
 }
 
+static void a_directory_that_is_moved_away_is_made_again(void **state)
+{
+	struct cn_store_request reload = {.op = CN_STORE_LOAD, .found = &found};
+	struct cn_store_request check = {.op = CN_STORE_CHECK};
+	struct cn_disk_thread *disk;
+	char moved[sizeof path + 1];
+
+	(void)state;
+	restore();
+	(void)snprintf(moved, sizeof moved, "%s~", path);
+	assert_int_equal(cn_disk_thread_open(path, &(struct cn_store_options){0}, text, &disk), 0);
+	cn_disk_thread_submit(disk, &reload);
+	assert_ptr_equal(await(disk), &reload);
+	assert_int_equal(rename(path, moved), 0);
+	cn_disk_thread_submit(disk, &check);
+	cn_disk_thread_submit(disk, &reload);
+	cn_disk_thread_close(disk);
+	assert_true(check.result == CN_STORE_FAILED && reload.result == CN_STORE_OK);
+	load((struct cn_store_options){.read_only = true}); /* `fs` is still the moved one */
+	assert_true(found.last.index == 14 && found.state.mark == CN_MARK_NONE);
+	assert_true(fs->list(fs, remove_file, NULL) == 0 && rmdir(moved) == 0);
+	load((struct cn_store_options){0});
+	assert_true(found.state.mark == CN_MARK_DAMAGE && found.state.promise == 3 &&
+		    found.state.replica == 2);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(int argc, char **argv)
@@ -543,6 +569,7 @@ int main(int argc, char **argv)
 		TEST(the_next_segment_does_not_wait_for_a_deletion),
 		TEST(a_pass_over_the_log_reads_each_block_once),
 		TEST(the_disk_thread_completes_in_order),
+		TEST(a_directory_that_is_moved_away_is_made_again),
 	};
 
 	version_1 = argc == 2 ? argv[1] : "tests/data/replica/v1";

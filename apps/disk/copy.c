@@ -116,6 +116,9 @@ static void restore_begin(void *context)
 	if (cn_copy.origin == CN_VOLUME_IMAGE) {
 		cn_volume_refuse_image();
 	}
+	if (cn_copy.origin == CN_VOLUME_UNKNOWN) {
+		cn_volume_set_aside();
+	}
 	cn_copy = (struct cn_copy){
 		.origin = CN_VOLUME_CHECKPOINTED, .n_restores = cn_copy.n_restores + 1};
 	cn_volume_write_checkpoint(&cn_copy.applied);

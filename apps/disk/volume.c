@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
@@ -25,6 +26,8 @@ struct stored_checkpoint {
 };
 
 static int dir_fd, volume_fd, index_fd;
+/** Held while the name `volume` is changed or checked. */
+static pthread_mutex_t name_lock = PTHREAD_MUTEX_INITIALIZER;
 static bool is_new; /**< this run has made the volume */
 
 static void require(bool has_succeeded, const char *what)
@@ -152,7 +155,9 @@ void cn_volume_sync(void)
 	struct stat opened;
 	struct stat named;
 
-	require(fdatasync(volume_fd) == 0 && fstat(volume_fd, &opened) == 0, "sync the volume");
+	require(fdatasync(volume_fd) == 0, "sync the volume");
+	pthread_mutex_lock(&name_lock);
+	require(fstat(volume_fd, &opened) == 0, "sync the volume");
 	if (fstatat(dir_fd, "volume", &named, 0) == 0 ? named.st_ino != opened.st_ino
 						      : errno == ENOENT) {
 		/* The checkpoint must not vouch for a file that has taken the volume's place. */
@@ -160,6 +165,7 @@ void cn_volume_sync(void)
 		cn_disk_exit(CN_EXIT_FAILED, "the volume was deleted or replaced while in use; "
 					     "start nbdkit again, and the other nodes fill it");
 	}
+	pthread_mutex_unlock(&name_lock);
 }
 
 void cn_volume_write_checkpoint(const struct cn_checkpoint *checkpoint)
@@ -223,10 +229,11 @@ static int open_in_dir(const char *name)
 	return fd;
 }
 
-/** Nothing shows whether data without a checkpoint came from the log, or is somebody's only copy.
- */
-static void set_volume_aside(void)
+void cn_volume_set_aside(void)
 {
+	int fd;
+
+	pthread_mutex_lock(&name_lock);
 	errno = EEXIST;
 	require(faccessat(dir_fd, "volume.unknown", F_OK, 0) != 0 &&
 			renameat(dir_fd, "volume", dir_fd, "volume.unknown") == 0,
@@ -234,8 +241,10 @@ static void set_volume_aside(void)
 	nbdkit_error("%s: the volume has no index, and is filled again; delete volume.unknown "
 		     "unless you need its old content",
 		cn_settings.dir);
-	(void)close(volume_fd);
-	volume_fd = open_in_dir("volume");
+	fd = open_in_dir("volume");
+	require(dup3(fd, volume_fd, O_CLOEXEC) >= 0 && close(fd) == 0 && fsync(dir_fd) == 0,
+		"create the volume");
+	pthread_mutex_unlock(&name_lock);
 }
 
 static void check_length(uint64_t len, uint64_t logged_size)
@@ -284,11 +293,14 @@ enum cn_volume_origin cn_volume_open(struct cn_checkpoint *ret)
 		if (!replica_has("replica.state")) {
 			cn_volume_refuse_image();
 		}
+		if (replica_has("snapshot-")) {
+			return CN_VOLUME_UNKNOWN;
+		}
 		if (!replica_has("segment-")) {
 			cn_volume_sync();
 			return CN_VOLUME_IMAGE;
 		}
-		set_volume_aside();
+		cn_volume_set_aside(); /* the log begins with an empty disk */
 	}
 	is_new = st.st_size == 0;
 	if (index_len != 0) {

@@ -19,7 +19,9 @@ struct cn_checkpoint {
 enum cn_volume_origin {
 	CN_VOLUME_EMPTY,
 	CN_VOLUME_CHECKPOINTED,
-	CN_VOLUME_IMAGE, /**< the user's data, which only a group that begins here may have */
+	CN_VOLUME_UNKNOWN, /**< data without a checkpoint: an adopted image, unless a restore
+			      follows */
+	CN_VOLUME_IMAGE,   /**< the user's data, which only a group that begins here may have */
 };
 
 /** Locks the directory, and opens, makes or refuses the volume. @return its origin @role owner */
@@ -30,6 +32,9 @@ __attribute__((noreturn)) void cn_volume_refuse_image(void);
 
 /** Ends the node, whose size= is not the disk's. Removes a volume that this run made. @role any */
 __attribute__((noreturn)) void cn_volume_refuse_size(uint64_t size);
+
+/** Keeps data of unknown origin as `volume.unknown`, and goes on with an empty file. @role owner */
+void cn_volume_set_aside(void);
 
 /** Sets the length. What is cut off reads as zeros if the volume grows again. @role owner */
 void cn_volume_resize(uint64_t size);

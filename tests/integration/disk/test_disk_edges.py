@@ -279,6 +279,26 @@ def upgraded_node_by_node(disk, args):
            "a volume of 0.3.0 was set aside")
 
 
+def an_adopted_image_without_an_index(disk, args):
+    """0.3.0 stores none until the first write. Beside other voters such a volume is not trusted."""
+    coronet = [f"{args.build}/apps/coronet/coronet", "replica"]
+    os.mkdir(disk.dir(1))
+    volume(disk, 1).write_bytes(b"an image".ljust(SIZE, b"\0"))
+    disk.cluster.run(1, [*coronet, "create", "disk", f"{disk.dir(1)}/replica"])
+    for disk.plugins[1] in (old_plugin(disk, args), disk.plugin):
+        disk.kill_servers(*disk.servers)
+        disk.start(1)
+        everywhere(disk, 0, b"an image")
+    disk.start(2)
+    disk.cluster.run(1, [*coronet, "add", "--timeout", "60", "disk", "2"])
+    disk.kill_servers(1)
+    os.unlink(f"{disk.dir(1)}/index")
+    volume(disk, 1).write_bytes(b"another".ljust(SIZE, b"\0"))
+    disk.start(1)
+    everywhere(disk, 0, b"an image")
+    expect(volume(disk, 1).with_suffix(".unknown").exists(), "the other image is lost")
+
+
 def an_old_node_with_another_size(disk, args):
     disk.plugins[3], disk.parameters[3] = old_plugin(disk, args), ["size=640M"]
     disk.start(*NODES)
@@ -334,7 +354,8 @@ def main():
         *(part(function, SIZE, (), totem=quick) for function in (
             only_the_latest_client_writes, another_size_is_refused, an_image_is_refused,
             trimming_without_holes, a_request_for_too_much_space, upgraded_node_by_node,
-            *[an_old_node_with_another_size, snapshots_between_releases] * args.full))])
+            *[an_adopted_image_without_an_index, an_old_node_with_another_size,
+              snapshots_between_releases] * args.full))])
 
 
 if __name__ == "__main__":

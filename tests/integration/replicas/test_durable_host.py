@@ -103,6 +103,22 @@ def in_place_on_btrfs(args):
         expect(lines and all("C" in line.split()[0] for line in lines), f"attributes: {lines}")
 
 
+def not_durable(args):
+    """Node 2 has a volatile overlay, and node 3 an ordinary one."""
+    with Ledgers(args) as g:
+        g.cluster.run(1, ["mount", "-t", "tmpfs", "none", g.disk(1)])
+        for node, more in ((2, ",volatile"), (3, "")):
+            g.cluster.run(node, ["sh", "-ec", "cd /dev/shm; mkdir l u w; mount -t overlay none "
+                                 f"-o lowerdir=l,upperdir=u,workdir=w{more} {g.disk(node)}"])
+        g.start()
+        g.whole()
+
+        def said():
+            return g.coronet(3, "groups").stdout
+
+        vsrun.wait_for(lambda: said().count("tmpfs") == said().count("overlay") == 1, 60, said)
+
+
 def limited(name, value, options, args):
     with Ledgers(args, rate=200, options={"size": 262144, **options}) as g:
         g.start()
@@ -192,6 +208,7 @@ def main():
         ("a limit on the size of files", part(limited, "RLIMIT_FSIZE", 8192, {"no_sync": 1})),
         ("a wrong owner", wrong_owner),
         *[("the disk's threads", threads),
+          ("file systems that are not durable", not_durable),
           ("XFS fails without a reboot", part(remounted, "xfs")),
           ("XFS is full on all nodes", part(all_full, "xfs")),
           ("Btrfs is full on all nodes", part(all_full, "btrfs")),

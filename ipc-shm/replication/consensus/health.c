@@ -28,6 +28,9 @@ void cn_durable_time_request(struct cn_durable *d, const struct cn_store_request
 	} else if (r->op == CN_STORE_CHECK) {
 		/* An idle replica forgets a slow sync by degrees: a check has less to write. */
 		d->health.sync_ns = CN_MAX(now - d->health.busy_since, d->health.sync_ns / 2);
+	} else if (r->op != CN_STORE_LOAD) {
+		/* An append may wait behind many slow chunks of a snapshot. */
+		d->health.sync_ns = CN_MAX(now - d->health.busy_since, d->health.sync_ns);
 	}
 	d->health.busy_since = now;
 }

@@ -33,11 +33,11 @@ void disk_close(struct slot *s, bool power_failure)
 	}
 }
 
-void disk_create(struct slot *s)
+void disk_create(struct slot *s, uint64_t id)
 {
 	struct cn_store_found found;
 	struct cn_store_request load = {.op = CN_STORE_LOAD, .found = &found};
-	struct cn_store_request state = {.op = CN_STORE_STATE, .state.group = {27, 28}};
+	struct cn_store_request state = {.op = CN_STORE_STATE, .state.group = {id, id}};
 
 	cn_assert(disk_open(s) == 0);
 	cn_store_execute(s->store, &load);

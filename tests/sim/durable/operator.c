@@ -21,6 +21,20 @@ static struct slot *best_directory(void)
 	return best;
 }
 
+/** Without syncs, even the founder that keeps its files can lose every entry. */
+static void begin_anew(void)
+{
+	for (struct slot *s = run.slots; s < run.slots + run.n_slots; s++) {
+		process_end(s, false);
+		cn_simfs_replace(s->fs);
+		s->harmed = true;
+	}
+	run.recovered = true;
+	run.group[0] = run.group[1] = cn_rng_u64(&run.rng);
+	disk_create(run.slots, run.group[0]);
+	program_restart_history(1);
+}
+
 void operator_recover(void)
 {
 	struct slot *s;
@@ -34,7 +48,11 @@ void operator_recover(void)
 			return;
 		}
 	}
-	VIOLATE("D1", "no directory is left to recover from");
+	if (run.no_sync) {
+		begin_anew();
+	} else {
+		VIOLATE("D1", "no directory is left to recover from");
+	}
 }
 
 static bool writes_again(void)

@@ -55,7 +55,7 @@ void operator_stop_one(void);
 
 /* disk.c */
 /** Makes the directory one that begins a new group. */
-void disk_create(struct slot *s);
+void disk_create(struct slot *s, uint64_t id);
 /** Recovers a stopped replica; the power may fail in between. @return whether it is done */
 bool disk_recover(struct slot *s);
 /** @return as cn_store_open() */

@@ -306,7 +306,7 @@ static void open_slot(struct slot *s, uint32_t idx, uint64_t seed)
 	s->turn_at = CN_NEVER;
 	cn_list_init(&s->events);
 	if (run.created && idx == 0) {
-		disk_create(s);
+		disk_create(s, 27);
 	}
 	cn_node_start_at(s->node, below(token));
 	s->idle_until = cn_rng_scale(&run.rng, 4 * token);

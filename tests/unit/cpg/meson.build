@@ -24,3 +24,5 @@ test('cpg_backpressure', executable('test_cpg_backpressure', 'test_cpg_backpress
   dependencies: dep_bed), suite: 'unit')
 test('cpg_short', executable('test_cpg_short', 'test_cpg_short.c',
   dependencies: dep_bed), suite: 'unit')
+test('cpg_reports', executable('test_cpg_reports', 'test_cpg_reports.c',
+  dependencies: [dep_unit, dep_cpg_engine]), suite: 'unit')

@@ -22,18 +22,6 @@ static void a_new_group_needs_all_replicas_and_no_timeout(void **state)
 	assert_reason(c, NONE);
 }
 
-static void a_silent_member_delays_a_new_group(void **state)
-{
-	(void)state;
-	cn_bed_open(2);
-	bed.n_others = 1;
-	start(a);
-	start(b);
-	assert_reason(a, NEW_GROUP);
-	cn_bed_run(CN_SEC(1));
-	assert_reason(a, NONE);
-}
-
 static void an_empty_directory_begins_no_group_of_one(void **state)
 {
 	(void)state;
@@ -597,7 +585,6 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(a_new_group_needs_all_replicas_and_no_timeout),
-		TEST(a_silent_member_delays_a_new_group),
 		TEST(an_empty_directory_begins_no_group_of_one),
 		TEST(empty_replicas_join_a_group_instead_of_beginning_one),
 		TEST(a_state_with_writes_begins_no_group),

@@ -91,6 +91,7 @@ static void an_old_set_does_not_outvote_the_real_one(void **state)
 	cn_bed_start(b);
 	cn_bed_start(c);
 	start(a);
+	assert_reason(a, ELECTION);
 	cn_bed_run(CN_SEC(5));
 	assert_reason(a, NONE);
 	assert_int_equal(a->n_applied, 6);
@@ -210,6 +211,18 @@ static void an_entry_that_damage_brings_back_is_removed_again(void **state)
 }
 
 /* Second groups. */
+
+static void a_silent_member_delays_a_new_group(void **state)
+{
+	(void)state;
+	cn_bed_open(2);
+	bed.n_others = 1;
+	start(a);
+	start(b);
+	assert_reason(a, NEW_GROUP);
+	cn_bed_run(CN_SEC(1));
+	assert_reason(a, NONE);
+}
 
 static void empty_directories_found_nothing_beside_a_known_group(void **state)
 {
@@ -562,6 +575,7 @@ int main(int argc, char **argv)
 		TEST(an_entry_that_damage_brings_back_is_removed_again),
 		TEST(a_non_voter_follows_no_single_clock),
 		TEST(files_that_vanish_before_they_are_loaded_are_repaired),
+		TEST(a_silent_member_delays_a_new_group),
 		TEST(empty_directories_found_nothing_beside_a_known_group),
 		TEST(two_groups_under_one_name_are_a_warning),
 		TEST(a_replaced_group_ends),

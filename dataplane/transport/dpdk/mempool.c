@@ -32,6 +32,7 @@
 #include <errno.h>
 #include <rte_errno.h>
 #include <rte_mbuf_pool_ops.h>
+#include <rte_version.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -162,16 +163,42 @@ static uint32_t segments_of(const struct cn_dpdk_conf *conf, const struct cn_poo
 	return (mtu + CN_NETWIRE_ETH + CN_NETWIRE_TAG + pool->elem_size - 1) / pool->elem_size;
 }
 
-uint32_t cn_mempool_buffer_len(const struct cn_dpdk_conf *conf, const struct cn_pool_conf *pool)
+static bool has_xdp(const struct cn_dpdk_conf *conf)
 {
-	uint32_t len = CN_MIN(pool->elem_size, ELEM_MAX);
+	bool found = false;
 
 	for (uint32_t i = 0; i < conf->n_ports; i++) {
-		if (cn_device_name_is_xdp(conf->port[i].device)) {
-			len = CN_MIN(len, CN_XDP_BUFFER_MAX);
-		}
+		found = found || cn_device_name_is_xdp(conf->port[i].device);
 	}
-	return len;
+	return found;
+}
+
+static void put_if_registered(struct rte_mempool *m, void *unused, void *mbuf, unsigned idx)
+{
+	size_t each = m->header_size + m->elt_size + m->trailer_size;
+	size_t at = RTE_PTR_DIFF(mbuf, STAILQ_FIRST(&m->mem_list)->addr) - m->header_size;
+
+	(void)unused;
+	(void)idx;
+	if (at <= each * (m->size - 1)) {
+		rte_mempool_generic_put(m, &mbuf, 1, NULL);
+	}
+}
+
+/** Before DPDK 24.07, af_xdp registers a pool with the kernel as if it had no gaps at the ends of
+ * pages. A packet in a buffer beyond that range would be lost, so those leave the pool. */
+static void withhold_unregistered(struct rte_mempool *m)
+{
+	void *mbuf;
+
+	while (rte_mempool_generic_get(m, &mbuf, 1, NULL) == 0) {
+	}
+	(void)rte_mempool_obj_iter(m, put_if_registered, NULL); /* it returns their number */
+}
+
+uint32_t cn_mempool_buffer_len(const struct cn_dpdk_conf *conf, const struct cn_pool_conf *pool)
+{
+	return CN_MIN(pool->elem_size, has_xdp(conf) ? CN_XDP_BUFFER_MAX : ELEM_MAX);
 }
 
 uint32_t cn_mempool_frames(const struct cn_dpdk_conf *conf, const struct cn_pool_conf *pool)
@@ -273,6 +300,9 @@ int cn_mempool_open(const struct cn_dpdk_conf *conf, struct cn_pool_conf *pool,
 		if (ret->rx_depth <= CN_DPDK_DESCRIPTORS) {
 			return -ENOMEM;
 		}
+	}
+	if (has_xdp(conf) && RTE_VERSION < RTE_VERSION_NUM(24, 7, 0, 0)) {
+		withhold_unregistered(ret->frames);
 	}
 	pool->source = &ret->source;
 	return 0;

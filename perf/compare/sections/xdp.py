@@ -80,7 +80,10 @@ def embedded_killed(subject: faults.Subject) -> Figures:
 
 
 def kills(run: Run) -> None:
-    on_xdp = partial(replace, kind=netns.CoronetXdp.of_build(run.options.build))
+    def on_xdp(subject: faults.Subject) -> faults.Subject:
+        return replace(subject, kind=kind)
+
+    kind = netns.CoronetXdp.of_build(run.options.build)
     case = partial(Case, alone=(CORONET,), turns=5, systems=(CORONET,))
     run_trials(run, [
         case("a daemon on AF_XDP", 3, lambda subject: faults.node_lost(on_xdp(subject), 3)),

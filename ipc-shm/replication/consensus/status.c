@@ -38,8 +38,10 @@ static enum coronet_replica_reason without_epoch(const struct cn_durable *d)
 {
 	enum coronet_replica_reason obstacle = d->election.obstacle;
 
-	/* A replica that holds its answer back may see no tally. */
-	if (d->election.phase == CN_ELECTION_OPEN && cn_durable_is_outdated(d)) {
+	/* A replica that holds its answer back may see no tally, nor may a marked one beside it. */
+	if (d->election.phase == CN_ELECTION_OPEN &&
+		(cn_durable_is_outdated(d) || (d->log.state.mark != CN_MARK_NONE &&
+						      obstacle == CORONET_REASON_NO_MAJORITY))) {
 		const cn_ns steady = d->now - cn_ns_min(d->now, CN_MAX(d->group.changed_at,
 									d->election.served_at));
 

@@ -106,6 +106,8 @@ static void set_members(struct cn_transport *t, const uint32_t *nodes, uint32_t 
 {
 	if (t->knet != NULL) {
 		cn_knet_members(t->knet->endpoint, nodes, n);
+	} else {
+		cn_trunk_members(t, nodes, n);
 	}
 }
 

@@ -80,6 +80,7 @@ struct cn_dpdk_peer {
 	uint32_t node;
 	struct cn_addr addr;
 	uint32_t neigh;         /**< place of its station; CN_NEIGH_NONE: no way there */
+	bool outside;           /**< not a member of the ring */
 	bool ready;             /**< flow is filled */
 	cn_ns heard_at;         /**< last datagram or ping of it, or answer to ours */
 	cn_ns answer_at;        /**< last answer to a ping of ours */

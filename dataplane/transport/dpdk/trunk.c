@@ -60,6 +60,18 @@ void cn_trunk_peers(struct cn_transport *t, const struct cn_peer *peers, uint32_
 	t->trunk.last.total = 0;
 }
 
+void cn_trunk_members(struct cn_transport *t, const uint32_t *nodes, uint32_t n)
+{
+	for (struct cn_dpdk_port *p = t->port; p < t->port + t->dpdk.n_ports; p++) {
+		for (struct cn_dpdk_peer *peer = p->peers; peer < p->peers + p->n_peers; peer++) {
+			peer->outside = true;
+			for (uint32_t i = 0; i < n && peer->outside; i++) {
+				peer->outside = nodes[i] != peer->node;
+			}
+		}
+	}
+}
+
 void cn_trunk_links(struct cn_transport *t, enum cn_links what)
 {
 	static const enum cn_linkset_phase phases[] = {[CN_LINKS_FIRST] = CN_LINKSET_FIRST,
@@ -124,9 +136,11 @@ static void send_to(struct cn_transport *t, struct cn_dpdk_port *p, struct cn_fr
 	t->stats.tx_bytes += f->total;
 }
 
-static void send_all(struct cn_transport *t, struct cn_dpdk_port *p, struct cn_frame *f,
+static void send_all(struct cn_transport *t, struct cn_dpdk_port *p, const struct cn_tx *tx,
 	struct cn_netsum *sum, bool *known)
 {
+	struct cn_frame *f = tx->frame;
+
 	if (p->is_group) {
 		cn_nic_tx(p, f, &p->group, sum, known);
 		t->stats.tx_frames++;
@@ -134,7 +148,7 @@ static void send_all(struct cn_transport *t, struct cn_dpdk_port *p, struct cn_f
 		return;
 	}
 	for (uint32_t i = 0; i < p->n_peers; i++) {
-		if (p->peers[i].node != t->conf.me) {
+		if (p->peers[i].node != t->conf.me && !(tx->ring && p->peers[i].outside)) {
 			send_to(t, p, f, &p->peers[i], sum, known);
 		}
 	}
@@ -169,7 +183,7 @@ static void send_on(struct cn_transport *t, const struct cn_tx *tx, uint32_t mas
 		if (!p->up) {
 			t->stats.tx_down++;
 		} else if (tx->to == CN_TO_ALL) {
-			send_all(t, p, tx->frame, &sum, &known);
+			send_all(t, p, tx, &sum, &known);
 		} else {
 			send_to(t, p, tx->frame, &p->peers[to], &sum, &known);
 		}

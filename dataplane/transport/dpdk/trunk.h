@@ -53,4 +53,7 @@ void cn_trunk_look(struct cn_transport *t);
 /** @return how soon cn_trunk_look() has something to do; CN_NEVER: nothing. @role data */
 cn_ns cn_trunk_wait_max(const struct cn_transport *t);
 
+/** See struct cn_transport_ops, members(). @role data */
+void cn_trunk_members(struct cn_transport *t, const uint32_t *nodes, uint32_t n);
+
 #endif

@@ -167,6 +167,17 @@ def unused_interface(args):
         run.stop()
 
 
+def absent_node(args):
+    """A host without a daemon answers ARP, but the ring's frames are not sent there."""
+    with vsrun.Run(args.build, 3, quick=False, kind=xdp(args)) as run:
+        run.up(1, 2)
+        run.client(1, "--rate", 2000)
+        vsrun.wait_for(lambda: counter(run, 1, "srp.mcast_tx") > 2000, 60, "node 1 sends little")
+        shown = json.loads(run.cluster.run(3, "ip -s -j link show eth0".split()).stdout)
+        packets = shown[0]["stats64"]["rx"]["packets"]
+        expect(packets < 1000, f"host 3 has received {packets} packets")
+
+
 def fragments(args):
     with pair(args, xdp(args), totem={"netmtu": 4000}, mtu=1400) as run:
         figures = exchange(run)
@@ -320,6 +331,7 @@ PARTS = [("the host keeps its traffic", host_stays),
          ("knet with a key, IPv6", form(KEYED, 6)),
          ("an own address in a VLAN", own_address),
          ("an unused interface", unused_interface),
+         ("an absent node", absent_node),
          ("fragments", fragments),
          ("jumbo frames", jumbo_frames),
          ("4 queues", queues(4, 4)),

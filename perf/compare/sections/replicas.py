@@ -13,7 +13,7 @@ import isolate
 import systems
 from machine import peak_mb
 from results import Figures
-from section import CORONET, P50, P99, Columns, Ratio, Run, Section
+from section import BASELINE, CORONET, P50, P99, Columns, Ratio, Run, Section
 from systems import HOSTS, System
 
 SMALL, LARGE, BLOCK, MIB = 128, 65536, 4096, 1 << 20
@@ -61,23 +61,27 @@ def writes(run: Run) -> None:
     disk, tmpfs = run.options.dir, os.path.join(isolate.directory(), "tmpfs")
     os.mkdir(tmpfs)
     subprocess.run(["mount", "-t", "tmpfs", "tmpfs", tmpfs], check=True)
-    kinds = installed(run)
+    kinds, builds = installed(run), {}
+    if run.options.baseline:
+        kinds[BASELINE], builds[BASELINE] = systems.Coronet, run.options.baseline
     starts: list[tuple[str, str, dict[str, object], list[str]]] = [
         (CORONET, disk, {}, [ONE, MANY, BULK]),
+        (BASELINE, disk, {}, [ONE, MANY, BULK]),
         ("embedded", disk, {}, [ONE, MANY, BULK]),
         ("default", disk, {}, [ONE]),
         ("libraft", disk, {}, [ONE, MANY, BULK]),
         ("etcd", disk, {"patient": 1}, [ONE, MANY, BULK]),
         ("disk", disk, {}, [ONE, BULK]),
         (CORONET, disk, {"no_sync": 1}, [UNSYNCED]),
+        (BASELINE, disk, {"no_sync": 1}, [UNSYNCED]),
         ("embedded", disk, {"no_sync": 1}, [UNSYNCED]),
         ("libraft", tmpfs, {}, [UNSYNCED])]
     for _ in run.turns(3):
         for name, folder, options, cases in starts:
             todo = [case for case in cases if run.wants(case, name)]
             if name in kinds and todo:
-                with run.attempt(todo, name), \
-                        kinds[name](run.options.build, folder, **options) as system:
+                build = builds.get(name, run.options.build)
+                with run.attempt(todo, name), kinds[name](build, folder, **options) as system:
                     for case in todo:
                         seconds = max(run.seconds(0.4 if case == UNSYNCED else 0.8), 0.3)
                         run.record(case, name, partial(write_figures, system, case, seconds))
@@ -193,9 +197,10 @@ def restarts(run: Run) -> None:
 WRITES = Section(
     "durable", "acknowledged writes beside libraft, etcd and the bare disk", writes, 110,
     {"disk": "the disk", "etcd": "etcd", "libraft": "libraft", CORONET: "Coronet",
-     "embedded": "Coronet, embedded", "default": "Coronet, `coronet init`"},
+     "embedded": "Coronet, embedded", "default": "Coronet, `coronet init`", BASELINE: "baseline"},
     (Ratio("ratio to libraft", other="libraft"),
-     Ratio("the same, embedded", "embedded", "libraft")))
+     Ratio("the same, embedded", "embedded", "libraft"),
+     Ratio("over the baseline", other=BASELINE)))
 PAUSES = Section(
     "replica-faults", "the longest time without a commit, through a fault", pauses, 130,
     {"disk": "the disk", "etcd": "etcd", "libraft": "libraft", CORONET: "Coronet"})

@@ -10,6 +10,7 @@ import os
 import subprocess
 import sys
 import time
+from pathlib import Path
 
 from console import Console, ConsoleError, fields, final_states
 from three_nodes import Failed, Node, main, say, title
@@ -29,6 +30,11 @@ def start_book(node: Node) -> Console:
         stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL))
 
 
+def latency(us: int) -> str:
+    """The histogram of console.c ends at 100 ms, which an emulated CPU can exceed."""
+    return f"{us} or more" if us >= 100000 else str(us)
+
+
 def show_load(books: list[Console]) -> None:
     """Rate and latency of all books' orders, over the next seconds."""
     for book in books:
@@ -40,7 +46,7 @@ def show_load(books: list[Console]) -> None:
     say(f"acknowledged orders per second: {sum(report['per_second'] for report in reports)}")
     for number, report in enumerate(reports, 1):
         say(f"node {number}: latency until an order is acknowledged, us: "
-            f"p50 {report['p50_us']}, p99 {report['p99_us']}")
+            f"p50 {latency(report['p50_us'])}, p99 {latency(report['p99_us'])}")
 
 
 def show_pause(books: list[Console]) -> None:
@@ -109,7 +115,8 @@ def trade(nodes: list[Node], conf: str, books: list[Console]) -> None:
 
     title("Node 3 is killed (SIGKILL) under that load")
     say("Unless its end is reported (totem.failure_detection: heartbeat), the others wait for")
-    say(f"totem.token, {TOKEN_MS} ms here and 3,000 ms by default, and then 1.2 times as long.")
+    token_ms = Path(conf).read_text("ascii").split("token:")[1].split()[0]
+    say(f"totem.token, {token_ms} ms here and 3,000 ms by default, and then 1.2 times as long.")
     nodes[2].kill()
     books.pop().kill()
     for book in books:

@@ -84,6 +84,10 @@ class Node:
         libraries = glob.glob(f"{glob.escape(build)}/ipc-shm/lib/*/lib*.so")
         self.env = dict(os.environ, CORONET_RUNTIME_DIR=self.dir,
                         LD_LIBRARY_PATH=":".join(sorted({os.path.dirname(p) for p in libraries})))
+        # Set by bypass.py: the command that enters the daemon's namespace, and a file that
+        # replaces the common configuration.
+        self.enter = []
+        self.own_conf = None
         self.daemon = None
         self.watcher = None
         self.server = None
@@ -92,8 +96,8 @@ class Node:
     def start(self, conf):
         with open(os.path.join(self.dir, "log"), "ab") as log:
             self.daemon = subprocess.Popen(
-                [os.path.join(self.build, "apps/coronetd/coronetd"), "-f", "-c", conf,
-                 "-n", str(self.number), "-E", self.engines],
+                [*self.enter, os.path.join(self.build, "apps/coronetd/coronetd"), "-f",
+                 "-c", self.own_conf or conf, "-n", str(self.number), "-E", self.engines],
                 env=self.env, stdout=log, stderr=log, stdin=subprocess.DEVNULL)
 
     def client(self, *args, **kwargs):
@@ -119,7 +123,7 @@ class Node:
             self.server.wait()
         raise Failed(f"coronet serve does not start; its log is {self.dir}/serve.log")
 
-    def change(self, wanted, after_ns, timeout=20):
+    def change(self, wanted, after_ns, timeout=60):
         """Waits for the first change after a moment that `wanted` accepts; returns its time."""
         end = time.monotonic() + timeout
         while time.monotonic() < end:
@@ -259,12 +263,12 @@ def children() -> set[int]:
     return running
 
 
-def main(demonstration=demonstrate, token=400, coefficient=100):
+def main(demonstration=demonstrate, token=400, coefficient=100, argv=None):
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--build", required=True, help="build directory")
     parser.add_argument("--keep", action="store_true", help="leave the ring running at the end")
     parser.add_argument("--port", type=int, default=PORT, help="UDP port of the ring (%(default)s)")
-    args = parser.parse_args()
+    args = parser.parse_args(argv)
     inherited = children()  # from the shell, such as a tee that takes our output
     heeded = [s for s in ENDS if signal.getsignal(s) != signal.SIG_IGN]  # nohup ignores one
     for s in heeded:

@@ -5,7 +5,7 @@ digests twice, a configuration change in between, nothing left running. Then wit
 says to try next works, and ^C ends everything; and so does SIGTERM in the middle of a run.
 --orderbook kills all nodes and ends with three equal books, --disk with a disk that equals its
 image. --help answers without a build.
-The short form leaves out root.
+--dpdk and --rdma end with a comparison. The short form leaves out root and --rdma.
 """
 
 import argparse
@@ -145,11 +145,33 @@ def disk(argv, tree, env):
     return []
 
 
+def compares(text, label):
+    """Whether the output has the table of this transport beside kernel UDP."""
+    return re.search(rf"{label} +kernel UDP +ratio\n(.*( +[1-9][\d,.]*){{2}} +[\d.]+\n){{4}}", text)
+
+
+def bypass(argv, tree, env, full):
+    """What is wrong with --dpdk and --rdma, in a tree that is built. test_quickstart_root.py has
+    root's run, which changes the host's hugepages."""
+    labels = {"--dpdk": "DPDK af_packet", "--rdma": "RDMA soft RoCE"}
+    more = (["--dpdk", "--orderbook"], ["--rdma"], ["--rdma", "--orderbook"])
+    for options in (["--dpdk"], *more * full):
+        done = subprocess.run([*argv, *options], cwd=tree, env=env, stdin=subprocess.DEVNULL,
+                              text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                              timeout=BUILD_SECONDS, check=False)
+        text = done.stdout
+        agree = "three equal books" in text if "--orderbook" in options else not judge(text)
+        if done.returncode != 0 or not agree or not compares(text, labels[options[0]]) or is_left():
+            return [f"{options} ends with {done.returncode}, leaving {is_left()}:\n{text}"]
+    return []
+
+
 def usage(argv, tree, env):
     """What is wrong with --help and with an unknown option, in a tree that is not built."""
     bad = []
-    for option, status in (("--help", 0), ("--nonsense", 2)):
-        done = subprocess.run([*argv, option], cwd=tree, env=env, stdin=subprocess.DEVNULL,
+    for option, status in (("--help", 0), ("--nonsense", 2), ("--dpdk --rdma", 2),
+                           ("--rdma --keep", 2)):
+        done = subprocess.run(argv + option.split(), cwd=tree, env=env, stdin=subprocess.DEVNULL,
                               text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                               timeout=RUN_SECONDS, check=False)
         listed = all(word in done.stdout for word in ("--orderbook", "--keep", "--port"))
@@ -187,7 +209,7 @@ def terminate_in_popen(argv, tree, env):
     return []
 
 
-def run_as(user, folder):
+def run_as(user, folder, full):
     """One run on a copy of its own; returns what is wrong and how long it took after the build."""
     tree = copy_tree(folder)
     home = os.path.join(folder, "home")
@@ -219,6 +241,8 @@ def run_as(user, folder):
     if is_left():
         bad.append(f"left running: {is_left()}")
     bad = [f"{b}\n{text[-3000:]}" for b in bad]
+    if not bad and (user or os.geteuid()) != 0:
+        bad = bypass(argv, tree, env, full)
     return (bad or keep(argv, tree, env) or terminate(argv, tree, env)
             or terminate_in_popen(argv, tree, env) or order_book(argv, tree, env)
             or disk(argv, tree, env)), took
@@ -241,7 +265,7 @@ def main():
         folder = tempfile.mkdtemp(prefix="coronet-quickstart-")
         os.chmod(folder, 0o755)
         try:
-            bad, took = run_as(user, folder)
+            bad, took = run_as(user, folder, args.full)
         finally:
             shutil.rmtree(folder, ignore_errors=True)
         print(f"{'FAILED ' if bad else 'ok     '} as {name}: {took:.1f} s after the build")

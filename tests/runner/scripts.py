@@ -21,6 +21,7 @@ OTHER_SUITE = {
     "sim/test_scale.py": "large",
     "integration/monitoring/test_serve_page.py": "browser",
     "integration/test_quickstart.py": "quickstart",
+    "integration/test_quickstart_root.py": "quickstart",
     "vm/test_dlm.py": "vm-drivers",
     "vm/test_dpdk.py": "vm-drivers",
     "vm/test_vm.py": "vm-drivers",
@@ -33,6 +34,8 @@ OTHER_SCHEDULE = {
     "integration/test_many_nodes.py": When.ALONE,
     # Takes all hugepages of the host, which other daemons would map.
     "integration/system/test_hugepages.py": When.ALONE,
+    # Changes the host's number of hugepages.
+    "integration/test_quickstart_root.py": When.ALONE,
     # Compiles the product, on all CPUs.
     "integration/test_quickstart.py": When.NOW,
 }
@@ -41,7 +44,7 @@ OTHER_SCHEDULE = {
 LONGEST = (
     "interop/test_corosync_merge.py",
     "compat/test_upgrade.py",  # builds the oldest release
-    "compat/test_groups.py",  # builds the newest
+    "compat/test_groups.py",  # builds the others
     "interop/test_corosync_ring.py",
     "integration/hostile/test_hostile_client.py",
     "integration/dpdk/test_dpdk.py",

@@ -16,7 +16,7 @@ SYSTEMS = os.path.join(ROOT, "tests", "systems")
 # Not for a sanitizer's build: these install it, count its system calls, or use nothing of it.
 PLAIN_ONLY = ("test_install.py", "test_service.py", "test_dpdk_silence.py", "test_quickstart.py",
               "test_serve_page.py", "test_serve_prometheus.py", "test_vscheck.py",
-              "test_dpdk_prefix.py", "test_disk_manual.py")
+              "test_dpdk_prefix.py", "test_disk_manual.py", "test_quickstart_root.py")
 # Most programs of these folders are run by scripts only.
 FOR_SCRIPTS = ("apps/", "perf/", "tests/integration/", "tests/interop/")
 # In its long form under AddressSanitizer too: only there a leak of a few bytes shows.
@@ -222,7 +222,7 @@ SUITES = {suite.name: suite for suite in (
           (*CLUSTER, "interop"), meson_suite("interop")),
     Suite("compat", "slow", "programs, state and daemons of the releases", CLUSTER),
     Suite("quickstart", "slow", "./quickstart as an ordinary user; with --full also as root",
-          ("disk",)),
+          ("disk", "dpdk"), packages_full=("rdma",)),
     Suite("vm", "slow", "RDMA over soft RoCE in a QEMU guest", (*CLUSTER, "vm")),
     Suite("arm64-syntax", "slow", "the sources pass the front end of gcc for arm64", ("cross",),
           run_arm64_syntax),

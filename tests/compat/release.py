@@ -25,7 +25,8 @@ import vsrun  # noqa: E402
 
 # Oldest first. Each has all the names of the one before, as this suite has checked.
 RELEASES = {"0.1.0": "8290ab1d076b19fe13565d129d93d38d743e39ac",
-            "0.2.0": "021c5866578299f77c453cb1704e8bd25ed6a9e3"}
+            "0.2.0": "021c5866578299f77c453cb1704e8bd25ed6a9e3",
+            "0.3.0": "d68ae5d6be3c0fff4c22dccd65182ca86559f72a"}
 NEWEST = list(RELEASES)[-1]
 # The product alone, unoptimized: the build time matters here and the speed does not.
 OPTIONS = ["-Dtests=disabled", "-Dperf=disabled", "-Doptimization=0", "-Ddebug=false"]
@@ -103,6 +104,12 @@ def beside(args, version):
     args = copy.copy(args)
     args.source, args.old = f"{home}/source", Tree(version, f"{home}/installed")
     return args
+
+
+def since(first):
+    """The releases from this one on."""
+    versions = list(RELEASES)
+    return versions[versions.index(first):]
 
 
 def parts(args, newest=(), every=()):

@@ -75,6 +75,28 @@ coronetd -t -c {conf} -n 1 -l {dir}/pid
 coronet-bench latency --json -n 20 --api=native --pause=0.001 --histogram={dir}/histogram
 coronet-bench latency --json -n 20 --api=embedded --config={dir}/absent --node=1 --engines={dir}
 """.strip().splitlines()
+SINCE_0_3_0 = """
+coronet init --profile latency --poll-core 0 --config {dir}/l.conf --key {dir}/l.key 10.77.0.1
+coronet conf show
+coronet config check -n 1 {conf}
+coronet config print -n 1 {conf}
+coronet config diff {conf} {conf}
+coronet config doc
+coronet status --all
+coronet diagnose --all
+coronet top --all --interval 0.1 --count 1
+coronet enable --force --root {dir}
+coronet disable --force --root {dir}
+coronet groups --json
+coronet ok-to-stop --wait=1 9
+coronet replica create book {dir}/replica
+coronet replica verify {dir}/replica
+coronet replica dump --from 1 {dir}/replica
+coronet replica dump --since 2026-03-01T09:30:00Z {dir}/replica
+coronet replica recover --yes {dir}/absent
+coronet replica add --timeout 1 book 2
+coronet replica remove --timeout 1 book 2
+""".strip().splitlines()
 # Their exit status says whether they found something, which depends on the machine.
 JUDGES = ("coronet diagnose", "coronet doctor")
 # What a section needs before a key in it is checked.
@@ -124,6 +146,7 @@ def command_facts(tree, lines):
 
 def commands(args):
     lines = COMMANDS + (SINCE_0_2_0 if args.old.name != "0.1.0" else [])
+    lines += SINCE_0_3_0 if args.old.name in release.since("0.3.0") else []
     usage_is_covered(args.old, lines)
     old = command_facts(args.old, lines)
     release.require(surface.compare(old, command_facts(args.new, lines)))

@@ -31,8 +31,9 @@ def built(args, name, *libraries):
 def calls(args):
     """The release's checks of each call, wherever the libraries or the daemon are today's."""
     programs = [built(args, name) for name in ("group_calls", "replica_calls")]
+    normal_pages = "ipc {\n\thugepages: no\n}\n"  # group_calls counts those
     for libraries, daemon in ((args.new, args.new), (args.old, args.new), (args.new, args.old)):
-        with netns.Cluster({1: daemon.kind()}, extra=release.VOTEQUORUM) as c:
+        with netns.Cluster({1: daemon.kind()}, extra=release.VOTEQUORUM + normal_pages) as c:
             c.start()
             c.wait_ring([1])
             for program in programs:
@@ -144,8 +145,9 @@ def main():
     # 0.1.0 has none of these.
     vsrun.parts(args, [(f"{version}: {part.__name__}",
                         lambda a, v=version, p=part: p(release.beside(a, v)))
-                       for version in list(release.RELEASES)[1:]
-                       for part in (calls, groups, embedded, replicas)])
+                       for version in release.since("0.2.0")
+                       for part in (calls, groups, embedded, replicas)
+                       if part is calls or version == release.NEWEST or args.full])
 
 
 if __name__ == "__main__":

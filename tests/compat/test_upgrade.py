@@ -152,7 +152,7 @@ def main():
     # The last two faults are handled by features that 0.1.0 lacks.
     vsrun.parts(args, [
         *((f"{version}: upgrade and back", lambda a, v=version: rolling(release.beside(a, v)))
-          for version in release.RELEASES),
+          for version in (release.RELEASES if args.full else ("0.1.0", release.NEWEST))),
         *[("0.2.0: a large cluster", lambda a: large(release.beside(a, "0.2.0")))] * args.full,
         ("0.1.0: beside a failed disk", lambda a: failed_disk(release.beside(a, "0.1.0"))),
         ("0.1.0: unstored ring", lambda a: unstored_ring(release.beside(a, "0.1.0")))])

@@ -63,7 +63,7 @@ class Ledgers:
     """
 
     def __init__(self, args, nodes=3, replicas=None, durable=True, disks=False, embedded=(),
-                 rate=500, options=None, **cluster):
+                 rate=500, options=None, kind=None, **cluster):
         if disks and not os.access("/dev/loop-control", os.W_OK):
             raise vsrun.NotRun("file systems that lose their power need root, and loop devices")
         self.build, self.durable, self.disks, self.embedded = args.build, durable, disks, embedded
@@ -71,7 +71,8 @@ class Ledgers:
         self.replicas, self.rate, self.options = replicas or nodes, rate, options or {}
         self.running = {}
         self.writers = 0
-        kind = netns.Coronet.of_build(args.build)
+        self.program = os.path.join(self.build, "tests", "integration", "ledger")
+        kind = kind or netns.Coronet.of_build(args.build)
         self.cluster = netns.Cluster({n: kind for n in self.nodes}, **{
             "totem": TOTEM, "extra": "" if durable else QUORUM, **cluster})
         self.witness = os.path.join(self.cluster.dir, "witness")
@@ -154,7 +155,7 @@ class Ledgers:
         if node in self.embedded:
             options.update(conf=place.conf, engines=place.kind.engine_dir(place))
         self.writers += 1
-        argv = [os.path.join(self.build, "tests", "integration", "ledger"), self.witness,
+        argv = [self.program, self.witness,
                 str(self.writers), str(options.pop("replicas", self.replicas)),
                 *(f"{name}={value}" for name, value in options.items() if value is not None)]
         with open(os.path.join(place.dir, "ledger.log"), "ab") as log:

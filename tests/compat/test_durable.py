@@ -1,0 +1,89 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""Durable replicas go from a release's daemon and libraries to today's and lose nothing: node by
+node under load, and all at once from the directories that the release left when it was killed."""
+
+import os
+import sys
+
+import release
+
+import vsrun
+from checks import expect
+
+sys.path.append(os.path.join(release.ROOT, "tests", "integration", "replicas"))
+
+from ledger import Ledgers  # noqa: E402
+
+
+class Upgraded(Ledgers):
+    """The release's ledger.c, on nodes that begin with the release."""
+
+    def __init__(self, args, **options):
+        super().__init__(args, kind=args.old.kind(),
+                         options={"size": 65536, "retention": 1, **options})
+        self.program = args.old.compile(
+            f"{args.source}/tests/integration/ledger.c",
+            ["libcoronet-node", "libcoronet", "libcorosync_common"], "-O1", f"-I{args.source}",
+            f"{args.source}/apps/examples/console.c")
+
+    def fill(self):
+        """Waits until each directory has a snapshot, and a log behind it."""
+        self.start()
+        self.whole()
+        vsrun.wait_for(lambda: all(any(os.path.basename(path).startswith("snapshot-")
+                                       for path in self.files(node)) for node in self.nodes),
+                       3 * release.PATIENCE, "the release takes no snapshot")
+        self.working()
+
+    def crash(self, *nodes):
+        self.kill(*nodes)
+        self.cluster.kill(*nodes)
+
+    def start_as(self, tree, *nodes):
+        for node in nodes:
+            self.cluster.nodes[node].kind = tree.kind()
+        self.start(*nodes)
+        for node in nodes:
+            with open(f"/proc/{self.running[node].process.pid}/maps", encoding="utf-8") as f:
+                expect(f"{tree.libdir}/libcoronet" in f.read(), "another library runs")
+
+
+def node_by_node(args, **options):
+    """While the second node is away, each write needs a disk of either version."""
+    with Upgraded(args, **options) as group:
+        group.fill()
+        for node in group.nodes:
+            group.crash(node)
+            group.working(*group.running)
+            group.start_as(args.new, node)
+            group.whole()
+        group.crash(*group.nodes)
+        group.start()
+        group.whole()
+        return group.verdict()
+
+
+def all_at_once(args, **options):
+    """Two directories are a majority only if both open whole: a damaged one has no vote."""
+    with Upgraded(args, **options) as group:
+        group.fill()
+        group.crash(*group.nodes)
+        group.start_as(args.new, 1, 2)
+        group.working(1, 2)
+        group.start_as(args.new, 3)
+        group.whole()
+        return group.verdict()
+
+
+def main():
+    args = release.arguments(__doc__)
+    forms = {"": {}, **({", own state": {"own": 1}} if args.full else {})}
+    vsrun.parts(args, [(f"{version}: {part.__name__}{form}",
+                        lambda a, v=version, p=part, o=options: p(release.beside(a, v), **o))
+                       for version in release.since("0.3.0") for form, options in forms.items()
+                       for part in (node_by_node, all_at_once)])
+
+
+if __name__ == "__main__":
+    main()

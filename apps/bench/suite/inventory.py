@@ -20,11 +20,11 @@ def output_of(*argv: str | Path) -> str:
     return done.stdout
 
 
-def kernel_driver(address: str) -> str:
-    """Of the interface that has this address."""
+def kernel_driver(which: str) -> str:
+    """Of the interface that has this name or address."""
     with suppress(OSError, LookupError):
         for link in json.loads(output_of("ip", "-json", "-details", "address")):
-            if any(entry.get("local") == address for entry in link["addr_info"]):
+            if which in (link["ifname"], *(entry.get("local") for entry in link["addr_info"])):
                 bound = Path("/sys/class/net", link["ifname"], "device/driver")
                 driver = link.get("linkinfo", {}).get("info_kind") or (
                     bound.resolve().name if bound.exists() else link["link_type"])
@@ -34,6 +34,8 @@ def kernel_driver(address: str) -> str:
 
 def dpdk_driver(device: str) -> str:
     """A virtual device's name is that of its driver. A card is named by its PCI ids."""
+    if (shared := kernel_driver(device.split(",")[0])) != UNKNOWN:
+        return f"af_xdp on {shared}"
     card = Path("/sys/bus/pci/devices", device.split(",")[0])
     if not card.exists():
         return device

@@ -126,6 +126,12 @@ def on_dpdk(args):
                  "dpdk, net_af_packet0,iface=eth0, normal pages")
 
 
+def on_af_xdp(args):
+    """ssh and the ring share each node's interface."""
+    with lab_of(args, netns.CoronetXdp, [1, 2]) as lab:
+        lab.ends(lab.start(*BRIEF, "--no-durable"), 0, r"dpdk, af_xdp on veth \(eth0")
+
+
 def refusals(args):
     with lab_of(args) as lab:
         for option, status, pattern in (
@@ -172,8 +178,8 @@ def host_is_cut_off(args):
 
 def main():
     vsrun.parts(vsrun.arguments(__doc__), [
-        ("a whole run", whole_run), ("on DPDK", on_dpdk), ("refusals", refusals),
-        ("the suite is ended", suite_ends), ("a daemon dies", daemon_dies),
+        ("a whole run", whole_run), ("on DPDK", on_dpdk), ("on af_xdp", on_af_xdp),
+        ("refusals", refusals), ("the suite is ended", suite_ends), ("a daemon dies", daemon_dies),
         ("a host is cut off", host_is_cut_off)])
 
 

@@ -201,6 +201,21 @@ def fragments(args):
         return f"{cut} packets sent in fragments, {joined} put together"
 
 
+def af_xdp(args, transport):
+    """One corosync and two coronetd that share their interfaces with the kernel."""
+    kind = netns.CoronetXdp.of_build(args.build)
+    with vsrun.Run(args.build, 3, quick=not args.full, seed=args.seed,
+                   kind={1: kind, 2: kind, 3: netns.Corosync()}, transport=transport) as run:
+        run.up()
+        all_send(run, COUNT[args.full] // 4)
+        vsrun.wait_for(lambda: (f := run.figures(1))["dpdk.0.rx_slow_path"]
+                       < f["dpdk.0.rx_packets"] / 4, 60, "the packets come through the kernel")
+        text = kill_each(run, "rrc", 2) if args.full else ""
+        check_logs(run, "rrc")
+        run.cluster.stop()
+        return text
+
+
 def main():
     args = vsrun.arguments(__doc__)
     vsrun.need_corosync()
@@ -217,6 +232,8 @@ def main():
     if has_dpdk(args.build):
         named.append(("udpu, two corosync, one coronetd over DPDK", bypass))
         named.append(("udpu, IPv6, two corosync, one coronetd over DPDK", fragments))
+        named.append(("af_xdp, udpu", lambda a: af_xdp(a, "udpu")))
+        named.append(("af_xdp, knet with a key", lambda a: af_xdp(a, netns.Knet(crypto="openssl"))))
     vsrun.parts(args, named)
     return 0
 

@@ -116,6 +116,7 @@ def main():
         ("power failures", lambda a: rounds(a, POWER, 200, disks=True)),
         ("own state", lambda a: rounds(a, POWER[1:3], 30, {"own": 1}, disks=True)),
         ("knet with a key", lambda a: rounds(a, BRIEF, 30, transport=netns.Knet(crypto="openssl"))),
+        ("af_xdp", lambda a: rounds(a, BRIEF, 30, kind=netns.CoronetXdp.of_build(a.build))),
         ("embedded", lambda a: rounds(a, BRIEF, 30, embedded=(1, 2)))])
 
 

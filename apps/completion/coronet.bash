@@ -63,7 +63,7 @@ _coronet() {
 	ok-to-stop) options='--wait' ;;
 	rdma) verbs='stats status' ;;
 	replica) options='--from --own-state --since --timeout --yes'
-		verbs='add create dump recover remove verify' ;;
+		verbs='add check create dump recover remove verify' ;;
 	serve) options='--listen' ;;
 	stats) options='--prometheus' ;;
 	top) options='--all --count --interval' ;;

@@ -68,14 +68,15 @@ static const struct command {
 		"NODE is an id, a name or an address; without one, this node is meant.\n"
 		"Exits with 0 if they can, with 1 if not, and with 2 if that is not known.\n"
 		"  --wait  ask again until they can, or for at most SECONDS\n"},
-	{"replica", cn_cmd_replica, "resize a group of durable replicas, or work on a directory",
+	{"replica", cn_cmd_replica, "resize or compare durable replicas, or work on a directory",
 		"usage: coronet replica add GROUP ID        let a running replica vote\n"
 		"       coronet replica remove GROUP ID     take its vote away\n"
 		"       coronet replica create GROUP DIR    begin a group from one replica\n"
+		"       coronet replica check GROUP         compare the replicas' states\n"
 		"       coronet replica verify DIRECTORY    check a stopped replica's files\n"
 		"       coronet replica dump DIRECTORY      print its log as JSON lines\n"
 		"       coronet replica recover DIRECTORY   last resort: go on from it alone\n"
-		"  --timeout SECONDS  add, remove: give up after so long without progress (10)\n"
+		"  --timeout SECONDS  add, remove, check: longest wait without progress (10)\n"
 		"  --from INDEX       dump: begin at this entry\n"
 		"  --since TIME       dump: begin at this time, such as 2026-03-01T09:30:00Z\n"
 		"  --own-state        recover: do without a damaged snapshot\n"

@@ -2,9 +2,13 @@
 /* The replica's state machine; see copy.h. */
 #include "apps/disk/copy.h"
 
+#include <endian.h>
 #include <inttypes.h>
+#include <string.h>
 
 #define CHUNK_DATA_MAX (CORONET_CHUNK_MAX - 4096u)
+/** What one call of digest() reads, while requests wait [bytes]. */
+#define PART_LEN (1u << 20)
 
 struct cn_copy cn_copy;
 
@@ -147,6 +151,35 @@ static bool restore_chunk(void *context, const void *data, size_t len)
 	return true;
 }
 
+/** A hole counts as zeros, since the nodes' file systems may place holes differently. */
+static bool digest(void *context, uint64_t part, uint64_t *ret, uint64_t *ret_next)
+{
+	static uint64_t words[PART_LEN / sizeof(uint64_t)];
+	const uint64_t size = cn_copy_size();
+	const uint64_t offset = part <= size / PART_LEN ? part * PART_LEN : size;
+	const size_t len = size - offset < PART_LEN ? size - offset : PART_LEN;
+	uint64_t next = offset + len;
+	uint64_t sum = size;
+
+	(void)context;
+	if (cn_copy.is_clipped || !cn_volume_read(words, len, offset)) {
+		return false;
+	}
+	memset((uint8_t *)words + len, 0, PART_LEN - len);
+	for (size_t i = 0; i < PART_LEN / sizeof *words; i++) {
+		sum = (sum + le64toh(words[i])) * 0x9E3779B97F4A7C15u;
+		sum ^= sum >> 29;
+		sum *= 0xBF58476D1CE4E5B9u;
+		sum ^= sum >> 32;
+	}
+	if (cn_volume_is_zero(words, len)) {
+		next = cn_volume_next_data(next, size);
+	}
+	*ret = sum;
+	*ret_next = next < size ? next / PART_LEN : 0;
+	return true;
+}
+
 void cn_copy_restored(uint64_t index)
 {
 	cn_copy.applied.index = index;
@@ -172,4 +205,5 @@ void cn_copy_open(struct coronet_replica_config *config)
 	config->snapshot_end = snapshot_end;
 	config->restore_begin = restore_begin;
 	config->restore_chunk = restore_chunk;
+	config->digest = digest;
 }

@@ -26,6 +26,8 @@
 #define WORDS 512u /* a block has 4 KiB */
 /** Made-up writes leave the first 4 MiB to commands. */
 #define RESERVED 1024u
+/** Blocks in one digest. Hashing the whole store at once would hold up the writes. */
+#define PART 1024u
 
 /** A write, and an entry of a snapshot. */
 struct block {
@@ -133,6 +135,27 @@ static bool restore_chunk(void *context, const void *data, size_t len)
 	return valid;
 }
 
+static uint64_t checksum(size_t from, size_t to)
+{
+	uint64_t sum = 0;
+
+	for (size_t i = from; i < to && i < n_blocks; i++) {
+		for (size_t w = 0; blocks[i] != NULL && w < WORDS; w++) {
+			sum = (sum + i + blocks[i]->words[w]) * 0x9E3779B97F4A7C15u;
+			sum ^= sum >> 32;
+		}
+	}
+	return sum;
+}
+
+static bool digest(void *context, uint64_t part, uint64_t *sum, uint64_t *next)
+{
+	(void)context;
+	*sum = checksum(part * PART, (part + 1) * PART);
+	*next = (part + 1) * PART < n_blocks ? part + 1 : 0;
+	return true;
+}
+
 /* The front end. */
 
 static cs_error_t write_block(uint64_t address, uint64_t value, uint64_t *number)
@@ -145,19 +168,6 @@ static cs_error_t write_block(uint64_t address, uint64_t value, uint64_t *number
 	return coronet_replica_write(group, &b, sizeof b, number);
 }
 
-static uint64_t checksum(void)
-{
-	uint64_t sum = 0;
-
-	for (size_t i = 0; i < n_blocks; i++) {
-		for (size_t w = 0; blocks[i] != NULL && w < WORDS; w++) {
-			sum = (sum + i + blocks[i]->words[w]) * 0x9E3779B97F4A7C15u;
-			sum ^= sum >> 32;
-		}
-	}
-	return sum;
-}
-
 static cs_error_t command(const char *line, uint64_t *number)
 {
 	uint64_t arg[2];
@@ -168,7 +178,7 @@ static cs_error_t command(const char *line, uint64_t *number)
 	if (console_parse(line, "read", arg, 1, n_blocks - 1)) {
 		printf("%" PRIu64 "\n", blocks[arg[0]] != NULL ? blocks[arg[0]]->words[0] : 0);
 	} else if (strcmp(line, "checksum") == 0) {
-		printf("%016" PRIx64 "\n", checksum());
+		printf("%016" PRIx64 "\n", checksum(0, n_blocks));
 	} else {
 		return CS_ERR_NOT_SUPPORTED;
 	}
@@ -197,7 +207,8 @@ int main(int argc, char **argv)
 		.snapshot_read = snapshot_read,
 		.snapshot_end = snapshot_end,
 		.restore_begin = restore_begin,
-		.restore_chunk = restore_chunk};
+		.restore_chunk = restore_chunk,
+		.digest = digest};
 	uint64_t replicas;
 	uint64_t mebibytes;
 	cs_error_t rc;

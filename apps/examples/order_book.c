@@ -241,6 +241,30 @@ static bool restore_chunk(void *context, const void *data, size_t len)
 	return len % sizeof *orders == 0;
 }
 
+static uint64_t mix(uint64_t sum, uint64_t value)
+{
+	sum = (sum + value) * 0x9E3779B97F4A7C15u;
+	return sum ^ sum >> 32;
+}
+
+/** A book is one part. `best` is left out: it is only a bound, which a restore may tighten. */
+static bool digest(void *context, uint64_t part, uint64_t *sum, uint64_t *next)
+{
+	const struct resting *r;
+
+	(void)context;
+	(void)part;
+	*sum = mix(0, book.volume);
+	for (uint32_t price = 1; price < PRICES; price++) {
+		STAILQ_FOREACH (r, &book.levels[price], link) {
+			*sum = mix(mix(*sum, r->order.id), r->order.quantity);
+			*sum = mix(mix(*sum, price), r->order.side);
+		}
+	}
+	*next = 0;
+	return true;
+}
+
 /* The front end. */
 
 static void print_book(void)
@@ -297,7 +321,8 @@ int main(int argc, char **argv)
 		.snapshot_read = snapshot_read,
 		.snapshot_end = snapshot_end,
 		.restore_begin = clear_book,
-		.restore_chunk = restore_chunk};
+		.restore_chunk = restore_chunk,
+		.digest = digest};
 	uint64_t replicas;
 	cs_error_t rc;
 

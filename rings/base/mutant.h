@@ -140,6 +140,9 @@
 	X(durable_commit_unstored, "a restart forgets which entries are committed") \
 	X(durable_trusts_index_0, "a lost state passes for the one that began the group") \
 	X(durable_recovers_again, "a repeated recovery appends its entries again") \
+	X(durable_digests_at_once, "a digest is taken before its entry is applied") \
+	X(durable_any_digest_wins, "a digest needs no majority") \
+	X(durable_restart_acquits, "a replica that differs loses its verdict by a restart") \
 	X(durable_slow_is_copy, "a replica that does not keep up counts as a copy") \
 	X(durable_change_unproven, "the set changes to one whose disks take no writes") \
 	X(durable_fixed_timeouts, "timeouts ignore how long the disks take") \

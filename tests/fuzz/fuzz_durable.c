@@ -4,7 +4,7 @@
  * working group of two, and again while a third replica catches up. A forged message can mislead
  * the replicas, or end one with an error; it must not break an invariant, crash or hang them.
  */
-#include "ipc-shm/replication/consensus/wire.h"
+#include "ipc-shm/replication/consensus/comparison.h"
 #include "rings/base/assert.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/unit/durable/bed.h"
@@ -28,6 +28,36 @@ static void interfere(const void *data, size_t len)
 	}
 }
 
+static bool digest(void *context, uint64_t part, uint64_t *ret, uint64_t *ret_next)
+{
+	(void)context;
+	*ret = part;
+	*ret_next = part * 2;
+	return true;
+}
+
+static bool discard(void *env, const void *head, size_t head_len, const void *body, size_t len)
+{
+	(void)env;
+	(void)head;
+	(void)body;
+	return head_len + len != 0;
+}
+
+/** The input is the only reply to `coronet replica check`, which must end and find none equal. */
+static void disturb_comparison(uint64_t nonce)
+{
+	struct cn_comparison c = {.send = discard, .timeout = 4, .nonce = nonce - 1};
+
+	for (cn_ns now = 0; cn_comparison_tick(&c, now); now++) {
+		cn_assert(now < 2 * c.timeout);
+		cn_comparison_message(&c, input, input_len);
+	}
+	for (uint32_t i = 0; i < c.n; i++) {
+		cn_assert(!cn_compared_is_equal(&c.replicas[i]));
+	}
+}
+
 static void disturb_group(void)
 {
 	static const uint8_t write[200];
@@ -38,6 +68,7 @@ static void disturb_group(void)
 	/* The group's id has the time of its founding, and the corpus names that id. */
 	for (uint32_t i = 0; i < CN_BED_REPLICAS; i++) {
 		bed.replicas[i].clock_offset = -(int64_t)CN_BED_EPOCH;
+		bed.replicas[i].config.digest = digest;
 	}
 	cn_bed_start(&bed.replicas[0]);
 	cn_bed_start(&bed.replicas[1]);
@@ -68,6 +99,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	input_len = size;
 	if (cn_durable_wire_decode(input, size, &m)) {
 		cn_assert(cn_durable_wire_head_len(m.header.kind) + m.len == size);
+		if (m.header.kind == CN_DURABLE_DIGEST) {
+			disturb_comparison(m.digest.request.nonce);
+		}
 		disturb_group();
 	} else if ((cn_durable_record_decode(input, size, &record) && size == sizeof record) ||
 		   (cn_replica_report_decode(input, size, &report) && report.clock_ns != 0)) {

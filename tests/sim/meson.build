@@ -74,7 +74,7 @@ sim_store = executable('sim_store', 'disk_log/sim_store.c', 'mutants.c',
 test('sim_store', sim_store, env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 300)
 
 sim_durable = executable('sim_durable', 'durable/admin.c', 'durable/disk.c', 'durable/link.c',
-  'durable/ending.c', 'durable/operator.c', 'durable/reports.c',
+  'durable/compare.c', 'durable/ending.c', 'durable/operator.c', 'durable/reports.c',
   'durable/main.c', 'durable/program.c', 'durable/run.c', 'durable/strikes.c', 'seeds.c',
   link_args: '-Wl,--wrap=cn_observe_conf,--wrap=cn_observe_event',
   dependencies: [dep_sim, dep_durable, dep_simfs, dep_coronet_status])

@@ -32,6 +32,7 @@ static const struct verb {
 	{"create", cn_replica_cmd_create, "", DIRECTORY},
 	{"add", cn_replica_cmd_add, "t", ID},
 	{"remove", cn_replica_cmd_remove, "t", ID},
+	{"check", cn_replica_cmd_check, "t", NOTHING},
 	{"verify", cn_replica_cmd_verify, "", NOTHING},
 	{"dump", cn_replica_cmd_dump, "fs", NOTHING},
 	{"recover", cn_replica_cmd_recover, "oy", NOTHING},
@@ -146,7 +147,13 @@ int cn_cmd_replica(int argc, char **argv)
 {
 	for (size_t i = 0; argc >= 2 && i < CN_ARRAY_LEN(verbs); i++) {
 		if (strcmp(argv[1], verbs[i].name) == 0) {
-			return run(&verbs[i], argc - 1, argv + 1);
+			const int status = run(&verbs[i], argc - 1, argv + 1);
+
+			/* The usual status of a wrong command line would mean a difference. */
+			return status == CN_CMD_USAGE && verbs[i].run == cn_replica_cmd_check
+				       ? cn_replica_cmd_fail("usage: coronet replica check "
+							     "[--timeout SECONDS] GROUP")
+				       : status;
 		}
 	}
 	return CN_CMD_USAGE;

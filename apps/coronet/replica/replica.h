@@ -6,6 +6,8 @@
 #include "ipc-shm/replication/disk_log/offline.h"
 #include "rings/base/time.h"
 
+#include <coronet/group.h>
+
 #define CN_TIME_TEXT_MAX   40u                       /**< [bytes] */
 #define CN_VOTERS_TEXT_MAX (12u * CN_VOTERS_MAX + 1) /**< [bytes] */
 
@@ -30,6 +32,9 @@ int cn_replica_cmd_add(const struct cn_replica_args *args);
 /** `coronet replica remove`. @return see above @role any */
 int cn_replica_cmd_remove(const struct cn_replica_args *args);
 
+/** `coronet replica check`. @return see above @role any */
+int cn_replica_cmd_check(const struct cn_replica_args *args);
+
 /** `coronet replica verify`. @return see above @role any */
 int cn_replica_cmd_verify(const struct cn_replica_args *args);
 
@@ -38,6 +43,17 @@ int cn_replica_cmd_dump(const struct cn_replica_args *args);
 
 /** `coronet replica recover`. @return see above @role any */
 int cn_replica_cmd_recover(const struct cn_replica_args *args);
+
+/* member.c */
+
+#define CN_REPLICA_CMD_EVENTS 64u /**< of one poll */
+
+/** Joins as a member that gets the replicas' messages. @return false, after a message @role any */
+CN_MUST_CHECK bool cn_replica_cmd_join(const char *name, coronet_group_t *ret);
+
+/** Takes events, or else waits up to 100 ms for some. @return as coronet_poll() @role any */
+CN_MUST_CHECK cs_error_t cn_replica_cmd_poll(
+	coronet_group_t group, struct coronet_event ret[CN_REPLICA_CMD_EVENTS], size_t *ret_n);
 
 /* output.c */
 

@@ -16,7 +16,6 @@
 #include <unistd.h>
 
 #define REPEAT_NS CN_MS(500)
-#define EVENTS    64u
 
 struct change {
 	const struct cn_replica_args *args;
@@ -26,20 +25,6 @@ struct change {
 	bool is_alone;                 /**< the group has no other member */
 	cn_ns deadline;
 };
-
-static bool is_busy(struct cn_group *group)
-{
-	(void)group;
-	return false;
-}
-
-static void close_layer(struct cn_group *group)
-{
-	(void)group;
-}
-
-/** Only a group with a layer hands out the replicas' messages. */
-static const struct cn_group_layer pass_through = {cn_group_poll, is_busy, close_layer};
 
 static bool is_settled(const struct change *change)
 {
@@ -86,20 +71,16 @@ static cs_error_t pursue(struct change *change)
 
 	change->deadline = cn_clock_now() + change->args->timeout_ns;
 	while (err == CS_OK && !is_settled(change) && cn_clock_now() < change->deadline) {
-		struct coronet_event events[EVENTS];
+		struct coronet_event events[CN_REPLICA_CMD_EVENTS];
 		size_t n = 0;
 
 		if (cn_clock_now() >= send_at) {
 			send_at = cn_clock_now() + REPEAT_NS;
 			err = send_request(change);
 		}
-		err = err != CS_OK ? err : coronet_poll(change->group, events, EVENTS, &n);
+		err = err != CS_OK ? err : cn_replica_cmd_poll(change->group, events, &n);
 		for (size_t i = 0; i < n && !is_settled(change); i++) {
 			handle(change, &events[i]);
-		}
-		if (err == CS_OK && n == 0) {
-			err = coronet_wait(change->group, 100);
-			err = err == CS_ERR_TIMEOUT || err == CS_ERR_INTERRUPT ? CS_OK : err;
 		}
 	}
 	cn_replica_cmd_progress_end();
@@ -149,13 +130,11 @@ static int resize(const struct cn_replica_args *args, enum cn_durable_change kin
 {
 	struct change change = {.args = args,
 		.request = {kind, args->id, .nonce = cn_clock_now() ^ (uint64_t)getpid() << 32}};
-	cs_error_t err = coronet_join(args->target, &change.group);
+	cs_error_t err;
 
-	if (err != CS_OK) {
-		return cn_replica_cmd_fail("cannot join the group \"%s\": %s%s", args->target,
-			cs_strerror(err), err == CS_ERR_LIBRARY ? "; is coronetd running?" : "");
+	if (!cn_replica_cmd_join(args->target, &change.group)) {
+		return CN_CMD_FAILED;
 	}
-	cn_group_get(change.group)->layer = &pass_through;
 	/* This member gets all writes too, and must not slow them if it is stopped. */
 	err = cn_group_options(cn_group_get(change.group), CN_GROUP_NO_BACKPRESSURE);
 	err = err != CS_OK ? err : pursue(&change);

@@ -115,7 +115,7 @@ groups:
         annotations:
           summary: >-
             The replica of {{ $labels.group }} on node {{ $labels.node }} warns of its disk, its
-            program, its clock or a second history. Run coronet diagnose.
+            program, its state, its clock or a second history. Run coronet diagnose.
 
       - alert: CoronetReplicaDiskLow
         expr: coronet_replica_disk_free_bytes < coronet_replica_disk_bytes

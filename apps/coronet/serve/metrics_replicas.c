@@ -25,7 +25,7 @@ static const struct family of_group[N_OF_GROUP] = {
 };
 
 /** Those from DISK on exist for durable replicas only, and from SYNC on since release 0.4.0. */
-enum { STATE, INDEX, LAG, DISK, DISK_FREE, SYNC, SKEW, WARNING, N_OF_REPLICA };
+enum { STATE, INDEX, LAG, DISK, DISK_FREE, SYNC, SKEW, WARNING, DIFFERS, N_OF_REPLICA };
 
 static const struct family of_replica[N_OF_REPLICA] = {
 	[STATE] = {"replica_state", "1 for the state that the replica is in."},
@@ -36,6 +36,7 @@ static const struct family of_replica[N_OF_REPLICA] = {
 	[SYNC] = {"replica_sync_seconds", "Time of the replica's last sync, or of one that hangs."},
 	[SKEW] = {"replica_clock_skew_seconds", "Lead of the replica's clock over its group's."},
 	[WARNING] = {"replica_warning", "1 if coronet diagnose has a warning of the replica."},
+	[DIFFERS] = {"replica_differs", "1 if the replica's state differed at its last check."},
 };
 
 static void print_group(const struct cn_replica_group *g, unsigned family, FILE *out)
@@ -62,7 +63,8 @@ static void print_replica(const struct cn_status *s, const struct cn_replica_gro
 		[DISK_FREE] = (double)r->disk_free,
 		[SYNC] = (double)health->sync_ns / (double)CN_SEC(1),
 		[SKEW] = (double)health->skew_ns / (double)CN_SEC(1),
-		[WARNING] = cn_replica_query_warning(s, r) != CN_WARNING_NONE};
+		[WARNING] = cn_replica_query_warning(s, r) != CN_WARNING_NONE,
+		[DIFFERS] = cn_replica_query_warning(s, r) == CN_WARNING_DIFFERS};
 	char node[sizeof "4294967295"];
 	char pid[sizeof "4294967295"];
 

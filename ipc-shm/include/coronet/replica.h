@@ -139,6 +139,14 @@ struct coronet_replica_config {
 	uint64_t retention;
 	/** For coronet_replica_read(): the outcome of each read, once and in order. */
 	void (*readable)(void *context, uint64_t number, cs_error_t result);
+	/**
+	 * Optional, for `coronet replica check` of durable replicas. Sets *digest to a hash of one
+	 * part of the present state; equal parts must give equal hashes. A small state is all in
+	 * part 0. A large one, which would hold up the poll, sets *next to the next higher part
+	 * that is not empty; any part may be asked for. Both begin as 0. Returns false if it
+	 * cannot.
+	 */
+	bool (*digest)(void *context, uint64_t part, uint64_t *digest, uint64_t *next);
 };
 
 /**

@@ -12,8 +12,9 @@
 #define DEFAULT_TIMEOUT_MS 10000u
 /** Between two attempts to join again. */
 #define REJOIN_INTERVAL CN_MS(10)
-/** The size of the settings in programs that were built against release 0.2.0 [bytes]. */
+/** The size of the settings in programs that were built against 0.2.0 and 0.3.0 [bytes]. */
 #define CONFIG_SIZE_0_2 offsetof(struct coronet_replica_config, directory)
+#define CONFIG_SIZE_0_3 offsetof(struct coronet_replica_config, digest)
 
 bool cn_replica_send_parts(struct cn_group *g, uint8_t kind, enum coronet_guarantee guarantee,
 	const struct cn_replica_part parts[2])
@@ -87,8 +88,8 @@ static const char *fault_of(const struct coronet_replica_config *c)
 	}
 	if (c->apply == NULL || c->snapshot_begin == NULL || c->snapshot_read == NULL ||
 		c->snapshot_end == NULL || c->restore_begin == NULL || c->restore_chunk == NULL) {
-		return "A callback is missing; only done(), restore_end() and readable() are "
-		       "optional.";
+		return "A callback is missing; only done(), restore_end(), readable() and "
+		       "digest() are optional.";
 	}
 	if (c->directory == NULL) {
 		return c->no_sync || c->own_state || c->id != 0
@@ -123,7 +124,8 @@ CN_PUBLIC cs_error_t coronet_replicate(
 	if (g == NULL) {
 		return CS_ERR_BAD_HANDLE;
 	}
-	if (config == NULL || (config->size != sizeof c && config->size != CONFIG_SIZE_0_2)) {
+	if (config == NULL || (config->size != sizeof c && config->size != CONFIG_SIZE_0_2 &&
+				      config->size != CONFIG_SIZE_0_3)) {
 		return cn_replica_refuse(g, CS_ERR_INVALID_PARAM,
 			"The settings' `size` is not one that this library knows.");
 	}

@@ -232,6 +232,14 @@ static void warn(struct text t, const struct cn_replica_base *r, const struct cn
 			"Synchronise the hosts' clocks.",
 			(double)s->skew_ns / (double)CN_SEC(1));
 		break;
+	case CN_WARNING_DIFFERS:
+		add(t, "%s, and run `coronet replica check` again.",
+			s->difference == CN_DIFFERENCE_ODD
+				? "The state differed from the majority's at the last check. Start "
+				  "this replica without its files"
+				: "The states differed at the last check, and none had a majority. "
+				  "Start the wrong replicas without their files");
+		break;
 	case CN_WARNING_NONE:
 	case CN_WARNING_N:
 		break;

@@ -21,6 +21,7 @@ void cn_durable_discard_state(struct cn_durable *d)
 	a->point = (struct cn_log_point){0};
 	a->last_write = a->skip_to = a->stored = 0;
 	d->snapshot.planned = false;
+	cn_durable_skip_digests(d);
 }
 
 bool cn_durable_roll_back(struct cn_durable *d, uint64_t index)
@@ -67,6 +68,12 @@ static void apply_entry(struct cn_durable *d, const struct cn_entry *e)
 	struct coronet_write w;
 
 	cn_assert(e->index == a->point.index + 1);
+	if (CN_UNLIKELY(d->digests.n_open != 0)) {
+		cn_durable_take_digests(d);
+		if (!cn_durable_alive(d)) {
+			return;
+		}
+	}
 	a->point = cn_entry_point(e);
 	a->applied_len += cn_entry_size(e->len);
 	if (e->kind == CN_ENTRY_VOTERS) {

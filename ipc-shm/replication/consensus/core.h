@@ -3,6 +3,7 @@
 #ifndef CN_DURABLE_CORE_H
 #define CN_DURABLE_CORE_H
 
+#include "ipc-shm/replication/consensus/digest.h"
 #include "ipc-shm/replication/consensus/reports.h"
 #include "rings/base/assert.h"
 #include "rings/base/mutant.h"
@@ -39,6 +40,7 @@ struct cn_durable {
 	struct cn_durable_reports reports;
 	struct cn_durable_group group;
 	struct cn_durable_election election;
+	struct cn_durable_digests digests;
 };
 
 static inline bool cn_durable_alive(const struct cn_durable *d)

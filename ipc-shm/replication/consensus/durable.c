@@ -231,7 +231,12 @@ void cn_durable_message(
 		d->n_refused++;
 	} else if (m.header.kind == CN_DURABLE_REQUEST) {
 		cn_durable_on_request(d, &m);
-	} else if (cn_durable_admit(d, sender, &m.header, &new_sender)) {
+	} else if (m.header.kind == CN_DURABLE_CHECK) {
+		cn_durable_on_check(d, &m);
+	} else if (m.header.kind == CN_DURABLE_VERDICTS) {
+		cn_durable_on_verdicts(d, &m);
+	} else if (m.header.kind != CN_DURABLE_DIGEST &&
+		   cn_durable_admit(d, sender, &m.header, &new_sender)) {
 		dispatch(d, sender, &m, new_sender);
 	}
 }
@@ -247,7 +252,7 @@ cn_ns cn_durable_tick(struct cn_durable *d, cn_ns now)
 		cn_durable_writes_tick, cn_durable_reads_tick, cn_durable_reports_tick,
 		cn_durable_group_tick, cn_durable_election_tick, cn_durable_voters_tick,
 		cn_durable_donor_tick, cn_durable_receiver_tick, cn_durable_snapshot_tick,
-		cn_durable_log_tick, cn_durable_health_tick};
+		cn_durable_log_tick, cn_durable_health_tick, cn_durable_digest_tick};
 
 	cn_assert(!d->ticking);
 	d->now = now;

@@ -80,6 +80,13 @@ struct cn_durable_counters {
 	uint64_t disk_failures;     /**< requests that met damage or an I/O error */
 };
 
+/** What `coronet replica check` has found out about a replica's state. The numbers travel. */
+enum cn_durable_difference {
+	CN_DIFFERENCE_NONE = 0,
+	CN_DIFFERENCE_UNDECIDED = 1, /**< the digests differ, and none has a majority */
+	CN_DIFFERENCE_ODD = 2        /**< a majority of the voters has another digest */
+};
+
 /** All that a status, a report or a sentence about a replica needs. */
 struct cn_durable_status {
 	struct coronet_replica_status base; /**< complete, with `reason` */
@@ -101,6 +108,7 @@ struct cn_durable_status {
 	bool outdated;               /**< no log that is here reaches `commit` */
 	const char *failed_callback; /**< its name, or NULL */
 	bool waits_for_disk;         /**< `wait_ns` is long enough for the peers to know at once */
+	enum cn_durable_difference difference;
 	/* As in struct cn_replica_report. */
 	struct cn_commit_point commit;
 	uint64_t clock_ns;

@@ -141,10 +141,13 @@ void cn_durable_describe_health(const struct cn_durable *d, struct cn_durable_st
 	ret->wait_ns = waited(d);
 	ret->waits_for_disk = ret->wait_ns >= d->host.limits.first_timeout / 4;
 	ret->failed_callback = d->health.failed_callback;
+	ret->difference = cn_durable_own_difference(d);
 	ret->warning = slowness(d);
 	ret->is_copy &= ret->warning == CN_WARNING_NONE || CN_MUTANT(durable_slow_is_copy);
 	if (d->group.foreign_serves && cn_durable_serving(d)) {
 		ret->warning = CN_WARNING_TWO_GROUPS;
+	} else if (ret->difference != CN_DIFFERENCE_NONE) {
+		ret->warning = CN_WARNING_DIFFERS;
 	} else if (ret->warning == CN_WARNING_NONE) {
 		ret->warning = lesser_warning(d, ret->skew_ns);
 	}

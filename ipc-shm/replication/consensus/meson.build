@@ -1,8 +1,8 @@
 # The protocol of durable replicas. It is sans-I/O, so the simulator links it too.
 durable_lib = static_library('durable',
-  'apply.c', 'catch_up.c', 'donor.c', 'durable.c', 'election.c', 'group.c', 'health.c',
-  'history.c', 'log.c', 'median.c', 'queue.c', 'reads.c', 'receiver.c', 'recover.c', 'reports.c',
-  'snapshot.c', 'status.c', 'tally.c', 'voters.c', 'wire.c', 'writes.c',
+  'apply.c', 'catch_up.c', 'comparison.c', 'digest.c', 'donor.c', 'durable.c', 'election.c',
+  'group.c', 'health.c', 'history.c', 'log.c', 'median.c', 'queue.c', 'reads.c', 'receiver.c',
+  'recover.c', 'reports.c', 'snapshot.c', 'status.c', 'tally.c', 'voters.c', 'wire.c', 'writes.c',
   include_directories: replica_inc,
   gnu_symbol_visibility: 'hidden',
   pic: true)

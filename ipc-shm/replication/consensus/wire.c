@@ -8,6 +8,8 @@ _Static_assert(sizeof(struct cn_durable_header) == 32, "wire layout");
 _Static_assert(sizeof(struct cn_durable_answer) == 368, "wire layout");
 _Static_assert(sizeof(struct cn_durable_chunk) == 240, "wire layout");
 _Static_assert(sizeof(struct cn_durable_reply) == 176, "wire layout");
+_Static_assert(sizeof(struct cn_durable_digest) == 344, "wire layout");
+_Static_assert(sizeof(struct cn_durable_verdict) == 16, "wire layout");
 _Static_assert(offsetof(struct cn_durable_msg, propose) == 32, "wire layout");
 
 size_t cn_durable_wire_head_len(enum cn_durable_kind kind)
@@ -26,6 +28,9 @@ size_t cn_durable_wire_head_len(enum cn_durable_kind kind)
 		[CN_DURABLE_CANCEL] = sizeof(struct cn_durable_pull),
 		[CN_DURABLE_REQUEST] = sizeof(struct cn_durable_request),
 		[CN_DURABLE_REPLY] = sizeof(struct cn_durable_reply),
+		[CN_DURABLE_CHECK] = sizeof(struct cn_durable_check_request),
+		[CN_DURABLE_DIGEST] = sizeof(struct cn_durable_digest),
+		[CN_DURABLE_VERDICTS] = 0,
 	};
 
 	return sizeof(struct cn_durable_header) + lens[kind];
@@ -91,6 +96,34 @@ static bool valid_entries(const struct cn_durable_msg *m)
 	return m->len <= CN_ENTRY_SIZE_MAX;
 }
 
+static bool valid_digest(const struct cn_durable_digest *d)
+{
+	return d->result >= CN_DIGEST_DONE && d->result <= CN_DIGEST_FAILED &&
+	       valid_point(&d->point) && valid_voters(&d->voters, 0) &&
+	       d->present.n <= CN_VOTERS_MAX &&
+	       (d->next_part == 0 || d->next_part > d->request.part);
+}
+
+static bool valid_verdicts(const struct cn_durable_msg *m)
+{
+	struct cn_rd r = cn_rd_init(m->data, m->len, false);
+	struct cn_durable_verdict v;
+
+	do {
+		cn_rd_copy(&r, &v, sizeof v);
+		if (!cn_rd_ok(&r) || v.id == 0 || v.difference > CN_DIFFERENCE_ODD) {
+			return false;
+		}
+	} while (cn_rd_left(&r) != 0);
+	return m->len / sizeof v <= (size_t)CN_DURABLE_VERDICTS_MAX;
+}
+
+static bool valid_sender(const struct cn_durable_header *h)
+{
+	return (h->id != 0 && h->incarnation != 0) || h->kind == CN_DURABLE_REQUEST ||
+	       h->kind == CN_DURABLE_CHECK || h->kind == CN_DURABLE_VERDICTS;
+}
+
 static bool valid_body(const struct cn_durable_msg *m)
 {
 	switch (m->header.kind) {
@@ -116,6 +149,10 @@ static bool valid_body(const struct cn_durable_msg *m)
 	case CN_DURABLE_REPLY:
 		return m->len == 0 && valid_voters(&m->reply.voters, 1) &&
 		       m->reply.outcome >= CN_DURABLE_DONE && m->reply.outcome <= CN_DURABLE_LIMIT;
+	case CN_DURABLE_DIGEST:
+		return m->len == 0 && valid_digest(&m->digest);
+	case CN_DURABLE_VERDICTS:
+		return valid_verdicts(m);
 	default:
 		return m->len == 0;
 	}
@@ -128,7 +165,7 @@ bool cn_durable_wire_decode(const void *data, size_t len, struct cn_durable_msg 
 
 	cn_rd_copy(&r, h, sizeof *h);
 	if (h->magic != CN_DURABLE_MAGIC || h->kind == 0 || h->kind >= CN_DURABLE_N_KINDS ||
-		(h->kind != CN_DURABLE_REQUEST && (h->id == 0 || h->incarnation == 0))) {
+		!valid_sender(h)) {
 		return false;
 	}
 	cn_rd_copy(&r, (uint8_t *)ret + sizeof *h, cn_durable_wire_head_len(h->kind) - sizeof *h);

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The ordered messages and the progress record of durable replicas. A message is a header, the
- * struct of its kind, and for three kinds data. The structs have no padding and travel as they are.
+ * struct of its kind, and for four kinds data. The structs have no padding and travel as they are.
  * The log's checksums depend on the byte order, so a replica of the other order is refused.
  */
 #ifndef CN_DURABLE_WIRE_H
 #define CN_DURABLE_WIRE_H
 
 #include "ipc-shm/replication/consensus/admin.h"
+#include "ipc-shm/replication/consensus/digest_wire.h"
 
 /** Begins each message and record; another layout takes another number. */
 #define CN_DURABLE_MAGIC 0xD701u
@@ -29,6 +30,9 @@ enum cn_durable_kind {
 	CN_DURABLE_CANCEL,
 	CN_DURABLE_REQUEST, /**< from any member; its header has only magic and kind */
 	CN_DURABLE_REPLY,
+	CN_DURABLE_CHECK, /**< from any member, as REQUEST */
+	CN_DURABLE_DIGEST,
+	CN_DURABLE_VERDICTS, /**< from a replica; or with the id 0, and a nonce as incarnation */
 	CN_DURABLE_N_KINDS
 };
 
@@ -132,6 +136,8 @@ struct cn_durable_msg {
 		struct cn_durable_chunk chunk;
 		struct cn_durable_request request;
 		struct cn_durable_reply reply;
+		struct cn_durable_check_request check;
+		struct cn_durable_digest digest;
 	};
 	const uint8_t *data; /**< [len] aligned to 8 */
 	size_t len;

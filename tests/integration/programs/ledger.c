@@ -9,10 +9,12 @@
  *
  * WRITER is unique to the process. The names are dir, id, no_sync, retention, bootstrap, backlog
  * and timeout_ms, as in the settings; size (of the longest write); own (a file for its own
- * state); load_ms (what a restore takes); rejects (a file: while it exists, restores fail); and
- * conf and engines, for an embedded node. The commands are those of console.h, and `dump FILE`.
+ * state); load_ms (what a restore takes); rejects (a file: while it exists, restores fail); digest
+ * (`fails`, or `none` for the settings' size of release 0.3.0); and conf and engines, for an
+ * embedded node. The commands are those of console.h, and `dump FILE`.
  */
 #include "apps/examples/console.h"
+#include "rings/base/hash.h"
 
 #include <fcntl.h>
 #include <inttypes.h>
@@ -254,6 +256,15 @@ static void restore_end(void *context)
 		"the index of a snapshot");
 }
 
+static bool digest(void *context, uint64_t part, uint64_t *sum, uint64_t *next)
+{
+	(void)context;
+	require(!restoring && part == 0, "a digest during a restore, or of another part");
+	*sum = cn_hash(CN_HASH_INIT, ids, 8 * n_ids);
+	*next = 0;
+	return text("digest") == NULL;
+}
+
 static cs_error_t command(const char *line, uint64_t *number)
 {
 	FILE *f = strncmp(line, "dump ", 5) == 0 ? fopen(line + 5, "we") : NULL;
@@ -322,7 +333,8 @@ int main(int argc, char **argv)
 		.snapshot_end = snapshot_end,
 		.restore_begin = restore_begin,
 		.restore_chunk = restore_chunk,
-		.restore_end = restore_end};
+		.restore_end = restore_end,
+		.digest = digest};
 	cs_error_t rc;
 
 	require(argc >= 4, "usage: ledger WITNESS WRITER REPLICAS [NAME=VALUE...]");
@@ -341,6 +353,9 @@ int main(int argc, char **argv)
 	config.timeout_ms = (uint32_t)number_of("timeout_ms");
 	config.retention = number_of("retention");
 	config.own_state = text("own") != NULL;
+	if (text("digest") != NULL && strcmp(text("digest"), "none") == 0) {
+		config.size = offsetof(struct coronet_replica_config, digest);
+	}
 	durable = config.directory != NULL;
 	if (config.own_state) {
 		load_own(text("own"));

@@ -125,6 +125,11 @@ static bool settle(bool may_be_too_few)
 	return false;
 }
 
+bool ending_settle(void)
+{
+	return settle(true);
+}
+
 static void revive(void)
 {
 	run.donor_hangs = false;
@@ -205,5 +210,8 @@ void ending_run(void)
 	if (settle_all()) {
 		run.marks[MARK_CONVERGED]++;
 		run.marks[MARK_CREATED] += run.created;
+		if (run.compares) {
+			compare_end();
+		}
 	}
 }

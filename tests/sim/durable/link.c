@@ -97,7 +97,8 @@ void link_keep(struct slot *s)
 static void note_message(const struct slot *s, const struct event *e)
 {
 	static const char *const kinds[] = {"", "PROPOSE", "ANSWER", "NOTICE", "WRITES", "READ",
-		"VOTERS", "FETCH", "ENTRIES", "PULL", "CHUNK", "CANCEL", "REQUEST", "REPLY"};
+		"VOTERS", "FETCH", "ENTRIES", "PULL", "CHUNK", "CANCEL", "REQUEST", "REPLY",
+		"CHECK", "DIGEST", "VERDICTS"};
 	const uint64_t *fields = e->data + sizeof(struct cn_durable_header) / sizeof(uint64_t);
 	struct cn_durable_msg m;
 
@@ -133,6 +134,7 @@ static void handle(struct slot *s, const struct event *e)
 	case MESSAGE:
 		cn_durable_message(s->d, e->sender, e->data, e->len);
 		note_message(s, e);
+		compare_message(s, e->data, e->len);
 		if (s->d->n_rollbacks != n_rollbacks) {
 			check_rollback(s);
 		}

@@ -34,6 +34,9 @@
 	X(NOT_STOPPED, "stops that it refused") \
 	X(SLOW, "runs whose disks all became slower than the timeout") \
 	X(STATE_LOST, "programs that lost their own state") \
+	X(EQUAL, "replicas that a check found equal amid faults") \
+	X(OMITTED, "replicas that a check could not compare") \
+	X(NAMED, "differences that were named, outlasted a restart, and were repaired") \
 	X(CONVERGED, "runs that ended with all replicas equal and writing") \
 	X(UNKNOWN, "writes reported as unknown after a snapshot") \
 	X(ROLLBACK, "runs with a reported loss, without syncs") \

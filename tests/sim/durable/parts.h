@@ -41,6 +41,8 @@ bool reports_allow_stop(const struct slot *victim, cn_ns since);
 /* ending.c */
 /** Runs on after the faults, and judges. */
 void ending_run(void);
+/** Runs until all live replicas agree. @return false if they are too few */
+bool ending_settle(void);
 /** Counts starts and failed requests; damage that was hidden so far adds to them. */
 uint64_t ending_n_incidents(void);
 bool ending_is_live(const struct slot *s);
@@ -85,6 +87,15 @@ struct state program_initial(const struct slot *s);
 void admin_begin(void);
 /** Checks a set that this replica offers. */
 void admin_check(const struct slot *s, const struct cn_durable_new_voters *offer);
+
+/* compare.c */
+void compare_begin(void);
+/** The program's digest(). */
+bool compare_digest(void *context, uint64_t part, uint64_t *digest, uint64_t *next);
+/** This replica has read an ordered message. */
+void compare_message(const struct slot *s, const void *data, size_t len);
+/** Plants a difference among replicas that all agree. */
+void compare_end(void);
 
 /* strikes.c */
 void strikes_begin(void);

@@ -264,6 +264,7 @@ void program_start(struct slot *s, struct coronet_replica_config *config)
 	config->restore_begin = restore_begin;
 	config->restore_chunk = restore_chunk;
 	config->restore_end = restore_end;
+	config->digest = compare_digest;
 }
 
 static void read_one(struct slot *s)

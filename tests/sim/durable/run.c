@@ -337,6 +337,10 @@ void cn_durable_run(uint64_t seed, bool verbose, uint64_t *marks, struct cn_chec
 	}
 	cn_faults_begin(run.sim->faults);
 	strikes_begin();
+	run.compares = seed % 4 == 3;
+	if (run.compares) {
+		compare_begin();
+	}
 	if (run.resized) {
 		admin_begin();
 	}

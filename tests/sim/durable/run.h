@@ -11,6 +11,7 @@
  *   disk.c     executes the store's requests, after a delay
  *   program.c  the replicated program, and the predicates on what it sees
  *   admin.c    changes of the set, and the predicate on them
+ *   compare.c  `coronet replica check`, and the predicate on its verdicts
  *   strikes.c  faults of processes, power and disks
  *
  * D1: no acknowledged write is lost. D2: all replicas apply the same write, with the same time, at
@@ -20,7 +21,7 @@
  * answer rests on a stored promise of its own, and an unmarked one has all that its replica has
  * ever applied. D9: a stop that `ok-to-stop` allows leaves a group that writes. D10: one wrong
  * clock does not move the log's time. D11: slow disks cause no elections. D12: no second group
- * begins.
+ * begins. D13: a check names the replica that differs, and no other.
  */
 #ifndef CN_SIM_DURABLE_RUN_H
 #define CN_SIM_DURABLE_RUN_H
@@ -160,6 +161,7 @@ struct run {
 	struct cn_durable_limits limits;
 	uint64_t retention;
 	bool no_sync, own_state, created, resized;
+	bool compares;    /**< `coronet replica check` runs */
 	bool harsh;       /**< a majority's disks may be harmed */
 	bool donor_hangs; /**< the first that is asked after the other faults, for good */
 	uint32_t strikes; /**< bits of enum strike */

@@ -1,0 +1,150 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Digests of the program's state, and the verdicts on them. A request is ordered among the writes,
+ * so it names the same entry at every replica, and none has applied a later one. Nothing is stored:
+ * a replica that restarts learns its verdict again from its peers.
+ */
+#include "ipc-shm/replication/consensus/digest.h"
+
+#include "ipc-shm/replication/consensus/parts.h"
+
+static void close_check(struct cn_durable_digests *all, uint32_t idx)
+{
+	all->n_open--;
+	memmove(all->open + idx, all->open + idx + 1, (all->n_open - idx) * sizeof *all->open);
+}
+
+void cn_durable_on_check(struct cn_durable *d, const struct cn_durable_msg *m)
+{
+	struct cn_durable_digests *all = &d->digests;
+
+	if (all->n_open == CN_DURABLE_CHECKS_MAX) {
+		close_check(all, 0);
+	}
+	all->open[all->n_open++] = (struct cn_durable_open_check){
+		.reply = {.request = m->check,
+			.point = d->history.head,
+			.voters = *cn_durable_known_voters(d),
+			.present = cn_durable_present(d),
+			.result = d->config.digest == NULL ? CN_DIGEST_NO_CALLBACK
+				  : cn_durable_in_epoch(d) ? CN_DIGEST_BEHIND
+							   : CN_DIGEST_WAITING}};
+}
+
+static enum cn_digest_result take(struct cn_durable *d, struct cn_durable_digest *r)
+{
+	const bool is_there = cn_durable_same_point(&d->apply.point, &r->point) ||
+			      CN_MUTANT(durable_digests_at_once);
+
+	if (cn_durable_held(d) > r->point.index) {
+		return CN_DIGEST_SKIPPED;
+	}
+	if (!is_there || d->apply.phase != CN_STATE_WHOLE) {
+		return cn_durable_epoch_is(d, r->point.epoch) ? CN_DIGEST_BEHIND
+							      : CN_DIGEST_WAITING;
+	}
+	if (!d->config.digest(d->config.context, r->request.part, &r->value, &r->next_part) ||
+		(r->next_part != 0 && r->next_part <= r->request.part)) {
+		r->next_part = 0;
+		return CN_DIGEST_FAILED;
+	}
+	return CN_DIGEST_DONE;
+}
+
+void cn_durable_take_digests(struct cn_durable *d)
+{
+	for (uint32_t i = 0; i < d->digests.n_open && cn_durable_alive(d); i++) {
+		struct cn_durable_digest *r = &d->digests.open[i].reply;
+
+		if (r->result == CN_DIGEST_BEHIND) {
+			r->result = take(d, r);
+		}
+	}
+}
+
+/* Even a snapshot before the entry may hold later writes: a volume's is read from the live file. */
+void cn_durable_skip_digests(struct cn_durable *d)
+{
+	for (uint32_t i = 0; i < d->digests.n_open; i++) {
+		if (d->digests.open[i].reply.result == CN_DIGEST_BEHIND) {
+			d->digests.open[i].reply.result = CN_DIGEST_SKIPPED;
+		}
+	}
+}
+
+static void keep(struct cn_durable_digests *all, const struct cn_durable_verdict *v, bool repeated)
+{
+	struct cn_durable_verdict *oldest = all->verdicts;
+
+	for (uint32_t i = 0; i < all->n_verdicts; i++) {
+		struct cn_durable_verdict *kept = &all->verdicts[i];
+
+		if (kept->id == v->id) {
+			*kept = repeated && kept->epoch >= v->epoch ? *kept : *v;
+			return;
+		}
+		oldest = kept->epoch < oldest->epoch ? kept : oldest;
+	}
+	if (!repeated && v->difference == CN_DIFFERENCE_NONE) {
+		return; /* so a group that has never differed repeats nothing */
+	}
+	if (all->n_verdicts < CN_DURABLE_VERDICTS_MAX) {
+		all->verdicts[all->n_verdicts++] = *v;
+	} else {
+		*oldest = *v;
+	}
+}
+
+void cn_durable_on_verdicts(struct cn_durable *d, const struct cn_durable_msg *m)
+{
+	struct cn_durable_verdict v;
+
+	if (cn_durable_established(d) &&
+		!cn_durable_same_group(m->header.group, d->log.state.group)) {
+		return;
+	}
+	for (size_t at = 0; at < m->len; at += sizeof v) {
+		memcpy(&v, m->data + at, sizeof v);
+		keep(&d->digests, &v, m->header.id != 0);
+	}
+}
+
+enum cn_durable_difference cn_durable_own_difference(const struct cn_durable *d)
+{
+	for (uint32_t i = 0; i < d->digests.n_verdicts; i++) {
+		if (d->digests.verdicts[i].id == d->log.state.replica) {
+			return d->digests.verdicts[i].difference;
+		}
+	}
+	return CN_DIFFERENCE_NONE;
+}
+
+void cn_durable_digest_tick(struct cn_durable *d)
+{
+	struct cn_durable_digests *all = &d->digests;
+
+	cn_durable_take_digests(d);
+	for (uint32_t i = all->n_open; i-- > 0;) {
+		struct cn_durable_open_check *c = &all->open[i];
+
+		if (c->sent != c->reply.result &&
+			!cn_durable_send(d, CN_DURABLE_DIGEST,
+				&(struct cn_durable_msg){.digest = c->reply})) {
+			return;
+		}
+		c->sent = c->reply.result;
+		if (c->sent != CN_DIGEST_BEHIND) {
+			close_check(all, i);
+		}
+	}
+	/* Each replica that starts causes an election. */
+	if (all->n_verdicts != 0 && cn_durable_current(d) &&
+		all->repeated_epoch != d->election.epoch && !CN_MUTANT(durable_restart_acquits)) {
+		struct cn_durable_msg m = {.data = (const uint8_t *)all->verdicts,
+			.len = all->n_verdicts * sizeof *all->verdicts};
+
+		if (cn_durable_send(d, CN_DURABLE_VERDICTS, &m)) {
+			all->repeated_epoch = d->election.epoch;
+		}
+	}
+}

@@ -48,6 +48,13 @@ class Upgraded(Ledgers):
             with open(f"/proc/{self.running[node].process.pid}/maps", encoding="utf-8") as f:
                 expect(f"{tree.libdir}/libcoronet" in f.read(), "another library runs")
 
+    def check_beside_0_3_0(self):
+        """Node 2 has that release's program, and node 3 its library too."""
+        done = self.coronet(1, "replica", "check", f"--timeout={release.PATIENCE}", "ledger")
+        expect(done.returncode == 2
+               and "2: not compared: its program has no digest()" in done.stdout
+               and "3: not compared: its library is of release 0.3.0" in done.stdout, done)
+
 
 def node_by_node(args, **options):
     """While the second node is away, each write needs a disk of either version."""
@@ -58,6 +65,8 @@ def node_by_node(args, **options):
             group.working(*group.running)
             group.start_as(args.new, node)
             group.whole()
+            if node == 2 and args.old.name == "0.3.0":
+                group.check_beside_0_3_0()
         group.crash(*group.nodes)
         group.start()
         group.whole()

@@ -4,7 +4,7 @@
 moves back by a constraint; every node is stopped and started in turn; then cycles of crashes and
 stops. After each cycle all nodes are online for all nodes, the resource runs once, and all agree
 about the ring and the votes. --only corosync and --only mixed: on Debian's corosync, and on both
-in one ring."""
+in one ring. --only af_xdp: over DPDK on the nodes' own interfaces."""
 
 import os
 import shutil
@@ -206,7 +206,8 @@ def main():
     # To compare, and both in one ring: what the tests of the ring itself have shown before.
     if args.full or args.only:
         named += [("corosync", lambda _: whole([corosync], 5)),
-                  ("mixed", lambda _: whole([coronet, corosync], 5))]
+                  ("mixed", lambda _: whole([coronet, corosync], 5)),
+                  ("af_xdp", lambda _: whole([netns.CoronetXdp.of_build(args.build)], 5))]
     vsrun.parts(args, named)
     return 0
 

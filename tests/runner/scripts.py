@@ -25,6 +25,7 @@ OTHER_SUITE = {
     "vm/test_dlm.py": "vm-drivers",
     "vm/test_dpdk.py": "vm-drivers",
     "vm/test_vm.py": "vm-drivers",
+    "vm/test_xdp.py": "vm-drivers",
 }
 
 OTHER_SCHEDULE = {

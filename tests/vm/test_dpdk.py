@@ -84,12 +84,15 @@ class Ring:
         return {"CORONET_RUNTIME_DIR": f"/run/coronet-{self.model}-{i}",
                 "LD_LIBRARY_PATH": self.kind.libdir}
 
+    def argv(self, i):
+        """The command line of a daemon."""
+        folder = f"/run/share/{self.model}/n{i}"
+        return [self.kind.daemon, "-f", "-c", f"{folder}/conf", "-n", str(i), "-E",
+                f"{folder}/engines"]
+
     def start(self, i):
         """A daemon; the next one waits until this one's device is up."""
-        folder = f"/run/share/{self.model}/n{i}"
-        self.daemons[i] = self.g.popen(
-            [self.kind.daemon, "-f", "-c", f"{folder}/conf", "-n", str(i), "-E",
-             f"{folder}/engines"], env={**self.env(i), **self.watch})
+        self.daemons[i] = self.g.popen(self.argv(i), env={**self.env(i), **self.watch})
         deadline = time.monotonic() + PATIENCE
         while self.members(i) is None:
             if self.daemons[i].poll() is not None or time.monotonic() > deadline:

@@ -1,0 +1,109 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""AF_XDP on emulated virtio cards under the kernel's driver, with interfaces stacked on them.
+
+The nodes' addresses are on VLAN interfaces: node 1 names its card, node 2 its VLAN interface, and
+node 3 uses kernel sockets. A bond is refused.
+"""
+
+import os
+import signal
+
+import test_dpdk
+import vmtest
+from test_dpdk import NODES, PATIENCE
+
+import netns
+from checks import expect
+
+
+def inside(node):
+    return ["nsenter", f"--net=/run/netns/n{node}"]
+
+
+def ip(g, node, *commands):
+    return "".join(g.run([*inside(node), "ip", *command.split()]).text for command in commands)
+
+
+class Ring(test_dpdk.Ring):
+    """Each daemon is in the network namespace of its card. devices: by node, for AF_XDP."""
+
+    def __init__(self, g, build, name, devices):
+        self.devices = devices
+        super().__init__(g, build, name, None)
+
+    def conf(self, i):
+        device = self.devices.get(i)
+        text = netns.conf_text({n: f"10.77.0.{n}" for n in NODES}, "dpdk" if device else "udpu",
+                               {"token": self.token_ms, "idle": "block"})
+        if device:
+            text += f"dpdk {{\n\tmemory: 96\n\tport {{\n\t\tdevice: {device}\n\t}}\n}}\n"
+        return text
+
+    def argv(self, i):
+        return [*inside(i), *super().argv(i)]
+
+
+def hosts_answer(g):
+    ip(g, 3, "neigh flush all")
+    for node in (1, 2):
+        g.run([*inside(3), "busybox", "ping", "-c1", "-W30", f"10.77.0.{node}"])
+
+
+def vlan(g, build):
+    for i in NODES:
+        ip(g, i, "link set eth0 up", "link add link eth0 name eth0.12 up type vlan id 12",
+           f"addr add 10.77.0.{i}/24 dev eth0.12")
+    r = Ring(g, build, "vlan", {1: "eth0", 2: "eth0.12"})
+    try:
+        for i in NODES:
+            r.start(i)
+        r.wait(3, NODES)
+        hosts_answer(g)
+        r.daemons[2].signal(signal.SIGKILL)
+        r.wait(2, (1, 3))
+        hosts_answer(g)
+        r.start(2)
+        r.wait(3, NODES)
+        for client in [g.popen([os.path.join(build, "apps/bench/coronet-bench"), "integrity",
+                                "-m3", "-n500", "-s16-4K"], env=r.env(i)) for i in NODES]:
+            expect(client.wait(PATIENCE) == 0, client.text)
+        counts = [(r.counter(i, "dpdk.0.rx_slow_path"), r.counter(i, "dpdk.0.rx_packets"))
+                  for i in r.devices]
+        text = f"packets through the kernel, and in all: {counts}"
+        expect(all(slow < every / 4 for slow, every in counts), text)
+    finally:
+        r.stop()
+        for i in NODES:
+            ip(g, i, "link del eth0.12")
+    expect(not any("xdp" in ip(g, i, "link") for i in NODES), "an XDP program is left")
+    return text
+
+
+def bond(g, build):
+    ip(g, 1, "link set eth0 down", "link add bond0 type bond mode active-backup",
+       "link set eth0 master bond0", "link set bond0 up", "addr add 10.77.0.1/24 dev bond0")
+    for device in ("bond0", "eth0"):
+        r = Ring(g, build, f"bond-{device}", {1: device})
+        done = g.run(r.argv(1), env=r.env(1), check=False)
+        expect(done.status != 0 and "bond0 is no Ethernet card" in done.text, done.text)
+        expect("xdp" not in ip(g, 1, "link"), "an XDP program is left")
+
+
+def main():
+    args = vmtest.arguments(__doc__)
+    if not os.path.exists(os.path.join(args.build, "dataplane/transport/dpdk/xdp/filter.bpf.o")):
+        print("this build has no XDP program")
+        raise SystemExit(vmtest.NOT_RUN)
+    with vmtest.boot_or_skip(nics=["virtio"] * 3, modules=["8021q", "bonding"]) as g:
+        g.run(["vmctl", "bind", "kernel"])
+        for i, row in zip(NODES, g.run(["vmctl", "nics"]).text.splitlines()):
+            g.run(["ip", "netns", "add", f"n{i}"])
+            g.run(["ip", "link", "set", row.split()[-1], "netns", f"n{i}", "name", "eth0"])
+            ip(g, i, "link set lo up")
+        vmtest.parts(args, [("a VLAN", lambda: vlan(g, args.build)),
+                            ("a bond", lambda: bond(g, args.build))])
+
+
+if __name__ == "__main__":
+    main()

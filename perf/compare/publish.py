@@ -69,8 +69,9 @@ def pages(root: Path, found: Results) -> dict[str, str]:
     headline = (f"{image('headline', IMAGES)}\n\n{tables.markdown(charts.headline(found))}\n\n"
                 f"The hosts are network namespaces that share {machines(found).partition(',')[0]}. "
                 "Their devices are virtual (veth), and carry one\npacket at a time. The AF_XDP "
-                "rows are of two nodes in the clear, with hugepages. The others are of three "
-                "nodes on\nkernel sockets, encrypted as `coronet init` writes it. "
+                "rows are of two nodes in the clear, with hugepages; Aeron uses kernel sockets.\n"
+                "The others are of three nodes on kernel sockets, encrypted as `coronet init` "
+                "writes it.\n"
                 f"[Performance]({PAGE}) has the method and all figures.")
     headline += " † varied by more than 15 %.\n" if "†" in headline else "\n"
     return {PAGE: page, "README.md": head + begin + headline + rest[rest.index(END):],

@@ -55,7 +55,7 @@ static void check_card(
 	}
 	if (i->misses_queues) {
 		cn_xdp_interface_advise_queues(i, port, advice, sizeof advice);
-		cn_doctor_say(x, false, "%s", advice);
+		cn_doctor_say(x, true, "%s", advice);
 	}
 }
 
@@ -77,7 +77,7 @@ static void check_port(struct cn_doctor *x, const struct cn_conf *c, unsigned li
 	}
 	check_kernel(x, p->device);
 	if (rc != 0) {
-		cn_doctor_say(x, false, "%s", why);
+		cn_doctor_say(x, rc == -EPERM, "%s", why);
 	} else if (interface.mode != CN_XDP_UNFILTERED) {
 		check_card(x, &port, &interface);
 	}

@@ -158,8 +158,8 @@ static void settle_address(struct cn_conf_job *j, unsigned i)
 			p->address, i, node->text != NULL ? node->text : "-");
 		return;
 	}
-	/* A port on a kernel interface takes the kernel's prefix length when it starts. */
-	if (p->prefix_len == 0 && (p->device == NULL || !cn_device_name_is_interface(p->device))) {
+	/* An AF_XDP port takes the kernel's prefix length when it starts. */
+	if (p->prefix_len == 0 && (p->device == NULL || !cn_device_name_is_xdp(p->device))) {
 		p->prefix_len = p->addr.sa.sa_family == AF_INET ? PREFIX4 : PREFIX6;
 		cn_conf_job_warn(j,
 			port_key(i, p->address != NULL ? "address" : "device", key, sizeof key),

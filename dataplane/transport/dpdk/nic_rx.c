@@ -217,7 +217,8 @@ static struct cn_frame *take(struct cn_dpdk_port *p, struct rte_mbuf *m)
 		self, rte_pktmbuf_mtod(m, const uint8_t *), m->data_len, m->pkt_len, &pk, flags);
 	/* A stranger's fragments would take the places of the ring's. */
 	if (k == CN_NETWIRE_FRAGMENT && p->only_listed && find_source(p, &pk) == p->n_peers) {
-		k = CN_NETWIRE_DROP_source;
+		/* At a shared address they are the host's traffic, and no reason for a warning. */
+		k = p->host.conf.shares_address ? CN_NETWIRE_DROP_udp_port : CN_NETWIRE_DROP_source;
 	}
 	if (k == CN_NETWIRE_FRAGMENT) {
 		m = cn_fragment_in(p, m, &pk);

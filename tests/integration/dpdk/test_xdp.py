@@ -12,6 +12,7 @@ import subprocess
 import sys
 
 import harness  # noqa: F401
+import isolate
 import netns
 import test_dpdk
 import test_failover
@@ -46,6 +47,14 @@ import socket, sys
 out = socket.socket(type=socket.SOCK_DGRAM)
 for _ in range(5000):
     out.sendto(bytes(100), (sys.argv[1], 5405))
+"""
+FIREWALL = '__attribute__((section("xdp"))) int firewall() { return 2; }'
+# Redirects (helper 51) every packet to the first socket of an XSKMAP (type 17).
+TAKES_ALL = """
+struct { int (*type)[17], (*max_entries)[1], *key, *value; } xsks_map
+    __attribute__((section(".maps")));
+__attribute__((section("xdp"))) int all(void *ctx)
+{ return ((long (*)(void *, long, long))51)(&xsks_map, 0, 0); }
 """
 
 
@@ -155,16 +164,34 @@ def own_address(args):
     kind = xdp(args, "net_af_xdp0,iface=eth0", own_address=True, vlan=12)
     with pair(args, kind, kind) as run:
         for node in run.nodes:
-            ip(run, node, f"addr add 10.78.0.{node}/24 dev eth0")
+            ip(run, node, "link add link eth0 name host0 up type macvlan",
+               f"addr add 10.78.0.{node}/24 dev host0")
         with tcp_connection(run, "10.78.0.1"):
             expect(bypasses(run)["dpdk.0.rx_slow_path"] > 0, "ARP has not come by the slow path")
 
 
-def unused_interface(args):
-    """DPDK's own form and XDP program."""
-    with pair(args, xdp(args, "net_af_xdp0,iface=eth0", own_address=True)) as run:
+def compiled(source):
+    """The path of an XDP program."""
+    path = os.path.join(isolate.directory(), "program.o")
+    subprocess.run(["clang", "-target", "bpf", "-O2", "-g", "-xc", "-c", "-o", path, "-"],
+                   input=source, text=True, check=True)
+    return path
+
+
+def own_program(args):
+    kind = xdp(args, own_address=True)
+    kind.device = f"net_af_xdp0,iface=eth0,xdp_prog={compiled(TAKES_ALL)}"
+    with pair(args, kind) as run:
         expect(exchange(run)["dpdk.0.rx_slow_path"] == 0, "there is a slow path")
         run.stop()
+
+
+def host_route(args):
+    """The address has no network of its own, and the peer is on the link all the same."""
+    with pair(args, xdp(args)) as run:
+        ip(run, 1, "addr flush dev eth0", "addr add 10.77.0.1/32 dev eth0",
+           "route add 10.77.0.0/24 dev eth0")
+        bypasses(run)
 
 
 def absent_node(args):
@@ -298,10 +325,7 @@ def refusals(args):
         subprocess.run("ip link set cnv1 mtu 9000".split(), check=True)
         refused(run, "MTU is too large", by_doctor=False)
         subprocess.run("ip link set cnv1 mtu 1500".split(), check=True)
-        subprocess.run(["clang", "-target", "bpf", "-O2", "-xc", "-c", "-o", f"{node.dir}/o", "-"],
-                       input=b'__attribute__((section("xdp"))) int firewall() { return 2; }',
-                       check=True)
-        ip(run, 1, f"link set eth0 xdp object {node.dir}/o section xdp")
+        ip(run, 1, f"link set eth0 xdp object {compiled(FIREWALL)} section xdp")
         refused(run, 'another XDP program, "firewall"')
         ip(run, 1, "link set eth0 xdp off", "addr flush dev eth0")
         refused(run, "does not have the node's address")
@@ -330,7 +354,8 @@ PARTS = [("the host keeps its traffic", host_stays),
          ("multicast, IPv6", form("udp", 6)),
          ("knet with a key, IPv6", form(KEYED, 6)),
          ("an own address in a VLAN", own_address),
-         ("an unused interface", unused_interface),
+         ("a program of the user's", own_program),
+         ("a host route", host_route),
          ("an absent node", absent_node),
          ("fragments", fragments),
          ("jumbo frames", jumbo_frames),

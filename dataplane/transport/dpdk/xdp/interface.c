@@ -28,7 +28,6 @@
 struct inspection {
 	struct cn_dpdk_port_conf *port;
 	struct cn_xdp_interface found;
-	bool is_used; /**< the kernel needs the card's traffic */
 	struct cn_rtnetlink_link
 		elsewhere; /**< an unrelated interface that has the node's address */
 	char *errbuf;
@@ -109,7 +108,6 @@ static void take_address(struct inspection *x, const struct ifaddrs *a)
 		}
 		return;
 	}
-	x->is_used = true;
 	/* A card and its VLANs have the same link-local address, so the device's name decides. */
 	if (is_nodes && (!cn_socket_is_link_local(&addr) || on.index == x->found.upper.index)) {
 		x->found.mode = CN_XDP_SHARED_ADDRESS;
@@ -136,7 +134,6 @@ static int choose_mode(struct inspection *x)
 			strerrordesc_np(errno));
 	}
 	x->found.mode = CN_XDP_OWN_ADDRESS;
-	x->is_used = x->found.card.master != 0;
 	for (const struct ifaddrs *a = list; a != NULL; a = a->ifa_next) {
 		if (a->ifa_addr != NULL &&
 			(a->ifa_addr->sa_family == AF_INET || a->ifa_addr->sa_family == AF_INET6)) {
@@ -144,9 +141,6 @@ static int choose_mode(struct inspection *x)
 		}
 	}
 	freeifaddrs(list);
-	if (!x->is_used && !is_short_form(x)) {
-		x->found.mode = CN_XDP_UNFILTERED;
-	}
 	return 0;
 }
 
@@ -188,7 +182,7 @@ static int check_card(const struct inspection *x)
 {
 	const struct cn_xdp_interface *i = &x->found;
 
-	if (!i->upper.is_up) {
+	if (!i->upper.is_up && is_short_form(x)) {
 		return refuse(x, -ENETDOWN, "%s is down: run `ip link set %s up`", i->upper.name,
 			i->upper.name);
 	}
@@ -303,6 +297,9 @@ int cn_xdp_interface_inspect(
 	x.errbuf = errbuf;
 	rc = find_card(&x);
 	rc = rc == 0 ? choose_mode(&x) : rc;
+	if (port->prefix_len == 0 && !is_short_form(&x)) {
+		port->prefix_len = port->local.family == CN_FAMILY_IPV4 ? 24 : 64;
+	}
 	if (x.found.mode != CN_XDP_UNFILTERED) {
 		rc = rc == 0 && is_short_form(&x) ? check_choice(&x) : rc;
 		rc = rc == 0 ? check_card(&x) : rc;
@@ -321,15 +318,23 @@ int cn_xdp_interface_route(const struct cn_xdp_interface *i, struct cn_dpdk_port
 {
 	struct cn_rtnetlink_route route;
 	char text[INET6_ADDRSTRLEN];
+	bool leaves_here;
 
 	if (i->mode != CN_XDP_SHARED_ADDRESS || node->family != port->local.family ||
 		cn_address_in_network(node->bytes, port->local.bytes, port->prefix_len)) {
 		return 0;
 	}
-	if (cn_rtnetlink_route(&port->local, node, &route) == 0 &&
-		route.if_index == i->upper.index && route.gateway.family != CN_FAMILY_NONE &&
-		(port->gateway.family == CN_FAMILY_NONE ||
-			cn_address_same_host(&port->gateway, &route.gateway))) {
+	leaves_here = cn_rtnetlink_route(&port->local, node, &route) == 0 &&
+		      route.if_index == i->upper.index;
+	/* The address does not show its network, as one from DHCPv6 does not. */
+	if (leaves_here && route.gateway.family == CN_FAMILY_NONE) {
+		while (!cn_address_in_network(node->bytes, port->local.bytes, port->prefix_len)) {
+			port->prefix_len--;
+		}
+		return 0;
+	}
+	if (leaves_here && (port->gateway.family == CN_FAMILY_NONE ||
+				   cn_address_same_host(&port->gateway, &route.gateway))) {
 		port->gateway = route.gateway;
 		return 0;
 	}
@@ -347,8 +352,10 @@ void cn_xdp_interface_advise_queues(const struct cn_xdp_interface *i,
 	const struct cn_dpdk_port_conf *port, char *ret, size_t cap)
 {
 	(void)snprintf(ret, cap,
-		"device %s: only %u of its %u receive queues bypass the kernel: steer the ring to "
-		"one with `ethtool -N %s flow-type udp%c dst-port %u action 0`, and write "
+		"device %s: only %u of its %u receive queues bypass the kernel: use fewer "
+		"(`ethtool -L`), or "
+		"turn ntuple on (`ethtool -K`), run `ethtool -N %s flow-type udp%c dst-port %u "
+		"action 0`, and write "
 		"`device: net_af_xdp0,iface=%s,start_queue=0`",
 		port->device, i->n_queues, i->n_card_queues, i->card.name,
 		port->local.family == CN_FAMILY_IPV4 ? '4' : '6', port->local.port, i->card.name);

@@ -19,8 +19,7 @@ enum cn_xdp_mode {
 	CN_XDP_SHARED_ADDRESS,
 	/** The node's address is unknown to the kernel, so the port answers. */
 	CN_XDP_OWN_ADDRESS,
-	/** The device is written in DPDK's form, and either names an XDP program of its own or an
-	 * interface that the kernel does not use. The driver gets the device as written. */
+	/** The device names an XDP program of its own, and the driver gets it as written. */
 	CN_XDP_UNFILTERED
 };
 
@@ -47,7 +46,7 @@ CN_MUST_CHECK int cn_xdp_interface_inspect(struct cn_dpdk_port_conf *port, char 
 	uint32_t errlen, struct cn_xdp_interface *ret);
 
 /**
- * Sets the port's gateway to the one by which the kernel reaches a node in another network.
+ * Sets the port's gateway, or widens its network, so that it reaches a node as the kernel does.
  *
  * @param port   inspected, and configured without a gateway
  * @param errbuf [errlen] as above

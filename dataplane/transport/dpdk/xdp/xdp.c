@@ -181,6 +181,13 @@ int cn_xdp_open(const struct cn_transport_conf *conf, uint32_t number, uint32_t 
 			.slow_path.fd = -1};
 		rc = take_card(conf, port, buffer_len, &why);
 	}
+	/* A build without the XDP program can still have the driver's, which takes every packet. */
+	if (rc == -ENOTSUP && interface.mode == CN_XDP_OWN_ADDRESS &&
+		!cn_device_name_is_interface(port->device)) {
+		cn_xdp_close(port->xdp);
+		port->xdp = NULL;
+		return 0;
+	}
 	if (rc != 0) {
 		(void)snprintf(errbuf, errlen, "device %s: %s (%s)", port->device, why,
 			strerrordesc_np(-rc));

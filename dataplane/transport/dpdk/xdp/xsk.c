@@ -5,6 +5,7 @@
 #include "dataplane/transport/dpdk/xdp/xsk.h"
 
 #include "dataplane/transport/dpdk/xdp/program.h"
+#include "dataplane/transport/socket.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -62,6 +63,8 @@ int cn_xsk_setup(
 		if (after[i] != before[i]) {
 			*ret = (struct cn_xsk){.fd = after[i], .inode = inode_of(after[i])};
 			(void)fcntl(ret->fd, F_SETFD, FD_CLOEXEC); /* or a child keeps the queue */
+			/* The driver spins while this buffer is full. */
+			(void)cn_socket_send_buffer(ret->fd, CN_SOCKET_BUF_DEFAULT, 0);
 		}
 	}
 	return rc;

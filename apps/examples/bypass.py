@@ -70,7 +70,7 @@ def bench(pair: list[Node], *modes: str) -> list[Any]:
         cpu = CPUS[node.number - 1] if len(CPUS) >= 4 else poll_cpu(node)
         clients.append(subprocess.Popen(
             ["taskset", "-c", str(cpu), os.path.join(node.build, "apps/bench/coronet-bench"),
-             *mode.split(), "--members=2", "--json"],
+             *mode.split(), "--members=2", "--api=native", "--json"],
             env=node.env, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE))
     reports = [client.communicate(timeout=120)[0] for client in clients]
     if any(client.returncode for client in clients):

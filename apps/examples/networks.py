@@ -61,7 +61,8 @@ class Namespaces(Network):
     """DPDK on veth interfaces. No namespace has a name, so none outlasts its processes."""
 
     transport = "dpdk"
-    caveat = "A veth is no card: the kernel still carries each packet across the bridge."
+    caveat = ("A veth is no card: the sender's CPU carries each packet across the bridge and into\n"
+              "   the receiver's buffer. Kernel UDP's rates also gain from segmentation offload.")
     token_ms = 1000
     # A poll thread may keep its CPU if the three nodes' clients have others.
     idle = "spin" if len(CPUS) >= 6 else "yield"

@@ -43,6 +43,7 @@ def contenders(run: Run, bed: Pair) -> dict[str, Contender]:
         every |= {"aeron": aeron(), "aeron-driver": aeron(invoker=False, pinned=True)}
     return every | {
         "sockets": Embedded(bed, program, Setup(run.coronet(), totem=NO_OFFLOAD, realtime=False)),
+        "offload": Embedded(bed, program, Setup(run.coronet(), realtime=False)),
         "embedded": Embedded(bed, program, setup),
         "daemon": Native(bed, program, setup, "yield", pinned=True)}
 
@@ -93,10 +94,11 @@ def kills(run: Run) -> None:
 
 KILLS = Section("kills", "a node on AF_XDP, or an embedded one, is killed", kills, 35, OURS,
                 columns=Columns.FIGURES)
-XDP = Section("xdp", "AF_XDP on the hosts' own interfaces, beside Aeron", xdp, 90, {
+XDP = Section("xdp", "AF_XDP on the hosts' own interfaces, beside Aeron", xdp, 100, {
     "bare": "the bare device",
     "aeron": "Aeron, invoker",
-    "sockets": "Coronet on sockets, embedded",
+    "sockets": "Coronet on sockets, embedded, `udp_offload: no`",
+    "offload": "Coronet on sockets, embedded",
     "embedded": "Coronet on AF_XDP, embedded",
     "aeron-driver": "Aeron, driver process",
     "daemon": "Coronet on AF_XDP, daemon"}, columns=Columns.CASES)

@@ -137,6 +137,8 @@
 	X(durable_founds_beside_known, "empty directories begin a group where one is known") \
 	X(durable_replaced_goes_on, "a group goes on beside the one that has replaced it") \
 	X(durable_truncates_committed, "committed entries give way to a history without them") \
+	X(durable_snapshot_over_fork, "a snapshot replaces a log that is known to have diverged") \
+	X(durable_undated_epoch, "the first epoch after an outage keeps the log's old time") \
 	X(durable_commit_unstored, "a restart forgets which entries are committed") \
 	X(durable_trusts_index_0, "a lost state passes for the one that began the group") \
 	X(durable_recovers_again, "a repeated recovery appends its entries again") \

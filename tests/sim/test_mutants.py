@@ -164,6 +164,8 @@ MUTANTS = {
     "durable_founds_beside_known": "empty_directories_found_nothing_beside_a_known_group",
     "durable_replaced_goes_on": "a_replaced_group_ends",
     "durable_truncates_committed": "the_last_copy_is_kept",
+    "durable_snapshot_over_fork": "the_last_copy_is_kept_through_restarts",
+    "durable_undated_epoch": "the_last_copy_is_kept",
     "durable_commit_unstored": "the_last_copy_is_kept",
     "durable_trusts_index_0": "a_creator_that_has_lost_its_state_fetches_it",
     "durable_recovers_again": "a_recovery_can_be_repeated_after_any_step",

@@ -21,8 +21,7 @@
  *
  * The rules for threads and errors are those of coronet/group.h. Threads can share a replica under
  * one mutex, while one of them sleeps on coronet_fd() without it. coronet_leave() ends a replica.
- * A durable replica starts two threads for its disk; the variable CORONET_DISK_CPUS names their
- *CPUs.
+ * A durable replica starts two threads for its disk, on the CPUs in CORONET_DISK_CPUS if it is set.
  */
 #ifndef CORONET_REPLICA_H_DEFINED
 #define CORONET_REPLICA_H_DEFINED

@@ -75,6 +75,8 @@ static void narrow(struct cn_durable *d, bool equal)
 	if (equal || CN_MUTANT(durable_keeps_conflict)) {
 		c->lo = c->probe.index;
 	} else {
+		d->log.diverged |= !d->config.no_sync &&
+				   c->probe.index <= CN_MAX(d->log.safe, d->log.committed);
 		c->hi = c->probe.index;
 		c->step = CN_MIN(c->step, c->hi) * STEP_FACTOR;
 	}

@@ -285,13 +285,29 @@ static void watch(struct cn_durable *d)
 	cn_durable_wake(d, e->deadline + allowance);
 }
 
+/**
+ * A joiner that has heard no other clock proposes without a time. After an outage the epoch needs
+ * one: if a disk has fallen back, only the time shows that this branch of the history is the later.
+ */
+static bool can_date_epoch(const struct cn_durable *d)
+{
+	const struct cn_durable_election *e = &d->election;
+
+	return e->phase != CN_ELECTION_NONE && e->time_ns == 0 && e->highest == e->epoch &&
+	       e->proposer != d->host.incarnation &&
+	       (!e->ever_served || d->now - e->served_at > 2 * d->host.limits.first_timeout) &&
+	       cn_durable_epoch_timestamp(d) != 0 && !CN_MUTANT(durable_undated_epoch);
+}
+
 void cn_durable_election_tick(struct cn_durable *d)
 {
 	if (d->group.link != CN_LINK_REGULAR) {
 		return;
 	}
 	watch(d);
-	if (d->election.vote == CN_VOTE_STORED && may_answer(d)) {
+	if (can_date_epoch(d)) {
+		cn_durable_call_election(d);
+	} else if (d->election.vote == CN_VOTE_STORED && may_answer(d)) {
 		answer(d);
 	}
 	if (d->election.due) {

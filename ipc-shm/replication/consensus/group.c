@@ -58,7 +58,9 @@ void cn_durable_view(struct cn_durable *d, const struct coronet_view *view)
 		cn_durable_call_election(d);
 	}
 	g->n_peers = n;
-	if (view->n_members + view->n_left > g->n_members) {
+	/* Members that keep joining must not put an open election off for good. */
+	if (view->n_members + view->n_left > g->n_members &&
+		d->election.phase != CN_ELECTION_OPEN) {
 		g->joined_at = CN_NEVER;
 	}
 	cn_durable_reports_view(d, view);

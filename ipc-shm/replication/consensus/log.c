@@ -11,6 +11,8 @@
 #define FAILURES_MAX 4u
 /** A failure that has set no mark needs no repair, and counts for so many first timeouts. */
 #define FAILURE_TIMEOUTS 60u
+/** Set in the stored commit index of a log that has diverged. */
+#define COMMITTED_DIVERGED ((uint64_t)1 << 63)
 
 bool cn_durable_has_history(const struct cn_durable *d)
 {
@@ -41,13 +43,15 @@ static uint64_t committed(const struct cn_durable *d)
 {
 	return d->config.no_sync || CN_MUTANT(durable_commit_unstored)
 		       ? 0
-		       : CN_MAX(d->log.committed, d->log.safe);
+		       : CN_MAX(d->log.committed, d->log.safe) |
+				 (d->log.diverged ? COMMITTED_DIVERGED : 0);
 }
 
 void cn_durable_diverged(struct cn_durable *d)
 {
 	cn_assert(d->log.phase == CN_LOG_OPEN || d->log.phase == CN_LOG_DIVERGED);
 	d->log.phase = CN_LOG_DIVERGED;
+	d->log.diverged = true;
 	d->log.state.committed = committed(d);
 	cn_durable_end_epoch(d);
 	cn_durable_rematch(d);
@@ -157,7 +161,8 @@ static void loaded(struct cn_durable *d, const struct cn_store_request *r)
 	log->snapshot = f->snapshot;
 	log->snapshot_len = f->snapshot_len;
 	log->padding = f->padding;
-	log->committed = CN_MIN(f->state.committed, vouched);
+	log->committed = CN_MIN(f->state.committed & ~COMMITTED_DIVERGED, vouched);
+	log->diverged = (f->state.committed & COMMITTED_DIVERGED) && vouched != 0;
 	log->safe = CN_MAX(CN_MIN(log->safe, vouched), f->snapshot.point.index);
 	log->trimmed = log->capped = 0;
 	log->check_at = CN_NEVER;
@@ -189,6 +194,7 @@ static void appended(struct cn_durable *d, const struct cn_store_request *r)
 		return;
 	}
 	d->log.last = r->last;
+	d->log.diverged = d->log.phase == CN_LOG_DIVERGED;
 	memcpy(d->log.voters, d->log.next_voters, sizeof d->log.voters);
 	cn_durable_queue_release(&d->catch_up.fetched, r->last.index);
 	d->counters.appends++;

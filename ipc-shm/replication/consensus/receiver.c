@@ -91,6 +91,11 @@ static void begin(struct cn_durable *d)
 		!cn_durable_reached(d, r->deadline)) {
 		return;
 	}
+	/* The peers have trimmed the entries that differ, and a snapshot would replace the log. */
+	if (d->log.diverged && !CN_MUTANT(durable_snapshot_over_fork)) {
+		cn_durable_diverged(d);
+		return;
+	}
 	r->pull.min_index = CN_MAX(r->pull.min_index, d->log.snapshot.point.index);
 	donor = cn_durable_choose_donor(d, r->pull.min_index);
 	if (donor == NULL) {

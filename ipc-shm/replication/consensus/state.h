@@ -40,7 +40,7 @@ struct cn_durable_group {
 	struct coronet_member self;
 	uint32_t n_members;
 	cn_ns changed_at;    /**< the last view; CN_NEVER until the next tick */
-	cn_ns joined_at;     /**< the last view with a new member; likewise */
+	cn_ns joined_at;     /**< the last new member before the election; likewise */
 	bool foreign_serves; /**< replicas of another group work under this group's name */
 	bool notice_due;
 	uint32_t n_peers;
@@ -110,6 +110,7 @@ struct cn_durable_log {
 	uint64_t committed;  /**< the same, by the state file or a report; applies nothing */
 	uint64_t capped;     /**< the snapshot at which the log held for peers was last limited */
 	uint64_t trimmed;    /**< the index of the last TRIM */
+	bool diverged;       /**< from the history, in any run since the last append */
 	bool appending;      /**< the cache's and fetched entries continue this log */
 	bool full;           /**< or short of descriptors or memory */
 	int error;           /**< the errno of the last request that failed, or 0 */

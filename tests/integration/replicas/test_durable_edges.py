@@ -172,8 +172,13 @@ def last_copy_is_kept(args):
         g.cluster.kill(2, 3)
         g.rate = 0
         g.start(2, 3)
-        g.running[2].wait_ready(2)
+        epoch = g.running[2].wait_ready(2)["epoch"]
+        g.freeze(1)  # or its answer may overtake the others' reports, and they end instead
         g.cluster.merge()
+        g.cluster.wait_ring(g.nodes)
+        g.running[2].wait("in a later epoch", lambda status: status["epoch"] != epoch, 30)
+        g.running[2].wait_ready(2)
+        g.freeze(1, on=False)
         g.ends(1, "has lost committed writes")
         g.says(2, "diagnose", "acknowledged writes may be lost")
         expect_equal("the next start", g.launch(1).process.wait(60), 1)

@@ -241,7 +241,7 @@ static void show_view(const struct coronet_member *left)
 	for (struct cn_bed_replica *r = awake(bed.replicas); r < END; r = awake(r + 1)) {
 		cn_durable_hear(r->d, (struct coronet_member){0}, kept, len);
 		cn_durable_view(r->d, &view);
-		r->report_at = 0;
+		r->report_at = bed.reports_late ? r->report_at : 0;
 	}
 }
 

@@ -50,6 +50,7 @@ struct cn_durable_bed {
 	cn_ns now;
 	uint32_t n_starts;
 	uint32_t n_others; /**< members that are no replicas */
+	bool reports_late; /**< a joiner proposes before it has heard the others */
 	struct cn_bed_message *first, *last, *held;
 	struct cn_durable_reply reply; /**< the last that was sent */
 	struct cn_replica_report kept; /**< by all nodes; a restart of their daemons zeroes it */

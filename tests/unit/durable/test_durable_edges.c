@@ -108,7 +108,7 @@ static void lose_writes_at_b(void)
 	start(c);
 	backup = back_up(b);
 	cn_bed_stop(c);
-	cn_bed_run(0);
+	cn_bed_run(CN_SEC(1));
 	write_some(a, 20, 8);
 	cn_bed_run(CN_SEC(2));
 	cn_bed_cut_off(a, true);
@@ -138,8 +138,10 @@ static void fork_history(uint32_t n_writes, bool a_is_killed)
 	lose_writes_at_b();
 	logged = cn_bed_status(a).base.logged;
 	restart_daemons();
+	bed.reports_late = true;
 	start(b);
 	start(c);
+	bed.reports_late = false;
 	write_some(b, n_writes, 8);
 	if (a_is_killed) {
 		restart(a);
@@ -165,6 +167,52 @@ static void the_last_copy_is_kept(void **state)
 	fork_history(3, true);
 	cn_bed_close();
 	fork_history(40, false);
+}
+
+static void take_snapshots_at_b_and_c(void)
+{
+	const struct cn_durable_limits usual = bed.limits;
+
+	bed.limits.log_min = 80000;
+	restart(b);
+	restart(c);
+	bed.limits = usual;
+}
+
+/** A service manager starts A again and again, while the others trim their logs. */
+static void the_last_copy_is_kept_through_restarts(void **state)
+{
+	(void)state;
+	fork_history(3, true);
+	cn_bed_stop(a);
+	take_snapshots_at_b_and_c();
+	write_some(b, 100, 10000);
+	for (uint32_t i = 0; i < 2; i++) {
+		restart(a);
+		cn_bed_run(CN_SEC(5));
+		assert_reason(a, DIVERGED);
+	}
+	wipe(b);
+	wipe(c);
+	cn_bed_stop(a);
+	cn_bed_recover(a, UINT32_MAX);
+	start(a);
+	assert_int_equal(a->n_applied, 20);
+}
+
+static void the_last_copy_is_kept_if_the_fork_is_trimmed(void **state)
+{
+	(void)state;
+	lose_writes_at_b();
+	restart_daemons();
+	take_snapshots_at_b_and_c();
+	write_some(b, 12, 60000);
+	write_some(b, 20, 8);
+	cn_bed_run(CN_SEC(20));
+	assert_in_range(cn_bed_status(b).disk_len, 0, 6 * 60000);
+	restart(a);
+	cn_bed_run(CN_SEC(5));
+	assert_reason(a, DIVERGED);
 }
 
 static void files_that_vanish_before_they_are_loaded_are_repaired(void **state)
@@ -283,6 +331,42 @@ static void a_replaced_group_ends(void **state)
 	restart(a);
 	restart(b);
 	assert_reason(b, OTHER_GROUP);
+}
+
+static void a_new_group_is_no_ancestor_of_an_earlier_one(void **state)
+{
+	(void)state;
+	cn_bed_open(3);
+	bed.reports_late = true;
+	start(a);
+	start(b);
+	start(c);
+	wipe(b);
+	wipe(c);
+	cn_bed_stop(a);
+	cn_bed_recover(a, UINT32_MAX);
+	cn_bed_recover(a, UINT32_MAX);
+	start(a);
+	cn_bed_run(CN_SEC(1));
+	wipe(a);
+	start(a);
+	start(b);
+	start(c);
+	cn_bed_run(CN_SEC(5));
+	assert_reason(a, NONE);
+}
+
+static void members_that_keep_joining_do_not_stop_a_sole_voter(void **state)
+{
+	(void)state;
+	begin(1);
+	bed.n_others = 1;
+	restart(a);
+	for (uint32_t n_members = 3; n_members < 13; n_members++) {
+		cn_durable_view(a->d, &(struct coronet_view){.n_members = n_members});
+		cn_bed_run(CN_MS(300));
+	}
+	assert_reason(a, NONE);
 }
 
 static void a_creation_beside_a_working_group_ends(void **state)
@@ -574,11 +658,15 @@ int main(int argc, char **argv)
 		TEST(the_last_copy_is_kept),
 		TEST(an_entry_that_damage_brings_back_is_removed_again),
 		TEST(a_non_voter_follows_no_single_clock),
+		TEST(the_last_copy_is_kept_through_restarts),
+		TEST(the_last_copy_is_kept_if_the_fork_is_trimmed),
 		TEST(files_that_vanish_before_they_are_loaded_are_repaired),
 		TEST(a_silent_member_delays_a_new_group),
 		TEST(empty_directories_found_nothing_beside_a_known_group),
 		TEST(two_groups_under_one_name_are_a_warning),
 		TEST(a_replaced_group_ends),
+		TEST(a_new_group_is_no_ancestor_of_an_earlier_one),
+		TEST(members_that_keep_joining_do_not_stop_a_sole_voter),
 		TEST(a_creation_beside_a_working_group_ends),
 		TEST(a_creator_that_has_lost_its_state_fetches_it),
 		TEST(a_sole_voter_that_has_lost_its_stored_state_waits),

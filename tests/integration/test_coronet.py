@@ -15,6 +15,7 @@ from findings import coronet, diagnose
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 # Lines of the status that a ring which is well has not, but a busy machine may bring about.
 SOMETIMES = {"recent", "missing", "unheard", "synchronisation"}
+SOMETIMES.add("hugepages of clients")  # only on a host that has some
 SAMPLE = re.compile(r"# TYPE (coronet_\w+) (counter|gauge)\n(coronet_\w+) (\d+)\n")
 
 

@@ -114,13 +114,15 @@ const char *cn_replica_query_why(const struct cn_status *s, const struct cn_stat
 
 /* A group. */
 
+/** A replica whose state differs still votes, but must not be what a stop relies on. */
 static bool passes(
 	const struct cn_status *s, const struct cn_status_replica *r, struct cn_replica_filter f)
 {
 	return cn_replica_query_is_copy(s, r) &&
 	       (f.since_ns == 0 || (r->reported_ns >= f.since_ns && r->ring == s->ring_seq)) &&
 	       (f.without == NULL ||
-		       !cn_replica_query_has_id(f.without->id, f.without->n, r->node));
+		       (cn_replica_query_warning(s, r) != CN_WARNING_DIFFERS &&
+			       !cn_replica_query_has_id(f.without->id, f.without->n, r->node)));
 }
 
 /** Counts the copies in the set that one replica names. An id that runs twice counts once. */

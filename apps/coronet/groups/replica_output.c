@@ -146,7 +146,9 @@ struct cn_phrase cn_replica_output_causes(
 		enum cn_replica_condition condition = cn_replica_query_condition(s, r);
 		const char *why = cn_replica_query_why(s, r);
 
-		if ((condition != CN_REPLICA_IS_READY || r->is_copy == 0) && !is_non_voter(g, r)) {
+		if ((condition != CN_REPLICA_IS_READY || r->is_copy == 0 ||
+			    cn_replica_query_warning(s, r) == CN_WARNING_DIFFERS) &&
+			!is_non_voter(g, r)) {
 			cn_phrase_append(&p, " Process %u on node %u (%s)%s%s", r->pid, r->node,
 				cn_replica_query_name(condition), why[0] != '\0' ? ": " : ".", why);
 			n++;

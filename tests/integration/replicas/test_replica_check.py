@@ -66,6 +66,8 @@ def repair(args):
         g.whole()
         check(args, g.cluster, 1, "1: equal", "2: equal", "3: DIFFERS from the majority at index")
         shown(args, g, 1)
+        advice = g.coronet(1, "ok-to-stop", "2")
+        expect(advice.returncode == 1 and "differed" in advice.stdout, str(advice))
         g.cluster.wait_log(3, "on node 3 .* The state differed from the majority's")
         g.kill(3)
         g.start(3)

@@ -164,6 +164,7 @@ class Trial:
         for host in (self.alpha, self.beta):
             host.run(f"{APT} purge coronet-disk; test -s /var/lib/coronet-disk/data/volume")
             expect_equal("nbdkit's process", daemon_pid(host, "coronet-disk@data"), "0")
+            host.run("rm -r /var/lib/coronet-disk")  # a purge keeps the volumes
 
     def modules(self):
         """The transports load, and the example builds with the development files."""

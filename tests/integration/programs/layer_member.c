@@ -166,6 +166,7 @@ static void set_report(char *rest)
 	report.loaded = report.state == CN_REPLICA_REPORT_LOADING ? 300000000 : 0;
 	report.disk_bytes = report.durable ? 128 * report.index : 0;
 	report.disk_free = report.durable ? 50000000000 : 0;
+	report.clock_ns = report.durable; /* any but 0, which stands for release 0.3.0 */
 	for (uint32_t i = 0; i < report.replicas; i++) {
 		report.voters[i] = i + 1;
 	}

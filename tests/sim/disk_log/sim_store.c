@@ -582,7 +582,7 @@ static void vanish(uint64_t seed)
 
 static void restore_old_state(uint64_t seed)
 {
-	struct run *run = begin_with_log("old state", seed, false);
+	struct run *run = begin_with_log("old_state", seed, false);
 	struct cn_store_found found;
 
 	cn_simfs_back_up(run->disk);

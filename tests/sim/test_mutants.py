@@ -325,7 +325,7 @@ def main():
     """All faults in turn; exit status 0 or 1."""
     parser = argparse.ArgumentParser(description=__doc__.split("\n", maxsplit=1)[0])
     parser.add_argument("--build", required=True, help="build directory of the sound protocol")
-    parser.add_argument("--full", action="store_true", help="(the short form is complete)")
+    parser.add_argument("--full", action="store_true", help="also the faults of large clusters")
     parser.add_argument("--only", choices=list(MUTANTS), action="append", help="only this fault")
     parser.add_argument("--record", action="store_true", help="update mutant_seeds.txt")
     args = parser.parse_args()
@@ -341,7 +341,9 @@ def main():
         return 1
     missed = []
     first_seeds = read_first_seeds()
-    for name in args.only or MUTANTS:
+    # A fault that needs a large cluster takes half a minute to show.
+    short = [name for name, predicate in MUTANTS.items() if PLAYS.get(predicate[0]) != "sim_scale"]
+    for name in args.only or (MUTANTS if args.full else short):
         started = time.monotonic()
         caught, text = judge(sound, path, name, first_seeds)
         missed += [] if caught else [name]

@@ -1,6 +1,6 @@
 -- SPDX-License-Identifier: BSD-3-Clause
--- The failure detector's packets: heartbeats (dataplane/detector/heartbeat/heartbeat.h), and the probes and
--- segments of path MTU discovery (path_wire.h).
+-- The failure detector's packets: heartbeats (dataplane/detector/heartbeat/heartbeat.h), and the
+-- probes and segments of path MTU discovery (path_wire.h).
 
 local reader = require("coronet_reader")
 

@@ -29,6 +29,9 @@ LINTERS = ("clang-tidy", "flake8", "mypy", "shellcheck", "luacheck")
 SUFFIXES = {".c": "c", ".h": "c", ".py": "python", ".sh": "shell", ".bash": "shell", ".lua": "lua"}
 # The inputs of selftest.py are faulty on purpose.
 FIXTURES = "tests/lint/bad/"
+# Most of clang-tidy's time goes to the few functions that exhaust the static analyzer's limit of
+# 225,000 steps.
+SHORT_ANALYSIS = ["-Xclang", "-analyzer-config", "-Xclang", "max-nodes=20000"]
 
 
 def tree_files(root):
@@ -105,7 +108,8 @@ def commands(args, files):
         if kind == "c" and "clang-tidy" in args.linter:
             flags = flags or CompileFlags(args.root, args.build)
             # A new header is checked as a file of its own, an old one not at all.
-            yield "clang-tidy", path, ["--quiet", "--header-filter=^$", path, "--", *flags.of(path)]
+            yield "clang-tidy", path, ["--quiet", "--header-filter=^$", path, "--", *flags.of(path),
+                                       *(SHORT_ANALYSIS if args.short else ())]
         if kind == "python" and "flake8" in args.linter:
             yield "flake8", path, [path]
         if kind == "python" and "mypy" in args.linter and not path.startswith("tests/"):
@@ -142,6 +146,8 @@ def options():
     parser.add_argument("files", nargs="*", metavar="FILE", help="default: the whole tree")
     parser.add_argument("--build", help="a configured build directory (default: out/gcc)")
     parser.add_argument("--linter", action="append", choices=LINTERS, help="run only this one")
+    parser.add_argument("--short", action="store_true",
+                        help="limit the static analyzer to 20,000 steps for each function")
     parser.add_argument("--record-moves", action="store_true",
                         help="add the renames that git detects to exempt.txt, and exit")
     args = parser.parse_args()

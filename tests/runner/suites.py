@@ -61,7 +61,8 @@ def run_tidy(session):
     path = session.require("tidy", GCC, "tidy_new_files")
     if path is not None:
         session.check("tidy", GCC, "tidy_new_files",
-                      [os.path.join(ROOT, "tests/lint/new_files.py"), "--build", path], When.SPARE)
+                      [os.path.join(ROOT, "tests/lint/new_files.py"), "--build", path,
+                       *(() if session.full else ("--short",))], When.SPARE)
 
 
 def run_fuzz(session):

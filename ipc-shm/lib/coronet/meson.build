@@ -14,7 +14,7 @@ libcoronet = shared_library('coronet',
   'replica_memory.c',
   'replica_replay.c',
   dependencies: [dep_ipc_client, dep_corosync_common, dep_durable, dep_replica],
-  version: '1.2.0',
+  version: '1.3.0',
   kwargs: client_kwargs)
 dep_libcoronet = declare_dependency(link_with: libcoronet,
   include_directories: client_inc,

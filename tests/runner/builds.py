@@ -52,9 +52,8 @@ TSAN = Build("tsan", "gcc", (*CHECKED, "-Db_sanitize=thread"), slowdown=10,
              needs_fixed_addresses=True)
 LIBFUZZER = Build("libfuzzer", "clang", (*SANITIZED, "-Dfuzz=true", "-Db_lundef=false"),
                   only=re.compile("^libfuzzer_"), needs_fixed_addresses=True)
-CLANG = Build("clang", "clang", ("-Dbuildtype=debugoptimized", "-Dwerror=true"))
+CLANG = Build("clang", "clang", OPTIMIZED)
 RELEASE = Build("release", "gcc", OPTIMIZED)
-CLANG_RELEASE = Build("clang-release", "clang", OPTIMIZED)
 
 
 def introspect(path, what):

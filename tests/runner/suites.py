@@ -7,7 +7,7 @@ import re
 
 import builds
 import scripts
-from builds import ASAN, CLANG, CLANG_RELEASE, GCC, LIBFUZZER, RELEASE, ROOT, THREADED, TSAN, Build
+from builds import ASAN, CLANG, GCC, LIBFUZZER, RELEASE, ROOT, THREADED, TSAN, Build
 from report import NOT_RUN, Result
 from session import When
 
@@ -108,27 +108,32 @@ def run_monitoring(session):
 
 
 def run_clang(session):
-    """A second compiler, and clang-tidy on the whole tree."""
-    session.meson("clang", CLANG, "unit")
+    """A second compiler, and clang-tidy on the files that the suite tidy leaves out."""
+    session.meson("clang", CLANG, "unit", long=False)
     path = session.require("clang", CLANG, "tidy")
     if path is not None:
-        session.check("clang", CLANG, "tidy", [os.path.join(ROOT, "tests/lint/tidy.sh"), path],
-                      When.NOW_NICE)
+        with open(os.path.join(ROOT, "tests/lint/exempt.txt"), encoding="utf-8") as f:
+            files = re.findall(r"(?m)\S+\.cc?$", f.read())
+        session.check("clang", CLANG, "tidy",
+                      [os.path.join(ROOT, "tests/lint/tidy.sh"), path, "|".join(files),
+                       *(() if session.full else ("20000",))], When.NOW_NICE)
 
 
 def run_options(session):
-    """Release builds with both compilers, and with LTO; then without each optional part, or all."""
-    for build in (RELEASE, CLANG_RELEASE):
-        session.meson("options", build, "unit")
-    session.build(Build("lto", "gcc", (*builds.OPTIMIZED, "-Db_lto=true", "-Dtests=disabled")))
-    parts = builds.optional_parts()
-    for left_out in parts:
-        # The question is whether it compiles and links. So it is not optimized, and one directory
-        # serves all: only what the option changes is compiled again.
-        choice = [f"-D{part}={'disabled' if part == left_out else 'auto'}" for part in parts]
-        session.build(Build("no-" + left_out, "gcc",
-                            ("-Dbuildtype=plain", "-Dwerror=true", *choice), folder="all-but-one"))
-    bare = Build("no-options", "gcc", ("-Dwerror=true", *(f"-D{part}=disabled" for part in parts)))
+    """A release build, and one with LTO; then builds without each optional part, and without all.
+    Those need only compile and link, so they are not optimized and share a directory."""
+    def without(name, *left_out):
+        choice = [f"-D{part}={'disabled' if part in left_out else 'auto'}" for part in every]
+        return Build(name, "gcc", ("-Dbuildtype=plain", "-Dwerror=true", *choice), folder="partial")
+
+    session.meson("options", RELEASE, "unit", long=False)
+    session.build(Build("lto", "gcc", (*builds.OPTIMIZED, "-Db_lto=true", "-Dtests=disabled",
+                                       "-Dperf=disabled")))
+    every = builds.optional_parts()
+    parts = [part for part in every if part != "tests"]
+    for part in parts:
+        session.build(without("no-" + part, part, "tests"))
+    bare = without("no-options", *parts)
     path = session.require("options", bare, "version")
     if path is not None:
         session.check("options", bare, "version",
@@ -147,7 +152,8 @@ def run_arm64(session):
     """A cross build with every optional part. Emulation is slow, so the forms stay short."""
     cache = os.path.join(session.out, "arm64-root")
     build = Build("arm64", "aarch64-linux-gnu-gcc",
-                  (*builds.CHECKED, "--cross-file", os.path.join(cache, "cross.ini"),
+                  ("-Doptimization=1", "-Ddebug=false", "-Dwerror=true", "-Ddassert=on",
+                   "--cross-file", os.path.join(cache, "cross.ini"),
                    *(f"-D{part}=enabled" for part in builds.optional_parts())), slowdown=10)
     session.check("arm64", build, "sysroot", [os.path.join(SYSTEMS, "arm64_sysroot.sh"), cache])
     if os.path.exists(os.path.join(cache, "cross.ini")):
@@ -236,7 +242,7 @@ SUITES = {suite.name: suite for suite in (
           run_debian13),
     Suite("packages", "full", "the Debian packages on fresh hosts with systemd", ("packages",),
           run_packages),
-    Suite("clang", "full", "a clang build, its unit tests, clang-tidy on the whole tree",
+    Suite("clang", "full", "a release build by clang, its unit tests, clang-tidy on the old files",
           ("clang", "lint"), run_clang),
     Suite("options", "full", "release builds; builds without the optional parts", ("clang",),
           run_options),

@@ -12,6 +12,7 @@
 #include "dataplane/transport/dpdk/dpdk_ops.h"
 #include "dataplane/transport/dpdk/eal.h"
 #include "dataplane/transport/dpdk/nic.h"
+#include "perf/percentile.h"
 #include "tests/unit/dpdk/segment.h"
 
 #include <inttypes.h>
@@ -117,20 +118,9 @@ __attribute__((noinline)) uint32_t transmit(const struct cn_tx *tx)
 	return cn_dpdk_ops->tx(t, tx, BURST);
 }
 
-static int by_size(const void *a, const void *b)
-{
-	uint64_t x = *(const uint64_t *)a;
-	uint64_t y = *(const uint64_t *)b;
-
-	return (x > y) - (x < y);
-}
-
 static double median(uint64_t *v, uint32_t n)
 {
-	uint32_t middle = n / 2;
-
-	qsort(v, n, sizeof *v, by_size);
-	return (double)v[middle] / BURST;
+	return (double)percentile(v, n, 50) / BURST;
 }
 
 static void measure(uint32_t len, uint32_t runs, uint64_t *rx, uint64_t *tx, uint64_t *bare)

@@ -6,6 +6,7 @@
 
 #include "dataplane/core/core.h"
 #include "dataplane/core/idle.h"
+#include "perf/percentile.h"
 #include "rings/base/assert.h"
 #include "rings/base/clock.h"
 #include "rings/ring/pool.h"
@@ -172,20 +173,10 @@ static uint64_t round_trip(struct side *s)
 	return wait_token(s, at + AGAIN) < 0 ? 0 : cn_clock_now() - at;
 }
 
-static int compare(const void *a, const void *b)
-{
-	uint64_t x = *(const uint64_t *)a;
-	uint64_t y = *(const uint64_t *)b;
-
-	return (x > y) - (x < y);
-}
-
 static _Noreturn void ping(struct side *s, uint32_t rounds, int out)
 {
 	uint64_t *v = calloc(rounds, sizeof *v);
 	cn_ns until = cn_clock_now() + PATIENCE;
-	uint32_t p50 = rounds / 2;
-	uint32_t p99 = (uint32_t)((uint64_t)rounds * 99 / 100);
 	struct hop_figures ret;
 	uint32_t n = 0;
 
@@ -205,8 +196,8 @@ static _Noreturn void ping(struct side *s, uint32_t rounds, int out)
 	if (v == NULL || n < s->program->warmup + rounds) {
 		hop_give_up("the other process is not heard");
 	}
-	qsort(v, rounds, sizeof *v, compare);
-	ret = (struct hop_figures){.p50 = (double)v[p50] / 2, .p99 = (double)v[p99] / 2};
+	ret.p50 = (double)percentile(v, rounds, 50) / 2;
+	ret.p99 = (double)percentile(v, rounds, 99) / 2;
 	_exit(write(out, &ret, sizeof ret) == (ssize_t)sizeof ret ? 0 : 1);
 }
 

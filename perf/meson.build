@@ -1,5 +1,9 @@
 # Micro-benchmarks by google-benchmark through a C shim; compare/ holds the comparison with
 # Corosync.
+if get_option('perf').disabled()
+  subdir_done()
+endif
+
 dep_benchmark = dependency('benchmark', required: get_option('perf'))
 have_cpp = add_languages('cpp', required: get_option('perf'), native: false)
 if dep_benchmark.found() and have_cpp
@@ -20,7 +24,7 @@ if dep_benchmark.found() and have_cpp
 endif
 
 # What the DPDK transport costs a frame; a program of its own, because DPDK starts once a process.
-if dep_dpdk.found() and not get_option('perf').disabled()
+if dep_dpdk.found()
   executable('dpdk-cost', 'dpdk_cost.c', '../tests/unit/dpdk/segment.c',
     include_directories: root_inc,
     dependencies: [dep_transport, dep_dpdk])
@@ -32,7 +36,7 @@ endif
 
 # The same of the RDMA transport: its code over a device that does nothing, and a token's hop
 # between two devices.
-if dep_verbs.found() and not get_option('perf').disabled()
+if dep_verbs.found()
   executable('rdma-cost', 'rdma_cost.c', '../tests/unit/rdma/fabric.c',
     '../tests/unit/rdma/fabric_cm.c', '../tests/unit/rdma/fabric_wire.c',
     '../tests/unit/rdma/families.c',
@@ -44,55 +48,39 @@ if dep_verbs.found() and not get_option('perf').disabled()
 endif
 
 # Calls of libcmap; perf/compare/compare runs it with either side's library.
-if not get_option('perf').disabled()
-  executable('cmap-load', 'compare/cmap_load.c', dependencies: [dep_assert_abort, dep_libcmap])
-endif
+executable('cmap-load', 'compare/cmap_load.c', include_directories: root_inc,
+  dependencies: [dep_assert_abort, dep_libcmap])
 
 # The two references of perf/compare/compare: no protocol, over the same network.
-if not get_option('perf').disabled()
-  executable('floor', 'compare/floor.c', 'compare/hosts.c',
-    dependencies: [dep_assert_abort, dep_bench])
-  executable('raw-udp', 'compare/raw_udp.c', 'compare/hosts.c', include_directories: root_inc)
-endif
+executable('floor', 'compare/floor.c', 'compare/hosts.c',
+  dependencies: [dep_assert_abort, dep_bench])
+executable('raw-udp', 'compare/raw_udp.c', 'compare/hosts.c', include_directories: root_inc)
 
 # A sender or reader with a set rate, for the section neighbours of perf/compare/compare.
-if not get_option('perf').disabled()
-  executable('paced-load', 'compare/paced_load.c', dependencies: [dep_assert_abort, dep_libcpg])
-endif
+executable('paced-load', 'compare/paced_load.c', dependencies: [dep_assert_abort, dep_libcpg])
 
 # The contenders of stream/stream.h. Aeron's is compiled by perf/compare/compare.
-if not get_option('perf').disabled()
-  stream_deps = {'coronet': dep_libcoronet_node, 'socket': []}
-  stream_deps += dep_dpdk.found() ? {'dpdk': dep_dpdk} : {}
-  foreach name, deps : stream_deps
-    executable('stream-' + name, 'stream/stream.c', 'stream/stream_' + name + '.c',
-      include_directories: root_inc,
-      dependencies: deps)
-  endforeach
-endif
+stream_deps = {'coronet': dep_libcoronet_node, 'socket': []}
+stream_deps += dep_dpdk.found() ? {'dpdk': dep_dpdk} : {}
+foreach name, deps : stream_deps
+  executable('stream-' + name, 'stream/stream.c', 'stream/stream_' + name + '.c',
+    include_directories: root_inc,
+    dependencies: deps)
+endforeach
 
 # A sender that times the gaps between deliveries, for perf/compare/failover.
-if not get_option('perf').disabled()
-  executable('steady-sender', 'compare/steady_sender.c',
-    dependencies: [dep_assert_abort, dep_libcpg])
-endif
-
-# A durable replica's store beside the bare disk.
-if not get_option('perf').disabled()
-  executable('store-cost', 'store_cost.c', dependencies: [dep_assert_abort, dep_store])
-endif
+executable('steady-sender', 'compare/steady_sender.c',
+  dependencies: [dep_assert_abort, dep_libcpg])
 
 # The contenders of apps/bench/writes/writes.h.
-if not get_option('perf').disabled()
-  foreach name, deps : {
-    'coronet': [dep_libcoronet_node],
-    'disk': [],
-    'etcd': [],
-    'raft': [dependency('raft', required: false, disabler: true),
-      dependency('libuv', required: false, disabler: true)],
-  }
-    executable('writes-' + name,
-      name == 'coronet' ? writes_coronet_source : 'durable/writes_' + name + '.c',
-      dependencies: [dep_writes, deps])
-  endforeach
-endif
+foreach name, deps : {
+  'coronet': [dep_libcoronet_node],
+  'disk': [],
+  'etcd': [],
+  'raft': [dependency('raft', required: false, disabler: true),
+    dependency('libuv', required: false, disabler: true)],
+}
+  executable('writes-' + name,
+    name == 'coronet' ? writes_coronet_source : 'durable/writes_' + name + '.c',
+    dependencies: [dep_writes, deps])
+endforeach

@@ -9,6 +9,7 @@
 #include "dataplane/transport/rdma/rdma_cm.h"
 #include "dataplane/transport/rdma/rdma_open.h"
 #include "dataplane/transport/rdma/rdma_ops.h"
+#include "perf/percentile.h"
 #include "rings/base/assert.h"
 #include "rings/base/clock.h"
 #include "rings/ring/pool.h"
@@ -211,20 +212,9 @@ static void close_nodes(void)
 
 /* Figures. */
 
-static int by_size(const void *a, const void *b)
-{
-	uint64_t x = *(const uint64_t *)a;
-	uint64_t y = *(const uint64_t *)b;
-
-	return (x > y) - (x < y);
-}
-
 static double median(uint64_t *v, uint32_t runs, uint32_t n)
 {
-	uint32_t middle = runs / 2;
-
-	qsort(v, runs, sizeof *v, by_size);
-	return (double)v[middle] / n;
+	return (double)percentile(v, runs, 50) / n;
 }
 
 /** What is measured [runs], cycles of a burst. */

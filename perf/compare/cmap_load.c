@@ -6,6 +6,8 @@
  *
  *     cmap-load KEYS COUNT
  */
+#include "perf/percentile.h"
+
 #include <corosync/cmap.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -107,14 +109,6 @@ static void track(struct load *l)
 	}
 }
 
-static int by_value(const void *a, const void *b)
-{
-	uint64_t x = *(const uint64_t *)a;
-	uint64_t y = *(const uint64_t *)b;
-
-	return x < y ? -1 : x > y;
-}
-
 static void measure(struct load *l, const char *name, void (*call)(struct load *))
 {
 	for (uint32_t i = 0; i < l->count; i++) {
@@ -122,9 +116,8 @@ static void measure(struct load *l, const char *name, void (*call)(struct load *
 		call(l);
 		l->ns[i] = clock_ns() - from;
 	}
-	qsort(l->ns, l->count, sizeof *l->ns, by_value);
-	(void)printf("%s %llu %llu\n", name, (unsigned long long)l->ns[l->count / 2],
-		(unsigned long long)l->ns[l->count - 1 - l->count / 100]);
+	(void)printf("%s %llu %llu\n", name, (unsigned long long)percentile(l->ns, l->count, 50),
+		(unsigned long long)percentile(l->ns, l->count, 99));
 }
 
 int main(int argc, char **argv)

@@ -11,6 +11,7 @@
  */
 #include "perf/stream/stream.h"
 
+#include "perf/percentile.h"
 #include "rings/base/clock.h"
 
 #include <inttypes.h>
@@ -147,11 +148,6 @@ static void ask(cn_ns now)
 	}
 }
 
-static int by_time(const void *a, const void *b)
-{
-	return (*(const cn_ns *)a > *(const cn_ns *)b) - (*(const cn_ns *)a < *(const cn_ns *)b);
-}
-
 /** @return how many round trips were timed, at least one */
 static size_t round_trips(cn_ns duration, cn_ns ret[SAMPLES_MAX])
 {
@@ -197,9 +193,8 @@ static void measure(const char *name, cn_ns duration)
 	if (strcmp(name, "answer") == 0) {
 		(void)round_trips(duration / 4, times);
 		size_t n = round_trips(duration, times);
-		qsort(times, n, sizeof *times, by_time);
-		(void)printf("p50_ns=%" PRIu64 " p99_ns=%" PRIu64 "\n", times[n / 2],
-			times[n * 99 / 100]);
+		(void)printf("p50_ns=%" PRIu64 " p99_ns=%" PRIu64 "\n", percentile(times, n, 50),
+			percentile(times, n, 99));
 	} else if (len >= SMALL && len <= STREAM_SIZE_MAX) {
 		(void)flood(len, duration / 4);
 		(void)printf("per_second=%.0f\n", flood(len, duration));

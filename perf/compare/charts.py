@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The plots of the manual, and the README's headline: which figures each shows."""
+"""Which figures the plots show, the README's headline, and the list of where peers are ahead."""
 
 from dataclasses import dataclass
 
@@ -8,7 +8,7 @@ from cpg_load import MEGABYTES, MESSAGES, SIZES
 from results import Cell, Results, Sheet, number, split_unit
 from section import CORONET, COROSYNC, P50, P99
 from sections import aeron, corosync, failover, large, replicas
-from tables import Table, times_better
+from tables import Table, factor, times_better, verdict
 
 SERIES = {COROSYNC: plot.Series("Corosync", "orange"), CORONET: plot.Series("Coronet", "blue"),
           "libraft": plot.Series("libraft", "green"), "aeron": plot.Series("Aeron", "purple")}
@@ -33,6 +33,11 @@ class Pair:
         return (sheet.cell(self.case, self.peer, self.figure),
                 sheet.cell(self.case, self.system, self.figure))
 
+    def ratio(self, results: Results) -> float | None:
+        """How many times better Coronet is."""
+        theirs, ours = self.cells(results)
+        return times_better(ours, theirs, self.figure)
+
 
 HEADLINE = [
     Pair("AF_XDP: an answer", "64 B, daemon, median", "xdp", aeron.ROUND_TRIP, P50,
@@ -47,23 +52,49 @@ HEADLINE = [
          MEGABYTES),
     Pair("A durable write", "128 B, median", "durable", replicas.ONE, P50, "libraft", "default"),
     Pair("A daemon is killed", "time without delivery", "failover", failover.KILLED_BY_DEFAULT,
-         failover.PAUSE)]
+         failover.PAUSE),
+    Pair("A host falls silent", "time without delivery", "failover",
+         failover.on(3, failover.SILENT), failover.PAUSE)]
+
+# The peers' strongest cases. Each title is a sentence, which is shown while the peer is ahead.
+CONTESTED = [
+    Pair("On kernel sockets, Aeron's invoker answers {} faster than an embedded node", "",
+         "answer", aeron.ROUND_TRIP, P50, "aeron", "embedded"),
+    Pair("Aeron's driver process, which yields, answers {} faster than a daemon that sleeps", "",
+         "answer", aeron.ROUND_TRIP, P50, "aeron-driver", "daemon"),
+    Pair("With multicast and IP fragments, Aeron sends 64 KB to two hosts {} faster", "",
+         "rates", aeron.flood("64 KB", "two"), MESSAGES, "aeron-multicast", "embedded"),
+    Pair("Where Coronet has no segmentation offload, Aeron sends 64 KB to two hosts {} faster", "",
+         "rates", aeron.flood("64 KB", "two"), MESSAGES, "aeron-multicast", "embedded-no-offload"),
+    Pair("libraft commits a lone write {} faster than replicas behind daemons", "",
+         "durable", replicas.ONE, P50, "libraft"),
+    Pair("At the 99th percentile, libraft commits a lone write {} faster", "",
+         "durable", replicas.ONE, P99, "libraft")]
+
+
+def unit(figure: str) -> str:
+    return split_unit(figure)[1].replace("us", "µs")
 
 
 def headline(results: Results) -> Table:
-    lines = [["", "Coronet", "beside", "times as fast"]]
+    lines = [["", "Coronet", "the peer", "Coronet is"]]
     for pair in HEADLINE:
         theirs, ours = pair.cells(results)
         if ours.median:
-            lines.append([f"{pair.title}: {pair.detail} [{split_unit(pair.figure)[1]}]", str(ours),
-                          f"{SERIES[pair.peer].title}: {theirs}" if theirs.median else "",
-                          times_better(ours, theirs, pair.figure)])
+            peer = f"{SERIES[pair.peer].title}: {theirs} {unit(pair.figure)}"
+            lines.append([f"{pair.title} ({pair.detail})", f"{ours} {unit(pair.figure)}",
+                          peer if theirs.median else "",
+                          verdict(pair.ratio(results), "faster", "**slower**")])
     return lines
 
 
+def peers_ahead(results: Results) -> str:
+    return "\n".join(f"- {pair.title.format(factor(ratio))}." for pair in CONTESTED
+                     if (ratio := pair.ratio(results)) and ratio < 1)
+
+
 def bar(series: plot.Series, value: float, figure: str, remark: str = "") -> plot.Bar:
-    unit = split_unit(figure)[1].replace("us", "µs")
-    return plot.Bar(series, value, f"{number(value)} {unit}", remark)
+    return plot.Bar(series, value, f"{number(value)} {unit(figure)}", remark)
 
 
 def headline_bars(results: Results) -> str | None:
@@ -74,10 +105,10 @@ def headline_bars(results: Results) -> str | None:
             groups[pair.title, pair.detail] = [
                 bar(SERIES[pair.peer], theirs.median, pair.figure),
                 bar(SERIES[CORONET], ours.median, pair.figure,
-                    f"{times_better(ours, theirs, pair.figure)}× as fast")]
+                    verdict(pair.ratio(results), "faster", "slower"))]
     return plot.bars("Coronet beside its peers, on virtual devices",
-                     "AF_XDP: two nodes, in the clear. The rest: three, on sockets; all but "
-                     "libraft encrypt.", groups) if groups else None
+                     "AF_XDP: two nodes. The rest: three, on kernel sockets.",
+                     groups) if groups else None
 
 
 def aeron_bars(results: Results) -> str | None:

@@ -16,7 +16,6 @@ from collections.abc import Sequence
 from pathlib import Path
 
 import built
-import goals
 import isolate
 import machine
 import results
@@ -124,6 +123,7 @@ def measure(section: Section, args: argparse.Namespace) -> Sheet:
                 child.wait()
         sheet = results.load(path).get(section.name, Sheet(failed="its process has crashed"))
     sheet.date = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
+    sheet.commit = machine.commit()
     sheet.seconds = round(time.monotonic() - began, 1)
     return sheet
 
@@ -149,8 +149,6 @@ def measure_all(sections: list[Section], args: argparse.Namespace) -> bool:
             kept = {**results.load(args.json), section.name: sheet}
             results.save(args.json, {name: kept[name] for name in SECTIONS if name in kept})
         kept[section.name] = sheet
-    if len(reached := goals.table(kept)) > 1:
-        print(f"== goals\n{tables.aligned(reached)}")
     broken = [section.name for section in sections if not kept[section.name].sound]
     if broken:
         say(f"void or broken off: {', '.join(broken)}")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""What /proc says about the machine and its processes."""
+"""What /proc says about the machine and its processes, and git about the tree."""
 
 import os
 import platform
@@ -7,6 +7,8 @@ import re
 import shutil
 import subprocess
 from pathlib import Path
+
+from paths import ROOT
 
 
 def proc_field(path: str, key: str) -> str:
@@ -32,3 +34,13 @@ def description() -> str:
         said = subprocess.run(["corosync", "-v"], capture_output=True, text=True, check=False)
         text += "".join(f", Corosync {v}" for v in re.findall(r"version '(.*?)'", said.stdout))
     return text
+
+
+def commit() -> str:
+    """The tree's commit, with -dirty if its sources are changed; empty outside a git clone."""
+    def git(*words: str) -> str:
+        return subprocess.run(["git", "-C", str(ROOT), *words], capture_output=True, text=True,
+                              check=False).stdout.strip() if shutil.which("git") else ""
+
+    changed = git("status", "--porcelain", "-uno", "--", ":!perf/results", ":!docs", ":!README.md")
+    return git("rev-parse", "--short=8", "HEAD") + "-dirty" * bool(changed)

@@ -1,27 +1,28 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Publishes perf/results/performance.json, a result of perf/compare/compare: it writes
-docs/performance.md from performance.md.in, the plots in docs/img, and the headline of README.md.
+docs/performance.md and docs/reference/measurements.md from their templates beside this file, the
+plots in docs/img, and the headline of README.md.
 
 If the result lacks a section, or is of a shortened run, no file is changed.
 """
 
 import argparse
+import os
 import re
+import statistics
 import sys
 from pathlib import Path
 
 import paths  # before the modules that need it
 import charts
-import goals
 import results
 import tables
 from results import Results
 from sections import SECTIONS
 
 RESULT = "perf/results/performance.json"
-TEMPLATE = Path(__file__).with_name("performance.md.in")
-PAGE, IMAGES = "docs/performance.md", "docs/img"
+PAGE, FURTHER, IMAGES = "docs/performance.md", "docs/reference/measurements.md", "docs/img"
 BEGIN, END = "<!-- headline: begin -->\n", "<!-- headline: end -->"
 
 
@@ -35,46 +36,57 @@ def require_whole(found: Results) -> None:
                              "without, or pass --draft")
 
 
-def section_block(name: str, found: Results) -> str:
-    if name not in found:
-        return f"Not measured: this section runs on request, by `--sections {name}`."
+def template(page: str) -> str:
+    return Path(__file__).with_name(f"{Path(page).name}.in").read_text(encoding="utf-8")
+
+
+def section_block(name: str, found: Results, said: set[str]) -> str:
+    """A section's table, and those of its remarks that no earlier section has `said`."""
     sheet = found[name]
     table = tables.markdown(tables.cells(SECTIONS[name], sheet)) if sheet.samples else ""
-    return "\n\n".join(filter(None, (table, " ".join(tables.remarks(sheet)))))
+    remarks = [remark for remark in tables.remarks(sheet) if remark not in said]
+    said.update(note for note in sheet.notes if " is version " in note)
+    return "\n\n".join(filter(None, (table, " ".join(remarks))))
 
 
-def machines(found: Results) -> str:
-    """Where the sections have run; only the exceptions are named."""
-    sections: dict[str, list[str]] = {}
+def origins(found: Results) -> str:
+    sections: dict[tuple[str, str], list[str]] = {}
     for name, sheet in found.items():
-        sections.setdefault(sheet.machine, []).append(f"`{name}`")
-    usual, *others = sorted(sections, key=lambda machine: -len(sections[machine]))
-    return usual + "".join(f"; {', '.join(sections[machine])} on {machine}" for machine in others)
+        sections.setdefault((sheet.commit or "not recorded", sheet.machine), []).append(f"`{name}`")
+    return tables.markdown([["sections", "commit", "machine"],
+                            *([", ".join(names), *origin] for origin, names in sections.items())])
 
 
 def pages(root: Path, found: Results) -> dict[str, str]:
     """The text of each file that is written, by its path."""
     plots = {name: svg for name, (_, draw) in charts.CHARTS.items() if (svg := draw(found))}
+    machine = statistics.mode(sheet.machine for sheet in found.values())
+    said: set[str] = set()
 
-    def image(name: str, folder: str) -> str:
-        return f"![{charts.CHARTS[name][0]}]({folder}/{name}.svg)" if name in plots else ""
+    def fill(page: str) -> str:
+        text, folder = template(page), os.path.relpath(IMAGES, Path(page).parent)
+        # A section that has not run is left out, with a sentence that introduces it by a colon.
+        for name in SECTIONS.keys() - found.keys():
+            text = re.sub(r"(?m)^((.+\n)*.+:\n\n)?{{" + name + "}}\n\n", "", text)
+        blocks = {"machine": machine, "origins": origins(found), "ahead": charts.peers_ahead(found),
+                  **{f"{name}.svg": f"![{title}]({folder}/{name}.svg)" * (name in plots)
+                     for name, (title, _) in charts.CHARTS.items()}}
+        return re.sub(r"{{(.*?)}}", lambda m: blocks[m[1]] if m[1] in blocks
+                      else section_block(m[1], found, said), text)
 
-    blocks = {"machine": machines(found), "goals": tables.markdown(goals.table(found)),
-              **{name: section_block(name, found) for name in SECTIONS},
-              **{f"{name}.svg": image(name, "img") for name in charts.CHARTS}}
-    page = re.sub(r"{{(.*?)}}", lambda name: blocks[name[1]], TEMPLATE.read_text(encoding="utf-8"))
     head, begin, rest = (root / "README.md").read_text(encoding="utf-8").partition(BEGIN)
     if END not in rest:
         raise ValueError("README.md has no markers for the headline")
-    headline = (f"{image('headline', IMAGES)}\n\n{tables.markdown(charts.headline(found))}\n\n"
-                f"The hosts are network namespaces that share {machines(found).partition(',')[0]}. "
+    headline = (f"{tables.markdown(charts.headline(found))}\n\n"
+                f"The hosts are network namespaces that share {machine.partition(',')[0]}. "
                 "Their devices are virtual (veth), and carry one\npacket at a time. The AF_XDP "
                 "rows are of two nodes in the clear, with hugepages; Aeron uses kernel sockets.\n"
-                "The others are of three nodes on kernel sockets, encrypted as `coronet init` "
-                "writes it.\n"
+                "The others are of three nodes on kernel sockets, encrypted except for libraft "
+                "and the silent host.\n"
                 f"[Performance]({PAGE}) has the method and all figures.")
     headline += " † varied by more than 15 %.\n" if "†" in headline else "\n"
-    return {PAGE: page, "README.md": head + begin + headline + rest[rest.index(END):],
+    return {PAGE: fill(PAGE), FURTHER: fill(FURTHER),
+            "README.md": head + begin + headline + rest[rest.index(END):],
             **{f"{IMAGES}/{name}.svg": svg for name, svg in plots.items()}}
 
 
@@ -83,10 +95,10 @@ def publish(root: Path, draft: bool) -> None:
     if not (draft and found):
         require_whole(found)
     files = pages(root, found)
-    (root / IMAGES).mkdir(parents=True, exist_ok=True)
-    for plot in (root / IMAGES).glob("*.svg"):
-        plot.unlink()
+    for plot in charts.CHARTS:
+        (root / IMAGES / f"{plot}.svg").unlink(missing_ok=True)
     for name, text in files.items():
+        (root / name).parent.mkdir(parents=True, exist_ok=True)
         (root / name).write_text(text, encoding="utf-8")
 
 

@@ -73,6 +73,7 @@ class Sheet:
 
     machine: str = ""
     date: str = ""
+    commit: str = ""
     seconds: float = 0
     # The options that have shortened or narrowed the section. Such a sheet is not published.
     draft: list[str] = field(default_factory=list)

@@ -132,9 +132,9 @@ class Columns(enum.Enum):
 
 @dataclass(frozen=True)
 class Ratio:
-    """A column that says how many times better one system is than another."""
+    """A column that says how many times better or worse one system is than another."""
 
-    title: str = "ratio"
+    title: str = "Coronet against Corosync"
     system: str = CORONET
     other: str = COROSYNC
 

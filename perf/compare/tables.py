@@ -32,11 +32,21 @@ def by_unit(sheet: Sheet) -> list[tuple[str, str, list[str]]]:
     return groups
 
 
-def times_better(ours: Cell, theirs: Cell, figure: str) -> str:
+def times_better(ours: Cell, theirs: Cell, figure: str) -> float | None:
     if not ours.median or not theirs.median:
-        return ""
-    ratio = ours.median / theirs.median if more_is_better(figure) else theirs.median / ours.median
-    return number(ratio) if ratio >= 10 else f"{ratio:.{1 if ratio >= 2 else 2}f}"
+        return None
+    return ours.median / theirs.median if more_is_better(figure) else theirs.median / ours.median
+
+
+def factor(ratio: float) -> str:
+    """A ratio or its inverse, whichever is at least 1."""
+    ratio = max(ratio, 1 / ratio)
+    return (number(ratio) if ratio >= 10 else f"{ratio:.{1 if ratio >= 2 else 2}f}") + "×"
+
+
+def verdict(ratio: float | None, better: str = "better", worse: str = "worse") -> str:
+    """A ratio with its direction in a word, because a bare 0.80 reads as a win or as a loss."""
+    return f"{factor(ratio)} {better if ratio >= 1 else worse}" if ratio else ""
 
 
 def cells(section: Section, sheet: Sheet) -> Table:
@@ -44,8 +54,8 @@ def cells(section: Section, sheet: Sheet) -> Table:
         return joined(sheet.cell(case, system, figure) for figure in figures)
 
     def compared(case: str, ratio: Ratio, figures: list[str]) -> str:
-        return joined(times_better(sheet.cell(case, ratio.system, figure),
-                                   sheet.cell(case, ratio.other, figure), figure)
+        return joined(verdict(times_better(sheet.cell(case, ratio.system, figure),
+                                           sheet.cell(case, ratio.other, figure), figure))
                       for figure in figures)
 
     systems = {system: title for system, title in section.systems.items() if sheet.has(system)}

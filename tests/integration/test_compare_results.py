@@ -21,9 +21,7 @@ import publish  # noqa: E402 (first, since it sets the path for the others)
 import charts  # noqa: E402
 import cpg_load  # noqa: E402
 import driver  # noqa: E402
-import goals  # noqa: E402
 import results  # noqa: E402
-import tables  # noqa: E402
 import testbed  # noqa: E402
 from results import SATURATED, Cell, Sheet, more_is_better, number  # noqa: E402
 from section import CORONET, COROSYNC, P50, P99, Void  # noqa: E402
@@ -31,14 +29,12 @@ from sections import SECTIONS  # noqa: E402
 
 
 def made_up_result():
-    """Every figure of the goals and the headline, with Coronet four times as good as the others."""
+    """Every figure that charts.py picks, with Coronet four times as good as the others."""
     found = {name: Sheet(machine="2 cores of X, Linux 1") for name in SECTIONS}
-    wanted = [(g.section, g.case, g.figure, g.system, g.others) for g in goals.GOALS]
-    wanted += [(p.section, p.case, p.figure, p.system, [p.peer]) for p in charts.HEADLINE]
-    for section, case, figure, system, others in wanted:
-        ours, theirs = (49380, 12345) if more_is_better(figure) else (20, 80)
-        for name, value in {system: ours, **dict.fromkeys(others, theirs)}.items():
-            found[section].add(case, name, {figure: value})
+    for pair in charts.HEADLINE + charts.CONTESTED:
+        ours, theirs = (49380, 12345) if more_is_better(pair.figure) else (20, 80)
+        found[pair.section].add(pair.case, pair.system, {pair.figure: ours})
+        found[pair.section].add(pair.case, pair.peer, {pair.figure: theirs})
     return found
 
 
@@ -137,14 +133,6 @@ class Statistics(unittest.TestCase):
             self.assertIn("[1.5, null, 2]", path.read_text(encoding="utf-8"))
             self.assertEqual(results.load(path), {"load": sheet})
 
-    def test_a_rate_is_held_against_the_best_of_aeron(self):
-        found = made_up_result()
-        found["rates"].samples["1 KB to two"]["aeron-multicast"] = {cpg_load.MESSAGES: [98760]}
-        text = tables.aligned(goals.table(found))
-        self.assertRegex(text, r"without offload, 1 KB to one: times Aeron's best +4 +≥ 1.1 +met")
-        self.assertRegex(text, r"without offload, 1 KB to two: .* +0.5 +≥ 1.1 +missed")
-        self.assertRegex(text, r"paced: share of Corosync's +0.25 +≤ 0.5 +met")
-
 
 class Publishing(unittest.TestCase):
     def setUp(self):
@@ -162,25 +150,40 @@ class Publishing(unittest.TestCase):
 
     def test_figures_reach_pages_and_plots(self):
         found = made_up_result()
+        found["nodes"].add("16 nodes", CORONET, {P50: 20})
         found["nodes"].add_void("16 nodes", COROSYNC, "messages lost")
         found["load"].add("1,000 msg/s", COROSYNC, {P50: SATURATED, P99: SATURATED})
         found["load"].add("1,000 msg/s", CORONET, {P50: 20, P99: 30})
-        found["rdma"] = Sheet(machine="another", skipped="there is no guest")
+        found["rdma"] = Sheet(machine="another", commit="0123abcd", skipped="there is no guest")
         self.store_and_publish(found)
-        for part in ("[msg/s] | 49,400 | Corosync: 12,300 | 4.0 |", "| 20 | libraft: 80 | 4.0 |",
+        for part in ("| 49,400 msg/s | Corosync: 12,300 msg/s | 4.0× faster |",
                      "2 cores of X. ", "## Using it"):
             self.assertIn(part, self.text("README.md"))
         for part in ("| 16 nodes, p50 [us] | void | 20 |  |",
                      "| 1,000 msg/s, p50 / p99 [us] | saturated | 20 / 30 |  |",
-                     "| Coronet, daemon | 20 / 20 |", "`coronet init` | 80 / 20 |",
-                     "Not measured: there is no guest.", "Linux 1; `rdma` on another"):
-            self.assertIn(part, self.text(publish.PAGE))
+                     "| Coronet, daemon | 20 |", "`coronet init` | 80 / 20 |",
+                     "Not measured: there is no guest.", "| `rdma` | 0123abcd | another |"):
+            self.assertIn(part, self.text(publish.PAGE) + self.text(publish.FURTHER))
         plot = ElementTree.fromstring(self.text("docs/img/headline.svg"))
         _, theirs, ours, *_ = (float(rect.get("width")) for rect in plot.findall("{*}rect"))
         self.assertAlmostEqual(theirs / ours, 4, places=2)
 
-    def test_the_page_has_each_section_once(self):
-        template = publish.TEMPLATE.read_text(encoding="utf-8")
+    def test_a_loss_is_called_one(self):
+        found = made_up_result()
+        found["durable"].samples["one in flight"]["libraft"][P50] = [16]
+        self.store_and_publish(found)
+        self.assertIn("| 20 µs | libraft: 16 µs | 1.25× **slower** |", self.text("README.md"))
+        self.assertIn("| 1.25× worse / 4.0× better |", self.text(publish.PAGE))
+        self.assertRegex(charts.peers_ahead(found), r"^- libraft .* 1.25× faster .*$")
+
+    def test_a_section_that_has_not_run_leaves_no_stub(self):
+        found = made_up_result()
+        del found["misbehaving"]
+        self.store_and_publish(found)
+        self.assertNotIn("misbehaving", self.text(publish.FURTHER))
+
+    def test_the_pages_have_each_section_once(self):
+        template = publish.template(publish.PAGE) + publish.template(publish.FURTHER)
         self.assertEqual([name for name in SECTIONS if template.count(f"{{{{{name}}}}}") != 1], [])
 
     def test_a_partial_or_shortened_run_changes_nothing(self):

@@ -81,6 +81,6 @@ DPDK = Section("dpdk", "embedded nodes on DPDK's memif", dpdk, 20,
                {"bare": "the bare device", CORONET: "Coronet"})
 DPDK_HOP = Section("dpdk-hop", "a token's hop over DPDK, beside kernel UDP", dpdk_hop, 15,
                    {"udp": "kernel UDP, `idle: block`", "dpdk": "DPDK, `idle: spin`"},
-                   (Ratio("ratio", "dpdk", "udp"),))
+                   (Ratio("DPDK is", "dpdk", "udp"),))
 RDMA = Section("rdma", "a token's hop over soft RoCE in QEMU, beside perftest", rdma, 45,
                {"perftest": "`ib_write_lat`", CORONET: "Coronet"})

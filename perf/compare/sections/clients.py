@@ -153,7 +153,7 @@ def misbehaving(run: Run) -> None:
 
 
 BESIDE = {"without": "without", "with": "with"}
-SLOWER = (Ratio("times as long", "without", "with"),)
+SLOWER = (Ratio("with is", "with", "without"),)
 
 FOOTPRINT = Section("footprint", "a daemon's CPU time and memory", footprint, 30, DAEMONS,
                     (Ratio(),))

@@ -109,7 +109,7 @@ def network(run: Run) -> None:
                 one_turn(run, on_three(run, bed, linked), [replace(THREE_SENDERS, name=name)], 0.8)
 
 
-RATIOS = (Ratio(), Ratio("over the baseline", other=BASELINE))
+RATIOS = (Ratio(), Ratio("against the baseline", other=BASELINE))
 
 DEFAULT = Section(
     "default", "as `coronet init` configures a ring: knet, encrypted; with AES-GCM; in the clear",
@@ -122,7 +122,8 @@ THROUGHPUT = Section(
     "throughput", "one and three senders, on both links", throughput, 55,
     {**DAEMONS, "raw": "raw UDP", "veth": "Coronet, veth", "raw-veth": "raw UDP, veth"}, RATIOS)
 APIS = Section("apis", "libcoronet's groups beside libcpg", apis, 7,
-               {"cpg": "libcpg", "native": "libcoronet"}, (Ratio("ratio", "native", "cpg"),))
+               {"cpg": "libcpg", "native": "libcoronet"},
+               (Ratio("libcoronet is", "native", "cpg"),))
 NETWORK = Section("network", "packet loss, and slow links", network, 35,
                   {**DAEMONS, "unaccelerated": "Coronet, `accelerated_window: 0`"},
                   RATIOS)

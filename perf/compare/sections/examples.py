@@ -127,6 +127,7 @@ def transfer(run: Run) -> None:
 
 
 DISK = Section("disk", "fio on the replicated disk, beside nbdkit's file plugin", disk, 35,
-               {"file": "file plugin", CORONET: "replicated"}, (Ratio("share", other="file"),))
+               {"file": "file plugin", CORONET: "replicated"},
+               (Ratio("replicated is", other="file"),))
 TRANSFER = Section("transfer", "a state transfer whose donor is killed halfway", transfer, 25,
                    {system: f"{rate:,} writes/s" for system, rate in WRITE_RATES.items()})

@@ -198,9 +198,9 @@ WRITES = Section(
     "durable", "acknowledged writes beside libraft, etcd and the bare disk", writes, 110,
     {"disk": "the disk", "etcd": "etcd", "libraft": "libraft", CORONET: "Coronet",
      "embedded": "Coronet, embedded", "default": "Coronet, `coronet init`", BASELINE: "baseline"},
-    (Ratio("ratio to libraft", other="libraft"),
+    (Ratio("Coronet against libraft", other="libraft"),
      Ratio("the same, embedded", "embedded", "libraft"),
-     Ratio("over the baseline", other=BASELINE)))
+     Ratio("against the baseline", other=BASELINE)))
 PAUSES = Section(
     "replica-faults", "the longest time without a commit, through a fault", pauses, 130,
     {"disk": "the disk", "etcd": "etcd", "libraft": "libraft", CORONET: "Coronet"})

@@ -158,13 +158,14 @@ struct ibv_send_wr *cn_rdma_sq_add(
 
 bool cn_rdma_sq_word(struct cn_transport *t, struct cn_rdma_sq *q, uint32_t word)
 {
-	struct cn_frame f = {.len = sizeof word, .total = sizeof word, .home = CN_PLANE_CONTROL};
-
 	if (q->n == CN_RDMA_BATCH) {
 		cn_rdma_sq_post(t, q); /* so that the place of its bytes is free */
 	}
 	q->word[q->n] = htonl(word);
-	f.data = (uint8_t *)&q->word[q->n];
+	struct cn_frame f = {.data = (uint8_t *)&q->word[q->n],
+		.len = sizeof word,
+		.total = sizeof word,
+		.home = CN_PLANE_CONTROL};
 	if (cn_rdma_sq_add(t, q, &f, 0) == NULL) {
 		return false;
 	}

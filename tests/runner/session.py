@@ -110,7 +110,7 @@ class Session:
         status, output = self._execute(command, nice=self._nice(), **compilers)
         if status == 0:
             targets = builds.targets(path, build)
-            command = ["ninja", "-C", path, "--quiet", "-j", str(self.jobs), *targets]
+            command = ["ninja", "-C", path, "--quiet", "-k", "10", "-j", str(self.jobs), *targets]
             status, output = self._execute(command, nice=self._nice(), **compilers)
         return (PASSED, "") if status == 0 else (FAILED, " ".join(command) + "\n" + output)
 

@@ -12,9 +12,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-/** The heap buffer of an assembly grows by at least this much [bytes]. */
-#define STEP (4u << 20)
-
 static uint64_t range_of(const struct cn_assembly_table *t, const struct cn_assembly *a);
 static bool append_to_heap(struct cn_assembly *a, const void *data, uint32_t len);
 
@@ -61,12 +58,12 @@ cs_error_t cn_assembly_append(
 	} else {
 		stored = len == 0 || append_to_heap(a, data, len);
 	}
-	if (!stored) {
+	if (stored) {
+		a->have += len;
+	} else if (!t->retries) {
 		cn_assembly_drop(t, a);
-		return CS_ERR_NO_MEMORY;
 	}
-	a->have += len;
-	return CS_OK;
+	return stored ? CS_OK : CS_ERR_NO_MEMORY;
 }
 
 cs_error_t cn_assembly_finish(struct cn_assembly_table *t, struct cn_assembly *a, void **ret)
@@ -87,6 +84,31 @@ cs_error_t cn_assembly_finish(struct cn_assembly_table *t, struct cn_assembly *a
 	}
 	*ret = whole;
 	return CS_OK;
+}
+
+cs_error_t cn_assembly_part(struct cn_assembly_table *t, const struct cn_event_cpg_partial *part,
+	const void *data, uint32_t len, void **ret)
+{
+	uint64_t sender = (uint64_t)part->nodeid << 32 | part->pid;
+	struct cn_assembly *a = cn_assembly_find(t, sender);
+	cs_error_t err;
+
+	if (part->part == CN_IPC_CPG_FIRST && part->msg_len != 0) {
+		a = cn_assembly_start(t, sender, part->msg_len);
+		if (a == NULL) {
+			return CS_ERR_NO_MEMORY;
+		}
+	}
+	if (a == NULL) {
+		return CS_OK; /* we joined in the middle of it */
+	}
+	if (part->msg_len != a->total || len > a->total - a->have ||
+		(part->part == CN_IPC_CPG_LAST && len != a->total - a->have)) {
+		cn_assembly_drop(t, a);
+		return CS_OK;
+	}
+	err = cn_assembly_append(t, a, data, len);
+	return err == CS_OK && part->part == CN_IPC_CPG_LAST ? cn_assembly_finish(t, a, ret) : err;
 }
 
 void cn_assembly_drop(struct cn_assembly_table *t, struct cn_assembly *a)
@@ -130,8 +152,7 @@ static bool append_to_heap(struct cn_assembly *a, const void *data, uint32_t len
 	uint64_t need = (uint64_t)a->have + len;
 
 	if (need > a->cap) {
-		uint64_t grown = CN_MAX(need, (uint64_t)a->cap * 2 + STEP);
-		uint32_t cap = (uint32_t)CN_MIN(grown, (uint64_t)a->total);
+		uint32_t cap = (uint32_t)CN_MIN(2 * need, (uint64_t)a->total);
 		uint8_t *buffer = realloc(a->data, cap);
 
 		if (buffer == NULL) {

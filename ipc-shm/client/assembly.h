@@ -8,6 +8,7 @@
 #define CN_ASSEMBLY_H
 
 #include "ipc-shm/client/spill.h"
+#include "ipc-shm/proto/request.h"
 
 #include <corosync/corotypes.h>
 
@@ -30,7 +31,8 @@ struct cn_assembly {
 /** The assemblies of a connection, in memory of cn_fork_map(). All zero but `spill` at first. */
 struct cn_assembly_table {
 	struct cn_spill *spill;
-	uint32_t n; /**< entries behind these have never been used */
+	bool retries; /**< a fragment for which memory was lacking is offered again */
+	uint32_t n;   /**< entries behind these have never been used */
 	struct cn_assembly entries[CN_ASSEMBLY_MAX];
 };
 
@@ -55,7 +57,7 @@ struct cn_assembly *cn_assembly_start(struct cn_assembly_table *t, uint64_t key,
  * @param a    assembly
  * @param data [len bytes]
  * @param len  at most total - have (asserted)
- * @return CS_OK; CS_ERR_NO_MEMORY: the assembly is dropped
+ * @return CS_OK; CS_ERR_NO_MEMORY: the assembly is dropped, unless t->retries
  * @role any
  */
 CN_MUST_CHECK cs_error_t cn_assembly_append(
@@ -72,6 +74,17 @@ CN_MUST_CHECK cs_error_t cn_assembly_append(
  */
 CN_MUST_CHECK cs_error_t cn_assembly_finish(
 	struct cn_assembly_table *t, struct cn_assembly *a, void **ret);
+
+/**
+ * Takes a part of a large message. One that does not continue its sender's message is ignored.
+ *
+ * @param data [len bytes]
+ * @param ret  set to the whole message [part->msg_len], for the caller to free(), if this ends it
+ * @return CS_OK; CS_ERR_NO_MEMORY
+ * @role any
+ */
+CN_MUST_CHECK cs_error_t cn_assembly_part(struct cn_assembly_table *t,
+	const struct cn_event_cpg_partial *part, const void *data, uint32_t len, void **ret);
 
 /** Drops an assembly. @return nothing @role any */
 void cn_assembly_drop(struct cn_assembly_table *t, struct cn_assembly *a);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Puts together the messages that libcpg members send in parts, by the rules of libcpg's own
- * receiver (ipc-shm/lib/cpg/cpg_large.c), so that both kinds of member get the same messages.
+ * Puts together the messages that libcpg members send in parts with the code of libcpg's own
+ * receiver (ipc-shm/client/assembly.c), so that both kinds of member get the same messages.
  * Memory is taken as parts arrive, whatever length their sender announces.
  */
 #ifndef CN_GROUP_LARGE_H
@@ -12,12 +12,12 @@
 
 #include <stdbool.h>
 
-struct cn_group_partial;
+struct cn_assembly_table;
 
 /** All zero at first. */
 struct cn_group_large {
-	struct cn_group_partial *partials; /**< unfinished messages, at most one a sender */
-	struct cn_group_partial *whole;    /**< the message that was handed out; or NULL */
+	struct cn_assembly_table *partials; /**< NULL until a part comes */
+	void *whole;                        /**< the message that was handed out; or NULL */
 };
 
 /**

@@ -148,7 +148,7 @@ static cs_error_t collect_part(struct cn_assembly_table *t, struct cn_dispatch_e
 		return CS_ERR_LIBRARY;
 	}
 	ev->len = sizeof *p;
-	return cn_cpg_large_part(t, p, p + 1, len, &ev->whole);
+	return cn_assembly_part(t, p, p + 1, len, &ev->whole);
 }
 
 static cs_error_t collect_change(struct cn_assembly_table *t, struct cn_dispatch_event *ev)

@@ -69,20 +69,6 @@ cs_error_t cn_cpg_collect(struct cn_assembly_table *t, struct cn_dispatch_event 
 cs_error_t cn_cpg_on_event(void *env, const struct cn_dispatch_event *ev);
 
 /**
- * Takes a part of a large message.
- *
- * @param t    the connection's assemblies
- * @param part checked against data's length
- * @param data [len bytes]
- * @param ret  set to the whole message [part->msg_len bytes], to be freed by the caller; unset:
- *             more parts are to come
- * @return CS_OK, CS_ERR_NO_MEMORY
- * @role any
- */
-CN_MUST_CHECK cs_error_t cn_cpg_large_part(struct cn_assembly_table *t,
-	const struct cn_event_cpg_partial *part, const void *data, uint32_t len, void **ret);
-
-/**
  * Sends a message in parts.
  *
  * @param h   what is behind the handle

@@ -15,31 +15,6 @@
 #define TRIES  100u
 #define NAP_NS 10000000L
 
-cs_error_t cn_cpg_large_part(struct cn_assembly_table *t, const struct cn_event_cpg_partial *part,
-	const void *data, uint32_t len, void **ret)
-{
-	uint64_t sender = (uint64_t)part->nodeid << 32 | part->pid;
-	struct cn_assembly *a = cn_assembly_find(t, sender);
-	cs_error_t err;
-
-	if (part->part == CN_IPC_CPG_FIRST && part->msg_len != 0) {
-		a = cn_assembly_start(t, sender, part->msg_len);
-		if (a == NULL) {
-			return CS_ERR_NO_MEMORY;
-		}
-	}
-	if (a == NULL) {
-		return CS_OK; /* we joined in the middle of it */
-	}
-	if (part->msg_len != a->total || len > a->total - a->have ||
-		(part->part == CN_IPC_CPG_LAST && len != a->total - a->have)) {
-		cn_assembly_drop(t, a);
-		return CS_OK;
-	}
-	err = cn_assembly_append(t, a, data, len);
-	return err == CS_OK && part->part == CN_IPC_CPG_LAST ? cn_assembly_finish(t, a, ret) : err;
-}
-
 /* Sends one part, patiently. */
 static cs_error_t send_part(struct cn_cpg *h, const struct cn_conn_req *req)
 {

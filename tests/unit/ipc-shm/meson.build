@@ -40,7 +40,7 @@ test('ipc_sam_parent', executable('test_sam_parent', 'test_sam_parent.c',
 # A group's handle whose node is the test itself.
 dep_group_bed = declare_dependency(sources: [files('group_bed.c'), group_core],
   include_directories: [root_inc, client_inc],
-  dependencies: [dep_replica_report, dep_rings, dep_threads])
+  dependencies: [dep_replica_report, dep_ipc_client])
 test('ipc_group', executable('test_group', 'test_group.c',
   link_args: '-Wl,--wrap=calloc,--wrap=realloc', dependencies: [dep_unit, dep_group_bed]),
   suite: 'unit')

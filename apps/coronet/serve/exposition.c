@@ -6,8 +6,8 @@
 
 #include "apps/coronet/status/json.h"
 
+#include <ctype.h>
 #include <inttypes.h>
-#include <stdbool.h>
 #include <string.h>
 
 /** Prometheus drops a whole scrape that is not UTF-8, so values are converted as in JSON. */
@@ -26,7 +26,10 @@ static void print_label_value(FILE *out, const char *value)
 
 static void print_head(FILE *out, const char *name, const char *type, const char *help)
 {
-	(void)fprintf(out, "# HELP coronet_%s %s\n# TYPE coronet_%s %s\n", name, help, name, type);
+	if (help != NULL) {
+		(void)fprintf(out, "# HELP coronet_%s %s\n", name, help);
+	}
+	(void)fprintf(out, "# TYPE coronet_%s %s\n", name, type);
 }
 
 void cn_exposition_family(FILE *out, const char *name, const char *help)
@@ -52,6 +55,21 @@ void cn_exposition_single(FILE *out, const char *name, const char *help, double 
 {
 	cn_exposition_family(out, name, help);
 	cn_exposition_sample(out, name, NULL, value);
+}
+
+void cn_exposition_stat(
+	FILE *out, const char *name, const char *help, bool is_counter, uint64_t value)
+{
+	char metric[256];
+
+	(void)snprintf(metric, sizeof metric, "%s%s", name, is_counter ? "_total" : "");
+	for (char *c = metric; *c != '\0'; c++) {
+		if (!isalnum((unsigned char)*c)) {
+			*c = '_';
+		}
+	}
+	print_head(out, metric, is_counter ? "counter" : "gauge", help);
+	(void)fprintf(out, "coronet_%s %" PRIu64 "\n", metric, value);
 }
 
 void cn_exposition_histogram(

@@ -8,6 +8,7 @@
 
 #include "rings/base/durations.h"
 
+#include <stdbool.h>
 #include <stdio.h>
 
 /** A list of labels ends with one whose name is NULL. */
@@ -24,6 +25,13 @@ void cn_exposition_sample(FILE *out, const char *name, const struct cn_label *la
 
 /** Writes a family that has one sample without labels. @role any */
 void cn_exposition_single(FILE *out, const char *name, const char *help, double value);
+
+/**
+ * Writes a value of `coronet stats`, with underscores in its name and _total after a counter's.
+ * @param help NULL: no such line. @role any
+ */
+void cn_exposition_stat(
+	FILE *out, const char *name, const char *help, bool is_counter, uint64_t value);
 
 /** Writes a whole histogram, in seconds. @param d may be written meanwhile. @role any */
 void cn_exposition_histogram(

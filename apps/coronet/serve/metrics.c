@@ -131,8 +131,8 @@ static void print_counter(void *out, const char *name, enum cn_render_kind kind,
 	while (h->pattern != NULL && fnmatch(h->pattern, name, 0) != 0) {
 		h++;
 	}
-	cn_render_prometheus_help(name, kind, h->pattern != NULL ? h->text : name, out);
-	cn_render_prometheus(name, kind, value, out);
+	cn_exposition_stat(
+		out, name, h->pattern != NULL ? h->text : name, kind == CN_RENDER_COUNTER, value);
 }
 
 static void print_gauge(void *out, const char *name, uint64_t value)

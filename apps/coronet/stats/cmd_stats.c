@@ -4,6 +4,7 @@
  * line, or in Prometheus's text format together with the gauges of the status.
  */
 #include "apps/coronet/cmd.h"
+#include "apps/coronet/serve/exposition.h"
 #include "apps/coronet/stats/counters.h"
 #include "apps/coronet/status/status_metrics.h"
 #include "controlplane/status/status_page.h"
@@ -35,7 +36,7 @@ static void print_value(void *form, const char *name, enum cn_render_kind kind, 
 		return;
 	}
 	if (f->prometheus) {
-		cn_render_prometheus(name, kind, value, stdout);
+		cn_exposition_stat(stdout, name, NULL, kind == CN_RENDER_COUNTER, value);
 	} else {
 		(void)printf("%s %" PRIu64 "\n", name, value);
 	}

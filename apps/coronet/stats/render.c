@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Counters in Prometheus's text format, and the rates that `coronet top` shows.
+ * The rates that `coronet top` shows.
  */
 #include "apps/coronet/stats/render.h"
 
@@ -8,39 +8,7 @@
 #include "rings/base/bits.h"
 #include "rings/base/stats_page.h"
 
-#include <ctype.h>
-#include <inttypes.h>
 #include <stdbool.h>
-
-/* Prometheus. */
-
-static void print_name(const char *name, enum cn_render_kind kind, FILE *out)
-{
-	(void)fputs("coronet_", out);
-	for (; *name != '\0'; name++) {
-		(void)fputc(isalnum((unsigned char)*name) ? *name : '_', out);
-	}
-	(void)fputs(kind == CN_RENDER_COUNTER ? "_total" : "", out);
-}
-
-void cn_render_prometheus(const char *name, enum cn_render_kind kind, uint64_t value, FILE *out)
-{
-	(void)fputs("# TYPE ", out);
-	print_name(name, kind, out);
-	(void)fputs(kind == CN_RENDER_COUNTER ? " counter\n" : " gauge\n", out);
-	print_name(name, kind, out);
-	(void)fprintf(out, " %" PRIu64 "\n", value);
-}
-
-void cn_render_prometheus_help(
-	const char *name, enum cn_render_kind kind, const char *help, FILE *out)
-{
-	(void)fputs("# HELP ", out);
-	print_name(name, kind, out);
-	(void)fprintf(out, " %s\n", help);
-}
-
-/* Rates. */
 
 void cn_render_sample(const struct cn_stats_page *p, struct cn_render_sample *ret)
 {

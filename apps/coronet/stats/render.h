@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Other forms of the daemon's counters: Prometheus text, and the rates between two samples. No
- * input and no output but what is given.
+ * The rates between two samples of the daemon's counters. No input and no output.
  */
 #ifndef CN_RENDER_H
 #define CN_RENDER_H
@@ -18,19 +17,6 @@ enum cn_render_kind {
 	CN_RENDER_COUNTER, /**< it only grows, but for a restart */
 	CN_RENDER_GAUGE    /**< it is what it is now */
 };
-
-/**
- * Prints one value in Prometheus's text format: type and sample, named coronet_ and the name with
- * underscores; a counter ends in _total.
- *
- * @return nothing
- * @role any
- */
-void cn_render_prometheus(const char *name, enum cn_render_kind kind, uint64_t value, FILE *out);
-
-/** Prints the help line that goes before it. @param help without backslash or newline @role any */
-void cn_render_prometheus_help(
-	const char *name, enum cn_render_kind kind, const char *help, FILE *out);
 
 /** Values that `coronet top` looks at. */
 struct cn_render_sample {

@@ -22,7 +22,7 @@ test('apps_dpdk_ports', executable('test_dpdk_ports', 'test_dpdk_ports.c', coron
 test('apps_rdma_status', executable('test_rdma_status', 'test_rdma_status.c', coronet_rdma_status,
   dependencies: [dep_unit, dep_rings]), suite: 'unit')
 test('apps_render', executable('test_render', 'test_render.c', coronet_render,
-  dependencies: [dep_unit, dep_rings]), suite: 'unit')
+  dependencies: [dep_unit, dep_coronet_serve]), suite: 'unit')
 test('apps_usage', find_program('python3'), args: [files('test_usage.py'), coronet_exe],
   suite: 'unit')
 test('apps_serve', executable('test_serve', 'test_serve.c', coronet_pages, coronet_render,

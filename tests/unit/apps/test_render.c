@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 
+#include "apps/coronet/serve/exposition.h"
 #include "apps/coronet/stats/render.h"
 #include "dataplane/core/senders.h"
 
@@ -23,7 +24,7 @@ static void expect_sample(
 	FILE *out = open_memstream(&got, &len);
 
 	assert_non_null(out);
-	cn_render_prometheus(name, kind, value, out);
+	cn_exposition_stat(out, name, NULL, kind == CN_RENDER_COUNTER, value);
 	assert_int_equal(fclose(out), 0);
 	assert_string_equal(got, want);
 	free(got);

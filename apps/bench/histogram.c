@@ -40,25 +40,6 @@ void cn_histogram_record(struct cn_histogram *h, uint64_t value_ns)
 	h->cells[cell_of(value_ns)]++;
 }
 
-void cn_histogram_merge(struct cn_histogram *h, const struct cn_histogram *from)
-{
-	cn_assert(h != from);
-	if (from->count == 0) {
-		return;
-	}
-	if (h->count == 0 || from->min < h->min) {
-		h->min = from->min;
-	}
-	if (from->max > h->max) {
-		h->max = from->max;
-	}
-	h->count += from->count;
-	h->sum += from->sum;
-	for (uint32_t i = 0; i < CN_HISTOGRAM_CELLS; i++) {
-		h->cells[i] += from->cells[i];
-	}
-}
-
 uint64_t cn_histogram_percentile(const struct cn_histogram *h, uint32_t ppm)
 {
 	uint64_t seen = 0;

@@ -50,15 +50,6 @@ struct cn_histogram {
 void cn_histogram_record(struct cn_histogram *h, uint64_t value_ns);
 
 /**
- * Adds all values of another histogram.
- *
- * @param h    receives the values
- * @param from stays as it is; not h
- * @role any
- */
-void cn_histogram_merge(struct cn_histogram *h, const struct cn_histogram *from);
-
-/**
  * The value that the given share of all recorded values does not exceed.
  *
  * @param h   histogram

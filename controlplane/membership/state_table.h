@@ -34,13 +34,4 @@ const char *cn_state_table_class_name(enum cn_memb_class c);
 /** @return true if `from` may lead to `to`. @role any */
 bool cn_state_table_may(enum cn_memb_state from, enum cn_memb_state to);
 
-/**
- * Prints the table as markdown.
- *
- * @param dst [cap] text, ends with a NUL if cap is not 0
- * @return its whole length, even if that is more than was written [bytes, without the NUL]
- * @role any
- */
-size_t cn_state_table_print(char *dst, size_t cap);
-
 #endif

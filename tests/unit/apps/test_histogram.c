@@ -15,13 +15,11 @@
 #include <string.h>
 
 static struct cn_histogram a;
-static struct cn_histogram b;
 
 static int setup(void **state)
 {
 	(void)state;
 	memset(&a, 0, sizeof a);
-	memset(&b, 0, sizeof b);
 	return 0;
 }
 
@@ -100,32 +98,6 @@ static void percentile__one_outlier_in_ten_thousand__only_beyond_p99_99(void **s
 	assert_int_equal(cn_histogram_percentile(&a, 999901), 50000);
 }
 
-static void merge__two_halves__as_if_recorded_in_one(void **state)
-{
-	static struct cn_histogram all;
-
-	(void)state;
-	memset(&all, 0, sizeof all);
-	uint64_t v = 7;
-	for (int i = 0; i < 5000; i++) {
-		v = v * 6364136223846793005u + 1442695040888963407u;
-		cn_histogram_record(i % 2 == 0 ? &a : &b, v >> 40);
-		cn_histogram_record(&all, v >> 40);
-	}
-	cn_histogram_merge(&a, &b);
-	assert_memory_equal(&a, &all, sizeof all);
-}
-
-static void merge__empty__changes_nothing(void **state)
-{
-	(void)state;
-	cn_histogram_record(&a, 5);
-	cn_histogram_merge(&a, &b);
-	assert_int_equal(a.count, 1);
-	assert_int_equal(a.min, 5);
-	expect_assert_failure(cn_histogram_merge(&a, &a));
-}
-
 static const char *printed(const struct cn_histogram *h)
 {
 	static char text[8192];
@@ -177,8 +149,6 @@ int main(void)
 		cmocka_unit_test_setup(record__extremes__kept_exactly, setup),
 		cmocka_unit_test_setup(
 			percentile__one_outlier_in_ten_thousand__only_beyond_p99_99, setup),
-		cmocka_unit_test_setup(merge__two_halves__as_if_recorded_in_one, setup),
-		cmocka_unit_test_setup(merge__empty__changes_nothing, setup),
 		cmocka_unit_test_setup(print__three_values__hdr_percentile_distribution, setup),
 		cmocka_unit_test_setup(print__empty__heading_and_totals, setup),
 	};

@@ -88,7 +88,7 @@ static void crypto_open__vectors_of_openssl_and_python__the_packet(void **state)
 static void crypto_open__capture_of_corosync__knet_packets_of_their_senders(void **state)
 {
 	FILE *f = fopen(DATA_DIR "/corosync-aes256-sha256.key.hex", "re");
-	struct cn_pcap *pcap = cn_pcap_open(DATA_DIR "/corosync-aes256-sha256.pcap");
+	struct cn_pcap *pcap = cn_pcap_open(DATA_DIR "/../knet/21-knet-aes256-sha256.pcap");
 	struct cn_pcap_datagram d;
 	struct cn_crypto_key *key = NULL;
 	char hex[ROOM];

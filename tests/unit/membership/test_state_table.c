@@ -66,21 +66,35 @@ static void state_table_may__known_ways__as_in_the_protocol(void **state)
 	}
 }
 
-static void state_table_print__any_room__same_length_and_terminated(void **state)
+static void print_table(FILE *out)
 {
-	char small[16];
-	size_t len = cn_state_table_print(NULL, 0);
-	char *all = malloc(len + 1);
-
-	(void)state;
-	assert_non_null(all);
-	assert_int_equal(cn_state_table_print(small, sizeof small), len);
-	assert_int_equal(strlen(small), sizeof small - 1);
-	assert_int_equal(cn_state_table_print(all, len + 1), len);
-	assert_int_equal(strlen(all), len);
-	assert_memory_equal(all, small, sizeof small - 1);
-	assert_non_null(strstr(all, "| JOIN |"));
-	free(all);
+	(void)fputs("| event |", out);
+	for (enum cn_memb_state s = 0; s < CN_STATE_N; s++) {
+		(void)fprintf(out, " %s |", cn_state_table_row(s)->name);
+	}
+	(void)fputs("\n|---|", out);
+	for (enum cn_memb_state s = 0; s < CN_STATE_N; s++) {
+		(void)fputs("---|", out);
+	}
+	for (enum cn_memb_class c = 0; c < CN_ON_N; c++) {
+		(void)fprintf(out, "\n| %s |", cn_state_table_class_name(c));
+		for (enum cn_memb_state s = 0; s < CN_STATE_N; s++) {
+			const char *name = cn_state_table_row(s)->cells[c].name;
+			(void)fprintf(out, " %s |", strncmp(name, "cn_", 3) == 0 ? name + 3 : name);
+		}
+	}
+	(void)fputs("\n| **may lead to** |", out);
+	for (enum cn_memb_state s = 0; s < CN_STATE_N; s++) {
+		const char *comma = "";
+		for (enum cn_memb_state to = 0; to < CN_STATE_N; to++) {
+			if (cn_state_table_may(s, to)) {
+				(void)fprintf(out, "%s %s", comma, cn_state_table_row(to)->name);
+				comma = ",";
+			}
+		}
+		(void)fputs(*comma == '\0' ? " nowhere |" : " |", out);
+	}
+	(void)fputs("\n", out);
 }
 
 static void docs_protocol__state_table__is_fresh(void **state)
@@ -99,7 +113,10 @@ static void docs_protocol__state_table__is_fresh(void **state)
 	at = strstr(text, BEGIN);
 	assert_non_null(at);
 	at += strlen(BEGIN);
-	assert_true(cn_state_table_print(want, sizeof want) < sizeof want);
+	f = fmemopen(want, sizeof want, "w");
+	assert_non_null(f);
+	print_table(f);
+	assert_int_equal(fclose(f), 0);
 	n = strlen(want);
 	assert_int_equal(strncmp(at, want, n), 0); /* else: run with --print and put that there */
 	assert_int_equal(strncmp(at + n, END, strlen(END)), 0);
@@ -111,14 +128,13 @@ int main(int argc, char **argv)
 		cmocka_unit_test(state_table__every_cell__has_a_named_handler),
 		cmocka_unit_test(state_table__frames__are_never_never),
 		cmocka_unit_test(state_table_may__known_ways__as_in_the_protocol),
-		cmocka_unit_test(state_table_print__any_room__same_length_and_terminated),
 		cmocka_unit_test(docs_protocol__state_table__is_fresh),
 	};
-	static char text[1 << 14];
 
 	if (argc > 1 && strcmp(argv[1], "--print") == 0) {
-		(void)cn_state_table_print(text, sizeof text);
-		return printf("%s%s%s", BEGIN, text, END) < 0;
+		(void)fputs(BEGIN, stdout);
+		print_table(stdout);
+		return fputs(END, stdout) < 0;
 	}
 	page = argc > 1 ? argv[1] : NULL;
 	return cmocka_run_group_tests(tests, NULL, NULL);

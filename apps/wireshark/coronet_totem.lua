@@ -3,6 +3,7 @@
 -- in its sender's byte order, which its magic number reveals.
 
 local detector = require("coronet_detector")
+local direct = require("coronet_direct")
 local packing = require("coronet_packing")
 local progress = require("coronet_progress")
 local reader = require("coronet_reader")
@@ -172,6 +173,8 @@ local function hold_cancel(r, tree, packet, header)
     elseif header.subtype == progress.SUBTYPE then
         r:skip(12) -- an empty ring id
         progress.dissect(r, header.parent, packet, header)
+    elseif header.subtype == direct.SUBTYPE then
+        direct.dissect(r, header.parent, packet, header)
     elseif detector.owns(header.subtype) then
         r:skip(12) -- an empty ring id
         local whole = detector.dissect(r, header.parent, packet, header)

@@ -6,6 +6,7 @@
 
 local cpg = require("coronet_cpg")
 local detector = require("coronet_detector")
+local direct = require("coronet_direct")
 local knet = require("coronet_knet")
 local packets = require("coronet_packet")
 local packing = require("coronet_packing")
@@ -37,7 +38,8 @@ local function proto_fields(layers)
 end
 
 coronet.fields = proto_fields({knet.fields, totem.fields, detector.fields, packing.fields,
-    progress.fields, services.fields, services.sync_fields, services.votequorum_fields, cpg.fields})
+    progress.fields, direct.fields, services.fields, services.sync_fields, services.votequorum_fields,
+    cpg.fields})
 coronet.experts = {packets.experts.malformed, packets.experts.truncated, packets.experts.undecoded}
 
 local prefs = coronet.prefs

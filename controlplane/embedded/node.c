@@ -176,6 +176,22 @@ static cs_error_t op_step(void)
 	return leave_open();
 }
 
+static cs_error_t op_flush(void)
+{
+	cs_error_t err = enter();
+	bool was_armed;
+
+	if (CN_UNLIKELY(err != CS_OK)) {
+		return err;
+	}
+	was_armed = node.stepper.armed;
+	step();
+	if (was_armed) {
+		cn_stepper_wake(&node.stepper);
+	}
+	return leave_open();
+}
+
 static cs_error_t op_turn(void)
 {
 	cs_error_t err = enter();
@@ -212,6 +228,7 @@ static cs_error_t op_fd(int *ret)
 static struct coronet_node handle = {.version = CN_LOCAL_NODE_VERSION,
 	.connect = op_connect,
 	.step = op_step,
+	.flush = op_flush,
 	.turn = op_turn,
 	.arm = op_arm,
 	.fd = op_fd};

@@ -95,7 +95,12 @@ static uint32_t receive(struct cn_core *c)
 				continue;
 			}
 		}
-		if (cn_packet_classify(c->rx[i]->data, c->rx[i]->len) == CN_CLASS_PROGRESS) {
+		enum cn_packet_class kind = cn_packet_classify(c->rx[i]->data, c->rx[i]->len);
+
+		if (kind == CN_CLASS_DIRECT) {
+			cn_core_direct_receive(c, c->rx[i]);
+			frame_put(c, c->rx[i]);
+		} else if (kind == CN_CLASS_PROGRESS) {
 			cn_core_progress_receive(c, c->rx[i]);
 			frame_put(c, c->rx[i]);
 		} else if (type_of(c->rx[i]) == CN_WIRE_MCAST || cn_detect_receive(c, c->rx[i])) {
@@ -377,10 +382,14 @@ static uint32_t show_and_flush(struct cn_core *c)
 	return sent;
 }
 
-static void run_progress(struct cn_core *c)
+/** Sends the progress records that are due, and the direct datagrams that are queued. */
+static void send_unordered(struct cn_core *c)
 {
 	if (c->now >= c->progress_at) {
 		c->progress_at = c->conf.progress.run(c->conf.progress.env, c->now);
+	}
+	if (c->bursts.n != 0) {
+		cn_core_direct_flush(c);
 	}
 }
 
@@ -397,7 +406,7 @@ static uint32_t take_requests(struct cn_core *c)
 	if (c->reads_clock) {
 		c->now = cn_clock_now();
 	}
-	run_progress(c);
+	send_unordered(c);
 	kick(c);
 	return c->n_outbox != 0 ? work + show_and_flush(c) : work;
 }
@@ -456,7 +465,7 @@ uint32_t cn_core_step(struct cn_core *c, cn_ns now)
 	received = receive(c);
 	work += received;
 	work += deliver_blocked(c);
-	run_progress(c);
+	send_unordered(c);
 	cn_findings_report(c);
 	work += c->detector != NULL ? cn_detect_run(c, received != 0) : 0;
 	if (work != 0 || c->worked) {

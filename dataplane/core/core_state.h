@@ -50,6 +50,7 @@ struct cn_core {
 	uint32_t n_outbox;
 	struct cn_tx outbox[OUTBOX_CAP];
 	struct cn_pacer pacer;
+	struct cn_core_bursts bursts;
 	struct cn_frame *rx[RX_BURST];
 	struct cn_copies copies;
 	struct cn_stall stall;

@@ -3,7 +3,6 @@
 #include "dataplane/core/progress.h"
 
 #include "dataplane/core/core_state.h"
-#include "dataplane/core/outbox.h"
 #include "dataplane/detector/envelope.h"
 
 #define PACKET_MAX (CN_WIRE_HOLD_CANCEL_LEN + CN_CORE_PROGRESS_MAX)
@@ -19,17 +18,14 @@ void cn_core_progress_send(
 	struct cn_frame *f = cn_pool_alloc(c->conf.pool, total, CN_POOL_NORMAL);
 
 	if (f == NULL) {
-		c->stats.tx_dropped++;
+		c->stats.direct_tx_dropped += n;
 		return;
 	}
 	cn_wr_copy(&w, body, len);
 	f->refs = 1;
 	cn_frame_fill(f, 0, packet, total);
-	for (uint32_t i = 0; i < n; i++) {
-		cn_outbox_add(c, f, to[i]);
-	}
 	c->stats.progress_tx += n;
-	frame_put(c, f);
+	cn_core_direct_queue(c, f, to, n);
 }
 
 void cn_core_progress_schedule(struct cn_core *c)

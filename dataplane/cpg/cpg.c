@@ -239,6 +239,7 @@ static void sync_running(void *env, bool running)
 		cn_cpg_backpressure_stop(e);
 		cn_cpg_short_stop_sending(e);
 		e->progress.active = false;
+		e->direct.longest = 0;
 	}
 	cn_cpg_native_boundary(e);
 }
@@ -381,4 +382,5 @@ __attribute__((visibility("default"))) const struct cn_engine cn_engine_v1 = {
 	.progress = &cn_cpg_progress_ops,
 	.replicas = &replicas,
 	.batches = &cn_cpg_batch_ops,
+	.direct = &cn_cpg_direct_ops,
 };

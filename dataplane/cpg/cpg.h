@@ -4,8 +4,8 @@
  * ordered messages; cpg_clients.c what local clients ask for and are told; cpg_sync.c the exchange
  * of lists after a configuration change; cpg_groups.c the tables; cpg_backpressure.c slow
  * readers; cpg_short.c short headers; cpg_native.c libcoronet's members; cpg_progress.c their
- * progress records; cpg_reports.c the replicas' reports. cpg_copy.c is the control half, which
- * knows nothing of this.
+ * progress records; cpg_direct.c their datagrams; cpg_reports.c the replicas' reports. cpg_copy.c
+ * is the control half, which knows nothing of this.
  *
  * Everything here is role data.
  *
@@ -16,6 +16,7 @@
 
 #include "controlplane/engines/engine.h"
 #include "dataplane/cpg/cpg_copy.h"
+#include "dataplane/cpg/cpg_direct.h"
 #include "dataplane/cpg/cpg_groups.h"
 #include "dataplane/cpg/cpg_native.h"
 #include "dataplane/cpg/cpg_progress.h"
@@ -125,6 +126,7 @@ struct cn_cpg {
 	uint32_t copy_bucket; /**< next bucket of processes to tell it */
 
 	struct cn_cpg_progress progress;
+	struct cn_cpg_direct direct;
 	struct cn_cpg_short numbers;
 	struct cn_cpg_reports reports;
 };

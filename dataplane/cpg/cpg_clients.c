@@ -309,6 +309,7 @@ __attribute__((noinline)) static enum cn_take request_other(
 		return CN_TAKE_DONE;
 	case CN_REQ_NATIVE_OPTIONS:
 	case CN_REQ_NATIVE_PROGRESS:
+	case CN_REQ_NATIVE_DIRECT:
 		return cn_cpg_native_request(e, c, r);
 	case CN_REQ_CPG_LOCAL_GET:
 		e->host->clients->reply(c->client, CN_CS_OK, &local, sizeof local);

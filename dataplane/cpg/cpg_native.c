@@ -24,8 +24,9 @@ static void tell_config(struct cn_cpg *e, struct cn_cpg_client *c)
 	c->native.config = config;
 	ev = api->event_claim(c->client, CN_EVENT_NATIVE_CONFIG, sizeof *ev);
 	if (ev != NULL) {
-		*ev = (struct cn_event_native_config){
-			.regular = !e->syncing, .progress = e->progress.active};
+		*ev = (struct cn_event_native_config){.regular = !e->syncing,
+			.progress = e->progress.active,
+			.direct_max = c->number != 0 ? e->direct.longest : 0};
 		api->event_commit(c->client);
 	}
 }
@@ -80,6 +81,9 @@ enum cn_take cn_cpg_native_request(
 	if (!c->native.configs) {
 		return CN_TAKE_BAD;
 	}
+	if (r->type == CN_REQ_NATIVE_DIRECT) {
+		return cn_cpg_direct_send(e, c, r);
+	}
 	if (r->type == CN_REQ_NATIVE_PROGRESS) {
 		if (r->len == 0 || r->len > CN_NATIVE_PROGRESS_MAX) {
 			return CN_TAKE_BAD;
@@ -87,6 +91,7 @@ enum cn_take cn_cpg_native_request(
 		cn_cpg_progress_publish(e, c, r->body, r->len);
 		return CN_TAKE_DONE;
 	}
+	c->native.direct = (r->flags & CN_NATIVE_WANTS_DIRECT) != 0;
 	if ((r->flags & CN_NATIVE_NO_BACKPRESSURE) != 0) {
 		e->host->clients->no_backpressure(c->client);
 	}

@@ -147,6 +147,11 @@ void cn_cpg_progress_note_sender(struct cn_cpg_group *g, uint32_t node)
 	g->last_sender = node;
 }
 
+void cn_cpg_progress_note_datagram(struct cn_cpg_group *g)
+{
+	g->n_in_a_row = 0;
+}
+
 /** Sends a process's record once to each other node with a member, or only to the last sender. */
 static void transmit(struct cn_cpg *e, const struct cn_cpg_proc *p, bool to_all)
 {

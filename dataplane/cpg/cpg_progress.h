@@ -75,6 +75,9 @@ void cn_cpg_progress_publish(
 /** A message of one of libcoronet's own kinds has come from this node. @role data */
 void cn_cpg_progress_note_sender(struct cn_cpg_group *g, uint32_t node);
 
+/** The group uses direct datagrams, so its messages do not show who waits. @role data */
+void cn_cpg_progress_note_datagram(struct cn_cpg_group *g);
+
 /** Gives a member the latest record of every other, if it wants them. @role data */
 void cn_cpg_progress_tell_all(struct cn_cpg *e, struct cn_cpg_client *c);
 

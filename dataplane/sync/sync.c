@@ -140,6 +140,9 @@ static void finish(struct cn_sync *s)
 	if ((limits.features & CN_FEATURE_PROGRESS) != 0) {
 		s->progress->start(s->cpg);
 	}
+	if ((limits.features & CN_FEATURE_DIRECT) != 0) {
+		s->direct->start(s->cpg);
+	}
 	s->ops->done(s->env, &limits);
 	s->ops->gate(s->env, false);
 	tell_running(s, false);
@@ -584,6 +587,7 @@ struct cn_sync *cn_sync_init(void *mem, const struct cn_sync_conf *conf,
 			s->short_headers = cn_engine_short_headers(services[i].engine);
 			s->batches = cn_engine_batches(services[i].engine);
 			s->progress = cn_engine_progress(services[i].engine);
+			s->direct = cn_engine_direct(services[i].engine);
 			s->cpg = services[i].e;
 			s->order.ops = cn_engine_order(services[i].engine);
 		}
@@ -597,6 +601,9 @@ struct cn_sync *cn_sync_init(void *mem, const struct cn_sync_conf *conf,
 	}
 	if (s->progress == NULL) {
 		s->conf.features &= ~(uint64_t)CN_FEATURE_PROGRESS;
+	}
+	if (s->direct == NULL) {
+		s->conf.features &= ~(uint64_t)CN_FEATURE_DIRECT;
 	}
 	return s;
 }

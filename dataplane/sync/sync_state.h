@@ -7,6 +7,7 @@
 #define CN_SYNC_STATE_H
 
 #include "dataplane/sync/batches.h"
+#include "dataplane/sync/direct.h"
 #include "dataplane/sync/progress.h"
 #include "dataplane/sync/short_headers.h"
 #include "dataplane/sync/sync.h"
@@ -44,6 +45,7 @@ struct cn_sync {
 					   loaded */
 	const struct cn_engine_short_headers *short_headers; /**< the cpg engine's; or NULL */
 	const struct cn_engine_batches *batches;             /**< likewise */
+	const struct cn_engine_direct *direct;               /**< likewise */
 	const struct cn_engine_progress *progress;           /**< likewise */
 	void *cpg;                                           /**< that engine's own pointer */
 	struct cn_sync_order order;

@@ -56,6 +56,8 @@ struct cn_limits {
 #define CN_FEATURE_PROGRESS 0x400u
 /** All members take the parked token from the trailer of a frame. */
 #define CN_FEATURE_FRAME_HANDOVER 0x800u
+/** All members take direct datagrams between the members of a group. */
+#define CN_FEATURE_DIRECT 0x1000u
 
 /** Why the data plane gave its ring up. */
 enum cn_down {

@@ -44,6 +44,7 @@ dep_socket = declare_dependency(include_directories: root_inc,
   link_with: static_library('socket', 'socket.c', include_directories: root_inc))
 
 registry_lib = static_library('transport',
+  'direct_sockets.c',
   'knet/kernel.c',
   'knet/kernel_rx.c',
   'knet/kernel_tx.c',

@@ -12,6 +12,7 @@
 #include "dataplane/transport/address.h"
 #include "dataplane/transport/links.h"
 #include "dataplane/transport/transport_stats.h"
+#include "dataplane/transport/transport_tx.h"
 #include "rings/base/bits.h"
 #include "rings/base/frame.h"
 #include "rings/base/limits.h"
@@ -71,14 +72,6 @@ struct cn_transport_caps {
 	bool multicast;       /**< "to all" is one datagram on the wire */
 	bool falls_back;      /**< to unicast, for nodes that multicast does not reach */
 	bool fragments;       /**< it finds the paths' MTUs itself, and carries any frame whole */
-};
-
-/** One frame to be sent. */
-struct cn_tx {
-	struct cn_frame *frame;
-	uint32_t to; /**< node id or CN_TO_ALL */
-	bool loop;   /**< to all: to this node, too. A frame to our own id always comes back */
-	bool ring;   /**< to all: of use to the ring's members only */
 };
 
 /** What the members of the ring are known to do with several links. */
@@ -153,6 +146,15 @@ struct cn_transport_ops {
 	 * @role data
 	 */
 	uint32_t (*tx)(struct cn_transport *t, const struct cn_tx *tx, uint32_t n);
+
+	/**
+	 * Sends a burst at once, past whatever tx() has left. A node whose queue is full loses its
+	 * frames, so it delays no other node and leaves tx() its space. The frames are lent.
+	 *
+	 * @return frames that were sent, counted once for each node
+	 * @role data
+	 */
+	uint32_t (*tx_direct)(struct cn_transport *t, const struct cn_burst *b);
 
 	/**
 	 * Receives what is there. Each frame is the caller's. A datagram whose first piece would be

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Which received messages may take a pool's reserve: all but ordered frames, which can be requested
+ * Which received messages may take a pool's reserve: none that clients cause, since those are sent
  * again. A ring must not be lost because clients fill its window. Also which messages are the
  * failure detector's, and so no tokens; and which node a message is for. These fields of the header
  * are all that transports know of Totem; dataplane/core checks them against the layout.
@@ -24,21 +24,25 @@
  */
 static inline enum cn_pool_class cn_vital_class(const uint8_t *data, uint32_t len)
 {
-	return cn_packet_classify(data, len) == CN_CLASS_ORDERED || len <= CN_PACKET_TYPE_AT
+	enum cn_packet_class c = cn_packet_classify(data, len);
+
+	return c == CN_CLASS_ORDERED || c == CN_CLASS_DIRECT || c == CN_CLASS_PROGRESS ||
+			       len <= CN_PACKET_TYPE_AT
 		       ? CN_POOL_NORMAL
 		       : CN_POOL_RESERVE;
 }
 
 /**
  * @return true for a packet that its sender repeats and nobody answers, so that it says nothing of
- *   the token: the failure detector's, or a progress record
+ *   the token: the failure detector's, a progress record or a direct datagram
  * @role any
  */
 static inline bool cn_vital_is_outside_ring(const struct cn_frame *f)
 {
 	enum cn_packet_class c = cn_packet_classify(f->data, f->len);
 
-	return c == CN_CLASS_LIVENESS || c == CN_CLASS_PATH || c == CN_CLASS_PROGRESS;
+	return c == CN_CLASS_LIVENESS || c == CN_CLASS_PATH || c == CN_CLASS_PROGRESS ||
+	       c == CN_CLASS_DIRECT;
 }
 
 /** @return true for a heartbeat, or the notice that a daemon has ended. @role any */

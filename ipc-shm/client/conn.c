@@ -132,6 +132,7 @@ void cn_conn_free(struct cn_conn *c)
 		cn_shm_unmap(&c->map[i]);
 	}
 	cn_shm_unmap(&c->page_map);
+	cn_shm_unmap(&c->direct_map);
 	cn_aside_free(c);
 	if (!c->spill.in_use) {
 		cn_assembly_drop_all(&c->common->assemblies); /* they are on our heap */
@@ -269,10 +270,13 @@ static cs_error_t adopt(
 		err = map_one(&fds[CN_ATTACH_DELIVER], offer->deliver_cap, true, true,
 			&c->map[CN_ATTACH_DELIVER]);
 	}
-	for (uint32_t i = 0; err == 0 && i < offer->n_pages && c->page == NULL; i++) {
-		if (offer->page[i].kind == CN_ATTACH_PAGE_IPC &&
-			offer->page[i].size >= sizeof(struct cn_ipc_page) &&
-			CN_ATTACH_RINGS + i < n_fds) {
+	for (uint32_t i = 0; err == 0 && i < offer->n_pages; i++) {
+		if (offer->page[i].kind == CN_ATTACH_PAGE_DIRECT && c->direct_map.base == NULL) {
+			err = map_one(&fds[CN_ATTACH_RINGS + i], CN_SHARED_DIRECT, true, true,
+				&c->direct_map);
+		} else if (c->page == NULL && offer->page[i].kind == CN_ATTACH_PAGE_IPC &&
+			   offer->page[i].size >= sizeof(struct cn_ipc_page) &&
+			   CN_ATTACH_RINGS + i < n_fds) {
 			err = map_one(&fds[CN_ATTACH_RINGS + i], offer->page[i].size, false, false,
 				&c->page_map);
 			c->page = c->page_map.base;

@@ -58,6 +58,7 @@ struct cn_conn {
 	struct cn_wake doorbell;
 	struct cn_shm_map map[CN_ATTACH_DOORBELL];
 	struct cn_shm_map page_map;
+	struct cn_shm_map direct_map;   /**< base NULL: the daemon has offered no direct queue */
 	cn_dispatch_collect_fn collect; /**< or NULL */
 	struct cn_fork_hook first_fork;
 

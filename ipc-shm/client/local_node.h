@@ -10,7 +10,7 @@
 #include <stdint.h>
 
 /** Raised with every change of the table; both libraries must have the same. */
-#define CN_LOCAL_NODE_VERSION 1u
+#define CN_LOCAL_NODE_VERSION 2u
 
 /** Each operation returns as coronet_node_poll() does. @role data */
 struct coronet_node {
@@ -19,6 +19,8 @@ struct coronet_node {
 	cs_error_t (*connect)(int *ret);
 	/** Runs one step of the data plane. */
 	cs_error_t (*step)(void);
+	/** A step outside a poll: a caller that has prepared a sleep may still go to sleep. */
+	cs_error_t (*flush)(void);
 	/** One turn of a blocking call: a step, and a short sleep if that found no work. */
 	cs_error_t (*turn)(void);
 	/** Prepares a sleep on the node's descriptor. */

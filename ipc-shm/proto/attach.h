@@ -49,7 +49,9 @@ enum cn_attach_fd {
 
 /** What a page holds. */
 enum cn_attach_page {
-	CN_ATTACH_PAGE_IPC = 1 /**< struct cn_ipc_page; others are the daemon's to number */
+	CN_ATTACH_PAGE_IPC = 1, /**< struct cn_ipc_page; the next ones are the daemon's to number */
+	/** Data area of this client's direct queue. As a page, older libraries ignore it. */
+	CN_ATTACH_PAGE_DIRECT = 0x100
 };
 
 /** Environment variable that names the runtime directory, and the default. */

@@ -30,17 +30,37 @@ struct cn_rep_native_join {
 /** Longest progress record [bytes]. */
 #define CN_NATIVE_PROGRESS_MAX 64u
 
-/** Requests, numbered apart from enum cn_req_cpg. They are not answered, and need no token. */
+/** Most receivers of one direct datagram. */
+#define CN_NATIVE_DIRECT_TO_MAX 64u
+
+/** A receiver of a direct datagram, or its sender. */
+struct cn_native_member {
+	uint32_t nodeid;
+	uint32_t pid;
+};
+
+/** Where the datagram begins in a request for so many receivers [bytes]. */
+#define CN_NATIVE_DIRECT_DATA_AT(n_to) \
+	((uint32_t)(sizeof(uint64_t) + (n_to) * sizeof(struct cn_native_member)))
+
+/**
+ * Requests, numbered apart from enum cn_req_cpg. They are not answered, and need no token. PROGRESS
+ * and DIRECT take the direct queue (shared.h) if the daemon has offered one.
+ */
 enum cn_req_native {
 	/** Flags: enum cn_native_option. No body. */
 	CN_REQ_NATIVE_OPTIONS = 16,
 	/** Body: the member's progress record, of at least one byte. */
-	CN_REQ_NATIVE_PROGRESS = 17
+	CN_REQ_NATIVE_PROGRESS = 17,
+	/** Flags: the number of receivers. Body: the last view's ring as a uint64_t, a struct
+	 * cn_native_member for each receiver, the datagram. */
+	CN_REQ_NATIVE_DIRECT = 18
 };
 
 enum cn_native_option {
-	CN_NATIVE_WANTS_PROGRESS = 0x1, /**< it gets CN_EVENT_NATIVE_PROGRESS */
-	CN_NATIVE_NO_BACKPRESSURE = 0x2 /**< it slows no sender, however slowly it reads */
+	CN_NATIVE_WANTS_PROGRESS = 0x1,  /**< it gets CN_EVENT_NATIVE_PROGRESS */
+	CN_NATIVE_NO_BACKPRESSURE = 0x2, /**< it slows no sender, however slowly it reads */
+	CN_NATIVE_WANTS_DIRECT = 0x4     /**< it gets CN_EVENT_NATIVE_DIRECT */
 };
 
 /**
@@ -72,7 +92,9 @@ enum cn_event_native {
 	/** struct cn_event_native_config. It comes with the first view, and at each boundary. */
 	CN_EVENT_NATIVE_CONFIG = 20,
 	/** struct cn_event_native_progress, the record. */
-	CN_EVENT_NATIVE_PROGRESS = 21
+	CN_EVENT_NATIVE_PROGRESS = 21,
+	/** struct cn_native_member, its datagram. */
+	CN_EVENT_NATIVE_DIRECT = 22
 };
 
 /** In front of a message. Its ring is that of the last VIEW. */
@@ -112,8 +134,9 @@ _Static_assert(sizeof(struct cn_event_native_view) == 24, "layout");
 
 /** The configuration from this place on. */
 struct cn_event_native_config {
-	uint32_t regular;  /**< 0: transitional, or not yet synchronised; 1 */
-	uint32_t progress; /**< 1: all nodes take progress records outside the order; 0 */
+	uint32_t regular;    /**< 0: transitional, or not yet synchronised; 1 */
+	uint32_t progress;   /**< 1: all nodes take progress records outside the order; 0 */
+	uint32_t direct_max; /**< longest direct datagram, or 0 [bytes]; release 0.3.0 omits it */
 };
 
 /** In front of a progress record. */

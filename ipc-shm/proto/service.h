@@ -168,6 +168,8 @@ struct cn_client_api {
 	/** Commits the events of a batch that fits. */
 	void (*batch_write)(
 		struct cn_client *c, const struct cn_batch *b, const struct cn_batch_form *form);
+	/** As event_claim(), for an event that may be lost. @return NULL: it would be buffered */
+	void *(*event_try_claim)(struct cn_client *c, uint16_t type, uint32_t len);
 };
 
 #endif

@@ -21,6 +21,12 @@
 #define CN_SHARED_RING (2u << 20)
 _Static_assert(CN_SPSC_VAR_BYTES(CN_EVENT_MAX) <= CN_SHARED_RING, "the largest event fits");
 
+/**
+ * Size of the direct queue's data area [bytes]. That is a cpg client's second submit queue, for
+ * requests that need no token: the first frees nothing behind a message that waits for one.
+ */
+#define CN_SHARED_DIRECT (1u << 20)
+
 /** A reply slot for each plane that answers. */
 enum cn_shared_plane { CN_SHARED_DATA, CN_SHARED_CONTROL, CN_SHARED_PLANES };
 
@@ -36,11 +42,14 @@ struct cn_shared {
 	} sleeping[CN_SHARED_PLANES];
 	/** Written by the daemon: each by one plane. */
 	struct cn_reply_slot reply[CN_SHARED_PLANES];
+	/** Client to daemon, with the doorbell of `submit`. Unused space in release 0.3.0. */
+	struct cn_spsc_var_ctl direct;
 };
 _Static_assert(offsetof(struct cn_shared, deliver) == 6 * CN_CACHE_LINE, "one writer a line");
 _Static_assert(offsetof(struct cn_shared, sleeping) == 12 * CN_CACHE_LINE, "one writer a line");
 _Static_assert(offsetof(struct cn_shared, reply) == 14 * CN_CACHE_LINE, "one writer a line");
-_Static_assert(sizeof(struct cn_shared) == 14 * CN_CACHE_LINE + 2 * 17408, "layout is shared");
+_Static_assert(
+	offsetof(struct cn_shared, direct) == 14 * CN_CACHE_LINE + 2 * 17408, "layout is shared");
 
 /** Bytes of the object that holds a struct cn_shared, on any host; rings/arena/shm.h rounds up. */
 #define CN_SHARED_SIZE 36864u

@@ -392,6 +392,17 @@ static void *event_claim(struct cn_client *c, uint16_t type, uint32_t len)
 	return CN_LIKELY(room != NULL) ? room : claim_anywhere(c, type, len);
 }
 
+static void *event_try_claim(struct cn_client *c, uint16_t type, uint32_t len)
+{
+	void *room = cn_flow_claim_roomy(&c->flow, type, len);
+
+	if (room == NULL && c->flow.backlog == 0 &&
+		cn_spsc_var_room(&c->flow.ring) >= CN_SPSC_VAR_BYTES(len)) {
+		room = claim_anywhere(c, type, len);
+	}
+	return room;
+}
+
 static void check_congestion(struct cn_desk *d, struct cn_client *c)
 {
 	if (cn_list_empty(&c->tight) && cn_flow_tight(&c->flow)) {
@@ -553,6 +564,7 @@ const struct cn_client_api cn_desk_api = {
 	.offsets = offsets,
 	.batch_fits = batch_fits,
 	.batch_write = batch_write,
+	.event_try_claim = event_try_claim,
 };
 
 bool cn_desk_update_lag(struct cn_desk *d, struct cn_client *c)

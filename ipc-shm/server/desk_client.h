@@ -36,6 +36,7 @@ struct cn_client {
 	const void *submit_data; /**< [2 * ring_cap] */
 	void *deliver_data;      /**< [2 * ring_cap] */
 	uint32_t ring_cap;       /**< of either ring [bytes] */
+	const void *direct_data; /**< [2 * CN_SHARED_DIRECT]; NULL: it has no direct queue */
 	struct cn_wake doorbell;
 	uint64_t *skip; /**< [CN_DESK_SKIP_WORDS(ring_cap)] zeroed */
 
@@ -58,6 +59,7 @@ struct cn_client {
 	uint32_t idle_idx;      /**< place in the array of idle clients, or CN_DESK_AWAKE */
 	cn_ns active_ns;        /**< last request */
 
+	struct cn_spsc_var_cons direct;
 	struct cn_spsc_var_cons submit;
 	uint64_t scan;        /**< cursor: all before it has been looked at */
 	uint64_t send;        /**< cursor: all before it has been sent or dropped */

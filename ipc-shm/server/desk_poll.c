@@ -19,6 +19,8 @@
 #define SCAN_MAX 256u
 /** The same where time is short: one of them may take long. */
 #define SCAN_TIMED 8u
+/** The same in the direct queue, where each is a packet that the ring waits for. */
+#define DIRECT_MAX 128u
 /** Parked clients that a poll looks at without having been rung. */
 #define PARKED_LOOKS 2u
 /** All of them are looked at in this time, or the doorbells are. */
@@ -75,7 +77,8 @@ static uint32_t look_at_parked(struct cn_desk *d)
 		}
 		p = &d->parked[d->parked_at];
 		/* relaxed: serve() looks again, in order */
-		if (__atomic_load_n(p->published, __ATOMIC_RELAXED) != p->seen) {
+		if (__atomic_load_n(p->published, __ATOMIC_RELAXED) != p->seen ||
+			cn_intake_more_direct(p->c)) {
 			struct cn_client *c = p->c;
 			cn_desk_wake(d, c); /* another one takes its place */
 			work += serve(d, c);
@@ -153,6 +156,11 @@ static uint32_t serve(struct cn_desk *d, struct cn_client *c)
 			cn_list_add_tail(&d->ready, &c->ready);
 		}
 	}
+	if (n >= 0 && cn_intake_more_direct(c)) {
+		int n_direct = cn_intake_direct(c, DIRECT_MAX);
+
+		n = n_direct < 0 ? n_direct : n + n_direct;
+	}
 	if (n < 0) {
 		cn_desk_cut(d, c, CN_DESK_CUT_PROTOCOL);
 		n = 0;
@@ -186,7 +194,7 @@ void cn_desk_wake(struct cn_desk *d, struct cn_client *c)
 static void park(struct cn_desk *d, struct cn_client *c)
 {
 	cn_wake_arm(&c->doorbell);
-	if (cn_intake_more(c)) {
+	if (cn_intake_more(c) || cn_intake_more_direct(c)) {
 		cn_wake_disarm(&c->doorbell);
 		return;
 	}
@@ -302,7 +310,7 @@ bool cn_desk_arm(void *desk)
 		struct cn_client *c = CN_CONTAINER_OF(l, struct cn_client, hot);
 
 		cn_wake_arm(&c->doorbell);
-		if (cn_intake_more(c)) {
+		if (cn_intake_more(c) || cn_intake_more_direct(c)) {
 			return false;
 		}
 	}

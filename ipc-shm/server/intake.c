@@ -4,6 +4,8 @@
  */
 #include "ipc-shm/server/intake.h"
 
+#include "ipc-shm/proto/native.h"
+
 #include <errno.h>
 #include <string.h>
 
@@ -16,6 +18,10 @@ static struct cn_request request_of(const struct cn_spsc_var_rec *r)
 void cn_intake_init(struct cn_client *c)
 {
 	cn_spsc_var_cons_init(&c->submit, &c->shared->submit, c->submit_data, c->ring_cap);
+	if (c->direct_data != NULL) {
+		cn_spsc_var_cons_init(
+			&c->direct, &c->shared->direct, c->direct_data, CN_SHARED_DIRECT);
+	}
 	c->scan = 0;
 	c->send = 0;
 	c->kept = 0;
@@ -149,4 +155,23 @@ int cn_intake_scan(struct cn_client *c, uint32_t max)
 	}
 	cn_intake_release(c);
 	return err < 0 ? err : n;
+}
+
+int cn_intake_direct(struct cn_client *c, uint32_t max)
+{
+	uint64_t cursor = cn_spsc_var_released(&c->direct);
+	struct cn_spsc_var_rec rec;
+	uint32_t n = 0;
+	int got = 0;
+
+	for (; n < max && (got = cn_spsc_var_next(&c->direct, &cursor, &rec)) > 0; n++) {
+		struct cn_request req = request_of(&rec);
+
+		if ((req.type != CN_REQ_NATIVE_DIRECT && req.type != CN_REQ_NATIVE_PROGRESS) ||
+			c->ops->request(c->svc, c, &req) != CN_TAKE_DONE) {
+			return -EPROTO;
+		}
+	}
+	cn_spsc_var_release(&c->direct, cursor);
+	return got < 0 ? got : (int)n;
 }

@@ -49,6 +49,17 @@ CN_MUST_CHECK bool cn_intake_more(struct cn_client *c);
  */
 CN_MUST_CHECK int cn_intake_scan(struct cn_client *c, uint32_t max);
 
+/** @return true if the direct queue has requests, or is corrupt. @role owner */
+static inline bool cn_intake_more_direct(struct cn_client *c)
+{
+	return c->direct_data != NULL && !c->deaf &&
+	       (cn_spsc_var_pending(&c->direct, cn_spsc_var_released(&c->direct)) != 0 ||
+		       c->direct.bad);
+}
+
+/** Handles and frees requests of the direct queue. @return as cn_intake_scan(). @role owner */
+CN_MUST_CHECK int cn_intake_direct(struct cn_client *c, uint32_t max);
+
 /**
  * Gives room back to the client.
  *

@@ -453,13 +453,8 @@ static void make_offer(struct cn_server *s, struct cn_session *ss, cn_ns now)
 		.magic = CN_ATTACH_MAGIC, .status = CN_CS_OK, .client = ss->id};
 	enum cn_cs status;
 
-	offer.n_pages = s->conf.n_pages;
-	for (uint32_t i = 0; i < s->conf.n_pages; i++) {
-		offer.page[i].kind = s->pages[i].kind;
-		offer.page[i].size = (uint32_t)s->pages[i].shm->size;
-		fds[n + i] = s->pages[i].shm->fd;
-	}
 	if (!rings) {
+		cn_session_offer_pages(ss, s->pages, s->conf.n_pages, &offer, fds);
 		answer_and_close(s, ss, CN_CS_OK, fds, &offer, now);
 		return;
 	}
@@ -470,7 +465,8 @@ static void make_offer(struct cn_server *s, struct cn_session *ss, cn_ns now)
 	}
 	offer.submit_cap = ss->client->ring_cap;
 	offer.deliver_cap = ss->client->ring_cap;
-	for (unsigned i = 0; i < CN_SESSION_SHMS; i++) {
+	cn_session_offer_pages(ss, s->pages, s->conf.n_pages, &offer, fds + n);
+	for (unsigned i = 0; i < CN_ATTACH_DOORBELL; i++) {
 		fds[i] = ss->shm[i].fd;
 	}
 	fds[CN_ATTACH_DOORBELL] = cn_wake_fd(&ss->client->doorbell);

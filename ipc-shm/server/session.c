@@ -4,6 +4,7 @@
  */
 #include "ipc-shm/server/session.h"
 
+#include "ipc-shm/server/server.h"
 #include "rings/base/assert.h"
 
 #include <errno.h>
@@ -57,7 +58,7 @@ void cn_session_free(struct cn_session *s)
 	free(s);
 }
 
-/* The three objects, mapped on our side before the client can seal anything. */
+/* The objects, mapped on our side before the client can seal anything. */
 static int make_memory(struct cn_session *s, enum cn_hugepages_want want)
 {
 	int err = cn_shm_create(
@@ -80,6 +81,15 @@ static int make_memory(struct cn_session *s, enum cn_hugepages_want want)
 	if (err == 0) {
 		err = cn_shm_map_twice(
 			&s->shm[CN_ATTACH_DELIVER], true, &s->map[CN_ATTACH_DELIVER]);
+	}
+	if (err == 0 && s->service == CN_SERVICE_CPG) {
+		struct cn_shm *direct = &s->shm[CN_SESSION_DIRECT];
+
+		/* Normal pages, which cost nothing for the many clients that never use them. */
+		err = cn_shm_create("coronet-direct", CN_SHARED_DIRECT, CN_HUGEPAGES_NO, direct);
+		if (err == 0) {
+			err = cn_shm_map_twice(direct, false, &s->map[CN_SESSION_DIRECT]);
+		}
 	}
 	return err;
 }
@@ -109,6 +119,7 @@ int cn_session_build(struct cn_session *s, enum cn_hugepages_want want)
 	c->shared = s->map[CN_ATTACH_SHARED].base;
 	c->submit_data = s->map[CN_ATTACH_SUBMIT].base;
 	c->deliver_data = s->map[CN_ATTACH_DELIVER].base;
+	c->direct_data = s->map[CN_SESSION_DIRECT].base;
 	c->ring_cap = CN_SHARED_RING;
 	/* Pages of its own: an ordinary client's map stays empty and is never touched. */
 	skip = mmap(NULL, SKIP_BYTES, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
@@ -119,10 +130,28 @@ int cn_session_build(struct cn_session *s, enum cn_hugepages_want want)
 	return cn_wake_open(&c->doorbell, &c->shared->submit.armed);
 }
 
+void cn_session_offer_pages(const struct cn_session *s, const struct cn_server_page *pages,
+	uint32_t n, struct cn_attach_offer *offer, int *fds)
+{
+	const struct cn_server_page direct = {
+		.kind = CN_ATTACH_PAGE_DIRECT, .shm = &s->shm[CN_SESSION_DIRECT]};
+	bool has_direct = direct.shm->fd >= 0;
+
+	for (uint32_t i = 0; i < n + has_direct; i++) {
+		const struct cn_server_page *p = i < n ? &pages[i] : &direct;
+
+		if (!has_direct || p->kind == CN_ATTACH_PAGE_IPC || p == &direct) {
+			offer->page[offer->n_pages].kind = p->kind;
+			offer->page[offer->n_pages].size = (uint32_t)p->shm->size;
+			fds[offer->n_pages++] = p->shm->fd;
+		}
+	}
+}
+
 int cn_session_seal(struct cn_session *s)
 {
 	for (unsigned i = 0; i < CN_SESSION_SHMS; i++) {
-		int err = cn_shm_seal(&s->shm[i]);
+		int err = s->map[i].base != NULL ? cn_shm_seal(&s->shm[i]) : 0;
 		if (err != 0) {
 			return err;
 		}

@@ -15,6 +15,8 @@
 #include "rings/base/bits.h"
 #include "rings/base/time.h"
 
+struct cn_server_page;
+
 /** How far a client has come. */
 enum cn_session_state {
 	CN_SESSION_HELLO,   /**< connected, no HELLO yet */
@@ -24,8 +26,9 @@ enum cn_session_state {
 	CN_SESSION_GOING    /**< hung up or cut off; the desk still has it */
 };
 
-/** Objects of memory: those of enum cn_attach_fd before the doorbell. */
-#define CN_SESSION_SHMS ((unsigned)CN_ATTACH_DOORBELL)
+/** Objects of memory: those of enum cn_attach_fd before the doorbell, and cpg's direct queue. */
+#define CN_SESSION_DIRECT ((unsigned)CN_ATTACH_DOORBELL)
+#define CN_SESSION_SHMS   (CN_SESSION_DIRECT + 1)
 
 struct cn_session {
 	uint64_t id; /**< generation in the upper half, slot in the lower */
@@ -75,6 +78,16 @@ void cn_session_free(struct cn_session *s);
  * @role control
  */
 CN_MUST_CHECK int cn_session_build(struct cn_session *s, enum cn_hugepages_want want);
+
+/**
+ * Puts the daemon's pages [n] into an offer. A cpg client gets its direct queue in the place of the
+ * status pages, which no library reads on such a connection.
+ *
+ * @param fds [CN_ATTACH_PAGES_MAX] their descriptors, lent
+ * @role control
+ */
+void cn_session_offer_pages(const struct cn_session *s, const struct cn_server_page *pages,
+	uint32_t n, struct cn_attach_offer *offer, int *fds);
 
 /**
  * Seals the memory for good. Afterwards it may be touched, and the descriptors are closed.

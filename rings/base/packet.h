@@ -48,7 +48,8 @@ enum cn_packet_kind {
 	CN_PACKET_PROBE_ANSWER = 0x14,  /**< same */
 	CN_PACKET_SEGMENT = 0x15,       /**< same */
 	CN_PACKET_DETECTOR_LAST = 0x1F, /**< the values up to here are reserved for the detector */
-	CN_PACKET_PROGRESS = 0x30       /**< dataplane/cpg/progress_wire.h */
+	CN_PACKET_PROGRESS = 0x30,      /**< dataplane/cpg/progress_wire.h */
+	CN_PACKET_DIRECT = 0x31         /**< dataplane/cpg/direct_wire.h */
 };
 
 /** Who handles a packet, and how a transport may treat it. */
@@ -60,6 +61,7 @@ enum cn_packet_class {
 	CN_CLASS_HOLD_CANCEL,
 	CN_CLASS_PARK,
 	CN_CLASS_PROGRESS, /**< a group member's latest progress record, which its node repeats */
+	CN_CLASS_DIRECT,   /**< a datagram between a group's members, which they repeat */
 	CN_CLASS_LIVENESS, /**< says that a node lives, or that its daemon has ended */
 	CN_CLASS_PATH      /**< measures a path, or carries a segment of a long packet */
 };
@@ -72,6 +74,9 @@ static inline enum cn_packet_class cn_packet_class_of_kind(uint8_t kind)
 	}
 	if (kind == CN_PACKET_PROGRESS) {
 		return CN_CLASS_PROGRESS;
+	}
+	if (kind == CN_PACKET_DIRECT) {
+		return CN_CLASS_DIRECT;
 	}
 	if (kind >= CN_PACKET_HEARTBEAT && kind <= CN_PACKET_DETECTOR_LAST) {
 		return kind < CN_PACKET_PROBE ? CN_CLASS_LIVENESS : CN_CLASS_PATH;

@@ -9,6 +9,7 @@ fuzz_targets = {
   'cpg_wire': {'deps': [dep_wire_walk], 'mutations': 100000},
   'decompress': {'deps': [dep_decompress], 'mutations': 10000, 'runs': 5000},
   'detector': {'deps': [dep_detector], 'mutations': 5000, 'runs': 2000},
+  'direct': {'deps': [dep_bed], 'mutations': 50000},
   'durable': {'deps': [dep_durable_bed], 'mutations': 1500, 'runs': 1000},
   'group': {'deps': [dep_group_bed], 'mutations': 20000},
   'keys_wire': {'deps': [dep_keys_engine], 'mutations': 100000},

@@ -149,6 +149,8 @@ def samples(order):
                9, 1, 23, 1, 0, 77), "Heartbeat node=7 runs=3"),
         (totem(order, 5, 0x30, "12xQQQIIBB6s16s", 42, 2, 9, 7, 4711, 6, 16, b"orders", b"x"),
          "Progress node=7 pid=4711 group=orders"),
+        (totem(order, 5, 0x31, "IQQIHHI24s", 7, 42, 9, 2, 3, 0xBEEF, 0, b"x"),
+         "Direct node=7 sender=3 len=24"),
         (mcast(order, 1, vote), "MCAST ring=7.2a seq=1; votequorum node info node=7 votes=2 "
                                 "expected=5 quorate wait_for_all"),
         (mcast(order, 2, cpg[:50], 1), "MCAST ring=7.2a seq=2; first fragment"),

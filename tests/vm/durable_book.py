@@ -10,17 +10,14 @@ from test_dpdk import NODES, PATIENCE
 from vmtest import Failed
 
 
-class Book:
-    """One node's replica. Its commands go through a FIFO, since a guest's process has no input."""
+class Program:
+    """A node's client. Its commands go through a FIFO, since a guest's process has no input."""
 
-    def __init__(self, ring, build, node):
-        directory = f"/run/book-{ring.model}-{node}"
-        self.guest, self.fifo = ring.g, f"{directory}.in"
+    def __init__(self, ring, node, argv):
+        self.guest, self.fifo = ring.g, f"/run/commands-{ring.model}-{node}"
         self.guest.run(["sh", "-c", 'test -p "$0" || mkfifo "$0"', self.fifo])
-        self.process = self.guest.popen(
-            ["sh", "-c", 'exec "$@" <>"$0"', self.fifo,
-             os.path.join(build, "apps", "examples", "order_book"), len(NODES), "--dir", directory],
-            env=ring.env(node))
+        self.process = self.guest.popen(["sh", "-c", 'exec "$@" <>"$0"', self.fifo, *argv],
+                                        env=ring.env(node))
 
     def ask(self, command, pattern, repeat=False):
         """Waits until the answer to a command matches."""
@@ -37,7 +34,8 @@ class Book:
 
 def start_all(ring, build):
     """The replicas of all nodes, once they are ready."""
-    books = [Book(ring, build, node) for node in NODES]
+    argv = [os.path.join(build, "apps", "examples", "order_book"), len(NODES), "--dir"]
+    books = [Program(ring, node, [*argv, f"/run/book-{ring.model}-{node}"]) for node in NODES]
     for book in books:
         book.ask("status", f"state=ready .* current={len(NODES)} ", repeat=True)
     return books
@@ -50,8 +48,22 @@ def kill_all(books):
         book.process.wait(PATIENCE)
 
 
+def check_datagrams(ring, build):
+    """A burst of direct datagrams from each node reaches the others whole."""
+    argv = [os.path.join(build, "tests", "integration", "layer_member"), "datagrams"]
+    members = {node: Program(ring, node, argv) for node in NODES}
+    for member in members.values():
+        member.ask("status", f"members={len(NODES)} ", repeat=True)
+    for node, sender in members.items():
+        sender.ask("direct 80 0", "members=")
+        for other in set(NODES) - {node}:
+            members[other].ask("status", f" wrong=0 .* d{node}=80 ", repeat=True)
+    kill_all(members.values())
+
+
 def check(ring, build):
     """Each node's order is acknowledged by progress records, and outlives all replicas."""
+    check_datagrams(ring, build)
     books = start_all(ring, build)
     for node, book in zip(NODES, books):
         book.ask(f"buy {node} 7", "done 1 ")

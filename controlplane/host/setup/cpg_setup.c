@@ -2,6 +2,7 @@
 /* The optional tables of the cpg engine; see cpg_setup.h. */
 #include "controlplane/host/setup/cpg_setup.h"
 
+#include "dataplane/sync/direct.h"
 #include "dataplane/sync/progress.h"
 
 static const struct cn_loader_engine *find_cpg(const struct cn_loader *loader)
@@ -48,4 +49,28 @@ struct cn_core_progress cn_cpg_setup_progress(const struct cn_loader *loader, st
 	ops->attach(cpg->e,
 		&(struct cn_progress_link){.env = core, .send = send_packet, .schedule = schedule});
 	return (struct cn_core_progress){.env = cpg->e, .packet = ops->packet, .run = ops->run};
+}
+
+static uint32_t longest_datagram(void *env)
+{
+	return cn_core_direct_max(*(struct cn_core **)env);
+}
+
+static void send_datagram(void *env, const struct cn_out *body, const uint32_t *to, uint32_t n)
+{
+	cn_core_direct_send(*(struct cn_core **)env, body, to, n);
+}
+
+struct cn_core_direct cn_cpg_setup_direct(const struct cn_loader *loader, struct cn_core **core)
+{
+	const struct cn_loader_engine *cpg = find_cpg(loader);
+	const struct cn_engine_direct *ops = cpg != NULL ? cn_engine_direct(cpg->engine) : NULL;
+
+	if (ops == NULL) {
+		return (struct cn_core_direct){0};
+	}
+	ops->attach(
+		cpg->e, &(struct cn_direct_link){
+				.env = core, .longest = longest_datagram, .send = send_datagram});
+	return (struct cn_core_direct){.env = cpg->e, .packet = ops->packet};
 }

@@ -4,6 +4,7 @@
 #define CN_CPG_SETUP_H
 
 #include "controlplane/engines/loader.h"
+#include "dataplane/core/direct.h"
 #include "dataplane/core/progress.h"
 #include "dataplane/sync/backpressure.h"
 #include "dataplane/sync/batches.h"
@@ -23,5 +24,8 @@ const struct cn_batch_ops *cn_cpg_setup_batches(const struct cn_loader *loader);
  */
 struct cn_core_progress cn_cpg_setup_progress(
 	const struct cn_loader *loader, struct cn_core **core);
+
+/** The same for direct datagrams. @return likewise. @role control, at start */
+struct cn_core_direct cn_cpg_setup_direct(const struct cn_loader *loader, struct cn_core **core);
 
 #endif

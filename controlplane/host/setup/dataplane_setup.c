@@ -301,7 +301,7 @@ static int open_sync(struct cn_planes *p)
 		.fixed = limits_fixed(&p->conf->totem),
 		.features = CN_FEATURE_SAFE | CN_FEATURE_RESTART | CN_FEATURE_AGREE |
 			    CN_FEATURE_ACCELERATED | CN_FEATURE_OWED | CN_FEATURE_PARK |
-			    CN_FEATURE_SHORT_HEADERS | CN_FEATURE_PROGRESS |
+			    CN_FEATURE_SHORT_HEADERS | CN_FEATURE_PROGRESS | CN_FEATURE_DIRECT |
 			    CN_FEATURE_FRAME_HANDOVER | (p->caps.links > 1 ? CN_FEATURE_LINKS : 0),
 		.window = CN_PLANES_WINDOW_OFFER,
 		.rx_capacity = p->caps.rx_capacity};
@@ -388,6 +388,7 @@ static int open_core(struct cn_planes *p)
 		.source = &cn_core_ops_source,
 		.source_env = p->desk,
 		.progress = cn_cpg_setup_progress(p->loader, &p->core),
+		.direct = cn_cpg_setup_direct(p->loader, &p->core),
 		.recorder = p->recorder_data,
 		.page = p->stats.map.base,
 		.latency = &((struct cn_senders_page *)p->stats.map.base)->latency,

@@ -337,6 +337,16 @@ static uint32_t dpdk_tx(struct cn_transport *t, const struct cn_tx *tx, uint32_t
 	return at;
 }
 
+static uint32_t dpdk_tx_direct(struct cn_transport *t, const struct cn_burst *b)
+{
+	uint32_t sent = t->knet != NULL
+				? cn_knet_tx_direct(t->knet->endpoint, b, cn_nic_clock(&t->port[0]))
+				: cn_trunk_send_direct(t, b);
+
+	cn_trunk_flush(t);
+	return sent;
+}
+
 /* Receiving. */
 
 /** Ordinary threads have no store of mbufs of their own unless DPDK knows them. */
@@ -536,6 +546,7 @@ static const struct cn_transport_ops ops = {
 	.members = set_members,
 	.listed_set = set_listed,
 	.tx = dpdk_tx,
+	.tx_direct = dpdk_tx_direct,
 	.rx = dpdk_rx,
 	.discard = dpdk_discard,
 	.check = dpdk_check,

@@ -51,6 +51,9 @@ static bool send_datagrams(struct cn_dpdk_port *p, struct cn_knet_out *out)
 			out->n_failed++;
 			continue;
 		}
+		if (out->direct && !cn_nic_tx_takes_direct(p)) {
+			return false;
+		}
 		if (cn_nic_tx_room(p) == 0 && !cn_nic_tx_flush(p) && cn_nic_tx_room(p) == 0) {
 			return false;
 		}

@@ -159,4 +159,7 @@ struct rte_mbuf *cn_fragment_in(
  */
 void cn_fragment_out(struct cn_dpdk_port *p, struct rte_mbuf *m, const struct cn_netflow *flow);
 
+/** @return false: the rest of the send queue, one half, is kept for the ring. @role data */
+bool cn_nic_tx_takes_direct(struct cn_dpdk_port *p);
+
 #endif

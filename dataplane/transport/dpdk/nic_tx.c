@@ -166,6 +166,11 @@ static bool has_space(struct cn_dpdk_port *p, uint32_t packets)
 	return cn_nic_tx_room(p) >= packets;
 }
 
+bool cn_nic_tx_takes_direct(struct cn_dpdk_port *p)
+{
+	return has_space(p, CN_DPDK_TXQ / 2);
+}
+
 /** Gives a token or membership packet its traffic class. Not inlined: most ports never call it. */
 static __attribute__((noinline)) void mark_control(const struct cn_dpdk_port *p,
 	const struct cn_frame *f, const struct cn_netflow *flow, struct rte_mbuf *m)

@@ -20,7 +20,7 @@
 
 /** How a rule recognises tokens among the datagrams to our address and port. */
 enum match {
-	MATCH_ANY,           /**< all others are multicast */
+	MATCH_ANY,           /**< ordered frames are multicast; it takes direct datagrams too */
 	MATCH_TYPE_RELATIVE, /**< offset from the UDP payload, as i40e wants it */
 	MATCH_TYPE_ABSOLUTE, /**< offset from the start of the frame, as ixgbe wants it */
 	MATCH_DSCP           /**< for cards that match headers only */
@@ -149,12 +149,15 @@ int cn_steer_token(const struct cn_dpdk_port *p, char *errbuf, uint32_t errlen)
 	int rc;
 
 	cn_eal_log_mute(true); /* `error` has the reason */
-	rc = try_token(p, p->is_group ? MATCH_ANY : MATCH_TYPE_RELATIVE, &error);
-	if (rc != 0 && !p->is_group) {
+	rc = try_token(p, MATCH_TYPE_RELATIVE, &error);
+	if (rc != 0) {
 		rc = try_token(p, MATCH_TYPE_ABSOLUTE, &error);
 	}
-	if (rc != 0 && !p->is_group && p->control_dscp != p->dscp) {
+	if (rc != 0 && p->control_dscp != p->dscp) {
 		rc = try_token(p, MATCH_DSCP, &error);
+	}
+	if (rc != 0 && p->is_group) {
+		rc = try_token(p, MATCH_ANY, &error);
 	}
 	cn_eal_log_mute(false);
 	if (rc != 0) {

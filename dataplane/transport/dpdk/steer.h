@@ -14,8 +14,8 @@
 #define CN_STEER_TOKEN 1u
 
 /**
- * Sets the token's rule. With multicast, whatever comes to our own address counts as a token. With
- * unicast the device has to match the type of the message, or else the DSCP of control packets.
+ * Sets the token's rule. The device has to match the type of the message, or else the DSCP of
+ * control packets. With multicast, the last resort is whatever comes to our own address.
  *
  * @param p      port, started with two receive queues
  * @param errbuf [errlen] why not, on failure

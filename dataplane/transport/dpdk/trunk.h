@@ -56,4 +56,7 @@ cn_ns cn_trunk_wait_max(const struct cn_transport *t);
 /** See struct cn_transport_ops, members(). @role data */
 void cn_trunk_members(struct cn_transport *t, const uint32_t *nodes, uint32_t n);
 
+/** As tx_direct(), up to cn_trunk_flush(). @return as there. @role data */
+uint32_t cn_trunk_send_direct(struct cn_transport *t, const struct cn_burst *b);
+
 #endif

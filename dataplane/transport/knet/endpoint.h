@@ -30,6 +30,7 @@ struct cn_knet_out {
 	uint32_t node;
 	uint8_t link;
 	bool control;             /**< a ping, a probe or an answer */
+	bool direct;              /**< of tx_direct(); alone in its call, and never offered again */
 	const struct cn_addr *to; /**< the node's address on that link */
 };
 
@@ -96,6 +97,9 @@ void cn_knet_caps(const struct cn_knet *k, struct cn_transport_caps *ret);
 
 /** As tx(). What comes back to this node waits in cn_knet_loop(). @return as there. @role owner */
 uint32_t cn_knet_tx(struct cn_knet *k, const struct cn_tx *tx, uint32_t n, cn_ns now);
+
+/** As tx_direct(). @return as there. @role owner */
+uint32_t cn_knet_tx_direct(struct cn_knet *k, const struct cn_burst *burst, cn_ns now);
 
 /** @return the frames that this node has sent to itself, for the calls of loop.h. @role owner */
 struct cn_loop *cn_knet_loop(struct cn_knet *k);

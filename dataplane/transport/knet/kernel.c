@@ -27,6 +27,7 @@ static void close_socket(struct cn_knet_socket *s)
 	if (s->fd >= 0) {
 		(void)close(s->fd); /* datagrams only: nothing to be flushed */
 		s->fd = -1;
+		cn_direct_sockets_close(&s->direct);
 	}
 }
 
@@ -58,6 +59,7 @@ static int open_socket(const struct cn_transport *t, struct cn_knet_socket *s)
 		return rc;
 	}
 	s->fd = fd;
+	cn_direct_sockets_init(&s->direct, s->interface.index, t->dscp);
 	s->bound_index = s->interface.index;
 	s->offload = (struct cn_offload){0};
 	if (t->offload && cn_socket_option(fd, IPPROTO_UDP, UDP_SEGMENT, 0) == 0) {
@@ -314,6 +316,11 @@ static uint32_t tx(struct cn_transport *t, const struct cn_tx *frames, uint32_t 
 	return cn_knet_tx(t->endpoint, frames, n, cn_clock_now());
 }
 
+static uint32_t tx_direct(struct cn_transport *t, const struct cn_burst *b)
+{
+	return cn_knet_tx_direct(t->endpoint, b, cn_clock_now());
+}
+
 static uint32_t rx(struct cn_transport *t, struct cn_frame **ret, uint32_t max)
 {
 	cn_ns now;
@@ -423,6 +430,7 @@ const struct cn_transport_ops cn_knet_kernel_ops = {
 	.members = members,
 	.listed_set = listed_set,
 	.tx = tx,
+	.tx_direct = tx_direct,
 	.rx = rx,
 	.discard = cn_knet_kernel_discard,
 	.check = check,

@@ -7,6 +7,7 @@
 #ifndef CN_KNET_KERNEL_H
 #define CN_KNET_KERNEL_H
 
+#include "dataplane/transport/direct_sockets.h"
 #include "dataplane/transport/knet/endpoint.h"
 #include "dataplane/transport/offload.h"
 #include "dataplane/transport/socket.h"
@@ -26,6 +27,7 @@ struct cn_knet_socket {
 	bool present;  /**< its address was there at the last look */
 	bool in_doubt; /**< its interface is to be looked up again */
 	struct cn_offload offload;
+	struct cn_direct_sockets direct;
 	struct cn_socket_interface interface;
 	unsigned bound_index; /**< of the interface, when the socket was bound */
 };

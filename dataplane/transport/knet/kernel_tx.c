@@ -146,12 +146,31 @@ static void send_on_link(struct cn_transport *t, uint32_t link, struct cn_knet_o
 	(void)flush(t, s); /* `out` shows what is left */
 }
 
+static void send_direct(struct cn_transport *t, struct cn_knet_out *out)
+{
+	struct cn_knet_socket *s = &t->link[out->link];
+	struct sockaddr_storage addr;
+	struct cn_direct_target to = {.node = out->node,
+		.addr = &addr,
+		.addr_len = cn_socket_address(out->to, &addr),
+		.ring_fd = s->fd};
+	uint32_t sent;
+
+	cn_socket_scope(&addr, s->interface.index);
+	sent = cn_direct_sockets_send(
+		&s->direct, &to, out->datagram, out->n, &s->offload, &t->stats.tx_calls);
+	out->datagram += sent;
+	out->n -= sent;
+}
+
 void cn_knet_kernel_send(void *env, struct cn_knet_out *out, uint32_t n)
 {
 	uint32_t done = 0; /* a set of links */
 
 	for (uint32_t i = 0; i < n; i++) {
-		if ((done >> out[i].link & 1) == 0) {
+		if (out[i].direct) {
+			send_direct(env, &out[i]);
+		} else if ((done >> out[i].link & 1) == 0) {
 			done |= 1u << out[i].link;
 			send_on_link(env, out[i].link, out + i, n - i);
 		}

@@ -28,9 +28,8 @@ void cn_knet_seal_packets(
 }
 
 /** Copies the batch's packets without their trailers, and seals the copies. */
-static void seal_plain(struct cn_knet *k)
+static void seal_plain(struct cn_knet *k, struct cn_knet_batch *b)
 {
-	struct cn_knet_batch *b = &k->batch;
 	struct cn_crypto_key *key = k->keyring->send;
 	uint8_t *at = b->plain.bytes;
 
@@ -46,9 +45,8 @@ static void seal_plain(struct cn_knet *k)
 
 /** The datagrams are shorter than with CBC, and must adjoin for segmentation offload. So the cipher
  * writes them to a buffer of their own. */
-static void seal_gcm(struct cn_knet *k)
+static void seal_gcm(struct cn_knet *k, struct cn_knet_batch *b)
 {
-	struct cn_knet_batch *b = &k->batch;
 	uint8_t *at = b->gcm.bytes;
 
 	for (uint32_t i = 0; i < b->n_datagrams; i++) {
@@ -73,9 +71,8 @@ static enum form form_for(struct cn_knet *k, uint32_t node)
 	return cn_gcm_is_agreed(&k->sessions, &p->sessions) ? FORM_GCM : FORM_TRAILER;
 }
 
-void cn_knet_seal_batch(struct cn_knet *k)
+void cn_knet_seal_batch(struct cn_knet *k, struct cn_knet_batch *b)
 {
-	struct cn_knet_batch *b = &k->batch;
 	const struct iovec *const datagrams[FORM_N] = {[FORM_TRAILER] = b->datagram,
 		[FORM_PLAIN] = b->plain.datagram,
 		[FORM_GCM] = b->gcm.datagram};
@@ -89,10 +86,10 @@ void cn_knet_seal_batch(struct cn_knet *k)
 		needed[form] = true;
 	}
 	if (needed[FORM_GCM]) {
-		seal_gcm(k);
+		seal_gcm(k, b);
 	}
 	if (needed[FORM_PLAIN]) {
-		seal_plain(k);
+		seal_plain(k, b);
 	}
 	if (needed[FORM_TRAILER]) {
 		cn_knet_seal_packets(k, b->packet, b->n_datagrams, b->datagram);

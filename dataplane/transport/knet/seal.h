@@ -13,6 +13,6 @@ void cn_knet_seal_packets(
 	struct cn_knet *k, struct cn_crypto_buf *packets, uint32_t n, struct iovec *ret);
 
 /** Seals the batch once in each form that a receiver needs, and gives each its own. @role owner */
-void cn_knet_seal_batch(struct cn_knet *k);
+void cn_knet_seal_batch(struct cn_knet *k, struct cn_knet_batch *b);
 
 #endif

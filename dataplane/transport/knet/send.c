@@ -237,9 +237,9 @@ static void keep(struct cn_knet *k, const struct cn_tx *tx, const uint8_t *messa
 }
 
 /** Appends the packets of a frame to the batch. */
-static void add_packets(struct cn_knet *k, const struct cn_tx *tx, struct cut cut, cn_ns now)
+static void add_packets(struct cn_knet *k, struct cn_knet_batch *b, const struct cn_tx *tx,
+	struct cut cut, cn_ns now)
 {
-	struct cn_knet_batch *b = &k->batch;
 	struct cn_crypto_key *key = k->keyring->send;
 	const struct cn_knet_peer *to = cn_knet_peer(k, tx->to);
 	struct cn_knet_packet packet;
@@ -274,9 +274,9 @@ static void add_packets(struct cn_knet *k, const struct cn_tx *tx, struct cut cu
 /* Packets to nodes and links. */
 
 /** Addresses the batch's datagrams from `first` on to a node. */
-static void add_outs(struct cn_knet *k, struct cn_knet_peer *p, uint32_t first, cn_ns now)
+static void add_outs(struct cn_knet *k, struct cn_knet_batch *b, struct cn_knet_peer *p,
+	uint32_t first, cn_ns now)
 {
-	struct cn_knet_batch *b = &k->batch;
 	uint32_t n = b->n_datagrams - first;
 
 	/* Until a node has answered a ping, it is not known whether it wants trailers. */
@@ -320,16 +320,16 @@ static void address(struct cn_knet *k, const struct cn_tx *tx, uint32_t first, c
 		return;
 	}
 	if (tx->to != CN_TO_ALL) {
-		add_outs(k, cn_knet_peer(k, tx->to), first, now);
+		add_outs(k, &k->batch, cn_knet_peer(k, tx->to), first, now);
 		return;
 	}
 	holder = cn_knet_peer(k, cn_vital_next_holder(tx->frame));
 	if (holder != NULL && is_receiver(tx, holder)) {
-		add_outs(k, holder, first, now);
+		add_outs(k, &k->batch, holder, first, now);
 	}
 	for (uint32_t i = 0; i < k->n_peers; i++) {
 		if (k->order[i] != holder && is_receiver(tx, k->order[i])) {
-			add_outs(k, k->order[i], first, now);
+			add_outs(k, &k->batch, k->order[i], first, now);
 		}
 	}
 }
@@ -355,6 +355,12 @@ static bool route(struct cn_knet *k, const struct cn_tx *tx)
 	return p != NULL;
 }
 
+static bool is_full(const struct cn_knet_batch *b, struct cut next)
+{
+	return b->len + next.bytes > BATCH_FULL ||
+	       b->n_datagrams + next.n > CN_KNET_BATCH_DATAGRAMS;
+}
+
 /** Fills the empty batch. @return frames taken, at least one */
 static uint32_t fill_batch(struct cn_knet *k, const struct cn_tx *tx, uint32_t n, cn_ns now)
 {
@@ -375,17 +381,16 @@ static uint32_t fill_batch(struct cn_knet *k, const struct cn_tx *tx, uint32_t n
 			first = b->n_datagrams;
 			b->receivers = receivers_of(k, &tx[i]);
 		}
-		if (i != 0 && (b->len + cut.bytes > BATCH_FULL ||
-				      b->n_datagrams + cut.n > CN_KNET_BATCH_DATAGRAMS ||
+		if (i != 0 && (is_full(b, cut) ||
 				      b->n_outs + k->n_peers * CN_LINKS_MAX > CN_KNET_BATCH_OUTS)) {
 			break;
 		}
 		if (route(k, &tx[i])) {
-			add_packets(k, &tx[i], cut, now);
+			add_packets(k, b, &tx[i], cut, now);
 		}
 	}
 	address(k, &tx[i - 1], first, now);
-	cn_knet_seal_batch(k);
+	cn_knet_seal_batch(k, b);
 	b->moved_at = now;
 	return i;
 }
@@ -447,11 +452,8 @@ bool cn_knet_send_flush(struct cn_knet *k, cn_ns now)
 	return b->n_outs == 0;
 }
 
-uint32_t cn_knet_tx(struct cn_knet *k, const struct cn_tx *tx, uint32_t n, cn_ns now)
+static void before_data(struct cn_knet *k, cn_ns now)
 {
-	uint32_t at = 0;
-	uint16_t seq = k->seq;
-
 	if (k->due_at == 0) {
 		cn_knet_on_time(k, now); /* the first ping to a node precedes all data */
 	}
@@ -459,11 +461,106 @@ uint32_t cn_knet_tx(struct cn_knet *k, const struct cn_tx *tx, uint32_t n, cn_ns
 		cn_rollback_on_time(k, now); /* after a restore, data may precede the timers */
 	}
 	cn_knet_offer_on_time(k, now);
+}
+
+static void after_data(struct cn_knet *k, uint16_t seq_before, cn_ns now)
+{
+	if (k->seq / ANNOUNCE_EVERY != seq_before / ANNOUNCE_EVERY) {
+		cn_knet_ping_announce(k, now);
+	}
+}
+
+uint32_t cn_knet_tx(struct cn_knet *k, const struct cn_tx *tx, uint32_t n, cn_ns now)
+{
+	uint32_t at = 0;
+	uint16_t seq = k->seq;
+
+	before_data(k, now);
 	while (cn_knet_send_flush(k, now) && at < n) {
 		at += fill_batch(k, tx + at, n - at, now);
 	}
-	if (k->seq / ANNOUNCE_EVERY != seq / ANNOUNCE_EVERY) {
-		cn_knet_ping_announce(k, now);
-	}
+	after_data(k, seq, now);
 	return at;
+}
+
+/* Bursts outside the order. */
+
+/** Fills the direct batch with the frames from `first` on. @return frames taken, at least one */
+static uint32_t fill_direct(
+	struct cn_knet *k, const struct cn_burst *burst, uint32_t first, cn_ns now)
+{
+	struct cn_knet_batch *b = &k->direct;
+	uint32_t size = cn_knet_packet_max(k, k->datagram_max) - CN_KNET_DATA_LEN;
+	uint32_t at = first;
+
+	b->len = 0;
+	b->n_datagrams = 0;
+	b->n_outs = 0;
+	b->receivers = 0;
+	for (uint32_t i = 0; i < burst->n_to; i++) {
+		b->receivers |= cn_knet_receiver_bit(burst->to[i]);
+	}
+	for (; at < burst->n; at++) {
+		struct cut cut = cut_of(k, size, cn_frame_len(burst->frame[at]));
+
+		if (at != first && is_full(b, cut)) {
+			break;
+		}
+		add_packets(k, b, &(struct cn_tx){.frame = burst->frame[at], .to = CN_TO_ALL}, cut,
+			now);
+	}
+	for (uint32_t i = 0; i < burst->n_to; i++) {
+		struct cn_knet_peer *p = cn_knet_peer(k, burst->to[i]);
+
+		if (p != NULL) {
+			add_outs(k, b, p, 0, now);
+			p->turn = 0;
+		}
+	}
+	cn_knet_seal_batch(k, b);
+	return at - first;
+}
+
+/** Sends the direct batch. @return datagrams that were sent, by each node's best link */
+static uint32_t send_direct(struct cn_knet *k)
+{
+	struct cn_knet_batch *b = &k->direct;
+	uint32_t total = 0;
+	uint32_t best = 0;
+
+	for (uint32_t i = 0; i < b->n_outs; i++) {
+		struct cn_knet_out *out = &b->out[i];
+		struct cn_knet_path *path = &cn_knet_peer(k, out->node)->path[out->link];
+		struct cn_link_counters *c = &path->traffic[CN_LINK_DATA];
+		const struct iovec *first = out->datagram;
+		uint64_t before = c->tx_bytes;
+
+		out->direct = true;
+		k->driver.send(k->driver.env, out, 1);
+		count_sent(k, c, first, out);
+		path->load += c->tx_bytes - before;
+		best = CN_MAX(best, b->n_datagrams - out->n - out->n_failed);
+		if (i + 1 == b->n_outs || out[1].node != out->node) {
+			total += best;
+			best = 0;
+		}
+	}
+	return total;
+}
+
+uint32_t cn_knet_tx_direct(struct cn_knet *k, const struct cn_burst *burst, cn_ns now)
+{
+	uint16_t seq = k->seq;
+	uint32_t sent = 0;
+
+	before_data(k, now);
+	for (uint32_t at = 0; at < burst->n;) {
+		uint32_t n = fill_direct(k, burst, at, now);
+
+		sent += send_direct(k) * n /
+			k->direct.n_datagrams; /* a frame may be in fragments */
+		at += n;
+	}
+	after_data(k, seq, now);
+	return sent;
 }

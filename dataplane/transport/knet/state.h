@@ -139,6 +139,7 @@ struct cn_knet {
 	uint16_t slot_of[UINT16_MAX + 1]; /**< by node id: index in `peer` plus 1; 0: none */
 	struct cn_knet_peer peer[CN_NODES_MAX];
 	struct cn_knet_batch batch;
+	struct cn_knet_batch direct; /**< of tx_direct(), which does not wait for `batch` */
 	uint8_t single[CN_FRAME_MAX +
 		       CN_CRYPTO_OVERHEAD_MAX]; /**< a datagram that is sent at once */
 	struct cn_knet_reassembly reassembly;

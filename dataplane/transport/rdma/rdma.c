@@ -315,6 +315,7 @@ static const struct cn_transport_ops ops = {
 	.caps = rdma_caps,
 	.peers_set = cn_rdma_link_peers,
 	.tx = cn_rdma_tx,
+	.tx_direct = cn_rdma_tx_direct,
 	.rx = cn_rdma_rx,
 	.discard = rdma_discard,
 	.check = rdma_check,

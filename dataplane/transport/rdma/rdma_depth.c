@@ -4,8 +4,8 @@
  *
  *     receive queue    = 2 * window + CN_RDMA_RESERVE, one for all peers: what a ring has in flight
  *                        is bounded by its window, once sent and once retransmitted
- *     send queue       = window + CN_RDMA_RESERVE, a power of two; with multicast a connection's
- *                        carries no data and is as deep as the reserve
+ *     send queue       = window + CN_RDMA_RESERVE, a power of two; a connection's has
+ *                        CN_RDMA_DIRECT more, and with multicast needs no window
  *     completion queue = all of the above, because a queue pair that fails completes everything
  *
  * Without a shared receive queue the datagrams' queue pair gets that depth, and so does each
@@ -75,7 +75,8 @@ static bool try_window(struct cn_rdma_port *p, uint32_t n_peers)
 
 	p->srq_depth = p->shared || !p->iwarp ? receives : 0;
 	p->ud_depth = send_depth(p, p->window + CN_RDMA_RESERVE);
-	p->sq_depth = p->multicast ? send_depth(p, CN_RDMA_RESERVE) : p->ud_depth;
+	p->sq_depth =
+		send_depth(p, (p->multicast ? 0 : p->window) + CN_RDMA_RESERVE + CN_RDMA_DIRECT);
 	p->rq_depth = 0;
 	p->rq_buffers = 0;
 	if (!p->shared) {

@@ -33,6 +33,8 @@
 #define CN_RDMA_INLINE 256u
 /** Receive buffers for tokens and membership packets, on top of those for the window. */
 #define CN_RDMA_RESERVE 256u
+/** Work requests of tx_direct() in one send queue, on top of the ring's. */
+#define CN_RDMA_DIRECT 256u
 /** Copies under way of frames that the device cannot reach. */
 #define CN_RDMA_COPIES 1024u
 /** Most notes between the threads. */
@@ -87,13 +89,15 @@ struct cn_rdma_mem {
 /** A send queue, its batch under construction, and what its work requests still read. */
 struct cn_rdma_sq {
 	struct ibv_qp *qp;
-	uint32_t serial;   /**< goes into the ids of its work requests */
-	uint32_t cap;      /**< work requests; a power of two */
-	uint32_t head;     /**< work requests built so far */
-	uint32_t tail;     /**< of them, completed */
-	uint32_t reported; /**< head at the last posted request whose completion is to come */
-	uint32_t silent;   /**< built since one was signalled */
-	uint32_t n;        /**< in the batch */
+	uint32_t serial;      /**< goes into the ids of its work requests */
+	uint32_t cap;         /**< work requests; a power of two */
+	uint32_t head;        /**< work requests built so far */
+	uint32_t tail;        /**< of them, completed */
+	uint32_t reported;    /**< head at the last posted request whose completion is to come */
+	uint32_t silent;      /**< built since one was signalled */
+	uint32_t n;           /**< in the batch */
+	uint32_t n_direct;    /**< at most so many that have not completed are of tx_direct() */
+	uint32_t direct_head; /**< head after the last of those */
 	uint32_t inline_max;
 	bool dirty;      /**< in the list of those with a batch */
 	bool failed;     /**< a post was refused; nothing more is posted */

@@ -62,7 +62,8 @@ static struct cn_frame *one_piece(struct cn_transport *t, struct cn_frame *f)
 
 static struct cn_frame *seal_datagram(struct cn_transport *t, const struct outgoing *o)
 {
-	bool ordered = cn_vital_class(o->frame->data, o->frame->len) == CN_POOL_NORMAL;
+	bool ordered = cn_vital_class(o->frame->data, o->frame->len) == CN_POOL_NORMAL &&
+		       !cn_vital_is_outside_ring(o->frame);
 	struct cn_rdma_header h = {.content = CN_RDMA_FRAME,
 		.stream = ordered ? CN_RDMA_STREAM_ORDERED : CN_RDMA_STREAM_CONTROL,
 		.to = o->to};
@@ -427,4 +428,51 @@ uint32_t cn_rdma_tx(struct cn_transport *t, const struct cn_tx *tx, uint32_t n)
 	t->stats.tx_again += at < n;
 	flush(t);
 	return at;
+}
+
+/* Bursts outside the order. */
+
+/** The queue for datagrams serves only while a node has no connection, and lends half its reserve.
+ */
+static bool has_direct_budget(const struct cn_transport *t, struct cn_rdma_sq *q)
+{
+	uint32_t budget = q == &t->ud ? CN_RDMA_RESERVE / 2 : CN_RDMA_DIRECT;
+
+	q->n_direct = cn_rdma_sq_pending(q, q->direct_head)
+			      ? CN_MIN(q->n_direct, q->direct_head - q->tail)
+			      : 0;
+	return q->n_direct < CN_MIN(budget, q->cap / 2);
+}
+
+static void send_direct(struct cn_transport *t, struct outgoing *o, struct cn_rdma_peer *p)
+{
+	struct cn_rdma_sq *q = p->link != NULL ? &p->link->sq : &t->ud;
+	uint32_t before = q->head;
+
+	/* A post that the device refuses takes the head back. */
+	if (has_direct_budget(t, q) && send_to(t, o, p) && (int32_t)(q->head - before) > 0) {
+		q->n_direct += q->head - before;
+		q->direct_head = q->head;
+	}
+}
+
+uint32_t cn_rdma_tx_direct(struct cn_transport *t, const struct cn_burst *b)
+{
+	uint64_t before = t->stats.tx_frames;
+
+	cn_rdma_auth_update_sessions(t);
+	for (uint32_t k = 0; k < b->n && t->up; k++) {
+		struct outgoing o = {
+			.frame = b->frame[k], .to = b->n_to == 1 ? b->to[0] : CN_TO_ALL};
+
+		for (uint32_t i = 0; i < b->n_to; i++) {
+			struct cn_rdma_peer *p = cn_rdma_link_peer(t, b->to[i]);
+
+			if (p != NULL) {
+				send_direct(t, &o, p);
+			}
+		}
+	}
+	flush(t);
+	return (uint32_t)(t->stats.tx_frames - before);
 }

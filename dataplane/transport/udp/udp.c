@@ -215,6 +215,7 @@ const struct cn_transport_ops cn_udp_ops = {
 	.members = cn_udp_tx_members,
 	.listed_set = set_listed,
 	.tx = cn_udp_tx,
+	.tx_direct = cn_udp_tx_direct,
 	.rx = cn_udp_rx,
 	.discard = cn_udp_rx_discard,
 	.check = udp_check,

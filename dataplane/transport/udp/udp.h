@@ -6,6 +6,7 @@
 #ifndef CN_UDP_H
 #define CN_UDP_H
 
+#include "dataplane/transport/direct_sockets.h"
 #include "dataplane/transport/loop.h"
 #include "dataplane/transport/offload.h"
 #include "dataplane/transport/socket.h"
@@ -55,6 +56,7 @@ struct cn_transport {
 	struct cn_transport_stats stats;
 	enum cn_link_state state;
 	int fd[CN_UDP_FD_N]; /**< -1: closed */
+	struct cn_direct_sockets direct;
 	struct cn_socket_interface interface;
 	uint32_t rcvbuf;  /**< granted [bytes] */
 	uint32_t gso_max; /**< longest datagram that offload takes [bytes] */
@@ -138,6 +140,7 @@ void cn_udp_sock_close(struct cn_transport *t);
 
 /** See struct cn_transport_ops. @return as there. @role data */
 uint32_t cn_udp_tx(struct cn_transport *t, const struct cn_tx *tx, uint32_t n);
+uint32_t cn_udp_tx_direct(struct cn_transport *t, const struct cn_burst *b);
 uint32_t cn_udp_rx(struct cn_transport *t, struct cn_frame **ret, uint32_t max);
 uint32_t cn_udp_rx_discard(struct cn_transport *t);
 /** See struct cn_transport_ops, members(). @role data */

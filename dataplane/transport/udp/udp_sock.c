@@ -165,6 +165,7 @@ int cn_udp_sock_open(struct cn_transport *t)
 	cn_udp_sock_scope(t);
 	cn_udp_sock_room(t);
 	cn_udp_sock_gso(t);
+	cn_direct_sockets_init(&t->direct, t->interface.index, t->conf.dscp);
 	return 0;
 }
 
@@ -194,6 +195,7 @@ void cn_udp_sock_close(struct cn_transport *t)
 			t->fd[i] = -1;
 		}
 	}
+	cn_direct_sockets_close(&t->direct);
 	t->rx_n = 0;
 	t->rx_at = 0;
 	t->rx_off = 0;

@@ -341,3 +341,34 @@ uint32_t cn_udp_tx(struct cn_transport *t, const struct cn_tx *tx, uint32_t n)
 	}
 	return flush_batch(t, tx) ? n : t->part.first;
 }
+
+uint32_t cn_udp_tx_direct(struct cn_transport *t, const struct cn_burst *b)
+{
+	struct iovec d[CN_BURST_FRAMES];
+	uint32_t total = 0;
+
+	for (uint32_t i = 0; i < b->n; i++) {
+		d[i] = (struct iovec){.iov_base = b->frame[i]->data, .iov_len = b->frame[i]->len};
+	}
+	for (uint32_t i = 0; i < b->n_to && t->state == CN_LINK_UP; i++) {
+		struct cn_udp_peer *p = find_peer(t, b->to[i]);
+
+		if (p == NULL) {
+			t->stats.tx_no_peer += b->n;
+			continue;
+		}
+		struct cn_direct_target to = {.node = p->node,
+			.addr = &p->addr,
+			.addr_len = p->len,
+			.ring_fd = t->fd[is_multicast(t) ? CN_UDP_FD_SEND : CN_UDP_FD_OWN]};
+		uint32_t sent = cn_direct_sockets_send(
+			&t->direct, &to, d, b->n, &t->offload, &t->stats.tx_calls);
+
+		for (uint32_t k = 0; k < sent; k++) {
+			t->stats.tx_bytes += b->frame[k]->len;
+		}
+		total += sent;
+	}
+	t->stats.tx_frames += total;
+	return total;
+}

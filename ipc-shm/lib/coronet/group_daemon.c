@@ -243,6 +243,10 @@ cs_error_t cn_group_daemon_join(const struct coronet_node *node, const struct cn
 		.env = l,
 		.has_options = answer.len >= sizeof joined,
 		.origin = {.join = cn_group_daemon_join, .node = node, .request = *join}};
+	if (l->conn->direct_map.base != NULL) {
+		cn_spsc_var_prod_init(&ret->direct, &l->conn->shared->direct,
+			l->conn->direct_map.base, CN_SHARED_DIRECT);
+	}
 	return CS_OK;
 }
 

@@ -31,6 +31,8 @@ struct cn_group_link_ops {
 	/** Runs a node that lives in the caller's thread, before each poll. NULL: it is a daemon.
 	 */
 	cs_error_t (*progress)(void *env);
+	/** Runs such a node between polls. The next poll reports an error. NULL: it is a daemon. */
+	void (*flush)(void *env);
 	/**
 	 * A message has been published. With progress() it is called only if the submit queue's
 	 * `armed` word is set.
@@ -68,6 +70,7 @@ struct cn_group_origin {
 struct cn_group_link {
 	struct cn_spsc_var_prod submit;
 	struct cn_spsc_var_cons deliver;
+	struct cn_spsc_var_prod direct; /**< all zero: the node has no direct queue */
 	struct coronet_member self;
 	const struct cn_group_link_ops *ops;
 	void *env;
@@ -125,6 +128,7 @@ struct cn_group {
 	uint32_t options; /**< enum cn_group_option */
 	enum cn_group_config config;
 	struct cn_group_progress progress;
+	uint32_t direct_max; /**< see cn_group_direct_max() */
 	struct {
 		uint64_t summary;
 		cn_ns due_at;

@@ -6,6 +6,11 @@
 
 #include <string.h>
 
+/** Room that datagrams leave in the direct queue for progress records [bytes]. */
+#define RECORDS_RESERVE 4096u
+
+_Static_assert(sizeof(struct coronet_member) == sizeof(struct cn_native_member), "one layout");
+
 /** Sends a message of the library's own kind. @return false: not now */
 static bool send_ordered(struct cn_group *g, enum cn_native_kind kind, const void *data, size_t len)
 {
@@ -24,6 +29,7 @@ static cs_error_t send_options(struct cn_group *g, uint32_t options)
 {
 	uint16_t flags =
 		((options & CN_GROUP_PROGRESS) != 0 ? CN_NATIVE_WANTS_PROGRESS : 0) |
+		((options & CN_GROUP_DIRECT) != 0 ? CN_NATIVE_WANTS_DIRECT : 0) |
 		((options & CN_GROUP_NO_BACKPRESSURE) != 0 ? CN_NATIVE_NO_BACKPRESSURE : 0);
 
 	if (!g->link.has_options) {
@@ -42,7 +48,84 @@ cs_error_t cn_group_options(struct cn_group *g, uint32_t options)
 	return err;
 }
 
+/* Direct datagrams. */
+
+size_t cn_group_direct_max(const struct cn_group *g)
+{
+	return g->direct_max;
+}
+
+bool cn_group_send_direct(struct cn_group *g, const struct coronet_member *to, uint32_t n_to,
+	const struct cn_group_datagram *d)
+{
+	uint32_t data_at = CN_NATIVE_DIRECT_DATA_AT(n_to);
+	uint32_t total = data_at + (uint32_t)(d->head_len + d->len);
+	uint8_t *buf;
+
+	if (g->direct_max == 0 || n_to == 0) {
+		return true;
+	}
+	cn_assert(n_to <= CN_NATIVE_DIRECT_TO_MAX && d->head_len + d->len <= g->direct_max);
+	if (cn_spsc_var_claim(&g->link.direct, total + RECORDS_RESERVE, &buf) != 0) {
+		return false;
+	}
+	memcpy(buf, &g->ring, sizeof g->ring);
+	memcpy(buf + sizeof g->ring, to, n_to * sizeof *to);
+	if (d->head_len != 0) {
+		memcpy(buf + data_at, d->head, d->head_len);
+	}
+	if (d->len != 0) {
+		memcpy(buf + data_at + d->head_len, d->body, d->len);
+	}
+	cn_spsc_var_commit(&g->link.direct, total, CN_REQ_NATIVE_DIRECT, (uint16_t)n_to);
+	return true;
+}
+
+/** Runs an embedded node for as long as it takes requests from the direct queue. */
+static void drain_direct(struct cn_group_link *l)
+{
+	uint64_t before = UINT64_MAX;
+	uint64_t room = cn_spsc_var_room(&l->direct);
+
+	while (room != l->direct.cap && room != before) {
+		l->ops->flush(l->env);
+		before = room;
+		room = cn_spsc_var_room(&l->direct);
+	}
+}
+
+void cn_group_flush_direct(struct cn_group *g)
+{
+	struct cn_group_link *l = &g->link;
+
+	if (g->error != CS_OK || l->direct.published == l->direct.head) {
+		return;
+	}
+	(void)cn_spsc_var_publish(&l->direct); /* the index: the wake-up does not want it */
+	if (l->ops->flush != NULL) {
+		drain_direct(l);
+	}
+	l->ops->notify(l->env); /* costs nothing unless the node waits for it */
+}
+
 /* Progress. */
+
+/** Hands the node a record that travels outside the order. @return false: not now */
+static bool submit_record(struct cn_group *g, const struct cn_group_progress *p)
+{
+	uint8_t *buf;
+
+	if (g->link.direct.cap == 0) {
+		return cn_group_request(g, CN_REQ_NATIVE_PROGRESS, 0, p->record, p->len) == CS_OK;
+	}
+	if (cn_spsc_var_claim(&g->link.direct, p->len, &buf) != 0) {
+		return false;
+	}
+	memcpy(buf, p->record, p->len);
+	cn_spsc_var_commit(&g->link.direct, p->len, CN_REQ_NATIVE_PROGRESS, 0);
+	cn_group_flush_direct(g);
+	return true;
+}
 
 void cn_group_publish(struct cn_group *g, const void *record, size_t len)
 {
@@ -64,7 +147,7 @@ void cn_group_send_progress(struct cn_group *g)
 		return;
 	}
 	if (p->bypasses_order) {
-		p->due = cn_group_request(g, CN_REQ_NATIVE_PROGRESS, 0, p->record, p->len) != CS_OK;
+		p->due = !submit_record(g, p);
 	} else {
 		p->in_order = send_ordered(g, CN_NATIVE_KIND_PROGRESS, p->record, p->len);
 		p->due = !p->in_order;
@@ -105,6 +188,7 @@ static void detach(struct cn_group *g)
 	g->claimed = false;
 	g->cursor = 0;
 	g->ring = 0;
+	g->direct_max = 0;
 	g->config = CN_GROUP_NO_CONFIG;
 	g->progress = (struct cn_group_progress){0};
 	cn_group_view_fini(&g->view);

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * What a group offers to a layer of the library beyond ordered messages and views: the boundaries
- * of configurations, progress records that travel outside the order, a membership that never slows
- * its group, joining again under the same handle, and a replica's report to the administrator.
- * All calls are for the owner of the group.
+ * of configurations, progress records and datagrams that travel outside the order, a membership
+ * that never slows its group, joining again under the same handle, and a replica's report to the
+ * administrator. All calls are for the owner of the group.
  */
 #ifndef CN_GROUP_LAYER_H
 #define CN_GROUP_LAYER_H
@@ -24,7 +24,9 @@ enum cn_group_option {
 	 * With CN_GROUP_PROGRESS: the replicas' reports, as messages of CN_NATIVE_KIND_REPORT. One
 	 * of node 0 is what this node remembers of the group. A daemon of release 0.3.0 gives none.
 	 */
-	CN_GROUP_REPORTS = 0x8
+	CN_GROUP_REPORTS = 0x8,
+	/** With CN_GROUP_PROGRESS: CN_GROUP_EVENT_DIRECT. A daemon of release 0.3.0 gives none. */
+	CN_GROUP_DIRECT = 0x10
 };
 
 /** Further types of struct coronet_event. Their position is zero. */
@@ -48,7 +50,14 @@ enum cn_group_event {
 	 * that its sender had already received. After REGULAR, and after a join, the latest record
 	 * of every member comes again.
 	 */
-	CN_GROUP_EVENT_PROGRESS = 0x82
+	CN_GROUP_EVENT_PROGRESS = 0x82,
+	/**
+	 * A datagram of another member of the last view, in `sender`, `data` (aligned to 8) and
+	 * `len`, within the regular configuration in which it was sent. Datagrams can be lost,
+	 * duplicated and reordered, and have no order with messages. They are dropped while 2 MiB
+	 * of events are unread. Nodes can differ in cn_group_direct_max(), so it may exceed ours.
+	 */
+	CN_GROUP_EVENT_DIRECT = 0x83
 };
 
 /**
@@ -72,6 +81,39 @@ CN_MUST_CHECK cs_error_t cn_group_options(struct cn_group *g, uint32_t options);
  * @role owner of g
  */
 void cn_group_publish(struct cn_group *g, const void *record, size_t len);
+
+/**
+ * The longest datagram, which fills one packet. It is constant from the poll that hands out the
+ * first view or CN_GROUP_EVENT_REGULAR to the one that hands out CN_GROUP_EVENT_TRANSITIONAL.
+ *
+ * @return [bytes] a multiple of 8; 0: a node of the ring lacks the feature, the configuration is
+ *   not regular, or CN_GROUP_DIRECT is not set
+ * @role owner of g
+ */
+size_t cn_group_direct_max(const struct cn_group *g);
+
+/** A datagram in two parts; either may be empty. */
+struct cn_group_datagram {
+	const void *head;
+	size_t head_len;
+	const void *body;
+	size_t len;
+};
+
+/**
+ * Queues one datagram for other members of the view. It needs no token, and waits
+ * for no message. Datagrams of one length for the same list of members travel in batches. While
+ * cn_group_direct_max() is 0 they are dropped; otherwise that is their limit (asserted).
+ *
+ * @param to [n_to] at most CN_NATIVE_DIRECT_TO_MAX (asserted)
+ * @return false: the queue of 1 MiB is full. Flush, and try later; no event says when
+ * @role owner of g
+ */
+bool cn_group_send_direct(struct cn_group *g, const struct coronet_member *to, uint32_t n_to,
+	const struct cn_group_datagram *d);
+
+/** Hands the queued datagrams to the node. An embedded one sends them now. @role owner of g */
+void cn_group_flush_direct(struct cn_group *g);
 
 /**
  * Ends the membership, if a daemon still knows it, and joins again: for use after CS_ERR_LIBRARY.

@@ -39,6 +39,13 @@ static cs_error_t progress(void *env)
 	return group_error(l->node->step());
 }
 
+static void flush(void *env)
+{
+	const struct link *l = env;
+
+	(void)l->node->flush(); /* the next step meets an error again */
+}
+
 static void notify(void *env)
 {
 	const struct link *l = env;
@@ -90,6 +97,7 @@ static bool watch(const struct link *l, int fd)
 static cs_error_t wrap(const struct coronet_node *node, struct cn_group_link *link)
 {
 	static const struct cn_group_link_ops ops = {.progress = progress,
+		.flush = flush,
 		.notify = notify,
 		.idle = idle,
 		.arm = arm,

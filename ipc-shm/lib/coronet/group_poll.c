@@ -61,6 +61,21 @@ static enum step take_progress(
 		rec->data + sizeof head, rec->len - sizeof head, ev);
 }
 
+static enum step take_direct(const struct cn_spsc_var_rec *rec, struct coronet_event *ev)
+{
+	struct cn_native_member sender;
+
+	if (rec->len < sizeof sender) {
+		return STEP_BAD;
+	}
+	memcpy(&sender, rec->data, sizeof sender);
+	*ev = (struct coronet_event){.type = CN_GROUP_EVENT_DIRECT,
+		.sender = {.node = sender.nodeid, .pid = sender.pid},
+		.data = rec->data + sizeof sender,
+		.len = rec->len - sizeof sender};
+	return STEP_EVENT;
+}
+
 /** Sorts out a message of the library's own, which is in *ev. */
 static enum step take_kind(struct cn_group *g, uint32_t kind, struct coronet_event *ev)
 {
@@ -159,12 +174,14 @@ static enum step take_config(
 	struct cn_group *g, const struct cn_spsc_var_rec *rec, struct coronet_event *ev)
 {
 	enum cn_group_config before = g->config;
-	struct cn_event_native_config c;
+	struct cn_event_native_config c = {0};
 
-	if (rec->len < sizeof c) {
+	if (rec->len < offsetof(struct cn_event_native_config, direct_max)) {
 		return STEP_BAD;
 	}
-	memcpy(&c, rec->data, sizeof c);
+	memcpy(&c, rec->data, CN_MIN((size_t)rec->len, sizeof c));
+	g->direct_max =
+		(g->options & CN_GROUP_DIRECT) != 0 && g->link.direct.cap != 0 ? c.direct_max : 0;
 	g->config = c.regular != 0 ? CN_GROUP_REGULAR : CN_GROUP_TRANSITIONAL;
 	g->progress.bypasses_order = c.progress != 0;
 	g->progress.due = g->progress.len != 0;
@@ -197,6 +214,8 @@ __attribute__((noinline)) static enum step take_other(
 		return take_config(g, rec, ev);
 	case CN_EVENT_NATIVE_PROGRESS:
 		return take_progress(g, rec, ev);
+	case CN_EVENT_NATIVE_DIRECT:
+		return g->direct_max != 0 ? take_direct(rec, ev) : STEP_NONE;
 	case CN_EVENT_CPG_TOTEM_CONFCHG: /* from before the join */
 		return STEP_NONE;
 	default:

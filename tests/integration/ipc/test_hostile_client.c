@@ -428,7 +428,7 @@ static void pages__mapped_for_writing__refused_by_the_kernel(void **state)
 	int fd;
 
 	attach(&l);
-	assert_int_equal(l.n_fds, CN_ATTACH_RINGS + 1);
+	assert_int_equal(l.n_fds, CN_ATTACH_RINGS + 2);
 	fd = l.fds[CN_ATTACH_RINGS];
 	assert_ptr_equal(mmap(NULL, CN_IPC_PAGE_SIZE, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0),
 		MAP_FAILED);

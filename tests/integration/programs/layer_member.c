@@ -6,8 +6,11 @@
  *   status        NAME=VALUE words; pN is the latest progress of node N's member
  *   publish N     publishes the next N numbers, one after the other
  *   send N LEN    sends N messages
- *   report STATE IS_COPY ID REPLICAS INDEX LAG ROLLBACKS [WHY]
- *                 reports so from now on; as a durable replica among 1 to REPLICAS if ID is not 0
+ *   direct N LEN [NODE]
+ *                 sends N datagrams to all other members, or to those of a node; LEN 0: the
+ * longest. In the status, dN counts those that came from node N report STATE IS_COPY ID REPLICAS
+ * INDEX LAG ROLLBACKS [WHY] reports so from now on; as a durable replica among 1 to REPLICAS if ID
+ * is not 0
  *
  * usage: layer_member GROUP [CONFIGURATION ENGINE_DIRECTORY]   the latter for an embedded node
  */
@@ -31,10 +34,13 @@ static struct cn_replica_report report;
 
 static struct {
 	uint32_t members;
+	uint32_t n_others;
+	struct coronet_member others[CN_NATIVE_DIRECT_TO_MAX];
+	uint64_t datagrams[NODES];
 	char boundaries[256]; /**< a letter each */
 	uint64_t progress[NODES];
 	uint64_t n_progress;
-	uint64_t n_wrong; /**< records that were torn, or older than the one before */
+	uint64_t n_wrong; /**< records and datagrams that were torn, and records that were old */
 	uint64_t n_messages;
 	uint64_t n_rejoins;
 } seen;
@@ -43,6 +49,12 @@ static uint64_t own_progress;
 static uint64_t n_to_publish;
 static uint64_t n_to_send;
 static size_t message_len;
+
+static struct {
+	uint64_t left;
+	size_t len;
+	uint32_t node;
+} burst;
 
 static void need(bool holds, const char *what)
 {
@@ -65,12 +77,57 @@ static void take_progress(const struct coronet_event *ev)
 	seen.n_progress++;
 }
 
+/** A datagram has its length, and then bytes that count up. */
+static void take_datagram(const struct coronet_event *ev)
+{
+	const uint8_t *bytes = ev->data;
+
+	seen.n_wrong += (uintptr_t)bytes % 8 != 0 || *(const uint64_t *)ev->data != ev->len;
+	for (size_t i = sizeof(uint64_t); i < ev->len; i++) {
+		seen.n_wrong += bytes[i] != (uint8_t)i;
+	}
+	seen.datagrams[ev->sender.node % NODES]++;
+}
+
+static void send_datagrams(void)
+{
+	static uint8_t bytes[65536];
+	struct coronet_member to[CN_NATIVE_DIRECT_TO_MAX];
+	uint64_t len = CN_MAX(burst.len != 0 ? burst.len : cn_group_direct_max(group), sizeof len);
+	const struct cn_group_datagram d = {&len, sizeof len, bytes + sizeof len, len - sizeof len};
+	uint32_t n = 0;
+
+	for (size_t i = 0; i < len; i++) {
+		bytes[i] = (uint8_t)i;
+	}
+	for (uint32_t i = 0; i < seen.n_others; i++) {
+		if (burst.node == 0 || burst.node == seen.others[i].node) {
+			to[n++] = seen.others[i];
+		}
+	}
+	while (burst.left != 0 && cn_group_send_direct(group, to, n, &d)) {
+		burst.left--;
+	}
+	cn_group_flush_direct(group);
+}
+
+static void list_others(const struct coronet_view *view)
+{
+	seen.n_others = 0;
+	for (uint32_t i = 0; i < CN_MIN(view->n_members, CN_NATIVE_DIRECT_TO_MAX); i++) {
+		if (memcmp(&view->members[i], &group->link.self, sizeof group->link.self) != 0) {
+			seen.others[seen.n_others++] = view->members[i];
+		}
+	}
+}
+
 static void take(const struct coronet_event *ev)
 {
 	size_t n = strlen(seen.boundaries);
 
 	if (ev->type == CORONET_VIEW) {
 		seen.members = ev->view->n_members;
+		list_others(ev->view);
 		for (uint32_t i = 0; i < ev->view->n_left; i++) {
 			seen.progress[ev->view->left[i].node % NODES] = 0;
 		}
@@ -78,6 +135,8 @@ static void take(const struct coronet_event *ev)
 		seen.n_messages++;
 	} else if (ev->type == CN_GROUP_EVENT_PROGRESS) {
 		take_progress(ev);
+	} else if (ev->type == CN_GROUP_EVENT_DIRECT) {
+		take_datagram(ev);
 	} else if (n + 1 < sizeof seen.boundaries) {
 		seen.boundaries[n] = ev->type == CN_GROUP_EVENT_REGULAR ? 'R' : 'T';
 	}
@@ -119,6 +178,9 @@ static size_t turn(void)
 		own_progress++;
 		publish();
 	}
+	if (burst.left != 0) {
+		send_datagrams();
+	}
 	if (n_to_send != 0 && coronet_send(handle, zeros, CN_MIN(message_len, sizeof zeros),
 				      CORONET_AGREED) == CS_OK) {
 		n_to_send--;
@@ -143,8 +205,9 @@ static void print_status(void)
 		seen.members, seen.boundaries, group->progress.bypasses_order, seen.n_progress,
 		seen.n_wrong, seen.n_messages, seen.n_rejoins, own_progress);
 	for (uint32_t i = 1; i < NODES; i++) {
-		printf(" p%u=%" PRIu64, i, seen.progress[i]);
+		printf(" p%u=%" PRIu64 " d%u=%" PRIu64, i, seen.progress[i], i, seen.datagrams[i]);
 	}
+	printf(" longest=%zu unsent=%" PRIu64, cn_group_direct_max(group), burst.left);
 }
 
 static uint64_t number(char **rest)
@@ -190,6 +253,10 @@ static bool obey(void)
 	} else if (strncmp(line, "send ", 5) == 0) {
 		n_to_send += number(&rest);
 		message_len = number(&rest);
+	} else if (strncmp(line, "direct ", 7) == 0) {
+		burst.left += number(&rest);
+		burst.len = number(&rest);
+		burst.node = (uint32_t)number(&rest);
 	} else if (strncmp(line, "report ", 7) == 0) {
 		set_report(rest);
 	} else if (line[0] == '\0') {
@@ -215,8 +282,8 @@ static void join(int argc, char **argv)
 		need(argc == 2 && coronet_join(argv[1], &handle) == CS_OK, "the join");
 	}
 	group = cn_group_get(handle);
-	need(cn_group_options(group,
-		     CN_GROUP_BOUNDARIES | CN_GROUP_PROGRESS | CN_GROUP_NO_BACKPRESSURE) == CS_OK,
+	need(cn_group_options(group, CN_GROUP_BOUNDARIES | CN_GROUP_PROGRESS | CN_GROUP_DIRECT |
+					     CN_GROUP_NO_BACKPRESSURE) == CS_OK,
 		"setting the options");
 }
 
@@ -237,7 +304,7 @@ int main(int argc, char **argv)
 	watch(epfd, fd);
 	watch(epfd, STDIN_FILENO);
 	for (;;) {
-		bool busy = turn() != 0 || n_to_publish != 0;
+		bool busy = turn() != 0 || n_to_publish != 0 || burst.left != 0;
 		bool has_timer = group->detached || report.state != 0 || n_to_send != 0;
 		struct epoll_event ready[2];
 		int n = epoll_wait(epfd, ready, 2, busy ? 0 : has_timer ? 20 : -1);

@@ -183,6 +183,12 @@ static void print_progress(struct cn_client *c, const struct cn_event_native_pro
 	print_payload(&c->log, ev + 1, c->event_len - (uint32_t)sizeof *ev);
 }
 
+static void print_direct(struct cn_client *c, const struct cn_native_member *ev)
+{
+	bed_print(&c->log, "direct %u/%u", ev->nodeid, ev->pid);
+	print_payload(&c->log, ev + 1, c->event_len - (uint32_t)sizeof *ev);
+}
+
 static void print_config(struct cn_client *c, const struct cn_event_native_config *ev)
 {
 	bed_print(&c->log, "%s\n", ev->regular != 0 ? "regular" : "transitional");
@@ -222,6 +228,9 @@ static void event_commit(struct cn_client *c)
 		break;
 	case CN_EVENT_NATIVE_CONFIG:
 		print_config(c, c->event);
+		break;
+	case CN_EVENT_NATIVE_DIRECT:
+		print_direct(c, c->event);
 		break;
 	case CN_EVENT_NATIVE_PROGRESS:
 		print_progress(c, c->event);
@@ -290,6 +299,7 @@ static const struct cn_client_api client_api = {
 	.size = sizeof(struct cn_client_api),
 	.offsets = client_offsets,
 	.event_claim = event_claim,
+	.event_try_claim = event_claim,
 	.event_commit = event_commit,
 	.reply = client_reply,
 	.pid = client_pid,

@@ -1,7 +1,7 @@
 test('cpg_wire', executable('test_cpg_wire', 'test_cpg_wire.c',
   dependencies: [dep_unit, dep_wire_walk]), suite: 'unit')
 
-bed_lib = static_library('test_bed', 'bed.c', include_directories: root_inc,
+bed_lib = static_library('test_bed', 'bed.c', 'direct_fixture.c', include_directories: root_inc,
   dependencies: [dep_unit, dep_cpg_engine])
 dep_bed = declare_dependency(link_with: bed_lib, dependencies: [dep_unit, dep_cpg_engine])
 test('cpg_groups', executable('test_cpg_groups', 'test_cpg_groups.c',
@@ -13,6 +13,8 @@ test('cpg_compact', executable('test_cpg_compact', 'test_cpg_compact.c',
 test('cpg_native', executable('test_cpg_native', 'test_cpg_native.c',
   dependencies: dep_bed), suite: 'unit')
 test('cpg_progress', executable('test_cpg_progress', 'test_cpg_progress.c',
+  dependencies: dep_bed), suite: 'unit')
+test('cpg_direct', executable('test_cpg_direct', 'test_cpg_direct.c',
   dependencies: dep_bed), suite: 'unit')
 test('cpg_turns', executable('test_cpg_turns', 'test_cpg_turns.c',
   dependencies: dep_bed), suite: 'unit')

@@ -260,6 +260,37 @@ static void tx__queues_stuck__pool_keeps_its_buffers(void **state)
 	fabric.hold = false;
 }
 
+static void tx_direct__two_nodes_then_stuck_queues__the_ring_keeps_its_share(void **state)
+{
+	struct cn_burst b = {.n = 1, .n_to = 2, .to = {2, 3}};
+	uint32_t sent = 0;
+
+	(void)state;
+	bed_share_key(1);
+	bed_form(3, CN_RDMA_DATA_RC);
+	b.frame[0] = cn_pool_alloc(bed[0].pool, 700, CN_POOL_NORMAL);
+	memset(b.frame[0]->data, 0x31, 700);
+	assert_int_equal(bed_ops->tx_direct(bed[0].t, &b), 2);
+	bed_turn(2);
+	bed_expect(2, 700, 0x31);
+	bed_expect(3, 700, 0x31);
+
+	fabric.hold = true;
+	b.n_to = 1;
+	for (uint32_t i = 0; i < 2 * CN_RDMA_DIRECT; i++) {
+		sent += bed_ops->tx_direct(bed[0].t, &b);
+	}
+	assert_int_equal(sent, CN_RDMA_DIRECT);
+	b.n_to = 2;
+	assert_int_equal(bed_ops->tx_direct(bed[0].t, &b), 1);
+	for (uint32_t i = 0; i < bed[0].t->port->window + CN_RDMA_RESERVE; i++) {
+		assert_int_equal(bed_send(1, 2, 700, 1), 1);
+	}
+	assert_int_equal(bed[0].t->rdma.tx_drop_full, 0);
+	cn_pool_put(bed[0].pool, b.frame[0]);
+	fabric.hold = false;
+}
+
 static void tx__frame_of_the_control_plane__copied(void **state)
 {
 	uint8_t bytes[700];
@@ -603,6 +634,7 @@ int main(void)
 		CASE(tx__nobody_or_nowhere__counted),
 		CASE(tx__frame_under_way__buffer_kept),
 		CASE(tx__queues_stuck__pool_keeps_its_buffers),
+		CASE(tx_direct__two_nodes_then_stuck_queues__the_ring_keeps_its_share),
 		CASE(tx__frame_of_the_control_plane__copied),
 		CASE(tx__batches__few_posts_few_signals),
 		CASE(tx__queue_of_a_peer_full__its_loss_alone),

@@ -2,6 +2,7 @@
 """The suites: their tier, the packages they need, and what each runs besides its scripts."""
 
 import dataclasses
+import glob
 import os
 import re
 
@@ -133,6 +134,9 @@ def run_options(session):
     parts = [part for part in every if part != "tests"]
     for part in parts:
         session.build(without("no-" + part, part, "tests"))
+    # ninja leaves the modules of the builds before, and the daemon would load them.
+    for module in glob.glob(f"{glob.escape(session.out)}/partial/dataplane/transport/*.so"):
+        os.remove(module)
     bare = without("no-options", *parts)
     path = session.require("options", bare, "version")
     if path is not None:

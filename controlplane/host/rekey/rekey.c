@@ -37,6 +37,12 @@ static int pair_alloc(const struct cn_conf_key *key, struct cn_rekey_pair *ret)
 		pair_free(&pair);
 		return rc;
 	}
+	if (pair.data != NULL && key->cipher != CN_CIPHER_NONE &&
+		cn_crypto_gcm_keys(pair.data) == NULL) {
+		cn_log(CN_LOG_TOTEM, LOG_WARNING,
+			"OpenSSL's AES-GCM is missing or fails its test, so crypto_gcm has no "
+			"effect. Check the providers in openssl.cnf.");
+	}
 	*ret = pair;
 	return 0;
 }

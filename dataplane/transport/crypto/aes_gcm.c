@@ -69,6 +69,47 @@ static void take_functions(struct cn_aes_gcm_cipher *c)
 	OSSL_PROVIDER_unquery_operation(provider, OSSL_OP_CIPHER, all);
 }
 
+static bool try_seal(struct cn_aes_gcm *g, const uint8_t *nonce, const uint8_t *clear, uint32_t len,
+	uint8_t *ret)
+{
+	const struct cn_aes_gcm_cipher *c = g->cipher;
+	OSSL_PARAM tag[] = {
+		OSSL_PARAM_octet_string(OSSL_CIPHER_PARAM_AEAD_TAG, ret + len, CN_AES_GCM_TAG_LEN),
+		OSSL_PARAM_END};
+	size_t done = 0;
+	size_t rest = 0;
+
+	return c->encrypt_init(g->state, NULL, 0, nonce, CN_AES_GCM_NONCE_LEN, NULL) == 1 &&
+	       c->update(g->state, ret, &done, len, clear, len) == 1 && done == len &&
+	       c->final(g->state, ret + len, &rest, 0) == 1 && c->get_params(g->state, tag) == 1;
+}
+
+/* provider-cipher(7) does not promise that a context keeps its key across nonces and directions,
+ * or that it takes another key. A refusal in the poll thread would end the daemon. */
+static int check_known_answer(const struct cn_aes_gcm_cipher *c, enum cn_crypto_cipher cipher)
+{
+	static const uint8_t text[] = "a known answer, to test AES-GCM."; /* also key and nonce */
+	static const char *const tags[] = {[CN_CIPHER_AES128] = "\x6d\xcc\x83\x7b\x7f\xed\x51\x29",
+		[CN_CIPHER_AES192] = "\xad\x5b\x0f\xed\x1f\xf4\xdf\xc0",
+		[CN_CIPHER_AES256] = "\x28\x25\x8b\xea\x7a\xfe\xfb\xba"};
+	const uint32_t len = sizeof text - 1;
+	uint8_t data[sizeof text + CN_AES_GCM_TAG_LEN] = {0};
+	struct cn_aes_gcm g;
+
+	if (cn_aes_gcm_init(&g, c) != 0) {
+		return -ENOMEM;
+	}
+	bool ok = c->encrypt_init(g.state, data, c->key_len, NULL, 0, NULL) == 1 &&
+		  c->encrypt_init(g.state, text, c->key_len, NULL, 0, NULL) == 1;
+	for (uint32_t round = 0; ok && round < 2; round++) {
+		ok = try_seal(&g, text, text, len, data) &&
+		     memcmp(data + len, tags[cipher], 8) == 0 &&
+		     cn_aes_gcm_open(&g, text, data, len) && memcmp(data, text, len) == 0;
+	}
+	cn_aes_gcm_fini(&g);
+	return ok ? 0 : -ENOTSUP;
+}
+
 int cn_aes_gcm_cipher_init(struct cn_aes_gcm_cipher *c, enum cn_crypto_cipher cipher)
 {
 	static const char *const names[] = {[CN_CIPHER_AES128] = "AES-128-GCM",
@@ -84,7 +125,7 @@ int cn_aes_gcm_cipher_init(struct cn_aes_gcm_cipher *c, enum cn_crypto_cipher ci
 	return c->newctx != NULL && c->freectx != NULL && c->encrypt_init != NULL &&
 			       c->decrypt_init != NULL && c->update != NULL && c->final != NULL &&
 			       c->get_params != NULL
-		       ? 0
+		       ? check_known_answer(c, cipher)
 		       : -ENOTSUP;
 }
 
@@ -121,17 +162,9 @@ void cn_aes_gcm_set_key(struct cn_aes_gcm *g, const uint8_t *key)
 void cn_aes_gcm_seal(struct cn_aes_gcm *g, const uint8_t *nonce, const uint8_t *clear, uint32_t len,
 	uint8_t *ret)
 {
-	const struct cn_aes_gcm_cipher *c = g->cipher;
-	OSSL_PARAM tag[] = {
-		OSSL_PARAM_octet_string(OSSL_CIPHER_PARAM_AEAD_TAG, ret + len, CN_AES_GCM_TAG_LEN),
-		OSSL_PARAM_END};
-	size_t done = 0;
-	size_t rest = 0;
-	bool ok = c->encrypt_init(g->state, NULL, 0, nonce, CN_AES_GCM_NONCE_LEN, NULL) == 1 &&
-		  c->update(g->state, ret, &done, len, clear, len) == 1 &&
-		  c->final(g->state, ret + len, &rest, 0) == 1 && c->get_params(g->state, tag) == 1;
+	bool ok = try_seal(g, nonce, clear, len, ret);
 
-	cn_assert(ok && done == len); /* GCM holds no bytes back */
+	cn_assert(ok);
 }
 
 bool cn_aes_gcm_open(struct cn_aes_gcm *g, const uint8_t *nonce, uint8_t *data, uint32_t len)

@@ -36,7 +36,10 @@ struct cn_aes_gcm {
 	void *state; /**< the provider's, in secret memory */
 };
 
-/** Fills a zeroed *c. `cipher` is not CN_CIPHER_NONE. @return 0; -ENOTSUP. @role control */
+/**
+ * Fills a zeroed *c, and tests the provider. `cipher` is not CN_CIPHER_NONE.
+ * @return 0; -ENOTSUP: it lacks AES-GCM, or fails the test; -ENOMEM. @role control
+ */
 CN_MUST_CHECK int cn_aes_gcm_cipher_init(struct cn_aes_gcm_cipher *c, enum cn_crypto_cipher cipher);
 
 /** Releases the provider, after all contexts. @role control */

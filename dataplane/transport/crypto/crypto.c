@@ -26,6 +26,7 @@ struct cn_crypto_key {
 	enum cn_crypto_cipher cipher;
 	struct cn_cbc cbc;
 	struct cn_hmac hmac;
+	bool has_gcm;
 	struct cn_gcm_keys gcm_keys;
 	uint64_t id;
 
@@ -95,6 +96,8 @@ int cn_crypto_key_alloc(enum cn_crypto_cipher cipher, enum cn_crypto_hash hash,
 	}
 	if (r == 0 && cipher != CN_CIPHER_NONE) {
 		r = cn_gcm_keys_init(&key->gcm_keys, cipher, bytes, len);
+		key->has_gcm = r == 0;
+		r = r == -ENOTSUP ? 0 : r; /* CBC and HMAC serve instead */
 	}
 	cn_secret_scrub();
 	if (r < 0) {
@@ -247,7 +250,7 @@ bool cn_crypto_open(struct cn_crypto_key *key, struct cn_crypto_buf *buf)
 
 struct cn_gcm_keys *cn_crypto_gcm_keys(struct cn_crypto_key *key)
 {
-	return encrypts(key) ? &key->gcm_keys : NULL;
+	return key != NULL && key->has_gcm ? &key->gcm_keys : NULL;
 }
 
 uint64_t cn_crypto_random(struct cn_crypto_key *key)

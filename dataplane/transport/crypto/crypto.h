@@ -97,7 +97,7 @@ void cn_crypto_seal(struct cn_crypto_key *key, struct cn_crypto_buf *bufs, uint3
  */
 CN_MUST_CHECK bool cn_crypto_open(struct cn_crypto_key *key, struct cn_crypto_buf *buf);
 
-/** @return the AES-GCM keys that derive from a key; NULL: no key, or no cipher. @role owner */
+/** @return the AES-GCM keys that derive from a key; NULL: no key, cipher or GCM. @role owner */
 struct cn_gcm_keys *cn_crypto_gcm_keys(struct cn_crypto_key *key);
 
 /** @return 64 unpredictable bits. `key` is not NULL. @role owner */

@@ -60,6 +60,7 @@ static void use_next(struct cn_gcm *s)
 	s->current = 1 - s->current;
 	s->has_next = false;
 	s->counter = 0;
+	s->bytes = 0;
 }
 
 /* While clear packets are accepted, anybody could make an offer. */
@@ -73,7 +74,7 @@ static bool may_seal(const struct cn_keyring *ring)
 static bool is_usable(const struct cn_gcm *s)
 {
 	return s->mode == CN_GCM_SEALING && s->now < s->step_at + CN_GCM_STEP &&
-	       s->counter < CN_GCM_DATAGRAMS_MAX &&
+	       s->counter < CN_GCM_DATAGRAMS_MAX && s->bytes < CN_GCM_BYTES_MAX &&
 	       s->slot[s->current].key_id == cn_crypto_key_id(s->ring->send);
 }
 
@@ -208,6 +209,7 @@ void cn_gcm_seal(struct cn_gcm *s, const uint8_t *packet, uint32_t len, uint8_t 
 	cn_wr_u64(&w, htobe64(name_of(s->slot, s->current, s->node)));
 	cn_wr_u32(&w, htobe32(++s->counter));
 	cn_wr_u32(&w, htobe32((uint32_t)s->now));
+	s->bytes += len;
 	cn_aes_gcm_seal(context_of(s, s->ring->send, session, s->node), ret + NONCE_AT, packet, len,
 		ret + CN_GCM_HEAD);
 }

@@ -34,8 +34,9 @@
 #define CN_GCM_STEP CN_SEC(5)
 /** An offer counts for so long, which is longer than its sender can use any session in it. */
 #define CN_GCM_OFFER_LIFE (7 * CN_GCM_STEP)
-/** A session that has sealed so many datagrams is replaced at once. */
+/** A session that has sealed so many datagrams or bytes is replaced at once. */
 #define CN_GCM_DATAGRAMS_MAX (1u << 30)
+#define CN_GCM_BYTES_MAX     (UINT64_C(1) << 38)
 
 /** A session. No secret. */
 struct cn_gcm_session {
@@ -59,6 +60,7 @@ struct cn_gcm {
 	uint32_t current; /**< index of the slot that seals */
 	bool has_next;    /**< the other slot has not been used yet */
 	uint32_t counter; /**< of the last datagram */
+	uint64_t bytes;   /**< sealed in the current session */
 	cn_ns now;        /**< of the last update */
 	cn_ns step_at;
 	uint64_t n_derived; /**< keys, ever */

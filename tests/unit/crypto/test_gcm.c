@@ -15,6 +15,7 @@
 
 #include <openssl/evp.h>
 #include <openssl/kdf.h>
+#include <openssl/provider.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -308,6 +309,86 @@ static void update__counter_at_its_limit__another_session(void **state)
 	assert_true(opens(sealed()) && opens(last));
 }
 
+static void update__bytes_at_their_limit__another_session(void **state)
+{
+	(void)state;
+	a.sessions.bytes = CN_GCM_BYTES_MAX - sizeof PACKET;
+	assert_false(cn_gcm_update(&a.sessions, now));
+	assert_true(opens(sealed()));
+	assert_true(cn_gcm_update(&a.sessions, now));
+	assert_false(cn_gcm_update(&a.sessions, now));
+}
+
+/* A provider with the default one's functions, but for an initialisation without a key. */
+static struct cn_aes_gcm_cipher sound;
+static enum { KEEPS_KEY, REFUSES, FORGETS_KEY, N_QUIRKS } quirk;
+
+static int quirky_init(void *ctx, const unsigned char *key, size_t key_len, const unsigned char *iv,
+	size_t iv_len, const OSSL_PARAM params[])
+{
+	static const uint8_t zeros[CN_AES_GCM_KEY_MAX];
+
+	if (key != NULL || quirk == KEEPS_KEY) {
+		return sound.encrypt_init(ctx, key, key_len, iv, iv_len, params);
+	}
+	return quirk == REFUSES ? 0
+				: sound.encrypt_init(ctx, zeros, sound.key_len, iv, iv_len, params);
+}
+
+static const OSSL_ALGORITHM *quirky_query(void *provider, int operation, int *no_cache)
+{
+	static OSSL_DISPATCH functions[64];
+	static const OSSL_ALGORITHM ours[] = {
+		{"AES-192-GCM", "provider=quirky", functions, ""}, {0}};
+	const OSSL_ALGORITHM *theirs = OSSL_PROVIDER_query_operation(
+		EVP_CIPHER_get0_provider(sound.fetched), OSSL_OP_CIPHER, no_cache);
+
+	(void)provider;
+	while (strstr(theirs->algorithm_names, ours->algorithm_names) == NULL) {
+		theirs++;
+	}
+	for (size_t i = 0; theirs->implementation[i].function_id != 0; i++) {
+		functions[i] = theirs->implementation[i];
+		if (functions[i].function_id == OSSL_FUNC_CIPHER_ENCRYPT_INIT) {
+			functions[i].function = (void (*)(void))quirky_init;
+		}
+	}
+	return operation == OSSL_OP_CIPHER ? ours : NULL;
+}
+
+static int quirky_provider(const OSSL_CORE_HANDLE *core, const OSSL_DISPATCH *in,
+	const OSSL_DISPATCH **out, void **provider)
+{
+	static const OSSL_DISPATCH functions[] = {
+		{OSSL_FUNC_PROVIDER_QUERY_OPERATION, (void (*)(void))quirky_query}, {0}};
+
+	(void)core, (void)in;
+	*out = functions;
+	*provider = OSSL_PROVIDER_get0_provider_ctx(EVP_CIPHER_get0_provider(sound.fetched));
+	return 1;
+}
+
+static void key_alloc__provider_does_not_keep_keys__works_without_gcm(void **state)
+{
+	OSSL_PROVIDER *provider;
+
+	(void)state;
+	assert_int_equal(cn_aes_gcm_cipher_init(&sound, CN_CIPHER_AES192), 0);
+	assert_true(OSSL_PROVIDER_add_builtin(NULL, "quirky", quirky_provider));
+	provider = OSSL_PROVIDER_load(NULL, "quirky");
+	assert_true(EVP_set_default_properties(NULL, "?provider=quirky"));
+	for (quirk = KEEPS_KEY; quirk < N_QUIRKS; quirk++) {
+		struct cn_keyring ring = {
+			.send = key_of(CN_CIPHER_AES192, 'k'), .shared = &a.shared};
+		struct cn_gcm sessions = {.node = 1, .ring = &ring};
+
+		assert_int_equal(cn_gcm_update(&sessions, now), quirk == KEEPS_KEY);
+		cn_crypto_key_free(ring.send);
+	}
+	assert_true(EVP_set_default_properties(NULL, "") && OSSL_PROVIDER_unload(provider));
+	cn_aes_gcm_cipher_fini(&sound);
+}
+
 static void update__key_change__old_session_ends_with_the_old_key(void **state)
 {
 	struct datagram old = sealed();
@@ -395,6 +476,8 @@ int main(void)
 		TEST(update__time_passes__no_gap_and_no_session_outlives_four_steps),
 		TEST(open__offers_are_withheld__sender_ends_the_session_before_the_receiver),
 		TEST(update__counter_at_its_limit__another_session),
+		TEST(update__bytes_at_their_limit__another_session),
+		TEST(key_alloc__provider_does_not_keep_keys__works_without_gcm),
 		TEST(update__key_change__old_session_ends_with_the_old_key),
 		TEST(update__turned_off__opens_for_one_step_more),
 		TEST(update__no_cipher_or_clear_packets_accepted__seals_nothing),

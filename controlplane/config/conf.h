@@ -202,6 +202,8 @@ struct cn_conf {
 	struct cn_conf_rdma rdma;
 	uint32_t *uids, *gids; /**< [n_uids], [n_gids]: who may attach besides root */
 	size_t n_uids, n_gids;
+	const char *
+		hazard; /**< the gravest warning that `coronet diagnose` repeats; static, or NULL */
 };
 
 /**

@@ -150,7 +150,7 @@ struct cn_status {
 	uint32_t n_engines;
 	uint32_t n_one_way;
 	uint32_t n_recent;
-	uint32_t unused;
+	struct cn_status_str hazard; /**< for people: a dangerous setting that is in effect */
 	struct cn_status_node node[CN_NODES_MAX];                /**< [n_nodes] */
 	struct cn_status_engine engine[CN_SERVICES_MAX];         /**< [n_engines] */
 	struct cn_status_one_way one_way[CN_STATUS_ONE_WAY_CAP]; /**< [n_one_way] */
@@ -193,6 +193,7 @@ struct cn_status {
 
 	struct cn_status_replica_health
 		replica_health[CN_STATUS_REPLICAS_CAP]; /**< as `replicas` */
+	uint8_t narrow_links[CN_NODES_MAX]; /**< a bit for each of `knet` that shortens frames */
 };
 
 /** Where the fields behind the strings begin. */

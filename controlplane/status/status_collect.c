@@ -250,6 +250,7 @@ static void collect_knet_links(const struct cn_status_source *src, struct cn_sta
 		s->knet_loss[n - s->node][row->link] =
 			(struct cn_status_knet_loss){.percent = row->loss_percent,
 				.is_lossy = row->lossy && row->loss_percent != 0};
+		s->narrow_links[n - s->node] |= (uint8_t)(row->narrow << row->link);
 		if (!row->up) {
 			s->node[n - s->node].link[row->link].state = CN_STATUS_LINK_DOWN;
 		}
@@ -281,6 +282,9 @@ void cn_status_collect(const struct cn_status_source *src, cn_ns now, struct cn_
 	ret->memory = cn_status_add_str(ret, src->memory);
 	if (src->conf->totem.cluster_name != NULL) {
 		ret->cluster_name = cn_status_add_str(ret, src->conf->totem.cluster_name);
+	}
+	if (src->conf->hazard != NULL) {
+		ret->hazard = cn_status_add_str(ret, src->conf->hazard);
 	}
 	collect_ring(src, ret);
 	collect_quorum(src, ret);

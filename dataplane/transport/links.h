@@ -62,6 +62,7 @@ struct cn_link_status {
 	bool up;
 	bool carries_data;
 	bool lossy;           /**< it loses pings repeatedly; data avoids it if another is better */
+	bool narrow;          /**< the path, not the local interface, makes frames shorter */
 	uint8_t loss_percent; /**< of the last 64 pings: lost on the way there or back */
 	uint32_t mtu;         /**< libknet's "data MTU", which its tools show [bytes] */
 	uint32_t ip_mtu;      /**< of the path [bytes]; 0: not measured yet */
@@ -71,7 +72,7 @@ struct cn_link_status {
 	uint32_t rtt_min_us;  /**< of that mean; UINT32_MAX without a sample */
 	uint32_t rtt_max_us;  /**< same; 0 without a sample */
 	uint32_t rtt_samples; /**< in the mean */
-	uint64_t rx_bad_key;  /**< datagrams from this address that no key opens */
+	uint64_t rx_bad_key;  /**< datagrams from this address with a key that is not in use here */
 	struct cn_link_counters traffic[CN_LINK_TRAFFIC_N];
 };
 

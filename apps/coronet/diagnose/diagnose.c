@@ -33,6 +33,14 @@ static void check_state(const struct cn_status *s, struct cn_findings *f)
 	}
 }
 
+static void check_hazard(const struct cn_status *s, struct cn_findings *f)
+{
+	if (*cn_status_str(s, s->hazard) != '\0') {
+		cn_findings_add(
+			f, "config", "In the configuration, %s.", cn_status_str(s, s->hazard));
+	}
+}
+
 static void check_keys(const struct cn_status *s, struct cn_findings *f)
 {
 	struct cn_findings_series lagging = {0};
@@ -270,6 +278,7 @@ static void (*const rules[])(const struct cn_status *s, struct cn_findings *f) =
 	check_missing,
 	cn_diagnose_peers_excluded,
 	cn_diagnose_peers_settings,
+	check_hazard,
 	cn_diagnose_paths,
 	check_one_way,
 	cn_diagnose_peers_unsteady,

@@ -99,6 +99,25 @@ static void check_loss(const struct cn_status *s, uint32_t link, struct cn_findi
 		link, s->node_id, cn_status_text_nodes(&lossy).text, sum / lossy.n, where.text);
 }
 
+static void check_mtu(const struct cn_status *s, uint32_t link, struct cn_findings *f)
+{
+	struct cn_status_ids narrow = {0};
+	uint16_t mtu = UINT16_MAX;
+
+	for (uint32_t i = 0; i < s->n_nodes; i++) {
+		if ((s->narrow_links[i] >> link & 1) != 0) {
+			narrow.id[narrow.n++] = s->node[i].id;
+			mtu = CN_MIN(mtu, s->knet[i][link].mtu);
+		}
+	}
+	if (narrow.n != 0) {
+		cn_findings_add(f, "mtu",
+			"The MTU of link %u to %s is only %u bytes, so packets are shorter: raise "
+			"it on the interfaces and switch ports there, or set totem.knet_mtu.",
+			link, cn_status_text_nodes(&narrow).text, mtu);
+	}
+}
+
 void cn_diagnose_links(const struct cn_status *s, struct cn_findings *f)
 {
 	const struct cn_status_node *me = cn_status_find_node(s, s->node_id);
@@ -118,6 +137,7 @@ void cn_diagnose_links(const struct cn_status *s, struct cn_findings *f)
 		if (own->state != CN_STATUS_LINK_DOWN) {
 			check_down(s, link, f);
 			check_loss(s, link, f);
+			check_mtu(s, link, f);
 		}
 	}
 }

@@ -190,6 +190,26 @@ static int uidgid(struct cn_conf_job *j)
 	return err;
 }
 
+static bool is_on(const struct cn_conf_job *j, const char *key)
+{
+	const struct cn_conf_item *item = cn_conf_tree_get(j->t, key);
+	struct cn_schema_value v;
+
+	return item != NULL &&
+	       cn_schema_value(cn_schema_find(key), item->value, &v) == CN_SCHEMA_OK && v.u != 0;
+}
+
+/* votequorum lets any partition of one or two nodes do with one vote, as Corosync's does. */
+static void warn_two_node(struct cn_conf_job *j)
+{
+	if (j->c->n_nodes > 2 && is_on(j, "quorum.two_node") &&
+		!is_on(j, "quorum.auto_tie_breaker")) {
+		j->c->hazard = "two_node is set with more than two nodes, so both sides of a "
+			       "partition can have quorum: remove it on all nodes, and reload";
+		cn_conf_job_warn(j, "quorum.two_node", "%s", j->c->hazard);
+	}
+}
+
 static int ring(struct cn_conf_job *j)
 {
 	size_t n_first = 0;
@@ -219,6 +239,7 @@ static int ring(struct cn_conf_job *j)
 	cn_conf_dpdk_finish(j);
 	cn_conf_timers_apply(j, n_first);
 	cn_conf_knet_check(j);
+	warn_two_node(j);
 	return cn_conf_addresses_check(j);
 }
 

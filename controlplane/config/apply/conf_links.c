@@ -180,9 +180,23 @@ static bool refuse_extra_links(struct cn_conf_job *j)
 /* An interface section for a second ring of Corosync 2 overwrites the settings of link 0. */
 static void warn_ringnumber(struct cn_conf_job *j)
 {
-	const struct cn_conf_item *item = cn_conf_tree_get(j->t, "totem.interface.0.ringnumber");
+	const struct cn_conf_item *item = NULL;
 
-	if (item != NULL && strcmp(item->value, "0") != 0 && !j->c->link[1].has_addresses) {
+	for (const struct cn_conf_item *it = j->t->items; it < j->t->items + j->t->n; it++) {
+		if (it->kind == CN_CONF_ITEM &&
+			strcmp(it->path, "totem.interface.0.ringnumber") == 0 &&
+			strcmp(it->value, "0") != 0) {
+			item = it;
+		}
+	}
+	if (item != NULL && j->c->link[1].has_addresses) {
+		const char *text = "ringnumber has no effect, as in Corosync 3, so the settings of "
+				   "all such sections go to link 0: write linknumber. If that "
+				   "changes a port, restart all nodes together";
+
+		cn_conf_job_warn(j, item->path, "%s", text);
+		j->c->hazard = cn_conf_job_written(j, "totem.interface.0.mcastport") ? text : NULL;
+	} else if (item != NULL) {
 		cn_conf_job_warn(j, item->path,
 			"ringnumber is %s, but the section applies to link 0, as in Corosync 3: "
 			"remove the section",

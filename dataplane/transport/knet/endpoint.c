@@ -65,6 +65,7 @@ void cn_knet_refresh(struct cn_knet *k)
 			goal = k->netmtu != 0 ? goal : CN_MIN(goal, room_of(local, AUTO_MTU_MAX));
 		}
 	}
+	k->datagram_local = goal;
 	for (uint32_t i = 0; i < k->n_peers; i++) {
 		const struct cn_knet_peer *p = k->order[i];
 

@@ -179,6 +179,9 @@ static bool is_fresh(
 	if (v == CN_REPLAY_ANSWER) {
 		cn_knet_ping_answer(k, p, packet);
 	}
+	/* A node that has started with the next key cannot open the challenge, and stays unproven.
+	 */
+	p->path[packet->link].rx_bad_key += k->keyring->opened_next;
 	k->stats.rx_drop_duplicate += v == CN_REPLAY_DUPLICATE;
 	k->stats.rx_drop_replay += v == CN_REPLAY_STALE || v == CN_REPLAY_UNPROVEN;
 	return false;

@@ -56,6 +56,8 @@ static void fill_row(const struct cn_knet *k, const struct cn_knet_peer *p, uint
 		.rtt_max_us = in_us(l->mean_max_ns),
 		.rtt_samples = l->n_samples,
 		.rx_bad_key = p->path[link].rx_bad_key};
+	ret->narrow = l->up && p->path[link].mtu.found != 0 &&
+		      p->path[link].mtu.found < k->datagram_local;
 	memcpy(ret->traffic, p->path[link].traffic, sizeof ret->traffic);
 }
 

@@ -119,6 +119,7 @@ struct cn_knet {
 	uint32_t key_generation; /**< that the paths were searched with */
 	uint32_t datagram_max;   /**< what all links that are up are known to carry [bytes] */
 	uint32_t datagram_goal;  /**< same, but those that were not searched yet do not count */
+	uint32_t datagram_local; /**< the same if only the local interfaces set a limit */
 	uint16_t seq;            /**< of the last message sent */
 	uint64_t counter;        /**< of the last trailer sent */
 	bool changed;            /**< cn_knet_links_changed() has not told yet */

@@ -5,6 +5,7 @@ node has not seen."""
 
 import os
 import re
+import subprocess
 
 import harness  # noqa: F401
 import vsrun
@@ -25,12 +26,12 @@ def doctor(run, node):
     return done.returncode, re.findall(r"^(?:ok|FIX) +link .*", done.stdout, re.M)
 
 
-def give_key(run, node):
+def give_key(run, node, key=None):
     """Gives a node a key of its own. Before its start."""
     cluster = run.cluster
     path = os.path.join(cluster.nodes[node].dir, "key")
     with open(os.open(path, os.O_WRONLY | os.O_CREAT, 0o600), "wb") as f:
-        f.write(os.urandom(256))
+        f.write(key or os.urandom(256))
     cluster.set_conf(node, cluster.conf(cluster.nodes[node]).replace(cluster.keyfile, path))
 
 
@@ -52,6 +53,56 @@ def keys(args):
             finds(run, node, "key", r"Packets from nodes \d, \d cannot be authenticated")
             text = finds_only(run, node, "key", "missing")
             expect(not re.search("firewall|stopped|silent", text), f"node {node}: {text}")
+
+
+def reload(run):
+    run.cluster.run(1, [os.path.join(run.build, "apps/corosync-tools/corosync-cfgtool"), "-R"])
+
+
+def next_key(args):
+    """A node restarts with a key that node 1 accepts, but does not use while node 2 lacks it."""
+    with vsrun.Run(args.build, 3, transport=Knet(crypto="openssl")) as run:
+        run.up()
+        for node in (1, 3):
+            give_key(run, node, b"next" * 64)
+        reload(run)
+        finds(run, 1, "key", "waits for node 2")
+        run.cluster.stop(3)
+        run.cluster.start(3)
+        finds(run, 1, "key", "waits for node 2", "Packets from node 3")
+        finds(run, 1, "missing", r"not in the ring\.$")
+
+
+def narrow_port(args):
+    """A switch port passes only 1,200 bytes of knet's, until it is mended."""
+    with vsrun.Run(args.build, 3, transport=Knet(crypto="openssl"),
+                   totem={"knet_pmtud_interval": 1}) as run:
+        run.up()
+        subprocess.run(["ip", "link", "set", "cnv3", "mtu", "1200"], check=True)
+        finds(run, 1, "mtu", r"link 0 to node 3 is only (119|120)\d bytes")
+        finds(run, 3, "mtu", "link 0 to nodes 1, 2 is only")
+        subprocess.run(["ip", "link", "set", "cnv3", "mtu", "1500"], check=True)
+        finds(run, 1, "mtu")
+
+
+def hazards(args):
+    """`coronetd -t`, the log and diagnose warn of two files that Corosync takes without a word."""
+    ports = "".join(f"interface {{\nringnumber: {n}\nmcastport: {5405 + 2 * n}\n}}\n"
+                    for n in (0, 1))
+    two_node, ringnumber = "two_node is set with more than two", "ringnumber has no effect"
+    with vsrun.Run(args.build, 3, transport=Knet(links=2), extra=VOTEQUORUM) as run:
+        cluster, node = run.cluster, run.cluster.nodes[1]
+        text = cluster.conf(node).replace("totem {\n", "totem {\n" + ports)
+        cluster.set_conf(1, text.replace("quorum {\n", "quorum {\ntwo_node: 1\n"))
+        cluster.start(1)
+        run.wait([1])
+        tested = cluster.run(1, [f"{run.build}/apps/coronetd/coronetd", "-t", "-c", node.conf])
+        for said in (tested.stderr, cluster.log_text(1)):
+            expect(two_node in said and ringnumber in said, said)
+        finds(run, 1, "config", two_node)
+        cluster.set_conf(1, text)
+        reload(run)
+        finds(run, 1, "config", ringnumber)
 
 
 def other_transport(args):
@@ -115,4 +166,5 @@ def votes(args, transport):
 if __name__ == "__main__":
     vsrun.parts(vsrun.arguments(__doc__),
                 [("keys", keys), ("other transport", other_transport), ("second link", second_link),
+                 ("next key", next_key), ("narrow port", narrow_port), ("hazards", hazards),
                  *over_each_transport(interface, votes)])

@@ -1,7 +1,7 @@
 project('coronet', 'c',
   version: '0.4.0',
   license: 'BSD-3-Clause',
-  meson_version: '>=1.0.0',
+  meson_version: '>=0.63.0',
   default_options: ['c_std=gnu17', 'cpp_std=gnu++17', 'warning_level=2',
     'buildtype=debugoptimized'])
 

@@ -174,6 +174,13 @@ def run_debian13(session):
                   When.ALONE)
 
 
+def run_el9(session):
+    """It only compiles, so it needs no machine to itself."""
+    session.check("el9", Build("own", "gcc", ()), "rpm",
+                  [os.path.join(SYSTEMS, "el9.sh"), os.path.join(session.out, "el9"),
+                   str(session.jobs)], When.NOW_NICE)
+
+
 def run_packages(session):
     """Alone, because each release compiles the whole product."""
     for release in ("bookworm", "trixie"):
@@ -246,6 +253,8 @@ SUITES = {suite.name: suite for suite in (
           run_debian13),
     Suite("packages", "full", "the Debian packages on fresh hosts with systemd", ("packages",),
           run_packages),
+    Suite("el9", "full", "the RPM packages, with Enterprise Linux 9's gcc and glibc", ("el9",),
+          run_el9),
     Suite("clang", "full", "a release build by clang, its unit tests, clang-tidy on the old files",
           ("clang", "lint"), run_clang),
     Suite("options", "full", "release builds; builds without the optional parts", ("clang",),

@@ -1,6 +1,6 @@
 # `coronet-bench suite`. The copies in the build directory let it run without an installation.
 foreach name : ['host_agent', 'inventory', 'main', 'page', 'plot', 'remote', 'steps']
-  import('fs').copyfile(name + '.py', install: true, install_dir: suite_dir)
+  configure_file(input: name + '.py', output: name + '.py', copy: true, install_dir: suite_dir)
 endforeach
 
 executable('durable-writes', writes_coronet_source,

@@ -223,8 +223,8 @@ static enum MHD_Result on_request(void *env, struct MHD_Connection *connection, 
 			"This server is read-only. Use GET or HEAD.\n");
 	}
 	if (has_body(connection)) {
-		return refuse(
-			connection, MHD_HTTP_CONTENT_TOO_LARGE, "A request may have no body.\n");
+		/* libmicrohttpd 0.9.74 has renamed this status, and warns of the old name. */
+		return refuse(connection, 413, "A request may have no body.\n");
 	}
 	/* An absolute URL names the host in place of the header (RFC 9112, 3.2.2). */
 	if (strncasecmp(path, "http://", strlen("http://")) == 0) {

@@ -1,5 +1,5 @@
 # `coronet serve`. The files of the live page and the counters' help texts are compiled in.
-dep_microhttpd = dependency('libmicrohttpd', version: '>=0.9.74')
+dep_microhttpd = dependency('libmicrohttpd', version: '>=0.9.72')
 
 serve_page = files('web/changes.js', 'web/charts.js', 'web/dom.js', 'web/format.js',
   'web/icon.svg', 'web/index.html', 'web/main.js', 'web/matrix.js', 'web/nodes.js', 'web/ring.js',

@@ -15,7 +15,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/pidfd.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 /** One child. */
@@ -383,7 +383,7 @@ enum cn_sam_parent_end cn_sam_parent_run(struct cn_sam *s, int fd, pid_t child)
 		.s = s, .fd = fd, .child = child, .until = CN_NEVER, .heard = cn_clock_now()};
 	/* A program that the child has started may hold its end of the socket, so its process is
 	 * watched as well; without a descriptor for that the socket has to do. */
-	int process CN_CLEANUP(close_process) = pidfd_open(child, 0);
+	int process CN_CLEANUP(close_process) = (int)syscall(SYS_pidfd_open, child, 0);
 	struct pollfd p[] = {{.fd = fd, .events = POLLIN}, {.fd = -1, .events = POLLIN},
 		{.fd = process, .events = POLLIN}};
 

@@ -61,8 +61,8 @@ class Processes:
             except OSError as e:
                 return None, f"cannot be started: {e}"
             self._running.add(process)
-        if niceness := min(nice + os.nice(0), 19):
-            _lower_priority(process, niceness)
+        if nice:
+            _lower_priority(process, nice)
         try:
             output = process.communicate(timeout=timeout)[0]
             status = process.returncode

@@ -25,6 +25,7 @@ class Build:
     slowdown: int = 1  # multiplies the timeouts of its meson tests
     only: re.Pattern = None  # compile only what the meson tests with a matching name need
     without: tuple = ()  # of these folders, compile only what a meson test needs
+    suite: str = None  # with `without`: only the meson tests of this suite count
     folder: str = None  # below --out; by default the name
     # The runtimes of gcc 12's ThreadSanitizer and clang 14's AddressSanitizer crash at start where
     # the kernel randomizes more than 28 address bits.
@@ -87,7 +88,8 @@ def targets(path, build):
         return []
     files = [os.path.relpath(f, path) for t in introspect(path, "targets")
              if t["build_by_default"] for f in t["filename"]]
-    return [f for f in files if not f.startswith(build.without)] + test_targets(path, None)
+    only = build.suite and re.compile(f"^({'|'.join(test_names(path, build.suite, None))})$")
+    return [f for f in files if not f.startswith(build.without)] + test_targets(path, only)
 
 
 def optional_parts():

@@ -27,6 +27,7 @@ dpkg --listfiles libc6-dev linux-libc-dev | sed -n 's|^/usr/\(include/.*\.h\)$|\
 	(cd "$top" && xargs rm -f)
 CC="$gcc -idirafter $top/include -idirafter $top/include/x86_64-linux-gnu"
 export CC="$CC -L$sysroot/usr/lib64 -L$host"
+export CPATH="$sysroot/usr/include" # for clang, which compiles the XDP program
 
 git -C "$tree" archive --prefix=coronet/ -o "$top/SOURCES/coronet.tar.gz" HEAD
 rpmbuild -tb --nodeps --with disk --with dpdk --with rdma --define "_topdir $top" \

@@ -165,7 +165,7 @@ def main():
                   ("IPv6", part(transport, form="udpu", family=6)),
                   ("dpdk", part(transport, form="udpu", first=netns.CoronetDpdk)),
                   ("knet on dpdk", part(transport, form=Knet(crypto="openssl"),
-                                      first=netns.CoronetDpdk)),
+                                        first=netns.CoronetDpdk)),
                   ("af_xdp", part(transport, form="udpu", first=netns.CoronetXdp)),
                   ("hugepages", hugepages), ("slow reader", slow_reader),
                   ("slow destination on udpu", part(slow_destination, form="udpu")),

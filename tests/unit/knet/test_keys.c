@@ -156,6 +156,32 @@ static void knet_rx__next_key_only_adds_a_cipher__no_switch_until_it_is_used(voi
 	assert_int_equal(nodes[1].keys.phase, CN_KEYRING_SWITCHED);
 }
 
+static void take_only_direct(void *env, struct cn_knet_out *out, uint32_t n)
+{
+	put_on_wire(env, out, out->direct ? n : 0);
+}
+
+static void knet_tx_direct__buffer_of_the_ring_is_full__passes_under_the_key(void **state)
+{
+	struct cn_knet *k = nodes[2].endpoint;
+	struct cn_frame *f = frame_of(pool, CN_WIRE_MCAST, 100);
+	const struct cn_burst burst = {.n = 1, .frame = {f}, .n_to = 1, .to = {1}};
+
+	(void)state;
+	n_wire = 0;
+	k->driver.send = take_only_direct;
+	assert_int_equal(cn_knet_tx(k, &(struct cn_tx){.frame = f, .to = 1}, 1, nodes[2].clock), 1);
+	assert_int_equal(cn_knet_tx_direct(k, &burst, nodes[2].clock), 1);
+	assert_int_equal(n_wire, 1);
+	assert_int_equal(deliver(wire[0]), 1);
+	assert_int_equal(deliver(wire[0]), 0);
+
+	k->driver.send = put_on_wire;
+	assert_true(cn_knet_send_flush(k, nodes[2].clock));
+	assert_int_equal(deliver(wire[1]), 1);
+	cn_pool_put(pool, f);
+}
+
 /** Lets both clocks run, and passes on all that the nodes send. */
 static void run_for(cn_ns time)
 {
@@ -335,6 +361,7 @@ int main(void)
 		TEST(knet_rx__sender_restored_with_its_clock__recording_refused),
 		TEST(knet_rx__sender_restored_but_not_its_clock__recording_refused),
 		TEST(knet_rx__clocks_drift_and_old_pings_return__epochs_stay),
+		TEST(knet_tx_direct__buffer_of_the_ring_is_full__passes_under_the_key),
 		TEST(knet_rx__ping_under_a_session__refused),
 		TEST(knet_rx__sender_restored_with_its_clock__its_sessions_end),
 		TEST(knet_tx__restored_unnoticed__counter_repeats_but_not_the_nonce),

@@ -15,6 +15,8 @@ test('transport_udp_change', executable('test_udp_change', 'test_udp_change.c',
 test('transport_udp_order', executable('test_udp_order', 'test_udp_order.c',
   link_with: net_lib, link_args: '-Wl,--wrap=cn_socket_send',
   dependencies: [dep_unit, dep_transport]), suite: 'unit')
+test('transport_direct_sockets', executable('test_direct_sockets', 'test_direct_sockets.c',
+  dependencies: [dep_unit, dep_transport]), suite: 'unit')
 test('transport_offload', executable('test_offload', 'test_offload.c',
   dependencies: [dep_unit, dep_core]), suite: 'unit')
 test('transport_registry', executable('test_registry', 'test_registry.c',

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The contenders of sections/replicas.py, each on three hosts, behind the commands of writes.c."""
+"""The contenders for durable writes, each on three hosts, behind the commands of writes.c."""
 
+import json
 import os
 import shutil
 import subprocess
@@ -22,13 +23,15 @@ class System:
     """Three processes of one contender, with their directories in `folder`; a context manager."""
 
     program = ""
+    nodes: tuple[int, ...] = HOSTS  # those beyond HOSTS have no replica
+    daemon: type[netns.Coronet] = netns.Coronet
 
     def __init__(self, build: str, folder: str, **options: object) -> None:
         self.build, self.options = build, options
+        kind = self.daemon.of_build(build)
         self.base = tempfile.mkdtemp(prefix="coronet-durable-", dir=folder)
-        kind = netns.Coronet.of_build(build)
         # As by default, the daemons have real-time priority if they may.
-        self.cluster = netns.Cluster({host: kind for host in HOSTS},
+        self.cluster = netns.Cluster({host: kind for host in self.nodes},
                                      system={"sched_rr": None, "priority": None})
         self.running: dict[int, Console] = {}
 
@@ -49,9 +52,9 @@ class System:
         shutil.rmtree(self.base)
         os.sync()  # or the next contender would pay for this one's files
 
-    def directory(self, host: int) -> str:
+    def directory(self, host: int, group: str = "") -> str:
         """Where a host keeps its log."""
-        path = os.path.join(self.base, str(host))
+        path = os.path.join(self.base, f"{group}{host}")
         os.makedirs(path, mode=0o700, exist_ok=True)
         return path
 
@@ -62,20 +65,28 @@ class System:
         """The command line of a host's process."""
         return {"dir": self.directory(host), "host": host, **self.options}
 
+    def spawn(self, host: int, **options: object) -> Console:
+        """Starts a process. It answers once it takes writes, and ends with the cluster."""
+        argv = [os.path.join(self.build, "perf", self.program),
+                *(f"{name}={value}" for name, value in (self.options_of(host) | options).items())]
+        return Console(f"{self.program} on host {host}", self.cluster.popen(
+            host, argv, {"CORONET_NODEID": str(host)}, text=True, stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE))
+
     def start(self) -> None:
         """Starts the processes, and waits until they take writes."""
         for host in HOSTS:
-            argv = [os.path.join(self.build, "perf", self.program),
-                    *(f"{name}={value}" for name, value in self.options_of(host).items())]
-            self.running[host] = Console(f"{self.program} on host {host}", self.cluster.popen(
-                host, argv, {"CORONET_NODEID": str(host)}, text=True, stdin=subprocess.PIPE,
-                stdout=subprocess.PIPE))
+            self.running[host] = self.spawn(host)
         for console in self.running.values():
             console.report()
 
     def leader(self) -> int:
         """The host where writes are fastest."""
         return next(host for host, console in self.running.items() if console.report()["leads"])
+
+    def pid(self, host: int) -> int:
+        """The process that has the host's log."""
+        return self.running[host].process.pid
 
     def kill(self, host: int) -> None:
         """SIGKILL for the process that has the host's log."""
@@ -109,11 +120,30 @@ class Coronet(System):
 
     def prepare(self) -> None:
         self.cluster.start()
-        self.cluster.wait_ring(HOSTS)
+        self.cluster.wait_ring(self.nodes)
+
+
+class FourNodes(Coronet):
+    """The same in a ring with a fourth node."""
+
+    nodes = (*HOSTS, 4)
+
+    def leader(self) -> int:
+        """The sequencer's host; any host if the group has none."""
+        tool = os.path.join(self.build, "apps", "coronet", "coronet")
+        groups = json.loads(self.cluster.run(1, [tool, "groups", "--json"]).stdout)
+        return next((group["sequencer"] for group in groups["replica_groups"]
+                     if group["group"] == "writes" and group.get("mode") == "direct"), 1)
+
+
+class OnXdp(Coronet):
+    """Durable replicas beside daemons on AF_XDP."""
+
+    daemon = netns.CoronetXdp
 
 
 class Default(Coronet):
-    """The same on the ring that `coronet init` configures."""
+    """Durable replicas on the ring that `coronet init` configures."""
 
     def prepare(self) -> None:
         configure_by_init(self.cluster, HOSTS, init_command(self.build))
@@ -129,6 +159,12 @@ class Embedded(System):
         node = self.cluster.nodes[host]
         return {**super().options_of(host), "conf": node.conf,
                 "engines": node.kind.engine_dir(node)}
+
+
+class EmbeddedOnXdp(Embedded):
+    """The same on AF_XDP."""
+
+    daemon = netns.CoronetXdp
 
 
 class Raft(System):
@@ -166,6 +202,9 @@ class Etcd(System):
             if sorted(said.values()) == ["0", "0", "1"]:
                 return max(said, key=said.__getitem__)
         raise ConsoleError("etcd elects no leader")
+
+    def pid(self, host: int) -> int:
+        return self.servers[host].pid
 
     def kill(self, host: int) -> None:
         super().kill(host)

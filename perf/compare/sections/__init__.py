@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Every section of the benchmark by its name, in the order in which they run."""
 
-from sections import (aeron, bypass, clients, corosync, examples, failover, large, pacing, replicas,
-                      xdp)
+from sections import (aeron, bypass, clients, corosync, examples, failover, large, majority, pacing,
+                      replicas, xdp)
 
 SECTIONS = {section.name: section for section in (
     corosync.DEFAULT, corosync.LATENCY, corosync.LOAD, corosync.NODES, corosync.THROUGHPUT,
@@ -13,4 +13,5 @@ SECTIONS = {section.name: section for section in (
     pacing.PACING,
     *failover.SECTIONS, large.LARGE,
     # These come last: a disk is busy for a while after they have ended.
-    examples.TRANSFER, replicas.WRITES, replicas.PAUSES, replicas.RESTARTS, examples.DISK)}
+    examples.TRANSFER, replicas.WRITES, replicas.PAUSES, majority.MAJORITY, replicas.RESTARTS,
+    examples.DISK)}

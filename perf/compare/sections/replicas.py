@@ -10,7 +10,9 @@ from collections.abc import Callable
 from functools import partial
 
 import isolate
+import netns
 import systems
+from checks import NotRun
 from machine import peak_mb
 from results import Figures
 from section import BASELINE, CORONET, P50, P99, Columns, Ratio, Run, Section
@@ -62,12 +64,19 @@ def writes(run: Run) -> None:
     os.mkdir(tmpfs)
     subprocess.run(["mount", "-t", "tmpfs", "tmpfs", tmpfs], check=True)
     kinds, builds = installed(run), {}
+    try:
+        netns.CoronetXdp.of_build(run.options.build)
+        kinds |= {"xdp": systems.OnXdp, "xdp-embedded": systems.EmbeddedOnXdp}
+    except NotRun as reason:
+        run.note(f"AF_XDP was left out: {reason}.")
     if run.options.baseline:
         kinds[BASELINE], builds[BASELINE] = systems.Coronet, run.options.baseline
     starts: list[tuple[str, str, dict[str, object], list[str]]] = [
         (CORONET, disk, {}, [ONE, MANY, BULK]),
         (BASELINE, disk, {}, [ONE, MANY, BULK]),
         ("embedded", disk, {}, [ONE, MANY, BULK]),
+        ("xdp", disk, {}, [ONE, MANY]),
+        ("xdp-embedded", disk, {}, [ONE, MANY]),
         ("default", disk, {}, [ONE]),
         ("libraft", disk, {}, [ONE, MANY, BULK]),
         ("etcd", disk, {"patient": 1}, [ONE, MANY, BULK]),
@@ -195,11 +204,14 @@ def restarts(run: Run) -> None:
 
 
 WRITES = Section(
-    "durable", "acknowledged writes beside libraft, etcd and the bare disk", writes, 110,
+    "durable", "acknowledged writes beside libraft, etcd and the bare disk", writes, 140,
     {"disk": "the disk", "etcd": "etcd", "libraft": "libraft", CORONET: "Coronet",
-     "embedded": "Coronet, embedded", "default": "Coronet, `coronet init`", BASELINE: "baseline"},
+     "embedded": "Coronet, embedded", "xdp": "AF_XDP", "xdp-embedded": "AF_XDP, embedded",
+     "default": "Coronet, `coronet init`", BASELINE: "baseline"},
     (Ratio("Coronet against libraft", other="libraft"),
      Ratio("the same, embedded", "embedded", "libraft"),
+     Ratio("on AF_XDP", "xdp", "libraft"),
+     Ratio("on AF_XDP, embedded", "xdp-embedded", "libraft"),
      Ratio("against the baseline", other=BASELINE)))
 PAUSES = Section(
     "replica-faults", "the longest time without a commit, through a fault", pauses, 130,

@@ -241,7 +241,7 @@ SUITES = {suite.name: suite for suite in (
           ("disk", "dpdk"), packages_full=("rdma",)),
     Suite("vm", "slow", "RDMA over soft RoCE in a QEMU guest", (*CLUSTER, "vm")),
     Suite("large", "full", "clusters of many nodes, simulated and real", CLUSTER),
-    Suite("spin", "full", "a model of durable replicas, whole and without each rule", ("spin",)),
+    Suite("spin", "full", "models of replicas and leases, whole and without each rule", ("spin",)),
     Suite("bench", "full", "`coronet-bench suite` over ssh", (*CLUSTER, "bench")),
     Suite("arm64-syntax", "full", "the sources pass the front end of gcc for arm64", ("cross",),
           run_arm64_syntax),

@@ -1,0 +1,220 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * A model of one quorum lease (dataplane/detector/choice/lease.c), in ticks of time. The holder has
+ * quorum in an old ring. The grantor is a member of that ring, and installs a quorum without the
+ * holder. Every set that could back the holder has such a node, so one pair stands for all.
+ *
+ * The choice of a ring is not modelled: each node takes any stance at any time. Any heartbeat may
+ * be lost. A round trip takes less than a tick, and all of it is spent on the way to the holder.
+ * A ring that is not the proposal never reports quorum, so Totem's failed list does not appear.
+ * Further faults are switched on by name:
+ *
+ *   PAUSES    the holder is not scheduled, and a heartbeat waits in its receive queue
+ *   ALONE     the grantor first installs a ring without quorum
+ *   RESTARTS  the grantor's daemon restarts before it installs the quorum
+ *   SLOW      a round trip takes up to half an interval more
+ *
+ * The one assertion: the holder's running time with quorum, since the grantor's, is within BOUND.
+ */
+
+#define GRACE    1
+#define INTERVAL (2 * GRACE)
+#ifdef PAUSES
+#define TIMEOUT 9 /* long enough for the three bounds to differ */
+#else
+#define TIMEOUT 6
+#endif
+
+#define SHORT_BOUND  (INTERVAL + GRACE)
+#define PAUSED_BOUND (2 * SHORT_BOUND + 1)
+#define LONG_BOUND   (TIMEOUT + SHORT_BOUND)
+#define BOUND        (excepted -> LONG_BOUND : (was_paused -> PAUSED_BOUND : SHORT_BOUND))
+
+/* WITHOUT names a rule to leave out. */
+#define WAITING          1
+#define WITHDRAWAL       2
+#define FRESHNESS        3
+#define QUEUEING         4
+#define SINGLE_EXTENSION 5
+#define WAIVER           6
+#define CROSSING         7
+#define OLD_MEMBERS      8
+#define OUTVOTING        9
+#ifndef WITHOUT
+#define WITHOUT 0
+#endif
+#define RULE(name) (WITHOUT != name)
+
+#define MIN(a, b) ((a) < (b) -> (a) : (b))
+#define MAX(a, b) ((a) > (b) -> (a) : (b))
+#define LESS(t)   ((t) > 0 -> (t) - 1 : 0)
+
+/* A node's stance on the other: it has decided on a ring without that one, is undecided and hears
+ * but does not accept it, or chooses it. */
+mtype = { DROPS, HEARS, CHOOSES, SHARED, MINORITY, FORMING, QUORUM };
+
+/* The grantor. */
+mtype g_stance = CHOOSES, g_knows = CHOOSES; /* its own, and the holder's last that arrived */
+mtype ring = SHARED;
+byte unheard, granted = TIMEOUT; /* ticks since that arrival, and until the grant ends */
+bool was_alone;
+
+/* The grantor's heartbeat that is under way. */
+mtype m_stance; /* 0: there is none */
+bool m_agreed, m_renews, m_late, m_queued;
+
+/* The holder. */
+mtype h_stance = CHOOSES;
+bool h_counted = true; /* the grantor's last heartbeat counted on the holder */
+byte held = TIMEOUT - 1, unsent, unbacked;
+bool waived, waiver_fresh, waiver_seen, extended, paused, held_at_pause;
+
+/* The observer. */
+byte overlap;
+bool was_paused;
+bool excepted; /* a restart, a slow path, or a holder that is wanted back: see docs/pacemaker.md */
+
+#define COUNTS(stance) (stance == CHOOSES || (stance == HEARS && (!was_alone || RULE(OLD_MEMBERS))))
+#define IS_BOUND       (COUNTS(g_knows) && granted > 0)
+#define HAS_LEFT       (ring == FORMING || ring == QUORUM)
+#define IS_BACKED      (h_stance != DROPS && h_counted && !waived && held > 0)
+
+/* cn_lease_permits() */
+inline update_grant()
+{
+	granted = (COUNTS(g_stance) -> TIMEOUT - unheard : granted);
+	excepted = excepted || (HAS_LEFT && IS_BOUND && RULE(WAITING))
+}
+
+inline grantor_takes(stance)
+{
+	excepted = excepted || (g_stance == DROPS && HAS_LEFT);
+	g_stance = stance;
+	update_grant()
+}
+
+/* cn_lease_is_renewed() */
+inline grantor_sends()
+{
+	m_stance = g_stance;
+	m_agreed = g_stance == CHOOSES && g_knows == CHOOSES;
+	m_renews = (unheard <= INTERVAL + 1 || !RULE(FRESHNESS)) &&
+		   (ring != QUORUM || !RULE(OUTVOTING))
+}
+
+/* count_leases() */
+inline holder_takes(stance)
+{
+	h_stance = stance;
+	waived = waived || (stance == DROPS && RULE(WAIVER))
+}
+
+/* cn_lease_sending() */
+inline holder_sends()
+{
+	unsent = 0;
+	waiver_fresh = waiver_fresh || h_stance == DROPS;
+	waiver_seen = !waiver_fresh
+}
+
+/* cn_lease_renew() */
+#define RENEWAL (RULE(QUEUEING) -> MIN(TIMEOUT - 1, TIMEOUT + INTERVAL - unsent) : TIMEOUT - 1)
+inline holder_receives()
+{
+	h_counted = m_stance != DROPS;
+	if
+	:: m_renews ->
+		waived = waived && !(m_agreed && (waiver_seen || !RULE(CROSSING)));
+		extended = extended && RENEWAL <= held;
+		held = MAX(held, RENEWAL)
+	:: else
+	fi;
+	holder_takes(h_stance);
+	m_stance = 0; m_agreed = 0; m_renews = 0; m_late = 0; m_queued = 0
+}
+
+/* cn_lease_resume() */
+inline holder_resumes()
+{
+	if
+	:: held_at_pause && held < GRACE && (!extended || !RULE(SINGLE_EXTENSION)) ->
+		held = GRACE;
+		extended = true
+	:: else
+	fi;
+	paused = false;
+	held_at_pause = false
+}
+
+/* Until the grantor has its quorum, other nodes may back the holder. A pause may begin just before
+ * the tick ends, while the lease still runs. */
+inline tick(pauses)
+{
+	if
+	:: ring == QUORUM && !paused ->
+		unbacked = (IS_BACKED -> 0 : unbacked + 1);
+		overlap++;
+		assert(overlap <= BOUND)
+	:: else
+	fi;
+	held_at_pause = held_at_pause || (pauses && held > 0);
+	m_queued = m_stance != 0 && paused;
+	paused = paused || pauses;
+	was_paused = was_paused || paused;
+	held = LESS(held);
+	granted = LESS(granted);
+	unheard = MIN(unheard + 1, TIMEOUT);
+	unsent = MIN(unsent + 1, TIMEOUT + INTERVAL);
+	waiver_fresh = false
+}
+
+/* A holder that runs sends once an interval, and withdraws at the end of the grace period. */
+#define MAY_PASS (paused || (unsent < INTERVAL && (unbacked < GRACE || !RULE(WITHDRAWAL))))
+
+active proctype pair()
+{
+end:	do
+	:: d_step { g_stance != DROPS -> grantor_takes(DROPS) }
+	:: d_step { g_stance != CHOOSES -> grantor_takes(CHOOSES) }
+	:: d_step { m_stance == 0 -> grantor_sends() }
+	:: d_step { !HAS_LEFT && (!IS_BOUND || !RULE(WAITING)) -> ring = FORMING }
+	:: d_step { ring == FORMING -> ring = QUORUM }
+	:: d_step { !paused -> holder_takes(DROPS) }
+	:: d_step { !paused -> holder_takes(CHOOSES) }
+	:: d_step { !paused && m_stance != 0 -> holder_receives() }
+	:: d_step { !paused && !m_queued -> holder_sends() } /* and the heartbeat is lost */
+	:: d_step {
+		!paused && !m_queued ->
+		holder_sends();
+		g_knows = h_stance;
+		unheard = 0;
+		update_grant()
+	   }
+	:: d_step { MAY_PASS && (m_stance == 0 || paused) -> tick(false) }
+#ifdef PAUSES
+	:: d_step { MAY_PASS && !paused && !m_queued && !m_late -> tick(true); m_queued = m_stance != 0 }
+	:: d_step { paused -> holder_resumes() }
+#endif
+#ifdef ALONE
+	:: d_step { ring == SHARED -> ring = MINORITY; was_alone = true; update_grant() }
+	:: d_step { g_stance != HEARS -> grantor_takes(HEARS) }
+	:: d_step { !paused -> holder_takes(HEARS) }
+#endif
+#ifdef RESTARTS
+	:: d_step {
+		ring != QUORUM ->
+		ring = MINORITY; granted = 0; unheard = TIMEOUT;
+		g_stance = DROPS; g_knows = DROPS;
+		excepted = true
+	   }
+#endif
+#ifdef SLOW
+	:: d_step {
+		MAY_PASS && m_stance != 0 && !m_late && !m_queued ->
+		excepted = true;
+		m_late = true;
+		tick(false)
+	   }
+#endif
+	od
+}

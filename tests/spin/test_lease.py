@@ -1,0 +1,63 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""Checks the model of the quorum leases (lease.pml) exhaustively with spin, and shows that two
+sides have quorum for too long without each of its rules. lease_echo.pml is the alternative."""
+
+import argparse
+import os
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+
+FOLDER = os.path.dirname(os.path.abspath(__file__))
+
+# Each rule, and the faults under which its absence shows.
+RULES = {"WAITING": "", "WITHDRAWAL": "", "FRESHNESS": "", "QUEUEING": "PAUSES",
+         "SINGLE_EXTENSION": "PAUSES", "WAIVER": "", "CROSSING": "", "OLD_MEMBERS": "ALONE",
+         "OUTVOTING": "RESTARTS"}
+
+# The model, its settings, and how the assertion begins that must fail; None: it is safe.
+SHORT = [("lease", "ALONE RESTARTS SLOW", None), ("lease", "PAUSES", None),
+         *(("lease", f"WITHOUT={rule} {faults}", "overlap") for rule, faults in RULES.items()),
+         ("lease_echo", "", None), ("lease_echo", "NO_ECHO", "held"),
+         ("lease_echo", "NO_GAP", "new_ring")]
+LONG = [("lease", "PAUSES ALONE RESTARTS SLOW", None)]
+
+
+def verify(model, settings):
+    """The verifier's report. A search that meets a limit of memory or depth reports an error."""
+    defines = ["-D" + setting for setting in settings.split()]
+    steps = (["spin", *defines, "-a", os.path.join(FOLDER, model + ".pml")],
+             "gcc -O1 -w -DSAFETY -DNOREDUCE -DMEMLIM=4000 -o pan pan.c".split(),
+             "./pan -n -b -w24 -m2000000".split())
+    with tempfile.TemporaryDirectory() as folder:
+        return [subprocess.check_output(step, cwd=folder, text=True) for step in steps][-1]
+
+
+def is_as_expected(model, settings, assertion):
+    report = verify(model, settings)
+    if assertion is None:
+        good = "errors: 0" in report and "not completed" not in report
+    else:
+        good = bool(re.search(rf"^pan:1: assertion violated\W+{assertion}", report, re.M))
+    states = re.search(r"(\S+) states, stored", report)[1]
+    verdict = ("violated" if assertion else "safe") if good else f"FAILED\n{report}"
+    print(f"{model} {settings}".strip() + f": {verdict}; {states} states", flush=True)
+    return good
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--build", help="(not used)")
+    parser.add_argument("--full", action="store_true", help="also all faults together")
+    cases = SHORT + LONG * parser.parse_args().full
+    if shutil.which("spin") is None:
+        print("spin is not installed")
+        return 77
+    return int(sum(not is_as_expected(*case) for case in cases) != 0)
+
+
+if __name__ == "__main__":
+    sys.exit(main())

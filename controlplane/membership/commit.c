@@ -138,8 +138,7 @@ enum cn_verdict cn_commit_first(struct cn_memb *m, const struct cn_memb_event *e
 		return CN_DROP_STATE;
 	}
 	cn_gather_wanted(m, &wanted);
-	if (c->n != wanted.n || memcmp(c->addr, wanted.id, c->n * sizeof c->addr[0]) != 0 ||
-		!cn_proposed_permits(m, &wanted)) {
+	if (c->n != wanted.n || memcmp(c->addr, wanted.id, c->n * sizeof c->addr[0]) != 0) {
 		return CN_DROP_STATE;
 	}
 	if (c->ring.seq <= m->ring_id.seq) {

@@ -434,8 +434,7 @@ enum cn_verdict cn_gather_join(struct cn_memb *m, const struct cn_memb_event *ev
 			propose_alone(m);
 		}
 		cn_gather_wanted(m, &wanted);
-		if (wanted.n != 0 && wanted.id[0] == m->conf.totem.me &&
-			cn_proposed_permits(m, &wanted)) {
+		if (wanted.n != 0 && wanted.id[0] == m->conf.totem.me) {
 			cn_commit_create(m, &wanted);
 		}
 		break;

@@ -97,7 +97,6 @@ struct cn_memb {
 
 	struct cn_proc_set chosen;  /**< the failure detector's last proposal */
 	struct cn_proc_set watched; /**< nodes that send heartbeats */
-	struct cn_proc_set leased;  /**< members that no ring may leave out yet */
 	cn_ns silence_ns;           /**< of the failure detector */
 	bool by_proposal;           /**< proc is `chosen`; see proposed.h */
 

@@ -88,15 +88,10 @@ bool cn_proposed_takes_join(struct cn_memb *m)
 	return false;
 }
 
-bool cn_proposed_permits(const struct cn_memb *m, const struct cn_proc_set *wanted)
-{
-	return !m->by_proposal || cn_proc_set_within(&m->leased, wanted);
-}
-
 bool cn_proposed_is_overdue(const struct cn_memb *m)
 {
 	return m->by_proposal && m->now - m->r.entered_at > m->silence_ns &&
-	       !cn_proc_set_within(&m->chosen, &m->fresh);
+	       !cn_proc_set_within(&m->chosen, &m->fresh) && !CN_MUTANT(recovery_unbounded);
 }
 
 /** A JOIN to all also reaches the nodes outside the proposal. */
@@ -153,8 +148,7 @@ enum cn_verdict cn_proposed_keep(struct cn_memb *m, const struct cn_memb_event *
 {
 	const struct cn_proposal *p = ev->proposal;
 	bool valid = cn_proc_set_from(&m->chosen, p->chosen, p->n_chosen) &&
-		     cn_proc_set_from(&m->watched, p->watched, p->n_watched) &&
-		     cn_proc_set_from(&m->leased, p->leased, p->n_leased);
+		     cn_proc_set_from(&m->watched, p->watched, p->n_watched);
 
 	cn_assert(valid && cn_proc_set_has(&m->chosen, m->conf.totem.me));
 	m->silence_ns = p->silence_ns;

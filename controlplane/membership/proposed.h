@@ -6,7 +6,7 @@
  * ordinary GATHER, until the next ring is installed.
  *
  * The failed list and its timeouts stay, for nodes whose heartbeats come but whose JOINs do not.
- * The ring without such a node forms once its lease has ended.
+ * The detector ends a ring without such a node at once, unless that node's lease has ended.
  */
 #ifndef CN_PROPOSED_H
 #define CN_PROPOSED_H
@@ -36,9 +36,6 @@ void cn_proposed_on_merge(struct cn_memb *m);
  * @role control
  */
 bool cn_proposed_takes_join(struct cn_memb *m);
-
-/** @return false while a ring of these nodes would leave out one with a lease. @role control */
-bool cn_proposed_permits(const struct cn_memb *m, const struct cn_proc_set *wanted);
 
 /**
  * A recovery goes on when the proposal grows. The added nodes wait in GATHER meanwhile, and would

@@ -39,7 +39,8 @@ static void check_peer(const struct cn_detector *d, uint32_t idx)
 	cn_assert(!heard || unicast);
 	cn_assert(CN_MUTANT(one_way_suffices) || ((!accepted || heard) && (!chosen || accepted)));
 	cn_assert(chosen == cn_node_set_has(&d->choice, idx));
-	cn_assert(!node->member || !cn_detector_says(d, d->me, idx, CN_PATH_HELD));
+	cn_assert(!node->member || node->hold_down.failed ||
+		  !cn_detector_says(d, d->me, idx, CN_PATH_HELD));
 	cn_assert(heard || node->hold_down.contact_since == 0);
 	cn_assert(node->loss.share <= CN_LOSS_ONE);
 }

@@ -235,6 +235,8 @@ void cn_detector_ring(
 
 		node->member = cn_node_set_has(&known, i);
 		node->tried = false;
+		/* Totem's failed list obeys no lease: such a ring must end before it has quorum. */
+		d->ran_at = node->chosen && !node->member ? 0 : d->ran_at;
 		if (node->member && node->head.incarnation != 0) {
 			node->end = CN_END_NONE;
 		}

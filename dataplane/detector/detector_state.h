@@ -63,7 +63,6 @@ struct cn_detector_node {
 	bool member;          /**< of our last ring */
 	bool agreed;          /**< in the last choice that was agreed */
 	bool chosen;          /**< in our proposal */
-	bool leased;          /**< our proposal says that it holds a lease */
 	bool tried;           /**< membership tries to form a ring with it */
 	bool awaits_answer;   /**< it may have missed our last heartbeat */
 	struct cn_loss loss;
@@ -88,8 +87,8 @@ struct cn_detector {
 	enum cn_ring_state ring;
 	enum cn_ping_state ping;
 	enum cn_standing standing;
-	bool resigned;         /**< no lease is renewed until the next ring */
-	bool waives_admission; /**< as the last resort before it withdraws */
+	bool resigned;        /**< no lease is renewed until the next ring */
+	bool drops_admission; /**< as the last resort before it withdraws */
 	enum cn_detector_work work;
 	struct cn_quorum_rule rule;
 	struct cn_arrivals arrivals;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * What the failure detector tells membership. It only decides which ring is tried: no guarantee of
- * the protocol rests on it.
+ * delivery rests on it, but the bound of choice/lease.h does.
  */
 #ifndef CN_PROPOSAL_H
 #define CN_PROPOSAL_H
@@ -11,15 +11,13 @@
 
 #include <stdint.h>
 
-/** The lists are ascending, and the first two include this node. */
+/** The lists are ascending, and include this node. */
 struct cn_proposal {
 	cn_ns silence_ns; /**< a chosen node may take so long to propose the same */
 	uint32_t n_chosen;
 	uint32_t n_watched;
-	uint32_t n_leased;
 	uint32_t chosen[CN_NODES_MAX];  /**< the members that this node's ring should have */
 	uint32_t watched[CN_NODES_MAX]; /**< nodes that send heartbeats, or did when last heard */
-	uint32_t leased[CN_NODES_MAX];  /**< members that no ring may leave out yet; see lease.h */
 };
 
 #endif

@@ -38,6 +38,23 @@
 	X(overdue_renews, "a lease is renewed by a node that has not heard its holder") \
 	X(outvoted_renewed, "a node that has lost quorum renews the lease of one it outvoted") \
 	X(outvoter_backs, "an outsider that has had a newer quorum backs an older one") \
+	X(stranger_renewed, "a restarted node renews the lease of one that it has outvoted") \
+	X(queued_renews, "a lease runs from when its heartbeat leaves the receive queue") \
+	X(waiver_forgotten, "a returned lease counts again as soon as its holder wants it") \
+	X(failed_not_awaited, "Totem's failed list removes a node that holds a lease") \
+	X(failed_not_held, "a failed member is held down only by those who install the ring") \
+	X(old_member_forgotten, "a grantor that has gone alone treats its holders as outsiders") \
+	X(minority_backed, "leases back a node that has installed a ring without quorum") \
+	X(withdrawal_waits, "a node that withdraws waits for the leases that it has granted") \
+	X(never_resigns, "a node that has declared itself failed keeps its leases") \
+	X(outsider_unleased, "an accepted outsider's lease does not count") \
+	X(pause_ends_leases, "a paused node has no time to ask for its leases") \
+	X(lease_unasked, "a lease that runs out is not asked for") \
+	X(expiry_untold, "a path is chosen although the quorum lacks its lease") \
+	X(recovery_unbounded, "a stuck recovery keeps a node that is wanted back waiting") \
+	X(rechosen_held, "a node that all have chosen again is held down") \
+	X(admission_kept, "a node withdraws rather than admit an outsider") \
+	X(refusal_unblamed, "a path that is still refused blames neither end") \
 	X(blame_fades, "a refused path is used again as soon as it is only doubtful") \
 	X(joiner_doubted, "a doubtful node is refused while the agreed ring with it forms") \
 	X(decides_alone, "a member gives way to a set whose nodes have not all agreed") \

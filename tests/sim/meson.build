@@ -50,8 +50,8 @@ sim_token_loss = executable('sim_token_loss', 'scenario/sim_token_loss.c',
 test('sim_token_loss', sim_token_loss, env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 120)
 
 sim_quorum = executable('sim_quorum', 'quorum/sim_quorum.c', 'quorum/untidy.c',
-  'quorum/check_quorum.c', 'quorum/untidy_directed.c', 'quorum/detector_notes.c',
-  link_args: '-Wl,--wrap=cn_detector_check', dependencies: dep_sim)
+  'quorum/check_quorum.c', 'quorum/untidy_directed.c', 'quorum/detector_notes.c', 'seeds.c',
+  link_args: '-Wl,--wrap=cn_detector_check,--wrap=cn_detect_receive', dependencies: dep_sim)
 test('sim_quorum', sim_quorum, suite: 'sim', timeout: 3600)
 
 sim_links = executable('sim_links', 'knet/sim_links.c', 'scenario/scenario.c',

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 /** Seeds with --full, or CORONET_TEST_FULL=1. */
 #define SEEDS_FULL 10000u
@@ -53,7 +54,8 @@ static bool report(const struct cn_check *check, const char *predicate)
 static uint32_t report_marks(
 	const struct cn_seeds_program *program, const uint64_t *marks, uint64_t n_seeds)
 {
-	uint32_t n_due = program->n_marks - (n_seeds < 10 * program->n_seeds ? program->n_rare : 0);
+	uint32_t n_due = program->n_marks -
+			 (n_seeds < 10 * program->n_seeds ? program->n_rare : program->n_optional);
 	uint32_t n_missing = 0;
 
 	for (uint32_t i = 0; i < program->n_marks; i++) {
@@ -64,6 +66,15 @@ static uint32_t report_marks(
 		n_missing += missing;
 	}
 	return n_missing;
+}
+
+/** @param jumps true to leave the short form's seeds for a range that the date chooses */
+static void next_seed(bool jumps)
+{
+	seed = jumps ? (uint64_t)time(NULL) * SEEDS_FULL : seed + 1;
+	if (jumps) {
+		printf("going on with --first %" PRIu64 "\n", seed);
+	}
 }
 
 int cn_seeds_main(int argc, char **argv, const struct cn_seeds_program *program)
@@ -102,9 +113,10 @@ int cn_seeds_main(int argc, char **argv, const struct cn_seeds_program *program)
 	if (optind != argc || n_seeds == 0) {
 		return usage(program->name);
 	}
-	for (uint64_t i = 0; i < n_seeds && (until == NULL || n_failed == 0); i++, seed++) {
+	for (uint64_t i = 0; i < n_seeds && (until == NULL || n_failed == 0); i++) {
 		program->run(seed, verbose, marks, &check);
 		n_failed += report(&check, until);
+		next_seed(program->explores && n_seeds == SEEDS_FULL && seed == program->n_seeds);
 	}
 	if (until != NULL) {
 		printf("%s is %sviolated\n", until, n_failed != 0 ? "" : "not ");

@@ -8,8 +8,10 @@
 struct cn_seeds_program {
 	const char *name;
 	uint64_t n_seeds; /**< without --seeds; from so many on, each mark must occur */
+	bool explores;    /**< after those, the long form takes a new range of seeds each time */
 	uint32_t n_marks;
-	uint32_t n_rare; /**< the last so many must occur only in ten times as many seeds */
+	uint32_t n_rare;     /**< the last so many must occur only in ten times as many seeds */
+	uint32_t n_optional; /**< of those, the last so many are only counted */
 	const char *const *marks; /**< [n_marks] what each counts */
 	/** Runs one seed, adds to the marks' counts, and reports the violations. */
 	void (*run)(uint64_t seed, bool verbose, uint64_t *marks, struct cn_check *ret);

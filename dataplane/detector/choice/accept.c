@@ -77,7 +77,8 @@ static bool is_to_blame(const struct cn_detector *d, uint32_t a, uint32_t b,
 	if (cn_node_set_has(&d->paths.lossy[a], b)) {
 		return n_unsound[a] >= n_unsound[b]; /* both ends, as when a switch fails */
 	}
-	return n_unsound[b] == 1; /* if b could be the reason, blame would spread from it */
+	/* If b could be the reason for the refusal, blame would spread from it. */
+	return n_unsound[b] == 1 && !CN_MUTANT(refusal_unblamed);
 }
 
 /**
@@ -220,7 +221,7 @@ static void connect_accepted(struct cn_detector *d)
 void cn_accept_nodes(struct cn_detector *d)
 {
 	const struct cn_node_set *usable = &d->graph.connected[d->me];
-	bool guards = cn_detector_is_protected(d) && !d->waives_admission;
+	bool guards = cn_detector_is_protected(d) && !d->drops_admission;
 	uint32_t refusals = REFUSE_LOSS | (guards ? REFUSE_ADMISSION : 0);
 	struct cn_node_set trusted = admitted_nodes(d);
 	struct cn_node_set known = {0};

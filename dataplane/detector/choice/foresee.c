@@ -46,15 +46,10 @@ void cn_foresee_adopt(struct cn_detector *d, const struct cn_quorum_rule *rule)
 {
 	struct cn_heartbeat_head *head = &d->node[d->me].head;
 	struct cn_node_set members = cn_detector_members(d);
-	uint32_t needed = d->rule.needed;
 
 	d->rule = *rule;
-	/* last_man_standing may lower the quorum after the ring has ended. The nodes that have gone
-	 * on do not know of that, so it must not restore this node's backing. */
-	if (d->standing == CN_STANDING_UNBACKED && d->ring == CN_RING_DOWN && rule->quorate) {
-		d->rule.needed = CN_MAX(rule->needed, needed);
-	}
-	head->needed = rule->wait_for_all && !rule->quorate ? rule->needed / 2 + 1 : d->rule.needed;
+	head->needed = rule->wait_for_all && !rule->quorate ? rule->needed / 2 + 1 : rule->needed;
+	head->reports_quorum = rule->quorate && d->conf.counts_votes;
 	head->votes = rule->needed != 0 ? rule->own_votes : d->conf.votes;
 	/* The provider is right where it gives our ring a quorum that the rule does not explain. */
 	if (rule->quorate && rule->ring_seq == (uint32_t)head->ring.seq &&

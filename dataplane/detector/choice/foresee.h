@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Foresees whether a set of nodes would have quorum, from the provider's rule (quorum_rule.h) and
- * the votes in the heartbeats. A wrong answer makes a worse ring be tried, and nothing else.
+ * the votes in the heartbeats. The choice of the ring and the leases (lease.h) rest on it.
  */
 #ifndef CN_FORESEE_H
 #define CN_FORESEE_H

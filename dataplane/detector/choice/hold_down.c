@@ -67,6 +67,7 @@ void cn_hold_down_ended(struct cn_detector *d, uint32_t idx, bool clean, cn_ns n
 	struct cn_hold_down *h = &d->node[idx].hold_down;
 
 	h->contact_since = 0;
+	h->failed = false;
 	if (clean) { /* so an operator can end a hold-down by restarting the daemon */
 		clear(h);
 		return;
@@ -76,6 +77,29 @@ void cn_hold_down_ended(struct cn_detector *d, uint32_t idx, bool clean, cn_ns n
 		charge(d, h, &h->failures, now);
 	}
 	h->dropouts = CN_MUTANT(reboot_is_dropout) ? h->dropouts : 0;
+}
+
+/* The ring without a failed member ends at once if that one holds a lease, perhaps before all have
+ * installed it. So all hold the member down beforehand, and the choice asks for the lease back. */
+void cn_detector_on_failed_list(
+	struct cn_detector *d, uint32_t from, const uint32_t *nodes, uint32_t n, cn_ns now)
+{
+	uint32_t sender = cn_detector_index(d, from);
+	struct cn_node_set failed = cn_detector_set_of(d, nodes, n);
+
+	if (sender != d->n) {
+		cn_arrivals_on_join(d, sender);
+	}
+	if (sender != d->me || !d->conf.counts_votes || !cn_detector_watches_all(d)) {
+		return;
+	}
+	for (uint32_t i; cn_node_set_pop(&failed, &i) && !CN_MUTANT(failed_not_held);) {
+		if (d->node[i].member && d->node[i].unicast_at != 0) {
+			d->node[i].hold_down.failed = true;
+			note_offence(d, &d->node[i].hold_down, now);
+			cn_detector_schedule(d, CN_WORK_REFRESH);
+		}
+	}
 }
 
 void cn_hold_down_forgive(struct cn_detector *d)
@@ -101,6 +125,7 @@ void cn_hold_down_ring(struct cn_detector *d, const struct cn_node_set *members,
 		struct cn_hold_down *h = &node->hold_down;
 		bool runs = node->kind == CN_KIND_WATCHED && node->end == CN_END_NONE;
 
+		h->failed = false;
 		/* The others may be forming a ring with it, and would leave us out if we held it.
 		 */
 		h->rechosen = !cn_node_set_has(members, i) && node->member &&
@@ -129,7 +154,8 @@ cn_ns cn_hold_down_until(const struct cn_detector *d, uint32_t idx)
 	const struct cn_hold_down *h = &d->node[idx].hold_down;
 	uint32_t points = CN_MIN(h->dropouts * DROPOUT_POINTS + h->failures, POINTS_MAX);
 
-	if (d->node[idx].member || h->rechosen || CN_MUTANT(no_hold_down)) {
+	if (d->node[idx].member || (h->rechosen && !CN_MUTANT(rechosen_held)) ||
+		CN_MUTANT(no_hold_down)) {
 		return 0;
 	}
 	/* Without a provider both sides have quorum, and must not stay apart for long. */

@@ -17,6 +17,7 @@ struct cn_detector;
 struct cn_hold_down {
 	uint8_t dropouts;  /**< times its present daemon was lost from our ring */
 	uint8_t failures;  /**< crashes as a member, and attempts to join that failed */
+	bool failed;       /**< it has been on our failed list since the last ring */
 	bool rechosen;     /**< it returned while the ring without it formed, and is chosen since */
 	cn_ns offended_at; /**< when either last grew, or its contact last broke */
 	cn_ns contact_since; /**< both nodes have heard each other without a break; 0: they do not

@@ -7,6 +7,7 @@
 
 #include "dataplane/detector/choice/foresee.h"
 #include "dataplane/detector/detector_state.h"
+#include "rings/base/assert.h"
 #include "rings/base/mutant.h"
 
 /** How long a node waits for answers that could restore its leases. */
@@ -21,8 +22,19 @@ static bool leases_apply(const struct cn_detector *d)
 	return d->conf.counts_votes && cn_detector_watches_all(d);
 }
 
-/** A heartbeat may have crossed the waiver on its way, and then waited in the receive queue. So it
- * counts only after one of ours that left a tick later, when that queue had been read. */
+/** Does a node count on another? It does until it has decided on a ring without that one, so that
+ * nobody gives way to a ring that then fails to form. An outsider must be accepted first. */
+static bool counts_on(const struct cn_detector *d, uint32_t idx, uint32_t other, bool as_member)
+{
+	return cn_detector_says(d, idx, other, CN_PATH_CHOSEN) ||
+	       (cn_detector_says(d, idx, other, as_member ? CN_PATH_HEARD : CN_PATH_ACCEPTED) &&
+		       !cn_detector_has_decided(d, idx));
+}
+
+/* The holder. */
+
+/** CROSSING: ignores agreements that the peer sent before it saw our waiver. Assumes a round trip
+ * below a tick; our own next heartbeat shows that the receive queue has been read since. */
 static bool ends_waiver(const struct cn_detector *d, uint32_t idx)
 {
 	return cn_detector_announces(d, idx, CN_HEARTBEAT_AGREED) &&
@@ -34,26 +46,27 @@ static bool ends_waiver(const struct cn_detector *d, uint32_t idx)
 void cn_lease_renew(struct cn_detector *d, uint32_t idx, cn_ns now)
 {
 	struct cn_lease *lease = &d->node[idx].lease;
-	/* A heartbeat that has waited in the receive queue shows nothing of the time since. */
-	cn_ns heard_at = cn_ns_min(now, d->sent_at + d->conf.interval_ns + cn_detector_tick(d));
+	/* QUEUEING: however late a renewal is read, it answers a heartbeat that we have sent. */
+	cn_ns latest = CN_MUTANT(queued_renews) ? now : d->sent_at + d->conf.interval_ns;
+	cn_ns until = cn_ns_min(
+		now + d->conf.silence_ns - cn_detector_tick(d), latest + d->conf.silence_ns);
 
 	if (d->resigned || !cn_detector_says(d, idx, d->me, CN_PATH_HEARD) ||
 		(cn_detector_says(d, idx, d->me, CN_PATH_OVERDUE) && !CN_MUTANT(overdue_renews))) {
 		return;
 	}
-	if (lease->held_until <= now || lease->waived) {
+	if (lease->held_until <= now || lease->hold == CN_HOLD_WAIVED) {
 		cn_detector_schedule(d, CN_WORK_REFRESH);
 	}
-	lease->waived &= !ends_waiver(d, idx);
-	if (heard_at + d->conf.silence_ns - cn_detector_tick(d) > lease->held_until) {
-		lease->held_until = heard_at + d->conf.silence_ns - cn_detector_tick(d);
-		lease->extended = false;
-	}
+	lease->hold = ends_waiver(d, idx) ? CN_HOLD_COUNTED : lease->hold;
+	lease->extended &= until <= lease->held_until;
+	lease->held_until = CN_MAX(lease->held_until, until);
 }
 
+/* SINGLE_EXTENSION: the grantor's clock runs on while this node is paused. */
 void cn_lease_resume(struct cn_detector *d, cn_ns now)
 {
-	for (uint32_t i = 0; i < d->n; i++) {
+	for (uint32_t i = 0; i < d->n && !CN_MUTANT(pause_ends_leases); i++) {
 		struct cn_lease *lease = &d->node[i].lease;
 
 		if (lease->held_until > d->awake_at && lease->held_until < now + grace(d) &&
@@ -78,8 +91,9 @@ cn_ns cn_detector_stay(const struct cn_detector *d)
 
 void cn_detector_resign(struct cn_detector *d, cn_ns now)
 {
-	d->resigned = true;
-	for (uint32_t i = 0; i < d->n; i++) {
+	cn_assert(d->ring == CN_RING_DOWN);
+	d->resigned = !CN_MUTANT(never_resigns);
+	for (uint32_t i = 0; i < d->n && d->resigned; i++) {
 		d->node[i].lease.held_until = cn_ns_min(d->node[i].lease.held_until, now);
 	}
 	cn_detector_schedule(d, CN_WORK_REFRESH);
@@ -93,8 +107,9 @@ bool cn_lease_is_running_out(const struct cn_detector *d, uint32_t idx, cn_ns no
 	if (now >= node->lease.held_until) { /* a new member may never have had this lease */
 		return unbacked && node->member && idx != d->me && !CN_MUTANT(newcomer_unleased);
 	}
-	return node->lease.held_until <= now + d->conf.silence_ns / 2 ||
-	       (unbacked && node->lease.waived);
+	return (node->lease.held_until <= now + d->conf.silence_ns / 2 &&
+		       !CN_MUTANT(lease_unasked)) ||
+	       (unbacked && node->lease.hold == CN_HOLD_WAIVED);
 }
 
 /* One expired lease is no reason to suspect a node: that takes silence, or a quorum at stake. */
@@ -114,7 +129,8 @@ void cn_lease_expire(struct cn_detector *d, cn_ns now)
 				d->renew_at, until - cn_ns_min(until, d->conf.silence_ns / 2));
 		}
 	}
-	at_stake = leases_apply(d) && cn_foresee_quorum(d, &leased) == CN_FORESEE_NO;
+	at_stake = leases_apply(d) && cn_foresee_quorum(d, &leased) == CN_FORESEE_NO &&
+		   !CN_MUTANT(expiry_untold);
 	for (uint32_t i = 0; i < d->n; i++) {
 		cn_ns until = d->node[i].lease.held_until;
 
@@ -122,23 +138,96 @@ void cn_lease_expire(struct cn_detector *d, cn_ns now)
 	}
 }
 
-/** Does a node still count on another? It does until it has decided on a ring without that one, so
- * that nobody gives way to a ring that then fails to form. */
-static bool counts_on(const struct cn_detector *d, uint32_t idx, uint32_t other)
+void cn_lease_sending(struct cn_detector *d, cn_ns now)
 {
-	return cn_detector_says(d, idx, other, CN_PATH_CHOSEN) ||
-	       (cn_detector_says(d, idx, other, CN_PATH_HEARD) && !cn_detector_has_decided(d, idx));
+	for (uint32_t i = 0; i < d->n; i++) {
+		if (d->node[i].lease.hold == CN_HOLD_WAIVED && !counts_on(d, d->me, i, true)) {
+			d->node[i].lease.waived_at = now;
+		}
+	}
 }
 
-/** An outsider neither grants nor holds a lease before it is accepted. */
-static bool grants(const struct cn_detector *d, uint32_t grantor, uint32_t holder)
+/** Not if the outsider has had quorum in a later ring than ours. Release 0.3.0 then still renews.
+ */
+static bool may_back_from_outside(const struct cn_detector *d, const struct cn_detector_node *node)
 {
-	return counts_on(d, grantor, holder) &&
-	       ((d->node[grantor].member && d->node[holder].member) ||
-		       cn_detector_says(d, grantor, holder, CN_PATH_ACCEPTED));
+	return (node->head.quorum_seq <= d->node[d->me].head.ring.seq ||
+		       CN_MUTANT(outvoter_backs)) &&
+	       !CN_MUTANT(outsider_unleased);
 }
 
-/** Has the node installed no ring since we left it out? It then takes us for a member. A
+/** WAIVER: a grantor stops waiting when it hears that we do not count on it, and may never hear
+ * that we do again. @return this node, and the peers whose leases count */
+static struct cn_node_set count_leases(struct cn_detector *d, cn_ns now)
+{
+	struct cn_node_set backers = {0};
+
+	for (uint32_t i = 0; i < d->n; i++) {
+		struct cn_detector_node *node = &d->node[i];
+		bool wanted = counts_on(d, d->me, i, node->member);
+
+		if (node->member && !wanted && !CN_MUTANT(waiver_forgotten)) {
+			node->lease.hold = CN_HOLD_WAIVED;
+		}
+		cn_assert(node->member || node->lease.hold == CN_HOLD_COUNTED);
+		cn_node_set_put(&backers, i,
+			wanted && counts_on(d, i, d->me, node->member) &&
+				node->lease.hold == CN_HOLD_COUNTED &&
+				now < node->lease.held_until &&
+				(node->member || may_back_from_outside(d, node)));
+	}
+	cn_node_set_put(&backers, d->me, true);
+	return backers;
+}
+
+/** The members that we rely on may not back us after all. Half of the grace period is left for an
+ * outsider to do so, which stays accepted until the next ring. */
+static void drop_admission(struct cn_detector *d, cn_ns now)
+{
+	bool drops = (d->standing == CN_STANDING_UNBACKED &&
+			     !cn_detector_awaits(d, d->unbacked_at + grace(d) / 2, now)) ||
+		     (d->drops_admission && d->ring != CN_RING_CURRENT);
+
+	if (drops != d->drops_admission && !CN_MUTANT(admission_kept)) {
+		d->drops_admission = drops;
+		cn_detector_schedule(d, CN_WORK_CHOOSE);
+	}
+}
+
+/* WITHDRAWAL. An installed ring without the votes ends the backing too: a further change could keep
+ * votequorum from noticing that ring. */
+void cn_lease_judge(struct cn_detector *d, cn_ns now)
+{
+	struct cn_heartbeat_head *head = &d->node[d->me].head;
+	struct cn_node_set members = cn_detector_members(d);
+	struct cn_node_set backers = count_leases(d, now);
+	enum cn_foresight ring = cn_foresee_quorum(d, &members);
+	bool backed = cn_foresee_quorum(d, &backers) != CN_FORESEE_NO &&
+		      (ring != CN_FORESEE_NO || CN_MUTANT(minority_backed));
+
+	if (d->rule.needed != 0 && ring == CN_FORESEE_YES) {
+		head->quorum_seq = head->ring.seq; /* a member may report quorum before we do */
+	}
+	if (!d->rule.quorate || !leases_apply(d) || backed || CN_MUTANT(never_withdraws)) {
+		d->standing = CN_STANDING_BACKED;
+	} else if (d->standing == CN_STANDING_BACKED) {
+		d->standing = CN_STANDING_UNBACKED;
+		d->unbacked_at = now;
+	}
+	if (d->standing == CN_STANDING_UNBACKED &&
+		cn_detector_awaits(d, d->unbacked_at + grace(d), now)) {
+		d->renew_at = cn_ns_min(d->renew_at, now); /* for waived and missing leases */
+	} else if (d->standing == CN_STANDING_UNBACKED) {
+		d->standing = CN_STANDING_WITHDRAWN;
+		d->stats.withdrawn++;
+	}
+	drop_admission(d, now);
+	cn_detector_announce(d, CN_HEARTBEAT_WITHDRAWN, d->standing == CN_STANDING_WITHDRAWN);
+}
+
+/* The grantor. */
+
+/** Has the peer installed no ring since we left it out? It then takes us for a member. A
  * restarted daemon that has no ring yet does not. */
 static bool is_left_behind(const struct cn_detector_node *node)
 {
@@ -146,174 +235,35 @@ static bool is_left_behind(const struct cn_detector_node *node)
 	       (node->head.ring.seq != 0 || CN_MUTANT(newcomer_unleased));
 }
 
-/** Like grants(), as the node with index `peer` may see it. */
-static bool may_grant(const struct cn_detector *d, uint32_t peer, uint32_t grantor, uint32_t holder)
-{
-	return is_left_behind(&d->node[peer]) ? counts_on(d, grantor, holder)
-					      : grants(d, grantor, holder);
-}
-
-/** Has a ring of ours had quorum without the node, which is still in an earlier one? It must then
- * lose its quorum, even if we would take it back at once, or have lost ours since. */
+/** OUTVOTING: has a ring of ours had quorum without the peer, which has quorum in an earlier one?
+ * Release 0.3.0 does not say the latter, but a peer that is left behind must be taken to. */
 static bool is_outvoted(const struct cn_detector *d, const struct cn_detector_node *node)
 {
-	bool had_quorum =
-		node->left_seq < d->node[d->me].head.quorum_seq && !CN_MUTANT(outvoted_renewed);
+	uint64_t quorum_seq = d->node[d->me].head.quorum_seq;
 
-	return is_left_behind(node) && (d->rule.quorate || had_quorum);
+	if (is_left_behind(node)) {
+		return d->rule.quorate ||
+		       (node->left_seq < quorum_seq && !CN_MUTANT(outvoted_renewed));
+	}
+	return !node->member && node->head.reports_quorum && node->head.ring.seq < quorum_seq &&
+	       !CN_MUTANT(stranger_renewed) && !CN_MUTANT(outvoter_backs);
 }
 
+/* FRESHNESS */
 bool cn_lease_is_renewed(const struct cn_detector *d, uint32_t idx, cn_ns now)
 {
-	const struct cn_detector_node *node = &d->node[idx];
-
-	return now <= node->heartbeat_at + d->conf.interval_ns + cn_detector_tick(d) &&
-	       !node->lease.revoked && !is_outvoted(d, node);
-}
-
-/** A grantor stops waiting when it hears that we do not count on it, and may never hear that we do
- * again. So its lease backs us only once it has agreed on a ring with us anew. */
-static void update_waivers(struct cn_detector *d)
-{
-	for (uint32_t i = 0; i < d->n; i++) {
-		d->node[i].lease.waived |= d->node[i].member && !grants(d, d->me, i);
-	}
-}
-
-void cn_lease_sending(struct cn_detector *d, cn_ns now)
-{
-	for (uint32_t i = 0; i < d->n; i++) {
-		if (d->node[i].lease.waived && !grants(d, d->me, i)) {
-			d->node[i].lease.waived_at = now;
-		}
-	}
-}
-
-/** The votes suffice: another member may get the quorum, even if the ring ends before we do. */
-static void note_quorum(struct cn_detector *d)
-{
-	struct cn_heartbeat_head *head = &d->node[d->me].head;
-	struct cn_node_set members = cn_detector_members(d);
-
-	if (d->rule.needed != 0 && cn_foresee_quorum(d, &members) == CN_FORESEE_YES) {
-		head->quorum_seq = head->ring.seq;
-	}
-}
-
-/** An outsider that has outvoted us still renews our lease: it cannot tell that we have quorum. */
-static bool has_outvoted_us(const struct cn_detector *d, const struct cn_detector_node *node)
-{
-	return !node->member && node->head.quorum_seq > d->node[d->me].head.ring.seq &&
-	       !CN_MUTANT(outvoter_backs);
-}
-
-/** Nothing backs the quorum of an earlier ring once a ring without quorum is installed: another
- * change could keep votequorum from noticing that one. */
-static bool is_backed(const struct cn_detector *d, cn_ns now)
-{
-	struct cn_node_set members = cn_detector_members(d);
-	struct cn_node_set backers = {0};
-
-	for (uint32_t i = 0; i < d->n; i++) {
-		cn_node_set_put(&backers, i,
-			i == d->me || (grants(d, i, d->me) && grants(d, d->me, i) &&
-					      !d->node[i].lease.waived &&
-					      !has_outvoted_us(d, &d->node[i]) &&
-					      now < d->node[i].lease.held_until));
-	}
-	return cn_foresee_quorum(d, &backers) != CN_FORESEE_NO &&
-	       cn_foresee_quorum(d, &members) != CN_FORESEE_NO;
-}
-
-/** The nodes that we rely on for a quorum may have chosen a ring without us. Half of the grace
- * period is left for an outsider to make a better one, and stays accepted until that forms. */
-static void waive_admission(struct cn_detector *d, cn_ns now)
-{
-	bool waives = (d->standing == CN_STANDING_UNBACKED &&
-			      !cn_detector_awaits(d, d->unbacked_at + grace(d) / 2, now)) ||
-		      (d->waives_admission && d->ring != CN_RING_CURRENT);
-
-	if (waives != d->waives_admission) {
-		d->waives_admission = waives;
-		cn_detector_schedule(d, CN_WORK_CHOOSE);
-	}
-}
-
-void cn_lease_judge(struct cn_detector *d, cn_ns now)
-{
-	note_quorum(d);
-	update_waivers(d);
-	if (!d->rule.quorate || !leases_apply(d) || is_backed(d, now) ||
-		CN_MUTANT(never_withdraws)) {
-		d->standing = CN_STANDING_BACKED;
-	} else if (d->standing == CN_STANDING_BACKED) {
-		d->standing = CN_STANDING_UNBACKED;
-		d->unbacked_at = now;
-	}
-	if (d->standing == CN_STANDING_UNBACKED &&
-		!cn_detector_awaits(d, d->unbacked_at + grace(d), now)) {
-		d->standing = CN_STANDING_WITHDRAWN;
-		d->stats.withdrawn++;
-	}
-	if (d->standing == CN_STANDING_UNBACKED) {
-		d->renew_at = cn_ns_min(d->renew_at, now); /* for waived and missing leases */
-	}
-	waive_admission(d, now);
-	cn_detector_announce(d, CN_HEARTBEAT_WITHDRAWN, d->standing == CN_STANDING_WITHDRAWN);
+	return now <= d->node[idx].heartbeat_at + d->conf.interval_ns + cn_detector_tick(d) &&
+	       !is_outvoted(d, &d->node[idx]);
 }
 
 void cn_lease_ring(struct cn_detector *d, const struct cn_node_set *members)
 {
 	d->resigned = false;
 	for (uint32_t i = 0; i < d->n; i++) {
-		struct cn_lease *lease = &d->node[i].lease;
-
-		lease->revoked = false;
 		if (d->node[i].member && !cn_node_set_has(members, i)) {
 			d->node[i].left_seq = d->node[d->me].head.ring.seq;
-			lease->waived = false;
+			d->node[i].lease.hold = CN_HOLD_COUNTED;
 		}
-	}
-}
-
-/* The holder may not hear of it, and then withdraws a grace period after its lease has ended. */
-static void revoke_failed(struct cn_detector *d, const struct cn_node_set *failed, cn_ns now)
-{
-	for (uint32_t i = 0; i < d->n; i++) {
-		struct cn_lease *lease = &d->node[i].lease;
-
-		if (lease->revoked != cn_node_set_has(failed, i)) {
-			lease->revoked = !lease->revoked;
-			if (lease->granted) {
-				lease->granted_until = now + d->conf.silence_ns + grace(d);
-			}
-			lease->granted = false;
-			cn_detector_schedule(d, CN_WORK_REFRESH);
-		}
-	}
-}
-
-void cn_detector_on_failed_list(
-	struct cn_detector *d, uint32_t from, const uint32_t *nodes, uint32_t n, cn_ns now)
-{
-	uint32_t sender = cn_detector_index(d, from);
-	struct cn_node_set failed = cn_detector_set_of(d, nodes, n);
-
-	if (sender == d->n) {
-		return;
-	}
-	cn_arrivals_on_join(d, sender);
-	if (!leases_apply(d)) {
-		return;
-	}
-	if (sender == d->me) {
-		revoke_failed(d, &failed, now);
-	} else if (cn_node_set_has(&failed, d->me)) {
-		/* Spares the sender its wait. If the JOIN is stale, a renewal comes in time. */
-		struct cn_lease *lease = &d->node[sender].lease;
-
-		lease->held_until = cn_ns_min(lease->held_until, now + grace(d));
-		cn_detector_schedule(d, CN_WORK_REFRESH);
 	}
 }
 
@@ -321,44 +271,29 @@ void cn_detector_on_failed_list(
 static bool may_ignore_leases(const struct cn_detector *d, const struct cn_node_set *ring)
 {
 	return !leases_apply(d) || CN_MUTANT(lease_not_awaited) ||
-	       (cn_node_set_count(ring) == 1 && cn_foresee_quorum(d, ring) == CN_FORESEE_NO);
+	       (cn_node_set_count(ring) == 1 && cn_foresee_quorum(d, ring) == CN_FORESEE_NO &&
+		       !CN_MUTANT(withdrawal_waits));
 }
 
-struct cn_node_set cn_lease_holders(struct cn_detector *d, cn_ns now)
-{
-	struct cn_node_set holders = {0};
-	struct cn_node_set ring = {0};
-
-	for (uint32_t i = 0; i < d->n; i++) {
-		const struct cn_detector_node *node = &d->node[i];
-		bool has_left = node->head.ring.seq > d->node[d->me].head.ring.seq;
-
-		cn_node_set_put(&ring, i, i == d->me || (node->chosen && !node->lease.revoked));
-		cn_node_set_put(&holders, i,
-			!has_left && (node->member || is_left_behind(node)) &&
-				counts_on(d, i, d->me) &&
-				(node->lease.granted ||
-					cn_detector_awaits(d, node->lease.granted_until, now)));
-	}
-	return may_ignore_leases(d, &ring) ? (struct cn_node_set){0} : holders;
-}
-
+/* WAITING; and OLD_MEMBERS: a lease outlasts the ring in which it was granted. */
 bool cn_lease_permits(struct cn_detector *d, const struct cn_node_set *proposal, cn_ns now)
 {
 	bool permits = true;
 
+	cn_assert(cn_node_set_has(proposal, d->me));
 	for (uint32_t i = 0; i < d->n; i++) {
 		struct cn_lease *lease = &d->node[i].lease;
-		bool granted = may_grant(d, i, d->me, i) && !lease->revoked;
+		bool member = d->node[i].member ||
+			      (is_left_behind(&d->node[i]) && !CN_MUTANT(old_member_forgotten));
+		bool open = counts_on(d, d->me, i, member);
 
-		if (lease->granted || granted) {
+		if (open || lease->grant == CN_GRANT_OPEN) {
+			cn_assert(d->node[i].head.incarnation != 0 || CN_MUTANT(one_way_suffices));
 			lease->granted_until = d->node[i].heartbeat_at + d->conf.silence_ns;
+			lease->grant = open ? CN_GRANT_OPEN : CN_GRANT_CLOSED;
 		}
-		lease->granted = granted;
-		if (!cn_node_set_has(proposal, i) && may_grant(d, i, i, d->me) &&
-			cn_detector_awaits(d, lease->granted_until, now)) {
-			permits = false;
-		}
+		permits &= cn_node_set_has(proposal, i) || !counts_on(d, i, d->me, member) ||
+			   !cn_detector_awaits(d, lease->granted_until, now);
 	}
 	return permits || may_ignore_leases(d, proposal);
 }

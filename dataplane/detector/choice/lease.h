@@ -3,16 +3,11 @@
  * Leases bound the time for which two sides have quorum. Votequorum changes its mind only in a new
  * ring, so a node that is left out must form one, although it may not hear that it is left out.
  *
- *   The grantor  A node proposes no ring without a member, or a node that it accepted, until that
- *                one has decided on another ring or a timeout has passed since its last heartbeat.
- *                Nor does Totem form one: a node on its failed list has its lease revoked first.
- *   The holder   A heartbeat whose sender has heard us lately renews our lease from it. A node with
- *                quorum whose leases no longer add up to one withdraws into a ring of its own.
+ * The invariant: a node keeps quorum only while the leases that it counts add up to one, and a
+ * lease ends at most an interval after its grantor has installed a quorum without the holder.
+ * Any two quorums share a node, so the old side gives way. The names in lease.c are the model's.
  *
- * Any two quorums share a node, so one side waits until the other has withdrawn. Leases run by the
- * clock, also while their holder is not scheduled.
- *
- * @source docs/internals/protocol.md, "Leases"
+ * @source docs/internals/protocol.md, "Leases"; tests/spin/lease.pml
  */
 #ifndef CN_LEASE_H
 #define CN_LEASE_H
@@ -29,15 +24,25 @@ enum cn_standing {
 	CN_STANDING_WITHDRAWN /**< it accepts nobody until it has lost quorum */
 };
 
-/** Between this node and one other. All zero: there is none either way. */
+/** A peer's lease from this node. */
+enum cn_grant {
+	CN_GRANT_CLOSED, /**< we do not count on the peer; its lease ends at `granted_until` */
+	CN_GRANT_OPEN    /**< each heartbeat of the peer moves `granted_until` */
+};
+
+/** This node's lease from a peer. */
+enum cn_hold {
+	CN_HOLD_COUNTED, /**< until `held_until`, while both count on each other */
+	CN_HOLD_WAIVED   /**< the peer may believe that we have returned the lease */
+};
+
+/** Between this node and a peer. All zero: there is none either way. */
 struct cn_lease {
-	cn_ns held_until;    /**< ours from that node */
-	cn_ns granted_until; /**< that node's from us */
-	cn_ns waived_at;     /**< of our last heartbeat that did not count on that node */
-	bool granted;        /**< our heartbeats still renew it */
-	bool extended;       /**< `held_until` was moved for a pause, which happens once */
-	bool revoked;        /**< that node is on our failed list, so `granted_until` is final */
-	bool waived;         /**< that node may believe that we do not count on it */
+	enum cn_grant grant;
+	enum cn_hold hold;
+	cn_ns granted_until, held_until;
+	cn_ns waived_at; /**< of our last heartbeat that did not count on the peer */
+	bool extended;   /**< `held_until` was moved for a pause, and not renewed since */
 };
 
 /** The node's newest heartbeat is in the matrix. @role owner */
@@ -64,9 +69,6 @@ void cn_lease_judge(struct cn_detector *d, cn_ns now);
 
 /** Totem has formed a ring of these nodes; `member` still describes the last. @role owner */
 void cn_lease_ring(struct cn_detector *d, const struct cn_node_set *members);
-
-/** @return the members that Totem's failed list must not remove yet. O(n). @role owner */
-struct cn_node_set cn_lease_holders(struct cn_detector *d, cn_ns now);
 
 /** @return true if no lease that we have granted forbids this proposal. O(n). @role owner */
 bool cn_lease_permits(struct cn_detector *d, const struct cn_node_set *proposal, cn_ns now);

@@ -86,18 +86,6 @@ static void set_proposal(struct cn_detector *d, const struct cn_node_set *nodes)
 	}
 }
 
-static void set_leased(struct cn_detector *d, cn_ns now)
-{
-	struct cn_node_set holders = cn_lease_holders(d, now);
-
-	for (uint32_t i = 0; i < d->n; i++) {
-		bool leased = d->node[i].chosen && cn_node_set_has(&holders, i);
-
-		d->proposal_untaken |= leased != d->node[i].leased;
-		d->node[i].leased = leased;
-	}
-}
-
 static void compare_with_ring(struct cn_detector *d)
 {
 	/* Beside a member without heartbeats, only Totem's own timeouts remove a member. */
@@ -110,7 +98,9 @@ static void compare_with_ring(struct cn_detector *d)
 	for (uint32_t i = 0; i < d->n; i++) {
 		const struct cn_detector_node *node = &d->node[i];
 
-		differs |= node->chosen ? !node->member : node->member && may_remove;
+		differs |= node->chosen ? !node->member && !(CN_MUTANT(failed_not_awaited) &&
+								   node->left_seq != 0)
+					: node->member && may_remove;
 	}
 	differs &= !CN_MUTANT(left_out_waits) || cn_node_set_count(&d->choice) > 1;
 	d->ring = differs ? CN_RING_OUTDATED : CN_RING_CURRENT;
@@ -125,7 +115,6 @@ void cn_propose(struct cn_detector *d, cn_ns now)
 		wanted = while_waiting(d, &wanted);
 	}
 	set_proposal(d, &wanted);
-	set_leased(d, now);
 	compare_with_ring(d);
 }
 
@@ -136,14 +125,10 @@ bool cn_detector_propose(struct cn_detector *d, struct cn_proposal *ret)
 	}
 	ret->n_chosen = 0;
 	ret->n_watched = 0;
-	ret->n_leased = 0;
 	ret->silence_ns = d->conf.silence_ns;
 	for (uint32_t i = 0; i < d->n; i++) {
 		if (d->node[i].chosen) {
 			ret->chosen[ret->n_chosen++] = d->node[i].id;
-		}
-		if (d->node[i].leased) {
-			ret->leased[ret->n_leased++] = d->node[i].id;
 		}
 		if (d->node[i].kind == CN_KIND_WATCHED) {
 			ret->watched[ret->n_watched++] = d->node[i].id;

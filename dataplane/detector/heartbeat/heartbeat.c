@@ -11,7 +11,8 @@
 #include "rings/base/hash.h"
 
 /** In the trailer's byte of flags; its other bits are ignored. */
-#define TRAILER_TENTATIVE 0x1u
+#define TRAILER_TENTATIVE      0x1u
+#define TRAILER_REPORTS_QUORUM 0x2u
 
 /** @return the number; one above 2^32 if it goes on for more than five bytes. */
 static uint64_t read_leb128(struct cn_rd *r)
@@ -88,10 +89,14 @@ static void write_quorum_seq(struct cn_wr *w, const struct cn_heartbeat_head *h)
 
 static enum cn_verdict read_trailer(struct cn_rd *r, struct cn_heartbeat *m)
 {
+	uint8_t flags;
+
 	m->head.beat = cn_rd_u16(r);
 	m->head.quorum_seq = read_quorum_seq(r, m->head.ring.seq);
 	m->head.needed = (uint32_t)read_leb128(r);
-	m->head.tentative = (cn_rd_u8(r) & TRAILER_TENTATIVE) != 0;
+	flags = cn_rd_u8(r);
+	m->head.tentative = (flags & TRAILER_TENTATIVE) != 0;
+	m->head.reports_quorum = (flags & TRAILER_REPORTS_QUORUM) != 0;
 	for (uint32_t n = cn_rd_u8(r); n != 0; n--) {
 		uint16_t entry = cn_rd_u16(r);
 		uint8_t loss_pct = cn_rd_u8(r);
@@ -126,7 +131,8 @@ static void write_trailer(struct cn_wr *w, const struct cn_heartbeat *m)
 	cn_wr_u16(w, m->head.beat);
 	write_quorum_seq(w, &m->head);
 	write_leb128(w, m->head.needed);
-	cn_wr_u8(w, m->head.tentative ? TRAILER_TENTATIVE : 0);
+	cn_wr_u8(w, (uint8_t)((m->head.tentative ? TRAILER_TENTATIVE : 0) |
+			      (m->head.reports_quorum ? TRAILER_REPORTS_QUORUM : 0)));
 	cn_wr_u8(w, (uint8_t)CN_MIN(n, CN_HEARTBEAT_LOSSES_MAX));
 	for (uint32_t i = 0; i < m->n; i++) {
 		uint8_t loss_pct = m->path[i].loss_pct;
@@ -283,6 +289,7 @@ enum cn_verdict cn_heartbeat_decode(const void *data, size_t len, struct cn_hear
 	ret->head.quorum_seq = 0;
 	ret->head.needed = 0;
 	ret->head.tentative = false;
+	ret->head.reports_quorum = false;
 	ret->head.list_hash = 0;
 	return (ret->head.flags & CN_HEARTBEAT_TRAILER) != 0 ? read_trailer(&r, ret) : CN_OK;
 }

@@ -196,7 +196,8 @@ static void listen_to(struct cn_detector *d, uint32_t idx, cn_ns silent, cn_ns n
 		d, idx, CN_PATH_OTHER_NODES, node->unicast_at != 0 && has_other_nodes(d, node));
 	cn_hold_down_contact(d, idx, heard && cn_detector_says(d, idx, d->me, CN_PATH_HEARD), now);
 	cn_detector_say(d, idx, CN_PATH_HELD,
-		heard && cn_detector_awaits(d, cn_hold_down_until(d, idx), now));
+		heard && (node->hold_down.failed ||
+				 cn_detector_awaits(d, cn_hold_down_until(d, idx), now)));
 }
 
 void cn_listen_refresh(struct cn_detector *d, cn_ns now)

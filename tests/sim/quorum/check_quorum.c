@@ -3,6 +3,9 @@
  * Q1 to Q6, the predicates of runs with untidy faults; see untidy.h. They look at the running
  * nodes whenever a view comes into effect, and many times in each heartbeat interval.
  */
+#include "controlplane/engines/votequorum/vote_outlook.h"
+#include "dataplane/detector/choice/foresee.h"
+#include "dataplane/detector/detector_state.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/quorum/untidy.h"
 
@@ -17,29 +20,77 @@ static unsigned long ms(cn_ns time)
 	return (unsigned long)(time / CN_MS(1));
 }
 
-static uint32_t all_nodes(const struct cn_untidy *u)
+static uint64_t all_nodes(const struct cn_untidy *u)
 {
-	return (1u << u->sim->opt.n_nodes) - 1;
+	return (1ul << u->sim->opt.n_nodes) - 1;
 }
 
-/** Have these nodes, and the paths between them, had no fault for one and a half timeouts? */
-static bool is_sound(const struct cn_untidy *u, uint32_t set)
+/** @return the nodes whose paths to this one have had no fault for one and a half timeouts before
+ * `at`, or since; nor have the two ends. */
+static uint64_t sound_peers(const struct cn_untidy *u, uint32_t a, cn_ns at)
 {
-	const struct cn_sim *s = u->sim;
+	uint64_t peers = 0;
 
-	for (uint32_t a = 0; a < s->opt.n_nodes; a++) {
-		for (uint32_t b = 0; b <= a && (set >> a & 1) != 0; b++) {
-			if ((set >> b & 1) != 0 && u->sound_from[a][b] != 0 &&
-				u->sound_from[a][b] + s->opt.silence * 3 / 2 > s->now) {
-				return false;
-			}
-		}
+	for (uint32_t b = 0; b < u->sim->opt.n_nodes; b++) {
+		cn_ns ends = CN_MAX(u->sound_from[a][a], u->sound_from[b][b]);
+		cn_ns from = CN_MAX(ends, u->sound_from[a][b]);
+
+		peers |= (uint64_t)(from == 0 || from + u->sim->opt.silence * 3 / 2 <= at) << b;
 	}
-	return true;
+	return peers;
 }
 
-/** Is the quorum with a ring that lacks the node? Where faults are on any node and path, one that
- * stays with any ring will do: the node may have given way to a set that a further fault broke. */
+/** @return the nodes of the set that have a fault within it. */
+static uint64_t faulty_nodes(const struct cn_untidy *u, uint64_t set, cn_ns at)
+{
+	uint64_t faulty = 0;
+
+	for (uint32_t i = 0; i < u->sim->opt.n_nodes; i++) {
+		faulty |= (set >> i & 1) != 0 ? set & ~sound_peers(u, i, at) : 0;
+	}
+	return faulty;
+}
+
+static uint32_t votes_of(const struct cn_untidy *u, uint64_t set)
+{
+	uint32_t votes = 0;
+
+	for (uint32_t i = 0; i < u->sim->opt.n_nodes; i++) {
+		votes += (set >> i & 1) != 0 ? u->votes.weight[i] : 0;
+	}
+	return votes;
+}
+
+/** Would the set have quorum with the device's vote, which goes to node 1, but not without? */
+static bool lacks_only_device(const struct cn_untidy *u, uint64_t set)
+{
+	return u->option == CN_UNTIDY_DEVICE && (set & 1) == 0 &&
+	       votes_of(u, set) == u->votes.conf.expected / 2;
+}
+
+/** Is the node in a sound set that has quorum by this rule, and at least so many votes? A large
+ * cluster has too many sets to try those that lack a node without any fault. */
+static bool has_sound_quorum(
+	const struct cn_untidy *u, uint32_t idx, const struct cn_vote *rule, uint32_t least)
+{
+	cn_ns now = u->sim->now;
+	uint64_t peers = sound_peers(u, idx, now);
+	uint64_t optional = cn_scale_is_large(u->sim->opt.n_nodes) ? faulty_nodes(u, peers, now)
+								   : peers & ~(1ul << idx);
+	uint64_t absent = 0;
+
+	do {
+		if (votes_of(u, peers & ~absent) >= least &&
+			faulty_nodes(u, peers & ~absent, now) == 0 &&
+			cn_votes_would_have(&u->votes, rule, peers & ~absent)) {
+			return true;
+		}
+		absent = (absent - optional) & optional; /* the next subset */
+	} while (absent != 0);
+	return false;
+}
+
+/** Is the quorum with a ring that lacks the node? */
 static bool is_quorum_elsewhere(const struct cn_untidy *u, uint32_t idx)
 {
 	bool elsewhere = u->node[idx].outvoted_by != 0;
@@ -47,38 +98,138 @@ static bool is_quorum_elsewhere(const struct cn_untidy *u, uint32_t idx)
 	for (uint32_t i = 0; i < u->sim->opt.n_nodes; i++) {
 		const struct cn_voter *v = &u->votes.voter[i];
 
-		elsewhere |= u->sim->node[i]->up && v->quorate &&
-			     ((v->members >> idx & 1) == 0 || u->kind == CN_UNTIDY_ANY);
+		elsewhere |= u->sim->node[i]->up && v->quorate && (v->members >> idx & 1) == 0;
 	}
 	return elsewhere;
+}
+
+/** @return the rule with only that node of auto_tie_breaker_node which the detector is told. */
+static const struct cn_vote *with_one_tie_breaker(const struct cn_vote *rule)
+{
+	static struct cn_vote vote;
+
+	vote = *rule;
+	vote.conf.list[0] = cn_vote_outlook(rule).tie_node;
+	vote.conf.n_list = CN_MIN(vote.conf.n_list, 1u);
+	return &vote;
+}
+
+/** Does each sound quorum with the node need a tie breaker that no heartbeat announces? */
+static bool needs_unknown_tie_breaker(const struct cn_untidy *u, uint32_t idx)
+{
+	const struct cn_vote *rule = &u->votes.voter[idx].settled;
+	uint32_t tie = cn_vote_outlook(rule).tie_node;
+	bool silent = tie != 0 && !u->votes.voter[tie - 1].quorate &&
+		      u->node[tie - 1].lost_at + u->sim->opt.interval < u->sim->now;
+
+	return !has_sound_quorum(
+		u, idx, with_one_tie_breaker(rule), silent ? u->votes.conf.expected / 2 + 1 : 1);
+}
+
+/** Has Totem just removed the node, or one that it reaches well, for another path's fault? */
+static bool is_sound_peer_accused(const struct cn_untidy *u, uint32_t idx)
+{
+	const struct cn_sim *s = u->sim;
+	bool accused = false;
+
+	for (uint64_t peers = sound_peers(u, idx, s->now); peers != 0; peers &= peers - 1) {
+		cn_ns at = u->node[__builtin_ctzl(peers)].accused_at;
+
+		accused |= at != 0 && at + s->opt.silence > s->now;
+	}
+	return accused;
 }
 
 /** Q2, as a node loses quorum. */
 static void on_quorum_lost(struct cn_untidy *u, uint32_t idx)
 {
 	const struct cn_voter *v = &u->votes.voter[idx];
-	/* A quorum that is lowered too late does not count; see docs/limits.md. */
-	const struct cn_vote *rule = v->lowered_late ? &v->unlowered : &v->settled;
 
+	u->node[idx].lost_at = u->sim->now;
 	if ((u->keepers >> idx & 1) != 0) {
 		cn_check_fail(&u->sim->check, "Q2", CN_TRACE_NONE,
 			"at %lu ms node %u loses a quorum that it can keep", ms(u->sim->now),
 			idx + 1);
 	}
-	for (uint32_t set = 1; set <= all_nodes(u) && !is_quorum_elsewhere(u, idx); set++) {
-		if ((set >> idx & 1) != 0 && is_sound(u, set) &&
-			cn_votes_would_have(&u->votes, rule, set)) {
-			u->node[idx].wronged_at = u->sim->now;
+	if (!has_sound_quorum(u, idx, &v->settled, 1)) {
+		return;
+	}
+	if (is_quorum_elsewhere(u, idx)) {
+		u->marks[CN_SEEN_OUTVOTED]++;
+	} else if (lacks_only_device(u, v->members)) {
+		u->marks[CN_SEEN_UNVOTED]++;
+	} else if (u->votes.conf.last_man &&
+		   !has_sound_quorum(u, idx, &v->settled, u->node[idx].needed)) {
+		u->marks[CN_SEEN_LOWERED_LATE]++;
+	} else if (needs_unknown_tie_breaker(u, idx)) {
+		u->marks[CN_SEEN_TIE_UNKNOWN]++;
+	} else if (is_sound_peer_accused(u, idx)) {
+		u->marks[CN_SEEN_ACCUSED]++;
+	} else {
+		u->node[idx].wronged_at = u->sim->now;
+	}
+}
+
+/** Has a sound node chosen the culprit, with no loss to be seen on its paths within that choice? */
+static bool trusts_culprit(const struct cn_untidy *u, const struct cn_detector *d)
+{
+	return d->me != u->culprit && cn_node_set_has(&d->choice, u->culprit) &&
+	       (d->paths.unsound[u->culprit].word[0] & d->choice.word[0]) == 0;
+}
+
+void cn_check_quorum_detector(struct cn_untidy *u, const struct cn_detector *d)
+{
+	struct cn_untidy_node *node = &u->node[d->me];
+	struct cn_node_set members = cn_detector_members(d);
+
+	node->withdrew |= d->standing == CN_STANDING_WITHDRAWN;
+	if (d->ring == CN_RING_CURRENT && !u->votes.voter[d->me].syncing) {
+		node->needed = 1;
+		for (uint32_t i = 0; i < d->n; i++) {
+			node->needed = CN_MAX(
+				node->needed, d->node[i].member ? d->node[i].head.needed : 0);
+		}
+	}
+	for (uint32_t i = 0; i < d->n; i++) {
+		if (d->node[i].hold_down.failed && u->sound_from[d->me][i] > u->sim->now) {
+			u->node[i].accused_at = u->sim->now;
+		}
+	}
+	cn_node_set_put(&members, d->me, false);
+	if (d->resigned && cn_foresee_quorum(d, &members) == CN_FORESEE_YES) {
+		node->rival = members.word[0];
+		node->rival_at = u->sim->now;
+	}
+	if (!cn_detector_has_decided(d, d->me) ||
+		cn_foresee_quorum(d, &d->choice) == CN_FORESEE_NO) {
+		return;
+	}
+	for (uint32_t i = 0; i < d->n; i++) {
+		if (trusts_culprit(u, d) && d->node[i].member && !cn_node_set_has(&d->choice, i) &&
+			(!cn_node_set_has(&d->paths.working[u->culprit], i) ||
+				cn_node_set_has(&d->paths.unsound[u->culprit], i))) {
+			u->misjudged |= 1ul << i;
+		}
+		if (!cn_node_set_has(&d->choice, i) && u->node[i].wronged_at == 0) {
+			u->node[i].rival = d->choice.word[0];
+			u->node[i].rival_at = u->sim->now;
 		}
 	}
 }
 
-/**
- * Must a node give way to a newer ring that has quorum without it? Not if votequorum's options give
- * the rest of its own ring a quorum too, and a quorum device has timeouts of its own. Leases bind
- * only the daemons that the node has shared its ring with.
- */
+/** Must a node give way to a newer ring that has quorum without it? Not if votequorum's options
+ * give the rest of its own ring a quorum too, and a quorum device has timeouts of its own. */
 static bool must_give_way(
+	const struct cn_untidy *u, const struct cn_voter *v, const struct cn_voter *winner)
+{
+	return v->quorate && v->ring_seq < winner->ring_seq && u->option != CN_UNTIDY_DEVICE &&
+	       !cn_votes_would_have(&u->votes,
+		       with_one_tie_breaker(v->syncing ? &v->settled : &v->vote),
+		       all_nodes(u) & ~winner->members);
+}
+
+/** Have all daemons that two rings share restarted, and so forgotten the leases they granted? */
+static bool is_unleased(
 	const struct cn_untidy *u, const struct cn_voter *v, const struct cn_voter *winner)
 {
 	bool shared = false;
@@ -87,23 +238,29 @@ static bool must_give_way(
 		shared |= ((v->members & winner->members) >> i & 1) != 0 &&
 			  u->votes.voter[i].started_at < v->activated_at;
 	}
-	return shared && v->quorate && v->ring_seq < winner->ring_seq &&
-	       u->option != CN_UNTIDY_DEVICE &&
-	       !cn_votes_would_have(&u->votes, v->syncing ? &v->settled : &v->vote,
-		       all_nodes(u) & ~winner->members);
+	return !shared;
 }
 
 /** A ring has quorum: the nodes outside it must lose theirs, and are not wronged. */
 static void on_quorum(struct cn_untidy *u, const struct cn_voter *winner)
 {
 	for (uint32_t i = 0; i < u->sim->opt.n_nodes; i++) {
+		struct cn_untidy_node *node = &u->node[i];
+
 		if ((winner->members >> i & 1) != 0) {
 			continue;
 		}
-		u->node[i].wronged_at = 0;
-		if (u->sim->node[i]->up && must_give_way(u, &u->votes.voter[i], winner)) {
-			u->node[i].outvoted_by = CN_MAX(u->node[i].outvoted_by, winner->ring_seq);
+		u->marks[CN_SEEN_OUTVOTED] += node->wronged_at != 0;
+		node->wronged_at = 0;
+		if (!u->sim->node[i]->up || !must_give_way(u, &u->votes.voter[i], winner)) {
+			continue;
 		}
+		if (node->outvoted_by == 0) {
+			node->unleased = is_unleased(u, &u->votes.voter[i], winner);
+			u->marks[CN_SEEN_OVERLAP]++;
+			u->marks[CN_SEEN_RESTARTED] += node->unleased;
+		}
+		node->outvoted_by = CN_MAX(node->outvoted_by, winner->ring_seq);
 	}
 }
 
@@ -120,12 +277,25 @@ static bool has_culprit(const struct cn_untidy *u)
 /** Q3, as the view of a sound node comes into effect. */
 static void check_left_out(struct cn_untidy *u, uint32_t idx)
 {
+	uint64_t sound = 0;
+
 	for (uint32_t i = 0; i < u->sim->opt.n_nodes; i++) {
-		if (i != u->culprit && u->sound_from[i][i] == 0 &&
-			(u->votes.voter[idx].members >> i & 1) == 0) {
+		sound |= (uint64_t)(i != u->culprit && u->sound_from[i][i] == 0) << i;
+	}
+	if ((sound & ~u->votes.voter[idx].members) == 0) {
+		u->misjudged &= ~(1ul << idx);
+	}
+	for (uint64_t out = sound & ~u->votes.voter[idx].members; out != 0; out &= out - 1) {
+		uint32_t i = (uint32_t)__builtin_ctzl(out);
+
+		if ((u->node[i].withdrew || u->node[idx].withdrew) &&
+			2 * votes_of(u, sound) <= u->votes.conf.expected) {
+			u->marks[CN_SEEN_WITHDREW]++;
+		} else if ((u->misjudged & (1ul << i | 1ul << idx)) != 0) {
+			u->marks[CN_SEEN_MISJUDGED]++;
+		} else {
 			cn_check_fail(&u->sim->check, "Q3", CN_TRACE_NONE,
-				"at %lu ms node %u leaves node %u out, but the faults are node "
-				"%u's",
+				"at %lu ms node %u leaves node %u out, for node %u's faults",
 				ms(u->sim->now), idx + 1, i + 1, u->culprit + 1);
 		}
 	}
@@ -158,6 +328,8 @@ static void on_activated(void *env, uint32_t idx, bool was_quorate)
 	if (was_quorate && !v->quorate) {
 		on_quorum_lost(u, idx);
 	}
+	u->marks[CN_SEEN_MERGED] += node->merged;
+	node->merged = false;
 	node->outvoted_by = 0;
 	node->outvoted_for = 0;
 	if (v->quorate) {
@@ -180,7 +352,7 @@ static bool has_merged(const struct cn_untidy *u, uint32_t idx)
 	for (uint32_t i = 0; i < u->sim->opt.n_nodes; i++) {
 		const struct cn_voter *v = &u->votes.voter[i];
 
-		if (v->quorate && v->ring_seq == u->node[idx].outvoted_by) {
+		if (v->quorate && v->ring_seq >= u->node[idx].outvoted_by) {
 			n_winners++;
 			n_merged += cn_ring_id_equal(&v->forming, &u->votes.voter[idx].forming);
 		}
@@ -195,12 +367,16 @@ static void check_overlap(struct cn_untidy *u, uint32_t idx, cn_ns step)
 	struct cn_untidy_node *node = &u->node[idx];
 
 	if (node->outvoted_by == 0 || !u->votes.voter[idx].quorate ||
-		!cn_node_runs(u->sim->node[idx]) || has_merged(u, idx)) {
+		!cn_node_runs(u->sim->node[idx])) {
+		return;
+	}
+	if (has_merged(u, idx)) {
+		node->merged = true;
 		return;
 	}
 	node->outvoted_for += step;
-	u->worst_overlap = CN_MAX(u->worst_overlap, node->outvoted_for);
-	if (node->outvoted_for > o->interval * 3 / 2 + 2 * step) {
+	if (node->outvoted_for >
+		o->interval * 3 / 2 + 2 * step + (node->unleased ? o->silence : 0)) {
 		cn_check_fail(&u->sim->check, "Q1", CN_TRACE_NONE,
 			"at %lu ms node %u has quorum, %lu ms after ring %lu got it",
 			ms(u->sim->now), idx + 1, ms(node->outvoted_for),
@@ -209,22 +385,31 @@ static void check_overlap(struct cn_untidy *u, uint32_t idx, cn_ns step)
 	}
 }
 
-/** Q2. The other set may wait for one timeout, and a new fault may keep it from forming. */
+/** Q2. The set that the node has given way to may wait for one timeout, for another's lease. */
 static void check_wronged(struct cn_untidy *u, uint32_t idx)
 {
 	const struct cn_sim *s = u->sim;
 	struct cn_untidy_node *node = &u->node[idx];
+	cn_ns lease = s->opt.silence + 2 * s->opt.interval;
+	bool gave_way = node->rival != 0 && node->rival_at + lease > node->wronged_at;
 
-	if (node->wronged_at != 0 && u->struck_at > node->wronged_at) {
-		node->wronged_at = 0;
-	} else if (node->wronged_at != 0 &&
-		   s->now > node->wronged_at + s->opt.silence + 2 * s->opt.interval) {
+	if (node->wronged_at == 0 || s->now <= node->wronged_at + lease) {
+		return;
+	}
+	if (gave_way && lacks_only_device(u, node->rival)) {
+		u->marks[CN_SEEN_UNVOTED]++;
+	} else if (gave_way && faulty_nodes(u, node->rival, node->rival_at) != 0) {
+		u->marks[CN_SEEN_RIVAL_BROKEN]++;
+	} else if (gave_way && (faulty_nodes(u, all_nodes(u) & ~(1ul << idx), node->rival_at) &
+				       node->rival) != 0) {
+		u->marks[CN_SEEN_RIVAL_LEFT]++;
+	} else {
 		cn_check_fail(&u->sim->check, "Q2", CN_TRACE_NONE,
 			"at %lu ms node %u loses quorum, although a sound set with it has the "
 			"votes",
 			ms(node->wronged_at), idx + 1);
-		node->wronged_at = 0;
 	}
+	node->wronged_at = 0;
 }
 
 static void look(void *env, uint64_t step)

@@ -12,15 +12,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#define NOTE_MAX 512
+#define NOTE_MAX 2048
 
-static struct cn_sim *const *running;
 static char last_note[CN_VOTES_NODES_MAX][NOTE_MAX];
-
-void cn_detector_notes_begin(struct cn_sim *const *sim)
-{
-	running = sim;
-}
 
 static const char *word(bool applies, const char *text)
 {
@@ -39,10 +33,11 @@ static void describe_peer(const struct cn_detector *d, uint32_t idx, FILE *out)
 		word(cn_detector_says(d, d->me, idx, CN_PATH_EXPIRED), " expired"),
 		word(cn_detector_says(d, d->me, idx, CN_PATH_ACCEPTED), " accepted"),
 		word(cn_detector_says(d, d->me, idx, CN_PATH_CHOSEN), " chosen"),
-		word(node->chosen, " proposed"), word(node->lease.waived, " waived"));
+		word(node->chosen, " proposed"),
+		word(node->lease.hold == CN_HOLD_WAIVED, " waived"));
 }
 
-static void take_note(struct cn_sim *s, const struct cn_detector *d)
+void cn_detector_note(struct cn_sim *s, const struct cn_detector *d)
 {
 	static const char *const standings[] = {"backed", "unbacked", "withdrawn"};
 	char note[NOTE_MAX] = "";
@@ -62,15 +57,4 @@ static void take_note(struct cn_sim *s, const struct cn_detector *d)
 		memcpy(last_note[d->me], note, sizeof note);
 		cn_trace_note(&s->trace, s->node[d->conf.me - 1]->proc, "%s", note);
 	}
-}
-
-void __real_cn_detector_check(const struct cn_detector *d);
-void __wrap_cn_detector_check(const struct cn_detector *d);
-
-void __wrap_cn_detector_check(const struct cn_detector *d)
-{
-	if (running != NULL) {
-		take_note(*running, d);
-	}
-	__real_cn_detector_check(d);
 }

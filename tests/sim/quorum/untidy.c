@@ -6,6 +6,7 @@
 #include "tests/sim/quorum/untidy.h"
 
 #include "dataplane/detector/heartbeat/heartbeat.h"
+#include "dataplane/totem/wire.h"
 #include "tests/sim/cluster/net.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/quorum/untidy_directed.h"
@@ -13,6 +14,11 @@
 /** The longest hold-down, and the longest heartbeat interval, as the manual gives them. */
 #define HOLD_DOWN_MAX CN_SEC(48)
 #define INTERVAL_MAX  CN_MS(300)
+/** totem.token of the latency profile. */
+#define LATENCY_TOKEN CN_MS(100)
+/** One run in so many has a large cluster, which costs as much as a hundred others. A prime, so
+ * that those runs take all kinds and options in turn. */
+#define LARGE_EVERY 307u
 
 /** Which packets of a node a fault hits. */
 enum direction { INBOUND = 1, OUTBOUND = 2, BOTH = 3 };
@@ -66,6 +72,33 @@ void cn_untidy_lose(struct cn_untidy *u, uint32_t from, uint32_t to, uint32_t pc
 		to + 1, (unsigned long)(length / CN_MS(1)));
 	cn_net_lose(s->net, from, to, pct * (CN_PPM / 100), s->now + length);
 	strike(u, from, to, length);
+}
+
+void cn_untidy_filter(
+	struct cn_untidy *u, uint32_t from, uint32_t to, enum cn_untidy_filter kind, cn_ns length)
+{
+	static const char *const names[CN_FILTER_N] = {"heartbeats", "JOINs", "tokens"};
+	struct cn_sim *s = u->sim;
+
+	cn_trace_note(&s->trace, s->node[from]->proc, "loses its %s to node %u for %lu ms",
+		names[kind], to + 1, (unsigned long)(length / CN_MS(1)));
+	u->filtered_until[from][to][kind] = s->now + length;
+	strike(u, from, to, length);
+}
+
+bool cn_untidy_is_filtered(
+	const struct cn_untidy *u, uint32_t to, const uint8_t *data, uint32_t len)
+{
+	struct cn_wire_header h;
+	const cn_ns *until;
+
+	if (cn_wire_header_decode(data, len, &h) != CN_OK || h.nodeid - 1 >= CN_VOTES_NODES_MAX) {
+		return false;
+	}
+	until = u->filtered_until[h.nodeid - 1][to];
+	return (u->sim->now < until[CN_FILTER_HEARTBEATS] && cn_heartbeat_kind(data, len) != 0) ||
+	       (u->sim->now < until[CN_FILTER_JOINS] && h.type == CN_WIRE_JOIN) ||
+	       (u->sim->now < until[CN_FILTER_TOKENS] && h.type == CN_WIRE_TOKEN);
 }
 
 static void lose_on_path(
@@ -137,7 +170,7 @@ static void stop_daemon(struct cn_untidy *u, uint32_t idx, cn_ns length)
 	struct cn_node *n = u->sim->node[idx];
 
 	if (cn_node_runs(n)) {
-		u->struck_at = u->sim->now;
+		strike(u, idx, idx, length);
 		cn_node_leave(n);
 		pass(u, u->sim->opt.interval / 10);
 	}
@@ -295,17 +328,19 @@ static void play_outages(struct cn_untidy *u)
 
 /* What a seed means. */
 
-static uint32_t draw_nodes(struct cn_untidy *u)
+static uint32_t draw_nodes(struct cn_untidy *u, uint64_t seed)
 {
 	if (u->option == CN_UNTIDY_TWO_NODE) {
 		return 2;
+	}
+	if (seed % LARGE_EVERY == 0) {
+		return 2 * (uint32_t)cn_rng_range(&u->rng, 17, CN_VOTES_NODES_MAX / 2);
 	}
 	if (u->option == CN_UNTIDY_DEVICE ||
 		(u->option >= CN_UNTIDY_TIE_LOWEST && u->option <= CN_UNTIDY_TIE_LIST)) {
 		return 2 * (uint32_t)cn_rng_range(&u->rng, 1, 3);
 	}
-	return (uint32_t)cn_rng_range(
-		&u->rng, 3, cn_rng_chance(&u->rng, CN_PPM / 4) ? CN_VOTES_NODES_MAX : 5);
+	return (uint32_t)cn_rng_range(&u->rng, 3, cn_rng_chance(&u->rng, CN_PPM / 4) ? 7 : 5);
 }
 
 static void draw_votes(struct cn_untidy *u, const struct cn_sim_options *o)
@@ -338,8 +373,19 @@ static void draw_options(struct cn_untidy *u, uint64_t seed, const struct cn_dir
 	static const cn_ns timeouts[] = {CN_SEC(1), CN_SEC(3), CN_SEC(10)};
 	cn_ns hop = CN_US(20) + cn_rng_scale(&u->rng, CN_US(300));
 	cn_ns token = timeouts[cn_rng_below(&u->rng, CN_ARRAY_LEN(timeouts))];
-	uint32_t n_nodes = directed != NULL ? directed->n_nodes : draw_nodes(u);
+	uint32_t n_nodes = directed != NULL ? directed->n_nodes : draw_nodes(u, seed);
+	struct cn_rng site = cn_rng_init(seed, 31);
+	uint64_t roll = cn_rng_below(&site, 6);
 
+	if (directed == NULL && roll == 0) {
+		token = LATENCY_TOKEN;
+		hop /= 2;
+		u->marks[CN_SEEN_LATENCY]++;
+	} else if (directed == NULL && roll == 1) {
+		hop = cn_rng_range(&site, CN_MS(1), cn_ns_min(token / 10, INTERVAL_MAX) / 40);
+		u->marks[CN_SEEN_DISTANT]++;
+	}
+	u->marks[CN_SEEN_LARGE] += n_nodes > 32;
 	cn_lasting_options(n_nodes, token, hop, (struct cn_lasting){0}, o);
 	o->seed = seed;
 	o->interval = cn_ns_min(token / 10, INTERVAL_MAX);
@@ -347,7 +393,7 @@ static void draw_options(struct cn_untidy *u, uint64_t seed, const struct cn_dir
 	o->steady = false;
 	o->faults = 1u << CN_FAULT_PAUSE;
 	o->jitter = cn_rng_below(&u->rng, hop);
-	o->plane_delay = cn_rng_below(&u->rng, hop);
+	o->plane_delay = cn_rng_below(&u->rng, cn_ns_min(hop, CN_US(320)));
 	o->unicast = cn_rng_chance(&u->rng, CN_PPM * 3 / 4);
 	o->seqno_unchanged = 3; /* an idle ring that turns costs events, and shows nothing */
 	o->end = CN_NEVER;
@@ -356,7 +402,13 @@ static void draw_options(struct cn_untidy *u, uint64_t seed, const struct cn_dir
 	o->load_budget = 100;
 	o->load_max = 2000;
 	o->n_clients = 1;
-	if (cn_rng_chance(&u->rng, CN_PPM / 8)) { /* a written consensus is part of the silence */
+	if (token == LATENCY_TOKEN) {
+		o->token = token + (n_nodes - 2) * CN_MS(650);
+		o->consensus = o->token * 6 / 5;
+		o->retransmit = CN_MS(30);
+		o->hold = CN_MS(14);
+	} else if (cn_rng_chance(
+			   &u->rng, CN_PPM / 8)) { /* a written consensus is part of the silence */
 		o->consensus = token * 6 / 11;
 	}
 	if (o->unicast && cn_rng_chance(&u->rng, CN_PPM / 4)) { /* the faults hit all links */

@@ -10,7 +10,7 @@
  *
  *   Q1  a node keeps quorum for at most 1.5 heartbeat intervals, and the time to form a ring, after
  *       others have gained it without that node. Not counted is the time in which the node does not
- *       run, or synchronises a ring with those others
+ *       run, or synchronises a ring with those others. Their restart adds a timeout
  *   Q2  a node does not lose quorum while it is in a sound set that has the votes, unless another
  *       set gets the quorum. A directed play may name nodes that keep it in any case
  *   Q3  where all faults are one node's, no other node is left out
@@ -24,6 +24,8 @@
 #include "tests/sim/knet/knet_net.h"
 #include "tests/sim/quorum/votes.h"
 #include "tests/sim/sim.h"
+
+struct cn_detector;
 
 /** Which faults a run has. */
 enum cn_untidy_kind {
@@ -51,14 +53,46 @@ enum cn_untidy_option {
 	CN_UNTIDY_OPTION_N
 };
 
+/** What the report counts. Those after LARGE are the exemptions, each a limit of the manual. */
+#define CN_UNTIDY_MARKS(X)                                                                         \
+	X(OVERLAP, "nodes that had quorum when a ring without them got it")                        \
+	X(OUTVOTED, "nodes of a sound set that gave way to a ring with quorum")                    \
+	X(LATENCY, "runs with the latency profile")                                                \
+	X(DISTANT, "runs with hops of a millisecond or more")                                      \
+	X(LARGE, "runs with more than 32 nodes")                                                   \
+	X(RESTARTED, "Q1 allows a timeout more: the grantors had restarted")                       \
+	X(MERGED, "Q1 does not count: the two sides had installed one ring")                       \
+	X(RIVAL_BROKEN, "Q2 excuses: a fault broke the set that the node gave way to")             \
+	X(RIVAL_LEFT, "Q2 excuses: a fault of other nodes made that set change its choice")        \
+	X(ACCUSED, "Q2 excuses: a consensus timeout on a faulty path blamed a sound node")         \
+	X(UNVOTED, "Q2 excuses: the chosen set did not get the device's vote")                     \
+	X(LOWERED_LATE, "Q2 excuses: last_man_standing had not lowered the quorum on all members") \
+	X(TIE_UNKNOWN, "Q2 excuses: the tie breaker was not the first listed, or had no quorum")   \
+	X(MISJUDGED, "Q3 excuses: the lossy node's other paths looked sound")                      \
+	X(WITHDREW, "Q3 excuses: a minority withdrew before its ring had formed")
+
+#define CN_UNTIDY_MARK(name, text) CN_SEEN_##name,
+enum cn_untidy_mark { CN_UNTIDY_MARKS(CN_UNTIDY_MARK) CN_SEEN_N };
+
+/** Kinds of packets that a path can lose while it carries the others. */
+enum cn_untidy_filter { CN_FILTER_HEARTBEATS, CN_FILTER_JOINS, CN_FILTER_TOKENS, CN_FILTER_N };
+
 /** What the predicates remember of one node. */
 struct cn_untidy_node {
 	uint64_t outvoted_by; /**< the newest ring that had quorum without it, after its own */
 	cn_ns outvoted_for;   /**< running time for which it has kept quorum since */
-	cn_ns wronged_at;     /**< it lost a quorum that a sound set would have had; 0: no */
-	cn_ns rejoined_at;    /**< it gained quorum in the whole ring, when no fault was left */
-	uint32_t changes;     /**< of its ring since the first fault */
-	cn_ns ringless_for;   /**< time without a ring since the first fault */
+	bool unleased;        /**< that ring has no daemon that the node has shared its own with */
+	bool merged;          /**< the node has since installed a ring with that ring's members */
+	uint64_t rival;     /**< the last set with the votes that was decided on without the node */
+	cn_ns rival_at;     /**< when that decision was last seen */
+	uint32_t needed;    /**< most votes that a member took for a quorum, while its ring ran */
+	bool withdrew;      /**< at some time of the run */
+	cn_ns accused_at;   /**< it was last on the failed list at the other end of a faulty path */
+	cn_ns lost_at;      /**< it last lost quorum */
+	cn_ns wronged_at;   /**< it lost a quorum that a sound set would have had; 0: no */
+	cn_ns rejoined_at;  /**< it gained quorum in the whole ring, when no fault was left */
+	uint32_t changes;   /**< of its ring since the first fault */
+	cn_ns ringless_for; /**< time without a ring since the first fault */
 };
 
 struct cn_untidy {
@@ -67,25 +101,35 @@ struct cn_untidy {
 	enum cn_untidy_kind kind;
 	enum cn_untidy_option option;
 	uint32_t culprit;   /**< index of the node that has all faults, in runs that have one */
-	uint32_t keepers;   /**< a bit for each index of a node that must not lose quorum now */
+	uint64_t keepers;   /**< a bit for each index of a node that must not lose quorum now */
+	uint64_t misjudged; /**< the same for nodes left out for a culprit that looked sound */
 	cn_ns begin, end;   /**< of the faults */
 	cn_ns whole_within; /**< of their end */
 	cn_ns struck_at;    /**< when the last fault began */
 	/** By two indices: from when the path has no fault. By one index twice: the node. */
 	cn_ns sound_from[CN_VOTES_NODES_MAX][CN_VOTES_NODES_MAX];
 	struct cn_untidy_node node[CN_VOTES_NODES_MAX];
-	cn_ns worst_overlap; /**< the longest `outvoted_for` */
+	cn_ns filtered_until[CN_VOTES_NODES_MAX][CN_VOTES_NODES_MAX][CN_FILTER_N];
+	uint64_t *marks; /**< [CN_SEEN_N] */
 	struct cn_votes votes;
 	struct cn_knet_net_conf knet; /**< used by the runs that have knet below Totem */
 };
 
-/** Draws a run and plays it. The result is in u->sim->check. u: zeroed */
+/** Draws a run and plays it. The result is in u->sim->check. u: zeroed but for `marks` */
 void cn_untidy_run(struct cn_untidy *u, uint64_t seed);
 
 /* Faults. Each begins now, and ends after `length`. Nodes are given by index. */
 
 /** One direction of a path loses this percentage of its packets. */
 void cn_untidy_lose(struct cn_untidy *u, uint32_t from, uint32_t to, uint32_t pct, cn_ns length);
+
+/** One direction of a path loses all packets of one kind, as heavy loss can by chance. */
+void cn_untidy_filter(
+	struct cn_untidy *u, uint32_t from, uint32_t to, enum cn_untidy_filter kind, cn_ns length);
+
+/** @return true if a packet that has reached this node is lost in that way. */
+bool cn_untidy_is_filtered(
+	const struct cn_untidy *u, uint32_t to, const uint8_t *data, uint32_t len);
 
 /** The node is not scheduled. */
 void cn_untidy_freeze(struct cn_untidy *u, uint32_t idx, cn_ns length);
@@ -98,6 +142,9 @@ void cn_untidy_kill(struct cn_untidy *u, uint32_t idx, cn_ns length);
 
 /** Watches the run from now on, for Q1 to Q6. */
 void cn_check_quorum_begin(struct cn_untidy *u);
+
+/** The state of a node's detector may have changed. */
+void cn_check_quorum_detector(struct cn_untidy *u, const struct cn_detector *d);
 
 /** The last fault has begun: runs until the ring is whole, or should be. */
 void cn_check_quorum_end(struct cn_untidy *u);

@@ -45,9 +45,6 @@ static void end_window(void *env, uint64_t arg)
 	if (n->up && !voter->syncing && voter->last_man_at != 0 &&
 		n->sim->now >= voter->last_man_at && cn_node_runs(n)) {
 		voter->last_man_at = 0;
-		voter->lowered_late =
-			cn_memb_state(cn_effects_memb(n->effects)) != CN_STATE_OPERATIONAL;
-		voter->unlowered = voter->vote;
 		cn_vote_last_man(&voter->vote);
 		tell_detector(voter, n);
 		cn_node_wake(n, CN_PLANE_DATA);
@@ -101,7 +98,7 @@ void cn_votes_activate(struct cn_votes *v, struct cn_node *n)
 		uint32_t idx = view->id[(i + voter->forming.seq) % view->n] - 1;
 
 		cn_vote_hear(&voter->vote, &v->voter[idx].report);
-		voter->members |= 1u << idx;
+		voter->members |= 1ul << idx;
 	}
 	cn_vote_activate(&voter->vote);
 	voter->syncing = false;
@@ -111,7 +108,6 @@ void cn_votes_activate(struct cn_votes *v, struct cn_node *n)
 	cn_trace_note(&n->sim->trace, n->proc, "has %s", voter->quorate ? "quorum" : "no quorum");
 	tell_detector(voter, n);
 	v->activated(v->env, n->idx, was_quorate);
-	voter->lowered_late = false;
 }
 
 static bool has_member(const struct cn_vote *vote, uint32_t id)
@@ -124,7 +120,7 @@ static bool has_member(const struct cn_vote *vote, uint32_t id)
 	return has;
 }
 
-bool cn_votes_would_have(const struct cn_votes *v, const struct cn_vote *from, uint32_t members)
+bool cn_votes_would_have(const struct cn_votes *v, const struct cn_vote *from, uint64_t members)
 {
 	static struct cn_vote vote;
 	uint32_t ids[CN_VOTES_NODES_MAX];
@@ -137,9 +133,6 @@ bool cn_votes_would_have(const struct cn_votes *v, const struct cn_vote *from, u
 	}
 	vote = *from;
 	vote.conf.wait_for_all = false; /* the node had quorum, so it waits for nobody */
-	/* The detector foresees only the listed tie breaker that had quorum with the node. */
-	vote.conf.list[0] = cn_vote_outlook(from).tie_node;
-	vote.conf.n_list = CN_MIN(vote.conf.n_list, 1u);
 	bool window = cn_vote_view(&vote, ids, n);
 
 	(void)window; /* it would end later */

@@ -11,7 +11,7 @@
 #include "rings/base/time.h"
 
 /** Most nodes of a run with votequorum. */
-#define CN_VOTES_NODES_MAX 7u
+#define CN_VOTES_NODES_MAX 40u
 
 struct cn_node;
 
@@ -23,11 +23,9 @@ struct cn_voter {
 	struct cn_ring_id forming;      /**< the newest ring */
 	bool syncing;                   /**< that ring's view is not in effect yet */
 	cn_ns last_man_at;              /**< the window of last_man_standing ends; 0: none runs */
-	struct cn_vote unlowered;       /**< as it was before that window ended */
-	bool lowered_late;              /**< that window ended after the ring had */
 	cn_ns started_at, activated_at; /**< of its daemon, and of the view in effect */
 	uint64_t ring_seq;              /**< of the view in effect */
-	uint32_t members;               /**< of the view in effect; bits of indices */
+	uint64_t members;               /**< of the view in effect; bits of indices */
 	bool quorate;                   /**< as clients were last told */
 };
 
@@ -52,6 +50,6 @@ void cn_votes_view(struct cn_votes *v, struct cn_node *n, struct cn_ring_id ring
 void cn_votes_activate(struct cn_votes *v, struct cn_node *n);
 
 /** @return true if a node in the state `from` would have quorum in a view of `members`. */
-bool cn_votes_would_have(const struct cn_votes *v, const struct cn_vote *from, uint32_t members);
+bool cn_votes_would_have(const struct cn_votes *v, const struct cn_vote *from, uint64_t members);
 
 #endif

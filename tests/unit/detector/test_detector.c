@@ -323,6 +323,7 @@ static void a_heartbeat_reports_its_worst_losses(void **state)
 						   .beat = 7,
 						   .needed = 193,
 						   .tentative = true,
+						   .reports_quorum = true,
 						   .ring.seq = (1ull << 40) + 300,
 						   .quorum_seq = 1ull << 40},
 		.n = 40};
@@ -345,7 +346,7 @@ static void a_heartbeat_reports_its_worst_losses(void **state)
 	assert_int_equal(got.path[39].loss_pct, 100);
 	assert_int_equal(got.head.beat, 7);
 	assert_int_equal(got.head.needed, 193);
-	assert_true(got.head.tentative);
+	assert_true(got.head.tentative && got.head.reports_quorum);
 	assert_int_equal(got.head.quorum_seq, 1ull << 40);
 	bytes[len - 1] = 101;
 	assert_int_equal(cn_heartbeat_decode(bytes, len, &got), CN_DROP_FIELD);
@@ -473,23 +474,18 @@ static void a_clean_stop_is_noticed_although_datagrams_are_lost(void **state)
 }
 
 /** Nodes 1 and 2 put node 3 on their failed lists. @return how long node 1 waits for its lease */
-static cn_ns wait_for_failed_node(bool joins_arrive)
+static cn_ns wait_for_failed_node(bool hears_of_it)
 {
 	const uint32_t failed = 3;
-	static struct cn_proposal p;
 	cn_ns begin;
 
 	start_ring_of_three();
-	assert_true(cn_detector_propose(node[1], &p));
-	assert_int_equal(p.n_leased, 2);
+	cut_off = hears_of_it ? 0 : failed;
 	for (uint32_t id = 1; id <= 2; id++) {
 		cn_detector_on_failed_list(node[id], id, &failed, 1, now);
-		if (joins_arrive) {
-			cn_detector_on_failed_list(node[failed], id, &failed, 1, now);
-		}
 	}
-	for (begin = now; p.n_leased == 2 && now < begin + CN_SEC(10); pass(CN_MS(5))) {
-		(void)cn_detector_propose(node[1], &p);
+	for (begin = now; proposed(1) != 2 && now < begin + CN_SEC(10);) {
+		pass(CN_MS(5));
 	}
 	return now - begin;
 }

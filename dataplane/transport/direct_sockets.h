@@ -14,8 +14,11 @@
 
 /** Most sockets of one local address; further destinations share them. */
 #define CN_DIRECT_SOCKETS 16u
-/** Send buffer that each asks for [bytes]. */
-#define CN_DIRECT_SOCKET_BUF (1u << 20)
+/**
+ * Send buffer that each asks for, and the kernel doubles [bytes]. In a plain FIFO the token waits
+ * behind that: 20 ms for each destination at 100 Mbit/s.
+ */
+#define CN_DIRECT_SOCKET_BUF (128u << 10)
 
 /** The sockets of one local address. Zeroed: none is open. */
 struct cn_direct_sockets {

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Checks the models of durable replicas (durable.pml, founding.pml) exhaustively with spin, and
-shows that they lose an acknowledged write without each of their rules."""
+"""Checks the models of durable replicas (durable.pml, founding.pml, direct.pml) exhaustively with
+spin, and shows that without each of their rules a write is lost or repeated, or a read is stale."""
 
 import argparse
 import os
@@ -18,11 +18,13 @@ GROWS = "FIRST_SET=3 CHANGES=1 WRITES=0 LOG_MAX=4"
 SHRINKS = "CHANGES=2 WRITES=0 LOST_DISKS=0 LOG_MAX=4"
 # A created group of one grows, and then a disk falls back.
 CREATED = "RISING_EPOCHS FIRST_SET=1 CHANGES=1 LOST_DISKS=0 ELECTIONS=2 LOG_MAX=4"
+DIRECT_GROWS = "DIRECT FIRST_SET=1 CHANGES=2 WRITES=1"
+DIRECT_READS = "DIRECT READS=1 WRITES=1"
 SHORT = ("", "ELECTIONS=2 CHANGES=2 LOG_MAX=4", "ELECTIONS=2 " + GROWS,
          "RISING_EPOCHS CHANGES=1 WRITES=0", "FOUNDING", CREATED + " REBOOTS=1",
-         CREATED + " BACKUPS=1")
+         CREATED + " BACKUPS=1", "DIRECT", "DIRECT OLD=4", DIRECT_GROWS, DIRECT_READS)
 LONG = (GROWS, "LOG_MAX=4 WRITES=2", "CHANGES=1 WRITES=0 LOG_MAX=4", SHRINKS,
-        "RISING_EPOCHS LOST_DISKS=0 BACKUPS=1")
+        "RISING_EPOCHS LOST_DISKS=0 BACKUPS=1", DIRECT_READS + " CHANGES=1")
 
 # Each rule, and bounds within which its absence shows.
 RULES = {
@@ -49,12 +51,22 @@ RULES = {
     "ALL_FOUNDERS": "FOUNDING",
     "EMPTY_FOUNDERS": "FOUNDING",
     "KNOWN_VOTERS": "FOUNDING",
+    "NEW_FORMAT": "DIRECT OLD=4",
+    "END_AT_PROMISE": "DIRECT",
+    "NEXT_SUBMISSION": "DIRECT",
+    "NEXT_MESSAGE": "DIRECT",
+    "EPOCH_OF_MESSAGE": "DIRECT",
+    "SET_OF_POSITION": DIRECT_GROWS,
+    "COMMIT_UP_TO_HEAD": DIRECT_GROWS,
+    "READ_AT_HEAD": DIRECT_READS,
+    "READ_ECHO": DIRECT_READS,
 }
 
 
 def search(settings, optimize):
     """Explores every state, or up to the first error. Returns the error or None, and the count."""
-    model = os.path.join(FOLDER, "founding.pml" if "FOUNDING" in settings else "durable.pml")
+    name = next((m for m in ("founding", "direct") if m.upper() in settings.split()), "durable")
+    model = os.path.join(FOLDER, name + ".pml")
     with tempfile.TemporaryDirectory() as folder:
         def run(*command):
             return subprocess.run(command, cwd=folder, check=True, text=True,
@@ -87,7 +99,7 @@ def main():
     for rule in args.only or RULES:
         error, states = search(f"WITHOUT_{rule} {RULES[rule]}", "-O0")
         lost = error is not None and re.match(r"assertion violated \(+acknowledged", error)
-        print(f"without {rule}: {'loses a write' if lost else f'FAILED: {error}'}; {states} states",
+        print(f"without {rule}: {'unsafe' if lost else f'FAILED: {error}'}; {states} states",
               flush=True)
         failed |= not lost
     return int(failed)

@@ -57,6 +57,8 @@ static void add(void *env, const struct cn_known_replica *known)
 		(struct cn_status_replica_health){.sync_ns = CN_MAX(r->sync_ns, r->wait_ns),
 			.skew_ns = r->skew_ns,
 			.warning = r->warning,
+			.sequencer = r->sequencer,
+			.mode = r->mode,
 			.caveat = r->caveat,
 			.is_known = r->clock_ns != 0};
 	all->replica[all->n++] = (struct cn_status_replica){.reported_ns = known->reported_at,

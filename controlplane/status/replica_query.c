@@ -176,6 +176,28 @@ uint32_t cn_replica_query_copies(const struct cn_status *s, const struct cn_repl
 	return namer != NULL ? copies_in_set(s, g, namer, filter) : 0;
 }
 
+const char *cn_replica_query_mode_name(enum cn_replica_mode mode)
+{
+	return mode == CN_MODE_DIRECT ? "direct" : mode == CN_MODE_ORDERED ? "ordered" : "none";
+}
+
+static void find_mode(const struct cn_status *s, struct cn_replica_group *g)
+{
+	uint64_t latest = 0;
+
+	for (const struct cn_status_replica *r = g->begin; r < g->end; r++) {
+		const struct cn_status_replica_health *health = cn_replica_query_health(s, r);
+
+		if (r->durable != 0 && r->reported_ns > latest &&
+			cn_replica_query_condition(s, r) == CN_REPLICA_IS_READY) {
+			latest = r->reported_ns;
+			/* Release 0.3.0 names no mode. */
+			g->mode = health->mode == CN_MODE_DIRECT ? CN_MODE_DIRECT : CN_MODE_ORDERED;
+			g->sequencer = health->sequencer;
+		}
+	}
+}
+
 static void sum_up(const struct cn_status *s, struct cn_replica_group *g)
 {
 	const struct cn_status_replica *namer = worst_namer(s, g, (struct cn_replica_filter){0});
@@ -215,5 +237,6 @@ bool cn_replica_query_next(const struct cn_status *s, struct cn_replica_group *g
 		.begin = all + begin,
 		.end = all + end};
 	sum_up(s, g);
+	find_mode(s, g);
 	return true;
 }

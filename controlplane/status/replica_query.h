@@ -31,11 +31,13 @@ struct cn_replica_group {
 		*voters;   /**< [replicas] their ids, zero before it has begun; NULL in memory */
 	uint32_t majority; /**< of those */
 	uint32_t n_copies; /**< that respond, and can be part of a majority */
-	uint32_t n_unreported; /**< of which nothing is known */
-	bool refuses_writes;   /**< for certain, whatever the unreported ones do */
-	bool is_split;         /**< two histories work under its name */
-	uint64_t index;        /**< the highest that any has reported */
-	uint64_t rollbacks;    /**< likewise */
+	uint32_t n_unreported;     /**< of which nothing is known */
+	bool refuses_writes;       /**< for certain, whatever the unreported ones do */
+	bool is_split;             /**< two histories work under its name */
+	uint64_t index;            /**< the highest that any has reported */
+	uint64_t rollbacks;        /**< likewise */
+	enum cn_replica_mode mode; /**< by the latest report of a ready durable replica */
+	uint32_t sequencer;        /**< likewise */
 };
 
 /** Which replicas count as copies, besides having to say so. All zero: those that respond. */
@@ -92,6 +94,9 @@ const struct cn_status_replica_health *cn_replica_query_health(
 
 /** @return the warning of a replica that responds; a later release may have others. @role any */
 uint32_t cn_replica_query_warning(const struct cn_status *s, const struct cn_status_replica *r);
+
+/** @return a mode's word in JSON. @role any */
+const char *cn_replica_query_mode_name(enum cn_replica_mode mode);
 
 /** @return a warning's word in findings and JSON. @role any */
 const char *cn_replica_query_warning_name(uint32_t warning);

@@ -40,6 +40,8 @@ struct cn_status_replica_health {
 	uint64_t sync_ns; /**< of the last sync, or of the open request if that is longer */
 	int64_t skew_ns;
 	uint32_t warning;
+	uint32_t sequencer;
+	uint32_t mode;
 	uint16_t caveat;
 	uint16_t is_known;
 };

@@ -34,6 +34,8 @@ static void put_extension(struct cn_wr *w, const struct cn_replica_report *r)
 	put_u64(w, r->wait_ns);
 	put_u32(w, r->warning);
 	cn_wr_u8(w, r->caveat);
+	cn_wr_u8(w, r->mode);
+	put_u32(w, r->sequencer);
 }
 
 static void get_extension(struct cn_rd *rd, struct cn_replica_report *r)
@@ -50,6 +52,8 @@ static void get_extension(struct cn_rd *rd, struct cn_replica_report *r)
 	r->wait_ns = cn_rd_u64(rd);
 	r->warning = cn_rd_u32(rd);
 	r->caveat = cn_rd_u8(rd);
+	r->mode = cn_rd_u8(rd);
+	r->sequencer = cn_rd_u32(rd);
 }
 
 size_t cn_replica_report_encode(const struct cn_replica_report *r, uint8_t *dst)

@@ -47,6 +47,13 @@ enum cn_replica_warning {
 	CN_WARNING_N
 };
 
+/** Who orders the writes of a durable group. The numbers travel. */
+enum cn_replica_mode {
+	CN_MODE_NONE = 0,    /**< the replica is in no epoch */
+	CN_MODE_ORDERED = 1, /**< the ring */
+	CN_MODE_DIRECT = 2   /**< one replica, the sequencer */
+};
+
 /** Zero what does not apply. */
 struct cn_replica_report {
 	uint64_t ring;       /**< of the replica's last view */
@@ -78,6 +85,8 @@ struct cn_replica_report {
 	cn_ns wait_ns;                 /**< that its disk has spent on the open request */
 	uint32_t warning;              /**< enum cn_replica_warning, which `why` explains */
 	uint8_t caveat;                /**< enum cn_fs_caveat, of its directory */
+	uint8_t mode;                  /**< enum cn_replica_mode */
+	uint32_t sequencer;            /**< that replica's id, or 0 */
 };
 
 /**

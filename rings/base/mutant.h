@@ -162,6 +162,27 @@
 	X(durable_digests_at_once, "a digest is taken before its entry is applied") \
 	X(durable_any_digest_wins, "a digest needs no majority") \
 	X(durable_restart_acquits, "a replica that differs loses its verdict by a restart") \
+	X(direct_tail_unprobed, "a lost last datagram is not looked for") \
+	X(direct_loss_ignored, "loss does not shrink a stream's window") \
+	X(direct_fills_queues, "a stream's window ignores the rate of its link") \
+	X(direct_drops_uncommitted, "the sequencer overwrites what is not committed") \
+	X(direct_waits_for_all, "the sequencer waits for its slowest follower") \
+	X(direct_any_submission, "the sequencer takes a submission out of turn") \
+	X(direct_any_serial, "a follower numbers a message behind a gap") \
+	X(direct_any_epoch, "a follower takes another epoch's stream") \
+	X(direct_early_is_dropped, "a message that overtakes its election is dropped") \
+	X(direct_position_without_set, "a follower that skips keeps its set") \
+	X(direct_read_unrepeated, "a read that was skipped is not asked again") \
+	X(direct_evicts_unlogged, "the cache drops entries that the log lacks") \
+	X(direct_beside_old_replica, "epochs are direct beside release 0.3.0") \
+	X(direct_failed_sequencer_stays, "a sequencer that failed is named again") \
+	X(direct_never_resigns, "a sequencer stays without a working disk") \
+	X(direct_never_takes_over, "the sequencer does not follow the writer") \
+	X(direct_never_throttles, "writers on full links leave a returning voter no room") \
+	X(direct_throttles_for_good, "a voter that cannot catch up slows the writers") \
+	X(direct_never_suspects, "a silent sequencer is not deposed") \
+	X(direct_transfer_unseen, "others do not see that a replica catches up") \
+	X(direct_check_by_ring, "a check takes its entry from the ring's order") \
 	X(durable_slow_is_copy, "a replica that does not keep up counts as a copy") \
 	X(durable_change_unproven, "the set changes to one whose disks take no writes") \
 	X(durable_fixed_timeouts, "timeouts ignore how long the disks take") \

@@ -22,10 +22,22 @@ class Upgraded(Ledgers):
     def __init__(self, args, **options):
         super().__init__(args, kind=args.old.kind(),
                          options={"size": 65536, "retention": 1, **options})
+        self.libraries = {}
         self.program = args.old.compile(
             f"{args.source}/tests/integration/ledger.c",
             ["libcoronet-node", "libcoronet", "libcorosync_common"], "-O1", f"-I{args.source}",
             f"{args.source}/apps/examples/console.c")
+
+    def environment(self, node):
+        return super().environment(node) | self.libraries
+
+    def try_old_library(self, tree):
+        """A replica of 0.3.0 joins a direct epoch, on today's daemon, and leaves again."""
+        for self.libraries, mode in (({"LD_LIBRARY_PATH": tree.libdir}, "ordered"), ({}, "direct")):
+            self.kill(3)
+            self.start(3)
+            self.whole()
+            self.wait_mode(mode)
 
     def fill(self):
         """Waits until each directory has a snapshot, and a log behind it."""
@@ -67,6 +79,10 @@ def node_by_node(args, **options):
             group.whole()
             if node == 2 and args.old.name == "0.3.0":
                 group.check_beside_0_3_0()
+                group.wait_mode("ordered")
+        group.wait_mode("direct")
+        if args.old.name == "0.3.0":
+            group.try_old_library(args.old)
         group.crash(*group.nodes)
         group.start()
         group.whole()

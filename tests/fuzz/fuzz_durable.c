@@ -62,7 +62,9 @@ static void disturb_group(void)
 {
 	static const uint8_t write[200];
 
+	cn_bed_datagram_max = input[2] >= CN_DURABLE_CHECK ? CN_BED_DATAGRAM : 0;
 	cn_bed_open(2);
+	bed.limits.sequenced = 2 * bed.limits.stream;
 	bed.limits.window = bed.limits.cache = 1u << 20;
 	bed.limits.log_min = 14000;
 	/* The group's id has the time of its founding, and the corpus names that id. */
@@ -103,7 +105,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 			disturb_comparison(m.digest.request.nonce);
 		}
 		disturb_group();
-	} else if ((cn_durable_record_decode(input, size, &record) && size == sizeof record) ||
+	} else if ((cn_durable_record_decode(input, size, &record) && size <= sizeof record) ||
 		   (cn_replica_report_decode(input, size, &report) && report.clock_ns != 0)) {
 		disturb_group();
 	}

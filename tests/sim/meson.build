@@ -76,6 +76,13 @@ test('sim_store', sim_store, env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeou
 sim_durable = executable('sim_durable', 'durable/admin.c', 'durable/disk.c', 'durable/link.c',
   'durable/compare.c', 'durable/ending.c', 'durable/operator.c', 'durable/reports.c',
   'durable/main.c', 'durable/program.c', 'durable/run.c', 'durable/strikes.c', 'seeds.c',
-  link_args: '-Wl,--wrap=cn_observe_conf,--wrap=cn_observe_event',
+  'durable/datagrams.c',
+  link_args: ['-Wl,--wrap=cn_observe_conf,--wrap=cn_observe_event',
+    '-Wl,--wrap=cn_direct_put,--wrap=cn_direct_unicast,--wrap=cn_durable_history_tick'],
   dependencies: [dep_sim, dep_durable, dep_simfs, dep_coronet_status])
 test('sim_durable', sim_durable, env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 3600)
+
+test('sim_groups', executable('sim_groups', 'scale/sim_groups.c',
+    link_args: '-Wl,--wrap=cn_observe_event',
+    dependencies: [dep_sim, dep_durable, dep_simfs, dep_assert_abort]),
+  env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 120)

@@ -28,8 +28,9 @@ PLAYS = {"M": "sim_narrow", "K": "sim_knet", "N": "sim_links", "S": "sim_store",
          "G": "sim_scale", "T": "sim_token_loss"}
 # Predicates of the swarms for replicas and for quorum.
 SWARMS = {"Q": "sim_quorum", "R": "sim_replica", "D": "sim_durable"}
-# Its directed plays stand in MUTANTS by their names, in place of a predicate.
+# Their directed plays stand in MUTANTS by their names, in place of a predicate.
 EDGES = "tests/unit/durable/test_durable_edges"
+DIRECT = "tests/unit/durable/test_durable_direct"
 
 # name in mutant.h: the predicate that must be among those violated
 MUTANTS = {
@@ -148,8 +149,8 @@ MUTANTS = {
     "voters_unsynced": "S8",
     "one_state_copy": "S2",
     "snapshot_unsynced": "S2",
-    "durable_transitional_adds": "D2",
-    "durable_write_any_epoch": "D3",
+    "durable_transitional_adds": "nothing_is_numbered_in_a_transitional_configuration",
+    "durable_write_any_epoch": "a_write_that_is_ordered_behind_its_epoch_is_ignored",
     "durable_never_resends": "D5",
     "durable_resends_early": "D3",
     "durable_resends_blindly": "D3",
@@ -197,6 +198,27 @@ MUTANTS = {
     "durable_own_clock": "D10",
     "durable_twin_by_clock": "a_clone_ends_whatever_its_clock",
     "durable_holds_any_log": "the_log_that_is_held_for_a_peer_has_a_bound",
+    "direct_tail_unprobed": "a_lost_tail_is_retransmitted",
+    "direct_loss_ignored": "a_short_queue_drops_little",
+    "direct_fills_queues": "a_full_link_queues_little",
+    "direct_drops_uncommitted": "the_sequencer_keeps_what_is_not_committed",
+    "direct_waits_for_all": "D14",
+    "direct_any_submission": "a_submission_is_ordered_once",
+    "direct_any_serial": "nothing_is_numbered_behind_a_gap",
+    "direct_any_epoch": "an_earlier_epochs_message_is_not_numbered",
+    "direct_early_is_dropped": "a_message_waits_for_its_election",
+    "direct_position_without_set": "a_follower_that_skips_learns_the_set",
+    "direct_read_unrepeated": "a_follower_that_skips_completes_its_write_and_read",
+    "direct_evicts_unlogged": "a_slow_disk_gets_each_entry_once",
+    "direct_beside_old_replica": "epochs_are_ordered_while_an_old_replica_runs",
+    "direct_failed_sequencer_stays": "a_hung_sequencer_is_replaced",
+    "direct_never_resigns": "a_sequencer_resigns",
+    "direct_never_takes_over": "the_sequencer_follows_a_sole_writer",
+    "direct_never_throttles": "catching_up_ends_on_full_links",
+    "direct_throttles_for_good": "a_voter_that_cannot_catch_up_is_left_behind",
+    "direct_never_suspects": "a_hung_sequencer_is_replaced",
+    "direct_transfer_unseen": "a_paced_transfer_causes_no_election",
+    "direct_check_by_ring": "a_check_takes_its_entry_from_the_sequencer",
     "admits_singly": "G1",
     "rows_whole": "G3",
     "heartbeats_unpaced": "G5",
@@ -241,7 +263,7 @@ def build(path):
         setup.append("--reconfigure")
     ninja = ["ninja", "-C", path, "-j", str(JOBS), "tests/sim/sim_swarm", "tests/sim/sim_run",
              "tests/sim/sim_dassert", "tests/sim/sim_replica", "tests/sim/sim_durable",
-             "tests/sim/sim_narrow", "tests/sim/sim_token_loss", EDGES,
+             "tests/sim/sim_narrow", "tests/sim/sim_token_loss", EDGES, DIRECT,
              "tests/sim/sim_knet", "tests/sim/sim_links", "tests/sim/sim_quorum",
              "tests/sim/sim_store", "tests/sim/sim_scale"]
     for step in (setup, ninja, [os.path.join(path, "tests", "sim", "sim_dassert")]):
@@ -295,7 +317,8 @@ def judge(sound, path, name, first_seeds):
     """Whether the fault was caught, and a line about where. Notes a new seed in first_seeds."""
     predicate = MUTANTS[name]
     if predicate.islower():
-        out = call([os.path.join(path, EDGES), name, predicate])[1]
+        program = DIRECT if name.startswith("direct_") else EDGES
+        out = call([os.path.join(path, program), name, predicate])[1]
         return f"[  FAILED  ] {predicate}" in out, predicate
     if predicate[0] in PLAYS:
         out = call([os.path.join(path, "tests", "sim", PLAYS[predicate[0]]), "--mutant", name])[1]

@@ -47,6 +47,11 @@ static void print_heading(const struct cn_status *s, const struct cn_replica_gro
 		(void)fprintf(out, "%s %u", i == 0 ? "; voters" : "",
 			s->replicas.voter[voter->voters_at + i]);
 	}
+	if (g->mode == CN_MODE_DIRECT) {
+		(void)fprintf(out, "; direct, sequencer %u", g->sequencer);
+	} else if (g->mode == CN_MODE_ORDERED) {
+		(void)fputs("; ordered by the ring", out);
+	}
 	(void)fprintf(out, "%s%s%s\n", g->is_split ? "; TWO HISTORIES" : "",
 		g->refuses_writes ? "; REFUSES WRITES" : "",
 		g->rollbacks != 0 ? "; HAS ROLLED BACK" : "");
@@ -221,6 +226,10 @@ static json_t *group_json(const struct cn_status *s, const struct cn_replica_gro
 	cn_json_set_number(entry, "copies", g->n_copies);
 	json_object_set_new(entry, "refuses_writes", json_boolean(g->refuses_writes));
 	cn_json_set_number(entry, "rollbacks", g->rollbacks);
+	if (g->durable) {
+		cn_json_set_string(entry, "mode", cn_replica_query_mode_name(g->mode));
+		cn_json_set_number(entry, "sequencer", g->sequencer);
+	}
 	for (const struct cn_status_replica *r = g->begin; r < g->end; r++) {
 		json_array_append_new(replicas, replica_json(s, g, r));
 	}

@@ -12,7 +12,7 @@ struct family {
 	const char *help;
 };
 
-enum { SIZE, MAJORITY, COPIES, UNKNOWN, REFUSES, ROLLBACKS, N_OF_GROUP };
+enum { SIZE, MAJORITY, COPIES, UNKNOWN, REFUSES, ROLLBACKS, DIRECT, SEQUENCER, N_OF_GROUP };
 
 static const struct family of_group[N_OF_GROUP] = {
 	[SIZE] = {"group_replicas", "Replicas that the group has when all run."},
@@ -22,6 +22,8 @@ static const struct family of_group[N_OF_GROUP] = {
 	[REFUSES] = {"group_refuses_writes", "1 if the group cannot acknowledge a write."},
 	[ROLLBACKS] = {"group_rollbacks",
 		"Times that its running replicas saw the group go on from an older state."},
+	[DIRECT] = {"group_direct", "1 if a sequencer orders the writes, and not the ring."},
+	[SEQUENCER] = {"group_sequencer", "Id of the replica that orders the writes, or 0."},
 };
 
 /** Those from DISK on exist for durable replicas only, and from SYNC on since release 0.4.0. */
@@ -46,7 +48,9 @@ static void print_group(const struct cn_replica_group *g, unsigned family, FILE 
 		[COPIES] = g->n_copies,
 		[UNKNOWN] = g->n_unreported,
 		[REFUSES] = g->refuses_writes,
-		[ROLLBACKS] = g->rollbacks};
+		[ROLLBACKS] = g->rollbacks,
+		[DIRECT] = g->mode == CN_MODE_DIRECT,
+		[SEQUENCER] = g->sequencer};
 
 	cn_exposition_sample(out, of_group[family].name,
 		(const struct cn_label[]){{"group", g->name}, {0}}, (double)values[family]);

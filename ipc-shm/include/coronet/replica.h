@@ -146,6 +146,11 @@ struct coronet_replica_config {
 	 * cannot.
 	 */
 	bool (*digest)(void *context, uint64_t part, uint64_t *digest, uint64_t *next);
+	/**
+	 * The most that a durable replica fetches while it catches up [bytes/s]; 0: what its link
+	 * allows. At least 1,000,000. Below the group's rate of writes it may never arrive.
+	 */
+	uint64_t catch_up_rate;
 };
 
 /**

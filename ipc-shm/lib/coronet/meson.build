@@ -3,7 +3,7 @@
 group_core = files('group.c', 'group_descriptor.c', 'group_large.c', 'group_layer.c',
   'group_poll.c', 'group_table.c', 'group_view.c')
 libcoronet = shared_library('coronet',
-  'coronet.c',
+  'alarm.c', 'coronet.c',
   group_core,
   'group_daemon.c',
   'group_node.c',

@@ -10,6 +10,8 @@
 #define DEFAULT_BACKLOG    ((size_t)64 << 20)
 #define DEFAULT_RETENTION  ((uint64_t)64 << 20)
 #define DEFAULT_TIMEOUT_MS 10000u
+/** Any slower, and the pause after one message would look like a stall [bytes/s]. */
+#define CATCH_UP_RATE_MIN 1000000u
 /** Between two attempts to join again. */
 #define REJOIN_INTERVAL CN_MS(10)
 /** The size of the settings in programs that were built against 0.2.0 and 0.3.0 [bytes]. */
@@ -92,12 +94,16 @@ static const char *fault_of(const struct coronet_replica_config *c)
 		       "digest() are optional.";
 	}
 	if (c->directory == NULL) {
-		return c->no_sync || c->own_state || c->id != 0
-			       ? "`id`, `no_sync` and `own_state` need a `directory`."
+		return c->no_sync || c->own_state || c->id != 0 || c->catch_up_rate != 0
+			       ? "`id`, `no_sync`, `catch_up_rate` and `own_state` need a "
+				 "`directory`."
 			       : NULL;
 	}
 	if (c->directory[0] == '\0') {
 		return "`directory` is an empty string.";
+	}
+	if (c->catch_up_rate != 0 && c->catch_up_rate < CATCH_UP_RATE_MIN) {
+		return "`catch_up_rate` must be 0, or at least 1000000 bytes a second.";
 	}
 	if (c->bootstrap) {
 		return "`bootstrap` does not go with a `directory`: a new durable group begins "
@@ -309,7 +315,6 @@ static cs_error_t turn(struct cn_replica_base *r, size_t *ret_n, cn_ns *ret_slee
 	}
 	now = cn_clock_now();
 	r->polling = true;
-	r->resting = false;
 	for (size_t i = 0; i < *ret_n; i++) {
 		r->kind->event(r, &events[i], now);
 	}
@@ -369,9 +374,6 @@ CN_PUBLIC cs_error_t coronet_replica_poll(coronet_group_t group, int timeout_ms,
 			err = CS_OK;
 		} else if (err == CS_OK || err == CS_ERR_LIBRARY) {
 			err = turn(r, &n_events, &sleep);
-		}
-		if (err == CS_OK) {
-			r->resting = n_events == 0 && r->group->watched;
 		}
 	}
 	if (n != NULL) {

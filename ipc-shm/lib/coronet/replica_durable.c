@@ -3,6 +3,7 @@
  * A durable replica: gives the protocol of ipc-shm/replication/consensus a group, a directory with
  * its disk thread, a wall clock and memory.
  */
+#include "ipc-shm/lib/coronet/alarm.h"
 #include "ipc-shm/lib/coronet/replica_kind.h"
 #include "ipc-shm/replication/disk_log/disk_thread.h"
 #include "ipc-shm/replication/disk_log/fs_caveat.h"
@@ -29,7 +30,9 @@ struct replica {
 	struct cn_replica_base base;
 	struct cn_durable *protocol; /**< a mapping of its own; NULL: not made yet */
 	struct cn_disk_thread *disk;
-	int dir_fd; /**< for the free space, wherever the program changes to; -1: none */
+	struct cn_alarm alarm;
+	cn_ns tick_at; /**< the next tick is due */
+	int dir_fd;    /**< for the free space, wherever the program changes to; -1: none */
 	char name[CORONET_NAME_MAX + 1];
 	char path[];
 };
@@ -47,6 +50,25 @@ static bool host_send(void *env, const void *head, size_t head_len, const void *
 
 	return cn_replica_send_parts(r->base.group, CN_DURABLE_KIND, CORONET_AGREED,
 		(struct cn_replica_part[]){{head, head_len}, {body, len}});
+}
+
+static size_t host_datagram_max(void *env)
+{
+	return cn_group_direct_max(((const struct replica *)env)->base.group);
+}
+
+static bool host_send_datagram(void *env, const struct cn_durable_packet *p)
+{
+	const struct replica *r = env;
+
+	return cn_group_send_direct(r->base.group, p->to, p->n_to,
+		&(struct cn_group_datagram){
+			.head = p->head, .head_len = p->head_len, .body = p->body, .len = p->len});
+}
+
+static void host_flush(void *env)
+{
+	cn_group_flush_direct(((const struct replica *)env)->base.group);
 }
 
 static void host_publish(void *env, const void *record, size_t len)
@@ -89,6 +111,9 @@ static void event(struct cn_replica_base *r, const struct coronet_event *e, cn_n
 	case CN_GROUP_EVENT_KIND + CN_DURABLE_KIND:
 		cn_durable_message(d, e->sender, e->data, e->len);
 		break;
+	case CN_GROUP_EVENT_DIRECT:
+		cn_durable_datagram(d, e->sender, e->data, e->len);
+		break;
 	case CN_GROUP_EVENT_PROGRESS:
 		cn_durable_progress(d, e->sender, e->data, e->len);
 		break;
@@ -111,22 +136,24 @@ static void event(struct cn_replica_base *r, const struct coronet_event *e, cn_n
 
 static cn_ns tick(struct cn_replica_base *base, cn_ns now, size_t *n)
 {
-	const struct replica *r = (const struct replica *)base;
+	struct replica *r = (struct replica *)base;
 	struct cn_store_request *request;
-	cn_ns next;
 
 	while ((request = cn_disk_thread_take(r->disk)) != NULL) {
 		cn_durable_complete(r->protocol, request);
 		++*n;
 	}
-	next = cn_durable_tick(r->protocol, now);
-	*n += *n == 0 && next <= now; /* an event loop must not sleep on work that is left */
-	return next;
+	r->tick_at = cn_durable_tick(r->protocol, now);
+	*n += *n == 0 && r->tick_at <= now; /* an event loop must not sleep on work that is left */
+	return r->tick_at;
 }
 
-static bool arm(struct cn_replica_base *r)
+static bool arm(struct cn_replica_base *base)
 {
-	return cn_disk_thread_arm(((struct replica *)r)->disk);
+	struct replica *r = (struct replica *)base;
+
+	cn_alarm_set(&r->alarm, r->tick_at);
+	return cn_disk_thread_arm(r->disk);
 }
 
 static void detach(struct cn_replica_base *r)
@@ -144,9 +171,23 @@ static cs_error_t final_error(const struct cn_replica_base *r)
 	return cn_durable_error(protocol_of(r));
 }
 
+/** A write or a read needs a tick, and the thread that polls may be asleep. */
+static cs_error_t request_tick(struct cn_replica_base *base, cs_error_t err)
+{
+	struct replica *r = (struct replica *)base;
+
+	if (err == CS_OK && !base->polling) {
+		r->tick_at = 0;
+		if (base->group->watched) {
+			cn_disk_thread_wake(r->disk);
+		}
+	}
+	return err;
+}
+
 static cs_error_t take_write(struct cn_replica_base *r, const void *data, size_t len, uint64_t *ret)
 {
-	return cn_durable_write(protocol_of(r), data, len, ret);
+	return request_tick(r, cn_durable_write(protocol_of(r), data, len, ret));
 }
 
 static void describe(const struct cn_replica_base *r, struct cn_durable_status *ret)
@@ -171,20 +212,13 @@ static void destroy(struct cn_replica_base *base)
 	if (r->dir_fd >= 0) {
 		(void)close(r->dir_fd); /* nothing to flush */
 	}
+	cn_alarm_close(&r->alarm);
 	free(r);
 }
 
-cs_error_t cn_replica_durable_read(struct cn_replica_base *base, uint64_t *ret_number)
+cs_error_t cn_replica_durable_read(struct cn_replica_base *r, uint64_t *ret_number)
 {
-	const struct replica *r = (const struct replica *)base;
-	cs_error_t err = cn_durable_read(r->protocol, ret_number);
-
-	if (err == CS_OK && base->resting) {
-		/* Only a tick sends the question, and the thread that polls may be asleep. */
-		base->resting = false;
-		cn_disk_thread_wake(r->disk);
-	}
-	return err;
+	return request_tick(r, cn_durable_read(protocol_of(r), ret_number));
 }
 
 cs_error_t cn_replica_durable_stored(struct cn_replica_base *r, uint64_t index)
@@ -233,10 +267,15 @@ static cs_error_t open_protocol(struct replica *r)
 		.default_id = r->base.group->link.self.node,
 		.env = r,
 		.send = host_send,
+		.datagram_max = host_datagram_max,
+		.send_datagram = host_send_datagram,
+		.flush = host_flush,
 		.publish = host_publish,
 		.submit = host_submit,
 		.clock = host_clock,
-		.wall_clock = host_wall_clock};
+		.wall_clock = host_wall_clock,
+		.allocate = malloc,
+		.release = free};
 	void *memory;
 
 	if (getentropy(&host.incarnation, sizeof host.incarnation) != 0) {
@@ -244,6 +283,10 @@ static cs_error_t open_protocol(struct replica *r)
 			"The kernel gives no random numbers: %m.");
 	}
 	host.incarnation |= 1;
+	if (!cn_alarm_open(&r->alarm, cn_disk_thread_fd(r->disk))) {
+		return cn_replica_refuse(
+			r->base.group, CS_ERR_NO_RESOURCES, "The replica gets no timer: %m.");
+	}
 	/* The buffers are rings, so writes would otherwise fault each page in, one by one. */
 	memory = mmap(NULL, cn_durable_size(&host.limits), PROT_READ | PROT_WRITE,
 		MAP_PRIVATE | MAP_ANONYMOUS | MAP_POPULATE, -1, 0);
@@ -261,14 +304,15 @@ static cs_error_t prepare_group(const struct replica *r)
 {
 	struct cn_group *g = r->base.group;
 	cs_error_t err = cn_group_options(g, CN_GROUP_BOUNDARIES | CN_GROUP_PROGRESS |
-						     CN_GROUP_NO_BACKPRESSURE | CN_GROUP_REPORTS);
+						     CN_GROUP_NO_BACKPRESSURE | CN_GROUP_REPORTS |
+						     CN_GROUP_DIRECT);
 
 	if (err == CS_ERR_NOT_SUPPORTED) {
 		return cn_replica_refuse(g, err,
 			"The daemon of this node is too old for durable replicas. Upgrade it, and "
 			"restart it.");
 	}
-	return err == CS_OK ? cn_group_watch(g, cn_disk_thread_fd(r->disk)) : err;
+	return err == CS_OK ? cn_group_watch(g, r->alarm.fd) : err;
 }
 
 cs_error_t cn_replica_durable_open(struct cn_group *g, const struct coronet_replica_config *config,
@@ -299,6 +343,7 @@ cs_error_t cn_replica_durable_open(struct cn_group *g, const struct coronet_repl
 	/* A real-time thread does not yield to the threads that it waits for. */
 	r->base.busy_poll = sched_getscheduler(0) == SCHED_OTHER ? BUSY_POLL : 0;
 	r->dir_fd = -1;
+	r->alarm = CN_ALARM_CLOSED;
 	err = open_directory(r);
 	err = err == CS_OK ? open_protocol(r) : err;
 	err = err == CS_OK ? prepare_group(r) : err;

@@ -26,7 +26,6 @@ struct cn_replica_base {
 	struct cn_group *group;               /**< NULL once a callback has left it */
 	struct coronet_replica_config config; /**< with its defaults filled in */
 	bool polling;                         /**< callbacks may be running */
-	bool resting;                         /**< the caller may be asleep on the descriptor */
 	bool detached;                        /**< it has lost its membership */
 	cn_ns rejoin_at;                      /**< while detached: the next attempt */
 	cs_error_t rejoin_error;              /**< while detached: of the last attempt */

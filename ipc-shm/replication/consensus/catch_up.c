@@ -3,7 +3,7 @@
  * Brings the log in line with an epoch's history: finds the last entry that they share, has the
  * rest removed, and fetches from a peer what the cache does not hold. Checksums are chained, so if
  * the history's next entry follows one of the log, all up to that one are equal. One request is
- * open at a time, which paces the traffic by the ring, the donor and the own disk.
+ * open at a time, which paces the traffic by the network, the donor and the own disk.
  *
  * @source Raft's log matching (Ongaro's thesis, 3.5). tests/spin/durable.pml: EQUAL_LOG,
  *   KEEPING_EQUAL_ENTRIES
@@ -145,7 +145,11 @@ static void take(struct cn_durable *d, const struct cn_durable_msg *m)
 		const struct cn_entry *e = (const void *)(m->data + at);
 		struct cn_entry *copy;
 
-		if (!cn_entry_follows(e, &c->fetched_last) || e->index > d->history.head.index) {
+		if (e->index > d->history.head.index) {
+			return; /* the donor has more of the sequencer's stream, maybe with another
+				   set */
+		}
+		if (!cn_entry_follows(e, &c->fetched_last)) {
 			if (at == 0) {
 				cn_durable_mismatch(d);
 			}
@@ -163,6 +167,18 @@ static void take(struct cn_durable *d, const struct cn_durable_msg *m)
 	}
 }
 
+void cn_durable_pace_catch_up(struct cn_durable *d, size_t len)
+{
+	struct cn_durable_catch_up *c = &d->catch_up;
+
+	if (d->config.catch_up_rate != 0) {
+		const cn_ns cost = CN_SEC(len) / d->config.catch_up_rate;
+
+		/* The time of the transfer itself counts towards the pause. */
+		c->paced_until = CN_MAX(c->paced_until + cost, d->now);
+	}
+}
+
 void cn_durable_on_entries(struct cn_durable *d, const struct cn_durable_msg *m)
 {
 	struct cn_durable_catch_up *c = &d->catch_up;
@@ -175,6 +191,7 @@ void cn_durable_on_entries(struct cn_durable *d, const struct cn_durable_msg *m)
 		return;
 	}
 	c->asked = 0;
+	cn_durable_pace_catch_up(d, m->len);
 	c->backoff -= c->backoff != 0 && !c->repeated;
 	if (m->fetch.index != fetch_point(d)->index + 1) {
 		return;
@@ -250,7 +267,8 @@ void cn_durable_catch_up_tick(struct cn_durable *d)
 	if (d->receiver.wanted && d->receiver.pull.min_index > fetch_point(d)->index) {
 		return;
 	}
-	if (c->match == CN_MATCH_PROBING || (c->match == CN_MATCH_EQUAL && lacks_entries(d))) {
+	if (c->match == CN_MATCH_PROBING || (c->match == CN_MATCH_EQUAL && lacks_entries(d) &&
+						    cn_durable_reached(d, c->paced_until))) {
 		ask(d);
 	}
 }

@@ -41,6 +41,7 @@ struct cn_durable {
 	struct cn_durable_group group;
 	struct cn_durable_election election;
 	struct cn_durable_digests digests;
+	struct cn_durable_direct direct;
 };
 
 static inline bool cn_durable_alive(const struct cn_durable *d)
@@ -57,6 +58,23 @@ static inline bool cn_durable_in_epoch(const struct cn_durable *d)
 static inline bool cn_durable_epoch_is(const struct cn_durable *d, uint64_t epoch)
 {
 	return cn_durable_in_epoch(d) && d->election.epoch == epoch;
+}
+
+static inline bool cn_durable_has_datagrams(const struct cn_durable *d)
+{
+	return d->direct.limits.segment != 0;
+}
+
+static inline bool cn_durable_in_direct_epoch(const struct cn_durable *d)
+{
+	return cn_durable_in_epoch(d) && d->election.mode == CN_MODE_DIRECT;
+}
+
+/** This replica is the epoch's sequencer, and has stored its promise. */
+static inline bool cn_durable_sequences(const struct cn_durable *d)
+{
+	return cn_durable_in_epoch(d) && d->election.sequencer == d->host.incarnation &&
+	       d->election.vote >= CN_VOTE_STORED;
 }
 
 /** The epoch's first entry is committed. */

@@ -14,21 +14,51 @@ static void close_check(struct cn_durable_digests *all, uint32_t idx)
 	memmove(all->open + idx, all->open + idx + 1, (all->n_open - idx) * sizeof *all->open);
 }
 
-void cn_durable_on_check(struct cn_durable *d, const struct cn_durable_msg *m)
+static struct cn_durable_open_check *open_check(
+	struct cn_durable *d, const struct cn_durable_check_request *request)
 {
 	struct cn_durable_digests *all = &d->digests;
 
 	if (all->n_open == CN_DURABLE_CHECKS_MAX) {
 		close_check(all, 0);
 	}
-	all->open[all->n_open++] = (struct cn_durable_open_check){
-		.reply = {.request = m->check,
+	all->open[all->n_open] = (struct cn_durable_open_check){
+		.reply = {.request = *request,
 			.point = d->history.head,
 			.voters = *cn_durable_known_voters(d),
 			.present = cn_durable_present(d),
 			.result = d->config.digest == NULL ? CN_DIGEST_NO_CALLBACK
 				  : cn_durable_in_epoch(d) ? CN_DIGEST_BEHIND
 							   : CN_DIGEST_WAITING}};
+	return &all->open[all->n_open++];
+}
+
+void cn_durable_place_check(struct cn_durable *d, const struct cn_durable_check_request *request)
+{
+	struct cn_durable_digests *all = &d->digests;
+
+	for (uint32_t i = all->n_open; i-- > 0;) {
+		if (all->open[i].place != CN_CHECK_PLACED &&
+			all->open[i].reply.request.nonce == request->nonce) {
+			close_check(all, i);
+		}
+	}
+	open_check(d, request)->place = CN_CHECK_PLACED;
+	all->placed_nonces[all->n_placed++ % CN_DURABLE_CHECKS_MAX] = request->nonce;
+}
+
+void cn_durable_on_check(struct cn_durable *d, const struct cn_durable_msg *m)
+{
+	if (!cn_durable_in_direct_epoch(d) || CN_MUTANT(direct_check_by_ring)) {
+		cn_durable_place_check(d, &m->check);
+		return;
+	}
+	for (uint32_t i = 0; i < CN_MIN(d->digests.n_placed, CN_DURABLE_CHECKS_MAX); i++) {
+		if (d->digests.placed_nonces[i] == m->check.nonce) {
+			return;
+		}
+	}
+	open_check(d, &m->check)->place = CN_CHECK_UNPLACED;
 }
 
 static enum cn_digest_result take(struct cn_durable *d, struct cn_durable_digest *r)
@@ -56,8 +86,13 @@ void cn_durable_take_digests(struct cn_durable *d)
 	for (uint32_t i = 0; i < d->digests.n_open && cn_durable_alive(d); i++) {
 		struct cn_durable_digest *r = &d->digests.open[i].reply;
 
-		if (r->result == CN_DIGEST_BEHIND) {
+		if (r->result != CN_DIGEST_BEHIND) {
+			continue;
+		}
+		if (d->digests.open[i].place == CN_CHECK_PLACED) {
 			r->result = take(d, r);
+		} else if (!cn_durable_epoch_is(d, r->point.epoch)) {
+			r->result = CN_DIGEST_WAITING;
 		}
 	}
 }
@@ -119,6 +154,22 @@ enum cn_durable_difference cn_durable_own_difference(const struct cn_durable *d)
 	return CN_DIFFERENCE_NONE;
 }
 
+/** @return false if this replica is the sequencer, and has yet to order the request */
+static bool submit_check(struct cn_durable *d, struct cn_durable_open_check *c)
+{
+	const struct cn_durable_msg m = {
+		.header = cn_durable_header(d, CN_DURABLE_CHECK), .check = c->reply.request};
+
+	if (c->place != CN_CHECK_UNPLACED || d->election.sequencer != d->host.incarnation ||
+		!cn_durable_epoch_is(d, c->reply.point.epoch)) {
+		return true;
+	}
+	if (cn_direct_submit(d, &m)) {
+		c->place = CN_CHECK_SUBMITTED;
+	}
+	return c->place == CN_CHECK_SUBMITTED;
+}
+
 void cn_durable_digest_tick(struct cn_durable *d)
 {
 	struct cn_durable_digests *all = &d->digests;
@@ -127,6 +178,9 @@ void cn_durable_digest_tick(struct cn_durable *d)
 	for (uint32_t i = all->n_open; i-- > 0;) {
 		struct cn_durable_open_check *c = &all->open[i];
 
+		if (!submit_check(d, c)) {
+			continue;
+		}
 		if (c->sent != c->reply.result &&
 			!cn_durable_send(d, CN_DURABLE_DIGEST,
 				&(struct cn_durable_msg){.digest = c->reply})) {

@@ -14,18 +14,25 @@ struct cn_durable_digests {
 	struct cn_durable_open_check {
 		struct cn_durable_digest reply;
 		uint32_t sent; /**< the last result that was sent, or 0 */
+		/** Its place in the sequencer's order. */
+		enum { CN_CHECK_UNPLACED, CN_CHECK_SUBMITTED, CN_CHECK_PLACED } place;
 	} open[CN_DURABLE_CHECKS_MAX];
+	/** The latest placed requests: the sequencer's copy can overtake the ring's. */
+	uint64_t placed_nonces[CN_DURABLE_CHECKS_MAX];
+	uint32_t n_placed;
 	/** On each replica that has ever differed. */
 	struct cn_durable_verdict verdicts[CN_DURABLE_VERDICTS_MAX];
 };
 
-/** Notes a request, with the history's head as its entry. @role owner */
+/** Gives a request the history's head as its entry. @role owner */
+void cn_durable_place_check(struct cn_durable *d, const struct cn_durable_check_request *request);
+/** Notes a request from the ring; in a direct epoch the sequencer has to place it. @role owner */
 void cn_durable_on_check(struct cn_durable *d, const struct cn_durable_msg *m);
 /** Keeps the verdicts of a check, or the later ones among a peer's. @role owner */
 void cn_durable_on_verdicts(struct cn_durable *d, const struct cn_durable_msg *m);
 /** Has the program compute the digests that are due at the last applied entry. @role owner */
 void cn_durable_take_digests(struct cn_durable *d);
-/** The state is being replaced, so the open requests get no digest. @role owner */
+/** Entries are skipped, so the open requests get no digest. @role owner */
 void cn_durable_skip_digests(struct cn_durable *d);
 /** Replies, and repeats the verdicts once in each epoch. @role owner */
 void cn_durable_digest_tick(struct cn_durable *d);

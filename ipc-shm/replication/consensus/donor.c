@@ -61,6 +61,16 @@ static void entries_read(struct cn_durable *d, const struct cn_store_request *r)
 	}
 }
 
+/** The majority may be waiting for the peer, so no replica is to call an election. */
+static void count_served(struct cn_durable *d)
+{
+	if (cn_durable_in_direct_epoch(d)) {
+		d->donor.n_served++;
+		d->election.moved = true;
+		cn_durable_wake(d, d->now);
+	}
+}
+
 static void send_entries(struct cn_durable *d)
 {
 	struct cn_durable_donor *o = &d->donor;
@@ -70,8 +80,13 @@ static void send_entries(struct cn_durable *d)
 	if (o->io.request.result == CN_STORE_OK) {
 		m.len = o->reply.only_one ? cn_entry_size(first->len) : o->io.request.len;
 	}
-	if (!cn_durable_epoch_is(d, o->reply.epoch) || cn_durable_send(d, CN_DURABLE_ENTRIES, &m)) {
+	/* One peer's full stream must not hold up the others; that peer asks again. */
+	if (!cn_durable_epoch_is(d, o->reply.epoch) || cn_durable_send(d, CN_DURABLE_ENTRIES, &m) ||
+		d->election.mode == CN_MODE_DIRECT) {
 		o->reply.to = 0;
+	}
+	if (m.len != 0) {
+		count_served(d);
 	}
 }
 
@@ -181,6 +196,7 @@ static bool send_chunks(struct cn_durable *d)
 		if (!cn_durable_send(d, CN_DURABLE_CHUNK, &m)) {
 			break;
 		}
+		count_served(d);
 		o->chunk.n_before++;
 		p->sent_len += m.len;
 		o->chunk_len = -1;

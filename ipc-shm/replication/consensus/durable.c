@@ -20,7 +20,8 @@ _Static_assert(5 + CN_DURABLE_CHUNKS <= CN_DURABLE_REQUESTS_MAX, "one for each c
 size_t cn_durable_size(const struct cn_durable_limits *limits)
 {
 	return ALIGNED(sizeof(struct cn_durable)) + limits->window + limits->cache + FETCHED_LEN +
-	       4 * ENTRY_BUF + (CN_DURABLE_CHUNKS + 1) * (size_t)CORONET_CHUNK_MAX;
+	       limits->sequenced + limits->stream / 2 + 4 * ENTRY_BUF +
+	       (CN_DURABLE_CHUNKS + 1) * (size_t)CORONET_CHUNK_MAX;
 }
 
 static void *carve(uint8_t **memory, size_t len)
@@ -38,6 +39,7 @@ struct cn_durable *cn_durable_init(void *memory, const struct coronet_replica_co
 
 	cn_assert(host->incarnation != 0 && host->default_id != 0);
 	cn_assert(limits->batch <= CN_ENTRY_SIZE_MAX && 2 * limits->batch <= limits->window);
+	cn_assert(CN_IS_POW2(limits->stream) && CN_IS_POW2(limits->sequenced / limits->stream / 2));
 	cn_assert(!config->own_state || !config->no_sync);
 	memset(d, 0, sizeof *d);
 	d->config = *config;
@@ -46,6 +48,9 @@ struct cn_durable *cn_durable_init(void *memory, const struct coronet_replica_co
 	cn_durable_ring_init(&d->window.ring, carve(&rest, limits->window), limits->window);
 	cn_durable_ring_init(&d->history.cache.ring, carve(&rest, limits->cache), limits->cache);
 	cn_durable_ring_init(&d->catch_up.fetched.ring, carve(&rest, FETCHED_LEN), FETCHED_LEN);
+	d->direct.sequencer.buffer =
+		(struct cn_stream_buffer){carve(&rest, limits->sequenced), limits->sequenced};
+	d->direct.scratch = carve(&rest, limits->stream / 2);
 	d->history.scratch = carve(&rest, ENTRY_BUF);
 	d->catch_up.buf = carve(&rest, ENTRY_BUF);
 	d->donor.buf = carve(&rest, ENTRY_BUF);
@@ -67,6 +72,7 @@ void cn_durable_stop(struct cn_durable *d)
 void cn_durable_fini(struct cn_durable *d)
 {
 	cn_durable_stop(d);
+	cn_durable_detach(d);
 	cn_durable_snapshot_close(d);
 }
 
@@ -112,19 +118,33 @@ bool cn_durable_reached(struct cn_durable *d, cn_ns at)
 	return d->now >= at;
 }
 
+struct cn_durable_header cn_durable_header(const struct cn_durable *d, enum cn_durable_kind kind)
+{
+	struct cn_durable_header header = {.magic = CN_DURABLE_MAGIC,
+		.kind = (uint8_t)kind,
+		.flags = (cn_durable_has_history(d) ? CN_DURABLE_HAS_HISTORY : 0) |
+			 (cn_durable_serving(d) ? CN_DURABLE_SERVING : 0) |
+			 (cn_durable_has_datagrams(d) ? CN_DURABLE_HAS_DATAGRAMS : 0),
+		.id = d->log.state.replica,
+		.incarnation = d->host.incarnation};
+
+	if (cn_durable_established(d)) {
+		memcpy(header.group, d->log.state.group, sizeof header.group);
+	}
+	return header;
+}
+
 bool cn_durable_send(struct cn_durable *d, enum cn_durable_kind kind, struct cn_durable_msg *m)
 {
 	if (!cn_durable_alive(d) || d->group.link == CN_LINK_DETACHED) {
 		return false;
 	}
-	m->header = (struct cn_durable_header){.magic = CN_DURABLE_MAGIC,
-		.kind = (uint8_t)kind,
-		.flags = (cn_durable_has_history(d) ? CN_DURABLE_HAS_HISTORY : 0) |
-			 (cn_durable_serving(d) ? CN_DURABLE_SERVING : 0),
-		.id = d->log.state.replica,
-		.incarnation = d->host.incarnation};
-	if (cn_durable_established(d)) {
-		memcpy(m->header.group, d->log.state.group, sizeof m->header.group);
+	m->header = cn_durable_header(d, kind);
+	if (d->election.mode == CN_MODE_DIRECT && cn_durable_route(kind) == CN_ROUTE_ORDER) {
+		return cn_direct_submit(d, m);
+	}
+	if (d->election.mode == CN_MODE_DIRECT && cn_durable_route(kind) == CN_ROUTE_PEER) {
+		return cn_direct_unicast(d, m->to, 0, m);
 	}
 	if (d->host.send(d->host.env, m, cn_durable_wire_head_len(kind), m->data, m->len)) {
 		return true;
@@ -179,16 +199,10 @@ void cn_durable_refuse(struct cn_durable *d)
 	d->n_refused++;
 }
 
-static void dispatch(struct cn_durable *d, struct coronet_member sender,
-	const struct cn_durable_msg *m, bool new_sender)
+void cn_durable_dispatch(
+	struct cn_durable *d, struct coronet_member sender, const struct cn_durable_msg *m)
 {
 	switch (m->header.kind) {
-	case CN_DURABLE_PROPOSE:
-		cn_durable_on_propose(d, m, new_sender);
-		break;
-	case CN_DURABLE_ANSWER:
-		cn_durable_on_answer(d, m);
-		break;
 	case CN_DURABLE_WRITES:
 		cn_durable_on_writes(d, sender, m);
 		break;
@@ -218,11 +232,28 @@ static void dispatch(struct cn_durable *d, struct coronet_member sender,
 	}
 }
 
+static void on_replica_message(
+	struct cn_durable *d, struct coronet_member sender, const struct cn_durable_msg *m)
+{
+	const enum cn_durable_kind kind = m->header.kind;
+	bool new_sender;
+
+	if (!cn_durable_admit(d, sender, &m->header, &new_sender)) {
+		return;
+	}
+	if (kind == CN_DURABLE_PROPOSE || kind == CN_DURABLE_PROPOSE_DIRECT) {
+		cn_durable_on_propose(d, m, new_sender);
+	} else if (kind == CN_DURABLE_ANSWER) {
+		cn_durable_on_answer(d, m);
+	} else if (d->election.mode != CN_MODE_DIRECT || cn_durable_route(kind) != CN_ROUTE_ORDER) {
+		cn_durable_dispatch(d, sender, m);
+	}
+}
+
 void cn_durable_message(
 	struct cn_durable *d, struct coronet_member sender, const void *data, size_t len)
 {
 	struct cn_durable_msg m;
-	bool new_sender;
 
 	if (!cn_durable_alive(d) || d->log.phase != CN_LOG_OPEN) {
 		return; /* it calls an election once the directory is open */
@@ -235,24 +266,25 @@ void cn_durable_message(
 		cn_durable_on_check(d, &m);
 	} else if (m.header.kind == CN_DURABLE_VERDICTS) {
 		cn_durable_on_verdicts(d, &m);
-	} else if (m.header.kind != CN_DURABLE_DIGEST &&
-		   cn_durable_admit(d, sender, &m.header, &new_sender)) {
-		dispatch(d, sender, &m, new_sender);
+	} else if (m.header.kind != CN_DURABLE_DIGEST) {
+		on_replica_message(d, sender, &m);
 	}
 }
 
 cn_ns cn_durable_tick(struct cn_durable *d, cn_ns now)
 {
 	/*
-	 * What a commit waits for comes first: the append, and the record. The log has a second
-	 * turn for what the later steps have decided.
+	 * What a commit waits for comes first: the order, the append, and the record. The first
+	 * two have a second turn for what the later steps have sent and decided.
 	 */
-	static void (*const steps[])(struct cn_durable *) = {cn_durable_catch_up_tick,
-		cn_durable_log_tick, cn_durable_history_tick, cn_durable_apply_tick,
-		cn_durable_writes_tick, cn_durable_reads_tick, cn_durable_reports_tick,
-		cn_durable_group_tick, cn_durable_election_tick, cn_durable_voters_tick,
+	static void (*const steps[])(struct cn_durable *) = {cn_direct_read_streams,
+		cn_direct_sequencer_tick, cn_durable_catch_up_tick, cn_durable_log_tick,
+		cn_durable_history_tick, cn_durable_apply_tick, cn_durable_writes_tick,
+		cn_durable_reads_tick, cn_durable_reports_tick, cn_durable_group_tick,
+		cn_direct_choice_tick, cn_durable_election_tick, cn_durable_voters_tick,
 		cn_durable_donor_tick, cn_durable_receiver_tick, cn_durable_snapshot_tick,
-		cn_durable_log_tick, cn_durable_health_tick, cn_durable_digest_tick};
+		cn_durable_digest_tick, cn_direct_sequencer_tick, cn_durable_log_tick,
+		cn_durable_health_tick, cn_direct_transmit};
 
 	cn_assert(!d->ticking);
 	d->now = now;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The protocol of durable replicas: Raft's log and Zab's election, with the ring's order in place
- * of a leader. It is sans-I/O. docs/internals/durable.md has the rules and names the files.
+ * The protocol of durable replicas: Raft's log and Zab's election, in the order of a sequencer or
+ * of the ring. It is sans-I/O. docs/internals/durable.md has the rules and names the files.
  *
  * The host passes on events and disk completions, which only change the state, and then calls
  * cn_durable_tick(), which acts on them as one batch. The program's callbacks run in the tick
@@ -11,56 +11,13 @@
 #define CN_DURABLE_H
 
 #include "ipc-shm/proto/replica_report.h"
-#include "ipc-shm/replication/disk_log/request.h"
+#include "ipc-shm/replication/consensus/host.h"
 #include "rings/base/bits.h"
 #include "rings/base/time.h"
 
 #include <coronet/replica.h>
 
-/** The kind of native message that all ordered messages of this protocol have. */
-#define CN_DURABLE_KIND 2u
-/** Disk requests that can be open at once. */
-#define CN_DURABLE_REQUESTS_MAX 16u
-/** Length of a progress record [bytes]. */
-#define CN_DURABLE_RECORD_LEN 48u
-
 struct cn_durable;
-
-/** Sizes and times. libcoronet uses CN_DURABLE_LIMITS; the simulator makes them small. */
-struct cn_durable_limits {
-	size_t window;       /**< own open writes, as entries [bytes]; a power of 2 */
-	size_t cache;        /**< the latest entries in memory [bytes]; a power of 2 */
-	size_t batch;        /**< of one read of the log [bytes]; the longest entry must fit */
-	uint64_t log_min;    /**< log that is applied between two snapshots, at least [bytes] */
-	bool counts_padding; /**< the log counts with its length on disk, not that of its entries */
-	cn_ns first_timeout; /**< for an election without progress; it doubles up to 8 times that */
-};
-
-#define CN_DURABLE_LIMITS                               \
-	((struct cn_durable_limits){.window = 4u << 20, \
-		.cache = 32u << 20,                     \
-		.batch = CN_ENTRY_SIZE_MAX,             \
-		.log_min = 64u << 20,                   \
-		.counts_padding = true,                 \
-		.first_timeout = CN_SEC(1)})
-
-/** What a replica runs on. No operation may call back into the protocol. */
-struct cn_durable_host {
-	struct cn_durable_limits limits;
-	uint64_t incarnation; /**< random and not zero; new for each cn_durable_init() */
-	uint32_t default_id;  /**< if neither config.id nor the directory names one; not zero */
-	void *env;
-	/** Sends head and body as one AGREED message of CN_DURABLE_KIND; false: no room now. */
-	bool (*send)(void *env, const void *head, size_t head_len, const void *body, size_t len);
-	/** Replaces this member's progress record. */
-	void (*publish)(void *env, const void *record, size_t len);
-	/** Queues a request for the store; cn_durable_complete() gives it back. */
-	void (*submit)(void *env, struct cn_store_request *request);
-	/** The time that cn_durable_tick() is given. */
-	cn_ns (*clock)(void *env);
-	/** The time since 1970 [ns]. */
-	uint64_t (*wall_clock)(void *env);
-};
 
 /** Replicas' ids, ascending. */
 struct cn_durable_ids {
@@ -78,6 +35,8 @@ struct cn_durable_counters {
 	uint64_t snapshots_sent;    /**< to peers, whole */
 	uint64_t snapshots_fetched; /**< from peers, whole */
 	uint64_t disk_failures;     /**< requests that met damage or an I/O error */
+	uint64_t retransmits;       /**< datagrams */
+	uint64_t skips;             /**< times that it fell behind the sequencer's buffer */
 };
 
 /** What `coronet replica check` has found out about a replica's state. The numbers travel. */
@@ -115,6 +74,8 @@ struct cn_durable_status {
 	int64_t skew_ns;
 	cn_ns sync_ns, wait_ns;
 	enum cn_replica_warning warning;
+	enum cn_replica_mode mode;
+	uint32_t sequencer;
 };
 
 /** @return the memory that a replica needs [bytes]. @role any */
@@ -142,7 +103,8 @@ struct cn_durable *cn_durable_init(void *memory, const struct coronet_replica_co
  */
 void cn_durable_stop(struct cn_durable *d);
 
-/** Stops the replica, and releases a snapshot of the program's that is open. @role owner */
+/** Stops the replica, and releases its streams and an open snapshot of the program's. @role owner
+ */
 void cn_durable_fini(struct cn_durable *d);
 
 /** It has joined its group as `self`; the next event is its first view. @role owner */
@@ -167,6 +129,10 @@ void cn_durable_regular(struct cn_durable *d);
  * @role owner
  */
 void cn_durable_message(
+	struct cn_durable *d, struct coronet_member sender, const void *data, size_t len);
+
+/** A datagram of another member of the view. Untrusted. @role owner */
+void cn_durable_datagram(
 	struct cn_durable *d, struct coronet_member sender, const void *data, size_t len);
 
 /** Counts a message of another kind. Only a replica's write can enter the log. @role owner */
@@ -200,7 +166,7 @@ cn_ns cn_durable_tick(struct cn_durable *d, cn_ns now);
 cs_error_t cn_durable_error(const struct cn_durable *d);
 
 /**
- * Takes a write. It is sent at once if no own write is on its way through the ring, and else with
+ * Takes a write. It is sent at once if no own write is waiting to be ordered, and else with
  * others at the next tick.
  *
  * @return as coronet_replica_write(), or cn_durable_error()

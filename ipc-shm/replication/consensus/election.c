@@ -51,8 +51,16 @@ void cn_durable_on_propose(struct cn_durable *d, const struct cn_durable_msg *m,
 	struct cn_durable_election *e = &d->election;
 	uint64_t epoch = m->propose.epoch;
 	bool wins = e->phase == CN_ELECTION_NONE || epoch > e->epoch;
+	const bool direct = m->header.kind == CN_DURABLE_PROPOSE_DIRECT;
 
 	if (!cn_durable_note_epoch(d, epoch) || d->group.link != CN_LINK_REGULAR) {
+		return;
+	}
+	/* The proposal was sent in an earlier ring, or its sender does not know this replica yet.
+	 */
+	if (direct && !cn_durable_has_datagrams(d)) {
+		cn_durable_end_epoch(d);
+		cn_durable_call_election(d);
 		return;
 	}
 	/* The sender has not seen the present election, or is in no group and follows its own. */
@@ -68,6 +76,10 @@ void cn_durable_on_propose(struct cn_durable *d, const struct cn_durable_msg *m,
 	e->proposer = m->header.incarnation;
 	e->time_ns = m->propose.time_ns;
 	memcpy(e->group, m->header.group, sizeof e->group);
+	e->mode = direct ? CN_MODE_DIRECT : CN_MODE_ORDERED;
+	e->sequencer = direct ? m->propose.sequencer : 0;
+	e->passed_over = direct ? m->propose.passed_over : 0;
+	d->direct.choice.called = d->direct.choice.volunteers = false;
 	e->n_ballots = 0;
 	e->moved = true;
 	e->due &= epoch <= e->due_above;
@@ -237,7 +249,7 @@ static void propose(struct cn_durable *d)
 		.propose = {.epoch = CN_MAX(e->highest, d->log.state.promise) + 1,
 			.time_ns = cn_durable_epoch_timestamp(d)}};
 
-	if (cn_durable_send(d, CN_DURABLE_PROPOSE, &m)) {
+	if (cn_durable_send(d, cn_direct_propose(d, &m.propose), &m)) {
 		e->highest = m.propose.epoch;
 		e->due = false;
 	}
@@ -252,7 +264,7 @@ static void watch(struct cn_durable *d)
 	struct cn_durable_election *e = &d->election;
 	cn_ns first = d->host.limits.first_timeout;
 	bool open = !cn_durable_serving(d) || d->history.commit < d->history.head.index ||
-		    d->reads.round == CN_ROUND_ORDERED;
+		    d->reads.round == CN_ROUND_ORDERED || d->direct.overtaken;
 	cn_ns allowance = open && e->phase != CN_ELECTION_NONE ? cn_durable_disk_allowance(d) : 0;
 
 	if (cn_durable_serving(d)) {
@@ -278,7 +290,7 @@ static void watch(struct cn_durable *d)
 		e->timeout = cn_ns_min(2 * e->timeout, TIMEOUT_GROWTH * first);
 		e->deadline = d->now + e->timeout;
 		if (!CN_MUTANT(durable_never_times_out)) {
-			cn_durable_call_election(d);
+			cn_direct_depose(d);
 		}
 	}
 	e->moved = false;

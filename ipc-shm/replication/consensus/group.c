@@ -11,6 +11,9 @@ void cn_durable_attach(struct cn_durable *d, struct coronet_member self)
 
 void cn_durable_detach(struct cn_durable *d)
 {
+	for (uint32_t i = 0; i < d->group.n_peers; i++) {
+		cn_direct_disconnect(d, &d->group.peers[i]);
+	}
 	d->group.link = CN_LINK_DETACHED;
 	d->group.n_peers = d->group.n_members = d->reports.n = 0;
 	d->reports.echo_ns = 0;
@@ -30,6 +33,7 @@ void cn_durable_transitional(struct cn_durable *d)
 void cn_durable_regular(struct cn_durable *d)
 {
 	d->group.link = CN_LINK_REGULAR;
+	cn_direct_configure(d);
 	cn_durable_end_epoch(d);
 	cn_durable_call_election(d);
 }
@@ -50,7 +54,9 @@ void cn_durable_view(struct cn_durable *d, const struct coronet_view *view)
 	uint32_t n = 0;
 
 	for (uint32_t i = 0; i < g->n_peers; i++) {
-		if (!cn_durable_has_left(view, g->peers[i].member)) {
+		if (cn_durable_has_left(view, g->peers[i].member)) {
+			cn_direct_disconnect(d, &g->peers[i]);
+		} else {
 			g->peers[n++] = g->peers[i];
 		}
 	}
@@ -90,12 +96,15 @@ static struct cn_durable_peer *enter(
 		g->n_peers++;
 	} else if (p->id == id && p->incarnation == incarnation) {
 		return p;
+	} else {
+		cn_direct_disconnect(d, p);
 	}
 	*p = (struct cn_durable_peer){.member = member, .id = id, .incarnation = incarnation};
+	cn_direct_connect(d, p);
 	return p;
 }
 
-static bool is_foreign(const struct cn_durable *d, const struct cn_durable_header *header)
+bool cn_durable_is_foreign(const struct cn_durable *d, const struct cn_durable_header *header)
 {
 	return cn_durable_is_group(header->group) && cn_durable_established(d) &&
 	       !cn_durable_same_group(header->group, d->log.state.group);
@@ -119,9 +128,10 @@ bool cn_durable_admit(struct cn_durable *d, struct coronet_member sender,
 	if (header->incarnation == d->host.incarnation) {
 		return true;
 	}
-	if (is_foreign(d, header)) {
+	if (cn_durable_is_foreign(d, header)) {
 		d->n_refused++;
-		d->group.notice_due |= header->kind == CN_DURABLE_PROPOSE;
+		d->group.notice_due |= header->kind == CN_DURABLE_PROPOSE ||
+				       header->kind == CN_DURABLE_PROPOSE_DIRECT;
 		if (header->flags & CN_DURABLE_SERVING) {
 			d->group.foreign_serves = true;
 			cn_durable_meet_group(d, header->group);
@@ -134,6 +144,7 @@ bool cn_durable_admit(struct cn_durable *d, struct coronet_member sender,
 		*ret_new = !p->spoke;
 		p->spoke = true;
 		p->has_history = (header->flags & CN_DURABLE_HAS_HISTORY) != 0;
+		p->has_datagrams = (header->flags & CN_DURABLE_HAS_DATAGRAMS) != 0;
 	}
 	return true;
 }
@@ -152,9 +163,19 @@ void cn_durable_progress(
 		return; /* of its own earlier membership */
 	}
 	p = enter(d, sender, r.id, r.incarnation);
-	if (p != NULL && cn_durable_note_epoch(d, r.epoch)) {
-		p->record = r;
+	if (p == NULL || r.serial < p->record.serial || !cn_durable_note_epoch(d, r.epoch)) {
+		return;
 	}
+	if (!p->spoke) {
+		p->has_datagrams = (r.flags & CN_RECORD_HAS_DATAGRAMS) != 0;
+	}
+	/* The majority may be waiting for a transfer, or committing by a set beyond our head. */
+	if (cn_durable_in_direct_epoch(d) && r.epoch == d->election.epoch &&
+		!CN_MUTANT(direct_transfer_unseen)) {
+		d->election.moved |= r.n_served != p->record.n_served ||
+				     r.logged > CN_MAX(p->record.logged, d->history.head.index);
+	}
+	p->record = r;
 }
 
 struct cn_durable_peer *cn_durable_peer(struct cn_durable *d, uint64_t incarnation)
@@ -193,10 +214,17 @@ const struct cn_durable_record *cn_durable_record_of(const struct cn_durable *d,
 	return NULL;
 }
 
+/** The first choice is a voter, since others may be far away, and spares the sequencer's link. */
 static uint32_t donor_position(struct cn_durable *d)
 {
 	const struct cn_durable_peer *p = cn_durable_peer(d, d->catch_up.donor);
 
+	for (uint32_t i = 0; p == NULL && i < d->group.n_peers; i++) {
+		if (d->group.peers[i].incarnation != d->election.sequencer &&
+			cn_durable_is_voter(&d->history.voters, d->group.peers[i].id)) {
+			return i;
+		}
+	}
 	return p != NULL ? (uint32_t)(p - d->group.peers) : 0;
 }
 

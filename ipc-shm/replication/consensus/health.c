@@ -80,7 +80,7 @@ void cn_durable_note_callback(struct cn_durable *d, const char *failed)
 
 bool cn_durable_keeps_up(const struct cn_durable *d, uint64_t index)
 {
-	return index >= CN_MIN(d->health.overdue, d->history.commit);
+	return index >= CN_MIN(d->health.overdue, d->history.group_commit);
 }
 
 void cn_durable_health_tick(struct cn_durable *d)
@@ -88,9 +88,9 @@ void cn_durable_health_tick(struct cn_durable *d)
 	struct cn_durable_health *h = &d->health;
 	const cn_ns first = d->host.limits.first_timeout;
 
-	if (h->overdue != d->history.commit && cn_durable_reached(d, h->next_at)) {
+	if (h->overdue != d->history.group_commit && cn_durable_reached(d, h->next_at)) {
 		h->overdue = h->next_overdue;
-		h->next_overdue = d->history.commit;
+		h->next_overdue = d->history.group_commit;
 		h->next_at = d->now + cn_durable_paced(d, first);
 		cn_durable_wake(d, h->next_at);
 	}

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * An epoch's entries: each replica numbers them by the ring's order, publishes how far its log has
- * them, and learns from all records which are committed.
+ * An epoch's entries: each replica numbers them in the order of the sequencer or the ring,
+ * publishes how far its log has them, and learns from all records which are committed.
  *
  * @source Raft's commit rule (Ongaro's thesis, 3.6.2). tests/spin/durable.pml: MAJORITY,
- *   FIRST_ENTRY, SYNC_BEFORE_PUBLISHING
+ *   FIRST_ENTRY, SYNC_BEFORE_PUBLISHING; direct.pml: COMMIT_UP_TO_HEAD
  */
 #include "ipc-shm/replication/consensus/parts.h"
 
@@ -47,6 +47,10 @@ void cn_durable_begin_epoch(
 	d->election.phase = CN_ELECTION_DECIDED;
 	d->election.obstacle = CORONET_REASON_NONE;
 	d->election.moved = true;
+	if (d->election.mode == CN_MODE_DIRECT && d->election.sequencer == 0) {
+		d->election.sequencer = cn_direct_choose(d, voters);
+	}
+	cn_direct_begin_epoch(d);
 	d->counters.elections++;
 	cn_durable_rematch(d);
 	cn_durable_number(d,
@@ -56,6 +60,8 @@ void cn_durable_begin_epoch(
 static void publish(struct cn_durable *d)
 {
 	const struct cn_durable_log *log = &d->log;
+	struct cn_durable_history *h = &d->history;
+	const struct cn_durable_record before = h->published;
 	struct cn_durable_record r = {.magic = CN_DURABLE_MAGIC,
 		.sound = log->state.mark == CN_MARK_NONE && log->stored.mark == CN_MARK_NONE,
 		.id = log->state.replica,
@@ -63,15 +69,28 @@ static void publish(struct cn_durable *d)
 		.epoch = d->election.epoch,
 		.proposer = d->election.proposer,
 		.logged = log->last.index,
-		.n_reads = d->history.n_reads};
+		.n_reads = h->n_reads,
+		.serial = before.serial,
+		.n_served = d->donor.n_served,
+		.flags = (cn_durable_has_datagrams(d) ? CN_RECORD_HAS_DATAGRAMS : 0) |
+			 (cn_durable_sequences(d) ? CN_RECORD_SEQUENCES : 0)};
 
 	cn_assert(log->stored.promise == r.epoch);
 	if (CN_MUTANT(durable_publishes_unsynced) && log->appending &&
 		cn_durable_queue_has(&d->history.cache, r.logged + 1)) {
 		r.logged = d->history.head.index;
 	}
-	if (memcmp(&r, &d->history.published, sizeof r) != 0) {
-		d->history.published = r;
+	if (memcmp(&r, &before, sizeof r) != 0) {
+		r.serial++;
+		h->published = r;
+		cn_direct_announce(d, &before);
+	}
+	/* Every replica waits for the epoch's first entry. */
+	if (h->broadcast != r.serial &&
+		(d->election.mode == CN_MODE_ORDERED || before.epoch != r.epoch ||
+			before.logged <= h->base.index || cn_durable_reached(d, h->broadcast_at))) {
+		h->broadcast = r.serial;
+		h->broadcast_at = d->now + d->host.limits.record_delay;
 		d->host.publish(d->host.env, &r, sizeof r);
 	}
 }
@@ -107,8 +126,9 @@ void cn_durable_history_tick(struct cn_durable *d)
 		(CN_MUTANT(durable_publishes_unmatched) && d->election.vote >= CN_VOTE_STORED)) {
 		publish(d);
 	}
-	/* A record can overtake the messages that it counts, and with them a change of the set. */
 	index = on_majority(d);
+	h->group_commit = CN_MAX(h->commit, index > h->base.index ? index : 0);
+	/* A record can overtake the messages that it counts, and with them a change of the set. */
 	index = CN_MIN(index, h->head.index);
 	/* An earlier epoch's entry can still be replaced, until this epoch's first follows it. */
 	if (index > h->commit && (index > h->base.index || CN_MUTANT(durable_commits_old_epoch))) {

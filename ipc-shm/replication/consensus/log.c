@@ -76,6 +76,7 @@ void cn_durable_disk_failed(struct cn_durable *d)
 	/* Loading again finds out what is left, and sets the mark. */
 	d->log.phase = CN_LOG_UNLOADED;
 	d->log.retry_at = CN_NEVER;
+	d->direct.choice.passed_over = d->host.incarnation;
 	cn_durable_end_epoch(d);
 	cn_durable_rematch(d);
 	cn_durable_receiver_give_up(d);

@@ -15,7 +15,12 @@ void cn_durable_set_text(struct cn_durable *d, const char *text);
 void cn_durable_wake(struct cn_durable *d, cn_ns at);
 /** @return whether the time has come; if not, the tick is repeated then. @role owner */
 bool cn_durable_reached(struct cn_durable *d, cn_ns at);
-/** Fills in the header and sends. @return false: no room; the tick is repeated soon. @role owner */
+/** @return the header of an own message. @role owner */
+struct cn_durable_header cn_durable_header(const struct cn_durable *d, enum cn_durable_kind kind);
+/** Acts on an admitted message of CN_ROUTE_ORDER or CN_ROUTE_PEER. @role owner */
+void cn_durable_dispatch(
+	struct cn_durable *d, struct coronet_member sender, const struct cn_durable_msg *m);
+/** Fills in the header and sends. @return false: no room; try at the next tick. @role owner */
 bool cn_durable_send(struct cn_durable *d, enum cn_durable_kind kind, struct cn_durable_msg *m);
 /** Queues the request of `io`, whose other fields are set. @role owner */
 void cn_durable_submit(struct cn_durable *d, struct cn_durable_io *io, enum cn_store_op op,
@@ -27,6 +32,8 @@ void cn_durable_submit(struct cn_durable *d, struct cn_durable_io *io, enum cn_s
 bool cn_durable_has_left(const struct coronet_view *view, struct coronet_member member);
 /** Ends the replica if a recovery has replaced its group by this one. @role owner */
 void cn_durable_meet_group(struct cn_durable *d, const uint64_t group[2]);
+/** @return whether a message is of another group with the same name. @role owner */
+bool cn_durable_is_foreign(const struct cn_durable *d, const struct cn_durable_header *header);
 /** Notes who has sent a message. @return false if it is to be ignored. @role owner */
 bool cn_durable_admit(struct cn_durable *d, struct coronet_member sender,
 	const struct cn_durable_header *header, bool *ret_new);
@@ -96,6 +103,8 @@ void cn_durable_log_tick(struct cn_durable *d);
 void cn_durable_rematch(struct cn_durable *d);
 /** The history's next entry does not follow a log that seemed to be its prefix. @role owner */
 void cn_durable_mismatch(struct cn_durable *d);
+/** Counts bytes from a donor against `catch_up_rate`. @role owner */
+void cn_durable_pace_catch_up(struct cn_durable *d, size_t len);
 /** Takes what a donor has read. @role owner */
 void cn_durable_on_entries(struct cn_durable *d, const struct cn_durable_msg *m);
 /** Searches, and fetches. @role owner */

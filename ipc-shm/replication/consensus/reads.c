@@ -4,7 +4,7 @@
  * write that was acknowledged before is ordered before it, unless a later epoch has begun; that is
  * ruled out once a majority's records show that they saw the message in this epoch.
  *
- * @source Raft's read index (Ongaro's thesis, 6.4)
+ * @source Raft's read index (Ongaro's thesis, 6.4). tests/spin/direct.pml: READ_AT_HEAD, READ_ECHO
  */
 #include "ipc-shm/replication/consensus/parts.h"
 

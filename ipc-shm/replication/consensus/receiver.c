@@ -62,6 +62,7 @@ void cn_durable_on_chunk(struct cn_durable *d, const struct cn_durable_msg *m)
 	cn_durable_file_add(d, m->data, m->len);
 	r->pull.n_received++;
 	r->bytes += m->len;
+	cn_durable_pace_catch_up(d, m->len);
 	r->heard = true;
 	if (m->len == 0) {
 		r->phase = CN_RECEIVER_IDLE;
@@ -130,7 +131,8 @@ static void go_on(struct cn_durable *d)
 	if (cn_durable_peer(d, r->pull.to) == NULL || cn_durable_reached(d, r->deadline) ||
 		(r->pull.n_received != 0 && d->snapshot.file != CN_FILE_OPEN)) {
 		cn_durable_receiver_give_up(d);
-	} else if (limit >= r->pull.limit + CN_DURABLE_CHUNKS / 2) {
+	} else if (limit >= r->pull.limit + CN_DURABLE_CHUNKS / 2 &&
+		   cn_durable_reached(d, d->catch_up.paced_until)) {
 		(void)pull(d, limit); /* else at the next tick */
 	}
 }

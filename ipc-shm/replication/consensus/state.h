@@ -3,12 +3,10 @@
 #ifndef CN_DURABLE_STATE_H
 #define CN_DURABLE_STATE_H
 
+#include "ipc-shm/replication/consensus/direct/direct.h"
 #include "ipc-shm/replication/consensus/queue.h"
-#include "ipc-shm/replication/consensus/wire.h"
 
-/** Other replicas that are tracked in one view, and answers in one election. */
-#define CN_DURABLE_PEERS_MAX (2 * CN_VOTERS_MAX)
-/** Chunks of a snapshot on their way to the disk, and so also through the ring. */
+/** Chunks of a snapshot on their way to the disk, and so also through the network. */
 #define CN_DURABLE_CHUNKS 4u
 
 /** A request to the store, with the part that its completion goes to. */
@@ -23,8 +21,9 @@ struct cn_durable_peer {
 	struct coronet_member member;
 	uint32_t id;
 	uint64_t incarnation;
-	bool spoke;       /**< an ordered message of it was delivered */
-	bool has_history; /**< by the last of those */
+	bool spoke;         /**< an ordered message of it was delivered */
+	bool has_history;   /**< by the last of those */
+	bool has_datagrams; /**< likewise, or else by its record */
 	struct cn_durable_record record;
 	/* What it has asked of this replica as its donor; `to` is zero once that is served. */
 	struct cn_durable_fetch fetch;
@@ -32,6 +31,7 @@ struct cn_durable_peer {
 	uint64_t hold_index; /**< it needs the log behind this index, */
 	cn_ns hold_until;    /**< unless it is silent until then */
 	uint64_t sent_len;   /**< of the last snapshot that it was sent [bytes] */
+	struct cn_direct_connection connection;
 };
 
 /** group.c */
@@ -61,6 +61,8 @@ struct cn_durable_election {
 	enum { CN_VOTE_NONE, CN_VOTE_DUE, CN_VOTE_STORING, CN_VOTE_STORED, CN_VOTE_SENT } vote;
 	uint64_t epoch, proposer, time_ns; /**< of the winning proposal */
 	uint64_t group[2];                 /**< likewise; zero for the founding of a group */
+	enum cn_replica_mode mode;         /**< likewise */
+	uint64_t sequencer, passed_over;   /**< likewise; the decision fills in the first */
 	uint64_t highest;                  /**< epoch seen anywhere */
 	bool due;                          /**< this replica is to propose, */
 	uint64_t due_above;                /**< unless a higher epoch than this is proposed first */
@@ -80,10 +82,14 @@ struct cn_durable_history {
 	struct cn_log_point head; /**< the last entry that was numbered */
 	struct cn_voters voters;  /**< in force at the head */
 	uint64_t commit;
+	uint64_t group_commit; /**< by the records alone: it may lie beyond the head, and applies
+				  nothing */
 	uint64_t n_reads;
-	struct cn_durable_queue cache;      /**< the latest entries, until they are applied */
-	struct cn_entry *scratch;           /**< for an entry that the cache cannot take */
-	struct cn_durable_record published; /**< zero if it is due again */
+	struct cn_durable_queue cache; /**< the latest entries, until they are applied */
+	struct cn_entry *scratch;      /**< for an entry that the cache cannot take */
+	struct cn_durable_record published;
+	uint64_t broadcast; /**< the serial of the last record that went to all peers */
+	cn_ns broadcast_at; /**< of the next, at the earliest */
 };
 
 /** log.c: the directory. */
@@ -141,6 +147,7 @@ struct cn_durable_catch_up {
 	bool repeated;  /**< it was sent more than once */
 	uint32_t backoff;
 	cn_ns deadline;
+	cn_ns paced_until; /**< by `catch_up_rate`, nothing more is asked for before this */
 	struct cn_durable_queue fetched;
 	struct cn_log_point fetched_last;
 };
@@ -167,6 +174,7 @@ struct cn_durable_donor {
 	uint8_t *chunk_buf;
 	long chunk_len; /**< read but not sent; negative: none */
 	uint64_t limit;
+	uint32_t n_served; /**< messages with entries or chunks */
 };
 
 /** snapshot.c */

@@ -95,6 +95,16 @@ enum coronet_replica_reason cn_durable_reason(const struct cn_durable *d)
 	return CORONET_REASON_ELECTION;
 }
 
+static uint32_t sequencer_id(const struct cn_durable *d)
+{
+	for (uint32_t i = 0; i < d->group.n_peers; i++) {
+		if (d->group.peers[i].incarnation == d->election.sequencer) {
+			return d->group.peers[i].id;
+		}
+	}
+	return d->election.sequencer == d->host.incarnation ? d->log.state.replica : 0;
+}
+
 static void describe_group(const struct cn_durable *d, struct cn_durable_status *ret)
 {
 	const struct cn_voters *voters = cn_durable_known_voters(d);
@@ -114,6 +124,8 @@ static void describe_group(const struct cn_durable *d, struct cn_durable_status 
 		ret->remembered = d->reports.remembered_voters;
 		return;
 	}
+	ret->mode = d->election.mode;
+	ret->sequencer = sequencer_id(d);
 	ret->base.replicas = n_voters_present(d);
 	for (uint32_t i = 0; i < voters->n; i++) {
 		const struct cn_durable_record *r = cn_durable_record_of(d, voters->ids[i]);
@@ -132,7 +144,7 @@ void cn_durable_describe(const struct cn_durable *d, struct cn_durable_status *r
 	bool receiving = d->receiver.phase == CN_RECEIVER_ACTIVE;
 
 	*ret = (struct cn_durable_status){.mark = d->log.state.mark,
-		.lag = d->history.commit - CN_MIN(d->history.commit, a->point.index),
+		.lag = d->history.group_commit - CN_MIN(d->history.group_commit, a->point.index),
 		.committed = d->history.commit,
 		.disk_len = d->log.disk_len,
 		.text = d->text,
@@ -187,7 +199,9 @@ void cn_durable_report(
 		.skew_ns = s->skew_ns,
 		.sync_ns = s->sync_ns,
 		.wait_ns = s->wait_ns,
-		.warning = s->warning};
+		.warning = s->warning,
+		.mode = (uint8_t)s->mode,
+		.sequencer = s->sequencer};
 	memcpy(ret->voters, s->voters.ids, s->voters.n * sizeof *ret->voters);
 }
 
@@ -214,8 +228,11 @@ void cn_durable_check_scalars(const struct cn_durable *d)
 	if (d->election.vote >= CN_VOTE_STORED) {
 		cn_assert(log->stored.promise == d->election.epoch);
 	}
+	cn_assert(!cn_durable_in_epoch(d) ||
+		  (d->election.mode == CN_MODE_DIRECT) == (d->election.sequencer != 0));
+	/* Only a donor's snapshot can be ahead of the sequencer's stream. */
 	if (cn_durable_follows(d)) {
-		cn_assert(log->last.index <= h->head.index);
+		cn_assert(log->last.index <= CN_MAX(h->head.index, log->snapshot.point.index));
 	}
 }
 

@@ -15,7 +15,7 @@ _Static_assert(offsetof(struct cn_durable_msg, propose) == 32, "wire layout");
 size_t cn_durable_wire_head_len(enum cn_durable_kind kind)
 {
 	static const uint16_t lens[CN_DURABLE_N_KINDS] = {
-		[CN_DURABLE_PROPOSE] = sizeof(struct cn_durable_propose),
+		[CN_DURABLE_PROPOSE] = offsetof(struct cn_durable_propose, sequencer),
 		[CN_DURABLE_ANSWER] = sizeof(struct cn_durable_answer),
 		[CN_DURABLE_NOTICE] = 0,
 		[CN_DURABLE_WRITES] = sizeof(struct cn_durable_writes),
@@ -31,9 +31,20 @@ size_t cn_durable_wire_head_len(enum cn_durable_kind kind)
 		[CN_DURABLE_CHECK] = sizeof(struct cn_durable_check_request),
 		[CN_DURABLE_DIGEST] = sizeof(struct cn_durable_digest),
 		[CN_DURABLE_VERDICTS] = 0,
+		[CN_DURABLE_PROPOSE_DIRECT] = sizeof(struct cn_durable_propose),
+		[CN_DURABLE_POSITION] = sizeof(struct cn_durable_position),
 	};
 
 	return sizeof(struct cn_durable_header) + lens[kind];
+}
+
+enum cn_durable_route cn_durable_route(enum cn_durable_kind kind)
+{
+	if (kind >= CN_DURABLE_WRITES && kind <= CN_DURABLE_VOTERS) {
+		return CN_ROUTE_ORDER;
+	}
+	return kind >= CN_DURABLE_FETCH && kind <= CN_DURABLE_CANCEL ? CN_ROUTE_PEER
+								     : CN_ROUTE_RING;
 }
 
 static bool valid_number(uint64_t n)
@@ -134,7 +145,11 @@ static bool valid_body(const struct cn_durable_msg *m)
 	case CN_DURABLE_CHUNK:
 		return m->len <= CORONET_CHUNK_MAX && valid_point(&m->chunk.snapshot.point) &&
 		       valid_voters(&m->chunk.snapshot.voters, 1) && m->chunk.snapshot.flags == 0;
+	case CN_DURABLE_POSITION:
+		return m->len == 0 && valid_point(&m->position.head) &&
+		       valid_voters(&m->position.voters, 1);
 	case CN_DURABLE_PROPOSE:
+	case CN_DURABLE_PROPOSE_DIRECT:
 		return m->len == 0 && valid_number(m->propose.epoch);
 	case CN_DURABLE_ANSWER:
 		return m->len == 0 && valid_answer(&m->answer);
@@ -178,7 +193,9 @@ bool cn_durable_record_decode(const void *data, size_t len, struct cn_durable_re
 {
 	struct cn_rd r = cn_rd_init(data, len, false);
 
-	cn_rd_copy(&r, ret, sizeof *ret);
+	*ret = (struct cn_durable_record){0};
+	cn_rd_copy(&r, ret,
+		len >= sizeof *ret ? sizeof *ret : offsetof(struct cn_durable_record, serial));
 	return ret->magic == CN_DURABLE_MAGIC && ret->id != 0 && ret->incarnation != 0 &&
 	       valid_number(ret->epoch) && ret->logged < CN_DURABLE_NUMBER_END;
 }

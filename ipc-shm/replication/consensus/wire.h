@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The ordered messages and the progress record of durable replicas. A message is a header, the
+ * The messages and the progress record of durable replicas. A message is a header, the
  * struct of its kind, and for four kinds data. The structs have no padding and travel as they are.
  * The log's checksums depend on the byte order, so a replica of the other order is refused.
  */
@@ -14,6 +14,8 @@
 #define CN_DURABLE_MAGIC 0xD701u
 /** Epochs and indexes stay below this, so that adding to them cannot overflow. */
 #define CN_DURABLE_NUMBER_END ((uint64_t)1 << 62)
+/** Other replicas that are tracked in one view, and answers in one election. */
+#define CN_DURABLE_PEERS_MAX (2 * CN_VOTERS_MAX)
 
 enum cn_durable_kind {
 	CN_DURABLE_PROPOSE = 1,
@@ -33,12 +35,22 @@ enum cn_durable_kind {
 	CN_DURABLE_CHECK, /**< from any member, as REQUEST */
 	CN_DURABLE_DIGEST,
 	CN_DURABLE_VERDICTS, /**< from a replica; or with the id 0, and a nonce as incarnation */
+	CN_DURABLE_PROPOSE_DIRECT, /**< release 0.3.0 refuses it, and so stays out of the epoch */
+	CN_DURABLE_POSITION,
 	CN_DURABLE_N_KINDS
 };
 
+/** How a kind travels in a direct epoch. In an ordered one, all take the ring. */
+enum cn_durable_route {
+	CN_ROUTE_RING,
+	CN_ROUTE_ORDER, /**< through the sequencer */
+	CN_ROUTE_PEER   /**< to the replica in its first field */
+};
+
 enum cn_durable_sender_flag {
-	CN_DURABLE_HAS_HISTORY = 1, /**< the sender has entries, or may have had some */
-	CN_DURABLE_SERVING = 2      /**< the sender's epoch has committed its first entry */
+	CN_DURABLE_HAS_HISTORY = 1,  /**< the sender has entries, or may have had some */
+	CN_DURABLE_SERVING = 2,      /**< the sender's epoch has committed its first entry */
+	CN_DURABLE_HAS_DATAGRAMS = 4 /**< the sender can take part in direct epochs */
 };
 
 struct cn_durable_header {
@@ -54,6 +66,9 @@ struct cn_durable_header {
 struct cn_durable_propose {
 	uint64_t epoch;
 	uint64_t time_ns; /**< for the epoch's first entry */
+	/* Incarnations, of PROPOSE_DIRECT only. */
+	uint64_t sequencer;   /**< 0: one of those that answer first, */
+	uint64_t passed_over; /**< if possible not this one */
 };
 
 enum cn_durable_answer_flag {
@@ -98,6 +113,13 @@ struct cn_durable_new_voters {
 	struct cn_voters voters;
 };
 
+/** Where the sequencer's stream stands, for a follower that has missed some of it. */
+struct cn_durable_position {
+	struct cn_log_point head;
+	uint64_t n_reads;
+	struct cn_voters voters;
+};
+
 /** FETCH, and ENTRIES, whose data is the entries from `index` on: none if they are trimmed. */
 struct cn_durable_fetch {
 	uint64_t to; /**< an incarnation */
@@ -131,6 +153,8 @@ struct cn_durable_msg {
 		struct cn_durable_writes writes;
 		struct cn_durable_read read;
 		struct cn_durable_new_voters change;
+		struct cn_durable_position position;
+		uint64_t to; /**< of CN_ROUTE_PEER */
 		struct cn_durable_fetch fetch;
 		struct cn_durable_pull pull;
 		struct cn_durable_chunk chunk;
@@ -143,6 +167,8 @@ struct cn_durable_msg {
 	size_t len;
 };
 
+enum cn_durable_record_flag { CN_RECORD_HAS_DATAGRAMS = 1, CN_RECORD_SEQUENCES = 2 };
+
 /** The sender's log equals the history of `epoch` up to `logged`, and is on its disk. */
 struct cn_durable_record {
 	uint16_t magic;
@@ -153,6 +179,10 @@ struct cn_durable_record {
 	uint64_t proposer; /**< of that epoch; another group may have one of the same number */
 	uint64_t logged;
 	uint64_t n_reads; /**< READ messages of the epoch that it saw before any later promise */
+	/* A record of release 0.3.0 ends here. */
+	uint64_t serial;   /**< records also travel in ACKs, and so overtake each other */
+	uint32_t n_served; /**< messages to peers that catch up; the others do not see those */
+	uint32_t flags;    /**< enum cn_durable_record_flag */
 };
 _Static_assert(sizeof(struct cn_durable_record) == CN_DURABLE_RECORD_LEN, "wire layout");
 
@@ -164,6 +194,9 @@ static inline size_t cn_durable_write_size(uint64_t len)
 
 /** @return how much of a struct cn_durable_msg is sent before the data [bytes]. @role any */
 size_t cn_durable_wire_head_len(enum cn_durable_kind kind);
+
+/** @return how this kind travels. @role any */
+enum cn_durable_route cn_durable_route(enum cn_durable_kind kind);
 
 /**
  * Reads an untrusted message. Its data stays in place, and is known to consist of whole writes or

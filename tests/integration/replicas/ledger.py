@@ -11,6 +11,7 @@
 
 import array
 import fcntl
+import json
 import os
 import signal
 import struct
@@ -60,10 +61,11 @@ class Ledgers:
 
     options: NAME=VALUE of ledger.c for all. disks: each node gets an ext4 of its own, which can
     lose its power or fill up; that needs root. embedded: nodes that run in the replica's process.
+    outsider: the kind of one more node, which has no replica and is not started.
     """
 
     def __init__(self, args, nodes=3, replicas=None, durable=True, disks=False, embedded=(),
-                 rate=500, options=None, kind=None, **cluster):
+                 rate=500, options=None, kind=None, outsider=None, **cluster):
         if disks and not os.access("/dev/loop-control", os.W_OK):
             raise vsrun.NotRun("file systems that lose their power need root, and loop devices")
         self.build, self.durable, self.disks, self.embedded = args.build, durable, disks, embedded
@@ -73,7 +75,8 @@ class Ledgers:
         self.writers = 0
         self.program = os.path.join(self.build, "tests", "integration", "ledger")
         kind = kind or netns.Coronet.of_build(args.build)
-        self.cluster = netns.Cluster({n: kind for n in self.nodes}, **{
+        kinds = {n: kind for n in self.nodes} | ({nodes + 1: outsider} if outsider else {})
+        self.cluster = netns.Cluster(kinds, **{
             "totem": TOTEM, "extra": "" if durable else QUORUM, **cluster})
         self.witness = os.path.join(self.cluster.dir, "witness")
         with open(self.witness, "wb") as f:
@@ -267,6 +270,13 @@ class Ledgers:
         for console in self.running.values():
             console.wait_ready(len(self.running))
         self.working(*self.running)
+
+    def wait_mode(self, mode, **more):
+        """Waits until `coronet groups` shows this mode, and these further keys of the group."""
+        def shown():
+            groups = json.loads(self.coronet(1, "groups", "--json").stdout)["replica_groups"]
+            return groups and {"mode": mode, **more}.items() <= groups[0].items()
+        vsrun.wait_for(shown, 60, f"the group is not {mode} with {more}")
 
     def silent(self, *nodes, seconds=0.5):
         """Failed if one of these replicas acknowledges a write in the next seconds."""

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Durable replicas on real daemons and embedded nodes, under load, through rounds of kills of one,
-two or all, restarts of daemons, partitions, freezes and power failures: no acknowledged write is
-lost, no applied one is taken back, and no read is stale.
+two or all, restarts of daemons, partitions, freezes, power failures and changes of mode: no
+acknowledged write is lost, no applied one is taken back, and no read is stale.
 
 The short form has each kind of fault once. With --full there are 200 rounds in random order, and
 every third fault strikes before the group has recovered from the one before.
@@ -79,10 +79,19 @@ def cut_power(g, dice, nodes, settled):
     g.start(*nodes)
 
 
+def change_mode(g, _dice, _nodes, settled):
+    """Corosync joins the ring, which then has no datagrams, or leaves it."""
+    joins = not g.cluster.alive(4)
+    (g.cluster.start if joins else g.cluster.kill)(4)
+    if settled:
+        g.wait_mode("ordered" if joins else "direct")
+
+
 SHORT = [(kill, 1), (kill, 2), (kill_hosts, 3), (restart_daemons, 1), (restart_daemons, 3),
          (cut_off, 1), (cut_off, 3), (freeze, 1), (freeze_daemons, 1), (lose_packets, 1)]
 BRIEF = [(kill, 1), (kill_hosts, 3), (cut_off, 1), (restart_daemons, 2)]
 POWER = [(cut_power, 1), (cut_power, 2), (cut_power, 3), (cut_power, 3)]
+MODES = [(change_mode, 1), (change_mode, 1)]
 
 
 def rounds(args, plan, more, options=None, **settings):
@@ -113,7 +122,8 @@ def main():
     args = vsrun.arguments(__doc__)
     vsrun.parts(args, [
         ("udpu", lambda a: rounds(a, SHORT, 40)),
-        ("power failures", lambda a: rounds(a, POWER, 200, disks=True)),
+        ("power failures", lambda a: rounds(a, POWER + MODES, 200, disks=True,
+                                            outsider=netns.Corosync())),
         ("own state", lambda a: rounds(a, POWER[1:3], 30, {"own": 1}, disks=True)),
         ("knet with a key", lambda a: rounds(a, BRIEF, 30, transport=netns.Knet(crypto="openssl"))),
         ("af_xdp", lambda a: rounds(a, BRIEF, 30, kind=netns.CoronetXdp.of_build(a.build))),

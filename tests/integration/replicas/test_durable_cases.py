@@ -95,15 +95,36 @@ def two_hang(g):
 
 
 def one_hangs(g):
-    """The others write more than its queue and backlog hold. It is disconnected, and returns."""
+    """The others write more than the sequencer's buffer holds, and a plain member sends more than
+    the replica's backlog does. It is disconnected, and returns."""
     g.freeze(3)
     for node in (1, 2):
         g.running[node].ask("load 2000")
     g.working(1, 2, writes=2500)
     for node in (1, 2):
         g.running[node].ask(f"load {g.rate}")
-    g.freeze(3, on=False)
+    flood = member(g, "--min", "100000", "--max", "100000", "--rate", "200")
     g.cluster.wait_log(3, "[Dd]isconnect")
+    flood.kill()
+    g.freeze(3, on=False)
+
+
+def minority_stalls_the_ring(g):
+    """The sequencer follows the only writer. Writes go on while a frozen daemon has the token, and
+    beside a sequencer that hangs."""
+    for writer in (1, 2):
+        for node in g.nodes:
+            g.running[node].ask(f"load {g.rate if node == writer else 0}")
+        g.wait_mode("direct", sequencer=writer)
+    expect("; direct, sequencer 2\n" in g.coronet(1, "groups").stdout, "no sequencer is shown")
+    g.cluster.pause(3)
+    g.running[1].ask(f"load {g.rate}")
+    g.working(1, 2, writes=200)
+    g.cluster.resume(3)
+    g.running[3].ask(f"load {g.rate}")
+    g.freeze(2)
+    g.working(1, 3)
+    g.freeze(2, on=False)
 
 
 def member(g, *options):
@@ -167,12 +188,15 @@ def bystanders(g):
 
 
 def beside_slow_reader(g):
-    """A replica is killed and started again while a member that does not read holds the group."""
+    """A replica is killed and started again beside a member that does not read."""
     reader = member(g, *SILENT)
     g.working(writes=100)
     reader.send_signal(signal.SIGSTOP)
-    vsrun.wait_for(lambda: time.sleep(0.3) or g.running[2].report()["writes"] == 0, 120,
-                   "the reader does not slow the group")
+    if g.durable:
+        g.working(writes=500)  # these pass the ring by, and with it the reader
+    else:
+        vsrun.wait_for(lambda: time.sleep(0.3) or g.running[2].report()["writes"] == 0, 120,
+                       "the reader does not slow the group")
     g.kill(2)
     g.start(2)
     time.sleep(1)
@@ -224,6 +248,8 @@ def main():
         ("two return empty", case(two_return_empty)),
         ("two hang", case(two_hang)),
         ("one hangs", case(one_hangs, extra=SMALL_BACKLOG, **large)),
+        ("a minority stalls the ring",
+         case(minority_stalls_the_ring, totem={"token": 100000, "token_coefficient": 0})),
         ("bystanders", case(bystanders)),
         ("beside a slow reader", case(beside_slow_reader, extra=SMALL_BACKLOG, **large)),
         ("in memory: a kill after a merge",

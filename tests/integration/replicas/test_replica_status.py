@@ -36,7 +36,8 @@ def start(run):
     members = {n: layerrun.member(run.build, run.cluster, n, "orders") for n in (1, 2, 3)}
     for node, member in members.items():
         member.ask(READY.format(node))
-    says(run, "groups", 0, "Replicas of orders (durable): 3 of 3 copies, 2 needed; voters 1 2 3\n")
+    says(run, "groups", 0, "Replicas of orders (durable): 3 of 3 copies, 2 needed; voters 1 2 3; "
+         "ordered by the ring\n")
     return members
 
 

@@ -197,12 +197,14 @@ void cn_load_command(struct cn_load *l, const struct cn_channel_item *it)
 
 /* What clients ask for. */
 
-static void ask(struct cn_client *c, uint16_t type, uint16_t flags, const void *body, uint32_t len)
+/** @return the request's copy of the body, which is zero if `body` is NULL */
+static uint8_t *ask(
+	struct cn_client *c, uint16_t type, uint16_t flags, const void *body, uint32_t len)
 {
 	struct pending *p = calloc(1, sizeof *p + len + 1u);
 
 	cn_assert(p != NULL);
-	if (len != 0) {
+	if (body != NULL) {
 		memcpy(p->body, body, len);
 	}
 	p->req = (struct cn_request){.type = type, .flags = flags, .len = len, .body = p->body};
@@ -211,6 +213,7 @@ static void ask(struct cn_client *c, uint16_t type, uint16_t flags, const void *
 	cn_list_add_tail(&c->requests, &p->all);
 	c->n_waiting++;
 	cn_node_wake(c->load->node, CN_PLANE_DATA);
+	return p->body;
 }
 
 static void ask_join(struct cn_client *c)
@@ -526,15 +529,24 @@ uint32_t cn_load_join(struct cn_load *l, uint32_t group)
 	return c->pid;
 }
 
-void cn_load_send(struct cn_load *l, uint32_t pid, uint32_t len, bool safe)
+static struct cn_client *client_with(struct cn_load *l, uint32_t pid)
 {
 	struct cn_list *it;
 
 	CN_LIST_FOREACH (it, &l->clients) {
 		if (client_at(it)->pid == pid) {
-			send_message(client_at(it), len, safe);
-			return;
+			return client_at(it);
 		}
 	}
 	cn_never("no such client");
+}
+
+void cn_load_send(struct cn_load *l, uint32_t pid, uint32_t len, bool safe)
+{
+	send_message(client_with(l, pid), len, safe);
+}
+
+uint8_t *cn_load_claim(struct cn_load *l, uint32_t pid, uint32_t len)
+{
+	return ask(client_with(l, pid), CN_REQ_CPG_MCAST, GUARANTEE_AGREED, NULL, len);
 }

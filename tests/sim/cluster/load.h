@@ -44,6 +44,8 @@ uint32_t cn_load_waiting(const struct cn_load *l);
 uint32_t cn_load_join(struct cn_load *l, uint32_t group);
 /** It sends len bytes to its group. */
 void cn_load_send(struct cn_load *l, uint32_t pid, uint32_t len, bool safe);
+/** It sends an AGREED message. @return its len bytes, to be filled in at once */
+uint8_t *cn_load_claim(struct cn_load *l, uint32_t pid, uint32_t len);
 /** @} */
 
 #endif

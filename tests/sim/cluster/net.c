@@ -26,6 +26,7 @@
 struct packet {
 	uint32_t refs;
 	uint32_t len;
+	cn_net_receiver *receiver; /**< NULL: the node */
 	uint8_t data[];
 };
 
@@ -92,6 +93,18 @@ struct flight {
 	uint32_t to;
 };
 
+static void hand_over(void *env, uint64_t arg)
+{
+	struct flight *f = env;
+
+	(void)arg;
+	if (!f->net->sim->closing) {
+		f->p->receiver(f->to, f->p->data, f->p->len);
+	}
+	packet_put(f->p);
+	free(f);
+}
+
 static void arrive(void *env, uint64_t arg)
 {
 	struct flight *f = env;
@@ -99,6 +112,14 @@ static void arrive(void *env, uint64_t arg)
 	uint32_t cap = f->net->sim->opt.rx_queue;
 
 	(void)arg;
+	if (f->p->receiver != NULL && !f->net->sim->closing) {
+		struct cn_sim *s = f->net->sim;
+		const cn_ns cost = cn_cpu_datagram(&s->opt.cpu, f->p->len);
+
+		cn_sim_at(s, s->now + cn_cpu_spend(&s->node[f->to]->cpu, cost, s->now), hand_over,
+			f, 0);
+		return;
+	}
 	if (t == NULL) {
 		packet_put(f->p);
 	} else if (t->n == cap) {
@@ -243,6 +264,20 @@ static void send_copy(struct cn_net *n, uint32_t from, uint32_t to, struct packe
 	}
 }
 
+void cn_net_carry(struct cn_net *n, uint32_t from, uint32_t to, const void *data, uint32_t len,
+	cn_net_receiver *receiver)
+{
+	const struct cn_switch_conf *sw = &n->sim->opt.net_switch;
+	struct packet *p = malloc(sizeof *p + len);
+
+	cn_assert(p != NULL);
+	*p = (struct packet){.refs = 1, .len = len, .receiver = receiver};
+	memcpy(p->data, data, len);
+	send_copy(n, from, to, p,
+		sw->port_mbit != 0 ? cn_switch_ingress(sw, &n->port[from], len, n->sim->now) : 0);
+	packet_put(p);
+}
+
 /* The transport's operations. */
 
 static void op_close(struct cn_transport *t)
@@ -304,8 +339,7 @@ static struct packet *to_packet(const struct cn_frame *f)
 	struct packet *p = malloc(sizeof *p + len);
 
 	cn_assert(p != NULL);
-	p->refs = 1;
-	p->len = len;
+	*p = (struct packet){.refs = 1, .len = len};
 	cn_frame_copy(f, 0, p->data, len);
 	return p;
 }
@@ -513,8 +547,7 @@ void cn_net_forge(struct cn_net *n, uint32_t idx, const void *data, uint32_t len
 	struct packet *p = malloc(sizeof *p + len);
 
 	cn_assert(p != NULL);
-	p->refs = 1;
-	p->len = len;
+	*p = (struct packet){.refs = 1, .len = len};
 	memcpy(p->data, data, len);
 	launch(n, p, idx, n->sim->opt.latency, arrive);
 	packet_put(p);

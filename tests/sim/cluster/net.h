@@ -62,6 +62,15 @@ void cn_net_held(const struct cn_transport *t, const struct cn_tx *tx, uint32_t 
 /** Sends a datagram of knet_net.h to the node with index `to`. The trace does not record it. */
 void cn_net_send_datagram(struct cn_transport *t, uint32_t to, uint8_t *data, uint32_t len);
 
+typedef void cn_net_receiver(uint32_t to, const uint8_t *data, uint32_t len);
+
+/**
+ * Carries a datagram that is not the ring's, from and to these indexes. It meets the same faults,
+ * links and CPUs, and then goes to `receiver`.
+ */
+void cn_net_carry(struct cn_net *n, uint32_t from, uint32_t to, const void *data, uint32_t len,
+	cn_net_receiver *receiver);
+
 /** Moves the oldest packet of a buffer that has one to ret[CN_FRAME_MAX]. @return its length */
 uint32_t cn_net_take_datagram(struct cn_transport *t, uint8_t *ret);
 

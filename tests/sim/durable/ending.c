@@ -134,7 +134,7 @@ static void revive(void)
 {
 	run.donor_hangs = false;
 	for (struct slot *s = run.slots; s < run.slots + run.n_slots; s++) {
-		s->idle_until = 0;
+		s->idle_until = s->loss_ppm = 0;
 		if (s->node->retired) {
 			s->node->retired = false;
 			cn_node_start_at(s->node, run.sim->now);
@@ -206,6 +206,8 @@ void ending_run(void)
 		slow_all_disks();
 	} else if (chance(CN_PPM / 6)) {
 		operator_recover();
+	} else if (chance(CN_PPM / 2)) {
+		datagrams_try_majority();
 	}
 	if (settle_all()) {
 		run.marks[MARK_CONVERGED]++;

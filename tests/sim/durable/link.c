@@ -9,15 +9,13 @@
 #include "tests/sim/cluster/observe.h"
 #include "tests/sim/durable/parts.h"
 
-/** Sends that find the queue full [ppm]. */
-#define QUEUE_FULL_PPM 10000u
-
 /** An event that a process has not read yet. */
 struct event {
 	struct cn_list all;
-	enum kind { MESSAGE, RECORD, REPORT, VIEW, TRANSITIONAL, REGULAR } kind;
+	enum kind { MESSAGE, DATAGRAM, RECORD, REPORT, VIEW, TRANSITIONAL, REGULAR } kind;
 	struct coronet_member sender;
 	uint32_t n_members; /**< of a view, whose data is the members that have left */
+	size_t datagram_max;
 	size_t len;
 	uint64_t data[];
 };
@@ -29,6 +27,7 @@ static struct event *push(struct slot *s, enum kind kind, const void *data, size
 	cn_assert(e != NULL);
 	e->kind = kind;
 	e->len = len;
+	e->datagram_max = kind >= VIEW ? datagrams_of_ring(s) : 0;
 	if (data != NULL) {
 		memcpy(e->data, data, len);
 	}
@@ -43,7 +42,7 @@ void link_push_report(struct slot *s, struct coronet_member sender, const void *
 	push(s, REPORT, data, len)->sender = sender;
 }
 
-static bool is_member(const struct slot *s)
+bool link_is_member(const struct slot *s)
 {
 	return s->pid != 0 && s->node->up && s->node->born == s->born;
 }
@@ -65,7 +64,7 @@ void link_drop(struct slot *s)
 	struct cn_list *it;
 	struct cn_list *tmp;
 
-	if (is_member(s)) {
+	if (link_is_member(s)) {
 		client_of(s)->dead = true;
 		cn_node_wake(s->node, CN_PLANE_DATA);
 	}
@@ -80,7 +79,7 @@ void link_drop(struct slot *s)
 
 void link_keep(struct slot *s)
 {
-	if (s->pid != 0 && !is_member(s)) {
+	if (s->pid != 0 && !link_is_member(s)) {
 		link_drop(s);
 	}
 	if (s->pid == 0 && s->node->up && run.sim->now >= s->node->paused_until) {
@@ -98,7 +97,7 @@ static void note_message(const struct slot *s, const struct event *e)
 {
 	static const char *const kinds[] = {"", "PROPOSE", "ANSWER", "NOTICE", "WRITES", "READ",
 		"VOTERS", "FETCH", "ENTRIES", "PULL", "CHUNK", "CANCEL", "REQUEST", "REPLY",
-		"CHECK", "DIGEST", "VERDICTS"};
+		"CHECK", "DIGEST", "VERDICTS", "PROPOSE_DIRECT", "POSITION"};
 	const uint64_t *fields = e->data + sizeof(struct cn_durable_header) / sizeof(uint64_t);
 	struct cn_durable_msg m;
 
@@ -128,12 +127,21 @@ static void handle(struct slot *s, const struct event *e)
 {
 	const uint64_t head = s->d->history.head.index;
 	const uint64_t n_rollbacks = s->d->n_rollbacks;
+	const enum cn_replica_mode mode = s->d->election.mode;
 
 	s->transitional &= s->d->group.link != CN_LINK_JOINING;
+	if (e->kind == REGULAR || s->d->group.link == CN_LINK_JOINING) {
+		s->datagram_max = e->datagram_max;
+	}
 	switch (e->kind) {
 	case MESSAGE:
+		if (s->is_old && ((const uint8_t *)e->data)[2] == CN_DURABLE_PROPOSE_DIRECT) {
+			break;
+		}
 		cn_durable_message(s->d, e->sender, e->data, e->len);
 		note_message(s, e);
+		run.marks[MARK_MODE_CHANGE] +=
+			s->d->election.mode != mode && s->n_done != s->n_written;
 		compare_message(s, e->data, e->len);
 		if (s->d->n_rollbacks != n_rollbacks) {
 			check_rollback(s);
@@ -143,6 +151,9 @@ static void handle(struct slot *s, const struct event *e)
 			VIOLATE("D2", "replica %u numbers an entry in a transitional configuration",
 				s->node->id);
 		}
+		break;
+	case DATAGRAM:
+		cn_durable_datagram(s->d, e->sender, e->data, e->len);
 		break;
 	case RECORD:
 		cn_durable_progress(s->d, e->sender, e->data, e->len);
@@ -197,17 +208,9 @@ static void check_answer(struct slot *s, const struct cn_durable_answer *a)
 	s->answered = a->epoch;
 }
 
-static void watch_message(struct slot *s, const void *data, size_t len)
+static void watch_message(struct slot *s, struct cn_durable_msg m)
 {
-	struct cn_durable_msg m;
-
-	if (reports_is_one(data, len)) {
-		return;
-	}
-	if (!cn_durable_wire_decode(data, len, &m)) {
-		VIOLATE("D7", "replica %u sends a malformed message of kind %u", s->node->id,
-			m.header.kind);
-	} else if (m.header.kind == CN_DURABLE_VOTERS) {
+	if (m.header.kind == CN_DURABLE_VOTERS) {
 		admin_check(s, &m.change);
 		strikes_aim(s, 2);
 	} else if (m.header.kind == CN_DURABLE_ANSWER) {
@@ -223,30 +226,25 @@ static void watch_message(struct slot *s, const void *data, size_t len)
 bool link_send(void *env, const void *head, size_t head_len, const void *body, size_t len)
 {
 	struct slot *s = env;
-	struct cn_client *c;
-	struct pending *p;
+	uint8_t *data;
+	struct cn_durable_msg m;
 
-	if (!is_member(s) || chance(QUEUE_FULL_PPM)) {
+	if (!link_is_member(s) || run.ring_stalls || chance(QUEUE_FULL_PPM)) {
 		/* A real queue is full of messages that come back as events. */
 		process_wake(s, run.sim->now + run.sim->opt.token / 8);
 		return false;
 	}
-	c = client_of(s);
-	p = calloc(1, sizeof *p + head_len + len);
-	cn_assert(p != NULL);
-	memcpy(p->body, head, head_len);
+	data = memcpy(
+		cn_load_claim(s->node->load, s->pid, (uint32_t)(head_len + len)), head, head_len);
 	if (len != 0) {
-		memcpy(p->body + head_len, body, len);
+		memcpy(data + head_len, body, len);
 	}
-	p->req = (struct cn_request){.type = CN_REQ_CPG_MCAST,
-		.flags = CORONET_AGREED,
-		.len = (uint32_t)(head_len + len),
-		.body = p->body};
-	watch_message(s, p->body, p->req.len);
-	cn_list_init(&p->all);
-	cn_list_add_tail(&c->requests, &p->all);
-	c->n_waiting++;
-	cn_node_wake(s->node, CN_PLANE_DATA);
+	if (cn_durable_wire_decode(data, head_len + len, &m)) {
+		watch_message(s, m);
+	} else if (!reports_is_one(data, head_len + len)) {
+		VIOLATE("D7", "replica %u sends a malformed message of kind %u", s->node->id,
+			m.header.kind);
+	}
 	return true;
 }
 
@@ -260,6 +258,22 @@ static bool sees(const struct slot *s, struct coronet_member member)
 	return false;
 }
 
+void link_push_datagram(struct slot *s, struct coronet_member sender, const void *data, size_t len)
+{
+	/* A daemon drops the datagrams of a reader that hangs. */
+	if (sees(s, sender) && s->told && s->idle_until != CN_NEVER) {
+		push(s, DATAGRAM, data, len)->sender = sender;
+	}
+}
+
+void link_note_record(struct slot *s)
+{
+	if (s->noted_serial != s->d->history.published.serial) {
+		s->noted_serial = s->d->history.published.serial;
+		s->last_serial = ++run.n_records;
+	}
+}
+
 static void carry(struct slot *from, const struct slot *to, cn_ns delay);
 
 static void record_arrives(void *env, uint64_t to_idx)
@@ -269,8 +283,9 @@ static void record_arrives(void *env, uint64_t to_idx)
 	struct coronet_member sender = {from->node->id, from->pid};
 
 	from->underway[to_idx] = false;
-	if (run.sim->closing || !is_member(from) || !is_member(to) || from->record_serial == 0 ||
-		to->seen[from->idx] == from->record_serial || !sees(to, sender)) {
+	if (run.sim->closing || !link_is_member(from) || !link_is_member(to) ||
+		from->record_serial == 0 || to->seen[from->idx] == from->record_serial ||
+		!sees(to, sender)) {
 		return;
 	}
 	if (!from->regular || !to->regular || from->node->ring.seq != to->node->ring.seq ||
@@ -297,7 +312,8 @@ void link_publish(void *env, const void *record, size_t len)
 
 	cn_assert(len == sizeof s->record);
 	memcpy(s->record, record, len);
-	s->record_serial = s->last_serial = ++run.n_records;
+	link_note_record(s);
+	s->record_serial = ++run.n_records;
 	for (uint32_t i = 0; i < run.n_slots; i++) {
 		carry(s, &run.slots[i], run.sim->opt.latency);
 	}
@@ -339,12 +355,33 @@ static void push_view(struct slot *s, const uint8_t *body)
 	}
 }
 
-/* The linker puts these before the hooks of observe.h. */
+/* The linker puts these before the hooks of observe.h, and before the direct routes. */
 
 // NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp)
 __typeof__(cn_observe_conf) __wrap_cn_observe_conf, __real_cn_observe_conf;
 __typeof__(cn_observe_event) __wrap_cn_observe_event;
+__typeof__(cn_direct_put) __wrap_cn_direct_put, __real_cn_direct_put;
+__typeof__(cn_direct_unicast) __wrap_cn_direct_unicast, __real_cn_direct_unicast;
 // NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp)
+
+void __wrap_cn_direct_put(const struct cn_stream_buffer *b, uint64_t *end,
+	struct cn_direct_frame frame, const struct cn_durable_msg *m)
+{
+	struct slot *s = &run.slots[frame.origin.node - 1];
+
+	if (s->d != NULL && b == &s->d->direct.sequencer.buffer &&
+		m->header.incarnation == s->incarnation) {
+		watch_message(s, *m);
+	}
+	__real_cn_direct_put(b, end, frame, m);
+}
+
+bool __wrap_cn_direct_unicast(
+	struct cn_durable *d, uint64_t to, uint64_t serial, const struct cn_durable_msg *m)
+{
+	watch_message(d->host.env, *m);
+	return __real_cn_direct_unicast(d, to, serial, m);
+}
 
 void __wrap_cn_observe_conf(struct cn_node *n, const struct cn_conf_change *c)
 {
@@ -352,7 +389,7 @@ void __wrap_cn_observe_conf(struct cn_node *n, const struct cn_conf_change *c)
 
 	__real_cn_observe_conf(n, c);
 	s->regular = c->kind == CN_CONF_REGULAR;
-	if (!s->regular && is_member(s)) {
+	if (!s->regular && link_is_member(s)) {
 		tell_boundary(s, false);
 	}
 }

@@ -10,6 +10,12 @@
 	X(RESENT, "writes sent again") \
 	X(READ, "reads answered") \
 	X(ELECTED, "epochs begun, by replica") \
+	X(DIRECT, "of those, direct ones") \
+	X(MODE_CHANGE, "changes of mode with open writes") \
+	X(RETRANSMIT, "datagrams retransmitted") \
+	X(SKIP, "followers that fell behind the sequencer's buffer") \
+	X(OVERTAKEN, "ticks in which a message waited for its election") \
+	X(MAJORITY, "replicas that failed beside a working majority and a stalled ring") \
 	X(TRUNCATED, "logs truncated") \
 	X(FETCHED, "entries fetched from a peer") \
 	X(SNAPSHOT, "own snapshots") \

@@ -24,9 +24,21 @@ void link_drop(struct slot *s);
 bool link_poll(struct slot *s);
 bool link_send(void *env, const void *head, size_t head_len, const void *body, size_t len);
 void link_publish(void *env, const void *record, size_t len);
-
+bool link_is_member(const struct slot *s);
+/** Counts the replica's record, if it is new. */
+void link_note_record(struct slot *s);
+void link_push_datagram(struct slot *s, struct coronet_member sender, const void *data, size_t len);
 /** Queues a report, or with node 0 the one that the node remembers. */
 void link_push_report(struct slot *s, struct coronet_member sender, const void *data, size_t len);
+
+/* datagrams.c */
+/** The longest datagram of this replica in its node's ring, or 0. */
+size_t datagrams_of_ring(const struct slot *s);
+size_t datagrams_max(void *env);
+bool datagrams_send(void *env, const struct cn_durable_packet *p);
+void datagrams_flush(void *env);
+/** Stalls the ring, fails a minority, and has the others write. */
+void datagrams_try_majority(void);
 
 /* reports.c */
 /** Sends the replica's report, if one is due. */

@@ -155,6 +155,7 @@ static void readable(void *context, uint64_t number, cs_error_t result)
 		s->state.count < asked->n_applied) {
 		VIOLATE("D4", "a read at replica %u is stale", s->node->id);
 	}
+	link_note_record(s);
 	/* Without word from a majority, only the ring's timeouts would keep it fresh. */
 	for (uint32_t i = 0; i < run.n_slots; i++) {
 		n_heard += run.slots[i].last_serial > asked->n_records;
@@ -308,6 +309,7 @@ void program_check_epoch(struct slot *s)
 		return;
 	}
 	s->checked_epoch = s->d->election.epoch;
+	run.marks[MARK_DIRECT] += s->d->election.mode == CN_MODE_DIRECT;
 	if (cn_durable_is_group(run.group) &&
 		!cn_durable_same_group(run.group, s->d->log.state.group)) {
 		VIOLATE("D12", "replica %u begins an epoch of a second group", s->node->id);

@@ -30,10 +30,11 @@ void note(const struct slot *s, const char *format, ...)
 	printf("%8.2f %u:%-3u ", (double)run.sim->now / (double)run.sim->opt.token, s->node->id,
 		s->pid);
 	if (d != NULL) {
-		printf("[why %u, epoch %lu/%u, log %lu.%lu/%u, mark %u, %lu <= %lu <= %lu] ",
+		printf("[why %u, epoch %lu/%u by %lu, log %lu.%lu/%u, mark %u, %lu <= %lu <= %lu] ",
 			cn_durable_reason(d), d->election.epoch, d->election.phase,
-			d->log.last.epoch, d->log.last.index, d->catch_up.match, d->log.state.mark,
-			d->apply.point.index, d->history.commit, d->history.head.index);
+			d->election.sequencer, d->log.last.epoch, d->log.last.index,
+			d->catch_up.match, d->log.state.mark, d->apply.point.index,
+			d->history.commit, d->history.head.index);
 	}
 	va_start(args, format);
 	vprintf(format, args);
@@ -71,14 +72,22 @@ static void process_start(struct slot *s)
 		.default_id = s->node->id,
 		.env = s,
 		.send = link_send,
+		.datagram_max = datagrams_max,
+		.send_datagram = datagrams_send,
+		.flush = datagrams_flush,
 		.publish = link_publish,
 		.submit = disk_submit,
 		.clock = monotonic_clock,
-		.wall_clock = wall_clock};
+		.wall_clock = wall_clock,
+		.allocate = malloc,
+		.release = free};
 	int rc;
 
 	if (memory[s->idx] == NULL) {
-		struct cn_durable_limits most = {.window = WINDOW_MAX, .cache = CACHE_MAX};
+		struct cn_durable_limits most = {.window = WINDOW_MAX,
+			.cache = CACHE_MAX,
+			.stream = 2 * WINDOW_MAX,
+			.sequenced = 8 * WINDOW_MAX};
 
 		memory[s->idx] = aligned_alloc(CN_CACHE_LINE, cn_durable_size(&most));
 		cn_assert(memory[s->idx] != NULL);
@@ -97,9 +106,11 @@ static void process_start(struct slot *s)
 	s->incarnation = host.incarnation;
 	run.marks[MARK_GROWN] += s->spare && may_found && s->reached.index == 0;
 	s->was_marked = false;
+	s->is_old = chance(run.old_ppm);
+	s->noted_serial = 0;
 	program_start(s, &config);
 	s->d = cn_durable_init(memory[s->idx], &config, &host);
-	note(s, "starts");
+	note(s, "starts as %lu%s", s->incarnation, s->is_old ? ", old" : "");
 }
 
 void process_end(struct slot *s, bool power_failure)
@@ -110,6 +121,8 @@ void process_end(struct slot *s, bool power_failure)
 		note(s, "%s", power_failure ? "loses power" : "ends");
 		run.marks[MARK_RESENT] += c->resent;
 		run.marks[MARK_ELECTED] += c->elections;
+		run.marks[MARK_RETRANSMIT] += c->retransmits;
+		run.marks[MARK_SKIP] += c->skips;
 		run.marks[MARK_TRUNCATED] += c->truncations;
 		run.marks[MARK_FETCHED] += c->fetched;
 		run.marks[MARK_SNAPSHOT] += c->snapshots_taken;
@@ -168,10 +181,24 @@ static void process_fails(struct slot *s)
 	}
 }
 
+// NOLINTNEXTLINE(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp)
+__typeof__(cn_durable_history_tick) __wrap_cn_durable_history_tick, __real_cn_durable_history_tick;
+
+/** Sees each commit with the set that decided it; a sequencer may change that in the same tick. */
+void __wrap_cn_durable_history_tick(struct cn_durable *d)
+{
+	const struct cn_durable_history *h = &d->history;
+	const uint64_t commit = h->commit;
+
+	__real_cn_durable_history_tick(d);
+	if (h->commit > commit && !disk_majority_has(&h->voters, d->election.epoch, h->commit)) {
+		VIOLATE("D1", "index %lu is committed, but no majority has it in this epoch",
+			h->commit);
+	}
+}
+
 static void step(struct slot *s)
 {
-	const struct cn_durable_history *h = &s->d->history;
-	uint64_t commit;
 	cn_ns next;
 
 	link_keep(s);
@@ -182,16 +209,12 @@ static void step(struct slot *s)
 	}
 	watch(s);
 	program_check_epoch(s);
-	commit = h->commit;
 	next = cn_durable_tick(s->d, run.sim->now);
-	if (h->commit > commit && !disk_majority_has(&h->voters, s->d->election.epoch, h->commit)) {
-		VIOLATE("D1", "index %lu is committed, but no majority has it in this epoch",
-			h->commit);
-	}
 	if (cn_durable_error(s->d) != CS_OK) {
 		process_fails(s);
 		return;
 	}
+	run.marks[MARK_OVERTAKEN] += s->d->direct.overtaken;
 	reports_send(s);
 	if (chance(CN_PPM / 8)) {
 		cn_durable_check(s->d);
@@ -278,7 +301,13 @@ static void draw_replicas(const struct cn_sim_options *o)
 		.cache = CACHE_MAX >> below(5),
 		.batch = 512,
 		.log_min = 500 + cn_rng_scale(&run.rng, 32000),
-		.first_timeout = 2 * o->token};
+		.first_timeout = 2 * o->token,
+		.ack_delay = o->token / 16 >> below(4)};
+	run.limits.record_delay = 2 * run.limits.ack_delay;
+	run.limits.stream = 2 * run.limits.window;
+	run.limits.sequenced = run.limits.stream << (1 + below(2));
+	run.old_ppm = chance(CN_PPM / 4) ? (uint32_t)below(CN_PPM / 2) : 0;
+	run.old_ring_ppm = chance(CN_PPM / 3) ? CN_PPM >> below(2) : 0;
 	run.retention = chance(CN_PPM / 2) ? 0 : cn_rng_scale(&run.rng, 1u << 20);
 	run.strikes = (uint32_t)(chance(CN_PPM / 2) ? cn_rng_u64(&run.rng) & cn_rng_u64(&run.rng)
 						    : cn_rng_u64(&run.rng)) &

@@ -8,6 +8,7 @@
  *   operator.c `coronet replica recover`, and the predicate on `coronet ok-to-stop`
  *   reports.c  the replicas' reports, and what nodes remember of them
  *   link.c     stands in for libcoronet's group: events, sending, progress records
+ *   datagrams.c direct datagrams, and the predicate on the pace of a majority
  *   disk.c     executes the store's requests, after a delay
  *   program.c  the replicated program, and the predicates on what it sees
  *   admin.c    changes of the set, and the predicate on them
@@ -21,7 +22,8 @@
  * answer rests on a stored promise of its own, and an unmarked one has all that its replica has
  * ever applied. D9: a stop that `ok-to-stop` allows leaves a group that writes. D10: one wrong
  * clock does not move the log's time. D11: slow disks cause no elections. D12: no second group
- * begins. D13: a check names the replica that differs, and no other.
+ * begins. D13: a check names the replica that differs, and no other. D14: while the sequencer and a
+ * majority are sound and reach each other, commits go on, whatever the other nodes do.
  */
 #ifndef CN_SIM_DURABLE_RUN_H
 #define CN_SIM_DURABLE_RUN_H
@@ -36,7 +38,10 @@
 
 #define SLOTS_MAX 5u
 /** Members of a view: besides the replicas, dead processes whose leave is still to come. */
-#define VIEW_MAX 64u
+#define VIEW_MAX     64u
+#define DATAGRAM_MAX 900u
+/** Sends that find the queue full [ppm]. */
+#define QUEUE_FULL_PPM 10000u
 /** Of a wrong clock. */
 #define CLOCK_ERROR ((int64_t)CN_SEC(8 * 3600))
 
@@ -48,6 +53,7 @@ enum strike {
 	STRIKE_PAUSE,
 	STRIKE_DISCONNECT,
 	STRIKE_ISOLATE,
+	STRIKE_LOSE_DATAGRAMS,
 	STRIKE_SLOW_DISK,
 	STRIKE_FULL_DISK,
 	STRIKE_CALLBACKS,
@@ -95,6 +101,7 @@ struct slot {
 	cn_ns turn_at;
 	cn_ns lag; /**< until it reads an event, at most */
 	uint32_t write_ppm;
+	bool is_old; /**< it has no datagrams and refuses direct proposals, as release 0.3.0 */
 	bool was_marked;
 	uint64_t checked_epoch; /**< whose history was compared with the run's */
 
@@ -112,6 +119,9 @@ struct slot {
 	uint64_t last_serial;     /**< the same, but it outlives the membership */
 	uint64_t seen[SLOTS_MAX]; /**< the serial of each slot's record that was queued here */
 	bool underway[SLOTS_MAX]; /**< its record travels to that slot */
+	uint64_t noted_serial;    /**< the replica's own for the record of `last_serial` */
+	size_t datagram_max;      /**< by the events that were read */
+	uint32_t loss_ppm;        /**< of the datagrams for it */
 
 	/* Its reports. */
 	uint64_t summary;
@@ -167,6 +177,8 @@ struct run {
 	uint32_t strikes; /**< bits of enum strike */
 	uint32_t aimed_ppm, record_loss_ppm, burst, n_chunks;
 	cn_ns strike_period;
+	uint32_t old_ppm, old_ring_ppm; /**< of processes and of rings without datagrams */
+	bool ring_stalls;               /**< it takes no replica's message */
 
 	uint64_t group[2]; /**< the id of the history; zero before its first write */
 	bool recovered;

@@ -78,6 +78,12 @@ static void isolate(const struct slot *s)
 		end_isolation, NULL, 0);
 }
 
+static void end_loss(void *env, uint64_t arg)
+{
+	(void)arg;
+	((struct slot *)env)->loss_ppm = 0;
+}
+
 static void (*const shortages[])(struct cn_simfs *, bool) = {
 	cn_simfs_set_full, cn_simfs_refuse_overwrites, cn_simfs_refuse_opens};
 
@@ -155,6 +161,9 @@ static void hit(struct slot *s, enum strike kind)
 		process_wake(s, 0);
 	} else if (kind == STRIKE_ISOLATE) {
 		isolate(s);
+	} else if (kind == STRIKE_LOSE_DATAGRAMS) {
+		s->loss_ppm = CN_PPM >> below(4);
+		cn_sim_at(run.sim, until(32), end_loss, s, 0);
 	} else if (kind == STRIKE_SLOW_DISK) {
 		s->disk_slow_until = until(16);
 	} else if (kind == STRIKE_FULL_DISK) {

@@ -3,6 +3,7 @@
 #include "tests/unit/durable/bed.h"
 
 #include "ipc-shm/replication/consensus/recover.h"
+#include "ipc-shm/replication/consensus/wire.h"
 #include "rings/base/assert.h"
 
 #include <stdlib.h>
@@ -22,6 +23,7 @@ struct cn_bed_message {
 };
 
 struct cn_durable_bed bed;
+size_t cn_bed_datagram_max = CN_BED_DATAGRAM;
 
 /** Something was sent, published or submitted in this round. */
 static bool busy;
@@ -140,6 +142,16 @@ static bool host_send(void *env, const void *head, size_t head_len, const void *
 	return true;
 }
 
+static size_t host_datagram_max(void *env)
+{
+	return ((struct cn_bed_replica *)env)->is_old ? 0 : cn_bed_datagram_max;
+}
+
+static void host_flush(void *env)
+{
+	(void)env;
+}
+
 static void host_publish(void *env, const void *record, size_t len)
 {
 	memcpy(((struct cn_bed_replica *)env)->record, record, len);
@@ -171,6 +183,7 @@ static cn_ns host_clock(void *env)
 void cn_bed_open(uint32_t replicas)
 {
 	bed = (struct cn_durable_bed){.limits = CN_DURABLE_LIMITS};
+	bed.limits.record_delay = 0;
 	for (uint32_t i = 0; i < CN_BED_REPLICAS; i++) {
 		bed.replicas[i].fs = cn_simfs_open(i);
 		bed.replicas[i].config = (struct coronet_replica_config){.replicas = replicas,
@@ -185,6 +198,25 @@ void cn_bed_open(uint32_t replicas)
 			.snapshot_end = snapshot_end,
 			.restore_begin = restore_begin,
 			.restore_chunk = restore_chunk};
+	}
+}
+
+static void deliver_to(struct cn_bed_replica *r, const struct cn_bed_message *m)
+{
+	struct cn_bed_message **end = &r->deferred;
+
+	if (r->defers) {
+		while (*end != NULL) {
+			end = &(*end)->next;
+		}
+		*end = malloc(sizeof *m + m->len);
+		cn_assert(*end != NULL);
+		memcpy(*end, m, sizeof *m + m->len);
+		(*end)->next = NULL;
+	} else if (m->is_report) {
+		cn_durable_hear(r->d, m->sender, m->data, m->len);
+	} else if (!r->is_old || ((const uint8_t *)m->data)[2] != CN_DURABLE_PROPOSE_DIRECT) {
+		cn_durable_message(r->d, m->sender, m->data, m->len);
 	}
 }
 
@@ -203,13 +235,21 @@ static void deliver_one(const struct cn_bed_message *m)
 		bed.reply = reply;
 	}
 	for (struct cn_bed_replica *r = awake(bed.replicas); r < END; r = awake(r + 1)) {
-		(m->is_report ? cn_durable_hear : cn_durable_message)(
-			r->d, m->sender, m->data, m->len);
+		deliver_to(r, m);
 	}
 }
 
 static void deliver(void)
 {
+	for (struct cn_bed_replica *r = bed.replicas; r < END; r++) {
+		while (!r->defers && r->deferred != NULL) {
+			struct cn_bed_message *m = r->deferred;
+
+			deliver_to(r, m);
+			r->deferred = m->next;
+			free(m);
+		}
+	}
 	while (bed.first != NULL) {
 		struct cn_bed_message *m = bed.first;
 
@@ -226,6 +266,7 @@ void cn_bed_close(void)
 		cn_simfs_close(bed.replicas[i].fs);
 	}
 	deliver();
+	cn_bed_deliver_datagrams(CN_NEVER);
 }
 
 static void show_view(const struct coronet_member *left)
@@ -268,10 +309,15 @@ void cn_bed_start(struct cn_bed_replica *r)
 		.default_id = 1,
 		.env = r,
 		.send = host_send,
+		.datagram_max = host_datagram_max,
+		.send_datagram = cn_bed_send_datagram,
+		.flush = host_flush,
 		.publish = host_publish,
 		.submit = host_submit,
 		.clock = host_clock,
-		.wall_clock = host_wall_clock};
+		.wall_clock = host_wall_clock,
+		.allocate = malloc,
+		.release = free};
 	void *memory = aligned_alloc(CN_CACHE_LINE, cn_durable_size(&bed.limits));
 
 	cn_assert(memory != NULL && r->d == NULL);
@@ -291,6 +337,7 @@ void cn_bed_stop(struct cn_bed_replica *r)
 	if (r->d == NULL) {
 		return;
 	}
+	r->defers = false;
 	deliver();
 	cn_durable_fini(r->d);
 	free(r->d);
@@ -441,13 +488,18 @@ void cn_bed_run(cn_ns duration)
 		cn_assert(n_rounds < ROUNDS_MAX);
 		busy = false;
 		deliver();
+		cn_bed_deliver_datagrams(bed.now);
 		for (struct cn_bed_replica *r = awake(bed.replicas); r < END; r = awake(r + 1)) {
 			next = cn_ns_min(next, turn(r));
 		}
+		next = cn_ns_min(next, cn_bed_next_datagram());
 		if (!busy && next > end) {
 			break;
 		}
-		bed.now = busy ? bed.now : next;
+		if (!busy && next > bed.now) {
+			bed.now = next;
+			n_rounds = 0;
+		}
 	}
 	bed.now = end;
 }

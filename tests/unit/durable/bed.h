@@ -11,8 +11,22 @@
 #include "tests/sim/disk_log/simfs.h"
 
 #define CN_BED_REPLICAS 6u
+#define CN_BED_DATAGRAM 1400u
 /** What right wall clocks show at the start of a run. */
 #define CN_BED_EPOCH CN_SEC(1800000000)
+
+struct cn_bed_message;
+struct cn_bed_datagram;
+
+/** A replica's cable, for datagrams. All zero: it takes no time. */
+struct cn_bed_link {
+	uint32_t mbit;
+	cn_ns delay;
+	cn_ns queue; /**< a datagram that would wait longer is dropped; 0: none is */
+	cn_ns free_at[2], longest_wait;
+	uint64_t n_sent, n_dropped;
+	uint64_t received; /**< [bytes] */
+};
 
 struct cn_bed_replica {
 	struct coronet_replica_config
@@ -29,6 +43,10 @@ struct cn_bed_replica {
 	bool hangs_at_request; /**< it hangs once it waits for the disk */
 	uint64_t hangs_at;     /**< not 0: it hangs once its log has this index */
 	bool cut_off;
+	bool is_old; /**< it has no datagrams and refuses direct proposals, as release 0.3.0 */
+	bool defers; /**< ordered messages wait in `deferred` until this is cleared */
+	struct cn_bed_message *deferred;
+	struct cn_bed_link link;
 	int64_t clock_offset;
 	uint64_t summary; /**< of its last report */
 	cn_ns report_at;
@@ -42,8 +60,6 @@ struct cn_bed_replica {
 	bool rejects_chunk, rejects_always, refuses_snapshots;
 };
 
-struct cn_bed_message;
-
 struct cn_durable_bed {
 	struct cn_bed_replica replicas[CN_BED_REPLICAS];
 	struct cn_durable_limits limits; /**< for the next start; no larger than at first */
@@ -54,6 +70,9 @@ struct cn_durable_bed {
 	struct cn_bed_message *first, *last, *held;
 	struct cn_durable_reply reply; /**< the last that was sent */
 	struct cn_replica_report kept; /**< by all nodes; a restart of their daemons zeroes it */
+	struct cn_bed_datagram *datagrams;
+	/** Optional. Sees and may change each datagram that arrives. @return true to drop it */
+	bool (*loses)(struct cn_bed_replica *to, void *data, size_t len);
 	/** Optional. Sees each ordered message. */
 	void (*watch)(const void *data, size_t len);
 	/** Optional. Sees a replica after each of its ticks. */
@@ -62,6 +81,8 @@ struct cn_durable_bed {
 
 /** There is one at a time. */
 extern struct cn_durable_bed bed;
+/** CN_BED_DATAGRAM at first; 0: all epochs are ordered. */
+extern size_t cn_bed_datagram_max;
 
 /** Makes empty disks; replica i has the id i + 1, and expects a group of `replicas`. */
 void cn_bed_open(uint32_t replicas);
@@ -97,5 +118,10 @@ void cn_bed_release(void);
 void cn_bed_run(cn_ns duration);
 
 struct cn_durable_status cn_bed_status(const struct cn_bed_replica *r);
+
+/* bed_network.c, for bed.c. */
+bool cn_bed_send_datagram(void *env, const struct cn_durable_packet *p);
+void cn_bed_deliver_datagrams(cn_ns until);
+cn_ns cn_bed_next_datagram(void);
 
 #endif

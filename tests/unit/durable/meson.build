@@ -1,4 +1,5 @@
-durable_bed_lib = static_library('durable_bed', 'bed.c', dependencies: [dep_durable, dep_simfs])
+durable_bed_lib = static_library('durable_bed', 'bed.c', 'bed_network.c',
+  dependencies: [dep_durable, dep_simfs])
 dep_durable_bed = declare_dependency(link_with: durable_bed_lib,
   dependencies: [dep_durable, dep_simfs])
 test('durable', executable('test_durable', 'test_durable.c',
@@ -10,3 +11,8 @@ test('durable_edges', executable('test_durable_edges', 'test_durable_edges.c',
 test('durable_check', executable('test_durable_check', 'test_durable_check.c',
     dependencies: [dep_unit, dep_durable_bed]),
   env: {'MALLOC_PERTURB_': '0'}, suite: 'unit', timeout: 120)
+test('durable_direct', executable('test_durable_direct', 'test_durable_direct.c',
+    '../../sim/mutants.c', dependencies: [dep_unit, dep_durable_bed]),
+  env: {'MALLOC_PERTURB_': '0'}, suite: 'unit', timeout: 120)
+test('durable_stream', executable('test_stream', 'test_stream.c',
+    dependencies: [dep_unit, dep_durable]), suite: 'unit')

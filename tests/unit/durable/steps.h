@@ -10,6 +10,7 @@
 
 #include <cmocka.h>
 
+#include "tests/sim/mutants.h"
 #include "tests/unit/durable/bed.h"
 
 static struct cn_bed_replica *const a = &bed.replicas[0];
@@ -73,9 +74,29 @@ static inline int close_bed(void **state)
 {
 	(void)state;
 	cn_bed_close();
+	cn_bed_datagram_max = CN_BED_DATAGRAM;
 	return 0;
 }
 
-#define TEST(f) cmocka_unit_test_teardown(f, close_bed)
+static inline int without_datagrams(void **state)
+{
+	(void)state;
+	cn_bed_datagram_max = 0;
+	return 0;
+}
+
+/** Takes the optional arguments MUTANT PLAY. @return false if there is no such mutant */
+static inline bool choose_play(int argc, char **argv)
+{
+	if (argc == 3) {
+		cmocka_set_test_filter(argv[2]);
+	}
+	return argc != 3 || cn_sim_mutant_choose(argv[1]);
+}
+
+/* A play in one mode, or in both. */
+#define DIRECT(f)  cmocka_unit_test_teardown(f, close_bed)
+#define ORDERED(f) cmocka_unit_test_setup_teardown(f, without_datagrams, close_bed)
+#define TEST(f)    ORDERED(f), DIRECT(f)
 
 #endif

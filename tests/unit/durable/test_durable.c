@@ -601,15 +601,15 @@ int main(void)
 		TEST(a_rejected_snapshot_is_replaced_by_a_peers),
 		TEST(a_state_ahead_of_its_log_marks_the_replica),
 		TEST(a_pause_of_its_own_is_no_timeout),
-		TEST(a_replica_that_has_applied_a_damaged_write_ends),
+		ORDERED(a_replica_that_has_applied_a_damaged_write_ends),
 		TEST(the_log_counts_with_its_length_on_disk),
 		TEST(entries_are_appended_between_a_snapshot_and_the_trim),
 		TEST(an_unfinished_snapshot_without_a_state_file_is_repaired),
 		TEST(the_highest_epoch_does_not_end_all_elections),
 		TEST(only_failures_in_close_succession_end_a_replica),
-		TEST(a_ready_state_shows_the_outcome_of_unknown_writes),
+		ORDERED(a_ready_state_shows_the_outcome_of_unknown_writes),
 		TEST(a_replica_without_room_for_a_snapshot_says_so),
-		TEST(a_replica_that_waits_for_a_snapshot_is_no_copy),
+		ORDERED(a_replica_that_waits_for_a_snapshot_is_no_copy),
 		TEST(a_failing_receiver_lets_its_donors_take_snapshots),
 	};
 

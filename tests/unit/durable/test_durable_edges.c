@@ -5,7 +5,6 @@
  * taken out: test_durable_edges [MUTANT PLAY]
  */
 #include "ipc-shm/replication/disk_log/format.h"
-#include "tests/sim/mutants.h"
 #include "tests/unit/durable/steps.h"
 
 #define HOUR ((int64_t)CN_SEC(3600))
@@ -47,6 +46,30 @@ static void add_b_and_c(void)
 	start(c);
 	assert_int_equal(request(CN_DURABLE_ADD, 2), CN_DURABLE_DONE);
 	assert_int_equal(request(CN_DURABLE_ADD, 3), CN_DURABLE_DONE);
+}
+
+/* The end of an epoch. */
+
+static void nothing_is_numbered_in_a_transitional_configuration(void **state)
+{
+	(void)state;
+	begin(3);
+	cn_durable_transitional(c->d);
+	write_some(a, 1, 8);
+	assert_int_equal(b->n_applied, 11);
+	assert_int_equal(c->n_applied, 10);
+}
+
+static void a_write_that_is_ordered_behind_its_epoch_is_ignored(void **state)
+{
+	(void)state;
+	begin(3);
+	assert_int_equal(cn_durable_write(a->d, "", 0, NULL), CS_OK);
+	cn_bed_hold();
+	restart(c);
+	cn_bed_release();
+	cn_bed_run(0);
+	assert_int_equal(b->n_applied, 11);
 }
 
 /* Disks that fall back. */
@@ -652,11 +675,13 @@ static void a_clone_ends_whatever_its_clock(void **state)
 int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
+		TEST(nothing_is_numbered_in_a_transitional_configuration),
+		ORDERED(a_write_that_is_ordered_behind_its_epoch_is_ignored),
 		TEST(a_creator_without_syncs_remembers_its_set),
 		TEST(an_old_set_does_not_outvote_the_real_one),
 		TEST(a_backup_waits_for_the_commit_that_a_node_remembers),
 		TEST(the_last_copy_is_kept),
-		TEST(an_entry_that_damage_brings_back_is_removed_again),
+		ORDERED(an_entry_that_damage_brings_back_is_removed_again),
 		TEST(a_non_voter_follows_no_single_clock),
 		TEST(the_last_copy_is_kept_through_restarts),
 		TEST(the_last_copy_is_kept_if_the_fork_is_trimmed),
@@ -684,11 +709,5 @@ int main(int argc, char **argv)
 		TEST(a_clone_ends_whatever_its_clock),
 	};
 
-	if (argc == 3) {
-		if (!cn_sim_mutant_choose(argv[1])) {
-			return 2;
-		}
-		cmocka_set_test_filter(argv[2]);
-	}
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return choose_play(argc, argv) ? cmocka_run_group_tests(tests, NULL, NULL) : 2;
 }

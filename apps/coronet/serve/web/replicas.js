@@ -17,6 +17,8 @@ const TONES = {
   unknown: "quiet",
 };
 
+const KINDS = { direct: "durable, direct", ordered: "durable, ordered", none: "durable" };
+
 /** @param {ReplicaGroup} group @returns {[tone: string, text: string]} */
 function verdict(group) {
   const copies = `${group.copies} of ${group.size} copies, ${group.majority} needed`;
@@ -37,15 +39,16 @@ function figure(value, format, classes = "number") {
   return html("td", { class: classes }, value === undefined ? "–" : format(value));
 }
 
-/** @param {Replica} replica @param {Map<number, ClusterNode>} nodes */
-function row(replica, nodes) {
+/** @param {Replica} replica @param {ReplicaGroup} group @param {Map<number, ClusterNode>} nodes */
+function row(replica, group, nodes) {
+  const role = group.sequencer && replica.id === group.sequencer ? "sequencer" : "";
   const loaded = replica.state === "loading" && replica.loaded_bytes;
   const tone = replica.state === "ready" && !replica.copy ? "warn" : TONES[replica.state];
   return html("tr", { "data-node": replica.node },
     html("td", { class: "name" }, nameOf(nodes, replica.node),
       html("small", {}, `process ${replica.pid}`)),
     html("td", { class: `dot ${tone}` }, replica.state.replace("_", " "),
-      html("small", {}, loaded ? `${bytes(loaded)} so far` : "")),
+      html("small", {}, loaded ? `${bytes(loaded)} so far` : role)),
     figure(replica.index, (index) => index.toLocaleString("en")),
     figure(replica.lag, count, (replica.lag || 0) >= LAGGING ? "number lagging" : "number"),
     figure(replica.disk_bytes, bytes),
@@ -58,9 +61,10 @@ function section(group, nodes) {
   const [tone, text] = verdict(group);
   const heading = html("tr", { class: "group" },
     html("td", { class: "name" }, group.group,
-      html("small", {}, group.durable ? "durable" : "in memory")),
+      html("small", {}, group.durable ? KINDS[group.mode || "none"] : "in memory")),
     html("td", { class: `dot ${tone}`, colspan: 6 }, text));
-  return html("tbody", {}, heading, ...group.replicas.map((replica) => row(replica, nodes)));
+  return html("tbody", {}, heading,
+    ...group.replicas.map((replica) => row(replica, group, nodes)));
 }
 
 /** @param {Status} status @param {Map<number, ClusterNode>} nodes */

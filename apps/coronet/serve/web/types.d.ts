@@ -80,11 +80,14 @@ interface ReplicaGroup {
   majority: number;
   copies: number;
   refuses_writes: boolean;
+  mode?: "direct" | "ordered" | "none";
+  sequencer?: number;
   rollbacks: number;
   replicas: Replica[];
 }
 
 interface Replica {
+  id?: number;
   node: number;
   pid: number;
   state: "ready" | "loading" | "waiting" | "no_quorum" | "unresponsive" | "unknown";

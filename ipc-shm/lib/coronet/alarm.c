@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* A timerfd beside another descriptor; see alarm.h. */
+#include "ipc-shm/lib/coronet/alarm.h"
+
+#include "rings/base/clock.h"
+
+#include <sys/epoll.h>
+#include <sys/timerfd.h>
+#include <unistd.h>
+
+bool cn_alarm_open(struct cn_alarm *a, int other_fd)
+{
+	struct epoll_event readable = {.events = EPOLLIN};
+
+	a->fd = epoll_create1(EPOLL_CLOEXEC);
+	a->timer_fd = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC);
+	a->at = CN_NEVER;
+	return a->fd >= 0 && a->timer_fd >= 0 &&
+	       epoll_ctl(a->fd, EPOLL_CTL_ADD, a->timer_fd, &readable) == 0 &&
+	       epoll_ctl(a->fd, EPOLL_CTL_ADD, other_fd, &readable) == 0;
+}
+
+void cn_alarm_close(const struct cn_alarm *a)
+{
+	if (a->fd >= 0) {
+		(void)close(a->fd); /* nothing to flush */
+	}
+	if (a->timer_fd >= 0) {
+		(void)close(a->timer_fd);
+	}
+}
+
+void cn_alarm_set(struct cn_alarm *a, cn_ns at)
+{
+	struct itimerspec spec = {0};
+
+	/* Each write moves the deadline on. One early wake-up is cheaper than a call for each. */
+	if (a->at <= at && a->at > cn_clock_now()) {
+		return;
+	}
+	if (at != CN_NEVER) {
+		/* A time of zero would stop the timer. */
+		spec.it_value =
+			(struct timespec){(time_t)(at / CN_SEC(1)), (long)(at % CN_SEC(1) | 1)};
+	}
+	(void)timerfd_settime(
+		a->timer_fd, TFD_TIMER_ABSTIME, &spec, NULL); /* the values are valid */
+	a->at = at;
+}

@@ -1,0 +1,188 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The mode and the sequencer of the next epoch, and when to call for one. A bad choice costs time,
+ * and never a write.
+ *
+ * @source tests/spin/direct.pml: NEW_FORMAT
+ */
+#include "ipc-shm/replication/consensus/parts.h"
+
+/** Unanswered pings that depose a sequencer. Each takes a tick, so an own pause does not count. */
+#define PINGS_MAX 8u
+/** Pings in a first timeout: while an own write or read is open, and otherwise. */
+#define PING_RATE_WAITING 160u
+#define PING_RATE_IDLE    4u
+/** After so many first timeouts with a working sequencer, the pings have their first pace again. */
+#define TRUST_TIMEOUTS 4u
+/** A sole writer takes over after so many messages, and this share of a first timeout. */
+#define TAKEOVER_MESSAGES 32u
+#define TAKEOVER_SHARE    16u
+/** The waits before a suspicion and before a takeover double so often. */
+#define DOUBLINGS_MAX 5u
+
+static bool all_have_datagrams(const struct cn_durable *d)
+{
+	for (uint32_t i = 0; i < d->group.n_peers; i++) {
+		if (!d->group.peers[i].has_datagrams && !CN_MUTANT(direct_beside_old_replica)) {
+			return false;
+		}
+	}
+	return cn_durable_has_datagrams(d);
+}
+
+/** By the records, so that a joiner knows it too. @return 0 if the last sequencer has gone */
+static uint64_t incumbent(const struct cn_durable *d)
+{
+	const struct cn_durable_record *latest = &d->history.published;
+
+	for (uint32_t i = 0; i < d->group.n_peers; i++) {
+		const struct cn_durable_record *r = &d->group.peers[i].record;
+
+		if (r->epoch + ((r->flags & CN_RECORD_SEQUENCES) != 0) > latest->epoch) {
+			latest = r;
+		}
+	}
+	return latest->flags & CN_RECORD_SEQUENCES ? latest->incarnation : 0;
+}
+
+enum cn_durable_kind cn_direct_propose(struct cn_durable *d, struct cn_durable_propose *p)
+{
+	const struct cn_direct_choice *c = &d->direct.choice;
+
+	/* A joiner that knows nobody yet must be understood by replicas of release 0.3.0. */
+	if (!all_have_datagrams(d) || (d->group.n_peers == 0 && !cn_durable_in_epoch(d))) {
+		return CN_DURABLE_PROPOSE;
+	}
+	p->passed_over = CN_MUTANT(direct_failed_sequencer_stays) ? 0 : c->passed_over;
+	p->sequencer = c->volunteers ? d->host.incarnation : incumbent(d);
+	p->sequencer = p->sequencer != p->passed_over ? p->sequencer : 0;
+	return CN_DURABLE_PROPOSE_DIRECT;
+}
+
+uint64_t cn_direct_choose(const struct cn_durable *d, const struct cn_voters *voters)
+{
+	const struct cn_durable_election *e = &d->election;
+	const struct cn_durable_ballot *best = e->ballots;
+	uint32_t best_rank = 0;
+
+	for (const struct cn_durable_ballot *b = e->ballots; b < e->ballots + e->n_ballots; b++) {
+		const bool fit = b->has_history && b->answer.mark == CN_MARK_NONE;
+		const uint32_t rank = (uint32_t)cn_durable_is_voter(voters, b->id) << 2 |
+				      (uint32_t)fit << 1 | (b->incarnation != e->passed_over);
+
+		if (rank > best_rank || (rank == best_rank && cn_durable_is_later(&b->answer.last,
+								      &best->answer.last))) {
+			best = b;
+			best_rank = rank;
+		}
+	}
+	return best->incarnation;
+}
+
+static void call_election(struct cn_durable *d)
+{
+	d->direct.choice.called = true;
+	cn_durable_call_election(d);
+}
+
+void cn_direct_depose(struct cn_durable *d)
+{
+	d->direct.choice.passed_over = d->election.sequencer;
+	call_election(d);
+}
+
+/** Only if the others commit without this replica can one of them do better. */
+static bool should_resign(const struct cn_durable *d)
+{
+	const struct cn_durable_history *h = &d->history;
+
+	if (!cn_durable_serving(d) || CN_MUTANT(direct_never_resigns)) {
+		return false;
+	}
+	if (!cn_durable_is_voter(&h->voters, d->log.state.replica)) {
+		return h->commit >= h->voters.index;
+	}
+	return d->log.full ? h->commit > d->log.last.index
+			   : !cn_durable_keeps_up(d, d->log.last.index);
+}
+
+/** A write of the sequencer saves one hop. */
+static bool should_take_over(const struct cn_durable *d)
+{
+	const struct cn_direct_choice *c = &d->direct.choice;
+	const cn_ns wait = d->host.limits.first_timeout / TAKEOVER_SHARE << c->n_takeovers;
+
+	return c->n_own_writes >= TAKEOVER_MESSAGES && d->now >= c->sole_writer_since + wait &&
+	       cn_durable_reason(d) == CORONET_REASON_NONE && !should_resign(d) &&
+	       !CN_MUTANT(direct_never_takes_over);
+}
+
+static cn_ns ping_interval(const struct cn_durable *d, const struct cn_durable_peer *sequencer)
+{
+	const cn_ns rtt = sequencer != NULL ? sequencer->connection.out[CN_STREAM_UNICAST].rtt : 0;
+	const bool waits =
+		d->window.n_done != d->window.n_written || d->reads.n_done != d->reads.n_asked;
+	const cn_ns idle = d->host.limits.first_timeout / PING_RATE_IDLE;
+	const cn_ns waiting = d->host.limits.first_timeout / PING_RATE_WAITING + rtt / 2;
+
+	return waits && rtt != 0 ? cn_ns_min(waiting << d->direct.choice.n_suspicions, idle) : idle;
+}
+
+static void watch_sequencer(struct cn_durable *d)
+{
+	struct cn_direct_choice *c = &d->direct.choice;
+	struct cn_durable_peer *sequencer = cn_durable_peer(d, d->election.sequencer);
+	const cn_ns interval = ping_interval(d, sequencer);
+
+	if (c->heard) {
+		c->heard = false;
+		c->n_pings = 0;
+		c->quiet_since = d->now;
+		if (d->now - c->suspected_at > TRUST_TIMEOUTS * d->host.limits.first_timeout) {
+			c->n_suspicions = 0;
+		}
+	}
+	if (!cn_durable_reached(d, c->quiet_since + interval)) {
+		return;
+	}
+	c->quiet_since = d->now;
+	cn_durable_wake(d, d->now + interval);
+	if (c->n_pings++ == PINGS_MAX && !CN_MUTANT(direct_never_suspects)) {
+		c->n_suspicions += c->n_suspicions < DOUBLINGS_MAX;
+		c->suspected_at = d->now;
+		cn_direct_depose(d);
+	} else if (sequencer != NULL) {
+		sequencer->connection.out[CN_STREAM_UNICAST].probe_at = 0;
+	}
+}
+
+void cn_direct_choice_tick(struct cn_durable *d)
+{
+	const struct cn_durable_election *e = &d->election;
+	struct cn_direct_choice *c = &d->direct.choice;
+
+	if (e->phase == CN_ELECTION_NONE || c->called) {
+		return;
+	}
+	if (e->mode == CN_MODE_ORDERED) {
+		/* The proposer alone knows why the epoch is ordered. */
+		if (e->proposer == d->host.incarnation && cn_durable_in_epoch(d) &&
+			all_have_datagrams(d)) {
+			call_election(d);
+		}
+	} else if (!all_have_datagrams(d)) {
+		call_election(d);
+	} else if (!cn_durable_in_epoch(d)) {
+		return;
+	} else if (e->sequencer == d->host.incarnation) {
+		if (should_resign(d)) {
+			cn_direct_depose(d);
+		}
+	} else if (should_take_over(d)) {
+		c->n_takeovers += c->n_takeovers < DOUBLINGS_MAX;
+		c->volunteers = true;
+		call_election(d);
+	} else {
+		watch_sequencer(d);
+	}
+}

@@ -10,6 +10,10 @@ int main(int argc, char **argv)
 	static const char *const marks[] = {MARKS(TEXT)};
 
 	return cn_seeds_main(argc, argv,
-		&(struct cn_seeds_program){
-			"sim_durable", 100, N_MARKS, N_RARE_MARKS, marks, cn_durable_run});
+		&(struct cn_seeds_program){.name = "sim_durable",
+			.n_seeds = 100,
+			.n_marks = N_MARKS,
+			.n_rare = N_RARE_MARKS,
+			.marks = marks,
+			.run = cn_durable_run});
 }

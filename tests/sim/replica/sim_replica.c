@@ -10,6 +10,10 @@ int main(int argc, char **argv)
 	static const char *const marks[] = {CN_MODEL_MARKS(TEXT)};
 
 	return cn_seeds_main(argc, argv,
-		&(struct cn_seeds_program){
-			"sim_replica", 150, CN_MODEL_N_MARKS, 0, marks, cn_replica_run});
+		&(struct cn_seeds_program){.name = "sim_replica",
+			.n_seeds = 150,
+			.n_marks = CN_MODEL_N_MARKS,
+			.n_rare = 0,
+			.marks = marks,
+			.run = cn_replica_run});
 }

@@ -109,9 +109,12 @@ def run_monitoring(session):
 
 
 def run_clang(session):
-    """A second compiler, and clang-tidy on the files that the suite tidy leaves out."""
-    session.meson("clang", CLANG, "unit", long=False)
-    path = session.require("clang", CLANG, "tidy")
+    """A second compiler, and clang-tidy on the files that the suite tidy leaves out. clang's
+    warnings do not depend on its optimizer, which therefore runs only with --full."""
+    build = CLANG if session.full else dataclasses.replace(
+        CLANG, options=("-Dbuildtype=plain", "-Dwerror=true"))
+    session.meson("clang", build, "unit", long=False)
+    path = session.require("clang", build, "tidy")
     if path is not None:
         with open(os.path.join(ROOT, "tests/lint/exempt.txt"), encoding="utf-8") as f:
             files = re.findall(r"(?m)\S+\.cc?$", f.read())
@@ -256,7 +259,7 @@ SUITES = {suite.name: suite for suite in (
           run_packages),
     Suite("el9", "full", "the RPM packages, with Enterprise Linux 9's gcc and glibc", ("el9",),
           run_el9),
-    Suite("clang", "full", "a release build by clang, its unit tests, clang-tidy on the old files",
+    Suite("clang", "full", "a clang build, its unit tests, clang-tidy on the old files",
           ("clang", "lint"), run_clang),
     Suite("options", "full", "release builds; builds without the optional parts", ("clang",),
           run_options),

@@ -32,7 +32,7 @@ export CPATH="$sysroot/usr/include" # for clang, which compiles the XDP program
 git -C "$tree" archive --prefix=coronet/ -o "$top/SOURCES/coronet.tar.gz" HEAD
 rpmbuild -tb --nodeps --with disk --with dpdk --with rdma --define "_topdir $top" \
 	--define "_smp_mflags -j${2:-$(nproc)}" --define "optflags -O0" --define "_lib lib64" \
-	--define "build_ldflags -Wl,--allow-shlib-undefined" \
+	--define "build_ldflags -Wl,--allow-shlib-undefined,--build-id" \
 	--define "meson_options --werror --fatal-meson-warnings" "$top/SOURCES/coronet.tar.gz"
 
 set -x

@@ -50,6 +50,7 @@ bool cn_deliver_is_recovery(const struct cn_frame *f)
 {
 	uint8_t buf[CN_WIRE_MCAST_LEN];
 
+	// NOLINTNEXTLINE(clang-analyzer-core.UndefinedBinaryOperatorResult): f has a whole header
 	return cn_instance_head(f, buf, sizeof buf)[HEADER_FIELD(encapsulated)] == CN_WIRE_RECOVERY;
 }
 

@@ -19,6 +19,7 @@ OTHER_SUITE = {
     "sim/test_swarm.py": "swarm",
     "integration/test_many_nodes.py": "large",
     "sim/test_scale.py": "large",
+    "integration/replicas/test_full_links.py": "perf",
     "integration/monitoring/test_serve_page.py": "browser",
     "integration/test_quickstart.py": "quickstart",
     "integration/test_quickstart_root.py": "quickstart",
@@ -33,6 +34,8 @@ OTHER_SCHEDULE = {
     "integration/dpdk/test_dpdk_silence.py": When.ALONE,
     # Its daemons need all CPUs.
     "integration/test_many_nodes.py": When.ALONE,
+    # Its token timeout of 100 ms leaves no time to wait for a CPU.
+    "integration/replicas/test_full_links.py": When.ALONE,
     # Takes all hugepages of the host, which other daemons would map.
     "integration/system/test_hugepages.py": When.ALONE,
     # Changes the host's number of hugepages.

@@ -158,7 +158,7 @@ MUTANTS = {
     "durable_never_times_out": "a_silent_member_delays_a_new_group",
     "durable_promises_again": "D8",
     "durable_any_answer_counts": "D1",
-    "durable_longest_log_wins": "D1",
+    "durable_longest_log_wins": "a_later_epoch_beats_a_longer_log",
     "durable_marked_competes": "D1",
     "durable_empty_is_sound": "D8",
     "durable_mark_cleared_early": "D8",

@@ -287,6 +287,7 @@ cn_ns cn_durable_tick(struct cn_durable *d, cn_ns now)
 		cn_durable_health_tick, cn_direct_transmit};
 
 	cn_assert(!d->ticking);
+	d->direct.late = now - cn_ns_min(now, d->wake_at);
 	d->now = now;
 	d->wake_at = CN_NEVER;
 	d->ticking = true;

@@ -452,6 +452,9 @@ static cn_ns turn(struct cn_bed_replica *r)
 {
 	cn_ns next;
 
+	if (r->polls_seldom && bed.now % r->link.batch != 0) {
+		return bed.now + r->link.batch - bed.now % r->link.batch;
+	}
 	if (bed.now >= r->completes_at) {
 		for (uint32_t i = 0; i < r->n_requests; i++) {
 			cn_store_execute(r->store, r->requests[i]);

@@ -23,6 +23,7 @@ struct cn_bed_link {
 	uint32_t mbit;
 	cn_ns delay;
 	cn_ns queue; /**< a datagram that would wait longer is dropped; 0: none is */
+	cn_ns batch; /**< not 0: datagrams arrive only at multiples of this */
 	cn_ns free_at[2], longest_wait;
 	uint64_t n_sent, n_dropped;
 	uint64_t received; /**< [bytes] */
@@ -42,6 +43,7 @@ struct cn_bed_replica {
 	bool hangs;            /**< it misses all events */
 	bool hangs_at_request; /**< it hangs once it waits for the disk */
 	uint64_t hangs_at;     /**< not 0: it hangs once its log has this index */
+	bool polls_seldom;     /**< only at multiples of link.batch */
 	bool cut_off;
 	bool is_old; /**< it has no datagrams and refuses direct proposals, as release 0.3.0 */
 	bool defers; /**< ordered messages wait in `deferred` until this is cleared */

@@ -29,6 +29,9 @@ static bool enter_link(struct cn_bed_datagram *g, struct cn_bed_link *link)
 	link->longest_wait = CN_MAX(link->longest_wait, *free_at - bed.now);
 	*free_at += link->mbit != 0 ? g->len * 8000 / link->mbit : 0;
 	g->at = *free_at + link->delay;
+	if (g->switched && link->batch != 0) {
+		g->at += link->batch - g->at % link->batch;
+	}
 	while (*place != NULL && (*place)->at <= g->at) {
 		place = &(*place)->next;
 	}

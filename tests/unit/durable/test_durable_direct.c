@@ -188,6 +188,27 @@ static void a_full_link_queues_little(void **state)
 	assert_in_range(b->link.longest_wait, 0, CN_MS(5));
 }
 
+/** ACKs that have waited behind others' data come in one burst, as if the link were fast. */
+static void a_long_queue_shrinks_the_window(void **state)
+{
+	(void)state;
+	begin_direct();
+	(void)load(a, 16, 4);
+	b->link.delay = c->link.delay = CN_MS(10);
+	(void)load(a, 16, 400);
+	assert_in_range(load(a, 16, 200) * BLOCK / 10, 20 * CN_BED_DATAGRAM, 28 * CN_BED_DATAGRAM);
+}
+
+static void programs_that_poll_seldom_keep_their_window(void **state)
+{
+	(void)state;
+	begin_direct();
+	b->link.batch = c->link.batch = CN_MS(20);
+	b->polls_seldom = c->polls_seldom = true;
+	(void)load(a, 16, 300);
+	assert_in_range(load(a, 16, 200) * BLOCK, 6 * bed.limits.stream, UINT32_MAX);
+}
+
 static void a_short_queue_drops_little(void **state)
 {
 	(void)state;
@@ -372,7 +393,8 @@ static void catching_up_ends_on_full_links(void **state)
 	(void)state;
 	bring_c_back(16);
 	for (uint32_t s = 0; c->n_applied + 16 < a->n_applied; s++) {
-		assert_in_range(load_both(), 25, 122);
+		/* Half of two followers' rate is 30, less the 16 that are open. */
+		assert_in_range(load_both(), 14, 122);
 		assert_in_range(s, 0, 8);
 	}
 }
@@ -513,6 +535,8 @@ int main(int argc, char **argv)
 		DIRECT(a_far_replica_delays_no_commit),
 		DIRECT(a_lost_tail_is_retransmitted),
 		DIRECT(a_full_link_queues_little),
+		DIRECT(a_long_queue_shrinks_the_window),
+		DIRECT(programs_that_poll_seldom_keep_their_window),
 		DIRECT(a_short_queue_drops_little),
 		DIRECT(the_sequencer_keeps_what_is_not_committed),
 		DIRECT(a_submission_is_ordered_once),

@@ -72,6 +72,25 @@ static void a_write_that_is_ordered_behind_its_epoch_is_ignored(void **state)
 	assert_int_equal(b->n_applied, 11);
 }
 
+/** A logs five writes alone, and B and C then commit one. */
+static void a_later_epoch_beats_a_longer_log(void **state)
+{
+	(void)state;
+	begin(3);
+	b->hangs = c->hangs = true;
+	write_some(a, 5, 8);
+	for (struct cn_bed_replica *r = a; r <= c; r++) {
+		cn_bed_stop(r);
+	}
+	start(b);
+	start(c);
+	write_some(b, 1, 8);
+	cn_bed_stop(c);
+	start(a);
+	assert_reason(b, NONE);
+	assert_int_equal(a->n_applied, 11);
+}
+
 /* Disks that fall back. */
 
 static void a_creator_without_syncs_remembers_its_set(void **state)
@@ -677,6 +696,7 @@ int main(int argc, char **argv)
 	const struct CMUnitTest tests[] = {
 		TEST(nothing_is_numbered_in_a_transitional_configuration),
 		ORDERED(a_write_that_is_ordered_behind_its_epoch_is_ignored),
+		TEST(a_later_epoch_beats_a_longer_log),
 		TEST(a_creator_without_syncs_remembers_its_set),
 		TEST(an_old_set_does_not_outvote_the_real_one),
 		TEST(a_backup_waits_for_the_commit_that_a_node_remembers),

@@ -56,7 +56,7 @@ static void step(cn_ns now)
 	w.receiver.echo = CN_MAX(w.receiver.echo, w.timestamps[i]);
 	w.most_holes = CN_MAX(w.most_holes, w.receiver.holes.n);
 	w.acks[now % PATH_LEN] = w.receiver;
-	cn_stream_acked(&w.sender, &limits, &w.acks[i], now);
+	cn_stream_acked(&w.sender, &limits, &w.acks[i], 0, now);
 	while (now / 4096 % 4 != 0 && cn_stream_readable(&w.receiver) != 0) {
 		assert_int_equal(w.words[w.receiver.consumed % BUFFER / 8], w.receiver.consumed);
 		w.receiver.consumed += 8;

@@ -86,11 +86,13 @@ bool cn_direct_unicast(
 
 static void on_ack(struct cn_durable *d, struct cn_durable_peer *p, const struct cn_datagram *g)
 {
+	const cn_ns now = d->host.clock(d->host.env);
+
 	if (g->ack.to != d->host.incarnation) {
 		return;
 	}
 	cn_stream_acked(&p->connection.out[g->stream], &d->direct.limits, &g->ack.state,
-		d->host.clock(d->host.env));
+		CN_US(g->late_us) + now - cn_ns_min(now, d->wake_at), now);
 	d->direct.choice.heard |=
 		p->incarnation == d->election.sequencer && g->ack.sequences == d->election.epoch;
 	if (g->ack.record.incarnation == p->incarnation && g->ack.record.id == p->id) {
@@ -187,6 +189,7 @@ static void send_ack(struct cn_durable *d, struct cn_durable_peer *p, enum cn_di
 	struct cn_direct_inbound *in = &p->connection.in[stream];
 	struct cn_datagram g = {.kind = CN_DATAGRAM_ACK,
 		.stream = (uint8_t)stream,
+		.late_us = (uint32_t)cn_ns_min(d->direct.late / CN_US(1), UINT32_MAX),
 		.ack = {.to = p->incarnation,
 			.sequences = cn_durable_sequences(d) ? d->election.epoch : 0,
 			.record = d->history.published,
@@ -314,5 +317,7 @@ void cn_direct_transmit(struct cn_durable *d)
 	if (d->direct.unflushed) {
 		d->direct.unflushed = false;
 		d->host.flush(d->host.env);
+		/* How late that tick comes tells a slow program from a queue in the network. */
+		cn_durable_wake(d, d->now + 2 * d->host.limits.ack_delay);
 	}
 }

@@ -22,7 +22,10 @@ struct cn_datagram {
 	uint16_t magic;
 	uint8_t kind;
 	uint8_t stream;
-	uint32_t wants_ack;
+	union {
+		uint32_t wants_ack;
+		uint32_t late_us; /**< of an ACK: by so much its sender's program has polled late */
+	};
 	uint64_t incarnation; /**< of the sender */
 	union {
 		/** DATA has its bytes in place of range.to. */

@@ -81,6 +81,7 @@ struct cn_durable_direct {
 	uint64_t timestamp;             /**< of the last datagram */
 	uint64_t n_unicast;             /**< bytes ever queued; a new stream starts there */
 	uint8_t *scratch;               /**< for a message that wraps */
+	cn_ns late;                     /**< the last tick came so long after it was due */
 	bool unflushed;
 	bool overtaken;                   /**< a message waits for its epoch's decision */
 	uint64_t n_submitted, n_followed; /**< the last serials in this epoch */

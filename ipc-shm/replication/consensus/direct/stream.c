@@ -10,6 +10,10 @@
 
 /** The least congestion window [segments]. */
 #define WINDOW_MIN 8u
+/** A queue of so many ACK delays shrinks the window, but others' traffic cannot push it below so
+ * many segments. */
+#define QUEUE_DELAYS_MAX 8u
+#define WINDOW_QUEUED    24u
 /** The interval between probes doubles after so many, since loss is likelier than a dead peer. */
 #define PROBES_PER_DOUBLING 4u
 #define DOUBLINGS_MAX       8u
@@ -161,8 +165,8 @@ void cn_stream_sent(struct cn_stream_sender *s, const struct cn_stream_limits *l
 
 /**
  * The window follows twice the most that is acknowledged within the least round trip and one ACK
- * delay. A slow link thus queues little, and the ring's token and heartbeats pass. A slow reader
- * acknowledges in bursts, and keeps a large window, which a rule on delays would take away.
+ * delay. A slow link thus queues little, and the ring's token and heartbeats pass. ACKs that come
+ * in bursts overstate the rate, so a long queue also shrinks the window.
  *
  * @source BBR's window of two bandwidth-delay products (Cardwell et al., ACM Queue 2016)
  */
@@ -188,10 +192,14 @@ static void adapt_window(struct cn_stream_sender *s, const struct cn_stream_limi
 		c->window =
 			CN_MUTANT(direct_fills_queues) ? c->ceiling : CN_MAX(2 * c->peak, shrunk);
 		c->window = CN_MIN(c->window, c->ceiling);
+		if (!c->drained && !CN_MUTANT(direct_fills_queues)) {
+			c->window =
+				CN_MIN(c->window, CN_MAX(shrunk, WINDOW_QUEUED * limits->segment));
+		}
 	}
 	c->round_end = s->sent;
 	c->peak = 0;
-	c->filled = c->lost = false;
+	c->filled = c->lost = c->drained = false;
 }
 
 static void time_round_trip(
@@ -222,7 +230,7 @@ static void plan_retransmits(struct cn_stream_sender *s, const struct cn_stream_
 }
 
 void cn_stream_acked(struct cn_stream_sender *s, const struct cn_stream_limits *limits,
-	const struct cn_stream_ack *ack, cn_ns now)
+	const struct cn_stream_ack *ack, cn_ns unread, cn_ns now)
 {
 	const uint64_t n_acked = ack->seen - CN_MIN(ack->seen, s->seen);
 	const bool moved = n_acked != 0 || ack->consumed != s->start ||
@@ -233,6 +241,8 @@ void cn_stream_acked(struct cn_stream_sender *s, const struct cn_stream_limits *
 		return; /* overtaken, or from before a restart */
 	}
 	time_round_trip(s, limits, ack->echo, now);
+	s->congestion.drained |=
+		now <= ack->echo + s->min_rtt + unread + QUEUE_DELAYS_MAX * limits->ack_delay;
 	s->start = ack->consumed;
 	s->seen = ack->seen;
 	fill(&s->holes, (struct cn_stream_range){0, s->start});

@@ -61,6 +61,7 @@ struct cn_stream_congestion {
 	uint64_t peak; /**< the most that was acknowledged in one period of this round [bytes] */
 	uint64_t in_period;
 	cn_ns period_end;
+	bool drained;      /**< an ACK of this round has met no long queue */
 	bool filled, lost; /**< in this round */
 };
 
@@ -99,9 +100,13 @@ struct cn_stream_segment cn_stream_next(const struct cn_stream_sender *s,
 void cn_stream_sent(struct cn_stream_sender *s, const struct cn_stream_limits *limits,
 	const struct cn_stream_segment *segment, uint64_t timestamp);
 
-/** @param ack untrusted, but with at most CN_STREAM_HOLES_MAX holes. @role owner */
+/**
+ * @param ack    untrusted, but with at most CN_STREAM_HOLES_MAX holes
+ * @param unread the part of the round trip that is due to programs which poll late
+ * @role owner
+ */
 void cn_stream_acked(struct cn_stream_sender *s, const struct cn_stream_limits *limits,
-	const struct cn_stream_ack *ack, cn_ns now);
+	const struct cn_stream_ack *ack, cn_ns unread, cn_ns now);
 
 /** Takes a datagram's data, unless it lies outside the buffer. @role owner */
 void cn_stream_receive(struct cn_stream_ack *r, const struct cn_stream_buffer *b, uint64_t offset,

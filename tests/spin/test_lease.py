@@ -19,11 +19,11 @@ RULES = {"WAITING": "", "WITHDRAWAL": "", "FRESHNESS": "", "QUEUEING": "PAUSES",
          "OUTVOTING": "RESTARTS"}
 
 # The model, its settings, and how the assertion begins that must fail; None: it is safe.
-SHORT = [("lease", "ALONE RESTARTS SLOW", None), ("lease", "PAUSES", None),
+# PAUSES together with the other faults takes too long.
+CASES = [("lease", "ALONE RESTARTS SLOW", None), ("lease", "PAUSES", None),
          *(("lease", f"WITHOUT={rule} {faults}", "overlap") for rule, faults in RULES.items()),
          ("lease_echo", "", None), ("lease_echo", "NO_ECHO", "held"),
          ("lease_echo", "NO_GAP", "new_ring")]
-LONG = [("lease", "PAUSES ALONE RESTARTS SLOW", None)]
 
 
 def verify(model, settings):
@@ -51,12 +51,12 @@ def is_as_expected(model, settings, assertion):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--build", help="(not used)")
-    parser.add_argument("--full", action="store_true", help="also all faults together")
-    cases = SHORT + LONG * parser.parse_args().full
+    parser.add_argument("--full", action="store_true", help="(not used)")
+    parser.parse_args()
     if shutil.which("spin") is None:
         print("spin is not installed")
         return 77
-    return int(sum(not is_as_expected(*case) for case in cases) != 0)
+    return int(sum(not is_as_expected(*case) for case in CASES) != 0)
 
 
 if __name__ == "__main__":

@@ -283,5 +283,4 @@ def majority(run: Run) -> None:
 
 MAJORITY = Section("majority", "durable writes beside a slow, silent or returning minority",
                    majority, 180,
-                   {"etcd": "etcd", "libraft": "libraft", BASELINE: "baseline", CORONET: "Coronet"},
-                   on_request=True)
+                   {"etcd": "etcd", "libraft": "libraft", BASELINE: "baseline", CORONET: "Coronet"})

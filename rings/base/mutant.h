@@ -180,6 +180,10 @@
 	X(direct_never_takes_over, "the sequencer does not follow the writer") \
 	X(direct_never_throttles, "writers on full links leave a returning voter no room") \
 	X(direct_throttles_for_good, "a voter that cannot catch up slows the writers") \
+	X(direct_delay_ignored, "a long queue does not shrink a stream's window") \
+	X(direct_throttles_free_links, "a returning voter slows writers whose links have room") \
+	X(direct_pings_suffice, "a sequencer that gets no writes is kept") \
+	X(direct_follower_replies, "a follower judges a change by its own set") \
 	X(direct_never_suspects, "a silent sequencer is not deposed") \
 	X(direct_transfer_unseen, "others do not see that a replica catches up") \
 	X(direct_check_by_ring, "a check takes its entry from the ring's order") \

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * How an administrator adds or removes a voting replica. Any member of the group sends a request as
- * an ordered message of CN_DURABLE_KIND, and repeats it every second. Each replica that is in an
- * epoch replies at once, and again when the change is committed. Requests are idempotent.
+ * an ordered message of CN_DURABLE_KIND, and repeats it every second. The sequencer, or each
+ * replica of an ordered epoch, replies at once, and again when the change is committed. Requests
+ * are idempotent.
  */
 #ifndef CN_DURABLE_ADMIN_H
 #define CN_DURABLE_ADMIN_H

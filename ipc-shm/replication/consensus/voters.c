@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Changes of the voting set. Each replica judges an administrator's request, and offers the next
- * set once it knows the present one and the epoch's first entry to be committed. The first offer in
- * the order becomes an entry, and is in force from there on.
+ * Changes of the voting set. The sequencer, or in an ordered epoch each replica, judges an
+ * administrator's request, and offers the next set once it knows the present one and the epoch's
+ * first entry to be committed. The first offer in the order becomes an entry, and is in force from
+ * there on.
  *
  * @source Raft's single-server changes (Ongaro's thesis, 4.1). tests/spin/durable.pml:
  *   SINGLE_CHANGE, COMMITTED_CHANGE, COMMITTED_FIRST_ENTRY, FLAG_ON_NEW_SET
@@ -215,6 +216,12 @@ void cn_durable_voters_tick(struct cn_durable *d)
 {
 	struct cn_durable_config_request *w = &d->config_request;
 
+	/* A follower may be behind the stream, and would reply for an earlier set. */
+	if (cn_durable_in_direct_epoch(d) && d->election.sequencer != d->host.incarnation &&
+		!CN_MUTANT(direct_follower_replies)) {
+		w->request.id = 0;
+		return;
+	}
 	if (w->request.id == 0) {
 		/* The set is committed and stays, so half of it may elect again. */
 		if ((d->history.voters.flags & CN_VOTERS_CHANGING) && is_settled(d)) {

@@ -268,7 +268,11 @@ static void nothing_is_numbered_behind_a_gap(void **state)
 	probe.segment.range.to = probe.segment.range.from;
 	cn_durable_datagram(c->d, a->self, &probe, CN_DATAGRAM_PROBE_LEN);
 	heal();
+	assert_int_equal(a->n_done, 2);
 	assert_int_equal(c->n_applied, 0);
+	hold_election();
+	heal();
+	assert_int_equal(c->n_applied, 2);
 }
 
 static void an_earlier_epochs_message_is_not_numbered(void **state)
@@ -411,6 +415,47 @@ static void a_voter_that_cannot_catch_up_is_left_behind(void **state)
 	assert_in_range(load_both(), 90, 122);
 }
 
+static void an_election_lifts_the_limit(void **state)
+{
+	(void)state;
+	bring_c_back(16);
+	(void)load_both();
+	(void)load_both();
+	assert_int_not_equal(a->d->direct.throttle.budget, 0);
+	hold_election();
+	for (uint32_t i = 0; i < 50; i++) {
+		cn_bed_run(CN_MS(20));
+		if (cn_durable_write(a->d, "", 0, NULL) == CS_OK) {
+			assert_int_equal(a->d->direct.throttle.budget, 0);
+		}
+	}
+	assert_reason(a, NONE);
+}
+
+static void a_paced_voter_slows_nobody_on_free_links(void **state)
+{
+	(void)state;
+	bring_c_back(0);
+	limit_links(0);
+	c->d->config.catch_up_rate = 1000000;
+	for (uint32_t i = 0; i < 150; i++) {
+		assert_int_equal(load(i % 8 == 0 ? a : b, 1, 1), 1);
+		cn_bed_run(CN_MS(8));
+	}
+}
+
+static void a_follower_that_is_behind_judges_no_change(void **state)
+{
+	(void)state;
+	begin_direct();
+	start(d);
+	lose_data_to(c);
+	(void)request(CN_DURABLE_ADD, 4);
+	cn_bed_run(CN_MS(20));
+	b->hangs = d->hangs = true;
+	assert_int_equal(request(CN_DURABLE_REMOVE, 4), CN_DURABLE_UNDER_WAY);
+}
+
 static void a_slow_disk_gets_each_entry_once(void **state)
 {
 	(void)state;
@@ -461,6 +506,48 @@ static void a_hung_sequencer_is_replaced(void **state)
 	assert_int_equal(c->n_done, 1);
 }
 
+static void a_sequencer_that_gets_only_pings_is_replaced(void **state)
+{
+	(void)state;
+	begin_direct();
+	lose_data_to(a);
+	write_some(c, 1, 8);
+	cn_bed_run(CN_MS(100));
+	assert_int_equal(c->n_done, 1);
+}
+
+static void a_replica_that_hears_nothing_calls_few_elections(void **state)
+{
+	uint64_t first;
+
+	(void)state;
+	begin_direct();
+	start(d);
+	first = epoch();
+	victim = d;
+	bed.loses = lose_all;
+	cn_bed_run(CN_SEC(30));
+	assert_int_equal(epoch(), first);
+	victim = c;
+	cn_bed_run(CN_SEC(60));
+	assert_in_range(epoch() - first, 1, 5);
+}
+
+static void an_idle_sequencer_yields_to_one_of_two_writers(void **state)
+{
+	uint64_t first;
+
+	(void)state;
+	begin_direct();
+	first = epoch();
+	for (uint32_t i = 0; i < 300; i++) {
+		write_some(i % 2 == 0 ? b : c, 1, 8);
+		cn_bed_run(CN_MS(1));
+	}
+	assert_sequencer(a, b);
+	assert_int_equal(epoch(), first + 1);
+}
+
 static void a_far_sequencer_stays(void **state)
 {
 	(void)state;
@@ -500,7 +587,7 @@ static void the_sequencer_follows_a_sole_writer(void **state)
 	(void)state;
 	begin_direct();
 	for (uint32_t i = 0; i < 100; i++) {
-		assert_int_equal(load(i % 2 == 0 ? b : c, 1, 1), 1);
+		assert_int_equal(load(i % 2 == 0 ? a : c, 1, 1), 1);
 	}
 	assert_sequencer(b, a);
 	assert_int_equal(load(c, 1, 100), 100);
@@ -548,9 +635,15 @@ int main(int argc, char **argv)
 		DIRECT(a_follower_that_skips_completes_its_write_and_read),
 		DIRECT(catching_up_ends_on_full_links),
 		DIRECT(a_voter_that_cannot_catch_up_is_left_behind),
+		DIRECT(an_election_lifts_the_limit),
+		DIRECT(a_paced_voter_slows_nobody_on_free_links),
+		DIRECT(a_follower_that_is_behind_judges_no_change),
 		DIRECT(a_slow_disk_gets_each_entry_once),
 		DIRECT(a_paced_transfer_causes_no_election),
 		DIRECT(a_hung_sequencer_is_replaced),
+		DIRECT(a_sequencer_that_gets_only_pings_is_replaced),
+		DIRECT(a_replica_that_hears_nothing_calls_few_elections),
+		DIRECT(an_idle_sequencer_yields_to_one_of_two_writers),
 		DIRECT(a_far_sequencer_stays),
 		DIRECT(a_sequencer_resigns),
 		DIRECT(the_sequencer_follows_a_sole_writer),

@@ -14,7 +14,8 @@
 #define PING_RATE_IDLE    4u
 /** After so many first timeouts with a working sequencer, the pings have their first pace again. */
 #define TRUST_TIMEOUTS 4u
-/** A sole writer takes over after so many messages, and this share of a first timeout. */
+/** A writer takes over from an idle sequencer after so many messages, and this share of a first
+ * timeout. */
 #define TAKEOVER_MESSAGES 32u
 #define TAKEOVER_SHARE    16u
 /** The waits before a suspicion and before a takeover double so often. */
@@ -112,7 +113,7 @@ static bool should_take_over(const struct cn_durable *d)
 	const struct cn_direct_choice *c = &d->direct.choice;
 	const cn_ns wait = d->host.limits.first_timeout / TAKEOVER_SHARE << c->n_takeovers;
 
-	return c->n_own_writes >= TAKEOVER_MESSAGES && d->now >= c->sole_writer_since + wait &&
+	return c->n_own_writes >= TAKEOVER_MESSAGES && d->now >= c->writer_since + wait &&
 	       cn_durable_reason(d) == CORONET_REASON_NONE && !should_resign(d) &&
 	       !CN_MUTANT(direct_never_takes_over);
 }
@@ -125,7 +126,19 @@ static cn_ns ping_interval(const struct cn_durable *d, const struct cn_durable_p
 	const cn_ns idle = d->host.limits.first_timeout / PING_RATE_IDLE;
 	const cn_ns waiting = d->host.limits.first_timeout / PING_RATE_WAITING + rtt / 2;
 
-	return waits && rtt != 0 ? cn_ns_min(waiting << d->direct.choice.n_suspicions, idle) : idle;
+	return waits && rtt != 0 ? cn_ns_min(waiting << d->direct.choice.n_suspicions, idle)
+				 : idle << d->direct.choice.n_suspicions;
+}
+
+/** Answers to pings do not suffice: a path may lose only the longer datagrams with the writes. */
+static bool reaches_sequencer(struct cn_direct_choice *c, const struct cn_stream_sender *stream)
+{
+	const bool takes_data = stream->received == stream->sent || stream->received != c->received;
+	const bool heard = c->heard;
+
+	c->heard = false;
+	c->received = stream->received;
+	return heard && (takes_data || CN_MUTANT(direct_pings_suffice));
 }
 
 static void watch_sequencer(struct cn_durable *d)
@@ -134,8 +147,8 @@ static void watch_sequencer(struct cn_durable *d)
 	struct cn_durable_peer *sequencer = cn_durable_peer(d, d->election.sequencer);
 	const cn_ns interval = ping_interval(d, sequencer);
 
-	if (c->heard) {
-		c->heard = false;
+	if (sequencer != NULL &&
+		reaches_sequencer(c, &sequencer->connection.out[CN_STREAM_UNICAST])) {
 		c->n_pings = 0;
 		c->quiet_since = d->now;
 		if (d->now - c->suspected_at > TRUST_TIMEOUTS * d->host.limits.first_timeout) {
@@ -182,7 +195,7 @@ void cn_direct_choice_tick(struct cn_durable *d)
 		c->n_takeovers += c->n_takeovers < DOUBLINGS_MAX;
 		c->volunteers = true;
 		call_election(d);
-	} else {
+	} else if (cn_durable_is_voter(&d->history.voters, d->log.state.replica)) {
 		watch_sequencer(d);
 	}
 }

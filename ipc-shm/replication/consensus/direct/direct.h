@@ -27,7 +27,9 @@ struct cn_direct_return {
 
 /** throttle.c */
 struct cn_direct_throttle {
-	uint64_t budget; /**< of the stream in a period [bytes]; 0: no limit */
+	uint64_t budget;  /**< of the stream in a period [bytes]; 0: no limit */
+	cn_ns backlogged; /**< for so long in this period, the windows have held the stream back */
+	cn_ns sampled_at;
 	/* When the period began. */
 	cn_ns since;
 	uint64_t sent, commit;
@@ -70,10 +72,11 @@ struct cn_direct_choice {
 	bool heard;           /**< of the working sequencer, since the last tick */
 	uint32_t n_pings;     /**< unanswered */
 	cn_ns quiet_since;    /**< the last ping, or word of the sequencer */
+	uint64_t received;    /**< of the stream to the sequencer, at the last tick */
 	uint32_t n_suspicions, n_takeovers;
 	cn_ns suspected_at;
-	uint32_t n_own_writes; /**< messages, since another writer's last */
-	cn_ns sole_writer_since;
+	uint32_t n_own_writes; /**< messages, since the sequencer's last */
+	cn_ns writer_since;
 };
 
 struct cn_durable_direct {

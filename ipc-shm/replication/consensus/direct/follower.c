@@ -40,10 +40,10 @@ static void note_origin(struct cn_durable *d, const struct cn_durable_header *he
 	if (header->kind != CN_DURABLE_WRITES) {
 		return;
 	}
-	if (header->incarnation != d->host.incarnation) {
+	if (header->incarnation == d->election.sequencer) {
 		c->n_own_writes = 0;
-	} else if (c->n_own_writes++ == 0) {
-		c->sole_writer_since = d->now;
+	} else if (header->incarnation == d->host.incarnation && c->n_own_writes++ == 0) {
+		c->writer_since = d->now;
 	}
 }
 

@@ -14,7 +14,8 @@ void cn_direct_begin_epoch(struct cn_durable *d)
 
 	d->direct.n_submitted = d->direct.n_followed = 0;
 	d->direct.choice.passed_over = d->direct.choice.n_own_writes = 0;
-	d->direct.choice.heard = true;
+	d->direct.choice.n_pings = 0;
+	d->direct.choice.quiet_since = d->host.clock(d->host.env);
 	d->direct.throttle = (struct cn_direct_throttle){0};
 	s->start = s->consumed = s->committed = s->checkpoint = s->end;
 	s->serial = s->checkpoint_index = s->n_submitters = 0;
@@ -23,6 +24,9 @@ void cn_direct_begin_epoch(struct cn_durable *d)
 
 		cn_stream_restart(&c->out[CN_STREAM_SEQUENCED], s->start);
 		c->awaited_index = c->awaited_reads = 0;
+		if (c->returning.phase == CN_RETURN_HELPED) {
+			c->returning = (struct cn_direct_return){.phase = CN_RETURN_UNAIDED};
+		}
 	}
 }
 

@@ -111,7 +111,7 @@ void cn_stream_restart(struct cn_stream_sender *s, uint64_t offset)
 	if (s->n_probes > PROBES_PER_DOUBLING) {
 		s->congestion.window = 0;
 	}
-	s->start = s->seen = s->sent = offset;
+	s->start = s->received = s->seen = s->sent = offset;
 	s->holes.n = s->n_retransmitted = s->probe_at = s->n_probes = 0;
 }
 
@@ -192,7 +192,7 @@ static void adapt_window(struct cn_stream_sender *s, const struct cn_stream_limi
 		c->window =
 			CN_MUTANT(direct_fills_queues) ? c->ceiling : CN_MAX(2 * c->peak, shrunk);
 		c->window = CN_MIN(c->window, c->ceiling);
-		if (!c->drained && !CN_MUTANT(direct_fills_queues)) {
+		if (!c->drained && !CN_MUTANT(direct_delay_ignored)) {
 			c->window =
 				CN_MIN(c->window, CN_MAX(shrunk, WINDOW_QUEUED * limits->segment));
 		}
@@ -244,6 +244,7 @@ void cn_stream_acked(struct cn_stream_sender *s, const struct cn_stream_limits *
 	s->congestion.drained |=
 		now <= ack->echo + s->min_rtt + unread + QUEUE_DELAYS_MAX * limits->ack_delay;
 	s->start = ack->consumed;
+	s->received = ack->consumed + cn_stream_readable(ack);
 	s->seen = ack->seen;
 	fill(&s->holes, (struct cn_stream_range){0, s->start});
 	/* An earlier ACK would name holes whose retransmits are still on their way. */

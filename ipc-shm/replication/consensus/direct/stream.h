@@ -66,7 +66,8 @@ struct cn_stream_congestion {
 };
 
 struct cn_stream_sender {
-	uint64_t start; /**< the oldest offset that the receiver may need */
+	uint64_t start;    /**< the oldest offset that the receiver may need */
+	uint64_t received; /**< without a hole */
 	uint64_t seen, sent;
 	uint64_t echo;
 	struct cn_stream_holes holes; /**< that are to be retransmitted */

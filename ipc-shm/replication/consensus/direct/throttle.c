@@ -2,7 +2,7 @@
 /*
  * If the writers fill the links, a voter that returns can at best fetch as fast as they write, and
  * never arrives. The sequencer then halves its stream's rate, until that voter has caught up or has
- * shown that it cannot. A voter gets this help once for each join, so a slow one sets no pace.
+ * shown that it cannot. A sequencer helps once for each join, so a slow voter sets no pace.
  */
 #include "ipc-shm/replication/consensus/parts.h"
 
@@ -54,6 +54,9 @@ static bool needs_help(struct cn_durable *d, struct cn_durable_peer *p, bool lin
 		r->n_periods = gains ? 0 : r->n_periods + 1;
 		if (r->n_periods == PERIODS_IN_VAIN && !CN_MUTANT(direct_throttles_for_good)) {
 			r->phase = CN_RETURN_OVER;
+		} else if (n_logged > 8 * n_committed) {
+			r->phase =
+				CN_RETURN_UNAIDED; /* the links have more room than was measured */
 		}
 	}
 	return r->phase == CN_RETURN_HELPED;
@@ -68,9 +71,6 @@ void cn_direct_throttle_tick(struct cn_durable *d)
 	if (t->budget != 0) {
 		cn_durable_wake(d, d->now + d->host.limits.ack_delay);
 	}
-	if (d->now < t->since + period(d) || !cn_durable_serving(d)) {
-		return;
-	}
 	for (uint32_t i = 0; i < d->group.n_peers; i++) {
 		const struct cn_durable_peer *p = &d->group.peers[i];
 
@@ -79,12 +79,21 @@ void cn_direct_throttle_tick(struct cn_durable *d)
 			sent = CN_MAX(sent, p->connection.out[CN_STREAM_SEQUENCED].sent);
 		}
 	}
+	if (sent < d->direct.sequencer.consumed || CN_MUTANT(direct_throttles_free_links)) {
+		t->backlogged += d->now - t->sampled_at;
+	}
+	t->sampled_at = d->now;
+	if (d->now < t->since + period(d) || !cn_durable_serving(d)) {
+		return;
+	}
 	for (uint32_t i = 0; i < d->group.n_peers && t->commit != 0; i++) {
-		helps |= needs_help(d, &d->group.peers[i], sent != d->direct.sequencer.end);
+		helps |= needs_help(
+			d, &d->group.peers[i], t->backlogged > (d->now - t->since) / 4 * 3);
 	}
 	if (!helps || t->budget == 0) {
 		t->budget = helps ? (sent - t->sent) / 2 : 0;
 	}
+	t->backlogged = 0;
 	t->since = d->now;
 	t->sent = sent;
 	t->commit = d->history.commit;

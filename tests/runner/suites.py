@@ -81,7 +81,7 @@ def run_asan(session):
     if path is not None:
         session.check("asan", ASAN, "sim_swarm",
                       [os.path.join(path, "tests/sim/sim_swarm"), "--no-coverage",
-                       "--jobs", str(session.jobs), "--seeds", "1000" if session.full else "100"],
+                       "--jobs", str(session.jobs), "--seeds", "1000" if session.full else "40"],
                       When.NOW_NICE if session.full else When.SPARE)
     if not session.full:
         return

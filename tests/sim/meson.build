@@ -39,7 +39,9 @@ sim_replica = executable('sim_replica', 'replica/sim_replica.c', 'replica/replic
   'replica/replica_model.c', 'seeds.c',
   link_args: ['-Wl,--wrap=cn_observe_conf,--wrap=cn_observe_message,--wrap=cn_observe_event'],
   dependencies: [dep_sim, dep_replica])
-test('sim_replica', sim_replica, suite: 'sim', timeout: 3600)
+# A sanitizer needs each path once, and makes a seed take several times as long.
+seeds = get_option('b_sanitize') != 'none' ? ['--seeds', '40'] : []
+test('sim_replica', sim_replica, args: seeds, suite: 'sim', timeout: 3600)
 
 sim_narrow = executable('sim_narrow', 'scenario/sim_narrow.c', 'scenario/scenario.c',
   link_args: '-Wl,--wrap=cn_observe_tx,--wrap=cn_totem_reconf', dependencies: dep_sim)
@@ -52,7 +54,7 @@ test('sim_token_loss', sim_token_loss, env: {'MALLOC_PERTURB_': '0'}, suite: 'si
 sim_quorum = executable('sim_quorum', 'quorum/sim_quorum.c', 'quorum/untidy.c',
   'quorum/check_quorum.c', 'quorum/untidy_directed.c', 'quorum/detector_notes.c', 'seeds.c',
   link_args: '-Wl,--wrap=cn_detector_check,--wrap=cn_detect_receive', dependencies: dep_sim)
-test('sim_quorum', sim_quorum, suite: 'sim', timeout: 3600)
+test('sim_quorum', sim_quorum, args: seeds, suite: 'sim', timeout: 3600)
 
 sim_links = executable('sim_links', 'knet/sim_links.c', 'scenario/scenario.c',
   dependencies: dep_sim)
@@ -80,7 +82,8 @@ sim_durable = executable('sim_durable', 'durable/admin.c', 'durable/disk.c', 'du
   link_args: ['-Wl,--wrap=cn_observe_conf,--wrap=cn_observe_event',
     '-Wl,--wrap=cn_direct_put,--wrap=cn_direct_unicast,--wrap=cn_durable_history_tick'],
   dependencies: [dep_sim, dep_durable, dep_simfs, dep_coronet_status])
-test('sim_durable', sim_durable, env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 3600)
+test('sim_durable', sim_durable, args: seeds, env: {'MALLOC_PERTURB_': '0'}, suite: 'sim',
+  timeout: 3600)
 
 test('sim_groups', executable('sim_groups', 'scale/sim_groups.c',
     link_args: '-Wl,--wrap=cn_observe_event',

@@ -419,9 +419,10 @@ static void an_election_lifts_the_limit(void **state)
 {
 	(void)state;
 	bring_c_back(16);
-	(void)load_both();
-	(void)load_both();
-	assert_int_not_equal(a->d->direct.throttle.budget, 0);
+	for (uint32_t i = 0; a->d->direct.throttle.budget == 0; i++) {
+		assert_in_range(i, 0, 500);
+		(void)load(a, 8, 10);
+	}
 	hold_election();
 	for (uint32_t i = 0; i < 50; i++) {
 		cn_bed_run(CN_MS(20));

@@ -85,6 +85,10 @@ static void open_all(void)
 	peers[1] = (struct cn_peer){.node = 2, .addr = peer.local};
 	dc.port[0] = (struct cn_dpdk_port_conf){
 		.device = "net_ring0", .local = self.local, .prefix_len = 24, .mtu = 1500};
+	/* For hugepages DPDK reserves more address space than valgrind grants. */
+	if (secure_getenv("DPDK_COST_NO_HUGEPAGES") != NULL) {
+		dc.hugepages = CN_DPDK_HUGEPAGES_NO;
+	}
 	if (cn_dpdk_ops->memory(&tc, &pc, err, sizeof err) != 0) {
 		give_up(err);
 	}

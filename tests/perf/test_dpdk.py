@@ -42,6 +42,7 @@ def instructions(build):
             total = []
             for bursts in (few, many):
                 said = run(build, "dpdk-cost", str(bursts), size, under=(
+                    "env", "DPDK_COST_NO_HUGEPAGES=1",
                     "valgrind", "--tool=callgrind", f"--toggle-collect={function}",
                     "--callgrind-out-file=/dev/null"))
                 total.append(int(re.search(r"Collected *: *(\d+)", said).group(1)))

@@ -36,7 +36,7 @@ local f = reader.fields("coronet.detector", "Failure detector", {
     beat = {"uint16", "Periodic heartbeats sent"},
     needed = {"uint32", "Votes needed for quorum"},
     more_flags = {"uint8", "Further flags", bits = {
-        {0x1, "tentative", "A chosen node has not agreed yet"},
+        {0x1, "tentative", "Agreed, but not decided yet"},
         {0x2, "reports_quorum", "Reports quorum, even if its ring has ended"}}},
     quorum_age = {"uint32", "Age of the last ring with quorum (1: this one; 0: none)"},
     loss_count = {"uint8", "Paths with loss"},

@@ -58,6 +58,7 @@
 	X(blame_fades, "a refused path is used again as soon as it is only doubtful") \
 	X(joiner_doubted, "a doubtful node is refused while the agreed ring with it forms") \
 	X(decides_alone, "a member gives way to a set whose nodes have not all agreed") \
+	X(decides_on_minority, "a node waives its leases while a quorum with it is possible") \
 	X(grantor_given_up, "a node that waits for a lease is marked failed") \
 	X(waiver_crossed, "a heartbeat that crossed a waiver restores the lease") \
 	X(outsider_replaces, "an outsider is chosen before it has accepted all members") \

@@ -87,6 +87,7 @@ MUTANTS = {
     "blame_fades": "Q2",
     "joiner_doubted": "Q2",
     "decides_alone": "Q2",
+    "decides_on_minority": "Q2",
     "grantor_given_up": "Q2",
     "lowers_alone": "Q2",
     "tie_ignored": "Q2",

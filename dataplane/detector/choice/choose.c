@@ -107,6 +107,17 @@ static struct cn_clique best_choice(struct cn_detector *d, struct cn_node_set *r
 	return best;
 }
 
+/** A decision waives the leases from all other nodes, which may yet turn to a quorum with us. A
+ * node that is alone does not wait for that: the majority's ring waits for its waiver. */
+static bool forfeits_quorum(const struct cn_detector *d, const struct cn_node_set *choice)
+{
+	struct cn_node_set available = cn_foresee_available(d);
+
+	return d->rule.quorate && cn_node_set_count(choice) > 1 &&
+	       cn_foresee_quorum(d, choice) == CN_FORESEE_NO &&
+	       cn_foresee_quorum(d, &available) != CN_FORESEE_NO && !CN_MUTANT(decides_on_minority);
+}
+
 /** A node of the choice may not hear another, and the ring would then fail to form. So no node
  * with quorum is told to give way before all nodes of the choice have agreed. */
 static bool is_tentative(const struct cn_detector *d, const struct cn_node_set *choice)
@@ -122,7 +133,8 @@ static bool is_tentative(const struct cn_detector *d, const struct cn_node_set *
 							  : cn_detector_has_quorum(&d->node[i]);
 		}
 	}
-	return costs_quorum && !all_agree && d->conf.counts_votes && !CN_MUTANT(decides_alone);
+	return costs_quorum && d->conf.counts_votes &&
+	       ((!all_agree && !CN_MUTANT(decides_alone)) || forfeits_quorum(d, choice));
 }
 
 /** Announces the choice, and whether all its nodes have announced the same. */

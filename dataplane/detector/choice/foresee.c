@@ -84,10 +84,24 @@ bool cn_foresee_is_undisputed(const struct cn_detector *d, const struct cn_node_
 	return votes_of(d, nodes) >= needed;
 }
 
-enum cn_foresight cn_foresee_choice(const struct cn_detector *d, uint32_t idx)
+static enum cn_foresight judge_choice(const struct cn_detector *d, uint32_t idx)
 {
 	return judge(d, (uint64_t)d->node[idx].head.choice_votes +
 				cn_detector_announces(d, idx, CN_HEARTBEAT_CHOICE_WINS_TIE));
+}
+
+struct cn_node_set cn_foresee_available(const struct cn_detector *d)
+{
+	struct cn_node_set available = d->reachable;
+
+	for (uint32_t i = 0; i < d->n; i++) {
+		if (i != d->me && cn_detector_has_decided(d, i) &&
+			!cn_detector_says(d, i, d->me, CN_PATH_CHOSEN) &&
+			judge_choice(d, i) != CN_FORESEE_NO) {
+			cn_node_set_put(&available, i, false);
+		}
+	}
+	return available;
 }
 
 bool cn_foresee_breaks_ties(const struct cn_detector *d)

@@ -23,8 +23,8 @@ void cn_foresee_adopt(struct cn_detector *d, const struct cn_quorum_rule *rule);
 /** @return whether a ring of these nodes would have quorum. O(n). @role owner */
 enum cn_foresight cn_foresee_quorum(const struct cn_detector *d, const struct cn_node_set *nodes);
 
-/** @return the same for the choice that a node has announced. @role owner */
-enum cn_foresight cn_foresee_choice(const struct cn_detector *d, uint32_t idx);
+/** @return the reachable nodes that have not decided on a quorum without us. O(n). @role owner */
+struct cn_node_set cn_foresee_available(const struct cn_detector *d);
 
 /** @return true if a tie goes to the set with this node, and all nodes know that rank. O(n).
  * @role owner */

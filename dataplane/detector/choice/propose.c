@@ -24,30 +24,13 @@ static struct cn_node_set wanted_ring(struct cn_detector *d)
 	return wanted;
 }
 
-/** @return the nodes that we reach, but for those that have decided on a quorum without us. */
-static struct cn_node_set still_possible(const struct cn_detector *d)
-{
-	struct cn_node_set possible = d->reachable;
-
-	/* That set may yet fail to form, and with wait_for_all a lost quorum does not return. */
-	if (d->rule.wait_for_all && !CN_MUTANT(gives_way_early)) {
-		return possible;
-	}
-	for (uint32_t i = 0; i < d->n; i++) {
-		if (i != d->me && cn_detector_has_decided(d, i) &&
-			!cn_detector_says(d, i, d->me, CN_PATH_CHOSEN) &&
-			cn_foresee_choice(d, i) != CN_FORESEE_NO) {
-			cn_node_set_put(&possible, i, false);
-		}
-	}
-	return possible;
-}
-
 /** The matrix changes a row at a time, so the choice may lack quorum for a moment. A node that has
  * quorum then proposes a ring that would keep it, until one is agreed or the node withdraws. */
 static void keep_quorum(const struct cn_detector *d, struct cn_node_set *wanted)
 {
-	struct cn_node_set possible = still_possible(d);
+	/* A rival set may yet fail to form, and with wait_for_all a lost quorum does not return. */
+	bool waits = d->rule.wait_for_all && !CN_MUTANT(gives_way_early);
+	struct cn_node_set possible = waits ? d->reachable : cn_foresee_available(d);
 
 	if (!d->rule.quorate || !cn_detector_watches_all(d) || CN_MUTANT(shrinks_below_quorum)) {
 		return;

@@ -97,7 +97,7 @@ struct cn_heartbeat_head {
 	uint32_t paused_ms;  /**< how long it was not scheduled, if that was lately; else 0 */
 	uint64_t quorum_seq; /**< of its last ring that had a quorum's votes; in the trailer */
 	uint32_t needed; /**< votes that it takes for a quorum; in the trailer, and 0 without one */
-	bool tentative;  /**< it has agreed, but a node of its choice has not; in the trailer */
+	bool tentative;  /**< it has agreed, but not decided (choose.c); in the trailer */
 	bool reports_quorum; /**< even if its ring has ended; in the trailer, but not from 0.3.0 */
 	uint64_t config_version;
 	uint16_t digest[CN_HEARTBEAT_DIGESTS];

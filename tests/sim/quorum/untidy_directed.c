@@ -12,7 +12,7 @@
 #define SEEDS_A_PLAY 3u
 
 /** Indices of the nodes with these ids. */
-enum { NODE_1, NODE_2, NODE_3, NODE_4, NODE_5 };
+enum { NODE_1, NODE_2, NODE_3, NODE_4, NODE_5, NODE_6 };
 
 static void pass(struct cn_untidy *u, cn_ns time)
 {
@@ -560,6 +560,26 @@ static void play_two_spares(struct cn_untidy *u)
 	}
 }
 
+/** Node 4 loses its path to node 1, and agrees with two held outsiders on a set without the votes.
+ * Node 3 still chooses the silent node 2, and needs node 4 when node 1 dies too. */
+static void play_agreed_minority(struct cn_untidy *u)
+{
+	cn_ns token = u->sim->opt.silence;
+
+	u->keepers = 1u << NODE_3 | 1u << NODE_4;
+	for (uint32_t i = 0; i < 2; i++) {
+		isolate(u, NODE_5, token * 3 / 2);
+		isolate(u, NODE_6, token * 3 / 2);
+		pass(u, 2 * token);
+	}
+	cn_untidy_lose(u, NODE_4, NODE_1, 100, 3 * token);
+	pass(u, token / 2);
+	isolate(u, NODE_2, 3 * token);
+	AWAIT(u, detector(u, NODE_4)->node[NODE_5].agreed);
+	pass(u, u->sim->opt.interval);
+	cn_untidy_kill(u, NODE_1, 2 * token);
+}
+
 static void long_consensus(struct cn_sim_options *o)
 {
 	o->consensus = 3 * o->silence;
@@ -616,6 +636,7 @@ static const struct cn_directed plays[] = {
 	{play_unseen_loss, 3, CN_UNTIDY_MAJORITY, NULL},
 	{play_tie, 4, CN_UNTIDY_TIE_HIGHEST, NULL},
 	{play_two_spares, 5, CN_UNTIDY_WAIT_FOR_ALL, NULL},
+	{play_agreed_minority, 6, CN_UNTIDY_TIE_LOWEST, NULL},
 };
 
 uint64_t cn_directed_seeds(void)

@@ -230,18 +230,19 @@ void cn_detector_ring(
 	cn_assert(cn_node_set_has(&known, d->me));
 	cn_lease_ring(d, &known);
 	cn_hold_down_ring(d, &known, now);
+	d->lacks_proposed = false;
 	for (uint32_t i = 0; i < d->n; i++) {
 		struct cn_detector_node *node = &d->node[i];
 
 		node->member = cn_node_set_has(&known, i);
 		node->tried = false;
-		/* Totem's failed list obeys no lease: such a ring must end before it has quorum. */
-		d->ran_at = node->chosen && !node->member ? 0 : d->ran_at;
+		d->lacks_proposed |= node->chosen && !node->member;
 		if (node->member && node->head.incarnation != 0) {
 			node->end = CN_END_NONE;
 		}
 	}
 	d->has_unconfigured_members = cn_node_set_count(&known) != n;
+	d->ran_at = d->lacks_proposed ? 0 : d->ran_at; /* a new proposal may yet save the ring */
 	d->ring = CN_RING_CURRENT;
 	d->node[d->me].head.ring = id;
 	cn_detector_schedule(d, CN_WORK_CHOOSE);
@@ -250,6 +251,7 @@ void cn_detector_ring(
 void cn_detector_ring_down(struct cn_detector *d)
 {
 	d->ring = CN_RING_DOWN;
+	d->lacks_proposed = false;
 	cn_arrivals_on_join(d, d->me);
 	for (uint32_t i = 0; i < d->n; i++) {
 		d->node[i].tried |= d->node[i].chosen;

@@ -194,7 +194,8 @@ void cn_detector_leave(struct cn_detector *d);
 /** Fills in the proposal if it has changed since the last call. @return true if so @role owner */
 bool cn_detector_propose(struct cn_detector *d, struct cn_proposal *ret);
 
-/** @return true if the ring is to end, and the proposal that replaces it was taken. @role owner */
+/** @return true if the ring is to end: the proposal that replaces it was taken, or it was installed
+ * without a proposed node. The owner asks in the step of each installation. @role owner */
 bool cn_detector_ends_ring(const struct cn_detector *d);
 
 /**

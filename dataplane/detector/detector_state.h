@@ -87,6 +87,7 @@ struct cn_detector {
 	enum cn_ring_state ring;
 	enum cn_ping_state ping;
 	enum cn_standing standing;
+	bool lacks_proposed;  /**< the ring was installed without a node of the proposal */
 	bool resigned;        /**< no lease is renewed until the next ring */
 	bool drops_admission; /**< as the last resort before it withdraws */
 	enum cn_detector_work work;

@@ -87,6 +87,7 @@ static void compare_with_ring(struct cn_detector *d)
 	}
 	differs &= !CN_MUTANT(left_out_waits) || cn_node_set_count(&d->choice) > 1;
 	d->ring = differs ? CN_RING_OUTDATED : CN_RING_CURRENT;
+	d->lacks_proposed &= differs;
 }
 
 void cn_propose(struct cn_detector *d, cn_ns now)
@@ -123,6 +124,10 @@ bool cn_detector_propose(struct cn_detector *d, struct cn_proposal *ret)
 
 bool cn_detector_ends_ring(const struct cn_detector *d)
 {
-	return (d->ring == CN_RING_OUTDATED || d->ring == CN_RING_DEAD) && !d->proposal_untaken &&
-	       d->work == CN_WORK_NONE && !d->left;
+	bool replaced = (d->ring == CN_RING_OUTDATED || d->ring == CN_RING_DEAD) &&
+			!d->proposal_untaken && d->work == CN_WORK_NONE;
+
+	/* Totem's failed list obeys no lease, so its ring must end before votequorum has counted.
+	 * That cannot wait for the timers, which a pause puts off, or for the control thread. */
+	return (replaced || d->lacks_proposed) && !d->left;
 }

@@ -414,6 +414,19 @@ static void start_ring_of_three(void)
 	pass(CN_SEC(1));
 }
 
+static void a_ring_without_a_lease_holder_ends_while_the_timers_are_put_off(void **state)
+{
+	(void)state;
+	start_ring_of_three();
+	assert_false(cn_detector_ends_ring(node[1]));
+	cn_detector_ring_down(node[1]);
+	now += CN_MS(500);
+	assert_false(cn_detector_wake(node[1], now));
+	install(1, 2, true);
+	assert_true(cn_detector_is_catching_up(node[1], now));
+	assert_true(cn_detector_ends_ring(node[1]));
+}
+
 static void a_node_that_chooses_the_others_again_unheard_withdraws(void **state)
 {
 	(void)state;
@@ -528,6 +541,9 @@ int main(void)
 			a_sound_cluster_does_not_choose_again, reset, reset),
 		cmocka_unit_test_setup_teardown(
 			pauses_in_a_row_put_the_timers_off_only_once, reset, reset),
+		cmocka_unit_test_setup_teardown(
+			a_ring_without_a_lease_holder_ends_while_the_timers_are_put_off, reset,
+			reset),
 		cmocka_unit_test_setup_teardown(
 			a_node_that_chooses_the_others_again_unheard_withdraws, reset, reset),
 		cmocka_unit_test_setup_teardown(a_node_that_has_resigned_withdraws, reset, reset),

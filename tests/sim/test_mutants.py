@@ -90,7 +90,7 @@ MUTANTS = {
     "decides_on_minority": "Q2",
     "grantor_given_up": "Q2",
     "lowers_alone": "Q2",
-    "tie_ignored": "Q2",
+    "tie_ignored": "Q4",
     "gives_way_early": "Q2",
     "waits_beside_quorum": "Q2",
     "counted_midway": "Q2",

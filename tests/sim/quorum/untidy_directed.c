@@ -537,11 +537,14 @@ static void play_grantor_goes_alone(struct cn_untidy *u)
 	cn_node_wake(s->node[NODE_2], CN_PLANE_DATA);
 }
 
-/** Node 1 can form a half with either end of a broken path, and one end is the tie breaker. */
+/** Node 1 can form a half with either end of a broken path, and one end is the tie breaker. The
+ * ring does not wait for the other end to withdraw. */
 static void play_tie(struct cn_untidy *u)
 {
 	cn_untidy_kill(u, NODE_3, 3 * u->sim->opt.silence);
 	cut(u, NODE_2, NODE_4, 3 * u->sim->opt.silence);
+	AWAIT(u, cn_node_set_count(&detector(u, NODE_1)->choice) == 2);
+	expect_ring(u, u->sim->opt.interval / 4);
 }
 
 /** Two nodes that wait for all replace two members at once, so node 2 needs both their reports. */

@@ -221,29 +221,38 @@ void cn_trunk_send(struct cn_transport *t, const struct cn_tx *tx, uint32_t mask
 	}
 }
 
+/** @return to how many of the burst's nodes the frame has left, on any link of the mask */
+static uint32_t send_direct(
+	struct cn_transport *t, const struct cn_burst *b, struct cn_frame *f, uint32_t mask)
+{
+	struct cn_netsum sum;
+	bool known = false;
+	uint32_t sent = 0;
+
+	for (uint32_t i = 0; i < b->n_to; i++) {
+		uint32_t to = find_peer(&t->port[0], b->to[i]);
+		uint64_t before = t->stats.tx_frames;
+
+		for (uint32_t link = 0; link < t->dpdk.n_ports; link++) {
+			struct cn_dpdk_port *p = &t->port[link];
+
+			if ((mask >> link & 1) != 0 && p->up && to < p->n_peers &&
+				cn_nic_tx_takes_direct(p)) {
+				send_to(t, p, f, &p->peers[to], &sum, &known);
+			}
+		}
+		sent += t->stats.tx_frames != before;
+	}
+	return sent;
+}
+
 uint32_t cn_trunk_send_direct(struct cn_transport *t, const struct cn_burst *b)
 {
 	uint32_t mask = is_single(t) ? 1 : cn_linkset_mask(&t->trunk.links, false);
 	uint32_t sent = 0;
 
 	for (uint32_t k = 0; k < b->n; k++) {
-		struct cn_netsum sum;
-		bool known = false;
-
-		for (uint32_t i = 0; i < b->n_to; i++) {
-			uint32_t to = find_peer(&t->port[0], b->to[i]);
-			uint64_t before = t->stats.tx_frames;
-
-			for (uint32_t link = 0; link < t->dpdk.n_ports; link++) {
-				struct cn_dpdk_port *p = &t->port[link];
-
-				if ((mask >> link & 1) != 0 && p->up && to < p->n_peers &&
-					cn_nic_tx_takes_direct(p)) {
-					send_to(t, p, b->frame[k], &p->peers[to], &sum, &known);
-				}
-			}
-			sent += t->stats.tx_frames != before;
-		}
+		sent += send_direct(t, b, b->frame[k], mask);
 	}
 	return sent;
 }

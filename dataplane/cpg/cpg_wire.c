@@ -194,30 +194,6 @@ enum cn_verdict cn_cpg_wire_partial_decode(
 	return CN_OK;
 }
 
-enum cn_verdict cn_cpg_wire_downlist_decode(
-	const void *msg, size_t len, bool foreign, struct cn_cpg_wire_downlist *ret)
-{
-	struct cn_rd r = cn_rd_init(msg, len, foreign);
-	uint32_t old_members, count;
-
-	if (!body_rd(&r, len, 1u << CN_CPG_FN_DOWNLIST, CN_CPG_WIRE_DOWNLIST_LEN) ||
-		len != CN_CPG_WIRE_DOWNLIST_LEN) {
-		return CN_DROP_BODY;
-	}
-	old_members = rd_word(&r);
-	count = rd_word(&r);
-	if (count > CN_CPG_DOWNLIST_MAX) {
-		return CN_DROP_BODY;
-	}
-	ret->old_members = old_members;
-	ret->count = count;
-	for (uint32_t i = 0; i < count; i++) {
-		ret->left[i] = cn_rd_u32(&r);
-	}
-	cn_assert(cn_rd_ok(&r));
-	return CN_OK;
-}
-
 enum cn_verdict cn_cpg_wire_lag_decode(
 	const void *msg, size_t len, bool foreign, struct cn_cpg_wire_lag *ret)
 {

@@ -134,9 +134,6 @@ CN_MUST_CHECK enum cn_verdict cn_cpg_wire_mcast_decode(
 CN_MUST_CHECK enum cn_verdict cn_cpg_wire_partial_decode(
 	const void *msg, size_t len, bool foreign, struct cn_cpg_wire_mcast *ret);
 /** As above. @return CN_OK or CN_DROP_BODY @role any */
-CN_MUST_CHECK enum cn_verdict cn_cpg_wire_downlist_decode(
-	const void *msg, size_t len, bool foreign, struct cn_cpg_wire_downlist *ret);
-/** As above. @return CN_OK or CN_DROP_BODY @role any */
 CN_MUST_CHECK enum cn_verdict cn_cpg_wire_lag_decode(
 	const void *msg, size_t len, bool foreign, struct cn_cpg_wire_lag *ret);
 

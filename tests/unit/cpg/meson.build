@@ -19,7 +19,7 @@ test('cpg_direct', executable('test_cpg_direct', 'test_cpg_direct.c',
 test('cpg_turns', executable('test_cpg_turns', 'test_cpg_turns.c',
   dependencies: dep_bed), suite: 'unit')
 test('cpg_sync', executable('test_cpg_sync', 'test_cpg_sync.c',
-  dependencies: dep_bed), suite: 'unit')
+  dependencies: [dep_bed, dep_wire_walk]), suite: 'unit')
 test('cpg_copy', executable('test_cpg_copy', 'test_cpg_copy.c',
   dependencies: [dep_unit, dep_cpg_engine]), suite: 'unit')
 test('cpg_backpressure', executable('test_cpg_backpressure', 'test_cpg_backpressure.c',

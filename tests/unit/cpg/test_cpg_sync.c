@@ -4,6 +4,7 @@
  * in which order clients hear of it, and what interrupted synchronisations leave.
  */
 #include "tests/unit/cpg/bed.h"
+#include "tests/unit/support/wire_walk.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -397,3 +397,27 @@ void cn_wire_walk_swap_message(uint8_t *msg, size_t len)
 	}
 	cn_assert((size_t)(p - msg) <= len);
 }
+
+enum cn_verdict cn_cpg_wire_downlist_decode(
+	const void *msg, size_t len, bool foreign, struct cn_cpg_wire_downlist *ret)
+{
+	struct cn_rd r = cn_rd_init(msg, len, foreign);
+	struct cn_exec_header h;
+
+	if (cn_exec_wire_decode(msg, len, foreign, &h) != CN_OK || h.service != CN_EXEC_CPG ||
+		h.function != CN_CPG_FN_DOWNLIST || len != CN_CPG_WIRE_DOWNLIST_LEN) {
+		return CN_DROP_BODY;
+	}
+	cn_rd_skip(&r, CN_EXEC_WIRE_LEN);
+	ret->old_members = cn_rd_u32(&r);
+	cn_rd_skip(&r, 4);
+	ret->count = cn_rd_u32(&r);
+	cn_rd_skip(&r, 4);
+	if (ret->count > CN_CPG_DOWNLIST_MAX) {
+		return CN_DROP_BODY;
+	}
+	for (uint32_t i = 0; i < ret->count; i++) {
+		ret->left[i] = cn_rd_u32(&r);
+	}
+	return CN_OK;
+}

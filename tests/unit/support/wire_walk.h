@@ -70,4 +70,10 @@ void cn_wire_walk_swap_totem(uint8_t *data, size_t len);
  */
 void cn_wire_walk_swap_message(uint8_t *msg, size_t len);
 
+struct cn_cpg_wire_downlist;
+
+/** Reads a DOWNLIST, which the daemon only writes. @return CN_OK or CN_DROP_BODY @role any */
+enum cn_verdict cn_cpg_wire_downlist_decode(
+	const void *msg, size_t len, bool foreign, struct cn_cpg_wire_downlist *ret);
+
 #endif

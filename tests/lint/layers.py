@@ -145,8 +145,8 @@ PURE_DRIVERS = ("dataplane/transport/knet/kernel", "dataplane/transport/knet/dec
 PURE_SYSTEM = {"stdint.h", "stddef.h", "stdbool.h", "string.h", "limits.h", "inttypes.h"}
 # (file, system header, reason)
 PURE_EXCEPTIONS = [
-    ("ipc-shm/replication/consensus/durable.h", "coronet/replica.h",
-     "the program's settings and callbacks"),
+    ("ipc-shm/replication/consensus/host.h", "coronet/replica.h",
+     "the program's settings and callbacks, and the group's members"),
     ("rings/base/clock.h", "time.h", "the one clock; pure.sh refuses protocol code that reads it"),
     ("dataplane/transport/knet/endpoint.c", "errno.h", "its settings are refused with -errno"),
     ("dataplane/transport/knet/endpoint.c", "stdlib.h", "memory is taken when it opens"),

@@ -15,8 +15,6 @@
 #include "rings/base/bits.h"
 #include "rings/base/time.h"
 
-#include <coronet/replica.h>
-
 struct cn_durable;
 
 /** Replicas' ids, ascending. */

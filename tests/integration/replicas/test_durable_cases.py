@@ -10,6 +10,7 @@ import time
 
 import harness  # noqa: F401
 import ledger
+import served
 import vsrun
 from checks import expect, expect_equal
 from ledger import Ledgers
@@ -117,6 +118,9 @@ def minority_stalls_the_ring(g):
             g.running[node].ask(f"load {g.rate if node == writer else 0}")
         g.wait_mode("direct", sequencer=writer)
     expect("; direct, sequencer 2\n" in g.coronet(1, "groups").stdout, "no sequencer is shown")
+    with served.Server(g.build, g.cluster.nodes[1].run_dir) as server:
+        server.wait_metrics({'coronet_group_direct{group="ledger"}': 1,
+                             'coronet_group_sequencer{group="ledger"}': 2})
     g.cluster.pause(3)
     g.running[1].ask(f"load {g.rate}")
     g.working(1, 2, writes=200)

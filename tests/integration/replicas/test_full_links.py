@@ -6,13 +6,11 @@ nobody's memory grow. With --full, the links are full for ten minutes with each 
 import contextlib
 import os
 import signal
-import subprocess
 import sys
 import time
 from pathlib import Path
 
 import harness
-import isolate
 import layerrun
 import vsrun
 from checks import expect, expect_equal
@@ -76,18 +74,6 @@ def full_links(args, profile):
         return f"each node sent {sent * 8e-6 / (time.monotonic() - began):.0f} Mbit/s or more"
 
 
-def side_by_side(args):
-    """A cluster takes its namespace's bridge, so each profile gets a process and a namespace."""
-    outside = {name: value for name, value in os.environ.items() if name != isolate.MARK}
-    children = [subprocess.Popen(
-        [sys.executable, __file__, "--build", args.build, "--only", f"profile {profile}",
-         *["--full"] * args.full], env=outside) for profile in PROFILES]
-    statuses = [child.wait() for child in children]
-    if 77 in statuses:
-        raise vsrun.NotRun("a profile has not run")
-    expect_equal("exit statuses", statuses, [0] * len(PROFILES))
-
-
 def peak_mib(pid):
     status = Path(f"/proc/{pid}/status").read_text(encoding="ascii")
     return int(status.partition("VmHWM:")[2].split()[0]) // 1024
@@ -125,9 +111,8 @@ def silent_follower(args):
 
 def main():
     args = vsrun.arguments(__doc__)
-    alone = [(f"profile {name}", lambda a, p=name: full_links(a, p)) for name in PROFILES]
-    vsrun.parts(args, [*(alone if args.only else ()), ("full links", side_by_side),
-                       ("silent follower", silent_follower)])
+    profiles = [(f"profile {name}", lambda a, p=name: full_links(a, p)) for name in PROFILES]
+    vsrun.parts(args, [*profiles, ("silent follower", silent_follower)])
 
 
 if __name__ == "__main__":

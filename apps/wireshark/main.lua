@@ -38,8 +38,8 @@ local function proto_fields(layers)
 end
 
 coronet.fields = proto_fields({knet.fields, totem.fields, detector.fields, packing.fields,
-    progress.fields, direct.fields, services.fields, services.sync_fields, services.votequorum_fields,
-    cpg.fields})
+    progress.fields, direct.fields, services.fields, services.sync_fields,
+    services.votequorum_fields, cpg.fields})
 coronet.experts = {packets.experts.malformed, packets.experts.truncated, packets.experts.undecoded}
 
 local prefs = coronet.prefs

@@ -289,9 +289,17 @@ class Ledgers:
 
     def waits(self, node, reason):
         """Waits until the replica is not ready for this reason. Returns its sentence."""
-        self.running[node].wait(f"waiting for reason {reason}", lambda status: (
-            status["state"] != "ready" and status["reason"] == str(reason)))
-        return self.running[node].ask("why")
+        console, sentences = self.running[node], []
+
+        def has_reason(status):
+            # A slow sync can turn a new reason back into ELECTION, before the sentence is read.
+            if status["state"] == "ready" or status["reason"] != str(reason):
+                return False
+            sentences.append(console.ask("why"))
+            return console.status()["reason"] == str(reason)
+
+        console.wait(f"waiting for reason {reason}", has_reason)
+        return sentences[-1]
 
     def verdict(self, least=50):
         """Stops the load. Failed unless the replicas that run are equal, and have every write that

@@ -130,7 +130,10 @@ bool cn_durable_admit(struct cn_durable *d, struct coronet_member sender,
 	}
 	if (cn_durable_is_foreign(d, header)) {
 		d->n_refused++;
-		d->group.notice_due |= header->kind == CN_DURABLE_PROPOSE ||
+		/* A direct epoch sends nothing through the ring by which the others would learn of
+		 * it. */
+		d->group.notice_due |= !cn_durable_serving(d) ||
+				       header->kind == CN_DURABLE_PROPOSE ||
 				       header->kind == CN_DURABLE_PROPOSE_DIRECT;
 		if (header->flags & CN_DURABLE_SERVING) {
 			d->group.foreign_serves = true;

@@ -225,6 +225,9 @@ static void deliver_one(const struct cn_bed_message *m)
 	struct cn_replica_report report;
 	struct cn_durable_reply reply;
 
+	if (m->is_report && bed.has_no_reports) {
+		return;
+	}
 	if (m->is_report) {
 		cn_assert(cn_replica_report_decode((const uint8_t *)m->data, m->len, &report));
 		bed.kept = cn_replica_report_supersedes(&report, &bed.kept) ? report : bed.kept;

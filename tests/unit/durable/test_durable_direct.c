@@ -597,6 +597,21 @@ static void the_sequencer_follows_a_sole_writer(void **state)
 	assert_sequencer(d, c);
 }
 
+static void a_replaced_group_ends_without_reports(void **state)
+{
+	(void)state;
+	begin_direct();
+	write_some(a, 1, 8);
+	bed.has_no_reports = true;
+	cn_bed_stop(a);
+	cn_bed_run(0);
+	cn_bed_recover(a, UINT32_MAX);
+	start(a);
+	cn_bed_run(CN_SEC(2));
+	assert_reason(a, NONE);
+	assert_reason(b, OTHER_GROUP);
+}
+
 static void epochs_are_ordered_while_an_old_replica_runs(void **state)
 {
 	(void)state;
@@ -648,6 +663,7 @@ int main(int argc, char **argv)
 		DIRECT(a_far_sequencer_stays),
 		DIRECT(a_sequencer_resigns),
 		DIRECT(the_sequencer_follows_a_sole_writer),
+		DIRECT(a_replaced_group_ends_without_reports),
 		DIRECT(epochs_are_ordered_while_an_old_replica_runs),
 	};
 

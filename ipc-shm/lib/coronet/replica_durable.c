@@ -71,6 +71,18 @@ static void host_flush(void *env)
 	cn_group_flush_direct(((const struct replica *)env)->base.group);
 }
 
+static bool host_is_member(void *env, struct coronet_member member)
+{
+	const struct coronet_view *view = &((const struct replica *)env)->base.group->view.shown;
+
+	for (uint32_t i = 0; i < view->n_members; i++) {
+		if (view->members[i].node == member.node && view->members[i].pid == member.pid) {
+			return true;
+		}
+	}
+	return false;
+}
+
 static void host_publish(void *env, const void *record, size_t len)
 {
 	const struct replica *r = env;
@@ -270,6 +282,7 @@ static cs_error_t open_protocol(struct replica *r)
 		.datagram_max = host_datagram_max,
 		.send_datagram = host_send_datagram,
 		.flush = host_flush,
+		.is_member = host_is_member,
 		.publish = host_publish,
 		.submit = host_submit,
 		.clock = host_clock,

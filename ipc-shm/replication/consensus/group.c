@@ -78,7 +78,8 @@ void cn_durable_view(struct cn_durable *d, const struct coronet_view *view)
 	}
 }
 
-/** @return the member's entry, made or renewed if need be; NULL if the table is full */
+/** @return the member's entry, made or renewed if need be; NULL if it has left, or the table is
+ * full */
 static struct cn_durable_peer *enter(
 	struct cn_durable *d, struct coronet_member member, uint32_t id, uint64_t incarnation)
 {
@@ -93,6 +94,11 @@ static struct cn_durable_peer *enter(
 		return NULL;
 	}
 	if (p == g->peers + g->n_peers) {
+		/* A killed process's last messages can follow its leave, and no view would remove
+		 * it again. */
+		if (d->host.is_member != NULL && !d->host.is_member(d->host.env, member)) {
+			return NULL;
+		}
 		g->n_peers++;
 	} else if (p->id == id && p->incarnation == incarnation) {
 		return p;
@@ -141,7 +147,7 @@ bool cn_durable_admit(struct cn_durable *d, struct coronet_member sender,
 		}
 		return false;
 	}
-	/* The message counts even if the table is full: all replicas must number it alike. */
+	/* The message counts even without an entry: all replicas must number it alike. */
 	p = enter(d, sender, header->id, header->incarnation);
 	if (p != NULL) {
 		*ret_new = !p->spoke;

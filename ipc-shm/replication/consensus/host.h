@@ -67,6 +67,8 @@ struct cn_durable_host {
 	bool (*send_datagram)(void *env, const struct cn_durable_packet *packet);
 	/** Sends the queued datagrams. */
 	void (*flush)(void *env);
+	/** Whether the last view has this member. NULL: nothing comes from one that has left. */
+	bool (*is_member)(void *env, struct coronet_member member);
 	/** Replaces this member's progress record. */
 	void (*publish)(void *env, const void *record, size_t len);
 	/** Queues a request for the store; cn_durable_complete() gives it back. */

@@ -152,6 +152,12 @@ static void host_flush(void *env)
 	(void)env;
 }
 
+static bool host_is_member(void *env, struct coronet_member member)
+{
+	(void)env;
+	return member.node > CN_BED_REPLICAS || bed.replicas[member.node - 1].d != NULL;
+}
+
 static void host_publish(void *env, const void *record, size_t len)
 {
 	memcpy(((struct cn_bed_replica *)env)->record, record, len);
@@ -315,6 +321,7 @@ void cn_bed_start(struct cn_bed_replica *r)
 		.datagram_max = host_datagram_max,
 		.send_datagram = cn_bed_send_datagram,
 		.flush = host_flush,
+		.is_member = host_is_member,
 		.publish = host_publish,
 		.submit = host_submit,
 		.clock = host_clock,

@@ -624,7 +624,11 @@ static void epochs_are_ordered_while_an_old_replica_runs(void **state)
 	write_some(c, 1, 8);
 	assert_int_equal(c->n_done, 1);
 	assert_int_equal(cn_bed_status(a).mode, CN_MODE_ORDERED);
+	/* Its last message follows its leave. */
+	assert_int_equal(cn_durable_write(c->d, "", 0, NULL), CS_OK);
+	cn_bed_hold();
 	cn_bed_stop(c);
+	cn_bed_release();
 	cn_bed_run(0);
 	assert_int_equal(cn_bed_status(a).mode, CN_MODE_DIRECT);
 }

@@ -59,7 +59,7 @@ def full_links(args, profile):
         began = time.monotonic()
         for node, (size, window) in LOADS.items():
             writers[node].ask(f"load {size} {window}")
-        for _ in range(120 if args.full else 2):
+        while time.monotonic() < began + (600 if args.full else 10):
             time.sleep(5)
             for node, writer in writers.items():
                 expect_equal(f"rings that node {node} has lost",

@@ -243,7 +243,9 @@ def damaged(args):
     for row in rows:
         expect(f"cut by the capture, packet {row['frame.number'][0]}",
                [name for name in VERDICTS if row[name]], [".truncated"])
-    single = [d for d, info in samples("<") if "knet" not in info and info.count("Token") < 2]
+    # A direct datagram has no length field, so only a cut in its header shows.
+    single = [d[:-24] if info.startswith("Direct") else d for d, info in samples("<")
+              if "knet" not in info and info.count("Token") < 2]
     rows = tshark.fields(tshark.write("short", [d[:n] for d in single for n in range(1, len(d))]),
                          VERDICTS)
     expect("short packets that are not marked",

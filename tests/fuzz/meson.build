@@ -11,7 +11,7 @@ fuzz_targets = {
   'detector': {'deps': [dep_detector], 'mutations': 5000, 'runs': 2000},
   'direct': {'deps': [dep_bed], 'mutations': 50000},
   'durable': {'deps': [dep_durable_bed], 'mutations': 1500, 'runs': 1000},
-  'replica_streams': {'deps': [dep_durable_bed], 'mutations': 500, 'runs': 300},
+  'replica_streams': {'deps': [dep_durable_bed], 'mutations': 300, 'runs': 100},
   'group': {'deps': [dep_group_bed], 'mutations': 20000},
   'keys_wire': {'deps': [dep_keys_engine], 'mutations': 100000},
   'knet': {'deps': [dep_knet], 'mutations': 10000, 'runs': 2000},

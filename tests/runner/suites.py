@@ -75,7 +75,8 @@ def run_fuzz(session):
 def run_asan(session):
     """What a sanitizer finds lies in what is done, not in how often: most forms stay short."""
     session.build(ASAN if session.full else dataclasses.replace(ASAN, without=FOR_SCRIPTS))
-    for suite in ("unit", "model", "fuzz", "sim", "integration"):
+    # The suite fuzz already runs the same targets under both sanitizers, with libFuzzer.
+    for suite in ("unit", "model", *["fuzz"] * session.full, "sim", "integration"):
         session.meson("asan", ASAN, suite, long=suite == "fuzz")
     path = session.require("asan", ASAN, "sim_swarm")
     if path is not None:

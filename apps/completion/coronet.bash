@@ -63,7 +63,7 @@ _coronet() {
 	ok-to-stop) options='--wait' ;;
 	rdma) verbs='stats status' ;;
 	replica) options='--from --own-state --since --timeout --yes'
-		verbs='add check create dump recover remove verify' ;;
+		verbs='add check create dump keygen recover remove verify' ;;
 	serve) options='--listen' ;;
 	stats) options='--prometheus' ;;
 	top) options='--all --count --interval' ;;
@@ -72,7 +72,8 @@ _coronet() {
 		_coronet_words "$options" --help
 	elif ((COMP_CWORD == 2)) && [[ $verbs ]]; then
 		_coronet_words "$verbs"
-	elif [[ $command == conf || $command == config || $command == doctor ]]; then
+	elif [[ $command == conf || $command == config || $command == doctor ||
+		${COMP_WORDS[2]} == keygen ]]; then
 		_coronet_paths -f
 	elif [[ $command == replica && ${COMP_WORDS[2]} =~ ^(dump|recover|verify)$ ]]; then
 		_coronet_paths -d

@@ -76,6 +76,7 @@ static const struct command {
 		"       coronet replica verify DIRECTORY    check a stopped replica's files\n"
 		"       coronet replica dump DIRECTORY      print its log as JSON lines\n"
 		"       coronet replica recover DIRECTORY   last resort: go on from it alone\n"
+		"       coronet replica keygen FILE         make a key for a service's clients\n"
 		"  --timeout SECONDS  add, remove, check: longest wait without progress (10)\n"
 		"  --from INDEX       dump: begin at this entry\n"
 		"  --since TIME       dump: begin at this time, such as 2026-03-01T09:30:00Z\n"

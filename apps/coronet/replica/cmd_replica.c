@@ -36,6 +36,7 @@ static const struct verb {
 	{"verify", cn_replica_cmd_verify, "", NOTHING},
 	{"dump", cn_replica_cmd_dump, "fs", NOTHING},
 	{"recover", cn_replica_cmd_recover, "oy", NOTHING},
+	{"keygen", cn_replica_cmd_keygen, "", NOTHING},
 };
 
 static bool parse_number(const char *what, const char *text, uint64_t max, uint64_t *ret)

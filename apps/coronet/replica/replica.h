@@ -44,6 +44,9 @@ int cn_replica_cmd_dump(const struct cn_replica_args *args);
 /** `coronet replica recover`. @return see above @role any */
 int cn_replica_cmd_recover(const struct cn_replica_args *args);
 
+/** `coronet replica keygen`. @return see above @role any */
+int cn_replica_cmd_keygen(const struct cn_replica_args *args);
+
 /* member.c */
 
 #define CN_REPLICA_CMD_EVENTS 64u /**< of one poll */

@@ -8,6 +8,7 @@ import fcntl
 import json
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 
@@ -167,6 +168,18 @@ def replayed(args):
     replay(0, 0, "restore", "CS_ERR_ACCESS")
 
 
+def keygen(args):
+    first, second = (pathlib.Path(isolate.directory(), name) for name in ("first", "second"))
+    for path in first, second:
+        replica(args, "keygen", path, says="a new key")
+    key = first.read_text()
+    expect(re.fullmatch("coronet-service-key-1:[0-9a-f]{64}\n", key), key)
+    expect(key != second.read_text(), "two keys are equal")
+    expect_equal("the mode", first.stat().st_mode & 0o777, 0o600)
+    replica(args, "keygen", first, status=2, says="it exists")
+    expect_equal("the key", first.read_text(), key)
+
+
 def wrong_arguments(args):
     for *argv, says in (("usage",), ("grow", "usage"), ("verify", "usage"), ("add", "a", "usage"),
                         ("verify", "a", "b", "usage"), ("verify", "--yes", "a", "usage"),
@@ -180,4 +193,4 @@ def wrong_arguments(args):
 
 if __name__ == "__main__":
     vsrun.parts(vsrun.arguments(__doc__), [(part.__name__, part) for part in (
-        sound, damaged, foreign, recovered, replayed, wrong_arguments)])
+        sound, damaged, foreign, recovered, replayed, keygen, wrong_arguments)])

@@ -54,6 +54,24 @@ enum cn_replica_mode {
 	CN_MODE_DIRECT = 2   /**< one replica, the sequencer */
 };
 
+/** Whether a replica has sessions and timers. The numbers travel. */
+enum cn_service_state {
+	CN_SERVICE_OFF = 0,
+	CN_SERVICE_WAITING = 1, /**< for all voters to run with `service` */
+	CN_SERVICE_BEGUN = 2
+};
+
+struct cn_service_report {
+	uint32_t state; /**< enum cn_service_state */
+	/* Of the group. */
+	uint32_t sessions, timers;
+	uint32_t unread_bytes; /**< of replies */
+	/* Of this replica. */
+	uint32_t clients, followers; /**< connections; the latter are among the former */
+	uint64_t
+		refused; /**< connections with a bad key or frame, beyond a limit, or not reading */
+};
+
 /** Zero what does not apply. */
 struct cn_replica_report {
 	uint64_t ring;       /**< of the replica's last view */
@@ -87,6 +105,7 @@ struct cn_replica_report {
 	uint8_t caveat;                /**< enum cn_fs_caveat, of its directory */
 	uint8_t mode;                  /**< enum cn_replica_mode */
 	uint32_t sequencer;            /**< that replica's id, or 0 */
+	struct cn_service_report service;
 };
 
 /**

@@ -80,7 +80,9 @@ LAYERS = {
     "ipc-shm/client": ["ipc-shm/proto", "rings"],
     "ipc-shm/replication/memory": [],
     "ipc-shm/replication/disk_log": ["rings/wake"],
-    "ipc-shm/replication/consensus": [],
+    "ipc-shm/replication/sessions": [],
+    "ipc-shm/replication/consensus": ["ipc-shm/replication/sessions"],
+    "ipc-shm/replication/service": ["ipc-shm/replication/sessions"],
     "ipc-shm/lib": ["ipc-shm/replication", "ipc-shm/proto", "ipc-shm/client", "ipc-shm/lib",
                     "rings"],
     "apps": ["apps", "controlplane", "dataplane", "ipc-shm", "rings"],
@@ -131,6 +133,14 @@ EXCEPTIONS = [
      "what it asks of its directory; no code"),
     ("ipc-shm/replication/consensus", "ipc-shm/proto/replica_report.h",
      "replicas read each other's reports; pure"),
+    ("ipc-shm/replication/sessions", "ipc-shm/replication/disk_log/entry.h",
+     "the layout of entries; pure"),
+    ("ipc-shm/replication/service", "ipc-shm/replication/disk_log/request.h",
+     "a mirror gets a snapshot's description; no code"),
+    ("ipc-shm/replication/service", "ipc-shm/replication/consensus/service.h",
+     "all that the server may ask of its replica"),
+    ("ipc-shm/replication/service", "ipc-shm/replication/consensus/queue.h",
+     "the queue of entries, for followers"),
     ("perf", "tests/unit/dpdk/segment.h", "frames from a second station, as the tests build them"),
     ("perf", "tests/unit/support/large_conf.h", "the configuration whose cost a test counts"),
     ("perf", "tests/unit/rdma/fabric.h", "connections without a device, as the tests make them"),
@@ -138,7 +148,8 @@ EXCEPTIONS = [
 
 PURE = ("rings/base", "dataplane/totem", "controlplane/membership", "dataplane/sync",
         "dataplane/cpg", "dataplane/detector", "dataplane/transport/knet",
-        "ipc-shm/replication/consensus")
+        "ipc-shm/replication/consensus", "ipc-shm/replication/sessions",
+        "ipc-shm/replication/service")
 # Files in those folders that do the I/O for the rest, by the start of their path.
 PURE_DRIVERS = ("dataplane/transport/knet/kernel", "dataplane/transport/knet/decoders",
                 "dataplane/transport/knet/decompress.c")
@@ -147,6 +158,10 @@ PURE_SYSTEM = {"stdint.h", "stddef.h", "stdbool.h", "string.h", "limits.h", "int
 PURE_EXCEPTIONS = [
     ("ipc-shm/replication/consensus/host.h", "coronet/replica.h",
      "the program's settings and callbacks, and the group's members"),
+    ("ipc-shm/replication/sessions/op.h", "coronet/client.h", "the writes and events of programs"),
+    ("ipc-shm/replication/sessions/buffer.c", "stdlib.h", "memory grows with the clients"),
+    ("ipc-shm/replication/sessions/sessions.c", "stdlib.h", "same"),
+    ("ipc-shm/replication/sessions/image.c", "xxhash.h", "it only computes"),
     ("rings/base/clock.h", "time.h", "the one clock; pure.sh refuses protocol code that reads it"),
     ("dataplane/transport/knet/endpoint.c", "errno.h", "its settings are refused with -errno"),
     ("dataplane/transport/knet/endpoint.c", "stdlib.h", "memory is taken when it opens"),

@@ -25,7 +25,7 @@ test('lint_installed_headers', python,
 
 test('lint_pure', files('pure.sh'),
   args: [totem_lib, detector_lib, membership_lib, sync_lib, cpg_wire_lib, cpg_engine_lib,
-    replica_lib, replica_report_lib, knet_lib, durable_lib],
+    replica_lib, replica_report_lib, knet_lib, durable_lib, sessions_lib, service_lib],
   suite: 'lint')
 
 test('conf_doc', python,

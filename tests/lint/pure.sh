@@ -24,6 +24,13 @@ recover.c.o   cn_entry_seal     same
 wire.c.o      cn_entry_at       same
 log.c.o       cn_entry_follows  same
 catch_up.c.o  cn_entry_follows  same
+client_input.c.o  cn_entry_at       same
+client_input.c.o  cn_entry_follows  same
+image.c.o     XXH3_64bits  it only computes
+buffer.c.o    malloc    the memory of a service grows with its clients
+buffer.c.o    free      same
+sessions.c.o  calloc    same
+sessions.c.o  free      same
 '
 # What a knet endpoint is given to work with: keys, frames, decoders, and the lengths of probes.
 knet_uses='^cn_(crypto|keyring|gcm|pool|decompress|mtu_search)_'

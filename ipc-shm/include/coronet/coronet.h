@@ -10,6 +10,7 @@
 #ifndef CORONET_H_DEFINED
 #define CORONET_H_DEFINED
 
+#include <coronet/client.h>
 #include <coronet/group.h>
 #include <coronet/node.h>
 #include <coronet/replica.h>

@@ -27,131 +27,12 @@
 #define CORONET_REPLICA_H_DEFINED
 
 #include <coronet/group.h>
+#include <coronet/replica_config.h>
 #include <coronet/replica_status.h>
 
 #ifdef __cplusplus
 extern "C" {
 #endif
-
-#define CORONET_REPLICAS_MAX 32u     /**< most replicas of one group */
-#define CORONET_WRITE_MAX    262144u /**< longest write [bytes] */
-#define CORONET_CHUNK_MAX    65536u  /**< longest chunk of a snapshot [bytes] */
-
-/** A change of the state. It and its data are valid during apply() only. */
-struct coronet_write {
-	const void *data; /**< [len] aligned to 8 */
-	size_t len;
-	struct coronet_member sender; /**< a replica; without a directory, any member */
-	uint64_t index;               /**< 1 for the first write, and so on; durable: with gaps */
-	uint64_t number;              /**< from coronet_replica_write() if it is ours, else 0 */
-	/** Since 1970 [ns]; the same at every replica, and never decreasing. 0 unless durable. */
-	uint64_t time_ns;
-};
-
-/**
- * Settings and callbacks; zero what you do not set. Callbacks run inside coronet_replica_poll(),
- * and snapshot_end() also inside coronet_leave(). They may write, but not poll.
- */
-struct coronet_replica_config {
-	size_t size; /**< sizeof(struct coronet_replica_config) */
-	/**
-	 * How many replicas there are when all run; the same for all. Never run more. A durable
-	 * group begins with so many; `coronet replica add` and `remove` change it later.
-	 */
-	uint32_t replicas;
-	/**
-	 * Lets a new group start with a majority of such replicas; otherwise it starts when all are
-	 * there. Never set it for a restart: an empty state could then replace the real one.
-	 * Not with a `directory`.
-	 */
-	bool bootstrap;
-	/**
-	 * Room for the writes that arrive while this replica loads a snapshot [bytes]; 0: 64 MiB.
-	 * At least 1 MiB for each of `replicas`. A write takes its length and up to 23 bytes. Once
-	 * about half is used, the replicas' writes are slowed down so that the rest lasts. If other
-	 * members' messages overflow it, the transfer starts again. Durable: not used.
-	 */
-	size_t backlog;
-	/** A transfer that makes no progress for so long is given up [ms]; 0: 10,000. */
-	uint32_t timeout_ms;
-	void *context; /**< the first argument of every callback */
-
-	/** Changes the state, as a function of the state and the write's data and sender alone. */
-	void (*apply)(void *context, const struct coronet_write *write);
-	/**
-	 * Optional. The outcome of each own write, once and in order. CS_OK, after its apply(): it
-	 * may be acknowledged. CS_ERR_FAILED_OPERATION: this replica lost the majority (durable:
-	 * had to load a snapshot), and the write may survive or not; the state shows which when the
-	 * replica is ready again. A durable replica's writes stay open while it has no majority.
-	 * Writes that are open at coronet_leave(), or at a final error of a poll such as
-	 * CS_ERR_LIBRARY, get no call. They too may survive or not.
-	 */
-	void (*done)(void *context, uint64_t number, cs_error_t result);
-
-	/**
-	 * Fixes the present state as a snapshot; there is one at a time. apply() goes on while it
-	 * is read and must not alter it: copy a small state here, and a large one on write.
-	 * Returns false if it cannot; another replica is then asked.
-	 */
-	bool (*snapshot_begin)(void *context);
-	/**
-	 * Puts the next chunk, of up to CORONET_CHUNK_MAX bytes, into buf, which is aligned to 8.
-	 * Returns its length; 0 at the end; negative to give the transfer up.
-	 */
-	long (*snapshot_read)(void *context, void *buf);
-	/** Releases the snapshot, whether or not all of it was read. */
-	void (*snapshot_end)(void *context);
-
-	/**
-	 * Empties the state, because a snapshot follows, from a donor or from the directory. It is
-	 * called again if that one is given up. There is no apply() until it is complete.
-	 */
-	void (*restore_begin)(void *context);
-	/**
-	 * Adds one chunk, exactly as snapshot_read() made it, aligned to 8. Returns false if it is
-	 * not valid; the transfer then starts again (durable: after up to 8 s).
-	 */
-	bool (*restore_chunk)(void *context, const void *data, size_t len);
-	/** Optional. The snapshot is complete; apply() continues with the first write after it. */
-	void (*restore_end)(void *context);
-
-	/** Makes the replica durable. It is created if its parent exists, and locked. */
-	const char *directory;
-	/** Names a durable replica within its group; 0: as in the directory, else the node's id. */
-	uint32_t id;
-	/** Acknowledge without a sync; a majority's power failure can lose writes. No `own_state`.
-	 */
-	bool no_sync;
-	/**
-	 * The program keeps its state on disk itself, so no snapshots are taken but for other
-	 * replicas, and the log is kept from the index given to coronet_replica_stored().
-	 */
-	bool own_state;
-	/** Outlive the daemon's restart instead of ending with CS_ERR_LIBRARY. Durable: always. */
-	bool rejoin;
-	/**
-	 * The state that the program starts with holds the writes up to here. With `own_state`,
-	 * apply() gets the rest. Without a directory, a new group starts from the highest.
-	 */
-	uint64_t state_index;
-	/** Log that is kept for replicas that return, and for replay [bytes]; 0: 64 MiB. */
-	uint64_t retention;
-	/** For coronet_replica_read(): the outcome of each read, once and in order. */
-	void (*readable)(void *context, uint64_t number, cs_error_t result);
-	/**
-	 * Optional, for `coronet replica check` of durable replicas. Sets *digest to a hash of one
-	 * part of the present state; equal parts must give equal hashes. A small state is all in
-	 * part 0. A large one, which would hold up the poll, sets *next to the next higher part
-	 * that is not empty; any part may be asked for. Both begin as 0. Returns false if it
-	 * cannot.
-	 */
-	bool (*digest)(void *context, uint64_t part, uint64_t *digest, uint64_t *next);
-	/**
-	 * The most that a durable replica fetches while it catches up [bytes/s]; 0: what its link
-	 * allows. At least 1,000,000. Below the group's rate of writes it may never arrive.
-	 */
-	uint64_t catch_up_rate;
-};
 
 /**
  * Makes this member a replica. Call it right after joining; from then on send and poll only with
@@ -162,8 +43,9 @@ struct coronet_replica_config {
  * @param config copied
  * @return CS_OK; CS_ERR_INVALID_PARAM: a callback is missing, or a setting is out of range;
  *   CS_ERR_EXIST: it is a replica already; CS_ERR_BAD_OPERATION: it has polled an event, or
- *   has a claim open; CS_ERR_NO_MEMORY; CS_ERR_BUSY: the directory is in use; CS_ERR_ACCESS: it
- *   cannot be used; CS_ERR_NOT_SUPPORTED: the daemon is too old. See coronet_replica_explain()
+ *   has a claim open; CS_ERR_NO_MEMORY; CS_ERR_BUSY: the directory or the port is in use;
+ *   CS_ERR_ACCESS: one of them, or a key file, cannot be used; CS_ERR_NOT_SUPPORTED: the daemon is
+ *   too old. See coronet_replica_explain()
  */
 cs_error_t coronet_replicate(coronet_group_t group, const struct coronet_replica_config *config);
 
@@ -207,6 +89,40 @@ cs_error_t coronet_replica_read(coronet_group_t group, uint64_t *number);
  * @return CS_OK; CS_ERR_INVALID_PARAM: not applied yet; CS_ERR_BAD_OPERATION: no `own_state`
  */
 cs_error_t coronet_replica_stored(coronet_group_t group, uint64_t index);
+
+/**
+ * Within apply(): sends a reply to any session. Every replica must make the same calls, since each
+ * keeps the reply until the client has read it. A session gets its replies once and in order.
+ *
+ * @param len [bytes] 0 to CORONET_REQUEST_MAX
+ * @return the same at every replica: CS_OK; CS_ERR_NOT_EXIST: the session has ended, or is about to
+ *   end with too many unread replies; CS_ERR_TOO_BIG; CS_ERR_BAD_OPERATION: not within apply(), or
+ *   sessions have not begun
+ */
+cs_error_t coronet_replica_reply(
+	coronet_group_t group, uint64_t session, const void *data, size_t len);
+
+/**
+ * Within apply(): has one write of kind CORONET_WRITE_TIMER applied at all replicas, with a
+ * `time_ns` of at least this one. A timer cannot be cancelled: ignore it when it comes.
+ *
+ * @param time_ns since 1970; compute it from the write's, never from a clock
+ * @param tag     comes back in that write
+ * @return the same at every replica: CS_OK; CS_ERR_NO_SPACE: 1,048,576 timers are pending;
+ *   CS_ERR_BAD_OPERATION: not within apply(), or timers have not begun
+ */
+cs_error_t coronet_replica_wake_at(coronet_group_t group, uint64_t time_ns, uint64_t tag);
+
+/**
+ * With `own_state` and `service`: gives the sessions, unread replies and timers that belong to the
+ * present state. Store them atomically with it, and start with them in `sessions`: the library
+ * cannot compute them again without applying the writes. Within apply(), call it last.
+ *
+ * @param data set to [len] bytes, which are valid until the next such call
+ * @return CS_OK; CS_ERR_TRY_AGAIN: a restore is unfinished; CS_ERR_NO_MEMORY;
+ *   CS_ERR_BAD_OPERATION: no `own_state`
+ */
+cs_error_t coronet_replica_sessions(coronet_group_t group, const void **data, size_t *len);
 
 /**
  * Handles what has arrived, runs the callbacks, and moves transfers on. In an event loop around

@@ -40,7 +40,8 @@ enum coronet_replica_reason {
 	CORONET_REASON_OTHER_GROUP =
 		34, /**< the directory is another group's, or a replaced one's */
 	CORONET_REASON_DISK_ERROR = 35, /**< a file cannot be opened, read, written or synced */
-	CORONET_REASON_DIVERGED = 36    /**< it has committed writes that the group has lost */
+	CORONET_REASON_DIVERGED = 36,   /**< it has committed writes that the group has lost */
+	CORONET_REASON_NO_MEMORY = 37   /**< for a session, a reply or a timer */
 };
 
 struct coronet_replica_status {

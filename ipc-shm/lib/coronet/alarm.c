@@ -8,16 +8,17 @@
 #include <sys/timerfd.h>
 #include <unistd.h>
 
-bool cn_alarm_open(struct cn_alarm *a, int other_fd)
+bool cn_alarm_open(struct cn_alarm *a)
 {
-	struct epoll_event readable = {.events = EPOLLIN};
-
 	a->fd = epoll_create1(EPOLL_CLOEXEC);
 	a->timer_fd = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC);
 	a->at = CN_NEVER;
-	return a->fd >= 0 && a->timer_fd >= 0 &&
-	       epoll_ctl(a->fd, EPOLL_CTL_ADD, a->timer_fd, &readable) == 0 &&
-	       epoll_ctl(a->fd, EPOLL_CTL_ADD, other_fd, &readable) == 0;
+	return a->fd >= 0 && a->timer_fd >= 0 && cn_alarm_watch(a, a->timer_fd);
+}
+
+bool cn_alarm_watch(const struct cn_alarm *a, int fd)
+{
+	return epoll_ctl(a->fd, EPOLL_CTL_ADD, fd, &(struct epoll_event){.events = EPOLLIN}) == 0;
 }
 
 void cn_alarm_close(const struct cn_alarm *a)

@@ -20,7 +20,10 @@ struct cn_alarm {
 #define CN_ALARM_CLOSED ((struct cn_alarm){.fd = -1, .timer_fd = -1})
 
 /** @return false with errno; the alarm is to be closed in any case. @role owner */
-CN_MUST_CHECK bool cn_alarm_open(struct cn_alarm *a, int other_fd);
+CN_MUST_CHECK bool cn_alarm_open(struct cn_alarm *a);
+
+/** Adds another descriptor. @return false with errno. @role owner */
+CN_MUST_CHECK bool cn_alarm_watch(const struct cn_alarm *a, int fd);
 
 /** @role owner */
 void cn_alarm_close(const struct cn_alarm *a);

@@ -2,8 +2,14 @@
 # Groups without their link to a node, which tests and fuzzers supply themselves.
 group_core = files('group.c', 'group_descriptor.c', 'group_large.c', 'group_layer.c',
   'group_poll.c', 'group_table.c', 'group_view.c')
+# The client of a replicated service, which `coronet replica` has built in too.
+service_client_io = files('alarm.c', 'service/client_handle.c', 'service/key_file.c',
+  'service/tls.c')
+dep_libssl = [dependency('libssl', version: '>=3.0'), dep_libcrypto]
 libcoronet = shared_library('coronet',
-  'alarm.c', 'coronet.c',
+  'coronet.c',
+  service_client_io,
+  'service/listener.c',
   group_core,
   'group_daemon.c',
   'group_node.c',
@@ -13,16 +19,18 @@ libcoronet = shared_library('coronet',
   'replica_explain.c',
   'replica_memory.c',
   'replica_replay.c',
-  dependencies: [dep_ipc_client, dep_corosync_common, dep_durable, dep_replica],
+  dependencies: [dep_ipc_client, dep_corosync_common, dep_libssl, dep_replica, dep_service],
   version: '1.3.0',
   kwargs: client_kwargs)
 dep_libcoronet = declare_dependency(link_with: libcoronet,
   include_directories: client_inc,
   dependencies: dep_corosync_common)
-install_headers('../../include/coronet/coronet.h',
+install_headers('../../include/coronet/client.h',
+  '../../include/coronet/coronet.h',
   '../../include/coronet/group.h',
   '../../include/coronet/node.h',
   '../../include/coronet/replica.h',
+  '../../include/coronet/replica_config.h',
   '../../include/coronet/replica_replay.h',
   '../../include/coronet/replica_status.h',
   install_dir: get_option('includedir') / 'coronet' / 'coronet')

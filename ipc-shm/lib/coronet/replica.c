@@ -82,6 +82,23 @@ static cs_error_t find(coronet_group_t group, struct cn_replica_base **ret)
 
 /* Settings. */
 
+/** @return what is wrong with the settings for clients, or NULL */
+static const char *service_fault_of(const struct coronet_replica_config *c)
+{
+	if (c->service && c->directory == NULL) {
+		return "`listen` and `service` need a `directory`.";
+	}
+	if (c->sessions_len != 0 && (c->sessions == NULL || !c->service || !c->own_state)) {
+		return "`sessions_len` needs `sessions`, `own_state`, and `listen` or `service`.";
+	}
+	if (c->listen != NULL && ((c->key_file != NULL) == c->cleartext ||
+					 (c->cleartext && c->read_key_file != NULL))) {
+		return "`listen` needs either a `key_file`, from `coronet replica keygen`, or "
+		       "`cleartext` and no key.";
+	}
+	return NULL;
+}
+
 /** @return what is wrong with the settings, or NULL */
 static const char *fault_of(const struct coronet_replica_config *c)
 {
@@ -90,8 +107,11 @@ static const char *fault_of(const struct coronet_replica_config *c)
 	}
 	if (c->apply == NULL || c->snapshot_begin == NULL || c->snapshot_read == NULL ||
 		c->snapshot_end == NULL || c->restore_begin == NULL || c->restore_chunk == NULL) {
-		return "A callback is missing; only done(), restore_end(), readable() and "
-		       "digest() are optional.";
+		return "A callback is missing; only done(), restore_end(), readable(), digest() "
+		       "and query() are optional.";
+	}
+	if (service_fault_of(c) != NULL) {
+		return service_fault_of(c);
 	}
 	if (c->directory == NULL) {
 		return c->no_sync || c->own_state || c->id != 0 || c->catch_up_rate != 0
@@ -139,6 +159,7 @@ CN_PUBLIC cs_error_t coronet_replicate(
 	c.backlog = c.backlog != 0 ? c.backlog : DEFAULT_BACKLOG;
 	c.timeout_ms = c.timeout_ms != 0 ? c.timeout_ms : DEFAULT_TIMEOUT_MS;
 	c.retention = c.retention != 0 ? c.retention : DEFAULT_RETENTION;
+	c.service |= c.listen != NULL;
 	if (fault_of(&c) != NULL) {
 		return cn_replica_refuse(g, CS_ERR_INVALID_PARAM, "%s", fault_of(&c));
 	}
@@ -200,6 +221,52 @@ CN_PUBLIC cs_error_t coronet_replica_stored(coronet_group_t group, uint64_t inde
 		return err;
 	}
 	return r->config.own_state ? cn_replica_durable_stored(r, index) : CS_ERR_BAD_OPERATION;
+}
+
+/* Sessions and timers. */
+
+_Thread_local struct cn_sessions *cn_replay_sessions;
+
+static cs_error_t find_sessions(coronet_group_t group, struct cn_sessions **ret)
+{
+	struct cn_replica_base *r;
+	cs_error_t err = CS_OK;
+
+	*ret = cn_replay_sessions;
+	if (*ret == NULL) {
+		err = find(group, &r);
+		*ret = err == CS_OK && r->config.service ? cn_replica_durable_sessions(r) : NULL;
+	}
+	return err == CS_OK && *ret == NULL ? CS_ERR_BAD_OPERATION : err;
+}
+
+CN_PUBLIC cs_error_t coronet_replica_reply(
+	coronet_group_t group, uint64_t session, const void *data, size_t len)
+{
+	struct cn_sessions *all;
+	const cs_error_t err =
+		data != NULL || len == 0 ? find_sessions(group, &all) : CS_ERR_INVALID_PARAM;
+
+	return err == CS_OK ? cn_sessions_reply(all, session, data, len) : err;
+}
+
+CN_PUBLIC cs_error_t coronet_replica_wake_at(coronet_group_t group, uint64_t time_ns, uint64_t tag)
+{
+	struct cn_sessions *all;
+	const cs_error_t err = find_sessions(group, &all);
+
+	return err == CS_OK ? cn_sessions_wake_at(all, time_ns, tag) : err;
+}
+
+CN_PUBLIC cs_error_t coronet_replica_sessions(coronet_group_t group, const void **data, size_t *len)
+{
+	struct cn_replica_base *r;
+	const cs_error_t err = data != NULL && len != NULL ? find(group, &r) : CS_ERR_INVALID_PARAM;
+
+	if (err != CS_OK) {
+		return err;
+	}
+	return r->config.own_state ? cn_replica_durable_image(r, data, len) : CS_ERR_BAD_OPERATION;
 }
 
 /* Status. */

@@ -5,6 +5,7 @@
  */
 #include "ipc-shm/lib/coronet/alarm.h"
 #include "ipc-shm/lib/coronet/replica_kind.h"
+#include "ipc-shm/lib/coronet/service/listener.h"
 #include "ipc-shm/replication/disk_log/disk_thread.h"
 #include "ipc-shm/replication/disk_log/fs_caveat.h"
 #include "rings/base/clock.h"
@@ -30,6 +31,8 @@ struct replica {
 	struct cn_replica_base base;
 	struct cn_durable *protocol; /**< a mapping of its own; NULL: not made yet */
 	struct cn_disk_thread *disk;
+	struct cn_service_listener *listener; /**< NULL without `service` */
+	struct cn_buffer image;               /**< for coronet_replica_sessions() */
 	struct cn_alarm alarm;
 	cn_ns tick_at; /**< the next tick is due */
 	int dir_fd;    /**< for the free space, wherever the program changes to; -1: none */
@@ -155,7 +158,14 @@ static cn_ns tick(struct cn_replica_base *base, cn_ns now, size_t *n)
 		cn_durable_complete(r->protocol, request);
 		++*n;
 	}
+	if (r->listener != NULL && cn_service_listener_poll(r->listener, now) != 0) {
+		(void)cn_server_step(&r->listener->server, now); /* the next step tells that too */
+		++*n;
+	}
 	r->tick_at = cn_durable_tick(r->protocol, now);
+	if (r->listener != NULL) {
+		r->tick_at = cn_ns_min(r->tick_at, cn_server_step(&r->listener->server, now));
+	}
 	*n += *n == 0 && r->tick_at <= now; /* an event loop must not sleep on work that is left */
 	return r->tick_at;
 }
@@ -204,7 +214,12 @@ static cs_error_t take_write(struct cn_replica_base *r, const void *data, size_t
 
 static void describe(const struct cn_replica_base *r, struct cn_durable_status *ret)
 {
+	const struct cn_service_listener *listener = ((const struct replica *)r)->listener;
+
 	cn_durable_describe(protocol_of(r), ret);
+	if (listener != NULL) {
+		cn_server_describe(&listener->server, &ret->service);
+	}
 }
 
 static void stop(struct cn_replica_base *r)
@@ -217,6 +232,8 @@ static void destroy(struct cn_replica_base *base)
 	struct replica *r = (struct replica *)base;
 
 	cn_disk_thread_close(r->disk); /* first: open requests refer to the protocol's memory */
+	cn_service_listener_close(r->listener);
+	cn_buffer_free(&r->image);
 	if (r->protocol != NULL) {
 		cn_durable_fini(r->protocol);
 		(void)munmap(r->protocol, cn_durable_size(&CN_DURABLE_LIMITS));
@@ -236,6 +253,21 @@ cs_error_t cn_replica_durable_read(struct cn_replica_base *r, uint64_t *ret_numb
 cs_error_t cn_replica_durable_stored(struct cn_replica_base *r, uint64_t index)
 {
 	return cn_durable_stored(protocol_of(r), index);
+}
+
+struct cn_sessions *cn_replica_durable_sessions(struct cn_replica_base *r)
+{
+	return cn_durable_sessions(protocol_of(r));
+}
+
+cs_error_t cn_replica_durable_image(struct cn_replica_base *r, const void **ret, size_t *ret_len)
+{
+	struct cn_buffer *image = &((struct replica *)r)->image;
+	const cs_error_t err = cn_durable_save_sessions(protocol_of(r), image);
+
+	*ret = image->len != 0 ? (const void *)image->data : "";
+	*ret_len = image->len;
+	return err;
 }
 
 uint64_t cn_replica_durable_free_space(const struct cn_replica_base *r)
@@ -296,7 +328,7 @@ static cs_error_t open_protocol(struct replica *r)
 			"The kernel gives no random numbers: %m.");
 	}
 	host.incarnation |= 1;
-	if (!cn_alarm_open(&r->alarm, cn_disk_thread_fd(r->disk))) {
+	if (!cn_alarm_open(&r->alarm) || !cn_alarm_watch(&r->alarm, cn_disk_thread_fd(r->disk))) {
 		return cn_replica_refuse(
 			r->base.group, CS_ERR_NO_RESOURCES, "The replica gets no timer: %m.");
 	}
@@ -310,6 +342,19 @@ static cs_error_t open_protocol(struct replica *r)
 	}
 	r->protocol = cn_durable_init(memory, &r->base.config, &host);
 	return CS_OK;
+}
+
+static cs_error_t open_service(struct replica *r)
+{
+	const cs_error_t err =
+		cn_service_listener_open(&r->base, r->protocol, r->name, &r->listener);
+
+	if (err == CS_OK && r->listener->epoll_fd >= 0 &&
+		!cn_alarm_watch(&r->alarm, r->listener->epoll_fd)) {
+		return cn_replica_refuse(r->base.group, CS_ERR_NO_RESOURCES,
+			"The replica cannot watch its port: %m.");
+	}
+	return err;
 }
 
 /** This comes last, as it changes the membership for good. */
@@ -359,6 +404,7 @@ cs_error_t cn_replica_durable_open(struct cn_group *g, const struct coronet_repl
 	r->alarm = CN_ALARM_CLOSED;
 	err = open_directory(r);
 	err = err == CS_OK ? open_protocol(r) : err;
+	err = err == CS_OK && config->service ? open_service(r) : err;
 	err = err == CS_OK ? prepare_group(r) : err;
 	if (err != CS_OK) {
 		destroy(&r->base);

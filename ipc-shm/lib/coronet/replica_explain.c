@@ -283,6 +283,10 @@ static bool durable(
 	case CORONET_REASON_SETTINGS:
 		add(t, "The settings do not fit %s, or the other replicas.", r->config.directory);
 		return true;
+	case CORONET_REASON_NO_MEMORY:
+		add(t, "There is no memory for sessions, replies or timers. Give it more, and "
+		       "restart it.");
+		return false;
 	case CORONET_REASON_IN_USE:
 		add(t,
 			"Another process is replica %" PRIu32

@@ -9,7 +9,7 @@
 #define CN_REPLICA_KIND_H
 
 #include "ipc-shm/lib/coronet/group_layer.h"
-#include "ipc-shm/replication/consensus/durable.h"
+#include "ipc-shm/replication/consensus/service.h"
 #include "rings/wake/linger.h"
 
 struct cn_replica_ops;
@@ -83,6 +83,16 @@ CN_MUST_CHECK cs_error_t cn_replica_durable_read(struct cn_replica_base *r, uint
 
 /** @param r durable. @return as coronet_replica_stored(). @role owner of r */
 CN_MUST_CHECK cs_error_t cn_replica_durable_stored(struct cn_replica_base *r, uint64_t index);
+
+/** @param r durable. @return its sessions. @role owner of r */
+struct cn_sessions *cn_replica_durable_sessions(struct cn_replica_base *r);
+
+/** @param r durable. @return as coronet_replica_sessions(). @role owner of r */
+CN_MUST_CHECK cs_error_t cn_replica_durable_image(
+	struct cn_replica_base *r, const void **ret, size_t *ret_len);
+
+/** The sessions of this thread's coronet_replica_replay(), whose apply() has no group; or NULL. */
+extern _Thread_local struct cn_sessions *cn_replay_sessions;
 
 /** @param r durable. @return the room on its file system [bytes]. @role owner of r */
 uint64_t cn_replica_durable_free_space(const struct cn_replica_base *r);

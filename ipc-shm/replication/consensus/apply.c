@@ -22,6 +22,7 @@ void cn_durable_discard_state(struct cn_durable *d)
 	a->last_write = a->skip_to = a->stored = 0;
 	d->snapshot.planned = false;
 	cn_durable_skip_digests(d);
+	cn_durable_discard_sessions(d);
 }
 
 bool cn_durable_roll_back(struct cn_durable *d, uint64_t index)
@@ -62,10 +63,26 @@ cs_error_t cn_durable_stored(struct cn_durable *d, uint64_t index)
 	return CS_OK;
 }
 
+static void deliver(struct cn_durable *d, const struct cn_entry *e, bool is_own)
+{
+	struct coronet_write w;
+
+	if (!cn_service_write_of(e, &w)) {
+		return;
+	}
+	if (is_own && e->kind == CN_ENTRY_WRITE) {
+		w.number = e->number - d->window.n_ops_done;
+	}
+	d->service.sessions.applying = &w;
+	d->config.apply(d->config.context, &w);
+	d->service.sessions.applying = NULL;
+}
+
 static void apply_entry(struct cn_durable *d, const struct cn_entry *e)
 {
 	struct cn_durable_apply *a = &d->apply;
-	struct coronet_write w;
+	const bool is_own = e->writer == d->host.incarnation && e->index > a->skip_to &&
+			    e->number == d->window.n_done + 1 && e->number <= d->window.n_ever_sent;
 
 	cn_assert(e->index == a->point.index + 1);
 	if (CN_UNLIKELY(d->digests.n_open != 0)) {
@@ -79,24 +96,16 @@ static void apply_entry(struct cn_durable *d, const struct cn_entry *e)
 	if (e->kind == CN_ENTRY_VOTERS) {
 		memcpy(&a->voters, cn_entry_data(e), sizeof a->voters);
 	}
-	if (e->kind != CN_ENTRY_WRITE) {
-		return;
+	if (e->kind == CN_ENTRY_WRITE || e->kind == CN_ENTRY_SERVICE) {
+		a->last_write = e->index;
 	}
-	a->last_write = e->index;
-	if (e->index <= a->skip_to) {
-		return;
+	if (cn_durable_apply_to_sessions(d, e) && e->index > a->skip_to) {
+		deliver(d, e, is_own);
 	}
-	w = (struct coronet_write){.data = cn_entry_data(e),
-		.len = e->len,
-		.sender = {e->node, e->pid},
-		.index = e->index,
-		.time_ns = e->time_ns};
-	if (e->writer == d->host.incarnation && e->number == d->window.n_done + 1 &&
-		e->number <= d->window.n_ever_sent) {
-		w.number = e->number;
+	if (CN_UNLIKELY(d->service.sessions.failed)) {
+		cn_durable_fail(d, CORONET_REASON_NO_MEMORY, "");
 	}
-	d->config.apply(d->config.context, &w);
-	if (w.number != 0) {
+	if (is_own) {
 		cn_durable_finish_write(d, CS_OK);
 	}
 }
@@ -197,15 +206,34 @@ static void begin_restore(struct cn_durable *d)
 	}
 }
 
+/** The first chunks are the image of the sessions, and the rest the program's. */
+static bool take_chunk(struct cn_durable *d, size_t len)
+{
+	struct cn_durable_apply *a = &d->apply;
+	const uint64_t image_len = a->restoring.protocol[CN_SNAPSHOT_IMAGE_LEN];
+	bool ok = true;
+
+	if (a->restored >= image_len) {
+		return d->config.restore_chunk(d->config.context, a->buf, len);
+	}
+	cn_buffer_add(&a->image, a->buf, len);
+	if (len == 0 || a->restored + len >= image_len) {
+		ok = a->image.len == image_len &&
+		     cn_sessions_load(&d->service.sessions, a->image.data, a->image.len);
+		cn_buffer_free(&a->image);
+	}
+	return ok;
+}
+
 static void restore_chunk(struct cn_durable *d, const struct cn_store_request *r)
 {
 	struct cn_durable_apply *a = &d->apply;
 
 	if (r->result != CN_STORE_OK) {
 		a->phase = CN_STATE_STALE;
-	} else if (r->len == 0) {
+	} else if (r->len == 0 && a->restored >= a->restoring.protocol[CN_SNAPSHOT_IMAGE_LEN]) {
 		end_restore(d);
-	} else if (d->config.restore_chunk(d->config.context, a->buf, r->len)) {
+	} else if (take_chunk(d, r->len)) {
 		a->restored += r->len;
 		read_disk(d, CN_STORE_SNAPSHOT_READ, a->restoring.point.index, CORONET_CHUNK_MAX);
 	} else {
@@ -238,13 +266,17 @@ static void renew(struct cn_durable *d)
 	struct cn_durable_apply *a = &d->apply;
 	const struct cn_snapshot_info *s = &d->log.snapshot;
 	bool external = (s->flags & CN_SNAPSHOT_EXTERNAL) != 0;
+	bool kept = a->phase == CN_STATE_WHOLE && has_kept(d, s);
 
 	/* No peer's snapshot has come, and the program's refusal may have passed. */
 	if (a->rejected && d->receiver.phase == CN_RECEIVER_IDLE && cn_durable_file_idle(d) &&
 		!CN_MUTANT(durable_rejects_for_good) && cn_durable_reached(d, a->retry_at)) {
 		a->rejected = d->receiver.wanted = false;
 	}
-	if (a->phase == CN_STATE_WHOLE && has_kept(d, s)) {
+	if ((s->flags & CN_SNAPSHOT_SERVICE) && !cn_durable_expect_service(d, kept)) {
+		return;
+	}
+	if (kept) {
 		cn_durable_adopt(d, s);
 	} else if (external || a->rejected) {
 		a->phase = CN_STATE_STALE;

@@ -3,6 +3,7 @@
 #ifndef CN_DURABLE_CORE_H
 #define CN_DURABLE_CORE_H
 
+#include "ipc-shm/replication/consensus/calls.h"
 #include "ipc-shm/replication/consensus/digest.h"
 #include "ipc-shm/replication/consensus/reports.h"
 #include "rings/base/assert.h"
@@ -42,6 +43,7 @@ struct cn_durable {
 	struct cn_durable_election election;
 	struct cn_durable_digests digests;
 	struct cn_durable_direct direct;
+	struct cn_durable_service service;
 };
 
 static inline bool cn_durable_alive(const struct cn_durable *d)
@@ -95,6 +97,12 @@ static inline bool cn_durable_current(const struct cn_durable *d)
 {
 	return cn_durable_in_epoch(d) && d->apply.phase == CN_STATE_WHOLE &&
 	       d->apply.point.index > d->history.base.index;
+}
+
+static inline bool cn_durable_has_open_read(const struct cn_durable *d)
+{
+	return d->reads.program.n_done != d->reads.program.n_asked ||
+	       d->reads.service.n_done != d->reads.service.n_asked;
 }
 
 static inline bool cn_durable_is_group(const uint64_t group[2])

@@ -13,7 +13,7 @@ static void hold(struct cn_durable *d, struct cn_durable_peer *p, uint64_t index
 
 uint64_t cn_durable_unneeded(struct cn_durable *d)
 {
-	uint64_t index = UINT64_MAX;
+	uint64_t index = d->service.hold_index;
 
 	for (uint32_t i = 0; i < d->group.n_peers; i++) {
 		const struct cn_durable_peer *p = &d->group.peers[i];
@@ -33,6 +33,7 @@ uint64_t cn_durable_hold_limit(const struct cn_durable *d)
 	for (uint32_t i = 0; i < d->group.n_peers; i++) {
 		len = CN_MAX(len, d->group.peers[i].sent_len);
 	}
+	len = CN_MAX(len, d->service.exported_len);
 	return CN_MAX(len, d->config.retention);
 }
 

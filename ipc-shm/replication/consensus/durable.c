@@ -15,7 +15,7 @@
 _Static_assert(CORONET_WRITE_MAX == CN_ENTRY_DATA_MAX, "each write fits an entry");
 _Static_assert(CORONET_CHUNK_MAX == CN_STORE_CHUNK_MAX, "each chunk fits the store");
 _Static_assert(CORONET_REPLICAS_MAX == CN_VOTERS_MAX, "each replica can vote");
-_Static_assert(5 + CN_DURABLE_CHUNKS <= CN_DURABLE_REQUESTS_MAX, "one for each cn_durable_io");
+_Static_assert(6 + CN_DURABLE_CHUNKS <= CN_DURABLE_REQUESTS_MAX, "one for each cn_durable_io");
 
 size_t cn_durable_size(const struct cn_durable_limits *limits)
 {
@@ -61,6 +61,7 @@ struct cn_durable *cn_durable_init(void *memory, const struct coronet_replica_co
 	d->apply.skip_to = d->apply.stored = config->own_state ? config->state_index : 0;
 	d->election.timeout = limits->first_timeout;
 	d->election.deadline = CN_NEVER;
+	cn_durable_service_init(d);
 	return d;
 }
 
@@ -74,6 +75,7 @@ void cn_durable_fini(struct cn_durable *d)
 	cn_durable_stop(d);
 	cn_durable_detach(d);
 	cn_durable_snapshot_close(d);
+	cn_durable_discard_sessions(d);
 }
 
 cs_error_t cn_durable_error(const struct cn_durable *d)
@@ -96,9 +98,10 @@ void cn_durable_fail(struct cn_durable *d, enum coronet_replica_reason reason, c
 	if (!cn_durable_alive(d)) {
 		return;
 	}
-	d->error = reason == CORONET_REASON_SETTINGS ? CS_ERR_INVALID_PARAM
-		   : reason == CORONET_REASON_IN_USE ? CS_ERR_EXIST
-						     : CS_ERR_ACCESS;
+	d->error = reason == CORONET_REASON_SETTINGS    ? CS_ERR_INVALID_PARAM
+		   : reason == CORONET_REASON_IN_USE    ? CS_ERR_EXIST
+		   : reason == CORONET_REASON_NO_MEMORY ? CS_ERR_NO_MEMORY
+							: CS_ERR_ACCESS;
 	d->final_reason = reason;
 	if (text != NULL) {
 		cn_durable_set_text(d, text);
@@ -124,7 +127,8 @@ struct cn_durable_header cn_durable_header(const struct cn_durable *d, enum cn_d
 		.kind = (uint8_t)kind,
 		.flags = (cn_durable_has_history(d) ? CN_DURABLE_HAS_HISTORY : 0) |
 			 (cn_durable_serving(d) ? CN_DURABLE_SERVING : 0) |
-			 (cn_durable_has_datagrams(d) ? CN_DURABLE_HAS_DATAGRAMS : 0),
+			 (cn_durable_has_datagrams(d) ? CN_DURABLE_HAS_DATAGRAMS : 0) |
+			 (d->config.service ? CN_DURABLE_HAS_SERVICE : 0),
 		.id = d->log.state.replica,
 		.incarnation = d->host.incarnation};
 
@@ -241,7 +245,7 @@ static void on_replica_message(
 	if (!cn_durable_admit(d, sender, &m->header, &new_sender)) {
 		return;
 	}
-	if (kind == CN_DURABLE_PROPOSE || kind == CN_DURABLE_PROPOSE_DIRECT) {
+	if (cn_durable_is_proposal(kind)) {
 		cn_durable_on_propose(d, m, new_sender);
 	} else if (kind == CN_DURABLE_ANSWER) {
 		cn_durable_on_answer(d, m);
@@ -281,10 +285,10 @@ cn_ns cn_durable_tick(struct cn_durable *d, cn_ns now)
 		cn_direct_sequencer_tick, cn_durable_catch_up_tick, cn_durable_log_tick,
 		cn_durable_history_tick, cn_durable_apply_tick, cn_durable_writes_tick,
 		cn_durable_reads_tick, cn_durable_reports_tick, cn_durable_group_tick,
-		cn_direct_choice_tick, cn_durable_election_tick, cn_durable_voters_tick,
-		cn_durable_donor_tick, cn_durable_receiver_tick, cn_durable_snapshot_tick,
-		cn_durable_digest_tick, cn_direct_sequencer_tick, cn_durable_log_tick,
-		cn_durable_health_tick, cn_direct_transmit};
+		cn_durable_service_tick, cn_direct_choice_tick, cn_durable_election_tick,
+		cn_durable_voters_tick, cn_durable_donor_tick, cn_durable_receiver_tick,
+		cn_durable_snapshot_tick, cn_durable_digest_tick, cn_direct_sequencer_tick,
+		cn_durable_log_tick, cn_durable_health_tick, cn_direct_transmit};
 
 	cn_assert(!d->ticking);
 	d->direct.late = now - cn_ns_min(now, d->wake_at);

@@ -74,6 +74,7 @@ struct cn_durable_status {
 	enum cn_replica_warning warning;
 	enum cn_replica_mode mode;
 	uint32_t sequencer;
+	struct cn_service_report service;
 };
 
 /** @return the memory that a replica needs [bytes]. @role any */

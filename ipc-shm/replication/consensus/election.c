@@ -80,6 +80,7 @@ void cn_durable_on_propose(struct cn_durable *d, const struct cn_durable_msg *m,
 	e->sequencer = direct ? m->propose.sequencer : 0;
 	e->passed_over = direct ? m->propose.passed_over : 0;
 	d->direct.choice.called = d->direct.choice.volunteers = false;
+	e->begins_service = m->header.kind == CN_DURABLE_PROPOSE_SERVICE;
 	e->n_ballots = 0;
 	e->moved = true;
 	e->due &= epoch <= e->due_above;
@@ -248,8 +249,14 @@ static void propose(struct cn_durable *d)
 	struct cn_durable_msg m = {
 		.propose = {.epoch = CN_MAX(e->highest, d->log.state.promise) + 1,
 			.time_ns = cn_durable_epoch_timestamp(d)}};
+	const bool begins_service =
+		cn_durable_service_is_due(d) &&
+		(cn_durable_epoch_is(d, d->service.proposed_in) ||
+			(!cn_durable_has_history(d) && !cn_durable_in_epoch(d)));
 
-	if (cn_durable_send(d, cn_direct_propose(d, &m.propose), &m)) {
+	if (cn_durable_send(d,
+		    begins_service ? CN_DURABLE_PROPOSE_SERVICE : cn_direct_propose(d, &m.propose),
+		    &m)) {
 		e->highest = m.propose.epoch;
 		e->due = false;
 	}

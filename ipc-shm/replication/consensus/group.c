@@ -138,9 +138,8 @@ bool cn_durable_admit(struct cn_durable *d, struct coronet_member sender,
 		d->n_refused++;
 		/* A direct epoch sends nothing through the ring by which the others would learn of
 		 * it. */
-		d->group.notice_due |= !cn_durable_serving(d) ||
-				       header->kind == CN_DURABLE_PROPOSE ||
-				       header->kind == CN_DURABLE_PROPOSE_DIRECT;
+		d->group.notice_due |=
+			!cn_durable_serving(d) || cn_durable_is_proposal(header->kind);
 		if (header->flags & CN_DURABLE_SERVING) {
 			d->group.foreign_serves = true;
 			cn_durable_meet_group(d, header->group);
@@ -154,6 +153,7 @@ bool cn_durable_admit(struct cn_durable *d, struct coronet_member sender,
 		p->spoke = true;
 		p->has_history = (header->flags & CN_DURABLE_HAS_HISTORY) != 0;
 		p->has_datagrams = (header->flags & CN_DURABLE_HAS_DATAGRAMS) != 0;
+		p->has_service = (header->flags & CN_DURABLE_HAS_SERVICE) != 0;
 	}
 	return true;
 }

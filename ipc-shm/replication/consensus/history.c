@@ -55,6 +55,12 @@ void cn_durable_begin_epoch(
 	cn_durable_rematch(d);
 	cn_durable_number(d,
 		&(struct cn_entry){.kind = CN_ENTRY_EPOCH, .time_ns = d->election.time_ns}, NULL);
+	if (d->election.begins_service) {
+		const struct cn_service_op op = {.kind = CN_OP_BEGIN};
+
+		cn_durable_number(
+			d, &(struct cn_entry){.kind = CN_ENTRY_SERVICE, .len = sizeof op}, &op);
+	}
 }
 
 static void publish(struct cn_durable *d)

@@ -3,10 +3,12 @@ durable_lib = static_library('durable',
   'apply.c', 'catch_up.c', 'comparison.c', 'digest.c', 'donor.c', 'durable.c', 'election.c',
   'group.c', 'health.c', 'history.c', 'log.c', 'median.c', 'queue.c', 'reads.c', 'receiver.c',
   'recover.c', 'reports.c', 'snapshot.c', 'status.c', 'tally.c', 'voters.c', 'wire.c', 'writes.c',
+  'export.c', 'service.c',
   'direct/choice.c', 'direct/connection.c', 'direct/datagram.c', 'direct/follower.c',
   'direct/sequencer.c', 'direct/stream.c', 'direct/throttle.c',
   include_directories: replica_inc,
   gnu_symbol_visibility: 'hidden',
   pic: true)
-dep_durable = declare_dependency(link_with: durable_lib, include_directories: replica_inc,
+dep_durable = declare_dependency(link_with: [durable_lib, sessions_lib],
+  include_directories: replica_inc,
   dependencies: [dep_replica_report, dep_store])

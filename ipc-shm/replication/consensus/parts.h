@@ -158,6 +158,8 @@ void cn_durable_file_add(struct cn_durable *d, const void *data, size_t len);
 void cn_durable_file_abandon(struct cn_durable *d);
 /** The store has put the file in place, or failed to. @role owner */
 void cn_durable_file_committed(struct cn_durable *d, bool ok);
+/** @return whether the log is long enough for an own snapshot. @role owner */
+bool cn_durable_snapshot_is_due(const struct cn_durable *d);
 /** Takes the replica's own snapshots. @role owner */
 void cn_durable_snapshot_tick(struct cn_durable *d);
 
@@ -191,12 +193,29 @@ void cn_durable_on_read(struct cn_durable *d, const struct cn_durable_msg *m);
 /** Reports the reads that are ready, and sends the next READ. @role owner */
 void cn_durable_reads_tick(struct cn_durable *d);
 
+/* service.c */
+
+/** Loads the sessions that a program with `own_state` has brought. @role owner */
+void cn_durable_service_init(struct cn_durable *d);
+/** @return whether sessions could begin, and the state has none. @role owner */
+bool cn_durable_service_is_due(const struct cn_durable *d);
+/** Ends a replica that is not set up for the history's sessions. @return false then. @role owner */
+bool cn_durable_expect_service(struct cn_durable *d, bool expects_sessions);
+/** Gives the next entry to the sessions. @return false if it is void. @role owner */
+bool cn_durable_apply_to_sessions(struct cn_durable *d, const struct cn_entry *e);
+/** Empties the sessions. @role owner */
+void cn_durable_discard_sessions(struct cn_durable *d);
+/** Has sessions begin, and ends a mirror's snapshot that takes too long. @role owner */
+void cn_durable_service_tick(struct cn_durable *d);
+
 /* status.c */
 
 /** @return the latest set that this replica knows. @role owner */
 const struct cn_voters *cn_durable_known_voters(const struct cn_durable *d);
 /** @return the replicas in the view that have spoken, and this one. @role owner */
 struct cn_durable_ids cn_durable_present(const struct cn_durable *d);
+/** @return how many of those vote. @role owner */
+uint32_t cn_durable_voters_present(const struct cn_durable *d);
 /** Asserts the invariants that take constant time. @role owner */
 void cn_durable_check_scalars(const struct cn_durable *d);
 

@@ -13,14 +13,17 @@ static void ask(struct cn_durable *d)
 	struct cn_durable_reads *r = &d->reads;
 	struct cn_durable_msg m;
 
-	if (r->round != CN_ROUND_NONE || r->n_done == r->n_asked || !cn_durable_in_epoch(d)) {
+	if (r->round != CN_ROUND_NONE || !cn_durable_has_open_read(d) || !cn_durable_in_epoch(d)) {
 		return;
 	}
-	m = (struct cn_durable_msg){.read = {.epoch = d->election.epoch, .number = r->n_asked}};
+	m = (struct cn_durable_msg){.read = {.epoch = d->election.epoch,
+					    .number = r->program.n_asked + r->service.n_asked}};
 	if (cn_durable_send(d, CN_DURABLE_READ, &m)) {
 		r->round = CN_ROUND_SENT;
 		r->epoch = m.read.epoch;
 		r->number = m.read.number;
+		r->program.n_sent = r->program.n_asked;
+		r->service.n_sent = r->service.n_asked;
 	}
 }
 
@@ -35,12 +38,17 @@ cs_error_t cn_durable_read(struct cn_durable *d, uint64_t *ret_number)
 	if (cn_durable_reason(d) != CORONET_REASON_NONE) {
 		return CS_ERR_TRY_AGAIN;
 	}
-	d->reads.n_asked++;
+	d->reads.program.n_asked++;
 	if (ret_number != NULL) {
-		*ret_number = d->reads.n_asked;
+		*ret_number = d->reads.program.n_asked;
 	}
 	ask(d);
 	return CS_OK;
+}
+
+uint64_t cn_durable_service_read(struct cn_durable *d)
+{
+	return ++d->reads.service.n_asked;
 }
 
 void cn_durable_on_read(struct cn_durable *d, const struct cn_durable_msg *m)
@@ -86,8 +94,9 @@ void cn_durable_reads_tick(struct cn_durable *d)
 	}
 	if (r->round == CN_ROUND_CONFIRMED && d->apply.phase == CN_STATE_WHOLE &&
 		d->apply.point.index >= r->index) {
-		while (r->n_done < r->number && cn_durable_alive(d)) {
-			d->config.readable(d->config.context, ++r->n_done, CS_OK);
+		r->service.n_done = r->service.n_sent;
+		while (r->program.n_done < r->program.n_sent && cn_durable_alive(d)) {
+			d->config.readable(d->config.context, ++r->program.n_done, CS_OK);
 		}
 		r->round = CN_ROUND_NONE;
 		cn_durable_writes_tick(d); /* the callbacks may have written */

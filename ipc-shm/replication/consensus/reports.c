@@ -58,6 +58,9 @@ static void hear_peer(
 		.id = r->id,
 		.reason = r->reason,
 		.is_copy = r->is_copy,
+		.works = r->warning != CN_WARNING_DISK &&
+			 (r->reason == CORONET_REASON_NONE || r->reason == CORONET_REASON_ELECTION),
+		.heard_at = d->host.clock(d->host.env),
 		.commit = r->commit,
 		.clock_offset = r->clock_ns - d->host.clock(d->host.env),
 		.sync_ns = r->sync_ns,
@@ -83,6 +86,7 @@ void cn_durable_hear(
 		const uint64_t clock = d->host.wall_clock(d->host.env);
 
 		all->echo_ns = clock - CN_MIN(clock, r.clock_ns);
+		all->echo_at = d->host.clock(d->host.env);
 	} else if (r.id != 0 && r.clock_ns != 0) {
 		hear_peer(d, sender, &r);
 	}

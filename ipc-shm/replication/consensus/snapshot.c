@@ -12,6 +12,7 @@ static struct cn_snapshot_info describe(const struct cn_durable *d)
 	struct cn_snapshot_info info = {
 		.point = d->apply.point, .voters = *cn_durable_or_founders(d, &d->apply.voters)};
 
+	info.flags = cn_sessions_begun(&d->service.sessions) ? CN_SNAPSHOT_SERVICE : 0;
 	info.protocol[CN_SNAPSHOT_LAST_WRITE] = d->apply.last_write;
 	if (d->log.phase == CN_LOG_CREATING) {
 		/* A brought state takes the place of the log, so that others must fetch it. */
@@ -29,12 +30,15 @@ bool cn_durable_snapshot_open(
 	struct cn_durable *d, enum cn_durable_reader reader, struct cn_snapshot_info *ret)
 {
 	cn_assert(d->snapshot.reader == CN_READER_NONE && d->apply.phase == CN_STATE_WHOLE);
-	if (!cn_durable_alive(d) || !d->config.snapshot_begin(d->config.context)) {
+	if (!cn_durable_alive(d) || !cn_sessions_save(&d->service.sessions, &d->snapshot.image) ||
+		!d->config.snapshot_begin(d->config.context)) {
+		cn_buffer_free(&d->snapshot.image);
 		cn_durable_note_callback(d, "snapshot_begin");
 		return false;
 	}
 	d->snapshot.reader = reader;
 	*ret = describe(d);
+	ret->protocol[CN_SNAPSHOT_IMAGE_LEN] = d->snapshot.image.len;
 	return true;
 }
 
@@ -47,14 +51,22 @@ void cn_durable_snapshot_close(struct cn_durable *d)
 	}
 	if (s->reader != CN_READER_NONE) {
 		s->reader = CN_READER_NONE;
+		cn_buffer_free(&s->image);
 		d->config.snapshot_end(d->config.context);
 	}
 }
 
 long cn_durable_snapshot_read(struct cn_durable *d, void *buf)
 {
-	long len = cn_durable_alive(d) ? d->config.snapshot_read(d->config.context, buf) : -1;
+	struct cn_buffer *image = &d->snapshot.image;
+	long len = (long)CN_MIN(image->len, CN_MIN(CORONET_CHUNK_MAX, d->host.limits.batch));
 
+	if (len != 0) {
+		memcpy(buf, image->data, (size_t)len);
+		cn_buffer_consume(image, (size_t)len);
+		return len;
+	}
+	len = cn_durable_alive(d) ? d->config.snapshot_read(d->config.context, buf) : -1;
 	if (len < 0 || len > (long)CORONET_CHUNK_MAX) {
 		cn_durable_note_callback(d, "snapshot_read");
 		return -1;
@@ -162,7 +174,7 @@ void cn_durable_file_committed(struct cn_durable *d, bool ok)
 }
 
 /** A snapshot is worth its cost once the log behind the last one is as long as that. */
-static bool is_due(const struct cn_durable *d)
+bool cn_durable_snapshot_is_due(const struct cn_durable *d)
 {
 	uint64_t enough =
 		CN_MAX(d->host.limits.log_min, d->config.own_state ? 0 : d->log.snapshot_len);
@@ -190,7 +202,7 @@ static void take_external(struct cn_durable *d)
 	if (!s->planned) {
 		s->planned = true;
 		s->info = describe(d);
-		s->info.flags = CN_SNAPSHOT_EXTERNAL;
+		s->info.flags |= CN_SNAPSHOT_EXTERNAL;
 		s->info_len = d->apply.applied_len;
 	}
 	if (d->apply.stored >= s->info.protocol[CN_SNAPSHOT_LAST_WRITE] ||
@@ -241,7 +253,7 @@ void cn_durable_snapshot_tick(struct cn_durable *d)
 	struct cn_durable_snapshot *s = &d->snapshot;
 
 	if (cn_durable_file_idle(d) && d->apply.phase == CN_STATE_WHOLE &&
-		d->receiver.phase == CN_RECEIVER_IDLE && is_due(d) &&
+		d->receiver.phase == CN_RECEIVER_IDLE && cn_durable_snapshot_is_due(d) &&
 		cn_durable_reached(d, s->retry_at)) {
 		take(d);
 	}

@@ -5,6 +5,7 @@
 
 #include "ipc-shm/replication/consensus/direct/direct.h"
 #include "ipc-shm/replication/consensus/queue.h"
+#include "ipc-shm/replication/sessions/buffer.h"
 
 /** Chunks of a snapshot on their way to the disk, and so also through the network. */
 #define CN_DURABLE_CHUNKS 4u
@@ -24,6 +25,7 @@ struct cn_durable_peer {
 	bool spoke;         /**< an ordered message of it was delivered */
 	bool has_history;   /**< by the last of those */
 	bool has_datagrams; /**< likewise, or else by its record */
+	bool has_service;   /**< by that message */
 	struct cn_durable_record record;
 	/* What it has asked of this replica as its donor; `to` is zero once that is served. */
 	struct cn_durable_fetch fetch;
@@ -63,6 +65,7 @@ struct cn_durable_election {
 	uint64_t group[2];                 /**< likewise; zero for the founding of a group */
 	enum cn_replica_mode mode;         /**< likewise */
 	uint64_t sequencer, passed_over;   /**< likewise; the decision fills in the first */
+	bool begins_service;               /**< likewise */
 	uint64_t highest;                  /**< epoch seen anywhere */
 	bool due;                          /**< this replica is to propose, */
 	uint64_t due_above;                /**< unless a higher epoch than this is proposed first */
@@ -180,7 +183,13 @@ struct cn_durable_donor {
 /** snapshot.c */
 struct cn_durable_snapshot {
 	/** Who reads the program's one snapshot. */
-	enum cn_durable_reader { CN_READER_NONE, CN_READER_DISK, CN_READER_PEER } reader;
+	enum cn_durable_reader {
+		CN_READER_NONE,
+		CN_READER_DISK,
+		CN_READER_PEER,
+		CN_READER_MIRROR
+	} reader;
+	struct cn_buffer image; /**< what is left to read of the sessions in it */
 	/** The unfinished file. */
 	enum { CN_FILE_NONE, CN_FILE_OPEN, CN_FILE_WHOLE, CN_FILE_ABANDONED } file;
 	bool received;
@@ -202,7 +211,7 @@ struct cn_durable_apply {
 	enum { CN_STATE_UNKNOWN, CN_STATE_WHOLE, CN_STATE_STALE, CN_STATE_RESTORING } phase;
 	struct cn_log_point point; /**< the last entry that was applied */
 	struct cn_voters voters;   /**< in force there */
-	uint64_t last_write;       /**< the index of the last write among them */
+	uint64_t last_write;       /**< the index of the last write or operation among them */
 	uint64_t applied_len;      /**< of all applied entries [bytes] */
 	uint64_t skip_to;      /**< with own_state: the state began with the writes up to here */
 	uint64_t stored;       /**< likewise: it is on the program's disk up to here */
@@ -210,29 +219,12 @@ struct cn_durable_apply {
 	uint32_t n_rejections; /**< in a row */
 	cn_ns retry_at;        /**< of that snapshot, unless a peer's has come */
 	struct cn_snapshot_info restoring;
-	uint64_t restored; /**< [bytes] */
+	uint64_t restored;      /**< [bytes] */
+	struct cn_buffer image; /**< of its sessions, until that is whole */
 	struct cn_durable_io io;
 	uint8_t *buf;
 	bool arrived;   /**< `io` is complete, and `buf` not yet used */
 	uint64_t limit; /**< `safe` when the log was read */
-};
-
-/** writes.c */
-struct cn_durable_window {
-	struct cn_durable_ring ring; /**< the open writes, as a WRITES message has them */
-	size_t cost;                 /**< of those as entries [bytes] */
-	uint64_t epoch;              /**< that the next three fields refer to */
-	uint64_t unsent;             /**< an offset */
-	uint64_t n_sent, n_delivered;
-	uint64_t n_written, n_ever_sent, n_done;
-};
-
-/** reads.c */
-struct cn_durable_reads {
-	enum { CN_ROUND_NONE, CN_ROUND_SENT, CN_ROUND_ORDERED, CN_ROUND_CONFIRMED } round;
-	uint64_t epoch, number; /**< of the round's READ */
-	uint64_t rank, index;   /**< its number among the epoch's, and the head there */
-	uint64_t n_asked, n_done;
 };
 
 /** voters.c: the administrator's last request. */

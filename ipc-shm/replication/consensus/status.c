@@ -23,7 +23,7 @@ struct cn_durable_ids cn_durable_present(const struct cn_durable *d)
 	return list;
 }
 
-static uint32_t n_voters_present(const struct cn_durable *d)
+uint32_t cn_durable_voters_present(const struct cn_durable *d)
 {
 	struct cn_durable_ids list = cn_durable_present(d);
 	uint32_t n = 0;
@@ -45,7 +45,7 @@ static enum coronet_replica_reason without_epoch(const struct cn_durable *d)
 		const cn_ns steady = d->now - cn_ns_min(d->now, CN_MAX(d->group.changed_at,
 									d->election.served_at));
 
-		if (2 * n_voters_present(d) <= cn_durable_known_voters(d)->n) {
+		if (2 * cn_durable_voters_present(d) <= cn_durable_known_voters(d)->n) {
 			return CORONET_REASON_NO_MAJORITY;
 		}
 		return steady > d->host.limits.first_timeout + cn_durable_disk_allowance(d)
@@ -56,7 +56,7 @@ static enum coronet_replica_reason without_epoch(const struct cn_durable *d)
 		return obstacle;
 	}
 	if (obstacle == CORONET_REASON_NO_MAJORITY &&
-		2 * n_voters_present(d) <= cn_durable_known_voters(d)->n) {
+		2 * cn_durable_voters_present(d) <= cn_durable_known_voters(d)->n) {
 		return obstacle;
 	}
 	return CORONET_REASON_ELECTION;
@@ -70,7 +70,9 @@ enum coronet_replica_reason cn_durable_reason(const struct cn_durable *d)
 	if (d->log.full || (d->receiver.wanted && d->snapshot.full)) {
 		return CORONET_REASON_DISK_FULL;
 	}
-	if (CN_LIKELY(cn_durable_current(d) && !d->receiver.wanted)) {
+	/* A write just before sessions begin could set no timer. */
+	if (CN_LIKELY(cn_durable_current(d) && !d->receiver.wanted &&
+		      !cn_durable_service_is_due(d))) {
 		return cn_durable_is_voter(&d->history.voters, d->log.state.replica)
 			       ? CORONET_REASON_NONE
 			       : CORONET_REASON_NOT_ADDED;
@@ -126,7 +128,7 @@ static void describe_group(const struct cn_durable *d, struct cn_durable_status 
 	}
 	ret->mode = d->election.mode;
 	ret->sequencer = sequencer_id(d);
-	ret->base.replicas = n_voters_present(d);
+	ret->base.replicas = cn_durable_voters_present(d);
 	for (uint32_t i = 0; i < voters->n; i++) {
 		const struct cn_durable_record *r = cn_durable_record_of(d, voters->ids[i]);
 		bool current = r != NULL && r->logged > d->history.base.index;
@@ -201,7 +203,8 @@ void cn_durable_report(
 		.wait_ns = s->wait_ns,
 		.warning = s->warning,
 		.mode = (uint8_t)s->mode,
-		.sequencer = s->sequencer};
+		.sequencer = s->sequencer,
+		.service = s->service};
 	memcpy(ret->voters, s->voters.ids, s->voters.n * sizeof *ret->voters);
 }
 
@@ -221,7 +224,7 @@ void cn_durable_check_scalars(const struct cn_durable *d)
 	cn_assert(w->n_done <= w->n_sent && w->n_sent <= w->n_ever_sent);
 	cn_assert(w->n_ever_sent <= w->n_written && (w->cost == 0) == (w->n_done == w->n_written));
 	cn_assert(w->ring.start <= w->unsent && w->unsent <= w->ring.end);
-	cn_assert(d->reads.n_done <= d->reads.n_asked);
+	cn_assert(d->reads.program.n_done <= d->reads.program.n_asked && w->n_ops_done <= w->n_ops);
 	cn_assert(d->n_open <= CN_DURABLE_REQUESTS_MAX);
 	cn_assert(d->election.phase == CN_ELECTION_NONE ||
 		  (d->group.link == CN_LINK_REGULAR && log->phase == CN_LOG_OPEN));

@@ -33,6 +33,7 @@ size_t cn_durable_wire_head_len(enum cn_durable_kind kind)
 		[CN_DURABLE_VERDICTS] = 0,
 		[CN_DURABLE_PROPOSE_DIRECT] = sizeof(struct cn_durable_propose),
 		[CN_DURABLE_POSITION] = sizeof(struct cn_durable_position),
+		[CN_DURABLE_PROPOSE_SERVICE] = offsetof(struct cn_durable_propose, sequencer),
 	};
 
 	return sizeof(struct cn_durable_header) + lens[kind];
@@ -85,7 +86,7 @@ static bool valid_writes(const struct cn_durable_msg *m)
 	do {
 		uint64_t len = cn_rd_u64(&r);
 
-		if (len > CORONET_WRITE_MAX) {
+		if ((len & ~CN_DURABLE_WRITE_OP) > CORONET_WRITE_MAX) {
 			return false;
 		}
 		cn_rd_skip(&r, cn_durable_write_size(len) - sizeof(struct cn_durable_write));
@@ -144,12 +145,14 @@ static bool valid_body(const struct cn_durable_msg *m)
 		return valid_number(m->fetch.index) && valid_entries(m);
 	case CN_DURABLE_CHUNK:
 		return m->len <= CORONET_CHUNK_MAX && valid_point(&m->chunk.snapshot.point) &&
-		       valid_voters(&m->chunk.snapshot.voters, 1) && m->chunk.snapshot.flags == 0;
+		       valid_voters(&m->chunk.snapshot.voters, 1) &&
+		       (m->chunk.snapshot.flags & ~(uint64_t)CN_SNAPSHOT_SERVICE) == 0;
 	case CN_DURABLE_POSITION:
 		return m->len == 0 && valid_point(&m->position.head) &&
 		       valid_voters(&m->position.voters, 1);
 	case CN_DURABLE_PROPOSE:
 	case CN_DURABLE_PROPOSE_DIRECT:
+	case CN_DURABLE_PROPOSE_SERVICE:
 		return m->len == 0 && valid_number(m->propose.epoch);
 	case CN_DURABLE_ANSWER:
 		return m->len == 0 && valid_answer(&m->answer);

@@ -37,8 +37,15 @@ enum cn_durable_kind {
 	CN_DURABLE_VERDICTS, /**< from a replica; or with the id 0, and a nonce as incarnation */
 	CN_DURABLE_PROPOSE_DIRECT, /**< release 0.3.0 refuses it, and so stays out of the epoch */
 	CN_DURABLE_POSITION,
+	CN_DURABLE_PROPOSE_SERVICE, /**< of an ordered epoch whose second entry begins sessions */
 	CN_DURABLE_N_KINDS
 };
+
+static inline bool cn_durable_is_proposal(enum cn_durable_kind kind)
+{
+	return kind == CN_DURABLE_PROPOSE || kind == CN_DURABLE_PROPOSE_DIRECT ||
+	       kind == CN_DURABLE_PROPOSE_SERVICE;
+}
 
 /** How a kind travels in a direct epoch. In an ordered one, all take the ring. */
 enum cn_durable_route {
@@ -48,9 +55,10 @@ enum cn_durable_route {
 };
 
 enum cn_durable_sender_flag {
-	CN_DURABLE_HAS_HISTORY = 1,  /**< the sender has entries, or may have had some */
-	CN_DURABLE_SERVING = 2,      /**< the sender's epoch has committed its first entry */
-	CN_DURABLE_HAS_DATAGRAMS = 4 /**< the sender can take part in direct epochs */
+	CN_DURABLE_HAS_HISTORY = 1,   /**< the sender has entries, or may have had some */
+	CN_DURABLE_SERVING = 2,       /**< the sender's epoch has committed its first entry */
+	CN_DURABLE_HAS_DATAGRAMS = 4, /**< the sender can take part in direct epochs */
+	CN_DURABLE_HAS_SERVICE = 8    /**< its program knows sessions and timers */
 };
 
 struct cn_durable_header {
@@ -97,6 +105,9 @@ struct cn_durable_writes {
 	uint64_t number; /**< of the first */
 	uint64_t time_ns;
 };
+
+/** In a write's `len`: it becomes a CN_ENTRY_SERVICE. */
+#define CN_DURABLE_WRITE_OP ((uint64_t)1 << 32)
 
 struct cn_durable_write {
 	uint64_t len;
@@ -189,7 +200,7 @@ _Static_assert(sizeof(struct cn_durable_record) == CN_DURABLE_RECORD_LEN, "wire 
 /** Room that a write of len bytes takes in a WRITES message [bytes]. @role any */
 static inline size_t cn_durable_write_size(uint64_t len)
 {
-	return sizeof(struct cn_durable_write) + CN_ALIGN_UP((size_t)len, (size_t)8);
+	return sizeof(struct cn_durable_write) + CN_ALIGN_UP((size_t)(uint32_t)len, (size_t)8);
 }
 
 /** @return how much of a struct cn_durable_msg is sent before the data [bytes]. @role any */

@@ -74,21 +74,24 @@ static bool has_room(const struct cn_durable *d, size_t cost)
 		       2 * (w->cost + cost) * d->history.voters.n <= d->host.limits.cache);
 }
 
-cs_error_t cn_durable_write(
-	struct cn_durable *d, const void *data, size_t len, uint64_t *ret_number)
+/** Puts a write into the window; with `op`, an operation and its data. */
+static cs_error_t take(
+	struct cn_durable *d, const struct cn_service_op *op, const void *data, size_t len)
 {
 	struct cn_durable_window *w = &d->window;
+	const size_t op_len = op != NULL ? sizeof *op : 0;
+	const size_t size = cn_durable_write_size(op_len + len);
+	const size_t cost = cn_entry_size((uint32_t)(op_len + len));
 	struct cn_durable_write *head;
-	size_t size = cn_durable_write_size(len);
 
 	if (!cn_durable_alive(d)) {
 		return d->error;
 	}
-	if (len > d->host.limits.batch - sizeof(struct cn_entry)) {
+	if (len > d->host.limits.batch - sizeof(struct cn_entry) - op_len) {
 		return CS_ERR_TOO_BIG;
 	}
 	if (cn_durable_reason(d) != CORONET_REASON_NONE ||
-		!has_room(d, cn_entry_size((uint32_t)len))) {
+		!has_room(d, op != NULL ? CN_MAX(cost, w->cost) : cost)) {
 		return CS_ERR_TRY_AGAIN;
 	}
 	head = cn_durable_ring_push(&w->ring, size);
@@ -96,20 +99,44 @@ cs_error_t cn_durable_write(
 		return CS_ERR_TRY_AGAIN;
 	}
 	memset((uint8_t *)head + size - 8, 0, 8); /* the padding */
-	head->len = len;
-	if (len != 0) {
-		memcpy(head + 1, data, len);
+	head->len = op_len + len;
+	if (op != NULL) {
+		head->len |= CN_DURABLE_WRITE_OP;
+		memcpy(head + 1, op, sizeof *op);
+		w->n_ops++;
 	}
-	w->cost += cn_entry_size((uint32_t)len);
+	if (len != 0) {
+		memcpy((uint8_t *)(head + 1) + op_len, data, len);
+	}
+	w->cost += cost;
 	w->n_written++;
+	return CS_OK;
+}
+
+cs_error_t cn_durable_write(
+	struct cn_durable *d, const void *data, size_t len, uint64_t *ret_number)
+{
+	struct cn_durable_window *w = &d->window;
+	const cs_error_t err = take(d, NULL, data, len);
+
+	if (err != CS_OK) {
+		return err;
+	}
 	if (ret_number != NULL) {
-		*ret_number = w->n_written;
+		*ret_number = w->n_written - w->n_ops;
 	}
 	if (w->ring.end - w->unsent >= MESSAGE_LEN ||
 		(!d->ticking && w->n_delivered == w->n_sent)) {
 		cn_durable_writes_tick(d);
 	}
 	return CS_OK;
+}
+
+cs_error_t cn_durable_write_op(
+	struct cn_durable *d, const struct cn_service_op *op, const void *data, size_t len)
+{
+	cn_assert(cn_sessions_begun(&d->service.sessions));
+	return take(d, op, data, len);
 }
 
 void cn_durable_finish_write(struct cn_durable *d, cs_error_t result)
@@ -124,16 +151,17 @@ void cn_durable_finish_write(struct cn_durable *d, cs_error_t result)
 		w->n_sent = w->n_delivered = w->n_done;
 		w->unsent = w->ring.start;
 	}
-	if (d->config.done != NULL && cn_durable_alive(d)) {
-		d->config.done(d->config.context, w->n_done, result);
+	if (head->len & CN_DURABLE_WRITE_OP) {
+		w->n_ops_done++;
+	} else if (d->config.done != NULL && cn_durable_alive(d)) {
+		d->config.done(d->config.context, w->n_done - w->n_ops_done, result);
 	}
 }
 
 void cn_durable_on_writes(
 	struct cn_durable *d, struct coronet_member sender, const struct cn_durable_msg *m)
 {
-	struct cn_entry e = {.kind = CN_ENTRY_WRITE,
-		.time_ns = m->writes.time_ns,
+	struct cn_entry e = {.time_ns = m->writes.time_ns,
 		.writer = m->header.incarnation,
 		.number = m->writes.number,
 		.node = sender.node,
@@ -147,6 +175,7 @@ void cn_durable_on_writes(
 		struct cn_durable_write w;
 
 		memcpy(&w, m->data + at, sizeof w);
+		e.kind = (w.len & CN_DURABLE_WRITE_OP) ? CN_ENTRY_SERVICE : CN_ENTRY_WRITE;
 		e.len = (uint32_t)w.len;
 		cn_durable_number(d, &e, m->data + at + sizeof w);
 		at += cn_durable_write_size(w.len);

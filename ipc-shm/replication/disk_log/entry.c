@@ -32,7 +32,7 @@ const struct cn_entry *cn_entry_at(const void *data, size_t len)
 
 		return entry->len == sizeof *voters && voters->n <= CN_VOTERS_MAX ? entry : NULL;
 	}
-	return entry->kind == CN_ENTRY_WRITE || entry->kind == CN_ENTRY_EPOCH ? entry : NULL;
+	return entry->kind >= CN_ENTRY_WRITE && entry->kind <= CN_ENTRY_SERVICE ? entry : NULL;
 }
 
 bool cn_entry_follows(const struct cn_entry *entry, const struct cn_log_point *previous)

@@ -14,9 +14,10 @@
 #define CN_VOTERS_MAX     32u
 
 enum cn_entry_kind {
-	CN_ENTRY_WRITE = 1,  /**< the data is the program's */
-	CN_ENTRY_EPOCH = 2,  /**< the first entry of an epoch; the store ignores its data */
-	CN_ENTRY_VOTERS = 3, /**< the data is a struct cn_voters */
+	CN_ENTRY_WRITE = 1,   /**< the data is the program's */
+	CN_ENTRY_EPOCH = 2,   /**< the first entry of an epoch; the store ignores its data */
+	CN_ENTRY_VOTERS = 3,  /**< the data is a struct cn_voters */
+	CN_ENTRY_SERVICE = 4, /**< an operation on sessions or timers; the store ignores its data */
 };
 
 /** An entry's header, aligned to 8; the data follows it. */

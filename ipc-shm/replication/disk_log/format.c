@@ -65,7 +65,7 @@ static uint64_t header_checksum(const struct cn_file_header *header)
 void cn_format_seal_header(struct cn_file_header *header, enum cn_file_kind kind)
 {
 	memcpy(header->magic, magics[kind], sizeof header->magic);
-	header->version = CN_FORMAT_VERSION;
+	header->version = header->version != 0 ? header->version : 1;
 	header->checksum = header_checksum(header);
 }
 
@@ -96,7 +96,7 @@ enum cn_header_check cn_format_check_header(
 		return header->checksum == __builtin_bswap64(checksum) ? CN_HEADER_UNSUPPORTED
 								       : CN_HEADER_BAD;
 	}
-	if (header->version != CN_FORMAT_VERSION) {
+	if (header->version == 0 || header->version > CN_FORMAT_VERSION) {
 		return CN_HEADER_UNSUPPORTED;
 	}
 	return fields_are_valid(header, kind) ? CN_HEADER_VALID : CN_HEADER_BAD;

@@ -8,7 +8,8 @@
 
 #include "ipc-shm/replication/disk_log/store.h"
 
-#define CN_FORMAT_VERSION 1u
+/** A directory has version 1 until it holds sessions, so that release 0.3.0 still opens it. */
+#define CN_FORMAT_VERSION 2u
 #define CN_SECTOR         512u /**< [bytes] what a disk writes whole or not at all */
 #define CN_FILE_NAME_MAX  32u
 
@@ -99,7 +100,7 @@ void cn_format_name(enum cn_file_kind kind, uint64_t number, char ret[CN_FILE_NA
 /** @return what a name stands for; *ret_number is 0 if it has none @role any */
 enum cn_file_kind cn_format_parse_name(const char *name, uint64_t *ret_number);
 
-/** Sets magic, version and checksum. @role any */
+/** Sets magic and checksum, and the version if it has none. @role any */
 void cn_format_seal_header(struct cn_file_header *header, enum cn_file_kind kind);
 
 /** @return unsupported for a later version or the other byte order @role any */

@@ -47,8 +47,8 @@ void cn_log_keep_segments(struct cn_store *store, size_t from, size_t n);
 enum cn_io cn_log_start_segment(struct cn_store *store, struct cn_log_point previous, size_t span);
 /** Ends the appends to the last segment; the next one starts another. @role owner */
 void cn_log_close_tail(struct cn_store *store);
-/** @return true if one of entries[len] names new voters @role any */
-bool cn_log_names_voters(const void *entries, size_t len);
+/** @return true if one of entries[len] is of this kind @role any */
+bool cn_log_has_kind(const void *entries, size_t len, enum cn_entry_kind kind);
 /** @return true if the last segment has room for len bytes of entries @role owner */
 bool cn_log_has_room(const struct cn_store *store, size_t len);
 /** CN_STORE_APPEND. @return how it ended @role owner */

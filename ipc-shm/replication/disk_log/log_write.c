@@ -172,13 +172,13 @@ static bool follow(const uint8_t *entries, size_t len, struct cn_log_point *last
 	return true;
 }
 
-bool cn_log_names_voters(const void *entries, size_t len)
+bool cn_log_has_kind(const void *entries, size_t len, enum cn_entry_kind kind)
 {
 	const struct cn_entry *entry;
 
 	for (size_t at = 0; (entry = cn_entry_at((const uint8_t *)entries + at, len - at)) != NULL;
 		at += cn_entry_size(entry->len)) {
-		if (entry->kind == CN_ENTRY_VOTERS) {
+		if (entry->kind == kind) {
 			return true;
 		}
 	}

@@ -39,6 +39,10 @@ struct cn_store_state {
 
 /** The program keeps this state on disk itself; the snapshot has no chunks of it. */
 #define CN_SNAPSHOT_EXTERNAL 1u
+/** Sessions have begun. Unless it is external, the first chunks are their image. */
+#define CN_SNAPSHOT_SERVICE 2u
+/** The field of cn_snapshot_info.protocol with the length of that image [bytes]. */
+#define CN_SNAPSHOT_IMAGE_LEN 1
 
 /** What a snapshot is of. */
 struct cn_snapshot_info {

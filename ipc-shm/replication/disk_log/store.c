@@ -140,8 +140,26 @@ static bool is_allowed(const struct cn_store *store, enum cn_store_op op)
 		       op == CN_STORE_CHECK);
 }
 
+/** Release 0.3.0 would take sessions for damage, so the version keeps it out before they come. */
+static enum cn_io raise_version(struct cn_store *store, const struct cn_store_request *r)
+{
+	if (store->state.version == CN_FORMAT_VERSION ||
+		!(r->op == CN_STORE_APPEND ? cn_log_has_kind(r->data, r->len, CN_ENTRY_SERVICE)
+					   : r->op == CN_STORE_SNAPSHOT_BEGIN &&
+						     (r->snapshot.flags & CN_SNAPSHOT_SERVICE))) {
+		return CN_IO_OK;
+	}
+	store->state.version = CN_FORMAT_VERSION;
+	return cn_store_write_state(store);
+}
+
 static enum cn_io dispatch(struct cn_store *store, struct cn_store_request *request)
 {
+	const enum cn_io io = raise_version(store, request);
+
+	if (io != CN_IO_OK) {
+		return io;
+	}
 	switch (request->op) {
 	case CN_STORE_LOAD:
 		return cn_store_load(store, request->found);
@@ -190,7 +208,7 @@ static enum cn_io perform(struct cn_store *store, struct cn_store_request *reque
 		return cn_watermark_write(
 			store, request->op == CN_STORE_STATE || request->op == CN_STORE_LOAD);
 	}
-	if (!cn_log_names_voters(request->data, request->len)) {
+	if (!cn_log_has_kind(request->data, request->len, CN_ENTRY_VOTERS)) {
 		return store->options.no_sync && store->watermark.word != NULL
 			       ? CN_IO_OK
 			       : cn_watermark_write(store, false);
@@ -279,7 +297,7 @@ bool cn_store_is_quick(const struct cn_store *store, const struct cn_store_reque
 {
 	return store->options.no_sync && request->op == CN_STORE_APPEND &&
 	       request->len <= QUICK_APPEND_MAX && cn_log_has_room(store, request->len) &&
-	       !cn_log_names_voters(request->data, request->len);
+	       !cn_log_has_kind(request->data, request->len, CN_ENTRY_VOTERS);
 }
 
 void cn_store_finish(struct cn_store *store)

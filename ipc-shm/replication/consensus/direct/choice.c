@@ -121,8 +121,7 @@ static bool should_take_over(const struct cn_durable *d)
 static cn_ns ping_interval(const struct cn_durable *d, const struct cn_durable_peer *sequencer)
 {
 	const cn_ns rtt = sequencer != NULL ? sequencer->connection.out[CN_STREAM_UNICAST].rtt : 0;
-	const bool waits =
-		d->window.n_done != d->window.n_written || d->reads.n_done != d->reads.n_asked;
+	const bool waits = d->window.n_done != d->window.n_written || cn_durable_has_open_read(d);
 	const cn_ns idle = d->host.limits.first_timeout / PING_RATE_IDLE;
 	const cn_ns waiting = d->host.limits.first_timeout / PING_RATE_WAITING + rtt / 2;
 

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Hosts the server of ipc-shm/replication/service: its memory, its port and its connections. */
+#ifndef CN_SERVICE_LISTENER_H
+#define CN_SERVICE_LISTENER_H
+
+#include "ipc-shm/lib/coronet/replica_kind.h"
+#include "ipc-shm/lib/coronet/service/tls.h"
+#include "ipc-shm/replication/service/server.h"
+
+struct cn_service_listener {
+	int epoll_fd; /**< readable when a socket has work; -1 without `listen` */
+	int fd;
+	cn_ns paused_until; /**< not 0: accepting has failed */
+	struct cn_tls_keys keys;
+	struct cn_server server;
+	uint64_t recent[];
+};
+
+/**
+ * Starts the server of a replica with `service`, and listens if it has `listen`.
+ *
+ * @param name [CORONET_NAME_MAX] the group's
+ * @param ret  also after a failure, for cn_service_listener_close()
+ * @return as coronet_replicate(); the group's `why` says more
+ * @role owner of r
+ */
+CN_MUST_CHECK cs_error_t cn_service_listener_open(struct cn_replica_base *r,
+	struct cn_durable *protocol, const char *name, struct cn_service_listener **ret);
+
+/** Closes all, once the disk's thread has ended. Takes NULL. @role owner */
+void cn_service_listener_close(struct cn_service_listener *l);
+
+/** Accepts and receives, without waiting. @return the number of sockets with work. @role owner */
+size_t cn_service_listener_poll(struct cn_service_listener *l, cn_ns now);
+
+#endif

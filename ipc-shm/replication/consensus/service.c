@@ -1,0 +1,202 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * When sessions begin, and how they go along with the program's state.
+ *
+ * Release 0.3.0 would skip an entry of sessions, and so number an epoch differently. The first such
+ * entry therefore comes from a proposal which that release refuses. In later epochs it is harmless:
+ * it can fetch neither that entry nor a snapshot behind it, and so logs nothing more.
+ */
+#include "ipc-shm/replication/consensus/service.h"
+
+#include "ipc-shm/replication/consensus/parts.h"
+
+/* The beginning. */
+
+bool cn_durable_service_is_due(const struct cn_durable *d)
+{
+	if (!d->config.service || cn_sessions_begun(&d->service.sessions)) {
+		return false;
+	}
+	for (const struct cn_durable_peer *p = d->group.peers;
+		p < d->group.peers + d->group.n_peers; p++) {
+		if (!p->has_service && !CN_MUTANT(service_begins_beside_old)) {
+			return false;
+		}
+	}
+	return cn_durable_known_voters(d)->n != 0 &&
+	       (cn_durable_voters_present(d) == cn_durable_known_voters(d)->n ||
+		       CN_MUTANT(service_begins_without_all));
+}
+
+void cn_durable_service_tick(struct cn_durable *d)
+{
+	/* Only a current state shows that the history lacks the first entry. */
+	if (cn_durable_service_is_due(d) && cn_durable_current(d) && !d->election.begins_service &&
+		d->service.proposed_in != d->election.epoch) {
+		d->service.proposed_in = d->election.epoch;
+		cn_durable_call_election(d);
+	}
+	/* A slow mirror must not keep the replica from its own snapshots. */
+	if (d->snapshot.reader == CN_READER_MIRROR && !CN_MUTANT(service_mirror_holds_log) &&
+		d->apply.applied_len + d->log.padding >
+			d->service.export_base + cn_durable_hold_limit(d)) {
+		cn_durable_snapshot_close(d);
+	}
+}
+
+/* The state. */
+
+void cn_durable_service_init(struct cn_durable *d)
+{
+	struct cn_sessions *all = &d->service.sessions;
+	const uint64_t index = d->apply.skip_to;
+
+	*all = CN_SESSIONS_EMPTY;
+	d->service.hold_index = UINT64_MAX;
+	if (index == 0 || d->config.sessions_len == 0) {
+		return;
+	}
+	if (!cn_sessions_load(all, d->config.sessions, d->config.sessions_len)) {
+		cn_durable_fail(d, CORONET_REASON_SETTINGS,
+			"`sessions` is damaged, or not from coronet_replica_sessions()");
+	} else if (index < all->state.delivered || index > all->state.index) {
+		cn_durable_fail(d, CORONET_REASON_SETTINGS,
+			"`sessions` is of another state than `state_index`; store both atomically");
+	} else {
+		d->apply.skip_to = d->apply.stored = all->state.index;
+	}
+}
+
+bool cn_durable_expect_service(struct cn_durable *d, bool expects_sessions)
+{
+	if (!d->config.service) {
+		cn_durable_fail(d, CORONET_REASON_SETTINGS,
+			"the group has sessions and timers, so the program must set `listen` or "
+			"`service`");
+	} else if (expects_sessions && d->config.own_state &&
+		   !cn_sessions_begun(&d->service.sessions)) {
+		cn_durable_fail(d, CORONET_REASON_SETTINGS,
+			"the state at `state_index` lacks its `sessions`; see "
+			"coronet_replica_sessions()");
+	}
+	return cn_durable_alive(d);
+}
+
+bool cn_durable_apply_to_sessions(struct cn_durable *d, const struct cn_entry *e)
+{
+	const struct cn_durable_observer *o = &d->service.observer;
+	enum cn_sessions_outcome outcome;
+
+	if (e->kind == CN_ENTRY_SERVICE) {
+		const bool is_first = e->writer == 0 && e->index > d->apply.skip_to;
+
+		if (!cn_durable_expect_service(d, !is_first)) {
+			return false;
+		}
+	}
+	outcome = cn_sessions_apply(&d->service.sessions, e);
+	if (o->applied != NULL) {
+		o->applied(o->env, e, outcome, e->writer == d->host.incarnation);
+	}
+	return outcome == CN_OUTCOME_APPLIED;
+}
+
+void cn_durable_discard_sessions(struct cn_durable *d)
+{
+	if (d->service.observer.discarded != NULL) {
+		d->service.observer.discarded(d->service.observer.env);
+	}
+	cn_sessions_reset(&d->service.sessions);
+	cn_buffer_free(&d->apply.image);
+	d->service.read_limit = 0;
+}
+
+cs_error_t cn_durable_save_sessions(struct cn_durable *d, struct cn_buffer *ret)
+{
+	if (d->apply.phase == CN_STATE_STALE || d->apply.phase == CN_STATE_RESTORING) {
+		return CS_ERR_TRY_AGAIN;
+	}
+	return cn_sessions_save(&d->service.sessions, ret) ? CS_OK : CS_ERR_NO_MEMORY;
+}
+
+/* For the server. */
+
+struct cn_sessions *cn_durable_sessions(struct cn_durable *d)
+{
+	return &d->service.sessions;
+}
+
+void cn_durable_observe(struct cn_durable *d, const struct cn_durable_observer *observer)
+{
+	d->service.observer = *observer;
+}
+
+/** The sequencer, or else the first voter that takes part in the epoch. */
+static bool leads(const struct cn_durable *d)
+{
+	const struct cn_voters *voters = &d->history.voters;
+
+	for (uint32_t i = 0; d->election.mode == CN_MODE_ORDERED && i < voters->n; i++) {
+		if (cn_durable_record_of(d, voters->ids[i]) != NULL) {
+			return voters->ids[i] == d->log.state.replica;
+		}
+	}
+	return cn_durable_sequences(d);
+}
+
+struct cn_durable_standing cn_durable_standing(const struct cn_durable *d)
+{
+	const bool ready = cn_durable_alive(d) && cn_durable_reason(d) == CORONET_REASON_NONE;
+
+	return (struct cn_durable_standing){.ready = ready,
+		.serves = ready && !cn_durable_disk_hangs(d) &&
+			  cn_durable_keeps_up(d, d->apply.point.index),
+		.leads = ready && leads(d),
+		.incarnation = d->host.incarnation,
+		.first = d->log.first,
+		.applied = d->apply.point.index,
+		.n_reads_done = d->reads.service.n_done,
+		.identity = &d->log.state};
+}
+
+bool cn_durable_peer_serves(struct cn_durable *d, uint64_t incarnation)
+{
+	const struct cn_durable_peer *p = cn_durable_peer(d, incarnation);
+
+	for (uint32_t i = 0; p != NULL && i < d->reports.n; i++) {
+		const struct cn_durable_report *r = &d->reports.of[i];
+
+		/* Its age is measured by the own reports, which a ring that stands still holds too.
+		 */
+		if (cn_durable_same_member(r->member, p->member)) {
+			return r->works &&
+			       r->heard_at + CN_REPLICA_REPORT_STALE > d->reports.echo_at;
+		}
+	}
+	return p != NULL;
+}
+
+uint64_t cn_durable_group_time(const struct cn_durable *d)
+{
+	const uint64_t clock = cn_durable_timestamp(d);
+
+	return CN_MAX(clock, d->apply.point.time_ns);
+}
+
+cs_error_t cn_durable_query(
+	struct cn_durable *d, const void *data, size_t len, void *answer, uint32_t *ret_len)
+{
+	long n;
+
+	*ret_len = 0;
+	if (d->config.query == NULL) {
+		return CS_ERR_NOT_SUPPORTED;
+	}
+	cn_assert(cn_durable_alive(d) && d->apply.phase == CN_STATE_WHOLE);
+	n = d->config.query(d->config.context, data, len, answer);
+	if (n < 0 || n > (long)CORONET_REQUEST_MAX) {
+		return CS_ERR_FAILED_OPERATION;
+	}
+	*ret_len = (uint32_t)n;
+	return CS_OK;
+}

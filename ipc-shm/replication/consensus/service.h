@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * What a durable replica offers to the server of ipc-shm/replication/service: entries and reads
+ * beside the program's, its log, and snapshots for mirrors. The server calls these between ticks.
+ */
+#ifndef CN_DURABLE_SERVICE_H
+#define CN_DURABLE_SERVICE_H
+
+#include "ipc-shm/replication/consensus/durable.h"
+#include "ipc-shm/replication/sessions/sessions.h"
+
+/** Both must leave the replica as it is. */
+struct cn_durable_observer {
+	void *env;
+	/** The sessions have taken an entry of any kind; `is_own`: this process has written it. */
+	void (*applied)(void *env, const struct cn_entry *entry, enum cn_sessions_outcome outcome,
+		bool is_own);
+	/** The state is about to be emptied, and own entries may never be seen. */
+	void (*discarded)(void *env);
+};
+
+/** Where the replica stands. */
+struct cn_durable_standing {
+	bool ready;  /**< it takes writes */
+	bool serves; /**< and neither hangs on its disk nor falls behind */
+	bool leads;  /**< it is the first choice for entries that any replica could write */
+	uint64_t incarnation;
+	uint64_t first;   /**< the lowest index of its log */
+	uint64_t applied; /**< an index */
+	uint64_t n_reads_done;
+	const struct cn_store_state *identity;
+};
+
+/** @return the replica's sessions. @role owner */
+struct cn_sessions *cn_durable_sessions(struct cn_durable *d);
+
+/** @return as coronet_replica_sessions(). @role owner */
+CN_MUST_CHECK cs_error_t cn_durable_save_sessions(struct cn_durable *d, struct cn_buffer *ret);
+
+/** Sets the one observer. @role owner */
+void cn_durable_observe(struct cn_durable *d, const struct cn_durable_observer *observer);
+
+/** @return what only a tick or an event changes. @role owner */
+struct cn_durable_standing cn_durable_standing(const struct cn_durable *d);
+
+/** @return whether another replica is in the view, and says that it works. @role owner */
+bool cn_durable_peer_serves(struct cn_durable *d, uint64_t incarnation);
+
+/** @return the time that an entry would get now. @role owner */
+uint64_t cn_durable_group_time(const struct cn_durable *d);
+
+/**
+ * Takes an operation, once sessions have begun. Operations leave half of the window to the program.
+ *
+ * @return as cn_durable_write()
+ * @role owner
+ */
+CN_MUST_CHECK cs_error_t cn_durable_write_op(
+	struct cn_durable *d, const struct cn_service_op *op, const void *data, size_t len);
+
+/** Asks for a read that cannot be stale. @return the `n_reads_done` to wait for. @role owner */
+uint64_t cn_durable_service_read(struct cn_durable *d);
+
+/** Calls the program's query(). @return as `result` of a client's event. @role owner */
+cs_error_t cn_durable_query(
+	struct cn_durable *d, const void *data, size_t len, void *answer, uint32_t *ret_len);
+
+/* export.c */
+
+/** Begins the one read of applied entries, into buf[CN_ENTRY_SIZE_MAX]. @role owner */
+void cn_durable_export_log(struct cn_durable *d, uint64_t index, void *buf);
+
+/** @return that read, with only applied entries in `len`; NULL while it is open. @role owner */
+const struct cn_store_request *cn_durable_exported_log(const struct cn_durable *d);
+
+/** Keeps the log behind this index, within the limit for peers; UINT64_MAX: none. @role owner */
+void cn_durable_export_hold(struct cn_durable *d, uint64_t index);
+
+/** Has a ready replica's program fix a snapshot. @return false: not now. @role owner */
+CN_MUST_CHECK bool cn_durable_export_begin(struct cn_durable *d, struct cn_snapshot_info *ret);
+
+/** @return as the program's snapshot_read(); it also fails if it had to give way. @role owner */
+long cn_durable_export_chunk(struct cn_durable *d, void *buf);
+
+/** Releases that snapshot, if there is one. @role owner */
+void cn_durable_export_end(struct cn_durable *d);
+
+#endif

@@ -1,0 +1,153 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * A client's side of the protocol: what is open, where to connect, and when to fail over. Sans-I/O.
+ * The host keeps one connection to `address` for each value of `attach.attempt`, for as long as
+ * cn_service_client_is_up(). It sends `output`, and appends what arrives to `input`.
+ */
+#ifndef CN_SERVICE_CLIENT_H
+#define CN_SERVICE_CLIENT_H
+
+#include "ipc-shm/replication/service/frame.h"
+#include "rings/base/bits.h"
+#include "rings/base/time.h"
+
+/** Events of a mirror, beside enum coronet_client_event_type. */
+enum cn_service_event_type {
+	CN_CLIENT_ENTRY = 0x100, /**< a struct cn_entry of any kind, which continues the last */
+	CN_CLIENT_SNAPSHOT,      /**< a struct cn_snapshot_info; an unfinished one is given up */
+	CN_CLIENT_CHUNK          /**< of that snapshot; the last is empty, and entries follow */
+};
+
+/** Requests, or queries. */
+struct cn_service_calls {
+	struct cn_buffer frames; /**< of those that are open */
+	uint64_t n_made, n_done;
+};
+
+struct cn_service_follower {
+	enum {
+		CN_FOLLOWER_OFF,
+		CN_FOLLOWER_WRITES,
+		CN_FOLLOWER_ENTRIES,
+		CN_FOLLOWER_SNAPSHOT,
+		CN_FOLLOWER_CHUNKS
+	} mode;
+	uint64_t next; /**< as `from` of coronet_follow(), until a replica has answered */
+	struct cn_log_point last; /**< the entry before it; zero if that is not known */
+	/**
+	 * A copy up to this index has all that was acknowledged before the follower began, and all
+	 * that its snapshot may hold. 0: not known yet.
+	 */
+	uint64_t target;
+	uint64_t head;   /**< the last entry that the replica is known to have applied */
+	uint64_t oldest; /**< after CS_ERR_NO_SECTIONS: where the last replica's log begins */
+};
+
+struct cn_service_client {
+	enum {
+		CN_PHASE_WAITING, /**< for the next attempt */
+		CN_PHASE_GREETING,
+		CN_PHASE_ATTACHING,
+		CN_PHASE_READY,
+		CN_PHASE_ENDED
+	} phase;
+	cs_error_t error;      /**< of CN_PHASE_ENDED; CS_OK after a close */
+	const char *why;       /**< the last connection has ended, */
+	uint32_t lost_address; /**< and where it led */
+	struct cn_buffer input, output;
+
+	uint32_t address, n_addresses;
+	uint32_t n_failures; /**< connections that have ended since one was of use, */
+	uint32_t n_refusals; /**< and those among them that another attempt will not mend */
+	uint64_t n_connections;
+	cn_ns failover;
+	cn_ns deadline; /**< of the next attempt; or of an answer, if one is due */
+	cn_ns heard_at; /**< or began to expect input; CN_NEVER until the next tick */
+	cn_ns pinged_at;
+
+	struct cn_service_welcome welcome; /**< the last */
+	struct cn_service_attach attach;
+	bool read_only, closing;
+	uint64_t session;
+	struct cn_service_calls requests, queries;
+	uint64_t n_applied;         /**< requests whose DONE may be reported */
+	uint64_t n_replies, n_read; /**< given to the caller; and before the present poll */
+	size_t unacknowledged_len;  /**< of replies since the last PING [bytes] */
+	struct cn_service_follower follower;
+};
+
+static inline bool cn_service_client_is_up(const struct cn_service_client *c)
+{
+	return c->phase != CN_PHASE_WAITING && c->phase != CN_PHASE_ENDED;
+}
+
+static inline uint64_t cn_service_client_n_open(const struct cn_service_client *c)
+{
+	return c->requests.n_made - c->requests.n_done + c->queries.n_made - c->queries.n_done;
+}
+
+/**
+ * Makes a client whose first tick connects.
+ *
+ * @param config valid, with its defaults filled in
+ * @param random names this client
+ * @role owner
+ */
+void cn_service_client_init(struct cn_service_client *c, const struct coronet_client_config *config,
+	uint32_t n_addresses, uint64_t random);
+
+/** Frees its buffers. @role owner */
+void cn_service_client_fini(struct cn_service_client *c);
+
+/** @param kind REQUEST or QUERY. @return as coronet_submit(). @role owner */
+CN_MUST_CHECK cs_error_t cn_service_client_call(struct cn_service_client *c,
+	enum cn_service_frame_kind kind, const void *data, size_t len, uint64_t *ret_number);
+
+/** @return as coronet_follow(). @role owner */
+CN_MUST_CHECK cs_error_t cn_service_client_follow(struct cn_service_client *c, uint64_t from);
+
+/**
+ * Follows with the events of enum cn_service_event_type.
+ *
+ * @param last where the mirror's log ends; NULL: it begins with a fresh snapshot
+ * @role owner
+ */
+void cn_service_client_mirror(struct cn_service_client *c, const struct cn_log_point *last);
+
+/** Has the session ended behind its open requests. @role owner */
+void cn_service_client_close(struct cn_service_client *c);
+
+/** The caller is done with the events so far; `at_once` also tells the replica. @role owner */
+void cn_service_client_release(struct cn_service_client *c, bool at_once);
+
+/**
+ * Reads frames up to the next event, whose data stays in place until `input` next grows. It also
+ * stops when the client first becomes ready.
+ *
+ * @param write room for the event's
+ * @return false if there is none
+ * @role owner
+ */
+bool cn_service_client_next(struct cn_service_client *c, cn_ns now,
+	struct coronet_client_event *ret, struct coronet_write *write);
+
+/** The replica's host has answered, if only with a part of a handshake or a frame. @role owner */
+void cn_service_client_hear(struct cn_service_client *c, cn_ns now);
+
+/**
+ * Ends the connection. The host calls it once `input` has no more events.
+ *
+ * @param error CS_ERR_TRY_AGAIN, or what the caller is told if it is final
+ * @param why   must outlive the next attempt
+ * @role owner
+ */
+void cn_service_client_lose(
+	struct cn_service_client *c, cn_ns now, cs_error_t error, const char *why);
+
+/** Connects, pings and times out. @return when to call it again, or CN_NEVER. @role owner */
+cn_ns cn_service_client_tick(struct cn_service_client *c, cn_ns now);
+
+/** For client_input.c: sends what is open on a connection that has become ready. @role owner */
+void cn_service_client_resend(struct cn_service_client *c, uint64_t n_applied);
+
+#endif

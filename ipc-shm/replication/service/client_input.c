@@ -1,0 +1,210 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Turns a replica's frames into events. Every number is checked against what the client has seen,
+ * and every entry against the one before, so a gap, a repeat or another history is an error.
+ */
+#include "ipc-shm/replication/service/client.h"
+
+#include "rings/base/mutant.h"
+
+#include <string.h>
+
+static enum cn_service_goodbye on_welcome(
+	struct cn_service_client *c, const struct cn_service_frame *f)
+{
+	const struct cn_service_welcome *w = (const void *)(f + 1);
+
+	if (f->kind != CN_SERVICE_WELCOME || w->version < CN_SERVICE_VERSION ||
+		w->founders.n > CN_VOTERS_MAX) {
+		return CN_GOODBYE_VERSION;
+	}
+	if (c->n_connections != 0 && memcmp(w->group, c->welcome.group, sizeof w->group) != 0) {
+		return CN_GOODBYE_OTHER_HISTORY;
+	}
+	c->welcome = *w;
+	if (c->read_only) {
+		cn_service_client_resend(c, 0);
+		return CN_GOODBYE_NONE;
+	}
+	c->phase = CN_PHASE_ATTACHING;
+	c->attach.seen = f->index;
+	cn_service_put(&c->output,
+		&(struct cn_service_frame){.len = sizeof c->attach,
+			.kind = CN_SERVICE_ATTACH,
+			.serial = c->n_replies,
+			.index = c->session},
+		&c->attach);
+	return CN_GOODBYE_NONE;
+}
+
+static enum cn_service_goodbye on_attached(
+	struct cn_service_client *c, const struct cn_service_frame *f)
+{
+	if (f->kind != CN_SERVICE_ATTACHED || f->index == 0) {
+		return CN_GOODBYE_MALFORMED;
+	}
+	if (c->session == 0) {
+		c->session = f->index;
+		c->requests.n_made = c->requests.n_done = c->n_applied = f->number;
+		c->n_replies = c->n_read = f->serial;
+	}
+	if (f->index != c->session || f->number < c->n_applied || f->number > c->requests.n_made ||
+		f->serial != c->n_replies) {
+		return CN_GOODBYE_OTHER_HISTORY;
+	}
+	if (CN_MUTANT(service_done_before_reply)) {
+		c->n_applied = f->number;
+	}
+	cn_service_client_resend(c, f->number);
+	return CN_GOODBYE_NONE;
+}
+
+static enum cn_service_goodbye on_entry(struct cn_service_follower *o,
+	const struct cn_service_frame *f, struct coronet_client_event *ret,
+	struct coronet_write *write)
+{
+	const struct cn_entry *e = cn_entry_at(f + 1, f->len);
+
+	if (e == NULL || cn_entry_size(e->len) != f->len ||
+		(e->index != o->next && o->next != CORONET_FOLLOW_OLDEST)) {
+		return CN_GOODBYE_MALFORMED;
+	}
+	if (o->last.index != 0 && !cn_entry_follows(e, &o->last)) {
+		return CN_GOODBYE_OTHER_HISTORY;
+	}
+	o->last = cn_entry_point(e);
+	o->next = e->index + 1;
+	ret->index = e->index;
+	if (o->mode == CN_FOLLOWER_ENTRIES) {
+		ret->type = CN_CLIENT_ENTRY;
+	} else if (f->code == 0 && cn_service_write_of(e, write)) {
+		ret->type = CORONET_CLIENT_WRITE;
+		ret->data = write->data;
+		ret->len = write->len;
+		ret->write = write;
+	}
+	return CN_GOODBYE_NONE;
+}
+
+static enum cn_service_goodbye on_feed(struct cn_service_client *c,
+	const struct cn_service_frame *f, struct coronet_client_event *ret,
+	struct coronet_write *write)
+{
+	struct cn_service_follower *o = &c->follower;
+
+	o->head = f->index;
+	if (f->kind == CN_SERVICE_FOLLOWING && o->mode != CN_FOLLOWER_OFF) {
+		o->target = o->target != 0 ? o->target : f->index;
+		o->next = o->next == CORONET_FOLLOW_NEW ? f->index + 1 : o->next;
+	} else if (f->kind == CN_SERVICE_SNAPSHOT && o->mode == CN_FOLLOWER_SNAPSHOT) {
+		o->mode = CN_FOLLOWER_CHUNKS;
+		o->last = ((const struct cn_snapshot_info *)(const void *)(f + 1))->point;
+		o->next = o->last.index + 1;
+		ret->type = CN_CLIENT_SNAPSHOT;
+	} else if (f->kind == CN_SERVICE_CHUNK && o->mode == CN_FOLLOWER_CHUNKS) {
+		o->mode = f->len != 0 ? CN_FOLLOWER_CHUNKS : CN_FOLLOWER_ENTRIES;
+		o->target = f->index;
+		ret->type = CN_CLIENT_CHUNK;
+	} else if (f->kind == CN_SERVICE_ENTRY &&
+		   (o->mode == CN_FOLLOWER_WRITES || o->mode == CN_FOLLOWER_ENTRIES)) {
+		c->n_failures = c->n_refusals = 0;
+		return on_entry(o, f, ret, write);
+	} else {
+		return CN_GOODBYE_MALFORMED;
+	}
+	return CN_GOODBYE_NONE;
+}
+
+static enum cn_service_goodbye on_result(struct cn_service_client *c,
+	const struct cn_service_frame *f, struct coronet_client_event *ret)
+{
+	if (f->kind == CN_SERVICE_REPLY && f->serial == c->n_replies + 1 &&
+		f->number <= c->requests.n_made) {
+		ret->type = CORONET_CLIENT_REPLY;
+		ret->serial = ++c->n_replies;
+		c->unacknowledged_len += cn_service_frame_size(f);
+	} else if (f->kind == CN_SERVICE_APPLIED && f->number >= c->n_applied &&
+		   f->number <= c->requests.n_made) {
+		c->n_applied = f->number;
+	} else if (f->kind == CN_SERVICE_ANSWER && f->number == c->queries.n_done + 1 &&
+		   f->number <= c->queries.n_made) {
+		ret->type = CORONET_CLIENT_ANSWER;
+		ret->result = f->code == CS_OK || f->code == CS_ERR_NOT_SUPPORTED
+				      ? f->code
+				      : CS_ERR_FAILED_OPERATION;
+		c->queries.n_done++;
+		cn_service_pop(&c->queries.frames);
+	} else {
+		return CN_GOODBYE_MALFORMED;
+	}
+	ret->number = f->number;
+	c->n_failures = ret->type != 0 ? 0 : c->n_failures;
+	return CN_GOODBYE_NONE;
+}
+
+/** Sets the type of *ret if the frame is an event. @return why the connection ends, if it does */
+static enum cn_service_goodbye on_frame(struct cn_service_client *c,
+	const struct cn_service_frame *f, struct coronet_client_event *ret,
+	struct coronet_write *write)
+{
+	*ret = (struct coronet_client_event){
+		.result = CS_OK, .index = f->index, .data = f + 1, .len = f->len};
+	if (f->kind == CN_SERVICE_GOODBYE) {
+		c->follower.oldest = f->index;
+		return f->code != 0 && f->code < CN_GOODBYE_N ? f->code : CN_GOODBYE_N;
+	}
+	if (f->kind == CN_SERVICE_PONG) {
+		c->n_failures = c->phase == CN_PHASE_READY ? 0 : c->n_failures;
+		return CN_GOODBYE_NONE;
+	}
+	if (c->phase != CN_PHASE_READY) {
+		return c->phase == CN_PHASE_GREETING ? on_welcome(c, f) : on_attached(c, f);
+	}
+	return f->kind < CN_SERVICE_FOLLOWING ? on_result(c, f, ret) : on_feed(c, f, ret, write);
+}
+
+static void hang_up(struct cn_service_client *c, cn_ns now, enum cn_service_goodbye why)
+{
+	const struct cn_service_verdict *v = cn_service_verdict_of(why);
+	/* The GOODBYE to a CLOSE may have been lost with its connection. */
+	const bool closed =
+		c->closing &&
+		(why == CN_GOODBYE_CLOSED ||
+			(why == CN_GOODBYE_ENDED && c->requests.n_done == c->requests.n_made));
+
+	cn_service_client_lose(c, now, closed ? CS_OK : v->error, v->text);
+}
+
+bool cn_service_client_next(struct cn_service_client *c, cn_ns now,
+	struct coronet_client_event *ret, struct coronet_write *write)
+{
+	const bool connects = c->n_connections == 0;
+
+	while (c->requests.n_done == c->n_applied) {
+		const enum cn_service_scan scan = cn_service_scan(&c->input);
+		enum cn_service_goodbye why =
+			c->phase == CN_PHASE_GREETING ? CN_GOODBYE_VERSION : CN_GOODBYE_MALFORMED;
+
+		if (scan == CN_SCAN_INCOMPLETE || (connects && c->phase == CN_PHASE_READY)) {
+			return false;
+		}
+		cn_service_client_hear(c, now);
+		why = scan == CN_SCAN_WHOLE ? on_frame(c, cn_service_front(&c->input), ret, write)
+					    : why;
+		if (why != CN_GOODBYE_NONE) {
+			hang_up(c, now, why);
+			return false;
+		}
+		cn_service_pop(&c->input);
+		if (ret->type != 0) {
+			return true;
+		}
+	}
+	c->n_failures = 0;
+	cn_service_pop(&c->requests.frames);
+	*ret = (struct coronet_client_event){.type = CORONET_CLIENT_DONE,
+		.result = CS_OK,
+		.number = ++c->requests.n_done,
+		.data = ""};
+	return true;
+}

@@ -1,0 +1,265 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The life of the server and of its connections, and the order of a step. */
+#include "ipc-shm/replication/service/server_parts.h"
+
+bool cn_server_reached(struct cn_server *s, cn_ns at)
+{
+	if (s->now < at) {
+		s->wake_at = cn_ns_min(s->wake_at, at);
+	}
+	return s->now >= at;
+}
+
+cs_error_t cn_server_write(
+	struct cn_server *s, const struct cn_service_op *op, const void *data, size_t len)
+{
+	const cs_error_t err = cn_durable_write_op(s->replica, op, data, len);
+
+	s->wake_at = err == CS_OK ? s->now : s->wake_at;
+	return err;
+}
+
+/* Connections. */
+
+void cn_server_accept(struct cn_server *s, struct cn_service_connection *c)
+{
+	c->server = s;
+	c->timeout = s->host.limits.greeting;
+	cn_list_init(&c->active);
+	cn_list_init(&c->stalled);
+	cn_list_init(&c->attaching);
+	cn_list_init(&c->querying);
+	cn_list_init(&c->following);
+	cn_list_add_tail(&s->all, &c->all);
+	cn_list_add_tail(&s->unwelcome, &c->unwelcome);
+	/* Connections that never speak must not keep a client with the key out. */
+	if (++s->n_connections - s->n_clients > s->host.limits.unwelcome) {
+		cn_server_drop(CN_CONNECTION_OF(s->unwelcome.next, unwelcome), true);
+	}
+}
+
+void cn_server_notify(struct cn_service_connection *c, bool has_input)
+{
+	cn_server_enlist(&c->server->active, &c->active);
+	if (has_input && cn_list_empty(&c->unwelcome)) {
+		c->silence = 0;
+		if (c->session != NULL) {
+			c->session->local.silence = 0;
+		}
+	}
+}
+
+/** Takes a connection out of all work. Its session stays, since the client may be failing over. */
+static void retire(struct cn_service_connection *c)
+{
+	struct cn_server *s = c->server;
+
+	if (c->session != NULL) {
+		c->session->local.connection = NULL;
+		c->session = NULL;
+	}
+	s->n_clients -= cn_list_empty(&c->unwelcome);
+	s->n_followers -= c->feed.phase != CN_FEED_OFF;
+	c->feed.phase = CN_FEED_OFF;
+	c->phase = CN_CONNECTION_CLOSING;
+	c->silence = 0;
+	c->timeout = s->host.limits.greeting;
+	cn_server_enlist(&s->unwelcome, &c->unwelcome);
+	cn_list_del(&c->stalled);
+	cn_list_del(&c->attaching);
+	cn_list_del(&c->querying);
+	cn_list_del(&c->following);
+	cn_buffer_free(&c->queries);
+}
+
+void cn_server_goodbye(struct cn_service_connection *c, enum cn_service_goodbye why)
+{
+	const struct cn_service_verdict *v = cn_service_verdict_of(why);
+
+	if (c->phase == CN_CONNECTION_CLOSING) {
+		return;
+	}
+	c->server->n_refused += why == CN_GOODBYE_MALFORMED || why == CN_GOODBYE_VERSION ||
+				why == CN_GOODBYE_READ_ONLY || why == CN_GOODBYE_FULL ||
+				why == CN_GOODBYE_NOT_READING;
+	cn_service_put(&c->output,
+		&(struct cn_service_frame){.len = (uint32_t)v->len,
+			.kind = CN_SERVICE_GOODBYE,
+			.code = (uint16_t)why,
+			.index = cn_server_oldest(c->server)},
+		v->text);
+	retire(c);
+	cn_server_notify(c, false);
+}
+
+void cn_server_drop(struct cn_service_connection *c, bool refused)
+{
+	c->server->n_refused += refused && c->phase != CN_CONNECTION_CLOSING;
+	c->server->n_connections--;
+	retire(c);
+	cn_list_del(&c->all);
+	cn_list_del(&c->unwelcome);
+	cn_list_del(&c->active);
+	cn_buffer_free(&c->input);
+	cn_buffer_free(&c->output);
+	c->server->host.close(c);
+}
+
+void cn_server_transmit(struct cn_service_connection *c)
+{
+	const size_t len = c->output.len;
+
+	c->server->host.transmit(c);
+	c->blocked = c->output.len != len ? 0 : c->blocked;
+}
+
+/* What the replica tells, within its tick. */
+
+static void session_changed(struct cn_service_session *session)
+{
+	struct cn_service_connection *c = session->local.connection;
+
+	if (session->state.end != 0) {
+		cn_server_goodbye(c, (enum cn_service_goodbye)session->state.end);
+	} else if (session->state.attachment != c->attachment) {
+		cn_server_goodbye(c, CN_GOODBYE_TAKEN);
+	} else {
+		cn_server_notify(c, false);
+	}
+}
+
+static void applied(
+	void *env, const struct cn_entry *entry, enum cn_sessions_outcome outcome, bool is_own)
+{
+	const struct cn_service_op *op = cn_service_op_of(entry);
+	struct cn_server *s = env;
+
+	cn_server_keep_entry(s, entry);
+	if (op != NULL && op->kind == CN_OP_ATTACH && is_own) {
+		cn_server_on_attach(s, op, outcome);
+	} else if (op != NULL && op->kind == CN_OP_TIMER) {
+		s->n_timers_open -= is_own && s->n_timers_open != 0;
+		s->timers_due_at = CN_NEVER;
+	}
+}
+
+static void discarded(void *env)
+{
+	struct cn_server *s = env;
+	struct cn_list *it;
+
+	CN_LIST_FOREACH (it, &s->all) {
+		cn_server_goodbye(CN_CONNECTION_OF(it, all), CN_GOODBYE_NOT_READY);
+	}
+	s->n_timers_open = 0;
+	cn_durable_queue_clear(&s->recent);
+}
+
+/* The server. */
+
+void cn_server_init(struct cn_server *s, struct cn_durable *replica,
+	const struct cn_server_host *host, void *recent)
+{
+	memset(s, 0, offsetof(struct cn_server, log_buf));
+	s->host = *host;
+	s->replica = replica;
+	s->sessions = cn_durable_sessions(replica);
+	s->sessions->changed = session_changed;
+	s->n_outage_sweeps = CN_SERVER_OUTAGE_SWEEPS;
+	s->timers_due_at = s->log_read_at = CN_NEVER;
+	cn_list_init(&s->all);
+	cn_list_init(&s->unwelcome);
+	cn_list_init(&s->active);
+	cn_list_init(&s->stalled);
+	cn_list_init(&s->attaching);
+	cn_list_init(&s->querying);
+	cn_list_init(&s->following);
+	cn_durable_ring_init(&s->recent.ring, recent, host->limits.recent);
+	cn_durable_observe(replica, &(struct cn_durable_observer){s, applied, discarded});
+}
+
+void cn_server_fini(struct cn_server *s)
+{
+	while (!cn_list_empty(&s->all)) {
+		cn_server_drop(CN_CONNECTION_OF(s->all.next, all), false);
+	}
+	cn_durable_observe(s->replica, &(struct cn_durable_observer){0});
+}
+
+/** Those that have waited longest get the room in the window, each for the input that it has. */
+static void resume_stalled(struct cn_server *s)
+{
+	while (!cn_list_empty(&s->stalled)) {
+		struct cn_service_connection *c = CN_CONNECTION_OF(s->stalled.next, stalled);
+
+		if (!cn_server_read_frames(c)) {
+			return;
+		}
+		cn_server_notify(c, true);
+	}
+}
+
+/** Serves each active connection once, so that none can keep the replica from its tick. */
+static void serve_active(struct cn_server *s)
+{
+	struct cn_list end;
+
+	cn_list_add_tail(&s->active, &end);
+	while (s->active.next != &end) {
+		struct cn_service_connection *c = CN_CONNECTION_OF(s->active.next, active);
+		bool was_full;
+
+		cn_server_write_frames(c);
+		(void)cn_server_read_frames(c);
+		was_full = !cn_server_has_room(c);
+		cn_list_del(&c->active);
+		if (c->input.failed || c->output.failed || c->queries.failed) {
+			cn_server_drop(c, true);
+			continue;
+		}
+		cn_server_transmit(c);
+		if (was_full && cn_server_has_room(c)) {
+			cn_server_notify(c, false);
+		}
+	}
+	cn_list_del(&end);
+}
+
+cn_ns cn_server_step(struct cn_server *s, cn_ns now)
+{
+	const uint64_t n_reads_done = s->standing.n_reads_done;
+	struct cn_list *it;
+
+	if (cn_durable_error(s->replica) != CS_OK) {
+		return CN_NEVER; /* its sessions may lack a reply */
+	}
+	s->now = now;
+	s->wake_at = CN_NEVER;
+	s->standing = cn_durable_standing(s->replica);
+	s->n_outage_sweeps = s->standing.serves ? 0 : s->n_outage_sweeps;
+	if (s->standing.n_reads_done != n_reads_done) {
+		CN_LIST_FOREACH (it, &s->querying) {
+			cn_server_notify(CN_CONNECTION_OF(it, querying), false);
+		}
+	}
+	cn_server_fire_timers(s);
+	cn_server_sweep(s);
+	resume_stalled(s);
+	serve_active(s);
+	cn_server_feed(s);
+	return cn_list_empty(&s->active) ? s->wake_at : now;
+}
+
+void cn_server_describe(const struct cn_server *s, struct cn_service_report *ret)
+{
+	const struct cn_sessions *all = s->sessions;
+
+	*ret = (struct cn_service_report){
+		.state = cn_sessions_begun(all) ? CN_SERVICE_BEGUN : CN_SERVICE_WAITING,
+		.sessions = (uint32_t)cn_sessions_count(all),
+		.timers = (uint32_t)(all->timers.len / sizeof(struct cn_service_timer)),
+		.unread_bytes = (uint32_t)all->unread_len,
+		.clients = s->n_clients,
+		.followers = s->n_followers,
+		.refused = s->n_refused};
+}

@@ -1,0 +1,142 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * A replica's side of the service: it turns clients' frames into entries and reads, sends replies
+ * and the log, and writes the entries of timers and of expired sessions. Sans-I/O: the host owns
+ * the sockets, and calls cn_server_step() before and after each cn_durable_tick().
+ */
+#ifndef CN_SERVER_H
+#define CN_SERVER_H
+
+#include "ipc-shm/replication/consensus/queue.h"
+#include "ipc-shm/replication/consensus/service.h"
+#include "ipc-shm/replication/service/frame.h"
+#include "rings/base/list.h"
+
+struct cn_server_limits {
+	uint32_t clients;   /**< connections that were welcomed */
+	uint32_t followers; /**< among them */
+	uint32_t unwelcome; /**< other connections; the oldest gives way to a new one */
+	size_t output;      /**< nothing is added to a connection's longer output [bytes] */
+	size_t recent;  /**< applied entries that are kept for followers [bytes]; a power of 2 */
+	cn_ns sweep;    /**< between two checks of all timeouts */
+	cn_ns greeting; /**< for the handshake and HELLO, and for GOODBYE */
+};
+
+#define CN_SERVER_LIMITS \
+	((struct cn_server_limits){16384, 64, 1024, 256u << 10, 16u << 20, CN_MS(100), CN_SEC(5)})
+
+/** The host allocates it with zeros, and touches only the first three fields. */
+struct cn_service_connection {
+	struct cn_buffer input, output;
+	bool read_only; /**< by its key; set before the first input */
+
+	struct cn_server *server;
+	enum {
+		CN_CONNECTION_NEW,
+		CN_CONNECTION_WELCOMED,
+		CN_CONNECTION_ATTACHING,
+		CN_CONNECTION_ATTACHED,
+		CN_CONNECTION_CLOSING /**< input is dropped, while the GOODBYE leaves */
+	} phase;
+	struct cn_list all, unwelcome, active, stalled, attaching, querying, following;
+	cn_ns timeout;
+	cn_ns silence; /**< since the last input; NEW and CLOSING: since the phase began */
+	cn_ns blocked; /**< since the socket last took output */
+
+	uint64_t client, attempt;           /**< of its ATTACH */
+	struct cn_service_session *session; /**< while it is ATTACHED */
+	uint64_t attachment;
+	bool is_closed;                 /**< its END is written */
+	uint64_t n_written, n_reported; /**< requests */
+	uint64_t n_sent, n_read;        /**< replies */
+	uint64_t sent_len;              /**< of the former, as `read_len` counts */
+	struct cn_buffer queries;       /**< that wait, with what each waits for */
+
+	struct cn_service_feed {
+		enum { CN_FEED_OFF, CN_FEED_CONFIRMING, CN_FEED_SNAPSHOT, CN_FEED_LOG } phase;
+		bool wants_snapshot;
+		uint64_t read;         /**< that the start waits for */
+		uint64_t next;         /**< an index */
+		uint64_t offset;       /**< in the server's `recent`, */
+		uint64_t offset_index; /**< of this entry */
+	} feed;
+};
+
+/** No operation may call back into the server. */
+struct cn_server_host {
+	struct cn_server_limits limits;
+	const char *name; /**< [CORONET_NAME_MAX] the group's, padded with NULs */
+	/** Sends what the socket takes of `output`, and reads on only if cn_server_wants_input().
+	 */
+	void (*transmit)(struct cn_service_connection *c);
+	/** The server has forgotten the connection. */
+	void (*close)(struct cn_service_connection *c);
+	void *env;
+	cn_ns (*clock)(void *env);
+};
+
+struct cn_server {
+	struct cn_server_host host;
+	struct cn_durable *replica;
+	struct cn_sessions *sessions;
+	cn_ns now, wake_at, sweep_at;
+	struct cn_durable_standing standing; /**< at the start of the step */
+	uint32_t n_outage_sweeps;            /**< since the replica last served */
+
+	struct cn_list all;
+	struct cn_list unwelcome; /**< NEW or CLOSING, oldest first */
+	struct cn_list active;    /**< they have input or output to handle */
+	struct cn_list stalled;   /**< their next frame waits for the replica, in this order */
+	struct cn_list attaching; /**< their ATTACH is under way */
+	struct cn_list querying;
+	struct cn_list following;
+	uint32_t n_connections, n_clients, n_followers;
+	uint64_t n_refused;
+
+	size_t n_timers_open; /**< own entries */
+	cn_ns timers_due_at;  /**< since when one is due and none has fired; or CN_NEVER */
+
+	cn_ns feed_at; /**< the followers' next turn */
+	struct cn_durable_queue recent;
+	cn_ns log_read_at; /**< when the open read of the log began; or CN_NEVER */
+	cn_ns next_read_at;
+	bool is_exporting; /**< a mirror has begun a snapshot */
+	uint64_t log_buf[CN_ENTRY_SIZE_MAX / 8];
+	uint64_t scratch[CORONET_REQUEST_MAX / 8];
+};
+
+/**
+ * Starts the server of a replica with `service`.
+ *
+ * @param s      must outlive the replica's disk requests
+ * @param recent [host->limits.recent] aligned to 8
+ * @role owner
+ */
+void cn_server_init(struct cn_server *s, struct cn_durable *replica,
+	const struct cn_server_host *host, void *recent);
+
+/** Closes all connections. It comes before cn_durable_fini(). @role owner */
+void cn_server_fini(struct cn_server *s);
+
+/** Takes a new connection. @role owner */
+void cn_server_accept(struct cn_server *s, struct cn_service_connection *c);
+
+/** The connection has new input, or its socket has room again. @role owner */
+void cn_server_notify(struct cn_service_connection *c, bool has_input);
+
+/** Forgets a connection, and has the host close it; `refused` counts it. @role owner */
+void cn_server_drop(struct cn_service_connection *c, bool refused);
+
+/** Backpressure: no more is read while a whole frame waits. @role owner */
+static inline bool cn_server_wants_input(const struct cn_service_connection *c)
+{
+	return cn_service_scan(&c->input) == CN_SCAN_INCOMPLETE;
+}
+
+/** @return when to tick the replica and step again: `now` if it has written. @role owner */
+cn_ns cn_server_step(struct cn_server *s, cn_ns now);
+
+/** Fills in the service's part of the replica's report. @role owner */
+void cn_server_describe(const struct cn_server *s, struct cn_service_report *ret);
+
+#endif

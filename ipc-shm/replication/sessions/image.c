@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The sessions as bytes, for a snapshot or a program's own state. The layout is stored, and is in
+ * docs/reference/replica-directory.md.
+ */
+#include "ipc-shm/replication/sessions/sessions.h"
+
+#include "rings/base/bytes.h"
+
+#include <xxhash.h>
+
+#define IMAGE_VERSION 1u
+
+/** The timers, the void ranges, each session with its replies, and a checksum follow. */
+struct header {
+	uint64_t version;
+	uint64_t timers_len, voids_len; /**< [bytes] */
+	uint64_t n_sessions;
+	struct cn_sessions_state state;
+};
+_Static_assert(sizeof(struct header) == 576, "layout on disk");
+_Static_assert(sizeof(struct cn_service_session_state) == 168, "layout on disk");
+
+bool cn_sessions_save(const struct cn_sessions *all, struct cn_buffer *ret)
+{
+	const struct header header = {
+		IMAGE_VERSION, all->timers.len, all->voids.len, cn_sessions_count(all), all->state};
+	uint64_t checksum;
+
+	cn_buffer_clear(ret);
+	if (all->failed || !cn_sessions_begun(all)) {
+		return !all->failed;
+	}
+	if (cn_buffer_reserve(
+		    ret, sizeof header + all->timers.len + all->voids.len + all->unread_len +
+				 cn_sessions_count(all) * sizeof(struct cn_service_session_state) +
+				 sizeof checksum) == NULL) {
+		return false;
+	}
+	cn_buffer_add(ret, &header, sizeof header);
+	cn_buffer_add(ret, all->timers.data, all->timers.len);
+	cn_buffer_add(ret, all->voids.data, all->voids.len);
+	for (size_t i = 0; i < cn_sessions_count(all); i++) {
+		const struct cn_service_session *s = cn_sessions_at(all, i);
+
+		cn_buffer_add_record(
+			ret, &s->state, sizeof s->state, s->unread.data, s->unread.len);
+	}
+	checksum = XXH3_64bits(ret->data, ret->len);
+	cn_buffer_add(ret, &checksum, sizeof checksum);
+	return true;
+}
+
+static bool load_array(struct cn_rd *r, uint64_t len, size_t item_size, struct cn_buffer *ret)
+{
+	if (len > cn_rd_left(r) || len % item_size != 0) {
+		return false;
+	}
+	cn_buffer_add(ret, cn_rd_take(r, (size_t)len), (size_t)len);
+	return !ret->failed;
+}
+
+static bool load_session(struct cn_sessions *all, struct cn_rd *r)
+{
+	const size_t n = cn_sessions_count(all);
+	struct cn_service_session *s = cn_sessions_add(all, 0);
+
+	if (s == NULL) {
+		return false;
+	}
+	cn_rd_copy(r, &s->state, sizeof s->state);
+	for (uint64_t serial = s->state.n_read; serial < s->state.n_replies; serial++) {
+		struct cn_service_reply reply;
+
+		cn_rd_copy(r, &reply, sizeof reply);
+		cn_buffer_add(&s->unread, &reply, sizeof reply);
+		if (!cn_rd_ok(r) || reply.len > CORONET_REQUEST_MAX ||
+			!load_array(r, cn_buffer_padded((size_t)reply.len), 1, &s->unread)) {
+			return false;
+		}
+	}
+	all->unread_len += s->unread.len;
+	return cn_rd_ok(r) && s->state.n_read <= s->state.n_replies &&
+	       (s->state.end == 0 || s->state.end == CORONET_SESSION_OVERFLOW) &&
+	       s->state.id <= all->state.index &&
+	       s->state.id > (n != 0 ? cn_sessions_at(all, n - 1)->state.id : 0);
+}
+
+bool cn_sessions_load(struct cn_sessions *all, const void *image, size_t len)
+{
+	struct cn_rd r = cn_rd_init(image, len, false);
+	struct header header;
+	bool ok;
+
+	cn_sessions_reset(all);
+	cn_rd_copy(&r, &header, sizeof header);
+	all->state = header.state;
+	ok = header.version == IMAGE_VERSION && header.state.index != 0 &&
+	     load_array(&r, header.timers_len, sizeof(struct cn_service_timer), &all->timers) &&
+	     load_array(&r, header.voids_len, sizeof(struct cn_index_range), &all->voids);
+	for (uint64_t i = 0; ok && i < header.n_sessions; i++) {
+		ok = load_session(all, &r);
+	}
+	if (ok && cn_rd_left(&r) == sizeof(uint64_t) &&
+		cn_rd_u64(&r) == XXH3_64bits(image, len - sizeof(uint64_t))) {
+		return true;
+	}
+	cn_sessions_reset(all);
+	return false;
+}

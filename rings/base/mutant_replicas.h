@@ -1,0 +1,135 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The faults of mutant.h for replicas: in memory, their directory, durable, and their service. */
+#ifndef CN_MUTANT_REPLICAS_H
+#define CN_MUTANT_REPLICAS_H
+
+/* clang-format off */
+#define CN_REPLICA_MUTANTS(X) \
+	X(unconfirmed_write_done, "a replica acknowledges a write that is not confirmed") \
+	X(minority_stays_primary, "replicas go on without a majority of them") \
+	X(restarted_replica_votes, "a replica that has lost its memory counts in an election") \
+	X(detached_replica_votes, "a replica whose daemon has died counts in an election") \
+	X(witness_counts_as_copy, "a write is acknowledged while only a minority has the state") \
+	X(second_copy_dropped, "the second copy of a state goes before the snapshot is whole") \
+	X(earlier_history_wins, "an election prefers the history of an earlier ring") \
+	X(witness_ignored, "an election ignores what a replica without the state has seen") \
+	X(backlog_skips_first, "the first write after a snapshot is not applied") \
+	X(donor_never_replaced, "a receiver waits for a donor that is gone") \
+	X(full_backlog_ignored, "replicas write although a receiver's backlog is full") \
+	X(chunk_window_ignored, "a donor does not wait for acknowledgements") \
+	X(state_dropped_early, "a replica drops its state when it asks for a snapshot") \
+	X(tail_not_rewritten, "loading reports a last batch that is in the page cache only") \
+	X(torn_batch_overwritten, "the log goes on in the place of a torn batch") \
+	X(damage_taken_as_torn, "a bad checksum in the last segment just ends the log") \
+	X(reboot_unnoticed, "a replica without syncs is not marked after a reboot") \
+	X(names_unsynced, "the directory is not synced after a segment is made") \
+	X(failure_unmarked, "a failed sync sets no mark") \
+	X(zeros_taken_as_torn, "a log that ends below the watermark passes as torn") \
+	X(watermark_unsynced, "the watermark is not synced at a promise, a pause or a stop") \
+	X(lost_cache_unnoticed, "only a reboot is taken to lose unsynced appends") \
+	X(old_state_trusted, "a state file below the watermark is believed") \
+	X(later_segments_deleted, "segments that an old state file does not name are deleted") \
+	X(files_unchecked, "a file that is deleted while in use goes unnoticed") \
+	X(deleted_state_forgotten, "a directory that is emptied while in use counts as new") \
+	X(shortage_marks, "an overwrite that lacks space counts as a failed disk") \
+	X(refused_batch_overwritten, "the log goes on in the place of a refused batch") \
+	X(refused_state_kept, "the store goes on from a state that the disk has refused") \
+	X(voters_unsynced, "without syncs, a change of the voters is not synced either") \
+	X(one_state_copy, "a promise is stored in one copy of the state file only") \
+	X(snapshot_unsynced, "a snapshot replaces the previous one before it is synced") \
+	X(durable_transitional_adds, "writes are numbered in a transitional configuration") \
+	X(durable_write_any_epoch, "a write is numbered in another epoch than its own") \
+	X(durable_never_resends, "a write that an epoch has lost is not sent again") \
+	X(durable_resends_early, "open writes are sent again before the first entry is applied") \
+	X(durable_resends_blindly, "open writes are sent again although a snapshot may hold them") \
+	X(durable_time_falls, "an entry has its writer's time, even if that is earlier") \
+	X(durable_never_times_out, "an election without progress is not repeated") \
+	X(durable_promises_again, "a replica promises an epoch that is not above its promise") \
+	X(durable_any_answer_counts, "an answer counts for another proposal than its own") \
+	X(durable_longest_log_wins, "an election prefers the longest log to the latest") \
+	X(durable_marked_competes, "a replica that may have forgotten counts in an election") \
+	X(durable_empty_is_sound, "an empty directory in a known group is not marked") \
+	X(durable_mark_cleared_early, "a mark is cleared before the log has caught up") \
+	X(durable_majority_founds, "a majority of empty replicas begins a new group") \
+	X(durable_one_commits, "an entry is committed once one replica has it") \
+	X(durable_commits_old_epoch, "entries are committed without their epoch's first") \
+	X(durable_any_record_counts, "a record of another epoch counts towards a commit") \
+	X(durable_publishes_unsynced, "a replica publishes entries that are not on its disk") \
+	X(durable_publishes_unmatched, "a replica publishes a log that may conflict") \
+	X(durable_keeps_conflict, "entries that conflict with the history are not removed") \
+	X(durable_donor_kept, "a replica keeps asking a donor that hangs") \
+	X(durable_trims_unstored, "the log is trimmed beyond what the program has stored") \
+	X(durable_reads_alone, "a read does not wait for a majority") \
+	X(durable_read_at_commit, "a read waits only for what its replica knows to be committed") \
+	X(durable_adds_absent, "a replica is added before it has caught up") \
+	X(durable_changes_overlap, "the set changes before its last change is committed") \
+	X(durable_change_unannounced, "an even set changes while half of it can still elect") \
+	X(durable_new_set_unflagged, "half of a new even set can elect before it is committed") \
+	X(durable_outdated_answers, "a log that lacks a known commit answers first") \
+	X(durable_sole_voter_hurries, "a sole voter elects before it has heard the other members") \
+	X(durable_founds_beside_known, "empty directories begin a group where one is known") \
+	X(durable_replaced_goes_on, "a group goes on beside the one that has replaced it") \
+	X(durable_truncates_committed, "committed entries give way to a history without them") \
+	X(durable_snapshot_over_fork, "a snapshot replaces a log that is known to have diverged") \
+	X(durable_undated_epoch, "the first epoch after an outage keeps the log's old time") \
+	X(durable_commit_unstored, "a restart forgets which entries are committed") \
+	X(durable_trusts_index_0, "a lost state passes for the one that began the group") \
+	X(durable_recovers_again, "a repeated recovery appends its entries again") \
+	X(durable_digests_at_once, "a digest is taken before its entry is applied") \
+	X(durable_any_digest_wins, "a digest needs no majority") \
+	X(durable_restart_acquits, "a replica that differs loses its verdict by a restart") \
+	X(direct_tail_unprobed, "a lost last datagram is not looked for") \
+	X(direct_loss_ignored, "loss does not shrink a stream's window") \
+	X(direct_fills_queues, "a stream's window ignores the rate of its link") \
+	X(direct_drops_uncommitted, "the sequencer overwrites what is not committed") \
+	X(direct_waits_for_all, "the sequencer waits for its slowest follower") \
+	X(direct_any_submission, "the sequencer takes a submission out of turn") \
+	X(direct_any_serial, "a follower numbers a message behind a gap") \
+	X(direct_any_epoch, "a follower takes another epoch's stream") \
+	X(direct_early_is_dropped, "a message that overtakes its election is dropped") \
+	X(direct_position_without_set, "a follower that skips keeps its set") \
+	X(direct_read_unrepeated, "a read that was skipped is not asked again") \
+	X(direct_evicts_unlogged, "the cache drops entries that the log lacks") \
+	X(direct_beside_old_replica, "epochs are direct beside release 0.3.0") \
+	X(direct_failed_sequencer_stays, "a sequencer that failed is named again") \
+	X(direct_never_resigns, "a sequencer stays without a working disk") \
+	X(direct_never_takes_over, "the sequencer does not follow the writer") \
+	X(direct_never_throttles, "writers on full links leave a returning voter no room") \
+	X(direct_throttles_for_good, "a voter that cannot catch up slows the writers") \
+	X(direct_delay_ignored, "a long queue does not shrink a stream's window") \
+	X(direct_throttles_free_links, "a returning voter slows writers whose links have room") \
+	X(direct_pings_suffice, "a sequencer that gets no writes is kept") \
+	X(direct_follower_replies, "a follower judges a change by its own set") \
+	X(direct_never_suspects, "a silent sequencer is not deposed") \
+	X(direct_transfer_unseen, "others do not see that a replica catches up") \
+	X(direct_check_by_ring, "a check takes its entry from the ring's order") \
+	X(durable_slow_is_copy, "a replica that does not keep up counts as a copy") \
+	X(durable_change_unproven, "the set changes to one whose disks take no writes") \
+	X(durable_fixed_timeouts, "timeouts ignore how long the disks take") \
+	X(durable_no_backoff, "a failing callback is called again at once") \
+	X(durable_rejects_for_good, "a snapshot that was rejected once is not offered again") \
+	X(durable_own_clock, "entries take their time from one clock") \
+	X(durable_twin_by_clock, "clocks decide between two processes with one id") \
+	X(durable_holds_any_log, "the log that is held for a peer has no bound") \
+	X(service_begins_beside_old, "sessions begin beside a replica that does not know them") \
+	X(service_begins_without_all, "sessions begin while a voter is away") \
+	X(service_unfenced, "entries of a replaced connection still count") \
+	X(service_revives_session, "a session that has ended is begun again") \
+	X(service_late_attach, "an earlier connection takes the session back") \
+	X(service_late_resume, "a dead client takes the session from its successor") \
+	X(service_late_creation, "a dead client brings back the name of an ended session") \
+	X(service_sent_is_read, "replies are dropped once they are sent") \
+	X(service_done_before_reply, "a request is done before its replies have come") \
+	X(service_stale_query, "a query is answered without a read") \
+	X(service_query_overtakes, "a query misses its client's earlier requests") \
+	X(service_timer_twice, "each replica's entry for a timer counts") \
+	X(service_no_stand_in, "only the sequencer fires timers") \
+	X(service_follows_void, "followers get void entries as writes") \
+	X(service_follows_uncommitted, "followers get all that is on the disk") \
+	X(service_mirror_holds_log, "a stuck mirror keeps the program's snapshot") \
+	X(service_client_waits, "a client stays with a replica that hangs") \
+	X(service_orphans_stay, "only its owner ends a session") \
+	X(service_outage_counts, "the group's outage counts as the client's silence")
+/* clang-format on */
+
+#endif

@@ -155,6 +155,14 @@ cs_error_t coronet_client_poll(coronet_client_t client, int timeout_ms,
 	struct coronet_client_event *events, size_t max, size_t *n);
 
 /**
+ * For a caller that queues replies: those from this serial on do not count as read at a poll, so a
+ * client that resumes the session gets them again. 0 lifts that.
+ *
+ * @return CS_OK
+ */
+cs_error_t coronet_client_keep(coronet_client_t client, uint64_t serial);
+
+/**
  * Gives a descriptor for an event loop. It stays the same through failovers, and is readable
  * whenever a poll is due, also for timeouts. Then poll with timeout 0 until n is 0.
  *

@@ -173,7 +173,7 @@ bool cn_durable_peer_serves(struct cn_durable *d, uint64_t incarnation)
 			       r->heard_at + CN_REPLICA_REPORT_STALE > d->reports.echo_at;
 		}
 	}
-	return p != NULL;
+	return p != NULL && cn_durable_is_voter(&d->history.voters, p->id);
 }
 
 uint64_t cn_durable_group_time(const struct cn_durable *d)

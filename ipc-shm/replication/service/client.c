@@ -134,15 +134,18 @@ void cn_service_client_close(struct cn_service_client *c)
 
 static void ping(struct cn_service_client *c)
 {
-	c->unacknowledged_len = 0;
+	c->unacknowledged_len = c->n_read == c->n_replies ? 0 : c->unacknowledged_len;
 	send_frame(
 		c, &(struct cn_service_frame){.kind = CN_SERVICE_PING, .serial = c->n_read}, NULL);
 }
 
 void cn_service_client_release(struct cn_service_client *c, bool at_once)
 {
-	c->n_read = c->n_replies;
-	if (c->unacknowledged_len > (at_once ? 0 : UNACKNOWLEDGED_MAX)) {
+	const uint64_t n_read = c->keep != 0 ? CN_MIN(c->n_replies, c->keep - 1) : c->n_replies;
+	const bool has_moved = n_read > c->n_read;
+
+	c->n_read = has_moved ? n_read : c->n_read;
+	if (at_once || (has_moved && c->unacknowledged_len > UNACKNOWLEDGED_MAX)) {
 		ping(c);
 	}
 }

@@ -72,7 +72,8 @@ struct cn_service_client {
 	struct cn_service_calls requests, queries;
 	uint64_t n_applied;         /**< requests whose DONE may be reported */
 	uint64_t n_replies, n_read; /**< given to the caller; and before the present poll */
-	size_t unacknowledged_len;  /**< of replies since the last PING [bytes] */
+	uint64_t keep;              /**< of coronet_client_keep() */
+	size_t unacknowledged_len;  /**< of replies since a PING last had all as read [bytes] */
 	struct cn_service_follower follower;
 };
 

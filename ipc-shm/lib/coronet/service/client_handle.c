@@ -259,6 +259,15 @@ CN_PUBLIC cs_error_t coronet_follow(coronet_client_t client, uint64_t from)
 			      : CS_ERR_INVALID_PARAM;
 }
 
+CN_PUBLIC cs_error_t coronet_client_keep(coronet_client_t client, uint64_t serial)
+{
+	if (client == NULL) {
+		return CS_ERR_INVALID_PARAM;
+	}
+	client->protocol.keep = serial;
+	return CS_OK;
+}
+
 CN_PUBLIC cs_error_t coronet_client_fd(coronet_client_t client, int *fd)
 {
 	if (client == NULL || fd == NULL) {

@@ -20,13 +20,19 @@ extern "C" {
  * One directory does not tell which of its writes were committed. Those that were under way when
  * its replica stopped are replayed too, although the group may have gone on without them.
  *
- * @param config `size`, `directory` and apply() are needed; `state_index`, `context` and the
- * restore callbacks are used; the rest is ignored
+ * Of a service, apply() gets the requests, ends of sessions and timers that the replicas applied.
+ * It may call coronet_replica_reply() and coronet_replica_wake_at() with any handle; nothing is
+ * sent. They return what they did at the replicas if the replay begins with the first write, with
+ * the snapshot, or with `sessions`.
+ *
+ * @param config `size`, `directory` and apply() are needed; `state_index`, `sessions`, `context`
+ * and the restore callbacks are used; the rest is ignored
  * @param last   index after which it stops; 0: at the end of the log
  * @param why    [why_len] if not NULL, set to a sentence with the file and the cause of a failure
  * @return CS_OK; CS_ERR_INVALID_PARAM; CS_ERR_BUSY: a replica uses the directory; CS_ERR_ACCESS: it
  *   cannot be read, or is no replica's; CS_ERR_MESSAGE_ERROR: it is damaged, or a chunk was
- *   rejected; CS_ERR_NOT_EXIST: it lacks the state or the writes that lead up to `last`
+ *   rejected; CS_ERR_NOT_EXIST: it lacks the state, the sessions or the writes that lead up to
+ *   `last`; CS_ERR_NOT_SUPPORTED: a program of release 0.3.0 meets a service; CS_ERR_NO_MEMORY
  */
 cs_error_t coronet_replica_replay(
 	const struct coronet_replica_config *config, uint64_t last, char *why, size_t why_len);

@@ -1,19 +1,18 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* coronet_replica_replay(): a stopped replica's snapshot and log, through a program's callbacks. */
 #include "ipc-shm/lib/coronet/group_handle.h"
-#include "ipc-shm/replication/disk_log/offline.h"
+#include "ipc-shm/lib/coronet/replica_kind.h"
+#include "ipc-shm/lib/coronet/replica_reader.h"
 
 #include <coronet/replica_replay.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 
-static cs_error_t restore(struct cn_offline *dir, const struct coronet_replica_config *config)
+static cs_error_t restore(struct cn_replica_reader *r, const struct coronet_replica_config *config)
 {
-	struct cn_store_request chunk = {.op = CN_STORE_SNAPSHOT_READ,
-		.index = dir->found.snapshot.point.index,
-		.buf = dir->buf,
-		.cap = CORONET_CHUNK_MAX};
+	struct cn_offline *dir = r->dir;
+	struct cn_store_request chunk = r->chunk;
 
 	config->restore_begin(config->context);
 	for (;;) {
@@ -36,23 +35,63 @@ static cs_error_t restore(struct cn_offline *dir, const struct coronet_replica_c
 	return CS_OK;
 }
 
-static cs_error_t apply(struct cn_offline *dir, const struct coronet_replica_config *config,
+/** Takes the sessions that a program with own_state has stored, if it gives any. */
+static cs_error_t adopt_sessions(
+	struct cn_replica_reader *r, const struct coronet_replica_config *config)
+{
+	if (config->size < offsetof(struct coronet_replica_config, sessions_len) + sizeof(size_t) ||
+		config->sessions == NULL || config->state_index == 0) {
+		return CS_OK;
+	}
+	if (!cn_sessions_load(&r->sessions, config->sessions, config->sessions_len) ||
+		(cn_sessions_begun(&r->sessions) &&
+			(config->state_index < r->sessions.state.delivered ||
+				config->state_index > r->sessions.state.index))) {
+		(void)snprintf(r->dir->text, sizeof r->dir->text,
+			"`sessions` is not what coronet_replica_sessions() gave at state_index");
+		return CS_ERR_INVALID_PARAM;
+	}
+	r->next = CN_MAX(r->sessions.state.index, config->state_index) + 1;
+	return CS_OK;
+}
+
+static cs_error_t apply(struct cn_replica_reader *r, const struct coronet_replica_config *config,
 	uint64_t first, uint64_t last)
 {
+	struct cn_sessions *const outer = cn_replay_sessions;
+
 	for (uint64_t index = first; index <= last; index++) {
-		const struct cn_entry *entry = cn_offline_entry(dir, index);
+		enum cn_entry_fate fate;
+		const struct cn_entry *entry = cn_replica_reader_entry(r, index, &fate);
+		struct coronet_write write;
 
 		if (entry == NULL) {
-			return CS_ERR_MESSAGE_ERROR;
+			return r->sessions.failed ? CS_ERR_NO_MEMORY : CS_ERR_MESSAGE_ERROR;
 		}
-		if (entry->kind == CN_ENTRY_WRITE) {
-			config->apply(config->context,
-				&(struct coronet_write){.data = cn_entry_data(entry),
-					.len = entry->len,
-					.sender = {entry->node, entry->pid},
-					.index = index,
-					.time_ns = entry->time_ns});
+		if (fate == CN_FATE_VOID || !cn_service_write_of(entry, &write)) {
+			continue;
 		}
+		if (write.kind != CORONET_WRITE_PLAIN &&
+			config->size <= offsetof(struct coronet_replica_config, service)) {
+			(void)snprintf(r->dir->text, sizeof r->dir->text,
+				"%s: entry %" PRIu64
+				" is of a kind that is newer than this program",
+				config->directory, index);
+			return CS_ERR_NOT_SUPPORTED;
+		}
+		if (fate == CN_FATE_UNKNOWN) {
+			(void)snprintf(r->dir->text, sizeof r->dir->text,
+				"%s: it does not tell whether entry %" PRIu64
+				" was applied; begin at "
+				"the snapshot, or with own_state give `sessions`",
+				config->directory, index);
+			return CS_ERR_NOT_EXIST;
+		}
+		cn_replay_sessions = &r->sessions;
+		r->sessions.applying = &write;
+		config->apply(config->context, &write);
+		r->sessions.applying = NULL;
+		cn_replay_sessions = outer;
 	}
 	return CS_OK;
 }
@@ -66,7 +105,8 @@ static cs_error_t replay(
 		config->restore_begin != NULL && config->state_index < found->first - 1;
 	const uint64_t done =
 		restores ? snapshot->point.index : CN_MAX(config->state_index, found->first - 1);
-	cs_error_t err = CS_OK;
+	struct cn_replica_reader reader;
+	cs_error_t err = CS_ERR_MESSAGE_ERROR;
 
 	if (found->damaged) {
 		return CS_ERR_MESSAGE_ERROR;
@@ -86,10 +126,12 @@ static cs_error_t replay(
 			config->directory, done, last, found->last.index);
 		return CS_ERR_NOT_EXIST;
 	}
-	if (restores) {
-		err = restore(dir, config);
+	if (cn_replica_reader_open(dir, &reader)) {
+		err = restores ? restore(&reader, config) : adopt_sessions(&reader, config);
 	}
-	return err != CS_OK ? err : apply(dir, config, done + 1, last);
+	err = err != CS_OK ? err : apply(&reader, config, done + 1, last);
+	cn_sessions_reset(&reader.sessions);
+	return err;
 }
 
 CN_PUBLIC cs_error_t coronet_replica_replay(

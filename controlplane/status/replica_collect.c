@@ -60,7 +60,8 @@ static void add(void *env, const struct cn_known_replica *known)
 			.sequencer = r->sequencer,
 			.mode = r->mode,
 			.caveat = r->caveat,
-			.is_known = r->clock_ns != 0};
+			.is_known = r->clock_ns != 0,
+			.service = r->service};
 	all->replica[all->n++] = (struct cn_status_replica){.reported_ns = known->reported_at,
 		.ring = r->ring,
 		.index = r->index,

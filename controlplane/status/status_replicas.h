@@ -6,6 +6,8 @@
 #ifndef CN_STATUS_REPLICAS_H
 #define CN_STATUS_REPLICAS_H
 
+#include "ipc-shm/proto/replica_report.h"
+
 #include <stdint.h>
 
 /** Most replicas that are listed, and most voters in all their distinct sets. */
@@ -44,7 +46,9 @@ struct cn_status_replica_health {
 	uint32_t mode;
 	uint16_t caveat;
 	uint16_t is_known;
+	struct cn_service_report service;
 };
+_Static_assert(sizeof(struct cn_status_replica_health) == 64, "layout of the status page");
 
 struct cn_status_replicas {
 	uint32_t is_listed; /**< 0: this daemon does not know of replicas */

@@ -7,6 +7,7 @@
 #define FLAG_DURABLE  0x1u
 #define FLAG_COPY     0x2u
 #define FLAG_EXTENDED 0x4u /**< the fields from `commit` on follow the sentence */
+#define FLAG_SERVICE  0x8u /**< `service` comes last */
 
 #define HOST_IS_BIG_ENDIAN (__BYTE_ORDER__ == __ORDER_BIG_ENDIAN__)
 
@@ -56,10 +57,33 @@ static void get_extension(struct cn_rd *rd, struct cn_replica_report *r)
 	r->sequencer = cn_rd_u32(rd);
 }
 
+static void put_service(struct cn_wr *w, const struct cn_service_report *s)
+{
+	put_u32(w, s->state);
+	put_u32(w, s->sessions);
+	put_u32(w, s->timers);
+	put_u32(w, s->unread_bytes);
+	put_u32(w, s->clients);
+	put_u32(w, s->followers);
+	put_u64(w, s->refused);
+}
+
+static void get_service(struct cn_rd *rd, struct cn_service_report *s)
+{
+	s->state = cn_rd_u32(rd);
+	s->sessions = cn_rd_u32(rd);
+	s->timers = cn_rd_u32(rd);
+	s->unread_bytes = cn_rd_u32(rd);
+	s->clients = cn_rd_u32(rd);
+	s->followers = cn_rd_u32(rd);
+	s->refused = cn_rd_u64(rd);
+}
+
 size_t cn_replica_report_encode(const struct cn_replica_report *r, uint8_t *dst)
 {
 	struct cn_wr w = cn_wr_init(dst, CN_REPLICA_REPORT_MAX);
 	const bool extended = r->clock_ns != 0;
+	const bool has_service = r->service.state != CN_SERVICE_OFF;
 	uint8_t why_len = 0;
 
 	cn_assert(r->replicas <= CN_REPLICA_REPORT_VOTERS);
@@ -77,7 +101,7 @@ size_t cn_replica_report_encode(const struct cn_replica_report *r, uint8_t *dst)
 	put_u32(&w, r->reason);
 	cn_wr_u8(&w, r->state);
 	cn_wr_u8(&w, (uint8_t)((r->durable ? FLAG_DURABLE : 0) | (r->is_copy ? FLAG_COPY : 0) |
-			       (extended ? FLAG_EXTENDED : 0)));
+			       (extended ? FLAG_EXTENDED : 0) | (has_service ? FLAG_SERVICE : 0)));
 	cn_wr_u8(&w, r->replicas);
 	cn_wr_u8(&w, why_len);
 	for (uint32_t i = 0; r->durable && i < r->replicas; i++) {
@@ -86,6 +110,9 @@ size_t cn_replica_report_encode(const struct cn_replica_report *r, uint8_t *dst)
 	cn_wr_copy(&w, r->why, why_len);
 	if (extended) {
 		put_extension(&w, r);
+	}
+	if (has_service) {
+		put_service(&w, &r->service);
 	}
 	return (size_t)(w.p - dst);
 }
@@ -126,6 +153,9 @@ bool cn_replica_report_decode(const uint8_t *data, size_t len, struct cn_replica
 	}
 	if (flags & FLAG_EXTENDED) {
 		get_extension(&rd, &r);
+	}
+	if (flags & FLAG_SERVICE) {
+		get_service(&rd, &r.service);
 	}
 	if (!cn_rd_ok(&rd)) {
 		return false;

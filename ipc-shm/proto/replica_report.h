@@ -24,7 +24,7 @@
 /** Bytes of the sentence, with its terminator. */
 #define CN_REPLICA_REPORT_WHY 200u
 /** Longest encoding [bytes]. */
-#define CN_REPLICA_REPORT_MAX (160u + 4u * CN_REPLICA_REPORT_VOTERS + CN_REPLICA_REPORT_WHY)
+#define CN_REPLICA_REPORT_MAX (192u + 4u * CN_REPLICA_REPORT_VOTERS + CN_REPLICA_REPORT_WHY)
 
 /** The values of enum coronet_replica_state. */
 enum cn_replica_report_state {

@@ -59,6 +59,23 @@ static void print_heading(const struct cn_status *s, const struct cn_replica_gro
 	(void)fputs(g->durable ? "    ID      DISK      FREE\n" : "\n", out);
 }
 
+static void print_service(const struct cn_service_report *service, FILE *out)
+{
+	if (service->state == CN_SERVICE_WAITING) {
+		(void)fprintf(out,
+			"\n%18sSessions have not begun: all voters must run, and all replicas "
+			"set `listen` or `service`.",
+			"");
+	} else if (service->state != CN_SERVICE_OFF) {
+		(void)fprintf(out,
+			"\n%18ssessions %u, timers %u, unread %s; clients %u, followers %u, "
+			"refused %" PRIu64,
+			"", service->sessions, service->timers,
+			size_text(service->unread_bytes).text, service->clients, service->followers,
+			service->refused);
+	}
+}
+
 static void print_replica(const struct cn_status *s, const struct cn_replica_group *g,
 	const struct cn_status_replica *r, FILE *out)
 {
@@ -79,6 +96,10 @@ static void print_replica(const struct cn_status *s, const struct cn_replica_gro
 	}
 	if (why[0] != '\0') {
 		(void)fprintf(out, "\n%18s%s", "", why);
+	}
+	/* Only a current state tells whether sessions have begun. */
+	if (condition == CN_REPLICA_IS_READY) {
+		print_service(&cn_replica_query_health(s, r)->service, out);
 	}
 	if (caveat[0] != '\0') {
 		(void)fprintf(out, "\n%18sThe directory is on %s.", "", caveat);
@@ -164,6 +185,20 @@ struct cn_phrase cn_replica_output_causes(
 
 /* JSON. */
 
+static json_t *service_json(const struct cn_service_report *service)
+{
+	json_t *entry = json_object();
+
+	json_object_set_new(entry, "begun", json_boolean(service->state == CN_SERVICE_BEGUN));
+	cn_json_set_number(entry, "sessions", service->sessions);
+	cn_json_set_number(entry, "timers", service->timers);
+	cn_json_set_number(entry, "unread_bytes", service->unread_bytes);
+	cn_json_set_number(entry, "clients", service->clients);
+	cn_json_set_number(entry, "followers", service->followers);
+	cn_json_set_number(entry, "refused", service->refused);
+	return entry;
+}
+
 static void add_report(json_t *entry, const struct cn_status *s, const struct cn_replica_group *g,
 	const struct cn_status_replica *r)
 {
@@ -190,6 +225,9 @@ static void add_report(json_t *entry, const struct cn_status *s, const struct cn
 			entry, "clock_skew_ms", json_integer(health->skew_ns / (int64_t)CN_MS(1)));
 		cn_json_set_string(entry, "warning",
 			cn_replica_query_warning_name(cn_replica_query_warning(s, r)));
+	}
+	if (health->service.state != CN_SERVICE_OFF) {
+		json_object_set_new(entry, "service", service_json(&health->service));
 	}
 	voters = json_array();
 	for (uint32_t i = 0; i < r->replicas; i++) {

@@ -27,7 +27,9 @@ static const struct family of_group[N_OF_GROUP] = {
 };
 
 /** Those from DISK on exist for durable replicas only, and from SYNC on since release 0.4.0. */
-enum { STATE, INDEX, LAG, DISK, DISK_FREE, SYNC, SKEW, WARNING, DIFFERS, N_OF_REPLICA };
+enum { STATE, INDEX, LAG, DISK, DISK_FREE, SYNC, SKEW, WARNING, DIFFERS };
+/** These exist for replicas with a service only. */
+enum { BEGUN = DIFFERS + 1, SESSIONS, TIMERS, UNREAD, CLIENTS, FOLLOWERS, REFUSED, N_OF_REPLICA };
 
 static const struct family of_replica[N_OF_REPLICA] = {
 	[STATE] = {"replica_state", "1 for the state that the replica is in."},
@@ -39,6 +41,14 @@ static const struct family of_replica[N_OF_REPLICA] = {
 	[SKEW] = {"replica_clock_skew_seconds", "Lead of the replica's clock over its group's."},
 	[WARNING] = {"replica_warning", "1 if coronet diagnose has a warning of the replica."},
 	[DIFFERS] = {"replica_differs", "1 if the replica's state differed at its last check."},
+	[BEGUN] = {"replica_sessions_begun", "1 once sessions and timers have begun."},
+	[SESSIONS] = {"replica_sessions", "Sessions of the group."},
+	[TIMERS] = {"replica_timers", "Pending timers of the group."},
+	[UNREAD] = {"replica_unread_bytes", "Replies that the group keeps for its clients."},
+	[CLIENTS] = {"replica_clients", "Clients that are connected to this replica."},
+	[FOLLOWERS] = {"replica_followers", "Clients that follow this replica's log."},
+	[REFUSED] = {"replica_refused_clients_total",
+		"Connections with a bad key or frame, beyond a limit, or not reading."},
 };
 
 static void print_group(const struct cn_replica_group *g, unsigned family, FILE *out)
@@ -68,12 +78,20 @@ static void print_replica(const struct cn_status *s, const struct cn_replica_gro
 		[SYNC] = (double)health->sync_ns / (double)CN_SEC(1),
 		[SKEW] = (double)health->skew_ns / (double)CN_SEC(1),
 		[WARNING] = cn_replica_query_warning(s, r) != CN_WARNING_NONE,
-		[DIFFERS] = cn_replica_query_warning(s, r) == CN_WARNING_DIFFERS};
+		[DIFFERS] = cn_replica_query_warning(s, r) == CN_WARNING_DIFFERS,
+		[BEGUN] = health->service.state == CN_SERVICE_BEGUN,
+		[SESSIONS] = health->service.sessions,
+		[TIMERS] = health->service.timers,
+		[UNREAD] = health->service.unread_bytes,
+		[CLIENTS] = health->service.clients,
+		[FOLLOWERS] = health->service.followers,
+		[REFUSED] = (double)health->service.refused};
 	char node[sizeof "4294967295"];
 	char pid[sizeof "4294967295"];
 
 	if ((family > STATE && r->reported_ns == 0) || (family >= DISK && r->durable == 0) ||
-		(family >= SYNC && health->is_known == 0)) {
+		(family >= SYNC && health->is_known == 0) ||
+		(family >= BEGUN && health->service.state == CN_SERVICE_OFF)) {
 		return;
 	}
 	(void)snprintf(node, sizeof node, "%u", r->node);

@@ -5,6 +5,7 @@
  *
  *   status        NAME=VALUE words; pN is the latest progress of node N's member
  *   publish N     publishes the next N numbers, one after the other
+ *   sessions N    adds so many sessions and clients to its report
  *   send N LEN    sends N messages
  *   direct N LEN [NODE]
  *                 sends N datagrams to all other members, or to those of a node; LEN 0: the
@@ -259,6 +260,9 @@ static bool obey(void)
 		burst.node = (uint32_t)number(&rest);
 	} else if (strncmp(line, "report ", 7) == 0) {
 		set_report(rest);
+	} else if (strncmp(line, "sessions ", 9) == 0) {
+		report.service.state = CN_SERVICE_BEGUN;
+		report.service.sessions = report.service.clients = (uint32_t)number(&rest);
 	} else if (line[0] == '\0') {
 		return true; /* the end of a line that came in two parts */
 	}

@@ -34,6 +34,16 @@ function verdict(group) {
   return [group.copies < group.size ? "warn" : "good", copies];
 }
 
+/** @param {ReplicaGroup} group */
+function sessions(group) {
+  const service = group.replicas.find((each) => each.state === "ready" && each.service)?.service;
+  if (!service) {
+    return "";
+  }
+  return service.begun ? `sessions: ${count(service.sessions)}, timers: ${count(service.timers)}`
+    : "sessions begin when all voters run with a service";
+}
+
 /** @param {number | undefined} value @param {(value: number) => string} format */
 function figure(value, format, classes = "number") {
   return html("td", { class: classes }, value === undefined ? "–" : format(value));
@@ -42,11 +52,12 @@ function figure(value, format, classes = "number") {
 /** @param {Replica} replica @param {ReplicaGroup} group @param {Map<number, ClusterNode>} nodes */
 function row(replica, group, nodes) {
   const role = group.sequencer && replica.id === group.sequencer ? "sequencer" : "";
+  const clients = replica.service ? `, clients: ${count(replica.service.clients)}` : "";
   const loaded = replica.state === "loading" && replica.loaded_bytes;
   const tone = replica.state === "ready" && !replica.copy ? "warn" : TONES[replica.state];
   return html("tr", { "data-node": replica.node },
     html("td", { class: "name" }, nameOf(nodes, replica.node),
-      html("small", {}, `process ${replica.pid}`)),
+      html("small", {}, `process ${replica.pid}${clients}`)),
     html("td", { class: `dot ${tone}` }, replica.state.replace("_", " "),
       html("small", {}, loaded ? `${bytes(loaded)} so far` : role)),
     figure(replica.index, (index) => index.toLocaleString("en")),
@@ -62,7 +73,7 @@ function section(group, nodes) {
   const heading = html("tr", { class: "group" },
     html("td", { class: "name" }, group.group,
       html("small", {}, group.durable ? KINDS[group.mode || "none"] : "in memory")),
-    html("td", { class: `dot ${tone}`, colspan: 6 }, text));
+    html("td", { class: `dot ${tone}`, colspan: 6 }, text, html("small", {}, sessions(group))));
   return html("tbody", {}, heading,
     ...group.replicas.map((replica) => row(replica, group, nodes)));
 }

@@ -100,6 +100,7 @@ interface Replica {
   /** Only if it is durable. */
   disk_bytes?: number;
   disk_free_bytes?: number;
+  service?: { begun: boolean; sessions: number; timers: number; clients: number };
 }
 
 interface Change {

@@ -48,7 +48,7 @@ _coronet() {
 	--profile) _coronet_words default latency; return ;;
 	--config | --key) _coronet_paths -f; return ;;
 	--root) _coronet_paths -d; return ;;
-	--from | --since | --timeout) return ;;
+	--from | --id | --since | --timeout) return ;;
 	-n | --count | --device | --interval | --listen | --name | --poll-core) return ;;
 	esac
 	case $command in
@@ -62,8 +62,9 @@ _coronet() {
 		--transport' ;;
 	ok-to-stop) options='--wait' ;;
 	rdma) verbs='stats status' ;;
-	replica) options='--from --own-state --since --timeout --yes'
-		verbs='add check create dump keygen recover remove verify' ;;
+	replica) options='--cleartext --follow --from --id --key --once --own-state --since
+		--timeout --yes'
+		verbs='add check create dump keygen mirror recover remove verify' ;;
 	serve) options='--listen' ;;
 	stats) options='--prometheus' ;;
 	top) options='--all --count --interval' ;;
@@ -75,7 +76,7 @@ _coronet() {
 	elif [[ $command == conf || $command == config || $command == doctor ||
 		${COMP_WORDS[2]} == keygen ]]; then
 		_coronet_paths -f
-	elif [[ $command == replica && ${COMP_WORDS[2]} =~ ^(dump|recover|verify)$ ]]; then
+	elif [[ $command == replica && ${COMP_WORDS[2]} =~ ^(dump|mirror|recover|verify)$ ]]; then
 		_coronet_paths -d
 	fi
 }

@@ -68,7 +68,7 @@ static const struct command {
 		"NODE is an id, a name or an address; without one, this node is meant.\n"
 		"Exits with 0 if they can, with 1 if not, and with 2 if that is not known.\n"
 		"  --wait  ask again until they can, or for at most SECONDS\n"},
-	{"replica", cn_cmd_replica, "resize or compare durable replicas, or work on a directory",
+	{"replica", cn_cmd_replica, "resize, compare, mirror or recover durable replicas",
 		"usage: coronet replica add GROUP ID        let a running replica vote\n"
 		"       coronet replica remove GROUP ID     take its vote away\n"
 		"       coronet replica create GROUP DIR    begin a group from one replica\n"
@@ -77,9 +77,16 @@ static const struct command {
 		"       coronet replica dump DIRECTORY      print its log as JSON lines\n"
 		"       coronet replica recover DIRECTORY   last resort: go on from it alone\n"
 		"       coronet replica keygen FILE         make a key for a service's clients\n"
-		"  --timeout SECONDS  add, remove, check: longest wait without progress (10)\n"
+		"       coronet replica mirror SERVICE DIR  keep a copy of a running group\n"
+		"       coronet replica dump --follow SERVICE   print its writes as they come\n"
+		"SERVICE is where the replicas listen: HOST:PORT,HOST:PORT,...\n"
+		"  --key FILE         the service's key, or its key that only reads\n"
+		"  --cleartext        instead, if the replicas set that\n"
+		"  --once             mirror: take a backup, and end\n"
+		"  --timeout SECONDS  longest wait for replicas, without progress (10)\n"
 		"  --from INDEX       dump: begin at this entry\n"
 		"  --since TIME       dump: begin at this time, such as 2026-03-01T09:30:00Z\n"
+		"  --id ID            recover: the id that a mirror's replica gets\n"
 		"  --own-state        recover: do without a damaged snapshot\n"
 		"  --yes              recover: do not ask\n"},
 	{"top", cn_cmd_top, "live view of the ring's traffic",

@@ -15,11 +15,19 @@
 #define TIMEOUT_MAX_S     86400u
 
 static const struct option options[] = {
+	{"cleartext", no_argument, NULL, 'c'},
+	{"follow", no_argument, NULL, 'F'},
 	{"from", required_argument, NULL, 'f'},
+	{"id", required_argument, NULL, 'i'},
+	{"key", required_argument, NULL, 'k'},
+	{"once", no_argument, NULL, '1'},
 	{"own-state", no_argument, NULL, 'o'},
 	{"since", required_argument, NULL, 's'},
 	{"timeout", required_argument, NULL, 't'},
 	{"yes", no_argument, NULL, 'y'},
+	/* Abbreviations that release 0.3.0 accepts. */
+	{"f", required_argument, NULL, 'f'},
+	{"o", no_argument, NULL, 'o'},
 	{0},
 };
 
@@ -34,9 +42,10 @@ static const struct verb {
 	{"remove", cn_replica_cmd_remove, "t", ID},
 	{"check", cn_replica_cmd_check, "t", NOTHING},
 	{"verify", cn_replica_cmd_verify, "", NOTHING},
-	{"dump", cn_replica_cmd_dump, "fs", NOTHING},
-	{"recover", cn_replica_cmd_recover, "oy", NOTHING},
+	{"dump", cn_replica_cmd_dump, "cFfkst", NOTHING},
+	{"recover", cn_replica_cmd_recover, "ioy", NOTHING},
 	{"keygen", cn_replica_cmd_keygen, "", NOTHING},
+	{"mirror", cn_replica_cmd_mirror, "1ckt", DIRECTORY},
 };
 
 static bool parse_number(const char *what, const char *text, uint64_t max, uint64_t *ret)
@@ -98,11 +107,34 @@ static bool parse_time(const char *text, uint64_t *ret_ns)
 	return true;
 }
 
+static bool parse_id(const char *text, uint32_t *ret)
+{
+	uint64_t id = 0;
+	const bool ok = parse_number("ID", text, UINT32_MAX, &id);
+
+	*ret = (uint32_t)id;
+	return ok;
+}
+
 static bool parse_option(int letter, struct cn_replica_args *args)
 {
 	uint64_t seconds = 0;
 
 	switch (letter) {
+	case '1':
+		args->once = true;
+		return true;
+	case 'c':
+		args->cleartext = true;
+		return true;
+	case 'F':
+		args->follow = true;
+		return true;
+	case 'i':
+		return parse_id(optarg, &args->id);
+	case 'k':
+		args->key_file = optarg;
+		return true;
 	case 'f':
 		return parse_number("--from", optarg, INT64_MAX, &args->from);
 	case 'o':
@@ -125,7 +157,6 @@ static bool parse_option(int letter, struct cn_replica_args *args)
 static int run(const struct verb *verb, int argc, char **argv)
 {
 	struct cn_replica_args args = {.timeout_ns = CN_SEC(TIMEOUT_DEFAULT_S)};
-	uint64_t id = 0;
 	int letter;
 
 	opterr = 0;
@@ -135,12 +166,17 @@ static int run(const struct verb *verb, int argc, char **argv)
 		}
 	}
 	if (argc - optind != (verb->second != NOTHING ? 2 : 1) ||
-		(verb->second == ID && !parse_number("ID", argv[optind + 1], UINT32_MAX, &id))) {
+		(verb->second == ID && !parse_id(argv[optind + 1], &args.id))) {
+		return CN_CMD_USAGE;
+	}
+	if ((args.key_file != NULL) + args.cleartext !=
+		(args.follow || verb->run == cn_replica_cmd_mirror)) {
+		(void)cn_replica_cmd_fail("mirror and dump --follow, and only they, need either "
+					  "--key or --cleartext");
 		return CN_CMD_USAGE;
 	}
 	args.target = argv[optind];
 	args.directory = argv[optind + 1];
-	args.id = (uint32_t)id;
 	return verb->run(&args);
 }
 

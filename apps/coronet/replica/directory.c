@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Opening and describing a stopped replica's directory, and `coronet replica verify`. */
 #include "apps/coronet/cmd.h"
+#include "apps/coronet/replica/mirror_store.h"
 #include "apps/coronet/replica/replica.h"
 #include "rings/base/printable.h"
 
@@ -11,7 +12,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define REMEDY "start the replica: a sound majority repairs it"
+#define REMEDY        "start the replica: a sound majority repairs it"
+#define MIRROR_REMEDY "run `coronet replica mirror` on it again"
 
 static void show_loading(void *context, uint64_t done, uint64_t total)
 {
@@ -25,6 +27,7 @@ bool cn_replica_cmd_open(const char *path, struct cn_store_options options, stru
 
 	options.progress = show_loading;
 	rc = cn_offline_open(path, &options, ret);
+	rc = rc == -ENODATA && options.name != NULL ? 0 : rc;
 	cn_replica_cmd_progress_end();
 	if (rc < 0) {
 		(void)cn_replica_cmd_fail("%s", ret->text);
@@ -82,7 +85,11 @@ void cn_replica_cmd_describe(const struct cn_offline *dir)
 	cn_printable_filter(name, strlen(name));
 	(void)printf("group      %s (%016" PRIx64 "%016" PRIx64 ")\n", name, found->state.group[0],
 		found->state.group[1]);
-	(void)printf("replica    %" PRIu32 "\n", found->state.replica);
+	if (cn_is_mirror(found)) {
+		(void)puts("replica    none: this is a mirror or a backup");
+	} else {
+		(void)printf("replica    %" PRIu32 "\n", found->state.replica);
+	}
 	(void)printf("voters     %s\n",
 		found->voters.n != 0 ? cn_replica_cmd_voters(&found->voters, voters) : "none");
 	(void)printf("promise    epoch %" PRIu64 "\n", found->state.promise);
@@ -98,7 +105,9 @@ void cn_replica_cmd_describe(const struct cn_offline *dir)
 			found->last.epoch, found->last.index,
 			cn_replica_cmd_time(found->last.time_ns, time));
 	}
-	(void)printf("mark       %s\n", cn_replica_cmd_mark(found->state.mark));
+	(void)printf("mark       %s\n",
+		cn_is_mirror(found) ? "a mirror has no vote until `coronet replica recover`"
+				    : cn_replica_cmd_mark(found->state.mark));
 }
 
 /** Loading has checked the log after the snapshot; this checks what is retained before it. */
@@ -140,13 +149,18 @@ int cn_replica_cmd_verify(const struct cn_replica_args *args)
 	}
 	cn_replica_cmd_describe(&dir);
 	if (dir.found.damaged) {
-		status = cn_replica_cmd_fail("%s; " REMEDY, dir.text);
+		status = cn_replica_cmd_fail(
+			"%s; %s", dir.text, cn_is_mirror(&dir.found) ? MIRROR_REMEDY : REMEDY);
+	} else if (cn_is_mirror(&dir.found) && !cn_mirror_is_whole(&dir.found)) {
+		status = cn_replica_cmd_fail(
+			"%s: the copy is unfinished; " MIRROR_REMEDY, args->target);
 	} else if (dir.found.flawed) {
 		status = cn_replica_cmd_fail("%s; the state loses no write by this", dir.text);
 	} else {
 		status = verify_retained(&dir);
 	}
-	if (status == CN_CMD_OK && dir.found.state.mark != CN_MARK_NONE) {
+	if (status == CN_CMD_OK && dir.found.state.mark != CN_MARK_NONE &&
+		!cn_is_mirror(&dir.found)) {
 		status = cn_replica_cmd_fail("%s: the replica may lack writes, since %s; " REMEDY,
 			args->target, cn_replica_cmd_mark(dir.found.state.mark));
 	}

@@ -1,32 +1,92 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* `coronet replica dump`: the entries of a stopped replica's log, as one JSON object a line. */
+/* `coronet replica dump`: a directory's entries or a running group's writes, as JSON lines. */
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/replica/replica.h"
+#include "ipc-shm/lib/coronet/replica_reader.h"
 
 #include <inttypes.h>
 #include <openssl/evp.h>
 #include <stdio.h>
 #include <unistd.h>
 
-static void print_entry(const struct cn_entry *entry)
+static void print_data(const struct coronet_write *write)
 {
 	static unsigned char base64[(CN_ENTRY_DATA_MAX + 2) / 3 * 4 + 1];
+
+	(void)EVP_EncodeBlock(base64, write->data, (int)write->len);
+	(void)printf(", \"node\": %" PRIu32 ", \"pid\": %" PRIu32
+		     ", \"length\": %zu, \"data\": \"%s\"",
+		write->sender.node, write->sender.pid, write->len, (const char *)base64);
+}
+
+static void print_write(const struct coronet_write *write)
+{
+	if (write->kind == CORONET_WRITE_PLAIN) {
+		(void)printf("\"write\"");
+		print_data(write);
+	} else if (write->kind == CORONET_WRITE_REQUEST) {
+		(void)printf("\"request\", \"session\": %" PRIu64 ", \"request\": %" PRIu64,
+			write->session, write->request);
+		print_data(write);
+	} else if (write->kind == CORONET_WRITE_SESSION_END) {
+		(void)printf("\"session_end\", \"session\": %" PRIu64 ", \"cause\": \"%s\"",
+			write->session,
+			write->cause == CORONET_SESSION_CLOSED    ? "closed"
+			: write->cause == CORONET_SESSION_EXPIRED ? "expired"
+								  : "overflow");
+	} else {
+		(void)printf("\"timer\", \"tag\": %" PRIu64, write->tag);
+	}
+}
+
+/** An operation that apply() never gets. */
+static void print_operation(const struct cn_service_op *op)
+{
+	const unsigned char *name;
+
+	if (op == NULL || op->kind == CN_OP_BEGIN) {
+		(void)printf(op == NULL ? "\"malformed\"" : "\"service_begin\"");
+		return;
+	}
+	(void)printf("\"%s\", \"session\": %" PRIu64, op->kind == CN_OP_ACK ? "ack" : "attach",
+		op->session);
+	if (op->kind == CN_OP_ATTACH) {
+		name = (const void *)((const struct cn_service_attach *)(op + 1))->name;
+		(void)printf(", \"name\": \"");
+		for (size_t i = 0; i < CORONET_SESSION_NAME_MAX && name[i] != '\0'; i++) {
+			const bool is_plain = name[i] > '"' && name[i] <= '~' && name[i] != '\\';
+
+			(void)printf(is_plain ? "%c" : "\\u%04x", name[i]);
+		}
+		(void)putchar('"');
+	}
+}
+
+static void print_entry(const struct cn_entry *entry, enum cn_entry_fate fate)
+{
+	static const char *const is_void[] = {
+		[CN_FATE_APPLIED] = "false", [CN_FATE_VOID] = "true", [CN_FATE_UNKNOWN] = "null"};
 	char voters[CN_VOTERS_TEXT_MAX];
 	char time[CN_TIME_TEXT_MAX];
+	struct coronet_write write;
 
-	(void)printf("{\"index\": %" PRIu64 ", \"epoch\": %" PRIu64 ", \"time\": \"%s\", ",
+	(void)printf("{\"index\": %" PRIu64 ", \"epoch\": %" PRIu64
+		     ", \"time\": \"%s\", \"kind\": ",
 		entry->index, entry->epoch, cn_replica_cmd_time(entry->time_ns, time));
-	if (entry->kind == CN_ENTRY_WRITE) {
-		(void)EVP_EncodeBlock(base64, cn_entry_data(entry), (int)entry->len);
-		(void)printf("\"kind\": \"write\", \"node\": %" PRIu32 ", \"pid\": %" PRIu32
-			     ", \"length\": %" PRIu32 ", \"data\": \"%s\"}\n",
-			entry->node, entry->pid, entry->len, (const char *)base64);
+	if (cn_service_write_of(entry, &write)) {
+		print_write(&write);
+	} else if (entry->kind == CN_ENTRY_SERVICE) {
+		print_operation(cn_service_op_of(entry));
 	} else if (entry->kind == CN_ENTRY_VOTERS) {
-		(void)printf("\"kind\": \"voters\", \"voters\": [%s]}\n",
+		(void)printf("\"voters\", \"voters\": [%s]",
 			cn_replica_cmd_voters(cn_entry_data(entry), voters));
 	} else {
-		(void)puts("\"kind\": \"epoch\"}");
+		(void)printf("\"epoch\"");
 	}
+	if (entry->kind == CN_ENTRY_SERVICE) {
+		(void)printf(", \"void\": %s", is_void[fate]);
+	}
+	(void)puts("}");
 }
 
 /** Moves *index on to the first entry that is not older. Times never decrease along the log. */
@@ -50,8 +110,9 @@ static bool skip_older(struct cn_offline *dir, uint64_t since_ns, uint64_t *inde
 	return true;
 }
 
-static int dump(struct cn_offline *dir, const struct cn_replica_args *args)
+static int dump(struct cn_replica_reader *reader, const struct cn_replica_args *args)
 {
+	struct cn_offline *dir = reader->dir;
 	const uint64_t last = dir->found.last.index;
 	const bool is_redirected = isatty(STDOUT_FILENO) != 1;
 	uint64_t first = args->from != 0 ? args->from : dir->found.first;
@@ -71,12 +132,13 @@ static int dump(struct cn_offline *dir, const struct cn_replica_args *args)
 			first);
 	}
 	for (uint64_t index = first; index <= last && ferror(stdout) == 0; index++) {
-		const struct cn_entry *entry = cn_offline_entry(dir, index);
+		enum cn_entry_fate fate;
+		const struct cn_entry *entry = cn_replica_reader_entry(reader, index, &fate);
 
 		if (entry == NULL) {
 			return cn_replica_cmd_fail("%s", dir->text);
 		}
-		print_entry(entry);
+		print_entry(entry, fate);
 		if (is_redirected) {
 			cn_replica_cmd_progress("writing entries", index - first, last - first);
 		}
@@ -88,16 +150,60 @@ static int dump(struct cn_offline *dir, const struct cn_replica_args *args)
 		       : CN_CMD_OK;
 }
 
+/** A followed write points into its entry, which also has the epoch. */
+static const struct cn_entry *entry_of(const struct coronet_write *write)
+{
+	const struct cn_service_op *data = write->data;
+	const struct cn_entry *end = (const void *)(data - (write->kind != CORONET_WRITE_PLAIN));
+
+	return end - 1;
+}
+
+static int follow(const struct cn_replica_args *args)
+{
+	struct coronet_client_event events[CN_REPLICA_CMD_EVENTS];
+	struct cn_replica_remote remote;
+	cs_error_t err;
+	size_t n;
+
+	if (args->since_ns != 0) {
+		(void)cn_replica_cmd_fail("--follow takes --from, not --since");
+		return CN_CMD_USAGE;
+	}
+	if (cn_replica_cmd_connect(args, &remote) != CS_OK) {
+		return CN_CMD_FAILED;
+	}
+	err = coronet_follow(remote.client, args->from);
+	while (err == CS_OK && fflush(stdout) == 0 && ferror(stdout) == 0) {
+		cn_replica_cmd_report_outage(&remote);
+		err = coronet_client_poll(remote.client, 100, events, CN_ARRAY_LEN(events), &n);
+		for (size_t i = 0; err == CS_OK && i < n; i++) {
+			print_entry(entry_of(events[i].write), CN_FATE_APPLIED);
+		}
+	}
+	if (err != CS_OK) {
+		(void)cn_replica_cmd_fail("%s", coronet_client_explain(remote.client));
+	}
+	cn_replica_cmd_disconnect(&remote);
+	return CN_CMD_FAILED; /* main() reports a failure of the output */
+}
+
 int cn_replica_cmd_dump(const struct cn_replica_args *args)
 {
 	struct cn_offline dir;
+	struct cn_replica_reader reader;
 	int status;
 
+	if (args->follow) {
+		return follow(args);
+	}
 	if (!cn_replica_cmd_open(
 		    args->target, (struct cn_store_options){.read_only = true}, &dir)) {
 		return CN_CMD_FAILED;
 	}
-	status = dump(&dir, args);
+	status = cn_replica_reader_open(&dir, &reader) ? dump(&reader, args)
+						       : cn_replica_cmd_fail("%s", dir.text);
+	cn_sessions_reset(&reader.sessions);
 	cn_offline_close(&dir);
 	return status;
 }

@@ -3,15 +3,13 @@
 #include "apps/authkey.h"
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/replica/replica.h"
+#include "ipc-shm/lib/coronet/service/key_file.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
-
-#define CN_SERVICE_KEY_PREFIX "coronet-service-key-1:"
-#define CN_SERVICE_KEY_LEN    32u
 
 /** @return 0 or -errno */
 static int write_key(int fd)

@@ -17,6 +17,7 @@ static bool progress_is_shown; /**< in the terminal's present line */
 void cn_replica_cmd_progress(const char *what, uint64_t done, uint64_t total)
 {
 	const cn_ns now = cn_clock_now();
+	const bool in_bytes = total == CN_TOTAL_UNKNOWN;
 
 	if (progress_due == 0) {
 		progress_due = now + CN_SEC(1);
@@ -27,8 +28,9 @@ void cn_replica_cmd_progress(const char *what, uint64_t done, uint64_t total)
 	cn_replica_cmd_progress_end();
 	progress_is_shown = isatty(STDERR_FILENO) == 1;
 	progress_due = now + (progress_is_shown ? CN_MS(200) : CN_SEC(5));
-	(void)fprintf(stderr, "%s: %.0f %%%s", what,
-		100.0 * (double)CN_MIN(done, total) / (double)total, progress_is_shown ? "" : "\n");
+	(void)fprintf(stderr, "%s: %.0f %s%s", what,
+		(double)CN_MIN(done, total) / (in_bytes ? 1e6 : (double)total / 100),
+		in_bytes ? "MB" : "%", progress_is_shown ? "" : "\n");
 }
 
 void cn_replica_cmd_progress_end(void)

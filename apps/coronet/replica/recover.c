@@ -5,6 +5,7 @@
  */
 #include "ipc-shm/replication/consensus/recover.h"
 #include "apps/coronet/cmd.h"
+#include "apps/coronet/replica/mirror_store.h"
 #include "apps/coronet/replica/replica.h"
 
 #include <errno.h>
@@ -13,7 +14,7 @@
 #include <string.h>
 #include <unistd.h>
 
-static void warn(const struct cn_offline *dir)
+static void warn(const struct cn_offline *dir, uint32_t id)
 {
 	const struct cn_store_found *found = &dir->found;
 	char time[CN_TIME_TEXT_MAX];
@@ -27,8 +28,7 @@ static void warn(const struct cn_offline *dir)
 		"replica\nthat is left: the highest epoch, and then the highest index, loses "
 		"least.\nStop the other replicas first, and move their directories aside before "
 		"they start again.\n",
-		found->state.replica, found->last.index,
-		cn_replica_cmd_time(found->last.time_ns, time));
+		id, found->last.index, cn_replica_cmd_time(found->last.time_ns, time));
 	if (found->salvaged) {
 		(void)cn_replica_cmd_fail(
 			"%s; the snapshot will be deleted, so keep a copy. The program must have "
@@ -49,7 +49,38 @@ static bool is_confirmed(void)
 	return fgets(answer, sizeof answer, stdin) != NULL && strcmp(answer, "yes\n") == 0;
 }
 
-static int recover(struct cn_offline *dir)
+/** Says what would be lost, and asks. */
+static int review(const struct cn_offline *dir, const struct cn_replica_args *args, uint32_t id)
+{
+	const struct cn_store_found *found = &dir->found;
+	const bool is_unfinished = cn_is_mirror(found) && !cn_mirror_is_whole(found);
+
+	if (found->last.index == 0 || (found->state.replica == 0 && !cn_is_mirror(found))) {
+		return cn_replica_cmd_fail("%s; no state can be recovered from this directory%s",
+			found->damaged ? dir->text : "its log is empty",
+			found->damaged && !args->own_state
+				? ", unless the program keeps its own: see --own-state"
+				: "");
+	}
+	if (id == 0) {
+		return cn_replica_cmd_fail(
+			"%s is a mirror: give its replica an id with --id, usually "
+			"that of this node",
+			args->target);
+	}
+	warn(dir, id);
+	if (is_unfinished) {
+		(void)cn_replica_cmd_fail("the copy is unfinished: its snapshot may hold parts of "
+					  "writes up to index %" PRIu64
+					  ". --yes does not cover that",
+			found->state.committed);
+	}
+	return (args->yes ? !is_unfinished : is_confirmed())
+		       ? CN_CMD_OK
+		       : cn_replica_cmd_fail("not confirmed; nothing is changed");
+}
+
+static int recover(struct cn_offline *dir, uint32_t id)
 {
 	struct cn_durable_recovery plan;
 	uint32_t random;
@@ -57,6 +88,7 @@ static int recover(struct cn_offline *dir)
 	if (getentropy(&random, sizeof random) != 0) {
 		return cn_replica_cmd_fail("no random number for the group: %s", strerror(errno));
 	}
+	dir->found.state.replica = id;
 	cn_durable_plan_recovery(&dir->found, random, &plan);
 	for (uint32_t i = 0; i < plan.n_steps; i++) {
 		if (!cn_offline_execute(dir, &plan.steps[i])) {
@@ -67,34 +99,26 @@ static int recover(struct cn_offline *dir)
 	(void)printf("Replica %" PRIu32
 		     " is now a group of one. Start it, then start the others with empty "
 		     "directories,\nand add each with: coronet replica add GROUP ID\n",
-		dir->found.state.replica);
+		id);
 	return CN_CMD_OK;
 }
 
 int cn_replica_cmd_recover(const struct cn_replica_args *args)
 {
-	struct cn_store_options options = {
-		.read_only = true, .salvage_len = args->own_state ? UINT64_MAX : CN_STORE_NOTE_LEN};
+	struct cn_store_options options = {.replica = args->id,
+		.read_only = true,
+		.salvage_len = args->own_state ? UINT64_MAX : CN_STORE_NOTE_LEN};
 	struct cn_offline dir;
 	struct cn_log_point shown;
-	int status = CN_CMD_OK;
+	uint32_t id;
+	int status;
 
 	if (!cn_replica_cmd_open(args->target, options, &dir)) {
 		return CN_CMD_FAILED;
 	}
 	shown = dir.found.last;
-	if (shown.index == 0 || dir.found.state.replica == 0) {
-		status = cn_replica_cmd_fail("%s; no state can be recovered from this directory%s",
-			dir.found.damaged ? dir.text : "its log is empty",
-			dir.found.damaged && !args->own_state
-				? ", unless the program keeps its own: see --own-state"
-				: "");
-	} else {
-		warn(&dir);
-		if (!args->yes && !is_confirmed()) {
-			status = cn_replica_cmd_fail("not confirmed; nothing is changed");
-		}
-	}
+	id = args->id != 0 ? args->id : dir.found.state.replica;
+	status = review(&dir, args, id);
 	cn_offline_close(&dir);
 	options.read_only = false;
 	if (status != CN_CMD_OK || !cn_replica_cmd_become_owner(args->target) ||
@@ -102,7 +126,7 @@ int cn_replica_cmd_recover(const struct cn_replica_args *args)
 		return CN_CMD_FAILED;
 	}
 	status = dir.found.last.chain == shown.chain
-			 ? recover(&dir)
+			 ? recover(&dir, id)
 			 : cn_replica_cmd_fail("%s: the log has changed meanwhile", args->target);
 	cn_offline_close(&dir);
 	return status;

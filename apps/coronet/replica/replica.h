@@ -3,6 +3,7 @@
 #ifndef CN_CMD_REPLICA_H
 #define CN_CMD_REPLICA_H
 
+#include "ipc-shm/lib/coronet/service/client_handle.h"
 #include "ipc-shm/replication/disk_log/offline.h"
 #include "rings/base/time.h"
 
@@ -13,12 +14,16 @@
 
 /** The command line. */
 struct cn_replica_args {
-	const char *target;    /**< the group, or the directory */
-	const char *directory; /**< after a group */
+	const char *target;    /**< a group, a path, or addresses */
+	const char *directory; /**< after a group or addresses */
+	const char *key_file;
 	uint32_t id;
 	cn_ns timeout_ns;
 	uint64_t from;     /**< index; 0: the log's first */
 	uint64_t since_ns; /**< since 1970 */
+	bool cleartext;
+	bool follow;
+	bool once;
 	bool own_state;
 	bool yes;
 };
@@ -47,6 +52,27 @@ int cn_replica_cmd_recover(const struct cn_replica_args *args);
 /** `coronet replica keygen`. @return see above @role any */
 int cn_replica_cmd_keygen(const struct cn_replica_args *args);
 
+/** `coronet replica mirror`. @return see above @role any */
+int cn_replica_cmd_mirror(const struct cn_replica_args *args);
+
+/* remote.c */
+
+struct cn_replica_remote {
+	coronet_client_t client;
+	struct cn_service_client *protocol;
+	bool is_out; /**< an outage was reported, and its end not yet */
+};
+
+/** @return as coronet_connect(), after a message @role any */
+CN_MUST_CHECK cs_error_t cn_replica_cmd_connect(
+	const struct cn_replica_args *args, struct cn_replica_remote *ret);
+
+/** After a poll: says once that all replicas have failed, and once that one is back. @role any */
+void cn_replica_cmd_report_outage(struct cn_replica_remote *remote);
+
+/** Frees the client, if there is one. @role any */
+void cn_replica_cmd_disconnect(struct cn_replica_remote *remote);
+
 /* member.c */
 
 #define CN_REPLICA_CMD_EVENTS 64u /**< of one poll */
@@ -63,6 +89,8 @@ CN_MUST_CHECK cs_error_t cn_replica_cmd_poll(
 /** Writes a line to standard error. @return CN_CMD_FAILED @role any */
 __attribute__((format(printf, 1, 2))) int cn_replica_cmd_fail(const char *format, ...);
 
+#define CN_TOTAL_UNKNOWN UINT64_MAX /**< `done` then counts bytes */
+
 /** Shows on standard error how far work has come that takes more than a second. @role any */
 void cn_replica_cmd_progress(const char *what, uint64_t done, uint64_t total);
 
@@ -78,7 +106,7 @@ const char *cn_replica_cmd_voters(const struct cn_voters *voters, char ret[CN_VO
 /* directory.c */
 
 /**
- * cn_offline_open() with progress.
+ * cn_offline_open() with progress. With a name in the options, the directory may be empty.
  *
  * @return false after saying why not; *ret is closed then
  * @role any

@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* `coronet replica` as a read-only client of a service. */
+#include "apps/coronet/replica/replica.h"
+
+#include <inttypes.h>
+
+/** The replicas may be at another site, and no caller waits for a failover. */
+#define FAILOVER_MS 2000u
+
+cs_error_t cn_replica_cmd_connect(const struct cn_replica_args *args, struct cn_replica_remote *ret)
+{
+	const struct coronet_client_config config = {.size = sizeof config,
+		.addresses = args->target,
+		.key_file = args->key_file,
+		.cleartext = args->cleartext,
+		.read_only = true,
+		.failover_ms = FAILOVER_MS,
+		.connect_timeout_ms = (uint32_t)(args->timeout_ns / CN_MS(1))};
+	char why[CN_STORE_TEXT_MAX];
+	cs_error_t err;
+
+	*ret = (struct cn_replica_remote){0};
+	err = coronet_connect(&config, &ret->client, why, sizeof why);
+	if (err == CS_OK) {
+		ret->protocol = cn_service_client_of(ret->client);
+	} else {
+		(void)cn_replica_cmd_fail("%s", why);
+	}
+	return err;
+}
+
+void cn_replica_cmd_report_outage(struct cn_replica_remote *remote)
+{
+	const struct cn_service_client *c = remote->protocol;
+
+	if (!remote->is_out && c->n_failures >= c->n_addresses && c->phase != CN_PHASE_READY) {
+		remote->is_out = true;
+		(void)cn_replica_cmd_fail("%s Trying on.", coronet_client_explain(remote->client));
+	} else if (remote->is_out && c->n_failures == 0) {
+		remote->is_out = false;
+		(void)cn_replica_cmd_fail("Replica %" PRIu32 " serves now.", c->welcome.replica);
+	}
+}
+
+void cn_replica_cmd_disconnect(struct cn_replica_remote *remote)
+{
+	if (remote->client != NULL) {
+		(void)coronet_disconnect(remote->client, false); /* it has no session to end */
+	}
+	*remote = (struct cn_replica_remote){0};
+}

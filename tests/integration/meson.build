@@ -28,5 +28,11 @@ endforeach
 executable('replica_calls', 'programs/replica_calls.c', dependencies: dep_libcoronet)
 executable('ledger', 'programs/ledger.c', '../../apps/examples/console.c',
   include_directories: root_inc, dependencies: dep_libcoronet_node)
+executable('chain_service', 'programs/chain_service.c', '../../apps/examples/console.c',
+  include_directories: root_inc, dependencies: dep_libcoronet_node)
+executable('chain_client', 'programs/chain_client.c', include_directories: root_inc,
+  dependencies: dep_libcoronet)
+executable('service_sample', 'programs/service_sample.c',
+  dependencies: [dep_assert_abort, dep_service])
 executable('durable_calls', 'programs/durable_calls.c', dependencies: [dep_libcoronet, dep_threads])
 executable('replica_replay', 'programs/replica_replay.c', dependencies: dep_libcoronet)

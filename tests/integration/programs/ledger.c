@@ -11,10 +11,12 @@
  * and timeout_ms, as in the settings; size (of the longest write); own (a file for its own
  * state); load_ms (what a restore takes); rejects (a file: while it exists, restores fail); digest
  * (`fails`, or `none` for the settings' size of release 0.3.0); and conf and engines, for an
- * embedded node. The commands are those of console.h, and `dump FILE`.
+ * embedded node. The commands are those of console.h, and `dump FILE`. With listen and key it
+ * serves clients, and ignores their requests.
  */
 #include "apps/examples/console.h"
 #include "rings/base/hash.h"
+#include "tests/integration/programs/ledger_options.h"
 
 #include <fcntl.h>
 #include <inttypes.h>
@@ -40,7 +42,6 @@ struct witness {
 	} at[WRITES_MAX];
 };
 
-static char **options;
 static coronet_group_t group;
 static struct witness *witness;
 static bool durable;
@@ -67,21 +68,6 @@ static void require(bool holds, const char *what)
 	}
 }
 
-static const char *text(const char *name)
-{
-	for (char **o = options; *o != NULL; o++) {
-		if (strncmp(*o, name, strlen(name)) == 0 && (*o)[strlen(name)] == '=') {
-			return *o + strlen(name) + 1;
-		}
-	}
-	return NULL;
-}
-
-static uint64_t number_of(const char *name)
-{
-	return text(name) != NULL ? strtoull(text(name), NULL, 10) : 0;
-}
-
 /** Most writes are short; one in 16 has any length up to `size`. */
 static size_t words_of(uint64_t id)
 {
@@ -105,6 +91,9 @@ static void apply(void *context, const struct coronet_write *write)
 	const uint64_t *words = write->data;
 
 	(void)context;
+	if (write->kind != CORONET_WRITE_PLAIN) {
+		return;
+	}
 	require(!restoring, "apply() during a restore");
 	require(write->index > n_ids && write->index <= WRITES_MAX, "the index does not grow");
 	while (n_ids + 1 < write->index) {
@@ -278,27 +267,6 @@ static cs_error_t command(const char *line, uint64_t *number)
 	return CS_OK;
 }
 
-static cs_error_t join(void)
-{
-	struct coronet_node_options settings = {.size = sizeof settings,
-		.config_file = text("conf"),
-		.engine_dir = text("engines"),
-		.runtime_dir = getenv("CORONET_RUNTIME_DIR")};
-	struct coronet_node *node = NULL;
-	char why[256] = "";
-	cs_error_t rc = CS_ERR_TRY_AGAIN;
-
-	if (settings.config_file != NULL) {
-		require(coronet_node_open(&settings, &node, why, sizeof why) == CS_OK, why);
-	}
-	for (int i = 0; i < 6000 && (rc == CS_ERR_TRY_AGAIN || rc == CS_ERR_LIBRARY); i++) {
-		(void)poll(NULL, 0, i != 0 ? 10 : 0);
-		rc = node != NULL ? coronet_node_join(node, "ledger", &group)
-				  : coronet_join("ledger", &group);
-	}
-	return rc;
-}
-
 /** An event loop, as a server has one. */
 static cs_error_t serve(void)
 {
@@ -352,6 +320,8 @@ int main(int argc, char **argv)
 	config.backlog = number_of("backlog");
 	config.timeout_ms = (uint32_t)number_of("timeout_ms");
 	config.retention = number_of("retention");
+	config.listen = text("listen");
+	config.key_file = text("key");
 	config.own_state = text("own") != NULL;
 	if (text("digest") != NULL && strcmp(text("digest"), "none") == 0) {
 		config.size = offsetof(struct coronet_replica_config, digest);
@@ -361,7 +331,7 @@ int main(int argc, char **argv)
 		load_own(text("own"));
 		config.state_index = n_ids;
 	}
-	rc = join();
+	rc = join(&group);
 	rc = rc == CS_OK ? coronet_replicate(group, &config) : rc;
 	return console_end("ledger", group, rc == CS_OK ? serve() : rc);
 }

@@ -2,7 +2,7 @@
 /*
  * Prints what coronet_replica_replay() does, on one line, for test_replica_directory.py.
  *
- * usage: replica_replay DIRECTORY STATE_INDEX LAST restore|reject|writes
+ * usage: replica_replay DIRECTORY STATE_INDEX LAST restore|reject|writes|0.3.0|bad_sessions
  */
 #include <coronet/coronet.h>
 #include <inttypes.h>
@@ -13,6 +13,8 @@
 static const char *const names[CS_ERR_SECURITY + 1] = {[CS_OK] = "CS_OK",
 	[CS_ERR_ACCESS] = "CS_ERR_ACCESS",
 	[CS_ERR_BUSY] = "CS_ERR_BUSY",
+	[CS_ERR_INVALID_PARAM] = "CS_ERR_INVALID_PARAM",
+	[CS_ERR_NOT_SUPPORTED] = "CS_ERR_NOT_SUPPORTED",
 	[CS_ERR_MESSAGE_ERROR] = "CS_ERR_MESSAGE_ERROR",
 	[CS_ERR_NOT_EXIST] = "CS_ERR_NOT_EXIST"};
 
@@ -20,12 +22,17 @@ static void apply(void *context, const struct coronet_write *write)
 {
 	char wanted[32];
 	const size_t len = (size_t)snprintf(wanted, sizeof wanted, "write %" PRIu64, write->index);
-	const bool is_right = write->len >= len && memcmp(write->data, wanted, len) == 0 &&
-			      write->sender.pid == 4711 && write->number == 0 &&
-			      write->time_ns / 1000000000 % 100 == write->index;
+	const bool has_data = write->kind <= CORONET_WRITE_REQUEST;
+	const bool is_right =
+		(!has_data || (write->len >= len && memcmp(write->data, wanted, len) == 0)) &&
+		write->sender.pid == 4711 && write->number == 0 &&
+		write->time_ns / 1000000000 % 100 == write->index;
 
 	(void)context;
 	printf("%" PRIu64 "%s ", write->index, is_right ? "" : "(wrong)");
+	if (write->session != 0 && coronet_replica_reply(0, write->session, "", 0) != CS_OK) {
+		printf("(ended) ");
+	}
 }
 
 static void restore_begin(void *context)
@@ -63,6 +70,12 @@ int main(int argc, char **argv)
 		config.restore_begin = restore_begin;
 		config.restore_chunk = restore_chunk;
 		config.restore_end = restore_end;
+	}
+	if (strcmp(argv[4], "0.3.0") == 0) {
+		config.size = offsetof(struct coronet_replica_config, digest);
+	} else if (strcmp(argv[4], "bad_sessions") == 0) {
+		config.sessions = names;
+		config.sessions_len = sizeof names;
 	}
 	err = coronet_replica_replay(&config, strtoull(argv[3], NULL, 10), why, sizeof why);
 	printf("%s %s\n", names[err] != NULL ? names[err] : cs_strerror(err), why);

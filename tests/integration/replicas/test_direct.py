@@ -58,12 +58,12 @@ def transport(args, form, first=netns.Coronet, extra="", family=4):
         return f"up to {longest} bytes"
 
 
-def hugepages(args):
+def hugepage_settings():
     with open("/proc/meminfo", encoding="ascii") as f:
         free = next(int(line.split()[1]) for line in f if line.startswith("HugePages_Free"))
     if free < 160:
         raise vsrun.NotRun("fewer than 160 hugepages are free")
-    return transport(args, "udpu", extra="ipc {\n\thugepages: yes\n}\n")
+    return {"extra": "ipc {\n\thugepages: yes\n}\n"}
 
 
 def ring_stands_still(args):
@@ -167,7 +167,8 @@ def main():
                   ("knet on dpdk", part(transport, form=Knet(crypto="openssl"),
                                         first=netns.CoronetDpdk)),
                   ("af_xdp", part(transport, form="udpu", first=netns.CoronetXdp)),
-                  ("hugepages", hugepages), ("slow reader", slow_reader),
+                  ("hugepages", lambda a: transport(a, "udpu", **hugepage_settings())),
+                  ("slow reader", slow_reader),
                   ("slow destination on udpu", part(slow_destination, form="udpu")),
                   ("slow destination on knet",
                    part(slow_destination, form=Knet(crypto="openssl"))),

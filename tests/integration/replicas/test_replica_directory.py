@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""`coronet replica verify`, `dump` and `recover`, and a replay, on the sample directory of
-tests/unit/store/sample.h, and on damaged and foreign ones, which must stay as they are."""
+"""`coronet replica verify`, `dump` and `recover`, and a replay, on the sample directories of
+tests/unit/store/sample.h and service_sample.c, and on damaged and foreign ones, which must stay as
+they are."""
 
 import base64
 import fcntl
@@ -141,11 +142,15 @@ def recovered(args):
     replica(args, "recover", "--yes", path, says="group of one")
 
 
+def expect_replay(args, wanted, *argv):
+    got = subprocess.check_output([f"{args.build}/tests/integration/replica_replay",
+                                   *map(str, argv)], text=True)
+    expect(got.startswith(wanted), f"{argv}: {got!r}, expected {wanted!r}")
+
+
 def replayed(args):
     def replay(state_index, last, mode, wanted):
-        got = subprocess.check_output([f"{args.build}/tests/integration/replica_replay", path,
-                                       str(state_index), str(last), mode], text=True)
-        expect(got.startswith(wanted), f"{state_index} to {last}: {got!r}, expected {wanted!r}")
+        expect_replay(args, wanted, path, state_index, last, mode)
 
     path = sample()
     before = contents(path)
@@ -168,6 +173,47 @@ def replayed(args):
     replay(0, 0, "restore", "CS_ERR_ACCESS")
 
 
+def service_sample(args, form):
+    path = pathlib.Path(isolate.directory(), form)
+    path.mkdir()
+    subprocess.run([f"{args.build}/tests/integration/service_sample", path, form], check=True)
+    return path
+
+
+def service(args):
+    for path in ROOT / "tests/data/replica/v2", service_sample(args, "image"):
+        replica(args, "verify", path, says="is sound")
+        entries = dump(args, path)
+        expect_equal("the entries", [(entry["kind"], entry["void"]) for entry in entries], [
+            ("request", False), ("request", True), ("ack", None), ("request", True),
+            ("request", False), ("timer", False), ("timer", True), ("attach", True),
+            ("session_end", False), ("request", True)])
+        expect_equal("their fields", [base64.b64decode(entries[4]["data"]), entries[5]["tag"],
+                                      entries[7]["name"], entries[8]["cause"]],
+                     [b"write 8", 42, 'desk "1"', "expired"])
+        expect_equal("--from", dump(args, path, "--from", 10), entries[6:])
+        expect_replay(args, "begin first end 8 9 12 (ended) CS_OK", path, 0, 0, "restore")
+        expect_replay(args, "4 8 9 12 (ended) CS_OK", path, 0, 0, "writes")
+        expect_replay(args, "12 (ended) CS_OK", path, 9, 0, "restore")
+    expect_replay(args, "CS_ERR_NOT_SUPPORTED", path, 4, 0, "0.3.0")
+    path = service_sample(args, "external")
+    expect_replay(args, "CS_ERR_INVALID_PARAM", path, 6, 0, "bad_sessions")
+    for _ in "with its note", "after a recovery without it":
+        expect_equal("void", {entry.get("void") for entry in dump(args, path)}, {None})
+        expect_replay(args, f"CS_ERR_NOT_EXIST {path}: it does not tell", path, 6, 0, "restore")
+        flip(max(path.glob("snapshot-*")), 100)
+        replica(args, "recover", "--yes", path)
+
+
+def unfinished_mirror(args):
+    path = service_sample(args, "unfinished")
+    refused(args, path, "the copy is unfinished", ("verify",))
+    replica(args, "recover", "--id=5", "--yes", path, status=2, says="up to index 20")
+    replica(args, "recover", "--id=5", path, answer="yes\n", says="Replica 5 is now")
+    replica(args, "verify", path, says="voters     5\npromise    epoch 2\n")
+    replica(args, "recover", "--id=6", path, status=2, says="belongs to replica 5")
+
+
 def keygen(args):
     first, second = (pathlib.Path(isolate.directory(), name) for name in ("first", "second"))
     for path in first, second:
@@ -185,6 +231,9 @@ def wrong_arguments(args):
                         ("verify", "a", "b", "usage"), ("verify", "--yes", "a", "usage"),
                         ("add", "a", "0", "ID must be"), ("remove", "a", 1 << 32, "ID must be"),
                         ("add", "--timeout", "soon", "a", "1", "--timeout must be"),
+                        ("mirror", "a", "b", "either --key"), ("dump", "--key=k", "a", "either"),
+                        ("dump", "--follow", "--key=k", "--cleartext", "a", "either --key"),
+                        ("dump", "--follow", "--key=k", "--since=2026-01-01", "a", "not --since"),
                         ("dump", "--from", "-1", "a", "--from must be"),
                         ("dump", "--since", "2026-01-01T00:00x", "a", "needs a time"),
                         ("dump", "--since", "9999-01-01", "a", "needs a time")):
@@ -193,4 +242,5 @@ def wrong_arguments(args):
 
 if __name__ == "__main__":
     vsrun.parts(vsrun.arguments(__doc__), [(part.__name__, part) for part in (
-        sound, damaged, foreign, recovered, replayed, keygen, wrong_arguments)])
+        sound, damaged, foreign, recovered, replayed, service, unfinished_mirror, keygen,
+        wrong_arguments)])

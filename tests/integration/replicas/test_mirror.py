@@ -1,0 +1,208 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""`coronet replica mirror` and `dump --follow` beside a service under load, through kills of both
+sides; backups, their replay, and the promotion that docs/replica-operations.md describes."""
+
+import json
+import pathlib
+import random
+import re
+import shutil
+import signal
+import time
+
+import harness  # noqa: F401
+import chain_check
+import ledger
+import vsrun
+from chain import FIRST_HOST, PATIENCE, Chain
+from checks import expect, expect_equal
+from console import final_states
+from test_replica_directory import contents, dump, flip, replica
+from test_replica_operations import follow
+
+FOLLOWED = ("write", "request", "session_end", "timer")
+
+
+class Command:
+    """`coronet replica` on a host outside the cluster, with the key that only reads."""
+
+    def __init__(self, g, verb, *argv, prefix=()):
+        self.out, self.err = (g.dir / f"{name}{time.monotonic_ns()}" for name in ("out", "err"))
+        with open(self.out, "wb") as out, open(self.err, "wb") as err:
+            self.process = g.cluster.popen(
+                FIRST_HOST, [*prefix, f"{g.build}/apps/coronet/coronet", "replica", verb,
+                             g.addresses(), "--key", g.read_key, *map(str, argv)],
+                stdout=out, stderr=err)
+
+    def text(self):
+        return self.out.read_text() + self.err.read_text()
+
+    def says(self, words):
+        vsrun.wait_for(lambda: words in self.text() or self.process.poll() is not None, PATIENCE,
+                       lambda: f"no {words!r} in {self.text()[-600:]}")
+        expect(words in self.text(), f"no {words!r} in {self.text()[-600:]}")
+        return self
+
+    def ends(self, status, words=""):
+        expect_equal(f"the status after {self.says(words).text()[-600:]}",
+                     self.process.wait(PATIENCE), status)
+
+    def kill(self):
+        self.process.kill()
+        self.ends(-signal.SIGKILL)
+
+
+def replay(g, directory, *options):
+    """apply() must get what the replicas got. Returns the index at which it has ended."""
+    trace = g.dir / f"replayed{time.monotonic_ns()}"
+    done = g.cluster.run(FIRST_HOST, [g.program, "-", "-", "0", "replay=1", f"dir={directory}",
+                                      f"trace={trace}", *options])
+    index, digest = map(int, done.stdout.split())
+    model = g.model()
+    expect_equal("the hash of a replay", digest, model.hashes[index])
+    expect(set(chain_check.writes(chain_check.parse(trace.read_text()))) <= set(model.log),
+           "a replay gives other writes")
+    return index
+
+
+def back_up(g, path, says="up to index"):
+    before = g.model().log[-1].index
+    Command(g, "mirror", path, "--once", "--timeout", PATIENCE).ends(0, says)
+    replica(g, "verify", path, says="a mirror or a backup")
+    expect(replay(g, path) >= before, "the backup lacks a write from before it")
+
+
+def wait_mirrored(g, path):
+    """Waits until the replicas rest, and a running mirror has their state, which it returns."""
+    def has_all():
+        states[:] = final_states(list(g.running.values()), "state")
+        model = g.model()
+        shutil.rmtree(g.dir / "copy", ignore_errors=True)
+        g.cluster.run(1, ["cp", "-a", str(path), str(g.dir / "copy")], check=False)
+        done = g.coronet(1, "replica", "verify", str(g.dir / "copy"))
+        return (not model.timers and done.returncode == 0 and model.log[-1].index
+                == int(states[0].split()[0]) == replay(g, g.dir / "copy"))
+
+    states = []
+    vsrun.wait_for(has_all, PATIENCE, "the mirror stays behind")
+    return states[0]
+
+
+def compare_dumps(g, live, path):
+    log = g.model().log
+    live.says(f'"index": {log[-1].index},').kill()
+    lines = [json.loads(line) for line in live.out.read_text().splitlines()]
+    expect_equal("the followed writes",
+                 [(e["index"], FOLLOWED.index(e["kind"]), e.get("session", 0), e.get("request", 0))
+                  for e in lines], [write[:4] for write in log])
+    stored = [e for e in dump(g, path) if e["kind"] in FOLLOWED and not e.get("void")]
+    expect_equal("the mirror's writes", stored, lines[-len(stored):])
+
+
+def has_no_vote(g, path):
+    """Node 1's own directory and a mirror are no majority."""
+    shutil.copytree(path, g.dir / "mistake")
+    g.start(1)
+    g.start(2, dir=g.dir / "mistake", own=None)
+    g.waits(1, ledger.FORGOTTEN)
+    g.kill(1, 2)
+
+
+def promotion(args, **options):
+    """The mirror has every write, so the clients' sessions go on in the promoted group."""
+    dice = random.Random(args.seed)
+    with Chain(args, hosts=2, client={"follow": None, "pause_ms": 5}, options=options) as g:
+        path = g.dir / "ledger-mirror"
+        mirror = Command(g, "mirror", path)
+        g.start()
+        g.start_clients()
+        g.whole()
+        mirror.says("follows it")
+        live = Command(g, "dump", "--follow").says("request")
+        for node in g.nodes * 4 if args.full else (1,):
+            mirror.kill()
+            mirror = Command(g, "mirror", path)
+            backup = Command(g, "mirror", g.dir / f"backup{g.writers}", "--once")
+            time.sleep(dice.uniform(0, 0.1))
+            g.kill(node)
+            backup.ends(0)
+            replay(g, g.dir / f"backup{g.writers}")
+            g.start(node)
+            g.whole()
+            back_up(g, g.dir / "backup")
+        g.signal_clients(signal.SIGKILL)
+        state = wait_mirrored(g, path)
+        g.kill(*g.nodes)
+        mirror.says("Trying on").kill()
+        compare_dumps(g, live.says("Trying on"), path)
+        own = [f"own={g.disk(1)}/own"] if options else []
+        expect_equal("a replica's replay", replay(g, g.directory(1), *own), int(state.split()[0]))
+        g.rate = 0
+        has_no_vote(g, path)
+        for node in g.nodes:
+            shutil.move(g.directory(node), g.dir / f"old{node}")
+            pathlib.Path(g.disk(node), "own").unlink(missing_ok=True)
+        replica(g, "recover", "--yes", path, status=2, says="with --id")
+        follow(g, "Promoting a mirror")
+        expect_equal("the states", final_states(list(g.running.values()), "state"), [state] * 3)
+        for other, says in (path, "another history"), (g.dir / "old1", "is no mirror"):
+            before = contents(other)
+            Command(g, "mirror", other).ends(2, says)
+            expect(contents(other) == before, f"{other} has changed")
+        g.start_clients()
+        g.whole()
+        return g.verdict()
+
+
+def interrupt(g, path):
+    """A backup that has no room for the snapshot."""
+    command = Command(g, "mirror", path, "--once", prefix=("prlimit", "--fsize=1000000"))
+    command.ends(2, "File too large")
+
+
+def long_log(args, **options):
+    with Chain(args, nodes=1, rate=0, options={"retention": 1, **options}) as g:
+        path, backup = g.dir / "mirror", g.dir / "backup"
+        Command(g, "mirror", backup, "--once", "--timeout=1").ends(2, "refused")
+        g.admin(1, "create", "ledger", g.directory(1))
+        g.start()
+        g.call()
+        interrupt(g, backup)
+        replica(g, "verify", backup, status=2, says="unfinished")
+        replica(g, "recover", "--yes", "--id=1", backup, status=2, says="no state")
+        back_up(g, backup)
+        old = replay(g, backup)
+        mirror = Command(g, "mirror", path).says("follows it")
+        g.call(count=2400 if args.full else 800, size=131072)
+        wait_mirrored(g, path)
+        first = int(re.search(r"snapshot +at index (\d+)", replica(g, "verify", g.dir / "copy"))[1])
+        size = sum(file.stat().st_size for file in (g.dir / "copy").iterdir())
+        expect(first > old + 400 and size < 160 << 20, f"{size} bytes from index {first} on")
+        mirror.kill()
+        Command(g, "dump", "--follow", "--from", old).ends(2, f"trimmed: index {old} is next")
+        interrupt(g, backup)
+        replica(g, "verify", backup, says="is sound")
+        expect_equal("the old backup", replay(g, backup), old)
+        back_up(g, backup, says="Fetching a new snapshot")
+        for name in "segment-*", "snapshot-*":
+            g.call()
+            back_up(g, backup)
+            flip(max(backup.glob(name)), 4200)
+            replica(g, "verify", backup, status=2, says="mirror` on it again")
+            back_up(g, backup, says="fetched again")
+        g.rest()
+        g.kill(1)
+        replay(g, g.directory(1), *([f"own={g.disk(1)}/own"] if options else []))
+        return f"the mirror takes {size >> 20} MiB"
+
+
+def main():
+    args = vsrun.arguments(__doc__)
+    parts = [("promotion", promotion), ("long log", long_log),
+             ("promotion, own state", lambda a: promotion(a, own=1))]
+    vsrun.parts(args, parts + args.full * [("long log, own state", lambda a: long_log(a, own=1))])
+
+
+if __name__ == "__main__":
+    main()

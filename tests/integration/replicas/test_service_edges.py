@@ -1,0 +1,184 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""Clients that are set up wrongly, or misbehave: each gets a clear refusal, while another client of
+the same replica goes on. Also the sessions in `coronet groups` and the metrics."""
+
+import contextlib
+import os
+import resource
+import socket
+import struct
+import subprocess
+
+import harness  # noqa: F401
+import netns
+import served
+import vsrun
+from chain import PATIENCE, PORT, Chain
+from checks import expect, expect_equal
+
+TLS, CLEAR = 1, 2
+HELLO, ATTACH, REQUEST, FOLLOW, PING, WELCOME, ATTACHED, GOODBYE = 1, 2, 3, 5, 6, 32, 33, 42
+HEADER = struct.Struct("=IHHQQQ")
+FILES, OVERFLOW = 128, 3
+
+
+def frame(kind, data=b"", code=0, number=0, serial=0):
+    return HEADER.pack(len(data), kind, code, number, serial, 0) + data
+
+
+def hello(version=1, timeout_ms=1000 * PATIENCE):
+    return frame(HELLO, struct.pack("=8sII", b"CORONET", version, timeout_ms))
+
+
+def attach(client):
+    return frame(ATTACH, struct.pack("=QQQII64s", client, 1, 0, 2000 * PATIENCE, 0, b""))
+
+
+class Raw:
+    """A connection that sends what the test says."""
+
+    def __init__(self, g, data=b"", node=CLEAR):
+        self.socket = socket.create_connection((g.ip(node), PORT), PATIENCE)
+        self.input = self.socket.makefile("rb")
+        self.socket.sendall(data)
+
+    def read(self, *kinds):
+        """The index and the data of the next frame of one of these kinds."""
+        while header := self.input.read(HEADER.size):
+            length, kind, *_, index = HEADER.unpack(header)
+            data = self.input.read(length + -length % 8)
+            if kind in kinds:
+                return index, data
+        raise vsrun.Failed(f"the replica has hung up without a frame of {kinds}")
+
+    def is_told(self, words):
+        text = self.read(GOODBYE)[1].decode()
+        expect(words in text, f"{text!r}, expected {words!r}")
+
+    def is_closed(self):
+        with contextlib.suppress(ConnectionResetError):
+            self.input.read()
+
+
+def service(g, node):
+    return next((r.get("service", {}) for r in g.shown() if r["node"] == node), {})
+
+
+def wait_service(g, node, **wanted):
+    vsrun.wait_for(lambda: wanted.items() <= service(g, node).items(), PATIENCE,
+                   lambda: f"node {node} shows {service(g, node)}, not {wanted}")
+
+
+def refused(g, says, node=TLS, **options):
+    done = g.call(False, to=g.addresses(node), **options)
+    expect(done.returncode == 1 and says in done.stderr, f"expected {says!r}: {done}")
+
+
+def wrong_settings(g):
+    with open(os.open(g.cluster.keyfile, os.O_WRONLY | os.O_CREAT, 0o600), "wb") as f:
+        f.write(os.urandom(256))
+    refused(g, "has another key", key=g.keygen("other"))
+    refused(g, "cluster's key is not for clients", key=g.cluster.keyfile)
+    refused(g, "this key only reads", key=g.read_key)
+    refused(g, "a key", key=None, connect_ms=500)
+    refused(g, "cleartext", node=CLEAR)
+
+
+def malformed(g):
+    Raw(g, b"GET /status.json HTTP/1.1\r\nHost: node\r\n\r\n").is_told("different protocols")
+    Raw(g, hello(version=2)).is_told("versions")
+    Raw(g, hello(timeout_ms=0)).is_told("malformed")
+    for bad in (frame(0), frame(999), hello(), frame(ATTACH, bytes(8)), frame(REQUEST, number=1),
+                frame(PING, serial=9), frame(FOLLOW, code=7), frame(ATTACHED),
+                HEADER.pack(2**32 - 1, REQUEST, 0, 1, 0, 0)):
+        Raw(g, hello() + bad).is_told("malformed")
+    Raw(g, hello(timeout_ms=100) + frame(PING)[:9]).is_told("silent")
+    Raw(g, bytes(range(256)), node=TLS).is_closed()
+
+
+def never_reads(g):
+    """Its session ends at 16 MiB of replies. A follower that does not read is dropped too."""
+    raw = Raw(g, hello() + attach(1))
+    session = raw.read(ATTACHED)[0]
+    for number in range(1, 131):
+        raw.socket.sendall(frame(REQUEST, bytes(131072), number=number))
+    vsrun.wait_for(lambda: g.model().ends.get(session) == OVERFLOW, PATIENCE, "the session lasts")
+    raw.is_told("replies were unread")
+    follower = Raw(g, hello(timeout_ms=300) + attach(2) + frame(FOLLOW))
+    begun = follower.read(ATTACHED)[0]
+    vsrun.wait_for(lambda: any(r["node"] == CLEAR and r["index"] > begun
+                               and r["service"]["followers"] == 1 for r in g.shown()),
+                   PATIENCE, "the follower stays")
+    follower.is_told("has read nothing")
+
+
+def too_many(g):
+    """Connections that say nothing keep no client out, and the others are told of the limit."""
+    crowd = [Raw(g, node=TLS) for _ in range(2 * FILES)]
+    g.call(to=g.addresses(TLS))
+    answers = []
+    for _ in range(2 * FILES):
+        crowd.append(Raw(g, hello()))
+        answers.append(crowd[-1].read(WELCOME, GOODBYE)[1])
+    full = sum(b"limit of connections" in answer for answer in answers)
+    expect(FILES < full < 1.5 * FILES, f"{full} are told of the limit")
+    refused(g, "limit of connections", node=CLEAR, key=None, connect_ms=500)
+    g.working()
+    crowd.clear()
+    g.call(to=g.addresses(CLEAR), key=None)
+
+
+def begin(g):
+    """Sessions wait for the last voter."""
+    limits = resource.getrlimit(resource.RLIMIT_NOFILE)
+    g.cluster.start(*g.nodes)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (FILES, limits[1]))
+    g.start(TLS)
+    g.start(CLEAR, key=None, read_key=None)
+    resource.setrlimit(resource.RLIMIT_NOFILE, limits)
+    g.start(3, listen=None, key=None, read_key=None)
+    g.whole()
+    wait_service(g, TLS, begun=False)
+    expect_equal("a replica without a service", service(g, 3), {})
+    vsrun.wait_for(lambda: "Sessions have not begun" in g.coronet(3, "groups").stdout, PATIENCE,
+                   "groups does not say that sessions wait")
+    refused(g, "only when all voters", connect_ms=500)
+    g.kill(3)
+    g.start(3)
+    g.client_options = {g.hosts[0]: {"to": g.addresses(TLS)},
+                        g.hosts[1]: {"to": g.addresses(CLEAR), "key": None}}
+    g.start_clients()
+    g.whole()
+
+
+def shown(g):
+    wait_service(g, TLS, begun=True, sessions=2, clients=1, followers=1)
+    wait_service(g, 3, sessions=2, clients=0, refused=0)
+    text = g.coronet(1, "groups").stdout
+    expect("sessions 2, timers" in text and "clients 1, followers 1, refused" in text, text)
+    labels = f'{{group="ledger",node="{CLEAR}",pid="{g.running[CLEAR].process.pid}"}}'
+    with served.Server(g.build, g.cluster.nodes[3].run_dir) as server:
+        server.wait_metrics({f"coronet_replica_{name}{labels}": value for name, value in {
+            "sessions_begun": 1, "sessions": 2, "clients": 1, "followers": 1,
+            "refused_clients_total": lambda n: n >= 10}.items()})
+
+
+def edges(args):
+    with Chain(args, hosts=2) as g:
+        subprocess.run(["ip", "addr", "add", f"{netns.PREFIX}.200/24", "dev", netns.BRIDGE],
+                       check=True)
+        begin(g)
+        silent = [Raw(g, node=node) for node in (TLS, CLEAR)]
+        for step in wrong_settings, malformed, shown, never_reads:
+            step(g)
+            g.working()
+        for raw in silent:
+            raw.is_closed()
+        too_many(g)
+        index, digest = g.rest()
+        expect_equal("the final hash", digest, g.model().hashes[index])
+
+
+if __name__ == "__main__":
+    vsrun.parts(vsrun.arguments(__doc__), [("edges", edges)])

@@ -94,6 +94,9 @@ def page(source, library):
     # The structs of Coronet's own headers carry a part of the contract.
     types = re.findall(r"^(?:/\*\*(?:(?!\*/).)*?\*/\n)?(?:struct|enum) coronet_\w+ \{.*?^\};",
                        source, re.S | re.M)
+    if constants := re.findall(r"^#define CORONET_\w+ .*/\*\*<.*\*/$", source, re.M):
+        out.append(".Sh CONSTANTS")
+        emit_code(out, "\n".join(constants))
     out += [".Sh TYPES"] * bool(types)
     for definition in types:
         emit_code(out, definition)
@@ -108,8 +111,9 @@ def main():
     header, library, target = sys.argv[1:]
     with open(header, encoding="utf-8") as f:
         source = f.read()
-    # A header of types alone, such as replica_status.h, is a part of its includer's page.
-    for part in re.findall(r"#include <coronet/(\w+_status\.h)>", source):
+    # A header of types alone, such as replica_status.h, is a part of the page of replica.h.
+    stem = os.path.basename(header).removesuffix(".h")
+    for part in re.findall(rf"#include <coronet/({stem}_(?:config|status)\.h)>", source):
         with open(os.path.join(os.path.dirname(header), part), encoding="utf-8") as f:
             source += f.read()
     with open(target, "w", encoding="utf-8") as f:

@@ -9,6 +9,7 @@ install_data(tool_pages, install_dir: get_option('datadir') / 'coronet' / 'man' 
 man_pages += tool_pages
 man_made = []
 foreach library, header : {
+  'coronet_client': 'coronet/client.h',
   'coronet_group': 'coronet/group.h',
   'coronet_replica': 'coronet/replica.h',
   'coronet_replica_replay': 'coronet/replica_replay.h',
@@ -24,6 +25,8 @@ foreach library, header : {
 }
   man_made += custom_target(library + '.3',
     input: ['header_man.py', '../../ipc-shm/include' / header],
+    depend_files: ['../../ipc-shm/include/coronet/replica_config.h',
+      '../../ipc-shm/include/coronet/replica_status.h'],
     output: library + '.3',
     command: [find_program('python3'), '@INPUT0@', '@INPUT1@', library, '@OUTPUT@'],
     install: true,

@@ -16,7 +16,7 @@ import sys
 ALLOWED_NEEDED = {"libc.so.6", "libcorosync_common.so.4"}
 # What one library may need besides: as Corosync's does, or as the daemon.
 MORE_NEEDED = {"libsam.so.4": {"libquorum.so.5", "libcmap.so.4"},
-               "libcoronet.so.1": {"libxxhash.so.0"},
+               "libcoronet.so.1": {"libcrypto.so.3", "libssl.so.3", "libxxhash.so.0"},
                "libcoronet-node.so.1": {"libcrypto.so.3", "libhugetlbfs.so.0", "libqb.so.100"}}
 # Sanitizers bring libraries of their own, and thread-local variables need the dynamic linker.
 RUNTIME = re.compile(r"^(lib(asan|ubsan|tsan|m|gcc_s|dl|pthread|rt)\.so|ld-linux)")

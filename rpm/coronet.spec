@@ -5,6 +5,7 @@
 %bcond_with rdma
 
 %global units %{_prefix}/lib/systemd/system
+%{!?python3_sitelib:%global python3_sitelib %{_prefix}/lib/python3.9/site-packages}
 %global tools blackbox cfgtool cmapctl cpgtool keygen quorumtool
 # The libraries are outside the linker's path, and most have the sonames of Corosync's.
 %global __provides_exclude_from ^%{_libdir}/(coronet|nbdkit)/
@@ -18,7 +19,7 @@ License:        BSD-3-Clause
 Source0:        coronet.tar.gz
 BuildRequires:  gcc meson >= 0.63 python3 bzip2-devel xz-devel zlib-devel
 BuildRequires:  pkgconfig(jansson) pkgconfig(libcrypto) pkgconfig(libmicrohttpd)
-BuildRequires:  pkgconfig(libqb) pkgconfig(libxxhash)
+BuildRequires:  pkgconfig(libqb) pkgconfig(libssl) pkgconfig(libxxhash)
 %{?with_disk:BuildRequires: pkgconfig(nbdkit)}
 %{?with_dpdk:BuildRequires: clang pkgconfig(libbpf) pkgconfig(libdpdk)}
 %{?with_rdma:BuildRequires: pkgconfig(libibverbs) pkgconfig(librdmacm)}
@@ -46,6 +47,17 @@ Requires:       coronet = %{version}-%{release}
 %description devel
 Headers, pkg-config files and manual pages.
 
+%package -n python3-coronet
+Summary:        Python client of Coronet's replicated services
+BuildArch:      noarch
+BuildRequires:  python3-rpm-macros
+Requires:       coronet = %{version}-%{release}
+Requires:       python3-cffi
+
+%description -n python3-coronet
+Calls a replicated service and follows its log, blocking or with asyncio. Its
+host needs no running daemon and no configuration.
+
 %prep
 %setup -q -n coronet
 
@@ -61,6 +73,7 @@ cp -r LICENSE docs/*.md docs/img docs/reference %{buildroot}%{_datadir}/doc/coro
 install -Dm644 rpm/00-corosync.conf -t %{buildroot}%{units}/coronetd.service.d
 install -Dm644 rpm/logrotate %{buildroot}%{_sysconfdir}/logrotate.d/coronet-corosync
 install -m644 docs/man/corosync-*.8 %{buildroot}%{_mandir}/man8
+install -Dm644 python/coronet/*.py python/coronet/py.typed -t %{buildroot}%{python3_sitelib}/coronet
 cd %{buildroot}
 install -d .%{_sysconfdir}/corosync/uidgid.d
 install -Dm644 .%{_datadir}/coronet/ld.so.conf .%{_sysconfdir}/ld.so.conf.d/000-coronet-corosync.conf
@@ -125,3 +138,6 @@ fi
 %{_libdir}/coronet/*.so
 %{_libdir}/coronet/pkgconfig
 %{_mandir}/man3/*
+
+%files -n python3-coronet
+%{python3_sitelib}/coronet

@@ -9,7 +9,7 @@ import re
 import sys
 
 # First-level folders that hold code, and what is not ours to judge below any folder.
-CODE = ("apps", "controlplane", "dataplane", "ipc-shm", "perf", "rings", "tests")
+CODE = ("apps", "controlplane", "dataplane", "ipc-shm", "perf", "python", "rings", "tests")
 SKIP_DIRS = {".git", "out", "__pycache__", "bad", "data", "corpus"}
 
 COMMENT_OR_STRING = re.compile(

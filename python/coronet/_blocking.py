@@ -1,0 +1,212 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The client whose calls wait."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import select
+import threading
+import time
+import weakref
+from typing import Callable, Generator, Iterator, TypeVar
+
+from ._core import BaseClient, Call, Core
+from ._errors import Closed, Error, Timeout
+from ._handle import Handle, in_thread
+from ._values import OLDEST, Reply, Status, Write
+
+T = TypeVar("T")
+
+
+def _wait_readable(*fds: int, timeout: float | None = None) -> None:
+    poller = select.poll()
+    for fd in fds:
+        poller.register(fd, select.POLLIN)
+    poller.poll(None if timeout is None else timeout * 1000)
+
+
+class Deadline:
+    """One timeout for several waits."""
+
+    def __init__(self, timeout: float | None) -> None:
+        self._timeout, self._began = timeout, time.monotonic()
+
+    def left(self, handle: Handle, request: int = 0) -> float | None:
+        """The seconds until it passes; raises Timeout if it has."""
+        if self._timeout is None:
+            return None
+        if (left := self._began + self._timeout - time.monotonic()) > 0:
+            return left
+        error = Timeout("; ".join(filter(None, (
+            f"timed out after {self._timeout} s",
+            f"request {request} stays open" if request else "", handle.status().problem))))
+        error.request = request
+        raise error
+
+
+class Poller:
+    """The thread that keeps a session alive while the program does something else. Since only the
+    main thread gets KeyboardInterrupt, none can strike between a poll and its events' dispatch."""
+
+    def __init__(self, core: Core) -> None:
+        self._core = core
+        self.changed = threading.Condition()  # guards the core
+        self._stopped, stop = os.pipe()
+        self._stop = open(stop, "wb", buffering=0)
+        self._thread = threading.Thread(target=self._run, name="coronet", daemon=True)
+        self._thread.start()
+
+    def _run(self) -> None:
+        while not self._core.error:
+            with self.changed:
+                has_more = self._core.poll()
+                if has_more or self._core.error:
+                    self.changed.notify_all()
+            if not has_more and not self._core.error:
+                _wait_readable(self._core.handle.fd, self._stopped)
+
+    def close(self, keep_session: bool) -> None:
+        """Ends the thread, and disconnects."""
+        with self.changed:
+            if self._stop.closed:
+                return
+            disconnect = self._core.stop(keep_session)
+            self.changed.notify_all()
+            with self._stop:
+                self._stop.write(b"\0")
+        self._thread.join()
+        os.close(self._stopped)
+        disconnect()
+
+    def hang_up(self) -> None:
+        """For a client that nobody has closed. Its session expires, as after a crash."""
+        if self._core.handle.is_inherited:
+            return
+        if threading.current_thread() is self._thread:  # the garbage collector runs in any thread
+            in_thread(self.hang_up)
+            return
+        with contextlib.suppress(Error):
+            self.close(keep_session=True)
+
+
+class Request:
+    """A request that Client.submit() has sent. `number` is 1 for the session's first."""
+
+    def __init__(self, client: Client, call: Call) -> None:
+        self._client, self._call = client, call
+        self.number = call.number
+
+    def result(self, timeout: float | None = None) -> bytes:
+        """Waits for what call() would return. After a Timeout it may be asked again."""
+        return self._client._result(self._call, Deadline(timeout))
+
+
+class Client(BaseClient):
+    """A session with a replicated service. The constructor connects. Threads may share it."""
+
+    def _setup(self) -> None:
+        self._core = in_thread(self._connect).result()
+        self._poller = Poller(self._core)
+        weakref.finalize(self, self._poller.hang_up)
+
+    def __enter__(self) -> Client:
+        return self
+
+    def __exit__(self, kind: type[BaseException] | None, *_: object) -> None:
+        if kind is None:
+            self.close()
+            return
+        with contextlib.suppress(Error):  # it must not hide the program's exception
+            self._disconnect(keep_session=False)
+
+    @property
+    def _changed(self) -> threading.Condition:
+        if self._core.handle.is_inherited:
+            raise Closed("the client belongs to the parent process")
+        return self._poller.changed
+
+    def _wait(self, attempt: Callable[[], T | None], deadline: Deadline, request: int = 0) -> T:
+        with self._changed:
+            while (result := attempt()) is None:
+                self._changed.wait(deadline.left(self._core.handle, request))
+            return result
+
+    def _result(self, call: Call, deadline: Deadline) -> bytes:
+        return self._wait(lambda: self._core.result(call), deadline,
+                          0 if call.is_query else call.number)
+
+    @contextlib.contextmanager
+    def _sending(self, call: Call, data: bytes, deadline: Deadline) -> Iterator[Call]:
+        try:
+            self._wait(lambda: self._core.send(call, data), deadline)
+            yield call
+        except BaseException:
+            with self._changed:
+                self._core.abandon(call)
+            raise
+
+    def call(self, data: bytes, timeout: float | None = None) -> bytes:
+        """Has a request applied exactly once. Returns its first reply, or b"" if it has none.
+
+        A Timeout or Ctrl-C does not take the request back; its reply then goes to receive().
+        """
+        deadline = Deadline(timeout)
+        with self._sending(Call(), data, deadline) as call:
+            return self._result(call, deadline)
+
+    def submit(self, data: bytes, timeout: float | None = None) -> Request:
+        """Sends a request behind the earlier ones. Waits only while too many are open."""
+        with self._sending(Call(), data, Deadline(timeout)) as call:
+            return Request(self, call)
+
+    def send(self, data: bytes, timeout: float | None = None) -> int:
+        """As submit(), but all replies go to receive(). Returns the request's number."""
+        with self._sending(Call(is_abandoned=True), data, Deadline(timeout)) as call:
+            return call.number
+
+    def query(self, data: bytes = b"", timeout: float | None = None) -> bytes:
+        """The service's answer, without a write. It is never stale."""
+        deadline = Deadline(timeout)
+        with self._sending(Call(is_query=True), data, deadline) as call:
+            return self._result(call, deadline)
+
+    def receive(self, timeout: float | None = None) -> Reply:
+        """The next reply that is not the result of a request."""
+        return self._wait(self._core.receive, Deadline(timeout))
+
+    def replies(self) -> Iterator[Reply]:
+        """What receive() gives, until the client is closed."""
+        with contextlib.suppress(Closed):
+            while True:
+                yield self.receive()
+
+    def follow(self, start: int = OLDEST,
+               timeout: float | None = None) -> Generator[Write, None, None]:
+        """The log's writes from an index on, live. `timeout` limits the wait for each."""
+        handle = in_thread(lambda: self._connect_follower(start)).result()
+        try:
+            while True:
+                deadline = Deadline(timeout)
+                while not (writes := handle.poll_log()):
+                    _wait_readable(handle.fd, timeout=deadline.left(handle))
+                yield from writes
+        finally:
+            handle.disconnect(keep_session=True)
+
+    def status(self) -> Status:
+        """Where the client stands, until it is closed."""
+        with self._changed:
+            return self._core.status()
+
+    def close(self, *, keep_session: bool = False) -> None:
+        """Waits for what is open, and ends the session, unless it is kept for `resume`."""
+        try:
+            with self._changed:
+                self._changed.wait_for(self._core.is_idle, self._settings.connect_timeout)
+        finally:
+            self._disconnect(keep_session)
+
+    def _disconnect(self, keep_session: bool) -> None:
+        if not self._core.handle.is_inherited:
+            in_thread(lambda: self._poller.close(keep_session)).result()

@@ -1,0 +1,184 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""What both kinds of client share: the settings, and which reply goes to whom."""
+
+from __future__ import annotations
+
+import copy
+import heapq
+import os
+from abc import ABC, abstractmethod
+from dataclasses import dataclass, replace
+from typing import Callable, Iterable
+
+from ._errors import Closed, Error, Overflow, QueryRefused
+from ._handle import Done, Handle, Settings
+from ._values import Reply, Status
+
+REPLY_OVERHEAD = 256  # what a Reply takes besides its data [bytes]
+
+
+class BaseClient(ABC):
+    """The constructor of Client and AsyncClient."""
+
+    def __init__(self, addresses: str | Iterable[str], *,
+                 key_file: str | os.PathLike[str] | None = None, cleartext: bool = False,
+                 name: str | None = None, resume: bool = False, read_only: bool = False,
+                 session_timeout: float = 10, failover: float = 0.5, connect_timeout: float = 5,
+                 max_unread: int = 64 << 20) -> None:
+        """Times are in seconds.
+
+        addresses: "HOST:PORT" of the replicas, as a list or separated by commas
+        key_file: a copy of the replicas' key; or `cleartext`, if they set that
+        name: of the session, so that a later client can take it over with `resume`
+        read_only: no session; the client only queries and follows
+        session_timeout: the session expires after so much silence
+        failover: a replica that does not answer for so long is left
+        connect_timeout: the longest wait for a replica when connecting and closing
+        max_unread: the most bytes of replies that may wait for receive()
+        """
+        self._settings = Settings(
+            addresses if isinstance(addresses, str) else ",".join(addresses),
+            None if key_file is None else os.fspath(key_file), name, cleartext, read_only, resume,
+            session_timeout, failover, connect_timeout)
+        self._max_unread = max_unread
+        self._setup()
+
+    @abstractmethod
+    def _setup(self) -> None:
+        """The rest of the constructor."""
+
+    def _connect(self) -> Core:
+        return Core(Handle(self._settings), self._max_unread)
+
+    def _connect_follower(self, start: int) -> Handle:
+        """A follower has a connection of its own, which is polled only at its consumer's pace."""
+        handle = Handle(replace(self._settings, read_only=True, name=None, resume=False))
+        handle.follow(start)
+        return handle
+
+
+@dataclass
+class Call:
+    """A request or a query."""
+
+    wake: Callable[[], None] | None = None  # called when it is done, or the client ends
+    is_query: bool = False
+    number: int = 0  # 0 until it is sent
+    reply: Reply | None = None  # the first
+    done: Done | None = None
+    is_abandoned: bool = False
+
+
+class Core:
+    """A session. A method that returns None is to be tried again after the next poll()."""
+
+    def __init__(self, handle: Handle, max_unread: int) -> None:
+        self.handle = handle
+        self.error: Error | None = None  # final
+        self._is_reported = False  # the program has seen `error`
+        self._open: dict[tuple[bool, int], Call] = {}
+        self._unread: list[Reply] = []  # a heap, since abandon() adds older ones
+        self._room = max_unread
+
+    def _check(self) -> None:
+        if self.error:
+            self._is_reported = True
+            raise copy.copy(self.error)
+
+    def send(self, call: Call, data: bytes) -> int | None:
+        """Opens a call, and returns its number."""
+        self._check()
+        number = self.handle.send(data, call.is_query)
+        if number:
+            call.number = number
+            self._open[call.is_query, number] = call
+        return number
+
+    def result(self, call: Call) -> bytes | None:
+        """A request's first reply, or a query's answer."""
+        if not call.done:
+            self._check()
+            return None
+        if call.done.refusal:
+            raise QueryRefused(call.done.refusal)
+        return call.reply.data if call.reply else call.done.answer
+
+    def abandon(self, call: Call) -> None:
+        """Nobody will ask for the call's result, so its reply goes to receive()."""
+        call.is_abandoned = True
+        if call.reply:
+            self._queue(call.reply)
+            call.reply = None
+
+    def receive(self) -> Reply | None:
+        """The oldest reply that is no call's result. Those come before a final error."""
+        if not self._unread:
+            self._check()
+            return None
+        self._room += len(self._unread[0].data) + REPLY_OVERHEAD
+        return heapq.heappop(self._unread)
+
+    def status(self) -> Status:
+        """Fails after stop(), since another thread may be freeing the handle."""
+        if isinstance(self.error, Closed):
+            self._check()
+        return self.handle.status()
+
+    def is_idle(self) -> bool:
+        """Whether no call is open."""
+        return not self._open
+
+    def _queue(self, reply: Reply) -> None:
+        self._room -= len(reply.data) + REPLY_OVERHEAD
+        heapq.heappush(self._unread, reply)
+
+    def _dispatch(self, event: Reply | Done) -> None:
+        if isinstance(event, Reply):
+            call = self._open.get((False, event.request))
+            if call and not call.reply and not call.is_abandoned:
+                call.reply = event
+            else:
+                self._queue(event)
+        elif call := self._open.pop((event.is_query, event.number), None):
+            call.done = event
+            if call.wake:
+                call.wake()
+
+    def poll(self) -> bool:
+        """Handles one batch of events. Returns whether to call it again before waiting."""
+        if self.error:
+            return False
+        try:
+            events = self.handle.poll()
+        except Error as error:
+            self._end(error)
+            return False
+        for event in events:
+            self._dispatch(event)
+        if self._room < 0:
+            self._end(Overflow(f"{len(self._unread)} replies are unread: call receive() more "
+                               "often, or raise max_unread"))
+        return bool(events)
+
+    def _end(self, error: Error) -> None:
+        self.error = error
+        for call in self._open.values():
+            self.abandon(call)
+            if call.wake:
+                call.wake()
+        self._open.clear()
+
+    def stop(self, keep_session: bool) -> Callable[[], None]:
+        """Ends polling and all waits. Returns the function that disconnects, which waits, and
+        raises an error that the program has not seen yet."""
+        earlier, is_reported = self.error, self._is_reported
+
+        def disconnect() -> None:
+            if isinstance(earlier, Closed):
+                return
+            failure = self.handle.disconnect(keep_session)
+            if (error := earlier or failure) and not is_reported:
+                raise error
+
+        self._end(Closed("the client is closed"))
+        return disconnect

@@ -1,0 +1,194 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""A coronet_client_t with Python's values and exceptions. No pointer leaves this module."""
+
+from __future__ import annotations
+
+import os
+import threading
+from concurrent.futures import Future
+from dataclasses import dataclass
+from typing import Any, Callable, NamedTuple, TypeVar
+
+from . import _errors as errors
+from ._library import ffi, load
+from ._values import Cause, Kind, Reply, Status, Write
+
+T = TypeVar("T")
+
+BATCH = 256
+ERRORS: dict[str, type[errors.Error]] = {
+    "CS_ERR_ACCESS": errors.AccessDenied,
+    "CS_ERR_EXIST": errors.SessionInUse,
+    "CS_ERR_FAILED_OPERATION": errors.HistoryChanged,
+    "CS_ERR_INVALID_PARAM": errors.InvalidArgument,
+    "CS_ERR_MESSAGE_ERROR": errors.ProtocolError,
+    "CS_ERR_NAME_NOT_FOUND": errors.Unavailable,
+    "CS_ERR_NO_SECTIONS": errors.Trimmed,
+    "CS_ERR_NOT_EXIST": errors.SessionEnded,
+    "CS_ERR_SECURITY": errors.AccessDenied,
+    "CS_ERR_TIMEOUT": errors.Unavailable,
+    "CS_ERR_VERSION": errors.ProtocolError,
+}
+
+
+@dataclass(frozen=True)
+class Settings:
+    """struct coronet_client_config, with times in seconds."""
+
+    addresses: str
+    key_file: str | None
+    name: str | None
+    cleartext: bool
+    read_only: bool
+    resume: bool
+    session_timeout: float
+    failover: float
+    connect_timeout: float
+
+
+class Done(NamedTuple):
+    """The end of a request or a query."""
+
+    is_query: bool
+    number: int
+    answer: bytes = b""
+    refusal: str = ""
+
+
+def in_thread(function: Callable[[], T]) -> Future[T]:
+    """Runs a call of the library that waits, so that it holds up neither Ctrl-C nor a loop."""
+    def run() -> None:
+        try:
+            future.set_result(function())
+        except Exception as error:
+            future.set_exception(error)
+
+    future: Future[T] = Future()
+    future.set_running_or_notify_cancel()
+    threading.Thread(target=run, name="coronet", daemon=True).start()
+    return future
+
+
+def _error(code: int, sentence: str) -> errors.Error:
+    name = ffi.string(ffi.cast("cs_error_t", code))
+    return ERRORS.get(name, errors.Error)(f"{sentence} ({name})".lstrip())
+
+
+def _bytes(holder: Any) -> bytes:
+    return bytes(ffi.buffer(holder.data, holder.len))
+
+
+def _config(settings: Settings) -> dict[str, Any]:
+    """The members of the C struct. The result owns their strings."""
+    members = {"size": ffi.sizeof("struct coronet_client_config")}
+    for key, value in vars(settings).items():
+        if key in ("session_timeout", "failover", "connect_timeout"):
+            if not 1 <= value * 1000 < 2**32:
+                raise errors.InvalidArgument(f"{key} of {value} s is out of range")
+            members[f"{key}_ms"] = round(value * 1000)
+        elif isinstance(value, str):
+            if "\0" in value:
+                raise errors.InvalidArgument(f"{key} contains a null character")
+            members[key] = ffi.new("char[]", os.fsencode(value))
+        elif value is not None:
+            members[key] = value
+    return members
+
+
+class Handle:
+    """For one thread at a time. Only connecting and disconnect() wait."""
+
+    def __init__(self, settings: Settings) -> None:
+        self._lib = lib = load()
+        self._pid = pid = os.getpid()
+        self._events = ffi.new("struct coronet_client_event[]", BATCH)
+        members = _config(settings)
+        client, why, fd = ffi.new("coronet_client_t *"), ffi.new("char[1024]"), ffi.new("int *")
+        code = lib.coronet_connect(
+            ffi.new("struct coronet_client_config *", members), client, why, len(why))
+        if code != lib.CS_OK:
+            raise _error(code, os.fsdecode(ffi.string(why)))
+
+        def hang_up(pointer: Any) -> None:
+            if os.getpid() == pid:
+                lib.coronet_disconnect(pointer, True)
+
+        self._pointer = ffi.gc(client[0], hang_up)
+        self._check(lib.coronet_client_fd(self._client, fd))
+        self.fd: int = fd[0]
+
+    @property
+    def is_inherited(self) -> bool:
+        """Whether this process is a child of the one that has connected."""
+        return os.getpid() != self._pid
+
+    @property
+    def _client(self) -> Any:
+        if self._pointer is None or self.is_inherited:
+            raise errors.Closed("the client is closed, or belongs to the parent process")
+        return self._pointer
+
+    def _check(self, code: int) -> None:
+        if code != self._lib.CS_OK:
+            raise _error(code, self.status().problem)
+
+    def status(self) -> Status:
+        """Works also after a final error."""
+        info = ffi.new("struct coronet_client_info *")
+        self._lib.coronet_client_status(self._client, info)
+        return Status(info.session, info.submitted, info.done, info.connections, info.replica,
+                      os.fsdecode(ffi.string(self._lib.coronet_client_explain(self._client))))
+
+    def send(self, data: bytes, is_query: bool) -> int | None:
+        """Returns the number of the request or query; None while too many are open."""
+        lib, number, buffer = self._lib, ffi.new("uint64_t *"), ffi.from_buffer(memoryview(data))
+        function = lib.coronet_query if is_query else lib.coronet_submit
+        code = function(self._client, buffer, len(buffer), number)
+        if code == lib.CS_ERR_TRY_AGAIN:
+            return None
+        if code == lib.CS_ERR_TOO_BIG:
+            raise errors.InvalidArgument(
+                f"the message has {len(buffer)} bytes; the limit is {lib.CORONET_REQUEST_MAX}")
+        if code == lib.CS_ERR_BAD_OPERATION:
+            raise errors.AccessDenied("a client with read_only cannot submit requests")
+        self._check(code)
+        return int(number[0])
+
+    def follow(self, start: int) -> None:
+        """Has poll_log() give the writes from this index on."""
+        self._check(self._lib.coronet_follow(self._client, start))
+
+    def _poll(self) -> Any:
+        n = ffi.new("size_t *")
+        self._check(self._lib.coronet_client_poll(self._client, 0, self._events, BATCH, n))
+        return self._events[0:n[0]]
+
+    def poll_log(self) -> list[Write]:
+        """The next writes, for a handle that only follows. If there are none, wait for `fd`."""
+        return [Write(w.index, Kind(w.kind), _bytes(w), w.time_ns, w.session, w.request, w.tag,
+                      Cause(w.cause) if w.cause else None)
+                for w in (event.write for event in self._poll())]
+
+    def poll(self) -> list[Reply | Done]:
+        """The next events, for a handle that does not follow. If there are none, wait for `fd`."""
+        return [self._convert(event) for event in self._poll()]
+
+    def _convert(self, event: Any) -> Reply | Done:
+        if event.type == self._lib.CORONET_CLIENT_REPLY:
+            return Reply(event.serial, _bytes(event), event.number, event.index)
+        if event.type == self._lib.CORONET_CLIENT_DONE:
+            return Done(False, event.number)
+        if event.result == self._lib.CS_OK:
+            return Done(True, event.number, _bytes(event))
+        if event.result == self._lib.CS_ERR_NOT_SUPPORTED:
+            return Done(True, event.number, refusal="the service has no query()")
+        return Done(True, event.number, refusal="the service's query() has refused")
+
+    def disconnect(self, keep_session: bool) -> errors.Error | None:
+        """Frees the handle in any case. Returns what went wrong."""
+        client, self._pointer = self._client, None
+        ffi.gc(client, None)
+        code = self._lib.coronet_disconnect(client, keep_session)
+        if code == self._lib.CS_OK:
+            return None
+        return _error(code, "no replica has confirmed the end of the session")

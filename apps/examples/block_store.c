@@ -65,14 +65,6 @@ static void apply(void *context, const struct coronet_write *write)
 	}
 }
 
-static void done(void *context, uint64_t number, cs_error_t result)
-{
-	(void)context;
-	if (console_done(number, result)) {
-		printf("%s %" PRIu64 "\n", result == CS_OK ? "done" : "unknown", number);
-	}
-}
-
 static bool snapshot_begin(void *context)
 {
 	(void)context;
@@ -200,21 +192,16 @@ int main(int argc, char **argv)
 {
 	static const struct console_service service = {.command = command, .make_up = make_up};
 	struct coronet_replica_config config = {.size = sizeof config,
-		.rejoin = true,
 		.apply = apply,
-		.done = done,
 		.snapshot_begin = snapshot_begin,
 		.snapshot_read = snapshot_read,
 		.snapshot_end = snapshot_end,
 		.restore_begin = restore_begin,
 		.restore_chunk = restore_chunk,
 		.digest = digest};
-	uint64_t replicas;
 	uint64_t mebibytes;
-	cs_error_t rc;
 
-	if (argc < 3 || !console_options(argv + 3, &config) ||
-		!console_parse(argv[1], "", &replicas, 1, CORONET_REPLICAS_MAX) || replicas == 0 ||
+	if (argc < 3 || !console_options(argv[1], argv + 3, &config) ||
 		!console_parse(argv[2], "", &mebibytes, 1, 1u << 20) || mebibytes < 5) {
 		(void)fputs(
 			"usage: block_store REPLICAS MEBIBYTES [OPTION...]\n"
@@ -222,17 +209,8 @@ int main(int argc, char **argv)
 			stderr);
 		return 2;
 	}
-	config.replicas = (uint32_t)replicas;
 	n_blocks = mebibytes * 256;
 	blocks = console_must(calloc(n_blocks, sizeof(struct block *)));
 	frozen = console_must(calloc(n_blocks, sizeof(struct block *)));
-
-	rc = coronet_join("block_store", &group);
-	if (rc == CS_OK) {
-		rc = coronet_replicate(group, &config);
-	}
-	while (rc == CS_OK && console_serve(group, &service)) {
-		rc = coronet_replica_poll(group, 2, NULL);
-	}
-	return console_end("block_store", group, rc);
+	return console_run("block_store", &group, &config, &service);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The examples' commands and load generator. Nothing here is needed for replication. */
+/* The examples' commands and load generator. Only console_run() is needed for replication. */
 #include "console.h"
 
 #include <inttypes.h>
@@ -12,6 +12,12 @@
 
 #define IN_FLIGHT  64u
 #define LATENCY_US 100000u /* longer latencies count as this */
+/** Far more writes than are ever applied and not done: 512 KiB, at 40 bytes each. */
+#define RESULTS 65536u
+
+static struct {
+	uint64_t number, id, quantity;
+} results[RESULTS];
 
 static struct {
 	char text[4096];
@@ -137,11 +143,25 @@ static bool read_commands(coronet_group_t group, const struct console_service *s
 	return n > 0;
 }
 
-bool console_options(char **argv, struct coronet_replica_config *config)
+bool console_options(const char *replicas, char **argv, struct coronet_replica_config *config)
 {
+	uint64_t n;
+
+	if (!console_parse(replicas, "", &n, 1, CORONET_REPLICAS_MAX) || n == 0) {
+		return false;
+	}
+	config->replicas = (uint32_t)n;
 	for (; *argv != NULL; argv++) {
+		bool may_serve = config->query != NULL && argv[1] != NULL;
+
 		if (strcmp(*argv, "--dir") == 0 && argv[1] != NULL) {
 			config->directory = *++argv;
+		} else if (strcmp(*argv, "--listen") == 0 && may_serve) {
+			config->listen = *++argv;
+		} else if (strcmp(*argv, "--key") == 0 && may_serve) {
+			config->key_file = *++argv;
+		} else if (strcmp(*argv, "--read-key") == 0 && may_serve) {
+			config->read_key_file = *++argv;
 		} else if (strcmp(*argv, "--no-sync") == 0) {
 			config->no_sync = true;
 		} else if (strcmp(*argv, "--bootstrap") == 0) {
@@ -203,6 +223,56 @@ bool console_done(uint64_t number, cs_error_t result)
 		meter.last_us = now;
 	}
 	return false;
+}
+
+void console_result(uint64_t number, uint64_t id, uint64_t quantity)
+{
+	if (number != 0) {
+		results[number % RESULTS].number = number;
+		results[number % RESULTS].id = id;
+		results[number % RESULTS].quantity = quantity;
+	}
+}
+
+static void done(void *context, uint64_t number, cs_error_t result)
+{
+	(void)context;
+	if (!console_done(number, result)) {
+		return;
+	}
+	printf("%s %" PRIu64, result == CS_OK ? "done" : "unknown", number);
+	if (result == CS_OK && results[number % RESULTS].number == number) {
+		printf(" id=%" PRIu64 " quantity=%" PRIu64, results[number % RESULTS].id,
+			results[number % RESULTS].quantity);
+	}
+	putchar('\n');
+}
+
+int console_run(const char *name, coronet_group_t *group, struct coronet_replica_config *config,
+	const struct console_service *service)
+{
+	cs_error_t rc = coronet_join(name, group);
+
+	config->rejoin = true;
+	config->done = done;
+	if (rc == CS_OK) {
+		rc = coronet_replicate(*group, config);
+	}
+	while (rc == CS_OK && console_serve(*group, service)) {
+		rc = coronet_replica_poll(*group, 2, NULL);
+	}
+	return console_end(name, *group, rc);
+}
+
+const char *console_line(const void *data, size_t len)
+{
+	static char line[80];
+
+	if (len == 0 || len >= sizeof line || memchr(data, '\0', len) != NULL) {
+		return "";
+	}
+	line[len] = '\0';
+	return memcpy(line, data, len);
 }
 
 bool console_parse(const char *line, const char *word, uint64_t *numbers, int n, uint64_t max)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The front end of order_book.c and block_store.c, where a real service has its network protocol.
- * It reads commands from standard input, and answers each with one line. Besides the service's:
+ * The options, the main loop and the console of order_book.c and block_store.c. The console
+ * reads commands from standard input, and answers each with one line. Besides the service's:
  *
  *     status      where the replica stands
  *     why         why it is not ready
@@ -27,9 +27,14 @@ struct console_service {
 	"  --dir DIR    keep a log and snapshots there; without it, the state is in memory only\n" \
 	"  --no-sync    with --dir: acknowledge without waiting for the disk\n"                    \
 	"  --bootstrap  without --dir: start a new group with a majority of the replicas\n"
+/** Those of a service that has query(). */
+#define CONSOLE_ALL_OPTIONS                                     \
+	CONSOLE_OPTIONS                                         \
+	"  --listen [HOST]:PORT --key FILE [--read-key FILE]\n" \
+	"               with --dir: serve clients; `coronet replica keygen` makes a key\n"
 
-/** Puts the options from argv[0] on into the settings. Returns false if one is unknown. */
-bool console_options(char **argv, struct coronet_replica_config *config);
+/** Puts REPLICAS and the options from argv[0] on into the settings. False if one is bad. */
+bool console_options(const char *replicas, char **argv, struct coronet_replica_config *config);
 
 /** Tells why the program ends, unless rc is CS_OK, and leaves. Returns the exit status. */
 int console_end(const char *program, coronet_group_t group, cs_error_t rc);
@@ -39,6 +44,16 @@ bool console_serve(coronet_group_t group, const struct console_service *service)
 
 /** Takes a write's outcome. Returns true if it was a command's, whose user should be told. */
 bool console_done(uint64_t number, cs_error_t result);
+
+/** Joins, and runs a replica with the three calls above. Returns the exit status. */
+int console_run(const char *name, coronet_group_t *group, struct coronet_replica_config *config,
+	const struct console_service *service);
+
+/** Within apply(): what to print when the write is done, if it is a command's. */
+void console_result(uint64_t number, uint64_t id, uint64_t quantity);
+
+/** A message as a string, valid until the next call. Empty if it cannot be a command. */
+const char *console_line(const void *data, size_t len);
 
 /** Reads `word` and then exactly n numbers, up to `max` each, from a line. */
 bool console_parse(const char *line, const char *word, uint64_t *numbers, int n, uint64_t max);

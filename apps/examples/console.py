@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Drives a running order_book or block_store through the commands of console.h."""
+"""Drives a running order_book or block_store through the commands of console.h, or a gateway."""
 
+import contextlib
 import queue
 import subprocess
 import threading
@@ -42,18 +43,24 @@ class Console:
                 self._answers.put(line.strip())
         self._answers.put(None)
 
+    def send(self, command: str) -> None:
+        """Does not wait. next_line() notices if the process has ended."""
+        with contextlib.suppress(BrokenPipeError):
+            print(command, file=self.process.stdin, flush=True)
+
+    def next_line(self, what: str) -> str:
+        """The next answer. `what` is for the error message."""
+        with contextlib.suppress(queue.Empty):
+            if (answer := self._answers.get(timeout=ANSWER_SECONDS)) is not None:
+                return answer
+        self._answers.put(None)
+        raise ConsoleError(f"{self.name} does not answer {what!r}")
+
     def ask(self, command: str) -> str:
         """The answer to a command. Any thread may ask."""
         with self._lock:
-            try:
-                print(command, file=self.process.stdin, flush=True)
-                answer = self._answers.get(timeout=ANSWER_SECONDS)
-            except (BrokenPipeError, queue.Empty):
-                answer = None
-            if answer is None:
-                self._answers.put(None)
-                raise ConsoleError(f"{self.name} does not answer {command!r}")
-            return answer
+            self.send(command)
+            return self.next_line(command)
 
     def status(self) -> dict[str, str]:
         """The fields of the command status."""
@@ -77,6 +84,13 @@ class Console:
         """Waits until it is ready among so many replicas, all of which have the state."""
         return self.wait(f"ready among {replicas}", lambda s: (
             s["state"] == "ready" and s["replicas"] == s["current"] == str(replicas)))
+
+    def close(self) -> None:
+        """Ends its input, and waits for its end."""
+        assert self.process.stdin
+        self.process.stdin.close()
+        if self.process.wait(ANSWER_SECONDS) != 0:
+            raise ConsoleError(f"{self.name} ends with {self.process.returncode}")
 
     def kill(self) -> None:
         """SIGKILL. Afterwards `outcomes` is complete."""

@@ -1,244 +1,281 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A replicated limit order book with price-time matching. Any replica takes orders, all match them
- * in the same order, and a trader hears of an order only when no crash can undo it.
+ * A replicated limit order book with price-time matching. Gateways such as gateway.py call any
+ * replica, and a trader hears of an order only when no crash can undo it.
  *
  *     cc order_book.c console.c -o order_book $(pkg-config --cflags --libs libcoronet)
- *     order_book REPLICAS --dir DIR      on each of REPLICAS nodes
+ *     order_book REPLICAS --dir DIR --listen :7100 --key FILE      on each of REPLICAS nodes
  *
- * Commands, besides those of console.h:
+ * Requests: buy|sell PRICE QUANTITY [LIFETIME_MS], cancel PRICE ID
+ * Replies:  accepted|filled|cancelled|expired ID QUANTITY@PRICE, rejected: WHY
+ * Query:    book [LOWEST HIGHEST]
  *
- *     buy PRICE QUANTITY, sell PRICE QUANTITY, cancel PRICE ID, book
- *
- * Orders travel in host byte order, so all nodes must have the same.
+ * A session's orders end with it. The console (console.h) takes the same lines, without lifetimes.
+ * Its orders and the snapshots are in host byte order, so all nodes must have the same.
  */
 #include "console.h"
-
-#include <coronet/coronet.h>
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/queue.h>
 
 #define PRICES 10000u /* a price is 1 to PRICES - 1 ticks */
-/** Far more orders than are ever applied and not done: 512 KiB, at 40 bytes each. */
-#define RESULTS 65536u
 
-enum side { BUY, SELL, CANCEL };
+enum side { BUY, SELL, CANCEL, OWNER };
+static const char *const verbs[] = {[BUY] = "buy", [SELL] = "sell", [CANCEL] = "cancel"};
 
 struct order {
 	uint64_t id; /**< the index of the write that placed it; in a CANCEL, the order meant */
 	uint64_t quantity;
-	uint32_t price;
-	uint32_t side;
+	uint32_t price, side;
 };
 
 struct resting {
 	struct order order;
-	STAILQ_ENTRY(resting) link;
+	uint64_t session; /**< 0 for the console */
 };
 
-/** The orders at one price, oldest first. */
-STAILQ_HEAD(level, resting);
-
-/** The replicated state. Buyers and sellers never rest at the same price, so they share levels. */
+/** The replicated state. One sorted array is enough for some thousands of orders. */
 static struct {
-	struct level levels[PRICES];
-	uint32_t best[2]; /**< by side; no order has a better price */
-	size_t n_orders;
+	struct resting *at; /**< [n] by price and then by id, so all buyers come first */
+	size_t n, n_buyers;
 	uint64_t volume; /**< traded so far */
 } book;
 
 static coronet_group_t group;
-/** By write number: what apply() did with our orders, until done() lets us tell. */
-static struct {
-	uint64_t id, quantity;
-} results[RESULTS];
 
 /* Matching. */
+
+/** Where an order is in the book, or belongs. */
+static size_t position(uint64_t price, uint64_t id)
+{
+	size_t low = 0;
+
+	for (size_t high = book.n; low < high;) {
+		size_t middle = (low + high) / 2;
+		const struct order *o = &book.at[middle].order;
+		bool is_before = o->price < price || (o->price == price && o->id < id);
+
+		low = is_before ? middle + 1 : low;
+		high = is_before ? high : middle;
+	}
+	return low;
+}
+
+static void rest(struct resting r)
+{
+	size_t i = position(r.order.price, r.order.id);
+
+	book.at = console_must(realloc(book.at, ((book.n | 1023) + 1) * sizeof r));
+	memmove(&book.at[i + 1], &book.at[i], (book.n++ - i) * sizeof r);
+	book.at[i] = r;
+	book.n_buyers += r.order.side == BUY;
+}
+
+static void report(const struct resting *r, const char *event, uint64_t quantity, uint32_t price)
+{
+	char text[80];
+
+	if (r->session != 0) {
+		(void)snprintf(text, sizeof text, "%s %" PRIu64 " %" PRIu64 "@%" PRIu32, event,
+			r->order.id, quantity, price);
+		(void)coronet_replica_reply(group, r->session, text, strlen(text));
+	}
+}
+
+/** Takes up to `most` off a resting order, and tells its owner. Returns how much it took. */
+static uint64_t take(size_t i, uint64_t most, const char *event)
+{
+	struct resting *r = &book.at[i];
+	uint64_t taken = most < r->order.quantity ? most : r->order.quantity;
+
+	report(r, event, taken, r->order.price);
+	r->order.quantity -= taken;
+	if (r->order.quantity == 0) {
+		book.n_buyers -= r->order.side == BUY;
+		memmove(r, r + 1, (--book.n - i) * sizeof *r);
+	}
+	return taken;
+}
+
+/** Trades against the other side, best price first, and rests what is left. Returns the fill. */
+static uint64_t match(struct resting r)
+{
+	bool buys = r.order.side == BUY;
+	uint64_t wanted = r.order.quantity;
+
+	report(&r, "accepted", wanted, r.order.price);
+	while (r.order.quantity != 0 && book.n_buyers != (buys ? book.n : 0)) {
+		uint32_t best = book.at[buys ? book.n_buyers : book.n_buyers - 1].order.price;
+
+		if (buys ? best > r.order.price : best < r.order.price) {
+			break;
+		}
+		uint64_t traded = take(position(best, 0), r.order.quantity, "filled");
+		report(&r, "filled", traded, best);
+		r.order.quantity -= traded;
+		book.volume += traded;
+	}
+	if (r.order.quantity != 0) {
+		rest(r);
+	}
+	return wanted - r.order.quantity;
+}
+
+/** Returns the quantity that was still open. Session 0 may withdraw anybody's order. */
+static uint64_t withdraw(uint64_t price, uint64_t id, uint64_t session, const char *event)
+{
+	size_t i = position(price, id);
+	bool found = i < position(price, id + 1) && (session == 0 || book.at[i].session == session);
+
+	return found ? take(i, UINT64_MAX, event) : 0;
+}
+
+/* The service. */
 
 static bool is_valid(const struct order *o)
 {
 	return o->price != 0 && o->price < PRICES && o->side <= CANCEL;
 }
 
-static bool is_better(uint32_t side, uint32_t price, uint32_t than)
+static bool parse(const char *line, struct order *o, uint64_t *lifetime_ms)
 {
-	return side == BUY ? price > than : price < than;
-}
-
-static void rest(const struct order *o)
-{
-	struct resting *r = console_must(malloc(sizeof *r));
-
-	r->order = *o;
-	STAILQ_INSERT_TAIL(&book.levels[o->price], r, link);
-	book.n_orders++;
-	if (is_better(o->side, o->price, book.best[o->side])) {
-		book.best[o->side] = o->price;
-	}
-}
-
-static void take_out(struct level *level, struct resting *r)
-{
-	STAILQ_REMOVE(level, r, resting, link);
-	book.n_orders--;
-	free(r);
-}
-
-/** Trades against the other side, best price first, and rests what is left. Returns the fill. */
-static uint64_t match(struct order o)
-{
-	uint32_t other = o.side == BUY ? SELL : BUY;
-	uint64_t wanted = o.quantity;
-
-	while (o.quantity != 0 && !is_better(other, o.price, book.best[other])) {
-		struct level *level = &book.levels[book.best[other]];
-		struct resting *r = STAILQ_FIRST(level);
-
-		if (r == NULL || r->order.side != other) {
-			book.best[other] =
-				other == SELL ? book.best[other] + 1 : book.best[other] - 1;
-			continue;
-		}
-		uint64_t traded = o.quantity < r->order.quantity ? o.quantity : r->order.quantity;
-		o.quantity -= traded;
-		r->order.quantity -= traded;
-		book.volume += traded;
-		if (r->order.quantity == 0) {
-			take_out(level, r);
+	for (uint32_t side = BUY; side <= CANCEL; side++) {
+		uint64_t arg[3] = {0};
+		if (console_parse(line, verbs[side], arg, 2, INT64_MAX) ||
+			(side != CANCEL && console_parse(line, verbs[side], arg, 3, UINT32_MAX))) {
+			*o = (struct order){arg[1], arg[1], (uint32_t)arg[0], side};
+			*lifetime_ms = arg[2];
+			return arg[0] != 0 && arg[0] < PRICES;
 		}
 	}
-	if (o.quantity != 0) {
-		rest(&o);
-	}
-	return wanted - o.quantity;
+	return false;
 }
 
-/** Returns the quantity that was still open. */
-static uint64_t cancel(const struct order *o)
+/** Returns the reply that rejects the request, or NULL. A timer's tag is its order's position. */
+static const char *serve(const struct coronet_write *write)
 {
-	struct resting *r;
+	struct order o;
+	uint64_t ms;
 
-	STAILQ_FOREACH (r, &book.levels[o->price], link) {
-		if (r->order.id == o->id) {
-			uint64_t open = r->order.quantity;
-			take_out(&book.levels[o->price], r);
-			return open;
-		}
+	if (!parse(console_line(write->data, write->len), &o, &ms)) {
+		return "rejected: no such request, or a bad argument";
 	}
-	return 0;
+	if (o.side == CANCEL) {
+		uint64_t open = withdraw(o.price, o.id, write->session, "cancelled");
+		return open != 0 ? NULL : "rejected: you have no such order";
+	}
+	o.id = write->index;
+	uint64_t end_ns = write->time_ns + ms * 1000000;
+	if (ms != 0 && coronet_replica_wake_at(group, end_ns, o.id * PRICES + o.price) != CS_OK) {
+		return "rejected: too many orders have a lifetime";
+	}
+	(void)match((struct resting){o, write->session});
+	return NULL;
 }
-
-/* Replication. */
 
 static void apply(void *context, const struct coronet_write *write)
 {
-	struct order o;
-	uint64_t quantity;
-
 	(void)context;
-	if (write->len != sizeof o || !is_valid(write->data)) {
-		return; /* every replica skips it alike */
-	}
-	memcpy(&o, write->data, sizeof o);
-	o.id = o.side == CANCEL ? o.id : write->index;
-	quantity = o.side == CANCEL ? cancel(&o) : match(o);
-	if (write->number != 0) {
-		results[write->number % RESULTS].id = o.id;
-		results[write->number % RESULTS].quantity = quantity;
+	if (write->kind == CORONET_WRITE_REQUEST) {
+		const char *text = serve(write);
+		if (text != NULL) {
+			(void)coronet_replica_reply(group, write->session, text, strlen(text));
+		}
+	} else if (write->kind == CORONET_WRITE_TIMER) {
+		(void)withdraw(write->tag % PRICES, write->tag / PRICES, 0, "expired");
+	} else if (write->kind == CORONET_WRITE_SESSION_END) {
+		for (size_t i = book.n; i-- > 0;) {
+			if (book.at[i].session == write->session) {
+				(void)take(i, UINT64_MAX, "cancelled");
+			}
+		}
+	} else if (write->len == sizeof(struct order) && is_valid(write->data)) {
+		struct order o = *(const struct order *)write->data;
+		o.id = o.side == CANCEL ? o.id : write->index;
+		console_result(write->number, o.id,
+			o.side == CANCEL ? withdraw(o.price, o.id, 0, "cancelled")
+					 : match((struct resting){o, 0}));
 	}
 }
 
-static void done(void *context, uint64_t number, cs_error_t result)
+/** Returns false if the line is no query. */
+static bool print_book(const char *line, FILE *out)
 {
-	(void)context;
-	if (!console_done(number, result)) {
-		return;
+	uint64_t range[2] = {0, PRICES};
+
+	if (strcmp(line, "book") != 0 && !console_parse(line, "book", range, 2, PRICES)) {
+		return false;
 	}
-	if (result == CS_OK) {
-		printf("done %" PRIu64 " id=%" PRIu64 " quantity=%" PRIu64 "\n", number,
-			results[number % RESULTS].id, results[number % RESULTS].quantity);
-	} else {
-		printf("unknown %" PRIu64 "\n", number);
+	(void)fprintf(out, "volume=%" PRIu64, book.volume);
+	for (size_t i = position(range[0], 0); i < position(range[1] + 1, 0); i++) {
+		const struct order *o = &book.at[i].order;
+		(void)fprintf(out, " %" PRIu64 ":%s:%" PRIu64 "@%" PRIu32, o->id, verbs[o->side],
+			o->quantity, o->price);
 	}
+	return fputc('\n', out) != EOF;
 }
 
-/** A book is small, so a snapshot is a copy. Its first entry has no price, and the volume. */
-static struct {
-	struct order *orders;
-	size_t n, n_read;
-} snapshot;
+/** Refuses an answer that is too long: ask for fewer prices. */
+static long query(void *context, const void *data, size_t len, void *answer)
+{
+	FILE *out = console_must(fmemopen(answer, CORONET_REQUEST_MAX, "w"));
+	long n = print_book(console_line(data, len), out) && !ferror(out) ? ftell(out) : -1;
+
+	(void)context;
+	return fclose(out) == 0 && n < CORONET_REQUEST_MAX ? n : -1;
+}
+
+/* Snapshots: the volume as an order without a price, then each order and its OWNER, if any. */
+
+static FILE *snapshot;
 
 static bool snapshot_begin(void *context)
 {
-	const struct resting *r;
-
 	(void)context;
-	snapshot.orders = malloc((1 + book.n_orders) * sizeof(struct order));
-	if (snapshot.orders == NULL) {
-		return false;
+	snapshot = console_must(fmemopen(NULL, 2 * (1 + book.n) * sizeof(struct order), "w+"));
+	(void)fwrite(&(struct order){.quantity = book.volume}, sizeof(struct order), 1, snapshot);
+	for (size_t i = 0; i < book.n; i++) {
+		struct order pair[] = {book.at[i].order, {book.at[i].session, 0, PRICES, OWNER}};
+		(void)fwrite(pair, sizeof *pair, book.at[i].session != 0 ? 2 : 1, snapshot);
 	}
-	snapshot.orders[0] = (struct order){.quantity = book.volume};
-	snapshot.n = 1;
-	snapshot.n_read = 0;
-	for (uint32_t price = 1; price < PRICES; price++) {
-		STAILQ_FOREACH (r, &book.levels[price], link) {
-			snapshot.orders[snapshot.n++] = r->order;
-		}
-	}
-	return true;
+	return fseek(snapshot, 0, SEEK_SET) == 0;
 }
 
 static long snapshot_read(void *context, void *buf)
 {
-	size_t n = CORONET_CHUNK_MAX / sizeof(struct order);
-
 	(void)context;
-	n = n < snapshot.n - snapshot.n_read ? n : snapshot.n - snapshot.n_read;
-	memcpy(buf, snapshot.orders + snapshot.n_read, n * sizeof(struct order));
-	snapshot.n_read += n;
-	return (long)(n * sizeof(struct order));
+	return (long)fread(buf, 1, 2048 * sizeof(struct order), snapshot);
 }
 
 static void snapshot_end(void *context)
 {
 	(void)context;
-	free(snapshot.orders);
+	(void)fclose(snapshot);
 }
 
-static void clear_book(void *context)
+static void restore_begin(void *context)
 {
 	(void)context;
-	for (uint32_t price = 0; price < PRICES; price++) {
-		struct level *level = &book.levels[price];
-
-		while (!STAILQ_EMPTY(level)) {
-			take_out(level, STAILQ_FIRST(level));
-		}
-		STAILQ_INIT(level);
-	}
-	book.best[BUY] = 0;
-	book.best[SELL] = PRICES;
+	book.n = book.n_buyers = 0;
 }
 
 static bool restore_chunk(void *context, const void *data, size_t len)
 {
-	const struct order *orders = data;
-
 	(void)context;
-	for (size_t i = 0; i < len / sizeof *orders; i++) {
-		if (orders[i].price == 0) {
-			book.volume = orders[i].quantity;
-		} else if (is_valid(&orders[i]) && orders[i].side != CANCEL) {
-			rest(&orders[i]);
+	for (const struct order *o = data; len >= sizeof *o; len -= sizeof *o, o++) {
+		if (o->price == 0) {
+			book.volume = o->quantity;
+		} else if (o->side == OWNER && book.n != 0) {
+			book.at[book.n - 1].session = o->id;
+		} else if (is_valid(o) && o->side != CANCEL) {
+			rest((struct resting){*o, 0});
 		} else {
 			return false;
 		}
 	}
-	return len % sizeof *orders == 0;
+	return len == 0;
 }
 
 static uint64_t mix(uint64_t sum, uint64_t value)
@@ -247,57 +284,31 @@ static uint64_t mix(uint64_t sum, uint64_t value)
 	return sum ^ sum >> 32;
 }
 
-/** A book is one part. `best` is left out: it is only a bound, which a restore may tighten. */
 static bool digest(void *context, uint64_t part, uint64_t *sum, uint64_t *next)
 {
-	const struct resting *r;
-
 	(void)context;
 	(void)part;
 	*sum = mix(0, book.volume);
-	for (uint32_t price = 1; price < PRICES; price++) {
-		STAILQ_FOREACH (r, &book.levels[price], link) {
-			*sum = mix(mix(*sum, r->order.id), r->order.quantity);
-			*sum = mix(mix(*sum, price), r->order.side);
-		}
+	for (size_t i = 0; i < book.n; i++) {
+		const struct order *o = &book.at[i].order;
+		*sum = mix(mix(*sum, o->id), o->quantity);
+		*sum = mix(mix(*sum, o->price), 2 * book.at[i].session + o->side);
 	}
 	*next = 0;
 	return true;
 }
 
-/* The front end. */
-
-static void print_book(void)
-{
-	const struct resting *r;
-
-	printf("volume=%" PRIu64, book.volume);
-	for (uint32_t price = 1; price < PRICES; price++) {
-		STAILQ_FOREACH (r, &book.levels[price], link) {
-			printf(" %" PRIu64 ":%s:%" PRIu64 "@%" PRIu32, r->order.id,
-				r->order.side == BUY ? "buy" : "sell", r->order.quantity, price);
-		}
-	}
-	putchar('\n');
-}
+/* The console. */
 
 static cs_error_t command(const char *line, uint64_t *number)
 {
-	static const char *const words[] = {[BUY] = "buy", [SELL] = "sell", [CANCEL] = "cancel"};
-	uint64_t arg[2];
+	struct order o;
+	uint64_t lifetime_ms;
 
-	if (strcmp(line, "book") == 0) {
-		print_book();
-		return CS_OK;
+	if (parse(line, &o, &lifetime_ms) && lifetime_ms == 0) {
+		return coronet_replica_write(group, &o, sizeof o, number);
 	}
-	for (uint32_t side = BUY; side <= CANCEL; side++) {
-		if (console_parse(line, words[side], arg, 2, INT64_MAX) && arg[0] != 0 &&
-			arg[0] < PRICES) {
-			struct order o = {arg[1], arg[1], (uint32_t)arg[0], side};
-			return coronet_replica_write(group, &o, sizeof o, number);
-		}
-	}
-	return CS_ERR_NOT_SUPPORTED;
+	return print_book(line, stdout) ? CS_OK : CS_ERR_NOT_SUPPORTED;
 }
 
 /** An order at 980 to 1,020. While the book is deep, orders take any of these prices. */
@@ -306,7 +317,7 @@ static cs_error_t make_up(uint64_t *number)
 	uint32_t dice = (uint32_t)random();
 	struct order o = {.side = dice % 2, .quantity = 1 + dice / 2 % 100};
 
-	o.price = book.n_orders < 20000 ? 980 + dice / 200 % 41 : o.side == BUY ? 1020 : 980;
+	o.price = book.n < 1000 ? 980 + dice / 200 % 41 : o.side == BUY ? 1020 : 980;
 	return coronet_replica_write(group, &o, sizeof o, number);
 }
 
@@ -314,32 +325,18 @@ int main(int argc, char **argv)
 {
 	static const struct console_service service = {.command = command, .make_up = make_up};
 	struct coronet_replica_config config = {.size = sizeof config,
-		.rejoin = true,
 		.apply = apply,
-		.done = done,
+		.query = query,
 		.snapshot_begin = snapshot_begin,
 		.snapshot_read = snapshot_read,
 		.snapshot_end = snapshot_end,
-		.restore_begin = clear_book,
+		.restore_begin = restore_begin,
 		.restore_chunk = restore_chunk,
 		.digest = digest};
-	uint64_t replicas;
-	cs_error_t rc;
 
-	if (argc < 2 || !console_options(argv + 2, &config) ||
-		!console_parse(argv[1], "", &replicas, 1, CORONET_REPLICAS_MAX) || replicas == 0) {
-		(void)fputs("usage: order_book REPLICAS [OPTION...]\n" CONSOLE_OPTIONS, stderr);
+	if (argc < 2 || !console_options(argv[1], argv + 2, &config)) {
+		(void)fputs("usage: order_book REPLICAS [OPTION...]\n" CONSOLE_ALL_OPTIONS, stderr);
 		return 2;
 	}
-	config.replicas = (uint32_t)replicas;
-	clear_book(NULL);
-
-	rc = coronet_join("order_book", &group);
-	if (rc == CS_OK) {
-		rc = coronet_replicate(group, &config);
-	}
-	while (rc == CS_OK && console_serve(group, &service)) {
-		rc = coronet_replica_poll(group, 2, NULL);
-	}
-	return console_end("order_book", group, rc);
+	return console_run("order_book", &group, &config, &service);
 }

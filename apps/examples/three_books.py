@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Three durable replicas of an order book on one host: one dies under load, and then all do.
+"""Three durable replicas of an order book on one host: one dies under its gateways, one under
+full load, and then all do.
 
 Started by ./quickstart --orderbook, on the nodes of three_nodes.py.
 """
@@ -12,6 +13,7 @@ import sys
 import time
 from pathlib import Path
 
+import outsiders
 from console import Console, ConsoleError, fields, final_states
 from three_nodes import Failed, Node, main, say, title
 
@@ -26,8 +28,8 @@ def start_book(node: Node) -> Console:
     node.change(lambda _: True, 0)
     return Console(f"the book of node {node.number}", subprocess.Popen(
         [os.path.join(node.build, "apps/examples/order_book"), "3",
-         "--dir", os.path.join(node.dir, "book")], env=node.env, text=True,
-        stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL))
+         "--dir", os.path.join(node.dir, "book"), *outsiders.book_options(node)], env=node.env,
+        text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL))
 
 
 def latency(us: int) -> str:
@@ -110,7 +112,17 @@ def trade(nodes: list[Node], conf: str, books: list[Console]) -> None:
     for book in books:
         book.wait_ready(3)
 
-    title("Each takes orders, 64 at a time; an order is acknowledged once two disks have it")
+    def kill_first() -> None:
+        books[0].kill()
+        nodes[0].kill()
+
+    outsiders.demonstrate(nodes, kill_first)
+    nodes[0].start(conf)
+    books[0] = start_book(nodes[0])
+    for book in books:
+        book.wait_ready(3)
+
+    title("Node 1 is back. Each book makes up orders, 64 at a time; two disks must have each")
     show_load(books)
 
     title("Node 3 is killed (SIGKILL) under that load")

@@ -13,3 +13,4 @@ ROOT = os.path.dirname(os.path.dirname(FOLDER))
 sys.dont_write_bytecode = True
 sys.path += [FOLDER, *sorted(entry.path for entry in os.scandir(FOLDER) if entry.is_dir()),
              os.path.join(ROOT, "apps", "examples")]
+sys.path.insert(0, os.path.join(ROOT, "python"))  # before an installed package

@@ -128,7 +128,9 @@ def order_book(argv, tree, env):
     digests = re.findall(r"[1-9]\d* resting orders, SHA-256 ([0-9a-f]{64})", done.stdout)
     said = all(re.search(pattern, done.stdout)
                for pattern in (r"orders per second: [1-9]", r"p99 \d", r"pause \d", "totem.token",
-                               r"before the kill: [1-9]\d*; there now: [1-9]", r"ready \d+ ms"))
+                               r"before the kill: [1-9]\d*; there now: [1-9]", r"ready \d+ ms",
+                               r"alice < filled", r"bob < filled", r"< expired",
+                               r"drop copy has each of the [1-9]\d* accepted orders once"))
     if done.returncode != 0 or len(digests) != 3 or len(set(digests)) != 1 or not said or is_left():
         return [f"--orderbook ends with {done.returncode}, leaving {is_left()}:\n{done.stdout}"]
     return []

@@ -32,7 +32,7 @@ cd /build/coronet
 export PATH="/usr/lib/ccache:$PATH"
 dpkg-buildpackage --no-sign
 git status --porcelain | sed 's/^/not ignored: /'
-cp ../coronet*.deb /srv/packages
+cp ../*coronet*.deb /srv/packages
 """
 LINTIAN = "lintian --fail-on error,warning /build/coronet_*.changes"
 # With the flags of the package build, so that ccache has most objects.
@@ -50,7 +50,7 @@ mv {PREFIX}/* /srv/prefix
 """
 DOWNLOAD = f"""
 apt-get -q update
-{APT} --download-only install /srv/packages/coronet*.deb
+{APT} --download-only install /srv/packages/*coronet*.deb gcc libc6-dev pkgconf sudo
 {APT} --download-only install corosync corosync-qnetd logrotate {STACK}
 cp /var/cache/apt/archives/*.deb /srv/packages
 """

@@ -3,14 +3,15 @@
 """The Debian packages as a user meets them: built from a clone of this repository's HEAD, and
 installed on fresh hosts that run systemd.
 
-The steps follow docs/install.md and docs/migration.md. Each continues where the one before has left
-the hosts, so the first failure ends the run. Needs root.
+The steps follow docs/tutorial.md, docs/install.md and docs/migration.md. Each continues where the
+one before has left the hosts, so the first failure ends the run. Needs root.
 """
 
 import argparse
 import contextlib
 import os
 import re
+import shlex
 import sys
 import tempfile
 import time
@@ -18,6 +19,7 @@ import time
 import archive
 import containers
 import rolling_upgrade
+import tutorial
 import vsrun
 from archive import APT, PREFIX, STACK, USE_ARCHIVE
 from checks import expect, expect_equal
@@ -108,6 +110,27 @@ class Trial:
     def build(self):
         """dpkg-buildpackage and lintian; then `meson install`, after which the clone is deleted."""
         self.archive.build(self.folder)
+
+    def newcomer(self):
+        """The tutorial runs as written, for an ordinary user on a fresh host."""
+        with contextlib.closing(containers.Host("newcomer", self.archive.base, self.folder,
+                                                self.archive.binds)) as host:
+            host.wait_for_boot()
+            host.run(f"""{USE_ARCHIVE}{APT} install sudo; useradd -m reader
+                echo 'reader ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/reader
+                echo 127.0.0.1 localhost newcomer >/etc/hosts
+                cp /srv/packages/*coronet*.deb ~reader""")
+            steps = tutorial.steps()
+            tutorial.check(steps, host.run(
+                "cd ~reader; runuser -u reader -- env PATH=/usr/bin "
+                f"timeout {containers.PATIENCE} bash -c {shlex.quote(tutorial.script(steps))} "
+                ">/run/said 2>&1 || echo status $? >>/run/said; cat /run/said"))
+            # Without the tutorial's LD_LIBRARY_PATH, the package must find the library itself.
+            said = host.run("""! python3 -c 'import coronet
+coronet.Client("127.0.0.1:1", cleartext=True, connect_timeout=0.1)'""")
+            expect("Unavailable" in said, said)
+            check_daemon(host, None)
+            host.run(f"{APT} purge python3-coronet; ! ls /usr/lib/python3/dist-packages/coronet")
 
     def from_previous(self):
         """A Pacemaker cluster keeps quorum through an upgrade from the previous release."""
@@ -409,10 +432,10 @@ class Trial:
         self.alpha.wait_for("pcs status | grep -q 'Online:.* alpha'")
         self.alpha.run("coronet status")
 
-    STEPS = (build, from_previous, install, first_ring, serve, prefix, disk, modules, pacemaker,
-             sbd, quorum_device, upgrade, back_to_corosync, from_corosync, running_client,
-             dependents, leave, beside_corosync, disabled, own_unit, masked, unstoppable,
-             no_cluster, pcs_setup)
+    STEPS = (build, newcomer, from_previous, install, first_ring, serve, prefix, disk, modules,
+             pacemaker, sbd, quorum_device, upgrade, back_to_corosync, from_corosync,
+             running_client, dependents, leave, beside_corosync, disabled, own_unit, masked,
+             unstoppable, no_cluster, pcs_setup)
 
 
 def main():

@@ -124,11 +124,15 @@ class AsyncClient(BaseClient):
         return await _wait(self._core.receive, self._changed)
 
     async def replies(self) -> AsyncIterator[Reply]:
-        """What receive() gives, until the client is closed."""
-        receive = self._core.receive
+        """What receive() gives, until close(). A reply counts as read when the loop goes on."""
+        core = self._core
         with contextlib.suppress(Closed):
             while True:
-                yield await _wait(receive, self._changed)
+                reply = await _wait(core.borrow, self._changed)
+                try:
+                    yield reply
+                finally:
+                    core.release(reply)
 
     async def follow(self, start: int = OLDEST) -> AsyncGenerator[Write, None]:
         """The log's writes from an index on, live."""

@@ -176,10 +176,14 @@ class Client(BaseClient):
         return self._wait(self._core.receive, Deadline(timeout))
 
     def replies(self) -> Iterator[Reply]:
-        """What receive() gives, until the client is closed."""
+        """What receive() gives, until close(). A reply counts as read when the loop goes on."""
         with contextlib.suppress(Closed):
             while True:
-                yield self.receive()
+                reply = self._wait(self._core.borrow, Deadline(None))
+                try:
+                    yield reply
+                finally:
+                    self._core.release(reply)
 
     def follow(self, start: int = OLDEST,
                timeout: float | None = None) -> Generator[Write, None, None]:

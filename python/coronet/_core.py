@@ -5,7 +5,9 @@ from __future__ import annotations
 
 import copy
 import heapq
+import itertools
 import os
+import weakref
 from abc import ABC, abstractmethod
 from dataclasses import dataclass, replace
 from typing import Callable, Iterable
@@ -48,7 +50,7 @@ class BaseClient(ABC):
         """The rest of the constructor."""
 
     def _connect(self) -> Core:
-        return Core(Handle(self._settings), self._max_unread)
+        return Core(Handle(self._settings), self._max_unread, self._settings.name is not None)
 
     def _connect_follower(self, start: int) -> Handle:
         """A follower has a connection of its own, which is polled only at its consumer's pace."""
@@ -72,13 +74,17 @@ class Call:
 class Core:
     """A session. A method that returns None is to be tried again after the next poll()."""
 
-    def __init__(self, handle: Handle, max_unread: int) -> None:
+    def __init__(self, handle: Handle, max_unread: int, can_resume: bool) -> None:
         self.handle = handle
         self.error: Error | None = None  # final
         self._is_reported = False  # the program has seen `error`
         self._open: dict[tuple[bool, int], Call] = {}
         self._unread: list[Reply] = []  # a heap, since abandon() adds older ones
         self._room = max_unread
+        self._can_resume = can_resume
+        # By serial, ascending: the first replies that the program can still ask for.
+        self._results: weakref.WeakValueDictionary[int, Call] = weakref.WeakValueDictionary()
+        self._borrowed: set[int] = set()
 
     def _check(self) -> None:
         if self.error:
@@ -101,13 +107,17 @@ class Core:
             return None
         if call.done.refusal:
             raise QueryRefused(call.done.refusal)
-        return call.reply.data if call.reply else call.done.answer
+        if not call.reply:
+            return call.done.answer
+        self._results.pop(call.reply.serial, None)
+        return call.reply.data
 
     def abandon(self, call: Call) -> None:
         """Nobody will ask for the call's result, so its reply goes to receive()."""
         call.is_abandoned = True
         if call.reply:
             self._queue(call.reply)
+            self._results.pop(call.reply.serial, None)
             call.reply = None
 
     def receive(self) -> Reply | None:
@@ -117,6 +127,23 @@ class Core:
             return None
         self._room += len(self._unread[0].data) + REPLY_OVERHEAD
         return heapq.heappop(self._unread)
+
+    def borrow(self) -> Reply | None:
+        """As receive(), but the reply counts as unread until release()."""
+        if reply := self.receive():
+            self._borrowed.add(reply.serial)
+        return reply
+
+    def release(self, reply: Reply) -> None:
+        """The program is done with a reply of borrow(). Needs no lock."""
+        self._borrowed.discard(reply.serial)
+
+    def _keep_unread(self) -> None:
+        """A client that resumes the session must get what this program has not seen."""
+        if self._can_resume:
+            oldest = [*self._borrowed, *itertools.islice(self._results, 1),
+                      *(reply.serial for reply in self._unread[:1])]
+            self.handle.keep(min(oldest, default=0))
 
     def status(self) -> Status:
         """Fails after stop(), since another thread may be freeing the handle."""
@@ -137,6 +164,7 @@ class Core:
             call = self._open.get((False, event.request))
             if call and not call.reply and not call.is_abandoned:
                 call.reply = event
+                self._results[event.serial] = call
             else:
                 self._queue(event)
         elif call := self._open.pop((event.is_query, event.number), None):
@@ -149,6 +177,7 @@ class Core:
         if self.error:
             return False
         try:
+            self._keep_unread()
             events = self.handle.poll()
         except Error as error:
             self._end(error)
@@ -172,13 +201,14 @@ class Core:
         """Ends polling and all waits. Returns the function that disconnects, which waits, and
         raises an error that the program has not seen yet."""
         earlier, is_reported = self.error, self._is_reported
+        if isinstance(earlier, Closed):
+            return lambda: None
 
         def disconnect() -> None:
-            if isinstance(earlier, Closed):
-                return
             failure = self.handle.disconnect(keep_session)
             if (error := earlier or failure) and not is_reported:
                 raise error
 
+        self._keep_unread()
         self._end(Closed("the client is closed"))
         return disconnect

@@ -158,6 +158,10 @@ class Handle:
         """Has poll_log() give the writes from this index on."""
         self._check(self._lib.coronet_follow(self._client, start))
 
+    def keep(self, serial: int) -> None:
+        """The replies from this one on do not count as read; 0: all that were polled do."""
+        self._lib.coronet_client_keep(self._client, serial)
+
     def _poll(self) -> Any:
         n = ffi.new("size_t *")
         self._check(self._lib.coronet_client_poll(self._client, 0, self._events, BATCH, n))

@@ -62,6 +62,7 @@ cs_error_t coronet_query(coronet_client_t, const void *, size_t, uint64_t *);
 cs_error_t coronet_follow(coronet_client_t, uint64_t);
 cs_error_t coronet_client_poll(coronet_client_t, int, struct coronet_client_event *, size_t,
     size_t *);
+cs_error_t coronet_client_keep(coronet_client_t, uint64_t);
 cs_error_t coronet_client_fd(coronet_client_t, int *);
 cs_error_t coronet_client_status(coronet_client_t, struct coronet_client_info *);
 const char *coronet_client_explain(coronet_client_t);

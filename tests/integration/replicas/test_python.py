@@ -195,6 +195,24 @@ def resuming(books):
         books.client(name="gateway", resume=True)
 
 
+def unread_at_crash(books):
+    """A later request would tell the replicas that reply 2 is read, had the program seen it."""
+    def in_loop(client):
+        client.send(b"")
+        loop = client.replies()
+        next(loop)
+        return loop
+
+    for leave_unread in (lambda c: c.send(b""), lambda c: c.submit(b""), in_loop):
+        old = books.client(name="gateway")
+        old.submit(b"")  # nobody can ask for this result
+        holder = leave_unread(old)
+        for _ in range(3):
+            old.call(b"")
+        with books.client(name="gateway", resume=True) as new:
+            expect_equal(f"the first reply with {holder}", new.receive().serial, 2)
+
+
 def slow_reader(books):
     with books.client(max_unread=4096) as client:
         for _ in range(30):
@@ -334,8 +352,8 @@ def main():
     # By their sonames, the package then gets the build's libraries.
     for library in ("common/libcorosync_common.so.4", "coronet/libcoronet.so.1"):
         ctypes.CDLL(f"{args.build}/ipc-shm/lib/{library}")
-    parts = (trading, failover, threads, interruptions, resuming, slow_reader, errors,
-             async_failover, async_cancellation, expiry, snapshot, leftovers)
+    parts = (trading, failover, threads, interruptions, resuming, unread_at_crash, slow_reader,
+             errors, async_failover, async_cancellation, expiry, snapshot, leftovers)
     with netns.Cluster(dict.fromkeys(NODES, netns.Coronet.of_build(args.build))) as cluster:
         books = Books(args.build, cluster)
         run_parts([("declarations", python_declarations.check),

@@ -75,15 +75,22 @@ sim_store = executable('sim_store', 'disk_log/sim_store.c', 'mutants.c',
   dependencies: [dep_simfs, dep_assert_abort])
 test('sim_store', sim_store, env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 300)
 
-sim_durable = executable('sim_durable', 'durable/admin.c', 'durable/disk.c', 'durable/link.c',
-  'durable/compare.c', 'durable/ending.c', 'durable/operator.c', 'durable/reports.c',
-  'durable/main.c', 'durable/program.c', 'durable/run.c', 'durable/strikes.c', 'seeds.c',
-  'durable/datagrams.c',
-  link_args: ['-Wl,--wrap=cn_observe_conf,--wrap=cn_observe_event',
-    '-Wl,--wrap=cn_direct_put,--wrap=cn_direct_unicast,--wrap=cn_durable_history_tick'],
-  dependencies: [dep_sim, dep_durable, dep_simfs, dep_coronet_status])
-test('sim_durable', sim_durable, args: seeds, env: {'MALLOC_PERTURB_': '0'}, suite: 'sim',
-  timeout: 3600)
+dep_sim_sockets = declare_dependency(dependencies: dep_service,
+  link_with: static_library('sim_sockets', 'durable/sockets.c', dependencies: dep_service))
+sim_durable_deps = [dep_sim, dep_sim_sockets, dep_simfs, dep_coronet_status]
+sim_durable_lib = static_library('sim_durable', 'durable/admin.c', 'durable/clients.c',
+  'durable/compare.c', 'durable/datagrams.c', 'durable/disk.c', 'durable/ending.c',
+  'durable/link.c', 'durable/operator.c', 'durable/program.c', 'durable/reports.c',
+  'durable/run.c', 'durable/service.c', 'durable/strikes.c', 'seeds.c',
+  dependencies: sim_durable_deps)
+foreach name, main : {'sim_durable': 'main.c', 'sim_service': 'main_service.c'}
+  test(name, executable(name, 'durable' / main,
+      link_whole: sim_durable_lib,
+      link_args: ['-Wl,--wrap=cn_observe_conf,--wrap=cn_observe_event',
+        '-Wl,--wrap=cn_direct_put,--wrap=cn_direct_unicast,--wrap=cn_durable_history_tick'],
+      dependencies: sim_durable_deps),
+    args: seeds, env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 3600)
+endforeach
 
 test('sim_groups', executable('sim_groups', 'scale/sim_groups.c',
     link_args: '-Wl,--wrap=cn_observe_event',

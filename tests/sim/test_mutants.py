@@ -27,10 +27,11 @@ JOBS = 2
 PLAYS = {"M": "sim_narrow", "K": "sim_knet", "N": "sim_links", "S": "sim_store",
          "G": "sim_scale", "T": "sim_token_loss"}
 # Predicates of the swarms for replicas and for quorum.
-SWARMS = {"Q": "sim_quorum", "R": "sim_replica", "D": "sim_durable"}
+SWARMS = {"Q": "sim_quorum", "R": "sim_replica", "D": "sim_durable", "V": "sim_service"}
 # Their directed plays stand in MUTANTS by their names, in place of a predicate.
 EDGES = "tests/unit/durable/test_durable_edges"
 DIRECT = "tests/unit/durable/test_durable_direct"
+SERVICE = "tests/unit/durable/test_durable_service"
 
 # name in mutant.h: the predicate that must be among those violated
 MUTANTS = {
@@ -287,9 +288,9 @@ def build(path):
         setup.append("--reconfigure")
     ninja = ["ninja", "-C", path, "-j", str(JOBS), "tests/sim/sim_swarm", "tests/sim/sim_run",
              "tests/sim/sim_dassert", "tests/sim/sim_replica", "tests/sim/sim_durable",
-             "tests/sim/sim_narrow", "tests/sim/sim_token_loss", EDGES, DIRECT,
+             "tests/sim/sim_narrow", "tests/sim/sim_token_loss", EDGES, DIRECT, SERVICE,
              "tests/sim/sim_knet", "tests/sim/sim_links", "tests/sim/sim_quorum",
-             "tests/sim/sim_store", "tests/sim/sim_scale"]
+             "tests/sim/sim_store", "tests/sim/sim_scale", "tests/sim/sim_service"]
     for step in (setup, ninja, [os.path.join(path, "tests", "sim", "sim_dassert")]):
         code, out = call(step)
         if code != 0:
@@ -341,7 +342,7 @@ def judge(sound, path, name, first_seeds):
     """Whether the fault was caught, and a line about where. Notes a new seed in first_seeds."""
     predicate = MUTANTS[name]
     if predicate.islower():
-        program = DIRECT if name.startswith("direct_") else EDGES
+        program = {"direct": DIRECT, "service": SERVICE}.get(name.split("_")[0], EDGES)
         out = call([os.path.join(path, program), name, predicate])[1]
         return f"[  FAILED  ] {predicate}" in out, predicate
     if predicate[0] in PLAYS:

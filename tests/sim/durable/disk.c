@@ -163,7 +163,8 @@ void disk_submit(void *env, struct cn_store_request *request)
 	cn_assert(s->n_submitted - s->n_taken < CN_DURABLE_REQUESTS_MAX);
 	if (request->op == CN_STORE_SNAPSHOT_BEGIN &&
 		(request->snapshot.flags & CN_SNAPSHOT_EXTERNAL) &&
-		request->snapshot.protocol[CN_SNAPSHOT_LAST_WRITE] > s->saved.index) {
+		request->snapshot.protocol[CN_SNAPSHOT_LAST_WRITE] >
+			(s->saved.index != 0 ? CN_MAX(s->saved.index, s->saved_sessions) : 0)) {
 		VIOLATE("D1", "replica %u gives up log that its program has not stored",
 			s->node->id);
 	}

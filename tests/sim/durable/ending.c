@@ -200,6 +200,12 @@ void ending_run(void)
 	if (!settle_all()) {
 		return;
 	}
+	if (has_service) {
+		service_end();
+		if (!settle_all()) {
+			return;
+		}
+	}
 	if (run.own_state && chance(CN_PPM / 2)) {
 		lose_own_state(&run.slots[below(run.n_founders)]);
 	} else if (chance(CN_PPM / 6)) {

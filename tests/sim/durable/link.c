@@ -97,7 +97,7 @@ static void note_message(const struct slot *s, const struct event *e)
 {
 	static const char *const kinds[] = {"", "PROPOSE", "ANSWER", "NOTICE", "WRITES", "READ",
 		"VOTERS", "FETCH", "ENTRIES", "PULL", "CHUNK", "CANCEL", "REQUEST", "REPLY",
-		"CHECK", "DIGEST", "VERDICTS", "PROPOSE_DIRECT", "POSITION"};
+		"CHECK", "DIGEST", "VERDICTS", "PROPOSE_DIRECT", "POSITION", "PROPOSE_SERVICE"};
 	const uint64_t *fields = e->data + sizeof(struct cn_durable_header) / sizeof(uint64_t);
 	struct cn_durable_msg m;
 

@@ -47,10 +47,24 @@
 	X(UNKNOWN, "writes reported as unknown after a snapshot") \
 	X(ROLLBACK, "runs with a reported loss, without syncs") \
 	X(WAITED, "runs that needed a recovery, with too many replicas marked")
+/** The same for sim_service; the last two only in a long swarm. */
+#define SERVICE_MARKS(X) \
+	X(DONE, "requests done") \
+	X(ANSWERED, "queries answered") \
+	X(TIMER, "timers fired") \
+	X(FOLLOWED, "writes followed") \
+	X(MIRRORED, "snapshots that a mirror has received") \
+	X(FAILOVER, "connections that failed with open calls") \
+	X(VOID, "processes that knew of void entries") \
+	X(RESUMED, "sessions resumed") \
+	X(CLOSED, "sessions closed") \
+	X(EXPIRED, "sessions expired") \
+	X(OVERFLOW, "sessions that ended with too many unread replies") \
+	X(TRIMMED, "followers whose writes were trimmed")
 /* clang-format on */
 
 #define MARK_ENUMERATOR(name, text) MARK_##name,
-enum mark { MARKS(MARK_ENUMERATOR) N_MARKS };
+enum mark { MARKS(MARK_ENUMERATOR) N_MARKS, SERVICE_MARKS(MARK_ENUMERATOR) N_ALL_MARKS };
 
 #define N_RARE_MARKS 3u
 

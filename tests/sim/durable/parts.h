@@ -95,6 +95,20 @@ void program_restart_history(uint64_t epoch);
 /** The state that the history begins with at this slot. */
 struct state program_initial(const struct slot *s);
 
+/* service.c, if has_service */
+void service_begin(void);
+void service_configure(const struct slot *s, struct coronet_replica_config *config);
+void service_start(struct slot *s);
+void service_stop(struct slot *s, bool power_failure);
+cn_ns service_step(struct slot *s);
+/** Applies a write that is not plain. @return its place in run.writes, if this is the first time */
+uint32_t service_apply(struct slot *s, const struct coronet_write *w, bool is_first);
+/** Saves the sessions beside the program's own state. */
+void service_save(struct slot *s);
+/** Lets the clients finish and die, once all replicas work. */
+void service_end(void);
+void service_close(void);
+
 /* admin.c */
 void admin_begin(void);
 /** Checks a set that this replica offers. */

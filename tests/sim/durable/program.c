@@ -84,10 +84,10 @@ static void extend_history(const struct slot *s, uint32_t id, uint64_t time_ns)
 static void apply(void *context, const struct coronet_write *w)
 {
 	struct slot *s = context;
+	bool is_first = false;
 	uint32_t id;
 
 	cn_assert(s->whole && w->index > s->state.index && (uintptr_t)w->data % 8 == 0);
-	memcpy(&id, w->data, sizeof id);
 	s->state.count++;
 	s->state.index = w->index;
 	s->state.epoch = s->d->apply.point.epoch;
@@ -101,9 +101,12 @@ static void apply(void *context, const struct coronet_write *w)
 			run.n_before = s->state.count - 1;
 			memcpy(run.group, s->d->log.state.group, sizeof run.group);
 		}
-		if (s->state.count == run.n_before + run.history.n + 1) {
-			extend_history(s, id, w->time_ns);
-		}
+		is_first = s->state.count == run.n_before + run.history.n + 1;
+	}
+	id = w->kind == CORONET_WRITE_PLAIN ? *(const uint32_t *)w->data
+					    : service_apply(s, w, is_first);
+	if (is_first) {
+		extend_history(s, id, w->time_ns);
 	}
 	check_state(s);
 	if (w->number != 0) {
@@ -237,7 +240,9 @@ static void restore_end(void *context)
 	struct cn_durable_status status;
 
 	cn_durable_describe(s->d, &status);
-	cn_assert(status.base.index == s->state.index && status.base.complete);
+	cn_assert(status.base.complete &&
+		  status.base.index ==
+			  CN_MAX(s->state.index, cn_durable_sessions(s->d)->state.index));
 	s->whole = true;
 	/* Without a chunk the state is empty, until a brought one is fetched. */
 	if (s->n_restored != 0) {
@@ -266,6 +271,9 @@ void program_start(struct slot *s, struct coronet_replica_config *config)
 	config->restore_chunk = restore_chunk;
 	config->restore_end = restore_end;
 	config->digest = compare_digest;
+	if (has_service) {
+		service_configure(s, config);
+	}
 }
 
 static void read_one(struct slot *s)
@@ -279,8 +287,12 @@ static void read_one(struct slot *s)
 
 void program_act(struct slot *s)
 {
-	if (run.own_state && s->whole && s->state.index > s->saved.index && chance(CN_PPM / 8)) {
+	if (run.own_state && s->whole && s->state.index > s->saved.index && chance(CN_PPM / 8) &&
+		(!has_service || s->d->apply.phase == CN_STATE_WHOLE)) {
 		s->saved = s->state;
+		if (has_service) {
+			service_save(s);
+		}
 		cn_assert(cn_durable_stored(s->d, s->saved.index) == CS_OK);
 	}
 	if (is_healed()) {

@@ -18,6 +18,7 @@
 #define CACHE_MAX  32768u
 
 struct run run;
+bool has_service;
 
 void note(const struct slot *s, const char *format, ...)
 {
@@ -110,6 +111,9 @@ static void process_start(struct slot *s)
 	s->noted_serial = 0;
 	program_start(s, &config);
 	s->d = cn_durable_init(memory[s->idx], &config, &host);
+	if (has_service) {
+		service_start(s);
+	}
 	note(s, "starts as %lu%s", s->incarnation, s->is_old ? ", old" : "");
 }
 
@@ -130,6 +134,9 @@ void process_end(struct slot *s, bool power_failure)
 		run.marks[MARK_TRANSFER_LOST] += s->d->n_restarts;
 		run.marks[MARK_DISK_FAILED] += c->disk_failures;
 		link_drop(s);
+		if (has_service) {
+			service_stop(s, power_failure);
+		}
 		cn_durable_fini(s->d);
 		cn_assert(!s->snapshot_open);
 		s->d = NULL;
@@ -209,7 +216,11 @@ static void step(struct slot *s)
 	}
 	watch(s);
 	program_check_epoch(s);
+	if (has_service) {
+		(void)service_step(s);
+	}
 	next = cn_durable_tick(s->d, run.sim->now);
+	next = has_service ? cn_ns_min(next, service_step(s)) : next;
 	if (cn_durable_error(s->d) != CS_OK) {
 		process_fails(s);
 		return;
@@ -373,6 +384,9 @@ void cn_durable_run(uint64_t seed, bool verbose, uint64_t *marks, struct cn_chec
 	if (run.resized) {
 		admin_begin();
 	}
+	if (has_service) {
+		service_begin();
+	}
 	while (run.sim->now < o.heal_at && run.sim->check.n == 0) {
 		cn_sim_until(run.sim, run.sim->now + o.token);
 	}
@@ -382,6 +396,7 @@ void cn_durable_run(uint64_t seed, bool verbose, uint64_t *marks, struct cn_chec
 		process_end(&run.slots[i], false);
 		cn_simfs_close(run.slots[i].fs);
 	}
+	service_close();
 	cn_sim_close(run.sim);
 	free(run.writes.at);
 	free(run.history.at);

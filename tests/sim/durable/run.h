@@ -146,6 +146,7 @@ struct slot {
 
 	/* Its program. */
 	struct state state, saved, frozen;
+	uint64_t saved_sessions; /**< the index of those that belong to `saved` */
 	bool whole, snapshot_open;
 	cn_ns fails_until; /**< all its callbacks for snapshots */
 	uint32_t n_chunks; /**< of the open snapshot, read so far; or of a restore */
@@ -194,6 +195,8 @@ struct run {
 };
 
 extern struct run run;
+/** The runs are those of service.h. */
+extern bool has_service;
 
 /** Reports each predicate once a run. */
 #define VIOLATE(id, ...)                   \

@@ -188,7 +188,8 @@ static cn_ns host_clock(void *env)
 
 void cn_bed_open(uint32_t replicas)
 {
-	bed = (struct cn_durable_bed){.limits = CN_DURABLE_LIMITS};
+	bed = (struct cn_durable_bed){
+		.limits = CN_DURABLE_LIMITS, .server_limits = CN_SERVER_LIMITS};
 	bed.limits.record_delay = 0;
 	for (uint32_t i = 0; i < CN_BED_REPLICAS; i++) {
 		bed.replicas[i].fs = cn_simfs_open(i);
@@ -338,6 +339,10 @@ void cn_bed_start(struct cn_bed_replica *r)
 	r->n_requests = 0;
 	memset(r->record, 0, sizeof r->record);
 	r->d = cn_durable_init(memory, &r->config, &host);
+	if (r->config.service) {
+		cn_sim_port_open(
+			&bed.ports[r - bed.replicas], r->d, &bed.server_limits, 1u << 20, &bed.now);
+	}
 	cn_durable_attach(r->d, r->self);
 	show_view(NULL);
 }
@@ -349,6 +354,7 @@ void cn_bed_stop(struct cn_bed_replica *r)
 	}
 	r->defers = false;
 	deliver();
+	cn_sim_port_close(&bed.ports[r - bed.replicas], false);
 	cn_durable_fini(r->d);
 	free(r->d);
 	r->d = NULL;
@@ -480,6 +486,7 @@ static cn_ns turn(struct cn_bed_replica *r)
 		}
 	}
 	next = cn_durable_tick(r->d, bed.now);
+	next = cn_ns_min(next, cn_sim_port_step(&bed.ports[r - bed.replicas], SIZE_MAX));
 	next = r->n_requests != 0 ? cn_ns_min(next, r->completes_at) : next;
 	cn_durable_check(r->d);
 	report(r);

@@ -9,6 +9,7 @@
 #include "ipc-shm/replication/consensus/admin.h"
 #include "ipc-shm/replication/disk_log/store.h"
 #include "tests/sim/disk_log/simfs.h"
+#include "tests/sim/durable/sockets.h"
 
 #define CN_BED_REPLICAS 6u
 #define CN_BED_DATAGRAM 1400u
@@ -65,6 +66,8 @@ struct cn_bed_replica {
 struct cn_durable_bed {
 	struct cn_bed_replica replicas[CN_BED_REPLICAS];
 	struct cn_durable_limits limits; /**< for the next start; no larger than at first */
+	struct cn_server_limits server_limits;
+	struct cn_sim_port ports[CN_BED_REPLICAS]; /**< of the replicas with `service` */
 	cn_ns now;
 	uint32_t n_starts;
 	uint32_t n_others; /**< members that are no replicas */

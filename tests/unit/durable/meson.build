@@ -1,7 +1,7 @@
-durable_bed_lib = static_library('durable_bed', 'bed.c', 'bed_network.c',
-  dependencies: [dep_durable, dep_simfs])
+durable_bed_lib = static_library('durable_bed', 'bed.c', 'bed_network.c', 'bed_service.c',
+  dependencies: [dep_sim_sockets, dep_simfs])
 dep_durable_bed = declare_dependency(link_with: durable_bed_lib,
-  dependencies: [dep_durable, dep_simfs])
+  dependencies: [dep_sim_sockets, dep_simfs])
 test('durable', executable('test_durable', 'test_durable.c',
     dependencies: [dep_unit, dep_durable_bed]),
   env: {'MALLOC_PERTURB_': '0'}, suite: 'unit', timeout: 120)
@@ -15,4 +15,9 @@ test('durable_direct', executable('test_durable_direct', 'test_durable_direct.c'
     '../../sim/mutants.c', dependencies: [dep_unit, dep_durable_bed]),
   env: {'MALLOC_PERTURB_': '0'}, suite: 'unit', timeout: 120)
 test('durable_stream', executable('test_stream', 'test_stream.c',
+    dependencies: [dep_unit, dep_durable]), suite: 'unit')
+test('durable_service', executable('test_durable_service', 'test_durable_service.c',
+    '../../sim/mutants.c', dependencies: [dep_unit, dep_durable_bed]),
+  env: {'MALLOC_PERTURB_': '0'}, suite: 'unit', timeout: 120)
+test('durable_sessions', executable('test_sessions', 'test_sessions.c',
     dependencies: [dep_unit, dep_durable]), suite: 'unit')

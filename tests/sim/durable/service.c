@@ -1,0 +1,218 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The service at the replicas: their servers, and the program's replies and timers. */
+#include "tests/sim/durable/service.h"
+
+#include <stdlib.h>
+
+/** Until the clients are done, and until their sessions have expired [token timeouts]. */
+#define END_TOKENS 400u
+
+struct event {
+	enum { REQUEST, REPLY, END, TIMER_SET, TIMER_FIRED } kind;
+	uint64_t subject; /**< a session, or a timer's tag */
+	uint64_t value;   /**< an index, or a timer's time */
+};
+
+struct cn_sim_port ports[SLOTS_MAX];
+static CN_TRACE_VEC(struct event) events;
+static struct cn_sessions_limits limits;
+static struct cn_buffer saved[SLOTS_MAX];
+
+/** @return how many such events there are; *ret is the value of the nth */
+static uint64_t count(uint32_t kind, uint64_t subject, uint64_t nth, uint64_t *ret)
+{
+	uint64_t n = 0;
+
+	for (uint32_t i = 0; i < events.n; i++) {
+		if (events.at[i].kind == kind && events.at[i].subject == subject && ++n == nth) {
+			*ret = events.at[i].value;
+		}
+	}
+	return n;
+}
+
+uint64_t service_reply_index(uint64_t session, uint64_t serial)
+{
+	uint64_t index = 0;
+
+	(void)count(REPLY, session, serial, &index);
+	return index;
+}
+
+uint64_t service_n_requests(uint64_t session)
+{
+	return count(REQUEST, session, 0, &(uint64_t){0});
+}
+
+bool service_has_ended(uint64_t session)
+{
+	return count(END, session, 0, &(uint64_t){0}) != 0;
+}
+
+/** The outcomes enter the state, so D2 compares the replicas' sessions too. */
+static void record(struct slot *s, bool is_first, cs_error_t err, struct event e)
+{
+	s->state.hash = s->state.hash * 31 + err;
+	if (is_first && err == CS_OK) {
+		*CN_TRACE_PUSH(&events) = e;
+	}
+}
+
+static void apply_request(struct slot *s, const struct coronet_write *w, bool is_first)
+{
+	struct cn_sessions *all = cn_durable_sessions(s->d);
+	const struct request *r = w->data;
+	const uint64_t reply[16] = {w->index};
+	const uint64_t to[] = {r->other, w->session};
+
+	EXPECT(!is_first || w->request == service_n_requests(w->session) + 1, "V1",
+		"index %lu is not its session's next request", w->index);
+	record(s, is_first, CS_OK, (struct event){REQUEST, w->session, w->index});
+	for (size_t i = 0; i < CN_ARRAY_LEN(to); i++) {
+		record(s, is_first,
+			cn_sessions_reply(all, to[i], reply, sizeof *reply + r->padding_len),
+			(struct event){REPLY, to[i], w->index});
+	}
+	if (r->delay != 0) {
+		record(s, is_first, cn_sessions_wake_at(all, w->time_ns + r->delay, w->index),
+			(struct event){TIMER_SET, w->index, w->time_ns + r->delay});
+	}
+	for (size_t i = 0; i < cn_sessions_count(all); i++) {
+		if (cn_sessions_at(all, i)->state.end != 0) {
+			record(s, is_first, CS_OK,
+				(struct event){END, cn_sessions_at(all, i)->state.id, w->index});
+		}
+	}
+}
+
+uint32_t service_apply(struct slot *s, const struct coronet_write *w, bool is_first)
+{
+	uint64_t due = UINT64_MAX;
+
+	if (w->kind == CORONET_WRITE_REQUEST) {
+		apply_request(s, w, is_first);
+		return ((const struct request *)w->data)->id;
+	}
+	if (!is_first) {
+		return 0;
+	}
+	if (w->kind == CORONET_WRITE_TIMER) {
+		(void)count(TIMER_SET, w->tag, 1, &due);
+		EXPECT(w->time_ns >= due && count(TIMER_FIRED, w->tag, 0, &due) == 0, "V4",
+			"timer %lu fires early or again, at index %lu", w->tag, w->index);
+		*CN_TRACE_PUSH(&events) = (struct event){TIMER_FIRED, w->tag, 0};
+		run.marks[MARK_TIMER]++;
+	} else {
+		*CN_TRACE_PUSH(&events) = (struct event){END, w->session, w->index};
+		run.marks[MARK_CLOSED + w->cause - CORONET_SESSION_CLOSED]++;
+	}
+	*CN_TRACE_PUSH(&run.writes) = (struct write){0};
+	return run.writes.n - 1;
+}
+
+static long query(void *context, const void *data, size_t len, void *answer)
+{
+	const struct slot *s = context;
+
+	cn_assert(s->whole);
+	memcpy(answer, &s->state.count, sizeof s->state.count);
+	memcpy((uint64_t *)answer + 1, data, len);
+	return (long)(sizeof s->state.count + len);
+}
+
+void service_configure(const struct slot *s, struct coronet_replica_config *config)
+{
+	config->service = true;
+	config->query = query;
+	config->sessions = saved[s->idx].data;
+	config->sessions_len = saved[s->idx].len;
+}
+
+void service_save(struct slot *s)
+{
+	cn_assert(cn_durable_save_sessions(s->d, &saved[s->idx]) == CS_OK);
+	s->saved_sessions = cn_durable_sessions(s->d)->state.index;
+}
+
+void service_start(struct slot *s)
+{
+	const struct cn_server_limits server = {.clients = 4 + (uint32_t)below(16),
+		.followers = 4 + (uint32_t)below(4),
+		.unwelcome = 4 + (uint32_t)below(8),
+		.output = (size_t)256 << below(6),
+		.recent = (size_t)1024 << below(4),
+		.sweep = run.limits.first_timeout / 4,
+		.greeting = 5 * run.limits.first_timeout};
+
+	cn_durable_sessions(s->d)->limits = limits;
+	cn_sim_port_open(&ports[s->idx], s->d, &server, (size_t)512 << below(5), &run.sim->now);
+}
+
+void service_stop(struct slot *s, bool power_failure)
+{
+	run.marks[MARK_VOID] += cn_durable_sessions(s->d)->voids.len != 0;
+	cn_sim_port_close(&ports[s->idx], power_failure);
+}
+
+cn_ns service_step(struct slot *s)
+{
+	return cn_sim_port_step(&ports[s->idx], chance(CN_PPM / 4) ? below(100) : SIZE_MAX);
+}
+
+void service_begin(void)
+{
+	limits = CN_SESSIONS_LIMITS;
+	if (chance(CN_PPM / 4)) {
+		limits = (struct cn_sessions_limits){.sessions = 4,
+			.timers = 4,
+			.void_ranges = 1 + below(4),
+			.unread = 2000,
+			.all_unread = 2000 + below(3000)};
+	}
+	clients_begin();
+}
+
+static bool all_is_over(void)
+{
+	for (const struct slot *s = run.slots; s < run.slots + run.n_slots; s++) {
+		if (s->d != NULL && cn_durable_sessions(s->d)->table.len +
+						    cn_durable_sessions(s->d)->timers.len !=
+					    0) {
+			return false;
+		}
+	}
+	return true;
+}
+
+/** Damage that a follower brings to light may leave too few replicas. */
+static bool comes_true(bool (*condition)(void))
+{
+	for (uint32_t i = 0; i < END_TOKENS && !condition() && run.sim->check.n == 0; i++) {
+		ending_wait(1);
+	}
+	return condition() || !ending_settle();
+}
+
+void service_end(void)
+{
+	EXPECT(comes_true(clients_are_done), "V7", "a client makes no progress");
+	clients_kill();
+	EXPECT(comes_true(all_is_over), "V7", "a session or a timer is left");
+	for (uint32_t i = 0; i < events.n && all_is_over(); i++) {
+		const struct event *e = &events.at[i];
+
+		EXPECT(e->kind != TIMER_SET ||
+				count(TIMER_FIRED, e->subject, 0, &(uint64_t){0}) == 1,
+			"V4", "timer %lu is lost", e->subject);
+	}
+}
+
+void service_close(void)
+{
+	clients_kill();
+	for (uint32_t i = 0; i < SLOTS_MAX; i++) {
+		cn_buffer_free(&saved[i]);
+	}
+	free(events.at);
+	memset(&events, 0, sizeof events);
+}

@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * sim_service: the runs of run.h with clients outside the ring, which freeze, crash and resume, on
+ * connections that break and hang.
+ *
+ *   service.c the replicas' side, and what the history says of sessions and timers
+ *   clients.c the clients, and the predicates on what they see
+ *
+ * D3 covers requests too. V1: a request that is done is in the history, and a resumed session tells
+ * exactly how many are. V2: a session gets each reply once and in order, before its request is
+ * done, and loses no unread one in a crash. V3: no answer is stale. V4: each timer fires once, and
+ * not early. V5: a follower gets the history. V6: no client ends without a cause. V7: after the
+ * faults all calls complete, all timers fire, and dead clients' sessions end.
+ */
+#ifndef CN_SIM_DURABLE_SERVICE_H
+#define CN_SIM_DURABLE_SERVICE_H
+
+#include "tests/sim/durable/parts.h"
+#include "tests/sim/durable/sockets.h"
+
+struct request {
+	uint32_t id;          /**< in run.writes */
+	uint32_t padding_len; /**< of its replies [bytes] */
+	uint64_t other;       /**< a session that gets a reply too */
+	cn_ns delay;          /**< of a timer; 0: none */
+};
+
+extern struct cn_sim_port ports[SLOTS_MAX];
+
+/** A reported loss or a recovery ends the promises to clients. */
+#define EXPECT(condition, id, ...) \
+	(run.n_restarts != 0 || (condition) ? (void)0 : VIOLATE(id, __VA_ARGS__))
+
+/** @return the index of the write that made a session's reply, or 0 */
+uint64_t service_reply_index(uint64_t session, uint64_t serial);
+uint64_t service_n_requests(uint64_t session);
+/** Whether the history has ended the session, or dropped its replies. */
+bool service_has_ended(uint64_t session);
+
+void clients_begin(void);
+/** Whether all have their calls completed, and have followed to the end. */
+bool clients_are_done(void);
+void clients_kill(void);
+
+#endif

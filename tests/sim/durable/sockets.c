@@ -1,0 +1,162 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Moves bytes between clients and servers; see sockets.h. */
+#include "tests/sim/durable/sockets.h"
+
+#include "rings/base/assert.h"
+
+#include <stdlib.h>
+
+static size_t move(struct cn_buffer *from, struct cn_buffer *to, size_t max)
+{
+	const size_t len = CN_MIN(from->len, max);
+
+	cn_buffer_add(to, from->data, len);
+	cn_buffer_consume(from, len);
+	return len;
+}
+
+static void free_if_closed(struct cn_sim_socket *s)
+{
+	if (s->port == NULL && s->client_closed) {
+		cn_buffer_free(&s->up);
+		cn_buffer_free(&s->down);
+		free(s);
+	}
+}
+
+static void host_transmit(struct cn_service_connection *c)
+{
+	struct cn_sim_socket *s = (struct cn_sim_socket *)c;
+
+	(void)move(&c->output, &s->down, s->port->window - s->down.len);
+	/* One frame, or one read of the log, may go beyond the limit. */
+	cn_assert(c->output.len <= c->server->host.limits.output + 2 * CN_ENTRY_SIZE_MAX);
+}
+
+static void host_close(struct cn_service_connection *c)
+{
+	struct cn_sim_socket *s = (struct cn_sim_socket *)c;
+
+	cn_list_del(&s->link);
+	s->port = NULL;
+	free_if_closed(s);
+}
+
+static cn_ns host_clock(void *env)
+{
+	return *((const struct cn_sim_port *)env)->now;
+}
+
+void cn_sim_port_open(struct cn_sim_port *port, struct cn_durable *d,
+	const struct cn_server_limits *limits, size_t window, const cn_ns *now)
+{
+	static const char name[CORONET_NAME_MAX] = "sim";
+
+	*port = (struct cn_sim_port){.server = malloc(sizeof *port->server + limits->recent),
+		.window = window,
+		.now = now};
+	cn_assert(port->server != NULL);
+	cn_list_init(&port->sockets);
+	cn_server_init(port->server, d,
+		&(struct cn_server_host){
+			*limits, name, host_transmit, host_close, port, host_clock},
+		port->server + 1);
+}
+
+void cn_sim_port_close(struct cn_sim_port *port, bool power_failure)
+{
+	struct cn_list *it;
+
+	if (port->server == NULL) {
+		return;
+	}
+	CN_LIST_FOREACH (it, &port->sockets) {
+		CN_CONTAINER_OF(it, struct cn_sim_socket, link)->down_hangs |= power_failure;
+	}
+	cn_server_fini(port->server);
+	free(port->server);
+	port->server = NULL;
+}
+
+cn_ns cn_sim_port_step(struct cn_sim_port *port, size_t max)
+{
+	struct cn_list *it;
+	struct cn_list *next;
+
+	if (port->server == NULL) {
+		return CN_NEVER;
+	}
+	CN_LIST_FOREACH_SAFE (it, next, &port->sockets) {
+		struct cn_sim_socket *s = CN_CONTAINER_OF(it, struct cn_sim_socket, link);
+		struct cn_service_connection *c = &s->connection;
+
+		if (c->output.len != 0 && s->down.len < port->window) {
+			cn_server_notify(c, false);
+		}
+		if (s->up_hangs || !cn_server_wants_input(c)) {
+			continue;
+		}
+		if (move(&s->up, &c->input, max) != 0) {
+			cn_server_notify(c, true);
+		} else if (s->client_closed && s->up.len == 0) {
+			cn_server_drop(c, false);
+		}
+	}
+	return cn_server_step(port->server, *port->now);
+}
+
+struct cn_sim_socket *cn_sim_connect(struct cn_sim_port *port)
+{
+	struct cn_sim_socket *s = port->server != NULL ? calloc(1, sizeof *s) : NULL;
+
+	if (s != NULL) {
+		s->port = port;
+		cn_list_add_tail(&port->sockets, &s->link);
+		cn_server_accept(port->server, &s->connection);
+	}
+	return s;
+}
+
+void cn_sim_caller_hang_up(struct cn_sim_caller *c)
+{
+	if (c->socket != NULL) {
+		c->socket->client_closed = true;
+		free_if_closed(c->socket);
+		c->socket = NULL;
+	}
+}
+
+void cn_sim_caller_receive(struct cn_sim_caller *c, cn_ns now, size_t max)
+{
+	struct cn_service_client *p = &c->protocol;
+	struct cn_sim_socket *s = c->socket;
+
+	if (!cn_service_client_is_up(p) || cn_service_scan(&p->input) != CN_SCAN_INCOMPLETE ||
+		(s != NULL && s->down_hangs)) {
+		return;
+	}
+	if (s != NULL && move(&s->down, &p->input, max) != 0) {
+		cn_service_client_hear(p, now);
+	} else if (s == NULL || s->port == NULL) {
+		cn_service_client_lose(p, now, CS_ERR_TRY_AGAIN, "closed");
+	}
+}
+
+cn_ns cn_sim_caller_transmit(struct cn_sim_caller *c, cn_ns now, struct cn_sim_port *ports)
+{
+	struct cn_service_client *p = &c->protocol;
+	const cn_ns next = cn_service_client_tick(p, now);
+
+	if (!cn_service_client_is_up(p) || c->attempt != p->attach.attempt) {
+		cn_sim_caller_hang_up(c);
+	}
+	if (c->attempt != p->attach.attempt) {
+		c->attempt = p->attach.attempt;
+		c->socket = cn_sim_connect(&ports[p->address]);
+	}
+	if (c->socket != NULL && c->socket->port != NULL) {
+		c->socket->connection.read_only = c->has_read_key;
+		(void)move(&p->output, &c->socket->up, c->socket->port->window - c->socket->up.len);
+	}
+	return next;
+}

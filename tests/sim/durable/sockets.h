@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* TCP between the service's clients and servers, for the simulator, directed plays and fuzzers. */
+#ifndef CN_SIM_SOCKETS_H
+#define CN_SIM_SOCKETS_H
+
+#include "ipc-shm/replication/service/client.h"
+#include "ipc-shm/replication/service/server.h"
+
+struct cn_sim_port;
+
+/** It is freed once both sides have closed it. */
+struct cn_sim_socket {
+	struct cn_service_connection connection;
+	struct cn_sim_port *port; /**< NULL once the server has closed it */
+	struct cn_list link;
+	struct cn_buffer up, down; /**< on their way to the server, and to the client */
+	bool client_closed;
+	bool up_hangs, down_hangs; /**< nothing arrives, not even a close */
+};
+
+struct cn_sim_port {
+	struct cn_server *server; /**< NULL: connections are refused */
+	struct cn_list sockets;
+	size_t window; /**< that a socket holds in each direction [bytes] */
+	const cn_ns *now;
+};
+
+struct cn_sim_caller {
+	struct cn_service_client protocol;
+	struct cn_sim_socket *socket;
+	uint64_t attempt;
+	bool has_read_key;
+};
+
+void cn_sim_port_open(struct cn_sim_port *port, struct cn_durable *d,
+	const struct cn_server_limits *limits, size_t window, const cn_ns *now);
+/** Ends the server, if there is one; after a power failure its clients notice nothing. */
+void cn_sim_port_close(struct cn_sim_port *port, bool power_failure);
+/** Hands the server up to `max` bytes of each socket, and steps it. @return as cn_server_step() */
+cn_ns cn_sim_port_step(struct cn_sim_port *port, size_t max);
+
+/** @return a new connection, or NULL */
+struct cn_sim_socket *cn_sim_connect(struct cn_sim_port *port);
+
+/** Closes the caller's socket, if it has one. What it has sent may still arrive. */
+void cn_sim_caller_hang_up(struct cn_sim_caller *c);
+/** Hands the client up to `max` bytes, or the end of its connection. */
+void cn_sim_caller_receive(struct cn_sim_caller *c, cn_ns now, size_t max);
+/** Ticks the client, connects to ports[address] and sends. @return when its tick is due */
+cn_ns cn_sim_caller_transmit(struct cn_sim_caller *c, cn_ns now, struct cn_sim_port *ports);
+
+#endif

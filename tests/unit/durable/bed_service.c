@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The program and the clients of bed_service.h. */
+#include "tests/unit/durable/bed_service.h"
+
+#include <string.h>
+
+#define POLL_INTERVAL CN_MS(5)
+
+struct cn_bed_service service;
+
+static void apply(void *context, const struct coronet_write *w)
+{
+	static uint64_t reply[CORONET_REQUEST_MAX / sizeof(uint64_t)];
+	const struct cn_bed_request *request = w->data;
+	struct cn_bed_replica *r = context;
+	struct cn_sessions *all = cn_durable_sessions(r->d);
+
+	reply[0] = ++r->n_applied;
+	r->time_ns = w->time_ns;
+	service.n_applied[r - bed.replicas][w->kind]++;
+	service.cause = w->kind == CORONET_WRITE_SESSION_END ? w->cause : service.cause;
+	if (w->len != sizeof *request) {
+		return;
+	}
+	(void)cn_sessions_reply(all, request->to != 0 ? request->to : w->session, reply,
+		sizeof *reply + (size_t)(request->reply_len % CORONET_REQUEST_MAX));
+	if (request->delay != 0) {
+		(void)cn_sessions_wake_at(all, w->time_ns + request->delay, w->index);
+	}
+}
+
+static long query(void *context, const void *data, size_t len, void *answer)
+{
+	const struct cn_bed_replica *r = context;
+
+	(void)data;
+	(void)len;
+	memcpy(answer, &r->n_applied, sizeof r->n_applied);
+	return sizeof r->n_applied;
+}
+
+void cn_bed_service_open(uint32_t replicas)
+{
+	cn_bed_open(replicas);
+	service = (struct cn_bed_service){0};
+	for (uint32_t i = 0; i < CN_BED_REPLICAS; i++) {
+		bed.replicas[i].config.service = true;
+		bed.replicas[i].config.apply = apply;
+		bed.replicas[i].config.query = query;
+	}
+}
+
+static void stop(struct cn_bed_client *c)
+{
+	cn_sim_caller_hang_up(&c->caller);
+	cn_service_client_fini(&c->caller.protocol);
+}
+
+void cn_bed_service_close(void)
+{
+	for (uint32_t i = 0; i < CN_BED_CLIENTS; i++) {
+		stop(&service.clients[i]);
+	}
+	cn_bed_close();
+}
+
+void cn_bed_client_start(struct cn_bed_client *c, const struct cn_bed_replica *r,
+	struct coronet_client_config config)
+{
+	stop(c);
+	*c = (struct cn_bed_client){.polls = true};
+	config.session_timeout_ms =
+		config.session_timeout_ms != 0 ? config.session_timeout_ms : 2000;
+	config.failover_ms = 500;
+	cn_service_client_init(&c->caller.protocol, &config, r->config.replicas, ++bed.n_starts);
+	c->caller.protocol.address = (uint32_t)(r - bed.replicas);
+}
+
+void cn_bed_client_poll(struct cn_bed_client *c)
+{
+	struct cn_service_client *p = &c->caller.protocol;
+	struct coronet_client_event e;
+	struct coronet_write write;
+
+	cn_service_client_release(p, false);
+	if (c->sends_only) {
+		cn_service_client_hear(p, bed.now);
+	} else {
+		cn_sim_caller_receive(&c->caller, bed.now, SIZE_MAX);
+	}
+	while (cn_service_client_next(p, bed.now, &e, &write)) {
+		c->n_replies += e.type == CORONET_CLIENT_REPLY;
+		c->n_done += e.type == CORONET_CLIENT_DONE;
+		c->n_answers += e.type == CORONET_CLIENT_ANSWER;
+		c->n_writes += e.type == CORONET_CLIENT_WRITE;
+		c->n_chunks += e.type == CN_CLIENT_CHUNK;
+		if (e.type < CORONET_CLIENT_WRITE && e.len >= sizeof c->count) {
+			memcpy(&c->count, e.data, sizeof c->count);
+		}
+	}
+	(void)cn_sim_caller_transmit(&c->caller, bed.now, bed.ports);
+}
+
+void cn_bed_serve(cn_ns duration)
+{
+	for (const cn_ns end = bed.now + duration; bed.now < end; cn_bed_run(POLL_INTERVAL)) {
+		for (uint32_t i = 0; i < CN_BED_CLIENTS; i++) {
+			if (service.clients[i].polls) {
+				cn_bed_client_poll(&service.clients[i]);
+			}
+		}
+	}
+}

@@ -78,9 +78,11 @@ def embedded(args):
 
 
 class Books:
-    """The release's order book on three nodes, each with the libraries of either version."""
+    """The release's order book on three nodes, each with the libraries of either version. With
+    today's, node 3 runs today's example, which must match the same orders alike."""
 
     def __init__(self, args, cluster):
+        self.other_program = {(3, args.new): f"{args.build}/apps/examples/order_book"}
         examples = f"{args.source}/apps/examples"
         self.program = args.old.compile(f"{examples}/order_book.c", LIBRARIES,
                                         f"{examples}/console.c")
@@ -89,9 +91,11 @@ class Books:
         self.acknowledged = []
 
     def start(self, node, libraries, *options):
+        program = self.other_program.get((node, libraries), self.program)
         self.running[node] = Console(f"{libraries.name} on node {node}", self.cluster.popen(
-            node, [self.program, "3", *options], {"LD_LIBRARY_PATH": libraries.libdir}, text=True,
+            node, [program, "3", *options], {"LD_LIBRARY_PATH": libraries.libdir}, text=True,
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE))
+        self.running[node].ask("load 1000")
 
     def write_everywhere(self):
         """Waits until all replicas are ready, and each has had an order acknowledged."""

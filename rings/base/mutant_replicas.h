@@ -128,6 +128,7 @@
 	X(service_follows_uncommitted, "followers get all that is on the disk") \
 	X(service_mirror_holds_log, "a stuck mirror keeps the program's snapshot") \
 	X(service_client_waits, "a client stays with a replica that hangs") \
+	X(service_stuck_serves, "a replica that is cut off without knowing keeps its clients") \
 	X(service_orphans_stay, "only its owner ends a session") \
 	X(service_outage_counts, "the group's outage counts as the client's silence")
 /* clang-format on */

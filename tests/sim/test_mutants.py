@@ -250,6 +250,7 @@ MUTANTS = {
     "service_follows_uncommitted": "follower_gets_only_commits",
     "service_mirror_holds_log": "stuck_mirror_holds_no_log",
     "service_client_waits": "client_leaves_a_hung_replica",
+    "service_stuck_serves": "idle_client_leaves_a_hung_daemon",
     "service_orphans_stay": "orphan_expires",
     "service_outage_counts": "outage_expires_nothing",
     "long_frames_stuck": "M1",

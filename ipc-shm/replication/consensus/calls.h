@@ -34,6 +34,8 @@ struct cn_durable_service {
 	struct cn_sessions sessions;
 	struct cn_durable_observer observer;
 	uint64_t proposed_in; /**< the epoch in which it has called for sessions to begin */
+	uint64_t progress;    /**< the applied index and the reads done, added up */
+	cn_ns waits_since;    /**< for that to move, with an own write or read open */
 	struct cn_durable_io io;
 	uint64_t read_limit; /**< the index that was applied when `io` was submitted */
 	uint64_t hold_index;

@@ -103,19 +103,12 @@ void cn_durable_health_tick(struct cn_durable *d)
 	}
 }
 
-bool cn_durable_disk_hangs(const struct cn_durable *d)
-{
-	const cn_ns first = d->host.limits.first_timeout;
-
-	return waited(d) > first && waited(d) > cn_durable_paced(d, first);
-}
-
 /** @return why a replica that has caught up is no copy all the same, or CN_WARNING_NONE */
 static enum cn_replica_warning slowness(const struct cn_durable *d)
 {
 	const cn_ns first = d->host.limits.first_timeout;
 
-	if (cn_durable_disk_hangs(d)) {
+	if (waited(d) > first && waited(d) > cn_durable_paced(d, first)) {
 		return CN_WARNING_DISK;
 	}
 	/* A program that reads its events late does not know how far the commit is. */

@@ -205,7 +205,7 @@ bool cn_durable_expect_service(struct cn_durable *d, bool expects_sessions);
 bool cn_durable_apply_to_sessions(struct cn_durable *d, const struct cn_entry *e);
 /** Empties the sessions. @role owner */
 void cn_durable_discard_sessions(struct cn_durable *d);
-/** Has sessions begin, and ends a mirror's snapshot that takes too long. @role owner */
+/** Watches for progress, has sessions begin, and limits a mirror's snapshot. @role owner */
 void cn_durable_service_tick(struct cn_durable *d);
 
 /* status.c */

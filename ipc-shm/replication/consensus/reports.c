@@ -58,8 +58,7 @@ static void hear_peer(
 		.id = r->id,
 		.reason = r->reason,
 		.is_copy = r->is_copy,
-		.works = r->warning != CN_WARNING_DISK &&
-			 (r->reason == CORONET_REASON_NONE || r->reason == CORONET_REASON_ELECTION),
+		.has_clients = r->service.clients != 0,
 		.heard_at = d->host.clock(d->host.env),
 		.commit = r->commit,
 		.clock_offset = r->clock_ns - d->host.clock(d->host.env),

@@ -10,8 +10,7 @@ struct cn_durable_report {
 	struct coronet_member member;
 	uint32_t id;
 	uint32_t reason;
-	bool is_copy;
-	bool works; /**< but for an election, it is ready and has its disk */
+	bool is_copy, has_clients;
 	cn_ns heard_at;
 	struct cn_commit_point commit;
 	uint64_t clock_offset; /**< its wall clock less our monotonic one; wraps */
@@ -81,8 +80,6 @@ cn_ns cn_durable_backoff(const struct cn_durable *d, uint32_t n_failures);
 void cn_durable_note_callback(struct cn_durable *d, const char *failed);
 /** @return whether a replica at this index keeps up with the commits. @role owner */
 bool cn_durable_keeps_up(const struct cn_durable *d, uint64_t index);
-/** @return whether a request to the disk is overdue. @role owner */
-bool cn_durable_disk_hangs(const struct cn_durable *d);
 /** Moves on the index that every copy must have. @role owner */
 void cn_durable_health_tick(struct cn_durable *d);
 /** Fills in the times and the warning, and clears `is_copy` if need be. @role owner */

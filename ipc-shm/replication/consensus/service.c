@@ -30,6 +30,14 @@ bool cn_durable_service_is_due(const struct cn_durable *d)
 
 void cn_durable_service_tick(struct cn_durable *d)
 {
+	const uint64_t progress =
+		d->apply.point.index + d->reads.service.n_done + d->reads.program.n_done;
+	const bool waits = d->window.cost != 0 || cn_durable_has_open_read(d);
+
+	if (!waits || progress != d->service.progress) {
+		d->service.progress = progress;
+		d->service.waits_since = d->now;
+	}
 	/* Only a current state shows that the history lacks the first entry. */
 	if (cn_durable_service_is_due(d) && cn_durable_current(d) && !d->election.begins_service &&
 		d->service.proposed_in != d->election.epoch) {
@@ -144,13 +152,22 @@ static bool leads(const struct cn_durable *d)
 	return cn_durable_sequences(d);
 }
 
+/** A replica whose daemon or disk hangs gets no event that says so, and stays ready. */
+static bool is_stuck(const struct cn_durable *d)
+{
+	const cn_ns waited = d->now - d->service.waits_since;
+	const cn_ns limit = d->host.limits.first_timeout / 2;
+
+	return waited > limit && waited > cn_durable_paced(d, limit) &&
+	       !CN_MUTANT(service_stuck_serves);
+}
+
 struct cn_durable_standing cn_durable_standing(const struct cn_durable *d)
 {
 	const bool ready = cn_durable_alive(d) && cn_durable_reason(d) == CORONET_REASON_NONE;
 
 	return (struct cn_durable_standing){.ready = ready,
-		.serves = ready && !cn_durable_disk_hangs(d) &&
-			  cn_durable_keeps_up(d, d->apply.point.index),
+		.serves = ready && !is_stuck(d) && cn_durable_keeps_up(d, d->apply.point.index),
 		.leads = ready && leads(d),
 		.incarnation = d->host.incarnation,
 		.first = d->log.first,
@@ -169,7 +186,7 @@ bool cn_durable_peer_serves(struct cn_durable *d, uint64_t incarnation)
 		/* Its age is measured by the own reports, which a ring that stands still holds too.
 		 */
 		if (cn_durable_same_member(r->member, p->member)) {
-			return r->works &&
+			return (r->is_copy || r->has_clients) &&
 			       r->heard_at + CN_REPLICA_REPORT_STALE > d->reports.echo_at;
 		}
 	}

@@ -22,7 +22,7 @@ struct cn_durable_observer {
 /** Where the replica stands. */
 struct cn_durable_standing {
 	bool ready;  /**< it takes writes */
-	bool serves; /**< and neither hangs on its disk nor falls behind */
+	bool serves; /**< and its own writes and reads move, and it keeps up */
 	bool leads;  /**< it is the first choice for entries that any replica could write */
 	uint64_t incarnation;
 	uint64_t first;   /**< the lowest index of its log */

@@ -19,6 +19,12 @@ cs_error_t cn_server_write(
 	return err;
 }
 
+uint64_t cn_server_ask_read(struct cn_server *s)
+{
+	s->wake_at = s->now;
+	return cn_durable_service_read(s->replica);
+}
+
 /* Connections. */
 
 void cn_server_accept(struct cn_server *s, struct cn_service_connection *c)

@@ -82,6 +82,7 @@ struct cn_server {
 	cn_ns now, wake_at, sweep_at;
 	struct cn_durable_standing standing; /**< at the start of the step */
 	uint32_t n_outage_sweeps;            /**< since the replica last served */
+	uint64_t swept_index;                /**< that was applied at the last sweep */
 
 	struct cn_list all;
 	struct cn_list unwelcome; /**< NEW or CLOSING, oldest first */

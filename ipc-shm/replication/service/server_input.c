@@ -15,12 +15,6 @@ static enum handling refuse(struct cn_service_connection *c, enum cn_service_goo
 	return TAKEN;
 }
 
-static uint64_t ask_read(struct cn_server *s)
-{
-	s->wake_at = s->now;
-	return cn_durable_service_read(s->replica);
-}
-
 static enum handling on_hello(struct cn_service_connection *c, const struct cn_service_frame *f)
 {
 	const struct cn_service_hello *hello = (const void *)(f + 1);
@@ -119,7 +113,7 @@ static enum handling on_query(struct cn_service_connection *c, const struct cn_s
 		return BACKLOGGED;
 	}
 	cn_buffer_add_record(&c->queries,
-		&(struct cn_server_query){f->number, f->len, ask_read(s), c->n_written},
+		&(struct cn_server_query){f->number, f->len, cn_server_ask_read(s), c->n_written},
 		sizeof(struct cn_server_query), f + 1, f->len);
 	cn_server_enlist(&s->querying, &c->querying);
 	return TAKEN;
@@ -137,7 +131,7 @@ static enum handling on_follow(struct cn_service_connection *c, const struct cn_
 	}
 	c->feed = (struct cn_service_feed){.phase = CN_FEED_CONFIRMING,
 		.wants_snapshot = f->code == CN_START_WITH_SNAPSHOT,
-		.read = ask_read(s),
+		.read = cn_server_ask_read(s),
 		.next = f->index};
 	s->n_followers++;
 	cn_list_add_tail(&s->following, &c->following);

@@ -41,6 +41,8 @@ bool cn_server_reached(struct cn_server *s, cn_ns at);
 /** @return as cn_durable_write_op(). @role owner */
 cs_error_t cn_server_write(
 	struct cn_server *s, const struct cn_service_op *op, const void *data, size_t len);
+/** @return as cn_durable_service_read(). @role owner */
+uint64_t cn_server_ask_read(struct cn_server *s);
 /** Tells the client why the connection ends, unless it was told. @role owner */
 void cn_server_goodbye(struct cn_service_connection *c, enum cn_service_goodbye why);
 /** Has the host send the output. @role owner */

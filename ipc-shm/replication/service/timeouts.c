@@ -120,6 +120,11 @@ void cn_server_sweep(struct cn_server *s)
 	s->sweep_at = s->now + s->host.limits.sweep;
 	(void)cn_server_reached(s, s->sweep_at);
 	s->n_outage_sweeps += !s->standing.serves && s->n_outage_sweeps < CN_SERVER_OUTAGE_SWEEPS;
+	/* Only a read tells an idle replica that it is cut off, and that its clients should go. */
+	if (s->n_clients != 0 && s->standing.applied == s->swept_index) {
+		(void)cn_server_ask_read(s);
+	}
+	s->swept_index = s->standing.applied;
 	CN_LIST_FOREACH_SAFE (it, next, &s->all) {
 		sweep_connection(s, CN_CONNECTION_OF(it, all));
 	}

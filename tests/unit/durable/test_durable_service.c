@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Directed plays of sessions, timers and followers. With the arguments MUTANT PLAY it runs one. */
+#include "ipc-shm/replication/consensus/parts.h"
 #include "tests/unit/durable/bed_service.h"
 #include "tests/unit/durable/steps.h"
 
@@ -300,6 +301,7 @@ static void idle_session_writes_nothing(void **state)
 
 	(void)state;
 	begin_service();
+	connect_to(y, b, CONFIG());
 	logged = cn_bed_status(b).base.logged;
 	cn_bed_serve(CN_SEC(10));
 	assert_int_equal(cn_bed_status(b).base.logged, logged);
@@ -350,6 +352,25 @@ static void client_leaves_a_hung_disk(void **state)
 	submit(x, REQUEST(0));
 	cn_bed_serve(CN_SEC(2));
 	assert_int_equal(x->n_done, 1);
+}
+
+static bool is_for_a(struct cn_bed_replica *to, void *data, size_t len)
+{
+	(void)data;
+	(void)len;
+	return to == a;
+}
+
+static void idle_client_leaves_a_hung_daemon(void **state)
+{
+	(void)state;
+	begin_service();
+	a->defers = true;
+	bed.loses = is_for_a;
+	cn_direct_depose(b->d);
+	cn_bed_serve(CN_SEC(2));
+	assert_int_not_equal(of(x)->welcome.replica, 1);
+	assert_works(x);
 }
 
 static void timer_fires_on_time(void **state)
@@ -583,6 +604,7 @@ int main(int argc, char **argv)
 		PLAY(outage_expires_nothing),
 		PLAY(client_leaves_a_hung_replica),
 		PLAY(client_leaves_a_hung_disk),
+		PLAY(idle_client_leaves_a_hung_daemon),
 		PLAY(timer_fires_on_time),
 		PLAY(timer_outlives_a_hung_sequencer),
 		PLAY(unread_replies_end_only_their_session),

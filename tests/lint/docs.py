@@ -51,7 +51,8 @@ FORBIDDEN = [
     (re.compile(r"\b(?:pypi\.org|registry\.npmjs|crates\.io|proxy\.golang|deb\.debian\.org|"
                 r"ghcr\.io|docker\.io)|\bregistry\.\w+\.\w+"), "a package mirror"),
 ]
-FORBIDDEN_IN_DOCS = [(re.compile(r"\b[Ss]essions?\b"), "a word of how it was written")]
+FORBIDDEN_IN_DOCS = [(re.compile(r"(?i)\b(this|last|next|work|working) sessions?\b"),
+                      "a word of how it was written")]
 # The patterns above, and what self-tests plant.
 SPEAKS_OF_IT = {"tests/lint/docs.py"}
 

@@ -5,13 +5,14 @@ that mostly wait for timeouts then run side by side, each in a process of its ow
 import multiprocessing
 import time
 from collections.abc import Callable, Iterable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from itertools import product
 from multiprocessing.connection import wait
 
 import isolate
 from faults import Subject
 from results import Figures
-from section import CORONET, COROSYNC, FAILURES, Run, say
+from section import BASELINE, CORONET, COROSYNC, FAILURES, Run, say
 
 BOTH = (CORONET, COROSYNC)
 # Clusters that run side by side start this far apart, for each of their nodes [s].
@@ -26,6 +27,11 @@ class Case:
     alone: tuple[str, ...] = ()  # the systems that need the machine to themselves
     turns: int = 1  # of those
     systems: tuple[str, ...] = BOTH
+
+
+def with_baseline(systems: tuple[str, ...]) -> tuple[str, ...]:
+    """Another build of Coronet is measured in the same way as this one."""
+    return (*systems, BASELINE) if CORONET in systems else systems
 
 
 class Trial:
@@ -67,17 +73,21 @@ class Trial:
 def run_trials(run: Run, cases: Iterable[Case], titles: Mapping[str, str]) -> None:
     """`titles` names the experiments' figures that are recorded, by their keys."""
     def start(case: Case, system: str) -> Trial:
-        return Trial(case, system, Subject(kinds[system], run.options.build, system in case.alone))
+        build = (system == BASELINE and run.options.baseline) or run.options.build
+        return Trial(case, system, Subject(kinds[system], build, system in case.alone))
 
     run.program("perf/steady-sender")
     kinds = run.daemons()
+    cases = [replace(case, alone=with_baseline(case.alone), systems=with_baseline(case.systems))
+             for case in cases]
     todo = [(case, system) for case in cases for system in case.systems
             if system in kinds and run.wants(case.name, system)]
     for case, system in todo:
         run.sheet.add(case.name, system, {})  # the table has the order of the cases
-    for case, system in todo:
-        for _ in run.turns(case.turns) if system in case.alone else ():
-            start(case, system).record(run, titles)
+    for case in cases:
+        for _, system in product(run.turns(case.turns), case.alone):
+            if (case, system) in todo:
+                start(case, system).record(run, titles)
     running = []
     # The largest rings have the longest timeouts, so they start first.
     for case, system in sorted(todo, key=lambda trial: -trial[0].nodes):

@@ -16,7 +16,7 @@ import untidy_faults
 from cpg_load import BENCH, THREE
 from faults import Sender, Subject
 from results import Figures
-from section import CORONET, COROSYNC, Columns, Ratio, Run, Section, Void
+from section import BASELINE, CORONET, COROSYNC, DAEMONS, Columns, Ratio, Run, Section, Void
 from testbed import configure_by_init, init_command
 from trials import Case, run_trials
 
@@ -139,15 +139,14 @@ def alarms(run: Run) -> None:
                           systems=(CORONET,))], BRIEF)
 
 
-TITLES = {COROSYNC: "Corosync", CORONET: "Coronet"}
-OURS = {CORONET: "Coronet"}
-trial_section = partial(Section, systems=TITLES, columns=Columns.FIGURES)
+OURS = {system: DAEMONS[system] for system in (BASELINE, CORONET)}
+trial_section = partial(Section, systems=DAEMONS, columns=Columns.FIGURES)
 
 FAILOVER = trial_section("failover", "a daemon is killed, or a host falls silent", failover, 110)
 LASTING_FAULTS = trial_section("lasting", "faults that stay", lasting, 40)
 UNTIDY = trial_section("untidy", "partial loss, and one fault after another", untidy, 65)
 RECOVERY = Section("recovery", "a link or a token is lost; Pacemaker fails over; all nodes start",
-                   recovery, 75, TITLES, (Ratio(),))
+                   recovery, 75, DAEMONS, (Ratio(),))
 SOAK = trial_section("soak", "overload, frozen daemons and loss", soak, 1210, on_request=True)
 ALARMS = trial_section("alarms", "false alarms of `--profile latency` under load", alarms, 1205,
                        systems=OURS, on_request=True)

@@ -82,9 +82,10 @@ def embedded_killed(subject: faults.Subject) -> Figures:
 
 def kills(run: Run) -> None:
     def on_xdp(subject: faults.Subject) -> faults.Subject:
-        return replace(subject, kind=kind)
+        return replace(subject, kind=kinds[subject.build])
 
-    kind = netns.CoronetXdp.of_build(run.options.build)
+    kinds = {build: netns.CoronetXdp.of_build(build)
+             for build in (run.options.build, run.options.baseline) if build}
     case = partial(Case, alone=(CORONET,), turns=5, systems=(CORONET,))
     run_trials(run, [
         case("a daemon on AF_XDP", 3, lambda subject: faults.node_lost(on_xdp(subject), 3)),

@@ -4,6 +4,7 @@
  * nodes whenever a view comes into effect, and many times in each heartbeat interval.
  */
 #include "controlplane/engines/votequorum/vote_outlook.h"
+#include "dataplane/core/core_state.h"
 #include "dataplane/detector/choice/foresee.h"
 #include "dataplane/detector/detector_state.h"
 #include "tests/sim/cluster/node.h"
@@ -25,8 +26,14 @@ static uint64_t all_nodes(const struct cn_untidy *u)
 	return (1ul << u->sim->opt.n_nodes) - 1;
 }
 
-/** @return the nodes whose paths to this one have had no fault for one and a half timeouts before
- * `at`, or since; nor have the two ends. */
+/** @return for how long after its end a fault can show in the detectors' view. */
+static cn_ns aftermath(const struct cn_untidy *u)
+{
+	return u->sim->opt.silence * 3 / 2;
+}
+
+/** @return the nodes whose paths to this one have had no fault, nor its aftermath, from `at` on;
+ * nor have the two ends. */
 static uint64_t sound_peers(const struct cn_untidy *u, uint32_t a, cn_ns at)
 {
 	uint64_t peers = 0;
@@ -35,7 +42,7 @@ static uint64_t sound_peers(const struct cn_untidy *u, uint32_t a, cn_ns at)
 		cn_ns ends = CN_MAX(u->sound_from[a][a], u->sound_from[b][b]);
 		cn_ns from = CN_MAX(ends, u->sound_from[a][b]);
 
-		peers |= (uint64_t)(from == 0 || from + u->sim->opt.silence * 3 / 2 <= at) << b;
+		peers |= (uint64_t)(from == 0 || from + aftermath(u) <= at) << b;
 	}
 	return peers;
 }
@@ -68,13 +75,13 @@ static bool lacks_only_device(const struct cn_untidy *u, uint64_t set)
 	       votes_of(u, set) == u->votes.conf.expected / 2;
 }
 
-/** Is the node in a sound set that has quorum by this rule, and at least so many votes? A large
- * cluster has too many sets to try those that lack a node without any fault. */
-static bool has_sound_quorum(
-	const struct cn_untidy *u, uint32_t idx, const struct cn_vote *rule, uint32_t least)
+/** Is the node in a sound subset of `among` that has quorum by this rule, and at least so many
+ * votes? A large cluster has too many sets to try those that lack a node without any fault. */
+static bool has_sound_quorum_among(const struct cn_untidy *u, uint32_t idx, uint64_t among,
+	const struct cn_vote *rule, uint32_t least)
 {
 	cn_ns now = u->sim->now;
-	uint64_t peers = sound_peers(u, idx, now);
+	uint64_t peers = sound_peers(u, idx, now) & among;
 	uint64_t optional = cn_scale_is_large(u->sim->opt.n_nodes) ? faulty_nodes(u, peers, now)
 								   : peers & ~(1ul << idx);
 	uint64_t absent = 0;
@@ -90,17 +97,39 @@ static bool has_sound_quorum(
 	return false;
 }
 
-/** Is the quorum with a ring that lacks the node? */
+static bool has_sound_quorum(
+	const struct cn_untidy *u, uint32_t idx, const struct cn_vote *rule, uint32_t least)
+{
+	return has_sound_quorum_among(u, idx, all_nodes(u), rule, least);
+}
+
+/** Has a ring without the node got quorum, which is not older than the node's last with quorum? */
+static bool is_outvoted(const struct cn_untidy_node *node)
+{
+	return node->missed_seq >= node->quorum_seq;
+}
+
+/** Does a ring without the node have quorum on all its members, which run and are forming no other?
+ * It can be older than the node's own where an option allows two quorums. */
 static bool is_quorum_elsewhere(const struct cn_untidy *u, uint32_t idx)
 {
-	bool elsewhere = u->node[idx].outvoted_by != 0;
+	for (uint32_t a = 0; a < u->sim->opt.n_nodes; a++) {
+		const struct cn_voter *first = &u->votes.voter[a];
+		uint64_t settled = 0;
 
-	for (uint32_t i = 0; i < u->sim->opt.n_nodes; i++) {
-		const struct cn_voter *v = &u->votes.voter[i];
+		for (uint32_t b = 0; b < u->sim->opt.n_nodes; b++) {
+			const struct cn_voter *v = &u->votes.voter[b];
+			bool same = v->quorate && !v->syncing &&
+				    cn_ring_id_equal(&v->forming, &first->forming);
 
-		elsewhere |= u->sim->node[i]->up && v->quorate && (v->members >> idx & 1) == 0;
+			settled |= (uint64_t)(same && b != idx && cn_node_runs(u->sim->node[b]))
+				   << b;
+		}
+		if (settled != 0 && settled == first->members) {
+			return true;
+		}
 	}
-	return elsewhere;
+	return false;
 }
 
 /** @return the rule with only that node of auto_tie_breaker_node which the detector is told. */
@@ -126,18 +155,131 @@ static bool needs_unknown_tie_breaker(const struct cn_untidy *u, uint32_t idx)
 		u, idx, with_one_tie_breaker(rule), silent ? u->votes.conf.expected / 2 + 1 : 1);
 }
 
-/** Has Totem just removed the node, or one that it reaches well, for another path's fault? */
-static bool is_sound_peer_accused(const struct cn_untidy *u, uint32_t idx)
+/** @return for how long after its cause a node may lose quorum: Q1's bound. */
+static cn_ns time_to_give_way(const struct cn_untidy *u)
+{
+	return u->sim->opt.interval * 3 / 2;
+}
+
+/** Does each sound quorum with the node need one that Totem has just removed, because the other end
+ * of a faulty path accused it and a third node believed that? */
+static bool needs_accused(const struct cn_untidy *u, uint32_t idx)
 {
 	const struct cn_sim *s = u->sim;
-	bool accused = false;
+	uint64_t accused = 0;
 
-	for (uint64_t peers = sound_peers(u, idx, s->now); peers != 0; peers &= peers - 1) {
-		cn_ns at = u->node[__builtin_ctzl(peers)].accused_at;
+	for (uint32_t i = 0; i < s->opt.n_nodes; i++) {
+		const struct cn_untidy_node *node = &u->node[i];
 
-		accused |= at != 0 && at + s->opt.silence > s->now;
+		if (node->accused_at != 0 && node->accused_at + s->opt.silence > s->now &&
+			node->believed_at + time_to_give_way(u) > s->now) {
+			accused |= 1ul << i;
+		}
 	}
-	return accused;
+	return (accused >> idx & 1) != 0 ||
+	       !has_sound_quorum_among(u, idx, ~accused, &u->votes.voter[idx].settled, 1);
+}
+
+/** @return the set with the votes that a node chooses, or has left the quorum to; or 0. */
+static uint64_t choice_of(const struct cn_detector *d)
+{
+	struct cn_node_set others = cn_detector_members(d);
+	/* A node without quorum knows the tie breaker only from that one's heartbeats. */
+	bool wins_tie = cn_detector_announces(d, d->me, CN_HEARTBEAT_CHOICE_WINS_TIE) &&
+			d->node[d->me].head.choice_votes + 1 >= d->rule.needed;
+
+	cn_node_set_put(&others, d->me, false);
+	if (d->resigned && cn_foresee_quorum(d, &others) == CN_FORESEE_YES) {
+		return others.word[0];
+	}
+	return wins_tie || cn_foresee_quorum(d, &d->choice) != CN_FORESEE_NO ? d->choice.word[0]
+									     : 0;
+}
+
+/** @return what one of its nodes has made of the set that `loser` is to give way to. */
+static enum cn_rival_fate fate_at(const struct cn_untidy *u, uint32_t idx, uint32_t loser)
+{
+	const struct cn_detector *d = u->sim->node[idx]->core->detector;
+	uint64_t nodes = u->node[loser].rival.nodes;
+	uint64_t faulty = nodes & ~sound_peers(u, idx, u->sim->now) & ~(1ul << idx);
+	bool overlap = (faulty_nodes(u, all_nodes(u) & ~(1ul << loser), u->sim->now) & nodes) != 0;
+
+	if ((faulty & ~d->graph.connected[d->me].word[0]) != 0) {
+		return CN_RIVAL_BROKEN;
+	}
+	return overlap && (choice_of(d) & ~nodes) != 0 ? CN_RIVAL_LEFT : CN_RIVAL_INTACT;
+}
+
+/** A sound peer of the node has decided on these nodes, or one still chooses them. */
+static void watch_rival(struct cn_untidy *u, uint32_t idx, uint64_t nodes)
+{
+	struct cn_rival *rival = &u->node[idx].rival;
+	cn_ns now = u->sim->now;
+
+	if (u->node[idx].wronged_at == 0 &&
+		(nodes != rival->nodes || rival->until + time_to_give_way(u) < now)) {
+		*rival = (struct cn_rival){.nodes = nodes, .from = now};
+	}
+	if (nodes != rival->nodes) {
+		return;
+	}
+	rival->until = now;
+	for (uint32_t i = 0; i < u->sim->opt.n_nodes && rival->fate == CN_RIVAL_INTACT; i++) {
+		if ((nodes >> i & 1) != 0) {
+			rival->fate = u->sim->node[i]->up ? fate_at(u, i, idx) : CN_RIVAL_BROKEN;
+		}
+	}
+}
+
+/** A node's decision is a rival for the sound peers that it leaves out. Once they have lost quorum,
+ * the set is watched for as long as any node chooses it. */
+static void watch_choice(struct cn_untidy *u, uint32_t idx)
+{
+	uint64_t nodes = u->node[idx].choice;
+
+	for (uint64_t out = all_nodes(u) & ~nodes; nodes != 0 && out != 0; out &= out - 1) {
+		uint32_t i = (uint32_t)__builtin_ctzl(out);
+
+		if (u->node[i].wronged_at != 0 ||
+			(u->node[idx].decided && u->votes.voter[i].quorate &&
+				(sound_peers(u, i, u->sim->now) >> idx & 1) != 0)) {
+			watch_rival(u, i, nodes);
+		}
+	}
+}
+
+static bool is_still_chosen(const struct cn_untidy *u, const struct cn_rival *rival)
+{
+	return rival->until + u->sim->opt.interval / LOOKS >= u->sim->now;
+}
+
+/** Is the set still chosen, with a fault within it since the decision? */
+static bool is_stalled(const struct cn_untidy *u, const struct cn_rival *rival)
+{
+	return is_still_chosen(u, rival) &&
+	       faulty_nodes(u, rival->nodes, rival->from + aftermath(u)) != 0;
+}
+
+/** Q2, when no ring has got the quorum that a node of a sound set has lost. */
+static void judge_wronged(struct cn_untidy *u, uint32_t idx)
+{
+	struct cn_untidy_node *node = &u->node[idx];
+
+	if (lacks_only_device(u, node->rival.nodes)) {
+		u->marks[CN_SEEN_UNVOTED]++;
+	} else if (node->rival.fate == CN_RIVAL_BROKEN) {
+		u->marks[CN_SEEN_RIVAL_BROKEN]++;
+	} else if (node->rival.fate == CN_RIVAL_LEFT) {
+		u->marks[CN_SEEN_RIVAL_LEFT]++;
+	} else if (is_stalled(u, &node->rival)) {
+		u->marks[CN_SEEN_RIVAL_STALLED]++;
+	} else {
+		cn_check_fail(&u->sim->check, "Q2", CN_TRACE_NONE,
+			"at %lu ms node %u loses quorum, although a sound set with it has the "
+			"votes",
+			ms(node->wronged_at), idx + 1);
+	}
+	node->wronged_at = 0;
 }
 
 /** Q2, as a node loses quorum. */
@@ -145,6 +287,9 @@ static void on_quorum_lost(struct cn_untidy *u, uint32_t idx)
 {
 	const struct cn_voter *v = &u->votes.voter[idx];
 
+	if (u->node[idx].wronged_at != 0) {
+		judge_wronged(u, idx);
+	}
 	u->node[idx].lost_at = u->sim->now;
 	if ((u->keepers >> idx & 1) != 0) {
 		cn_check_fail(&u->sim->check, "Q2", CN_TRACE_NONE,
@@ -154,8 +299,13 @@ static void on_quorum_lost(struct cn_untidy *u, uint32_t idx)
 	if (!has_sound_quorum(u, idx, &v->settled, 1)) {
 		return;
 	}
-	if (is_quorum_elsewhere(u, idx)) {
+	if (u->node[idx].rival.until + time_to_give_way(u) < u->sim->now) {
+		u->node[idx].rival = (struct cn_rival){0};
+	}
+	if (is_outvoted(&u->node[idx])) {
 		u->marks[CN_SEEN_OUTVOTED]++;
+	} else if (is_quorum_elsewhere(u, idx)) {
+		u->marks[CN_SEEN_SECOND_QUORUM]++;
 	} else if (lacks_only_device(u, v->members)) {
 		u->marks[CN_SEEN_UNVOTED]++;
 	} else if (u->votes.conf.last_man &&
@@ -163,7 +313,7 @@ static void on_quorum_lost(struct cn_untidy *u, uint32_t idx)
 		u->marks[CN_SEEN_LOWERED_LATE]++;
 	} else if (needs_unknown_tie_breaker(u, idx)) {
 		u->marks[CN_SEEN_TIE_UNKNOWN]++;
-	} else if (is_sound_peer_accused(u, idx)) {
+	} else if (needs_accused(u, idx)) {
 		u->marks[CN_SEEN_ACCUSED]++;
 	} else {
 		u->node[idx].wronged_at = u->sim->now;
@@ -180,9 +330,12 @@ static bool trusts_culprit(const struct cn_untidy *u, const struct cn_detector *
 void cn_check_quorum_detector(struct cn_untidy *u, const struct cn_detector *d)
 {
 	struct cn_untidy_node *node = &u->node[d->me];
-	struct cn_node_set members = cn_detector_members(d);
+	uint64_t choice = choice_of(d);
+	bool decided = d->resigned || cn_detector_has_decided(d, d->me);
 
-	node->withdrew |= d->standing == CN_STANDING_WITHDRAWN;
+	if (d->standing == CN_STANDING_WITHDRAWN) {
+		node->withdrew_at = u->sim->now;
+	}
 	if (d->ring == CN_RING_CURRENT && !u->votes.voter[d->me].syncing) {
 		node->needed = 1;
 		for (uint32_t i = 0; i < d->n; i++) {
@@ -193,12 +346,15 @@ void cn_check_quorum_detector(struct cn_untidy *u, const struct cn_detector *d)
 	for (uint32_t i = 0; i < d->n; i++) {
 		if (d->node[i].hold_down.failed && u->sound_from[d->me][i] > u->sim->now) {
 			u->node[i].accused_at = u->sim->now;
+		} else if (d->node[i].hold_down.failed) {
+			u->node[i].believed_at = u->sim->now;
 		}
 	}
-	cn_node_set_put(&members, d->me, false);
-	if (d->resigned && cn_foresee_quorum(d, &members) == CN_FORESEE_YES) {
-		node->rival = members.word[0];
-		node->rival_at = u->sim->now;
+	if (choice != node->choice || decided != node->decided) {
+		watch_choice(u, d->me); /* for what has ended the old one */
+		node->choice = choice;
+		node->decided = decided;
+		watch_choice(u, d->me);
 	}
 	if (!cn_detector_has_decided(d, d->me) ||
 		cn_foresee_quorum(d, &d->choice) == CN_FORESEE_NO) {
@@ -210,35 +366,26 @@ void cn_check_quorum_detector(struct cn_untidy *u, const struct cn_detector *d)
 				cn_node_set_has(&d->paths.unsound[u->culprit], i))) {
 			u->misjudged |= 1ul << i;
 		}
-		if (!cn_node_set_has(&d->choice, i) && u->node[i].wronged_at == 0) {
-			u->node[i].rival = d->choice.word[0];
-			u->node[i].rival_at = u->sim->now;
-		}
 	}
 }
 
-/** Must a node give way to a newer ring that has quorum without it? Not if votequorum's options
- * give the rest of its own ring a quorum too, and a quorum device has timeouts of its own. */
-static bool must_give_way(
-	const struct cn_untidy *u, const struct cn_voter *v, const struct cn_voter *winner)
+static bool has_quorum_with(const struct cn_untidy *u, const struct cn_voter *v, uint64_t nodes)
 {
-	return v->quorate && v->ring_seq < winner->ring_seq && u->option != CN_UNTIDY_DEVICE &&
-	       !cn_votes_would_have(&u->votes,
-		       with_one_tie_breaker(v->syncing ? &v->settled : &v->vote),
-		       all_nodes(u) & ~winner->members);
+	return cn_votes_would_have(
+		&u->votes, with_one_tie_breaker(v->syncing ? &v->settled : &v->vote), nodes);
 }
 
-/** Have all daemons that two rings share restarted, and so forgotten the leases they granted? */
+/** Can the node's quorum rest on leases that the winner's daemons have forgotten by a restart? */
 static bool is_unleased(
 	const struct cn_untidy *u, const struct cn_voter *v, const struct cn_voter *winner)
 {
-	bool shared = false;
+	uint64_t waited = 0;
 
 	for (uint32_t i = 0; i < u->sim->opt.n_nodes; i++) {
-		shared |= ((v->members & winner->members) >> i & 1) != 0 &&
-			  u->votes.voter[i].started_at < v->activated_at;
+		waited |= (uint64_t)(u->votes.voter[i].started_at < v->activated_at) << i;
 	}
-	return !shared;
+	waited &= v->members & winner->members;
+	return waited == 0 || has_quorum_with(u, v, v->members & ~waited);
 }
 
 /** A ring has quorum: the nodes outside it must lose theirs, and are not wronged. */
@@ -246,17 +393,31 @@ static void on_quorum(struct cn_untidy *u, const struct cn_voter *winner)
 {
 	for (uint32_t i = 0; i < u->sim->opt.n_nodes; i++) {
 		struct cn_untidy_node *node = &u->node[i];
+		const struct cn_voter *v = &u->votes.voter[i];
+		bool first = !is_outvoted(node);
 
 		if ((winner->members >> i & 1) != 0) {
 			continue;
 		}
-		u->marks[CN_SEEN_OUTVOTED] += node->wronged_at != 0;
-		node->wronged_at = 0;
-		if (!u->sim->node[i]->up || !must_give_way(u, &u->votes.voter[i], winner)) {
+		node->missed_seq = CN_MAX(node->missed_seq, winner->ring_seq);
+		if (node->wronged_at != 0 && (winner->members == node->rival.nodes ||
+						     (!v->quorate && is_outvoted(node)))) {
+			u->marks[CN_SEEN_OUTVOTED]++;
+			node->wronged_at = 0;
+		}
+		if (!u->sim->node[i]->up || !v->quorate || v->ring_seq >= winner->ring_seq) {
+			continue;
+		}
+		if (u->option == CN_UNTIDY_DEVICE) {
+			u->marks[CN_SEEN_DEVICE] += first;
+			continue;
+		}
+		if (has_quorum_with(u, v, all_nodes(u) & ~winner->members)) {
+			u->marks[CN_SEEN_TWO_QUORUMS] += first;
 			continue;
 		}
 		if (node->outvoted_by == 0) {
-			node->unleased = is_unleased(u, &u->votes.voter[i], winner);
+			node->unleased = is_unleased(u, v, winner);
 			u->marks[CN_SEEN_OVERLAP]++;
 			u->marks[CN_SEEN_RESTARTED] += node->unleased;
 		}
@@ -284,11 +445,13 @@ static void check_left_out(struct cn_untidy *u, uint32_t idx)
 	}
 	if ((sound & ~u->votes.voter[idx].members) == 0) {
 		u->misjudged &= ~(1ul << idx);
+		u->node[idx].withdrew_at = 0;
 	}
 	for (uint64_t out = sound & ~u->votes.voter[idx].members; out != 0; out &= out - 1) {
 		uint32_t i = (uint32_t)__builtin_ctzl(out);
+		cn_ns withdrew_at = CN_MAX(u->node[i].withdrew_at, u->node[idx].withdrew_at);
 
-		if ((u->node[i].withdrew || u->node[idx].withdrew) &&
+		if (withdrew_at + time_to_give_way(u) > u->sim->now &&
 			2 * votes_of(u, sound) <= u->votes.conf.expected) {
 			u->marks[CN_SEEN_WITHDREW]++;
 		} else if ((u->misjudged & (1ul << i | 1ul << idx)) != 0) {
@@ -329,10 +492,16 @@ static void on_activated(void *env, uint32_t idx, bool was_quorate)
 		on_quorum_lost(u, idx);
 	}
 	u->marks[CN_SEEN_MERGED] += node->merged;
+	u->marks[CN_SEEN_FROZEN] += node->frozen;
 	node->merged = false;
+	node->frozen = false;
 	node->outvoted_by = 0;
 	node->outvoted_for = 0;
+	if (v->quorate && node->wronged_at != 0 && !is_still_chosen(u, &node->rival)) {
+		judge_wronged(u, idx);
+	}
 	if (v->quorate) {
+		node->quorum_seq = v->ring_seq;
 		on_quorum(u, v);
 	}
 	if (u->sim->now > u->begin && has_culprit(u) && idx != u->culprit &&
@@ -366,8 +535,11 @@ static void check_overlap(struct cn_untidy *u, uint32_t idx, cn_ns step)
 	const struct cn_sim_options *o = &u->sim->opt;
 	struct cn_untidy_node *node = &u->node[idx];
 
-	if (node->outvoted_by == 0 || !u->votes.voter[idx].quorate ||
-		!cn_node_runs(u->sim->node[idx])) {
+	if (node->outvoted_by == 0 || !u->votes.voter[idx].quorate || !u->sim->node[idx]->up) {
+		return;
+	}
+	if (!cn_node_runs(u->sim->node[idx])) {
+		node->frozen = true;
 		return;
 	}
 	if (has_merged(u, idx)) {
@@ -389,27 +561,11 @@ static void check_overlap(struct cn_untidy *u, uint32_t idx, cn_ns step)
 static void check_wronged(struct cn_untidy *u, uint32_t idx)
 {
 	const struct cn_sim *s = u->sim;
-	struct cn_untidy_node *node = &u->node[idx];
-	cn_ns lease = s->opt.silence + 2 * s->opt.interval;
-	bool gave_way = node->rival != 0 && node->rival_at + lease > node->wronged_at;
+	cn_ns wronged_at = u->node[idx].wronged_at;
 
-	if (node->wronged_at == 0 || s->now <= node->wronged_at + lease) {
-		return;
+	if (wronged_at != 0 && s->now > wronged_at + s->opt.silence + 2 * s->opt.interval) {
+		judge_wronged(u, idx);
 	}
-	if (gave_way && lacks_only_device(u, node->rival)) {
-		u->marks[CN_SEEN_UNVOTED]++;
-	} else if (gave_way && faulty_nodes(u, node->rival, node->rival_at) != 0) {
-		u->marks[CN_SEEN_RIVAL_BROKEN]++;
-	} else if (gave_way && (faulty_nodes(u, all_nodes(u) & ~(1ul << idx), node->rival_at) &
-				       node->rival) != 0) {
-		u->marks[CN_SEEN_RIVAL_LEFT]++;
-	} else {
-		cn_check_fail(&u->sim->check, "Q2", CN_TRACE_NONE,
-			"at %lu ms node %u loses quorum, although a sound set with it has the "
-			"votes",
-			ms(node->wronged_at), idx + 1);
-	}
-	node->wronged_at = 0;
 }
 
 static void look(void *env, uint64_t step)
@@ -424,6 +580,7 @@ static void look(void *env, uint64_t step)
 		const struct cn_node *n = s->node[i];
 
 		check_overlap(u, i, step);
+		watch_choice(u, i);
 		check_wronged(u, i);
 		if (n->up && s->now > u->begin &&
 			cn_memb_state(cn_effects_memb(n->effects)) != CN_STATE_OPERATIONAL) {

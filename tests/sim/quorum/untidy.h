@@ -62,8 +62,13 @@ enum cn_untidy_option {
 	X(LARGE, "runs with more than 32 nodes")                                                   \
 	X(RESTARTED, "Q1 allows a timeout more: the grantors had restarted")                       \
 	X(MERGED, "Q1 does not count: the two sides had installed one ring")                       \
+	X(FROZEN, "Q1 does not count: the node was frozen, or its control thread hung")            \
+	X(DEVICE, "Q1 does not apply: a quorum device votes")                                      \
+	X(TWO_QUORUMS, "Q1 does not apply: the option gives both sides a quorum")                  \
+	X(SECOND_QUORUM, "Q2 does not apply: of two sides with quorum, the older one kept it")     \
 	X(RIVAL_BROKEN, "Q2 excuses: a fault broke the set that the node gave way to")             \
-	X(RIVAL_LEFT, "Q2 excuses: a fault of other nodes made that set change its choice")        \
+	X(RIVAL_STALLED, "Q2 excuses: a fault within that set delayed its ring")                   \
+	X(RIVAL_LEFT, "Q2 excuses: a node of that set left it for a better one")                   \
 	X(ACCUSED, "Q2 excuses: a consensus timeout on a faulty path blamed a sound node")         \
 	X(UNVOTED, "Q2 excuses: the chosen set did not get the device's vote")                     \
 	X(LOWERED_LATE, "Q2 excuses: last_man_standing had not lowered the quorum on all members") \
@@ -77,17 +82,36 @@ enum cn_untidy_mark { CN_UNTIDY_MARKS(CN_UNTIDY_MARK) CN_SEEN_N };
 /** Kinds of packets that a path can lose while it carries the others. */
 enum cn_untidy_filter { CN_FILTER_HEARTBEATS, CN_FILTER_JOINS, CN_FILTER_TOKENS, CN_FILTER_N };
 
+/** What has become of a rival set. */
+enum cn_rival_fate {
+	CN_RIVAL_INTACT,
+	CN_RIVAL_BROKEN, /**< one of its nodes refused another, to which it has a faulty path */
+	CN_RIVAL_LEFT    /**< one of its nodes turned to an outsider, while faults overlapped */
+};
+
+/** A set with the votes on which a node's sound peer has decided, and which lacks the node. */
+struct cn_rival {
+	uint64_t nodes;          /**< 0: there is none */
+	cn_ns from, until;       /**< when that choice was first and last seen */
+	enum cn_rival_fate fate; /**< in that time */
+};
+
 /** What the predicates remember of one node. */
 struct cn_untidy_node {
 	uint64_t outvoted_by; /**< the newest ring that had quorum without it, after its own */
 	cn_ns outvoted_for;   /**< running time for which it has kept quorum since */
 	bool unleased;        /**< that ring has no daemon that the node has shared its own with */
 	bool merged;          /**< the node has since installed a ring with that ring's members */
-	uint64_t rival;     /**< the last set with the votes that was decided on without the node */
-	cn_ns rival_at;     /**< when that decision was last seen */
+	bool frozen;          /**< or has not run for some of that time */
+	uint64_t quorum_seq;  /**< the last ring in which it had quorum */
+	uint64_t missed_seq;  /**< the newest ring that had quorum without it */
+	uint64_t choice; /**< the set with the votes that it chooses, or has resigned from; or 0 */
+	bool decided;    /**< on that set */
+	struct cn_rival rival;
 	uint32_t needed;    /**< most votes that a member took for a quorum, while its ring ran */
-	bool withdrew;      /**< at some time of the run */
+	cn_ns withdrew_at;  /**< 0 once it has a view with all sound nodes again */
 	cn_ns accused_at;   /**< it was last on the failed list at the other end of a faulty path */
+	cn_ns believed_at;  /**< the same for a path without a fault */
 	cn_ns lost_at;      /**< it last lost quorum */
 	cn_ns wronged_at;   /**< it lost a quorum that a sound set would have had; 0: no */
 	cn_ns rejoined_at;  /**< it gained quorum in the whole ring, when no fault was left */

@@ -87,9 +87,10 @@ struct cn_detector {
 	enum cn_ring_state ring;
 	enum cn_ping_state ping;
 	enum cn_standing standing;
-	bool lacks_proposed;  /**< the ring was installed without a node of the proposal */
-	bool resigned;        /**< no lease is renewed until the next ring */
-	bool drops_admission; /**< as the last resort before it withdraws */
+	bool lacks_proposed;   /**< the ring was installed without a node of the proposal */
+	bool resigned;         /**< no lease is renewed until the next ring */
+	bool drops_admission;  /**< as the last resort before it withdraws */
+	bool joined_with_loss; /**< it accepted lossy paths to gain quorum, and still does */
 	enum cn_detector_work work;
 	struct cn_quorum_rule rule;
 	struct cn_arrivals arrivals;

@@ -61,6 +61,12 @@
 	X(joiner_doubted, "a doubtful node is refused while the agreed ring with it forms") \
 	X(decides_alone, "a member gives way to a set whose nodes have not all agreed") \
 	X(decides_on_minority, "a node waives its leases while a quorum with it is possible") \
+	X(waived_preferred, "a member whose lease stays waived is preferred to outsiders") \
+	X(failed_preferred, "a member that sent no JOIN is preferred to outsiders") \
+	X(tie_flaps, "the tie breaker refuses the lossy paths that gave it quorum") \
+	X(lone_proposal_grows, "a proposal of one node grows without waiting for leases") \
+	X(late_holder_ignored, "a ring forms although a lease was granted since its proposal") \
+	X(leaver_counted, "the lease of a member that has left hides that quorum is at stake") \
 	X(grantor_given_up, "a node that waits for a lease is marked failed") \
 	X(waiver_crossed, "a heartbeat that crossed a waiver restores the lease") \
 	X(outsider_replaces, "an outsider is chosen before it has accepted all members") \

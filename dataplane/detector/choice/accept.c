@@ -241,6 +241,7 @@ void cn_accept_nodes(struct cn_detector *d)
 		refusals = relax(d, refusals);
 		connect_usable(d, &trusted, refusals);
 	}
+	d->joined_with_loss = refusals == 0 && (!d->rule.quorate || d->joined_with_loss);
 	for (uint32_t i = 0; i < d->n; i++) {
 		cn_detector_say(d, i, CN_PATH_ACCEPTED, i != d->me && cn_node_set_has(usable, i));
 	}

@@ -75,11 +75,17 @@ enum cn_foresight cn_foresee_quorum(const struct cn_detector *d, const struct cn
 bool cn_foresee_is_undisputed(const struct cn_detector *d, const struct cn_node_set *nodes)
 {
 	uint64_t needed = votes_needed(d);
+	uint32_t tie = cn_detector_index(d, d->rule.tie_node);
 
 	for (uint32_t i = 0; i < d->n && !CN_MUTANT(lowers_alone); i++) {
 		if (d->node[i].member && cn_node_set_has(nodes, i)) {
 			needed = CN_MAX(needed, (uint64_t)d->node[i].head.needed);
 		}
+	}
+	/* Only a node with quorum counts the tie breaker. If that vote let it refuse the paths by
+	 * which it has gained quorum, it would lose quorum and accept them again, without end. */
+	if (d->joined_with_loss && tie != d->n && !CN_MUTANT(tie_flaps)) {
+		needed += cn_node_set_has(nodes, tie);
 	}
 	return votes_of(d, nodes) >= needed;
 }

@@ -112,18 +112,55 @@ bool cn_lease_is_running_out(const struct cn_detector *d, uint32_t idx, cn_ns no
 	       (unbacked && node->lease.hold == CN_HOLD_WAIVED);
 }
 
+/** Is the peer no help to our quorum, although we hear it? One that Totem has marked failed forms
+ * no ring. A waiver ends only if the member answers, and a lossy one may not: a chosen member gets
+ * half of the grace period for that, and then stays abandoned for as long as others back us. */
+static bool is_abandoned(const struct cn_detector *d, uint32_t idx, cn_ns now)
+{
+	bool unbacked = d->standing == CN_STANDING_UNBACKED;
+
+	if (d->node[idx].lease.failed) {
+		return !CN_MUTANT(failed_preferred);
+	}
+	return d->node[idx].lease.hold == CN_HOLD_WAIVED && !CN_MUTANT(waived_preferred) &&
+	       (!unbacked || now >= d->unbacked_at + grace(d) / 2) &&
+	       (cn_detector_says(d, d->me, idx, CN_PATH_EXPIRED) ||
+		       (unbacked && cn_detector_says(d, d->me, idx, CN_PATH_CHOSEN)));
+}
+
+/** Could the leases that are left, those of outsiders too, keep our quorum? */
+static bool has_spares(const struct cn_detector *d, cn_ns now)
+{
+	struct cn_node_set others = {0};
+
+	for (uint32_t i = 0; i < d->n; i++) {
+		const struct cn_lease *lease = &d->node[i].lease;
+
+		cn_node_set_put(&others, i,
+			i == d->me || (lease->hold == CN_HOLD_COUNTED && now < lease->held_until &&
+					      !lease->failed));
+	}
+	return d->rule.quorate && cn_foresee_quorum(d, &others) != CN_FORESEE_NO;
+}
+
 /* One expired lease is no reason to suspect a node: that takes silence, or a quorum at stake. */
 void cn_lease_expire(struct cn_detector *d, cn_ns now)
 {
 	struct cn_node_set leased = {0};
+	struct cn_node_set ended = {0};
+	bool spares = has_spares(d, now);
 	bool at_stake;
 
 	d->renew_at = CN_NEVER;
 	for (uint32_t i = 0; i < d->n; i++) {
 		cn_ns until = d->node[i].lease.held_until;
 		bool valid = cn_detector_awaits(d, until, now);
+		bool abandoned = spares && is_abandoned(d, i, now);
+		bool backs = d->node[i].member &&
+			     (counts_on(d, i, d->me, true) || CN_MUTANT(leaver_counted));
 
-		cn_node_set_put(&leased, i, i == d->me || (valid && d->node[i].member));
+		cn_node_set_put(&leased, i, i == d->me || (valid && !abandoned && backs));
+		cn_node_set_put(&ended, i, abandoned || (!valid && until != 0));
 		if (valid) {
 			d->renew_at = cn_ns_min(
 				d->renew_at, until - cn_ns_min(until, d->conf.silence_ns / 2));
@@ -132,9 +169,7 @@ void cn_lease_expire(struct cn_detector *d, cn_ns now)
 	at_stake = leases_apply(d) && cn_foresee_quorum(d, &leased) == CN_FORESEE_NO &&
 		   !CN_MUTANT(expiry_untold);
 	for (uint32_t i = 0; i < d->n; i++) {
-		cn_ns until = d->node[i].lease.held_until;
-
-		cn_detector_say(d, i, CN_PATH_EXPIRED, at_stake && until != 0 && until <= now);
+		cn_detector_say(d, i, CN_PATH_EXPIRED, at_stake && cn_node_set_has(&ended, i));
 	}
 }
 
@@ -258,8 +293,12 @@ bool cn_lease_is_renewed(const struct cn_detector *d, uint32_t idx, cn_ns now)
 
 void cn_lease_ring(struct cn_detector *d, const struct cn_node_set *members)
 {
+	bool minority = cn_foresee_quorum(d, members) == CN_FORESEE_NO;
+
 	d->resigned = false;
 	for (uint32_t i = 0; i < d->n; i++) {
+		d->node[i].lease.failed =
+			d->node[i].hold_down.failed && minority && !cn_node_set_has(members, i);
 		if (d->node[i].member && !cn_node_set_has(members, i)) {
 			d->node[i].left_seq = d->node[d->me].head.ring.seq;
 			d->node[i].lease.hold = CN_HOLD_COUNTED;
@@ -275,8 +314,17 @@ static bool may_ignore_leases(const struct cn_detector *d, const struct cn_node_
 		       !CN_MUTANT(withdrawal_waits));
 }
 
+bool cn_lease_backs_quorum(const struct cn_detector *d, uint32_t idx)
+{
+	const struct cn_detector_node *node = &d->node[idx];
+
+	return node->lease.grant == CN_GRANT_OPEN && node->head.reports_quorum &&
+	       !is_outvoted(d, node);
+}
+
 /* WAITING; and OLD_MEMBERS: a lease outlasts the ring in which it was granted. */
-bool cn_lease_permits(struct cn_detector *d, const struct cn_node_set *proposal, cn_ns now)
+bool cn_lease_permits(struct cn_detector *d, const struct cn_node_set *proposal, cn_ns now,
+	struct cn_node_set *ret_holders)
 {
 	bool permits = true;
 
@@ -292,7 +340,9 @@ bool cn_lease_permits(struct cn_detector *d, const struct cn_node_set *proposal,
 			lease->granted_until = d->node[i].heartbeat_at + d->conf.silence_ns;
 			lease->grant = open ? CN_GRANT_OPEN : CN_GRANT_CLOSED;
 		}
-		permits &= cn_node_set_has(proposal, i) || !counts_on(d, i, d->me, member) ||
+		cn_node_set_put(ret_holders, i,
+			counts_on(d, i, d->me, member) && now < lease->granted_until);
+		permits &= cn_node_set_has(proposal, i) || !cn_node_set_has(ret_holders, i) ||
 			   !cn_detector_awaits(d, lease->granted_until, now);
 	}
 	return permits || may_ignore_leases(d, proposal);

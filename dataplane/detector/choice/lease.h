@@ -43,6 +43,7 @@ struct cn_lease {
 	cn_ns granted_until, held_until;
 	cn_ns waived_at; /**< of our last heartbeat that did not count on the peer */
 	bool extended;   /**< `held_until` was moved for a pause, and not renewed since */
+	bool failed;     /**< Totem marked the peer failed, and our ring now lacks the votes */
 };
 
 /** The node's newest heartbeat is in the matrix. @role owner */
@@ -70,7 +71,15 @@ void cn_lease_judge(struct cn_detector *d, cn_ns now);
 /** Totem has formed a ring of these nodes; `member` still describes the last. @role owner */
 void cn_lease_ring(struct cn_detector *d, const struct cn_node_set *members);
 
-/** @return true if no lease that we have granted forbids this proposal. O(n). @role owner */
-bool cn_lease_permits(struct cn_detector *d, const struct cn_node_set *proposal, cn_ns now);
+/** @return true if a holder has quorum, and we go on renewing its lease. @role owner */
+bool cn_lease_backs_quorum(const struct cn_detector *d, uint32_t idx);
+
+/**
+ * @param ret_holders the nodes that may be counting a lease from us
+ * @return true if no lease that we have granted forbids this proposal. O(n)
+ * @role owner
+ */
+bool cn_lease_permits(struct cn_detector *d, const struct cn_node_set *proposal, cn_ns now,
+	struct cn_node_set *ret_holders);
 
 #endif

@@ -44,15 +44,26 @@ static void keep_quorum(const struct cn_detector *d, struct cn_node_set *wanted)
 }
 
 /** The proposal stands while a lease is awaited. It takes back the members that are wanted again,
- * since our heartbeats back their quorum. */
+ * since our heartbeats back their quorum. WAITING holds for that proposal too, so it takes in the
+ * holders that it has not waited for: all of them if it grows from a ring of one, and otherwise
+ * those whose quorum we have begun to back while its ring forms. */
 static struct cn_node_set while_waiting(
-	const struct cn_detector *d, const struct cn_node_set *wanted)
+	const struct cn_detector *d, const struct cn_node_set *wanted, struct cn_node_set holders)
 {
 	struct cn_node_set nodes = {0};
+	uint32_t n_proposed = 0;
 
 	for (uint32_t i = 0; i < d->n; i++) {
+		n_proposed += d->node[i].chosen;
 		cn_node_set_put(&nodes, i,
 			d->node[i].chosen || (d->node[i].member && cn_node_set_has(wanted, i)));
+	}
+	for (uint32_t i; cn_node_set_count(&nodes) > 1 && cn_node_set_pop(&holders, &i);) {
+		if (n_proposed == 1 ? !CN_MUTANT(lone_proposal_grows)
+				    : d->ring == CN_RING_DOWN && cn_lease_backs_quorum(d, i) &&
+					      !CN_MUTANT(late_holder_ignored)) {
+			cn_node_set_put(&nodes, i, true);
+		}
 	}
 	return nodes;
 }
@@ -93,10 +104,11 @@ static void compare_with_ring(struct cn_detector *d)
 void cn_propose(struct cn_detector *d, cn_ns now)
 {
 	struct cn_node_set wanted = wanted_ring(d);
+	struct cn_node_set holders = {0};
 
 	keep_quorum(d, &wanted);
-	if (!cn_lease_permits(d, &wanted, now)) {
-		wanted = while_waiting(d, &wanted);
+	if (!cn_lease_permits(d, &wanted, now, &holders)) {
+		wanted = while_waiting(d, &wanted, holders);
 	}
 	set_proposal(d, &wanted);
 	compare_with_ring(d);

@@ -583,6 +583,128 @@ static void play_agreed_minority(struct cn_untidy *u)
 	cn_untidy_kill(u, NODE_1, 2 * token);
 }
 
+/** Node 1 gives up node 2 and turns to an outsider. Then one more heartbeat of node 2 arrives, too
+ * early to end the waiver. */
+static void play_heard_once_more(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+	struct cn_detector *d = detector(u, NODE_1);
+
+	u->keepers = 1u << NODE_1;
+	hold_node_3_down(u);
+	cn_untidy_lose(u, NODE_2, NODE_1, 100, 2 * o->silence);
+	AWAIT(u, d->awake_at + o->interval / 4 > d->node[NODE_2].lease.held_until);
+	cn_untidy_lose(u, NODE_1, NODE_2, 100, 2 * o->silence);
+	AWAIT(u, d->node[NODE_2].lease.waived_at == d->sent_at);
+	cn_untidy_hang(u, NODE_3, 2 * o->interval);
+	cn_untidy_lose(u, NODE_2, NODE_1, 0, o->interval);
+	d->node[NODE_2].loss = (struct cn_loss){0}; /* no blame decides for the outsider */
+	beat_now(u, NODE_2);
+	cn_untidy_lose(u, NODE_2, NODE_1, 100, 2 * o->silence);
+}
+
+/** The quorum needs node 3, whose JOINs are lost, or an outsider with a doubtful path. */
+static void play_failed_beside_spare(struct cn_untidy *u)
+{
+	struct cn_sim *s = u->sim;
+
+	u->keepers = 1u << NODE_1 | 1u << NODE_2;
+	cut(u, NODE_3, NODE_4, 4 * s->opt.silence + s->opt.consensus);
+	pass(u, 2 * s->opt.silence);
+	filter_joins(u, NODE_3, false, s->opt.silence + s->opt.consensus);
+	cn_totem_order_down(s->node[NODE_1]->core->totem, CN_DOWN_TOKEN_LOSS);
+	cn_node_wake(s->node[NODE_1], CN_PLANE_DATA);
+	pass(u, s->opt.consensus - s->opt.interval);
+	report_loss(u, NODE_4, NODE_1, 40);
+}
+
+/** The tie breaker refuses nodes 4 and 5, since a half with nodes 2 and 3 would do. Those four
+ * choose a majority instead. Once it has rejoined them, it must not refuse the same paths again. */
+static void play_lossy_tie_breaker(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	cn_untidy_kill(u, NODE_6, 3 * o->silence);
+	pass(u, o->interval);
+	cn_untidy_hang(u, NODE_2, o->interval / 2);
+	report_loss(u, NODE_4, NODE_5, 90);
+	cn_untidy_lose(u, NODE_4, NODE_1, 0, o->interval);
+	detector(u, NODE_1)->node[NODE_4].loss.share = CN_LOSS_ONE / 100 * 90;
+	report_loss(u, NODE_5, NODE_1, 90);
+	pass(u, o->interval / 4);
+	u->keepers = 1u << NODE_1;
+}
+
+/** Node 2 has no quorum yet in the ring that it has joined. It turns from node 1, which does not
+ * hear that, to node 3, and proposes only itself in between. */
+static void play_briefly_alone(struct cn_untidy *u)
+{
+	cn_ns token = u->sim->opt.silence;
+
+	cn_untidy_kill(u, NODE_2, token);
+	pass(u, token);
+	AWAIT(u, detector(u, NODE_1)->node[NODE_2].member);
+	cn_untidy_lose(u, NODE_3, NODE_1, 100, 3 * token);
+	pass(u, token * 3 / 4);
+	cn_untidy_lose(u, NODE_2, NODE_1, 100, 2 * token);
+	AWAIT(u, !detector(u, NODE_2)->node[NODE_3].chosen);
+	pass(u, u->sim->opt.interval);
+	cn_untidy_hang(u, NODE_2, u->sim->opt.interval / 4);
+	report_loss(u, NODE_2, NODE_1, 70);
+	cn_untidy_lose(u, NODE_2, NODE_1, 100, 2 * token);
+}
+
+/** The outsider has proposed a ring with node 1, which is slow to form. Meanwhile node 3 begins to
+ * count the outsider's lease, and then hears no more. */
+static void play_late_holder(struct cn_untidy *u)
+{
+	cn_ns token = u->sim->opt.silence;
+
+	isolate(u, NODE_2, 2 * token);
+	pass(u, token * 3 / 2);
+	cn_untidy_lose(u, NODE_3, NODE_1, 100, 4 * token);
+	pass(u, token * 3 / 4);
+	cn_untidy_lose(u, NODE_1, NODE_3, 100, 3 * token);
+	cn_untidy_lose(u, NODE_2, NODE_1, 100, token * 3 / 4);
+	pass(u, token * 5 / 8);
+	cn_untidy_lose(u, NODE_2, NODE_3, 100, 2 * token);
+}
+
+/** Node 3 hangs, and its heartbeats go on. Before the next ring has formed, node 4's lease ends,
+ * some time ahead of its silence. The outsider must replace it. */
+static void play_expiry_beside_hung(struct cn_untidy *u)
+{
+	cn_ns token = u->sim->opt.silence;
+	cn_ns length = 6 * token + CN_SEC(3);
+
+	u->keepers = 1u << NODE_1 | 1u << NODE_2;
+	cut(u, NODE_4, NODE_5, length);
+	pass(u, 2 * token);
+	filter_joins(u, NODE_4, false, length);
+	cn_untidy_hang(u, NODE_3, length);
+	AWAIT(u, state(u, NODE_1) != CN_STATE_OPERATIONAL);
+	cn_untidy_lose(u, NODE_1, NODE_4, 100, token);
+	cn_untidy_lose(u, NODE_2, NODE_4, 100, token);
+	pass(u, token / 3);
+	isolate(u, NODE_4, 2 * token);
+}
+
+/** Node 1 is blamed, and node 3 does not hear that its lossy path has become merely doubtful. */
+static void play_unseen_recovery(struct cn_untidy *u)
+{
+	cn_ns interval = u->sim->opt.interval;
+
+	u->keepers = 1u << NODE_2 | 1u << NODE_3;
+	report_loss(u, NODE_1, NODE_2, 40);
+	pass(u, interval / 8);
+	cn_untidy_hang(u, NODE_1, interval);
+	cn_untidy_hang(u, NODE_2, interval);
+	report_loss(u, NODE_3, NODE_1, 60);
+	pass(u, interval / 8);
+	cn_untidy_lose(u, NODE_1, NODE_3, 100, 2 * interval);
+	report_loss(u, NODE_3, NODE_1, 40);
+}
+
 static void long_consensus(struct cn_sim_options *o)
 {
 	o->consensus = 3 * o->silence;
@@ -640,6 +762,13 @@ static const struct cn_directed plays[] = {
 	{play_tie, 4, CN_UNTIDY_TIE_HIGHEST, NULL},
 	{play_two_spares, 5, CN_UNTIDY_WAIT_FOR_ALL, NULL},
 	{play_agreed_minority, 6, CN_UNTIDY_TIE_LOWEST, NULL},
+	{play_heard_once_more, 3, CN_UNTIDY_MAJORITY, NULL},
+	{play_failed_beside_spare, 4, CN_UNTIDY_MAJORITY, long_consensus},
+	{play_lossy_tie_breaker, 6, CN_UNTIDY_TIE_LOWEST, NULL},
+	{play_briefly_alone, 3, CN_UNTIDY_MAJORITY, long_consensus},
+	{play_late_holder, 3, CN_UNTIDY_MAJORITY, long_consensus},
+	{play_expiry_beside_hung, 5, CN_UNTIDY_MAJORITY, long_consensus},
+	{play_unseen_recovery, 3, CN_UNTIDY_MAJORITY, NULL},
 };
 
 uint64_t cn_directed_seeds(void)

@@ -133,8 +133,8 @@ static bool is_tentative(const struct cn_detector *d, const struct cn_node_set *
 							  : cn_detector_has_quorum(&d->node[i]);
 		}
 	}
-	return costs_quorum && d->conf.counts_votes &&
-	       ((!all_agree && !CN_MUTANT(decides_alone)) || forfeits_quorum(d, choice));
+	return d->conf.counts_votes && ((costs_quorum && !all_agree && !CN_MUTANT(decides_alone)) ||
+					       forfeits_quorum(d, choice));
 }
 
 /** Announces the choice, and whether all its nodes have announced the same. */

@@ -705,6 +705,16 @@ static void play_unseen_recovery(struct cn_untidy *u)
 	report_loss(u, NODE_3, NODE_1, 40);
 }
 
+/** Node 1 needs the held outsider some time before node 2 knows that it does too. */
+static void play_spare_needed_in_turn(struct cn_untidy *u)
+{
+	u->keepers = 1u << NODE_1;
+	hold_node_3_down(u);
+	cn_untidy_lose(u, NODE_1, NODE_4, 100, 3 * u->sim->opt.silence);
+	pass(u, 2 * u->sim->opt.interval);
+	cut(u, NODE_2, NODE_4, 3 * u->sim->opt.silence);
+}
+
 static void long_consensus(struct cn_sim_options *o)
 {
 	o->consensus = 3 * o->silence;
@@ -769,6 +779,7 @@ static const struct cn_directed plays[] = {
 	{play_late_holder, 3, CN_UNTIDY_MAJORITY, long_consensus},
 	{play_expiry_beside_hung, 5, CN_UNTIDY_MAJORITY, long_consensus},
 	{play_unseen_recovery, 3, CN_UNTIDY_MAJORITY, NULL},
+	{play_spare_needed_in_turn, 4, CN_UNTIDY_WAIT_FOR_ALL, NULL},
 };
 
 uint64_t cn_directed_seeds(void)

@@ -32,6 +32,7 @@ struct mirror {
 	struct cn_snapshot_info snapshot; /**< that `fresh` fetches */
 	uint64_t fetched;                 /**< of that snapshot [bytes] */
 	cn_ns progress_at, check_at;
+	cn_ns refresh_at; /**< a failed connect holds the log up, so the next one waits */
 	bool has_caught_up;
 };
 
@@ -50,6 +51,7 @@ static bool open_source(struct mirror *m)
 	const cs_error_t err = cn_replica_cmd_connect(m->args, &s->remote);
 
 	if (err != CS_OK) {
+		m->refresh_at = cn_clock_now() + CN_SEC(60);
 		return err == CS_ERR_TIMEOUT && !m->args->once;
 	}
 	if (coronet_client_fd(s->remote.client, &s->fd) != CS_OK) {
@@ -151,7 +153,7 @@ static bool needs_snapshot(const struct mirror *m)
 
 	/* A log that is still catching up would be replaced again and again. */
 	return m->log.remote.client == NULL ||
-	       (cn_mirror_is_whole(found) &&
+	       (cn_mirror_is_whole(found) && cn_clock_now() >= m->refresh_at &&
 		       found->log_len + found->padding >= CN_MAX(LOG_LEN, found->snapshot_len));
 }
 

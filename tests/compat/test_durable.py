@@ -4,6 +4,9 @@
 node under load, and all at once from the directories that the release left when it was killed."""
 
 import os
+import pathlib
+import shutil
+import struct
 import sys
 
 import release
@@ -101,13 +104,73 @@ def all_at_once(args, **options):
         return group.verdict()
 
 
+def format_of(group, node):
+    state = pathlib.Path(group.directory(node), "replica.state").read_bytes()
+    return struct.unpack_from("=Q", state, 16)[0]
+
+
+def sessions(args):
+    """Today's ledger.c listens for clients; node 3 runs 0.3.0, before and after its upgrade."""
+    def run(tree, node):
+        if node in group.running:
+            group.crash(node)
+        group.program = programs[tree]
+        group.start_as(tree, node)
+
+    def call(seconds):
+        return group.cluster.run(1, [
+            f"{args.build}/tests/integration/chain_client", "to=127.0.0.1:7100", f"key={key}",
+            "count=20", "trace=/dev/null", f"connect_ms={1000 * seconds}"], check=False)
+
+    def contents():
+        return {path: pathlib.Path(path).read_bytes() for path in group.files(3)}
+
+    with Upgraded(args, size=128, listen=":7100") as group:
+        programs = {args.old: group.program, args.new: f"{args.build}/tests/integration/ledger"}
+        key = group.options["key"] = f"{group.cluster.dir}/key"
+        args.new.run("coronet", "replica", "keygen", key)
+        for node, tree in enumerate((args.new, args.new, args.old), 1):
+            run(tree, node)
+        group.whole()
+        expect("only when all voters" in (done := call(1)).stderr, done)
+        group.crash(3)
+        group.working(1, 2)
+        expect([format_of(group, node) for node in group.nodes] == [1] * 3, "format 2 is early")
+        run(args.new, 3)
+        expect((done := call(release.PATIENCE)).returncode == 0, done)
+        group.whole()
+        expect([format_of(group, node) for node in group.nodes] == [2] * 3, "no format 2")
+
+        group.kill(3)
+        before = contents()
+        group.program, group.libraries = programs[args.old], {"LD_LIBRARY_PATH": args.old.libdir}
+        expect(group.launch(3).process.wait(release.PATIENCE) == 1
+               and "later format" in group.errors(3), group.errors(3))
+        expect(contents() == before, "0.3.0 has changed a directory of format 2")
+
+        group.start(3, dir=f"{group.disk(3)}/empty", id=4)
+        group.wait_mode("ordered")
+        expect((done := call(release.PATIENCE)).returncode == 0, done)
+        group.kill(3)
+        shutil.rmtree(group.directory(3))
+        group.start(3)
+        group.working(1, 2, writes=300)
+        expect((done := call(release.PATIENCE)).returncode == 0, done)
+        expect(group.running[3].status()["state"] != "ready", "0.3.0 is ready among sessions")
+        group.libraries = {}
+        run(args.new, 3)
+        group.whole()
+        return group.verdict()
+
+
 def main():
     args = release.arguments(__doc__)
     forms = {"": {}, **({", own state": {"own": 1}} if args.full else {})}
     vsrun.parts(args, [(f"{version}: {part.__name__}{form}",
                         lambda a, v=version, p=part, o=options: p(release.beside(a, v), **o))
                        for version in release.since("0.3.0") for form, options in forms.items()
-                       for part in (node_by_node, all_at_once)])
+                       for part in (node_by_node, all_at_once)]
+                + [("0.3.0: sessions", lambda a: sessions(release.beside(a, "0.3.0")))])
 
 
 if __name__ == "__main__":

@@ -1,13 +1,18 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Durable replicas of the order book on a ring in the guest, whatever its transport."""
+"""The durable order book, and a service, on a ring in the guest, whatever its transport."""
 
 import os
 import re
 import signal
+import sys
 import time
 
 from test_dpdk import NODES, PATIENCE
 from vmtest import Failed
+
+sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../integration/replicas"))
+
+import chain_check  # noqa: E402
 
 
 class Program:
@@ -59,6 +64,31 @@ def check_datagrams(ring, build):
         for other in set(NODES) - {node}:
             members[other].ask("status", f" wrong=0 .* d{node}=80 ", repeat=True)
     kill_all(members.values())
+
+
+def check_service(ring, build):
+    """A client's requests are applied once, before and after its replica is killed."""
+    programs, prefix = os.path.join(build, "tests", "integration"), f"/run/chain-{ring.model}"
+    addresses, key = {node: f"127.0.0.1:{7100 + node}" for node in NODES}, f"{prefix}.key"
+    ring.g.run([os.path.join(build, "apps", "coronet", "coronet"), "replica", "keygen", key])
+    replicas = [Program(ring, node, [
+        f"{programs}/chain_service", "-", "-", len(NODES), f"dir={prefix}-{node}", f"key={key}",
+        f"listen={addresses[node]}", f"trace={prefix}-{node}.trace"]) for node in NODES]
+    for replica in replicas:
+        replica.ask("status", f"state=ready .* current={len(NODES)} ", repeat=True)
+    client = ring.g.popen([
+        f"{programs}/chain_client", f"to={','.join(addresses.values())}", f"key={key}", "follow=1",
+        f"trace={prefix}-client.trace", "pause_ms=20", "connect_ms=60000", "timeout_ms=60000"])
+    replicas[0].ask("state", r"(?m)^\d{3,} ", repeat=True)
+    kill_all(replicas[:1])
+    replicas[1].ask("state", r"(?m)^([3-9]\d\d|\d{4,}) ", repeat=True)
+    client.signal(signal.SIGTERM)
+    if client.wait(PATIENCE) != 0:
+        raise Failed(f"the client has failed: {client.text}")
+    kill_all(replicas[1:])
+    traces = [chain_check.parse(ring.g.run(["cat", f"{prefix}-{name}.trace"]).text)
+              for name in ("client", *NODES)]
+    return chain_check.check(chain_check.Model(traces[1:]), traces[:1])
 
 
 def check(ring, build):

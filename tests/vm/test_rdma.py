@@ -417,9 +417,10 @@ def durable(g, build, data):
         r.start(i)
     r.form()
     durable_book.check(r, build)
+    served = durable_book.check_service(r, build)
     r.stop()
     ended_well(r)
-    return "acknowledged orders outlive all replicas"
+    return f"acknowledged orders outlive all replicas; {served}"
 
 
 def perftest(g, program, rounds):

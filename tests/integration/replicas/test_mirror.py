@@ -18,7 +18,7 @@ import vsrun
 from chain import FIRST_HOST, PATIENCE, Chain
 from checks import expect, expect_equal
 from console import final_states
-from test_replica_directory import contents, dump, flip, replica
+from test_replica_directory import contents, dump, flip, replica, sample
 from test_replica_operations import follow
 
 FOLLOWED = ("write", "request", "session_end", "timer")
@@ -146,7 +146,8 @@ def promotion(args, **options):
         replica(g, "recover", "--yes", path, status=2, says="with --id")
         follow(g, "Promoting a mirror")
         expect_equal("the states", final_states(list(g.running.values()), "state"), [state] * 3)
-        for other, says in (path, "another history"), (g.dir / "old1", "is no mirror"):
+        for other, says in ((path, "another history"), (g.dir / "old1", "is no mirror"),
+                            (sample(), 'belongs to the group "sample"')):
             before = contents(other)
             Command(g, "mirror", other).ends(2, says)
             expect(contents(other) == before, f"{other} has changed")

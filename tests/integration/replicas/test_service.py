@@ -91,6 +91,9 @@ def rounds(args, plan, more, **settings):
             else:
                 time.sleep(dice.uniform(0, 0.3))
         g.whole()
+        for host in g.hosts[1:]:
+            expect("expired" not in (g.dir / f"client{host}.trace").read_text(),
+                   f"the long session of client {host} has expired")
         return f"{total} rounds; {g.verdict()}"
 
 
@@ -145,6 +148,7 @@ def main():
     args = vsrun.arguments(__doc__)
     parts = [("planted faults", planted_faults),
              ("udpu", lambda a: rounds(a, ALL[:4], 200)),
+             ("frozen daemon", lambda a: rounds(a, [(freeze_daemons, 1)], 1)),
              ("own state", lambda a: rounds(a, [(kill, 1), (kill, 3)], 40, options={"own": 1}))]
     if args.full:
         parts += [("embedded", lambda a: rounds(a, ALL, 12, embedded=(1, 2))),

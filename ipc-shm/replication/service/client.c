@@ -158,7 +158,7 @@ void cn_service_client_resend(struct cn_service_client *c, uint64_t n_applied)
 
 	c->phase = CN_PHASE_READY;
 	c->deadline = CN_NEVER;
-	c->n_refusals = c->n_connections++ == 0 ? 0 : c->n_refusals;
+	c->n_connections++;
 	/* The applied ones stay open until their replies have come. */
 	while (open.len != 0 && cn_service_front(&open)->number <= n_applied) {
 		cn_service_pop(&open);
@@ -199,12 +199,19 @@ void cn_service_client_hear(struct cn_service_client *c, cn_ns now)
 }
 
 /** Another replica may have a longer log, or other settings; and settings can be mended. */
-static bool is_final(struct cn_service_client *c, cs_error_t error)
+static bool is_final(struct cn_service_client *c, cn_ns now, cs_error_t error)
 {
 	const bool by_settings =
 		error == CS_ERR_SECURITY || error == CS_ERR_ACCESS || error == CS_ERR_VERSION;
 
-	if (error == CS_ERR_NO_SECTIONS || (by_settings && c->n_connections == 0)) {
+	/* A replica that is away gets the session's timeout to come back with its log. */
+	if (error == CS_ERR_NO_SECTIONS) {
+		c->trimmed_at = c->trimmed != 0 ? c->trimmed_at : now;
+		c->trimmed |= (uint64_t)1 << c->address;
+		return c->trimmed == UINT64_MAX >> (64 - c->n_addresses) ||
+		       now - c->trimmed_at >= CN_MS(c->attach.timeout_ms);
+	}
+	if (by_settings && c->n_connections == 0) {
 		return ++c->n_refusals >= c->n_addresses;
 	}
 	return error != CS_ERR_TRY_AGAIN && !by_settings;
@@ -218,7 +225,7 @@ void cn_service_client_lose(
 	cn_buffer_clear(&c->output);
 	c->why = why;
 	c->lost_address = c->address;
-	if (is_final(c, error)) {
+	if (is_final(c, now, error)) {
 		c->phase = CN_PHASE_ENDED;
 		c->error = error;
 		return;

@@ -59,6 +59,8 @@ struct cn_service_client {
 	uint32_t address, n_addresses;
 	uint32_t n_failures; /**< connections that have ended since one was of use, */
 	uint32_t n_refusals; /**< and those among them that another attempt will not mend */
+	uint64_t trimmed;    /**< a bit for each address that lacks the next entry, */
+	cn_ns trimmed_at;    /**< and when the first has said so */
 	uint64_t n_connections;
 	cn_ns failover;
 	cn_ns deadline; /**< of the next attempt; or of an answer, if one is due */

@@ -107,7 +107,8 @@ static enum cn_service_goodbye on_feed(struct cn_service_client *c,
 		ret->type = CN_CLIENT_CHUNK;
 	} else if (f->kind == CN_SERVICE_ENTRY &&
 		   (o->mode == CN_FOLLOWER_WRITES || o->mode == CN_FOLLOWER_ENTRIES)) {
-		c->n_failures = c->n_refusals = 0;
+		c->n_failures = 0;
+		c->trimmed = 0;
 		return on_entry(o, f, ret, write);
 	} else {
 		return CN_GOODBYE_MALFORMED;

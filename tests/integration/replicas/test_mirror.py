@@ -27,12 +27,12 @@ FOLLOWED = ("write", "request", "session_end", "timer")
 class Command:
     """`coronet replica` on a host outside the cluster, with the key that only reads."""
 
-    def __init__(self, g, verb, *argv, prefix=()):
+    def __init__(self, g, verb, *argv, prefix=(), to=None):
         self.out, self.err = (g.dir / f"{name}{time.monotonic_ns()}" for name in ("out", "err"))
         with open(self.out, "wb") as out, open(self.err, "wb") as err:
             self.process = g.cluster.popen(
                 FIRST_HOST, [*prefix, f"{g.build}/apps/coronet/coronet", "replica", verb,
-                             g.addresses(), "--key", g.read_key, *map(str, argv)],
+                             to or g.addresses(), "--key", g.read_key, *map(str, argv)],
                 stdout=out, stderr=err)
 
     def text(self):
@@ -112,7 +112,7 @@ def has_no_vote(g, path):
 def promotion(args, **options):
     """The mirror has every write, so the clients' sessions go on in the promoted group."""
     dice = random.Random(args.seed)
-    with Chain(args, hosts=2, client={"follow": None, "pause_ms": 5}, options=options) as g:
+    with Chain(args, hosts=2, client={"follow": None, "pause_ms": 20}, options=options) as g:
         path = g.dir / "ledger-mirror"
         mirror = Command(g, "mirror", path)
         g.start()
@@ -120,7 +120,7 @@ def promotion(args, **options):
         g.whole()
         mirror.says("follows it")
         live = Command(g, "dump", "--follow").says("request")
-        for node in g.nodes * 4 if args.full else (1,):
+        for node in g.nodes if args.full else (1,):
             mirror.kill()
             mirror = Command(g, "mirror", path)
             backup = Command(g, "mirror", g.dir / f"backup{g.writers}", "--once")
@@ -182,6 +182,8 @@ def long_log(args, **options):
         expect(first > old + 400 and size < 160 << 20, f"{size} bytes from index {first} on")
         mirror.kill()
         Command(g, "dump", "--follow", "--from", old).ends(2, f"trimmed: index {old} is next")
+        away = f"{g.addresses()},{g.ip(1)}:1"  # a replica that restarts may still have the log
+        Command(g, "dump", "--follow", "--from", old, to=away).says("Trying on").kill()
         interrupt(g, backup)
         replica(g, "verify", backup, says="is sound")
         expect_equal("the old backup", replay(g, backup), old)

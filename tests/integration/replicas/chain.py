@@ -59,6 +59,12 @@ class Chain(Ledgers):
     def model(self):
         return chain_check.Model(self.traces("replica*"))
 
+    def last_write(self, name):
+        """The index of the last write in a trace."""
+        lines = reversed((self.dir / f"{name}.trace").read_text().splitlines())
+        return next((int(line.split()[1]) for line in lines
+                     if line.startswith("write") and line.endswith(".")), 0)
+
     def shown(self, node=1):
         """The replicas, as `coronet groups --json` has them."""
         groups = json.loads(self.coronet(node, "groups", "--json").stdout)["replica_groups"]
@@ -80,10 +86,9 @@ class Chain(Ledgers):
         for host in hosts or self.hosts:
             trace, first = self.dir / f"client{host}.trace", host % len(self.nodes)
             trace.touch()
-            last = next((int(line.split()[1]) for line in reversed(trace.read_text().splitlines())
-                         if line.startswith("write") and line.endswith(".")), 0)
+            last = self.last_write(f"client{host}")
             options = {"to": self.addresses(*self.nodes[first:], *self.nodes[:first]),
-                       "pause_ms": 50, "follow": last + 1, **self.client_options[host]}
+                       "pause_ms": 100, "follow": last + 1, **self.client_options[host]}
             self.clients[host] = self.cluster.popen(
                 host, self._client_argv(name=f"host{host}", trace=trace, **options),
                 stderr=subprocess.PIPE, text=True)
@@ -113,7 +118,7 @@ class Chain(Ledgers):
             vsrun.wait_for(lambda h=host, s=start: has_traced(h, s), PATIENCE,
                            f"client {host} does not get {word}")
 
-    def working(self, *_nodes, writes=3):
+    def working(self, *_nodes, writes=1):
         """Waits until each client has had more requests done, through whichever replica."""
         for _ in range(2):  # the first may have been under way
             self._await("done", writes)

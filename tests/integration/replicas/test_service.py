@@ -15,7 +15,7 @@ import harness  # noqa: F401
 import chain_check
 import netns
 import vsrun
-from chain import Chain
+from chain import PATIENCE, Chain
 from checks import Failed, expect
 from test_direct import hugepage_settings
 from test_durable import freeze, freeze_daemons, kill, kill_hosts, others, restart_daemons
@@ -62,6 +62,11 @@ def lose_disk(g, _dice, nodes, _settled):
     shutil.rmtree(g.directory(nodes[0]))
     g.start(nodes[0])
     g.whole()
+    # Its log may be short now, and a follower with a short session waits for no other.
+    index = g.last_write(f"replica{nodes[0]}")
+    for host in g.hosts:
+        vsrun.wait_for(lambda h=host: g.last_write(f"client{h}") >= index, PATIENCE,
+                       f"follower {host} stays behind")
 
 
 ALL = [(kill, 1), (kill_clients, 2), (cut_off, 1), (freeze_clients, 1), (kill_hosts, 3),
@@ -74,7 +79,7 @@ def rounds(args, plan, more, **settings):
     total = max(len(plan), more * args.full)
     with Chain(args, hosts=8, **settings) as g:
         g.client_options[g.hosts[0]]["timeout_ms"] = 500
-        g.client_options[g.hosts[1]]["size"] = 32768  # so that the replicas take snapshots
+        g.client_options[g.hosts[1]]["size"] = 8192  # so that the replicas take snapshots
         g.start()
         g.start_clients()
         g.whole()

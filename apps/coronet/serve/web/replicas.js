@@ -36,7 +36,8 @@ function verdict(group) {
 
 /** @param {ReplicaGroup} group */
 function sessions(group) {
-  const service = group.replicas.find((each) => each.state === "ready" && each.service)?.service;
+  const ready = group.replicas.find((each) => each.state === "ready" && each.service);
+  const service = ready && ready.service;
   if (!service) {
     return "";
   }

@@ -78,7 +78,7 @@ static const struct command {
 		"       coronet replica recover DIRECTORY   last resort: go on from it alone\n"
 		"       coronet replica keygen FILE         make a key for a service's clients\n"
 		"       coronet replica mirror SERVICE DIR  keep a copy of a running group\n"
-		"       coronet replica dump --follow SERVICE   print its writes as they come\n"
+		"       coronet replica dump SERVICE --follow  print its writes as they come\n"
 		"SERVICE is where the replicas listen: HOST:PORT,HOST:PORT,...\n"
 		"  --key FILE         the service's key, or its key that only reads\n"
 		"  --cleartext        instead, if the replicas set that\n"

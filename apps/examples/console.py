@@ -23,7 +23,9 @@ def fields(line: str) -> dict[str, str]:
 class Console:
     """A process that was started with text pipes for standard input and output."""
 
-    def __init__(self, name: str, process: "subprocess.Popen[str]") -> None:
+    def __init__(self, name: str, process: "subprocess.Popen[str]",
+                 answer_seconds: float = ANSWER_SECONDS) -> None:
+        self._answer_seconds = answer_seconds
         self.name = name
         self.process = process
         # By write number: the line that begins with "done" or "unknown".
@@ -51,7 +53,7 @@ class Console:
     def next_line(self, what: str) -> str:
         """The next answer. `what` is for the error message."""
         with contextlib.suppress(queue.Empty):
-            if (answer := self._answers.get(timeout=ANSWER_SECONDS)) is not None:
+            if (answer := self._answers.get(timeout=self._answer_seconds)) is not None:
                 return answer
         self._answers.put(None)
         raise ConsoleError(f"{self.name} does not answer {what!r}")
@@ -89,7 +91,7 @@ class Console:
         """Ends its input, and waits for its end."""
         assert self.process.stdin
         self.process.stdin.close()
-        if self.process.wait(ANSWER_SECONDS) != 0:
+        if self.process.wait(self._answer_seconds) != 0:
             raise ConsoleError(f"{self.name} ends with {self.process.returncode}")
 
     def kill(self) -> None:

@@ -18,6 +18,8 @@ HERE = Path(__file__).resolve().parent
 # Debian's python3-cffi serves Debian's interpreter, which need not be the first on the PATH.
 PYTHON = sys.executable if importlib.util.find_spec("cffi") else "/usr/bin/python3"
 ORDERS = 200
+# Python starts slowly on the emulated CPUs of ./quickstart --rdma.
+ANSWER_SECONDS = 300
 
 
 @functools.cache
@@ -47,7 +49,7 @@ def start(name: str, script: str, key_name: str, nodes: list[Node]) -> Console:
     del env["CORONET_RUNTIME_DIR"]
     return Console(name, subprocess.Popen(
         [PYTHON, "-B", HERE / script, ",".join(map(address, nodes)), key(nodes[0], key_name)],
-        env=env, text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE))
+        env=env, text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE), ANSWER_SECONDS)
 
 
 class Market:

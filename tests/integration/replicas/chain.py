@@ -88,7 +88,7 @@ class Chain(Ledgers):
             trace.touch()
             last = self.last_write(f"client{host}")
             options = {"to": self.addresses(*self.nodes[first:], *self.nodes[:first]),
-                       "pause_ms": 100, "follow": last + 1, **self.client_options[host]}
+                       "pause_ms": 100, "follow": last and last + 1, **self.client_options[host]}
             self.clients[host] = self.cluster.popen(
                 host, self._client_argv(name=f"host{host}", trace=trace, **options),
                 stderr=subprocess.PIPE, text=True)
@@ -145,5 +145,8 @@ class Chain(Ledgers):
         expect_equal("the final hash", digest, model.hashes[index])
         expect(sum(map(len, model.requests.values())) >= least, "too few requests went through")
         expect(not any("VIOLATION" in self.errors(node) for node in self.nodes), "a violation")
-        restores = sum(word == "restored" for trace in traces for word, _ in trace)
-        return f"{chain_check.check(model, self.traces('client*'))}, {restores} restores"
+        first = min(model.requests)
+        restores = sum(word == "restored" and numbers[0] > first
+                       for trace in traces for word, numbers in trace)
+        figures = chain_check.check(model, self.traces("client*"))
+        return f"{figures}, {restores} snapshots with sessions restored"

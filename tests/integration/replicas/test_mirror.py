@@ -202,9 +202,10 @@ def long_log(args, **options):
 
 def main():
     args = vsrun.arguments(__doc__)
-    parts = [("promotion", promotion), ("long log", long_log),
-             ("promotion, own state", lambda a: promotion(a, own=1))]
-    vsrun.parts(args, parts + args.full * [("long log, own state", lambda a: long_log(a, own=1))])
+    parts = [("promotion", promotion), ("long log", long_log)]
+    if args.full:
+        parts += [(f"{name}, own state", lambda a, p=part: p(a, own=1)) for name, part in parts]
+    vsrun.parts(args, parts)
 
 
 if __name__ == "__main__":

@@ -69,8 +69,8 @@ def lose_disk(g, _dice, nodes, _settled):
                        f"follower {host} stays behind")
 
 
-ALL = [(kill, 1), (kill_clients, 2), (cut_off, 1), (freeze_clients, 1), (kill_hosts, 3),
-       (freeze, 1), (restart_daemons, 1), (freeze_daemons, 1), (lose_disk, 1)]
+ALL = [(freeze_daemons, 1), (kill, 1), (kill_clients, 2), (cut_off, 1), (freeze_clients, 1),
+       (freeze, 1), (restart_daemons, 1), (lose_disk, 1), (kill_hosts, 3)]
 
 
 def rounds(args, plan, more, **settings):
@@ -79,8 +79,13 @@ def rounds(args, plan, more, **settings):
     total = max(len(plan), more * args.full)
     with Chain(args, hosts=8, **settings) as g:
         g.client_options[g.hosts[0]]["timeout_ms"] = 500
-        g.client_options[g.hosts[1]]["size"] = 8192  # so that the replicas take snapshots
-        g.start()
+        g.client_options[g.hosts[1]]["size"] = 32768  # so that the replicas take snapshots
+        # A created group's log lacks index 1, so a replica without a disk needs a snapshot.
+        g.rate = 0  # so that each replica's log has the first write
+        g.create()
+        g.rate = 5
+        for console in g.running.values():
+            console.ask(f"load {g.rate}")
         g.start_clients()
         g.whole()
         settled = True
@@ -152,9 +157,8 @@ def planted_faults(_args):
 def main():
     args = vsrun.arguments(__doc__)
     parts = [("planted faults", planted_faults),
-             ("udpu", lambda a: rounds(a, ALL[:4], 200)),
-             ("frozen daemon", lambda a: rounds(a, [(freeze_daemons, 1)], 1)),
-             ("own state", lambda a: rounds(a, [(kill, 1), (kill, 3)], 40, options={"own": 1}))]
+             ("udpu", lambda a: rounds(a, ALL[:5], 200)),
+             ("own state", lambda a: rounds(a, ALL[-2:], 40, options={"own": 1}))]
     if args.full:
         parts += [("embedded", lambda a: rounds(a, ALL, 12, embedded=(1, 2))),
                   ("af_xdp", lambda a: rounds(a, ALL, 12, kind=netns.CoronetXdp.of_build(a.build))),

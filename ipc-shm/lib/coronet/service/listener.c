@@ -41,7 +41,7 @@ static void host_transmit(struct cn_service_connection *base)
 	uint32_t events;
 
 	cn_tls_send(&c->tls, &base->output);
-	events = (cn_server_wants_input(base) ? EPOLLIN : 0) |
+	events = (cn_server_wants_input(base) ? EPOLLIN | EPOLLRDHUP : 0) |
 		 (c->tls.is_blocked || c->tls.error != CS_OK ? EPOLLOUT : 0);
 	if (events != c->events && watch(epoll_of(c), EPOLL_CTL_MOD, c->tls.fd, events, c)) {
 		c->events = events;
@@ -86,7 +86,7 @@ static void accept_one(struct cn_service_listener *l, cn_ns now)
 	}
 	cn_tls_open(&c->tls, fd, &l->keys, true);
 	cn_server_accept(&l->server, &c->base);
-	c->events = EPOLLIN;
+	c->events = EPOLLIN | EPOLLRDHUP;
 	if (c->tls.error != CS_OK || !watch(l->epoll_fd, EPOLL_CTL_ADD, fd, c->events, c)) {
 		cn_server_drop(&c->base, true);
 	}
@@ -124,6 +124,10 @@ size_t cn_service_listener_poll(struct cn_service_listener *l, cn_ns now)
 
 		if (c == NULL) {
 			has_caller = true;
+		} else if (c->tls.ssl != NULL && !c->tls.has_sent &&
+			   (events[i].events & EPOLLRDHUP)) {
+			/* When thousands fail over at once, many give up in the port's backlog. */
+			cn_server_drop(&c->base, false);
 		} else if (c->tls.ssl == NULL || c->tls.is_secure ||
 			   n_handshakes++ < HANDSHAKES_MAX) {
 			receive(c, events[i].events);

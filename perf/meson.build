@@ -74,9 +74,10 @@ executable('steady-sender', 'compare/steady_sender.c',
 
 # The contenders of apps/bench/writes/writes.h.
 foreach name, deps : {
+  'client': [dep_libcoronet],
   'coronet': [dep_libcoronet_node],
   'disk': [],
-  'etcd': [],
+  'etcd': dep_libssl,
   'raft': [dependency('raft', required: false, disabler: true),
     dependency('libuv', required: false, disabler: true)],
 }

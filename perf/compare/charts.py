@@ -13,6 +13,7 @@ from tables import Table, factor, times_better, verdict
 SERIES = {COROSYNC: plot.Series("Corosync", "orange"), CORONET: plot.Series("Coronet", "blue"),
           "libraft": plot.Series("libraft", "green"), "aeron": plot.Series("Aeron", "purple")}
 SERIES["aeron-driver"] = SERIES["aeron"]
+SERIES["etcd"] = plot.Series("etcd", "grey")
 
 
 @dataclass(frozen=True)
@@ -51,6 +52,7 @@ HEADLINE = [
     Pair("Large messages", "64 KB, to two receivers", "default", corosync.ONE_SENDER["64 KB"].name,
          MEGABYTES),
     Pair("A durable write", "128 B, median", "durable", replicas.ONE, P50, "libraft", "default"),
+    Pair("A client's durable request", "128 B, TLS, median", "service", replicas.ONE, P50, "etcd"),
     Pair("A daemon is killed", "time without delivery", "failover", failover.KILLED_BY_DEFAULT,
          failover.PAUSE),
     Pair("A host falls silent", "time without delivery", "failover",

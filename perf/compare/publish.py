@@ -81,8 +81,8 @@ def pages(root: Path, found: Results) -> dict[str, str]:
                 f"The hosts are network namespaces that share {machine.partition(',')[0]}. "
                 "Their devices are virtual (veth), and carry one\npacket at a time. The AF_XDP "
                 "rows are of two nodes in the clear, with hugepages; Aeron uses kernel sockets.\n"
-                "The others are of three nodes on kernel sockets, encrypted except for libraft "
-                "and the silent host.\n"
+                "The others are of three nodes on kernel sockets, encrypted except for libraft, "
+                "the silent host, and\nthe replicas' own traffic behind a client's request. "
                 f"[Performance]({PAGE}) has the method and all figures.")
     headline += " † varied by more than 15 %.\n" if "†" in headline else "\n"
     return {PAGE: fill(PAGE), FURTHER: fill(FURTHER),

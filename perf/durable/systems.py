@@ -14,6 +14,7 @@ from console import Console, ConsoleError, fields
 from testbed import configure_by_init, init_command, split_batches
 
 HOSTS = (1, 2, 3)
+CLIENT = 4  # a host without a daemon
 ETCD_LEADS = """import urllib.request as u
 page = u.build_opener(u.ProxyHandler({})).open("http://127.0.0.1:2379/metrics").read()
 print(int(b"\\netcd_server_is_leader 1" in page))"""
@@ -28,6 +29,7 @@ class System:
 
     def __init__(self, build: str, folder: str, **options: object) -> None:
         self.build, self.options = build, options
+        self.tool = os.path.join(build, "apps", "coronet", "coronet")
         kind = self.daemon.of_build(build)
         self.base = tempfile.mkdtemp(prefix="coronet-durable-", dir=folder)
         # As by default, the daemons have real-time priority if they may.
@@ -67,9 +69,10 @@ class System:
 
     def spawn(self, host: int, **options: object) -> Console:
         """Starts a process. It answers once it takes writes, and ends with the cluster."""
-        argv = [os.path.join(self.build, "perf", self.program),
+        program = str(options.pop("program", self.program))
+        argv = [os.path.join(self.build, "perf", program),
                 *(f"{name}={value}" for name, value in (self.options_of(host) | options).items())]
-        return Console(f"{self.program} on host {host}", self.cluster.popen(
+        return Console(f"{program} on host {host}", self.cluster.popen(
             host, argv, {"CORONET_NODEID": str(host)}, text=True, stdin=subprocess.PIPE,
             stdout=subprocess.PIPE))
 
@@ -79,6 +82,13 @@ class System:
             self.running[host] = self.spawn(host)
         for console in self.running.values():
             console.report()
+
+    def replace_client(self, console: Console) -> None:
+        """Makes this the process of the host CLIENT, once it is connected."""
+        if CLIENT in self.running:
+            self.running[CLIENT].kill()
+        self.running[CLIENT] = console
+        console.report()
 
     def leader(self) -> int:
         """The host where writes are fastest."""
@@ -99,9 +109,11 @@ class System:
 
     def measure(self, size: int, window: int, seconds: float) -> dict[str, int]:
         """The figures of the leader's writes, after a warm-up."""
-        return self._measure([self.leader()], size, window, seconds)
+        return self.measure_at([self.leader()], size, window, seconds)
 
-    def _measure(self, hosts: list[int], size: int, window: int, seconds: float) -> dict[str, int]:
+    def measure_at(self, hosts: list[int], size: int, window: int,
+                   seconds: float) -> dict[str, int]:
+        """The same for these hosts' writes, as their mean."""
         for pause in (seconds / 4, seconds):
             for host in hosts:
                 self.load(host, size, window)
@@ -130,10 +142,40 @@ class FourNodes(Coronet):
 
     def leader(self) -> int:
         """The sequencer's host; any host if the group has none."""
-        tool = os.path.join(self.build, "apps", "coronet", "coronet")
-        groups = json.loads(self.cluster.run(1, [tool, "groups", "--json"]).stdout)
+        groups = json.loads(self.cluster.run(1, [self.tool, "groups", "--json"]).stdout)
         return next((group["sequencer"] for group in groups["replica_groups"]
                      if group["group"] == "writes" and group.get("mode") == "direct"), 1)
+
+
+class Service(Coronet):
+    """Replicas that listen, with TLS. Clients try host 1 first."""
+
+    PORT = 7100
+    nodes = (*HOSTS, CLIENT)
+
+    @property
+    def key(self) -> str:
+        return os.path.join(self.base, "key")
+
+    def prepare(self) -> None:
+        subprocess.run([self.tool, "replica", "keygen", self.key], check=True, capture_output=True)
+        self.options |= {"listen": f":{self.PORT}", "key": self.key}
+        for host in HOSTS:
+            self.cluster.start(host)
+        self.cluster.wait_ring(HOSTS)
+
+    def start_group(self, name: str, port: int) -> None:
+        """A second group on the same hosts."""
+        for console in [self.spawn(host, group=name, dir=self.directory(host, name),
+                                   listen=f":{port}") for host in HOSTS]:
+            console.report()
+
+    def client(self, port: int = PORT, **options: object) -> Console:
+        addresses = ",".join(f"{self.cluster.nodes[host].addr}:{port}" for host in HOSTS)
+        return self.spawn(CLIENT, program="writes-client", addresses=addresses, **options)
+
+    def connect(self, port: int = PORT, **options: object) -> None:
+        self.replace_client(self.client(port, **options))
 
 
 class OnXdp(Coronet):
@@ -177,6 +219,7 @@ class Etcd(System):
     """etcd with its defaults, and a client on each host."""
 
     program = "writes-etcd"
+    listening: tuple[str, ...] = ("--listen-client-urls", "http://127.0.0.1:2379")
 
     def __init__(self, build: str, folder: str, **options: object) -> None:
         super().__init__(build, folder, **options)
@@ -188,7 +231,7 @@ class Etcd(System):
             self.servers[host] = self.cluster.popen(host, [
                 "etcd", "--name", f"n{host}", "--data-dir", self.directory(host),
                 "--listen-peer-urls", url, "--initial-advertise-peer-urls", url,
-                "--listen-client-urls", "http://127.0.0.1:2379",
+                *self.listening,
                 "--advertise-client-urls", "http://127.0.0.1:2379",
                 "--initial-cluster", ",".join(f"n{h}={u}" for h, u in urls.items())],
                 stderr=subprocess.DEVNULL)
@@ -211,10 +254,21 @@ class Etcd(System):
         self.servers[host].kill()
 
 
+class EtcdService(Etcd):
+    """The same with a client on a further host."""
+
+    nodes = (*HOSTS, CLIENT)
+    listening = ("--listen-client-urls", "http://0.0.0.0:2379,https://0.0.0.0:2378", "--auto-tls")
+
+    def connect(self, host: int, tls: bool, **options: object) -> None:
+        self.replace_client(self.spawn(CLIENT, server=self.cluster.nodes[host].addr,
+                                       **options | ({"tls": 1} if tls else {})))
+
+
 class Disk(System):
     """Three processes that write to the disk at once. The figures are those of one."""
 
     program = "writes-disk"
 
     def measure(self, size: int, window: int, seconds: float) -> dict[str, int]:
-        return self._measure(list(HOSTS), size, window, seconds)
+        return self.measure_at(list(HOSTS), size, window, seconds)

@@ -3,18 +3,21 @@
  * A client of the etcd on its own host, as a contender of writes.h: gRPC calls of KV.Put, with the
  * least of HTTP/2 that they need. A call fails after 200 ms, as etcd never answers one that it has
  * forwarded to a dead leader; `patient=1` takes that limit away. Calls can end out of order, so
- * only the latencies with one in flight mean anything.
+ * only the latencies with one in flight mean anything. `server` names another host, and `tls=1`
+ * takes its port for TLS, whatever its certificate.
  */
 #include "apps/bench/writes/writes.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
 #include <netinet/tcp.h>
+#include <openssl/ssl.h>
 #include <poll.h>
 #include <string.h>
 #include <unistd.h>
 
 #define PORT         2379
+#define TLS_PORT     2378
 #define FRAME_HEAD   9u
 #define FRAME_MAX    16384u
 #define FIRST_WINDOW 65535
@@ -32,6 +35,7 @@ static const char headers[] = "\x83\x86\x04\x14/etcdserverpb.KV/Put\x01\x04"
 #define TIMEOUT_HEADER 19u
 
 static int fd;
+static SSL *ssl;
 static bool patient;
 static uint8_t out[1u << 18], in[1u << 16];
 static size_t out_len, in_len;
@@ -60,7 +64,8 @@ static uint32_t get32(const uint8_t *p)
 
 static void flush(void)
 {
-	check("send", out_len == 0 || write(fd, out, out_len) == (ssize_t)out_len);
+	check("send", out_len == 0 || (ssl != NULL ? SSL_write(ssl, out, (int)out_len)
+						   : write(fd, out, out_len)) == (ssize_t)out_len);
 	out_len = 0;
 }
 
@@ -127,15 +132,22 @@ static void take_frame(const uint8_t *frame, size_t len)
 void contender_open(void)
 {
 	static const char preface[] = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
+	const bool tls = writes_option("tls", NULL) != NULL;
 	const struct sockaddr_in to = {.sin_family = AF_INET,
-		.sin_port = htons(PORT),
-		.sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+		.sin_port = htons(tls ? TLS_PORT : PORT),
+		.sin_addr.s_addr = inet_addr(writes_option("server", "127.0.0.1"))};
 
 	patient = writes_option("patient", NULL) != NULL;
 	fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	check("socket", fd >= 0);
 	check("connect", connect(fd, (const struct sockaddr *)&to, sizeof to) == 0);
 	check("no delay", setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int)) == 0);
+	if (tls) {
+		ssl = SSL_new(SSL_CTX_new(TLS_client_method()));
+		check("TLS", ssl != NULL &&
+				     SSL_set_alpn_protos(ssl, (const uint8_t *)"\2h2", 3) == 0 &&
+				     SSL_set_fd(ssl, fd) == 1 && SSL_connect(ssl) == 1);
+	}
 	out_len = sizeof preface - 1;
 	memcpy(out, preface, out_len);
 	put_frame(SETTINGS, 0, 0, "", 0);
@@ -179,7 +191,8 @@ void contender_poll(int timeout_ms)
 	if (poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, timeout_ms) != 1) {
 		return;
 	}
-	n = read(fd, in + in_len, sizeof in - in_len);
+	n = ssl != NULL ? SSL_read(ssl, in + in_len, (int)(sizeof in - in_len))
+			: read(fd, in + in_len, sizeof in - in_len);
 	check("receive", n > 0);
 	in_len += (size_t)n;
 	while (in_len - at >= FRAME_HEAD && in_len - at >= FRAME_HEAD + (get32(in + at) >> 8)) {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * A durable replica as a contender of writes.h. Options: dir, group, replicas, no_sync=1, state
- * (what a snapshot has [bytes]; the state itself takes no memory), and conf and engines for an
- * embedded node.
+ * (what a snapshot has [bytes]; the state itself takes no memory), conf and engines for an
+ * embedded node, and listen and key for clients.
  */
 #include "apps/bench/writes/writes.h"
 
@@ -16,8 +16,18 @@ static uint64_t state_len, unread;
 static void apply(void *context, const struct coronet_write *write)
 {
 	(void)context;
-	(void)write;
+	if (write->kind == CORONET_WRITE_REQUEST) {
+		(void)coronet_replica_reply(
+			group, write->session, &write->index, sizeof write->index);
+	}
 	writes_committed();
+}
+
+static long query(void *context, const void *data, size_t len, void *answer)
+{
+	(void)context;
+	memcpy(answer, data, len);
+	return (long)len;
 }
 
 static void done(void *context, uint64_t number, cs_error_t result)
@@ -94,6 +104,9 @@ void contender_open(void)
 		.replicas = (uint32_t)strtoul(writes_option("replicas", "3"), NULL, 10),
 		.directory = writes_option("dir", "."),
 		.no_sync = writes_option("no_sync", NULL) != NULL,
+		.listen = writes_option("listen", NULL),
+		.key_file = writes_option("key", NULL),
+		.query = query,
 		.apply = apply,
 		.done = done,
 		.snapshot_begin = snapshot_begin,

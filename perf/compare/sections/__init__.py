@@ -2,7 +2,7 @@
 """Every section of the benchmark by its name, in the order in which they run."""
 
 from sections import (aeron, bypass, clients, corosync, examples, failover, large, majority, pacing,
-                      replicas, xdp)
+                      replicas, service, xdp)
 
 SECTIONS = {section.name: section for section in (
     corosync.DEFAULT, corosync.LATENCY, corosync.LOAD, corosync.NODES, corosync.THROUGHPUT,
@@ -13,5 +13,5 @@ SECTIONS = {section.name: section for section in (
     pacing.PACING,
     *failover.SECTIONS, large.LARGE,
     # These come last: a disk is busy for a while after they have ended.
-    examples.TRANSFER, replicas.WRITES, replicas.PAUSES, majority.MAJORITY, replicas.RESTARTS,
-    examples.DISK)}
+    examples.TRANSFER, service.REQUESTS, service.BYSTANDERS, replicas.WRITES, replicas.PAUSES,
+    majority.MAJORITY, replicas.RESTARTS, examples.DISK)}

@@ -246,18 +246,19 @@ static void query_sees_own_requests(void **state)
 {
 	(void)state;
 	begin_service();
-	/* The requests are more than a stream holds, so the read is ordered among them. */
-	for (uint32_t i = 0; i < 14; i++) {
-		static const uint8_t data[CORONET_REQUEST_MAX];
-
-		assert_int_equal(
-			cn_service_client_call(of(x), CN_SERVICE_REQUEST, data, sizeof data, NULL),
-			CS_OK);
-	}
+	submit(x, REQUEST(0));
 	assert_int_equal(cn_service_client_call(of(x), CN_SERVICE_QUERY, NULL, 0, NULL), CS_OK);
-	a->link = (struct cn_bed_link){.mbit = 100};
-	cn_bed_serve(CN_SEC(1));
-	assert_int_equal(x->count, 14);
+	cn_bed_client_poll(x);
+	(void)cn_sim_port_step(&bed.ports[0], SIZE_MAX);
+	/* A new epoch takes the read at once, and the request only behind its first commit. */
+	cn_bed_cut_off(a, true);
+	cn_bed_cut_off(a, false);
+	a->disk_delay = b->disk_delay = c->disk_delay = CN_MS(10);
+	while (x->n_answers == 0 && bed.now < CN_SEC(5)) {
+		cn_bed_serve(1);
+	}
+	assert_int_equal(x->n_answers, 1);
+	assert_int_equal(x->count, 1);
 }
 
 static void recovered_group_is_noticed(void **state)

@@ -129,10 +129,8 @@ class AsyncClient(BaseClient):
         with contextlib.suppress(Closed):
             while True:
                 reply = await _wait(core.borrow, self._changed)
-                try:
+                with core.handling(reply):
                     yield reply
-                finally:
-                    core.release(reply)
 
     async def follow(self, start: int = OLDEST) -> AsyncGenerator[Write, None]:
         """The log's writes from an index on, live."""

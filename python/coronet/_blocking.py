@@ -180,10 +180,8 @@ class Client(BaseClient):
         with contextlib.suppress(Closed):
             while True:
                 reply = self._wait(self._core.borrow, Deadline(None))
-                try:
+                with self._core.handling(reply):
                     yield reply
-                finally:
-                    self._core.release(reply)
 
     def follow(self, start: int = OLDEST,
                timeout: float | None = None) -> Generator[Write, None, None]:

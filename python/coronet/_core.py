@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import copy
 import heapq
 import itertools
@@ -10,7 +11,7 @@ import os
 import weakref
 from abc import ABC, abstractmethod
 from dataclasses import dataclass, replace
-from typing import Callable, Iterable
+from typing import Callable, Iterable, Iterator
 
 from ._errors import Closed, Error, Overflow, QueryRefused
 from ._handle import Done, Handle, Settings
@@ -85,6 +86,7 @@ class Core:
         # By serial, ascending: the first replies that the program can still ask for.
         self._results: weakref.WeakValueDictionary[int, Call] = weakref.WeakValueDictionary()
         self._borrowed: set[int] = set()
+        self._interrupted: list[int] = []  # among those
 
     def _check(self) -> None:
         if self.error:
@@ -122,6 +124,8 @@ class Core:
 
     def receive(self) -> Reply | None:
         """The oldest reply that is no call's result. Those come before a final error."""
+        while self._interrupted:
+            self._borrowed.discard(self._interrupted.pop())
         if not self._unread:
             self._check()
             return None
@@ -129,13 +133,20 @@ class Core:
         return heapq.heappop(self._unread)
 
     def borrow(self) -> Reply | None:
-        """As receive(), but the reply counts as unread until release()."""
+        """As receive(), but the reply counts as unread until handling() ends."""
         if reply := self.receive():
             self._borrowed.add(reply.serial)
         return reply
 
-    def release(self, reply: Reply) -> None:
-        """The program is done with a reply of borrow(). Needs no lock."""
+    @contextlib.contextmanager
+    def handling(self, reply: Reply) -> Iterator[None]:
+        """Around the program's work on a reply of borrow(). Needs no lock. If that is cut short,
+        the reply stays unread until the program receives again."""
+        try:
+            yield
+        except BaseException:
+            self._interrupted.append(reply.serial)
+            raise
         self._borrowed.discard(reply.serial)
 
     def _keep_unread(self) -> None:

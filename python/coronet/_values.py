@@ -7,7 +7,7 @@ import enum
 from dataclasses import dataclass
 
 OLDEST = 0  # follow from the oldest write that the log still has
-NEW = 2**64 - 1  # follow from the first write that is not committed yet
+NEW = 2**64 - 1  # follow all that is committed after the follower has connected
 
 
 class Kind(enum.Enum):

@@ -203,7 +203,8 @@ def unread_at_crash(books):
         next(loop)
         return loop
 
-    for leave_unread in (lambda c: c.send(b""), lambda c: c.submit(b""), in_loop):
+    for leave_unread in (lambda c: c.send(b""), lambda c: c.submit(b""), in_loop,
+                         lambda c: in_loop(c).close()):
         old = books.client(name="gateway")
         old.submit(b"")  # nobody can ask for this result
         holder = leave_unread(old)

@@ -18,6 +18,8 @@
 #define LOG_LEN ((uint64_t)64 << 20)
 /** Entries that wait in memory, so that the old copy stays until the new is whole [bytes]. */
 #define WAITING_MAX ((size_t)256 << 20)
+/** Snapshots that a backup begins before it gives up. */
+#define SNAPSHOTS_MAX 3u
 
 struct source {
 	struct cn_replica_remote remote; /**< all zero while there is none */
@@ -33,6 +35,7 @@ struct mirror {
 	uint64_t fetched;                 /**< of that snapshot [bytes] */
 	cn_ns progress_at, check_at;
 	cn_ns refresh_at; /**< a failed connect holds the log up, so the next one waits */
+	unsigned n_snapshots;
 	bool has_caught_up;
 };
 
@@ -83,6 +86,13 @@ static bool take_event(struct mirror *m, struct source *s, const struct coronet_
 			(void)cn_replica_cmd_fail("out of memory");
 		}
 		return !s->entries.failed;
+	}
+	if (e->type == CN_CLIENT_SNAPSHOT && m->args->once && ++m->n_snapshots > SNAPSHOTS_MAX) {
+		(void)cn_replica_cmd_fail(
+			"%s: the snapshot has broken off %u times, so the backup is unfinished; "
+			"use a faster link, or raise the replicas' `retention`",
+			m->args->directory, SNAPSHOTS_MAX);
+		return false;
 	}
 	if (e->type == CN_CLIENT_SNAPSHOT) {
 		m->snapshot = *(const struct cn_snapshot_info *)e->data;

@@ -28,7 +28,7 @@ extern "C" {
 #define CORONET_OPEN_MAX         4096u /**< most open requests of a client, and most open queries */
 
 #define CORONET_FOLLOW_OLDEST 0u         /**< from the oldest write that the log still has */
-#define CORONET_FOLLOW_NEW    UINT64_MAX /**< from the first write that is not committed yet */
+#define CORONET_FOLLOW_NEW    UINT64_MAX /**< all later writes, and maybe some recent ones */
 
 /** A client of one group. */
 typedef struct coronet_client *coronet_client_t;

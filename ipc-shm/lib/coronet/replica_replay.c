@@ -40,7 +40,7 @@ static cs_error_t adopt_sessions(
 	struct cn_replica_reader *r, const struct coronet_replica_config *config)
 {
 	if (config->size < offsetof(struct coronet_replica_config, sessions_len) + sizeof(size_t) ||
-		config->sessions == NULL || config->state_index == 0) {
+		config->sessions == NULL || config->sessions_len == 0 || config->state_index == 0) {
 		return CS_OK;
 	}
 	if (!cn_sessions_load(&r->sessions, config->sessions, config->sessions_len) ||

@@ -54,7 +54,7 @@ static void send_frame(
 static bool expects_input(const struct cn_service_client *c)
 {
 	return cn_service_client_n_open(c) != 0 || c->follower.mode != CN_FOLLOWER_OFF ||
-	       c->closing;
+	       c->closing != CN_CLOSE_NONE;
 }
 
 cs_error_t cn_service_client_call(struct cn_service_client *c, enum cn_service_frame_kind kind,
@@ -69,7 +69,7 @@ cs_error_t cn_service_client_call(struct cn_service_client *c, enum cn_service_f
 	if (c->error != CS_OK) {
 		return c->error;
 	}
-	if (c->closing || (kind == CN_SERVICE_REQUEST && c->session == 0)) {
+	if (c->closing != CN_CLOSE_NONE || (kind == CN_SERVICE_REQUEST && c->session == 0)) {
 		return CS_ERR_BAD_OPERATION;
 	}
 	if (len > CORONET_REQUEST_MAX) {
@@ -109,7 +109,10 @@ cs_error_t cn_service_client_follow(struct cn_service_client *c, uint64_t from)
 	if (c->error != CS_OK || c->follower.mode != CN_FOLLOWER_OFF) {
 		return c->error != CS_OK ? c->error : CS_ERR_EXIST;
 	}
-	c->follower = (struct cn_service_follower){.mode = CN_FOLLOWER_WRITES, .next = from};
+	/* Only an index that is fixed now misses nothing that is committed before the replica
+	 * starts. */
+	c->follower = (struct cn_service_follower){.mode = CN_FOLLOWER_WRITES,
+		.next = from == CORONET_FOLLOW_NEW ? c->seen + 1 : from};
 	send_follow(c);
 	return CS_OK;
 }
@@ -128,8 +131,7 @@ void cn_service_client_mirror(struct cn_service_client *c, const struct cn_log_p
 void cn_service_client_close(struct cn_service_client *c)
 {
 	cn_assert(c->session != 0);
-	c->closing = true;
-	send_frame(c, &(struct cn_service_frame){.kind = CN_SERVICE_CLOSE}, NULL);
+	c->closing = CN_CLOSE_DUE;
 }
 
 static void ping(struct cn_service_client *c)
@@ -171,7 +173,7 @@ void cn_service_client_resend(struct cn_service_client *c, uint64_t n_applied)
 	if (c->follower.mode != CN_FOLLOWER_OFF) {
 		send_follow(c);
 	}
-	if (c->closing) {
+	if (c->closing == CN_CLOSE_SENT) {
 		cn_service_client_close(c);
 	}
 }
@@ -275,6 +277,11 @@ cn_ns cn_service_client_tick(struct cn_service_client *c, cn_ns now)
 	}
 	if (c->phase != CN_PHASE_READY) {
 		return c->phase == CN_PHASE_ENDED ? CN_NEVER : c->deadline;
+	}
+	/* Behind the session's end, no replica could tell the outcome of an open request. */
+	if (c->closing == CN_CLOSE_DUE && c->requests.n_done == c->requests.n_made) {
+		c->closing = CN_CLOSE_SENT;
+		send_frame(c, &(struct cn_service_frame){.kind = CN_SERVICE_CLOSE}, NULL);
 	}
 	c->heard_at = cn_ns_min(c->heard_at, now);
 	if (now >= ping_due(c)) {

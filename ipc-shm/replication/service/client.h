@@ -32,14 +32,13 @@ struct cn_service_follower {
 		CN_FOLLOWER_SNAPSHOT,
 		CN_FOLLOWER_CHUNKS
 	} mode;
-	uint64_t next; /**< as `from` of coronet_follow(), until a replica has answered */
+	uint64_t next;            /**< an index, or CORONET_FOLLOW_OLDEST */
 	struct cn_log_point last; /**< the entry before it; zero if that is not known */
 	/**
 	 * A copy up to this index has all that was acknowledged before the follower began, and all
 	 * that its snapshot may hold. 0: not known yet.
 	 */
 	uint64_t target;
-	uint64_t head;   /**< the last entry that the replica is known to have applied */
 	uint64_t oldest; /**< after CS_ERR_NO_SECTIONS: where the last replica's log begins */
 };
 
@@ -69,7 +68,9 @@ struct cn_service_client {
 
 	struct cn_service_welcome welcome; /**< the last */
 	struct cn_service_attach attach;
-	bool read_only, closing;
+	uint64_t seen; /**< the highest index that a replica has named as applied */
+	bool read_only;
+	enum { CN_CLOSE_NONE, CN_CLOSE_DUE, CN_CLOSE_SENT } closing;
 	uint64_t session;
 	struct cn_service_calls requests, queries;
 	uint64_t n_applied;         /**< requests whose DONE may be reported */

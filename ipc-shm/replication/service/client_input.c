@@ -22,6 +22,7 @@ static enum cn_service_goodbye on_welcome(
 		return CN_GOODBYE_OTHER_HISTORY;
 	}
 	c->welcome = *w;
+	c->seen = f->index;
 	if (c->read_only) {
 		cn_service_client_resend(c, 0);
 		return CN_GOODBYE_NONE;
@@ -92,10 +93,8 @@ static enum cn_service_goodbye on_feed(struct cn_service_client *c,
 {
 	struct cn_service_follower *o = &c->follower;
 
-	o->head = f->index;
 	if (f->kind == CN_SERVICE_FOLLOWING && o->mode != CN_FOLLOWER_OFF) {
 		o->target = o->target != 0 ? o->target : f->index;
-		o->next = o->next == CORONET_FOLLOW_NEW ? f->index + 1 : o->next;
 	} else if (f->kind == CN_SERVICE_SNAPSHOT && o->mode == CN_FOLLOWER_SNAPSHOT) {
 		o->mode = CN_FOLLOWER_CHUNKS;
 		o->last = ((const struct cn_snapshot_info *)(const void *)(f + 1))->point;
@@ -154,6 +153,9 @@ static enum cn_service_goodbye on_frame(struct cn_service_client *c,
 		c->follower.oldest = f->index;
 		return f->code != 0 && f->code < CN_GOODBYE_N ? f->code : CN_GOODBYE_N;
 	}
+	if (c->phase == CN_PHASE_READY) {
+		c->seen = CN_MAX(c->seen, f->index);
+	}
 	if (f->kind == CN_SERVICE_PONG) {
 		c->n_failures = c->phase == CN_PHASE_READY ? 0 : c->n_failures;
 		return CN_GOODBYE_NONE;
@@ -168,10 +170,8 @@ static void hang_up(struct cn_service_client *c, cn_ns now, enum cn_service_good
 {
 	const struct cn_service_verdict *v = cn_service_verdict_of(why);
 	/* The GOODBYE to a CLOSE may have been lost with its connection. */
-	const bool closed =
-		c->closing &&
-		(why == CN_GOODBYE_CLOSED ||
-			(why == CN_GOODBYE_ENDED && c->requests.n_done == c->requests.n_made));
+	const bool closed = c->closing == CN_CLOSE_SENT &&
+			    (why == CN_GOODBYE_CLOSED || why == CN_GOODBYE_ENDED);
 
 	cn_service_client_lose(c, now, closed ? CS_OK : v->error, v->text);
 }

@@ -2,11 +2,12 @@
 /*
  * Sends followers the applied entries: recent ones from memory, others from the disk, and to a
  * mirror first a snapshot. Nobody waits for a follower. Together they get a turn each millisecond,
- * and at most a quarter of the time of the replica's thread and of its disk.
+ * and about a quarter of the time of the replica's thread and of its disk.
  */
 #include "ipc-shm/replication/service/server_parts.h"
 
 #define PAUSE_MIN CN_MS(1)
+#define PAUSE_MAX CN_MS(20)
 /** The pause behind a turn is so many times as long as the turn. */
 #define PAUSE_FACTOR 3u
 
@@ -57,7 +58,7 @@ static void start(struct cn_service_connection *c)
 
 	put(c, (struct cn_service_frame){.kind = CN_SERVICE_FOLLOWING}, NULL);
 	feed->phase = CN_FEED_LOG;
-	if (feed->wants_snapshot || feed->next == CORONET_FOLLOW_NEW) {
+	if (feed->wants_snapshot) {
 		feed->next = s->standing.applied + 1;
 	} else if (feed->next == CORONET_FOLLOW_OLDEST) {
 		feed->next = cn_server_oldest(s);
@@ -68,11 +69,13 @@ static void start(struct cn_service_connection *c)
 		return;
 	}
 	/* A mirror whose snapshot had to give way would go on with the chunks of this one. */
-	if (s->is_exporting || !cn_durable_export_begin(s->replica, &info)) {
+	if (s->is_exporting || s->now < s->next_export_at ||
+		!cn_durable_export_begin(s->replica, &info)) {
 		cn_server_goodbye(c, CN_GOODBYE_NO_SNAPSHOT);
 		return;
 	}
 	s->is_exporting = true;
+	s->next_export_at = s->now + (1 + PAUSE_FACTOR) * (s->host.clock(s->host.env) - s->now);
 	feed->phase = CN_FEED_SNAPSHOT;
 	put(c, (struct cn_service_frame){.len = sizeof info, .kind = CN_SERVICE_SNAPSHOT}, &info);
 }
@@ -170,7 +173,7 @@ static cn_ns pause_after(const struct cn_server *s, cn_ns began)
 	const cn_ns now = s->host.clock(s->host.env);
 
 	/* A long turn is more likely a process that did not run. */
-	return now + cn_ns_min(PAUSE_FACTOR * (now - began), s->host.limits.sweep);
+	return now + cn_ns_min(PAUSE_FACTOR * (now - began), PAUSE_MAX);
 }
 
 void cn_server_feed(struct cn_server *s)

@@ -65,6 +65,7 @@ static void retire(struct cn_service_connection *c)
 		c->session = NULL;
 	}
 	s->n_clients -= cn_list_empty(&c->unwelcome);
+	s->n_readers -= cn_list_empty(&c->unwelcome) && c->read_only;
 	s->n_followers -= c->feed.phase != CN_FEED_OFF;
 	c->feed.phase = CN_FEED_OFF;
 	c->phase = CN_CONNECTION_CLOSING;
@@ -213,9 +214,9 @@ static void serve_active(struct cn_server *s)
 	cn_list_add_tail(&s->active, &end);
 	while (s->active.next != &end) {
 		struct cn_service_connection *c = CN_CONNECTION_OF(s->active.next, active);
+		const bool has_more = cn_server_write_frames(c);
 		bool was_full;
 
-		cn_server_write_frames(c);
 		(void)cn_server_read_frames(c);
 		was_full = !cn_server_has_room(c);
 		cn_list_del(&c->active);
@@ -224,7 +225,7 @@ static void serve_active(struct cn_server *s)
 			continue;
 		}
 		cn_server_transmit(c);
-		if (was_full && cn_server_has_room(c)) {
+		if ((has_more || was_full) && cn_server_has_room(c)) {
 			cn_server_notify(c, false);
 		}
 	}
@@ -241,6 +242,7 @@ cn_ns cn_server_step(struct cn_server *s, cn_ns now)
 	}
 	s->now = now;
 	s->wake_at = CN_NEVER;
+	s->answer_until = 0;
 	s->standing = cn_durable_standing(s->replica);
 	s->n_outage_sweeps = s->standing.serves ? 0 : s->n_outage_sweeps;
 	if (s->standing.n_reads_done != n_reads_done) {

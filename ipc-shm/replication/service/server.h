@@ -19,7 +19,7 @@ struct cn_server_limits {
 	size_t output;      /**< nothing is added to a connection's longer output [bytes] */
 	size_t recent;  /**< applied entries that are kept for followers [bytes]; a power of 2 */
 	cn_ns sweep;    /**< between two checks of all timeouts */
-	cn_ns greeting; /**< for the handshake and HELLO, and for GOODBYE */
+	cn_ns greeting; /**< for the handshake and HELLO; a GOODBYE; a snapshot's chunk */
 };
 
 #define CN_SERVER_LIMITS \
@@ -80,6 +80,7 @@ struct cn_server {
 	struct cn_durable *replica;
 	struct cn_sessions *sessions;
 	cn_ns now, wake_at, sweep_at;
+	cn_ns answer_until;                  /**< 0 before the step's first answer */
 	struct cn_durable_standing standing; /**< at the start of the step */
 	uint32_t n_outage_sweeps;            /**< since the replica last served */
 	uint64_t swept_index;                /**< that was applied at the last sweep */
@@ -92,6 +93,7 @@ struct cn_server {
 	struct cn_list querying;
 	struct cn_list following;
 	uint32_t n_connections, n_clients, n_followers;
+	uint32_t n_readers; /**< clients with the read key */
 	uint64_t n_refused;
 
 	size_t n_timers_open; /**< own entries */
@@ -100,7 +102,7 @@ struct cn_server {
 	cn_ns feed_at; /**< the followers' next turn */
 	struct cn_durable_queue recent;
 	cn_ns log_read_at; /**< when the open read of the log began; or CN_NEVER */
-	cn_ns next_read_at;
+	cn_ns next_read_at, next_export_at;
 	bool is_exporting; /**< a mirror has begun a snapshot */
 	uint64_t log_buf[CN_ENTRY_SIZE_MAX / 8];
 	uint64_t scratch[CORONET_REQUEST_MAX / 8];

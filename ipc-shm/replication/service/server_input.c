@@ -32,7 +32,8 @@ static enum handling on_hello(struct cn_service_connection *c, const struct cn_s
 	if (!cn_session_timeout_is_valid(hello->timeout_ms)) {
 		return refuse(c, CN_GOODBYE_MALFORMED);
 	}
-	if (s->n_clients == s->host.limits.clients) {
+	if (s->n_clients == s->host.limits.clients ||
+		(c->read_only && 2 * s->n_readers >= s->host.limits.clients)) {
 		return refuse(c, CN_GOODBYE_FULL);
 	}
 	if (!s->standing.serves) {
@@ -41,6 +42,7 @@ static enum handling on_hello(struct cn_service_connection *c, const struct cn_s
 			       : refuse(c, CN_GOODBYE_NOT_READY);
 	}
 	s->n_clients++;
+	s->n_readers += c->read_only;
 	cn_list_del(&c->unwelcome);
 	c->phase = CN_CONNECTION_WELCOMED;
 	c->timeout = CN_MS(hello->timeout_ms);

@@ -3,6 +3,9 @@
  */
 #include "ipc-shm/replication/service/server_parts.h"
 
+/** For query() in one step; after it, each connection gets one answer. */
+#define ANSWER_TIME CN_MS(1)
+
 static const struct cn_service_reply *next_reply(const struct cn_service_connection *c)
 {
 	const struct cn_service_session *session = c->session;
@@ -70,8 +73,10 @@ void cn_server_on_attach(
 void cn_server_pong(struct cn_service_connection *c)
 {
 	if (c->output.len == 0) {
-		cn_service_put(
-			&c->output, &(struct cn_service_frame){.kind = CN_SERVICE_PONG}, NULL);
+		cn_service_put(&c->output,
+			&(struct cn_service_frame){
+				.kind = CN_SERVICE_PONG, .index = c->server->standing.applied},
+			NULL);
 	}
 }
 
@@ -95,13 +100,15 @@ static void write_replies(struct cn_service_connection *c)
 	if (c->n_reported != state->n_applied && cn_server_has_room(c)) {
 		c->n_reported = state->n_applied;
 		cn_service_put(&c->output,
-			&(struct cn_service_frame){
-				.kind = CN_SERVICE_APPLIED, .number = c->n_reported},
+			&(struct cn_service_frame){.kind = CN_SERVICE_APPLIED,
+				.number = c->n_reported,
+				.index = c->server->standing.applied},
 			NULL);
 	}
 }
 
-static void write_answers(struct cn_service_connection *c)
+/** @return true if time has run out */
+static bool write_answers(struct cn_service_connection *c)
 {
 	struct cn_server *s = c->server;
 
@@ -114,22 +121,29 @@ static void write_answers(struct cn_service_connection *c)
 
 		if ((q->read > s->standing.n_reads_done && !CN_MUTANT(service_stale_query)) ||
 			(q->n_requests > c->n_reported && !CN_MUTANT(service_query_overtakes))) {
-			return;
+			return false;
+		}
+		if (s->answer_until == 0) {
+			s->answer_until = s->host.clock(s->host.env) + ANSWER_TIME;
 		}
 		f.code = (uint16_t)cn_durable_query(
 			s->replica, q + 1, (size_t)q->len, s->scratch, &f.len);
 		cn_service_put(&c->output, &f, s->scratch);
 		cn_buffer_consume(&c->queries, sizeof *q + cn_buffer_padded((size_t)q->len));
+		if (c->queries.len != 0 && s->host.clock(s->host.env) >= s->answer_until) {
+			return true;
+		}
 	}
 	if (c->queries.len == 0) {
 		cn_list_del(&c->querying);
 	}
+	return false;
 }
 
-void cn_server_write_frames(struct cn_service_connection *c)
+bool cn_server_write_frames(struct cn_service_connection *c)
 {
 	if (c->phase == CN_CONNECTION_ATTACHED) {
 		write_replies(c);
 	}
-	write_answers(c);
+	return write_answers(c);
 }

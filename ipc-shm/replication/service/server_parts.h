@@ -60,8 +60,8 @@ void cn_server_on_attach(
 	struct cn_server *s, const struct cn_service_op *op, enum cn_sessions_outcome outcome);
 /** Shows the client that the replica lives. @role owner */
 void cn_server_pong(struct cn_service_connection *c);
-/** Adds replies and answers to the output, as far as it has room. @role owner */
-void cn_server_write_frames(struct cn_service_connection *c);
+/** Adds replies and answers to the output. @return true if time has run out. @role owner */
+bool cn_server_write_frames(struct cn_service_connection *c);
 
 /* feed.c */
 

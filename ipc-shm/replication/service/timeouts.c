@@ -69,13 +69,17 @@ static void sweep_connection(struct cn_server *s, struct cn_service_connection *
 	}
 	if (is_welcome && s->n_outage_sweeps == CN_SERVER_OUTAGE_SWEEPS) {
 		cn_server_goodbye(c, CN_GOODBYE_NOT_READY);
-	} else if (c->blocked >= c->timeout) {
+	} else if (c->blocked >= c->timeout ||
+		   (c->feed.phase == CN_FEED_SNAPSHOT && c->blocked >= s->host.limits.greeting)) {
 		cn_server_goodbye(c, CN_GOODBYE_NOT_READING);
 	} else if (is_held) {
 		/* The client's pings are not being read, so neither side may count that as silence.
 		 */
 		cn_server_pong(c);
 		cn_server_notify(c, true);
+	} else if (is_welcome && c->silence == 0 && c->input.len != 0) {
+		cn_server_pong(c); /* a PING waits behind the frame that is arriving */
+		cn_server_notify(c, false);
 	} else if (c->session == NULL && c->silence >= c->timeout) {
 		cn_server_goodbye(c, CN_GOODBYE_SILENT);
 	}

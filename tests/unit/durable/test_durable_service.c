@@ -275,6 +275,19 @@ static void recovered_group_is_noticed(void **state)
 	assert_int_equal(of(x)->error, CS_ERR_FAILED_OPERATION);
 }
 
+static void close_outlives_its_connection(void **state)
+{
+	(void)state;
+	begin_service();
+	x->caller.socket->down_hangs = true;
+	submit(x, REQUEST(0));
+	cn_service_client_close(of(x));
+	cn_bed_serve(CN_SEC(1));
+	assert_int_equal(of(x)->phase, CN_PHASE_ENDED);
+	assert_int_equal(of(x)->error, CS_OK);
+	assert_int_equal(x->n_done, 1);
+}
+
 /* Time. */
 
 static void expired_session_gets_an_error(void **state)
@@ -492,6 +505,58 @@ static void clients_leave_the_program_room(void **state)
 	assert_int_equal(of(x)->n_connections, 1);
 }
 
+static long slow_query(void *context, const void *data, size_t len, void *answer)
+{
+	(void)context;
+	memcpy(answer, data, len);
+	bed.now += CN_US(400);
+	return (long)len;
+}
+
+static void queries_leave_time_for_ticks(void **state)
+{
+	(void)state;
+	begin_service();
+	a->d->config.query = slow_query;
+	for (uint32_t i = 0; i < 100; i++) {
+		assert_int_equal(
+			cn_service_client_call(of(x), CN_SERVICE_QUERY, NULL, 0, NULL), CS_OK);
+	}
+	cn_bed_client_poll(x);
+	cn_bed_run(0);
+	cn_bed_client_poll(x);
+	assert_in_range(x->n_answers, 1, 20);
+}
+
+static void readers_leave_room_for_writers(void **state)
+{
+	(void)state;
+	begin_service();
+	bed.ports[1].server->host.limits.clients = 2;
+	for (struct cn_bed_client *reader = y; reader <= z; reader++) {
+		cn_bed_client_start(reader, b, CONFIG(.read_only = true));
+		reader->caller.has_read_key = true;
+		cn_bed_serve(MOMENT);
+	}
+	connect_to(x, b, CONFIG());
+	assert_int_equal(of(z)->welcome.replica, 3);
+	assert_int_equal(of(x)->welcome.replica, 2);
+}
+
+static void slow_uplink_causes_no_failover(void **state)
+{
+	static const uint8_t data[30000];
+
+	(void)state;
+	begin_service();
+	bed.ports[0].window = 100; /* 20 kB/s */
+	assert_int_equal(
+		cn_service_client_call(of(x), CN_SERVICE_REQUEST, data, sizeof data, NULL), CS_OK);
+	cn_bed_serve(CN_SEC(2));
+	assert_int_equal(x->n_done, 1);
+	assert_int_equal(of(x)->n_connections, 1);
+}
+
 /* Own state. */
 
 static void own_state_needs_its_sessions(void **state)
@@ -543,6 +608,18 @@ static void follower_gets_only_commits(void **state)
 	assert_int_equal(x->n_writes, 4);
 }
 
+static void new_follower_misses_no_later_write(void **state)
+{
+	(void)state;
+	begin_service();
+	assert_works(x);
+	x->caller.socket->up_hangs = true;
+	assert_int_equal(cn_service_client_follow(of(x), CORONET_FOLLOW_NEW), CS_OK);
+	write_some(b, 2, 8);
+	cn_bed_serve(CN_SEC(1));
+	assert_int_equal(x->n_writes, 2);
+}
+
 static void follower_is_told_what_is_missing(void **state)
 {
 	(void)state;
@@ -556,6 +633,22 @@ static void follower_is_told_what_is_missing(void **state)
 	assert_int_equal(of(y)->error, CS_ERR_NO_SECTIONS);
 	assert_true(of(y)->follower.oldest > 1 && y->n_writes == 0);
 	assert_int_equal(of(z)->error, CS_ERR_FAILED_OPERATION);
+}
+
+static void follower_waits_for_the_longer_log(void **state)
+{
+	(void)state;
+	cn_bed_service_open(3);
+	c->config.retention = 1u << 30;
+	start_all();
+	write_some(a, 100, 4000);
+	cn_bed_stop(c);
+	connect_to(y, a, CONFIG(.read_only = true));
+	assert_int_equal(cn_service_client_follow(of(y), 1), CS_OK);
+	cn_bed_serve(CN_SEC(1));
+	start(c);
+	cn_bed_serve(CN_SEC(1));
+	assert_int_equal(y->n_writes, 100);
 }
 
 static void stuck_mirror_holds_no_log(void **state)
@@ -599,6 +692,7 @@ int main(int argc, char **argv)
 		PLAY(name_has_one_client),
 		PLAY(query_sees_own_requests),
 		PLAY(recovered_group_is_noticed),
+		PLAY(close_outlives_its_connection),
 		PLAY(expired_session_gets_an_error),
 		PLAY(idle_session_writes_nothing),
 		PLAY(orphan_expires),
@@ -613,9 +707,14 @@ int main(int argc, char **argv)
 		PLAY(bad_frames_are_refused),
 		PLAY(silent_connections_keep_nobody_out),
 		PLAY(clients_leave_the_program_room),
+		PLAY(queries_leave_time_for_ticks),
+		PLAY(readers_leave_room_for_writers),
+		PLAY(slow_uplink_causes_no_failover),
 		PLAY(own_state_needs_its_sessions),
 		PLAY(follower_gets_only_commits),
+		PLAY(new_follower_misses_no_later_write),
 		PLAY(follower_is_told_what_is_missing),
+		PLAY(follower_waits_for_the_longer_log),
 		PLAY(stuck_mirror_holds_no_log),
 	};
 

@@ -8,6 +8,7 @@ import subprocess
 import sys
 import tempfile
 import time
+from typing import Self
 
 import netns
 from console import Console, ConsoleError, fields
@@ -37,7 +38,7 @@ class System:
                                      system={"sched_rr": None, "priority": None})
         self.running: dict[int, Console] = {}
 
-    def __enter__(self) -> "System":
+    def __enter__(self) -> Self:
         try:
             split_batches(self.cluster)
             self.prepare()

@@ -47,7 +47,7 @@ struct coronet_client {
 	/** The last reason that a replica has given, which says more than a closed port. */
 	const char *refusal;
 	uint32_t refusal_address;
-	char why[512];
+	char cause[64], why[512];
 };
 
 struct cn_service_client *cn_service_client_of(coronet_client_t client)
@@ -82,7 +82,7 @@ static void open_socket(struct coronet_client *c)
 	}
 }
 
-static const char *cause_of_loss(const struct coronet_client *c)
+static const char *cause_of_loss(struct coronet_client *c)
 {
 	if (c->tls.error == CS_ERR_SECURITY) {
 		return "the TLS handshake has failed: the replica has another key, or `cleartext`";
@@ -90,7 +90,8 @@ static const char *cause_of_loss(const struct coronet_client *c)
 	if (c->tls.ssl == NULL && c->tls.has_sent && c->protocol.phase == CN_PHASE_GREETING) {
 		return "the replica has hung up at once; it may expect a key";
 	}
-	return c->tls.cause != 0 ? strerror(c->tls.cause) : "the replica has hung up";
+	return c->tls.cause != 0 ? strerror_r(c->tls.cause, c->cause, sizeof c->cause)
+				 : "the replica has hung up";
 }
 
 /** Has the descriptor of coronet_client_fd() show when the next poll is due. */

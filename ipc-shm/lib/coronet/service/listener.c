@@ -197,8 +197,9 @@ static cs_error_t open_port(struct cn_service_listener *l, const char *address, 
 	}
 	freeaddrinfo(list);
 	if (l->fd < 0) {
+		errno = -l->fd;
 		return cn_replica_refuse(g, l->fd == -EADDRINUSE ? CS_ERR_BUSY : CS_ERR_ACCESS,
-			"The replica cannot listen on %s: %s.", address, strerror(-l->fd));
+			"The replica cannot listen on %s: %m.", address);
 	}
 	l->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
 	return l->epoll_fd >= 0 && watch(l->epoll_fd, EPOLL_CTL_ADD, l->fd, EPOLLIN, NULL)

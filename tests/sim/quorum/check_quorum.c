@@ -196,6 +196,15 @@ static uint64_t choice_of(const struct cn_detector *d)
 									     : 0;
 }
 
+/** Does the node choose a set with the votes that ranks above these nodes? */
+static bool chooses_better(const struct cn_detector *d, uint64_t nodes)
+{
+	struct cn_clique chosen = cn_clique_of(&d->graph, &(struct cn_node_set){{choice_of(d)}});
+	struct cn_clique left = cn_clique_of(&d->graph, &(struct cn_node_set){{nodes}});
+
+	return cn_clique_beats(&chosen, &left);
+}
+
 /** @return what one of its nodes has made of the set that `loser` is to give way to. */
 static enum cn_rival_fate fate_at(const struct cn_untidy *u, uint32_t idx, uint32_t loser)
 {
@@ -207,7 +216,7 @@ static enum cn_rival_fate fate_at(const struct cn_untidy *u, uint32_t idx, uint3
 	if ((faulty & ~d->graph.connected[d->me].word[0]) != 0) {
 		return CN_RIVAL_BROKEN;
 	}
-	return overlap && (choice_of(d) & ~nodes) != 0 ? CN_RIVAL_LEFT : CN_RIVAL_INTACT;
+	return overlap && chooses_better(d, nodes) ? CN_RIVAL_LEFT : CN_RIVAL_INTACT;
 }
 
 /** A sound peer of the node has decided on these nodes, or one still chooses them. */
@@ -271,8 +280,6 @@ static void judge_wronged(struct cn_untidy *u, uint32_t idx)
 		u->marks[CN_SEEN_RIVAL_BROKEN]++;
 	} else if (node->rival.fate == CN_RIVAL_LEFT) {
 		u->marks[CN_SEEN_RIVAL_LEFT]++;
-	} else if (is_stalled(u, &node->rival)) {
-		u->marks[CN_SEEN_RIVAL_STALLED]++;
 	} else {
 		cn_check_fail(&u->sim->check, "Q2", CN_TRACE_NONE,
 			"at %lu ms node %u loses quorum, although a sound set with it has the "
@@ -382,7 +389,10 @@ static bool is_unleased(
 	uint64_t waited = 0;
 
 	for (uint32_t i = 0; i < u->sim->opt.n_nodes; i++) {
-		waited |= (uint64_t)(u->votes.voter[i].started_at < v->activated_at) << i;
+		cn_ns started_at = u->votes.voter[i].started_at;
+		bool expired = started_at + u->sim->opt.silence < u->sim->now;
+
+		waited |= (uint64_t)(started_at < v->activated_at || expired) << i;
 	}
 	waited &= v->members & winner->members;
 	return waited == 0 || has_quorum_with(u, v, v->members & ~waited);
@@ -557,13 +567,16 @@ static void check_overlap(struct cn_untidy *u, uint32_t idx, cn_ns step)
 	}
 }
 
-/** Q2. The set that the node has given way to may wait for one timeout, for another's lease. */
+/** Q2. The set that the node has given way to may wait for one timeout, for another's lease. A
+ * fault that delays its ring only puts the verdict off. */
 static void check_wronged(struct cn_untidy *u, uint32_t idx)
 {
 	const struct cn_sim *s = u->sim;
+	const struct cn_rival *rival = &u->node[idx].rival;
 	cn_ns wronged_at = u->node[idx].wronged_at;
 
-	if (wronged_at != 0 && s->now > wronged_at + s->opt.silence + 2 * s->opt.interval) {
+	if (wronged_at != 0 && s->now > wronged_at + s->opt.silence + 2 * s->opt.interval &&
+		!is_stalled(u, rival)) {
 		judge_wronged(u, idx);
 	}
 }

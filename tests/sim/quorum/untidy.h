@@ -10,7 +10,7 @@
  *
  *   Q1  a node keeps quorum for at most 1.5 heartbeat intervals, and the time to form a ring, after
  *       others have gained it without that node. Not counted is the time in which the node does not
- *       run, or synchronises a ring with those others. Their restart adds a timeout
+ *       run, or synchronises a ring with those others. A grantor's restart adds a timeout
  *   Q2  a node does not lose quorum while it is in a sound set that has the votes, unless another
  *       set gets the quorum. A directed play may name nodes that keep it in any case
  *   Q3  where all faults are one node's, no other node is left out
@@ -60,14 +60,13 @@ enum cn_untidy_option {
 	X(LATENCY, "runs with the latency profile")                                                \
 	X(DISTANT, "runs with hops of a millisecond or more")                                      \
 	X(LARGE, "runs with more than 32 nodes")                                                   \
-	X(RESTARTED, "Q1 allows a timeout more: the grantors had restarted")                       \
+	X(RESTARTED, "Q1 allows a timeout more: a grantor had just restarted")                     \
 	X(MERGED, "Q1 does not count: the two sides had installed one ring")                       \
 	X(FROZEN, "Q1 does not count: the node was frozen, or its control thread hung")            \
 	X(DEVICE, "Q1 does not apply: a quorum device votes")                                      \
 	X(TWO_QUORUMS, "Q1 does not apply: the option gives both sides a quorum")                  \
 	X(SECOND_QUORUM, "Q2 does not apply: of two sides with quorum, the older one kept it")     \
 	X(RIVAL_BROKEN, "Q2 excuses: a fault broke the set that the node gave way to")             \
-	X(RIVAL_STALLED, "Q2 excuses: a fault within that set delayed its ring")                   \
 	X(RIVAL_LEFT, "Q2 excuses: a node of that set left it for a better one")                   \
 	X(ACCUSED, "Q2 excuses: a consensus timeout on a faulty path blamed a sound node")         \
 	X(UNVOTED, "Q2 excuses: the chosen set did not get the device's vote")                     \
@@ -86,7 +85,7 @@ enum cn_untidy_filter { CN_FILTER_HEARTBEATS, CN_FILTER_JOINS, CN_FILTER_TOKENS,
 enum cn_rival_fate {
 	CN_RIVAL_INTACT,
 	CN_RIVAL_BROKEN, /**< one of its nodes refused another, to which it has a faulty path */
-	CN_RIVAL_LEFT    /**< one of its nodes turned to an outsider, while faults overlapped */
+	CN_RIVAL_LEFT    /**< one of its nodes turned to a better set, while faults overlapped */
 };
 
 /** A set with the votes on which a node's sound peer has decided, and which lacks the node. */

@@ -68,8 +68,7 @@ struct cn_service_report {
 	uint32_t unread_bytes; /**< of replies */
 	/* Of this replica. */
 	uint32_t clients, followers; /**< connections; the latter are among the former */
-	uint64_t
-		refused; /**< connections with a bad key or frame, beyond a limit, or not reading */
+	uint64_t refused;            /**< for a bad key or frame, a limit, or not reading */
 };
 
 /** Zero what does not apply. */

@@ -21,8 +21,12 @@ static inline bool cn_mirror_is_whole(const struct cn_store_found *found)
 	return found->has_snapshot && found->last.index >= found->state.committed;
 }
 
-/** Opens or makes this group's mirror. The calls below keep ret->found current. @return see above
- * @role owner */
+/**
+ * Opens or makes this group's mirror. The calls below keep ret->found current.
+ *
+ * @return false if it cannot
+ * @role owner
+ */
 CN_MUST_CHECK bool cn_mirror_open(
 	const char *path, const struct cn_service_welcome *group, struct cn_offline *ret);
 
@@ -30,15 +34,13 @@ CN_MUST_CHECK bool cn_mirror_open(
 CN_MUST_CHECK bool cn_mirror_check_group(
 	const struct cn_offline *dir, const struct cn_service_welcome *group);
 
-/** Executes a request. @return see above @role owner */
+/** Executes a request. @return false if it fails. @role owner */
 CN_MUST_CHECK bool cn_mirror_execute(struct cn_offline *dir, struct cn_store_request *request);
 
-/** Drops the entries that the log has, and moves those to it that continue it. @return see above
- * @role owner */
+/** Moves entries to the log, as far as they continue it. @return false if it fails. @role owner */
 CN_MUST_CHECK bool cn_mirror_append(struct cn_offline *dir, struct cn_buffer *entries);
 
-/** Commits the written snapshot, which needs the log up to `target`. @return see above @role owner
- */
+/** Commits a snapshot that needs the log up to `target`. @return false if it fails. @role owner */
 CN_MUST_CHECK bool cn_mirror_install(
 	struct cn_offline *dir, const struct cn_snapshot_info *snapshot, uint64_t target);
 

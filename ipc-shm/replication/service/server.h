@@ -4,8 +4,8 @@
  * and the log, and writes the entries of timers and of expired sessions. Sans-I/O: the host owns
  * the sockets, and calls cn_server_step() before and after each cn_durable_tick().
  */
-#ifndef CN_SERVER_H
-#define CN_SERVER_H
+#ifndef CN_SERVICE_SERVER_H
+#define CN_SERVICE_SERVER_H
 
 #include "ipc-shm/replication/consensus/queue.h"
 #include "ipc-shm/replication/consensus/service.h"

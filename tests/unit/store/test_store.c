@@ -211,7 +211,7 @@ static void others_directories_are_refused_untouched(void **state)
 	expect_refusal((struct cn_store_options){.name = "a"}, -EEXIST, "the group \"sample\"");
 	expect_refusal((struct cn_store_options){.replica = 3}, -EEXIST, "replica 2, not 3");
 	assert_int_equal(read_file(fs, CN_STATE_FILE, headers), sizeof headers);
-	headers[8].version++;
+	headers[8].version = CN_FORMAT_VERSION + 1;
 	headers[8].checksum = XXH3_64bits(&headers[8].version, CN_SECTOR - 16);
 	write_file(CN_STATE_FILE, headers, sizeof headers);
 	expect_refusal((struct cn_store_options){0}, -EPROTONOSUPPORT, "a later format");

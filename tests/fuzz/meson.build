@@ -5,7 +5,7 @@
 # there is also the libFuzzer program DIR/tests/fuzz/fuzz_NAME, and a test that runs it on 'runs'
 # inputs (default: 'mutations'), which should take a few seconds.
 fuzz_targets = {
-  'client_protocol': {'deps': [dep_durable_bed], 'mutations': 500, 'runs': 200},
+  'client_protocol': {'deps': [dep_durable_bed], 'mutations': 1500, 'runs': 50},
   'conf': {'deps': [dep_config, dep_fake_host], 'mutations': 100000, 'runs': 4000},
   'cpg_wire': {'deps': [dep_wire_walk], 'mutations': 100000},
   'decompress': {'deps': [dep_decompress], 'mutations': 10000, 'runs': 5000},

@@ -317,7 +317,7 @@ static bool digest(void *context, uint64_t part, uint64_t *ret, uint64_t *ret_ne
 static void a_check_takes_its_entry_from_the_sequencer(void **state)
 {
 	const struct cn_durable_msg check = {
-		.header = {CN_DURABLE_MAGIC, CN_DURABLE_CHECK}, .check.nonce = 7};
+		.header = {.magic = CN_DURABLE_MAGIC, .kind = CN_DURABLE_CHECK}, .check.nonce = 7};
 
 	(void)state;
 	begin_direct();

@@ -128,8 +128,8 @@ static void make_context(void)
 		!SSL_CTX_set_num_tickets(c, 0) ||
 		!SSL_CTX_set_ciphersuites(c, "TLS_AES_128_GCM_SHA256") ||
 		/* A stranger must not choose a key exchange that takes milliseconds. */
-		(!SSL_CTX_set1_groups_list(c, "X25519:P-256") &&
-			!SSL_CTX_set1_groups_list(c, "P-256"))) {
+		(!SSL_CTX_set1_groups_list(c, (char[]){"X25519:P-256"}) &&
+			!SSL_CTX_set1_groups_list(c, (char[]){"P-256"}))) {
 		SSL_CTX_free(c);
 		return;
 	}

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Every section of perf/compare/compare comes to its end without a void turn, and the result can be
-published. Reports figures; judges none. A run takes a quarter of an hour, so without --full it has
+published. Reports figures; judges none. A run takes over half an hour, so without --full it has
 the --quick form. The environment's AERON_BUILD, if it is set, is passed as --aeron.
 
 Called by tests/run --full: test_compare.py --build DIR [--full].

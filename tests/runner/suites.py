@@ -133,7 +133,7 @@ def run_options(session):
 
     session.meson("options", RELEASE, "unit", long=False)
     session.build(Build("lto", "gcc", (*builds.OPTIMIZED, "-Db_lto=true", "-Dtests=disabled",
-                                       "-Dperf=disabled")))
+                                       "-Dperf=disabled", "-Db_lto_threads=1")))
     every = builds.optional_parts()
     parts = [part for part in every if part != "tests"]
     for part in parts:

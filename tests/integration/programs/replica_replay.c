@@ -2,7 +2,8 @@
 /*
  * Prints what coronet_replica_replay() does, on one line, for test_replica_directory.py.
  *
- * usage: replica_replay DIRECTORY STATE_INDEX LAST restore|reject|writes|0.3.0|bad_sessions
+ * usage: replica_replay DIRECTORY STATE_INDEX LAST
+ * restore|reject|writes|0.3.0|bad_sessions|no_sessions
  */
 #include <coronet/coronet.h>
 #include <inttypes.h>
@@ -76,6 +77,8 @@ int main(int argc, char **argv)
 	} else if (strcmp(argv[4], "bad_sessions") == 0) {
 		config.sessions = names;
 		config.sessions_len = sizeof names;
+	} else if (strcmp(argv[4], "no_sessions") == 0) {
+		config.sessions = names; /* an empty image, as before sessions begin */
 	}
 	err = coronet_replica_replay(&config, strtoull(argv[3], NULL, 10), why, sizeof why);
 	printf("%s %s\n", names[err] != NULL ? names[err] : cs_strerror(err), why);

@@ -19,6 +19,14 @@ test('apps_doctor', executable('test_doctor', 'test_doctor.c', coronet_doctor,
   dependencies: [dep_unit, dep_preflight, dep_xdp_interface]), suite: 'unit')
 test('apps_dpdk_ports', executable('test_dpdk_ports', 'test_dpdk_ports.c', coronet_dpdk_ports,
   dependencies: [dep_unit]), suite: 'unit')
+mirror_wrap = []
+foreach name : ['cn_mirror_open', 'cn_offline_close', 'cn_offline_execute',
+  'cn_replica_cmd_connect', 'cn_store_finish', 'cn_store_maintenance_due',
+  'coronet_client_explain', 'coronet_client_fd', 'coronet_client_poll', 'coronet_disconnect']
+  mirror_wrap += '-Wl,--wrap=' + name
+endforeach
+test('apps_mirror', executable('test_mirror', 'test_mirror.c', link_args: mirror_wrap,
+  dependencies: [dep_unit, dep_coronet_replica]), env: {'MALLOC_PERTURB_': '0'}, suite: 'unit')
 test('apps_rdma_status', executable('test_rdma_status', 'test_rdma_status.c', coronet_rdma_status,
   dependencies: [dep_unit, dep_rings]), suite: 'unit')
 test('apps_render', executable('test_render', 'test_render.c', coronet_render,

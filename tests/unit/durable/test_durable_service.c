@@ -666,6 +666,45 @@ static void stuck_mirror_holds_no_log(void **state)
 	assert_in_range(cn_bed_status(a).disk_len, 1, 1000000);
 }
 
+static bool slow_snapshot_begin(void *context)
+{
+	(void)context;
+	bed.now += CN_MS(100);
+	a->n_snapshots++;
+	return true;
+}
+
+/** Has Y ask A for a snapshot, and gives it 30 ms more than the snapshot takes to begin. */
+static void fetch_slow_snapshot(void)
+{
+	a->d->config.snapshot_begin = slow_snapshot_begin;
+	connect_to(y, a, CONFIG(.read_only = true));
+	cn_service_client_mirror(of(y), NULL);
+	cn_bed_client_poll(y);
+	cn_bed_run(CN_MS(130));
+	cn_bed_client_poll(y);
+}
+
+static void slow_snapshot_pauses_followers_briefly(void **state)
+{
+	(void)state;
+	begin_service();
+	fetch_slow_snapshot();
+	assert_int_equal(of(y)->follower.mode, CN_FOLLOWER_ENTRIES);
+}
+
+static void slow_snapshots_take_a_quarter_of_the_time(void **state)
+{
+	(void)state;
+	begin_service();
+	for (uint32_t i = 0; i < 3; i++) { /* at 0, 180 and 360 ms */
+		fetch_slow_snapshot();
+		assert_int_equal(a->n_snapshots, 1);
+	}
+	fetch_slow_snapshot();
+	assert_int_equal(a->n_snapshots, 2);
+}
+
 static int close_service(void **state)
 {
 	(void)state;
@@ -716,6 +755,8 @@ int main(int argc, char **argv)
 		PLAY(follower_is_told_what_is_missing),
 		PLAY(follower_waits_for_the_longer_log),
 		PLAY(stuck_mirror_holds_no_log),
+		PLAY(slow_snapshot_pauses_followers_briefly),
+		PLAY(slow_snapshots_take_a_quarter_of_the_time),
 	};
 
 	return choose_play(argc, argv) ? cmocka_run_group_tests(tests, NULL, NULL) : 2;

@@ -50,10 +50,8 @@ static bool tell_all(struct cn_cpg *e)
 		return false;
 	}
 	for (; e->copy_bucket < CN_CPG_PROC_BUCKETS; e->copy_bucket++) {
-		struct cn_list *it;
-		CN_LIST_FOREACH (it, &e->groups.procs[e->copy_bucket]) {
-			const struct cn_cpg_proc *p =
-				CN_CONTAINER_OF(it, struct cn_cpg_proc, bucket);
+		CN_LIST_FOREACH (
+			const struct cn_cpg_proc, p, &e->groups.procs[e->copy_bucket], bucket) {
 			enum cn_cpg_copy_op op = p->slow ? CN_CPG_COPY_SLOW : CN_CPG_COPY_ADD;
 			if (p->live && !note(e, op, &p->group->name, p->node, p->pid)) {
 				return false; /* this bucket again: who is known is not added */

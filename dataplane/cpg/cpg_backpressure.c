@@ -90,8 +90,6 @@ void cn_cpg_backpressure_joined(struct cn_cpg *e, struct cn_cpg_client *c)
 
 void cn_cpg_backpressure_delivered(struct cn_cpg *e, struct cn_cpg_group *g, uint32_t len)
 {
-	struct cn_list *it;
-
 	if (g->delivered >= CN_CPG_ROUND_CREDIT) {
 		return;
 	}
@@ -99,8 +97,8 @@ void cn_cpg_backpressure_delivered(struct cn_cpg *e, struct cn_cpg_group *g, uin
 	if (g->delivered < CN_CPG_ROUND_CREDIT) {
 		return;
 	}
-	CN_LIST_FOREACH (it, &g->locals) {
-		schedule_if_due(e, CN_CONTAINER_OF(it, struct cn_cpg_client, in_group));
+	CN_LIST_FOREACH (struct cn_cpg_client, c, &g->locals, in_group) {
+		schedule_if_due(e, c);
 	}
 }
 
@@ -194,10 +192,7 @@ static enum cn_verdict apply(struct cn_cpg *e, struct cn_cpg_proc *p, uint32_t k
 /** This node's message about a reader is delivered, so the next one may follow. */
 static void own_delivered(struct cn_cpg *e, struct cn_cpg_group *g, uint32_t pid)
 {
-	struct cn_list *it;
-
-	CN_LIST_FOREACH (it, &g->locals) {
-		struct cn_cpg_client *c = CN_CONTAINER_OF(it, struct cn_cpg_client, in_group);
+	CN_LIST_FOREACH (struct cn_cpg_client, c, &g->locals, in_group) {
 		if (c->pid == pid) {
 			c->lag_in_flight = false;
 			schedule_if_due(e, c);
@@ -236,7 +231,7 @@ void cn_cpg_backpressure_stop(struct cn_cpg *e)
 	for (it = e->groups.all.next; e->n_slow != 0 && it != &e->groups.all; it = it->next) {
 		cn_cpg_backpressure_remove(e, CN_CONTAINER_OF(it, struct cn_cpg_proc, all));
 	}
-	CN_LIST_FOREACH (it, &e->clients) {
-		CN_CONTAINER_OF(it, struct cn_cpg_client, all)->lag_in_flight = false;
+	CN_LIST_FOREACH (struct cn_cpg_client, c, &e->clients, all) {
+		c->lag_in_flight = false;
 	}
 }

@@ -83,22 +83,18 @@ static bool deliver(void *env, const struct cn_short_msg *header, const struct c
 {
 	const struct cn_cpg *e = env;
 	const struct cn_cpg_proc *p = cn_cpg_short_sender(&e->numbers, header, b->node);
-	struct cn_list *it;
 
 	if (p == NULL || p->group->n_slow != 0 || b->bytes > CN_CPG_DELIVER_MAX) {
 		return false;
 	}
-	CN_LIST_FOREACH (it, &p->group->locals) {
-		const struct cn_cpg_client *c = CN_CONTAINER_OF(it, struct cn_cpg_client, in_group);
-
+	CN_LIST_FOREACH (const struct cn_cpg_client, c, &p->group->locals, in_group) {
 		if ((c->native.on && c->native.view_due) ||
 			!e->host->clients->batch_fits(c->client, b, sizeof(union head))) {
 			return false;
 		}
 	}
-	CN_LIST_FOREACH (it, &p->group->locals) {
-		write_events(
-			e, CN_CONTAINER_OF(it, struct cn_cpg_client, in_group), p->pid, b, first);
+	CN_LIST_FOREACH (struct cn_cpg_client, c, &p->group->locals, in_group) {
+		write_events(e, c, p->pid, b, first);
 	}
 	return true;
 }

@@ -117,10 +117,7 @@ static void closed(void *svc, struct cn_client *client)
 static const struct cn_cpg_client *same_process(const struct cn_cpg *e,
 	const struct cn_cpg_client *c, const struct cn_cpg_wire_name *name, uint32_t pid)
 {
-	struct cn_list *it;
-
-	CN_LIST_FOREACH (it, &e->clients) {
-		const struct cn_cpg_client *o = CN_CONTAINER_OF(it, struct cn_cpg_client, all);
+	CN_LIST_FOREACH (const struct cn_cpg_client, o, &e->clients, all) {
 		if (o != c && o->client != NULL && o->pid == pid && o->state != CN_CPG_UNJOINED &&
 			same_name(&o->name, name)) {
 			return o;
@@ -493,10 +490,7 @@ const struct cn_client_ops cn_cpg_client_ops = {
 struct cn_cpg_client *cn_cpg_clients_joining(
 	struct cn_cpg *e, const struct cn_cpg_wire_name *name, uint32_t pid)
 {
-	struct cn_list *it;
-
-	CN_LIST_FOREACH (it, &e->clients) {
-		struct cn_cpg_client *c = CN_CONTAINER_OF(it, struct cn_cpg_client, all);
+	CN_LIST_FOREACH (struct cn_cpg_client, c, &e->clients, all) {
 		if (c->pid == pid && c->state == CN_CPG_JOIN_STARTED && c->join_sent &&
 			same_name(&c->name, name)) {
 			if (c->client != NULL) {
@@ -520,11 +514,7 @@ void cn_cpg_clients_enter(struct cn_cpg *e, struct cn_cpg_client *c, struct cn_c
 
 void cn_cpg_clients_left(struct cn_cpg *e, struct cn_cpg_group *g, uint32_t pid)
 {
-	struct cn_list *it;
-	struct cn_list *next;
-
-	CN_LIST_FOREACH_SAFE (it, next, &g->locals) {
-		struct cn_cpg_client *c = CN_CONTAINER_OF(it, struct cn_cpg_client, in_group);
+	CN_LIST_FOREACH_SAFE (struct cn_cpg_client, c, &g->locals, in_group) {
 		if (c->pid == pid && c->state == CN_CPG_LEAVE_STARTED) {
 			unjoin(e, c);
 		}
@@ -573,7 +563,6 @@ static void tell_confchg(struct cn_cpg *e, struct cn_cpg_client *c, struct cn_cp
 	uint32_t total = head->n_members + head->n_left + head->n_joined;
 	struct address_writer w = {.e = e, .client = c->client, .left = total};
 	struct cn_event_cpg_confchg *ev;
-	struct cn_list *it;
 
 	w.room = CN_MIN(total, CN_EVENT_CPG_ADDRESSES_MAX);
 	ev = e->host->clients->event_claim(
@@ -585,14 +574,12 @@ static void tell_confchg(struct cn_cpg *e, struct cn_cpg_client *c, struct cn_cp
 	*ev = *head;
 	w.open = true;
 	w.next = (struct cn_ipc_cpg_address *)(ev + 1);
-	CN_LIST_FOREACH (it, &g->procs) {
-		const struct cn_cpg_proc *p = CN_CONTAINER_OF(it, struct cn_cpg_proc, in_group);
+	CN_LIST_FOREACH (const struct cn_cpg_proc, p, &g->procs, in_group) {
 		if (p->reason == 0 || head->n_joined != 0) {
 			put_address(&w, p->node, p->pid, 0);
 		}
 	}
-	CN_LIST_FOREACH (it, changed) {
-		const struct cn_cpg_proc *p = CN_CONTAINER_OF(it, struct cn_cpg_proc, change);
+	CN_LIST_FOREACH (const struct cn_cpg_proc, p, changed, change) {
 		put_address(&w, p->node, p->pid, p->reason);
 	}
 	if (w.open) {
@@ -619,21 +606,18 @@ void cn_cpg_clients_confchg(
 	struct cn_cpg *e, struct cn_cpg_group *g, struct cn_list *changed, bool joined)
 {
 	struct cn_event_cpg_confchg head = {.group = {.len = g->name.len}};
-	struct cn_list *it;
 	uint32_t n_changed = 0;
 
 	memcpy(head.group.value, g->name.value, sizeof head.group.value);
-	CN_LIST_FOREACH (it, changed) {
+	CN_LIST_FOREACH (const struct cn_cpg_proc, p, changed, change) {
 		n_changed++;
 	}
-	CN_LIST_FOREACH (it, &g->procs) {
-		const struct cn_cpg_proc *p = CN_CONTAINER_OF(it, struct cn_cpg_proc, in_group);
+	CN_LIST_FOREACH (const struct cn_cpg_proc, p, &g->procs, in_group) {
 		head.n_members += p->reason == 0 || joined;
 	}
 	head.n_left = joined ? 0 : n_changed;
 	head.n_joined = joined ? n_changed : 0;
-	CN_LIST_FOREACH (it, &g->locals) {
-		struct cn_cpg_client *c = CN_CONTAINER_OF(it, struct cn_cpg_client, in_group);
+	CN_LIST_FOREACH (struct cn_cpg_client, c, &g->locals, in_group) {
 		tell_confchg(e, c, g, changed, &head);
 		if (c->native.on) {
 			cn_cpg_native_changed(e, c);
@@ -642,8 +626,8 @@ void cn_cpg_clients_confchg(
 			tell_totem(e, c);
 		}
 	}
-	CN_LIST_FOREACH (it, changed) {
-		CN_CONTAINER_OF(it, struct cn_cpg_proc, change)->reason = 0;
+	CN_LIST_FOREACH (struct cn_cpg_proc, p, changed, change) {
+		p->reason = 0;
 	}
 }
 
@@ -723,16 +707,13 @@ static void chain_back(struct cn_cpg *e, struct cn_cpg_client *c, uint32_t part)
 void cn_cpg_clients_deliver(struct cn_cpg *e, struct cn_cpg_group *g, const struct cn_short_msg *m,
 	uint32_t node, uint32_t pid)
 {
-	struct cn_list *it;
-
 	if (CN_UNLIKELY(m->part != 0)) {
 		if (cn_cpg_reports_take(e, g, m, node, pid)) {
 			return;
 		}
 		cn_cpg_progress_note_sender(g, node);
 	}
-	CN_LIST_FOREACH (it, &g->locals) {
-		struct cn_cpg_client *c = CN_CONTAINER_OF(it, struct cn_cpg_client, in_group);
+	CN_LIST_FOREACH (struct cn_cpg_client, c, &g->locals, in_group) {
 		if (c->native.on) {
 			cn_cpg_native_deliver(e, c, m, node, pid);
 		} else if (m->part == 0 && c->compact) {
@@ -750,10 +731,7 @@ void cn_cpg_clients_deliver(struct cn_cpg *e, struct cn_cpg_group *g, const stru
 
 void cn_cpg_clients_totem(struct cn_cpg *e)
 {
-	struct cn_list *it;
-
-	CN_LIST_FOREACH (it, &e->clients) {
-		struct cn_cpg_client *c = CN_CONTAINER_OF(it, struct cn_cpg_client, all);
+	CN_LIST_FOREACH (struct cn_cpg_client, c, &e->clients, all) {
 		if (c->client != NULL && !c->native.on) {
 			tell_totem(e, c);
 		}

@@ -128,7 +128,6 @@ static enum cn_verdict take_packet(
 	struct cn_cpg *e = env;
 	const struct cn_cpg_proc *sender;
 	struct cn_direct_header h;
-	struct cn_list *it;
 	enum cn_verdict v = cn_direct_wire_decode(body->data, body->len, foreign, &h);
 
 	if (v != CN_OK) {
@@ -143,9 +142,7 @@ static enum cn_verdict take_packet(
 	cn_cpg_progress_note_datagram(sender->group);
 	v = CN_DROP_STATE;
 	/* Without a pid, a member whose leave is still on its way to this node matches too. */
-	CN_LIST_FOREACH (it, &sender->group->locals) {
-		const struct cn_cpg_client *c = CN_CONTAINER_OF(it, struct cn_cpg_client, in_group);
-
+	CN_LIST_FOREACH (const struct cn_cpg_client, c, &sender->group->locals, in_group) {
 		if (c->number != h.number && is_receiver(e, c, &h)) {
 			v = deliver(e, c, sender, body);
 		}

@@ -88,15 +88,13 @@ void *cn_cpg_groups_take(struct cn_cpg_groups *t, size_t size)
 struct cn_cpg_group *cn_cpg_groups_find(
 	struct cn_cpg_groups *t, const struct cn_cpg_wire_name *name)
 {
-	struct cn_list *it;
 	uint32_t hash;
 
 	if (t->last != NULL && same_name(&t->last->name, name)) {
 		return t->last;
 	}
 	hash = hash_name(name);
-	CN_LIST_FOREACH (it, &t->groups[hash % CN_CPG_GROUP_BUCKETS]) {
-		struct cn_cpg_group *g = CN_CONTAINER_OF(it, struct cn_cpg_group, bucket);
+	CN_LIST_FOREACH (struct cn_cpg_group, g, &t->groups[hash % CN_CPG_GROUP_BUCKETS], bucket) {
 		if (g->hash == hash && same_name(&g->name, name)) {
 			t->last = g;
 			return g;
@@ -178,10 +176,7 @@ static uint32_t make_place(struct cn_cpg_groups *t, uint32_t node)
 struct cn_cpg_proc *cn_cpg_groups_proc(
 	struct cn_cpg_groups *t, const struct cn_cpg_group *g, uint32_t node, uint32_t pid)
 {
-	struct cn_list *it;
-
-	CN_LIST_FOREACH (it, proc_bucket(t, g, node, pid)) {
-		struct cn_cpg_proc *p = CN_CONTAINER_OF(it, struct cn_cpg_proc, bucket);
+	CN_LIST_FOREACH (struct cn_cpg_proc, p, proc_bucket(t, g, node, pid), bucket) {
 		if (p->group == g && p->node == node && p->pid == pid) {
 			return p;
 		}

@@ -64,11 +64,7 @@ static void tell_view(struct cn_cpg *e, struct cn_cpg_client *c, uint64_t seq)
 
 void cn_cpg_native_boundary(struct cn_cpg *e)
 {
-	struct cn_list *it;
-
-	CN_LIST_FOREACH (it, &e->clients) {
-		struct cn_cpg_client *c = CN_CONTAINER_OF(it, struct cn_cpg_client, all);
-
+	CN_LIST_FOREACH (struct cn_cpg_client, c, &e->clients, all) {
 		if (c->group != NULL && (e->syncing || !c->native.view_due)) {
 			tell_config(e, c);
 		}
@@ -104,10 +100,8 @@ enum cn_take cn_cpg_native_request(
 
 void cn_cpg_native_ring(struct cn_cpg *e)
 {
-	struct cn_list *it;
-
-	CN_LIST_FOREACH (it, &e->clients) {
-		CN_CONTAINER_OF(it, struct cn_cpg_client, all)->native.view_due = true;
+	CN_LIST_FOREACH (struct cn_cpg_client, c, &e->clients, all) {
+		c->native.view_due = true;
 	}
 }
 
@@ -180,10 +174,8 @@ static bool waits(void *env)
 static void settled(void *env)
 {
 	struct cn_cpg *e = env;
-	struct cn_list *it;
 
-	CN_LIST_FOREACH (it, &e->clients) {
-		struct cn_cpg_client *c = CN_CONTAINER_OF(it, struct cn_cpg_client, all);
+	CN_LIST_FOREACH (struct cn_cpg_client, c, &e->clients, all) {
 		if (c->native.on && c->group != NULL &&
 			(c->native.view_due || c->native.quorum != quorum_of(e->order))) {
 			tell_view(e, c, e->order->seq + 1);

@@ -85,15 +85,11 @@ static void tell(struct cn_cpg *e, struct cn_cpg_client *c, const struct cn_cpg_
 
 void cn_cpg_progress_tell_all(struct cn_cpg *e, struct cn_cpg_client *c)
 {
-	struct cn_list *it;
-
 	c->progress.missed = false;
 	if (!e->progress.active || !is_listening(c)) {
 		return;
 	}
-	CN_LIST_FOREACH (it, &c->group->procs) {
-		const struct cn_cpg_proc *p = CN_CONTAINER_OF(it, struct cn_cpg_proc, in_group);
-
+	CN_LIST_FOREACH (const struct cn_cpg_proc, p, &c->group->procs, in_group) {
 		if (p->progress.serial != 0) {
 			tell(e, c, p);
 		}
@@ -103,11 +99,7 @@ void cn_cpg_progress_tell_all(struct cn_cpg *e, struct cn_cpg_client *c)
 /** Gives a process's new record to the local members of its group. */
 static void tell_locals(struct cn_cpg *e, const struct cn_cpg_proc *p)
 {
-	struct cn_list *it;
-
-	CN_LIST_FOREACH (it, &p->group->locals) {
-		struct cn_cpg_client *c = CN_CONTAINER_OF(it, struct cn_cpg_client, in_group);
-
+	CN_LIST_FOREACH (struct cn_cpg_client, c, &p->group->locals, in_group) {
 		if (!is_listening(c) || c->progress.missed) {
 			continue;
 		}
@@ -159,10 +151,9 @@ static void transmit(struct cn_cpg *e, const struct cn_cpg_proc *p, bool to_all)
 	uint32_t to[CN_NODES_MAX];
 	uint32_t n = 0;
 	uint32_t len;
-	struct cn_list *it;
 
-	CN_LIST_FOREACH (it, &p->group->procs) {
-		uint32_t node = CN_CONTAINER_OF(it, struct cn_cpg_proc, in_group)->node;
+	CN_LIST_FOREACH (struct cn_cpg_proc, other, &p->group->procs, in_group) {
+		uint32_t node = other->node;
 
 		if (node != p->node && (n == 0 || to[n - 1] != node) &&
 			(to_all || node == p->group->last_sender)) {
@@ -205,13 +196,8 @@ static const struct cn_cpg_proc *send_record(
 
 static void run_timers(struct cn_cpg *e, cn_ns now)
 {
-	struct cn_list *it;
-
 	e->progress.timer_at = CN_NEVER;
-	CN_LIST_FOREACH (it, &e->progress.timers) {
-		struct cn_cpg_client *c =
-			CN_CONTAINER_OF(it, struct cn_cpg_client, progress.in_timers);
-
+	CN_LIST_FOREACH (struct cn_cpg_client, c, &e->progress.timers, progress.in_timers) {
 		if (now >= c->progress.repeat_at) {
 			(void)send_record(e, c, 2 * c->progress.interval, now); /* not new */
 		}
@@ -277,12 +263,9 @@ static enum cn_verdict take_packet(
 static void start(void *env)
 {
 	struct cn_cpg *e = env;
-	struct cn_list *it;
 
 	e->progress.active = true;
-	CN_LIST_FOREACH (it, &e->groups.all) {
-		struct cn_cpg_proc *p = CN_CONTAINER_OF(it, struct cn_cpg_proc, all);
-
+	CN_LIST_FOREACH (struct cn_cpg_proc, p, &e->groups.all, all) {
 		p->progress.joined = 0;
 		p->progress.serial = 0;
 	}

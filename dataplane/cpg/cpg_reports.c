@@ -88,11 +88,7 @@ void cn_cpg_reports_recall(struct cn_cpg *e, struct cn_cpg_client *c)
 static void pass_on(struct cn_cpg *e, struct cn_cpg_group *g, const struct cn_short_msg *m,
 	uint32_t node, uint32_t pid)
 {
-	struct cn_list *it;
-
-	CN_LIST_FOREACH (it, &g->locals) {
-		struct cn_cpg_client *c = CN_CONTAINER_OF(it, struct cn_cpg_client, in_group);
-
+	CN_LIST_FOREACH (struct cn_cpg_client, c, &g->locals, in_group) {
 		if (c->progress.wanted) {
 			cn_cpg_native_deliver(e, c, m, node, pid);
 		}

@@ -42,13 +42,10 @@ static void send_as(struct cn_cpg_client *c, const struct cn_cpg_proc *p)
 
 static void number_group(struct cn_cpg *e, struct cn_cpg_group *g)
 {
-	struct cn_list *it;
-
-	CN_LIST_FOREACH (it, &g->procs) {
-		assign(&e->numbers, CN_CONTAINER_OF(it, struct cn_cpg_proc, in_group));
+	CN_LIST_FOREACH (struct cn_cpg_proc, p, &g->procs, in_group) {
+		assign(&e->numbers, p);
 	}
-	CN_LIST_FOREACH (it, &g->locals) {
-		struct cn_cpg_client *c = CN_CONTAINER_OF(it, struct cn_cpg_client, in_group);
+	CN_LIST_FOREACH (struct cn_cpg_client, c, &g->locals, in_group) {
 		const struct cn_cpg_proc *p =
 			cn_cpg_groups_proc(&e->groups, g, e->host->node, c->pid);
 		if (p != NULL) {
@@ -61,13 +58,12 @@ static void start(void *env)
 {
 	struct cn_cpg *e = env;
 	struct cn_list groups;
-	struct cn_list *it;
 
 	cn_assert(!e->numbers.active);
 	e->numbers.active = true;
 	cn_list_init(&groups);
-	CN_LIST_FOREACH (it, &e->groups.all) {
-		struct cn_cpg_group *g = CN_CONTAINER_OF(it, struct cn_cpg_proc, all)->group;
+	CN_LIST_FOREACH (struct cn_cpg_proc, p, &e->groups.all, all) {
+		struct cn_cpg_group *g = p->group;
 		if (cn_list_empty(&g->touched)) {
 			cn_list_add_tail(&groups, &g->touched);
 		}
@@ -95,13 +91,11 @@ void cn_cpg_short_joined(struct cn_cpg *e, struct cn_cpg_proc *p, struct cn_cpg_
 void cn_cpg_short_left(struct cn_cpg *e, struct cn_cpg_proc *p)
 {
 	struct cn_cpg_short *t = &e->numbers;
-	struct cn_list *it;
 
 	if (p->number == 0) {
 		return;
 	}
-	CN_LIST_FOREACH (it, &p->group->locals) {
-		struct cn_cpg_client *c = CN_CONTAINER_OF(it, struct cn_cpg_client, in_group);
+	CN_LIST_FOREACH (struct cn_cpg_client, c, &p->group->locals, in_group) {
 		if (c->number == p->number) {
 			c->number = 0;
 		}
@@ -113,10 +107,7 @@ void cn_cpg_short_left(struct cn_cpg *e, struct cn_cpg_proc *p)
 
 void cn_cpg_short_stop_sending(struct cn_cpg *e)
 {
-	struct cn_list *it;
-
-	CN_LIST_FOREACH (it, &e->clients) {
-		struct cn_cpg_client *c = CN_CONTAINER_OF(it, struct cn_cpg_client, all);
+	CN_LIST_FOREACH (struct cn_cpg_client, c, &e->clients, all) {
 		struct cn_short_msg m;
 		c->number = 0;
 		/* Also a message that has been sent: its header is never looked at again. */

@@ -38,8 +38,6 @@ bool cn_cpg_sync_is_member(const struct cn_cpg *e, uint32_t node)
 /** Forgets what joinlists have told; the marks, too, are of one synchronisation. */
 static void forget_lists(struct cn_cpg *e)
 {
-	struct cn_list *it;
-
 	while (!cn_list_empty(&e->pending)) {
 		struct cn_cpg_proc *p =
 			CN_CONTAINER_OF(e->pending.next, struct cn_cpg_proc, pending);
@@ -50,8 +48,8 @@ static void forget_lists(struct cn_cpg *e)
 			cn_cpg_groups_drop(&e->groups, g);
 		}
 	}
-	CN_LIST_FOREACH (it, &e->groups.all) {
-		CN_CONTAINER_OF(it, struct cn_cpg_proc, all)->listed = false;
+	CN_LIST_FOREACH (struct cn_cpg_proc, p, &e->groups.all, all) {
+		p->listed = false;
 	}
 }
 
@@ -124,11 +122,8 @@ static const struct cn_out *send_downlist(struct cn_cpg *e)
  */
 static void collect_own(struct cn_cpg *e, struct cn_list *own)
 {
-	struct cn_list *it;
-
 	cn_list_init(own);
-	CN_LIST_FOREACH (it, &e->groups.all) {
-		struct cn_cpg_proc *p = CN_CONTAINER_OF(it, struct cn_cpg_proc, all);
+	CN_LIST_FOREACH (struct cn_cpg_proc, p, &e->groups.all, all) {
 		if (p->live && p->node == e->host->node) {
 			cn_list_add_tail(own, &p->change);
 		}
@@ -235,11 +230,8 @@ enum cn_verdict cn_cpg_sync_joinlist(struct cn_cpg *e, const struct cn_svc_msg *
 static void touch_groups(struct cn_cpg *e,
 	bool (*pick)(const struct cn_cpg *, const struct cn_cpg_proc *), struct cn_list *groups)
 {
-	struct cn_list *it;
-
 	cn_list_init(groups);
-	CN_LIST_FOREACH (it, &e->groups.all) {
-		struct cn_cpg_proc *p = CN_CONTAINER_OF(it, struct cn_cpg_proc, all);
+	CN_LIST_FOREACH (struct cn_cpg_proc, p, &e->groups.all, all) {
 		if (pick(e, p) && cn_list_empty(&p->group->touched)) {
 			cn_list_add_tail(groups, &p->group->touched);
 		}
@@ -264,12 +256,10 @@ static void remove_from(struct cn_cpg *e, struct cn_cpg_group *g,
 	uint32_t max)
 {
 	struct cn_list changed;
-	struct cn_list *it;
 	uint32_t n = 0;
 
 	cn_list_init(&changed);
-	CN_LIST_FOREACH (it, &g->procs) {
-		struct cn_cpg_proc *p = CN_CONTAINER_OF(it, struct cn_cpg_proc, in_group);
+	CN_LIST_FOREACH (struct cn_cpg_proc, p, &g->procs, in_group) {
 		if (n < max && pick(e, p)) {
 			p->reason = reason;
 			cn_list_add_tail(&changed, &p->change);
@@ -304,11 +294,10 @@ static void remove_from(struct cn_cpg *e, struct cn_cpg_group *g,
 static bool may_go_singly(const struct cn_cpg *e, const struct cn_cpg_group *g,
 	bool (*pick)(const struct cn_cpg *, const struct cn_cpg_proc *))
 {
-	struct cn_list *it;
 	uint64_t n = 0;
 
-	CN_LIST_FOREACH (it, &g->procs) {
-		n += pick(e, CN_CONTAINER_OF(it, struct cn_cpg_proc, in_group));
+	CN_LIST_FOREACH (struct cn_cpg_proc, p, &g->procs, in_group) {
+		n += pick(e, p);
 	}
 	return n * g->n_procs <= SINGLY_MAX;
 }

@@ -52,17 +52,12 @@ static void add_chunk(struct cn_conn *c, struct chunk *k)
 /* Frees this process's chunks that end at or before a position. */
 static void drop_chunks(struct cn_conn *c, uint64_t pos)
 {
-	struct cn_list *l;
-	struct cn_list *tmp;
-
-	CN_LIST_FOREACH_SAFE (l, tmp, &c->aside) {
-		struct chunk *k = CN_CONTAINER_OF(l, struct chunk, node);
-
+	CN_LIST_FOREACH_SAFE (struct chunk, k, &c->aside, node) {
 		if (k->end > pos) {
 			break;
 		}
 		cn_fork_lock(CN_FORK_LISTS);
-		cn_list_del(l);
+		cn_list_del(&k->node);
 		cn_fork_unlock(CN_FORK_LISTS);
 		free(k);
 	}

@@ -261,15 +261,10 @@ static struct copy *add_copy(struct cn_spill *s, const struct block *b, uint64_t
 /* Frees this process's copies: all, or the stale ones. */
 static void drop_copies(struct cn_spill *s, bool all)
 {
-	struct cn_list *l;
-	struct cn_list *tmp;
-
 	cn_fork_lock(CN_FORK_LISTS);
-	CN_LIST_FOREACH_SAFE (l, tmp, &s->copies) {
-		struct copy *k = CN_CONTAINER_OF(l, struct copy, node);
-
+	CN_LIST_FOREACH_SAFE (struct copy, k, &s->copies, node) {
 		if (all || !owns(s, k->block) || k->version != k->block->version) {
-			cn_list_del(l);
+			cn_list_del(&k->node);
 			free(k);
 		}
 	}

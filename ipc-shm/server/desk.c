@@ -159,11 +159,9 @@ void cn_desk_command(struct cn_desk *d, const struct cn_desk_item *it)
 static void starved(struct cn_desk *d, uint32_t n)
 {
 	struct cn_client *most = NULL;
-	struct cn_list *l;
 
 	d->asked -= CN_MIN(d->asked, n);
-	CN_LIST_FOREACH (l, &d->tight) {
-		struct cn_client *c = CN_CONTAINER_OF(l, struct cn_client, tight);
+	CN_LIST_FOREACH (struct cn_client, c, &d->tight, tight) {
 		if (most == NULL || c->flow.backlog > most->flow.backlog) {
 			most = c;
 		}
@@ -319,12 +317,7 @@ void cn_desk_drop(struct cn_desk *d, struct cn_client *c)
 
 void cn_desk_settle(struct cn_desk *d)
 {
-	struct cn_list *l;
-	struct cn_list *tmp;
-
-	CN_LIST_FOREACH_SAFE (l, tmp, &d->owing) {
-		struct cn_client *c = CN_CONTAINER_OF(l, struct cn_client, owing);
-
+	CN_LIST_FOREACH_SAFE (struct cn_client, c, &d->owing, owing) {
 		for (uint8_t due; (due = c->due) != 0;) {
 			struct cn_desk_item it = {.client = c};
 			uint8_t bit = (uint8_t)(due & -due);
@@ -473,10 +466,7 @@ static void batch_write(
 /** What the service has told anybody before it answers can be dispatched then. */
 static void show_all(struct cn_desk *d)
 {
-	struct cn_list *l;
-
-	CN_LIST_FOREACH (l, &d->dirty) {
-		struct cn_client *c = CN_CONTAINER_OF(l, struct cn_client, dirty);
+	CN_LIST_FOREACH (struct cn_client, c, &d->dirty, dirty) {
 		if (c->flow.ring.published != c->flow.ring.head) {
 			cn_desk_show_client(d, c);
 		}
@@ -585,12 +575,9 @@ bool cn_desk_update_lag(struct cn_desk *d, struct cn_client *c)
 
 void cn_desk_backpressure_start(struct cn_desk *d)
 {
-	struct cn_list *l;
-
 	d->backpressure = true;
 	d->conf.backpressure->start(d->services[CN_SERVICE_CPG].svc);
-	CN_LIST_FOREACH (l, &d->tight) {
-		struct cn_client *c = CN_CONTAINER_OF(l, struct cn_client, tight);
+	CN_LIST_FOREACH (struct cn_client, c, &d->tight, tight) {
 		if (c->lag != CN_LAG_NONE) {
 			schedule_report(c);
 		}

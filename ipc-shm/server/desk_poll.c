@@ -93,15 +93,15 @@ static uint32_t look_at_parked(struct cn_desk *d)
 static uint32_t serve_hot(struct cn_desk *d)
 {
 	uint32_t work = 0;
-	struct cn_list *l;
-	struct cn_list *tmp;
 
-	CN_LIST_FOREACH_SAFE (l, tmp, &d->hot) {
-		work += serve(d, CN_CONTAINER_OF(l, struct cn_client, hot));
+	CN_LIST_FOREACH_SAFE (struct cn_client, c, &d->hot, hot) {
+		struct cn_list *behind = c->hot.next;
+
+		work += serve(d, c);
 		if (d->conf.enough != NULL && d->conf.enough(d->conf.env)) {
-			if (tmp != &d->hot) { /* the list begins behind this client now */
+			if (behind != &d->hot) { /* the list begins behind this client now */
 				cn_list_del(&d->hot);
-				cn_list_add_tail(tmp, &d->hot);
+				cn_list_add_tail(behind, &d->hot);
 			}
 			break;
 		}
@@ -112,8 +112,6 @@ static uint32_t serve_hot(struct cn_desk *d)
 uint32_t cn_desk_poll(void *desk, cn_ns now)
 {
 	struct cn_desk *d = desk;
-	struct cn_list *l;
-	struct cn_list *tmp;
 	uint64_t backlog = 0;
 	uint32_t work;
 
@@ -129,8 +127,7 @@ uint32_t cn_desk_poll(void *desk, cn_ns now)
 		work += look_at_parked(d);
 	}
 	d->slow = 0;
-	CN_LIST_FOREACH_SAFE (l, tmp, &d->tight) {
-		struct cn_client *c = CN_CONTAINER_OF(l, struct cn_client, tight);
+	CN_LIST_FOREACH_SAFE (struct cn_client, c, &d->tight, tight) {
 		work += relieve(d, c);
 		backlog += c->flow.backlog;
 	}
@@ -300,15 +297,12 @@ cn_ns cn_desk_deadline(void *desk)
 bool cn_desk_arm(void *desk)
 {
 	struct cn_desk *d = desk;
-	struct cn_list *l;
 
 	(void)show_some(d, UINT32_MAX); /* shown is shown */
 	if (d->conf.port != NULL && !cn_port_arm(d->conf.port)) {
 		return false;
 	}
-	CN_LIST_FOREACH (l, &d->hot) {
-		struct cn_client *c = CN_CONTAINER_OF(l, struct cn_client, hot);
-
+	CN_LIST_FOREACH (struct cn_client, c, &d->hot, hot) {
 		cn_wake_arm(&c->doorbell);
 		if (cn_intake_more(c) || cn_intake_more_direct(c)) {
 			return false;
@@ -320,13 +314,12 @@ bool cn_desk_arm(void *desk)
 void cn_desk_disarm(void *desk, bool rung)
 {
 	struct cn_desk *d = desk;
-	struct cn_list *l;
 
 	if (d->conf.port != NULL) {
 		cn_port_disarm(d->conf.port);
 	}
-	CN_LIST_FOREACH (l, &d->hot) {
-		cn_wake_disarm(&CN_CONTAINER_OF(l, struct cn_client, hot)->doorbell);
+	CN_LIST_FOREACH (struct cn_client, c, &d->hot, hot) {
+		cn_wake_disarm(&c->doorbell);
 	}
 	d->rung |= rung;
 }

@@ -88,15 +88,12 @@ const struct cn_out *cn_desk_next(void *desk)
 void cn_desk_mark(void *desk)
 {
 	struct cn_desk *d = desk;
-	struct cn_list *l;
 
 	d->cur_marked = cn_desk_next(d) != NULL;
 	if (d->conf.port != NULL) {
 		cn_port_mark(d->conf.port);
 	}
-	CN_LIST_FOREACH (l, &d->ready) {
-		struct cn_client *c = CN_CONTAINER_OF(l, struct cn_client, ready);
-
+	CN_LIST_FOREACH (struct cn_client, c, &d->ready, ready) {
 		c->mark = c->scan;
 	}
 }

@@ -6,6 +6,7 @@
 #define CN_LIST_H
 
 #include <stdbool.h>
+#include <stddef.h>
 
 /** A list head, or one object's membership in a list. */
 struct cn_list {
@@ -43,11 +44,33 @@ static inline void cn_list_del(struct cn_list *n)
 	cn_list_init(n);
 }
 
-#define CN_LIST_FOREACH(it, head) for ((it) = (head)->next; (it) != (head); (it) = (it)->next)
+/** The object whose node, at this offset in it, follows n; NULL if the head follows. */
+static inline void *cn_list_after(
+	const struct cn_list *head, const struct cn_list *n, size_t offset)
+{
+	if (n->next == head) {
+		return NULL;
+	}
+	char *object = (char *)n->next - offset;
 
-/** As above; the body may take `it` out of the list. */
-#define CN_LIST_FOREACH_SAFE(it, tmp, head)                           \
-	for ((it) = (head)->next, (tmp) = (it)->next; (it) != (head); \
-		(it) = (tmp), (tmp) = (it)->next)
+	if (object == NULL) {
+		__builtin_unreachable(); /* saves the loops below a second comparison */
+	}
+	return object;
+}
+
+// NOLINTBEGIN(bugprone-macro-parentheses): a type, and names
+/** Declares `type *it`, and points it at each object that is in the list by its `member`. */
+#define CN_LIST_FOREACH(type, it, head, member)                                        \
+	for (type *it = cn_list_after(head, head, offsetof(type, member)); it != NULL; \
+		it = cn_list_after(head, &it->member, offsetof(type, member)))
+
+/** As above; the body may take `it` out of the list, and free it. */
+#define CN_LIST_FOREACH_SAFE(type, it, head, member)                                          \
+	for (type * it##_next, *it = cn_list_after(head, head, offsetof(type, member));       \
+		it != NULL &&                                                                 \
+		(it##_next = cn_list_after(head, &it->member, offsetof(type, member)), true); \
+		it = it##_next)
+// NOLINTEND(bugprone-macro-parentheses)
 
 #endif

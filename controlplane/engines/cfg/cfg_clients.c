@@ -301,7 +301,6 @@ void cn_cfg_clients_on_time(struct cn_cfg_clients *s, cn_ns now)
 static void begin_shutdown(struct cn_cfg_client *k, uint32_t flags)
 {
 	struct cn_cfg_clients *s = k->owner;
-	struct cn_list *l;
 
 	if (flags == CN_CFG_SHUTDOWN_IMMEDIATE) {
 		answer(k, leave(s));
@@ -317,8 +316,7 @@ static void begin_shutdown(struct cn_cfg_client *k, uint32_t flags)
 	s->n_yes = 0;
 	s->n_no = 0;
 	s->n_expected = 0;
-	CN_LIST_FOREACH (l, &s->all) {
-		struct cn_cfg_client *other = CN_CONTAINER_OF(l, struct cn_cfg_client, all);
+	CN_LIST_FOREACH (struct cn_cfg_client, other, &s->all, all) {
 		other->opinion = OPINION_NOT_ASKED;
 		if (other->tracks && other != k) {
 			ask_opinion(other);
@@ -426,10 +424,7 @@ static void ask_next_reload(struct cn_cfg_clients *s)
 
 void cn_cfg_clients_reloaded(struct cn_cfg_clients *s, uint64_t id, int rc)
 {
-	struct cn_list *l;
-
-	CN_LIST_FOREACH (l, &s->all) {
-		struct cn_cfg_client *k = CN_CONTAINER_OF(l, struct cn_cfg_client, all);
+	CN_LIST_FOREACH (struct cn_cfg_client, k, &s->all, all) {
 		if (id != 0 && k->reload_id == id) {
 			k->reload_id = 0;
 			answer(k, error_of(rc));
@@ -605,11 +600,7 @@ void cn_cfg_clients_init(struct cn_cfg_clients *s, const struct cn_host *host)
 
 void cn_cfg_clients_fini(struct cn_cfg_clients *s)
 {
-	struct cn_list *l = s->all.next;
-
-	while (l != &s->all) {
-		struct cn_cfg_client *k = CN_CONTAINER_OF(l, struct cn_cfg_client, all);
-		l = l->next;
+	CN_LIST_FOREACH_SAFE (struct cn_cfg_client, k, &s->all, all) {
 		free(k);
 	}
 	cn_list_init(&s->all);

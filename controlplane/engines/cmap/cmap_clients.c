@@ -306,10 +306,7 @@ static void told(void *arg, const struct cn_map_change *c)
 
 static struct tracker *find_tracker(const struct client *k, uint64_t id)
 {
-	struct cn_list *l;
-
-	CN_LIST_FOREACH (l, &k->trackers) {
-		struct tracker *t = CN_CONTAINER_OF(l, struct tracker, of);
+	CN_LIST_FOREACH (struct tracker, t, &k->trackers, of) {
 		if (t->id == id) {
 			return t;
 		}
@@ -467,14 +464,11 @@ int cn_cmap_clients_opened(void *svc, struct cn_client *c)
 
 static void forget(struct client *k)
 {
-	struct cn_list *l;
-	struct cn_list *next;
-
 	if (k->n_waits != 0) {
 		k->waits->forget(k->waits->arg, k);
 	}
-	CN_LIST_FOREACH_SAFE (l, next, &k->trackers) {
-		drop_tracker(k, CN_CONTAINER_OF(l, struct tracker, of));
+	CN_LIST_FOREACH_SAFE (struct tracker, t, &k->trackers, of) {
+		drop_tracker(k, t);
 	}
 	cn_list_del(&k->all);
 	k->owner->n--;
@@ -497,12 +491,7 @@ void cn_cmap_clients_init(struct cn_cmap_clients *s, const struct cn_host *host)
 
 void cn_cmap_clients_fini(struct cn_cmap_clients *s)
 {
-	struct cn_list *l;
-	struct cn_list *next;
-
-	CN_LIST_FOREACH_SAFE (l, next, &s->all) {
-		struct client *k = CN_CONTAINER_OF(l, struct client, all);
-
+	CN_LIST_FOREACH_SAFE (struct client, k, &s->all, all) {
 		k->n_waits = 0; /* who carries them out may have ended, and answers nobody then */
 		forget(k);
 	}

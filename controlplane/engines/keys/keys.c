@@ -155,10 +155,8 @@ static int owner_write(void *arg, const struct cn_map_write *w, cn_map_done_fn f
 static void owner_forget(void *arg, void *fn_arg)
 {
 	struct cn_keys *k = arg;
-	struct cn_list *l;
 
-	CN_LIST_FOREACH (l, &k->pending) {
-		struct pending *p = CN_CONTAINER_OF(l, struct pending, of);
+	CN_LIST_FOREACH (struct pending, p, &k->pending, of) {
 		if (p->fn_arg == fn_arg) {
 			p->fn = NULL;
 			p->fn_arg = NULL;
@@ -168,10 +166,7 @@ static void owner_forget(void *arg, void *fn_arg)
 
 static struct pending *find_pending(struct cn_keys *k, uint32_t id)
 {
-	struct cn_list *l;
-
-	CN_LIST_FOREACH (l, &k->pending) {
-		struct pending *p = CN_CONTAINER_OF(l, struct pending, of);
+	CN_LIST_FOREACH (struct pending, p, &k->pending, of) {
 		if (p->id == id && p->stage == STAGE_SENT) {
 			return p;
 		}
@@ -181,11 +176,7 @@ static struct pending *find_pending(struct cn_keys *k, uint32_t id)
 
 void cn_keys_fail_unstable(struct cn_keys *k)
 {
-	struct cn_list *l;
-	struct cn_list *next;
-
-	CN_LIST_FOREACH_SAFE (l, next, &k->pending) {
-		struct pending *p = CN_CONTAINER_OF(l, struct pending, of);
+	CN_LIST_FOREACH_SAFE (struct pending, p, &k->pending, of) {
 		if (p->stage == STAGE_UNSTABLE) {
 			finish(p, -EIO);
 		}
@@ -195,10 +186,7 @@ void cn_keys_fail_unstable(struct cn_keys *k)
 /** Everything that was carried out so far stands, in a ring with quorum. */
 static void settle(struct cn_keys *k)
 {
-	struct cn_list *l;
-
-	CN_LIST_FOREACH (l, &k->pending) {
-		struct pending *p = CN_CONTAINER_OF(l, struct pending, of);
+	CN_LIST_FOREACH (struct pending, p, &k->pending, of) {
 		if (p->stage == STAGE_UNSTABLE) {
 			p->stage = STAGE_DISK;
 			cn_keys_wake(k);
@@ -208,13 +196,10 @@ static void settle(struct cn_keys *k)
 
 static void look_at_disk(struct cn_keys *k)
 {
-	struct cn_list *l;
-	struct cn_list *next;
 	int rc;
 	uint64_t done = cn_keys_log_poll(k, &rc);
 
-	CN_LIST_FOREACH_SAFE (l, next, &k->pending) {
-		struct pending *p = CN_CONTAINER_OF(l, struct pending, of);
+	CN_LIST_FOREACH_SAFE (struct pending, p, &k->pending, of) {
 		if (p->stage == STAGE_DISK && p->ticket <= done) {
 			finish(p, rc == 0 ? 0 : -EIO);
 		}
@@ -456,11 +441,8 @@ static size_t status(void *env, char *buf, size_t cap)
 static void engine_exit(void *env)
 {
 	struct cn_keys *k = env;
-	struct cn_list *l;
-	struct cn_list *next;
 
-	CN_LIST_FOREACH_SAFE (l, next, &k->pending) {
-		struct pending *p = CN_CONTAINER_OF(l, struct pending, of);
+	CN_LIST_FOREACH_SAFE (struct pending, p, &k->pending, of) {
 		p->fn = NULL; /* its client is gone */
 		finish(p, 0);
 	}

@@ -44,8 +44,7 @@ static bool decided(const struct cn_keys *k)
 
 void cn_keys_sync_forget(struct cn_keys *k)
 {
-	while (!cn_list_empty(&k->parts)) {
-		struct cn_keys_part *p = CN_CONTAINER_OF(k->parts.next, struct cn_keys_part, of);
+	CN_LIST_FOREACH_SAFE (struct cn_keys_part, p, &k->parts, of) {
 		cn_list_del(&p->of);
 		free(p);
 	}
@@ -281,7 +280,6 @@ static bool install(struct cn_keys *k)
 {
 	const struct cn_keys_peer *best = &k->peers[k->best];
 	struct cn_keys_install in;
-	struct cn_list *l;
 	uint32_t before = k->table.n;
 	uint32_t n;
 	int rc = 0;
@@ -295,8 +293,8 @@ static bool install(struct cn_keys *k)
 		return false;
 	}
 	cn_keys_table_install_begin(&in, &k->table);
-	CN_LIST_FOREACH (l, &k->parts) {
-		rc = rc == 0 ? install_part(&in, CN_CONTAINER_OF(l, struct cn_keys_part, of)) : rc;
+	CN_LIST_FOREACH (struct cn_keys_part, p, &k->parts, of) {
+		rc = rc == 0 ? install_part(&in, p) : rc;
 	}
 	n = cn_keys_table_install_end(&in, &best->version);
 	if (rc != 0 || k->table.digest != best->digest) {

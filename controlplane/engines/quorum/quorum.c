@@ -167,14 +167,11 @@ static void sync_process(void *env)
 static void sync_activate(void *env)
 {
 	struct quorum *e = env;
-	struct cn_list *l;
 
 	e->active = e->next;
 	e->n_stayed = e->active.n;
 	memcpy(e->stayed, e->active.id, e->active.n * sizeof(uint32_t));
-	CN_LIST_FOREACH (l, &e->clients) {
-		const struct client *k = CN_CONTAINER_OF(l, struct client, all);
-
+	CN_LIST_FOREACH (const struct client, k, &e->clients, all) {
 		if (k->tracks && k->nodelist) {
 			tell_nodelist(e, k->c, true);
 		}
@@ -199,16 +196,13 @@ static void say(const struct quorum *e, bool quorate)
 static void on_quorum(void *env, const struct cn_quorum *q)
 {
 	struct quorum *e = env;
-	struct cn_list *l;
 
 	if (!e->said || e->quorate != q->quorate) {
 		say(e, q->quorate);
 	}
 	e->said = true;
 	e->quorate = q->quorate;
-	CN_LIST_FOREACH (l, &e->clients) {
-		const struct client *k = CN_CONTAINER_OF(l, struct client, all);
-
+	CN_LIST_FOREACH (const struct client, k, &e->clients, all) {
 		if (k->tracks) {
 			tell_quorum(e, k->c);
 		}
@@ -308,9 +302,7 @@ static void engine_exit(void *env)
 {
 	struct quorum *e = env;
 
-	while (!cn_list_empty(&e->clients)) {
-		struct client *k = CN_CONTAINER_OF(e->clients.next, struct client, all);
-
+	CN_LIST_FOREACH_SAFE (struct client, k, &e->clients, all) {
 		cn_list_del(&k->all);
 		free(k);
 	}

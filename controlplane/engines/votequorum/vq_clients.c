@@ -101,10 +101,7 @@ static void notify_extra(
 
 static void notify_extras(const struct cn_vq *e, const struct client *k)
 {
-	struct cn_list *l;
-
-	CN_LIST_FOREACH (l, &e->extras) {
-		const struct cn_vq_extra *x = CN_CONTAINER_OF(l, struct cn_vq_extra, link);
+	CN_LIST_FOREACH (const struct cn_vq_extra, x, &e->extras, link) {
 		const struct cn_vq_wire_extra w = {.node = x->node, .len = x->len, .data = x->data};
 
 		notify_extra(e, k, &w);
@@ -113,11 +110,7 @@ static void notify_extras(const struct cn_vq *e, const struct client *k)
 
 static void tell_all(const struct cn_vq *e, void (*fn)(const struct cn_vq *, const struct client *))
 {
-	struct cn_list *l;
-
-	CN_LIST_FOREACH (l, &e->clients) {
-		const struct client *k = CN_CONTAINER_OF(l, struct client, all);
-
+	CN_LIST_FOREACH (const struct client, k, &e->clients, all) {
 		if (k->tracks) {
 			fn(e, k);
 		}
@@ -141,11 +134,7 @@ void cn_vq_tell_expected(const struct cn_vq *e)
 
 void cn_vq_notify_extra(const struct cn_vq *e, const struct cn_vq_wire_extra *w)
 {
-	struct cn_list *l;
-
-	CN_LIST_FOREACH (l, &e->clients) {
-		const struct client *k = CN_CONTAINER_OF(l, struct client, all);
-
+	CN_LIST_FOREACH (const struct client, k, &e->clients, all) {
 		if (k->tracks) {
 			notify_extra(e, k, w);
 		}
@@ -432,9 +421,7 @@ static void closed(void *env, struct cn_client *c)
 
 void cn_vq_clients_fini(struct cn_vq *e)
 {
-	while (!cn_list_empty(&e->clients)) {
-		struct client *k = CN_CONTAINER_OF(e->clients.next, struct client, all);
-
+	CN_LIST_FOREACH_SAFE (struct client, k, &e->clients, all) {
 		cn_list_del(&k->all);
 		free(k);
 	}

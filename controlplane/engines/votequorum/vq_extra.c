@@ -13,11 +13,7 @@ static void replace(struct cn_vq *e, uint32_t node, struct cn_vq_extra *with);
 
 struct cn_vq_extra *cn_vq_extra_find(const struct cn_vq *e, uint32_t node)
 {
-	struct cn_list *l;
-
-	CN_LIST_FOREACH (l, &e->extras) {
-		struct cn_vq_extra *x = CN_CONTAINER_OF(l, struct cn_vq_extra, link);
-
+	CN_LIST_FOREACH (struct cn_vq_extra, x, &e->extras, link) {
 		if (x->node == node) {
 			return x;
 		}
@@ -97,11 +93,8 @@ void cn_vq_extra_sync(struct cn_vq *e)
 
 void cn_vq_extra_fini(struct cn_vq *e)
 {
-	struct cn_list *l;
-	struct cn_list *next;
-
-	CN_LIST_FOREACH_SAFE (l, next, &e->extras) {
-		free(CN_CONTAINER_OF(l, struct cn_vq_extra, link));
+	CN_LIST_FOREACH_SAFE (struct cn_vq_extra, x, &e->extras, link) {
+		free(x);
 	}
 	cn_list_init(&e->extras);
 }
@@ -122,14 +115,9 @@ static struct cn_vq_extra *copy_of(const struct cn_vq_wire_extra *w)
 /* Also frees the copies of nodes that the vote table has forgotten. `with` may be NULL. */
 static void replace(struct cn_vq *e, uint32_t node, struct cn_vq_extra *with)
 {
-	struct cn_list *l;
-	struct cn_list *next;
-
-	CN_LIST_FOREACH_SAFE (l, next, &e->extras) {
-		struct cn_vq_extra *x = CN_CONTAINER_OF(l, struct cn_vq_extra, link);
-
+	CN_LIST_FOREACH_SAFE (struct cn_vq_extra, x, &e->extras, link) {
 		if (x->node == node || cn_vote_node(&e->vote, x->node) == NULL) {
-			cn_list_del(l);
+			cn_list_del(&x->link);
 			free(x);
 		}
 	}

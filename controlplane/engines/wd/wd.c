@@ -263,10 +263,7 @@ static void look(struct wd *w, struct resource *r)
 
 static struct resource *find(struct wd *w, const char *path, size_t len)
 {
-	struct cn_list *l;
-
-	CN_LIST_FOREACH (l, &w->resources) {
-		struct resource *r = CN_CONTAINER_OF(l, struct resource, of);
+	CN_LIST_FOREACH (struct resource, r, &w->resources, of) {
 		if (strlen(r->path) == len && memcmp(r->path, path, len) == 0) {
 			return r;
 		}
@@ -344,11 +341,10 @@ static void scan(struct wd *w, const char *prefix)
 static cn_ns deadline(void *env)
 {
 	struct wd *w = env;
-	struct cn_list *l;
 	cn_ns at = w->at;
 
-	CN_LIST_FOREACH (l, &w->resources) {
-		at = cn_ns_min(at, CN_CONTAINER_OF(l, struct resource, of)->at);
+	CN_LIST_FOREACH (struct resource, r, &w->resources, of) {
+		at = cn_ns_min(at, r->at);
 	}
 	return at;
 }
@@ -356,10 +352,8 @@ static cn_ns deadline(void *env)
 static void on_time(void *env, cn_ns now)
 {
 	struct wd *w = env;
-	struct cn_list *l;
 
-	CN_LIST_FOREACH (l, &w->resources) {
-		struct resource *r = CN_CONTAINER_OF(l, struct resource, of);
+	CN_LIST_FOREACH (struct resource, r, &w->resources, of) {
 		if (now >= r->at) {
 			check(w, r);
 		}
@@ -386,16 +380,14 @@ static void engine_exit(void *env)
 {
 	struct wd *w = env;
 	struct cn_map *keys = w->host->keys;
-	struct cn_list *l;
-	struct cn_list *next;
 
 	for (unsigned i = 0; i < CN_ARRAY_LEN(w->trackers); i++) {
 		if (w->trackers[i] != 0) {
 			(void)keys->ops->untrack(keys, w->trackers[i]); /* it is there */
 		}
 	}
-	CN_LIST_FOREACH_SAFE (l, next, &w->resources) {
-		drop(w, CN_CONTAINER_OF(l, struct resource, of));
+	CN_LIST_FOREACH_SAFE (struct resource, r, &w->resources, of) {
+		drop(w, r);
 	}
 	cn_wd_device_close(&w->device);
 	free(w);

@@ -101,13 +101,11 @@ static void destroy(void *obj)
 {
 	struct cn_cmap *h = obj;
 
-	while (!cn_list_empty(&h->trackers)) {
-		struct tracker *t = CN_CONTAINER_OF(h->trackers.next, struct tracker, node);
+	CN_LIST_FOREACH_SAFE (struct tracker, t, &h->trackers, node) {
 		cn_list_del(&t->node);
 		free(t);
 	}
-	while (!cn_list_empty(&h->iterators)) {
-		struct iterator *it = CN_CONTAINER_OF(h->iterators.next, struct iterator, node);
+	CN_LIST_FOREACH_SAFE (struct iterator, it, &h->iterators, node) {
 		cn_list_del(&it->node);
 		free_iterator(it);
 	}
@@ -182,10 +180,7 @@ CN_PUBLIC cs_error_t cmap_context_set(cmap_handle_t handle, const void *context)
 
 static struct tracker *find_tracker(struct cn_cmap *h, cmap_track_handle_t id)
 {
-	struct cn_list *l;
-
-	CN_LIST_FOREACH (l, &h->trackers) {
-		struct tracker *t = CN_CONTAINER_OF(l, struct tracker, node);
+	CN_LIST_FOREACH (struct tracker, t, &h->trackers, node) {
 		if (t->id == id) {
 			return t;
 		}
@@ -342,11 +337,9 @@ CN_PUBLIC cs_error_t cmap_dispatch(cmap_handle_t handle, cs_dispatch_flags_t dis
 static struct iterator *get_iterator(struct cn_cmap *h, cmap_iter_handle_t id, bool unlink)
 {
 	struct iterator *found = NULL;
-	struct cn_list *l;
 
 	cn_fork_lock(CN_FORK_LISTS);
-	CN_LIST_FOREACH (l, &h->iterators) {
-		struct iterator *it = CN_CONTAINER_OF(l, struct iterator, node);
+	CN_LIST_FOREACH (struct iterator, it, &h->iterators, node) {
 		if (it->id == id) {
 			found = it;
 			break;

@@ -47,8 +47,7 @@ static void destroy(void *obj)
 	struct cn_cpg *h = obj;
 
 	cn_cpg_iterations_free(h);
-	while (!cn_list_empty(&h->buffers)) {
-		struct buffer *b = CN_CONTAINER_OF(h->buffers.next, struct buffer, node);
+	CN_LIST_FOREACH_SAFE (struct buffer, b, &h->buffers, node) {
 		cn_list_del(&b->node);
 		free(b);
 	}
@@ -434,14 +433,12 @@ CN_PUBLIC cs_error_t cpg_zcb_free(cpg_handle_t handle, void *buffer)
 {
 	struct cn_cpg *h = get(handle);
 	struct buffer *found = NULL;
-	struct cn_list *l;
 
 	if (h == NULL) {
 		return CS_ERR_BAD_HANDLE;
 	}
 	cn_fork_lock(CN_FORK_LISTS);
-	CN_LIST_FOREACH (l, &h->buffers) {
-		struct buffer *b = CN_CONTAINER_OF(l, struct buffer, node);
+	CN_LIST_FOREACH (struct buffer, b, &h->buffers, node) {
 		if ((void *)(b + 1) == buffer) {
 			found = b;
 			cn_list_del(&b->node);

@@ -204,9 +204,7 @@ CN_PUBLIC cs_error_t cpg_iteration_finalize(cpg_iteration_handle_t handle)
 void cn_cpg_iterations_free(struct cn_cpg *h)
 {
 	cn_fork_lock(CN_FORK_LISTS);
-	while (!cn_list_empty(&h->iterations)) {
-		struct iteration *it = CN_CONTAINER_OF(h->iterations.next, struct iteration, node);
-
+	CN_LIST_FOREACH_SAFE (struct iteration, it, &h->iterations, node) {
 		cn_list_del(&it->node);
 		if (cn_handle_remove(&iterations, it->handle) != 0) {
 			continue; /* it is being finalized; whoever does that has it */

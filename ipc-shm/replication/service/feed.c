@@ -181,17 +181,13 @@ void cn_server_feed(struct cn_server *s)
 	uint64_t hold_index = UINT64_MAX;
 	bool is_exporting = false;
 	cn_ns began = CN_NEVER;
-	struct cn_list *it;
-	struct cn_list *next;
 
 	if (s->log_read_at != CN_NEVER && cn_durable_exported_log(s->replica) != NULL) {
 		take_read(s, cn_durable_exported_log(s->replica));
 		s->next_read_at = pause_after(s, s->log_read_at);
 		s->log_read_at = CN_NEVER;
 	}
-	CN_LIST_FOREACH_SAFE (it, next, &s->following) {
-		struct cn_service_connection *c = CN_CONNECTION_OF(it, following);
-
+	CN_LIST_FOREACH_SAFE (struct cn_service_connection, c, &s->following, following) {
 		if (can_go_on(s, c) && cn_server_reached(s, s->feed_at)) {
 			began = began != CN_NEVER ? began : s->host.clock(s->host.env);
 			if (c->feed.phase == CN_FEED_CONFIRMING) {

@@ -153,10 +153,9 @@ static void applied(
 static void discarded(void *env)
 {
 	struct cn_server *s = env;
-	struct cn_list *it;
 
-	CN_LIST_FOREACH (it, &s->all) {
-		cn_server_goodbye(CN_CONNECTION_OF(it, all), CN_GOODBYE_NOT_READY);
+	CN_LIST_FOREACH (struct cn_service_connection, c, &s->all, all) {
+		cn_server_goodbye(c, CN_GOODBYE_NOT_READY);
 	}
 	s->n_timers_open = 0;
 	cn_durable_queue_clear(&s->recent);
@@ -235,7 +234,6 @@ static void serve_active(struct cn_server *s)
 cn_ns cn_server_step(struct cn_server *s, cn_ns now)
 {
 	const uint64_t n_reads_done = s->standing.n_reads_done;
-	struct cn_list *it;
 
 	if (cn_durable_error(s->replica) != CS_OK) {
 		return CN_NEVER; /* its sessions may lack a reply */
@@ -246,8 +244,8 @@ cn_ns cn_server_step(struct cn_server *s, cn_ns now)
 	s->standing = cn_durable_standing(s->replica);
 	s->n_outage_sweeps = s->standing.serves ? 0 : s->n_outage_sweeps;
 	if (s->standing.n_reads_done != n_reads_done) {
-		CN_LIST_FOREACH (it, &s->querying) {
-			cn_server_notify(CN_CONNECTION_OF(it, querying), false);
+		CN_LIST_FOREACH (struct cn_service_connection, c, &s->querying, querying) {
+			cn_server_notify(c, false);
 		}
 	}
 	cn_server_fire_timers(s);

@@ -52,15 +52,12 @@ void cn_server_on_attach(
 		[CN_OUTCOME_EXISTS] = CN_GOODBYE_EXISTS,
 		[CN_OUTCOME_FULL] = CN_GOODBYE_FULL};
 	const struct cn_service_attach *a = (const void *)(op + 1);
-	struct cn_list *it;
 
-	CN_LIST_FOREACH (it, &s->attaching) {
-		struct cn_service_connection *c = CN_CONNECTION_OF(it, attaching);
-
+	CN_LIST_FOREACH (struct cn_service_connection, c, &s->attaching, attaching) {
 		if (c->client != a->client || c->attempt != a->attempt) {
 			continue;
 		}
-		cn_list_del(it);
+		cn_list_del(&c->attaching);
 		if (outcome == CN_OUTCOME_APPLIED) {
 			attach(c, cn_sessions_find_claimed(s->sessions, op));
 		} else {

@@ -115,9 +115,6 @@ static void sweep_session(struct cn_server *s, struct cn_service_session *sessio
 
 void cn_server_sweep(struct cn_server *s)
 {
-	struct cn_list *it;
-	struct cn_list *next;
-
 	if (!cn_server_reached(s, s->sweep_at)) {
 		return;
 	}
@@ -129,8 +126,8 @@ void cn_server_sweep(struct cn_server *s)
 		(void)cn_server_ask_read(s);
 	}
 	s->swept_index = s->standing.applied;
-	CN_LIST_FOREACH_SAFE (it, next, &s->all) {
-		sweep_connection(s, CN_CONNECTION_OF(it, all));
+	CN_LIST_FOREACH_SAFE (struct cn_service_connection, c, &s->all, all) {
+		sweep_connection(s, c);
 	}
 	for (size_t i = 0; i < cn_sessions_count(s->sessions); i++) {
 		sweep_session(s, cn_sessions_at(s->sessions, i));

@@ -288,18 +288,17 @@ static void die(struct cn_client *c)
 static struct cn_client *pick(struct cn_load *l)
 {
 	uint32_t n = 0;
-	struct cn_list *it;
 
-	CN_LIST_FOREACH (it, &l->clients) {
-		n += !client_at(it)->dead;
+	CN_LIST_FOREACH (struct cn_client, c, &l->clients, all) {
+		n += !c->dead;
 	}
 	if (n == 0) {
 		return NULL;
 	}
 	n = (uint32_t)cn_rng_below(&l->rng, n);
-	CN_LIST_FOREACH (it, &l->clients) {
-		if (!client_at(it)->dead && n-- == 0) {
-			return client_at(it);
+	CN_LIST_FOREACH (struct cn_client, c, &l->clients, all) {
+		if (!c->dead && n-- == 0) {
+			return c;
 		}
 	}
 	return NULL;
@@ -308,10 +307,9 @@ static struct cn_client *pick(struct cn_load *l)
 static uint32_t count_clients(const struct cn_load *l)
 {
 	uint32_t n = 0;
-	struct cn_list *it;
 
-	CN_LIST_FOREACH (it, &l->clients) {
-		n += !client_at(it)->dead;
+	CN_LIST_FOREACH (struct cn_client, c, &l->clients, all) {
+		n += !c->dead;
 	}
 	return n;
 }
@@ -376,10 +374,8 @@ static void act(struct cn_load *l)
 static void step_readers(struct cn_load *l)
 {
 	bool quiet = l->sim->now >= l->sim->opt.quiet_at;
-	struct cn_list *it;
 
-	CN_LIST_FOREACH (it, &l->clients) {
-		struct cn_client *c = client_at(it);
+	CN_LIST_FOREACH (struct cn_client, c, &l->clients, all) {
 		if (c->group == CN_READER_GROUP && !c->dead) {
 			c->report |= quiet ? cn_reader_clear(&c->reader)
 					   : cn_reader_step(&c->reader, &l->rng);
@@ -463,7 +459,7 @@ struct cn_load *cn_load_open(struct cn_node *node)
 void cn_load_close(struct cn_load *l)
 {
 	while (!cn_list_empty(&l->clients)) {
-		struct cn_client *c = client_at(l->clients.next);
+		struct cn_client *c = CN_CONTAINER_OF(l->clients.next, struct cn_client, all);
 		while (first_request(c) != NULL) {
 			drop_first(c);
 		}
@@ -498,13 +494,11 @@ void cn_load_gate(struct cn_load *l, bool closed)
 
 void cn_load_backpressure_start(struct cn_load *l)
 {
-	struct cn_list *it;
-
 	l->backpressure = true;
 	l->engine.backpressure->clients->start(l->e);
-	CN_LIST_FOREACH (it, &l->clients) {
-		bool lags = client_at(it)->reader.lag != CN_LAG_NONE;
-		client_at(it)->report |= lags;
+	CN_LIST_FOREACH (struct cn_client, c, &l->clients, all) {
+		bool lags = c->reader.lag != CN_LAG_NONE;
+		c->report |= lags;
 		l->sim->cover.mark[CN_MARK_SLOW_SYNC] += lags;
 	}
 }
@@ -512,10 +506,9 @@ void cn_load_backpressure_start(struct cn_load *l)
 uint32_t cn_load_waiting(const struct cn_load *l)
 {
 	uint32_t n = 0;
-	struct cn_list *it;
 
-	CN_LIST_FOREACH (it, &l->clients) {
-		n += client_at(it)->n_waiting;
+	CN_LIST_FOREACH (struct cn_client, c, &l->clients, all) {
+		n += c->n_waiting;
 	}
 	return n;
 }
@@ -531,11 +524,9 @@ uint32_t cn_load_join(struct cn_load *l, uint32_t group)
 
 static struct cn_client *client_with(struct cn_load *l, uint32_t pid)
 {
-	struct cn_list *it;
-
-	CN_LIST_FOREACH (it, &l->clients) {
-		if (client_at(it)->pid == pid) {
-			return client_at(it);
+	CN_LIST_FOREACH (struct cn_client, c, &l->clients, all) {
+		if (c->pid == pid) {
+			return c;
 		}
 	}
 	cn_never("no such client");

@@ -15,11 +15,8 @@
 static uint32_t look(struct cn_load *l, struct cn_client *c)
 {
 	uint32_t work = 0;
-	struct cn_list *it;
-	struct cn_list *tmp;
 
-	CN_LIST_FOREACH_SAFE (it, tmp, &c->requests) {
-		struct pending *p = CN_CONTAINER_OF(it, struct pending, all);
+	CN_LIST_FOREACH_SAFE (struct pending, p, &c->requests, all) {
 		if (p->looked) {
 			continue;
 		}
@@ -52,12 +49,11 @@ static uint32_t src_poll(void *env, cn_ns now)
 	struct cn_load *l = env;
 	uint32_t work = 0;
 	bool report = false;
-	struct cn_list *it;
 
 	(void)now;
-	CN_LIST_FOREACH (it, &l->clients) {
-		work += look(l, client_at(it));
-		report = report || client_at(it)->report;
+	CN_LIST_FOREACH (struct cn_client, c, &l->clients, all) {
+		work += look(l, c);
+		report = report || c->report;
 	}
 	work += report && !l->report_seen; /* a new one wakes an idle ring */
 	l->report_seen = report;
@@ -92,14 +88,11 @@ static const struct cn_out *first_of(struct cn_load *l, struct cn_client *c)
 static const struct cn_out *src_next(void *env)
 {
 	struct cn_load *l = env;
-	struct cn_list *it;
-	struct cn_list *tmp;
 
 	if (l->node->out[CN_OUT_NORMAL] != NULL) {
 		return l->node->out[CN_OUT_NORMAL];
 	}
-	CN_LIST_FOREACH (it, &l->clients) {
-		struct cn_client *c = client_at(it);
+	CN_LIST_FOREACH (struct cn_client, c, &l->clients, all) {
 		if (c->report && l->node->out[CN_OUT_NORMAL] == NULL) {
 			c->report = false;
 			l->node->out[CN_OUT_NORMAL] =
@@ -109,8 +102,7 @@ static const struct cn_out *src_next(void *env)
 	if (l->node->out[CN_OUT_NORMAL] != NULL) {
 		return l->node->out[CN_OUT_NORMAL];
 	}
-	CN_LIST_FOREACH_SAFE (it, tmp, &l->clients) {
-		struct cn_client *c = client_at(it);
+	CN_LIST_FOREACH_SAFE (struct cn_client, c, &l->clients, all) {
 		const struct cn_out *out = first_of(l, c);
 		if (out != NULL) {
 			l->turn = c;
@@ -127,13 +119,10 @@ static const struct cn_out *src_next(void *env)
 static void src_mark(void *env)
 {
 	struct cn_load *l = env;
-	struct cn_list *it;
-	struct cn_list *rit;
 
 	l->marked = src_next(l) != NULL;
-	CN_LIST_FOREACH (it, &l->clients) {
-		CN_LIST_FOREACH (rit, &client_at(it)->requests) {
-			struct pending *p = CN_CONTAINER_OF(rit, struct pending, all);
+	CN_LIST_FOREACH (struct cn_client, c, &l->clients, all) {
+		CN_LIST_FOREACH (struct pending, p, &c->requests, all) {
 			p->marked = p->looked;
 		}
 	}
@@ -143,10 +132,8 @@ static const struct cn_out *src_next_marked(void *env)
 {
 	struct cn_load *l = env;
 	const struct cn_out **out = &l->node->out[CN_OUT_NORMAL];
-	struct cn_list *it;
 
-	CN_LIST_FOREACH (it, &l->clients) {
-		struct cn_client *c = client_at(it);
+	CN_LIST_FOREACH (struct cn_client, c, &l->clients, all) {
 		if (*out == NULL && first_request(c) != NULL && first_request(c)->marked) {
 			*out = first_of(l, c);
 			l->turn = *out != NULL ? c : NULL;
@@ -182,17 +169,14 @@ static uint32_t src_backlog(void *env)
 {
 	struct cn_load *l = env;
 	uint32_t bytes = l->turn == NULL && l->node->out[CN_OUT_NORMAL] != NULL ? 200 : 0;
-	struct cn_list *it;
-	struct cn_list *rit;
 
-	CN_LIST_FOREACH (it, &l->clients) {
-		struct cn_client *c = client_at(it);
+	CN_LIST_FOREACH (struct cn_client, c, &l->clients, all) {
 		bytes += c->report ? 200 : 0;
 		if (c->held) {
 			continue;
 		}
-		CN_LIST_FOREACH (rit, &c->requests) {
-			bytes += CN_CONTAINER_OF(rit, struct pending, all)->req.len + 200;
+		CN_LIST_FOREACH (struct pending, p, &c->requests, all) {
+			bytes += p->req.len + 200;
 		}
 		bytes += c->dead ? 200 : 0;
 	}
@@ -203,10 +187,9 @@ static uint32_t src_slow(void *env)
 {
 	struct cn_load *l = env;
 	uint32_t slow = 0;
-	struct cn_list *it;
 
-	CN_LIST_FOREACH (it, &l->clients) {
-		uint32_t backlog = client_at(it)->reader.backlog;
+	CN_LIST_FOREACH (struct cn_client, c, &l->clients, all) {
+		uint32_t backlog = c->reader.backlog;
 		if (backlog != 0) {
 			uint32_t share =
 				cn_watermark_ring_share(backlog, CN_READER_BOUND, l->backpressure);

@@ -65,11 +65,6 @@ struct cn_load {
 	CN_TRACE_VEC(void *) memory; /**< given to the engine */
 };
 
-static inline struct cn_client *client_at(struct cn_list *it)
-{
-	return CN_CONTAINER_OF(it, struct cn_client, all);
-}
-
 static inline struct pending *first_request(struct cn_client *c)
 {
 	return cn_list_empty(&c->requests) ? NULL

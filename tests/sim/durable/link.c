@@ -49,11 +49,9 @@ bool link_is_member(const struct slot *s)
 
 static struct cn_client *client_of(const struct slot *s)
 {
-	struct cn_list *it;
-
-	CN_LIST_FOREACH (it, &s->node->load->clients) {
-		if (client_at(it)->pid == s->pid) {
-			return client_at(it);
+	CN_LIST_FOREACH (struct cn_client, c, &s->node->load->clients, all) {
+		if (c->pid == s->pid) {
+			return c;
 		}
 	}
 	cn_never("a member without a client");
@@ -61,15 +59,12 @@ static struct cn_client *client_of(const struct slot *s)
 
 void link_drop(struct slot *s)
 {
-	struct cn_list *it;
-	struct cn_list *tmp;
-
 	if (link_is_member(s)) {
 		client_of(s)->dead = true;
 		cn_node_wake(s->node, CN_PLANE_DATA);
 	}
-	CN_LIST_FOREACH_SAFE (it, tmp, &s->events) {
-		free(CN_CONTAINER_OF(it, struct event, all));
+	CN_LIST_FOREACH_SAFE (struct event, ev, &s->events, all) {
+		free(ev);
 	}
 	cn_list_init(&s->events);
 	s->pid = s->n_members = 0;

@@ -65,13 +65,11 @@ void cn_sim_port_open(struct cn_sim_port *port, struct cn_durable *d,
 
 void cn_sim_port_close(struct cn_sim_port *port, bool power_failure)
 {
-	struct cn_list *it;
-
 	if (port->server == NULL) {
 		return;
 	}
-	CN_LIST_FOREACH (it, &port->sockets) {
-		CN_CONTAINER_OF(it, struct cn_sim_socket, link)->down_hangs |= power_failure;
+	CN_LIST_FOREACH (struct cn_sim_socket, socket, &port->sockets, link) {
+		socket->down_hangs |= power_failure;
 	}
 	cn_server_fini(port->server);
 	free(port->server);
@@ -80,14 +78,10 @@ void cn_sim_port_close(struct cn_sim_port *port, bool power_failure)
 
 cn_ns cn_sim_port_step(struct cn_sim_port *port, size_t max)
 {
-	struct cn_list *it;
-	struct cn_list *next;
-
 	if (port->server == NULL) {
 		return CN_NEVER;
 	}
-	CN_LIST_FOREACH_SAFE (it, next, &port->sockets) {
-		struct cn_sim_socket *s = CN_CONTAINER_OF(it, struct cn_sim_socket, link);
+	CN_LIST_FOREACH_SAFE (struct cn_sim_socket, s, &port->sockets, link) {
 		struct cn_service_connection *c = &s->connection;
 
 		if (c->output.len != 0 && s->down.len < port->window) {

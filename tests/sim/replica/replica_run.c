@@ -86,11 +86,9 @@ static bool runs(const struct slot *s)
 
 static struct cn_client *client_of(const struct slot *s)
 {
-	struct cn_list *it;
-
-	CN_LIST_FOREACH (it, &s->node->load->clients) {
-		if (client_at(it)->pid == s->app->pid) {
-			return client_at(it);
+	CN_LIST_FOREACH (struct cn_client, c, &s->node->load->clients, all) {
+		if (c->pid == s->app->pid) {
+			return c;
 		}
 	}
 	cn_never("a process without a client");
@@ -171,11 +169,8 @@ static uint8_t *host_resize_staging(void *env, uint8_t *buf, size_t len)
 
 static void drop_queue(struct slot *s)
 {
-	struct cn_list *it;
-	struct cn_list *tmp;
-
-	CN_LIST_FOREACH_SAFE (it, tmp, &s->queue) {
-		free(CN_CONTAINER_OF(it, struct queued, all));
+	CN_LIST_FOREACH_SAFE (struct queued, q, &s->queue, all) {
+		free(q);
 	}
 	cn_list_init(&s->queue);
 }

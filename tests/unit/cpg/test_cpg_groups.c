@@ -73,10 +73,8 @@ static void expect_procs(const struct cn_cpg_group *g, const char *text)
 {
 	char buf[512] = "";
 	size_t len = 0;
-	struct cn_list *it;
 
-	CN_LIST_FOREACH (it, &g->procs) {
-		const struct cn_cpg_proc *p = CN_CONTAINER_OF(it, struct cn_cpg_proc, in_group);
+	CN_LIST_FOREACH (const struct cn_cpg_proc, p, &g->procs, in_group) {
 		len += (size_t)snprintf(buf + len, sizeof buf - len, "%s%u/%u", len == 0 ? "" : " ",
 			p->node, p->pid);
 	}
@@ -281,7 +279,6 @@ static void groups_sort__by_name__bytes_then_length(void **state)
 	static const char *const out[] = {"", "B", "a", "ab", "abc", "b", "b0", "\xff"};
 	struct cn_list head;
 	uint32_t i = 0;
-	struct cn_list *it;
 
 	(void)state;
 	grow(0, 65536);
@@ -292,9 +289,8 @@ static void groups_sort__by_name__bytes_then_length(void **state)
 	}
 	cn_cpg_groups_sort(&head, cn_cpg_groups_by_name);
 	i = 0;
-	CN_LIST_FOREACH (it, &head) {
+	CN_LIST_FOREACH (const struct cn_cpg_group, g, &head, touched) {
 		struct cn_cpg_wire_name n = name(out[i++]);
-		const struct cn_cpg_group *g = CN_CONTAINER_OF(it, struct cn_cpg_group, touched);
 		assert_int_equal(g->name.len, n.len);
 		assert_memory_equal(g->name.value, n.value, n.len);
 	}
@@ -306,7 +302,6 @@ static void groups_sort__thousands_with_equals__stable(void **state)
 	enum { N = 7270 };
 	struct cn_cpg_proc *p[N];
 	struct cn_list head;
-	struct cn_list *it;
 	const struct cn_cpg_proc *before = NULL;
 	uint32_t n = 0;
 
@@ -319,8 +314,7 @@ static void groups_sort__thousands_with_equals__stable(void **state)
 		cn_list_add_tail(&head, &p[i]->change);
 	}
 	cn_cpg_groups_sort(&head, cn_cpg_groups_by_pid);
-	CN_LIST_FOREACH (it, &head) {
-		const struct cn_cpg_proc *q = CN_CONTAINER_OF(it, struct cn_cpg_proc, change);
+	CN_LIST_FOREACH (const struct cn_cpg_proc, q, &head, change) {
 		assert_true(before == NULL || before->pid < q->pid ||
 			    (before->pid == q->pid && before->node <= q->node));
 		before = q;

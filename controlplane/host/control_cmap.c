@@ -11,6 +11,7 @@
 #include "controlplane/log/log.h"
 #include "controlplane/status/membership_log.h"
 #include "dataplane/sync/sync.h"
+#include "rings/base/ids.h"
 
 #include <string.h>
 
@@ -134,27 +135,17 @@ void cn_control_keys_engines(struct cn_control *c)
 
 /* The ring. */
 
-static bool contains(const uint32_t *list, uint32_t n, uint32_t node)
-{
-	for (uint32_t i = 0; i < n; i++) {
-		if (list[i] == node) {
-			return true;
-		}
-	}
-	return false;
-}
-
 void cn_control_keys_change(void *env, bool transitional, const struct cn_view *v)
 {
 	struct cn_control *c = env;
 
 	for (uint32_t i = 0; transitional && i < c->n_members; i++) {
-		if (!contains(v->members, v->n_members, c->members[i])) {
+		if (!cn_ids_has(v->members, v->n_members, c->members[i])) {
 			cn_cmap_runtime_left(keys_of(c), c->members[i]);
 		}
 	}
 	for (uint32_t i = 0; !transitional && i < v->n_members; i++) {
-		if (!contains(c->members, c->n_members, v->members[i])) {
+		if (!cn_ids_has(c->members, c->n_members, v->members[i])) {
 			cn_cmap_runtime_joined(keys_of(c), c->conf.conf, v->members[i]);
 		}
 	}

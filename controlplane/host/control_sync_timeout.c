@@ -8,6 +8,7 @@
 
 #include "controlplane/log/log.h"
 #include "dataplane/sync/sync.h"
+#include "rings/base/ids.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -76,18 +77,16 @@ static const char *names_of(const uint32_t *nodes, uint32_t n, char *buf, size_t
 
 static void give_up(struct cn_control *c, const uint32_t *nodes, uint32_t n)
 {
-	for (uint32_t i = 0; i < n; i++) {
-		if (nodes[i] == c->planes.totem.me) {
-			if (!c->stop_wanted && c->stage == CN_CONTROL_RUNNING) {
-				cn_log(CN_LOG_MAIN, LOG_CRIT,
-					"Service synchronisation timed out on this node "
-					"(coronet.sync_timeout): exiting. Check the service named "
-					"above, then restart the daemon.");
-				c->stop_wanted = true;
-				c->exit_status = CN_EXIT_SERVICE;
-			}
-			return;
+	if (cn_ids_has(nodes, n, c->planes.totem.me)) {
+		if (!c->stop_wanted && c->stage == CN_CONTROL_RUNNING) {
+			cn_log(CN_LOG_MAIN, LOG_CRIT,
+				"Service synchronisation timed out on this node "
+				"(coronet.sync_timeout): exiting. Check the service named "
+				"above, then restart the daemon.");
+			c->stop_wanted = true;
+			c->exit_status = CN_EXIT_SERVICE;
 		}
+		return;
 	}
 	cn_log(CN_LOG_MAIN, LOG_ERR,
 		"Service synchronisation timed out (coronet.sync_timeout): forming a ring without "

@@ -8,6 +8,7 @@
 #include "controlplane/membership/memb_out.h"
 #include "dataplane/totem/seq.h"
 #include "rings/base/assert.h"
+#include "rings/base/ids.h"
 #include "rings/base/mutant.h"
 
 #include <string.h>
@@ -45,12 +46,9 @@ enum cn_verdict cn_evs_store_late(struct cn_memb *m)
 
 static const struct cn_commit_memb *entry_of(const struct cn_commit *c, uint32_t node)
 {
-	for (uint32_t i = 0; i < c->n; i++) {
-		if (c->addr[i] == node) {
-			return &c->memb[i];
-		}
-	}
-	return NULL;
+	uint32_t at = cn_ids_find(c->addr, c->n, node);
+
+	return at < c->n ? &c->memb[at] : NULL;
 }
 
 void cn_evs_transitional(

@@ -5,25 +5,9 @@
 #include "controlplane/membership/proc_set.h"
 
 #include "rings/base/assert.h"
+#include "rings/base/ids.h"
 
 #include <string.h>
-
-/* First index whose id is not below node; s->n if there is none. */
-static uint32_t lower_bound(const struct cn_proc_set *s, uint32_t node)
-{
-	uint32_t lo = 0;
-	uint32_t hi = s->n;
-
-	while (lo < hi) {
-		uint32_t mid = lo + (hi - lo) / 2;
-		if (s->id[mid] < node) {
-			lo = mid + 1;
-		} else {
-			hi = mid;
-		}
-	}
-	return lo;
-}
 
 void cn_proc_set_clear(struct cn_proc_set *s)
 {
@@ -32,14 +16,15 @@ void cn_proc_set_clear(struct cn_proc_set *s)
 
 bool cn_proc_set_has(const struct cn_proc_set *s, uint32_t node)
 {
-	uint32_t i = lower_bound(s, node);
+	uint32_t i = cn_ids_lower_bound(s->id, s->n, node);
 	return i < s->n && s->id[i] == node;
 }
 
 bool cn_proc_set_add(struct cn_proc_set *s, uint32_t node)
 {
 	/* Lists mostly come in ascending order. */
-	uint32_t i = s->n != 0 && s->id[s->n - 1] < node ? s->n : lower_bound(s, node);
+	uint32_t i =
+		s->n != 0 && s->id[s->n - 1] < node ? s->n : cn_ids_lower_bound(s->id, s->n, node);
 
 	cn_assert(node != 0);
 	if (i < s->n && s->id[i] == node) {
@@ -56,7 +41,7 @@ bool cn_proc_set_add(struct cn_proc_set *s, uint32_t node)
 
 void cn_proc_set_remove(struct cn_proc_set *s, uint32_t node)
 {
-	uint32_t i = lower_bound(s, node);
+	uint32_t i = cn_ids_lower_bound(s->id, s->n, node);
 
 	if (i < s->n && s->id[i] == node) {
 		s->n--;

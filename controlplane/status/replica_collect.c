@@ -3,6 +3,7 @@
 #include "controlplane/status/replica_collect.h"
 
 #include "controlplane/status/replica_query.h"
+#include "rings/base/ids.h"
 
 #include <string.h>
 
@@ -43,7 +44,7 @@ static void add(void *env, const struct cn_known_replica *known)
 	}
 	/* The groups lose the members of a node that has left only when the ring is synchronised.
 	 */
-	if (!cn_replica_query_has_id(c->s->members.id, c->s->members.n, known->node)) {
+	if (!cn_ids_has(c->s->members.id, c->s->members.n, known->node)) {
 		return;
 	}
 	if (all->n_omitted != 0 || all->n == CN_STATUS_REPLICAS_CAP ||

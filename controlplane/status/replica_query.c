@@ -2,15 +2,7 @@
 /* Judges replicas and their groups; see replica_query.h. */
 #include "controlplane/status/replica_query.h"
 
-bool cn_replica_query_has_id(const uint32_t *ids, uint32_t n, uint32_t id)
-{
-	for (uint32_t i = 0; i < n; i++) {
-		if (ids[i] == id) {
-			return true;
-		}
-	}
-	return false;
-}
+#include "rings/base/ids.h"
 
 bool cn_replica_query_is_valid(const struct cn_status_replicas *all)
 {
@@ -120,9 +112,8 @@ static bool passes(
 {
 	return cn_replica_query_is_copy(s, r) &&
 	       (f.since_ns == 0 || (r->reported_ns >= f.since_ns && r->ring == s->ring_seq)) &&
-	       (f.without == NULL ||
-		       (cn_replica_query_warning(s, r) != CN_WARNING_DIFFERS &&
-			       !cn_replica_query_has_id(f.without->id, f.without->n, r->node)));
+	       (f.without == NULL || (cn_replica_query_warning(s, r) != CN_WARNING_DIFFERS &&
+					     !cn_ids_has(f.without->id, f.without->n, r->node)));
 }
 
 /** Counts the copies in the set that one replica names. An id that runs twice counts once. */
@@ -137,8 +128,8 @@ static uint32_t copies_in_set(const struct cn_status *s, const struct cn_replica
 		if (!passes(s, r, filter) || r->durable != namer->durable) {
 			continue;
 		}
-		if (r->durable == 0 || (cn_replica_query_has_id(voters, namer->replicas, r->id) &&
-					       !cn_replica_query_has_id(counted, n, r->id))) {
+		if (r->durable == 0 || (cn_ids_has(voters, namer->replicas, r->id) &&
+					       !cn_ids_has(counted, n, r->id))) {
 			counted[n++] = r->id;
 		}
 	}

@@ -104,7 +104,4 @@ const char *cn_replica_query_warning_name(uint32_t warning);
 /** @return a sentence on what keeps a replica from working; or "". @role any */
 const char *cn_replica_query_why(const struct cn_status *s, const struct cn_status_replica *r);
 
-/** @return true if id is among ids[n]. @role any */
-bool cn_replica_query_has_id(const uint32_t *ids, uint32_t n, uint32_t id);
-
 #endif

@@ -7,6 +7,7 @@
 
 #include "controlplane/status/votes_collect.h"
 #include "controlplane/storage/file_health.h"
+#include "rings/base/ids.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -174,16 +175,6 @@ static void collect_engines(const struct cn_status_source *src, struct cn_status
 	}
 }
 
-static bool is_member(const struct cn_status_source *src, uint32_t node)
-{
-	for (uint32_t i = 0; i < src->n_members; i++) {
-		if (src->members[i] == node) {
-			return true;
-		}
-	}
-	return false;
-}
-
 static enum cn_status_link_state port_state(const struct cn_status_source *src, unsigned link)
 {
 	if (!cn_status_collect_link_up(src, link)) {
@@ -200,7 +191,7 @@ static void add_node(const struct cn_status_source *src, const struct cn_conf_no
 	struct cn_status_node *n = &s->node[s->n_nodes++];
 
 	n->id = conf->nodeid;
-	n->is_member = is_member(src, n->id);
+	n->is_member = cn_ids_has(src->members, src->n_members, n->id);
 	if (conf->name != NULL) {
 		n->name = cn_status_add_str(s, conf->name);
 	}
@@ -308,7 +299,8 @@ bool cn_status_collect_is_failure(const struct cn_status_source *src)
 		const struct cn_snapshot_node *node = &snap->node[i];
 		bool chosen = (cn_snapshot_path(snap, snap->me, i)->flags & CN_PATH_CHOSEN) != 0;
 
-		if (i != snap->me && node->state != CN_NODE_CLASSIC && is_member(src, node->id) &&
+		if (i != snap->me && node->state != CN_NODE_CLASSIC &&
+			cn_ids_has(src->members, src->n_members, node->id) &&
 			(node->end == CN_END_DIED || (node->end == CN_END_NONE && !chosen))) {
 			return true;
 		}

@@ -8,6 +8,7 @@
 #include "dataplane/cpg/cpg.h"
 
 #include "rings/base/assert.h"
+#include "rings/base/ids.h"
 
 #include <string.h>
 
@@ -16,18 +17,9 @@
 
 static bool contains(const uint32_t *list, uint32_t n, uint32_t node)
 {
-	uint32_t lo = 0;
-	uint32_t hi = n;
+	uint32_t at = cn_ids_lower_bound(list, n, node);
 
-	while (lo < hi) {
-		uint32_t mid = (lo + hi) / 2;
-		if (list[mid] < node) {
-			lo = mid + 1;
-		} else {
-			hi = mid;
-		}
-	}
-	return lo < n && list[lo] == node;
+	return at < n && list[at] == node;
 }
 
 bool cn_cpg_sync_is_member(const struct cn_cpg *e, uint32_t node)

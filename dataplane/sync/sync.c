@@ -20,6 +20,7 @@
 #include "dataplane/sync/sync_wire.h"
 #include "dataplane/totem/pack_wire.h"
 #include "rings/base/assert.h"
+#include "rings/base/ids.h"
 #include "rings/base/mutant.h"
 
 #include <string.h>
@@ -97,18 +98,9 @@ static void tell_abort(struct cn_sync *s)
 
 static struct member *member_of(struct cn_sync *s, uint32_t node)
 {
-	uint32_t lo = 0;
-	uint32_t hi = s->n_members;
+	uint32_t at = cn_ids_lower_bound(s->members, s->n_members, node);
 
-	while (lo < hi) {
-		uint32_t mid = (lo + hi) / 2;
-		if (s->members[mid] < node) {
-			lo = mid + 1;
-		} else {
-			hi = mid;
-		}
-	}
-	return lo < s->n_members && s->members[lo] == node ? &s->state[lo] : NULL;
+	return at < s->n_members && s->members[at] == node ? &s->state[at] : NULL;
 }
 
 static void finish(struct cn_sync *s)

@@ -8,6 +8,7 @@
 #include "dataplane/totem/instance.h"
 #include "dataplane/totem/seq.h"
 #include "rings/base/assert.h"
+#include "rings/base/ids.h"
 
 /** Delivers one old frame. */
 static void old_frame(struct cn_totem *t, uint32_t seq, const struct cn_frame *f)
@@ -47,16 +48,6 @@ static void count_missed(struct cn_totem *t)
 	}
 }
 
-static bool is_obliged(const struct cn_install *in, uint32_t node)
-{
-	for (uint32_t i = 0; i < in->n_obliged; i++) {
-		if (in->obliged[i] == node) {
-			return true;
-		}
-	}
-	return false;
-}
-
 /**
  * The other old frames. Behind a hole only those whose sender is obliged: others may have depended
  * on what is missing.
@@ -72,7 +63,8 @@ static bool deliver_rest(struct cn_totem *t)
 		if (f == NULL) {
 			t->gap = true;
 		}
-		if (f == NULL || (t->gap && !is_obliged(t->in, cn_deliver_sender(f)))) {
+		if (f == NULL || (t->gap && !cn_ids_has(t->in->obliged, t->in->n_obliged,
+						    cn_deliver_sender(f)))) {
 			old->high_delivered = seq;
 			continue;
 		}

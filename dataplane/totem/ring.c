@@ -6,26 +6,9 @@
 
 #include "dataplane/totem/seq.h"
 #include "rings/base/assert.h"
+#include "rings/base/ids.h"
 
 #include <string.h>
-
-/** Index of the first member that is not below node; n_members if there is none. */
-static uint32_t lower_bound(const struct cn_ring *r, uint32_t node)
-{
-	uint32_t lo = 0;
-	uint32_t hi = r->n_members;
-
-	while (lo < hi) {
-		uint32_t mid = (lo + hi) / 2;
-
-		if (r->members[mid] < node) {
-			lo = mid + 1;
-		} else {
-			hi = mid;
-		}
-	}
-	return lo;
-}
 
 void cn_ring_init(
 	struct cn_ring *r, struct cn_ring_id id, uint32_t me, const uint32_t *members, uint32_t n)
@@ -44,7 +27,7 @@ void cn_ring_init(
 	for (uint32_t i = 1; i < n; i++) {
 		cn_assert(members[i - 1] < members[i]);
 	}
-	at = lower_bound(r, me);
+	at = cn_ids_lower_bound(r->members, r->n_members, me);
 	cn_assert(at < n && members[at] == me);
 	r->next = members[(at + 1) % n];
 	r->rep = at == 0;
@@ -58,7 +41,7 @@ void cn_ring_init(
 
 uint32_t cn_ring_index(const struct cn_ring *r, uint32_t node)
 {
-	uint32_t at = lower_bound(r, node);
+	uint32_t at = cn_ids_lower_bound(r->members, r->n_members, node);
 
 	return at < r->n_members && r->members[at] == node ? at : r->n_members;
 }

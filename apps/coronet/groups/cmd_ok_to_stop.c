@@ -10,6 +10,7 @@
 #include "controlplane/membership/membership.h"
 #include "controlplane/status/replica_query.h"
 #include "rings/base/clock.h"
+#include "rings/base/ids.h"
 
 #include <corosync/votequorum.h>
 #include <getopt.h>
@@ -94,7 +95,7 @@ static uint32_t find_node(const char *name)
 			return n->id;
 		}
 	}
-	return cn_replica_query_has_id(status.members.id, status.members.n, id) ? id : 0;
+	return cn_ids_has(status.members.id, status.members.n, id) ? id : 0;
 }
 
 /** @return false, after a message: a name is wrong */
@@ -110,7 +111,7 @@ static bool find_nodes(const struct options *o, struct cn_status_ids *ret)
 				o->names[i]);
 			return false;
 		}
-		if (!cn_replica_query_has_id(ret->id, ret->n, id) && ret->n < CN_NODES_MAX) {
+		if (!cn_ids_has(ret->id, ret->n, id) && ret->n < CN_NODES_MAX) {
 			ret->id[ret->n++] = id;
 		}
 	}
@@ -160,8 +161,7 @@ static bool count_votes(struct cn_stop_question *q, FILE *out)
 		for (uint32_t i = 0; i < q->nodes.n && err == CS_OK; i++) {
 			struct votequorum_info info = {0};
 
-			if (cn_replica_query_has_id(
-				    status.members.id, status.members.n, q->nodes.id[i])) {
+			if (cn_ids_has(status.members.id, status.members.n, q->nodes.id[i])) {
 				err = votequorum_getinfo(handle, q->nodes.id[i], &info);
 				q->votes += info.node_votes;
 				q->device_votes = info.qdevice_votes;

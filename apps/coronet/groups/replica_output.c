@@ -3,6 +3,7 @@
 #include "apps/coronet/groups/replica_output.h"
 
 #include "ipc-shm/replication/disk_log/fs_caveat.h"
+#include "rings/base/ids.h"
 
 #include <inttypes.h>
 
@@ -158,7 +159,7 @@ static void append_absent(const struct cn_replica_group *g, struct cn_phrase *p)
 static bool is_non_voter(const struct cn_replica_group *g, const struct cn_status_replica *r)
 {
 	return g->n_copies != 0 && g->voters != NULL && r->id != 0 &&
-	       !cn_replica_query_has_id(g->voters, g->replicas, r->id);
+	       !cn_ids_has(g->voters, g->replicas, r->id);
 }
 
 struct cn_phrase cn_replica_output_causes(

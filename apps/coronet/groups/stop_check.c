@@ -4,12 +4,13 @@
 
 #include "apps/coronet/groups/replica_output.h"
 #include "controlplane/engines/quorum_device.h"
+#include "rings/base/ids.h"
 
 /** Each node counts the device's votes only if its own corosync-qdevice casts them. */
 static bool stays_without_device(const struct cn_status *s, const struct cn_stop_question *q)
 {
 	for (uint32_t i = 0; s->device == CN_DEVICE_VOTES && i < s->lacking_device.n; i++) {
-		if (!cn_replica_query_has_id(q->nodes.id, q->nodes.n, s->lacking_device.id[i])) {
+		if (!cn_ids_has(q->nodes.id, q->nodes.n, s->lacking_device.id[i])) {
 			return true;
 		}
 	}
@@ -25,7 +26,7 @@ static enum cn_stop_answer check_quorum(
 	uint32_t n_staying = 0;
 
 	for (uint32_t i = 0; i < s->members.n; i++) {
-		n_staying += !cn_replica_query_has_id(q->nodes.id, q->nodes.n, s->members.id[i]);
+		n_staying += !cn_ids_has(q->nodes.id, q->nodes.n, s->members.id[i]);
 	}
 	if (s->quorum == CN_STATUS_QUORUM_NO) {
 		(void)fputs("This node has no quorum, and cannot see the whole cluster.\n", out);
@@ -60,8 +61,7 @@ static enum cn_stop_answer check_group(const struct cn_status *s, const struct c
 		return CN_STOP_YES;
 	}
 	for (const struct cn_status_replica *r = g->begin; r < g->end; r++) {
-		n_unknown += r->reported_ns == 0 &&
-			     !cn_replica_query_has_id(q->nodes.id, q->nodes.n, r->node);
+		n_unknown += r->reported_ns == 0 && !cn_ids_has(q->nodes.id, q->nodes.n, r->node);
 	}
 	if (left + n_unknown >= majority) {
 		(void)fprintf(out, "Group \"%s\" depends on replicas whose state is not known.%s\n",

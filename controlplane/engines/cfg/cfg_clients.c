@@ -10,6 +10,7 @@
 #include "controlplane/engines/cfg/cfg_wire.h"
 #include "ipc-shm/proto/cfg.h"
 #include "rings/base/assert.h"
+#include "rings/base/ids.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -78,16 +79,6 @@ static uint32_t links_of(
 static enum cn_cs send_out(struct cn_cfg_clients *s, uint16_t fn, const void *body, uint32_t len)
 {
 	return s->host->send(s->host->env, fn, body, len, true) ? CN_CS_OK : CN_CS_TRY_AGAIN;
-}
-
-static bool is_member(const struct cn_cfg_clients *s, uint32_t node)
-{
-	for (uint32_t i = 0; i < s->n_members; i++) {
-		if (s->members[i] == node) {
-			return true;
-		}
-	}
-	return false;
 }
 
 /* State. */
@@ -187,7 +178,7 @@ static void ask_knet_node(
 
 static void ask_node(const struct cn_cfg_client *k, uint32_t node)
 {
-	bool member = is_member(k->owner, node);
+	bool member = cn_ids_has(k->owner->members, k->owner->n_members, node);
 	struct cn_rep_cfg_node rep = {.nodeid = node, .reachable = member};
 	struct cn_node_link links[CN_REP_CFG_LINKS];
 	struct cn_link_to_node knet[CN_REP_CFG_LINKS];
@@ -240,7 +231,7 @@ static enum cn_cs ask_kill(const struct cn_cfg_client *k, uint32_t node, const c
 	struct cn_cfg_wire_kill m = {.node = node};
 	uint8_t body[CN_CFG_WIRE_KILL_LEN];
 
-	if (!is_member(k->owner, node)) {
+	if (!cn_ids_has(k->owner->members, k->owner->n_members, node)) {
 		return CN_CS_NOT_EXIST;
 	}
 	(void)snprintf(m.reason, sizeof m.reason, "%s", reason);

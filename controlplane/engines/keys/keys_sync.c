@@ -7,6 +7,7 @@
  */
 #include "controlplane/engines/keys/keys_engine.h"
 #include "rings/base/assert.h"
+#include "rings/base/ids.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -25,16 +26,6 @@ static struct cn_keys_peer self(const struct cn_keys *k)
 {
 	return (struct cn_keys_peer){
 		.told = true, .version = k->table.version, .digest = k->table.digest};
-}
-
-static uint32_t place_of(const struct cn_keys *k, uint32_t node)
-{
-	for (uint32_t i = 0; i < k->n_members; i++) {
-		if (k->members[i] == node) {
-			return i;
-		}
-	}
-	return UINT32_MAX;
 }
 
 static bool decided(const struct cn_keys *k)
@@ -207,9 +198,9 @@ static void decide(struct cn_keys *k)
 static enum cn_verdict take_state(
 	struct cn_keys *k, const struct cn_svc_msg *svc, const struct cn_keys_wire *m)
 {
-	uint32_t i = place_of(k, svc->node);
+	uint32_t i = cn_ids_find(k->members, k->n_members, svc->node);
 
-	if (!k->running || i == UINT32_MAX || k->peers[i].told) {
+	if (!k->running || i == k->n_members || k->peers[i].told) {
 		return CN_DROP_BODY;
 	}
 	k->peers[i] = (struct cn_keys_peer){.told = true,

@@ -7,6 +7,7 @@
 #include "ipc-shm/proto/quorum.h"
 #include "controlplane/engines/engine.h"
 #include "rings/base/bits.h"
+#include "rings/base/ids.h"
 #include "rings/base/list.h"
 
 #include <errno.h>
@@ -49,16 +50,6 @@ struct client {
 	bool tracks;
 	bool nodelist; /**< with events NODELIST */
 };
-
-static bool holds(const uint32_t *ids, uint32_t n, uint32_t id)
-{
-	for (uint32_t i = 0; i < n; i++) {
-		if (ids[i] == id) {
-			return true;
-		}
-	}
-	return false;
-}
 
 /* Events. */
 
@@ -123,7 +114,7 @@ static void keep_stayed(struct quorum *e, const struct cn_view *v)
 	uint32_t kept = 0;
 
 	for (uint32_t i = 0; i < e->n_stayed; i++) {
-		if (holds(v->trans, v->n_trans, e->stayed[i])) {
+		if (cn_ids_has(v->trans, v->n_trans, e->stayed[i])) {
 			e->stayed[kept++] = e->stayed[i];
 		}
 	}
@@ -144,14 +135,15 @@ static void sync_init(void *env, const struct cn_view *v)
 	for (uint32_t i = 0; i < e->active.n; i++) {
 		uint32_t id = e->active.id[i];
 
-		if (!holds(e->stayed, e->n_stayed, id)) {
+		if (!cn_ids_has(e->stayed, e->n_stayed, id)) {
 			e->left[e->n_left++] = id;
 		}
 	}
 	for (uint32_t i = 0; i < n; i++) {
 		uint32_t id = e->next.id[i];
 
-		if (!holds(e->active.id, e->active.n, id) || holds(e->left, e->n_left, id)) {
+		if (!cn_ids_has(e->active.id, e->active.n, id) ||
+			cn_ids_has(e->left, e->n_left, id)) {
 			e->joined[e->n_joined++] = id;
 		}
 	}

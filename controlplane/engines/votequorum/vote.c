@@ -7,6 +7,7 @@
 
 #include "controlplane/engines/votequorum/vote_outlook.h"
 #include "rings/base/assert.h"
+#include "rings/base/ids.h"
 #include "rings/base/mutant.h"
 
 #include <string.h>
@@ -114,16 +115,6 @@ static bool is_member(const struct cn_vote *v, uint32_t id)
 	return n != NULL && n->state == CN_VOTE_MEMBER;
 }
 
-static bool in_view(const struct cn_vote_view *w, uint32_t id)
-{
-	for (uint32_t i = 0; i < w->n; i++) {
-		if (w->id[i] == id) {
-			return true;
-		}
-	}
-	return false;
-}
-
 static void expect_all(struct cn_vote *v, uint32_t expected)
 {
 	for (uint32_t i = 0; i < v->n; i++) {
@@ -175,7 +166,8 @@ static bool list_wins(const struct cn_vote *v)
 		if (is_member(v, v->conf.list[i])) {
 			return true;
 		}
-		if (in_view(&v->held, v->conf.list[i]) || in_view(&v->before, v->conf.list[i])) {
+		if (cn_ids_has(v->held.id, v->held.n, v->conf.list[i]) ||
+			cn_ids_has(v->before.id, v->before.n, v->conf.list[i])) {
 			return false;
 		}
 	}
@@ -435,7 +427,7 @@ bool cn_vote_view(struct cn_vote *v, const uint32_t *ids, uint32_t n)
 	for (uint32_t i = 0; i < v->before.n; i++) {
 		struct cn_vote_node *gone = find(v, v->before.id[i]);
 
-		if (gone != NULL && !in_view(&v->now, gone->id)) {
+		if (gone != NULL && !cn_ids_has(v->now.id, v->now.n, gone->id)) {
 			gone->state = CN_VOTE_DEAD;
 			left = true;
 		}
@@ -670,7 +662,7 @@ bool cn_vote_is_contested(const struct cn_vote *v)
 static uint32_t tie_breaker(const struct cn_vote *v)
 {
 	for (uint32_t i = 0; v->conf.tie == CN_VOTE_TIE_LIST && i < v->conf.n_list; i++) {
-		if (in_view(&v->held, v->conf.list[i])) {
+		if (cn_ids_has(v->held.id, v->held.n, v->conf.list[i])) {
 			return v->conf.list[i];
 		}
 	}

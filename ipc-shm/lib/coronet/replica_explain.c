@@ -2,6 +2,7 @@
 /* The sentences of coronet_replica_explain(): what keeps a replica from working, and what to do. */
 #include "ipc-shm/lib/coronet/replica_kind.h"
 #include "ipc-shm/replication/disk_log/store.h"
+#include "rings/base/ids.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -34,16 +35,6 @@ cs_error_t cn_replica_refuse(struct cn_group *g, cs_error_t err, const char *for
 	return err;
 }
 
-static bool contains(const struct cn_durable_ids *set, uint32_t id)
-{
-	for (uint32_t i = 0; i < set->n; i++) {
-		if (set->ids[i] == id) {
-			return true;
-		}
-	}
-	return false;
-}
-
 /** Adds " LABEL: 1, 2." for the ids of `set` that are not in `except`, unless there are none. */
 static void add_ids(struct text t, const char *label, const struct cn_durable_ids *set,
 	const struct cn_durable_ids *except)
@@ -51,7 +42,7 @@ static void add_ids(struct text t, const char *label, const struct cn_durable_id
 	uint32_t n = 0;
 
 	for (uint32_t i = 0; i < set->n; i++) {
-		if (except == NULL || !contains(except, set->ids[i])) {
+		if (except == NULL || !cn_ids_has(except->ids, except->n, set->ids[i])) {
 			add(t, "%s%s%s%" PRIu32, n == 0 ? " " : "", n == 0 ? label : "",
 				n == 0 ? ": " : ", ", set->ids[i]);
 			n++;
@@ -176,7 +167,7 @@ static void forgotten(struct text t, const struct cn_durable_status *s)
 		return;
 	}
 	for (uint32_t i = 0; i < s->voters.n; i++) {
-		all_here &= contains(&s->present, s->voters.ids[i]);
+		all_here &= cn_ids_has(s->present.ids, s->present.n, s->voters.ids[i]);
 	}
 	if (s->outdated && s->marked.n == 0) {
 		add(t, "No log here has all that was committed; is one from a backup?");

@@ -5,6 +5,8 @@
  */
 #include "apps/bench/load_options.h"
 
+#include "rings/base/integer.h"
+
 #include <coronet/group.h>
 #include <corosync/cpg.h>
 
@@ -525,15 +527,10 @@ static bool number_parse(
 static bool whole_parse(struct parse *p, const char *name, const char *arg, uint64_t min,
 	uint64_t max, uint64_t *ret)
 {
-	char *end;
-
-	errno = 0;
-	unsigned long long n = strtoull(arg, &end, 10);
-	if (arg[0] < '0' || arg[0] > '9' || *end != '\0' || errno != 0 || n < min || n > max) {
+	if (!cn_integer_parse(arg, min, max, ret)) {
 		return complain(p, "%s: '%s' is not a whole number from %llu to %llu", name, arg,
 			(unsigned long long)min, (unsigned long long)max);
 	}
-	*ret = n;
 	return true;
 }
 

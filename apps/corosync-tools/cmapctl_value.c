@@ -6,6 +6,7 @@
 
 #include "apps/corosync-tools/cli.h"
 #include "rings/base/bits.h"
+#include "rings/base/integer.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -35,12 +36,9 @@ static const struct type {
 	[CMAP_VALUETYPE_BINARY] = {"bin", BINARY, 0},
 };
 
-/** A number as cmap stores it. A signed one is in the unsigned member of its length. */
+/** A number as cmap stores it. */
 union number {
-	uint8_t u8;
-	uint16_t u16;
-	uint32_t u32;
-	uint64_t u64;
+	uint8_t integer[sizeof(uint64_t)];
 	float flt;
 	double dbl;
 };
@@ -49,34 +47,6 @@ union number {
 static uint64_t mask_of(const struct type *t)
 {
 	return UINT64_MAX >> (64 - 8 * t->len);
-}
-
-static union number narrow(uint64_t bits, size_t len)
-{
-	switch (len) {
-	case 1:
-		return (union number){.u8 = (uint8_t)bits};
-	case 2:
-		return (union number){.u16 = (uint16_t)bits};
-	case 4:
-		return (union number){.u32 = (uint32_t)bits};
-	default:
-		return (union number){.u64 = bits};
-	}
-}
-
-static uint64_t widen(union number n, size_t len)
-{
-	switch (len) {
-	case 1:
-		return n.u8;
-	case 2:
-		return n.u16;
-	case 4:
-		return n.u32;
-	default:
-		return n.u64;
-	}
 }
 
 static int parse_number(const struct type *t, const char *text, union number *ret)
@@ -94,12 +64,12 @@ static int parse_number(const struct type *t, const char *text, union number *re
 		int64_t value = strtoll(text, &end, 10);
 
 		fits = errno == 0 && value >= -max - 1 && value <= max;
-		*ret = narrow((uint64_t)value, t->len);
+		cn_integer_store(ret, t->len, (uint64_t)value);
 	} else {
 		uint64_t value = strtoull(text, &end, 10);
 
 		fits = errno == 0 && value <= mask_of(t) && strchr(text, '-') == NULL;
-		*ret = narrow(value, t->len);
+		cn_integer_store(ret, t->len, value);
 	}
 	if (end == text || *end != '\0') {
 		return cn_cli_fail("%s is not valid %s type value", text, t->name);
@@ -163,16 +133,14 @@ int cn_cmapctl_value_set(cmap_handle_t cmap, const char *key, const char *type, 
 static void print_number(const struct type *t, const void *data)
 {
 	union number n = {0};
-	uint64_t bits;
 
 	memcpy(&n, data, t->len);
-	bits = widen(n, t->len);
 	if (t->kind == REAL) {
 		printf("%f", t->len == sizeof(float) ? (double)n.flt : n.dbl);
-	} else if (t->kind == SIGNED && bits > mask_of(t) >> 1) {
-		printf("%" PRId64, (int64_t)(bits | ~mask_of(t)));
+	} else if (t->kind == SIGNED) {
+		printf("%" PRId64, cn_integer_load_signed(data, t->len));
 	} else {
-		printf("%" PRIu64, bits);
+		printf("%" PRIu64, cn_integer_load(data, t->len));
 	}
 }
 

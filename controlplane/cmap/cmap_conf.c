@@ -6,6 +6,7 @@
 
 #include "controlplane/cmap/cmap_store.h"
 #include "controlplane/config/schema/schema.h"
+#include "rings/base/integer.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -70,20 +71,7 @@ static const char *const fixed[] = {
 
 static int set_number(struct cn_map *m, const char *key, enum cn_map_type type, uint64_t v)
 {
-	uint8_t u8 = (uint8_t)v;
-	uint16_t u16 = (uint16_t)v;
-	uint32_t u32 = (uint32_t)v;
-
-	switch (cn_map_width(type)) {
-	case 1:
-		return cn_map_set_num(m, key, type, &u8);
-	case 2:
-		return cn_map_set_num(m, key, type, &u16);
-	case 4:
-		return cn_map_set_num(m, key, type, &u32);
-	default:
-		return cn_map_set_num(m, key, type, &v);
-	}
+	return cn_map_set_num(m, key, type, cn_integer_low_bytes(&v, cn_map_width(type)));
 }
 
 static int set_item(struct cn_map *m, const struct cn_conf_item *it)

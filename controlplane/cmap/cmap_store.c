@@ -7,6 +7,7 @@
 #include "controlplane/cmap/cmap_index.h"
 #include "controlplane/cmap/cmap_names.h"
 #include "controlplane/cmap/cmap_track.h"
+#include "rings/base/integer.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -165,13 +166,7 @@ static int op_adjust(struct cn_map *m, const char *key, int32_t by)
 	struct cn_cmap_store *s = of(m);
 	struct cn_cmap_entry *e = cn_cmap_index_find(&s->index, key, strlen(key));
 	struct cn_map_value v;
-	union {
-		uint8_t u8;
-		uint16_t u16;
-		uint32_t u32;
-		uint64_t u64;
-		uint8_t bytes[CN_CMAP_INDEX_SMALL];
-	} n = {.bytes = {0}};
+	uint64_t sum;
 
 	if (e == NULL) {
 		return -ENOENT;
@@ -180,22 +175,8 @@ static int op_adjust(struct cn_map *m, const char *key, int32_t by)
 		return -EINVAL;
 	}
 	v = cn_cmap_index_value(e);
-	memcpy(&n, v.data, cn_map_width(e->type));
-	switch (v.len) {
-	case 1:
-		n.u8 = (uint8_t)(n.u8 + (uint32_t)by);
-		break;
-	case 2:
-		n.u16 = (uint16_t)(n.u16 + (uint32_t)by);
-		break;
-	case 4:
-		n.u32 += (uint32_t)by;
-		break;
-	default:
-		n.u64 += (uint64_t)(int64_t)by;
-		break;
-	}
-	v.data = &n;
+	sum = cn_integer_load(v.data, v.len) + (uint64_t)by;
+	v.data = cn_integer_low_bytes(&sum, v.len);
 	return change(s, e, CN_MAP_MODIFY, &v);
 }
 

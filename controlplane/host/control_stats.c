@@ -7,6 +7,7 @@
 #include "controlplane/host/control_internal.h"
 #include "controlplane/status/link_stats.h"
 #include "dataplane/core/recorder.h"
+#include "rings/base/integer.h"
 #include "rings/base/printable.h"
 
 #include <errno.h>
@@ -127,11 +128,8 @@ static size_t srp_of(const char *name)
 
 static void set_figure(struct cn_map *m, const char *key, enum cn_map_type type, uint64_t v)
 {
-	uint32_t u32 = (uint32_t)v;
-
 	/* No memory: the key is missing until it is read again. */
-	(void)cn_map_set_num(
-		m, key, type, cn_map_width(type) == 4 ? (const void *)&u32 : (const void *)&v);
+	(void)cn_map_set_num(m, key, type, cn_integer_low_bytes(&v, cn_map_width(type)));
 }
 
 /** Sets ours as they are found, and sums up Corosync's. */

@@ -7,6 +7,7 @@
 #include "controlplane/storage/durable_file.h"
 #include "controlplane/storage/writer_thread.h"
 #include "rings/base/assert.h"
+#include "rings/base/integer.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -38,8 +39,7 @@ struct cn_number_store {
 /** The lock is not held. */
 static int write_file(struct cn_number_store *s, uint64_t v)
 {
-	uint32_t small = (uint32_t)v;
-	const void *data = s->size == sizeof small ? (const void *)&small : &v;
+	const void *data = cn_integer_low_bytes(&v, s->size);
 	int rc = cn_durable_file_replace(s->path, data, s->size);
 	int full_rc = cn_durable_file_is_full(rc) ? rc : 0;
 
@@ -83,7 +83,6 @@ static void write_pending(void *arg)
 static int load(struct cn_number_store *s, uint64_t *ret)
 {
 	int fd = open(s->path, O_RDONLY | O_CLOEXEC);
-	uint32_t small = 0;
 	uint64_t v = 0;
 	ssize_t n = 0;
 
@@ -92,8 +91,7 @@ static int load(struct cn_number_store *s, uint64_t *ret)
 	}
 	if (fd >= 0) {
 		int rc;
-		n = s->size == sizeof small ? read(fd, &small, sizeof small)
-					    : read(fd, &v, sizeof v);
+		n = read(fd, cn_integer_low_bytes(&v, s->size), s->size);
 		rc = n < 0 ? -errno : 0;
 		(void)close(fd); /* only read */
 		if (rc != 0) {
@@ -105,7 +103,7 @@ static int load(struct cn_number_store *s, uint64_t *ret)
 		*ret = 0;
 		return cn_durable_file_is_disk_fault(rc) ? 0 : rc;
 	}
-	*ret = v + small; /* one of them is 0 */
+	*ret = v;
 	return 0;
 }
 

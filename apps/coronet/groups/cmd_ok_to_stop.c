@@ -11,11 +11,11 @@
 #include "controlplane/status/replica_query.h"
 #include "rings/base/clock.h"
 #include "rings/base/ids.h"
+#include "rings/base/integer.h"
 
 #include <corosync/votequorum.h>
 #include <getopt.h>
 #include <poll.h>
-#include <stdlib.h>
 #include <string.h>
 
 /** How long a ring is watched. An idle replica takes two seconds to notice that its disk hangs. */
@@ -34,19 +34,6 @@ struct options {
 	char **names; /**< [n_names] of the nodes */
 };
 
-/** @return false: the text is no decimal number up to max */
-static bool parse_number(const char *text, uint32_t max, uint32_t *ret)
-{
-	char *end;
-	unsigned long long n = strtoull(text, &end, 10);
-
-	if (text[0] < '0' || text[0] > '9' || *end != '\0' || n > max) {
-		return false;
-	}
-	*ret = (uint32_t)n;
-	return true;
-}
-
 static bool parse_options(int argc, char **argv, struct options *ret)
 {
 	static const struct option options[] = {{"wait", optional_argument, NULL, 'w'}, {0}};
@@ -54,9 +41,9 @@ static bool parse_options(int argc, char **argv, struct options *ret)
 
 	// NOLINTNEXTLINE(concurrency-mt-unsafe): the program has one thread
 	while ((opt = getopt_long(argc, argv, ":", options, NULL)) == 'w') {
-		uint32_t seconds = 0;
+		uint64_t seconds = 0;
 
-		if (optarg != NULL && !parse_number(optarg, WAIT_SECONDS_MAX, &seconds)) {
+		if (optarg != NULL && !cn_integer_parse(optarg, 0, WAIT_SECONDS_MAX, &seconds)) {
 			return false;
 		}
 		ret->deadline = optarg != NULL ? cn_clock_now() + CN_SEC(seconds) : CN_NEVER;
@@ -81,8 +68,8 @@ static bool read_status(FILE *out)
 /** @return the node with that id, name or address; 0: there is none */
 static uint32_t find_node(const char *name)
 {
-	uint32_t id = 0;
-	bool is_id = parse_number(name, UINT32_MAX, &id);
+	uint64_t id = 0;
+	bool is_id = cn_integer_parse(name, 0, UINT32_MAX, &id);
 
 	for (const struct cn_status_node *n = status.node; n < status.node + status.n_nodes; n++) {
 		bool found =
@@ -95,7 +82,7 @@ static uint32_t find_node(const char *name)
 			return n->id;
 		}
 	}
-	return cn_ids_has(status.members.id, status.members.n, id) ? id : 0;
+	return cn_ids_has(status.members.id, status.members.n, (uint32_t)id) ? (uint32_t)id : 0;
 }
 
 /** @return false, after a message: a name is wrong */

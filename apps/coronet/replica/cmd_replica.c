@@ -2,12 +2,11 @@
 /* `coronet replica`: its verbs and their arguments. */
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/replica/replica.h"
+#include "rings/base/integer.h"
 
 #include <ctype.h>
-#include <errno.h>
 #include <getopt.h>
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
@@ -50,18 +49,11 @@ static const struct verb {
 
 static bool parse_number(const char *what, const char *text, uint64_t max, uint64_t *ret)
 {
-	char *end;
-	uint64_t value;
-
-	errno = 0;
-	value = strtoull(text, &end, 10);
-	if (!isdigit((unsigned char)text[0]) || *end != '\0' || errno != 0 || value == 0 ||
-		value > max) {
+	if (!cn_integer_parse(text, 1, max, ret)) {
 		(void)cn_replica_cmd_fail(
 			"%s must be a number from 1 to %" PRIu64 ", not \"%s\"", what, max, text);
 		return false;
 	}
-	*ret = value;
 	return true;
 }
 

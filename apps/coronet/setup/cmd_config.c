@@ -11,6 +11,7 @@
 #include "controlplane/config/parse/conf_tree.h"
 #include "controlplane/config/resolve/conf_env.h"
 #include "controlplane/config/schema/schema.h"
+#include "rings/base/integer.h"
 
 #include <corosync/cmap.h>
 #include <inttypes.h>
@@ -32,53 +33,22 @@ static int complain(const char *what, cs_error_t err)
 }
 
 /** A number, by its type. */
-static void number(char *buf, size_t cap, cmap_value_types_t type, const void *raw)
+static void number(char *buf, size_t cap, cmap_value_types_t type, const void *raw, size_t len)
 {
 	union {
-		int8_t i8;
-		uint8_t u8;
-		int16_t i16;
-		uint16_t u16;
-		int32_t i32;
-		uint32_t u32;
-		int64_t i64;
-		uint64_t u64;
 		float f;
 		double d;
-	} v;
+	} real;
 
-	memcpy(&v, raw, sizeof v);
-	switch ((int)type) {
-	case CMAP_VALUETYPE_INT8:
-		(void)snprintf(buf, cap, "%d", v.i8);
-		break;
-	case CMAP_VALUETYPE_UINT8:
-		(void)snprintf(buf, cap, "%u", v.u8);
-		break;
-	case CMAP_VALUETYPE_INT16:
-		(void)snprintf(buf, cap, "%d", v.i16);
-		break;
-	case CMAP_VALUETYPE_UINT16:
-		(void)snprintf(buf, cap, "%u", v.u16);
-		break;
-	case CMAP_VALUETYPE_INT32:
-		(void)snprintf(buf, cap, "%" PRId32, v.i32);
-		break;
-	case CMAP_VALUETYPE_UINT32:
-		(void)snprintf(buf, cap, "%" PRIu32, v.u32);
-		break;
-	case CMAP_VALUETYPE_INT64:
-		(void)snprintf(buf, cap, "%" PRId64, v.i64);
-		break;
-	case CMAP_VALUETYPE_UINT64:
-		(void)snprintf(buf, cap, "%" PRIu64, v.u64);
-		break;
-	case CMAP_VALUETYPE_FLOAT:
-		(void)snprintf(buf, cap, "%g", (double)v.f);
-		break;
-	default:
-		(void)snprintf(buf, cap, "%g", v.d);
-		break;
+	if (type == CMAP_VALUETYPE_FLOAT || type == CMAP_VALUETYPE_DOUBLE) {
+		memcpy(&real, raw, sizeof real);
+		(void)snprintf(
+			buf, cap, "%g", type == CMAP_VALUETYPE_FLOAT ? (double)real.f : real.d);
+	} else if (type == CMAP_VALUETYPE_INT8 || type == CMAP_VALUETYPE_INT16 ||
+		   type == CMAP_VALUETYPE_INT32 || type == CMAP_VALUETYPE_INT64) {
+		(void)snprintf(buf, cap, "%" PRId64, cn_integer_load_signed(raw, len));
+	} else {
+		(void)snprintf(buf, cap, "%" PRIu64, cn_integer_load(raw, len));
 	}
 }
 
@@ -102,7 +72,7 @@ static cs_error_t value_of(cmap_handle_t h, const char *key, char *buf, size_t c
 	} else if (type == CMAP_VALUETYPE_BINARY) {
 		(void)snprintf(buf, cap, "(%zu bytes)", len);
 	} else {
-		number(buf, cap, type, raw);
+		number(buf, cap, type, raw, len);
 	}
 	return CS_OK;
 }

@@ -17,6 +17,7 @@
 #include "controlplane/config/apply/conf_timers.h"
 #include "rings/base/bits.h"
 #include "rings/base/frame.h"
+#include "rings/base/integer.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -149,11 +150,9 @@ static int add_id(uint32_t **ids, size_t *n, uint32_t id)
 /* A user or group by number or name. The largest number means "nobody" to the kernel. */
 static int lookup(const struct cn_conf_job *j, const char *text, bool is_user, uint32_t *ret)
 {
-	char *end;
+	uint64_t v;
 
-	errno = 0;
-	unsigned long long v = strtoull(text, &end, 10);
-	if (text[0] >= '0' && text[0] <= '9' && *end == '\0' && errno == 0 && v < UINT32_MAX) {
+	if (cn_integer_parse(text, 0, UINT32_MAX - 1, &v)) {
 		*ret = (uint32_t)v;
 		return 0;
 	}

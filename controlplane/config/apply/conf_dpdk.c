@@ -5,9 +5,9 @@
 #include "controlplane/config/apply/conf_dpdk.h"
 
 #include "dataplane/transport/dpdk/device_name.h"
+#include "rings/base/integer.h"
 
 #include <arpa/inet.h>
-#include <stdlib.h>
 #include <string.h>
 
 /** Network of a port whose address has no prefix length [bits]. */
@@ -41,7 +41,7 @@ static bool parse_network(const char *text, struct cn_conf_port *p)
 	char copy[INET6_ADDRSTRLEN + 4];
 	const char *slash = strchr(text, '/');
 	size_t len = slash != NULL ? (size_t)(slash - text) : strlen(text);
-	unsigned long bits = 0;
+	uint64_t bits = 0;
 	unsigned max;
 
 	if (len >= sizeof copy) {
@@ -53,12 +53,8 @@ static bool parse_network(const char *text, struct cn_conf_port *p)
 		return false;
 	}
 	max = p->addr.sa.sa_family == AF_INET ? 32 : 128;
-	if (slash != NULL) {
-		char *end;
-		bits = strtoul(slash + 1, &end, 10);
-		if (slash[1] < '0' || slash[1] > '9' || *end != '\0' || bits == 0 || bits > max) {
-			return false;
-		}
+	if (slash != NULL && !cn_integer_parse(slash + 1, 1, max, &bits)) {
+		return false;
 	}
 	p->prefix_len = (uint8_t)bits;
 	return true;

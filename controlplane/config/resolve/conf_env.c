@@ -6,6 +6,8 @@
  */
 #include "controlplane/config/resolve/conf_env.h"
 
+#include "rings/base/integer.h"
+
 #include <arpa/inet.h>
 #include <errno.h>
 #include <grp.h>
@@ -243,14 +245,9 @@ static int list_addrs(struct cn_conf_env *e, struct host *h)
 
 int cn_conf_env_nodeid(const char *text, uint32_t *ret)
 {
-	char *end;
+	uint64_t v;
 
-	if (text[0] < '0' || text[0] > '9') {
-		return -EINVAL;
-	}
-	errno = 0;
-	unsigned long long v = strtoull(text, &end, 10);
-	if (errno != 0 || *end != '\0' || v == 0 || v > UINT32_MAX) {
+	if (!cn_integer_parse(text, 1, UINT32_MAX, &v)) {
 		return -EINVAL;
 	}
 	*ret = (uint32_t)v;

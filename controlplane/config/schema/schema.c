@@ -6,10 +6,12 @@
  */
 #include "controlplane/config/schema/schema.h"
 
+#include "controlplane/config/conf.h"
 #include "controlplane/config/parse/conf_normalise.h"
 #include "controlplane/config/parse/conf_parse.h"
 #include "controlplane/config/parse/conf_text.h"
 #include "rings/base/assert.h"
+#include "rings/base/integer.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -265,6 +267,17 @@ const char *cn_schema_allowed(const struct cn_schema_row *row, char *ret, size_t
 	return ret;
 }
 
+/* Bytes of the fields that hold a number. */
+static const uint8_t widths[CN_SCHEMA_TYPE_N] = {
+	[CN_SCHEMA_U8] = 1,
+	[CN_SCHEMA_U16] = 2,
+	[CN_SCHEMA_U32] = 4,
+	[CN_SCHEMA_I32] = 4,
+	[CN_SCHEMA_U64] = 8,
+	[CN_SCHEMA_WORD] = 4,
+	[CN_SCHEMA_BOOL] = sizeof(bool),
+};
+
 int cn_schema_store(const struct cn_schema_row *row, const struct cn_schema_value *v, void *base)
 {
 	void *field = (char *)base + row->offset;
@@ -272,83 +285,11 @@ int cn_schema_store(const struct cn_schema_row *row, const struct cn_schema_valu
 	if (row->offset == 0) {
 		return 0;
 	}
-	switch ((enum cn_schema_type)row->type) {
-	case CN_SCHEMA_U8: {
-		uint8_t x = (uint8_t)v->u;
-		memcpy(field, &x, sizeof x);
-		break;
+	if (row->type == CN_SCHEMA_STR) {
+		return cn_conf_string(field, v->text);
 	}
-	case CN_SCHEMA_U16: {
-		uint16_t x = (uint16_t)v->u;
-		memcpy(field, &x, sizeof x);
-		break;
-	}
-	case CN_SCHEMA_U32:
-	case CN_SCHEMA_I32:
-	case CN_SCHEMA_WORD: {
-		uint32_t x = (uint32_t)v->u;
-		memcpy(field, &x, sizeof x);
-		break;
-	}
-	case CN_SCHEMA_U64:
-		memcpy(field, &v->u, sizeof v->u);
-		break;
-	case CN_SCHEMA_BOOL: {
-		bool x = (v->u & 1u) != 0;
-		memcpy(field, &x, sizeof x);
-		break;
-	}
-	case CN_SCHEMA_STR: {
-		/* A copy first: the old text may be the new one. */
-		size_t len = strlen(v->text) + 1;
-		char *copy = malloc(len);
-		char *old;
-		if (copy == NULL) {
-			return -ENOMEM;
-		}
-		memcpy(copy, v->text, len);
-		memcpy(&old, field, sizeof old);
-		memcpy(field, &copy, sizeof copy);
-		free(old);
-		break;
-	}
-	case CN_SCHEMA_TYPE_N:
-		cn_assert(false);
-	}
-	return 0;
-}
-
-/* The field as a number; strings give 0. */
-static uint64_t load_number(const struct cn_schema_row *row, const void *field)
-{
-	uint8_t u8;
-	uint16_t u16;
-	uint32_t u32;
-	uint64_t u64;
-	bool b;
-
-	switch ((enum cn_schema_type)row->type) {
-	case CN_SCHEMA_U8:
-		memcpy(&u8, field, sizeof u8);
-		return u8;
-	case CN_SCHEMA_U16:
-		memcpy(&u16, field, sizeof u16);
-		return u16;
-	case CN_SCHEMA_U32:
-	case CN_SCHEMA_I32:
-	case CN_SCHEMA_WORD:
-		memcpy(&u32, field, sizeof u32);
-		return u32;
-	case CN_SCHEMA_U64:
-		memcpy(&u64, field, sizeof u64);
-		return u64;
-	case CN_SCHEMA_BOOL:
-		memcpy(&b, field, sizeof b);
-		return b;
-	case CN_SCHEMA_STR:
-	case CN_SCHEMA_TYPE_N:
-		break;
-	}
+	cn_assert(row->type < CN_SCHEMA_TYPE_N);
+	cn_integer_store(field, widths[row->type], row->type == CN_SCHEMA_BOOL ? v->u & 1u : v->u);
 	return 0;
 }
 
@@ -365,7 +306,7 @@ bool cn_schema_load(const struct cn_schema_row *row, const void *base, char *ret
 		}
 		return text != NULL;
 	}
-	uint64_t v = load_number(row, field);
+	uint64_t v = cn_integer_load(field, widths[row->type]);
 	if (row->words != NULL) {
 		return cn_schema_word(row->words, (unsigned)v, ret, cap);
 	}

@@ -11,8 +11,10 @@
 #include "controlplane/config/conf_reload.h"
 #include "controlplane/log/log.h"
 #include "ipc-shm/proto/codes.h"
+#include "rings/base/integer.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -310,35 +312,17 @@ void cn_reload_run(struct cn_reload *c, cn_manage_reloaded fn, void *arg, uint64
 /** A value as text of the file. @return false: a file cannot have it */
 static bool text_of(const struct cn_map_value *v, char *ret, size_t cap)
 {
-	uint64_t u = 0;
-	int64_t i = 0;
-
-	switch (v->type) {
-	case CN_MAP_U8:
-	case CN_MAP_U16:
-	case CN_MAP_U32:
-	case CN_MAP_U64:
-		memcpy(&u, v->data, v->len); /* little endian */
-		(void)snprintf(ret, cap, "%llu", (unsigned long long)u);
-		return true;
-	case CN_MAP_I32:
-		memcpy(&i, v->data, v->len);
-		(void)snprintf(ret, cap, "%d", (int)(int32_t)i);
-		return true;
-	case CN_MAP_STR:
+	if (v->type == CN_MAP_U8 || v->type == CN_MAP_U16 || v->type == CN_MAP_U32 ||
+		v->type == CN_MAP_U64) {
+		(void)snprintf(ret, cap, "%" PRIu64, cn_integer_load(v->data, v->len));
+	} else if (v->type == CN_MAP_I32) {
+		(void)snprintf(ret, cap, "%" PRId64, cn_integer_load_signed(v->data, v->len));
+	} else if (v->type == CN_MAP_STR && v->len <= cap) {
 		(void)snprintf(ret, cap, "%.*s", (int)v->len, (const char *)v->data);
-		return v->len <= cap;
-	case CN_MAP_NONE:
-	case CN_MAP_I8:
-	case CN_MAP_I16:
-	case CN_MAP_I64:
-	case CN_MAP_FLOAT:
-	case CN_MAP_DOUBLE:
-	case CN_MAP_BIN:
-	case CN_MAP_TYPE_N:
-	default:
+	} else {
 		return false;
 	}
+	return true;
 }
 
 /** @return whether a key that was set now is worth a line; else it is counted */

@@ -35,6 +35,12 @@ struct cn_conn_req {
 	uint32_t len; /**< bytes of all pieces together */
 };
 
+/** @return a piece of a request. It is only read, although an iovec has no const. @role any */
+static inline struct iovec cn_conn_piece(const void *data, size_t len)
+{
+	return (struct iovec){.iov_base = (void *)(uintptr_t)data, .iov_len = len};
+}
+
 /**
  * Attaches to the daemon of the runtime directory that the environment names.
  *

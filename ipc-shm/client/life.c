@@ -6,31 +6,45 @@
 
 #include "ipc-shm/client/dispatch.h"
 
-cs_error_t cn_life_begin(struct cn_handle_table *t, struct cn_life *life)
+#include <stdlib.h>
+
+cs_error_t cn_life_begin(
+	struct cn_handle_table *t, struct cn_life *life, cs_error_t err, uint64_t *ret)
 {
-	return cn_handle_add(t, life, &life->handle) == 0 ? CS_OK : CS_ERR_NO_MEMORY;
+	life->table = t;
+	if (err != CS_OK || cn_handle_add(t, life, &life->handle) != 0) {
+		t->destroy(life);
+		return err != CS_OK ? err : CS_ERR_NO_MEMORY;
+	}
+	*ret = life->handle;
+	return CS_OK;
+}
+
+cs_error_t cn_life_call(const struct cn_life *life, uint16_t type, const void *body, uint32_t len,
+	void *ret, uint32_t ret_len)
+{
+	struct iovec iov = cn_conn_piece(body, len);
+	struct cn_conn_req req = {.type = type, .iov = &iov, .n_iov = 1, .len = len};
+	struct cn_reply_buf buf = {.data = ret, .cap = ret_len};
+	cs_error_t err = cn_conn_call(life->conn, &req, ret != NULL ? &buf : NULL);
+
+	return err == CS_OK && buf.len != ret_len ? CS_ERR_LIBRARY : err;
 }
 
 cs_error_t cn_life_end(struct cn_handle_table *t, uint64_t handle)
 {
-	struct cn_life *life = cn_handle_get(t, handle);
-	cs_error_t err = CS_OK;
+	struct cn_life *life CN_LIFE_HELD = cn_handle_get(t, handle);
 
-	if (life == NULL) {
-		return CS_ERR_BAD_HANDLE;
+	if (life == NULL || cn_handle_remove(t, handle) != 0) {
+		return CS_ERR_BAD_HANDLE; /* another thread may have been faster */
 	}
-	if (cn_handle_remove(t, handle) == 0) {
-		cn_conn_shut(life->conn);
-	} else {
-		err = CS_ERR_BAD_HANDLE; /* another thread was quicker */
-	}
-	cn_handle_put(t, handle);
-	return err;
+	cn_conn_shut(life->conn);
+	return CS_OK;
 }
 
 cs_error_t cn_life_fd(struct cn_handle_table *t, uint64_t handle, int *fd)
 {
-	const struct cn_life *life = cn_handle_get(t, handle);
+	const struct cn_life *life CN_LIFE_HELD = cn_handle_get(t, handle);
 
 	if (life == NULL) {
 		return CS_ERR_BAD_HANDLE;
@@ -38,56 +52,52 @@ cs_error_t cn_life_fd(struct cn_handle_table *t, uint64_t handle, int *fd)
 	if (fd != NULL) {
 		*fd = cn_dispatch_fd(life->conn);
 	}
-	cn_handle_put(t, handle);
 	return fd == NULL ? CS_ERR_INVALID_PARAM : CS_OK;
 }
 
-cs_error_t cn_life_context_get(struct cn_handle_table *t, uint64_t handle, void **ret)
+cs_error_t cn_life_context_get(struct cn_handle_table *t, uint64_t handle, void *ret)
 {
-	const struct cn_life *life = cn_handle_get(t, handle);
+	const struct cn_life *life CN_LIFE_HELD = cn_handle_get(t, handle);
 
 	if (life == NULL) {
 		return CS_ERR_BAD_HANDLE;
 	}
 	if (ret != NULL) {
 		/* Pairs with the release below: what it points to is there. */
-		*ret = (void *)(uintptr_t)__atomic_load_n(&life->context, __ATOMIC_ACQUIRE);
+		const void *context = __atomic_load_n(&life->context, __ATOMIC_ACQUIRE);
+
+		memcpy(ret, &context, sizeof context);
 	}
-	cn_handle_put(t, handle);
 	return ret == NULL ? CS_ERR_INVALID_PARAM : CS_OK;
 }
 
 cs_error_t cn_life_context_set(struct cn_handle_table *t, uint64_t handle, const void *context)
 {
-	struct cn_life *life = cn_handle_get(t, handle);
+	struct cn_life *life CN_LIFE_HELD = cn_handle_get(t, handle);
 
 	if (life == NULL) {
 		return CS_ERR_BAD_HANDLE;
 	}
 	__atomic_store_n(&life->context, context, __ATOMIC_RELEASE); /* see above */
-	cn_handle_put(t, handle);
 	return CS_OK;
-}
-
-/** A handle that is in use. */
-struct use {
-	struct cn_handle_table *table;
-	uint64_t handle;
-};
-
-static void end_use(struct use *u)
-{
-	cn_handle_put(u->table, u->handle);
 }
 
 cs_error_t cn_life_dispatch(
 	struct cn_handle_table *t, uint64_t handle, cs_dispatch_flags_t flags, cn_dispatch_fn fn)
 {
-	struct cn_life *life = cn_handle_get(t, handle);
+	struct cn_life *life CN_LIFE_HELD = cn_handle_get(t, handle);
 
 	if (life == NULL) {
 		return CS_ERR_BAD_HANDLE;
 	}
-	struct use use CN_CLEANUP(end_use) = {.table = t, .handle = handle};
+	/* The handle is put even if a callback throws, or its thread is cancelled. */
 	return cn_dispatch(life->conn, flags, fn, life);
+}
+
+void cn_life_free(void *obj)
+{
+	struct cn_life *life = obj;
+
+	cn_conn_free(life->conn);
+	free(life);
 }

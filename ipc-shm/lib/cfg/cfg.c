@@ -11,9 +11,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-/** Makes a function of the library visible; the version script has the last word. */
-#define CN_PUBLIC __attribute__((visibility("default")))
-
 /** What is behind a handle. */
 struct cfg {
 	struct cn_life life;
@@ -38,65 +35,16 @@ static void destroy(void *obj)
 	free(h);
 }
 
-static struct cfg *get(corosync_cfg_handle_t handle)
-{
-	return cn_handle_get(&handles, handle);
-}
-
-static void put(const struct cfg *h)
-{
-	cn_handle_put(&handles, h->life.handle);
-}
-
 /* Requests. */
 
-/** A body in up to two pieces, and room for the answer's, which must be as long as ret says. */
-struct question {
-	uint16_t type;
-	const void *body; /**< [len] */
-	uint32_t len;
-	const void *more; /**< [more_len] */
-	uint32_t more_len;
-	void *ret; /**< [ret_len] or NULL */
-	uint32_t ret_len;
-};
-
-static cs_error_t ask_conn(struct cfg *h, const struct question *q)
+/** As cn_life_call(), for any number as the handle. */
+static cs_error_t ask(corosync_cfg_handle_t handle, uint16_t type, const void *body, uint32_t len,
+	void *ret, uint32_t ret_len)
 {
-	struct cn_reply_buf buf = {.data = q->ret, .cap = q->ret_len};
-	/* What is only read is given as something that could be written. */
-	union {
-		const void *in;
-		void *out;
-	} body = {.in = q->body}, more = {.in = q->more};
-	struct iovec iov[] = {{.iov_base = body.out, .iov_len = q->len},
-		{.iov_base = more.out, .iov_len = q->more_len}};
-	struct cn_conn_req r = {.type = q->type,
-		.iov = iov,
-		.n_iov = CN_ARRAY_LEN(iov),
-		.len = q->len + q->more_len};
-	cs_error_t err = cn_conn_call(h->life.conn, &r, q->ret == NULL ? NULL : &buf);
+	struct cfg *h CN_LIFE_HELD = cn_handle_get(&handles, handle);
 
-	return err == CS_OK && q->ret != NULL && buf.len != q->ret_len ? CS_ERR_LIBRARY : err;
-}
-
-static cs_error_t ask(corosync_cfg_handle_t handle, const struct question *q)
-{
-	struct cfg *h = get(handle);
-	cs_error_t err;
-
-	if (h == NULL) {
-		return CS_ERR_BAD_HANDLE;
-	}
-	err = ask_conn(h, q);
-	put(h);
-	return err;
-}
-
-/** A request without a body and an answer without one. */
-static cs_error_t ask_plain(corosync_cfg_handle_t handle, uint16_t type)
-{
-	return ask(handle, &(struct question){.type = type});
+	return h != NULL ? cn_life_call(&h->life, type, body, len, ret, ret_len)
+			 : CS_ERR_BAD_HANDLE;
 }
 
 /* Life. */
@@ -119,15 +67,7 @@ CN_PUBLIC cs_error_t corosync_cfg_initialize(
 	}
 	h->round = cn_fork_map(sizeof *h->round);
 	err = h->round == NULL ? CS_ERR_NO_MEMORY : cn_conn_open(CN_SERVICE_CFG, &h->life.conn);
-	if (err == CS_OK) {
-		err = cn_life_begin(&handles, &h->life);
-	}
-	if (err != CS_OK) {
-		destroy(h);
-		return err;
-	}
-	*cfg_handle = h->life.handle;
-	return CS_OK;
+	return cn_life_begin(&handles, &h->life, err, cfg_handle);
 }
 
 CN_PUBLIC cs_error_t corosync_cfg_finalize(corosync_cfg_handle_t cfg_handle)
@@ -193,8 +133,7 @@ CN_PUBLIC cs_error_t corosync_cfg_ring_status_get(corosync_cfg_handle_t cfg_hand
 	char ***interface_names, char ***status, unsigned int *interface_count)
 {
 	struct cn_rep_cfg_rings rep;
-	cs_error_t err = ask(cfg_handle,
-		&(struct question){.type = CN_REQ_CFG_RINGS, .ret = &rep, .ret_len = sizeof rep});
+	cs_error_t err = ask(cfg_handle, CN_REQ_CFG_RINGS, NULL, 0, &rep, sizeof rep);
 	char **names;
 	char **states;
 
@@ -231,11 +170,7 @@ CN_PUBLIC cs_error_t corosync_cfg_node_status_get(corosync_cfg_handle_t cfg_hand
 	if (node_status == NULL || version != CFG_NODE_STATUS_V1) {
 		return CS_ERR_INVALID_PARAM;
 	}
-	err = ask(cfg_handle, &(struct question){.type = CN_REQ_CFG_NODE,
-				      .body = &req,
-				      .len = sizeof req,
-				      .ret = &rep,
-				      .ret_len = sizeof rep});
+	err = ask(cfg_handle, CN_REQ_CFG_NODE, &req, sizeof req, &rep, sizeof rep);
 	if (err != CS_OK) {
 		return err;
 	}
@@ -283,11 +218,7 @@ CN_PUBLIC cs_error_t corosync_cfg_get_node_addrs(corosync_cfg_handle_t cfg_handl
 {
 	struct cn_req_cfg_node req = {.nodeid = nodeid};
 	struct cn_rep_cfg_addresses rep;
-	cs_error_t err = ask(cfg_handle, &(struct question){.type = CN_REQ_CFG_ADDRESSES,
-						 .body = &req,
-						 .len = sizeof req,
-						 .ret = &rep,
-						 .ret_len = sizeof rep});
+	cs_error_t err = ask(cfg_handle, CN_REQ_CFG_ADDRESSES, &req, sizeof req, &rep, sizeof rep);
 
 	if (err != CS_OK) {
 		return err;
@@ -306,8 +237,7 @@ CN_PUBLIC cs_error_t corosync_cfg_local_get(
 	corosync_cfg_handle_t handle, unsigned int *local_nodeid)
 {
 	struct cn_rep_cfg_local rep;
-	cs_error_t err = ask(handle,
-		&(struct question){.type = CN_REQ_CFG_LOCAL, .ret = &rep, .ret_len = sizeof rep});
+	cs_error_t err = ask(handle, CN_REQ_CFG_LOCAL, NULL, 0, &rep, sizeof rep);
 
 	if (err == CS_OK && local_nodeid == NULL) {
 		return CS_ERR_INVALID_PARAM;
@@ -325,26 +255,24 @@ CN_PUBLIC cs_error_t corosync_cfg_kill_node(
 {
 	size_t len = reason == NULL ? 0 : strnlen(reason, CN_REQ_CFG_REASON_MAX + 1);
 	struct cn_req_cfg_kill req = {.nodeid = nodeid, .len = (uint32_t)len};
+	uint8_t body[sizeof req + CN_REQ_CFG_REASON_MAX];
 
 	if (len > CN_REQ_CFG_REASON_MAX) {
 		return CS_ERR_NAME_TOO_LONG;
 	}
-	return ask(cfg_handle, &(struct question){.type = CN_REQ_CFG_KILL,
-				       .body = &req,
-				       .len = sizeof req,
-				       .more = reason,
-				       .more_len = (uint32_t)len});
+	memcpy(mempcpy(body, &req, sizeof req), reason != NULL ? reason : "", len);
+	return ask(cfg_handle, CN_REQ_CFG_KILL, body, (uint32_t)(sizeof req + len), NULL, 0);
 }
 
 CN_PUBLIC cs_error_t corosync_cfg_trackstart(corosync_cfg_handle_t cfg_handle, uint8_t track_flags)
 {
 	(void)track_flags;
-	return ask_plain(cfg_handle, CN_REQ_CFG_TRACK);
+	return ask(cfg_handle, CN_REQ_CFG_TRACK, NULL, 0, NULL, 0);
 }
 
 CN_PUBLIC cs_error_t corosync_cfg_trackstop(corosync_cfg_handle_t cfg_handle)
 {
-	return ask_plain(cfg_handle, CN_REQ_CFG_UNTRACK);
+	return ask(cfg_handle, CN_REQ_CFG_UNTRACK, NULL, 0, NULL, 0);
 }
 
 CN_PUBLIC cs_error_t corosync_cfg_try_shutdown(
@@ -352,33 +280,28 @@ CN_PUBLIC cs_error_t corosync_cfg_try_shutdown(
 {
 	struct cn_req_cfg_shutdown req = {.flags = (uint32_t)flags};
 
-	return ask(cfg_handle,
-		&(struct question){.type = CN_REQ_CFG_SHUTDOWN, .body = &req, .len = sizeof req});
+	return ask(cfg_handle, CN_REQ_CFG_SHUTDOWN, &req, sizeof req, NULL, 0);
 }
 
 CN_PUBLIC cs_error_t corosync_cfg_replyto_shutdown(
 	corosync_cfg_handle_t cfg_handle, corosync_cfg_shutdown_reply_flags_t flags)
 {
 	struct cn_req_cfg_reply req = {.yes = (uint32_t)flags};
-	struct cfg *h = get(cfg_handle);
-	cs_error_t err;
+	struct cfg *h CN_LIFE_HELD = cn_handle_get(&handles, cfg_handle);
 
 	if (h == NULL) {
 		return CS_ERR_BAD_HANDLE;
 	}
 	req.round = __atomic_load_n(h->round, __ATOMIC_RELAXED); /* see on_event() */
-	err = ask_conn(
-		h, &(struct question){.type = CN_REQ_CFG_REPLY, .body = &req, .len = sizeof req});
-	put(h);
-	return err;
+	return cn_life_call(&h->life, CN_REQ_CFG_REPLY, &req, sizeof req, NULL, 0);
 }
 
 CN_PUBLIC cs_error_t corosync_cfg_reload_config(corosync_cfg_handle_t handle)
 {
-	return ask_plain(handle, CN_REQ_CFG_RELOAD);
+	return ask(handle, CN_REQ_CFG_RELOAD, NULL, 0, NULL, 0);
 }
 
 CN_PUBLIC cs_error_t corosync_cfg_reopen_log_files(corosync_cfg_handle_t handle)
 {
-	return ask_plain(handle, CN_REQ_CFG_REOPEN_LOGS);
+	return ask(handle, CN_REQ_CFG_REOPEN_LOGS, NULL, 0, NULL, 0);
 }

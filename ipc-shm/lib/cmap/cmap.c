@@ -49,11 +49,6 @@ struct cn_cmap *cn_cmap_get(cmap_handle_t handle)
 	return cn_handle_get(&handles, handle);
 }
 
-void cn_cmap_put(const struct cn_cmap *h)
-{
-	cn_handle_put(&handles, h->life.handle);
-}
-
 /** An id is never 0, and never used twice: an event names its tracker in every process. */
 static uint64_t new_id(struct cn_cmap *h)
 {
@@ -76,14 +71,8 @@ cs_error_t cn_cmap_call(struct cn_cmap *h, const struct cn_cmap_req *req, struct
 		.type = req->value_type,
 		.key_len = (uint32_t)key_len,
 		.len = req->len};
-	/* What is only read is given as something that could be written. */
-	union {
-		const void *in;
-		void *out;
-	} key = {.in = req->key}, value = {.in = req->value};
-	struct iovec iov[] = {{.iov_base = &head, .iov_len = sizeof head},
-		{.iov_base = key.out, .iov_len = key_len},
-		{.iov_base = value.out, .iov_len = req->len}};
+	struct iovec iov[] = {cn_conn_piece(&head, sizeof head), cn_conn_piece(req->key, key_len),
+		cn_conn_piece(req->value, req->len)};
 	struct cn_conn_req r = {.type = req->type,
 		.iov = iov,
 		.n_iov = CN_ARRAY_LEN(iov),
@@ -139,15 +128,7 @@ CN_PUBLIC cs_error_t cmap_initialize_map(cmap_handle_t *handle, cmap_map_t map)
 	if (err == CS_OK && map != CMAP_MAP_DEFAULT) {
 		err = cn_cmap_call(h, &req, NULL);
 	}
-	if (err == CS_OK) {
-		err = cn_life_begin(&handles, &h->life);
-	}
-	if (err != CS_OK) {
-		destroy(h);
-		return err;
-	}
-	*handle = h->life.handle;
-	return CS_OK;
+	return cn_life_begin(&handles, &h->life, err, handle);
 }
 
 CN_PUBLIC cs_error_t cmap_finalize(cmap_handle_t handle)
@@ -162,13 +143,7 @@ CN_PUBLIC cs_error_t cmap_fd_get(cmap_handle_t handle, int *fd)
 
 CN_PUBLIC cs_error_t cmap_context_get(cmap_handle_t handle, const void **context)
 {
-	void *p;
-	cs_error_t err = cn_life_context_get(&handles, handle, context == NULL ? NULL : &p);
-
-	if (err == CS_OK && context != NULL) {
-		*context = p;
-	}
-	return err;
+	return cn_life_context_get(&handles, handle, context);
 }
 
 CN_PUBLIC cs_error_t cmap_context_set(cmap_handle_t handle, const void *context)
@@ -220,10 +195,11 @@ static cs_error_t add_tracker(struct cn_cmap *h, const char *key, int32_t mask,
 	req.id = t->id;
 	cn_list_add_tail(&h->trackers, &t->node);
 	cn_fork_unlock(CN_FORK_LISTS);
-	*ret = req.id;
 	err = cn_cmap_call(h, &req, NULL);
 	if (err != CS_OK) {
 		(void)drop_tracker(h, req.id); /* another thread may have been quicker */
+	} else {
+		*ret = req.id;
 	}
 	return err;
 }
@@ -232,40 +208,25 @@ CN_PUBLIC cs_error_t cmap_track_add(cmap_handle_t handle, const char *key_name, 
 	cmap_notify_fn_t notify_fn, void *user_data, cmap_track_handle_t *cmap_track_handle)
 {
 	struct tracker what = {.fn = notify_fn, .user_data = user_data};
-	struct cn_cmap *h = cn_cmap_get(handle);
+	struct cn_cmap *h CN_LIFE_HELD = cn_cmap_get(handle);
 	bool prefix = (track_type & CMAP_TRACK_PREFIX) != 0;
-	cmap_track_handle_t id = 0;
-	cs_error_t err;
 
 	if (h == NULL) {
 		return CS_ERR_BAD_HANDLE;
 	}
 	if (notify_fn == NULL || cmap_track_handle == NULL || (key_name == NULL && !prefix)) {
-		err = CS_ERR_INVALID_PARAM;
-	} else {
-		err = add_tracker(h, key_name, track_type, &what, &id);
+		return CS_ERR_INVALID_PARAM;
 	}
-	if (err == CS_OK) {
-		*cmap_track_handle = id;
-	}
-	cn_cmap_put(h);
-	return err;
+	return add_tracker(h, key_name, track_type, &what, cmap_track_handle);
 }
 
 CN_PUBLIC cs_error_t cmap_track_delete(cmap_handle_t handle, cmap_track_handle_t cmap_track_handle)
 {
 	struct cn_cmap_req req = {.type = CN_REQ_CMAP_UNTRACK, .id = cmap_track_handle};
-	struct cn_cmap *h = cn_cmap_get(handle);
-	cs_error_t err = CS_ERR_BAD_HANDLE;
+	struct cn_cmap *h CN_LIFE_HELD = cn_cmap_get(handle);
 
-	if (h == NULL) {
-		return CS_ERR_BAD_HANDLE;
-	}
-	if (drop_tracker(h, cmap_track_handle)) {
-		err = cn_cmap_call(h, &req, NULL);
-	}
-	cn_cmap_put(h);
-	return err;
+	return h != NULL && drop_tracker(h, cmap_track_handle) ? cn_cmap_call(h, &req, NULL)
+							       : CS_ERR_BAD_HANDLE;
 }
 
 /** The parts of an event behind its head. @return false: it contradicts itself */
@@ -388,7 +349,7 @@ static struct iterator *alloc_iterator(const char *prefix)
 CN_PUBLIC cs_error_t cmap_iter_init(
 	cmap_handle_t handle, const char *prefix, cmap_iter_handle_t *cmap_iter_handle)
 {
-	struct cn_cmap *h = cn_cmap_get(handle);
+	struct cn_cmap *h CN_LIFE_HELD = cn_cmap_get(handle);
 	struct iterator *it = NULL;
 	cs_error_t err = CS_OK;
 
@@ -413,7 +374,6 @@ CN_PUBLIC cs_error_t cmap_iter_init(
 		*cmap_iter_handle = it->id;
 		cn_fork_unlock(CN_FORK_LISTS);
 	}
-	cn_cmap_put(h);
 	return err;
 }
 
@@ -478,7 +438,7 @@ static cs_error_t advance(
 CN_PUBLIC cs_error_t cmap_iter_next(cmap_handle_t handle, cmap_iter_handle_t cmap_iter_handle,
 	char key_name[], size_t *value_len, cmap_value_types_t *type)
 {
-	struct cn_cmap *h = cn_cmap_get(handle);
+	struct cn_cmap *h CN_LIFE_HELD = cn_cmap_get(handle);
 	struct cn_rep_cmap_key e;
 	struct iterator *it;
 	cs_error_t err;
@@ -487,12 +447,10 @@ CN_PUBLIC cs_error_t cmap_iter_next(cmap_handle_t handle, cmap_iter_handle_t cma
 		return CS_ERR_BAD_HANDLE;
 	}
 	if (key_name == NULL) {
-		cn_cmap_put(h);
 		return CS_ERR_INVALID_PARAM;
 	}
 	it = get_iterator(h, cmap_iter_handle, false);
 	if (it == NULL) {
-		cn_cmap_put(h);
 		return CS_ERR_BAD_HANDLE;
 	}
 	err = advance(h, it->pos, key_name, &e);
@@ -505,13 +463,12 @@ CN_PUBLIC cs_error_t cmap_iter_next(cmap_handle_t handle, cmap_iter_handle_t cma
 		}
 	}
 	put_iterator(it);
-	cn_cmap_put(h);
 	return err;
 }
 
 CN_PUBLIC cs_error_t cmap_iter_finalize(cmap_handle_t handle, cmap_iter_handle_t cmap_iter_handle)
 {
-	struct cn_cmap *h = cn_cmap_get(handle);
+	struct cn_cmap *h CN_LIFE_HELD = cn_cmap_get(handle);
 	cs_error_t err = CS_ERR_BAD_HANDLE;
 	struct iterator *it;
 
@@ -527,6 +484,5 @@ CN_PUBLIC cs_error_t cmap_iter_finalize(cmap_handle_t handle, cmap_iter_handle_t
 		cn_lock_drop(&it->pos->lock, before);
 		put_iterator(it);
 	}
-	cn_cmap_put(h);
 	return err;
 }

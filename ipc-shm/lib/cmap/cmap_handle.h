@@ -12,9 +12,6 @@
 
 #include <corosync/cmap.h>
 
-/** Makes a function of the library visible; the version script has the last word. */
-#define CN_PUBLIC __attribute__((visibility("default")))
-
 /** What is behind a handle. */
 struct cn_cmap {
 	struct cn_life life;
@@ -38,10 +35,8 @@ struct cn_cmap_req {
 	uint64_t id;
 };
 
-/** @return what is behind a handle, until cn_cmap_put(); NULL: an invalid handle. @role any */
+/** @return what is behind a handle, to be CN_LIFE_HELD; NULL: an invalid handle. @role any */
 struct cn_cmap *cn_cmap_get(cmap_handle_t handle);
-/** @role any */
-void cn_cmap_put(const struct cn_cmap *h);
 
 /**
  * Makes a request and waits for its answer.

@@ -10,15 +10,12 @@
 /** A request about one key, without a value in its answer. */
 static cs_error_t change(cmap_handle_t handle, const struct cn_cmap_req *req)
 {
-	struct cn_cmap *h = cn_cmap_get(handle);
-	cs_error_t err;
+	struct cn_cmap *h CN_LIFE_HELD = cn_cmap_get(handle);
 
 	if (h == NULL) {
 		return CS_ERR_BAD_HANDLE;
 	}
-	err = req->key == NULL ? CS_ERR_INVALID_PARAM : cn_cmap_call(h, req, NULL);
-	cn_cmap_put(h);
-	return err;
+	return req->key == NULL ? CS_ERR_INVALID_PARAM : cn_cmap_call(h, req, NULL);
 }
 
 /* Writing. */
@@ -88,14 +85,13 @@ static cs_error_t ask(cmap_handle_t handle, const char *key_name, struct answer 
 {
 	struct cn_cmap_req req = {.type = CN_REQ_CMAP_GET, .key = key_name};
 	struct cn_reply_buf buf = {.data = ret, .cap = sizeof *ret};
-	struct cn_cmap *h = cn_cmap_get(handle);
+	struct cn_cmap *h CN_LIFE_HELD = cn_cmap_get(handle);
 	cs_error_t err;
 
 	if (h == NULL) {
 		return CS_ERR_BAD_HANDLE;
 	}
 	err = key_name == NULL ? CS_ERR_INVALID_PARAM : cn_cmap_call(h, &req, &buf);
-	cn_cmap_put(h);
 	if (err == CS_OK && (buf.len < sizeof ret->head || ret->head.len > sizeof ret->value ||
 				    buf.len != sizeof ret->head + ret->head.len)) {
 		return CS_ERR_LIBRARY;

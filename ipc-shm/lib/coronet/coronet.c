@@ -5,58 +5,31 @@
  */
 #include <coronet/coronet.h>
 
-#include "ipc-shm/client/conn.h"
-#include "ipc-shm/client/handle.h"
+#include "ipc-shm/client/life.h"
 #include "ipc-shm/proto/cmap.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-/** Makes a function of the library visible; the version script has the last word. */
-#define CN_PUBLIC __attribute__((visibility("default")))
-
-static void destroy(void *obj)
-{
-	cn_conn_free(obj);
-}
-
-static struct cn_handle_table handles = CN_HANDLE_TABLE(destroy);
+static struct cn_handle_table handles = CN_HANDLE_TABLE(cn_life_free);
 
 CN_PUBLIC cs_error_t coronet_initialize(coronet_handle_t *handle)
 {
-	struct cn_conn *conn = NULL;
-	uint64_t h;
-	cs_error_t err;
+	struct cn_life *life;
 
 	if (handle == NULL) {
 		return CS_ERR_INVALID_PARAM;
 	}
-	err = cn_conn_open(CN_SERVICE_CMAP, &conn);
-	if (err != CS_OK) {
-		return err;
-	}
-	if (cn_handle_add(&handles, conn, &h) != 0) {
-		cn_conn_free(conn);
+	life = calloc(1, sizeof *life);
+	if (life == NULL) {
 		return CS_ERR_NO_MEMORY;
 	}
-	*handle = h;
-	return CS_OK;
+	return cn_life_begin(&handles, life, cn_conn_open(CN_SERVICE_CMAP, &life->conn), handle);
 }
 
 CN_PUBLIC cs_error_t coronet_finalize(coronet_handle_t handle)
 {
-	struct cn_conn *conn = cn_handle_get(&handles, handle);
-
-	if (conn == NULL) {
-		return CS_ERR_BAD_HANDLE;
-	}
-	if (cn_handle_remove(&handles, handle) != 0) {
-		cn_handle_put(&handles, handle); /* another thread was quicker */
-		return CS_ERR_BAD_HANDLE;
-	}
-	cn_conn_shut(conn);
-	cn_handle_put(&handles, handle);
-	return CS_OK;
+	return cn_life_end(&handles, handle);
 }
 
 static bool fits(const struct coronet_value *v)
@@ -77,16 +50,9 @@ static cs_error_t ask(struct cn_conn *conn, const char *key, const struct corone
 		.len = (uint32_t)then->len};
 	struct cn_req_cmap_head head = {.key_len = (uint32_t)strlen(key),
 		.len = (uint32_t)(sizeof swap + before->len + then->len)};
-	/* What is only read is given as something that could be written. */
-	union {
-		const void *in;
-		void *out;
-	} name = {.in = key}, a = {.in = before->data}, b = {.in = then->data};
-	struct iovec iov[] = {{.iov_base = &head, .iov_len = sizeof head},
-		{.iov_base = name.out, .iov_len = head.key_len},
-		{.iov_base = &swap, .iov_len = sizeof swap},
-		{.iov_base = a.out, .iov_len = before->len},
-		{.iov_base = b.out, .iov_len = then->len}};
+	struct iovec iov[] = {cn_conn_piece(&head, sizeof head), cn_conn_piece(key, head.key_len),
+		cn_conn_piece(&swap, sizeof swap), cn_conn_piece(before->data, before->len),
+		cn_conn_piece(then->data, then->len)};
 	struct cn_conn_req r = {.type = CN_REQ_CMAP_SWAP,
 		.iov = iov,
 		.n_iov = CN_ARRAY_LEN(iov),
@@ -98,19 +64,16 @@ static cs_error_t ask(struct cn_conn *conn, const char *key, const struct corone
 CN_PUBLIC cs_error_t coronet_compare_and_set(coronet_handle_t handle, const char *key,
 	const struct coronet_value *expected, const struct coronet_value *desired)
 {
-	struct cn_conn *conn = cn_handle_get(&handles, handle);
-	cs_error_t err;
+	struct cn_life *life CN_LIFE_HELD = cn_handle_get(&handles, handle);
 
-	if (conn == NULL) {
+	if (life == NULL) {
 		return CS_ERR_BAD_HANDLE;
 	}
 	if (key == NULL || !fits(expected) || !fits(desired)) {
-		err = CS_ERR_INVALID_PARAM;
-	} else if (strnlen(key, CN_REQ_CMAP_KEY_MAX + 1) > CN_REQ_CMAP_KEY_MAX) {
-		err = CS_ERR_NAME_TOO_LONG;
-	} else {
-		err = ask(conn, key, expected, desired);
+		return CS_ERR_INVALID_PARAM;
 	}
-	cn_handle_put(&handles, handle);
-	return err;
+	if (strnlen(key, CN_REQ_CMAP_KEY_MAX + 1) > CN_REQ_CMAP_KEY_MAX) {
+		return CS_ERR_NAME_TOO_LONG;
+	}
+	return ask(life->conn, key, expected, desired);
 }

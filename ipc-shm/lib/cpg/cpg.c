@@ -30,16 +30,6 @@ _Static_assert(sizeof(struct cpg_name) == sizeof(struct cn_ipc_cpg_name), "same 
 _Static_assert(sizeof(struct cpg_address) == sizeof(struct cn_ipc_cpg_address), "same layout");
 _Static_assert(CPG_MEMBERS_MAX == CN_ASK_CPG_MEMBERS_MAX, "same limit");
 
-static struct cn_cpg *get(cpg_handle_t handle)
-{
-	return cn_handle_get(&cn_cpg_handles, handle);
-}
-
-static void put(const struct cn_cpg *h)
-{
-	cn_handle_put(&cn_cpg_handles, h->life.handle);
-}
-
 /* Connecting. */
 
 static void destroy(void *obj)
@@ -78,14 +68,8 @@ static cs_error_t open_handle(const cpg_model_v1_data_t *model, void *context, c
 	err = cn_conn_open(CN_SERVICE_CPG, &h->life.conn);
 	if (err == CS_OK) {
 		cn_dispatch_collect(h->life.conn, cn_cpg_collect);
-		err = cn_life_begin(&cn_cpg_handles, &h->life);
 	}
-	if (err != CS_OK) {
-		destroy(h);
-		return err;
-	}
-	*ret = h->life.handle;
-	return CS_OK;
+	return cn_life_begin(&cn_cpg_handles, &h->life, err, ret);
 }
 
 CN_PUBLIC cs_error_t cpg_initialize(cpg_handle_t *handle, cpg_callbacks_t *callbacks)
@@ -121,21 +105,17 @@ CN_PUBLIC cs_error_t cpg_model_initialize(
 
 CN_PUBLIC cs_error_t cpg_finalize(cpg_handle_t handle)
 {
-	struct cn_conn_req req = {.type = CN_REQ_CPG_FINALIZE};
-	struct cn_cpg *h = get(handle);
+	struct cn_cpg *h CN_LIFE_HELD = cn_handle_get(&cn_cpg_handles, handle);
 	cs_error_t err;
 
 	if (h == NULL || cn_handle_remove(&cn_cpg_handles, handle) != 0) {
-		if (h != NULL) {
-			put(h); /* another thread was quicker */
-		}
-		return CS_ERR_BAD_HANDLE;
+		return CS_ERR_BAD_HANDLE; /* another thread may have been faster */
 	}
 	/* A child that has closed its descriptors must not announce the others' end. */
-	err = cn_conn_is_dead(h->life.conn, true) ? CS_ERR_LIBRARY
-						  : cn_conn_call(h->life.conn, &req, NULL);
+	err = cn_conn_is_dead(h->life.conn, true)
+		      ? CS_ERR_LIBRARY
+		      : cn_life_call(&h->life, CN_REQ_CPG_FINALIZE, NULL, 0, NULL, 0);
 	cn_conn_shut(h->life.conn);
-	put(h);
 	return err;
 }
 
@@ -148,13 +128,12 @@ CN_PUBLIC cs_error_t cpg_fd_get(cpg_handle_t handle, int *fd)
 
 CN_PUBLIC cs_error_t cpg_max_atomic_msgsize_get(cpg_handle_t handle, uint32_t *size)
 {
-	struct cn_cpg *h = get(handle);
+	struct cn_cpg *h CN_LIFE_HELD = cn_handle_get(&cn_cpg_handles, handle);
 
 	if (h == NULL) {
 		return CS_ERR_BAD_HANDLE;
 	}
 	*size = CN_REQ_CPG_PAYLOAD_MAX;
-	put(h);
 	return CS_OK;
 }
 
@@ -171,13 +150,12 @@ CN_PUBLIC cs_error_t cpg_context_set(cpg_handle_t handle, void *context)
 CN_PUBLIC cs_error_t cpg_flow_control_state_get(
 	cpg_handle_t handle, cpg_flow_control_state_t *flow_control_enabled)
 {
-	struct cn_cpg *h = get(handle);
+	struct cn_cpg *h CN_LIFE_HELD = cn_handle_get(&cn_cpg_handles, handle);
 
 	if (h == NULL) {
 		return CS_ERR_BAD_HANDLE;
 	}
 	*flow_control_enabled = CPG_FLOW_CONTROL_DISABLED;
-	put(h);
 	return CS_OK;
 }
 
@@ -207,15 +185,12 @@ static void set_membership(struct cn_cpg *h, enum cn_cpg_membership m)
 static cs_error_t repair_membership(struct cn_cpg *h)
 {
 	struct cn_ipc_cpg_name body = {0};
-	struct iovec iov = {.iov_base = &body, .iov_len = sizeof body};
-	struct cn_conn_req req = {
-		.type = CN_REQ_CPG_LEAVE, .iov = &iov, .n_iov = 1, .len = sizeof body};
 	cs_error_t err;
 
 	if (membership(h) != CN_CPG_CHANGING) {
 		return CS_OK;
 	}
-	err = cn_conn_call(h->life.conn, &req, NULL);
+	err = cn_life_call(&h->life, CN_REQ_CPG_LEAVE, &body, sizeof body, NULL, 0);
 	if (err != CS_OK && err != CS_ERR_NOT_EXIST) {
 		return err;
 	}
@@ -249,8 +224,7 @@ CN_PUBLIC cs_error_t cpg_join(cpg_handle_t handle, const struct cpg_name *group)
 		.iov = &iov,
 		.n_iov = 1,
 		.len = sizeof body};
-	struct cn_cpg *h;
-	cs_error_t err;
+	struct cn_cpg *h CN_LIFE_HELD = cn_handle_get(&cn_cpg_handles, handle);
 
 	if (group == NULL) {
 		return CS_ERR_INVALID_PARAM;
@@ -258,16 +232,13 @@ CN_PUBLIC cs_error_t cpg_join(cpg_handle_t handle, const struct cpg_name *group)
 	if (group->length > CPG_MAX_NAME_LENGTH) {
 		return CS_ERR_NAME_TOO_LONG;
 	}
-	h = get(handle);
 	if (h == NULL) {
 		return CS_ERR_BAD_HANDLE;
 	}
 	cn_cpg_name_set(&body.group, group);
 	body.flags = h->model.flags;
 	body.pid = (uint32_t)getpid();
-	err = change_membership(h, &req, CN_CPG_MEMBER);
-	put(h);
-	return err;
+	return change_membership(h, &req, CN_CPG_MEMBER);
 }
 
 CN_PUBLIC cs_error_t cpg_leave(cpg_handle_t handle, const struct cpg_name *group)
@@ -276,22 +247,18 @@ CN_PUBLIC cs_error_t cpg_leave(cpg_handle_t handle, const struct cpg_name *group
 	struct iovec iov = {.iov_base = &body, .iov_len = sizeof body};
 	struct cn_conn_req req = {
 		.type = CN_REQ_CPG_LEAVE, .iov = &iov, .n_iov = 1, .len = sizeof body};
-	struct cn_cpg *h;
-	cs_error_t err;
+	struct cn_cpg *h CN_LIFE_HELD = cn_handle_get(&cn_cpg_handles, handle);
 
 	if (group != NULL && group->length > CPG_MAX_NAME_LENGTH) {
 		return CS_ERR_NAME_TOO_LONG;
 	}
-	h = get(handle);
 	if (h == NULL) {
 		return CS_ERR_BAD_HANDLE;
 	}
 	if (group != NULL) {
 		cn_cpg_name_set(&body, group);
 	}
-	err = change_membership(h, &req, CN_CPG_OUTSIDE);
-	put(h);
-	return err;
+	return change_membership(h, &req, CN_CPG_OUTSIDE);
 }
 
 CN_PUBLIC cs_error_t cpg_membership_get(cpg_handle_t handle, struct cpg_name *groupName,
@@ -300,7 +267,7 @@ CN_PUBLIC cs_error_t cpg_membership_get(cpg_handle_t handle, struct cpg_name *gr
 	struct cn_ask_cpg_membership ask = {0};
 	struct cn_rep_cpg_membership rep = {0};
 	struct cn_reply_buf buf = {.data = &rep, .cap = sizeof rep};
-	struct cn_cpg *h;
+	struct cn_cpg *h CN_LIFE_HELD = cn_handle_get(&cn_cpg_handles, handle);
 	cs_error_t err;
 
 	if (groupName == NULL || member_list == NULL || member_list_entries == NULL) {
@@ -309,7 +276,6 @@ CN_PUBLIC cs_error_t cpg_membership_get(cpg_handle_t handle, struct cpg_name *gr
 	if (groupName->length > CPG_MAX_NAME_LENGTH) {
 		return CS_ERR_NAME_TOO_LONG;
 	}
-	h = get(handle);
 	if (h == NULL) {
 		return CS_ERR_BAD_HANDLE;
 	}
@@ -320,7 +286,6 @@ CN_PUBLIC cs_error_t cpg_membership_get(cpg_handle_t handle, struct cpg_name *gr
 		memcpy(member_list, rep.members, rep.n * sizeof rep.members[0]);
 		*member_list_entries = (int)rep.n;
 	}
-	put(h);
 	return err;
 }
 
@@ -329,7 +294,7 @@ CN_PUBLIC cs_error_t cpg_local_get(cpg_handle_t handle, unsigned int *local_node
 	struct cn_conn_req req = {.type = CN_REQ_CPG_LOCAL_GET};
 	struct cn_rep_cpg_local rep = {0};
 	struct cn_reply_buf buf = {.data = &rep, .cap = sizeof rep};
-	struct cn_cpg *h = get(handle);
+	struct cn_cpg *h CN_LIFE_HELD = cn_handle_get(&cn_cpg_handles, handle);
 	cs_error_t err;
 
 	if (h == NULL) {
@@ -339,7 +304,6 @@ CN_PUBLIC cs_error_t cpg_local_get(cpg_handle_t handle, unsigned int *local_node
 	if (err == CS_OK) {
 		*local_nodeid = rep.nodeid;
 	}
-	put(h);
 	return err;
 }
 
@@ -395,26 +359,22 @@ static cs_error_t mcast(
 CN_PUBLIC cs_error_t cpg_mcast_joined(cpg_handle_t handle, cpg_guarantee_t guarantee,
 	const struct iovec *iovec, unsigned int iov_len)
 {
-	struct cn_cpg *h = get(handle);
-	cs_error_t err;
+	struct cn_cpg *h CN_LIFE_HELD = cn_handle_get(&cn_cpg_handles, handle);
 
 	if (h == NULL) {
 		return CS_ERR_BAD_HANDLE;
 	}
-	err = mcast(h, guarantee, iovec, iov_len);
-	put(h);
-	return err;
+	return mcast(h, guarantee, iovec, iov_len);
 }
 
 CN_PUBLIC cs_error_t cpg_zcb_alloc(cpg_handle_t handle, size_t size, void **buffer)
 {
-	struct cn_cpg *h;
+	struct cn_cpg *h CN_LIFE_HELD = cn_handle_get(&cn_cpg_handles, handle);
 	struct buffer *b;
 
 	if (buffer == NULL) {
 		return CS_ERR_INVALID_PARAM;
 	}
-	h = get(handle);
 	if (h == NULL) {
 		return CS_ERR_BAD_HANDLE;
 	}
@@ -425,13 +385,12 @@ CN_PUBLIC cs_error_t cpg_zcb_alloc(cpg_handle_t handle, size_t size, void **buff
 		cn_fork_unlock(CN_FORK_LISTS);
 		*buffer = b + 1;
 	}
-	put(h);
 	return b != NULL ? CS_OK : CS_ERR_NO_MEMORY;
 }
 
 CN_PUBLIC cs_error_t cpg_zcb_free(cpg_handle_t handle, void *buffer)
 {
-	struct cn_cpg *h = get(handle);
+	struct cn_cpg *h CN_LIFE_HELD = cn_handle_get(&cn_cpg_handles, handle);
 	struct buffer *found = NULL;
 
 	if (h == NULL) {
@@ -447,7 +406,6 @@ CN_PUBLIC cs_error_t cpg_zcb_free(cpg_handle_t handle, void *buffer)
 	}
 	cn_fork_unlock(CN_FORK_LISTS);
 	free(found);
-	put(h);
 	return found != NULL ? CS_OK : CS_ERR_INVALID_PARAM;
 }
 
@@ -455,13 +413,10 @@ CN_PUBLIC cs_error_t cpg_zcb_mcast_joined(
 	cpg_handle_t handle, cpg_guarantee_t guarantee, void *msg, size_t msg_len)
 {
 	struct iovec iov = {.iov_base = msg, .iov_len = msg_len};
-	struct cn_cpg *h = get(handle);
-	cs_error_t err;
+	struct cn_cpg *h CN_LIFE_HELD = cn_handle_get(&cn_cpg_handles, handle);
 
 	if (h == NULL) {
 		return CS_ERR_BAD_HANDLE;
 	}
-	err = msg_len > ZCB_MAX ? CS_ERR_TOO_BIG : mcast(h, guarantee, &iov, 1);
-	put(h);
-	return err;
+	return msg_len > ZCB_MAX ? CS_ERR_TOO_BIG : mcast(h, guarantee, &iov, 1);
 }

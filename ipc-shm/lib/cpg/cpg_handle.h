@@ -14,9 +14,6 @@
 
 #include <corosync/cpg.h>
 
-/** Makes a function of the library visible; the version script has the last word. */
-#define CN_PUBLIC __attribute__((visibility("default")))
-
 /** Whether a handle is in a group. */
 enum cn_cpg_membership {
 	CN_CPG_OUTSIDE,

@@ -74,7 +74,7 @@ CN_PUBLIC cs_error_t cpg_iteration_initialize(cpg_handle_t handle,
 	cpg_iteration_handle_t *cpg_iteration_handle)
 {
 	struct iteration *it = NULL;
-	struct cn_cpg *h;
+	struct cn_cpg *h CN_LIFE_HELD = cn_handle_get(&cn_cpg_handles, handle);
 	cs_error_t err;
 
 	if (cpg_iteration_handle == NULL || iteration_type < CPG_ITERATION_NAME_ONLY ||
@@ -85,7 +85,6 @@ CN_PUBLIC cs_error_t cpg_iteration_initialize(cpg_handle_t handle,
 	if (group != NULL && group->length > CPG_MAX_NAME_LENGTH) {
 		return CS_ERR_NAME_TOO_LONG;
 	}
-	h = cn_handle_get(&cn_cpg_handles, handle);
 	if (h == NULL) {
 		return CS_ERR_BAD_HANDLE;
 	}
@@ -105,7 +104,6 @@ CN_PUBLIC cs_error_t cpg_iteration_initialize(cpg_handle_t handle,
 	if (err != CS_OK) {
 		destroy(it);
 	}
-	cn_handle_put(&cn_cpg_handles, handle);
 	return err;
 }
 

@@ -9,9 +9,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-/** Makes a function of the library visible; the version script has the last word. */
-#define CN_PUBLIC __attribute__((visibility("default")))
-
 _Static_assert(PROCESSOR_COUNT_MAX == CN_NODES_MAX, "programs have room for every list of nodes");
 
 struct quorum {
@@ -22,44 +19,7 @@ struct quorum {
 	quorum_v1_nodelist_notification_fn_t nodelist;
 };
 
-static void destroy(void *obj)
-{
-	struct quorum *h = obj;
-
-	cn_conn_free(h->life.conn);
-	free(h);
-}
-
-static struct cn_handle_table handles = CN_HANDLE_TABLE(destroy);
-
-static struct quorum *get(quorum_handle_t handle)
-{
-	return cn_handle_get(&handles, handle);
-}
-
-static void put(const struct quorum *h)
-{
-	cn_handle_put(&handles, h->life.handle);
-}
-
-/** Makes a request with a body of len bytes; its answer is a number, if ret is not NULL. */
-static cs_error_t call(struct quorum *h, uint16_t type, void *body, uint32_t len, uint32_t *ret)
-{
-	struct iovec iov = {.iov_base = body, .iov_len = len};
-	struct cn_conn_req req = {.type = type, .iov = &iov, .n_iov = 1, .len = len};
-	uint32_t value = 0;
-	struct cn_reply_buf buf = {.data = &value, .cap = sizeof value};
-	cs_error_t err = cn_conn_call(h->life.conn, &req, ret == NULL ? NULL : &buf);
-
-	if (ret == NULL || err != CS_OK) {
-		return err;
-	}
-	if (buf.len != sizeof value) {
-		return CS_ERR_LIBRARY;
-	}
-	*ret = value;
-	return CS_OK;
-}
+static struct cn_handle_table handles = CN_HANDLE_TABLE(cn_life_free);
 
 /* Life. */
 
@@ -70,35 +30,24 @@ static cs_error_t open_handle(struct quorum *h, uint32_t *ret_type, quorum_handl
 	cs_error_t err = cn_conn_open(CN_SERVICE_QUORUM, &h->life.conn);
 
 	if (err == CS_OK) {
-		err = call(h, CN_REQ_QUORUM_TYPE, NULL, 0, &type);
+		err = cn_life_call(&h->life, CN_REQ_QUORUM_TYPE, NULL, 0, &type, sizeof type);
 	}
-	if (err == CS_OK) {
-		err = cn_life_begin(&handles, &h->life);
-	}
-	if (err != CS_OK) {
-		destroy(h);
-		return err;
-	}
-	if (ret_type != NULL) {
+	err = cn_life_begin(&handles, &h->life, err, ret);
+	if (err == CS_OK && ret_type != NULL) {
 		*ret_type = type;
 	}
-	*ret = h->life.handle;
-	return CS_OK;
+	return err;
 }
 
 CN_PUBLIC cs_error_t quorum_initialize(
 	quorum_handle_t *handle, quorum_callbacks_t *callbacks, uint32_t *quorum_type)
 {
 	quorum_model_v0_data_t v0 = {.model = QUORUM_MODEL_V0};
-	union {
-		quorum_model_v0_data_t *v0;
-		quorum_model_data_t *any;
-	} model = {.v0 = &v0};
 
 	if (callbacks != NULL) {
 		v0.quorum_notify_fn = callbacks->quorum_notify_fn;
 	}
-	return quorum_model_initialize(handle, QUORUM_MODEL_V0, model.any, quorum_type, NULL);
+	return quorum_model_initialize(handle, QUORUM_MODEL_V0, (void *)&v0, quorum_type, NULL);
 }
 
 CN_PUBLIC cs_error_t quorum_model_initialize(quorum_handle_t *handle, quorum_model_t model,
@@ -140,13 +89,7 @@ CN_PUBLIC cs_error_t quorum_fd_get(quorum_handle_t handle, int *fd)
 
 CN_PUBLIC cs_error_t quorum_context_get(quorum_handle_t handle, const void **context)
 {
-	void *p;
-	cs_error_t err = cn_life_context_get(&handles, handle, context == NULL ? NULL : &p);
-
-	if (err == CS_OK && context != NULL) {
-		*context = p;
-	}
-	return err;
+	return cn_life_context_get(&handles, handle, context);
 }
 
 CN_PUBLIC cs_error_t quorum_context_set(quorum_handle_t handle, const void *context)
@@ -158,7 +101,7 @@ CN_PUBLIC cs_error_t quorum_context_set(quorum_handle_t handle, const void *cont
 
 CN_PUBLIC cs_error_t quorum_getquorate(quorum_handle_t handle, int *quorate)
 {
-	struct quorum *h = get(handle);
+	struct quorum *h CN_LIFE_HELD = cn_handle_get(&handles, handle);
 	uint32_t value = 0;
 	cs_error_t err;
 
@@ -166,40 +109,34 @@ CN_PUBLIC cs_error_t quorum_getquorate(quorum_handle_t handle, int *quorate)
 		return CS_ERR_BAD_HANDLE;
 	}
 	err = quorate == NULL ? CS_ERR_INVALID_PARAM
-			      : call(h, CN_REQ_QUORUM_GETQUORATE, NULL, 0, &value);
+			      : cn_life_call(&h->life, CN_REQ_QUORUM_GETQUORATE, NULL, 0, &value,
+					sizeof value);
 	if (err == CS_OK) {
 		*quorate = value != 0;
 	}
-	put(h);
 	return err;
 }
 
 CN_PUBLIC cs_error_t quorum_trackstart(quorum_handle_t handle, unsigned int flags)
 {
-	struct quorum *h = get(handle);
+	struct quorum *h CN_LIFE_HELD = cn_handle_get(&handles, handle);
 	struct cn_req_quorum_track t = {.flags = flags};
-	cs_error_t err;
 
 	if (h == NULL) {
 		return CS_ERR_BAD_HANDLE;
 	}
 	t.nodelist = h->model == QUORUM_MODEL_V1;
-	err = call(h, CN_REQ_QUORUM_TRACK, &t, sizeof t, NULL);
-	put(h);
-	return err;
+	return cn_life_call(&h->life, CN_REQ_QUORUM_TRACK, &t, sizeof t, NULL, 0);
 }
 
 CN_PUBLIC cs_error_t quorum_trackstop(quorum_handle_t handle)
 {
-	struct quorum *h = get(handle);
-	cs_error_t err;
+	struct quorum *h CN_LIFE_HELD = cn_handle_get(&handles, handle);
 
 	if (h == NULL) {
 		return CS_ERR_BAD_HANDLE;
 	}
-	err = call(h, CN_REQ_QUORUM_UNTRACK, NULL, 0, NULL);
-	put(h);
-	return err;
+	return cn_life_call(&h->life, CN_REQ_QUORUM_UNTRACK, NULL, 0, NULL, 0);
 }
 
 /* Events. Their lengths are checked although the daemon is trusted. */

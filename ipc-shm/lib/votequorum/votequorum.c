@@ -7,9 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-/** Makes a function of the library visible; the version script has the last word. */
-#define CN_PUBLIC __attribute__((visibility("default")))
-
 _Static_assert(sizeof(struct votequorum_info) == sizeof(struct cn_rep_votequorum_info), "layout");
 _Static_assert(sizeof(votequorum_node_t) == sizeof(struct cn_ipc_votequorum_node), "layout");
 _Static_assert(VOTEQUORUM_QDEVICE_MAX_NAME_LEN == CN_IPC_VOTEQUORUM_NAME, "same room");
@@ -20,41 +17,20 @@ struct votequorum {
 	votequorum_model_v1_data_t callbacks;
 };
 
-static void destroy(void *obj)
-{
-	struct votequorum *h = obj;
-
-	cn_conn_free(h->life.conn);
-	free(h);
-}
-
-static struct cn_handle_table handles = CN_HANDLE_TABLE(destroy);
-
-static struct votequorum *get(votequorum_handle_t handle)
-{
-	return cn_handle_get(&handles, handle);
-}
-
-static void put(const struct votequorum *h)
-{
-	cn_handle_put(&handles, h->life.handle);
-}
+static struct cn_handle_table handles = CN_HANDLE_TABLE(cn_life_free);
 
 /** Makes a request with a body of len bytes. */
 static cs_error_t call(votequorum_handle_t handle, uint16_t type, void *body, uint32_t len,
 	struct cn_reply_buf *ret)
 {
-	struct votequorum *h = get(handle);
+	struct votequorum *h CN_LIFE_HELD = cn_handle_get(&handles, handle);
 	struct iovec iov = {.iov_base = body, .iov_len = len};
 	struct cn_conn_req req = {.type = type, .iov = &iov, .n_iov = 1, .len = len};
-	cs_error_t err;
 
 	if (h == NULL) {
 		return CS_ERR_BAD_HANDLE;
 	}
-	err = cn_conn_call(h->life.conn, &req, ret);
-	put(h);
-	return err;
+	return cn_conn_call(h->life.conn, &req, ret);
 }
 
 /* Life. */
@@ -93,15 +69,7 @@ CN_PUBLIC cs_error_t votequorum_model_initialize(
 	if (err == CS_ERR_NOT_SUPPORTED) {
 		err = CS_ERR_LIBRARY; /* so programs know a cluster that does not count votes */
 	}
-	if (err == CS_OK) {
-		err = cn_life_begin(&handles, &h->life);
-	}
-	if (err != CS_OK) {
-		destroy(h);
-		return err;
-	}
-	*handle = h->life.handle;
-	return CS_OK;
+	return cn_life_begin(&handles, &h->life, err, handle);
 }
 
 CN_PUBLIC cs_error_t votequorum_finalize(votequorum_handle_t handle)
@@ -167,13 +135,12 @@ CN_PUBLIC cs_error_t votequorum_trackstart(
 	votequorum_handle_t handle, uint64_t context, unsigned int flags)
 {
 	struct cn_req_votequorum_track t = {.context = context, .flags = flags};
-	const struct votequorum *h = get(handle);
+	const struct votequorum *h CN_LIFE_HELD = cn_handle_get(&handles, handle);
 
 	if (h == NULL) {
 		return CS_ERR_BAD_HANDLE;
 	}
 	t.extra = h->callbacks.votequorum_qdevice_extra_info_fn != NULL;
-	put(h);
 	return call(handle, CN_REQ_VOTEQUORUM_TRACK, &t, sizeof t, NULL);
 }
 

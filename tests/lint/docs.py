@@ -160,7 +160,8 @@ def log_messages(root):
     found = []
     for path in tree.files(root, ".c", ("apps", "controlplane", "ipc-shm")):
         text = tree.read(root, path)
-        for match in re.finditer(r"\b(?:cn_log|->log|say)\((?=[^;]*?\bLOG_)([^;]*);", text):
+        call = r"\b(?:cn_log|cn_host_log|->log|say)\((?=[^;]*?\bLOG_)([^;]*);"
+        for match in re.finditer(call, text):
             form = match.group(1).split('",')[0] + '"'
             strings = re.findall(r'"((?:[^"\\]|\\.)*)"(?:\s*PRI\w+)?', form)
             message = "".join(strings)

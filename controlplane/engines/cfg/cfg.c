@@ -6,6 +6,7 @@
 #include "controlplane/engines/cfg/cfg_clients.h"
 #include "controlplane/engines/cfg/cfg_wire.h"
 #include "controlplane/engines/engine.h"
+#include "controlplane/engines/host_log.h"
 #include "rings/base/bits.h"
 
 #include <errno.h>
@@ -37,25 +38,20 @@ static enum cn_verdict take_kill(struct cfg *e, const struct cn_svc_msg *m)
 {
 	struct cn_cfg_wire_kill kill;
 	enum cn_verdict v = cn_cfg_wire_kill_decode(m->data, m->len, m->swapped, &kill);
-	char text[CN_CFG_WIRE_REASON + 64];
 
 	if (v != CN_OK || kill.node != e->host->node) {
 		return v;
 	}
 	make_printable(kill.reason);
-	(void)snprintf(
-		text, sizeof text, "This node was killed by node %u: %s", m->node, kill.reason);
-	e->host->log(e->host->env, LOG_NOTICE, text);
+	cn_host_log(
+		e->host, LOG_NOTICE, "This node was killed by node %u: %s", m->node, kill.reason);
 	e->host->manage->die(e->host->manage->env, STATUS_KILLED);
 	return CN_OK;
 }
 
 static void take_shutdown(const struct cfg *e, uint32_t node)
 {
-	char text[64];
-
-	(void)snprintf(text, sizeof text, "Node %u is shutting down on request.", node);
-	e->host->log(e->host->env, LOG_NOTICE, text);
+	cn_host_log(e->host, LOG_NOTICE, "Node %u is shutting down on request.", node);
 	if (node == e->host->node) {
 		e->host->stop(e->host->env, STATUS_LEFT);
 	}
@@ -72,13 +68,11 @@ static enum cn_verdict take_reload(struct cfg *e, const struct cn_svc_msg *m)
 {
 	struct cn_cfg_wire_reload reload;
 	enum cn_verdict v = cn_cfg_wire_reload_decode(m->data, m->len, m->swapped, &reload);
-	char text[80];
 
 	if (v != CN_OK) {
 		return v;
 	}
-	(void)snprintf(text, sizeof text, "Configuration reload requested by node %u.", m->node);
-	e->host->log(e->host->env, LOG_NOTICE, text);
+	cn_host_log(e->host, LOG_NOTICE, "Configuration reload requested by node %u.", m->node);
 	e->host->manage->reload(e->host->manage->env, reloaded, e,
 		m->node == e->host->node ? reload.conn : 0); /* 0: no client of ours waits */
 	return CN_OK;

@@ -7,6 +7,7 @@
 #include "controlplane/engines/cmap/cmap_clients.h"
 #include "controlplane/engines/cmap/cmap_wire.h"
 #include "controlplane/engines/engine.h"
+#include "controlplane/engines/host_log.h"
 #include "rings/base/bits.h"
 
 #include <errno.h>
@@ -85,7 +86,6 @@ static void sync_process(void *env)
 static void sync_activate(void *env)
 {
 	struct cmap *e = env;
-	char text[160];
 
 	if (e->n_trans == 0 || e->met) {
 		return;
@@ -94,11 +94,10 @@ static void sync_activate(void *env)
 	if (e->own == 0 || e->own == e->highest) {
 		return;
 	}
-	(void)snprintf(text, sizeof text,
+	cn_host_log(e->host, LOG_ERR,
 		"Another node has config_version %llu, this node has %llu: exiting. Copy the newer "
 		"file here.",
 		(unsigned long long)e->highest, (unsigned long long)e->own);
-	e->host->log(e->host->env, LOG_ERR, text);
 	e->host->stop(e->host->env, STATUS_OLD);
 }
 

@@ -11,11 +11,11 @@
  * this engine in that ring, which every member with quorum sends as a mark. Without quorum nobody
  * knows whether the others had it too, and the client is told so.
  */
+#include "controlplane/engines/host_log.h"
 #include "controlplane/engines/keys/keys_engine.h"
 #include "rings/base/assert.h"
 
 #include <errno.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -44,17 +44,6 @@ struct pending {
 
 /* Helpers. */
 
-void cn_keys_say(const struct cn_keys *k, int priority, const char *fmt, ...)
-{
-	char text[256];
-	va_list ap;
-
-	va_start(ap, fmt);
-	(void)vsnprintf(text, sizeof text, fmt, ap); /* a cut line is a line */
-	va_end(ap);
-	k->host->log(k->host->env, priority, text);
-}
-
 void cn_keys_wake(struct cn_keys *k)
 {
 	k->wake_at = cn_ns_min(k->wake_at, k->host->now(k->host->env) + CN_KEYS_POLL);
@@ -62,7 +51,7 @@ void cn_keys_wake(struct cn_keys *k)
 
 void cn_keys_give_up(struct cn_keys *k, const char *why)
 {
-	cn_keys_say(k, LOG_CRIT,
+	cn_host_log(k->host, LOG_CRIT,
 		"Shared keys cannot be kept consistent with the other nodes (%s): exiting. Free "
 		"memory, then restart the daemon.",
 		why);
@@ -383,11 +372,11 @@ static void sync_running(void *env, bool running)
 		return;
 	}
 	if (!k->alike && k->n_members != 0 && !k->logged_unlike) {
-		cn_keys_say(k, LOG_NOTICE,
+		cn_host_log(k->host, LOG_NOTICE,
 			"Shared keys are read-only: a member runs Corosync, or lacks the keys "
 			"engine.");
 	} else if (k->alike && k->logged_unlike) {
-		cn_keys_say(k, LOG_NOTICE, "Shared keys are supported by all members again.");
+		cn_host_log(k->host, LOG_NOTICE, "Shared keys are supported by all members again.");
 	}
 	k->logged_unlike = !k->alike;
 	cn_keys_announce_stored(k);
@@ -490,9 +479,9 @@ static int engine_init(const struct cn_host *host, void **ret)
 		.prefix = CN_KEYS_PREFIX, .write = owner_write, .forget = owner_forget, .arg = k};
 	foreign = cn_keys_table_init(&k->table, host->keys);
 	if (foreign != 0) {
-		cn_keys_say(k, LOG_WARNING,
-			"Ignoring %u shared keys (" CN_KEYS_PREFIX
-			"*) in the configuration file: set them through cmap instead.",
+		cn_host_log(k->host, LOG_WARNING,
+			"Ignoring %u shared keys (shared.*) in the configuration file: set them "
+			"through cmap instead.",
 			foreign);
 	}
 	rc = cn_keys_log_open(k, host->state_dir);

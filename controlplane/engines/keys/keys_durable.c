@@ -8,6 +8,7 @@
  * disk has recovered. The rule binds senders only: every member applies the changes and marks that
  * are delivered, so keys stay equal beside Coronet 0.1.0, which does not know it.
  */
+#include "controlplane/engines/host_log.h"
 #include "controlplane/engines/keys/keys_engine.h"
 #include "controlplane/engines/ring_storage.h"
 #include "rings/base/bits.h"
@@ -43,7 +44,7 @@ void cn_keys_log_durability(struct cn_keys *k)
 
 	if (cn_keys_ring_durable(k)) {
 		if (k->logged_not_durable) {
-			cn_keys_say(k, LOG_NOTICE,
+			cn_host_log(k->host, LOG_NOTICE,
 				"Shared keys are writable again: enough members have stored the "
 				"ring id.");
 		}
@@ -56,7 +57,7 @@ void cn_keys_log_durability(struct cn_keys *k)
 		}
 	}
 	if (!k->logged_not_durable) {
-		cn_keys_say(k, LOG_WARNING,
+		cn_host_log(k->host, LOG_WARNING,
 			"Shared keys are read-only: %u of %u members cannot store the ring id (the "
 			"first is "
 			"node %u), so a restart could lose changes. Repair their disks, or start "

@@ -92,9 +92,6 @@ struct cn_keys {
 /** How often the disk and room in the ring are polled. */
 #define CN_KEYS_POLL CN_MS(1)
 
-/** Logs, with the engine's name. @return nothing. @role control */
-void cn_keys_say(const struct cn_keys *k, int priority, const char *fmt, ...)
-	__attribute__((format(printf, 3, 4)));
 /** Has on_time() called soon. @return nothing. @role control */
 void cn_keys_wake(struct cn_keys *k);
 /** Answers with -EIO the changes of which nobody can tell whether they happened. @return nothing.

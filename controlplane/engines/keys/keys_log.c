@@ -3,6 +3,7 @@
  * The engine's side of the disk: which bytes are handed to the store, and when the file is begun
  * anew, because what was appended outweighs the table or because writing has failed.
  */
+#include "controlplane/engines/host_log.h"
 #include "controlplane/engines/keys/keys_disk.h"
 #include "controlplane/engines/keys/keys_engine.h"
 
@@ -136,12 +137,12 @@ static int load(struct cn_keys *k, const uint8_t *data, size_t len)
 		return rc;
 	}
 	if (!found.base) {
-		cn_keys_say(k, LOG_WARNING,
+		cn_host_log(k->host, LOG_WARNING,
 			"The shared keys file is corrupt (%zu bytes): the keys will be copied from "
 			"the other nodes.",
 			len);
 	} else if (found.unread != 0) {
-		cn_keys_say(k, LOG_WARNING,
+		cn_host_log(k->host, LOG_WARNING,
 			"Discarding the last %llu bytes of the shared keys file: a crash "
 			"interrupted that write.",
 			(unsigned long long)found.unread);
@@ -160,7 +161,7 @@ int cn_keys_log_open(struct cn_keys *k, const char *dir)
 		free(data);
 	}
 	if (rc != 0) {
-		cn_keys_say(k, LOG_ERR,
+		cn_host_log(k->host, LOG_ERR,
 			"Cannot open the shared keys file in %s: %s. Repair the state directory.",
 			dir, strerrordesc_np(-rc));
 		cn_keys_log_close(k);

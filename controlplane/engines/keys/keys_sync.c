@@ -5,6 +5,7 @@
  * equals), and that one sends its table if not all have the same keys. It is ahead of its first
  * barrier, so everybody has it when all first barriers are there: then it is taken over.
  */
+#include "controlplane/engines/host_log.h"
 #include "controlplane/engines/keys/keys_engine.h"
 #include "rings/base/assert.h"
 #include "rings/base/ids.h"
@@ -184,7 +185,7 @@ static void decide(struct cn_keys *k)
 		k->part_len = 0;
 		k->all_sent = false;
 		k->sending = true;
-		cn_keys_say(k, LOG_NOTICE,
+		cn_host_log(k->host, LOG_NOTICE,
 			"Shared keys differ between the members: sending this node's %u keys.",
 			k->table.n);
 		cn_keys_sync_go_on(k);
@@ -292,7 +293,7 @@ static bool install(struct cn_keys *k)
 		k->table.version = (struct cn_keys_version){0};
 		return false;
 	}
-	cn_keys_say(k, n == 0 || before == 0 ? LOG_NOTICE : LOG_WARNING,
+	cn_host_log(k->host, n == 0 || before == 0 ? LOG_NOTICE : LOG_WARNING,
 		"Shared keys updated: %u changed (this node had %u) to match node %u, which has "
 		"%u.",
 		n, before, k->members[k->best], k->table.n);

@@ -5,9 +5,9 @@
  * measured while it has a `max`.
  */
 #include "controlplane/engines/engine.h"
+#include "controlplane/engines/host_log.h"
 
 #include <errno.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -95,18 +95,6 @@ static const char *key_of(const struct resource *r, const char *name)
 	return key;
 }
 
-__attribute__((format(printf, 3, 4))) static void say(
-	const struct mon *m, int priority, const char *fmt, ...)
-{
-	char text[256];
-	va_list ap;
-
-	va_start(ap, fmt);
-	(void)vsnprintf(text, sizeof text, fmt, ap); /* a cut line is a line */
-	va_end(ap);
-	m->host->log(m->host->env, priority, text);
-}
-
 /** No memory for a key: the next look says it. */
 static void put_state(const struct mon *m, const struct resource *r)
 {
@@ -139,8 +127,9 @@ static void look(struct mon *m, struct resource *r)
 	put_value(m, r, value);
 	if (failed != r->failed) {
 		r->failed = failed;
-		say(m, failed ? LOG_WARNING : LOG_NOTICE, "Resource %s is %s its limit: %g of %g.",
-			r->name, failed ? "above" : "within", value, r->max);
+		cn_host_log(m->host, failed ? LOG_WARNING : LOG_NOTICE,
+			"Resource %s is %s its limit: %g of %g.", r->name,
+			failed ? "above" : "within", value, r->max);
 	}
 	put_state(m, r);
 }
@@ -161,21 +150,21 @@ static void configure(struct mon *m, struct resource *r)
 	if (period >= PERIOD_MIN && period <= PERIOD_MAX) {
 		r->period = CN_MS(period);
 	} else {
-		say(m, LOG_WARNING,
+		cn_host_log(m->host, LOG_WARNING,
 			"Resource %s: a poll_period of %llu ms is not between %u and %u.", r->name,
 			(unsigned long long)period, PERIOD_MIN, PERIOD_MAX);
 		/* The wd engine goes by the key. It was there, so memory is no worry. */
 		(void)cn_map_set_u64(m->host->keys, key_of(r, "poll_period"), r->period / CN_MS(1));
 	}
 	if (text != NULL && !r->runs) {
-		say(m, LOG_WARNING, "Resource %s is not checked: max %s is not a number.", r->name,
-			text);
+		cn_host_log(m->host, LOG_WARNING,
+			"Resource %s is not checked: max %s is not a number.", r->name, text);
 	}
 	if (!r->runs) {
 		r->at = CN_NEVER;
 		r->failed = false;
 		if (had) {
-			say(m, LOG_NOTICE,
+			cn_host_log(m->host, LOG_NOTICE,
 				"Resource %s is no longer checked: its max key was deleted.",
 				r->name);
 		}

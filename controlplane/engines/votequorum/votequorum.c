@@ -3,6 +3,7 @@
  * The votequorum engine: the provider of quorum. It connects the arithmetic (vote.h) with the ring,
  * the configuration, the clock and the quorum device.
  */
+#include "controlplane/engines/host_log.h"
 #include "controlplane/engines/quorum_keys.h"
 #include "controlplane/engines/ring_storage.h"
 #include "controlplane/engines/votequorum/vote_outlook.h"
@@ -23,11 +24,6 @@
 #define KEY(name) "runtime.votequorum." name
 /** Prefix of the vote counts that the daemon's status reads. Corosync has no such keys. */
 #define VOTES "runtime.coronet.votes."
-
-void cn_vq_log(const struct cn_vq *e, int priority, const char *text)
-{
-	e->host->log(e->host->env, priority, text);
-}
 
 /* Sending. */
 
@@ -405,7 +401,7 @@ static void on_change(void *arg, const struct cn_map_change *c)
 			.param = CN_VQ_WIRE_CANCEL_WFA};
 
 		if (!cn_vq_send(e, &w)) {
-			cn_vq_log(e, LOG_ERR,
+			cn_host_log(e->host, LOG_ERR,
 				"Cannot cancel wait_for_all: the send queue is full. Set "
 				"quorum.cancel_wait_for_all again.");
 		}
@@ -422,7 +418,7 @@ static void send_change(struct cn_vq *e, uint8_t param, uint32_t value)
 		.value = value};
 
 	if (!cn_vq_send(e, &w)) {
-		cn_vq_log(e, LOG_ERR,
+		cn_host_log(e->host, LOG_ERR,
 			"Cannot send the new votes to the other nodes: the send queue is full. "
 			"Reload again.");
 	}
@@ -456,7 +452,7 @@ static const char *read_conf(struct cn_vq *e, bool again)
 	was.device_works = again && (cn_vote_self(&e->vote)->flags & CN_VOTE_REGISTERED) != 0;
 	why = cn_vq_conf_read(e->host->keys, again ? &was : NULL, &e->conf);
 	if (e->conf.warning != NULL) {
-		cn_vq_log(e, LOG_CRIT, e->conf.warning);
+		cn_host_log(e->host, LOG_CRIT, "%s", e->conf.warning);
 	}
 	e->device_ok = why == NULL || e->conf.device_works;
 	return why;
@@ -474,7 +470,7 @@ static void reread(struct cn_vq *e)
 	}
 	why = read_conf(e, true);
 	if (why != NULL) {
-		cn_vq_log(e, LOG_CRIT, why);
+		cn_host_log(e->host, LOG_CRIT, "%s", why);
 	}
 	cn_vote_configure(&e->vote, &e->conf.vote);
 	publish_conf(e);
@@ -511,7 +507,7 @@ static cn_ns deadline(void *env)
 static void device_silent(struct cn_vq *e)
 {
 	e->device_at = CN_NEVER;
-	cn_vq_log(e, LOG_WARNING,
+	cn_host_log(e->host, LOG_WARNING,
 		"The quorum device timed out: its vote is lost. Check corosync-qdevice.");
 	if (cn_vote_flags(&e->vote, 0, CN_VOTE_ALIVE | CN_VOTE_CAST)) {
 		cn_vq_announce(e, CN_VQ_DUE_SELF);
@@ -610,7 +606,6 @@ static void engine_exit(void *env)
 /** Begins with what was tracked before the daemon was started. */
 static int init_vote(struct cn_vq *e)
 {
-	char text[PATH_MAX + 160];
 	uint64_t stored = 0;
 	int rc = 0;
 
@@ -627,10 +622,9 @@ static int init_vote(struct cn_vq *e)
 	}
 	e->stored = (uint32_t)stored;
 	if (rc != 0) {
-		(void)snprintf(text, sizeof text,
+		cn_host_log(e->host, LOG_CRIT,
 			"The highest expected votes cannot be read from %s: %s.",
 			e->store_health.path, strerrordesc_np(-rc));
-		cn_vq_log(e, LOG_CRIT, text);
 		return rc;
 	}
 	cn_vote_init(&e->vote, e->host->node, &e->conf.vote, e->stored);
@@ -663,7 +657,7 @@ static int engine_init(const struct cn_host *host, void **ret)
 	cn_list_init(&e->extras);
 	why = read_conf(e, false);
 	if (why != NULL) {
-		cn_vq_log(e, LOG_CRIT, why);
+		cn_host_log(e->host, LOG_CRIT, "%s", why);
 		free(e);
 		return -EINVAL;
 	}

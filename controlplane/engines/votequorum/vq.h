@@ -59,8 +59,6 @@ void cn_vq_publish(struct cn_vq *e);
 void cn_vq_publish_device(const struct cn_vq *e);
 /** The device has voted: a synchronisation that waits for it continues. @role control */
 void cn_vq_polled(struct cn_vq *e);
-/** Writes a line to the log. @role control */
-void cn_vq_log(const struct cn_vq *e, int priority, const char *text);
 
 /** Events to all who track. @role control */
 void cn_vq_tell_quorum(const struct cn_vq *e);

@@ -4,6 +4,8 @@
  */
 #include "controlplane/engines/votequorum/vq_extra.h"
 
+#include "controlplane/engines/host_log.h"
+
 #include <stdlib.h>
 #include <string.h>
 #include <syslog.h>
@@ -57,7 +59,7 @@ enum cn_verdict cn_vq_extra_receive(struct cn_vq *e, const struct cn_svc_msg *m)
 		struct cn_vq_extra *x = copy_of(&w);
 
 		if (x == NULL && w.len != 0) {
-			cn_vq_log(e, LOG_ERR,
+			cn_host_log(e->host, LOG_ERR,
 				"A quorum device's extra information is dropped for lack of "
 				"memory; its node sends it again at the next membership change.");
 		}

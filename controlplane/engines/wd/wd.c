@@ -6,12 +6,12 @@
  * while its state is running; what then happens is its `recovery`.
  */
 #include "controlplane/engines/engine.h"
+#include "controlplane/engines/host_log.h"
 #include "controlplane/engines/wd/wd_action.h"
 #include "controlplane/engines/wd/wd_device.h"
 #include "rings/base/list.h"
 
 #include <errno.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -56,18 +56,6 @@ struct wd {
 	bool logged_full;
 };
 
-__attribute__((format(printf, 3, 4))) static void say(
-	const struct wd *w, int priority, const char *fmt, ...)
-{
-	char text[400];
-	va_list ap;
-
-	va_start(ap, fmt);
-	(void)vsnprintf(text, sizeof text, fmt, ap); /* a cut line is a line */
-	va_end(ap);
-	w->host->log(w->host->env, priority, text);
-}
-
 /* The device. */
 
 static void tickle(struct wd *w)
@@ -75,7 +63,7 @@ static void tickle(struct wd *w)
 	int rc;
 
 	if (!w->well) {
-		say(w, LOG_ALERT,
+		cn_host_log(w->host, LOG_ALERT,
 			"Watchdog keepalives stopped because a resource failed: this host will be "
 			"reset. Stop the daemon to prevent that.");
 		w->at = CN_NEVER;
@@ -84,7 +72,7 @@ static void tickle(struct wd *w)
 	w->at = w->host->now(w->host->env) + w->period;
 	rc = cn_wd_device_tickle(&w->device);
 	if (rc != 0 && !w->logged_deaf) {
-		say(w, LOG_ERR,
+		cn_host_log(w->host, LOG_ERR,
 			"Watchdog keepalive failed: %s. The watchdog will reset this host; check "
 			"the kernel log.",
 			strerrordesc_np(-rc));
@@ -102,8 +90,9 @@ static int read_timeout(struct wd *w)
 		return 0;
 	}
 	if (seconds != 0) {
-		say(w, LOG_WARNING, TIMEOUT ": %u is not between %u and %u, %u is used.", seconds,
-			SECONDS_MIN, SECONDS_MAX, SECONDS);
+		cn_host_log(w->host, LOG_WARNING,
+			TIMEOUT ": %u is not between %u and %u, %u is used.", seconds, SECONDS_MIN,
+			SECONDS_MAX, SECONDS);
 	}
 	w->seconds = SECONDS;
 	return cn_map_set_u32(w->host->keys, TIMEOUT, SECONDS);
@@ -124,7 +113,7 @@ static void open_device(struct wd *w)
 	rc = cn_wd_device_open(&w->device, path, seconds);
 	if (rc != 0) {
 		/* As Corosync: a host without its watchdog still has a cluster. */
-		say(w, LOG_ERR,
+		cn_host_log(w->host, LOG_ERR,
 			"Cannot open watchdog %s: %s. This host will not be reset if it hangs. "
 			"Check resources.watchdog_device.",
 			path, strerrordesc_np(-rc));
@@ -132,14 +121,14 @@ static void open_device(struct wd *w)
 	}
 	has = cn_wd_device_seconds(&w->device);
 	if (!w->device.real) {
-		say(w, LOG_WARNING,
+		cn_host_log(w->host, LOG_WARNING,
 			"%s does not support the watchdog ioctls; sending keepalives anyway. Check "
 			"resources.watchdog_device.",
 			path);
 	} else if (has != 0 && has < seconds) {
 		seconds = has;
 	}
-	say(w, LOG_NOTICE,
+	cn_host_log(w->host, LOG_NOTICE,
 		"Watchdog %s is armed: it resets this host after %u s without a keepalive.", path,
 		seconds);
 	w->period = CN_MS(1000) * seconds / 2;
@@ -176,7 +165,7 @@ static void act(struct wd *w, const struct resource *r)
 	if (recovery == NULL) {
 		return;
 	}
-	say(w, LOG_CRIT, "Resource %.*s has failed; its recovery action is %s.",
+	cn_host_log(w->host, LOG_CRIT, "Resource %.*s has failed; its recovery action is %s.",
 		(int)strlen(r->path) - 1, r->path, recovery);
 	if (strcmp(recovery, "watchdog") == 0 || strcmp(recovery, "quit") == 0) {
 		w->well = false; /* the next tickle is none */
@@ -186,7 +175,7 @@ static void act(struct wd *w, const struct resource *r)
 	if (off || strcmp(recovery, "reboot") == 0) {
 		rc = cn_wd_action(off);
 		if (rc != 0) {
-			say(w, LOG_ALERT,
+			cn_host_log(w->host, LOG_ALERT,
 				"This host cannot be %s: %s. Grant CAP_SYS_BOOT, or use recovery: "
 				"watchdog.",
 				off ? "switched off" : "reset", strerrordesc_np(-rc));
@@ -253,7 +242,8 @@ static void look(struct wd *w, struct resource *r)
 	}
 	if (!known && !r->warned) {
 		r->warned = true;
-		say(w, LOG_WARNING, "Resource %.*s is not monitored: its recovery key is not set.",
+		cn_host_log(w->host, LOG_WARNING,
+			"Resource %.*s is not monitored: its recovery key is not set.",
 			(int)strlen(r->path) - 1, r->path);
 	}
 	if (known) {
@@ -277,7 +267,7 @@ static struct resource *add(struct wd *w, const char *path, size_t len)
 
 	if (w->n == RESOURCES_MAX && !w->logged_full) {
 		w->logged_full = true;
-		say(w, LOG_ERR,
+		cn_host_log(w->host, LOG_ERR,
 			"The limit of %u resources is reached: %.*s is not monitored. Delete "
 			"unused resources.",
 			w->n, (int)len - 1, path);

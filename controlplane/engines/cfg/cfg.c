@@ -19,11 +19,6 @@
 #define STATUS_LEFT   0
 #define STATUS_KILLED 255
 
-struct cfg {
-	const struct cn_host *host;
-	struct cn_cfg_clients clients;
-};
-
 /** A reason comes from another node and goes to the log: only what can be printed. */
 static void make_printable(char *text)
 {
@@ -34,7 +29,7 @@ static void make_printable(char *text)
 	}
 }
 
-static enum cn_verdict take_kill(struct cfg *e, const struct cn_svc_msg *m)
+static enum cn_verdict take_kill(struct cn_cfg_clients *e, const struct cn_svc_msg *m)
 {
 	struct cn_cfg_wire_kill kill;
 	enum cn_verdict v = cn_cfg_wire_kill_decode(m->data, m->len, m->swapped, &kill);
@@ -49,7 +44,7 @@ static enum cn_verdict take_kill(struct cfg *e, const struct cn_svc_msg *m)
 	return CN_OK;
 }
 
-static void take_shutdown(const struct cfg *e, uint32_t node)
+static void take_shutdown(const struct cn_cfg_clients *e, uint32_t node)
 {
 	cn_host_log(e->host, LOG_NOTICE, "Node %u is shutting down on request.", node);
 	if (node == e->host->node) {
@@ -57,14 +52,7 @@ static void take_shutdown(const struct cfg *e, uint32_t node)
 	}
 }
 
-static void reloaded(void *arg, uint64_t id, int rc)
-{
-	struct cfg *e = arg;
-
-	cn_cfg_clients_reloaded(&e->clients, id, rc);
-}
-
-static enum cn_verdict take_reload(struct cfg *e, const struct cn_svc_msg *m)
+static enum cn_verdict take_reload(struct cn_cfg_clients *e, const struct cn_svc_msg *m)
 {
 	struct cn_cfg_wire_reload reload;
 	enum cn_verdict v = cn_cfg_wire_reload_decode(m->data, m->len, m->swapped, &reload);
@@ -73,12 +61,12 @@ static enum cn_verdict take_reload(struct cfg *e, const struct cn_svc_msg *m)
 		return v;
 	}
 	cn_host_log(e->host, LOG_NOTICE, "Configuration reload requested by node %u.", m->node);
-	e->host->manage->reload(e->host->manage->env, reloaded, e,
+	e->host->manage->reload(e->host->manage->env, cn_cfg_clients_reloaded, e,
 		m->node == e->host->node ? reload.conn : 0); /* 0: no client of ours waits */
 	return CN_OK;
 }
 
-static enum cn_verdict take_key_phase(const struct cfg *e, const struct cn_svc_msg *m)
+static enum cn_verdict take_key_phase(const struct cn_cfg_clients *e, const struct cn_svc_msg *m)
 {
 	const struct cn_manage *manage = e->host->manage;
 	struct cn_key_phase phase;
@@ -93,7 +81,7 @@ static enum cn_verdict take_key_phase(const struct cfg *e, const struct cn_svc_m
 
 static enum cn_verdict take_message(void *env, const struct cn_svc_msg *m)
 {
-	struct cfg *e = env;
+	struct cn_cfg_clients *e = env;
 
 	switch (m->function) {
 	case CN_CFG_WIRE_KILL:
@@ -114,66 +102,42 @@ static enum cn_verdict take_message(void *env, const struct cn_svc_msg *m)
 
 static void change(void *env, bool transitional, const struct cn_view *v)
 {
-	struct cfg *e = env;
+	struct cn_cfg_clients *e = env;
 
 	(void)transitional;
-	e->clients.n_members = v->n_members;
-	memcpy(e->clients.members, v->members, v->n_members * sizeof v->members[0]);
+	e->n_members = v->n_members;
+	memcpy(e->members, v->members, v->n_members * sizeof v->members[0]);
 }
 
 static cn_ns deadline(void *env)
 {
-	const struct cfg *e = env;
+	const struct cn_cfg_clients *e = env;
 
-	return e->clients.shutdown_at;
-}
-
-static void on_time(void *env, cn_ns now)
-{
-	struct cfg *e = env;
-
-	cn_cfg_clients_on_time(&e->clients, now);
+	return e->shutdown_at;
 }
 
 static size_t status(void *env, char *buf, size_t cap)
 {
-	const struct cfg *e = env;
-	int n = snprintf(buf, cap, "%u clients%s", e->clients.n,
-		e->clients.asker != NULL ? ", a shutdown is waiting for their replies" : "");
+	const struct cn_cfg_clients *e = env;
+	int n = snprintf(buf, cap, "%u clients%s", e->n,
+		e->asker != NULL ? ", a shutdown is waiting for their replies" : "");
 
 	return n < 0 ? 0 : CN_MIN((size_t)n, cap);
-}
-
-/* Clients. */
-
-static int opened(void *env, struct cn_client *c)
-{
-	return cn_cfg_clients_opened(&((struct cfg *)env)->clients, c);
-}
-
-static enum cn_take request(void *env, struct cn_client *c, const struct cn_request *r)
-{
-	return cn_cfg_clients_request(&((struct cfg *)env)->clients, c, r);
-}
-
-static void closed(void *env, struct cn_client *c)
-{
-	cn_cfg_clients_closed(&((struct cfg *)env)->clients, c);
 }
 
 /* The module. */
 
 static void engine_exit(void *env)
 {
-	struct cfg *e = env;
+	struct cn_cfg_clients *e = env;
 
-	cn_cfg_clients_fini(&e->clients);
+	cn_cfg_clients_fini(e);
 	free(e);
 }
 
 static int engine_init(const struct cn_host *host, void **ret)
 {
-	struct cfg *e;
+	struct cn_cfg_clients *e;
 
 	if (host->abi != CN_ENGINE_ABI || host->size < sizeof *host || host->manage == NULL) {
 		return -ENOTSUP;
@@ -182,19 +146,19 @@ static int engine_init(const struct cn_host *host, void **ret)
 	if (e == NULL) {
 		return -ENOMEM;
 	}
-	e->host = host;
-	cn_cfg_clients_init(&e->clients, host);
+	cn_cfg_clients_init(e, host);
 	*ret = e;
 	return 0;
 }
 
 static const struct cn_engine_ordered ordered = {.message = take_message, .change = change};
 
-static const struct cn_client_ops clients = {
-	.opened = opened, .request = request, .closed = closed};
+static const struct cn_client_ops clients = {.opened = cn_cfg_clients_opened,
+	.request = cn_cfg_clients_request,
+	.closed = cn_cfg_clients_closed};
 
 static const struct cn_engine_control control = {
-	.status = status, .deadline = deadline, .on_time = on_time};
+	.status = status, .deadline = deadline, .on_time = cn_cfg_clients_on_time};
 
 __attribute__((visibility("default"))) const struct cn_engine cn_engine_v1 = {
 	.abi = CN_ENGINE_ABI,

@@ -280,8 +280,10 @@ static void count_opinions(struct cn_cfg_clients *s)
 			      : CN_CS_BUSY);
 }
 
-void cn_cfg_clients_on_time(struct cn_cfg_clients *s, cn_ns now)
+void cn_cfg_clients_on_time(void *svc, cn_ns now)
 {
+	struct cn_cfg_clients *s = svc;
+
 	if (now < s->shutdown_at) {
 		return;
 	}
@@ -413,8 +415,10 @@ static void ask_next_reload(struct cn_cfg_clients *s)
 	}
 }
 
-void cn_cfg_clients_reloaded(struct cn_cfg_clients *s, uint64_t id, int rc)
+void cn_cfg_clients_reloaded(void *svc, uint64_t id, int rc)
 {
+	struct cn_cfg_clients *s = svc;
+
 	CN_LIST_FOREACH (struct cn_cfg_client, k, &s->all, all) {
 		if (id != 0 && k->reload_id == id) {
 			k->reload_id = 0;
@@ -425,16 +429,6 @@ void cn_cfg_clients_reloaded(struct cn_cfg_clients *s, uint64_t id, int rc)
 }
 
 /* Requests. */
-
-/** @return whether a request is one number long, which is in *ret */
-static bool take_u32(const struct cn_request *r, uint32_t *ret)
-{
-	if (r->len != sizeof *ret) {
-		return false;
-	}
-	memcpy(ret, r->body, sizeof *ret);
-	return true;
-}
 
 static enum cn_take take_kill(struct cn_cfg_client *k, const struct cn_request *r)
 {
@@ -459,9 +453,10 @@ static enum cn_take take_number(struct cn_cfg_client *k, const struct cn_request
 {
 	uint32_t v;
 
-	if (!take_u32(r, &v)) {
+	if (r->len != sizeof v) {
 		return CN_TAKE_BAD;
 	}
+	memcpy(&v, r->body, sizeof v);
 	switch (r->type) {
 	case CN_REQ_CFG_NODE:
 		ask_node(k, v);

@@ -49,7 +49,7 @@ enum cn_take cn_cfg_clients_request(void *svc, struct cn_client *c, const struct
 void cn_cfg_clients_closed(void *svc, struct cn_client *c);
 
 /** The time of a shutdown is over. @return nothing. @role control */
-void cn_cfg_clients_on_time(struct cn_cfg_clients *s, cn_ns now);
+void cn_cfg_clients_on_time(void *svc, cn_ns now);
 
 /**
  * A reload that this node has asked for is done here.
@@ -59,6 +59,6 @@ void cn_cfg_clients_on_time(struct cn_cfg_clients *s, cn_ns now);
  * @return nothing
  * @role control
  */
-void cn_cfg_clients_reloaded(struct cn_cfg_clients *s, uint64_t id, int rc);
+void cn_cfg_clients_reloaded(void *svc, uint64_t id, int rc);
 
 #endif

@@ -21,8 +21,8 @@
 #define RETRY CN_MS(10)
 
 struct cmap {
+	struct cn_cmap_clients clients; /**< first: its operations get the engine's address */
 	const struct cn_host *host;
-	struct cn_cmap_clients clients;
 	uint64_t tracker; /**< of the version */
 	uint32_t n_trans; /**< of the view that is synchronised */
 	uint64_t own;     /**< version with which that has begun */
@@ -145,23 +145,6 @@ static size_t status(void *env, char *buf, size_t cap)
 	return n < 0 ? 0 : CN_MIN((size_t)n, cap);
 }
 
-/* Clients. */
-
-static int opened(void *env, struct cn_client *c)
-{
-	return cn_cmap_clients_opened(&((struct cmap *)env)->clients, c);
-}
-
-static enum cn_take request(void *env, struct cn_client *c, const struct cn_request *r)
-{
-	return cn_cmap_clients_request(&((struct cmap *)env)->clients, c, r);
-}
-
-static void closed(void *env, struct cn_client *c)
-{
-	cn_cmap_clients_closed(&((struct cmap *)env)->clients, c);
-}
-
 /* The module. */
 
 static void engine_exit(void *env)
@@ -209,8 +192,9 @@ static const struct cn_engine_ordered ordered = {
 	.sync_abort = sync_abort,
 };
 
-static const struct cn_client_ops clients = {
-	.opened = opened, .request = request, .closed = closed};
+static const struct cn_client_ops clients = {.opened = cn_cmap_clients_opened,
+	.request = cn_cmap_clients_request,
+	.closed = cn_cmap_clients_closed};
 
 static const struct cn_engine_control control = {
 	.status = status, .deadline = deadline, .on_time = on_time};

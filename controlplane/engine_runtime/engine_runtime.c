@@ -76,8 +76,7 @@ static const struct cn_loader_engine *ordered_engine(const struct cn_office *o, 
 
 static const struct cn_loader_engine *engine_of(const struct cn_office *o, uint16_t service)
 {
-	uint32_t idx = cn_loader_find(o->loader, service);
-	const struct cn_loader_engine *e = idx == UINT32_MAX ? NULL : cn_loader_get(o->loader, idx);
+	const struct cn_loader_engine *e = cn_loader_find(o->loader, service);
 
 	return e != NULL && e->engine->plane == CN_PLANE_CONTROL && e->engine->ordered != NULL
 		       ? e

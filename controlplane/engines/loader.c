@@ -200,8 +200,7 @@ const struct cn_quorum *cn_loader_quorum(const struct cn_loader *l)
 
 uint32_t cn_loader_slow_readers(const struct cn_loader *l, struct cn_slow_reader *ret, uint32_t cap)
 {
-	uint32_t idx = cn_loader_find(l, CN_SERVICE_CPG);
-	const struct cn_loader_engine *cpg = idx != UINT32_MAX ? cn_loader_get(l, idx) : NULL;
+	const struct cn_loader_engine *cpg = cn_loader_find(l, CN_SERVICE_CPG);
 
 	if (cpg == NULL || cn_engine_backpressure(cpg->engine) == NULL) {
 		return 0;
@@ -211,8 +210,7 @@ uint32_t cn_loader_slow_readers(const struct cn_loader *l, struct cn_slow_reader
 
 bool cn_loader_replicas(const struct cn_loader *l, cn_known_replica_fn fn, void *env)
 {
-	uint32_t idx = cn_loader_find(l, CN_SERVICE_CPG);
-	const struct cn_loader_engine *cpg = idx != UINT32_MAX ? cn_loader_get(l, idx) : NULL;
+	const struct cn_loader_engine *cpg = cn_loader_find(l, CN_SERVICE_CPG);
 
 	if (cpg == NULL || cn_engine_replicas(cpg->engine) == NULL) {
 		return false;
@@ -299,7 +297,7 @@ static const char *check_engine(const struct cn_loader *l, const struct cn_engin
 	if (e->sync && !has_sync(e)) {
 		return "takes part in synchronisation without handlers for it";
 	}
-	if (cn_loader_find(l, e->service) != UINT32_MAX) {
+	if (cn_loader_find(l, e->service) != NULL) {
 		return "has the service number of another engine";
 	}
 	return NULL;
@@ -641,12 +639,12 @@ const struct cn_engine *cn_loader_idle(const struct cn_loader *l, uint32_t n)
 	return n < l->n_idle ? l->idle[n]->pub.engine : NULL;
 }
 
-uint32_t cn_loader_find(const struct cn_loader *l, uint16_t service)
+const struct cn_loader_engine *cn_loader_find(const struct cn_loader *l, uint16_t service)
 {
 	for (uint32_t i = 0; i < l->n; i++) {
 		if (l->slots[i]->pub.engine->service == service) {
-			return i;
+			return &l->slots[i]->pub;
 		}
 	}
-	return UINT32_MAX;
+	return NULL;
 }

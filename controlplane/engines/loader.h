@@ -89,8 +89,8 @@ void cn_loader_close(struct cn_loader *l);
 /** @return engines; ascending by service number. @role any */
 uint32_t cn_loader_count(const struct cn_loader *l);
 const struct cn_loader_engine *cn_loader_get(const struct cn_loader *l, uint32_t idx);
-/** @return place of a service, or UINT32_MAX. @role any */
-uint32_t cn_loader_find(const struct cn_loader *l, uint16_t service);
+/** @return the engine of a service, or NULL. @role any */
+const struct cn_loader_engine *cn_loader_find(const struct cn_loader *l, uint16_t service);
 
 /** @return the n-th that is not configured or needs one that is not; NULL: no more. @role any */
 const struct cn_engine *cn_loader_idle(const struct cn_loader *l, uint32_t n);

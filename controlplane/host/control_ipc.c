@@ -39,7 +39,7 @@ static enum cn_cs op_admit(void *env, uint16_t service)
 {
 	struct cn_control *c = env;
 
-	if (cn_loader_find(c->planes.loader, service) == UINT32_MAX) {
+	if (cn_loader_find(c->planes.loader, service) == NULL) {
 		return CN_CS_NOT_SUPPORTED;
 	}
 	return c->synced && c->stage == CN_CONTROL_RUNNING ? CN_CS_OK : CN_CS_TRY_AGAIN;
@@ -57,11 +57,9 @@ static void op_ask(
 	void *env, uint64_t client, uint16_t service, uint16_t type, const void *body, uint32_t len)
 {
 	struct cn_control *c = env;
-	uint32_t idx = cn_loader_find(c->planes.loader, service);
-	const struct cn_loader_engine *e;
+	const struct cn_loader_engine *e = cn_loader_find(c->planes.loader, service);
 
-	cn_assert(idx != UINT32_MAX);
-	e = cn_loader_get(c->planes.loader, idx);
+	cn_assert(e != NULL);
 	if (e->engine->control == NULL || e->engine->control->request == NULL) {
 		cn_server_reply(c->server, client, CN_CS_NOT_SUPPORTED, NULL, 0);
 		return;
@@ -74,8 +72,7 @@ static void op_ask(
 static void op_closed(void *env, uint64_t client, uint16_t service)
 {
 	struct cn_control *c = env;
-	uint32_t idx = cn_loader_find(c->planes.loader, service);
-	const struct cn_loader_engine *e = cn_loader_get(c->planes.loader, idx);
+	const struct cn_loader_engine *e = cn_loader_find(c->planes.loader, service);
 
 	if (e->engine->control != NULL && e->engine->control->closed != NULL) {
 		e->engine->control->closed(e->e, client);

@@ -108,7 +108,7 @@ bool cn_control_reload_poll(struct cn_control *c)
 
 void cn_control_reload_signal(struct cn_control *c)
 {
-	if (cn_loader_find(c->planes.loader, CN_EXEC_CFG) == UINT32_MAX) {
+	if (cn_loader_find(c->planes.loader, CN_EXEC_CFG) == NULL) {
 		cn_log(CN_LOG_MAIN, LOG_ERR,
 			"SIGHUP ignored: a reload needs the cfg engine, which is not loaded. "
 			"Restart the daemon instead.");

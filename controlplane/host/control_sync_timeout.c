@@ -36,15 +36,14 @@ static cn_ns limit_of(const struct cn_control *c)
 /** The service that is waited for, by the name of its engine. */
 static const char *service_name(const struct cn_control *c, uint64_t service)
 {
-	uint32_t idx = service < CN_SERVICES_MAX
-			       ? cn_loader_find(c->planes.loader, (uint16_t)service)
-			       : UINT32_MAX;
+	const struct cn_loader_engine *e =
+		service < CN_SERVICES_MAX ? cn_loader_find(c->planes.loader, (uint16_t)service)
+					  : NULL;
 
 	if (service == CN_SYNC_WAIT_LISTS) {
 		return "service list exchange";
 	}
-	return idx == UINT32_MAX ? "a service not loaded on this node"
-				 : cn_loader_get(c->planes.loader, idx)->engine->name;
+	return e == NULL ? "a service not loaded on this node" : e->engine->name;
 }
 
 /** Ids of the silent members. @return how many there are */

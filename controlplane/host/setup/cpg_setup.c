@@ -5,23 +5,16 @@
 #include "dataplane/sync/direct.h"
 #include "dataplane/sync/progress.h"
 
-static const struct cn_loader_engine *find_cpg(const struct cn_loader *loader)
-{
-	uint32_t idx = cn_loader_find(loader, CN_SERVICE_CPG);
-
-	return idx != UINT32_MAX ? cn_loader_get(loader, idx) : NULL;
-}
-
 const struct cn_engine_backpressure *cn_cpg_setup_backpressure(const struct cn_loader *loader)
 {
-	const struct cn_loader_engine *cpg = find_cpg(loader);
+	const struct cn_loader_engine *cpg = cn_loader_find(loader, CN_SERVICE_CPG);
 
 	return cpg != NULL ? cn_engine_backpressure(cpg->engine) : NULL;
 }
 
 const struct cn_batch_ops *cn_cpg_setup_batches(const struct cn_loader *loader)
 {
-	const struct cn_loader_engine *cpg = find_cpg(loader);
+	const struct cn_loader_engine *cpg = cn_loader_find(loader, CN_SERVICE_CPG);
 	const struct cn_engine_batches *ops = cpg != NULL ? cn_engine_batches(cpg->engine) : NULL;
 
 	return ops != NULL ? &ops->clients : NULL;
@@ -40,7 +33,7 @@ static void schedule(void *env)
 
 struct cn_core_progress cn_cpg_setup_progress(const struct cn_loader *loader, struct cn_core **core)
 {
-	const struct cn_loader_engine *cpg = find_cpg(loader);
+	const struct cn_loader_engine *cpg = cn_loader_find(loader, CN_SERVICE_CPG);
 	const struct cn_engine_progress *ops = cpg != NULL ? cn_engine_progress(cpg->engine) : NULL;
 
 	if (ops == NULL) {
@@ -63,7 +56,7 @@ static void send_datagram(void *env, const struct cn_out *body, const uint32_t *
 
 struct cn_core_direct cn_cpg_setup_direct(const struct cn_loader *loader, struct cn_core **core)
 {
-	const struct cn_loader_engine *cpg = find_cpg(loader);
+	const struct cn_loader_engine *cpg = cn_loader_find(loader, CN_SERVICE_CPG);
 	const struct cn_engine_direct *ops = cpg != NULL ? cn_engine_direct(cpg->engine) : NULL;
 
 	if (ops == NULL) {

@@ -310,7 +310,7 @@ static int open_sync(struct cn_planes *p)
 	if (mem == NULL) {
 		return -ENOMEM;
 	}
-	if (cn_loader_find(p->loader, CN_SERVICE_CORONET) != UINT32_MAX) {
+	if (cn_loader_find(p->loader, CN_SERVICE_CORONET) != NULL) {
 		sc.features |= CN_FEATURE_KEYS;
 	}
 	if (cn_cpg_setup_backpressure(p->loader) != NULL) {

@@ -172,10 +172,10 @@ static void loader_open__several_modules__by_service_number_stopped_by_priority(
 	assert_int_equal(cn_loader_count(l), 3);
 	assert_string_equal(cn_loader_get(l, 0)->engine->name, "good");
 	assert_non_null(strstr(cn_loader_get(l, 0)->path, "good.so"));
-	assert_int_equal(cn_loader_find(l, 9), 0);
-	assert_int_equal(cn_loader_find(l, 12), 1);
-	assert_int_equal(cn_loader_find(l, 63), 2);
-	assert_int_equal(cn_loader_find(l, 10), UINT32_MAX);
+	assert_ptr_equal(cn_loader_find(l, 9), cn_loader_get(l, 0));
+	assert_ptr_equal(cn_loader_find(l, 12), cn_loader_get(l, 1));
+	assert_ptr_equal(cn_loader_find(l, 63), cn_loader_get(l, 2));
+	assert_null(cn_loader_find(l, 10));
 	cn_loader_close(l);
 	l = NULL;
 	expect("far stops\nlate stops\ngood stops\n");
@@ -252,8 +252,8 @@ static void loader_open__not_configured__left_out_with_who_needs_it(void **state
 	install("late");
 	must_open();
 	assert_int_equal(cn_loader_count(l), 2);
-	assert_int_equal(cn_loader_find(l, 11), UINT32_MAX);
-	assert_int_equal(cn_loader_find(l, 4), UINT32_MAX);
+	assert_null(cn_loader_find(l, 11));
+	assert_null(cn_loader_find(l, 4));
 	assert_string_equal(cn_loader_idle(l, 0)->name, "unused");
 	assert_string_equal(cn_loader_idle(l, 1)->name, "onunused");
 	assert_null(cn_loader_idle(l, 2));

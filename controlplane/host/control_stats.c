@@ -298,76 +298,37 @@ static void client_key(const struct known *k, const char *name, char ret[KEY])
 		(unsigned long long)k->id, name);
 }
 
-/* A client's figures, from what is known of it now and what was when they were cleared. */
-
-typedef uint64_t (*client_fn)(
-	const struct cn_server_client *c, const struct cn_server_client *base);
-
-static uint64_t is_queueing(const struct cn_server_client *c, const struct cn_server_client *base)
-{
-	(void)base;
-	return c->waiting != 0;
-}
-
-static uint64_t queued(const struct cn_server_client *c, const struct cn_server_client *base)
-{
-	(void)base;
-	return c->waiting;
-}
-
-static uint64_t overload(const struct cn_server_client *c, const struct cn_server_client *base)
-{
-	return c->refused - base->refused;
-}
-
-static uint64_t answers(const struct cn_server_client *c, const struct cn_server_client *base)
-{
-	return c->replies - base->replies;
-}
-
-static uint64_t events(const struct cn_server_client *c, const struct cn_server_client *base)
-{
-	return c->events - base->events;
-}
-
-static uint64_t is_held(const struct cn_server_client *c, const struct cn_server_client *base)
-{
-	(void)base;
-	return c->held;
-}
-
-static uint64_t holds(const struct cn_server_client *c, const struct cn_server_client *base)
-{
-	return c->holds - base->holds;
-}
-
-/** Always 0: invalid requests end a client, and reading or writing a ring never fails. */
-static uint64_t none(const struct cn_server_client *c, const struct cn_server_client *base)
-{
-	(void)c;
-	(void)base;
-	return 0;
-}
+/** What is counted of a client. */
+enum metric {
+	ZERO, /**< invalid requests end a client, and reading or writing a ring never fails */
+	IS_QUEUEING,
+	QUEUED,
+	OVERLOAD,
+	ANSWERS,
+	EVENTS,
+	IS_HELD,
+	HOLDS
+};
 
 /** The values of a client, with the end of their names. */
 static const struct {
 	const char *name;
 	enum cn_map_type type;
-	client_fn value;
+	enum metric metric;
 } client_keys[] = {
-	{"procname", CN_MAP_STR, NULL},
-	{"queueing", CN_MAP_I32, is_queueing},
-	{"queued", CN_MAP_U32, queued},
-	{"invalid_request", CN_MAP_U64, none},
-	{"overload", CN_MAP_U64, overload},
-	{"sent", CN_MAP_U32, events},
-	{"requests", CN_MAP_U64, answers},
-	{"responses", CN_MAP_U64, answers},
-	{"dispatched", CN_MAP_U64, events},
-	{"send_retries", CN_MAP_U64, none},
-	{"recv_retries", CN_MAP_U64, none},
-	{"flow_control", CN_MAP_U32, is_held},
-	{"flow_control_count", CN_MAP_U64, holds},
+	{"procname", CN_MAP_STR, ZERO},
+	{"queueing", CN_MAP_I32, IS_QUEUEING},
+	{"queued", CN_MAP_U32, QUEUED},
+	{"invalid_request", CN_MAP_U64, ZERO},
+	{"overload", CN_MAP_U64, OVERLOAD},
+	{"sent", CN_MAP_U32, EVENTS},
+	{"requests", CN_MAP_U64, ANSWERS},
+	{"responses", CN_MAP_U64, ANSWERS},
+	{"dispatched", CN_MAP_U64, EVENTS},
+	{"send_retries", CN_MAP_U64, ZERO},
+	{"recv_retries", CN_MAP_U64, ZERO},
+	{"flow_control", CN_MAP_U32, IS_HELD},
+	{"flow_control_count", CN_MAP_U64, HOLDS},
 };
 
 /** State of a walk over all clients. */
@@ -456,10 +417,19 @@ static void take_client(void *env, const struct cn_server_client *c)
 	if (k == NULL) {
 		return;
 	}
+	/* Counters start at what they were when they were cleared. */
+	const uint64_t values[] = {[IS_QUEUEING] = c->waiting != 0,
+		[QUEUED] = c->waiting,
+		[OVERLOAD] = c->refused - k->base.refused,
+		[ANSWERS] = c->replies - k->base.replies,
+		[EVENTS] = c->events - k->base.events,
+		[IS_HELD] = c->held,
+		[HOLDS] = c->holds - k->base.holds};
+
 	k->seen = true;
 	for (size_t i = 1; i < CN_ARRAY_LEN(client_keys); i++) {
 		client_key(k, client_keys[i].name, key);
-		set_figure(w->m, key, client_keys[i].type, client_keys[i].value(c, &k->base));
+		set_figure(w->m, key, client_keys[i].type, values[client_keys[i].metric]);
 	}
 }
 

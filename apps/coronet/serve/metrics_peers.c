@@ -22,97 +22,63 @@ struct subject {
 	const struct cn_status_knet_loss *loss; /**< of that link */
 };
 
-static double member(const struct subject *s)
-{
-	return s->node->is_member;
-}
-
-static double heard(const struct subject *s)
-{
-	return s->path == NULL ? NONE : (s->path->flags & CN_STATUS_PATH_HEARD) != 0;
-}
-
-static double path_fault(const struct subject *s)
-{
-	return s->path == NULL ? NONE : s->path->fault != CN_STATUS_FAULT_NONE;
-}
-
-static double path_rtt(const struct subject *s)
-{
-	return heard(s) > 0 && s->rtt_us != 0 ? s->rtt_us / 1e6 : NONE;
-}
-
-static double messages(const struct subject *s)
-{
-	return s->sender == NULL ? NONE : (double)s->sender->messages;
-}
-
-static double bytes(const struct subject *s)
-{
-	return s->sender == NULL ? NONE : (double)s->sender->bytes;
-}
-
-static double gcm(const struct subject *s)
-{
-	return s->gcm == CN_STATUS_GCM_OFF ? NONE : s->gcm == CN_STATUS_GCM_ACTIVE;
-}
-
-static double link_up(const struct subject *s)
-{
-	return s->knet != NULL ? s->knet->connected != 0 : s->link->state == CN_STATUS_LINK_UP;
-}
-
-static double link_active(const struct subject *s)
-{
-	return s->knet == NULL ? NONE : s->knet->carries_data != 0;
-}
-
-static double link_rtt(const struct subject *s)
-{
-	return s->knet != NULL && s->knet->connected && s->knet->rtt_us != 0 ? s->knet->rtt_us / 1e6
-									     : NONE;
-}
-
-static double link_mtu(const struct subject *s)
-{
-	return s->knet != NULL && s->knet->mtu != 0 ? s->knet->mtu : NONE;
-}
-
-static double link_failures(const struct subject *s)
-{
-	return s->knet == NULL ? NONE : s->knet->down_count;
-}
-
-static double link_loss(const struct subject *s)
-{
-	return s->knet == NULL ? NONE : s->loss->percent / 100.0;
-}
+/** The families of a node, and those of each of its links. */
+enum { MEMBER, HEARD, PATH_FAULT, PATH_RTT, MESSAGES, BYTES, GCM };
+enum { LINK_UP = GCM + 1, LINK_ACTIVE, LINK_RTT, LINK_MTU, LINK_FAILURES, LINK_LOSS };
 
 static const struct family {
 	const char *name;
-	bool per_link;
-	double (*value)(const struct subject *s);
 	const char *help;
 } families[] = {
-	{"peer_member", false, member, "1 if the node is in this node's ring."},
-	{"peer_heard", false, heard, "1 if the node's heartbeats arrive here."},
-	{"peer_path_fault", false, path_fault,
+	[MEMBER] = {"peer_member", "1 if the node is in this node's ring."},
+	[HEARD] = {"peer_heard", "1 if the node's heartbeats arrive here."},
+	[PATH_FAULT] = {"peer_path_fault",
 		"1 if the node runs, but its path to here is broken, lossy or slow, passes no "
 		"multicast or has a small MTU."},
-	{"peer_rtt_seconds", false, path_rtt, "Round-trip time of heartbeats to the node."},
-	{"peer_messages_total", false, messages,
+	[PATH_RTT] = {"peer_rtt_seconds", "Round-trip time of heartbeats to the node."},
+	[MESSAGES] = {"peer_messages_total",
 		"Messages of the node that were delivered here since it joined."},
-	{"peer_message_bytes_total", false, bytes,
+	[BYTES] = {"peer_message_bytes_total",
 		"Bytes of the node's messages that were delivered here since it joined."},
-	{"peer_gcm", false, gcm,
-		"With crypto_gcm: 1 if data to the node is encrypted with AES-GCM."},
-	{"link_up", true, link_up, "1 if the node is reached over the link."},
-	{"link_active", true, link_active, "1 if knet sends data over the link."},
-	{"link_rtt_seconds", true, link_rtt, "Mean round-trip time of knet's pings."},
-	{"link_mtu_bytes", true, link_mtu, "Path MTU of the link, with the IP header."},
-	{"link_failures_total", true, link_failures, "Times that the link went down."},
-	{"link_loss_ratio", true, link_loss, "Share of knet's last pings that were lost."},
+	[GCM] = {"peer_gcm", "With crypto_gcm: 1 if data to the node is encrypted with AES-GCM."},
+	[LINK_UP] = {"link_up", "1 if the node is reached over the link."},
+	[LINK_ACTIVE] = {"link_active", "1 if knet sends data over the link."},
+	[LINK_RTT] = {"link_rtt_seconds", "Mean round-trip time of knet's pings."},
+	[LINK_MTU] = {"link_mtu_bytes", "Path MTU of the link, with the IP header."},
+	[LINK_FAILURES] = {"link_failures_total", "Times that the link went down."},
+	[LINK_LOSS] = {"link_loss_ratio", "Share of knet's last pings that were lost."},
 };
+
+static double node_value(const struct subject *s, ptrdiff_t family)
+{
+	bool heard = s->path != NULL && (s->path->flags & CN_STATUS_PATH_HEARD) != 0;
+	const double values[] = {[MEMBER] = s->node->is_member,
+		[HEARD] = s->path == NULL ? NONE : heard,
+		[PATH_FAULT] = s->path == NULL ? NONE : s->path->fault != CN_STATUS_FAULT_NONE,
+		[PATH_RTT] = heard && s->rtt_us != 0 ? s->rtt_us / 1e6 : NONE,
+		[MESSAGES] = s->sender == NULL ? NONE : (double)s->sender->messages,
+		[BYTES] = s->sender == NULL ? NONE : (double)s->sender->bytes,
+		[GCM] = s->gcm == CN_STATUS_GCM_OFF ? NONE : s->gcm == CN_STATUS_GCM_ACTIVE};
+
+	return values[family];
+}
+
+static double link_value(const struct subject *s, ptrdiff_t family)
+{
+	const struct cn_status_knet_link *l = s->knet;
+
+	if (l == NULL) {
+		return family == LINK_UP ? s->link->state == CN_STATUS_LINK_UP : NONE;
+	}
+	const double values[] = {[LINK_UP] = l->connected != 0,
+		[LINK_ACTIVE] = l->carries_data != 0,
+		[LINK_RTT] = l->connected && l->rtt_us != 0 ? l->rtt_us / 1e6 : NONE,
+		[LINK_MTU] = l->mtu != 0 ? l->mtu : NONE,
+		[LINK_FAILURES] = l->down_count,
+		[LINK_LOSS] = s->loss->percent / 100.0};
+
+	return values[family];
+}
 
 static struct subject subject_of(const struct cn_reader *r, const struct cn_status_node *node)
 {
@@ -140,7 +106,7 @@ static void print_sample(
 	char link[sizeof "4294967295"];
 	struct cn_label labels[5] = {
 		{"peer", id}, {"peer_name", cn_status_str(s, subject->node->name)}};
-	double value = f->value(subject);
+	double value = (subject->link != NULL ? link_value : node_value)(subject, f - families);
 
 	(void)snprintf(id, sizeof id, "%u", subject->node->id);
 	if (subject->link != NULL) {
@@ -159,7 +125,7 @@ static void print_node(const struct cn_reader *r, const struct family *f,
 {
 	struct subject subject = subject_of(r, node);
 
-	if (!f->per_link) {
+	if (f < &families[LINK_UP]) {
 		print_sample(&r->status, f, &subject, out);
 		return;
 	}

@@ -44,34 +44,24 @@ _Static_assert(CN_REQ_CMAP_VALUE_MAX == CN_MAP_VALUE_MAX, "one bound");
 
 static enum cn_cs error_of(int rc)
 {
-	switch (-rc) {
-	case 0:
-		return CN_CS_OK;
-	case ENOENT:
-		return CN_CS_NOT_EXIST;
-	case EINVAL:
-		return CN_CS_INVALID_PARAM;
-	case EACCES:
-		return CN_CS_ACCESS;
-	case ENAMETOOLONG:
-		return CN_CS_NAME_TOO_LONG;
-	case ENOTSUP:
-		return CN_CS_NOT_SUPPORTED;
-	case ENOMEM:
-		return CN_CS_NO_MEMORY;
-	case EBADF:
-		return CN_CS_BAD_HANDLE;
-	case EEXIST:
-		return CN_CS_EXIST;
-	case EAGAIN:
-		return CN_CS_TRY_AGAIN;
-	case ENOSPC:
-		return CN_CS_NO_SPACE;
-	case EIO:
-		return CN_CS_FAILED_OPERATION;
-	default:
-		return CN_CS_NO_RESOURCES;
-	}
+	static const enum cn_cs errors[] = {
+		[0] = CN_CS_OK,
+		[ENOENT] = CN_CS_NOT_EXIST,
+		[EINVAL] = CN_CS_INVALID_PARAM,
+		[EACCES] = CN_CS_ACCESS,
+		[ENAMETOOLONG] = CN_CS_NAME_TOO_LONG,
+		[ENOTSUP] = CN_CS_NOT_SUPPORTED,
+		[ENOMEM] = CN_CS_NO_MEMORY,
+		[EBADF] = CN_CS_BAD_HANDLE,
+		[EEXIST] = CN_CS_EXIST,
+		[EAGAIN] = CN_CS_TRY_AGAIN,
+		[ENOSPC] = CN_CS_NO_SPACE,
+		[EIO] = CN_CS_FAILED_OPERATION,
+	};
+	unsigned error = -(unsigned)rc;
+
+	return error < CN_ARRAY_LEN(errors) && errors[error] != 0 ? errors[error]
+								  : CN_CS_NO_RESOURCES;
 }
 
 static void answer(const struct client *k, int rc)

@@ -7,51 +7,37 @@
 
 cs_error_t qb_to_cs_error(int result)
 {
+	static const cs_error_t errors[] = {
+		[EBADF] = CS_ERR_BAD_HANDLE,
+		[ENOMEM] = CS_ERR_NO_MEMORY,
+		[ENOMSG] = CS_ERR_TRY_AGAIN,
+		[ENOBUFS] = CS_ERR_TRY_AGAIN,
+		[ETIMEDOUT] = CS_ERR_TRY_AGAIN,
+		[EAGAIN] = CS_ERR_TRY_AGAIN,
+		[EBADE] = CS_ERR_FAILED_OPERATION,
+		[ETIME] = CS_ERR_TIMEOUT,
+		[EINVAL] = CS_ERR_INVALID_PARAM,
+		[EBUSY] = CS_ERR_BUSY,
+		[EACCES] = CS_ERR_ACCESS,
+		[EOVERFLOW] = CS_ERR_NAME_TOO_LONG,
+		[EEXIST] = CS_ERR_EXIST,
+		[ENOSPC] = CS_ERR_NO_SPACE,
+		[EINTR] = CS_ERR_INTERRUPT,
+		[ENOENT] = CS_ERR_NOT_EXIST,
+		[ENODEV] = CS_ERR_NOT_EXIST,
+		[ENOSYS] = CS_ERR_NOT_SUPPORTED,
+		[ENOTSUP] = CS_ERR_NOT_SUPPORTED,
+		[EBADMSG] = CS_ERR_MESSAGE_ERROR,
+		[EMSGSIZE] = CS_ERR_TOO_BIG,
+		[E2BIG] = CS_ERR_TOO_BIG,
+	};
+	unsigned error = -(unsigned)result;
+
 	if (result >= 0) {
 		return CS_OK;
 	}
-	switch (-result) {
-	case EBADF:
-		return CS_ERR_BAD_HANDLE;
-	case ENOMEM:
-		return CS_ERR_NO_MEMORY;
-	case ENOMSG:
-	case ENOBUFS:
-	case ETIMEDOUT:
-	case EAGAIN:
-		return CS_ERR_TRY_AGAIN;
-	case EBADE:
-		return CS_ERR_FAILED_OPERATION;
-	case ETIME:
-		return CS_ERR_TIMEOUT;
-	case EINVAL:
-		return CS_ERR_INVALID_PARAM;
-	case EBUSY:
-		return CS_ERR_BUSY;
-	case EACCES:
-		return CS_ERR_ACCESS;
-	case EOVERFLOW:
-		return CS_ERR_NAME_TOO_LONG;
-	case EEXIST:
-		return CS_ERR_EXIST;
-	case ENOSPC:
-		return CS_ERR_NO_SPACE;
-	case EINTR:
-		return CS_ERR_INTERRUPT;
-	case ENOENT:
-	case ENODEV:
-		return CS_ERR_NOT_EXIST;
-	case ENOSYS:
-	case ENOTSUP:
-		return CS_ERR_NOT_SUPPORTED;
-	case EBADMSG:
-		return CS_ERR_MESSAGE_ERROR;
-	case EMSGSIZE:
-	case E2BIG:
-		return CS_ERR_TOO_BIG;
-	default:
-		return CS_ERR_LIBRARY;
-	}
+	return error < sizeof errors / sizeof *errors && errors[error] != 0 ? errors[error]
+									    : CS_ERR_LIBRARY;
 }
 
 cs_error_t hdb_error_to_cs(int res)

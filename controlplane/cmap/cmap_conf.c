@@ -7,6 +7,7 @@
 #include "controlplane/cmap/cmap_store.h"
 #include "controlplane/config/schema/schema.h"
 #include "rings/base/integer.h"
+#include "rings/base/key_name.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -109,16 +110,13 @@ static int set_items(struct cn_map *m, const struct cn_conf_tree *tree)
 
 static int set_users(struct cn_map *m, const struct cn_conf *conf)
 {
-	char key[64];
 	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && i < conf->n_uids; i++) {
-		(void)snprintf(key, sizeof key, "uidgid.config.uid.%u", conf->uids[i]);
-		rc = cn_map_set_u8(m, key, 1);
+		rc = cn_map_set_u8(m, CN_KEY_NAME("uidgid.config.uid.%u", conf->uids[i]), 1);
 	}
 	for (size_t i = 0; rc == 0 && i < conf->n_gids; i++) {
-		(void)snprintf(key, sizeof key, "uidgid.config.gid.%u", conf->gids[i]);
-		rc = cn_map_set_u8(m, key, 1);
+		rc = cn_map_set_u8(m, CN_KEY_NAME("uidgid.config.gid.%u", conf->gids[i]), 1);
 	}
 	return rc;
 }
@@ -128,21 +126,20 @@ static int set_link(struct cn_map *m, const struct cn_conf *conf, unsigned n)
 	const struct cn_conf_link *l = &conf->link[n];
 	bool multicast = conf->totem.transport == CN_CONF_UDP;
 	char text[INET6_ADDRSTRLEN];
-	char key[64];
 	int rc;
 
 	if (l->bind.sa.sa_family == 0) {
 		return 0;
 	}
-	(void)snprintf(key, sizeof key, "totem.interface.%u.bindnetaddr", n);
-	rc = cn_map_set_str(m, key, cn_conf_addr_text(&l->bind, text, sizeof text));
+	rc = cn_map_set_str(m, CN_KEY_NAME("totem.interface.%u.bindnetaddr", n),
+		cn_conf_addr_text(&l->bind, text, sizeof text));
 	if (rc == 0 && multicast) {
-		(void)snprintf(key, sizeof key, "totem.interface.%u.mcastaddr", n);
-		rc = cn_map_set_str(m, key, cn_conf_addr_text(&l->mcast, text, sizeof text));
+		rc = cn_map_set_str(m, CN_KEY_NAME("totem.interface.%u.mcastaddr", n),
+			cn_conf_addr_text(&l->mcast, text, sizeof text));
 	}
 	if (rc == 0 && multicast) {
-		(void)snprintf(key, sizeof key, "totem.interface.%u.mcastport", n);
-		rc = set_number(m, key, CN_MAP_U16, l->port);
+		rc = set_number(
+			m, CN_KEY_NAME("totem.interface.%u.mcastport", n), CN_MAP_U16, l->port);
 	}
 	return rc;
 }
@@ -162,14 +159,13 @@ static int protect(struct cn_map *m)
 /** Ids that nodes have of their addresses; programs look for them where written ones stand. */
 static int set_nodeids(struct cn_map *m, const struct cn_conf *conf)
 {
-	char key[64];
 	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && i < conf->n_nodes; i++) {
 		const struct cn_conf_node *n = &conf->nodes[i];
 		if (n->nodeid_made) {
-			(void)snprintf(key, sizeof key, "nodelist.node.%u.nodeid", n->pos);
-			rc = cn_map_set_u32(m, key, n->nodeid);
+			rc = cn_map_set_u32(
+				m, CN_KEY_NAME("nodelist.node.%u.nodeid", n->pos), n->nodeid);
 		}
 	}
 	return rc;
@@ -272,10 +268,7 @@ int cn_cmap_conf_renew(
 /** @param kind of the id: "uid" or "gid" */
 static bool is_allowed(struct cn_map *m, const char *section, const char *kind, uint32_t id)
 {
-	char key[64];
-
-	(void)snprintf(key, sizeof key, "%s.%s.%u", section, kind, id);
-	return cn_map_u8(m, key, 0) == 1;
+	return cn_map_u8(m, CN_KEY_NAME("%s.%s.%u", section, kind, id), 0) == 1;
 }
 
 bool cn_cmap_conf_allowed(struct cn_map *m, uint32_t uid, uint32_t gid)

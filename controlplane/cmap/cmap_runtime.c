@@ -4,6 +4,8 @@
  */
 #include "controlplane/cmap/cmap_runtime.h"
 
+#include "rings/base/key_name.h"
+
 #include <arpa/inet.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -61,12 +63,10 @@ void cn_cmap_runtime_conf(struct cn_map *m, const struct cn_conf *conf)
 		{"cancel_token_hold_on_retransmit", t->cancel_token_hold_on_retransmit},
 	};
 	const char *model = conf->knet.compression_model;
-	char key[KEY];
 
 	put_file(m, conf->file);
 	for (size_t i = 0; i < CN_ARRAY_LEN(values); i++) {
-		(void)snprintf(key, sizeof key, "runtime.config.totem.%s", values[i].name);
-		put_u32(m, key, values[i].v);
+		put_u32(m, CN_KEY_NAME("runtime.config.totem.%s", values[i].name), values[i].v);
 	}
 	put_str(m, "runtime.config.totem.knet_compression_model", model == NULL ? "none" : model);
 	(void)cn_map_set_num(m, "runtime.config.totem.knet_compression_level", CN_MAP_I32,
@@ -75,12 +75,10 @@ void cn_cmap_runtime_conf(struct cn_map *m, const struct cn_conf *conf)
 		if (!conf->link[n].configured) {
 			continue;
 		}
-		(void)snprintf(
-			key, sizeof key, "runtime.config.totem.interface.%u.knet_ping_interval", n);
-		put_u32(m, key, conf->link[n].knet_ping_interval_ms);
-		(void)snprintf(
-			key, sizeof key, "runtime.config.totem.interface.%u.knet_ping_timeout", n);
-		put_u32(m, key, conf->link[n].knet_ping_timeout_ms);
+		put_u32(m, CN_KEY_NAME("runtime.config.totem.interface.%u.knet_ping_interval", n),
+			conf->link[n].knet_ping_interval_ms);
+		put_u32(m, CN_KEY_NAME("runtime.config.totem.interface.%u.knet_ping_timeout", n),
+			conf->link[n].knet_ping_timeout_ms);
 	}
 }
 
@@ -107,12 +105,8 @@ void cn_cmap_runtime_service(struct cn_map *m, const char *name, uint16_t servic
 void cn_cmap_runtime_count(
 	struct cn_map *m, const char *name, uint32_t function, uint64_t tx, uint64_t rx)
 {
-	char key[KEY];
-
-	(void)snprintf(key, sizeof key, "runtime.services.%s.%u.tx", name, function);
-	(void)cn_map_set_u64(m, key, tx);
-	(void)snprintf(key, sizeof key, "runtime.services.%s.%u.rx", name, function);
-	(void)cn_map_set_u64(m, key, rx);
+	(void)cn_map_set_u64(m, CN_KEY_NAME("runtime.services.%s.%u.tx", name, function), tx);
+	(void)cn_map_set_u64(m, CN_KEY_NAME("runtime.services.%s.%u.rx", name, function), rx);
 }
 
 /** "r(0) ip(10.77.0.1) ", one for each link that has an address. */
@@ -142,10 +136,8 @@ void cn_cmap_runtime_joined(struct cn_map *m, const struct cn_conf *conf, uint32
 	(void)snprintf(key, sizeof key, "runtime.members.%u.join_count", node);
 	count = cn_map_u32(m, key, 0);
 	if (count == 0) {
-		char ip[KEY];
 		describe_addresses(conf, node, addresses, sizeof addresses);
-		(void)snprintf(ip, sizeof ip, "runtime.members.%u.ip", node);
-		put_str(m, ip, addresses);
+		put_str(m, CN_KEY_NAME("runtime.members.%u.ip", node), addresses);
 	}
 	put_u32(m, key, count + 1);
 	(void)snprintf(key, sizeof key, "runtime.members.%u.status", node);
@@ -154,8 +146,5 @@ void cn_cmap_runtime_joined(struct cn_map *m, const struct cn_conf *conf, uint32
 
 void cn_cmap_runtime_left(struct cn_map *m, uint32_t node)
 {
-	char key[KEY];
-
-	(void)snprintf(key, sizeof key, "runtime.members.%u.status", node);
-	put_str(m, key, "left");
+	put_str(m, CN_KEY_NAME("runtime.members.%u.status", node), "left");
 }

@@ -5,6 +5,7 @@
 #include "controlplane/config/conf_print.h"
 
 #include "controlplane/config/apply/conf_logging.h"
+#include "rings/base/key_name.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -63,17 +64,21 @@ static void visit_owner(
 	}
 }
 
+static void visit_key(const struct visit *v, const char *path, const char *value)
+{
+	v->fn(v->env, path, cn_schema_find(path), value);
+}
+
 static void visit_node(const struct visit *v, const struct cn_conf_node *n)
 {
-	char path[CN_CONF_PATH_MAX + 1];
 	char name[16];
 
 	(void)snprintf(name, sizeof name, "%" PRIu32, n->pos);
 	visit_owner(v, CN_SCHEMA_OF_NODE, name, n);
 	for (unsigned i = 0; i < CN_CONF_LINKS; i++) {
 		if (n->ring[i].text != NULL) {
-			(void)snprintf(path, sizeof path, "nodelist.node.%s.ring%u_addr", name, i);
-			v->fn(v->env, path, cn_schema_find(path), n->ring[i].text);
+			visit_key(v, CN_KEY_NAME("nodelist.node.%s.ring%u_addr", name, i),
+				n->ring[i].text);
 		}
 	}
 }
@@ -86,30 +91,25 @@ static void visit_ids(
 		char value[16];
 		(void)snprintf(path, sizeof path, "uidgid.%zu.%s", first + i, kind);
 		(void)snprintf(value, sizeof value, "%" PRIu32, ids[i]);
-		v->fn(v->env, path, cn_schema_find(path), value);
+		visit_key(v, path, value);
 	}
 }
 
 /* What the daemon does not read from a field of its own, but settles in the apply step. */
 static void visit_settled(const struct visit *v, const struct cn_conf *c)
 {
-	static const char state_dir[] = "system.state_dir";
-
 	if (c->system.state_dir == NULL) {
-		v->fn(v->env, state_dir, cn_schema_find(state_dir), c->state_dir);
+		visit_key(v, "system.state_dir", c->state_dir);
 	}
 	for (unsigned i = 0; i < CN_CONF_LINKS; i++) {
-		char path[CN_CONF_PATH_MAX + 1];
 		char text[INET6_ADDRSTRLEN];
 		const struct cn_conf_link *l = &c->link[i];
 		if (l->bind.sa.sa_family != 0) {
-			(void)snprintf(path, sizeof path, "totem.interface.%u.bindnetaddr", i);
-			v->fn(v->env, path, cn_schema_find(path),
+			visit_key(v, CN_KEY_NAME("totem.interface.%u.bindnetaddr", i),
 				cn_conf_addr_text(&l->bind, text, sizeof text));
 		}
 		if (l->mcast.sa.sa_family != 0 && l->mcastaddr == NULL) {
-			(void)snprintf(path, sizeof path, "totem.interface.%u.mcastaddr", i);
-			v->fn(v->env, path, cn_schema_find(path),
+			visit_key(v, CN_KEY_NAME("totem.interface.%u.mcastaddr", i),
 				cn_conf_addr_text(&l->mcast, text, sizeof text));
 		}
 	}

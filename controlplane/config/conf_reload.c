@@ -6,6 +6,9 @@
  */
 #include "controlplane/config/conf_reload.h"
 
+#include "controlplane/config/apply/conf_job.h"
+#include "rings/base/key_name.h"
+
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -16,25 +19,10 @@ static uint32_t own_id(const struct cn_conf_running *run)
 	return run->conf->nodes[run->conf->local].nodeid;
 }
 
-/** An error with the place of a key. */
-static void blame(
-	struct cn_conf_diags *d, const struct cn_conf_tree *t, const char *key, const char *text)
-{
-	const struct cn_conf_item *it = cn_conf_tree_get(t, key);
-
-	cn_conf_diag_error(d, CN_CONF_STAGE_TOTEM,
-		it != NULL        ? it->file
-		: t->n_files != 0 ? t->files[0]
-				  : NULL,
-		it != NULL ? it->line : 0, "%s", text);
-}
-
 /** The addresses of a node that stays. */
-static void check_kept(const struct cn_conf_node *old, const struct cn_conf_node *now,
-	const struct cn_conf_tree *t, struct cn_conf_diags *d)
+static void check_kept(
+	const struct cn_conf_node *old, const struct cn_conf_node *now, const struct cn_conf_job *j)
 {
-	char key[CN_CONF_PATH_MAX + 1];
-	char text[256];
 	char was[INET6_ADDRSTRLEN];
 
 	for (unsigned i = 0; i < CN_CONF_LINKS; i++) {
@@ -42,36 +30,31 @@ static void check_kept(const struct cn_conf_node *old, const struct cn_conf_node
 			cn_conf_addr_equal(&old->ring[i].sa, &now->ring[i].sa)) {
 			continue;
 		}
-		(void)snprintf(key, sizeof key, "nodelist.node.%u.ring%u_addr", now->pos, i);
-		(void)snprintf(text, sizeof text,
+		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM,
+			CN_KEY_NAME("nodelist.node.%u.ring%u_addr", now->pos, i),
 			"node %u changed its address, which was %s: remove the node, "
 			"or with knet link %u, with one reload and add it with another",
 			now->nodeid, cn_conf_addr_text(&old->ring[i].sa, was, sizeof was), i);
-		blame(d, t, key, text);
 	}
 }
 
 /** What a running daemon cannot follow. */
-static void check_running(const struct cn_conf_running *run, const struct cn_conf *now,
-	const struct cn_conf_tree *t, struct cn_conf_diags *d)
+static void check_running(const struct cn_conf_running *run, const struct cn_conf_job *j)
 {
+	const struct cn_conf *now = j->c;
 	uint32_t me = own_id(run);
 	uint32_t found = now->nodes[now->local].nodeid;
-	char key[CN_CONF_PATH_MAX + 1];
-	char text[256];
 
 	if (found != me) {
-		(void)snprintf(
-			key, sizeof key, "nodelist.node.%u.nodeid", now->nodes[now->local].pos);
-		(void)snprintf(text, sizeof text,
+		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM,
+			CN_KEY_NAME("nodelist.node.%u.nodeid", now->nodes[now->local].pos),
 			"this host is now node %u but is running as node %u: that needs a restart",
 			found, me);
-		blame(d, t, key, text);
 	}
 	for (size_t i = 0; i < now->n_nodes; i++) {
 		const struct cn_conf_node *old = cn_conf_find_node(run->conf, now->nodes[i].nodeid);
 		if (old != NULL) {
-			check_kept(old, &now->nodes[i], t, d);
+			check_kept(old, &now->nodes[i], j);
 		}
 	}
 }
@@ -135,7 +118,7 @@ int cn_conf_reload_read(const struct cn_conf_running *run, const struct cn_conf_
 	here.runs_as = own_id(run); /* its address may be gone, with a cable */
 	rc = cn_conf_load(run->file, &here, d, &ret->written, &now);
 	if (rc == 0) {
-		check_running(run, &now, &ret->written, d);
+		check_running(run, &(struct cn_conf_job){.t = &ret->written, .c = &now, .d = d});
 		rc = d->n_errors != 0 ? -EINVAL : mix(run, ret);
 	}
 	if (rc == 0) {

@@ -8,6 +8,7 @@
 #include "controlplane/status/link_stats.h"
 #include "dataplane/core/recorder.h"
 #include "rings/base/integer.h"
+#include "rings/base/key_name.h"
 #include "rings/base/printable.h"
 
 #include <errno.h>
@@ -137,7 +138,6 @@ static void take_page(
 	const struct cn_control *c, unsigned which, struct cn_map *m, uint64_t sums[N_SRP])
 {
 	const struct cn_stats_page *p = page_of(c, which);
-	char key[KEY];
 
 	for (uint32_t i = 0; p != NULL && i < p->n; i++) {
 		const struct cn_stat *s = &p->stat[i];
@@ -149,8 +149,7 @@ static void take_page(
 			sums[at] += v;
 			continue;
 		}
-		(void)snprintf(key, sizeof key, "stats.%s", s->name);
-		set_figure(m, key, CN_MAP_U64, v);
+		set_figure(m, CN_KEY_NAME("stats.%s", s->name), CN_MAP_U64, v);
 	}
 }
 
@@ -292,11 +291,9 @@ static void name_of(uint32_t pid, char *ret, size_t cap)
 	cn_printable_filter(ret, strlen(ret)); /* a client chooses its name */
 }
 
-static void client_key(const struct known *k, const char *name, char ret[KEY])
-{
-	(void)snprintf(ret, KEY, "stats.ipcs.service%u.%u.0x%llx.%s", k->service, k->pid,
-		(unsigned long long)k->id, name);
-}
+#define CLIENT_KEY(k, name)                                                      \
+	CN_KEY_NAME("stats.ipcs.service%u.%u.0x%llx.%s", (k)->service, (k)->pid, \
+		(unsigned long long)(k)->id, name)
 
 /** What is counted of a client. */
 enum metric {
@@ -348,11 +345,9 @@ static struct known *find_known(struct cn_control_stats *s, uint64_t id)
 /** Deletes a client's keys. */
 static void drop_known(struct walk *w, struct known **at)
 {
-	char key[KEY];
-
 	for (size_t i = 0; i < CN_ARRAY_LEN(client_keys); i++) {
-		client_key(*at, client_keys[i].name, key);
-		(void)w->m->ops->del(w->m, key); /* it may be missing, see set_figure() */
+		/* It may be missing, see set_figure(). */
+		(void)w->m->ops->del(w->m, CLIENT_KEY(*at, client_keys[i].name));
 	}
 	free(*at);
 	*at = NULL;
@@ -382,7 +377,6 @@ static struct known *add_known(struct walk *w, const struct cn_server_client *c)
 {
 	struct known **at = place_of(w->s, (uint32_t)c->id);
 	struct known *k = at != NULL ? malloc(sizeof *k) : NULL;
-	char key[KEY];
 	char name[32];
 
 	if (k == NULL) {
@@ -396,12 +390,11 @@ static struct known *add_known(struct walk *w, const struct cn_server_client *c)
 	w->s->n_known++;
 	w->s->n_ever++;
 	for (size_t i = 1; i < CN_ARRAY_LEN(client_keys); i++) {
-		client_key(k, client_keys[i].name, key);
-		set_figure(w->m, key, client_keys[i].type, 0);
+		set_figure(w->m, CLIENT_KEY(k, client_keys[i].name), client_keys[i].type, 0);
 	}
 	name_of(c->pid, name, sizeof name);
-	client_key(k, "procname", key);
-	(void)cn_map_set_str(w->m, key, name); /* last: whoever tracks it finds the others */
+	/* Last: whoever tracks it finds the others. */
+	(void)cn_map_set_str(w->m, CLIENT_KEY(k, "procname"), name);
 	return k;
 }
 
@@ -409,7 +402,6 @@ static void take_client(void *env, const struct cn_server_client *c)
 {
 	struct walk *w = env;
 	struct known *k = find_known(w->s, c->id);
-	char key[KEY];
 
 	if (k == NULL) {
 		k = add_known(w, c);
@@ -428,8 +420,8 @@ static void take_client(void *env, const struct cn_server_client *c)
 
 	k->seen = true;
 	for (size_t i = 1; i < CN_ARRAY_LEN(client_keys); i++) {
-		client_key(k, client_keys[i].name, key);
-		set_figure(w->m, key, client_keys[i].type, values[client_keys[i].metric]);
+		set_figure(w->m, CLIENT_KEY(k, client_keys[i].name), client_keys[i].type,
+			values[client_keys[i].metric]);
 	}
 }
 
@@ -481,7 +473,6 @@ static void refresh(void *env, struct cn_map *m)
 	uint64_t sums[N_SRP] = {0};
 	uint64_t tokens = 0;
 	uint64_t gathers = 0;
-	char key[KEY];
 
 	if (c->planes.stats.map.base == NULL || c->counters.map.base == NULL || c->server == NULL) {
 		return; /* not yet, or not any more */
@@ -489,8 +480,7 @@ static void refresh(void *env, struct cn_map *m)
 	take_page(c, 0, m, sums);
 	take_page(c, 1, m, sums);
 	for (size_t i = 0; i < N_SRP; i++) {
-		(void)snprintf(key, sizeof key, "stats.srp.%s", srp[i].name);
-		set_figure(m, key, srp[i].type, sums[i]);
+		set_figure(m, CN_KEY_NAME("stats.srp.%s", srp[i].name), srp[i].type, sums[i]);
 		if (strcmp(srp[i].name, "orf_token_rx") == 0) {
 			tokens = sums[i];
 		} else if (strcmp(srp[i].name, "continuous_gather") == 0) {

@@ -7,11 +7,11 @@
  */
 #include "controlplane/status/link_stats.h"
 
+#include "rings/base/key_name.h"
+
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 
-#define KEY_MAX 80u
 /** What libknet's loopback link reports [bytes]. */
 #define LOOPBACK_MTU 65535u
 
@@ -88,12 +88,8 @@ static void read_values(const struct cn_link_status *row, bool is_loopback, uint
 #undef READ
 }
 
-static const char *key_of(const struct cn_link_stats_entry *e, size_t idx, char ret[KEY_MAX])
-{
-	(void)snprintf(
-		ret, KEY_MAX, "stats.knet.node%u.link%u.%s", e->node, e->link, link_keys[idx].name);
-	return ret;
-}
+#define KEY_OF(e, idx) \
+	CN_KEY_NAME("stats.knet.node%u.link%u.%s", (e)->node, (e)->link, link_keys[idx].name)
 
 static int set_value(struct cn_map *m, const char *key, enum cn_map_type type, uint64_t v)
 {
@@ -106,7 +102,6 @@ static void publish_link(struct cn_link_stats_entry *e, const struct cn_link_sta
 	uint32_t me, struct cn_map *m)
 {
 	uint64_t values[N_KEYS];
-	char key[KEY_MAX];
 	bool is_complete = true;
 
 	read_values(row, row->node == me, values);
@@ -118,7 +113,7 @@ static void publish_link(struct cn_link_stats_entry *e, const struct cn_link_sta
 		if (!e->is_complete || values[i] != e->shown[i]) {
 			e->shown[i] = values[i];
 			is_complete &=
-				set_value(m, key_of(e, i, key), link_keys[i].type, values[i]) == 0;
+				set_value(m, KEY_OF(e, i), link_keys[i].type, values[i]) == 0;
 		}
 	}
 	e->is_complete = is_complete;
@@ -144,7 +139,6 @@ static int follow_links(struct cn_link_stats *s, const struct cn_links_report *r
 	struct cn_map *m)
 {
 	struct cn_link_stats_entry *entries = calloc(report->n + 1, sizeof *entries);
-	char key[KEY_MAX];
 
 	if (entries == NULL) {
 		return -ENOMEM;
@@ -164,7 +158,7 @@ static int follow_links(struct cn_link_stats *s, const struct cn_links_report *r
 			entries[i + 1] = s->link[old];
 		}
 		for (size_t k = 0; i == report->n && k < N_KEYS; k++) {
-			(void)m->ops->del(m, key_of(&s->link[old], k, key)); /* it may be missing */
+			(void)m->ops->del(m, KEY_OF(&s->link[old], k)); /* it may be missing */
 		}
 	}
 	free(s->link);
@@ -206,11 +200,10 @@ static void publish_handle(
 		{"rx_crypt_time_min", UINT64_MAX},
 	};
 #undef SINCE_CLEARED
-	char key[KEY_MAX];
 
 	for (size_t i = 0; i < CN_ARRAY_LEN(values); i++) {
-		(void)snprintf(key, sizeof key, "stats.knet.handle.%s", values[i].key);
-		(void)cn_map_set_u64(m, key, values[i].value); /* no memory: until the next call */
+		(void)cn_map_set_u64(m, CN_KEY_NAME("stats.knet.handle.%s", values[i].key),
+			values[i].value); /* no memory: until the next call */
 	}
 }
 

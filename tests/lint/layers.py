@@ -163,6 +163,8 @@ PURE_EXCEPTIONS = [
     ("ipc-shm/replication/sessions/sessions.c", "stdlib.h", "same"),
     ("ipc-shm/replication/sessions/image.c", "xxhash.h", "it only computes"),
     ("rings/base/clock.h", "time.h", "the one clock; pure.sh refuses protocol code that reads it"),
+    ("rings/base/key_name.h", "stdarg.h", "only the control plane and clients name keys"),
+    ("rings/base/key_name.h", "stdio.h", "same"),
     ("dataplane/transport/knet/endpoint.c", "errno.h", "its settings are refused with -errno"),
     ("dataplane/transport/knet/endpoint.c", "stdlib.h", "memory is taken when it opens"),
     ("dataplane/transport/knet/endpoint.h", "sys/uio.h", "struct iovec, for its driver"),

@@ -6,6 +6,7 @@
 
 #include "dataplane/transport/dpdk/device_name.h"
 #include "rings/base/integer.h"
+#include "rings/base/key_name.h"
 
 #include <arpa/inet.h>
 #include <string.h>
@@ -14,11 +15,7 @@
 #define PREFIX4 24u
 #define PREFIX6 64u
 
-static const char *port_key(unsigned port, const char *name, char *ret, size_t cap)
-{
-	(void)snprintf(ret, cap, "dpdk.port.%u.%s", port, name);
-	return ret;
-}
+#define PORT_KEY(port, name) CN_KEY_NAME("dpdk.port.%u.%s", port, name)
 
 static bool parse_addr(const char *text, union cn_conf_sockaddr *ret)
 {
@@ -71,24 +68,23 @@ static uint32_t line_of(const struct cn_conf_job *j, const char *key)
 static void read_addresses(struct cn_conf_job *j, unsigned i)
 {
 	struct cn_conf_port *p = &j->c->dpdk.port[i];
-	char key[CN_CONF_PATH_MAX];
 
-	p->device_line = line_of(j, port_key(i, "device", key, sizeof key));
+	p->device_line = line_of(j, PORT_KEY(i, "device"));
 	if (p->address != NULL && !parse_network(p->address, p)) {
 		memset(&p->addr, 0, sizeof p->addr);
-		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, port_key(i, "address", key, sizeof key),
+		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, PORT_KEY(i, "address"),
 			"address is \"%s\": expected an IPv4 or IPv6 address with a prefix length, "
 			"such as 10.77.0.1/24",
 			p->address);
 	}
 	if (p->gateway != NULL && !parse_addr(p->gateway, &p->gw)) {
-		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, port_key(i, "gateway", key, sizeof key),
+		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, PORT_KEY(i, "gateway"),
 			"gateway is \"%s\": expected an IPv4 or IPv6 address", p->gateway);
 	}
-	if (!cn_conf_job_written(j, port_key(i, "idle", key, sizeof key))) {
+	if (!cn_conf_job_written(j, PORT_KEY(i, "idle"))) {
 		p->idle = j->c->totem.idle;
 	}
-	if (!cn_conf_job_written(j, port_key(i, "poll_core", key, sizeof key)) && i == 0) {
+	if (!cn_conf_job_written(j, PORT_KEY(i, "poll_core")) && i == 0) {
 		p->poll_core = j->c->totem.poll_core;
 	}
 }
@@ -143,12 +139,11 @@ static void settle_address(struct cn_conf_job *j, unsigned i)
 {
 	struct cn_conf_port *p = &j->c->dpdk.port[i];
 	const struct cn_conf_addr *node = &j->c->nodes[j->c->local].ring[i];
-	char key[CN_CONF_PATH_MAX];
 
 	if (p->addr.sa.sa_family == 0) {
 		p->addr = node->sa;
 	} else if (!cn_conf_addr_equal(&p->addr, &node->sa)) {
-		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, port_key(i, "address", key, sizeof key),
+		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, PORT_KEY(i, "address"),
 			"address is \"%s\" and the node list says ring%u_addr \"%s\" for this "
 			"host: both must be the same",
 			p->address, i, node->text != NULL ? node->text : "-");
@@ -157,13 +152,12 @@ static void settle_address(struct cn_conf_job *j, unsigned i)
 	/* An AF_XDP port takes the kernel's prefix length when it starts. */
 	if (p->prefix_len == 0 && (p->device == NULL || !cn_device_name_is_xdp(p->device))) {
 		p->prefix_len = p->addr.sa.sa_family == AF_INET ? PREFIX4 : PREFIX6;
-		cn_conf_job_warn(j,
-			port_key(i, p->address != NULL ? "address" : "device", key, sizeof key),
+		cn_conf_job_warn(j, PORT_KEY(i, p->address != NULL ? "address" : "device"),
 			"the address of port %u has no prefix length: assuming /%u", i,
 			p->prefix_len);
 	}
 	if (p->gw.sa.sa_family != 0 && p->gw.sa.sa_family != p->addr.sa.sa_family) {
-		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, port_key(i, "gateway", key, sizeof key),
+		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, PORT_KEY(i, "gateway"),
 			"gateway is \"%s\" and the port's address is of another family: both must "
 			"be IPv4, or both IPv6",
 			p->gateway);
@@ -174,24 +168,22 @@ static void settle_address(struct cn_conf_job *j, unsigned i)
 static void check_port(struct cn_conf_job *j, unsigned i)
 {
 	const struct cn_conf_port *p = &j->c->dpdk.port[i];
-	char key[CN_CONF_PATH_MAX];
 
 	if (p->configured && p->device == NULL) {
-		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, port_key(i, "address", key, sizeof key),
+		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, PORT_KEY(i, "address"),
 			"port %u has no device: write a PCI address as 0000:3b:00.0, an interface "
 			"as eth0, or a virtual "
 			"device as net_af_packet0,iface=eth0",
 			i);
 	}
 	if (p->control_priority != 0 && p->vlan == 0) {
-		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM,
-			port_key(i, "control_priority", key, sizeof key),
+		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, PORT_KEY(i, "control_priority"),
 			"port %u has a control_priority but no vlan: the priority is part of the "
 			"VLAN tag",
 			i);
 	}
 	if (p->configured && !j->c->link[i].has_addresses) {
-		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, port_key(i, "device", key, sizeof key),
+		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, PORT_KEY(i, "device"),
 			"port %u has no nodes: each node of the node list needs a ring%u_addr", i,
 			i);
 		return;
@@ -202,8 +194,7 @@ static void check_port(struct cn_conf_job *j, unsigned i)
 	for (unsigned k = 0; k < i && p->device != NULL; k++) {
 		const char *other = j->c->dpdk.port[k].device;
 		if (other != NULL && strcmp(other, p->device) == 0) {
-			cn_conf_job_error(j, CN_CONF_STAGE_TOTEM,
-				port_key(i, "device", key, sizeof key),
+			cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, PORT_KEY(i, "device"),
 				"port %u has the device of port %u: each port needs its own", i, k);
 		}
 	}
@@ -219,8 +210,6 @@ static void warn_of_token_setting(struct cn_conf_job *j, const char *key)
 /** Turns off what treats the token differently. */
 static void drop_token_settings(struct cn_conf_job *j)
 {
-	char key[CN_CONF_PATH_MAX];
-
 	if (j->c->dpdk.control_dscp >= 0) {
 		warn_of_token_setting(j, "dpdk.control_dscp");
 		j->c->dpdk.control_dscp = -1;
@@ -229,11 +218,11 @@ static void drop_token_settings(struct cn_conf_job *j)
 		struct cn_conf_port *p = &j->c->dpdk.port[i];
 
 		if (p->control_priority != 0) {
-			warn_of_token_setting(j, port_key(i, "control_priority", key, sizeof key));
+			warn_of_token_setting(j, PORT_KEY(i, "control_priority"));
 			p->control_priority = 0;
 		}
 		if (p->queues > 1) {
-			warn_of_token_setting(j, port_key(i, "queues", key, sizeof key));
+			warn_of_token_setting(j, PORT_KEY(i, "queues"));
 			p->queues = 1;
 		}
 	}

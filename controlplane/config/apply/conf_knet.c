@@ -6,6 +6,7 @@
 #include "controlplane/config/apply/conf_knet.h"
 
 #include "rings/base/bits.h"
+#include "rings/base/key_name.h"
 
 #include <string.h>
 
@@ -31,19 +32,17 @@ static void check_mtu(struct cn_conf_job *j)
 static void check_link(struct cn_conf_job *j, unsigned link)
 {
 	struct cn_conf_link *l = &j->c->link[link];
-	char key[CN_CONF_PATH_MAX];
 
 	if (strcmp(l->knet_transport, "sctp") == 0) {
-		(void)snprintf(key, sizeof key, "totem.interface.%u.knet_transport", link);
-		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, key,
+		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM,
+			CN_KEY_NAME("totem.interface.%u.knet_transport", link),
 			"knet_transport is \"sctp\": only udp is supported, because Corosync "
 			"deprecates SCTP and libknet is dropping it. Replace link %u by one with "
 			"knet_transport: udp on all nodes",
 			link);
 	}
 	if (l->knet_pong_count > PONG_COUNT_MAX) {
-		(void)snprintf(key, sizeof key, "totem.interface.%u.knet_pong_count", link);
-		cn_conf_job_warn(j, key,
+		cn_conf_job_warn(j, CN_KEY_NAME("totem.interface.%u.knet_pong_count", link),
 			"knet_pong_count is %u: %u is used, the most that knet counts",
 			l->knet_pong_count, PONG_COUNT_MAX);
 		l->knet_pong_count = PONG_COUNT_MAX;
@@ -54,15 +53,14 @@ static void check_link(struct cn_conf_job *j, unsigned link)
 static void check_socket(struct cn_conf_job *j, unsigned link)
 {
 	const struct cn_conf_link *l = &j->c->link[link];
-	char key[CN_CONF_PATH_MAX];
 
 	for (unsigned i = 0; i < link && l->bind.sa.sa_family != AF_UNSPEC; i++) {
 		const struct cn_conf_link *other = &j->c->link[i];
 
 		if (other->port == l->port && cn_conf_addr_equal(&other->bind, &l->bind)) {
-			(void)snprintf(key, sizeof key, "nodelist.node.%u.ring%u_addr",
-				j->c->nodes[j->c->local].pos, link);
-			cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, key,
+			cn_conf_job_error(j, CN_CONF_STAGE_TOTEM,
+				CN_KEY_NAME("nodelist.node.%u.ring%u_addr",
+					j->c->nodes[j->c->local].pos, link),
 				"links %u and %u have the same address and port %u on this host: "
 				"give "
 				"one of them another address or mcastport",

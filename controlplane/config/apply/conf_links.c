@@ -4,17 +4,15 @@
  */
 #include "controlplane/config/apply/conf_links.h"
 
+#include "rings/base/key_name.h"
+
 #include <arpa/inet.h>
 #include <string.h>
 
 /* Port of link 0 unless the file says otherwise. */
 #define PORT_DEFAULT 5405u
 
-static const char *link_key(unsigned link, const char *name, char *ret, size_t cap)
-{
-	(void)snprintf(ret, cap, "totem.interface.%u.%s", link, name);
-	return ret;
-}
+#define LINK_KEY(link, name) CN_KEY_NAME("totem.interface.%u.%s", link, name)
 
 int cn_conf_links_apply(struct cn_conf_job *j)
 {
@@ -79,8 +77,7 @@ static bool is_multicast(const union cn_conf_sockaddr *a)
 static void written_group(struct cn_conf_job *j, unsigned link)
 {
 	struct cn_conf_link *l = &j->c->link[link];
-	char buf[CN_CONF_PATH_MAX];
-	const char *key = link_key(link, "mcastaddr", buf, sizeof buf);
+	const char *key = LINK_KEY(link, "mcastaddr");
 	union cn_conf_sockaddr a;
 
 	if (j->e->resolve(j->e, l->mcastaddr, j->c->totem.ip_version, &a) != 0 ||
@@ -105,12 +102,10 @@ static void written_group(struct cn_conf_job *j, unsigned link)
 static void set_group(struct cn_conf_job *j, unsigned link)
 {
 	struct cn_conf_link *l = &j->c->link[link];
-	char key[CN_CONF_PATH_MAX];
 
 	if (l->broadcast) {
 		if (l->bind.sa.sa_family == AF_INET6) {
-			cn_conf_job_error(j, CN_CONF_STAGE_TOTEM,
-				link_key(link, "broadcast", key, sizeof key),
+			cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, LINK_KEY(link, "broadcast"),
 				"broadcast: yes needs IPv4 addresses; IPv6 has no broadcast");
 		}
 		l->mcast.in.sin_family = AF_INET;
@@ -138,18 +133,14 @@ static bool multicasts(const struct cn_conf *c)
 
 static void check_knet_only(struct cn_conf_job *j)
 {
-	char key[CN_CONF_PATH_MAX];
-
 	for (unsigned i = 0; i < CN_CONF_LINKS; i++) {
 		const struct cn_conf_link *l = &j->c->link[i];
 		if (!multicasts(j->c) && l->ttl != 1) {
-			cn_conf_job_error(j, CN_CONF_STAGE_TOTEM,
-				link_key(i, "ttl", key, sizeof key),
+			cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, LINK_KEY(i, "ttl"),
 				"ttl is %u: with this transport only 1 is allowed", l->ttl);
 		}
 		if (!cn_conf_is_knet(j->c) && l->knet_link_priority > 1) {
-			cn_conf_job_error(j, CN_CONF_STAGE_TOTEM,
-				link_key(i, "knet_link_priority", key, sizeof key),
+			cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, LINK_KEY(i, "knet_link_priority"),
 				"knet_link_priority is %u: with this transport only 1 is allowed",
 				l->knet_link_priority);
 		}
@@ -209,12 +200,11 @@ static void check_own_address(struct cn_conf_job *j)
 {
 	const struct cn_conf_node *own = &j->c->nodes[j->c->local];
 	unsigned link = cn_conf_first_link(j->c);
-	char key[CN_CONF_PATH_MAX];
 
 	if (j->d->n_errors == 0 && own->ring[link].text == NULL) {
-		(void)snprintf(key, sizeof key, "nodelist.node.%u.%s", own->pos,
-			own->name != NULL ? "name" : "nodeid");
-		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, key,
+		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM,
+			CN_KEY_NAME("nodelist.node.%u.%s", own->pos,
+				own->name != NULL ? "name" : "nodeid"),
 			"this host's node has no address: write its ring%u_addr", link);
 	}
 }
@@ -232,7 +222,6 @@ static size_t count_nodes(const struct cn_conf *c, unsigned link)
 static void check_counts(struct cn_conf_job *j)
 {
 	const struct cn_conf *c = j->c;
-	char key[CN_CONF_PATH_MAX];
 	unsigned n_links = 0;
 	size_t first_count = 0;
 
@@ -252,8 +241,8 @@ static void check_counts(struct cn_conf_job *j)
 	}
 	for (size_t i = 0; i < c->n_nodes && n_links > 1; i++) {
 		if (c->nodes[i].name == NULL) {
-			(void)snprintf(key, sizeof key, "nodelist.node.%u.nodeid", c->nodes[i].pos);
-			cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, key,
+			cn_conf_job_error(j, CN_CONF_STAGE_TOTEM,
+				CN_KEY_NAME("nodelist.node.%u.nodeid", c->nodes[i].pos),
 				"node %u has no name: with more than one link each node needs one",
 				c->nodes[i].nodeid);
 		}

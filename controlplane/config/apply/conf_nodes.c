@@ -5,6 +5,7 @@
 #include "controlplane/config/apply/conf_nodes.h"
 
 #include "controlplane/config/parse/conf_text.h"
+#include "rings/base/key_name.h"
 #include "rings/base/limits.h"
 
 #include <arpa/inet.h>
@@ -14,17 +15,9 @@
 #include <string.h>
 
 /* Path of a node's key, for messages. */
-static const char *node_key(const struct cn_conf_node *n, const char *name, char *ret, size_t cap)
-{
-	(void)snprintf(ret, cap, "nodelist.node.%" PRIu32 ".%s", n->pos, name);
-	return ret;
-}
+#define NODE_KEY(n, name) CN_KEY_NAME("nodelist.node.%u.%s", (n)->pos, name)
 
-static const char *ring_key(const struct cn_conf_node *n, unsigned link, char *ret, size_t cap)
-{
-	(void)snprintf(ret, cap, "nodelist.node.%" PRIu32 ".ring%u_addr", n->pos, link);
-	return ret;
-}
+#define RING_KEY(n, link) CN_KEY_NAME("nodelist.node.%u.ring%u_addr", (n)->pos, link)
 
 static int add_node(struct cn_conf_job *j, uint32_t pos, struct cn_conf_node **ret)
 {
@@ -105,7 +98,6 @@ static const char *version_text(enum cn_conf_ip_version v)
 /* Resolves all addresses of one node; false if it has none at all. */
 static bool resolve_node(struct cn_conf_job *j, struct cn_conf_node *n)
 {
-	char key[CN_CONF_PATH_MAX];
 	char note[64];
 	bool any = false;
 
@@ -117,7 +109,7 @@ static bool resolve_node(struct cn_conf_job *j, struct cn_conf_node *n)
 		any = true;
 		if (j->e->resolve(j->e, a->text, j->c->totem.ip_version, &a->sa) != 0) {
 			memset(&a->sa, 0, sizeof a->sa);
-			cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, ring_key(n, i, key, sizeof key),
+			cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, RING_KEY(n, i),
 				"ring%u_addr is \"%s\"%s: expected %s address, or a name that has "
 				"one, without a port",
 				i, a->text, cn_conf_text_non_ascii(a->text, note, sizeof note),
@@ -130,17 +122,15 @@ static bool resolve_node(struct cn_conf_job *j, struct cn_conf_node *n)
 /* The id of a node without one: its IPv4 address on link 0 as a number. */
 static void make_nodeid(struct cn_conf_job *j, struct cn_conf_node *n)
 {
-	char key[CN_CONF_PATH_MAX];
 	const union cn_conf_sockaddr *a = &n->ring[0].sa;
 
 	if (cn_conf_is_knet(j->c)) {
-		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM,
-			ring_key(n, cn_conf_first_link(j->c), key, sizeof key),
+		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, RING_KEY(n, cn_conf_first_link(j->c)),
 			"this node has no nodeid: with knet every node needs one, from 1 to 65535");
 		return;
 	}
 	if (a->sa.sa_family == AF_INET6) {
-		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, ring_key(n, 0, key, sizeof key),
+		cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, RING_KEY(n, 0),
 			"this node has an IPv6 address and no nodeid: it needs one, not 0");
 		return;
 	}
@@ -166,7 +156,6 @@ static int check_unique(struct cn_conf_job *j)
 {
 	size_t n = j->c->n_nodes;
 	struct cn_conf_node **by = malloc((n + 1) * sizeof *by);
-	char key[CN_CONF_PATH_MAX];
 
 	if (by == NULL) {
 		return -ENOMEM;
@@ -178,8 +167,7 @@ static int check_unique(struct cn_conf_job *j)
 	for (size_t i = 1; i < n; i++) {
 		if (by[i]->nodeid != 0 && by[i]->nodeid == by[i - 1]->nodeid) {
 			const char *name = by[i]->nodeid_made ? "ring0_addr" : "nodeid";
-			cn_conf_job_error(j, CN_CONF_STAGE_TOTEM,
-				node_key(by[i], name, key, sizeof key),
+			cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, NODE_KEY(by[i], name),
 				"nodeid %" PRIu32 " belongs to another node already%s: each node "
 				"needs its own",
 				by[i]->nodeid,
@@ -192,7 +180,6 @@ static int check_unique(struct cn_conf_job *j)
 
 int cn_conf_nodes_apply(struct cn_conf_job *j)
 {
-	char key[CN_CONF_PATH_MAX];
 	int err = collect(j);
 
 	if (err != 0) {
@@ -202,15 +189,14 @@ int cn_conf_nodes_apply(struct cn_conf_job *j)
 		struct cn_conf_node *n = &j->c->nodes[i];
 		if (!resolve_node(j, n)) {
 			const char *name = n->nodeid != 0 ? "nodeid" : "name";
-			cn_conf_job_warn(j, node_key(n, name, key, sizeof key),
+			cn_conf_job_warn(j, NODE_KEY(n, name),
 				"this node has no address (ring0_addr) and cannot take part");
 			continue;
 		}
 		if (n->nodeid == 0) {
 			make_nodeid(j, n);
 		} else if (cn_conf_is_knet(j->c) && n->nodeid > UINT16_MAX) {
-			cn_conf_job_error(j, CN_CONF_STAGE_TOTEM,
-				node_key(n, "nodeid", key, sizeof key),
+			cn_conf_job_error(j, CN_CONF_STAGE_TOTEM, NODE_KEY(n, "nodeid"),
 				"nodeid is %" PRIu32 ": allowed with knet are numbers from 1 to %u",
 				n->nodeid, UINT16_MAX);
 		}

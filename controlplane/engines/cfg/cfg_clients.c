@@ -11,6 +11,7 @@
 #include "ipc-shm/proto/cfg.h"
 #include "rings/base/assert.h"
 #include "rings/base/ids.h"
+#include "rings/base/key_name.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -104,12 +105,11 @@ static bool knet_links_of(
 static void link_state_text(const struct cn_cfg_clients *s, uint8_t link, char ret[CN_REP_CFG_TEXT])
 {
 	struct cn_link_to_node knet[CN_REP_CFG_LINKS];
-	char key[sizeof "nodelist.node.4294967295.nodeid"];
 	size_t len = 0;
 
 	for (uint32_t pos = 0; pos < CN_REP_CFG_TEXT - 1; pos++) {
-		(void)snprintf(key, sizeof key, "nodelist.node.%u.nodeid", pos);
-		uint32_t node = cn_map_u32(s->host->keys, key, 0);
+		uint32_t node =
+			cn_map_u32(s->host->keys, CN_KEY_NAME("nodelist.node.%u.nodeid", pos), 0);
 
 		if (node != 0 && knet_links_of(s, node, knet)) {
 			ret[len++] =

@@ -9,6 +9,7 @@
 #include "controlplane/engines/engine.h"
 #include "controlplane/engines/host_log.h"
 #include "rings/base/bits.h"
+#include "rings/base/key_name.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -46,7 +47,6 @@ static enum cn_verdict take_message(void *env, const struct cn_svc_msg *m)
 	struct cmap *e = env;
 	struct cn_cmap_wire_version w;
 	enum cn_verdict v;
-	char key[64];
 
 	if (m->function != CN_CMAP_WIRE_FN_MCAST) {
 		return CN_DROP_SERVICE;
@@ -58,7 +58,8 @@ static enum cn_verdict take_message(void *env, const struct cn_svc_msg *m)
 	if (m->node != e->host->node && w.version > e->highest) {
 		e->highest = w.version;
 	}
-	(void)snprintf(key, sizeof key, "runtime.members.%u.config_version", m->node);
+	const char *key = CN_KEY_NAME("runtime.members.%u.config_version", m->node);
+
 	return cn_map_set_u64(e->host->keys, key, w.version) == 0 ? CN_OK : CN_DROP_NOBUF;
 }
 

@@ -6,6 +6,7 @@
  */
 #include "controlplane/engines/engine.h"
 #include "controlplane/engines/host_log.h"
+#include "rings/base/key_name.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -87,20 +88,14 @@ static double load_15min(void)
 
 /* Keys. */
 
-static const char *key_of(const struct resource *r, const char *name)
-{
-	static char key[CN_MAP_KEY_MAX + 1]; /* one thread, and the map copies it */
-
-	(void)snprintf(key, sizeof key, PREFIX "%s.%s", r->name, name);
-	return key;
-}
+#define KEY_OF(r, field) CN_KEY_NAME(PREFIX "%s.%s", (r)->name, field)
 
 /** No memory for a key: the next look says it. */
 static void put_state(const struct mon *m, const struct resource *r)
 {
 	const char *state = !r->runs ? "stopped" : r->failed ? "failed" : "running";
 
-	(void)cn_map_set_str(m->host->keys, key_of(r, "state"), state);
+	(void)cn_map_set_str(m->host->keys, KEY_OF(r, "state"), state);
 }
 
 static void put_value(const struct mon *m, const struct resource *r, double value)
@@ -108,9 +103,9 @@ static void put_value(const struct mon *m, const struct resource *r, double valu
 	struct cn_map *keys = m->host->keys;
 	uint32_t whole = (uint32_t)value;
 
-	(void)cn_map_set_num(keys, key_of(r, "current"), r->type,
+	(void)cn_map_set_num(keys, KEY_OF(r, "current"), r->type,
 		r->type == CN_MAP_U32 ? (const void *)&whole : (const void *)&value);
-	(void)cn_map_set_u64(keys, key_of(r, "last_updated"), m->host->now(m->host->env));
+	(void)cn_map_set_u64(keys, KEY_OF(r, "last_updated"), m->host->now(m->host->env));
 }
 
 /* Looking. */
@@ -137,8 +132,8 @@ static void look(struct mon *m, struct resource *r)
 /** Reads the limit and the period; measures at once if there is a new limit. */
 static void configure(struct mon *m, struct resource *r)
 {
-	uint64_t period = cn_map_u64(m->host->keys, key_of(r, "poll_period"), PERIOD);
-	const char *text = cn_map_str(m->host->keys, key_of(r, "max"));
+	uint64_t period = cn_map_u64(m->host->keys, KEY_OF(r, "poll_period"), PERIOD);
+	const char *text = cn_map_str(m->host->keys, KEY_OF(r, "max"));
 	bool had = r->runs;
 	double max = 0;
 	char *end = NULL;
@@ -154,7 +149,7 @@ static void configure(struct mon *m, struct resource *r)
 			"Resource %s: a poll_period of %llu ms is not between %u and %u.", r->name,
 			(unsigned long long)period, PERIOD_MIN, PERIOD_MAX);
 		/* The wd engine goes by the key. It was there, so memory is no worry. */
-		(void)cn_map_set_u64(m->host->keys, key_of(r, "poll_period"), r->period / CN_MS(1));
+		(void)cn_map_set_u64(m->host->keys, KEY_OF(r, "poll_period"), r->period / CN_MS(1));
 	}
 	if (text != NULL && !r->runs) {
 		cn_host_log(m->host, LOG_WARNING,
@@ -179,7 +174,7 @@ static void configure(struct mon *m, struct resource *r)
 
 static bool ends_with(const char *key, const struct resource *r, const char *name)
 {
-	return strcmp(key, key_of(r, name)) == 0;
+	return strcmp(key, KEY_OF(r, name)) == 0;
 }
 
 static void on_key(void *arg, const struct cn_map_change *c)
@@ -228,14 +223,14 @@ static int first_keys(struct mon *m, const struct resource *r)
 	struct cn_map *keys = m->host->keys;
 	enum cn_map_type type = r->type == CN_MAP_U32 ? CN_MAP_I32 : r->type;
 	const uint8_t zero[sizeof(double)] = {0};
-	uint64_t period = cn_map_u64(keys, key_of(r, "poll_period"), PERIOD);
-	int rc = cn_map_set_num(keys, key_of(r, "current"), type, zero);
+	uint64_t period = cn_map_u64(keys, KEY_OF(r, "poll_period"), PERIOD);
+	int rc = cn_map_set_num(keys, KEY_OF(r, "current"), type, zero);
 
 	if (rc == 0) {
-		rc = cn_map_set_u64(keys, key_of(r, "last_updated"), 0);
+		rc = cn_map_set_u64(keys, KEY_OF(r, "last_updated"), 0);
 	}
 	if (rc == 0) {
-		rc = cn_map_set_u64(keys, key_of(r, "poll_period"), period);
+		rc = cn_map_set_u64(keys, KEY_OF(r, "poll_period"), period);
 	}
 	return rc;
 }

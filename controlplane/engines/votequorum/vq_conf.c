@@ -2,13 +2,12 @@
 /* What votequorum is configured to do; see vq_conf.h. */
 #include "controlplane/engines/votequorum/vq_conf.h"
 
+#include "rings/base/key_name.h"
+
 #include <fnmatch.h>
 #include <limits.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#define KEY 64u
 
 /** The nodes, as the list of them says. */
 struct list {
@@ -46,7 +45,6 @@ static struct list read_list(struct cn_map *keys)
 	const char *at = NULL;
 	unsigned long counted = ULONG_MAX; /* the keys of one section follow each other */
 	uint32_t own = 0;
-	char key[KEY];
 
 	l.there = cn_map_get_num(keys, "nodelist.local_node_pos", CN_MAP_U32, &own) == 0;
 	while (l.there && (at = keys->ops->next(keys, prefix, at, NULL)) != NULL) {
@@ -58,8 +56,7 @@ static struct list read_list(struct cn_map *keys)
 			continue;
 		}
 		counted = pos;
-		(void)snprintf(key, sizeof key, "nodelist.node.%lu.quorum_votes", pos);
-		votes = cn_map_u32(keys, key, 1);
+		votes = cn_map_u32(keys, CN_KEY_NAME("nodelist.node.%lu.quorum_votes", pos), 1);
 		l.equal = l.equal && votes == 1;
 		l.sum += votes;
 		l.n++;

@@ -7,6 +7,7 @@
 
 #include "ipc-shm/lib/sam/sam_link.h"
 #include "rings/base/clock.h"
+#include "rings/base/key_name.h"
 #include "rings/base/time.h"
 
 #include <errno.h>
@@ -40,29 +41,22 @@ static void stop_with(struct watch *w, enum cn_sam_parent_end why)
 
 /* Keys. The daemon may be gone: then there is nobody to tell. */
 
-static const char *key_of(const struct cn_sam *s, const char *name, char buf[CMAP_KEYNAME_MAXLEN])
-{
-	(void)snprintf(buf, CMAP_KEYNAME_MAXLEN, "%s%s", s->key, name); /* it fits */
-	return buf;
-}
+#define KEY_OF(s, name) CN_KEY_NAME("%s%s", (s)->key, name)
 
 static cs_error_t set_state(const struct cn_sam *s)
 {
-	char key[CMAP_KEYNAME_MAXLEN];
-
-	return cmap_set_string(s->cmap_handle, key_of(s, "state", key), s->state);
+	return cmap_set_string(s->cmap_handle, KEY_OF(s, "state"), s->state);
 }
 
 /** Sets all keys but the time of the last sign of life. */
 static cs_error_t set_keys(const struct cn_sam *s)
 {
-	char key[CMAP_KEYNAME_MAXLEN];
 	cs_error_t err = cmap_set_string(
-		s->cmap_handle, key_of(s, "recovery", key), s->restart ? "restart" : "quit");
+		s->cmap_handle, KEY_OF(s, "recovery"), s->restart ? "restart" : "quit");
 
 	if (err == CS_OK) {
 		err = cmap_set_uint64(
-			s->cmap_handle, key_of(s, "poll_period", key), (uint64_t)s->interval_ms);
+			s->cmap_handle, KEY_OF(s, "poll_period"), (uint64_t)s->interval_ms);
 	}
 	return err == CS_OK ? set_state(s) : err;
 }
@@ -94,13 +88,12 @@ static cs_error_t tell_state(struct cn_sam *s, const char *state)
 
 static cs_error_t tell_updated(struct cn_sam *s, uint64_t at)
 {
-	char key[CMAP_KEYNAME_MAXLEN];
+	const char *key = KEY_OF(s, "last_updated");
 	cs_error_t err;
 
 	if (!s->cmap) {
 		return CS_OK;
 	}
-	(void)key_of(s, "last_updated", key);
 	err = cmap_set_uint64(s->cmap_handle, key, at);
 	if (err == CS_ERR_LIBRARY || err == CS_ERR_BAD_HANDLE) {
 		err = connect_keys(s);
@@ -127,8 +120,7 @@ void cn_sam_parent_leave(struct cn_sam *s, bool failed)
 		(void)tell_state(s, "failed");
 	}
 	for (size_t i = 0; s->cmap && !failed && i < CN_ARRAY_LEN(names); i++) {
-		char key[CMAP_KEYNAME_MAXLEN];
-		(void)cmap_delete(s->cmap_handle, key_of(s, names[i], key));
+		(void)cmap_delete(s->cmap_handle, KEY_OF(s, names[i]));
 	}
 }
 

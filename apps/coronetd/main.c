@@ -27,10 +27,7 @@
 /** Everything that main() owns. */
 struct daemon {
 	struct cn_options options;
-	struct cn_conf_env env;
-	struct cn_conf_diags diags;
-	struct cn_conf_tree tree;
-	struct cn_conf conf;
+	struct cn_conf_loaded loaded;
 	const char *runtime_dir;
 	bool is_corosync; /**< the process has Corosync's name */
 	char pid_file[PATH_MAX];
@@ -50,22 +47,23 @@ static void print_findings(const struct cn_conf_diags *d)
 /** Reads the file for this host; says everything that is wrong with it. */
 static enum cn_exit_status load(struct daemon *d)
 {
-	int rc = cn_conf_env_system(&d->env, &d->diags);
+	int rc = cn_conf_env_system(&d->loaded.env, &d->loaded.diags);
 
 	if (rc == 0) {
 		if (d->options.nodeid != 0) {
-			d->env.nodeid = d->options.nodeid;
+			d->loaded.env.nodeid = d->options.nodeid;
 		}
-		d->env.is_daemon = true;
-		d->env.check = cn_preflight_start;
-		rc = cn_conf_load(d->options.file, &d->env, &d->diags, &d->tree, &d->conf);
+		d->loaded.env.is_daemon = true;
+		d->loaded.env.check = cn_preflight_start;
+		rc = cn_conf_load(d->options.file, &d->loaded.env, &d->loaded.diags,
+			&d->loaded.tree, &d->loaded.conf);
 	}
-	print_findings(&d->diags);
-	if (rc != 0 && d->diags.n_errors == 0) {
+	print_findings(&d->loaded.diags);
+	if (rc != 0 && d->loaded.diags.n_errors == 0) {
 		(void)fprintf(stderr, "coronetd: %s: %s\n", d->options.file, strerrordesc_np(-rc));
 		return CN_EXIT_CONFIG;
 	}
-	return rc == 0 ? CN_EXIT_OK : cn_conf_diag_exit_status(&d->diags);
+	return rc == 0 ? CN_EXIT_OK : cn_conf_diag_exit_status(&d->loaded.diags);
 }
 
 static const char *engine_dir_of(const struct daemon *d)
@@ -101,10 +99,10 @@ static enum cn_exit_status make_directories(struct daemon *d)
 			strerrordesc_np(-rc));
 		return CN_EXIT_PIDFILE;
 	}
-	rc = cn_durable_file_directory(d->conf.state_dir);
+	rc = cn_durable_file_directory(d->loaded.conf.state_dir);
 	if (rc != 0) {
-		(void)fprintf(stderr, "coronetd: state directory %s: %s\n", d->conf.state_dir,
-			strerrordesc_np(-rc));
+		(void)fprintf(stderr, "coronetd: state directory %s: %s\n",
+			d->loaded.conf.state_dir, strerrordesc_np(-rc));
 		return CN_EXIT_STATE_DIR;
 	}
 	return CN_EXIT_OK;
@@ -122,12 +120,12 @@ static const char *pid_file_of(struct daemon *d)
 /** The steps between the opening of the log and that of the planes. */
 static enum cn_exit_status prepare(const struct daemon *d, char *errbuf, size_t errlen)
 {
-	const struct cn_conf *c = &d->conf;
+	const struct cn_conf *c = &d->loaded.conf;
 	char why[256];
 	int rc = 0;
 
-	for (size_t i = 0; i < d->diags.n; i++) {
-		cn_log(CN_LOG_MAIN, LOG_WARNING, "Configuration: %s", d->diags.d[i].text);
+	for (size_t i = 0; i < d->loaded.diags.n; i++) {
+		cn_log(CN_LOG_MAIN, LOG_WARNING, "Configuration: %s", d->loaded.diags.d[i].text);
 	}
 	cn_log(CN_LOG_MAIN, LOG_NOTICE, "Encryption: crypto_cipher %s, crypto_hash %s%s.",
 		c->totem.crypto_cipher, c->totem.crypto_hash, c->crypto_gcm ? ", crypto_gcm" : "");
@@ -155,21 +153,22 @@ static enum cn_exit_status prepare(const struct daemon *d, char *errbuf, size_t 
 
 static enum cn_exit_status run(struct daemon *d, char *errbuf, size_t errlen)
 {
-	struct cn_control_conf cc = {.conf = &d->conf,
-		.tree = &d->tree,
-		.env = &d->env,
+	struct cn_control_conf cc = {.conf = &d->loaded.conf,
+		.tree = &d->loaded.tree,
+		.env = &d->loaded.env,
 		.runtime_dir = d->runtime_dir,
 		.engine_dir = engine_dir_of(d),
 		.version = cn_version_text(),
-		.exact_bind = d->env.nodeid != 0};
+		.exact_bind = d->loaded.env.nodeid != 0};
 	struct cn_control *control = NULL;
 	enum cn_exit_status status;
 
-	if (cn_log_open(&d->conf.logging, d->options.foreground, errbuf, errlen) != 0) {
+	if (cn_log_open(&d->loaded.conf.logging, d->options.foreground, errbuf, errlen) != 0) {
 		return CN_EXIT_LOGGING;
 	}
 	cn_log(CN_LOG_MAIN, LOG_NOTICE, "%s starting up, node %u, configuration %s",
-		cn_version_text(), d->conf.nodes[d->conf.local].nodeid, d->conf.file);
+		cn_version_text(), d->loaded.conf.nodes[d->loaded.conf.local].nodeid,
+		d->loaded.conf.file);
 	status = prepare(d, errbuf, errlen);
 	if (status == CN_EXIT_OK) {
 		status = cn_control_open(&cc, &control, errbuf, errlen);
@@ -200,14 +199,16 @@ static enum cn_exit_status start(struct daemon *d)
 		return status;
 	}
 	if (d->options.check) {
-		status = cn_preflight_state(&d->conf, &d->tree, errbuf, sizeof errbuf);
+		status =
+			cn_preflight_state(&d->loaded.conf, &d->loaded.tree, errbuf, sizeof errbuf);
 		if (status != CN_EXIT_OK) {
 			(void)fprintf(stderr, "coronetd: %s\n", errbuf);
 			return status;
 		}
 		return check_engines(d);
 	}
-	d->runtime_dir = d->env.runtime_dir != NULL ? d->env.runtime_dir : CN_CONF_RUNTIME_DIR;
+	d->runtime_dir =
+		d->loaded.env.runtime_dir != NULL ? d->loaded.env.runtime_dir : CN_CONF_RUNTIME_DIR;
 	status = make_directories(d);
 	if (status == CN_EXIT_OK) {
 		status = cn_daemonize(pid_file_of(d), d->options.foreground, errbuf, sizeof errbuf);
@@ -237,11 +238,7 @@ int main(int argc, char **argv)
 	}
 	(void)cn_secret_hook_libcrypto(); /* fails only if a preloaded library has used it */
 	d.is_corosync = argc > 0 && cn_process_name_adopt(argv[0]);
-	cn_conf_tree_init(&d.tree);
 	status = start(&d);
-	cn_conf_fini(&d.conf);
-	cn_conf_tree_fini(&d.tree);
-	cn_conf_env_fini(&d.env);
-	cn_conf_diag_fini(&d.diags);
+	cn_conf_loaded_fini(&d.loaded);
 	return (int)status;
 }

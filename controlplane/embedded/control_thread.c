@@ -40,10 +40,7 @@ struct cn_control_thread {
 	char engine_dir[PATH_MAX];
 	char watcher_program[PATH_MAX];
 	struct cn_control_guest guest;
-	struct cn_conf_env env;
-	struct cn_conf_diags diags;
-	struct cn_conf_tree tree;
-	struct cn_conf conf;
+	struct cn_conf_loaded loaded;
 };
 
 static void wait_for(sem_t *s)
@@ -64,28 +61,29 @@ static void drop_line(void *context, int priority, const char *subsystem, const 
 /** Logs every finding; the first error is the reason for a failure. */
 static cs_error_t load(struct cn_control_thread *t)
 {
-	int rc = cn_conf_env_system(&t->env, &t->diags);
+	int rc = cn_conf_env_system(&t->loaded.env, &t->loaded.diags);
 
 	if (rc == 0) {
 		if (t->options.node_id != 0) {
-			t->env.nodeid = t->options.node_id;
+			t->loaded.env.nodeid = t->options.node_id;
 		}
 		/* In the environment these two name a daemon's directory and the application's. */
-		t->env.runtime_dir = t->options.runtime_dir;
-		t->env.state_dirs = NULL;
-		t->env.is_daemon = true;
-		t->env.check = cn_preflight_embedded;
+		t->loaded.env.runtime_dir = t->options.runtime_dir;
+		t->loaded.env.state_dirs = NULL;
+		t->loaded.env.is_daemon = true;
+		t->loaded.env.check = cn_preflight_embedded;
 		cn_secret_wipe_on_fork();
-		rc = cn_conf_load(t->config_file, &t->env, &t->diags, &t->tree, &t->conf);
+		rc = cn_conf_load(t->config_file, &t->loaded.env, &t->loaded.diags, &t->loaded.tree,
+			&t->loaded.conf);
 	}
-	for (size_t i = 0; i < t->diags.n; i++) {
-		const struct cn_conf_diag *d = &t->diags.d[i];
+	for (size_t i = 0; i < t->loaded.diags.n; i++) {
+		const struct cn_conf_diag *d = &t->loaded.diags.d[i];
 		cn_log(CN_LOG_MAIN, d->error ? LOG_ERR : LOG_WARNING, "Configuration: %s", d->text);
 		if (d->error && t->error[0] == '\0') {
 			(void)snprintf(t->error, sizeof t->error, "%s", d->text);
 		}
 	}
-	if (rc != 0 && t->diags.n_errors == 0) {
+	if (rc != 0 && t->loaded.diags.n_errors == 0) {
 		(void)snprintf(t->error, sizeof t->error, "%.1024s: %s", t->config_file,
 			strerrordesc_np(-rc));
 		return CS_ERR_INIT;
@@ -106,19 +104,20 @@ static bool make_directory(struct cn_control_thread *t, const char *what, const 
 
 static cs_error_t build(struct cn_control_thread *t, struct cn_control **ret)
 {
-	const struct cn_control_conf cc = {.conf = &t->conf,
-		.tree = &t->tree,
-		.env = &t->env,
+	const struct cn_control_conf cc = {.conf = &t->loaded.conf,
+		.tree = &t->loaded.tree,
+		.env = &t->loaded.env,
 		.runtime_dir = t->options.runtime_dir,
 		.engine_dir = t->options.engine_dir != NULL ? t->options.engine_dir : CN_ENGINE_DIR,
 		.version = VERSION,
-		.exact_bind = t->env.nodeid != 0,
+		.exact_bind = t->loaded.env.nodeid != 0,
 		.guest = &t->guest};
 
 	cn_log(CN_LOG_MAIN, LOG_NOTICE, "%s starting up, node %u, configuration %s",
-		VERSION " (embedded)", t->conf.nodes[t->conf.local].nodeid, t->conf.file);
+		VERSION " (embedded)", t->loaded.conf.nodes[t->loaded.conf.local].nodeid,
+		t->loaded.conf.file);
 	if (!make_directory(t, "runtime", t->options.runtime_dir) ||
-		!make_directory(t, "state", t->conf.state_dir) ||
+		!make_directory(t, "state", t->loaded.conf.state_dir) ||
 		cn_control_open(&cc, ret, t->error, sizeof t->error) != CN_EXIT_OK) {
 		cn_log(CN_LOG_MAIN, LOG_CRIT, "%s", t->error);
 		return CS_ERR_INIT;
@@ -136,7 +135,6 @@ static void *control_main(void *arg)
 		t->options.log != NULL ? t->options.log : drop_line, t->options.log_context);
 
 	(void)pthread_setname_np(pthread_self(), "coronet-control"); /* only a name */
-	cn_conf_tree_init(&t->tree);
 	if (rc != 0) {
 		(void)snprintf(t->error, sizeof t->error, "log thread: %s", strerrordesc_np(-rc));
 	}
@@ -152,10 +150,7 @@ static void *control_main(void *arg)
 		cn_control_close(control);
 	}
 	(void)cn_log_close(); /* it waits for a callback */
-	cn_conf_fini(&t->conf);
-	cn_conf_tree_fini(&t->tree);
-	cn_conf_env_fini(&t->env);
-	cn_conf_diag_fini(&t->diags);
+	cn_conf_loaded_fini(&t->loaded);
 	return NULL;
 }
 

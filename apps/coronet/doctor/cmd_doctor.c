@@ -148,34 +148,27 @@ static bool report_addresses(const struct cn_conf_diags *d)
 
 static int run(const char *path, uint32_t nodeid)
 {
-	struct cn_conf_diags d = {0};
-	struct cn_conf_env e;
-	struct cn_conf_tree t;
-	struct cn_conf c = {0};
+	struct cn_conf_loaded l = {0};
 	int status = CN_CMD_FAILED;
-	int err = cn_conf_env_system(&e, &d);
+	int err = cn_conf_env_system(&l.env, &l.diags);
 
-	cn_conf_tree_init(&t);
-	e.check = cn_preflight_check;
+	l.env.check = cn_preflight_check;
 	if (nodeid != 0) {
-		e.nodeid = nodeid;
+		l.env.nodeid = nodeid;
 	}
 	if (err == 0) {
-		err = cn_conf_load(path, &e, &d, &t, &c);
+		err = cn_conf_load(path, &l.env, &l.diags, &l.tree, &l.conf);
 	}
 	if (err == 0) {
-		bool addresses_ok = report_addresses(&d);
+		bool addresses_ok = report_addresses(&l.diags);
 
-		addresses_ok &= cn_doctor_links(&c, stdout) == 0;
-		addresses_ok &= cn_doctor_xdp(&c, stdout) == 0;
-		status = examine(&c) == CN_CMD_OK && addresses_ok ? CN_CMD_OK : CN_CMD_FAILED;
+		addresses_ok &= cn_doctor_links(&l.conf, stdout) == 0;
+		addresses_ok &= cn_doctor_xdp(&l.conf, stdout) == 0;
+		status = examine(&l.conf) == CN_CMD_OK && addresses_ok ? CN_CMD_OK : CN_CMD_FAILED;
 	} else {
-		say_why(&d, err);
+		say_why(&l.diags, err);
 	}
-	cn_conf_fini(&c);
-	cn_conf_tree_fini(&t);
-	cn_conf_env_fini(&e);
-	cn_conf_diag_fini(&d);
+	cn_conf_loaded_fini(&l);
 	return status;
 }
 

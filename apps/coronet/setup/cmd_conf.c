@@ -40,31 +40,25 @@ static int status_of(int err, const struct cn_conf_diags *d)
 
 static int load(const char *path, uint32_t nodeid, bool print)
 {
-	struct cn_conf_diags d = {0};
-	struct cn_conf_env e;
-	struct cn_conf_tree t;
-	struct cn_conf c = {0};
+	struct cn_conf_loaded l = {0};
 
-	cn_conf_tree_init(&t);
-	int err = cn_conf_env_system(&e, &d);
+	int err = cn_conf_env_system(&l.env, &l.diags);
 	/* Values can be printed on a host that lacks the directories. */
-	e.check = print ? cn_preflight_quorum : cn_preflight_start;
+	l.env.check = print ? cn_preflight_quorum : cn_preflight_start;
 	if (nodeid != 0) {
-		e.nodeid = nodeid;
+		l.env.nodeid = nodeid;
 	}
 	if (err == 0) {
-		err = cn_conf_load(path, &e, &d, &t, &c);
+		err = cn_conf_load(path, &l.env, &l.diags, &l.tree, &l.conf);
 	}
-	print_findings(&d);
-	int status = status_of(err, &d);
+	print_findings(&l.diags);
+	int status = status_of(err, &l.diags);
 	if (err == 0 && print &&
-		(cn_conf_print(stdout, &c) != 0 || cn_conf_print_quorum(stdout, &t) != 0)) {
+		(cn_conf_print(stdout, &l.conf) != 0 ||
+			cn_conf_print_quorum(stdout, &l.tree) != 0)) {
 		status = CN_CMD_FAILED;
 	}
-	cn_conf_fini(&c);
-	cn_conf_tree_fini(&t);
-	cn_conf_env_fini(&e);
-	cn_conf_diag_fini(&d);
+	cn_conf_loaded_fini(&l);
 	return status;
 }
 

@@ -215,30 +215,23 @@ static bool print_findings(const struct cn_conf_diags *d, const char *file)
 /** Reads the file as the daemon would; on a host that is none of the nodes, as node 1. */
 static bool is_accepted(const char *file)
 {
-	struct cn_conf_diags d = {0};
-	struct cn_conf_env env;
-	struct cn_conf_tree tree;
-	struct cn_conf conf = {0};
-	int rc = cn_conf_env_system(&env, &d);
+	struct cn_conf_loaded l = {0};
+	int rc = cn_conf_env_system(&l.env, &l.diags);
 
-	cn_conf_tree_init(&tree);
-	env.nodeid = 0;
-	env.runs_as = 1;
-	env.check = cn_preflight_quorum;
+	l.env.nodeid = 0;
+	l.env.runs_as = 1;
+	l.env.check = cn_preflight_quorum;
 	if (rc == 0) {
-		rc = cn_conf_load(file, &env, &d, &tree, &conf);
+		rc = cn_conf_load(file, &l.env, &l.diags, &l.tree, &l.conf);
 	}
-	if (print_findings(&d, file)) {
+	if (print_findings(&l.diags, file)) {
 		rc = -EINVAL;
 	}
 	if (rc != 0) {
 		cn_init_conf_refuse("nothing was written: %s",
 			rc == -EINVAL ? "no cluster would form with these nodes" : strerror(-rc));
 	}
-	cn_conf_fini(&conf);
-	cn_conf_tree_fini(&tree);
-	cn_conf_env_fini(&env);
-	cn_conf_diag_fini(&d);
+	cn_conf_loaded_fini(&l);
 	return rc == 0;
 }
 

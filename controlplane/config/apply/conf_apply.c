@@ -310,3 +310,11 @@ int cn_conf_load(const char *path, const struct cn_conf_env *e, struct cn_conf_d
 	}
 	return 0;
 }
+
+void cn_conf_loaded_fini(struct cn_conf_loaded *l)
+{
+	cn_conf_fini(&l->conf);
+	cn_conf_tree_fini(&l->tree);
+	cn_conf_env_fini(&l->env);
+	cn_conf_diag_fini(&l->diags);
+}

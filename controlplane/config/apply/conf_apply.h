@@ -44,4 +44,15 @@ CN_MUST_CHECK int cn_conf_apply(const struct cn_conf_tree *t, const struct cn_co
 CN_MUST_CHECK int cn_conf_load(const char *path, const struct cn_conf_env *e,
 	struct cn_conf_diags *d, struct cn_conf_tree *t, struct cn_conf *ret);
 
+/** All that cn_conf_load() works with. A zeroed one is empty. */
+struct cn_conf_loaded {
+	struct cn_conf_env env;
+	struct cn_conf_diags diags;
+	struct cn_conf_tree tree;
+	struct cn_conf conf;
+};
+
+/** Frees its members, however far the load has come. @role any */
+void cn_conf_loaded_fini(struct cn_conf_loaded *l);
+
 #endif

@@ -37,22 +37,15 @@ static void learn_free(struct cn_conf_learn *l)
 /** Reads the file for its names alone. */
 static void ask_all(struct cn_conf_learn *l)
 {
-	struct cn_conf_diags d = {0};
-	struct cn_conf_tree tree;
-	struct cn_conf_env e;
-	struct cn_conf conf;
+	struct cn_conf_loaded file = {0};
 
-	cn_conf_tree_init(&tree);
-	if (cn_conf_env_system(&e, &d) == 0) {
-		e.nodeid = l->nodeid;
-		e.names = &l->names;
-		if (cn_conf_load(l->file, &e, &d, &tree, &conf) == 0) {
-			cn_conf_fini(&conf);
-		}
+	if (cn_conf_env_system(&file.env, &file.diags) == 0) {
+		file.env.nodeid = l->nodeid;
+		file.env.names = &l->names;
+		/* Only the answers count. The reload itself reports errors. */
+		(void)!cn_conf_load(l->file, &file.env, &file.diags, &file.tree, &file.conf);
 	}
-	cn_conf_env_fini(&e);
-	cn_conf_tree_fini(&tree);
-	cn_conf_diag_fini(&d);
+	cn_conf_loaded_fini(&file);
 }
 
 static void *work(void *arg)

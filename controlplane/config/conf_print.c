@@ -29,6 +29,10 @@ static bool value_text(const struct cn_schema_row *row, const void *base, char *
 	struct cn_schema_value v;
 	uint32_t number;
 
+	if (strcmp(row->key, "totem.config_version") == 0 &&
+		!((const struct cn_conf *)base)->totem.has_config_version) {
+		return false; /* its absence means something else than 0 */
+	}
 	if (is_syslog_number(row)) {
 		memcpy(&number, (const char *)base + row->offset, sizeof number);
 		return cn_conf_logging_word(row, number, ret, cap);
@@ -115,24 +119,12 @@ static void visit_settled(const struct visit *v, const struct cn_conf *c)
 	}
 }
 
-/* Without a number in the file there is none, though the field is 0. */
-static void skip_absent(
-	void *env, const char *path, const struct cn_schema_row *row, const char *value)
-{
-	const struct visit *v = env;
-
-	if (strcmp(path, "totem.config_version") != 0) {
-		v->fn(v->env, path, row, value);
-	}
-}
-
 void cn_conf_print_each(const struct cn_conf *c, cn_conf_print_fn fn, void *env)
 {
 	struct visit all = {.fn = fn, .env = env};
-	struct visit no_version = {.fn = skip_absent, .env = &all};
 	char name[16];
 
-	visit_owner(c->totem.has_config_version ? &all : &no_version, CN_SCHEMA_OF_CONF, "", c);
+	visit_owner(&all, CN_SCHEMA_OF_CONF, "", c);
 	visit_settled(&all, c);
 	for (unsigned i = 0; i < CN_CONF_LINKS; i++) {
 		if (c->link[i].configured) {

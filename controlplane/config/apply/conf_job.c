@@ -8,42 +8,31 @@
 #include <stdarg.h>
 #include <string.h>
 
-static void where(
-	const struct cn_conf_job *j, const char *key, const char **ret_file, uint32_t *ret_line)
-{
-	const struct cn_conf_item *item = cn_conf_tree_get(j->t, key);
-
-	*ret_file = item != NULL ? item->file : j->c->file;
-	*ret_line = item != NULL ? item->line : 0;
-}
-
 void cn_conf_job_error(const struct cn_conf_job *j, enum cn_conf_stage stage, const char *key,
 	const char *fmt, ...)
 {
 	char text[CN_CONF_DIAG_TEXT];
-	const char *file;
-	uint32_t line;
+	const struct cn_conf_item *item = cn_conf_tree_get(j->t, key);
 	va_list ap;
 
-	where(j, key, &file, &line);
 	va_start(ap, fmt);
 	(void)vsnprintf(text, sizeof text, fmt, ap); /* cutting is fine */
 	va_end(ap);
-	cn_conf_diag_error(j->d, stage, file, line, "%s", text);
+	cn_conf_diag_error(j->d, stage, item != NULL ? item->file : j->c->file,
+		item != NULL ? item->line : 0, "%s", text);
 }
 
 void cn_conf_job_warn(const struct cn_conf_job *j, const char *key, const char *fmt, ...)
 {
 	char text[CN_CONF_DIAG_TEXT];
-	const char *file;
-	uint32_t line;
+	const struct cn_conf_item *item = cn_conf_tree_get(j->t, key);
 	va_list ap;
 
-	where(j, key, &file, &line);
 	va_start(ap, fmt);
 	(void)vsnprintf(text, sizeof text, fmt, ap); /* cutting is fine */
 	va_end(ap);
-	cn_conf_diag_warn(j->d, file, line, "%s", text);
+	cn_conf_diag_warn(j->d, item != NULL ? item->file : j->c->file,
+		item != NULL ? item->line : 0, "%s", text);
 }
 
 bool cn_conf_job_written(const struct cn_conf_job *j, const char *key)

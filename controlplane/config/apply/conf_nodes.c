@@ -152,14 +152,11 @@ static int by_nodeid(const void *a, const void *b)
 	return x->pos < y->pos ? -1 : x->pos > y->pos;
 }
 
-static int check_unique(struct cn_conf_job *j)
+static void check_unique(struct cn_conf_job *j)
 {
 	size_t n = j->c->n_nodes;
-	struct cn_conf_node **by = malloc((n + 1) * sizeof *by);
+	struct cn_conf_node *by[CN_NODES_MAX];
 
-	if (by == NULL) {
-		return -ENOMEM;
-	}
 	for (size_t i = 0; i < n; i++) {
 		by[i] = &j->c->nodes[i];
 	}
@@ -174,8 +171,6 @@ static int check_unique(struct cn_conf_job *j)
 				by[i]->nodeid_made ? " (derived from the address)" : "");
 		}
 	}
-	free(by);
-	return 0;
 }
 
 int cn_conf_nodes_apply(struct cn_conf_job *j)
@@ -201,7 +196,8 @@ int cn_conf_nodes_apply(struct cn_conf_job *j)
 				n->nodeid, UINT16_MAX);
 		}
 	}
-	return check_unique(j);
+	check_unique(j);
+	return 0;
 }
 
 static int by_pos(const void *a, const void *b)

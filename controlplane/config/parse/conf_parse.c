@@ -65,7 +65,6 @@ struct parser {
 	enum cn_conf_scope scope;
 	uint32_t n_nodes;   /* nodes of the open nodelist so far */
 	uint32_t n_members; /* members of the open interface so far */
-	bool soft_error;    /* an error after which parsing went on */
 	size_t depth;
 	struct frame frames[CN_CONF_DEPTH_MAX];
 	char path[CN_CONF_PATH_MAX + 16]; /* of the innermost open section; room for an index */
@@ -75,7 +74,6 @@ struct parser {
 static void error_at(struct parser *p, uint32_t line, const char *text)
 {
 	cn_conf_diag_error(p->d, CN_CONF_STAGE_PARSE, p->file, line, "%s", text);
-	p->soft_error = true;
 }
 
 static int broken(struct parser *p, const char *text)
@@ -109,7 +107,6 @@ static int store_item(struct parser *p, const char *path, const char *value)
 			"- / :",
 			path, cn_conf_text_non_ascii(path, note, sizeof note), CN_CONF_PATH_MIN,
 			CN_CONF_PATH_MAX);
-		p->soft_error = true;
 		return 0;
 	}
 	return store(p, CN_CONF_ITEM, path, value);
@@ -125,7 +122,6 @@ static int plain_item(struct parser *p, const char *key, const char *value)
 		cn_conf_diag_error(p->d, CN_CONF_STAGE_PARSE, p->file, p->line,
 			"key too long: with its sections it may have %u characters",
 			CN_CONF_PATH_MAX);
-		p->soft_error = true;
 		return 0;
 	}
 	(void)snprintf(path, sizeof path, "%s%s%s", p->path, p->path_len != 0 ? "." : "", key);
@@ -139,7 +135,6 @@ static int uidgid_item(struct parser *p, const char *key, const char *value)
 	if (strcmp(key, "uid") != 0 && strcmp(key, "gid") != 0) {
 		cn_conf_diag_error(p->d, CN_CONF_STAGE_PARSE, p->file, p->line,
 			"\"%s\" in a uidgid section: expected uid and gid", key);
-		p->soft_error = true;
 		return 0;
 	}
 	(void)snprintf(path, sizeof path, "uidgid.%u.%.3s", p->t->n_uidgid, key);
@@ -154,7 +149,6 @@ static int member_item(struct parser *p, const char *key, const char *value)
 	if (strcmp(key, "memberaddr") != 0) {
 		cn_conf_diag_error(p->d, CN_CONF_STAGE_PARSE, p->file, p->line,
 			"\"%s\" in a member section: expected memberaddr", key);
-		p->soft_error = true;
 		return 0;
 	}
 	(void)snprintf(number, sizeof number, "%u", p->n_members++);
@@ -270,7 +264,6 @@ static int move_entries(struct parser *p, const struct frame *f, const char *to)
 				"\"%.300s\" cannot be a key: expected %u to %u characters of A-Z "
 				"a-z 0-9 . _ - / :",
 				path, CN_CONF_PATH_MIN, CN_CONF_PATH_MAX);
-			p->soft_error = true;
 			e->kind = CN_CONF_DROPPED;
 			continue;
 		}
@@ -304,8 +297,7 @@ static int close_link(struct parser *p, const struct frame *f)
 
 	for (size_t i = f->first; i < p->t->n; i++) {
 		struct cn_conf_item *e = &p->t->items[i];
-		if (e->kind != CN_CONF_ITEM || e->section_len != f->path_len ||
-			strcmp(e->path + f->path_len, ".linknumber") != 0) {
+		if (!is_own_item(f, e, "linknumber")) {
 			content = content || e->kind == CN_CONF_ITEM;
 			continue;
 		}
@@ -313,7 +305,6 @@ static int close_link(struct parser *p, const struct frame *f)
 			cn_conf_diag_error(p->d, CN_CONF_STAGE_PARSE, p->file, e->line,
 				"linknumber is \"%s\": expected numbers from 0 to %u", e->value,
 				CN_CONF_LINK_LAST);
-			p->soft_error = true;
 		}
 		number_line = e->line;
 		e->kind = CN_CONF_DROPPED;
@@ -322,7 +313,6 @@ static int close_link(struct parser *p, const struct frame *f)
 		cn_conf_diag_error(p->d, CN_CONF_STAGE_PARSE, p->file, number_line,
 			"linknumber is %u: expected numbers from 0 to %u", number,
 			CN_CONF_LINK_LAST);
-		p->soft_error = true;
 	}
 	(void)snprintf(to, sizeof to, "%.*s.%u", (int)f->path_len, p->path, number);
 	return move_entries(p, f, to);
@@ -444,6 +434,7 @@ int cn_conf_parse_text(struct cn_conf_tree *t, struct cn_conf_diags *d, const ch
 	struct parser p = {.t = t, .d = d, .scope = scope};
 	struct cn_conf_scan s;
 	size_t first = t->n;
+	size_t errors_before = d->n_errors; /* parsing goes on after most errors */
 	char *utf8 = NULL;
 	int err = cn_conf_tree_file(t, name, &p.file);
 
@@ -465,7 +456,7 @@ int cn_conf_parse_text(struct cn_conf_tree *t, struct cn_conf_diags *d, const ch
 	if (err == 0) {
 		err = cn_conf_normalise_items(t, first, s.has_invisible);
 	}
-	return err == 0 && p.soft_error ? -EINVAL : err;
+	return err == 0 && d->n_errors != errors_before ? -EINVAL : err;
 }
 
 /* True for a pipe that was handed to this process, such as bash's <(COMMAND): it is waited for. A

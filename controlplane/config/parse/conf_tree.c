@@ -5,6 +5,7 @@
  */
 #include "controlplane/config/parse/conf_tree.h"
 
+#include "controlplane/config/conf.h"
 #include "dataplane/transport/crypto/secret.h"
 #include "rings/base/assert.h"
 
@@ -53,18 +54,16 @@ void cn_conf_tree_wipe(const struct cn_conf_tree *t)
 
 int cn_conf_tree_file(struct cn_conf_tree *t, const char *name, const char **ret_name)
 {
-	size_t len = strlen(name) + 1;
 	char **files = realloc(t->files, (t->n_files + 1) * sizeof *files);
 
 	if (files == NULL) {
 		return -ENOMEM;
 	}
 	t->files = files;
-	char *copy = malloc(len);
-	if (copy == NULL) {
+	char *copy = NULL;
+	if (cn_conf_string(&copy, name) != 0) {
 		return -ENOMEM;
 	}
-	memcpy(copy, name, len);
 	files[t->n_files++] = copy;
 	*ret_name = copy;
 	return 0;
@@ -194,24 +193,18 @@ int cn_conf_tree_seal(struct cn_conf_tree *t)
 	return 0;
 }
 
+static int against_path(const void *path, const void *item)
+{
+	return strcmp(path, (*(struct cn_conf_item *const *)item)->path);
+}
+
 const struct cn_conf_item *cn_conf_tree_get(const struct cn_conf_tree *t, const char *path)
 {
-	size_t lo = 0;
-	size_t hi = t->n_sorted;
+	struct cn_conf_item **found = t->n_sorted != 0 ? bsearch(path, t->sorted, t->n_sorted,
+								 sizeof *found, against_path)
+						       : NULL;
 
-	while (lo < hi) {
-		size_t mid = lo + (hi - lo) / 2;
-		int c = strcmp(t->sorted[mid]->path, path);
-		if (c == 0) {
-			return t->sorted[mid];
-		}
-		if (c < 0) {
-			lo = mid + 1;
-		} else {
-			hi = mid;
-		}
-	}
-	return NULL;
+	return found != NULL ? *found : NULL;
 }
 
 bool cn_conf_tree_path_ok(const char *path)

@@ -46,27 +46,13 @@ static bool copy_addr(union cn_conf_sockaddr *dst, const struct sockaddr *src)
 	return false;
 }
 
-static bool family_fits(int family, enum cn_conf_ip_version version, bool preferred)
-{
-	switch (version) {
-	case CN_CONF_IPV4:
-		return family == AF_INET;
-	case CN_CONF_IPV6:
-		return family == AF_INET6;
-	case CN_CONF_IPV4_6:
-		return preferred ? family == AF_INET : family == AF_INET6;
-	case CN_CONF_IPV6_4:
-		return preferred ? family == AF_INET6 : family == AF_INET;
-	}
-	return false;
-}
-
 static int ask_addr(
 	const char *text, enum cn_conf_ip_version version, int flags, union cn_conf_sockaddr *ret)
 {
 	struct addrinfo hints = {
 		.ai_flags = flags, .ai_socktype = SOCK_DGRAM, .ai_protocol = IPPROTO_UDP};
 	struct addrinfo *list = NULL;
+	int preferred = version == CN_CONF_IPV4_6 ? AF_INET : AF_INET6; /* if both are asked for */
 	int err = -ENOENT;
 
 	hints.ai_family = version == CN_CONF_IPV4   ? AF_INET
@@ -77,7 +63,7 @@ static int ask_addr(
 	}
 	for (int pass = 0; pass < 2 && err != 0; pass++) {
 		for (struct addrinfo *a = list; a != NULL && err != 0; a = a->ai_next) {
-			if (family_fits(a->ai_family, version, pass == 0) &&
+			if ((pass == 1 || a->ai_family == preferred) &&
 				copy_addr(ret, a->ai_addr)) {
 				err = 0;
 			}

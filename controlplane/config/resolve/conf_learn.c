@@ -69,25 +69,12 @@ static void *work(void *arg)
 	return NULL;
 }
 
-static int start(struct cn_conf_learn *l)
-{
-	pthread_attr_t attr;
-	pthread_t thread;
-	int rc = -pthread_attr_init(&attr);
-
-	if (rc == 0) {
-		(void)pthread_attr_setdetachstate(&attr, PTHREAD_CREATE_DETACHED);
-		rc = cn_thread_start(&thread, &attr, work, l);
-		(void)pthread_attr_destroy(&attr);
-	}
-	return rc;
-}
-
 int cn_conf_learn_begin(
 	const char *file, const struct cn_conf_env *like, struct cn_conf_learn **ret)
 {
 	size_t len = strlen(file) + 1;
 	struct cn_conf_learn *l = calloc(1, sizeof *l + len);
+	pthread_t thread;
 	int rc;
 
 	if (l == NULL) {
@@ -97,11 +84,12 @@ int cn_conf_learn_begin(
 	l->nodeid = like->nodeid;
 	(void)pthread_mutex_init(&l->lock, NULL); /* cannot fail on Linux */
 	l->fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-	rc = l->fd < 0 ? -errno : start(l);
+	rc = l->fd < 0 ? -errno : cn_thread_start(&thread, NULL, work, l);
 	if (rc != 0) {
 		learn_free(l);
 		return rc;
 	}
+	(void)pthread_detach(thread);
 	*ret = l;
 	return 0;
 }

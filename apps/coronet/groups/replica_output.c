@@ -204,7 +204,6 @@ static void add_report(json_t *entry, const struct cn_status *s, const struct cn
 	const struct cn_status_replica *r)
 {
 	const struct cn_status_replica_health *health = cn_replica_query_health(s, r);
-	json_t *voters;
 
 	cn_json_set_number(entry, "report_age_ms",
 		(s->written_ns - CN_MIN(r->reported_ns, s->written_ns)) / CN_MS(1));
@@ -230,11 +229,8 @@ static void add_report(json_t *entry, const struct cn_status *s, const struct cn
 	if (health->service.state != CN_SERVICE_OFF) {
 		json_object_set_new(entry, "service", service_json(&health->service));
 	}
-	voters = json_array();
-	for (uint32_t i = 0; i < r->replicas; i++) {
-		json_array_append_new(voters, json_integer(s->replicas.voter[r->voters_at + i]));
-	}
-	json_object_set_new(entry, "voters", voters);
+	json_object_set_new(
+		entry, "voters", cn_json_ids(&s->replicas.voter[r->voters_at], r->replicas));
 }
 
 static json_t *replica_json(const struct cn_status *s, const struct cn_replica_group *g,

@@ -10,22 +10,12 @@
 
 static json_t *some_ids_json(const struct cn_status_some_ids *ids)
 {
-	json_t *array = json_array();
-
-	for (uint32_t i = 0; i < CN_MIN(ids->n, CN_STATUS_HISTORY_IDS); i++) {
-		json_array_append_new(array, json_integer(ids->id[i]));
-	}
-	return array;
+	return cn_json_ids(ids->id, CN_MIN(ids->n, CN_STATUS_HISTORY_IDS));
 }
 
 static uint32_t n_unnamed(const struct cn_status_some_ids *ids)
 {
 	return ids->n - CN_MIN(ids->n, CN_STATUS_HISTORY_IDS);
-}
-
-static json_t *id_or_null(uint64_t id)
-{
-	return id != 0 ? json_integer((uint32_t)id) : json_null();
 }
 
 static json_t *change_json(const struct cn_status_past_change *c, cn_ns epoch_ns)
@@ -39,7 +29,7 @@ static json_t *change_json(const struct cn_status_past_change *c, cn_ns epoch_ns
 	cn_json_set_number(change, "members", c->n_members);
 	cn_json_set_number(change, "cause", c->cause);
 	cn_json_set_string(change, "cause_text", cn_memb_cause_name(c->cause));
-	json_object_set_new(change, "node", id_or_null(c->node));
+	json_object_set_new(change, "node", cn_json_nonzero(c->node));
 	json_object_set_new(change, "joined", some_ids_json(&c->joined));
 	json_object_set_new(change, "left", some_ids_json(&c->left));
 	json_object_set_new(change, "failed", some_ids_json(&c->failed));
@@ -96,7 +86,8 @@ json_t *cn_documents_status(const struct cn_reader *r, const struct cn_timeline 
 	}
 	doc = cn_status_json(&r->status, detail);
 	json_object_set_new(doc, "up", json_true());
-	json_object_set_new(doc, "token_holder", id_or_null(t->latest.totals.holder));
+	json_object_set_new(
+		doc, "token_holder", cn_json_nonzero((uint32_t)t->latest.totals.holder));
 	json_object_set_new(doc, "diagnose", cn_diagnose_json(&r->status, detail));
 	json_object_set_new(doc, "changes", changes_json(&r->status.history, epoch_ns));
 	json_object_set_new(doc, "senders", senders_json(&r->status, t));

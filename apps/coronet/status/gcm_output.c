@@ -4,6 +4,7 @@
  */
 #include "apps/coronet/status/gcm_output.h"
 
+#include "apps/coronet/status/json.h"
 #include "apps/coronet/status/status_text.h"
 
 static const struct {
@@ -46,13 +47,8 @@ json_t *cn_gcm_output_json(const struct cn_status *s)
 	struct cn_status_ids nodes;
 
 	for (uint32_t state = CN_STATUS_GCM_ACTIVE; state < CN_STATUS_GCM_N; state++) {
-		json_t *ids = json_array();
-
 		cn_gcm_output_nodes(s, state, &nodes);
-		for (uint32_t i = 0; i < nodes.n; i++) {
-			json_array_append_new(ids, json_integer(nodes.id[i]));
-		}
-		json_object_set_new(doc, states[state].key, ids);
+		json_object_set_new(doc, states[state].key, cn_json_ids(nodes.id, nodes.n));
 	}
 	return doc;
 }

@@ -83,6 +83,21 @@ void cn_json_set_number(json_t *object, const char *key, uint64_t value)
 		object, key, json_integer((json_int_t)CN_MIN(value, (uint64_t)INT64_MAX)));
 }
 
+json_t *cn_json_nonzero(uint32_t value)
+{
+	return value != 0 ? json_integer(value) : json_null();
+}
+
+json_t *cn_json_ids(const uint32_t *ids, uint32_t n)
+{
+	json_t *array = json_array();
+
+	for (uint32_t i = 0; i < n; i++) {
+		json_array_append_new(array, json_integer(ids[i]));
+	}
+	return array;
+}
+
 void cn_json_print(json_t *document, FILE *out)
 {
 	(void)json_dumpf(document, out, JSON_INDENT(2));

@@ -26,6 +26,12 @@ void cn_json_set_string(json_t *object, const char *key, const char *text);
 /** Sets a key of an object to a number; INT64_MAX at most, Jansson's limit. @role any */
 void cn_json_set_number(json_t *object, const char *key, uint64_t value);
 
+/** @return a new number, or null for 0. @role any */
+json_t *cn_json_nonzero(uint32_t value);
+
+/** @return a new array of ids[n]. @role any */
+json_t *cn_json_ids(const uint32_t *ids, uint32_t n);
+
 /** Prints a document and frees it. Write errors are left in out's error flag. @role any */
 void cn_json_print(json_t *document, FILE *out);
 

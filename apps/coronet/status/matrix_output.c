@@ -156,11 +156,6 @@ void cn_matrix_output_print(const struct cn_status *s, enum cn_detail detail, FI
 	}
 }
 
-static json_t *number_or_null(uint32_t value)
-{
-	return value != 0 ? json_integer(value) : json_null();
-}
-
 static json_t *row_json(
 	const struct cn_status *s, const struct cn_fold_peers *shown, uint32_t receiver)
 {
@@ -180,10 +175,10 @@ static json_t *row_json(
 			(p->flags & CN_STATUS_PATH_UNICAST) != 0, "broken",
 			cn_status_is_broken(s, receiver, i), "lossy",
 			p->fault == CN_STATUS_FAULT_LOSS);
-		json_object_set_new(
-			entry, "rtt_us", number_or_null(cn_status_rtt_us(s, receiver, i, &capped)));
+		json_object_set_new(entry, "rtt_us",
+			cn_json_nonzero(cn_status_rtt_us(s, receiver, i, &capped)));
 		json_object_set_new(entry, "rtt_capped", json_boolean(capped));
-		json_object_set_new(entry, "mtu", number_or_null(p->mtu));
+		json_object_set_new(entry, "mtu", cn_json_nonzero(p->mtu));
 		json_array_append_new(row, entry);
 	}
 	return row;
@@ -238,8 +233,8 @@ json_t *cn_matrix_output_paths_json(const struct cn_status *s, enum cn_detail de
 	cn_json_set_number(paths, "sound", sum.n_sound);
 	cn_json_set_number(paths, "faulty", sum.n_faulty);
 	cn_json_set_number(paths, "unknown", sum.n_unknown);
-	json_object_set_new(paths, "rtt_min_us", number_or_null(sum.rtt_min_us));
-	json_object_set_new(paths, "rtt_max_us", number_or_null(sum.rtt_max_us));
+	json_object_set_new(paths, "rtt_min_us", cn_json_nonzero(sum.rtt_min_us));
+	json_object_set_new(paths, "rtt_max_us", cn_json_nonzero(sum.rtt_max_us));
 	if (cn_fold_applies(s, detail)) {
 		struct cn_fold_peers shown = cn_fold_peers(s, detail);
 		json_t *ids = json_array();

@@ -45,11 +45,7 @@ static json_t *add_entry(json_t *array)
 
 static void set_ids(json_t *object, const char *key, const struct cn_status_ids *ids)
 {
-	json_t *array = set_child(object, key, json_array());
-
-	for (uint32_t i = 0; i < ids->n; i++) {
-		json_array_append_new(array, json_integer(ids->id[i]));
-	}
+	json_object_set_new(object, key, cn_json_ids(ids->id, ids->n));
 }
 
 static void add_daemon(json_t *doc, const struct cn_status *s)

@@ -4,31 +4,25 @@
  */
 #include "apps/coronet/status/dpdk_ports.h"
 
+#include "rings/base/key_name.h"
+
 #include <inttypes.h>
 #include <string.h>
 
 /** Ports that are looked for. */
 #define PORTS_MAX 8u
 
-/** Value of dpdk.<port>.<name>. @return false: there is none */
-static bool find(const struct cn_stats_page *p, uint32_t port, const char *name, uint64_t *ret)
+/** @return a counter of a port; NULL: there is none */
+static const struct cn_stat *find(const struct cn_stats_page *p, uint32_t port, const char *name)
 {
-	char full[CN_STATS_NAME_MAX];
-	const struct cn_stat *s;
-
-	(void)snprintf(full, sizeof full, "dpdk.%u.%s", port, name);
-	s = cn_stats_page_find(p, full);
-	if (s != NULL) {
-		*ret = __atomic_load_n(&s->value, __ATOMIC_RELAXED);
-	}
-	return s != NULL;
+	return cn_stats_page_find(p, CN_KEY_NAME("dpdk.%u.%s", port, name));
 }
 
 static uint64_t value(const struct cn_stats_page *p, uint32_t port, const char *name)
 {
-	uint64_t v = 0;
+	const struct cn_stat *s = find(p, port, name);
 
-	return find(p, port, name, &v) ? v : 0;
+	return s != NULL ? __atomic_load_n(&s->value, __ATOMIC_RELAXED) : 0;
 }
 
 /** Calls for the counters of a port: their sum, and their lines if there is an `out`. */
@@ -96,10 +90,9 @@ uint32_t cn_dpdk_ports_print(
 	const struct cn_stats_page *before, const struct cn_stats_page *now, FILE *out)
 {
 	uint32_t n = 0;
-	uint64_t v;
 
 	for (uint32_t port = 0; port < PORTS_MAX; port++) {
-		if (find(now, port, "link_up", &v)) {
+		if (find(now, port, "link_up") != NULL) {
 			print_port(before, now, port, out);
 			n++;
 		}
@@ -109,9 +102,7 @@ uint32_t cn_dpdk_ports_print(
 
 bool cn_dpdk_ports_print_stats(const struct cn_stats_page *page, uint32_t number, FILE *out)
 {
-	uint64_t v;
-
-	if (!find(page, number, "link_up", &v)) {
+	if (find(page, number, "link_up") == NULL) {
 		return false;
 	}
 	(void)walk(page, number, "", out); /* the sum says nothing */

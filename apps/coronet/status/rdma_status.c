@@ -4,6 +4,8 @@
  */
 #include "apps/coronet/status/rdma_status.h"
 
+#include "rings/base/key_name.h"
+
 #include <arpa/inet.h>
 #include <inttypes.h>
 #include <string.h>
@@ -32,25 +34,11 @@ static uint64_t read_at(const struct cn_stats_page *p, uint32_t i)
 	return __atomic_load_n(&p->stat[i].value, __ATOMIC_RELAXED);
 }
 
-/** Value of rdma.<name>. @return false: there is none */
-static bool find(const struct cn_stats_page *p, const char *name, uint64_t *ret)
-{
-	char full[sizeof PREFIX + CN_STATS_NAME_MAX];
-	const struct cn_stat *s;
-
-	(void)snprintf(full, sizeof full, PREFIX "%s", name);
-	s = cn_stats_page_find(p, full);
-	if (s != NULL) {
-		*ret = __atomic_load_n(&s->value, __ATOMIC_RELAXED);
-	}
-	return s != NULL;
-}
-
 static uint64_t value(const struct cn_stats_page *p, const char *name)
 {
-	uint64_t v = 0;
+	const struct cn_stat *s = cn_stats_page_find(p, CN_KEY_NAME(PREFIX "%s", name));
 
-	return find(p, name, &v) ? v : 0;
+	return s != NULL ? __atomic_load_n(&s->value, __ATOMIC_RELAXED) : 0;
 }
 
 static void print_gid(const struct cn_stats_page *p, FILE *out)
@@ -82,21 +70,17 @@ static void print_peers(const struct cn_stats_page *p, FILE *out)
 {
 	static const char *const states[] = {"not connected, address unresolved",
 		"not connected, reached by datagram", "connected"};
-	char name[CN_STATS_NAME_MAX];
-	uint64_t n = 0;
-	uint64_t node;
-	uint64_t state;
+	uint32_t n = 0;
 
-	for (uint32_t i = 0; i < CN_STATS_PAGE_CAP; i++) {
-		(void)snprintf(name, sizeof name, "peer.%u.node", i);
-		if (!find(p, name, &node) || node == 0) {
+	for (; n < CN_STATS_PAGE_CAP; n++) {
+		uint64_t node = value(p, CN_KEY_NAME("peer.%u.node", n));
+		uint64_t state = value(p, CN_KEY_NAME("peer.%u.state", n));
+
+		if (node == 0) {
 			break;
 		}
-		(void)snprintf(name, sizeof name, "peer.%u.state", i);
-		state = value(p, name);
 		(void)fprintf(out, "node %" PRIu64 ": %s\n", node,
 			state < CN_ARRAY_LEN(states) ? states[state] : "unknown state");
-		n++;
 	}
 	if (n < value(p, "peers")) {
 		(void)fprintf(out, "and %" PRIu64 " more\n", value(p, "peers") - n);
@@ -117,15 +101,14 @@ bool cn_rdma_status_print(const struct cn_stats_page *p, FILE *out)
 {
 	static const char *const kinds[] = {"InfiniBand", "RoCE", "iWARP"};
 	uint64_t kind = value(p, "ethernet");
-	uint64_t up;
 	bool any = false;
 
-	if (!find(p, "link_up", &up)) {
+	if (cn_stats_page_find(p, PREFIX "link_up") == NULL) {
 		return false;
 	}
 	(void)fputs("port", out);
 	print_device(p, out);
-	(void)fprintf(out, ": %s, %s, GID ", up != 0 ? "up" : "down",
+	(void)fprintf(out, ": %s, %s, GID ", value(p, "link_up") != 0 ? "up" : "down",
 		kind < CN_ARRAY_LEN(kinds) ? kinds[kind] : "of an unknown kind");
 	print_gid(p, out);
 	(void)fprintf(out, ", path MTU %" PRIu64 ", datagrams up to %" PRIu64 ", data by %s\n",
@@ -162,9 +145,7 @@ bool cn_rdma_status_print(const struct cn_stats_page *p, FILE *out)
 
 bool cn_rdma_status_print_stats(const struct cn_stats_page *p, FILE *out)
 {
-	uint64_t up;
-
-	if (!find(p, "link_up", &up)) {
+	if (cn_stats_page_find(p, PREFIX "link_up") == NULL) {
 		return false;
 	}
 	for (uint32_t i = 0; i < values_in(p); i++) {

@@ -5,6 +5,7 @@
  * symbolic links, so that both packages stay as they are.
  */
 #include "apps/coronet/cmd.h"
+#include "controlplane/storage/durable_file.h"
 #include "rings/base/bits.h"
 
 #include <errno.h>
@@ -108,20 +109,6 @@ static int complain(const char *path)
 	return CN_CMD_FAILED;
 }
 
-/** Makes the folders of a path. @return 0, -1 with errno */
-static int make_folders(char *path)
-{
-	for (char *at = strchr(path + 1, '/'); at != NULL; at = strchr(at + 1, '/')) {
-		*at = '\0';
-		int rc = mkdir(path, 0755);
-		*at = '/';
-		if (rc != 0 && errno != EEXIST) {
-			return -1;
-		}
-	}
-	return 0;
-}
-
 /** True if path is a link to target. */
 static bool is_link(const char *path, const char *target)
 {
@@ -156,7 +143,11 @@ static int refuse(const char *path)
 
 static int make_link(char *path, const char *target)
 {
-	if (make_folders(path) != 0 || symlink(target, path) != 0) {
+	char folder[PATH_MAX];
+
+	(void)snprintf(folder, sizeof folder, "%.*s", (int)(strrchr(path, '/') - path), path);
+	errno = -cn_durable_file_directory(folder);
+	if (errno != 0 || symlink(target, path) != 0) {
 		return errno == EEXIST ? refuse(path) : complain(path);
 	}
 	(void)printf("linked %s\n", path);
@@ -176,12 +167,12 @@ static int drop_link(char *path, const char *target)
 }
 
 /** Runs a program to its end. @return its exit status, or -1 */
-static int run(char *const argv[])
+static int run(const char *const argv[])
 {
 	pid_t pid;
 	int status;
 
-	if (posix_spawnp(&pid, argv[0], NULL, NULL, argv, environ) != 0 ||
+	if (posix_spawnp(&pid, argv[0], NULL, NULL, (char *const *)(uintptr_t)argv, environ) != 0 ||
 		waitpid(pid, &status, 0) != pid || !WIFEXITED(status)) {
 		return -1;
 	}
@@ -197,23 +188,12 @@ static bool is_live(const char *root)
 /** The name may not change its meaning under a daemon that runs. */
 static bool runs(const char *service)
 {
-	static char ctl[] = "systemctl";
-	static char ask[] = "is-active";
-	static char quiet[] = "--quiet";
-	char name[64];
-	char *const argv[] = {ctl, ask, quiet, name, NULL};
-
-	(void)snprintf(name, sizeof name, "%s", service);
-	return run(argv) == 0;
+	return run((const char *[]){"systemctl", "is-active", "--quiet", service, NULL}) == 0;
 }
 
 static int reload(const char *next)
 {
-	static char ctl[] = "systemctl";
-	static char daemon_reload[] = "daemon-reload";
-	char *const argv[] = {ctl, daemon_reload, NULL};
-
-	if (run(argv) != 0) {
+	if (run((const char *[]){"systemctl", "daemon-reload", NULL}) != 0) {
 		(void)fprintf(stderr, "coronet: systemctl daemon-reload failed\n");
 		return CN_CMD_FAILED;
 	}
@@ -224,14 +204,11 @@ static int reload(const char *next)
 /** Lets the dynamic linker know which libraries it finds now. */
 static int find_libraries(const char *root)
 {
-	static char ldconfig[] = "/sbin/ldconfig"; /* not in everybody's path */
-	static char cache_only[] = "-X";
-	static char below[] = "-r";
 	char folder[PATH_MAX];
-	char *const argv[] = {ldconfig, cache_only, below, folder, NULL};
 
 	(void)snprintf(folder, sizeof folder, "%s/", root);
-	if (run(argv) != 0) {
+	/* ldconfig is not in everybody's path. With -X it only writes its cache. */
+	if (run((const char *[]){"/sbin/ldconfig", "-X", "-r", folder, NULL}) != 0) {
 		(void)fprintf(stderr, "coronet: ldconfig failed\n");
 		return CN_CMD_FAILED;
 	}

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Opening and describing a stopped replica's directory, and `coronet replica verify`. */
 #include "apps/coronet/cmd.h"
-#include "apps/coronet/replica/mirror_store.h"
 #include "apps/coronet/replica/replica.h"
 #include "rings/base/printable.h"
 
@@ -48,7 +47,8 @@ bool cn_replica_cmd_become_owner(const char *path)
 	return false;
 }
 
-const char *cn_replica_cmd_mark(enum cn_store_mark mark)
+/** @return why a replica has this mark */
+static const char *cause_of(enum cn_store_mark mark)
 {
 	static const char *const causes[] = {
 		[CN_MARK_NONE] = "none",
@@ -107,7 +107,7 @@ void cn_replica_cmd_describe(const struct cn_offline *dir)
 	}
 	(void)printf("mark       %s\n",
 		cn_is_mirror(found) ? "a mirror has no vote until `coronet replica recover`"
-				    : cn_replica_cmd_mark(found->state.mark));
+				    : cause_of(found->state.mark));
 }
 
 /** Loading has checked the log after the snapshot; this checks what is retained before it. */
@@ -162,7 +162,7 @@ int cn_replica_cmd_verify(const struct cn_replica_args *args)
 	if (status == CN_CMD_OK && dir.found.state.mark != CN_MARK_NONE &&
 		!cn_is_mirror(&dir.found)) {
 		status = cn_replica_cmd_fail("%s: the replica may lack writes, since %s; " REMEDY,
-			args->target, cn_replica_cmd_mark(dir.found.state.mark));
+			args->target, cause_of(dir.found.state.mark));
 	}
 	if (status == CN_CMD_OK) {
 		(void)puts("The directory is sound.");

@@ -10,17 +10,6 @@
 #include "ipc-shm/replication/disk_log/offline.h"
 #include "ipc-shm/replication/service/frame.h"
 
-static inline bool cn_is_mirror(const struct cn_store_found *found)
-{
-	return found->state.replica == 0 && found->state.mark != CN_MARK_NONE &&
-	       (found->state.group[0] | found->state.group[1]) != 0;
-}
-
-static inline bool cn_mirror_is_whole(const struct cn_store_found *found)
-{
-	return found->has_snapshot && found->last.index >= found->state.committed;
-}
-
 /**
  * Opens or makes this group's mirror. The calls below keep ret->found current.
  *

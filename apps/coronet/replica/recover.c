@@ -5,7 +5,6 @@
  */
 #include "ipc-shm/replication/consensus/recover.h"
 #include "apps/coronet/cmd.h"
-#include "apps/coronet/replica/mirror_store.h"
 #include "apps/coronet/replica/replica.h"
 
 #include <errno.h>

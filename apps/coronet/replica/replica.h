@@ -125,7 +125,15 @@ bool cn_replica_cmd_become_owner(const char *path);
 /** Prints whose the directory is, and what it holds. @role any */
 void cn_replica_cmd_describe(const struct cn_offline *dir);
 
-/** @return why a replica has this mark @role any */
-const char *cn_replica_cmd_mark(enum cn_store_mark mark);
+static inline bool cn_is_mirror(const struct cn_store_found *found)
+{
+	return found->state.replica == 0 && found->state.mark != CN_MARK_NONE &&
+	       (found->state.group[0] | found->state.group[1]) != 0;
+}
+
+static inline bool cn_mirror_is_whole(const struct cn_store_found *found)
+{
+	return found->has_snapshot && found->last.index >= found->state.committed;
+}
 
 #endif

@@ -14,6 +14,7 @@
 #include <ifaddrs.h>
 #include <netdb.h>
 #include <pwd.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/utsname.h>
@@ -97,10 +98,13 @@ static int parse_zoned(const char *text, union cn_conf_sockaddr *ret)
 static int sys_resolve(const struct cn_conf_env *e, const char *text,
 	enum cn_conf_ip_version version, union cn_conf_sockaddr *ret)
 {
+	struct cn_conf_answer a = {.what = CN_CONF_ASKED_ADDR, .text = text, .version = version};
+	const struct cn_conf_answer *known = cn_conf_names_find(e->names, &a);
 	int rc;
 
-	if (cn_conf_names_addr(e->names, text, version, &rc, ret)) {
-		return rc;
+	if (known != NULL) {
+		*ret = known->found ? known->addr : *ret;
+		return known->found ? 0 : -ENOENT;
 	}
 	if (strchr(text, '%') != NULL) { /* no name has one */
 		rc = ask_addr(text, version, AI_NUMERICHOST, ret);
@@ -108,7 +112,9 @@ static int sys_resolve(const struct cn_conf_env *e, const char *text,
 	}
 	rc = ask_addr(text, version, e->silent ? AI_NUMERICHOST : 0, ret);
 	if (!e->silent) {
-		cn_conf_names_add_addr(e->names, text, version, rc == 0 ? ret : NULL);
+		a.found = rc == 0;
+		a.addr = a.found ? *ret : a.addr;
+		cn_conf_names_add(e->names, &a);
 	}
 	return rc;
 }
@@ -117,16 +123,20 @@ static int sys_reverse(
 	const struct cn_conf_env *e, const union cn_conf_sockaddr *addr, char *ret, size_t cap)
 {
 	socklen_t len = addr->sa.sa_family == AF_INET ? sizeof addr->in : sizeof addr->in6;
-	int rc = -ENOENT;
+	struct cn_conf_answer a = {.what = CN_CONF_ASKED_NAME, .addr = *addr};
+	const struct cn_conf_answer *known = cn_conf_names_find(e->names, &a);
 
-	if (cn_conf_names_name(e->names, addr, &rc, ret, cap) || e->silent) {
-		return rc;
+	if (known != NULL && known->found) {
+		(void)snprintf(ret, cap, "%s", known->text);
+		return 0;
 	}
-	if (getnameinfo(&addr->sa, len, ret, (socklen_t)cap, NULL, 0, NI_NAMEREQD) == 0) {
-		rc = 0;
+	if (known == NULL && !e->silent) {
+		a.found =
+			getnameinfo(&addr->sa, len, ret, (socklen_t)cap, NULL, 0, NI_NAMEREQD) == 0;
+		a.text = a.found ? ret : NULL;
+		cn_conf_names_add(e->names, &a);
 	}
-	cn_conf_names_add_name(e->names, addr, rc == 0 ? ret : NULL);
-	return rc;
+	return a.found ? 0 : -ENOENT;
 }
 
 /** One look into a database. @return 0; ERANGE: cap is too small; ENOENT or another errno */
@@ -180,16 +190,22 @@ static int look_up(id_fn id_of, const char *name, uint32_t *ret)
 static int sys_id(
 	const struct cn_conf_env *e, enum cn_conf_asked what, const char *name, uint32_t *ret)
 {
-	int rc = -ENOENT;
+	struct cn_conf_answer a = {.what = what, .text = name};
+	const struct cn_conf_answer *known = cn_conf_names_find(e->names, &a);
 
-	if (cn_conf_names_id(e->names, what, name, &rc, ret) || e->silent) {
-		return rc;
+	if (known != NULL) {
+		a = *known;
+	} else if (!e->silent) {
+		int rc = look_up(what == CN_CONF_ASKED_USER ? user_id : group_id, name, &a.id);
+
+		if (rc == -ENOMEM) {
+			return rc;
+		}
+		a.found = rc == 0;
+		cn_conf_names_add(e->names, &a);
 	}
-	rc = look_up(what == CN_CONF_ASKED_USER ? user_id : group_id, name, ret);
-	if (rc != -ENOMEM) {
-		cn_conf_names_add_id(e->names, what, name, rc == 0 ? ret : NULL);
-	}
-	return rc;
+	*ret = a.found ? a.id : *ret;
+	return a.found ? 0 : -ENOENT;
 }
 
 static int sys_user(const struct cn_conf_env *e, const char *name, uint32_t *ret)

@@ -8,8 +8,6 @@
 #include "rings/base/assert.h"
 #include "rings/base/hash.h"
 
-#include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -44,55 +42,12 @@ static uint32_t *slot_of(const struct cn_conf_names *names, const struct cn_conf
 	return &names->index[i];
 }
 
-static struct cn_conf_answer *find(
+struct cn_conf_answer *cn_conf_names_find(
 	const struct cn_conf_names *names, const struct cn_conf_answer *question)
 {
 	uint32_t at = names != NULL && names->n != 0 ? *slot_of(names, question) : 0;
 
 	return at != 0 ? &names->a[at - 1] : NULL;
-}
-
-bool cn_conf_names_addr(const struct cn_conf_names *names, const char *text,
-	enum cn_conf_ip_version version, int *ret_rc, union cn_conf_sockaddr *ret)
-{
-	struct cn_conf_answer question = {
-		.what = CN_CONF_ASKED_ADDR, .text = (char *)(uintptr_t)text, .version = version};
-	const struct cn_conf_answer *a = find(names, &question);
-
-	if (a != NULL) {
-		*ret_rc = a->found ? 0 : -ENOENT;
-		*ret = a->found ? a->addr : *ret;
-	}
-	return a != NULL;
-}
-
-bool cn_conf_names_name(const struct cn_conf_names *names, const union cn_conf_sockaddr *addr,
-	int *ret_rc, char *ret, size_t cap)
-{
-	struct cn_conf_answer question = {.what = CN_CONF_ASKED_NAME, .addr = *addr};
-	const struct cn_conf_answer *a = find(names, &question);
-
-	if (a == NULL) {
-		return false;
-	}
-	*ret_rc = a->found ? 0 : -ENOENT;
-	if (a->found) {
-		(void)snprintf(ret, cap, "%s", a->text);
-	}
-	return true;
-}
-
-bool cn_conf_names_id(const struct cn_conf_names *names, enum cn_conf_asked what, const char *text,
-	int *ret_rc, uint32_t *ret)
-{
-	struct cn_conf_answer question = {.what = what, .text = (char *)(uintptr_t)text};
-	const struct cn_conf_answer *a = find(names, &question);
-
-	if (a != NULL) {
-		*ret_rc = a->found ? 0 : -ENOENT;
-		*ret = a->found ? a->id : *ret;
-	}
-	return a != NULL;
 }
 
 /** Of two answers to one question the first counts. */
@@ -124,51 +79,22 @@ static bool grow(struct cn_conf_names *names)
 	return true;
 }
 
-static void add(struct cn_conf_names *names, const struct cn_conf_answer *what, const char *text)
+void cn_conf_names_add(struct cn_conf_names *names, const struct cn_conf_answer *answer)
 {
-	struct cn_conf_answer a = *what;
+	struct cn_conf_answer a = *answer;
 
 	if (names->n == names->cap && !grow(names)) {
 		return;
 	}
 	cn_assert(names->a != NULL);
-	if (text != NULL) {
-		a.text = strdup(text);
+	if (a.text != NULL) {
+		a.text = strdup(a.text);
 		if (a.text == NULL) {
 			return;
 		}
 	}
 	names->a[names->n] = a;
 	index_answer(names, names->n++);
-}
-
-void cn_conf_names_add_addr(struct cn_conf_names *names, const char *text,
-	enum cn_conf_ip_version version, const union cn_conf_sockaddr *addr)
-{
-	struct cn_conf_answer a = {
-		.what = CN_CONF_ASKED_ADDR, .version = version, .found = addr != NULL};
-
-	if (addr != NULL) {
-		a.addr = *addr;
-	}
-	add(names, &a, text);
-}
-
-void cn_conf_names_add_name(
-	struct cn_conf_names *names, const union cn_conf_sockaddr *addr, const char *text)
-{
-	struct cn_conf_answer a = {
-		.what = CN_CONF_ASKED_NAME, .addr = *addr, .found = text != NULL};
-
-	add(names, &a, text);
-}
-
-void cn_conf_names_add_id(
-	struct cn_conf_names *names, enum cn_conf_asked what, const char *text, const uint32_t *id)
-{
-	struct cn_conf_answer a = {.what = what, .id = id != NULL ? *id : 0, .found = id != NULL};
-
-	add(names, &a, text);
 }
 
 static bool is_id(const struct cn_conf_answer *a)
@@ -180,10 +106,10 @@ void cn_conf_names_renew(struct cn_conf_names *names, struct cn_conf_names *fres
 {
 	for (size_t i = 0; i < fresh->n; i++) {
 		const struct cn_conf_answer *new = &fresh->a[i];
-		struct cn_conf_answer *known = find(names, new);
+		struct cn_conf_answer *known = cn_conf_names_find(names, new);
 
 		if (known == NULL) {
-			add(names, new, new->text);
+			cn_conf_names_add(names, new);
 		} else if (new->found || is_id(new)) {
 			struct cn_conf_answer old = *known;
 			*known = *new;
@@ -196,14 +122,14 @@ void cn_conf_names_renew(struct cn_conf_names *names, struct cn_conf_names *fres
 void cn_conf_names_copy(const struct cn_conf_names *from, struct cn_conf_names *to)
 {
 	for (size_t i = 0; i < from->n; i++) {
-		add(to, &from->a[i], from->a[i].text);
+		cn_conf_names_add(to, &from->a[i]);
 	}
 }
 
 void cn_conf_names_fini(struct cn_conf_names *names)
 {
 	for (size_t i = 0; i < names->n; i++) {
-		free(names->a[i].text);
+		free((void *)(uintptr_t)names->a[i].text); /* the list's own copy */
 	}
 	free(names->a);
 	free(names->index);

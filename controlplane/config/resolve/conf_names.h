@@ -20,7 +20,7 @@ enum cn_conf_asked {
 /** One answer. */
 struct cn_conf_answer {
 	enum cn_conf_asked what;
-	char *text; /**< the name; NULL: an address has none */
+	const char *text; /**< the name; NULL: an address has none */
 	union cn_conf_sockaddr addr;
 	enum cn_conf_ip_version version; /**< ADDR: the wanted kind */
 	uint32_t id;                     /**< USER, GROUP */
@@ -36,54 +36,18 @@ struct cn_conf_names {
 };
 
 /**
- * Looks for the address of a name.
+ * Looks for the answer to a question.
  *
- * @param names NULL: there is none
- * @param ret_rc 0; -ENOENT: it has no address
- * @param ret   its address
- * @return false: it was not asked for
+ * @param names    NULL: there is none
+ * @param question `what`, with `addr` for a name, otherwise `text`, and `version` for an address
+ * @return the answer, valid until the list changes; NULL: it was not asked for
  * @role any
  */
-CN_MUST_CHECK bool cn_conf_names_addr(const struct cn_conf_names *names, const char *text,
-	enum cn_conf_ip_version version, int *ret_rc, union cn_conf_sockaddr *ret);
+struct cn_conf_answer *cn_conf_names_find(
+	const struct cn_conf_names *names, const struct cn_conf_answer *question);
 
-/**
- * Looks for the name of an address.
- *
- * @param names NULL: there is none
- * @param ret_rc 0; -ENOENT: it has no name
- * @param ret   [cap] its name
- * @return false: it was not asked for
- * @role any
- */
-CN_MUST_CHECK bool cn_conf_names_name(const struct cn_conf_names *names,
-	const union cn_conf_sockaddr *addr, int *ret_rc, char *ret, size_t cap);
-
-/**
- * Looks for the number of a user or a group.
- *
- * @param names NULL: there is none
- * @param what  CN_CONF_ASKED_USER or CN_CONF_ASKED_GROUP
- * @param ret_rc 0; -ENOENT: there is no such one
- * @param ret   the number
- * @return false: it was not asked for
- * @role any
- */
-CN_MUST_CHECK bool cn_conf_names_id(const struct cn_conf_names *names, enum cn_conf_asked what,
-	const char *text, int *ret_rc, uint32_t *ret);
-
-/** Remembers an address of a name, if there is memory. addr: NULL: it has none. @role any */
-void cn_conf_names_add_addr(struct cn_conf_names *names, const char *text,
-	enum cn_conf_ip_version version, const union cn_conf_sockaddr *addr);
-
-/** Remembers a name of an address, if there is memory. text: NULL: it has none. @role any */
-void cn_conf_names_add_name(
-	struct cn_conf_names *names, const union cn_conf_sockaddr *addr, const char *text);
-
-/** Remembers a number of a user or group, if there is memory. id: NULL: there is none.
- * @role any */
-void cn_conf_names_add_id(
-	struct cn_conf_names *names, enum cn_conf_asked what, const char *text, const uint32_t *id);
+/** Remembers a copy of an answer and of its text, if there is memory. @role any */
+void cn_conf_names_add(struct cn_conf_names *names, const struct cn_conf_answer *answer);
 
 /**
  * Replaces older answers by newer ones. Names that the resolver no longer finds keep their old

@@ -45,43 +45,43 @@ static union cn_conf_sockaddr address(const char *text)
 	return a;
 }
 
+#define ENTRY(kind, ...) (&(struct cn_conf_answer){.what = CN_CONF_ASKED_##kind, __VA_ARGS__})
+#define ADD(names, ...)  cn_conf_names_add(names, ENTRY(__VA_ARGS__))
+#define FIND(names, ...) cn_conf_names_find(names, ENTRY(__VA_ARGS__))
+
 static void expect_addr(const struct cn_conf_names *n, const char *name, const char *wanted)
 {
-	union cn_conf_sockaddr got;
+	const struct cn_conf_answer *got = FIND(n, ADDR, .text = name, .version = CN_CONF_IPV4);
 	union cn_conf_sockaddr a = address(wanted != NULL ? wanted : "0.0.0.0");
-	int rc;
 
-	assert_true(cn_conf_names_addr(n, name, CN_CONF_IPV4, &rc, &got));
-	assert_int_equal(rc, wanted != NULL ? 0 : -ENOENT);
-	assert_true(wanted == NULL || cn_conf_addr_equal(&got, &a));
+	assert_non_null(got);
+	assert_int_equal(got->found, wanted != NULL);
+	assert_true(wanted == NULL || cn_conf_addr_equal(&got->addr, &a));
 }
 
-static void cn_conf_names_addr__added__found_of_that_kind_only(void **state)
+static void cn_conf_names_find__added__found_of_that_kind_only(void **state)
 {
 	struct cn_conf_names n = {0};
 	union cn_conf_sockaddr a = address("10.0.0.1");
 	char name[64];
-	int rc;
 
 	(void)state;
-	assert_false(cn_conf_names_addr(NULL, "one", CN_CONF_IPV4, &rc, &a));
+	assert_null(FIND(NULL, ADDR, .text = "one", .version = CN_CONF_IPV4));
 	for (int i = 0; i < 40; i++) {
 		(void)snprintf(name, sizeof name, "other%d", i);
-		cn_conf_names_add_addr(&n, name, CN_CONF_IPV4, NULL);
+		ADD(&n, ADDR, .text = name, .version = CN_CONF_IPV4);
 	}
-	cn_conf_names_add_addr(&n, "one", CN_CONF_IPV4, &a);
-	cn_conf_names_add_name(&n, &a, "one.example");
+	ADD(&n, ADDR, .text = "one", .version = CN_CONF_IPV4, .addr = a, .found = true);
+	ADD(&n, NAME, .addr = a, .text = "one.example", .found = true);
 	expect_addr(&n, "one", "10.0.0.1");
 	expect_addr(&n, "other39", NULL);
-	assert_false(cn_conf_names_addr(&n, "one", CN_CONF_IPV6, &rc, &a));
-	assert_true(cn_conf_names_name(&n, &a, &rc, name, sizeof name));
-	assert_int_equal(rc, 0);
-	assert_string_equal(name, "one.example");
+	assert_null(FIND(&n, ADDR, .text = "one", .version = CN_CONF_IPV6));
+	assert_true(FIND(&n, NAME, .addr = a)->found);
+	assert_string_equal(FIND(&n, NAME, .addr = a)->text, "one.example");
 	a = address("10.0.0.2");
-	assert_false(cn_conf_names_name(&n, &a, &rc, name, sizeof name));
-	cn_conf_names_add_name(&n, &a, NULL);
-	assert_true(cn_conf_names_name(&n, &a, &rc, name, sizeof name));
-	assert_int_equal(rc, -ENOENT);
+	assert_null(FIND(&n, NAME, .addr = a));
+	ADD(&n, NAME, .addr = a);
+	assert_false(FIND(&n, NAME, .addr = a)->found);
 	cn_conf_names_fini(&n);
 }
 
@@ -92,29 +92,26 @@ static void cn_conf_names_renew__newer_answers__only_what_was_found_replaces(voi
 	union cn_conf_sockaddr a = address("10.0.0.1");
 	union cn_conf_sockaddr b = address("10.0.0.2");
 	uint32_t id = 7;
-	int rc = 0;
 
 	(void)state;
-	cn_conf_names_add_addr(&n, "moved", CN_CONF_IPV4, &a);
-	cn_conf_names_add_addr(&n, "lost", CN_CONF_IPV4, &a);
-	cn_conf_names_add_addr(&n, "kept", CN_CONF_IPV4, &a);
-	cn_conf_names_add_id(&n, CN_CONF_ASKED_USER, "gone", &id);
-	cn_conf_names_add_id(&n, CN_CONF_ASKED_GROUP, "gone", &id);
-	cn_conf_names_add_id(&fresh, CN_CONF_ASKED_USER, "gone", NULL);
-	cn_conf_names_add_addr(&fresh, "moved", CN_CONF_IPV4, &b);
-	cn_conf_names_add_addr(&fresh, "lost", CN_CONF_IPV4, NULL);
-	cn_conf_names_add_addr(&fresh, "new", CN_CONF_IPV4, &b);
+	ADD(&n, ADDR, .text = "moved", .version = CN_CONF_IPV4, .addr = a, .found = true);
+	ADD(&n, ADDR, .text = "lost", .version = CN_CONF_IPV4, .addr = a, .found = true);
+	ADD(&n, ADDR, .text = "kept", .version = CN_CONF_IPV4, .addr = a, .found = true);
+	ADD(&n, USER, .text = "gone", .id = id, .found = true);
+	ADD(&n, GROUP, .text = "gone", .id = id, .found = true);
+	ADD(&fresh, USER, .text = "gone");
+	ADD(&fresh, ADDR, .text = "moved", .version = CN_CONF_IPV4, .addr = b, .found = true);
+	ADD(&fresh, ADDR, .text = "lost", .version = CN_CONF_IPV4);
+	ADD(&fresh, ADDR, .text = "new", .version = CN_CONF_IPV4, .addr = b, .found = true);
 	cn_conf_names_renew(&n, &fresh);
 	assert_int_equal(fresh.n, 0);
 	expect_addr(&n, "moved", "10.0.0.2");
 	expect_addr(&n, "lost", "10.0.0.1");
 	expect_addr(&n, "kept", "10.0.0.1");
 	expect_addr(&n, "new", "10.0.0.2");
-	assert_true(cn_conf_names_id(&n, CN_CONF_ASKED_USER, "gone", &rc, &id));
-	assert_int_equal(rc, -ENOENT);
-	assert_true(cn_conf_names_id(&n, CN_CONF_ASKED_GROUP, "gone", &rc, &id));
-	assert_int_equal(rc, 0);
-	assert_int_equal(id, 7);
+	assert_false(FIND(&n, USER, .text = "gone")->found);
+	assert_true(FIND(&n, GROUP, .text = "gone")->found);
+	assert_int_equal(FIND(&n, GROUP, .text = "gone")->id, 7);
 	cn_conf_names_fini(&n);
 }
 
@@ -127,10 +124,10 @@ static void cn_conf_names_copy__then_renewed__the_first_list_is_as_it_was(void *
 	union cn_conf_sockaddr b = address("10.0.0.2");
 
 	(void)state;
-	cn_conf_names_add_addr(&n, "moved", CN_CONF_IPV4, &a);
-	cn_conf_names_add_name(&n, &a, NULL);
+	ADD(&n, ADDR, .text = "moved", .version = CN_CONF_IPV4, .addr = a, .found = true);
+	ADD(&n, NAME, .addr = a);
 	cn_conf_names_copy(&n, &copy);
-	cn_conf_names_add_addr(&fresh, "moved", CN_CONF_IPV4, &b);
+	ADD(&fresh, ADDR, .text = "moved", .version = CN_CONF_IPV4, .addr = b, .found = true);
 	cn_conf_names_renew(&copy, &fresh);
 	assert_int_equal(copy.n, 2);
 	expect_addr(&copy, "moved", "10.0.0.2");
@@ -163,7 +160,8 @@ static void cn_conf_env_system__silent__nobody_is_asked(void **state)
 	assert_int_equal(e.resolve(&e, "10.1.2.3", CN_CONF_IPV4, &a), 0);
 	a = address("127.0.0.1");
 	assert_int_equal(e.reverse(&e, &a, name, sizeof name), -ENOENT);
-	cn_conf_names_add_addr(e.names, "localhost", CN_CONF_IPV4, &known);
+	ADD(e.names, ADDR, .text = "localhost", .version = CN_CONF_IPV4, .addr = known,
+		.found = true);
 	assert_int_equal(e.resolve(&e, "localhost", CN_CONF_IPV4, &a), 0);
 	assert_true(cn_conf_addr_equal(&a, &known));
 	cn_conf_env_fini(&e);
@@ -195,8 +193,6 @@ static void cn_conf_learn_begin__file__its_names_are_known(void **state)
 	struct cn_conf_names n = {0};
 	struct cn_conf_env like = {.nodeid = 1};
 	struct cn_conf_learn *l;
-	union cn_conf_sockaddr a;
-	int rc = 1;
 
 	(void)state;
 	write_file(path);
@@ -204,8 +200,7 @@ static void cn_conf_learn_begin__file__its_names_are_known(void **state)
 	wait_learned(l);
 	assert_true(cn_conf_learn_done(l));
 	assert_int_equal(cn_conf_learn_end(l, &n), 0);
-	assert_true(cn_conf_names_addr(&n, "localhost", CN_CONF_IPV6_4, &rc, &a));
-	assert_int_equal(rc, 0);
+	assert_true(FIND(&n, ADDR, .text = "localhost", .version = CN_CONF_IPV6_4)->found);
 	cn_conf_names_fini(&n);
 	(void)unlink(path);
 }
@@ -220,7 +215,7 @@ static void cn_conf_learn_end__resolver_is_silent__names_are_what_they_were(void
 
 	(void)state;
 	write_file(path);
-	cn_conf_names_add_addr(&n, "localhost", CN_CONF_IPV4, &a);
+	ADD(&n, ADDR, .text = "localhost", .version = CN_CONF_IPV4, .addr = a, .found = true);
 	assert_int_equal(sem_init(&answer, 0, 0), 0);
 	waits = true;
 	assert_int_equal(cn_conf_learn_begin(path, &like, &l), 0);
@@ -239,7 +234,7 @@ static void cn_conf_learn_end__resolver_is_silent__names_are_what_they_were(void
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(cn_conf_names_addr__added__found_of_that_kind_only),
+		cmocka_unit_test(cn_conf_names_find__added__found_of_that_kind_only),
 		cmocka_unit_test(cn_conf_names_renew__newer_answers__only_what_was_found_replaces),
 		cmocka_unit_test(cn_conf_names_copy__then_renewed__the_first_list_is_as_it_was),
 		cmocka_unit_test(cn_conf_env_system__silent__nobody_is_asked),

@@ -109,7 +109,11 @@ static void answer(const char *name)
 	assert_non_null(asked);
 	assert_int_equal(inet_pton(AF_INET, "10.1.1.2", &a.in.sin_addr), 1);
 	if (name != NULL) {
-		cn_conf_names_add_addr(&asked->says, name, conf.totem.ip_version, &a);
+		cn_conf_names_add(&asked->says, &(struct cn_conf_answer){.what = CN_CONF_ASKED_ADDR,
+							.text = name,
+							.addr = a,
+							.version = conf.totem.ip_version,
+							.found = true});
 	}
 	asked->done = true;
 	assert_int_equal(write(asked->fd, &one, sizeof one), sizeof one);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The table of verbs over the system's libraries; see verbs.h. What is here as a function is inline
- * or a macro there, or gets a descriptor that never blocks.
+ * The table of verbs over the system's libraries; see verbs.h. What is here as a function is a
+ * macro there, has other arguments, or gets a descriptor that never blocks.
  */
 #include "dataplane/transport/rdma/verbs.h"
 
@@ -28,11 +28,6 @@ static struct rdma_event_channel *channel_open(void)
 		return NULL;
 	}
 	return ch;
-}
-
-static int join(struct rdma_cm_id *id, struct sockaddr *group, void *context)
-{
-	return rdma_join_multicast(id, group, context);
 }
 
 static bool denied(char *ret, size_t cap)
@@ -76,11 +71,6 @@ static struct ibv_td *td_open(struct ibv_context *c)
 	return ibv_alloc_td(c, &(struct ibv_td_init_attr){0});
 }
 
-static int td_close(struct ibv_td *td)
-{
-	return ibv_dealloc_td(td);
-}
-
 static struct ibv_pd *parent_open(struct ibv_pd *pd, struct ibv_td *td)
 {
 	return ibv_alloc_parent_domain(
@@ -103,31 +93,6 @@ static struct ibv_comp_channel *bell_open(struct ibv_context *c)
 	return b;
 }
 
-static int poll_cq(struct ibv_cq *cq, int n, struct ibv_wc *ret)
-{
-	return ibv_poll_cq(cq, n, ret);
-}
-
-static int arm(struct ibv_cq *cq, int solicited_only)
-{
-	return ibv_req_notify_cq(cq, solicited_only);
-}
-
-static int send_wr(struct ibv_qp *qp, struct ibv_send_wr *wr, struct ibv_send_wr **bad)
-{
-	return ibv_post_send(qp, wr, bad);
-}
-
-static int recv_wr(struct ibv_srq *s, struct ibv_recv_wr *wr, struct ibv_recv_wr **bad)
-{
-	return ibv_post_srq_recv(s, wr, bad);
-}
-
-static int qp_recv(struct ibv_qp *qp, struct ibv_recv_wr *wr, struct ibv_recv_wr **bad)
-{
-	return ibv_post_recv(qp, wr, bad);
-}
-
 const struct cn_verbs cn_verbs_system = {
 	.channel_open = channel_open,
 	.channel_close = rdma_destroy_event_channel,
@@ -147,7 +112,7 @@ const struct cn_verbs cn_verbs_system = {
 	.notify = rdma_notify,
 	.disconnect = rdma_disconnect,
 	.qp_attr = rdma_init_qp_attr,
-	.join = join,
+	.join = rdma_join_multicast,
 	.leave = rdma_leave_multicast,
 	.denied = denied,
 	.device_query = ibv_query_device,
@@ -159,7 +124,7 @@ const struct cn_verbs cn_verbs_system = {
 	.pd_open = ibv_alloc_pd,
 	.pd_close = ibv_dealloc_pd,
 	.td_open = td_open,
-	.td_close = td_close,
+	.td_close = ibv_dealloc_td,
 	.parent_open = parent_open,
 	.mr_open = mr_open,
 	.mr_close = ibv_dereg_mr,
@@ -179,9 +144,9 @@ const struct cn_verbs cn_verbs_system = {
 	.ah_close = ibv_destroy_ah,
 	.attach = ibv_attach_mcast,
 	.detach = ibv_detach_mcast,
-	.poll = poll_cq,
-	.arm = arm,
-	.send = send_wr,
-	.recv = recv_wr,
-	.qp_recv = qp_recv,
+	.poll = ibv_poll_cq,
+	.arm = ibv_req_notify_cq,
+	.send = ibv_post_send,
+	.recv = ibv_post_srq_recv,
+	.qp_recv = ibv_post_recv,
 };

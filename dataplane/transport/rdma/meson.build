@@ -25,7 +25,7 @@ if dep_verbs.found()
     'rdma_tx.c',
     'verbs.c',
     include_directories: root_inc,
-    dependencies: [dep_rings, dep_crypto, dep_verbs, dep_threads])
+    dependencies: [dep_rings, dep_crypto, dep_socket, dep_verbs, dep_threads])
   optional_transports += {'rdma': declare_dependency(link_with: rdma_lib,
-    dependencies: [dep_rings, dep_crypto, dep_verbs, dep_threads])}
+    dependencies: [dep_rings, dep_crypto, dep_socket, dep_verbs, dep_threads])}
 endif

@@ -15,13 +15,13 @@
 #include "dataplane/transport/rdma/rdma_qp.h"
 #include "dataplane/transport/rdma/rdma_repair.h"
 #include "dataplane/transport/rdma/rdma_sq.h"
+#include "dataplane/transport/socket.h"
 #include "rings/base/assert.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 /** Back-off between attempts: doubled from the minimum to the maximum. */
 #define BACKOFF_MIN CN_MS(10)
@@ -525,7 +525,7 @@ static bool is_listed(const struct cn_transport *t, const struct cn_rdma_conn *c
 
 	for (uint32_t i = 0; i < t->n_new_peers; i++) {
 		if (t->new_peers[i].node == c->node &&
-			cn_rdma_port_sockaddr(&t->new_peers[i].addr, &a) &&
+			cn_socket_address(&t->new_peers[i].addr, &a) != 0 &&
 			memcmp(&a, &c->addr, sizeof a) == 0) {
 			return true;
 		}
@@ -547,7 +547,7 @@ static void conn_add(struct cn_rdma_cm *m, const struct cn_peer *p)
 	}
 	*c = (struct cn_rdma_conn){
 		.node = p->node, .active = m->me < p->node, .backoff = BACKOFF_MIN};
-	m->n_conns += cn_rdma_port_sockaddr(&p->addr, &c->addr);
+	m->n_conns += cn_socket_address(&p->addr, &c->addr) != 0;
 }
 
 /** Moves a peer to another place; its link knows it by address. */
@@ -770,8 +770,8 @@ void cn_rdma_cm_init(struct cn_transport *t, const struct cn_peer *peers, uint32
 	m->me = t->conf.me;
 	m->next_serial = 1;
 	m->port_up = t->port->active;
-	(void)cn_rdma_port_sockaddr(&t->conf.local, &m->local);      /* the port is bound to it */
-	(void)cn_rdma_port_sockaddr(&t->conf.group, &m->group.addr); /* none: is not joined */
+	(void)cn_socket_address(&t->conf.local, &m->local);      /* the port is bound to it */
+	(void)cn_socket_address(&t->conf.group, &m->group.addr); /* none: is not joined */
 	for (uint32_t i = 0; i < n; i++) {
 		conn_add(m, &peers[i]);
 	}

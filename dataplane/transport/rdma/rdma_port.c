@@ -7,31 +7,13 @@
 #include "dataplane/transport/rdma/rdma_ah.h"
 #include "dataplane/transport/rdma/rdma_depth.h"
 #include "dataplane/transport/rdma/rdma_mem.h"
+#include "dataplane/transport/socket.h"
 #include "rings/base/assert.h"
 
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-bool cn_rdma_port_sockaddr(const struct cn_addr *a, struct sockaddr_storage *ret)
-{
-	struct sockaddr_in *in = (struct sockaddr_in *)(void *)ret;
-	struct sockaddr_in6 *in6 = (struct sockaddr_in6 *)(void *)ret;
-
-	memset(ret, 0, sizeof *ret);
-	if (a->family == CN_FAMILY_IPV4) {
-		in->sin_family = AF_INET;
-		in->sin_port = htons(a->port);
-		memcpy(&in->sin_addr, a->bytes, 4);
-	} else if (a->family == CN_FAMILY_IPV6) {
-		in6->sin6_family = AF_INET6;
-		in6->sin6_port = htons(a->port);
-		in6->sin6_scope_id = a->scope;
-		memcpy(&in6->sin6_addr, a->bytes, 16);
-	}
-	return a->family != CN_FAMILY_NONE;
-}
 
 void cn_rdma_port_address(const struct cn_rdma_port *p, struct ibv_ah_attr *a)
 {
@@ -106,7 +88,7 @@ static int bind_address(
 		p->listener = NULL;
 		return no_manager(cn_verbs_error(), errbuf, errlen);
 	}
-	if (!cn_rdma_port_sockaddr(local, &a)) {
+	if (cn_socket_address(local, &a) == 0) {
 		(void)snprintf(errbuf, errlen, "the local node has no address");
 		return -EINVAL;
 	}
@@ -240,7 +222,7 @@ static bool has_address(const struct cn_rdma_port *p, const struct cn_addr *loca
 	if (p->v->id_create(p->channel, &id, NULL, RDMA_PS_TCP) != 0) {
 		return true; /* that does not tell */
 	}
-	(void)cn_rdma_port_sockaddr(local, &a);           /* the port was found by it */
+	(void)cn_socket_address(local, &a);               /* the port was found by it */
 	((struct sockaddr_in *)(void *)&a)->sin_port = 0; /* at the same place in IPv6 */
 	has = p->v->bind(id, (struct sockaddr *)&a) == 0 && id->verbs == p->ctx &&
 	      id->port_num == p->number;

@@ -94,7 +94,4 @@ void cn_rdma_port_address(const struct cn_rdma_port *p, struct ibv_ah_attr *a);
  */
 void cn_rdma_port_control_address(const struct cn_rdma_port *p, struct ibv_ah_attr *a);
 
-/** Converts an address. @return false: it has no family. @role helper */
-bool cn_rdma_port_sockaddr(const struct cn_addr *a, struct sockaddr_storage *ret);
-
 #endif

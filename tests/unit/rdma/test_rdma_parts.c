@@ -16,6 +16,7 @@
 #include "dataplane/transport/rdma/rdma_port.h"
 #include "dataplane/transport/rdma/rdma_sq.h"
 #include "dataplane/transport/rdma/rdma_thread.h"
+#include "dataplane/transport/socket.h"
 #include "tests/unit/rdma/bed.h"
 
 #include <poll.h>
@@ -219,7 +220,7 @@ static void port__addresses__as_the_library_has_them(void **state)
 	const struct sockaddr_in6 *in6 = (const struct sockaddr_in6 *)(const void *)&s;
 
 	(void)state;
-	assert_true(cn_rdma_port_sockaddr(&a, &s));
+	assert_true(cn_socket_address(&a, &s) != 0);
 	assert_int_equal(in->sin_family, AF_INET);
 	assert_int_equal(in->sin_port, htons(5405));
 	assert_int_equal(in->sin_addr.s_addr, htonl(0x0a010203));
@@ -227,13 +228,13 @@ static void port__addresses__as_the_library_has_them(void **state)
 		.port = 5406,
 		.scope = 4,
 		.bytes = {0xfe, 0x80, [15] = 9}};
-	assert_true(cn_rdma_port_sockaddr(&a, &s));
+	assert_true(cn_socket_address(&a, &s) != 0);
 	assert_int_equal(in6->sin6_family, AF_INET6);
 	assert_int_equal(in6->sin6_port, htons(5406));
 	assert_int_equal(in6->sin6_scope_id, 4);
 	assert_memory_equal(&in6->sin6_addr, a.bytes, 16);
 	a.family = CN_FAMILY_NONE;
-	assert_false(cn_rdma_port_sockaddr(&a, &s));
+	assert_false(cn_socket_address(&a, &s) != 0);
 }
 
 static void port__settings__in_each_address_vector(void **state)

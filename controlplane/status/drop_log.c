@@ -5,7 +5,6 @@
 #include "controlplane/status/drop_log.h"
 
 #include "controlplane/log/log.h"
-#include "rings/base/bits.h"
 
 /** Verdicts that a sound network of sound peers does not bring about. */
 static const bool is_fault[CN_VERDICT_N] = {
@@ -31,6 +30,14 @@ static uint64_t value(const struct cn_stat *s)
 	return __atomic_load_n(&s->value, __ATOMIC_RELAXED); /* alone it means nothing */
 }
 
+/** @return a counter's value; 0 if this transport has none */
+static uint64_t counter(const struct cn_stats_page *page, const char *name)
+{
+	const struct cn_stat *s = cn_stats_page_find(page, name);
+
+	return s != NULL ? value(s) : 0;
+}
+
 /** How many there have been since that was told. */
 static uint64_t news(uint64_t now, uint64_t *told)
 {
@@ -49,20 +56,6 @@ static uint32_t tell(uint64_t now, uint64_t *told, const char *why)
 	}
 	cn_log(CN_LOG_TOTEM, LOG_WARNING, "%llu packets were dropped: %s.", (unsigned long long)n,
 		why);
-	return 1;
-}
-
-static uint32_t tell_late(uint64_t now, uint64_t *told)
-{
-	uint64_t n = news(now, told);
-
-	if (n == 0) {
-		return 0;
-	}
-	cn_log(CN_LOG_TOTEM, LOG_WARNING,
-		"The token was late %llu times (totem.token_warning): a node or the network "
-		"stalled. Run coronet diagnose.",
-		(unsigned long long)n);
 	return 1;
 }
 
@@ -87,42 +80,39 @@ static uint32_t tell_missed(struct cn_drop_log *d, const struct cn_stats_page *p
 	return 1;
 }
 
-static uint32_t tell_unrecovered(const struct cn_stats_page *page, uint64_t *told)
+/** Logs the faults that are no drops. @return lines */
+static uint32_t log_faults(struct cn_drop_log *d, const struct cn_stats_page *page)
 {
-	const struct cn_stat *missed = cn_stats_page_find(page, "srp.frames_missed");
-	uint64_t n = missed != NULL ? news(value(missed), told) : 0;
+	unsigned long long late = news(counter(page, "srp.token_late"), &d->told_late);
+	unsigned long long frames = news(counter(page, "srp.frames_missed"), &d->told_frames);
+	/* Only the DPDK transport can know: otherwise the kernel has the address. */
+	unsigned long long claims =
+		news(counter(page, "dpdk.0.arp_claimed") + counter(page, "dpdk.1.arp_claimed"),
+			&d->told_claims);
 
-	if (n == 0) {
-		return 0;
+	if (late != 0) {
+		cn_log(CN_LOG_TOTEM, LOG_WARNING,
+			"The token was late %llu times (totem.token_warning): a node or the "
+			"network "
+			"stalled. Run coronet diagnose.",
+			late);
 	}
-	cn_log(CN_LOG_TOTEM, LOG_WARNING,
-		"This node missed %llu frames that others delivered: their sender left, and "
-		"Corosync had freed them too early. Restart the clients that rely on every "
-		"message.",
-		(unsigned long long)n);
-	return 1;
-}
-
-/** Only the DPDK transport can know: otherwise the kernel has the address. */
-static uint32_t tell_claims(const struct cn_stats_page *page, uint64_t *told)
-{
-	const struct cn_stat *ports[] = {cn_stats_page_find(page, "dpdk.0.arp_claimed"),
-		cn_stats_page_find(page, "dpdk.1.arp_claimed")};
-	uint64_t now = 0;
-	uint64_t n;
-
-	for (size_t i = 0; i < CN_ARRAY_LEN(ports); i++) {
-		now += ports[i] != NULL ? value(ports[i]) : 0;
+	if (frames != 0) {
+		cn_log(CN_LOG_TOTEM, LOG_WARNING,
+			"This node missed %llu frames that others delivered: their sender left, "
+			"and "
+			"Corosync had freed them too early. Restart the clients that rely on every "
+			"message.",
+			frames);
 	}
-	n = news(now, told);
-	if (n == 0) {
-		return 0;
+	if (claims != 0) {
+		cn_log(CN_LOG_TOTEM, LOG_WARNING,
+			"Duplicate IP address: another host claimed this node's address %llu "
+			"times. Change "
+			"the address of one of them.",
+			claims);
 	}
-	cn_log(CN_LOG_TOTEM, LOG_WARNING,
-		"Duplicate IP address: another host claimed this node's address %llu times. Change "
-		"the address of one of them.",
-		(unsigned long long)n);
-	return 1;
+	return (uint32_t)((late != 0) + (frames != 0) + (claims != 0));
 }
 
 uint32_t cn_drop_log_poll(struct cn_drop_log *d, const struct cn_stats_page *page,
@@ -130,9 +120,6 @@ uint32_t cn_drop_log_poll(struct cn_drop_log *d, const struct cn_stats_page *pag
 {
 	const struct cn_stat *verdicts =
 		cn_stats_page_find(page, "srp.rx_ok"); /* the others follow it */
-	const struct cn_stat *source = cn_stats_page_find(page, "transport.rx_drop_source");
-	const struct cn_stat *auth = cn_stats_page_find(page, "knet.rx_drop_auth");
-	const struct cn_stat *late = cn_stats_page_find(page, "srp.token_late");
 	uint32_t n_missed = tell_missed(d, page, now);
 	uint32_t n = 0;
 
@@ -144,17 +131,11 @@ uint32_t cn_drop_log_poll(struct cn_drop_log *d, const struct cn_stats_page *pag
 			n += tell(value(&verdicts[i]) + memb->verdict[i], &d->told[i], helps[i]);
 		}
 	}
-	if (source != NULL) {
-		n += tell(value(source), &d->told_source, helps[CN_DROP_SOURCE]);
-	}
-	if (auth != NULL) {
-		n += tell(value(auth), &d->told_auth, "not sealed with the cluster's key");
-	}
-	if (late != NULL) {
-		n += tell_late(value(late), &d->told_late);
-	}
-	n += tell_unrecovered(page, &d->told_frames);
-	n += tell_claims(page, &d->told_claims);
+	n += tell(
+		counter(page, "transport.rx_drop_source"), &d->told_source, helps[CN_DROP_SOURCE]);
+	n += tell(counter(page, "knet.rx_drop_auth"), &d->told_auth,
+		"not sealed with the cluster's key");
+	n += log_faults(d, page);
 	if (n != 0) {
 		(void)cn_ratelimit_admit(&d->limit, now, CN_DROP_LOG_INTERVAL, 1);
 	}

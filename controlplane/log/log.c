@@ -89,24 +89,6 @@ static void set_format(const struct cn_conf_logging *conf, int32_t target, bool 
 	qb_log_format_set(target, target == QB_LOG_SYSLOG ? "[%6g] %b" : form);
 }
 
-static void open_syslog(const struct cn_conf_logging *conf)
-{
-	bool any = false;
-
-	for (uint32_t s = 0; s < CN_LOG_SUBSYS_N; s++) {
-		const struct cn_conf_log *l = log_of(conf, (enum cn_log_subsys)s);
-		if (l->to_syslog) {
-			take_subsys(QB_LOG_SYSLOG, (enum cn_log_subsys)s,
-				level_of(l, l->syslog_priority));
-			any = true;
-		}
-	}
-	if (any) {
-		set_format(conf, QB_LOG_SYSLOG, false);
-		(void)qb_log_ctl(QB_LOG_SYSLOG, QB_LOG_CONF_ENABLED, QB_TRUE);
-	}
-}
-
 /** Whether standard error leads to the journal, where lines for syslog end as well. */
 static bool is_journal(void)
 {
@@ -122,23 +104,24 @@ static bool is_journal(void)
 	return strcmp(journal, own) == 0;
 }
 
-/** always: whatever the section says, because somebody looks at the terminal. */
-static void open_stderr(const struct cn_conf_logging *conf, bool always)
+/** Opens QB_LOG_SYSLOG or QB_LOG_STDERR. In the foreground somebody looks at the terminal. */
+static void open_builtin(const struct cn_conf_logging *conf, int32_t target)
 {
 	bool journal = is_journal();
 	bool any = false;
 
-	for (uint32_t s = 0; s < CN_LOG_SUBSYS_N; s++) {
-		const struct cn_conf_log *l = log_of(conf, (enum cn_log_subsys)s);
-		if ((l->to_stderr || always) && !(journal && l->to_syslog)) {
-			take_subsys(QB_LOG_STDERR, (enum cn_log_subsys)s,
-				level_of(l, l->syslog_priority));
+	for (enum cn_log_subsys s = 0; s < CN_LOG_SUBSYS_N; s++) {
+		const struct cn_conf_log *l = log_of(conf, s);
+		bool to_stderr = (l->to_stderr || in_foreground) && !(journal && l->to_syslog);
+
+		if (target == QB_LOG_SYSLOG ? l->to_syslog : to_stderr) {
+			take_subsys(target, s, level_of(l, l->syslog_priority));
 			any = true;
 		}
 	}
 	if (any) {
-		set_format(conf, QB_LOG_STDERR, false);
-		(void)qb_log_ctl(QB_LOG_STDERR, QB_LOG_CONF_ENABLED, QB_TRUE);
+		set_format(conf, target, false);
+		(void)qb_log_ctl(target, QB_LOG_CONF_ENABLED, QB_TRUE);
 	}
 }
 
@@ -235,8 +218,8 @@ static int open_targets(
 	qb_log_filter_ctl(
 		QB_LOG_SYSLOG, QB_LOG_FILTER_CLEAR_ALL, QB_LOG_FILTER_FILE, "*", LOG_TRACE);
 	(void)qb_log_ctl(QB_LOG_SYSLOG, QB_LOG_CONF_ENABLED, QB_FALSE);
-	open_syslog(conf);
-	open_stderr(conf, foreground);
+	open_builtin(conf, QB_LOG_SYSLOG);
+	open_builtin(conf, QB_LOG_STDERR);
 	rc = open_files(conf, errbuf, errlen);
 	if (rc != 0) {
 		n_files = 0;

@@ -13,6 +13,7 @@
 #include "controlplane/membership/membership.h"
 #include "controlplane/storage/durable_file.h"
 #include "rings/base/assert.h"
+#include "rings/base/bytes.h"
 #include "rings/wake/thread.h"
 
 #include <errno.h>
@@ -64,17 +65,6 @@ static struct cn_blackbox *at_crash;
 
 /* One record. */
 
-static uint32_t put(uint8_t *to, uint32_t at, const void *from, size_t n)
-{
-	memcpy(to + at, from, n);
-	return at + (uint32_t)n;
-}
-
-static uint32_t put_u32(uint8_t *to, uint32_t at, uint32_t v)
-{
-	return put(to, at, &v, sizeof v);
-}
-
 static void text_of(const struct cn_record *r, char *text)
 {
 	if (r->kind == CN_REC_STATE) {
@@ -93,26 +83,26 @@ static uint32_t make_chunk(
 	int64_t real = (int64_t)r->at + to_real;
 	const struct timespec ts = {
 		.tv_sec = (time_t)(real / 1000000000), .tv_nsec = (long)(real % 1000000000)};
-	const uint8_t priority = LOG_INFO;
 	uint32_t name_len = (uint32_t)strlen(s->pub.name) + 1;
-	uint32_t at = 2 * sizeof(uint32_t);
+	struct cn_wr head = cn_wr_init(chunk, 2 * sizeof(uint32_t));
+	struct cn_wr w = cn_wr_init(head.end, CHUNK_MAX - 2 * sizeof(uint32_t));
 	uint32_t text_len;
 	char text[TEXT_MAX];
 
 	memset(chunk, 0, CHUNK_MAX);
 	text_of(r, text);
 	text_len = (uint32_t)strlen(text) + 1;
-	at = put_u32(chunk, at, r->count);
-	at = put_u32(chunk, at, 0);
-	at = put(chunk, at, &priority, sizeof priority);
-	at = put_u32(chunk, at, name_len);
-	at = put(chunk, at, s->pub.name, name_len);
-	at = put(chunk, at, &ts, sizeof ts);
-	at = put_u32(chunk, at, text_len);
-	at = put(chunk, at, text, text_len);
-	(void)put_u32(chunk, 0, at - 2 * (uint32_t)sizeof(uint32_t)); /* its place is known */
-	(void)put_u32(chunk, sizeof(uint32_t), CHUNK_MARK);
-	return CN_ALIGN_UP(at, (uint32_t)sizeof(uint32_t));
+	cn_wr_u32(&w, r->count);
+	cn_wr_u32(&w, 0);
+	cn_wr_u8(&w, LOG_INFO);
+	cn_wr_u32(&w, name_len);
+	cn_wr_copy(&w, s->pub.name, name_len);
+	cn_wr_copy(&w, &ts, sizeof ts);
+	cn_wr_u32(&w, text_len);
+	cn_wr_copy(&w, text, text_len);
+	cn_wr_u32(&head, (uint32_t)(w.p - head.end));
+	cn_wr_u32(&head, CHUNK_MARK);
+	return CN_ALIGN_UP((uint32_t)(w.p - chunk), (uint32_t)sizeof(uint32_t));
 }
 
 /* The file. */

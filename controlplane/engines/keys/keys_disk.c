@@ -35,11 +35,6 @@ struct record {
 
 _Static_assert(CN_KEYS_DISK_RECORD_MAX >= HEAD + CN_MAP_KEY_MAX + CN_MAP_VALUE_MAX, "room");
 
-static void put_u64(struct cn_wr *w, uint64_t v)
-{
-	cn_wr_copy(w, &v, sizeof v);
-}
-
 /** @return bytes written */
 static uint32_t put(enum kind kind, const struct cn_keys_version *version, const char *key,
 	const struct cn_map_value *v, uint8_t *dst)
@@ -52,9 +47,9 @@ static uint32_t put(enum kind kind, const struct cn_keys_version *version, const
 	cn_wr_u8(&w, (uint8_t)kind);
 	cn_wr_u8(&w, (uint8_t)v->type);
 	cn_wr_u16(&w, (uint16_t)key_len);
-	put_u64(&w, version->ring_seq);
-	put_u64(&w, version->pos);
-	put_u64(&w, 0); /* the checksum */
+	cn_wr_u64(&w, version->ring_seq);
+	cn_wr_u64(&w, version->pos);
+	cn_wr_u64(&w, 0); /* the checksum */
 	cn_wr_copy(&w, key, key_len);
 	cn_wr_copy(&w, v->data, v->len);
 	sum = cn_hash(CN_HASH_INIT, dst, SUMMED);

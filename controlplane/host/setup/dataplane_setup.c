@@ -416,7 +416,7 @@ static int open_channel(struct cn_planes *p, uint32_t n_clients)
 
 /* Open, start, stop, close. */
 
-static enum cn_exit_status open_engines(
+static int open_engines(
 	struct cn_planes *p, const struct cn_planes_conf *conf, char *errbuf, size_t errlen)
 {
 	struct cn_loader_conf lc = {.size = sizeof lc,
@@ -428,18 +428,13 @@ static enum cn_exit_status open_engines(
 		.manage = conf->manage,
 		.state_dir = conf->conf->state_dir};
 
-	if (cn_loader_open(&lc, conf->loader_ops, conf->loader_env, &p->loader, errbuf, errlen) !=
-		0) {
-		return CN_EXIT_SERVICE;
-	}
-	return CN_EXIT_OK;
+	return cn_loader_open(&lc, conf->loader_ops, conf->loader_env, &p->loader, errbuf, errlen);
 }
 
 enum cn_exit_status cn_planes_open(
 	const struct cn_planes_conf *conf, struct cn_planes *ret, char *errbuf, size_t errlen)
 {
 	struct cn_planes *p = ret;
-	enum cn_exit_status status;
 	int rc;
 
 	p->conf = conf->conf;
@@ -461,9 +456,8 @@ enum cn_exit_status cn_planes_open(
 	fill_totem(p);
 	cn_detector_setup_start(
 		p->conf, conf->keys, p->caps.multicast && !p->caps.falls_back, &p->detector);
-	status = open_engines(p, conf, errbuf, errlen);
-	if (status != CN_EXIT_OK) {
-		return status;
+	if (open_engines(p, conf, errbuf, errlen) != 0) {
+		return CN_EXIT_SERVICE;
 	}
 	rc = open_sync(p);
 	if (rc == 0) {

@@ -138,37 +138,21 @@ static int try_real_time(enum cn_conf_cgroup leave)
 	return rc;
 }
 
-/** A thread that never sleeps may be real-time only where nothing else wants to run. */
-static bool is_alone(const struct cn_conf *conf, enum cn_conf_idle idle, int32_t core)
-{
-	return idle == CN_CONF_BLOCK || (core >= 0 && conf->totem.poll_core_exclusive);
-}
-
-/** With DPDK each port has a poll thread, with settings of its own. */
-static bool are_alone(const struct cn_conf *conf)
+/**
+ * Whether a poll thread never sleeps. With DPDK each port has one, with settings of its own.
+ *
+ * @param shared only on a CPU where others may want to run; such a thread may not be real-time
+ */
+static bool busy_polls(const struct cn_conf *conf, bool shared)
 {
 	const struct cn_conf_port *p = conf->dpdk.port;
+	bool any_cpu = !shared || !conf->totem.poll_core_exclusive;
 
 	if (conf->totem.transport != CN_CONF_DPDK) {
-		return is_alone(conf, conf->totem.idle, conf->totem.poll_core);
+		return conf->totem.idle != CN_CONF_BLOCK && (any_cpu || conf->totem.poll_core < 0);
 	}
 	for (uint32_t i = 0; i < CN_CONF_PORTS && p[i].configured; i++) {
-		if (!is_alone(conf, p[i].idle, p[i].poll_core)) {
-			return false;
-		}
-	}
-	return true;
-}
-
-static bool busy_polls(const struct cn_conf *conf)
-{
-	const struct cn_conf_port *p = conf->dpdk.port;
-
-	if (conf->totem.transport != CN_CONF_DPDK) {
-		return conf->totem.idle != CN_CONF_BLOCK;
-	}
-	for (uint32_t i = 0; i < CN_CONF_PORTS && p[i].configured; i++) {
-		if (p[i].idle != CN_CONF_BLOCK) {
+		if (p[i].idle != CN_CONF_BLOCK && (any_cpu || p[i].poll_core < 0)) {
 			return true;
 		}
 	}
@@ -180,7 +164,7 @@ static bool would_be_throttled(const struct cn_conf *conf)
 {
 	struct cn_rt_budget b;
 
-	if (!busy_polls(conf) || !cn_rt_budget_is_limited("", &b)) {
+	if (!busy_polls(conf, false) || !cn_rt_budget_is_limited("", &b)) {
 		return false;
 	}
 	cn_log(CN_LOG_MAIN, LOG_NOTICE,
@@ -201,7 +185,7 @@ static bool enter(const struct cn_conf *conf)
 		}
 		return false;
 	}
-	if (!are_alone(conf)) {
+	if (busy_polls(conf, true)) {
 		cn_log(CN_LOG_MAIN, LOG_NOTICE,
 			"Real-time scheduling is off: a busy-polling thread without an exclusive "
 			"CPU would starve other programs. Set idle: block, or set poll_core and "
@@ -229,7 +213,7 @@ bool cn_realtime_enter(const struct cn_conf *conf)
 	if (enter(conf)) {
 		return true;
 	}
-	if (!busy_polls(conf)) {
+	if (!busy_polls(conf, false)) {
 		cn_slice_ask(CN_SLICE_SHORT);
 	}
 	return false;

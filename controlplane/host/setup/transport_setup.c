@@ -195,24 +195,6 @@ static int fill(struct cn_uplink *u, const struct cn_uplink_want *want)
 	return 0;
 }
 
-static const char *name_of(const struct cn_conf *conf)
-{
-	switch (conf->totem.transport) {
-	case CN_CONF_DPDK:
-		return "dpdk";
-	case CN_CONF_RDMA:
-		return "rdma";
-	case CN_CONF_UDP:
-		return "udp";
-	case CN_CONF_KNET:
-		return "knet";
-	case CN_CONF_UDPU:
-	case CN_CONF_TRANSPORT_N:
-	default:
-		return "udpu";
-	}
-}
-
 /** @return true: from here on the kernel's UDP serves */
 static bool fall_back(struct cn_uplink *u, const char *why)
 {
@@ -233,6 +215,13 @@ static bool fall_back(struct cn_uplink *u, const char *why)
 int cn_uplink_prepare(struct cn_uplink *u, const struct cn_conf *conf,
 	const struct cn_uplink_want *want, struct cn_pool_conf *pool, char *errbuf, size_t errlen)
 {
+	static const char *const names[CN_CONF_TRANSPORT_N] = {
+		[CN_CONF_KNET] = "knet",
+		[CN_CONF_UDP] = "udp",
+		[CN_CONF_UDPU] = "udpu",
+		[CN_CONF_DPDK] = "dpdk",
+		[CN_CONF_RDMA] = "rdma",
+	};
 	int rc;
 
 	u->conf = conf;
@@ -241,7 +230,7 @@ int cn_uplink_prepare(struct cn_uplink *u, const struct cn_conf *conf,
 		(void)snprintf(errbuf, errlen, "out of memory");
 		return rc;
 	}
-	u->ops = cn_registry_load(name_of(conf), errbuf, errlen);
+	u->ops = cn_registry_load(names[conf->totem.transport], errbuf, errlen);
 	if (u->ops == NULL) {
 		return fall_back(u, errbuf) ? 0 : -ENOENT;
 	}

@@ -5,6 +5,8 @@
  */
 #include "apps/coronetd/state_import.h"
 
+#include "rings/base/descriptor.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <stdbool.h>
@@ -108,9 +110,7 @@ int cn_state_import(const char *from, const char *to, uint32_t nodeid)
 	}
 	int to_fd = open(to, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	int rc = to_fd < 0 ? -errno : import(from_fd, to_fd, nodeid);
-	if (to_fd >= 0) {
-		(void)close(to_fd);
-	}
+	cn_descriptor_close(&to_fd);
 	(void)close(from_fd);
 	return rc;
 }

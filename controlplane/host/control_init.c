@@ -8,6 +8,7 @@
 #include "controlplane/host/setup/realtime.h"
 #include "dataplane/core/idle.h"
 #include "ipc-shm/proto/attach.h"
+#include "rings/base/descriptor.h"
 
 #include <errno.h>
 #include <grp.h>
@@ -17,7 +18,6 @@
 #include <sys/epoll.h>
 #include <sys/resource.h>
 #include <sys/signalfd.h>
-#include <unistd.h>
 
 static int add_fd(struct cn_control *c, int fd, enum cn_control_tag tag)
 {
@@ -278,8 +278,6 @@ enum cn_exit_status cn_control_parts_open(struct cn_control *c, char *errbuf, si
 
 void cn_control_parts_close(struct cn_control *c)
 {
-	int *fds[] = {&c->epfd, &c->server_epfd, &c->signal_fd};
-
 	/* The desks go first, and the server hangs up only after them. */
 	cn_blackbox_close(c->blackbox);
 	cn_effects_close(c->effects);
@@ -295,9 +293,7 @@ void cn_control_parts_close(struct cn_control *c)
 	cn_planes_page_close(&c->status);
 	cn_planes_page_close(&c->counters);
 	cn_ring_id_store_close(c->store);
-	for (uint32_t i = 0; i < CN_ARRAY_LEN(fds); i++) {
-		if (*fds[i] >= 0) {
-			(void)close(*fds[i]); /* nothing to be flushed */
-		}
-	}
+	cn_descriptor_close(&c->epfd);
+	cn_descriptor_close(&c->server_epfd);
+	cn_descriptor_close(&c->signal_fd);
 }

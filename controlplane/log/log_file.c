@@ -7,6 +7,7 @@
 #include "controlplane/storage/durable_file.h"
 #include "controlplane/storage/file_health.h"
 #include "rings/base/clock.h"
+#include "rings/base/descriptor.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -91,17 +92,11 @@ static void on_line(
 	end_io(f, rc);
 }
 
-static void close_fd(struct cn_log_file *f)
-{
-	if (f->fd >= 0) {
-		(void)close(f->fd); /* nothing is buffered */
-	}
-	f->fd = -1;
-}
-
 static void on_close(int32_t target)
 {
-	close_fd(qb_log_target_user_data_get(target));
+	struct cn_log_file *f = qb_log_target_user_data_get(target);
+
+	cn_descriptor_close(&f->fd);
 }
 
 int cn_log_file_check(const char *path)
@@ -127,7 +122,7 @@ int cn_log_file_open(struct cn_log_file *f, const char *path)
 	}
 	f->target = qb_log_custom_open(on_line, on_close, NULL, f);
 	if (f->target < 0) {
-		close_fd(f);
+		cn_descriptor_close(&f->fd);
 		return f->target;
 	}
 	return 0;
@@ -140,7 +135,7 @@ int cn_log_file_reopen(struct cn_log_file *f)
 	if (fd < 0) {
 		return fd;
 	}
-	close_fd(f);
+	cn_descriptor_close(&f->fd);
 	f->fd = fd;
 	return 0;
 }

@@ -7,6 +7,7 @@
 #include "controlplane/storage/durable_file.h"
 #include "controlplane/storage/writer_thread.h"
 #include "rings/base/assert.h"
+#include "rings/base/descriptor.h"
 #include "rings/base/integer.h"
 
 #include <errno.h>
@@ -130,9 +131,7 @@ int cn_number_store_open(const char *dir, const char *name, uint32_t size,
 		rc = cn_writer_thread_start(&s->writer);
 	}
 	if (rc != 0) {
-		if (s->eventfd >= 0) {
-			(void)close(s->eventfd);
-		}
+		cn_descriptor_close(&s->eventfd);
 		free(s);
 		return rc;
 	}

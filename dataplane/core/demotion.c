@@ -6,6 +6,7 @@
  */
 #include "dataplane/core/demotion.h"
 
+#include "rings/base/descriptor.h"
 #include "rings/wake/thread.h"
 
 #include <errno.h>
@@ -85,9 +86,7 @@ int cn_demotion_open(int priority, struct cn_demotion **ret)
 	d->timer_fd = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC);
 	rc = d->timer_fd < 0 ? -errno : cn_thread_start(&d->watchdog, NULL, watchdog_main, d);
 	if (rc != 0) {
-		if (d->timer_fd >= 0) {
-			(void)close(d->timer_fd); /* never used */
-		}
+		cn_descriptor_close(&d->timer_fd); /* never used */
 		free(d);
 		return rc;
 	}

@@ -7,12 +7,12 @@
 
 #include "dataplane/core/core_state.h"
 #include "rings/base/clock.h"
+#include "rings/base/descriptor.h"
 
 #include <errno.h>
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/timerfd.h>
-#include <unistd.h>
 
 /** A time that has always passed; 0 would stop the timer. */
 #define AT_ONCE 1u
@@ -47,12 +47,8 @@ int cn_stepper_init(struct cn_stepper *s)
 
 void cn_stepper_fini(struct cn_stepper *s)
 {
-	if (s->timer_fd >= 0) {
-		(void)close(s->timer_fd); /* nothing to be flushed */
-	}
-	if (s->epfd >= 0) {
-		(void)close(s->epfd);
-	}
+	cn_descriptor_close(&s->timer_fd);
+	cn_descriptor_close(&s->epfd);
 }
 
 void cn_stepper_start(struct cn_stepper *s, struct cn_core *core)

@@ -10,6 +10,7 @@
 #include "ipc-shm/client/lock.h"
 #include "ipc-shm/proto/request.h"
 #include "rings/base/assert.h"
+#include "rings/base/descriptor.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -124,9 +125,7 @@ void cn_conn_free(struct cn_conn *c)
 	if (c->spill.in_use && __atomic_load_n(&c->common->dead, __ATOMIC_RELAXED)) {
 		discard_spill(c);
 	}
-	if (c->fd >= 0) {
-		(void)close(c->fd); /* nothing to flush */
-	}
+	cn_descriptor_close(&c->fd);
 	cn_wake_close(&c->doorbell);
 	for (unsigned i = 0; i < CN_ATTACH_DOORBELL; i++) {
 		cn_shm_unmap(&c->map[i]);

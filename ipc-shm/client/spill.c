@@ -10,6 +10,7 @@
 
 #include "ipc-shm/client/fork.h"
 #include "ipc-shm/client/lock.h"
+#include "rings/base/descriptor.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -115,9 +116,7 @@ static void free_file(struct cn_spill_file *f)
 {
 	int fd = descriptor(f);
 
-	if (fd >= 0) {
-		(void)close(fd); /* nothing to flush */
-	}
+	cn_descriptor_close(&fd);
 	cn_fork_unmap(f->table, sizeof *f->table);
 	free(f);
 }

@@ -4,12 +4,13 @@
  */
 #include "ipc-shm/proto/attach.h"
 
+#include "rings/base/descriptor.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 struct cn_attach_hello cn_attach_hello(uint16_t service)
 {
@@ -203,9 +204,6 @@ int cn_attach_recv(int fd, void *msg, size_t len, int *fds, unsigned *ret_n)
 void cn_attach_close(int *fds, unsigned n)
 {
 	for (unsigned i = 0; i < n; i++) {
-		if (fds[i] >= 0) {
-			(void)close(fds[i]); /* nothing to flush */
-			fds[i] = -1;
-		}
+		cn_descriptor_close(&fds[i]);
 	}
 }

@@ -12,13 +12,13 @@
 #include "ipc-shm/server/port.h"
 #include "ipc-shm/server/watermark.h"
 #include "rings/base/assert.h"
+#include "rings/base/descriptor.h"
 #include "rings/wake/bell.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
-#include <unistd.h>
 
 /** A client's events are published at the latest after so many bytes. */
 #define PUBLISH_BYTES (64u * 1024u)
@@ -92,9 +92,7 @@ void cn_desk_close(struct cn_desk *d)
 	while ((c = cn_flow_pool_get(&d->pool)) != NULL) {
 		cn_flow_chunk_free(c);
 	}
-	if (d->epfd >= 0) {
-		(void)close(d->epfd); /* nothing to flush */
-	}
+	cn_descriptor_close(&d->epfd);
 	free(d->pool.staging);
 	free(d->copy);
 	free(d->slots);

@@ -6,6 +6,7 @@
 #include "rings/arena/shm.h"
 
 #include "rings/base/assert.h"
+#include "rings/base/descriptor.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -73,10 +74,7 @@ int cn_shm_adopt(int fd, size_t used, struct cn_shm *ret)
 
 void cn_shm_close(struct cn_shm *s)
 {
-	if (s->fd >= 0) {
-		(void)close(s->fd); /* memory only, nothing to flush */
-		s->fd = -1;
-	}
+	cn_descriptor_close(&s->fd);
 }
 
 int cn_shm_seal(const struct cn_shm *s)

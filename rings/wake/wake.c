@@ -9,6 +9,8 @@
  */
 #include "rings/wake/wake.h"
 
+#include "rings/base/descriptor.h"
+
 #include <errno.h>
 #include <poll.h>
 #include <pthread.h>
@@ -35,10 +37,7 @@ void cn_wake_adopt(struct cn_wake *w, uint64_t *armed, int fd)
 
 void cn_wake_close(struct cn_wake *w)
 {
-	if (w->fd >= 0) {
-		(void)close(w->fd); /* an eventfd has nothing to flush */
-		w->fd = -1;
-	}
+	cn_descriptor_close(&w->fd);
 }
 
 int cn_wake_fd(const struct cn_wake *w)

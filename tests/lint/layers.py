@@ -163,6 +163,7 @@ PURE_EXCEPTIONS = [
     ("ipc-shm/replication/sessions/sessions.c", "stdlib.h", "same"),
     ("ipc-shm/replication/sessions/image.c", "xxhash.h", "it only computes"),
     ("rings/base/clock.h", "time.h", "the one clock; pure.sh refuses protocol code that reads it"),
+    ("rings/base/descriptor.h", "unistd.h", "pure.sh refuses protocol code that closes one"),
     ("rings/base/key_name.h", "stdarg.h", "only the control plane and clients name keys"),
     ("rings/base/key_name.h", "stdio.h", "same"),
     ("dataplane/transport/knet/endpoint.c", "errno.h", "its settings are refused with -errno"),

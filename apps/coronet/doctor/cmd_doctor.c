@@ -8,6 +8,7 @@
 #include "apps/coronet/doctor/doctor_xdp.h"
 #include "controlplane/config/apply/conf_apply.h"
 #include "controlplane/preflight/preflight.h"
+#include "rings/base/descriptor.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -73,9 +74,7 @@ static enum cn_doctor_sockets probe_sockets(void)
 	int size = BUFSIZ;
 	bool may_force = setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, &size, sizeof size) == 0;
 
-	if (fd >= 0) {
-		(void)close(fd);
-	}
+	cn_descriptor_close(&fd);
 	return may_force ? CN_DOCTOR_SOCKETS_UNCAPPED : CN_DOCTOR_SOCKETS_CAPPED;
 }
 

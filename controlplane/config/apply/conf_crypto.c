@@ -5,6 +5,7 @@
 #include "controlplane/config/apply/conf_crypto.h"
 
 #include "dataplane/transport/crypto/secret.h"
+#include "rings/base/descriptor.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -97,9 +98,7 @@ static int from_file(const char *path, struct cn_conf_key *key, char *errbuf, si
 	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 	int rc = fd >= 0 ? read_bytes(fd, key) : -errno;
 
-	if (fd >= 0) {
-		(void)close(fd); /* only read from */
-	}
+	cn_descriptor_close(&fd);
 	if (rc != 0) {
 		(void)snprintf(errbuf, errlen, "key file %s: %s; %s", path,
 			rc == -EINVAL ? "not a regular file" : strerrordesc_np(-rc),

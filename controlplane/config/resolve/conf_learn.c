@@ -5,6 +5,7 @@
 #include "controlplane/config/resolve/conf_learn.h"
 
 #include "controlplane/config/apply/conf_apply.h"
+#include "rings/base/descriptor.h"
 #include "rings/wake/thread.h"
 
 #include <errno.h>
@@ -27,9 +28,7 @@ struct cn_conf_learn {
 static void learn_free(struct cn_conf_learn *l)
 {
 	cn_conf_names_fini(&l->names);
-	if (l->fd >= 0) {
-		(void)close(l->fd); /* holds nothing */
-	}
+	cn_descriptor_close(&l->fd);
 	(void)pthread_mutex_destroy(&l->lock);
 	free(l);
 }

@@ -7,6 +7,7 @@
 
 #include "controlplane/storage/durable_file.h"
 #include "controlplane/storage/writer_thread.h"
+#include "rings/base/descriptor.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -151,9 +152,7 @@ int cn_keys_store_open(const char *dir, uint32_t node, struct cn_keys_store **re
 		}
 	}
 	if (rc != 0) {
-		if (s->dirfd >= 0) {
-			(void)close(s->dirfd);
-		}
+		cn_descriptor_close(&s->dirfd);
 		free(s);
 		return rc;
 	}

@@ -8,6 +8,7 @@
 
 #include "controlplane/host/watcher/watcher_proto.h"
 #include "controlplane/log/log.h"
+#include "rings/base/descriptor.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -210,9 +211,7 @@ void cn_watcher_start(
 	cn_watcher_reconf(w, conf);
 	rc = rc == 0 && how->program == NULL ? find_program(beside) : rc;
 	rc = rc == 0 ? start_process(w, path, fd) : rc;
-	if (fd >= 0) {
-		(void)close(fd);
-	}
+	cn_descriptor_close(&fd);
 	if (rc != 0) {
 		release_page(w);
 		*w = (struct cn_watcher){0};

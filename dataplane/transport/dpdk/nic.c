@@ -8,13 +8,13 @@
 #include "dataplane/transport/dpdk/ethdev.h"
 #include "dataplane/transport/dpdk/steer.h"
 #include "rings/base/assert.h"
+#include "rings/base/descriptor.h"
 
 #include <errno.h>
 #include <rte_cycles.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/epoll.h>
-#include <unistd.h>
 
 /* Opening. */
 
@@ -125,9 +125,7 @@ void cn_nic_close(struct cn_dpdk_port *p)
 	rte_pktmbuf_free_bulk(p->tokens, p->n_tokens);
 	rte_pktmbuf_free_bulk(p->rxq + p->rxq_at, p->n_rxq - p->rxq_at);
 	cn_fragment_close(p);
-	if (p->intr_fd >= 0) {
-		(void)close(p->intr_fd); /* nothing was written */
-	}
+	cn_descriptor_close(&p->intr_fd);
 	cn_ethdev_close(p);
 }
 

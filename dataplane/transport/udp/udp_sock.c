@@ -8,12 +8,12 @@
 #include "dataplane/transport/udp/udp.h"
 
 #include "rings/base/assert.h"
+#include "rings/base/descriptor.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
 #include <netinet/udp.h>
 #include <string.h>
-#include <unistd.h>
 
 /** Nobody listens there (RFC 863). */
 #define PORT_DISCARD 9
@@ -190,10 +190,7 @@ void cn_udp_sock_greet(struct cn_transport *t)
 void cn_udp_sock_close(struct cn_transport *t)
 {
 	for (uint32_t i = 0; i < CN_UDP_FD_N; i++) {
-		if (t->fd[i] >= 0) {
-			(void)close(t->fd[i]); /* datagrams only: nothing to be flushed */
-			t->fd[i] = -1;
-		}
+		cn_descriptor_close(&t->fd[i]);
 	}
 	cn_direct_sockets_close(&t->direct);
 	t->rx_n = 0;

@@ -3,10 +3,10 @@
 #include "ipc-shm/lib/coronet/alarm.h"
 
 #include "rings/base/clock.h"
+#include "rings/base/descriptor.h"
 
 #include <sys/epoll.h>
 #include <sys/timerfd.h>
-#include <unistd.h>
 
 bool cn_alarm_open(struct cn_alarm *a)
 {
@@ -21,14 +21,10 @@ bool cn_alarm_watch(const struct cn_alarm *a, int fd)
 	return epoll_ctl(a->fd, EPOLL_CTL_ADD, fd, &(struct epoll_event){.events = EPOLLIN}) == 0;
 }
 
-void cn_alarm_close(const struct cn_alarm *a)
+void cn_alarm_close(struct cn_alarm *a)
 {
-	if (a->fd >= 0) {
-		(void)close(a->fd); /* nothing to flush */
-	}
-	if (a->timer_fd >= 0) {
-		(void)close(a->timer_fd);
-	}
+	cn_descriptor_close(&a->fd);
+	cn_descriptor_close(&a->timer_fd);
 }
 
 void cn_alarm_set(struct cn_alarm *a, cn_ns at)

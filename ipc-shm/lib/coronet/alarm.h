@@ -26,7 +26,7 @@ CN_MUST_CHECK bool cn_alarm_open(struct cn_alarm *a);
 CN_MUST_CHECK bool cn_alarm_watch(const struct cn_alarm *a, int fd);
 
 /** @role owner */
-void cn_alarm_close(const struct cn_alarm *a);
+void cn_alarm_close(struct cn_alarm *a);
 
 /** Clears an alarm that has gone off, and has the next come at this time or sooner. @role owner */
 void cn_alarm_set(struct cn_alarm *a, cn_ns at);

@@ -4,9 +4,9 @@
  * layer's. The application's event loop thus keeps working when the link is replaced.
  */
 #include "ipc-shm/lib/coronet/group_layer.h"
+#include "rings/base/descriptor.h"
 
 #include <sys/epoll.h>
-#include <unistd.h>
 
 /** Adds fd to the set, if both exist. */
 static cs_error_t add(const struct cn_group *g, int fd)
@@ -56,8 +56,5 @@ cs_error_t cn_group_descriptor_open(struct cn_group *g)
 
 void cn_group_descriptor_close(struct cn_group *g)
 {
-	if (g->epfd >= 0) {
-		(void)close(g->epfd); /* nothing to flush */
-		g->epfd = -1;
-	}
+	cn_descriptor_close(&g->epfd);
 }

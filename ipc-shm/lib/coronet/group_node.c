@@ -8,6 +8,7 @@
 
 #include "ipc-shm/client/local_node.h"
 #include "rings/base/clock.h"
+#include "rings/base/descriptor.h"
 
 #include <coronet/node.h>
 #include <stdlib.h>
@@ -79,9 +80,7 @@ static void close_link(void *env, bool forked)
 {
 	struct link *l = env;
 
-	if (l->epfd >= 0) {
-		(void)close(l->epfd); /* nothing to flush */
-	}
+	cn_descriptor_close(&l->epfd);
 	l->client->close(l->client_env, forked);
 	if (!forked) {
 		free(l);

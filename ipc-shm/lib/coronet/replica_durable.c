@@ -9,6 +9,7 @@
 #include "ipc-shm/replication/disk_log/disk_thread.h"
 #include "ipc-shm/replication/disk_log/fs_caveat.h"
 #include "rings/base/clock.h"
+#include "rings/base/descriptor.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -238,9 +239,7 @@ static void destroy(struct cn_replica_base *base)
 		cn_durable_fini(r->protocol);
 		(void)munmap(r->protocol, cn_durable_size(&CN_DURABLE_LIMITS));
 	}
-	if (r->dir_fd >= 0) {
-		(void)close(r->dir_fd); /* nothing to flush */
-	}
+	cn_descriptor_close(&r->dir_fd);
 	cn_alarm_close(&r->alarm);
 	free(r);
 }

@@ -7,6 +7,7 @@
 
 #include "ipc-shm/lib/sam/sam_link.h"
 #include "rings/base/clock.h"
+#include "rings/base/descriptor.h"
 #include "rings/base/key_name.h"
 #include "rings/base/time.h"
 
@@ -362,20 +363,13 @@ static int patience(const struct watch *w)
 	return t >= until ? 0 : (int)((until - t) / CN_MS(1)) + 1;
 }
 
-static void close_process(const int *fd)
-{
-	if (*fd >= 0) {
-		(void)close(*fd); /* it was only watched */
-	}
-}
-
 enum cn_sam_parent_end cn_sam_parent_run(struct cn_sam *s, int fd, pid_t child)
 {
 	struct watch w = {
 		.s = s, .fd = fd, .child = child, .until = CN_NEVER, .heard = cn_clock_now()};
 	/* A program that the child has started may hold its end of the socket, so its process is
 	 * watched as well; without a descriptor for that the socket has to do. */
-	int process CN_CLEANUP(close_process) = (int)syscall(SYS_pidfd_open, child, 0);
+	int process CN_CLEANUP(cn_descriptor_close) = (int)syscall(SYS_pidfd_open, child, 0);
 	struct pollfd p[] = {{.fd = fd, .events = POLLIN}, {.fd = -1, .events = POLLIN},
 		{.fd = process, .events = POLLIN}};
 

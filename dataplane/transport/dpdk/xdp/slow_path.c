@@ -5,6 +5,7 @@
 #include "dataplane/transport/dpdk/xdp/slow_path.h"
 
 #include "dataplane/transport/dpdk/igmp.h"
+#include "rings/base/descriptor.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -13,7 +14,6 @@
 #include <linux/if_packet.h>
 #include <rte_mbuf.h>
 #include <sys/mman.h>
-#include <unistd.h>
 
 /** A slot's header and the Ethernet header take less than this [bytes]. */
 #define SLOT_OVERHEAD 128u
@@ -127,9 +127,7 @@ void cn_xdp_slow_path_close(struct cn_xdp_slow_path *s)
 	if (s->slots != NULL) {
 		(void)munmap(s->slots, ring_len(s));
 	}
-	if (s->fd >= 0) {
-		(void)close(s->fd);
-	}
+	cn_descriptor_close(&s->fd);
 }
 
 /** @return a chain of mbufs with these bytes; NULL: the pool is empty */

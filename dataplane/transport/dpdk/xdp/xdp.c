@@ -8,13 +8,13 @@
 #include "dataplane/transport/dpdk/eal_log.h"
 #include "dataplane/transport/dpdk/xdp/program.h"
 #include "dataplane/transport/socket.h"
+#include "rings/base/descriptor.h"
 
 #include <errno.h>
 #include <rte_ethdev.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
 #include <sys/un.h>
-#include <unistd.h>
 
 /** The kernel leaves this much of a buffer free in front of a packet [bytes]. */
 #define KERNEL_HEADROOM 256u
@@ -195,13 +195,6 @@ int cn_xdp_open(const struct cn_transport_conf *conf, uint32_t number, uint32_t 
 	return rc;
 }
 
-static void close_if_open(int fd)
-{
-	if (fd >= 0) {
-		(void)close(fd);
-	}
-}
-
 void cn_xdp_close(struct cn_xdp *x)
 {
 	if (x != NULL) {
@@ -209,9 +202,9 @@ void cn_xdp_close(struct cn_xdp *x)
 			cn_xsk_release(&x->sockets[q]);
 		}
 		cn_xdp_slow_path_close(&x->slow_path);
-		close_if_open(x->program_fd);
-		close_if_open(x->udp_fd);
-		close_if_open(x->lock_fd);
+		cn_descriptor_close(&x->program_fd);
+		cn_descriptor_close(&x->udp_fd);
+		cn_descriptor_close(&x->lock_fd);
 		free(x);
 	}
 }

@@ -3,6 +3,7 @@
 #include "ipc-shm/lib/coronet/service/listener.h"
 
 #include "rings/base/clock.h"
+#include "rings/base/descriptor.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -251,13 +252,9 @@ void cn_service_listener_close(struct cn_service_listener *l)
 	if (l == NULL) {
 		return;
 	}
-	if (l->fd >= 0) {
-		(void)close(l->fd); /* nothing to flush */
-	}
+	cn_descriptor_close(&l->fd);
 	cn_server_fini(&l->server);
-	if (l->epoll_fd >= 0) {
-		(void)close(l->epoll_fd);
-	}
+	cn_descriptor_close(&l->epoll_fd);
 	explicit_bzero(&l->keys, sizeof l->keys);
 	free(l);
 }

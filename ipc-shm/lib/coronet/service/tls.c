@@ -2,13 +2,14 @@
 /* OpenSSL on a non-blocking socket; see tls.h. */
 #include "ipc-shm/lib/coronet/service/tls.h"
 
+#include "rings/base/descriptor.h"
+
 #include <errno.h>
 #include <netinet/tcp.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <pthread.h>
 #include <string.h>
-#include <unistd.h>
 
 /** So much is received at a time, which bounds one connection's share of a poll [bytes]. */
 #define RECEIVE_MAX ((size_t)64 << 10)
@@ -172,9 +173,7 @@ void cn_tls_open(struct cn_tls *t, int fd, const struct cn_tls_keys *keys, bool 
 void cn_tls_close(struct cn_tls *t)
 {
 	SSL_free(t->ssl);
-	if (t->fd >= 0) {
-		(void)close(t->fd); /* the protocol notices what is lost */
-	}
+	cn_descriptor_close(&t->fd); /* the protocol notices what is lost */
 	*t = (struct cn_tls){.fd = -1, .error = CS_OK};
 }
 

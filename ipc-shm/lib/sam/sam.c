@@ -58,6 +58,14 @@ static void unlock(void)
 	(void)pthread_mutex_unlock(&self.lock);
 }
 
+static void unlock_at_return(pthread_mutex_t **mutex)
+{
+	(void)pthread_mutex_unlock(*mutex);
+}
+
+/** Holds the lock to the end of the scope. */
+#define HOLD_LOCK() pthread_mutex_t *held CN_CLEANUP(unlock_at_return) = (lock(), &self.lock)
+
 static bool is_child(void)
 {
 	return self.state == STATE_REGISTERED || self.state == STATE_STARTED;
@@ -105,7 +113,7 @@ CN_PUBLIC cs_error_t sam_initialize(int time_interval, sam_recovery_policy_t rec
 	int action = policy & ~SAM_RECOVERY_POLICY_QUORUM;
 	cs_error_t err = CS_OK;
 
-	lock();
+	HOLD_LOCK();
 	if (self.state != STATE_NONE) {
 		err = CS_ERR_BAD_HANDLE;
 	} else if (action != SAM_RECOVERY_POLICY_QUIT && action != SAM_RECOVERY_POLICY_RESTART) {
@@ -121,7 +129,6 @@ CN_PUBLIC cs_error_t sam_initialize(int time_interval, sam_recovery_policy_t rec
 	if (err == CS_OK) {
 		self.state = STATE_INITIALIZED;
 	}
-	unlock();
 	return err;
 }
 
@@ -227,7 +234,7 @@ CN_PUBLIC cs_error_t sam_start(void)
 {
 	cs_error_t err = CS_ERR_BAD_HANDLE;
 
-	lock();
+	HOLD_LOCK();
 	if (self.state == STATE_REGISTERED) {
 		err = call(CN_SAM_LINK_START);
 	}
@@ -236,7 +243,6 @@ CN_PUBLIC cs_error_t sam_start(void)
 		self.sick = false;
 		(void)pthread_cond_signal(&self.changed);
 	}
-	unlock();
 	return err;
 }
 
@@ -254,19 +260,16 @@ static cs_error_t stop(void)
 
 CN_PUBLIC cs_error_t sam_stop(void)
 {
-	cs_error_t err;
+	HOLD_LOCK();
 
-	lock();
-	err = stop();
-	unlock();
-	return err;
+	return stop();
 }
 
 CN_PUBLIC cs_error_t sam_finalize(void)
 {
 	cs_error_t err = CS_OK;
 
-	lock();
+	HOLD_LOCK();
 	if (!is_live()) {
 		err = CS_ERR_BAD_HANDLE;
 	} else if (self.state == STATE_STARTED) {
@@ -278,7 +281,6 @@ CN_PUBLIC cs_error_t sam_finalize(void)
 		err = cn_sam_parent_store(&self.s, NULL, 0); /* frees, which cannot fail */
 		(void)pthread_cond_signal(&self.changed);
 	}
-	unlock();
 	return err;
 }
 
@@ -287,7 +289,7 @@ CN_PUBLIC cs_error_t sam_warn_signal_set(int warn_signal)
 	struct cn_sam_link_ask ask = {.kind = CN_SAM_LINK_SIGNAL, .arg = warn_signal};
 	cs_error_t err = CS_OK;
 
-	lock();
+	HOLD_LOCK();
 	if (!is_live()) {
 		err = CS_ERR_BAD_HANDLE;
 	} else if (is_child()) {
@@ -296,36 +298,26 @@ CN_PUBLIC cs_error_t sam_warn_signal_set(int warn_signal)
 	if (err == CS_OK) {
 		self.s.warn_signal = warn_signal;
 	}
-	unlock();
 	return err;
 }
 
 CN_PUBLIC cs_error_t sam_mark_failed(void)
 {
-	cs_error_t err;
+	HOLD_LOCK();
 
-	lock();
 	if (!is_child()) {
-		err = CS_ERR_BAD_HANDLE;
-	} else if (!self.s.cmap) {
-		err = CS_ERR_INVALID_PARAM;
-	} else {
-		err = tell(CN_SAM_LINK_FAILED);
+		return CS_ERR_BAD_HANDLE;
 	}
-	unlock();
-	return err;
+	return self.s.cmap ? tell(CN_SAM_LINK_FAILED) : CS_ERR_INVALID_PARAM;
 }
 
 /* Signs of life. */
 
 CN_PUBLIC cs_error_t sam_hc_send(void)
 {
-	cs_error_t err;
+	HOLD_LOCK();
 
-	lock();
-	err = self.state == STATE_STARTED ? tell(CN_SAM_LINK_BEAT) : CS_ERR_BAD_HANDLE;
-	unlock();
-	return err;
+	return self.state == STATE_STARTED ? tell(CN_SAM_LINK_BEAT) : CS_ERR_BAD_HANDLE;
 }
 
 static bool beats(void)
@@ -381,66 +373,58 @@ static void *beat_main(void *arg)
 
 CN_PUBLIC cs_error_t sam_hc_callback_register(sam_hc_callback_t cb)
 {
-	cs_error_t err = CS_OK;
 	pthread_t thread;
 
-	lock();
+	HOLD_LOCK();
 	if (self.state != STATE_REGISTERED) {
-		err = CS_ERR_BAD_HANDLE;
-	} else if (self.s.interval_ms == 0) {
-		err = CS_ERR_INVALID_PARAM;
-	} else if (cb != NULL && !self.has_thread) {
-		self.has_thread = pthread_create(&thread, NULL, beat_main, NULL) == 0;
-		if (self.has_thread) {
-			(void)pthread_detach(thread);
-		} else {
-			err = CS_ERR_LIBRARY;
+		return CS_ERR_BAD_HANDLE;
+	}
+	if (self.s.interval_ms == 0) {
+		return CS_ERR_INVALID_PARAM;
+	}
+	if (cb != NULL && !self.has_thread) {
+		if (pthread_create(&thread, NULL, beat_main, NULL) != 0) {
+			return CS_ERR_LIBRARY;
 		}
+		(void)pthread_detach(thread);
+		self.has_thread = true;
 	}
-	if (err == CS_OK) {
-		self.callback = cb;
-		(void)pthread_cond_signal(&self.changed);
-	}
-	unlock();
-	return err;
+	self.callback = cb;
+	(void)pthread_cond_signal(&self.changed);
+	return CS_OK;
 }
 
 /* Stored data. */
 
 CN_PUBLIC cs_error_t sam_data_getsize(size_t *size)
 {
-	cs_error_t err = CS_OK;
-
 	if (size == NULL) {
 		return CS_ERR_INVALID_PARAM;
 	}
-	lock();
-	if (is_live()) {
-		*size = self.s.data_len;
-	} else {
-		err = CS_ERR_BAD_HANDLE;
+	HOLD_LOCK();
+	if (!is_live()) {
+		return CS_ERR_BAD_HANDLE;
 	}
-	unlock();
-	return err;
+	*size = self.s.data_len;
+	return CS_OK;
 }
 
 CN_PUBLIC cs_error_t sam_data_restore(void *data, size_t size)
 {
-	cs_error_t err = CS_OK;
-
 	if (data == NULL) {
 		return CS_ERR_INVALID_PARAM;
 	}
-	lock();
+	HOLD_LOCK();
 	if (!is_live()) {
-		err = CS_ERR_BAD_HANDLE;
-	} else if (size < self.s.data_len) {
-		err = CS_ERR_INVALID_PARAM;
-	} else if (self.s.data_len != 0) {
+		return CS_ERR_BAD_HANDLE;
+	}
+	if (size < self.s.data_len) {
+		return CS_ERR_INVALID_PARAM;
+	}
+	if (self.s.data_len != 0) {
 		memcpy(data, self.s.data, self.s.data_len);
 	}
-	unlock();
-	return err;
+	return CS_OK;
 }
 
 CN_PUBLIC cs_error_t sam_data_store(const void *data, size_t size)
@@ -449,7 +433,7 @@ CN_PUBLIC cs_error_t sam_data_store(const void *data, size_t size)
 		.kind = CN_SAM_LINK_STORE, .len = data == NULL ? 0 : (uint64_t)size};
 	cs_error_t err = CS_OK;
 
-	lock();
+	HOLD_LOCK();
 	if (!is_live()) {
 		err = CS_ERR_BAD_HANDLE;
 	} else if (is_child()) {
@@ -460,6 +444,5 @@ CN_PUBLIC cs_error_t sam_data_store(const void *data, size_t size)
 		err = cn_sam_parent_store(&self.s, data, size);
 		cn_fork_unlock(CN_FORK_LISTS);
 	}
-	unlock();
 	return err;
 }

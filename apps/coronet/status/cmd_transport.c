@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * `coronet dpdk`: the ports of a running daemon.
+ * `coronet dpdk` and `coronet rdma`: the ports of a running daemon.
  */
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/stats/pages.h"
 #include "apps/coronet/status/dpdk_ports.h"
+#include "apps/coronet/status/rdma_status.h"
 #include "controlplane/status/status_page.h"
 
 #include <stdbool.h>
@@ -15,6 +16,25 @@
 
 /** How long the share of busy polls is measured [ns]. */
 #define MEASURE_NS 200000000L
+
+/** Maps the daemon's counters, until the program ends. @return NULL, after printing why not */
+static const struct cn_stats_page *map_counters(const char *command)
+{
+	char why[256] = "the daemon publishes no counters";
+	struct cn_pages pages;
+
+	if (cn_pages_open(&pages, why, sizeof why) == 0) {
+		const struct cn_stats_page *page =
+			cn_pages_find(&pages, CN_STATUS_PAGE_COUNTERS, sizeof *page);
+
+		if (page != NULL && page->magic == CN_STATS_PAGE_MAGIC &&
+			page->version == CN_STATS_PAGE_VERSION) {
+			return page;
+		}
+	}
+	(void)fprintf(stderr, "coronet %s: %s\n", command, why);
+	return NULL;
+}
 
 static int print_ports(const struct cn_stats_page *page)
 {
@@ -57,26 +77,34 @@ int cn_cmd_dpdk(int argc, char **argv)
 	bool ports = strcmp(verb, "ports") == 0 && argc == 2;
 	const struct cn_stats_page *page;
 	uint32_t port = 0;
-	char errbuf[256];
-	struct cn_pages pages;
-	int status;
 
 	if (!ports && (strcmp(verb, "stats") != 0 || argc > 3 ||
 			      (argc == 3 && !read_port(argv[2], &port)))) {
 		return CN_CMD_USAGE;
 	}
-	if (cn_pages_open(&pages, errbuf, sizeof errbuf) != 0) {
-		(void)fprintf(stderr, "coronet dpdk: %s\n", errbuf);
+	page = map_counters("dpdk");
+	if (page == NULL) {
 		return CN_CMD_FAILED;
 	}
-	page = cn_pages_find(&pages, CN_STATUS_PAGE_COUNTERS, sizeof *page);
-	if (page == NULL || page->magic != CN_STATS_PAGE_MAGIC ||
-		page->version != CN_STATS_PAGE_VERSION) {
-		(void)fputs("coronet dpdk: the daemon publishes no counters\n", stderr);
-		status = CN_CMD_FAILED;
-	} else {
-		status = ports ? print_ports(page) : print_stats(page, port);
+	return ports ? print_ports(page) : print_stats(page, port);
+}
+
+int cn_cmd_rdma(int argc, char **argv)
+{
+	const char *verb = argc == 2 ? argv[1] : "";
+	bool status = strcmp(verb, "status") == 0;
+	const struct cn_stats_page *page;
+
+	if (!status && strcmp(verb, "stats") != 0) {
+		return CN_CMD_USAGE;
 	}
-	cn_pages_close(&pages);
-	return status;
+	page = map_counters("rdma");
+	if (page == NULL) {
+		return CN_CMD_FAILED;
+	}
+	if (!(status ? cn_rdma_status_print : cn_rdma_status_print_stats)(page, stdout)) {
+		(void)fputs("coronet rdma: the daemon's transport is not rdma\n", stderr);
+		return CN_CMD_FAILED;
+	}
+	return CN_CMD_OK;
 }

@@ -14,11 +14,6 @@
 /** Buckets of the first table. */
 #define BUCKETS_MIN 64u
 
-static uint32_t hash_of(const char *key, size_t len)
-{
-	return cn_hash32(key, len);
-}
-
 void cn_cmap_index_init(struct cn_cmap_index *ix)
 {
 	memset(ix, 0, sizeof *ix);
@@ -47,7 +42,7 @@ void cn_cmap_index_fini(struct cn_cmap_index *ix)
 struct cn_cmap_entry *cn_cmap_index_find(
 	const struct cn_cmap_index *ix, const char *key, size_t len)
 {
-	uint32_t hash = hash_of(key, len);
+	uint32_t hash = cn_hash32(key, len);
 	struct cn_cmap_entry *e =
 		ix->n_buckets == 0 ? NULL : ix->buckets[hash & (ix->n_buckets - 1)];
 
@@ -128,7 +123,7 @@ struct cn_cmap_entry *cn_cmap_index_add(struct cn_cmap_index *ix, const char *ke
 	copy[len] = '\0';
 	e->key = copy;
 	e->key_len = (uint32_t)len;
-	e->hash = hash_of(key, len);
+	e->hash = cn_hash32(key, len);
 	e->n_levels = n_levels;
 	find_links(ix, e->key, links);
 	for (uint32_t i = 0; i < n_levels; i++) {

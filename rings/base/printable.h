@@ -56,4 +56,14 @@ static inline void cn_printable_filter(char *text, size_t len)
 	}
 }
 
+/** Replaces the ASCII controls of a string by '.'. */
+static inline void cn_printable_mask(char *text)
+{
+	for (; *text != '\0'; text++) {
+		if ((unsigned char)*text < ' ' || *text == 0x7f) {
+			*text = '.';
+		}
+	}
+}
+
 #endif

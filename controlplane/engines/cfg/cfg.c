@@ -8,6 +8,7 @@
 #include "controlplane/engines/engine.h"
 #include "controlplane/engines/host_log.h"
 #include "rings/base/bits.h"
+#include "rings/base/printable.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -19,16 +20,6 @@
 #define STATUS_LEFT   0
 #define STATUS_KILLED 255
 
-/** A reason comes from another node and goes to the log: only what can be printed. */
-static void make_printable(char *text)
-{
-	for (; *text != '\0'; text++) {
-		if ((unsigned char)*text < ' ' || *text == 0x7f) {
-			*text = '.';
-		}
-	}
-}
-
 static enum cn_verdict take_kill(struct cn_cfg_clients *e, const struct cn_svc_msg *m)
 {
 	struct cn_cfg_wire_kill kill;
@@ -37,7 +28,7 @@ static enum cn_verdict take_kill(struct cn_cfg_clients *e, const struct cn_svc_m
 	if (v != CN_OK || kill.node != e->host->node) {
 		return v;
 	}
-	make_printable(kill.reason);
+	cn_printable_mask(kill.reason); /* it comes from another node */
 	cn_host_log(
 		e->host, LOG_NOTICE, "This node was killed by node %u: %s", m->node, kill.reason);
 	e->host->manage->die(e->host->manage->env, STATUS_KILLED);

@@ -172,18 +172,14 @@ static void configure(struct mon *m, struct resource *r)
 	}
 }
 
-static bool ends_with(const char *key, const struct resource *r, const char *name)
-{
-	return strcmp(key, KEY_OF(r, name)) == 0;
-}
-
 static void on_key(void *arg, const struct cn_map_change *c)
 {
 	struct mon *m = arg;
 
 	for (uint32_t i = 0; i < N_RESOURCES; i++) {
 		struct resource *r = &m->resources[i];
-		if (ends_with(c->key, r, "max") || ends_with(c->key, r, "poll_period")) {
+		if (strcmp(c->key, KEY_OF(r, "max")) == 0 ||
+			strcmp(c->key, KEY_OF(r, "poll_period")) == 0) {
 			configure(m, r);
 		}
 	}

@@ -6,19 +6,11 @@
 
 #include "rings/base/assert.h"
 #include "rings/base/bytes.h"
+#include "rings/base/printable.h"
 
 #include <string.h>
 
 #define HEADER 16u /* executive header */
-
-static void make_printable(char *text)
-{
-	for (; *text != '\0'; text++) {
-		if ((unsigned char)*text < ' ' || *text == 0x7f) {
-			*text = '.';
-		}
-	}
-}
 
 enum cn_verdict cn_agree_decode(const void *msg, size_t len, bool foreign, struct cn_agree_msg *ret)
 {
@@ -36,7 +28,7 @@ enum cn_verdict cn_agree_decode(const void *msg, size_t len, bool foreign, struc
 		return CN_DROP_BODY;
 	}
 	cn_rd_copy(&r, m.text, text_len);
-	make_printable(m.text);
+	cn_printable_mask(m.text);
 	*ret = m;
 	return CN_OK;
 }

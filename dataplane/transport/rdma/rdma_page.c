@@ -7,6 +7,7 @@
 #include "dataplane/transport/rdma/rdma_auth.h"
 #include "rings/base/stats_page.h"
 
+#include <endian.h>
 #include <stdio.h>
 
 enum {
@@ -41,16 +42,6 @@ void cn_rdma_page_names(struct cn_transport *t, struct cn_stats_page *p)
 		(void)cn_stats_page_add(p, "rdma.", name);
 	}
 	cn_stats_page_gauges(p, p->n - 2 * t->shown_n - 1, 2 * t->shown_n + 1);
-}
-
-static uint64_t number_of(const uint8_t *b)
-{
-	uint64_t v = 0;
-
-	for (uint32_t i = 0; i < 8; i++) {
-		v = v << 8 | b[i];
-	}
-	return v;
 }
 
 static uint64_t state_of(const struct cn_rdma_peer *p)
@@ -91,7 +82,7 @@ void cn_rdma_page_publish(struct cn_transport *t, struct cn_stats_page *p)
 		connected += t->peer[i].link != NULL;
 	}
 	const uint64_t values[N_VALUES] = {t->up, t->face.kind, t->face.mtu, t->datagram,
-		number_of(t->face.gid.raw), number_of(t->face.gid.raw + 8),
+		be64toh(t->face.gid.global.subnet_prefix), be64toh(t->face.gid.global.interface_id),
 		t->group != NULL && port->multicast, t->n_peers, connected, port->srq_depth,
 		t->srq_posted, port->sq_depth, __atomic_load_n(&port->cq_depth, __ATOMIC_RELAXED),
 		__atomic_load_n(&port->inline_max, __ATOMIC_RELAXED), port->mem.n, port->mem.n_free,

@@ -30,27 +30,18 @@ static void unmap(struct cn_arena *a);
 int cn_arena_open(size_t size, enum cn_hugepages_want want, struct cn_arena **ret)
 {
 	struct cn_arena *a = calloc(1, sizeof *a);
-	int err = 0;
 
 	if (a == NULL) {
 		return -ENOMEM;
 	}
 	size = CN_MAX(size, (size_t)1);
-	if (want != CN_HUGEPAGES_NO && map_huge(a, size)) {
+	if ((want != CN_HUGEPAGES_NO && map_huge(a, size)) ||
+		(want != CN_HUGEPAGES_YES && map_plain(a, size))) {
 		*ret = a;
 		return 0;
 	}
-	if (want == CN_HUGEPAGES_YES) {
-		err = -ENOTSUP;
-	} else if (!map_plain(a, size)) {
-		err = -ENOMEM;
-	}
-	if (err != 0) {
-		free(a);
-		return err;
-	}
-	*ret = a;
-	return 0;
+	free(a);
+	return want == CN_HUGEPAGES_YES ? -ENOTSUP : -ENOMEM;
 }
 
 static void unmap(struct cn_arena *a)

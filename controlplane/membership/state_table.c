@@ -167,29 +167,6 @@ const struct cn_state_table_row *cn_state_table_row(enum cn_memb_state s)
 	return &rows[s];
 }
 
-const char *cn_state_table_class_name(enum cn_memb_class c)
-{
-	static const char *const names[CN_ON_N] = {
-		[CN_ON_IFACE] = "interface reported",
-		[CN_ON_RING_DOWN] = "ring given up",
-		[CN_ON_TIME] = "a timer",
-		[CN_ON_PERSISTED] = "ring seq on disk",
-		[CN_ON_INSTALLED] = "install object back",
-		[CN_ON_SUSPECT] = "node suspected",
-		[CN_ON_PROPOSAL] = "new proposal",
-		[CN_ON_LEAVE] = "leave ordered",
-		[CN_ON_TOKEN] = "token",
-		[CN_ON_MCAST] = "MCAST",
-		[CN_ON_MERGE] = "MERGE DETECT",
-		[CN_ON_JOIN] = "JOIN",
-		[CN_ON_COMMIT_TOKEN] = "commit token",
-		[CN_ON_HOLD_CANCEL] = "HOLD CANCEL",
-	};
-
-	cn_assert(c < CN_ON_N);
-	return names[c];
-}
-
 bool cn_state_table_may(enum cn_memb_state from, enum cn_memb_state to)
 {
 	return (cn_state_table_row(from)->next & BIT(to)) != 0;

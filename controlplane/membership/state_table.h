@@ -28,9 +28,6 @@ struct cn_state_table_row {
 /** @return the row of a state. @role any */
 const struct cn_state_table_row *cn_state_table_row(enum cn_memb_state s);
 
-/** @return name of a class of events. Never NULL. @role any */
-const char *cn_state_table_class_name(enum cn_memb_class c);
-
 /** @return true if `from` may lead to `to`. @role any */
 bool cn_state_table_may(enum cn_memb_state from, enum cn_memb_state to);
 

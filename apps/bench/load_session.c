@@ -110,13 +110,6 @@ cn_ns cn_load_session_now(void)
 	return cn_clock_now();
 }
 
-static void sleep_ns(cn_ns ns)
-{
-	struct timespec ts = {
-		.tv_sec = (time_t)(ns / CN_SEC(1)), .tv_nsec = (long)(ns % CN_SEC(1))};
-	(void)nanosleep(&ts, NULL); /* cut short by a signal is fine: the caller loops */
-}
-
 bool cn_load_session_ok(struct cn_load_session *s, const char *what, cs_error_t rc)
 {
 	if (rc != CS_OK) {
@@ -143,7 +136,7 @@ bool cn_load_session_retry(
 				rc == CS_ERR_LIBRARY ? "; is the daemon running?" : "");
 			return false;
 		}
-		sleep_ns(CONNECT_WAIT);
+		(void)nanosleep(&(struct timespec){.tv_nsec = CONNECT_WAIT}, NULL); /* or shorter */
 	}
 }
 

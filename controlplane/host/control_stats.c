@@ -7,6 +7,7 @@
 #include "controlplane/host/control_internal.h"
 #include "controlplane/status/link_stats.h"
 #include "dataplane/core/recorder.h"
+#include "rings/base/clock.h"
 #include "rings/base/integer.h"
 #include "rings/base/key_name.h"
 #include "rings/base/printable.h"
@@ -16,7 +17,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #define KEY 128u
@@ -212,15 +212,12 @@ static void set_measures(struct cn_control *c, struct cn_map *m, uint64_t tokens
 
 static void add_miss(struct cn_control_stats *s, const struct cn_record *r, cn_ns now)
 {
-	struct timespec real;
+	uint64_t real_ms = cn_clock_read(CLOCK_REALTIME) / CN_MS(1);
 
-	(void)clock_gettime(CLOCK_REALTIME, &real); /* cannot fail with this clock */
 	s->n_misses = CN_MIN(s->n_misses + 1, MISSES);
 	memmove(&s->misses[1], &s->misses[0], (s->n_misses - 1) * sizeof s->misses[0]);
-	s->misses[0] = (struct miss){.at = (uint64_t)real.tv_sec * 1000 +
-					   (uint64_t)real.tv_nsec / 1000000 -
-					   (now - CN_MIN(r->at, now)) / 1000000,
-		.ms = (float)r->v / 1e6f};
+	s->misses[0] = (struct miss){
+		.at = real_ms - (now - CN_MIN(r->at, now)) / 1000000, .ms = (float)r->v / 1e6f};
 	s->paused_at = r->at;
 }
 

@@ -14,6 +14,7 @@
 #include "controlplane/storage/durable_file.h"
 #include "rings/base/assert.h"
 #include "rings/base/bytes.h"
+#include "rings/base/clock.h"
 #include "rings/wake/thread.h"
 
 #include <errno.h>
@@ -81,8 +82,7 @@ static uint32_t make_chunk(
 	const struct source *s, const struct cn_record *r, int64_t to_real, uint8_t *chunk)
 {
 	int64_t real = (int64_t)r->at + to_real;
-	const struct timespec ts = {
-		.tv_sec = (time_t)(real / 1000000000), .tv_nsec = (long)(real % 1000000000)};
+	const struct timespec ts = cn_clock_timespec((cn_ns)real);
 	uint32_t name_len = (uint32_t)strlen(s->pub.name) + 1;
 	struct cn_wr head = cn_wr_init(chunk, 2 * sizeof(uint32_t));
 	struct cn_wr w = cn_wr_init(head.end, CHUNK_MAX - 2 * sizeof(uint32_t));
@@ -156,12 +156,7 @@ static int write_head(int fd, uint32_t used, uint32_t size)
 /** Nanoseconds from the recorders' clock to the calendar's. */
 static int64_t clock_offset(void)
 {
-	struct timespec mono;
-	struct timespec real;
-
-	(void)clock_gettime(CLOCK_MONOTONIC, &mono); /* cannot fail with these clocks */
-	(void)clock_gettime(CLOCK_REALTIME, &real);
-	return (int64_t)(real.tv_sec - mono.tv_sec) * 1000000000 + (real.tv_nsec - mono.tv_nsec);
+	return (int64_t)(cn_clock_read(CLOCK_REALTIME) - cn_clock_now());
 }
 
 /** Has the link point to our file. What is there and no link stays; without it the file is no

@@ -8,6 +8,7 @@
 
 #include "dataplane/core/core.h"
 #include "dataplane/core/demotion.h"
+#include "rings/base/clock.h"
 #include "rings/base/cpu.h"
 #include "rings/wake/slice.h"
 
@@ -64,8 +65,7 @@ static struct rung sleep_on(const struct cn_core_conf *conf, cn_ns now, cn_ns de
 	}
 	fds[n++] = (struct pollfd){.fd = cn_channel_command_fd(conf->channel), .events = POLLIN};
 	fds[n++] = (struct pollfd){.fd = conf->source->fd(conf->source_env), .events = POLLIN};
-	ts = (struct timespec){
-		.tv_sec = (time_t)(left / CN_SEC(1)), .tv_nsec = (long)(left % CN_SEC(1))};
+	ts = cn_clock_timespec(left);
 	(void)ppoll(fds, n, left == CN_NEVER ? NULL : &ts, NULL); /* failed: nobody has rung */
 	return (struct rung){.channel = fds[n - 2].revents != 0, .source = fds[n - 1].revents != 0};
 }

@@ -29,8 +29,7 @@ static bool watch(struct cn_stepper *s, int fd)
 
 static void set_timer(struct cn_stepper *s, cn_ns at)
 {
-	struct itimerspec its = {.it_value = {.tv_sec = (time_t)(at / CN_SEC(1)),
-					 .tv_nsec = (long)(at % CN_SEC(1))}};
+	struct itimerspec its = {.it_value = cn_clock_timespec(at)};
 
 	(void)timerfd_settime(s->timer_fd, TFD_TIMER_ABSTIME, &its, NULL); /* valid arguments */
 	s->timer_at = at;

@@ -10,6 +10,7 @@
 #include "ipc-shm/client/lock.h"
 #include "ipc-shm/proto/request.h"
 #include "rings/base/assert.h"
+#include "rings/base/clock.h"
 #include "rings/base/descriptor.h"
 
 #include <errno.h>
@@ -17,7 +18,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <time.h>
 #include <unistd.h>
 
 /** The kernel is asked whether the daemon lives if the last answer is older than this [ns]. */
@@ -155,14 +155,12 @@ enum cn_gate cn_conn_gate(const struct cn_conn *c)
 
 bool cn_conn_is_dead(struct cn_conn *c, bool now)
 {
-	struct timespec ts;
 	uint64_t at;
 
 	if (__atomic_load_n(&c->common->dead, __ATOMIC_RELAXED)) {
 		return true;
 	}
-	(void)clock_gettime(CLOCK_MONOTONIC_COARSE, &ts); /* cannot fail with this clock */
-	at = (uint64_t)ts.tv_sec * 1000000000u + (uint64_t)ts.tv_nsec;
+	at = cn_clock_read(CLOCK_MONOTONIC_COARSE);
 	if (now || at - __atomic_load_n(&c->checked_ns, __ATOMIC_RELAXED) > CHECK_NS) {
 		struct pollfd p = {.fd = c->fd, .events = 0};
 		int before = cn_cancel_off();

@@ -43,10 +43,7 @@ struct server {
 /** @return the Unix time at which the monotonic clock was 0 */
 static cn_ns epoch_ns(void)
 {
-	struct timespec real;
-
-	(void)clock_gettime(CLOCK_REALTIME, &real); /* this clock cannot fail */
-	return CN_SEC(real.tv_sec) + (cn_ns)real.tv_nsec - cn_clock_now();
+	return cn_clock_read(CLOCK_REALTIME) - cn_clock_now();
 }
 
 static void print_json(json_t *document, FILE *body)

@@ -23,8 +23,7 @@ static bool poll_quit(int key_fd, int signal_fd, cn_ns timeout)
 	cn_ns deadline = cn_clock_now() + timeout;
 
 	for (cn_ns now = cn_clock_now(); now < deadline; now = cn_clock_now()) {
-		struct timespec left = {.tv_sec = (time_t)((deadline - now) / CN_SEC(1)),
-			.tv_nsec = (long)((deadline - now) % CN_SEC(1))};
+		struct timespec left = cn_clock_timespec(deadline - now);
 		char key;
 
 		if (ppoll(fds, 2, &left, NULL) <= 0 || fds[1].revents != 0) {

@@ -30,11 +30,8 @@ static void *cm_main(void *arg)
 		cn_ns now = cn_clock_now();
 		cn_ns at = cn_ns_min(cn_rdma_cm_step(&t->cm, now), now + SLEEP_MAX);
 		struct timespec ts;
-		cn_ns left;
 		now = cn_clock_now();
-		left = at > now ? at - now : 0;
-		ts = (struct timespec){
-			.tv_sec = (time_t)(left / CN_SEC(1)), .tv_nsec = (long)(left % CN_SEC(1))};
+		ts = cn_clock_timespec(at > now ? at - now : 0);
 		/* There is no device while a port is opened again: poll() leaves -1 out. */
 		fds[2].fd = t->port->ctx != NULL ? t->port->ctx->async_fd : -1;
 		if (cn_rdma_note_arm(&t->to_cm)) {

@@ -7,6 +7,7 @@
 
 #include "ipc-shm/client/conn_state.h"
 #include "ipc-shm/client/local_node.h"
+#include "rings/base/clock.h"
 #include "rings/wake/bell.h"
 
 #include <errno.h>
@@ -14,7 +15,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <time.h>
 #include <unistd.h>
 
 /** After so long without an event, the kernel is asked whether the daemon lives. */
@@ -87,11 +87,8 @@ static cs_error_t idle(void *env)
 {
 	struct link *l = env;
 	uint64_t end = published(l);
-	struct timespec ts;
-	cn_ns now;
+	cn_ns now = cn_clock_read(CLOCK_MONOTONIC_COARSE); /* no system call */
 
-	(void)clock_gettime(CLOCK_MONOTONIC_COARSE, &ts); /* cannot fail, and is no system call */
-	now = CN_MS(1000) * (cn_ns)ts.tv_sec + (cn_ns)ts.tv_nsec;
 	if (end != l->published) {
 		l->published = end;
 	} else if (now - l->alive_at < SILENCE) {

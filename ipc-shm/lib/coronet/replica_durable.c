@@ -19,7 +19,6 @@
 #include <sys/mman.h>
 #include <sys/random.h>
 #include <sys/statvfs.h>
-#include <time.h>
 #include <unistd.h>
 
 /** About a fast disk's sync. Each commit would otherwise wake a replica two or three times. */
@@ -103,11 +102,8 @@ static void host_submit(void *env, struct cn_store_request *request)
 
 static uint64_t host_wall_clock(void *env)
 {
-	struct timespec t;
-
 	(void)env;
-	(void)clock_gettime(CLOCK_REALTIME, &t); /* cannot fail */
-	return CN_SEC(t.tv_sec) + (uint64_t)t.tv_nsec;
+	return cn_clock_read(CLOCK_REALTIME);
 }
 
 static cn_ns host_clock(void *env)

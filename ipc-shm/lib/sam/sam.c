@@ -8,6 +8,7 @@
 #include "ipc-shm/client/lock.h"
 #include "ipc-shm/lib/sam/sam_link.h"
 #include "ipc-shm/lib/sam/sam_parent.h"
+#include "rings/base/clock.h"
 #include "rings/base/time.h"
 
 #include <errno.h>
@@ -328,13 +329,9 @@ static bool beats(void)
 /** Waits for a quarter of an interval, or a change. @return true: the time has passed */
 static bool wait_for_beat(void)
 {
-	struct timespec until;
-	cn_ns at;
+	struct timespec until =
+		cn_clock_timespec(cn_clock_now() + CN_MS(self.s.interval_ms) / BEATS);
 
-	(void)clock_gettime(CLOCK_MONOTONIC, &until);
-	at = (cn_ns)until.tv_nsec + CN_MS(self.s.interval_ms) / BEATS;
-	until.tv_sec += (time_t)(at / CN_MS(1000));
-	until.tv_nsec = (long)(at % CN_MS(1000));
 	return pthread_cond_timedwait(&self.changed, &self.lock, &until) == ETIMEDOUT && beats();
 }
 

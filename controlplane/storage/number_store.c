@@ -57,7 +57,6 @@ static int write_file(struct cn_number_store *s, uint64_t v)
 static void write_pending(void *arg)
 {
 	struct cn_number_store *s = arg;
-	uint64_t one = 1;
 	uint64_t v;
 	bool has_want;
 	int rc;
@@ -75,9 +74,7 @@ static void write_pending(void *arg)
 	s->has_result = true;
 	s->result = v;
 	s->result_rc = rc;
-	if (write(s->eventfd, &one, sizeof one) < 0) {
-		/* Full counter: it is readable already. */
-	}
+	(void)eventfd_write(s->eventfd, 1); /* a full counter is readable already */
 	cn_writer_thread_unlock(&s->writer);
 }
 

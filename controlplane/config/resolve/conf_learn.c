@@ -13,7 +13,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
-#include <unistd.h>
 
 struct cn_conf_learn {
 	pthread_mutex_t lock;
@@ -50,7 +49,6 @@ static void ask_all(struct cn_conf_learn *l)
 static void *work(void *arg)
 {
 	struct cn_conf_learn *l = arg;
-	uint64_t one = 1;
 	bool left;
 
 	(void)pthread_setname_np(pthread_self(), "coronet-names");
@@ -58,9 +56,7 @@ static void *work(void *arg)
 	(void)pthread_mutex_lock(&l->lock);
 	l->done = true;
 	left = l->left;
-	if (write(l->fd, &one, sizeof one) < 0) {
-		/* Cannot be: it is the first number there. */
-	}
+	(void)eventfd_write(l->fd, 1); /* cannot fail: it is the first number there */
 	(void)pthread_mutex_unlock(&l->lock);
 	if (left) {
 		learn_free(l);

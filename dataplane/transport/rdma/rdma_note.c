@@ -37,13 +37,10 @@ void cn_rdma_note_close(struct cn_rdma_notes *n)
 
 void cn_rdma_note_put(struct cn_rdma_notes *n, const struct cn_rdma_note *note)
 {
-	uint64_t one = 1;
 	bool put = cn_spsc_enqueue(n->ring, note, 1) == 1;
-	ssize_t rc;
 
 	cn_assert(put);
-	rc = write(n->fd, &one, sizeof one);
-	(void)rc; /* a counter that is full is readable, too */
+	(void)eventfd_write(n->fd, 1); /* a counter that is full is readable, too */
 }
 
 bool cn_rdma_note_take(struct cn_rdma_notes *n, struct cn_rdma_note *ret)
@@ -54,8 +51,7 @@ bool cn_rdma_note_take(struct cn_rdma_notes *n, struct cn_rdma_note *ret)
 bool cn_rdma_note_arm(struct cn_rdma_notes *n)
 {
 	uint64_t count;
-	ssize_t rc = read(n->fd, &count, sizeof count);
 
-	(void)rc; /* nothing to read is what is hoped for */
+	(void)eventfd_read(n->fd, &count); /* nothing to read is what is hoped for */
 	return cn_spsc_count(n->ring) == 0;
 }

@@ -11,8 +11,8 @@
 #include "rings/wake/thread.h"
 
 #include <poll.h>
+#include <sys/eventfd.h>
 #include <time.h>
-#include <unistd.h>
 
 /** The longest sleep: a bound for what no descriptor tells. */
 #define SLEEP_MAX CN_MS(500)
@@ -54,15 +54,11 @@ int cn_rdma_thread_start(struct cn_transport *t)
 
 void cn_rdma_thread_stop(struct cn_transport *t)
 {
-	uint64_t one = 1;
-	ssize_t rc;
-
 	if (!t->threaded) {
 		return;
 	}
 	__atomic_store_n(&t->quit, true, __ATOMIC_RELEASE);
-	rc = write(t->to_cm.fd, &one, sizeof one);
-	(void)rc; /* a counter that is full is readable, too */
+	(void)eventfd_write(t->to_cm.fd, 1); /* a counter that is full is readable, too */
 	(void)pthread_join(t->thread, NULL);
 	t->threaded = false;
 }

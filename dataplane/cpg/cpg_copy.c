@@ -8,6 +8,7 @@
 #include "ipc-shm/proto/request.h"
 #include "rings/base/assert.h"
 #include "rings/base/bits.h"
+#include "rings/base/list.h"
 #include "rings/base/printable.h"
 #include "rings/base/ratelimit.h"
 
@@ -36,7 +37,7 @@ struct entry {
 };
 
 struct iteration {
-	struct iteration *next;
+	struct cn_list node;
 	uint64_t client;
 	uint64_t id;
 	uint32_t at; /**< next entry */
@@ -54,7 +55,7 @@ struct cn_cpg_copy {
 	uint32_t whole;  /**< times that all has been told again since */
 	struct cn_ratelimit slow_log_limit;
 	uint64_t next_id;
-	struct iteration *iterations;
+	struct cn_list iterations;
 	uint8_t report[CN_REPLICA_REPORT_MAX]; /**< [report_len] the pieces so far */
 	uint32_t report_len;
 };
@@ -100,6 +101,7 @@ struct cn_cpg_copy *cn_cpg_copy_new(const struct cn_host *host)
 	if (c != NULL) {
 		c->host = host;
 		c->next_id = 1;
+		cn_list_init(&c->iterations);
 	}
 	return c;
 }
@@ -116,9 +118,7 @@ void cn_cpg_copy_free(struct cn_cpg_copy *c)
 	if (c == NULL) {
 		return;
 	}
-	while (c->iterations != NULL) {
-		struct iteration *it = c->iterations;
-		c->iterations = it->next;
+	CN_LIST_FOREACH_SAFE (struct iteration, it, &c->iterations, node) {
 		free(it);
 	}
 	clear(c);
@@ -325,7 +325,7 @@ static uint32_t count_iterations(const struct cn_cpg_copy *c, uint64_t client)
 {
 	uint32_t n = 0;
 
-	for (const struct iteration *it = c->iterations; it != NULL; it = it->next) {
+	CN_LIST_FOREACH (struct iteration, it, &c->iterations, node) {
 		n += it->client == client;
 	}
 	return n;
@@ -358,27 +358,26 @@ static void iteration_init(struct cn_cpg_copy *c, uint64_t client, const void *b
 		answer(c, client, CN_CS_NO_MEMORY);
 		return;
 	}
-	*it = (struct iteration){.next = c->iterations, .client = client, .id = c->next_id++};
+	*it = (struct iteration){.client = client, .id = c->next_id++};
 	fill_snapshot(c, it, ask.kind, &group);
-	c->iterations = it;
+	cn_list_add_tail(&c->iterations, &it->node);
 	rep.id = it->id;
 	c->host->reply(c->host->env, client, CN_CS_OK, &rep, sizeof rep);
 }
 
-/** Where the iteration that the request names hangs; NULL: there is none of this client. */
-static struct iteration **find_iteration(
+/** The iteration that the request names; NULL: there is none of this client. */
+static struct iteration *find_iteration(
 	struct cn_cpg_copy *c, uint64_t client, const void *body, uint32_t len)
 {
 	struct cn_ask_cpg_iter ask;
-	struct iteration **at;
 
 	if (len != sizeof ask) {
 		return NULL;
 	}
 	memcpy(&ask, body, sizeof ask);
-	for (at = &c->iterations; *at != NULL; at = &(*at)->next) {
-		if ((*at)->client == client && (*at)->id == ask.id) {
-			return at;
+	CN_LIST_FOREACH (struct iteration, it, &c->iterations, node) {
+		if (it->client == client && it->id == ask.id) {
+			return it;
 		}
 	}
 	return NULL;
@@ -396,18 +395,10 @@ static void iteration_next(struct cn_cpg_copy *c, uint64_t client, struct iterat
 			   rep.n * sizeof rep.entries[0]));
 }
 
-static void free_iteration(struct iteration **at)
-{
-	struct iteration *it = *at;
-
-	*at = it->next;
-	free(it);
-}
-
 void cn_cpg_copy_request(
 	struct cn_cpg_copy *c, uint64_t client, uint16_t type, const void *body, uint32_t len)
 {
-	struct iteration **at;
+	struct iteration *it;
 
 	if (c->whole != __atomic_load_n(&c->missed, __ATOMIC_RELAXED) &&
 		(type == CN_ASK_CPG_MEMBERSHIP || type == CN_ASK_CPG_ITER_INIT)) {
@@ -423,13 +414,14 @@ void cn_cpg_copy_request(
 		break;
 	case CN_ASK_CPG_ITER_NEXT:
 	case CN_ASK_CPG_ITER_FINALIZE:
-		at = find_iteration(c, client, body, len);
-		if (at == NULL) {
+		it = find_iteration(c, client, body, len);
+		if (it == NULL) {
 			answer(c, client, CN_CS_BAD_HANDLE);
 		} else if (type == CN_ASK_CPG_ITER_NEXT) {
-			iteration_next(c, client, *at);
+			iteration_next(c, client, it);
 		} else {
-			free_iteration(at);
+			cn_list_del(&it->node);
+			free(it);
 			answer(c, client, CN_CS_OK);
 		}
 		break;
@@ -441,13 +433,10 @@ void cn_cpg_copy_request(
 
 void cn_cpg_copy_closed(struct cn_cpg_copy *c, uint64_t client)
 {
-	struct iteration **at = &c->iterations;
-
-	while (*at != NULL) {
-		if ((*at)->client == client) {
-			free_iteration(at);
-		} else {
-			at = &(*at)->next;
+	CN_LIST_FOREACH_SAFE (struct iteration, it, &c->iterations, node) {
+		if (it->client == client) {
+			cn_list_del(&it->node);
+			free(it);
 		}
 	}
 }

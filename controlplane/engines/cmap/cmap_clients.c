@@ -5,6 +5,7 @@
  */
 #include "controlplane/engines/cmap/cmap_clients.h"
 
+#include "controlplane/engines/map_write.h"
 #include "ipc-shm/proto/cmap.h"
 #include "rings/base/assert.h"
 
@@ -100,45 +101,11 @@ static void written(void *arg, int rc)
 	answer(k, rc);
 }
 
-/** Compares and sets in one go: nobody else is served meanwhile. */
-static int swap(const struct client *k, const struct cn_map_write *w)
-{
-	struct cn_map_value v;
-	int rc = k->map->ops->get(k->map, w->key, &v);
-
-	if (rc != 0 && w->expected.type != CN_MAP_NONE) {
-		return rc;
-	}
-	if (rc == 0 && (v.type != w->expected.type || v.len != w->expected.len ||
-			       (v.len != 0 && memcmp(v.data, w->expected.data, v.len) != 0))) {
-		return -EEXIST;
-	}
-	if (w->value.type != CN_MAP_NONE) {
-		return k->map->ops->set(k->map, w->key, &w->value);
-	}
-	return rc == 0 ? k->map->ops->del(k->map, w->key) : 0;
-}
-
 static int write_now(const struct client *k, const struct cn_map_write *w)
 {
 	int rc = w->value.type == CN_MAP_NONE ? 0 : k->map->ops->room(k->map, w->key, w->value.len);
 
-	if (rc != 0) {
-		return rc;
-	}
-	switch (w->kind) {
-	case CN_MAP_WRITE_SET:
-		return k->map->ops->set(k->map, w->key, &w->value);
-	case CN_MAP_WRITE_DELETE:
-		return k->map->ops->del(k->map, w->key);
-	case CN_MAP_WRITE_ADJUST:
-		return k->map->ops->adjust(k->map, w->key, w->by);
-	case CN_MAP_WRITE_SWAP:
-		return swap(k, w);
-	case CN_MAP_WRITE_N:
-	default:
-		return -EINVAL;
-	}
+	return rc != 0 ? rc : cn_map_write_apply(k->map, w, true);
 }
 
 /** Answers a wish, at once or when the key's owner has carried it out. */

@@ -6,6 +6,7 @@
 #include "controlplane/engines/keys/keys_table.h"
 
 #include "controlplane/engines/keys/keys_hash.h"
+#include "controlplane/engines/map_write.h"
 #include "rings/base/assert.h"
 
 #include <errno.h>
@@ -53,72 +54,26 @@ static bool fits(const struct cn_keys_table *t, const char *key, const struct cn
 	return bytes <= CN_KEYS_BYTES_MAX;
 }
 
-/** Whether or not there is room for it. */
-static int carry_out(struct cn_keys_table *t, const struct cn_map_write *w)
+/** As cn_map_write_apply(), and keeps the sums. */
+static int carry_out(struct cn_keys_table *t, const struct cn_map_write *w, bool has_room)
 {
-	struct cn_map *m = t->map;
 	int rc;
 
 	/* The value is looked at before and after: adjusting wraps, and setting may fail. */
 	sum(t, w->key, -1);
-	switch (w->kind) {
-	case CN_MAP_WRITE_SET:
-		rc = m->ops->set(m, w->key, &w->value);
-		break;
-	case CN_MAP_WRITE_DELETE:
-		rc = m->ops->del(m, w->key);
-		break;
-	case CN_MAP_WRITE_ADJUST:
-		rc = m->ops->adjust(m, w->key, w->by);
-		break;
-	case CN_MAP_WRITE_SWAP:
-	case CN_MAP_WRITE_N:
-	default:
-		rc = -EINVAL;
-		break;
-	}
+	rc = cn_map_write_apply(t->map, w, has_room);
 	sum(t, w->key, 1);
 	return rc;
 }
 
-static int change(struct cn_keys_table *t, const struct cn_map_write *w)
-{
-	return w->kind == CN_MAP_WRITE_SET && !fits(t, w->key, &w->value) ? -ENOSPC
-									  : carry_out(t, w);
-}
-
-static int swap(struct cn_keys_table *t, const struct cn_map_write *w)
-{
-	struct cn_map_write then = {.key = w->key,
-		.kind = w->value.type == CN_MAP_NONE ? CN_MAP_WRITE_DELETE : CN_MAP_WRITE_SET,
-		.value = w->value};
-	struct cn_map_value v;
-	int rc = t->map->ops->get(t->map, w->key, &v);
-
-	if (rc != 0) {
-		if (w->expected.type != CN_MAP_NONE) {
-			return rc;
-		}
-		return w->value.type == CN_MAP_NONE ? 0 : change(t, &then);
-	}
-	if (v.type != w->expected.type || v.len != w->expected.len ||
-		(v.len != 0 && memcmp(v.data, w->expected.data, v.len) != 0)) {
-		return -EEXIST;
-	}
-	return change(t, &then);
-}
-
 int cn_keys_table_apply(struct cn_keys_table *t, const struct cn_map_write *w)
 {
-	if (!cn_keys_table_is_key(w->key)) {
-		return -EINVAL;
-	}
-	return w->kind == CN_MAP_WRITE_SWAP ? swap(t, w) : change(t, w);
+	return cn_keys_table_is_key(w->key) ? carry_out(t, w, fits(t, w->key, &w->value)) : -EINVAL;
 }
 
 int cn_keys_table_redo(struct cn_keys_table *t, const struct cn_map_write *w)
 {
-	return cn_keys_table_is_key(w->key) ? carry_out(t, w) : -EINVAL;
+	return cn_keys_table_is_key(w->key) ? carry_out(t, w, true) : -EINVAL;
 }
 
 /* Another's table. */
@@ -142,8 +97,8 @@ static void drop_until(struct cn_keys_install *in, const char *key)
 		char gone[CN_MAP_KEY_MAX + 1];
 		int rc;
 		(void)strcpy(gone, own); /* the map has no longer keys */
-		rc = change(
-			in->t, &(struct cn_map_write){.kind = CN_MAP_WRITE_DELETE, .key = gone});
+		rc = carry_out(in->t,
+			&(struct cn_map_write){.kind = CN_MAP_WRITE_DELETE, .key = gone}, true);
 		if (rc != 0) {
 			break; /* no memory to tell its trackers: the key stays, and the digest
 				  shows it */
@@ -164,13 +119,12 @@ int cn_keys_table_install(struct cn_keys_install *in, const char *key, const str
 	}
 	drop_until(in, key);
 	(void)strcpy(in->last, key); /* its length is checked above */
-	if (m->ops->get(m, key, &old) == 0 && old.type == v->type && old.len == v->len &&
-		(v->len == 0 || memcmp(old.data, v->data, v->len) == 0)) {
+	if (m->ops->get(m, key, &old) == 0 && cn_map_write_is_same(&old, v)) {
 		return 0;
 	}
 	/* The other table has room for it; own keys that it lacks may still be here. */
-	rc = carry_out(
-		in->t, &(struct cn_map_write){.kind = CN_MAP_WRITE_SET, .key = key, .value = *v});
+	rc = carry_out(in->t,
+		&(struct cn_map_write){.kind = CN_MAP_WRITE_SET, .key = key, .value = *v}, true);
 	in->n_changed += rc == 0;
 	return rc;
 }

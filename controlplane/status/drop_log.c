@@ -30,14 +30,6 @@ static uint64_t value(const struct cn_stat *s)
 	return __atomic_load_n(&s->value, __ATOMIC_RELAXED); /* alone it means nothing */
 }
 
-/** @return a counter's value; 0 if this transport has none */
-static uint64_t counter(const struct cn_stats_page *page, const char *name)
-{
-	const struct cn_stat *s = cn_stats_page_find(page, name);
-
-	return s != NULL ? value(s) : 0;
-}
-
 /** How many there have been since that was told. */
 static uint64_t news(uint64_t now, uint64_t *told)
 {
@@ -83,33 +75,32 @@ static uint32_t tell_missed(struct cn_drop_log *d, const struct cn_stats_page *p
 /** Logs the faults that are no drops. @return lines */
 static uint32_t log_faults(struct cn_drop_log *d, const struct cn_stats_page *page)
 {
-	unsigned long long late = news(counter(page, "srp.token_late"), &d->told_late);
-	unsigned long long frames = news(counter(page, "srp.frames_missed"), &d->told_frames);
+	unsigned long long late =
+		news(cn_stats_page_value(page, "srp.token_late", 0), &d->told_late);
+	unsigned long long frames =
+		news(cn_stats_page_value(page, "srp.frames_missed", 0), &d->told_frames);
 	/* Only the DPDK transport can know: otherwise the kernel has the address. */
-	unsigned long long claims =
-		news(counter(page, "dpdk.0.arp_claimed") + counter(page, "dpdk.1.arp_claimed"),
-			&d->told_claims);
+	unsigned long long claims = news(cn_stats_page_value(page, "dpdk.0.arp_claimed", 0) +
+						 cn_stats_page_value(page, "dpdk.1.arp_claimed", 0),
+		&d->told_claims);
 
 	if (late != 0) {
 		cn_log(CN_LOG_TOTEM, LOG_WARNING,
 			"The token was late %llu times (totem.token_warning): a node or the "
-			"network "
-			"stalled. Run coronet diagnose.",
+			"network stalled. Run coronet diagnose.",
 			late);
 	}
 	if (frames != 0) {
 		cn_log(CN_LOG_TOTEM, LOG_WARNING,
 			"This node missed %llu frames that others delivered: their sender left, "
-			"and "
-			"Corosync had freed them too early. Restart the clients that rely on every "
-			"message.",
+			"and Corosync had freed them too early. Restart the clients that rely on "
+			"every message.",
 			frames);
 	}
 	if (claims != 0) {
 		cn_log(CN_LOG_TOTEM, LOG_WARNING,
 			"Duplicate IP address: another host claimed this node's address %llu "
-			"times. Change "
-			"the address of one of them.",
+			"times. Change the address of one of them.",
 			claims);
 	}
 	return (uint32_t)((late != 0) + (frames != 0) + (claims != 0));
@@ -131,9 +122,9 @@ uint32_t cn_drop_log_poll(struct cn_drop_log *d, const struct cn_stats_page *pag
 			n += tell(value(&verdicts[i]) + memb->verdict[i], &d->told[i], helps[i]);
 		}
 	}
-	n += tell(
-		counter(page, "transport.rx_drop_source"), &d->told_source, helps[CN_DROP_SOURCE]);
-	n += tell(counter(page, "knet.rx_drop_auth"), &d->told_auth,
+	n += tell(cn_stats_page_value(page, "transport.rx_drop_source", 0), &d->told_source,
+		helps[CN_DROP_SOURCE]);
+	n += tell(cn_stats_page_value(page, "knet.rx_drop_auth", 0), &d->told_auth,
 		"not sealed with the cluster's key");
 	n += log_faults(d, page);
 	if (n != 0) {

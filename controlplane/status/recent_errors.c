@@ -80,14 +80,6 @@ static const struct {
 
 _Static_assert(N_ROWS <= CN_RECENT_CAP && N_ROWS <= CN_STATUS_RECENT_CAP, "each has its place");
 
-static uint64_t value(const struct cn_stats_page *p, const char *name)
-{
-	const struct cn_stat *s = cn_stats_page_find(p, name);
-
-	/* Relaxed: each is a figure of its own. */
-	return s == NULL ? 0 : __atomic_load_n(&s->value, __ATOMIC_RELAXED);
-}
-
 static uint64_t total(size_t row, const struct cn_stats_page *data,
 	const struct cn_stats_page *memb, const struct cn_ipc_stats *ipc)
 {
@@ -99,10 +91,10 @@ static uint64_t total(size_t row, const struct cn_stats_page *data,
 		return __atomic_load_n(at, __ATOMIC_RELAXED);
 	}
 	if (strncmp(name, "srp.", 4) != 0) {
-		return value(data, name) + value(memb, name);
+		return cn_stats_page_value(data, name, 0) + cn_stats_page_value(memb, name, 0);
 	}
 	memcpy(other + 5, name + 4, strlen(name + 4) + 1);
-	return value(data, name) + value(memb, other);
+	return cn_stats_page_value(data, name, 0) + cn_stats_page_value(memb, other, 0);
 }
 
 void cn_recent_look(struct cn_recent *r, const struct cn_stats_page *data,

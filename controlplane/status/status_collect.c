@@ -24,21 +24,13 @@ static void set_ids(struct cn_status_ids *ids, const uint32_t *id, uint32_t n)
 	memcpy(ids->id, id, n * sizeof id[0]);
 }
 
-/** A value of the data plane; `missing` if its transport has no such value. */
-static uint64_t counter(const struct cn_status_source *src, const char *name, uint64_t missing)
-{
-	const struct cn_stat *s = cn_stats_page_find(src->counters, name);
-
-	return s == NULL ? missing : __atomic_load_n(&s->value, __ATOMIC_RELAXED);
-}
-
 static bool link_flag(
 	const struct cn_status_source *src, unsigned link, const char *flag, bool missing)
 {
 	char name[CN_STATS_NAME_MAX];
 
 	(void)snprintf(name, sizeof name, "dpdk.%u.%s", link, flag);
-	return counter(src, name, missing) != 0;
+	return cn_stats_page_value(src->counters, name, missing) != 0;
 }
 
 static void collect_ring(const struct cn_status_source *src, struct cn_status *s)
@@ -52,11 +44,12 @@ static void collect_ring(const struct cn_status_source *src, struct cn_status *s
 	s->failed = src->failed;
 	s->history = src->past;
 	s->safe_delivery = (src->limits.features & CN_FEATURE_SAFE) != 0;
-	s->stalled_percent = (uint32_t)counter(src, "core.stalled_percent", 0);
-	s->late_behind = (uint32_t)counter(src, "srp.late_behind", 0);
+	s->stalled_percent =
+		(uint32_t)cn_stats_page_value(src->counters, "core.stalled_percent", 0);
+	s->late_behind = (uint32_t)cn_stats_page_value(src->counters, "srp.late_behind", 0);
 	/* Between two rings srp.aru_node still names a member of the old one. */
-	if (counter(src, "ring.window_size", 0) != 0) {
-		s->slow_node = (uint32_t)counter(src, "srp.aru_node", 0);
+	if (cn_stats_page_value(src->counters, "ring.window_size", 0) != 0) {
+		s->slow_node = (uint32_t)cn_stats_page_value(src->counters, "srp.aru_node", 0);
 	}
 	if (src->sync_waits_for.n != 0) {
 		s->sync_waits_for = src->sync_waits_for;

@@ -94,4 +94,13 @@ static inline void cn_stats_page_set(
 	}
 }
 
+/** @return the value of this name, or `missing`. Relaxed: each is a metric of its own. @role any */
+static inline uint64_t cn_stats_page_value(
+	const struct cn_stats_page *p, const char *name, uint64_t missing)
+{
+	const struct cn_stat *s = cn_stats_page_find(p, name);
+
+	return s != NULL ? __atomic_load_n(&s->value, __ATOMIC_RELAXED) : missing;
+}
+
 #endif

@@ -36,9 +36,7 @@ static uint64_t read_at(const struct cn_stats_page *p, uint32_t i)
 
 static uint64_t value(const struct cn_stats_page *p, const char *name)
 {
-	const struct cn_stat *s = cn_stats_page_find(p, CN_KEY_NAME(PREFIX "%s", name));
-
-	return s != NULL ? __atomic_load_n(&s->value, __ATOMIC_RELAXED) : 0;
+	return cn_stats_page_value(p, CN_KEY_NAME(PREFIX "%s", name), 0);
 }
 
 static void print_gid(const struct cn_stats_page *p, FILE *out)

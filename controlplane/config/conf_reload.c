@@ -113,8 +113,6 @@ int cn_conf_reload_read(const struct cn_conf_running *run, const struct cn_conf_
 	int rc;
 
 	memset(ret, 0, sizeof *ret);
-	cn_conf_tree_init(&ret->written);
-	cn_conf_tree_init(&ret->tree);
 	here.runs_as = own_id(run); /* its address may be gone, with a cable */
 	rc = cn_conf_load(run->file, &here, d, &ret->written, &now);
 	if (rc == 0) {
@@ -178,8 +176,6 @@ int cn_conf_reload_key(const struct cn_conf_running *run, const struct cn_conf_e
 
 	here.nodeid = own_id(run); /* the nodes are the same, whatever addresses are here now */
 	memset(ret, 0, sizeof *ret);
-	cn_conf_tree_init(&ret->written);
-	cn_conf_tree_init(&ret->tree);
 	rc = change_key(run, key, &ret->tree);
 	if (rc == 0) {
 		cn_schema_check(&ret->tree, d);

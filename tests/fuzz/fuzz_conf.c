@@ -42,11 +42,10 @@ static void apply(const struct cn_conf_tree *t, struct cn_conf_diags *d)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	struct cn_conf_tree t;
+	struct cn_conf_tree t = {0};
 	struct cn_conf_diags d = {0};
 	struct cn_conf_changes changes = {0};
 
-	cn_conf_tree_init(&t);
 	int err = cn_conf_parse_text(&t, &d, "fuzz.conf", (const char *)data, size, CN_CONF_ALL);
 	if ((err == 0) != (d.n_errors == 0) || cn_conf_tree_seal(&t) != 0) {
 		abort();

@@ -266,12 +266,11 @@ static void build(const struct model_case *c, char *text, size_t cap)
 static int our_status(const char *text, char *finding, size_t cap)
 {
 	struct cn_conf_env e;
-	struct cn_conf_tree t;
+	struct cn_conf_tree t = {0};
 	struct cn_conf_diags d = {0};
 	struct cn_conf c = {0};
 
 	cn_fake_host(&e);
-	cn_conf_tree_init(&t);
 	int err = cn_conf_parse_text(&t, &d, "f", text, strlen(text), CN_CONF_ALL);
 	if (err == 0) {
 		err = cn_conf_tree_seal(&t);

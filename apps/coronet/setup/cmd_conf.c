@@ -105,15 +105,13 @@ static int parse_two(const char *const *paths, struct cn_conf_tree *trees, struc
 static int diff(int argc, char **argv)
 {
 	struct cn_conf_diags d = {0};
-	struct cn_conf_tree trees[2];
+	struct cn_conf_tree trees[2] = {0};
 	struct cn_conf_changes changes = {0};
 
 	if (argc != 3) {
 		return CN_CMD_USAGE;
 	}
 	const char *const paths[2] = {argv[1], argv[2]};
-	cn_conf_tree_init(&trees[0]);
-	cn_conf_tree_init(&trees[1]);
 	int err = parse_two(paths, trees, &d);
 	if (err == 0) {
 		err = cn_conf_diff(&trees[0], &trees[1], &changes);

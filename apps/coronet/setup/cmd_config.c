@@ -190,7 +190,7 @@ static void show_defaults(cmap_handle_t h, const struct cn_conf_tree *t)
 static int show(const char *path)
 {
 	struct cn_conf_diags d = {0};
-	struct cn_conf_tree t;
+	struct cn_conf_tree t = {0};
 	char *told = NULL;
 	cmap_handle_t h;
 	cs_error_t err = cmap_initialize(&h);
@@ -203,7 +203,6 @@ static int show(const char *path)
 	if (err != CS_OK) {
 		return complain("the daemon is not responding", err);
 	}
-	cn_conf_tree_init(&t);
 	if (cn_conf_parse_file(&t, &d, path) != 0 || cn_conf_tree_seal(&t) != 0) {
 		(void)fprintf(stderr,
 			"coronet conf: %s is not a valid configuration; run coronet conf check "

@@ -13,11 +13,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-void cn_conf_tree_init(struct cn_conf_tree *t)
-{
-	*t = (struct cn_conf_tree){0};
-}
-
 static void item_fini(struct cn_conf_item *e)
 {
 	free(e->path);
@@ -40,7 +35,7 @@ void cn_conf_tree_fini(struct cn_conf_tree *t)
 	free(t->items);
 	free(t->sorted);
 	free(t->files);
-	cn_conf_tree_init(t);
+	*t = (struct cn_conf_tree){0};
 }
 
 void cn_conf_tree_wipe(const struct cn_conf_tree *t)

@@ -41,7 +41,7 @@ struct cn_conf_item {
 	uint8_t kind;         /**< enum cn_conf_item_kind */
 };
 
-/** The whole configuration. */
+/** The whole configuration. A zeroed one is empty. */
 struct cn_conf_tree {
 	struct cn_conf_item *items; /**< [n], in order of the file */
 	size_t n;
@@ -52,15 +52,6 @@ struct cn_conf_tree {
 	size_t n_files;
 	uint32_t n_uidgid; /**< entries of uidgid sections so far, numbered consecutively */
 };
-
-/**
- * Makes an empty tree.
- *
- * @param t memory of the caller
- * @return nothing
- * @role any
- */
-void cn_conf_tree_init(struct cn_conf_tree *t);
 
 /**
  * Frees everything that the tree holds.

@@ -208,7 +208,7 @@ static void take_over(struct cn_reload *c, struct cn_conf_reload *r, bool tell)
 	c->own_conf = r->conf;
 	c->own_tree = r->tree;
 	r->conf = (struct cn_conf){0};
-	cn_conf_tree_init(&r->tree);
+	r->tree = (struct cn_conf_tree){0};
 	c->conf.conf = &c->own_conf;
 	c->conf.tree = &c->own_tree;
 	c->conf.ops->apply(c->conf.env, c->conf.conf, tell);

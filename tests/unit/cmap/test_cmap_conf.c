@@ -49,11 +49,10 @@ static void use(const char *text, bool renew)
 {
 	struct cn_conf_diags d = {0};
 	struct cn_conf_env e;
-	struct cn_conf_tree t;
+	struct cn_conf_tree t = {0};
 	struct cn_conf c;
 
 	cn_fake_host(&e);
-	cn_conf_tree_init(&t);
 	assert_int_equal(cn_conf_parse_text(&t, &d, "f", text, strlen(text), CN_CONF_ALL), 0);
 	assert_int_equal(cn_conf_tree_seal(&t), 0);
 	assert_int_equal(cn_conf_apply(&t, &e, &d, &c), 0);

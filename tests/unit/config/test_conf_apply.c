@@ -269,12 +269,11 @@ static void run_case(const struct apply_case *c)
 {
 	static struct dump dump;
 	struct cn_conf_env e;
-	struct cn_conf_tree t;
+	struct cn_conf_tree t = {0};
 	struct cn_conf_diags d = {0};
 	struct cn_conf conf;
 
 	cn_fake_host(&e);
-	cn_conf_tree_init(&t);
 	assert_int_equal(cn_conf_parse_text(&t, &d, "f", c->text, strlen(c->text), CN_CONF_ALL), 0);
 	assert_int_equal(cn_conf_tree_seal(&t), 0);
 	cn_schema_check(&t, &d);
@@ -318,7 +317,7 @@ static void cn_conf_apply__case__values_or_error_at_its_line(void **state)
 static int apply_on(const struct cn_conf_env *e, const char *text, struct cn_conf_tree *t,
 	struct cn_conf_diags *d, struct cn_conf *c)
 {
-	cn_conf_tree_init(t);
+	*t = (struct cn_conf_tree){0};
 	assert_int_equal(cn_conf_parse_text(t, d, "f", text, strlen(text), CN_CONF_ALL), 0);
 	assert_int_equal(cn_conf_tree_seal(t), 0);
 	return cn_conf_apply(t, e, d, c);
@@ -586,7 +585,7 @@ static void cn_conf_load__file__printed_with_local_node_first(void **state)
 	size_t size = 0;
 	FILE *out = open_memstream(&page, &size);
 	struct cn_conf_env e;
-	struct cn_conf_tree t;
+	struct cn_conf_tree t = {0};
 	struct cn_conf_diags d = {0};
 	struct cn_conf c;
 
@@ -596,7 +595,6 @@ static void cn_conf_load__file__printed_with_local_node_first(void **state)
 		(ssize_t)strlen(TOTEM(UDPU) TWO));
 	assert_int_equal(close(fd), 0);
 	cn_fake_host(&e);
-	cn_conf_tree_init(&t);
 	assert_int_equal(cn_conf_load(path, &e, &d, &t, &c), 0);
 	assert_string_equal(c.file, path);
 	assert_int_equal(cn_conf_print(out, &c), 0);

@@ -127,7 +127,7 @@ static void diff__another_key__found_and_not_shown(void **state)
 	(void)state;
 	assert_int_equal(read_text_of(200, 1), 0);
 	old = tree;
-	cn_conf_tree_init(&tree);
+	tree = (struct cn_conf_tree){0};
 	for (int number = 1; number <= 2; number++) {
 		assert_int_equal(read_text_of(200, number), 0);
 		assert_int_equal(cn_conf_diff(&old, &tree, &changes), 0);

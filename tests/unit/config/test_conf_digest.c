@@ -49,7 +49,7 @@ static struct cn_conf_detector digests_of(const struct variant *v)
 	struct cn_conf_diags d = {0};
 	struct cn_conf_detector ret;
 	struct cn_conf_env host;
-	struct cn_conf_tree t;
+	struct cn_conf_tree t = {0};
 	struct cn_conf conf;
 	char text[1024];
 
@@ -58,7 +58,6 @@ static struct cn_conf_detector digests_of(const struct variant *v)
 		"quorum {\nprovider: corosync_votequorum\n%s}\nnodelist {\n%s}\n",
 		v->totem, v->quorum, v->nodes);
 	cn_fake_host(&host);
-	cn_conf_tree_init(&t);
 	assert_int_equal(cn_conf_parse_text(&t, &d, "f", text, strlen(text), CN_CONF_ALL), 0);
 	assert_int_equal(cn_conf_tree_seal(&t), 0);
 	assert_int_equal(cn_conf_apply(&t, &host, &d, &conf), 0);

@@ -51,7 +51,7 @@ static void run_case(const struct local_case *c)
 {
 	char text[1024] = "totem {\nversion: 2\ntransport: udpu\n}\nnodelist {\n";
 	struct cn_conf_env e;
-	struct cn_conf_tree t;
+	struct cn_conf_tree t = {0};
 	struct cn_conf_diags d = {0};
 	struct cn_conf conf;
 
@@ -68,7 +68,6 @@ static void run_case(const struct local_case *c)
 	cn_fake_host(&e);
 	e.nodename = c->nodename;
 	e.nodeid = c->nodeid;
-	cn_conf_tree_init(&t);
 	assert_int_equal(cn_conf_parse_text(&t, &d, "f", text, strlen(text), CN_CONF_ALL), 0);
 	assert_int_equal(cn_conf_tree_seal(&t), 0);
 	int err = cn_conf_apply(&t, &e, &d, &conf);
@@ -94,7 +93,7 @@ static void cn_conf_local_find__equal_names__byte_order_of_the_numbers(void **st
 {
 	char text[2048] = "totem {\nversion: 2\ntransport: udpu\n}\nnodelist {\n";
 	struct cn_conf_env e;
-	struct cn_conf_tree t;
+	struct cn_conf_tree t = {0};
 	struct cn_conf_diags d = {0};
 	struct cn_conf conf;
 
@@ -107,7 +106,6 @@ static void cn_conf_local_find__equal_names__byte_order_of_the_numbers(void **st
 	}
 	strcat(text, "}\n");
 	cn_fake_host(&e);
-	cn_conf_tree_init(&t);
 	assert_int_equal(cn_conf_parse_text(&t, &d, "f", text, strlen(text), CN_CONF_ALL), 0);
 	assert_int_equal(cn_conf_tree_seal(&t), 0);
 	assert_int_equal(cn_conf_apply(&t, &e, &d, &conf), 0);

@@ -64,7 +64,7 @@ static const char text[] =
 static int run(const char *path)
 {
 	struct cn_conf_env e;
-	struct cn_conf_tree t;
+	struct cn_conf_tree t = {0};
 	struct cn_conf_diags d = {0};
 	struct cn_conf c;
 	struct cn_conf_changes ch = {0};
@@ -72,7 +72,6 @@ static int run(const char *path)
 	struct cn_conf_reload r;
 
 	cn_fake_host(&e);
-	cn_conf_tree_init(&t);
 	int err = cn_conf_load(path, &e, &d, &t, &c);
 	if (err == 0) {
 		err = cn_conf_diff(&t, &t, &ch);

@@ -137,11 +137,10 @@ static const struct grammar_case grammar[] = {
 
 static void run_grammar(const struct grammar_case *c)
 {
-	struct cn_conf_tree t;
+	struct cn_conf_tree t = {0};
 	struct cn_conf_diags d = {0};
 	char where[32];
 
-	cn_conf_tree_init(&t);
 	int err = cn_conf_parse_text(&t, &d, "f", c->text, strlen(c->text), CN_CONF_ALL);
 	assert_int_equal(cn_conf_tree_seal(&t), 0);
 	if ((err != 0) != (c->line != 0) || d.n_errors > 1) {
@@ -173,11 +172,10 @@ static void cn_conf_parse_text__grammar_case__accepted_or_refused_at_its_line(vo
 
 static void cn_conf_parse_text__zero_byte__refused(void **state)
 {
-	struct cn_conf_tree t;
+	struct cn_conf_tree t = {0};
 	struct cn_conf_diags d = {0};
 
 	(void)state;
-	cn_conf_tree_init(&t);
 	assert_true(cn_conf_parse_text(&t, &d, "f", "abc: 1\nd\0ef: 2\n", 15, CN_CONF_ALL) < 0);
 	assert_int_equal(d.d[0].line, 2);
 	cn_conf_tree_fini(&t);
@@ -188,14 +186,13 @@ static void cn_conf_parse_text__zero_byte__refused(void **state)
 static void cn_conf_parse_text__nesting__bounded(void **state)
 {
 	char text[200 * 4 + 1] = "";
-	struct cn_conf_tree t;
+	struct cn_conf_tree t = {0};
 	struct cn_conf_diags d = {0};
 
 	(void)state;
 	for (size_t i = 0; i < 200; i++) {
 		memcpy(text + 4 * i, "a {\n", 5);
 	}
-	cn_conf_tree_init(&t);
 	assert_true(cn_conf_parse_text(&t, &d, "f", text, strlen(text), CN_CONF_ALL) < 0);
 	assert_int_equal(d.d[0].line, 128);
 	cn_conf_tree_fini(&t);
@@ -206,11 +203,10 @@ static void cn_conf_parse_text__nesting__bounded(void **state)
 static void cn_conf_parse_text__two_bad_sections__both_reported(void **state)
 {
 	static const char text[] = "uidgid {\nfoo: 1\nbar: 2\n}\n";
-	struct cn_conf_tree t;
+	struct cn_conf_tree t = {0};
 	struct cn_conf_diags d = {0};
 
 	(void)state;
-	cn_conf_tree_init(&t);
 	assert_true(cn_conf_parse_text(&t, &d, "f", text, strlen(text), CN_CONF_ALL) < 0);
 	assert_int_equal(d.n_errors, 2);
 	cn_conf_tree_fini(&t);
@@ -265,7 +261,7 @@ static void cn_conf_parse_file__uidgid_directory__read_and_limited(void **state)
 		struct cn_conf_tree t;
 		struct cn_conf_diags d = {0};
 		write_file(dir, "uidgid.d/.x", uidgid_files[i].text);
-		cn_conf_tree_init(&t);
+		t = (struct cn_conf_tree){0};
 		int err = cn_conf_parse_file(&t, &d, path);
 		assert_int_equal(err != 0, uidgid_files[i].line != 0);
 		assert_int_equal(d.n != 0 ? d.d[0].line : 0, uidgid_files[i].line);
@@ -291,7 +287,7 @@ static void cn_conf_parse_file__no_file_or_directory__refused_without_line(void 
 	for (size_t i = 0; i < CN_ARRAY_LEN(paths); i++) {
 		struct cn_conf_tree t;
 		struct cn_conf_diags d = {0};
-		cn_conf_tree_init(&t);
+		t = (struct cn_conf_tree){0};
 		assert_true(cn_conf_parse_file(&t, &d, paths[i]) < 0);
 		assert_int_equal(d.n_errors, 1);
 		assert_int_equal(d.d[0].line, 0);
@@ -304,7 +300,7 @@ static void cn_conf_parse_file__no_file_or_directory__refused_without_line(void 
 static void cn_conf_parse_file__pipe_of_this_process__read_to_its_end(void **state)
 {
 	static const char text[] = "totem {\nversion: 2\n}\n";
-	struct cn_conf_tree t;
+	struct cn_conf_tree t = {0};
 	struct cn_conf_diags d = {0};
 	char path[32];
 	int ends[2];
@@ -314,7 +310,6 @@ static void cn_conf_parse_file__pipe_of_this_process__read_to_its_end(void **sta
 	assert_int_equal(write(ends[1], text, sizeof text - 1), sizeof text - 1);
 	assert_int_equal(close(ends[1]), 0);
 	(void)snprintf(path, sizeof path, "/dev/fd/%d", ends[0]);
-	cn_conf_tree_init(&t);
 	assert_int_equal(cn_conf_parse_file(&t, &d, path), 0);
 	assert_string_equal(cn_conf_tree_get(&t, "totem.version")->value, "2");
 	assert_int_equal(close(ends[0]), 0);

@@ -29,11 +29,10 @@
 static int apply(const char *text, struct cn_conf_diags *d, struct cn_conf *c)
 {
 	struct cn_conf_env e;
-	struct cn_conf_tree t;
+	struct cn_conf_tree t = {0};
 	int rc;
 
 	cn_fake_host(&e);
-	cn_conf_tree_init(&t);
 	rc = cn_conf_parse_text(&t, d, "test.conf", text, strlen(text), CN_CONF_ALL);
 	assert_int_equal(cn_conf_tree_seal(&t), 0);
 	memset(c, 0, sizeof *c);

@@ -46,7 +46,7 @@ static int setup(void **state)
 	assert_true(fd >= 0);
 	assert_int_equal(close(fd), 0);
 	cn_fake_host(&host);
-	cn_conf_tree_init(&tree);
+	tree = (struct cn_conf_tree){0};
 	memset(&diags, 0, sizeof diags);
 	write_file(TOTEM "token: 2000\nnetmtu: 1400\n}\n" NODES "}\n");
 	assert_int_equal(cn_conf_load(path, &host, &diags, &tree, &conf), 0);
@@ -215,7 +215,7 @@ static void restart_with(const char *text)
 {
 	cn_conf_fini(&conf);
 	cn_conf_tree_fini(&tree);
-	cn_conf_tree_init(&tree);
+	tree = (struct cn_conf_tree){0};
 	write_file(text);
 	assert_int_equal(cn_conf_load(path, &host, &diags, &tree, &conf), 0);
 }

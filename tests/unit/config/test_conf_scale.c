@@ -42,7 +42,7 @@ static uint64_t work_of_nodes(unsigned n)
 static uint64_t work_of_repeated_names(unsigned n)
 {
 	struct cn_conf_diags d = {0};
-	struct cn_conf_tree t;
+	struct cn_conf_tree t = {0};
 	char *text = NULL;
 	size_t len = 0;
 	FILE *out = open_memstream(&text, &len);
@@ -54,7 +54,6 @@ static uint64_t work_of_repeated_names(unsigned n)
 	}
 	(void)fputs("}\n}\n", out);
 	assert_int_equal(fclose(out), 0);
-	cn_conf_tree_init(&t);
 	n_blocks = 0;
 	assert_int_equal(cn_conf_parse_text(&t, &d, "f", text, len, CN_CONF_ALL), 0);
 	cn_conf_tree_fini(&t);

@@ -25,10 +25,9 @@ static void cn_conf_tree_get__equal_paths__last_counts(void **state)
 	char b[] = "b.b";
 	char a[] = "a.a";
 	const char *file;
-	struct cn_conf_tree t;
+	struct cn_conf_tree t = {0};
 
 	(void)state;
-	cn_conf_tree_init(&t);
 	assert_int_equal(cn_conf_tree_file(&t, "f", &file), 0);
 	add(&t, file, b, "1");
 	add(&t, file, a, "2");
@@ -47,10 +46,9 @@ static void cn_conf_tree_rename__entry__keeps_its_value(void **state)
 {
 	char a[] = "a.a";
 	const char *file;
-	struct cn_conf_tree t;
+	struct cn_conf_tree t = {0};
 
 	(void)state;
-	cn_conf_tree_init(&t);
 	assert_int_equal(cn_conf_tree_file(&t, "f", &file), 0);
 	add(&t, file, a, "2");
 	assert_int_equal(cn_conf_tree_rename(&t, 0, "x.0.a", 3), 0);

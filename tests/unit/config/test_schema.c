@@ -297,7 +297,7 @@ static void cn_schema_check__tree__finding_at_its_line(void **state)
 		const char *text = checks[i].text;
 		struct cn_conf_tree t;
 		struct cn_conf_diags d = {0};
-		cn_conf_tree_init(&t);
+		t = (struct cn_conf_tree){0};
 		assert_int_equal(
 			cn_conf_parse_text(&t, &d, "f", text, strlen(text), CN_CONF_ALL), 0);
 		cn_schema_check(&t, &d);

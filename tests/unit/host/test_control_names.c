@@ -178,7 +178,7 @@ static int setup(void **state)
 	write_file(NULL);
 	assert_int_equal(cn_conf_env_system(&host, &d), 0);
 	host.nodeid = 1;
-	cn_conf_tree_init(&tree);
+	tree = (struct cn_conf_tree){0};
 	assert_int_equal(cn_conf_load(path, &host, &d, &tree, &conf), 0);
 	cn_conf_diag_fini(&d);
 	epfd = epoll_create1(EPOLL_CLOEXEC);

@@ -59,12 +59,11 @@ static bool use(const struct cn_conf_tree *t, const struct cn_conf_env *e, struc
 bool cn_large_conf_read(const char *text)
 {
 	struct cn_conf_diags d = {0};
-	struct cn_conf_tree t;
+	struct cn_conf_tree t = {0};
 	struct cn_conf_env e;
 	bool ok = cn_conf_env_system(&e, &d) == 0;
 
 	e.nodeid = 1;
-	cn_conf_tree_init(&t);
 	ok = ok && cn_conf_parse_text(&t, &d, "large.conf", text, strlen(text), CN_CONF_ALL) == 0 &&
 	     cn_conf_tree_seal(&t) == 0 && use(&t, &e, &d) && d.n == 0;
 	cn_conf_tree_fini(&t);

@@ -5,6 +5,7 @@
  */
 #include "dataplane/transport/rdma/rdma_cm.h"
 
+#include "dataplane/transport/address.h"
 #include "dataplane/transport/rdma/rdma_ah.h"
 #include "dataplane/transport/rdma/rdma_auth.h"
 #include "dataplane/transport/rdma/rdma_depth.h"
@@ -303,21 +304,6 @@ static void answered(
 
 /* We are asked. */
 
-static bool same_host(const struct sockaddr_storage *a, const struct sockaddr *b)
-{
-	const struct sockaddr_in *a4 = (const struct sockaddr_in *)(const void *)a;
-	const struct sockaddr_in *b4 = (const struct sockaddr_in *)(const void *)b;
-	const struct sockaddr_in6 *a6 = (const struct sockaddr_in6 *)(const void *)a;
-	const struct sockaddr_in6 *b6 = (const struct sockaddr_in6 *)(const void *)b;
-
-	if (a->ss_family != b->sa_family) {
-		return false;
-	}
-	return a->ss_family == AF_INET
-		       ? a4->sin_addr.s_addr == b4->sin_addr.s_addr
-		       : memcmp(&a6->sin6_addr, &b6->sin6_addr, sizeof a6->sin6_addr) == 0;
-}
-
 /**
  * A peer that we are to connect to asks only if it has lost a connection that we still have,
  * because its goodbye was lost, too. While our own request is under way, that one counts on both
@@ -335,8 +321,10 @@ static struct cn_rdma_conn *find_asker(
 	for (uint32_t i = 0; i < m->n_conns; i++) {
 		struct cn_rdma_conn *c = &m->conn[i];
 		if (c->node == node) {
-			return may_ask(c) && same_host(&c->addr, &id->route.addr.dst_addr) ? c
-											   : NULL;
+			struct cn_addr listed = cn_socket_source(&c->addr);
+			struct cn_addr from = cn_socket_source(&id->route.addr.dst_storage);
+
+			return may_ask(c) && cn_address_same_host(&listed, &from) ? c : NULL;
 		}
 	}
 	return NULL;

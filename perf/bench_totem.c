@@ -8,6 +8,7 @@
 #include "perf/bench.h"
 #include "rings/base/assert.h"
 #include "rings/ring/pool.h"
+#include "tests/unit/support/ring_defaults.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -14,17 +14,6 @@
 
 #include <string.h>
 
-void cn_memb_conf_default(struct cn_memb_conf *conf)
-{
-	*conf = (struct cn_memb_conf){
-		.size = sizeof *conf,
-		.join_ns = CN_MS(50),
-		.consensus_ns = CN_MS(3600),
-		.window_frames = 4096,
-	};
-	cn_totem_conf_default(&conf->totem);
-}
-
 static size_t own_size(void)
 {
 	return CN_ALIGN_UP(sizeof(struct cn_memb), (size_t)CN_CACHE_LINE);

@@ -186,9 +186,6 @@ struct cn_memb_stats {
 	uint64_t verdict[CN_VERDICT_N];
 };
 
-/** Corosync's defaults for a two-node ring; totem.me is 0 and must be set. @role any */
-void cn_memb_conf_default(struct cn_memb_conf *conf);
-
 /** @return bytes of memory that cn_memb_init() wants. @role any */
 size_t cn_memb_size(const struct cn_memb_conf *conf);
 

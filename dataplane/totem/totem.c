@@ -23,26 +23,6 @@
 
 #include <string.h>
 
-void cn_totem_conf_default(struct cn_totem_conf *conf)
-{
-	*conf = (struct cn_totem_conf){
-		.size = sizeof *conf,
-		.token_ns = CN_MS(3000),
-		.warn_ns = CN_MS(2250),
-		.retransmit_ns = CN_MS(714),
-		.hold_ns = CN_MS(561),
-		.merge_ns = CN_MS(200),
-		.lease_ns = CN_MS(5),
-		.window_size = 50,
-		.max_messages = 17,
-		.miss_count = 5,
-		.seqno_unchanged = 30,
-		.fail_recv = 2500,
-		.hole_rotations = 50,
-		.mcast_max = 1427,
-	};
-}
-
 size_t cn_totem_size(const struct cn_totem_conf *conf)
 {
 	(void)conf; /* nothing in it changes the size yet */

@@ -116,9 +116,6 @@ struct cn_totem_ops {
 	void (*recovery_visit)(void *env, struct cn_token *tok);
 };
 
-/** Corosync's defaults for a two-node ring; me is 0 and must be set. @role any */
-void cn_totem_conf_default(struct cn_totem_conf *conf);
-
 /** @return bytes of memory that cn_totem_init() wants, aligned to a cache line. @role any */
 size_t cn_totem_size(const struct cn_totem_conf *conf);
 

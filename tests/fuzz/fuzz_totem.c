@@ -11,6 +11,7 @@
 #include "dataplane/totem/totem.h"
 #include "dataplane/totem/wire.h"
 #include "rings/base/assert.h"
+#include "tests/unit/support/ring_defaults.h"
 
 #include <stdlib.h>
 #include <string.h>

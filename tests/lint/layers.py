@@ -143,6 +143,7 @@ EXCEPTIONS = [
      "the queue of entries, for followers"),
     ("perf", "tests/unit/dpdk/segment.h", "frames from a second station, as the tests build them"),
     ("perf", "tests/unit/support/large_conf.h", "the configuration whose cost a test counts"),
+    ("perf", "tests/unit/support/ring_defaults.h", "the settings of a ring without a file"),
     ("perf", "tests/unit/rdma/fabric.h", "connections without a device, as the tests make them"),
 ]
 

@@ -23,6 +23,7 @@
 #include "dataplane/transport/dpdk/eal.h"
 #include "tests/model/rnd.h"
 #include "tests/unit/dpdk/segment.h"
+#include "tests/unit/support/ring_defaults.h"
 
 #include <stdlib.h>
 #include <string.h>

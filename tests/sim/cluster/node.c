@@ -16,6 +16,7 @@
 #include "tests/sim/quorum/votes.h"
 #include "tests/sim/sim.h"
 #include "tests/unit/support/fault.h"
+#include "tests/unit/support/ring_defaults.h"
 
 #include <stdlib.h>
 #include <string.h>

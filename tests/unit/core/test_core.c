@@ -6,6 +6,7 @@
 #include "tests/unit/core/world.h"
 
 #include "dataplane/totem/wire.h"
+#include "tests/unit/support/ring_defaults.h"
 
 #include <string.h>
 

@@ -13,6 +13,7 @@
 #include "rings/wake/slice.h"
 #include "rings/wake/wake.h"
 #include "tests/unit/support/fake_transport.h"
+#include "tests/unit/support/ring_defaults.h"
 
 #include <poll.h>
 #include <pthread.h>

@@ -6,6 +6,7 @@
 
 #include "dataplane/core/stats.h"
 #include "rings/base/assert.h"
+#include "tests/unit/support/ring_defaults.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -7,6 +7,7 @@
 
 #include "controlplane/membership/gather.h"
 #include "dataplane/totem/wire.h"
+#include "tests/unit/support/ring_defaults.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -6,6 +6,7 @@
 
 #include "rings/base/assert.h"
 #include "rings/base/bits.h"
+#include "tests/unit/support/ring_defaults.h"
 
 #include <inttypes.h>
 #include <stdio.h>

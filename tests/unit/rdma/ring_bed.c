@@ -14,6 +14,7 @@
 #include "dataplane/transport/rdma/rdma_cm.h"
 #include "rings/base/stats_page.h"
 #include "tests/unit/rdma/ring_bed.h"
+#include "tests/unit/support/ring_defaults.h"
 
 #include <stdlib.h>
 #include <string.h>

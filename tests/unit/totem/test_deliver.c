@@ -3,6 +3,7 @@
  * Delivery points: holes, SAFE messages, layers above that are not ready, synchronisation and its
  * own fragments, frames freed only when all have them.
  */
+#include "tests/unit/support/ring_defaults.h"
 #include "tests/unit/totem/cluster.h"
 
 #include <setjmp.h>

@@ -3,6 +3,7 @@
  * The OPERATIONAL column of the state table: which frame hands the ring over, and which does not.
  */
 #include "rings/base/bits.h"
+#include "tests/unit/support/ring_defaults.h"
 #include "tests/unit/totem/cluster.h"
 
 #include <setjmp.h>

@@ -4,6 +4,7 @@
  * the core running the recovery of a ring.
  */
 #include "dataplane/totem/pack.h"
+#include "tests/unit/support/ring_defaults.h"
 #include "tests/unit/totem/cluster.h"
 
 #include <setjmp.h>

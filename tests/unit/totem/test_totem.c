@@ -2,6 +2,7 @@
 /*
  * Whole cores on one ring: everything that is sent arrives everywhere, in one order.
  */
+#include "tests/unit/support/ring_defaults.h"
 #include "tests/unit/totem/cluster.h"
 
 #include <setjmp.h>

@@ -6,6 +6,7 @@
 #ifndef CN_TOKEN_BED_H
 #define CN_TOKEN_BED_H
 
+#include "tests/unit/support/ring_defaults.h"
 #include "tests/unit/totem/cluster.h"
 
 #include <setjmp.h>

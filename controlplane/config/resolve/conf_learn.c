@@ -69,7 +69,7 @@ int cn_conf_learn_begin(
 {
 	size_t len = strlen(file) + 1;
 	struct cn_conf_learn *l = calloc(1, sizeof *l + len);
-	pthread_t thread;
+	pthread_t thread = 0;
 	int rc;
 
 	if (l == NULL) {

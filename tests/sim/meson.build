@@ -52,7 +52,9 @@ sim_token_loss = executable('sim_token_loss', 'scenario/sim_token_loss.c',
 test('sim_token_loss', sim_token_loss, env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 120)
 
 sim_quorum = executable('sim_quorum', 'quorum/sim_quorum.c', 'quorum/untidy.c',
-  'quorum/check_quorum.c', 'quorum/untidy_directed.c', 'quorum/detector_notes.c', 'seeds.c',
+  'quorum/check_quorum.c', 'quorum/detector_notes.c', 'quorum/plays/plays.c',
+  'quorum/plays/leases.c', 'quorum/plays/outsiders.c', 'quorum/plays/choice.c',
+  'quorum/plays/membership.c', 'seeds.c',
   link_args: '-Wl,--wrap=cn_detector_check,--wrap=cn_detect_receive', dependencies: dep_sim)
 test('sim_quorum', sim_quorum, args: seeds, suite: 'sim', timeout: 3600)
 

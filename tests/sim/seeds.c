@@ -17,6 +17,7 @@
 #define MARKS_MAX  64u
 
 static uint64_t seed = 1;
+static uint64_t step = 1;
 
 __attribute__((noreturn, cold)) void cn_assert_fail(const char *expr, const char *file, int line)
 {
@@ -28,7 +29,8 @@ __attribute__((noreturn, cold)) void cn_assert_fail(const char *expr, const char
 static int usage(const char *name)
 {
 	(void)fprintf(stderr,
-		"usage: %s [--first N] [--seeds N | --full] [--until PREDICATE] [--mutant NAME]\n"
+		"usage: %s [--first N] [--step N] [--seeds N | --full] [--until PREDICATE]\n"
+		"           [--mutant NAME]\n"
 		"       %s --seed N [--transcript] [--mutant NAME]\n"
 		"Exit status 0: nothing is wrong, or with --until, a seed violates PREDICATE.\n",
 		name, name);
@@ -71,7 +73,7 @@ static uint32_t report_marks(
 /** @param jumps true to leave the short form's seeds for a range that the date chooses */
 static void next_seed(bool jumps)
 {
-	seed = jumps ? (uint64_t)time(NULL) * SEEDS_FULL : seed + 1;
+	seed = jumps ? (uint64_t)time(NULL) * SEEDS_FULL : seed + step;
 	if (jumps) {
 		printf("going on with --first %" PRIu64 "\n", seed);
 	}
@@ -83,7 +85,7 @@ int cn_seeds_main(int argc, char **argv, const struct cn_seeds_program *program)
 		{"first", required_argument, NULL, 'f'}, {"seeds", required_argument, NULL, 'n'},
 		{"until", required_argument, NULL, 'u'}, {"mutant", required_argument, NULL, 'x'},
 		{"transcript", no_argument, NULL, 't'}, {"full", no_argument, NULL, 'l'},
-		{NULL, 0, NULL, 0}};
+		{"step", required_argument, NULL, 'p'}, {NULL, 0, NULL, 0}};
 	const char *full = getenv("CORONET_TEST_FULL");
 	uint64_t n_seeds = full != NULL && strcmp(full, "1") == 0 ? SEEDS_FULL : program->n_seeds;
 	uint64_t marks[MARKS_MAX] = {0};
@@ -100,6 +102,8 @@ int cn_seeds_main(int argc, char **argv, const struct cn_seeds_program *program)
 			n_seeds = c == 's' ? 1 : n_seeds;
 		} else if (c == 'n') {
 			n_seeds = strtoull(optarg, NULL, 0);
+		} else if (c == 'p') {
+			step = strtoull(optarg, NULL, 0);
 		} else if (c == 'l') {
 			n_seeds = SEEDS_FULL;
 		} else if (c == 'u') {
@@ -110,7 +114,7 @@ int cn_seeds_main(int argc, char **argv, const struct cn_seeds_program *program)
 			return usage(program->name);
 		}
 	}
-	if (optind != argc || n_seeds == 0) {
+	if (optind != argc || n_seeds == 0 || step == 0) {
 		return usage(program->name);
 	}
 	for (uint64_t i = 0; i < n_seeds && (until == NULL || n_failed == 0); i++) {
@@ -122,7 +126,8 @@ int cn_seeds_main(int argc, char **argv, const struct cn_seeds_program *program)
 		printf("%s is %sviolated\n", until, n_failed != 0 ? "" : "not ");
 		return n_failed == 0;
 	}
-	n_failed += n_seeds >= program->n_seeds ? report_marks(program, marks, n_seeds) : 0;
+	n_failed += step == 1 && n_seeds >= program->n_seeds ? report_marks(program, marks, n_seeds)
+							     : 0;
 	printf("%s: %" PRIu64 " seeds, %" PRIu32 " failures\n", n_failed != 0 ? "FAILED" : "ok",
 		n_seeds, n_failed);
 	return n_failed != 0;

@@ -5,8 +5,8 @@
  */
 #include "dataplane/core/core_state.h"
 #include "tests/sim/quorum/detector_notes.h"
+#include "tests/sim/quorum/plays/plays.h"
 #include "tests/sim/quorum/untidy.h"
-#include "tests/sim/quorum/untidy_directed.h"
 #include "tests/sim/seeds.h"
 #include "tests/sim/transcript.h"
 
@@ -47,6 +47,9 @@ static void run_seed(uint64_t seed, bool verbose, uint64_t *marks, struct cn_che
 	if (verbose) {
 		const struct cn_sim_options *o = &run.sim->opt;
 
+		if (cn_directed_of(seed) != NULL) {
+			printf("play %s: ", cn_directed_of(seed)->name);
+		}
 		printf("kind %u, option %u, %u nodes, token %lu ms, hop %lu us%s%s\n", run.kind,
 			run.option, o->n_nodes, (unsigned long)(o->silence / CN_MS(1)),
 			(unsigned long)(o->latency / CN_US(1)), o->unicast ? "" : ", multicast",

@@ -9,7 +9,7 @@
 #include "dataplane/totem/wire.h"
 #include "tests/sim/cluster/net.h"
 #include "tests/sim/cluster/node.h"
-#include "tests/sim/quorum/untidy_directed.h"
+#include "tests/sim/quorum/plays/plays.h"
 
 /** The longest hold-down, and the longest heartbeat interval, as the manual gives them. */
 #define HOLD_DOWN_MAX CN_SEC(48)
@@ -433,6 +433,7 @@ void cn_untidy_run(struct cn_untidy *u, uint64_t seed)
 	const struct cn_directed *directed = cn_directed_of(seed);
 	struct cn_sim_options o;
 
+	seed = cn_directed_draw(seed);
 	u->rng = cn_rng_init(seed, 29);
 	u->kind = (enum cn_untidy_kind)(seed % CN_UNTIDY_N);
 	u->option = (enum cn_untidy_option)(seed / CN_UNTIDY_N % CN_UNTIDY_OPTION_N);

@@ -4,7 +4,7 @@
  * control threads and reboots, spaced by fractions of totem.token. The nodes run votequorum.
  *
  *   untidy.c           what a seed means, and the faults
- *   untidy_directed.c  fixed sequences of faults
+ *   plays/             fixed sequences of faults
  *   check_quorum.c     the predicates
  *   votes.c            votequorum
  *

@@ -1,0 +1,152 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Plays in which the nodes see different faults or rules, and must agree on a ring.
+ */
+#include "tests/sim/quorum/plays/steps.h"
+
+/** Nodes 1 and 2 agree on a ring without node 3, but node 2 dies before it forms. */
+static void play_agreed_in_vain(struct cn_untidy *u)
+{
+	cn_ns token = u->sim->opt.silence;
+
+	u->keepers = 1u << NODE_1 | 1u << NODE_3;
+	cut(u, NODE_2, NODE_3, 3 * token);
+	pass(u, token * 3 / 4);
+	cn_untidy_hang(u, NODE_2, token);
+	AWAIT(u, state(u, NODE_1) != CN_STATE_OPERATIONAL);
+	pass(u, u->sim->opt.interval / 16);
+	cn_untidy_kill(u, NODE_2, 3 * token);
+}
+
+/** The window of last_man_standing ends only on node 3, as if the others had joined later. They
+ * still need the lossy path that it could now do without. */
+static void play_lone_window(struct cn_untidy *u)
+{
+	cn_ns token = u->sim->opt.silence;
+
+	u->keepers = 1u << NODE_1 | 1u << NODE_2 | 1u << NODE_3;
+	cn_untidy_kill(u, NODE_4, 8 * token);
+	pass(u, token / 2);
+	u->votes.voter[NODE_1].last_man_at = 0;
+	u->votes.voter[NODE_2].last_man_at = 0;
+	lose_in_bursts(u, NODE_2, NODE_3, 5 * token);
+}
+
+/** Node 4 loses its path to node 1. The others choose a ring without it, which cannot form: node 1
+ * has just stopped hearing node 3, and is then cut off. */
+static void play_doomed_choice(struct cn_untidy *u)
+{
+	cn_ns token = u->sim->opt.silence;
+
+	u->keepers = 1u << NODE_2 | 1u << NODE_3 | 1u << NODE_4;
+	cut(u, NODE_1, NODE_4, 4 * token);
+	pass(u, token * 7 / 8);
+	cn_untidy_lose(u, NODE_3, NODE_1, 100, 3 * token);
+	pass(u, token * 3 / 8);
+	cn_untidy_lose(u, NODE_2, NODE_1, 100, 3 * token);
+	pass(u, token / 4);
+	cut(u, NODE_1, NODE_2, 3 * token);
+	cut(u, NODE_1, NODE_3, 3 * token);
+}
+
+/** Node 1's paths are doubtful. One is lossy for a moment, which node 2 does not hear. */
+static void play_unseen_loss(struct cn_untidy *u)
+{
+	cn_ns interval = u->sim->opt.interval;
+
+	u->keepers = 1u << NODE_2 | 1u << NODE_3;
+	report_loss(u, NODE_1, NODE_2, 40);
+	report_loss(u, NODE_1, NODE_3, 40);
+	pass(u, interval / 8);
+	cn_untidy_lose(u, NODE_1, NODE_2, 100, interval / 2);
+	report_loss(u, NODE_3, NODE_1, 60);
+	pass(u, interval / 8);
+	report_loss(u, NODE_3, NODE_1, 40);
+}
+
+/** All of node 1's paths lose packets, and that to node 3 crosses the threshold first. */
+static void play_lossy_node(struct cn_untidy *u)
+{
+	u->kind = CN_UNTIDY_CULPRIT;
+	u->culprit = NODE_1;
+	report_loss(u, NODE_1, NODE_2, 40);
+	pass(u, u->sim->opt.interval / 8);
+	report_loss(u, NODE_1, NODE_3, 70);
+}
+
+/** Node 1 can form a half with either end of a broken path, and one end is the tie breaker. The
+ * ring does not wait for the other end to withdraw. */
+static void play_tie(struct cn_untidy *u)
+{
+	cn_untidy_kill(u, NODE_3, 3 * u->sim->opt.silence);
+	cut(u, NODE_2, NODE_4, 3 * u->sim->opt.silence);
+	AWAIT(u, cn_node_set_count(&detector(u, NODE_1)->choice) == 2);
+	expect_ring(u, u->sim->opt.interval / 4);
+}
+
+/** Node 4 loses its path to node 1, and agrees with two held outsiders on a set without the votes.
+ * Node 3 still chooses the silent node 2, and needs node 4 when node 1 dies too. */
+static void play_agreed_minority(struct cn_untidy *u)
+{
+	cn_ns token = u->sim->opt.silence;
+
+	u->keepers = 1u << NODE_3 | 1u << NODE_4;
+	for (uint32_t i = 0; i < 2; i++) {
+		isolate(u, NODE_5, token * 3 / 2);
+		isolate(u, NODE_6, token * 3 / 2);
+		pass(u, 2 * token);
+	}
+	cn_untidy_lose(u, NODE_4, NODE_1, 100, 3 * token);
+	pass(u, token * 5 / 8); /* so node 2 is not yet doubtful when node 4 is given up */
+	isolate(u, NODE_2, 3 * token);
+	AWAIT(u, detector(u, NODE_4)->node[NODE_5].agreed);
+	pass(u, u->sim->opt.interval);
+	cn_untidy_kill(u, NODE_1, 2 * token);
+}
+
+/** The tie breaker refuses nodes 4 and 5, since a half with nodes 2 and 3 would do. Those four
+ * choose a majority instead. Once it has rejoined them, it must not refuse the same paths again. */
+static void play_lossy_tie_breaker(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	cn_untidy_kill(u, NODE_6, 3 * o->silence);
+	pass(u, o->interval);
+	cn_untidy_hang(u, NODE_2, o->interval / 2);
+	report_loss(u, NODE_4, NODE_5, 90);
+	cn_untidy_lose(u, NODE_4, NODE_1, 0, o->interval);
+	detector(u, NODE_1)->node[NODE_4].loss.share = CN_LOSS_ONE / 100 * 90;
+	report_loss(u, NODE_5, NODE_1, 90);
+	pass(u, o->interval / 4);
+	u->keepers = 1u << NODE_1;
+}
+
+/** Node 1 is blamed, and node 3 does not hear that its lossy path has become merely doubtful. */
+static void play_unseen_recovery(struct cn_untidy *u)
+{
+	cn_ns interval = u->sim->opt.interval;
+
+	u->keepers = 1u << NODE_2 | 1u << NODE_3;
+	report_loss(u, NODE_1, NODE_2, 40);
+	pass(u, interval / 8);
+	cn_untidy_hang(u, NODE_1, interval);
+	cn_untidy_hang(u, NODE_2, interval);
+	report_loss(u, NODE_3, NODE_1, 60);
+	pass(u, interval / 8);
+	cn_untidy_lose(u, NODE_1, NODE_3, 100, 2 * interval);
+	report_loss(u, NODE_3, NODE_1, 40);
+}
+
+static const struct cn_directed plays[] = {
+	CN_PLAY(agreed_in_vain, 3, CN_UNTIDY_WAIT_FOR_ALL, NULL),
+	CN_PLAY(lone_window, 4, CN_UNTIDY_LAST_MAN, NULL),
+	CN_PLAY(doomed_choice, 4, CN_UNTIDY_MAJORITY, NULL),
+	CN_PLAY(unseen_loss, 3, CN_UNTIDY_MAJORITY, NULL),
+	CN_PLAY(lossy_node, 3, CN_UNTIDY_MAJORITY, NULL),
+	CN_PLAY(tie, 4, CN_UNTIDY_TIE_HIGHEST, NULL),
+	CN_PLAY(agreed_minority, 6, CN_UNTIDY_TIE_LOWEST, NULL),
+	CN_PLAY(lossy_tie_breaker, 6, CN_UNTIDY_TIE_LOWEST, NULL),
+	CN_PLAY(unseen_recovery, 3, CN_UNTIDY_MAJORITY, NULL),
+};
+
+const struct cn_plays cn_plays_of_choice = {plays, CN_ARRAY_LEN(plays)};

@@ -1,0 +1,209 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Plays in which a lease must end in time, or last.
+ */
+#include "tests/sim/quorum/plays/steps.h"
+
+/** Node 3 is outvoted while it is frozen. When it wakes, node 1 has lost that quorum, and is slow
+ * to form a ring. Its heartbeats must not back node 3's old quorum. */
+static void play_outvoted(struct cn_untidy *u)
+{
+	cn_ns token = u->sim->opt.silence;
+
+	cn_untidy_freeze(u, NODE_3, 3 * token);
+	pass(u, 2 * token);
+	cn_untidy_kill(u, NODE_2, 3 * token);
+	pass(u, token - u->sim->opt.interval);
+	cn_untidy_hang(u, NODE_1, token * 3 / 4);
+}
+
+/** The same, but node 1 was no member of node 3's ring. */
+static void play_outvoted_by_outsider(struct cn_untidy *u)
+{
+	cn_ns token = u->sim->opt.silence;
+
+	cut(u, NODE_1, NODE_2, 3 * token);
+	cut(u, NODE_1, NODE_3, 3 * token);
+	pass(u, token * 11 / 4);
+	play_outvoted(u);
+}
+
+/** Node 2 gives up the tie breaker, whose only heartbeat to get through crosses that news. */
+static void play_crossed_waiver(struct cn_untidy *u)
+{
+	struct cn_sim *s = u->sim;
+
+	cn_untidy_lose(u, NODE_1, NODE_2, 100, 3 * s->opt.silence);
+	pass(u, s->opt.silence - 2 * s->opt.interval);
+	AWAIT(u, !cn_detector_says(detector(u, NODE_2), NODE_2, NODE_1, CN_PATH_CHOSEN));
+	cn_untidy_lose(u, NODE_1, NODE_2, 0, s->opt.interval);
+	beat_now(u, NODE_1);
+	cn_untidy_lose(u, NODE_1, NODE_2, 100, 2 * s->opt.silence);
+	cn_untidy_freeze(u, NODE_2, cn_rng_below(&u->rng, s->opt.interval / 3));
+}
+
+/** Node 3 loses its second path just before it would give up the first. */
+static void play_cut_in_steps(struct cn_untidy *u)
+{
+	cn_ns token = u->sim->opt.silence;
+
+	u->keepers = 1u << NODE_1 | 1u << NODE_2;
+	cut(u, NODE_1, NODE_3, 3 * token);
+	pass(u, token * 3 / 4);
+	cut(u, NODE_2, NODE_3, 2 * token);
+}
+
+/** Node 3 goes unheard, but hears the others until just before they give it up. */
+static void play_unheard(struct cn_untidy *u)
+{
+	cn_ns token = u->sim->opt.silence;
+
+	cn_untidy_lose(u, NODE_3, NODE_1, 100, token);
+	cn_untidy_lose(u, NODE_3, NODE_2, 100, token);
+	pass(u, token * 3 / 4);
+	isolate(u, NODE_3, 2 * token);
+}
+
+/** Node 3 is cut off while it is frozen, with renewals in its receive queue. */
+static void play_queued_renewal(struct cn_untidy *u)
+{
+	cn_ns token = u->sim->opt.silence;
+
+	cn_untidy_freeze(u, NODE_3, token * 3 / 4);
+	pass(u, 2 * u->sim->opt.interval);
+	isolate(u, NODE_3, 3 * token);
+}
+
+/** Node 3 is cut off, and then runs only between freezes. */
+static void play_repeated_freezes(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	isolate(u, NODE_3, 4 * o->silence);
+	for (uint32_t i = 0; i < 10; i++) {
+		cn_untidy_freeze(u, NODE_3, o->silence / 3);
+		pass(u, o->silence / 3 + o->interval / 3);
+	}
+}
+
+/** All nodes are frozen for longer than their leases, like guests of one host. */
+static void play_all_frozen(struct cn_untidy *u)
+{
+	u->keepers = 1u << NODE_1 | 1u << NODE_2 | 1u << NODE_3;
+	for (uint32_t i = NODE_1; i <= NODE_3; i++) {
+		cn_untidy_freeze(u, i, u->sim->opt.silence);
+	}
+}
+
+/** The network returns before the leases end, but after the last periodic heartbeat in them. */
+static void play_short_outage(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	u->keepers = 1u << NODE_1 | 1u << NODE_2 | 1u << NODE_3;
+	isolate(u, NODE_1, o->silence);
+	isolate(u, NODE_2, o->silence);
+	AWAIT(u, detector(u, NODE_1)->awake_at + o->interval * 5 / 8 >
+			 detector(u, NODE_1)->node[NODE_2].lease.held_until);
+	isolate(u, NODE_1, 0);
+	isolate(u, NODE_2, 0);
+}
+
+/** Nodes 1 and 2 restart unnoticed and get quorum. They want node 3 back, but no JOIN passes. */
+static void play_restarted_grantors(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	for (uint32_t i = NODE_1; i <= NODE_2; i++) {
+		cn_untidy_lose(u, NODE_3, i, 100, 3 * o->interval);
+		cn_untidy_lose(u, i, NODE_3, 100, 6 * o->interval);
+		cn_untidy_filter(u, i, NODE_3, CN_FILTER_JOINS, 3 * o->silence);
+		cn_untidy_filter(u, NODE_3, i, CN_FILTER_JOINS, 3 * o->silence);
+		cn_untidy_kill(u, i, o->interval);
+	}
+}
+
+/** Node 3 restarts, and is chosen before it has a ring. */
+static void play_slow_start(struct cn_untidy *u)
+{
+	struct cn_sim *s = u->sim;
+
+	cn_untidy_kill(u, NODE_3, s->opt.silence);
+	pass(u, s->opt.silence + s->opt.plane_delay + 1);
+	s->node[NODE_3]->hung_until = s->now + CN_MS(5);
+}
+
+/** Node 3 has just refused node 2 as lossy when it is cut off, and still counts that lease. Node 2
+ * fails to receive, goes alone, and joins node 1. */
+static void play_grantor_goes_alone(struct cn_untidy *u)
+{
+	struct cn_sim *s = u->sim;
+
+	cut(u, NODE_1, NODE_3, 3 * s->opt.silence);
+	pass(u, s->opt.silence / 3);
+	report_loss(u, NODE_2, NODE_3, 100);
+	cut(u, NODE_2, NODE_3, 2 * s->opt.silence);
+	AWAIT(u, !cn_detector_says(detector(u, NODE_2), NODE_3, NODE_2, CN_PATH_ACCEPTED));
+	cn_totem_order_down(s->node[NODE_2]->core->totem, CN_DOWN_FAIL_RECV);
+	cn_node_wake(s->node[NODE_2], CN_PLANE_DATA);
+}
+
+/** Node 2 has no quorum yet in the ring that it has joined. It turns from node 1, which does not
+ * hear that, to node 3, and proposes only itself in between. */
+static void play_briefly_alone(struct cn_untidy *u)
+{
+	cn_ns token = u->sim->opt.silence;
+
+	cn_untidy_kill(u, NODE_2, token);
+	pass(u, token);
+	AWAIT(u, detector(u, NODE_1)->node[NODE_2].member);
+	cn_untidy_lose(u, NODE_3, NODE_1, 100, 3 * token);
+	pass(u, token * 3 / 4);
+	cn_untidy_lose(u, NODE_2, NODE_1, 100, 2 * token);
+	AWAIT(u, !detector(u, NODE_2)->node[NODE_3].chosen);
+	pass(u, u->sim->opt.interval);
+	cn_untidy_hang(u, NODE_2, u->sim->opt.interval / 4);
+	report_loss(u, NODE_2, NODE_1, 70);
+	cn_untidy_lose(u, NODE_2, NODE_1, 100, 2 * token);
+}
+
+/** The outsider has proposed a ring with node 1, which is slow to form. Meanwhile node 3 begins to
+ * count the outsider's lease, and then hears no more. */
+static void play_late_holder(struct cn_untidy *u)
+{
+	cn_ns token = u->sim->opt.silence;
+
+	isolate(u, NODE_2, 2 * token);
+	pass(u, token * 3 / 2);
+	cn_untidy_lose(u, NODE_3, NODE_1, 100, 4 * token);
+	pass(u, token * 3 / 4);
+	cn_untidy_lose(u, NODE_1, NODE_3, 100, 3 * token);
+	cn_untidy_lose(u, NODE_2, NODE_1, 100, token * 3 / 4);
+	pass(u, token * 5 / 8);
+	cn_untidy_lose(u, NODE_2, NODE_3, 100, 2 * token);
+}
+
+/** Leases are asked for by unicast, which does not end a silence of multicast. */
+static void unicast(struct cn_sim_options *o)
+{
+	o->unicast = true;
+}
+
+static const struct cn_directed plays[] = {
+	CN_PLAY(outvoted, 3, CN_UNTIDY_MAJORITY, NULL),
+	CN_PLAY(outvoted_by_outsider, 3, CN_UNTIDY_MAJORITY, NULL),
+	CN_PLAY(crossed_waiver, 2, CN_UNTIDY_TIE_LOWEST, NULL),
+	CN_PLAY(cut_in_steps, 3, CN_UNTIDY_MAJORITY, NULL),
+	CN_PLAY(unheard, 3, CN_UNTIDY_MAJORITY, NULL),
+	CN_PLAY(queued_renewal, 3, CN_UNTIDY_MAJORITY, NULL),
+	CN_PLAY(repeated_freezes, 3, CN_UNTIDY_MAJORITY, NULL),
+	CN_PLAY(all_frozen, 3, CN_UNTIDY_MAJORITY, NULL),
+	CN_PLAY(short_outage, 3, CN_UNTIDY_MAJORITY, unicast),
+	CN_PLAY(restarted_grantors, 3, CN_UNTIDY_MAJORITY, long_consensus),
+	CN_PLAY(slow_start, 3, CN_UNTIDY_MAJORITY, NULL),
+	CN_PLAY(grantor_goes_alone, 3, CN_UNTIDY_MAJORITY, NULL),
+	CN_PLAY(briefly_alone, 3, CN_UNTIDY_MAJORITY, long_consensus),
+	CN_PLAY(late_holder, 3, CN_UNTIDY_MAJORITY, long_consensus),
+};
+
+const struct cn_plays cn_plays_of_leases = {plays, CN_ARRAY_LEN(plays)};

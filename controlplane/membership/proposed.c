@@ -152,6 +152,7 @@ enum cn_verdict cn_proposed_keep(struct cn_memb *m, const struct cn_memb_event *
 
 	cn_assert(valid && cn_proc_set_has(&m->chosen, m->conf.totem.me));
 	m->silence_ns = p->silence_ns;
+	cn_totem_stay(m->rec, p->stay_ns);
 	return CN_OK;
 }
 
@@ -165,6 +166,9 @@ enum cn_verdict cn_proposed_gather(struct cn_memb *m, const struct cn_memb_event
 			   : m->state == CN_STATE_GATHER &&
 				     !cn_proc_set_within(&m->chosen, &m->proc)) {
 		cn_gather_enter(m, CN_CAUSE_DETECTOR, 0);
+	} else if (m->by_proposal) {
+		m->gather_at = m->now;
+		await_leases(m);
 	}
 	return v;
 }

@@ -179,6 +179,9 @@ void cn_core_run(struct cn_core *c);
 void cn_core_begin(struct cn_core *c);
 void cn_core_end(struct cn_core *c);
 
+/** Called by delivery once all members have installed this ring. @role data */
+void cn_core_all_installed(struct cn_core *c, uint64_t ring_seq);
+
 /** Called by delivery at the end of synchronisation; see cn_totem_sync_done(). If it was the ring's
  * own, the control plane learns it by CN_EVT_SYNCED. @role data */
 void cn_core_sync_done(struct cn_core *c, const struct cn_limits *limits);

@@ -174,6 +174,13 @@ void cn_detect_ring_down(struct cn_core *c, enum cn_down why)
 	}
 }
 
+void cn_core_all_installed(struct cn_core *c, uint64_t ring_seq)
+{
+	if (c->detector != NULL) {
+		cn_detector_all_installed(c->detector, ring_seq);
+	}
+}
+
 void cn_detect_publish(struct cn_core *c)
 {
 	if (c->detector != NULL && c->conf.snapshots != NULL) {

@@ -16,7 +16,7 @@ static void check_self(const struct cn_detector *d)
 	cn_assert(cn_node_set_has(&d->choice, d->me));
 	cn_assert(cn_node_set_outside(&d->choice, &d->candidates) == 0);
 	cn_assert(!alone || cn_detector_announces(d, d->me, CN_HEARTBEAT_AGREED));
-	cn_assert(d->standing == CN_STANDING_BACKED || (d->rule.quorate && d->conf.counts_votes));
+	cn_assert(d->standing != CN_STANDING_UNBACKED || (d->rule.quorate && d->conf.counts_votes));
 	cn_assert((d->standing == CN_STANDING_WITHDRAWN) ==
 		  cn_detector_announces(d, d->me, CN_HEARTBEAT_WITHDRAWN));
 	cn_assert((d->ping == CN_PING_TIMED_OUT) ==

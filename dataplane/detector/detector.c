@@ -287,6 +287,8 @@ static void refresh(struct cn_detector *d, cn_ns now)
 	cn_listen_refresh(d, now);
 	cn_lease_expire(d, now);
 	choose_again(d, now);
+	cn_choose_limit_wait(d, now);
+	choose_again(d, now);
 	cn_lease_judge(d, now);
 	choose_again(d, now); /* if this node has withdrawn, or no longer has */
 	cn_arrivals_judge(d, now);

@@ -102,6 +102,9 @@ void cn_detector_nodes(struct cn_detector *d, const uint32_t *nodes, uint32_t n)
 void cn_detector_ring(struct cn_detector *d, struct cn_ring_id id, const uint32_t *members,
 	uint32_t n, cn_ns now);
 
+/** All members have installed this ring, so any of them may soon report quorum. @role owner */
+void cn_detector_all_installed(struct cn_detector *d, uint64_t ring_seq);
+
 /** The ring has ended, and membership tries what was chosen. @role owner */
 void cn_detector_ring_down(struct cn_detector *d);
 

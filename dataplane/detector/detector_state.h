@@ -56,15 +56,16 @@ struct cn_detector_node {
 	cn_ns unicast_at, multicast_at; /**< when it was last heard that way; pauses move both */
 	cn_ns heartbeat_at;             /**< when `head` and `row` arrived */
 	uint64_t ended;                 /**< an incarnation that has ended */
-	uint64_t left_seq;    /**< of our last ring with it, if we have one without it since */
-	uint64_t quorate_seq; /**< of the last ring in which it said that it has quorum */
-	cn_ns lost_at;        /**< when it ended, or was last heard before a silence */
-	enum cn_node_end end; /**< only reported */
-	bool member;          /**< of our last ring */
-	bool agreed;          /**< in the last choice that was agreed */
-	bool chosen;          /**< in our proposal */
-	bool tried;           /**< membership tries to form a ring with it */
-	bool awaits_answer;   /**< it may have missed our last heartbeat */
+	uint64_t left_seq;     /**< of our last ring with it, if we have one without it since */
+	uint64_t outvoted_seq; /**< of our last ring without it that may have had quorum */
+	uint64_t quorate_seq;  /**< of the last ring in which it said that it has quorum */
+	cn_ns lost_at;         /**< when it ended, or was last heard before a silence */
+	enum cn_node_end end;  /**< only reported */
+	bool member;           /**< of our last ring */
+	bool agreed;           /**< in the last choice that was agreed */
+	bool chosen;           /**< in our proposal */
+	bool tried;            /**< membership tries to form a ring with it */
+	bool awaits_answer;    /**< it may have missed our last heartbeat */
 	struct cn_loss loss;
 	struct cn_hold_down hold_down;
 	struct cn_lease lease;
@@ -89,12 +90,14 @@ struct cn_detector {
 	enum cn_standing standing;
 	bool lacks_proposed;   /**< the ring was installed without a node of the proposal */
 	bool resigned;         /**< no lease is renewed until the next ring */
+	bool settles_for_less; /**< it has waited too long for a choice with the votes */
 	bool drops_admission;  /**< as the last resort before it withdraws */
 	bool joined_with_loss; /**< it accepted lossy paths to gain quorum, and still does */
 	enum cn_detector_work work;
 	struct cn_quorum_rule rule;
 	struct cn_arrivals arrivals;
 	struct cn_node_set choice;     /**< the ring that our heartbeats announce */
+	struct cn_node_set wanted;     /**< the proposal, once no lease forbids it */
 	struct cn_node_set reachable;  /**< over a path that is not broken, accepted or not */
 	struct cn_node_set candidates; /**< connected to us, and not taken by a better ring */
 	bool has_unconfigured_members; /**< the ring has nodes that our node list lacks */
@@ -113,10 +116,11 @@ struct cn_detector {
 	cn_ns asked_at;                /**< of the last heartbeat that asked for leases */
 	cn_ns pinged_at;               /**< of the last ping to the control thread */
 	cn_ns unbacked_at;             /**< when CN_STANDING_UNBACKED began */
-	cn_ns awake_at;                /**< the owner last ran */
-	cn_ns resumed_at;              /**< its last pause ended */
-	cn_ns catch_up_until;          /**< timers may wait for the receive queue to be emptied */
-	cn_ns paused_at;               /**< its last pause of more than conf.token_ns ended */
+	cn_ns minority_at;    /**< since when it has quorum, and its choice lacks the votes */
+	cn_ns awake_at;       /**< the owner last ran */
+	cn_ns resumed_at;     /**< its last pause ended */
+	cn_ns catch_up_until; /**< timers may wait for the receive queue to be emptied */
+	cn_ns paused_at;      /**< its last pause of more than conf.token_ns ended */
 
 	struct cn_heartbeat packet; /**< scratch */
 	uint8_t bytes[CN_HEARTBEAT_MAX];
@@ -179,6 +183,16 @@ static inline bool cn_detector_has_decided(const struct cn_detector *d, uint32_t
 static inline bool cn_detector_has_quorum(const struct cn_detector_node *node)
 {
 	return node->quorate_seq != 0 && node->quorate_seq == node->head.ring.seq;
+}
+
+/** @return true if a member has installed a later ring than ours, and lost quorum. @role owner */
+static inline bool cn_detector_gave_way(
+	const struct cn_detector *d, const struct cn_detector_node *node)
+{
+	uint64_t ours = d->node[d->me].head.ring.seq;
+
+	return node->member && node->head.ring.seq > ours && node->head.quorum_seq <= ours &&
+	       !node->head.reports_quorum;
 }
 
 /** @return true if the node is in our ring, or in the one that is being formed. @role owner */

@@ -305,6 +305,9 @@ static void take_list(struct cn_sync *s, struct member *m, uint64_t services)
 	cn_sync_wait_heard(&s->wait, (uint32_t)(m - s->state));
 	s->union_mask |= services;
 	if (++s->n_listed == s->n_members) {
+		if (s->ops->installed != NULL) {
+			s->ops->installed(s->env, s->ring.seq);
+		}
 		next_service(s, 0);
 	}
 }

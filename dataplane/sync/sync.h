@@ -51,6 +51,8 @@ struct cn_sync_event {
 
 /** What sync asks of the core. @role data */
 struct cn_sync_ops {
+	/** All members have installed this ring, and none has activated a service. May be NULL. */
+	void (*installed)(void *env, uint64_t ring_seq);
 	/** The last barrier: normal traffic again, under these limits. */
 	void (*done)(void *env, const struct cn_limits *limits);
 	/** From TRANSITIONAL (true) to the last barrier (false): clients' messages wait. */

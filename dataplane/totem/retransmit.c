@@ -35,7 +35,9 @@ bool cn_retransmit_unanswered(struct cn_totem *t, const struct cn_token *tok)
 		t->hole_seq = first;
 		t->hole_count = 0;
 	}
-	t->hole_count++;
+	/* If frames were retransmitted, a second member that misses them has listed the request
+	 * anew. */
+	t->hole_count += tok->fcc == 0 || tok->seq != r->sent_seq || CN_MUTANT(shared_loss_is_hole);
 	return t->hole_count >= t->conf.hole_rotations;
 }
 

@@ -79,6 +79,26 @@
 	X(tie_ignored, "the choice ignores which node wins a tie of votes") \
 	X(gives_way_early, "with wait_for_all, a node gives way to a ring that has not formed") \
 	X(waits_beside_quorum, "a node that waits for all takes a lossy path to a quorum") \
+	X(missed_ring_outvotes, "a ring outvotes a member that has not installed it") \
+	X(merging_holder_renewed, "an outvoted node regains its lease before all have merged") \
+	X(withdrawal_crossed, "a node that has withdrawn acts on outdated rows") \
+	X(unclaimed_counted, "an outsider's lease counts before the outsider knows that") \
+	X(absent_node_excuses, "a node outside a set lowers the votes that the set needs") \
+	X(joiner_waits_again, "a node that joins a quorum waits for all again midway") \
+	X(dispute_lasts, "members keep disagreeing on the admission of an outsider") \
+	X(offer_ignored, "a node without quorum refuses the quorum that needs it") \
+	X(quorum_without_ring, "a node waits for a quorum whose nodes do not hear each other") \
+	X(withdrawal_spreads, "a node gives quorum up because a peer withdraws for a moment") \
+	X(waits_add_up, "the consensus timeout runs on through waits for several leases") \
+	X(decision_undone, "the ring that a member has given way to is called off for it") \
+	X(leaver_stays_waived, "a member that has given way backs no quorum before all agree") \
+	X(claim_not_awaited, "a grantor does not wait for an outsider whose claim may be lost") \
+	X(outvoter_expired, "an outvoted node refuses the quorum that needs it back") \
+	X(needed_node_quits_recovery, "a needed node leaves a recovery when it misses frames") \
+	X(old_loss_counts, "loss from before its repair removes a node that all waited for") \
+	X(silent_spare_trusted, "a member is refused for an outsider that does not answer") \
+	X(outsiders_lowered, "outsiders are admitted lest they use our lowered quorum") \
+	X(shared_loss_is_hole, "a frame that two members keep missing ends each ring") \
 	X(counted_midway, "quorum is lost while the reports of a new ring are still coming") \
 	X(nobody_blamed, "a lossy path is judged without the other paths of its ends") \
 	X(loss_ignored, "a path is sound until it is silent") \

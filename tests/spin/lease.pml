@@ -13,6 +13,7 @@
  *   ALONE     the grantor first installs a ring without quorum
  *   RESTARTS  the grantor's daemon restarts before it installs the quorum
  *   SLOW      a round trip takes up to half an interval more
+ *   OUTSIDER  the grantor is no member of the old ring, or has given way
  *
  * The one assertion: the holder's running time with quorum, since the grantor's, is within BOUND.
  */
@@ -40,6 +41,8 @@
 #define CROSSING         7
 #define OLD_MEMBERS      8
 #define OUTVOTING        9
+#define CLAIM            10
+#define LOST_CLAIM       11
 #ifndef WITHOUT
 #define WITHOUT 0
 #endif
@@ -72,12 +75,20 @@ bool waived, waiver_fresh, waiver_seen, extended, paused, held_at_pause;
 /* The observer. */
 byte overlap;
 bool was_paused;
-bool excepted; /* a restart, a slow path, or a holder that is wanted back: see docs/pacemaker.md */
+bool excepted; /* one of the cases in which docs/pacemaker.md promises only the long bound */
 
+#ifdef OUTSIDER
+#define COUNTS(stance) (stance == CHOOSES || (stance == HEARS && RULE(LOST_CLAIM)))
+#define WANTS(stance)  (stance == CHOOSES)
+#define RETURNS        RULE(CLAIM)
+#else
 #define COUNTS(stance) (stance == CHOOSES || (stance == HEARS && (!was_alone || RULE(OLD_MEMBERS))))
+#define WANTS(stance)  (stance != DROPS)
+#define RETURNS        RULE(WAIVER)
+#endif
 #define IS_BOUND       (COUNTS(g_knows) && granted > 0)
 #define HAS_LEFT       (ring == FORMING || ring == QUORUM)
-#define IS_BACKED      (h_stance != DROPS && h_counted && !waived && held > 0)
+#define IS_BACKED      (WANTS(h_stance) && h_counted && !waived && held > 0)
 
 /* cn_lease_permits() */
 inline update_grant()
@@ -106,7 +117,7 @@ inline grantor_sends()
 inline holder_takes(stance)
 {
 	h_stance = stance;
-	waived = waived || (stance == DROPS && RULE(WAIVER))
+	waived = waived || (!WANTS(stance) && RETURNS)
 }
 
 /* cn_lease_sending() */
@@ -124,7 +135,12 @@ inline holder_receives()
 	h_counted = m_stance != DROPS;
 	if
 	:: m_renews ->
+#ifdef OUTSIDER
+		excepted = excepted || (waived && WANTS(h_stance) && g_knows == DROPS);
+		waived = false;
+#else
 		waived = waived && !(m_agreed && (waiver_seen || !RULE(CROSSING)));
+#endif
 		extended = extended && RENEWAL <= held;
 		held = MAX(held, RENEWAL)
 	:: else
@@ -198,6 +214,8 @@ end:	do
 #ifdef ALONE
 	:: d_step { ring == SHARED -> ring = MINORITY; was_alone = true; update_grant() }
 	:: d_step { g_stance != HEARS -> grantor_takes(HEARS) }
+#endif
+#if defined(ALONE) || defined(OUTSIDER)
 	:: d_step { !paused -> holder_takes(HEARS) }
 #endif
 #ifdef RESTARTS

@@ -16,11 +16,12 @@ FOLDER = os.path.dirname(os.path.abspath(__file__))
 # Each rule, and the faults under which its absence shows.
 RULES = {"WAITING": "", "WITHDRAWAL": "", "FRESHNESS": "", "QUEUEING": "PAUSES",
          "SINGLE_EXTENSION": "PAUSES", "WAIVER": "", "CROSSING": "", "OLD_MEMBERS": "ALONE",
-         "OUTVOTING": "RESTARTS"}
+         "OUTVOTING": "RESTARTS", "CLAIM": "OUTSIDER", "LOST_CLAIM": "OUTSIDER"}
 
 # The model, its settings, and how the assertion begins that must fail; None: it is safe.
 # PAUSES together with the other faults takes too long.
 CASES = [("lease", "ALONE RESTARTS SLOW", None), ("lease", "PAUSES", None),
+         ("lease", "OUTSIDER RESTARTS SLOW", None),
          *(("lease", f"WITHOUT={rule} {faults}", "overlap") for rule, faults in RULES.items()),
          ("lease_echo", "", None), ("lease_echo", "NO_ECHO", "held"),
          ("lease_echo", "NO_GAP", "new_ring")]

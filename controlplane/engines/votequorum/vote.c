@@ -244,9 +244,10 @@ static void decide(struct cn_vote *v, uint32_t total)
 	}
 	quorate = quorate || (is_tie(v, total) && tie_wins(v)) ||
 		  (v->conf.master_wins && device_wins(v));
-	/* Where one node replaces another, wait_for_all must not begin between their reports. */
-	if (!quorate && v->quorate && v->conf.wait_for_all && awaits_report(v) &&
-		!CN_MUTANT(counted_midway)) {
+	/* wait_for_all must not begin between two reports, whose order differs from ring to ring.
+	 */
+	if (!quorate && v->conf.wait_for_all && awaits_report(v) && !CN_MUTANT(counted_midway) &&
+		(v->quorate || !CN_MUTANT(joiner_waits_again))) {
 		return;
 	}
 	if (quorate) {

@@ -64,6 +64,13 @@ static void sync_done(void *env, const struct cn_limits *limits)
 	}
 }
 
+static void sync_installed(void *env, uint64_t ring_seq)
+{
+	struct cn_planes *p = env;
+
+	cn_core_all_installed(p->core, ring_seq);
+}
+
 static void sync_gate(void *env, bool closed)
 {
 	struct cn_planes *p = env;
@@ -93,6 +100,7 @@ static void sync_state_sent(void *env)
 }
 
 static const struct cn_sync_ops sync_ops = {
+	.installed = sync_installed,
 	.done = sync_done,
 	.gate = sync_gate,
 	.forward = sync_forward,

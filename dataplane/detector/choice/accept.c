@@ -185,12 +185,23 @@ static void connect_usable(
 static bool has_sole_quorum(struct cn_detector *d)
 {
 	struct cn_node_set refused = {0};
+	struct cn_node_set among = d->graph.connected[d->me];
 	struct cn_clique best;
 
-	d->stats.search_cut += !cn_clique_search(&d->graph, &d->graph.connected[d->me], &best);
 	for (uint32_t i = 0; i < d->n; i++) {
+		if (d->node[i].lease.unanswered) {
+			cn_node_set_put(&among, i, false);
+		}
+	}
+	d->stats.search_cut += !cn_clique_search(&d->graph, &among, &best);
+	for (uint32_t i = 0; i < d->n; i++) {
+		/* last_man_standing lowers the quorum only for the members. */
+		bool needs_more = d->n > 2 && d->node[i].head.needed > d->node[d->me].head.needed &&
+				  !CN_MUTANT(outsiders_lowered);
+
 		cn_node_set_put(&refused, i,
-			cn_node_set_has(&d->reachable, i) && !cn_node_set_has(&best.nodes, i));
+			!needs_more && cn_node_set_has(&d->reachable, i) &&
+				!cn_node_set_has(&best.nodes, i));
 	}
 	return cn_foresee_is_undisputed(d, &best.nodes) &&
 	       cn_foresee_quorum(d, &refused) != CN_FORESEE_YES;
@@ -218,14 +229,92 @@ static void connect_accepted(struct cn_detector *d)
 	}
 }
 
+/** Has a member given its quorum up for our choice, whose votes are not counted yet? */
+static bool is_committed(const struct cn_detector *d)
+{
+	bool gave_way = false;
+
+	for (uint32_t i = 0; i < d->n; i++) {
+		const struct cn_detector_node *node = &d->node[i];
+
+		if (cn_node_set_has(&d->choice, i)) {
+			if (!cn_detector_has_decided(d, i) || node->hold_down.failed) {
+				return false;
+			}
+		} else if (node->unicast_at != 0 && node->end == CN_END_NONE) {
+			gave_way |= node->member ? cn_detector_gave_way(d, node) ||
+							   cn_detector_announces(
+								   d, i, CN_HEARTBEAT_WITHDRAWN)
+						 : (uint32_t)node->left_seq == d->rule.ring_seq;
+		}
+	}
+	return gave_way && d->rule.quorate && d->rule.needed != 0 && !CN_MUTANT(decision_undone);
+}
+
+/** Such a choice stands for as long as it is sound, or the member's loss would be in vain. */
+static bool keeps_choice(struct cn_detector *d, const struct cn_node_set *trusted)
+{
+	if (!is_committed(d) || d->standing != CN_STANDING_BACKED ||
+		!cn_foresee_is_undisputed(d, &d->choice)) {
+		return false;
+	}
+	connect_usable(d, trusted, REFUSE_LOSS);
+	for (uint32_t i = 0; i < d->n; i++) {
+		cn_node_set_keep(&d->graph.connected[i], &d->paths.accepted[i]);
+		cn_node_set_put(&d->graph.connected[i], i, true);
+	}
+	return cn_clique_is_connected(&d->graph, &d->choice);
+}
+
+/** Narrows a set to its best part that is connected, with us. @return true if that has the votes */
+static bool narrow_to_quorum(struct cn_detector *d, struct cn_node_set *among)
+{
+	struct cn_clique best;
+
+	cn_node_set_keep(among, &d->graph.connected[d->me]);
+	d->stats.search_cut += !cn_clique_search(&d->graph, among, &best);
+	*among = best.nodes;
+	return cn_foresee_quorum(d, among) != CN_FORESEE_NO;
+}
+
+/** A node without quorum has nothing to lose. If the nodes that it would accept give it none, it
+ * accepts exactly a set in which it saves the quorum of a node that asks for it. */
+static void follow_offer(struct cn_detector *d, struct cn_node_set *accepted)
+{
+	struct cn_node_set among = *accepted;
+	struct cn_node_set willing = d->reachable;
+	uint32_t asker = d->n;
+
+	for (uint32_t i = d->n; i-- != 0;) {
+		if (i != d->me && !cn_detector_says(d, i, d->me, CN_PATH_ACCEPTED)) {
+			cn_node_set_put(&willing, i, false);
+		}
+		asker = cn_node_set_has(&willing, i) && d->node[i].head.reports_quorum ? i : asker;
+	}
+	if (asker == d->n) {
+		return;
+	}
+	connect_accepted(d);
+	d->graph.connected[d->me] = willing;
+	for (uint32_t i = 0; i < d->n; i++) {
+		cn_node_set_put(&d->graph.connected[i], d->me, cn_node_set_has(&willing, i));
+	}
+	if (!narrow_to_quorum(d, &among)) {
+		among = d->graph.connected[asker];
+		*accepted = narrow_to_quorum(d, &among) ? among : *accepted;
+	}
+}
+
 void cn_accept_nodes(struct cn_detector *d)
 {
 	const struct cn_node_set *usable = &d->graph.connected[d->me];
 	bool guards = cn_detector_is_protected(d) && !d->drops_admission;
 	uint32_t refusals = REFUSE_LOSS | (guards ? REFUSE_ADMISSION : 0);
 	struct cn_node_set trusted = admitted_nodes(d);
+	struct cn_node_set members = cn_detector_members(d);
 	struct cn_node_set known = {0};
 	struct cn_node_set culprits;
+	struct cn_node_set accepted;
 
 	classify_paths(d);
 	d->reachable = d->paths.working[d->me];
@@ -242,12 +331,23 @@ void cn_accept_nodes(struct cn_detector *d)
 		connect_usable(d, &trusted, refusals);
 	}
 	d->joined_with_loss = refusals == 0 && (!d->rule.quorate || d->joined_with_loss);
+	accepted = *usable;
+	if (!cn_detector_is_protected(d) && !CN_MUTANT(offer_ignored)) {
+		follow_offer(d, &accepted);
+	} else if (keeps_choice(d, &trusted)) {
+		accepted = d->choice;
+		refusals = REFUSE_LOSS;
+	}
 	for (uint32_t i = 0; i < d->n; i++) {
-		cn_detector_say(d, i, CN_PATH_ACCEPTED, i != d->me && cn_node_set_has(usable, i));
+		cn_detector_say(
+			d, i, CN_PATH_ACCEPTED, i != d->me && cn_node_set_has(&accepted, i));
 	}
 	connect_accepted(d);
-	/* An outsider accepts the members one by one, and may have more votes than the last. */
-	if ((refusals & REFUSE_ADMISSION) != 0 && !CN_MUTANT(outsider_replaces)) {
+	/* An outsider accepts the members one by one, and may have more votes than the last. Our
+	 * row does not show this refusal, so it would keep nodes that need a new ring from
+	 * agreeing. */
+	if ((refusals & REFUSE_ADMISSION) != 0 && !CN_MUTANT(outsider_replaces) &&
+		(cn_clique_is_connected(&d->graph, &members) || CN_MUTANT(dispute_lasts))) {
 		require_all_members(d);
 	}
 }

@@ -113,7 +113,7 @@ static bool forfeits_quorum(const struct cn_detector *d, const struct cn_node_se
 {
 	struct cn_node_set available = cn_foresee_available(d);
 
-	return d->rule.quorate && cn_node_set_count(choice) > 1 &&
+	return d->rule.quorate && !d->settles_for_less && cn_node_set_count(choice) > 1 &&
 	       cn_foresee_quorum(d, choice) == CN_FORESEE_NO &&
 	       cn_foresee_quorum(d, &available) != CN_FORESEE_NO && !CN_MUTANT(decides_on_minority);
 }
@@ -160,6 +160,25 @@ static void announce(struct cn_detector *d, const struct cn_clique *choice)
 	d->row_unsent |= head->tentative != was_tentative;
 	head->choice_votes = choice->votes;
 	head->choice_present = choice->present;
+}
+
+/* Within a timeout each outdated row is replaced or given up. A quorum that is not chosen by then
+ * has nodes that do not accept each other, and their leases would back ours without any ring. */
+void cn_choose_limit_wait(struct cn_detector *d, cn_ns now)
+{
+	bool minority = d->rule.quorate && cn_foresee_quorum(d, &d->choice) == CN_FORESEE_NO;
+	bool settles = false;
+
+	if (minority && !CN_MUTANT(quorum_without_ring)) {
+		d->minority_at = d->minority_at != 0 ? d->minority_at : now;
+		settles = !cn_detector_awaits(d, d->minority_at + d->conf.silence_ns, now);
+	} else {
+		d->minority_at = 0;
+	}
+	if (settles != d->settles_for_less) {
+		d->settles_for_less = settles;
+		cn_detector_schedule(d, CN_WORK_CHOOSE);
+	}
 }
 
 void cn_choose(struct cn_detector *d)

@@ -10,6 +10,8 @@
 #ifndef CN_CHOOSE_H
 #define CN_CHOOSE_H
 
+#include "rings/base/time.h"
+
 struct cn_detector;
 
 /**
@@ -18,5 +20,8 @@ struct cn_detector;
  * @role owner; O(n^2), and the bounded search if paths are broken
  */
 void cn_choose(struct cn_detector *d);
+
+/** Updates `settles_for_less`, after the choice. O(n). @role owner */
+void cn_choose_limit_wait(struct cn_detector *d, cn_ns now);
 
 #endif

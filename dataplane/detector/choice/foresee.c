@@ -7,25 +7,24 @@
 #include "dataplane/detector/detector_state.h"
 #include "rings/base/mutant.h"
 
-/** A node that waits for all is excused by one that still has quorum. */
-static bool may_stop_waiting(const struct cn_detector *d)
+/** A node without quorum adopts the expected votes of a member that has it, and stops waiting for
+ * all. Release 0.2.0 does not say what it needs. */
+static uint64_t votes_needed(const struct cn_detector *d, const struct cn_node_set *nodes)
 {
-	for (uint32_t i = 0; i < d->n && d->rule.wait_for_all && !d->rule.quorate; i++) {
+	uint32_t adopted = 0;
+
+	for (uint32_t i = 0; i < d->n && !d->rule.quorate && !CN_MUTANT(waits_beside_quorum); i++) {
 		const struct cn_detector_node *node = &d->node[i];
 
-		if (node->unicast_at != 0 && cn_detector_has_quorum(node)) {
-			return !CN_MUTANT(waits_beside_quorum);
+		if ((cn_node_set_has(nodes, i) || CN_MUTANT(absent_node_excuses)) &&
+			node->unicast_at != 0 &&
+			(node->head.reports_quorum || cn_detector_has_quorum(node))) {
+			adopted = CN_MAX(adopted, node->head.needed != 0
+							  ? node->head.needed
+							  : d->node[d->me].head.needed);
 		}
 	}
-	return false;
-}
-
-static uint64_t votes_needed(const struct cn_detector *d)
-{
-	if (may_stop_waiting(d)) {
-		return d->rule.needed / 2 + 1;
-	}
-	return d->rule.needed != 0 ? d->rule.needed : d->n / 2 + 1;
+	return adopted != 0 ? adopted : d->rule.needed != 0 ? d->rule.needed : d->n / 2 + 1;
 }
 
 /** The tie breaker's presence is worth the one vote that half of them lack. */
@@ -42,6 +41,18 @@ static uint64_t votes_of(const struct cn_detector *d, const struct cn_node_set *
 	return votes;
 }
 
+static void note_quorum(struct cn_detector *d)
+{
+	struct cn_heartbeat_head *head = &d->node[d->me].head;
+
+	head->quorum_seq = d->rule.needed != 0 ? head->ring.seq : 0;
+	for (uint32_t i = 0; i < d->n; i++) {
+		if (!d->node[i].member) {
+			d->node[i].outvoted_seq = head->quorum_seq;
+		}
+	}
+}
+
 void cn_foresee_adopt(struct cn_detector *d, const struct cn_quorum_rule *rule)
 {
 	struct cn_heartbeat_head *head = &d->node[d->me].head;
@@ -51,30 +62,43 @@ void cn_foresee_adopt(struct cn_detector *d, const struct cn_quorum_rule *rule)
 	head->needed = rule->wait_for_all && !rule->quorate ? rule->needed / 2 + 1 : rule->needed;
 	head->reports_quorum = rule->quorate && d->conf.counts_votes;
 	head->votes = rule->needed != 0 ? rule->own_votes : d->conf.votes;
+	if (!rule->quorate || rule->ring_seq != (uint32_t)head->ring.seq) {
+		return;
+	}
+	note_quorum(d);
 	/* The provider is right where it gives our ring a quorum that the rule does not explain. */
-	if (rule->quorate && rule->ring_seq == (uint32_t)head->ring.seq &&
-		cn_detector_watches_all(d) && cn_foresee_quorum(d, &members) == CN_FORESEE_NO) {
-		d->rule.device_votes = (uint32_t)(votes_needed(d) - votes_of(d, &members));
+	if (cn_detector_watches_all(d) && cn_foresee_quorum(d, &members) == CN_FORESEE_NO) {
+		d->rule.device_votes =
+			(uint32_t)(votes_needed(d, &members) - votes_of(d, &members));
 	}
 }
 
-static enum cn_foresight judge(const struct cn_detector *d, uint64_t votes)
+void cn_detector_all_installed(struct cn_detector *d, uint64_t ring_seq)
 {
-	if (votes >= votes_needed(d)) {
+	struct cn_node_set members = cn_detector_members(d);
+
+	if (ring_seq == d->node[d->me].head.ring.seq &&
+		cn_foresee_quorum(d, &members) == CN_FORESEE_YES) {
+		note_quorum(d);
+	}
+}
+
+static enum cn_foresight judge(const struct cn_detector *d, uint64_t votes, uint64_t needed)
+{
+	if (votes >= needed) {
 		return CN_FORESEE_YES;
 	}
-	return votes + d->rule.device_votes >= votes_needed(d) ? CN_FORESEE_WITH_DEVICE
-							       : CN_FORESEE_NO;
+	return votes + d->rule.device_votes >= needed ? CN_FORESEE_WITH_DEVICE : CN_FORESEE_NO;
 }
 
 enum cn_foresight cn_foresee_quorum(const struct cn_detector *d, const struct cn_node_set *nodes)
 {
-	return judge(d, votes_of(d, nodes));
+	return judge(d, votes_of(d, nodes), votes_needed(d, nodes));
 }
 
 bool cn_foresee_is_undisputed(const struct cn_detector *d, const struct cn_node_set *nodes)
 {
-	uint64_t needed = votes_needed(d);
+	uint64_t needed = votes_needed(d, nodes);
 	uint32_t tie = cn_detector_index(d, d->rule.tie_node);
 
 	for (uint32_t i = 0; i < d->n && !CN_MUTANT(lowers_alone); i++) {
@@ -92,8 +116,10 @@ bool cn_foresee_is_undisputed(const struct cn_detector *d, const struct cn_node_
 
 static enum cn_foresight judge_choice(const struct cn_detector *d, uint32_t idx)
 {
-	return judge(d, (uint64_t)d->node[idx].head.choice_votes +
-				cn_detector_announces(d, idx, CN_HEARTBEAT_CHOICE_WINS_TIE));
+	return judge(d,
+		(uint64_t)d->node[idx].head.choice_votes +
+			cn_detector_announces(d, idx, CN_HEARTBEAT_CHOICE_WINS_TIE),
+		votes_needed(d, &d->reachable));
 }
 
 struct cn_node_set cn_foresee_available(const struct cn_detector *d)

@@ -50,15 +50,29 @@ void cn_lease_renew(struct cn_detector *d, uint32_t idx, cn_ns now)
 	cn_ns latest = CN_MUTANT(queued_renews) ? now : d->sent_at + d->conf.interval_ns;
 	cn_ns until = cn_ns_min(
 		now + d->conf.silence_ns - cn_detector_tick(d), latest + d->conf.silence_ns);
+	bool overdue =
+		cn_detector_says(d, idx, d->me, CN_PATH_OVERDUE) && !CN_MUTANT(overdue_renews);
+	bool claimed =
+		lease->hold == CN_HOLD_UNCLAIMED && counts_on(d, d->me, idx, d->node[idx].member);
 
-	if (d->resigned || !cn_detector_says(d, idx, d->me, CN_PATH_HEARD) ||
-		(cn_detector_says(d, idx, d->me, CN_PATH_OVERDUE) && !CN_MUTANT(overdue_renews))) {
-		return;
-	}
-	if (lease->held_until <= now || lease->hold == CN_HOLD_WAIVED) {
+	/* A node that has outvoted us renews nothing, and that says nothing against its path. */
+	if (overdue && d->rule.quorate &&
+		d->node[idx].head.quorum_seq > d->node[d->me].head.ring.seq &&
+		!CN_MUTANT(outvoter_expired)) {
+		lease->held_until = 0;
 		cn_detector_schedule(d, CN_WORK_REFRESH);
 	}
-	lease->hold = ends_waiver(d, idx) ? CN_HOLD_COUNTED : lease->hold;
+	if (d->resigned || !cn_detector_says(d, idx, d->me, CN_PATH_HEARD) || overdue) {
+		return;
+	}
+	if (lease->held_until <= now || lease->hold == CN_HOLD_WAIVED || claimed) {
+		cn_detector_schedule(d, CN_WORK_REFRESH);
+	}
+	if (lease->unanswered) {
+		lease->unanswered = false;
+		cn_detector_schedule(d, CN_WORK_CHOOSE);
+	}
+	lease->hold = claimed || ends_waiver(d, idx) ? CN_HOLD_COUNTED : lease->hold;
 	lease->extended &= until <= lease->held_until;
 	lease->held_until = CN_MAX(lease->held_until, until);
 }
@@ -79,7 +93,7 @@ void cn_lease_resume(struct cn_detector *d, cn_ns now)
 
 cn_ns cn_detector_stay(const struct cn_detector *d)
 {
-	struct cn_node_set others = cn_detector_members(d);
+	struct cn_node_set others = d->ring == CN_RING_CURRENT ? cn_detector_members(d) : d->wanted;
 
 	cn_node_set_put(&others, d->me, false);
 	if (!d->rule.quorate || !leases_apply(d) || CN_MUTANT(needed_node_leaves) ||
@@ -109,7 +123,7 @@ bool cn_lease_is_running_out(const struct cn_detector *d, uint32_t idx, cn_ns no
 	}
 	return (node->lease.held_until <= now + d->conf.silence_ns / 2 &&
 		       !CN_MUTANT(lease_unasked)) ||
-	       (unbacked && node->lease.hold == CN_HOLD_WAIVED);
+	       (unbacked && node->lease.hold != CN_HOLD_COUNTED);
 }
 
 /** Is the peer no help to our quorum, although we hear it? One that Totem has marked failed forms
@@ -137,8 +151,11 @@ static bool has_spares(const struct cn_detector *d, cn_ns now)
 		const struct cn_lease *lease = &d->node[i].lease;
 
 		cn_node_set_put(&others, i,
-			i == d->me || (lease->hold == CN_HOLD_COUNTED && now < lease->held_until &&
-					      !lease->failed));
+			i == d->me ||
+				(lease->hold != CN_HOLD_WAIVED && now < lease->held_until &&
+					!lease->failed &&
+					(lease->hold == CN_HOLD_COUNTED ||
+						cn_detector_says(d, i, d->me, CN_PATH_ACCEPTED))));
 	}
 	return d->rule.quorate && cn_foresee_quorum(d, &others) != CN_FORESEE_NO;
 }
@@ -192,7 +209,17 @@ static bool may_back_from_outside(const struct cn_detector *d, const struct cn_d
 }
 
 /** WAIVER: a grantor stops waiting when it hears that we do not count on it, and may never hear
- * that we do again. @return this node, and the peers whose leases count */
+ * that we do again. CLAIM: an outsider's lease must bridge the time until all agree, so it counts
+ * from its next renewal. */
+static enum cn_hold returned_as(const struct cn_detector *d, const struct cn_detector_node *node)
+{
+	if (node->member && (!cn_detector_gave_way(d, node) || CN_MUTANT(leaver_stays_waived))) {
+		return CN_MUTANT(waiver_forgotten) ? CN_HOLD_COUNTED : CN_HOLD_WAIVED;
+	}
+	return CN_MUTANT(unclaimed_counted) ? CN_HOLD_COUNTED : CN_HOLD_UNCLAIMED;
+}
+
+/** @return this node, and the peers whose leases count */
 static struct cn_node_set count_leases(struct cn_detector *d, cn_ns now)
 {
 	struct cn_node_set backers = {0};
@@ -201,10 +228,10 @@ static struct cn_node_set count_leases(struct cn_detector *d, cn_ns now)
 		struct cn_detector_node *node = &d->node[i];
 		bool wanted = counts_on(d, d->me, i, node->member);
 
-		if (node->member && !wanted && !CN_MUTANT(waiver_forgotten)) {
-			node->lease.hold = CN_HOLD_WAIVED;
+		if (!wanted || node->lease.hold == CN_HOLD_WAIVED) {
+			node->lease.hold = returned_as(d, node);
 		}
-		cn_assert(node->member || node->lease.hold == CN_HOLD_COUNTED);
+		cn_assert(node->member || node->lease.hold != CN_HOLD_WAIVED);
 		cn_node_set_put(&backers, i,
 			wanted && counts_on(d, i, d->me, node->member) &&
 				node->lease.hold == CN_HOLD_COUNTED &&
@@ -225,6 +252,11 @@ static void drop_admission(struct cn_detector *d, cn_ns now)
 
 	if (drops != d->drops_admission && !CN_MUTANT(admission_kept)) {
 		d->drops_admission = drops;
+		for (uint32_t i = 0; i < d->n && drops && !CN_MUTANT(silent_spare_trusted); i++) {
+			d->node[i].lease.unanswered |=
+				d->node[i].lease.hold == CN_HOLD_UNCLAIMED &&
+				cn_detector_says(d, d->me, i, CN_PATH_ACCEPTED);
+		}
 		cn_detector_schedule(d, CN_WORK_CHOOSE);
 	}
 }
@@ -233,15 +265,19 @@ static void drop_admission(struct cn_detector *d, cn_ns now)
  * votequorum from noticing that ring. */
 void cn_lease_judge(struct cn_detector *d, cn_ns now)
 {
-	struct cn_heartbeat_head *head = &d->node[d->me].head;
 	struct cn_node_set members = cn_detector_members(d);
 	struct cn_node_set backers = count_leases(d, now);
 	enum cn_foresight ring = cn_foresee_quorum(d, &members);
 	bool backed = cn_foresee_quorum(d, &backers) != CN_FORESEE_NO &&
 		      (ring != CN_FORESEE_NO || CN_MUTANT(minority_backed));
 
-	if (d->rule.needed != 0 && ring == CN_FORESEE_YES) {
-		head->quorum_seq = head->ring.seq; /* a member may report quorum before we do */
+	if (CN_MUTANT(missed_ring_outvotes)) {
+		cn_detector_all_installed(d, d->node[d->me].head.ring.seq);
+	}
+	/* Peers' rows are outdated for a round trip, and each would cost a ring. */
+	if (d->standing == CN_STANDING_WITHDRAWN && !CN_MUTANT(withdrawal_crossed) &&
+		cn_detector_awaits(d, d->unbacked_at + grace(d) + cn_detector_tick(d), now)) {
+		return;
 	}
 	if (!d->rule.quorate || !leases_apply(d) || backed || CN_MUTANT(never_withdraws)) {
 		d->standing = CN_STANDING_BACKED;
@@ -270,17 +306,19 @@ static bool is_left_behind(const struct cn_detector_node *node)
 	       (node->head.ring.seq != 0 || CN_MUTANT(newcomer_unleased));
 }
 
-/** OUTVOTING: has a ring of ours had quorum without the peer, which has quorum in an earlier one?
+/** OUTVOTING: has a ring of ours had quorum without the peer, which has quorum from an earlier one?
  * Release 0.3.0 does not say the latter, but a peer that is left behind must be taken to. */
 static bool is_outvoted(const struct cn_detector *d, const struct cn_detector_node *node)
 {
-	uint64_t quorum_seq = d->node[d->me].head.quorum_seq;
-
 	if (is_left_behind(node)) {
 		return d->rule.quorate ||
-		       (node->left_seq < quorum_seq && !CN_MUTANT(outvoted_renewed));
+		       (node->left_seq < node->outvoted_seq && !CN_MUTANT(outvoted_renewed));
 	}
-	return !node->member && node->head.reports_quorum && node->head.ring.seq < quorum_seq &&
+	if (CN_MUTANT(merging_holder_renewed) &&
+		(node->member || node->head.ring.seq > node->outvoted_seq)) {
+		return false;
+	}
+	return node->head.reports_quorum && node->head.quorum_seq < node->outvoted_seq &&
 	       !CN_MUTANT(stranger_renewed) && !CN_MUTANT(outvoter_backs);
 }
 
@@ -301,7 +339,7 @@ void cn_lease_ring(struct cn_detector *d, const struct cn_node_set *members)
 			d->node[i].hold_down.failed && minority && !cn_node_set_has(members, i);
 		if (d->node[i].member && !cn_node_set_has(members, i)) {
 			d->node[i].left_seq = d->node[d->me].head.ring.seq;
-			d->node[i].lease.hold = CN_HOLD_COUNTED;
+			d->node[i].lease.hold = CN_HOLD_UNCLAIMED;
 		}
 	}
 }
@@ -322,7 +360,8 @@ bool cn_lease_backs_quorum(const struct cn_detector *d, uint32_t idx)
 	       !is_outvoted(d, node);
 }
 
-/* WAITING; and OLD_MEMBERS: a lease outlasts the ring in which it was granted. */
+/* WAITING. OLD_MEMBERS: a lease outlasts the ring in which it was granted. LOST_CLAIM: an undecided
+ * outsider with quorum may begin to count its lease, and we may not hear that. */
 bool cn_lease_permits(struct cn_detector *d, const struct cn_node_set *proposal, cn_ns now,
 	struct cn_node_set *ret_holders)
 {
@@ -334,6 +373,8 @@ bool cn_lease_permits(struct cn_detector *d, const struct cn_node_set *proposal,
 		bool member = d->node[i].member ||
 			      (is_left_behind(&d->node[i]) && !CN_MUTANT(old_member_forgotten));
 		bool open = counts_on(d, d->me, i, member);
+		bool may_claim = d->node[i].head.reports_quorum && !CN_MUTANT(claim_not_awaited) &&
+				 !CN_MUTANT(old_member_forgotten);
 
 		if (open || lease->grant == CN_GRANT_OPEN) {
 			cn_assert(d->node[i].head.incarnation != 0 || CN_MUTANT(one_way_suffices));
@@ -341,7 +382,7 @@ bool cn_lease_permits(struct cn_detector *d, const struct cn_node_set *proposal,
 			lease->grant = open ? CN_GRANT_OPEN : CN_GRANT_CLOSED;
 		}
 		cn_node_set_put(ret_holders, i,
-			counts_on(d, i, d->me, member) && now < lease->granted_until);
+			counts_on(d, i, d->me, member || may_claim) && now < lease->granted_until);
 		permits &= cn_node_set_has(proposal, i) || !cn_node_set_has(ret_holders, i) ||
 			   !cn_detector_awaits(d, lease->granted_until, now);
 	}

@@ -21,7 +21,7 @@ struct cn_detector;
 enum cn_standing {
 	CN_STANDING_BACKED,   /**< they do, or it has no quorum */
 	CN_STANDING_UNBACKED, /**< for less than the grace period, in which others may answer */
-	CN_STANDING_WITHDRAWN /**< it accepts nobody until it has lost quorum */
+	CN_STANDING_WITHDRAWN /**< it accepts nobody for a tick, and until it has lost quorum */
 };
 
 /** A peer's lease from this node. */
@@ -32,8 +32,9 @@ enum cn_grant {
 
 /** This node's lease from a peer. */
 enum cn_hold {
-	CN_HOLD_COUNTED, /**< until `held_until`, while both count on each other */
-	CN_HOLD_WAIVED   /**< the peer may believe that we have returned the lease */
+	CN_HOLD_COUNTED,   /**< until `held_until`, while both count on each other */
+	CN_HOLD_UNCLAIMED, /**< the outsider may not know that we count on it */
+	CN_HOLD_WAIVED     /**< the member may believe that we have returned the lease */
 };
 
 /** Between this node and a peer. All zero: there is none either way. */
@@ -43,6 +44,7 @@ struct cn_lease {
 	cn_ns granted_until, held_until;
 	cn_ns waived_at; /**< of our last heartbeat that did not count on the peer */
 	bool extended;   /**< `held_until` was moved for a pause, and not renewed since */
+	bool unanswered; /**< the outsider left our claim open, so no member is refused for it */
 	bool failed;     /**< Totem marked the peer failed, and our ring now lacks the votes */
 };
 

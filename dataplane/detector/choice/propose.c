@@ -35,6 +35,15 @@ static void keep_quorum(const struct cn_detector *d, struct cn_node_set *wanted)
 	if (!d->rule.quorate || !cn_detector_watches_all(d) || CN_MUTANT(shrinks_below_quorum)) {
 		return;
 	}
+	/* A node that withdraws is back within our grace period. */
+	for (uint32_t i = 0;
+		i < d->n && d->standing != CN_STANDING_WITHDRAWN && !CN_MUTANT(withdrawal_spreads);
+		i++) {
+		if (cn_detector_announces(d, i, CN_HEARTBEAT_WITHDRAWN) &&
+			!cn_detector_announces(d, i, CN_HEARTBEAT_HUNG)) {
+			cn_node_set_put(&possible, i, true);
+		}
+	}
 	if (cn_foresee_quorum(d, &d->choice) > cn_foresee_quorum(d, wanted)) {
 		*wanted = d->choice;
 	} else if (cn_foresee_quorum(d, wanted) == CN_FORESEE_NO &&
@@ -107,6 +116,11 @@ void cn_propose(struct cn_detector *d, cn_ns now)
 	struct cn_node_set holders = {0};
 
 	keep_quorum(d, &wanted);
+	/* Each new aim may have to wait for another lease, so the consensus timeout begins anew. */
+	d->proposal_untaken |= d->ring == CN_RING_DOWN &&
+			       cn_node_set_compare(&wanted, &d->wanted) != 0 &&
+			       !CN_MUTANT(waits_add_up);
+	d->wanted = wanted;
 	if (!cn_lease_permits(d, &wanted, now, &holders)) {
 		wanted = while_waiting(d, &wanted, holders);
 	}
@@ -122,6 +136,7 @@ bool cn_detector_propose(struct cn_detector *d, struct cn_proposal *ret)
 	ret->n_chosen = 0;
 	ret->n_watched = 0;
 	ret->silence_ns = d->conf.silence_ns;
+	ret->stay_ns = CN_MUTANT(needed_node_quits_recovery) ? 0 : cn_detector_stay(d);
 	for (uint32_t i = 0; i < d->n; i++) {
 		if (d->node[i].chosen) {
 			ret->chosen[ret->n_chosen++] = d->node[i].id;

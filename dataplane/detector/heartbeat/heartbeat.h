@@ -95,7 +95,7 @@ struct cn_heartbeat_head {
 	uint32_t choice_votes, choice_present; /**< the rank of its choice; see struct cn_clique */
 	struct cn_ring_id ring;                /**< that it installed last; rep 0: none */
 	uint32_t paused_ms;  /**< how long it was not scheduled, if that was lately; else 0 */
-	uint64_t quorum_seq; /**< of its last ring that had a quorum's votes; in the trailer */
+	uint64_t quorum_seq; /**< of its last ring that may have had quorum; in the trailer */
 	uint32_t needed; /**< votes that it takes for a quorum; in the trailer, and 0 without one */
 	bool tentative;  /**< it has agreed, but not decided (choose.c); in the trailer */
 	bool reports_quorum; /**< even if its ring has ended; in the trailer, but not from 0.3.0 */

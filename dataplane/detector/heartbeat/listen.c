@@ -91,6 +91,16 @@ bool cn_detector_is_catching_up(const struct cn_detector *d, cn_ns now)
 
 /* Loss. */
 
+/** A ring that waits for all often forms just as a lossy path is repaired. That path counts as
+ * doubtful, so that only new loss removes a node again. */
+static void forget_old_loss(const struct cn_detector *d, struct cn_loss *loss)
+{
+	if (d->rule.wait_for_all && !d->rule.quorate && cn_node_set_count(&d->choice) == d->n &&
+		!CN_MUTANT(old_loss_counts)) {
+		loss->share = CN_MIN(loss->share, CN_LOSS_ONE / 100 * (CN_LOSS_DOUBTFUL_PCT + 1));
+	}
+}
+
 /** Heartbeats that are overdue count as lost until the next one shows whether they were sent. */
 static void measure_loss(struct cn_detector *d, uint32_t idx, cn_ns now)
 {
@@ -183,6 +193,7 @@ static void listen_to(struct cn_detector *d, uint32_t idx, cn_ns silent, cn_ns n
 	if (node->unicast_at == 0 && !node->member) {
 		node->loss = (struct cn_loss){0};
 	}
+	forget_old_loss(d, &node->loss);
 	measure_loss(d, idx, now);
 	heard = node->unicast_at != 0 && (node->multicast_at != 0 || !d->conf.multicast);
 	if (!heard && cn_detector_says(d, d->me, idx, CN_PATH_HEARD) &&

@@ -63,6 +63,7 @@ static bool head_matters(const struct cn_heartbeat_head *was, const struct cn_he
 	       was->choice_votes != is->choice_votes || was->choice_present != is->choice_present ||
 	       !cn_ring_id_equal(&was->ring, &is->ring) || was->quorum_seq != is->quorum_seq ||
 	       was->needed != is->needed || was->tentative != is->tentative ||
+	       was->reports_quorum != is->reports_quorum ||
 	       digests_differ(was->digest, is->digest, 0, CN_HEARTBEAT_LIST_DIGESTS);
 }
 

@@ -328,6 +328,11 @@ static void sync_op_done(void *env, const struct cn_limits *limits)
 	}
 }
 
+static void sync_op_installed(void *env, uint64_t ring_seq)
+{
+	cn_core_all_installed(((struct cn_node *)env)->core, ring_seq);
+}
+
 static void sync_op_gate(void *env, bool closed)
 {
 	cn_load_gate(((struct cn_node *)env)->load, closed);
@@ -341,6 +346,7 @@ static void sync_op_forward(void *env, const struct cn_sync_event *ev)
 }
 
 static const struct cn_sync_ops sync_ops = {
+	.installed = sync_op_installed,
 	.done = sync_op_done,
 	.gate = sync_op_gate,
 	.forward = sync_op_forward,

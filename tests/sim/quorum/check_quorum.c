@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Q1 to Q6, the predicates of runs with untidy faults; see untidy.h. They look at the running
+ * Q1 to Q7, the predicates of runs with untidy faults; see untidy.h. They look at the running
  * nodes whenever a view comes into effect, and many times in each heartbeat interval.
  */
 #include "controlplane/engines/votequorum/vote_outlook.h"
@@ -581,6 +581,40 @@ static void check_wronged(struct cn_untidy *u, uint32_t idx)
 	}
 }
 
+/** Does every daemon run, with a recent heartbeat of each node that it has not given up? */
+static bool are_rows_current(const struct cn_sim *s)
+{
+	for (uint32_t a = 0; a < s->opt.n_nodes; a++) {
+		const struct cn_detector *d = s->node[a]->up ? s->node[a]->core->detector : NULL;
+
+		for (uint32_t b = 0; d != NULL && b < d->n; b++) {
+			if (!cn_node_runs(s->node[a]) ||
+				(d->node[b].unicast_at != 0 &&
+					d->node[b].heartbeat_at + s->opt.interval * 9 / 8 <
+						d->awake_at)) {
+				return false;
+			}
+		}
+	}
+	return true;
+}
+
+/** Q7 */
+static void check_decided(struct cn_untidy *u, uint32_t idx, cn_ns step)
+{
+	const struct cn_sim *s = u->sim;
+	struct cn_untidy_node *node = &u->node[idx];
+	bool overdue =
+		s->node[idx]->up && !node->decided && s->now > u->begin && are_rows_current(s);
+
+	node->undecided_for = overdue ? node->undecided_for + step : 0;
+	if (node->undecided_for > s->opt.silence + 2 * s->opt.interval) {
+		cn_check_fail(&u->sim->check, "Q7", CN_TRACE_NONE,
+			"at %lu ms node %u has still not decided", ms(s->now), idx + 1);
+		node->undecided_for = 0;
+	}
+}
+
 static void look(void *env, uint64_t step)
 {
 	struct cn_untidy *u = env;
@@ -595,6 +629,7 @@ static void look(void *env, uint64_t step)
 		check_overlap(u, i, step);
 		watch_choice(u, i);
 		check_wronged(u, i);
+		check_decided(u, i, step);
 		if (n->up && s->now > u->begin &&
 			cn_memb_state(cn_effects_memb(n->effects)) != CN_STATE_OPERATIONAL) {
 			u->node[i].ringless_for += step;

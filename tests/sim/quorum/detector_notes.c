@@ -24,6 +24,7 @@ static const char *word(bool applies, const char *text)
 static void describe_peer(const struct cn_detector *d, uint32_t idx, FILE *out)
 {
 	static const char *const losses[] = {"", " doubtful", " lossy"};
+	static const char *const holds[] = {"", " unclaimed", " waived"};
 	const struct cn_detector_node *node = &d->node[idx];
 
 	(void)fprintf(out, ", %u:%s%s%s%s%s%s%s%s", node->id,
@@ -33,8 +34,7 @@ static void describe_peer(const struct cn_detector *d, uint32_t idx, FILE *out)
 		word(cn_detector_says(d, d->me, idx, CN_PATH_EXPIRED), " expired"),
 		word(cn_detector_says(d, d->me, idx, CN_PATH_ACCEPTED), " accepted"),
 		word(cn_detector_says(d, d->me, idx, CN_PATH_CHOSEN), " chosen"),
-		word(node->chosen, " proposed"),
-		word(node->lease.hold == CN_HOLD_WAIVED, " waived"));
+		word(node->chosen, " proposed"), holds[node->lease.hold]);
 }
 
 void cn_detector_note(struct cn_sim *s, const struct cn_detector *d)

@@ -17,6 +17,7 @@
  *   Q4  a node with a lasting fault costs the others few changes and little time without a ring
  *   Q5  once the faults have ended, the ring is whole within a hold-down that fits the harm
  *   Q6  a daemon that has restarted keeps its first quorum, until the next fault
+ *   Q7  while all rows are current, a node decides on a ring within a timeout and two intervals
  */
 #ifndef CN_UNTIDY_H
 #define CN_UNTIDY_H
@@ -106,6 +107,7 @@ struct cn_untidy_node {
 	uint64_t missed_seq;  /**< the newest ring that had quorum without it */
 	uint64_t choice; /**< the set with the votes that it chooses, or has resigned from; or 0 */
 	bool decided;    /**< on that set */
+	cn_ns undecided_for; /**< while all rows were current */
 	struct cn_rival rival;
 	uint32_t needed;    /**< most votes that a member took for a quorum, while its ring ran */
 	cn_ns withdrew_at;  /**< 0 once it has a view with all sound nodes again */
@@ -163,7 +165,7 @@ void cn_untidy_hang(struct cn_untidy *u, uint32_t idx, cn_ns length);
 /** The daemon is killed, and its watcher tells the nodes that it reaches. */
 void cn_untidy_kill(struct cn_untidy *u, uint32_t idx, cn_ns length);
 
-/** Watches the run from now on, for Q1 to Q6. */
+/** Watches the run from now on, for Q1 to Q7. */
 void cn_check_quorum_begin(struct cn_untidy *u);
 
 /** The state of a node's detector may have changed. */

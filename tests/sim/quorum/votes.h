@@ -33,6 +33,7 @@ struct cn_votes {
 	struct cn_vote_conf conf; /**< but for `votes` */
 	uint32_t weight[CN_VOTES_NODES_MAX];
 	cn_ns last_man_window;
+	uint32_t first_report; /**< place in the view, modulo its size; 0: each ring has another */
 	/** Called when a node's view has come into effect. */
 	void (*activated)(void *env, uint32_t idx, bool was_quorate);
 	void *env;

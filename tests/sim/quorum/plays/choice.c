@@ -137,6 +137,38 @@ static void play_unseen_recovery(struct cn_untidy *u)
 	report_loss(u, NODE_3, NODE_1, 40);
 }
 
+/** Node 3 has the leases of a quorum, from two nodes that do not hear each other. */
+static void play_divided_backers(struct cn_untidy *u)
+{
+	cn_ns token = u->sim->opt.silence;
+
+	cn_untidy_kill(u, NODE_4, 4 * token);
+	cut(u, NODE_1, NODE_2, 4 * token);
+}
+
+/** The broken path returns when node 4 has given way, before the ring without it has formed. */
+static void play_late_repair(struct cn_untidy *u)
+{
+	cn_ns token = u->sim->opt.silence;
+
+	cn_untidy_lose(u, NODE_2, NODE_4, 100, 2 * token);
+	AWAIT(u, !u->votes.voter[NODE_4].quorate);
+	cn_untidy_lose(u, NODE_2, NODE_4, 0, 0);
+	beat_now(u, NODE_2);
+}
+
+/** All nodes wait for node 2. When it returns, node 3 still remembers loss that has ended. */
+static void play_remembered_loss(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	cn_untidy_kill(u, NODE_3, o->silence / 2);
+	cn_untidy_kill(u, NODE_2, o->silence);
+	pass(u, o->silence - o->interval / 4);
+	detector(u, NODE_3)->node[NODE_1].loss.share = CN_LOSS_ONE / 100 * 90;
+	beat_now(u, NODE_3);
+}
+
 static const struct cn_directed plays[] = {
 	CN_PLAY(agreed_in_vain, 3, CN_UNTIDY_WAIT_FOR_ALL, NULL),
 	CN_PLAY(lone_window, 4, CN_UNTIDY_LAST_MAN, NULL),
@@ -147,6 +179,9 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(agreed_minority, 6, CN_UNTIDY_TIE_LOWEST, NULL),
 	CN_PLAY(lossy_tie_breaker, 6, CN_UNTIDY_TIE_LOWEST, NULL),
 	CN_PLAY(unseen_recovery, 3, CN_UNTIDY_MAJORITY, NULL),
+	CN_PLAY(divided_backers, 4, CN_UNTIDY_MAJORITY, long_consensus),
+	CN_PLAY(late_repair, 4, CN_UNTIDY_MAJORITY, slow_hops),
+	CN_PLAY(remembered_loss, 3, CN_UNTIDY_WAIT_FOR_ALL, NULL),
 };
 
 const struct cn_plays cn_plays_of_choice = {plays, CN_ARRAY_LEN(plays)};

@@ -144,8 +144,7 @@ static void play_grantor_goes_alone(struct cn_untidy *u)
 	report_loss(u, NODE_2, NODE_3, 100);
 	cut(u, NODE_2, NODE_3, 2 * s->opt.silence);
 	AWAIT(u, !cn_detector_says(detector(u, NODE_2), NODE_3, NODE_2, CN_PATH_ACCEPTED));
-	cn_totem_order_down(s->node[NODE_2]->core->totem, CN_DOWN_FAIL_RECV);
-	cn_node_wake(s->node[NODE_2], CN_PLANE_DATA);
+	end_ring(u, NODE_2, CN_DOWN_FAIL_RECV);
 }
 
 /** Node 2 has no quorum yet in the ring that it has joined. It turns from node 1, which does not
@@ -189,6 +188,71 @@ static void unicast(struct cn_sim_options *o)
 	o->unicast = true;
 }
 
+/** Node 2 is outvoted while it is frozen. It then installs a ring with node 1, which does not. */
+static void play_stalled_merge(struct cn_untidy *u)
+{
+	cn_ns token = u->sim->opt.silence;
+	uint64_t before = u->votes.voter[NODE_2].forming.seq;
+
+	cn_untidy_freeze(u, NODE_2, token * 3 / 2);
+	AWAIT(u, u->votes.voter[NODE_2].forming.seq != before);
+	cn_untidy_hang(u, NODE_1, token / 2);
+}
+
+/** The outsider turns to node 1, and the last that node 2 hears of it is that it is undecided. Only
+ * later does node 2 need it too. */
+static void play_late_claim(struct cn_untidy *u)
+{
+	cn_ns token = u->sim->opt.silence;
+
+	hold_node_3_down(u);
+	cn_untidy_lose(u, NODE_2, NODE_1, 100, 3 * token);
+	pass(u, token / 2);
+	cn_untidy_lose(u, NODE_1, NODE_2, 100, 3 * token);
+	AWAIT(u, !cn_detector_has_decided(detector(u, NODE_2), NODE_3));
+	cut(u, NODE_2, NODE_3, 2 * token);
+}
+
+/** The tie breaker, node 2, turns to the outsider, which does not hear that. The outsider renews
+ * its lease once more, and then joins the others. */
+static void play_lost_claim(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+	const struct cn_detector *d = detector(u, NODE_2);
+
+	hold_node_3_down(u);
+	cut(u, NODE_1, NODE_2, 4 * o->silence);
+	pass(u, o->silence / 3);
+	cut(u, NODE_2, NODE_4, 4 * o->silence);
+	pass(u, o->silence / 2);
+	cn_untidy_lose(u, NODE_4, NODE_3, 100, o->silence);
+	AWAIT(u, d->awake_at + o->interval / 4 > d->node[NODE_4].lease.held_until);
+	cn_untidy_lose(u, NODE_2, NODE_3, 100, 2 * o->silence);
+	AWAIT(u, d->node[NODE_3].lease.hold == CN_HOLD_COUNTED ||
+			 d->standing == CN_STANDING_WITHDRAWN);
+	cn_untidy_lose(u, NODE_3, NODE_2, 100, 2 * o->silence);
+	cn_untidy_lose(u, NODE_4, NODE_3, 0, 0);
+}
+
+/** Nodes 1 and 2 withdraw at the same time. Each needs one ring alone, and one to merge. */
+static void play_both_withdraw(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+	const struct cn_voter *v = &u->votes.voter[NODE_1];
+
+	cn_untidy_filter(u, NODE_1, NODE_2, CN_FILTER_TOKENS, o->interval / 2);
+	cn_untidy_kill(u, NODE_3, o->silence);
+	cn_untidy_kill(u, NODE_4, o->silence);
+	for (uint32_t i = 0; i < 2; i++) {
+		uint64_t before = v->ring_seq;
+
+		AWAIT(u, v->ring_seq != before);
+	}
+	if (v->members != (1u << NODE_1 | 1u << NODE_2)) {
+		cn_check_fail(&u->sim->check, "Q4", CN_TRACE_NONE, "node 1 is alone once more");
+	}
+}
+
 static const struct cn_directed plays[] = {
 	CN_PLAY(outvoted, 3, CN_UNTIDY_MAJORITY, NULL),
 	CN_PLAY(outvoted_by_outsider, 3, CN_UNTIDY_MAJORITY, NULL),
@@ -204,6 +268,10 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(grantor_goes_alone, 3, CN_UNTIDY_MAJORITY, NULL),
 	CN_PLAY(briefly_alone, 3, CN_UNTIDY_MAJORITY, long_consensus),
 	CN_PLAY(late_holder, 3, CN_UNTIDY_MAJORITY, long_consensus),
+	CN_PLAY(stalled_merge, 2, CN_UNTIDY_TIE_LOWEST, NULL),
+	CN_PLAY(late_claim, 3, CN_UNTIDY_MAJORITY, NULL),
+	CN_PLAY(lost_claim, 4, CN_UNTIDY_TIE_LIST, NULL),
+	CN_PLAY(both_withdraw, 4, CN_UNTIDY_MAJORITY, slow_hops),
 };
 
 const struct cn_plays cn_plays_of_leases = {plays, CN_ARRAY_LEN(plays)};

@@ -108,10 +108,47 @@ static void play_failed_beside_spare(struct cn_untidy *u)
 	cut(u, NODE_3, NODE_4, 4 * s->opt.silence + s->opt.consensus);
 	pass(u, 2 * s->opt.silence);
 	filter_joins(u, NODE_3, false, s->opt.silence + s->opt.consensus);
-	cn_totem_order_down(s->node[NODE_1]->core->totem, CN_DOWN_TOKEN_LOSS);
-	cn_node_wake(s->node[NODE_1], CN_PLANE_DATA);
+	end_ring(u, NODE_1, CN_DOWN_TOKEN_LOSS);
 	pass(u, s->opt.consensus - s->opt.interval);
 	report_loss(u, NODE_4, NODE_1, 40);
+}
+
+/** Three nodes die in turn. Node 1 misses each notice, and alone waits for their leases. */
+static void play_leases_in_turn(struct cn_untidy *u)
+{
+	cn_ns token = u->sim->opt.silence;
+
+	u->keepers = 1u << NODE_1 | 1u << NODE_2 | 1u << NODE_3 | 1u << NODE_4;
+	for (uint32_t i = NODE_5; i <= NODE_7; i++) {
+		cut(u, NODE_1, i, 4 * token);
+		cn_untidy_kill(u, i, 4 * token);
+		pass(u, token * 7 / 8);
+	}
+}
+
+/** As play_missed_frames(), but the frames are those of a recovery. */
+static void play_missed_recovery(struct cn_untidy *u)
+{
+
+	play_missed_frames(u);
+	pass(u, u->sim->opt.silence / 8);
+	end_ring(u, NODE_2, CN_DOWN_TOKEN_LOSS);
+}
+
+/** Two neighbours miss the frames of node 5, and their retransmissions too. */
+static void play_shared_loss(struct cn_untidy *u)
+{
+	const struct cn_voter *v = &u->votes.voter[NODE_1];
+	cn_ns token = u->sim->opt.silence;
+	uint64_t before = v->forming.seq;
+
+	cn_untidy_lose(u, NODE_5, NODE_3, 100, token / 2);
+	cn_untidy_lose(u, NODE_5, NODE_4, 100, token / 2);
+	end_ring(u, NODE_1, CN_DOWN_TOKEN_LOSS);
+	pass(u, token / 2);
+	if (v->forming.seq > before + 32) { /* each attempt adds 4 */
+		cn_check_fail(&u->sim->check, "Q4", CN_TRACE_NONE, "one ring follows the other");
+	}
 }
 
 static const struct cn_directed plays[] = {
@@ -124,6 +161,9 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(late_lease, 3, CN_UNTIDY_MAJORITY, short_consensus),
 	CN_PLAY(passing_minority, 4, CN_UNTIDY_MAJORITY, long_consensus),
 	CN_PLAY(failed_beside_spare, 4, CN_UNTIDY_MAJORITY, long_consensus),
+	CN_PLAY(leases_in_turn, 7, CN_UNTIDY_MAJORITY, short_consensus),
+	CN_PLAY(missed_recovery, 4, CN_UNTIDY_MAJORITY, miss_frames_soon),
+	CN_PLAY(shared_loss, 5, CN_UNTIDY_MAJORITY, NULL),
 };
 
 const struct cn_plays cn_plays_of_membership = {plays, CN_ARRAY_LEN(plays)};

@@ -115,12 +115,20 @@ static void play_two_spares(struct cn_untidy *u)
 	cn_ns token = u->sim->opt.silence;
 
 	u->keepers = 1u << NODE_2;
-	for (uint32_t i = 0; i < 3; i++) { /* the order of the reports differs from ring to ring */
+	for (uint32_t i = 0; i < 3; i++) {
 		isolate(u, NODE_3, 2 * token);
 		isolate(u, NODE_4, 2 * token);
-		pass(u, 2 * token + 2 * u->sim->opt.interval);
+		pass(u, 2 * token);
+		filter_joins(u, NODE_3, true, 2 * u->sim->opt.interval); /* so both stay alone */
+		pass(u, 2 * u->sim->opt.interval);
+		u->votes.first_report = i + 1;
 		cn_untidy_kill(u, NODE_1, token);
 		cn_untidy_kill(u, NODE_5, token);
+		pass(u, u->sim->opt.interval);
+		if (!u->votes.voter[NODE_3].quorate || !u->votes.voter[NODE_4].quorate) {
+			cn_check_fail(
+				&u->sim->check, "Q2", CN_TRACE_NONE, "a spare still waits for all");
+		}
 		pass(u, 2 * token);
 	}
 }
@@ -174,6 +182,109 @@ static void play_spare_needed_in_turn(struct cn_untidy *u)
 	cut(u, NODE_2, NODE_4, 3 * u->sim->opt.silence);
 }
 
+/** Node 3 has installed the ring that admits it, but node 1 has not when node 2 dies. */
+static void play_missed_ring(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	u->keepers = 1u << NODE_1;
+	cn_untidy_kill(u, NODE_3, o->silence);
+	pass(u, o->silence);
+	AWAIT(u, u->votes.voter[NODE_3].vote.now.n == 3 && u->votes.voter[NODE_3].syncing);
+	cn_untidy_hang(u, NODE_1, 2 * o->interval);
+	cn_untidy_kill(u, NODE_2, o->silence);
+}
+
+/** last_man_standing has lowered the quorum to two. Node 2 then needs node 3, which has a ring of
+ * two without quorum. */
+static void play_lowered_offer(struct cn_untidy *u)
+{
+	cn_ns token = u->sim->opt.silence;
+
+	u->keepers = 1u << NODE_2;
+	cut(u, NODE_3, NODE_4, token * 15 / 2);
+	cut(u, NODE_1, NODE_4, 10 * token);
+	cut(u, NODE_2, NODE_4, 10 * token);
+	pass(u, 6 * token);
+	cut(u, NODE_1, NODE_3, 4 * token);
+	pass(u, 2 * token);
+	cn_untidy_kill(u, NODE_1, 2 * token);
+}
+
+/** The outsider lacks a path to node 2, and must replace it. Node 4 has no reason of its own to
+ * drop the conditions of admission. */
+static void play_disputed_admission(struct cn_untidy *u)
+{
+	cn_ns token = u->sim->opt.silence;
+
+	cut(u, NODE_2, NODE_3, 8 * token);
+	pass(u, 4 * token);
+	cn_untidy_lose(u, NODE_4, NODE_2, 100, 4 * token);
+}
+
+/** Node 2 needs node 3 at the moment when that one withdraws. */
+static void play_withdrawn_spare(struct cn_untidy *u)
+{
+	cn_ns token = u->sim->opt.silence;
+
+	u->keepers = 1u << NODE_2;
+	cut(u, NODE_1, NODE_3, 2 * token);
+	AWAIT(u, detector(u, NODE_3)->standing == CN_STANDING_WITHDRAWN);
+	cn_untidy_kill(u, NODE_1, token);
+}
+
+/** Node 4 has given way to a ring that never forms. It is needed again, but late to agree. */
+static void play_recalled_member(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	u->keepers = 1u << NODE_1;
+	cut(u, NODE_3, NODE_4, 3 * o->silence);
+	pass(u, o->silence * 3 / 4);
+	cn_untidy_hang(u, NODE_3, o->silence);
+	AWAIT(u, !detector(u, NODE_1)->node[NODE_4].head.reports_quorum);
+	cn_untidy_lose(u, NODE_2, NODE_4, 100, o->interval);
+	cn_untidy_kill(u, NODE_3, o->silence);
+}
+
+/** Node 2 blames node 1 and turns to the outsider, which has just been cut off. */
+static void play_silent_spare(struct cn_untidy *u)
+{
+	cn_ns token = u->sim->opt.silence;
+
+	lose_in_bursts(u, NODE_3, NODE_1, 6 * token);
+	u->keepers = 1u << NODE_1 | 1u << NODE_2;
+	report_loss(u, NODE_3, NODE_1, 70);
+	pass(u, u->sim->opt.interval / 8);
+	isolate(u, NODE_3, 2 * token);
+	report_loss(u, NODE_1, NODE_2, 40);
+}
+
+/** Node 3 is outvoted while it is frozen. Node 1 needs it as it wakes, and their ring is slow. */
+static void play_outvoted_spare(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	u->keepers = 1u << NODE_1;
+	cn_untidy_freeze(u, NODE_3, 2 * o->silence);
+	pass(u, 2 * o->silence + o->interval / 8);
+	filter_joins(u, NODE_3, false, 2 * o->interval);
+	cn_untidy_kill(u, NODE_2, o->silence);
+}
+
+/** last_man_standing lowers the quorum to as many votes as the outsiders have. They lack paths to
+ * node 3, and must not replace it. */
+static void play_lowered_beside_outsiders(struct cn_untidy *u)
+{
+	cn_ns token = u->sim->opt.silence;
+
+	u->keepers = 1u << NODE_1 | 1u << NODE_2 | 1u << NODE_3;
+	isolate(u, NODE_4, 2 * token);
+	isolate(u, NODE_5, 2 * token);
+	cut(u, NODE_3, NODE_4, 7 * token);
+	cut(u, NODE_3, NODE_5, 7 * token);
+}
+
 static const struct cn_directed plays[] = {
 	CN_PLAY(waiting_outsider, 3, CN_UNTIDY_WAIT_FOR_ALL, NULL),
 	CN_PLAY(fading_blame, 3, CN_UNTIDY_WAIT_FOR_ALL, NULL),
@@ -188,6 +299,14 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(heard_once_more, 3, CN_UNTIDY_MAJORITY, NULL),
 	CN_PLAY(expiry_beside_hung, 5, CN_UNTIDY_MAJORITY, long_consensus),
 	CN_PLAY(spare_needed_in_turn, 4, CN_UNTIDY_WAIT_FOR_ALL, NULL),
+	CN_PLAY(missed_ring, 3, CN_UNTIDY_MAJORITY, NULL),
+	CN_PLAY(lowered_offer, 4, CN_UNTIDY_LAST_MAN, NULL),
+	CN_PLAY(disputed_admission, 4, CN_UNTIDY_DEVICE, long_consensus),
+	CN_PLAY(withdrawn_spare, 3, CN_UNTIDY_WAIT_FOR_ALL, NULL),
+	CN_PLAY(recalled_member, 4, CN_UNTIDY_MAJORITY, NULL),
+	CN_PLAY(silent_spare, 3, CN_UNTIDY_MAJORITY, NULL),
+	CN_PLAY(outvoted_spare, 3, CN_UNTIDY_WAIT_FOR_ALL, NULL),
+	CN_PLAY(lowered_beside_outsiders, 5, CN_UNTIDY_LAST_MAN, NULL),
 };
 
 const struct cn_plays cn_plays_of_outsiders = {plays, CN_ARRAY_LEN(plays)};

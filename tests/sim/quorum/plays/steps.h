@@ -11,7 +11,7 @@
 #include "tests/sim/quorum/plays/plays.h"
 
 /** Indices of the nodes with these ids. */
-enum { NODE_1, NODE_2, NODE_3, NODE_4, NODE_5, NODE_6 };
+enum { NODE_1, NODE_2, NODE_3, NODE_4, NODE_5, NODE_6, NODE_7 };
 
 static inline void pass(struct cn_untidy *u, cn_ns time)
 {
@@ -89,6 +89,12 @@ static inline void report_loss(struct cn_untidy *u, uint32_t from, uint32_t to, 
 	beat_now(u, to);
 }
 
+static inline void end_ring(struct cn_untidy *u, uint32_t idx, enum cn_down why)
+{
+	cn_totem_order_down(u->sim->node[idx]->core->totem, why);
+	cn_node_wake(u->sim->node[idx], CN_PLANE_DATA);
+}
+
 /** Q4: node 1 has no cause to wait any longer for its next ring. */
 static inline void expect_ring(struct cn_untidy *u, cn_ns within)
 {
@@ -139,6 +145,12 @@ static inline void miss_frames_soon(struct cn_sim_options *o)
 	o->fail_recv = 100;
 	o->load_period = o->silence / 32;
 	o->load_budget = 1000;
+}
+
+/** The slowest that a random run has. */
+static inline void slow_hops(struct cn_sim_options *o)
+{
+	o->latency = o->interval / 40;
 }
 
 #endif

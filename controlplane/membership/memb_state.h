@@ -97,6 +97,7 @@ struct cn_memb {
 
 	struct cn_proc_set chosen;  /**< the failure detector's last proposal */
 	struct cn_proc_set watched; /**< nodes that send heartbeats */
+	uint32_t n_awaited;         /**< of the last proposal */
 	cn_ns silence_ns;           /**< of the failure detector */
 	bool by_proposal;           /**< proc is `chosen`; see proposed.h */
 

@@ -152,12 +152,14 @@ enum cn_verdict cn_proposed_keep(struct cn_memb *m, const struct cn_memb_event *
 
 	cn_assert(valid && cn_proc_set_has(&m->chosen, m->conf.totem.me));
 	m->silence_ns = p->silence_ns;
+	m->n_awaited = p->n_awaited;
 	cn_totem_stay(m->rec, p->stay_ns);
 	return CN_OK;
 }
 
 enum cn_verdict cn_proposed_gather(struct cn_memb *m, const struct cn_memb_event *ev)
 {
+	bool waits_anew = ev->proposal->n_awaited > m->n_awaited && !CN_MUTANT(waits_add_up);
 	enum cn_verdict v = cn_proposed_keep(m, ev);
 
 	/* The ordinary way leaves COMMIT only for a member's JOIN, since others may have gone on.
@@ -166,7 +168,7 @@ enum cn_verdict cn_proposed_gather(struct cn_memb *m, const struct cn_memb_event
 			   : m->state == CN_STATE_GATHER &&
 				     !cn_proc_set_within(&m->chosen, &m->proc)) {
 		cn_gather_enter(m, CN_CAUSE_DETECTOR, 0);
-	} else if (m->by_proposal) {
+	} else if (m->by_proposal && waits_anew) {
 		m->gather_at = m->now;
 		await_leases(m);
 	}

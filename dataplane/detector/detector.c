@@ -214,6 +214,7 @@ void cn_detector_nodes(struct cn_detector *d, const uint32_t *nodes, uint32_t n)
 		d->node[i].row_hash = 0;
 	}
 	d->me = cn_detector_index(d, d->conf.me);
+	d->choice = (struct cn_node_set){0}; /* its indices have shifted */
 	d->node[d->me].head.list_hash = list_hash(d);
 	d->proposal_untaken = true;
 	d->periodic_at = 0;
@@ -230,6 +231,7 @@ void cn_detector_ring(
 	cn_assert(cn_node_set_has(&known, d->me));
 	cn_lease_ring(d, &known);
 	cn_hold_down_ring(d, &known, now);
+	d->awaited = (struct cn_node_set){0};
 	d->lacks_proposed = false;
 	for (uint32_t i = 0; i < d->n; i++) {
 		struct cn_detector_node *node = &d->node[i];

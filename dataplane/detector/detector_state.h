@@ -96,8 +96,8 @@ struct cn_detector {
 	enum cn_detector_work work;
 	struct cn_quorum_rule rule;
 	struct cn_arrivals arrivals;
-	struct cn_node_set choice;     /**< the ring that our heartbeats announce */
-	struct cn_node_set wanted;     /**< the proposal, once no lease forbids it */
+	struct cn_node_set choice;  /**< the ring that our heartbeats announce */
+	struct cn_node_set awaited; /**< whose leases have held a proposal up since the last ring */
 	struct cn_node_set reachable;  /**< over a path that is not broken, accepted or not */
 	struct cn_node_set candidates; /**< connected to us, and not taken by a better ring */
 	bool has_unconfigured_members; /**< the ring has nodes that our node list lacks */
@@ -105,6 +105,7 @@ struct cn_detector {
 	bool proposal_untaken;         /**< the proposal has changed since it was last taken */
 	bool misses_multicast;         /**< at the last periodic heartbeat */
 	bool left;                     /**< the daemon stops, and sends nothing more */
+	cn_ns stay_ns;                 /**< of the proposal that was last taken */
 	cn_ns due_at;                  /**< of cn_detector_on_time() */
 	cn_ns refresh_at;              /**< a silence, hold-down, lease or grace period ends */
 	cn_ns renew_at;                /**< from then on a lease is to be asked for */
@@ -192,7 +193,8 @@ static inline bool cn_detector_gave_way(
 	uint64_t ours = d->node[d->me].head.ring.seq;
 
 	return node->member && node->head.ring.seq > ours && node->head.quorum_seq <= ours &&
-	       !node->head.reports_quorum;
+	       !node->head.reports_quorum && !cn_detector_has_quorum(node) &&
+	       (node->head.flags & CN_HEARTBEAT_TRAILER) != 0;
 }
 
 /** @return true if the node is in our ring, or in the one that is being formed. @role owner */

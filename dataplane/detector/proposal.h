@@ -13,8 +13,9 @@
 
 /** The lists are ascending, and include this node. */
 struct cn_proposal {
-	cn_ns silence_ns; /**< a chosen node may take so long to propose the same */
-	cn_ns stay_ns;    /**< cn_detector_stay(), for the recovery */
+	cn_ns silence_ns;   /**< a chosen node may take so long to propose the same */
+	cn_ns stay_ns;      /**< cn_detector_stay(), for the recovery */
+	uint32_t n_awaited; /**< leases that have held a proposal up since the last ring */
 	uint32_t n_chosen;
 	uint32_t n_watched;
 	uint32_t chosen[CN_NODES_MAX];  /**< the members that this node's ring should have */

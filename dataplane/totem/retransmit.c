@@ -22,6 +22,14 @@ static bool listed(const struct cn_token *tok, const struct cn_ring *r, uint32_t
 	return false;
 }
 
+/** A second member that misses the retransmissions too lists our request anew. That must not end
+ * each ring as it forms. A token that counts frames but has no new one shows such a rotation. */
+static bool may_be_listed_anew(const struct cn_totem *t, const struct cn_token *tok)
+{
+	return (t->sync_active || t->conf.recovery) && tok->fcc != 0 &&
+	       tok->seq == t->ring->sent_seq && !CN_MUTANT(shared_loss_is_hole);
+}
+
 bool cn_retransmit_unanswered(struct cn_totem *t, const struct cn_token *tok)
 {
 	const struct cn_ring *r = t->ring;
@@ -35,9 +43,7 @@ bool cn_retransmit_unanswered(struct cn_totem *t, const struct cn_token *tok)
 		t->hole_seq = first;
 		t->hole_count = 0;
 	}
-	/* If frames were retransmitted, a second member that misses them has listed the request
-	 * anew. */
-	t->hole_count += tok->fcc == 0 || tok->seq != r->sent_seq || CN_MUTANT(shared_loss_is_hole);
+	t->hole_count += !may_be_listed_anew(t, tok);
 	return t->hole_count >= t->conf.hole_rotations;
 }
 

@@ -17,7 +17,7 @@
  * answered the request for a whole rotation.
  *
  * @param tok as received
- * @return true if that has happened so often in a row that the ring has to form anew
+ * @return true if that has happened so often that the ring has to form anew
  * @role owner of t
  */
 bool cn_retransmit_unanswered(struct cn_totem *t, const struct cn_token *tok);

@@ -99,6 +99,7 @@
 	X(silent_spare_trusted, "a member is refused for an outsider that does not answer") \
 	X(outsiders_lowered, "outsiders are admitted lest they use our lowered quorum") \
 	X(shared_loss_is_hole, "a frame that two members keep missing ends each ring") \
+	X(second_side_refused, "outsiders are refused although they have the votes") \
 	X(counted_midway, "quorum is lost while the reports of a new ring are still coming") \
 	X(nobody_blamed, "a lossy path is judged without the other paths of its ends") \
 	X(loss_ignored, "a path is sound until it is silent") \

@@ -120,6 +120,7 @@ MUTANTS = {
     "silent_spare_trusted": "Q2",
     "outsiders_lowered": "Q2",
     "shared_loss_is_hole": "Q4",
+    "second_side_refused": "Q4",
     "counted_midway": "Q2",
     "outsider_replaces": "Q2",
     "nobody_blamed": "Q3",

@@ -418,6 +418,9 @@ bool cn_vote_view(struct cn_vote *v, const uint32_t *ids, uint32_t n)
 {
 	bool left = false;
 
+	if (v->syncing && v->conf.wait_for_all && !v->quorate) {
+		set_waiting(v, true); /* the ring that would have ended the wait has failed */
+	}
 	v->syncing = true;
 	v->before = v->now;
 	v->now.n = CN_MIN(n, CN_NODES_MAX);

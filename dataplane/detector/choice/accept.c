@@ -195,16 +195,10 @@ static bool has_sole_quorum(struct cn_detector *d)
 	}
 	d->stats.search_cut += !cn_clique_search(&d->graph, &among, &best);
 	for (uint32_t i = 0; i < d->n; i++) {
-		/* last_man_standing lowers the quorum only for the members. */
-		bool needs_more = d->n > 2 && d->node[i].head.needed > d->node[d->me].head.needed &&
-				  !CN_MUTANT(outsiders_lowered);
-
 		cn_node_set_put(&refused, i,
-			!needs_more && cn_node_set_has(&d->reachable, i) &&
-				!cn_node_set_has(&best.nodes, i));
+			cn_node_set_has(&d->reachable, i) && !cn_node_set_has(&best.nodes, i));
 	}
-	return cn_foresee_is_undisputed(d, &best.nodes) &&
-	       cn_foresee_quorum(d, &refused) != CN_FORESEE_YES;
+	return cn_foresee_is_undisputed(d, &best.nodes) && !cn_foresee_is_second_side(d, &refused);
 }
 
 /** @return the refusals that remain when the least important one is dropped. */
@@ -232,6 +226,7 @@ static void connect_accepted(struct cn_detector *d)
 /** Has a member given its quorum up for our choice, whose votes are not counted yet? */
 static bool is_committed(const struct cn_detector *d)
 {
+	bool counted = d->rule.ring_seq == (uint32_t)d->node[d->me].head.ring.seq;
 	bool gave_way = false;
 
 	for (uint32_t i = 0; i < d->n; i++) {
@@ -245,20 +240,21 @@ static bool is_committed(const struct cn_detector *d)
 			gave_way |= node->member ? cn_detector_gave_way(d, node) ||
 							   cn_detector_announces(
 								   d, i, CN_HEARTBEAT_WITHDRAWN)
-						 : (uint32_t)node->left_seq == d->rule.ring_seq;
+						 : !counted && (uint32_t)node->left_seq ==
+								       d->rule.ring_seq;
 		}
 	}
 	return gave_way && d->rule.quorate && d->rule.needed != 0 && !CN_MUTANT(decision_undone);
 }
 
-/** Such a choice stands for as long as it is sound, or the member's loss would be in vain. */
-static bool keeps_choice(struct cn_detector *d, const struct cn_node_set *trusted)
+/** Such a choice stands until a path is lossy or refused, or the member's loss would be in vain. */
+static bool keeps_choice(struct cn_detector *d)
 {
 	if (!is_committed(d) || d->standing != CN_STANDING_BACKED ||
 		!cn_foresee_is_undisputed(d, &d->choice)) {
 		return false;
 	}
-	connect_usable(d, trusted, REFUSE_LOSS);
+	connect_usable(d, &d->choice, REFUSE_LOSS);
 	for (uint32_t i = 0; i < d->n; i++) {
 		cn_node_set_keep(&d->graph.connected[i], &d->paths.accepted[i]);
 		cn_node_set_put(&d->graph.connected[i], i, true);
@@ -334,7 +330,7 @@ void cn_accept_nodes(struct cn_detector *d)
 	accepted = *usable;
 	if (!cn_detector_is_protected(d) && !CN_MUTANT(offer_ignored)) {
 		follow_offer(d, &accepted);
-	} else if (keeps_choice(d, &trusted)) {
+	} else if (keeps_choice(d)) {
 		accepted = d->choice;
 		refusals = REFUSE_LOSS;
 	}
@@ -343,9 +339,9 @@ void cn_accept_nodes(struct cn_detector *d)
 			d, i, CN_PATH_ACCEPTED, i != d->me && cn_node_set_has(&accepted, i));
 	}
 	connect_accepted(d);
-	/* An outsider accepts the members one by one, and may have more votes than the last. Our
-	 * row does not show this refusal, so it would keep nodes that need a new ring from
-	 * agreeing. */
+	/* An outsider accepts the members one by one, and must not replace the last by its votes.
+	 * Other nodes cannot see this filter, so members that have to agree on a new ring do
+	 * without it. */
 	if ((refusals & REFUSE_ADMISSION) != 0 && !CN_MUTANT(outsider_replaces) &&
 		(cn_clique_is_connected(&d->graph, &members) || CN_MUTANT(dispute_lasts))) {
 		require_all_members(d);

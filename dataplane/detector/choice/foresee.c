@@ -114,6 +114,18 @@ bool cn_foresee_is_undisputed(const struct cn_detector *d, const struct cn_node_
 	return votes_of(d, nodes) >= needed;
 }
 
+bool cn_foresee_is_second_side(const struct cn_detector *d, const struct cn_node_set *nodes)
+{
+	uint64_t enough = CN_MAX(votes_of(d, nodes), (uint64_t)d->node[d->me].head.needed);
+	/* With two_node, a peer that waits for all announces two votes, and later needs one. */
+	bool satisfied = d->n == 2 || CN_MUTANT(outsiders_lowered);
+
+	for (uint32_t i = 0; i < d->n && !CN_MUTANT(second_side_refused); i++) {
+		satisfied |= cn_node_set_has(nodes, i) && d->node[i].head.needed <= enough;
+	}
+	return satisfied && cn_foresee_quorum(d, nodes) == CN_FORESEE_YES;
+}
+
 static enum cn_foresight judge_choice(const struct cn_detector *d, uint32_t idx)
 {
 	return judge(d,

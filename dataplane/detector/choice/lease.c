@@ -93,7 +93,7 @@ void cn_lease_resume(struct cn_detector *d, cn_ns now)
 
 cn_ns cn_detector_stay(const struct cn_detector *d)
 {
-	struct cn_node_set others = d->ring == CN_RING_CURRENT ? cn_detector_members(d) : d->wanted;
+	struct cn_node_set others = d->ring == CN_RING_CURRENT ? cn_detector_members(d) : d->choice;
 
 	cn_node_set_put(&others, d->me, false);
 	if (!d->rule.quorate || !leases_apply(d) || CN_MUTANT(needed_node_leaves) ||
@@ -274,7 +274,7 @@ void cn_lease_judge(struct cn_detector *d, cn_ns now)
 	if (CN_MUTANT(missed_ring_outvotes)) {
 		cn_detector_all_installed(d, d->node[d->me].head.ring.seq);
 	}
-	/* Peers' rows are outdated for a round trip, and each would cost a ring. */
+	/* A withdrawal outlasts a round trip: each row that peers sent before would cost a ring. */
 	if (d->standing == CN_STANDING_WITHDRAWN && !CN_MUTANT(withdrawal_crossed) &&
 		cn_detector_awaits(d, d->unbacked_at + grace(d) + cn_detector_tick(d), now)) {
 		return;

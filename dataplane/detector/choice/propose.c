@@ -77,6 +77,15 @@ static struct cn_node_set while_waiting(
 	return nodes;
 }
 
+/** Each lease can take a timeout to end, so membership is told of each that is newly awaited. */
+static void note_awaited(
+	struct cn_detector *d, const struct cn_node_set *wanted, struct cn_node_set holders)
+{
+	cn_node_set_remove(&holders, wanted);
+	d->proposal_untaken |= cn_node_set_outside(&holders, &d->awaited) != 0;
+	cn_node_set_add(&d->awaited, &holders);
+}
+
 static void set_proposal(struct cn_detector *d, const struct cn_node_set *nodes)
 {
 	for (uint32_t i = 0; i < d->n; i++) {
@@ -116,14 +125,11 @@ void cn_propose(struct cn_detector *d, cn_ns now)
 	struct cn_node_set holders = {0};
 
 	keep_quorum(d, &wanted);
-	/* Each new aim may have to wait for another lease, so the consensus timeout begins anew. */
-	d->proposal_untaken |= d->ring == CN_RING_DOWN &&
-			       cn_node_set_compare(&wanted, &d->wanted) != 0 &&
-			       !CN_MUTANT(waits_add_up);
-	d->wanted = wanted;
 	if (!cn_lease_permits(d, &wanted, now, &holders)) {
+		note_awaited(d, &wanted, holders);
 		wanted = while_waiting(d, &wanted, holders);
 	}
+	d->proposal_untaken |= d->stay_ns != cn_detector_stay(d);
 	set_proposal(d, &wanted);
 	compare_with_ring(d);
 }
@@ -136,7 +142,9 @@ bool cn_detector_propose(struct cn_detector *d, struct cn_proposal *ret)
 	ret->n_chosen = 0;
 	ret->n_watched = 0;
 	ret->silence_ns = d->conf.silence_ns;
-	ret->stay_ns = CN_MUTANT(needed_node_quits_recovery) ? 0 : cn_detector_stay(d);
+	ret->n_awaited = cn_node_set_count(&d->awaited);
+	d->stay_ns = cn_detector_stay(d);
+	ret->stay_ns = CN_MUTANT(needed_node_quits_recovery) ? 0 : d->stay_ns;
 	for (uint32_t i = 0; i < d->n; i++) {
 		if (d->node[i].chosen) {
 			ret->chosen[ret->n_chosen++] = d->node[i].id;

@@ -15,6 +15,8 @@
 /** Q4: changes of the others' ring, and token timeouts without one, that a lasting fault costs. */
 #define CHANGES_MAX  5u
 #define RINGLESS_MAX 2u
+/** Two of the commit token, four of the recovery, and three of the synchronisation. */
+#define ROTATIONS_TO_FORM 9u
 
 static unsigned long ms(cn_ns time)
 {
@@ -30,6 +32,15 @@ static uint64_t all_nodes(const struct cn_untidy *u)
 static cn_ns aftermath(const struct cn_untidy *u)
 {
 	return u->sim->opt.silence * 3 / 2;
+}
+
+/** @return the time on the wire that a ring takes to form, where that can exceed a timeout. */
+static cn_ns time_to_form(const struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+	cn_ns rotation = o->n_nodes * (o->latency + o->jitter + o->plane_delay);
+
+	return cn_scale_is_large(o->n_nodes) ? ROTATIONS_TO_FORM * rotation : 0;
 }
 
 /** @return the nodes whose paths to this one have had no fault, nor its aftermath, from `at` on;
@@ -575,7 +586,8 @@ static void check_wronged(struct cn_untidy *u, uint32_t idx)
 	const struct cn_rival *rival = &u->node[idx].rival;
 	cn_ns wronged_at = u->node[idx].wronged_at;
 
-	if (wronged_at != 0 && s->now > wronged_at + s->opt.silence + 2 * s->opt.interval &&
+	if (wronged_at != 0 &&
+		s->now > wronged_at + s->opt.silence + 2 * s->opt.interval + time_to_form(u) &&
 		!is_stalled(u, rival)) {
 		judge_wronged(u, idx);
 	}
@@ -676,7 +688,7 @@ static bool is_whole(const struct cn_untidy *u)
 void cn_check_quorum_end(struct cn_untidy *u)
 {
 	struct cn_sim *s = u->sim;
-	cn_ns deadline = u->end + u->whole_within;
+	cn_ns deadline = u->end + u->whole_within + time_to_form(u);
 
 	cn_sim_until(s, CN_MAX(s->now, u->end));
 	if (u->kind == CN_UNTIDY_LASTING && has_culprit(u)) {
@@ -689,5 +701,5 @@ void cn_check_quorum_end(struct cn_untidy *u)
 		cn_check_fail(&s->check, "Q5", CN_TRACE_NONE,
 			"the ring is not whole %lu ms after the last fault", ms(s->now - u->end));
 	}
-	cn_sim_until(s, s->now + s->opt.silence * 3 / 2); /* for what Q2 still waits for */
+	cn_sim_until(s, s->now + s->opt.silence * 3 / 2 + time_to_form(u)); /* for Q2's verdicts */
 }

@@ -68,33 +68,12 @@ static struct cn_vote_info report_of(const struct cn_vote *vote)
 		.flags = self->flags};
 }
 
-static bool has_member(const struct cn_vote *vote, uint32_t id)
-{
-	bool has = false;
-
-	for (uint32_t i = 0; i < vote->now.n; i++) {
-		has |= vote->now.id[i] == id;
-	}
-	return has;
-}
-
-/** Has the view that never came into effect only added nodes? They count in the next tie. */
-static bool has_grown(const struct cn_voter *voter)
-{
-	bool all = true;
-
-	for (uint32_t i = 0; i < voter->settled.now.n; i++) {
-		all &= has_member(&voter->vote, voter->settled.now.id[i]);
-	}
-	return all;
-}
-
 void cn_votes_view(struct cn_votes *v, struct cn_node *n, struct cn_ring_id ring,
 	const uint32_t *members, uint32_t n_members)
 {
 	struct cn_voter *voter = &v->voter[n->idx];
 
-	if (!voter->syncing || voter->ring_seq == 0 || has_grown(voter)) {
+	if (!voter->syncing || voter->ring_seq == 0) {
 		voter->settled = voter->vote;
 	}
 	voter->syncing = true;
@@ -130,6 +109,16 @@ void cn_votes_activate(struct cn_votes *v, struct cn_node *n)
 	cn_trace_note(&n->sim->trace, n->proc, "has %s", voter->quorate ? "quorum" : "no quorum");
 	tell_detector(voter, n);
 	v->activated(v->env, n->idx, was_quorate);
+}
+
+static bool has_member(const struct cn_vote *vote, uint32_t id)
+{
+	bool has = false;
+
+	for (uint32_t i = 0; i < vote->now.n; i++) {
+		has |= vote->now.id[i] == id;
+	}
+	return has;
 }
 
 bool cn_votes_would_have(const struct cn_votes *v, const struct cn_vote *from, uint64_t members)

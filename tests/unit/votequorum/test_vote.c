@@ -447,6 +447,23 @@ static void vote_outlook__master_wins__the_device_is_worth_a_quorum(void **state
 	assert_int_equal(cn_vote_outlook(&cluster[0]).device, 4);
 }
 
+static void vote_wait_for_all__join_fails_midway__still_waits(void **state)
+{
+	static const uint32_t view[] = {1, 3, 4, 5};
+
+	(void)state;
+	start(5, &(struct cn_vote_conf){.votes = 1, .expected = 5, .wait_for_all = true});
+	(void)meet(all());
+	for (uint32_t i = 2; i < 5; i++) {
+		(void)meet(1u << i);
+		assert_false(cn_vote_view(&cluster[i], view, 4));
+		talk(1u | 1u << i);
+		assert_false(cluster[i].waiting);
+	}
+	(void)meet(0x1c);
+	assert_false(quorate(0x1c));
+}
+
 static void vote_wait_for_all__lost_and_back__waits_again(void **state)
 {
 	struct cn_vote_conf conf = {.votes = 1, .expected = 3, .wait_for_all = true};
@@ -686,6 +703,7 @@ int main(void)
 			vote_tie__one_of_three_left_in_two_steps__loses_however_often_it_is_alone),
 		cmocka_unit_test(vote_outlook__master_wins__the_device_is_worth_a_quorum),
 		cmocka_unit_test(vote_master_wins__alone_of_four__quorate_until_withdrawn),
+		cmocka_unit_test(vote_wait_for_all__join_fails_midway__still_waits),
 		cmocka_unit_test(vote_wait_for_all__lost_and_back__waits_again),
 		cmocka_unit_test(vote_set_expected__seven_on_three__quorum_is_four),
 		cmocka_unit_test(vote_set_votes__known_unknown_and_device__counted_or_ignored),

@@ -95,7 +95,8 @@ static void play_all_frozen(struct cn_untidy *u)
 	}
 }
 
-/** The network returns before the leases end, but after the last periodic heartbeat in them. */
+/** The network returns before the leases end, but after the last periodic heartbeat in them. Only
+ * that heartbeat ends a silence of multicast, so there the network returns before it. */
 static void play_short_outage(struct cn_untidy *u)
 {
 	const struct cn_sim_options *o = &u->sim->opt;
@@ -103,7 +104,7 @@ static void play_short_outage(struct cn_untidy *u)
 	u->keepers = 1u << NODE_1 | 1u << NODE_2 | 1u << NODE_3;
 	isolate(u, NODE_1, o->silence);
 	isolate(u, NODE_2, o->silence);
-	AWAIT(u, detector(u, NODE_1)->awake_at + o->interval * 5 / 8 >
+	AWAIT(u, detector(u, NODE_1)->awake_at + o->interval * (o->unicast ? 5 : 9) / 8 >
 			 detector(u, NODE_1)->node[NODE_2].lease.held_until);
 	isolate(u, NODE_1, 0);
 	isolate(u, NODE_2, 0);
@@ -182,12 +183,6 @@ static void play_late_holder(struct cn_untidy *u)
 	cn_untidy_lose(u, NODE_2, NODE_3, 100, 2 * token);
 }
 
-/** Leases are asked for by unicast, which does not end a silence of multicast. */
-static void unicast(struct cn_sim_options *o)
-{
-	o->unicast = true;
-}
-
 /** Node 2 is outvoted while it is frozen. It then installs a ring with node 1, which does not. */
 static void play_stalled_merge(struct cn_untidy *u)
 {
@@ -262,7 +257,7 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(queued_renewal, 3, CN_UNTIDY_MAJORITY, NULL),
 	CN_PLAY(repeated_freezes, 3, CN_UNTIDY_MAJORITY, NULL),
 	CN_PLAY(all_frozen, 3, CN_UNTIDY_MAJORITY, NULL),
-	CN_PLAY(short_outage, 3, CN_UNTIDY_MAJORITY, unicast),
+	CN_PLAY(short_outage, 3, CN_UNTIDY_MAJORITY, NULL),
 	CN_PLAY(restarted_grantors, 3, CN_UNTIDY_MAJORITY, long_consensus),
 	CN_PLAY(slow_start, 3, CN_UNTIDY_MAJORITY, NULL),
 	CN_PLAY(grantor_goes_alone, 3, CN_UNTIDY_MAJORITY, NULL),

@@ -285,6 +285,22 @@ static void play_lowered_beside_outsiders(struct cn_untidy *u)
 	cut(u, NODE_3, NODE_5, 7 * token);
 }
 
+/** The same with three outsiders, which are a majority by their own rule. Node 1 must join them. */
+static void play_lowered_beside_majority(struct cn_untidy *u)
+{
+	cn_ns token = u->sim->opt.silence;
+
+	cn_untidy_kill(u, NODE_4, 6 * token);
+	cn_untidy_kill(u, NODE_5, 6 * token);
+	pass(u, 5 * token);
+	cn_untidy_kill(u, NODE_3, token);
+	for (uint32_t i = NODE_3; i <= NODE_5; i++) {
+		cut(u, NODE_2, i, 3 * token);
+	}
+	pass(u, token / 2);
+	expect_ring(u, token);
+}
+
 static const struct cn_directed plays[] = {
 	CN_PLAY(waiting_outsider, 3, CN_UNTIDY_WAIT_FOR_ALL, NULL),
 	CN_PLAY(fading_blame, 3, CN_UNTIDY_WAIT_FOR_ALL, NULL),
@@ -307,6 +323,7 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(silent_spare, 3, CN_UNTIDY_MAJORITY, NULL),
 	CN_PLAY(outvoted_spare, 3, CN_UNTIDY_WAIT_FOR_ALL, NULL),
 	CN_PLAY(lowered_beside_outsiders, 5, CN_UNTIDY_LAST_MAN, NULL),
+	CN_PLAY(lowered_beside_majority, 5, CN_UNTIDY_LAST_MAN, NULL),
 };
 
 const struct cn_plays cn_plays_of_outsiders = {plays, CN_ARRAY_LEN(plays)};

@@ -43,7 +43,7 @@ sim_replica = executable('sim_replica', 'replica/sim_replica.c', 'replica/replic
 seeds = get_option('b_sanitize') != 'none' ? ['--seeds', '40'] : []
 test('sim_replica', sim_replica, args: seeds, suite: 'sim', timeout: 3600)
 
-sim_narrow = executable('sim_narrow', 'scenario/sim_narrow.c', 'scenario/scenario.c',
+sim_narrow = executable('sim_narrow', 'scenario/sim_narrow.c', 'scenario/scenario.c', 'seeds.c',
   link_args: '-Wl,--wrap=cn_observe_tx,--wrap=cn_totem_reconf', dependencies: dep_sim)
 test('sim_narrow', sim_narrow, env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 120)
 
@@ -58,7 +58,7 @@ sim_quorum = executable('sim_quorum', 'quorum/sim_quorum.c', 'quorum/untidy.c',
   link_args: '-Wl,--wrap=cn_detector_check,--wrap=cn_detect_receive', dependencies: dep_sim)
 test('sim_quorum', sim_quorum, args: seeds, suite: 'sim', timeout: 3600)
 
-sim_links = executable('sim_links', 'knet/sim_links.c', 'scenario/scenario.c',
+sim_links = executable('sim_links', 'knet/sim_links.c', 'scenario/scenario.c', 'seeds.c',
   dependencies: dep_sim)
 test('sim_links', sim_links, suite: 'sim', timeout: 1200)
 
@@ -66,15 +66,15 @@ sim_scale = executable('sim_scale', 'scale/sim_scale.c', 'scale/scale_play.c',
   'scenario/scenario.c', dependencies: dep_sim)
 test('sim_scale', sim_scale, env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 300)
 
-sim_knet = executable('sim_knet', 'knet/sim_knet.c', 'knet/knet_world.c', 'mutants.c',
-  dependencies: [dep_knet, dep_assert_abort])
+sim_knet = executable('sim_knet', 'knet/sim_knet.c', 'knet/knet_world.c', 'mutants.c', 'seeds.c',
+  dependencies: [dep_knet, dep_sim_check])
 test('sim_knet', sim_knet, suite: 'sim', timeout: 600)
 
 simfs_lib = static_library('simfs', 'disk_log/simfs.c', 'disk_log/simfs_damage.c',
   include_directories: root_inc)
 dep_simfs = declare_dependency(link_with: simfs_lib, dependencies: dep_store)
-sim_store = executable('sim_store', 'disk_log/sim_store.c', 'mutants.c',
-  dependencies: [dep_simfs, dep_assert_abort])
+sim_store = executable('sim_store', 'disk_log/sim_store.c', 'mutants.c', 'seeds.c',
+  dependencies: [dep_simfs, dep_sim_check])
 test('sim_store', sim_store, env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 300)
 
 dep_sim_sockets = declare_dependency(dependencies: dep_service,

@@ -12,7 +12,7 @@
 #include <string.h>
 #include <time.h>
 
-/** Seeds with --full, or CORONET_TEST_FULL=1. */
+/** Seeds with --full, or CORONET_TEST_FULL=1, unless the program has its own number. */
 #define SEEDS_FULL 10000u
 #define MARKS_MAX  64u
 
@@ -87,7 +87,8 @@ int cn_seeds_main(int argc, char **argv, const struct cn_seeds_program *program)
 		{"transcript", no_argument, NULL, 't'}, {"full", no_argument, NULL, 'l'},
 		{"step", required_argument, NULL, 'p'}, {NULL, 0, NULL, 0}};
 	const char *full = getenv("CORONET_TEST_FULL");
-	uint64_t n_seeds = full != NULL && strcmp(full, "1") == 0 ? SEEDS_FULL : program->n_seeds;
+	const uint64_t n_full = program->n_full != 0 ? program->n_full : SEEDS_FULL;
+	uint64_t n_seeds = full != NULL && strcmp(full, "1") == 0 ? n_full : program->n_seeds;
 	uint64_t marks[MARKS_MAX] = {0};
 	const char *until = NULL;
 	bool verbose = false;
@@ -105,7 +106,7 @@ int cn_seeds_main(int argc, char **argv, const struct cn_seeds_program *program)
 		} else if (c == 'p') {
 			step = strtoull(optarg, NULL, 0);
 		} else if (c == 'l') {
-			n_seeds = SEEDS_FULL;
+			n_seeds = n_full;
 		} else if (c == 'u') {
 			until = optarg;
 		} else if (c == 't') {
@@ -120,7 +121,7 @@ int cn_seeds_main(int argc, char **argv, const struct cn_seeds_program *program)
 	for (uint64_t i = 0; i < n_seeds && (until == NULL || n_failed == 0); i++) {
 		program->run(seed, verbose, marks, &check);
 		n_failed += report(&check, until);
-		next_seed(program->explores && n_seeds == SEEDS_FULL && seed == program->n_seeds);
+		next_seed(program->explores && n_seeds == n_full && seed == program->n_seeds);
 	}
 	if (until != NULL) {
 		printf("%s is %sviolated\n", until, n_failed != 0 ? "" : "not ");

@@ -8,7 +8,8 @@
 struct cn_seeds_program {
 	const char *name;
 	uint64_t n_seeds; /**< without --seeds; from so many on, each mark must occur */
-	bool explores;    /**< after those, the long form takes a new range of seeds each time */
+	uint64_t n_full;  /**< seeds of the long form; 0: 10,000 */
+	bool explores;    /**< after n_seeds, the long form takes a new range of seeds each time */
 	uint32_t n_marks;
 	uint32_t n_rare;     /**< the last so many must occur only in ten times as many seeds */
 	uint32_t n_optional; /**< of those, the last so many are only counted */

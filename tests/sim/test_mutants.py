@@ -24,11 +24,11 @@ FIRST_SEEDS = os.path.join(ROOT, "tests", "sim", "mutant_seeds.txt")
 SEEDS = 3000
 JOBS = 2
 # Predicates of programs with fixed plays; the test of each name runs it without a fault.
-PLAYS = {"M": "sim_narrow", "K": "sim_knet", "N": "sim_links", "S": "sim_store",
-         "G": "sim_scale", "T": "sim_token_loss"}
-# Predicates of the swarms for replicas and for quorum.
-SWARMS = {"Q": "sim_quorum", "R": "sim_replica", "D": "sim_durable", "V": "sim_service"}
-# Their directed plays stand in MUTANTS by their names, in place of a predicate.
+PLAYS = {"G": "sim_scale", "T": "sim_token_loss"}
+# Predicates of the programs that have the command line of seeds.c.
+SWARMS = {"Q": "sim_quorum", "R": "sim_replica", "D": "sim_durable", "V": "sim_service",
+          "M": "sim_narrow", "K": "sim_knet", "N": "sim_links", "S": "sim_store"}
+# Directed plays of durable replicas stand in MUTANTS by their names, in place of a predicate.
 EDGES = "tests/unit/durable/test_durable_edges"
 DIRECT = "tests/unit/durable/test_durable_direct"
 SERVICE = "tests/unit/durable/test_durable_service"

@@ -10,19 +10,18 @@
  *   S6  the next check notices a file that vanishes while in use, and the identity survives
  *   S7  an old state file costs no entry, also without a watermark
  *   S8  a change of the voters survives a power failure, also without syncs
- *
- * usage: sim_store [--seeds N] [--mutant NAME]
  */
 #include "ipc-shm/replication/disk_log/format.h"
 #include "tests/sim/disk_log/simfs.h"
-#include "tests/sim/mutants.h"
 #include "tests/sim/rng.h"
+#include "tests/sim/seeds.h"
 
-#include <inttypes.h>
+#include <setjmp.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define SEGMENT_LEN (8 * CN_FS_BLOCK)
+#define SEEDS       600u
 #define INDEX_MAX   1024u
 #define BUFFER_LEN  (64u << 10)
 
@@ -48,7 +47,6 @@ enum ending { POWER_FAILURE, KILL, LOST_CACHE, CLEAN_STOP, N_ENDINGS };
 
 struct run {
 	const char *play;
-	uint64_t seed;
 	struct cn_rng rng;
 	struct cn_simfs *disk;
 	struct cn_store *store;
@@ -67,12 +65,16 @@ struct run {
 	uint64_t buffer[BUFFER_LEN / 8];
 };
 
+static struct cn_check *violations;
+static jmp_buf seed_end;
+
+/** A violation abandons the seed and its memory: the model no longer describes the store. */
 static void expect(const struct run *run, bool holds, const char *predicate, const char *what)
 {
 	if (!holds) {
-		printf("violated: %s: %s, seed %" PRIu64 ": %s (%s)\n", predicate, run->play,
-			run->seed, what, run->request.text);
-		exit(1);
+		cn_check_fail(violations, predicate, CN_TRACE_NONE, "%s: %s (%s)", run->play, what,
+			run->request.text);
+		longjmp(seed_end, 1);
 	}
 }
 
@@ -420,7 +422,6 @@ static struct run *begin(const char *play, uint64_t seed)
 
 	cn_assert(run != NULL);
 	run->play = play;
-	run->seed = seed;
 	run->rng = cn_rng_init(seed, 1);
 	run->disk = cn_simfs_open(cn_rng_u64(&run->rng));
 	run->stored.voters = run->wanted.voters = run->voters[0] = 3;
@@ -667,35 +668,35 @@ static void stay_small(uint64_t seed)
 	end(run);
 }
 
+static void run_seed(uint64_t seed, bool verbose, uint64_t *marks, struct cn_check *ret)
+{
+	(void)verbose;
+	violations = ret;
+	ret->n = 0;
+	if (setjmp(seed_end) != 0) {
+		return;
+	}
+	if (seed % 200 == 1) {
+		marks[0] += crash_everywhere(seed);
+		stay_small(seed);
+	}
+	suffer(seed);
+	if (seed % 10 == 0) {
+		vanish(seed);
+		damage_redundancy(seed);
+		restore_old_state(seed);
+		zero_after_power_failure(seed);
+		change_voters_without_syncs(seed);
+	}
+}
+
 int main(int argc, char **argv)
 {
-	uint64_t n_seeds = 600;
-	uint64_t n_crashes = 0;
-
-	for (int i = 1; i < argc; i += 2) {
-		if (i + 1 < argc && strcmp(argv[i], "--seeds") == 0) {
-			n_seeds = strtoull(argv[i + 1], NULL, 10);
-		} else if (i + 1 == argc || strcmp(argv[i], "--mutant") != 0 ||
-			   !cn_sim_mutant_choose(argv[i + 1])) {
-			(void)fputs("usage: sim_store [--seeds N] [--mutant NAME]\n", stderr);
-			return 2;
-		}
-	}
-	for (uint64_t seed = 1; seed <= n_seeds; seed++) {
-		if (seed % 200 == 1) {
-			n_crashes += crash_everywhere(seed);
-			stay_small(seed);
-		}
-		suffer(seed);
-		if (seed % 10 == 0) {
-			vanish(seed);
-			damage_redundancy(seed);
-			restore_old_state(seed);
-			zero_after_power_failure(seed);
-			change_voters_without_syncs(seed);
-		}
-	}
-	printf("ok: %" PRIu64 " seeds, and a crash at each of %" PRIu64 " places\n", n_seeds,
-		n_crashes);
-	return 0;
+	return cn_seeds_main(argc, argv,
+		&(struct cn_seeds_program){.name = "sim_store",
+			.n_seeds = SEEDS,
+			.n_full = SEEDS,
+			.n_marks = 1,
+			.marks = (const char *const[]){"crash points"},
+			.run = run_seed});
 }

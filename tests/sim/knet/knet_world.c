@@ -8,8 +8,6 @@
 #include "dataplane/transport/vital.h"
 #include "rings/ring/pool.h"
 
-#include <stdarg.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -35,17 +33,6 @@ struct cn_knet_world_snapshot {
 	struct cn_keyring keyring;
 	struct cn_knet endpoint;
 };
-
-void cn_knet_world_fail(struct cn_knet_world *w, const char *format, ...)
-{
-	va_list args;
-
-	if (w->violation[0] == '\0') {
-		va_start(args, format);
-		(void)vsnprintf(w->violation, sizeof w->violation, format, args);
-		va_end(args);
-	}
-}
 
 static struct cn_addr address_of(uint32_t idx, uint32_t link)
 {
@@ -145,8 +132,9 @@ static void check_nonce(struct cn_knet_world *w, uint32_t from, const struct iov
 		cn_assert(w->n_nonces < CN_KNET_WORLD_NONCES);
 		w->nonce[at] = seen;
 	} else if (w->nonce[at].tag != seen.tag) {
-		cn_knet_world_fail(w, "K8: node %u seals two packets with one key and counter %u",
-			from + 1, __builtin_bswap32(words[2]));
+		cn_check_fail(&w->check, "K8", CN_TRACE_NONE,
+			"node %u seals two packets with one key and counter %u", from + 1,
+			__builtin_bswap32(words[2]));
 	}
 }
 
@@ -174,7 +162,8 @@ static void transmit(struct cn_knet_world *w, uint32_t from, const struct cn_kne
 	if (has_gcm(w, out->datagram)) {
 		check_nonce(w, from, out->datagram);
 	} else if (w->gcm_required && !out->control) {
-		cn_knet_world_fail(w, "K9: node %u sends data without AES-GCM", from + 1);
+		cn_check_fail(&w->check, "K9", CN_TRACE_NONE, "node %u sends data without AES-GCM",
+			from + 1);
 	}
 	if (path->cut || (path->mtu != 0 && ip_len > path->mtu) ||
 		cn_rng_chance(&w->rng, w->noise.loss)) {
@@ -281,13 +270,14 @@ static void deliver(struct cn_knet_world *w, uint32_t to, const struct cn_frame 
 	struct cn_knet_world_message *m = original_of(w, f);
 
 	if (m == NULL || (m->receivers >> to & 1) == 0) {
-		cn_knet_world_fail(w, "K1: node %u delivers %u bytes that were not sent to it",
-			to + 1, f->total);
+		cn_check_fail(&w->check, "K1", CN_TRACE_NONE,
+			"node %u delivers %u bytes that were not sent to it", to + 1, f->total);
 		return;
 	}
 	if (m < &w->message[w->n_old_messages]) {
-		cn_knet_world_fail(w, "K7: node %u delivers a replay of message %td of node %u",
-			to + 1, m - w->message, m->from + 1U);
+		cn_check_fail(&w->check, "K7", CN_TRACE_NONE,
+			"node %u delivers a replay of message %td of node %u", to + 1,
+			m - w->message, m->from + 1U);
 	}
 	cn_ns *last = &w->delivered_at[m->from][to];
 	cn_ns settled = CN_MAX(w->started_at[m->from], w->started_at[to]) + ANNOUNCING;
@@ -296,8 +286,9 @@ static void deliver(struct cn_knet_world *w, uint32_t to, const struct cn_frame 
 		w->longest_pause_ns = CN_MAX(w->longest_pause_ns, *last != 0 ? w->now - *last : 0);
 		*last = w->now;
 	} else if (m->sent_at > settled) {
-		cn_knet_world_fail(w, "K2: node %u delivers message %td of node %u twice", to + 1,
-			m - w->message, m->from + 1U);
+		cn_check_fail(&w->check, "K2", CN_TRACE_NONE,
+			"node %u delivers message %td of node %u twice", to + 1, m - w->message,
+			m->from + 1U);
 	}
 	m->delivered |= (uint8_t)(1U << to);
 }

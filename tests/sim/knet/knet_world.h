@@ -9,6 +9,7 @@
 
 #include "dataplane/transport/crypto/gcm.h"
 #include "dataplane/transport/knet/endpoint.h"
+#include "tests/sim/check/check.h"
 #include "tests/sim/rng.h"
 
 #define CN_KNET_WORLD_NODES     4U
@@ -83,7 +84,7 @@ struct cn_knet_world {
 	bool recording; /**< packets are kept for cn_knet_world_replay() */
 
 	cn_ns now;
-	char violation[200]; /**< the first, as "K1: what"; empty: none */
+	struct cn_check check;
 	struct cn_knet_world_node node[CN_KNET_WORLD_NODES];
 	cn_ns started_at[CN_KNET_WORLD_NODES];
 	cn_ns delivered_at[CN_KNET_WORLD_NODES][CN_KNET_WORLD_NODES]; /**< 0: nothing yet */
@@ -133,9 +134,5 @@ void cn_knet_world_replay(struct cn_knet_world *w);
 
 /** Lets so much time pass. @role any */
 void cn_knet_world_run(struct cn_knet_world *w, cn_ns span);
-
-/** Notes a violated predicate, unless one is noted. @role any */
-void cn_knet_world_fail(struct cn_knet_world *w, const char *format, ...)
-	__attribute__((format(printf, 2, 3)));
 
 #endif

@@ -17,10 +17,10 @@
  */
 #include "dataplane/transport/knet/wire.h"
 #include "tests/sim/knet/knet_world.h"
-#include "tests/sim/mutants.h"
+#include "tests/sim/seeds.h"
 
+#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #define PAUSE_MAX CN_MS(50)
 /** Longer than any packet travels. */
@@ -66,13 +66,14 @@ static void load(struct cn_knet_world *w, cn_ns span, cn_ns period)
 static void expect_delivered(struct cn_knet_world *w, const char *predicate, uint32_t first)
 {
 	if (w->n_messages == first) {
-		cn_knet_world_fail(w, "%s: no message is accepted", predicate);
+		cn_check_fail(&w->check, predicate, CN_TRACE_NONE, "no message is accepted");
 	}
 	for (const struct cn_knet_world_message *m = &w->message[first];
 		m < &w->message[w->n_messages]; m++) {
 		if (m->delivered != m->receivers) {
-			cn_knet_world_fail(w, "%s: message %td of node %u, of %u bytes, is lost",
-				predicate, m - w->message, m->from + 1U, m->len);
+			cn_check_fail(&w->check, predicate, CN_TRACE_NONE,
+				"message %td of node %u, of %u bytes, is lost", m - w->message,
+				m->from + 1U, m->len);
 		}
 	}
 }
@@ -104,8 +105,9 @@ static void expect_links_up(struct cn_knet_world *w, const char *predicate, bool
 			n_up += r->row[k].up && !(always && r->row[k].down_count != 0);
 		}
 		if (n_up != (w->n_nodes - 1) * w->n_links) {
-			cn_knet_world_fail(w, "%s: only %u links of node %u %s up", predicate, n_up,
-				i + 1, always ? "have stayed" : "are");
+			cn_check_fail(&w->check, predicate, CN_TRACE_NONE,
+				"only %u links of node %u %s up", n_up, i + 1,
+				always ? "have stayed" : "are");
 		}
 	}
 }
@@ -192,7 +194,7 @@ static void cuts(struct cn_knet_world *w)
 		load(w, 2 * timeout_of(w), CN_MS(10));
 	}
 	if (w->longest_pause_ns >= PAUSE_MAX) {
-		cn_knet_world_fail(w, "K5: a pause of %lu ms",
+		cn_check_fail(&w->check, "K5", CN_TRACE_NONE, "a pause of %lu ms",
 			(unsigned long)(w->longest_pause_ns / CN_MS(1)));
 	}
 	expect_links_up(w, "K5", false);
@@ -307,20 +309,23 @@ static const struct play {
 	{"restores", restores, 1, NEEDS_CIPHER},
 };
 
-/** @return true if no predicate is violated */
-static bool is_sound(const struct play *p, uint32_t seed)
+/** Seeds take the plays in turn, so that any range of them covers all. */
+static void run_seed(uint64_t seed, bool verbose, uint64_t *marks, struct cn_check *ret)
 {
+	const struct play *p = &plays[(seed - 1) % CN_ARRAY_LEN(plays)];
+	const uint64_t variant = (seed - 1) / CN_ARRAY_LEN(plays);
 	struct cn_knet_world *w = calloc(1, sizeof *w);
 
+	(void)marks;
 	cn_assert(w != NULL);
-	w->rng = cn_rng_init(seed, (uint64_t)(p - plays));
+	w->rng = cn_rng_init(variant, (uint64_t)(p - plays));
 	w->n_nodes = 2 + below(w, CN_KNET_WORLD_NODES - 1);
 	w->n_links = p->min_links + below(w, CN_KNET_WORLD_LINKS + 1 - p->min_links);
 	w->latency_ns = cn_rng_range(&w->rng, CN_US(10), CN_US(500));
-	w->hash = seed / 3 % 3 != 0 || p->needs != NEEDS_NOTHING ? CN_HASH_SHA256 : CN_HASH_NONE;
-	w->cipher =
-		seed / 3 % 3 == 2 || p->needs == NEEDS_CIPHER ? CN_CIPHER_AES256 : CN_CIPHER_NONE;
-	w->links.mode = (enum cn_link_mode)(seed % 3);
+	w->hash = variant / 3 % 3 != 0 || p->needs != NEEDS_NOTHING ? CN_HASH_SHA256 : CN_HASH_NONE;
+	w->cipher = variant / 3 % 3 == 2 || p->needs == NEEDS_CIPHER ? CN_CIPHER_AES256
+								     : CN_CIPHER_NONE;
+	w->links.mode = (enum cn_link_mode)(variant % 3);
 	w->links.mtu_interval_ns = CN_SEC(30);
 
 	/* From the shortest that libknet accepts to Corosync's default. */
@@ -332,36 +337,22 @@ static bool is_sound(const struct play *p, uint32_t seed)
 			.ping_interval_ns = timeout / 2,
 			.ping_timeout_ns = timeout};
 	}
-	want_gcm(w, (const uint32_t[]){UINT32_MAX, 0xB, 0}[(seed + seed / 9) % 3]);
+	want_gcm(w, (const uint32_t[]){UINT32_MAX, 0xB, 0}[(variant + variant / 9) % 3]);
 	cn_knet_world_start(w);
 	p->play(w);
 	cn_knet_world_stop(w);
-
-	bool sound = w->violation[0] == '\0';
-	if (!sound) {
-		printf("violated: %.3s %s, seed %u:%s\n", w->violation, p->name, seed,
-			w->violation + 3);
+	*ret = w->check;
+	if (verbose || ret->n != 0) {
+		printf("play %s: %u nodes, %u links\n", p->name, w->n_nodes, w->n_links);
 	}
 	free(w);
-	return sound;
 }
 
 int main(int argc, char **argv)
 {
-	bool mutant = argc == 3 && strcmp(argv[1], "--mutant") == 0;
-	const char *full = getenv("CORONET_TEST_FULL"); // NOLINT(concurrency-mt-unsafe): one thread
-	uint32_t seeds = full != NULL && strcmp(full, "1") == 0 && !mutant ? SEEDS_FULL : SEEDS;
-	uint32_t n_failed = 0;
-
-	if (mutant ? !cn_sim_mutant_choose(argv[2]) : argc != 1) {
-		(void)fputs("usage: sim_knet [--mutant NAME]\n", stderr);
-		return 2;
-	}
-	for (size_t i = 0; i < CN_ARRAY_LEN(plays); i++) {
-		for (uint32_t seed = 0; seed < seeds; seed++) {
-			n_failed += !is_sound(&plays[i], seed);
-		}
-	}
-	printf("%u runs failed\n", n_failed);
-	return n_failed != 0;
+	return cn_seeds_main(argc, argv,
+		&(struct cn_seeds_program){.name = "sim_knet",
+			.n_seeds = SEEDS * CN_ARRAY_LEN(plays),
+			.n_full = SEEDS_FULL * CN_ARRAY_LEN(plays),
+			.run = run_seed});
 }

@@ -7,16 +7,14 @@
  *   N1  no node leaves the ring while one of its links is sound
  *   N2  every message is delivered by every node
  */
-#include "rings/base/assert.h"
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/knet/knet_net.h"
-#include "tests/sim/mutants.h"
 #include "tests/sim/scenario/scenario.h"
+#include "tests/sim/seeds.h"
 #include "tests/sim/swarm.h"
 #include "tests/sim/transcript.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define TOKEN      CN_MS(400)
@@ -150,20 +148,21 @@ static void play(struct run *r)
 	check_ring(r, first);
 }
 
-/** Seeds vary the link mode, the parked token and the failure detector. @return true if sound */
-static bool is_sound(uint32_t seed, bool transcript)
+/** Seeds vary the link mode, the parked token and the failure detector. */
+static void run_seed(uint64_t seed, bool verbose, uint64_t *marks, struct cn_check *ret)
 {
 	static const enum cn_link_mode modes[] = {
 		CN_LINK_PASSIVE, CN_LINK_RR, CN_LINK_PASSIVE, CN_LINK_PASSIVE, CN_LINK_ACTIVE};
 	static struct run r;
+	const uint64_t variant = seed - 1;
 	struct cn_sim_options o;
-	bool sound;
 
+	(void)marks;
 	r = (struct run){
-		.rng = cn_rng_init(seed, 0), .links.mode = modes[seed % CN_ARRAY_LEN(modes)]};
+		.rng = cn_rng_init(variant, 0), .links.mode = modes[variant % CN_ARRAY_LEN(modes)]};
 	r.links.n_links = 2 + (below(&r, 4) == 0);
 	cn_swarm_quiet(2 + below(&r, 4), &o);
-	o.seed = seed;
+	o.seed = variant;
 	o.knet = &r.links;
 	o.unicast = true;
 	o.jitter = CN_US(20) * below(&r, 2);
@@ -172,48 +171,23 @@ static bool is_sound(uint32_t seed, bool transcript)
 	o.hold = o.retransmit * 8 / 10;
 	o.consensus = TOKEN * 12 / 10;
 	o.silence = below(&r, 4) != 0 ? TOKEN : 0;
-	o.lease = seed % 3 != 0 ? CN_MS(5) : 0;
+	o.lease = variant % 3 != 0 ? CN_MS(5) : 0;
 	r.sim = cn_sim_open(&o);
 	r.sim->max_events *= 10; /* a token that never parks */
 	play(&r);
 	cn_sim_check(r.sim);
-	if (transcript) {
+	if (verbose) {
 		cn_transcript_print(&r.sim->trace, 0, true, &r.sim->check, stdout);
 	}
-	for (uint32_t i = 0; i < CN_MIN(r.sim->check.n, CN_CHECK_MAX); i++) {
-		printf("violated: %s: links, seed %u: %s\n", r.sim->check.v[i].id, seed,
-			r.sim->check.v[i].text);
-	}
-	sound = r.sim->check.n == 0;
+	*ret = r.sim->check;
 	cn_sim_close(r.sim);
-	return sound;
-}
-
-__attribute__((noreturn, cold)) void cn_assert_fail(const char *expr, const char *file, int line)
-{
-	printf("assertion failed: %s (%s:%d)\n", expr, file, line);
-	(void)fflush(stdout);
-	abort();
 }
 
 int main(int argc, char **argv)
 {
-	bool mutant = argc == 3 && strcmp(argv[1], "--mutant") == 0;
-	const char *full = getenv("CORONET_TEST_FULL"); // NOLINT(concurrency-mt-unsafe): one thread
-	uint32_t seeds = mutant || (full != NULL && strcmp(full, "1") == 0) ? SEEDS_FULL : SEEDS;
-	uint32_t n_failed = 0;
-
-	if (argc == 3 && strcmp(argv[1], "--seed") == 0) {
-		return !is_sound((uint32_t)strtoul(argv[2], NULL, 10), true);
-	}
-	if (mutant ? !cn_sim_mutant_choose(argv[2]) : argc != 1) {
-		(void)fputs("usage: sim_links [--mutant NAME | --seed N]\n", stderr);
-		return 2;
-	}
-	/* A mutant's run ends with the first seed that sees it. */
-	for (uint32_t seed = 0; seed < seeds && !(mutant && n_failed != 0); seed++) {
-		n_failed += !is_sound(seed, false);
-	}
-	printf("%u runs failed\n", n_failed);
-	return n_failed != 0;
+	return cn_seeds_main(argc, argv,
+		&(struct cn_seeds_program){.name = "sim_links",
+			.n_seeds = SEEDS,
+			.n_full = SEEDS_FULL,
+			.run = run_seed});
 }

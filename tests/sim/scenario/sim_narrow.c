@@ -9,14 +9,13 @@
  *   M4  heartbeats and probes of 64 idle nodes take less than 1 Mbit/s a node
  */
 #include "dataplane/detector/heartbeat/heartbeat.h"
-#include "rings/base/assert.h"
 #include "tests/sim/cluster/node.h"
-#include "tests/sim/mutants.h"
 #include "tests/sim/scenario/scenario.h"
+#include "tests/sim/seeds.h"
 #include "tests/sim/swarm.h"
+#include "tests/sim/transcript.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 /** Longest packet of a narrow path in net.c [bytes]. */
@@ -239,70 +238,56 @@ static const struct play {
 	const char *name;
 	void (*play)(struct run *r);
 	uint32_t n_nodes; /**< 0: by the seed, 3 to 5 */
-	uint32_t seeds;
 } plays[] = {
-	{"joins", joins, 0, SEEDS},
-	{"narrows", narrows, 0, SEEDS},
-	{"mixed", mixed, 0, SEEDS},
-	{"loses", loses, 0, SEEDS},
-	{"narrows_and_loses", narrows_and_loses, 0, SEEDS},
-	{"idles", idles, 64, 1},
+	{"joins", joins, 0},
+	{"narrows", narrows, 0},
+	{"mixed", mixed, 0},
+	{"loses", loses, 0},
+	{"narrows_and_loses", narrows_and_loses, 0},
+	{"idles", idles, 64},
 };
 
-/** Seeds vary unicast and multicast, the parked token, and jumbo frames. @return true if sound */
-static bool is_sound(const struct play *p, uint32_t seed)
+/** The last play is slow, and has one seed only. Further seeds repeat the runs. */
+#define N_RUNS ((CN_ARRAY_LEN(plays) - 1) * SEEDS + 1)
+
+/** Seeds vary unicast and multicast, the parked token, and jumbo frames. */
+static void run_seed(uint64_t seed, bool verbose, uint64_t *marks, struct cn_check *ret)
 {
+	const struct play *p = &plays[(seed - 1) % N_RUNS / SEEDS];
+	const uint32_t variant = (uint32_t)((seed - 1) % N_RUNS % SEEDS);
 	struct cn_sim_options o;
 	struct run r = {0};
-	bool sound;
 
-	cn_swarm_quiet(p->n_nodes != 0 ? p->n_nodes : 3 + seed % 3, &o);
-	o.seed = seed;
+	(void)marks;
+	cn_swarm_quiet(p->n_nodes != 0 ? p->n_nodes : 3 + variant % 3, &o);
+	o.seed = variant;
 	o.silence = o.token;
 	o.retransmit = CN_MS(4); /* so that 15 % loss does not lose the token */
 	o.hold = CN_MS(3);
-	o.jitter = CN_US(20) * (seed % 2);
-	o.unicast = seed % 2 == 0;
-	o.lease = seed % 4 >= 2 ? o.hold : 0;
+	o.jitter = CN_US(20) * (variant % 2);
+	o.unicast = variant % 2 == 0;
+	o.lease = variant % 4 >= 2 ? o.hold : 0;
 	o.fail_recv = 150; /* runs out before a path's periodic check */
 	o.latency = CN_US(p->n_nodes != 0 ? 5 : 50);
-	for (uint32_t i = 0; i < o.n_nodes && seed % SEEDS >= 4; i++) {
+	for (uint32_t i = 0; i < o.n_nodes && variant >= 4; i++) {
 		o.mtu[i] = JUMBO;
 	}
 	r.sim = cn_sim_open(&o);
 	p->play(&r);
 	cn_sim_check(r.sim);
-	for (uint32_t i = 0; i < CN_MIN(r.sim->check.n, CN_CHECK_MAX); i++) {
-		printf("violated: %s: %s, seed %u: %s\n", r.sim->check.v[i].id, p->name, seed,
-			r.sim->check.v[i].text);
+	if (verbose) {
+		printf("play %s\n", p->name);
+		cn_transcript_print(&r.sim->trace, 0, false, &r.sim->check, stdout);
 	}
-	sound = r.sim->check.n == 0;
+	*ret = r.sim->check;
 	cn_sim_close(r.sim);
-	return sound;
-}
-
-__attribute__((noreturn, cold)) void cn_assert_fail(const char *expr, const char *file, int line)
-{
-	printf("assertion failed: %s (%s:%d)\n", expr, file, line);
-	(void)fflush(stdout);
-	abort();
 }
 
 int main(int argc, char **argv)
 {
-	bool mutant = argc == 3 && strcmp(argv[1], "--mutant") == 0;
-	uint32_t n_failed = 0;
-
-	if (mutant ? !cn_sim_mutant_choose(argv[2]) : argc != 1) {
-		(void)fputs("usage: sim_narrow [--mutant NAME]\n", stderr);
-		return 2;
-	}
-	/* A mutant's run ends with the first play that sees it. */
-	for (size_t i = 0; i < sizeof plays / sizeof plays[0] && !(mutant && n_failed != 0); i++) {
-		for (uint32_t seed = 0; seed < plays[i].seeds; seed++) {
-			n_failed += !is_sound(&plays[i], seed);
-		}
-	}
-	printf("%u runs failed\n", n_failed);
-	return n_failed != 0;
+	return cn_seeds_main(argc, argv,
+		&(struct cn_seeds_program){.name = "sim_narrow",
+			.n_seeds = N_RUNS,
+			.n_full = N_RUNS,
+			.run = run_seed});
 }

@@ -60,7 +60,7 @@ struct cn_detector_node {
 	uint64_t outvoted_seq; /**< of our last ring without it that may have had quorum */
 	uint64_t quorate_seq;  /**< of the last ring in which it said that it has quorum */
 	cn_ns lost_at;         /**< when it ended, or was last heard before a silence */
-	enum cn_node_end end;  /**< only reported */
+	enum cn_node_end end;  /**< of its daemon, since our last ring with it */
 	bool member;           /**< of our last ring */
 	bool agreed;           /**< in the last choice that was agreed */
 	bool chosen;           /**< in our proposal */
@@ -96,8 +96,8 @@ struct cn_detector {
 	enum cn_detector_work work;
 	struct cn_quorum_rule rule;
 	struct cn_arrivals arrivals;
-	struct cn_node_set choice;  /**< the ring that our heartbeats announce */
-	struct cn_node_set awaited; /**< whose leases have held a proposal up since the last ring */
+	struct cn_node_set choice;     /**< the ring that our heartbeats announce */
+	struct cn_node_set awaited;    /**< whose leases we have waited for since the last ring */
 	struct cn_node_set reachable;  /**< over a path that is not broken, accepted or not */
 	struct cn_node_set candidates; /**< connected to us, and not taken by a better ring */
 	bool has_unconfigured_members; /**< the ring has nodes that our node list lacks */
@@ -117,11 +117,11 @@ struct cn_detector {
 	cn_ns asked_at;                /**< of the last heartbeat that asked for leases */
 	cn_ns pinged_at;               /**< of the last ping to the control thread */
 	cn_ns unbacked_at;             /**< when CN_STANDING_UNBACKED began */
-	cn_ns minority_at;    /**< since when it has quorum, and its choice lacks the votes */
-	cn_ns awake_at;       /**< the owner last ran */
-	cn_ns resumed_at;     /**< its last pause ended */
-	cn_ns catch_up_until; /**< timers may wait for the receive queue to be emptied */
-	cn_ns paused_at;      /**< its last pause of more than conf.token_ns ended */
+	cn_ns minority_at;             /**< since when our choice would cost our quorum */
+	cn_ns awake_at;                /**< the owner last ran */
+	cn_ns resumed_at;              /**< its last pause ended */
+	cn_ns catch_up_until;          /**< timers may wait for the receive queue to be emptied */
+	cn_ns paused_at;               /**< its last pause of more than conf.token_ns ended */
 
 	struct cn_heartbeat packet; /**< scratch */
 	uint8_t bytes[CN_HEARTBEAT_MAX];

@@ -100,6 +100,7 @@
 	X(outsiders_lowered, "outsiders are admitted lest they use our lowered quorum") \
 	X(shared_loss_is_hole, "a frame that two members keep missing ends each ring") \
 	X(second_side_refused, "outsiders are refused although they have the votes") \
+	X(outvoting_unnoticed, "a ring outvotes nobody until this node has counted its votes") \
 	X(counted_midway, "quorum is lost while the reports of a new ring are still coming") \
 	X(nobody_blamed, "a lossy path is judged without the other paths of its ends") \
 	X(loss_ignored, "a path is sound until it is silent") \

@@ -223,31 +223,36 @@ static void connect_accepted(struct cn_detector *d)
 	}
 }
 
-/** Has a member given its quorum up for our choice, whose votes are not counted yet? */
+/** Has the node given its quorum up for a ring of ours whose votes are not counted yet? */
+static bool has_just_left(const struct cn_detector *d, const struct cn_detector_node *node)
+{
+	if (node->unicast_at == 0 || node->end != CN_END_NONE) {
+		return false;
+	}
+	if (node->member) {
+		return cn_detector_gave_way(d, node) ||
+		       (node->head.flags & CN_HEARTBEAT_WITHDRAWN) != 0;
+	}
+	return d->rule.ring_seq != (uint32_t)d->node[d->me].head.ring.seq &&
+	       d->rule.ring_seq == (uint32_t)node->left_seq;
+}
+
 static bool is_committed(const struct cn_detector *d)
 {
-	bool counted = d->rule.ring_seq == (uint32_t)d->node[d->me].head.ring.seq;
 	bool gave_way = false;
 
 	for (uint32_t i = 0; i < d->n; i++) {
-		const struct cn_detector_node *node = &d->node[i];
-
-		if (cn_node_set_has(&d->choice, i)) {
-			if (!cn_detector_has_decided(d, i) || node->hold_down.failed) {
-				return false;
-			}
-		} else if (node->unicast_at != 0 && node->end == CN_END_NONE) {
-			gave_way |= node->member ? cn_detector_gave_way(d, node) ||
-							   cn_detector_announces(
-								   d, i, CN_HEARTBEAT_WITHDRAWN)
-						 : !counted && (uint32_t)node->left_seq ==
-								       d->rule.ring_seq;
+		if (!cn_node_set_has(&d->choice, i)) {
+			gave_way |= has_just_left(d, &d->node[i]);
+		} else if (!cn_detector_has_decided(d, i) || d->node[i].hold_down.failed) {
+			return false;
 		}
 	}
 	return gave_way && d->rule.quorate && d->rule.needed != 0 && !CN_MUTANT(decision_undone);
 }
 
-/** Such a choice stands until a path is lossy or refused, or the member's loss would be in vain. */
+/** A choice that a member has given way to stands until one of its paths is lossy or refused.
+ * Otherwise that member would have lost quorum in vain. */
 static bool keeps_choice(struct cn_detector *d)
 {
 	if (!is_committed(d) || d->standing != CN_STANDING_BACKED ||

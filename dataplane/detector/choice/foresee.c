@@ -77,7 +77,7 @@ void cn_detector_all_installed(struct cn_detector *d, uint64_t ring_seq)
 {
 	struct cn_node_set members = cn_detector_members(d);
 
-	if (ring_seq == d->node[d->me].head.ring.seq &&
+	if (ring_seq == d->node[d->me].head.ring.seq && !CN_MUTANT(outvoting_unnoticed) &&
 		cn_foresee_quorum(d, &members) == CN_FORESEE_YES) {
 		note_quorum(d);
 	}

@@ -248,6 +248,25 @@ static void play_both_withdraw(struct cn_untidy *u)
 	}
 }
 
+/** As play_outvoted(), but only the node that dies has counted the votes of the ring of two. */
+static void play_outvoted_unawares(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+	const struct cn_voter *v = u->votes.voter;
+	cn_ns wakes_at = u->sim->now + 4 * o->silence;
+	uint32_t counted;
+	uint32_t other;
+
+	cn_untidy_freeze(u, NODE_3, 4 * o->silence);
+	AWAIT(u, v[NODE_1].ring_seq != v[NODE_2].ring_seq);
+	counted = v[NODE_1].ring_seq > v[NODE_2].ring_seq ? NODE_1 : NODE_2;
+	other = NODE_1 + NODE_2 - counted;
+	cn_untidy_freeze(u, other, o->silence * 5 / 4); /* which empties its receive queue */
+	cn_untidy_kill(u, counted, 5 * o->silence);
+	pass(u, wakes_at - o->interval - u->sim->now);
+	cn_untidy_hang(u, other, o->silence * 3 / 4);
+}
+
 static const struct cn_directed plays[] = {
 	CN_PLAY(outvoted, 3, CN_UNTIDY_MAJORITY, NULL),
 	CN_PLAY(outvoted_by_outsider, 3, CN_UNTIDY_MAJORITY, NULL),
@@ -267,6 +286,7 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(late_claim, 3, CN_UNTIDY_MAJORITY, NULL),
 	CN_PLAY(lost_claim, 4, CN_UNTIDY_TIE_LIST, NULL),
 	CN_PLAY(both_withdraw, 4, CN_UNTIDY_MAJORITY, slow_hops),
+	CN_PLAY(outvoted_unawares, 3, CN_UNTIDY_MAJORITY, NULL),
 };
 
 const struct cn_plays cn_plays_of_leases = {plays, CN_ARRAY_LEN(plays)};

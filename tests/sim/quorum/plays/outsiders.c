@@ -285,7 +285,8 @@ static void play_lowered_beside_outsiders(struct cn_untidy *u)
 	cut(u, NODE_3, NODE_5, 7 * token);
 }
 
-/** The same with three outsiders, which are a majority by their own rule. Node 1 must join them. */
+/** last_man_standing has lowered the quorum. Three outsiders return, which are a majority by their
+ * own rule, so node 1 must join them. */
 static void play_lowered_beside_majority(struct cn_untidy *u)
 {
 	cn_ns token = u->sim->opt.silence;

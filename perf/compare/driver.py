@@ -55,6 +55,8 @@ def parser(description: str, offered: Sequence[Section]) -> argparse.ArgumentPar
     p.add_argument("--baseline", type=folder, metavar="DIR",
                    help="another build of Coronet, such as a release, to stand beside Corosync")
     p.add_argument("--dir", type=folder, default="/var/tmp", help="on the disk (%(default)s)")
+    p.add_argument("--profiles", type=folder, metavar="DIR",
+                   help="keep the profiles of the section instructions, for callgrind_annotate")
     p.add_argument("--json", type=Path, metavar="FILE",
                    help="save each section there when it ends; the file's others are kept")
     p.add_argument("--continue", dest="resume", action="store_true",

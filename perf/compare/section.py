@@ -43,6 +43,7 @@ class Options:
     baseline: str | None
     aeron: Path | None
     dir: str
+    profiles: str | None
     only: list[str] | None
     rows: str
     runs: int | None
@@ -84,6 +85,11 @@ class Run:
     def coronet(self) -> netns.Coronet:
         kind: netns.Coronet = netns.Coronet.of_build(self.options.build)
         return kind
+
+    def builds(self) -> dict[str, str]:
+        """The folders of Coronet's builds, by their systems."""
+        baseline = {BASELINE: self.options.baseline} if self.options.baseline else {}
+        return {**baseline, CORONET: self.options.build}
 
     def daemons(self) -> dict[str, netns.Kind]:
         """Those of DAEMONS that are there. Without Corosync, the others are measured alone."""

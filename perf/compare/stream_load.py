@@ -58,6 +58,7 @@ class Contender:
 
     bed: Testbed
     program: str
+    more: Words = field(default_factory=dict, kw_only=True)  # options for every host
 
     @contextmanager
     def prepared(self, hosts: Sequence[int]) -> Iterator[None]:
@@ -73,16 +74,17 @@ class Contender:
     def started(self, host: int) -> None:
         """Returns when the next host's program may start. Host 1 comes last."""
 
-    def measure(self, n_hosts: int, cases: Sequence[str], seconds: float) -> list[Figures]:
-        """The figures of each case, from one start."""
-        hosts = range(1, n_hosts + 1)
-        with self.prepared(hosts), ExitStack() as stack:
+    def lines(self, n_hosts: int, cases: Sequence[str], seconds: float,
+              tool: Sequence[str] = ()) -> list[dict[str, str]]:
+        """What host 1, which runs under the tool, prints for each case. The hosts are prepared."""
+        with ExitStack() as stack:
             out, errors = (stack.enter_context(tempfile.TemporaryFile("a+")) for _ in range(2))
-            for host in reversed(hosts):
+            for host in range(n_hosts, 0, -1):
                 words = {"host": host, "hosts": n_hosts, "cases": ",".join(cases),
-                         "ms": round(seconds * 1e3), **self.words(host, n_hosts)}
+                         "ms": round(seconds * 1e3), **self.words(host, n_hosts), **self.more}
                 process = self.bed.cluster.popen(
-                    host, [self.program, *(f"{name}={value}" for name, value in words.items())],
+                    host, [*(tool if host == 1 else ()), self.program,
+                           *(f"{name}={value}" for name, value in words.items())],
                     self.environment(), stdout=out, stderr=errors)
                 stack.callback(finish, process, 0)
                 self.started(host)
@@ -91,7 +93,12 @@ class Contender:
             errors.seek(0)
             if process.returncode != 0:
                 raise Void(f"status {process.returncode}: {errors.read().strip()[-500:]}")
-            lines = [found for found in map(fields, out) if {"p50_ns", "per_second"} & set(found)]
+            return [found for found in map(fields, out) if {"p50_ns", "per_second"} & set(found)]
+
+    def measure(self, n_hosts: int, cases: Sequence[str], seconds: float) -> list[Figures]:
+        """The figures of each case, from one start."""
+        with self.prepared(range(1, n_hosts + 1)):
+            lines = self.lines(n_hosts, cases, seconds)
         return [{P50: int(line["p50_ns"]) / 1e3, P99: int(line["p99_ns"]) / 1e3} if case == ANSWER
                 else {MESSAGES: float(line["per_second"])} for case, line in zip(cases, lines)]
 

@@ -37,6 +37,7 @@ class System:
         self.cluster = netns.Cluster({host: kind for host in self.nodes},
                                      system={"sched_rr": None, "priority": None})
         self.running: dict[int, Console] = {}
+        self.tools: dict[int, list[str]] = {}  # what a host's process runs under
 
     def __enter__(self) -> Self:
         try:
@@ -71,7 +72,7 @@ class System:
     def spawn(self, host: int, **options: object) -> Console:
         """Starts a process. It answers once it takes writes, and ends with the cluster."""
         program = str(options.pop("program", self.program))
-        argv = [os.path.join(self.build, "perf", program),
+        argv = [*self.tools.get(host, ()), os.path.join(self.build, "perf", program),
                 *(f"{name}={value}" for name, value in (self.options_of(host) | options).items())]
         return Console(f"{program} on host {host}", self.cluster.popen(
             host, argv, {"CORONET_NODEID": str(host)}, text=True, stdin=subprocess.PIPE,

@@ -185,22 +185,26 @@ static double flood(size_t len, cn_ns duration)
 	return (double)(n_data - first) * 1e9 / (double)(cn_clock_now() - began);
 }
 
-static void measure(const char *name, cn_ns duration)
+/** Not inlined: a count of instructions begins here. `sent` includes the warm-up. */
+__attribute__((noinline)) void stream_measure(const char *name, uint32_t ms)
 {
 	static cn_ns times[SAMPLES_MAX];
+	cn_ns duration = CN_MS(ms);
 	size_t len = strtoul(name, NULL, 10);
+	uint64_t before = question + n_data;
 
 	if (strcmp(name, "answer") == 0) {
 		(void)round_trips(duration / 4, times);
 		size_t n = round_trips(duration, times);
-		(void)printf("p50_ns=%" PRIu64 " p99_ns=%" PRIu64 "\n", percentile(times, n, 50),
+		(void)printf("p50_ns=%" PRIu64 " p99_ns=%" PRIu64, percentile(times, n, 50),
 			percentile(times, n, 99));
 	} else if (len >= SMALL && len <= STREAM_SIZE_MAX) {
 		(void)flood(len, duration / 4);
-		(void)printf("per_second=%.0f\n", flood(len, duration));
+		(void)printf("per_second=%.0f", flood(len, duration));
 	} else {
 		stream_fail(name, "a case is `answer`, or a size from 64 to 65536");
 	}
+	(void)printf(" sent=%" PRIu64 "\n", question + n_data - before);
 }
 
 static void lead(void)
@@ -210,7 +214,7 @@ static void lead(void)
 
 	ask(cn_clock_now());
 	while (rest != NULL) {
-		measure(strsep(&rest, ","), CN_MS(stream_number("ms")));
+		stream_measure(strsep(&rest, ","), stream_number("ms"));
 	}
 	free(cases);
 }

@@ -40,4 +40,7 @@ bool contender_poll(void);
 /** With idle=sleep, waits for work after an empty poll, for some milliseconds at most. */
 void contender_sleep(void);
 
+/** Measures one case for so many milliseconds, and prints its line. */
+void stream_measure(const char *name, uint32_t ms);
+
 #endif

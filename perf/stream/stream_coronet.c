@@ -4,7 +4,7 @@
  * conf and engines on an embedded node. Unlike the other contenders it orders all messages, and
  * delivers each to its sender too. The option node names the local node, which also makes the
  * kernel loop its multicasts back, for other nodes on the same host. The option watcher is the path
- * of coronet-watch.
+ * of coronet-watch. With the option safe, messages are SAFE.
  */
 #include "perf/stream/stream.h"
 
@@ -16,6 +16,7 @@
 
 static coronet_group_t group;
 static uint32_t n_members;
+static enum coronet_guarantee guarantee;
 
 static void check(cs_error_t rc, const char *call)
 {
@@ -46,6 +47,7 @@ static void join(void)
 
 void contender_open(void)
 {
+	guarantee = stream_option("safe") != NULL ? CORONET_SAFE : CORONET_AGREED;
 	join();
 	while (n_members < stream_number("hosts")) {
 		if (!contender_poll()) {
@@ -56,7 +58,7 @@ void contender_open(void)
 
 bool contender_send(const void *data, size_t len)
 {
-	cs_error_t rc = coronet_send(group, data, len, CORONET_AGREED);
+	cs_error_t rc = coronet_send(group, data, len, guarantee);
 
 	check(rc == CS_ERR_TRY_AGAIN ? CS_OK : rc, "coronet_send");
 	return rc == CS_OK;
@@ -70,6 +72,9 @@ bool contender_poll(void)
 	check(coronet_poll(group, events, BATCH, &n), "coronet_poll");
 	for (const struct coronet_event *e = events; e < events + n; e++) {
 		if (e->type == CORONET_VIEW) {
+			if (e->view->n_members < n_members && stream_number("host") == 1) {
+				stream_fail("the group", "a host has left, and would never answer");
+			}
 			n_members = e->view->n_members;
 		} else if (e->type == CORONET_MESSAGE && !e->own) {
 			stream_received(e->data, e->len);

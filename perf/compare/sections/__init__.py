@@ -1,14 +1,14 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Every section of the benchmark by its name, in the order in which they run."""
 
-from sections import (aeron, bypass, clients, corosync, examples, failover, large, majority, pacing,
-                      replicas, service, xdp)
+from sections import (aeron, bypass, clients, corosync, examples, failover, instructions, large,
+                      majority, pacing, replicas, service, xdp)
 
 SECTIONS = {section.name: section for section in (
     corosync.DEFAULT, corosync.LATENCY, corosync.LOAD, corosync.NODES, corosync.THROUGHPUT,
     corosync.APIS, corosync.NETWORK,
     aeron.ANSWERS, aeron.RATES,
-    xdp.XDP, xdp.KILLS, bypass.DPDK, bypass.DPDK_HOP, bypass.RDMA,
+    xdp.XDP, xdp.KILLS, bypass.DPDK, bypass.DPDK_HOP, bypass.RDMA, instructions.SECTION,
     clients.FOOTPRINT, clients.CMAP, clients.NEIGHBOURS, clients.MISBEHAVING,
     pacing.PACING,
     *failover.SECTIONS, large.LARGE,

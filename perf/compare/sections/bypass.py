@@ -4,6 +4,7 @@
 import os
 import re
 import subprocess
+from dataclasses import replace
 from functools import partial
 
 import guest
@@ -13,7 +14,7 @@ import test_rdma
 from cpg_load import MESSAGES
 from machine import cpuinfo
 from results import Figures
-from section import CORONET, P50, Ratio, Run, Section, Skipped, Void
+from section import BASELINE, CORONET, P50, Ratio, Run, Section, Skipped, Void
 from stream_load import ANSWER, Memif, one_turn
 from testbed import Setup, Testbed
 
@@ -27,15 +28,23 @@ def two_cpus() -> None:
         raise Skipped("it needs two CPUs")
 
 
+def on_memif(run: Run, bed: Testbed, build: str) -> Memif:
+    """Embedded nodes with the libraries of this build."""
+    kind = netns.CoronetDpdk.of_build(build)
+    kind.port = {"idle": "spin"}
+    return Memif(bed, run.program("perf/stream-coronet"), Setup(kind))
+
+
 def dpdk(run: Run) -> None:
     two_cpus()
-    bare, kind = run.program("perf/stream-dpdk"), netns.CoronetDpdk.of_build(run.options.build)
-    kind.port = {"idle": "spin"}
+    bare = run.program("perf/stream-dpdk")
     with Testbed(2) as bed:
-        nodes = Memif(bed, run.program("perf/stream-coronet"), Setup(kind))
+        nodes = {system: on_memif(run, bed, build) for system, build in run.builds().items()}
+        safe = {system: replace(of, more={"safe": 1}) for system, of in nodes.items()}
         for _ in run.turns():
             one_turn(run, {"bare": Memif(bed, bare)}, 2, {ROUND_TRIP: ANSWER}, 0.4)
-            one_turn(run, {CORONET: nodes}, 2, {ROUND_TRIP: ANSWER, FLOOD: "64"}, 0.4)
+            one_turn(run, nodes, 2, {ROUND_TRIP: ANSWER, FLOOD: "64"}, 0.4)
+            one_turn(run, safe, 2, {f"{FLOOD}, SAFE": "64"}, 0.4)
     if mhz := float(cpuinfo("cpu MHz") or 0):
         run.note(f"Cycles are time at the CPU's nominal {mhz / 1e3:.1f} GHz.")
         for rate in run.sheet.cell(FLOOD, CORONET, MESSAGES).samples:
@@ -77,8 +86,9 @@ def rdma(run: Run) -> None:
         raise Skipped(f"there is no guest: {reason}") from None
 
 
-DPDK = Section("dpdk", "embedded nodes on DPDK's memif", dpdk, 20,
-               {"bare": "the bare device", CORONET: "Coronet"})
+DPDK = Section("dpdk", "embedded nodes on DPDK's memif", dpdk, 30,
+               {"bare": "the bare device", BASELINE: "baseline", CORONET: "Coronet"},
+               (Ratio("Coronet is", CORONET, BASELINE),))
 DPDK_HOP = Section("dpdk-hop", "a token's hop over DPDK, beside kernel UDP", dpdk_hop, 15,
                    {"udp": "kernel UDP, `idle: block`", "dpdk": "DPDK, `idle: spin`"},
                    (Ratio("DPDK is", "dpdk", "udp"),))

@@ -65,6 +65,14 @@ struct cn_pack_body {
 CN_MUST_CHECK enum cn_verdict cn_pack_wire_decode(
 	const struct cn_frame *f, uint32_t off, bool foreign, struct cn_pack_packet *ret);
 
+/** @return true if cn_pack_wire_decode() accepts the packet. @role any */
+static inline bool cn_pack_wire_is_valid(const struct cn_frame *f, uint32_t off, bool foreign)
+{
+	struct cn_pack_packet p;
+
+	return cn_pack_wire_decode(f, off, foreign, &p) == CN_OK;
+}
+
 /**
  * Gives the next piece of a decoded packet.
  *

@@ -12,6 +12,7 @@
 #include "dataplane/totem/deliver.h"
 #include "dataplane/totem/install.h"
 #include "dataplane/totem/instance.h"
+#include "dataplane/totem/pack_wire.h"
 #include "dataplane/totem/park.h"
 #include "dataplane/totem/seq.h"
 #include "dataplane/totem/token.h"
@@ -161,6 +162,31 @@ static bool is_late(const struct cn_totem *t, const struct cn_ring_id *id, uint3
 	return cn_ring_id_equal(id, &t->prev_id) && cn_ring_has(t->ring, from);
 }
 
+/** A frame of the old ring follows the header. Only the recovery looks at it. */
+static bool can_unpack_inner(struct cn_totem *t, const struct cn_frame *f)
+{
+	uint32_t len = f->total - CN_WIRE_MCAST_LEN;
+	struct cn_frame inner = {.data = t->scratch, .len = len, .total = len};
+	struct cn_mcast_hdr h;
+
+	cn_frame_copy(f, CN_WIRE_MCAST_LEN, inner.data, len);
+	return cn_wire_mcast_decode(inner.data, len, &h) == CN_OK &&
+	       (h.recovery || cn_pack_wire_is_valid(&inner, CN_WIRE_MCAST_LEN, h.foreign));
+}
+
+/**
+ * A frame counts as received only if it can be unpacked. Otherwise the path may have cut it short,
+ * or joined it with the next, and other members deliver its messages. So it is requested like a
+ * lost one. If no sound copy ever comes, conf.fail_recv ends the ring.
+ */
+static bool can_unpack(struct cn_totem *t, const struct cn_frame *f, const struct cn_mcast_hdr *h)
+{
+	if (CN_UNLIKELY(h->recovery)) {
+		return !t->conf.recovery || can_unpack_inner(t, f);
+	}
+	return cn_pack_wire_is_valid(f, CN_WIRE_MCAST_LEN, h->foreign);
+}
+
 /** An ordered frame. CN_OK: stored. */
 static enum cn_verdict on_mcast(struct cn_totem *t, struct cn_frame *f, cn_ns now)
 {
@@ -180,6 +206,9 @@ static enum cn_verdict on_mcast(struct cn_totem *t, struct cn_frame *f, cn_ns no
 		return is_late(t, &h.ring, h.system_from)
 			       ? CN_DROP_STALE
 			       : hand_over(t, f, CN_DOWN_FOREIGN_MCAST, h.system_from);
+	}
+	if (CN_UNLIKELY(!can_unpack(t, f, &h)) && !CN_MUTANT(malformed_received)) {
+		return CN_DROP_PACK;
 	}
 	t->stats.mcast_rx++;
 	if (t->park.state != CN_PARK_ROTATING) {

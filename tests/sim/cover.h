@@ -20,7 +20,7 @@
 	X(DUPLICATE, "duplication")                       \
 	X(REORDER, "reordering")                          \
 	X(STALL, "plane delayed")                         \
-	X(DAMAGE, "damaged bytes, dropped by a checksum") \
+	X(DAMAGE, "damaged bytes, dropped by a checksum; frames of a wrong length") \
 	X(TX_AGAIN, "send buffer full")                   \
 	X(RX_FULL, "receive buffer full")                 \
 	X(PARTITION, "partition")                         \

@@ -169,13 +169,37 @@ static bool strikes(struct cn_net *n, uint32_t ppm, enum cn_cover_fault f)
 	return true;
 }
 
-/** Damage: a checksum of the link drops the frame, or, in the mode of its own, it gets through. */
+/** @return a copy that is cut short, or that has a second copy behind it as in an uncut batch */
+static struct packet *with_wrong_length(const struct packet *p, bool longer)
+{
+	struct packet *bad = malloc(sizeof *bad + (size_t)2 * p->len);
+
+	cn_assert(bad != NULL);
+	*bad = (struct packet){.refs = 1, .len = longer ? 2 * p->len : p->len - 1};
+	memcpy(bad->data, p->data, p->len);
+	memcpy(bad->data + p->len, p->data, p->len);
+	return bad;
+}
+
+/**
+ * Damage: an ordered frame arrives with a wrong length, and a checksum of the link drops any other
+ * packet. In the mode of its own, any damage gets through.
+ *
+ * @return true if the packet is dropped
+ */
 static bool damage(struct cn_net *n, struct packet **p)
 {
 	struct packet *bad;
 
 	if (n->sim->opt.mode != CN_SIM_CORRUPT) {
-		return strikes(n, n->sim->opt.damage_ppm, CN_FAULT_DAMAGE);
+		bool struck = strikes(n, n->sim->opt.damage_ppm, CN_FAULT_DAMAGE);
+
+		if (!struck || (*p)->receiver != NULL ||
+			cn_packet_classify((*p)->data, (*p)->len) != CN_CLASS_ORDERED) {
+			return struck;
+		}
+		*p = with_wrong_length(*p, cn_rng_chance(&n->rng, CN_PPM / 2));
+		return false;
 	}
 	if (!strikes(n, n->sim->opt.damage_ppm, CN_FAULT_CORRUPT)) {
 		return false;

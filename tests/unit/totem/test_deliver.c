@@ -225,17 +225,44 @@ static void deliver__recovery_frame__passed_over(void **state)
 	assert_string_equal(delivered(), "13");
 }
 
-static void deliver__packet_lies__its_number_is_used_up(void **state)
+static void deliver__frame_too_short_or_too_long__waits_for_a_sound_copy(void **state)
 {
 	struct cn_mcast_hdr h = {
 		.nodeid = 1, .system_from = 1, .seq = 2, .ring = {.rep = 1, .seq = 9}};
+	static const char packet[] = "\0\0\0\0\0\0\1\0\3\0<2>more";
 
 	(void)state;
 	mcast(1, 0);
 	mcast(3, 0);
-	assert_int_equal(cluster_mcast_hdr(&c, 2, &h, "\0\0\0\0\0\0\1\0\7\0<2>", 13), CN_OK);
-	assert_string_equal(delivered(), "13");
-	assert_int_equal(cn_totem_stats(n->t)->verdict[CN_DROP_PACK], 1);
+	assert_int_equal(cluster_mcast_hdr(&c, 2, &h, packet, 12), CN_DROP_PACK);
+	assert_int_equal(cluster_mcast_hdr(&c, 2, &h, packet, 17), CN_DROP_PACK);
+	for (uint32_t i = 0; i < n->conf.miss_count; i++) {
+		token(3, 1);
+	}
+	assert_int_equal(cn_totem_stats(n->t)->mcast_requested, 1);
+	assert_string_equal(delivered(), "1");
+	mcast(2, 0);
+	assert_string_equal(delivered(), "123");
+	assert_int_equal(cn_totem_stats(n->t)->verdict[CN_DROP_PACK], 2);
+}
+
+static void deliver__every_copy_malformed__the_ring_ends(void **state)
+{
+	struct cn_mcast_hdr h = {
+		.nodeid = 1, .system_from = 1, .seq = 1, .ring = {.rep = 1, .seq = 9}};
+	struct cn_token tok = {.seq = 2, .aru_addr = 2};
+
+	(void)state;
+	mcast(2, 0);
+	for (uint32_t i = 0; i <= n->conf.fail_recv; i++) {
+		assert_int_equal(cluster_mcast_hdr(&c, 2, &h, "junk", 4), CN_DROP_PACK);
+		tok.token_seq += 3;
+		assert_int_equal(cluster_token(&c, 2, tok), CN_OK);
+		(void)cluster_sent(&c);
+	}
+	assert_non_null(n->down);
+	assert_int_equal(n->why, CN_DOWN_FAIL_RECV);
+	assert_string_equal(delivered(), "");
 }
 
 static void deliver__foreign_byte_order__taken(void **state)
@@ -374,7 +401,8 @@ int main(void)
 		TEST(deliver__token_claims_what_we_miss__not_stable),
 		TEST(deliver__not_ready__waits_while_the_token_goes_on),
 		TEST(deliver__recovery_frame__passed_over),
-		TEST(deliver__packet_lies__its_number_is_used_up),
+		TEST(deliver__frame_too_short_or_too_long__waits_for_a_sound_copy),
+		TEST(deliver__every_copy_malformed__the_ring_ends),
 		TEST(deliver__foreign_byte_order__taken),
 		TEST(sync__runs__normal_messages_wait),
 		TEST(sync__something_not_delivered_yet__sends_nothing),

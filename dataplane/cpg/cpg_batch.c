@@ -34,7 +34,7 @@ static bool is_uniform(void *svc, struct cn_client *client, const struct cn_requ
 	const struct cn_cpg_client *c = client_of(e, client);
 
 	/* Higher flags are a replica's kind of message. */
-	return r->type == CN_REQ_CPG_MCAST && r->flags < CN_CPG_GUARANTEE_SAFE &&
+	return r->type == CN_REQ_CPG_MCAST && r->flags <= CN_CPG_GUARANTEE_SAFE &&
 	       c->state == CN_CPG_JOINED && c->number != 0 && !c->leave_sent && e->n_slow == 0;
 }
 

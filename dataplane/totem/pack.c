@@ -19,6 +19,7 @@ struct making {
 	uint32_t reserve; /**< entries for which the table has room; the pieces begin behind it */
 	uint32_t count;   /**< pieces so far */
 	uint32_t fill;    /**< bytes of pieces so far */
+	bool safe;        /**< the guarantee of all its pieces */
 };
 
 static uint32_t table_end(uint32_t entries)
@@ -76,7 +77,7 @@ static uint32_t append(struct making *k, uint16_t *lens, const struct cn_out *m,
 }
 
 /**
- * append() for the usual case: an AGREED message that is not begun and fits whole, in a table that
+ * append() for the usual case: a message that is not begun and fits whole, in a table that
  * has room for it.
  *
  * @return false: it is another case, and nothing has changed
@@ -86,7 +87,7 @@ static inline bool append_whole(struct making *k, struct cn_pack_tx *tx, const s
 	uint32_t len = m->head_len + m->body_len;
 	uint32_t at = table_end(k->reserve) + k->fill;
 
-	if (m->safe || tx->off != 0 || k->count >= CN_MIN(k->reserve, CN_PACK_PIECES) ||
+	if (tx->off != 0 || k->count >= CN_MIN(k->reserve, CN_PACK_PIECES) ||
 		at + len > k->cap) {
 		return false;
 	}
@@ -125,15 +126,11 @@ static uint32_t append_batch(
 	return space.n;
 }
 
-/** Has m to wait for a frame of its own kind, or for one that holds all of it? */
+/** Has m to wait for a frame that holds all of it? */
 static bool waits_for_next(const struct making *k, const struct cn_out *m, uint32_t off)
 {
-	if (k->count == 0) {
-		return false;
-	}
-	return m->safe ||
-	       (m->whole && off == 0 &&
-		       table_end(k->count + 1) + k->fill + m->head_len + m->body_len > k->cap);
+	return k->count != 0 && m->whole && off == 0 &&
+	       table_end(k->count + 1) + k->fill + m->head_len + m->body_len > k->cap;
 }
 
 void cn_pack_tx_init(struct cn_pack_tx *tx)
@@ -171,11 +168,15 @@ void cn_pack_fill(struct cn_pack_tx *tx, const struct cn_pack_source *src, uint8
 		const struct cn_out *m = src->ops->next(src->env, src->set);
 		uint32_t n;
 
-		if (m != NULL && append_whole(&k, tx, m)) {
+		if (m == NULL || (k.count != 0 && m->safe != k.safe)) {
+			break;
+		}
+		k.safe = m->safe;
+		if (append_whole(&k, tx, m)) {
 			ret->n_done += 1 + append_batch(&k, tx, src);
 			continue;
 		}
-		if (m == NULL || waits_for_next(&k, m, tx->off)) {
+		if (waits_for_next(&k, m, tx->off)) {
 			break;
 		}
 		cn_dassert(m->head_len != 0 && m->head_len + m->body_len <= CN_PACK_MSG_MAX);
@@ -183,14 +184,13 @@ void cn_pack_fill(struct cn_pack_tx *tx, const struct cn_pack_source *src, uint8
 		if (n == 0) {
 			break;
 		}
-		ret->safe = m->safe;
 		tx->off += n;
 		if (tx->off < m->head_len + m->body_len) {
 			/* Numbers count along one message; they are 1 to 255. */
 			frag = k.count == 1 && cont != 0 ? (uint8_t)(cont % 255u + 1u) : 1;
 			break;
 		}
-		end = m->safe || tx->alone;
+		end = tx->alone;
 		tx->off = 0;
 		tx->alone = false;
 		ret->n_done++;
@@ -204,6 +204,7 @@ void cn_pack_fill(struct cn_pack_tx *tx, const struct cn_pack_source *src, uint8
 		dst, frag, cont, tx->lens, (uint16_t)k.count); /* its length is known */
 	tx->cont = frag;
 	tx->guess = k.count;
+	ret->safe = k.safe;
 	ret->len = table_end(k.count) + k.fill;
 	cn_dassert(ret->len <= cap);
 }

@@ -54,7 +54,7 @@ struct cn_pack_source {
 struct cn_pack_filled {
 	uint32_t len;    /**< of the packet [bytes]; 0: nothing waited */
 	uint32_t n_done; /**< messages that are completely sent now */
-	bool safe;       /**< it belongs to a SAFE message */
+	bool safe;       /**< its messages are SAFE */
 };
 
 /** What is known of one sender whose last packet ended in the middle of a message. */
@@ -125,7 +125,7 @@ void cn_pack_tx_init(struct cn_pack_tx *tx);
 
 /**
  * Makes one packet of messages that wait. Frames are filled to the last byte by splitting messages;
- * a SAFE message shares its packets with no other.
+ * the guarantee is the frame's, so a packet ends where the guarantee changes.
  *
  * @param tx  the set; src->set
  * @param src where messages come from; done() is called for those completely sent

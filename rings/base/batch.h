@@ -41,7 +41,7 @@ static inline uint32_t cn_batch_len(const struct cn_batch *b, uint32_t i)
 	return len;
 }
 
-/** The free space of a frame that is being built, for whole AGREED messages. */
+/** The free space of a frame that is being built, for whole messages of its guarantee. */
 struct cn_batch_space {
 	uint8_t *data;  /**< [cap] for the messages, back to back */
 	uint16_t *lens; /**< [max] for their lengths */

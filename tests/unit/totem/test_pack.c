@@ -168,7 +168,7 @@ static void pack_fill__full_packets__split_last_message(void **state)
 	free(s);
 }
 
-static void pack_fill__safe__shares_with_no_other(void **state)
+static void pack_fill__safe__shares_with_safe_only(void **state)
 {
 	struct source *s = source_new();
 	struct cn_pack_tx tx;
@@ -180,14 +180,13 @@ static void pack_fill__safe__shares_with_no_other(void **state)
 	add(s, 37, false);
 	add(s, 1573, true);
 	add(s, 40, true);
+	add(s, 41, true);
 	add(s, 37, false);
 	f = expect_packet(&tx, s, dst, "\0\0\0\0\0\0\1\0\x25\0", 10);
 	assert_false(f.safe);
 	f = expect_packet(&tx, s, dst, "\0\0\0\0\1\0\1\0\x78\5", 10);
 	assert_true(f.safe);
-	f = expect_packet(&tx, s, dst, "\0\0\0\0\0\1\1\0\xad\0", 10);
-	assert_true(f.safe);
-	f = expect_packet(&tx, s, dst, "\0\0\0\0\0\0\1\0\x28\0", 10);
+	f = expect_packet(&tx, s, dst, "\0\0\0\0\0\1\3\0\xad\0\x28\0\x29\0", 14);
 	assert_true(f.safe);
 	f = expect_packet(&tx, s, dst, "\0\0\0\0\0\0\1\0\x25\0", 10);
 	assert_false(f.safe);
@@ -591,7 +590,7 @@ int main(void)
 		cmocka_unit_test(pack_fill__1573_bytes__1400_and_173),
 		cmocka_unit_test(pack_fill__middle_fragments__numbers_count_1_to_255),
 		cmocka_unit_test(pack_fill__full_packets__split_last_message),
-		cmocka_unit_test(pack_fill__safe__shares_with_no_other),
+		cmocka_unit_test(pack_fill__safe__shares_with_safe_only),
 		cmocka_unit_test(pack_fill__to_be_whole_and_does_not_fit__begins_the_next),
 		cmocka_unit_test(pack_tx_alone__half_sent__nothing_behind_its_end),
 		cmocka_unit_test(pack_tx_restart__half_sent__begins_again),

@@ -6,6 +6,7 @@
 #include "controlplane/membership/evs.h"
 
 #include "controlplane/membership/memb_out.h"
+#include "dataplane/totem/pack_wire.h"
 #include "dataplane/totem/seq.h"
 #include "rings/base/assert.h"
 #include "rings/base/ids.h"
@@ -36,6 +37,9 @@ enum cn_verdict cn_evs_store_late(struct cn_memb *m)
 
 	if (m->old == NULL || m->in.mcast.recovery) {
 		return CN_DROP_STALE;
+	}
+	if (!cn_pack_wire_is_valid(m->frame, CN_WIRE_MCAST_LEN, m->in.mcast.foreign)) {
+		return CN_DROP_PACK; /* the recovery brings a sound copy */
 	}
 	v = store(m->old, m->frame, m->in.mcast.seq);
 	if (v == CN_OK) {

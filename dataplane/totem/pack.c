@@ -87,8 +87,7 @@ static inline bool append_whole(struct making *k, struct cn_pack_tx *tx, const s
 	uint32_t len = m->head_len + m->body_len;
 	uint32_t at = table_end(k->reserve) + k->fill;
 
-	if (tx->off != 0 || k->count >= CN_MIN(k->reserve, CN_PACK_PIECES) ||
-		at + len > k->cap) {
+	if (tx->off != 0 || k->count >= CN_MIN(k->reserve, CN_PACK_PIECES) || at + len > k->cap) {
 		return false;
 	}
 	if (m->head_len >= 4 && m->head_len <= 8) { /* a short header, without a call */

@@ -14,33 +14,33 @@
 #include <stdio.h>
 
 /** Faults; the name is what is printed. */
-#define CN_COVER_FAULTS(X)                                \
-	X(LOSS, "loss")                                   \
-	X(TOKEN_LOSS, "token loss")                       \
-	X(DUPLICATE, "duplication")                       \
-	X(REORDER, "reordering")                          \
-	X(STALL, "plane delayed")                         \
+#define CN_COVER_FAULTS(X)                                                          \
+	X(LOSS, "loss")                                                             \
+	X(TOKEN_LOSS, "token loss")                                                 \
+	X(DUPLICATE, "duplication")                                                 \
+	X(REORDER, "reordering")                                                    \
+	X(STALL, "plane delayed")                                                   \
 	X(DAMAGE, "damaged bytes, dropped by a checksum; frames of a wrong length") \
-	X(TX_AGAIN, "send buffer full")                   \
-	X(RX_FULL, "receive buffer full")                 \
-	X(PARTITION, "partition")                         \
-	X(ONE_WAY, "one-way partition")                   \
-	X(MERGE, "merge")                                 \
-	X(CRASH, "crash")                                 \
-	X(RESTART, "restart with storage")                \
-	X(RESTART_LOST, "restart without storage")        \
-	X(LEAVE, "orderly leave")                         \
-	X(PAUSE, "pause of a node")                       \
-	X(IFACE, "interface down")                        \
-	X(NARROW, "frame too long for a path")            \
-	X(SUSPECT, "a node that is said to be gone")      \
-	X(DRIFT, "clock drift")                           \
-	X(SLOW_DISK, "slow disk")                         \
-	X(BAD_DISK, "disk that fails")                    \
-	X(TINY, "tiny windows and queues")                \
-	X(WRAP, "sequence numbers near wrap")             \
-	X(MIXED_MTU, "mixed netmtu")                      \
-	X(MANY_NODES, "more than nine nodes")             \
+	X(TX_AGAIN, "send buffer full")                                             \
+	X(RX_FULL, "receive buffer full")                                           \
+	X(PARTITION, "partition")                                                   \
+	X(ONE_WAY, "one-way partition")                                             \
+	X(MERGE, "merge")                                                           \
+	X(CRASH, "crash")                                                           \
+	X(RESTART, "restart with storage")                                          \
+	X(RESTART_LOST, "restart without storage")                                  \
+	X(LEAVE, "orderly leave")                                                   \
+	X(PAUSE, "pause of a node")                                                 \
+	X(IFACE, "interface down")                                                  \
+	X(NARROW, "frame too long for a path")                                      \
+	X(SUSPECT, "a node that is said to be gone")                                \
+	X(DRIFT, "clock drift")                                                     \
+	X(SLOW_DISK, "slow disk")                                                   \
+	X(BAD_DISK, "disk that fails")                                              \
+	X(TINY, "tiny windows and queues")                                          \
+	X(WRAP, "sequence numbers near wrap")                                       \
+	X(MIXED_MTU, "mixed netmtu")                                                \
+	X(MANY_NODES, "more than nine nodes")                                       \
 	X(CORRUPT, "damaged bytes that reach the protocol")
 
 enum cn_cover_fault {

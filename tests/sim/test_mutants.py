@@ -38,7 +38,7 @@ MUTANTS = {
     "safe_early": "X4",
     "trans_off_by_one": "X1",
     "retransmit_altered": "X8",
-    "malformed_received": "X3",
+    "malformed_received": "X7",
     "aru_early": "X7",
     "aru_falls": "X7",
     "request_early": "X9",

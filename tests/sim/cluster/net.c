@@ -27,6 +27,7 @@ struct packet {
 	uint32_t refs;
 	uint32_t len;
 	cn_net_receiver *receiver; /**< NULL: the node */
+	bool wrong_length;         /**< the checks do not count it as received */
 	uint8_t data[];
 };
 
@@ -175,7 +176,8 @@ static struct packet *with_wrong_length(const struct packet *p, bool longer)
 	struct packet *bad = malloc(sizeof *bad + (size_t)2 * p->len);
 
 	cn_assert(bad != NULL);
-	*bad = (struct packet){.refs = 1, .len = longer ? 2 * p->len : p->len - 1};
+	*bad = (struct packet){
+		.refs = 1, .len = longer ? 2 * p->len : p->len - 1, .wrong_length = true};
 	memcpy(bad->data, p->data, p->len);
 	memcpy(bad->data + p->len, p->data, p->len);
 	return bad;
@@ -442,7 +444,9 @@ static uint32_t op_rx(struct cn_transport *t, struct cn_frame **ret, uint32_t ma
 		if (f == NULL) {
 			t->stats.rx_drop_nobuf++;
 		} else {
-			cn_observe_rx(t->net->sim, t->proc, p->data, p->len);
+			if (!p->wrong_length) {
+				cn_observe_rx(t->net->sim, t->proc, p->data, p->len);
+			}
 			ret[got++] = f;
 		}
 		packet_put(p);

@@ -193,7 +193,8 @@ static uint32_t handover_in(const struct cn_frame *f, uint8_t *ret)
 	struct cn_park_packet m;
 
 	if (!cn_packet_has_trailer(f->data, f->len) ||
-		cn_wire_mcast_decode(f->data, f->total, &h) != CN_OK || h.system_from == 0) {
+		cn_wire_mcast_decode(f->data, f->total, &h) != CN_OK || h.system_from == 0 ||
+		!cn_pack_wire_is_valid(f, CN_WIRE_MCAST_LEN, h.foreign)) {
 		return 0;
 	}
 	cn_park_wire_trailer_decode(f, &h, &m);

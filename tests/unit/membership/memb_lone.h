@@ -136,10 +136,16 @@ static inline enum cn_verdict mcast(
 		.ring = ring,
 		.seq = seq,
 		.recovery = recovery};
-	uint8_t buf[CN_WIRE_MCAST_LEN + 20] = {0};
+	uint8_t buf[2 * CN_WIRE_MCAST_LEN + 20] = {0};
+	size_t len = cn_wire_mcast_encode(&h, buf, sizeof buf);
 
-	(void)cn_wire_mcast_encode(&h, buf, sizeof buf);
-	return cn_memb_world_inject(&w, ME, buf, sizeof buf);
+	if (recovery) { /* around a frame of some other ring */
+		h = (struct cn_mcast_hdr){.nodeid = from, .system_from = from};
+		len += cn_wire_mcast_encode(&h, buf + len, sizeof buf - len);
+	}
+	buf[len + 6] = 1; /* one piece */
+	buf[len + 8] = 10;
+	return cn_memb_world_inject(&w, ME, buf, (uint32_t)len + 20);
 }
 
 static inline enum cn_verdict commit_in(const struct cn_commit *c)

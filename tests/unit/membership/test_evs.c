@@ -190,6 +190,7 @@ static void late_frame(uint32_t from, uint32_t seq)
 	/* one piece of 9 bytes: group "a" and a number */
 	memcpy(bytes + CN_WIRE_MCAST_LEN,
 		(uint8_t[]){0, 0, 0, 0, 0, 0, 1, 0, 9, 0, 1, 0, 1, 0, 'a', 7, 0, 0, 0}, 19);
+	assert_int_equal(cn_memb_world_inject(&w, 1, bytes, sizeof bytes - 1), CN_DROP_PACK);
 	assert_int_equal(cn_memb_world_inject(&w, 1, bytes, sizeof bytes), CN_OK);
 }
 

@@ -82,6 +82,19 @@ static struct cn_frame *frame(
 	return cluster_frame(&c, bytes, sizeof bytes);
 }
 
+/** Such a frame behind a header of the recovery, and then `excess` bytes, at most one. */
+static struct cn_frame *recovery_frame(uint32_t from, char letter, uint32_t excess)
+{
+	struct cn_mcast_hdr h = {.nodeid = from, .system_from = from, .ring = fresh.id};
+	uint8_t bytes[2 * CN_WIRE_MCAST_LEN + 12] = {
+		[2 * CN_WIRE_MCAST_LEN + 6] = 1, 0, 1, 0, (uint8_t)letter};
+
+	(void)cn_wire_mcast_encode(&h, bytes + CN_WIRE_MCAST_LEN, CN_WIRE_MCAST_LEN);
+	h.recovery = true;
+	(void)cn_wire_mcast_encode(&h, bytes, CN_WIRE_MCAST_LEN);
+	return cluster_frame(&c, bytes, (uint32_t)sizeof bytes - 1 + excess);
+}
+
 /** Puts a frame into a ring that is not being run, as recovery does. */
 static void put(struct cn_ring *r, uint32_t from, uint32_t seq, uint32_t guarantee, char letter)
 {
@@ -594,13 +607,14 @@ static void totem_recover__two_nodes__all_frames_at_both(void **state)
 		cn_window_init(&r->ring.win, r->slots, 1000);
 		cn_ring_init(&r->ring, fresh.id, r->id, (const uint32_t[]){1, 2}, 2);
 		for (uint32_t k = 0; k < 20 + i; k++) {
-			r->waits[k] = frame(&fresh.id, r->id, 0, 0, (char)('a' + k));
-			r->waits[k]->data[4] = CN_WIRE_RECOVERY;
+			r->waits[k] = recovery_frame(r->id, (char)('a' + k), 0);
 			r->n_waits++;
 		}
 		cn_totem_recover(r->t, &r->ring, c.now);
 		assert_ptr_equal(cn_totem_ring(r->t), &r->ring);
 	}
+	assert_int_equal(
+		cn_totem_on_frame(rec[0].t, recovery_frame(2, 'x', 1), c.now), CN_DROP_PACK);
 	rec[0].flag_is_mine = true;
 	cn_totem_first_token(rec[0].t, true, c.now);
 	rec_carry(150);

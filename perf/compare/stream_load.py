@@ -93,7 +93,8 @@ class Contender:
             errors.seek(0)
             if process.returncode != 0:
                 raise Void(f"status {process.returncode}: {errors.read().strip()[-500:]}")
-            return [found for found in map(fields, out) if {"p50_ns", "per_second"} & set(found)]
+            lines = list(map(fields, out))
+        return [line for line in lines if "sent" in line]
 
     def measure(self, n_hosts: int, cases: Sequence[str], seconds: float) -> list[Figures]:
         """The figures of each case, from one start."""

@@ -28,7 +28,7 @@ Count = tuple[Counter, int]
 
 
 def in_process(run: Run, nodes: Contender, load: str) -> Count:
-    counter = Counter("coronet_send", "coronet_poll")
+    counter = Counter("coronet_send", "coronet_poll", "coronet_wait")
     with nodes.prepared(PAIR):
         line, = nodes.lines(2, [load], run.seconds(SAMPLE_S),
                             [*counter.command, "--zero-before=stream_measure"])
@@ -43,7 +43,8 @@ def memif(run: Run, load: str, build: str) -> Count:
 def gcm(run: Run, load: str, build: str) -> Count:
     setup = Setup(netns.Coronet.of_build(build), init=init_command(build), extra=GCM)
     with Testbed(2) as bed:
-        return in_process(run, Embedded(bed, run.program("perf/stream-coronet"), setup), load)
+        nodes = Embedded(bed, run.program("perf/stream-coronet"), setup, more={"idle": "sleep"})
+        return in_process(run, nodes, load)
 
 
 def daemon(run: Run, load: str, build: str) -> Count:

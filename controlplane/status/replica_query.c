@@ -85,6 +85,7 @@ const char *cn_replica_query_warning_name(uint32_t warning)
 		[CN_WARNING_UNSTORED] = "replica_log",
 		[CN_WARNING_CLOCK] = "replica_clock",
 		[CN_WARNING_DIFFERS] = "replica_differs",
+		[CN_WARNING_FALLBACK] = "replica_path",
 	};
 
 	return warning < CN_WARNING_N ? names[warning] : "replica";

@@ -139,6 +139,7 @@ struct cn_core_conf {
 	X(direct_rx, "direct datagrams given to members")                                    \
 	X(direct_unread, "direct datagrams dropped at a slow reader")                        \
 	X(direct_stale, "direct datagrams of another ring or membership")                    \
+	X(direct_stalls, "times that a member's retransmitted datagrams did not arrive")     \
 	X(direct_malformed, "malformed direct datagrams")                                    \
 	X(handovers, "times the ring was given up")                                          \
 	X(installs, "rings installed")                                                       \

@@ -119,6 +119,25 @@ void cn_core_direct_send(
 	cn_core_direct_queue(c, f, to, n);
 }
 
+void cn_core_direct_stalled(struct cn_core *c, uint32_t node)
+{
+	const struct cn_transport_ops *ops = c->conf.transport_ops;
+
+	c->stats.direct_stalls++;
+	if (node == c->conf.totem.me) {
+		return;
+	}
+	if (ops->stalled != NULL) {
+		ops->stalled(c->conf.transport, c->now);
+	}
+	if (ops->path_check != NULL) {
+		ops->path_check(c->conf.transport, node);
+	}
+	if (c->detector != NULL) {
+		cn_path_mtu_check(c->detector, node, c->now);
+	}
+}
+
 void cn_core_direct_receive(struct cn_core *c, const struct cn_frame *f)
 {
 	const struct cn_core_direct *module = &c->conf.direct;

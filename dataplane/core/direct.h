@@ -45,6 +45,15 @@ void cn_core_direct_send(
 /** Queues a frame for the other nodes to[n], and takes the caller's reference. @role data */
 void cn_core_direct_queue(struct cn_core *c, struct cn_frame *f, const uint32_t *to, uint32_t n);
 
+/**
+ * Retransmitted datagrams do not reach a node. Tries what helps a stalled ring: pauses segmentation
+ * offload, and checks the path's MTU. An idle ring would notice neither cause.
+ *
+ * @param node untrusted
+ * @role data
+ */
+void cn_core_direct_stalled(struct cn_core *c, uint32_t node);
+
 /** Sends what is queued. @role data */
 void cn_core_direct_flush(struct cn_core *c);
 

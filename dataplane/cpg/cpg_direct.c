@@ -84,6 +84,13 @@ enum cn_take cn_cpg_direct_send(
 	if (r->len - data_at > e->direct.longest) {
 		return CN_TAKE_BAD;
 	}
+	if (r->flags == 0 && r->len - data_at == sizeof(uint32_t)) {
+		uint32_t node;
+
+		memcpy(&node, r->body + data_at, sizeof node);
+		e->direct.link.stalled(e->direct.link.env, node);
+		return CN_TAKE_DONE;
+	}
 	cn_cpg_progress_note_datagram(c->group);
 	transmit(e, c, r->body + sizeof ring, r->flags,
 		(struct cn_out){.body = r->body + data_at, .body_len = r->len - data_at});

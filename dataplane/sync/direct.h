@@ -17,6 +17,8 @@ struct cn_direct_link {
 	uint32_t (*longest)(void *env);
 	/** Sends a DIRECT packet to the other nodes to[n], or to this one alone. It may be lost. */
 	void (*send)(void *env, const struct cn_out *body, const uint32_t *to, uint32_t n);
+	/** A member's retransmits do not reach this node, which may be any number. */
+	void (*stalled)(void *env, uint32_t node);
 };
 
 /** Member `direct` of the cpg engine's table. */

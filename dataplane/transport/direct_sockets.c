@@ -125,6 +125,7 @@ uint32_t cn_direct_sockets_send(struct cn_direct_sockets *s, const struct cn_dir
 		(*calls)++;
 		if (error == 0) {
 			sent += k;
+			offload->n_batches += k > 1;
 		} else if (k > 1 && error != EAGAIN && cn_socket_may_blame_offload(error)) {
 			segments = false; /* only here: the paths to other nodes may take them */
 		} else {

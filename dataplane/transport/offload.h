@@ -5,7 +5,8 @@
  * Offload then pauses. Pure.
  *
  * A refusal shows at once and costs one system call, so its pause is always the shortest. A drop
- * shows only when the ring stalls, so that pause grows while the stalls follow the batches.
+ * shows only when the ring or a stream of direct datagrams stalls, so that pause grows while the
+ * stalls follow the batches.
  */
 #ifndef CN_OFFLOAD_H
 #define CN_OFFLOAD_H
@@ -38,7 +39,7 @@ struct cn_offload {
 /** The kernel has refused a batch, and has taken its datagrams one by one. @role owner */
 void cn_offload_refused(struct cn_offload *o, cn_ns now);
 
-/** The ring makes no progress. @return true if that has paused offload. @role owner */
+/** Retransmits do not help. @return true if that has paused offload. @role owner */
 bool cn_offload_stalled(struct cn_offload *o, cn_ns now);
 
 /** Ends a pause that is over. @role owner */

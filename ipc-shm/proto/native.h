@@ -53,7 +53,8 @@ enum cn_req_native {
 	/** Body: the member's progress record, of at least one byte. */
 	CN_REQ_NATIVE_PROGRESS = 17,
 	/** Flags: the number of receivers. Body: the last view's ring as a uint64_t, a struct
-	 * cn_native_member for each receiver, the datagram. */
+	 * cn_native_member for each receiver, the datagram. Without receivers, the datagram is the
+	 * uint32_t id of a node that retransmits do not reach; release 0.4.0 ignores that. */
 	CN_REQ_NATIVE_DIRECT = 18
 };
 

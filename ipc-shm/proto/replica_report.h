@@ -44,6 +44,7 @@ enum cn_replica_warning {
 	CN_WARNING_UNSTORED = 5,   /**< own_state: the log grows, as the program stores nothing */
 	CN_WARNING_CLOCK = 6,      /**< its clock differs from the majority's */
 	CN_WARNING_DIFFERS = 7,    /**< its state has failed `coronet replica check` */
+	CN_WARNING_FALLBACK = 8,   /**< its datagrams do not reach a peer, so epochs are ordered */
 	CN_WARNING_N
 };
 

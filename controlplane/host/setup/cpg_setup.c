@@ -54,6 +54,11 @@ static void send_datagram(void *env, const struct cn_out *body, const uint32_t *
 	cn_core_direct_send(*(struct cn_core **)env, body, to, n);
 }
 
+static void datagrams_stalled(void *env, uint32_t node)
+{
+	cn_core_direct_stalled(*(struct cn_core **)env, node);
+}
+
 struct cn_core_direct cn_cpg_setup_direct(const struct cn_loader *loader, struct cn_core **core)
 {
 	const struct cn_loader_engine *cpg = cn_loader_find(loader, CN_SERVICE_CPG);
@@ -62,8 +67,9 @@ struct cn_core_direct cn_cpg_setup_direct(const struct cn_loader *loader, struct
 	if (ops == NULL) {
 		return (struct cn_core_direct){0};
 	}
-	ops->attach(
-		cpg->e, &(struct cn_direct_link){
-				.env = core, .longest = longest_datagram, .send = send_datagram});
+	ops->attach(cpg->e, &(struct cn_direct_link){.env = core,
+				    .longest = longest_datagram,
+				    .send = send_datagram,
+				    .stalled = datagrams_stalled});
 	return (struct cn_core_direct){.env = cpg->e, .packet = ops->packet};
 }

@@ -55,14 +55,14 @@ size_t cn_group_direct_max(const struct cn_group *g)
 	return g->direct_max;
 }
 
-bool cn_group_send_direct(struct cn_group *g, const struct coronet_member *to, uint32_t n_to,
+static bool queue_direct(struct cn_group *g, const struct coronet_member *to, uint32_t n_to,
 	const struct cn_group_datagram *d)
 {
 	uint32_t data_at = CN_NATIVE_DIRECT_DATA_AT(n_to);
 	uint32_t total = data_at + (uint32_t)(d->head_len + d->len);
 	uint8_t *buf;
 
-	if (g->direct_max == 0 || n_to == 0) {
+	if (g->direct_max == 0) {
 		return true;
 	}
 	cn_assert(n_to <= CN_NATIVE_DIRECT_TO_MAX && d->head_len + d->len <= g->direct_max);
@@ -70,7 +70,9 @@ bool cn_group_send_direct(struct cn_group *g, const struct coronet_member *to, u
 		return false;
 	}
 	memcpy(buf, &g->ring, sizeof g->ring);
-	memcpy(buf + sizeof g->ring, to, n_to * sizeof *to);
+	if (n_to != 0) {
+		memcpy(buf + sizeof g->ring, to, n_to * sizeof *to);
+	}
 	if (d->head_len != 0) {
 		memcpy(buf + data_at, d->head, d->head_len);
 	}
@@ -79,6 +81,19 @@ bool cn_group_send_direct(struct cn_group *g, const struct coronet_member *to, u
 	}
 	cn_spsc_var_commit(&g->link.direct, total, CN_REQ_NATIVE_DIRECT, (uint16_t)n_to);
 	return true;
+}
+
+bool cn_group_send_direct(struct cn_group *g, const struct coronet_member *to, uint32_t n_to,
+	const struct cn_group_datagram *d)
+{
+	return n_to == 0 || queue_direct(g, to, n_to, d);
+}
+
+void cn_group_direct_stalled(struct cn_group *g, uint32_t node)
+{
+	const struct cn_group_datagram hint = {.body = &node, .len = sizeof node};
+
+	(void)queue_direct(g, NULL, 0, &hint); /* a lasting stall repeats the hint */
 }
 
 /** Runs an embedded node for as long as it takes requests from the direct queue. */

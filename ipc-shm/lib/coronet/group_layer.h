@@ -112,6 +112,14 @@ struct cn_group_datagram {
 bool cn_group_send_direct(struct cn_group *g, const struct coronet_member *to, uint32_t n_to,
 	const struct cn_group_datagram *d);
 
+/**
+ * Queues a hint that datagrams to this node are lost again and again. The own node then checks the
+ * path's MTU and pauses segmentation offload. A full queue drops the hint.
+ *
+ * @role owner of g
+ */
+void cn_group_direct_stalled(struct cn_group *g, uint32_t node);
+
 /** Hands the queued datagrams to the node. An embedded one sends them now. @role owner of g */
 void cn_group_flush_direct(struct cn_group *g);
 

@@ -69,6 +69,11 @@ static bool host_send_datagram(void *env, const struct cn_durable_packet *p)
 			.head = p->head, .head_len = p->head_len, .body = p->body, .len = p->len});
 }
 
+static void host_stalled(void *env, uint32_t node)
+{
+	cn_group_direct_stalled(((const struct replica *)env)->base.group, node);
+}
+
 static void host_flush(void *env)
 {
 	cn_group_flush_direct(((const struct replica *)env)->base.group);
@@ -308,6 +313,7 @@ static cs_error_t open_protocol(struct replica *r)
 		.send = host_send,
 		.datagram_max = host_datagram_max,
 		.send_datagram = host_send_datagram,
+		.stalled = host_stalled,
 		.flush = host_flush,
 		.is_member = host_is_member,
 		.publish = host_publish,

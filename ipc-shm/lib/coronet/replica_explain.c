@@ -231,6 +231,13 @@ static void warn(struct text t, const struct cn_replica_base *r, const struct cn
 				: "The states differed at the last check, and none had a majority. "
 				  "Start the wrong replicas without their files");
 		break;
+	case CN_WARNING_FALLBACK:
+		add(t,
+			"Direct datagrams do not pass to or from node %u, so the ring orders the "
+			"writes, which is slower (fallback %" PRIu64
+			"). Check that path's filters.",
+			s->unreached_node, s->counters.fallbacks);
+		break;
 	case CN_WARNING_NONE:
 	case CN_WARNING_N:
 		break;

@@ -67,6 +67,12 @@ static inline bool cn_durable_has_datagrams(const struct cn_durable *d)
 	return d->direct.limits.segment != 0;
 }
 
+/** This replica has datagrams, and has not fallen back to ordered epochs. */
+static inline bool cn_durable_offers_datagrams(const struct cn_durable *d)
+{
+	return cn_durable_has_datagrams(d) && d->direct.fallback.node == 0;
+}
+
 static inline bool cn_durable_in_direct_epoch(const struct cn_durable *d)
 {
 	return cn_durable_in_epoch(d) && d->election.mode == CN_MODE_DIRECT;

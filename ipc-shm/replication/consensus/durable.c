@@ -127,7 +127,7 @@ struct cn_durable_header cn_durable_header(const struct cn_durable *d, enum cn_d
 		.kind = (uint8_t)kind,
 		.flags = (cn_durable_has_history(d) ? CN_DURABLE_HAS_HISTORY : 0) |
 			 (cn_durable_serving(d) ? CN_DURABLE_SERVING : 0) |
-			 (cn_durable_has_datagrams(d) ? CN_DURABLE_HAS_DATAGRAMS : 0) |
+			 (cn_durable_offers_datagrams(d) ? CN_DURABLE_HAS_DATAGRAMS : 0) |
 			 (d->config.service ? CN_DURABLE_HAS_SERVICE : 0),
 		.id = d->log.state.replica,
 		.incarnation = d->host.incarnation};
@@ -285,10 +285,11 @@ cn_ns cn_durable_tick(struct cn_durable *d, cn_ns now)
 		cn_direct_sequencer_tick, cn_durable_catch_up_tick, cn_durable_log_tick,
 		cn_durable_history_tick, cn_durable_apply_tick, cn_durable_writes_tick,
 		cn_durable_reads_tick, cn_durable_reports_tick, cn_durable_group_tick,
-		cn_durable_service_tick, cn_direct_choice_tick, cn_durable_election_tick,
-		cn_durable_voters_tick, cn_durable_donor_tick, cn_durable_receiver_tick,
-		cn_durable_snapshot_tick, cn_durable_digest_tick, cn_direct_sequencer_tick,
-		cn_durable_log_tick, cn_durable_health_tick, cn_direct_transmit};
+		cn_durable_service_tick, cn_direct_fallback_tick, cn_direct_choice_tick,
+		cn_durable_election_tick, cn_durable_voters_tick, cn_durable_donor_tick,
+		cn_durable_receiver_tick, cn_durable_snapshot_tick, cn_durable_digest_tick,
+		cn_direct_sequencer_tick, cn_durable_log_tick, cn_durable_health_tick,
+		cn_direct_transmit};
 
 	cn_assert(!d->ticking);
 	d->direct.late = now - cn_ns_min(now, d->wake_at);

@@ -35,6 +35,7 @@ struct cn_durable_counters {
 	uint64_t disk_failures;     /**< requests that met damage or an I/O error */
 	uint64_t retransmits;       /**< datagrams */
 	uint64_t skips;             /**< times that it fell behind the sequencer's buffer */
+	uint64_t fallbacks;         /**< to ordered epochs, because a stream stood still */
 };
 
 /** What `coronet replica check` has found out about a replica's state. The numbers travel. */
@@ -66,6 +67,7 @@ struct cn_durable_status {
 	const char *failed_callback; /**< its name, or NULL */
 	bool waits_for_disk;         /**< `wait_ns` is long enough for the peers to know at once */
 	enum cn_durable_difference difference;
+	uint32_t unreached_node; /**< the cause of the present fallback, or 0 */
 	/* As in struct cn_replica_report. */
 	struct cn_commit_point commit;
 	uint64_t clock_ns;

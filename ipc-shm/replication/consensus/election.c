@@ -58,7 +58,7 @@ void cn_durable_on_propose(struct cn_durable *d, const struct cn_durable_msg *m,
 	}
 	/* The proposal was sent in an earlier ring, or its sender does not know this replica yet.
 	 */
-	if (direct && !cn_durable_has_datagrams(d)) {
+	if (direct && !cn_durable_offers_datagrams(d)) {
 		cn_durable_end_epoch(d);
 		cn_durable_call_election(d);
 		return;

@@ -130,6 +130,9 @@ static enum cn_replica_warning lesser_warning(const struct cn_durable *d, int64_
 					   UNSTORED_FACTOR * d->host.limits.log_min) {
 		return CN_WARNING_UNSTORED;
 	}
+	if (d->direct.fallback.node != 0) {
+		return CN_WARNING_FALLBACK;
+	}
 	return skew_ns > tolerance || skew_ns < -tolerance ? CN_WARNING_CLOCK : CN_WARNING_NONE;
 }
 
@@ -142,6 +145,7 @@ void cn_durable_describe_health(const struct cn_durable *d, struct cn_durable_st
 	ret->waits_for_disk = ret->wait_ns >= d->host.limits.first_timeout / 4;
 	ret->failed_callback = d->health.failed_callback;
 	ret->difference = cn_durable_own_difference(d);
+	ret->unreached_node = d->direct.fallback.node;
 	ret->warning = slowness(d);
 	ret->is_copy &= ret->warning == CN_WARNING_NONE || CN_MUTANT(durable_slow_is_copy);
 	if (d->group.foreign_serves && cn_durable_serving(d)) {

@@ -78,7 +78,7 @@ static void publish(struct cn_durable *d)
 		.n_reads = h->n_reads,
 		.serial = before.serial,
 		.n_served = d->donor.n_served,
-		.flags = (cn_durable_has_datagrams(d) ? CN_RECORD_HAS_DATAGRAMS : 0) |
+		.flags = (cn_durable_offers_datagrams(d) ? CN_RECORD_HAS_DATAGRAMS : 0) |
 			 (cn_durable_sequences(d) ? CN_RECORD_SEQUENCES : 0)};
 
 	cn_assert(log->stored.promise == r.epoch);

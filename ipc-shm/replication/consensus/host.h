@@ -65,6 +65,8 @@ struct cn_durable_host {
 	size_t (*datagram_max)(void *env);
 	/** Queues a datagram, which may be lost, repeated or overtaken; false: no room now. */
 	bool (*send_datagram)(void *env, const struct cn_durable_packet *packet);
+	/** Optional. Queues a hint that retransmits do not reach this node. */
+	void (*stalled)(void *env, uint32_t node);
 	/** Sends the queued datagrams. */
 	void (*flush)(void *env);
 	/** Whether the last view has this member. NULL: nothing comes from one that has left. */

@@ -17,11 +17,11 @@ PATIENT = {"token": 600000, "token_retransmit": 200}
 FORMS = {"knet": netns.Knet(crypto="openssl"), "udpu": "udpu"}
 
 
-def nft(run, nodeid, hook, rule):
+def nft(cluster, nodeid, hook, rule):
     """Gives a node's packet filter one rule, or none."""
     text = ("table inet test\ndelete table inet test\ntable inet test {\n chain c {\n"
             f"  type filter hook {hook} priority 0; policy accept;\n  {rule}\n }}\n}}\n")
-    subprocess.run(run.cluster.nodes[nodeid].enter_argv(["nft", "-f", "-"]), input=text, text=True,
+    subprocess.run(cluster.nodes[nodeid].enter_argv(["nft", "-f", "-"]), input=text, text=True,
                    check=True)
 
 
@@ -53,14 +53,15 @@ def lossy_link(args):
     with vsrun.Run(args.build, 3, PATIENT, quick=False, seed=args.seed,
                    transport=netns.Knet(2)) as run:
         ring = begin(run, "--rate", 100, "--max", 400)
-        nft(run, 3, "output", 'oifname "eth0" meta l4proto udp numgen random mod 100 < 60 drop')
+        nft(run.cluster, 3, "output",
+            'oifname "eth0" meta l4proto udp numgen random mod 100 < 60 drop')
         for i, other in ((1, 3), (2, 3), (3, 1), (3, 2)):
             run.cluster.wait_log(i, rf"Link 0 to node {other} loses packets", WAIT_S)
         go_on(run, 3000 if args.full else 600)
         log = run.cluster.log_text(1)
         expect("Link 1 to" not in log and "to node 2 loses" not in log and "stopped" not in log,
                f"a sound link is blamed, or the lossy one is released:\n{log}")
-        nft(run, 3, "output", "")
+        nft(run.cluster, 3, "output", "")
         run.cluster.wait_log(1, r"(?s)Link 0 to node 3 has stopped losing.*"
                              r"host: 3 \(passive\) best link: 0", WAIT_S)
         return end(run, ring)
@@ -68,6 +69,10 @@ def lossy_link(args):
 
 def refused(run, nodeid):
     """Sends that a node's kernel has refused, other than the probes of the path's MTU."""
+    # The counters are published five times a second. After a stall the clients' backlog arrives at
+    # once, while the last copy still lacks the refusals of that stall.
+    stale = run.figures(nodeid)["core.steps"]
+    vsrun.wait_for(lambda: run.figures(nodeid)["core.steps"] != stale, WAIT_S, "no new counters")
     figures = run.figures(nodeid)
     return figures["transport.tx_errors"] - figures["detector.probe_missed"]
 
@@ -77,7 +82,7 @@ def batches_lost(args, transport, nodeid, hook, longest):
     node's input none."""
     with vsrun.Run(args.build, 3, PATIENT, quick=False, seed=args.seed, transport=transport) as run:
         ring = begin(run, "--rate", 100, "--min", 3000, "--max", 3000)
-        nft(run, nodeid, hook, f"meta l4proto udp meta length > {longest} drop")
+        nft(run.cluster, nodeid, hook, f"meta l4proto udp meta length > {longest} drop")
         go_on(run, 150)
         before = refused(run, nodeid)
         go_on(run, 3000 if args.full else 450)

@@ -47,6 +47,18 @@ static int end(void **state)
 	return 0;
 }
 
+static void send__no_receivers__hints_at_a_stall(void **state)
+{
+	const struct request r = {.ring = direct.order.ring, .to = {{.nodeid = 3}}};
+
+	(void)state;
+	assert_int_equal(bed_request(direct.member[1][1], CN_REQ_NATIVE_DIRECT, 0, &r,
+				 CN_NATIVE_DIRECT_DATA_AT(0) + sizeof(uint32_t)),
+		CN_TAKE_DONE);
+	assert_int_equal(direct.stalled, 3);
+	assert_int_equal(direct.n_sent, 0);
+}
+
 static void send__members_alone_on_their_nodes__one_packet_for_all(void **state)
 {
 	(void)state;
@@ -155,6 +167,7 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup_teardown(send__no_receivers__hints_at_a_stall, begin, end),
 		TEST(send__members_alone_on_their_nodes__one_packet_for_all),
 		TEST(send__node_with_two_members__only_the_named_one_gets_it),
 		TEST(send__to_itself_or_a_stranger__no_packet),

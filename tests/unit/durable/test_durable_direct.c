@@ -525,6 +525,7 @@ static void a_replica_that_hears_nothing_calls_few_elections(void **state)
 	begin_direct();
 	start(d);
 	first = epoch();
+	bed.has_no_reports = true; /* or the group would fall back */
 	victim = d;
 	bed.loses = lose_all;
 	cn_bed_run(CN_SEC(30));
@@ -633,6 +634,60 @@ static void epochs_are_ordered_while_an_old_replica_runs(void **state)
 	assert_int_equal(cn_bed_status(a).mode, CN_MODE_DIRECT);
 }
 
+static uint64_t n_fallbacks(void)
+{
+	return a->d->counters.fallbacks + b->d->counters.fallbacks + c->d->counters.fallbacks;
+}
+
+static void epochs_are_ordered_while_datagrams_do_not_pass(void **state)
+{
+	(void)state;
+	begin_direct();
+	for (uint64_t round = 1; round <= 3; round++) {
+		/* The data to all, the data to one, and everything to one. */
+		victim = round == 1 ? NULL : c;
+		bed.loses = round == 3 ? lose_all : lose_data;
+		write_some(a, 1, BLOCK);
+		write_some(c, 1, BLOCK);
+		cn_bed_run(CN_SEC(5));
+		assert_int_equal(a->n_done + c->n_done, 2 * round);
+		assert_int_equal(cn_bed_status(b).mode, CN_MODE_ORDERED);
+		heal();
+		cn_bed_run(CN_SEC(500));
+		assert_int_equal(cn_bed_status(b).mode, CN_MODE_DIRECT);
+	}
+}
+
+static void a_lasting_fallback_is_said_and_seldom_retried(void **state)
+{
+	(void)state;
+	begin_direct();
+	lose_data_to(c);
+	write_some(a, 1, 8);
+	cn_bed_run(CN_SEC(5));
+	assert_int_equal(cn_bed_status(a).warning, CN_WARNING_FALLBACK);
+	assert_int_equal(cn_bed_status(a).unreached_node, c->self.node);
+	for (uint32_t i = 0; i < 100; i++) {
+		write_some(a, 1, 8);
+		cn_bed_run(CN_SEC(5));
+	}
+	assert_int_equal(c->n_applied, 101);
+	assert_in_range(n_fallbacks(), 3, 6);
+}
+
+static void pauses_of_a_peer_cause_no_fallback(void **state)
+{
+	(void)state;
+	begin_direct();
+	for (uint32_t i = 0; i < 10; i++) {
+		c->hangs = i % 2 == 0;
+		write_some(a, 1, BLOCK);
+		cn_bed_run(c->hangs ? CN_SEC(5) : CN_MS(300));
+	}
+	assert_int_equal(c->n_applied, 10);
+	assert_int_equal(n_fallbacks(), 0);
+}
+
 int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
@@ -669,6 +724,9 @@ int main(int argc, char **argv)
 		DIRECT(the_sequencer_follows_a_sole_writer),
 		DIRECT(a_replaced_group_ends_without_reports),
 		DIRECT(epochs_are_ordered_while_an_old_replica_runs),
+		DIRECT(epochs_are_ordered_while_datagrams_do_not_pass),
+		DIRECT(a_lasting_fallback_is_said_and_seldom_retried),
+		DIRECT(pauses_of_a_peer_cause_no_fallback),
 	};
 
 	return choose_play(argc, argv) ? cmocka_run_group_tests(tests, NULL, NULL) : 2;

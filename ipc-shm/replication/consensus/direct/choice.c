@@ -28,7 +28,7 @@ static bool all_have_datagrams(const struct cn_durable *d)
 			return false;
 		}
 	}
-	return cn_durable_has_datagrams(d);
+	return cn_durable_offers_datagrams(d);
 }
 
 /** By the records, so that a joiner knows it too. @return 0 if the last sequencer has gone */

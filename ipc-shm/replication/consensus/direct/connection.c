@@ -6,6 +6,9 @@
  */
 #include "ipc-shm/replication/consensus/parts.h"
 
+/** So many retransmits of one byte are no chance loss: the node should send in another way. */
+#define STALL_RETRANSMITS 6u
+
 void cn_direct_configure(struct cn_durable *d)
 {
 	const size_t max = d->host.datagram_max(d->host.env) & ~(size_t)7;
@@ -280,12 +283,17 @@ static bool send_segment(struct cn_durable *d, const struct cn_stream_buffer *bu
 static void send_stream(struct cn_durable *d, struct cn_durable_peer *p,
 	const struct cn_stream_buffer *buffer, enum cn_direct_stream stream)
 {
+	struct cn_stream_stall *stall = &p->connection.out[stream].stall;
 	struct recipients to;
 
 	for (gather(d, p, stream, &to); to.n != 0; gather(d, p, stream, &to)) {
 		if (!send_segment(d, buffer, stream, &to)) {
 			return;
 		}
+	}
+	if (stall->n_retransmits >= STALL_RETRANSMITS && d->host.stalled != NULL) {
+		stall->n_retransmits = 0;
+		d->host.stalled(d->host.env, p->member.node);
 	}
 	cn_durable_wake(d, p->connection.out[stream].probe_at);
 }
@@ -310,7 +318,7 @@ void cn_direct_transmit(struct cn_durable *d)
 		if (cn_direct_streams_to(d, p)) {
 			send_stream(d, p, &d->direct.sequencer.buffer, CN_STREAM_SEQUENCED);
 		}
-		if (p->has_datagrams) {
+		if (p->has_datagrams && cn_durable_offers_datagrams(d)) {
 			send_stream(d, p, &p->connection.unicast, CN_STREAM_UNICAST);
 		}
 	}

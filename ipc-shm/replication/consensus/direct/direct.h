@@ -10,6 +10,7 @@
  *   follower.c             reading the streams
  *   throttle.c             room on full links for a voter that returns
  *   choice.c               the mode and the sequencer of the next epoch, and when to call for one
+ *   fallback.c             ordered epochs while the network does not carry a stream
  */
 #ifndef CN_DURABLE_DIRECT_H
 #define CN_DURABLE_DIRECT_H
@@ -79,6 +80,12 @@ struct cn_direct_choice {
 	cn_ns writer_since;
 };
 
+/** fallback.c */
+struct cn_direct_fallback {
+	uint32_t node;         /**< that datagrams did not reach; 0: this replica offers them */
+	cn_ns until, duration; /**< of the latest fallback */
+};
+
 struct cn_durable_direct {
 	struct cn_stream_limits limits; /**< `segment` is 0 in a ring without datagrams */
 	uint64_t timestamp;             /**< of the last datagram */
@@ -91,6 +98,7 @@ struct cn_durable_direct {
 	struct cn_direct_sequencer sequencer;
 	struct cn_direct_throttle throttle;
 	struct cn_direct_choice choice;
+	struct cn_direct_fallback fallback;
 };
 
 /* connection.c */
@@ -151,5 +159,12 @@ uint64_t cn_direct_choose(const struct cn_durable *d, const struct cn_voters *vo
 void cn_direct_depose(struct cn_durable *d);
 /** Calls an election if another mode or sequencer is due. @role owner */
 void cn_direct_choice_tick(struct cn_durable *d);
+
+/* fallback.c */
+
+/** A peer's report has come through the ring. Falls back if its streams stand still. @role owner */
+void cn_direct_on_report(struct cn_durable *d, struct coronet_member sender);
+/** Offers datagrams again when a fallback is over. @role owner */
+void cn_direct_fallback_tick(struct cn_durable *d);
 
 #endif

@@ -147,11 +147,13 @@ static cn_ns probe_timeout(const struct cn_stream_sender *s, const struct cn_str
 void cn_stream_sent(struct cn_stream_sender *s, const struct cn_stream_limits *limits,
 	const struct cn_stream_segment *segment, uint64_t timestamp)
 {
+	s->stall.retried |= segment->kind != CN_SEGMENT_NEW;
 	if (segment->kind == CN_SEGMENT_PROBE) {
 		s->n_probes++;
 		s->probe_at = CN_NEVER;
 	} else if (segment->kind == CN_SEGMENT_RETRANSMIT) {
 		fill(&s->holes, segment->range);
+		s->stall.n_retransmits += segment->range.from == s->received;
 		s->retransmitted_at = timestamp;
 		s->n_retransmitted += segment->range.to - segment->range.from;
 	} else {
@@ -233,6 +235,7 @@ void cn_stream_acked(struct cn_stream_sender *s, const struct cn_stream_limits *
 	const struct cn_stream_ack *ack, cn_ns unread, cn_ns now)
 {
 	const uint64_t n_acked = ack->seen - CN_MIN(ack->seen, s->seen);
+	const uint64_t received = ack->consumed + cn_stream_readable(ack);
 	const bool moved = n_acked != 0 || ack->consumed != s->start ||
 			   (ack->holes.n != 0 && ack->echo != s->echo);
 
@@ -243,8 +246,11 @@ void cn_stream_acked(struct cn_stream_sender *s, const struct cn_stream_limits *
 	time_round_trip(s, limits, ack->echo, now);
 	s->congestion.drained |=
 		now <= ack->echo + s->min_rtt + unread + QUEUE_DELAYS_MAX * limits->ack_delay;
+	if (received > s->received || received == s->sent) {
+		s->stall = (struct cn_stream_stall){0};
+	}
 	s->start = ack->consumed;
-	s->received = ack->consumed + cn_stream_readable(ack);
+	s->received = received;
 	s->seen = ack->seen;
 	fill(&s->holes, (struct cn_stream_range){0, s->start});
 	/* An earlier ACK would name holes whose retransmits are still on their way. */

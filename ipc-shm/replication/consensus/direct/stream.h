@@ -65,6 +65,16 @@ struct cn_stream_congestion {
 	bool filled, lost; /**< in this round */
 };
 
+/** What has happened since the receiver last got further, or had everything. It outlasts restarts.
+ */
+struct cn_stream_stall {
+	uint32_t n_retransmits; /**< of the first missing byte */
+	bool retried;           /**< by a probe or a retransmit; the owner may clear it */
+	/* The owner counts the signs of life that the receiver gives by other ways. */
+	uint32_t n_reports;
+	cn_ns reported_at;
+};
+
 struct cn_stream_sender {
 	uint64_t start;    /**< the oldest offset that the receiver may need */
 	uint64_t received; /**< without a hole */
@@ -77,6 +87,7 @@ struct cn_stream_sender {
 	cn_ns probe_at;               /**< 0: at once */
 	uint32_t n_probes;            /**< since the last progress */
 	struct cn_stream_congestion congestion;
+	struct cn_stream_stall stall;
 };
 
 /** Copies len bytes, at most `cap`, to their place. @role owner */

@@ -26,7 +26,8 @@ import vsrun  # noqa: E402
 # Oldest first. Each has all the names of the one before, as this suite has checked.
 RELEASES = {"0.1.0": "8290ab1d076b19fe13565d129d93d38d743e39ac",
             "0.2.0": "021c5866578299f77c453cb1704e8bd25ed6a9e3",
-            "0.3.0": "d68ae5d6be3c0fff4c22dccd65182ca86559f72a"}
+            "0.3.0": "d68ae5d6be3c0fff4c22dccd65182ca86559f72a",
+            "0.4.0": "0c802306a00c4f5e19a7233e953b765192b6515b"}
 NEWEST = list(RELEASES)[-1]
 # The product alone, unoptimized: the build time matters here and the speed does not.
 OPTIONS = ["-Dtests=disabled", "-Dperf=disabled", "-Doptimization=0", "-Ddebug=false"]
@@ -104,6 +105,12 @@ def beside(args, version):
     args = copy.copy(args)
     args.source, args.old = f"{home}/source", Tree(version, f"{home}/installed")
     return args
+
+
+def test_program(source, name):
+    """One of the programs of tests/integration in a release's source tree."""
+    (path,) = glob.glob(f"{glob.escape(source)}/tests/integration/**/{name}.c", recursive=True)
+    return path
 
 
 def since(first):

@@ -97,6 +97,14 @@ coronet replica recover --yes {dir}/absent
 coronet replica add --timeout 1 book 2
 coronet replica remove --timeout 1 book 2
 """.strip().splitlines()
+SINCE_0_4_0 = """
+coronet replica check --timeout 1 book
+coronet replica keygen {dir}/service.key
+coronet replica mirror --once --timeout 1 --key {dir}/service.key 127.0.0.1:7100 {dir}/mirror
+coronet replica dump 127.0.0.1:7100 --follow --cleartext --timeout 1
+coronet replica recover --yes --id 2 --own-state {dir}/absent
+coronet-bench suite --help
+""".strip().splitlines()
 # Their exit status says whether they found something, which depends on the machine.
 JUDGES = ("coronet diagnose", "coronet doctor")
 # What a section needs before a key in it is checked.
@@ -147,6 +155,7 @@ def command_facts(tree, lines):
 def commands(args):
     lines = COMMANDS + (SINCE_0_2_0 if args.old.name != "0.1.0" else [])
     lines += SINCE_0_3_0 if args.old.name in release.since("0.3.0") else []
+    lines += SINCE_0_4_0 if args.old.name in release.since("0.4.0") else []
     usage_is_covered(args.old, lines)
     old = command_facts(args.old, lines)
     release.require(surface.compare(old, command_facts(args.new, lines)))

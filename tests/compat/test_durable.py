@@ -27,7 +27,7 @@ class Upgraded(Ledgers):
                          options={"size": 65536, "retention": 1, **options})
         self.libraries = {}
         self.program = args.old.compile(
-            f"{args.source}/tests/integration/ledger.c",
+            release.test_program(args.source, "ledger"),
             ["libcoronet-node", "libcoronet", "libcorosync_common"], "-O1", f"-I{args.source}",
             f"{args.source}/apps/examples/console.c")
 
@@ -169,7 +169,8 @@ def main():
     vsrun.parts(args, [(f"{version}: {part.__name__}{form}",
                         lambda a, v=version, p=part, o=options: p(release.beside(a, v), **o))
                        for version in release.since("0.3.0") for form, options in forms.items()
-                       for part in (node_by_node, all_at_once)]
+                       for part in (node_by_node, all_at_once)
+                       if part is node_by_node or version == release.NEWEST or args.full]
                 + [("0.3.0: sessions", lambda a: sessions(release.beside(a, "0.3.0")))])
 
 

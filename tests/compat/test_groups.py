@@ -25,7 +25,7 @@ LIBRARIES = ["libcoronet", "libcpg", "libcorosync_common"]
 
 def built(args, name, *libraries):
     """One of the release's test programs, compiled against the release."""
-    return args.old.compile(f"{args.source}/tests/integration/{name}.c", [*LIBRARIES, *libraries])
+    return args.old.compile(release.test_program(args.source, name), [*LIBRARIES, *libraries])
 
 
 def calls(args):

@@ -7,7 +7,6 @@ the release shows in each state is what today's version must show in it.
 """
 
 import json
-import os
 import subprocess
 import sys
 
@@ -154,7 +153,7 @@ def one_way_link(seen):
 
 def stuck_synchronisation(seen):
     """An engine on node 2 never finishes its synchronisation."""
-    stuck = seen.tree.compile_engine(os.path.join(seen.source, "tests/integration/stuck.c"))
+    stuck = seen.tree.compile_engine(release.test_program(seen.source, "stuck"))
     with netns.Cluster({1: seen.tree.kind(), 2: seen.tree.kind(stuck)}) as c:
         # Until a synchronisation ends, the status has the features of the last one that did. So
         # node 1 first finishes that of a ring of its own, which node 2 could otherwise interrupt.

@@ -241,7 +241,7 @@ SUITES = {suite.name: suite for suite in (
           (*CLUSTER, "monitoring"), run_monitoring),
     Suite("interop", "slow", "with Debian's Corosync, its tools and Pacemaker",
           (*CLUSTER, "interop"), meson_suite("interop")),
-    Suite("compat", "slow", "programs, state and daemons of the releases", CLUSTER),
+    Suite("compat", "slow", "programs, state and daemons of the releases", (*CLUSTER, "python")),
     Suite("quickstart", "slow", "./quickstart as an ordinary user; with --full also as root",
           ("disk", "dpdk", "python"), packages_full=("rdma",)),
     Suite("vm", "slow", "RDMA over soft RoCE in a QEMU guest", (*CLUSTER, "vm")),

@@ -24,6 +24,7 @@ class Chain(Ledgers):
     def __init__(self, args, hosts=1, client=None, **settings):
         super().__init__(args, **{"rate": 5, **settings})
         self.program = f"{self.build}/tests/integration/chain_service"
+        self.client_program = f"{self.build}/tests/integration/chain_client"
         self.dir = pathlib.Path(self.cluster.dir)
         self.hosts = tuple(range(FIRST_HOST, FIRST_HOST + hosts))
         self.clients, self.client_options = {}, {host: dict(client or {}) for host in self.hosts}
@@ -73,7 +74,7 @@ class Chain(Ledgers):
     def _client_argv(self, **options):
         options = {"to": self.addresses(), "key": self.key, "connect_ms": 1000 * PATIENCE,
                    "timeout_ms": 2000 * PATIENCE, **options}
-        return [f"{self.build}/tests/integration/chain_client",
+        return [self.client_program,
                 *(f"{name}={value}" for name, value in options.items() if value is not None)]
 
     def call(self, check=True, **options):

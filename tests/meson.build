@@ -12,4 +12,5 @@ endif
 if not get_option('tests').disabled()
   subdir('integration')
   subdir('interop')
+  subdir('parity')
 endif

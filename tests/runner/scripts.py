@@ -11,7 +11,8 @@ from builds import ROOT
 from session import When
 
 FOLDERS = {"sim": When.NOW_NICE, "spin": When.SPARE, "integration": When.POOL,
-           "interop": When.POOL, "compat": When.POOL, "vm": When.GUEST, "perf": When.ALONE}
+           "interop": When.POOL, "compat": When.POOL, "parity": When.POOL,
+           "vm": When.GUEST, "perf": When.ALONE}
 
 # Too slow for the default tier, or in need of packages that it does not install.
 OTHER_SUITE = {
@@ -50,6 +51,7 @@ LONGEST = (
     "compat/test_upgrade.py",  # builds the oldest release
     "compat/test_groups.py",  # builds the others
     "interop/test_corosync_ring.py",
+    "parity/test_daemons.py",
     "integration/hostile/test_hostile_client.py",
     "integration/dpdk/test_dpdk.py",
     "interop/test_quorum.py",

@@ -1,0 +1,114 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Each function returns a fault, which is a function of the hosts. Times are in seconds."""
+
+import signal
+
+# Both daemons have dropped a silent member of five by then.
+LONG = 20
+
+
+def pause(nodes, seconds, apart=0, times=1):
+    """The nodes stand still, and wake one after the other."""
+    def fault(hosts):
+        for _ in range(times):
+            hosts.pause(*nodes)
+            hosts.sleep(seconds)
+            for node in nodes:
+                hosts.resume(node)
+                hosts.sleep(apart)
+    return fault
+
+
+def outage(nodes, seconds, times=1):
+    """The switch passes nothing to or from the nodes."""
+    def fault(hosts):
+        for turn in range(times):
+            hosts.sleep(5 if turn else 0)
+            hosts.unplug(*nodes)
+            hosts.sleep(seconds)
+            if seconds >= LONG:
+                hosts.check_service()
+            hosts.plug(*nodes)
+    return fault
+
+
+def partition(side, seconds):
+    """These nodes and the others do not hear each other. All reach the device's arbiter."""
+    def fault(hosts):
+        for a in side:
+            for b in set(hosts.nodes) - set(side):
+                _break_path(hosts, a, b)
+        hosts.sleep(seconds)
+        if seconds >= LONG:
+            hosts.check_service()
+        hosts.cluster.merge()
+    return fault
+
+
+def _break_path(hosts, a, b):
+    hosts.cluster.cut(a, b)
+    hosts.cluster.cut(b, a)
+
+
+def broken_paths(*paths):
+    """Paths break one after the other, further apart than `last_man_standing_window`."""
+    def fault(hosts):
+        for a, b in paths:
+            _break_path(hosts, a, b)
+            hosts.sleep(24)
+        hosts.check_service()
+        hosts.cluster.merge()
+    return fault
+
+
+def unplugged_in_turn(*nodes):
+    """The nodes are lost one after the other and return together, twice."""
+    def fault(hosts):
+        for _ in range(2):
+            for node in nodes:
+                hosts.unplug(node)
+                hosts.sleep(13)
+            hosts.plug(*nodes)
+            hosts.wait_whole()
+    return fault
+
+
+def power_failure(*nodes):
+    """The nodes go off for good, one after the other."""
+    def fault(hosts):
+        for node in nodes:
+            hosts.killed.add(node)
+            hosts.power_off(node)
+            hosts.sleep(LONG + 5)
+    return fault
+
+
+def crash(node):
+    """The daemon is killed, and its host goes on."""
+    return lambda hosts: hosts.kill(node)
+
+
+def crash_loop(node, times=6):
+    """The daemon crashes whenever it is back. 10 s after its last start, the application starts."""
+    def fault(hosts):
+        for _ in range(times):
+            hosts.wait_whole()
+            hosts.sleep(1)
+            hosts.kill(node)
+            hosts.sleep(1)
+            hosts.start(node)
+        hosts.sleep(10)
+        hosts.start_application(node)
+    return fault
+
+
+def new_setting(node, **totem):
+    """One node restarts with a setting that the others do not have yet."""
+    def fault(hosts):
+        hosts.kill(node, signal.SIGTERM)
+        hosts.configure(node, **totem)
+        hosts.start(node)
+        hosts.wait_whole()
+        hosts.start_application(node)
+        hosts.count_rings(20)
+    return fault

@@ -1,0 +1,70 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""What users got during a fault, from the lines of witness.c, and when that is worse."""
+
+import collections
+import itertools
+
+# The harms, each with the amount by which Coronet may exceed Corosync.
+HARMS = {
+    "split": 0,  # 1 if any node lost a member that the fault did not kill
+    "dropped": 0,  # such members that a quorate ring went on without
+    "fenced": 0,  # nodes
+    "two quorums [s]": 1,  # without a common node; the clients are not told at one instant
+    "no service": 0,  # times that no quorate node wrote, during a lasting fault
+    "idle rings": 0,  # new rings while nothing happened
+    "joined alone": 0,  # programs that saw none of their running peers; dlm cannot merge those
+    "stuck": 0,  # nodes that run, and do not work again after the fault
+}
+
+# Beside the kinds of witness.c, the test notes "paused", "resumed" and "ended".
+Event = collections.namedtuple("Event", "time node kind numbers")
+
+
+def parse(node, text):
+    """The events in the whole lines of a witness."""
+    return [Event(float(time), node, kind, tuple(map(int, numbers)))
+            for time, kind, *numbers in map(str.split, text.split("\n")[:-1])]
+
+
+def measure(events, begin, end, killed):
+    """The figures of membership and quorum between two times.
+
+    killed: the nodes whose loss is the fault itself."""
+    figures = collections.Counter()
+    members, quorate, paused, dropped = {}, set(), set(), set()
+    lost = collections.defaultdict(set)
+    events = sorted(events, key=lambda event: event.time)
+    for (time, node, kind, numbers), until in zip(events, [e.time for e in events[1:]] + [end]):
+        if kind == "quorum":
+            present = set(numbers[2:])
+            if time >= begin:
+                lost[node] = (lost[node] | members.get(node, set())) - present - killed
+            members[node] = present
+            quorate = quorate | {node} if numbers[0] else quorate - {node}
+            figures["split"] |= bool(lost[node])
+            dropped |= lost[node] if numbers[0] else set()
+        elif kind == "ended":
+            members.pop(node, None)
+            lost.pop(node, None)
+            quorate.discard(node)
+        elif kind in ("paused", "resumed"):
+            paused ^= {node}
+        seconds = max(until - max(time, begin), 0)
+        if any(members[a].isdisjoint(members[b])
+               for a, b in itertools.combinations(quorate - paused, 2)):
+            figures["two quorums [s]"] += seconds
+        if set(members) - paused - quorate - killed:
+            figures["a node without quorum [s]"] += seconds
+    figures["dropped"] = len(dropped)
+    return figures
+
+
+def worse(coronet, corosync):
+    """The harms of which Coronet has more."""
+    return [harm for harm, margin in HARMS.items()
+            if coronet.get(harm, 0) > corosync.get(harm, 0) + margin]
+
+
+def describe(figures):
+    return ", ".join(f"{name} {round(value, 1):g}" for name, value in sorted(figures.items())
+                     if round(value, 1)) or "nothing"

@@ -1,0 +1,243 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Hosts with either daemon and a witness each, and all that a fault can do to them.
+
+The file is the same for both daemons: knet with a key, and no timeout is set.
+"""
+
+import collections
+import contextlib
+import os
+import pathlib
+import signal
+import sys
+import time
+
+import harness
+import harms
+import isolate
+import netns
+import vsrun
+from checks import expect
+
+sys.path.append(os.path.join(harness.ROOT, "tests", "interop"))
+
+import machines  # noqa: E402
+
+DAEMONS = ("Corosync", "Coronet")
+ARBITER = 9
+# Limit of each wait for a condition [s].
+PATIENCE = 150
+# A fault's consequences may come a token and a consensus timeout after its end [s].
+AFTERMATH = 12
+
+
+def kind_of(daemon, build):
+    """Coronet runs under Corosync's name, as after the swap of the packages."""
+    if daemon == "Corosync":
+        return netns.Corosync()
+    kind = netns.Coronet.of_build(build)
+    link = pathlib.Path(isolate.directory(), "corosync")
+    link.unlink(missing_ok=True)
+    link.symlink_to(kind.daemon)
+    kind.daemon = str(link)
+    return kind
+
+
+class Hosts:
+    """A network namespace for each node. Subclasses run more on top of the daemon."""
+
+    own = ("/etc/corosync",)
+
+    def __init__(self, daemon, build, n_nodes, quorum=""):
+        """quorum: the lines of that section, besides the provider."""
+        self.witness, self.has_device = f"{build}/tests/parity/witness", "device" in quorum
+        self.nodes = tuple(range(1, n_nodes + 1))
+        places = self.nodes + (ARBITER,) * self.has_device
+        self.machines = machines.Machines(dict.fromkeys(places, kind_of(daemon, build)), self.own,
+                                          transport=netns.Knet())
+        self.cluster, self.quorum = self.machines.cluster, quorum
+        self.running, self.killed, self.fenced = set(), set(), set()
+        self.programs = collections.defaultdict(list)
+        self.notes, self.figures = [], collections.Counter()
+        for node in self.nodes:
+            self.configure(node)
+
+    def configure(self, node, **totem):
+        """Writes the file for the node's next start."""
+        self.cluster.set_conf(node, netns.conf_text(
+            {n: self.cluster.nodes[n].addr for n in self.nodes}, "knet",
+            netns.Knet(crypto="openssl").totem(self.cluster.keyfile) | totem,
+            {"state_dir": self.cluster.nodes[node].state_dir},
+            f"quorum {{\nprovider: corosync_votequorum\n{self.quorum}\n}}\n"))
+
+    # --- programs ------------------------------------------------------------------------------
+
+    def output(self, node, name):
+        """The file to which a program writes."""
+        path = pathlib.Path(self.cluster.nodes[node].dir, f"{name}.log")
+        path.touch()
+        return path
+
+    def spawn(self, node, name, *argv):
+        with self.output(node, name).open("ab") as out:
+            self.programs[node].append(self.cluster.popen(
+                node, argv, self.machines.env(node), stdout=out, stderr=out))
+
+    def end_programs(self, node, number):
+        """Signals all that spawn() has started, the daemon first, and waits for their end."""
+        for process in self.programs.pop(node):
+            process.send_signal(number)
+            process.wait(PATIENCE)
+
+    def start(self, node):
+        """Starts the daemon and its witness, and waits until the daemon answers."""
+        place, since = self.cluster.nodes[node], len(self.events(node, "quorum"))
+        self.machines.prepare(node)
+        self.spawn(node, "daemon", *place.kind.argv(place))
+        self.spawn(node, "witness", self.witness)
+        self.wait(lambda: self.events(node, "quorum")[since:], f"daemon {node} does not answer")
+        if self.has_device:
+            self.spawn(node, "device", "corosync-qdevice", "-f")
+        self.running.add(node)
+
+    def start_application(self, node):
+        """Starts what uses the cluster: here a group's member, in the place of a lockspace."""
+        since = len(self.events(node, "group", "application"))
+        has_peers = any(self.events(n, "group", "application") for n in self.running - {node})
+        self.spawn(node, "application", self.witness, "application")
+        self.wait(lambda: self.events(node, "group", "application")[since:],
+                  f"the application of node {node} does not join")
+        first = self.events(node, "group", "application")[since]
+        self.figures["joined alone"] += has_peers and first.numbers == (node,)
+
+    def boot(self, late=()):
+        """Brings all nodes to work. Those in `late` start no application."""
+        if self.has_device:
+            self.machines.prepare(ARBITER)
+            self.spawn(ARBITER, "arbiter", "corosync-qnetd", "-f", "-s", "off", "-c", "off")
+        for node in self.nodes:
+            self.start(node)
+        self.wait_whole()
+        if self.has_device:
+            self.wait(lambda: all((self.machines.quorum(n) or "").count(" A,V,") == len(self.nodes)
+                                  for n in self.nodes), "the device does not vote")
+        early = [node for node in self.nodes if node not in late]
+        for node in early:
+            self.start_application(node)
+        since = time.time()
+        self.wait(lambda: all(self.works(node, since) for node in early), "the nodes do not work")
+        expect(not self.fenced, "a node is fenced before the fault")
+
+    # --- faults --------------------------------------------------------------------------------
+
+    def sleep(self, seconds):
+        time.sleep(seconds)
+
+    def _note(self, node, kind):
+        self.notes.append(harms.Event(time.time(), node, kind, ()))
+
+    def signal_host(self, node, number):
+        for pid in self.cluster.processes_of(node):
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(pid, number)
+
+    def pause(self, *nodes):
+        """Stops all processes of these hosts, as for a snapshot."""
+        for node in nodes:
+            self._note(node, "paused")
+            self.signal_host(node, signal.SIGSTOP)
+
+    def resume(self, *nodes):
+        for node in nodes:
+            self.signal_host(node, signal.SIGCONT)
+            self._note(node, "resumed")
+
+    def unplug(self, *nodes):
+        """The switch passes nothing for these hosts, which keep their carrier."""
+        for node in nodes:
+            self.cluster.silence(node, 0)
+
+    def plug(self, *nodes):
+        for node in nodes:
+            self.cluster.silence(node, 0, False)
+
+    def kill(self, node, number=signal.SIGKILL):
+        """Ends the daemon, and with it the programs that depend on it."""
+        self.killed.add(node)
+        self.running.discard(node)
+        self.end_programs(node, number)
+        self._note(node, "ended")
+
+    def power_off(self, node):
+        """The host ends without a word."""
+        self.running.discard(node)
+        self.unplug(node)
+        for number in (signal.SIGSTOP, signal.SIGKILL):
+            self.signal_host(node, number)
+        self._note(node, "ended")
+
+    # --- observations --------------------------------------------------------------------------
+
+    def wait(self, condition, text):
+        def holds():
+            self.sleep(0.1)
+            return condition()
+        vsrun.wait_for(holds, PATIENCE, text)
+
+    def events(self, node, kind, program="witness"):
+        return [event for event in harms.parse(node, self.output(node, program).read_text())
+                if event.kind == kind]
+
+    def is_whole(self, node):
+        """Whether the node has quorum, in a ring of all that run."""
+        quorate, _, *members = self.events(node, "quorum")[-1].numbers
+        return quorate and set(members) == self.running
+
+    def wait_whole(self):
+        self.wait(lambda: all(map(self.is_whole, self.nodes)), "no quorate ring of all forms")
+
+    def works(self, node, since):
+        """Whether the node's application has written since that time."""
+        return any(event.time > since for event in self.events(node, "wrote", "application"))
+
+    def check_service(self, seconds=5):
+        """Counts it if no quorate node writes in the next seconds."""
+        since = time.time()
+        self.sleep(seconds)
+        self.figures["no service"] += not any(
+            self.events(n, "quorum")[-1].numbers[0] and self.works(n, since)
+            for n in sorted(self.running))
+
+    def count_rings(self, seconds):
+        """Counts the new rings of the next seconds, in which the applications stand still."""
+        def signal_applications(number):
+            for node in self.running:
+                self.programs[node][-1].send_signal(number)
+
+        def rings():
+            return len({event.numbers[1] for event in self.events(1, "quorum")})
+
+        signal_applications(signal.SIGSTOP)
+        before = rings()
+        self.sleep(seconds)
+        signal_applications(signal.SIGCONT)
+        self.figures["idle rings"] += rings() - before
+
+    def play(self, fault):
+        """Returns the figures of a fault, once all nodes work again or the patience has ended."""
+        def stuck():
+            return [node for node in sorted(self.running)
+                    if not (self.is_whole(node) and self.works(node, since))]
+
+        begin = time.time()
+        fault(self)
+        over = time.time()
+        self.sleep(AFTERMATH)
+        since = time.time()
+        while (left := stuck()) and time.time() < since + PATIENCE:
+            self.sleep(0.5)
+        expect(self.running, "no node is left")
+        told = [event for node in self.nodes for event in self.events(node, "quorum")]
+        return {**self.figures, "stuck": len(left), "fenced": len(self.fenced),
+                "settled after [s]": max(max(event.time for event in told) - over, 0),
+                **harms.measure(told + self.notes, begin, time.time(), self.killed)}

@@ -1,0 +1,2 @@
+# Runs with our libraries and with Corosync's.
+executable('witness', 'witness.c', dependencies: [dep_libcpg, dep_libquorum])

@@ -1,0 +1,106 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""With the same file and the same fault, clients fare no worse on Coronet than on Corosync.
+
+Corosync drops a silent member after 6.6 s with two nodes, and 1.4 s later for each further one. The
+faults of the short form end well before that, or well after.
+"""
+
+import harness  # noqa: F401
+import faults
+import harms
+import netns
+import rows
+import vsrun
+from checks import expect_equal
+from faults import LONG
+from hosts import ARBITER
+from rows import Row
+
+LAST_MAN = "last_man_standing: 1\nwait_for_all: 1"
+TIE_BREAKER = "auto_tie_breaker: 1"
+
+
+def device(algorithm):
+    votes = "votes: 1\n" if algorithm == "ffsplit" else ""
+    return (f"device {{\nmodel: net\n{votes}net {{\nhost: {netns.PREFIX}.{ARBITER}\n"
+            f"algorithm: {algorithm}\ntls: off\n}}\n}}")
+
+
+OPTIONS = [("two_node", 2, "two_node: 1"), ("wait_for_all", 3, "wait_for_all: 1"),
+           ("last_man_standing", 4, LAST_MAN), ("auto_tie_breaker", 2, TIE_BREAKER),
+           ("auto_tie_breaker", 4, TIE_BREAKER),
+           ("last_man_standing and auto_tie_breaker", 4, f"{LAST_MAN}\n{TIE_BREAKER}"),
+           ("allow_downscale", 3, "allow_downscale: 1\nexpected_votes_tracking: 1"),
+           ("device ffsplit", 2, device("ffsplit")), ("device lms", 3, device("lms"))]
+
+# The longest come first.
+CASES = [
+    Row("case: auto_tie_breaker, two nodes are unplugged and return",
+        faults.unplugged_in_turn(1, 4), 4, TIE_BREAKER, shows="dropped", short=True),
+    Row("case: last_man_standing, two paths break", faults.broken_paths((1, 2), (3, 4)), 4,
+        LAST_MAN, short=True),
+    Row("case: a program joins after a crash loop", faults.crash_loop(3), short=True),
+    Row("case: one node gets a longer token", faults.new_setting(3, token=30000), short=True),
+    Row("case: all pause, and wake a second apart", faults.pause((1, 2, 3), 5, 1), short=True),
+    Row("case: one node pauses for a snapshot", faults.pause((2,), 5), short=True),
+    Row("case: the switch passes nothing for 3.3 s", faults.outage((1, 2, 3), 3.3), short=True),
+    Row("case: one node gets a shorter token", faults.new_setting(3, token=1000)),
+    Row("case: the first node gets a longer token", faults.new_setting(1, token=30000)),
+    Row("case: one node pauses again and again", faults.pause((2,), 4, 2, times=6)),
+    Row("case: one cable fails again and again", faults.outage((2,), 3.3, times=5)),
+    Row("case: one path breaks", faults.broken_paths((1, 2))),
+    Row("case: last_man_standing, nodes go off in turn", faults.power_failure(5, 4, 3), 5,
+        LAST_MAN),
+    Row("case: two_node, a lasting partition", faults.partition((1,), 2 * LONG), 2, "two_node: 1",
+        shows="two quorums [s]"),
+    Row("case: the arbiter is away", faults.outage((ARBITER,), LONG), 2, device("ffsplit")),
+]
+
+
+def by_size():
+    """Pauses and outages of one, some and all nodes, with a plain majority."""
+    for n in (2, 3, 4, 5):
+        yield Row(f"size {n}: a crash loop", faults.crash_loop(1), n)
+        for count in sorted({1, (n + 1) // 2, n}):
+            nodes = range(1, count + 1)
+            for seconds in (1, 3, 5, 7, 10):
+                yield Row(f"size {n}: pause of {count} for {seconds} s",
+                          faults.pause(nodes, seconds, 0.5), n)
+                yield Row(f"size {n}: outage of {count} for {seconds} s",
+                          faults.outage(nodes, seconds), n)
+
+
+def by_option():
+    for option, n, quorum in OPTIONS:
+        every, half = range(1, n + 1), range(1, n // 2 + 1)
+        for name, fault in {"one pauses": faults.pause((1,), 5),
+                            "all pause": faults.pause(every, 5, 1),
+                            "a short outage": faults.outage(every, 3.3),
+                            "a short partition": faults.partition(half, 4),
+                            "a long partition": faults.partition(half, LONG),
+                            "a long outage of one": faults.outage((n,), LONG),
+                            "a crash loop": faults.crash_loop(1)}.items():
+            yield Row(f"option {option}, {n} nodes: {name}", fault, n, quorum)
+
+
+def planted_harms():
+    """The measures find each harm in a small history, and none in a passing loss of quorum."""
+    def found(*later, killed=()):
+        events = [event for node, text in enumerate(later, 1)
+                  for event in harms.parse(node, f"0 quorum 1 4 1 2\n{text}\n")]
+        return harms.worse(harms.measure(events, 1, 9, set(killed)), {})
+
+    alone = "2 quorum 1 8 1"
+    expect_equal("a passing loss", found("2 quorum 0 4 1 2\n5 quorum 1 4 1 2"), [])
+    expect_equal("a kill", found(alone, "2 ended", killed=[2]), [])
+    expect_equal("a split", found("2 quorum 0 8 1"), ["split"])
+    expect_equal("a late quorum", found("2 quorum 0 8 1\n3 quorum 1 8 1"), ["split", "dropped"])
+    expect_equal("a split brain", found(alone, "2 quorum 1 8 2"),
+                 ["split", "dropped", "two quorums [s]"])
+
+
+if __name__ == "__main__":
+    rows.run(vsrun.arguments(__doc__), [*CASES, *by_option(), *by_size()], at_once=20,
+             programs=("corosync-qdevice", "corosync-qnetd"),
+             parts=[("planted harms", planted_harms)])

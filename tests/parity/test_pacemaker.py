@@ -1,0 +1,35 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""Debian's Pacemaker fences no more nodes on Coronet than on Corosync, and keeps its resource."""
+
+import functools
+
+import harness  # noqa: F401
+import faults
+import fenced
+import rows
+import vsrun
+from test_daemons import TIE_BREAKER, device
+
+Row = functools.partial(rows.Row, hosts=fenced.Pacemaker)
+
+
+def table():
+    for name, n, quorum in (("3 nodes", 3, ""), ("two_node", 2, "two_node: 1"),
+                            ("auto_tie_breaker", 4, TIE_BREAKER), ("device", 2, device("ffsplit"))):
+        every = range(1, n + 1)
+        for case, fault, shows in (
+                ("all pause, and wake a second apart", faults.pause(every, 5, 1), ""),
+                ("one pauses", faults.pause((1,), 5), ""),
+                ("the switch passes nothing", faults.outage(every, 3.3), ""),
+                ("one is cut off", faults.outage((n,), 2 * faults.LONG), "fenced"),
+                ("a daemon crashes", faults.crash(n), "fenced")):
+            yield Row(f"Pacemaker, {name}: {case}", fault, n, quorum, shows=shows,
+                      short=n == 3 and case == "one pauses")
+
+
+if __name__ == "__main__":
+    args = vsrun.arguments(__doc__)
+    fenced.need_root()
+    rows.run(args, list(table()), at_once=8,
+             programs=("pacemakerd", "crm_mon", "corosync-qdevice", "corosync-qnetd"))

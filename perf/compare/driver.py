@@ -49,7 +49,7 @@ def parser(description: str, offered: Sequence[Section]) -> argparse.ArgumentPar
         epilog=f"sections, and their time on two cores (*: only if it is named):{listing}")
     built.argument(p)
     p.add_argument("--test-build", type=folder, metavar="DIR",
-                   help="a build that has the tests, for pacing and misbehaving (--build)")
+                   help="a build that has the tests, for pacing, locks, misbehaving (--build)")
     p.add_argument("--aeron", type=lambda text: Path(folder(text)), metavar="DIR",
                    help="a folder with Aeron's C headers, libraries and aeronmd, at any depth")
     p.add_argument("--baseline", type=folder, metavar="DIR",

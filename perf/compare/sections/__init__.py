@@ -2,7 +2,7 @@
 """Every section of the benchmark by its name, in the order in which they run."""
 
 from sections import (aeron, bypass, clients, corosync, examples, failover, instructions, large,
-                      majority, pacing, replicas, service, xdp)
+                      locks, majority, pacing, replicas, service, xdp)
 
 SECTIONS = {section.name: section for section in (
     corosync.DEFAULT, corosync.LATENCY, corosync.LOAD, corosync.NODES, corosync.THROUGHPUT,
@@ -10,7 +10,7 @@ SECTIONS = {section.name: section for section in (
     aeron.ANSWERS, aeron.RATES,
     xdp.XDP, xdp.KILLS, bypass.DPDK, bypass.DPDK_HOP, bypass.RDMA, instructions.SECTION,
     clients.FOOTPRINT, clients.CMAP, clients.NEIGHBOURS, clients.MISBEHAVING,
-    pacing.PACING,
+    pacing.PACING, locks.LOCKS,
     *failover.SECTIONS, large.LARGE,
     # These come last: a disk is busy for a while after they have ended.
     examples.TRANSFER, service.REQUESTS, service.BYSTANDERS, replicas.WRITES, replicas.PAUSES,

@@ -14,7 +14,8 @@ static bool retransmits_in_vain(struct cn_stall *s, const struct cn_ring *ring, 
 		s->n_retransmits = 0;
 		s->first_at = now;
 	}
-	if (++s->n_retransmits < CN_STALL_RETRANSMITS || now - s->first_at < CN_STALL_TIME) {
+	if (++s->n_retransmits < (now - s->first_at < CN_STALL_TIME ? CN_STALL_RETRANSMITS_MAX
+								    : CN_STALL_RETRANSMITS)) {
 		return false;
 	}
 	s->n_retransmits = 0;

@@ -11,6 +11,9 @@
 /** Frames were retransmitted in so many steps, for so long, and none became stable. */
 #define CN_STALL_RETRANSMITS 3U
 #define CN_STALL_TIME        CN_MS(20)
+/** Or in so many, however fast. If two members miss a frame, each sees its request come back as if
+ * unanswered, and ends the ring after 50 rotations. */
+#define CN_STALL_RETRANSMITS_MAX 32U
 
 /** Zeroed at first. */
 struct cn_stall {

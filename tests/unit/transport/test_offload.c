@@ -70,6 +70,11 @@ static void stall_look__retransmissions__a_stall_only_without_progress(void **st
 	assert_false(cn_stall_look(&s, &stats, &ring, RETRANSMIT, now));
 	stats.mcast_retx++;
 	assert_true(cn_stall_look(&s, &stats, &ring, RETRANSMIT, now));
+	for (uint32_t i = 1; i <= CN_STALL_RETRANSMITS_MAX; i++) {
+		stats.mcast_retx++;
+		assert_int_equal(cn_stall_look(&s, &stats, &ring, RETRANSMIT, now),
+			i == CN_STALL_RETRANSMITS_MAX);
+	}
 	stats.token_retx++;
 	ring.retransmit_wait = RETRANSMIT / 2;
 	assert_false(cn_stall_look(&s, &stats, &ring, RETRANSMIT, now));

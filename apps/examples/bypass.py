@@ -12,15 +12,17 @@ import os
 import statistics
 import subprocess
 import sys
+import time
 from pathlib import Path
 from typing import Any
 
 import three_nodes
-from networks import CPUS, Namespaces, Network, SoftRoce
+from networks import CPUS, KERNEL_UDP, Namespaces, Network, SoftRoce
 from three_nodes import Failed, Node, say, title
 
 ROUNDS = 3
 SECONDS = 0.5
+START_SECONDS = 60
 ROWS = ("round trip of 64 B, p50 [us]", "round trip of 64 B, p99 [us]",
         "messages of 64 B per second", "messages of 1 KB per second")
 
@@ -36,8 +38,8 @@ class Ring:
     def __init__(self, network: Network, nodes: list[Node], conf: str) -> None:
         self.network, self.nodes, self.conf = network, nodes, conf
 
-    def configure(self, nodes: list[Node], bypass: bool) -> None:
-        """Stops all nodes, and makes these a cluster on the network's transport or kernel UDP."""
+    def configure(self, nodes: list[Node], label: str) -> None:
+        """Stops all nodes, and makes these a cluster on a contender or on kernel UDP."""
         text = Path(self.conf).read_text("ascii")
         for node in self.nodes:
             node.stop()
@@ -45,20 +47,25 @@ class Ring:
                 text = text.replace(three_nodes.NODE.format(n=node.number), "")
             text = text.replace(f"127.0.0.{node.number}", self.network.address(node))
         for node in nodes:
-            totem = (f"transport: {self.network.transport if bypass else 'udpu'}\n"
+            totem = (f"transport: {'udpu' if label == KERNEL_UDP else self.network.transport}\n"
                      f"    poll_core: {poll_cpu(node)}\n    idle: {self.network.idle}")
             node.own_conf = os.path.join(node.dir, "corosync.conf")
             Path(node.own_conf).write_text(
-                text.replace("transport: udpu", totem) + self.network.prepare(node, bypass),
+                text.replace("transport: udpu", totem) + self.network.prepare(node, label),
                 "ascii")
 
-    def restart(self, nodes: list[Node], bypass: bool) -> None:
+    def restart(self, nodes: list[Node], label: str) -> None:
         """Forms a ring of these nodes alone."""
-        self.configure(nodes, bypass)
+        self.configure(nodes, label)
         members = ",".join(str(node.number) for node in nodes)
         for node in nodes:
             node.start(self.conf)
             node.watch()
+            deadline = time.monotonic() + START_SECONDS
+            while not self.network.is_listening(node, label):
+                if time.monotonic() > deadline:
+                    raise Failed(f"node {node.number} does not start on {label}")
+                time.sleep(0.02)
         for node in nodes:
             node.change(lambda fields: fields["members"] == members, 0)
 
@@ -88,21 +95,22 @@ def measure(pair: list[Node]) -> list[float]:
 
 def compare(ring: Ring, rounds: int) -> None:
     """The transports take turns, so that other load on the host falls on both."""
-    label, pair = ring.network.label, ring.nodes[:2]
-    title(f"{label} beside kernel UDP")
+    labels, pair = ring.network.contenders, ring.nodes[:2]
+    title(f"{' and '.join(labels)} beside kernel UDP")
     say("a cluster of two nodes: from a client on one to a client on the other")
-    say("same settings, and the same links, which carry one packet at a time; "
-        f"median of {rounds} turns")
-    results: dict[bool, list[list[float]]] = {False: [], True: []}
-    for bypass in (False, True) * rounds:
-        ring.restart(pair, bypass)
-        results[bypass].append(measure(pair))
-    print()
-    say(f"{'':30}{label:>16}{'kernel UDP':>14}{'ratio':>8}")
-    for i, row in enumerate(ROWS):
-        ours, udp = (statistics.median(turn[i] for turn in results[b]) for b in (True, False))
-        digits = 1 if row.endswith("[us]") else 0
-        say(f"{row:30}{ours:16,.{digits}f}{udp:14,.{digits}f}{ours / udp:8.2f}")
+    say(f"same settings, and links that carry one packet at a time; median of {rounds} turns")
+    results: dict[str, list[list[float]]] = {label: [] for label in (KERNEL_UDP, *labels)}
+    for label in [*results] * rounds:
+        ring.restart(pair, label)
+        results[label].append(measure(pair))
+    for label in labels:
+        print()
+        say(f"{'':30}{label:>16}{KERNEL_UDP:>14}{'ratio':>8}")
+        for i, row in enumerate(ROWS):
+            ours, udp = (statistics.median(turn[i] for turn in results[of])
+                         for of in (label, KERNEL_UDP))
+            digits = 1 if row.endswith("[us]") else 0
+            say(f"{row:30}{ours:16,.{digits}f}{udp:14,.{digits}f}{ours / udp:8.2f}")
     print()
     say(ring.network.caveat)
     say("docs/benchmark.md tells how to measure real hosts.")
@@ -123,11 +131,11 @@ def main() -> int:
         say(f"poll threads are pinned to the CPUs {', '.join(str(poll_cpu(n)) for n in nodes)}, "
             f"with `idle: {network.idle}`")
         ring = Ring(network, nodes, conf)
-        ring.configure(nodes, bypass=True)
+        ring.configure(nodes, network.label)
         importlib.import_module(args.demo).demonstrate(nodes, conf)
         compare(ring, args.rounds)
         if "--keep" in options:
-            ring.restart(nodes, bypass=True)
+            ring.restart(nodes, network.label)
 
     with contextlib.ExitStack() as cleanup:
         status: int = three_nodes.main(demonstrate, network.token_ms, 0, options)

@@ -11,6 +11,8 @@ import hugepages
 from three_nodes import Failed, Node, say
 
 CPUS = sorted(os.sched_getaffinity(0))
+KERNEL_UDP = "kernel UDP"
+MEMIF = "DPDK memif"
 DPDK_MIB = 96
 # The daemon's other buffers, and the queues of its clients.
 QUEUES_MIB = 64
@@ -34,6 +36,11 @@ def run(*argv: str) -> str:
     return done.stdout
 
 
+def memif_socket(node: Node) -> Path:
+    """Where node 2 gets the memory that it shares with node 1."""
+    return Path(node.dir).with_name("memif")
+
+
 class Network(ABC):
     """Three hosts on one bridge."""
 
@@ -42,6 +49,15 @@ class Network(ABC):
     caveat: str
     token_ms: int
     idle: str
+
+    @property
+    def contenders(self) -> list[str]:
+        """The labels of what is measured beside kernel UDP."""
+        return [self.label]
+
+    def is_listening(self, node: Node, label: str) -> bool:
+        """Whether the next node may start."""
+        return label != MEMIF or memif_socket(node).exists()
 
     @abstractmethod
     def build(self, nodes: list[Node], cleanup: contextlib.ExitStack) -> None:
@@ -52,8 +68,8 @@ class Network(ABC):
         """The node's IPv4 address."""
 
     @abstractmethod
-    def prepare(self, node: Node, bypass: bool) -> str:
-        """Readies a stopped node for the transport or for kernel UDP. Returns what its
+    def prepare(self, node: Node, label: str) -> str:
+        """Readies a stopped node for a contender or for KERNEL_UDP. Returns what its
         configuration needs besides."""
 
 
@@ -62,7 +78,8 @@ class Namespaces(Network):
 
     transport = "dpdk"
     caveat = ("A veth is no card: the sender's CPU carries each packet across the bridge and into\n"
-              "   the receiver's buffer. Kernel UDP's rates also gain from segmentation offload.")
+              "   the receiver's buffer. memif is a poll-mode device in shared memory: like a\n"
+              "   card of the daemon's own, it takes no system call.")
     token_ms = 1000
     # A poll thread may keep its CPU if the three nodes' clients have others.
     idle = "spin" if len(CPUS) >= 6 else "yield"
@@ -72,6 +89,10 @@ class Namespaces(Network):
         self.is_root = os.geteuid() == 0 and all_users
         self.label = "DPDK af_xdp" if self.is_root else "DPDK af_packet"
         self.has_pages = False
+
+    @property
+    def contenders(self) -> list[str]:
+        return [self.label, MEMIF]
 
     def _namespace(self, unshare: list[str], cleanup: contextlib.ExitStack) -> int:
         """Returns the id of a process that holds a new network namespace open."""
@@ -107,7 +128,7 @@ class Namespaces(Network):
             say("an ordinary user gets DPDK's driver af_packet, on normal pages;")
             say("`sudo ./quickstart --dpdk` gets af_xdp and hugepages, which are faster")
             return
-        say("DPDK's driver af_xdp takes the ring's packets from eth0; the kernel keeps the rest")
+        say("AF_XDP takes the ring's packets from eth0; the kernel keeps the rest")
         mib = len(nodes) * (DPDK_MIB + QUEUES_MIB)
         self.has_pages = cleanup.enter_context(hugepages.reserved(mib))
         say(f"{mib} MiB of hugepages are reserved until the end" if self.has_pages else
@@ -116,16 +137,20 @@ class Namespaces(Network):
     def address(self, node: Node) -> str:
         return f"192.0.2.{node.number}"
 
-    def prepare(self, node: Node, bypass: bool) -> str:
+    def prepare(self, node: Node, label: str) -> str:
         run(*node.enter, *"ip -4 address flush dev eth0".split())
         # Beside a packet socket the kernel would answer the ring's packets too.
-        if self.is_root or not bypass:
+        if self.is_root or label == KERNEL_UDP:
             run(*node.enter, *f"ip address add {self.address(node)}/24 dev eth0".split())
-        if not bypass:
+        if label == KERNEL_UDP:
             return ""
+        device = "eth0" if self.is_root else "net_af_packet0,iface=eth0"
+        if label == MEMIF:
+            memif_socket(node).unlink(missing_ok=True)
+            device = (f"net_memif0,role={'server' if node.number == 1 else 'client'},"
+                      f"socket={memif_socket(node)},socket-abstract=no")
         return DPDK.format(memory=DPDK_MIB, hugepages="yes" if self.has_pages else "no",
-                           device="eth0" if self.is_root else "net_af_packet0,iface=eth0",
-                           address=self.address(node))
+                           device=device, address=self.address(node))
 
 
 class SoftRoce(Network):
@@ -146,7 +171,8 @@ class SoftRoce(Network):
     def address(self, node: Node) -> str:
         return f"10.9.0.{9 + node.number}"
 
-    def prepare(self, node: Node, bypass: bool) -> str:
+    def prepare(self, node: Node, label: str) -> str:
         # Two busy real-time threads would leave a starting node nothing of the guest's two CPUs.
         system = "system {\n    sched_rr: no\n}\n"
-        return system + (f"rdma {{\n    device: rxe{node.number - 1}\n}}\n" if bypass else "")
+        rdma = f"rdma {{\n    device: rxe{node.number - 1}\n}}\n"
+        return system + (rdma if label != KERNEL_UDP else "")

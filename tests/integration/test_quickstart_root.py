@@ -77,7 +77,8 @@ def order_book(build):
     with running(build, "three_books") as run:
         said = run.stdout.read()
         expect(run.wait() == 0 and "three equal books" in said
-               and test_quickstart.compares(said, "DPDK af_xdp"), said)
+               and test_quickstart.compares(said, "DPDK af_xdp")
+               and test_quickstart.compares(said, "DPDK memif"), said)
 
 
 def ended(build, act, status):

@@ -396,7 +396,9 @@ static bool kernel_reaches_peers(const struct cn_planes *p)
 	struct cn_socket_interface interface = {0};
 
 	if (strcmp(p->transport_ops->name, "dpdk") == 0) {
-		return cn_socket_find(&p->uplink.tc.local, "", &interface) == 0;
+		/* Without a prefix length the port waits for the kernel to get the address. */
+		return p->uplink.dpdk.port[0].prefix_len == 0 ||
+		       cn_socket_find(&p->uplink.tc.local, "", &interface) == 0;
 	}
 	return strcmp(p->transport_ops->name, "rdma") != 0;
 }

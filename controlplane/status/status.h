@@ -194,6 +194,8 @@ struct cn_status {
 	struct cn_status_replica_health
 		replica_health[CN_STATUS_REPLICAS_CAP]; /**< as `replicas` */
 	uint8_t narrow_links[CN_NODES_MAX]; /**< a bit for each of `knet` that shortens frames */
+
+	struct cn_status_bypass bypass[CN_STATUS_LINKS];
 };
 
 /** Where the fields behind the strings begin. */

@@ -24,13 +24,41 @@ static void set_ids(struct cn_status_ids *ids, const uint32_t *id, uint32_t n)
 	memcpy(ids->id, id, n * sizeof id[0]);
 }
 
-static bool link_flag(
-	const struct cn_status_source *src, unsigned link, const char *flag, bool missing)
+static uint64_t port_value(
+	const struct cn_status_source *src, unsigned link, const char *key, uint64_t missing)
 {
 	char name[CN_STATS_NAME_MAX];
 
-	(void)snprintf(name, sizeof name, "dpdk.%u.%s", link, flag);
-	return cn_stats_page_value(src->counters, name, missing) != 0;
+	(void)snprintf(name, sizeof name, "dpdk.%u.%s", link, key);
+	return cn_stats_page_value(src->counters, name, missing);
+}
+
+static bool link_flag(
+	const struct cn_status_source *src, unsigned link, const char *flag, bool missing)
+{
+	return port_value(src, link, flag, missing) != 0;
+}
+
+static uint32_t bypass_percent(const struct cn_status_source *src, unsigned link,
+	const char *fast_key, const char *slow_key)
+{
+	uint64_t fast = port_value(src, link, fast_key, 0);
+
+	return fast != 0 ? (uint32_t)(100 * fast / (fast + port_value(src, link, slow_key, 0))) : 0;
+}
+
+static void collect_bypass(const struct cn_status_source *src, struct cn_status *s)
+{
+	for (unsigned link = 0; link < CN_CONF_PORTS; link++) {
+		if (link_flag(src, link, "af_xdp", false)) {
+			s->bypass[link] = (struct cn_status_bypass){.is_af_xdp = true,
+				.n_queues = (uint32_t)port_value(src, link, "queues", 0),
+				.rx_percent =
+					bypass_percent(src, link, "rx_bypass", "rx_slow_path"),
+				.tx_percent =
+					bypass_percent(src, link, "tx_bypass", "tx_slow_path")};
+		}
+	}
 }
 
 static void collect_ring(const struct cn_status_source *src, struct cn_status *s)
@@ -271,6 +299,7 @@ void cn_status_collect(const struct cn_status_source *src, cn_ns now, struct cn_
 		ret->hazard = cn_status_add_str(ret, src->conf->hazard);
 	}
 	collect_ring(src, ret);
+	collect_bypass(src, ret);
 	collect_quorum(src, ret);
 	collect_window(src, ret);
 	collect_clients(src, ret);

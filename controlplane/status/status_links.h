@@ -45,4 +45,12 @@ struct cn_status_knet_loss {
 	uint8_t is_lossy; /**< pings are lost again and again, not in one outage */
 };
 
+/** What passes the kernel by on a link with AF_XDP. The packets count since the start. */
+struct cn_status_bypass {
+	uint32_t is_af_xdp;
+	uint32_t n_queues;
+	uint32_t rx_percent;
+	uint32_t tx_percent;
+};
+
 #endif

@@ -41,14 +41,13 @@ dep_knet = declare_dependency(include_directories: root_inc, link_with: knet_lib
   dependencies: [dep_rings, dep_crypto, dep_decompress])
 
 dep_socket = declare_dependency(include_directories: root_inc,
-  link_with: static_library('socket', 'socket.c', include_directories: root_inc))
+  link_with: static_library('socket', 'offload.c', 'socket.c', include_directories: root_inc))
 
 registry_lib = static_library('transport',
   'direct_sockets.c',
   'knet/kernel.c',
   'knet/kernel_rx.c',
   'knet/kernel_tx.c',
-  'offload.c',
   'registry.c',
   'udp/udp.c',
   'udp/udp_rx.c',

@@ -28,6 +28,10 @@ MESSAGES = 30
 KILLED = 2
 # A release ignores this, and today's nodes use it among themselves.
 GCM = "coronet {\n\tcrypto_gcm: yes\n}\n"
+FIREWALL = "nft 'table inet closed { chain c { type filter hook input priority 0; drop; }; }'"
+TUNNEL = """ip addr flush dev eth0; ip addr add 10.79.0.{me}/24 dev eth0
+ip link add vx0 up type vxlan id 7 remote 10.79.0.{peer} dev eth0 dstport 4789
+ip addr add {address}/24 dev vx0"""
 
 
 def write_until(stop, writer, prefix):
@@ -53,7 +57,7 @@ def replace(run, nodeid, tree):
             raise vsrun.Failed(f"node {nodeid} fails to stop:\n{run.cluster.log_text(nodeid)}")
     run.wait()
     shutil.rmtree(os.path.join(node.dir, "engines"))  # links to the other version's engines
-    node.kind = tree.kind()
+    node.kind = tree.kind(cls=type(node.kind))
     run.up(nodeid)
     if not os.path.samefile(f"/proc/{node.daemon.pid}/exe", tree.daemon):
         raise vsrun.Failed(f"node {nodeid} does not run {tree.daemon}")
@@ -128,6 +132,29 @@ def rolling(args):
     return f"{len(steps)} replacements, {len(written)} keys; {verdict}"
 
 
+def af_xdp(args, is_tunnel):
+    """Behind closed firewalls, or on tunnels that hand a batch of datagrams over whole."""
+    netns.CoronetXdp.of_build(args.build)  # NotRun without root
+    kind = args.old.kind(cls=netns.CoronetXdp)
+    kind.device = "vx0" if is_tunnel else "eth0"
+    load = ("--rate", args.rate, "--max", 12000)
+    with vsrun.Run(args.build, 2, seed=args.seed, kind=kind) as run:
+        for i, node in run.cluster.nodes.items():
+            run.cluster.run(i, ["sh", "-ec", TUNNEL.format(me=i, peer=3 - i, address=node.addr)
+                                if is_tunnel else FIREWALL])
+        run.program = args.old.compile(release.VSCLIENT, ["libcpg"])
+        run.up()
+        run.client(2, *load)
+        for tree in (args.new, args.old):
+            for nodeid in run.nodes:
+                replace(run, nodeid, tree)
+                run.client(nodeid, *load)
+                run.joined()
+                wait_for_traffic(run)
+        run.finish()
+        return run.verdict(least=4 * MESSAGES)
+
+
 def large(args):
     """The representative is of the release, and of today's version while that one is down."""
     kinds = {i: (args.old if i % 16 == 1 else args.new).kind()
@@ -154,6 +181,8 @@ def main():
         *((f"{version}: upgrade and back", lambda a, v=version: rolling(release.beside(a, v)))
           for version in (release.RELEASES if args.full else ("0.1.0", release.NEWEST))),
         *[("0.2.0: a large cluster", lambda a: large(release.beside(a, "0.2.0")))] * args.full,
+        ("0.4.0: AF_XDP", lambda a: af_xdp(release.beside(a, "0.4.0"), False)),
+        *[("0.4.0: AF_XDP, VXLAN", lambda a: af_xdp(release.beside(a, "0.4.0"), True))] * args.full,
         ("0.1.0: beside a failed disk", lambda a: failed_disk(release.beside(a, "0.1.0"))),
         ("0.1.0: unstored ring", lambda a: unstored_ring(release.beside(a, "0.1.0")))])
 

@@ -63,6 +63,8 @@ class Run:
     # Timeout for clients to notice that their daemon has died [s]. It is below the 20 s after which
     # a stale page would tell them, so only the hang-up meets it.
     notice = 10
+    # The kind of daemon where a test names none.
+    daemon = netns.Coronet
 
     def __init__(self, build, nodes=3, totem=None, quick=True, seed=1, kind=None, **cluster):
         self.build = build
@@ -70,7 +72,7 @@ class Run:
         settings.update(totem or {})
         timing = {**DEFAULTS, **settings}
         self.token_ms = timing["token"] + max(nodes - 2, 0) * timing["token_coefficient"]
-        self.kind = kind or netns.Coronet.of_build(build)
+        self.kind = kind or self.daemon.of_build(build)
         kinds = self.kind if isinstance(self.kind, dict) else {
             i: self.kind for i in range(1, nodes + 1)}
         self.cluster = netns.Cluster(kinds, totem=settings, **cluster)

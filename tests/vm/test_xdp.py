@@ -3,9 +3,10 @@
 """AF_XDP on emulated virtio cards under the kernel's driver, with interfaces stacked on them.
 
 The nodes' addresses are on VLAN interfaces: node 1 names its card, node 2 its VLAN interface, and
-node 3 uses kernel sockets. A bond is refused.
+node 3 uses kernel sockets. IPsec and a bond go through the kernel.
 """
 
+import itertools
 import os
 import signal
 
@@ -50,6 +51,24 @@ def hosts_answer(g):
         g.run([*inside(3), "busybox", "ping", "-c1", "-W30", f"10.77.0.{node}"])
 
 
+def carries(g, build, r):
+    for client in [g.popen([os.path.join(build, "apps/bench/coronet-bench"), "integrity",
+                            "-m3", "-n500", "-s16-8K"], env=r.env(i)) for i in NODES]:
+        expect(client.wait(PATIENCE) == 0, client.text)
+
+
+def demand_esp(g):
+    for i in NODES:
+        states = [f"xfrm state add src 10.77.0.{a} dst 10.77.0.{b} proto esp spi 10{a}{b} "
+                  f"aead rfc4106(gcm(aes)) 0x{'17' * 20} 128"
+                  for a, b in itertools.permutations(NODES, 2) if i in (a, b)]
+        ip(g, i, *states)
+    for direction in ("out", "in"):
+        for i in NODES:
+            ip(g, i, f"xfrm policy add src 10.77.0.0/24 dst 10.77.0.0/24 dir {direction} "
+               "tmpl proto esp")
+
+
 def vlan(g, build):
     for i in NODES:
         ip(g, i, "link set eth0 up", "link add link eth0 name eth0.12 up type vlan id 12",
@@ -65,29 +84,39 @@ def vlan(g, build):
         hosts_answer(g)
         r.start(2)
         r.wait(3, NODES)
-        for client in [g.popen([os.path.join(build, "apps/bench/coronet-bench"), "integrity",
-                                "-m3", "-n500", "-s16-4K"], env=r.env(i)) for i in NODES]:
-            expect(client.wait(PATIENCE) == 0, client.text)
+        carries(g, build, r)
         counts = [(r.counter(i, "dpdk.0.rx_slow_path"), r.counter(i, "dpdk.0.rx_packets"))
                   for i in r.devices]
         text = f"packets through the kernel, and in all: {counts}"
         expect(all(slow < every / 4 for slow, every in counts), text)
+        demand_esp(g)
+        r.wait(3, NODES)
+        carries(g, build, r)
+        before = [r.counter(i, "dpdk.0.rx_bypass") for i in r.devices]
+        carries(g, build, r)
+        expect(before == [r.counter(i, "dpdk.0.rx_bypass") for i in r.devices],
+               "datagrams arrive in the clear")
     finally:
         r.stop()
         for i in NODES:
-            ip(g, i, "link del eth0.12")
+            ip(g, i, "link del eth0.12", "xfrm policy flush")
     expect(not any("xdp" in ip(g, i, "link") for i in NODES), "an XDP program is left")
     return text
 
 
 def bond(g, build):
-    ip(g, 1, "link set eth0 down", "link add bond0 type bond mode active-backup",
-       "link set eth0 master bond0", "link set bond0 up", "addr add 10.77.0.1/24 dev bond0")
-    for device in ("bond0", "eth0"):
-        r = Ring(g, build, f"bond-{device}", {1: device})
-        done = g.run(r.argv(1), env=r.env(1), check=False)
-        expect(done.status != 0 and "bond0 is no Ethernet card" in done.text, done.text)
-        expect("xdp" not in ip(g, 1, "link"), "an XDP program is left")
+    for i in NODES:
+        ip(g, i, "link set eth0 down", "link add bond0 type bond mode active-backup",
+           "link set eth0 master bond0", "link set bond0 up", f"addr add 10.77.0.{i}/24 dev bond0")
+    r = Ring(g, build, "bond", {1: "bond0", 2: "eth0", 3: "net_af_xdp0,iface=bond0"})
+    try:
+        for i in NODES:
+            r.start(i)
+        r.wait(3, NODES)
+        carries(g, build, r)
+        expect(not any("xdp" in ip(g, i, "link") for i in NODES), "a bond has an XDP program")
+    finally:
+        r.stop()
 
 
 def main():
@@ -95,13 +124,14 @@ def main():
     if not os.path.exists(os.path.join(args.build, "dataplane/transport/dpdk/xdp/filter.bpf.o")):
         print("this build has no XDP program")
         raise SystemExit(vmtest.NOT_RUN)
-    with vmtest.boot_or_skip(nics=["virtio"] * 3, modules=["8021q", "bonding"]) as g:
+    modules = "8021q bonding xfrm_user esp4 ctr ghash-generic gcm sha512_generic drbg seqiv".split()
+    with vmtest.boot_or_skip(nics=["virtio"] * 3, modules=modules) as g:
         g.run(["vmctl", "bind", "kernel"])
         for i, row in zip(NODES, g.run(["vmctl", "nics"]).text.splitlines()):
             g.run(["ip", "netns", "add", f"n{i}"])
             g.run(["ip", "link", "set", row.split()[-1], "netns", f"n{i}", "name", "eth0"])
             ip(g, i, "link set lo up")
-        vmtest.parts(args, [("a VLAN", lambda: vlan(g, args.build)),
+        vmtest.parts(args, [("a VLAN, and IPsec", lambda: vlan(g, args.build)),
                             ("a bond", lambda: bond(g, args.build))])
 
 

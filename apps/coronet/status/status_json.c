@@ -159,6 +159,22 @@ static void add_window(json_t *doc, const struct cn_status *s)
 	cn_json_set_number(doc, "receive_buffer_frames", s->rx_capacity);
 }
 
+static void add_bypass(json_t *doc, const struct cn_status *s)
+{
+	json_t *array = set_child(doc, "kernel_bypass", json_array());
+
+	for (unsigned link = 0; link < CN_STATUS_LINKS; link++) {
+		if (s->bypass[link].is_af_xdp) {
+			json_t *entry = add_entry(array);
+
+			cn_json_set_number(entry, "link", link);
+			cn_json_set_number(entry, "queues", s->bypass[link].n_queues);
+			cn_json_set_number(entry, "received_percent", s->bypass[link].rx_percent);
+			cn_json_set_number(entry, "sent_percent", s->bypass[link].tx_percent);
+		}
+	}
+}
+
 static void add_clients(json_t *doc, const struct cn_status *s)
 {
 	cn_json_set_number(doc, "clients", s->n_clients);
@@ -314,6 +330,7 @@ json_t *cn_status_json(const struct cn_status *s, enum cn_detail detail)
 	add_change(doc, s);
 	add_sync(doc, s);
 	add_window(doc, s);
+	add_bypass(doc, s);
 	add_clients(doc, s);
 	add_nodes(doc, s);
 	json_object_set_new(doc, "gcm", cn_gcm_output_json(s));

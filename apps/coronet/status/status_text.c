@@ -124,6 +124,17 @@ void cn_status_text_print(
 	print_faults(s, out);
 	(void)fprintf(out, "window: %s\n", cn_status_text_window(s).text);
 	(void)fprintf(out, "receive buffer: %u frames\n", s->rx_capacity);
+	for (unsigned link = 0; link < CN_STATUS_LINKS; link++) {
+		const struct cn_status_bypass *b = &s->bypass[link];
+
+		if (b->is_af_xdp) {
+			(void)fprintf(out,
+				"kernel bypass, link %u: %u queue%s; %u %% of received and %u %% "
+				"of sent packets\n",
+				link, b->n_queues, b->n_queues == 1 ? "" : "s", b->rx_percent,
+				b->tx_percent);
+		}
+	}
 	(void)fprintf(out, "memory: %s\n", cn_status_str(s, s->memory));
 	(void)fprintf(out, "clients: %u\n", s->n_clients);
 	if (s->hugepage_bytes != 0) {

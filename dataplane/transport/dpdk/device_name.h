@@ -16,7 +16,7 @@ static inline bool cn_device_name_is_interface(const char *device)
 	       strstr(device, "eth_") != device && strstr(device, "virtio_user") != device;
 }
 
-/** @return true if DPDK's af_xdp driver runs the device. @role any */
+/** @return true if the device is an interface with AF_XDP. @role any */
 static inline bool cn_device_name_is_xdp(const char *device)
 {
 	return cn_device_name_is_interface(device) || strstr(device, "net_af_xdp") == device;

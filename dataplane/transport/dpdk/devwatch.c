@@ -24,12 +24,23 @@
 /** Time between two attempts to reset a device. */
 #define RESET_RETRY CN_MS(500)
 
+static void follow_xdp(struct cn_dpdk_port *p)
+{
+	struct cn_xdp *x = p->conf->xdp;
+	uint64_t mac = 0;
+
+	__atomic_store_n(&p->reset.needed, !cn_xdp_follow(x), __ATOMIC_RELAXED);
+	memcpy(&mac, x->interface.upper.mac, sizeof x->interface.upper.mac);
+	__atomic_store_n(&p->said.mac, mac, __ATOMIC_RELAXED);
+	__atomic_store_n(&p->said.up, x->state.is_up, __ATOMIC_RELAXED);
+}
+
 void cn_devwatch_ask_link(struct cn_dpdk_port *p)
 {
 	struct rte_eth_link link = {0};
 
 	if (p->conf->xdp != NULL) {
-		__atomic_store_n(&p->said.up, cn_xdp_link_up(p->conf->xdp), __ATOMIC_RELAXED);
+		follow_xdp(p);
 	} else if (rte_eth_link_get_nowait(p->id, &link) == 0) {
 		__atomic_store_n(
 			&p->said.up, link.link_status == RTE_ETH_LINK_UP, __ATOMIC_RELAXED);
@@ -40,7 +51,13 @@ static void ask_losses(struct cn_dpdk_port *p)
 {
 	struct rte_eth_stats s = {0};
 
-	(void)rte_eth_stats_get(p->id, &s); /* a device that counts nothing has lost nothing */
+	if (p->conf->xdp != NULL) {
+		s.imissed = cn_xdp_missed(p->conf->xdp);
+		s.oerrors = __atomic_load_n(&p->conf->xdp->counters.tx_errors, __ATOMIC_RELAXED);
+	} else {
+		/* A device that counts nothing has lost nothing. */
+		(void)rte_eth_stats_get(p->id, &s);
+	}
 #define PUBLISH(of, name, help) __atomic_store_n(&p->said.of, s.of, __ATOMIC_RELAXED);
 	CN_DEVWATCH_LOSSES(PUBLISH)
 #undef PUBLISH
@@ -68,7 +85,7 @@ static void try_reset(struct cn_dpdk_port *p)
 	/* This reset also answers the events raised so far. */
 	__atomic_store_n(&p->reset.needed, false, __ATOMIC_RELAXED);
 	cn_eal_log_mute(p->reset.failed);
-	rc = cn_ethdev_reset(p);
+	rc = p->conf->xdp != NULL ? cn_xdp_reset(p->conf->xdp) : cn_ethdev_reset(p);
 	cn_eal_log_mute(false);
 	if (rc != 0 && !p->reset.failed) {
 		cn_eal_log_add("device %s: the reset failed (%s), and is retried until it succeeds",
@@ -79,7 +96,9 @@ static void try_reset(struct cn_dpdk_port *p)
 		p->reset.retry_tsc = rte_rdtsc() + (uint64_t)((double)RESET_RETRY / p->ns_per_tsc);
 		return;
 	}
-	cn_eal_log_add("device %s: recovered after its reset", p->conf->device);
+	if (p->conf->xdp == NULL) { /* cn_xdp_follow() logs what has become of its port */
+		cn_eal_log_add("device %s: recovered after its reset", p->conf->device);
+	}
 	cn_devwatch_ask_link(p);
 	(void)__atomic_add_fetch(&p->said.resets, 1, __ATOMIC_RELEASE);
 	__atomic_store_n(&p->reset.phase, CN_RESET_DONE, __ATOMIC_RELEASE);
@@ -92,7 +111,9 @@ static bool advance_reset(struct cn_dpdk_port *p)
 	uint32_t phase = __atomic_load_n(&p->reset.phase, __ATOMIC_ACQUIRE);
 
 	if (phase == CN_RESET_NONE && __atomic_load_n(&p->reset.needed, __ATOMIC_RELAXED)) {
-		cn_eal_log_add("device %s: its driver requests a reset", p->conf->device);
+		cn_eal_log_add("device %s: %s", p->conf->device,
+			p->conf->xdp != NULL ? "its interface has changed"
+					     : "its driver requests a reset");
 		__atomic_store_n(&p->said.up, false, __ATOMIC_RELAXED);
 		__atomic_store_n(&p->reset.phase, CN_RESET_REQUESTED, __ATOMIC_RELAXED);
 		return true;
@@ -179,6 +200,9 @@ int cn_devwatch_start(struct cn_devwatch *w, struct cn_dpdk_port *ports, uint32_
 	}
 	w->runs = true;
 	for (uint32_t i = 0; i < n && rc == 0; i++) {
+		if (ports[i].conf->xdp != NULL) {
+			continue;
+		}
 		rc = rte_eth_dev_callback_register(
 			ports[i].id, RTE_ETH_EVENT_INTR_RESET, on_reset_event, &ports[i]);
 	}
@@ -194,8 +218,9 @@ void cn_devwatch_stop(struct cn_devwatch *w)
 	(void)pthread_join(w->thread, NULL); /* it is ours */
 	(void)close(w->quit_fd);             /* nothing is lost */
 	for (uint32_t i = 0; i < w->n; i++) {
-		while (rte_eth_dev_callback_unregister(w->ports[i].id, RTE_ETH_EVENT_INTR_RESET,
-			       on_reset_event, &w->ports[i]) == -EAGAIN) {
+		while (w->ports[i].conf->xdp == NULL &&
+			rte_eth_dev_callback_unregister(w->ports[i].id, RTE_ETH_EVENT_INTR_RESET,
+				on_reset_event, &w->ports[i]) == -EAGAIN) {
 			(void)sched_yield(); /* the callback is running */
 		}
 	}

@@ -41,13 +41,12 @@ static void release_interfaces(void)
 	}
 }
 
-static int take_interfaces(
-	const struct cn_transport_conf *conf, uint32_t buffer_len, char *errbuf, uint32_t errlen)
+static int take_interfaces(const struct cn_transport_conf *conf, char *errbuf, uint32_t errlen)
 {
 	release_interfaces(); /* of an embedded node whose start has failed */
 	prepared = *conf->dpdk;
 	for (uint32_t i = 0; i < prepared.n_ports; i++) {
-		int rc = cn_xdp_open(conf, i, buffer_len, &prepared.port[i], errbuf, errlen);
+		int rc = cn_xdp_open(conf, i, &prepared.port[i], errbuf, errlen);
 		if (rc != 0) {
 			cn_eal_blame(&prepared, prepared.port[i].line, errbuf, errlen);
 			return rc;
@@ -59,7 +58,7 @@ static int take_interfaces(
 static int dpdk_memory(const struct cn_transport_conf *conf, struct cn_pool_conf *pool,
 	char *errbuf, uint32_t errlen)
 {
-	int rc = take_interfaces(conf, cn_mempool_buffer_len(conf->dpdk, pool), errbuf, errlen);
+	int rc = take_interfaces(conf, errbuf, errlen);
 
 	if (rc == 0) {
 		rc = cn_eal_start(&prepared, errbuf, errlen);
@@ -497,6 +496,17 @@ static void dpdk_path_check(struct cn_transport *t, uint32_t node)
 	}
 }
 
+static void dpdk_stalled(struct cn_transport *t, cn_ns now)
+{
+	(void)now; /* the ports have a clock of their own */
+	for (uint32_t i = 0; i < t->dpdk.n_ports; i++) {
+		if (t->port[i].conf->xdp != NULL) {
+			__atomic_store_n(
+				&t->port[i].conf->xdp->has_stalled, true, __ATOMIC_RELAXED);
+		}
+	}
+}
+
 static void dpdk_stats(const struct cn_transport *t, struct cn_transport_stats *ret)
 {
 	*ret = t->stats;
@@ -507,6 +517,10 @@ static void dpdk_stats(const struct cn_transport *t, struct cn_transport_stats *
 		ret->rx_drop_source += p->stats.drop[CN_NETWIRE_DROP_source];
 		ret->rx_own += p->stats.drop[CN_NETWIRE_DROP_echo];
 		ret->tx_errors += p->stats.tx_nobuf;
+		if (p->conf->xdp != NULL) {
+			ret->offload_pauses += __atomic_load_n(
+				&p->conf->xdp->counters.offload_pauses, __ATOMIC_RELAXED);
+		}
 	}
 }
 
@@ -558,6 +572,7 @@ static const struct cn_transport_ops ops = {
 	.links_changed = dpdk_links_changed,
 	.links_report = dpdk_links_report,
 	.path_check = dpdk_path_check,
+	.stalled = dpdk_stalled,
 	.stats = dpdk_stats,
 	.next_log = dpdk_next_log,
 	.page_names = dpdk_page_names,

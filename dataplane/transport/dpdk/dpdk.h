@@ -117,10 +117,10 @@ struct cn_dpdk_port {
 	const struct cn_linkset *links;
 	bool knet;       /**< knet chooses the links, for each node; `links` is not used */
 	uint32_t number; /**< of its link */
-	uint16_t id;     /**< DPDK's number */
+	uint16_t id;     /**< DPDK's number; none with conf->xdp */
 	bool open;
 	bool is_only;    /**< there is no second port, which could refer to a frame's mbuf too */
-	bool is_xdp;     /**< its driver is af_xdp, with or without conf->xdp */
+	bool is_xdp;     /**< conf->xdp drives it, or DPDK's af_xdp */
 	bool multi_segs; /**< sends chains */
 	bool tx_prepare; /**< checksum offload is configured, so bursts have to be prepared */
 	bool tx_offload; /**< and no packet was refused yet; atomic */

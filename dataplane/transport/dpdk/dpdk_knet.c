@@ -24,7 +24,7 @@ static const struct cn_netflow *flow_to(struct cn_dpdk_port *p, const struct cn_
 	while (peer < p->peers + p->n_peers && peer->node != out->node) {
 		peer++;
 	}
-	if (peer == p->peers + p->n_peers || peer->neigh == CN_NEIGH_NONE) {
+	if (peer == p->peers + p->n_peers || (!peer->ready && peer->neigh == CN_NEIGH_NONE)) {
 		p->stats.tx_no_route += out->n;
 		return NULL;
 	}

@@ -9,7 +9,6 @@
 #include "dataplane/transport/dpdk/drivers.h"
 #include "dataplane/transport/dpdk/eal_log.h"
 #include "dataplane/transport/dpdk/sysfs.h"
-#include "dataplane/transport/dpdk/xdp/xdp.h"
 #include "rings/base/assert.h"
 
 #include <ctype.h>
@@ -77,11 +76,6 @@ bool cn_eal_is_pci(const char *device)
 		}
 	}
 	return colons == 1 || colons == 2;
-}
-
-const char *cn_eal_device(const struct cn_dpdk_port_conf *port)
-{
-	return port->xdp != NULL ? port->xdp->devargs : port->device;
 }
 
 static int check_pci(const char *device, char *errbuf, uint32_t errlen)
@@ -196,7 +190,10 @@ static void fill_args(const struct cn_dpdk_conf *conf, struct args *a)
 	for (uint32_t i = 0; i < conf->n_ports; i++) {
 		bool is_pci = cn_eal_is_pci(conf->port[i].device);
 		char devargs[ARG_LEN - 20];
-		devargs_of(cn_eal_device(&conf->port[i]), devargs, sizeof devargs);
+		if (conf->port[i].xdp != NULL) {
+			continue;
+		}
+		devargs_of(conf->port[i].device, devargs, sizeof devargs);
 		add(a, "%s=%s", is_pci ? "--allow" : "--vdev", devargs);
 		pci = pci || is_pci;
 	}
@@ -248,7 +245,10 @@ static int probe_again(const struct cn_dpdk_conf *conf)
 		(void)rte_eal_hotplug_remove(cn_eal_is_pci(name) ? "pci" : "vdev", name);
 	}
 	for (uint32_t i = 0; i < conf->n_ports && rc == 0; i++) {
-		devargs_of(cn_eal_device(&conf->port[i]), devargs, sizeof devargs);
+		if (conf->port[i].xdp != NULL) {
+			continue;
+		}
+		devargs_of(conf->port[i].device, devargs, sizeof devargs);
 		rc = rte_dev_probe(devargs);
 		if (rc == 0) {
 			note_device(devargs);
@@ -266,7 +266,9 @@ static int init(const struct cn_dpdk_conf *conf)
 	rc = init_quietly(&a);
 	env.started = rc == 0;
 	for (uint32_t i = 0; i < conf->n_ports && rc == 0; i++) {
-		note_device(cn_eal_device(&conf->port[i]));
+		if (conf->port[i].xdp == NULL) {
+			note_device(conf->port[i].device);
+		}
 	}
 	return rc;
 }
@@ -306,7 +308,7 @@ static int look_first(const struct cn_dpdk_conf *conf, char *errbuf, uint32_t er
 static uint32_t line_to_blame(const struct cn_dpdk_conf *conf, const char *error)
 {
 	for (uint32_t i = 0; i < conf->n_ports; i++) {
-		const char *device = cn_eal_device(&conf->port[i]);
+		const char *device = conf->port[i].device;
 		char name[64];
 		(void)snprintf(
 			name, sizeof name, "%.*s", (int)CN_MIN(strcspn(device, ","), 63), device);

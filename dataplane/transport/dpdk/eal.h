@@ -50,7 +50,4 @@ bool cn_eal_has_hugepages(void);
 /** @return true if the text names a PCI device rather than a virtual one. @role any */
 bool cn_eal_is_pci(const char *device);
 
-/** @return a port's device under the name that DPDK knows it by. @role any */
-const char *cn_eal_device(const struct cn_dpdk_port_conf *port);
-
 #endif

@@ -31,7 +31,7 @@
 /** @return DPDK's number of a device; UINT16_MAX: no driver has taken it */
 static uint16_t find_device(const struct cn_dpdk_port_conf *conf)
 {
-	const char *device = cn_eal_device(conf);
+	const char *device = conf->device;
 	struct rte_dev_iterator it;
 	char name[NAME_MAX_LEN];
 	uint16_t id;
@@ -67,7 +67,7 @@ uint32_t cn_ethdev_rx_depth(const struct cn_dpdk_port_conf *conf)
 	uint32_t limit = CN_DPDK_RX_PACKETS;
 
 	if (cn_device_name_is_xdp(conf->device)) {
-		return CN_XDP_SLOW_PATH_SLOTS;
+		return CN_XSK_RX_PACKETS;
 	}
 	/* A virtual device accepts any number, but its own arguments size its queues. */
 	if (!cn_eal_is_pci(conf->device) || id == UINT16_MAX ||
@@ -142,12 +142,6 @@ static bool is_isolated(const struct cn_dpdk_port *p)
 	return p->dev.driver->kernel_driver != NULL && p->conf->vlan != 0;
 }
 
-/** Only the first is used, but af_xdp wants one for each receive queue. */
-static uint16_t tx_queues(const struct cn_dpdk_port *p)
-{
-	return p->is_xdp ? p->n_queues : 1;
-}
-
 static int configure(const struct cn_dpdk_port *p)
 {
 	struct rte_eth_conf conf = {.rxmode.offloads = p->dev.rx_offloads,
@@ -157,7 +151,7 @@ static int configure(const struct cn_dpdk_port *p)
 	int rc = is_isolated(p) ? cn_steer_isolate(p) : 0;
 
 	if (rc == 0) {
-		rc = rte_eth_dev_configure(p->id, p->n_queues, tx_queues(p), &conf);
+		rc = rte_eth_dev_configure(p->id, p->n_queues, 1, &conf);
 	}
 	/* ena, and mlx5 in some releases, apply an MTU only through this call. */
 	if (rc == 0 && p->dev.mtu != CN_DPDK_MTU && cn_eal_is_pci(p->conf->device)) {
@@ -173,13 +167,10 @@ static int start(const struct cn_dpdk_port *p)
 	int rc = 0;
 
 	for (uint16_t q = 0; q < p->n_queues && rc == 0; q++) {
-		rc = p->conf->xdp != NULL ? cn_xsk_setup(p->id, q, p->n_rx_desc, p->mem->frames,
-						    &p->conf->xdp->sockets[q])
-					  : rte_eth_rx_queue_setup(p->id, q, p->n_rx_desc, socket,
-						    NULL, p->mem->frames);
+		rc = rte_eth_rx_queue_setup(p->id, q, p->n_rx_desc, socket, NULL, p->mem->frames);
 	}
-	for (uint16_t q = 0; q < tx_queues(p) && rc == 0; q++) {
-		rc = rte_eth_tx_queue_setup(p->id, q, p->n_tx_desc, socket, NULL);
+	if (rc == 0) {
+		rc = rte_eth_tx_queue_setup(p->id, 0, p->n_tx_desc, socket, NULL);
 	}
 	return rc == 0 ? rte_eth_dev_start(p->id) : rc;
 }
@@ -193,11 +184,6 @@ static int open_filter(struct cn_dpdk_port *p)
 	uint64_t packed = 0;
 	uint32_t n;
 
-	if (p->conf->xdp != NULL) { /* the slow path's socket has opened the card's filter */
-		memcpy(&packed, p->conf->xdp->interface.upper.mac, sizeof self.mac.b);
-		__atomic_store_n(&p->said.mac, packed, __ATOMIC_RELAXED);
-		return 0;
-	}
 	(void)rte_eth_macaddr_get(p->id, &macs[0]); /* the port is valid */
 	memcpy(self.mac.b, &macs[0], sizeof self.mac.b);
 	memcpy(&packed, &macs[0], sizeof macs[0]);
@@ -309,31 +295,42 @@ static int start_with_less(struct cn_dpdk_port *p, char *errbuf, uint32_t errlen
 	return 0;
 }
 
-/** af_xdp gets one attempt: its driver cannot set a queue up again. */
-static int start_xdp(struct cn_dpdk_port *p, char *errbuf, uint32_t errlen)
+static void remark_xdp_queues(const struct cn_dpdk_port *p, char *errbuf, uint32_t errlen)
 {
-	const struct cn_xdp *xdp = p->conf->xdp;
-	char text[WHY_MAX];
-	int rc;
-
-	p->n_queues = xdp != NULL ? (uint16_t)xdp->interface.n_queues : 1;
-	rc = try_start(p, rx_budget(p), text);
-	if (rc != 0) {
-		(void)snprintf(errbuf, errlen,
-			"device %s: AF_XDP needs root, and on most cards an MTU of at most %u and "
-			"LRO off; %s",
-			p->conf->device, CN_XDP_MTU_MAX, text);
-		return rc;
-	}
-	if (xdp != NULL && xdp->interface.misses_queues) {
-		cn_xdp_interface_advise_queues(&xdp->interface, p->conf, text, sizeof text);
-		cn_eal_log_add("%s", text);
-	}
 	if (p->conf->queues > 1) {
 		remark(p, "the token gets no queue of its own", "af_xdp has no flow rules", errbuf,
 			errlen);
 	}
+}
+
+/** DPDK's af_xdp driver gets one attempt: it cannot set a queue up again. */
+static int start_xdp(struct cn_dpdk_port *p, char *errbuf, uint32_t errlen)
+{
+	char text[WHY_MAX];
+	int rc;
+
+	p->n_queues = 1;
+	rc = try_start(p, rx_budget(p), text);
+	if (rc != 0) {
+		(void)snprintf(errbuf, errlen,
+			"device %s: DPDK's af_xdp needs root, and on most cards an MTU of at most "
+			"3000 and LRO off; %s",
+			p->conf->device, text);
+		return rc;
+	}
+	remark_xdp_queues(p, errbuf, errlen);
 	return 0;
+}
+
+/** The device of xdp.h is open already. It takes chains, and sums only what the kernel does not. */
+static void adopt_xdp(struct cn_dpdk_port *p)
+{
+	p->open = true;
+	p->id = UINT16_MAX;
+	p->mtu = p->conf->mtu;
+	p->rx_capacity = CN_XSK_RX_PACKETS;
+	p->tx_offload = true;
+	cn_nic_tx_form(p, true);
 }
 
 /** A queue of its own for the token, or one for all and a remark. */
@@ -385,8 +382,17 @@ int cn_ethdev_open(
 	struct cn_dpdk_port *p, const struct cn_addr *group, char *errbuf, uint32_t errlen)
 {
 	struct rte_eth_dev_info info;
-	int rc = claim(p, &info, errbuf, errlen);
+	int rc;
 
+	p->dev.group = *group;
+	p->is_group = group->family != CN_FAMILY_NONE;
+	p->is_xdp = cn_device_name_is_xdp(p->conf->device);
+	if (p->conf->xdp != NULL) {
+		adopt_xdp(p);
+		remark_xdp_queues(p, errbuf, errlen);
+		return 0;
+	}
+	rc = claim(p, &info, errbuf, errlen);
 	if (rc == 0) {
 		rc = choose_mtu(p, &info, errbuf, errlen);
 	}
@@ -394,10 +400,7 @@ int cn_ethdev_open(
 		return rc;
 	}
 	p->open = true;
-	p->dev.group = *group;
-	p->is_group = group->family != CN_FAMILY_NONE;
 	choose_offloads(p, &info);
-	p->is_xdp = cn_device_name_is_xdp(p->conf->device);
 	rc = p->is_xdp ? start_xdp(p, errbuf, errlen)
 		       : start_queues(p, info.max_rx_queues, errbuf, errlen);
 	if (rc != 0) {
@@ -438,11 +441,14 @@ int cn_ethdev_reset(struct cn_dpdk_port *p)
 
 void cn_ethdev_close(struct cn_dpdk_port *p)
 {
+	p->open = false;
+	if (p->conf->xdp != NULL) {
+		return;
+	}
 	/* Nothing can be done if one of these calls fails. */
 	(void)rte_eth_dev_stop(p->id);
 	if (p->dev.kernel_mtu != 0 && p->dev.kernel_mtu != p->dev.mtu) {
 		(void)rte_eth_dev_set_mtu(p->id, (uint16_t)p->dev.kernel_mtu);
 	}
 	(void)rte_eth_dev_close(p->id);
-	p->open = false;
 }

@@ -51,6 +51,22 @@
 /** Longest buffer: DPDK counts it in 16 bits, with the room in front [bytes]. */
 #define ELEM_MAX ((UINT16_MAX - RTE_PKTMBUF_HEADROOM) / CN_CACHE_LINE * CN_CACHE_LINE)
 
+/** Buffers that DPDK's af_xdp driver takes for a receive queue, whatever the queue's length. */
+#define AF_XDP_FILL_BUFFERS 2048u
+/** Its longest buffer, whose mbuf fits a page of 4 KiB. Every AF_XDP port keeps to that, so that a
+ * dpdk.memory suffices with either driver [bytes]. */
+#define AF_XDP_BUFFER_MAX 3584u
+
+static bool is_xdp(const struct cn_dpdk_port_conf *port)
+{
+	return cn_device_name_is_xdp(port->device);
+}
+
+static bool is_af_xdp_driver(const struct cn_dpdk_port_conf *port)
+{
+	return port->xdp == NULL && is_xdp(port);
+}
+
 static struct cn_frame *source_take(void *env)
 {
 	const struct cn_dpdk_memory *mem = env;
@@ -138,16 +154,14 @@ static struct rte_mempool *make(const struct pool_want *w, char *errbuf, uint32_
 }
 
 /** Only a real device has to find a buffer's bytes side by side in physical memory; net_af_xdp
- * hands buffers to one unless it copies. On plain pages that costs a page a buffer. */
+ * hands buffers to one. On plain pages that costs a page a buffer. */
 static bool is_any_page(const struct cn_dpdk_conf *conf)
 {
 	bool real = cn_eal_has_hugepages();
 
 	for (uint32_t i = 0; i < conf->n_ports; i++) {
-		const char *device = conf->port[i].device;
-		const struct cn_xdp *xdp = conf->port[i].xdp;
-		real = real || cn_eal_is_pci(device) ||
-		       (xdp != NULL ? !xdp->copies : cn_device_name_is_xdp(device));
+		real = real || cn_eal_is_pci(conf->port[i].device) ||
+		       is_af_xdp_driver(&conf->port[i]);
 	}
 	return !real;
 }
@@ -163,12 +177,12 @@ static uint32_t segments_of(const struct cn_dpdk_conf *conf, const struct cn_poo
 	return (mtu + CN_NETWIRE_ETH + CN_NETWIRE_TAG + pool->elem_size - 1) / pool->elem_size;
 }
 
-static bool has_xdp(const struct cn_dpdk_conf *conf)
+static bool has_port(const struct cn_dpdk_conf *conf, bool (*is)(const struct cn_dpdk_port_conf *))
 {
 	bool found = false;
 
 	for (uint32_t i = 0; i < conf->n_ports; i++) {
-		found = found || cn_device_name_is_xdp(conf->port[i].device);
+		found = found || is(&conf->port[i]);
 	}
 	return found;
 }
@@ -194,11 +208,6 @@ static void withhold_unregistered(struct rte_mempool *m)
 	while (rte_mempool_generic_get(m, &mbuf, 1, NULL) == 0) {
 	}
 	(void)rte_mempool_obj_iter(m, put_if_registered, NULL); /* it returns their number */
-}
-
-uint32_t cn_mempool_buffer_len(const struct cn_dpdk_conf *conf, const struct cn_pool_conf *pool)
-{
-	return CN_MIN(pool->elem_size, has_xdp(conf) ? CN_XDP_BUFFER_MAX : ELEM_MAX);
 }
 
 uint32_t cn_mempool_frames(const struct cn_dpdk_conf *conf, const struct cn_pool_conf *pool)
@@ -234,10 +243,8 @@ static uint32_t extra_frames(const struct cn_dpdk_conf *conf, uint32_t depth)
 		const struct cn_dpdk_port_conf *port = &conf->port[i];
 		n += CN_MAX(port->queues, 1u) *
 		     (CN_MIN(depth, cn_ethdev_rx_depth(port)) - CN_DPDK_DESCRIPTORS);
-		if (port->xdp != NULL) {
-			n += port->xdp->interface.n_queues * CN_XDP_FILL_BUFFERS;
-		} else if (cn_device_name_is_xdp(port->device) && depth > CN_DPDK_DESCRIPTORS) {
-			n += CN_XDP_FILL_BUFFERS; /* if memory is short, reassembly goes without */
+		if (is_af_xdp_driver(port) && depth > CN_DPDK_DESCRIPTORS) {
+			n += AF_XDP_FILL_BUFFERS; /* if memory is short, reassembly goes without */
 		}
 	}
 	return n;
@@ -271,7 +278,9 @@ int cn_mempool_open(const struct cn_dpdk_conf *conf, struct cn_pool_conf *pool,
 	struct pool_want headers = frames;
 	struct pool_want pieces = frames;
 
-	pool->elem_size = cn_mempool_buffer_len(conf, pool); /* a longer message is a chain */
+	/* A longer message is a chain. */
+	pool->elem_size =
+		CN_MIN(pool->elem_size, has_port(conf, is_xdp) ? AF_XDP_BUFFER_MAX : ELEM_MAX);
 	frames.name = "frames";
 	frames.n = cn_mempool_frames(conf, pool);
 	frames.room = RTE_PKTMBUF_HEADROOM + pool->elem_size;
@@ -301,7 +310,7 @@ int cn_mempool_open(const struct cn_dpdk_conf *conf, struct cn_pool_conf *pool,
 			return -ENOMEM;
 		}
 	}
-	if (has_xdp(conf) && RTE_VERSION < RTE_VERSION_NUM(24, 7, 0, 0)) {
+	if (has_port(conf, is_af_xdp_driver) && RTE_VERSION < RTE_VERSION_NUM(24, 7, 0, 0)) {
 		withhold_unregistered(ret->frames);
 	}
 	pool->source = &ret->source;

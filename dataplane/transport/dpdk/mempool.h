@@ -23,9 +23,6 @@ struct cn_dpdk_memory {
 	uint32_t n_pool;   /**< those that the data plane's pool may hold */
 };
 
-/** @return the pool's elem_size, lowered to what DPDK and the devices can do. @role control */
-uint32_t cn_mempool_buffer_len(const struct cn_dpdk_conf *conf, const struct cn_pool_conf *pool);
-
 /**
  * Counts the mbufs for frames by that formula, for receive queues of the least depth.
  *

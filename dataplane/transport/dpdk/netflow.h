@@ -62,7 +62,7 @@ void cn_netflow_init(struct cn_netflow *f, const struct cn_netwire_self *self, u
  * @param id      IPv4 identification
  * @param flags   CN_NETFLOW_DF, CN_NETFLOW_OFFLOAD
  * @param payload sum of the payload; not read with CN_NETFLOW_OFFLOAD
- * @role data
+ * @role any
  */
 void cn_netflow_write(const struct cn_netflow *f, uint8_t *out, uint32_t len, uint16_t id,
 	uint32_t flags, const struct cn_netsum *payload);

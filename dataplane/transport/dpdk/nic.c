@@ -18,12 +18,19 @@
 
 /* Opening. */
 
-/** Takes over the device's MAC address. A reset may change that of a virtual function. */
-static void set_mac(struct cn_dpdk_port *p, struct cn_netwire_self *self)
+/** Takes over the device's MAC address. A reset may change that of a virtual function, and an
+ * AF_XDP port follows its interface. */
+static void set_identity(struct cn_dpdk_port *p, struct cn_nethost_conf *host)
 {
+	struct cn_netwire_self *self = &host->self;
 	uint64_t mac = __atomic_load_n(&p->said.mac, __ATOMIC_RELAXED);
 
 	memcpy(self->mac.b, &mac, sizeof self->mac.b);
+	if (p->conf->xdp != NULL) {
+		self->vlan = __atomic_load_n(&p->conf->xdp->state.vlan, __ATOMIC_RELAXED);
+		host->shares_address =
+			__atomic_load_n(&p->conf->xdp->state.shares_address, __ATOMIC_RELAXED);
+	}
 	if (p->is_group) {
 		struct cn_netwire_mac to =
 			cn_netwire_group_mac(self->group.family, self->group.bytes);
@@ -37,13 +44,11 @@ static void open_host(struct cn_dpdk_port *p, const struct cn_addr *group)
 	struct cn_nethost_conf hc = {
 		.prefix_len = p->conf->prefix_len, .gateway = p->conf->gateway};
 
-	hc.shares_address =
-		p->conf->xdp != NULL && p->conf->xdp->interface.mode == CN_XDP_SHARED_ADDRESS;
 	hc.self.vlan = p->conf->vlan;
 	hc.self.dscp = p->dscp;
 	hc.self.local = p->conf->local;
 	hc.self.group = *group;
-	set_mac(p, &hc.self);
+	set_identity(p, &hc);
 	cn_nethost_init(&p->host, &hc, p->now);
 }
 
@@ -92,9 +97,6 @@ int cn_nic_open(struct cn_dpdk_port *p, const struct cn_addr *group, char *errbu
 	if (p->intr_wanted) {
 		p->intr_fd = epoll_create1(EPOLL_CLOEXEC); /* without it the thread naps */
 		p->intr_look = true;
-	} else if (p->conf->xdp != NULL && p->conf->idle == CN_DPDK_IDLE_BLOCK) {
-		p->intr_fd = epoll_create1(EPOLL_CLOEXEC);
-		p->intr_there = cn_xdp_watch(p->conf->xdp, p->intr_fd);
 	}
 	rc = cn_fragment_open(p);
 	if (rc != 0) {
@@ -102,8 +104,8 @@ int cn_nic_open(struct cn_dpdk_port *p, const struct cn_addr *group, char *errbu
 			errbuf, errlen, "device %s: no memory for fragments", p->conf->device);
 		return rc;
 	}
-	open_host(p, group);
 	cn_devwatch_ask_link(p);
+	open_host(p, group);
 	look_at_link(p);
 	return 0;
 }
@@ -141,9 +143,14 @@ static void refresh_flows(struct cn_dpdk_port *p)
 		struct cn_dpdk_peer *peer = &p->peers[i];
 		const struct cn_neigh_entry *e =
 			peer->neigh != CN_NEIGH_NONE ? &p->host.neigh.e[peer->neigh] : NULL;
-		peer->ready = e != NULL && e->known;
+		bool is_known = e != NULL && e->known;
+
+		/* At the kernel's address the device fills in the kernel's next hop. */
+		peer->ready = is_known || (p->host.conf.shares_address &&
+						  peer->addr.family == self->local.family);
 		if (peer->ready) {
-			cn_netflow_init(&peer->flow, self, from, &peer->addr, &e->mac, CN_DPDK_TTL);
+			cn_netflow_init(&peer->flow, self, from, &peer->addr,
+				is_known ? &e->mac : &(struct cn_netwire_mac){0}, CN_DPDK_TTL);
 		}
 	}
 	p->neigh_version = p->host.neigh.version;
@@ -212,10 +219,14 @@ static void check_resets(struct cn_dpdk_port *p)
 {
 	/* Pairs with the release in devwatch.c, after which the MAC address is the new one. */
 	uint64_t resets = __atomic_load_n(&p->said.resets, __ATOMIC_ACQUIRE);
+	uint64_t mac = __atomic_load_n(&p->said.mac, __ATOMIC_RELAXED);
+	/* The kernel changes an interface's MAC address without a reset. */
+	bool has_new_mac = p->conf->xdp != NULL &&
+			   memcmp(&mac, &p->host.conf.self.mac, sizeof p->host.conf.self.mac) != 0;
 
-	if (resets != p->stats.resets) {
+	if (resets != p->stats.resets || has_new_mac) {
 		p->stats.resets = resets;
-		set_mac(p, &p->host.conf.self);
+		set_identity(p, &p->host.conf);
 		refresh_flows(p);
 		cn_nethost_restart(&p->host, p->now);
 	}
@@ -327,7 +338,8 @@ uint32_t cn_nic_poll(struct cn_dpdk_port *p, struct rte_mbuf **ret, uint32_t max
 			ret[n] = p->rxq[p->rxq_at++];
 		}
 	} else if (p->is_xdp && p->conf->xdp != NULL) {
-		n = cn_xdp_rx(p->conf->xdp, p->id, p->mem->frames, ret, max);
+		n = cn_xdp_rx(p->conf->xdp, p->mem->frames, ret, max,
+			(cn_ns)((double)tsc * p->ns_per_tsc));
 	} else if (p->n_queues == 1) {
 		n = rte_eth_rx_burst(p->id, 0, ret, (uint16_t)max);
 	} else {
@@ -366,6 +378,11 @@ static void find_interrupt(struct cn_dpdk_port *p)
 
 int cn_nic_wait_fd(const struct cn_dpdk_port *p)
 {
+	const struct cn_xdp *x = p->conf->xdp;
+
+	if (x != NULL) {
+		return !p->paused && x->epoll_fd >= 0 && !x->needs_flush ? x->epoll_fd : -ENOTSUP;
+	}
 	return p->intr_there && p->intr_misses < CN_DPDK_INTR_MISSES ? p->intr_fd : -ENOTSUP;
 }
 
@@ -382,8 +399,8 @@ bool cn_nic_wait_arm(struct cn_dpdk_port *p)
 	}
 	p->polled_tsc = 0;
 	if (p->conf->xdp != NULL) { /* its sockets are readable for as long as a packet waits */
-		CN_FIGURE_ADD(p->polled.sleeps, p->intr_there);
-		return true;
+		CN_FIGURE_ADD(p->polled.sleeps, cn_nic_wait_fd(p) >= 0);
+		return cn_xdp_may_sleep(p->conf->xdp);
 	}
 	find_interrupt(p);
 	if (cn_nic_wait_fd(p) < 0) {

@@ -65,6 +65,9 @@ static inline uint32_t cn_nic_send(struct cn_dpdk_port *p, struct rte_mbuf **m, 
 	if (p->paused) {
 		return 0;
 	}
+	if (p->conf->xdp != NULL) {
+		return cn_xdp_tx(p->conf->xdp, m, n, cn_nic_clock(p));
+	}
 	return p->tx_prepare ? cn_nic_tx_prepared(p, m, n)
 			     : rte_eth_tx_burst(p->id, 0, m, (uint16_t)n);
 }
@@ -125,6 +128,9 @@ uint32_t cn_nic_tx_packets(const struct cn_dpdk_port *p, const struct cn_frame *
  */
 void cn_nic_tx(struct cn_dpdk_port *p, struct cn_frame *f, const struct cn_netflow *flow,
 	struct cn_netsum *sum, bool *known);
+/** Does in software what a packet asks of the device. Its checksum field holds the sum of the
+ * pseudo header. @role data, or the port's own thread */
+void cn_nic_tx_finish_checksum(struct rte_mbuf *m);
 /** Queues a whole frame built by the host. @role data */
 void cn_nic_tx_raw(struct cn_dpdk_port *p, const uint8_t *frame, uint32_t len);
 /** Gives the queue to the device. @return true if it is empty now. @role data */

@@ -100,13 +100,12 @@ static bool is_sum_right(
 
 /** A kernel on the same machine, as behind a veth, leaves the checksum to a card that the packet
  * never passes, and XDP has no flag for that. Such a packet has the sum of its pseudo header. */
-static bool is_sum_deferred(
-	const struct cn_dpdk_port *p, const struct cn_netwire_packet *pk, const uint8_t *udp)
+static bool is_sum_deferred(const struct cn_netwire_packet *pk, const uint8_t *udp)
 {
 	uint16_t pseudo = cn_netsum_fold(cn_netwire_pseudo(
 		pk->family, pk->src, pk->dst, CN_NETWIRE_PROTO_UDP, pk->end - pk->l4));
 
-	return p->is_xdp && memcmp(udp + 6, &pseudo, sizeof pseudo) == 0;
+	return memcmp(udp + 6, &pseudo, sizeof pseudo) == 0;
 }
 
 /** Makes frames of a chain of mbufs: len bytes of it from `off` on. @return the first */
@@ -166,10 +165,10 @@ static struct cn_frame *take_datagram(
 		return NULL;
 	}
 	k = cn_netwire_check_udp(&p->host.conf.self, pk, udp);
-	if (k == CN_NETWIRE_DATAGRAM &&
-		(sum_flags == RTE_MBUF_F_RX_L4_CKSUM_BAD ||
-			(sum_flags == RTE_MBUF_F_RX_L4_CKSUM_UNKNOWN && !is_sum_right(m, pk, udp) &&
-				!is_sum_deferred(p, pk, udp)))) {
+	if (k == CN_NETWIRE_DATAGRAM && (sum_flags == RTE_MBUF_F_RX_L4_CKSUM_BAD ||
+						(sum_flags == RTE_MBUF_F_RX_L4_CKSUM_UNKNOWN &&
+							!(p->is_xdp && is_sum_deferred(pk, udp)) &&
+							!is_sum_right(m, pk, udp)))) {
 		k = CN_NETWIRE_DROP_udp_sum;
 	}
 	if (k != CN_NETWIRE_DATAGRAM) {

@@ -52,16 +52,18 @@ void cn_nic_stats_publish(const struct cn_dpdk_port *p, struct cn_stats_page *pa
 	uint64_t mac = 0;
 	uint32_t at = p->stats_at;
 	const struct cn_linkset_link *link = &p->links->link[p->number];
+	const struct cn_xdp *xdp = p->conf->xdp;
+	struct cn_dpdk_stats stats = p->stats;
+#define XDP(member) (xdp != NULL ? __atomic_load_n(&xdp->member, __ATOMIC_RELAXED) : 0)
 	/* They may be another thread's. */
 	uint64_t n_polls = __atomic_load_n(&p->polled.polls, __ATOMIC_RELAXED);
 	uint64_t tsc = __atomic_load_n(&p->polled.tsc, __ATOMIC_RELAXED);
 	const uint64_t polls[N_POLLS] = {n_polls,
 		__atomic_load_n(&p->polled.busy, __ATOMIC_RELAXED),
 		__atomic_load_n(&p->polled.late, __ATOMIC_RELAXED),
-		__atomic_load_n(&p->polled.sleeps, __ATOMIC_RELAXED),
-		p->conf->xdp != NULL ? __atomic_load_n(&p->conf->xdp->rx_slow, __ATOMIC_RELAXED)
-				     : 0,
-		link->repeats};
+		__atomic_load_n(&p->polled.sleeps, __ATOMIC_RELAXED), XDP(counters.rx_slow),
+		XDP(counters.tx_slow), XDP(counters.rx_bypass), XDP(counters.tx_bypass),
+		XDP(counters.rx_clear), link->repeats};
 
 	for (uint32_t i = 0; i < p->host.neigh.n; i++) {
 		stations += p->host.neigh.e[i].wanted && p->host.neigh.e[i].known;
@@ -69,17 +71,20 @@ void cn_nic_stats_publish(const struct cn_dpdk_port *p, struct cn_stats_page *pa
 	for (uint32_t i = 0; i < sizeof p->host.conf.self.mac.b; i++) {
 		mac = mac << 8 | p->host.conf.self.mac.b[i];
 	}
-	const uint64_t values[N_VALUES] = {p->up, mac, p->mtu, p->n_queues, p->rx_capacity,
-		rte_mempool_avail_count(p->mem->frames), p->mem->n_frames, stations, p->n_txq,
+	const uint64_t values[N_VALUES] = {p->up, mac, p->mtu, p->n_queues + XDP(state.n_queues),
+		xdp != NULL, p->rx_capacity, rte_mempool_avail_count(p->mem->frames),
+		p->mem->n_frames, stations, p->n_txq,
 		p->knet ? p->up : (cn_linkset_mask(p->links, false) >> p->number) & 1,
 		p->links->phase != CN_LINKSET_FIRST && p->up && !link->silent, link->silent,
 		n_polls != 0 ? tsc / n_polls : 0};
 #define LOSS(of, name, help) __atomic_load_n(&p->said.of, __ATOMIC_RELAXED),
 	const uint64_t losses[N_LOSSES] = {CN_DEVWATCH_LOSSES(LOSS)};
 #undef LOSS
+	stats.tx_unresolved += XDP(counters.tx_unresolved);
+#undef XDP
 	cn_stats_page_set(page, at, values, N_VALUES);
 	at += N_VALUES;
-	cn_stats_page_set(page, at, (const uint64_t *)&p->stats, N_STATS);
+	cn_stats_page_set(page, at, (const uint64_t *)&stats, N_STATS);
 	at += N_STATS;
 	cn_stats_page_set(page, at, polls, N_POLLS);
 	at += N_POLLS;

@@ -33,12 +33,16 @@ struct cn_dpdk_stats {
 };
 
 /* Counters of the thread that drives its device, and of its link: name, help */
-#define CN_DPDK_POLLS(X)                                                             \
-	X(polls, "receive bursts asked for")                                         \
-	X(polls_busy, "receive polls that returned packets")                         \
-	X(polls_late, "polls 100 us or more after the last one, without a sleep")    \
-	X(sleeps, "sleeps on the receive interrupt")                                 \
-	X(rx_slow_path, "AF_XDP: packets that came through the kernel, as ARP does") \
+#define CN_DPDK_POLLS(X)                                                                 \
+	X(polls, "receive bursts asked for")                                             \
+	X(polls_busy, "receive polls that returned packets")                             \
+	X(polls_late, "polls 100 us or more after the last one, without a sleep")        \
+	X(sleeps, "sleeps on the receive interrupt")                                     \
+	X(rx_slow_path, "AF_XDP: packets that came through the kernel, as ARP does")     \
+	X(tx_slow_path, "AF_XDP: packets that left through the kernel, as bursts do")    \
+	X(rx_bypass, "AF_XDP: packets that came past the kernel")                        \
+	X(tx_bypass, "AF_XDP: packets that left past the kernel")                        \
+	X(rx_clear, "AF_XDP: packets in the clear from a node that uses IPsec, dropped") \
 	X(link_repeats, "tokens repeated on another link")
 
 /* State of a port: name, help */
@@ -46,7 +50,8 @@ struct cn_dpdk_stats {
 	X(link_up, "1: the port's link is up")                                 \
 	X(mac, "the port's MAC address, as a number")                          \
 	X(mtu, "longest IP packet")                                            \
-	X(queues, "receive queues")                                            \
+	X(queues, "receive queues; with AF_XDP, those that bypass the kernel") \
+	X(af_xdp, "1: the port shares its interface with the kernel")          \
 	X(rx_capacity, "packets that a receive queue holds")                   \
 	X(mbufs_free, "buffers for frames that nobody holds")                  \
 	X(mbufs, "buffers for frames in all")                                  \

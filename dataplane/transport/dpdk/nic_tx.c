@@ -184,7 +184,8 @@ static __attribute__((noinline)) void mark_control(const struct cn_dpdk_port *p,
 void cn_nic_tx(struct cn_dpdk_port *p, struct cn_frame *f, const struct cn_netflow *flow,
 	struct cn_netsum *sum, bool *known)
 {
-	bool whole = ip_len(flow, f) <= p->tx_mtu;
+	bool whole = ip_len(flow, f) <= p->tx_mtu ||
+		     (p->conf->xdp != NULL && cn_xdp_fragments(p->conf->xdp, p->tx_mtu));
 	uint32_t flags = whole ? CN_NETFLOW_DF : 0;
 	struct rte_mbuf *m;
 
@@ -229,9 +230,7 @@ void cn_nic_tx_raw(struct cn_dpdk_port *p, const uint8_t *frame, uint32_t len)
 	p->txq[p->n_txq++] = m;
 }
 
-/** Does in software what the packet asks of the device. Its checksum field holds the sum of the
- * pseudo header. */
-static void finish_checksum(struct rte_mbuf *m)
+void cn_nic_tx_finish_checksum(struct rte_mbuf *m)
 {
 	uint32_t l4 = (uint32_t)(m->l2_len + m->l3_len);
 	uint8_t *udp = rte_pktmbuf_mtod_offset(m, uint8_t *, l4);
@@ -254,7 +253,7 @@ static void prepare(struct cn_dpdk_port *p, struct rte_mbuf **m, uint32_t n)
 	for (uint32_t at = 0; at < n; at++) {
 		at += rte_eth_tx_prepare(p->id, 0, m + at, (uint16_t)(n - at));
 		if (at < n && (m[at]->ol_flags & RTE_MBUF_F_TX_L4_MASK) != 0) {
-			finish_checksum(m[at]);
+			cn_nic_tx_finish_checksum(m[at]);
 			__atomic_store_n(&p->tx_offload, false, __ATOMIC_RELAXED);
 		}
 	}

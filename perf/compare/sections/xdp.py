@@ -25,7 +25,7 @@ HUGEPAGES_MIB = 384
 
 
 class BareDevice(Contender):
-    """DPDK's af_xdp driver with the arguments that Coronet gives it."""
+    """DPDK's af_xdp driver in the mode of Coronet's sockets."""
 
     def words(self, host: int, n_hosts: int) -> Words:
         return {**spinning(host, n_hosts),

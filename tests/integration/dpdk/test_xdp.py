@@ -84,11 +84,11 @@ def doctor(run):
                                run.cluster.nodes[1].conf], check=False).stdout
 
 
-def exchange(run):
+def exchange(run, *client):
     """Forms the ring, and checks the order. Returns node 1's figures."""
     run.up()
     for node in run.nodes:
-        run.client(node, "--rate", 1000)
+        run.client(node, "--rate", 1000, *client)
     run.clients_have(1000, 60)
     vsrun.wait_for(lambda: counter(run, 1, "dpdk.0.rx_packets") > 500, 60, "node 1 counts little")
     run.finish()
@@ -96,12 +96,18 @@ def exchange(run):
     return run.figures(1)
 
 
-def bypasses(run):
+def bypasses(run, *client):
     """The ring works, and all but a few of its packets pass the kernel by."""
-    figures = exchange(run)
+    figures = exchange(run, *client)
     slow, every = figures["dpdk.0.rx_slow_path"], figures["dpdk.0.rx_packets"]
     expect(slow < every / 4, f"{slow} of {every} packets came through the kernel")
     return figures
+
+
+def says(run, verdict, text):
+    """Both node 1's log and the doctor have this text."""
+    run.cluster.wait_log(1, re.escape(text))
+    expect(re.search(f"^{verdict} .*{re.escape(text)}", doctor(run), re.M), lambda: doctor(run))
 
 
 def form(transport, family, device="eth0"):
@@ -112,8 +118,8 @@ def form(transport, family, device="eth0"):
             figures = bypasses(run)
             expect(figures["dpdk.0.sleeps"] > 0, "the poll thread never sleeps on its sockets")
             expect(figures["dpdk.0.arp_answered"] == 0, "the port answers in the kernel's place")
-            expect(transport == KEYED or figures["dpdk.0.tx_copied"] + 100
-                   < figures["dpdk.0.tx_packets"], "no frame was sent in place")
+            vsrun.wait_for(lambda: counter(run, 1, "dpdk.0.tx_bypass") > 100, 60,
+                           "little has left through AF_XDP")
             expect(link(run)["promiscuity"] == 0, "the interface is promiscuous")
             if transport == "udp":
                 groups = run.cluster.run(1, ["ip", "maddr"]).stdout
@@ -145,18 +151,33 @@ def host_stays(args):
     """Only a report can end the ring here, so the kill also shows that the watcher works."""
     with pair(args, xdp(args), totem=test_failover.LONG) as run, \
             tcp_connection(run, run.cluster.nodes[1].addr) as lives:
+        ip(run, 1, "link set eth0 promisc on")
         run.up()
         lives("beside the daemon")
-        expect(re.search(r"^ok .*AF_XDP on 1 queue of eth0", doctor(run), re.M), doctor(run))
+        expect(re.search(r"^ok .*AF_XDP on eth0", doctor(run), re.M), doctor(run))
         run.cluster.pause(1)
         run.cluster.run(2, [sys.executable, "-Sc", FLOOD, run.cluster.nodes[1].addr])
         lives("by a stopped daemon with full queues")
+        run.cluster.resume(1)
+        vsrun.wait_for(lambda: counter(run, 1, "dpdk.0.dev_rx_missed") > 3000, 60,
+                       "the packets that found no space are not counted")
         run.kill(1)
         run.wait([2])
         lives("after a kill")
         bypasses(run)
         lives("after a restart")
         run.stop()
+        expect("PROMISC" in link(run)["flags"], "the host's promiscuous mode is gone")
+
+
+def container(args):
+    """Without CAP_SYS_ADMIN a daemon could not recognise the program of a killed one."""
+    with pair(args, xdp(args)) as run:
+        for _ in range(2):
+            run.cluster.kill(1)
+            run.cluster.start(1, prefix=["setpriv", "--bounding-set=-sys_admin"])
+            run.up()
+        bypasses(run)
 
 
 def own_address(args):
@@ -212,15 +233,20 @@ def fragments(args):
 
 
 def jumbo_frames(args):
-    """Packets that fit no buffer take the slow path."""
-    with pair(args, xdp(args, mtu=3000), totem={"netmtu": 2900}, mtu=3000) as run:
-        expect(exchange(run)["dpdk.0.dev_rx_missed"] == 0, "the kernel has dropped long packets")
+    if tuple(map(int, re.findall(r"\d+", os.uname().release)[:2])) < (6, 6):
+        raise vsrun.NotRun("AF_XDP takes jumbo frames since Linux 6.6")
+    kind = xdp(args, mtu=9000)
+    kind.dpdk["memory"] = 128
+    with pair(args, kind, totem={"netmtu": 8900, "udp_offload": "no"}, mtu=9000) as run:
+        figures = bypasses(run, "--min", 8000, "--max", 8000)
+        expect(figures["dpdk.0.dev_rx_missed"] == figures["dpdk.0.tx_slow_path"] == 0
+               and figures["dpdk.0.tx_fragmented"] == 0, str(figures))
 
 
 @contextlib.contextmanager
 def multiqueue_pair(args, kind, n_queues, **how):
     """Node 1's card is a tap with several queues, over which multiqueue.py spreads the packets."""
-    kind.device, kind.dpdk["memory"] = "tap0", 256
+    kind.device = "tap0"
     with pair(args, kind, **how) as run:
         ip(run, 1, "addr flush dev eth0", "link set eth0 arp off")
         vsrun.read_until(run.cluster.popen(
@@ -228,23 +254,23 @@ def multiqueue_pair(args, kind, n_queues, **how):
             stdout=subprocess.PIPE), "ready")
         ip(run, 1, f"addr add {run.cluster.nodes[1].addr}/24 dev tap0")
         run.cluster.run(2, ["ethtool", "-K", "eth0", "tx", "off"])
-        if run.cluster.run(1, ["ethtool", "-l", "tap0"], check=False).returncode != 0:
-            raise vsrun.NotRun("this kernel's tap does not report its queues")
         yield run
 
 
-def queues(n_queues, bound):
-    def part(args):
-        with multiqueue_pair(args, xdp(args), n_queues) as run:
-            figures = bypasses(run) if bound == n_queues else exchange(run)
-            expect(figures["dpdk.0.queues"] == bound, f"{figures['dpdk.0.queues']} queues")
-            for text in (run.cluster.log_text(1), doctor(run)):
-                expect(("ethtool -N tap0 flow-type udp4 dst-port 5405" in text)
-                       == (bound < n_queues), text)
-            if bound < n_queues:
-                expect(figures["dpdk.0.rx_slow_path"] > 50, "the other queues' packets are lost")
-            run.stop()
-    return part
+def many_queues(args):
+    def slow_and_all():
+        figures = run.figures(1)
+        return figures["dpdk.0.rx_slow_path"], figures["dpdk.0.rx_packets"]
+
+    with multiqueue_pair(args, xdp(args), 64) as run:
+        run.up()
+        run.client(2, "--rate", 500, "--max", 1000)
+        vsrun.wait_for(lambda: counter(run, 1, "dpdk.0.queues") == 64, 60, "a queue has no socket")
+        slow, every = slow_and_all()
+        vsrun.wait_for(lambda: slow_and_all()[1] > every + 1000, 60, "node 1 counts little")
+        expect(slow_and_all()[0] < slow + 100, f"{slow, every}, and then {slow_and_all()}")
+        exchange(run)
+        run.stop()
 
 
 def router(args):
@@ -255,7 +281,8 @@ def router(args):
             gateway, node.gateway = node.gateway, None
             run.cluster.set_conf(node.id, kind.conf(node, run.cluster.conf(node)))
             if node.id == 1:
-                refused(run, "add a route, or set dpdk.port.gateway")
+                run.cluster.start(1)
+                says(run, "FIX", "add a route, or set dpdk.port.gateway")
             ip(run, node.id, f"route add default via {gateway}")
         bypasses(run)
 
@@ -276,7 +303,7 @@ def two_links(args):
         exchange(run)
         expect(run.wait() == ring, "the ring has changed")
         ip(run, 1, "link del eth1")
-        run.cluster.wait_log(1, "interface eth1 was deleted")
+        run.cluster.wait_log(1, "device eth1: the port waits, because this host has no such")
         run.stop()
 
 
@@ -318,35 +345,38 @@ def refusals(args):
         refused(run, "write `device: eth0`")
         use("eth0", vlan=7)
         refused(run, "remove dpdk.port.vlan")
+        use("net_af_packet0,iface=nosuch")
+        expect(re.search("^FIX .*no network interface nosuch", doctor(run), re.M), doctor(run))
         use("eth0")
-        ip(run, 1, "link set eth0 down")
-        refused(run, "ip link set eth0 up")
-        ip(run, 1, "link set eth0 up")
-        subprocess.run("ip link set cnv1 mtu 9000".split(), check=True)
-        refused(run, "MTU is too large", by_doctor=False)
-        subprocess.run("ip link set cnv1 mtu 1500".split(), check=True)
-        ip(run, 1, f"link set eth0 xdp object {compiled(FIREWALL)} section xdp")
-        refused(run, 'another XDP program, "firewall"')
-        ip(run, 1, "link set eth0 xdp off", "addr flush dev eth0")
-        refused(run, "does not have the node's address")
-        ip(run, 1, "link add br0 up type bridge", "link set eth0 master br0",
-           f"addr add {node.addr}/24 dev br0")
-        refused(run, "br0 is no Ethernet card")
-        ip(run, 1, "link del br0", f"addr add {node.addr}/24 dev eth0")
         run.up()
         with open(f"{node.dir}/second.conf", "w", encoding="utf-8") as f:
             f.write(kind.conf(node, run.cluster.conf(node)).replace(node.state_dir, node.dir))
-        refused(run, "give each a card of its own", by_doctor=False, conf=f.name)
+        refused(run, "UDP port cannot be bound", by_doctor=False, conf=f.name)
         exchange(run)
+
+
+def obstacles(args):
+    """The port names each obstacle, and takes the next step when the host has removed it."""
+    with pair(args, xdp(args), totem=test_failover.LONG) as run:
+        ip(run, 1, "addr flush dev eth0", "link set eth0 down",
+           f"link set eth0 xdp object {compiled(FIREWALL)} section xdp")
+        run.cluster.start()
+        says(run, "FIX", "ip link set eth0 up")
+        ip(run, 1, "link set eth0 up")
+        says(run, "FIX", "does not have the node's address")
+        ip(run, 1, f"addr add {run.cluster.nodes[1].addr}/24 dev eth0")
+        says(run, "FIX", 'another XDP program, "firewall"')
+        run.wait()
+        ip(run, 1, "link set eth0 xdp off")
+        run.cluster.wait_log(1, "the ring bypasses the kernel now")
+        bypasses(run)
+        run.kill(1)
+        run.wait([2])
 
 
 def init(args):
     test_init.ring(args, ["--transport", "dpdk", "--device", "eth0", "10.77.0.1", "10.77.0.2"],
                    ["form: knet", "device: eth0"], xdp(args))
-
-
-def faults(transport, family, mixed):
-    return test_dpdk.ring(transport, family, mixed, "block", memory=96, cls=netns.CoronetXdp)
 
 
 PARTS = [("the host keeps its traffic", host_stays),
@@ -359,17 +389,14 @@ PARTS = [("the host keeps its traffic", host_stays),
          ("an absent node", absent_node),
          ("fragments", fragments),
          ("jumbo frames", jumbo_frames),
-         ("4 queues", queues(4, 4)),
-         ("24 queues", queues(24, 16)),
+         ("64 queues", many_queues),
+         ("a container", container),
+         ("obstacles", obstacles),
          ("a router", router),
          ("two links", two_links),
          ("embedded", embedded),
          ("refusals", refusals),
          ("coronet init", init)]
-FULL_PARTS = [("faults, udpu", faults("udpu", 4, False)),
-              ("faults, multicast beside sockets", faults("udp", 6, True)),
-              ("faults, knet beside sockets", faults(KEYED, 4, True))]
 
 if __name__ == "__main__":
-    ARGS = vsrun.arguments(__doc__)
-    vsrun.parts(ARGS, PARTS + FULL_PARTS * ARGS.full)
+    vsrun.parts(vsrun.arguments(__doc__), PARTS)

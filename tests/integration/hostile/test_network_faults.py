@@ -97,21 +97,21 @@ def batches_lost(args, transport, nodeid, hook, longest):
 class LinkLocal(netns.Coronet):
     """A coronetd whose nodes have the addresses fe80::ID%eth0."""
 
-    def conf(self, _node, text):
+    def conf(self, node, text):
         for i in (1, 2, 3):
             text = text.replace(f"{netns.PREFIX6}::{i}\n", f"fe80::{i}%eth0\n")
-        return text
+        return super().conf(node, text)
 
 
 def add_address(node, device):
     node.ip("addr", "add", f"fe80::{node.id}/64", "dev", device, "nodad")
 
 
-def interface_returns(args, transport):
+def interface_returns(args, transport, cls=LinkLocal):
     """Node 3's address is on another interface too, which is all that it has at its start and after
     the ring's interface is deleted."""
     with vsrun.Run(args.build, 3, {"ip_version": "ipv6"}, seed=args.seed, family=6,
-                   kind=LinkLocal.of_build(args.build), transport=transport) as run:
+                   kind=cls.of_build(args.build), transport=transport) as run:
         node = run.cluster.nodes[3]
         node.ip("link", "add", "other", "type", "veth", "peer", "name", "other-end")
         for device in ("other", "other-end"):

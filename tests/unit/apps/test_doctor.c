@@ -12,6 +12,7 @@
 
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/doctor/doctor.h"
+#include "apps/coronet/doctor/doctor_xdp.h"
 
 #include <fcntl.h>
 #include <ftw.h>
@@ -485,6 +486,22 @@ static void cn_doctor_examine__large_cluster__limits_to_raise(void **state)
 	assert_non_null(strstr(said, "`sysctl net.ipv4.neigh.default.gc_thresh3=1536`"));
 }
 
+static void cn_doctor_xdp_obstacle__drivers_that_refuse_silently__named(void **state)
+{
+	struct cn_doctor_xdp_card ena = {"ena", .mtu = 9001, .n_queues = 8, .max_queues = 8};
+	struct cn_doctor_xdp_card mlx5 = {"mlx5_core", .mtu = 9000, .has_lro = true};
+
+	(void)state;
+	assert_non_null(strstr(cn_doctor_xdp_obstacle(&ena), "jumbo frames"));
+	ena.mtu = 1500;
+	assert_non_null(strstr(cn_doctor_xdp_obstacle(&ena), "ethtool -L"));
+	ena.n_queues = 4;
+	assert_null(cn_doctor_xdp_obstacle(&ena));
+	assert_non_null(strstr(cn_doctor_xdp_obstacle(&mlx5), "LRO"));
+	mlx5.has_lro = false;
+	assert_null(cn_doctor_xdp_obstacle(&mlx5));
+}
+
 int main(void)
 {
 #define ON_A_HOST(f) cmocka_unit_test_setup_teardown(f, healthy, clean)
@@ -502,6 +519,7 @@ int main(void)
 		ON_A_HOST(cn_doctor_examine__short_token__each_cause_of_a_stall),
 		ON_A_HOST(cn_doctor_examine__large_cluster__limits_to_raise),
 		cmocka_unit_test(cn_doctor_list_has__lists__as_the_kernel_writes_them),
+		cmocka_unit_test(cn_doctor_xdp_obstacle__drivers_that_refuse_silently__named),
 		cmocka_unit_test(cn_cmd_doctor__arguments__exit_status),
 		ON_A_HOST(cn_cmd_doctor__a_warning_before_the_error__only_the_error_said),
 	};

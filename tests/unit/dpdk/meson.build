@@ -4,6 +4,8 @@ foreach name : ['netwire', 'netflow', 'neigh', 'arp', 'igmp', 'linkset',
   test('dpdk_' + name, executable('test_' + name, 'test_' + name + '.c', 'segment.c',
     dependencies: [dep_unit, dep_dpdk_net]), suite: 'unit')
 endforeach
+test('dpdk_xdp_paths', executable('test_xdp_paths', 'test_xdp_paths.c',
+  dependencies: [dep_unit, dep_xdp_interface]), suite: 'unit')
 
 # The transport itself, over a device that lives in the process. Its headers need DPDK's flags.
 if dep_dpdk.found()

@@ -1,56 +1,31 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The checks of an AF_XDP port's interface; see interface.h.
+ * The state of an AF_XDP port's interface; see interface.h.
  */
 #include "dataplane/transport/dpdk/xdp/interface.h"
 
 #include "dataplane/transport/dpdk/device_name.h"
 #include "dataplane/transport/dpdk/xdp/rule.h"
 #include "dataplane/transport/socket.h"
+#include "rings/base/descriptor.h"
 
-#include <arpa/inet.h>
 #include <errno.h>
 #include <ifaddrs.h>
 #include <linux/bpf.h>
-#include <linux/ethtool.h>
-#include <linux/sockios.h>
 #include <net/if.h>
-#include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
-#include <sys/ioctl.h>
 #include <sys/syscall.h>
+#include <sys/un.h>
 #include <unistd.h>
 
-/** The least value of dpdk.port.mtu [bytes]. */
-#define MTU_MIN 1280u
-
-struct inspection {
-	struct cn_dpdk_port_conf *port;
-	struct cn_xdp_interface found;
-	struct cn_rtnetlink_link
-		elsewhere; /**< an unrelated interface that has the node's address */
-	char *errbuf;
-	uint32_t errlen;
-};
-
-static __attribute__((format(printf, 3, 4))) int refuse(
-	const struct inspection *x, int rc, const char *fmt, ...)
+bool cn_xdp_interface_is_shared(const char *device)
 {
-	char why[400];
-	va_list ap;
-
-	va_start(ap, fmt);
-	(void)vsnprintf(why, sizeof why, fmt, ap);
-	va_end(ap);
-	(void)snprintf(x->errbuf, x->errlen, "device %s: %s", x->port->device, why);
-	return rc;
+	return cn_device_name_is_xdp(device) && cn_device_name_arg(device, "xdp_prog") == NULL &&
+	       cn_device_name_arg(device, "use_cni") == NULL &&
+	       cn_device_name_arg(device, "use_pinned_map") == NULL;
 }
 
-static bool is_short_form(const struct inspection *x)
-{
-	return cn_device_name_is_interface(x->port->device);
-}
+/* Reading. */
 
 /** @return the index of an interface whose name ends before an argument or a label; 0: none */
 static unsigned index_of(const char *text)
@@ -59,25 +34,6 @@ static unsigned index_of(const char *text)
 
 	(void)snprintf(name, sizeof name, "%.*s", (int)strcspn(text, ",:"), text);
 	return if_nametoindex(name);
-}
-
-static int find_card(struct inspection *x)
-{
-	const char *device = x->port->device;
-	const char *name = is_short_form(x) ? device : cn_device_name_arg(device, "iface");
-	struct cn_xdp_interface *i = &x->found;
-	int rc = cn_rtnetlink_link(name != NULL ? index_of(name) : 0, &i->upper);
-
-	i->card = i->upper;
-	/* XDP on a VLAN interface runs only after the kernel has received the packet. */
-	if (rc == 0 && i->upper.vlan != 0 && is_short_form(x)) {
-		rc = cn_rtnetlink_link(i->upper.parent, &i->card);
-	}
-	if (rc == -ENODEV) {
-		return refuse(
-			x, rc, "this host has no such network interface; `ip link` lists them");
-	}
-	return rc != 0 ? refuse(x, rc, "netlink: %s", strerrordesc_np(-rc)) : 0;
 }
 
 static uint8_t prefix_of(const struct sockaddr *netmask)
@@ -91,64 +47,11 @@ static uint8_t prefix_of(const struct sockaddr *netmask)
 	return (uint8_t)bits;
 }
 
-static void take_address(struct inspection *x, const struct ifaddrs *a)
-{
-	struct cn_addr addr = cn_socket_source((const void *)a->ifa_addr);
-	bool is_nodes = cn_address_same_host(&addr, &x->port->local);
-	struct cn_rtnetlink_link on;
-
-	/* Every interface that is up has a link-local address. */
-	if ((!is_nodes && cn_socket_is_link_local(&addr)) ||
-		cn_rtnetlink_link(index_of(a->ifa_name), &on) != 0) {
-		return;
-	}
-	if (on.index != x->found.card.index && on.parent != x->found.card.index) {
-		if (is_nodes) {
-			x->elsewhere = on;
-		}
-		return;
-	}
-	/* A card and its VLANs have the same link-local address, so the device's name decides. */
-	if (is_nodes && (!cn_socket_is_link_local(&addr) || on.index == x->found.upper.index)) {
-		x->found.mode = CN_XDP_SHARED_ADDRESS;
-		x->found.upper = on;
-		if (x->port->prefix_len == 0) {
-			x->port->prefix_len = prefix_of(a->ifa_netmask);
-		}
-	}
-}
-
-static int choose_mode(struct inspection *x)
-{
-	static const char *const own_program[] = {"xdp_prog", "use_cni", "use_pinned_map"};
-	struct ifaddrs *list;
-
-	for (size_t i = 0; i < CN_ARRAY_LEN(own_program); i++) {
-		if (cn_device_name_arg(x->port->device, own_program[i]) != NULL) {
-			x->found.mode = CN_XDP_UNFILTERED;
-			return 0;
-		}
-	}
-	if (getifaddrs(&list) != 0) {
-		return refuse(x, -errno, "the kernel's addresses cannot be read: %s",
-			strerrordesc_np(errno));
-	}
-	x->found.mode = CN_XDP_OWN_ADDRESS;
-	for (const struct ifaddrs *a = list; a != NULL; a = a->ifa_next) {
-		if (a->ifa_addr != NULL &&
-			(a->ifa_addr->sa_family == AF_INET || a->ifa_addr->sa_family == AF_INET6)) {
-			take_address(x, a);
-		}
-	}
-	freeifaddrs(list);
-	return 0;
-}
-
 /** @return true for an interface that gets its packets from cards below, through the kernel */
 static bool is_stacked(const struct cn_rtnetlink_link *link)
 {
-	static const char *const kinds[] = {
-		"bond", "bridge", "ipvlan", "macvlan", "openvswitch", "team"};
+	static const char *const kinds[] = {"bond", "bridge", "geneve", "gretap", "ip6gretap",
+		"ipvlan", "macsec", "macvlan", "openvswitch", "team", "vlan", "vxlan"};
 
 	for (size_t i = 0; i < CN_ARRAY_LEN(kinds); i++) {
 		if (strcmp(link->kind, kinds[i]) == 0) {
@@ -158,39 +61,125 @@ static bool is_stacked(const struct cn_rtnetlink_link *link)
 	return false;
 }
 
-/** Only for an interface that is named by itself: DPDK's form is taken as meant. */
-static int check_choice(const struct inspection *x)
+static bool is_on_card(const struct cn_xdp_interface *i, const struct cn_rtnetlink_link *link)
 {
-	const struct cn_xdp_interface *i = &x->found;
-	bool is_elsewhere = i->mode == CN_XDP_OWN_ADDRESS && x->elsewhere.index != 0;
-	const struct cn_rtnetlink_link *link = is_elsewhere ? &x->elsewhere : &i->card;
+	return i->card.index != 0 &&
+	       (link->index == i->card.index || link->parent == i->card.index);
+}
 
-	if (!link->is_ethernet || is_stacked(link)) {
-		return refuse(x, -ENOTSUP,
-			"%s%s is no Ethernet card: give the node an address on a card, or use "
-			"`transport: knet`",
-			is_elsewhere ? "the node's interface " : "", link->name);
+/** Sets `upper` and `card`. XDP on a VLAN interface would run only after the kernel's work. */
+static int choose(struct cn_xdp_interface *i, unsigned if_index)
+{
+	int rc = cn_rtnetlink_link(if_index, &i->upper);
+
+	i->card = i->upper;
+	return rc == 0 && i->upper.vlan != 0 ? cn_rtnetlink_link(i->upper.parent, &i->card) : rc;
+}
+
+/** Sets `home` and `prefix_len`. If several interfaces have the address, the card's is taken. */
+static int find_address(struct cn_xdp_interface *i, const struct cn_addr *local)
+{
+	struct ifaddrs *list;
+	int rc = 0;
+
+	if (getifaddrs(&list) != 0) {
+		return -errno;
 	}
-	if (is_elsewhere) {
-		return refuse(x, -EINVAL, "the node's address is on %s: write `device: %s`",
-			link->name, link->name);
+	for (const struct ifaddrs *a = list; a != NULL && rc == 0 && !is_on_card(i, &i->home);
+		a = a->ifa_next) {
+		int family = a->ifa_addr != NULL ? a->ifa_addr->sa_family : AF_UNSPEC;
+		struct cn_addr addr = family == AF_INET || family == AF_INET6
+					      ? cn_socket_source((const void *)a->ifa_addr)
+					      : (struct cn_addr){0};
+
+		/* Any interface may have the same link-local address, so the device's name decides.
+		 */
+		if (cn_address_same_host(&addr, local) &&
+			(!cn_socket_is_link_local(local) ||
+				index_of(a->ifa_name) == i->upper.index)) {
+			rc = cn_rtnetlink_link(index_of(a->ifa_name), &i->home);
+			i->prefix_len = prefix_of(a->ifa_netmask);
+		}
+	}
+	freeifaddrs(list);
+	return rc;
+}
+
+int cn_xdp_interface_read(const struct cn_dpdk_port_conf *port,
+	const struct cn_xdp_interface *before, struct cn_xdp_interface *ret)
+{
+	bool is_short_form = cn_device_name_is_interface(port->device);
+	const char *name = is_short_form ? port->device : cn_device_name_arg(port->device, "iface");
+	unsigned named = name != NULL ? index_of(name) : 0;
+	struct cn_xdp_interface i = {.is_missing = named == 0};
+	int rc = choose(&i, named == 0 && before != NULL ? before->upper.index : named);
+	bool needs_kernel = is_short_form && port->prefix_len == 0;
+
+	rc = rc == 0 || rc == -ENODEV ? find_address(&i, &port->local) : rc;
+	/* The packets of a card in a bond or bridge belong to that. */
+	if (rc == 0 && (is_on_card(&i, &i.home) || (is_short_form && is_stacked(&i.home)))) {
+		rc = choose(&i, i.home.index);
+	}
+	if (rc != 0) {
+		return rc;
+	}
+	i.shares_address = needs_kernel ||
+			   (is_short_form ? i.home.index != 0 : is_on_card(&i, &i.home)) ||
+			   (before != NULL && before->shares_address);
+	i.vlan = i.upper.vlan != 0 || i.shares_address ? i.upper.vlan : port->vlan;
+	*ret = i;
+	return 0;
+}
+
+/* Judging. */
+
+int cn_xdp_interface_check(const struct cn_xdp_interface *i, const struct cn_dpdk_port_conf *port,
+	char *why, size_t cap)
+{
+	bool has_address = i->shares_address && i->home.index != 0;
+
+	/* An interface that the host is still to create cannot have brought its address yet. */
+	if (i->is_missing && (has_address || !i->shares_address)) {
+		(void)snprintf(
+			why, cap, "this host has no such network interface; `ip link` lists them");
+		return -ENODEV;
+	}
+	/* A routed host keeps its address on a loopback or dummy interface. */
+	if (has_address && i->home.index != i->upper.index && i->home.is_ethernet &&
+		strcmp(i->home.kind, "dummy") != 0) {
+		(void)snprintf(why, cap, "the node's address is on %s: write `device: %s`",
+			i->home.name, i->home.name);
+		return -EINVAL;
+	}
+	if (port->vlan != 0 && port->vlan != i->vlan && (has_address || i->vlan != 0)) {
+		(void)snprintf(why, cap, "%s is not in VLAN %u: remove dpdk.port.vlan",
+			i->upper.name, port->vlan);
+		return -EINVAL;
 	}
 	return 0;
 }
 
-static int check_card(const struct inspection *x)
+bool cn_xdp_interface_is_ready(const struct cn_xdp_interface *i, char *why, size_t cap)
 {
-	const struct cn_xdp_interface *i = &x->found;
+	const struct cn_rtnetlink_link *link =
+		i->shares_address && i->home.index != 0 ? &i->home : &i->upper;
 
-	if (!i->upper.is_up && is_short_form(x)) {
-		return refuse(x, -ENETDOWN, "%s is down: run `ip link set %s up`", i->upper.name,
-			i->upper.name);
+	if (link->index == 0) {
+		(void)snprintf(
+			why, cap, "this host has no such network interface; `ip link` lists them");
+	} else if (!link->is_up) {
+		(void)snprintf(
+			why, cap, "%s is down: run `ip link set %s up`", link->name, link->name);
+	} else if (link != &i->home && (i->shares_address || !link->is_ethernet)) {
+		(void)snprintf(why, cap,
+			"%s does not have the node's address: add the address to it%s", link->name,
+			link->is_ethernet
+				? ", or give the port its own with `address: ADDRESS/BITS`"
+				: "");
+	} else {
+		return true;
 	}
-	if (i->upper.mtu < MTU_MIN) {
-		return refuse(x, -EINVAL, "%s has an MTU of %u: raise it to at least %u",
-			i->upper.name, i->upper.mtu, MTU_MIN);
-	}
-	return 0;
+	return false;
 }
 
 /** @return 0; -errno: -EPERM without CAP_SYS_ADMIN */
@@ -214,149 +203,57 @@ static int program_info(uint32_t id, struct bpf_prog_info *ret)
 	return rc;
 }
 
-/** An interface has one XDP program, and DPDK's driver removes whichever it finds at its end. */
-static int check_program(const struct inspection *x)
+int cn_xdp_interface_check_bypass(const struct cn_xdp_interface *i, char *why, size_t cap)
 {
-	const struct cn_rtnetlink_link *card = &x->found.card;
+	const struct cn_rtnetlink_link *card = &i->card;
 	struct bpf_prog_info info;
 	int rc;
 
+	if (!card->is_ethernet || is_stacked(card)) {
+		(void)snprintf(why, cap,
+			"%s is no Ethernet card: to bypass the kernel, give the node an address on "
+			"a card",
+			card->name);
+		return -ENOTSUP;
+	}
 	if (card->xdp_program == 0) {
 		return 0;
 	}
 	memset(&info, 0, sizeof info);
 	rc = program_info(card->xdp_program, &info);
 	if (rc != 0) {
-		return refuse(x, rc, "the XDP program on %s cannot be inspected (%s): run as root",
-			card->name, strerrordesc_np(-rc));
-	}
-	if (strcmp(info.name, CN_XDP_PROGRAM_NAME) != 0) {
-		return refuse(x, -EBUSY,
-			"%s has another XDP program, \"%s\" (id %u): use another interface or "
-			"`transport: knet`, or remove the program with `ip link set %s xdp off`",
+		(void)snprintf(why, cap,
+			"the XDP program on %s cannot be inspected (%s): run as root, or remove "
+			"the program with `ip link set %s xdp off`",
+			card->name, strerrordesc_np(-rc), card->name);
+	} else if (strcmp(info.name, CN_XDP_PROGRAM_NAME) != 0) {
+		rc = -EBUSY;
+		(void)snprintf(why, cap,
+			"%s has another XDP program, \"%s\" (id %u): use another interface, or "
+			"remove the program with `ip link set %s xdp off`",
 			card->name, info.name, card->xdp_program, card->name);
-	}
-	return 0;
-}
-
-/** DPDK's driver binds several queues only if they are combined channels. */
-static int count_queues(struct inspection *x)
-{
-	const char *count = cn_device_name_arg(x->port->device, "queue_count");
-	struct ethtool_channels channels = {.cmd = ETHTOOL_GCHANNELS};
-	struct ifreq req = {.ifr_data = (void *)&channels};
-	struct cn_xdp_interface *i = &x->found;
-	int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-
-	if (fd < 0) {
-		return refuse(x, -errno, "socket: %s", strerrordesc_np(errno));
-	}
-	memcpy(req.ifr_name, i->card.name, sizeof req.ifr_name);
-	(void)ioctl(fd, SIOCETHTOOL, &req); /* a card without channels has one queue */
-	(void)close(fd);
-	i->n_card_queues = CN_MAX(channels.combined_count + channels.rx_count, 1u);
-	i->n_queues = CN_MIN(CN_MAX(channels.combined_count, 1u), CN_XDP_QUEUES_MAX);
-	if (count != NULL || cn_device_name_arg(x->port->device, "start_queue") != NULL) {
-		unsigned long chosen = count != NULL ? strtoul(count, NULL, 10) : 1;
-
-		i->n_queues = (uint32_t)CN_MIN(CN_MAX(chosen, 1ul), i->n_queues);
-	} else {
-		i->misses_queues = i->n_queues < i->n_card_queues;
-	}
-	return 0;
-}
-
-static int complete_port(const struct inspection *x)
-{
-	const struct cn_xdp_interface *i = &x->found;
-	struct cn_dpdk_port_conf *port = x->port;
-	uint16_t vlan = i->upper.index != i->card.index ? i->upper.vlan : 0;
-
-	if (port->vlan != 0 && port->vlan != vlan &&
-		(vlan != 0 || i->mode == CN_XDP_SHARED_ADDRESS)) {
-		return refuse(x, -EINVAL, "%s is not in VLAN %u: remove dpdk.port.vlan",
-			i->upper.name, port->vlan);
-	}
-	port->vlan = CN_MAX(port->vlan, vlan);
-	port->mtu = CN_MIN(port->mtu, i->upper.mtu);
-	if (port->prefix_len == 0) {
-		return refuse(x, -EADDRNOTAVAIL,
-			"%s does not have the node's address: add the address to it, or give the "
-			"port its own with `address: ADDRESS/BITS`",
-			i->upper.name);
-	}
-	return 0;
-}
-
-int cn_xdp_interface_inspect(
-	struct cn_dpdk_port_conf *port, char *errbuf, uint32_t errlen, struct cn_xdp_interface *ret)
-{
-	struct inspection x = {.port = port, .errlen = errlen};
-	int rc;
-
-	x.errbuf = errbuf;
-	rc = find_card(&x);
-	rc = rc == 0 ? choose_mode(&x) : rc;
-	if (port->prefix_len == 0 && !is_short_form(&x)) {
-		port->prefix_len = port->local.family == CN_FAMILY_IPV4 ? 24 : 64;
-	}
-	if (x.found.mode != CN_XDP_UNFILTERED) {
-		rc = rc == 0 && is_short_form(&x) ? check_choice(&x) : rc;
-		rc = rc == 0 ? check_card(&x) : rc;
-		rc = rc == 0 ? check_program(&x) : rc;
-		rc = rc == 0 ? count_queues(&x) : rc;
-		rc = rc == 0 ? complete_port(&x) : rc;
-	}
-	if (rc == 0) {
-		*ret = x.found;
 	}
 	return rc;
 }
 
-int cn_xdp_interface_route(const struct cn_xdp_interface *i, struct cn_dpdk_port_conf *port,
-	const struct cn_addr *node, char *errbuf, uint32_t errlen)
+/* An abstract socket's name belongs to the network namespace, and ends with its process. */
+int cn_xdp_interface_lock(unsigned if_index)
 {
-	struct cn_rtnetlink_route route;
-	char text[INET6_ADDRSTRLEN];
-	bool leaves_here;
+	struct sockaddr_un name = {.sun_family = AF_UNIX};
+	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
-	if (i->mode != CN_XDP_SHARED_ADDRESS || node->family != port->local.family ||
-		cn_address_in_network(node->bytes, port->local.bytes, port->prefix_len)) {
-		return 0;
+	(void)snprintf(name.sun_path + 1, sizeof name.sun_path - 1, "coronet-xdp-%u", if_index);
+	if (fd >= 0 && bind(fd, (struct sockaddr *)&name, sizeof name) != 0) {
+		cn_descriptor_close(&fd);
 	}
-	leaves_here = cn_rtnetlink_route(&port->local, node, &route) == 0 &&
-		      route.if_index == i->upper.index;
-	/* The address does not show its network, as one from DHCPv6 does not. */
-	if (leaves_here && route.gateway.family == CN_FAMILY_NONE) {
-		while (!cn_address_in_network(node->bytes, port->local.bytes, port->prefix_len)) {
-			port->prefix_len--;
-		}
-		return 0;
-	}
-	if (leaves_here && (port->gateway.family == CN_FAMILY_NONE ||
-				   cn_address_same_host(&port->gateway, &route.gateway))) {
-		port->gateway = route.gateway;
-		return 0;
-	}
-	(void)snprintf(errbuf, errlen,
-		"device %s: node %s is in another network, and the kernel has no single gateway on "
-		"%s for all such nodes: add a route, or set dpdk.port.gateway",
-		port->device,
-		inet_ntop(node->family == CN_FAMILY_IPV4 ? AF_INET : AF_INET6, node->bytes, text,
-			sizeof text),
-		i->upper.name);
-	return -EHOSTUNREACH;
+	return fd;
 }
 
-void cn_xdp_interface_advise_queues(const struct cn_xdp_interface *i,
-	const struct cn_dpdk_port_conf *port, char *ret, size_t cap)
+bool cn_xdp_interface_is_locked(unsigned if_index)
 {
-	(void)snprintf(ret, cap,
-		"device %s: only %u of its %u receive queues bypass the kernel: use fewer "
-		"(`ethtool -L`), or "
-		"turn ntuple on (`ethtool -K`), run `ethtool -N %s flow-type udp%c dst-port %u "
-		"action 0`, and write "
-		"`device: net_af_xdp0,iface=%s,start_queue=0`",
-		port->device, i->n_queues, i->n_card_queues, i->card.name,
-		port->local.family == CN_FAMILY_IPV4 ? '4' : '6', port->local.port, i->card.name);
+	int fd = cn_xdp_interface_lock(if_index);
+	bool is_locked = fd < 0;
+
+	cn_descriptor_close(&fd);
+	return is_locked;
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Decides how an AF_XDP port divides its interface with the kernel, and refuses what cannot work.
- * Nothing here changes the host or needs DPDK, so `coronet doctor` runs the checks of the start.
+ * Finds the interface of an AF_XDP port, and says what keeps the port from starting, from running,
+ * or from bypassing the kernel. Nothing here changes the host or needs DPDK, so `coronet doctor`
+ * judges as the daemon does. Each `why` [cap] gets the obstacle and its remedy.
  */
 #ifndef CN_XDP_INTERFACE_H
 #define CN_XDP_INTERFACE_H
@@ -9,55 +10,55 @@
 #include "dataplane/transport/dpdk/dpdk_conf.h"
 #include "dataplane/transport/dpdk/xdp/rtnetlink.h"
 
-/** Most receive queues with an AF_XDP socket. The driver takes 2,048 buffers for each. */
-#define CN_XDP_QUEUES_MAX 16u
-/** Drivers accept an XDP program only if a frame fits one page; all do up to here [bytes]. */
-#define CN_XDP_MTU_MAX 3000u
+/** Enough for each `why` [bytes]. */
+#define CN_XDP_WHY_MAX 288u
 
-enum cn_xdp_mode {
-	/** The kernel has the node's address, and answers ARP and ping for it. */
-	CN_XDP_SHARED_ADDRESS,
-	/** The node's address is unknown to the kernel, so the port answers. */
-	CN_XDP_OWN_ADDRESS,
-	/** The device names an XDP program of its own, and the driver gets it as written. */
-	CN_XDP_UNFILTERED
-};
-
-/** With CN_XDP_UNFILTERED only the mode counts. */
+/** A link with index 0 does not exist. */
 struct cn_xdp_interface {
-	enum cn_xdp_mode mode;
-	struct cn_rtnetlink_link card;  /**< gets the XDP program */
+	struct cn_rtnetlink_link card;  /**< gets the XDP program and the packet socket */
 	struct cn_rtnetlink_link upper; /**< the card, or its VLAN interface */
-	uint32_t n_card_queues;         /**< receive queues */
-	uint32_t n_queues;              /**< those that get a socket */
-	bool misses_queues;             /**< some get none, and the user has not chosen that */
+	struct cn_rtnetlink_link home;  /**< has the node's address; usually `upper` */
+	bool is_missing;                /**< no interface has the device's name */
+	/** The address is the kernel's, or will be. Otherwise the port answers ARP and routes
+	 * itself. */
+	bool shares_address;
+	uint8_t prefix_len; /**< of the address on `home` [bits] */
+	uint16_t vlan;      /**< of the port's packets; 0: untagged */
 };
 
-/**
- * Inspects the interface of a port.
- *
- * @param port   its device is one of cn_device_name_is_xdp(). The VLAN, the MTU and a missing
- *               prefix length are set as the kernel has them
- * @param errbuf [errlen] the obstacle and its remedy, on failure
- * @return 0; -errno
- * @role any
- */
-CN_MUST_CHECK int cn_xdp_interface_inspect(struct cn_dpdk_port_conf *port, char *errbuf,
-	uint32_t errlen, struct cn_xdp_interface *ret);
+/** @return false for a device that a driver of DPDK runs, such as one with `xdp_prog`. @role any */
+bool cn_xdp_interface_is_shared(const char *device);
 
 /**
- * Sets the port's gateway, or widens its network, so that it reaches a node as the kernel does.
+ * Reads the present state.
  *
- * @param port   inspected, and configured without a gateway
- * @param errbuf [errlen] as above
- * @return 0; -EHOSTUNREACH: no such route leaves by this interface, or another node's differs
+ * @param port   as configured
+ * @param before the last result, by which a renamed interface is kept; NULL at the start
+ * @return 0, also if there is no such interface; -errno: the kernel cannot tell now
  * @role any
  */
-CN_MUST_CHECK int cn_xdp_interface_route(const struct cn_xdp_interface *i,
-	struct cn_dpdk_port_conf *port, const struct cn_addr *node, char *errbuf, uint32_t errlen);
+CN_MUST_CHECK int cn_xdp_interface_read(const struct cn_dpdk_port_conf *port,
+	const struct cn_xdp_interface *before, struct cn_xdp_interface *ret);
 
-/** Says how to steer the ring to one queue, for `misses_queues`. @param ret [cap] @role any */
-void cn_xdp_interface_advise_queues(const struct cn_xdp_interface *i,
-	const struct cn_dpdk_port_conf *port, char *ret, size_t cap);
+/** @return 0; -errno: the configuration contradicts the host, so the start is refused. @role any */
+CN_MUST_CHECK int cn_xdp_interface_check(const struct cn_xdp_interface *i,
+	const struct cn_dpdk_port_conf *port, char *why, size_t cap);
+
+/** @return false: the port has to wait for the host. @role any */
+bool cn_xdp_interface_is_ready(const struct cn_xdp_interface *i, char *why, size_t cap);
+
+/**
+ * @return 0: the card may get the XDP program; -ENOTSUP: it is a bond, bridge or tunnel; -EBUSY: it
+ *   has a foreign program; another -errno: it has one that cannot be inspected
+ * @role any
+ */
+CN_MUST_CHECK int cn_xdp_interface_check_bypass(
+	const struct cn_xdp_interface *i, char *why, size_t cap);
+
+/** Claims a card's XDP program. @return a descriptor that holds the claim; -1. @role any */
+int cn_xdp_interface_lock(unsigned if_index);
+
+/** @return true if a running node has that claim. @role any */
+bool cn_xdp_interface_is_locked(unsigned if_index);
 
 #endif

@@ -1,13 +1,14 @@
 # AF_XDP on an interface that the kernel goes on using. The checks need no DPDK: `coronet doctor`
 # runs them too.
-dep_xdp_interface = declare_dependency(dependencies: dep_socket,
-  link_with: static_library('xdp_interface', 'interface.c', 'rtnetlink.c',
+dep_xdp_interface = declare_dependency(dependencies: [dep_socket, dep_dpdk_net],
+  link_with: static_library('xdp_interface', 'interface.c', 'paths.c', 'route.c', 'rtnetlink.c',
     include_directories: root_inc))
 
 want_xdp = get_option('xdp').require(dep_dpdk.found(), error_message: 'xdp needs DPDK')
 dep_bpf = dependency('libbpf', version: '>=0.8', required: want_xdp)
 clang = find_program('clang', native: true, required: want_xdp)
-xdp_sources = files('slow_path.c', 'xdp.c', 'xsk.c')
+xdp_sources = files('bypass.c', 'kernel_udp.c', 'packet.c', 'slow_path.c', 'xdp.c', 'xdp_io.c',
+  'xsk.c')
 if dep_bpf.found() and clang.found()
   # For the BPF target clang does not find Debian's <asm/types.h>. -g makes the map's BTF.
   multiarch = run_command(meson.get_compiler('c', native: true).cmd_array(), '-dumpmachine',

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Two requests of rtnetlink(7), each with a single reply; see rtnetlink.h.
+ * Requests of rtnetlink(7) and of the XFRM family; see rtnetlink.h.
  */
 #include "dataplane/transport/dpdk/xdp/rtnetlink.h"
 
@@ -9,7 +9,11 @@
 #include <linux/if.h>
 #include <linux/if_arp.h>
 #include <linux/rtnetlink.h>
+#include <linux/xfrm.h>
 #include <unistd.h>
+
+/** Most announcements that one call discards. */
+#define ANNOUNCEMENTS_MAX 1024u
 
 /** A request, and then its reply. */
 union message {
@@ -18,6 +22,7 @@ union message {
 		union {
 			struct ifinfomsg link;
 			struct rtmsg route;
+			struct ndmsg neighbour;
 			struct nlmsgerr error;
 		};
 	};
@@ -74,7 +79,7 @@ static int exchange(union message *m)
 	if (fd < 0) {
 		return -errno;
 	}
-	m->head.nlmsg_flags = NLM_F_REQUEST;
+	m->head.nlmsg_flags |= NLM_F_REQUEST;
 	/* The kernel queues the reply before send() returns. */
 	if (send(fd, m, m->head.nlmsg_len, 0) < 0 || recv(fd, m, sizeof *m, MSG_DONTWAIT) < 0) {
 		rc = -errno;
@@ -127,7 +132,6 @@ int cn_rtnetlink_link(unsigned if_index, struct cn_rtnetlink_link *ret)
 	get(all, IFLA_IFNAME, ret->name, sizeof ret->name - 1);
 	get(all, IFLA_ADDRESS, ret->mac, sizeof ret->mac);
 	get(all, IFLA_MTU, &ret->mtu, sizeof ret->mtu);
-	get(all, IFLA_MASTER, &ret->master, sizeof ret->master);
 	get(find(all, IFLA_XDP), IFLA_XDP_PROG_ID, &ret->xdp_program, sizeof ret->xdp_program);
 	get(find(all, IFLA_LINKINFO), IFLA_INFO_KIND, ret->kind, sizeof ret->kind - 1);
 	if (strcmp(ret->kind, "vlan") == 0) {
@@ -151,15 +155,186 @@ int cn_rtnetlink_route(
 
 	put(&m, RTA_SRC, from->bytes, bits / 8u);
 	put(&m, RTA_DST, to->bytes, bits / 8u);
+	/* Routing rules and multipath routes may look at these. */
+	put(&m, RTA_IP_PROTO, &(uint8_t){IPPROTO_UDP}, sizeof(uint8_t));
+	put(&m, RTA_SPORT, &(uint16_t){htons(from->port)}, sizeof(uint16_t));
+	put(&m, RTA_DPORT, &(uint16_t){htons(to->port)}, sizeof(uint16_t));
 	rc = exchange(&m);
 	if (rc != 0) {
 		return rc;
 	}
 	all = attributes(&m, sizeof m.route);
-	*ret = (struct cn_rtnetlink_route){0};
+	*ret = (struct cn_rtnetlink_route){
+		.is_special = find(all, RTA_ENCAP).len != 0 || find(all, RTA_VIA).len != 0};
+	get(find(all, RTA_METRICS), RTAX_MTU, &ret->mtu, sizeof ret->mtu);
 	get(all, RTA_OIF, &ret->if_index, sizeof ret->if_index);
 	if (get(all, RTA_GATEWAY, ret->gateway.bytes, sizeof ret->gateway.bytes)) {
 		ret->gateway.family = to->family;
 	}
 	return 0;
+}
+
+/* Neighbours. */
+
+static int exchange_neighbour(union message *m, unsigned if_index, const struct cn_addr *addr)
+{
+	bool v4 = addr->family == CN_FAMILY_IPV4;
+
+	m->head.nlmsg_len = NLMSG_SPACE(sizeof m->neighbour);
+	m->neighbour.ndm_family = v4 ? AF_INET : AF_INET6;
+	m->neighbour.ndm_ifindex = (int)if_index;
+	put(m, NDA_DST, addr->bytes, v4 ? 4 : 16);
+	return exchange(m);
+}
+
+int cn_rtnetlink_neighbour(
+	unsigned if_index, const struct cn_addr *addr, struct cn_rtnetlink_neighbour *ret)
+{
+	union message m = {.head.nlmsg_type = RTM_GETNEIGH};
+	int rc = exchange_neighbour(&m, if_index, addr);
+
+	if (rc != 0 && rc != -ENOENT) {
+		return rc;
+	}
+	*ret = (struct cn_rtnetlink_neighbour){.needs_use = true};
+	if (rc == 0) {
+		ret->is_known = get(
+			attributes(&m, sizeof m.neighbour), NDA_LLADDR, ret->mac, sizeof ret->mac);
+		/* NTF_USE would turn an administrator's or a routing daemon's entry into a dynamic
+		 * one. */
+		ret->needs_use = (m.neighbour.ndm_state & ~(NUD_STALE | NUD_FAILED)) == 0 &&
+				 (m.neighbour.ndm_flags & NTF_EXT_LEARNED) == 0;
+	}
+	return 0;
+}
+
+int cn_rtnetlink_use_neighbour(unsigned if_index, const struct cn_addr *addr)
+{
+	union message m = {
+		.head = {.nlmsg_type = RTM_NEWNEIGH, .nlmsg_flags = NLM_F_CREATE | NLM_F_ACK},
+		.neighbour.ndm_flags = NTF_USE};
+
+	return exchange_neighbour(&m, if_index, addr);
+}
+
+/* IPsec. */
+
+/** The peers are taken to have our port. */
+static bool selects(const struct xfrm_selector *s, const struct cn_addr *from)
+{
+	uint16_t port = htons(from->port);
+
+	return s->family == (from->family == CN_FAMILY_IPV4 ? AF_INET : AF_INET6) &&
+	       (s->proto == 0 || s->proto == IPPROTO_UDP) &&
+	       ((s->sport ^ port) & s->sport_mask) == 0 &&
+	       ((s->dport ^ port) & s->dport_mask) == 0 &&
+	       cn_address_in_network(from->bytes, (const uint8_t *)&s->saddr, s->prefixlen_s);
+}
+
+static void add_policy(
+	struct span body, const struct cn_addr *from, struct cn_rtnetlink_policies *all)
+{
+	struct xfrm_userpolicy_info info;
+	struct xfrm_mark mark = {0};
+	struct span list;
+
+	if (body.len < sizeof info) {
+		return;
+	}
+	memcpy(&info, body.data, sizeof info);
+	list = (struct span){body.data + sizeof info, body.len - sizeof info};
+	get(list, XFRMA_MARK, &mark, sizeof mark);
+	/* A policy with a mark or an id belongs to a tunnel interface, which the route shows. */
+	if (info.dir != XFRM_POLICY_OUT || !selects(&info.sel, from) || mark.v != 0 ||
+		find(list, XFRMA_IF_ID).len != 0) {
+		return;
+	}
+	if (all->n == CN_RTNETLINK_POLICIES) {
+		all->overflows = true;
+		return;
+	}
+	all->policy[all->n] = (struct cn_rtnetlink_policy){.prefix_len = info.sel.prefixlen_d,
+		.allows_clear = info.action == XFRM_POLICY_ALLOW && find(list, XFRMA_TMPL).len == 0,
+		.priority = info.priority};
+	memcpy(all->policy[all->n++].network, &info.sel.daddr, sizeof info.sel.daddr);
+}
+
+/** Reads the next part of the list. @return 0: that was the last; -EINPROGRESS; another -errno */
+static int read_policies(int fd, const struct cn_addr *from, struct cn_rtnetlink_policies *all)
+{
+	union message m;
+	ssize_t len = recv(fd, &m, sizeof m, MSG_DONTWAIT);
+	struct nlmsghdr head;
+
+	if (len < 0) {
+		return -errno;
+	}
+	if (m.head.nlmsg_type == NLMSG_ERROR) {
+		return m.error.error;
+	}
+	for (size_t at = 0; at + sizeof head <= (size_t)len; at += NLMSG_ALIGN(head.nlmsg_len)) {
+		memcpy(&head, m.bytes + at, sizeof head);
+		if (head.nlmsg_len < sizeof head || head.nlmsg_len > (size_t)len - at) {
+			return -EMSGSIZE;
+		}
+		if (head.nlmsg_type == NLMSG_DONE) {
+			return 0;
+		}
+		add_policy((struct span){m.bytes + at + sizeof head, head.nlmsg_len - sizeof head},
+			from, all);
+	}
+	return -EINPROGRESS;
+}
+
+int cn_rtnetlink_policies(const struct cn_addr *from, struct cn_rtnetlink_policies *ret)
+{
+	struct nlmsghdr request = {.nlmsg_len = sizeof request,
+		.nlmsg_type = XFRM_MSG_GETPOLICY,
+		.nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP};
+	int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_XFRM);
+	int rc;
+
+	ret->n = 0;
+	ret->overflows = false;
+	if (fd < 0) {
+		return errno == EPROTONOSUPPORT ? 0 : -errno;
+	}
+	rc = send(fd, &request, sizeof request, 0) < 0 ? -errno : -EINPROGRESS;
+	while (rc == -EINPROGRESS) {
+		rc = read_policies(fd, from, ret);
+	}
+	(void)close(fd);
+	return rc;
+}
+
+/* Changes. */
+
+int cn_rtnetlink_subscribe(enum cn_rtnetlink_topic topic)
+{
+	static const uint32_t groups[CN_RTNETLINK_TOPICS] = {
+		[CN_RTNETLINK_INTERFACES] = RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR,
+		[CN_RTNETLINK_ROUTES] = RTMGRP_NEIGH | RTMGRP_IPV4_ROUTE | RTMGRP_IPV6_ROUTE,
+		[CN_RTNETLINK_IPSEC] = XFRMGRP_POLICY};
+	struct sockaddr_nl at = {.nl_family = AF_NETLINK, .nl_groups = groups[topic]};
+	int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC,
+		topic == CN_RTNETLINK_IPSEC ? NETLINK_XFRM : NETLINK_ROUTE);
+
+	if (fd >= 0 && bind(fd, (struct sockaddr *)&at, sizeof at) != 0) {
+		(void)close(fd);
+		return -1;
+	}
+	return fd;
+}
+
+bool cn_rtnetlink_has_changed(int fd)
+{
+	uint32_t n = 0;
+	char byte;
+
+	/* ENOBUFS stands for announcements that were lost. */
+	while (n < ANNOUNCEMENTS_MAX &&
+		(recv(fd, &byte, 1, MSG_DONTWAIT) >= 0 || errno == ENOBUFS)) {
+		n++;
+	}
+	return n != 0;
 }

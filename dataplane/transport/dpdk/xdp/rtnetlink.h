@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What an AF_XDP port asks the kernel about its interface and routes. The calls can wait for the
- * kernel's network lock.
+ * What an AF_XDP port asks the kernel about its interface, routes, neighbours and IPsec policies.
+ * The calls can wait for the kernel's network lock.
  */
 #ifndef CN_RTNETLINK_H
 #define CN_RTNETLINK_H
@@ -18,7 +18,6 @@ struct cn_rtnetlink_link {
 	bool has_carrier;
 	uint8_t mac[6];
 	uint32_t mtu;
-	uint32_t master; /**< index of its bridge or bond; 0: none */
 	uint16_t vlan;   /**< of an 802.1Q interface whose parent is in this namespace; else 0 */
 	uint32_t parent; /**< index of that parent */
 	uint32_t xdp_program; /**< id; 0: none */
@@ -27,6 +26,29 @@ struct cn_rtnetlink_link {
 struct cn_rtnetlink_route {
 	uint32_t if_index;
 	struct cn_addr gateway; /**< family NONE: the destination is on the link */
+	uint32_t mtu;           /**< of the route or the path [bytes]; 0: the interface's */
+	bool is_special;        /**< it encapsulates, or its gateway is of another family */
+};
+
+struct cn_rtnetlink_neighbour {
+	bool is_known;
+	bool needs_use; /**< the kernel would resolve or confirm it for a packet of its own */
+	uint8_t mac[6];
+};
+
+/** Most IPsec policies for one address that are told apart. */
+#define CN_RTNETLINK_POLICIES 512u
+
+/** The IPsec policies for UDP from one address and port. */
+struct cn_rtnetlink_policies {
+	uint32_t n;
+	bool overflows;
+	struct cn_rtnetlink_policy {
+		uint8_t network[16]; /**< of the destinations */
+		uint8_t prefix_len;
+		bool allows_clear;
+		uint32_t priority; /**< the lowest wins */
+	} policy[CN_RTNETLINK_POLICIES];
 };
 
 /** Reads an interface. @return 0; -ENODEV; another -errno. @role any */
@@ -35,5 +57,30 @@ CN_MUST_CHECK int cn_rtnetlink_link(unsigned if_index, struct cn_rtnetlink_link 
 /** Finds the route between two addresses of one family. @return 0; -errno. @role any */
 CN_MUST_CHECK int cn_rtnetlink_route(
 	const struct cn_addr *from, const struct cn_addr *to, struct cn_rtnetlink_route *ret);
+
+/** Reads a neighbour's entry, which may be missing. @return 0; -errno. @role any */
+CN_MUST_CHECK int cn_rtnetlink_neighbour(
+	unsigned if_index, const struct cn_addr *addr, struct cn_rtnetlink_neighbour *ret);
+
+/** Has the kernel resolve a neighbour with `needs_use`. @return 0; -errno. @role any */
+CN_MUST_CHECK int cn_rtnetlink_use_neighbour(unsigned if_index, const struct cn_addr *addr);
+
+/** Reads policies. @return 0; -errno, and `ret` is incomplete: -EPERM without CAP_NET_ADMIN. @role
+ * any */
+CN_MUST_CHECK int cn_rtnetlink_policies(
+	const struct cn_addr *from, struct cn_rtnetlink_policies *ret);
+
+enum cn_rtnetlink_topic {
+	CN_RTNETLINK_INTERFACES, /**< and their addresses */
+	CN_RTNETLINK_ROUTES,     /**< and neighbours */
+	CN_RTNETLINK_IPSEC,
+	CN_RTNETLINK_TOPICS
+};
+
+/** @return a descriptor for cn_rtnetlink_has_changed(); -1: none. @role any */
+int cn_rtnetlink_subscribe(enum cn_rtnetlink_topic topic);
+
+/** @return true if the kernel has announced a change since the last call. @role any */
+bool cn_rtnetlink_has_changed(int fd);
 
 #endif

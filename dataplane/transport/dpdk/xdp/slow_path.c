@@ -5,6 +5,7 @@
 #include "dataplane/transport/dpdk/xdp/slow_path.h"
 
 #include "dataplane/transport/dpdk/igmp.h"
+#include "dataplane/transport/socket.h"
 #include "rings/base/descriptor.h"
 
 #include <arpa/inet.h>
@@ -12,6 +13,7 @@
 #include <linux/filter.h>
 #include <linux/if_ether.h>
 #include <linux/if_packet.h>
+#include <linux/virtio_net.h>
 #include <rte_mbuf.h>
 #include <sys/mman.h>
 
@@ -76,6 +78,12 @@ static int map_ring(struct cn_xdp_slow_path *s)
 	int rc = set(s->fd, SOL_PACKET, PACKET_VERSION, &(int){TPACKET_V2}, sizeof(int));
 	void *slots;
 
+	/* Only this header tells a batch from one long datagram. */
+	rc = rc == 0 ? cn_socket_option(s->fd, SOL_PACKET, PACKET_VNET_HDR, 1) : rc;
+	/* What is too long for a slot also waits in the socket's queue, whole. */
+	rc = rc == 0 ? cn_socket_option(s->fd, SOL_PACKET, PACKET_COPY_THRESH, 1) : rc;
+	(void)cn_socket_receive_buffer(s->fd, CN_SOCKET_BUF_DEFAULT);
+	(void)cn_socket_send_buffer(s->fd, CN_SOCKET_BUF_DEFAULT, 0);
 	rc = rc == 0 ? set(s->fd, SOL_PACKET, PACKET_RX_RING, &req, sizeof req) : rc;
 	if (rc != 0) {
 		return rc;
@@ -126,35 +134,61 @@ void cn_xdp_slow_path_close(struct cn_xdp_slow_path *s)
 {
 	if (s->slots != NULL) {
 		(void)munmap(s->slots, ring_len(s));
+		s->slots = NULL;
+		s->batch.len = 0;
 	}
 	cn_descriptor_close(&s->fd);
 }
 
-/** @return a chain of mbufs with these bytes; NULL: the pool is empty */
-static struct rte_mbuf *copy(struct rte_mempool *pool, const uint8_t *data, uint32_t len)
+/** Reads the whole of a truncated packet. @return its length; 0: it is lost */
+static uint32_t read_whole(struct cn_xdp_slow_path *s)
 {
-	struct rte_mbuf *first = NULL;
+	ssize_t len = recv(s->fd, s->whole, sizeof s->whole, MSG_DONTWAIT);
 
-	do {
-		struct rte_mbuf *m = rte_pktmbuf_alloc(pool);
-		uint16_t n;
+	if (len < 0) { /* the socket reports a pending error first */
+		len = recv(s->fd, s->whole, sizeof s->whole, MSG_DONTWAIT);
+	}
+	return (uint32_t)CN_MAX(len - (ssize_t)sizeof(struct virtio_net_hdr), 0);
+}
 
-		if (m == NULL) {
-			rte_pktmbuf_free(first);
-			return NULL;
-		}
-		n = (uint16_t)CN_MIN(len, rte_pktmbuf_tailroom(m));
-		memcpy(rte_pktmbuf_mtod(m, void *), data, n);
-		m->pkt_len = m->data_len = n;
-		if (first == NULL) {
-			first = m;
-		} else {
-			(void)rte_pktmbuf_chain(first, m); /* fails only beyond 65,535 segments */
-		}
-		data += n;
-		len -= n;
-	} while (len != 0);
-	return first;
+static void begin_batch(
+	struct cn_xdp_slow_path *s, const uint8_t *frame, uint32_t len, uint32_t segment)
+{
+	struct cn_xdp_headers h;
+
+	if (segment != 0 && cn_xdp_packet_parse(frame, len, &h) && !h.is_fragment) {
+		struct cn_addr from = {.family = h.family};
+		struct cn_addr to = {.family = h.family, .port = h.port};
+
+		memcpy(from.bytes, h.src, cn_netwire_addr_len(h.family));
+		memcpy(to.bytes, h.dst, cn_netwire_addr_len(h.family));
+		cn_xdp_batch_address(&s->batch, &from, &to);
+		s->batch.len = len - h.len;
+		s->batch.data = memmove(s->whole, frame + h.len, s->batch.len);
+		s->batch.segment = segment;
+	}
+}
+
+/** @return the slot's packet; NULL: it is lost, or has become s->batch */
+static struct rte_mbuf *read_slot(
+	struct cn_xdp_slow_path *s, struct rte_mempool *pool, const struct tpacket2_hdr *h)
+{
+	const uint8_t *frame = (const uint8_t *)h + h->tp_mac;
+	uint32_t len = h->tp_snaplen;
+	struct virtio_net_hdr offload;
+
+	if ((h->tp_status & TP_STATUS_COPY) != 0) {
+		len = read_whole(s);
+		frame = s->whole + sizeof offload;
+	}
+	s->vlan_tci = (h->tp_status & TP_STATUS_VLAN_VALID) != 0 ? h->tp_vlan_tci : 0;
+	memcpy(&offload, frame - sizeof offload, sizeof offload);
+	/* The port counts a truncated packet as short, and drops it. */
+	if (offload.gso_type == VIRTIO_NET_HDR_GSO_NONE || len < h->tp_len) {
+		return cn_xdp_packet_append(pool, NULL, frame, len);
+	}
+	begin_batch(s, frame, len, offload.gso_size);
+	return NULL;
 }
 
 uint32_t cn_xdp_slow_path_rx(
@@ -162,27 +196,46 @@ uint32_t cn_xdp_slow_path_rx(
 {
 	uint32_t n = 0;
 
-	for (; n < max; n++) {
-		uint8_t *slot = s->slots + (size_t)s->next * s->slot_len;
-		struct tpacket2_hdr *h = (void *)slot;
-		/* Pairs with the kernel's barrier before it hands the slot over. */
-		uint32_t status = __atomic_load_n(&h->tp_status, __ATOMIC_ACQUIRE);
+	for (uint32_t step = 0; step < 2 * max && n < max && s->slots != NULL; step++) {
+		struct tpacket2_hdr *h = (void *)(s->slots + (size_t)s->next * s->slot_len);
+		struct rte_mbuf *m;
 
-		if ((status & TP_STATUS_USER) == 0 ||
-			(ret[n] = copy(pool, slot + h->tp_mac, h->tp_snaplen)) == NULL) {
+		/* The acquire pairs with the kernel's barrier before it hands the slot over. */
+		if (s->batch.len != 0) {
+			m = cn_xdp_batch_next(&s->batch, pool);
+		} else if ((__atomic_load_n(&h->tp_status, __ATOMIC_ACQUIRE) & TP_STATUS_USER) !=
+			   0) {
+			m = read_slot(s, pool, h);
+			__atomic_store_n(&h->tp_status, TP_STATUS_KERNEL, __ATOMIC_RELEASE);
+			s->next = (s->next + 1) % CN_XDP_SLOW_PATH_SLOTS;
+		} else {
 			break;
 		}
-		ret[n]->ol_flags = RTE_MBUF_F_RX_VLAN_STRIPPED;
-		ret[n]->vlan_tci = (status & TP_STATUS_VLAN_VALID) != 0 ? h->tp_vlan_tci : 0;
-		__atomic_store_n(&h->tp_status, TP_STATUS_KERNEL, __ATOMIC_RELEASE);
-		s->next = (s->next + 1) % CN_XDP_SLOW_PATH_SLOTS;
+		if (m != NULL) {
+			m->ol_flags |= RTE_MBUF_F_RX_VLAN_STRIPPED;
+			m->vlan_tci = s->vlan_tci;
+			ret[n++] = m;
+		}
 	}
 	return n;
 }
 
-void cn_xdp_slow_path_clear_error(const struct cn_xdp_slow_path *s)
+bool cn_xdp_slow_path_send(const struct cn_xdp_slow_path *s, const struct rte_mbuf *m)
 {
+	struct virtio_net_hdr no_offload = {0};
+	struct iovec iov[1 + CN_XDP_PACKET_SEGMENTS] = {{&no_offload, sizeof no_offload}};
+	struct mmsghdr message = {
+		.msg_hdr = {.msg_iov = iov, .msg_iovlen = 1 + cn_xdp_packet_iov(m, 0, iov + 1)}};
+
+	return cn_socket_send(s->fd, &message, 1) == 1;
+}
+
+uint32_t cn_xdp_slow_path_missed(const struct cn_xdp_slow_path *s)
+{
+	struct tpacket_stats stats = {0};
 	int error;
 
 	(void)getsockopt(s->fd, SOL_SOCKET, SO_ERROR, &error, &(socklen_t){sizeof error});
+	(void)getsockopt(s->fd, SOL_PACKET, PACKET_STATISTICS, &stats, &(socklen_t){sizeof stats});
+	return stats.tp_drops;
 }

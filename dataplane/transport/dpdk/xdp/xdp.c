@@ -1,262 +1,359 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A port that shares its interface with the kernel; see xdp.h.
+ * Opens the device of xdp.h, and keeps it in step with the kernel.
  */
 #include "dataplane/transport/dpdk/xdp/xdp.h"
 
-#include "dataplane/transport/dpdk/device_name.h"
 #include "dataplane/transport/dpdk/eal_log.h"
-#include "dataplane/transport/dpdk/xdp/program.h"
-#include "dataplane/transport/socket.h"
+#include "rings/base/clock.h"
 #include "rings/base/descriptor.h"
 
 #include <errno.h>
-#include <rte_ethdev.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
-#include <sys/un.h>
 
-/** The kernel leaves this much of a buffer free in front of a packet [bytes]. */
-#define KERNEL_HEADROOM 256u
+/** The kernel does not announce every change, such as a path's MTU. */
+#define REFRESH CN_SEC(1)
+/** Most routes that one cn_xdp_follow() asks for. */
+#define ROUTES_AT_ONCE 32u
+/** The least value of dpdk.port.mtu [bytes]. */
+#define MTU_MIN 1280u
 
-/* Opening. */
+#define PUBLISH(x, member, value) __atomic_store_n(&(x)->state.member, value, __ATOMIC_RELAXED)
 
-/** An abstract socket's name belongs to the network namespace, and ends with its process. */
-static int lock_card(struct cn_xdp *x)
+/* The sockets. */
+
+static bool needs_udp(const struct cn_xdp_interface *i)
 {
-	struct sockaddr_un name = {.sun_family = AF_UNIX};
+	return i->shares_address && i->home.is_up;
+}
 
-	(void)snprintf(name.sun_path + 1, sizeof name.sun_path - 1, "coronet-xdp-%u",
-		x->interface.card.index);
-	x->lock_fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	return x->lock_fd >= 0 && bind(x->lock_fd, (struct sockaddr *)&name, sizeof name) == 0
+static int watch(const struct cn_xdp *x, int fd)
+{
+	struct epoll_event readable = {.events = EPOLLIN};
+
+	return x->epoll_fd < 0 || fd < 0 ||
+			       epoll_ctl(x->epoll_fd, EPOLL_CTL_ADD, fd, &readable) == 0
 		       ? 0
 		       : -errno;
 }
 
-/** The socket is never read. It keeps other programs off the port, spares the peers ICMP errors for
- * what takes the slow path, and has the kernel report the multicast group. */
-static int hold_udp_port(struct cn_xdp *x, const struct cn_netwire_self *self, bool joins)
+static void filter_udp(const struct cn_xdp *x)
 {
-	struct group_req req = {.gr_interface = x->interface.upper.index};
-	int level = self->local.family == CN_FAMILY_IPV4 ? IPPROTO_IP : IPPROTO_IPV6;
-
-	x->udp_fd = cn_socket_bind(&self->local, req.gr_interface, 0, false);
-	if (x->udp_fd < 0) {
-		return x->udp_fd;
+	if (x->slow_path.fd >= 0) {
+		cn_kernel_udp_ignore(x->udp, x->interface.upper.index, &x->paths);
 	}
-	(void)cn_socket_address(&self->group, &req.gr_group);
-	return !joins || setsockopt(x->udp_fd, level, MCAST_JOIN_GROUP, &req, sizeof req) == 0
-		       ? 0
-		       : -errno;
-}
-
-static struct cn_xdp_rule_destination destination(const struct cn_addr *a)
-{
-	struct cn_xdp_rule_destination to = {.port = htons(a->port)};
-
-	memcpy(to.addr, a->bytes, sizeof to.addr);
-	return to;
-}
-
-static int write_program(struct cn_xdp *x, const struct cn_netwire_self *self, uint32_t buffer_len)
-{
-	struct cn_xdp_rule rule = {.local = destination(&self->local),
-		.group = destination(
-			self->group.family != CN_FAMILY_NONE ? &self->group : &self->local),
-		.is_ipv6 = self->local.family == CN_FAMILY_IPV6,
-		.vlan = self->vlan,
-		.max_len = buffer_len - KERNEL_HEADROOM};
-
-	x->program_fd = cn_xdp_program_open(&rule);
-	return CN_MIN(x->program_fd, 0);
-}
-
-/** Appends a driver argument, unless the user has set it. */
-static void add_arg(struct cn_xdp *x, const char *key_and_prefix, unsigned value)
-{
-	size_t len = strlen(x->devargs);
-
-	if (cn_device_name_arg(x->devargs, key_and_prefix) == NULL) {
-		(void)snprintf(
-			x->devargs + len, sizeof x->devargs - len, ",%s%u", key_and_prefix, value);
-	}
-}
-
-static int write_devargs(struct cn_xdp *x, const char *device)
-{
-	const struct cn_rtnetlink_link *card = &x->interface.card;
-	const char *force_copy = cn_device_name_arg(device, "force_copy");
-
-	if (cn_device_name_is_interface(device)) {
-		(void)snprintf(x->devargs, sizeof x->devargs, "net_af_xdp_%u,iface=%s", card->index,
-			card->name);
-	} else {
-		(void)snprintf(x->devargs, sizeof x->devargs, "%s", device);
-	}
-	add_arg(x, "xdp_prog=/proc/self/fd/", (unsigned)x->program_fd);
-	add_arg(x, "queue_count=", x->interface.n_queues);
-	/* In zero-copy mode the host's packets would need our buffers too, so a stopped daemon
-	 * would cut the host off. */
-	add_arg(x, "force_copy=", 1);
-	x->copies = force_copy == NULL || strtoul(force_copy, NULL, 10) != 0;
-	/* Without a budget an empty poll is no system call, but in zero-copy mode it can block. */
-	if (x->copies) {
-		add_arg(x, "busy_budget=", 0);
-	}
-	return strlen(x->devargs) < CN_DPDK_DEVICE_MAX ? 0 : -ENAMETOOLONG;
 }
 
 /** @param ret_why the usual cause of the step that has failed, and its remedy */
-static int take_card(const struct cn_transport_conf *conf, const struct cn_dpdk_port_conf *port,
-	uint32_t buffer_len, const char **ret_why)
+static int open_sockets(struct cn_xdp *x, const char **ret_why)
 {
-	struct cn_xdp *x = port->xdp;
 	const struct cn_xdp_interface *i = &x->interface;
-	bool multicast = conf->form == CN_FORM_MULTICAST;
-	struct cn_netwire_self self = {.vlan = port->vlan,
-		.local = port->local,
-		.group = multicast ? port->group : (struct cn_addr){0}};
-	int rc = write_program(x, &self, buffer_len);
+	struct cn_netwire_self *self = &x->udp_conf.self;
+	int rc = 0;
 
-	memcpy(self.mac.b, i->upper.mac, sizeof self.mac.b);
-	*ret_why =
-		rc == -ENOTSUP
-			? "this build has no XDP program: install clang and libbpf, and build again"
-			: "the XDP program cannot be written";
-	if (rc == 0) {
-		*ret_why = "its arguments are too long";
-		rc = write_devargs(x, port->device);
-	}
-	if (rc == 0) {
-		*ret_why = "another node or port uses AF_XDP on this card: give each a card of its "
-			   "own";
-		rc = lock_card(x);
-	}
-	if (rc == 0 && i->mode == CN_XDP_SHARED_ADDRESS) {
-		*ret_why = "the ring's UDP port cannot be bound: see whether `ss -ulp` shows "
-			   "another program there";
-		rc = hold_udp_port(x, &self, multicast && !conf->broadcast);
-	}
-	if (rc == 0) {
+	self->vlan = i->vlan;
+	memcpy(self->mac.b, i->upper.mac, sizeof self->mac.b);
+	x->udp_conf.if_index = i->upper.index;
+	x->refresh_at = 0;
+	PUBLISH(x, vlan, i->vlan);
+	PUBLISH(x, shares_address, i->shares_address);
+	if (i->card.is_ethernet) {
 		*ret_why = "no packet socket opens: AF_XDP needs root";
-		rc = cn_xdp_slow_path_open(&x->slow_path, i->card.index, &self, port->mtu);
+		rc = cn_xdp_slow_path_open(&x->slow_path, i->card.index, self, x->port.mtu);
+		rc = rc == 0 ? watch(x, x->slow_path.fd) : rc;
 	}
-	/* The inspection has shown that the program is Coronet's, and the lock that its node is
-	 * dead. */
-	if (rc == 0 && i->card.xdp_program != 0) {
-		*ret_why = "the XDP program of a killed daemon cannot be removed: use `ip link set "
-			   "NAME xdp off`";
-		rc = cn_xdp_program_detach(i->card.index);
-	}
-	return rc;
-}
-
-int cn_xdp_open(const struct cn_transport_conf *conf, uint32_t number, uint32_t buffer_len,
-	struct cn_dpdk_port_conf *port, char *errbuf, uint32_t errlen)
-{
-	bool has_gateway = port->gateway.family != CN_FAMILY_NONE;
-	const char *why = "out of memory";
-	struct cn_xdp_interface interface;
-	int rc;
-
-	if (!cn_device_name_is_xdp(port->device)) {
-		return 0;
-	}
-	rc = cn_xdp_interface_inspect(port, errbuf, errlen, &interface);
-	for (uint32_t i = 0; i < conf->n_peers && rc == 0 && !has_gateway; i++) {
-		rc = cn_xdp_interface_route(
-			&interface, port, &conf->peers[i].link[number], errbuf, errlen);
-	}
-	if (rc != 0 || interface.mode == CN_XDP_UNFILTERED) {
+	if (rc != 0 || !needs_udp(i)) {
 		return rc;
 	}
-	port->xdp = malloc(sizeof *port->xdp);
-	rc = -ENOMEM;
-	if (port->xdp != NULL) {
-		*port->xdp = (struct cn_xdp){.interface = interface,
-			.lock_fd = -1,
-			.udp_fd = -1,
-			.program_fd = -1,
-			.slow_path.fd = -1};
-		rc = take_card(conf, port, buffer_len, &why);
+	*ret_why = "the ring's UDP port cannot be bound: see whether `ss -ulp` shows another "
+		   "program there";
+	rc = cn_kernel_udp_open(&x->udp_conf, &x->udp);
+	if (rc != 0) {
+		return rc;
 	}
-	/* A build without the XDP program can still have the driver's, which takes every packet. */
-	if (rc == -ENOTSUP && interface.mode == CN_XDP_OWN_ADDRESS &&
-		!cn_device_name_is_interface(port->device)) {
-		cn_xdp_close(port->xdp);
-		port->xdp = NULL;
+	filter_udp(x);
+	rc = watch(x, x->udp->fd[CN_KERNEL_UDP_NODE]);
+	return rc == 0 ? watch(x, x->udp->fd[CN_KERNEL_UDP_GROUP]) : rc;
+}
+
+static void close_sockets(struct cn_xdp *x)
+{
+	cn_xdp_slow_path_close(&x->slow_path);
+	cn_kernel_udp_close(x->udp);
+	x->udp = NULL;
+}
+
+int cn_xdp_reset(struct cn_xdp *x)
+{
+	unsigned old_card = x->interface.card.index;
+	int rc = cn_xdp_interface_read(&x->port, &x->interface, &x->interface);
+	const char *why;
+
+	if (rc != 0) {
+		return rc;
+	}
+	if (x->interface.card.index != old_card) {
+		x->n_missed = cn_xdp_missed(x);
+		x->needs_flush = false;
+		cn_xdp_bypass_fini(&x->bypass);
+		cn_xdp_bypass_init(&x->bypass, &x->port, x->epoll_fd);
+	}
+	close_sockets(x);
+	return open_sockets(x, &why);
+}
+
+uint64_t cn_xdp_missed(const struct cn_xdp *x)
+{
+	return x->n_missed + cn_xdp_bypass_missed(&x->bypass);
+}
+
+/* Following the kernel. A request that fails, as for lack of descriptors, changes nothing. */
+
+/** @return false: the sockets do not suit the interface any more */
+static bool follow_interface(struct cn_xdp *x)
+{
+	const struct cn_xdp_interface *old = &x->interface;
+	struct cn_xdp_interface i;
+
+	if (cn_xdp_interface_read(&x->port, old, &i) != 0) {
+		return true;
+	}
+	if (i.card.index != old->card.index || i.upper.index != old->upper.index ||
+		i.shares_address != old->shares_address || (needs_udp(&i) && x->udp == NULL)) {
+		return false;
+	}
+	x->interface = i;
+	cn_xdp_bypass_attach(&x->bypass, &i);
+	return true;
+}
+
+static void follow_route(struct cn_xdp *x, struct cn_xdp_path *p)
+{
+	struct cn_xdp_route_source from = {&x->port, &x->interface, &x->policies};
+	struct cn_xdp_route old = cn_xdp_paths_route(p);
+	/* A change of our MAC address empties the kernel's table, and its ARP tells the peers. */
+	bool resolves = __atomic_exchange_n(&p->is_used, false, __ATOMIC_RELAXED) ||
+			old.kind != CN_XDP_ROUTE_UNRESOLVED;
+	struct cn_xdp_route route = cn_xdp_route_find(&from, &p->to, resolves);
+	char why[CN_XDP_WHY_MAX];
+
+	if (route.kind == CN_XDP_ROUTE_UNKNOWN) {
+		return;
+	}
+	__atomic_store(&p->route, &route, __ATOMIC_RELAXED);
+	if ((route.kind == CN_XDP_ROUTE_IPSEC) != (old.kind == CN_XDP_ROUTE_IPSEC)) {
+		filter_udp(x);
+	}
+	if (route.kind != old.kind && cn_xdp_route_explain(route, &p->to, why, sizeof why)) {
+		cn_eal_log_add("device %s: %s", x->port.device, why);
+	}
+}
+
+static void follow_routes(struct cn_xdp *x, bool refreshes)
+{
+	/* Pairs with the release in cn_xdp_paths_get(). */
+	uint32_t n = __atomic_load_n(&x->paths.n, __ATOMIC_ACQUIRE);
+	struct cn_rtnetlink_policies policies;
+
+	if (cn_rtnetlink_has_changed(x->changes_fd[CN_RTNETLINK_IPSEC]) || refreshes) {
+		x->n_outdated = n;
+		if (cn_rtnetlink_policies(&x->port.local, &policies) == 0) {
+			x->policies = policies;
+		}
+	}
+	if (cn_rtnetlink_has_changed(x->changes_fd[CN_RTNETLINK_ROUTES]) || n != x->n_known) {
+		x->n_outdated = x->n_known = n;
+	}
+	for (uint32_t i = 0; i < CN_MIN(n, ROUTES_AT_ONCE) && x->n_outdated != 0;
+		i++, x->n_outdated--) {
+		follow_route(x, &x->paths.path[x->next_path]);
+		x->next_path = (x->next_path + 1) % n;
+	}
+}
+
+static bool has_route(const struct cn_xdp *x, enum cn_xdp_route_kind kind)
+{
+	for (uint32_t i = 0; i < x->n_known; i++) {
+		if (cn_xdp_paths_route(&x->paths.path[i]).kind == kind) {
+			return true;
+		}
+	}
+	return false;
+}
+
+static void publish(struct cn_xdp *x, bool is_ready)
+{
+	const struct cn_rtnetlink_link *link = &x->interface.upper;
+	const struct cn_xdp_bypass *b = &x->bypass;
+	bool goes_elsewhere = has_route(x, CN_XDP_ROUTE_ELSEWHERE);
+
+	PUBLISH(x, is_up, is_ready && (link->has_carrier || goes_elsewhere));
+	PUBLISH(x, card_mtu, link->is_ethernet && link->has_carrier ? link->mtu : 0);
+	PUBLISH(x, n_queues, b->program.id != 0 && !b->loses_redirects ? b->n_sockets : 0);
+	PUBLISH(x, needs_kernel,
+		goes_elsewhere || has_route(x, CN_XDP_ROUTE_KERNEL) ||
+			has_route(x, CN_XDP_ROUTE_IPSEC));
+}
+
+/** Logs each obstacle once, and the end of the last. */
+static void report(struct cn_xdp *x, const char *effect, const char *obstacle)
+{
+	if (strcmp(obstacle, x->logged) != 0) {
+		(void)snprintf(x->logged, sizeof x->logged, "%s", obstacle);
+		cn_eal_log_add("device %s: %s%s", x->port.device,
+			obstacle[0] != '\0' ? effect : "the ring bypasses the kernel now",
+			obstacle);
+	}
+}
+
+bool cn_xdp_follow(struct cn_xdp *x)
+{
+	cn_ns now = cn_clock_now();
+	bool refreshes = cn_rtnetlink_has_changed(x->changes_fd[CN_RTNETLINK_INTERFACES]) ||
+			 now >= x->refresh_at;
+	char why[CN_XDP_WHY_MAX];
+	bool is_ready;
+
+	if (refreshes && !follow_interface(x)) {
+		PUBLISH(x, is_up, false);
+		return false;
+	}
+	x->refresh_at = refreshes ? now + REFRESH : x->refresh_at;
+	x->n_missed += cn_xdp_slow_path_missed(&x->slow_path);
+	is_ready = cn_xdp_interface_is_ready(&x->interface, why, sizeof why);
+	if (is_ready && x->udp != NULL) {
+		follow_routes(x, refreshes);
+	}
+	if (is_ready) {
+		cn_xdp_bypass_follow(&x->bypass, &x->udp_conf.self, x->interface.card.mtu, now);
+		report(x, "the ring goes through the kernel, because ", x->bypass.obstacle);
+	} else {
+		report(x, "the port waits, because ", why);
+	}
+	publish(x, is_ready);
+	return true;
+}
+
+/* Opening. */
+
+/** The port's own ARP and pings, by which two ports test their links, need a network and a gateway.
+ */
+static void complete_network(const struct cn_xdp *x, struct cn_dpdk_port_conf *port)
+{
+	const struct cn_xdp_interface *i = &x->interface;
+	uint8_t usual = port->local.family == CN_FAMILY_IPV4 ? 24 : 64;
+
+	if (port->prefix_len == 0) {
+		port->prefix_len = i->shares_address ? i->prefix_len : usual;
+	}
+	for (uint32_t k = 0;
+		k < x->paths.n && i->shares_address && x->port.gateway.family == CN_FAMILY_NONE;
+		k++) {
+		const struct cn_addr *to = &x->paths.path[k].to;
+		struct cn_rtnetlink_route route;
+
+		if (cn_rtnetlink_route(&port->local, to, &route) != 0 ||
+			route.if_index != i->upper.index) {
+			continue;
+		}
+		if (route.gateway.family != CN_FAMILY_NONE) {
+			port->gateway = route.gateway;
+			continue;
+		}
+		/* The address may not show its network, as one from DHCPv6 does not. */
+		while (!cn_address_in_network(to->bytes, port->local.bytes, port->prefix_len)) {
+			port->prefix_len--;
+		}
+	}
+}
+
+static void init(struct cn_xdp *x, const struct cn_transport_conf *conf, uint32_t number,
+	const struct cn_dpdk_port_conf *port)
+{
+	x->port = *port;
+	x->udp_conf =
+		(struct cn_kernel_udp_conf){.self = {.local = port->local, .dscp = conf->dscp},
+			.n_peers = conf->n_peers,
+			.ttl = conf->ttl,
+			.broadcast = conf->broadcast,
+			.offload = conf->offload};
+	if (conf->form == CN_FORM_MULTICAST) {
+		x->udp_conf.self.group = port->group;
+	}
+	x->slow_path.fd = -1;
+	/* Without these descriptors the owner naps, and a change is seen at the next refresh. */
+	x->epoll_fd = port->idle == CN_DPDK_IDLE_BLOCK ? epoll_create1(EPOLL_CLOEXEC) : -1;
+	for (enum cn_rtnetlink_topic topic = 0; topic < CN_RTNETLINK_TOPICS; topic++) {
+		x->changes_fd[topic] = cn_rtnetlink_subscribe(topic);
+	}
+	cn_xdp_bypass_init(&x->bypass, port, x->epoll_fd);
+	for (uint32_t i = 0; i < conf->n_peers; i++) {
+		const struct cn_addr *to = &conf->peers[i].link[number];
+
+		if (conf->peers[i].node != conf->me && to->family == port->local.family) {
+			(void)cn_xdp_paths_get(&x->paths, to->family, to->bytes, to->port);
+		}
+	}
+}
+
+/** @param why [CN_XDP_WHY_MAX] */
+static int start(struct cn_xdp *x, char *why)
+{
+	const char *cause = "the kernel's interfaces cannot be read";
+	int rc = cn_xdp_interface_read(&x->port, NULL, &x->interface);
+
+	if (rc == 0) {
+		rc = cn_xdp_interface_check(&x->interface, &x->port, why, CN_XDP_WHY_MAX);
+		if (rc != 0) {
+			return rc;
+		}
+		rc = open_sockets(x, &cause);
+	}
+	(void)snprintf(why, CN_XDP_WHY_MAX, "%s (%s)", cause, strerrordesc_np(-rc));
+	return rc == -EADDRNOTAVAIL ? 0 : rc; /* a new IPv6 address is tentative for a second */
+}
+
+int cn_xdp_open(const struct cn_transport_conf *conf, uint32_t number,
+	struct cn_dpdk_port_conf *port, char *errbuf, uint32_t errlen)
+{
+	char why[CN_XDP_WHY_MAX] = "out of memory";
+	struct cn_xdp *x;
+	int rc = -ENOMEM;
+
+	if (!cn_xdp_interface_is_shared(port->device)) {
 		return 0;
 	}
-	if (rc != 0) {
-		(void)snprintf(errbuf, errlen, "device %s: %s (%s)", port->device, why,
-			strerrordesc_np(-rc));
+	port->xdp = x = calloc(1, sizeof *x);
+	if (x != NULL) {
+		init(x, conf, number, port);
+		rc = start(x, why);
 	}
-	return rc;
+	if (rc != 0) {
+		(void)snprintf(errbuf, errlen, "device %s: %s", port->device, why);
+		return rc;
+	}
+	complete_network(x, port);
+	if (conf->form == CN_FORM_MULTICAST) {
+		(void)cn_xdp_paths_get(
+			&x->paths, port->group.family, port->group.bytes, port->group.port);
+	}
+	if (x->interface.upper.index != 0) {
+		port->mtu = CN_MIN(port->mtu, CN_MAX(x->interface.upper.mtu, MTU_MIN));
+	}
+	return 0;
 }
 
 void cn_xdp_close(struct cn_xdp *x)
 {
 	if (x != NULL) {
-		for (uint32_t q = 0; q < x->interface.n_queues; q++) {
-			cn_xsk_release(&x->sockets[q]);
+		cn_xdp_bypass_fini(&x->bypass);
+		close_sockets(x);
+		for (size_t i = 0; i < CN_ARRAY_LEN(x->changes_fd); i++) {
+			cn_descriptor_close(&x->changes_fd[i]);
 		}
-		cn_xdp_slow_path_close(&x->slow_path);
-		cn_descriptor_close(&x->program_fd);
-		cn_descriptor_close(&x->udp_fd);
-		cn_descriptor_close(&x->lock_fd);
+		cn_descriptor_close(&x->epoll_fd);
 		free(x);
 	}
-}
-
-bool cn_xdp_watch(const struct cn_xdp *x, int epfd)
-{
-	struct epoll_event ev = {.events = EPOLLIN};
-	bool ok = epoll_ctl(epfd, EPOLL_CTL_ADD, x->slow_path.fd, &ev) == 0;
-
-	for (uint32_t q = 0; q < x->interface.n_queues && ok; q++) {
-		ok = x->sockets[q].inode != 0 &&
-		     epoll_ctl(epfd, EPOLL_CTL_ADD, x->sockets[q].fd, &ev) == 0;
-	}
-	return ok;
-}
-
-/* Running. */
-
-bool cn_xdp_link_up(struct cn_xdp *x)
-{
-	struct cn_rtnetlink_link now;
-	int rc = x->is_gone ? -ENODEV : cn_rtnetlink_link(x->interface.card.index, &now);
-
-	cn_xdp_slow_path_clear_error(&x->slow_path);
-	if (rc == -ENODEV && !x->is_gone) {
-		x->is_gone = true;
-		cn_eal_log_add("interface %s was deleted: restart the daemon when it is back",
-			x->interface.card.name);
-	}
-	/* A request that fails for lack of descriptors or memory says nothing about the link. */
-	return rc == 0 ? now.has_carrier : !x->is_gone;
-}
-
-uint32_t cn_xdp_rx(struct cn_xdp *x, uint16_t id, struct rte_mempool *pool, struct rte_mbuf **ret,
-	uint32_t max)
-{
-	uint32_t n_queues = x->interface.n_queues;
-	uint32_t q = x->first_queue;
-	uint32_t n = 0;
-
-	/* A full burst ends the round, and the next poll goes on from there: no queue starves. */
-	do {
-		if (q < n_queues) {
-			n += rte_eth_rx_burst(id, (uint16_t)q++, ret + n, (uint16_t)(max - n));
-		} else {
-			uint32_t k = cn_xdp_slow_path_rx(&x->slow_path, pool, ret + n, max - n);
-
-			CN_FIGURE_ADD(x->rx_slow, k);
-			n += k;
-			q = 0;
-		}
-	} while (n < max && q != x->first_queue);
-	x->first_queue = q;
-	return n;
 }

@@ -39,7 +39,14 @@ static void join(void)
 	if (options.config_file == NULL) {
 		check(coronet_join("stream", &group), "coronet_join");
 	} else if (coronet_node_open(&options, &node, why, sizeof why) == CS_OK) {
-		check(coronet_node_join(node, "stream", &group), "coronet_node_join");
+		cs_error_t rc;
+
+		/* On memif there is no link, and so no ring, until the peer has started. Under
+		 * valgrind that can take longer than a join waits. */
+		do {
+			rc = coronet_node_join(node, "stream", &group);
+		} while (rc == CS_ERR_TRY_AGAIN);
+		check(rc, "coronet_node_join");
 	} else {
 		stream_fail("coronet_node_open", why);
 	}

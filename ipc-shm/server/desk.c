@@ -44,6 +44,7 @@ int cn_desk_open(const struct cn_desk_conf *conf, struct cn_desk **ret)
 	}
 	d->conf = *conf;
 	d->stats = &conf->page->stats;
+	d->port_queue = conf->port != NULL ? cn_port_queue(conf->port) : NULL;
 	d->epfd = -1;
 	cn_list_init(&d->hot);
 	cn_list_init(&d->ready);

@@ -64,6 +64,7 @@ struct cn_client {
 	uint64_t scan;        /**< cursor: all before it has been looked at */
 	uint64_t send;        /**< cursor: all before it has been sent or dropped */
 	uint64_t mark;        /**< cursor: `scan` at the last cn_desk_mark() */
+	uint64_t skip_end;    /**< cursor: no record from here on is marked in `skip` */
 	uint32_t kept;        /**< messages between the two, at the time of the scan */
 	uint64_t stop;        /**< once gone: nothing behind it is looked at */
 	int64_t credit;       /**< bytes that it may send before others have their turn */

@@ -31,21 +31,22 @@
 #define RETRY CN_MS(1)
 
 static void park(struct cn_desk *d, struct cn_client *c);
-static uint32_t serve(struct cn_desk *d, struct cn_client *c);
+static CN_ALWAYS_INLINE uint32_t serve(struct cn_desk *d, struct cn_client *c);
 static uint32_t relieve(struct cn_desk *d, struct cn_client *c);
-static uint32_t show_some(struct cn_desk *d, uint32_t max);
-static void supply(struct cn_desk *d);
+static CN_NOINLINE uint32_t show_some(struct cn_desk *d, uint32_t max);
+static CN_NOINLINE void supply(struct cn_desk *d);
+
+static uint32_t chunks_wanted(const struct cn_desk *d)
+{
+	return CN_DESK_POOL_BASE + CN_FLOW_CHUNKS_MAX * d->n_tight;
+}
 
 /* Takes what has been rung since the last sleep. */
-static void take_rung(struct cn_desk *d)
+static CN_NOINLINE void take_rung(struct cn_desk *d)
 {
 	struct epoll_event ev[RUNG_MAX];
-	int n;
+	int n = epoll_wait(d->epfd, ev, RUNG_MAX, 0);
 
-	if (!d->rung) {
-		return;
-	}
-	n = epoll_wait(d->epfd, ev, RUNG_MAX, 0);
 	d->rung = n == RUNG_MAX;
 	for (int i = 0; i < n; i++) {
 		uint64_t slot = ev[i].data.u64 & UINT32_MAX;
@@ -64,7 +65,7 @@ static void take_rung(struct cn_desk *d)
  * Looks at a few parked clients. When there are more, their words are in no cache, so this is for
  * polls that have nothing else to do then.
  */
-static uint32_t look_at_parked(struct cn_desk *d)
+static CN_NOINLINE uint32_t look_at_parked(struct cn_desk *d)
 {
 	uint32_t work = 0;
 
@@ -109,44 +110,66 @@ static uint32_t serve_hot(struct cn_desk *d)
 	return work;
 }
 
-uint32_t cn_desk_poll(void *desk, cn_ns now)
+static CN_NOINLINE uint32_t relieve_all(struct cn_desk *d)
 {
-	struct cn_desk *d = desk;
 	uint64_t backlog = 0;
-	uint32_t work;
+	uint32_t work = 0;
 
-	d->now = now;
-	work = show_some(d, UINT32_MAX);
-	if (d->n_parked > PARKED_LOOKS && now - d->parked_since > PARKED_ROUND) {
-		d->parked_since = now;
-		d->rung = true;
-	}
-	take_rung(d);
-	work += serve_hot(d);
-	if (work == 0 || d->n_parked <= PARKED_LOOKS) {
-		work += look_at_parked(d);
-	}
-	d->slow = 0;
 	CN_LIST_FOREACH_SAFE (struct cn_client, c, &d->tight, tight) {
 		work += relieve(d, c);
 		backlog += c->flow.backlog;
 	}
 	CN_FIGURE_SET(d->stats->backlog, backlog);
 	CN_FIGURE_ADD(d->stats->slowed, d->slow != 0);
-	work += show_some(d, UINT32_MAX);
-	cn_desk_settle(d);
-	supply(d);
+	return work;
+}
+
+static inline uint32_t show_all(struct cn_desk *d)
+{
+	return cn_list_empty(&d->dirty) ? 0 : show_some(d, UINT32_MAX);
+}
+
+uint32_t cn_desk_poll(void *desk, cn_ns now)
+{
+	struct cn_desk *d = desk;
+	uint32_t work;
+
+	d->now = now;
+	work = show_all(d);
+	if (d->n_parked > PARKED_LOOKS && now - d->parked_since > PARKED_ROUND) {
+		d->parked_since = now;
+		d->rung = true;
+	}
+	if (d->rung) {
+		take_rung(d);
+	}
+	work += serve_hot(d);
+	if (d->n_parked != 0 && (work == 0 || d->n_parked <= PARKED_LOOKS)) {
+		work += look_at_parked(d);
+	}
+	d->slow = 0;
+	if (!cn_list_empty(&d->tight) || d->stats->backlog != 0) {
+		work += relieve_all(d);
+	}
+	work += show_all(d);
+	if (!cn_list_empty(&d->owing)) {
+		cn_desk_settle(d);
+	}
+	if (d->pool.n_free < chunks_wanted(d) || d->pool.n_free > 2 * chunks_wanted(d)) {
+		supply(d);
+	}
 	/* New messages of the control plane: a token that rests is to be asked for. */
-	return work + (d->conf.port != NULL && cn_port_fresh(d->conf.port));
+	return work + (cn_desk_port_waits(d) && cn_port_fresh(d->conf.port));
 }
 
 /* Looks at a hot client's requests. */
 static uint32_t serve(struct cn_desk *d, struct cn_client *c)
 {
-	uint64_t before = cn_desk_sendable(c);
 	int n = 0;
 
 	if (c->waiting || cn_intake_more(c)) {
+		uint64_t before = cn_desk_sendable(c);
+
 		n = cn_intake_scan(c, d->conf.enough == NULL ? SCAN_MAX : SCAN_TIMED);
 		d->to_send += cn_desk_sendable(c) - before;
 		if (cn_desk_sendable(c) != 0 && cn_list_empty(&c->ready)) {
@@ -260,13 +283,17 @@ static uint32_t show_some(struct cn_desk *d, uint32_t max)
 
 void cn_desk_show(void *desk, uint32_t max)
 {
-	(void)show_some(desk, max); /* how many there were is of no interest */
+	struct cn_desk *d = desk;
+
+	if (!cn_list_empty(&d->dirty)) {
+		(void)show_some(d, max); /* how many there were is of no interest */
+	}
 }
 
 /* Sees to it that there are chunks for the clients that may need them, and not many more. */
 static void supply(struct cn_desk *d)
 {
-	uint32_t want = CN_DESK_POOL_BASE + CN_FLOW_CHUNKS_MAX * d->n_tight;
+	uint32_t want = chunks_wanted(d);
 	uint32_t have = d->pool.n_free + d->asked;
 	struct cn_desk_item it = {0};
 

@@ -27,6 +27,7 @@ struct cn_desk_parked {
 struct cn_desk {
 	struct cn_desk_conf conf;
 	struct cn_ipc_stats *stats;
+	const struct cn_spsc_var_cons *port_queue; /**< of conf.port; or NULL */
 	int epfd;
 	bool rung; /**< the doorbells are to be looked at */
 	cn_ns now; /**< of the running poll */
@@ -65,6 +66,13 @@ struct cn_desk {
 		void *svc;
 	} services[CN_SERVICES_MAX];
 };
+
+/** @return true if the control plane has a message that is not sent. @role owner */
+static inline bool cn_desk_port_waits(const struct cn_desk *d)
+{
+	return CN_UNLIKELY(d->port_queue != NULL && !cn_spsc_var_is_drained(d->port_queue,
+							    cn_spsc_var_released(d->port_queue)));
+}
 
 /** @return a client's part of `to_send` [bytes]. @role owner */
 static inline uint64_t cn_desk_sendable(const struct cn_client *c)

@@ -43,7 +43,7 @@ static void offer_report(struct cn_desk *d)
 }
 
 /** Offers the next message of the clients. marked: only of those that have marked ones left. */
-static inline void offer_in_turn(struct cn_desk *d, bool marked)
+static CN_NOINLINE const struct cn_out *offer_in_turn(struct cn_desk *d, bool marked)
 {
 	uint32_t budget = PASS_MAX;
 	struct cn_list *at = d->ready.next;
@@ -66,6 +66,19 @@ static inline void offer_in_turn(struct cn_desk *d, bool marked)
 		}
 		at = before->next;
 	}
+	return d->out;
+}
+
+/** Offers what goes ahead of the clients' messages, or else one of those. */
+static CN_NOINLINE const struct cn_out *offer_urgent(struct cn_desk *d)
+{
+	offer_report(d);
+	finish_leaving(d);
+	if (d->out == NULL && d->conf.port != NULL) {
+		d->out = cn_port_next(d->conf.port);
+		d->cur = NULL;
+	}
+	return offer_in_turn(d, false);
 }
 
 const struct cn_out *cn_desk_next(void *desk)
@@ -75,14 +88,10 @@ const struct cn_out *cn_desk_next(void *desk)
 	if (d->out != NULL) {
 		return d->out;
 	}
-	offer_report(d);
-	finish_leaving(d);
-	if (d->out == NULL && d->conf.port != NULL) {
-		d->out = cn_port_next(d->conf.port);
-		d->cur = NULL;
+	if (!cn_list_empty(&d->reports) || !cn_list_empty(&d->leaving) || cn_desk_port_waits(d)) {
+		return offer_urgent(d);
 	}
-	offer_in_turn(d, false);
-	return d->out;
+	return cn_list_empty(&d->ready) ? NULL : offer_in_turn(d, false);
 }
 
 void cn_desk_mark(void *desk)
@@ -106,8 +115,7 @@ const struct cn_out *cn_desk_next_marked(void *desk)
 		d->out = cn_port_next_marked(d->conf.port);
 		d->cur_marked = d->out != NULL;
 	}
-	offer_in_turn(d, true);
-	return d->cur_marked ? d->out : NULL;
+	return offer_in_turn(d, true) != NULL && d->cur_marked ? d->out : NULL;
 }
 
 static struct cn_request request_of(const struct cn_spsc_var_rec *r)
@@ -132,7 +140,8 @@ static inline void pass(struct cn_desk *d, struct cn_client *c)
 }
 
 /* The message that a client sends next, or NULL. Takes it out of the ready list if it has none. */
-static inline const struct cn_out *offer(struct cn_desk *d, struct cn_client *c, uint32_t *budget)
+static CN_ALWAYS_INLINE const struct cn_out *offer(
+	struct cn_desk *d, struct cn_client *c, uint32_t *budget)
 {
 	uint64_t before = cn_intake_backlog(c);
 	int got = cn_intake_first(c, budget, &d->cur_rec);
@@ -248,7 +257,7 @@ uint32_t cn_desk_backlog(void *desk)
 	if (d->cur_report || !cn_list_empty(&d->reports)) {
 		bytes += REPORT_BYTES;
 	}
-	if (d->conf.port != NULL) {
+	if (cn_desk_port_waits(d)) {
 		bytes += cn_port_backlog(d->conf.port);
 	}
 	return bytes > UINT32_MAX ? UINT32_MAX : (uint32_t)bytes;

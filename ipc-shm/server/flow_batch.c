@@ -13,10 +13,8 @@
 bool cn_flow_batch_fits(struct cn_flow *f, const struct cn_batch *b, uint32_t head_len)
 {
 	uint64_t need = b->bytes + b->n * (CN_SPSC_VAR_BYTES(head_len) + CN_SPSC_VAR_ALIGN);
-	uint64_t known = f->ring.cap - (f->ring.head - f->ring.released);
 
-	return !f->closed && !f->ring.bad && f->backlog == 0 &&
-	       (known >= need || cn_spsc_var_room(&f->ring) >= need);
+	return !f->closed && f->backlog == 0 && cn_spsc_var_has_room(&f->ring, need);
 }
 
 /** Copies the first message, which began in earlier frames, without its first `skip` bytes. */
@@ -30,33 +28,47 @@ static void gather(uint8_t *to, const struct cn_batch *b, uint32_t skip)
 	memcpy(to, b->data, cn_batch_len(b, 0));
 }
 
-/** Always inlined: with a constant head_len a head is copied without a call. @return their end */
-static inline __attribute__((always_inline)) uint8_t *write_records(
-	uint8_t *at, const struct cn_batch *b, struct cn_batch_form form, uint32_t head_len)
+/** Writes a record's header and head, whose last word is the counter. @return where the body goes
+ */
+static CN_ALWAYS_INLINE uint8_t *begin_record(
+	uint8_t *at, struct cn_batch_form form, uint32_t len, uint64_t counter)
 {
-	const uint8_t *from = b->data;
-	size_t fixed = head_len - sizeof(uint64_t);
+	uint8_t *to = cn_spsc_var_header_write(at, form.head_len + len, form.type, 0);
+
+	__builtin_prefetch(at + PREFETCH, 1);
+	__builtin_prefetch(at + PREFETCH + CN_CACHE_LINE, 1);
+	to = mempcpy(to, form.head, form.head_len - sizeof counter);
+	return mempcpy(to, &counter, sizeof counter);
+}
+
+/** Always inlined: with a constant head_len a head is copied without a call. @return their end */
+static CN_ALWAYS_INLINE uint8_t *write_records(
+	uint8_t *at, const struct cn_batch *batch, struct cn_batch_form form, uint32_t head_len)
+{
+	const struct cn_batch b =
+		*batch; /* or each store into the queue would have it read again */
+	const uint8_t *from = b.data;
 	uint64_t counter;
+	size_t i = 0;
 
-	memcpy(&counter, (const uint8_t *)form.head + fixed, sizeof counter);
-	for (uint32_t i = 0; i < b->n; i++) {
-		bool begun = i == 0 && b->n_fragments != 0;
-		uint32_t here = cn_batch_len(b, i);
-		uint32_t len = (begun ? b->fragments_len : 0) + here - form.skip;
-		uint8_t *to = cn_spsc_var_header_write(at, head_len + len, form.type, 0);
+	form.head_len = head_len;
+	memcpy(&counter, (const uint8_t *)form.head + head_len - sizeof counter, sizeof counter);
+	if (b.n_fragments != 0) {
+		uint32_t len = b.fragments_len + cn_batch_len(&b, 0) - form.skip;
 
-		__builtin_prefetch(at + PREFETCH, 1);
-		__builtin_prefetch(at + PREFETCH + CN_CACHE_LINE, 1);
-		memcpy(to, form.head, fixed);
-		memcpy(to + fixed, &counter, sizeof counter);
-		if (begun) {
-			gather(to + head_len, b, form.skip);
-		} else {
-			memcpy(to + head_len, from + form.skip, len);
-		}
-		counter += form.step;
-		from += here;
+		gather(begin_record(at, form, len, counter), batch, form.skip);
 		at += CN_SPSC_VAR_BYTES(head_len + len);
+		from += cn_batch_len(&b, i++);
+		counter += form.step;
+	}
+	for (; i < b.n; i++, counter += form.step) {
+		uint32_t len = cn_batch_len(&b, i) - form.skip;
+		uint8_t *to = begin_record(at, form, len, counter);
+		const uint8_t *body = from + form.skip;
+
+		at += CN_SPSC_VAR_BYTES(head_len + len);
+		from = body + len;
+		memcpy(to, body, len);
 	}
 	return at;
 }

@@ -24,14 +24,9 @@ void cn_intake_init(struct cn_client *c)
 	}
 	c->scan = 0;
 	c->send = 0;
+	c->skip_end = 0;
 	c->kept = 0;
 	c->stop = UINT64_MAX;
-}
-
-bool cn_intake_more(struct cn_client *c)
-{
-	return !c->deaf && !c->waiting && c->scan < c->stop &&
-	       (cn_spsc_var_pending(&c->submit, c->scan) != 0 || c->submit.bad);
 }
 
 /* Takes the service's decision on the record from `at` to c->scan. False: malformed. */
@@ -41,6 +36,7 @@ static bool decided(struct cn_client *c, enum cn_take take, uint64_t at)
 		c->send = c->scan;
 	} else if (take == CN_TAKE_DONE) {
 		(void)cn_intake_skipped(c, at, true); /* what it was before: a bit is clear here */
+		c->skip_end = c->scan;
 	} else if (take == CN_TAKE_WAIT) {
 		c->scan = at;
 		CN_FIGURE_SET(c->waiting, true);
@@ -53,18 +49,25 @@ static bool decided(struct cn_client *c, enum cn_take take, uint64_t at)
 	return true;
 }
 
-/** Is this a request of the same batch as `like`, and does it end within `left` bytes? */
-static bool is_like(struct cn_spsc_var_hdr hdr, struct cn_request like, uint64_t left)
+/** @return type and flags in one word. The requests of a batch have the same. */
+static uint32_t kind_of(uint16_t type, uint16_t flags)
 {
-	return hdr.type == like.type && hdr.flags == like.flags && hdr.len <= CN_BATCH_BODY_MAX &&
-	       CN_SPSC_VAR_BYTES(hdr.len) <= left;
+	return type | (uint32_t)flags << 16;
+}
+
+/** Does this request belong to a batch of that kind? */
+static bool is_like(struct cn_spsc_var_hdr hdr, uint32_t kind)
+{
+	return kind_of(hdr.type, hdr.flags) == kind && hdr.len <= CN_BATCH_BODY_MAX;
 }
 
 /** Accepts at most `max` further requests like the last one. @return how many */
-static uint32_t scan_batch(struct cn_client *c, const struct cn_request *like, uint32_t max)
+static CN_NOINLINE uint32_t scan_batch(
+	struct cn_client *c, const struct cn_request *like, uint32_t max)
 {
 	const uint8_t *records = cn_spsc_var_at(&c->submit, c->scan);
 	uint64_t end = CN_MIN(c->submit.published, c->stop);
+	uint32_t kind = kind_of(like->type, like->flags);
 	uint64_t at = 0;
 	uint32_t n = 0;
 
@@ -72,13 +75,16 @@ static uint32_t scan_batch(struct cn_client *c, const struct cn_request *like, u
 		!c->batches->is_uniform(c->svc, c, like)) {
 		return 0;
 	}
-	for (uint64_t bytes = end - c->scan; n < max && at < bytes; n++) {
+	for (uint64_t bytes = end - c->scan; n < max && at < bytes;) {
 		struct cn_spsc_var_hdr hdr = cn_spsc_var_header_read(records + at);
+		uint64_t size = CN_SPSC_VAR_BYTES(hdr.len);
 
-		if (!is_like(hdr, *like, bytes - at)) {
+		if (!is_like(hdr, kind) || at + size > bytes) {
 			break;
 		}
-		at += CN_SPSC_VAR_BYTES(hdr.len);
+		do {
+			at += size;
+		} while (++n < max && at <= bytes - size && cn_spsc_var_repeats(records + at, hdr));
 	}
 	c->scan += at;
 	c->kept += n;
@@ -86,32 +92,53 @@ static uint32_t scan_batch(struct cn_client *c, const struct cn_request *like, u
 	return n;
 }
 
+/** @return the bytes from `send` on that are scanned, marked if need be, and not to be skipped */
+static uint64_t batch_span(const struct cn_client *c, const struct cn_batch_space *space)
+{
+	uint64_t end = space->marked ? CN_MIN(c->mark, c->scan) : c->scan;
+
+	/* No more than this can fit, so that the search is short. */
+	end = CN_MIN(end, c->send + space->cap + space->max * CN_SPSC_VAR_BYTES(1));
+	for (uint64_t at = c->send; at < CN_MIN(end, c->skip_end); at += CN_SPSC_VAR_ALIGN) {
+		end = cn_intake_is_skipped(c, at) ? at : end;
+	}
+	return end > c->send ? (end - c->send) / CN_SPSC_VAR_ALIGN * CN_SPSC_VAR_ALIGN : 0;
+}
+
 void cn_intake_send_batch(struct cn_client *c, struct cn_request like, uint64_t head,
 	uint32_t head_len, struct cn_batch_space *space)
 {
-	struct cn_batch_space s = *space;
-	uint32_t max = CN_MIN(s.max, c->kept);
-	uint64_t end = s.marked ? CN_MIN(c->mark, c->scan) : c->scan;
-	uint64_t at = c->send;
+	const uint8_t *const first = cn_spsc_var_at(&c->submit, c->send);
+	const uint8_t *const end = first + batch_span(c, space);
+	uint8_t *const full = space->data + CN_MIN(space->cap, CN_MAX(c->credit, 0));
+	uint16_t *const lens_end = space->lens + CN_MIN(space->max, c->kept);
+	const uint32_t kind = kind_of(like.type, like.flags);
+	const uint8_t *record = first;
+	uint8_t *to = space->data;
+	uint16_t *len = space->lens;
 
-	while (s.n < max && at < end && s.bytes < c->credit && !cn_intake_is_skipped(c, at)) {
-		const uint8_t *record = cn_spsc_var_at(&c->submit, at);
+	while (len != lens_end && record != end) {
 		struct cn_spsc_var_hdr hdr = cn_spsc_var_header_read(record);
+		size_t size = CN_SPSC_VAR_BYTES(hdr.len);
 
-		if (!is_like(hdr, like, c->scan - at) || sizeof head + hdr.len > s.cap - s.bytes) {
+		if (!is_like(hdr, kind) || size > (size_t)(end - record) ||
+			sizeof head + hdr.len > (size_t)(full - to)) {
 			break;
 		}
-		memcpy(s.data + s.bytes, &head, sizeof head);
-		memcpy(s.data + s.bytes + head_len, record + sizeof hdr, hdr.len);
-		s.lens[s.n++] = (uint16_t)(head_len + hdr.len);
-		s.bytes += head_len + hdr.len;
-		at += CN_SPSC_VAR_BYTES(hdr.len);
+		do {
+			*len++ = (uint16_t)(head_len + hdr.len);
+			memcpy(to, &head, sizeof head);
+			to = mempcpy(to + head_len, record + sizeof hdr, hdr.len);
+			record += size;
+		} while (len != lens_end && record <= end - size &&
+			 to <= full - sizeof head - hdr.len && cn_spsc_var_repeats(record, hdr));
 	}
-	c->send = at;
-	c->kept -= s.n;
-	c->credit -= s.bytes;
-	c->batches->sent(c->svc, c, s.n);
-	*space = s;
+	space->n = (uint32_t)(len - space->lens);
+	space->bytes = (uint32_t)(to - space->data);
+	c->send += (uint64_t)(record - first);
+	c->kept -= space->n;
+	c->credit -= space->bytes;
+	c->batches->sent(c->svc, c, space->n);
 }
 
 int cn_intake_scan(struct cn_client *c, uint32_t max)
@@ -121,7 +148,7 @@ int cn_intake_scan(struct cn_client *c, uint32_t max)
 	int n = 0;
 
 	CN_FIGURE_SET(c->waiting, false);
-	while ((uint32_t)n < max && !c->deaf && c->scan < c->stop) {
+	while (cn_intake_more(c) && (uint32_t)n < max) {
 		struct cn_spsc_var_rec rec;
 		struct cn_request req;
 		uint64_t at = c->scan;
@@ -151,7 +178,9 @@ int cn_intake_scan(struct cn_client *c, uint32_t max)
 		}
 		held = false;
 		n++;
-		n += (int)scan_batch(c, &req, max - (uint32_t)n);
+		if (c->scan != c->submit.published) {
+			n += (int)scan_batch(c, &req, max - (uint32_t)n);
+		}
 	}
 	cn_intake_release(c);
 	return err < 0 ? err : n;

@@ -37,7 +37,11 @@ void cn_intake_init(struct cn_client *c);
  * @return true; also false if the current request has to wait
  * @role owner
  */
-CN_MUST_CHECK bool cn_intake_more(struct cn_client *c);
+CN_MUST_CHECK static inline bool cn_intake_more(struct cn_client *c)
+{
+	return !cn_spsc_var_is_drained(&c->submit, c->scan) && !c->deaf && !c->waiting &&
+	       c->scan < c->stop;
+}
 
 /**
  * Looks at new requests.
@@ -52,9 +56,8 @@ CN_MUST_CHECK int cn_intake_scan(struct cn_client *c, uint32_t max);
 /** @return true if the direct queue has requests, or is corrupt. @role owner */
 static inline bool cn_intake_more_direct(struct cn_client *c)
 {
-	return c->direct_data != NULL && !c->deaf &&
-	       (cn_spsc_var_pending(&c->direct, cn_spsc_var_released(&c->direct)) != 0 ||
-		       c->direct.bad);
+	return c->direct_data != NULL &&
+	       !cn_spsc_var_is_drained(&c->direct, cn_spsc_var_released(&c->direct)) && !c->deaf;
 }
 
 /** Handles and frees requests of the direct queue. @return as cn_intake_scan(). @role owner */
@@ -88,7 +91,7 @@ static inline bool cn_intake_is_skipped(const struct cn_client *c, uint64_t pos)
 {
 	uint64_t at = (pos & (c->ring_cap - 1)) / CN_SPSC_VAR_ALIGN;
 
-	return (c->skip[at / 64] >> (at % 64) & 1) != 0;
+	return CN_UNLIKELY(pos < c->skip_end) && (c->skip[at / 64] >> (at % 64) & 1) != 0;
 }
 
 /** Sets or clears the mark of a record that scanning has handled. @return the old one. @role owner

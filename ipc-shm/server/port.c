@@ -154,6 +154,11 @@ const struct cn_out *cn_port_next(struct cn_port *p)
 	return &p->out;
 }
 
+const struct cn_spsc_var_cons *cn_port_queue(const struct cn_port *p)
+{
+	return &p->cons;
+}
+
 void cn_port_mark(struct cn_port *p)
 {
 	uint64_t from = cn_spsc_var_released(&p->cons);

@@ -13,6 +13,7 @@
 #include <stdint.h>
 
 struct cn_port;
+struct cn_spsc_var_cons;
 
 /** Longest message [bytes]: 1 MiB and its headers. */
 #define CN_PORT_MSG_MAX ((1u << 20) + 4096u)
@@ -53,6 +54,8 @@ uint16_t cn_port_tag(const struct cn_port *p);
 
 /** @return first waiting message, or NULL; it stays first until cn_port_sent() @role owner */
 const struct cn_out *cn_port_next(struct cn_port *p);
+/** @return the queue, for a poll loop to see without a call that it is drained. @role any */
+const struct cn_spsc_var_cons *cn_port_queue(const struct cn_port *p);
 /** Marks the messages that wait. @role owner */
 void cn_port_mark(struct cn_port *p);
 /** @return as cn_port_next(), but only a marked message @role owner */

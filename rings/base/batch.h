@@ -33,7 +33,7 @@ struct cn_batch {
 };
 
 /** @return the bytes that message i has at `data`. @role any */
-static inline uint32_t cn_batch_len(const struct cn_batch *b, uint32_t i)
+static inline uint32_t cn_batch_len(const struct cn_batch *b, size_t i)
 {
 	uint16_t len;
 

@@ -43,4 +43,9 @@
 #define CN_LIKELY(x)   __builtin_expect(!!(x), 1)
 #define CN_UNLIKELY(x) __builtin_expect(!!(x), 0)
 
+/** For the rare branch of a hot function, which then pays nothing for that branch's stack frame. */
+#define CN_NOINLINE __attribute__((noinline))
+/** For a part of a hot function whose structs are to stay in registers. */
+#define CN_ALWAYS_INLINE inline __attribute__((always_inline))
+
 #endif

@@ -71,6 +71,10 @@ static inline void cn_frame_copy(const struct cn_frame *f, uint32_t off, void *d
 	uint8_t *out = (uint8_t *)dst;
 
 	cn_assert(off <= f->total && n <= f->total - off);
+	if (__builtin_expect(n != 0 && off + n <= f->len, 1)) {
+		memcpy(out, f->data + off, n); /* without a call, if n is a constant */
+		return;
+	}
 	while (n != 0) {
 		if (off >= f->len) {
 			off -= f->len;

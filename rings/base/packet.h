@@ -115,7 +115,7 @@ static inline enum cn_packet_class cn_packet_classify(const uint8_t *data, size_
 /** @return true if data[len] begins an MCAST whose trailer hands the token over. @role any */
 static inline bool cn_packet_has_trailer(const uint8_t *data, size_t len)
 {
-	return cn_packet_classify(data, len) == CN_CLASS_ORDERED &&
+	return len > CN_PACKET_KIND_AT && data[CN_PACKET_TYPE_AT] == CN_WIRE_MCAST &&
 	       (data[CN_PACKET_KIND_AT] == CN_WIRE_HANDOVER ||
 		       data[CN_PACKET_KIND_AT] == CN_WIRE_HANDOVER_ASK);
 }

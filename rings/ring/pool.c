@@ -63,7 +63,7 @@ static struct cn_frame *take_one(struct cn_pool *p)
 struct cn_frame *cn_pool_alloc(struct cn_pool *p, uint32_t len, enum cn_pool_class cls)
 {
 	uint32_t size = p->conf.elem_size;
-	uint32_t n = len == 0 ? 1 : len / size + (len % size != 0);
+	uint32_t n = len <= size ? 1 : len / size + (len % size != 0);
 	uint32_t keep = cls == CN_POOL_NORMAL ? p->conf.n_reserve : 0;
 	uint32_t n_free = p->conf.n - p->n_used;
 	uint32_t left = len;

@@ -195,6 +195,12 @@ uint32_t cn_spsc_dequeue(struct cn_spsc *s, void *ret, uint32_t max)
 	return done;
 }
 
+bool cn_spsc_has_room(struct cn_spsc *s, uint32_t n)
+{
+	/* relaxed: our own index */
+	return room(s, atomic_load_explicit(&s->head, memory_order_relaxed), n) >= n;
+}
+
 uint32_t cn_spsc_room(struct cn_spsc *s)
 {
 	/* relaxed: our own index */

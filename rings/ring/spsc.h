@@ -9,6 +9,7 @@
 
 #include "rings/base/bits.h"
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -69,6 +70,9 @@ CN_MUST_CHECK uint32_t cn_spsc_dequeue(struct cn_spsc *s, void *ret, uint32_t ma
  * @role any (the producer)
  */
 uint32_t cn_spsc_room(struct cn_spsc *s);
+
+/** @return true if n elements are free. Mostly reads nothing shared. @role any (the producer) */
+bool cn_spsc_has_room(struct cn_spsc *s, uint32_t n);
 
 /**
  * Elements that a dequeue would find now; more as the producer goes on.

@@ -40,6 +40,26 @@ static inline bool cn_spsc_var_look_published(struct cn_spsc_var_cons *c)
 	return true;
 }
 
+/** @return true if so many bytes are free. Mostly reads nothing shared. @role any (the producer) */
+static inline bool cn_spsc_var_has_room(struct cn_spsc_var_prod *p, uint64_t bytes)
+{
+	return !p->bad &&
+	       (p->cap - (p->head - p->released) >= bytes || cn_spsc_var_room(p) >= bytes);
+}
+
+/**
+ * The cheap test of a poll loop. Whoever gets false goes on with a call that checks the index.
+ *
+ * @return true if nothing is published behind the cursor, and the ring is sound
+ * @role any (the consumer)
+ */
+static inline bool cn_spsc_var_is_drained(const struct cn_spsc_var_cons *c, uint64_t cursor)
+{
+	/* relaxed: no record is read on its word */
+	return __atomic_load_n(&c->ctl->published, __ATOMIC_RELAXED) == cursor &&
+	       c->published == cursor && !c->bad;
+}
+
 static inline int cn_spsc_var_claim(struct cn_spsc_var_prod *p, uint32_t len, uint8_t **ret)
 {
 	uint64_t need = CN_SPSC_VAR_BYTES(len);
@@ -71,17 +91,21 @@ static inline uint8_t *cn_spsc_var_space(const struct cn_spsc_var_prod *p)
 	return p->data + (p->head & (p->cap - 1));
 }
 
+/** @return a header as one word. With shifts, which the compiler takes out of loops. @role any */
+static inline uint64_t cn_spsc_var_word(uint64_t len, uint64_t type, uint64_t flags)
+{
+	return __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__ ? len | (type << 32 | flags << 48)
+							 : len << 32 | (type << 16 | flags);
+}
+
 /** Begins a record in the free space. @return its payload. @role any (the producer) */
 static inline uint8_t *cn_spsc_var_header_write(
 	uint8_t *at, uint32_t len, uint16_t type, uint16_t flags)
 {
-	struct cn_spsc_var_hdr hdr = {.len = len, .type = type, .flags = flags};
-	uint64_t word;
-
-	memcpy(&word, &hdr, sizeof word);
 	/* relaxed: the publication orders it; atomic: a hostile consumer may read at any time */
-	__atomic_store_n((uint64_t *)(void *)at, word, __ATOMIC_RELAXED);
-	return at + sizeof hdr;
+	__atomic_store_n(
+		(uint64_t *)(void *)at, cn_spsc_var_word(len, type, flags), __ATOMIC_RELAXED);
+	return at + sizeof(struct cn_spsc_var_hdr);
 }
 
 /** Commits the records in the first bytes of the free space. @role any (the producer) */
@@ -94,15 +118,17 @@ static inline void cn_spsc_var_commit_space(struct cn_spsc_var_prod *p, uint64_t
 static inline void cn_spsc_var_commit(
 	struct cn_spsc_var_prod *p, uint32_t len, uint16_t type, uint16_t flags)
 {
+	uint8_t *at = cn_spsc_var_space(p);
+
 	cn_assert(p->open && len <= p->claimed);
-	(void)cn_spsc_var_header_write(cn_spsc_var_space(p), len, type, flags); /* it is filled */
 	p->head += CN_SPSC_VAR_BYTES(len);
 	p->open = false;
+	(void)cn_spsc_var_header_write(at, len, type, flags); /* the caller has the payload */
 }
 
 static inline uint64_t cn_spsc_var_publish(struct cn_spsc_var_prod *p)
 {
-	if (p->published != p->head) {
+	if (CN_LIKELY(p->published != p->head)) {
 		p->published = p->head;
 		/* Pairs with the acquire in cn_spsc_var_look_published(): the records are there. */
 		__atomic_store_n(&p->ctl->published, p->head, __ATOMIC_RELEASE);
@@ -120,6 +146,22 @@ static inline struct cn_spsc_var_hdr cn_spsc_var_header_read(const uint8_t *at)
 
 	memcpy(&hdr, &word, sizeof hdr);
 	return hdr;
+}
+
+/**
+ * Records of one length often come in runs. Their headers need no new checks, and the CPU need not
+ * wait for one to find the next.
+ *
+ * @return true if the published record at `at` has this header
+ * @role any (the consumer)
+ */
+static inline bool cn_spsc_var_repeats(const uint8_t *at, struct cn_spsc_var_hdr hdr)
+{
+	uint64_t word;
+
+	memcpy(&word, &hdr, sizeof word);
+	/* relaxed: as in cn_spsc_var_header_read() */
+	return __atomic_load_n((const uint64_t *)(const void *)at, __ATOMIC_RELAXED) == word;
 }
 
 static inline int cn_spsc_var_next(
@@ -151,9 +193,9 @@ static inline int cn_spsc_var_next(
 
 static inline void cn_spsc_var_release(struct cn_spsc_var_cons *c, uint64_t cursor)
 {
-	cn_assert(cursor >= c->released && cursor <= c->published);
-	cn_assert(cursor % CN_SPSC_VAR_ALIGN == 0);
 	if (cursor != c->released) {
+		cn_assert(cursor > c->released && cursor <= c->published);
+		cn_assert(cursor % CN_SPSC_VAR_ALIGN == 0);
 		c->released = cursor;
 		/* Pairs with the acquire in cn_spsc_var_look_released(): our reads are done. */
 		__atomic_store_n(&c->ctl->released, cursor, __ATOMIC_RELEASE);

@@ -49,7 +49,7 @@ CN_PUBLIC cs_error_t coronet_self(coronet_group_t group, struct coronet_member *
 
 /* Sending. */
 
-static inline cs_error_t claim(struct cn_group *g, uint8_t kind, size_t len, void **ret)
+static CN_ALWAYS_INLINE cs_error_t reserve(struct cn_group *g, size_t len, void **ret)
 {
 	uint8_t *buf;
 	int rc;
@@ -69,11 +69,20 @@ static inline cs_error_t claim(struct cn_group *g, uint8_t kind, size_t len, voi
 		return g->error != CS_OK ? g->error : CS_ERR_TRY_AGAIN;
 	}
 	__builtin_prefetch(buf + PREFETCH, 1);
-	g->claimed = true;
-	g->claim_kind = kind;
-	g->claim_len = (uint32_t)len;
 	*ret = buf;
 	return CS_OK;
+}
+
+static inline cs_error_t claim(struct cn_group *g, uint8_t kind, size_t len, void **ret)
+{
+	cs_error_t err = reserve(g, len, ret);
+
+	if (err == CS_OK) {
+		g->claimed = true;
+		g->claim_kind = kind;
+		g->claim_len = (uint32_t)len;
+	}
+	return err;
 }
 
 static bool is_guarantee(enum coronet_guarantee guarantee)
@@ -81,13 +90,9 @@ static bool is_guarantee(enum coronet_guarantee guarantee)
 	return guarantee == CORONET_AGREED || guarantee == CORONET_SAFE;
 }
 
-/** Hands the open claim to the node. */
-static inline void submit(struct cn_group *g, uint16_t type, uint16_t flags, size_t len)
+/** Hands the committed requests to the node. */
+static inline void publish(struct cn_group_link *l)
 {
-	struct cn_group_link *l = &g->link;
-
-	g->claimed = false;
-	cn_spsc_var_commit(&l->submit, (uint32_t)len, type, flags);
 	(void)cn_spsc_var_publish(&l->submit); /* the index: the wake-up does not want it */
 	/* Relaxed: a node that the caller runs sets the word in this thread. */
 	if (l->ops->progress == NULL ||
@@ -110,23 +115,35 @@ static inline cs_error_t commit(struct cn_group *g, size_t len, enum coronet_gua
 	if (CN_UNLIKELY(g->error != CS_OK)) {
 		return g->error;
 	}
-	submit(g, CN_REQ_CPG_MCAST,
-		(uint16_t)((unsigned)g->claim_kind << CN_NATIVE_KIND_SHIFT | (unsigned)guarantee),
-		len);
+	g->claimed = false;
+	cn_spsc_var_commit(&g->link.submit, (uint32_t)len, CN_REQ_CPG_MCAST,
+		(uint16_t)((unsigned)g->claim_kind << CN_NATIVE_KIND_SHIFT | (unsigned)guarantee));
+	publish(&g->link);
+	return CS_OK;
+}
+
+static CN_ALWAYS_INLINE cs_error_t request(
+	struct cn_group *g, uint16_t type, uint16_t flags, const void *body, size_t len)
+{
+	void *buf = NULL;
+	cs_error_t err = reserve(g, len, &buf);
+
+	if (err != CS_OK) {
+		return err;
+	}
+	/* First, while the queue's state is in registers. The node sees nothing yet. */
+	cn_spsc_var_commit(&g->link.submit, (uint32_t)len, type, flags);
+	if (CN_LIKELY(len != 0)) {
+		memcpy(buf, body, len);
+	}
+	publish(&g->link);
 	return CS_OK;
 }
 
 cs_error_t cn_group_request(
 	struct cn_group *g, uint16_t type, uint16_t flags, const void *body, size_t len)
 {
-	void *buf = NULL;
-	cs_error_t err = claim(g, 0, len, &buf);
-
-	if (err == CS_OK) {
-		memcpy(buf, body, len);
-		submit(g, type, flags, len);
-	}
-	return err;
+	return request(g, type, flags, body, len);
 }
 
 cs_error_t cn_group_claim(struct cn_group *g, uint8_t kind, size_t len, void **ret)
@@ -140,9 +157,9 @@ cs_error_t cn_group_commit(struct cn_group *g, size_t len, enum coronet_guarante
 }
 
 /** A replica counts its own messages as they come back: another one would pass for a write. */
-static inline cs_error_t claim_for_caller(struct cn_group *g, size_t len, void **ret)
+static inline bool caller_may_send(const struct cn_group *g)
 {
-	return CN_LIKELY(g->layer == NULL) ? claim(g, 0, len, ret) : CS_ERR_BAD_OPERATION;
+	return CN_LIKELY(g->layer == NULL);
 }
 
 CN_PUBLIC cs_error_t coronet_claim(coronet_group_t group, size_t len, void **buf)
@@ -152,7 +169,10 @@ CN_PUBLIC cs_error_t coronet_claim(coronet_group_t group, size_t len, void **buf
 	if (g == NULL) {
 		return CS_ERR_BAD_HANDLE;
 	}
-	return buf != NULL ? claim_for_caller(g, len, buf) : CS_ERR_INVALID_PARAM;
+	if (buf == NULL) {
+		return CS_ERR_INVALID_PARAM;
+	}
+	return caller_may_send(g) ? claim(g, 0, len, buf) : CS_ERR_BAD_OPERATION;
 }
 
 CN_PUBLIC cs_error_t coronet_commit(
@@ -182,23 +202,15 @@ CN_PUBLIC cs_error_t coronet_send(
 	coronet_group_t group, const void *data, size_t len, enum coronet_guarantee guarantee)
 {
 	struct cn_group *g = cn_group_get(group);
-	void *buf = NULL;
-	cs_error_t err;
 
 	if (g == NULL) {
 		return CS_ERR_BAD_HANDLE;
 	}
-	if ((data == NULL && len != 0) || !is_guarantee(guarantee)) {
+	if ((CN_UNLIKELY(data == NULL) && len != 0) || !is_guarantee(guarantee)) {
 		return CS_ERR_INVALID_PARAM;
 	}
-	err = claim_for_caller(g, len, &buf);
-	if (err != CS_OK) {
-		return err;
-	}
-	if (len != 0) {
-		memcpy(buf, data, len);
-	}
-	return commit(g, len, guarantee);
+	return caller_may_send(g) ? request(g, CN_REQ_CPG_MCAST, (uint16_t)guarantee, data, len)
+				  : CS_ERR_BAD_OPERATION;
 }
 
 /* Receiving. */

@@ -23,17 +23,35 @@ enum step {
 	STEP_BAD
 };
 
-static inline void set_message(const struct cn_group *g, const struct cn_event_native_message *m,
+/** What the events of all messages between two views depend on. */
+struct context {
+	struct coronet_member self;
+	uint64_t ring;
+	bool confirms;
+};
+
+static inline struct context context_of(const struct cn_group *g)
+{
+	/* Replicas count a majority of their own, so no other quorum can undo a write. */
+	return (struct context){.self = g->link.self,
+		.ring = g->ring,
+		.confirms = g->view.shown.confirms || g->layer != NULL};
+}
+
+static inline void set_message(struct context c, const struct cn_event_native_message *m,
 	bool confirmed, const void *data, size_t len, struct coronet_event *ev)
 {
+	_Static_assert(offsetof(struct cn_event_native_message, pid) ==
+			       offsetof(struct coronet_member, pid),
+		"a message begins with its sender");
 	*ev = (struct coronet_event){.type = CORONET_MESSAGE,
-		/* Replicas count a majority of their own, so no other quorum can undo a write. */
-		.confirmed = confirmed && (g->view.shown.confirms || g->layer != NULL),
-		.own = m->nodeid == g->link.self.node && m->pid == g->link.self.pid,
+		.confirmed = confirmed && c.confirms,
+		.own = memcmp(m, &c.self, sizeof c.self) == 0,
 		.sender = {.node = m->nodeid, .pid = m->pid},
-		.position = {.ring = g->ring, .seq = m->seq},
+		.position = {.ring = c.ring, .seq = m->seq},
 		.data = data,
-		.len = len};
+		.len = len,
+		.view = NULL};
 }
 
 /** Hands out a progress record of that member, if it was asked for. */
@@ -106,8 +124,8 @@ static enum step take_part(
 	memcpy(&head, rec->data, sizeof head);
 	len = rec->len - (uint32_t)sizeof head;
 	if (head.part == CN_IPC_CPG_CONTINUED && head.msg_len > CN_NATIVE_KIND_LEN) {
-		set_message(
-			g, &head.message, head.confirmed != 0, rec->data + sizeof head, len, ev);
+		set_message(context_of(g), &head.message, head.confirmed != 0,
+			rec->data + sizeof head, len, ev);
 		return take_kind(g, head.msg_len - CN_NATIVE_KIND_LEN, ev);
 	}
 	if (!cn_group_large_part(&g->large, &head, rec->data + sizeof head, len, &whole)) {
@@ -116,7 +134,7 @@ static enum step take_part(
 	if (whole == NULL) {
 		return STEP_NONE;
 	}
-	set_message(g, &head.message, head.confirmed != 0, whole, head.msg_len, ev);
+	set_message(context_of(g), &head.message, head.confirmed != 0, whole, head.msg_len, ev);
 	return STEP_LAST;
 }
 
@@ -229,48 +247,50 @@ static bool is_message(uint16_t type, uint32_t len)
 	       len >= sizeof(struct cn_event_native_message);
 }
 
-/** Takes a whole message, and those that follow it at the cursor. @return how many, up to limit */
-static size_t take_messages(struct cn_group *restrict g, struct cn_spsc_var_rec rec,
-	struct coronet_event *restrict events, size_t limit)
+/** Takes a whole message, and those of its type that follow it. @return how many, up to limit */
+static CN_NOINLINE size_t take_messages(
+	struct cn_group *g, struct cn_spsc_var_rec rec, struct coronet_event *events, size_t limit)
 {
-	const uint8_t *next = cn_spsc_var_at(&g->link.deliver, g->cursor);
-	uint64_t left = g->link.deliver.published - g->cursor;
-	size_t n = 0;
+	const struct context c = context_of(g);
+	const uint8_t *at = rec.data - sizeof(struct cn_spsc_var_hdr);
+	const uint8_t *end =
+		at + CN_SPSC_VAR_BYTES(rec.len) + (g->link.deliver.published - g->cursor);
+	struct cn_spsc_var_hdr hdr = {.len = rec.len, .type = rec.type};
+	struct coronet_event *ev = events;
 
-	for (;;) {
-		struct cn_event_native_message m;
-		struct cn_spsc_var_hdr hdr;
+	do {
+		size_t size = CN_SPSC_VAR_BYTES(hdr.len);
 
-		memcpy(&m, rec.data, sizeof m);
-		set_message(g, &m, rec.type == CN_EVENT_NATIVE_CONFIRMED, rec.data + sizeof m,
-			rec.len - sizeof m, &events[n++]);
-		if (n == limit || left == 0) {
+		do {
+			const struct cn_event_native_message *m = (const void *)(at + sizeof hdr);
+
+			if (end - at > PREFETCH + CN_CACHE_LINE) {
+				__builtin_prefetch(at + PREFETCH);
+				__builtin_prefetch(at + PREFETCH + CN_CACHE_LINE);
+			}
+			set_message(c, m, rec.type == CN_EVENT_NATIVE_CONFIRMED, m + 1,
+				hdr.len - sizeof *m, ev++);
+			at += size;
+		} while (ev != events + limit && at <= end - size && cn_spsc_var_repeats(at, hdr));
+		if (ev == events + limit || at == end) {
 			break;
 		}
-		if (left > PREFETCH + CN_CACHE_LINE) {
-			__builtin_prefetch(next + PREFETCH);
-			__builtin_prefetch(next + PREFETCH + CN_CACHE_LINE);
-		}
-		hdr = cn_spsc_var_header_read(next);
-		if (!is_message(hdr.type, hdr.len) || CN_SPSC_VAR_BYTES(hdr.len) > left) {
-			break;
-		}
-		rec = (struct cn_spsc_var_rec){
-			.data = next + sizeof hdr, .len = hdr.len, .type = hdr.type};
-		next += CN_SPSC_VAR_BYTES(hdr.len);
-		left -= CN_SPSC_VAR_BYTES(hdr.len);
-	}
-	g->cursor = g->link.deliver.published - left;
-	return n;
+		hdr = cn_spsc_var_header_read(at);
+	} while (hdr.type == rec.type && is_message(hdr.type, hdr.len) &&
+		 CN_SPSC_VAR_BYTES(hdr.len) <= (size_t)(end - at));
+	g->cursor = g->link.deliver.published - (uint64_t)(end - at);
+	return (size_t)(ev - events);
 }
 
 /** Fills events up to the limit. @return the step that ended it */
-static enum step take(struct cn_group *g, struct coronet_event *events, size_t limit, size_t *ret_n)
+static CN_ALWAYS_INLINE enum step take(
+	struct cn_group *g, struct coronet_event *events, size_t limit, size_t *ret_n)
 {
 	enum step step = STEP_NONE;
 	size_t n = 0;
 
-	while (n < limit && step <= STEP_EVENT) {
+	while (!cn_spsc_var_is_drained(&g->link.deliver, g->cursor) && n < limit &&
+		step <= STEP_EVENT) {
 		struct cn_spsc_var_rec rec;
 		uint64_t at = g->cursor;
 		int got = cn_spsc_var_next(&g->link.deliver, &g->cursor, &rec);

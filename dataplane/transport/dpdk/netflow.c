@@ -86,7 +86,7 @@ void cn_netflow_init(struct cn_netflow *f, const struct cn_netwire_self *self, u
 	cn_netsum_put16(udp + 2, dst->port);
 	f->udp_sum = cn_netwire_pseudo(
 			     f->family, self->local.bytes, dst->bytes, CN_NETWIRE_PROTO_UDP, 0) +
-		     cn_netsum_bytes(udp, 4);
+		     cn_netsum_header(udp, 4);
 }
 
 void cn_netflow_write(const struct cn_netflow *f, uint8_t *out, uint32_t len, uint16_t id,
@@ -113,7 +113,7 @@ void cn_netflow_write(const struct cn_netflow *f, uint8_t *out, uint32_t len, ui
 	if ((flags & CN_NETFLOW_OFFLOAD) != 0) {
 		/* A device goes on from the sum of the pseudo header. */
 		sum = cn_netsum_fold(
-			f->udp_sum - cn_netsum_bytes(udp, 4) + cn_netsum_number(udp_len));
+			f->udp_sum - cn_netsum_header(udp, 4) + cn_netsum_number(udp_len));
 	} else {
 		sum = cn_netsum_end(f->udp_sum + 2 * cn_netsum_number(udp_len) + payload->acc);
 		if (sum == 0) {

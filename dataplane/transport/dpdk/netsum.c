@@ -4,63 +4,80 @@
  */
 #include "dataplane/transport/dpdk/netsum.h"
 
+#include "rings/base/bits.h"
+
 #include <string.h>
 
-typedef uint64_t lanes __attribute__((vector_size(16)));
+/** Vectors sum whole blocks [bytes], and pay from two on. */
+#define BLOCK ((size_t)128)
 
-/** @return the sum of the 32-bit words in n blocks of two vectors. The lanes of `all` wrap, but
- * less their upper words they are the exact sums of the lower ones. */
-static uint64_t sum_blocks(const uint8_t *p, size_t n)
-{
-	lanes all = {0};
-	lanes upper = {0};
-
-	for (; n != 0; n--, p += 2 * sizeof(lanes)) {
-		lanes a, b;
-
-		memcpy(&a, p, sizeof a);
-		memcpy(&b, p + sizeof a, sizeof b);
-		all += a + b;
-		upper += (a >> 32) + (b >> 32);
+/**
+ * Defines a function that sums the 32-bit words of n blocks, with vectors of `width` bytes. The
+ * lanes of `all` wrap, but less their upper words they are the exact sums of the lower ones.
+ */
+#define DEFINE_SUM(name, width)                                                                 \
+	static CN_NOINLINE uint64_t name(const uint8_t *p, size_t n)                            \
+	{                                                                                       \
+		uint64_t __attribute__((vector_size(width))) all = {0}, upper = {0}, v;         \
+		uint64_t sum = 0;                                                               \
+		for (; n != 0; n--, p += BLOCK) {                                               \
+			_Pragma("GCC unroll 8") for (size_t at = 0; at < BLOCK; at += sizeof v) \
+			{                                                                       \
+				memcpy(&v, p + at, sizeof v);                                   \
+				all += v;                                                       \
+				upper += v >> 32;                                               \
+			}                                                                       \
+		}                                                                               \
+		all += upper - (upper << 32);                                                   \
+		for (size_t i = 0; i < sizeof v / sizeof sum; i++) {                            \
+			sum += all[i];                                                          \
+		}                                                                               \
+		return sum;                                                                     \
 	}
-	all += upper - (upper << 32);
-	return all[0] + all[1];
+
+DEFINE_SUM(sum_narrow, 16)
+
+#ifdef __x86_64__
+__attribute__((target("avx2"))) static uint64_t sum_wide(const uint8_t *p, size_t n);
+DEFINE_SUM(sum_wide, 32)
+#define SUM_BLOCKS (__builtin_cpu_supports("avx2") ? sum_wide : sum_narrow)
+#else
+#define SUM_BLOCKS sum_narrow
+#endif
+
+static inline uint64_t sum_short(const uint8_t *p, size_t len)
+{
+	uint64_t low = 0;
+	uint64_t acc = 0;
+
+#pragma GCC unroll 4
+	for (size_t n = len / sizeof low; n != 0; n--, p += sizeof low) {
+		uint64_t word;
+
+		memcpy(&word, p, sizeof word);
+		acc += __builtin_add_overflow(
+			low, word, &low); /* a carry goes around, and counts 1 */
+	}
+	acc += (low & UINT32_MAX) + (low >> 32);
+	if ((len & 4) != 0) {
+		acc += cn_netsum_header(p, 4);
+		p += 4;
+	}
+	if ((len & 2) != 0) {
+		acc += cn_netsum_number(cn_netsum_get16(p));
+		p += 2;
+	}
+	return (len & 1) != 0 ? acc + cn_netsum_number((uint32_t)*p << 8) : acc;
 }
 
 uint64_t cn_netsum_bytes(const void *data, size_t len)
 {
-	const size_t block = 2 * sizeof(lanes);
-	const uint8_t *p = (const uint8_t *)data + len / block * block;
-	uint64_t acc = sum_blocks(data, len / block);
-	uint32_t word;
-	uint16_t half = 0;
+	const uint8_t *p = data;
 
-	len %= block;
-	for (; len >= 4; len -= 4, p += 4) {
-		memcpy(&word, p, sizeof word);
-		acc += word;
+	if (len < 2 * BLOCK) {
+		return sum_short(p, len);
 	}
-	if (len >= 2) {
-		memcpy(&half, p, sizeof half);
-		acc += half;
-		p += 2;
-		len -= 2;
-	}
-	if (len == 1) {
-		half = 0;
-		memcpy(&half, p, 1);
-		acc += half;
-	}
-	return acc;
-}
-
-uint16_t cn_netsum_fold(uint64_t acc)
-{
-	acc = (acc & UINT32_MAX) + (acc >> 32);
-	acc = (acc & UINT32_MAX) + (acc >> 32);
-	acc = (acc & UINT16_MAX) + (acc >> 16);
-	acc = (acc & UINT16_MAX) + (acc >> 16);
-	return (uint16_t)((acc & UINT16_MAX) + (acc >> 16));
+	return sum_short(p + len / BLOCK * BLOCK, len % BLOCK) + SUM_BLOCKS(p, len / BLOCK);
 }
 
 void cn_netsum_add(struct cn_netsum *s, const void *data, size_t len)
@@ -73,9 +90,4 @@ void cn_netsum_add(struct cn_netsum *s, const void *data, size_t len)
 	}
 	s->acc += acc;
 	s->odd = s->odd != (len % 2 != 0);
-}
-
-uint16_t cn_netsum_end(uint64_t acc)
-{
-	return (uint16_t)~cn_netsum_fold(acc);
 }

@@ -8,6 +8,7 @@
 #ifndef CN_NETSUM_H
 #define CN_NETSUM_H
 
+#include <endian.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -53,12 +54,21 @@ static inline void cn_netsum_put16(uint8_t *p, uint32_t v)
  */
 static inline uint64_t cn_netsum_number(uint32_t v)
 {
-	uint8_t b[2];
-	uint16_t half;
+	return htobe16((uint16_t)v);
+}
 
-	cn_netsum_put16(b, v);
-	memcpy(&half, b, sizeof half);
-	return half;
+/** @return as cn_netsum_bytes(), for a small and constant len that 4 divides. @role any */
+static inline uint64_t cn_netsum_header(const uint8_t *p, size_t len)
+{
+	uint64_t acc = 0;
+
+	for (size_t at = 0; at < len; at += sizeof(uint32_t)) {
+		uint32_t word;
+
+		memcpy(&word, p + at, sizeof word);
+		acc += word;
+	}
+	return acc;
 }
 
 /**
@@ -88,7 +98,13 @@ uint64_t cn_netsum_bytes(const void *data, size_t len);
  * @return the sum, not complemented, as it is stored by memcpy()
  * @role any
  */
-uint16_t cn_netsum_fold(uint64_t acc);
+static inline uint16_t cn_netsum_fold(uint64_t acc)
+{
+	/* A number plus its rotation by half has the sum of both halves, with the carry, on top. */
+	uint32_t word = (uint32_t)((acc + (acc << 32 | acc >> 32)) >> 32);
+
+	return (uint16_t)((word + (word << 16 | word >> 16)) >> 16);
+}
 
 /**
  * Ends a checksum.
@@ -97,6 +113,9 @@ uint16_t cn_netsum_fold(uint64_t acc);
  * @return the checksum as it is stored by memcpy(); 0 if the bytes contain their own, right one
  * @role any
  */
-uint16_t cn_netsum_end(uint64_t acc);
+static inline uint16_t cn_netsum_end(uint64_t acc)
+{
+	return (uint16_t)~cn_netsum_fold(acc);
+}
 
 #endif

@@ -6,6 +6,7 @@
 #include "dataplane/transport/dpdk/netwire.h"
 
 #include "rings/base/assert.h"
+#include "rings/base/bits.h"
 
 #include <string.h>
 
@@ -26,10 +27,11 @@ uint32_t cn_netwire_addr_len(uint8_t family)
 uint64_t cn_netwire_pseudo(
 	uint8_t family, const uint8_t *src, const uint8_t *dst, uint8_t proto, uint32_t len)
 {
-	uint32_t n = cn_netwire_addr_len(family);
+	uint64_t addresses = family == CN_FAMILY_IPV6
+				     ? cn_netsum_header(src, 16) + cn_netsum_header(dst, 16)
+				     : cn_netsum_header(src, 4) + cn_netsum_header(dst, 4);
 
-	return cn_netsum_bytes(src, n) + cn_netsum_bytes(dst, n) + cn_netsum_number(proto) +
-	       cn_netsum_number(len >> 16) + cn_netsum_number(len & UINT16_MAX);
+	return addresses + cn_netsum_number(proto) + htobe32(len);
 }
 
 struct cn_netwire_mac cn_netwire_group_mac(uint8_t family, const uint8_t *group)
@@ -75,11 +77,12 @@ static bool same(const uint8_t *a, const uint8_t *b, size_t n)
 static bool is_our_group(const struct cn_netwire_self *self, uint8_t family, const uint8_t *dst)
 {
 	return self->group.family == family &&
-	       same(dst, self->group.bytes, cn_netwire_addr_len(family));
+	       cn_netwire_addr_equal(family, dst, self->group.bytes);
 }
 
 /** Groups that every host of a segment is in: all hosts, and ours for neighbour discovery. */
-static bool is_host_group(const struct cn_netwire_self *self, uint8_t family, const uint8_t *dst)
+static CN_NOINLINE bool is_host_group(
+	const struct cn_netwire_self *self, uint8_t family, const uint8_t *dst)
 {
 	static const uint8_t all4[4] = {224, 0, 0, 1};
 	static const uint8_t all6[16] = {0xff, 0x02, [15] = 1};
@@ -123,10 +126,10 @@ static bool is_our_station(const struct cn_netwire_self *self, const uint8_t *ds
 }
 
 /** Addresses, fragment and protocol decide what an IP packet is. */
-static enum cn_netwire_kind kind_of(
+static inline enum cn_netwire_kind kind_of(
 	const struct cn_netwire_self *self, struct cn_netwire_packet *p, bool fragment)
 {
-	bool ours = same(p->dst, self->local.bytes, cn_netwire_addr_len(p->family));
+	bool ours = cn_netwire_addr_equal(p->family, p->dst, self->local.bytes);
 
 	p->to_group = is_our_group(self, p->family, p->dst);
 	if (!ours && !p->to_group && !is_host_group(self, p->family, p->dst)) {
@@ -160,7 +163,8 @@ static enum cn_netwire_kind classify_ipv4(const struct cn_netwire_self *self, co
 		return CN_NETWIRE_DROP_short;
 	}
 	if ((flags & CN_NETWIRE_IP_SUM_GOOD) == 0 &&
-		cn_netsum_end(cn_netsum_bytes(ip, hlen)) != 0) {
+		cn_netsum_end(hlen == CN_NETWIRE_IPV4 ? cn_netsum_header(ip, CN_NETWIRE_IPV4)
+						      : cn_netsum_bytes(ip, hlen)) != 0) {
 		return CN_NETWIRE_DROP_ip_sum;
 	}
 	p->family = CN_FAMILY_IPV4;

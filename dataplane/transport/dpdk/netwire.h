@@ -109,6 +109,12 @@ struct cn_netwire_packet {
  */
 uint32_t cn_netwire_addr_len(uint8_t family);
 
+/** @return true if two addresses of IPv4 or IPv6 are equal. @role any */
+static inline bool cn_netwire_addr_equal(uint8_t family, const uint8_t *a, const uint8_t *b)
+{
+	return family == CN_FAMILY_IPV4 ? memcmp(a, b, 4) == 0 : memcmp(a, b, 16) == 0;
+}
+
 /**
  * Sum of the pseudo header that UDP and ICMPv6 checksum.
  *

@@ -11,7 +11,8 @@
 #include <rte_cycles.h>
 #include <string.h>
 
-static void drop(struct cn_dpdk_port *p, struct rte_mbuf *m, enum cn_netwire_kind cause)
+static __attribute__((cold)) void drop(
+	struct cn_dpdk_port *p, struct rte_mbuf *m, enum cn_netwire_kind cause)
 {
 	p->stats.drop[cause]++;
 	rte_pktmbuf_free(m);
@@ -20,14 +21,12 @@ static void drop(struct cn_dpdk_port *p, struct rte_mbuf *m, enum cn_netwire_kin
 /** @return place of the node with that address; n_peers: none */
 static uint32_t find_source(struct cn_dpdk_port *p, const struct cn_netwire_packet *pk)
 {
-	uint32_t len = cn_netwire_addr_len(pk->family);
-
 	if (p->last_peer < p->n_peers &&
-		memcmp(p->peers[p->last_peer].addr.bytes, pk->src, len) == 0) {
+		cn_netwire_addr_equal(pk->family, p->peers[p->last_peer].addr.bytes, pk->src)) {
 		return p->last_peer;
 	}
 	for (uint32_t i = 0; i < p->n_peers; i++) {
-		if (memcmp(p->peers[i].addr.bytes, pk->src, len) == 0) {
+		if (cn_netwire_addr_equal(pk->family, p->peers[i].addr.bytes, pk->src)) {
 			p->last_peer = i;
 			return i;
 		}
@@ -47,7 +46,8 @@ static uint32_t hear(struct cn_dpdk_port *p, const struct cn_netwire_packet *pk)
 }
 
 /** What concerns the host; such frames are short, so that a copy costs nothing. */
-static void to_host(struct cn_dpdk_port *p, struct rte_mbuf *m, const struct cn_netwire_packet *pk)
+static CN_NOINLINE void to_host(
+	struct cn_dpdk_port *p, struct rte_mbuf *m, const struct cn_netwire_packet *pk)
 {
 	uint8_t buf[CN_NETHOST_FRAME_MAX];
 	uint8_t out[CN_NETHOST_FRAME_MAX];

@@ -290,7 +290,9 @@ bool cn_nic_tx_flush(struct cn_dpdk_port *p)
 	p->stats.tx_packets += n;
 	p->stats.tx_full += n < p->n_txq;
 	p->n_txq -= n;
-	memmove(p->txq, p->txq + n, p->n_txq * sizeof p->txq[0]);
+	if (p->n_txq != 0) {
+		memmove(p->txq, p->txq + n, p->n_txq * sizeof p->txq[0]);
+	}
 	return p->n_txq == 0;
 }
 

@@ -104,15 +104,15 @@ static bool is_last_token(const struct cn_transport *t, const struct cn_tx *tx)
 	       tx->frame->next == NULL && memcmp(tx->frame->data, last->data, last->total) == 0;
 }
 
-uint32_t cn_trunk_mask(struct cn_transport *t, const struct cn_tx *tx)
+static CN_NOINLINE uint32_t choose_links(struct cn_transport *t, const struct cn_tx *tx)
 {
-	uint32_t mask = 1;
+	uint32_t mask;
 	bool room = false;
 
 	if (cn_vital_is_heartbeat(tx->frame)) {
 		/* A node is lost only if it is silent on every link, whichever the ring uses. */
 		mask = (1u << t->dpdk.n_ports) - 1;
-	} else if (!is_single(t)) {
+	} else {
 		bool again = tx->frame->home == CN_PLANE_CONTROL ||
 			     (tx->frame->flags & CN_FRAME_WIRED) != 0 || is_last_token(t, tx);
 		mask = cn_linkset_mask(&t->trunk.links, again);
@@ -121,6 +121,11 @@ uint32_t cn_trunk_mask(struct cn_transport *t, const struct cn_tx *tx)
 		room = (mask & 1u << i) != 0 && has_room(&t->port[i], tx);
 	}
 	return room ? mask : 0;
+}
+
+uint32_t cn_trunk_mask(struct cn_transport *t, const struct cn_tx *tx)
+{
+	return is_single(t) ? has_room(&t->port[0], tx) : choose_links(t, tx);
 }
 
 static void send_to(struct cn_transport *t, struct cn_dpdk_port *p, struct cn_frame *f,
@@ -315,15 +320,12 @@ static void probe(struct cn_transport *t, cn_ns now)
 	}
 }
 
-void cn_trunk_look(struct cn_transport *t)
+static CN_NOINLINE void check_links(struct cn_transport *t)
 {
 	struct cn_trunk *k = &t->trunk;
 	uint32_t repeat;
 	cn_ns now;
 
-	if (is_single(t) || rte_rdtsc() < k->look_tsc) {
-		return;
-	}
 	k->look_tsc = rte_rdtsc() + t->port[0].tick_len;
 	now = cn_nic_clock(&t->port[0]);
 	for (uint32_t n = 0; n < t->dpdk.n_ports; n++) {
@@ -340,6 +342,13 @@ void cn_trunk_look(struct cn_transport *t)
 	if (k->links.phase == CN_LINKSET_CHOSEN) {
 		ask(t, now);
 		probe(t, now);
+	}
+}
+
+void cn_trunk_look(struct cn_transport *t)
+{
+	if (!is_single(t) && rte_rdtsc() >= t->trunk.look_tsc) {
+		check_links(t);
 	}
 }
 

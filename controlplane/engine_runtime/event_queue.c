@@ -96,7 +96,7 @@ static void tell(struct cn_relay *r)
 
 bool cn_relay_has_room(struct cn_relay *r)
 {
-	return cn_spsc_var_room(&r->prod) >= RESERVE;
+	return cn_spsc_var_has_room(&r->prod, RESERVE);
 }
 
 void cn_relay_put(struct cn_relay *r, const struct cn_sync_event *ev)

@@ -54,7 +54,8 @@ struct cn_loader {
 	void *env;
 	struct cn_spsc *notes;
 	bool told; /**< the control thread has been told of notes; written by both, atomically */
-	uint64_t n_lost; /**< calls of note() that had no room; written by role data */
+	uint64_t n_lost;  /**< calls of note() that had no room; written by role data */
+	bool any_unasked; /**< some slot has `unasked`; role data */
 	uint64_t n_lost_logged;
 	struct chunk *chunks;
 	uint32_t n;
@@ -100,6 +101,7 @@ static void host_want(void *env, size_t bytes)
 
 	if (!s->loader->ops->want(s->loader->env, s->idx, bytes)) {
 		s->unasked = bytes;
+		s->loader->any_unasked = true;
 	}
 }
 
@@ -239,15 +241,24 @@ void cn_loader_drain(struct cn_loader *l)
 	}
 }
 
-bool cn_loader_has_room(struct cn_loader *l)
+static CN_NOINLINE void ask_again(struct cn_loader *l)
 {
+	l->any_unasked = false;
 	for (uint32_t i = 0; i < l->n; i++) {
 		struct slot *s = l->slots[i];
 		if (s->unasked != 0 && l->ops->want(l->env, i, s->unasked)) {
 			s->unasked = 0;
 		}
+		l->any_unasked |= s->unasked != 0;
 	}
-	return cn_spsc_room(l->notes) >= NOTES_RESERVE;
+}
+
+bool cn_loader_has_room(struct cn_loader *l)
+{
+	if (CN_UNLIKELY(l->any_unasked)) {
+		ask_again(l);
+	}
+	return cn_spsc_has_room(l->notes, NOTES_RESERVE);
 }
 
 void *cn_loader_alloc(struct cn_loader *l, uint32_t idx, size_t bytes)

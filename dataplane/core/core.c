@@ -49,7 +49,7 @@ _Static_assert(CN_PACKET_TYPE_AT == offsetof(struct cn_wire_layout_header, type)
 
 /* Received frames. */
 
-static void frame_to_control(struct cn_core *c, struct cn_frame *f)
+static CN_NOINLINE void frame_to_control(struct cn_core *c, struct cn_frame *f)
 {
 	c->stats.to_control++;
 	if (!cn_channel_event(c->conf.channel, &(struct cn_channel_item){.kind = CN_EVT_FRAME,
@@ -144,7 +144,7 @@ static void set_totem(struct cn_core *c, const struct cn_totem_conf *conf)
 }
 
 /** Adapts to nodes connected since, which may take shorter frames, or allow longer ones. */
-static void fit_frames(struct cn_core *c)
+static CN_NOINLINE void fit_frames(struct cn_core *c)
 {
 	if (c->link_up && longest_frame(c) != c->mcast_max) {
 		set_totem(c, &c->conf.totem);
@@ -222,7 +222,7 @@ static void command_peers(struct cn_core *c, const struct cn_peer_list *list)
 		&(struct cn_channel_item){.kind = CN_EVT_PEERS, .peers = {.list = list, .rc = rc}});
 }
 
-static void take_command(struct cn_core *c, const struct cn_channel_item *it)
+static CN_NOINLINE void take_command(struct cn_core *c, const struct cn_channel_item *it)
 {
 	switch (it->kind) {
 	case CN_CMD_SEND:
@@ -318,7 +318,7 @@ static void note_pause(struct cn_core *c, cn_ns now)
 	c->last_step = now;
 }
 
-static void publish(struct cn_core *c)
+static CN_NOINLINE void publish(struct cn_core *c)
 {
 	struct cn_transport_stats transport;
 	struct cn_pool_stats pool;
@@ -340,7 +340,7 @@ static void publish(struct cn_core *c)
 }
 
 /** Lends an idle assembly buffer to the control plane, which releases its pages. */
-static void lend_slot(struct cn_core *c)
+static CN_NOINLINE void lend_slot(struct cn_core *c)
 {
 	uint8_t *slot = cn_totem_slot_lend(c->totem);
 

@@ -34,7 +34,9 @@ uint32_t cn_outbox_send(struct cn_core *c, uint32_t n)
 	c->stats.tx_frames += done;
 	c->stats.tx_again += done < n;
 	c->n_outbox -= done;
-	memmove(c->outbox, c->outbox + done, c->n_outbox * sizeof c->outbox[0]);
+	if (c->n_outbox != 0) {
+		memmove(c->outbox, c->outbox + done, c->n_outbox * sizeof c->outbox[0]);
+	}
 	return done;
 }
 

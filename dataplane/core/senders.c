@@ -46,21 +46,18 @@ void cn_senders_members(struct cn_senders *s, const uint32_t *members, uint32_t 
 		}
 	}
 	s->n = n;
-	s->last = 0;
 }
 
 void cn_senders_count(struct cn_senders *s, uint32_t node, uint32_t n, uint32_t len)
 {
-	struct cn_sender *e = &s->of[s->last];
+	uint32_t at = node - s->of[0].node; /* most rings have consecutive ids */
 
-	if (e->node != node) { /* messages of one sender come in runs */
-		uint32_t at = lower_bound(s, node);
+	if (CN_UNLIKELY(at >= s->n || s->of[at].node != node)) {
+		at = lower_bound(s, node);
 		if (at == s->n || s->of[at].node != node) {
 			return;
 		}
-		s->last = at;
-		e = &s->of[at];
 	}
-	CN_FIGURE_ADD(e->messages, n);
-	CN_FIGURE_ADD(e->bytes, len);
+	CN_FIGURE_ADD(s->of[at].messages, n);
+	CN_FIGURE_ADD(s->of[at].bytes, len);
 }

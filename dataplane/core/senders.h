@@ -25,7 +25,6 @@ struct cn_sender {
 /** All members. While they change, a reader may see a figure fall. */
 struct cn_senders {
 	uint32_t n;
-	uint32_t last;                     /**< place of the one whose message came last */
 	struct cn_sender of[CN_NODES_MAX]; /**< [n] ascending */
 };
 

@@ -346,7 +346,7 @@ static const struct cn_out *send_proc(struct cn_cpg_client *c, enum cn_cpg_fn fn
 	return &c->out;
 }
 
-void cn_cpg_clients_long_header(
+CN_NOINLINE void cn_cpg_clients_long_header(
 	const struct cn_cpg *e, struct cn_cpg_client *c, uint32_t part, uint32_t msg_len)
 {
 	struct cn_cpg_wire_mcast w = {.group = c->name,

@@ -70,7 +70,7 @@ static inline bool cn_short_is(const uint8_t *msg, uint32_t len)
 CN_MUST_CHECK static inline enum cn_verdict cn_short_decode(
 	const uint8_t *msg, uint32_t len, bool foreign, struct cn_short_msg *ret)
 {
-	struct cn_rd r = cn_rd_init(msg, len, foreign);
+	struct cn_rd r = cn_rd_init(msg, CN_SHORT_LEN, foreign);
 	struct cn_short_msg m;
 
 	if (len < CN_SHORT_LEN || cn_rd_u8(&r) != CN_SHORT_MARK) {
@@ -82,6 +82,7 @@ CN_MUST_CHECK static inline enum cn_verdict cn_short_decode(
 	m.msg_len = len - CN_SHORT_LEN;
 	m.len = m.msg_len;
 	if (CN_UNLIKELY(m.part != 0)) {
+		r = cn_rd_init(msg + CN_SHORT_LEN, m.len, foreign);
 		m.msg_len = cn_rd_u32(&r);
 		m.len = (uint32_t)cn_rd_left(&r);
 		if (!cn_rd_ok(&r) || m.part > CN_SHORT_PART_MAX || m.len > m.msg_len) {

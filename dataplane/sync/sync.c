@@ -568,7 +568,7 @@ struct cn_sync *cn_sync_init(void *mem, const struct cn_sync_conf *conf,
 	s->env = env;
 	s->phase = PHASE_TRANS;
 	s->n_services = n;
-	for (uint32_t i = 0; i < n; i++) {
+	for (uint32_t i = 0, n_ready = 0; i < n; i++) {
 		uint16_t number = services[i].engine->service;
 		cn_assert(number < CN_SERVICES_MAX);
 		cn_assert(i == 0 || services[i - 1].engine->service < number);
@@ -577,6 +577,9 @@ struct cn_sync *cn_sync_init(void *mem, const struct cn_sync_conf *conf,
 		cn_assert(number != CN_SERVICE_CORONET || !on_this_plane(&services[i]));
 		if (services[i].engine->sync && number != CN_SERVICE_CORONET) {
 			s->own_mask |= (uint64_t)1 << number;
+		}
+		if (on_this_plane(&services[i]) && services[i].engine->ordered->ready != NULL) {
+			s->with_ready[n_ready++] = &s->services[i];
 		}
 		if (number == CN_SERVICE_CPG && on_this_plane(&services[i])) {
 			s->short_headers = cn_engine_short_headers(services[i].engine);

@@ -139,15 +139,17 @@ void cn_sync_message(struct cn_sync *s, const struct cn_msg *m)
 /** Ends the batch before the first message that does not begin with the first one's header. */
 static void keep_same_header(struct cn_batch *b, const uint8_t *header)
 {
-	uint32_t at = cn_batch_len(b, 0);
-	uint32_t n = 1;
+	const uint8_t *at = b->data + cn_batch_len(b, 0);
+	uint8_t first[CN_SHORT_LEN];
+	size_t n = 1;
 
-	while (n < b->n && cn_batch_len(b, n) >= CN_SHORT_LEN &&
-		memcmp(b->data + at, header, CN_SHORT_LEN) == 0) {
+	memcpy(first, header, sizeof first);
+	while (n < b->n && cn_batch_len(b, n) >= sizeof first &&
+		memcmp(at, first, sizeof first) == 0) {
 		at += cn_batch_len(b, n++);
 	}
-	b->n = n;
-	b->bytes = b->fragments_len + at;
+	b->n = (uint32_t)n;
+	b->bytes = b->fragments_len + (uint32_t)(at - b->data);
 }
 
 bool cn_sync_batch(struct cn_sync *s, struct cn_batch *b)
@@ -179,10 +181,8 @@ bool cn_sync_ready(struct cn_sync *s)
 	if (cn_sync_order_waits(&s->order)) {
 		return false;
 	}
-	for (uint32_t i = 0; i < s->n_services; i++) {
-		const struct cn_sync_service *svc = &s->services[i];
-		if (on_this_plane(svc) && svc->engine->ordered->ready != NULL &&
-			!svc->engine->ordered->ready(svc->e)) {
+	for (const struct cn_sync_service **svc = s->with_ready; *svc != NULL; svc++) {
+		if (!(*svc)->engine->ordered->ready((*svc)->e)) {
 			return false;
 		}
 	}

@@ -41,6 +41,8 @@ struct cn_sync {
 
 	uint32_t n_services;
 	struct cn_sync_service services[CN_SERVICES_MAX];
+	/** Those of this plane that have ready(), and then NULL. */
+	const struct cn_sync_service *with_ready[CN_SERVICES_MAX + 1];
 	uint8_t index[CN_SERVICES_MAX]; /**< by service number: place in services[] + 1, 0: not
 					   loaded */
 	const struct cn_engine_short_headers *short_headers; /**< the cpg engine's; or NULL */

@@ -59,11 +59,9 @@ bool cn_deliver_must_wait(
 {
 	uint8_t buf[CN_WIRE_MCAST_LEN];
 
-	if ((t->at->limits.features & CN_FEATURE_SAFE) == 0 || CN_MUTANT(safe_early)) {
-		return false;
-	}
-	return cn_seq_lt(stable, seq) &&
-	       field(cn_instance_head(f, buf, sizeof buf), FIELD(guarantee)) == 1;
+	return field(cn_instance_head(f, buf, sizeof buf), FIELD(guarantee)) == 1 &&
+	       (t->at->limits.features & CN_FEATURE_SAFE) != 0 && cn_seq_lt(stable, seq) &&
+	       !CN_MUTANT(safe_early);
 }
 
 static void count(struct cn_totem *t, uint32_t n_messages, bool safe)
@@ -94,7 +92,8 @@ static bool deliver_batch(void *arg, struct cn_batch *b)
 	return true;
 }
 
-void cn_deliver_frame(struct cn_totem *t, uint32_t seq, const struct cn_frame *f)
+static CN_ALWAYS_INLINE void deliver_frame(
+	struct cn_totem *t, uint32_t seq, const struct cn_frame *f)
 {
 	const uint8_t *bytes = cn_instance_flat(t, f);
 	struct cn_pack_in in;
@@ -124,6 +123,11 @@ void cn_deliver_frame(struct cn_totem *t, uint32_t seq, const struct cn_frame *f
 	}
 }
 
+void cn_deliver_frame(struct cn_totem *t, uint32_t seq, const struct cn_frame *f)
+{
+	deliver_frame(t, seq, f);
+}
+
 void cn_deliver_run(struct cn_totem *t)
 {
 	struct cn_ring *r = t->ring;
@@ -147,7 +151,7 @@ void cn_deliver_run(struct cn_totem *t)
 			break;
 		}
 		r->high_delivered = seq;
-		cn_deliver_frame(t, seq, f);
+		deliver_frame(t, seq, f);
 	}
 }
 

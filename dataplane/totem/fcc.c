@@ -47,19 +47,6 @@ void cn_fcc_repair(struct cn_totem *t, struct cn_token *tok, cn_ns now)
  * dropped, and their absence would look as if we could not hear the others. A synchronisation is
  * not slowed by receivers: its messages are few, and everybody waits for them.
  */
-uint32_t cn_fcc_slowness(const struct cn_totem *t)
-{
-	uint32_t undelivered = t->ring->aru - t->ring->high_delivered;
-	uint32_t half = t->ring->win.max_held / 2;
-	uint32_t slow = t->sync_active ? 0 : t->slow;
-
-	if (t->conf.recovery || undelivered <= half) {
-		return slow;
-	}
-	undelivered = (undelivered - half) * CN_SLOW_ALL / CN_MAX(half / 2, 1u);
-	return CN_MAX(slow, CN_MIN(undelivered, CN_SLOW_ALL));
-}
-
 uint32_t cn_fcc_share(const struct cn_totem *t, const struct cn_token *tok, uint32_t sent)
 {
 	struct cn_limits lim = t->ring->limits;

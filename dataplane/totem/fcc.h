@@ -6,7 +6,7 @@
 #ifndef CN_FCC_H
 #define CN_FCC_H
 
-#include "dataplane/totem/totem.h"
+#include "dataplane/totem/instance.h"
 #include "dataplane/totem/wire.h"
 
 /** Frames that a visit may repeat even if flow control allows none: a node that slows the ring to a
@@ -28,6 +28,17 @@ void cn_fcc_repair(struct cn_totem *t, struct cn_token *tok, cn_ns now);
 uint32_t cn_fcc_share(const struct cn_totem *t, const struct cn_token *tok, uint32_t sent);
 
 /** @return part of the window that this node leaves unused [1/CN_SLOW_ALL]. @role owner of t */
-uint32_t cn_fcc_slowness(const struct cn_totem *t);
+static inline uint32_t cn_fcc_slowness(const struct cn_totem *t)
+{
+	uint32_t undelivered = t->ring->aru - t->ring->high_delivered;
+	uint32_t half = t->ring->win.max_held / 2;
+	uint32_t slow = t->sync_active ? 0 : t->slow;
+
+	if (CN_LIKELY(undelivered <= half) || t->conf.recovery) {
+		return slow;
+	}
+	undelivered = (undelivered - half) * CN_SLOW_ALL / CN_MAX(half / 2, 1u);
+	return CN_MAX(slow, CN_MIN(undelivered, CN_SLOW_ALL));
+}
 
 #endif

@@ -30,6 +30,8 @@ struct cn_totem {
 	struct cn_ring *ring; /**< NULL: given up, or none yet */
 	struct cn_ring *at;   /**< ring whose frames are being delivered: ring, or the old one */
 	struct cn_totem_conf conf;
+	cn_ns keepalive_ns; /**< the longest time between two rounds of a parked holder */
+	cn_ns lease_ns;     /**< the lease in effect */
 
 	bool sync_active; /**< only the synchronisation set is sent and assembled */
 	bool announced;   /**< ring->limits are what all members announced */

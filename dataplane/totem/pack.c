@@ -104,8 +104,8 @@ static inline bool append_whole(struct making *k, struct cn_pack_tx *tx, const s
 	return true;
 }
 
-/** Ends a message of append_whole(), and lets the source add more. @return how many it added */
-static uint32_t append_batch(
+/** Ends a message, and lets the source add more. @return how many it added */
+static inline uint32_t append_batch(
 	struct making *k, struct cn_pack_tx *tx, const struct cn_pack_source *src)
 {
 	uint32_t at = table_end(k->reserve) + k->fill;
@@ -158,12 +158,11 @@ void cn_pack_fill(struct cn_pack_tx *tx, const struct cn_pack_source *src, uint8
 	struct making k = {.dst = dst, .cap = cap};
 	uint8_t cont = tx->cont;
 	uint8_t frag = 0;
-	bool end = false;
 
 	cn_dassert(cap >= 16 && (tx->off != 0) == (cont != 0));
 	*ret = (struct cn_pack_filled){0};
 	k.reserve = table_end(tx->guess) < cap / 2 ? tx->guess : 1;
-	while (!end) {
+	for (;;) {
 		const struct cn_out *m = src->ops->next(src->env, src->set);
 		uint32_t n;
 
@@ -189,11 +188,14 @@ void cn_pack_fill(struct cn_pack_tx *tx, const struct cn_pack_source *src, uint8
 			frag = k.count == 1 && cont != 0 ? (uint8_t)(cont % 255u + 1u) : 1;
 			break;
 		}
-		end = tx->alone;
 		tx->off = 0;
-		tx->alone = false;
-		ret->n_done++;
-		src->ops->done(src->env, src->set);
+		if (tx->alone) {
+			tx->alone = false;
+			ret->n_done++;
+			src->ops->done(src->env, src->set);
+			break;
+		}
+		ret->n_done += 1 + append_batch(&k, tx, src);
 	}
 	if (k.count == 0) {
 		return;

@@ -1,76 +1,36 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Packing header, table of lengths and group prefix. See pack_wire.h for the contract. A frame may
- * be a chain whose table lies over several pieces, so the table is read by a walk along the chain.
- * Pure.
+ * be a chain whose table lies over several pieces. Pure.
  */
 #include "dataplane/totem/pack_wire.h"
 
 #include "rings/base/bytes.h"
-#include "rings/base/packet.h"
 
 #include <string.h>
 
-/** Moves a position to the piece of chain that holds its next byte, if there is one. */
-static void settle(const struct cn_frame **f, uint32_t *off)
+CN_NOINLINE uint16_t cn_pack_wire_word_across(const struct cn_frame *f, uint32_t off)
 {
-	while (*off >= (*f)->len && (*f)->next != NULL) {
-		*off -= (*f)->len;
-		*f = (*f)->next;
-	}
+	uint16_t word;
+
+	cn_frame_copy(f, off, &word, sizeof word);
+	return word;
 }
 
-/** Reads the next entry of the table, whose bytes have been proven to be there. */
-static __attribute__((noinline)) uint16_t table_next_across(struct cn_pack_packet *p)
+static uint32_t table_sum(const struct cn_frame *f, uint32_t off, uint32_t count, bool foreign)
 {
-	uint16_t v;
-	uint8_t b[2];
+	uint32_t sum = 0; /* 65,535 lengths of 65,535 do not wrap it */
 
-	settle(&p->table, &p->table_off);
-	cn_assert(p->table_off < p->table->len);
-	if (p->table->len - p->table_off >= sizeof v) {
-		memcpy(&v, p->table->data + p->table_off, sizeof v);
-		p->table_off += (uint32_t)sizeof v;
-	} else {
-		b[0] = p->table->data[p->table_off++];
-		settle(&p->table, &p->table_off);
-		cn_assert(p->table_off < p->table->len);
-		b[1] = p->table->data[p->table_off++];
-		memcpy(&v, b, sizeof v);
-	}
-	return v;
-}
-
-static inline uint16_t table_next(struct cn_pack_packet *p)
-{
-	uint16_t v;
-
-	if (CN_LIKELY(p->table_off + sizeof v <= p->table->len)) {
-		memcpy(&v, p->table->data + p->table_off, sizeof v);
-		p->table_off += (uint32_t)sizeof v;
-	} else {
-		v = table_next_across(p);
-	}
-	return CN_UNLIKELY(p->foreign) ? __builtin_bswap16(v) : v;
-}
-
-/** 65,535 lengths of 65,535 do not wrap the sum. */
-static uint32_t table_sum(const struct cn_pack_packet *p)
-{
-	uint32_t sum = 0;
-
-	if (CN_UNLIKELY(p->foreign || p->data_off > p->table->len)) {
-		struct cn_pack_packet walk = *p;
-
-		for (uint32_t i = 0; i < p->count; i++) {
-			sum += table_next(&walk);
+	if (CN_UNLIKELY(foreign || off + 2 * count > f->len)) {
+		for (uint32_t i = 0; i < count; i++) {
+			sum += cn_pack_wire_word(f, off + 2 * i, foreign);
 		}
 		return sum;
 	}
-	for (size_t i = 0; i < p->count; i++) {
+	for (size_t i = 0; i < count; i++) {
 		uint16_t len;
 
-		memcpy(&len, p->table->data + p->table_off + i * sizeof len, sizeof len);
+		memcpy(&len, f->data + off + i * sizeof len, sizeof len);
 		sum += len;
 	}
 	return sum;
@@ -79,55 +39,38 @@ static uint32_t table_sum(const struct cn_pack_packet *p)
 enum cn_verdict cn_pack_wire_decode(
 	const struct cn_frame *f, uint32_t off, bool foreign, struct cn_pack_packet *ret)
 {
-	uint8_t head[CN_PACK_WIRE_HEADER_LEN];
-	struct cn_pack_packet p;
-	struct cn_rd r;
 	uint32_t trailer = cn_packet_has_trailer(f->data, f->len) ? CN_PACKET_TRAILER_LEN : 0;
-	uint32_t len = cn_frame_len(f);
+	uint32_t table = off + CN_PACK_WIRE_HEADER_LEN;
+	uint32_t data, sum;
+	uint8_t fragments[2];
+	uint16_t count;
 
-	cn_assert(off <= len);
-	if (len - off < CN_PACK_WIRE_HEADER_LEN + trailer) {
+	cn_assert(off <= f->total);
+	if (table + trailer > f->total) {
 		return CN_DROP_PACK;
 	}
-	len -= trailer;
-	cn_frame_copy(f, off, head, sizeof head);
-	r = cn_rd_init(head, sizeof head, foreign);
-	cn_rd_skip(&r, 4); /* version and type: 0, checked by nobody */
-	p.fragmented = cn_rd_u8(&r);
-	p.continuation = cn_rd_u8(&r);
-	p.count = cn_rd_u16(&r);
-	if (p.count == 0 || len - off - CN_PACK_WIRE_HEADER_LEN < 2u * p.count) {
+	/* Version and type come first: 0, checked by nobody. */
+	cn_frame_copy(f, off + 4, fragments, sizeof fragments);
+	count = cn_pack_wire_word(f, off + 6, foreign);
+	data = table + 2u * count;
+	if (count == 0 || data + trailer > f->total) {
 		return CN_DROP_PACK;
 	}
-	p.foreign = foreign;
-	p.data_off = off + CN_PACK_WIRE_HEADER_LEN + 2u * p.count;
-	p.data_len = len - p.data_off;
-	p.next_off = p.data_off;
-	p.left = p.count;
-	p.table = f;
-	p.table_off = off + CN_PACK_WIRE_HEADER_LEN;
-
-	if (table_sum(&p) != p.data_len) {
+	sum = table_sum(f, table, count, foreign);
+	if (sum != f->total - trailer - data) {
 		return CN_DROP_PACK;
 	}
-	*ret = p;
+	*ret = (struct cn_pack_packet){.fragmented = fragments[0],
+		.continuation = fragments[1],
+		.count = count,
+		.foreign = foreign,
+		.data_len = sum,
+		.data_off = data,
+		.next_off = data,
+		.table_off = table,
+		.left = count,
+		.frame = f};
 	return CN_OK;
-}
-
-bool cn_pack_wire_next(struct cn_pack_packet *p, uint32_t *ret_off, uint32_t *ret_len)
-{
-	uint32_t n;
-
-	if (p->left == 0) {
-		return false;
-	}
-	n = table_next(p);
-	p->left--;
-	*ret_off = p->next_off;
-	*ret_len = n;
-	p->next_off += n;
-	cn_dassert(p->next_off <= p->data_off + p->data_len);
-	return true;
 }
 
 size_t cn_pack_wire_encode(

@@ -9,6 +9,7 @@
 
 #include "rings/base/bits.h"
 #include "rings/base/frame.h"
+#include "rings/base/packet.h"
 #include "rings/base/verdict.h"
 
 #include <stdbool.h>
@@ -37,9 +38,9 @@ struct cn_pack_packet {
 	uint32_t data_len;    /**< bytes of all pieces together */
 	uint32_t data_off;    /**< where the first piece begins in the message of frame */
 	uint32_t next_off;    /**< walk: where the next piece begins */
-	uint32_t table_off;   /**< walk: next entry of the table, from the start of `table` */
+	uint32_t table_off;   /**< walk: where the next entry of the table is */
 	uint32_t left;        /**< walk: pieces not yet given out */
-	const struct cn_frame *table; /**< walk: piece of chain that the next entry begins in */
+	const struct cn_frame *frame;
 };
 
 /** One whole message without its group prefix. Points into the message. */
@@ -48,6 +49,22 @@ struct cn_pack_body {
 	const uint8_t *data; /**< [len bytes] any alignment */
 	uint32_t len;        /**< [bytes] may be 0 */
 };
+
+/** @return the two bytes at off, in whichever pieces of the chain they are. @role any */
+__attribute__((pure)) uint16_t cn_pack_wire_word_across(const struct cn_frame *f, uint32_t off);
+
+/** @return the 16-bit number at off, whose bytes are known to be there. @role any */
+static inline uint16_t cn_pack_wire_word(const struct cn_frame *f, uint32_t off, bool foreign)
+{
+	uint16_t word;
+
+	if (CN_LIKELY(off + sizeof word <= f->len)) {
+		memcpy(&word, f->data + off, sizeof word);
+	} else {
+		word = cn_pack_wire_word_across(f, off);
+	}
+	return CN_UNLIKELY(foreign) ? __builtin_bswap16(word) : word;
+}
 
 /**
  * Decodes the header of a packet and checks that its table and pieces fill the frame exactly,
@@ -65,12 +82,35 @@ struct cn_pack_body {
 CN_MUST_CHECK enum cn_verdict cn_pack_wire_decode(
 	const struct cn_frame *f, uint32_t off, bool foreign, struct cn_pack_packet *ret);
 
+/** Where the message of a packet with one piece begins [bytes]. */
+#define CN_PACK_WIRE_SINGLE_AT (CN_PACK_WIRE_HEADER_LEN + 2u)
+
+/**
+ * Recognises a request or an answer: a valid packet in host order that is one whole message.
+ *
+ * @return that message's length; 0: it is any other packet
+ * @role any
+ */
+static inline uint32_t cn_pack_wire_single(const struct cn_frame *f, uint32_t off, bool foreign)
+{
+	uint32_t len = f->total - off - CN_PACK_WIRE_SINGLE_AT;
+
+	if (foreign || f->len < off + CN_PACK_WIRE_SINGLE_AT ||
+		cn_pack_wire_word(f, off + 4, false) != 0 ||
+		cn_pack_wire_word(f, off + 6, false) != 1) {
+		return 0;
+	}
+	len -= cn_packet_has_trailer(f->data, f->len) ? CN_PACKET_TRAILER_LEN : 0;
+	return cn_pack_wire_word(f, off + CN_PACK_WIRE_HEADER_LEN, false) == len ? len : 0;
+}
+
 /** @return true if cn_pack_wire_decode() accepts the packet. @role any */
 static inline bool cn_pack_wire_is_valid(const struct cn_frame *f, uint32_t off, bool foreign)
 {
 	struct cn_pack_packet p;
 
-	return cn_pack_wire_decode(f, off, foreign, &p) == CN_OK;
+	return cn_pack_wire_single(f, off, foreign) != 0 ||
+	       cn_pack_wire_decode(f, off, foreign, &p) == CN_OK;
 }
 
 /**
@@ -83,8 +123,20 @@ static inline bool cn_pack_wire_is_valid(const struct cn_frame *f, uint32_t off,
  * @return false after the last piece (nothing is written)
  * @role any
  */
-CN_MUST_CHECK bool cn_pack_wire_next(
-	struct cn_pack_packet *p, uint32_t *ret_off, uint32_t *ret_len);
+CN_MUST_CHECK static inline bool cn_pack_wire_next(
+	struct cn_pack_packet *p, uint32_t *ret_off, uint32_t *ret_len)
+{
+	if (p->left == 0) {
+		return false;
+	}
+	*ret_off = p->next_off;
+	*ret_len = cn_pack_wire_word(p->frame, p->table_off, p->foreign);
+	p->left--;
+	p->table_off += 2;
+	p->next_off += *ret_len;
+	cn_dassert(p->next_off <= p->data_off + p->data_len);
+	return true;
+}
 
 /** Moves the walk over its next n pieces, which have so many bytes together. @role any */
 static inline void cn_pack_wire_skip(struct cn_pack_packet *p, uint32_t n, uint32_t bytes)

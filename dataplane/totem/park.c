@@ -23,14 +23,8 @@ static bool is_possible(const struct cn_totem *t)
 	       (t->sync_active || (t->ring->limits.features & CN_FEATURE_PARK) != 0);
 }
 
-bool cn_park_objects(const struct cn_totem *t, cn_ns now)
-{
-	return t->park.rotate || t->conf.lease_ns == 0 || now < t->park_history.rotate_until ||
-	       cn_fcc_slowness(t) != 0;
-}
-
 /** The token with this token_seq is parked, here or elsewhere. */
-static void activate(struct cn_totem *t, uint32_t token_seq, cn_ns now)
+static CN_NOINLINE void activate(struct cn_totem *t, uint32_t token_seq, cn_ns now)
 {
 	struct cn_ring *r = t->ring;
 
@@ -217,7 +211,9 @@ static void take_packet(
 	cn_park_wanted(t, peer, (m->flags & CN_PARK_WANT) != 0);
 	cn_park_stable(t, m->stable, now);
 	cn_park_round_heard(t, peer, m, now);
-	cn_park_repair(t, m, now);
+	if (m->n_missing != 0) {
+		cn_park_repair(t, m, now);
+	}
 	if ((m->flags & CN_PARK_HANDOVER) != 0) {
 		cn_park_accept(t, m, now);
 	} else if ((m->flags & CN_PARK_ASK) != 0) {
@@ -343,7 +339,7 @@ void cn_park_run(struct cn_totem *t, cn_ns now)
 	cn_ns due_at;
 
 	cn_dassert(p->state != CN_PARK_ROTATING);
-	t->ring->cbl = cn_send_backlog(t); /* for the statistics only */
+	t->ring->cbl = cn_send_backlog(t);
 	due_at = p->state == CN_PARK_HERE ? cn_park_hold(t, now) : CN_NEVER;
 	if (p->state == CN_PARK_ROTATING || t->down_wanted) {
 		return;
@@ -356,10 +352,16 @@ void cn_park_run(struct cn_totem *t, cn_ns now)
 			cn_park_retry_arm(t, &p->handover_retry, now);
 			t->stats.park_retx++;
 		}
-		cn_park_want(t, now);
+		if (t->ring->cbl != 0 && cn_park_mark_waiting(t, now)) {
+			cn_park_want(t, now);
+		} else {
+			p->want_retry.at = 0;
+		}
 		due_at = earlier(earlier(CN_NEVER, &p->handover_retry), &p->want_retry);
 	}
-	cn_park_ack_flush(t, now);
+	if (cn_park_ack_is_due(t)) {
+		cn_park_ack_send(t, now);
+	}
 	if (p->notice_due) {
 		cn_park_say(t, 0, 0, now);
 	}

@@ -25,17 +25,13 @@ void cn_park_want(struct cn_totem *t, cn_ns now)
 	bool first = p->want_retry.at == 0;
 
 	cn_dassert(p->state == CN_PARK_ELSEWHERE);
-	if (!cn_park_mark_waiting(t, now)) {
-		p->want_retry.at = 0;
-		return;
-	}
 	if (!first && now < p->want_retry.at) {
 		return;
 	}
 	cn_park_retry_arm(t, &p->want_retry, now);
 	t->stats.park_retx += !first;
 	/* A holder that has just asked all members hands a lease over with the token. */
-	if (first && now - p->asked_at < cn_park_lease(t) / 2) {
+	if (first && now - p->asked_at < t->lease_ns / 2) {
 		cn_park_say(t, 0, 0, now);
 		return;
 	}
@@ -43,12 +39,6 @@ void cn_park_want(struct cn_totem *t, cn_ns now)
 	p->open_retry.at = 0;
 	cn_park_round_begin(t, now);
 	cn_park_say(t, 0, CN_PARK_ASK, now);
-}
-
-void cn_park_wanted(struct cn_totem *t, struct cn_park_peer *peer, bool wants)
-{
-	t->park.n_wants += (uint32_t)wants - (uint32_t)peer->wants;
-	peer->wants = wants;
 }
 
 /**

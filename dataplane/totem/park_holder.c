@@ -37,6 +37,8 @@ bool cn_park_mark_waiting(struct cn_totem *t, cn_ns now)
 		return true;
 	}
 	if (t->ops->next(t->env, CN_OUT_NORMAL) == NULL) {
+		t->park.marked_at = 0;
+		t->ring->cbl = 0;
 		return false;
 	}
 	t->ops->mark(t->env);
@@ -47,7 +49,7 @@ bool cn_park_mark_waiting(struct cn_totem *t, cn_ns now)
 /** Does a round that began at `from` cover the messages that were first seen at `seen_at`? */
 static bool covers(const struct cn_totem *t, cn_ns from, cn_ns seen_at)
 {
-	return from != 0 && seen_at != 0 && from + cn_park_lease(t) > seen_at;
+	return from != 0 && seen_at != 0 && from + t->lease_ns > seen_at;
 }
 
 /** Frames that may be numbered now: the window bounds how far the slowest member may lag. */
@@ -68,8 +70,8 @@ static bool is_round_due(const struct cn_totem *t, cn_ns now)
 	const struct cn_park *p = &t->park;
 	uint32_t unasked = CN_MIN(p->seq - p->last.seq, p->seq - r->stable);
 
-	return now - CN_MAX(p->last.at, p->lease_from) >= cn_park_lease(t) / 2 ||
-	       now - p->asked_at >= cn_park_keepalive(t) ||
+	return now - CN_MAX(p->last.at, p->lease_from) >= t->lease_ns / 2 ||
+	       now - p->asked_at >= t->keepalive_ns ||
 	       unasked >= CN_MIN(r->limits.window_size, r->win.max_held) / 4;
 }
 
@@ -102,7 +104,7 @@ static void stamp_frames(struct cn_totem *t, uint32_t n, cn_ns now)
 }
 
 /** Numbers what window and lease allow; cn_send_unsent() sends it. @return frames numbered */
-static uint32_t number_frames(struct cn_totem *t, cn_ns now)
+static CN_NOINLINE uint32_t number_frames(struct cn_totem *t, cn_ns now)
 {
 	struct cn_park *p = &t->park;
 	bool leased = t->ring->n_members == 1 || covers(t, p->lease_from, now) ||
@@ -127,11 +129,11 @@ static uint32_t number_frames(struct cn_totem *t, cn_ns now)
 static cn_ns next_round(const struct cn_totem *t)
 {
 	const struct cn_park *p = &t->park;
-	cn_ns at = p->asked_at + cn_park_keepalive(t);
+	cn_ns at = p->asked_at + t->keepalive_ns;
 	bool settled = t->ring->stable == p->seq && p->acked_at >= p->safe_stable_at;
 
 	if (!settled && !CN_MUTANT(tail_unasked)) {
-		at = cn_ns_min(at, CN_MAX(p->last.at, p->lease_from) + cn_park_lease(t));
+		at = cn_ns_min(at, CN_MAX(p->last.at, p->lease_from) + t->lease_ns);
 	}
 	return at;
 }
@@ -142,12 +144,15 @@ static cn_ns next_round(const struct cn_totem *t)
  * @param stalled true if marked messages wait for the lease or for room in the window
  * @return when the holder has more to do
  */
-static cn_ns run_rounds(struct cn_totem *t, bool stalled, cn_ns now)
+static inline cn_ns run_rounds(struct cn_totem *t, bool stalled, cn_ns now)
 {
 	struct cn_park *p = &t->park;
-	bool covered = covers(t, CN_MAX(p->lease_from, p->last.at), p->marked_at);
 
-	if (p->open.at == 0 ? stalled || now >= next_round(t) : stalled && !covered) {
+	if (p->open.at == 0 && !stalled && now < next_round(t)) {
+		return next_round(t);
+	}
+	if (p->open.at == 0 ||
+		(stalled && !covers(t, CN_MAX(p->lease_from, p->last.at), p->marked_at))) {
 		cn_park_round_begin(t, now);
 		cn_park_say(t, 0, CN_PARK_ASK, now);
 	}
@@ -190,14 +195,16 @@ static bool is_idle(const struct cn_totem *t, cn_ns now)
 {
 	const struct cn_park *p = &t->park;
 
-	return now - p->asked_at >= cn_park_keepalive(t) && p->asked_here && p->open.at == 0 &&
+	return now - p->asked_at >= t->keepalive_ns && p->asked_here && p->open.at == 0 &&
 	       t->ring->stable == p->seq && t->ring->n_members > 1;
 }
 
 cn_ns cn_park_hold(struct cn_totem *t, cn_ns now)
 {
 	struct cn_park *p = &t->park;
-	bool sent, waiting, wanted;
+	bool sent = false;
+	bool waiting = false;
+	bool wanted;
 
 	cn_assert(p->state == CN_PARK_HERE);
 	if (cn_seq_lt(p->seq, t->ring->high_seq)) {
@@ -211,8 +218,10 @@ cn_ns cn_park_hold(struct cn_totem *t, cn_ns now)
 		cn_park_rotate(t, now);
 		return CN_NEVER;
 	}
-	sent = number_frames(t, now) != 0;
-	waiting = cn_park_mark_waiting(t, now);
+	if (t->ring->cbl != 0) {
+		sent = number_frames(t, now) != 0;
+		waiting = cn_park_mark_waiting(t, now);
+	}
 	wanted = p->n_wants != 0 && !(CN_MUTANT(want_ignored) && waiting);
 	/* A hand-over would also hide an overdue round from the next holder. */
 	if (wanted &&
@@ -221,10 +230,12 @@ cn_ns cn_park_hold(struct cn_totem *t, cn_ns now)
 		cn_park_rotate(t, now);
 		return CN_NEVER;
 	}
-	if (!waiting) {
+	if (!waiting && (sent || wanted)) {
 		cn_park_offer(t, sent, now);
 	}
-	cn_send_unsent(t, 0);
+	if (t->unsent != 0) {
+		cn_send_unsent(t, 0);
+	}
 	if (p->state == CN_PARK_HERE && !waiting && is_idle(t, now)) {
 		cn_park_move_on(t, now);
 	}

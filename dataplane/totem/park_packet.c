@@ -64,7 +64,7 @@ void cn_park_say(struct cn_totem *t, uint32_t target, uint32_t flags, cn_ns now)
 /** The first retransmit timeout: short enough to repair a loss within two leases. */
 static cn_ns first_wait(const struct cn_totem *t)
 {
-	return CN_MAX(CN_MAX(cn_park_lease(t) / 2, 2 * t->park.rtt_ns), RETRY_MIN);
+	return CN_MAX(CN_MAX(t->lease_ns / 2, 2 * t->park.rtt_ns), RETRY_MIN);
 }
 
 void cn_park_retry_arm(const struct cn_totem *t, struct cn_park_retry *retry, cn_ns now)
@@ -83,7 +83,9 @@ void cn_park_ack_owe(struct cn_totem *t, uint32_t to, cn_ns now)
 	struct cn_park *p = &t->park;
 
 	if (p->ack.to != to) {
-		cn_park_ack_flush(t, now);
+		if (cn_park_ack_is_due(t)) {
+			cn_park_ack_send(t, now);
+		}
 		p->ack.to = to;
 		p->ack.echoes = false;
 	}
@@ -118,14 +120,11 @@ static void list_missing(struct cn_totem *t, struct cn_park_packet *m)
 	t->stats.mcast_requested += m->n_missing;
 }
 
-void cn_park_ack_flush(struct cn_totem *t, cn_ns now)
+void cn_park_ack_send(struct cn_totem *t, cn_ns now)
 {
 	struct cn_park *p = &t->park;
 	struct cn_park_packet m;
 
-	if (!p->ack.due && !(p->ack.partial && cn_seq_lte(p->ack.awaited, t->ring->aru))) {
-		return;
-	}
 	cn_park_packet_init(t, p->ack.to, p->ack.echoes ? CN_PARK_ACK : 0, now, &m);
 	m.echo = p->ack.echo;
 	list_missing(t, &m);
@@ -141,9 +140,7 @@ void cn_park_repair(struct cn_totem *t, const struct cn_park_packet *m, cn_ns no
 	/* A retransmission goes to all, so it also serves the others that ask at the same time. */
 	uint32_t pause = cn_park_stamp(first_wait(t) / 2);
 
-	if (m->n_missing != 0) {
-		cn_token_stats_missed(t, m->nodeid, now);
-	}
+	cn_token_stats_missed(t, m->nodeid, now);
 	for (uint32_t i = 0; i < m->n_missing; i++) {
 		struct cn_frame *f = cn_window_resend(w, m->missing[i], cn_park_stamp(now), pause);
 

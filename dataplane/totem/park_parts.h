@@ -6,21 +6,11 @@
 #ifndef CN_PARK_PARTS_H
 #define CN_PARK_PARTS_H
 
+#include "dataplane/totem/fcc.h"
 #include "dataplane/totem/instance.h"
 #include "dataplane/totem/park_state.h"
+#include "dataplane/totem/seq.h"
 #include "rings/base/assert.h"
-
-/** @return the longest time between two rounds of the holder. */
-static inline cn_ns cn_park_keepalive(const struct cn_totem *t)
-{
-	return CN_MAX(t->conf.hold_ns, t->conf.retransmit_ns / 16);
-}
-
-/** @return the lease in effect. */
-static inline cn_ns cn_park_lease(const struct cn_totem *t)
-{
-	return cn_ns_min(t->conf.lease_ns, cn_park_keepalive(t));
-}
 
 /** @return true if the timer runs and has expired. */
 static inline bool cn_park_retry_due(const struct cn_park_retry *retry, cn_ns now)
@@ -39,7 +29,11 @@ static inline void cn_park_become(
 /* park.c */
 
 /** @return true if this node wants the token to rotate. @role owner of t */
-bool cn_park_objects(const struct cn_totem *t, cn_ns now);
+static inline bool cn_park_objects(const struct cn_totem *t, cn_ns now)
+{
+	return t->park.rotate || t->conf.lease_ns == 0 || now < t->park_history.rotate_until ||
+	       cn_fcc_slowness(t) != 0;
+}
 
 /** The holder sends the token around the ring again. @role owner of t */
 void cn_park_rotate(struct cn_totem *t, cn_ns now);
@@ -85,11 +79,15 @@ void cn_park_safe(struct cn_totem *t, uint32_t seq);
 
 /* park_handover.c */
 
-/** A member without the token asks for it if it has messages. @role owner of t */
+/** A member whose marked messages wait asks for the token. @role owner of t */
 void cn_park_want(struct cn_totem *t, cn_ns now);
 
 /** Notes whether a member wants the token. @role owner of t */
-void cn_park_wanted(struct cn_totem *t, struct cn_park_peer *peer, bool wants);
+static inline void cn_park_wanted(struct cn_totem *t, struct cn_park_peer *peer, bool wants)
+{
+	t->park.n_wants += (uint32_t)wants - (uint32_t)peer->wants;
+	peer->wants = wants;
+}
 
 /**
  * Hands the token to the one member that wants it, or that is expected to answer. Frames that
@@ -133,10 +131,18 @@ void cn_park_ack_owe(struct cn_totem *t, uint32_t to, cn_ns now);
 /** The same, for a member that has asked at `stamp` of its clock. @role owner of t */
 void cn_park_ack_asked(struct cn_totem *t, uint32_t by, uint32_t stamp, cn_ns now);
 
-/** Sends the acknowledgement if one is due. @role owner of t */
-void cn_park_ack_flush(struct cn_totem *t, cn_ns now);
+/** @return true if one is scheduled, or the frames that the last one asked for have come. */
+static inline bool cn_park_ack_is_due(const struct cn_totem *t)
+{
+	const struct cn_park *p = &t->park;
 
-/** Retransmits the frames that a packet lists as missing. @role owner of t */
+	return p->ack.due || (p->ack.partial && cn_seq_lte(p->ack.awaited, t->ring->aru));
+}
+
+/** Sends the acknowledgement that is due. @role owner of t */
+void cn_park_ack_send(struct cn_totem *t, cn_ns now);
+
+/** Retransmits the frames that a packet lists as missing, at least one. @role owner of t */
 void cn_park_repair(struct cn_totem *t, const struct cn_park_packet *m, cn_ns now);
 
 #endif

@@ -19,7 +19,7 @@ void cn_park_safe(struct cn_totem *t, uint32_t seq)
 	}
 }
 
-void cn_park_stable(struct cn_totem *t, uint32_t stable, cn_ns now)
+static CN_NOINLINE void advance_stable(struct cn_totem *t, uint32_t stable, cn_ns now)
 {
 	struct cn_ring *r = t->ring;
 	struct cn_park *p = &t->park;
@@ -39,6 +39,13 @@ void cn_park_stable(struct cn_totem *t, uint32_t stable, cn_ns now)
 	stable = cn_seq_min(r->stable, r->high_delivered);
 	if (cn_seq_lt(r->last_released, stable)) {
 		cn_deliver_free(t, r, stable);
+	}
+}
+
+void cn_park_stable(struct cn_totem *t, uint32_t stable, cn_ns now)
+{
+	if (stable != t->ring->stable || stable != t->ring->last_released) {
+		advance_stable(t, stable, now);
 	}
 }
 

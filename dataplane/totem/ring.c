@@ -41,8 +41,12 @@ void cn_ring_init(
 
 uint32_t cn_ring_index(const struct cn_ring *r, uint32_t node)
 {
-	uint32_t at = cn_ids_lower_bound(r->members, r->n_members, node);
+	uint32_t at = node - r->members[0]; /* most rings have consecutive ids */
 
+	if (CN_LIKELY(at < r->n_members && r->members[at] == node)) {
+		return at;
+	}
+	at = cn_ids_lower_bound(r->members, r->n_members, node);
 	return at < r->n_members && r->members[at] == node ? at : r->n_members;
 }
 

@@ -28,20 +28,16 @@ uint32_t cn_send_backlog(struct cn_totem *t)
 		return t->ops->recovery_backlog(t->env);
 	}
 	bytes = t->in == NULL ? t->ops->backlog(t->env, set_now(t)) : 0;
-	return bytes / payload + (bytes % payload != 0);
+	return bytes <= payload ? bytes != 0 : (bytes - 1) / payload + 1;
 }
 
-/** A new frame with its packet, complete but for the number; NULL: nothing waits, or no memory. */
-static struct cn_frame *next_frame(struct cn_totem *t, enum cn_out_set set)
+static struct cn_frame *make_frame(struct cn_totem *t, enum cn_out_set set)
 {
 	struct cn_pack_source src = {.ops = t->ops, .env = t->env, .set = set};
 	struct cn_pack_filled filled;
 	struct cn_frame *f;
 	uint32_t guarantee;
 
-	if (t->ops->next(t->env, src.set) == NULL) {
-		return NULL;
-	}
 	f = t->ops->alloc(t->env, t->conf.mcast_max, false);
 	if (f == NULL) {
 		t->stats.tx_nobuf++;
@@ -61,6 +57,12 @@ static struct cn_frame *next_frame(struct cn_totem *t, enum cn_out_set set)
 	f->total = f->len;
 	t->stats.msg_tx += filled.n_done;
 	return f;
+}
+
+/** A new frame with its packet, complete but for the number; NULL: nothing waits, or no memory. */
+static inline struct cn_frame *next_frame(struct cn_totem *t, enum cn_out_set set)
+{
+	return t->ops->next(t->env, set) != NULL ? make_frame(t, set) : NULL;
 }
 
 /** Writes what only the token gives: a frame's number, and how many we have sent before it. */

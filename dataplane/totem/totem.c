@@ -56,6 +56,8 @@ void cn_totem_reconf(struct cn_totem *t, const struct cn_totem_conf *conf)
 	cn_assert(t->ring == NULL || conf->recovery == t->conf.recovery);
 	t->conf = *conf;
 	t->conf.window_size = CN_MIN(conf->window_size, CN_TOTEM_WINDOW_MAX);
+	t->keepalive_ns = CN_MAX(conf->hold_ns, conf->retransmit_ns / 16);
+	t->lease_ns = cn_ns_min(conf->lease_ns, t->keepalive_ns);
 	if (t->ring != NULL && !t->announced) {
 		t->ring->limits.window_size = t->conf.window_size;
 		t->ring->limits.max_messages = t->conf.max_messages;
@@ -70,7 +72,7 @@ static void enter(struct cn_totem *t)
 }
 
 /** Gives the ring up, once nothing of a configuration change is left to be delivered. */
-static void go_down(struct cn_totem *t)
+static CN_NOINLINE void go_down(struct cn_totem *t)
 {
 	struct cn_ring *r = t->ring;
 	struct cn_frame *trigger = t->down_trigger;
@@ -94,7 +96,9 @@ static void go_down(struct cn_totem *t)
 static void leave(struct cn_totem *t)
 {
 	if (t->ring != NULL) {
-		cn_deliver_run(t);
+		if (t->ring->high_delivered != t->ring->high_seq || t->in != NULL || t->blocked) {
+			cn_deliver_run(t);
+		}
 		if (t->down_wanted && t->in == NULL) {
 			go_down(t);
 		}
@@ -163,7 +167,7 @@ static bool is_late(const struct cn_totem *t, const struct cn_ring_id *id, uint3
 }
 
 /** A frame of the old ring follows the header. Only the recovery looks at it. */
-static bool can_unpack_inner(struct cn_totem *t, const struct cn_frame *f)
+static CN_NOINLINE bool can_unpack_inner(struct cn_totem *t, const struct cn_frame *f)
 {
 	uint32_t len = f->total - CN_WIRE_MCAST_LEN;
 	struct cn_frame inner = {.data = t->scratch, .len = len, .total = len};
@@ -188,11 +192,10 @@ static bool can_unpack(struct cn_totem *t, const struct cn_frame *f, const struc
 }
 
 /** An ordered frame. CN_OK: stored. */
-static enum cn_verdict on_mcast(struct cn_totem *t, struct cn_frame *f, cn_ns now)
+static enum cn_verdict on_mcast(
+	struct cn_totem *t, struct cn_frame *f, const uint8_t *head, cn_ns now)
 {
 	struct cn_ring *r = t->ring;
-	uint8_t buf[2 * CN_WIRE_MCAST_LEN];
-	const uint8_t *head = cn_instance_head(f, buf, sizeof buf);
 	struct cn_mcast_hdr h;
 	enum cn_verdict v = cn_wire_mcast_decode(head, f->total, &h);
 
@@ -313,15 +316,13 @@ static enum cn_verdict on_hold_cancel(struct cn_totem *t, const struct cn_frame 
 	return CN_OK;
 }
 
-/** Looks at one frame. *ret_kept: it is in the window, or is the trigger of a change. */
-static enum cn_verdict dispatch(struct cn_totem *t, struct cn_frame *f, cn_ns now, bool *ret_kept)
+/** Any packet that on_mcast() does not get. CN_HANDOVER: it is the trigger of a change. */
+static CN_NOINLINE enum cn_verdict on_other(
+	struct cn_totem *t, struct cn_frame *f, const uint8_t *head, cn_ns now)
 {
 	struct cn_wire_header h;
-	uint8_t buf[CN_WIRE_HEADER_LEN];
-	const uint8_t *head = cn_instance_head(f, buf, sizeof buf);
 	enum cn_verdict v = cn_wire_header_decode(head, f->total, &h);
 
-	*ret_kept = false;
 	if (v != CN_OK) {
 		return v;
 	}
@@ -329,10 +330,6 @@ static enum cn_verdict dispatch(struct cn_totem *t, struct cn_frame *f, cn_ns no
 		return t->down_wanted ? CN_DROP_STATE : CN_DROP_LONG;
 	}
 	switch (h.type) {
-	case CN_WIRE_MCAST:
-		v = on_mcast(t, f, now);
-		*ret_kept = v == CN_OK;
-		break;
 	case CN_WIRE_TOKEN:
 		v = cn_token_receive(t, f, now);
 		break;
@@ -350,27 +347,30 @@ static enum cn_verdict dispatch(struct cn_totem *t, struct cn_frame *f, cn_ns no
 		v = h.encapsulated == CN_PACKET_PARK ? cn_park_on_packet(t, f, now)
 						     : on_hold_cancel(t, f, now);
 		break;
+	case CN_WIRE_MCAST:
 	case CN_WIRE_TYPE_N:
 		v = CN_DROP_TYPE;
 		break;
 	}
-	*ret_kept |= v == CN_HANDOVER;
 	return v;
 }
 
 enum cn_verdict cn_totem_on_frame(struct cn_totem *t, struct cn_frame *f, cn_ns now)
 {
 	enum cn_verdict v;
-	bool kept;
+	bool ordered;
+	uint8_t buf[CN_WIRE_MCAST_LEN];
+	const uint8_t *head = cn_instance_head(f, buf, sizeof buf);
 
 	if (t->ring == NULL) {
 		t->stats.verdict[CN_DROP_STATE]++;
 		return CN_DROP_STATE;
 	}
 	enter(t);
-	v = dispatch(t, f, now, &kept);
+	ordered = cn_packet_classify(head, f->total) == CN_CLASS_ORDERED && !t->down_wanted;
+	v = ordered ? on_mcast(t, f, head, now) : on_other(t, f, head, now);
 	t->stats.verdict[v]++;
-	if (!kept) {
+	if (v != CN_HANDOVER && !(ordered && v == CN_OK)) {
 		t->ops->put(t->env, f);
 	}
 	leave(t);
@@ -378,7 +378,7 @@ enum cn_verdict cn_totem_on_frame(struct cn_totem *t, struct cn_frame *f, cn_ns 
 }
 
 /** Tells other rings that ours is there. */
-static void send_merge_detect(struct cn_totem *t)
+static CN_NOINLINE void send_merge_detect(struct cn_totem *t)
 {
 	struct cn_ring *r = t->ring;
 	struct cn_merge_detect m = {.nodeid = r->me, .system_from = r->me, .ring = r->id};

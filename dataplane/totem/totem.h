@@ -79,7 +79,7 @@ struct cn_totem_ops {
 	void (*done)(void *env, enum cn_out_set set);
 	/** done(), except in CN_OUT_SYNC; may also put the next messages into space. Or NULL. */
 	void (*done_batch)(void *env, struct cn_batch_space *space);
-	/** Bytes that wait in this set, roughly; for flow control. */
+	/** Bytes that wait in this set, roughly, but 0 only if no message does. */
 	uint32_t (*backlog)(void *env, enum cn_out_set set);
 	/** Marks the waiting messages, at least the first. Only called with CN_FEATURE_PARK. */
 	void (*mark)(void *env);

@@ -288,7 +288,7 @@ static bool continues(
 				   s->len + cn_frame_len(in->frame) < CN_SLOT_BYTES;
 }
 
-enum cn_verdict cn_pack_receive(
+static CN_NOINLINE enum cn_verdict assemble(
 	struct cn_pack_rx *rx, const struct cn_pack_in *in, cn_pack_deliver_fn deliver, void *arg)
 {
 	struct cn_pack_packet p;
@@ -298,7 +298,6 @@ enum cn_verdict cn_pack_receive(
 	bool skipped; /* the first piece, which ends a message that is not to be delivered */
 	uint32_t off, n;
 
-	cn_dassert(in->node != 0);
 	if (cn_pack_wire_decode(in->frame, CN_WIRE_MCAST_LEN, in->foreign, &p) != CN_OK) {
 		return CN_DROP_PACK;
 	}
@@ -324,6 +323,24 @@ enum cn_verdict cn_pack_receive(
 		close_sender(rx, in->set, in->node);
 	}
 	return v;
+}
+
+enum cn_verdict cn_pack_receive(
+	struct cn_pack_rx *rx, const struct cn_pack_in *in, cn_pack_deliver_fn deliver, void *arg)
+{
+	uint32_t len = cn_pack_wire_single(in->frame, CN_WIRE_MCAST_LEN, in->foreign);
+
+	cn_dassert(in->node != 0);
+	if (len == 0 || find(rx, in->set, in->node) != NULL) {
+		return assemble(rx, in, deliver, arg);
+	}
+	deliver(arg,
+		&(struct cn_msg){.data = in->bytes + CN_WIRE_MCAST_LEN + CN_PACK_WIRE_SINGLE_AT,
+			.len = len,
+			.node = in->node,
+			.seq = in->seq,
+			.safe = in->safe});
+	return CN_OK;
 }
 
 void cn_pack_rx_forget(struct cn_pack_rx *rx, uint32_t node)

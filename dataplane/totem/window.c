@@ -9,14 +9,7 @@
 
 #include <string.h>
 
-#define MASK (CN_WINDOW_SLOTS - 1u)
-
 _Static_assert(CN_IS_POW2(CN_WINDOW_SLOTS), "the circle is indexed by a mask");
-
-static struct cn_window_slot *slot_of(const struct cn_window *w, uint32_t seq)
-{
-	return &w->slots[seq & MASK];
-}
 
 void cn_window_init(struct cn_window *w, struct cn_window_slot *slots, uint32_t max_held)
 {
@@ -39,63 +32,21 @@ void cn_window_reset(struct cn_window *w, uint32_t low)
 	w->low = low;
 }
 
-bool cn_window_in_bounds(const struct cn_window *w, uint32_t seq)
-{
-	return (uint32_t)(seq - w->low - 1u) < CN_WINDOW_SLOTS - 1u;
-}
-
-enum cn_verdict cn_window_put(struct cn_window *w, uint32_t seq, struct cn_frame *f)
-{
-	struct cn_window_slot *s = slot_of(w, seq);
-
-	if (!cn_window_in_bounds(w, seq)) {
-		return CN_DROP_BOUNDS;
-	}
-	if (s->frame != NULL) {
-		return CN_DROP_DUP;
-	}
-	if ((uint32_t)(seq - w->low) > w->max_held) {
-		return CN_DROP_FULL;
-	}
-	s->frame = f;
-	s->misses = 0;
-	w->n_held++;
-	cn_dassert(w->n_held <= w->max_held);
-	return CN_OK;
-}
-
-struct cn_frame *cn_window_get(const struct cn_window *w, uint32_t seq)
-{
-	return cn_window_in_bounds(w, seq) ? slot_of(w, seq)->frame : NULL;
-}
-
-struct cn_frame *cn_window_take(struct cn_window *w, uint32_t seq)
-{
-	struct cn_frame *f = cn_window_get(w, seq);
-
-	if (f != NULL) {
-		slot_of(w, seq)->frame = NULL;
-		cn_dassert(w->n_held != 0);
-		w->n_held--;
-	}
-	return f;
-}
-
 uint32_t cn_window_miss(struct cn_window *w, uint32_t seq)
 {
-	cn_dassert(cn_window_in_bounds(w, seq) && slot_of(w, seq)->frame == NULL);
+	cn_dassert(cn_window_in_bounds(w, seq) && cn_window_slot(w, seq)->frame == NULL);
 	w->missed = true;
-	return ++slot_of(w, seq)->misses;
+	return ++cn_window_slot(w, seq)->misses;
 }
 
 struct cn_frame *cn_window_resend(struct cn_window *w, uint32_t seq, uint32_t now, uint32_t pause)
 {
 	struct cn_frame *f = cn_window_get(w, seq);
 
-	if (f == NULL || now - slot_of(w, seq)->resent_at < pause) {
+	if (f == NULL || now - cn_window_slot(w, seq)->resent_at < pause) {
 		return NULL;
 	}
-	slot_of(w, seq)->resent_at = now;
+	cn_window_slot(w, seq)->resent_at = now;
 	return f;
 }
 
@@ -103,7 +54,7 @@ void cn_window_advance(struct cn_window *w, uint32_t seq)
 {
 	cn_assert((uint32_t)(seq - w->low) < CN_WINDOW_SLOTS);
 	while (w->low != seq) {
-		struct cn_window_slot *s = slot_of(w, ++w->low);
+		struct cn_window_slot *s = cn_window_slot(w, ++w->low);
 
 		cn_dassert(s->frame == NULL);
 		s->misses = 0;

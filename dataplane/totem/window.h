@@ -8,6 +8,7 @@
 #ifndef CN_WINDOW_H
 #define CN_WINDOW_H
 
+#include "rings/base/assert.h"
 #include "rings/base/bits.h"
 #include "rings/base/frame.h"
 #include "rings/base/verdict.h"
@@ -48,6 +49,18 @@ void cn_window_init(struct cn_window *w, struct cn_window_slot *slots, uint32_t 
  */
 void cn_window_reset(struct cn_window *w, uint32_t low);
 
+/** @return true if seq lies in low+1 .. low+CN_WINDOW_SLOTS-1. @role owner */
+static inline bool cn_window_in_bounds(const struct cn_window *w, uint32_t seq)
+{
+	return (uint32_t)(seq - w->low - 1u) < CN_WINDOW_SLOTS - 1u;
+}
+
+/** @return the place of a seq that is in bounds. @role owner */
+static inline struct cn_window_slot *cn_window_slot(const struct cn_window *w, uint32_t seq)
+{
+	return &w->slots[seq % CN_WINDOW_SLOTS];
+}
+
 /**
  * Stores a frame.
  *
@@ -56,14 +69,46 @@ void cn_window_reset(struct cn_window *w, uint32_t low);
  * @return CN_OK; CN_DROP_DUP; CN_DROP_BOUNDS; CN_DROP_FULL: in bounds, but above low + max_held
  * @role owner; O(1)
  */
-CN_MUST_CHECK enum cn_verdict cn_window_put(struct cn_window *w, uint32_t seq, struct cn_frame *f);
+CN_MUST_CHECK static inline enum cn_verdict cn_window_put(
+	struct cn_window *w, uint32_t seq, struct cn_frame *f)
+{
+	struct cn_window_slot *s = cn_window_slot(w, seq);
+
+	if (!cn_window_in_bounds(w, seq)) {
+		return CN_DROP_BOUNDS;
+	}
+	if (s->frame != NULL) {
+		return CN_DROP_DUP;
+	}
+	if ((uint32_t)(seq - w->low) > w->max_held) {
+		return CN_DROP_FULL;
+	}
+	s->frame = f;
+	s->misses = 0;
+	w->n_held++;
+	cn_dassert(w->n_held <= w->max_held);
+	return CN_OK;
+}
 
 /** @return the frame with this seq, still the window's; NULL if not held or out of bounds. @role
  * owner */
-struct cn_frame *cn_window_get(const struct cn_window *w, uint32_t seq);
+static inline struct cn_frame *cn_window_get(const struct cn_window *w, uint32_t seq)
+{
+	return cn_window_in_bounds(w, seq) ? cn_window_slot(w, seq)->frame : NULL;
+}
 
 /** Takes a frame out. @return the frame with this seq; NULL if not held. @role owner */
-struct cn_frame *cn_window_take(struct cn_window *w, uint32_t seq);
+static inline struct cn_frame *cn_window_take(struct cn_window *w, uint32_t seq)
+{
+	struct cn_frame *f = cn_window_get(w, seq);
+
+	if (f != NULL) {
+		cn_window_slot(w, seq)->frame = NULL;
+		cn_dassert(w->n_held != 0);
+		w->n_held--;
+	}
+	return f;
+}
 
 /** Counts one more visit at which seq, in bounds, was missing. @return the count. @role owner */
 uint32_t cn_window_miss(struct cn_window *w, uint32_t seq);
@@ -77,9 +122,6 @@ uint32_t cn_window_miss(struct cn_window *w, uint32_t seq);
  * @role owner
  */
 struct cn_frame *cn_window_resend(struct cn_window *w, uint32_t seq, uint32_t now, uint32_t pause);
-
-/** @return true if seq lies in low+1 .. low+CN_WINDOW_SLOTS-1. @role owner */
-bool cn_window_in_bounds(const struct cn_window *w, uint32_t seq);
 
 /** Raises low to seq; every slot up to it has been taken out before. @role owner */
 void cn_window_advance(struct cn_window *w, uint32_t seq);

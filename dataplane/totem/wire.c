@@ -23,7 +23,7 @@ static struct cn_rd body_rd(const void *data, size_t len, bool foreign)
 	return r;
 }
 
-static struct cn_ring_id rd_ring_id(struct cn_rd *r)
+static CN_ALWAYS_INLINE struct cn_ring_id rd_ring_id(struct cn_rd *r)
 {
 	struct cn_ring_id id;
 

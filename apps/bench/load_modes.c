@@ -109,7 +109,11 @@ static enum cn_load_next one_in_flight(struct cn_load_generator *g, struct cn_lo
 		return CN_LOAD_NEXT_WAIT;
 	}
 	now = cn_load_session_now();
-	if (is_over(g, now)) {
+	if (g->opt->rate != 0) {
+		g->due_at = intended(g, g->n_next);
+		g->sent_at = g->due_at; /* however late the one before has made it */
+	}
+	if (is_over(g, g->opt->rate != 0 ? g->due_at : now)) {
 		return CN_LOAD_NEXT_DONE;
 	}
 	if (g->due_at != CN_NEVER && now < g->due_at) {

@@ -72,7 +72,8 @@ static const char help_text[] =
 	"  -n, --count=N        send N messages (latency, pingpong, integrity: 10000)\n"
 	"  -d, --duration=SEC   send for this long; with --count, whichever ends first\n"
 	"                       (throughput, rate: 5)\n"
-	"  -r, --rate=N         messages per second; mode rate only, and required there\n"
+	"  -r, --rate=N         messages per second, each timed from when it is due; required in\n"
+	"                       mode rate, optional in latency and pingpong\n"
 	"      --pause=SEC      wait this long after each delivery or answer; latency, pingpong\n"
 	"  -w, --warmup=N       the first N messages are not timed; latency, pingpong, rate\n"
 	"                       (100, but at most a tenth of all)\n"
@@ -322,7 +323,7 @@ static uint64_t default_warmup(const struct cn_load_options *opt)
 	if (opt->count != 0) {
 		n = CN_MIN(n, (double)opt->count);
 	}
-	if (opt->mode == CN_LOAD_RATE && opt->duration_ns != 0) {
+	if (opt->rate != 0 && opt->duration_ns != 0) {
 		n = CN_MIN(n, opt->rate * (double)opt->duration_ns / 1e9);
 	}
 	if (opt->pause_ns != 0 && opt->duration_ns != 0) {
@@ -350,14 +351,17 @@ static bool defaults_and_limits(struct parse *p)
 	if (opt->mode == CN_LOAD_RATE && opt->rate == 0) {
 		return complain(p, "mode rate needs --rate");
 	}
-	if (opt->mode == CN_LOAD_RATE && opt->rate * (double)opt->timeout_ns < 1e9) {
+	if (opt->rate != 0 && opt->rate * (double)opt->timeout_ns < 1e9) {
 		return complain(p, "--timeout must be longer than the interval between messages");
 	}
-	if (opt->mode != CN_LOAD_RATE && opt->rate != 0) {
-		return complain(p, "--rate applies to mode rate, not to %s", mode);
+	if (!timed && opt->rate != 0) {
+		return complain(p, "--rate applies to latency, pingpong and rate, not to %s", mode);
 	}
 	if (opt->pause_ns != 0 && (!timed || opt->mode == CN_LOAD_RATE)) {
 		return complain(p, "--pause applies to latency and pingpong, not to %s", mode);
+	}
+	if (opt->pause_ns != 0 && opt->rate != 0) {
+		return complain(p, "--pause and --rate exclude each other");
 	}
 	if (opt->pause_ns >= opt->timeout_ns) {
 		return complain(p, "--timeout must be longer than --pause");

@@ -19,6 +19,7 @@ import built
 import isolate
 import machine
 import results
+import stalls
 import tables
 from checks import NotRun
 from results import Results, Sheet
@@ -132,7 +133,8 @@ def measure(section: Section, args: argparse.Namespace) -> Sheet:
 
 def show(section: Section, sheet: Sheet) -> None:
     table = [tables.aligned(tables.cells(section, sheet))] if sheet.samples else []
-    print(*table, *tables.remarks(sheet), f"({sheet.seconds:.0f} s)\n", sep="\n", flush=True)
+    print(*table, *tables.remarks(sheet), sep="\n")
+    print(f"({sheet.seconds:.0f} s; the host's stalls: {stalls.text(sheet.stalls)})\n", flush=True)
 
 
 def measure_all(sections: list[Section], args: argparse.Namespace) -> bool:
@@ -143,9 +145,12 @@ def measure_all(sections: list[Section], args: argparse.Namespace) -> bool:
     if args.json:
         args.json.parent.mkdir(parents=True, exist_ok=True)
         results.save(args.json, kept)  # a path that cannot be written shows now
+    meter = stalls.Meter()
     for section in sections:
         print(f"== {section.name}: {section.summary}", flush=True)
+        meter.take()
         sheet = measure(section, args)
+        sheet.stalls = meter.take()
         show(section, sheet)
         if args.json:
             kept = {**results.load(args.json), section.name: sheet}

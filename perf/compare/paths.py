@@ -12,5 +12,5 @@ sys.dont_write_bytecode = True
 sys.path[:0] = [str(ROOT / folder) for folder in (
     "tests/vm", "tests/integration", "tests/integration/disk", "tests/integration/hostile",
     "tests/interop", "apps/examples", "perf/durable")]
-sys.path.append(str(ROOT / "apps/bench/suite"))  # for plot.py
+sys.path.append(str(ROOT / "apps/bench/suite"))  # for plot.py and stalls.py
 sys.path.append(str(ROOT / "tests/parity"))  # last, because of its faults.py

@@ -17,6 +17,7 @@ from pathlib import Path
 import paths  # before the modules that need it
 import charts
 import results
+import stalls
 import tables
 from results import Results
 from sections import SECTIONS
@@ -45,6 +46,8 @@ def section_block(name: str, found: Results, said: set[str]) -> str:
     sheet = found[name]
     table = tables.markdown(tables.cells(SECTIONS[name], sheet)) if sheet.samples else ""
     remarks = [remark for remark in tables.remarks(sheet) if remark not in said]
+    if sheet.stalls.get("longest_ms"):
+        remarks.append(f"The host's own stalls: {stalls.text(sheet.stalls)}.")
     said.update(note for note in sheet.notes if " is version " in note)
     return "\n\n".join(filter(None, (table, " ".join(remarks))))
 

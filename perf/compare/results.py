@@ -79,6 +79,7 @@ class Sheet:
     draft: list[str] = field(default_factory=list)
     skipped: str = ""  # why the section could not run
     failed: str = ""  # why it has not come to its end
+    stalls: dict[str, float] = field(default_factory=dict)  # of the host itself; see stalls.py
     notes: list[str] = field(default_factory=list)
     # By case, system and figure.
     samples: dict[str, dict[str, dict[str, list[float]]]] = field(default_factory=dict)

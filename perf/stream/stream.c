@@ -45,6 +45,7 @@ struct head {
 static char **words;
 static uint32_t host, n_hosts;
 static enum idle idle;
+static uint64_t n_empty;                 /* polls in this case */
 static uint64_t n_data;                  /* sent by host 1, received by the others */
 static uint64_t question;                /* the last one */
 static uint64_t answered[HOSTS_MAX + 1]; /* the last question that each host has answered */
@@ -121,6 +122,7 @@ static void poll_or_idle(void)
 	if (contender_poll()) {
 		return;
 	}
+	n_empty++;
 	if (idle == YIELD) {
 		(void)sched_yield();
 	} else if (idle == SLEEP) {
@@ -193,6 +195,7 @@ __attribute__((noinline)) void stream_measure(const char *name, uint32_t ms)
 	size_t len = strtoul(name, NULL, 10);
 	uint64_t before = question + n_data;
 
+	n_empty = 0;
 	if (strcmp(name, "answer") == 0) {
 		(void)round_trips(duration / 4, times);
 		size_t n = round_trips(duration, times);
@@ -204,7 +207,7 @@ __attribute__((noinline)) void stream_measure(const char *name, uint32_t ms)
 	} else {
 		stream_fail(name, "a case is `answer`, or a size from 64 to 65536");
 	}
-	(void)printf(" sent=%" PRIu64 "\n", question + n_data - before);
+	(void)printf(" sent=%" PRIu64 " empty=%" PRIu64 "\n", question + n_data - before, n_empty);
 }
 
 static void lead(void)

@@ -18,6 +18,7 @@ from queue import SimpleQueue
 from typing import Any
 
 import inventory
+import stalls
 
 PREFIX = b"coronet-bench-answer "
 HEARTBEATS = 10  # in each timeout
@@ -33,10 +34,12 @@ class Agent:
         self.writing = threading.Lock()
         self.process: subprocess.Popen[str] | None = None
         self.directory: str | None = None
+        self.environment = dict(os.environ)  # of the process
+        self.meter = stalls.Meter()
 
     def work(self) -> None:
         handlers: dict[str, Callable[..., object]] = {
-            "describe": lambda directory: inventory.describe(self.bench, directory),
+            "describe": self.describe, "stalls": self.meter.take,
             "bench": self.run_bench, "replica": self.start_replica, "writes": self.time_writes}
         while True:
             try:
@@ -51,12 +54,19 @@ class Agent:
         with self.writing, suppress(BrokenPipeError), open(1, "wb", closefd=False) as output:
             output.write(line + b"\n")
 
+    def describe(self, directory: str | None) -> dict[str, object]:
+        host = inventory.describe(self.bench, directory)
+        if inventory.is_corosync(host):
+            self.environment["LD_LIBRARY_PATH"] = inventory.corosync_libraries()
+        return host
+
     def start(self, program: Path, *arguments: str) -> "subprocess.Popen[str]":
         with self.creating:
             # The parent-death signal ends the process even if the agent is killed.
             self.process = subprocess.Popen(
                 ["setpriv", "--pdeathsig", "KILL", str(program), *arguments], text=True,
-                stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+                stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
+                env=self.environment)
             return self.process
 
     def run_bench(self, *arguments: str) -> Any:
@@ -87,8 +97,9 @@ class Agent:
             raise OSError(f"the durable replica has ended: {said}")
         return {key: int(value) for key, value in (word.split("=") for word in words)}
 
-    def time_writes(self, size: int, in_flight: int, seconds: float) -> dict[str, int]:
-        self.command_replica(f"load {size} {in_flight}")
+    def time_writes(self, size: int, in_flight: int, seconds: float,
+                    rate: float = 0) -> dict[str, int]:
+        self.command_replica(f"load {size} {in_flight} {rate}")
         time.sleep(seconds / 10)
         self.command_replica("report")  # discards the warm-up
         time.sleep(seconds)

@@ -1,15 +1,18 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""What a report says about this host: its daemon's version, transport, driver and pages, and the
-machine."""
+"""What a report says about this host: its daemon's version, transport, driver, pages and settings,
+and the machine. The daemon is Coronet's or Corosync's."""
 
 import json
 import os
 import re
+import shutil
 import subprocess
 from contextlib import suppress
 from pathlib import Path
 
 UNKNOWN = "unknown"
+# The sections of the configuration that bear on speed, without the one key that is a secret.
+SETTING = r"(?!totem\.key )((?:totem|coronet|ipc|dpdk|rdma|system)\.\S+)"
 
 
 def output_of(*argv: str | Path) -> str:
@@ -50,7 +53,41 @@ def file_system(directory: str) -> str:
     return " on ".join(mounts.splitlines()[-1].split(maxsplit=1))
 
 
-def describe(bench: Path, directory: str | None) -> dict[str, object]:
+def corosync_tool(name: str) -> str:
+    return shutil.which(name, path=f"{os.environ.get('PATH', os.defpath)}:/usr/sbin") or name
+
+
+def corosync_libraries() -> str:
+    """Their folder. coronet-bench would load Coronet's libcpg, which cannot reach Corosync."""
+    linked = output_of("ldd", corosync_tool("corosync-cpgtool"))
+    return str(re.findall(r"=> (\S+)/libcpg\.so", linked)[0])
+
+
+def corosync_daemon() -> dict[str, object]:
+    keys = output_of(corosync_tool("corosync-cmapctl"))
+    ring = None  # without a quorum provider no tool shows it
+    with suppress(OSError, LookupError):
+        ring = re.findall(r"Ring ID: +(\S+)",
+                          output_of(corosync_tool("corosync-quorumtool"), "-s"))[0]
+    links = output_of(corosync_tool("corosync-cfgtool"), "-s")
+    version = re.findall("version '(.*?)'", output_of(corosync_tool("corosync"), "-v"))[0]
+    settings = {key: value for prefix in ("", r"runtime\.config\.")
+                for key, value in re.findall(rf"(?m)^{prefix}{SETTING} \(\w+\) = (.*)", keys)}
+    node = re.findall(r"Local node ID (\d+)", links)[0]
+    addresses = re.findall(r"ip\((.*?)\)", "".join(re.findall(rf"members\.{node}\.ip .*", keys)))
+    return {"node": int(node), "cluster": settings.get("totem.cluster_name", ""),
+            "ring": ring, "ring_size": keys.count(".status (str) = joined"),
+            "version": f"Corosync {version}", "transport": settings.get("totem.transport", "knet"),
+            "cipher": settings.get("totem.crypto_cipher", "none"),
+            "driver": ", ".join(map(kernel_driver, addresses)) or UNKNOWN,
+            "pages": "normal pages", "memory": UNKNOWN, "idle": "block", "settings": settings}
+
+
+def is_corosync(host: dict[str, object]) -> bool:
+    return str(host["version"]).startswith("Corosync")
+
+
+def coronet_daemon(bench: Path) -> dict[str, object]:
     coronet = bench.with_name("coronet")
     if not coronet.exists():
         coronet = bench.parents[1] / "coronet/coronet"  # in a build directory
@@ -65,12 +102,23 @@ def describe(bench: Path, directory: str | None) -> dict[str, object]:
         transport = "kernel UDP (dpdk.fallback)"
     drivers = (map(dpdk_driver, values(r"dpdk\.port\S*\.device")) if transport == "dpdk" else
                (kernel_driver(link["address"]) for link in status["link"] if link["local"]))
-    cpu = re.search(r"(?m)^model name\s*: (.*)", Path("/proc/cpuinfo").read_text())
     return {"node": status["node"], "cluster": status["cluster_name"], "ring": status["ring"],
             "ring_size": status["members"], "version": status["version"],
             "transport": transport, "cipher": values(r"totem\.crypto_cipher")[0],
             "driver": ", ".join(drivers) or UNKNOWN,
             "pages": re.findall("hugepages|normal pages", status["memory"])[-1],
             "memory": status["memory"], "idle": values(r"totem\.idle")[0],
-            "cpu": f"{os.cpu_count()} x {cpu[1] if cpu else os.uname().machine}",
+            "settings": dict(re.findall(rf"(?m)^{SETTING} = (.*?) \(", conf))}
+
+
+def describe(bench: Path, directory: str | None) -> dict[str, object]:
+    try:
+        daemon = coronet_daemon(bench)
+    except OSError as error:
+        try:
+            daemon, directory = corosync_daemon(), None
+        except (OSError, LookupError):
+            raise error from None
+    cpu = re.search(r"(?m)^model name\s*: (.*)", Path("/proc/cpuinfo").read_text())
+    return {**daemon, "cpu": f"{os.cpu_count()} x {cpu[1] if cpu else os.uname().machine}",
             "kernel": os.uname().release, "disk": directory and file_system(directory)}

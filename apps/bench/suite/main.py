@@ -15,6 +15,7 @@ from pathlib import Path
 
 import host_agent
 import page
+from baseline import Baseline
 from remote import Hosts, SuiteError
 from steps import Suite
 
@@ -47,6 +48,13 @@ def seconds(text: str) -> float:
     return float(text)
 
 
+def baseline(path: str) -> Baseline:
+    try:
+        return Baseline(path)
+    except ValueError as error:
+        raise argparse.ArgumentTypeError(str(error)) from None
+
+
 def parse(argv: list[str]) -> argparse.Namespace:
     parser = argparse.ArgumentParser(
         prog="coronet-bench suite", allow_abbrev=False,
@@ -57,6 +65,8 @@ def parse(argv: list[str]) -> argparse.Namespace:
         help="nodes of one ring as ssh names them, with commas; the first is the sender")
     add("--output", default="coronet-bench", metavar="NAME",
         help="write NAME.json and NAME.html (%(default)s)")
+    add("--baseline", type=baseline, metavar="FILE",
+        help="compare each row, and the settings, with the JSON of an earlier run")
     add("--duration", default="5", type=seconds, metavar="SEC", help="of each step (%(default)s)")
     add("--rates", default="10K,50K,200K", type=number_list(10, 10_000_000, 1000), metavar="LIST",
         help="messages a second at which latency is measured (%(default)s)")
@@ -64,8 +74,8 @@ def parse(argv: list[str]) -> argparse.Namespace:
         help="bytes of a message at which rates are measured (%(default)s)")
     add("--dir", default="/var/tmp", help="where durable writes go on each host (%(default)s)")
     add("--no-durable", action="store_true", help="leave durable writes out")
-    add("--api", default="native", choices=("cpg", "native"), metavar="WAY",
-        help="cpg (libcpg) or native (libcoronet's groups; the default)")
+    add("--api", choices=("cpg", "native"), metavar="WAY",
+        help="cpg (libcpg) or native (libcoronet's groups; the default without Corosync)")
     add("--spin", action="store_true", help="senders and receivers never sleep")
     add("--ssh", default="ssh", type=shlex.split, metavar="COMMAND", help="ssh with its options")
     add("--remote", default="coronet-bench", metavar="COMMAND",

@@ -6,7 +6,8 @@ from html import escape
 from itertools import cycle
 
 import plot
-from steps import LATENCY_BYTES, PERCENTILES, Row
+from baseline import Row
+from steps import LATENCY_BYTES, PERCENTILES, longest_stall_ms, times_baseline
 
 STYLE = """
 :root { color-scheme: light dark }
@@ -22,10 +23,13 @@ tr > :first-child, .hosts td { text-align: left }
 HOST_FACTS = {"node": "Node", "version": "Version", "transport": "Transport", "cipher": "Cipher",
               "driver": "Driver", "pages": "Packet buffers", "idle": "totem.idle", "cpu": "CPUs",
               "kernel": "Kernel", "disk": "Disk"}
-TITLES = {"delivery": "delivery", "rate": "offered/s", "peer": "peer", "senders": "senders",
-          "bytes": "bytes", "in_flight": "in flight", "per_second": "achieved/s",
+TITLES = {"delivery": "delivery", "peer": "peer", "senders": "senders", "bytes": "bytes",
+          "in_flight": "in flight", "rate": "offered/s", "per_second": "achieved/s",
           "mb_per_second": "MB/s", "samples": "samples",
-          **{key: f"{key.replace('_', '.')} [µs]" for key in PERCENTILES}}
+          **{key: f"{key.replace('_', '.')} [µs]" for key in PERCENTILES},
+          "stall": "host stall [ms]"}
+SCHEDULE = (" The achieved rate is the most that got through. Latencies are those of a second pass "
+            "at the offered rate, from the moment that each was due.")
 
 
 def cell(value: str | float | None) -> str:
@@ -38,8 +42,17 @@ def table_row(values: Iterable[str | float | None], tag: str = "td") -> str:
     return "<tr>" + "".join(f"<{tag}>{cell(value)}</{tag}>" for value in values) + "</tr>\n"
 
 
+def cells_of(row: Row) -> Row:
+    flat: Row = {**row, **row.get("latency_us", {}), "stall": longest_stall_ms(row)}
+    for key in row.get("times_baseline", ()):
+        flat[key] = cell(flat[key]) + times_baseline(row, key)
+    if row.get("missed_rate"):
+        flat["rate"] = f"⚠ missed {row['rate']:,}"
+    return flat
+
+
 def table(rows: list[Row]) -> str:
-    flat = [{**row, **row.get("latency_us", {})} for row in rows]
+    flat = list(map(cells_of, rows))
     keys = [key for key in TITLES if key in flat[0]]
     return ("<table>" + table_row((TITLES[key] for key in keys), "th")
             + "".join(table_row(row[key] for key in keys) for row in flat) + "</table>")
@@ -49,9 +62,26 @@ def fact(hosts: dict[str, Row], key: str) -> str:
     """One value if all hosts agree, or else each with its hosts."""
     names: dict[str, list[str]] = {}
     for name, host in hosts.items():
-        names.setdefault(str(host[key] or "–"), []).append(name)
+        names.setdefault(str(host.get(key) or "–"), []).append(name)
     return "; ".join(f"{', '.join(those)}: {value}" if len(names) > 1 else value
                      for value, those in names.items())
+
+
+def facts_table(rows: Iterable[Iterable[str]]) -> str:
+    return f'<table class="hosts">{"".join(map(table_row, rows))}</table>'
+
+
+def settings(hosts: dict[str, Row]) -> str:
+    of = {name: host.get("settings", {}) for name, host in hosts.items()}
+    rows = ((key, fact(of, key)) for key in sorted({key for keys in of.values() for key in keys}))
+    return f"<details><summary>Settings</summary>{facts_table(rows)}</details>"
+
+
+def comparison(baseline: Row) -> str:
+    rows = [(key, *values) for key, values in baseline["differences"].items()]
+    return (f"<h2>Baseline</h2><p>A factor in brackets is the figure divided by that of "
+            f"{escape(baseline['file'])}, of {escape(baseline['started'])}.</p>"
+            + (facts_table([("", "baseline", "this run"), *rows]) if rows else ""))
 
 
 def panel(lines: dict[str, list[float | None]]) -> plot.Panel:
@@ -92,18 +122,19 @@ SECTIONS = (
      "back. Agreed delivery need not cross the network; safe delivery waits until every node has "
      "the message. A dash stands for a percentile with too few samples.", latency_chart),
     ("round_trip", "Round trips",
-     "One message in flight, until the answer of a process on the peer is delivered.", None),
+     "One message in flight, until the answer of a process on the peer is delivered." + SCHEDULE,
+     None),
     ("throughput", "Rates by size", "What the slowest host received. All hosts saw the same order.",
      rate_chart("Payload [MB/s]", "{senders} sending", "bytes", "mb_per_second")),
     ("durable", "Durable writes",
-     "A replica on each host. A write counts once a majority has it on disk.",
+     "A replica on each host. A write counts once a majority has it on disk." + SCHEDULE,
      rate_chart("Writes a second", "{bytes:,} bytes", "in_flight", "per_second")))
 
 
 def render(results: Row) -> str:
     hosts = results["hosts"]
     sender, first = next(iter(hosts.items()))
-    title = escape(f"Coronet on {', '.join(hosts)}")
+    title = escape(f"{first['version'].split()[0]} on {', '.join(hosts)}")
     setup = ", ".join(" or ".join(dict.fromkeys(host[key] for host in hosts.values()))
                       for key in ("version", "transport", "driver", "pages"))
     parts = [f'<!DOCTYPE html>\n<html lang="en"><meta charset="utf-8"><title>{title}</title>',
@@ -114,9 +145,8 @@ def render(results: Row) -> str:
              f"{results['api']} API, and {'spun' if results['spin'] else 'slept'} to wait.</p>"]
     if results["error"]:
         parts.append(f'<p class="error">The run is incomplete: {escape(results["error"])}</p>')
-    parts += ['<table class="hosts">',
-              *(table_row((name, fact(hosts, key))) for key, name in HOST_FACTS.items()),
-              "</table>"]
+    parts += [facts_table((name, fact(hosts, key)) for key, name in HOST_FACTS.items()),
+              settings(hosts), comparison(results["baseline"]) if results["baseline"] else ""]
     for key, heading, method, draw in SECTIONS:
         if rows := results[key]:
             parts += [f"<h2>{heading}</h2><p>{method}</p>", draw(rows, setup) if draw else "",

@@ -7,11 +7,10 @@ import secrets
 import time
 from collections.abc import Callable
 from functools import partial
-from typing import Any
 
+from baseline import Row
+from inventory import is_corosync
 from remote import Hosts, SuiteError
-
-Row = dict[str, Any]
 
 # Each percentile, and the least samples that it needs.
 PERCENTILES = {"p50": 1, "p90": 10, "p99": 100, "p99_9": 1000, "p99_99": 10_000, "max": 1}
@@ -20,6 +19,10 @@ WRITE_BYTES = (128, 4096)
 WRITES_IN_FLIGHT = (1, 16, 256)
 # A rate that the ring cannot carry prolongs its step; by at most this factor.
 OVERLOAD_MAX = 10
+# A row that achieves less than this share of its rate is marked.
+RATE_KEPT = 0.95
+# Round trips and durable writes are timed at this share of the most that they achieve.
+SCHEDULED_LOAD = 0.5
 
 
 def latencies(count: int, value_us: Callable[[str], float]) -> Row:
@@ -34,10 +37,32 @@ def timed(report: Row) -> Row:
             **latencies(ns["count"], lambda key: int(ns[key]) / 1000)}
 
 
+def same_ring(host: Row, other: Row) -> bool:
+    return all(len({host[key], other[key]} - {None}) <= 1
+               for key in ("cluster", "ring", "ring_size"))
+
+
+def at_rate(rate: int, row: Row) -> Row:
+    return {"rate": rate, **row, "missed_rate": row["per_second"] < RATE_KEPT * rate}
+
+
+def longest_stall_ms(row: Row) -> float | None:
+    return max((host["longest_ms"] for host in row["stalls"].values()), default=None)
+
+
+def times_baseline(row: Row, key: str) -> str:
+    return f" ({ratio:.2f}x)" if (ratio := row.get("times_baseline", {}).get(key)) else ""
+
+
 def summary(row: Row) -> str:
-    return f"{row['per_second']:>11,.0f}/s" + "".join(
-        f"  {key} {value:,.0f} us" for key in ("p50", "p99")
-        if (value := row.get("latency_us", {}).get(key)))
+    parts = [f"{row['per_second']:>11,.0f}/s{times_baseline(row, 'per_second')}",
+             *(f"{key} {value:,.0f} us{times_baseline(row, key)}" for key in ("p50", "p99")
+               if (value := row.get("latency_us", {}).get(key)))]
+    if stall := longest_stall_ms(row):
+        parts.append(f"host stall {stall:g} ms")
+    if row.get("missed_rate"):
+        parts.append(f"MISSED {row['rate']:,}/s")
+    return "  ".join(parts)
 
 
 class Suite:
@@ -45,16 +70,19 @@ class Suite:
         self.hosts, self.options = hosts, options
         self.names: list[str] = options.hosts
         self.sender = self.names[0]
+        self.deliveries = ["agreed", "safe"]
+        self.current: list[str] = []  # hosts after 0.4.0, which have schedules and a stall meter
         self.results: Row = {
             "started": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime()), "error": None,
             "duration_s": options.duration, "api": options.api, "spin": options.spin, "hosts": {},
+            "rates": options.rates, "sizes": options.sizes, "dir": options.dir, "baseline": None,
             "latency": [], "round_trip": [], "throughput": [], "durable": []}
 
     def plan(self) -> list[tuple[str, str, Callable[[], Row]]]:
         """Each step's key in the results, its title and its function."""
         return [
             *(("latency", f"latency, {delivery}, {rate:,}/s", partial(self.latency, delivery, rate))
-              for delivery in ("agreed", "safe") for rate in self.options.rates),
+              for delivery in self.deliveries for rate in self.options.rates),
             *(("round_trip", f"round trip to {peer}", partial(self.round_trip, peer))
               for peer in self.names[1:]),
             *(("throughput", f"rate, {size:,} B, {n} sending", partial(self.throughput, n, size))
@@ -62,18 +90,44 @@ class Suite:
             *(("durable", f"durable, {size:,} B, {n} in flight", partial(self.durable, size, n))
               for size in WRITE_BYTES for n in WRITES_IN_FLIGHT if not self.options.no_durable)]
 
-    def run(self) -> None:
-        self.results["hosts"] = self.describe()
-        for name, host in self.results["hosts"].items():
+    def prepare(self) -> None:
+        """Describes the hosts, and fits the options to them."""
+        options = self.options
+        hosts = self.results["hosts"] = self.describe()
+        for name, host in hosts.items():
             print(f"{name}: node {host['node']}, {host['version']}, {host['transport']}, "
                   f"{host['driver']}, {host['pages']}")
+        self.current = [name for name, host in hosts.items() if "settings" in host]
+        if corosync := [name for name, host in hosts.items() if is_corosync(host)]:
+            if options.api == "native":
+                raise SuiteError(f"{corosync[0]}: Corosync has no native API; use --api cpg")
+            print("Corosync has neither safe delivery nor durable writes, so those are left out.")
+            options.api, options.no_durable, self.deliveries = "cpg", True, ["agreed"]
+        options.api = self.results["api"] = options.api or "native"
+        if self.sender not in self.current:
+            print(f"The coronet-bench of {self.sender} times round trips and durable writes "
+                  "without a schedule, which hides stalls.")
+        if options.baseline:
+            self.results["baseline"] = options.baseline.describe(self.results)
+            for key, (then, now) in self.results["baseline"]["differences"].items():
+                print(f"{key} is {now}, and {then} in the baseline")
+
+    def stalls(self) -> Row:
+        """Of each host, since the last call."""
+        return self.hosts.ask(dict.fromkeys(self.current, ["stalls"]))
+
+    def run(self) -> None:
+        self.prepare()
         plan = self.plan()
         for number, (key, title, step) in enumerate(plan, 1):
             print(f"[{number:2}/{len(plan)}] {title:<32}", end="", flush=True)
             outcome = " failed"
             try:
-                row = step()
+                self.stalls()
+                row = {**step(), "stalls": self.stalls()}
                 self.check_ring()
+                if self.options.baseline:
+                    row["times_baseline"] = self.options.baseline.ratios(self.results, key, row)
                 self.results[key].append(row)
                 outcome = summary(row)
             finally:
@@ -85,7 +139,7 @@ class Suite:
         hosts = self.hosts.ask(dict.fromkeys(self.names, ["describe", directory]))
         by_node: dict[int, str] = {}
         for name, host in hosts.items():
-            if any(host[key] != hosts[self.sender][key] for key in ("cluster", "ring")):
+            if not same_ring(host, hosts[self.sender]):
                 raise SuiteError(f"{name}: not in the ring of {self.sender}; run "
                                  "`coronet diagnose` there")
             if by_node.setdefault(host["node"], name) != name:
@@ -94,7 +148,7 @@ class Suite:
 
     def check_ring(self) -> None:
         """Durable writes go on without a minority, but the figure would be of another cluster."""
-        if self.describe()[self.sender]["ring"] != self.results["hosts"][self.sender]["ring"]:
+        if not same_ring(self.describe()[self.sender], self.results["hosts"][self.sender]):
             raise SuiteError(f"{self.sender}: the ring has changed during the step; run "
                              "`coronet diagnose` there")
 
@@ -119,11 +173,25 @@ class Suite:
                 f"--warmup={int(rate * self.options.duration / 10)}",
                 *(["--safe"] if delivery == "safe" else [])]
         report = self.bench({self.sender: mode})[self.sender]
-        return {"delivery": delivery, "rate": rate, **timed(report)}
+        return {"delivery": delivery, **at_rate(rate, timed(report))}
+
+    def scheduled(self, measure: Callable[[int], Row]) -> Row:
+        """A sender that waits for answers sends nothing during a stall, so hardly a sample shows
+        the stall. Such a pass, with the rate 0, finds the most that gets through. A second pass
+        keeps a schedule, and times each message from when it was due."""
+        closed = measure(0)
+        if self.sender not in self.current:
+            return closed
+        rate = max(round(closed["per_second"] * SCHEDULED_LOAD), 10)
+        return {**at_rate(rate, measure(rate)), "per_second": closed["per_second"],
+                "closed_loop_us": closed["latency_us"]}
 
     def round_trip(self, peer: str) -> Row:
-        reports = self.bench({self.sender: self.sending("pingpong", LATENCY_BYTES), peer: ["echo"]})
-        return {"peer": peer, **timed(reports[self.sender])}
+        def measure(rate: int) -> Row:
+            mode = self.sending("pingpong", LATENCY_BYTES) + ([f"--rate={rate}"] if rate else [])
+            return timed(self.bench({self.sender: mode, peer: ["echo"]})[self.sender])
+
+        return {"peer": peer, **self.scheduled(measure)}
 
     def throughput(self, senders: int, size: int) -> Row:
         reports = self.bench(dict.fromkeys(self.names[:senders], self.sending("throughput", size)))
@@ -135,12 +203,16 @@ class Suite:
         if not self.results["durable"]:
             self.hosts.ask(dict.fromkeys(
                 self.names, ["replica", self.options.dir, self.new_group(), len(self.names)]))
+        return {"bytes": size, "in_flight": in_flight,
+                **self.scheduled(partial(self.writes, size, in_flight))}
+
+    def writes(self, size: int, in_flight: int, rate: int) -> Row:
         seconds = self.options.duration
-        figures = self.hosts.ask(
-            {name: ["writes", size, in_flight if name == self.sender else 0, seconds]
-             for name in self.names}, 2 * seconds)[self.sender]
+        requests = dict.fromkeys(self.names, ["writes", size, 0, seconds])
+        requests[self.sender] = ["writes", size, in_flight, seconds, *([rate] if rate else [])]
+        figures = self.hosts.ask(requests, 2 * seconds)[self.sender]
         if figures["failed"]:
             raise SuiteError(f"{self.sender}: {figures['failed']} durable writes have failed; run "
                              "`coronet diagnose` there")
-        return {"bytes": size, "in_flight": in_flight, "per_second": figures["per_second"],
+        return {"per_second": figures["per_second"],
                 **latencies(figures["writes"], lambda key: int(figures[key + "_us"]))}

@@ -3,7 +3,8 @@
  * The loop of writes.h. It reads commands from standard input, and answers each with one line:
  *
  *     load SIZE WINDOW   keeps WINDOW writes of SIZE bytes in flight, whenever this process leads
- *     report             the figures since the last command
+ *       [RATE]           writes RATE a second instead, within WINDOW; each is timed from when it is
+ * due report             the figures since the last command
  */
 #include "apps/bench/writes/writes.h"
 
@@ -12,6 +13,7 @@
 
 #include <inttypes.h>
 #include <poll.h>
+#include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -24,6 +26,13 @@ static char **words;
 static size_t size, window;
 static uint64_t n_sent, n_ended;
 static cn_ns sent_at[WINDOW_MAX];
+
+/** The schedule of a load with a rate. */
+static struct {
+	double per_second; /**< 0: there is none */
+	cn_ns began;
+	uint64_t first; /**< n_sent then */
+} pace;
 
 static struct {
 	cn_ns since, last_commit, pause;
@@ -106,7 +115,10 @@ static void execute(const char *line)
 	writes_committed(); /* a pause that has not ended counts too */
 	if (strncmp(line, "load ", 5) == 0) {
 		size = strtoull(line + 5, &end, 10);
-		window = strtoull(end, NULL, 10);
+		window = strtoull(end, &end, 10);
+		pace.per_second = strtod(end, NULL);
+		pace.began = poll_time();
+		pace.first = n_sent;
 		if (size > WRITES_SIZE_MAX || window > WINDOW_MAX) {
 			writes_fail("too large", line);
 		}
@@ -130,6 +142,28 @@ static bool read_command(void)
 	}
 	execute(line);
 	return true;
+}
+
+/** @return when the next write is due, whatever became of those before it */
+static cn_ns due_at(cn_ns now)
+{
+	return pace.per_second > 0
+		       ? pace.began + (cn_ns)((double)(n_sent - pace.first) * 1e9 / pace.per_second)
+		       : now;
+}
+
+/** A poll waits for whole milliseconds, so the rest until a write is due is spent yielding. */
+static void poll_until_due(cn_ns now)
+{
+	cn_ns wait = CN_MS(10);
+
+	if (n_sent - n_ended < window && due_at(now) > now) {
+		wait = cn_ns_min(wait, due_at(now) - now);
+	}
+	if (wait < CN_MS(1)) {
+		(void)sched_yield();
+	}
+	contender_poll((int)(wait / CN_MS(1)));
 }
 
 int main(int argc, char **argv)
@@ -157,12 +191,17 @@ int main(int argc, char **argv)
 		}
 		for (; n < WRITES_BURST && n_sent - n_ended < window && contender_leads(); n++) {
 			memcpy(data, &n_sent, sizeof n_sent);
-			if (!contender_write(data, size)) {
+			if (due_at(now) > now || !contender_write(data, size)) {
 				break;
 			}
-			sent_at[n_sent++ % WINDOW_MAX] = now;
+			sent_at[n_sent % WINDOW_MAX] = due_at(now);
+			n_sent++;
 		}
 		polled_at = 0;
-		contender_poll(n == WRITES_BURST ? 0 : 10);
+		if (n == WRITES_BURST) {
+			contender_poll(0);
+		} else {
+			poll_until_due(now);
+		}
 	}
 }

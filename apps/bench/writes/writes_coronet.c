@@ -117,6 +117,9 @@ void contender_open(void)
 	struct coronet_replica_status status = {0};
 
 	state_len = strtoull(writes_option("state", "8"), NULL, 10);
+	if (config.replicas == 1) {
+		check(coronet_replica_create(writes_option("group", "writes"), config.directory));
+	}
 	join();
 	check(coronet_replicate(group, &config));
 	while (status.state != CORONET_REPLICA_READY) {

@@ -32,6 +32,8 @@ def in_process(run: Run, nodes: Contender, load: str) -> Count:
     with nodes.prepared(PAIR):
         line, = nodes.lines(2, [load], run.seconds(SAMPLE_S),
                             [*counter.command, "--zero-before=stream_measure"])
+    if "idle" not in nodes.more and int(line["empty"]) > int(line["sent"]) / 10:
+        run.note("Some counts are too high: the CPUs were busy, so host 1 often polled in vain.")
     return counter, int(line["sent"])
 
 

@@ -94,7 +94,8 @@ class Lab:
 def lab_of(args, kind=netns.Coronet, nodes=NODES):
     if not os.path.exists(SSHD) or Path("/proc/self/uid_map").read_text().split()[2] == "1":
         raise NotRun("needs openssh-server, and root for its privilege separation")
-    with netns.Cluster(dict.fromkeys(nodes, kind.of_build(args.build))) as cluster:
+    daemon = kind() if kind is netns.Corosync else kind.of_build(args.build)
+    with netns.Cluster(dict.fromkeys(nodes, daemon)) as cluster:
         yield Lab(cluster, args.build)
 
 
@@ -118,6 +119,66 @@ def whole_run(args):
                  [16, 4, sum(row["per_second"] > 0 for row in results["durable"])])
 
 
+def one_host_and_baseline(args):
+    with lab_of(args, nodes=[1]) as lab:
+        lab.ends(lab.start(*BRIEF), 0, r"\[ 9/9\] durable")
+        before = lab.results()[0]
+        token = before["hosts"]["n1"]["settings"]["totem.token"]
+        before["hosts"]["n1"]["settings"]["totem.token"] = "77"
+        (lab.dir / "before.json").write_text(json.dumps(before))
+        lab.ends(lab.start(*BRIEF, "--sizes=64,1K", "--no-durable",
+                           f"--baseline={lab.dir}/before.json"),
+                 0, f"totem.token is {token}, and 77 in the baseline")
+        after, page = lab.results()
+    known, new = after["throughput"]
+    ratio = known["per_second"] / before["throughput"][0]["per_second"]
+    expect_equal("ratios", [known["times_baseline"], new["times_baseline"]],
+                 [{"per_second": ratio}, {}])
+    expect(f"({ratio:.2f}x)" in page and "totem.max_messages" in page, page)
+
+
+def on_corosync(args):
+    with lab_of(args, netns.Corosync, [1, 2]) as lab:
+        lab.ends(lab.start(*BRIEF, "--api=native"), 1, "n1: Corosync has no native API")
+        lab.ends(lab.start(*BRIEF), 0, r"(?s)Corosync 3\S+, udpu, veth.*\[ 4/4\]")
+        expect("totem.token" in lab.results()[0]["hosts"]["n2"]["settings"], "no settings")
+        lab.cluster.stop(2)
+        lab.cluster.nodes[2].kind = netns.Coronet.of_build(args.build)
+        lab.cluster.start(2)
+        lab.cluster.wait_ring([1, 2])
+        lab.ends(lab.start(*BRIEF), 0, r"(?s)n2: node 2, Coronet.*\[ 4/4\]")
+
+
+def daemon_stands_still(args):
+    """For 100 ms of every 200, so that a quarter of all that is due waits for over 50 ms."""
+    with lab_of(args, nodes=[1, 2]) as lab:
+        suite = lab.start(*BRIEF, "--duration=0.6")
+        while suite.poll() is None:
+            for act in (lab.cluster.pause, lab.cluster.resume):
+                act(1)
+                time.sleep(0.1)
+        lab.ends(suite, 0, "Wrote")
+        results = lab.results()[0]
+    for row in results["latency"] + results["round_trip"] + results["durable"]:
+        p90 = row["latency_us"]["p90"]
+        expect(p90 is None or p90 > 30_000, f"the stalls do not show: {row}")
+
+
+def host_stands_still(args):
+    """The sender and its agent stop until after the step's end."""
+    with lab_of(args, nodes=[1]) as lab:
+        suite = lab.start(*BRIEF, "--duration=2", "--no-durable")
+        wait_until("load", lambda: processes("--group=coronet-bench-"))
+        time.sleep(1)
+        stopped = processes("--group=coronet-bench-|suite/main.py .* --agent")
+        for number, seconds in ((signal.SIGSTOP, 2), (signal.SIGCONT, 0)):
+            for pid in stopped:
+                os.kill(int(pid), number)
+            time.sleep(seconds)
+        lab.ends(suite, 0, r"host stall \d{4}.* MISSED 1,000/s")
+        expect("missed 1,000" in lab.results()[1], "the page has no mark")
+
+
 def on_dpdk(args):
     if not any(Path(args.build, "dataplane").rglob("coronet-dpdk.so")):
         raise NotRun("the DPDK transport is not built")
@@ -138,6 +199,8 @@ def refusals(args):
                 ("--hosts=n1,-v", 2, "no list of"),
                 ("--sizes=8", 2, "'8' is no number from 16"),
                 (f"--output={lab.dir}/absent/out", 2, "cannot write"),
+                (f"--baseline={lab.dir}/absent", 2, "cannot read .*No such file"),
+                (f"--baseline={lab.dir}/ssh", 2, "not the JSON of an earlier run"),
                 ("--hosts=n1,closed", 1, "closed: ssh ended .*Connection refused"),
                 ("--hosts=n1,again", 1, "again: the same node as n1"),
                 (f"--remote={lab.dir}/absent", 1, r"n\d: .*install Coronet there"),
@@ -179,6 +242,8 @@ def host_is_cut_off(args):
 def main():
     vsrun.parts(vsrun.arguments(__doc__), [
         ("a whole run", whole_run), ("on DPDK", on_dpdk), ("on af_xdp", on_af_xdp),
+        ("one host, and a baseline", one_host_and_baseline), ("on Corosync", on_corosync),
+        ("a daemon stands still", daemon_stands_still), ("a host stands still", host_stands_still),
         ("refusals", refusals), ("the suite is ended", suite_ends), ("a daemon dies", daemon_dies),
         ("a host is cut off", host_is_cut_off)])
 

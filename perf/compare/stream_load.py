@@ -11,6 +11,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
+from typing import TypeVar
 
 import isolate
 import netns
@@ -25,6 +26,7 @@ from testbed import Setup, Testbed
 # The case of round trips. The others are floods, named by their message size.
 ANSWER = "answer"
 Words = dict[str, object]
+KindT = TypeVar("KindT", bound=netns.Coronet)
 
 # Aeron's settings that differ from its defaults. The smallest terms that take a message of 64 KB
 # stay in the CPU's cache, and give its highest rates here. The environment overrides them.
@@ -44,6 +46,13 @@ def spinning(host: int, n_hosts: int) -> Words:
     """A loop spins if each host can have a CPU of its own, and yields otherwise."""
     cpus = sorted(os.sched_getaffinity(0))
     return {"idle": "spin", "cpu": cpus[host - 1]} if n_hosts <= len(cpus) else {"idle": "yield"}
+
+
+def embedded_kind(kind: type[KindT], build: str) -> KindT:
+    """With it, the program of any build runs this build's node."""
+    made: KindT = kind.of_build(build)
+    made.libdir += f":{build}/controlplane/embedded"
+    return made
 
 
 def pin(pid: int, host: int) -> None:

@@ -15,7 +15,7 @@ from cpg_load import MESSAGES
 from machine import cpuinfo
 from results import Figures
 from section import BASELINE, CORONET, P50, Ratio, Run, Section, Skipped, Void
-from stream_load import ANSWER, Memif, one_turn
+from stream_load import ANSWER, Memif, embedded_kind, one_turn
 from testbed import Setup, Testbed
 
 ROUND_TRIP, FLOOD, HOP = "a peer's answer", "64 B, one sender", "a token's hop"
@@ -30,7 +30,7 @@ def two_cpus() -> None:
 
 def on_memif(run: Run, bed: Testbed, build: str) -> Memif:
     """Embedded nodes with the libraries of this build."""
-    kind = netns.CoronetDpdk.of_build(build)
+    kind = embedded_kind(netns.CoronetDpdk, build)
     kind.port = {"idle": "spin"}
     return Memif(bed, run.program("perf/stream-coronet"), Setup(kind))
 

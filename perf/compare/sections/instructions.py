@@ -16,7 +16,7 @@ from results import Figures
 from section import BASELINE, CORONET, DAEMONS, Ratio, Run, Section, Skipped, Void
 from sections.bypass import on_memif, two_cpus
 from sections.corosync import GCM
-from stream_load import ANSWER, Contender, Embedded, Native
+from stream_load import ANSWER, Contender, Embedded, Native, embedded_kind
 from testbed import Setup, Testbed, init_command
 
 INSTRUCTIONS = "[instructions]"
@@ -43,7 +43,7 @@ def memif(run: Run, load: str, build: str) -> Count:
 
 
 def gcm(run: Run, load: str, build: str) -> Count:
-    setup = Setup(netns.Coronet.of_build(build), init=init_command(build), extra=GCM)
+    setup = Setup(embedded_kind(netns.Coronet, build), init=init_command(build), extra=GCM)
     with Testbed(2) as bed:
         nodes = Embedded(bed, run.program("perf/stream-coronet"), setup, more={"idle": "sleep"})
         return in_process(run, nodes, load)

@@ -157,11 +157,9 @@ static inline struct cn_spsc_var_hdr cn_spsc_var_header_read(const uint8_t *at)
  */
 static inline bool cn_spsc_var_repeats(const uint8_t *at, struct cn_spsc_var_hdr hdr)
 {
-	uint64_t word;
-
-	memcpy(&word, &hdr, sizeof word);
 	/* relaxed: as in cn_spsc_var_header_read() */
-	return __atomic_load_n((const uint64_t *)(const void *)at, __ATOMIC_RELAXED) == word;
+	return __atomic_load_n((const uint64_t *)(const void *)at, __ATOMIC_RELAXED) ==
+	       cn_spsc_var_word(hdr.len, hdr.type, hdr.flags);
 }
 
 static inline int cn_spsc_var_next(

@@ -45,18 +45,28 @@ DEFINE_SUM(sum_wide, 32)
 #define SUM_BLOCKS sum_narrow
 #endif
 
+/** Adds the 64 bits at p. @return the carry, which counts 1 in a checksum */
+static inline bool add_word(uint64_t *sum, const uint8_t *p)
+{
+	uint64_t word;
+
+	memcpy(&word, p, sizeof word);
+	return __builtin_add_overflow(*sum, word, sum);
+}
+
 static inline uint64_t sum_short(const uint8_t *p, size_t len)
 {
 	uint64_t low = 0;
 	uint64_t acc = 0;
 
+	for (size_t n = len / 32; n != 0; n--) {
 #pragma GCC unroll 4
-	for (size_t n = len / sizeof low; n != 0; n--, p += sizeof low) {
-		uint64_t word;
-
-		memcpy(&word, p, sizeof word);
-		acc += __builtin_add_overflow(
-			low, word, &low); /* a carry goes around, and counts 1 */
+		for (size_t i = 0; i < 4; i++, p += sizeof low) {
+			acc += add_word(&low, p);
+		}
+	}
+	for (size_t n = len % 32 / sizeof low; n != 0; n--, p += sizeof low) {
+		acc += add_word(&low, p);
 	}
 	acc += (low & UINT32_MAX) + (low >> 32);
 	if ((len & 4) != 0) {

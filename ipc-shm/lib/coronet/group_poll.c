@@ -45,7 +45,7 @@ static inline void set_message(struct context c, const struct cn_event_native_me
 			       offsetof(struct coronet_member, pid),
 		"a message begins with its sender");
 	*ev = (struct coronet_event){.type = CORONET_MESSAGE,
-		.confirmed = confirmed && c.confirms,
+		.confirmed = confirmed & c.confirms,
 		.own = memcmp(m, &c.self, sizeof c.self) == 0,
 		.sender = {.node = m->nodeid, .pid = m->pid},
 		.position = {.ring = c.ring, .seq = m->seq},
@@ -256,6 +256,7 @@ static CN_NOINLINE size_t take_messages(
 	const uint8_t *end =
 		at + CN_SPSC_VAR_BYTES(rec.len) + (g->link.deliver.published - g->cursor);
 	struct cn_spsc_var_hdr hdr = {.len = rec.len, .type = rec.type};
+	const uint8_t *prefetch_end = end - CN_MIN(end - at, PREFETCH + CN_CACHE_LINE);
 	struct coronet_event *ev = events;
 
 	do {
@@ -264,7 +265,7 @@ static CN_NOINLINE size_t take_messages(
 		do {
 			const struct cn_event_native_message *m = (const void *)(at + sizeof hdr);
 
-			if (end - at > PREFETCH + CN_CACHE_LINE) {
+			if (at < prefetch_end) {
 				__builtin_prefetch(at + PREFETCH);
 				__builtin_prefetch(at + PREFETCH + CN_CACHE_LINE);
 			}

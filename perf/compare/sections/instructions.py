@@ -110,4 +110,4 @@ def instructions(run: Run) -> None:
 
 SECTION = Section("instructions", "a node's work for a message, counted by callgrind", instructions,
                   240, {system: DAEMONS[system] for system in (BASELINE, CORONET)},
-                  (Ratio("Coronet is", CORONET, BASELINE),))
+                  (Ratio("Coronet is", CORONET, BASELINE),), on_request=True)

@@ -17,6 +17,7 @@ from checks import expect
 sys.path.append(os.path.join(release.ROOT, "tests", "integration", "replicas"))
 
 from ledger import Ledgers  # noqa: E402
+from test_durable_network import IS_DATAGRAM, drop  # noqa: E402
 
 
 class Upgraded(Ledgers):
@@ -104,6 +105,19 @@ def all_at_once(args, **options):
         return group.verdict()
 
 
+def fallback(args):
+    """One replica of today leads those of 0.4.0 to ordered epochs, where no datagram passes."""
+    with Upgraded(args, size=5000) as group:
+        group.start(1, 2)
+        group.start_as(args.new, 3)
+        group.whole()
+        group.wait_mode("direct")
+        drop("input", IS_DATAGRAM, *group.nodes)(group.cluster)
+        group.wait_mode("ordered")
+        group.working()
+        return group.verdict()
+
+
 def format_of(group, node):
     state = pathlib.Path(group.directory(node), "replica.state").read_bytes()
     return struct.unpack_from("=Q", state, 16)[0]
@@ -171,7 +185,8 @@ def main():
                        for version in release.since("0.3.0") for form, options in forms.items()
                        for part in (node_by_node, all_at_once)
                        if part is node_by_node or version == release.NEWEST or args.full]
-                + [("0.3.0: sessions", lambda a: sessions(release.beside(a, "0.3.0")))])
+                + [("0.3.0: sessions", lambda a: sessions(release.beside(a, "0.3.0"))),
+                   ("0.4.0: fallback", lambda a: fallback(release.beside(a, "0.4.0")))])
 
 
 if __name__ == "__main__":

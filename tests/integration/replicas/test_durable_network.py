@@ -40,6 +40,8 @@ FAULTS = {
     "long packets dropped": drop("input", "meta length > 1200", 1, 2, 3),
     "long packets refused": drop("output", "meta length > 1200", 1),
     "a narrow switch port": narrow_port,
+    "a switch drops long packets": lambda cluster: cluster.nodes[2].rules_apply_outside(
+        ["meta length > 1000 drop"], ["meta length > 1000 drop"]),
     "loss": lambda cluster: cluster.loss(10),
     "an interface made anew": lambda cluster: cluster.nodes[3].replug(True),
 }
@@ -47,9 +49,12 @@ SHORT = {("udpu", "batches dropped"), ("knet", "batches dropped at one node"),
          ("knet", "long packets dropped"), ("udpu", "a narrow switch port")}
 
 
-def group(args, transport):
+def group(args, transport, kind=netns.Coronet):
+    # DPDK drops knet's first ping while it waits for ARP, and `token` sets the time of the next.
+    totem = PATIENT if kind is netns.Coronet else {**PATIENT, "token": 10000}
     return Ledgers(args, rate=100, options={"size": 10000}, transport=transport,
-                   totem=PATIENT | (MULTICAST if transport == "udp" else {}))
+                   kind=kind.of_build(args.build),
+                   totem=totem | (MULTICAST if transport == "udp" else {}))
 
 
 def write_through(args, g, fault):
@@ -60,8 +65,8 @@ def write_through(args, g, fault):
     g.working(writes=600 if args.full else 100)
 
 
-def stays_direct(transport, fault, args):
-    with group(args, transport) as g:
+def stays_direct(transport, fault, args, kind=netns.Coronet):
+    with group(args, transport, kind) as g:
         write_through(args, g, fault)
         expect(not any("(fallback" in g.cluster.log_text(node) for node in g.nodes),
                "the group has fallen back")
@@ -96,6 +101,11 @@ def main():
         lossy = drop("output", 'oifname "eth0" numgen random mod 100 < 60', 3)
         named += [("no datagrams, anywhere", functools.partial(falls_back, [1, 2, 3])),
                   ("two links, one lossy", functools.partial(stays_direct, netns.Knet(2), lossy))]
+        # The kernel's filters do not see these daemons' packets.
+        named += [(f"{kind.name}, {name}",
+                   functools.partial(stays_direct, FORMS["knet"], FAULTS[name], kind=kind))
+                  for kind in (netns.CoronetDpdk, netns.CoronetXdp)
+                  for name in ("a switch drops long packets", "loss")]
     vsrun.parts(args, named)
 
 

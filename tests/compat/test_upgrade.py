@@ -9,6 +9,7 @@ while each node is replaced, and no acknowledged write may be lost.
 import concurrent.futures
 import os
 import shutil
+import subprocess
 import sys
 import threading
 import time
@@ -155,6 +156,23 @@ def af_xdp(args, is_tunnel):
         return run.verdict(least=4 * MESSAGES)
 
 
+def safe_flood(args):
+    """Today's node packs SAFE messages together, and the release's delivers each as SAFE."""
+    count = 20_000
+    bench = [os.path.join(args.build, "apps", "bench", "coronet-bench"), "--members=2"]
+    with vsrun.Run(args.build, 2, seed=args.seed, kind=args.new.kind()) as run:
+        run.cluster.nodes[2].kind = args.old.kind()
+        run.up()
+        check_features(run)
+        receiver = run.cluster.popen(2, [*bench, "receive"], stdout=subprocess.DEVNULL)
+        run.cluster.run(1, [*bench, "integrity", "--safe", "--size=64", f"--count={count}"])
+        if receiver.wait(release.PATIENCE) != 0:
+            raise vsrun.Failed("the release's node has lost or damaged messages")
+        vsrun.wait_for(lambda: run.figures(2)["srp.safe_delivered"] >= count, release.PATIENCE,
+                       "the release's node has not delivered them as SAFE")
+        return f"{count} messages in {run.figures(2)['srp.mcast_rx']} frames"
+
+
 def large(args):
     """The representative is of the release, and of today's version while that one is down."""
     kinds = {i: (args.old if i % 16 == 1 else args.new).kind()
@@ -180,6 +198,8 @@ def main():
     vsrun.parts(args, [
         *((f"{version}: upgrade and back", lambda a, v=version: rolling(release.beside(a, v)))
           for version in (release.RELEASES if args.full else ("0.1.0", release.NEWEST))),
+        *((f"{version}: a SAFE flood", lambda a, v=version: safe_flood(release.beside(a, v)))
+          for version in (release.RELEASES if args.full else (release.NEWEST,))),
         *[("0.2.0: a large cluster", lambda a: large(release.beside(a, "0.2.0")))] * args.full,
         ("0.4.0: AF_XDP", lambda a: af_xdp(release.beside(a, "0.4.0"), False)),
         *[("0.4.0: AF_XDP, VXLAN", lambda a: af_xdp(release.beside(a, "0.4.0"), True))] * args.full,

@@ -101,7 +101,7 @@ def instructions(run: Run) -> None:
     cases = {**{f"{node}: {title}": partial(count, run, load)
                 for node, count in nodes.items() for title, load in LOADS.items()},
              **{f"a durable write, {n} in flight": partial(durable, run, n) for n in (1, 256)}}
-    for _ in run.turns(3):
+    for _ in run.turns(1):
         for case, count_of in cases.items():
             for system, build in run.builds().items():
                 run.record(case, system, partial(per_message, run, f"{system} {case}",
@@ -109,5 +109,5 @@ def instructions(run: Run) -> None:
 
 
 SECTION = Section("instructions", "a node's work for a message, counted by callgrind", instructions,
-                  240, {system: DAEMONS[system] for system in (BASELINE, CORONET)},
+                  80, {system: DAEMONS[system] for system in (BASELINE, CORONET)},
                   (Ratio("Coronet is", CORONET, BASELINE),), on_request=True)

@@ -40,6 +40,8 @@ class Row:
     hosts: type = Hosts
     late: tuple = ()  # nodes whose application the fault starts
     shows: str = ""  # a harm that both daemons must have, or the fault or its measure is broken
+    # Nodes that no working ring can keep. Corosync may drop fewer, by having no quorum at all.
+    must_drop: int = 0
     short: bool = False  # it also runs without --full
 
 
@@ -79,7 +81,8 @@ def _judge(args, row, plays):
     try:
         corosync, coronet = (play.result() for play in plays)
         text = f"Coronet: {harms.describe(coronet)}; Corosync: {harms.describe(corosync)}"
-        worse = harms.worse(coronet, corosync)
+        worse = harms.worse(coronet,
+                            corosync | {"dropped": max(corosync["dropped"], row.must_drop)})
         checks.expect(not worse, f"worse in {', '.join(worse)}. {text}")
         checks.expect(not row.shows or corosync.get(row.shows) and coronet.get(row.shows),
                       f"both should have `{row.shows}`. {text}")

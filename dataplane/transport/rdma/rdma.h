@@ -34,7 +34,7 @@
 #include <netinet/in.h>
 #include <pthread.h>
 
-/** Most address handles: one per peer, a few if its address changes, and the group's. */
+/** Most address handles: two per peer, a few if its address changes, and the group's. */
 #define CN_RDMA_AHS (4u * CN_NODES_MAX)
 
 /** Longest token that can be held back [bytes]. */
@@ -55,6 +55,7 @@ struct cn_rdma_token {
 	uint32_t to;
 	uint32_t after;      /**< position in the datagrams' send queue that it waits for */
 	uint32_t next_after; /**< the same for the next token */
+	bool has_new_data;   /**< a datagram has gone to the group since the last token */
 	uint8_t bytes[CN_RDMA_TOKEN_MAX];
 };
 

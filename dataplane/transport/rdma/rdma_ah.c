@@ -103,6 +103,9 @@ void cn_rdma_ah_retire(struct cn_transport *t, struct cn_rdma_ah *slot, struct i
 		if (t->link[i] != NULL && t->link[i]->ah == slot->ah) {
 			t->link[i]->ah = successor;
 		}
+		if (t->link[i] != NULL && t->link[i]->direct_ah == slot->ah) {
+			t->link[i]->direct_ah = successor;
+		}
 	}
 	slot->after = t->ud.reported; /* every datagram to one node reports its completion */
 	slot->next = t->retiring;

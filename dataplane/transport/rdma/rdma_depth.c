@@ -3,9 +3,10 @@
  * Depths of the RDMA queues; see rdma_depth.h.
  *
  *     receive queue    = 2 * window + CN_RDMA_RESERVE, one for all peers: what a ring has in flight
- *                        is bounded by its window, once sent and once retransmitted
- *     send queue       = window + CN_RDMA_RESERVE, a power of two; a connection's has
- *                        CN_RDMA_DIRECT more, and with multicast needs no window
+ *                        is bounded by its window, once sent and once retransmitted. Up to
+ *                        CN_RDMA_DIRECT_RECEIVES more are for direct datagrams, with multicast
+ *     send queue       = window + CN_RDMA_RESERVE + CN_RDMA_DIRECT, a power of two; with
+ *                        multicast a connection's needs no window
  *     completion queue = all of the above, because a queue pair that fails completes everything
  *
  * Without a shared receive queue the datagrams' queue pair gets that depth, and so does each
@@ -74,7 +75,8 @@ static bool try_window(struct cn_rdma_port *p, uint32_t n_peers)
 	uint32_t receives = 2 * p->window + CN_RDMA_RESERVE;
 
 	p->srq_depth = p->shared || !p->iwarp ? receives : 0;
-	p->ud_depth = send_depth(p, p->window + CN_RDMA_RESERVE);
+	p->ud_depth =
+		send_depth(p, p->window + CN_RDMA_RESERVE + (p->multicast ? CN_RDMA_DIRECT : 0));
 	p->sq_depth =
 		send_depth(p, (p->multicast ? 0 : p->window) + CN_RDMA_RESERVE + CN_RDMA_DIRECT);
 	p->rq_depth = 0;
@@ -92,6 +94,18 @@ static bool try_window(struct cn_rdma_port *p, uint32_t n_peers)
 	cn_rdma_depth_plan(p, n_peers);
 	return completions_fit(p, n_peers) && p->sq_depth >= SQ_MIN &&
 	       receives <= (uint32_t)(p->shared ? p->attr.max_srq_wr : p->attr.max_qp_wr);
+}
+
+/** Direct datagrams get what the device has left, so that they never shorten the window. */
+static void add_direct_receives(struct cn_rdma_port *p, uint32_t n_peers, uint32_t offered)
+{
+	uint32_t completions_left = (uint32_t)p->attr.max_cqe - p->cq_depth;
+
+	if (p->multicast) {
+		p->srq_depth += CN_MIN(
+			CN_MIN(offered - p->srq_depth, completions_left), CN_RDMA_DIRECT_RECEIVES);
+		cn_rdma_depth_plan(p, n_peers);
+	}
 }
 
 int cn_rdma_depth_settle(struct cn_rdma_port *p, uint32_t n_peers, char *errbuf, uint32_t errlen)
@@ -114,6 +128,7 @@ int cn_rdma_depth_settle(struct cn_rdma_port *p, uint32_t n_peers, char *errbuf,
 		}
 		p->window /= 2;
 	}
+	add_direct_receives(p, n_peers, offered);
 	p->rx_capacity = 2 * p->window;
 	if (!p->shared && !p->multicast) {
 		/* One node may send the whole window; a fifth stays for tokens and membership. */

@@ -20,7 +20,7 @@ void cn_rdma_hello_write(const struct cn_rdma_cm *m, struct cn_rdma_hello *ret)
 		.ud_qpn = htonl(m->port->ud_qpn),
 		.elem = htonl(CN_MIN(m->port->mem.elem_size, CN_FRAME_MAX)),
 		.mtu = htonl(m->port->mtu),
-		.flags = htonl(CN_RDMA_HELLO_PATH_MTU)};
+		.flags = htonl(CN_RDMA_HELLO_PATH_MTU | CN_RDMA_HELLO_DIRECT)};
 }
 
 bool cn_rdma_hello_read(struct cn_rdma_link *l, const void *data, size_t len)
@@ -35,6 +35,7 @@ bool cn_rdma_hello_read(struct cn_rdma_link *l, const void *data, size_t len)
 		l->node = ntohl(h.node);
 	}
 	l->agrees_mtu = (ntohl(h.flags) & CN_RDMA_HELLO_PATH_MTU) != 0;
+	l->takes_direct = (ntohl(h.flags) & CN_RDMA_HELLO_DIRECT) != 0;
 	l->ud_qpn = ntohl(h.ud_qpn);
 	l->elem = ntohl(h.elem);
 	l->mtu = ntohl(h.mtu);

@@ -9,6 +9,9 @@
 
 /** The sender lowers a connection's path MTU to the smaller `mtu`. 0.1.0 sends no flags. */
 #define CN_RDMA_HELLO_PATH_MTU 1u
+/** The sender takes direct datagrams outside the connection. Releases up to 0.4.0 would take them
+ * for proof that multicast works. */
+#define CN_RDMA_HELLO_DIRECT 2u
 /** Shortest piece that a peer may want: frames have CN_RDMA_PIECES_MAX at most. */
 #define CN_RDMA_HELLO_ELEM_MIN 1024u
 

@@ -35,6 +35,8 @@
 #define CN_RDMA_RESERVE 256u
 /** Work requests of tx_direct() in one send queue, on top of the ring's. */
 #define CN_RDMA_DIRECT 256u
+/** Receive buffers for direct datagrams: a group's stream of 1 MiB at RoCE's usual MTU. */
+#define CN_RDMA_DIRECT_RECEIVES 1024u
 /** Copies under way of frames that the device cannot reach. */
 #define CN_RDMA_COPIES 1024u
 /** Most notes between the threads. */
@@ -142,12 +144,13 @@ struct cn_rdma_link {
 	/* Constant from CN_RDMA_NOTE_KNOWN on; node, qpn and rq_depth from CN_RDMA_NOTE_FILL on. */
 	uint32_t node;
 	uint32_t qpn;
-	uint32_t rq_depth; /**< of its own receive queue; 0: it uses the shared one */
-	uint32_t elem;     /**< longest piece that the peer takes [bytes] */
-	uint32_t mtu;      /**< longest datagram that it takes [bytes] */
-	struct ibv_ah *ah; /**< to it; CN_RDMA_NOTE_RETIRE replaces it. NULL: none */
-	uint32_t ud_qpn;   /**< its queue pair for datagrams */
-	bool candidate;    /**< it ends at its deadline unless CN_RDMA_NOTE_USED comes first */
+	uint32_t rq_depth;        /**< of its own receive queue; 0: it uses the shared one */
+	uint32_t elem;            /**< longest piece that the peer takes [bytes] */
+	uint32_t mtu;             /**< longest datagram that it takes [bytes] */
+	struct ibv_ah *ah;        /**< to it; CN_RDMA_NOTE_RETIRE replaces it. NULL: none */
+	struct ibv_ah *direct_ah; /**< the same in the data's class; NULL: tx_direct() uses `sq` */
+	uint32_t ud_qpn;          /**< its queue pair for datagrams */
+	bool candidate; /**< it ends at its deadline unless CN_RDMA_NOTE_USED comes first */
 
 	/* The poll thread's. */
 	enum cn_rdma_life life;
@@ -173,14 +176,15 @@ struct cn_rdma_link {
 	struct cn_rdma_conn *conn; /**< NULL: the peer has a newer one, or is gone */
 	struct rdma_cm_id *id;
 	struct ibv_qp *qp;
-	bool shown;      /**< the poll thread knows it */
-	bool active;     /**< we asked for it */
-	bool late;       /**< it is to be freed at its deadline, or once the port is up */
-	bool failed;     /**< it ended by an error on this side; the peer may not know */
-	bool draining;   /**< stopped; the device's last receive is awaited until the deadline */
-	bool drained;    /**< the device has reported its last receive */
-	bool agrees_mtu; /**< the peer lowers the path MTU to the smaller port's, too */
-	bool one_packet; /**< it does not, and the path's is too large: pieces fit one packet */
+	bool shown;        /**< the poll thread knows it */
+	bool active;       /**< we asked for it */
+	bool late;         /**< it is to be freed at its deadline, or once the port is up */
+	bool failed;       /**< it ended by an error on this side; the peer may not know */
+	bool draining;     /**< stopped; the device's last receive is awaited until the deadline */
+	bool drained;      /**< the device has reported its last receive */
+	bool agrees_mtu;   /**< the peer lowers the path MTU to the smaller port's, too */
+	bool takes_direct; /**< CN_RDMA_HELLO_DIRECT */
+	bool one_packet;   /**< it does not, and the path's is too large: pieces fit one packet */
 	cn_ns deadline;
 };
 

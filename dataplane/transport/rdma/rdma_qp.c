@@ -77,17 +77,31 @@ static int modify(struct cn_rdma_cm *m, struct cn_rdma_link *l, enum ibv_qp_stat
 	return errno;
 }
 
-/** The address handle of the peer. */
+/** The address handles of the peer. */
 static void find_ah(struct cn_rdma_cm *m, struct cn_rdma_link *l)
 {
 	struct ibv_qp_attr a = {.qp_state = IBV_QPS_RTR};
+	struct ibv_ah_attr data;
 	int mask = 0;
 
 	if (m->port->ud == NULL || m->port->v->qp_attr(l->id, &a, &mask) != 0) {
 		return;
 	}
+	data = a.ah_attr;
 	cn_rdma_port_control_address(m->port, &a.ah_attr);
 	l->ah = cn_rdma_ah_renew(m, &a.ah_attr);
+	if (!l->takes_direct || !m->port->multicast) {
+		return;
+	}
+	/* The connection's path has the control class already, and data may have none. */
+	if (m->port->conf.control_traffic_class != 0) {
+		data.grh.traffic_class = 0;
+	}
+	cn_rdma_port_address(m->port, &data);
+	l->direct_ah =
+		data.sl == a.ah_attr.sl && data.grh.traffic_class == a.ah_attr.grh.traffic_class
+			? l->ah
+			: cn_rdma_ah_renew(m, &data);
 }
 
 bool cn_rdma_qp_make(struct cn_rdma_cm *m, struct cn_rdma_link *l)

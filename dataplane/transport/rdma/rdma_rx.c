@@ -218,7 +218,10 @@ static struct cn_frame *take_datagram(
 	} else if (p == NULL || !comes_from(t, wc, head, p)) {
 		t->rdma.rx_drop_source++;
 	} else if (!has_keys(t) || open_datagram(t, p, &buf)) {
-		heard(t, wc, head, p);
+		/* A direct datagram is unicast, and must not hide that multicast has failed. */
+		if (p->link == NULL || cn_packet_classify(buf.data, buf.len) != CN_CLASS_DIRECT) {
+			heard(t, wc, head, p);
+		}
 		f = fill(b, buf.data, buf.len);
 		return adopt(t, f) ? f : NULL;
 	}

@@ -6,6 +6,9 @@
  * never have been. To one: over its connection, and as a datagram while there is none. What does
  * not fit a datagram goes over connections only, in as many pieces as the peer's buffers need.
  *
+ * While data goes by multicast, a connection is the token's. So direct datagrams go as datagrams,
+ * in the data's class, to each node that hears the group.
+ *
  * A node whose send queue is full has not acknowledged a whole window. It loses the frame, as on a
  * wire, so that it holds up nobody else.
  *
@@ -28,8 +31,10 @@
 struct outgoing {
 	struct cn_frame *frame;
 	uint32_t to;
-	enum cn_rdma_form form;                  /**< for the receivers whose turn it is */
+	bool has_data_class;    /**< a direct datagram that is sent like the ordered ones */
+	enum cn_rdma_form form; /**< for the receivers whose turn it is */
 	struct cn_frame *sealed[CN_RDMA_FORM_N]; /**< for connections; NULL: not sealed yet */
+	struct cn_frame *sealed_direct[CN_RDMA_FORM_N]; /**< the same with has_data_class */
 };
 
 static void count_sent(struct cn_transport *t, const struct cn_frame *f, uint64_t *by)
@@ -60,15 +65,23 @@ static struct cn_frame *one_piece(struct cn_transport *t, struct cn_frame *f)
 	return c;
 }
 
-static struct cn_frame *seal_datagram(struct cn_transport *t, const struct outgoing *o)
+static struct cn_frame *seal_datagram(struct cn_transport *t, struct outgoing *o)
 {
 	bool ordered = cn_vital_class(o->frame->data, o->frame->len) == CN_POOL_NORMAL &&
 		       !cn_vital_is_outside_ring(o->frame);
 	struct cn_rdma_header h = {.content = CN_RDMA_FRAME,
-		.stream = ordered ? CN_RDMA_STREAM_ORDERED : CN_RDMA_STREAM_CONTROL,
+		.stream = ordered || o->has_data_class ? CN_RDMA_STREAM_ORDERED
+						       : CN_RDMA_STREAM_CONTROL,
 		.to = o->to};
 
-	return cn_rdma_seal_frame(t, o->frame, h, o->form, t->face.mtu);
+	if (!o->has_data_class) {
+		return cn_rdma_seal_frame(t, o->frame, h, o->form, t->face.mtu);
+	}
+	if (o->sealed_direct[o->form] == NULL) {
+		o->sealed_direct[o->form] =
+			cn_rdma_seal_frame(t, o->frame, h, o->form, t->face.mtu);
+	}
+	return o->sealed_direct[o->form];
 }
 
 static uint32_t datagram_len(const struct cn_transport *t, const struct cn_frame *f)
@@ -77,8 +90,8 @@ static uint32_t datagram_len(const struct cn_transport *t, const struct cn_frame
 }
 
 /** @return false: not enough room for it now */
-static bool send_datagram(struct cn_transport *t, const struct outgoing *o, struct ibv_ah *ah,
-	uint32_t qpn, uint32_t qkey)
+static bool send_datagram(
+	struct cn_transport *t, struct outgoing *o, struct ibv_ah *ah, uint32_t qpn, uint32_t qkey)
 {
 	bool seals = t->keys->send != NULL;
 	struct cn_frame *f = o->frame;
@@ -102,6 +115,7 @@ static bool send_datagram(struct cn_transport *t, const struct outgoing *o, stru
 		wr->wr.ud.remote_qpn = qpn;
 		wr->wr.ud.remote_qkey = qkey;
 		if (qpn == t->group_qpn) {
+			t->token.has_new_data = true;
 			count_sent(t, f, &t->rdma.tx_group);
 		} else {
 			t->ud.silent =
@@ -381,7 +395,13 @@ static bool hold_token(struct cn_transport *t, const struct cn_frame *f, uint32_
 		cn_rdma_sq_post(t, &t->ud);
 	}
 	k->after = k->next_after;
-	k->next_after = t->ud.reported;
+	/* The token does not wait for direct datagrams alone. */
+	if (k->has_new_data) {
+		k->next_after = t->ud.reported;
+	} else if (!cn_rdma_sq_pending(&t->ud, k->after)) {
+		k->next_after = t->ud.tail; /* an old mark would be pending again after a wrap */
+	}
+	k->has_new_data = false;
 	if (!cn_rdma_sq_pending(&t->ud, k->after) || f->total > sizeof k->bytes) {
 		return false;
 	}
@@ -432,11 +452,10 @@ uint32_t cn_rdma_tx(struct cn_transport *t, const struct cn_tx *tx, uint32_t n)
 
 /* Bursts outside the order. */
 
-/** The queue for datagrams serves only while a node has no connection, and lends half its reserve.
- */
+/** Without multicast the queue for datagrams has no share for them, and lends half its reserve. */
 static bool has_direct_budget(const struct cn_transport *t, struct cn_rdma_sq *q)
 {
-	uint32_t budget = q == &t->ud ? CN_RDMA_RESERVE / 2 : CN_RDMA_DIRECT;
+	uint32_t budget = q == &t->ud && !t->port->multicast ? CN_RDMA_RESERVE / 2 : CN_RDMA_DIRECT;
 
 	q->n_direct = cn_rdma_sq_pending(q, q->direct_head)
 			      ? CN_MIN(q->n_direct, q->direct_head - q->tail)
@@ -444,13 +463,30 @@ static bool has_direct_budget(const struct cn_transport *t, struct cn_rdma_sq *q
 	return q->n_direct < CN_MIN(budget, q->cap / 2);
 }
 
+static bool leaves_connection(
+	const struct cn_transport *t, const struct cn_frame *f, const struct cn_rdma_peer *p)
+{
+	return p->link != NULL && p->link->direct_ah != NULL && p->in_group &&
+	       datagram_len(t, f) <= CN_MIN(p->mtu, t->face.mtu) &&
+	       cn_packet_classify(f->data, f->len) == CN_CLASS_DIRECT;
+}
+
 static void send_direct(struct cn_transport *t, struct outgoing *o, struct cn_rdma_peer *p)
 {
-	struct cn_rdma_sq *q = p->link != NULL ? &p->link->sq : &t->ud;
+	bool as_datagram = leaves_connection(t, o->frame, p);
+	struct cn_rdma_sq *q = p->link != NULL && !as_datagram ? &p->link->sq : &t->ud;
 	uint32_t before = q->head;
+	bool is_queued;
 
+	if (!has_direct_budget(t, q)) {
+		return;
+	}
+	o->has_data_class = as_datagram;
+	o->form = cn_rdma_auth_form(t, p);
+	is_queued = as_datagram ? send_datagram(t, o, p->link->direct_ah, p->ud_qpn, RDMA_UDP_QKEY)
+				: send_to(t, o, p);
 	/* A post that the device refuses takes the head back. */
-	if (has_direct_budget(t, q) && send_to(t, o, p) && (int32_t)(q->head - before) > 0) {
+	if (is_queued && (int32_t)(q->head - before) > 0) {
 		q->n_direct += q->head - before;
 		q->direct_head = q->head;
 	}

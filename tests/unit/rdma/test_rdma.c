@@ -384,7 +384,7 @@ static void tx__datagrams_stuck__offered_again(void **state)
 	fabric.hold = false;
 	fabric_pump();
 	assert_int_equal(bed_send(1, CN_TO_ALL, 300, 2), 1);
-	bed_turn(20);
+	bed_turn(40);
 	assert_true(cn_rdma_sq_room(&bed[0].t->ud) >= depth - CN_RDMA_SIGNAL);
 }
 

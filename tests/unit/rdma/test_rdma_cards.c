@@ -11,6 +11,7 @@
 #include <cmocka.h>
 
 #include "dataplane/transport/rdma/rdma_depth.h"
+#include "rings/base/packet.h"
 #include "tests/unit/rdma/bed.h"
 
 #include <errno.h>
@@ -332,6 +333,82 @@ static void classes__token_has_its_own__data_keeps_the_other(void **state)
 	}
 }
 
+/** Node 1 sends a direct datagram to nodes 2 and 3. @return to how many it has left */
+static uint32_t send_direct(void)
+{
+	struct cn_frame *f = cn_pool_alloc(bed[0].pool, 700, CN_POOL_NORMAL);
+	uint32_t sent;
+
+	memset(f->data, CN_PACKET_DIRECT, f->len);
+	f->data[CN_PACKET_TYPE_AT] = CN_WIRE_HOLD_CANCEL;
+	sent = bed_ops->tx_direct(
+		bed[0].t, &(struct cn_burst){.frame = {f}, .n = 1, .to = {2, 3}, .n_to = 2});
+	cn_pool_put(bed[0].pool, f);
+	return sent;
+}
+
+static void direct__multicast__in_the_class_of_data_unless_the_peer_is_old(void **state)
+{
+	(void)state;
+	for (uint32_t turn = 0; turn < 4; turn++) {
+		uint8_t data_class = turn == 0 ? 0 : 104;
+
+		bed_reset();
+		bed_conf.traffic_class = data_class;
+		bed_conf.control_traffic_class = 192;
+		bed_conf.control_service_level = 6;
+		fabric.no_hello_flags = turn == 3;
+		if (turn >= 2) {
+			bed_share_key(1);
+		}
+		bed_form(3, CN_RDMA_DATA_MULTICAST);
+		assert_int_equal(send_direct(), 2);
+		assert_int_equal(fabric.last_class, fabric.no_hello_flags ? 192 : data_class);
+		assert_int_equal(fabric.last_level, fabric.no_hello_flags ? 6 : 0);
+		bed_turn(2);
+		assert_true(bed[1].n_got == 1 && bed[2].n_got == 1);
+		bed_end();
+	}
+}
+
+static void direct__catch_up_fills_the_queue__tokens_do_not_wait(void **state)
+{
+	const struct cn_rdma_sq *connection;
+	uint32_t sent = 0;
+	uint32_t head;
+
+	(void)state;
+	bed_form(3, CN_RDMA_DATA_MULTICAST);
+	connection = &bed[0].t->peer[0].link->sq;
+	head = connection->head;
+	fabric.hold = true;
+	for (uint32_t i = 0; i < CN_RDMA_DIRECT; i++) {
+		sent += send_direct();
+	}
+	for (uint32_t i = 1; i <= 3; i++) {
+		assert_int_equal(bed_send(1, 2, 70, CN_WIRE_TOKEN), 1);
+		assert_int_equal(connection->head, head + i);
+	}
+	assert_int_equal(sent, CN_RDMA_DIRECT);
+	fabric.hold = false;
+}
+
+static void direct__group_is_not_forwarded__does_not_hide_that(void **state)
+{
+	(void)state;
+	fabric.deaf[1] = true;
+	bed_form(3, CN_RDMA_DATA_MULTICAST);
+	for (uint32_t i = 0; i < 2; i++) {
+		assert_int_equal(bed_ops->check(bed[1].t, false), CN_LINK_UP);
+		assert_int_equal(send_direct(), 2);
+		bed_turn(3);
+	}
+	bed_clear(2);
+	assert_int_equal(bed_send(1, CN_TO_ALL, 200, CN_WIRE_MCAST), 1);
+	bed_turn(2);
+	bed_expect(2, 200, CN_WIRE_MCAST);
+}
+
 /* The log. */
 
 static void check_logged(const char *text)
@@ -429,6 +506,9 @@ int main(void)
 		CASE(address_handle__datagram_under_way__closed_after_it),
 		CASE(address_handle__global_header_required__node_that_was_heard_is_answered),
 		CASE(classes__token_has_its_own__data_keeps_the_other),
+		CASE(direct__multicast__in_the_class_of_data_unless_the_peer_is_old),
+		CASE(direct__catch_up_fills_the_queue__tokens_do_not_wait),
+		CASE(direct__group_is_not_forwarded__does_not_hide_that),
 		CASE(log__device_fails__its_own_words_once),
 		CASE(token__datagrams_of_the_previous_visit__waits_for_them),
 		CASE(token__datagrams_never_leave__retransmission_releases_it),

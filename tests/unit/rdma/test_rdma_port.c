@@ -663,7 +663,9 @@ static void depths__whatever_the_peers__one_receive_queue(void **state)
 		bed_reset();
 		assert_int_equal(bed_open(1, n), 0);
 		const struct cn_rdma_port *p = bed[0].t->port;
-		assert_int_equal(p->srq_depth, 2 * bed_conf.window + CN_RDMA_RESERVE);
+		assert_int_equal(
+			p->srq_depth, 2 * bed_conf.window + CN_RDMA_RESERVE +
+					      (p->multicast ? CN_RDMA_DIRECT_RECEIVES : 0));
 		assert_true(depth == 0 || depth == p->srq_depth);
 		depth = p->srq_depth;
 		assert_true(p->cq_depth >= p->srq_depth + p->ud_depth + (n - 1) * p->sq_depth);

@@ -54,7 +54,8 @@ def hosts_answer(g):
 def carries(g, build, r):
     for client in [g.popen([os.path.join(build, "apps/bench/coronet-bench"), "integrity",
                             "-m3", "-n500", "-s16-8K"], env=r.env(i)) for i in NODES]:
-        expect(client.wait(PATIENCE) == 0, client.text)
+        expect(client.wait(PATIENCE) == 0,
+               "\n".join([client.text, *(daemon.text[-2500:] for daemon in r.daemons.values())]))
 
 
 def demand_esp(g):

@@ -30,6 +30,8 @@
 #define ONE_BUFFER_MTU 3000u
 /** Longest IP packet in several buffers, of which the kernel allows 17 [bytes]. */
 #define MULTI_BUFFER_MTU 16384u
+/** Most packets that the kernel sends in one call. */
+#define KERNEL_BATCH 32u
 /** Longest busy poll [us]. */
 #define BUSY_POLL_US 20
 
@@ -292,19 +294,16 @@ bool cn_xsk_put(struct cn_xsk *s, const struct rte_mbuf *m)
 	return true;
 }
 
+static uint32_t n_unsent(const struct cn_xsk *s)
+{
+	return *s->tx.producer - __atomic_load_n(s->tx.consumer, __ATOMIC_RELAXED);
+}
+
 bool cn_xsk_flush(struct cn_xsk *s)
 {
-	uint32_t taken = __atomic_load_n(s->tx.consumer, __ATOMIC_RELAXED);
-
-	/* One call sends at most 32 packets, and ends at one that the card drops. */
-	while (taken != *s->tx.producer) {
-		uint32_t before = taken;
-
+	/* The calls are counted, since many kernels show their progress only at the queue's end. */
+	for (uint32_t n = n_unsent(s) / KERNEL_BATCH + 1; n != 0 && n_unsent(s) != 0; n--) {
 		(void)syscall(SYS_sendto, s->fd, NULL, 0L, MSG_DONTWAIT, NULL, 0L);
-		taken = __atomic_load_n(s->tx.consumer, __ATOMIC_RELAXED);
-		if (taken == before) {
-			return false;
-		}
 	}
-	return true;
+	return n_unsent(s) == 0;
 }

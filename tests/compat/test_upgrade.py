@@ -173,6 +173,17 @@ def safe_flood(args):
         return f"{count} messages in {run.figures(2)['srp.mcast_rx']} frames"
 
 
+def af_xdp_under_ipsec(args):
+    """The release ignores the policy, so today's node has to answer it in the clear."""
+    netns.CoronetXdp.of_build(args.build)  # NotRun without root
+    kinds = {1: args.new.kind(cls=netns.CoronetXdp), 2: args.old.kind(cls=netns.CoronetXdp)}
+    with vsrun.Run(args.build, 2, kind=kinds) as run:
+        for node in run.cluster.nodes.values():
+            node.ip(*"xfrm policy add dst 10.77.0.0/24 dir out tmpl proto esp".split())
+        run.up()
+        run.cluster.wait_log(1, "it is answered in the clear")
+
+
 def large(args):
     """The representative is of the release, and of today's version while that one is down."""
     kinds = {i: (args.old if i % 16 == 1 else args.new).kind()
@@ -202,6 +213,7 @@ def main():
           for version in (release.RELEASES if args.full else (release.NEWEST,))),
         *[("0.2.0: a large cluster", lambda a: large(release.beside(a, "0.2.0")))] * args.full,
         ("0.4.0: AF_XDP", lambda a: af_xdp(release.beside(a, "0.4.0"), False)),
+        ("0.4.0: AF_XDP, IPsec", lambda a: af_xdp_under_ipsec(release.beside(a, "0.4.0"))),
         *[("0.4.0: AF_XDP, VXLAN", lambda a: af_xdp(release.beside(a, "0.4.0"), True))] * args.full,
         ("0.1.0: beside a failed disk", lambda a: failed_disk(release.beside(a, "0.1.0"))),
         ("0.1.0: unstored ring", lambda a: unstored_ring(release.beside(a, "0.1.0")))])

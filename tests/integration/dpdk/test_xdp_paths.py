@@ -55,14 +55,18 @@ def counted(run, node):
 
 
 def each_once(run, *client):
-    """The ring works, and node 1 gets each of node 2's frames once, with no retransmission."""
-    ring = begin(run, *client)
+    """The ring works, and node 1 gets each of node 2's frames once, without asking for it."""
+    def ratio():
+        return counter(run, 1, "transport.rx_frames") / counter(run, 2, "transport.tx_frames")
+
+    begin(run, *client)
     vsrun.wait_for(lambda: counter(run, 1, "srp.mcast_rx") > 500, 60, "node 1 counts little")
-    ours, theirs = run.figures(1), run.figures(2)
-    again = ours["srp.rx_drop_dup"] + theirs["srp.mcast_retx"]
-    expect(again < ours["srp.mcast_rx"] / 10, f"{again} of {ours['srp.mcast_rx']} came again")
-    end(run, ring)
-    return ours
+    run.finish()
+    run.verdict()
+    vsrun.wait_for(lambda: 0.9 < ratio() <= 1, 60, lambda: f"a frame arrives {ratio()} times")
+    requested = counter(run, 1, "srp.mcast_requested")
+    expect(requested < 25, f"{requested} frames were requested again")
+    run.stop()
 
 
 def gro_batches(args):

@@ -68,6 +68,8 @@ static void choose__ipsec__clear_only_in_answer_and_never_again(void **state)
 
 	(void)state;
 	assert_int_equal(way(&p, START), CN_XDP_WAY_KERNEL_ONLY);
+	assert_true(cn_xdp_paths_heard(&p, false, START - CN_XDP_PATHS_PROBE));
+	assert_int_equal(way(&p, START), CN_XDP_WAY_KERNEL_ONLY);
 	assert_true(cn_xdp_paths_heard(&p, false, START));
 	assert_int_equal(way(&p, START), CN_XDP_WAY_BOTH);
 	assert_int_equal(way(&p, START + CN_XDP_PATHS_SILENCE), CN_XDP_WAY_KERNEL_ONLY);

@@ -36,9 +36,22 @@ static unsigned index_of(const char *text)
 	return if_nametoindex(name);
 }
 
+/** getifaddrs() does not align its addresses for a struct sockaddr_storage. */
+static struct cn_addr address_of(const struct sockaddr *a)
+{
+	struct sockaddr_storage copy = {0};
+
+	if (a == NULL || (a->sa_family != AF_INET && a->sa_family != AF_INET6)) {
+		return (struct cn_addr){0};
+	}
+	memcpy(&copy, a,
+		a->sa_family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6));
+	return cn_socket_source(&copy);
+}
+
 static uint8_t prefix_of(const struct sockaddr *netmask)
 {
-	struct cn_addr mask = cn_socket_source((const void *)netmask);
+	struct cn_addr mask = address_of(netmask);
 	int bits = 0;
 
 	for (size_t i = 0; i < sizeof mask.bytes; i++) {
@@ -87,10 +100,7 @@ static int find_address(struct cn_xdp_interface *i, const struct cn_addr *local)
 	}
 	for (const struct ifaddrs *a = list; a != NULL && rc == 0 && !is_on_card(i, &i->home);
 		a = a->ifa_next) {
-		int family = a->ifa_addr != NULL ? a->ifa_addr->sa_family : AF_UNSPEC;
-		struct cn_addr addr = family == AF_INET || family == AF_INET6
-					      ? cn_socket_source((const void *)a->ifa_addr)
-					      : (struct cn_addr){0};
+		struct cn_addr addr = address_of(a->ifa_addr);
 
 		/* Any interface may have the same link-local address, so the device's name decides.
 		 */

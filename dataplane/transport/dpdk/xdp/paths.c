@@ -61,6 +61,14 @@ static bool is_recent(cn_ns at, cn_ns now)
 	return at != 0 && now < at + CN_XDP_PATHS_SILENCE;
 }
 
+/** This node never begins in the clear, and never returns to it. One datagram is no evidence: in
+ * tunnel mode the packet socket sees a decrypted one just before the UDP socket does. */
+static bool sends_only_clear(const struct cn_xdp_path *p, cn_ns now)
+{
+	return !p->has_ipsec && is_recent(p->card_at, now) &&
+	       p->card_at >= p->card_since + CN_XDP_PATHS_PROBE;
+}
+
 enum cn_xdp_way cn_xdp_paths_choose(struct cn_xdp_path *p, uint8_t *mac, cn_ns now)
 {
 	struct cn_xdp_route route = cn_xdp_paths_route(p);
@@ -87,10 +95,8 @@ enum cn_xdp_way cn_xdp_paths_choose(struct cn_xdp_path *p, uint8_t *mac, cn_ns n
 		return is_recent(p->kernel_at, p->card_at) ? CN_XDP_WAY_KERNEL
 							   : card_with_probes(p, now);
 	case CN_XDP_ROUTE_IPSEC:
-		/* This node never begins in the clear, and never returns to it. */
-		return has_mac && !p->has_ipsec && is_recent(p->card_at, now)
-			       ? card_with_probes(p, now)
-			       : CN_XDP_WAY_KERNEL_ONLY;
+		return has_mac && sends_only_clear(p, now) ? card_with_probes(p, now)
+							   : CN_XDP_WAY_KERNEL_ONLY;
 	case CN_XDP_ROUTE_UNKNOWN:
 	default:
 		return CN_XDP_WAY_KERNEL_ONLY;
@@ -102,5 +108,6 @@ bool cn_xdp_paths_heard(struct cn_xdp_path *p, bool through_kernel, cn_ns now)
 	p->has_ipsec = (p->has_ipsec || through_kernel) &&
 		       cn_xdp_paths_route(p).kind == CN_XDP_ROUTE_IPSEC;
 	*(through_kernel ? &p->kernel_at : &p->card_at) = now;
+	p->card_since = p->card_since != 0 ? p->card_since : p->card_at;
 	return through_kernel || !p->has_ipsec;
 }

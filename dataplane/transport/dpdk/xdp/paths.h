@@ -40,6 +40,7 @@ struct cn_xdp_path {
 	/* The owner's: */
 	bool has_ipsec;   /**< the peer has been heard under the policy */
 	cn_ns card_at;    /**< last heard on the port's interface; 0: never */
+	cn_ns card_since; /**< first heard there */
 	cn_ns kernel_at;  /**< last heard through the UDP socket; 0: never */
 	cn_ns probe_at;   /**< next copy */
 	cn_ns wait_until; /**< for the next hop; 0: the wait has not begun */

@@ -50,7 +50,9 @@ static uint32_t admit(struct cn_xdp *x, struct rte_mbuf **m, uint32_t n, bool th
 		struct cn_xdp_path *p =
 			parse(m[i], &h) ? cn_xdp_paths_find(&x->paths, h.family, h.src) : NULL;
 
-		if (p == NULL || cn_xdp_paths_heard(p, through_kernel, x->now)) {
+		/* A fragment may be any traffic of the host, so it says nothing of the ring. */
+		if (p == NULL || (h.is_fragment ? !p->has_ipsec
+						: cn_xdp_paths_heard(p, through_kernel, x->now))) {
 			m[kept++] = m[i];
 		} else {
 			rte_pktmbuf_free(m[i]);

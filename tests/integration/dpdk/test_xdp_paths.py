@@ -54,13 +54,14 @@ def counted(run, node):
                .split("counter packets ")[1].split()[0])
 
 
-def each_once(run, *client):
+def each_once(run, *client, in_batches=False):
     """The ring works, and node 1 gets each of node 2's frames once, without asking for it."""
     def ratio():
         return counter(run, 1, "transport.rx_frames") / counter(run, 2, "transport.tx_frames")
 
     begin(run, *client)
     vsrun.wait_for(lambda: counter(run, 1, "srp.mcast_rx") > 500, 60, "node 1 counts little")
+    vsrun.wait_for(lambda: not in_batches or counted(run, 1) > 30, 60, "few batches arrive")
     run.finish()
     run.verdict()
     vsrun.wait_for(lambda: 0.9 < ratio() <= 1, 60, lambda: f"a frame arrives {ratio()} times")
@@ -82,8 +83,7 @@ def gro_batches(args):
                             "mount -t sysfs sysfs /sys && "
                             "echo 200000 >/sys/class/net/eth0/gro_flush_timeout"])
         packet_filter(run, 1, "netdev", ingress="meta length > 1500 counter")
-        each_once(run, *BURSTS)
-        expect(counted(run, 1) > 0, "the card has joined nothing")
+        each_once(run, *BURSTS, in_batches=True)
 
 
 def move_to_underlay(run, node):
@@ -98,8 +98,7 @@ def gso_batches(args):
             ip(run, node, f"link add vx0 up type vxlan id 7 remote 10.79.0.{3 - node} dev eth0 "
                "dstport 4789", f"addr add 10.77.0.{node}/24 dev vx0")
         packet_filter(run, 1, "inet", input='iifname "vx0" meta length > 1450 counter')
-        each_once(run, "--rate", 200, "--min", 1500, "--max", 4000)
-        expect(counted(run, 1) > 0, "no batch has arrived")
+        each_once(run, "--rate", 200, "--min", 1500, "--max", 4000, in_batches=True)
         says(run, "ok", "goes through the kernel, because vx0 is no Ethernet card")
 
 

@@ -10,6 +10,7 @@
 #include "controlplane/log/log.h"
 #include "controlplane/status/membership_log.h"
 #include "dataplane/core/recorder.h"
+#include "dataplane/detector/proposal.h"
 #include "rings/base/scale.h"
 
 /** The status and the log show a change of a link after this time at the latest. */
@@ -118,6 +119,23 @@ static void synced(struct cn_control *c, const struct cn_limits *agreed)
 	c->status_at = c->now;
 }
 
+static void suspend_quorum(struct cn_control *c, enum cn_suspension why)
+{
+	const struct cn_quorum *q = cn_loader_quorum(c->planes.loader);
+	bool suspended = why != CN_SUSPENSION_NONE;
+
+	if (suspended == q->suspended) {
+		return;
+	}
+	if (why == CN_SUSPENSION_LEASES) {
+		cn_log(CN_LOG_TOTEM, LOG_WARNING,
+			"Quorum is suspended: too few members have answered within totem.token. "
+			"It returns when they answer. Check the network.");
+	}
+	cn_loader_suspend_quorum(c->planes.loader, suspended);
+	renew_status(c, 0);
+}
+
 static void op_event(void *env, const struct cn_channel_item *it)
 {
 	struct cn_control *c = env;
@@ -129,6 +147,8 @@ static void op_event(void *env, const struct cn_channel_item *it)
 		cn_control_engines_event(c, it);
 	} else if (it->kind == CN_EVT_SYNCED) {
 		synced(c, &it->synced);
+	} else if (it->kind == CN_EVT_PROPOSAL) {
+		suspend_quorum(c, it->proposal->suspension);
 	} else if (it->kind == CN_EVT_KEYRING) {
 		cn_rekey_served(&c->rekey, c->now);
 		c->more = true;

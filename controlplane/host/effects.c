@@ -343,6 +343,7 @@ static void take_event(struct cn_effects_host *h, const struct cn_channel_item *
 		event_suspect(h, it->suspect, now);
 		break;
 	case CN_EVT_PROPOSAL:
+		h->ops->event(h->env, it); /* for its suspension of quorum */
 		step(h, &(struct cn_memb_event){.kind = CN_EV_PROPOSAL, .proposal = it->proposal},
 			now);
 		command(h, &(struct cn_channel_item){.kind = CN_CMD_PROPOSAL});

@@ -23,7 +23,7 @@ struct cn_effects_ops {
 	void (*trace)(void *env, const struct cn_memb_trace *t);
 	/** A ring is being handed to the data plane; `in` is read-only. */
 	void (*installing)(void *env, const struct cn_install *in);
-	/** An event of kind CN_EVT_OTHER or above, or one that is not membership's. */
+	/** An event of kind CN_EVT_OTHER or above, or one that is not only membership's. */
 	void (*event)(void *env, const struct cn_channel_item *it);
 	/** Nobody needs the content of slot [CN_SLOT_BYTES]: its pages may be released now. NULL:
 	 * they stay. */

@@ -29,7 +29,10 @@ static struct cn_snapshot_node describe(const struct cn_detector *d, uint32_t id
 	struct cn_snapshot_node n = {.id = node->id,
 		.state = idx == d->me ? CN_NODE_HEARD : state_of(node),
 		.end = node->end,
-		.fresh = idx == d->me || (heard_at != 0 && now < heard_at + d->conf.silence_ns / 2),
+		.fresh = idx == d->me ||
+			 (heard_at != 0 &&
+				 now < heard_at + cn_ns_min(d->silence_ns, d->conf.lease_ns) / 2),
+		.rival = node->rival >= CN_RIVAL_LASTING,
 		.rtt_ns = node->probe.rtt_ns,
 		.head = node->head};
 
@@ -45,8 +48,9 @@ void cn_snapshot_take(const struct cn_detector *d, cn_ns now, struct cn_snapshot
 {
 	ret->at = now;
 	ret->interval_ns = d->conf.interval_ns;
-	ret->silence_ns = d->conf.silence_ns;
+	ret->silence_ns = d->silence_ns;
 	ret->paused_at = d->paused_at;
+	ret->suspension = d->suspension;
 	ret->n = d->n;
 	ret->me = d->me;
 	for (uint32_t i = 0; i < d->n; i++) {

@@ -13,7 +13,7 @@
 /** @return the longest time between two rounds of the holder. */
 static inline cn_ns cn_park_keepalive(const struct cn_totem *t)
 {
-	return CN_MAX(t->conf.hold_ns, t->conf.retransmit_ns / 16);
+	return cn_ns_min(CN_MAX(t->conf.hold_ns, t->conf.retransmit_ns / 16), t->hold_limit);
 }
 
 /** @return the lease in effect. */

@@ -44,6 +44,7 @@ struct cn_totem *cn_totem_init(
 	t->sync_active = true;
 	t->conf.me = conf->me;
 	cn_totem_reconf(t, conf);
+	t->hold_limit = CN_NEVER;
 	return t;
 }
 
@@ -495,6 +496,11 @@ void cn_totem_slow(struct cn_totem *t, uint32_t part)
 void cn_totem_stay(struct cn_totem *t, cn_ns time)
 {
 	t->stay_ns = time;
+}
+
+void cn_totem_limit_hold(struct cn_totem *t, cn_ns time)
+{
+	t->hold_limit = time;
 }
 
 uint8_t *cn_totem_slot_lend(struct cn_totem *t)

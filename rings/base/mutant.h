@@ -41,7 +41,6 @@
 	X(outvoted_renewed, "a node that has lost quorum renews the lease of one it outvoted") \
 	X(outvoter_backs, "an outsider that has had a newer quorum backs an older one") \
 	X(stranger_renewed, "a restarted node renews the lease of one that it has outvoted") \
-	X(queued_renews, "a lease runs from when its heartbeat leaves the receive queue") \
 	X(waiver_forgotten, "a returned lease counts again as soon as its holder wants it") \
 	X(failed_not_awaited, "Totem's failed list removes a node that holds a lease") \
 	X(failed_not_held, "a failed member is held down only by those who install the ring") \
@@ -50,7 +49,7 @@
 	X(withdrawal_waits, "a node that withdraws waits for the leases that it has granted") \
 	X(never_resigns, "a node that has declared itself failed keeps its leases") \
 	X(outsider_unleased, "an accepted outsider's lease does not count") \
-	X(pause_ends_leases, "a paused node has no time to ask for its leases") \
+	X(pause_ends_leases, "leases age while their holder is paused") \
 	X(lease_unasked, "a lease that runs out is not asked for") \
 	X(expiry_untold, "a path is chosen although the quorum lacks its lease") \
 	X(recovery_unbounded, "a stuck recovery keeps a node that is wanted back waiting") \
@@ -71,7 +70,21 @@
 	X(waiver_crossed, "a heartbeat that crossed a waiver restores the lease") \
 	X(outsider_replaces, "an outsider is chosen before it has accepted all members") \
 	X(lowers_alone, "a node refuses a member that another still needs for quorum") \
-	X(pauses_add_up, "each pause of a node extends its leases") \
+	X(pauses_add_up, "a node that is always late keeps its leases") \
+	X(paused_leases_kept, "an outvoted node counts the leases from before its pause") \
+	X(impatient, "a silent member is dropped when its lease ends") \
+	X(patient_alone, "a node waits for a silent member that the others have given up") \
+	X(outages_add_up, "outages within the patience count as loss") \
+	X(never_suspends, "a patient node reports quorum without its leases") \
+	X(stranger_restores, "a restarted daemon's lease restores a suspended quorum") \
+	X(suspended_withdraws, "a suspended minority falls apart before its ring has formed") \
+	X(contender_held, "nodes that could have a quorum of their own are held down") \
+	X(incumbent_ignored, "a ring begins to report quorum beside one that does") \
+	X(never_yields, "two rings that hear each other both keep quorum") \
+	X(rival_untold, "only the node that hears a second quorum yields") \
+	X(old_release_outranked, "a ring with an older release is expected to yield") \
+	X(quorum_taken_along, "a node that is left out takes a lowered quorum to outsiders") \
+	X(joins_alone, "clients join groups on a node that is held down") \
 	X(newcomer_unleased, "a restarted node is given no lease, and asks for none") \
 	X(needed_node_leaves, "a node that the quorum needs leaves when it misses frames") \
 	X(held_despite_quorum, "a node stays out although the quorum needs it") \

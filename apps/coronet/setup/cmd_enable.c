@@ -370,6 +370,14 @@ int cn_cmd_enable(int argc, char **argv)
 		return CN_CMD_FAILED;
 	}
 	rc = enable(root, force);
+	if (rc == CN_CMD_OK && is_live(root)) {
+		(void)puts(
+			"note: unlike Corosync, a node reports no quorum once an outage lasts "
+			"totem.token.\n"
+			"note: writing token_coefficient and consensus avoids that, but sbd then "
+			"needs a\n"
+			"note: longer stonith-watchdog-timeout. coronet doctor prints the values.");
+	}
 	return rc != CN_CMD_OK || !is_live(root) ? rc : reload("systemctl start coronetd");
 }
 

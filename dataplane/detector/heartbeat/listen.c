@@ -19,7 +19,15 @@
 
 uint64_t cn_listen_window(const struct cn_detector *d)
 {
-	return 2 * d->conf.silence_ns / d->conf.interval_ns;
+	return 2 * d->silence_ns / d->conf.interval_ns;
+}
+
+/* Outages that the patience is there to bridge must not add up to a lossy path. */
+uint64_t cn_listen_longest_gap(const struct cn_detector *d)
+{
+	bool patient = cn_detector_overtime(d) != 0 && !CN_MUTANT(outages_add_up);
+
+	return patient ? d->conf.lease_ns / d->conf.interval_ns : 2 * cn_listen_window(d);
 }
 
 void cn_listen_forget(struct cn_detector *d, uint32_t idx)
@@ -53,11 +61,11 @@ static void discount_pause(struct cn_detector *d, cn_ns pause, cn_ns now)
 	d->resumed_at = now;
 	/* Further pauses do not prolong that, or a saturated node would send no heartbeats. */
 	d->catch_up_until = d->catch_up_until != 0 ? d->catch_up_until : now + cn_detector_tick(d);
-	cn_lease_resume(d, now);
+	cn_lease_resume(d, pause);
 	cn_detector_schedule(d, CN_WORK_REFRESH);
 }
 
-/** The others have given this node up, and what waits in its receive queue is discarded. */
+/** The others may have given this node up, and what waits in its receive queue is discarded. */
 static void note_long_pause(struct cn_detector *d, cn_ns pause, cn_ns now)
 {
 	for (uint32_t i = 0; i < d->n; i++) {
@@ -74,7 +82,7 @@ bool cn_detector_wake(struct cn_detector *d, cn_ns now)
 	cn_ns pause =
 		d->awake_at != 0 && now > expected && !CN_MUTANT(pause_counts) ? now - expected : 0;
 
-	if (pause >= 2 * cn_detector_tick(d)) {
+	if (pause >= cn_detector_shortest_pause(d)) {
 		discount_pause(d, pause, now);
 	}
 	if (pause > d->conf.token_ns) {
@@ -108,7 +116,8 @@ static void measure_loss(struct cn_detector *d, uint32_t idx, cn_ns now)
 	struct cn_path *ours = &d->node[d->me].row[idx];
 	cn_ns due_at = CN_MAX(node->heartbeat_at, d->resumed_at) + cn_detector_tick(d);
 	uint64_t overdue = now > due_at ? (now - due_at) / d->conf.interval_ns : 0;
-	uint64_t share = cn_loss_after(&node->loss, cn_listen_window(d), overdue);
+	uint64_t share = cn_loss_after(
+		&node->loss, cn_listen_window(d), CN_MIN(overdue, cn_listen_longest_gap(d)));
 	uint8_t loss_pct = node->loss.begun && node->unicast_at != 0
 				   ? (uint8_t)(share * 100 / CN_LOSS_ONE)
 				   : 0;
@@ -157,7 +166,7 @@ static cn_ns newest_hearing(const struct cn_detector *d, cn_ns limit)
  */
 static cn_ns silent_up_to(struct cn_detector *d, cn_ns now)
 {
-	cn_ns silence = CN_MUTANT(silence_halved) ? d->conf.silence_ns / 2 : d->conf.silence_ns;
+	cn_ns silence = CN_MUTANT(silence_halved) ? d->silence_ns / 2 : d->silence_ns;
 	cn_ns last = oldest_hearing(d);
 
 	if (last == CN_NEVER || cn_detector_awaits(d, last + silence, now)) {
@@ -232,7 +241,7 @@ static void watch_control(struct cn_detector *d, cn_ns now)
 		d->ping = CN_PING_DUE;
 		d->pinged_at = now;
 	} else if (d->ping == CN_PING_SENT && !CN_MUTANT(hang_unnoticed) &&
-		   now + cn_detector_tick(d) >= d->pinged_at + CN_MAX(d->conf.silence_ns, least)) {
+		   now + cn_detector_tick(d) >= d->pinged_at + CN_MAX(d->silence_ns, least)) {
 		d->ping = CN_PING_TIMED_OUT;
 		d->stats.control_hung++;
 		cn_detector_announce(d, CN_HEARTBEAT_HUNG, true);

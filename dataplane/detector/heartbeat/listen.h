@@ -22,4 +22,7 @@ void cn_listen_forget(struct cn_detector *d, uint32_t idx);
 /** @return how many heartbeats the loss is averaged over. @role owner */
 uint64_t cn_listen_window(const struct cn_detector *d);
 
+/** @return the most heartbeats in a row whose absence counts as loss. @role owner */
+uint64_t cn_listen_longest_gap(const struct cn_detector *d);
+
 #endif

@@ -166,8 +166,11 @@ static void op_installing(void *env, const struct cn_install *in)
 
 static void op_event(void *env, const struct cn_channel_item *it)
 {
-	(void)env;
-	(void)it; /* this node's modules send none */
+	struct cn_node *n = env;
+
+	if (it->kind == CN_EVT_PROPOSAL && n->sim->votes != NULL) {
+		cn_votes_suspend(n->sim->votes, n, it->proposal->suspension);
+	}
 }
 
 static void op_link_state(void *env, uint32_t state)
@@ -471,6 +474,16 @@ static void open_net(struct cn_node *n)
 	}
 }
 
+static cn_ns patience_of(const struct cn_node *n)
+{
+	const struct cn_sim_options *o = &n->sim->opt;
+
+	if (cn_sim_mask_has(o->release_040, n->idx)) {
+		return 0;
+	}
+	return cn_sim_mask_has(o->impatient, n->idx) ? o->silence : o->patience;
+}
+
 /** Corosync and release 0.1.0 send no heartbeats. peers: [n_nodes], filled in */
 static void detector_conf(const struct cn_node *n, struct cn_peer *peers, struct cn_core_conf *ret)
 {
@@ -487,7 +500,8 @@ static void detector_conf(const struct cn_node *n, struct cn_peer *peers, struct
 	ret->detector = (struct cn_detector_conf){.me = n->id,
 		.incarnation = n->born,
 		.interval_ns = o->interval != 0 ? o->interval : o->silence / 10,
-		.silence_ns = o->silence,
+		.lease_ns = o->silence,
+		.patience_ns = patience_of(n),
 		.token_ns = o->silence,
 		.multicast = !o->unicast,
 		.counts_votes = o->counts_votes,

@@ -392,7 +392,7 @@ static void cn_conf_apply__failure_detection__waits_for_what_is_written(void **s
 		if (table[i].rc == 0) {
 			assert_int_equal(conf.totem.token_ms, table[i].totem_ms);
 			assert_int_equal(conf.detector.token_ms, table[i].token_ms);
-			assert_int_equal(conf.detector.silence_ms, table[i].silence_ms);
+			assert_int_equal(conf.detector.lease_ms, table[i].silence_ms);
 			assert_int_equal(conf.detector.interval_us, table[i].interval_us);
 			assert_int_equal(conf.detector.loss_min_ms, table[i].loss_min_ms);
 		}

@@ -96,10 +96,10 @@ _coronetd() {
 _coronet_bench_suite() {
 	case $option in
 	--api) _coronet_words cpg native ;;
-	--output) _coronet_paths -f ;;
+	--baseline | --output) _coronet_paths -f ;;
 	--dir | --duration | --hosts | --rates | --remote | --sizes | --ssh | --timeout) ;;
 	*)
-		_coronet_words -h --api --dir --duration --help --hosts --no-durable --output \
+		_coronet_words -h --api --baseline --dir --duration --help --hosts --no-durable --output \
 			--rates --remote --sizes --spin --ssh --timeout
 		;;
 	esac

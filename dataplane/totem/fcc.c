@@ -41,12 +41,6 @@ void cn_fcc_repair(struct cn_totem *t, struct cn_token *tok, cn_ns now)
 	tok->fcc = others + r->trc;
 }
 
-/**
- * The part of the window that we leave unused: what receivers ask for, or more once half of our own
- * window waits for them; at three quarters of it the ring stands. If it ran full, frames would be
- * dropped, and their absence would look as if we could not hear the others. A synchronisation is
- * not slowed by receivers: its messages are few, and everybody waits for them.
- */
 uint32_t cn_fcc_share(const struct cn_totem *t, const struct cn_token *tok, uint32_t sent)
 {
 	struct cn_limits lim = t->ring->limits;

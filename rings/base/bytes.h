@@ -17,17 +17,16 @@
 
 /** A bounds-checked reader with a sticky error. Treat its fields as private. */
 struct cn_rd {
-	const uint8_t *p;   /**< next byte */
-	const uint8_t *end; /**< first byte that may not be read */
-	bool swap;          /**< the bytes are in the other byte order */
-	bool bad;           /**< some read went past the end; all later ones yield 0 */
+	const uint8_t *p; /**< next byte */
+	size_t left;      /**< [bytes] a count, so that checks of a constant length compile away */
+	bool swap;        /**< the bytes are in the other byte order */
+	bool bad;         /**< some read went past the end; all later ones yield 0 */
 };
 
 /** Starts reading len bytes at data. swap: values are in the other byte order. */
 static inline struct cn_rd cn_rd_init(const void *data, size_t len, bool swap)
 {
-	const uint8_t *p = (const uint8_t *)data;
-	return (struct cn_rd){.p = p, .end = p + len, .swap = swap, .bad = false};
+	return (struct cn_rd){.p = (const uint8_t *)data, .left = len, .swap = swap, .bad = false};
 }
 
 /** True while no read went past the end. */
@@ -39,18 +38,19 @@ static inline bool cn_rd_ok(const struct cn_rd *r)
 /** Bytes left [bytes]; 0 after an error. */
 static inline size_t cn_rd_left(const struct cn_rd *r)
 {
-	return r->bad ? 0 : (size_t)(r->end - r->p);
+	return r->bad ? 0 : r->left;
 }
 
 /** Takes n bytes; returns them in place, or NULL (and marks the error) if fewer are left. */
 static inline const uint8_t *cn_rd_take(struct cn_rd *r, size_t n)
 {
 	const uint8_t *p = r->p;
-	if (r->bad || (size_t)(r->end - p) < n) {
+	if (r->bad || r->left < n) {
 		r->bad = true;
 		return NULL;
 	}
 	r->p = p + n;
+	r->left -= n;
 	return p;
 }
 

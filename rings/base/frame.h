@@ -60,21 +60,10 @@ static inline uint32_t cn_frame_len(const struct cn_frame *f)
 	return f->total;
 }
 
-/**
- * Copies n bytes of the message, from offset off, across its pieces.
- *
- * @param f   first piece; off + n <= cn_frame_len(f)
- * @param dst [n bytes]
- */
-static inline void cn_frame_copy(const struct cn_frame *f, uint32_t off, void *dst, uint32_t n)
+/** cn_frame_copy() beyond the first piece. Not inlined: most frames have no other. */
+static __attribute__((noinline, unused)) void cn_frame_copy_across(
+	const struct cn_frame *f, uint32_t off, uint8_t *out, uint32_t n)
 {
-	uint8_t *out = (uint8_t *)dst;
-
-	cn_assert(off <= f->total && n <= f->total - off);
-	if (__builtin_expect(n != 0 && off + n <= f->len, 1)) {
-		memcpy(out, f->data + off, n); /* without a call, if n is a constant */
-		return;
-	}
 	while (n != 0) {
 		if (off >= f->len) {
 			off -= f->len;
@@ -87,6 +76,22 @@ static inline void cn_frame_copy(const struct cn_frame *f, uint32_t off, void *d
 		out += k;
 		n -= k;
 		off += k;
+	}
+}
+
+/**
+ * Copies n bytes of the message, from offset off, across its pieces.
+ *
+ * @param f   first piece; off + n <= cn_frame_len(f)
+ * @param dst [n bytes]
+ */
+static inline void cn_frame_copy(const struct cn_frame *f, uint32_t off, void *dst, uint32_t n)
+{
+	cn_assert(off <= f->total && n <= f->total - off);
+	if (__builtin_expect(n != 0 && off + n <= f->len, 1)) {
+		memcpy(dst, f->data + off, n); /* without a call, if n is a constant */
+	} else {
+		cn_frame_copy_across(f, off, (uint8_t *)dst, n);
 	}
 }
 

@@ -53,64 +53,73 @@ uint32_t cn_pool_fini(struct cn_pool *p)
 	return n_out;
 }
 
-static struct cn_frame *take_one(struct cn_pool *p)
+/* May a request of this class take n frames? */
+static bool has_free(const struct cn_pool *p, uint32_t n, enum cn_pool_class cls)
 {
-	const struct cn_pool_source *s = p->conf.source;
+	uint32_t keep = cls == CN_POOL_NORMAL ? p->conf.n_reserve : 0;
 
-	return s != NULL ? s->take(s->env) : cn_pool_store_take(p);
+	return (uint64_t)p->n_used + keep + n <= p->conf.n;
 }
 
-struct cn_frame *cn_pool_alloc(struct cn_pool *p, uint32_t len, enum cn_pool_class cls)
+/* One piece, for as many of `left` bytes as it holds. NULL: the source is empty. */
+static inline struct cn_frame *take_one(struct cn_pool *p, uint32_t left)
 {
-	uint32_t size = p->conf.elem_size;
-	uint32_t n = len <= size ? 1 : len / size + (len % size != 0);
-	uint32_t keep = cls == CN_POOL_NORMAL ? p->conf.n_reserve : 0;
-	uint32_t n_free = p->conf.n - p->n_used;
-	uint32_t left = len;
-	struct cn_frame *first = NULL;
-	struct cn_frame **link = &first;
+	const struct cn_pool_source *s = p->conf.source;
+	struct cn_frame *f = s != NULL ? s->take(s->env) : cn_pool_store_take(p);
 
-	cn_dassert(cls < CN_POOL_CLASS_N);
-	if (n_free < keep || n_free - keep < n) {
-		p->n_failed[cls]++;
-		return NULL;
-	}
-	for (uint32_t i = 0; i < n; i++) {
-		struct cn_frame *f = take_one(p);
-		if (f == NULL) {
-			(void)give_chain(p, first); /* fresh frames: always true */
-			p->n_failed[cls]++;
-			return NULL;
-		}
+	if (f != NULL) {
 		p->n_used++;
 		f->data = f->buf;
-		f->len = CN_MIN(left, size);
+		f->len = CN_MIN(left, p->conf.elem_size);
 		f->total = 0;
 		f->next = NULL;
 		f->link = 0;
 		f->flags = 0;
 		f->priv = NULL;
-		left -= f->len;
-		*link = f;
-		link = &f->next;
 	}
-	cn_assert(first != NULL); /* an empty message is one empty frame */
-	first->total = len;
+	return f;
+}
+
+/* Adds pieces for `left` more bytes. False: the source is empty, and the chain is given back. */
+static CN_NOINLINE bool extend(struct cn_pool *p, struct cn_frame *first, uint32_t left)
+{
+	for (struct cn_frame *f = first; left != 0; left -= f->len) {
+		f->next = take_one(p, left);
+		f = f->next;
+		if (f == NULL) {
+			(void)give_chain(p, first); /* fresh frames: always true */
+			return false;
+		}
+	}
+	return true;
+}
+
+struct cn_frame *cn_pool_alloc(struct cn_pool *p, uint32_t len, enum cn_pool_class cls)
+{
+	uint32_t size = p->conf.elem_size;
+	/* An empty message is one empty frame. */
+	uint32_t n = CN_LIKELY(len <= size) ? 1 : (len - 1) / size + 1;
+	struct cn_frame *f = has_free(p, n, cls) ? take_one(p, len) : NULL;
+
+	cn_dassert(cls < CN_POOL_CLASS_N);
+	if (f == NULL || (f->len != len && !extend(p, f, len - f->len))) {
+		p->n_failed[cls]++;
+		return NULL;
+	}
+	f->total = len;
 	p->n_peak = CN_MAX(p->n_peak, p->n_used);
-	return first;
+	return f;
 }
 
 bool cn_pool_adopt(struct cn_pool *p, const struct cn_frame *f, enum cn_pool_class cls)
 {
-	uint32_t keep = cls == CN_POOL_NORMAL ? p->conf.n_reserve : 0;
-	uint32_t n_free = p->conf.n - p->n_used;
 	uint32_t n = 0;
 
 	cn_dassert(p->conf.source != NULL && f->home == p->conf.home);
 	for (; f != NULL; f = f->next) {
 		n++;
 	}
-	if (n_free < keep || n_free - keep < n) {
+	if (!has_free(p, n, cls)) {
 		p->n_failed[cls]++;
 		return false;
 	}

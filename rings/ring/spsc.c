@@ -89,14 +89,16 @@ static uint64_t follow(const struct cn_spsc *s, uint64_t idx)
 static uint32_t room(struct cn_spsc *s, uint64_t head, uint32_t want)
 {
 	uint64_t cap = s->mask + 1;
+	uint64_t used = head - follow(s, s->seen_tail);
 
-	if (cap - (head - follow(s, s->seen_tail)) < want) {
+	if (cap - used < want) {
 		/* Pairs with the release of tail in advance(): its reads are done, we may
 		 * overwrite. */
 		s->seen_tail = atomic_load_explicit(&s->tail, memory_order_acquire);
+		used = head - follow(s, s->seen_tail);
 	}
-	cn_dassert(head - follow(s, s->seen_tail) <= cap);
-	return (uint32_t)(cap - (head - follow(s, s->seen_tail)));
+	cn_dassert(used <= cap);
+	return (uint32_t)(cap - used);
 }
 
 /* The oldest waiting element, and how many there are, seen from the consumer; looks at the
@@ -176,23 +178,26 @@ uint32_t cn_spsc_enqueue(struct cn_spsc *s, const void *elems, uint32_t n)
 	return done;
 }
 
-uint32_t cn_spsc_dequeue(struct cn_spsc *s, void *ret, uint32_t max)
+/* Copies the n elements from tail on out, and frees them. Returns n. */
+static CN_NOINLINE uint32_t take(struct cn_spsc *s, void *ret, uint64_t tail, uint32_t n)
 {
 	size_t size = s->elem_size;
+	uint32_t first = (uint32_t)CN_MIN(n, s->mask + 1 - (tail & s->mask));
+
+	copy(ret, elem_at(s, tail), first * size);
+	if (first < n) {
+		copy((uint8_t *)ret + first * size, s->elems, (n - first) * size);
+	}
+	advance(s, tail + n);
+	return n;
+}
+
+uint32_t cn_spsc_dequeue(struct cn_spsc *s, void *ret, uint32_t max)
+{
 	uint32_t n_there;
 	uint64_t tail = front(s, max, &n_there);
-	uint32_t done = CN_MIN(max, n_there);
-	uint32_t first = (uint32_t)CN_MIN(done, s->mask + 1 - (tail & s->mask));
 
-	if (done == 0) {
-		return 0;
-	}
-	copy(ret, elem_at(s, tail), first * size);
-	if (first < done) {
-		copy((uint8_t *)ret + first * size, s->elems, (done - first) * size);
-	}
-	advance(s, tail + done);
-	return done;
+	return n_there == 0 || max == 0 ? 0 : take(s, ret, tail, CN_MIN(max, n_there));
 }
 
 bool cn_spsc_has_room(struct cn_spsc *s, uint32_t n)

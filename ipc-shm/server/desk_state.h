@@ -70,8 +70,7 @@ struct cn_desk {
 /** @return true if the control plane has a message that is not sent. @role owner */
 static inline bool cn_desk_port_waits(const struct cn_desk *d)
 {
-	return CN_UNLIKELY(d->port_queue != NULL && !cn_spsc_var_is_drained(d->port_queue,
-							    cn_spsc_var_released(d->port_queue)));
+	return CN_UNLIKELY(d->port_queue != NULL && !cn_spsc_var_is_released(d->port_queue));
 }
 
 /** @return a client's part of `to_send` [bytes]. @role owner */

@@ -246,21 +246,24 @@ void cn_desk_sent_batch(void *desk, struct cn_batch_space *space)
 	CN_FIGURE_ADD(d->stats->message_bytes, space->bytes);
 }
 
+static CN_NOINLINE uint32_t with_port(struct cn_desk *d, uint64_t bytes)
+{
+	bytes += cn_port_backlog(d->conf.port);
+	return (uint32_t)CN_MIN(bytes, UINT32_MAX);
+}
+
 uint32_t cn_desk_backlog(void *desk)
 {
 	struct cn_desk *d = desk;
 	uint64_t bytes = d->to_send;
 
-	if (d->cur_last) {
+	if (CN_UNLIKELY(d->cur_last)) {
 		bytes += (uint64_t)d->out->head_len + d->out->body_len;
 	}
-	if (d->cur_report || !cn_list_empty(&d->reports)) {
+	if (CN_UNLIKELY(d->cur_report) || CN_UNLIKELY(!cn_list_empty(&d->reports))) {
 		bytes += REPORT_BYTES;
 	}
-	if (cn_desk_port_waits(d)) {
-		bytes += cn_port_backlog(d->conf.port);
-	}
-	return bytes > UINT32_MAX ? UINT32_MAX : (uint32_t)bytes;
+	return cn_desk_port_waits(d) ? with_port(d, bytes) : (uint32_t)CN_MIN(bytes, UINT32_MAX);
 }
 
 uint32_t cn_desk_slow(void *desk)

@@ -28,8 +28,7 @@ static void gather(uint8_t *to, const struct cn_batch *b, uint32_t skip)
 	memcpy(to, b->data, cn_batch_len(b, 0));
 }
 
-/** Writes a record's header and head, whose last word is the counter. @return where the body goes
- */
+/** Writes a record's header and head, which ends in the counter. @return where the body goes */
 static CN_ALWAYS_INLINE uint8_t *begin_record(
 	uint8_t *at, struct cn_batch_form form, uint32_t len, uint64_t counter)
 {
@@ -45,8 +44,8 @@ static CN_ALWAYS_INLINE uint8_t *begin_record(
 static CN_ALWAYS_INLINE uint8_t *write_records(
 	uint8_t *at, const struct cn_batch *batch, struct cn_batch_form form, uint32_t head_len)
 {
-	const struct cn_batch b =
-		*batch; /* or each store into the queue would have it read again */
+	/* A copy, or each store into the queue would have it read again. */
+	const struct cn_batch b = *batch;
 	const uint8_t *from = b.data;
 	uint64_t counter;
 	size_t i = 0;

@@ -35,7 +35,7 @@ static bool decided(struct cn_client *c, enum cn_take take, uint64_t at)
 	if (take == CN_TAKE_DONE && c->send == at) {
 		c->send = c->scan;
 	} else if (take == CN_TAKE_DONE) {
-		(void)cn_intake_skipped(c, at, true); /* what it was before: a bit is clear here */
+		cn_intake_set_skipped(c, at, true);
 		c->skip_end = c->scan;
 	} else if (take == CN_TAKE_WAIT) {
 		c->scan = at;
@@ -65,28 +65,31 @@ static bool is_like(struct cn_spsc_var_hdr hdr, uint32_t kind)
 static CN_NOINLINE uint32_t scan_batch(
 	struct cn_client *c, const struct cn_request *like, uint32_t max)
 {
-	const uint8_t *records = cn_spsc_var_at(&c->submit, c->scan);
-	uint64_t end = CN_MIN(c->submit.published, c->stop);
+	const uint8_t *const first = cn_spsc_var_at(&c->submit, c->scan);
+	uint64_t stop = CN_MIN(c->submit.published, c->stop);
 	uint32_t kind = kind_of(like->type, like->flags);
-	uint64_t at = 0;
+	const uint8_t *record = first;
 	uint32_t n = 0;
 
-	if (c->scan >= end || c->deaf || c->batches == NULL ||
+	if (c->scan >= stop || c->deaf || c->batches == NULL ||
 		!c->batches->is_uniform(c->svc, c, like)) {
 		return 0;
 	}
-	for (uint64_t bytes = end - c->scan; n < max && at < bytes;) {
-		struct cn_spsc_var_hdr hdr = cn_spsc_var_header_read(records + at);
-		uint64_t size = CN_SPSC_VAR_BYTES(hdr.len);
+	for (const uint8_t *end = first + (stop - c->scan); n < max && record < end;) {
+		struct cn_spsc_var_hdr hdr = cn_spsc_var_header_read(record);
+		size_t size = CN_SPSC_VAR_BYTES(hdr.len);
+		const uint8_t *last; /* where the last one of this run may begin */
 
-		if (!is_like(hdr, kind) || at + size > bytes) {
+		if (!is_like(hdr, kind) || size > (size_t)(end - record)) {
 			break;
 		}
+		last = record + (CN_MIN((size_t)(end - record), (max - n) * size) - size);
 		do {
-			at += size;
-		} while (++n < max && at <= bytes - size && cn_spsc_var_repeats(records + at, hdr));
+			record += size;
+			n++;
+		} while (record <= last && cn_spsc_var_repeats(record, hdr));
 	}
-	c->scan += at;
+	c->scan += (uint64_t)(record - first);
 	c->kept += n;
 	c->batches->accepted(c->svc, c, n);
 	return n;

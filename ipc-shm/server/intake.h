@@ -89,25 +89,22 @@ void cn_intake_send_batch(struct cn_client *c, struct cn_request like, uint64_t 
 /** @return true if scanning has handled the record at pos. @role owner */
 static inline bool cn_intake_is_skipped(const struct cn_client *c, uint64_t pos)
 {
-	uint64_t at = (pos & (c->ring_cap - 1)) / CN_SPSC_VAR_ALIGN;
+	uint64_t at;
 
-	return CN_UNLIKELY(pos < c->skip_end) && (c->skip[at / 64] >> (at % 64) & 1) != 0;
+	if (CN_LIKELY(pos >= c->skip_end)) {
+		return false;
+	}
+	at = (pos & (c->ring_cap - 1)) / CN_SPSC_VAR_ALIGN;
+	return (c->skip[at / 64] >> (at % 64) & 1) != 0;
 }
 
-/** Sets or clears the mark of a record that scanning has handled. @return the old one. @role owner
- */
-static inline bool cn_intake_skipped(struct cn_client *c, uint64_t pos, bool set)
+/** Sets or clears the mark of a record that scanning has handled. @role owner */
+static inline void cn_intake_set_skipped(struct cn_client *c, uint64_t pos, bool set)
 {
 	uint64_t at = (pos & (c->ring_cap - 1)) / CN_SPSC_VAR_ALIGN;
 	uint64_t bit = (uint64_t)1 << (at % 64);
-	bool was = cn_intake_is_skipped(c, pos);
 
-	if (set) {
-		c->skip[at / 64] |= bit;
-	} else if (was) {
-		c->skip[at / 64] &= ~bit;
-	}
-	return was;
+	c->skip[at / 64] = set ? c->skip[at / 64] | bit : c->skip[at / 64] & ~bit;
 }
 
 /**
@@ -133,9 +130,10 @@ CN_MUST_CHECK static inline int cn_intake_first(
 		if (cn_spsc_var_next(&c->submit, &end, ret) != 1 || end > c->scan) {
 			return -EPROTO;
 		}
-		if (!cn_intake_skipped(c, at, false)) {
+		if (!cn_intake_is_skipped(c, at)) {
 			return c->kept != 0 ? 1 : -EPROTO;
 		}
+		cn_intake_set_skipped(c, at, false);
 		(*budget)--;
 		c->send = end;
 	}

@@ -60,6 +60,13 @@ static inline bool cn_spsc_var_is_drained(const struct cn_spsc_var_cons *c, uint
 	       c->published == cursor && !c->bad;
 }
 
+/** @return true if a trusted producer's records are all released. @role any (the consumer) */
+static inline bool cn_spsc_var_is_released(const struct cn_spsc_var_cons *c)
+{
+	/* relaxed: no record is read on its word */
+	return __atomic_load_n(&c->ctl->published, __ATOMIC_RELAXED) == c->released;
+}
+
 static inline int cn_spsc_var_claim(struct cn_spsc_var_prod *p, uint32_t len, uint8_t **ret)
 {
 	uint64_t need = CN_SPSC_VAR_BYTES(len);

@@ -23,30 +23,41 @@ enum step {
 	STEP_BAD
 };
 
-/** What the events of all messages between two views depend on. */
+/** What the events of a run of messages have in common. */
 struct context {
-	struct coronet_member self;
+	uint64_t self; /**< member_word() of this member */
 	uint64_t ring;
-	bool confirms;
+	bool confirmed;
 };
 
-static inline struct context context_of(const struct cn_group *g)
+/** @return the node and pid at `member`, for one comparison */
+static inline uint64_t member_word(const void *member)
+{
+	uint64_t word;
+
+	_Static_assert(sizeof(struct coronet_member) == sizeof word, "node and pid");
+	memcpy(&word, member, sizeof word);
+	return word;
+}
+
+/** @param confirmed as the node says */
+static inline struct context context_of(const struct cn_group *g, bool confirmed)
 {
 	/* Replicas count a majority of their own, so no other quorum can undo a write. */
-	return (struct context){.self = g->link.self,
+	return (struct context){.self = member_word(&g->link.self),
 		.ring = g->ring,
-		.confirms = g->view.shown.confirms || g->layer != NULL};
+		.confirmed = confirmed && (g->view.shown.confirms || g->layer != NULL)};
 }
 
 static inline void set_message(struct context c, const struct cn_event_native_message *m,
-	bool confirmed, const void *data, size_t len, struct coronet_event *ev)
+	const void *data, size_t len, struct coronet_event *ev)
 {
 	_Static_assert(offsetof(struct cn_event_native_message, pid) ==
 			       offsetof(struct coronet_member, pid),
 		"a message begins with its sender");
 	*ev = (struct coronet_event){.type = CORONET_MESSAGE,
-		.confirmed = confirmed & c.confirms,
-		.own = memcmp(m, &c.self, sizeof c.self) == 0,
+		.confirmed = c.confirmed,
+		.own = member_word(m) == c.self,
 		.sender = {.node = m->nodeid, .pid = m->pid},
 		.position = {.ring = c.ring, .seq = m->seq},
 		.data = data,
@@ -124,7 +135,7 @@ static enum step take_part(
 	memcpy(&head, rec->data, sizeof head);
 	len = rec->len - (uint32_t)sizeof head;
 	if (head.part == CN_IPC_CPG_CONTINUED && head.msg_len > CN_NATIVE_KIND_LEN) {
-		set_message(context_of(g), &head.message, head.confirmed != 0,
+		set_message(context_of(g, head.confirmed != 0), &head.message,
 			rec->data + sizeof head, len, ev);
 		return take_kind(g, head.msg_len - CN_NATIVE_KIND_LEN, ev);
 	}
@@ -134,7 +145,7 @@ static enum step take_part(
 	if (whole == NULL) {
 		return STEP_NONE;
 	}
-	set_message(context_of(g), &head.message, head.confirmed != 0, whole, head.msg_len, ev);
+	set_message(context_of(g, head.confirmed != 0), &head.message, whole, head.msg_len, ev);
 	return STEP_LAST;
 }
 
@@ -251,7 +262,7 @@ static bool is_message(uint16_t type, uint32_t len)
 static CN_NOINLINE size_t take_messages(
 	struct cn_group *g, struct cn_spsc_var_rec rec, struct coronet_event *events, size_t limit)
 {
-	const struct context c = context_of(g);
+	const struct context c = context_of(g, rec.type == CN_EVENT_NATIVE_CONFIRMED);
 	const uint8_t *at = rec.data - sizeof(struct cn_spsc_var_hdr);
 	const uint8_t *end =
 		at + CN_SPSC_VAR_BYTES(rec.len) + (g->link.deliver.published - g->cursor);
@@ -269,8 +280,7 @@ static CN_NOINLINE size_t take_messages(
 				__builtin_prefetch(at + PREFETCH);
 				__builtin_prefetch(at + PREFETCH + CN_CACHE_LINE);
 			}
-			set_message(c, m, rec.type == CN_EVENT_NATIVE_CONFIRMED, m + 1,
-				hdr.len - sizeof *m, ev++);
+			set_message(c, m, m + 1, hdr.len - sizeof *m, ev++);
 			at += size;
 		} while (ev != events + limit && at <= end - size && cn_spsc_var_repeats(at, hdr));
 		if (ev == events + limit || at == end) {

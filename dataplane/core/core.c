@@ -74,8 +74,36 @@ static bool is_copy(struct cn_core *c, const struct cn_frame *f)
 {
 	uint8_t type = type_of(f);
 
-	return type != CN_WIRE_TOKEN && type != CN_WIRE_MCAST && type != CN_WIRE_HOLD_CANCEL &&
+	return type != CN_WIRE_TOKEN && type != CN_WIRE_HOLD_CANCEL &&
 	       cn_copies_is_copy(&c->copies, f, c->now);
+}
+
+/** Any packet but an MCAST, which concerns the ring alone. */
+static CN_NOINLINE void take_unordered(struct cn_core *c, struct cn_frame *f)
+{
+	enum cn_packet_class kind;
+
+	if (c->has_links && is_copy(c, f)) {
+		c->stats.rx_copies++;
+		frame_put(c, f);
+		return;
+	}
+	if (cn_heartbeat_kind(f->data, f->len) == CN_PACKET_SEGMENT) {
+		f = cn_detect_reassemble(c, f);
+		if (f == NULL) {
+			return;
+		}
+	}
+	kind = cn_packet_classify(f->data, f->len);
+	if (kind == CN_CLASS_DIRECT) {
+		cn_core_direct_receive(c, f);
+	} else if (kind == CN_CLASS_PROGRESS) {
+		cn_core_progress_receive(c, f);
+	} else if (type_of(f) == CN_WIRE_MCAST || cn_detect_receive(c, f)) {
+		take_frame(c, f);
+		return;
+	}
+	frame_put(c, f);
 }
 
 static uint32_t receive(struct cn_core *c)
@@ -83,30 +111,13 @@ static uint32_t receive(struct cn_core *c)
 	uint32_t n = c->conf.transport_ops->rx(c->conf.transport, c->rx, RX_BURST);
 
 	for (uint32_t i = 0; i < n; i++) {
-		c->rx[i]->refs = 1;
-		if (c->has_links && is_copy(c, c->rx[i])) {
-			c->stats.rx_copies++;
-			frame_put(c, c->rx[i]);
-			continue;
-		}
-		if (cn_heartbeat_kind(c->rx[i]->data, c->rx[i]->len) == CN_PACKET_SEGMENT) {
-			c->rx[i] = cn_detect_reassemble(c, c->rx[i]);
-			if (c->rx[i] == NULL) {
-				continue;
-			}
-		}
-		enum cn_packet_class kind = cn_packet_classify(c->rx[i]->data, c->rx[i]->len);
+		struct cn_frame *f = c->rx[i];
 
-		if (kind == CN_CLASS_DIRECT) {
-			cn_core_direct_receive(c, c->rx[i]);
-			frame_put(c, c->rx[i]);
-		} else if (kind == CN_CLASS_PROGRESS) {
-			cn_core_progress_receive(c, c->rx[i]);
-			frame_put(c, c->rx[i]);
-		} else if (type_of(c->rx[i]) == CN_WIRE_MCAST || cn_detect_receive(c, c->rx[i])) {
-			take_frame(c, c->rx[i]);
+		f->refs = 1;
+		if (type_of(f) == CN_WIRE_MCAST) {
+			take_frame(c, f);
 		} else {
-			frame_put(c, c->rx[i]);
+			take_unordered(c, f);
 		}
 	}
 	c->stats.rx_frames += n;
@@ -151,7 +162,7 @@ static CN_NOINLINE void fit_frames(struct cn_core *c)
 	}
 }
 
-static void check_link(struct cn_core *c, bool rebuild)
+static CN_NOINLINE void check_link(struct cn_core *c, bool rebuild)
 {
 	enum cn_link_state s = c->conf.transport_ops->check(c->conf.transport, rebuild);
 	bool up = s == CN_LINK_UP;

@@ -74,6 +74,12 @@ static inline void send_event(struct cn_core *c, const struct cn_channel_item *i
 	cn_assert(sent);
 }
 
+/** Gives the control plane one of its frames back. */
+static CN_NOINLINE __attribute__((unused)) void frame_return(struct cn_core *c, struct cn_frame *f)
+{
+	send_event(c, &(struct cn_channel_item){.kind = CN_EVT_PUT, .frame = f});
+}
+
 static inline void frame_put(struct cn_core *c, struct cn_frame *f)
 {
 	cn_dassert(f->refs > 0);
@@ -83,7 +89,7 @@ static inline void frame_put(struct cn_core *c, struct cn_frame *f)
 	if (f->home == CN_PLANE_DATA) {
 		cn_pool_put(c->conf.pool, f);
 	} else {
-		send_event(c, &(struct cn_channel_item){.kind = CN_EVT_PUT, .frame = f});
+		frame_return(c, f);
 	}
 }
 

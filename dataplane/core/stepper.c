@@ -27,7 +27,7 @@ static bool watch(struct cn_stepper *s, int fd)
 	return epoll_ctl(s->epfd, EPOLL_CTL_ADD, fd, &ev) == 0 || errno == EEXIST;
 }
 
-static void set_timer(struct cn_stepper *s, cn_ns at)
+static CN_NOINLINE void set_timer(struct cn_stepper *s, cn_ns at)
 {
 	struct itimerspec its = {.it_value = cn_clock_timespec(at)};
 
@@ -58,7 +58,7 @@ void cn_stepper_start(struct cn_stepper *s, struct cn_core *core)
 	set_timer(s, AT_ONCE);
 }
 
-static void disarm(struct cn_stepper *s)
+static CN_NOINLINE void disarm(struct cn_stepper *s)
 {
 	const struct cn_core_conf *conf = &s->core->conf;
 	struct epoll_event ev[CN_IDLE_TRANSPORT_FDS + 3];

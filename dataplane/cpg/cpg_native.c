@@ -113,8 +113,8 @@ void cn_cpg_native_changed(struct cn_cpg *e, struct cn_cpg_client *c)
 }
 
 /** Not inlined, so that a whole message does not pay for this stack frame. */
-__attribute__((noinline)) static CN_NOINLINE void deliver_part(struct cn_cpg *e,
-	struct cn_cpg_client *c, const struct cn_short_msg *m, uint32_t node, uint32_t pid)
+static CN_NOINLINE void deliver_part(struct cn_cpg *e, struct cn_cpg_client *c,
+	const struct cn_short_msg *m, uint32_t node, uint32_t pid)
 {
 	const struct cn_client_api *api = e->host->clients;
 	struct cn_event_native_part *ev =

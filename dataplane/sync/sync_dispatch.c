@@ -14,7 +14,9 @@
 static void count(struct cn_sync_count *c, uint32_t n, bool own)
 {
 	CN_FIGURE_ADD(c->rx, n);
-	CN_FIGURE_ADD(c->tx, own ? n : 0);
+	if (own) {
+		CN_FIGURE_ADD(c->tx, n);
+	}
 }
 
 void cn_sync_ask_quorum(struct cn_sync *s)

@@ -54,7 +54,7 @@ bool cn_deliver_is_recovery(const struct cn_frame *f)
 	return cn_instance_head(f, buf, sizeof buf)[HEADER_FIELD(encapsulated)] == CN_WIRE_RECOVERY;
 }
 
-bool cn_deliver_must_wait(
+static CN_ALWAYS_INLINE bool must_wait(
 	const struct cn_totem *t, uint32_t seq, const struct cn_frame *f, uint32_t stable)
 {
 	uint8_t buf[CN_WIRE_MCAST_LEN];
@@ -62,6 +62,12 @@ bool cn_deliver_must_wait(
 	return field(cn_instance_head(f, buf, sizeof buf), FIELD(guarantee)) == 1 &&
 	       (t->at->limits.features & CN_FEATURE_SAFE) != 0 && cn_seq_lt(stable, seq) &&
 	       !CN_MUTANT(safe_early);
+}
+
+bool cn_deliver_must_wait(
+	const struct cn_totem *t, uint32_t seq, const struct cn_frame *f, uint32_t stable)
+{
+	return must_wait(t, seq, f, stable);
 }
 
 static void count(struct cn_totem *t, uint32_t n_messages, bool safe)
@@ -147,7 +153,7 @@ void cn_deliver_run(struct cn_totem *t)
 			continue;
 		}
 		cn_assert(f != NULL);
-		if (cn_deliver_must_wait(t, seq, f, r->stable) || !cn_deliver_ready(t)) {
+		if (must_wait(t, seq, f, r->stable) || !cn_deliver_ready(t)) {
 			break;
 		}
 		r->high_delivered = seq;

@@ -109,16 +109,18 @@ static inline uint32_t append_batch(
 	struct making *k, struct cn_pack_tx *tx, const struct cn_pack_source *src)
 {
 	uint32_t at = table_end(k->reserve) + k->fill;
-	struct cn_batch_space space = {.data = k->dst + at,
-		.lens = tx->lens + k->count,
-		.cap = k->cap - at,
-		.max = CN_MIN(k->reserve, CN_PACK_PIECES) - k->count,
-		.marked = src->set == CN_OUT_MARKED};
+	uint32_t max = CN_MIN(k->reserve, CN_PACK_PIECES) - k->count;
+	struct cn_batch_space space;
 
-	if (src->set == CN_OUT_SYNC || src->ops->done_batch == NULL || space.max == 0) {
+	if (max == 0 || src->set == CN_OUT_SYNC || src->ops->done_batch == NULL) {
 		src->ops->done(src->env, src->set);
 		return 0;
 	}
+	space = (struct cn_batch_space){.data = k->dst + at,
+		.lens = tx->lens + k->count,
+		.cap = k->cap - at,
+		.max = max,
+		.marked = src->set == CN_OUT_MARKED};
 	src->ops->done_batch(src->env, &space);
 	k->count += space.n;
 	k->fill += space.bytes;
@@ -167,6 +169,7 @@ void cn_pack_fill(struct cn_pack_tx *tx, const struct cn_pack_source *src, uint8
 		uint32_t n;
 
 		if (m == NULL || (k.count != 0 && m->safe != k.safe)) {
+			ret->drained = m == NULL;
 			break;
 		}
 		k.safe = m->safe;

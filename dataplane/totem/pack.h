@@ -55,6 +55,7 @@ struct cn_pack_filled {
 	uint32_t len;    /**< of the packet [bytes]; 0: nothing waited */
 	uint32_t n_done; /**< messages that are completely sent now */
 	bool safe;       /**< its messages are SAFE */
+	bool drained;    /**< it ends because the source has no further message */
 };
 
 /** What is known of one sender whose last packet ended in the middle of a message. */

@@ -28,22 +28,31 @@ static bool may_send(const struct cn_totem *t)
 	return (t->ring->limits.features & CN_FEATURE_PARK) != 0;
 }
 
-bool cn_park_mark_waiting(struct cn_totem *t, cn_ns now)
+/** @return true if a message waits; then it is marked */
+static CN_NOINLINE bool mark(struct cn_totem *t, cn_ns now)
 {
-	if (!may_send(t)) {
-		return false;
-	}
 	if (t->park.marked_at != 0 && t->ops->next(t->env, CN_OUT_MARKED) != NULL) {
 		return true;
 	}
 	if (t->ops->next(t->env, CN_OUT_NORMAL) == NULL) {
-		t->park.marked_at = 0;
-		t->ring->cbl = 0;
 		return false;
 	}
 	t->ops->mark(t->env);
 	t->park.marked_at = now;
 	return true;
+}
+
+bool cn_park_mark_waiting(struct cn_totem *t, cn_ns now)
+{
+	if (!may_send(t)) {
+		return false;
+	}
+	if (t->ring->cbl != 0 && mark(t, now)) {
+		return true;
+	}
+	t->park.marked_at = 0;
+	t->ring->cbl = 0;
+	return false;
 }
 
 /** Does a round that began at `from` cover the messages that were first seen at `seen_at`? */

@@ -39,20 +39,11 @@ void cn_ring_init(
 	r->seen_ring_seq = id.seq;
 }
 
-uint32_t cn_ring_index(const struct cn_ring *r, uint32_t node)
+uint32_t cn_ring_search(const struct cn_ring *r, uint32_t node)
 {
-	uint32_t at = node - r->members[0]; /* most rings have consecutive ids */
+	uint32_t at = cn_ids_lower_bound(r->members, r->n_members, node);
 
-	if (CN_LIKELY(at < r->n_members && r->members[at] == node)) {
-		return at;
-	}
-	at = cn_ids_lower_bound(r->members, r->n_members, node);
 	return at < r->n_members && r->members[at] == node ? at : r->n_members;
-}
-
-bool cn_ring_has(const struct cn_ring *r, uint32_t node)
-{
-	return cn_ring_index(r, node) != r->n_members;
 }
 
 void cn_ring_check(const struct cn_ring *r)

@@ -167,11 +167,23 @@ struct cn_install {
 void cn_ring_init(
 	struct cn_ring *r, struct cn_ring_id id, uint32_t me, const uint32_t *members, uint32_t n);
 
-/** @return true if node is a member. O(log n). @role owner of r */
-bool cn_ring_has(const struct cn_ring *r, uint32_t node);
+/** @return as cn_ring_index(), by binary search. @role owner of r */
+__attribute__((pure)) uint32_t cn_ring_search(const struct cn_ring *r, uint32_t node);
 
 /** @return the node's index in members; n_members if it is none. O(log n). @role owner of r */
-uint32_t cn_ring_index(const struct cn_ring *r, uint32_t node);
+static inline uint32_t cn_ring_index(const struct cn_ring *r, uint32_t node)
+{
+	uint32_t at = node - r->members[0]; /* most rings have consecutive ids */
+
+	return CN_LIKELY(at < r->n_members && r->members[at] == node) ? at
+								      : cn_ring_search(r, node);
+}
+
+/** @return true if node is a member. O(log n). @role owner of r */
+static inline bool cn_ring_has(const struct cn_ring *r, uint32_t node)
+{
+	return cn_ring_index(r, node) < r->n_members;
+}
 
 /** Asserts every invariant of the ring; for tests and the simulator. @role owner of r */
 void cn_ring_check(const struct cn_ring *r);

@@ -31,7 +31,9 @@ uint32_t cn_send_backlog(struct cn_totem *t)
 	return bytes <= payload ? bytes != 0 : (bytes - 1) / payload + 1;
 }
 
-static struct cn_frame *make_frame(struct cn_totem *t, enum cn_out_set set)
+/** @param ret_drained set to true if no message is left after this frame */
+static CN_ALWAYS_INLINE struct cn_frame *make_frame(
+	struct cn_totem *t, enum cn_out_set set, bool *ret_drained)
 {
 	struct cn_pack_source src = {.ops = t->ops, .env = t->env, .set = set};
 	struct cn_pack_filled filled;
@@ -56,13 +58,15 @@ static struct cn_frame *make_frame(struct cn_totem *t, enum cn_out_set set)
 	f->len = CN_WIRE_MCAST_LEN + filled.len;
 	f->total = f->len;
 	t->stats.msg_tx += filled.n_done;
+	*ret_drained = filled.drained;
 	return f;
 }
 
 /** A new frame with its packet, complete but for the number; NULL: nothing waits, or no memory. */
-static inline struct cn_frame *next_frame(struct cn_totem *t, enum cn_out_set set)
+static CN_ALWAYS_INLINE struct cn_frame *next_frame(
+	struct cn_totem *t, enum cn_out_set set, bool *ret_drained)
 {
-	return t->ops->next(t->env, set) != NULL ? make_frame(t, set) : NULL;
+	return t->ops->next(t->env, set) != NULL ? make_frame(t, set, ret_drained) : NULL;
 }
 
 /** Writes what only the token gives: a frame's number, and how many we have sent before it. */
@@ -123,7 +127,7 @@ void cn_send_unsent(struct cn_totem *t, uint32_t keep)
 }
 
 /** Gives a new frame the next number and stores it in the window, unsent. */
-static void append(struct cn_totem *t, struct cn_frame *f, uint32_t *seq)
+static inline void append(struct cn_totem *t, struct cn_frame *f, uint32_t *seq)
 {
 	struct cn_ring *r = t->ring;
 	enum cn_verdict v;
@@ -140,13 +144,14 @@ static void append(struct cn_totem *t, struct cn_frame *f, uint32_t *seq)
 uint32_t cn_send_new(struct cn_totem *t, struct cn_token *tok, uint32_t room)
 {
 	uint32_t sent = 0;
+	bool drained = false;
 
 	if (!may_send(t, tok->seq)) {
 		return 0;
 	}
-	while (sent < room) {
+	while (sent < room && !drained) {
 		struct cn_frame *f = t->conf.recovery ? t->ops->recovery_next(t->env)
-						      : next_frame(t, set_now(t));
+						      : next_frame(t, set_now(t), &drained);
 
 		if (f == NULL) {
 			break;
@@ -161,9 +166,13 @@ uint32_t cn_send_new(struct cn_totem *t, struct cn_token *tok, uint32_t room)
 uint32_t cn_send_parked(struct cn_totem *t, uint32_t *seq, uint32_t room, enum cn_out_set set)
 {
 	struct cn_frame *f;
+	bool drained = false;
 
-	while (t->unsent < room && (f = next_frame(t, set)) != NULL) {
+	while (t->unsent < room && !drained && (f = next_frame(t, set, &drained)) != NULL) {
 		append(t, f, seq);
+	}
+	if (drained && set == CN_OUT_NORMAL) {
+		t->ring->cbl = 0;
 	}
 	return t->unsent;
 }

@@ -24,7 +24,8 @@ uint32_t cn_send_backlog(struct cn_totem *t);
 uint32_t cn_send_new(struct cn_totem *t, struct cn_token *tok, uint32_t room);
 
 /**
- * Numbers new frames of a parked holder. All stay unsent until cn_send_unsent().
+ * Numbers new frames of a parked holder. All stay unsent until cn_send_unsent(). If they take the
+ * last message, the ring's backlog `cbl` becomes 0.
  *
  * @param seq  the token's; grows by one a frame
  * @param room most frames to number

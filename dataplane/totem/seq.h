@@ -7,6 +7,7 @@
 #ifndef CN_SEQ_H
 #define CN_SEQ_H
 
+#include "rings/base/bits.h"
 #include "rings/base/mutant.h"
 
 #include <stdbool.h>
@@ -16,6 +17,13 @@
 #define CN_SEQ_NEAR_WRAP 0x80000000u
 /** How far they are moved down. */
 #define CN_SEQ_SHIFT 0x10000u
+
+/** @return true if one of two numbers is near the wrap. One bit mostly tells. @role any */
+static inline bool cn_seq_is_near_wrap(uint32_t a, uint32_t b)
+{
+	return CN_UNLIKELY(((a | b) & CN_SEQ_NEAR_WRAP) != 0) &&
+	       (a > CN_SEQ_NEAR_WRAP || b > CN_SEQ_NEAR_WRAP) && !CN_MUTANT(seq_wrap);
+}
 
 /**
  * Is a earlier than b?
@@ -28,7 +36,7 @@
  */
 static inline bool cn_seq_lt(uint32_t a, uint32_t b)
 {
-	if (!CN_MUTANT(seq_wrap) && (a > CN_SEQ_NEAR_WRAP || b > CN_SEQ_NEAR_WRAP)) {
+	if (cn_seq_is_near_wrap(a, b)) {
 		return (uint32_t)(a - CN_SEQ_SHIFT) < (uint32_t)(b - CN_SEQ_SHIFT);
 	}
 	return a < b;
@@ -45,7 +53,7 @@ static inline bool cn_seq_lt(uint32_t a, uint32_t b)
  */
 static inline bool cn_seq_lte(uint32_t a, uint32_t b)
 {
-	if (!CN_MUTANT(seq_wrap) && (a > CN_SEQ_NEAR_WRAP || b > CN_SEQ_NEAR_WRAP)) {
+	if (cn_seq_is_near_wrap(a, b)) {
 		return (uint32_t)(a - CN_SEQ_SHIFT) <= (uint32_t)(b - CN_SEQ_SHIFT);
 	}
 	return a <= b;

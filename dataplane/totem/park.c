@@ -258,6 +258,9 @@ enum cn_verdict cn_park_on_packet(struct cn_totem *t, const struct cn_frame *f, 
 	}
 	v = cn_ring_id_equal(&m.ring, &t->ring->id) ? receive(t, &m, now) : CN_DROP_RING;
 	t->stats.park_rx += v == CN_OK;
+	if (t->park.state != CN_PARK_ROTATING) {
+		cn_park_release(t);
+	}
 	return v;
 }
 

@@ -70,6 +70,14 @@ void cn_park_on_trailer(
  */
 void cn_park_run(struct cn_totem *t, cn_ns now);
 
+/**
+ * Releases the frames that are stable and delivered. A few may wait for this call, which follows a
+ * PARK packet and our own frames: then an answer does not wait for their release.
+ *
+ * @role owner of t
+ */
+void cn_park_release(struct cn_totem *t);
+
 /** Asserts the invariants, between two calls and while there is a ring. @role owner of t */
 void cn_park_check(const struct cn_totem *t);
 

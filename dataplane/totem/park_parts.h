@@ -71,7 +71,7 @@ void cn_park_round_retry(struct cn_totem *t, cn_ns now);
 void cn_park_round_heard(
 	struct cn_totem *t, struct cn_park_peer *peer, const struct cn_park_packet *m, cn_ns now);
 
-/** All members have the frames up to `stable`: they are released. @role owner of t */
+/** All members have the frames up to `stable`. Releases them, unless few. @role owner of t */
 void cn_park_stable(struct cn_totem *t, uint32_t stable, cn_ns now);
 
 /** The frame with this number is SAFE. @role owner of t */

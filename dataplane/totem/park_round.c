@@ -5,9 +5,15 @@
  * request, so rounds may overlap, and a late or repeated one proves no more than is true.
  */
 #include "dataplane/totem/deliver.h"
+#include "dataplane/totem/park.h"
 #include "dataplane/totem/park_parts.h"
 #include "dataplane/totem/seq.h"
 #include "rings/base/mutant.h"
+
+/** A window with at most so many frames, and at most 1/UNRELEASED_SHARE full, keeps stable ones
+ * until the next cn_park_release(). */
+#define UNRELEASED_MAX   4u
+#define UNRELEASED_SHARE 16u
 
 void cn_park_safe(struct cn_totem *t, uint32_t seq)
 {
@@ -24,28 +30,39 @@ static CN_NOINLINE void advance_stable(struct cn_totem *t, uint32_t stable, cn_n
 	struct cn_ring *r = t->ring;
 	struct cn_park *p = &t->park;
 
-	/* A packet may be old, or lie: what we miss ourselves, not all have. */
-	if (stable != r->stable && stable - r->stable <= r->aru - r->stable) {
-		r->stable = stable;
-		if (p->safe_waits) {
-			p->safe_waits = cn_seq_lt(stable, p->safe_seq);
-			p->safe_stable_at = now;
-		}
-		/* Also keeps the numbers of members that do not acknowledge to us comparable. */
-		for (uint32_t i = 0; i < r->n_members; i++) {
-			t->park_peers[i].aru = cn_seq_max(t->park_peers[i].aru, stable);
+	r->stable = stable;
+	if (p->safe_waits) {
+		p->safe_waits = cn_seq_lt(stable, p->safe_seq);
+		p->safe_stable_at = now;
+	}
+	/* Also keeps the numbers of members that do not acknowledge to us comparable. */
+	for (uint32_t i = 0; i < r->n_members; i++) {
+		if (cn_seq_lt(t->park_peers[i].aru, stable)) {
+			t->park_peers[i].aru = stable;
 		}
 	}
-	stable = cn_seq_min(r->stable, r->high_delivered);
-	if (cn_seq_lt(r->last_released, stable)) {
-		cn_deliver_free(t, r, stable);
+}
+
+void cn_park_release(struct cn_totem *t)
+{
+	struct cn_ring *r = t->ring;
+	uint32_t unneeded = cn_seq_min(r->stable, r->high_delivered);
+
+	if (cn_seq_lt(r->last_released, unneeded)) {
+		cn_deliver_free(t, r, unneeded);
 	}
 }
 
 void cn_park_stable(struct cn_totem *t, uint32_t stable, cn_ns now)
 {
-	if (stable != t->ring->stable || stable != t->ring->last_released) {
+	const struct cn_ring *r = t->ring;
+
+	/* A packet may be old, or lie: what we miss ourselves, not all have. */
+	if (stable != r->stable && stable - r->stable <= r->aru - r->stable) {
 		advance_stable(t, stable, now);
+	}
+	if (r->win.n_held > r->win.max_held / UNRELEASED_SHARE || r->win.n_held > UNRELEASED_MAX) {
+		cn_park_release(t);
 	}
 }
 

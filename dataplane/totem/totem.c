@@ -468,6 +468,9 @@ void cn_totem_kick(struct cn_totem *t, cn_ns now)
 		enter(t);
 		cn_park_run(t, now);
 		leave(t);
+		if (t->park.state != CN_PARK_ROTATING) {
+			cn_park_release(t);
+		}
 	} else if (r->held && r->rep) {
 		r->seq_unchanged = 0;
 		cn_token_release(t, now);

@@ -381,6 +381,28 @@ static void trailer__no_room_in_the_frame__a_packet_hands_over(void **state)
 	}
 }
 
+static void release__two_take_turns__few_frames_wait_and_none_when_idle(void **state)
+{
+	(void)state;
+	open_parked();
+	for (uint32_t turn = 0; turn < 40; turn++) {
+		uint32_t sender = turn % 2 == 0 ? HOLDER : 1;
+		const struct cn_ring *r = node(sender)->ring;
+		uint32_t stable = r->stable;
+
+		send_one(sender);
+		assert_true(cn_seq_lte(stable, r->last_released));
+	}
+	for (uint32_t turn = 0; turn < 40; turn++) {
+		send_one(HOLDER);
+		assert_in_range(node(3)->ring->stable - node(3)->ring->last_released, 0, 4);
+	}
+	(void)pass(fx.conf.token_ns);
+	for (uint32_t id = 1; id <= fx.c.n; id++) {
+		assert_int_equal(node(id)->ring->win.n_held, 0);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -394,6 +416,7 @@ int main(void)
 		TEST(holder__no_free_frame__keeps_the_ring_without_spinning),
 		TEST(reconf__lease_0_at_any_node__rotates_until_it_is_set_again),
 		TEST(handover__two_take_turns_across_the_wrap__the_third_keeps_up),
+		TEST(release__two_take_turns__few_frames_wait_and_none_when_idle),
 		TEST(trailer__frame_lost__a_packet_repeats_the_handover),
 		TEST(trailer__frame_comes_again__gives_no_second_token),
 		TEST(trailer__in_a_chain_of_pieces__is_read),

@@ -295,7 +295,7 @@ static void dpdk_caps(const struct cn_transport *t, struct cn_transport_caps *re
 
 /* Sending. */
 
-static void loop_back(struct cn_transport *t, const struct cn_frame *f)
+static CN_NOINLINE void loop_back(struct cn_transport *t, const struct cn_frame *f)
 {
 	t->stats.rx_drop_nobuf += !cn_loop_put(&t->loop, t->conf.pool, f);
 }
@@ -359,6 +359,12 @@ static void register_thread(struct cn_transport *t)
 	}
 }
 
+static CN_NOINLINE void drop_unadopted(struct cn_transport *t, struct cn_frame *f)
+{
+	t->stats.rx_drop_nobuf++;
+	cn_dpdk_frame_free(f);
+}
+
 /** Enters received frames into the pool's books. @return frames that may be held */
 static uint32_t adopt(struct cn_transport *t, struct cn_frame **f, uint32_t n)
 {
@@ -370,12 +376,28 @@ static uint32_t adopt(struct cn_transport *t, struct cn_frame **f, uint32_t n)
 			t->stats.rx_frames++;
 			t->stats.rx_bytes += f[i]->total;
 			f[kept++] = f[i];
-			continue;
+		} else {
+			drop_unadopted(t, f[i]);
 		}
-		t->stats.rx_drop_nobuf++;
-		cn_dpdk_frame_free(f[i]);
 	}
 	return kept;
+}
+
+static uint32_t receive_from(
+	struct cn_transport *t, struct cn_dpdk_port *p, struct cn_frame **ret, uint32_t max)
+{
+	uint32_t n = 0;
+	bool more = true;
+
+	for (uint32_t b = 0; more && b < CN_DPDK_BURSTS && n < max; b++) {
+		uint32_t k = cn_nic_rx(p, ret + n, max - n, &more);
+
+		n += k != 0 ? adopt(t, ret + n, k) : 0;
+	}
+	if (n != 0) {
+		cn_trunk_heard(t, ret, n);
+	}
+	return n;
 }
 
 static uint32_t dpdk_rx(struct cn_transport *t, struct cn_frame **ret, uint32_t max)
@@ -386,13 +408,7 @@ static uint32_t dpdk_rx(struct cn_transport *t, struct cn_frame **ret, uint32_t 
 	}
 	uint32_t n = cn_loop_take(&t->loop, ret, max);
 	for (uint32_t i = 0; i < t->dpdk.n_ports; i++) {
-		uint32_t first = n;
-		bool more = true;
-		for (uint32_t b = 0; b < CN_DPDK_BURSTS && n < max && more; b++) {
-			uint32_t k = cn_nic_rx(&t->port[i], ret + n, max - n, &more);
-			n += adopt(t, ret + n, k);
-		}
-		cn_trunk_heard(t, ret + first, n - first);
+		n += receive_from(t, &t->port[i], ret + n, max - n);
 	}
 	cn_trunk_look(t);
 	cn_trunk_flush(t); /* answers, and what was left */

@@ -10,6 +10,11 @@
 
 /** IPv4: the packet may not be fragmented. */
 #define DONT 0x4000u
+/** The parts in which headers are copied [bytes]. */
+#define HDR_TAIL 32u
+#define HDR_HEAD (CN_NETWIRE_HDR_MAX - HDR_TAIL)
+
+_Static_assert(CN_NETWIRE_ETH + CN_NETWIRE_IPV4 + CN_NETWIRE_UDP >= HDR_HEAD, "the shortest");
 
 uint32_t cn_netflow_eth(uint8_t *out, const struct cn_netwire_mac *dst,
 	const struct cn_netwire_mac *src, uint16_t vlan, uint16_t type)
@@ -97,7 +102,9 @@ void cn_netflow_write(const struct cn_netflow *f, uint8_t *out, uint32_t len, ui
 	uint32_t udp_len = CN_NETWIRE_UDP + len;
 	uint16_t sum;
 
-	memcpy(out, f->hdr, f->len);
+	/* Two copies of constant lengths overlap, and cover headers of any length. */
+	memcpy(out, f->hdr, HDR_HEAD);
+	memcpy(out + f->len - HDR_TAIL, f->hdr + f->len - HDR_TAIL, HDR_TAIL);
 	cn_netsum_put16(udp + 4, udp_len);
 	if (f->family == CN_FAMILY_IPV4) {
 		uint32_t frag = (flags & CN_NETFLOW_DF) != 0 ? DONT : 0;

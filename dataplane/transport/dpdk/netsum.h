@@ -41,8 +41,9 @@ static inline uint16_t cn_netsum_get16(const uint8_t *p)
  */
 static inline void cn_netsum_put16(uint8_t *p, uint32_t v)
 {
-	p[0] = (uint8_t)(v >> 8);
-	p[1] = (uint8_t)v;
+	uint16_t word = htobe16((uint16_t)v);
+
+	memcpy(p, &word, sizeof word);
 }
 
 /**

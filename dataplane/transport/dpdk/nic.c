@@ -263,7 +263,7 @@ void cn_nic_tick(struct cn_dpdk_port *p)
 /** The token behind what was sent before it, which lies in the other queue by now. A queue that
  * does not become empty is no ring's: then the token goes first. Only an empty burst shows that the
  * queue is empty, since drivers limit the length of a burst (ixgbe to 32). */
-static uint32_t poll_two(struct cn_dpdk_port *p, struct rte_mbuf **ret, uint32_t max)
+static CN_NOINLINE uint32_t poll_two(struct cn_dpdk_port *p, struct rte_mbuf **ret, uint32_t max)
 {
 	uint32_t room = max;
 	uint32_t n;

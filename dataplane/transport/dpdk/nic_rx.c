@@ -11,7 +11,7 @@
 #include <rte_cycles.h>
 #include <string.h>
 
-static __attribute__((cold)) void drop(
+static __attribute__((cold, noinline)) void drop(
 	struct cn_dpdk_port *p, struct rte_mbuf *m, enum cn_netwire_kind cause)
 {
 	p->stats.drop[cause]++;
@@ -108,6 +108,11 @@ static bool is_sum_deferred(const struct cn_netwire_packet *pk, const uint8_t *u
 	return memcmp(udp + 6, &pseudo, sizeof pseudo) == 0;
 }
 
+static CN_NOINLINE void free_segment(struct rte_mbuf *m)
+{
+	rte_pktmbuf_free_seg(m);
+}
+
 /** Makes frames of a chain of mbufs: len bytes of it from `off` on. @return the first */
 static struct cn_frame *to_frame(
 	struct cn_dpdk_port *p, struct rte_mbuf *m, uint32_t off, uint32_t len)
@@ -125,7 +130,7 @@ static struct cn_frame *to_frame(
 		m->next = NULL;
 		m->nb_segs = 1;
 		if (n == 0 && (first != NULL || next != NULL)) {
-			rte_pktmbuf_free_seg(m); /* only headers or only padding */
+			free_segment(m); /* only headers or only padding */
 		} else {
 			struct cn_frame *f = cn_dpdk_frame(m);
 			*f = (struct cn_frame){.data = rte_pktmbuf_mtod_offset(m, uint8_t *, skip),
@@ -246,6 +251,12 @@ static struct cn_frame *take(struct cn_dpdk_port *p, struct rte_mbuf *m)
 	return NULL;
 }
 
+/** Reading the TSC takes as long as an empty burst, and a poll in this thread has just done so. */
+static uint64_t tsc_of_poll(const struct cn_dpdk_port *p)
+{
+	return p->pump == NULL && p->polled_tsc != 0 ? p->polled_tsc : rte_rdtsc();
+}
+
 uint32_t cn_nic_rx(struct cn_dpdk_port *p, struct cn_frame **ret, uint32_t max, bool *more)
 {
 	struct rte_mbuf *burst[CN_DPDK_BURST];
@@ -257,10 +268,10 @@ uint32_t cn_nic_rx(struct cn_dpdk_port *p, struct cn_frame **ret, uint32_t max, 
 		p->pump_armed = false;
 		cn_pump_disarm(p->pump);
 	}
-	if (rte_rdtsc() >= p->tick_tsc) {
+	k = p->pump != NULL ? cn_pump_take(p->pump, burst, want) : cn_nic_poll(p, burst, want);
+	if (tsc_of_poll(p) >= p->tick_tsc) {
 		cn_nic_tick(p);
 	}
-	k = p->pump != NULL ? cn_pump_take(p->pump, burst, want) : cn_nic_poll(p, burst, want);
 	p->stats.rx_packets += k;
 	for (uint32_t i = 0; i < k; i++) {
 		struct cn_frame *f = take(p, burst[i]);

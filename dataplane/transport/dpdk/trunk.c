@@ -152,9 +152,9 @@ static void send_all(struct cn_transport *t, struct cn_dpdk_port *p, const struc
 		t->stats.tx_bytes += f->total;
 		return;
 	}
-	for (uint32_t i = 0; i < p->n_peers; i++) {
-		if (p->peers[i].node != t->conf.me && !(tx->ring && p->peers[i].outside)) {
-			send_to(t, p, f, &p->peers[i], sum, known);
+	for (struct cn_dpdk_peer *peer = p->peers, *end = peer + p->n_peers; peer != end; peer++) {
+		if (peer->node != t->conf.me && !(peer->outside && tx->ring)) {
+			send_to(t, p, f, peer, sum, known);
 		}
 	}
 }
@@ -180,9 +180,9 @@ static void send_on(struct cn_transport *t, const struct cn_tx *tx, uint32_t mas
 		t->stats.tx_no_peer++;
 		return;
 	}
-	for (uint32_t i = 0; i < t->dpdk.n_ports; i++) {
-		struct cn_dpdk_port *p = &t->port[i];
-		if ((mask & 1u << i) == 0) {
+	cn_dassert(mask >> t->dpdk.n_ports == 0);
+	for (struct cn_dpdk_port *p = t->port; mask != 0; p++, mask >>= 1) {
+		if ((mask & 1) == 0) {
 			continue;
 		}
 		if (!p->up) {
@@ -265,7 +265,9 @@ uint32_t cn_trunk_send_direct(struct cn_transport *t, const struct cn_burst *b)
 void cn_trunk_flush(struct cn_transport *t)
 {
 	for (uint32_t i = 0; i < t->dpdk.n_ports; i++) {
-		(void)cn_nic_tx_flush(&t->port[i]); /* the rest goes with the next call */
+		if (t->port[i].n_txq != 0) {
+			(void)cn_nic_tx_flush(&t->port[i]); /* the rest goes with the next call */
+		}
 	}
 }
 
@@ -273,6 +275,9 @@ void cn_trunk_flush(struct cn_transport *t)
 
 void cn_trunk_heard(struct cn_transport *t, struct cn_frame *const *f, uint32_t n)
 {
+	if (is_single(t)) {
+		return;
+	}
 	while (n != 0 && cn_vital_is_outside_ring(f[n - 1])) {
 		n--;
 	}

@@ -114,7 +114,13 @@ static inline uint32_t cn_nic_tx_room(const struct cn_dpdk_port *p)
 void cn_nic_tx_form(struct cn_dpdk_port *p, bool chains);
 
 /** @return most packets that one frame takes to one destination: its fragments. @role data */
-uint32_t cn_nic_tx_packets(const struct cn_dpdk_port *p, const struct cn_frame *f);
+static inline uint32_t cn_nic_tx_packets(const struct cn_dpdk_port *p, const struct cn_frame *f)
+{
+	uint32_t len = f->total + CN_NETWIRE_IPV6 + CN_NETWIRE_UDP;
+
+	/* A fragment carries at least so much. */
+	return len <= p->tx_mtu ? 1 : CN_MIN(len / (p->tx_mtu - 64) + 1, CN_DPDK_FRAG_MAX);
+}
 
 /**
  * Queues a frame to one node or to the group; without room or a buffer it is lost and counted.

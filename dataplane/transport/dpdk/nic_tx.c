@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Sending: headers in an mbuf of their own, the message behind them by reference where the device
+ * Sending. The headers go in front of the message, in the frame's own mbuf. A long frame for
+ * several destinations gets an mbuf of headers for each, and follows by reference where the device
  * takes chains. Packets are queued until the device takes them, one burst a call.
  */
 #include "dataplane/transport/dpdk/nic.h"
@@ -33,14 +34,6 @@ void cn_nic_tx_form(struct cn_dpdk_port *p, bool chains)
 {
 	p->multi_segs = chains;
 	p->tx_mtu = chains ? p->mtu : CN_MIN(p->mtu, p->mem->elem_size);
-}
-
-uint32_t cn_nic_tx_packets(const struct cn_dpdk_port *p, const struct cn_frame *f)
-{
-	uint32_t len = f->total + CN_NETWIRE_IPV6 + CN_NETWIRE_UDP;
-
-	/* A fragment carries at least so much. */
-	return len <= p->tx_mtu ? 1 : CN_MIN(len / (p->tx_mtu - 64) + 1, CN_DPDK_FRAG_MAX);
 }
 
 static void sum_of(const struct cn_frame *f, struct cn_netsum *sum, bool *known)
@@ -103,7 +96,7 @@ static bool copy(
 }
 
 /**
- * Spares a device without chains the copy: the headers go in front of the message, in its own mbuf.
+ * Spares a copy: the headers go in front of the message, in its own mbuf.
  *
  * @return NULL: the frame is in no single mbuf, or a packet with other headers is still on its way
  */
@@ -126,21 +119,26 @@ static struct rte_mbuf *in_place(struct cn_frame *f, const struct cn_netflow *fl
 	return m;
 }
 
-/** The packet with room for its headers in front, its message behind. NULL: no buffer */
-static struct rte_mbuf *build(
+/** A reference would move the start of the frame's mbuf, which a packet in place still needs. */
+static bool is_queued_in_place(struct cn_frame *f)
+{
+	const struct rte_mbuf *m = cn_dpdk_mbuf(f);
+
+	return rte_mbuf_refcnt_read(m) != 1 && rte_pktmbuf_mtod(m, uint8_t *) != f->data;
+}
+
+/** A new mbuf with room for the headers, and the message behind them. NULL: no buffer */
+static CN_NOINLINE struct rte_mbuf *build(
 	struct cn_dpdk_port *p, struct cn_frame *f, const struct cn_netflow *flow)
 {
 	bool chain = can_chain(p, f, flow);
 	/* By reference: only what lies in mbufs. */
-	bool reference = !is_small(f) && chain && f->home == CN_PLANE_DATA;
-	struct rte_mbuf *m = !chain && !is_small(f) && p->is_only ? in_place(f, flow) : NULL;
-
-	if (m != NULL) {
-		return m;
-	}
+	bool reference =
+		!is_small(f) && chain && f->home == CN_PLANE_DATA && !is_queued_in_place(f);
 	/* af_xdp would copy a packet of another pool once more. */
-	m = rte_pktmbuf_alloc(
+	struct rte_mbuf *m = rte_pktmbuf_alloc(
 		reference || (is_small(f) && !p->is_xdp) ? p->mem->headers : p->mem->frames);
+
 	if (m == NULL) {
 		return NULL;
 	}
@@ -154,6 +152,18 @@ static struct rte_mbuf *build(
 		return NULL;
 	}
 	return m;
+}
+
+/** The packet with room for its headers in front, its message behind. NULL: no buffer */
+static struct rte_mbuf *packet_of(
+	struct cn_dpdk_port *p, struct cn_frame *f, const struct cn_netflow *flow)
+{
+	/* Only one packet can lie in place. The others are copies, which cost more than chains. */
+	bool shares = p->multi_segs && !is_small(f) && p->n_peers > 2 && flow != &p->group;
+	bool fits = p->is_only && ip_len(flow, f) <= p->tx_mtu;
+	struct rte_mbuf *m = fits && !shares ? in_place(f, flow) : NULL;
+
+	return m != NULL ? m : build(p, f, flow);
 }
 
 /** @return true if the queue takes so many packets, after a flush if need be */
@@ -189,7 +199,7 @@ void cn_nic_tx(struct cn_dpdk_port *p, struct cn_frame *f, const struct cn_netfl
 	uint32_t flags = whole ? CN_NETFLOW_DF : 0;
 	struct rte_mbuf *m;
 
-	m = has_space(p, cn_nic_tx_packets(p, f)) ? build(p, f, flow) : NULL;
+	m = has_space(p, cn_nic_tx_packets(p, f)) ? packet_of(p, f, flow) : NULL;
 	if (m == NULL) {
 		p->stats.tx_nobuf++;
 		return;

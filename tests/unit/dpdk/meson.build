@@ -14,6 +14,8 @@ if dep_dpdk.found()
   test('dpdk_nic', executable('test_nic', 'test_nic.c', 'oneport.c', 'segment.c',
     dependencies: [dep_unit, dep_pcap, dep_transport, dep_dpdk]),
     env: {'CN_TEST_PCAP': test_pcap_dir}, suite: 'unit')
+  test('dpdk_nic_tx', executable('test_nic_tx', 'test_nic_tx.c', 'oneport.c', 'segment.c',
+    dependencies: [dep_unit, dep_transport, dep_dpdk]), suite: 'unit')
   test('dpdk_devwatch', executable('test_devwatch', 'test_devwatch.c', 'oneport.c', 'segment.c',
     dependencies: [dep_unit, dep_transport, dep_dpdk]), suite: 'unit')
   test('dpdk_nic_sleep', executable('test_nic_sleep', 'test_nic_sleep.c', 'oneport.c',

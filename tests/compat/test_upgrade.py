@@ -7,6 +7,7 @@ while each node is replaced, and no acknowledged write may be lost.
 """
 
 import concurrent.futures
+import itertools
 import os
 import shutil
 import subprocess
@@ -30,6 +31,8 @@ KILLED = 2
 # A release ignores this, and today's nodes use it among themselves.
 GCM = "coronet {\n\tcrypto_gcm: yes\n}\n"
 FIREWALL = "nft 'table inet closed { chain c { type filter hook input priority 0; drop; }; }'"
+# A veth has only queue 0.
+NO_SOCKET = "net_af_xdp0,iface=eth0,start_queue=1"
 TUNNEL = """ip addr flush dev eth0; ip addr add 10.79.0.{me}/24 dev eth0
 ip link add vx0 up type vxlan id 7 remote 10.79.0.{peer} dev eth0 dstport 4789
 ip addr add {address}/24 dev vx0"""
@@ -174,14 +177,20 @@ def safe_flood(args):
 
 
 def af_xdp_under_ipsec(args):
-    """The release ignores the policy, so today's node has to answer it in the clear."""
+    """The release ignores the policies, so today's node has to answer it in the clear. Without an
+    inbound policy, what arrives on a queue that has no AF_XDP socket also reaches the UDP socket,
+    as a decrypted datagram would."""
     netns.CoronetXdp.of_build(args.build)  # NotRun without root
-    kinds = {1: args.new.kind(cls=netns.CoronetXdp), 2: args.old.kind(cls=netns.CoronetXdp)}
-    with vsrun.Run(args.build, 2, kind=kinds) as run:
-        for node in run.cluster.nodes.values():
-            node.ip(*"xfrm policy add dst 10.77.0.0/24 dir out tmpl proto esp".split())
-        run.up()
-        run.cluster.wait_log(1, "it is answered in the clear")
+    cases = list(itertools.product((NO_SOCKET, "eth0"), (["out"], ["out", "in"]), ((2, 1), (1, 2))))
+    for device, directions, order in cases if args.full else cases[:1]:
+        kinds = {1: args.new.kind(cls=netns.CoronetXdp), 2: args.old.kind(cls=netns.CoronetXdp)}
+        kinds[1].device = device
+        with vsrun.Run(args.build, 2, kind=kinds) as run:
+            for node, direction in itertools.product(run.cluster.nodes.values(), directions):
+                node.ip(*f"xfrm policy add dst 10.77.0.0/24 dir {direction} tmpl proto esp".split())
+            for nodeid in order:
+                run.up(nodeid)
+            run.cluster.wait_log(1, "it is answered in the clear")
 
 
 def large(args):

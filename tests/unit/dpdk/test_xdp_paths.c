@@ -43,7 +43,7 @@ static void choose__dead_neighbour__waits_in_the_kernel_only_at_first(void **sta
 	assert_int_equal(cn_xdp_paths_choose(&p, mac, START), CN_XDP_WAY_KERNEL_ONLY);
 	assert_int_equal(
 		cn_xdp_paths_choose(&p, mac, START + CN_XDP_PATHS_RESOLVE), CN_XDP_WAY_NONE);
-	p.route = (struct cn_xdp_route){CN_XDP_ROUTE_PLAIN, {2, 0, 0, 0, 0, 9}};
+	p.route = (struct cn_xdp_route){.kind = CN_XDP_ROUTE_PLAIN, .mac = {2, 0, 0, 0, 0, 9}};
 	assert_int_equal(cn_xdp_paths_choose(&p, mac, 2 * START), CN_XDP_WAY_EITHER);
 	assert_memory_equal(mac, p.route.mac, sizeof mac);
 }
@@ -64,7 +64,7 @@ static void choose__another_interface__follows_the_peer(void **state)
 
 static void choose__ipsec__clear_only_in_answer_and_never_again(void **state)
 {
-	struct cn_xdp_path p = {.route.kind = CN_XDP_ROUTE_IPSEC};
+	struct cn_xdp_path p = {.route = {.kind = CN_XDP_ROUTE_IPSEC, .is_ipsec_inbound = true}};
 
 	(void)state;
 	assert_int_equal(way(&p, START), CN_XDP_WAY_KERNEL_ONLY);
@@ -76,8 +76,26 @@ static void choose__ipsec__clear_only_in_answer_and_never_again(void **state)
 	assert_true(cn_xdp_paths_heard(&p, true, 2 * START));
 	assert_false(cn_xdp_paths_heard(&p, false, 3 * START));
 	assert_int_equal(way(&p, 3 * START), CN_XDP_WAY_KERNEL_ONLY);
-	p.route.kind = CN_XDP_ROUTE_PLAIN;
+	p.route = (struct cn_xdp_route){.kind = CN_XDP_ROUTE_PLAIN};
 	assert_true(cn_xdp_paths_heard(&p, false, 3 * START));
+}
+
+static void choose__ipsec_outbound_only__a_copy_in_the_udp_socket_proves_nothing(void **state)
+{
+	struct cn_xdp_path p = {.route.kind = CN_XDP_ROUTE_IPSEC};
+	cn_ns now = START;
+
+	(void)state;
+	for (int udp_is_first = 0; udp_is_first < 2; udp_is_first++) {
+		now += 2 * CN_XDP_PATHS_PROBE;
+		assert_true(cn_xdp_paths_heard(&p, udp_is_first, now));
+		assert_true(cn_xdp_paths_heard(&p, !udp_is_first, now + 1));
+	}
+	assert_int_equal(way(&p, now + 1), CN_XDP_WAY_BOTH);
+	/* The peer has been upgraded. */
+	now += 2 * CN_XDP_PATHS_PROBE;
+	assert_true(cn_xdp_paths_heard(&p, true, now));
+	assert_int_equal(way(&p, now), CN_XDP_WAY_KERNEL_ONLY);
 }
 
 int main(void)
@@ -87,6 +105,8 @@ int main(void)
 		cmocka_unit_test(choose__dead_neighbour__waits_in_the_kernel_only_at_first),
 		cmocka_unit_test(choose__another_interface__follows_the_peer),
 		cmocka_unit_test(choose__ipsec__clear_only_in_answer_and_never_again),
+		cmocka_unit_test(
+			choose__ipsec_outbound_only__a_copy_in_the_udp_socket_proves_nothing),
 	};
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -38,7 +38,7 @@ struct cn_xdp_path {
 	struct cn_xdp_route route; /**< the helper's; atomic */
 	bool is_used;              /**< since the helper has cleared this; atomic */
 	/* The owner's: */
-	bool has_ipsec;   /**< the peer has been heard under the policy */
+	bool has_ipsec;   /**< the peer has been heard under an inbound policy */
 	cn_ns card_at;    /**< last heard on the port's interface; 0: never */
 	cn_ns card_since; /**< first heard there */
 	cn_ns kernel_at;  /**< last heard through the UDP socket; 0: never */

@@ -15,7 +15,7 @@ _Static_assert(sizeof(struct cn_xdp_route) == sizeof(uint64_t), "one atomic word
 
 static struct cn_xdp_route of_kind(enum cn_xdp_route_kind kind)
 {
-	return (struct cn_xdp_route){.kind = (uint16_t)kind};
+	return (struct cn_xdp_route){.kind = (uint8_t)kind};
 }
 
 static struct cn_xdp_route plain(const uint8_t *mac)
@@ -26,12 +26,14 @@ static struct cn_xdp_route plain(const uint8_t *mac)
 	return route;
 }
 
-static bool needs_ipsec(const struct cn_rtnetlink_policies *all, const struct cn_addr *to)
+static bool needs_ipsec(
+	const struct cn_rtnetlink_policies *all, const struct cn_addr *peer, bool is_inbound)
 {
 	const struct cn_rtnetlink_policy *best = NULL;
 
 	for (const struct cn_rtnetlink_policy *p = all->policy; p < all->policy + all->n; p++) {
-		if (cn_address_in_network(to->bytes, p->network, p->prefix_len) &&
+		if (p->is_inbound == is_inbound &&
+			cn_address_in_network(peer->bytes, p->network, p->prefix_len) &&
 			(best == NULL || p->priority < best->priority ||
 				(p->priority == best->priority && !p->allows_clear))) {
 			best = p;
@@ -68,8 +70,9 @@ struct cn_xdp_route cn_xdp_route_find(
 	struct cn_rtnetlink_route route = {.if_index = link->index};
 	int rc = 0;
 
-	if (needs_ipsec(from->policies, to)) {
-		return of_kind(CN_XDP_ROUTE_IPSEC);
+	if (needs_ipsec(from->policies, to, false)) {
+		return (struct cn_xdp_route){.kind = CN_XDP_ROUTE_IPSEC,
+			.is_ipsec_inbound = needs_ipsec(from->policies, to, true)};
 	}
 	if (!is_group(to) && !cn_socket_is_link_local(to)) {
 		if (port->gateway.family != CN_FAMILY_NONE &&

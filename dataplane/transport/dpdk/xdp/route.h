@@ -21,8 +21,9 @@ enum cn_xdp_route_kind {
 
 /** Fits one atomic word. */
 struct cn_xdp_route {
-	_Alignas(uint64_t) uint16_t kind; /**< enum cn_xdp_route_kind */
-	uint8_t mac[6];                   /**< of the next hop, if the route is plain */
+	_Alignas(uint64_t) uint8_t kind; /**< enum cn_xdp_route_kind */
+	uint8_t mac[6];                  /**< of the next hop, if the route is plain */
+	bool is_ipsec_inbound;           /**< with IPSEC: a policy covers the way back too */
 };
 
 /** What all routes of a port depend on. */

@@ -220,32 +220,51 @@ int cn_rtnetlink_use_neighbour(unsigned if_index, const struct cn_addr *addr)
 /* IPsec. */
 
 /** The peers are taken to have our port. */
-static bool selects(const struct xfrm_selector *s, const struct cn_addr *from)
+static bool selects(const struct xfrm_selector *s, const struct cn_addr *local, bool is_inbound)
 {
-	uint16_t port = htons(from->port);
+	uint16_t port = htons(local->port);
 
-	return s->family == (from->family == CN_FAMILY_IPV4 ? AF_INET : AF_INET6) &&
+	return s->family == (local->family == CN_FAMILY_IPV4 ? AF_INET : AF_INET6) &&
 	       (s->proto == 0 || s->proto == IPPROTO_UDP) &&
 	       ((s->sport ^ port) & s->sport_mask) == 0 &&
 	       ((s->dport ^ port) & s->dport_mask) == 0 &&
-	       cn_address_in_network(from->bytes, (const uint8_t *)&s->saddr, s->prefixlen_s);
+	       cn_address_in_network(local->bytes,
+		       (const uint8_t *)(is_inbound ? &s->daddr : &s->saddr),
+		       is_inbound ? s->prefixlen_d : s->prefixlen_s);
+}
+
+/** An optional tunnel counts as demanded: its decrypted packets look like clear ones. */
+static bool demands_transform(struct span templates, bool is_inbound)
+{
+	struct xfrm_user_tmpl t;
+
+	for (size_t at = 0; at + sizeof t <= templates.len; at += sizeof t) {
+		memcpy(&t, templates.data + at, sizeof t);
+		if (!is_inbound || !t.optional || t.mode != XFRM_MODE_TRANSPORT) {
+			return true;
+		}
+	}
+	return false;
 }
 
 static void add_policy(
-	struct span body, const struct cn_addr *from, struct cn_rtnetlink_policies *all)
+	struct span body, const struct cn_addr *local, struct cn_rtnetlink_policies *all)
 {
 	struct xfrm_userpolicy_info info;
 	struct xfrm_mark mark = {0};
 	struct span list;
+	bool is_inbound;
 
 	if (body.len < sizeof info) {
 		return;
 	}
 	memcpy(&info, body.data, sizeof info);
+	is_inbound = info.dir == XFRM_POLICY_IN;
 	list = (struct span){body.data + sizeof info, body.len - sizeof info};
 	get(list, XFRMA_MARK, &mark, sizeof mark);
 	/* A policy with a mark or an id belongs to a tunnel interface, which the route shows. */
-	if (info.dir != XFRM_POLICY_OUT || !selects(&info.sel, from) || mark.v != 0 ||
+	if ((!is_inbound && info.dir != XFRM_POLICY_OUT) ||
+		!selects(&info.sel, local, is_inbound) || mark.v != 0 ||
 		find(list, XFRMA_IF_ID).len != 0) {
 		return;
 	}
@@ -253,14 +272,18 @@ static void add_policy(
 		all->overflows = true;
 		return;
 	}
-	all->policy[all->n] = (struct cn_rtnetlink_policy){.prefix_len = info.sel.prefixlen_d,
-		.allows_clear = info.action == XFRM_POLICY_ALLOW && find(list, XFRMA_TMPL).len == 0,
+	all->policy[all->n] = (struct cn_rtnetlink_policy){
+		.prefix_len = is_inbound ? info.sel.prefixlen_s : info.sel.prefixlen_d,
+		.is_inbound = is_inbound,
+		.allows_clear = info.action == XFRM_POLICY_ALLOW &&
+				!demands_transform(find(list, XFRMA_TMPL), is_inbound),
 		.priority = info.priority};
-	memcpy(all->policy[all->n++].network, &info.sel.daddr, sizeof info.sel.daddr);
+	memcpy(all->policy[all->n++].network, is_inbound ? &info.sel.saddr : &info.sel.daddr,
+		sizeof info.sel.daddr);
 }
 
 /** Reads the next part of the list. @return 0: that was the last; -EINPROGRESS; another -errno */
-static int read_policies(int fd, const struct cn_addr *from, struct cn_rtnetlink_policies *all)
+static int read_policies(int fd, const struct cn_addr *local, struct cn_rtnetlink_policies *all)
 {
 	union message m;
 	ssize_t len = recv(fd, &m, sizeof m, MSG_DONTWAIT);
@@ -281,12 +304,12 @@ static int read_policies(int fd, const struct cn_addr *from, struct cn_rtnetlink
 			return 0;
 		}
 		add_policy((struct span){m.bytes + at + sizeof head, head.nlmsg_len - sizeof head},
-			from, all);
+			local, all);
 	}
 	return -EINPROGRESS;
 }
 
-int cn_rtnetlink_policies(const struct cn_addr *from, struct cn_rtnetlink_policies *ret)
+int cn_rtnetlink_policies(const struct cn_addr *local, struct cn_rtnetlink_policies *ret)
 {
 	struct nlmsghdr request = {.nlmsg_len = sizeof request,
 		.nlmsg_type = XFRM_MSG_GETPOLICY,
@@ -301,7 +324,7 @@ int cn_rtnetlink_policies(const struct cn_addr *from, struct cn_rtnetlink_polici
 	}
 	rc = send(fd, &request, sizeof request, 0) < 0 ? -errno : -EINPROGRESS;
 	while (rc == -EINPROGRESS) {
-		rc = read_policies(fd, from, ret);
+		rc = read_policies(fd, local, ret);
 	}
 	(void)close(fd);
 	return rc;

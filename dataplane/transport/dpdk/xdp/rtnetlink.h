@@ -37,15 +37,16 @@ struct cn_rtnetlink_neighbour {
 };
 
 /** Most IPsec policies for one address that are told apart. */
-#define CN_RTNETLINK_POLICIES 512u
+#define CN_RTNETLINK_POLICIES 1024u
 
-/** The IPsec policies for UDP from one address and port. */
+/** The IPsec policies for UDP from and to one address and port. */
 struct cn_rtnetlink_policies {
 	uint32_t n;
 	bool overflows;
 	struct cn_rtnetlink_policy {
-		uint8_t network[16]; /**< of the destinations */
+		uint8_t network[16]; /**< of the peers */
 		uint8_t prefix_len;
+		bool is_inbound;
 		bool allows_clear;
 		uint32_t priority; /**< the lowest wins */
 	} policy[CN_RTNETLINK_POLICIES];
@@ -68,7 +69,7 @@ CN_MUST_CHECK int cn_rtnetlink_use_neighbour(unsigned if_index, const struct cn_
 /** Reads policies. @return 0; -errno, and `ret` is incomplete: -EPERM without CAP_NET_ADMIN. @role
  * any */
 CN_MUST_CHECK int cn_rtnetlink_policies(
-	const struct cn_addr *from, struct cn_rtnetlink_policies *ret);
+	const struct cn_addr *local, struct cn_rtnetlink_policies *ret);
 
 enum cn_rtnetlink_topic {
 	CN_RTNETLINK_INTERFACES, /**< and their addresses */

@@ -11,7 +11,7 @@ import harness  # noqa: F401
 import netns
 import vsrun
 from checks import expect
-from test_dpdk import counter
+from test_dpdk import GROUP, MULTICAST, counter
 from test_network_faults import PATIENT, begin, end, go_on
 from test_xdp import HERE, bypasses, exchange, ip, link, pair, says, xdp
 
@@ -180,6 +180,27 @@ def ipsec(args):
         bypasses(run)
 
 
+def ipsec_beside_multicast(args):
+    """The policies cover only unicast. Multicasts pass in the clear, also on a queue without an
+    AF_XDP socket, and are no reason to answer in the clear."""
+    def arrived(node):
+        figures = run.figures(node)
+        return figures["transport.rx_frames"] + figures["dpdk.0.rx_clear"]
+
+    with pair(args, xdp(args, "net_af_xdp0,iface=eth0,start_queue=1"), xdp(args), transport="udp",
+              extra=MULTICAST % GROUP[4]) as run:
+        for node in run.nodes:
+            ip(run, node, *(f"xfrm policy add dst 10.77.0.0/24 dir {direction} tmpl proto esp"
+                            for direction in ("in", "out")))
+        packet_filter(run, 1, "netdev", ingress="ip daddr 10.77.0.1 meta l4proto udp counter")
+        run.cluster.start()
+        says(run, "ok", "an IPsec policy covers it")
+        run.cluster.wait_log(2, "an IPsec policy covers it")
+        vsrun.wait_for(lambda: min(map(arrived, run.nodes)) > 20, 60, "few multicasts arrive")
+        expect(counter(run, 1, "dpdk.0.rx_clear") == 0, "node 1 drops multicasts")
+        expect(counted(run, 1) == 0, "node 2 sends unicasts in the clear")
+
+
 def interface_changes(args):
     kind = xdp(args)
     with pair(args, kind, kind, totem=PATIENT) as run:
@@ -230,6 +251,7 @@ PARTS = [("batches of GRO", gro_batches),
          ("another interface", another_interface),
          ("a closed firewall", closed_firewall),
          ("IPsec", ipsec),
+         ("IPsec beside multicast", ipsec_beside_multicast),
          ("the interface changes", interface_changes),
          ("the token follows its burst", order),
          ("lost redirects", lost_redirects)]

@@ -144,8 +144,10 @@ void cn_kernel_udp_ignore(
 }
 
 /** @return NULL: nothing waits, or the pool is empty */
-static struct rte_mbuf *receive(struct cn_kernel_udp *u, int fd, struct rte_mempool *pool)
+static struct rte_mbuf *receive(
+	struct cn_kernel_udp *u, enum cn_kernel_udp_socket which, struct rte_mempool *pool)
 {
+	const struct cn_netwire_self *self = &u->conf.self;
 	struct sockaddr_storage source;
 	struct iovec iov = {u->received, sizeof u->received};
 	struct mmsghdr m = {.msg_hdr = {.msg_name = &source,
@@ -155,12 +157,13 @@ static struct rte_mbuf *receive(struct cn_kernel_udp *u, int fd, struct rte_memp
 	struct cn_xdp_batch one;
 	struct cn_addr from;
 
-	if (fd < 0 || cn_socket_receive(fd, &m, 1) != 1) {
+	if (u->fd[which] < 0 || cn_socket_receive(u->fd[which], &m, 1) != 1) {
 		return NULL;
 	}
 	from = cn_socket_source(&source);
 	one = (struct cn_xdp_batch){.data = u->received, .len = m.msg_len, .segment = m.msg_len};
-	cn_xdp_batch_address(&one, &from, &u->conf.self.local);
+	cn_xdp_batch_address(
+		&one, &from, which == CN_KERNEL_UDP_GROUP ? &self->group : &self->local);
 	return cn_xdp_batch_next(&one, pool);
 }
 
@@ -171,7 +174,8 @@ uint32_t cn_kernel_udp_rx(
 
 	/* The group first, so that a token does not overtake its data. */
 	for (int i = CN_KERNEL_UDP_GROUP; i >= CN_KERNEL_UDP_NODE; i--) {
-		while (n < max && (ret[n] = receive(u, u->fd[i], pool)) != NULL) {
+		while (n < max &&
+			(ret[n] = receive(u, (enum cn_kernel_udp_socket)i, pool)) != NULL) {
 			n++;
 		}
 	}

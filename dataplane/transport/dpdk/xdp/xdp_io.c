@@ -37,7 +37,27 @@ static void flush(struct cn_xdp *x)
 
 /* Receiving. */
 
-/** Tells the paths how their peers are heard. @return how many of m[n] are left */
+/** Tells a path how its peer is heard. @return false: the packet has evaded IPsec */
+static bool is_admitted(struct cn_xdp *x, const struct rte_mbuf *m, bool through_kernel)
+{
+	struct cn_xdp_headers h;
+	struct cn_xdp_path *p = parse(m, &h) ? cn_xdp_paths_find(&x->paths, h.family, h.src) : NULL;
+	const struct cn_xdp_path *group;
+
+	if (p == NULL) {
+		return true;
+	}
+	/* Multicasts have a route of their own, which the peer's policy seldom covers. */
+	group = cn_xdp_paths_find(&x->paths, h.family, h.dst);
+	if (group != NULL && cn_xdp_paths_route(group).kind != CN_XDP_ROUTE_IPSEC &&
+		cn_netwire_addr_equal(h.family, h.dst, x->udp_conf.self.group.bytes)) {
+		return true;
+	}
+	/* A fragment may be any traffic of the host, so it says nothing of the ring. */
+	return h.is_fragment ? !p->has_ipsec : cn_xdp_paths_heard(p, through_kernel, x->now);
+}
+
+/** @return how many of m[n] are left */
 static uint32_t admit(struct cn_xdp *x, struct rte_mbuf **m, uint32_t n, bool through_kernel)
 {
 	uint32_t kept = 0;
@@ -46,13 +66,7 @@ static uint32_t admit(struct cn_xdp *x, struct rte_mbuf **m, uint32_t n, bool th
 		return n;
 	}
 	for (uint32_t i = 0; i < n; i++) {
-		struct cn_xdp_headers h;
-		struct cn_xdp_path *p =
-			parse(m[i], &h) ? cn_xdp_paths_find(&x->paths, h.family, h.src) : NULL;
-
-		/* A fragment may be any traffic of the host, so it says nothing of the ring. */
-		if (p == NULL || (h.is_fragment ? !p->has_ipsec
-						: cn_xdp_paths_heard(p, through_kernel, x->now))) {
+		if (is_admitted(x, m[i], through_kernel)) {
 			m[kept++] = m[i];
 		} else {
 			rte_pktmbuf_free(m[i]);

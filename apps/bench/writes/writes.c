@@ -2,9 +2,9 @@
 /*
  * The loop of writes.h. It reads commands from standard input, and answers each with one line:
  *
- *     load SIZE WINDOW   keeps WINDOW writes of SIZE bytes in flight, whenever this process leads
- *       [RATE]           writes RATE a second instead, within WINDOW; each is timed from when it is
- * due report             the figures since the last command
+ *     load SIZE WINDOW        keeps WINDOW writes of SIZE bytes in flight while this process leads
+ *     load SIZE WINDOW RATE   writes RATE a second within WINDOW, each timed from when it is due
+ *     report                  the figures since the last command
  */
 #include "apps/bench/writes/writes.h"
 

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""AF_XDP on emulated virtio cards under the kernel's driver, with interfaces stacked on them.
+"""AF_XDP on emulated cards under the kernel's drivers, with interfaces stacked on them.
 
 The nodes' addresses are on VLAN interfaces: node 1 names its card, node 2 its VLAN interface, and
-node 3 uses kernel sockets. IPsec and a bond go through the kernel.
+node 3 uses kernel sockets. IPsec, a bond and a card without XDP go through the kernel.
 """
 
 import itertools
@@ -29,16 +29,20 @@ def ip(g, node, *commands):
 class Ring(test_dpdk.Ring):
     """Each daemon is in the network namespace of its card. devices: by node, for AF_XDP."""
 
-    def __init__(self, g, build, name, devices):
-        self.devices = devices
+    def __init__(self, g, build, name, devices, form="udpu"):
+        self.devices, self.form = devices, form
         super().__init__(g, build, name, None)
 
     def conf(self, i):
         device = self.devices.get(i)
-        text = netns.conf_text({n: f"10.77.0.{n}" for n in NODES}, "dpdk" if device else "udpu",
-                               {"token": self.token_ms, "idle": "block"})
+        totem = {"token": self.token_ms, "idle": "block"}
+        if self.form == "udp":
+            totem["interface"] = [{"linknumber": 0, "mcastaddr": "239.77.0.1"}]
+        text = netns.conf_text({n: f"10.77.0.{n}" for n in NODES}, "dpdk" if device else self.form,
+                               totem)
         if device:
-            text += f"dpdk {{\n\tmemory: 96\n\tport {{\n\t\tdevice: {device}\n\t}}\n}}\n"
+            text += (f"dpdk {{\n\tform: {self.form}\n\tmemory: 96\n"
+                     f"\tport {{\n\t\tdevice: {device}\n\t}}\n}}\n")
         return text
 
     def argv(self, i):
@@ -101,9 +105,28 @@ def vlan(g, build):
     finally:
         r.stop()
         for i in NODES:
-            ip(g, i, "link del eth0.12", "xfrm policy flush")
+            ip(g, i, "link del eth0.12", "xfrm policy flush", "xfrm state flush")
     expect(not any("xdp" in ip(g, i, "link") for i in NODES), "an XDP program is left")
     return text
+
+
+def multicast(g, build):
+    """Unicasts take ESP, and multicasts stay in the clear. Node 3's driver has no XDP."""
+    for i in NODES:
+        ip(g, i, "link set eth0 up", f"addr add 10.77.0.{i}/24 dev eth0")
+    demand_esp(g)
+    r = Ring(g, build, "multicast", {1: "eth0", 3: "eth0"}, "udp")
+    try:
+        for i in NODES:
+            r.start(i)
+        r.wait(3, NODES)
+        carries(g, build, r, 20)
+        expect("the driver of eth0 refuses XDP" in r.daemons[3].text, r.daemons[3].text)
+        expect(not any(r.counter(i, "dpdk.0.rx_clear") for i in r.devices), "packets are dropped")
+    finally:
+        r.stop()
+        for i in NODES:
+            ip(g, i, "addr flush dev eth0", "xfrm policy flush", "xfrm state flush")
 
 
 def bond(g, build):
@@ -126,14 +149,16 @@ def main():
     if not os.path.exists(os.path.join(args.build, "dataplane/transport/dpdk/xdp/filter.bpf.o")):
         print("this build has no XDP program")
         raise SystemExit(vmtest.NOT_RUN)
-    modules = "8021q bonding xfrm_user esp4 ctr ghash-generic gcm sha512_generic drbg seqiv".split()
-    with vmtest.boot_or_skip(nics=["virtio"] * 3, modules=modules) as g:
+    modules = ("8021q bonding e1000e xfrm_user esp4 ctr ghash-generic gcm sha512_generic drbg "
+               "seqiv").split()
+    with vmtest.boot_or_skip(nics=["virtio", "virtio", "e1000e"], modules=modules) as g:
         g.run(["vmctl", "bind", "kernel"])
         for i, row in zip(NODES, g.run(["vmctl", "nics"]).text.splitlines()):
             g.run(["ip", "netns", "add", f"n{i}"])
             g.run(["ip", "link", "set", row.split()[-1], "netns", f"n{i}", "name", "eth0"])
             ip(g, i, "link set lo up")
         vmtest.parts(args, [("a VLAN, and IPsec", lambda: vlan(g, args.build)),
+                            ("multicast beside IPsec, e1000e", lambda: multicast(g, args.build)),
                             ("a bond", lambda: bond(g, args.build))])
 
 

@@ -23,6 +23,8 @@ from test_dpdk import counter
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 KEYED = netns.Knet(crypto="openssl")
+# Of DPDK 22.11's driver, all that release 0.4.0 took beside Coronet's XDP program.
+DRIVER_ARGUMENTS = "start_queue=0,queue_count=1,shared_umem=1,busy_budget=0,force_copy=1,iface=eth0"
 ECHO_SERVER = """
 import socket
 server = socket.create_server(("", 7000))
@@ -273,6 +275,17 @@ def many_queues(args):
         run.stop()
 
 
+def little_locked_memory(args):
+    """The queues for whose sockets the limit has no space go through the kernel."""
+    with multiqueue_pair(args, xdp(args), 64) as run:
+        run.cluster.start(1, prefix=["prlimit", f"--memlock={8 << 20}",
+                                     "setpriv", "--bounding-set=-ipc_lock"])
+        figures = exchange(run)
+        run.cluster.wait_log(1, "gets no AF_XDP socket .* a higher `ulimit -l`")
+        expect(figures["dpdk.0.queues"] <= 1, str(figures))
+        run.stop()
+
+
 def router(args):
     """The gateway is the kernel's."""
     kind = xdp(args)
@@ -356,8 +369,11 @@ def refusals(args):
 
 
 def obstacles(args):
-    """The port names each obstacle, and takes the next step when the host has removed it."""
-    with pair(args, xdp(args), totem=test_failover.LONG) as run:
+    """The port names each obstacle, and takes the next step when the host has removed it. None is
+    a case for the fallback, which would be for good."""
+    kind = xdp(args)
+    kind.dpdk["fallback"] = "udp"
+    with pair(args, kind, totem=test_failover.LONG) as run:
         ip(run, 1, "addr flush dev eth0", "link set eth0 down",
            f"link set eth0 xdp object {compiled(FIREWALL)} section xdp")
         run.cluster.start()
@@ -380,7 +396,7 @@ def init(args):
 
 
 PARTS = [("the host keeps its traffic", host_stays),
-         ("multicast, IPv4, DPDK's form", form("udp", 4, "net_af_xdp0,iface=eth0")),
+         ("multicast, IPv4, DPDK's form", form("udp", 4, f"net_af_xdp0,{DRIVER_ARGUMENTS}")),
          ("multicast, IPv6", form("udp", 6)),
          ("knet with a key, IPv6", form(KEYED, 6)),
          ("zero-copy is asked for", form("udpu", 4, "net_af_xdp0,iface=eth0,force_copy=0")),
@@ -398,6 +414,8 @@ PARTS = [("the host keeps its traffic", host_stays),
          ("embedded", embedded),
          ("refusals", refusals),
          ("coronet init", init)]
+FULL_PARTS = [("64 queues, little locked memory", little_locked_memory)]
 
 if __name__ == "__main__":
-    vsrun.parts(vsrun.arguments(__doc__), PARTS)
+    ARGS = vsrun.arguments(__doc__)
+    vsrun.parts(ARGS, PARTS + FULL_PARTS * bool(ARGS.full or ARGS.only))

@@ -423,6 +423,36 @@ def durable(g, build, data):
     return f"acknowledged orders outlive all replicas; {served}"
 
 
+def durable_filtered(g, build):
+    """Writes of 5 kB commit behind a filter for long packets. They also do, in ordered epochs,
+    behind one that picks the direct datagrams out: unicasts with the opcode of a UD SEND with
+    immediate data."""
+    def commits(rule, mode):
+        g.run(["nft", "table bridge fault { chain c { type filter hook forward priority 0; "
+                      f"meta l4proto udp {rule} counter drop; }}; }}"])
+        deadline = time.monotonic() + test_dpdk.PATIENCE
+        while f'"{mode}"' not in g.run([r.coronet, "groups", "--json"], env=r.env(1)).text:
+            if time.monotonic() > deadline:
+                raise Failed(f"the group is not {mode}:\n{g.run(['nft', 'list', 'ruleset']).text}"
+                             + r.story(1))
+        for _ in range(5):
+            writers[0].ask("report", "writes=[1-9][0-9]* failed=0", repeat=True)
+
+    r = Ring(g, build, "multicast", "block", "filtered")
+    for i in NODES:
+        r.start(i)
+    r.form()
+    program = os.path.join(build, "apps", "bench", "suite", "durable-writes")
+    writers = [durable_book.Program(r, i, [program, f"dir=/run/filtered-{i}"]) for i in NODES]
+    writers[0].ask("load 5000 4 10", "writes=")
+    commits("meta length > 1500", "direct")
+    commits("ip daddr 10.9.0.0/24 @th,64,8 0x65", "ordered")
+    g.run(["nft", "delete", "table", "bridge", "fault"])
+    durable_book.kill_all(writers)
+    r.stop()
+    ended_well(r)
+
+
 def perftest(g, program, rounds):
     """Median of one way by perftest [us], a process on a processor each, as rdma-hop has it."""
     common = [program, "-x", "1", "-s", str(TOKEN_BYTES), "-n", str(rounds), "-F"]
@@ -490,6 +520,7 @@ def main():
                for data, idle in more if args.full]
             + [(f"durable, {data}", lambda d=data: durable(g, args.build, d))
                for data in ("multicast", "rc") if args.full]
+            + [("durable, filtered", lambda: durable_filtered(g, args.build))] * args.full
             + [(f"encrypted, {data}", lambda d=data: encrypted(g, args.build, d))
                for data in ("multicast", "rc") if args.full])
 

@@ -4,11 +4,12 @@
 connections, with --full and each idle strategy: ordered load, the representative killed and back, a
 node paused, a link down and up, a partition and a merge. Clients get the configuration without a
 killed node with no timeout waited for. The kernel has nothing left of a daemon that has ended,
-killed or not. A token's hop is measured beside perftest's one-way time on the same two devices, and
-reported. A node whose datagrams the device has stopped is heard again, and so is one whose address
-was taken away and came back. Nodes form a ring although the network forwards no multicasts, and
-although their MTUs differ. With --full, also with a key, which a reload changes, and with durable
-replicas.
+killed or not. A node whose datagrams the device has stopped is heard again.
+
+With --full, so is one whose address was taken away and came back. Nodes form a ring although the
+network forwards no multicasts, although their MTUs differ, and with a key, which a reload changes.
+Durable replicas run, also behind filters. A token's hop is measured beside perftest's one-way time
+on the same two devices, and reported.
 With a build of AddressSanitizer and UBSan (tests/run --full) they have
 found nothing."""
 
@@ -40,7 +41,7 @@ KEY_CHANGED = "Key change: complete"
 TOKEN_BYTES = 57
 SANITIZERS = {"ASAN_OPTIONS": "detect_leaks=1:detect_stack_use_after_return=1",
               "UBSAN_OPTIONS": "halt_on_error=1:print_stacktrace=1"}
-HOP_TURNS = {False: 1, True: 25}
+HOP_TURNS = 25
 HOP_ROUNDS = 2000
 
 
@@ -132,6 +133,13 @@ class Ring(test_dpdk.Ring):
             if own != str(node) and times:
                 first[own] = max(first.get(own, 0), times[0])
         return first
+
+
+class Patient(Ring):
+    """The default retries end a connection when the host stops a guest's CPU for 0.4 s."""
+
+    def conf(self, i):
+        return super().conf(i).replace("rdma {\n", "rdma {\n\tack_timeout: 19\n")
 
 
 def kill(g, r, node, before):
@@ -321,7 +329,7 @@ def mtus(g, build):
 
     before = g.run(["cat", "/sys/class/net/e0/mtu"]).text.strip()
     set_mtu("4200")
-    r = Ring(g, build, "rc", "block", "mtus", netmtu=4000)
+    r = Patient(g, build, "rc", "block", "mtus", netmtu=4000)
     for i in NODES:
         r.start(i)
     r.form()
@@ -334,7 +342,7 @@ def mtus(g, build):
     set_mtu(before)
     ended_well(r)
     if seen != [(4096, 0), (1024, 0), (1024, 0)]:
-        raise Failed(f"MTU and failed sends of each node: {seen}")
+        raise Failed(f"MTU and failed sends of each node: {seen}\n{r.daemons[1].text[-2000:]}")
     return text
 
 
@@ -474,7 +482,7 @@ def microseconds(times):
     return f"{statistics.median(times):.0f} us (each: {', '.join(f'{t:.0f}' for t in times)})"
 
 
-def hop(g, build, full):
+def hop(g, build):
     """A token's hop and perftest's one-way times, in turn."""
     program = os.path.join(build, "perf", "rdma-hop")
     if not os.path.exists(program):
@@ -482,7 +490,7 @@ def hop(g, build, full):
     ours, theirs = [], {"ib_send_lat": [], "ib_write_lat": []}
     # A host may halve its guest's speed from one second to the next. So turns are short, and a hop
     # is held against its own turn alone.
-    for _ in range(HOP_TURNS[full]):
+    for _ in range(HOP_TURNS):
         theirs["ib_send_lat"].append(perftest(g, "ib_send_lat", HOP_ROUNDS))
         text = g.run([program, address(1), address(2), str(HOP_ROUNDS), "rdma, spin"]).text
         ours.append(float(re.search(r"^rdma, spin +([\d.]+)", text, re.M).group(1)))
@@ -502,7 +510,7 @@ def main():
         print("this build has no transport over RDMA (libibverbs-dev or librdmacm-dev is missing)")
         sys.exit(vmtest.NOT_RUN)
     sanitized = is_sanitized(daemon)
-    measured = [] if sanitized else [("hop", lambda: hop(g, args.build, args.full))]
+    measured = [("hop", lambda: hop(g, args.build))] * (args.full and not sanitized)
     more = [("multicast", "block"), ("multicast", "spin"), ("rc", "yield"), ("rc", "spin")]
     kills = dict.fromkeys(KILLED_SHORT, KILLED) if args.full else KILLED_SHORT
     with vmtest.boot_or_skip(memory=3072 if sanitized else guest.MEMORY_MIB) as g:
@@ -511,9 +519,10 @@ def main():
             ("wrong", lambda: wrong(g, args.build)),
             ("heal", lambda: heal(g, args.build)),
             ("heal, no shared queue", lambda: heal(g, args.build, "--no-srq")),
-            ("mtus", lambda: mtus(g, args.build)),
-            ("moved", lambda: moved(g, args.build)),
-            ("unforwarded", lambda: unforwarded(g, args.build)),
+            # The unit tests play these three on the model.
+            *[("mtus", lambda: mtus(g, args.build)),
+              ("moved", lambda: moved(g, args.build)),
+              ("unforwarded", lambda: unforwarded(g, args.build))] * args.full,
             ("multicast", lambda: ring(g, args.build, "multicast", "yield", kills["multicast"])),
             ("rc", lambda: ring(g, args.build, "rc", "block", kills["rc"]))]
             + [(f"{data}, {idle}", lambda d=data, i=idle: ring(g, args.build, d, i, NODES))

@@ -361,8 +361,9 @@ def routed(args):
 
 
 # Only among the long forms: others differ from them in one thing at a time.
-LONG = ("three nodes, udp multicast", "three nodes, udpu, IPv6",
-        "beside two kernel nodes, udp multicast", "tagged, VLAN 12", "jumbo frames")
+LONG = ("three nodes, udpu", "three nodes, udp multicast", "three nodes, udpu, IPv6",
+        "beside two kernel nodes, udpu", "beside two kernel nodes, udp multicast",
+        "tagged, VLAN 12", "jumbo frames", "two ports, active, multicast", "two ports, at rest")
 
 
 def main():

@@ -182,6 +182,17 @@ def container(args):
         bypasses(run)
 
 
+def no_net_admin(args):
+    """A port that cannot read the IPsec policies would send in the clear despite them."""
+    kind = xdp(args)
+    kind.dpdk["fallback"] = "udp"
+    with pair(args, kind) as run:
+        run.cluster.start(1, prefix=["setpriv", "--bounding-set=-net_admin"])
+        run.up()
+        expect(re.search("CAP_NET_ADMIN.*falling back", run.cluster.log_text(1)),
+               run.cluster.log_text(1))
+
+
 def own_address(args):
     """The ring has addresses and a VLAN that the kernels do not know, on the hosts' interfaces."""
     kind = xdp(args, "net_af_xdp0,iface=eth0", own_address=True, vlan=12)
@@ -408,6 +419,7 @@ PARTS = [("the host keeps its traffic", host_stays),
          ("jumbo frames", jumbo_frames),
          ("64 queues", many_queues),
          ("a container", container),
+         ("no CAP_NET_ADMIN", no_net_admin),
          ("obstacles", obstacles),
          ("a router", router),
          ("two links", two_links),

@@ -309,7 +309,15 @@ static int start(struct cn_xdp *x, char *why)
 		if (rc != 0) {
 			return rc;
 		}
-		rc = open_sockets(x, &cause);
+		/* Blind to the policies, the port would send in the clear despite them. */
+		if (x->interface.shares_address &&
+			cn_rtnetlink_policies(&x->port.local, &x->policies) == -EPERM) {
+			cause = "the IPsec policies cannot be read: AF_XDP needs root, or "
+				"CAP_NET_ADMIN";
+			rc = -EPERM;
+		} else {
+			rc = open_sockets(x, &cause);
+		}
 	}
 	(void)snprintf(why, CN_XDP_WHY_MAX, "%s (%s)", cause, strerrordesc_np(-rc));
 	return rc == -EADDRNOTAVAIL ? 0 : rc; /* a new IPv6 address is tentative for a second */

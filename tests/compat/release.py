@@ -31,6 +31,8 @@ RELEASES = {"0.1.0": "8290ab1d076b19fe13565d129d93d38d743e39ac",
 NEWEST = list(RELEASES)[-1]
 # The product alone, unoptimized: the build time matters here and the speed does not.
 OPTIONS = ["-Dtests=disabled", "-Dperf=disabled", "-Doptimization=0", "-Ddebug=false"]
+# These take a quarter of a build. Only --full runs them in releases before the newest.
+NO_BYPASS = ["-Ddpdk=disabled", "-Drdma=disabled"]
 VSCLIENT = f"{ROOT}/tests/integration/programs/vsclient.c"
 VOTEQUORUM = "quorum {\n\tprovider: corosync_votequorum\n}\n"
 # Limit of every wait for a condition [s].
@@ -98,10 +100,12 @@ def arguments(doc):
 
 def beside(args, version):
     """A copy of args with .old, the Tree of a release, and .source, its source tree."""
-    home = os.path.join(_cache(args), f"release-{version}")
-    with _locked(args, f"release-{version}"):
+    has_bypass = version == NEWEST or args.full
+    name = f"release-{version}" + ("" if has_bypass else "-sockets")
+    home = os.path.join(_cache(args), name)
+    with _locked(args, name):
         if not os.path.isdir(f"{home}/installed"):
-            _build_release(version, home)
+            _build_release(version, home, OPTIONS + ([] if has_bypass else NO_BYPASS))
     args = copy.copy(args)
     args.source, args.old = f"{home}/source", Tree(version, f"{home}/installed")
     return args
@@ -160,7 +164,7 @@ def _install(build, destdir):
     run(["meson", "install", "-C", build, "--no-rebuild", "--quiet", "--destdir", destdir])
 
 
-def _build_release(version, home):
+def _build_release(version, home, options):
     commit = RELEASES[version]
     if not shutil.which("git") or subprocess.run(["git", "-C", ROOT, "cat-file", "-e", commit],
                                                  capture_output=True, check=False).returncode:
@@ -172,7 +176,7 @@ def _build_release(version, home):
     run(["git", "-C", ROOT, "archive", "-o", f"{home}/source.tar", commit])
     run(["tar", "-xf", f"{home}/source.tar", "-C", source])
     os.remove(f"{home}/source.tar")
-    run(["meson", "setup", *OPTIONS, build, source])
+    run(["meson", "setup", *options, build, source])
     run(["ninja", "-C", build])
     # The rename marks the cache as complete, so an interrupted build starts over.
     _install(build, f"{home}/partial")

@@ -54,6 +54,7 @@ static enum cn_exit_status load(struct daemon *d)
 			d->loaded.env.nodeid = d->options.nodeid;
 		}
 		d->loaded.env.is_daemon = true;
+		d->loaded.env.is_corosync = d->is_corosync;
 		d->loaded.env.check = cn_preflight_start;
 		rc = cn_conf_load(d->options.file, &d->loaded.env, &d->loaded.diags,
 			&d->loaded.tree, &d->loaded.conf);
@@ -163,6 +164,9 @@ static enum cn_exit_status run(struct daemon *d, char *errbuf, size_t errlen)
 	struct cn_control *control = NULL;
 	enum cn_exit_status status;
 
+	if (d->is_corosync) {
+		cn_log_set_tag("corosync");
+	}
 	if (cn_log_open(&d->loaded.conf.logging, d->options.foreground, errbuf, errlen) != 0) {
 		return CN_EXIT_LOGGING;
 	}
@@ -171,12 +175,19 @@ static enum cn_exit_status run(struct daemon *d, char *errbuf, size_t errlen)
 		d->loaded.conf.file);
 	status = prepare(d, errbuf, errlen);
 	if (status == CN_EXIT_OK) {
+		/* Pacemaker's test lab waits for this line, and for the one on unloading. */
+		if (d->is_corosync) {
+			cn_log(CN_LOG_TOTEM, LOG_NOTICE, "Initializing transport.");
+		}
 		status = cn_control_open(&cc, &control, errbuf, errlen);
 	}
 	if (status == CN_EXIT_OK) {
 		(void)cn_log_settle(); /* who has started it sees these lines, and no later ones */
 		cn_daemonize_ready();
 		status = cn_control_run(control);
+		if (d->is_corosync) {
+			cn_log(CN_LOG_SERV, LOG_NOTICE, "Unloading all Corosync service engines.");
+		}
 		cn_log(CN_LOG_MAIN, LOG_NOTICE, "%s exiting with status %d", cn_version_text(),
 			(int)status);
 	} else {

@@ -12,6 +12,7 @@ local KINDS = {[HEARTBEAT] = "Heartbeat", [ENDED] = "Daemon ended", [PROBE] = "P
     [PROBE_ASK] = "Probe query", [PROBE_ANSWER] = "Probe answer", [SEGMENT] = "Segment"}
 local DIGESTS = 12
 local TRAILER, LIST_HASH, COMPACT = 0x10, 0x400, 0x800
+local PATIENCE = 0x20
 
 local f = reader.fields("coronet.detector", "Failure detector", {
     kind = {"uint8", "Kind", names = KINDS, hex = true},
@@ -37,7 +38,13 @@ local f = reader.fields("coronet.detector", "Failure detector", {
     needed = {"uint32", "Votes needed for quorum"},
     more_flags = {"uint8", "Further flags", bits = {
         {0x1, "tentative", "Agreed, but not decided yet"},
-        {0x2, "reports_quorum", "Reports quorum, even if its ring has ended"}}},
+        {0x2, "reports_quorum", "Reports quorum, even if its ring has ended"},
+        {0x4, "suspended", "Its clients are told that there is no quorum"},
+        {0x8, "can_yield", "Its ring can yield to a second quorum"},
+        {0x10, "ring_claims", "Another member reports quorum"},
+        {0x20, "has_patience", "Its patience follows"},
+        {0xc0, "rival", "Hears a second quorum"}}},
+    patience = {"uint32", "Patience with a silent member [ms]"},
     quorum_age = {"uint32", "Age of the last ring with quorum (1: this one; 0: none)"},
     loss_count = {"uint8", "Paths with loss"},
     loss_entry = {"uint16", "Index among the peers"},
@@ -156,13 +163,17 @@ local function heartbeat(r, tree, packet, header)
         r:add_since(start, tree, f.quorum_age, leb128(r))
         start = r.pos
         r:add_since(start, tree, f.needed, leb128(r))
-        r:add(tree, f.more_flags)
+        local more_flags = r:add(tree, f.more_flags)
         for _ = 1, r:add(tree, f.loss_count) do
             r:add(tree, f.loss_entry)
             r:add(tree, f.loss)
         end
         if has(flags, LIST_HASH) then
             r:add(tree, f.list_hash)
+        end
+        if has(more_flags, PATIENCE) then
+            start = r.pos
+            r:add_since(start, tree, f.patience, leb128(r))
         end
     end
 end

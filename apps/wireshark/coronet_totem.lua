@@ -60,7 +60,8 @@ local f = reader.fields("coronet.totem", "Totem", {
         {0x04, "ack", "Acknowledgement"},
         {0x08, "want", "Sender wants the token"},
         {0x10, "rotate", "Sender wants the token to rotate"},
-        {0x20, "handover", "Hands the token over"}}},
+        {0x20, "handover", "Hands the token over"},
+        {0x40, "relay", "Relays the token to the node that it lists"}}},
 })
 M.fields = f
 

@@ -59,6 +59,8 @@ struct cn_svc_msg {
 /** What the provider of quorum says. Lists live for the call. */
 struct cn_quorum {
 	bool quorate;
+	/** Set by the daemon, outside the total order: this node must not act on `quorate` now. */
+	bool suspended;
 	struct cn_view view; /**< the membership it is said of; n_trans is 0 */
 };
 
@@ -184,7 +186,7 @@ struct cn_engine_control {
 	 * messages here, if the ring is up.
 	 */
 	void (*stopping)(void *e);
-	/** The provider of quorum has reported. */
+	/** The provider of quorum has reported, or its quorum was suspended or has returned. */
 	void (*quorum)(void *e, const struct cn_quorum *q);
 };
 

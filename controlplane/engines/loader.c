@@ -166,22 +166,36 @@ static void host_sync_done(void *env)
 	s->loader->ops->sync_done(s->loader->env, s->pub.engine->service);
 }
 
-static void host_quorum_set(void *env, const struct cn_quorum *q)
+static void report_quorum(const struct cn_loader *l)
 {
-	struct cn_loader *l = ((struct slot *)env)->loader;
-
-	cn_assert(q->view.n_members <= CN_NODES_MAX);
-	l->quorum = *q;
-	memmove(l->quorum_members, q->view.members, q->view.n_members * sizeof(uint32_t));
-	l->quorum.view.members = l->quorum_members;
-	l->quorum.view.n_trans = 0;
-	l->quorum.view.trans = NULL;
 	for (uint32_t i = 0; i < l->n; i++) {
 		const struct cn_loader_engine *p = &l->slots[i]->pub;
 		if (p->e != NULL && p->engine->control != NULL &&
 			p->engine->control->quorum != NULL) {
 			p->engine->control->quorum(p->e, &l->quorum);
 		}
+	}
+}
+
+static void host_quorum_set(void *env, const struct cn_quorum *q)
+{
+	struct cn_loader *l = ((struct slot *)env)->loader;
+
+	cn_assert(q->view.n_members <= CN_NODES_MAX);
+	l->quorum.quorate = q->quorate;
+	l->quorum.view = q->view;
+	memmove(l->quorum_members, q->view.members, q->view.n_members * sizeof(uint32_t));
+	l->quorum.view.members = l->quorum_members;
+	l->quorum.view.n_trans = 0;
+	l->quorum.view.trans = NULL;
+	report_quorum(l);
+}
+
+void cn_loader_suspend_quorum(struct cn_loader *l, bool suspended)
+{
+	l->quorum.suspended = suspended;
+	if (l->quorum.quorate && l->quorum.view.n_members != 0) {
+		report_quorum(l);
 	}
 }
 

@@ -103,6 +103,9 @@ uint64_t cn_loader_refused(const struct cn_loader *l);
 /** @return what the provider of quorum said last. @role control */
 const struct cn_quorum *cn_loader_quorum(const struct cn_loader *l);
 
+/** Sets `suspended` in that, and tells the engines if there is a quorum. @role control */
+void cn_loader_suspend_quorum(struct cn_loader *l, bool suspended);
+
 /**
  * Lists the clients, of all nodes, that slow the senders of their groups.
  *

@@ -14,5 +14,7 @@
 #define CN_KEY_TIE_NODE "runtime.coronet.votes.tie_node"
 /** 1: a ring has quorum only with all nodes, or with one that has it already. */
 #define CN_KEY_WAITS_FOR_ALL "runtime.coronet.votes.wait_for_all"
+/** 1: an option can give quorum to two rings that share no node. */
+#define CN_KEY_MAY_SPLIT "runtime.coronet.votes.may_split"
 
 #endif

@@ -156,6 +156,7 @@ static bool same_rule(const struct cn_quorum_rule *a, const struct cn_quorum_rul
 	return a->ring_seq == b->ring_seq && a->needed == b->needed &&
 	       a->own_votes == b->own_votes && a->device_votes == b->device_votes &&
 	       a->tie_node == b->tie_node && a->wait_for_all == b->wait_for_all &&
+	       a->may_split == b->may_split && a->contested == b->contested &&
 	       a->quorate == b->quorate;
 }
 
@@ -170,6 +171,8 @@ void cn_control_engines_quorum(struct cn_control *c)
 			.device_votes = cn_map_u32(keys, CN_KEY_DEVICE_VOTES, 0),
 			.tie_node = cn_map_u32(keys, CN_KEY_TIE_NODE, 0),
 			.wait_for_all = cn_map_u32(keys, CN_KEY_WAITS_FOR_ALL, 0) != 0,
+			.may_split = cn_map_u32(keys, CN_KEY_MAY_SPLIT, 0) != 0,
+			.contested = cn_map_u32(keys, CN_KEY_CONTESTED, 0) != 0,
 			.quorate = quorum->quorate}};
 
 	/* Until a provider has seen its first ring, `quorate` is only the default. */

@@ -118,6 +118,24 @@ static void synced(struct cn_control *c, const struct cn_limits *agreed)
 	c->status_at = c->now;
 }
 
+static void op_suspension(void *env, enum cn_suspension why)
+{
+	struct cn_control *c = env;
+	const struct cn_quorum *q = cn_loader_quorum(c->planes.loader);
+	bool suspended = why != CN_SUSPENSION_NONE;
+
+	if (suspended == q->suspended) {
+		return;
+	}
+	if (why == CN_SUSPENSION_LEASES) {
+		cn_log(CN_LOG_TOTEM, LOG_WARNING,
+			"Quorum is suspended: too few members have answered within totem.token. "
+			"It returns when they answer. Check the network.");
+	}
+	cn_loader_suspend_quorum(c->planes.loader, suspended);
+	renew_status(c, 0);
+}
+
 static void op_event(void *env, const struct cn_channel_item *it)
 {
 	struct cn_control *c = env;
@@ -174,6 +192,7 @@ const struct cn_effects_ops cn_control_ring_ops = {
 	.trace = op_trace,
 	.installing = op_installing,
 	.event = op_event,
+	.suspension = op_suspension,
 	.slot_idle = op_slot_idle,
 	.link_state = op_link_state,
 	.no_memory = op_no_memory,

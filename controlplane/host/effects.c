@@ -343,6 +343,9 @@ static void take_event(struct cn_effects_host *h, const struct cn_channel_item *
 		event_suspect(h, it->suspect, now);
 		break;
 	case CN_EVT_PROPOSAL:
+		if (h->ops->suspension != NULL) {
+			h->ops->suspension(h->env, it->proposal->suspension);
+		}
 		step(h, &(struct cn_memb_event){.kind = CN_EV_PROPOSAL, .proposal = it->proposal},
 			now);
 		command(h, &(struct cn_channel_item){.kind = CN_CMD_PROPOSAL});

@@ -36,6 +36,8 @@ struct cn_effects_ops {
 	 * it after the running call. NULL: ignored.
 	 */
 	void (*no_memory)(void *env, size_t bytes);
+	/** With each proposal: whether clients are to be told "no quorum". NULL: ignored. */
+	void (*suspension)(void *env, enum cn_suspension why);
 };
 
 struct cn_effects_conf {

@@ -206,6 +206,13 @@ static void write_line(const struct cn_log_writer_line *line)
 	}
 }
 
+static const char *syslog_tag = "coronet";
+
+void cn_log_set_tag(const char *tag)
+{
+	syslog_tag = tag;
+}
+
 static int open_targets(
 	const struct cn_conf_logging *conf, bool foreground, char *errbuf, size_t errlen)
 {
@@ -213,7 +220,7 @@ static int open_targets(
 
 	n_files = 0;
 	in_foreground = foreground;
-	qb_log_init("coronet", (int32_t)conf->all.syslog_facility, LOG_EMERG);
+	qb_log_init(syslog_tag, (int32_t)conf->all.syslog_facility, LOG_EMERG);
 	qb_log_tags_stringify_fn_set(subsys_name);
 	qb_log_filter_ctl(
 		QB_LOG_SYSLOG, QB_LOG_FILTER_CLEAR_ALL, QB_LOG_FILTER_FILE, "*", LOG_TRACE);
@@ -286,7 +293,7 @@ int cn_log_reconf(const struct cn_conf_logging *conf, char *errbuf, size_t errle
 	qb_log_fini();
 	rc = open_targets(conf, in_foreground, errbuf, errlen);
 	if (rc != 0) { /* gone since: the system's log is what is left */
-		qb_log_init("coronet", (int32_t)conf->all.syslog_facility, LOG_INFO);
+		qb_log_init(syslog_tag, (int32_t)conf->all.syslog_facility, LOG_INFO);
 	}
 	return rc;
 }

@@ -34,6 +34,9 @@ enum cn_log_subsys {
 		"MAIN", "SERV", "TOTEM", "SYNC", "CPG", "QB", "KNET" \
 	}
 
+/** Replaces syslog's tag, "coronet", before cn_log_open(). tag: static. @role control */
+void cn_log_set_tag(const char *tag);
+
 /**
  * Starts logging. To be called before the control thread becomes real-time, which the writing
  * thread must not be. A file on a full, read-only or failing disk is no failure: see

@@ -113,9 +113,9 @@ void cn_detector_log_change(struct cn_detector_log *l, const struct cn_snapshot 
 		l->paused_at = snap->paused_at;
 		if (admits(l)) {
 			cn_log(CN_LOG_TOTEM, LOG_WARNING,
-				"This node was not scheduled for %u ms and left the ring. Find "
-				"what stalled the host (swap, a snapshot, a migration), or raise "
-				"totem.token.",
+				"This node was not scheduled for %u ms, so its ring has ended. "
+				"Find what stalled the host (swap, a snapshot, a migration), or "
+				"raise totem.token.",
 				snap->node[snap->me].head.paused_ms);
 		}
 		return; /* the others have not failed */
@@ -194,14 +194,13 @@ static void log_settings(struct cn_detector_log *l, const struct cn_status *s)
 	char keys[CN_MATRIX_KEYS_CAP];
 
 	for (const struct cn_status_peer *p = s->peer; p < end; p++) {
-		if (p->differs != 0 || p->other_version) {
+		if (cn_status_settings_differ(p)) {
 			hash = cn_hash(hash + p->id + ((uint64_t)p->other_version << 32),
 				&p->differs, sizeof p->differs);
 		}
 	}
 	for (const struct cn_status_peer *p = s->peer; hash != l->settings && p < end; p++) {
-		if ((p->differs != 0 || p->other_version) && n++ < CN_DETECTOR_LOG_FAULTS &&
-			admits(l)) {
+		if (cn_status_settings_differ(p) && n++ < CN_DETECTOR_LOG_FAULTS && admits(l)) {
 			cn_status_differences(s, p, keys);
 			cn_log(CN_LOG_TOTEM, LOG_WARNING,
 				"The configuration of node %u differs from this node's in %s. Give "
@@ -228,9 +227,31 @@ static void log_stalls(struct cn_detector_log *l, const struct cn_status *s)
 	}
 }
 
+static void log_second_quorum(struct cn_detector_log *l, const struct cn_status *s)
+{
+	uint32_t rival = cn_status_find_peer(s, CN_STATUS_PEER_RIVAL);
+	bool split = rival != 0 && s->quorum == CN_STATUS_QUORUM_YES;
+	bool yields = cn_status_find_peer(s, CN_STATUS_PEER_YIELDS) != 0;
+
+	if (split && !l->split) {
+		cn_log(CN_LOG_TOTEM, LOG_CRIT,
+			"Split brain: node %u reports a second quorum, in another ring. Repair the "
+			"network between the rings, or stop one of them.",
+			rival);
+	}
+	if (yields && !l->yields) {
+		cn_log(CN_LOG_TOTEM, LOG_WARNING,
+			"This ring has the votes for a second quorum, but reports none: another "
+			"ring has quorum. Repair the network between the rings.");
+	}
+	l->split = split;
+	l->yields = yields;
+}
+
 void cn_detector_log_faults(struct cn_detector_log *l, const struct cn_status *s)
 {
 	advance(l, s->written_ns);
+	log_second_quorum(l, s);
 	log_paths(l, s);
 	log_settings(l, s);
 	log_stalls(l, s);

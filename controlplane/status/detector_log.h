@@ -22,7 +22,8 @@ struct cn_detector_log {
 	struct cn_ratelimit stall_limit; /**< a stall is logged once a period while it lasts */
 	cn_ns now;                       /**< of the call under way */
 	cn_ns paused_at;                 /**< of the last pause that was logged */
-	uint64_t paths, settings;        /**< hashes of the faults that were logged last */
+	bool split, yields;       /**< in the last status: two rings have quorum; ours gives way */
+	uint64_t paths, settings; /**< hashes of the faults that were logged last */
 };
 
 /**

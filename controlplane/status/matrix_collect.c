@@ -155,6 +155,28 @@ static bool outranks(const struct cn_snapshot *snap, uint32_t idx)
 	return theirs->ring.rep < ours->ring.rep;
 }
 
+static uint32_t quorum_flags(const struct cn_snapshot *snap, uint32_t idx)
+{
+	if (idx != snap->me) {
+		return snap->node[idx].rival && snap->node[idx].fresh ? CN_STATUS_PEER_RIVAL : 0;
+	}
+	if (!snap->node[idx].head.reports_quorum || snap->suspension == CN_SUSPENSION_NONE) {
+		return 0;
+	}
+	return snap->suspension == CN_SUSPENSION_RIVAL ? CN_STATUS_PEER_YIELDS
+						       : CN_STATUS_PEER_UNLEASED;
+}
+
+/** No digest covers the patience, which also depends on the daemon's name. */
+static bool has_other_patience(const struct cn_snapshot *snap, uint32_t idx)
+{
+	uint32_t theirs = snap->node[idx].head.patience_ms;
+
+	return theirs != 0 && theirs != snap->node[snap->me].head.patience_ms &&
+	       (differences(snap, idx, snap->me) & (GROUP(NODES) | GROUP(TOKEN) | GROUP(TIMERS))) ==
+		       0;
+}
+
 static void collect_peer(struct cn_matrix_history *h, const struct cn_snapshot *snap, uint32_t idx,
 	uint32_t witness, struct cn_status_peer *ret)
 {
@@ -162,6 +184,7 @@ static void collect_peer(struct cn_matrix_history *h, const struct cn_snapshot *
 	bool heard = node->state == CN_NODE_HEARD;
 	bool other_version =
 		heard && node->head.config_version != snap->node[snap->me].head.config_version;
+	bool other_patience = heard && has_other_patience(snap, idx);
 	uint32_t differs = 0;
 
 	*ret = (struct cn_status_peer){.id = node->id,
@@ -169,16 +192,18 @@ static void collect_peer(struct cn_matrix_history *h, const struct cn_snapshot *
 		.lost_ns = node->lost_at,
 		.config_version = node->head.config_version,
 		.paused_ms = heard ? node->head.paused_ms : 0,
-		.outranks = heard && outranks(snap, idx)};
+		.outranks = heard && outranks(snap, idx),
+		.flags = quorum_flags(snap, idx)};
 	if (node->held_until > snap->at) {
 		ret->held_s = (uint32_t)((node->held_until - snap->at - 1) / CN_SEC(1) + 1);
 	}
 	if (heard || witness != snap->n) {
 		differs = differences_by(snap, snap->me, idx, heard ? idx : witness);
 	}
-	if (lasts(snap, differs != 0 || other_version, &h->differs_at[idx])) {
+	if (lasts(snap, differs != 0 || other_version || other_patience, &h->differs_at[idx])) {
 		ret->differs = differs;
 		ret->other_version = other_version;
+		ret->flags |= other_patience ? CN_STATUS_PEER_OTHER_PATIENCE : 0;
 	}
 }
 

@@ -52,6 +52,22 @@ uint32_t cn_status_rtt_us(
 	return rtt_us == CN_STATUS_RTT_CAPPED ? CN_MAX(rtt_us, exact_us) : rtt_us;
 }
 
+uint32_t cn_status_find_peer(const struct cn_status *s, enum cn_status_peer_flag flag)
+{
+	for (uint32_t i = 0; i < s->n_peers; i++) {
+		if ((s->peer[i].flags & flag) != 0) {
+			return s->peer[i].id;
+		}
+	}
+	return 0;
+}
+
+bool cn_status_settings_differ(const struct cn_status_peer *peer)
+{
+	return peer->differs != 0 || peer->other_version ||
+	       (peer->flags & CN_STATUS_PEER_OTHER_PATIENCE) != 0;
+}
+
 void cn_status_differences(
 	const struct cn_status *s, const struct cn_status_peer *peer, char ret[CN_MATRIX_KEYS_CAP])
 {
@@ -65,6 +81,11 @@ void cn_status_differences(
 				len == 0 ? "" : "; ", cn_status_str(s, s->group[i]));
 			len = strlen(ret);
 		}
+	}
+	if ((peer->flags & CN_STATUS_PEER_OTHER_PATIENCE) != 0) {
+		(void)snprintf(ret + len, CN_MATRIX_KEYS_CAP - len, "%stotem.patience",
+			len == 0 ? "" : "; ");
+		len = strlen(ret);
 	}
 	if (peer->other_version && me != s->n_peers) {
 		(void)snprintf(ret + len, CN_MATRIX_KEYS_CAP - len,

@@ -48,4 +48,10 @@ uint32_t cn_status_rtt_us(
 void cn_status_differences(
 	const struct cn_status *s, const struct cn_status_peer *peer, char ret[CN_MATRIX_KEYS_CAP]);
 
+/** @return true if cn_status_differences() has something to say of the peer. @role any */
+bool cn_status_settings_differ(const struct cn_status_peer *peer);
+
+/** @return the id of the first node with this flag; 0: none has it. @role any */
+uint32_t cn_status_find_peer(const struct cn_status *s, enum cn_status_peer_flag flag);
+
 #endif

@@ -32,7 +32,14 @@ struct cn_status_peer {
 	uint32_t paused_ms;      /**< it did not run for so long, lately */
 	uint32_t held_s;         /**< the local node keeps it out for so much longer */
 	uint32_t outranks;       /**< it has agreed on a better ring, without the local node */
-	uint32_t unused;
+	uint32_t flags;          /**< enum cn_status_peer_flag */
+};
+
+enum cn_status_peer_flag {
+	CN_STATUS_PEER_RIVAL = 0x1,         /**< it reports quorum in another ring than ours */
+	CN_STATUS_PEER_UNLEASED = 0x2,      /**< local node: its quorum is suspended for leases */
+	CN_STATUS_PEER_YIELDS = 0x4,        /**< local node: its quorum is suspended for a rival */
+	CN_STATUS_PEER_OTHER_PATIENCE = 0x8 /**< its totem.patience lastingly differs */
 };
 
 /** What the receiver of a path says of its sender. */

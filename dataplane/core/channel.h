@@ -11,6 +11,7 @@
 #ifndef CN_CHANNEL_H
 #define CN_CHANNEL_H
 
+#include "dataplane/detector/proposal.h"
 #include "dataplane/detector/quorum_rule.h"
 #include "dataplane/totem/ring.h"
 #include "dataplane/transport/transport.h"
@@ -25,7 +26,6 @@
 struct cn_channel;
 struct cn_detector_conf;
 struct cn_keyring_request;
-struct cn_proposal;
 struct cn_totem_conf;
 
 /**

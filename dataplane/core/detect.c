@@ -190,6 +190,19 @@ void cn_detect_publish(struct cn_core *c)
 	}
 }
 
+/** @return true if the wait has begun or ended; joins that waited then need a step */
+static bool pass_merge_wait(struct cn_core *c)
+{
+	bool awaits = cn_detector_awaits_merge(c->detector);
+
+	if (awaits == c->awaits_merge || c->conf.delivery->awaits_merge == NULL) {
+		return false;
+	}
+	c->awaits_merge = awaits;
+	c->conf.delivery->awaits_merge(c->conf.delivery_env, awaits);
+	return true;
+}
+
 /* A snapshot precedes each event, so that the control plane can say why the ring changes. */
 uint32_t cn_detect_run(struct cn_core *c, bool more_waits)
 {
@@ -200,6 +213,9 @@ uint32_t cn_detect_run(struct cn_core *c, bool more_waits)
 		cn_detector_on_time(c->detector, c->now);
 		take_limits(c);
 		cn_totem_stay(c->totem, cn_detector_stay(c->detector));
+		cn_totem_limit_hold(c->totem, cn_detector_hold_limit(c->detector));
+		cn_totem_relay(c->totem, cn_detector_tolerates_paths(c->detector));
+		work += pass_merge_wait(c);
 		if (cn_detector_ping(c->detector)) {
 			send_event(c, &(struct cn_channel_item){.kind = CN_EVT_PING});
 		}

@@ -58,6 +58,7 @@ struct cn_cpg_client {
 	uint32_t pid;         /**< as the client told it when it joined */
 	uint16_t number;      /**< for its short headers; 0: it sends long ones */
 	uint16_t check;       /**< likewise */
+	bool join_deferred;   /**< its request to join waits for a merge */
 	bool join_sent;       /**< its last join has been sent */
 	bool leave_sent;      /**< its leave has been sent since then */
 	bool initial_totem;   /**< wants the ring's view right after its first change */

@@ -177,6 +177,18 @@ static enum cn_cs try_join(
 	return CN_CS_OK;
 }
 
+/** A program of libcpg, such as dlm_controld, may be unable to merge a group that it has joined
+ * alone. Its join waits for a merge that is about to come, and for that ring's synchronisation. */
+static bool defers_join(
+	const struct cn_cpg *e, const struct cn_cpg_client *c, const struct cn_req_cpg_join *r)
+{
+	if (e->order == NULL || c->state != CN_CPG_UNJOINED ||
+		(r->flags & CN_REQ_CPG_JOIN_NATIVE) != 0) {
+		return false;
+	}
+	return e->order->awaits_merge || (c->join_deferred && e->syncing);
+}
+
 static enum cn_take request_join(
 	struct cn_cpg *e, struct cn_cpg_client *c, const struct cn_request *r)
 {
@@ -188,6 +200,10 @@ static enum cn_take request_join(
 		return CN_TAKE_BAD;
 	}
 	memcpy(&join, r->body, sizeof join);
+	c->join_deferred = defers_join(e, c, &join);
+	if (c->join_deferred) {
+		return e->host->clients->gone(c->client) ? CN_TAKE_DONE : CN_TAKE_WAIT;
+	}
 	cs = try_join(e, c, &join);
 	if (cs == CN_CS_OK) {
 		c->compact = (r->flags & CN_REQ_CPG_COMPACT) != 0 &&

@@ -19,24 +19,29 @@ static void check_self(const struct cn_detector *d)
 	cn_assert(d->standing != CN_STANDING_UNBACKED || (d->rule.quorate && d->conf.counts_votes));
 	cn_assert((d->standing == CN_STANDING_WITHDRAWN) ==
 		  cn_detector_announces(d, d->me, CN_HEARTBEAT_WITHDRAWN));
+	cn_assert(d->lapse.state == CN_LAPSE_NONE || d->rule.quorate);
+	cn_assert(d->lapse.state != CN_LAPSE_SUSPENDED || me->head.suspended);
+	cn_assert(d->suspension != CN_SUSPENSION_RIVAL || d->rule.may_split);
 	cn_assert((d->ping == CN_PING_TIMED_OUT) ==
 		  cn_detector_announces(d, d->me, CN_HEARTBEAT_HUNG));
 	cn_assert(alone || CN_MUTANT(one_way_suffices) ||
 		  !cn_detector_announces(d, d->me, CN_HEARTBEAT_WITHDRAWN | CN_HEARTBEAT_HUNG));
 }
 
-/** Each flag of our row implies the one before: unicast, heard, accepted, chosen. */
+/** Each flag of our row implies the one before: unicast (or indirect), heard, accepted, chosen. */
 static void check_peer(const struct cn_detector *d, uint32_t idx)
 {
 	const struct cn_detector_node *node = &d->node[idx];
+	bool known = node->unicast_at != 0;
 	bool unicast = cn_detector_says(d, d->me, idx, CN_PATH_UNICAST);
 	bool heard = cn_detector_says(d, d->me, idx, CN_PATH_HEARD);
 	bool accepted = cn_detector_says(d, d->me, idx, CN_PATH_ACCEPTED);
 	bool chosen = cn_detector_says(d, d->me, idx, CN_PATH_CHOSEN);
 
-	cn_assert(unicast == (node->unicast_at != 0));
-	cn_assert(!unicast || (node->kind == CN_KIND_WATCHED && node->head.incarnation != 0));
-	cn_assert(!heard || unicast);
+	cn_assert(unicast ? known : !known || cn_node_set_has(&d->indirect, idx));
+	cn_assert(!known || (node->kind == CN_KIND_WATCHED && node->head.incarnation != 0));
+	cn_assert(!heard || known);
+	cn_assert(node->member || !cn_node_set_has(&d->indirect, idx));
 	cn_assert(CN_MUTANT(one_way_suffices) || ((!accepted || heard) && (!chosen || accepted)));
 	cn_assert(chosen == cn_node_set_has(&d->choice, idx));
 	cn_assert(!node->member || node->hold_down.failed ||

@@ -10,6 +10,7 @@
 #include "dataplane/detector/detector_state.h"
 #include "dataplane/detector/heartbeat/beat.h"
 #include "dataplane/detector/heartbeat/listen.h"
+#include "dataplane/detector/heartbeat/timeouts.h"
 #include "rings/base/assert.h"
 #include "rings/base/hash.h"
 #include "rings/base/scale.h"
@@ -126,18 +127,20 @@ void cn_detector_reconf(struct cn_detector *d, const struct cn_detector_conf *co
 	struct cn_heartbeat_head *head = &d->node[d->me].head;
 
 	cn_assert(conf->me == d->conf.me && conf->incarnation == d->conf.incarnation);
-	cn_assert(conf->interval_ns != 0 && conf->silence_ns > conf->interval_ns);
+	cn_assert(conf->interval_ns != 0 && conf->lease_ns > conf->interval_ns);
+	cn_assert(conf->patience_ns == 0 || conf->patience_ns >= conf->lease_ns);
 	/* Other nodes may still send at the old interval. */
-	for (uint32_t i = 0; i < d->n && conf->silence_ns < d->conf.silence_ns; i++) {
+	for (uint32_t i = 0; i < d->n && conf->lease_ns < d->conf.lease_ns; i++) {
 		struct cn_detector_node *node = &d->node[i];
 
-		node->unicast_at +=
-			node->unicast_at != 0 ? d->conf.silence_ns - conf->silence_ns : 0;
+		node->unicast_at += node->unicast_at != 0 ? d->conf.lease_ns - conf->lease_ns : 0;
 		node->multicast_at +=
-			node->multicast_at != 0 ? d->conf.silence_ns - conf->silence_ns : 0;
+			node->multicast_at != 0 ? d->conf.lease_ns - conf->lease_ns : 0;
 	}
 	d->conf = *conf;
 	head->votes = d->rule.needed != 0 ? d->rule.own_votes : conf->votes;
+	head->patience_ms = (uint32_t)(conf->patience_ns / CN_MS(1));
+	d->silence_ns = cn_timeouts_silence(d);
 	head->config_version = conf->config_version;
 	memcpy(head->digest, conf->digest, sizeof head->digest);
 	d->proposal_untaken = true;
@@ -215,6 +218,7 @@ void cn_detector_nodes(struct cn_detector *d, const uint32_t *nodes, uint32_t n)
 	}
 	d->me = cn_detector_index(d, d->conf.me);
 	d->choice = (struct cn_node_set){0}; /* its indices have shifted */
+	d->indirect = (struct cn_node_set){0};
 	d->node[d->me].head.list_hash = list_hash(d);
 	d->proposal_untaken = true;
 	d->periodic_at = 0;
@@ -255,6 +259,9 @@ void cn_detector_ring_down(struct cn_detector *d)
 	d->ring = CN_RING_DOWN;
 	d->lacks_proposed = false;
 	cn_arrivals_on_join(d, d->me);
+	if (!cn_node_set_is_empty(&d->indirect)) {
+		cn_detector_schedule(d, CN_WORK_REFRESH); /* a new ring needs every path */
+	}
 	for (uint32_t i = 0; i < d->n; i++) {
 		d->node[i].tried |= d->node[i].chosen;
 	}
@@ -281,10 +288,30 @@ static void choose_again(struct cn_detector *d, cn_ns now)
 	d->work = CN_WORK_NONE;
 }
 
+static void judge_suspension(struct cn_detector *d, cn_ns now)
+{
+	struct cn_heartbeat_head *head = &d->node[d->me].head;
+	enum cn_suspension was = d->suspension;
+
+	if (cn_rival_judge(d, now)) {
+		d->suspension = CN_SUSPENSION_RIVAL;
+	} else {
+		d->suspension = d->lapse.state == CN_LAPSE_SUSPENDED ? CN_SUSPENSION_LEASES
+								     : CN_SUSPENSION_NONE;
+	}
+	head->suspended = d->suspension != CN_SUSPENSION_NONE;
+	d->row_unsent |= head->reports_quorum && d->suspension != was;
+	d->proposal_untaken |= d->suspension != was;
+	d->stats.suspended += head->reports_quorum && head->suspended && was == CN_SUSPENSION_NONE;
+}
+
 static void refresh(struct cn_detector *d, cn_ns now)
 {
 	bool proposal_untaken = d->proposal_untaken;
+	cn_ns silence = cn_timeouts_silence(d);
 
+	d->proposal_untaken |= silence != d->silence_ns;
+	d->silence_ns = silence;
 	d->refresh_at = CN_NEVER;
 	cn_listen_refresh(d, now);
 	cn_lease_expire(d, now);
@@ -293,8 +320,12 @@ static void refresh(struct cn_detector *d, cn_ns now)
 	choose_again(d, now);
 	cn_lease_judge(d, now);
 	choose_again(d, now); /* if this node has withdrawn, or no longer has */
+	judge_suspension(d, now);
+	cn_merge_wait_judge(d, now);
 	cn_arrivals_judge(d, now);
+	cn_regroup_judge(d, now);
 	cn_propose(d, now);
+	cn_listen_review(d, now);
 	if (d->proposal_untaken && !proposal_untaken) {
 		cn_probe_update(d, now); /* the ring's frames must fit the paths of the proposal */
 	}

@@ -7,12 +7,17 @@
  *   detector.c   settings, nodes and ring; the order of the work
  *   receive.c    what arrives; heartbeat.c has the packets
  *   listen.c     silence, loss (loss.h), pauses, and a control thread that hangs
+ *   indirect.c   paths that a patient ring does without
+ *   timeouts.c   what the members' different settings come to
  *   hold_down.c  how long a node that flaps stays out
  *   relation.c   the matrix as bitmaps
  *   accept.c     which paths are good enough, and whom to blame for the others
  *   choose.c     the choice of the ring, and the agreement on it
  *   lease.c      the bound on two sides with quorum; foresee.c counts the votes
+ *   rival.c      which of two rings with quorum yields
  *   arrivals.c   a large cluster admits starting nodes in batches
+ *   regroup.c    after an outage, a patient node waits for the rest of its last quorum
+ *   merge_wait.c clients join groups only after a merge that is about to come
  *   propose.c    what membership is told
  *   beat.c       sending heartbeats
  *   path_mtu.h   paths that carry only short packets
@@ -34,7 +39,8 @@ struct cn_detector_conf {
 	uint32_t me;
 	uint64_t incarnation; /**< differs at each start of the daemon; 0: there is no detector */
 	cn_ns interval_ns;    /**< between two heartbeats */
-	cn_ns silence_ns;     /**< a node that is not heard for so long is lost */
+	cn_ns lease_ns;       /**< a heartbeat backs our quorum for so long */
+	cn_ns patience_ns;    /**< a silent member is kept for so long; 0: lease_ns, unannounced */
 	cn_ns token_ns;       /**< a longer pause ends our ring; the unit of the hold-down */
 	bool multicast;       /**< the ring needs multicast, so a node must be heard that way too */
 	bool counts_votes;    /**< a ring keeps outsiders away only while it has quorum */
@@ -57,6 +63,7 @@ typedef void (*cn_detector_send_fn)(
 	X(drop_stale, "of those, heartbeats of an ended daemon, or compact for another node list") \
 	X(lossy, "times the path from a node began to lose half of its heartbeats")                \
 	X(withdrawn, "times this node gave its quorum up because too few nodes confirmed it")      \
+	X(suspended, "times this node reported no quorum while it kept its members")               \
 	X(control_hung, "times this node left the ring because its control thread hung")           \
 	X(choices, "times the ring was chosen again")                                              \
 	X(silent, "times a node was no longer heard")                                              \
@@ -126,6 +133,23 @@ void cn_detector_on_failed_list(
 
 /** Says whether the ring has quorum, and which others would. rule: copied @role owner */
 void cn_detector_quorum(struct cn_detector *d, const struct cn_quorum_rule *rule);
+
+/**
+ * dlm cannot merge a group that a node has joined while it was apart from the others.
+ *
+ * @return true if our ring is about to merge with another: this node has just started, or peers
+ *         hold it down. For a limited time
+ * @role owner
+ */
+bool cn_detector_awaits_merge(const struct cn_detector *d);
+
+/** @return how long an idle token may stay here, since a member's token timeout may be shorter
+ * than ours; CN_NEVER if all have the same settings. O(n). @role owner */
+cn_ns cn_detector_hold_limit(const struct cn_detector *d);
+
+/** @return true if the ring goes on beside broken paths that its token does not take. No member is
+ * then of a release up to 0.4.0. @role owner */
+bool cn_detector_tolerates_paths(const struct cn_detector *d);
 
 /** @return true if the control thread is to be pinged now; one ping at a time. @role owner */
 bool cn_detector_ping(struct cn_detector *d);

@@ -11,8 +11,12 @@
 #include "dataplane/detector/choice/clique.h"
 #include "dataplane/detector/choice/hold_down.h"
 #include "dataplane/detector/choice/lease.h"
+#include "dataplane/detector/choice/merge_wait.h"
+#include "dataplane/detector/choice/regroup.h"
 #include "dataplane/detector/choice/relation.h"
+#include "dataplane/detector/choice/rival.h"
 #include "dataplane/detector/detector.h"
+#include "dataplane/detector/heartbeat/listen.h"
 #include "dataplane/detector/heartbeat/loss.h"
 #include "dataplane/detector/path_mtu/probe.h"
 #include "dataplane/detector/path_mtu/segment.h"
@@ -34,14 +38,6 @@ enum cn_ring_state {
 	CN_RING_DOWN      /**< membership tries the proposal */
 };
 
-/** The last ping to this node's control thread, without which no ring forms. */
-enum cn_ping_state {
-	CN_PING_ANSWERED,
-	CN_PING_DUE,
-	CN_PING_SENT,
-	CN_PING_TIMED_OUT /**< the thread hangs, and this node accepts no other */
-};
-
 /** How much of cn_detector_on_time() has to be done again; each includes the one before. */
 enum cn_detector_work {
 	CN_WORK_NONE,
@@ -60,12 +56,14 @@ struct cn_detector_node {
 	uint64_t outvoted_seq; /**< of our last ring without it that may have had quorum */
 	uint64_t quorate_seq;  /**< of the last ring in which it said that it has quorum */
 	cn_ns lost_at;         /**< when it ended, or was last heard before a silence */
-	enum cn_node_end end;  /**< of its daemon, since our last ring with it */
-	bool member;           /**< of our last ring */
-	bool agreed;           /**< in the last choice that was agreed */
-	bool chosen;           /**< in our proposal */
-	bool tried;            /**< membership tries to form a ring with it */
-	bool awaits_answer;    /**< it may have missed our last heartbeat */
+	cn_ns rival_since;     /**< from when it has claimed quorum for another ring */
+	enum cn_rival rival;
+	enum cn_node_end end; /**< of its daemon, since our last ring with it */
+	bool member;          /**< of our last ring */
+	bool agreed;          /**< in the last choice that was agreed */
+	bool chosen;          /**< in our proposal */
+	bool tried;           /**< membership tries to form a ring with it */
+	bool awaits_answer;   /**< it may have missed our last heartbeat */
 	struct cn_loss loss;
 	struct cn_hold_down hold_down;
 	struct cn_lease lease;
@@ -88,6 +86,9 @@ struct cn_detector {
 	enum cn_ring_state ring;
 	enum cn_ping_state ping;
 	enum cn_standing standing;
+	enum cn_suspension suspension;
+	struct cn_lapse lapse;
+	struct cn_merge_wait merge_wait;
 	bool lacks_proposed;   /**< the ring was installed without a node of the proposal */
 	bool resigned;         /**< no lease is renewed until the next ring */
 	bool settles_for_less; /**< it has waited too long for a choice with the votes */
@@ -96,15 +97,18 @@ struct cn_detector {
 	enum cn_detector_work work;
 	struct cn_quorum_rule rule;
 	struct cn_arrivals arrivals;
+	struct cn_regroup regroup;
 	struct cn_node_set choice;     /**< the ring that our heartbeats announce */
 	struct cn_node_set awaited;    /**< whose leases we have waited for since the last ring */
 	struct cn_node_set reachable;  /**< over a path that is not broken, accepted or not */
 	struct cn_node_set candidates; /**< connected to us, and not taken by a better ring */
+	struct cn_node_set indirect;   /**< members that need not be heard; see indirect.h */
 	bool has_unconfigured_members; /**< the ring has nodes that our node list lacks */
 	bool row_unsent;               /**< our heartbeat has something new to say */
 	bool proposal_untaken;         /**< the proposal has changed since it was last taken */
 	bool misses_multicast;         /**< at the last periodic heartbeat */
 	bool left;                     /**< the daemon stops, and sends nothing more */
+	cn_ns silence_ns;              /**< a node that is not heard for so long is lost */
 	cn_ns stay_ns;                 /**< of the proposal that was last taken */
 	cn_ns due_at;                  /**< of cn_detector_on_time() */
 	cn_ns refresh_at;              /**< a silence, hold-down, lease or grace period ends */
@@ -117,6 +121,7 @@ struct cn_detector {
 	cn_ns asked_at;                /**< of the last heartbeat that asked for leases */
 	cn_ns pinged_at;               /**< of the last ping to the control thread */
 	cn_ns unbacked_at;             /**< when CN_STANDING_UNBACKED began */
+	cn_ns withdrawn_at;            /**< when CN_STANDING_WITHDRAWN was due */
 	cn_ns minority_at;             /**< since when our choice would cost our quorum */
 	cn_ns awake_at;                /**< the owner last ran */
 	cn_ns resumed_at;              /**< its last pause ended */
@@ -201,6 +206,12 @@ static inline bool cn_detector_gave_way(
 static inline bool cn_detector_in_ring(const struct cn_detector_node *node)
 {
 	return node->member || node->chosen;
+}
+
+/** @return true if the provider has counted the votes of our newest ring. @role owner */
+static inline bool cn_detector_is_counted(const struct cn_detector *d)
+{
+	return d->rule.ring_seq == (uint32_t)d->node[d->me].head.ring.seq;
 }
 
 /** @return true if our ring keeps outsiders away. One without quorum has more to gain than to

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * What the quorum provider tells the failure detector. With it the detector foresees which sets of
- * nodes would have quorum. The provider alone decides which ring has it.
+ * nodes would have quorum. The provider decides which ring has it; the detector can suspend it.
  */
 #ifndef CN_QUORUM_RULE_H
 #define CN_QUORUM_RULE_H
@@ -17,7 +17,16 @@ struct cn_quorum_rule {
 	uint32_t device_votes; /**< that a quorum device may add */
 	uint32_t tie_node;     /**< a set with this node needs one vote less; 0: none */
 	bool wait_for_all;     /**< nodes without quorum do not regain it among themselves */
+	bool may_split;        /**< an option can give quorum to two rings that share no node */
+	bool contested;        /**< the nodes outside the ring could have quorum */
 	bool quorate;
+};
+
+/** Why a node reports no quorum to its clients, although the provider may count one. */
+enum cn_suspension {
+	CN_SUSPENSION_NONE,
+	CN_SUSPENSION_LEASES, /**< too few members have answered lately; see choice/lease.h */
+	CN_SUSPENSION_RIVAL   /**< another ring has quorum; see choice/rival.h */
 };
 
 #endif

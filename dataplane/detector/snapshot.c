@@ -5,8 +5,15 @@
 #include "dataplane/detector/snapshot.h"
 
 #include "dataplane/detector/detector_state.h"
+#include "dataplane/detector/heartbeat/timeouts.h"
 
 #include <string.h>
+
+/** @return true for a silent member that stays because the ring does not need its path */
+static bool is_only_indirect(const struct cn_path *path)
+{
+	return (path->flags & (CN_PATH_UNICAST | CN_PATH_HEARD)) == CN_PATH_HEARD;
+}
 
 static enum cn_node_state state_of(const struct cn_detector_node *node)
 {
@@ -29,11 +36,17 @@ static struct cn_snapshot_node describe(const struct cn_detector *d, uint32_t id
 	struct cn_snapshot_node n = {.id = node->id,
 		.state = idx == d->me ? CN_NODE_HEARD : state_of(node),
 		.end = node->end,
-		.fresh = idx == d->me || (heard_at != 0 && now < heard_at + d->conf.silence_ns / 2),
+		.fresh = idx == d->me ||
+			 (heard_at != 0 &&
+				 now < heard_at + cn_ns_min(d->silence_ns, d->conf.lease_ns) / 2),
+		.rival = node->rival >= CN_RIVAL_LASTING,
 		.rtt_ns = node->probe.rtt_ns,
 		.head = node->head};
 
-	if (n.state == CN_NODE_ENDED || n.state == CN_NODE_SILENT) {
+	if (is_only_indirect(&d->node[d->me].row[idx])) {
+		n.state = CN_NODE_SILENT;
+		n.lost_at = heard_at;
+	} else if (n.state == CN_NODE_ENDED || n.state == CN_NODE_SILENT) {
 		n.lost_at = node->lost_at;
 	} else if (cn_detector_says(d, d->me, idx, CN_PATH_HEARD) || n.state == CN_NODE_CLASSIC) {
 		n.held_until = cn_hold_down_until(d, idx);
@@ -45,12 +58,20 @@ void cn_snapshot_take(const struct cn_detector *d, cn_ns now, struct cn_snapshot
 {
 	ret->at = now;
 	ret->interval_ns = d->conf.interval_ns;
-	ret->silence_ns = d->conf.silence_ns;
+	ret->silence_ns = d->silence_ns;
 	ret->paused_at = d->paused_at;
+	ret->suspension = d->suspension;
 	ret->n = d->n;
 	ret->me = d->me;
 	for (uint32_t i = 0; i < d->n; i++) {
+		struct cn_path *row = &ret->path[(size_t)i * d->n];
+
 		ret->node[i] = describe(d, i, now);
-		memcpy(&ret->path[(size_t)i * d->n], d->node[i].row, d->n * sizeof ret->path[0]);
+		memcpy(row, d->node[i].row, d->n * sizeof row[0]);
+		for (uint32_t k = 0; k < d->n && cn_detector_overtime(d) != 0; k++) {
+			if (is_only_indirect(&row[k])) { /* the operator must see it as broken */
+				row[k] = (struct cn_path){0};
+			}
+		}
 	}
 }

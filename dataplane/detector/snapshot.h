@@ -7,6 +7,7 @@
 #define CN_SNAPSHOT_H
 
 #include "dataplane/detector/heartbeat/heartbeat.h"
+#include "dataplane/detector/quorum_rule.h"
 #include "rings/base/time.h"
 
 struct cn_detector;
@@ -32,6 +33,7 @@ struct cn_snapshot_node {
 	enum cn_node_state state;
 	enum cn_node_end end;
 	bool fresh;       /**< it was heard so lately that it is not about to fall silent */
+	bool rival;       /**< it has been claiming quorum for another ring than ours */
 	cn_ns lost_at;    /**< CN_NODE_SILENT, CN_NODE_ENDED: since when; 0: not known */
 	cn_ns held_until; /**< our ring does not accept it before */
 	cn_ns rtt_ns;     /**< from this node, without the cap of a path's; 0: not measured */
@@ -41,8 +43,9 @@ struct cn_snapshot_node {
 /** Only the first n nodes and n * n paths are ever touched. All zero: there is no detector. */
 struct cn_snapshot {
 	cn_ns at;
-	cn_ns interval_ns, silence_ns; /**< as in struct cn_detector_conf */
+	cn_ns interval_ns, silence_ns; /**< between heartbeats; until a node is lost */
 	cn_ns paused_at;               /**< when this node's last long pause ended; 0: never */
+	enum cn_suspension suspension;
 	uint32_t n;
 	uint32_t me;                                /**< index of this node */
 	struct cn_snapshot_node node[CN_NODES_MAX]; /**< [n] by ascending id */

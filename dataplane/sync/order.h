@@ -25,6 +25,7 @@ struct cn_order {
 	bool quorate;   /**< as last settled; false from TRANSITIONAL until it is settled again */
 	bool contested; /**< quorate, but the nodes outside the ring could have quorum too */
 	bool safe;      /**< all members deliver SAFE; false likewise */
+	bool awaits_merge; /**< the ring is about to merge with another; not ordered */
 };
 
 /** Member `order` of the cpg engine's table. */

@@ -52,6 +52,8 @@ struct cn_totem {
 	uint32_t due_seq;      /**< seq of the token two visits ago: everybody should have these */
 	uint32_t slow;         /**< part of the window that we pretend to send */
 	cn_ns stay_ns;         /**< see cn_totem_stay() */
+	cn_ns hold_limit;      /**< cn_totem_limit_hold() */
+	bool relays;           /**< cn_totem_relay() */
 	cn_ns aru_still_at;    /**< since when the ring's aru_count has been counting */
 	uint32_t hole_seq;     /**< first frame that we miss */
 	uint32_t hole_count;   /**< visits in a row at which a request for it came back */

@@ -248,6 +248,27 @@ static enum cn_verdict receive(struct cn_totem *t, const struct cn_park_packet *
 	return CN_OK;
 }
 
+/** At its target, a relayed token is a HANDOVER of the member before. */
+static CN_NOINLINE enum cn_verdict receive_relayed(
+	struct cn_totem *t, struct cn_park_packet *m, cn_ns now)
+{
+	if (m->n_missing != 1 || m->target != t->ring->me || peer_of(t, m->nodeid) == NULL) {
+		return CN_DROP_FIELD;
+	}
+	if (m->missing[0] == t->ring->me) {
+		m->flags = CN_PARK_HANDOVER | (m->flags & (CN_PARK_WANT | CN_PARK_ROTATE));
+		m->n_missing = 0;
+		return receive(t, m, now);
+	}
+	if (peer_of(t, m->missing[0]) == NULL) {
+		return CN_DROP_FIELD; /* it would circle for ever */
+	}
+	if (cn_seq_lt(t->ring->token_seq, m->token_seq)) { /* otherwise the token has arrived */
+		cn_park_relay(t, m, m->missing[0], now);
+	}
+	return CN_OK;
+}
+
 enum cn_verdict cn_park_on_packet(struct cn_totem *t, const struct cn_frame *f, cn_ns now)
 {
 	struct cn_park_packet m;
@@ -256,7 +277,10 @@ enum cn_verdict cn_park_on_packet(struct cn_totem *t, const struct cn_frame *f, 
 	if (v != CN_OK) {
 		return v;
 	}
-	v = cn_ring_id_equal(&m.ring, &t->ring->id) ? receive(t, &m, now) : CN_DROP_RING;
+	if (!cn_ring_id_equal(&m.ring, &t->ring->id)) {
+		return CN_DROP_RING;
+	}
+	v = (m.flags & CN_PARK_RELAY) == 0 ? receive(t, &m, now) : receive_relayed(t, &m, now);
 	t->stats.park_rx += v == CN_OK;
 	if (t->park.state != CN_PARK_ROTATING) {
 		cn_park_release(t);
@@ -351,9 +375,7 @@ void cn_park_run(struct cn_totem *t, cn_ns now)
 		due_at = earlier(due_at, &p->open_retry);
 	} else {
 		if (cn_park_retry_due(&p->handover_retry, now)) {
-			cn_park_packet_send(t, &p->handover);
-			cn_park_retry_arm(t, &p->handover_retry, now);
-			t->stats.park_retx++;
+			cn_park_handover_retry(t, now);
 		}
 		if (t->ring->cbl != 0 && cn_park_mark_waiting(t, now)) {
 			cn_park_want(t, now);

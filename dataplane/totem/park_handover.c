@@ -13,6 +13,8 @@
 
 /** Turns with the same member after which the token leaves with our message, unasked. */
 #define TURNS_TO_PREDICT 2u
+/** Retransmissions of a HANDOVER after which its direct path is taken to be broken. */
+#define RETRIES_TO_RELAY 2u
 /**
  * After so many hand-overs all members are told the token's number. Frames do not carry it, and
  * across the wrap two numbers compare rightly only within CN_SEQ_SHIFT.
@@ -121,6 +123,34 @@ void cn_park_move_on(struct cn_totem *t, cn_ns now)
 {
 	t->park.turns = 0;
 	hand_over(t, cn_ring_index(t->ring, t->ring->next), now);
+}
+
+void cn_park_relay(
+	struct cn_totem *t, const struct cn_park_packet *handover, uint32_t to, cn_ns now)
+{
+	struct cn_park_packet m;
+
+	cn_park_packet_init(t, t->ring->next, CN_PARK_RELAY, now, &m);
+	m.token_seq = handover->token_seq;
+	m.seq = handover->seq;
+	m.echo = handover->echo;
+	m.n_missing = 1;
+	m.missing[0] = to;
+	cn_park_packet_send(t, &m);
+}
+
+/* The token must not be lost on a path that a rotating one would never take. */
+void cn_park_handover_retry(struct cn_totem *t, cn_ns now)
+{
+	struct cn_park *p = &t->park;
+
+	cn_park_packet_send(t, &p->handover);
+	if (t->relays && p->handover_retry.count >= RETRIES_TO_RELAY &&
+		p->handover.target != t->ring->next && !CN_MUTANT(handover_not_relayed)) {
+		cn_park_relay(t, &p->handover, p->handover.target, now);
+	}
+	cn_park_retry_arm(t, &p->handover_retry, now);
+	t->stats.park_retx++;
 }
 
 void cn_park_accept(struct cn_totem *t, const struct cn_park_packet *m, cn_ns now)

@@ -101,6 +101,13 @@ void cn_park_offer(struct cn_totem *t, bool sent, cn_ns now);
 /** Hands the token of an idle ring to the next member. @role owner of t */
 void cn_park_move_on(struct cn_totem *t, cn_ns now);
 
+/** Sends the last HANDOVER again, since nothing shows that it has arrived. @role owner of t */
+void cn_park_handover_retry(struct cn_totem *t, cn_ns now);
+
+/** Passes a copy of a hand-over for node `to` on to the next member. @role owner of t */
+void cn_park_relay(
+	struct cn_totem *t, const struct cn_park_packet *handover, uint32_t to, cn_ns now);
+
 /** Takes a token that was handed over, unless it is a copy. @role owner of t */
 void cn_park_accept(struct cn_totem *t, const struct cn_park_packet *m, cn_ns now);
 

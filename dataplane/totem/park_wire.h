@@ -25,12 +25,13 @@
 
 /** What a PARK packet says besides its numbers. Unknown bits are ignored. */
 enum cn_park_flag {
-	CN_PARK_HOLDER = 0x1,   /**< the sender holds the token */
-	CN_PARK_ASK = 0x2,      /**< acknowledge this at once */
-	CN_PARK_ACK = 0x4,      /**< `echo` is the timestamp of the target's last ASK */
-	CN_PARK_WANT = 0x8,     /**< the sender has messages and wants the token */
-	CN_PARK_ROTATE = 0x10,  /**< the sender wants the token to rotate */
-	CN_PARK_HANDOVER = 0x20 /**< this is the token; at `echo` the target's lease begins */
+	CN_PARK_HOLDER = 0x1,    /**< the sender holds the token */
+	CN_PARK_ASK = 0x2,       /**< acknowledge this at once */
+	CN_PARK_ACK = 0x4,       /**< `echo` is the timestamp of the target's last ASK */
+	CN_PARK_WANT = 0x8,      /**< the sender has messages and wants the token */
+	CN_PARK_ROTATE = 0x10,   /**< the sender wants the token to rotate */
+	CN_PARK_HANDOVER = 0x20, /**< this is the token; at `echo` the target's lease begins */
+	CN_PARK_RELAY = 0x40 /**< a HANDOVER for node `missing[0]`, on its way around the ring */
 };
 
 /** A PARK packet. */

@@ -81,7 +81,7 @@ static void pass_on(struct cn_totem *t, struct cn_token *tok, const struct visit
 	r->held = r->rep ? keep : v->unchanged;
 	if (keep) {
 		t->stats.token_held++;
-		r->hold_at = now + t->conf.hold_ns;
+		r->hold_at = now + cn_ns_min(t->conf.hold_ns, t->hold_limit);
 	} else if (pause) {
 		r->hold_at = now + PAUSE;
 	}

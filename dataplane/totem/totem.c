@@ -44,8 +44,16 @@ struct cn_totem *cn_totem_init(
 	t->env = env;
 	t->sync_active = true;
 	t->conf.me = conf->me;
+	t->hold_limit = CN_NEVER;
 	cn_totem_reconf(t, conf);
 	return t;
+}
+
+static void derive_park_times(struct cn_totem *t)
+{
+	t->keepalive_ns =
+		cn_ns_min(CN_MAX(t->conf.hold_ns, t->conf.retransmit_ns / 16), t->hold_limit);
+	t->lease_ns = cn_ns_min(t->conf.lease_ns, t->keepalive_ns);
 }
 
 void cn_totem_reconf(struct cn_totem *t, const struct cn_totem_conf *conf)
@@ -56,8 +64,7 @@ void cn_totem_reconf(struct cn_totem *t, const struct cn_totem_conf *conf)
 	cn_assert(t->ring == NULL || conf->recovery == t->conf.recovery);
 	t->conf = *conf;
 	t->conf.window_size = CN_MIN(conf->window_size, CN_TOTEM_WINDOW_MAX);
-	t->keepalive_ns = CN_MAX(conf->hold_ns, conf->retransmit_ns / 16);
-	t->lease_ns = cn_ns_min(conf->lease_ns, t->keepalive_ns);
+	derive_park_times(t);
 	if (t->ring != NULL && !t->announced) {
 		t->ring->limits.window_size = t->conf.window_size;
 		t->ring->limits.max_messages = t->conf.max_messages;
@@ -527,6 +534,17 @@ void cn_totem_slow(struct cn_totem *t, uint32_t part)
 void cn_totem_stay(struct cn_totem *t, cn_ns time)
 {
 	t->stay_ns = time;
+}
+
+void cn_totem_limit_hold(struct cn_totem *t, cn_ns time)
+{
+	t->hold_limit = time;
+	derive_park_times(t);
+}
+
+void cn_totem_relay(struct cn_totem *t, bool relays)
+{
+	t->relays = relays;
 }
 
 uint8_t *cn_totem_slot_lend(struct cn_totem *t)

@@ -215,6 +215,14 @@ void cn_totem_slow(struct cn_totem *t, uint32_t part);
  * rotations. It is 0 at first. @role owner of t */
 void cn_totem_stay(struct cn_totem *t, cn_ns time);
 
+/** The members hear of an idle token, held or parked, at least so often [ns], whatever conf.hold_ns
+ * says. It is CN_NEVER at first. @role owner of t */
+void cn_totem_limit_hold(struct cn_totem *t, cn_ns time);
+
+/** Whether an unanswered hand-over also goes around the ring, which releases up to 0.4.0 do not
+ * know. It is false at first. @role owner of t */
+void cn_totem_relay(struct cn_totem *t, bool relays);
+
 /** Lends an assembly buffer that is idle. @return see cn_pack_rx_lend(). @role owner of t */
 uint8_t *cn_totem_slot_lend(struct cn_totem *t);
 /** Takes it back. @role owner of t */

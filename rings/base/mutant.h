@@ -42,7 +42,6 @@
 	X(outvoted_renewed, "a node that has lost quorum renews the lease of one it outvoted") \
 	X(outvoter_backs, "an outsider that has had a newer quorum backs an older one") \
 	X(stranger_renewed, "a restarted node renews the lease of one that it has outvoted") \
-	X(queued_renews, "a lease runs from when its heartbeat leaves the receive queue") \
 	X(waiver_forgotten, "a returned lease counts again as soon as its holder wants it") \
 	X(failed_not_awaited, "Totem's failed list removes a node that holds a lease") \
 	X(failed_not_held, "a failed member is held down only by those who install the ring") \
@@ -51,7 +50,7 @@
 	X(withdrawal_waits, "a node that withdraws waits for the leases that it has granted") \
 	X(never_resigns, "a node that has declared itself failed keeps its leases") \
 	X(outsider_unleased, "an accepted outsider's lease does not count") \
-	X(pause_ends_leases, "a paused node has no time to ask for its leases") \
+	X(pause_ends_leases, "leases age while their holder is paused") \
 	X(lease_unasked, "a lease that runs out is not asked for") \
 	X(expiry_untold, "a path is chosen although the quorum lacks its lease") \
 	X(recovery_unbounded, "a stuck recovery keeps a node that is wanted back waiting") \
@@ -72,7 +71,27 @@
 	X(waiver_crossed, "a heartbeat that crossed a waiver restores the lease") \
 	X(outsider_replaces, "an outsider is chosen before it has accepted all members") \
 	X(lowers_alone, "a node refuses a member that another still needs for quorum") \
-	X(pauses_add_up, "each pause of a node extends its leases") \
+	X(paused_leases_kept, "an outvoted node counts the leases from before its pause") \
+	X(impatient, "a silent member is dropped when its lease ends") \
+	X(patient_alone, "a node waits for a silent member that the others have given up") \
+	X(outages_add_up, "outages within the patience count as loss") \
+	X(never_suspends, "a patient node reports quorum without its leases") \
+	X(stranger_restores, "a restarted daemon's lease restores a suspended quorum") \
+	X(suspended_withdraws, "a suspended minority falls apart before its ring has formed") \
+	X(contender_held, "nodes that could have a quorum of their own are held down") \
+	X(incumbent_ignored, "a ring begins to report quorum beside one that does") \
+	X(never_yields, "two rings that hear each other both keep quorum") \
+	X(rival_untold, "only the node that hears a second quorum yields") \
+	X(old_release_outranked, "a ring with an older release is expected to yield") \
+	X(quorum_taken_along, "a node that is left out takes a lowered quorum to outsiders") \
+	X(hung_rival_prevails, "a ring yields to a node whose control thread hangs") \
+	X(ended_ring_prevails, "a ring yields to a node that is still in the ring before") \
+	X(handover_not_relayed, "a parked token is lost on a path that a rotating one avoids") \
+	X(all_paths_needed, "a patient ring ends for a path that its token does not take") \
+	X(indirect_for_good, "a new ring is tried over a path that the last one did without") \
+	X(first_quorum_forms, "after an outage, the first nodes with the votes form a ring") \
+	X(quorum_kept_waiting, "a returning node waits for absent ones, and a quorum for it") \
+	X(joins_alone, "clients join groups on a node that is held down") \
 	X(newcomer_unleased, "a restarted node is given no lease, and asks for none") \
 	X(needed_node_leaves, "a node that the quorum needs leaves when it misses frames") \
 	X(held_despite_quorum, "a node stays out although the quorum needs it") \
@@ -94,7 +113,6 @@
 	X(decision_undone, "the ring that a member has given way to is called off for it") \
 	X(leaver_stays_waived, "a member that has given way backs no quorum before all agree") \
 	X(claim_not_awaited, "a grantor does not wait for an outsider whose claim may be lost") \
-	X(outvoter_expired, "an outvoted node refuses the quorum that needs it back") \
 	X(needed_node_quits_recovery, "a needed node leaves a recovery when it misses frames") \
 	X(old_loss_counts, "loss from before its repair removes a node that all waited for") \
 	X(silent_spare_trusted, "a member is refused for an outsider that does not answer") \

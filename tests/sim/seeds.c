@@ -129,6 +129,9 @@ int cn_seeds_main(int argc, char **argv, const struct cn_seeds_program *program)
 	}
 	n_failed += step == 1 && n_seeds >= program->n_seeds ? report_marks(program, marks, n_seeds)
 							     : 0;
+	if (program->judge_rates != NULL && step == 1 && n_seeds >= program->n_seeds) {
+		n_failed += program->judge_rates(marks);
+	}
 	printf("%s: %" PRIu64 " seeds, %" PRIu32 " failures\n", n_failed != 0 ? "FAILED" : "ok",
 		n_seeds, n_failed);
 	return n_failed != 0;

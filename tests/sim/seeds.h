@@ -16,6 +16,8 @@ struct cn_seeds_program {
 	const char *const *marks; /**< [n_marks] what each counts */
 	/** Runs one seed, adds to the marks' counts, and reports the violations. */
 	void (*run)(uint64_t seed, bool verbose, uint64_t *marks, struct cn_check *ret);
+	/** Prints the rates of a sweep. @return how many exceed their ceilings. May be NULL. */
+	uint32_t (*judge_rates)(const uint64_t *marks);
 };
 
 /** @return the exit status */

@@ -82,10 +82,13 @@ struct cn_sim_options {
 	struct cn_cpu_speed cpu;
 
 	cn_ns token, retransmit, hold, join, send_join, consensus, merge;
-	cn_ns lease;                        /**< 0: nobody announces the parked token */
-	cn_ns silence;                      /**< of the failure detector; 0: no node has one */
-	cn_ns interval;                     /**< between heartbeats; 0: a tenth of `silence` */
-	bool counts_votes;                  /**< a ring has quorum if it is a majority */
+	cn_ns lease;    /**< 0: nobody announces the parked token */
+	cn_ns silence;  /**< of the failure detector; 0: no node has one */
+	cn_ns patience; /**< at least `silence`, which is then the lease; 0: as in release 0.4.0 */
+	uint64_t impatient;   /**< by index: nodes whose patience is `silence` */
+	uint64_t release_040; /**< by index: nodes that announce no patience, and know no rivals */
+	cn_ns interval;       /**< between heartbeats; 0: a tenth of `silence` */
+	bool counts_votes;    /**< a ring has quorum if it is a majority */
 	uint32_t window_size, max_messages; /**< 0: as the daemon's defaults, may be raised */
 	uint32_t window_frames;
 	uint32_t accelerated_window;

@@ -14,42 +14,38 @@
  *   RESTARTS  the grantor's daemon restarts before it installs the quorum
  *   SLOW      a round trip takes up to half an interval more
  *   OUTSIDER  the grantor is no member of the old ring, or has given way
+ *   PATIENT   the holder suspends its quorum instead of giving it up, and may resume it
  *
- * The one assertion: the holder's running time with quorum, since the grantor's, is within BOUND.
+ * The one assertion: the holder reports quorum only within BOUND of running time since the grantor's.
  */
 
 #define GRACE    1
 #define INTERVAL (2 * GRACE)
-#ifdef PAUSES
-#define TIMEOUT 9 /* long enough for the three bounds to differ */
-#else
-#define TIMEOUT 6
-#endif
+#define TIMEOUT  6
 
 #define SHORT_BOUND  (INTERVAL + GRACE)
-#define PAUSED_BOUND (2 * SHORT_BOUND + 1)
 #define LONG_BOUND   (TIMEOUT + SHORT_BOUND)
-#define BOUND        (excepted -> LONG_BOUND : (was_paused -> PAUSED_BOUND : SHORT_BOUND))
+#define BOUND        (excepted -> LONG_BOUND : SHORT_BOUND)
 
 /* WITHOUT names a rule to leave out. */
 #define WAITING          1
 #define WITHDRAWAL       2
 #define FRESHNESS        3
-#define QUEUEING         4
-#define SINGLE_EXTENSION 5
+#define RUNNING_TIME     4
+#define SUSPENSION       5
 #define WAIVER           6
 #define CROSSING         7
 #define OLD_MEMBERS      8
 #define OUTVOTING        9
 #define CLAIM            10
 #define LOST_CLAIM       11
+#define RESUMPTION       12
 #ifndef WITHOUT
 #define WITHOUT 0
 #endif
 #define RULE(name) (WITHOUT != name)
 
 #define MIN(a, b) ((a) < (b) -> (a) : (b))
-#define MAX(a, b) ((a) > (b) -> (a) : (b))
 #define LESS(t)   ((t) > 0 -> (t) - 1 : 0)
 
 /* A node's stance on the other: it has decided on a ring without that one, is undecided and hears
@@ -70,11 +66,12 @@ bool m_agreed, m_renews, m_late, m_queued;
 mtype h_stance = CHOOSES;
 bool h_counted = true; /* the grantor's last heartbeat counted on the holder */
 byte held = TIMEOUT - 1, unsent, unbacked;
-bool waived, waiver_fresh, waiver_seen, extended, paused, held_at_pause;
+bool waived, waiver_fresh, waiver_seen, paused, suspended;
+bool restarted; /* the grantor's daemon is another than that of the holder's ring */
 
 /* The observer. */
 byte overlap;
-bool was_paused;
+bool outvoted; /* the grantor has had its quorum */
 bool excepted; /* one of the cases in which docs/pacemaker.md promises only the long bound */
 
 #ifdef OUTSIDER
@@ -129,7 +126,6 @@ inline holder_sends()
 }
 
 /* cn_lease_renew() */
-#define RENEWAL (RULE(QUEUEING) -> MIN(TIMEOUT - 1, TIMEOUT + INTERVAL - unsent) : TIMEOUT - 1)
 inline holder_receives()
 {
 	h_counted = m_stance != DROPS;
@@ -141,51 +137,59 @@ inline holder_receives()
 #else
 		waived = waived && !(m_agreed && (waiver_seen || !RULE(CROSSING)));
 #endif
-		extended = extended && RENEWAL <= held;
-		held = MAX(held, RENEWAL)
+		held = TIMEOUT - 1
 	:: else
 	fi;
 	holder_takes(h_stance);
 	m_stance = 0; m_agreed = 0; m_renews = 0; m_late = 0; m_queued = 0
 }
 
-/* cn_lease_resume() */
+/* cn_lease_resume(). Without the rule, each pause begins the lease afresh. */
 inline holder_resumes()
 {
-	if
-	:: held_at_pause && held < GRACE && (!extended || !RULE(SINGLE_EXTENSION)) ->
-		held = GRACE;
-		extended = true
-	:: else
-	fi;
-	paused = false;
-	held_at_pause = false
+	held = (held > 0 && !RULE(RUNNING_TIME) -> TIMEOUT - 1 : held);
+	paused = false
 }
 
-/* Until the grantor has its quorum, other nodes may back the holder. A pause may begin just before
- * the tick ends, while the lease still runs. */
+/* judge_lapse() */
+inline holder_judges()
+{
+#ifdef PATIENT
+	if
+	:: IS_BACKED && (!restarted || !RULE(RESUMPTION)) -> suspended = false
+	:: !IS_BACKED && unbacked >= GRACE && RULE(SUSPENSION) -> suspended = true
+	:: else
+	fi;
+#endif
+	unbacked = (IS_BACKED -> 0 : MIN(unbacked + 1, GRACE))
+}
+
+/* Until the grantor has its quorum, other nodes may back the holder. */
 inline tick(pauses)
 {
 	if
-	:: ring == QUORUM && !paused ->
-		unbacked = (IS_BACKED -> 0 : unbacked + 1);
-		overlap++;
-		assert(overlap <= BOUND)
+	:: outvoted && !paused ->
+		holder_judges();
+		overlap = MIN(overlap + 1, LONG_BOUND + 1);
+		assert(overlap <= BOUND || suspended)
 	:: else
 	fi;
-	held_at_pause = held_at_pause || (pauses && held > 0);
+	held = (paused -> held : LESS(held));
 	m_queued = m_stance != 0 && paused;
 	paused = paused || pauses;
-	was_paused = was_paused || paused;
-	held = LESS(held);
+	excepted = excepted || paused;
 	granted = LESS(granted);
 	unheard = MIN(unheard + 1, TIMEOUT);
-	unsent = MIN(unsent + 1, TIMEOUT + INTERVAL);
+	unsent = MIN(unsent + 1, INTERVAL);
 	waiver_fresh = false
 }
 
-/* A holder that runs sends once an interval, and withdraws at the end of the grace period. */
+/* A holder that runs sends once an interval, and unless patient withdraws after the grace period. */
+#ifdef PATIENT
+#define MAY_PASS (paused || unsent < INTERVAL)
+#else
 #define MAY_PASS (paused || (unsent < INTERVAL && (unbacked < GRACE || !RULE(WITHDRAWAL))))
+#endif
 
 active proctype pair()
 {
@@ -194,7 +198,7 @@ end:	do
 	:: d_step { g_stance != CHOOSES -> grantor_takes(CHOOSES) }
 	:: d_step { m_stance == 0 -> grantor_sends() }
 	:: d_step { !HAS_LEFT && (!IS_BOUND || !RULE(WAITING)) -> ring = FORMING }
-	:: d_step { ring == FORMING -> ring = QUORUM }
+	:: d_step { ring == FORMING -> ring = QUORUM; outvoted = true }
 	:: d_step { !paused -> holder_takes(DROPS) }
 	:: d_step { !paused -> holder_takes(CHOOSES) }
 	:: d_step { !paused && m_stance != 0 -> holder_receives() }
@@ -220,7 +224,8 @@ end:	do
 #endif
 #ifdef RESTARTS
 	:: d_step {
-		ring != QUORUM ->
+		!outvoted || suspended ->
+		restarted = true;
 		ring = MINORITY; granted = 0; unheard = TIMEOUT;
 		g_stance = DROPS; g_knows = DROPS;
 		excepted = true

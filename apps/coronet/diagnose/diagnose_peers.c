@@ -190,6 +190,7 @@ void cn_diagnose_peers_excluded(const struct cn_status *s, struct cn_findings *f
 static bool differs_alike(const struct cn_status_peer *a, const struct cn_status_peer *b)
 {
 	return a->differs == b->differs && a->other_version == b->other_version &&
+	       ((a->flags ^ b->flags) & CN_STATUS_PEER_OTHER_PATIENCE) == 0 &&
 	       (!a->other_version || a->config_version == b->config_version);
 }
 
@@ -204,7 +205,7 @@ void cn_diagnose_peers_settings(const struct cn_status *s, struct cn_findings *f
 		struct cn_status_ids alike = {0};
 		char keys[CN_MATRIX_KEYS_CAP];
 
-		if (told[i] || (p->differs == 0 && !p->other_version)) {
+		if (told[i] || !cn_status_settings_differ(p)) {
 			continue;
 		}
 		for (uint32_t k = i; k < s->n_peers; k++) {

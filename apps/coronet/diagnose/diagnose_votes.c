@@ -5,6 +5,7 @@
 #include "apps/coronet/diagnose/diagnose_votes.h"
 
 #include "controlplane/engines/quorum_device.h"
+#include "controlplane/status/matrix_query.h"
 
 /** @return why this node lacks the device's vote, with the remedy; NULL: it does not */
 static const char *device_fault(const struct cn_status *s)
@@ -25,12 +26,33 @@ static const char *device_fault(const struct cn_status *s)
 	return "its arbiter is unreachable, or a heuristic fails. Run corosync-qdevice-tool -s";
 }
 
-void cn_diagnose_votes(const struct cn_status *s, struct cn_findings *f)
+static void diagnose_quorum(const struct cn_status *s, struct cn_findings *f)
 {
-	if (s->quorum == CN_STATUS_QUORUM_NO) {
+	uint32_t rival = cn_status_find_peer(s, CN_STATUS_PEER_RIVAL);
+
+	if (cn_status_find_peer(s, CN_STATUS_PEER_UNLEASED) != 0) {
+		cn_findings_add(f, "quorum",
+			"Quorum is suspended: too few members have answered within totem.token. "
+			"It returns when they answer. Check the network.");
+	} else if (s->quorum == CN_STATUS_QUORUM_NO) {
 		cn_findings_add(f, "quorum",
 			"This partition has no quorum. Start or reconnect the missing nodes.");
 	}
+	if (cn_status_find_peer(s, CN_STATUS_PEER_YIELDS) != 0) {
+		cn_findings_add(f, "second_quorum",
+			"This ring has the votes for a second quorum, but reports none: another "
+			"ring has quorum. Repair the network between the rings.");
+	} else if (rival != 0 && s->quorum == CN_STATUS_QUORUM_YES) {
+		cn_findings_add(f, "second_quorum",
+			"Split brain: node %u reports a second quorum, in another ring. Repair the "
+			"network between the rings, or stop one of them.",
+			rival);
+	}
+}
+
+void cn_diagnose_votes(const struct cn_status *s, struct cn_findings *f)
+{
+	diagnose_quorum(s, f);
 	if (device_fault(s) != NULL) {
 		cn_findings_add(
 			f, "device", "The quorum device casts no vote: %s.", device_fault(s));

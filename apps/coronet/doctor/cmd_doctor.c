@@ -5,6 +5,7 @@
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/doctor/doctor.h"
 #include "apps/coronet/doctor/doctor_links.h"
+#include "apps/coronet/doctor/doctor_patience.h"
 #include "apps/coronet/doctor/doctor_xdp.h"
 #include "controlplane/config/apply/conf_apply.h"
 #include "controlplane/preflight/preflight.h"
@@ -94,8 +95,7 @@ static int examine(const struct cn_conf *c)
 		.rdma = c->totem.transport == CN_CONF_RDMA,
 		.sched_rr = c->system.sched_rr,
 		.exclusive = c->totem.poll_core_exclusive,
-		.token_ms =
-			c->detector.silence_ms != 0 ? c->detector.silence_ms : c->totem.silence_ms,
+		.token_ms = c->detector.lease_ms != 0 ? c->detector.lease_ms : c->totem.silence_ms,
 		.n_nodes = (uint32_t)c->n_nodes,
 		.rdma_device = c->rdma.device};
 	char names[CN_DOCTOR_CORES][40];
@@ -151,6 +151,7 @@ static int run(const char *path, uint32_t nodeid)
 	int status = CN_CMD_FAILED;
 	int err = cn_conf_env_system(&l.env, &l.diags);
 
+	l.env.is_corosync = true; /* for the advice on patience */
 	l.env.check = cn_preflight_check;
 	if (nodeid != 0) {
 		l.env.nodeid = nodeid;
@@ -163,6 +164,7 @@ static int run(const char *path, uint32_t nodeid)
 
 		addresses_ok &= cn_doctor_links(&l.conf, stdout) == 0;
 		addresses_ok &= cn_doctor_xdp(&l.conf, stdout) == 0;
+		cn_doctor_patience(&l.conf, stdout);
 		status = examine(&l.conf) == CN_CMD_OK && addresses_ok ? CN_CMD_OK : CN_CMD_FAILED;
 	} else {
 		say_why(&l.diags, err);

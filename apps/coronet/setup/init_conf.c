@@ -267,6 +267,9 @@ static void print_totem(const struct cn_init_conf *c, FILE *out)
 		fprintf(out, "\tcrypto_cipher: aes256\n\tcrypto_hash: sha256\n\tkeyfile: %s\n",
 			c->key_file);
 	}
+	fputs("\t# A silent host is dropped after `token`. For dlm and GFS2, write corosync.\n"
+	      "\tpatience: short\n",
+		out);
 	if (c->profile == CN_INIT_LATENCY) {
 		print_latency(c, out);
 	}

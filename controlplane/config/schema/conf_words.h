@@ -34,6 +34,9 @@ enum cn_conf_idle { CN_CONF_SPIN, CN_CONF_YIELD, CN_CONF_BLOCK };
 /** totem.failure_detection */
 enum cn_conf_detection { CN_CONF_HEARTBEAT, CN_CONF_CLASSIC };
 
+/** totem.patience */
+enum cn_conf_patience { CN_CONF_PATIENCE_AUTO, CN_CONF_PATIENCE_SHORT, CN_CONF_PATIENCE_COROSYNC };
+
 /** ipc.hugepages */
 enum cn_conf_hugepages { CN_CONF_HUGEPAGES_AUTO, CN_CONF_HUGEPAGES_YES, CN_CONF_HUGEPAGES_NO };
 

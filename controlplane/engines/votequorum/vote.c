@@ -606,6 +606,13 @@ struct cn_vote_sums cn_vote_sum(const struct cn_vote *v, const struct cn_vote_no
 	return (struct cn_vote_sums){.highest = s.expected, .total = s.total};
 }
 
+bool cn_vote_may_split(const struct cn_vote *v)
+{
+	const struct cn_vote_conf *c = &v->conf;
+
+	return c->two_node || c->last_man || c->downscale || c->tie != CN_VOTE_TIE_NONE;
+}
+
 uint32_t cn_vote_spare(const struct cn_vote *v)
 {
 	const struct cn_vote_conf *c = &v->conf;
@@ -614,8 +621,7 @@ uint32_t cn_vote_spare(const struct cn_vote *v)
 	uint32_t expected = CN_MAX(CN_MAX(s.expected, s.total), c->expected);
 	uint32_t needed = expected - expected / 2; /* the rest is no majority */
 
-	if (c->two_node || c->last_man || c->downscale || c->master_wins ||
-		c->tie != CN_VOTE_TIE_NONE || v->device != 0) {
+	if (cn_vote_may_split(v) || c->master_wins || v->device != 0) {
 		return 0;
 	}
 	return s.total > needed ? s.total - needed : 0;

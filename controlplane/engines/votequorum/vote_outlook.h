@@ -21,4 +21,7 @@ struct cn_vote_outlook {
 /** @return what the next view needs. @role any */
 struct cn_vote_outlook cn_vote_outlook(const struct cn_vote *v);
 
+/** @return true if an option can give quorum to two views that share no node. @role any */
+bool cn_vote_may_split(const struct cn_vote *v);
+
 #endif

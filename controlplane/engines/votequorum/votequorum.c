@@ -86,7 +86,7 @@ static void put_u8(const struct cn_vq *e, const char *key, uint8_t v)
 	(void)cn_map_set_u8(e->host->keys, key, v);
 }
 
-static void say_quorum(const struct cn_vq *e)
+static void say_quorum(struct cn_vq *e)
 {
 	struct cn_quorum q = {.quorate = e->vote.quorate,
 		.view = {.rep = e->rep,
@@ -94,8 +94,20 @@ static void say_quorum(const struct cn_vq *e)
 			.n_members = e->vote.now.n,
 			.members = e->vote.now.id}};
 
+	e->suspended = e->host->quorum(e->host->env)->suspended;
 	e->host->quorum_set(e->host->env, &q);
 	cn_vq_tell_quorum(e);
+}
+
+static void on_quorum(void *env, const struct cn_quorum *q)
+{
+	struct cn_vq *e = env;
+
+	/* Between two views the count is incomplete, and only a loss of quorum is urgent. */
+	if (q->suspended != e->suspended && (q->suspended || !e->syncing)) {
+		e->suspended = q->suspended;
+		cn_vq_tell_quorum(e);
+	}
 }
 
 static void begin_store(struct cn_vq *e, cn_ns now)
@@ -151,6 +163,7 @@ void cn_vq_publish(struct cn_vq *e)
 	put_u32(e, CN_KEY_DEVICE_VOTES, outlook.device);
 	put_u32(e, CN_KEY_TIE_NODE, outlook.tie_node);
 	put_u32(e, CN_KEY_WAITS_FOR_ALL, outlook.wait_for_all);
+	put_u32(e, CN_KEY_MAY_SPLIT, cn_vote_may_split(v));
 	if ((events & CN_VOTE_EV_RANGE) != 0) {
 		put_u32(e, KEY("lowest_node_id"), v->lowest);
 		put_u32(e, KEY("highest_node_id"), v->highest);
@@ -688,8 +701,11 @@ static const struct cn_engine_ordered ordered = {
 	.sync_abort = sync_abort,
 };
 
-static const struct cn_engine_control control = {
-	.status = status, .deadline = deadline, .on_time = on_time, .stopping = stopping};
+static const struct cn_engine_control control = {.status = status,
+	.deadline = deadline,
+	.on_time = on_time,
+	.stopping = stopping,
+	.quorum = on_quorum};
 
 __attribute__((visibility("default"))) const struct cn_engine cn_engine_v1 = {
 	.abi = CN_ENGINE_ABI,

@@ -30,6 +30,7 @@ struct cn_vq {
 	bool syncing;          /**< from sync_init() to sync_activate() */
 	bool turn;             /**< between sync_process() and sync_done() */
 	bool polled;           /**< no need to wait for the device */
+	bool suspended;        /**< clients are told "no quorum", whatever the votes */
 	bool leaving;
 	bool device_ok;                   /**< the configuration allows one */
 	char device[CN_VQ_WIRE_NAME + 1]; /**< name; empty: none is known */

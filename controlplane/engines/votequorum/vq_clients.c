@@ -59,8 +59,10 @@ static void tell_quorum(const struct cn_vq *e, const struct client *k)
 {
 	struct cn_ipc_votequorum_node list[CN_VOTE_NODES_MAX + 1];
 	uint32_t flags = cn_vote_self(&e->vote)->flags;
-	struct cn_event_votequorum head = {
-		.seq = e->ring_seq, .nodeid = e->rep, .value = e->vote.quorate, .n = e->vote.n};
+	struct cn_event_votequorum head = {.seq = e->ring_seq,
+		.nodeid = e->rep,
+		.value = e->vote.quorate && !e->suspended,
+		.n = e->vote.n};
 
 	for (uint32_t i = 0; i < e->vote.n; i++) {
 		list[i] = (struct cn_ipc_votequorum_node){
@@ -154,7 +156,7 @@ static uint32_t info_flags(const struct cn_vq *e, const struct cn_vote_node *n)
 	uint32_t f = 0;
 
 	f |= c->two_node ? INFO_TWO_NODE : 0u;
-	f |= e->vote.quorate ? INFO_QUORATE : 0u;
+	f |= e->vote.quorate && !e->suspended ? INFO_QUORATE : 0u;
 	f |= c->wait_for_all ? INFO_WAIT_FOR_ALL : 0u;
 	f |= c->last_man ? INFO_LAST_MAN : 0u;
 	f |= c->tie != CN_VOTE_TIE_NONE ? INFO_TIE_BREAKER : 0u;

@@ -109,6 +109,13 @@ static void delivery_command(void *env, const struct cn_channel_item *it)
 	}
 }
 
+static void delivery_awaits_merge(void *env, bool awaits)
+{
+	struct cn_planes *p = env;
+
+	cn_sync_awaits_merge(p->sync, awaits);
+}
+
 const struct cn_delivery_ops cn_core_ops_delivery = {
 	.ready = delivery_ready,
 	.message = delivery_message,
@@ -119,6 +126,7 @@ const struct cn_delivery_ops cn_core_ops_delivery = {
 	.sync_backlog = delivery_sync_backlog,
 	.command = delivery_command,
 	.publish = delivery_publish,
+	.awaits_merge = delivery_awaits_merge,
 };
 
 const struct cn_source_ops cn_core_ops_source = {

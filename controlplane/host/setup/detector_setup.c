@@ -45,7 +45,8 @@ void cn_detector_setup_update(const struct cn_conf *conf, struct cn_detector_con
 		return;
 	}
 	dc->interval_ns = CN_US(conf->detector.interval_us);
-	dc->silence_ns = CN_MS(conf->detector.silence_ms);
+	dc->lease_ns = CN_MS(conf->detector.lease_ms);
+	dc->patience_ns = CN_MS(conf->detector.patience_ms);
 	dc->token_ns = CN_MS(conf->detector.token_ms);
 	dc->votes = dc->counts_votes ? conf->nodes[conf->local].quorum_votes : 1;
 	dc->config_version = conf->totem.has_config_version ? conf->totem.config_version : 0;

@@ -233,8 +233,7 @@ static bool has_just_left(const struct cn_detector *d, const struct cn_detector_
 		return cn_detector_gave_way(d, node) ||
 		       (node->head.flags & CN_HEARTBEAT_WITHDRAWN) != 0;
 	}
-	return d->rule.ring_seq != (uint32_t)d->node[d->me].head.ring.seq &&
-	       d->rule.ring_seq == (uint32_t)node->left_seq;
+	return !cn_detector_is_counted(d) && d->rule.ring_seq == (uint32_t)node->left_seq;
 }
 
 static bool is_committed(const struct cn_detector *d)
@@ -338,6 +337,9 @@ void cn_accept_nodes(struct cn_detector *d)
 	} else if (keeps_choice(d)) {
 		accepted = d->choice;
 		refusals = REFUSE_LOSS;
+	}
+	if (cn_rival_is_among_members(d)) {
+		cn_node_set_keep(&accepted, &members);
 	}
 	for (uint32_t i = 0; i < d->n; i++) {
 		cn_detector_say(

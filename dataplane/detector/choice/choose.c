@@ -171,7 +171,7 @@ void cn_choose_limit_wait(struct cn_detector *d, cn_ns now)
 
 	if (minority && !CN_MUTANT(quorum_without_ring)) {
 		d->minority_at = d->minority_at != 0 ? d->minority_at : now;
-		settles = !cn_detector_awaits(d, d->minority_at + d->conf.silence_ns, now);
+		settles = !cn_detector_awaits(d, d->minority_at + d->silence_ns, now);
 	} else {
 		d->minority_at = 0;
 	}

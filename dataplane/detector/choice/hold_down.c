@@ -5,6 +5,7 @@
 #include "dataplane/detector/choice/hold_down.h"
 
 #include "dataplane/detector/detector_state.h"
+#include "dataplane/detector/heartbeat/timeouts.h"
 #include "rings/base/mutant.h"
 
 /** The unit of all times here is totem.token, or this if that is longer. */
@@ -158,8 +159,13 @@ cn_ns cn_hold_down_until(const struct cn_detector *d, uint32_t idx)
 		CN_MUTANT(no_hold_down)) {
 		return 0;
 	}
-	/* Without a provider both sides have quorum, and must not stay apart for long. */
-	if (!d->conf.counts_votes && d->rule.quorate) {
+	/* A hold-down is a partition, and must not give the held nodes a quorum of their own. */
+	if (d->rule.may_split && d->rule.contested && !CN_MUTANT(contender_held)) {
+		return h->retry_at;
+	}
+	/* Without a provider both sides have quorum, and must not stay apart for long. A patient
+	 * ring stands in for Corosync, whose users' watchdogs allow for no long hold-down. */
+	if ((!d->conf.counts_votes && d->rule.quorate) || cn_detector_is_patient(d)) {
 		points = CN_MIN(points, DROPOUT_POINTS);
 	}
 	if (points < DROPOUT_POINTS || !cn_detector_is_protected(d) ||

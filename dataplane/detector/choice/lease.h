@@ -3,9 +3,12 @@
  * Leases bound the time for which two sides have quorum. Votequorum changes its mind only in a new
  * ring, so a node that is left out must form one, although it may not hear that it is left out.
  *
- * The invariant: a node keeps quorum only while the leases that it counts add up to one, and a
+ * The invariant: a node reports quorum only while the leases that it counts add up to one, and a
  * lease ends at most an interval after its grantor has installed a quorum without the holder.
  * Any two quorums share a node, so the old side gives way. The names in lease.c are the model's.
+ *
+ * A ring with more patience than a lease (cn_detector_overtime()) chooses its members as if leases
+ * lasted that long. Its nodes suspend their quorum when the real ones run out.
  *
  * @source docs/internals/protocol.md, "Leases"; tests/spin/lease.pml
  */
@@ -22,6 +25,16 @@ enum cn_standing {
 	CN_STANDING_BACKED,   /**< they do, or it has no quorum */
 	CN_STANDING_UNBACKED, /**< for less than the grace period, in which others may answer */
 	CN_STANDING_WITHDRAWN /**< it accepts nobody for a tick, and until it has lost quorum */
+};
+
+/** Whether too many leases have run out, on a node that keeps its members meanwhile. */
+struct cn_lapse {
+	enum {
+		CN_LAPSE_NONE,
+		CN_LAPSE_GRACE,    /**< others may yet answer */
+		CN_LAPSE_SUSPENDED /**< clients are told "no quorum" until the leases return */
+	} state;
+	cn_ns since;
 };
 
 /** A peer's lease from this node. */
@@ -43,7 +56,6 @@ struct cn_lease {
 	enum cn_hold hold;
 	cn_ns granted_until, held_until;
 	cn_ns waived_at; /**< of our last heartbeat that did not count on the peer */
-	bool extended;   /**< `held_until` was moved for a pause, and not renewed since */
 	bool unanswered; /**< the outsider left our claim open, so no member is refused for it */
 	bool failed;     /**< Totem marked the peer failed, and our ring now lacks the votes */
 };
@@ -57,8 +69,8 @@ bool cn_lease_is_renewed(const struct cn_detector *d, uint32_t idx, cn_ns now);
 /** A heartbeat leaves with our present row. O(n). @role owner */
 void cn_lease_sending(struct cn_detector *d, cn_ns now);
 
-/** This node was not scheduled: leases last until their grantors could answer. @role owner */
-void cn_lease_resume(struct cn_detector *d, cn_ns now);
+/** This node was not scheduled for so long, which does not age its leases. @role owner */
+void cn_lease_resume(struct cn_detector *d, cn_ns pause);
 
 /** @return true if the node is to be asked for a heartbeat, as our lease runs out or is
  * missing. @role owner */
@@ -67,7 +79,7 @@ bool cn_lease_is_running_out(const struct cn_detector *d, uint32_t idx, cn_ns no
 /** Sets CN_PATH_EXPIRED in our row, and `renew_at`. O(n). @role owner */
 void cn_lease_expire(struct cn_detector *d, cn_ns now);
 
-/** Updates `standing` from the leases and the choice. O(n). @role owner */
+/** Updates `standing` and `lapse` from the leases and the choice. O(n). @role owner */
 void cn_lease_judge(struct cn_detector *d, cn_ns now);
 
 /** Totem has formed a ring of these nodes; `member` still describes the last. @role owner */

@@ -10,7 +10,8 @@
 
 static struct cn_node_set wanted_ring(struct cn_detector *d)
 {
-	bool agreed = cn_detector_announces(d, d->me, CN_HEARTBEAT_AGREED) && !d->arrivals.awaited;
+	bool agreed = cn_detector_announces(d, d->me, CN_HEARTBEAT_AGREED) &&
+		      !d->arrivals.awaited && !d->regroup.awaited;
 	struct cn_node_set wanted = {0};
 
 	for (uint32_t i = 0; i < d->n; i++) {
@@ -141,7 +142,8 @@ bool cn_detector_propose(struct cn_detector *d, struct cn_proposal *ret)
 	}
 	ret->n_chosen = 0;
 	ret->n_watched = 0;
-	ret->silence_ns = d->conf.silence_ns;
+	ret->silence_ns = d->silence_ns;
+	ret->suspension = d->suspension;
 	ret->n_awaited = cn_node_set_count(&d->awaited);
 	d->stay_ns = cn_detector_stay(d);
 	ret->stay_ns = CN_MUTANT(needed_node_quits_recovery) ? 0 : d->stay_ns;

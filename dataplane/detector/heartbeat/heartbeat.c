@@ -10,9 +10,14 @@
 #include "rings/base/bytes.h"
 #include "rings/base/hash.h"
 
-/** In the trailer's byte of flags; its other bits are ignored. */
+/** In the trailer's byte of flags. Older releases ignore those that they do not know. */
 #define TRAILER_TENTATIVE      0x1u
 #define TRAILER_REPORTS_QUORUM 0x2u
+#define TRAILER_SUSPENDED      0x4u
+#define TRAILER_CAN_YIELD      0x8u
+#define TRAILER_RING_CLAIMS    0x10u
+#define TRAILER_PATIENCE       0x20u /**< `patience_ms` ends the trailer */
+#define TRAILER_RIVAL_SHIFT    6u
 
 /** @return the number; one above 2^32 if it goes on for more than five bytes. */
 static uint64_t read_leb128(struct cn_rd *r)
@@ -87,6 +92,27 @@ static void write_quorum_seq(struct cn_wr *w, const struct cn_heartbeat_head *h)
 	write_leb128(w, h->quorum_seq != 0 && age <= UINT32_MAX ? (uint32_t)age : 0);
 }
 
+static void take_trailer_flags(struct cn_heartbeat_head *h, uint8_t flags)
+{
+	h->tentative = (flags & TRAILER_TENTATIVE) != 0;
+	h->reports_quorum = (flags & TRAILER_REPORTS_QUORUM) != 0;
+	h->suspended = (flags & TRAILER_SUSPENDED) != 0;
+	h->can_yield = (flags & TRAILER_CAN_YIELD) != 0;
+	h->ring_claims = (flags & TRAILER_RING_CLAIMS) != 0;
+	h->rival = (enum cn_rival)(flags >> TRAILER_RIVAL_SHIFT);
+}
+
+static uint8_t trailer_flags(const struct cn_heartbeat_head *h)
+{
+	return (uint8_t)((h->tentative ? TRAILER_TENTATIVE : 0) |
+			 (h->reports_quorum ? TRAILER_REPORTS_QUORUM : 0) |
+			 (h->suspended ? TRAILER_SUSPENDED : 0) |
+			 (h->can_yield ? TRAILER_CAN_YIELD : 0) |
+			 (h->ring_claims ? TRAILER_RING_CLAIMS : 0) |
+			 (h->patience_ms != 0 ? TRAILER_PATIENCE : 0) |
+			 (uint32_t)h->rival << TRAILER_RIVAL_SHIFT);
+}
+
 static enum cn_verdict read_trailer(struct cn_rd *r, struct cn_heartbeat *m)
 {
 	uint8_t flags;
@@ -95,8 +121,7 @@ static enum cn_verdict read_trailer(struct cn_rd *r, struct cn_heartbeat *m)
 	m->head.quorum_seq = read_quorum_seq(r, m->head.ring.seq);
 	m->head.needed = (uint32_t)read_leb128(r);
 	flags = cn_rd_u8(r);
-	m->head.tentative = (flags & TRAILER_TENTATIVE) != 0;
-	m->head.reports_quorum = (flags & TRAILER_REPORTS_QUORUM) != 0;
+	take_trailer_flags(&m->head, flags);
 	for (uint32_t n = cn_rd_u8(r); n != 0; n--) {
 		uint16_t entry = cn_rd_u16(r);
 		uint8_t loss_pct = cn_rd_u8(r);
@@ -110,6 +135,7 @@ static enum cn_verdict read_trailer(struct cn_rd *r, struct cn_heartbeat *m)
 		}
 	}
 	m->head.list_hash = has_list_hash(&m->head) ? cn_rd_u32(r) : 0;
+	m->head.patience_ms = (flags & TRAILER_PATIENCE) != 0 ? (uint32_t)read_leb128(r) : 0;
 	return cn_rd_ok(r) ? CN_OK : CN_DROP_SHORT;
 }
 
@@ -131,8 +157,7 @@ static void write_trailer(struct cn_wr *w, const struct cn_heartbeat *m)
 	cn_wr_u16(w, m->head.beat);
 	write_quorum_seq(w, &m->head);
 	write_leb128(w, m->head.needed);
-	cn_wr_u8(w, (uint8_t)((m->head.tentative ? TRAILER_TENTATIVE : 0) |
-			      (m->head.reports_quorum ? TRAILER_REPORTS_QUORUM : 0)));
+	cn_wr_u8(w, trailer_flags(&m->head));
 	cn_wr_u8(w, (uint8_t)CN_MIN(n, CN_HEARTBEAT_LOSSES_MAX));
 	for (uint32_t i = 0; i < m->n; i++) {
 		uint8_t loss_pct = m->path[i].loss_pct;
@@ -146,6 +171,9 @@ static void write_trailer(struct cn_wr *w, const struct cn_heartbeat *m)
 	}
 	if (has_list_hash(&m->head)) {
 		cn_wr_u32(w, m->head.list_hash);
+	}
+	if (m->head.patience_ms != 0) {
+		write_leb128(w, m->head.patience_ms);
 	}
 }
 
@@ -288,8 +316,8 @@ enum cn_verdict cn_heartbeat_decode(const void *data, size_t len, struct cn_hear
 	ret->head.beat = 0;
 	ret->head.quorum_seq = 0;
 	ret->head.needed = 0;
-	ret->head.tentative = false;
-	ret->head.reports_quorum = false;
+	ret->head.patience_ms = 0;
+	take_trailer_flags(&ret->head, 0);
 	ret->head.list_hash = 0;
 	return (ret->head.flags & CN_HEARTBEAT_TRAILER) != 0 ? read_trailer(&r, ret) : CN_OK;
 }

@@ -16,6 +16,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 /** `encapsulated` of a JOIN or MERGE DETECT whose sender sends heartbeats. */
 enum cn_detector_mark {
@@ -32,11 +33,11 @@ enum cn_detector_mark {
 /** Most paths whose loss one heartbeat reports: the worst, so that it fits a narrow path. */
 #define CN_HEARTBEAT_LOSSES_MAX 16u
 /** Longest heartbeat. An entry takes 6 bytes if its id is at most 127 above the one before. */
-#define CN_HEARTBEAT_MAX (121u + 10u * CN_NODES_MAX + 3u * CN_HEARTBEAT_LOSSES_MAX)
+#define CN_HEARTBEAT_MAX (126u + 10u * CN_NODES_MAX + 3u * CN_HEARTBEAT_LOSSES_MAX)
 /** Length of the notice that a daemon has ended. */
 #define CN_ENDED_LEN (CN_WIRE_HOLD_CANCEL_LEN + 9u)
 
-/** What one node says of another. */
+/** What one node says of another. HEARD without UNICAST: a silent member stays; see indirect.h. */
 enum cn_path_flag {
 	CN_PATH_UNICAST = 0x1,  /**< its unicast packets arrive */
 	CN_PATH_HEARD = 0x2,    /**< so do its multicast packets, if the transport uses any */
@@ -84,6 +85,14 @@ static inline uint32_t cn_heartbeat_stalled_percent(uint16_t flags)
 	return 10 * CN_MIN((uint32_t)flags >> CN_HEARTBEAT_STALL_SHIFT, 10u);
 }
 
+/** What a node hears of other rings with quorum; see choice/rival.h. */
+enum cn_rival {
+	CN_RIVAL_NONE,
+	CN_RIVAL_HEARD,
+	CN_RIVAL_LASTING, /**< for longer than a merge takes, and it ranks below the node's ring */
+	CN_RIVAL_PREVAILS /**< likewise, and it ranks above */
+};
+
 /** What a heartbeat says of its sender. */
 struct cn_heartbeat_head {
 	uint32_t nodeid;
@@ -102,7 +111,28 @@ struct cn_heartbeat_head {
 	uint64_t config_version;
 	uint16_t digest[CN_HEARTBEAT_DIGESTS];
 	uint32_t list_hash; /**< of the ids of its configured nodes; 0: it reads no compact rows */
+
+	/* In the trailer, and zero from releases up to 0.4.0. */
+	bool suspended;       /**< despite `reports_quorum`, its clients are told "no quorum" */
+	bool can_yield;       /**< all members of its ring yield to a rival that prevails */
+	bool ring_claims;     /**< a member tells its clients that this ring has quorum */
+	enum cn_rival rival;  /**< the strongest that it hears itself */
+	uint32_t patience_ms; /**< for which its settings keep a silent member */
 };
+
+/** @return true if the sender tells its clients that it has quorum. @role any */
+static inline bool cn_heartbeat_claims_quorum(const struct cn_heartbeat_head *h)
+{
+	return h->reports_quorum && !h->suspended;
+}
+
+/** @return true if the sender differs from these digests in more than its node list. @role any */
+static inline bool cn_heartbeat_settings_differ(
+	const struct cn_heartbeat_head *h, const uint16_t digest[CN_HEARTBEAT_DIGESTS])
+{
+	return memcmp(&h->digest[CN_HEARTBEAT_LIST_DIGESTS], &digest[CN_HEARTBEAT_LIST_DIGESTS],
+		       (CN_HEARTBEAT_DIGESTS - CN_HEARTBEAT_LIST_DIGESTS) * sizeof digest[0]) != 0;
+}
 
 /** @return true if the nodes outside the sender's choice are to give way to it. @role any */
 static inline bool cn_heartbeat_is_decided(const struct cn_heartbeat_head *h)

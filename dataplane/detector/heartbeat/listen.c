@@ -5,6 +5,8 @@
 #include "dataplane/detector/heartbeat/listen.h"
 
 #include "dataplane/detector/detector_state.h"
+#include "dataplane/detector/heartbeat/indirect.h"
+#include "dataplane/detector/heartbeat/timeouts.h"
 #include "rings/base/assert.h"
 #include "rings/base/mutant.h"
 
@@ -19,7 +21,15 @@
 
 uint64_t cn_listen_window(const struct cn_detector *d)
 {
-	return 2 * d->conf.silence_ns / d->conf.interval_ns;
+	return 2 * d->silence_ns / d->conf.interval_ns;
+}
+
+/* Outages that the patience is there to bridge must not add up to a lossy path. */
+uint64_t cn_listen_longest_gap(const struct cn_detector *d)
+{
+	bool patient = cn_detector_overtime(d) != 0 && !CN_MUTANT(outages_add_up);
+
+	return patient ? d->conf.lease_ns / d->conf.interval_ns : 2 * cn_listen_window(d);
 }
 
 void cn_listen_forget(struct cn_detector *d, uint32_t idx)
@@ -53,11 +63,11 @@ static void discount_pause(struct cn_detector *d, cn_ns pause, cn_ns now)
 	d->resumed_at = now;
 	/* Further pauses do not prolong that, or a saturated node would send no heartbeats. */
 	d->catch_up_until = d->catch_up_until != 0 ? d->catch_up_until : now + cn_detector_tick(d);
-	cn_lease_resume(d, now);
+	cn_lease_resume(d, pause);
 	cn_detector_schedule(d, CN_WORK_REFRESH);
 }
 
-/** The others have given this node up, and what waits in its receive queue is discarded. */
+/** The others may have given this node up, and what waits in its receive queue is discarded. */
 static void note_long_pause(struct cn_detector *d, cn_ns pause, cn_ns now)
 {
 	for (uint32_t i = 0; i < d->n; i++) {
@@ -108,11 +118,15 @@ static void measure_loss(struct cn_detector *d, uint32_t idx, cn_ns now)
 	struct cn_path *ours = &d->node[d->me].row[idx];
 	cn_ns due_at = CN_MAX(node->heartbeat_at, d->resumed_at) + cn_detector_tick(d);
 	uint64_t overdue = now > due_at ? (now - due_at) / d->conf.interval_ns : 0;
-	uint64_t share = cn_loss_after(&node->loss, cn_listen_window(d), overdue);
+	uint64_t share = cn_loss_after(
+		&node->loss, cn_listen_window(d), CN_MIN(overdue, cn_listen_longest_gap(d)));
 	uint8_t loss_pct = node->loss.begun && node->unicast_at != 0
 				   ? (uint8_t)(share * 100 / CN_LOSS_ONE)
 				   : 0;
 
+	if (cn_node_set_has(&d->indirect, idx)) {
+		loss_pct = (uint8_t)CN_MIN(loss_pct, CN_LOSS_LOSSY_PCT - 1);
+	}
 	if (cn_loss_class(loss_pct) != cn_loss_class(ours->loss_pct)) {
 		d->stats.lossy += cn_loss_class(loss_pct) == CN_LOSS_LOSSY;
 		d->node[d->me].bits.valid = false;
@@ -123,13 +137,23 @@ static void measure_loss(struct cn_detector *d, uint32_t idx, cn_ns now)
 
 /* Silence. */
 
+/** @param i twice a node's index for unicast, and one more for multicast
+ * @return when the node was last heard that way; 0 if its silence does not count */
+static cn_ns hearing(const struct cn_detector *d, uint32_t i)
+{
+	if (cn_node_set_has(&d->indirect, i / 2)) {
+		return 0;
+	}
+	return i % 2 == 0 ? d->node[i / 2].unicast_at : d->node[i / 2].multicast_at;
+}
+
 /** @return the earliest time at which a node was last heard in one of the two ways. */
 static cn_ns oldest_hearing(const struct cn_detector *d)
 {
 	cn_ns oldest = CN_NEVER;
 
 	for (uint32_t i = 0; i < 2 * d->n; i++) {
-		cn_ns at = i % 2 == 0 ? d->node[i / 2].unicast_at : d->node[i / 2].multicast_at;
+		cn_ns at = hearing(d, i);
 
 		oldest = at != 0 ? cn_ns_min(oldest, at) : oldest;
 	}
@@ -142,7 +166,7 @@ static cn_ns newest_hearing(const struct cn_detector *d, cn_ns limit)
 	cn_ns newest = 0;
 
 	for (uint32_t i = 0; i < 2 * d->n; i++) {
-		cn_ns at = i % 2 == 0 ? d->node[i / 2].unicast_at : d->node[i / 2].multicast_at;
+		cn_ns at = hearing(d, i);
 
 		newest = at <= limit ? CN_MAX(newest, at) : newest;
 	}
@@ -157,7 +181,7 @@ static cn_ns newest_hearing(const struct cn_detector *d, cn_ns limit)
  */
 static cn_ns silent_up_to(struct cn_detector *d, cn_ns now)
 {
-	cn_ns silence = CN_MUTANT(silence_halved) ? d->conf.silence_ns / 2 : d->conf.silence_ns;
+	cn_ns silence = CN_MUTANT(silence_halved) ? d->silence_ns / 2 : d->silence_ns;
 	cn_ns last = oldest_hearing(d);
 
 	if (last == CN_NEVER || cn_detector_awaits(d, last + silence, now)) {
@@ -175,6 +199,12 @@ static bool has_other_nodes(const struct cn_detector *d, const struct cn_detecto
 {
 	return memcmp(node->head.digest, d->conf.digest,
 		       CN_HEARTBEAT_LIST_DIGESTS * sizeof d->conf.digest[0]) != 0;
+}
+
+/** Is the node silent, and a member only because the ring does not need its path? */
+static bool is_only_indirect(const struct cn_detector *d, uint32_t idx, cn_ns now)
+{
+	return cn_node_set_has(&d->indirect, idx) && now >= d->node[idx].unicast_at + d->silence_ns;
 }
 
 static void listen_to(struct cn_detector *d, uint32_t idx, cn_ns silent, cn_ns now)
@@ -201,7 +231,8 @@ static void listen_to(struct cn_detector *d, uint32_t idx, cn_ns silent, cn_ns n
 		d->stats.silent++;
 		d->periodic_at = 0; /* to all: that node may still hear us */
 	}
-	cn_detector_say(d, idx, CN_PATH_UNICAST, node->unicast_at != 0);
+	cn_detector_say(
+		d, idx, CN_PATH_UNICAST, node->unicast_at != 0 && !is_only_indirect(d, idx, now));
 	cn_detector_say(d, idx, CN_PATH_HEARD, heard);
 	cn_detector_say(
 		d, idx, CN_PATH_OTHER_NODES, node->unicast_at != 0 && has_other_nodes(d, node));
@@ -213,12 +244,23 @@ static void listen_to(struct cn_detector *d, uint32_t idx, cn_ns silent, cn_ns n
 
 void cn_listen_refresh(struct cn_detector *d, cn_ns now)
 {
-	cn_ns silent = silent_up_to(d, now);
+	cn_ns silent;
 
+	d->indirect = cn_indirect_members(d, now);
+	silent = silent_up_to(d, now);
 	for (uint32_t i = 0; i < d->n; i++) {
 		if (i != d->me) {
-			listen_to(d, i, silent, now);
+			listen_to(d, i, cn_node_set_has(&d->indirect, i) ? 0 : silent, now);
 		}
+	}
+}
+
+void cn_listen_review(struct cn_detector *d, cn_ns now)
+{
+	struct cn_node_set indirect = cn_indirect_members(d, now);
+
+	if (cn_node_set_outside(&d->indirect, &indirect) != 0) {
+		d->refresh_at = now;
 	}
 }
 
@@ -232,7 +274,7 @@ static void watch_control(struct cn_detector *d, cn_ns now)
 		d->ping = CN_PING_DUE;
 		d->pinged_at = now;
 	} else if (d->ping == CN_PING_SENT && !CN_MUTANT(hang_unnoticed) &&
-		   now + cn_detector_tick(d) >= d->pinged_at + CN_MAX(d->conf.silence_ns, least)) {
+		   now + cn_detector_tick(d) >= d->pinged_at + CN_MAX(d->silence_ns, least)) {
 		d->ping = CN_PING_TIMED_OUT;
 		d->stats.control_hung++;
 		cn_detector_announce(d, CN_HEARTBEAT_HUNG, true);

@@ -10,6 +10,14 @@
 
 struct cn_detector;
 
+/** The last ping to this node's control thread, without which no ring forms. */
+enum cn_ping_state {
+	CN_PING_ANSWERED,
+	CN_PING_DUE,
+	CN_PING_SENT,
+	CN_PING_TIMED_OUT /**< the thread hangs, and this node accepts no other */
+};
+
 /** Updates whom our row calls heard and held, and `refresh_at`. O(n). @role owner */
 void cn_listen_refresh(struct cn_detector *d, cn_ns now);
 
@@ -19,7 +27,13 @@ void cn_listen_periodic(struct cn_detector *d, cn_ns now);
 /** What the node has said no longer counts. @role owner */
 void cn_listen_forget(struct cn_detector *d, uint32_t idx);
 
+/** After a new choice: asks for another refresh if more paths count now. O(n). @role owner */
+void cn_listen_review(struct cn_detector *d, cn_ns now);
+
 /** @return how many heartbeats the loss is averaged over. @role owner */
 uint64_t cn_listen_window(const struct cn_detector *d);
+
+/** @return the most heartbeats in a row whose absence counts as loss. @role owner */
+uint64_t cn_listen_longest_gap(const struct cn_detector *d);
 
 #endif

@@ -45,15 +45,16 @@ static inline uint32_t cn_loss_after(const struct cn_loss *l, uint64_t window, u
 
 /**
  * Counts a heartbeat that was not overtaken, and the periodic ones that were missed before it. A
- * gap of several timeouts is no loss: the node was silent, or its count is corrupt.
+ * gap above `longest` is no loss: the node was silent, or its count is corrupt.
  *
  * @role any
  */
-static inline void cn_loss_count(struct cn_loss *l, uint64_t window, uint16_t beat, bool periodic)
+static inline void cn_loss_count(
+	struct cn_loss *l, uint64_t window, uint64_t longest, uint16_t beat, bool periodic)
 {
 	uint16_t sent = (uint16_t)(beat - l->beat);
 
-	if (l->begun && sent != 0 && sent <= 2 * window) {
+	if (l->begun && sent != 0 && sent <= longest) {
 		l->share = cn_loss_after(l, window, (uint64_t)sent - periodic);
 		l->share = (uint32_t)(l->share * window / (window + periodic));
 	}

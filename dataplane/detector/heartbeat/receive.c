@@ -52,19 +52,17 @@ static void end_incarnation(struct cn_detector *d, uint32_t idx, bool clean, cn_
 
 /* Heartbeats. */
 
-static bool digests_differ(const uint16_t *a, const uint16_t *b, uint32_t first, uint32_t end)
-{
-	return memcmp(&a[first], &b[first], (end - first) * sizeof a[0]) != 0;
-}
-
 static bool head_matters(const struct cn_heartbeat_head *was, const struct cn_heartbeat_head *is)
 {
 	return ((was->flags ^ is->flags) & CHOICE_FLAGS) != 0 || was->votes != is->votes ||
 	       was->choice_votes != is->choice_votes || was->choice_present != is->choice_present ||
 	       !cn_ring_id_equal(&was->ring, &is->ring) || was->quorum_seq != is->quorum_seq ||
 	       was->needed != is->needed || was->tentative != is->tentative ||
-	       was->reports_quorum != is->reports_quorum ||
-	       digests_differ(was->digest, is->digest, 0, CN_HEARTBEAT_LIST_DIGESTS);
+	       was->reports_quorum != is->reports_quorum || was->suspended != is->suspended ||
+	       was->can_yield != is->can_yield || was->ring_claims != is->ring_claims ||
+	       was->rival != is->rival || was->patience_ms != is->patience_ms ||
+	       memcmp(was->digest, is->digest, CN_HEARTBEAT_LIST_DIGESTS * sizeof is->digest[0]) !=
+		       0;
 }
 
 static bool path_matters(const struct cn_path *was, const struct cn_path *is)
@@ -110,6 +108,9 @@ static void take_row(struct cn_detector *d, uint32_t idx, const struct cn_heartb
 	if (changed || head_matters(&node->head, &m->head)) {
 		cn_detector_schedule(d, CN_WORK_CHOOSE);
 	}
+	if (node->rival == CN_RIVAL_HEARD) {
+		cn_detector_schedule(d, CN_WORK_REFRESH); /* this heartbeat may make it lasting */
+	}
 	node->bits.valid &= !changed;
 	node->row_hash = m->row_hash;
 	node->head = m->head;
@@ -120,8 +121,8 @@ static void take_row(struct cn_detector *d, uint32_t idx, const struct cn_heartb
 	cn_lease_renew(d, idx, now);
 	if (cn_detector_announces(d, idx, CN_HEARTBEAT_TRAILER) &&
 		!cn_detector_announces(d, idx, CN_HEARTBEAT_MULTICAST)) {
-		cn_loss_count(&node->loss, cn_listen_window(d), m->head.beat,
-			cn_detector_announces(d, idx, CN_HEARTBEAT_PERIODIC));
+		cn_loss_count(&node->loss, cn_listen_window(d), cn_listen_longest_gap(d),
+			m->head.beat, cn_detector_announces(d, idx, CN_HEARTBEAT_PERIODIC));
 	}
 }
 
@@ -157,8 +158,7 @@ static bool wants_answer(const struct cn_detector *d, const struct cn_heartbeat_
 
 	return (lags && !cn_detector_is_paced(d)) || (h->flags & CN_HEARTBEAT_ASKS) != 0 ||
 	       ((h->flags & CN_HEARTBEAT_PERIODIC) != 0 &&
-		       digests_differ(h->digest, d->conf.digest, CN_HEARTBEAT_LIST_DIGESTS,
-			       CN_HEARTBEAT_DIGESTS));
+		       cn_heartbeat_settings_differ(h, d->conf.digest));
 }
 
 /**
@@ -199,7 +199,7 @@ static enum cn_verdict on_heartbeat(struct cn_detector *d, struct cn_heartbeat *
 	}
 	node = &d->node[idx];
 	/* A false notice of its end must not keep a node out for good. */
-	if (h->incarnation == node->ended && now - node->lost_at < d->conf.silence_ns) {
+	if (h->incarnation == node->ended && now - node->lost_at < d->conf.lease_ns) {
 		return CN_DROP_STALE;
 	}
 	if (is_unreadable(d, m)) {

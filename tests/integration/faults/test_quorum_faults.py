@@ -27,8 +27,8 @@ PTRACE_DETACH, PTRACE_SEIZE, PTRACE_INTERRUPT = 17, 0x4206, 0x4207
 class Watched(Run):
     """A whole cluster with quorum, which notices when a node loses that."""
 
-    def __init__(self, args, totem, nodes=3, option=None):
-        super().__init__(args, totem, nodes)
+    def __init__(self, args, totem, nodes=3, option=None, **cluster):
+        super().__init__(args, totem, nodes, **cluster)
         if option:
             for i, node in self.cluster.nodes.items():
                 self.cluster.set_conf(i, self.cluster.conf(node).replace(

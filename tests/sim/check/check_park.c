@@ -228,6 +228,14 @@ static void on_packet_tx(struct state *s, uint32_t i, const struct cn_trace_rec 
 	}
 }
 
+/** Does the packet relay the token that is under way to the node that it was handed to? */
+static bool ends_relay(
+	const struct state *s, const struct token *k, const struct cn_trace_park *p, uint32_t node)
+{
+	return (p->flags & CN_PARK_RELAY) != 0 && p->token_seq == k->token_seq &&
+	       k->handover != CN_TRACE_NONE && s->t->park.at[k->handover].target == node;
+}
+
 static void on_packet_rx(struct state *s, const struct cn_trace_rec *r)
 {
 	const struct cn_trace_park *p = &s->t->park.at[r->a];
@@ -246,10 +254,10 @@ static void on_packet_rx(struct state *s, const struct cn_trace_rec *r)
 		of->acked = CN_MAX(of->acked, sent->answers);
 	}
 	learn_stable(s, r->ring, node, pos_of(s, r->ring, p->stable));
-	if (k->owner == 0 && k->handover == r->a) {
+	if (k->owner == 0 && (k->handover == r->a || ends_relay(s, k, p, node))) {
 		struct member *m = &k->member[index_of(s, r->ring, node)];
 
-		m->inherited = CN_MAX(m->inherited, sent->lease);
+		m->inherited = CN_MAX(m->inherited, s->park->packet[k->handover].lease);
 		token_arrives(s, r);
 	}
 }

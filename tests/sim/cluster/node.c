@@ -170,6 +170,15 @@ static void op_event(void *env, const struct cn_channel_item *it)
 	(void)it; /* this node's modules send none */
 }
 
+static void op_suspension(void *env, enum cn_suspension why)
+{
+	struct cn_node *n = env;
+
+	if (n->sim->votes != NULL) {
+		cn_votes_suspend(n->sim->votes, n, why);
+	}
+}
+
 static void op_link_state(void *env, uint32_t state)
 {
 	struct cn_node *n = env;
@@ -182,6 +191,7 @@ static const struct cn_effects_ops effects_ops = {
 	.trace = op_trace,
 	.installing = op_installing,
 	.event = op_event,
+	.suspension = op_suspension,
 	.link_state = op_link_state,
 };
 
@@ -471,6 +481,16 @@ static void open_net(struct cn_node *n)
 	}
 }
 
+static cn_ns patience_of(const struct cn_node *n)
+{
+	const struct cn_sim_options *o = &n->sim->opt;
+
+	if (cn_sim_mask_has(o->release_040, n->idx)) {
+		return 0;
+	}
+	return cn_sim_mask_has(o->impatient, n->idx) ? o->silence : o->patience;
+}
+
 /** Corosync and release 0.1.0 send no heartbeats. peers: [n_nodes], filled in */
 static void detector_conf(const struct cn_node *n, struct cn_peer *peers, struct cn_core_conf *ret)
 {
@@ -487,7 +507,8 @@ static void detector_conf(const struct cn_node *n, struct cn_peer *peers, struct
 	ret->detector = (struct cn_detector_conf){.me = n->id,
 		.incarnation = n->born,
 		.interval_ns = o->interval != 0 ? o->interval : o->silence / 10,
-		.silence_ns = o->silence,
+		.lease_ns = o->silence,
+		.patience_ns = patience_of(n),
 		.token_ns = o->silence,
 		.multicast = !o->unicast,
 		.counts_votes = o->counts_votes,

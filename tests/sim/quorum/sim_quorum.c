@@ -6,6 +6,7 @@
 #include "dataplane/core/core_state.h"
 #include "tests/sim/quorum/detector_notes.h"
 #include "tests/sim/quorum/plays/plays.h"
+#include "tests/sim/quorum/rates.h"
 #include "tests/sim/quorum/untidy.h"
 #include "tests/sim/seeds.h"
 #include "tests/sim/transcript.h"
@@ -54,6 +55,8 @@ static void run_seed(uint64_t seed, bool verbose, uint64_t *marks, struct cn_che
 			run.option, o->n_nodes, (unsigned long)(o->silence / CN_MS(1)),
 			(unsigned long)(o->latency / CN_US(1)), o->unicast ? "" : ", multicast",
 			o->knet != NULL ? ", knet" : "");
+		printf("patience %lu ms, short on nodes 0x%lx, release 0.4.0 on 0x%lx\n",
+			ms(o->patience), o->impatient, o->release_040);
 		cn_transcript_print(&run.sim->trace, 0, false, &run.sim->check, stdout);
 	}
 	*ret = run.sim->check;
@@ -74,5 +77,6 @@ int main(int argc, char **argv)
 			.n_rare = CN_SEEN_N - CN_SEEN_LARGE,
 			.n_optional = CN_SEEN_N - CN_SEEN_LARGE - 1,
 			.marks = marks,
-			.run = run_seed});
+			.run = run_seed,
+			.judge_rates = cn_rates_judge});
 }

@@ -40,10 +40,10 @@ static enum direction any_direction(struct cn_untidy *u)
 	return (enum direction)cn_rng_range(&u->rng, INBOUND, BOTH);
 }
 
-/** @return a time between these percentages of totem.token. */
+/** @return a time between these percentages of the time for which a silent node is kept. */
 static cn_ns tokens(struct cn_untidy *u, uint32_t min_pct, uint32_t max_pct)
 {
-	cn_ns percent = u->sim->opt.silence / 100;
+	cn_ns percent = u->timeout / 100;
 
 	return cn_rng_range(&u->rng, min_pct * percent, max_pct * percent);
 }
@@ -296,8 +296,9 @@ static void play_lasting(struct cn_untidy *u)
 		pass(u, tokens(u, 0, 300));
 		cn_untidy_kill(u, other_node(u, u->culprit), tokens(u, 10, 50));
 	} else {
-		while (u->sim->now < until) {
+		while (u->sim->now < until && u->sim->n_events < u->sim->max_events) {
 			lose_at_node(u, u->culprit, dir, 100, down);
+			u->n_flaps++;
 			pass(u, down + up);
 		}
 	}
@@ -326,7 +327,53 @@ static void play_outages(struct cn_untidy *u)
 	}
 }
 
+/** Frozen nodes wake one by one. A node that was cut off is heard again within an interval, and
+ * over knet after its links are up again. */
+static void play_blips(struct cn_untidy *u)
+{
+	u->together = all_nodes(u);
+	for (uint32_t i = 0; i < 4; i++) {
+		uint64_t nodes = cn_rng_range(&u->rng, 1, all_nodes(u));
+		cn_ns cut = 0; /* never shrinks, or a cut would end another on their common path */
+
+		for (; nodes != 0; nodes &= nodes - 1) {
+			uint32_t idx = (uint32_t)__builtin_ctzl(nodes);
+
+			if (cn_rng_chance(&u->rng, CN_PPM / 2)) {
+				cn_untidy_freeze(u, idx, tokens(u, 10, 85));
+			} else {
+				cn_ns drawn = tokens(u, 10, 85);
+
+				cut = CN_MAX(cut, drawn);
+				lose_at_node(u, idx, any_direction(u), 100, cut);
+			}
+		}
+		pass(u, u->end - u->sim->now + tokens(u, 30, 100));
+	}
+}
+
 /* What a seed means. */
+
+/** A third of the random runs are patient, a sixth mixed. */
+static void draw_patience(struct cn_untidy *u, uint64_t seed, struct cn_sim_options *o)
+{
+	struct cn_rng rng = cn_rng_init(seed, 37);
+	uint64_t roll = u->kind == CN_UNTIDY_BLIPS ? 0 : cn_rng_below(&rng, 6);
+
+	o->patience = o->silence;
+	if (u->directed || roll > 2) {
+		return;
+	}
+	/* Corosync's for 2 to 6 nodes: a large cluster's would only make the run longer. */
+	o->patience = o->silence / 10 * cn_rng_range(&rng, 23, 42);
+	if (roll == 2) {
+		o->impatient = cn_rng_below(&rng, 1ul << o->n_nodes) &
+			       cn_rng_below(&rng, 1ul << o->n_nodes);
+		o->release_040 = cn_rng_below(&rng, 1ul << o->n_nodes) &
+				 cn_rng_below(&rng, 1ul << o->n_nodes);
+	}
+	u->marks[(o->impatient | o->release_040) != 0 ? CN_SEEN_MIXED : CN_SEEN_PATIENT]++;
+}
 
 static uint32_t draw_nodes(struct cn_untidy *u, uint64_t seed)
 {
@@ -415,6 +462,7 @@ static void draw_options(struct cn_untidy *u, uint64_t seed, const struct cn_dir
 		u->knet.n_links = (uint32_t)cn_rng_range(&u->rng, 1, 2);
 		o->knet = &u->knet;
 	}
+	draw_patience(u, seed, o);
 	if (directed != NULL && directed->adjust != NULL) {
 		directed->adjust(o);
 	}
@@ -429,6 +477,7 @@ void cn_untidy_run(struct cn_untidy *u, uint64_t seed)
 		[CN_UNTIDY_CULPRIT] = play_culprit,
 		[CN_UNTIDY_LASTING] = play_lasting,
 		[CN_UNTIDY_OUTAGES] = play_outages,
+		[CN_UNTIDY_BLIPS] = play_blips,
 	};
 	const struct cn_directed *directed = cn_directed_of(seed);
 	struct cn_sim_options o;
@@ -438,18 +487,22 @@ void cn_untidy_run(struct cn_untidy *u, uint64_t seed)
 	u->kind = (enum cn_untidy_kind)(seed % CN_UNTIDY_N);
 	u->option = (enum cn_untidy_option)(seed / CN_UNTIDY_N % CN_UNTIDY_OPTION_N);
 	if (directed != NULL) {
+		u->directed = true;
 		u->kind = CN_UNTIDY_ANY;
 		u->option = directed->option;
 	}
 	draw_options(u, seed, directed, &o);
+	u->timeout = (o.impatient | o.release_040) != 0 ? o.silence : o.patience;
 	draw_votes(u, &o);
 	u->sim = cn_sim_open(&o);
 	u->sim->votes = &u->votes;
+	/* Faults last for multiples of the timeout, while heartbeats keep their pace. */
+	u->sim->max_events *= (u->timeout + o.silence - 1) / o.silence;
 	u->culprit = any_node(u);
 	u->begin = tokens(u, 100, 150);
 	u->whole_within = u->kind == CN_UNTIDY_OUTAGES
 				  ? 5 * o.interval
-				  : cn_ns_min(16 * o.silence, HOLD_DOWN_MAX) + 4 * o.silence;
+				  : cn_ns_min(16 * o.silence, HOLD_DOWN_MAX) + 4 * o.patience;
 	cn_check_quorum_begin(u);
 	for (uint32_t i = 0; i < o.n_nodes; i++) {
 		cn_node_start_at(u->sim->node[i], cn_rng_below(&u->rng, o.interval));

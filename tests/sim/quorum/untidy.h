@@ -5,12 +5,15 @@
  *
  *   untidy.c           what a seed means, and the faults
  *   plays/             fixed sequences of faults
- *   check_quorum.c     the predicates
+ *   check_fencing.c    safety: Q1
+ *   check_quorum.c     availability: Q2 to Q8
+ *   rates.c            availability where faults overlap
  *   votes.c            votequorum
  *
- *   Q1  a node keeps quorum for at most 1.5 heartbeat intervals, and the time to form a ring, after
- *       others have gained it without that node. Not counted is the time in which the node does not
- *       run, or synchronises a ring with those others. A grantor's restart adds a timeout
+ *   Q1  a node reports quorum for at most a lease and 1.5 heartbeat intervals after others have
+ *       gained it without that node; in a directed play, mostly for just the intervals. Not counted
+ *       is the time in which the node does not run, or synchronises a ring with those others. Where
+ *       an option gives both sides the votes, the time counts while the two rings hear each other
  *   Q2  a node does not lose quorum while it is in a sound set that has the votes, unless another
  *       set gets the quorum. A directed play may name nodes that keep it in any case
  *   Q3  where all faults are one node's, no other node is left out
@@ -18,6 +21,12 @@
  *   Q5  once the faults have ended, the ring is whole within a hold-down that fits the harm
  *   Q6  a daemon that has restarted keeps its first quorum, until the next fault
  *   Q7  while all rows are current, a node decides on a ring within a timeout and two intervals
+ *   Q8  pauses and outages within the patience drop no member, nor do paths that the token does not
+ *       take; nodes that return together after a longer outage all belong to the first quorum
+ *   Q9  clients join no group on a node that is held down; in one play
+ *
+ * No node can know which paths are sound while faults of several nodes overlap. In such random runs
+ * the cases of Q2 and Q6 are counted, and their rate has a ceiling.
  */
 #ifndef CN_UNTIDY_H
 #define CN_UNTIDY_H
@@ -36,6 +45,7 @@ enum cn_untidy_kind {
 	CN_UNTIDY_CULPRIT, /**< of all kinds, on one node and all its paths */
 	CN_UNTIDY_LASTING, /**< one node has one kind of loss, or hangs, for most of the run */
 	CN_UNTIDY_OUTAGES, /**< the switch fails, or a host is power-cycled, several times */
+	CN_UNTIDY_BLIPS,   /**< any nodes pause or are cut off, for less than their patience */
 	CN_UNTIDY_N
 };
 
@@ -54,25 +64,28 @@ enum cn_untidy_option {
 	CN_UNTIDY_OPTION_N
 };
 
-/** What the report counts. Those after LARGE are the exemptions, each a limit of the manual. */
+/** What the report counts. Those after LARGE need not occur: figures and exemptions. */
 #define CN_UNTIDY_MARKS(X)                                                                         \
 	X(OVERLAP, "nodes that had quorum when a ring without them got it")                        \
 	X(OUTVOTED, "nodes of a sound set that gave way to a ring with quorum")                    \
+	X(RESUMED, "quorums that returned after a suspension")                                     \
+	X(YIELDED, "quorums that were suspended for a rival")                                      \
+	X(PATIENT, "runs with Corosync's patience")                                                \
+	X(MIXED, "runs with mixed patience, and nodes of release 0.4.0")                           \
 	X(LATENCY, "runs with the latency profile")                                                \
 	X(DISTANT, "runs with hops of a millisecond or more")                                      \
+	X(RATED, "runs with overlapping faults")                                                   \
+	X(SAMPLES, "their heartbeat intervals with a sound majority")                              \
 	X(LARGE, "runs with more than 32 nodes")                                                   \
-	X(RESTARTED, "Q1 allows a timeout more: a grantor had just restarted")                     \
+	X(STALLED, "overlapping faults: intervals without a quorate ring beside a sound majority") \
+	X(BLACKOUTS, "overlapping faults: runs in which all lost quorum beside a sound majority")  \
+	X(WRONGED, "overlapping faults: losses of quorum against Q2 or Q6")                        \
+	X(LEFT_OUT, "overlapping faults: running nodes that a ring with quorum left out")          \
 	X(MERGED, "Q1 does not count: the two sides had installed one ring")                       \
 	X(FROZEN, "Q1 does not count: the node was frozen, or its control thread hung")            \
 	X(DEVICE, "Q1 does not apply: a quorum device votes")                                      \
-	X(TWO_QUORUMS, "Q1 does not apply: the option gives both sides a quorum")                  \
-	X(SECOND_QUORUM, "Q2 does not apply: of two sides with quorum, the older one kept it")     \
-	X(RIVAL_BROKEN, "Q2 excuses: a fault broke the set that the node gave way to")             \
-	X(RIVAL_LEFT, "Q2 excuses: a node of that set left it for a better one")                   \
-	X(ACCUSED, "Q2 excuses: a consensus timeout on a faulty path blamed a sound node")         \
-	X(UNVOTED, "Q2 excuses: the chosen set did not get the device's vote")                     \
-	X(LOWERED_LATE, "Q2 excuses: last_man_standing had not lowered the quorum on all members") \
-	X(TIE_UNKNOWN, "Q2 excuses: the tie breaker was not the first listed, or had no quorum")   \
+	X(TWO_QUORUMS, "Q1 counts only while the sides hear each other: both have the votes")      \
+	X(OLD_RIVALS, "Q1 does not apply: both have the votes, and a node of release 0.4.0")       \
 	X(MISJUDGED, "Q3 excuses: the lossy node's other paths looked sound")                      \
 	X(WITHDREW, "Q3 excuses: a minority withdrew before its ring had formed")
 
@@ -82,42 +95,25 @@ enum cn_untidy_mark { CN_UNTIDY_MARKS(CN_UNTIDY_MARK) CN_SEEN_N };
 /** Kinds of packets that a path can lose while it carries the others. */
 enum cn_untidy_filter { CN_FILTER_HEARTBEATS, CN_FILTER_JOINS, CN_FILTER_TOKENS, CN_FILTER_N };
 
-/** What has become of a rival set. */
-enum cn_rival_fate {
-	CN_RIVAL_INTACT,
-	CN_RIVAL_BROKEN, /**< one of its nodes refused another, to which it has a faulty path */
-	CN_RIVAL_LEFT    /**< one of its nodes turned to a better set, while faults overlapped */
-};
-
-/** A set with the votes on which a node's sound peer has decided, and which lacks the node. */
-struct cn_rival {
-	uint64_t nodes;          /**< 0: there is none */
-	cn_ns from, until;       /**< when that choice was first and last seen */
-	enum cn_rival_fate fate; /**< in that time */
-};
-
 /** What the predicates remember of one node. */
 struct cn_untidy_node {
 	uint64_t outvoted_by; /**< the newest ring that had quorum without it, after its own */
-	cn_ns outvoted_for;   /**< running time for which it has kept quorum since */
-	bool unleased;        /**< that ring has no daemon that the node has shared its own with */
-	bool merged;          /**< the node has since installed a ring with that ring's members */
-	bool frozen;          /**< or has not run for some of that time */
-	uint64_t quorum_seq;  /**< the last ring in which it had quorum */
-	uint64_t missed_seq;  /**< the newest ring that had quorum without it */
-	uint64_t choice; /**< the set with the votes that it chooses, or has resigned from; or 0 */
-	bool decided;    /**< on that set */
+	uint64_t winners;     /**< the members of that ring */
+	cn_ns outvoted_for;   /**< running time since the first such ring */
+	cn_ns split_for;   /**< running time with quorum while its ring hears another that has it */
+	bool thawed_alone; /**< a play freezes it and cuts it off, which gives it the long bound */
+	bool unleased;     /**< that ring has no daemon that the node has shared its own with */
+	bool merged;       /**< the node has since installed a ring with that ring's members */
+	bool frozen;       /**< or has not run for some of that time */
+	uint64_t quorum_seq; /**< the last ring in which it had quorum */
+	uint64_t missed_seq; /**< the newest ring that had quorum without it */
+	bool decided;        /**< on a ring */
 	cn_ns undecided_for; /**< while all rows were current */
-	struct cn_rival rival;
-	uint32_t needed;    /**< most votes that a member took for a quorum, while its ring ran */
-	cn_ns withdrew_at;  /**< 0 once it has a view with all sound nodes again */
-	cn_ns accused_at;   /**< it was last on the failed list at the other end of a faulty path */
-	cn_ns believed_at;  /**< the same for a path without a fault */
-	cn_ns lost_at;      /**< it last lost quorum */
-	cn_ns wronged_at;   /**< it lost a quorum that a sound set would have had; 0: no */
-	cn_ns rejoined_at;  /**< it gained quorum in the whole ring, when no fault was left */
-	uint32_t changes;   /**< of its ring since the first fault */
-	cn_ns ringless_for; /**< time without a ring since the first fault */
+	cn_ns withdrew_at;   /**< 0 once it has a view with all sound nodes again */
+	cn_ns wronged_at;    /**< it lost a quorum that a sound set would have had; 0: no */
+	cn_ns rejoined_at;   /**< it gained quorum in the whole ring, when no fault was left */
+	uint32_t changes;    /**< of its ring since the first fault */
+	cn_ns ringless_for;  /**< time without a ring since the first fault */
 };
 
 struct cn_untidy {
@@ -127,10 +123,18 @@ struct cn_untidy {
 	enum cn_untidy_option option;
 	uint32_t culprit;   /**< index of the node that has all faults, in runs that have one */
 	uint64_t keepers;   /**< a bit for each index of a node that must not lose quorum now */
+	uint64_t losers;    /**< the same for nodes that give way to a ring which the play breaks */
+	uint64_t together;  /**< the same for nodes that must not drop each other now */
 	uint64_t misjudged; /**< the same for nodes left out for a culprit that looked sound */
-	cn_ns begin, end;   /**< of the faults */
-	cn_ns whole_within; /**< of their end */
-	cn_ns struck_at;    /**< when the last fault began */
+	uint32_t n_flaps;   /**< of the culprit, in a run with a lasting fault */
+	bool directed;
+	bool sole_quorum;     /**< disjoint rings must not both report it, however briefly */
+	bool blackout;        /**< all nodes have been without quorum beside a sound majority */
+	uint64_t last_quorum; /**< members of the last view with quorum */
+	cn_ns timeout;        /**< for which the whole ring keeps a silent node */
+	cn_ns begin, end;     /**< of the faults */
+	cn_ns whole_within;   /**< of their end */
+	cn_ns struck_at;      /**< when the last fault began */
 	/** By two indices: from when the path has no fault. By one index twice: the node. */
 	cn_ns sound_from[CN_VOTES_NODES_MAX][CN_VOTES_NODES_MAX];
 	struct cn_untidy_node node[CN_VOTES_NODES_MAX];
@@ -139,6 +143,16 @@ struct cn_untidy {
 	struct cn_votes votes;
 	struct cn_knet_net_conf knet; /**< used by the runs that have knet below Totem */
 };
+
+static inline unsigned long ms(cn_ns time)
+{
+	return (unsigned long)(time / CN_MS(1));
+}
+
+static inline uint64_t all_nodes(const struct cn_untidy *u)
+{
+	return (1ul << u->sim->opt.n_nodes) - 1;
+}
 
 /** Draws a run and plays it. The result is in u->sim->check. u: zeroed but for `marks` */
 void cn_untidy_run(struct cn_untidy *u, uint64_t seed);
@@ -165,7 +179,7 @@ void cn_untidy_hang(struct cn_untidy *u, uint32_t idx, cn_ns length);
 /** The daemon is killed, and its watcher tells the nodes that it reaches. */
 void cn_untidy_kill(struct cn_untidy *u, uint32_t idx, cn_ns length);
 
-/** Watches the run from now on, for Q1 to Q7. */
+/** Watches the run from now on, for Q1 to Q8. */
 void cn_check_quorum_begin(struct cn_untidy *u);
 
 /** The state of a node's detector may have changed. */
@@ -173,5 +187,14 @@ void cn_check_quorum_detector(struct cn_untidy *u, const struct cn_detector *d);
 
 /** The last fault has begun: runs until the ring is whole, or should be. */
 void cn_check_quorum_end(struct cn_untidy *u);
+
+/** Q1: the node's view has come into effect. */
+void cn_check_fencing_view(struct cn_untidy *u, uint32_t idx);
+
+/** Q1: the node reports quorum, in a new view or after a suspension. */
+void cn_check_fencing_claim(struct cn_untidy *u, uint32_t idx);
+
+/** Q1: so much time has passed for the node. */
+void cn_check_fencing_step(struct cn_untidy *u, uint32_t idx, cn_ns step);
 
 #endif

@@ -30,6 +30,9 @@ static void tell_detector(const struct cn_voter *voter, struct cn_node *n)
 			.device_votes = voter->vote.device,
 			.tie_node = outlook.tie_node,
 			.wait_for_all = outlook.wait_for_all,
+			.may_split = cn_vote_may_split(&voter->vote) &&
+				     !cn_sim_mask_has(n->sim->opt.release_040, n->idx),
+			.contested = cn_vote_is_contested(&voter->vote),
 			.quorate = voter->quorate}};
 	bool sent = cn_channel_command(n->channel, &it);
 
@@ -109,6 +112,31 @@ void cn_votes_activate(struct cn_votes *v, struct cn_node *n)
 	cn_trace_note(&n->sim->trace, n->proc, "has %s", voter->quorate ? "quorum" : "no quorum");
 	tell_detector(voter, n);
 	v->activated(v->env, n->idx, was_quorate);
+}
+
+void cn_votes_suspend(struct cn_votes *v, const struct cn_node *n, enum cn_suspension why)
+{
+	static const char *const causes[] = {"is lifted", "for leases", "for a rival"};
+	struct cn_voter *voter = &v->voter[n->idx];
+	bool claimed = cn_voter_claims(voter);
+
+	if (why != voter->suspension) {
+		cn_trace_note(&n->sim->trace, n->proc, "suspension of quorum %s", causes[why]);
+	}
+	voter->suspension = why;
+	if (cn_voter_claims(voter) != claimed) {
+		v->suspended(v->env, n->idx);
+	}
+}
+
+uint32_t cn_votes_of(const struct cn_votes *v, uint64_t set)
+{
+	uint32_t votes = 0;
+
+	for (; set != 0; set &= set - 1) {
+		votes += v->weight[__builtin_ctzl(set)];
+	}
+	return votes;
 }
 
 static bool has_member(const struct cn_vote *vote, uint32_t id)

@@ -7,6 +7,7 @@
 #define CN_VOTES_H
 
 #include "controlplane/engines/votequorum/vote.h"
+#include "dataplane/detector/quorum_rule.h"
 #include "dataplane/totem/ring_id.h"
 #include "rings/base/time.h"
 
@@ -26,8 +27,15 @@ struct cn_voter {
 	cn_ns started_at, activated_at; /**< of its daemon, and of the view in effect */
 	uint64_t ring_seq;              /**< of the view in effect */
 	uint64_t members;               /**< of the view in effect; bits of indices */
-	bool quorate;                   /**< as clients were last told */
+	bool quorate;                   /**< by the votes of that view */
+	enum cn_suspension suspension;
 };
+
+/** @return true if the node's clients were last told that it has quorum. */
+static inline bool cn_voter_claims(const struct cn_voter *v)
+{
+	return v->quorate && v->suspension == CN_SUSPENSION_NONE;
+}
 
 struct cn_votes {
 	struct cn_vote_conf conf; /**< but for `votes` */
@@ -36,6 +44,8 @@ struct cn_votes {
 	uint32_t first_report; /**< place in the view, modulo its size; 0: each ring has another */
 	/** Called when a node's view has come into effect. */
 	void (*activated)(void *env, uint32_t idx, bool was_quorate);
+	/** Called when a node's quorum is suspended, or has returned. */
+	void (*suspended)(void *env, uint32_t idx);
 	void *env;
 	struct cn_voter voter[CN_VOTES_NODES_MAX];
 };
@@ -50,7 +60,13 @@ void cn_votes_view(struct cn_votes *v, struct cn_node *n, struct cn_ring_id ring
 /** The node has synchronised with the members of its ring. */
 void cn_votes_activate(struct cn_votes *v, struct cn_node *n);
 
+/** The node's control thread has a new proposal. */
+void cn_votes_suspend(struct cn_votes *v, const struct cn_node *n, enum cn_suspension why);
+
 /** @return true if a node in the state `from` would have quorum in a view of `members`. */
 bool cn_votes_would_have(const struct cn_votes *v, const struct cn_vote *from, uint64_t members);
+
+/** @return the votes of a set of nodes, which has a bit for each index. */
+uint32_t cn_votes_of(const struct cn_votes *v, uint64_t set);
 
 #endif

@@ -392,10 +392,44 @@ static void cn_conf_apply__failure_detection__waits_for_what_is_written(void **s
 		if (table[i].rc == 0) {
 			assert_int_equal(conf.totem.token_ms, table[i].totem_ms);
 			assert_int_equal(conf.detector.token_ms, table[i].token_ms);
-			assert_int_equal(conf.detector.silence_ms, table[i].silence_ms);
+			assert_int_equal(conf.detector.lease_ms, table[i].silence_ms);
 			assert_int_equal(conf.detector.interval_us, table[i].interval_us);
 			assert_int_equal(conf.detector.loss_min_ms, table[i].loss_min_ms);
 		}
+		cn_conf_fini(&conf);
+		cn_conf_tree_fini(&t);
+		cn_conf_diag_fini(&d);
+	}
+}
+
+static void cn_conf_apply__patience__by_name_token_and_key(void **state)
+{
+	static const struct {
+		const char *text;
+		bool is_corosync;
+		uint32_t lease_ms, patience_ms;
+	} table[] = {
+		{TOTEM(BEATS) THREE, false, 3000, 3000},
+		{TOTEM(BEATS) THREE, true, 3000, 3650 + 4380 + 300},
+		{TOTEM(BEATS "patience: short\n") THREE, true, 3000, 3000},
+		{TOTEM(BEATS "patience: corosync\n") THREE, false, 3000, 3650 + 4380 + 300},
+		{TOTEM(BEATS "token: 999\n") THREE, true, 999, 999},
+		{TOTEM(BEATS "token: 1000\n") THREE, true, 1000, 1650 + 1980 + 100},
+		{TOTEM(BEATS "token_coefficient: 650\nconsensus: 4380\n") THREE, true, 8030, 8330},
+	};
+	struct cn_conf_env e;
+
+	(void)state;
+	cn_fake_host(&e);
+	for (size_t i = 0; i < CN_ARRAY_LEN(table); i++) {
+		struct cn_conf_tree t;
+		struct cn_conf_diags d = {0};
+		struct cn_conf conf = {0};
+
+		e.is_corosync = table[i].is_corosync;
+		assert_int_equal(apply_on(&e, table[i].text, &t, &d, &conf), 0);
+		assert_int_equal(conf.detector.lease_ms, table[i].lease_ms);
+		assert_int_equal(conf.detector.patience_ms, table[i].patience_ms);
 		cn_conf_fini(&conf);
 		cn_conf_tree_fini(&t);
 		cn_conf_diag_fini(&d);
@@ -615,6 +649,7 @@ int main(void)
 		cmocka_unit_test(cn_conf_apply__case__values_or_error_at_its_line),
 		cmocka_unit_test(cn_conf_apply__heartbeat__shorter_silence_if_it_is_shorter),
 		cmocka_unit_test(cn_conf_apply__failure_detection__waits_for_what_is_written),
+		cmocka_unit_test(cn_conf_apply__patience__by_name_token_and_key),
 		cmocka_unit_test(cn_conf_apply__state_dir__below_runtime_directory_unless_written),
 		cmocka_unit_test(cn_conf_apply__logging_words__syslog_numbers),
 		cmocka_unit_test(cn_conf_apply__many_subsystems__refused_with_logging_status),

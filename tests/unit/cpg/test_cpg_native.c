@@ -337,6 +337,35 @@ static void send__kind_of_the_library__travels_as_a_part_without_a_first(void **
 	bed_expect(w.member, "confirmed part 2 of 4294967295 x\n");
 }
 
+static void join__merge_is_awaited__only_libcpg_waits_until_it_has_synchronised(void **state)
+{
+	struct cn_req_cpg_join request = {.group = bed_name("g"), .pid = 8};
+	struct cn_client *dlm;
+	struct bed_msg m;
+
+	(void)state;
+	begin(true);
+	answer(false);
+	dlm = bed_attach(&w.node, 8);
+	cn_sync_awaits_merge(w.sync, true);
+	m = join();
+	bed_free(&m);
+	assert_int_equal(
+		bed_request(dlm, CN_REQ_CPG_JOIN, 0, &request, sizeof request), CN_TAKE_WAIT);
+	configuration(CN_CONF_TRANSITIONAL, 1);
+	cn_sync_awaits_merge(w.sync, false);
+	assert_int_equal(
+		bed_request(dlm, CN_REQ_CPG_JOIN, 0, &request, sizeof request), CN_TAKE_WAIT);
+	assert_int_equal(dlm->n_answers, 0);
+	configuration(CN_CONF_REGULAR, 1);
+	synchronise(false);
+	answer(true);
+	assert_int_equal(bed_join(dlm, "g", 0, &m), CN_CS_OK);
+	bed_free(&m);
+	m = bed_detach(dlm);
+	bed_free(&m);
+}
+
 #define QUORATE(name) cmocka_unit_test_setup_teardown(name, with_quorum, end)
 #define FRESH(name)   cmocka_unit_test_teardown(name, end)
 
@@ -353,6 +382,7 @@ int main(void)
 		FRESH(deliver__no_provider__not_confirmed),
 		FRESH(ready__quorum_unsettled__waits_only_for_a_native_member),
 		FRESH(join__during_synchronisation__accepted),
+		FRESH(join__merge_is_awaited__only_libcpg_waits_until_it_has_synchronised),
 		QUORATE(position__frames_skipped_or_wrapped__follows_the_frame),
 		QUORATE(send__kind_of_the_library__travels_as_a_part_without_a_first),
 	};

@@ -206,7 +206,7 @@ static void log_change__nodes_left__why_each(void **state)
 	node_of(1)->head.paused_ms = 4000;
 	cn_detector_log_change(&log, &snap, &change);
 	assert_string_equal(lines,
-		"This node was not scheduled for 4000 ms and left the ring. Find what "
+		"This node was not scheduled for 4000 ms, so its ring has ended. Find what "
 		"stalled the host (swap, a snapshot, a migration), or raise totem.token.\n");
 }
 

@@ -100,7 +100,14 @@ static void host_sync_done(void *env)
 static void host_quorum_set(void *env, const struct cn_quorum *q)
 {
 	(void)env;
-	said = *q;
+	said.quorate = q->quorate;
+	said.view = q->view;
+}
+
+static const struct cn_quorum *host_quorum(void *env)
+{
+	(void)env;
+	return &said;
 }
 
 static struct cn_host host = {.size = sizeof host,
@@ -112,6 +119,7 @@ static struct cn_host host = {.size = sizeof host,
 	.send = host_send,
 	.sync_send = host_sync_send,
 	.sync_done = host_sync_done,
+	.quorum = host_quorum,
 	.quorum_set = host_quorum_set};
 
 /** Everything that was sent comes back, from this node; what waits does so later. */
@@ -187,6 +195,7 @@ static int setup(void **state)
 	}
 	assert_int_equal(cn_map_set_u32(host.keys, "nodelist.local_node_pos", 0), 0);
 	memset(clients, 0, sizeof clients);
+	said = (struct cn_quorum){0};
 	n_queue = n_done = n_logged = 0;
 	room = QUEUE;
 	now = CN_SEC(1);
@@ -480,6 +489,33 @@ static void track__deaf_and_doubled__no_harm(void **state)
 	assert_int_equal(engine->clients->opened(e, &clients[1]), 0);
 }
 
+/** @return whether the tracking client is told at once that there is quorum */
+static bool suspend(bool suspended)
+{
+	struct cn_event_votequorum told;
+
+	said.suspended = suspended;
+	engine->control->quorum(e, &said);
+	assert_int_equal(clients[0].event_type, CN_EVENT_VOTEQUORUM_QUORUM);
+	memcpy(&told, clients[0].event, sizeof told);
+	return told.value != 0;
+}
+
+static void track__quorum_is_suspended__clients_have_none_and_the_votes_stand(void **state)
+{
+	struct cn_req_votequorum_track t = {.flags = CN_IPC_TRACK_CHANGES};
+
+	(void)state;
+	assert_int_equal(ask(&clients[0], CN_REQ_VOTEQUORUM_TRACK, &t, sizeof t), CN_CS_OK);
+	assert_false(suspend(true));
+	assert_true(suspend(false));
+	assert_false(suspend(true));
+	ring(3, 12);
+	assert_true(said.quorate);
+	assert_false(suspend(true));
+	assert_true(suspend(false));
+}
+
 /* The device. */
 
 static void device__names_that_cannot_be__refused_or_cut_off(void **state)
@@ -747,6 +783,7 @@ int main(void)
 		T(request__queue_is_full__told_so),
 		T(request__flood_of_orders__each_answered_and_applied),
 		T(track__deaf_and_doubled__no_harm),
+		T(track__quorum_is_suspended__clients_have_none_and_the_votes_stand),
 		T(device__names_that_cannot_be__refused_or_cut_off),
 		T(device__registering_client_goes__nobody_is_answered),
 		T(device__of_another_node__never_ours),

@@ -87,6 +87,14 @@ static void host_quorum_set(void *env, const struct cn_quorum *q)
 	((struct node *)env)->quorate = q->quorate;
 }
 
+static const struct cn_quorum *host_quorum(void *env)
+{
+	static const struct cn_quorum not_suspended;
+
+	(void)env;
+	return &not_suspended;
+}
+
 /* The ring. */
 
 /** All hear what a node has sent, and what it says to that. */
@@ -163,6 +171,7 @@ static void start(struct node *n, uint32_t id)
 		.send = host_send,
 		.sync_send = host_sync_send,
 		.sync_done = host_sync_done,
+		.quorum = host_quorum,
 		.quorum_set = host_quorum_set};
 	assert_int_equal(cn_map_set_str(n->host.keys, "quorum.provider", "corosync_votequorum"), 0);
 	for (uint32_t i = 0; i < CLUSTER; i++) {

@@ -69,6 +69,7 @@ static void play_queued_renewal(struct cn_untidy *u)
 {
 	cn_ns token = u->sim->opt.silence;
 
+	u->node[NODE_3].thawed_alone = true;
 	cn_untidy_freeze(u, NODE_3, token * 3 / 4);
 	pass(u, 2 * u->sim->opt.interval);
 	isolate(u, NODE_3, 3 * token);
@@ -79,8 +80,9 @@ static void play_repeated_freezes(struct cn_untidy *u)
 {
 	const struct cn_sim_options *o = &u->sim->opt;
 
-	isolate(u, NODE_3, 4 * o->silence);
-	for (uint32_t i = 0; i < 10; i++) {
+	u->node[NODE_3].thawed_alone = true;
+	isolate(u, NODE_3, 16 * o->silence);
+	for (uint32_t i = 0; i < 40; i++) {
 		cn_untidy_freeze(u, NODE_3, o->silence / 3);
 		pass(u, o->silence / 3 + o->interval / 3);
 	}
@@ -140,6 +142,7 @@ static void play_grantor_goes_alone(struct cn_untidy *u)
 {
 	struct cn_sim *s = u->sim;
 
+	u->losers = 1u << NODE_2;
 	cut(u, NODE_1, NODE_3, 3 * s->opt.silence);
 	pass(u, s->opt.silence / 3);
 	report_loss(u, NODE_2, NODE_3, 100);

@@ -239,6 +239,7 @@ static void play_recalled_member(struct cn_untidy *u)
 	const struct cn_sim_options *o = &u->sim->opt;
 
 	u->keepers = 1u << NODE_1;
+	u->losers = 1u << NODE_4;
 	cut(u, NODE_3, NODE_4, 3 * o->silence);
 	pass(u, o->silence * 3 / 4);
 	cn_untidy_hang(u, NODE_3, o->silence);

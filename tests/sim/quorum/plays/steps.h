@@ -24,6 +24,14 @@ static inline void cut(struct cn_untidy *u, uint32_t a, uint32_t b, cn_ns length
 	cn_untidy_lose(u, b, a, 100, length);
 }
 
+/** Ends a cut early, also for the predicates. */
+static inline void repair(struct cn_untidy *u, uint32_t a, uint32_t b)
+{
+	cut(u, a, b, 0);
+	u->sound_from[a][b] = u->sim->now;
+	u->sound_from[b][a] = u->sim->now;
+}
+
 static inline void isolate(struct cn_untidy *u, uint32_t idx, cn_ns length)
 {
 	for (uint32_t i = 0; i < u->sim->opt.n_nodes; i++) {
@@ -103,6 +111,20 @@ static inline void expect_ring(struct cn_untidy *u, cn_ns within)
 	pass(u, within);
 	if (u->votes.voter[NODE_1].ring_seq == before) {
 		cn_check_fail(&u->sim->check, "Q4", CN_TRACE_NONE, "node 1 still waits for a ring");
+	}
+}
+
+/** Exactly these nodes report quorum now. One too many breaks Q1, one too few Q2. */
+static inline void expect_quorum(struct cn_untidy *u, uint64_t nodes)
+{
+	for (uint32_t i = 0; i < u->sim->opt.n_nodes; i++) {
+		bool claims = u->sim->node[i]->up && cn_voter_claims(&u->votes.voter[i]);
+
+		if (claims != ((nodes >> i & 1) != 0)) {
+			cn_check_fail(&u->sim->check, claims ? "Q1" : "Q2", CN_TRACE_NONE,
+				"at %lu ms node %u reports %s quorum", ms(u->sim->now), i + 1,
+				claims ? "a" : "no");
+		}
 	}
 }
 

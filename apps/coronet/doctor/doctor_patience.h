@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Tells a user who comes from Corosync which outages cost quorum or a member, and how to change
+ * that.
+ */
+#ifndef CN_DOCTOR_PATIENCE_H
+#define CN_DOCTOR_PATIENCE_H
+
+#include <stdio.h>
+
+struct cn_conf;
+
+/**
+ * Prints advice if the file's leases are shorter than its patience. Neither choice is a fault.
+ *
+ * @param c loaded as under Corosync's name
+ * @role any
+ */
+void cn_doctor_patience(const struct cn_conf *c, FILE *out);
+
+#endif

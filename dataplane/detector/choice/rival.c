@@ -1,0 +1,135 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Two rings with quorum; see rival.h.
+ */
+#include "dataplane/detector/choice/rival.h"
+
+#include "dataplane/detector/choice/foresee.h"
+#include "dataplane/detector/detector_state.h"
+#include "rings/base/mutant.h"
+
+/** Rings that meet again get so many heartbeat intervals to merge, before one has to yield. */
+#define MERGE_INTERVALS 3u
+
+/** Is the node a member that has counted no quorum without us since? It may not have installed our
+ * ring yet, or have installed the next one before us. */
+static bool is_on_our_side(const struct cn_detector *d, const struct cn_detector_node *node)
+{
+	return node->member && node->head.quorum_seq <= d->node[d->me].head.ring.seq;
+}
+
+static bool shares_our_ring(const struct cn_detector *d, const struct cn_detector_node *node)
+{
+	return node->unicast_at != 0 &&
+	       cn_ring_id_equal(&node->head.ring, &d->node[d->me].head.ring);
+}
+
+/** A node whose control thread hangs serves no client of libquorum, and cannot yield or merge.
+ * It is left to fencing, as a frozen node is. */
+static bool is_rival(const struct cn_detector *d, const struct cn_detector_node *node)
+{
+	bool hangs = (node->head.flags & CN_HEARTBEAT_HUNG) != 0 && !CN_MUTANT(hung_rival_prevails);
+
+	return node->unicast_at != 0 && !hangs && !is_on_our_side(d, node) &&
+	       (cn_heartbeat_claims_quorum(&node->head) || node->head.ring_claims);
+}
+
+/** RANK. A ring with an older release cannot yield. Otherwise the later ring prevails, as it does
+ * over the nodes that it has outvoted. */
+static bool outranks(const struct cn_heartbeat_head *a, const struct cn_heartbeat_head *b)
+{
+	if (a->can_yield != b->can_yield && !CN_MUTANT(old_release_outranked)) {
+		return b->can_yield;
+	}
+	return a->ring.seq != b->ring.seq ? a->ring.seq > b->ring.seq : a->ring.rep < b->ring.rep;
+}
+
+static void watch_node(const struct cn_detector *d, struct cn_detector_node *node, cn_ns now)
+{
+	/* A ring whose votes are not counted yet may be the one that merges both sides. */
+	bool counted = node->head.quorum_seq == node->head.ring.seq || node->head.ring_claims;
+	/* A ring that we have left is over, and the node is about to find that out. */
+	bool over = node->head.ring.seq <= node->left_seq && !CN_MUTANT(ended_ring_prevails);
+
+	if (!is_rival(d, node)) {
+		node->rival = CN_RIVAL_NONE;
+	} else if (node->rival == CN_RIVAL_NONE) {
+		node->rival = CN_RIVAL_HEARD;
+		node->rival_since = now;
+	} else if (counted && !over &&
+		   node->heartbeat_at >=
+			   node->rival_since + MERGE_INTERVALS * d->conf.interval_ns) {
+		node->rival = outranks(&node->head, &d->node[d->me].head) ? CN_RIVAL_PREVAILS
+									  : CN_RIVAL_LASTING;
+	}
+}
+
+/** What the members' heartbeats say, ours included. */
+struct ring_report {
+	bool can_yield;      /**< all know these rules */
+	bool claims;         /**< one reports quorum, perhaps still that of its previous ring */
+	bool peer_claims;    /**< another one reports quorum in this ring */
+	enum cn_rival rival; /**< the strongest that another one hears */
+};
+
+static struct ring_report ask_members(const struct cn_detector *d)
+{
+	struct ring_report r = {.can_yield = !d->has_unconfigured_members};
+
+	for (uint32_t i = 0; i < d->n; i++) {
+		const struct cn_detector_node *node = &d->node[i];
+		bool claims = cn_heartbeat_claims_quorum(&node->head);
+
+		r.can_yield &= !node->member ||
+			       (node->kind == CN_KIND_WATCHED && node->head.patience_ms != 0);
+		r.claims |= claims &&
+			    (i == d->me || (node->unicast_at != 0 && is_on_our_side(d, node)));
+		if (shares_our_ring(d, node) && !CN_MUTANT(rival_untold)) {
+			r.peer_claims |= claims && node->head.quorum_seq == node->head.ring.seq;
+			r.rival = CN_MAX(r.rival, node->head.rival);
+		}
+	}
+	return r;
+}
+
+bool cn_rival_judge(struct cn_detector *d, cn_ns now)
+{
+	struct cn_heartbeat_head *head = &d->node[d->me].head;
+	struct ring_report ring = d->rule.may_split ? ask_members(d) : (struct ring_report){0};
+	enum cn_rival rival = CN_RIVAL_NONE;
+
+	head->can_yield = ring.can_yield;
+	head->ring_claims = ring.peer_claims;
+	for (uint32_t i = 0; i < d->n; i++) {
+		watch_node(d, &d->node[i], now);
+		/* Plain majorities only report a rival, such as one with lowered expected votes. */
+		rival = d->rule.may_split ? CN_MAX(rival, d->node[i].rival) : CN_RIVAL_NONE;
+	}
+	d->row_unsent |= rival != head->rival;
+	head->rival = rival;
+	rival = CN_MAX(rival, ring.rival);
+	if (d->suspension == CN_SUSPENSION_RIVAL && d->rule.quorate && d->rule.may_split &&
+		!cn_detector_is_counted(d)) {
+		return true; /* clients still have the view that has yielded */
+	}
+	return ring.claims ? rival == CN_RIVAL_PREVAILS && !CN_MUTANT(never_yields)
+			   : rival != CN_RIVAL_NONE && !CN_MUTANT(incumbent_ignored);
+}
+
+/* LOYALTY. With plain majorities the set with the outsiders would lack the votes anyway. */
+bool cn_rival_is_among_members(const struct cn_detector *d)
+{
+	struct cn_node_set available;
+	struct cn_node_set apart = {0};
+
+	if (!d->rule.may_split || !d->rule.quorate || CN_MUTANT(quorum_taken_along)) {
+		return false;
+	}
+	available = cn_foresee_available(d);
+	for (uint32_t i = 0; i < d->n; i++) {
+		cn_node_set_put(&apart, i,
+			d->node[i].member && d->node[i].end == CN_END_NONE &&
+				!cn_node_set_has(&available, i));
+	}
+	return cn_foresee_quorum(d, &apart) == CN_FORESEE_YES;
+}

@@ -1,0 +1,232 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Plays with Corosync's patience, in which quorum is suspended while the members stay.
+ */
+#include "dataplane/totem/instance.h"
+#include "tests/sim/quorum/plays/steps.h"
+
+static void patient(struct cn_sim_options *o)
+{
+	o->patience = o->token + o->consensus + o->interval;
+}
+
+static void patient_but_node_3(struct cn_sim_options *o)
+{
+	o->patience = 8 * o->silence;
+	o->release_040 = 1u << NODE_3;
+}
+
+static void patient_and_busy(struct cn_sim_options *o)
+{
+	patient(o);
+	o->load_period = o->silence / 32;
+	o->load_budget = 2000;
+}
+
+static void short_on_node_3(struct cn_sim_options *o)
+{
+	patient(o);
+	o->impatient = 1u << NODE_3;
+}
+
+static void fail_switch(struct cn_untidy *u, cn_ns length)
+{
+	for (uint32_t i = 0; i < u->sim->opt.n_nodes; i++) {
+		isolate(u, i, length);
+	}
+}
+
+/** One node pauses for longer than its leases, as for a snapshot. */
+static void play_snapshot(struct cn_untidy *u)
+{
+	u->together = u->keepers = all_nodes(u);
+	cn_untidy_freeze(u, NODE_3, u->sim->opt.silence * 5 / 3);
+}
+
+/** All nodes pause for longer than their patience, and wake one by one. */
+static void play_staggered_thaw(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	u->together = u->keepers = all_nodes(u);
+	for (uint32_t i = NODE_1; i <= NODE_3; i++) {
+		cn_untidy_freeze(u, i, 2 * o->patience + i * o->silence / 3);
+	}
+}
+
+/** The switch fails again and again. Quorum goes and returns each time, despite wait_for_all and
+ * the missing node 4. */
+static void play_switch_outages(struct cn_untidy *u)
+{
+	cn_ns token = u->sim->opt.silence;
+
+	cn_untidy_kill(u, NODE_4, 21 * token);
+	pass(u, token / 2);
+	u->together = 1u << NODE_1 | 1u << NODE_2 | 1u << NODE_3;
+	for (uint32_t i = 0; i < 7; i++) {
+		fail_switch(u, 2 * token);
+		pass(u, token * 5 / 4);
+		expect_quorum(u, 0);
+		pass(u, token * 3 / 2);
+		expect_quorum(u, u->together);
+	}
+}
+
+/** Node 3 is cut off. The others restart, and so have quorum long before its patience ends. */
+static void play_outvoted_early(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	isolate(u, NODE_3, 2 * o->patience);
+	cn_untidy_kill(u, NODE_1, o->interval);
+	cn_untidy_kill(u, NODE_2, o->interval);
+}
+
+/** Then node 1 restarts once more, and reaches only node 3, but forms no ring with it. */
+static void play_forgetful_grantor(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	play_outvoted_early(u);
+	pass(u, o->silence * 3 / 2);
+	cn_untidy_kill(u, NODE_1, o->interval);
+	cut(u, NODE_1, NODE_2, o->silence);
+	cut(u, NODE_1, NODE_3, 0);
+	filter_joins(u, NODE_3, false, o->silence);
+}
+
+/** Nodes 4 and 5 lose the others at different times, and stay one ring. */
+static void play_patient_minority(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	u->together = 1u << NODE_4 | 1u << NODE_5;
+	for (uint32_t minor = NODE_4; minor <= NODE_5; minor++) {
+		for (uint32_t i = NODE_1; i <= NODE_3; i++) {
+			cut(u, i, minor, 2 * o->patience);
+		}
+		pass(u, 2 * o->interval);
+	}
+	pass(u, o->patience * 3 / 2);
+	u->together = 0;
+}
+
+/** Node 3 gives the silent node 1 up after one lease, and node 2 must not keep it waiting. */
+static void play_mixed_patience(struct cn_untidy *u)
+{
+	u->together = u->keepers = 1u << NODE_2 | 1u << NODE_3;
+	isolate(u, NODE_1, u->sim->opt.patience);
+	pass(u, u->sim->opt.patience - u->sim->opt.interval);
+}
+
+/** The ring of nodes 1 and 2 is patient, but would not be with node 3. The hold-down must not
+ * depend on that, or node 3 would be chosen and held down in turn. */
+static void play_impatient_outsider(struct cn_untidy *u)
+{
+	uint64_t before;
+
+	hold_node_3_down(u);
+	before = u->votes.voter[NODE_1].ring_seq;
+	pass(u, 3 * u->sim->opt.silence);
+	if (u->votes.voter[NODE_1].ring_seq > before + 16) { /* a ring adds 4 */
+		cn_check_fail(&u->sim->check, "Q4", CN_TRACE_NONE, "node 3 costs many rings");
+	}
+}
+
+/** Of the paths that the token does not take, one breaks and one loses most of its packets. */
+static void play_unused_paths(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	u->together = u->keepers = all_nodes(u);
+	cut(u, NODE_1, NODE_3, 4 * o->patience);
+	lose_in_bursts(u, NODE_2, NODE_4, 4 * o->patience);
+}
+
+/** Such a path breaks just before the parked token is handed over it. */
+static void play_handover_on_unused_path(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+	const struct cn_park *holder = &u->sim->node[NODE_1]->core->totem->park;
+	const struct cn_park *asker = &u->sim->node[NODE_3]->core->totem->park;
+
+	u->together = u->keepers = all_nodes(u);
+	u->end = u->sim->now + 3 * o->patience;
+	AWAIT(u,
+		holder->state == CN_PARK_HERE && holder->open.at == 0 && asker->want_retry.at != 0);
+	cut(u, NODE_1, NODE_3, 2 * o->patience);
+}
+
+/** Beside such a path the ring ends for another reason. The next one cannot have both ends of the
+ * path, and must not wait to find that out. */
+static void play_unused_path_needed(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	cut(u, NODE_1, NODE_3, 3 * o->patience);
+	pass(u, o->patience * 3 / 2);
+	end_ring(u, NODE_2, CN_DOWN_TOKEN_LOSS);
+	expect_ring(u, 2 * o->interval);
+}
+
+/** The switch fails for longer than the patience, and its ports return one after the other. */
+static void play_slow_port(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	fail_switch(u, 2 * o->patience);
+	isolate(u, NODE_3, 2 * o->patience + o->silence / 2);
+	pass(u, 2 * o->patience + o->silence / 2);
+	if (u->votes.voter[NODE_1].quorate || u->votes.voter[NODE_2].quorate) {
+		cn_check_fail(
+			&u->sim->check, "Q8", CN_TRACE_NONE, "a quorum goes on without node 3");
+	}
+}
+
+/** Nodes 4 and 5 are cut off, and only node 4 returns. The quorum must not wait for node 5. */
+static void play_one_returns(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	isolate(u, NODE_4, 2 * o->patience);
+	isolate(u, NODE_5, 4 * o->patience);
+	pass(u, 2 * o->patience);
+	expect_ring(u, o->silence + 5 * o->interval); /* after node 4's hold-down */
+}
+
+/** Node 3's clients wait with their joins for as long as it is held down, and no longer. */
+static void play_join_while_held(struct cn_untidy *u)
+{
+	const struct cn_detector *d = detector(u, NODE_3);
+	bool waits = true;
+
+	hold_node_3_down(u);
+	for (cn_ns until = u->sim->now + CN_SEC(60);
+		!d->node[NODE_1].member && u->sim->now < until;) {
+		waits &= cn_detector_awaits_merge(d) &&
+			 !cn_detector_awaits_merge(detector(u, NODE_1));
+		pass(u, u->sim->opt.interval / 4);
+	}
+	if (!waits || cn_detector_awaits_merge(d)) {
+		cn_check_fail(&u->sim->check, "Q9", CN_TRACE_NONE, "joins wait at the wrong time");
+	}
+}
+
+static const struct cn_directed plays[] = {
+	CN_PLAY(snapshot, 3, CN_UNTIDY_MAJORITY, patient),
+	CN_PLAY(staggered_thaw, 3, CN_UNTIDY_MAJORITY, patient),
+	CN_PLAY(switch_outages, 4, CN_UNTIDY_WAIT_FOR_ALL, patient),
+	CN_PLAY(outvoted_early, 3, CN_UNTIDY_MAJORITY, patient),
+	CN_PLAY(forgetful_grantor, 3, CN_UNTIDY_MAJORITY, patient),
+	CN_PLAY(patient_minority, 5, CN_UNTIDY_MAJORITY, patient),
+	CN_PLAY(mixed_patience, 3, CN_UNTIDY_MAJORITY, patient_but_node_3),
+	CN_PLAY(impatient_outsider, 3, CN_UNTIDY_MAJORITY, short_on_node_3),
+	CN_PLAY(unused_paths, 4, CN_UNTIDY_MAJORITY, patient),
+	CN_PLAY(handover_on_unused_path, 4, CN_UNTIDY_MAJORITY, patient_and_busy),
+	CN_PLAY(unused_path_needed, 4, CN_UNTIDY_MAJORITY, patient),
+	CN_PLAY(slow_port, 3, CN_UNTIDY_MAJORITY, patient),
+	CN_PLAY(one_returns, 5, CN_UNTIDY_MAJORITY, patient),
+	CN_PLAY(join_while_held, 3, CN_UNTIDY_MAJORITY, NULL),
+};
+
+const struct cn_plays cn_plays_of_patience = {plays, CN_ARRAY_LEN(plays)};

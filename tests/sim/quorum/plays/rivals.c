@@ -1,0 +1,135 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Plays in which an option of votequorum gives the votes to two rings that share no node.
+ */
+#include "tests/sim/quorum/plays/steps.h"
+
+static void node_2_is_old(struct cn_sim_options *o)
+{
+	o->release_040 = 1u << NODE_2;
+}
+
+static void node_3_is_old(struct cn_sim_options *o)
+{
+	o->release_040 = 1u << NODE_3;
+}
+
+/** last_man_standing lowers the quorum of nodes 1, 3 and 4 to two. Node 4 is left out next, and
+ * would have two votes with the outsider. */
+static void play_two_broken_paths(struct cn_untidy *u)
+{
+	cn_ns token = u->sim->opt.silence;
+
+	u->sole_quorum = true;
+	u->keepers = 1u << NODE_1 | 1u << NODE_3;
+	cut(u, NODE_1, NODE_2, 12 * token);
+	pass(u, 8 * token);
+	cut(u, NODE_3, NODE_4, 4 * token);
+}
+
+/** Nodes 1 and 4 are unplugged one after the other, so each half has a tie breaker: node 2 is that
+ * of the last quorum, and node 1 still takes itself for it. */
+static void part_tie_breakers(struct cn_untidy *u, cn_ns length)
+{
+	cn_ns token = u->sim->opt.silence;
+
+	isolate(u, NODE_1, 4 * token + length);
+	pass(u, 2 * token);
+	isolate(u, NODE_4, 2 * token + length);
+	pass(u, 2 * token);
+}
+
+/** Both return, twice. No hold-down keeps them apart from the others. */
+static void play_returning_half(struct cn_untidy *u)
+{
+	u->keepers = 1u << NODE_2 | 1u << NODE_3;
+	for (uint32_t i = 0; i < 2; i++) {
+		part_tie_breakers(u, 0);
+		pass(u, 6 * u->sim->opt.interval);
+		expect_quorum(u, all_nodes(u));
+	}
+}
+
+/** Nodes 1 and 4 meet when node 1 already hears the ring with quorum. */
+static void play_late_half(struct cn_untidy *u)
+{
+	cn_ns token = u->sim->opt.silence;
+
+	u->sole_quorum = true;
+	u->keepers = 1u << NODE_2 | 1u << NODE_3;
+	part_tie_breakers(u, 4 * token);
+	repair(u, NODE_1, NODE_3);
+	pass(u, token);
+	repair(u, NODE_1, NODE_4);
+	pass(u, 2 * token);
+	u->keepers = 0;
+}
+
+/** Both halves have quorum when one path between them returns. Its ends are no tie breakers. */
+static void play_one_path_between(struct cn_untidy *u)
+{
+	cn_ns token = u->sim->opt.silence;
+
+	part_tie_breakers(u, 5 * token);
+	repair(u, NODE_1, NODE_4);
+	for (uint32_t i = 0; i < 4; i++) { /* so the ring of nodes 1 and 4 is the later one */
+		pass(u, token / 4);
+		end_ring(u, NODE_1, CN_DOWN_TOKEN_LOSS);
+	}
+	repair(u, NODE_3, NODE_4);
+}
+
+/** The same, but the earlier ring cannot yield. */
+static void play_old_rival(struct cn_untidy *u)
+{
+	play_one_path_between(u);
+}
+
+/** Two nodes hear each other again, and form no ring. When the one that prevails dies, the other
+ * one's quorum returns. */
+static void play_rival_dies(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+	uint32_t winner;
+
+	cut(u, NODE_1, NODE_2, 2 * o->silence);
+	filter_joins(u, NODE_2, false, 4 * o->silence);
+	pass(u, 3 * o->silence);
+	winner = cn_voter_claims(&u->votes.voter[NODE_1]) ? NODE_1 : NODE_2;
+	expect_quorum(u, 1u << winner);
+	cn_untidy_kill(u, winner, 2 * o->silence);
+	pass(u, o->silence * 3 / 2);
+	expect_quorum(u, all_nodes(u) & ~(1u << winner));
+}
+
+/** Node 2 cannot yield, and goes on announcing its quorum while its control thread hangs. */
+static void play_hung_rival(struct cn_untidy *u)
+{
+	u->keepers = 1u << NODE_1;
+	cn_untidy_hang(u, NODE_2, 4 * u->sim->opt.silence + CN_SEC(3));
+}
+
+/** Node 3 cannot yield. It thaws outvoted and deaf, and goes on announcing its old quorum. */
+static void play_thawed_rival(struct cn_untidy *u)
+{
+	cn_ns token = u->sim->opt.silence;
+
+	u->keepers = 1u << NODE_1 | 1u << NODE_2;
+	u->node[NODE_3].thawed_alone = true;
+	cn_untidy_freeze(u, NODE_3, 2 * token);
+	cn_untidy_lose(u, NODE_1, NODE_3, 100, 4 * token);
+	cn_untidy_lose(u, NODE_2, NODE_3, 100, 4 * token);
+}
+
+static const struct cn_directed plays[] = {
+	CN_PLAY(two_broken_paths, 4, CN_UNTIDY_LAST_MAN, NULL),
+	CN_PLAY(returning_half, 4, CN_UNTIDY_TIE_LOWEST, NULL),
+	CN_PLAY(late_half, 4, CN_UNTIDY_TIE_LOWEST, NULL),
+	CN_PLAY(one_path_between, 4, CN_UNTIDY_TIE_LOWEST, NULL),
+	CN_PLAY(old_rival, 4, CN_UNTIDY_TIE_LOWEST, node_3_is_old),
+	CN_PLAY(rival_dies, 2, CN_UNTIDY_TWO_NODE, NULL),
+	CN_PLAY(thawed_rival, 3, CN_UNTIDY_DOWNSCALE, node_3_is_old),
+	CN_PLAY(hung_rival, 2, CN_UNTIDY_TWO_NODE, node_2_is_old),
+};
+
+const struct cn_plays cn_plays_of_rivals = {plays, CN_ARRAY_LEN(plays)};

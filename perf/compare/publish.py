@@ -86,6 +86,7 @@ def pages(root: Path, found: Results) -> dict[str, str]:
                 "rows are of two nodes in the clear, with hugepages; Aeron uses kernel sockets.\n"
                 "The others are of three nodes on kernel sockets, encrypted except for libraft, "
                 "the silent host, and\nthe replicas' own traffic behind a client's request. "
+                "Under Corosync's name a silent host\ngets Corosync's timeouts by default. "
                 f"[Performance]({PAGE}) has the method and all figures.")
     headline += " † varied by more than 15 %.\n" if "†" in headline else "\n"
     return {PAGE: fill(PAGE), FURTHER: fill(FURTHER),

@@ -241,7 +241,7 @@ SUITES = {suite.name: suite for suite in (
           (*CLUSTER, "monitoring"), run_monitoring),
     Suite("interop", "slow", "with Debian's Corosync, its tools and Pacemaker",
           (*CLUSTER, "interop"), meson_suite("interop")),
-    Suite("parity", "full", "a fault harms clients, Pacemaker and GFS2 no more than on Corosync",
+    Suite("parity", "slow", "a fault harms clients, Pacemaker and GFS2 no more than on Corosync",
           (*CLUSTER, "parity")),
     Suite("compat", "slow", "programs, state and daemons of the releases", (*CLUSTER, "python")),
     Suite("quickstart", "slow", "./quickstart as an ordinary user; with --full also as root",

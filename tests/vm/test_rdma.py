@@ -461,6 +461,38 @@ def durable_filtered(g, build):
     ended_well(r)
 
 
+class WithVotes(Ring):
+    """A ring with votequorum."""
+
+    def conf(self, i):
+        return super().conf(i) + "quorum {\n\tprovider: corosync_votequorum\n}\n"
+
+
+def outage(g, build):
+    """Node 3 is cut off until it has suspended its quorum, and stays a member."""
+    def says(node, text, times):
+        deadline = time.monotonic() + test_dpdk.PATIENCE
+        while r.daemons[node].text.count(text) < times:
+            if time.monotonic() > deadline:
+                raise Failed(f"node {node} does not say '{text}':\n{r.story(node)}")
+            time.sleep(0.1)
+
+    r = WithVotes(g, build, "multicast", "block", "outage", patience="corosync", token=6000)
+    for i in NODES:
+        r.start(i)
+    r.form()
+    says(3, "This partition has quorum", 1)
+    g.run(["ip", "link", "set", "b2", "down"])
+    says(3, "Quorum is suspended", 1)
+    g.run(["ip", "link", "set", "b2", "up"])
+    says(3, "This partition has quorum", 2)
+    r.form()
+    if any("Members left" in r.daemons[i].text for i in NODES):
+        raise Failed("a member was dropped:\n" + "".join(r.story(i) for i in NODES))
+    r.stop()
+    ended_well(r)
+
+
 def perftest(g, program, rounds):
     """Median of one way by perftest [us], a process on a processor each, as rdma-hop has it."""
     common = [program, "-x", "1", "-s", str(TOKEN_BYTES), "-n", str(rounds), "-F"]
@@ -529,7 +561,8 @@ def main():
                for data, idle in more if args.full]
             + [(f"durable, {data}", lambda d=data: durable(g, args.build, d))
                for data in ("multicast", "rc") if args.full]
-            + [("durable, filtered", lambda: durable_filtered(g, args.build))] * args.full
+            + [("durable, filtered", lambda: durable_filtered(g, args.build)),
+               ("outage", lambda: outage(g, args.build))] * args.full
             + [(f"encrypted, {data}", lambda d=data: encrypted(g, args.build, d))
                for data in ("multicast", "rc") if args.full])
 

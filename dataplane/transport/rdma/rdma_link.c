@@ -239,12 +239,13 @@ static void take_gone(struct cn_transport *t, struct cn_rdma_link *l)
 	cn_rdma_link_tell(t, CN_RDMA_NOTE_FREE, l);
 }
 
-/** Without the port all peers are gone: the ring need not wait for its token to find that. */
+/** Without the port all peers are gone: the ring need not wait for its token to find that. A
+ * failure detector would take that for their deaths, and must be able to sit a short outage out. */
 static void take_port(struct cn_transport *t, bool up, bool failed)
 {
 	t->up = up;
 	t->failed = failed;
-	for (uint32_t i = 0; i < t->n_peers && !up; i++) {
+	for (uint32_t i = 0; i < t->n_peers && !up && !t->conf.detector; i++) {
 		if (t->peer[i].link != NULL) {
 			suspect(t, t->peer[i].node);
 		}

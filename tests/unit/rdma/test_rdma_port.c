@@ -34,6 +34,17 @@ static int tear_down(void **state)
 	return 0;
 }
 
+static void port__down_with_a_detector__no_peer_is_taken_for_dead(void **state)
+{
+	(void)state;
+	bed_detector = true;
+	bed_form(3, CN_RDMA_DATA_MULTICAST);
+	fabric_async(0, IBV_EVENT_PORT_ERR);
+	bed_turn(3);
+	assert_false(bed[0].t->up);
+	assert_int_equal(bed[0].n_lost, 0);
+}
+
 static void port__down__peers_suspected_at_once(void **state)
 {
 	(void)state;
@@ -701,6 +712,7 @@ int main(void)
 {
 #define CASE(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 	const struct CMUnitTest tests[] = {
+		CASE(port__down_with_a_detector__no_peer_is_taken_for_dead),
 		CASE(port__down__peers_suspected_at_once),
 		CASE(port__queue_is_over__peers_told_and_opened_again),
 		CASE(port__device_is_gone__looked_for_now_and_then),

@@ -193,6 +193,24 @@ def af_xdp_under_ipsec(args):
             run.cluster.wait_log(1, "it is answered in the clear")
 
 
+def mixed_patience(args):
+    """The release drops a silent node after one lease, and patient nodes must go along with it."""
+    kinds = {1: args.old.kind(), 2: args.new.kind(), 3: args.new.kind()}
+    with vsrun.Run(args.build, 3, {"token": 2000}, quick=False, kind=kinds,
+                   extra=release.VOTEQUORUM) as run:
+        for i in (2, 3):
+            run.cluster.set_conf(i, run.cluster.conf(run.cluster.nodes[i]).replace(
+                "\ttoken: 2000\n", "\ttoken: 2000\n\tpatience: corosync\n"))
+        run.up()
+        run.cluster.silence(3, 0)
+        run.wait([1, 2])
+        run.wait([3])
+        for i in (1, 2):
+            run.cluster.wait_log(i, "Node 3 left the ring: no heartbeat within 2000 ms")
+        run.cluster.silence(3, 0, False)
+        run.wait()
+
+
 def large(args):
     """The representative is of the release, and of today's version while that one is down."""
     kinds = {i: (args.old if i % 16 == 1 else args.new).kind()
@@ -224,6 +242,7 @@ def main():
         ("0.4.0: AF_XDP", lambda a: af_xdp(release.beside(a, "0.4.0"), False)),
         ("0.4.0: AF_XDP, IPsec", lambda a: af_xdp_under_ipsec(release.beside(a, "0.4.0"))),
         *[("0.4.0: AF_XDP, VXLAN", lambda a: af_xdp(release.beside(a, "0.4.0"), True))] * args.full,
+        ("0.4.0: mixed patience", lambda a: mixed_patience(release.beside(a, "0.4.0"))),
         ("0.1.0: beside a failed disk", lambda a: failed_disk(release.beside(a, "0.1.0"))),
         ("0.1.0: unstored ring", lambda a: unstored_ring(release.beside(a, "0.1.0")))])
 

@@ -32,6 +32,39 @@ def outage(nodes, seconds, times=1):
     return fault
 
 
+def no_carrier(nodes, seconds):
+    """The nodes' cables are pulled, as when their switch restarts."""
+    def fault(hosts):
+        for plugged in (False, True):
+            for node in nodes:
+                hosts.cluster.cable(node, 0, plugged)
+            hosts.sleep(0 if plugged else seconds)
+    return fault
+
+
+def lossy_path(a, b, percent):
+    """One path loses a share of its packets in both directions."""
+    def fault(hosts):
+        for node, peer in ((a, b), (b, a)):
+            hosts.cluster.run(node, ["nft", "table ip lossy { chain c { type filter hook input "
+                                     f"priority 0; ip saddr {hosts.cluster.nodes[peer].addr} "
+                                     f"numgen random mod 100 < {percent} drop; }}; }}"])
+        hosts.sleep(2 * LONG)
+        for node in (a, b):
+            hosts.cluster.run(node, ["nft", "delete table ip lossy"])
+    return fault
+
+
+def deaf(node):
+    """The node receives nothing for a long time, while the others hear it."""
+    def fault(hosts):
+        hosts.cluster.deaf(node)
+        hosts.sleep(LONG)
+        hosts.check_service()
+        hosts.cluster.deaf(node, False)
+    return fault
+
+
 def partition(side, seconds):
     """These nodes and the others do not hear each other. All reach the device's arbiter."""
     def fault(hosts):

@@ -214,7 +214,7 @@ static void take_event(void *arg, const struct cn_sync_event *ev)
 		break;
 	case CN_SYNC_EV_QUORUM:
 		o->quorum_due = true;
-		o->quorate = cn_loader_quorum(o->loader)->quorate;
+		o->quorate = cn_loader_has_votes(o->loader);
 		o->quorum_ticket = ev->turn;
 		break;
 	}

@@ -59,7 +59,7 @@ struct cn_svc_msg {
 /** What the provider of quorum says. Lists live for the call. */
 struct cn_quorum {
 	bool quorate;
-	/** Set by the daemon, outside the total order: this node must not act on `quorate` now. */
+	/** The daemon has cleared `quorate` for now, on this node and outside the total order. */
 	bool suspended;
 	struct cn_view view; /**< the membership it is said of; n_trans is 0 */
 };

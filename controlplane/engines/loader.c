@@ -65,6 +65,7 @@ struct cn_loader {
 	uint32_t n_started;
 	uint64_t n_refused;
 	struct cn_quorum quorum;
+	bool has_votes;                        /**< the provider's `quorate` */
 	uint32_t quorum_members[CN_NODES_MAX]; /**< the view's */
 };
 
@@ -182,7 +183,8 @@ static void host_quorum_set(void *env, const struct cn_quorum *q)
 	struct cn_loader *l = ((struct slot *)env)->loader;
 
 	cn_assert(q->view.n_members <= CN_NODES_MAX);
-	l->quorum.quorate = q->quorate;
+	l->has_votes = q->quorate;
+	l->quorum.quorate = q->quorate && !l->quorum.suspended;
 	l->quorum.view = q->view;
 	memmove(l->quorum_members, q->view.members, q->view.n_members * sizeof(uint32_t));
 	l->quorum.view.members = l->quorum_members;
@@ -194,9 +196,15 @@ static void host_quorum_set(void *env, const struct cn_quorum *q)
 void cn_loader_suspend_quorum(struct cn_loader *l, bool suspended)
 {
 	l->quorum.suspended = suspended;
-	if (l->quorum.quorate && l->quorum.view.n_members != 0) {
+	if (l->has_votes && l->quorum.view.n_members != 0) {
+		l->quorum.quorate = !suspended;
 		report_quorum(l);
 	}
+}
+
+bool cn_loader_has_votes(const struct cn_loader *l)
+{
+	return l->has_votes;
 }
 
 void cn_loader_took(struct cn_loader *l, enum cn_verdict v)
@@ -533,6 +541,7 @@ int cn_loader_open(const struct cn_loader_conf *conf, const struct cn_loader_ops
 		l->env = env;
 		l->notes = cn_spsc_init(mem, NOTES_CAP, sizeof(struct note));
 		l->quorum.quorate = true;
+		l->has_votes = true;
 		l->quorum.view.members = l->quorum_members;
 		rc = open_all(l, conf, errbuf, errlen);
 		if (rc == 0) {

@@ -103,7 +103,10 @@ uint64_t cn_loader_refused(const struct cn_loader *l);
 /** @return what the provider of quorum said last. @role control */
 const struct cn_quorum *cn_loader_quorum(const struct cn_loader *l);
 
-/** Sets `suspended` in that, and tells the engines if there is a quorum. @role control */
+/** @return its `quorate` whatever a suspension says, as all members have it. @role control */
+bool cn_loader_has_votes(const struct cn_loader *l);
+
+/** Sets `suspended`, and tells the engines if that changes `quorate`. @role control */
 void cn_loader_suspend_quorum(struct cn_loader *l, bool suspended);
 
 /**

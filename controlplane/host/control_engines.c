@@ -173,7 +173,7 @@ void cn_control_engines_quorum(struct cn_control *c)
 			.wait_for_all = cn_map_u32(keys, CN_KEY_WAITS_FOR_ALL, 0) != 0,
 			.may_split = cn_map_u32(keys, CN_KEY_MAY_SPLIT, 0) != 0,
 			.contested = cn_map_u32(keys, CN_KEY_CONTESTED, 0) != 0,
-			.quorate = quorum->quorate}};
+			.quorate = cn_loader_has_votes(c->planes.loader)}};
 
 	/* Until a provider has seen its first ring, `quorate` is only the default. */
 	it.quorum_rule.quorate &= it.quorum_rule.needed == 0 || quorum->view.n_members != 0;

@@ -94,8 +94,8 @@ static void collect_quorum(const struct cn_status_source *src, struct cn_status 
 		return;
 	}
 	/* The view is empty until the provider has decided for the first time. */
-	s->quorum = q->quorate && !q->suspended && q->view.n_members != 0 ? CN_STATUS_QUORUM_YES
-									  : CN_STATUS_QUORUM_NO;
+	s->quorum =
+		q->quorate && q->view.n_members != 0 ? CN_STATUS_QUORUM_YES : CN_STATUS_QUORUM_NO;
 	cn_votes_collect(src->keys, src->conf, s);
 }
 

@@ -87,6 +87,8 @@
 	X(hung_rival_prevails, "a ring yields to a node whose control thread hangs") \
 	X(ended_ring_prevails, "a ring yields to a node that is still in the ring before") \
 	X(handover_not_relayed, "a parked token is lost on a path that a rotating one avoids") \
+	X(deaf_rival_prevails, "a ring yields to a node that hears nobody") \
+	X(stale_member_heeded, "a node yields to a rival that a silent member once heard") \
 	X(all_paths_needed, "a patient ring ends for a path that its token does not take") \
 	X(indirect_for_good, "a new ring is tried over a path that the last one did without") \
 	X(first_quorum_forms, "after an outage, the first nodes with the votes form a ring") \

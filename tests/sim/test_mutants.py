@@ -81,6 +81,8 @@ MUTANTS = {
     "all_paths_needed": "Q8",
     "first_quorum_forms": "Q8",
     "hung_rival_prevails": "Q2",
+    "deaf_rival_prevails": "Q2",
+    "stale_member_heeded": "Q2",
     "ended_ring_prevails": "Q2",
     "handover_not_relayed": "Q8",
     "indirect_for_good": "Q4",

@@ -74,7 +74,7 @@ static int check_ring(const struct cn_keys *k)
 	if (q->view.n_members != 0 && q->view.ring_seq != k->ring_seq) {
 		return -EAGAIN; /* its provider has not spoken of this ring yet */
 	}
-	return q->quorate && !q->suspended ? 0 : -EACCES;
+	return q->quorate ? 0 : -EACCES;
 }
 
 /** May a client write now? @return as check_ring(); -EACCES also if the ring is not durable */

@@ -51,19 +51,13 @@ struct client {
 	bool nodelist; /**< with events NODELIST */
 };
 
-/** What clients are told. */
-static bool is_quorate(const struct cn_quorum *q)
-{
-	return q->quorate && !q->suspended;
-}
-
 /* Events. */
 
 static void tell_quorum(const struct quorum *e, struct cn_client *c)
 {
 	const struct cn_quorum *q = e->host->quorum(e->host->env);
 	uint32_t bytes = q->view.n_members * (uint32_t)sizeof(uint32_t);
-	struct cn_event_quorum_quorum head = {.quorate = is_quorate(q),
+	struct cn_event_quorum_quorum head = {.quorate = q->quorate,
 		.nodeid = q->view.rep,
 		.seq = q->view.ring_seq,
 		.n_members = q->view.n_members};
@@ -195,11 +189,11 @@ static void on_quorum(void *env, const struct cn_quorum *q)
 {
 	struct quorum *e = env;
 
-	if (!e->said || e->quorate != is_quorate(q)) {
-		say(e, is_quorate(q));
+	if (!e->said || e->quorate != q->quorate) {
+		say(e, q->quorate);
 	}
 	e->said = true;
-	e->quorate = is_quorate(q);
+	e->quorate = q->quorate;
 	CN_LIST_FOREACH (const struct client, k, &e->clients, all) {
 		if (k->tracks) {
 			tell_quorum(e, k->c);
@@ -269,7 +263,7 @@ static enum cn_take request(void *env, struct cn_client *c, const struct cn_requ
 		value = e->provided;
 		break;
 	case CN_REQ_QUORUM_GETQUORATE:
-		value = is_quorate(e->host->quorum(e->host->env));
+		value = e->host->quorum(e->host->env)->quorate;
 		break;
 	case CN_REQ_QUORUM_TRACK:
 		e->host->clients->reply(c, track(e, k, r), NULL, 0);
@@ -289,7 +283,7 @@ static size_t status(void *env, char *buf, size_t cap)
 {
 	const struct quorum *e = env;
 	int n = snprintf(buf, cap, "%s, %u members",
-		is_quorate(e->host->quorum(e->host->env)) ? "yes" : "no", e->active.n);
+		e->host->quorum(e->host->env)->quorate ? "yes" : "no", e->active.n);
 
 	return n < 0 ? 0 : CN_MIN((size_t)n, cap);
 }

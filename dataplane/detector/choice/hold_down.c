@@ -160,7 +160,7 @@ cn_ns cn_hold_down_until(const struct cn_detector *d, uint32_t idx)
 		return 0;
 	}
 	/* A hold-down is a partition, and must not give the held nodes a quorum of their own. */
-	if (d->rule.may_split && d->rule.contested && !CN_MUTANT(contender_held)) {
+	if (d->rule.contested && !CN_MUTANT(contender_held)) {
 		return h->retry_at;
 	}
 	/* Without a provider both sides have quorum, and must not stay apart for long. A patient

@@ -18,10 +18,23 @@ static bool is_on_our_side(const struct cn_detector *d, const struct cn_detector
 	return node->member && node->head.quorum_seq <= d->node[d->me].head.ring.seq;
 }
 
-static bool shares_our_ring(const struct cn_detector *d, const struct cn_detector_node *node)
+/** A patient ring keeps the last heartbeat of a silent member, but must not act on it for long. */
+static bool is_current(struct cn_detector *d, const struct cn_detector_node *node, cn_ns now)
 {
 	return node->unicast_at != 0 &&
-	       cn_ring_id_equal(&node->head.ring, &d->node[d->me].head.ring);
+	       (cn_detector_awaits(d, node->unicast_at + d->conf.lease_ns, now) ||
+		       CN_MUTANT(stale_member_heeded));
+}
+
+/** A node that hears nobody may be unable to fence or to serve, so no ring yields to it. */
+static bool is_deaf(const struct cn_detector *d, uint32_t idx)
+{
+	bool hears = CN_MUTANT(deaf_rival_prevails);
+
+	for (uint32_t i = 0; i < d->n && !hears; i++) {
+		hears = cn_detector_says(d, idx, i, CN_PATH_HEARD);
+	}
+	return !hears;
 }
 
 /** A node whose control thread hangs serves no client of libquorum, and cannot yield or merge.
@@ -44,8 +57,9 @@ static bool outranks(const struct cn_heartbeat_head *a, const struct cn_heartbea
 	return a->ring.seq != b->ring.seq ? a->ring.seq > b->ring.seq : a->ring.rep < b->ring.rep;
 }
 
-static void watch_node(const struct cn_detector *d, struct cn_detector_node *node, cn_ns now)
+static void watch_node(struct cn_detector *d, uint32_t idx, cn_ns now)
 {
+	struct cn_detector_node *node = &d->node[idx];
 	/* A ring whose votes are not counted yet may be the one that merges both sides. */
 	bool counted = node->head.quorum_seq == node->head.ring.seq || node->head.ring_claims;
 	/* A ring that we have left is over, and the node is about to find that out. */
@@ -59,8 +73,12 @@ static void watch_node(const struct cn_detector *d, struct cn_detector_node *nod
 	} else if (counted && !over &&
 		   node->heartbeat_at >=
 			   node->rival_since + MERGE_INTERVALS * d->conf.interval_ns) {
-		node->rival = outranks(&node->head, &d->node[d->me].head) ? CN_RIVAL_PREVAILS
-									  : CN_RIVAL_LASTING;
+		bool prevails = outranks(&node->head, &d->node[d->me].head) && !is_deaf(d, idx);
+
+		node->rival = prevails ? CN_RIVAL_PREVAILS : CN_RIVAL_LASTING;
+	}
+	if (node->rival == CN_RIVAL_LASTING && is_deaf(d, idx)) {
+		node->rival_since = now; /* the time to merge begins when it hears again */
 	}
 }
 
@@ -72,19 +90,20 @@ struct ring_report {
 	enum cn_rival rival; /**< the strongest that another one hears */
 };
 
-static struct ring_report ask_members(const struct cn_detector *d)
+static struct ring_report ask_members(struct cn_detector *d, cn_ns now)
 {
 	struct ring_report r = {.can_yield = !d->has_unconfigured_members};
 
 	for (uint32_t i = 0; i < d->n; i++) {
 		const struct cn_detector_node *node = &d->node[i];
 		bool claims = cn_heartbeat_claims_quorum(&node->head);
+		bool current = is_current(d, node, now);
 
 		r.can_yield &= !node->member ||
 			       (node->kind == CN_KIND_WATCHED && node->head.patience_ms != 0);
-		r.claims |= claims &&
-			    (i == d->me || (node->unicast_at != 0 && is_on_our_side(d, node)));
-		if (shares_our_ring(d, node) && !CN_MUTANT(rival_untold)) {
+		r.claims |= claims && (i == d->me || (current && is_on_our_side(d, node)));
+		if (current && cn_ring_id_equal(&node->head.ring, &d->node[d->me].head.ring) &&
+			!CN_MUTANT(rival_untold)) {
 			r.peer_claims |= claims && node->head.quorum_seq == node->head.ring.seq;
 			r.rival = CN_MAX(r.rival, node->head.rival);
 		}
@@ -95,13 +114,13 @@ static struct ring_report ask_members(const struct cn_detector *d)
 bool cn_rival_judge(struct cn_detector *d, cn_ns now)
 {
 	struct cn_heartbeat_head *head = &d->node[d->me].head;
-	struct ring_report ring = d->rule.may_split ? ask_members(d) : (struct ring_report){0};
+	struct ring_report ring = d->rule.may_split ? ask_members(d, now) : (struct ring_report){0};
 	enum cn_rival rival = CN_RIVAL_NONE;
 
 	head->can_yield = ring.can_yield;
 	head->ring_claims = ring.peer_claims;
 	for (uint32_t i = 0; i < d->n; i++) {
-		watch_node(d, &d->node[i], now);
+		watch_node(d, i, now);
 		/* Plain majorities only report a rival, such as one with lowered expected votes. */
 		rival = d->rule.may_split ? CN_MAX(rival, d->node[i].rival) : CN_RIVAL_NONE;
 	}

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Leases rest on any two quorums sharing a node. With two_node, auto_tie_breaker, last_man_standing
- * or allow_downscale, votequorum does not ensure that. These rules restore it wherever a node of
- * one ring hears a node of the other, its *rival*:
+ * or allow_downscale, votequorum does not ensure that. These rules restore it wherever two rings
+ * hear each other. A node that is heard to report the other ring's quorum is a *rival*:
  *
  *   INCUMBENCY  A ring that reports no quorum does not begin to while it has a rival.
  *   RANK        Of two rings that both report quorum and do not merge, the lower one yields.

@@ -108,8 +108,8 @@ static void take_row(struct cn_detector *d, uint32_t idx, const struct cn_heartb
 	if (changed || head_matters(&node->head, &m->head)) {
 		cn_detector_schedule(d, CN_WORK_CHOOSE);
 	}
-	if (node->rival == CN_RIVAL_HEARD) {
-		cn_detector_schedule(d, CN_WORK_REFRESH); /* this heartbeat may make it lasting */
+	if (node->rival != CN_RIVAL_NONE) {
+		cn_detector_schedule(d, CN_WORK_REFRESH); /* a rival is timed by its heartbeats */
 	}
 	node->bits.valid &= !changed;
 	node->row_hash = m->row_hash;

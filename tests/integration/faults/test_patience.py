@@ -56,21 +56,39 @@ def unused_path(args, kind):
         return run.end()
 
 
-def second_quorum(args):
-    """With two_node, each node is a quorum. The one that hears the other yields, or says so."""
+def deaf_rival(args):
+    """With two_node, each node is a quorum. Node 2 hears that, and stays able to fence node 1."""
     with Watched(args, {"token": 1000}, nodes=2, option="two_node") as run:
         run.start()
-        run.cluster.partition([1], [2])
-        run.has_quorum([1])
-        run.has_quorum([2])
-        for hearer, other in ((1, 2), (2, 1)):
-            run.cluster.merge()
-            run.cluster.cut(hearer, other)
-            findings.finds(run, hearer, "second_quorum", "second quorum")
-            run.cluster.wait_log(hearer, "second quorum")
-            run.cluster.partition([1], [2])
-            findings.finds(run, hearer, "second_quorum")
-            run.has_quorum([hearer])
+        run.cluster.cut(2, 1)
+        findings.finds(run, 2, "second_quorum", "^Split brain: node 1 ")
+        run.cluster.wait_log(2, "Split brain: node 1 ")
+        run.expect_quorum_kept([1, 2])
+
+
+def two_tie_breakers(args):
+    """Each half gets a tie breaker. Then a single path between the halves returns."""
+    def quorate():
+        return [i for i in run.nodes if findings.status(run, i)["quorum"] == "yes"]
+
+    with Watched(args, {"token": 1000}, nodes=4, option="auto_tie_breaker") as run:
+        run.start()
+        run.cluster.partition([2, 3, 4])
+        run.has_quorum([2, 3, 4])
+        run.reach([1])
+        run.cluster.partition([2, 3])
+        run.reach([4])
+        run.cluster.partition([2, 3], [1, 4])
+        run.has_quorum([2, 3])
+        run.reach([1, 4])
+        vsrun.wait_for(lambda: 1 in quorate(), WAIT_S, "node 1 gets no second quorum")
+        for a, b in ((3, 4), (4, 3)):
+            run.cluster.nodes[a].cut_from -= set(run.cluster.nodes[b].addrs.values())
+            run.cluster.nodes[a].rules_apply()
+        vsrun.wait_for(lambda: quorate() in ([1], [2, 3]), WAIT_S, "no half yields")
+        findings.finds(run, 2 if quorate() == [1] else 1, "second_quorum", "but reports none")
+        run.cluster.merge()
+        run.has_quorum(run.nodes)
 
 
 def other_patience(args):
@@ -103,7 +121,8 @@ def main():
     vsrun.parts(args, [
         *((f"{part.__name__.replace('_', ' ')}, {kind.name}", functools.partial(part, kind=kind))
           for part in (suspension, unused_path) for kind in kinds),
-        ("a second quorum", second_quorum),
+        ("a deaf rival", deaf_rival),
+        ("two tie breakers", two_tie_breakers),
         ("another patience", other_patience),
         ("Corosync's name", corosyncs_name)])
 

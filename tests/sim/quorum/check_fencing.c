@@ -201,8 +201,7 @@ static void check_split(struct cn_untidy *u, uint32_t idx, cn_ns step)
 	const struct cn_voter *v = u->votes.voter;
 	struct cn_untidy_node *node = &u->node[idx];
 	uint64_t old = u->sim->opt.release_040;
-	bool applies = cn_voter_claims(&v[idx]) && cn_node_runs(u->sim->node[idx]) &&
-		       u->option != CN_UNTIDY_DEVICE;
+	bool applies = cn_voter_claims(&v[idx]) && cn_node_runs(u->sim->node[idx]);
 	uint32_t rival = applies ? find_rival(u, idx) : idx;
 
 	node->split_for = rival != idx ? node->split_for + step : 0;

@@ -16,8 +16,8 @@ static const struct rate {
 	double ceiling;
 	uint32_t slack;
 } rates[] = {
-	{"% of a sound majority's time without a quorate ring", CN_SEEN_STALLED, CN_SEEN_SAMPLES,
-		7, 500},
+	{"% of a sound majority's time without a quorate ring", CN_SEEN_STALLED, CN_SEEN_SAMPLES, 7,
+		500},
 	{"% of the runs in which all lose quorum beside it", CN_SEEN_BLACKOUTS, CN_SEEN_RATED, 3,
 		4},
 	{"needless losses of quorum in 100 runs", CN_SEEN_WRONGED, CN_SEEN_RATED, 4, 6},

@@ -4,6 +4,7 @@
  * routes two of the daemon's calls through this file.
  */
 #include "dataplane/core/core_state.h"
+#include "dataplane/totem/park_wire.h"
 #include "tests/sim/quorum/detector_notes.h"
 #include "tests/sim/quorum/plays/plays.h"
 #include "tests/sim/quorum/rates.h"
@@ -35,6 +36,12 @@ void __wrap_cn_detector_check(const struct cn_detector *d)
 /* Each received packet passes here, above knet. */
 bool __wrap_cn_detect_receive(struct cn_core *c, const struct cn_frame *f)
 {
+	struct cn_park_packet m;
+
+	/* Release 0.4.0 would take it for news of the token. */
+	cn_assert(!cn_sim_mask_has(run.sim->opt.release_040, c->conf.detector.me - 1) ||
+		  cn_park_wire_decode(f->data, f->len, &m) != CN_OK ||
+		  (m.flags & CN_PARK_RELAY) == 0);
 	return !cn_untidy_is_filtered(&run, c->conf.detector.me - 1, f->data, f->len) &&
 	       __real_cn_detect_receive(c, f);
 }

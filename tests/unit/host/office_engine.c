@@ -135,7 +135,7 @@ static int opened(void *svc, struct cn_client *c)
 }
 
 /** 1: echo; 2: send; 3: stop the daemon; 4: be patient; 5: quorum is lost; 6: answered never; 7:
- * the client lives, for 10 more. */
+ * the client lives, for 10 more; 8: quorum is gained. */
 static enum cn_take request(void *svc, struct cn_client *c, const struct cn_request *r)
 {
 	static const uint32_t members[] = {4};
@@ -153,8 +153,10 @@ static enum cn_take request(void *svc, struct cn_client *c, const struct cn_requ
 		self.patient = true;
 		break;
 	case 5:
-		self.host->quorum_set(self.host->env,
-			&(struct cn_quorum){.view = {.n_members = 1, .members = members}});
+	case 8:
+		self.host->quorum_set(
+			self.host->env, &(struct cn_quorum){.quorate = r->type == 8,
+						.view = {.n_members = 1, .members = members}});
 		break;
 	case 6:
 		return CN_TAKE_SEND;

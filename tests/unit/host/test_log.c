@@ -45,6 +45,15 @@ void __syslog_chk(int priority, int flag, const char *fmt, ...)
 	va_end(ap);
 }
 
+static char syslog_tag[32];
+
+void openlog(const char *ident, int option, int facility)
+{
+	(void)option;
+	(void)facility;
+	(void)snprintf(syslog_tag, sizeof syslog_tag, "%s", ident);
+}
+
 static int setup(void **state)
 {
 	(void)state;
@@ -324,6 +333,17 @@ static void log_reconf__other_settings__used_from_there_on(void **state)
 	assert_non_null(strstr(text, "it goes on\n"));
 }
 
+static void log_set_tag__corosync__syslog_has_it(void **state)
+{
+	(void)state;
+	conf.all.to_syslog = true;
+	cn_log_set_tag("corosync");
+	open_log();
+	cn_log_close();
+	assert_string_equal(syslog_tag, "corosync");
+	cn_log_set_tag("coronet");
+}
+
 int main(void)
 {
 #define CASE(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -336,6 +356,7 @@ int main(void)
 		CASE(log_reopen__folder_is_gone__refused),
 		CASE(log__in_the_foreground__stderr_and_syslog_but_not_the_journal_twice),
 		CASE(log__disk_takes_nothing__nobody_waits_and_lost_lines_are_counted),
+		CASE(log_set_tag__corosync__syslog_has_it),
 		CASE(log_reconf__other_settings__used_from_there_on),
 	};
 

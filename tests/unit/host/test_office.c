@@ -622,6 +622,22 @@ static void office__provider_of_quorum_speaks__all_engines_hear(void **state)
 	detach();
 }
 
+static void office__quorum_is_suspended__engines_have_none_and_the_votes_stand(void **state)
+{
+	(void)state;
+	attach();
+	cn_loader_suspend_quorum(l, true);
+	assert_true(cn_fake_client_put(&f, 8, NULL, 0));
+	poll_all();
+	expect("one inquorate of 1, asked 0\ntwo inquorate of 1, asked 0\n");
+	assert_true(cn_loader_has_votes(l));
+	cn_loader_suspend_quorum(l, false);
+	expect("one quorate of 1, asked 1\ntwo quorate of 1, asked 1\n");
+	cn_loader_suspend_quorum(l, true);
+	expect("one inquorate of 1, asked 0\ntwo inquorate of 1, asked 0\n");
+	detach();
+}
+
 int main(void)
 {
 #define CASE(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
@@ -640,6 +656,7 @@ int main(void)
 		CASE(office__we_come_late__what_a_client_said_in_time_counts),
 		CASE(office__done_had_no_room_and_the_ring_changes__not_said_of_the_new_turn),
 		CASE(office__provider_of_quorum_speaks__all_engines_hear),
+		CASE(office__quorum_is_suspended__engines_have_none_and_the_votes_stand),
 	};
 #undef CASE
 

@@ -238,23 +238,6 @@ static void track__deaf_client__others_are_told(void **state)
 	assert_int_equal(clients[1].n_events, 1);
 }
 
-static void track__quorum_is_suspended__told_none_in_the_same_ring(void **state)
-{
-	struct cn_event_quorum_quorum told;
-
-	(void)state;
-	ring(3, 0, 4);
-	assert_int_equal(track(&clients[0], CN_IPC_TRACK_ONLY, 0), CN_CS_OK);
-	for (uint32_t quorate = 0; quorate <= 1; quorate++) {
-		quorum.suspended = quorate == 0;
-		engine->control->quorum(e, &quorum);
-		memcpy(&told, clients[0].event, sizeof told);
-		assert_true(told.quorate == quorate && told.seq == 4 && told.n_members == 3);
-		assert_int_equal(raw(&clients[1], CN_REQ_QUORUM_GETQUORATE, NULL, 0), CN_TAKE_DONE);
-		assert_int_equal(answer(&clients[1]), quorate);
-	}
-}
-
 static void message__of_this_service__dropped(void **state)
 {
 	uint8_t data[64] = {0};
@@ -275,7 +258,6 @@ int main(void)
 		T(request_type__key_is_written_later__as_at_the_start),
 		T(track__changes__told_who_came_and_went),
 		T(track__deaf_client__others_are_told),
-		T(track__quorum_is_suspended__told_none_in_the_same_ring),
 		T(message__of_this_service__dropped),
 	};
 

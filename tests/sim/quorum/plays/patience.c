@@ -5,11 +5,6 @@
 #include "dataplane/totem/instance.h"
 #include "tests/sim/quorum/plays/steps.h"
 
-static void patient(struct cn_sim_options *o)
-{
-	o->patience = o->token + o->consensus + o->interval;
-}
-
 static void patient_but_node_3(struct cn_sim_options *o)
 {
 	o->patience = 8 * o->silence;

@@ -121,6 +121,30 @@ static void play_thawed_rival(struct cn_untidy *u)
 	cn_untidy_lose(u, NODE_2, NODE_3, 100, 4 * token);
 }
 
+/** Node 1 hears nobody. Its ring ranks higher, but node 2 must stay able to fence it. */
+static void play_deaf_rival(struct cn_untidy *u)
+{
+	u->keepers = 1u << NODE_2;
+	cn_untidy_lose(u, NODE_2, NODE_1, 100, 4 * u->sim->opt.silence);
+}
+
+/** The last that node 3 hears of node 1 is that a rival prevails. The ring does without their path,
+ * and that word must not keep node 3 without quorum. */
+static void play_stale_report(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	u->losers = 1u << NODE_3;
+	cut(u, NODE_1, NODE_3, 3 * o->patience);
+	pass(u, o->interval);
+	detector(u, NODE_3)->node[NODE_1].head.rival = CN_RIVAL_PREVAILS;
+	cn_detector_schedule(detector(u, NODE_3), CN_WORK_REFRESH);
+	pass(u, o->silence / 2);
+	expect_quorum(u, all_nodes(u) & ~u->losers);
+	pass(u, o->silence);
+	expect_quorum(u, all_nodes(u));
+}
+
 static const struct cn_directed plays[] = {
 	CN_PLAY(two_broken_paths, 4, CN_UNTIDY_LAST_MAN, NULL),
 	CN_PLAY(returning_half, 4, CN_UNTIDY_TIE_LOWEST, NULL),
@@ -128,6 +152,8 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(one_path_between, 4, CN_UNTIDY_TIE_LOWEST, NULL),
 	CN_PLAY(old_rival, 4, CN_UNTIDY_TIE_LOWEST, node_3_is_old),
 	CN_PLAY(rival_dies, 2, CN_UNTIDY_TWO_NODE, NULL),
+	CN_PLAY(deaf_rival, 2, CN_UNTIDY_TWO_NODE, NULL),
+	CN_PLAY(stale_report, 4, CN_UNTIDY_TIE_LOWEST, patient),
 	CN_PLAY(thawed_rival, 3, CN_UNTIDY_DOWNSCALE, node_3_is_old),
 	CN_PLAY(hung_rival, 2, CN_UNTIDY_TWO_NODE, node_2_is_old),
 };

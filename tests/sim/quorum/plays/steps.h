@@ -150,6 +150,11 @@ static inline void hold_node_3_down(struct cn_untidy *u)
 	}
 }
 
+static inline void patient(struct cn_sim_options *o)
+{
+	o->patience = o->token + o->consensus + o->interval;
+}
+
 static inline void long_consensus(struct cn_sim_options *o)
 {
 	o->consensus = 3 * o->silence;

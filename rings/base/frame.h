@@ -60,8 +60,9 @@ static inline uint32_t cn_frame_len(const struct cn_frame *f)
 	return f->total;
 }
 
-/** cn_frame_copy() beyond the first piece. Not inlined: most frames have no other. */
-static __attribute__((noinline, unused)) void cn_frame_copy_across(
+/** cn_frame_copy() beyond the first piece. Most frames have no other. It must stay `inline`, or an
+ * engine that is built without optimization would need cn_assert_fail() for it. */
+static inline __attribute__((cold)) void cn_frame_copy_across(
 	const struct cn_frame *f, uint32_t off, uint8_t *out, uint32_t n)
 {
 	while (n != 0) {

@@ -22,6 +22,8 @@ PLAIN_ONLY = ("test_install.py", "test_service.py", "test_dpdk_silence.py", "tes
 FOR_SCRIPTS = ("apps/", "perf/", "tests/integration/", "tests/interop/")
 # In its long form under AddressSanitizer too: only there a leak of a few bytes shows.
 LONG_UNDER_ASAN = ("integration/hostile/test_hostile_net.py",)
+# These two take over a minute there, on code that the swarm and sim_groups reach as well.
+QUICK_UNDER_ASAN = re.compile("^(?!sim_(failover|scale)$)")
 # The planes hand the ring over under faults, report statistics, reload and store keys.
 TSAN_SCRIPTS = ("integration/test_ring.py", "integration/test_coronet.py", "interop/test_cfg.py",
                 "integration/test_shared_keys.py", "integration/test_embedded.py",
@@ -77,7 +79,8 @@ def run_asan(session):
     session.build(ASAN if session.full else dataclasses.replace(ASAN, without=FOR_SCRIPTS))
     # The suite fuzz already runs the same targets under both sanitizers, with libFuzzer.
     for suite in ("unit", "model", *["fuzz"] * session.full, "sim", "integration"):
-        session.meson("asan", ASAN, suite, long=suite == "fuzz")
+        session.meson("asan", ASAN, suite, only=None if session.full else QUICK_UNDER_ASAN,
+                      long=suite == "fuzz")
     path = session.require("asan", ASAN, "sim_swarm")
     if path is not None:
         session.check("asan", ASAN, "sim_swarm",

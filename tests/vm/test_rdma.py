@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Rings over RDMA on soft RoCE, three nodes each, once with multicast data and once with data over
-connections, with --full and each idle strategy: ordered load, the representative killed and back, a
+"""Rings of three nodes on soft RoCE, with multicast data; with --full also with data over
+connections, and each idle strategy: ordered load, the representative killed and back, a
 node paused, a link down and up, a partition and a merge. Clients get the configuration without a
 killed node with no timeout waited for. The kernel has nothing left of a daemon that has ended,
 killed or not. A node whose datagrams the device has stopped is heard again.
@@ -33,10 +33,8 @@ import vscheck    # pylint: disable=wrong-import-position
 
 NODES = (1, 2, 3)
 TOKEN_MS = 3000  # the default
-# Nodes that are killed, in this order. The short form kills the representative in one of its two
-# rings and another node in the other.
+# Nodes that are killed, in this order. The short form kills the representative.
 KILLED = (1, 2, 3) * 4
-KILLED_SHORT = {"multicast": (1,), "rc": (2,)}
 KEY_CHANGED = "Key change: complete"
 TOKEN_BYTES = 57
 SANITIZERS = {"ASAN_OPTIONS": "detect_leaks=1:detect_stack_use_after_return=1",
@@ -544,7 +542,7 @@ def main():
     sanitized = is_sanitized(daemon)
     measured = [("hop", lambda: hop(g, args.build))] * (args.full and not sanitized)
     more = [("multicast", "block"), ("multicast", "spin"), ("rc", "yield"), ("rc", "spin")]
-    kills = dict.fromkeys(KILLED_SHORT, KILLED) if args.full else KILLED_SHORT
+    kills = KILLED if args.full else KILLED[:1]
     with vmtest.boot_or_skip(memory=3072 if sanitized else guest.MEMORY_MIB) as g:
         g.run(["vmctl", "rxe", "3"])
         vmtest.parts(args, measured + [
@@ -555,8 +553,8 @@ def main():
             *[("mtus", lambda: mtus(g, args.build)),
               ("moved", lambda: moved(g, args.build)),
               ("unforwarded", lambda: unforwarded(g, args.build))] * args.full,
-            ("multicast", lambda: ring(g, args.build, "multicast", "yield", kills["multicast"])),
-            ("rc", lambda: ring(g, args.build, "rc", "block", kills["rc"]))]
+            ("multicast", lambda: ring(g, args.build, "multicast", "yield", kills)),
+            *[("rc", lambda: ring(g, args.build, "rc", "block", kills))] * args.full]
             + [(f"{data}, {idle}", lambda d=data, i=idle: ring(g, args.build, d, i, NODES))
                for data, idle in more if args.full]
             + [(f"durable, {data}", lambda d=data: durable(g, args.build, d))

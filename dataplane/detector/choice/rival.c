@@ -21,9 +21,10 @@ static bool is_on_our_side(const struct cn_detector *d, const struct cn_detector
 /** A patient ring keeps the last heartbeat of a silent member, but must not act on it for long. */
 static bool is_current(struct cn_detector *d, const struct cn_detector_node *node, cn_ns now)
 {
+	cn_ns until = CN_MAX(node->heartbeat_at, d->resumed_at) + d->conf.lease_ns;
+
 	return node->unicast_at != 0 &&
-	       (cn_detector_awaits(d, node->unicast_at + d->conf.lease_ns, now) ||
-		       CN_MUTANT(stale_member_heeded));
+	       (cn_detector_awaits(d, until, now) || CN_MUTANT(stale_member_heeded));
 }
 
 /** A node that hears nobody may be unable to fence or to serve, so no ring yields to it. */
@@ -32,7 +33,7 @@ static bool is_deaf(const struct cn_detector *d, uint32_t idx)
 	bool hears = CN_MUTANT(deaf_rival_prevails);
 
 	for (uint32_t i = 0; i < d->n && !hears; i++) {
-		hears = cn_detector_says(d, idx, i, CN_PATH_HEARD);
+		hears = (d->node[idx].row[i].flags & (CN_PATH_UNICAST | CN_PATH_HEARD)) != 0;
 	}
 	return !hears;
 }

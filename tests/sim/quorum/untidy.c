@@ -77,13 +77,23 @@ void cn_untidy_lose(struct cn_untidy *u, uint32_t from, uint32_t to, uint32_t pc
 void cn_untidy_filter(
 	struct cn_untidy *u, uint32_t from, uint32_t to, enum cn_untidy_filter kind, cn_ns length)
 {
-	static const char *const names[CN_FILTER_N] = {"heartbeats", "JOINs", "tokens"};
+	static const char *const names[CN_FILTER_N] = {
+		"heartbeats", "JOINs", "tokens", "multicasts"};
 	struct cn_sim *s = u->sim;
 
 	cn_trace_note(&s->trace, s->node[from]->proc, "loses its %s to node %u for %lu ms",
 		names[kind], to + 1, (unsigned long)(length / CN_MS(1)));
 	u->filtered_until[from][to][kind] = s->now + length;
 	strike(u, from, to, length);
+}
+
+static bool is_multicast_heartbeat(const uint8_t *data, uint32_t len)
+{
+	static struct cn_heartbeat m;
+
+	return cn_heartbeat_kind(data, len) == CN_PACKET_HEARTBEAT &&
+	       cn_heartbeat_decode(data, len, &m) == CN_OK &&
+	       (m.head.flags & CN_HEARTBEAT_MULTICAST) != 0;
 }
 
 bool cn_untidy_is_filtered(
@@ -97,6 +107,7 @@ bool cn_untidy_is_filtered(
 	}
 	until = u->filtered_until[h.nodeid - 1][to];
 	return (u->sim->now < until[CN_FILTER_HEARTBEATS] && cn_heartbeat_kind(data, len) != 0) ||
+	       (u->sim->now < until[CN_FILTER_MULTICAST] && is_multicast_heartbeat(data, len)) ||
 	       (u->sim->now < until[CN_FILTER_JOINS] && h.type == CN_WIRE_JOIN) ||
 	       (u->sim->now < until[CN_FILTER_TOKENS] && h.type == CN_WIRE_TOKEN);
 }

@@ -93,7 +93,13 @@ enum cn_untidy_option {
 enum cn_untidy_mark { CN_UNTIDY_MARKS(CN_UNTIDY_MARK) CN_SEEN_N };
 
 /** Kinds of packets that a path can lose while it carries the others. */
-enum cn_untidy_filter { CN_FILTER_HEARTBEATS, CN_FILTER_JOINS, CN_FILTER_TOKENS, CN_FILTER_N };
+enum cn_untidy_filter {
+	CN_FILTER_HEARTBEATS,
+	CN_FILTER_JOINS,
+	CN_FILTER_TOKENS,
+	CN_FILTER_MULTICAST, /**< the heartbeats that are sent so */
+	CN_FILTER_N
+};
 
 /** What the predicates remember of one node. */
 struct cn_untidy_node {

@@ -4,6 +4,12 @@
  */
 #include "tests/sim/quorum/plays/steps.h"
 
+static void multicast(struct cn_sim_options *o)
+{
+	o->unicast = false;
+	o->knet = NULL;
+}
+
 static void node_2_is_old(struct cn_sim_options *o)
 {
 	o->release_040 = 1u << NODE_2;
@@ -145,6 +151,17 @@ static void play_stale_report(struct cn_untidy *u)
 	expect_quorum(u, all_nodes(u));
 }
 
+/** The switch stops forwarding multicast. Both nodes still hear each other, so one must yield. */
+static void play_rivals_without_multicast(struct cn_untidy *u)
+{
+	cn_ns token = u->sim->opt.silence;
+
+	cn_untidy_filter(u, NODE_1, NODE_2, CN_FILTER_MULTICAST, 4 * token);
+	cn_untidy_filter(u, NODE_2, NODE_1, CN_FILTER_MULTICAST, 4 * token);
+	pass(u, 3 * token);
+	expect_quorum(u, 1u << (cn_voter_claims(&u->votes.voter[NODE_1]) ? NODE_1 : NODE_2));
+}
+
 static const struct cn_directed plays[] = {
 	CN_PLAY(two_broken_paths, 4, CN_UNTIDY_LAST_MAN, NULL),
 	CN_PLAY(returning_half, 4, CN_UNTIDY_TIE_LOWEST, NULL),
@@ -156,6 +173,7 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(stale_report, 4, CN_UNTIDY_TIE_LOWEST, patient),
 	CN_PLAY(thawed_rival, 3, CN_UNTIDY_DOWNSCALE, node_3_is_old),
 	CN_PLAY(hung_rival, 2, CN_UNTIDY_TWO_NODE, node_2_is_old),
+	CN_PLAY(rivals_without_multicast, 2, CN_UNTIDY_TWO_NODE, multicast),
 };
 
 const struct cn_plays cn_plays_of_rivals = {plays, CN_ARRAY_LEN(plays)};

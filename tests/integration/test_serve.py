@@ -81,8 +81,10 @@ def faults(args):
                              f"coronet_peer_member{PEER3}": 0,
                              'coronet_findings{kind="missing"}': 2})
         changes = server.json()["changes"]
+        # A ring of one can form within one turn of the control loop, and so in no time.
         expect({2, 3} <= {node for change in changes for node in change["failed"]} and
-               changes[0]["members"] == 1 and 0 < changes[0]["formation_us"] < 60e6 and
+               changes[0]["members"] == 1 and
+               0 < max(change["formation_us"] for change in changes) < 60e6 and
                abs(changes[0]["time_ms"] / 1000 - time.time()) < 120, f"changes: {changes}")
         run.cluster.kill(1)
         server.wait_metrics({"coronet_up": 0})

@@ -9,6 +9,16 @@
 #include "dataplane/detector/heartbeat/timeouts.h"
 #include "rings/base/mutant.h"
 
+/** A node without quorum cannot foresee a tie breaker, so under such an option any new member may
+ * bring it a quorum. */
+static bool may_gain_quorum(const struct cn_detector *d)
+{
+	struct cn_node_set members = cn_detector_members(d);
+
+	return cn_foresee_quorum(d, &d->choice) != CN_FORESEE_NO ||
+	       (d->rule.may_split && cn_node_set_outside(&d->choice, &members) != 0);
+}
+
 /** Would our choice be the first quorum without a running member of our last one? */
 static bool leaves_member_out(const struct cn_detector *d)
 {
@@ -25,7 +35,7 @@ static bool leaves_member_out(const struct cn_detector *d)
 			return false; /* a later quorum has gone on, and would wait for us */
 		}
 	}
-	return lacks_member && cn_foresee_quorum(d, &d->choice) != CN_FORESEE_NO;
+	return lacks_member && may_gain_quorum(d);
 }
 
 void cn_regroup_judge(struct cn_detector *d, cn_ns now)

@@ -162,6 +162,19 @@ static void play_rivals_without_multicast(struct cn_untidy *u)
 	expect_quorum(u, 1u << (cn_voter_claims(&u->votes.voter[NODE_1]) ? NODE_1 : NODE_2));
 }
 
+/** Nodes 1 and 4 return, and hear each other a moment before they hear the quorum. */
+static void play_early_half(struct cn_untidy *u)
+{
+	const struct cn_sim_options *o = &u->sim->opt;
+
+	u->sole_quorum = true;
+	isolate(u, NODE_1, 4 * o->patience + o->silence / 2);
+	pass(u, 2 * o->patience);
+	isolate(u, NODE_4, 2 * o->patience + o->silence / 2);
+	pass(u, 2 * o->patience);
+	repair(u, NODE_1, NODE_4);
+}
+
 static const struct cn_directed plays[] = {
 	CN_PLAY(two_broken_paths, 4, CN_UNTIDY_LAST_MAN, NULL),
 	CN_PLAY(returning_half, 4, CN_UNTIDY_TIE_LOWEST, NULL),
@@ -174,6 +187,7 @@ static const struct cn_directed plays[] = {
 	CN_PLAY(thawed_rival, 3, CN_UNTIDY_DOWNSCALE, node_3_is_old),
 	CN_PLAY(hung_rival, 2, CN_UNTIDY_TWO_NODE, node_2_is_old),
 	CN_PLAY(rivals_without_multicast, 2, CN_UNTIDY_TWO_NODE, multicast),
+	CN_PLAY(early_half, 4, CN_UNTIDY_TIE_LOWEST, patient),
 };
 
 const struct cn_plays cn_plays_of_rivals = {plays, CN_ARRAY_LEN(plays)};

@@ -59,7 +59,7 @@ struct cn_svc_msg {
 /** What the provider of quorum says. Lists live for the call. */
 struct cn_quorum {
 	bool quorate;
-	/** The daemon has cleared `quorate` for now, on this node and outside the total order. */
+	/** `quorate` is false on this node despite the votes. Changes outside the total order. */
 	bool suspended;
 	struct cn_view view; /**< the membership it is said of; n_trans is 0 */
 };

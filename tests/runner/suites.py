@@ -22,7 +22,7 @@ PLAIN_ONLY = ("test_install.py", "test_service.py", "test_dpdk_silence.py", "tes
 FOR_SCRIPTS = ("apps/", "perf/", "tests/integration/", "tests/interop/")
 # In its long form under AddressSanitizer too: only there a leak of a few bytes shows.
 LONG_UNDER_ASAN = ("integration/hostile/test_hostile_net.py",)
-# These two take over a minute there, on code that the swarm and sim_groups reach as well.
+# Under AddressSanitizer these two take over a minute, so only --full runs them there.
 QUICK_UNDER_ASAN = re.compile("^(?!sim_(failover|scale)$)")
 # The planes hand the ring over under faults, report statistics, reload and store keys.
 TSAN_SCRIPTS = ("integration/test_ring.py", "integration/test_coronet.py", "interop/test_cfg.py",

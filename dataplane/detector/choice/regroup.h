@@ -14,9 +14,9 @@
 
 struct cn_detector;
 
-/** All zero: no choice would bring a part of the last quorum back. */
+/** All zero: our choice would not gain quorum without a member of the last one. */
 struct cn_regroup {
-	cn_ns since;  /**< from when one would */
+	cn_ns since;  /**< from when it would */
 	bool awaited; /**< the ring does not grow yet */
 };
 

@@ -130,6 +130,12 @@
 	X(service_follows_uncommitted, "followers get all that is on the disk") \
 	X(service_mirror_holds_log, "a stuck mirror keeps the program's snapshot") \
 	X(service_client_waits, "a client stays with a replica that hangs") \
+	X(failover_backlog_is_life, "a client notices a dead replica only behind its backlog") \
+	X(failover_query_retried_for_ever, "a slow query goes from replica to replica") \
+	X(failover_no_backoff, "clients retry an absent group at full speed") \
+	X(failover_one_refusal_is_final, "one replica's refusal ends a client") \
+	X(failover_any_group, "a client takes any group that has its key") \
+	X(failover_position_is_index, "a follower goes on in another history") \
 	X(service_stuck_serves, "a replica that is cut off without knowing keeps its clients") \
 	X(service_orphans_stay, "only its owner ends a session") \
 	X(service_outage_counts, "the group's outage counts as the client's silence")

@@ -137,6 +137,8 @@ EXCEPTIONS = [
      "the layout of entries; pure"),
     ("ipc-shm/replication/service", "ipc-shm/replication/disk_log/request.h",
      "a mirror gets a snapshot's description; no code"),
+    ("ipc-shm/replication/service", "ipc-shm/proto/commit_point.h",
+     "a client recognises the successor of its group; pure"),
     ("ipc-shm/replication/service", "ipc-shm/replication/consensus/service.h",
      "all that the server may ask of its replica"),
     ("ipc-shm/replication/service", "ipc-shm/replication/consensus/queue.h",

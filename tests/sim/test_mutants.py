@@ -32,6 +32,7 @@ SWARMS = {"Q": "sim_quorum", "R": "sim_replica", "D": "sim_durable", "V": "sim_s
 EDGES = "tests/unit/durable/test_durable_edges"
 DIRECT = "tests/unit/durable/test_durable_direct"
 SERVICE = "tests/unit/durable/test_durable_service"
+FAILOVER = "tests/unit/durable/test_service_failover"
 
 # name in mutant.h: the predicate that must be among those violated
 MUTANTS = {
@@ -301,6 +302,12 @@ MUTANTS = {
     "service_follows_uncommitted": "follower_gets_only_commits",
     "service_mirror_holds_log": "stuck_mirror_holds_no_log",
     "service_client_waits": "client_leaves_a_hung_replica",
+    "failover_backlog_is_life": "busy_client_leaves_a_dead_replica",
+    "failover_query_retried_for_ever": "endless_query_fails_alone",
+    "failover_no_backoff": "clients_back_off_apart",
+    "failover_one_refusal_is_final": "client_passes_another_group_over",
+    "failover_any_group": "client_passes_another_group_over",
+    "failover_position_is_index": "position_names_its_history",
     "service_stuck_serves": "idle_client_leaves_a_hung_daemon",
     "service_orphans_stay": "orphan_expires",
     "service_outage_counts": "outage_expires_nothing",
@@ -340,7 +347,7 @@ def build(path):
         setup.append("--reconfigure")
     ninja = ["ninja", "-C", path, "-j", str(JOBS), "tests/sim/sim_swarm", "tests/sim/sim_run",
              "tests/sim/sim_dassert", "tests/sim/sim_replica", "tests/sim/sim_durable",
-             "tests/sim/sim_narrow", "tests/sim/sim_token_loss", EDGES, DIRECT, SERVICE,
+             "tests/sim/sim_narrow", "tests/sim/sim_token_loss", EDGES, DIRECT, SERVICE, FAILOVER,
              "tests/sim/sim_knet", "tests/sim/sim_links", "tests/sim/sim_quorum",
              "tests/sim/sim_store", "tests/sim/sim_scale", "tests/sim/sim_service"]
     for step in (setup, ninja, [os.path.join(path, "tests", "sim", "sim_dassert")]):
@@ -394,7 +401,8 @@ def judge(sound, path, name, first_seeds):
     """Whether the fault was caught, and a line about where. Notes a new seed in first_seeds."""
     predicate = MUTANTS[name]
     if predicate.islower():
-        program = {"direct": DIRECT, "service": SERVICE}.get(name.split("_")[0], EDGES)
+        plays = {"direct": DIRECT, "service": SERVICE, "failover": FAILOVER}
+        program = plays.get(name.split("_")[0], EDGES)
         out = call([os.path.join(path, program), name, predicate])[1]
         return f"[  FAILED  ] {predicate}" in out, predicate
     if predicate[0] in PLAYS:

@@ -1,27 +1,19 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A client's calls, its connections and its timeouts. client_input.c reads the replica's frames. */
-#include "ipc-shm/replication/service/client.h"
-
-#include "rings/base/assert.h"
-#include "rings/base/mutant.h"
-
-#include <string.h>
+/* A client's calls. client_failover.c keeps it connected; client_input.c reads the frames. */
+#include "ipc-shm/replication/service/client_parts.h"
 
 /** Of the open requests, and of the open queries [bytes]. */
 #define OPEN_LEN_MAX ((size_t)4 << 20)
 /** Replies that are read before the replica is told without delay [bytes]. */
 #define UNACKNOWLEDGED_MAX ((size_t)16 << 10)
-/** The pause after all addresses have failed. It and the patience double with each such round. */
-#define FIRST_PAUSE   CN_MS(5)
-#define DOUBLINGS_MAX 5u
-
-#define NO_ANSWER "the replica does not answer"
 
 void cn_service_client_init(struct cn_service_client *c, const struct coronet_client_config *config,
 	uint32_t n_addresses, uint64_t random)
 {
+	cn_assert(n_addresses != 0 && n_addresses <= CN_CLIENT_ADDRESSES_MAX);
 	*c = (struct cn_service_client){.error = CS_OK,
-		.why = NO_ANSWER,
+		.why = CN_CLIENT_NO_ANSWER,
+		.refusal = CS_OK,
 		.n_addresses = n_addresses,
 		.failover = CN_MS(config->failover_ms),
 		.attach = {.client = random,
@@ -51,12 +43,6 @@ static void send_frame(
 	}
 }
 
-static bool expects_input(const struct cn_service_client *c)
-{
-	return cn_service_client_n_open(c) != 0 || c->follower.mode != CN_FOLLOWER_OFF ||
-	       c->closing != CN_CLOSE_NONE;
-}
-
 cs_error_t cn_service_client_call(struct cn_service_client *c, enum cn_service_frame_kind kind,
 	const void *data, size_t len, uint64_t *ret_number)
 {
@@ -84,9 +70,11 @@ cs_error_t cn_service_client_call(struct cn_service_client *c, enum cn_service_f
 		calls->frames.failed = false; /* it lacks nothing, since the call fails */
 		return CS_ERR_NO_MEMORY;
 	}
-	c->heard_at = expects_input(c) ? c->heard_at : CN_NEVER;
+	c->heard_at = cn_service_client_expects_input(c) ? c->heard_at : CN_NEVER;
 	calls->n_made++;
-	send_frame(c, &f, data);
+	if (kind == CN_SERVICE_REQUEST || !cn_service_client_has_suspect_query(c)) {
+		send_frame(c, &f, data);
+	}
 	if (ret_number != NULL) {
 		*ret_number = f.number;
 	}
@@ -117,6 +105,19 @@ cs_error_t cn_service_client_follow(struct cn_service_client *c, uint64_t from)
 	return CS_OK;
 }
 
+cs_error_t cn_service_client_follow_after(
+	struct cn_service_client *c, uint64_t index, uint64_t chain)
+{
+	const cs_error_t err = index != 0 && index < CORONET_FOLLOW_NEW - 1
+				       ? cn_service_client_follow(c, index + 1)
+				       : CS_ERR_INVALID_PARAM;
+
+	if (err == CS_OK && !CN_MUTANT(failover_position_is_index)) {
+		c->follower.last = (struct cn_log_point){.index = index, .chain = chain};
+	}
+	return err;
+}
+
 void cn_service_client_mirror(struct cn_service_client *c, const struct cn_log_point *last)
 {
 	cn_assert(c->follower.mode == CN_FOLLOWER_OFF);
@@ -134,7 +135,7 @@ void cn_service_client_close(struct cn_service_client *c)
 	c->closing = CN_CLOSE_DUE;
 }
 
-static void ping(struct cn_service_client *c)
+void cn_service_client_ping(struct cn_service_client *c)
 {
 	c->unacknowledged_len = c->n_read == c->n_replies ? 0 : c->unacknowledged_len;
 	send_frame(
@@ -148,25 +149,37 @@ void cn_service_client_release(struct cn_service_client *c, bool at_once)
 
 	c->n_read = has_moved ? n_read : c->n_read;
 	if (at_once || (has_moved && c->unacknowledged_len > UNACKNOWLEDGED_MAX)) {
-		ping(c);
+		cn_service_client_ping(c);
 	}
 }
 
-/* Connections. */
+void cn_service_client_send_queries(struct cn_service_client *c)
+{
+	const struct cn_buffer *open = &c->queries.frames;
+
+	cn_assert(c->phase == CN_PHASE_READY);
+	cn_buffer_add(&c->output, open->data,
+		cn_service_client_has_suspect_query(c)
+			? cn_service_frame_size(cn_service_front(open))
+			: open->len);
+}
 
 void cn_service_client_resend(struct cn_service_client *c, uint64_t n_applied)
 {
 	struct cn_buffer open = c->requests.frames;
 
+	cn_assert(c->phase == CN_PHASE_GREETING || c->phase == CN_PHASE_ATTACHING);
+	cn_assert(c->requests.n_done <= n_applied && n_applied <= c->requests.n_made);
 	c->phase = CN_PHASE_READY;
 	c->deadline = CN_NEVER;
 	c->n_connections++;
+	c->n_refusals = 0;
 	/* The applied ones stay open until their replies have come. */
 	while (open.len != 0 && cn_service_front(&open)->number <= n_applied) {
 		cn_service_pop(&open);
 	}
 	cn_buffer_add(&c->output, open.data, open.len);
-	cn_buffer_add(&c->output, c->queries.frames.data, c->queries.frames.len);
+	cn_service_client_send_queries(c);
 	if (c->follower.mode == CN_FOLLOWER_CHUNKS) {
 		c->follower.mode = CN_FOLLOWER_SNAPSHOT;
 	}
@@ -176,118 +189,4 @@ void cn_service_client_resend(struct cn_service_client *c, uint64_t n_applied)
 	if (c->closing == CN_CLOSE_SENT) {
 		cn_service_client_close(c);
 	}
-}
-
-static uint32_t doublings(const struct cn_service_client *c)
-{
-	return CN_MIN(c->n_failures / c->n_addresses, DOUBLINGS_MAX);
-}
-
-static cn_ns ping_interval(const struct cn_service_client *c)
-{
-	return CN_MS(c->attach.timeout_ms) / 4;
-}
-
-/** A slow path gets more time, but a dead address must not use up the session's. */
-static cn_ns patience(const struct cn_service_client *c)
-{
-	return CN_MAX(c->failover, cn_ns_min(c->failover << doublings(c), ping_interval(c)));
-}
-
-void cn_service_client_hear(struct cn_service_client *c, cn_ns now)
-{
-	c->heard_at = now;
-	c->deadline = c->phase == CN_PHASE_READY ? CN_NEVER : now + patience(c);
-}
-
-/** Another replica may have a longer log, or other settings; and settings can be mended. */
-static bool is_final(struct cn_service_client *c, cn_ns now, cs_error_t error)
-{
-	const bool by_settings =
-		error == CS_ERR_SECURITY || error == CS_ERR_ACCESS || error == CS_ERR_VERSION;
-
-	/* A replica that is away gets the session's timeout to come back with its log. */
-	if (error == CS_ERR_NO_SECTIONS) {
-		c->trimmed_at = c->trimmed != 0 ? c->trimmed_at : now;
-		c->trimmed |= (uint64_t)1 << c->address;
-		return c->trimmed == UINT64_MAX >> (64 - c->n_addresses) ||
-		       now - c->trimmed_at >= CN_MS(c->attach.timeout_ms);
-	}
-	if (by_settings && c->n_connections == 0) {
-		return ++c->n_refusals >= c->n_addresses;
-	}
-	return error != CS_ERR_TRY_AGAIN && !by_settings;
-}
-
-void cn_service_client_lose(
-	struct cn_service_client *c, cn_ns now, cs_error_t error, const char *why)
-{
-	cn_assert(cn_service_client_is_up(c));
-	cn_buffer_clear(&c->input);
-	cn_buffer_clear(&c->output);
-	c->why = why;
-	c->lost_address = c->address;
-	if (is_final(c, now, error)) {
-		c->phase = CN_PHASE_ENDED;
-		c->error = error;
-		return;
-	}
-	c->phase = CN_PHASE_WAITING;
-	c->address = (c->address + 1) % c->n_addresses;
-	c->deadline =
-		++c->n_failures % c->n_addresses != 0 ? now : now + (FIRST_PAUSE << doublings(c));
-}
-
-static void greet(struct cn_service_client *c, cn_ns now)
-{
-	const struct cn_service_hello hello = {
-		CN_SERVICE_MAGIC, CN_SERVICE_VERSION, c->attach.timeout_ms};
-
-	c->phase = CN_PHASE_GREETING;
-	c->attach.attempt++;
-	c->deadline = now + patience(c);
-	c->pinged_at = now;
-	cn_service_put(&c->output,
-		&(struct cn_service_frame){.len = sizeof hello, .kind = CN_SERVICE_HELLO}, &hello);
-}
-
-/** A PING keeps the session alive, and tells a replica that is busy from one that hangs. */
-static cn_ns ping_due(const struct cn_service_client *c)
-{
-	const bool probes = expects_input(c) && c->deadline == CN_NEVER;
-
-	return cn_ns_min(
-		c->pinged_at + ping_interval(c), probes ? c->heard_at + c->failover / 4 : CN_NEVER);
-}
-
-cn_ns cn_service_client_tick(struct cn_service_client *c, cn_ns now)
-{
-	const bool has_events = c->requests.n_done < c->n_applied ||
-				cn_service_scan(&c->input) != CN_SCAN_INCOMPLETE;
-
-	if (cn_service_client_is_up(c) && (c->input.failed || c->output.failed)) {
-		cn_service_client_lose(
-			c, now, CS_ERR_NO_MEMORY, "there is no memory for the frames");
-	} else if (cn_service_client_is_up(c) && now >= c->deadline && !has_events &&
-		   !CN_MUTANT(service_client_waits)) {
-		cn_service_client_lose(c, now, CS_ERR_TRY_AGAIN, NO_ANSWER);
-	}
-	if (c->phase == CN_PHASE_WAITING && now >= c->deadline) {
-		greet(c, now);
-	}
-	if (c->phase != CN_PHASE_READY) {
-		return c->phase == CN_PHASE_ENDED ? CN_NEVER : c->deadline;
-	}
-	/* Behind the session's end, no replica could tell the outcome of an open request. */
-	if (c->closing == CN_CLOSE_DUE && c->requests.n_done == c->requests.n_made) {
-		c->closing = CN_CLOSE_SENT;
-		send_frame(c, &(struct cn_service_frame){.kind = CN_SERVICE_CLOSE}, NULL);
-	}
-	c->heard_at = cn_ns_min(c->heard_at, now);
-	if (now >= ping_due(c)) {
-		ping(c);
-		c->pinged_at = now;
-		c->deadline = cn_ns_min(c->deadline, now + patience(c));
-	}
-	return has_events ? now : cn_ns_min(c->deadline, ping_due(c));
 }

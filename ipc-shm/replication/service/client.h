@@ -11,6 +11,8 @@
 #include "rings/base/bits.h"
 #include "rings/base/time.h"
 
+#define CN_CLIENT_ADDRESSES_MAX 64u
+
 /** Events of a mirror, beside enum coronet_client_event_type. */
 enum cn_service_event_type {
 	CN_CLIENT_ENTRY = 0x100, /**< a struct cn_entry of any kind, which continues the last */
@@ -57,7 +59,9 @@ struct cn_service_client {
 
 	uint32_t address, n_addresses;
 	uint32_t n_failures; /**< connections that have ended since one was of use, */
-	uint32_t n_refusals; /**< and those among them that another attempt will not mend */
+	uint32_t n_refusals; /**< the last of them, if they were for the key, version or group, */
+	cn_ns refused_at;    /**< and when the first of those was */
+	cs_error_t refusal;  /**< the last such error, until a replica accepts the client's key */
 	uint64_t trimmed;    /**< a bit for each address that lacks the next entry, */
 	cn_ns trimmed_at;    /**< and when the first has said so */
 	uint64_t n_connections;
@@ -65,7 +69,10 @@ struct cn_service_client {
 	cn_ns deadline; /**< of the next attempt; or of an answer, if one is due */
 	cn_ns heard_at; /**< or began to expect input; CN_NEVER until the next tick */
 	cn_ns pinged_at;
+	bool is_told_the_end; /**< the connection is gone, and `input` ends with a final GOODBYE */
 
+	/** The host may set it: replicas of a group with another name are passed over. */
+	char group_name[CORONET_NAME_MAX];
 	struct cn_service_welcome welcome; /**< the last */
 	struct cn_service_attach attach;
 	uint64_t seen; /**< the highest index that a replica has named as applied */
@@ -73,10 +80,12 @@ struct cn_service_client {
 	enum { CN_CLOSE_NONE, CN_CLOSE_DUE, CN_CLOSE_SENT } closing;
 	uint64_t session;
 	struct cn_service_calls requests, queries;
-	uint64_t n_applied;         /**< requests whose DONE may be reported */
-	uint64_t n_replies, n_read; /**< given to the caller; and before the present poll */
-	uint64_t keep;              /**< of coronet_client_keep() */
-	size_t unacknowledged_len;  /**< of replies since a PING last had all as read [bytes] */
+	uint64_t last_suspect_query; /**< the last that was open when a replica fell silent */
+	uint32_t n_query_timeouts;   /**< replicas that have, over the first open query alone */
+	uint64_t n_applied;          /**< requests whose DONE may be reported */
+	uint64_t n_replies, n_read;  /**< given to the caller; and before the present poll */
+	uint64_t keep;               /**< of coronet_client_keep() */
+	size_t unacknowledged_len;   /**< of replies since a PING last had all as read [bytes] */
 	struct cn_service_follower follower;
 };
 
@@ -103,12 +112,38 @@ void cn_service_client_init(struct cn_service_client *c, const struct coronet_cl
 /** Frees its buffers. @role owner */
 void cn_service_client_fini(struct cn_service_client *c);
 
+/**
+ * The host's list of addresses has changed.
+ *
+ * @param next the one in use, or else the one to try next
+ * @role owner
+ */
+void cn_service_client_set_addresses(struct cn_service_client *c, uint32_t n, uint32_t next);
+
 /** @param kind REQUEST or QUERY. @return as coronet_submit(). @role owner */
 CN_MUST_CHECK cs_error_t cn_service_client_call(struct cn_service_client *c,
 	enum cn_service_frame_kind kind, const void *data, size_t len, uint64_t *ret_number);
 
 /** @return as coronet_follow(). @role owner */
 CN_MUST_CHECK cs_error_t cn_service_client_follow(struct cn_service_client *c, uint64_t from);
+
+/**
+ * Follows from behind an entry. The client ends with CS_ERR_FAILED_OPERATION, and before any write,
+ * if the group's log does not continue that entry.
+ *
+ * @return as coronet_follow(); CS_ERR_INVALID_PARAM: no entry has such an index
+ * @role owner
+ */
+CN_MUST_CHECK cs_error_t cn_service_client_follow_after(
+	struct cn_service_client *c, uint64_t index, uint64_t chain);
+
+/** @return the entry of a CORONET_CLIENT_WRITE, for as long as that event is valid. @role any */
+static inline const struct cn_entry *cn_service_entry_of(const struct coronet_write *write)
+{
+	const size_t op_len = write->kind != CORONET_WRITE_PLAIN ? sizeof(struct cn_service_op) : 0;
+
+	return (const struct cn_entry *)(const void *)((const uint8_t *)write->data - op_len) - 1;
+}
 
 /**
  * Follows with the events of enum cn_service_event_type.
@@ -135,11 +170,22 @@ void cn_service_client_release(struct cn_service_client *c, bool at_once);
 bool cn_service_client_next(struct cn_service_client *c, cn_ns now,
 	struct coronet_client_event *ret, struct coronet_write *write);
 
+/** How much the host takes from the socket, before it asks for events. */
+enum cn_service_reading {
+	CN_READ_NOTHING,
+	CN_READ_SOME, /**< once, as much as it likes */
+	CN_READ_ALL   /**< until the socket is empty, or the answer is another */
+};
+
+/** @role owner */
+enum cn_service_reading cn_service_client_reading(const struct cn_service_client *c);
+
 /** The replica's host has answered, if only with a part of a handshake or a frame. @role owner */
 void cn_service_client_hear(struct cn_service_client *c, cn_ns now);
 
 /**
- * Ends the connection. The host calls it once `input` has no more events.
+ * The connection has ended. The client stays up if the events in `input` come first; the host then
+ * calls this again.
  *
  * @param error CS_ERR_TRY_AGAIN, or what the caller is told if it is final
  * @param why   must outlive the next attempt
@@ -150,8 +196,5 @@ void cn_service_client_lose(
 
 /** Connects, pings and times out. @return when to call it again, or CN_NEVER. @role owner */
 cn_ns cn_service_client_tick(struct cn_service_client *c, cn_ns now);
-
-/** For client_input.c: sends what is open on a connection that has become ready. @role owner */
-void cn_service_client_resend(struct cn_service_client *c, uint64_t n_applied);
 
 #endif

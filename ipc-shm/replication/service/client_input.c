@@ -3,11 +3,23 @@
  * Turns a replica's frames into events. Every number is checked against what the client has seen,
  * and every entry against the one before, so a gap, a repeat or another history is an error.
  */
-#include "ipc-shm/replication/service/client.h"
+#include "ipc-shm/proto/commit_point.h"
+#include "ipc-shm/replication/service/client_parts.h"
 
-#include "rings/base/mutant.h"
-
-#include <string.h>
+/** Only a successor of the own group shows that this is gone; any other may share an address. */
+static enum cn_service_goodbye judge_group(
+	const struct cn_service_client *c, const struct cn_service_welcome *w)
+{
+	if (c->group_name[0] != '\0' && memcmp(w->name, c->group_name, sizeof w->name) != 0 &&
+		!CN_MUTANT(failover_any_group)) {
+		return CN_GOODBYE_OTHER_GROUP;
+	}
+	if (c->n_connections == 0 || memcmp(w->group, c->welcome.group, sizeof w->group) == 0) {
+		return CN_GOODBYE_NONE;
+	}
+	return cn_group_id_replaces(w->group, c->welcome.group) ? CN_GOODBYE_OTHER_HISTORY
+								: CN_GOODBYE_OTHER_GROUP;
+}
 
 static enum cn_service_goodbye on_welcome(
 	struct cn_service_client *c, const struct cn_service_frame *f)
@@ -18,9 +30,10 @@ static enum cn_service_goodbye on_welcome(
 		w->founders.n > CN_VOTERS_MAX) {
 		return CN_GOODBYE_VERSION;
 	}
-	if (c->n_connections != 0 && memcmp(w->group, c->welcome.group, sizeof w->group) != 0) {
-		return CN_GOODBYE_OTHER_HISTORY;
+	if (judge_group(c, w) != CN_GOODBYE_NONE) {
+		return judge_group(c, w);
 	}
+	c->refusal = CS_OK;
 	c->welcome = *w;
 	c->seen = f->index;
 	if (c->read_only) {
@@ -115,6 +128,19 @@ static enum cn_service_goodbye on_feed(struct cn_service_client *c,
 	return CN_GOODBYE_NONE;
 }
 
+static void finish_query(struct cn_service_client *c)
+{
+	const bool was_alone = cn_service_client_has_suspect_query(c);
+
+	cn_assert(c->queries.n_done < c->queries.n_made);
+	c->queries.n_done++;
+	c->n_query_timeouts = 0;
+	cn_service_pop(&c->queries.frames);
+	if (was_alone && c->phase == CN_PHASE_READY) {
+		cn_service_client_send_queries(c);
+	}
+}
+
 static enum cn_service_goodbye on_result(struct cn_service_client *c,
 	const struct cn_service_frame *f, struct coronet_client_event *ret)
 {
@@ -132,13 +158,12 @@ static enum cn_service_goodbye on_result(struct cn_service_client *c,
 		ret->result = f->code == CS_OK || f->code == CS_ERR_NOT_SUPPORTED
 				      ? f->code
 				      : CS_ERR_FAILED_OPERATION;
-		c->queries.n_done++;
-		cn_service_pop(&c->queries.frames);
+		finish_query(c);
 	} else {
 		return CN_GOODBYE_MALFORMED;
 	}
 	ret->number = f->number;
-	c->n_failures = ret->type != 0 ? 0 : c->n_failures;
+	c->n_failures = ret->type != 0 || c->requests.n_done < c->n_applied ? 0 : c->n_failures;
 	return CN_GOODBYE_NONE;
 }
 
@@ -166,14 +191,33 @@ static enum cn_service_goodbye on_frame(struct cn_service_client *c,
 	return f->kind < CN_SERVICE_FOLLOWING ? on_result(c, f, ret) : on_feed(c, f, ret, write);
 }
 
-static void hang_up(struct cn_service_client *c, cn_ns now, enum cn_service_goodbye why)
+/** @return false if no DONE and no failure of a query is due */
+static bool next_own_event(struct cn_service_client *c, struct coronet_client_event *ret)
 {
-	const struct cn_service_verdict *v = cn_service_verdict_of(why);
-	/* The GOODBYE to a CLOSE may have been lost with its connection. */
-	const bool closed = c->closing == CN_CLOSE_SENT &&
-			    (why == CN_GOODBYE_CLOSED || why == CN_GOODBYE_ENDED);
+	if (c->n_query_timeouts == CN_CLIENT_QUERY_TRIES) {
+		*ret = (struct coronet_client_event){.type = CORONET_CLIENT_ANSWER,
+			.result = CS_ERR_TIMEOUT,
+			.number = c->queries.n_done + 1,
+			.data = ""};
+		finish_query(c);
+		return true;
+	}
+	if (c->requests.n_done == c->n_applied) {
+		return false;
+	}
+	cn_service_pop(&c->requests.frames);
+	*ret = (struct coronet_client_event){.type = CORONET_CLIENT_DONE,
+		.result = CS_OK,
+		.number = ++c->requests.n_done,
+		.data = ""};
+	return true;
+}
 
-	cn_service_client_lose(c, now, closed ? CS_OK : v->error, v->text);
+/** A handshake does not wait until the caller has worked off the last connection's DONEs. */
+static bool reads_frames(const struct cn_service_client *c)
+{
+	return !cn_service_client_has_own_event(c) ||
+	       (c->phase != CN_PHASE_READY && c->n_query_timeouts != CN_CLIENT_QUERY_TRIES);
 }
 
 bool cn_service_client_next(struct cn_service_client *c, cn_ns now,
@@ -181,31 +225,27 @@ bool cn_service_client_next(struct cn_service_client *c, cn_ns now,
 {
 	const bool connects = c->n_connections == 0;
 
-	while (c->requests.n_done == c->n_applied) {
+	while (reads_frames(c)) {
 		const enum cn_service_scan scan = cn_service_scan(&c->input);
 		enum cn_service_goodbye why =
 			c->phase == CN_PHASE_GREETING ? CN_GOODBYE_VERSION : CN_GOODBYE_MALFORMED;
 
 		if (scan == CN_SCAN_INCOMPLETE || (connects && c->phase == CN_PHASE_READY)) {
-			return false;
+			break;
 		}
-		cn_service_client_hear(c, now);
+		if (!cn_service_client_reads_ahead(c)) {
+			cn_service_client_hear(c, now);
+		}
 		why = scan == CN_SCAN_WHOLE ? on_frame(c, cn_service_front(&c->input), ret, write)
 					    : why;
 		if (why != CN_GOODBYE_NONE) {
-			hang_up(c, now, why);
-			return false;
+			cn_service_client_hang_up(c, now, why);
+			break;
 		}
 		cn_service_pop(&c->input);
 		if (ret->type != 0) {
 			return true;
 		}
 	}
-	c->n_failures = 0;
-	cn_service_pop(&c->requests.frames);
-	*ret = (struct coronet_client_event){.type = CORONET_CLIENT_DONE,
-		.result = CS_OK,
-		.number = ++c->requests.n_done,
-		.data = ""};
-	return true;
+	return next_own_event(c, ret);
 }

@@ -53,6 +53,8 @@ const struct cn_service_verdict *cn_service_verdict_of(uint32_t code)
 		[CN_GOODBYE_NO_SNAPSHOT] =
 			VERDICT(CS_ERR_TRY_AGAIN, "the replica's snapshot is busy, has failed, or "
 						  "has outlasted its `retention`"),
+		[CN_GOODBYE_OTHER_GROUP] = VERDICT(CS_ERR_FAILED_OPERATION,
+			"the replica belongs to another group, or to another history of it"),
 	};
 
 	return &verdicts[code < CN_GOODBYE_N ? code : 0];

@@ -86,6 +86,7 @@ enum cn_service_goodbye {
 	CN_GOODBYE_SILENT,
 	CN_GOODBYE_NOT_READING,
 	CN_GOODBYE_NO_SNAPSHOT,
+	CN_GOODBYE_OTHER_GROUP, /**< only a client finds that */
 	CN_GOODBYE_N
 };
 

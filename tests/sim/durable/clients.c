@@ -121,6 +121,9 @@ static void check_event(struct client *c, const struct coronet_client_event *e)
 			"request %lu of session %lu is done without its reply", e->number,
 			c->session);
 		run.marks[MARK_DONE]++;
+	} else if (e->type == CORONET_CLIENT_ANSWER && e->result != CS_OK) {
+		EXPECT(e->result == CS_ERR_TIMEOUT && c->caller.protocol.n_connections >= 3, "V6",
+			"query %lu fails without a cause", e->number);
 	} else if (e->type == CORONET_CLIENT_ANSWER) {
 		EXPECT(words[0] >= words[1], "V3", "an answer has %lu of %lu writes", words[0],
 			words[1]);

@@ -28,6 +28,14 @@ static void host_transmit(struct cn_service_connection *c)
 {
 	struct cn_sim_socket *s = (struct cn_sim_socket *)c;
 
+	if (s->port->is_foreign && !s->is_welcomed && c->phase == CN_CONNECTION_WELCOMED) {
+		struct cn_service_welcome *w = (void *)(c->output.data + c->output.len - sizeof *w);
+
+		w->name[0]++;
+		w->group[0] = ~w->group[0];
+		w->group[1] = ~w->group[1];
+	}
+	s->is_welcomed |= c->phase == CN_CONNECTION_WELCOMED;
 	(void)move(&c->output, &s->down, s->port->window - s->down.len);
 	/* One frame, or one read of the log, may go beyond the limit. */
 	cn_assert(c->output.len <= c->server->host.limits.output + 2 * CN_ENTRY_SIZE_MAX);
@@ -42,9 +50,19 @@ static void host_close(struct cn_service_connection *c)
 	free_if_closed(s);
 }
 
+cn_ns cn_sim_port_clock(const struct cn_sim_port *port)
+{
+	return CN_MAX(*port->now, port->busy_until);
+}
+
+void cn_sim_port_spend(struct cn_sim_port *port, cn_ns time)
+{
+	port->busy_until = cn_sim_port_clock(port) + time;
+}
+
 static cn_ns host_clock(void *env)
 {
-	return *((const struct cn_sim_port *)env)->now;
+	return cn_sim_port_clock(env);
 }
 
 void cn_sim_port_open(struct cn_sim_port *port, struct cn_durable *d,
@@ -74,6 +92,7 @@ void cn_sim_port_close(struct cn_sim_port *port, bool power_failure)
 	cn_server_fini(port->server);
 	free(port->server);
 	port->server = NULL;
+	port->busy_until = 0;
 }
 
 cn_ns cn_sim_port_step(struct cn_sim_port *port, size_t max)
@@ -124,12 +143,13 @@ void cn_sim_caller_receive(struct cn_sim_caller *c, cn_ns now, size_t max)
 {
 	struct cn_service_client *p = &c->protocol;
 	struct cn_sim_socket *s = c->socket;
+	const enum cn_service_reading reading = cn_service_client_reading(p);
 
-	if (!cn_service_client_is_up(p) || cn_service_scan(&p->input) != CN_SCAN_INCOMPLETE ||
-		(s != NULL && s->down_hangs)) {
+	if (reading == CN_READ_NOTHING || (s != NULL && s->down_hangs) ||
+		(s != NULL && s->port != NULL && now < s->port->busy_until)) {
 		return;
 	}
-	if (s != NULL && move(&s->down, &p->input, max) != 0) {
+	if (s != NULL && move(&s->down, &p->input, reading == CN_READ_ALL ? SIZE_MAX : max) != 0) {
 		cn_service_client_hear(p, now);
 	} else if (s == NULL || s->port == NULL) {
 		cn_service_client_lose(p, now, CS_ERR_TRY_AGAIN, "closed");

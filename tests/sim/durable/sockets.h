@@ -14,7 +14,7 @@ struct cn_sim_socket {
 	struct cn_sim_port *port; /**< NULL once the server has closed it */
 	struct cn_list link;
 	struct cn_buffer up, down; /**< on their way to the server, and to the client */
-	bool client_closed;
+	bool is_welcomed, client_closed;
 	bool up_hangs, down_hangs; /**< nothing arrives, not even a close */
 };
 
@@ -23,6 +23,8 @@ struct cn_sim_port {
 	struct cn_list sockets;
 	size_t window; /**< that a socket holds in each direction [bytes] */
 	const cn_ns *now;
+	bool is_foreign;  /**< it greets as a replica of another group */
+	cn_ns busy_until; /**< its process is in a callback, and its clients hear nothing */
 };
 
 struct cn_sim_caller {
@@ -38,6 +40,11 @@ void cn_sim_port_open(struct cn_sim_port *port, struct cn_durable *d,
 void cn_sim_port_close(struct cn_sim_port *port, bool power_failure);
 /** Hands the server up to `max` bytes of each socket, and steps it. @return as cn_server_step() */
 cn_ns cn_sim_port_step(struct cn_sim_port *port, size_t max);
+
+/** @return the time in the port's process, which is ahead while that is busy */
+cn_ns cn_sim_port_clock(const struct cn_sim_port *port);
+/** The port's process works for so long. */
+void cn_sim_port_spend(struct cn_sim_port *port, cn_ns time);
 
 /** @return a new connection, or NULL */
 struct cn_sim_socket *cn_sim_connect(struct cn_sim_port *port);

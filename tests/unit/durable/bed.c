@@ -182,8 +182,7 @@ static uint64_t host_wall_clock(void *env)
 
 static cn_ns host_clock(void *env)
 {
-	(void)env;
-	return bed.now;
+	return CN_MAX(bed.now, bed.ports[(struct cn_bed_replica *)env - bed.replicas].busy_until);
 }
 
 void cn_bed_open(uint32_t replicas)
@@ -466,8 +465,11 @@ static void report(struct cn_bed_replica *r)
 
 static cn_ns turn(struct cn_bed_replica *r)
 {
-	cn_ns next;
+	cn_ns next = bed.ports[r - bed.replicas].busy_until;
 
+	if (bed.now < next) {
+		return next;
+	}
 	if (r->polls_seldom && bed.now % r->link.batch != 0) {
 		return bed.now + r->link.batch - bed.now % r->link.batch;
 	}

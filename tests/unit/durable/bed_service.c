@@ -8,6 +8,11 @@
 
 struct cn_bed_service service;
 
+static void spend(const struct cn_bed_replica *r, cn_ns time)
+{
+	cn_sim_port_spend(&bed.ports[r - bed.replicas], service.has_costs ? time : 0);
+}
+
 static void apply(void *context, const struct coronet_write *w)
 {
 	static uint64_t reply[CORONET_REQUEST_MAX / sizeof(uint64_t)];
@@ -22,6 +27,7 @@ static void apply(void *context, const struct coronet_write *w)
 	if (w->len != sizeof *request) {
 		return;
 	}
+	spend(r, request->cost);
 	(void)cn_sessions_reply(all, request->to != 0 ? request->to : w->session, reply,
 		sizeof *reply + (size_t)(request->reply_len % CORONET_REQUEST_MAX));
 	if (request->delay != 0) {
@@ -33,8 +39,10 @@ static long query(void *context, const void *data, size_t len, void *answer)
 {
 	const struct cn_bed_replica *r = context;
 
-	(void)data;
-	(void)len;
+	if (len == sizeof(cn_ns)) {
+		spend(r, *(const cn_ns *)data);
+		service.n_slow_queries++;
+	}
 	memcpy(answer, &r->n_applied, sizeof r->n_applied);
 	return sizeof r->n_applied;
 }
@@ -42,7 +50,7 @@ static long query(void *context, const void *data, size_t len, void *answer)
 void cn_bed_service_open(uint32_t replicas)
 {
 	cn_bed_open(replicas);
-	service = (struct cn_bed_service){0};
+	memset(&service, 0, sizeof service);
 	for (uint32_t i = 0; i < CN_BED_REPLICAS; i++) {
 		bed.replicas[i].config.service = true;
 		bed.replicas[i].config.apply = apply;
@@ -58,7 +66,7 @@ static void stop(struct cn_bed_client *c)
 
 void cn_bed_service_close(void)
 {
-	for (uint32_t i = 0; i < CN_BED_CLIENTS; i++) {
+	for (uint32_t i = 0; i < service.n_clients; i++) {
 		stop(&service.clients[i]);
 	}
 	cn_bed_close();
@@ -69,6 +77,7 @@ void cn_bed_client_start(struct cn_bed_client *c, const struct cn_bed_replica *r
 {
 	stop(c);
 	*c = (struct cn_bed_client){.polls = true};
+	service.n_clients = CN_MAX(service.n_clients, (uint32_t)(c - service.clients) + 1);
 	config.session_timeout_ms =
 		config.session_timeout_ms != 0 ? config.session_timeout_ms : 2000;
 	config.failover_ms = 500;
@@ -82,13 +91,18 @@ void cn_bed_client_poll(struct cn_bed_client *c)
 	struct coronet_client_event e;
 	struct coronet_write write;
 
+	if (bed.now < c->busy_until) {
+		return;
+	}
 	cn_service_client_release(p, false);
 	if (c->sends_only) {
 		cn_service_client_hear(p, bed.now);
 	} else {
 		cn_sim_caller_receive(&c->caller, bed.now, SIZE_MAX);
 	}
-	while (cn_service_client_next(p, bed.now, &e, &write)) {
+	while (bed.now >= c->busy_until && cn_service_client_next(p, bed.now, &e, &write)) {
+		c->busy_until = bed.now + c->event_cost;
+		c->n_timeouts += e.result == CS_ERR_TIMEOUT;
 		c->n_replies += e.type == CORONET_CLIENT_REPLY;
 		c->n_done += e.type == CORONET_CLIENT_DONE;
 		c->n_answers += e.type == CORONET_CLIENT_ANSWER;
@@ -104,7 +118,7 @@ void cn_bed_client_poll(struct cn_bed_client *c)
 void cn_bed_serve(cn_ns duration)
 {
 	for (const cn_ns end = bed.now + duration; bed.now < end; cn_bed_run(POLL_INTERVAL)) {
-		for (uint32_t i = 0; i < CN_BED_CLIENTS; i++) {
+		for (uint32_t i = 0; i < service.n_clients; i++) {
 			if (service.clients[i].polls) {
 				cn_bed_client_poll(&service.clients[i]);
 			}

@@ -1,31 +1,38 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Clients for the replicas of bed.h. The program answers a request with the count of its writes,
- * and a query likewise.
+ * and a query likewise. A query of 8 bytes names the time that it takes.
  */
 #ifndef CN_DURABLE_BED_SERVICE_H
 #define CN_DURABLE_BED_SERVICE_H
 
 #include "tests/unit/durable/bed.h"
 
-#define CN_BED_CLIENTS 4u
+#define CN_BED_CLIENTS 512u
 
 struct cn_bed_request {
 	uint64_t to;        /**< the session that gets the reply; 0: the own */
 	uint64_t reply_len; /**< [bytes] beyond the count */
 	cn_ns delay;        /**< of a timer; 0: none */
+	cn_ns cost;         /**< the time that apply() takes */
 };
 
 struct cn_bed_client {
 	struct cn_sim_caller caller;
 	bool polls;
-	bool sends_only; /**< it reads nothing, but pings and never fails over */
+	bool sends_only;  /**< it reads nothing, but pings and never fails over */
+	cn_ns event_cost; /**< not 0: it takes one event of a poll, and works on it for so long */
+	cn_ns busy_until;
+	uint64_t n_timeouts; /**< answers that are a failure */
 	uint64_t n_replies, n_done, n_answers, n_writes, n_chunks;
 	uint64_t count; /**< of the last reply or answer */
 };
 
 struct cn_bed_service {
 	struct cn_bed_client clients[CN_BED_CLIENTS];
+	bool has_costs;          /**< callbacks take the time that the clients name */
+	uint32_t n_clients;      /**< the others were never started */
+	uint32_t n_slow_queries; /**< that query() has run */
 	/** What each replica has applied since the bed was opened, by enum coronet_write_kind. */
 	uint32_t n_applied[CN_BED_REPLICAS][4];
 	uint32_t cause; /**< of the last end of a session */

@@ -5,6 +5,7 @@
 #include "ipc-shm/lib/coronet/alarm.h"
 #include "ipc-shm/lib/coronet/group_handle.h"
 #include "ipc-shm/lib/coronet/service/tls.h"
+#include "ipc-shm/replication/service/times.h"
 #include "rings/base/clock.h"
 
 #include <errno.h>
@@ -17,7 +18,6 @@
 #include <sys/random.h>
 #include <unistd.h>
 
-#define ADDRESSES_MAX 64u
 /** Events of one poll. */
 #define BATCH_MAX ((size_t)2 * CORONET_OPEN_MAX)
 /** Calls that have gathered leave without a poll once they fill a TLS record [bytes]. */
@@ -42,7 +42,7 @@ struct coronet_client {
 	uint32_t watched;        /**< the socket's events in it */
 	struct cn_buffer writes; /**< room for those of a poll's events */
 	struct cn_tls_keys keys;
-	union address addresses[ADDRESSES_MAX];
+	union address addresses[CN_CLIENT_ADDRESSES_MAX];
 	uint32_t n_addresses;
 	/** The last reason that a replica has given, which says more than a closed port. */
 	const char *refusal;
@@ -111,7 +111,27 @@ static void arm(struct coronet_client *c)
 	cn_alarm_set(&c->alarm, c->wake_at);
 }
 
-/** Receives, unless frames are left. @return the number of events */
+/** Takes from the socket what the protocol asks for. */
+static void read_socket(struct coronet_client *c, cn_ns now)
+{
+	struct cn_service_client *p = &c->protocol;
+	enum cn_service_reading reading = cn_service_client_reading(p);
+
+	while (reading != CN_READ_NOTHING) {
+		const size_t len = p->input.len;
+
+		cn_tls_receive(&c->tls, &p->input);
+		reading = reading == CN_READ_ALL && p->input.len != len
+				  ? cn_service_client_reading(p)
+				  : CN_READ_NOTHING;
+	}
+	if (cn_service_client_is_up(p) && c->tls.has_heard) {
+		c->tls.has_heard = false;
+		cn_service_client_hear(p, now);
+	}
+}
+
+/** @return the number of events */
 static size_t receive(
 	struct coronet_client *c, cn_ns now, struct coronet_client_event *events, size_t max)
 {
@@ -120,13 +140,7 @@ static size_t receive(
 	struct coronet_write *writes = (void *)c->writes.data;
 	size_t n = 0;
 
-	if (was_up && cn_service_scan(&p->input) == CN_SCAN_INCOMPLETE) {
-		cn_tls_receive(&c->tls, &p->input);
-	}
-	if (was_up && c->tls.has_heard) {
-		c->tls.has_heard = false;
-		cn_service_client_hear(p, now);
-	}
+	read_socket(c, now);
 	while (n < max &&
 		cn_service_client_next(p, now, &events[n], writes != NULL ? &writes[n] : NULL)) {
 		n++;
@@ -134,8 +148,12 @@ static size_t receive(
 	if (was_up && !cn_service_client_is_up(p)) {
 		c->refusal = p->why;
 		c->refusal_address = p->lost_address;
-	} else if (was_up && n == 0 && c->tls.error != CS_OK) {
+	} else if (was_up && c->tls.error != CS_OK) {
 		cn_service_client_lose(p, now, c->tls.error, cause_of_loss(c));
+		if (c->tls.error == CS_ERR_SECURITY) {
+			c->refusal = p->why;
+			c->refusal_address = p->lost_address;
+		}
 	}
 	c->refusal = p->phase == CN_PHASE_READY || p->phase == CN_PHASE_ENDED ? NULL : c->refusal;
 	return n;
@@ -228,7 +246,8 @@ static cs_error_t flush(struct coronet_client *c, cs_error_t err)
 	if (c->alarm.fd >= 0 && c->wake_at != 0) {
 		c->wake_at = p->output.len != 0
 				     ? 0
-				     : cn_ns_min(c->wake_at, cn_clock_now() + p->failover / 4);
+				     : cn_ns_min(c->wake_at,
+					       cn_clock_now() + CN_CLIENT_PROBE_AFTER(p->failover));
 		arm(c);
 	}
 	return CS_OK;
@@ -365,8 +384,8 @@ static cs_error_t resolve(struct coronet_client *c, const char *addresses)
 
 		err = address[0] != '\0' ? cn_tls_resolve(address, &list, c->why, sizeof c->why)
 					 : err;
-		for (const struct addrinfo *a = list; a != NULL && c->n_addresses < ADDRESSES_MAX;
-			a = a->ai_next) {
+		for (const struct addrinfo *a = list;
+			a != NULL && c->n_addresses < CN_CLIENT_ADDRESSES_MAX; a = a->ai_next) {
 			memcpy(&c->addresses[c->n_addresses++], a->ai_addr, a->ai_addrlen);
 		}
 		if (list != NULL) {
@@ -406,7 +425,12 @@ static cs_error_t start(struct coronet_client *c, struct coronet_client_config c
 		(void)run(c, deadline, &(struct coronet_client_event){0}, 1);
 	}
 	(void)coronet_client_explain(c);
-	return p->n_connections != 0 || p->error != CS_OK ? p->error : CS_ERR_TIMEOUT;
+	if (p->n_connections != 0 || p->error != CS_OK) {
+		return p->error;
+	}
+	/* Those that have answered have all refused the client's key or version. */
+	return p->refusal != CS_OK && p->refusal != CS_ERR_FAILED_OPERATION ? p->refusal
+									    : CS_ERR_TIMEOUT;
 }
 
 static void destroy(struct coronet_client *c)

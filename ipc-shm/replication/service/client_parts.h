@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* What the files of the client call in each other. */
+#ifndef CN_CLIENT_PARTS_H
+#define CN_CLIENT_PARTS_H
+
+#include "ipc-shm/replication/service/client.h"
+#include "rings/base/assert.h"
+#include "rings/base/mutant.h"
+
+#include <string.h>
+
+#define CN_CLIENT_NO_ANSWER "the replica does not answer"
+/** A query fails once so many replicas have fallen silent over it alone. */
+#define CN_CLIENT_QUERY_TRIES 2u
+
+static inline bool cn_service_client_expects_input(const struct cn_service_client *c)
+{
+	return cn_service_client_n_open(c) != 0 || c->follower.mode != CN_FOLLOWER_OFF ||
+	       c->closing != CN_CLOSE_NONE || c->input.len != 0;
+}
+
+/** A client without a session loses nothing by noticing a failure only behind its backlog. */
+static inline bool cn_service_client_reads_ahead(const struct cn_service_client *c)
+{
+	return c->session != 0 && !c->is_told_the_end && !CN_MUTANT(failover_backlog_is_life);
+}
+
+/** Queries that were open when a replica fell silent are sent one by one, to find a slow one. */
+static inline bool cn_service_client_has_suspect_query(const struct cn_service_client *c)
+{
+	return c->queries.n_done < c->last_suspect_query;
+}
+
+/** @return whether an event is due that no frame stands for: a DONE, or a query's failure. */
+static inline bool cn_service_client_has_own_event(const struct cn_service_client *c)
+{
+	return c->requests.n_done < c->n_applied || c->n_query_timeouts == CN_CLIENT_QUERY_TRIES;
+}
+
+/* client.c */
+
+/** Tells the replica that the client lives, and which replies it has read. @role owner */
+void cn_service_client_ping(struct cn_service_client *c);
+/** Sends the open queries, none of which is on this connection; of suspect ones only the first. */
+void cn_service_client_send_queries(struct cn_service_client *c);
+/** Sends what is open on a connection that has become ready. @role owner */
+void cn_service_client_resend(struct cn_service_client *c, uint64_t n_applied);
+
+/* client_failover.c */
+
+/** Ends the connection, because of a GOODBYE or a frame that the client refuses. @role owner */
+void cn_service_client_hang_up(struct cn_service_client *c, cn_ns now, enum cn_service_goodbye why);
+
+#endif

@@ -7,6 +7,7 @@ Started by ./quickstart --dpdk and --rdma. Further options are those of three_no
 import argparse
 import contextlib
 import importlib
+import itertools
 import json
 import os
 import statistics
@@ -23,6 +24,7 @@ from three_nodes import Failed, Node, say, title
 ROUNDS = 3
 SECONDS = 0.5
 START_SECONDS = 60
+RUNS = itertools.count(1)
 ROWS = ("round trip of 64 B, p50 [us]", "round trip of 64 B, p99 [us]",
         "messages of 64 B per second", "messages of 1 KB per second")
 
@@ -73,11 +75,13 @@ class Ring:
 def bench(pair: list[Node], *modes: str) -> list[Any]:
     """Runs coronet-bench on two nodes, in a mode each. Returns their reports."""
     clients = []
+    # The last run's processes have exited, but their leave may not be ordered yet.
+    group = f"--group=bypass-{next(RUNS)}"
     for node, mode in zip(pair, modes):
         cpu = CPUS[node.number - 1] if len(CPUS) >= 4 else poll_cpu(node)
         clients.append(subprocess.Popen(
             ["taskset", "-c", str(cpu), os.path.join(node.build, "apps/bench/coronet-bench"),
-             *mode.split(), "--members=2", "--api=native", "--json"],
+             *mode.split(), group, "--members=2", "--api=native", "--json"],
             env=node.env, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE))
     reports = [client.communicate(timeout=120)[0] for client in clients]
     if any(client.returncode for client in clients):

@@ -177,7 +177,7 @@ enum cn_service_reading {
 	CN_READ_ALL   /**< until the socket is empty, or the answer is another */
 };
 
-/** @role owner */
+/** @return how much. @role owner */
 enum cn_service_reading cn_service_client_reading(const struct cn_service_client *c);
 
 /** The replica's host has answered, if only with a part of a handshake or a frame. @role owner */

@@ -41,7 +41,7 @@ static inline bool cn_service_client_has_own_event(const struct cn_service_clien
 
 /** Tells the replica that the client lives, and which replies it has read. @role owner */
 void cn_service_client_ping(struct cn_service_client *c);
-/** Sends the open queries, none of which is on this connection; of suspect ones only the first. */
+/** Sends the open queries, which this connection lacks; of suspects the first. @role owner */
 void cn_service_client_send_queries(struct cn_service_client *c);
 /** Sends what is open on a connection that has become ready. @role owner */
 void cn_service_client_resend(struct cn_service_client *c, uint64_t n_applied);

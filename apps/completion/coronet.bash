@@ -64,7 +64,7 @@ _coronet() {
 	rdma) verbs='stats status' ;;
 	replica) options='--cleartext --follow --from --id --key --once --own-state --since
 		--timeout --yes'
-		verbs='add check create dump keygen mirror recover remove verify' ;;
+		verbs='add check convert create dump keygen mirror recover remove verify' ;;
 	serve) options='--listen' ;;
 	stats) options='--prometheus' ;;
 	top) options='--all --count --interval' ;;
@@ -76,7 +76,7 @@ _coronet() {
 	elif [[ $command == conf || $command == config || $command == doctor ||
 		${COMP_WORDS[2]} == keygen ]]; then
 		_coronet_paths -f
-	elif [[ $command == replica && ${COMP_WORDS[2]} =~ ^(dump|mirror|recover|verify)$ ]]; then
+	elif [[ $command == replica && ${COMP_WORDS[2]} =~ ^(convert|dump|mirror|recover|verify)$ ]]; then
 		_coronet_paths -d
 	fi
 }

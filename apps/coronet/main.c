@@ -74,6 +74,7 @@ static const struct command {
 		"       coronet replica create GROUP DIR    begin a group from one replica\n"
 		"       coronet replica check GROUP         compare the replicas' states\n"
 		"       coronet replica verify DIRECTORY    check a stopped replica's files\n"
+		"       coronet replica convert DIRECTORY   give them the latest format\n"
 		"       coronet replica dump DIRECTORY      print its log as JSON lines\n"
 		"       coronet replica recover DIRECTORY   last resort: go on from it alone\n"
 		"       coronet replica keygen FILE         make a key for a service's clients\n"

@@ -37,6 +37,22 @@
 	X(voters_unsynced, "without syncs, a change of the voters is not synced either") \
 	X(one_state_copy, "a promise is stored in one copy of the state file only") \
 	X(snapshot_unsynced, "a snapshot replaces the previous one before it is synced") \
+	X(old_sectors_are_damage, "a reused segment's old contents count as damage") \
+	X(old_sectors_are_valid, "a reused segment's old contents count as batches") \
+	X(any_sector_shows_batch, "old contents in a new segment make the state seem old") \
+	X(reuse_name_unsynced, "a spare is erased before its name is synced") \
+	X(reuse_keeps_header, "a spare keeps its header") \
+	X(reuse_keeps_rest, "a spare keeps what lies behind its last batch") \
+	X(reuse_zeros_unsynced, "a spare is used before its zeros are synced") \
+	X(reuse_any_length, "a short segment is reused as a whole one") \
+	X(reuse_of_earlier_run, "a segment is reused whose end this run has not seen") \
+	X(reuse_of_changed_file, "a spare is reused although somebody has changed it") \
+	X(reuse_of_linked_file, "a segment is reused although a backup has a link to it") \
+	X(reuse_unbounded, "every trimmed segment is kept as a spare") \
+	X(spares_outlast_loading, "loading leaves the spares of an earlier run") \
+	X(spares_fill_disk, "spares are kept on a full disk") \
+	X(reuse_in_old_version, "segments are reused in a directory of version 1 or 2") \
+	X(converts_unasked, "a start raises the directory's version") \
 	X(durable_transitional_adds, "writes are numbered in a transitional configuration") \
 	X(durable_write_any_epoch, "a write is numbered in another epoch than its own") \
 	X(durable_never_resends, "a write that an epoch has lost is not sent again") \

@@ -123,6 +123,33 @@ def format_of(group, node):
     return struct.unpack_from("=Q", state, 16)[0]
 
 
+def conversion(args):
+    """An upgrade can be undone, also after a trim, until the directory is converted."""
+    def has(node, prefix):
+        return [path for path in group.files(node) if os.path.basename(path).startswith(prefix)]
+
+    with Upgraded(args, size=262144) as group:
+        group.start()
+        group.whole()
+        group.crash(2, 3)
+        group.admin(2, "convert", group.directory(2))
+        group.cluster.start(2)
+        expect(group.launch(2).process.wait(release.PATIENCE) == 1
+               and "later format" in group.errors(2), group.errors(2))
+        group.cluster.kill(2)
+        group.start_as(args.new, 2, 3)
+        group.whole()
+        vsrun.wait_for(lambda: has(2, "spare-"), 3 * release.PATIENCE, "no segment is reused")
+        newest = has(3, "segment-")[-1]
+        vsrun.wait_for(lambda: not os.path.exists(newest), 3 * release.PATIENCE, "no trim")
+        group.crash(1, 3)
+        group.start_as(args.old, 3)
+        group.working(2, 3)
+        group.start(1)
+        group.whole()
+        return group.verdict()
+
+
 def sessions(args):
     """Today's ledger.c listens for clients; node 3 runs 0.3.0, before and after its upgrade."""
     def run(tree, node):
@@ -149,11 +176,11 @@ def sessions(args):
         expect("only when all voters" in (done := call(1)).stderr, done)
         group.crash(3)
         group.working(1, 2)
-        expect([format_of(group, node) for node in group.nodes] == [1] * 3, "format 2 is early")
+        expect(format_of(group, 3) == 1, "format 2 is early")
         run(args.new, 3)
         expect((done := call(release.PATIENCE)).returncode == 0, done)
         group.whole()
-        expect([format_of(group, node) for node in group.nodes] == [2] * 3, "no format 2")
+        expect(format_of(group, 3) == 2, "no format 2")
 
         group.kill(3)
         before = contents()
@@ -186,6 +213,7 @@ def main():
                        for part in (node_by_node, all_at_once)
                        if part is node_by_node or version == release.NEWEST or args.full]
                 + [("0.3.0: sessions", lambda a: sessions(release.beside(a, "0.3.0"))),
+                   ("0.4.0: conversion", lambda a: conversion(release.beside(a, "0.4.0"))),
                    ("0.4.0: fallback", lambda a: fallback(release.beside(a, "0.4.0")))])
 
 

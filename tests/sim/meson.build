@@ -74,7 +74,8 @@ test('sim_knet', sim_knet, suite: 'sim', timeout: 600)
 simfs_lib = static_library('simfs', 'disk_log/simfs.c', 'disk_log/simfs_damage.c',
   include_directories: root_inc)
 dep_simfs = declare_dependency(link_with: simfs_lib, dependencies: dep_store)
-sim_store = executable('sim_store', 'disk_log/sim_store.c', 'mutants.c', 'seeds.c',
+sim_store = executable('sim_store', 'disk_log/sim_store.c', 'disk_log/store_model.c',
+  'disk_log/reuse_plays.c', 'mutants.c', 'seeds.c',
   dependencies: [dep_simfs, dep_sim_check])
 test('sim_store', sim_store, env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 300)
 

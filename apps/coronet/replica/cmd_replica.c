@@ -41,6 +41,7 @@ static const struct verb {
 	{"remove", cn_replica_cmd_remove, "t", ID},
 	{"check", cn_replica_cmd_check, "t", NOTHING},
 	{"verify", cn_replica_cmd_verify, "", NOTHING},
+	{"convert", cn_replica_cmd_convert, "", NOTHING},
 	{"dump", cn_replica_cmd_dump, "cFfkst", NOTHING},
 	{"recover", cn_replica_cmd_recover, "ioy", NOTHING},
 	{"keygen", cn_replica_cmd_keygen, "", NOTHING},

@@ -108,6 +108,7 @@ void cn_replica_cmd_describe(const struct cn_offline *dir)
 	(void)printf("mark       %s\n",
 		cn_is_mirror(found) ? "a mirror has no vote until `coronet replica recover`"
 				    : cause_of(found->state.mark));
+	(void)printf("format     version %" PRIu32 "\n", found->version);
 }
 
 /** Loading has checked the log after the snapshot; this checks what is retained before it. */

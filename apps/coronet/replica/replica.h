@@ -43,6 +43,9 @@ int cn_replica_cmd_check(const struct cn_replica_args *args);
 /** `coronet replica verify`. @return see above @role any */
 int cn_replica_cmd_verify(const struct cn_replica_args *args);
 
+/** `coronet replica convert`. @return see above @role any */
+int cn_replica_cmd_convert(const struct cn_replica_args *args);
+
 /** `coronet replica dump`. @return see above @role any */
 int cn_replica_cmd_dump(const struct cn_replica_args *args);
 

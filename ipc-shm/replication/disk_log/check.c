@@ -8,8 +8,6 @@
 #include "ipc-shm/replication/disk_log/watermark.h"
 #include "rings/base/mutant.h"
 
-#include <string.h>
-
 /** Appends wait for a check, so the segments of a longer log take turns. */
 #define SEGMENTS_PER_CHECK 64u
 
@@ -19,14 +17,6 @@ static enum cn_io changed(struct cn_store *store, const char *name)
 		store, CN_IO_UNAVAILABLE, name, "deleted, replaced or changed while in use");
 }
 
-static bool has_stamp(struct cn_store *store, const char *name, struct cn_fs_stamp expected)
-{
-	struct cn_fs_stamp found;
-
-	return store->fs->stamp(store->fs, name, -1, &found) == 0 &&
-	       memcmp(&found, &expected, sizeof found) == 0;
-}
-
 /** True if the last segment has a valid block before `end`, or only its header. */
 static bool tail_reaches(struct cn_store *store, uint64_t end)
 {
@@ -34,8 +24,8 @@ static bool tail_reaches(struct cn_store *store, uint64_t end)
 
 	return offset == 0 || (store->fs->read(store->fs, store->tail.file, store->output,
 				       CN_FS_BLOCK, offset) == 0 &&
-				      cn_format_check_sector(store->output,
-					      store->tail.key + offset) == CN_SECTOR_VALID);
+				      cn_format_check_sector(store->output, offset, store->tail.key,
+					      0) == CN_SECTOR_VALID);
 }
 
 /**
@@ -55,7 +45,7 @@ static enum cn_io check_tail(struct cn_store *store, bool has_paused)
 			return changed(store, store->tail.name);
 		}
 	}
-	return has_stamp(store, store->tail.name, segment->stamp)
+	return cn_store_has_stamp(store, store->tail.name, segment->stamp)
 		       ? CN_IO_OK
 		       : changed(store, store->tail.name);
 }
@@ -64,11 +54,11 @@ static enum cn_io check_files(struct cn_store *store, bool has_paused)
 {
 	const size_t n_closed = store->n_segments - (store->tail.file >= 0);
 
-	if (!has_stamp(store, CN_STATE_FILE, store->state_stamp)) {
+	if (!cn_store_has_stamp(store, CN_STATE_FILE, store->state_stamp)) {
 		return changed(store, CN_STATE_FILE);
 	}
 	if (store->snapshot_file.file >= 0 &&
-		!has_stamp(store, store->snapshot_file.name, store->snapshot_stamp)) {
+		!cn_store_has_stamp(store, store->snapshot_file.name, store->snapshot_stamp)) {
 		return changed(store, store->snapshot_file.name);
 	}
 	for (size_t i = 0; i < CN_MIN(n_closed, SEGMENTS_PER_CHECK); i++) {
@@ -77,7 +67,7 @@ static enum cn_io check_files(struct cn_store *store, bool has_paused)
 		char name[CN_FILE_NAME_MAX];
 
 		cn_format_name(CN_FILE_SEGMENT, segment->number, name);
-		if (!has_stamp(store, name, segment->stamp)) {
+		if (!cn_store_has_stamp(store, name, segment->stamp)) {
 			return changed(store, name);
 		}
 	}
@@ -103,8 +93,8 @@ enum cn_io cn_store_check(struct cn_store *store)
 	}
 	store->checked.tail = store->tail.number;
 	store->checked.tail_end = store->tail_end;
-	if (watermark->file >= 0 &&
-		!has_stamp(store, CN_WATERMARK_FILE, cn_store_stamp(store, watermark->file))) {
+	if (watermark->file >= 0 && !cn_store_has_stamp(store, CN_WATERMARK_FILE,
+					    cn_store_stamp(store, watermark->file))) {
 		cn_watermark_close(store);
 	}
 	/* This sync also shows a disk that hangs while the group is idle. */

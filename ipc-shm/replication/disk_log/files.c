@@ -118,6 +118,14 @@ struct cn_fs_stamp cn_store_stamp(const struct cn_store *store, int file)
 	return stamp;
 }
 
+bool cn_store_has_stamp(const struct cn_store *store, const char *name, struct cn_fs_stamp expected)
+{
+	struct cn_fs_stamp found;
+
+	return store->fs->stamp(store->fs, name, -1, &found) == 0 &&
+	       memcmp(&found, &expected, sizeof found) == 0;
+}
+
 int cn_store_open_file(struct cn_store *store, enum cn_file_kind kind, uint64_t number,
 	unsigned flags, struct cn_open_file *ret)
 {
@@ -154,6 +162,7 @@ void cn_store_reset(struct cn_store *store)
 	cn_store_close_file(store, &store->snapshot_file);
 	cn_store_close_file(store, &store->next_snapshot_file);
 	cn_log_keep_segments(store, 0, 0);
+	store->tail_is_new = false;
 	store->unreadable_before = 0;
 	store->last = (struct cn_log_point){0};
 	store->snapshot = (struct cn_snapshot_info){0};

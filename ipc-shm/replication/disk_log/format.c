@@ -3,6 +3,7 @@
 #include "ipc-shm/replication/disk_log/format.h"
 
 #include "rings/base/assert.h"
+#include "rings/base/mutant.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -13,6 +14,7 @@
 static const char *const prefixes[] = {
 	[CN_FILE_SEGMENT] = "segment-",
 	[CN_FILE_SNAPSHOT] = "snapshot-",
+	[CN_FILE_SPARE] = "spare-",
 	[CN_FILE_TRASH] = "trash-",
 };
 
@@ -65,7 +67,7 @@ static uint64_t header_checksum(const struct cn_file_header *header)
 void cn_format_seal_header(struct cn_file_header *header, enum cn_file_kind kind)
 {
 	memcpy(header->magic, magics[kind], sizeof header->magic);
-	header->version = header->version != 0 ? header->version : 1;
+	cn_assert(header->version != 0);
 	header->checksum = header_checksum(header);
 }
 
@@ -135,19 +137,28 @@ void cn_format_batch(
 	}
 }
 
-enum cn_sector_check cn_format_check_sector(const struct cn_sector *sector, uint64_t key)
+enum cn_sector_check cn_format_check_sector(
+	const struct cn_sector *sector, uint64_t offset, uint64_t key, uint64_t old_key)
 {
 	static const struct cn_sector zero;
 	const size_t span = (size_t)sector->n_sectors * CN_SECTOR;
+	uint64_t written_under;
 
 	if (span == 0) {
-		return memcmp(sector, &zero, sizeof zero) == 0 ? CN_SECTOR_ZERO : CN_SECTOR_BAD;
+		return memcmp(sector, &zero, sizeof zero) == 0 ? CN_SECTOR_UNWRITTEN
+							       : CN_SECTOR_BAD;
 	}
 	if (span % CN_FS_BLOCK != 0 || span > CN_BATCH_SPAN_MAX ||
 		sector->position >= sector->n_sectors) {
 		return CN_SECTOR_BAD;
 	}
-	return sector->checksum == sector_checksum(sector, key) ? CN_SECTOR_VALID : CN_SECTOR_BAD;
+	written_under = sector->checksum - sector_checksum(sector, offset);
+	if (written_under == key ||
+		(written_under == old_key && CN_MUTANT(old_sectors_are_valid))) {
+		return CN_SECTOR_VALID;
+	}
+	return written_under == old_key && !CN_MUTANT(old_sectors_are_damage) ? CN_SECTOR_UNWRITTEN
+									      : CN_SECTOR_BAD;
 }
 
 uint64_t cn_format_chunk_checksum(const void *data, size_t len, uint64_t key)

@@ -8,10 +8,13 @@
 
 #include "ipc-shm/replication/disk_log/store.h"
 
-/** A directory has version 1 until it holds sessions, so that release 0.3.0 still opens it. */
-#define CN_FORMAT_VERSION 2u
-#define CN_SECTOR         512u /**< [bytes] what a disk writes whole or not at all */
-#define CN_FILE_NAME_MAX  32u
+/* A directory keeps its version while it can, so that the release that made it still opens it. */
+#define CN_FORMAT_SESSIONS 2u /**< the first version that may hold sessions */
+#define CN_FORMAT_REUSE    3u /**< the first whose segments may have old contents */
+#define CN_FORMAT_VERSION  3u /**< of a new directory */
+
+#define CN_SECTOR        512u /**< [bytes] what a disk writes whole or not at all */
+#define CN_FILE_NAME_MAX 32u
 
 #define CN_STATE_FILE     "replica.state"
 #define CN_NEW_STATE_FILE "replica.state.new"
@@ -22,6 +25,7 @@ enum cn_file_kind {
 	CN_FILE_STATE,
 	CN_FILE_SEGMENT,
 	CN_FILE_SNAPSHOT,
+	CN_FILE_SPARE,   /**< a trimmed segment that waits to be overwritten */
 	CN_FILE_TRASH,   /**< given up, and waiting to be deleted */
 	CN_FILE_IGNORED, /**< holds nothing of a replica by itself */
 	CN_FILE_FOREIGN,
@@ -53,6 +57,7 @@ struct cn_file_header {
 			struct cn_log_point previous; /**< the entry before its first */
 			uint64_t previous_segment;    /**< which has that entry; 0: none */
 			uint64_t len;                 /**< of the file [bytes] */
+			uint64_t old_key;             /**< of what the file held before; 0: zeros */
 		} segment;
 		struct cn_snapshot_info snapshot;
 		uint8_t room[312];
@@ -92,15 +97,15 @@ struct cn_watermark_record {
 _Static_assert(sizeof(struct cn_watermark_record) == 32, "layout on disk");
 
 enum cn_header_check { CN_HEADER_VALID, CN_HEADER_BAD, CN_HEADER_UNSUPPORTED };
-enum cn_sector_check { CN_SECTOR_VALID, CN_SECTOR_ZERO, CN_SECTOR_BAD };
+enum cn_sector_check { CN_SECTOR_VALID, CN_SECTOR_UNWRITTEN, CN_SECTOR_BAD };
 
-/** The name of a segment, a snapshot or trash. @role any */
+/** The name of a segment, a snapshot, a spare or trash. @role any */
 void cn_format_name(enum cn_file_kind kind, uint64_t number, char ret[CN_FILE_NAME_MAX]);
 
 /** @return what a name stands for; *ret_number is 0 if it has none @role any */
 enum cn_file_kind cn_format_parse_name(const char *name, uint64_t *ret_number);
 
-/** Sets magic and checksum, and the version if it has none. @role any */
+/** Sets magic and checksum. @role any */
 void cn_format_seal_header(struct cn_file_header *header, enum cn_file_kind kind);
 
 /** @return unsupported for a later version or the other byte order @role any */
@@ -119,8 +124,14 @@ uint64_t cn_format_file_key(uint64_t salt, uint64_t number);
 void cn_format_batch(
 	const void *entries, size_t len, uint32_t first, uint64_t key, struct cn_sector *ret);
 
-/** @return whether it was written to this place @role any */
-enum cn_sector_check cn_format_check_sector(const struct cn_sector *sector, uint64_t key);
+/**
+ * @param key     the file's, without the offset
+ * @param old_key as in the file's header
+ * @return whether it was written to this place; zeros and old contents count as unwritten
+ * @role any
+ */
+enum cn_sector_check cn_format_check_sector(
+	const struct cn_sector *sector, uint64_t offset, uint64_t key, uint64_t old_key);
 
 /** @return the checksum for a chunk's header @role any */
 uint64_t cn_format_chunk_checksum(const void *data, size_t len, uint64_t key);

@@ -55,6 +55,8 @@ struct cn_fs {
 	int (*size)(struct cn_fs *fs, int file, uint64_t *ret);
 	/** Of the file with this name; if name is NULL, of the open `file`. */
 	int (*stamp)(struct cn_fs *fs, const char *name, int file, struct cn_fs_stamp *ret);
+	/** True if the file has another hard link, as in a backup, or if that is unknown. */
+	bool (*has_second_name)(struct cn_fs *fs, int file);
 	/** Reads all len bytes; -ENODATA: the file ends before. */
 	int (*read)(struct cn_fs *fs, int file, void *buf, size_t len, uint64_t offset);
 	/** Writes all len bytes. */
@@ -65,7 +67,7 @@ struct cn_fs {
 		struct cn_fs *fs, int file, const void *data, size_t len, uint64_t offset);
 	/** Reserves room for an empty file and makes it len zero bytes long. */
 	int (*allocate)(struct cn_fs *fs, int file, uint64_t len);
-	/** Cuts a file down to len bytes; -EMLINK: it has a second name. */
+	/** Cuts a file down to len bytes. */
 	int (*shrink)(struct cn_fs *fs, int file, uint64_t len);
 	/** Starts to write the file's cached changes out, so that a later sync() is short. */
 	void (*write_back)(struct cn_fs *fs, int file);

@@ -235,15 +235,17 @@ static int allocate(struct cn_fs *fs, int file, uint64_t len)
 	return -rc;
 }
 
-static int shrink(struct cn_fs *fs, int file, uint64_t len)
+static bool has_second_name(struct cn_fs *fs, int file)
 {
 	struct stat st;
 
 	(void)fs;
-	/* A backup may have the same file under another name. */
-	if (fstat(file, &st) < 0 || st.st_nlink != 1) {
-		return -EMLINK;
-	}
+	return fstat(file, &st) < 0 || st.st_nlink != 1;
+}
+
+static int shrink(struct cn_fs *fs, int file, uint64_t len)
+{
+	(void)fs;
 	return result(ftruncate(file, (off_t)len));
 }
 
@@ -434,6 +436,7 @@ static const struct cn_fs posix_calls = {
 	.close = close_file,
 	.size = size_of,
 	.stamp = stamp,
+	.has_second_name = has_second_name,
 	.read = read_all,
 	.write = write_all,
 	.write_synced = write_synced,

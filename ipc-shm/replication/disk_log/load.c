@@ -2,7 +2,7 @@
 /*
  * Loading a directory: classify the snapshot and the log after it, let recovery.c decide, and sync
  * what is reported. Damaged files stay until the next new segment, since an operator may need the
- * rest. While classifying, CN_IO_GONE stands for zeros in the place of entries.
+ * rest. While classifying, CN_IO_GONE stands for unwritten sectors in the place of entries.
  */
 #include "ipc-shm/replication/disk_log/log.h"
 #include "ipc-shm/replication/disk_log/recovery.h"
@@ -102,9 +102,12 @@ static enum cn_io enter_segment(struct load *load, uint64_t number)
 	if (io != CN_IO_OK) {
 		return io == CN_IO_DAMAGE ? CN_IO_OK : io;
 	}
-	io = cn_log_add_segment(store,
-		&(struct cn_segment){number, header.segment.previous.index + 1, header.segment.len,
-			cn_store_stamp(store, store->reader.segment.file)});
+	io = cn_log_add_segment(
+		store, &(struct cn_segment){.number = number,
+			       .first = header.segment.previous.index + 1,
+			       .len = header.segment.len,
+			       .stamp = cn_store_stamp(store, store->reader.segment.file),
+			       .old_key = header.segment.old_key});
 	n = store->n_segments;
 	/* Before a missing segment lie entries that it may have made void. */
 	if (io == CN_IO_OK && n > 1 &&
@@ -196,7 +199,7 @@ static enum cn_io check_entries(struct load *load, uint64_t last)
 	return CN_IO_OK;
 }
 
-/** After the last whole batch there may be sectors of one torn batch, and otherwise only zeros. */
+/** After the last whole batch there may be sectors of one torn batch; all else is unwritten. */
 static enum cn_io check_rest(struct load *load, const struct cn_segment *segment)
 {
 	struct cn_store *store = load->store;
@@ -213,7 +216,7 @@ static enum cn_io check_rest(struct load *load, const struct cn_segment *segment
 			return io;
 		}
 		sector += in_block / CN_SECTOR;
-		check = cn_format_check_sector(sector, file->key + offset);
+		check = cn_format_check_sector(sector, offset, file->key, segment->old_key);
 		if (check == CN_SECTOR_BAD) {
 			return cn_store_say(store, CN_IO_DAMAGE, file->name,
 				"offset %" PRIu64 ": bad checksum", offset);
@@ -221,8 +224,8 @@ static enum cn_io check_rest(struct load *load, const struct cn_segment *segment
 		if (check == CN_SECTOR_VALID &&
 			sector->position != (offset - load->end) / CN_SECTOR) {
 			return cn_store_say(store, CN_IO_GONE, file->name,
-				"offset %" PRIu64 ": a batch has zeros in it, but is not the last",
-				load->end);
+				"offset %" PRIu64 ": a batch has %s in it, but is not the last",
+				load->end, cn_log_unwritten(segment));
 		}
 		if (check == CN_SECTOR_VALID) {
 			load->files = CN_MAX(load->files, CN_FILES_TORN);
@@ -230,9 +233,10 @@ static enum cn_io check_rest(struct load *load, const struct cn_segment *segment
 	}
 	if (store->last.index < cn_watermark_index(store) && !CN_MUTANT(zeros_taken_as_torn)) {
 		return cn_store_say(store, CN_IO_GONE, file->name,
-			"offset %" PRIu64 ": zeros in the place of the entries %" PRIu64
+			"offset %" PRIu64 ": %s in the place of the entries %" PRIu64
 			" to %" PRIu64,
-			load->end, store->last.index + 1, cn_watermark_index(store));
+			load->end, cn_log_unwritten(segment), store->last.index + 1,
+			cn_watermark_index(store));
 	}
 	return CN_IO_OK;
 }
@@ -435,6 +439,9 @@ static enum cn_io settle(struct load *load)
 		return io;
 	}
 	cn_watermark_set_unsynced(store, store->options.no_sync);
+	if (store->options.converts || CN_MUTANT(converts_unasked)) {
+		store->state.version = CN_FORMAT_VERSION;
+	}
 	io = cn_store_write_state(store);
 	if (io != CN_IO_OK) {
 		return io;
@@ -536,6 +543,10 @@ enum cn_io cn_store_load(struct cn_store *store, struct cn_store_found *found)
 	if (cn_store_read_state(store) < 0) {
 		return CN_IO_UNAVAILABLE;
 	}
+	/* Nothing is known of a spare's contents: file numbers, and so keys, can repeat. */
+	if (!store->options.read_only && !CN_MUTANT(spares_outlast_loading)) {
+		cn_reuse_drop(store);
+	}
 	if (!store->has_state) {
 		found->empty = true;
 		return CN_IO_OK;
@@ -554,6 +565,7 @@ enum cn_io cn_store_load(struct cn_store *store, struct cn_store_found *found)
 		.founders = state->state.founders,
 		.committed = state->state.committed,
 	};
+	found->version = (uint32_t)state->version;
 	found->damaged = store->damaged;
 	found->flawed = store->options.read_only && !store->damaged && find_flaw(store);
 	found->snapshot = store->snapshot;

@@ -25,6 +25,11 @@ enum cn_io cn_log_fetch(struct cn_store *store, uint64_t offset, size_t len, siz
  */
 enum cn_io cn_log_read_batch(
 	struct cn_store *store, const struct cn_segment *segment, uint64_t offset, size_t ahead);
+/** @return what unwritten sectors of this segment hold, for a message @role any */
+static inline const char *cn_log_unwritten(const struct cn_segment *segment)
+{
+	return segment->old_key != 0 ? "old contents" : "zeros";
+}
 /** @return the lowest index that can be read @role owner */
 uint64_t cn_log_first(const struct cn_store *store);
 /** The point of an entry in the log, or of the snapshot. @return how it ended @role owner */

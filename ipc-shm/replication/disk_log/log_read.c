@@ -86,14 +86,17 @@ static enum cn_io bad_at(struct cn_store *store, enum cn_io io, uint64_t offset,
 		store, io, store->reader.segment.name, "offset %" PRIu64 ": %s", offset, what);
 }
 
-static enum cn_io check_sector(struct cn_store *store, const struct cn_sector *sector,
-	uint64_t batch_offset, size_t position)
+static enum cn_io check_sector(struct cn_store *store, const struct cn_segment *segment,
+	const struct cn_sector *sector, uint64_t batch_offset, size_t position)
 {
 	const uint64_t offset = batch_offset + position * CN_SECTOR;
 
-	switch (cn_format_check_sector(sector, store->reader.segment.key + offset)) {
-	case CN_SECTOR_ZERO:
-		return bad_at(store, CN_IO_GONE, offset, "zeros in the place of entries");
+	switch (cn_format_check_sector(
+		sector, offset, store->reader.segment.key, segment->old_key)) {
+	case CN_SECTOR_UNWRITTEN:
+		return cn_store_say(store, CN_IO_GONE, store->reader.segment.name,
+			"offset %" PRIu64 ": %s in the place of entries", offset,
+			cn_log_unwritten(segment));
 	case CN_SECTOR_BAD:
 		return bad_at(store, CN_IO_DAMAGE, offset, "bad checksum");
 	case CN_SECTOR_VALID:
@@ -137,7 +140,7 @@ enum cn_io cn_log_read_batch(
 		return bad_at(store, CN_IO_GONE, offset, "the segment ends before its last entry");
 	}
 	io = cn_log_fetch(store, offset, CN_FS_BLOCK, ahead, &sectors);
-	io = io != CN_IO_OK ? io : check_sector(store, sectors, offset, 0);
+	io = io != CN_IO_OK ? io : check_sector(store, segment, sectors, offset, 0);
 	if (io != CN_IO_OK) {
 		return io;
 	}
@@ -147,7 +150,7 @@ enum cn_io cn_log_read_batch(
 	batch->first = segment->first + sectors->first;
 	io = cn_log_fetch(store, offset, n_sectors * CN_SECTOR, ahead, &sectors);
 	for (size_t i = 0; i < n_sectors && io == CN_IO_OK; i++) {
-		io = check_sector(store, &sectors[i], offset, i);
+		io = check_sector(store, segment, &sectors[i], offset, i);
 		memcpy(batch->entries + i * CN_SECTOR_PAYLOAD, sectors[i].payload,
 			CN_SECTOR_PAYLOAD);
 	}
@@ -178,7 +181,7 @@ static enum cn_io search_batch(
 		if (io != CN_IO_OK) {
 			return io;
 		}
-		if (cn_format_check_sector(sector, store->reader.segment.key + offset) ==
+		if (cn_format_check_sector(sector, offset, store->reader.segment.key, 0) ==
 				CN_SECTOR_VALID &&
 			segment->first + sector->first <= index &&
 			(uint64_t)sector->position * CN_SECTOR < offset &&

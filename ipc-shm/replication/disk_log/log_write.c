@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Changing the log. No block of a segment is ever given other contents than zeros and then one
- * batch: an append takes fresh blocks, and a truncation or a torn batch a fresh segment. That is
- * what lets loading tell a torn write from damage.
+ * Changing the log. Each block of a segment is unwritten, and then gets one batch: an append takes
+ * fresh blocks, and a truncation or a torn batch a fresh segment. That is what lets loading tell a
+ * torn write from damage.
  */
 #include "ipc-shm/replication/disk_log/log.h"
 
@@ -64,8 +64,15 @@ enum cn_io cn_log_add_segment(struct cn_store *store, const struct cn_segment *s
 	return CN_IO_OK;
 }
 
-/** Opens a file of zeros for the segment, and sets its length. */
-static int open_zeros(
+/** Gives a spare the segment's name, and sets its old key. @return false if none is ready */
+static bool take_spare(struct cn_store *store, struct cn_segment *segment, const char *name)
+{
+	segment->old_key = cn_reuse_take(store, name);
+	return segment->old_key != 0 || cn_store_take_spare(store, name);
+}
+
+/** Opens a file of unwritten sectors for the segment, and sets its length. */
+static int open_unwritten(
 	struct cn_store *store, struct cn_segment *segment, size_t span, struct cn_open_file *ret)
 {
 	const unsigned flags = CN_FS_WRITE | cn_store_segment_flags(store);
@@ -73,7 +80,7 @@ static int open_zeros(
 	int rc;
 
 	cn_format_name(CN_FILE_SEGMENT, segment->number, ret->name);
-	if (CN_FS_BLOCK + span <= usual && cn_store_take_spare(store, ret->name)) {
+	if (CN_FS_BLOCK + span <= usual && take_spare(store, segment, ret->name)) {
 		segment->len = usual;
 		return cn_store_open_file(store, CN_FILE_SEGMENT, segment->number, flags, ret);
 	}
@@ -91,12 +98,13 @@ static enum cn_io create_segment(struct cn_store *store, struct cn_segment *segm
 	struct cn_fs *fs = store->fs;
 	struct cn_file_header header = cn_store_new_header(store, segment->number);
 	const size_t n_before = segments_before(store, segment->first);
-	int rc = open_zeros(store, segment, span, ret);
+	int rc = open_unwritten(store, segment, span, ret);
 
 	header.segment.founders = store->state.state.founders;
 	header.segment.previous = *previous;
 	header.segment.previous_segment = n_before == 0 ? 0 : store->segments[n_before - 1].number;
 	header.segment.len = segment->len;
+	header.segment.old_key = segment->old_key;
 	cn_format_seal_header(&header, CN_FILE_SEGMENT);
 	memset(store->output, 0, CN_FS_BLOCK);
 	memcpy(store->output, &header, sizeof header);
@@ -134,8 +142,12 @@ enum cn_io cn_log_start_segment(struct cn_store *store, struct cn_log_point prev
 	}
 	cn_assert(previous.index >= store->snapshot.point.index &&
 		  previous.index <= store->last.index);
+	if (store->tail.file >= 0 && store->tail_is_new) {
+		store->segments[store->n_segments - 1].clean_end = store->tail_end;
+	}
 	cn_log_close_tail(store);
 	store->tail = file;
+	store->tail_is_new = true;
 	store->tail_end = CN_FS_BLOCK;
 	io = cn_log_add_segment(store, &segment);
 	if (io != CN_IO_OK) {
@@ -213,7 +225,7 @@ enum cn_io cn_log_append(struct cn_store *store, const void *entries, size_t len
 	cn_assert(cn_log_has_room(store, len) && !store->damaged);
 	if (store->reader.segment.number == store->tail.number &&
 		store->reader.window_offset + store->reader.window_len > store->tail_end) {
-		store->reader.window_len = 0; /* it has zeros in the place of this batch */
+		store->reader.window_len = 0; /* it has this batch's place as unwritten */
 	}
 	first = (uint32_t)(store->last.index + 1 - store->segments[store->n_segments - 1].first);
 	cn_format_batch(entries, len, first, store->tail.key + store->tail_end, store->output);
@@ -263,10 +275,13 @@ enum cn_io cn_log_trim(struct cn_store *store, uint64_t index, uint64_t keep)
 	if (n == 0) {
 		return CN_IO_OK;
 	}
-	cn_log_keep_segments(store, n, store->n_segments - n);
-	cn_assert(store->segments[0].first <= store->snapshot.point.index + 1);
-	store->state.state.first_segment = store->segments[0].number;
+	cn_assert(store->segments[n].first <= store->snapshot.point.index + 1);
+	store->state.state.first_segment = store->segments[n].number;
 	io = cn_store_write_state(store);
+	for (size_t i = 0; i < n && io == CN_IO_OK; i++) {
+		cn_reuse_offer(store, &store->segments[i]);
+	}
+	cn_log_keep_segments(store, n, store->n_segments - n);
 	if (io == CN_IO_OK) {
 		cn_store_discard_unused(store);
 	}

@@ -4,13 +4,12 @@
  * Requests hand a file over by renaming it, so the two threads share no descriptor.
  *
  * A sync of blocks that were written before changes no metadata, and so needs no commit of the
- * file system's journal. That is why the spare segment is filled with zeros. An append's sync also
- * waits for the zeros that are on their way, so under load they are spread evenly over the appends.
+ * file system's journal. That is why trimmed segments are reused (reuse.h), and why the spare that
+ * stands in for them is filled with zeros. An append's sync also waits for the zeros that are on
+ * their way, so under load they are spread evenly over the appends.
  */
 #include "ipc-shm/replication/disk_log/store_parts.h"
 
-/** An append may wait for one step [bytes]. */
-#define ZEROS_PER_STEP (64u << 10)
 /** From this mean batch on, writing zeros first costs more than the syncs gain [bytes]. */
 #define BULK_BATCH (32u << 10)
 /** The mean is that of about so many batches. */
@@ -39,10 +38,20 @@ static bool is_in_use(const struct cn_store *store, enum cn_file_kind kind, uint
 	return low < store->n_segments && store->segments[low].number == number;
 }
 
+void cn_store_discard(struct cn_store *store, const char *name, uint64_t number)
+{
+	char trash[CN_FILE_NAME_MAX];
+
+	cn_format_name(CN_FILE_TRASH, number, trash);
+	if (store->fs->rename(store->fs, name, trash) < 0) {
+		(void)store->fs->remove(store->fs, name); /* or else the next loading does */
+	}
+	atomic_store_explicit(&store->maintenance.has_trash, true, memory_order_release);
+}
+
 static void discard_if_unused(void *context, const char *name)
 {
 	struct cn_store *store = context;
-	char trash[CN_FILE_NAME_MAX];
 	uint64_t number;
 	const enum cn_file_kind kind = cn_format_parse_name(name, &number);
 
@@ -51,10 +60,7 @@ static void discard_if_unused(void *context, const char *name)
 		(kind == CN_FILE_SEGMENT && store->damaged) || is_in_use(store, kind, number)) {
 		return;
 	}
-	cn_format_name(CN_FILE_TRASH, number, trash);
-	if (store->fs->rename(store->fs, name, trash) < 0) {
-		(void)store->fs->remove(store->fs, name); /* or else the next loading does */
-	}
+	cn_store_discard(store, name, number);
 }
 
 void cn_store_discard_unused(struct cn_store *store)
@@ -113,16 +119,22 @@ static int create_spare(struct cn_store *store)
 		       : fs->allocate(fs, work->spare_file, store->options.segment_len);
 }
 
+const void *cn_store_zeros(void)
+{
+	static _Alignas(CN_FS_BLOCK) uint8_t zeros[CN_ZEROS_PER_STEP];
+
+	return zeros;
+}
+
 /** Under load the next append's sync takes the zeros along; without load they would pile up. */
 static int add_zeros(struct cn_store *store, uint32_t offset)
 {
-	static _Alignas(CN_FS_BLOCK) uint8_t zeros[ZEROS_PER_STEP];
 	struct cn_fs *fs = store->fs;
 	struct cn_maintenance *work = &store->maintenance;
-	const uint32_t len = CN_MIN(store->options.segment_len - offset, ZEROS_PER_STEP);
+	const uint32_t len = CN_MIN(store->options.segment_len - offset, CN_ZEROS_PER_STEP);
 	const bool is_due = offset < atomic_load_explicit(&work->zeros_due, memory_order_relaxed);
-	const int rc =
-		(is_due ? fs->write : fs->write_synced)(fs, work->spare_file, zeros, len, offset);
+	const int rc = (is_due ? fs->write : fs->write_synced)(
+		fs, work->spare_file, cn_store_zeros(), len, offset);
 
 	fs->write_back(fs, work->spare_file);
 	atomic_store_explicit(&work->spare_zeroed, offset + len, memory_order_relaxed);
@@ -188,7 +200,7 @@ static enum cn_store_urgency spare_due(const struct cn_store *store)
 
 /**
  * Frees a long file piece by piece: the device may serve nothing else while it discards. That can
- * take longer than a segment lasts, so the spare keeps its pace meanwhile.
+ * take longer than a segment lasts, so the spares keep their pace meanwhile.
  */
 static void shrink_in_steps(struct cn_store *store, const char *name)
 {
@@ -200,10 +212,12 @@ static void shrink_in_steps(struct cn_store *store, const char *name)
 	if (file < 0) {
 		return;
 	}
-	for (int rc = fs->size(fs, file, &len); rc == 0 && len > step;) {
+	for (int rc = fs->size(fs, file, &len);
+		rc == 0 && len > step && !fs->has_second_name(fs, file);) {
 		len -= step;
 		rc = fs->shrink(fs, file, len);
-		while (spare_due(store) == CN_DUE_NOW && advance_spare(store)) {
+		while (cn_reuse_prepare(store) ||
+			(spare_due(store) == CN_DUE_NOW && advance_spare(store))) {
 		}
 	}
 	fs->close(fs, file);
@@ -222,7 +236,10 @@ static void delete_if_trash(void *context, const char *name)
 
 bool cn_store_maintain(struct cn_store *store)
 {
-	/* Pairs with the release in cn_store_discard_unused(). */
+	if (cn_reuse_prepare(store)) {
+		return true;
+	}
+	/* Pairs with the releases in cn_store_discard() and cn_store_discard_unused(). */
 	if (atomic_exchange_explicit(&store->maintenance.has_trash, false, memory_order_acquire)) {
 		(void)store->fs->list(store->fs, delete_if_trash, store); /* as for one file */
 		return true;
@@ -232,7 +249,8 @@ bool cn_store_maintain(struct cn_store *store)
 
 enum cn_store_urgency cn_store_maintenance_due(const struct cn_store *store)
 {
-	return atomic_load_explicit(&store->maintenance.has_trash, memory_order_relaxed)
+	return atomic_load_explicit(&store->maintenance.has_trash, memory_order_relaxed) ||
+			       cn_reuse_is_due(store)
 		       ? CN_DUE_NOW
 		       : spare_due(store);
 }

@@ -2,8 +2,8 @@
 dep_xxhash = dependency('libxxhash', version: '>=0.8')
 store_lib = static_library('store',
   'check.c', 'disk_thread.c', 'entry.c', 'files.c', 'format.c', 'fs_caveat.c', 'fs_posix.c',
-  'load.c', 'log_read.c', 'log_write.c', 'maintenance.c', 'offline.c', 'recovery.c', 'snapshot.c',
-  'state_file.c', 'store.c', 'thread_placement.c', 'watermark.c',
+  'load.c', 'log_read.c', 'log_write.c', 'maintenance.c', 'offline.c', 'recovery.c', 'reuse.c',
+  'snapshot.c', 'state_file.c', 'store.c', 'thread_placement.c', 'watermark.c',
   include_directories: root_inc,
   dependencies: [dep_xxhash, dep_threads],
   gnu_symbol_visibility: 'hidden',

@@ -63,7 +63,8 @@ struct cn_store_found {
 	bool empty; /**< nothing was ever stored here; all else is zero, except `first` */
 	struct cn_store_state state; /**< with the mark, if loading has set one */
 	bool damaged;                /**< the files have damage now, and `text` says where */
-	bool flawed; /**< read-only: the same, but no entry after the snapshot is affected */
+	bool flawed;      /**< read-only: the same, but no entry after the snapshot is affected */
+	uint32_t version; /**< of the directory's format */
 	bool has_snapshot;
 	bool salvaged; /**< by the option `salvage_len`; `snapshot` has yet to be stored */
 	struct cn_snapshot_info snapshot; /**< zero without one */

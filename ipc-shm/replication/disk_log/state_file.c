@@ -178,12 +178,31 @@ static enum cn_io expect_replaced_log(struct cn_store *store, uint64_t number)
 		       : io;
 }
 
+/**
+ * A spare gets a segment's name before its header, and then only the file's own key tells a batch
+ * from old contents. With a header, a damaged sector shows a batch too.
+ */
+static bool shows_batch(const struct cn_store *store, uint64_t number,
+	const struct cn_file_header *header, const struct cn_sector *first)
+{
+	const uint64_t key = cn_format_file_key(store->state.salt, number);
+	const enum cn_sector_check check =
+		cn_format_check_sector(first, CN_FS_BLOCK, key, header->segment.old_key);
+
+	if (CN_MUTANT(any_sector_shows_batch)) {
+		return first->n_sectors != 0;
+	}
+	return header->version == 0 ? check == CN_SECTOR_VALID
+				    : first->n_sectors != 0 && check != CN_SECTOR_UNWRITTEN;
+}
+
 /** A segment gets its first batch only after the state names it. */
 static void search_later_segment(void *context, const char *name)
 {
 	struct search *search = context;
 	struct cn_store *store = search->store;
 	const struct cn_file_header *state = &store->state;
+	struct cn_file_header header;
 	struct cn_sector first;
 	uint64_t number;
 	int file;
@@ -195,12 +214,14 @@ static void search_later_segment(void *context, const char *name)
 	}
 	rc = file = store->fs->open(store->fs, name, 0);
 	if (file >= 0) {
-		rc = store->fs->read(store->fs, file, &first, sizeof first, CN_FS_BLOCK);
+		rc = store->fs->read(store->fs, file, &header, sizeof header, 0);
+		rc = rc < 0 ? rc
+			    : store->fs->read(store->fs, file, &first, sizeof first, CN_FS_BLOCK);
 		store->fs->close(store->fs, file);
 	}
 	if (rc < 0 && rc != -ENODATA) {
 		search->io = cn_store_read_failed(store, name, CN_FS_BLOCK, rc);
-	} else if (rc == 0 && first.n_sectors != 0) {
+	} else if (rc == 0 && shows_batch(store, number, &header, &first)) {
 		search->io = state->state.last_segment == 0 && state->state.snapshot != 0
 				     ? expect_replaced_log(store, number)
 				     : CN_IO_DAMAGE;
@@ -305,7 +326,8 @@ int cn_store_read_state(struct cn_store *store)
 	struct listing listing = {0};
 	int rc = store->fs->list(store->fs, note_name, &listing);
 
-	store->state = (struct cn_file_header){.salt = store->options.random};
+	store->state = (struct cn_file_header){
+		.version = CN_FORMAT_VERSION, .salt = store->options.random};
 	store->has_state = false;
 	store->damaged = false;
 	if (rc < 0) {

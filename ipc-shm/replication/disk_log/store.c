@@ -143,13 +143,13 @@ static bool is_allowed(const struct cn_store *store, enum cn_store_op op)
 /** Release 0.3.0 would take sessions for damage, so the version keeps it out before they come. */
 static enum cn_io raise_version(struct cn_store *store, const struct cn_store_request *r)
 {
-	if (store->state.version == CN_FORMAT_VERSION ||
+	if (store->state.version >= CN_FORMAT_SESSIONS ||
 		!(r->op == CN_STORE_APPEND ? cn_log_has_kind(r->data, r->len, CN_ENTRY_SERVICE)
 					   : r->op == CN_STORE_SNAPSHOT_BEGIN &&
 						     (r->snapshot.flags & CN_SNAPSHOT_SERVICE))) {
 		return CN_IO_OK;
 	}
-	store->state.version = CN_FORMAT_VERSION;
+	store->state.version = CN_FORMAT_SESSIONS;
 	return cn_store_write_state(store);
 }
 
@@ -267,6 +267,12 @@ static enum cn_store_result result_of(struct cn_store *store, enum cn_io io)
 	return fail(store, CN_MARK_NONE);
 }
 
+static bool lacks_space(const struct cn_store *store)
+{
+	return (store->error == ENOSPC || store->error == EDQUOT) && !store->options.read_only &&
+	       !CN_MUTANT(spares_fill_disk);
+}
+
 void cn_store_execute(struct cn_store *store, struct cn_store_request *request)
 {
 	if (!store->loaded && request->op != CN_STORE_LOAD) {
@@ -279,6 +285,9 @@ void cn_store_execute(struct cn_store *store, struct cn_store_request *request)
 				       ? perform(store, request)
 				       : cn_store_say(store, CN_IO_REFUSED, NULL,
 						 "it is open for reading, or has no identity yet"));
+		if (request->result != CN_STORE_OK && lacks_space(store)) {
+			cn_reuse_drop(store);
+		}
 	}
 	if (request->op == CN_STORE_LOAD) {
 		store->loaded = request->result == CN_STORE_OK;

@@ -24,6 +24,7 @@ struct cn_store_options {
 	uint64_t random;      /**< tells a new directory's files from those of all others */
 	uint32_t segment_len; /**< [bytes] a multiple of CN_FS_BLOCK, at least two; 0: default */
 	bool no_sync;         /**< an append completes once it is written */
+	bool converts;        /**< loading raises the directory to the latest version */
 	bool read_only;       /**< only loads and reads; a mark is reported, but not stored */
 	/**
 	 * For a recovery: a damaged snapshot whose file has at most this length [bytes] is taken
@@ -54,9 +55,9 @@ void cn_store_execute(struct cn_store *store, struct cn_store_request *request);
 bool cn_store_is_quick(const struct cn_store *store, const struct cn_store_request *request);
 
 /**
- * Does one step of the work that no request waits for: it deletes a file that was given up, or
- * fills a part of the next segment with zeros. One other thread may call this while requests are
- * executed. Without it, the disk fills up.
+ * Does one step of the work that no request waits for: it prepares a trimmed segment for reuse,
+ * deletes a file that was given up, or fills a part of the next segment with zeros. One other
+ * thread may call this while requests are executed. Without it, the disk fills up.
  *
  * @return false if there was nothing to do
  * @role any

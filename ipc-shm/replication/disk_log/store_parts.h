@@ -7,8 +7,12 @@
 #define CN_STORE_PARTS_H
 
 #include "ipc-shm/replication/disk_log/format.h"
+#include "ipc-shm/replication/disk_log/reuse.h"
 
 #include <stdatomic.h>
+
+/** An append may wait for one write of zeros [bytes]. */
+#define CN_ZEROS_PER_STEP (64u << 10)
 
 /** How a step has ended. All but CN_IO_OK leave an explanation in the store's text. */
 enum cn_io {
@@ -27,6 +31,9 @@ struct cn_segment {
 	uint64_t first;
 	uint64_t len;             /**< of the file [bytes] */
 	struct cn_fs_stamp stamp; /**< as the store has left the file */
+	uint64_t old_key;         /**< as in its header */
+	/** Offset after its last batch, if it was made and ended since the last loading; else 0. */
+	uint64_t clean_end;
 };
 
 /** A file that is open; `file` is negative if there is none. */
@@ -68,6 +75,7 @@ struct cn_maintenance {
 	atomic_bool skips_zeros;       /**< by requests: the spare is only allocated */
 	_Atomic uint32_t zeros_due;    /**< by requests: of the spare, by now [bytes] */
 	_Atomic uint32_t spare_zeroed; /**< by maintenance [bytes] */
+	struct cn_spares spares;
 	int spare_file;
 };
 
@@ -115,6 +123,7 @@ struct cn_store {
 	struct cn_log_point last;
 	struct cn_open_file tail; /**< the last segment, if batches may be added to it */
 	uint64_t tail_end;        /**< offset of the next batch */
+	bool tail_is_new;         /**< it was made since the last loading */
 	size_t mean_span;         /**< of the latest batches [bytes] */
 	struct cn_log_reader reader;
 
@@ -141,8 +150,11 @@ enum cn_io cn_store_cannot(
 	struct cn_store *store, enum cn_io io, const char *file, const char *verb, int rc);
 /** Explains a failure to overwrite a file that counts. @return full or error @role owner */
 enum cn_io cn_store_write_failed(struct cn_store *store, const char *file, uint64_t offset, int rc);
-/** @return of an open file; zero after a failure, which no check accepts @role owner */
+/** @return of an open file; zero after a failure, which no check accepts @role any */
 struct cn_fs_stamp cn_store_stamp(const struct cn_store *store, int file);
+/** @return true if a file has this name and this stamp @role any */
+bool cn_store_has_stamp(
+	const struct cn_store *store, const char *name, struct cn_fs_stamp expected);
 /** Explains a failure to open or read a file. @return damage or unavailable @role owner */
 enum cn_io cn_store_read_failed(struct cn_store *store, const char *file, uint64_t offset, int rc);
 /** Explains a failure to write a file that does not count yet. @return its class @role owner */
@@ -187,13 +199,17 @@ enum cn_io cn_store_check(struct cn_store *store);
 
 /* maintenance.c */
 
+/** @return CN_ZEROS_PER_STEP zeros, aligned to a block @role any */
+const void *cn_store_zeros(void);
+/** Renames a file to trash, which maintenance deletes. @role any */
+void cn_store_discard(struct cn_store *store, const char *name, uint64_t number);
 /** Renames to trash the segments and snapshots that do not count. @role owner */
 void cn_store_discard_unused(struct cn_store *store);
-/** Has a spare segment prepared, unless there is one. @role owner */
+/** Has a segment of zeros prepared, unless there is one. @role owner */
 void cn_store_want_spare(struct cn_store *store);
 /** Paces that work by the append of `span` bytes that was just made. @role owner */
 void cn_store_pace_spare(struct cn_store *store, size_t span);
-/** Gives the spare segment this name. @return false if none is ready @role owner */
+/** Gives that segment this name. @return false if it is not ready @role owner */
 bool cn_store_take_spare(struct cn_store *store, const char *name);
 
 #endif

@@ -5,8 +5,11 @@ majority damaged the group waits and says why. The check of acknowledged writes 
 by power failures of replicas that do not sync.
 """
 
+import contextlib
 import os
+import random
 import shutil
+import time
 
 import harness  # noqa: F401
 import ledger
@@ -15,6 +18,7 @@ from checks import Failed, expect
 from ledger import Ledgers
 
 SECTOR = 512
+OLD_KEY = slice(392, 400)  # in a segment's header
 
 
 def segment(g, node):
@@ -141,6 +145,31 @@ def trimmed(args, **options):
         return g.verdict()
 
 
+def writes_reused_segment(g, node):
+    with (contextlib.suppress(FileNotFoundError),
+          open(max(path for path in g.files(node) if "/segment-" in path), "rb") as f):
+        return any(f.read(SECTOR)[OLD_KEY])
+    return False
+
+
+def reused(args):
+    """Power failures of all hosts, while their logs overwrite old segments, mark nobody."""
+    dice = random.Random(1)
+    with Ledgers(args, disks=True, rate=400, options={"size": 131072, "retention": 1}) as g:
+        for _ in range(12 if args.full else 1):
+            g.start()
+            g.whole()
+            vsrun.wait_for(lambda: all(writes_reused_segment(g, n) for n in g.nodes), 180,
+                           "no segment is reused")
+            time.sleep(dice.random() / 2)
+            g.power_failure(*g.nodes)
+            for node in g.nodes:
+                g.admin(node, "verify", g.directory(node))
+        g.start()
+        g.whole()
+        return g.verdict()
+
+
 def unsynced(args):
     """Replicas that do not sync, and are not told of the power failure by a new boot id."""
     try:
@@ -185,6 +214,7 @@ def main():
     args = vsrun.arguments(__doc__)
     vsrun.parts(args, [("a damaged minority", minority), ("a damaged majority", majority),
                        ("a full disk", full), ("a trimmed log", trimmed),
+                       ("power failures on reused segments", reused),
                        *[("a trimmed log, own state", lambda a: trimmed(a, own=1))] * args.full,
                        ("the check notices a loss", unsynced), ("without syncs", no_sync)])
 

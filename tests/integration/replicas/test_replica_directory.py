@@ -6,11 +6,13 @@ they are."""
 
 import base64
 import fcntl
+import itertools
 import json
 import os
 import pathlib
 import re
 import shutil
+import signal
 import subprocess
 
 import harness  # noqa: F401
@@ -19,14 +21,14 @@ import vsrun
 from checks import expect, expect_equal
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
-VERBS = ("verify", "dump", "recover")
+VERBS = ("verify", "dump", "recover", "convert")
 
 
-def sample():
+def sample(version=1):
     """A fresh copy."""
     path = pathlib.Path(isolate.directory(), "copy")
     shutil.rmtree(path, ignore_errors=True)
-    return shutil.copytree(ROOT / "tests/data/replica/v1", path)
+    return shutil.copytree(ROOT / f"tests/data/replica/v{version}", path)
 
 
 def contents(path):
@@ -215,6 +217,43 @@ def unfinished_mirror(args):
     replica(args, "recover", "--id=6", path, status=2, says="belongs to replica 5")
 
 
+def reused(args):
+    """The last segment of version 3's sample has one batch, and then two of its earlier life."""
+    path = sample(3)
+    last = max(path.glob("segment-*"))
+    data = last.read_bytes()
+    expect(b"write 2" in data and any(path.glob("spare-*")), "the sample has no reused segment")
+    replica(args, "verify", path, says="is sound")
+    expect_equal("indexes", [entry["index"] for entry in dump(args, path)], [7, 8, 9, 10])
+    flip(last, 9000)
+    refused(args, path, f"{last.name}: offset 8704: bad checksum")
+    last.write_bytes(data[:4096] + bytes(4096) + data[8192:])
+    refused(args, path, "old contents in the place of the entries 10 to 10")
+
+
+def converted(args):
+    """A conversion is killed at each call that changes a file, and is then repeated."""
+    kills = 0
+    for version, call in itertools.product((1, 2), ("pwritev2", "fdatasync", "fsync")):
+        entries = dump(args, sample(version))
+        for count in itertools.count(1):
+            path = sample(version)
+            status = subprocess.run(
+                ["strace", "-o/dev/null", f"-einject={call}:signal=KILL:when={count}",
+                 "-EASAN_OPTIONS=detect_leaks=0", f"{args.build}/apps/coronet/coronet", "replica",
+                 "convert", path], stdout=subprocess.DEVNULL, check=False).returncode
+            expect(status in (0, -signal.SIGKILL), f"the conversion ends with {status}")
+            replica(args, "verify", path, says="is sound")
+            replica(args, "convert", path, says="has version 3" if status else "3 already")
+            replica(args, "verify", path, says="version 3\nThe directory is sound")
+            expect_equal("the entries", dump(args, path), entries)
+            if status == 0:
+                break
+            kills += 1
+    expect(kills >= 12, f"only {kills} conversions were killed")
+    return f"{kills} kills"
+
+
 def keygen(args):
     first, second = (pathlib.Path(isolate.directory(), name) for name in ("first", "second"))
     for path in first, second:
@@ -243,5 +282,5 @@ def wrong_arguments(args):
 
 if __name__ == "__main__":
     vsrun.parts(vsrun.arguments(__doc__), [(part.__name__, part) for part in (
-        sound, damaged, foreign, recovered, replayed, service, unfinished_mirror, keygen,
-        wrong_arguments)])
+        sound, damaged, foreign, recovered, replayed, service, unfinished_mirror, reused,
+        converted, keygen, wrong_arguments)])

@@ -224,6 +224,7 @@ static int rename_file(struct cn_fs *fs, const char *from, const char *to)
 	if (link == NULL) {
 		return -ENOENT;
 	}
+	sim->reuses += strstr(from, "spare-") == from && strstr(to, "segment-") == to;
 	simfs_change_name(sim, from, to, link->inode);
 	return 0;
 }
@@ -356,6 +357,7 @@ static int write_all(struct cn_fs *fs, int file, const void *data, size_t len, u
 	rc = len == 0 ? 0 : extend(sim, inode, (size_t)offset + len);
 	if (rc == 0 && len != 0) {
 		memcpy(inode->cached + offset, data, len);
+		sim->has_harmed_link |= inode->has_link && offset == 0;
 		inode->n_writes++;
 		inode->lost_writes = false;
 		for (uint64_t i = offset / SECTOR; i <= (offset + len - 1) / SECTOR; i++) {
@@ -377,8 +379,14 @@ static int shrink(struct cn_fs *fs, int file, uint64_t len)
 	if (!survives(sim_of(fs))) {
 		return -EIO;
 	}
+	sim_of(fs)->has_harmed_link |= inode_of(sim_of(fs), file)->has_link;
 	simfs_cut(inode_of(sim_of(fs), file), (size_t)len);
 	return 0;
+}
+
+static bool has_second_name(struct cn_fs *fs, int file)
+{
+	return inode_of(sim_of(fs), file)->has_link;
 }
 
 static void write_back(struct cn_fs *fs, int file)
@@ -470,6 +478,7 @@ static const struct cn_fs simulated_calls = {
 	.close = close_file,
 	.size = size_of,
 	.stamp = stamp,
+	.has_second_name = has_second_name,
 	.read = read_all,
 	.write = write_all,
 	.write_synced = write_synced,
@@ -486,10 +495,15 @@ struct cn_simfs *cn_simfs_open(uint64_t seed)
 	struct cn_simfs *sim = simfs_grow(NULL, 0, sizeof *sim);
 
 	sim->fs = simulated_calls;
-	sim->rng = cn_rng_init(seed, 0xd15c);
+	cn_simfs_reseed(sim, seed);
 	sim->crash_at = NEVER;
 	sim->syncs_left = NEVER;
 	return sim;
+}
+
+void cn_simfs_reseed(struct cn_simfs *sim, uint64_t seed)
+{
+	sim->rng = cn_rng_init(seed, 0xd15c);
 }
 
 void cn_simfs_close(struct cn_simfs *sim)
@@ -601,6 +615,25 @@ void cn_simfs_refuse_opens(struct cn_simfs *sim, bool refuse)
 void cn_simfs_fail_sync(struct cn_simfs *sim, uint64_t n)
 {
 	sim->syncs_left = n;
+}
+
+void cn_simfs_link_segments(struct cn_simfs *sim)
+{
+	for (size_t i = 0; i < sim->cached.n; i++) {
+		const struct link *link = &sim->cached.links[i];
+
+		link->inode->has_link |= strstr(link->name, "segment-") == link->name;
+	}
+}
+
+bool cn_simfs_has_harmed_link(const struct cn_simfs *sim)
+{
+	return sim->has_harmed_link;
+}
+
+uint64_t cn_simfs_reuses(const struct cn_simfs *sim)
+{
+	return sim->reuses;
 }
 
 uint64_t cn_simfs_used(const struct cn_simfs *sim)

@@ -18,6 +18,9 @@ struct cn_simfs *cn_simfs_open(uint64_t seed);
 /** Takes NULL. */
 void cn_simfs_close(struct cn_simfs *sim);
 
+/** Changes what later crashes and damage choose. */
+void cn_simfs_reseed(struct cn_simfs *sim, uint64_t seed);
+
 /** For cn_store_open(); valid until cn_simfs_close(). */
 struct cn_fs *cn_simfs_fs(struct cn_simfs *sim);
 
@@ -77,6 +80,15 @@ void cn_simfs_back_up(struct cn_simfs *sim);
  */
 bool cn_simfs_zero_range(struct cn_simfs *sim, const char *prefix);
 bool cn_simfs_restore_file(struct cn_simfs *sim, const char *prefix);
+
+/** Gives each segment a second name outside the directory, as `cp -al` does. */
+void cn_simfs_link_segments(struct cn_simfs *sim);
+
+/** True if such a file was cut, or its header overwritten. */
+bool cn_simfs_has_harmed_link(const struct cn_simfs *sim);
+
+/** How often a trimmed segment has become a new one. */
+uint64_t cn_simfs_reuses(const struct cn_simfs *sim);
 
 /** The length of all files [bytes]. */
 uint64_t cn_simfs_used(const struct cn_simfs *sim);

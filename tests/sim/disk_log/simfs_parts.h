@@ -22,6 +22,7 @@ struct inode {
 	uint64_t number;
 	uint64_t n_writes;
 	bool lost_writes;   /**< in a power failure, and it was not written since */
+	bool has_link;      /**< outside the directory */
 	bool is_referenced; /**< during free_unreferenced() only */
 };
 
@@ -57,6 +58,7 @@ struct cn_simfs {
 		unsigned flags;
 	} files[FILES_MAX];
 	uint64_t changes;
+	uint64_t reuses;
 	uint64_t crash_at; /**< value of `changes` */
 	uint64_t syncs_left;
 	_Atomic uint64_t word;
@@ -66,6 +68,7 @@ struct cn_simfs {
 	bool refuses_overwrites;
 	bool refuses_opens;
 	bool spares_watermark; /**< in power failures */
+	bool has_harmed_link;
 	bool locked;
 };
 

@@ -128,11 +128,14 @@ static void execute(void *env, uint64_t incarnation)
 {
 	struct slot *s = env;
 	struct cn_store_request *r = s->requests[s->n_executed % CN_DURABLE_REQUESTS_MAX];
+	uint64_t reuses;
 
 	if (run.sim->closing || s->d == NULL || incarnation != s->incarnation) {
 		return;
 	}
+	reuses = cn_simfs_reuses(s->fs);
 	cn_store_execute(s->store, r);
+	run.marks[MARK_REUSED] += cn_simfs_reuses(s->fs) - reuses;
 	while (chance(CN_PPM / 2) && cn_store_maintain(s->store)) {
 	}
 	if (cn_simfs_has_crashed(s->fs)) {

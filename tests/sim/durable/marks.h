@@ -19,6 +19,7 @@
 	X(TRUNCATED, "logs truncated") \
 	X(FETCHED, "entries fetched from a peer") \
 	X(SNAPSHOT, "own snapshots") \
+	X(REUSED, "segments reused") \
 	X(TRANSFER, "snapshots fetched from a peer") \
 	X(TRANSFER_LOST, "transfers given up") \
 	X(REATTACHED, "replicas that joined again with open writes") \

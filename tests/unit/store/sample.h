@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * A small replica's directory with every kind of record in it. tests/data/replica/v1 is what
- * version 1 of the format made of it.
+ * version 1 of the format made of it. v3 has such entries up to 10, the last in a reused segment.
  *
  * Replica 2 of "sample" has promised epoch 3. Entry 1 begins epoch 1, and 9 epoch 3; 10 adds
  * replica 4 to 1, 2 and 3. The others up to 14 are writes of "write INDEX"; 12 has 5,000 bytes.

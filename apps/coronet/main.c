@@ -84,6 +84,7 @@ static const struct command {
 		"  --key FILE         the service's key, or its key that only reads\n"
 		"  --cleartext        instead, if the replicas set that\n"
 		"  --once             mirror: take a backup, and end\n"
+		"  --assume-synced    mirror: the group has no no_sync, so keep no old copies\n"
 		"  --timeout SECONDS  longest wait for replicas, without progress (10)\n"
 		"  --from INDEX       dump: begin at this entry\n"
 		"  --since TIME       dump: begin at this time, such as 2026-03-01T09:30:00Z\n"

@@ -53,6 +53,16 @@
 	X(spares_fill_disk, "spares are kept on a full disk") \
 	X(reuse_in_old_version, "segments are reused in a directory of version 1 or 2") \
 	X(converts_unasked, "a start raises the directory's version") \
+	X(mirror_replaces_early, "a backup is replaced before the new snapshot has its log") \
+	X(mirror_goes_back, "a backup is replaced by one that ends before it") \
+	X(mirror_chain_unchecked, "a backup is replaced by one with another chain") \
+	X(mirror_trusts_gap, "a backup is dropped although its history cannot be compared") \
+	X(mirror_trusts_index, "a backup counts as current if it has the group's last index") \
+	X(mirror_forgets_fork, "a mirror forgets that the group has another history") \
+	X(mirror_any_group, "a backup is replaced by one of another group") \
+	X(mirror_files_unsynced, "a backup's state file is replaced before its files are named") \
+	X(mirror_commit_unsynced, "a backup is deleted before its replacement is synced") \
+	X(mirror_copies_confused, "the segments of a mirror's other copy count as its own") \
 	X(durable_transitional_adds, "writes are numbered in a transitional configuration") \
 	X(durable_write_any_epoch, "a write is numbered in another epoch than its own") \
 	X(durable_never_resends, "a write that an epoch has lost is not sent again") \

@@ -79,6 +79,17 @@ sim_store = executable('sim_store', 'disk_log/sim_store.c', 'disk_log/store_mode
   dependencies: [dep_simfs, dep_sim_check])
 test('sim_store', sim_store, env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 300)
 
+mirror_wrap = []
+foreach name : ['clock_gettime', 'cn_fs_posix_close', 'cn_fs_posix_open', 'cn_mirror_keep',
+  'cn_mirror_replace', 'cn_replica_cmd_connect', 'coronet_client_explain', 'coronet_client_fd',
+  'coronet_client_poll', 'coronet_disconnect', 'getentropy', 'poll']
+  mirror_wrap += '-Wl,--wrap=' + name
+endforeach
+test('sim_mirror', executable('sim_mirror', 'mirror/group.c', 'mirror/sim_mirror.c', 'mutants.c',
+    'seeds.c', link_args: mirror_wrap,
+    dependencies: [dep_simfs, dep_sim_check, dep_coronet_replica]),
+  env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 600)
+
 dep_sim_sockets = declare_dependency(dependencies: dep_service,
   link_with: static_library('sim_sockets', 'durable/sockets.c', dependencies: dep_service))
 sim_durable_deps = [dep_sim, dep_sim_sockets, dep_simfs, dep_coronet_status]

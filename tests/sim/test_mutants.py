@@ -27,7 +27,8 @@ JOBS = 2
 PLAYS = {"G": "sim_scale", "T": "sim_token_loss"}
 # Predicates of the programs that have the command line of seeds.c.
 SWARMS = {"Q": "sim_quorum", "R": "sim_replica", "D": "sim_durable", "V": "sim_service",
-          "M": "sim_narrow", "K": "sim_knet", "N": "sim_links", "S": "sim_store"}
+          "M": "sim_narrow", "K": "sim_knet", "N": "sim_links", "S": "sim_store",
+          "B": "sim_mirror"}
 # Directed plays of durable replicas stand in MUTANTS by their names, in place of a predicate.
 EDGES = "tests/unit/durable/test_durable_edges"
 DIRECT = "tests/unit/durable/test_durable_direct"
@@ -238,6 +239,16 @@ MUTANTS = {
     "durable_publishes_unmatched": "D1",
     "durable_keeps_conflict": "D7",
     "durable_donor_kept": "D5",
+    "mirror_replaces_early": "B1",
+    "mirror_goes_back": "B2",
+    "mirror_chain_unchecked": "B2",
+    "mirror_trusts_gap": "B2",
+    "mirror_trusts_index": "B3",
+    "mirror_forgets_fork": "B5",
+    "mirror_any_group": "B2",
+    "mirror_files_unsynced": "B1",
+    "mirror_commit_unsynced": "B1",
+    "mirror_copies_confused": "B1",
     "durable_trims_unstored": "D1",
     "durable_reads_alone": "D4",
     "durable_read_at_commit": "D4",
@@ -365,7 +376,8 @@ def build(path):
              "tests/sim/sim_dassert", "tests/sim/sim_replica", "tests/sim/sim_durable",
              "tests/sim/sim_narrow", "tests/sim/sim_token_loss", EDGES, DIRECT, SERVICE, FAILOVER,
              "tests/sim/sim_knet", "tests/sim/sim_links", "tests/sim/sim_quorum",
-             "tests/sim/sim_store", "tests/sim/sim_scale", "tests/sim/sim_service"]
+             "tests/sim/sim_store", "tests/sim/sim_scale", "tests/sim/sim_service",
+             "tests/sim/sim_mirror"]
     for step in (setup, ninja, [os.path.join(path, "tests", "sim", "sim_dassert")]):
         code, out = call(step)
         if code != 0:

@@ -14,6 +14,7 @@
 #define TIMEOUT_MAX_S     86400u
 
 static const struct option options[] = {
+	{"assume-synced", no_argument, NULL, 'a'},
 	{"cleartext", no_argument, NULL, 'c'},
 	{"follow", no_argument, NULL, 'F'},
 	{"from", required_argument, NULL, 'f'},
@@ -45,7 +46,7 @@ static const struct verb {
 	{"dump", cn_replica_cmd_dump, "cFfkst", NOTHING},
 	{"recover", cn_replica_cmd_recover, "ioy", NOTHING},
 	{"keygen", cn_replica_cmd_keygen, "", NOTHING},
-	{"mirror", cn_replica_cmd_mirror, "1ckt", DIRECTORY},
+	{"mirror", cn_replica_cmd_mirror, "1ackt", DIRECTORY},
 };
 
 static bool parse_number(const char *what, const char *text, uint64_t max, uint64_t *ret)
@@ -116,6 +117,9 @@ static bool parse_option(int letter, struct cn_replica_args *args)
 	switch (letter) {
 	case '1':
 		args->once = true;
+		return true;
+	case 'a':
+		args->assume_synced = true;
 		return true;
 	case 'c':
 		args->cleartext = true;

@@ -14,7 +14,7 @@
 #define REMEDY        "start the replica: a sound majority repairs it"
 #define MIRROR_REMEDY "run `coronet replica mirror` on it again"
 
-static void show_loading(void *context, uint64_t done, uint64_t total)
+void cn_replica_cmd_show_loading(void *context, uint64_t done, uint64_t total)
 {
 	(void)context;
 	cn_replica_cmd_progress("checking the snapshot and the log", done, total);
@@ -24,9 +24,8 @@ bool cn_replica_cmd_open(const char *path, struct cn_store_options options, stru
 {
 	int rc;
 
-	options.progress = show_loading;
+	options.progress = cn_replica_cmd_show_loading;
 	rc = cn_offline_open(path, &options, ret);
-	rc = rc == -ENODATA && options.name != NULL ? 0 : rc;
 	cn_replica_cmd_progress_end();
 	if (rc < 0) {
 		(void)cn_replica_cmd_fail("%s", ret->text);

@@ -4,7 +4,8 @@ coronet_replica_deps = [dep_authkey, dep_corosync_common, dep_durable, dep_ipc_c
   dep_libcrypto, dep_libssl, dep_service, dep_store]
 coronet_replica_lib = static_library('coronet_replica',
   'check.c', 'cmd_replica.c', 'convert.c', 'create.c', 'directory.c', 'dump.c', 'keygen.c',
-  'member.c', 'mirror.c', 'mirror_store.c', 'output.c', 'recover.c', 'remote.c', 'resize.c',
+  'member.c', 'mirror.c', 'mirror_keep.c', 'mirror_store.c', 'mirror_view.c', 'output.c',
+  'recover.c', 'remote.c', 'resize.c',
   objects: libcoronet.extract_objects(group_core, 'group_daemon.c', 'replica_create.c',
     'replica_reader.c', service_client_io),
   dependencies: coronet_replica_deps)

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * `coronet replica mirror`: copies a running group to a directory. One client follows the log.
- * When a snapshot is needed, a second one fetches it meanwhile, and then takes over.
+ * `coronet replica mirror`: copies a running group to a directory. One client follows the log into
+ * the current copy. When a snapshot is needed, a second one builds the next copy meanwhile. That
+ * takes over once it is whole, and is known to have all that the current one has.
  */
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/replica/mirror_store.h"
 #include "apps/coronet/replica/replica.h"
 #include "rings/base/clock.h"
+#include "rings/base/mutant.h"
 
 #include <inttypes.h>
 #include <poll.h>
@@ -16,8 +18,6 @@
 
 /** A log of this length, and of the snapshot's, is replaced by a new snapshot [bytes]. */
 #define LOG_LEN ((uint64_t)64 << 20)
-/** Entries that wait in memory, so that the old copy stays until the new is whole [bytes]. */
-#define WAITING_MAX ((size_t)256 << 20)
 /** Snapshots that a backup begins before it gives up. */
 #define SNAPSHOTS_MAX 3u
 
@@ -29,15 +29,43 @@ struct source {
 
 struct mirror {
 	const struct cn_replica_args *args;
-	struct cn_offline dir;
-	struct source log, fresh;
-	struct cn_snapshot_info snapshot; /**< that `fresh` fetches */
-	uint64_t fetched;                 /**< of that snapshot [bytes] */
+	uint64_t log_len; /**< LOG_LEN */
+	struct cn_mirror_dir dir;
+	struct source log, fresh; /**< of the current copy, and of the next */
+	uint64_t fetched;         /**< of the next copy's snapshot [bytes] */
 	cn_ns progress_at, check_at;
 	cn_ns refresh_at; /**< a failed connect holds the log up, so the next one waits */
 	unsigned n_snapshots;
+	bool is_confirmed; /**< the group has shown in this run that it has the copy's last entry */
+	bool has_replaced;
 	bool has_caught_up;
 };
+
+/** What the next copy has of the current one. */
+enum continuity {
+	CONTINUITY_PENDING, /**< further entries will tell */
+	CONTINUITY_SAME,
+	CONTINUITY_OTHER,
+	CONTINUITY_UNKNOWN, /**< the entries between the two are trimmed */
+	CONTINUITY_UNREADABLE
+};
+
+static const struct cn_store_found *current_of(const struct mirror *m)
+{
+	return &m->dir.current->files.found;
+}
+
+/** @return NULL unless there is a next copy that can be restored */
+static const struct cn_store_found *whole_next_of(const struct mirror *m)
+{
+	const struct cn_offline *next = &m->dir.next->files;
+
+	return next->store != NULL && next->found.has_snapshot &&
+			       (cn_mirror_is_whole(&next->found) ||
+				       CN_MUTANT(mirror_replaces_early))
+		       ? &next->found
+		       : NULL;
+}
 
 static void close_source(struct source *s)
 {
@@ -48,7 +76,7 @@ static void close_source(struct source *s)
 /** Adds a client. The first one opens the directory, and continues its log if it can. */
 static bool open_source(struct mirror *m)
 {
-	const bool is_first = m->dir.store == NULL;
+	const bool is_first = !m->dir.is_locked;
 	const struct cn_service_welcome *group;
 	struct source *s = &m->fresh;
 	const cs_error_t err = cn_replica_cmd_connect(m->args, &s->remote);
@@ -66,8 +94,8 @@ static bool open_source(struct mirror *m)
 		     : !cn_mirror_check_group(&m->dir, group)) {
 		return false;
 	}
-	if (is_first && m->dir.found.has_snapshot) {
-		cn_service_client_mirror(s->remote.protocol, &m->dir.found.last);
+	if (is_first && current_of(m)->has_snapshot) {
+		cn_service_client_mirror(s->remote.protocol, &current_of(m)->last);
 		m->log = *s;
 		*s = (struct source){0};
 	} else {
@@ -77,9 +105,36 @@ static bool open_source(struct mirror *m)
 	return true;
 }
 
+static void confirm(struct mirror *m)
+{
+	m->is_confirmed = true;
+	cn_mirror_set_diverged(&m->dir, false);
+}
+
+static bool begin_snapshot(struct mirror *m, const struct cn_snapshot_info *snapshot)
+{
+	const struct cn_log_point *last = &current_of(m)->last;
+
+	if (m->args->once && ++m->n_snapshots > SNAPSHOTS_MAX) {
+		(void)cn_replica_cmd_fail(
+			"%s: the snapshot has broken off %u times, so the backup is unfinished; "
+			"use a faster link, or raise the replicas' `retention`",
+			m->args->directory, SNAPSHOTS_MAX);
+		return false;
+	}
+	if (snapshot->point.index == last->index && snapshot->point.chain == last->chain) {
+		confirm(m);
+	}
+	m->fetched = 0;
+	return cn_mirror_begin_next(&m->dir, snapshot);
+}
+
 static bool take_event(struct mirror *m, struct source *s, const struct coronet_client_event *e)
 {
 	if (e->type == CN_CLIENT_ENTRY) {
+		if (s == &m->log) {
+			confirm(m); /* the client has checked the chain */
+		}
 		cn_buffer_add(&s->entries, e->data,
 			cn_entry_size(((const struct cn_entry *)e->data)->len));
 		if (s->entries.failed) {
@@ -87,29 +142,44 @@ static bool take_event(struct mirror *m, struct source *s, const struct coronet_
 		}
 		return !s->entries.failed;
 	}
-	if (e->type == CN_CLIENT_SNAPSHOT && m->args->once && ++m->n_snapshots > SNAPSHOTS_MAX) {
-		(void)cn_replica_cmd_fail(
-			"%s: the snapshot has broken off %u times, so the backup is unfinished; "
-			"use a faster link, or raise the replicas' `retention`",
-			m->args->directory, SNAPSHOTS_MAX);
-		return false;
-	}
 	if (e->type == CN_CLIENT_SNAPSHOT) {
-		m->snapshot = *(const struct cn_snapshot_info *)e->data;
-		m->fetched = 0;
-		return cn_mirror_execute(
-			&m->dir, &(struct cn_store_request){
-					 .op = CN_STORE_SNAPSHOT_BEGIN, .snapshot = m->snapshot});
+		return begin_snapshot(m, e->data);
+	}
+	if (e->len == 0) {
+		return cn_mirror_end_snapshot(&m->dir, s->remote.protocol->follower.target);
 	}
 	m->fetched += e->len;
-	return e->len == 0 ||
-	       cn_mirror_execute(&m->dir,
-		       &(struct cn_store_request){
-			       .op = CN_STORE_SNAPSHOT_WRITE, .data = e->data, .len = e->len});
+	return cn_mirror_execute(m->dir.next,
+		&(struct cn_store_request){
+			.op = CN_STORE_SNAPSHOT_WRITE, .data = e->data, .len = e->len});
+}
+
+/** Remembers the verdict, since the group will trim the entries that show it. @return false */
+static bool refuse_other_history(struct mirror *m)
+{
+	cn_mirror_set_diverged(&m->dir, !CN_MUTANT(mirror_forgets_fork));
+	(void)cn_replica_cmd_fail("%s: the group has another history, and lacks writes of this "
+				  "copy; keep the copy, and name another directory",
+		m->args->directory);
+	return false;
+}
+
+/** @return false if the mirror cannot go on after this error of a client */
+static bool lose_source(struct mirror *m, struct source *s, cs_error_t err)
+{
+	(void)cn_replica_cmd_fail("%s%s", coronet_client_explain(s->remote.client),
+		err == CS_ERR_NO_SECTIONS ? " Fetching a new snapshot." : "");
+	close_source(s);
+	if (s == &m->fresh) {
+		cn_mirror_drop_next(&m->dir);
+	} else if (err == CS_ERR_FAILED_OPERATION) {
+		return refuse_other_history(m);
+	}
+	return err == CS_ERR_NO_SECTIONS;
 }
 
 /** Takes what has arrived, up to about one batch, and syncs it. */
-static bool receive(struct mirror *m, struct source *s)
+static bool receive(struct mirror *m, struct source *s, struct cn_mirror_copy *copy)
 {
 	struct coronet_client_event events[CN_REPLICA_CMD_EVENTS];
 	cs_error_t err = CS_OK;
@@ -126,99 +196,207 @@ static bool receive(struct mirror *m, struct source *s)
 			}
 		}
 	}
-	if (!cn_mirror_append(&m->dir, &s->entries)) {
+	if (!cn_mirror_append(copy, &s->entries)) {
 		return false;
 	}
 	m->progress_at = len != 0 ? cn_clock_now() : m->progress_at;
-	if (err == CS_OK) {
-		cn_replica_cmd_report_outage(&s->remote);
-	} else {
-		(void)cn_replica_cmd_fail("%s%s", coronet_client_explain(s->remote.client),
-			err == CS_ERR_NO_SECTIONS ? " Fetching a new snapshot." : "");
-		close_source(s);
+	if (err != CS_OK) {
+		return lose_source(m, s, err);
 	}
-	return err == CS_OK || err == CS_ERR_NO_SECTIONS;
+	cn_replica_cmd_report_outage(&s->remote);
+	return true;
 }
 
-/** Installs the fresh snapshot once the entries that complete it are here. */
+/** The current copy pauses meanwhile, or under load the next might never overtake it. */
+static bool next_is_overtaking(const struct mirror *m)
+{
+	const struct cn_store_found *next = whole_next_of(m);
+
+	return next != NULL && next->last.index < current_of(m)->last.index &&
+	       !CN_MUTANT(mirror_goes_back);
+}
+
+/** Compares the current copy's last entry with the next copy's, which has reached it. */
+static enum continuity compare_chains(struct mirror *m)
+{
+	const struct cn_log_point *last = &current_of(m)->last;
+	struct cn_offline *next = &m->dir.next->files;
+	uint64_t chain = next->found.snapshot.point.chain;
+
+	if (CN_MUTANT(mirror_chain_unchecked) ||
+		(CN_MUTANT(mirror_goes_back) && next->found.last.index < last->index)) {
+		return CONTINUITY_SAME;
+	}
+	if (last->index != next->found.snapshot.point.index) {
+		const struct cn_entry *entry = cn_offline_entry(next, last->index);
+
+		if (entry == NULL) {
+			(void)cn_replica_cmd_fail("%s", next->text);
+			return CONTINUITY_UNREADABLE;
+		}
+		chain = entry->chain;
+	}
+	return chain == last->chain ? CONTINUITY_SAME : CONTINUITY_OTHER;
+}
+
+static enum continuity judge_continuity(struct mirror *m)
+{
+	const struct cn_store_found *current = current_of(m);
+	const struct cn_store_found *next = whole_next_of(m);
+
+	if (next == NULL || next_is_overtaking(m)) {
+		return CONTINUITY_PENDING;
+	}
+	if (!current->has_snapshot) {
+		return CONTINUITY_SAME; /* nothing can be restored from it */
+	}
+	if (next->snapshot.point.index <= current->last.index) {
+		return compare_chains(m);
+	}
+	if (m->log.remote.client != NULL) {
+		return CONTINUITY_PENDING;
+	}
+	if (m->dir.has_diverged || next->snapshot.point.epoch < current->last.epoch) {
+		return CONTINUITY_OTHER;
+	}
+	/* Only an election can drop committed entries, and only in a group with no_sync. */
+	return next->snapshot.point.epoch == current->last.epoch || m->args->assume_synced ||
+			       CN_MUTANT(mirror_trusts_gap)
+		       ? CONTINUITY_SAME
+		       : CONTINUITY_UNKNOWN;
+}
+
+/** Replaces the current copy by the next, if that loses nothing. */
 static bool take_over(struct mirror *m)
 {
-	const struct cn_service_client *c = m->fresh.remote.protocol;
+	const enum continuity continuity = judge_continuity(m);
 
-	if (c == NULL || c->follower.mode != CN_FOLLOWER_ENTRIES || c->follower.target == 0 ||
-		(CN_MAX(c->follower.last.index, m->dir.found.last.index) < c->follower.target &&
-			m->dir.found.has_snapshot && m->fresh.entries.len < WAITING_MAX)) {
-		return true;
+	if (continuity == CONTINUITY_PENDING || continuity == CONTINUITY_UNREADABLE) {
+		return continuity == CONTINUITY_PENDING;
+	}
+	if (continuity == CONTINUITY_OTHER) {
+		return refuse_other_history(m);
+	}
+	if ((continuity == CONTINUITY_UNKNOWN && !cn_mirror_keep(&m->dir)) ||
+		!cn_mirror_replace(&m->dir)) {
+		return false;
 	}
 	close_source(&m->log);
 	m->log = m->fresh;
 	m->fresh = (struct source){0};
-	return cn_mirror_install(&m->dir, &m->snapshot, c->follower.target) &&
-	       cn_mirror_append(&m->dir, &m->log.entries);
+	m->has_replaced = true;
+	confirm(m);
+	return true;
+}
+
+/** Whether the current copy has all that was acknowledged before its client began. */
+static bool has_reached_target(const struct mirror *m)
+{
+	const struct cn_service_client *c = m->log.remote.protocol;
+
+	return c != NULL && c->follower.target != 0 &&
+	       current_of(m)->last.index >= c->follower.target;
 }
 
 static bool needs_snapshot(const struct mirror *m)
 {
-	const struct cn_store_found *found = &m->dir.found;
+	const struct cn_store_found *found;
 
+	if (m->log.remote.client == NULL) {
+		return true;
+	}
+	found = current_of(m);
+	/* With no entry to come, only a snapshot shows the group's chain, or replaces damage. */
+	if (has_reached_target(m) && (!m->is_confirmed || found->damaged) &&
+		!CN_MUTANT(mirror_trusts_index)) {
+		return true;
+	}
 	/* A log that is still catching up would be replaced again and again. */
-	return m->log.remote.client == NULL ||
-	       (cn_mirror_is_whole(found) && cn_clock_now() >= m->refresh_at &&
-		       found->log_len + found->padding >= CN_MAX(LOG_LEN, found->snapshot_len));
+	return cn_mirror_is_whole(found) && !(m->args->once && m->has_replaced) &&
+	       found->log_len + found->padding >= CN_MAX(m->log_len, found->snapshot_len);
+}
+
+/** Has a second client exactly while a snapshot is needed. */
+static bool adjust_sources(struct mirror *m)
+{
+	if (m->fresh.remote.client != NULL && !needs_snapshot(m)) {
+		close_source(&m->fresh);
+		cn_mirror_drop_next(&m->dir);
+	}
+	return m->fresh.remote.client != NULL || !needs_snapshot(m) ||
+	       (m->log.remote.client != NULL && cn_clock_now() < m->refresh_at) || open_source(m);
+}
+
+static void report_log_progress(const struct cn_store_found *found, uint64_t target)
+{
+	const uint64_t first = found->snapshot.point.index;
+
+	cn_replica_cmd_progress(
+		"copying the log", found->last.index - first, CN_MAX(target, first) - first);
 }
 
 /** Shows how far the first copy has come, and says when it is whole. */
 static void report_progress(struct mirror *m)
 {
-	const struct cn_log_point *last = &m->dir.found.last;
-	const uint64_t first = CN_MAX(m->snapshot.point.index, m->dir.found.snapshot.point.index);
-	const struct cn_service_client *c = m->log.remote.protocol;
+	const struct cn_offline *next = &m->dir.next->files;
+	const struct cn_store_found *found = current_of(m);
 	char time[CN_TIME_TEXT_MAX];
 
-	/* An update of a backup also replaces a long log, but only once. */
-	if (c == NULL || (needs_snapshot(m) && m->snapshot.point.index == 0) ||
-		m->fresh.remote.client != NULL) {
+	if (next->store != NULL && next->found.has_snapshot) {
+		report_log_progress(&next->found, next->found.state.committed);
+	} else if (needs_snapshot(m)) {
 		cn_replica_cmd_progress("copying the snapshot", m->fetched, CN_TOTAL_UNKNOWN);
-	} else if (last->index < c->follower.target) {
-		cn_replica_cmd_progress(
-			"copying the log", last->index - first, c->follower.target - first);
-	} else if (c->follower.target != 0 && cn_mirror_is_whole(&m->dir.found)) {
+	} else if (!has_reached_target(m)) {
+		report_log_progress(found, m->log.remote.protocol->follower.target);
+	} else if (cn_mirror_is_whole(found)) {
 		m->has_caught_up = true;
+		m->check_at = 0; /* the verdict needs the files to be in place */
 		cn_replica_cmd_progress_end();
 		(void)printf("%s has the group up to index %" PRIu64 " (%s)%s.\n",
-			m->args->directory, last->index, cn_replica_cmd_time(last->time_ns, time),
+			m->args->directory, found->last.index,
+			cn_replica_cmd_time(found->last.time_ns, time),
 			m->args->once ? "" : ", and follows it");
 		(void)fflush(stdout); /* main() reports a failure */
 	}
 }
 
-/** Deletes old files, notices a directory that was removed, and sleeps until a client is due. */
+/** Prepares segments, notices files that were removed, and sleeps until a client is due. */
 static bool maintain_and_wait(struct mirror *m, bool is_busy)
 {
-	struct pollfd fds[] = {{m->log.remote.client != NULL ? m->log.fd : -1, POLLIN, 0},
+	struct pollfd fds[] = {
+		{m->log.remote.client != NULL && !next_is_overtaking(m) ? m->log.fd : -1, POLLIN,
+			0},
 		{m->fresh.remote.client != NULL ? m->fresh.fd : -1, POLLIN, 0}};
 
-	while (cn_store_maintenance_due(m->dir.store) == CN_DUE_NOW) {
-		(void)cn_store_maintain(m->dir.store);
+	for (size_t i = 0; i < CN_ARRAY_LEN(m->dir.copies); i++) {
+		const struct cn_offline *files = &m->dir.copies[i].files;
+
+		while (files->store != NULL && files->found.has_snapshot &&
+			cn_store_maintenance_due(files->store) == CN_DUE_NOW) {
+			(void)cn_store_maintain(files->store);
+		}
 	}
 	(void)poll(fds, CN_ARRAY_LEN(fds), is_busy ? 0 : 100);
 	if (cn_clock_now() < m->check_at) {
 		return true;
 	}
 	m->check_at = cn_clock_now() + CN_SEC(1);
-	return cn_mirror_execute(&m->dir, &(struct cn_store_request){.op = CN_STORE_CHECK});
+	return cn_mirror_execute(m->dir.current, &(struct cn_store_request){.op = CN_STORE_CHECK});
 }
 
 static bool step(struct mirror *m)
 {
 	const cn_ns start = cn_clock_now();
 
-	if ((needs_snapshot(m) && m->fresh.remote.client == NULL && !open_source(m)) ||
-		!receive(m, &m->log) || !receive(m, &m->fresh) || !take_over(m)) {
+	if (!adjust_sources(m)) {
 		return false;
 	}
-	if (m->dir.store == NULL) {
+	if (!m->dir.is_locked) {
 		return true;
+	}
+	if ((!next_is_overtaking(m) && !receive(m, &m->log, m->dir.current)) ||
+		!receive(m, &m->fresh, m->dir.next) || !take_over(m)) {
+		return false;
 	}
 	if (!m->has_caught_up) {
 		report_progress(m);
@@ -232,21 +410,28 @@ static bool step(struct mirror *m)
 	return maintain_and_wait(m, m->progress_at >= start);
 }
 
-int cn_replica_cmd_mirror(const struct cn_replica_args *args)
+int cn_mirror_run(const struct cn_replica_args *args, uint64_t log_len, uint32_t segment_len)
 {
-	struct mirror m = {.args = args};
-	bool ok =
-		access(args->directory, F_OK) != 0 || cn_replica_cmd_become_owner(args->directory);
+	struct mirror m = {.args = args, .log_len = log_len, .dir.segment_len = segment_len};
+	bool ok = true;
 
-	(void)signal(SIGXFSZ, SIG_IGN); /* the write fails instead, and names its file */
 	while (ok && !(args->once && m.has_caught_up)) {
 		ok = step(&m);
 	}
 	if (ok) {
-		cn_store_finish(m.dir.store);
+		cn_store_finish(m.dir.current->files.store);
 	}
 	close_source(&m.log);
 	close_source(&m.fresh);
-	cn_offline_close(&m.dir);
+	cn_mirror_close(&m.dir);
 	return ok ? CN_CMD_OK : CN_CMD_FAILED;
+}
+
+int cn_replica_cmd_mirror(const struct cn_replica_args *args)
+{
+	if (access(args->directory, F_OK) == 0 && !cn_replica_cmd_become_owner(args->directory)) {
+		return CN_CMD_FAILED;
+	}
+	(void)signal(SIGXFSZ, SIG_IGN); /* the write fails instead, and names its file */
+	return cn_mirror_run(args, LOG_LEN, 0);
 }

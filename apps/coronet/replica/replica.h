@@ -21,6 +21,7 @@ struct cn_replica_args {
 	cn_ns timeout_ns;
 	uint64_t from;     /**< index; 0: the log's first */
 	uint64_t since_ns; /**< since 1970 */
+	bool assume_synced;
 	bool cleartext;
 	bool follow;
 	bool once;
@@ -57,6 +58,15 @@ int cn_replica_cmd_keygen(const struct cn_replica_args *args);
 
 /** `coronet replica mirror`. @return see above @role any */
 int cn_replica_cmd_mirror(const struct cn_replica_args *args);
+
+/**
+ * The same with other lengths, for the simulator: of the log that a snapshot replaces, and of a
+ * segment [bytes].
+ *
+ * @return see above
+ * @role any
+ */
+int cn_mirror_run(const struct cn_replica_args *args, uint64_t log_len, uint32_t segment_len);
 
 /* remote.c */
 
@@ -108,8 +118,11 @@ const char *cn_replica_cmd_voters(const struct cn_voters *voters, char ret[CN_VO
 
 /* directory.c */
 
+/** For cn_store_options.progress. @role any */
+void cn_replica_cmd_show_loading(void *context, uint64_t done, uint64_t total);
+
 /**
- * cn_offline_open() with progress. With a name in the options, the directory may be empty.
+ * cn_offline_open() with progress.
  *
  * @return false after saying why not; *ret is closed then
  * @role any

@@ -163,6 +163,23 @@ struct search {
 	enum cn_io io; /**< CN_IO_DAMAGE: there is one */
 };
 
+/** A mirror replaces its copy by one with another salt, whose files are there a moment earlier. */
+static bool is_of_other_copy(struct cn_store *store, const char *name)
+{
+	struct cn_file_header header;
+	const int file = store->state.replica == 0 ? store->fs->open(store->fs, name, 0) : -1;
+	bool is_other;
+
+	if (file < 0) {
+		return false;
+	}
+	is_other = store->fs->read(store->fs, file, &header, sizeof header, 0) == 0 &&
+		   cn_format_check_header(&header, CN_FILE_SEGMENT) == CN_HEADER_VALID &&
+		   header.salt != store->state.salt && store->state.mark != CN_MARK_NONE;
+	store->fs->close(store->fs, file);
+	return is_other && !CN_MUTANT(mirror_copies_confused);
+}
+
 /** A received snapshot has emptied the log. Its old segments may be left, but none continues it. */
 static enum cn_io expect_replaced_log(struct cn_store *store, uint64_t number)
 {
@@ -209,7 +226,7 @@ static void search_later_segment(void *context, const char *name)
 	int rc;
 
 	if (search->io != CN_IO_OK || cn_format_parse_name(name, &number) != CN_FILE_SEGMENT ||
-		number <= state->state.last_segment) {
+		number <= state->state.last_segment || is_of_other_copy(store, name)) {
 		return;
 	}
 	rc = file = store->fs->open(store->fs, name, 0);
@@ -327,7 +344,8 @@ int cn_store_read_state(struct cn_store *store)
 	int rc = store->fs->list(store->fs, note_name, &listing);
 
 	store->state = (struct cn_file_header){
-		.version = CN_FORMAT_VERSION, .salt = store->options.random};
+		.version = store->options.version != 0 ? store->options.version : CN_FORMAT_VERSION,
+		.salt = store->options.random};
 	store->has_state = false;
 	store->damaged = false;
 	if (rc < 0) {
@@ -354,6 +372,7 @@ int cn_store_read_state(struct cn_store *store)
 	/* The state may name a file that is missing; its number is not used again. */
 	store->next_number = 1 + CN_MAX(listing.highest, CN_MAX(store->state.state.last_segment,
 								 store->state.state.snapshot));
+	store->next_number = CN_MAX(store->next_number, store->options.first_number);
 	if (rc == 0 && !store->has_state) {
 		/* The files may have vanished between the opening and the first loading. */
 		store->watermark.record = (struct cn_watermark_record){0};

@@ -31,6 +31,8 @@ struct cn_store_options {
 	 * for an external one at the start of the log. 0: none is.
 	 */
 	uint64_t salvage_len;
+	uint32_t version;      /**< of a new directory's format; 0: the latest */
+	uint64_t first_number; /**< new files get no lower one */
 	/** Optional. Called now and then by CN_STORE_LOAD, with the bytes checked and in all. */
 	void (*progress)(void *context, uint64_t done, uint64_t total);
 	void *context;

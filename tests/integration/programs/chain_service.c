@@ -4,8 +4,9 @@
  * that state as its reply, padded to its own length; every write also sends it to the session of
  * the request before. Each eighth request sets a timer. chain_check.py has the same rules.
  *
- * Its arguments are those of ledger.c, with the names dir, retention, own, conf, engines, trace,
- * listen, key and read_key. With `replay` it only replays the directory, and prints the state.
+ * Its arguments are those of ledger.c, with the names dir, retention, no_sync, own, conf, engines,
+ * trace, listen, key and read_key. With `replay` it only replays the directory, and prints the
+ * state.
  */
 #include "apps/examples/console.h"
 #include "tests/integration/programs/chain.h"
@@ -189,6 +190,7 @@ int main(int argc, char **argv)
 	config.replicas = (uint32_t)strtoul(argv[3], NULL, 10);
 	config.directory = text("dir");
 	config.retention = number_of("retention");
+	config.no_sync = number_of("no_sync") != 0;
 	config.listen = text("listen");
 	config.key_file = text("key");
 	config.read_key_file = text("read_key");

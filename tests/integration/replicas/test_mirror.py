@@ -163,6 +163,12 @@ def interrupt(g, path):
 
 
 def long_log(args, **options):
+    def has_new_snapshot():
+        wait_mirrored(g, path)
+        shown = replica(g, "verify", g.dir / "copy")
+        return (int(re.search(r"snapshot +at index (\d+)", shown)[1]) > old + 400
+                and sum(file.stat().st_size for file in (g.dir / "copy").iterdir()) < 160 << 20)
+
     with Chain(args, nodes=1, rate=0, options={"retention": 1, **options}) as g:
         path, backup = g.dir / "mirror", g.dir / "backup"
         Command(g, "mirror", backup, "--once", "--timeout=1").ends(2, "refused")
@@ -176,10 +182,8 @@ def long_log(args, **options):
         old = replay(g, backup)
         mirror = Command(g, "mirror", path).says("follows it")
         g.call(count=2400 if args.full else 800, size=131072)
-        wait_mirrored(g, path)
-        first = int(re.search(r"snapshot +at index (\d+)", replica(g, "verify", g.dir / "copy"))[1])
+        vsrun.wait_for(has_new_snapshot, PATIENCE, "the mirror keeps its long log")
         size = sum(file.stat().st_size for file in (g.dir / "copy").iterdir())
-        expect(first > old + 400 and size < 160 << 20, f"{size} bytes from index {first} on")
         mirror.kill()
         Command(g, "dump", "--follow", "--from", old).ends(2, f"trimmed: index {old} is next")
         away = f"{g.addresses()},{g.ip(1)}:1"  # a replica that restarts may still have the log
@@ -200,12 +204,85 @@ def long_log(args, **options):
         return f"the mirror takes {size >> 20} MiB"
 
 
+def trim(g):
+    """Writes so much that the replica trims all earlier entries."""
+    def oldest():
+        return min(name for name in g.files(1) if "segment-" in name)
+
+    before = oldest()
+    g.call(count=640, size=131072)
+    vsrun.wait_for(lambda: oldest() != before, PATIENCE, "the log is not trimmed")
+
+
+def lost_writes(args):
+    """A group with no_sync loses writes that three backups have. The first runs before the trim
+    and after it, the second only after it, and the third with the operator's word."""
+    with Chain(args, nodes=1, rate=0, disks=True, options={"retention": 1, "no_sync": 1}) as g:
+        paths = warned, unaware, trusting = [g.dir / f"backup{i}" for i in range(3)]
+        g.admin(1, "create", "ledger", g.directory(1))
+        g.start()
+        g.call()
+        g.cluster.run(1, ["sync", "-f", g.disk(1)])
+        back_up(g, warned)
+        g.call(count=100)
+        back_up(g, warned)
+        for path in paths[1:]:
+            shutil.copytree(warned, path)
+        had = dump(g, warned)
+        g.power_failure(1)
+        g.start()
+        Command(g, "mirror", warned, "--once").ends(2, "history")
+        trim(g)
+        for option in "--once", "--assume-synced":
+            Command(g, "mirror", warned, "--once", option).ends(2, "another history")
+        Command(g, "mirror", unaware, "--once").ends(0, "keeps the old copy")
+        Command(g, "mirror", trusting, "--once", "--assume-synced").ends(0)
+        expect_equal("the kept copies", [len(list(p.glob("kept-*"))) for p in paths], [0, 1, 0])
+        for path in warned, next(unaware.glob("kept-*")):
+            replica(g, "verify", path, says="is sound")
+            expect_equal(f"the log of {path}", dump(g, path), had)
+            replica(g, "recover", "--yes", "--id=1", path, says="group of one")
+        replica(g, "verify", unaware, says="is sound")
+
+
+def full_disk(args):
+    """After a trim, the backup's file system has a little more room at each attempt."""
+    with Chain(args, nodes=1, rate=0, options={"retention": 1}) as g:
+        def backup(*argv):
+            return g.cluster.run(FIRST_HOST, [f"{g.build}/apps/coronet/coronet", "replica",
+                                              *map(str, argv), str(path)], check=False)
+
+        def leave_room(length):
+            g.cluster.run(FIRST_HOST, ["sh", "-ec", f"""rm -f {path}/filler
+                fallocate -l $(($(df -B1 --output=avail {path} | tail -1) - {length})) \\
+                    {path}/filler"""])
+
+        path = g.dir / "backup"
+        path.mkdir()
+        g.cluster.run(FIRST_HOST, ["mount", "-t", "tmpfs", "-o", "size=64m", "none", str(path)])
+        update = ("mirror", "--once", "--key", g.read_key, g.addresses())
+        g.admin(1, "create", "ledger", g.directory(1))
+        g.start()
+        g.call()
+        expect_equal("the first backup", backup(*update).returncode, 0)
+        trim(g)
+        g.running[1].ask("load 5000")
+        for room in range(256 << 10, 32 << 20, 256 << 10):
+            leave_room(room)
+            done, verified = backup(*update), backup("verify")
+            expect(verified.returncode == 0, f"with {room} bytes: {done.stderr}{verified.stderr}")
+            if done.returncode == 0:
+                return f"the update needs {room >> 10} KiB"
+            expect("No space left" in done.stderr, done.stderr)
+        raise vsrun.Failed("the backup never succeeds")
+
+
 def main():
     args = vsrun.arguments(__doc__)
     parts = [("promotion", promotion), ("long log", long_log)]
     if args.full:
         parts += [(f"{name}, own state", lambda a, p=part: p(a, own=1)) for name, part in parts]
-    vsrun.parts(args, parts)
+    vsrun.parts(args, [*parts, ("full disk", full_disk), ("lost writes", lost_writes)])
 
 
 if __name__ == "__main__":

@@ -20,9 +20,10 @@ test('apps_doctor', executable('test_doctor', 'test_doctor.c', coronet_doctor,
 test('apps_dpdk_ports', executable('test_dpdk_ports', 'test_dpdk_ports.c', coronet_dpdk_ports,
   dependencies: [dep_unit]), suite: 'unit')
 mirror_wrap = []
-foreach name : ['cn_mirror_open', 'cn_offline_close', 'cn_offline_execute',
-  'cn_replica_cmd_connect', 'cn_store_finish', 'cn_store_maintenance_due',
-  'coronet_client_explain', 'coronet_client_fd', 'coronet_client_poll', 'coronet_disconnect']
+foreach name : ['cn_mirror_begin_next', 'cn_mirror_close', 'cn_mirror_drop_next',
+  'cn_mirror_open', 'cn_mirror_replace', 'cn_offline_execute', 'cn_replica_cmd_connect',
+  'cn_store_finish', 'cn_store_maintenance_due', 'coronet_client_explain', 'coronet_client_fd',
+  'coronet_client_poll', 'coronet_disconnect']
   mirror_wrap += '-Wl,--wrap=' + name
 endforeach
 test('apps_mirror', executable('test_mirror', 'test_mirror.c', link_args: mirror_wrap,

@@ -35,7 +35,10 @@ FAKE(coronet_client_explain);
 FAKE(coronet_disconnect);
 FAKE(cn_mirror_open);
 FAKE(cn_offline_execute);
-FAKE(cn_offline_close);
+FAKE(cn_mirror_begin_next);
+FAKE(cn_mirror_drop_next);
+FAKE(cn_mirror_replace);
+FAKE(cn_mirror_close);
 FAKE(cn_store_maintenance_due);
 FAKE(cn_store_finish);
 
@@ -73,12 +76,15 @@ cs_error_t fake_coronet_client_poll(coronet_client_t client, int timeout_ms,
 	*ret_n = 1;
 	c->follower.target = SNAPSHOT_INDEX + f.n_entries;
 	if (c->follower.mode == CN_FOLLOWER_SNAPSHOT) {
-		if (++f.n_begun > f.n_breaks) {
-			c->follower.mode = CN_FOLLOWER_ENTRIES;
-			c->follower.last = snapshot.point;
-		}
+		c->follower.mode = ++f.n_begun > f.n_breaks ? CN_FOLLOWER_CHUNKS : c->follower.mode;
 		*events = (struct coronet_client_event){
 			.type = CN_CLIENT_SNAPSHOT, .data = &snapshot, .len = sizeof snapshot};
+		return CS_OK;
+	}
+	if (c->follower.mode == CN_FOLLOWER_CHUNKS) {
+		c->follower.mode = CN_FOLLOWER_ENTRIES;
+		c->follower.last = snapshot.point;
+		*events = (struct coronet_client_event){.type = CN_CLIENT_CHUNK};
 		return CS_OK;
 	}
 	if (c->follower.last.index == OLD_INDEX && f.is_trimmed) {
@@ -86,7 +92,7 @@ cs_error_t fake_coronet_client_poll(coronet_client_t client, int timeout_ms,
 	}
 	if (c->follower.last.index == c->follower.target) {
 		*ret_n = 0;
-		return ++f.n_idle_polls < 5 ? CS_OK : CS_ERR_FAILED_OPERATION;
+		return ++f.n_idle_polls < 5 ? CS_OK : CS_ERR_LIBRARY;
 	}
 	*entry = (struct cn_entry){.index = ++c->follower.last.index,
 		.len = sizeof entry - sizeof *entry,
@@ -111,13 +117,42 @@ cs_error_t fake_coronet_disconnect(coronet_client_t client, bool keep_session)
 }
 
 bool fake_cn_mirror_open(
-	const char *path, const struct cn_service_welcome *group, struct cn_offline *ret)
+	const char *path, const struct cn_service_welcome *group, struct cn_mirror_dir *dir)
 {
 	(void)path;
-	*ret = (struct cn_offline){.store = (void *)&f, .found = f.found};
-	ret->found.state.group[0] = group->group[0];
-	ret->found.state.mark = CN_MARK_EMPTY;
+	f.found.state.group[0] = group->group[0];
+	f.found.state.mark = CN_MARK_EMPTY;
+	dir->is_locked = true;
+	dir->current = &dir->copies[0];
+	dir->next = &dir->copies[1];
+	dir->current->files = (struct cn_offline){.store = (void *)&f, .found = f.found};
 	return true;
+}
+
+bool fake_cn_mirror_begin_next(struct cn_mirror_dir *dir, const struct cn_snapshot_info *snapshot)
+{
+	dir->next->files = (struct cn_offline){.store = (void *)&f,
+		.found = {.state = f.found.state, .snapshot = *snapshot, .last = snapshot->point}};
+	return true;
+}
+
+void fake_cn_mirror_drop_next(struct cn_mirror_dir *dir)
+{
+	dir->next->files.store = NULL;
+}
+
+bool fake_cn_mirror_replace(struct cn_mirror_dir *dir)
+{
+	dir->current->files = dir->next->files;
+	dir->next->files.store = NULL;
+	f.n_installed++;
+	f.sent_at_install = f.sent;
+	return true;
+}
+
+void fake_cn_mirror_close(struct cn_mirror_dir *dir)
+{
+	(void)dir;
 }
 
 bool fake_cn_offline_execute(struct cn_offline *dir, struct cn_store_request *request)
@@ -125,17 +160,8 @@ bool fake_cn_offline_execute(struct cn_offline *dir, struct cn_store_request *re
 	request->last = dir->found.last;
 	if (request->op == CN_STORE_APPEND) {
 		request->last.index += request->len * ENTRIES_PER_MIB / MIB;
-	} else if (request->op == CN_STORE_SNAPSHOT_COMMIT) {
-		request->last.index = CN_MAX(request->last.index, (uint64_t)SNAPSHOT_INDEX);
-		f.n_installed++;
-		f.sent_at_install = f.sent;
 	}
 	return true;
-}
-
-void fake_cn_offline_close(struct cn_offline *dir)
-{
-	(void)dir;
 }
 
 enum cn_store_urgency fake_cn_store_maintenance_due(const struct cn_store *store)
@@ -198,13 +224,13 @@ static void backup__log_reaches_64_mib_and_the_snapshot__is_replaced(void **stat
 	}
 }
 
-static void backup__snapshot_lacks_entries__old_copy_stays_for_256_mib(void **state)
+static void backup__snapshot_lacks_entries__old_copy_stays_until_they_come(void **state)
 {
 	(void)state;
 	assert_int_equal(BACK_UP(.found = old_copy(1, 1), .is_trimmed = true,
 				 .n_entries = 300 * ENTRIES_PER_MIB),
 		CN_CMD_OK);
-	assert_in_range(f.sent_at_install, 256 * MIB, 256 * MIB + CN_STORE_BATCH_MAX);
+	assert_int_equal(f.sent_at_install, 300 * MIB);
 }
 
 static void mirror__second_client_times_out__log_goes_on_without_a_retry(void **state)
@@ -221,7 +247,7 @@ int main(void)
 		cmocka_unit_test(backup__three_snapshots_break_off__gives_up),
 		cmocka_unit_test(mirror__snapshots_break_off__tries_on),
 		cmocka_unit_test(backup__log_reaches_64_mib_and_the_snapshot__is_replaced),
-		cmocka_unit_test(backup__snapshot_lacks_entries__old_copy_stays_for_256_mib),
+		cmocka_unit_test(backup__snapshot_lacks_entries__old_copy_stays_until_they_come),
 		cmocka_unit_test(mirror__second_client_times_out__log_goes_on_without_a_retry),
 	};
 

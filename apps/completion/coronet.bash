@@ -62,8 +62,8 @@ _coronet() {
 		--transport' ;;
 	ok-to-stop) options='--wait' ;;
 	rdma) verbs='stats status' ;;
-	replica) options='--assume-synced --cleartext --follow --from --id --key --once
-		--own-state --since --timeout --yes'
+	replica) options='--after --assume-synced --cleartext --follow --from --group --id --key
+		--once --own-state --since --timeout --yes'
 		verbs='add check convert create dump keygen mirror recover remove verify' ;;
 	serve) options='--listen' ;;
 	stats) options='--prometheus' ;;

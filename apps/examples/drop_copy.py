@@ -2,12 +2,14 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """A drop copy of order_book.c, on any host: prints all that the gateways do, live and in order.
 
-A line begins with its index in the log, which is also an order's id.
+A line begins with its index in the log, which is also an order's id. With --position, a restart
+goes on behind the last write, or fails if the group has lost that.
 """
 import argparse
 import asyncio
 import sys
 from datetime import datetime, timezone
+from pathlib import Path
 
 import coronet
 
@@ -29,13 +31,18 @@ async def main() -> None:
     parser.add_argument("addresses", help="HOST:PORT,HOST:PORT,...")
     parser.add_argument("key_file", help="the key that only reads is enough")
     parser.add_argument("start", nargs="?", type=int, default=coronet.OLDEST, help="an index")
+    parser.add_argument("--position", type=Path, help="a file that keeps the last write's position")
     args = parser.parse_args()
+    after = args.position.read_text() if args.position and args.position.exists() else None
     async with coronet.AsyncClient(args.addresses, key_file=args.key_file, read_only=True,
                                    connect_timeout=30) as client:
-        async for write in client.follow(args.start):
+        async for write in client.follow(coronet.OLDEST if after else args.start, after=after):
             if write.kind is not coronet.Kind.PLAIN:
                 time = datetime.fromtimestamp(write.time_ns / 1e9, timezone.utc)
                 print(f"{write.index} {time:%H:%M:%S.%f} {describe(write)}", flush=True)
+            if args.position:
+                Path(f"{args.position}.new").write_text(write.position)
+                Path(f"{args.position}.new").replace(args.position)
 
 
 if __name__ == "__main__":

@@ -10,14 +10,14 @@ AsyncClient is the same for asyncio.
 from ._asyncio import AsyncClient, AsyncRequest
 from ._blocking import Client, Request
 from ._errors import (AccessDenied, Closed, Error, HistoryChanged, InvalidArgument, Overflow,
-                      ProtocolError, QueryRefused, SessionEnded, SessionInUse, Timeout, Trimmed,
-                      Unavailable)
+                      ProtocolError, QueryRefused, QueryTimeout, SessionEnded, SessionInUse,
+                      Timeout, Trimmed, Unavailable)
 from ._values import NEW, OLDEST, Cause, Kind, Reply, Status, Write
 
 __all__ = [
     "AsyncClient", "AsyncRequest", "Client", "Request",
     "NEW", "OLDEST", "Cause", "Kind", "Reply", "Status", "Write",
     "AccessDenied", "Closed", "Error", "HistoryChanged", "InvalidArgument", "Overflow",
-    "ProtocolError", "QueryRefused", "SessionEnded", "SessionInUse", "Timeout", "Trimmed",
-    "Unavailable",
+    "ProtocolError", "QueryRefused", "QueryTimeout", "SessionEnded", "SessionInUse", "Timeout",
+    "Trimmed", "Unavailable",
 ]

@@ -5,11 +5,14 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from typing import Any, AsyncGenerator, AsyncIterator, Callable, Generator, TypeVar
+from concurrent.futures import Future
+from typing import Any, AsyncGenerator, AsyncIterator, Callable, Generator, Iterator, TypeVar
 
+from ._connecting import Connecting
 from ._core import BaseClient, Call, Core
 from ._errors import Closed, Error
-from ._handle import in_thread
+from ._handle import Handle, Settings
+from ._threads import in_thread
 from ._values import OLDEST, Reply, Status, Write
 
 T = TypeVar("T")
@@ -20,15 +23,6 @@ async def _wait(attempt: Callable[[], T | None], changed: asyncio.Event) -> T:
         changed.clear()
         await changed.wait()
     return result
-
-
-async def _wait_readable(fd: int) -> None:
-    loop, readable = asyncio.get_running_loop(), asyncio.Event()
-    loop.add_reader(fd, readable.set)
-    try:
-        await readable.wait()
-    finally:
-        loop.remove_reader(fd)
 
 
 class AsyncRequest:
@@ -50,6 +44,9 @@ class AsyncClient(BaseClient):
 
     def _setup(self) -> None:
         self._connected: Core | None = None
+        self._n_closes = 0
+        self._waits: set[asyncio.Event] = set()  # of connects and followers, which close() ends
+        self._disconnecting: Future[None] | None = None
 
     @property
     def _core(self) -> Core:
@@ -57,9 +54,47 @@ class AsyncClient(BaseClient):
             raise Closed("the client is not connected: use `async with` or `await` on it")
         return self._connected
 
+    @contextlib.contextmanager
+    def _woken_by_close(self) -> Iterator[asyncio.Event]:
+        event = asyncio.Event()
+        self._waits.add(event)
+        try:
+            yield event
+        finally:
+            self._waits.discard(event)
+
+    async def _connect(self, settings: Settings) -> Handle | None:
+        """None if close() comes first."""
+        def wake(_: object) -> None:
+            with contextlib.suppress(RuntimeError):  # the loop is closed
+                loop.call_soon_threadsafe(ended.set)
+
+        loop, n_closes = asyncio.get_running_loop(), self._n_closes
+        connecting, handle = Connecting(settings), None
+        try:
+            with self._woken_by_close() as ended:
+                connecting.future.add_done_callback(wake)
+                await ended.wait()
+            handle = connecting.future.result() if self._n_closes == n_closes else None
+            return handle
+        finally:
+            if not handle:
+                connecting.abandon()
+
+    async def _wait_readable(self, fd: int) -> None:
+        loop = asyncio.get_running_loop()
+        with self._woken_by_close() as readable:
+            loop.add_reader(fd, readable.set)
+            try:
+                await readable.wait()
+            finally:
+                loop.remove_reader(fd)
+
     async def __aenter__(self) -> AsyncClient:
         if not self._connected:
-            self._connected = await asyncio.wrap_future(in_thread(self._connect))
+            if not (handle := await self._connect(self._settings)):
+                raise Closed("the client was closed while it connected")
+            self._connected = self._core_of(handle)
             self._changed = asyncio.Event()
             self._turn = asyncio.Lock()  # keeps the order of tasks that wait to send
             self._loop = asyncio.get_running_loop()
@@ -132,36 +167,64 @@ class AsyncClient(BaseClient):
                 with core.handling(reply):
                     yield reply
 
-    async def follow(self, start: int = OLDEST) -> AsyncGenerator[Write, None]:
-        """The log's writes from an index on, live."""
-        handle = await asyncio.wrap_future(in_thread(lambda: self._connect_follower(start)))
+    async def follow(self, start: int = OLDEST, *,
+                     after: str | None = None) -> AsyncGenerator[Write, None]:
+        """The log's writes from an index on, or behind an earlier Write.position; live, until
+        close()."""
+        if self._disconnecting:
+            raise Closed("the client is closed")
+        n_closes = self._n_closes
+        if not (handle := await self._connect(self._follower_settings)):
+            return
         try:
-            while True:
+            handle.follow(start, after)
+            while self._n_closes == n_closes:
                 writes = handle.poll_log()
                 for write in writes:
                     yield write
+                    if self._n_closes != n_closes:
+                        return
                 # A long log must not keep the loop from the sessions.
-                await (asyncio.sleep(0) if writes else _wait_readable(handle.fd))
+                await (asyncio.sleep(0) if writes else self._wait_readable(handle.fd))
         finally:
-            handle.disconnect(keep_session=True)
+            handle.hang_up()
 
     def status(self) -> Status:
         """Where the client stands, until it is closed."""
         return self._core.status()
 
     async def close(self, *, keep_session: bool = False) -> None:
-        """Waits for what is open, and ends the session, unless it is kept for `resume`."""
-        core = self._core
+        """Waits for what is open, and ends the session, unless it is kept for `resume`. Ends every
+        wait on this client. A task of any loop may call it, also again."""
+        core = self._connected
+        if core and core.handle.is_inherited:
+            return
+        is_foreign = core and self._loop is not asyncio.get_running_loop()
+        if is_foreign and self._loop.is_running():
+            await asyncio.wrap_future(asyncio.run_coroutine_threadsafe(
+                self.close(keep_session=keep_session), self._loop))
+            return
         try:
-            with contextlib.suppress(asyncio.TimeoutError):
-                await asyncio.wait_for(_wait(lambda: core.is_idle() or None, self._changed),
-                                       self._settings.connect_timeout)
+            if core and not is_foreign:  # else nobody polls
+                with contextlib.suppress(asyncio.TimeoutError):
+                    idle = _wait(lambda: self._core.is_idle() or None, self._changed)
+                    await asyncio.wait_for(idle, self._settings.connect_timeout)
         finally:
             await self._disconnect(keep_session)
 
     async def _disconnect(self, keep_session: bool) -> None:
+        self._n_closes += 1
+        for event in self._waits:
+            event.set()
+        if not self._connected:
+            return
+        if self._disconnecting:
+            with contextlib.suppress(Error):  # the first caller gets it
+                await asyncio.wrap_future(self._disconnecting)
+            return
         if not self._core.error:
             self._loop.remove_reader(self._core.handle.fd)
             self._next_poll.cancel()
         self._changed.set()
-        await asyncio.wrap_future(in_thread(self._core.stop(keep_session)))
+        self._disconnecting = in_thread(self._core.stop(keep_session))
+        await asyncio.wrap_future(self._disconnecting)

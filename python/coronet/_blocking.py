@@ -4,26 +4,20 @@
 from __future__ import annotations
 
 import contextlib
-import os
-import select
 import threading
 import time
 import weakref
 from typing import Callable, Generator, Iterator, TypeVar
 
-from ._core import BaseClient, Call, Core
+from ._connecting import Connecting
+from ._core import BaseClient, Call
 from ._errors import Closed, Error, Timeout
-from ._handle import Handle, in_thread
+from ._handle import Handle
+from ._poller import Poller
+from ._threads import Latch
 from ._values import OLDEST, Reply, Status, Write
 
 T = TypeVar("T")
-
-
-def _wait_readable(*fds: int, timeout: float | None = None) -> None:
-    poller = select.poll()
-    for fd in fds:
-        poller.register(fd, select.POLLIN)
-    poller.poll(None if timeout is None else timeout * 1000)
 
 
 class Deadline:
@@ -45,51 +39,6 @@ class Deadline:
         raise error
 
 
-class Poller:
-    """The thread that keeps a session alive while the program does something else. Since only the
-    main thread gets KeyboardInterrupt, none can strike between a poll and its events' dispatch."""
-
-    def __init__(self, core: Core) -> None:
-        self._core = core
-        self.changed = threading.Condition()  # guards the core
-        self._stopped, stop = os.pipe()
-        self._stop = open(stop, "wb", buffering=0)
-        self._thread = threading.Thread(target=self._run, name="coronet", daemon=True)
-        self._thread.start()
-
-    def _run(self) -> None:
-        while not self._core.error:
-            with self.changed:
-                has_more = self._core.poll()
-                if has_more or self._core.error:
-                    self.changed.notify_all()
-            if not has_more and not self._core.error:
-                _wait_readable(self._core.handle.fd, self._stopped)
-
-    def close(self, keep_session: bool) -> None:
-        """Ends the thread, and disconnects."""
-        with self.changed:
-            if self._stop.closed:
-                return
-            disconnect = self._core.stop(keep_session)
-            self.changed.notify_all()
-            with self._stop:
-                self._stop.write(b"\0")
-        self._thread.join()
-        os.close(self._stopped)
-        disconnect()
-
-    def hang_up(self) -> None:
-        """For a client that nobody has closed. Its session expires, as after a crash."""
-        if self._core.handle.is_inherited:
-            return
-        if threading.current_thread() is self._thread:  # the garbage collector runs in any thread
-            in_thread(self.hang_up)
-            return
-        with contextlib.suppress(Error):
-            self.close(keep_session=True)
-
-
 class Request:
     """A request that Client.submit() has sent. `number` is 1 for the session's first."""
 
@@ -106,9 +55,14 @@ class Client(BaseClient):
     """A session with a replicated service. The constructor connects. Threads may share it."""
 
     def _setup(self) -> None:
-        self._core = in_thread(self._connect).result()
+        connecting = Connecting(self._settings)
+        try:
+            self._core = self._core_of(connecting.future.result())
+        except BaseException:
+            connecting.abandon()
+            raise
         self._poller = Poller(self._core)
-        weakref.finalize(self, self._poller.hang_up)
+        weakref.finalize(self, self._poller.hang_up).atexit = False
 
     def __enter__(self) -> Client:
         return self
@@ -118,7 +72,7 @@ class Client(BaseClient):
             self.close()
             return
         with contextlib.suppress(Error):  # it must not hide the program's exception
-            self._disconnect(keep_session=False)
+            self._poller.close(keep_session=False, patience=0)
 
     @property
     def _changed(self) -> threading.Condition:
@@ -183,18 +137,36 @@ class Client(BaseClient):
                 with self._core.handling(reply):
                     yield reply
 
-    def follow(self, start: int = OLDEST,
-               timeout: float | None = None) -> Generator[Write, None, None]:
-        """The log's writes from an index on, live. `timeout` limits the wait for each."""
-        handle = in_thread(lambda: self._connect_follower(start)).result()
+    def follow(self, start: int = OLDEST, timeout: float | None = None, *,
+               after: str | None = None) -> Generator[Write, None, None]:
+        """The log's writes from an index on, or behind an earlier Write.position; live, until
+        close(). `timeout` limits the wait for each."""
+        with self._changed:
+            if not (closed := self._poller.latch):
+                raise Closed("the client is closed")
+        if not (handle := self._connect_follower(closed)):
+            return
         try:
-            while True:
+            handle.follow(start, after)
+            deadline = Deadline(timeout)
+            while not closed.is_set:
+                if not (writes := handle.poll_log()):
+                    closed.wait(handle.fd, timeout=deadline.left(handle))
+                    continue
+                for write in writes:
+                    yield write
+                    if closed.is_set:
+                        return
                 deadline = Deadline(timeout)
-                while not (writes := handle.poll_log()):
-                    _wait_readable(handle.fd, timeout=deadline.left(handle))
-                yield from writes
         finally:
-            handle.disconnect(keep_session=True)
+            handle.hang_up()
+
+    def _connect_follower(self, closed: Latch) -> Handle | None:
+        connected = Latch()
+        future = Connecting(self._follower_settings).future
+        future.add_done_callback(lambda _: connected.set())
+        closed.wait(connected.fd)
+        return None if closed.is_set else future.result()
 
     def status(self) -> Status:
         """Where the client stands, until it is closed."""
@@ -202,13 +174,11 @@ class Client(BaseClient):
             return self._core.status()
 
     def close(self, *, keep_session: bool = False) -> None:
-        """Waits for what is open, and ends the session, unless it is kept for `resume`."""
+        """Waits for what is open, and ends the session, unless it is kept for `resume`. Ends every
+        wait on this client. Any thread, signal handler or exit handler may call it, also again."""
         try:
-            with self._changed:
-                self._changed.wait_for(self._core.is_idle, self._settings.connect_timeout)
-        finally:
-            self._disconnect(keep_session)
-
-    def _disconnect(self, keep_session: bool) -> None:
-        if not self._core.handle.is_inherited:
-            in_thread(lambda: self._poller.close(keep_session)).result()
+            self._poller.close(keep_session, self._settings.connect_timeout)
+        except (KeyboardInterrupt, SystemExit):
+            with contextlib.suppress(Error):
+                self._poller.close(keep_session, patience=0)
+            raise

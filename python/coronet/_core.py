@@ -13,11 +13,17 @@ from abc import ABC, abstractmethod
 from dataclasses import dataclass, replace
 from typing import Callable, Iterable, Iterator
 
-from ._errors import Closed, Error, Overflow, QueryRefused
+from ._errors import Closed, Error, Overflow
 from ._handle import Done, Handle, Settings
 from ._values import Reply, Status
 
 REPLY_OVERHEAD = 256  # what a Reply takes besides its data [bytes]
+
+
+def _absolute(path: str | os.PathLike[str]) -> str:
+    """follow() connects later, perhaps in another working directory."""
+    name = os.fsdecode(path)
+    return name if os.path.isabs(name) else os.path.join(os.getcwd(), name)
 
 
 class BaseClient(ABC):
@@ -27,10 +33,10 @@ class BaseClient(ABC):
                  key_file: str | os.PathLike[str] | None = None, cleartext: bool = False,
                  name: str | None = None, resume: bool = False, read_only: bool = False,
                  session_timeout: float = 10, failover: float = 0.5, connect_timeout: float = 5,
-                 max_unread: int = 64 << 20) -> None:
+                 max_unread: int = 64 << 20, group: str | None = None) -> None:
         """Times are in seconds.
 
-        addresses: "HOST:PORT" of the replicas, as a list or separated by commas
+        addresses: "HOST:PORT" of the replicas, as a list or separated by commas or white space
         key_file: a copy of the replicas' key; or `cleartext`, if they set that
         name: of the session, so that a later client can take it over with `resume`
         read_only: no session; the client only queries and follows
@@ -38,11 +44,14 @@ class BaseClient(ABC):
         failover: a replica that does not answer for so long is left
         connect_timeout: the longest wait for a replica when connecting and closing
         max_unread: the most bytes of replies that may wait for receive()
+        group: the name of the replicas' group; those of any other are passed over
         """
         self._settings = Settings(
-            addresses if isinstance(addresses, str) else ",".join(addresses),
-            None if key_file is None else os.fspath(key_file), name, cleartext, read_only, resume,
-            session_timeout, failover, connect_timeout)
+            addresses if isinstance(addresses, str) else "\n".join(addresses),
+            None if key_file is None else _absolute(key_file), name, cleartext, read_only, resume,
+            session_timeout, failover, connect_timeout, group)
+        # A follower has a connection of its own, which is polled only at its consumer's pace.
+        self._follower_settings = replace(self._settings, read_only=True, name=None, resume=False)
         self._max_unread = max_unread
         self._setup()
 
@@ -50,14 +59,8 @@ class BaseClient(ABC):
     def _setup(self) -> None:
         """The rest of the constructor."""
 
-    def _connect(self) -> Core:
-        return Core(Handle(self._settings), self._max_unread, self._settings.name is not None)
-
-    def _connect_follower(self, start: int) -> Handle:
-        """A follower has a connection of its own, which is polled only at its consumer's pace."""
-        handle = Handle(replace(self._settings, read_only=True, name=None, resume=False))
-        handle.follow(start)
-        return handle
+    def _core_of(self, handle: Handle) -> Core:
+        return Core(handle, self._max_unread, self._settings.name is not None)
 
 
 @dataclass
@@ -78,6 +81,7 @@ class Core:
     def __init__(self, handle: Handle, max_unread: int, can_resume: bool) -> None:
         self.handle = handle
         self.error: Error | None = None  # final
+        self.takes_calls = True
         self._is_reported = False  # the program has seen `error`
         self._open: dict[tuple[bool, int], Call] = {}
         self._unread: list[Reply] = []  # a heap, since abandon() adds older ones
@@ -96,6 +100,8 @@ class Core:
     def send(self, call: Call, data: bytes) -> int | None:
         """Opens a call, and returns its number."""
         self._check()
+        if not self.takes_calls:
+            raise Closed("the client is being closed")
         number = self.handle.send(data, call.is_query)
         if number:
             call.number = number
@@ -107,8 +113,8 @@ class Core:
         if not call.done:
             self._check()
             return None
-        if call.done.refusal:
-            raise QueryRefused(call.done.refusal)
+        if call.done.failure:
+            raise copy.copy(call.done.failure)
         if not call.reply:
             return call.done.answer
         self._results.pop(call.reply.serial, None)
@@ -117,26 +123,26 @@ class Core:
     def abandon(self, call: Call) -> None:
         """Nobody will ask for the call's result, so its reply goes to receive()."""
         call.is_abandoned = True
-        if call.reply:
-            self._queue(call.reply)
-            self._results.pop(call.reply.serial, None)
-            call.reply = None
+        reply, call.reply = call.reply, None
+        if reply:
+            self._queue(reply)
+            self._results.pop(reply.serial, None)
 
-    def receive(self) -> Reply | None:
+    def receive(self, borrows: bool = False) -> Reply | None:
         """The oldest reply that is no call's result. Those come before a final error."""
         while self._interrupted:
             self._borrowed.discard(self._interrupted.pop())
         if not self._unread:
             self._check()
             return None
+        if borrows:  # first, since a signal handler may close the client between any two lines
+            self._borrowed.add(self._unread[0].serial)
         self._room += len(self._unread[0].data) + REPLY_OVERHEAD
         return heapq.heappop(self._unread)
 
     def borrow(self) -> Reply | None:
         """As receive(), but the reply counts as unread until handling() ends."""
-        if reply := self.receive():
-            self._borrowed.add(reply.serial)
-        return reply
+        return self.receive(borrows=True)
 
     @contextlib.contextmanager
     def handling(self, reply: Reply) -> Iterator[None]:

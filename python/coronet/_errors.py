@@ -34,12 +34,17 @@ class QueryRefused(Error):
     """The service does not answer this query. The client goes on."""
 
 
+class QueryTimeout(QueryRefused, TimeoutError):
+    """Three times a replica has fallen silent over this query, as in a slow query(). The client
+    goes on."""
+
+
 class Trimmed(Error):
     """The log no longer has the writes to follow."""
 
 
 class HistoryChanged(Error):
-    """The group has another history, as after `coronet replica recover`."""
+    """The group has another history, as after `coronet replica recover`, or is another group."""
 
 
 class ProtocolError(Error):

@@ -4,16 +4,13 @@
 from __future__ import annotations
 
 import os
-import threading
-from concurrent.futures import Future
 from dataclasses import dataclass
-from typing import Any, Callable, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 from . import _errors as errors
 from ._library import ffi, load
-from ._values import Cause, Kind, Reply, Status, Write
-
-T = TypeVar("T")
+from ._threads import blocking
+from ._values import OLDEST, Cause, Kind, Reply, Status, Write
 
 BATCH = 256
 ERRORS: dict[str, type[errors.Error]] = {
@@ -44,6 +41,7 @@ class Settings:
     session_timeout: float
     failover: float
     connect_timeout: float
+    group: str | None
 
 
 class Done(NamedTuple):
@@ -52,21 +50,7 @@ class Done(NamedTuple):
     is_query: bool
     number: int
     answer: bytes = b""
-    refusal: str = ""
-
-
-def in_thread(function: Callable[[], T]) -> Future[T]:
-    """Runs a call of the library that waits, so that it holds up neither Ctrl-C nor a loop."""
-    def run() -> None:
-        try:
-            future.set_result(function())
-        except Exception as error:
-            future.set_exception(error)
-
-    future: Future[T] = Future()
-    future.set_running_or_notify_cancel()
-    threading.Thread(target=run, name="coronet", daemon=True).start()
-    return future
+    failure: errors.QueryRefused | None = None
 
 
 def _error(code: int, sentence: str) -> errors.Error:
@@ -78,6 +62,12 @@ def _bytes(holder: Any) -> bytes:
     return bytes(ffi.buffer(holder.data, holder.len))
 
 
+def _string(what: str, text: str) -> Any:
+    if "\0" in text:
+        raise errors.InvalidArgument(f"{what} contains a null character")
+    return ffi.new("char[]", os.fsencode(text))
+
+
 def _config(settings: Settings) -> dict[str, Any]:
     """The members of the C struct. The result owns their strings."""
     members = {"size": ffi.sizeof("struct coronet_client_config")}
@@ -87,16 +77,17 @@ def _config(settings: Settings) -> dict[str, Any]:
                 raise errors.InvalidArgument(f"{key} of {value} s is out of range")
             members[f"{key}_ms"] = round(value * 1000)
         elif isinstance(value, str):
-            if "\0" in value:
-                raise errors.InvalidArgument(f"{key} contains a null character")
-            members[key] = ffi.new("char[]", os.fsencode(value))
+            members[key] = _string(key, value)
         elif value is not None:
             members[key] = value
     return members
 
 
 class Handle:
-    """For one thread at a time. Only connecting and disconnect() wait."""
+    """For one thread at a time. Only connecting and disconnect() wait.
+
+    A signal handler may disconnect in the middle of any method, so the library's client is freed
+    only with the last reference to `_pointer`."""
 
     def __init__(self, settings: Settings) -> None:
         self._lib = lib = load()
@@ -104,16 +95,16 @@ class Handle:
         self._events = ffi.new("struct coronet_client_event[]", BATCH)
         members = _config(settings)
         client, why, fd = ffi.new("coronet_client_t *"), ffi.new("char[1024]"), ffi.new("int *")
-        code = lib.coronet_connect(
-            ffi.new("struct coronet_client_config *", members), client, why, len(why))
+        config = ffi.new("struct coronet_client_config *", members)
+        code = blocking(lambda: int(lib.coronet_connect(config, client, why, len(why))))
         if code != lib.CS_OK:
             raise _error(code, os.fsdecode(ffi.string(why)))
 
-        def hang_up(pointer: Any) -> None:
+        def free(pointer: Any) -> None:
             if os.getpid() == pid:
                 lib.coronet_disconnect(pointer, True)
 
-        self._pointer = ffi.gc(client[0], hang_up)
+        self._pointer = ffi.gc(client[0], free)
         self._check(lib.coronet_client_fd(self._client, fd))
         self.fd: int = fd[0]
 
@@ -124,9 +115,9 @@ class Handle:
 
     @property
     def _client(self) -> Any:
-        if self._pointer is None or self.is_inherited:
+        if (pointer := self._pointer) is None or self.is_inherited:
             raise errors.Closed("the client is closed, or belongs to the parent process")
-        return self._pointer
+        return pointer
 
     def _check(self, code: int) -> None:
         if code != self._lib.CS_OK:
@@ -134,10 +125,10 @@ class Handle:
 
     def status(self) -> Status:
         """Works also after a final error."""
-        info = ffi.new("struct coronet_client_info *")
-        self._lib.coronet_client_status(self._client, info)
+        client, info = self._client, ffi.new("struct coronet_client_info *")
+        self._lib.coronet_client_status(client, info)
         return Status(info.session, info.submitted, info.done, info.connections, info.replica,
-                      os.fsdecode(ffi.string(self._lib.coronet_client_explain(self._client))))
+                      os.fsdecode(ffi.string(self._lib.coronet_client_explain(client))))
 
     def send(self, data: bytes, is_query: bool) -> int | None:
         """Returns the number of the request or query; None while too many are open."""
@@ -154,9 +145,17 @@ class Handle:
         self._check(code)
         return int(number[0])
 
-    def follow(self, start: int) -> None:
-        """Has poll_log() give the writes from this index on."""
-        self._check(self._lib.coronet_follow(self._client, start))
+    def follow(self, start: int, after: str | None) -> None:
+        """Has poll_log() give the writes from this index on, or else behind this position."""
+        if after is None:
+            self._check(self._lib.coronet_follow(self._client, start))
+            return
+        if start != OLDEST:
+            raise errors.InvalidArgument("follow() takes either `start` or `after`")
+        code = self._lib.coronet_follow_after(self._client, _string("after", after))
+        if code == self._lib.CS_ERR_INVALID_PARAM:
+            raise errors.InvalidArgument(f"{after!r} is no Write.position")
+        self._check(code)
 
     def keep(self, serial: int) -> None:
         """The replies from this one on do not count as read; 0: all that were polled do."""
@@ -169,9 +168,14 @@ class Handle:
 
     def poll_log(self) -> list[Write]:
         """The next writes, for a handle that only follows. If there are none, wait for `fd`."""
-        return [Write(w.index, Kind(w.kind), _bytes(w), w.time_ns, w.session, w.request, w.tag,
-                      Cause(w.cause) if w.cause else None)
-                for w in (event.write for event in self._poll())]
+        text = ffi.new("char[]", self._lib.CORONET_POSITION_MAX)
+        return [self._write_of(event, text) for event in self._poll()]
+
+    def _write_of(self, event: Any, text: Any) -> Write:
+        self._check(self._lib.coronet_client_position(ffi.addressof(event), text))
+        w = event.write
+        return Write(w.index, Kind(w.kind), _bytes(w), w.time_ns, w.session, w.request, w.tag,
+                     Cause(w.cause) if w.cause else None, ffi.string(text).decode())
 
     def poll(self) -> list[Reply | Done]:
         """The next events, for a handle that does not follow. If there are none, wait for `fd`."""
@@ -184,15 +188,22 @@ class Handle:
             return Done(False, event.number)
         if event.result == self._lib.CS_OK:
             return Done(True, event.number, _bytes(event))
-        if event.result == self._lib.CS_ERR_NOT_SUPPORTED:
-            return Done(True, event.number, refusal="the service has no query()")
-        return Done(True, event.number, refusal="the service's query() has refused")
+        if event.result == self._lib.CS_ERR_TIMEOUT:
+            return Done(True, event.number, failure=errors.QueryTimeout(
+                "the replicas fall silent over this query; make query() faster, or raise "
+                "`failover`"))
+        return Done(True, event.number, failure=errors.QueryRefused(
+            "the service has no query()" if event.result == self._lib.CS_ERR_NOT_SUPPORTED
+            else "the service's query() has refused"))
+
+    def hang_up(self) -> None:
+        """Frees a handle that has no session."""
+        self._pointer = None
 
     def disconnect(self, keep_session: bool) -> errors.Error | None:
-        """Frees the handle in any case. Returns what went wrong."""
+        """Ends the handle in any case. Returns what went wrong."""
         client, self._pointer = self._client, None
-        ffi.gc(client, None)
-        code = self._lib.coronet_disconnect(client, keep_session)
+        code = blocking(lambda: int(self._lib.coronet_client_shutdown(client, keep_session)))
         if code == self._lib.CS_OK:
             return None
         return _error(code, "no replica has confirmed the end of the session")

@@ -4,6 +4,7 @@
 import functools
 import os
 import sysconfig
+import threading
 from typing import Any
 
 import cffi
@@ -13,8 +14,8 @@ from ._errors import Error
 DECLARATIONS = """
 typedef enum {
     CS_OK = 1, CS_ERR_VERSION = 3, CS_ERR_TIMEOUT = 5, CS_ERR_TRY_AGAIN = 6,
-    CS_ERR_INVALID_PARAM = 7, CS_ERR_NO_MEMORY = 8, CS_ERR_ACCESS = 11, CS_ERR_NOT_EXIST = 12,
-    CS_ERR_EXIST = 14, CS_ERR_NAME_NOT_FOUND = 17, CS_ERR_NO_RESOURCES = 18,
+    CS_ERR_INVALID_PARAM = 7, CS_ERR_NO_MEMORY = 8, CS_ERR_BAD_HANDLE = 9, CS_ERR_ACCESS = 11,
+    CS_ERR_NOT_EXIST = 12, CS_ERR_EXIST = 14, CS_ERR_NAME_NOT_FOUND = 17, CS_ERR_NO_RESOURCES = 18,
     CS_ERR_NOT_SUPPORTED = 19, CS_ERR_BAD_OPERATION = 20, CS_ERR_FAILED_OPERATION = 21,
     CS_ERR_MESSAGE_ERROR = 22, CS_ERR_TOO_BIG = 26, CS_ERR_NO_SECTIONS = 27, CS_ERR_SECURITY = 100
 } cs_error_t;
@@ -22,7 +23,7 @@ enum coronet_client_event_type {
     CORONET_CLIENT_REPLY = 1, CORONET_CLIENT_DONE = 2, CORONET_CLIENT_ANSWER = 3,
     CORONET_CLIENT_WRITE = 4
 };
-enum { CORONET_REQUEST_MAX = 131072 };
+enum { CORONET_REQUEST_MAX = 131072, CORONET_POSITION_MAX = 40 };
 
 typedef struct coronet_client *coronet_client_t;
 struct coronet_member {
@@ -41,6 +42,7 @@ struct coronet_client_config {
     const char *addresses, *key_file, *name;
     bool cleartext, read_only, resume;
     uint32_t session_timeout_ms, failover_ms, connect_timeout_ms;
+    const char *group;
 };
 struct coronet_client_event {
     uint32_t type;
@@ -60,12 +62,15 @@ cs_error_t coronet_connect(const struct coronet_client_config *, coronet_client_
 cs_error_t coronet_submit(coronet_client_t, const void *, size_t, uint64_t *);
 cs_error_t coronet_query(coronet_client_t, const void *, size_t, uint64_t *);
 cs_error_t coronet_follow(coronet_client_t, uint64_t);
+cs_error_t coronet_follow_after(coronet_client_t, const char *);
+cs_error_t coronet_client_position(const struct coronet_client_event *, char *);
 cs_error_t coronet_client_poll(coronet_client_t, int, struct coronet_client_event *, size_t,
     size_t *);
 cs_error_t coronet_client_keep(coronet_client_t, uint64_t);
 cs_error_t coronet_client_fd(coronet_client_t, int *);
 cs_error_t coronet_client_status(coronet_client_t, struct coronet_client_info *);
 const char *coronet_client_explain(coronet_client_t);
+cs_error_t coronet_client_shutdown(coronet_client_t, bool);
 cs_error_t coronet_disconnect(coronet_client_t, bool);
 """
 SONAME = "libcoronet.so.1"
@@ -76,9 +81,25 @@ FOLDERS = [f"{prefix}/{libdir}/coronet" for prefix in ("/usr/local", "/usr")
 ffi: Any = cffi.FFI()
 ffi.cdef(DECLARATIONS)
 
+# cffi takes a lock at the first use of each type and function. A child of fork() or a signal
+# handler could find that lock taken, so all first uses are here and in load().
+for _name in ("char[]", "char[1024]", "coronet_client_t *", "cs_error_t", "int *", "size_t *",
+              "uint64_t *", "struct coronet_client_config", "struct coronet_client_config *",
+              "struct coronet_client_event[]", "struct coronet_client_info *"):
+    ffi.typeof(_name)
+_loading = threading.RLock()
+os.register_at_fork(before=_loading.acquire, after_in_parent=_loading.release,
+                    after_in_child=_loading.release)
+
+
+def load() -> Any:
+    """The library, with all its names looked up."""
+    with _loading:
+        return _load()
+
 
 @functools.cache
-def load() -> Any:
+def _load() -> Any:
     """The first libcoronet that has the client: on the linker's path, then in FOLDERS."""
     problems = []
     for folder in ("", *filter(os.path.isdir, FOLDERS)):
@@ -91,8 +112,8 @@ def load() -> Any:
         except OSError as error:
             problems.append(str(error))
             continue
-        if hasattr(library, "coronet_connect"):
+        if all(hasattr(library, name) for name in dir(library)):
             return library
         problems.append(f"{path} is too old")
-    raise Error(f"no usable {SONAME}: install Coronet 0.4 or later, or add the folder of its "
-                f"libraries to LD_LIBRARY_PATH ({'; '.join(problems)})")
+    raise Error(f"no usable {SONAME}: install the Coronet that this package is from, or add the "
+                f"folder of its libraries to LD_LIBRARY_PATH ({'; '.join(problems)})")

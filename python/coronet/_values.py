@@ -4,7 +4,7 @@
 from __future__ import annotations
 
 import enum
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 OLDEST = 0  # follow from the oldest write that the log still has
 NEW = 2**64 - 1  # follow all that is committed after the follower has connected
@@ -49,6 +49,8 @@ class Write:
     request: int  # its number in that session
     tag: int  # of a timer
     cause: Cause | None  # of a session's end
+    # Names this write in this history. Store it, and go on with follow(after=position).
+    position: str = field(default="", compare=False)
 
 
 @dataclass(frozen=True)

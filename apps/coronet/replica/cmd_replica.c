@@ -14,10 +14,12 @@
 #define TIMEOUT_MAX_S     86400u
 
 static const struct option options[] = {
+	{"after", required_argument, NULL, 'A'},
 	{"assume-synced", no_argument, NULL, 'a'},
 	{"cleartext", no_argument, NULL, 'c'},
 	{"follow", no_argument, NULL, 'F'},
 	{"from", required_argument, NULL, 'f'},
+	{"group", required_argument, NULL, 'g'},
 	{"id", required_argument, NULL, 'i'},
 	{"key", required_argument, NULL, 'k'},
 	{"once", no_argument, NULL, '1'},
@@ -43,10 +45,10 @@ static const struct verb {
 	{"check", cn_replica_cmd_check, "t", NOTHING},
 	{"verify", cn_replica_cmd_verify, "", NOTHING},
 	{"convert", cn_replica_cmd_convert, "", NOTHING},
-	{"dump", cn_replica_cmd_dump, "cFfkst", NOTHING},
+	{"dump", cn_replica_cmd_dump, "AcFfgkst", NOTHING},
 	{"recover", cn_replica_cmd_recover, "ioy", NOTHING},
 	{"keygen", cn_replica_cmd_keygen, "", NOTHING},
-	{"mirror", cn_replica_cmd_mirror, "1ackt", DIRECTORY},
+	{"mirror", cn_replica_cmd_mirror, "1acgkt", DIRECTORY},
 };
 
 static bool parse_number(const char *what, const char *text, uint64_t max, uint64_t *ret)
@@ -121,11 +123,17 @@ static bool parse_option(int letter, struct cn_replica_args *args)
 	case 'a':
 		args->assume_synced = true;
 		return true;
+	case 'A':
+		args->after = optarg;
+		return true;
 	case 'c':
 		args->cleartext = true;
 		return true;
 	case 'F':
 		args->follow = true;
+		return true;
+	case 'g':
+		args->group = optarg;
 		return true;
 	case 'i':
 		return parse_id(optarg, &args->id);

@@ -3,6 +3,7 @@
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/replica/replica.h"
 #include "ipc-shm/lib/coronet/replica_reader.h"
+#include "ipc-shm/lib/coronet/service/position.h"
 
 #include <inttypes.h>
 #include <openssl/evp.h>
@@ -68,6 +69,7 @@ static void print_entry(const struct cn_entry *entry, enum cn_entry_fate fate)
 		[CN_FATE_APPLIED] = "false", [CN_FATE_VOID] = "true", [CN_FATE_UNKNOWN] = "null"};
 	char voters[CN_VOTERS_TEXT_MAX];
 	char time[CN_TIME_TEXT_MAX];
+	char position[CORONET_POSITION_MAX];
 	struct coronet_write write;
 
 	(void)printf("{\"index\": %" PRIu64 ", \"epoch\": %" PRIu64
@@ -86,7 +88,7 @@ static void print_entry(const struct cn_entry *entry, enum cn_entry_fate fate)
 	if (entry->kind == CN_ENTRY_SERVICE) {
 		(void)printf(", \"void\": %s", is_void[fate]);
 	}
-	(void)puts("}");
+	(void)printf(", \"position\": \"%s\"}\n", cn_position_format(entry, position));
 }
 
 /** Moves *index on to the first entry that is not older. Times never decrease along the log. */
@@ -110,17 +112,43 @@ static bool skip_older(struct cn_offline *dir, uint64_t since_ns, uint64_t *inde
 	return true;
 }
 
-static int dump(struct cn_replica_reader *reader, const struct cn_replica_args *args)
+/** @return false, after a message, unless the directory's history has the entry */
+static bool has_position(
+	struct cn_offline *dir, const struct cn_log_point *at, const struct cn_replica_args *args)
+{
+	const bool is_last = at->index >= dir->found.last.index;
+	const struct cn_entry *next = is_last ? NULL : cn_offline_entry(dir, at->index + 1);
+
+	if (!is_last && next == NULL) {
+		(void)cn_replica_cmd_fail("%s", dir->text);
+		return false;
+	}
+	if (is_last ? at->index == dir->found.last.index && at->chain == dir->found.last.chain
+		    : cn_entry_follows(next, at)) {
+		return true;
+	}
+	(void)cn_replica_cmd_fail(
+		"%s has another or a shorter history than position %s", args->target, args->after);
+	return false;
+}
+
+/** @param after of --after, or zero */
+static int dump(struct cn_replica_reader *reader, const struct cn_replica_args *args,
+	const struct cn_log_point *after)
 {
 	struct cn_offline *dir = reader->dir;
 	const uint64_t last = dir->found.last.index;
 	const bool is_redirected = isatty(STDOUT_FILENO) != 1;
 	uint64_t first = args->from != 0 ? args->from : dir->found.first;
 
+	first = after->index != 0 ? after->index + 1 : first;
 	if (first < dir->found.first) {
 		return cn_replica_cmd_fail("%s: the log begins at index %" PRIu64
 					   "; earlier entries are only in the snapshot",
 			args->target, dir->found.first);
+	}
+	if (after->index != 0 && !has_position(dir, after, args)) {
+		return CN_CMD_FAILED;
 	}
 	if (!skip_older(dir, args->since_ns, &first)) {
 		return cn_replica_cmd_fail("%s", dir->text);
@@ -150,15 +178,6 @@ static int dump(struct cn_replica_reader *reader, const struct cn_replica_args *
 		       : CN_CMD_OK;
 }
 
-/** A followed write points into its entry, which also has the epoch. */
-static const struct cn_entry *entry_of(const struct coronet_write *write)
-{
-	const struct cn_service_op *data = write->data;
-	const struct cn_entry *end = (const void *)(data - (write->kind != CORONET_WRITE_PLAIN));
-
-	return end - 1;
-}
-
 static int follow(const struct cn_replica_args *args)
 {
 	struct coronet_client_event events[CN_REPLICA_CMD_EVENTS];
@@ -173,12 +192,13 @@ static int follow(const struct cn_replica_args *args)
 	if (cn_replica_cmd_connect(args, &remote) != CS_OK) {
 		return CN_CMD_FAILED;
 	}
-	err = coronet_follow(remote.client, args->from);
+	err = args->after != NULL ? coronet_follow_after(remote.client, args->after)
+				  : coronet_follow(remote.client, args->from);
 	while (err == CS_OK && fflush(stdout) == 0 && ferror(stdout) == 0) {
 		cn_replica_cmd_report_outage(&remote);
 		err = coronet_client_poll(remote.client, 100, events, CN_ARRAY_LEN(events), &n);
 		for (size_t i = 0; err == CS_OK && i < n; i++) {
-			print_entry(entry_of(events[i].write), CN_FATE_APPLIED);
+			print_entry(cn_service_entry_of(events[i].write), CN_FATE_APPLIED);
 		}
 	}
 	if (err != CS_OK) {
@@ -192,16 +212,27 @@ int cn_replica_cmd_dump(const struct cn_replica_args *args)
 {
 	struct cn_offline dir;
 	struct cn_replica_reader reader;
+	struct cn_log_point after = {0};
 	int status;
 
+	if (args->after != NULL && (args->from != 0 || args->since_ns != 0 ||
+					   !cn_position_parse(args->after, &after))) {
+		(void)cn_replica_cmd_fail("--after takes a line's position, such as "
+					  "1042-9f86d081884c7d65, and neither --from nor --since");
+		return CN_CMD_USAGE;
+	}
 	if (args->follow) {
 		return follow(args);
+	}
+	if (args->group != NULL) {
+		(void)cn_replica_cmd_fail("--group needs --follow");
+		return CN_CMD_USAGE;
 	}
 	if (!cn_replica_cmd_open(
 		    args->target, (struct cn_store_options){.read_only = true}, &dir)) {
 		return CN_CMD_FAILED;
 	}
-	status = cn_replica_reader_open(&dir, &reader) ? dump(&reader, args)
+	status = cn_replica_reader_open(&dir, &reader) ? dump(&reader, args, &after)
 						       : cn_replica_cmd_fail("%s", dir.text);
 	cn_sessions_reset(&reader.sessions);
 	cn_offline_close(&dir);

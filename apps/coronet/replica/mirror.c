@@ -83,7 +83,8 @@ static bool open_source(struct mirror *m)
 
 	if (err != CS_OK) {
 		m->refresh_at = cn_clock_now() + CN_SEC(60);
-		return err == CS_ERR_TIMEOUT && !m->args->once;
+		/* A name or a key file that fails now must not end the log's client. */
+		return (err == CS_ERR_TIMEOUT || m->log.remote.client != NULL) && !m->args->once;
 	}
 	if (coronet_client_fd(s->remote.client, &s->fd) != CS_OK) {
 		(void)cn_replica_cmd_fail("no file descriptor is free");

@@ -15,8 +15,9 @@ cs_error_t cn_replica_cmd_connect(const struct cn_replica_args *args, struct cn_
 		.cleartext = args->cleartext,
 		.read_only = true,
 		.failover_ms = FAILOVER_MS,
-		.connect_timeout_ms = (uint32_t)(args->timeout_ns / CN_MS(1))};
-	char why[CN_STORE_TEXT_MAX];
+		.connect_timeout_ms = (uint32_t)(args->timeout_ns / CN_MS(1)),
+		.group = args->group};
+	char why[1024];
 	cs_error_t err;
 
 	*ret = (struct cn_replica_remote){0};
@@ -32,9 +33,13 @@ cs_error_t cn_replica_cmd_connect(const struct cn_replica_args *args, struct cn_
 void cn_replica_cmd_report_outage(struct cn_replica_remote *remote)
 {
 	const struct cn_service_client *c = remote->protocol;
+	/* An outage that turns into a refusal will not end by itself, so that is news. */
+	const bool is_news =
+		!remote->is_out || (c->refusal != CS_OK && c->refusal != remote->refusal);
 
-	if (!remote->is_out && c->n_failures >= c->n_addresses && c->phase != CN_PHASE_READY) {
+	if (is_news && c->n_failures >= c->n_addresses && c->phase != CN_PHASE_READY) {
 		remote->is_out = true;
+		remote->refusal = c->refusal;
 		(void)cn_replica_cmd_fail("%s Trying on.", coronet_client_explain(remote->client));
 	} else if (remote->is_out && c->n_failures == 0) {
 		remote->is_out = false;

@@ -17,6 +17,8 @@ struct cn_replica_args {
 	const char *target;    /**< a group, a path, or addresses */
 	const char *directory; /**< after a group or addresses */
 	const char *key_file;
+	const char *group; /**< that the addresses must lead to, or NULL */
+	const char *after; /**< a position, or NULL */
 	uint32_t id;
 	cn_ns timeout_ns;
 	uint64_t from;     /**< index; 0: the log's first */
@@ -73,7 +75,8 @@ int cn_mirror_run(const struct cn_replica_args *args, uint64_t log_len, uint32_t
 struct cn_replica_remote {
 	coronet_client_t client;
 	struct cn_service_client *protocol;
-	bool is_out; /**< an outage was reported, and its end not yet */
+	bool is_out;        /**< an outage was reported, and its end not yet */
+	cs_error_t refusal; /**< the protocol's, at that report */
 };
 
 /** @return as coronet_connect(), after a message @role any */

@@ -11,9 +11,9 @@
  *		for (size_t i = 0; i < n; i++)
  *			handle(&events[i]);
  *
- * Only one thread at a time may use a client, and no child of fork(). The library starts no thread:
- * a client that does not poll is silent, and its session expires. Any call can return
- * CS_ERR_INVALID_PARAM for a NULL pointer, or the final error of coronet_client_poll().
+ * Only one thread at a time may use a client; a child of fork() makes its own. The library starts
+ * threads only to look up names, so a client that does not poll is silent, and its session expires.
+ * Any call can return CS_ERR_INVALID_PARAM for NULL, or the final error of coronet_client_poll().
  */
 #ifndef CORONET_CLIENT_H_DEFINED
 #define CORONET_CLIENT_H_DEFINED
@@ -26,6 +26,7 @@ extern "C" {
 
 #define CORONET_SESSION_NAME_MAX 64u   /**< longest name of a session [bytes] */
 #define CORONET_OPEN_MAX         4096u /**< most open requests of a client, and most open queries */
+#define CORONET_POSITION_MAX     40u   /**< room for a position, with its NUL [bytes] */
 
 #define CORONET_FOLLOW_OLDEST 0u         /**< from the oldest write that the log still has */
 #define CORONET_FOLLOW_NEW    UINT64_MAX /**< all later writes, and maybe some recent ones */
@@ -37,14 +38,16 @@ typedef struct coronet_client *coronet_client_t;
 struct coronet_client_config {
 	size_t size; /**< sizeof(struct coronet_client_config) */
 	/**
-	 * "HOST:PORT" or "[IPV6]:PORT", separated by commas, and tried in this order. Names are
-	 * resolved once, to 64 addresses at most.
+	 * Up to 64 of "HOST:PORT" or "[IPV6]:PORT", separated by commas or white space, and tried
+	 * in this order. A name is resolved again when its address fails; 64 addresses are used.
 	 */
 	const char *addresses;
-	const char *key_file; /**< a copy of the replicas' `key_file` or `read_key_file` */
-	const char *name;     /**< optional: of the session, so that it can be resumed */
-	bool cleartext;       /**< instead of a key, if the replicas set that */
-	bool read_only;       /**< no session: it only queries and follows */
+	/** A copy of the replicas' `key_file` or `read_key_file`; read again for each connection.
+	 */
+	const char *key_file;
+	const char *name; /**< optional: of the session, so that it can be resumed */
+	bool cleartext;   /**< instead of a key, if the replicas set that */
+	bool read_only;   /**< no session: it only queries and follows */
 	/** Takes over the session `name` from its last client, instead of beginning one. */
 	bool resume;
 	/** The session expires after so much silence [ms], 100 to 86,400,000; 0: 10,000. */
@@ -53,6 +56,8 @@ struct coronet_client_config {
 	uint32_t failover_ms;
 	/** The longest wait of coronet_connect() and coronet_disconnect() [ms]; 0: 5,000. */
 	uint32_t connect_timeout_ms;
+	/** Optional: the name of the replicas' group. Those of any other are passed over. */
+	const char *group;
 };
 
 enum coronet_client_event_type {
@@ -71,7 +76,8 @@ struct coronet_client_event {
 	uint32_t type; /**< enum coronet_client_event_type */
 	/**
 	 * CS_OK. An answer can have CS_ERR_NOT_SUPPORTED: the replica has no query();
-	 * CS_ERR_FAILED_OPERATION: query() has refused.
+	 * CS_ERR_FAILED_OPERATION: query() has refused; CS_ERR_TIMEOUT: three times a replica has
+	 * fallen silent over it.
 	 */
 	cs_error_t result;
 	uint64_t number;
@@ -103,7 +109,8 @@ struct coronet_client_info {
  * @return CS_OK; CS_ERR_INVALID_PARAM; CS_ERR_NAME_NOT_FOUND: no host resolves; CS_ERR_TIMEOUT: no
  *   replica is ready, or has room; CS_ERR_ACCESS: the key file cannot be used, or its key only
  *   reads; CS_ERR_SECURITY: the replicas do not accept the key; CS_ERR_EXIST: a session has that
- *   name; CS_ERR_NOT_EXIST: the session to resume has ended; CS_ERR_VERSION; CS_ERR_NO_MEMORY
+ *   name; CS_ERR_NOT_EXIST: the session to resume has ended; CS_ERR_FAILED_OPERATION: all
+ *   replicas are of another `group`; CS_ERR_VERSION; CS_ERR_NO_MEMORY
  */
 cs_error_t coronet_connect(const struct coronet_client_config *config, coronet_client_t *client,
 	char *why, size_t why_len);
@@ -131,11 +138,29 @@ cs_error_t coronet_query(coronet_client_t client, const void *data, size_t len, 
 /**
  * Has the polls give every write that apply() gets, live, without gap or repeat. Never waits.
  *
- * @param from an index, CORONET_FOLLOW_OLDEST or CORONET_FOLLOW_NEW. To go on after a restart, give
- *   the last write's index plus 1
+ * @param from an index, CORONET_FOLLOW_OLDEST or CORONET_FOLLOW_NEW. An index names no history, so
+ *   go on after a restart with coronet_follow_after()
  * @return CS_OK; CS_ERR_EXIST: it follows already
  */
 cs_error_t coronet_follow(coronet_client_t client, uint64_t from);
+
+/**
+ * As coronet_follow(), from behind a write. If the group's history lacks that write, as after
+ * `coronet replica recover` of an older backup, the poll gives CS_ERR_FAILED_OPERATION and no
+ * write.
+ *
+ * @param position from coronet_client_position() or `coronet replica dump`
+ * @return CS_OK; CS_ERR_EXIST; CS_ERR_INVALID_PARAM: the text is no position
+ */
+cs_error_t coronet_follow_after(coronet_client_t client, const char *position);
+
+/**
+ * Names a CORONET_CLIENT_WRITE and its history, in a text to store: "1042-9f86d081884c7d65".
+ *
+ * @param position [CORONET_POSITION_MAX]
+ * @return CS_OK; CS_ERR_INVALID_PARAM: the event is of another type
+ */
+cs_error_t coronet_client_position(const struct coronet_client_event *event, char *position);
 
 /**
  * Sends, receives and fails over. The replies of the previous poll now count as read; a client that
@@ -149,7 +174,8 @@ cs_error_t coronet_follow(coronet_client_t client, uint64_t from);
  *   CS_ERR_NOT_EXIST: the session has ended; CS_ERR_EXIST: another client has resumed it;
  *   CS_ERR_NO_SECTIONS: the writes to follow are trimmed; CS_ERR_FAILED_OPERATION: the group has
  *   another history, as after `coronet replica recover`; CS_ERR_MESSAGE_ERROR: a frame was
- *   malformed; CS_ERR_NO_MEMORY. See coronet_client_explain()
+ *   malformed; CS_ERR_SECURITY, CS_ERR_ACCESS, CS_ERR_VERSION: all replicas have refused the client
+ *   until its session had expired; CS_ERR_NO_MEMORY. See coronet_client_explain()
  */
 cs_error_t coronet_client_poll(coronet_client_t client, int timeout_ms,
 	struct coronet_client_event *events, size_t max, size_t *n);
@@ -192,6 +218,12 @@ const char *coronet_client_explain(coronet_client_t client);
  * @return CS_OK; CS_ERR_TIMEOUT: the session will expire instead; a final error
  */
 cs_error_t coronet_disconnect(coronet_client_t client, bool keep_session);
+
+/**
+ * As coronet_disconnect(), but that must still free the client; for bindings with a garbage
+ * collector. Calls, follows and polls then give CS_ERR_BAD_HANDLE.
+ */
+cs_error_t coronet_client_shutdown(coronet_client_t client, bool keep_session);
 
 #ifdef __cplusplus
 }

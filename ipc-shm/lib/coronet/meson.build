@@ -3,9 +3,16 @@
 group_core = files('group.c', 'group_descriptor.c', 'group_large.c', 'group_layer.c',
   'group_poll.c', 'group_table.c', 'group_view.c')
 # The client of a replicated service, which `coronet replica` has built in too.
-service_client_io = files('alarm.c', 'service/client_handle.c', 'service/key_file.c',
-  'service/tls.c')
+service_client_io = files('alarm.c', 'service/address.c', 'service/address_list.c',
+  'service/client_connection.c', 'service/client_handle.c', 'service/client_life.c',
+  'service/fork_guard.c', 'service/key_file.c', 'service/lookup.c', 'service/position.c',
+  'service/tls.c', 'service/typed_text.c')
 dep_libssl = [dependency('libssl', version: '>=3.0'), dep_libcrypto]
+dep_service_text = declare_dependency(
+  sources: files('service/address.c', 'service/fork_guard.c', 'service/position.c',
+    'service/typed_text.c'),
+  include_directories: client_inc,
+  dependencies: dep_libcrypto)
 libcoronet = shared_library('coronet',
   'coronet.c',
   service_client_io,
@@ -21,8 +28,9 @@ libcoronet = shared_library('coronet',
   'replica_reader.c',
   'replica_replay.c',
   dependencies: [dep_ipc_client, dep_corosync_common, dep_libssl, dep_replica, dep_service],
-  version: '1.3.0',
-  kwargs: client_kwargs)
+  version: '1.4.0',
+  # The thread of a look-up can outlast its client, so dlclose() must leave the code in place.
+  kwargs: client_kwargs + {'link_args': client_kwargs['link_args'] + ['-Wl,-z,nodelete']})
 dep_libcoronet = declare_dependency(link_with: libcoronet,
   include_directories: client_inc,
   dependencies: dep_corosync_common)

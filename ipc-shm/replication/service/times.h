@@ -19,6 +19,12 @@
 /** The pause after all addresses have failed doubles from the first to the longest: 1 s. */
 #define CN_CLIENT_FIRST_BACKOFF            CN_MS(5)
 #define CN_CLIENT_LONGEST_BACKOFF(timeout) cn_ns_min((timeout) / 10, CN_SEC(1))
+/** A name's first look-up holds up the hosts behind it for at most so long: 500 ms. */
+#define CN_CLIENT_NAME_WAIT(failover, connect_timeout) cn_ns_min(failover, (connect_timeout) / 4)
+/** Between two checks whether a look-up of this age has ended: up to 50 ms. */
+#define CN_CLIENT_LOOKUP_CHECK(age) cn_ns_min((age) / 4, CN_MS(50))
+/** The least time between two look-ups of a name. */
+#define CN_CLIENT_RESOLVE_INTERVAL CN_SEC(1)
 /** A session whose client all replicas have refused for so long has expired: 20 s. */
 #define CN_CLIENT_REFUSED_FOR_GOOD(timeout) (2 * (timeout))
 

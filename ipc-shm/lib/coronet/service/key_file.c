@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Reads and checks a service's key file; see key_file.h. */
+/* Reads and checks a service's key file; see key_file.h. No message quotes the file. */
 #include "ipc-shm/lib/coronet/service/key_file.h"
 
+#include "ipc-shm/lib/coronet/service/fork_guard.h"
+#include "ipc-shm/lib/coronet/service/typed_text.h"
+
+#include <errno.h>
 #include <fcntl.h>
-#include <openssl/crypto.h>
 #include <openssl/err.h>
 #include <openssl/sha.h>
 #include <stdio.h>
@@ -11,67 +14,163 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define FILE_MAX 512u /**< [bytes] */
-/** What editors put around a line, with the byte order mark of UTF-8. */
-#define BLANKS " \t\r\n\xEF\xBB\xBF"
+#define FILE_MAX   4096u /**< [bytes] */
+#define PREFIX_LEN (sizeof CN_SERVICE_KEY_PREFIX - 1)
 
-static bool parse_key(const char *line, struct cn_service_key *ret)
+struct key_file {
+	char text[FILE_MAX + 2];
+	size_t len; /**< FILE_MAX + 1 if the file is longer */
+	mode_t mode;
+	struct cn_service_keys keys;
+	unsigned line; /**< of a fault; 0: it is the whole file's */
+};
+
+/** @return false with errno */
+static bool load(const char *path, struct key_file *f)
 {
-	const size_t prefix_len = sizeof CN_SERVICE_KEY_PREFIX - 1;
-	unsigned char hash[SHA256_DIGEST_LENGTH];
-	size_t len = 0;
+	const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+	struct stat st;
+	ssize_t n = fd >= 0 && fstat(fd, &st) == 0 ? 1 : -1;
+	int cause;
 
-	if (strncmp(line, CN_SERVICE_KEY_PREFIX, prefix_len) != 0 ||
-		OPENSSL_hexstr2buf_ex(
-			ret->secret, sizeof ret->secret, &len, line + prefix_len, '\0') != 1 ||
-		len != sizeof ret->secret || SHA256(ret->secret, len, hash) == NULL) {
-		ERR_clear_error();
-		return false;
+	f->mode = n > 0 ? st.st_mode : 0;
+	while (n > 0 && f->len <= FILE_MAX) {
+		n = read(fd, f->text + f->len, FILE_MAX + 1 - f->len);
+		f->len += n > 0 ? (size_t)n : 0;
 	}
-	for (size_t i = 0; i < sizeof ret->identity / 2; i++) {
-		(void)snprintf(ret->identity + 2 * i, 3, "%02x", hash[i]);
+	cause = errno;
+	if (fd >= 0) {
+		(void)close(fd); /* nothing to flush */
 	}
-	return true;
+	errno = cause;
+	/* The writer of a pipe may keep it open. */
+	return n >= 0 || (cause == EAGAIN && f->len != 0);
 }
 
-static bool parse(char *text, struct cn_service_keys *ret)
+static unsigned digit_value(char digit)
 {
-	char *rest = NULL;
+	return digit <= '9' ? (unsigned)(digit - '0') : (unsigned)((digit | 0x20) - 'a' + 10);
+}
 
-	for (char *line = strtok_r(text, BLANKS, &rest); line != NULL;
-		line = strtok_r(NULL, BLANKS, &rest)) {
-		if (ret->n == CN_SERVICE_KEYS_MAX || !parse_key(line, &ret->at[ret->n++])) {
-			return false;
+/** @return what is wrong with the word, or NULL */
+static const char *add_key(const struct cn_typed_word *word, struct cn_service_keys *keys)
+{
+	const char *digits;
+	size_t n_digits;
+
+	if (strncmp(word->text, CN_SERVICE_KEY_PREFIX, PREFIX_LEN) != 0) {
+		return "has text that does not begin with \"" CN_SERVICE_KEY_PREFIX "\"";
+	}
+	digits = word->text + PREFIX_LEN;
+	n_digits = strspn(digits, "0123456789abcdefABCDEF");
+	if (n_digits != word->len - PREFIX_LEN || n_digits > (size_t)2 * CN_SERVICE_KEY_LEN) {
+		return "has something other than 64 hexadecimal digits behind the colon";
+	}
+	if (n_digits < (size_t)2 * CN_SERVICE_KEY_LEN) {
+		return "has a key that is cut short or wrapped: it needs 64 digits behind the "
+		       "colon";
+	}
+	if (keys->n == CN_SERVICE_KEYS_MAX) {
+		return "has a third key";
+	}
+	for (size_t i = 0; i < CN_SERVICE_KEY_LEN; i++) {
+		keys->at[keys->n].secret[i] = (unsigned char)(digit_value(digits[2 * i]) << 4 |
+							      digit_value(digits[2 * i + 1]));
+	}
+	keys->n++;
+	return NULL;
+}
+
+/** @return what is wrong with the file, or NULL */
+static const char *parse(struct key_file *f)
+{
+	struct cn_typed_word word = CN_TYPED_START(f->text);
+
+	if (memmem(f->text, f->len, "k\0e\0y\0-", 7) != NULL) {
+		return "is in UTF-16; save it as UTF-8";
+	}
+	if (f->len > FILE_MAX || strlen(f->text) != f->len) {
+		return f->len > FILE_MAX ? "is longer than 4096 bytes" : "is not text";
+	}
+	while (cn_typed_next(&word)) {
+		const char *fault = add_key(&word, &f->keys);
+
+		if (fault != NULL) {
+			f->line = word.line;
+			return fault;
 		}
 	}
-	return ret->n != 0;
+	return f->keys.n == 0 ? "has no key" : NULL;
+}
+
+/** @return OpenSSL's reason for a failure, or NULL */
+static const char *name_keys(struct cn_service_keys *keys)
+{
+	const char *reason = NULL;
+
+	cn_fork_guard_enter(CN_GUARD_OPENSSL);
+	ERR_clear_error();
+	for (struct cn_service_key *key = keys->at; key < keys->at + keys->n; key++) {
+		unsigned char hash[SHA256_DIGEST_LENGTH] = {0};
+
+		if (SHA256(key->secret, sizeof key->secret, hash) == NULL) {
+			reason = ERR_reason_error_string(ERR_peek_error());
+			reason = reason != NULL ? reason : "no reason";
+			ERR_clear_error();
+		}
+		for (size_t i = 0; i < sizeof key->identity / 2; i++) {
+			(void)snprintf(key->identity + 2 * i, 3, "%02x", hash[i]);
+		}
+	}
+	cn_fork_guard_leave(CN_GUARD_OPENSSL);
+	return reason;
+}
+
+static bool check(const char *path, struct key_file *f, char *why, size_t why_len)
+{
+	const char *fault = parse(f);
+	char where[24] = "it";
+
+	if (f->line != 0) {
+		(void)snprintf(where, sizeof where, "line %u", f->line);
+	}
+	if (fault != NULL) {
+		(void)snprintf(why, why_len,
+			"%s does not hold one or two keys from `coronet replica keygen`: %s %s.%s",
+			path, where, fault,
+			memmem(f->text, f->len, CN_SERVICE_KEY_PREFIX, PREFIX_LEN) == NULL
+				? " The cluster's key is not for clients."
+				: "");
+		return false;
+	}
+	if (f->mode & (S_IROTH | S_IWOTH)) {
+		(void)snprintf(why, why_len,
+			"The key file %s is open to all users; run chmod o-rw on it.", path);
+		return false;
+	}
+	fault = name_keys(&f->keys);
+	if (fault != NULL) {
+		(void)snprintf(why, why_len,
+			"This host's OpenSSL cannot compute SHA-256 (%s); check the providers in "
+			"its openssl.cnf, or in OPENSSL_CONF.",
+			fault);
+	}
+	return fault == NULL;
 }
 
 bool cn_service_keys_read(const char *path, struct cn_service_keys *ret, char *why, size_t why_len)
 {
-	const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-	char text[FILE_MAX + 1] = "";
-	struct stat st;
-	bool ok = false;
+	struct key_file f = {0};
+	bool ok = load(path, &f);
 
-	*ret = (struct cn_service_keys){0};
-	if (fd < 0 || fstat(fd, &st) != 0 || read(fd, text, FILE_MAX) < 0) {
+	if (!ok) {
 		(void)snprintf(why, why_len, "The key file %s cannot be read: %m.", path);
-	} else if (text[FILE_MAX - 1] != '\0' || !parse(text, ret)) {
-		(void)snprintf(why, why_len,
-			"%s does not hold one or two keys from `coronet replica keygen`. The "
-			"cluster's key is not for clients.",
-			path);
-	} else if (st.st_mode & (S_IROTH | S_IWOTH)) {
-		(void)snprintf(why, why_len,
-			"The key file %s is open to all users; run chmod o-rw on it.", path);
-	} else {
-		ok = true;
 	}
-	OPENSSL_cleanse(text, sizeof text);
-	if (fd >= 0) {
-		(void)close(fd); /* nothing to flush */
+	ok = ok && check(path, &f, why, why_len);
+	if (ok) {
+		*ret = f.keys;
 	}
+	explicit_bzero(&f, sizeof f);
 	return ok;
 }
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The file with a service's pre-shared key. Each line is CN_SERVICE_KEY_PREFIX and a key in
- * hexadecimal, so the cluster's key cannot be taken for one. A client uses the first line, and a
- * replica accepts both, which lets a key be replaced without an outage.
+ * hexadecimal, so the cluster's key cannot be taken for one. A client tries the keys in turn, and a
+ * replica accepts both, which lets a key be replaced without an outage. `#` begins a comment.
  */
 #ifndef CN_SERVICE_KEY_FILE_H
 #define CN_SERVICE_KEY_FILE_H
@@ -26,7 +26,12 @@ struct cn_service_keys {
 	struct cn_service_key at[CN_SERVICE_KEYS_MAX];
 };
 
-/** Reads a key file. @return false, with a sentence in why[why_len]. @role any */
+/**
+ * Reads a key file. *ret changes only if the whole file is good, so it can be the keys in use.
+ *
+ * @return false, with a sentence in why[why_len]
+ * @role any
+ */
 CN_MUST_CHECK bool cn_service_keys_read(
 	const char *path, struct cn_service_keys *ret, char *why, size_t why_len);
 

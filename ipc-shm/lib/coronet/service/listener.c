@@ -49,7 +49,7 @@ static void host_transmit(struct cn_service_connection *base)
 	}
 	/* A close with unread input would reset the connection, and destroy the GOODBYE. */
 	if (base->phase == CN_CONNECTION_CLOSING && base->output.len == 0) {
-		(void)shutdown(c->tls.fd, SHUT_WR); /* or else the timeout closes it */
+		cn_tls_shut_down(&c->tls); /* or else the timeout closes it */
 	}
 }
 

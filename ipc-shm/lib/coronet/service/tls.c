@@ -2,23 +2,43 @@
 /* OpenSSL on a non-blocking socket; see tls.h. */
 #include "ipc-shm/lib/coronet/service/tls.h"
 
+#include "ipc-shm/lib/coronet/service/address.h"
+#include "ipc-shm/lib/coronet/service/fork_guard.h"
 #include "rings/base/descriptor.h"
 
 #include <errno.h>
 #include <netinet/tcp.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
+#include <poll.h>
 #include <pthread.h>
 #include <string.h>
+#include <unistd.h>
 
 /** So much is received at a time, which bounds one connection's share of a poll [bytes]. */
 #define RECEIVE_MAX ((size_t)64 << 10)
 #define RECORD_MAX  16384
+/**
+ * Records under one traffic key. RFC 8446, 5.5 allows 2^24.5, but an update costs only as much as a
+ * few records, and a path that runs often is known to work.
+ */
+#define KEY_RECORDS     4096u
+#define KEY_RECORDS_MAX (1u << 24)
 
 static pthread_once_t once = PTHREAD_ONCE_INIT;
 /** Shared by the process's connections, and never freed; NULL if OpenSSL refuses the settings. */
 static SSL_CTX *context;
+static const char *context_reason;
 static BIO_METHOD *socket_method;
+
+/** Empties this thread's queue of errors. @return the first, in words that are never freed */
+static const char *take_reason(void)
+{
+	const char *reason = ERR_reason_error_string(ERR_peek_error());
+
+	ERR_clear_error();
+	return reason != NULL ? reason : "no reason";
+}
 
 /* The socket. */
 
@@ -91,7 +111,7 @@ static unsigned offer_key(SSL *ssl, const char *hint, char *identity, unsigned i
 	unsigned char *secret, unsigned cap)
 {
 	const struct cn_tls *t = SSL_get_app_data(ssl);
-	const struct cn_service_key *key = &t->keys->full.at[0];
+	const struct cn_service_key *key = &t->keys->full.at[t->key < t->keys->full.n ? t->key : 0];
 
 	(void)hint;
 	if (identity_cap < sizeof key->identity || cap < sizeof key->secret) {
@@ -119,8 +139,10 @@ static unsigned find_key(SSL *ssl, const char *identity, unsigned char *secret, 
 
 static void make_context(void)
 {
-	SSL_CTX *c = SSL_CTX_new(TLS_method());
+	SSL_CTX *c;
 
+	ERR_clear_error();
+	c = SSL_CTX_new(TLS_method());
 	socket_method = BIO_meth_new(BIO_TYPE_SOURCE_SINK, "coronet");
 	if (c == NULL || socket_method == NULL || !BIO_meth_set_read(socket_method, bio_read) ||
 		!BIO_meth_set_write(socket_method, bio_write) ||
@@ -131,6 +153,7 @@ static void make_context(void)
 		/* A stranger must not choose a key exchange that takes milliseconds. */
 		(!SSL_CTX_set1_groups_list(c, (char[]){"X25519:P-256"}) &&
 			!SSL_CTX_set1_groups_list(c, (char[]){"P-256"}))) {
+		context_reason = take_reason();
 		SSL_CTX_free(c);
 		return;
 	}
@@ -144,7 +167,40 @@ static void make_context(void)
 	context = c;
 }
 
+/** @return a side of a connection without its transport, or NULL */
+static SSL *new_side(struct cn_tls *t, bool is_server)
+{
+	SSL *ssl;
+
+	(void)pthread_once(&once, make_context);
+	ssl = context != NULL ? SSL_new(context) : NULL;
+	if (ssl == NULL || !SSL_set_app_data(ssl, t)) {
+		SSL_free(ssl);
+		return NULL;
+	}
+	(is_server ? SSL_set_accept_state : SSL_set_connect_state)(ssl);
+	return ssl;
+}
+
 /* The connection. */
+
+static void enter(const struct cn_tls *t)
+{
+	if (t->ssl != NULL) {
+		cn_fork_guard_enter(CN_GUARD_OPENSSL);
+		/* An error of the program's own use of OpenSSL would count as this connection's. */
+		if (ERR_peek_error() != 0) {
+			ERR_clear_error();
+		}
+	}
+}
+
+static void leave(const struct cn_tls *t)
+{
+	if (t->ssl != NULL) {
+		cn_fork_guard_leave(CN_GUARD_OPENSSL);
+	}
+}
 
 void cn_tls_open(struct cn_tls *t, int fd, const struct cn_tls_keys *keys, bool is_server)
 {
@@ -157,24 +213,19 @@ void cn_tls_open(struct cn_tls *t, int fd, const struct cn_tls_keys *keys, bool 
 	if (t->error != CS_OK || keys->full.n == 0) {
 		return;
 	}
-	(void)pthread_once(&once, make_context);
-	t->ssl = context != NULL ? SSL_new(context) : NULL;
-	bio = t->ssl != NULL && SSL_set_app_data(t->ssl, t) ? BIO_new(socket_method) : NULL;
-	if (bio == NULL) {
-		fail(t, CS_ERR_TRY_AGAIN, context != NULL ? ENOMEM : EPROTONOSUPPORT);
+	t->pid = getpid();
+	cn_fork_guard_enter(CN_GUARD_OPENSSL);
+	t->ssl = new_side(t, is_server);
+	bio = t->ssl != NULL ? BIO_new(socket_method) : NULL;
+	if (bio != NULL) {
+		BIO_set_data(bio, t);
+		SSL_set_bio(t->ssl, bio, bio);
+	} else {
+		fail(t, context != NULL ? CS_ERR_TRY_AGAIN : CS_ERR_SECURITY,
+			context != NULL ? ENOMEM : EPROTONOSUPPORT);
 		ERR_clear_error();
-		return;
 	}
-	BIO_set_data(bio, t);
-	SSL_set_bio(t->ssl, bio, bio);
-	(is_server ? SSL_set_accept_state : SSL_set_connect_state)(t->ssl);
-}
-
-void cn_tls_close(struct cn_tls *t)
-{
-	SSL_free(t->ssl);
-	cn_descriptor_close(&t->fd); /* the protocol notices what is lost */
-	*t = (struct cn_tls){.fd = -1, .error = CS_OK};
+	cn_fork_guard_leave(CN_GUARD_OPENSSL);
 }
 
 /** @param rc of a call of OpenSSL, which this passes on */
@@ -182,26 +233,58 @@ static int checked(struct cn_tls *t, int rc, cs_error_t error)
 {
 	const int outcome = SSL_get_error(t->ssl, rc);
 
-	if (rc <= 0 && outcome != SSL_ERROR_WANT_READ && outcome != SSL_ERROR_WANT_WRITE) {
+	if (rc <= 0 && outcome == SSL_ERROR_ZERO_RETURN) {
+		fail(t, CS_ERR_TRY_AGAIN, 0);
+	} else if (rc <= 0 && outcome != SSL_ERROR_WANT_READ && outcome != SSL_ERROR_WANT_WRITE) {
 		fail(t, error, EPROTO);
-		ERR_clear_error();
+		t->reason = take_reason();
 	}
 	return rc;
+}
+
+/** RFC 8446, 6.1: without close_notify, the peer must take the end for a truncation. */
+static void notify_close(struct cn_tls *t)
+{
+	if (!t->is_secure || t->reason != NULL || t->has_shut_down || t->pid != getpid()) {
+		return;
+	}
+	enter(t);
+	t->has_shut_down = SSL_shutdown(t->ssl) >= 0;
+	ERR_clear_error();
+	leave(t);
+}
+
+void cn_tls_shut_down(struct cn_tls *t)
+{
+	t->is_blocked = false;
+	notify_close(t);
+	if (!t->is_blocked) {
+		(void)shutdown(t->fd, SHUT_WR); /* or else the owner's timeout closes it */
+	}
+}
+
+void cn_tls_close(struct cn_tls *t)
+{
+	if (!t->is_blocked) {
+		notify_close(t);
+	}
+	enter(t);
+	SSL_free(t->ssl);
+	leave(t);
+	cn_descriptor_close(&t->fd); /* the protocol notices what is lost */
+	*t = (struct cn_tls){.fd = -1, .error = CS_OK};
 }
 
 /** @return whether data may flow */
 static bool shake_hands(struct cn_tls *t)
 {
-	/* An error of the program's own use of OpenSSL would count as this connection's. */
-	if (t->ssl != NULL && ERR_peek_error() != 0) {
-		ERR_clear_error();
-	}
 	if (t->error == CS_OK && t->ssl != NULL && !t->is_secure &&
 		checked(t, SSL_do_handshake(t->ssl), CS_ERR_SECURITY) == 1) {
 		/* A peer with a certificate completes a handshake without the key. */
 		t->is_secure = SSL_session_reused(t->ssl) == 1;
 		if (!t->is_secure) {
 			fail(t, CS_ERR_SECURITY, EPROTO);
+			t->reason = "the peer has shown a certificate instead of the key";
 		}
 	}
 	return t->error == CS_OK && (t->ssl == NULL || t->is_secure);
@@ -217,54 +300,113 @@ void cn_tls_receive(struct cn_tls *t, struct cn_buffer *input)
 	if (t->ssl != NULL && !t->is_secure && t->cause != 0) {
 		fail(t, CS_ERR_TRY_AGAIN, 0);
 	}
+	enter(t);
 	while (n > 0 && shake_hands(t)) {
 		n = t->ssl == NULL
 			    ? receive_raw(t, record, RECORD_MAX)
 			    : checked(t, SSL_read(t->ssl, record, RECORD_MAX), CS_ERR_TRY_AGAIN);
 		cn_buffer_add(input, record, n > 0 ? (size_t)n : 0);
 	}
+	leave(t);
 	t->budget = 0;
+}
+
+/**
+ * Sends one record, and behind it a KeyUpdate if that is due. OpenSSL reads nothing until it has
+ * sent a KeyUpdate, so that waits for room in the socket.
+ */
+static int send_record(struct cn_tls *t, const void *data, int len)
+{
+	const int n = checked(t, SSL_write(t->ssl, data, len), CS_ERR_TRY_AGAIN);
+
+	if (n > 0 && ++t->n_records >= KEY_RECORDS &&
+		(poll(&(struct pollfd){t->fd, POLLOUT, 0}, 1, 0) == 1 ||
+			t->n_records >= KEY_RECORDS_MAX) &&
+		checked(t, SSL_key_update(t->ssl, SSL_KEY_UPDATE_NOT_REQUESTED),
+			CS_ERR_TRY_AGAIN) == 1) {
+		t->n_records = 0;
+		(void)checked(t, SSL_do_handshake(t->ssl), CS_ERR_TRY_AGAIN);
+	}
+	return n;
 }
 
 void cn_tls_send(struct cn_tls *t, struct cn_buffer *output)
 {
 	int n = 1;
 
+	if (t->is_secure && output->len == 0) {
+		return;
+	}
+	enter(t);
 	while (n > 0 && shake_hands(t) && output->len != 0) {
 		const int len = (int)CN_MIN(output->len, (size_t)INT_MAX);
 
-		n = t->ssl == NULL
-			    ? send_raw(t, output->data, len)
-			    : checked(t, SSL_write(t->ssl, output->data, len), CS_ERR_TRY_AGAIN);
+		n = (t->ssl == NULL ? send_raw : send_record)(t, output->data, len);
 		cn_buffer_consume(output, n > 0 ? (size_t)n : 0);
 	}
+	leave(t);
+}
+
+/* The host's settings. */
+
+/** @return why two sides in memory cannot shake hands, or NULL */
+static const char *try_handshake(void)
+{
+	const struct cn_tls_keys keys = {.full.n = 1, .full.at[0].identity = "trial"};
+	struct cn_tls sides[2] = {{.keys = &keys, .error = CS_OK}, {.keys = &keys, .error = CS_OK}};
+	BIO *ends[2] = {NULL, NULL};
+	const char *reason = NULL;
+
+	ERR_clear_error();
+	sides[0].ssl = new_side(&sides[0], false);
+	sides[1].ssl = new_side(&sides[1], true);
+	if (sides[0].ssl == NULL || sides[1].ssl == NULL ||
+		BIO_new_bio_pair(&ends[0], 0, &ends[1], 0) != 1) {
+		reason = context != NULL ? take_reason() : context_reason;
+	} else {
+		SSL_set_bio(sides[0].ssl, ends[0], ends[0]);
+		SSL_set_bio(sides[1].ssl, ends[1], ends[1]);
+	}
+	/* Three flights, and two more after a HelloRetryRequest. */
+	for (unsigned i = 0; i < 6 && reason == NULL; i++) {
+		(void)shake_hands(&sides[i % 2]);
+		reason = sides[i % 2].reason;
+	}
+	SSL_free(sides[0].ssl);
+	SSL_free(sides[1].ssl);
+	return reason;
+}
+
+bool cn_tls_is_allowed(char *why, size_t why_len)
+{
+	const char *reason;
+
+	cn_fork_guard_enter(CN_GUARD_OPENSSL);
+	reason = try_handshake();
+	cn_fork_guard_leave(CN_GUARD_OPENSSL);
+	if (reason != NULL) {
+		(void)snprintf(why, why_len,
+			"this host's OpenSSL refuses TLS 1.3 with a pre-shared key and AES-128-GCM "
+			"(%s); check MaxProtocol, SECLEVEL and the providers in its openssl.cnf, "
+			"or "
+			"in OPENSSL_CONF",
+			reason);
+	}
+	return reason == NULL;
 }
 
 cs_error_t cn_tls_resolve(const char *address, struct addrinfo **ret, char *why, size_t why_len)
 {
-	const struct addrinfo hints = {
-		.ai_flags = AI_PASSIVE | AI_NUMERICSERV, .ai_socktype = SOCK_STREAM};
-	char *host = NULL;
-	char *port = NULL;
-	cs_error_t err = CS_ERR_INVALID_PARAM;
+	struct cn_service_address parsed;
+	int rc;
 
-	if (BIO_parse_hostserv(address, &host, &port, BIO_PARSE_PRIO_HOST) != 1 || port == NULL ||
-		port[strspn(port, "0123456789")] != '\0' ||
-		strtoul(port, NULL, 10) - 1 >= UINT16_MAX) {
-		(void)snprintf(why, why_len,
-			"\"%s\" is not HOST:PORT or [IPV6]:PORT, with a port of 1 to 65535.",
-			address);
-		ERR_clear_error();
-	} else {
-		const int rc = getaddrinfo(host, port, &hints, ret);
-
-		err = rc == 0 ? CS_OK : CS_ERR_NAME_NOT_FOUND;
-		if (rc != 0) {
-			(void)snprintf(why, why_len, "%s cannot be resolved: %s.", address,
-				gai_strerror(rc));
-		}
+	if (!cn_service_address_parse(address, strlen(address), &parsed, why, why_len)) {
+		return CS_ERR_INVALID_PARAM;
 	}
-	OPENSSL_free(host);
-	OPENSSL_free(port);
-	return err;
+	rc = cn_service_address_resolve(&parsed, 0, ret);
+	if (rc != 0) {
+		(void)snprintf(
+			why, why_len, "%s cannot be resolved: %s.", address, gai_strerror(rc));
+	}
+	return rc == 0 ? CS_OK : CS_ERR_NAME_NOT_FOUND;
 }

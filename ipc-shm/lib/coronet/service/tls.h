@@ -12,7 +12,10 @@
 #include <corosync/corotypes.h>
 #include <netdb.h>
 
-/** One side's keys. Without any, the connection is in cleartext. */
+/**
+ * One side's keys. Without any, the connection is in cleartext. A handshake copies its key, so the
+ * owner may replace keys between any two calls.
+ */
 struct cn_tls_keys {
 	struct cn_service_keys full, read_only;
 };
@@ -22,6 +25,10 @@ struct cn_tls {
 	int fd; /**< -1: closed */
 	struct ssl_st *ssl;
 	const struct cn_tls_keys *keys;
+	unsigned key; /**< the one that a client offers; its owner may set it after the open */
+	pid_t pid;    /**< of the owner; a child of fork() must not end the stream */
+	uint32_t n_records; /**< sent under the present traffic key */
+	bool has_shut_down;
 	bool is_secure;    /**< the handshake is complete */
 	bool is_read_only; /**< the client has shown such a key */
 	bool is_blocked;   /**< the socket had no room: wait until it is writable */
@@ -30,13 +37,21 @@ struct cn_tls {
 	size_t budget;  /**< that the present call may still take from the socket [bytes] */
 	/** CS_OK; CS_ERR_SECURITY: the handshake was refused; CS_ERR_TRY_AGAIN: any other end. */
 	cs_error_t error;
-	int cause; /**< the errno of that end, or 0 */
+	int cause;          /**< the errno of that end, or 0 */
+	const char *reason; /**< OpenSSL's words for that end, or NULL */
 };
 
 /** Takes over a socket, which may still be connecting; -1 stands for errno. @role owner */
 void cn_tls_open(struct cn_tls *t, int fd, const struct cn_tls_keys *keys, bool is_server);
 
-/** Closes it, if it is open. @role owner */
+/**
+ * Tells the peer that all is sent; receiving goes on. If that sets `is_blocked`, call it again.
+ *
+ * @role owner
+ */
+void cn_tls_shut_down(struct cn_tls *t);
+
+/** Closes it, if it is open, behind TLS's close_notify if the socket takes that. @role owner */
 void cn_tls_close(struct cn_tls *t);
 
 /** Moves the handshake on, and appends up to about 64 KiB that have arrived. @role owner */
@@ -44,6 +59,14 @@ void cn_tls_receive(struct cn_tls *t, struct cn_buffer *input);
 
 /** Sends and consumes what the socket takes. A failure shows when it next receives. @role owner */
 void cn_tls_send(struct cn_tls *t, struct cn_buffer *output);
+
+/**
+ * Tries a handshake in memory, since the host's openssl.cnf can forbid what the protocol needs.
+ *
+ * @return false, with a clause in why[why_len] that begins in lower case
+ * @role any
+ */
+CN_MUST_CHECK bool cn_tls_is_allowed(char *why, size_t why_len);
 
 /**
  * Resolves "HOST:PORT" or "[IPV6]:PORT"; ":PORT" gives the wildcard addresses.

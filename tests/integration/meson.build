@@ -32,6 +32,8 @@ executable('chain_service', 'programs/chain_service.c', '../../apps/examples/con
   include_directories: root_inc, dependencies: dep_libcoronet_node)
 executable('chain_client', 'programs/chain_client.c', include_directories: root_inc,
   dependencies: dep_libcoronet)
+executable('client_probe', 'programs/client_probe.c', include_directories: root_inc,
+  dependencies: dep_libcoronet)
 executable('service_sample', 'programs/service_sample.c',
   dependencies: [dep_assert_abort, dep_service])
 executable('durable_calls', 'programs/durable_calls.c', dependencies: [dep_libcoronet, dep_threads])

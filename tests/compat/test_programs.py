@@ -23,7 +23,8 @@ NODE_LIBRARY = "libcoronet-node"
 # end. So may libcoronet's settings, which state their size, and what it lends to a callback. A new
 # member may take the place of reserved bytes. A new enumerator changes the count at its end.
 MAY_GROW = re.compile(r"sizeof cn_(engine|client_api|host|manage|map_ops)$|CN_\w+_N$|"
-                      r"sizeof coronet_(replica_config|node_options|write)$|coronet_\w+\.reserved$")
+                      r"sizeof coronet_(client_config|replica_config|node_options|write)$|"
+                      r"coronet_\w+\.reserved$")
 # Programs load a library by its soname. The file behind that link is renamed when functions are
 # added.
 MINOR_VERSION = re.compile(r"\.so\.\d+\.\d+\.\d+$")

@@ -139,6 +139,11 @@
 	X(durable_own_clock, "entries take their time from one clock") \
 	X(durable_twin_by_clock, "clocks decide between two processes with one id") \
 	X(durable_holds_any_log, "the log that is held for a peer has no bound") \
+	X(durable_trims_for_absent, "no log is kept for an absent voter") \
+	X(durable_restart_drops_hold, "a restart forgets that a voter is absent") \
+	X(durable_holds_useless_log, "log is kept for a voter that needs a snapshot anyway") \
+	X(durable_holds_on_full_disk, "log is kept for a voter although a snapshot has no room") \
+	X(durable_keeps_received, "a received snapshot stays beside the program's own state") \
 	X(service_begins_beside_old, "sessions begin beside a replica that does not know them") \
 	X(service_begins_without_all, "sessions begin while a voter is away") \
 	X(service_unfenced, "entries of a replaced connection still count") \

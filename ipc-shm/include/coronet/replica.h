@@ -91,6 +91,16 @@ cs_error_t coronet_replica_read(coronet_group_t group, uint64_t *number);
 cs_error_t coronet_replica_stored(coronet_group_t group, uint64_t index);
 
 /**
+ * Sets how much older log is kept for a voter that is absent or behind, so that it gets only what
+ * it has missed. Pass the size of the state, or less if the disk is short of room, whenever that
+ * changes. Until then it is the length of the last snapshot, or 0 with `own_state`.
+ *
+ * @param len [bytes] on the disk
+ * @return CS_OK; CS_ERR_BAD_OPERATION: not durable
+ */
+cs_error_t coronet_replica_retain(coronet_group_t group, uint64_t len);
+
+/**
  * Within apply(): sends a reply to any session. Every replica must make the same calls, since each
  * keeps the reply until the client has read it. A session gets its replies once and in order.
  *

@@ -223,6 +223,18 @@ CN_PUBLIC cs_error_t coronet_replica_stored(coronet_group_t group, uint64_t inde
 	return r->config.own_state ? cn_replica_durable_stored(r, index) : CS_ERR_BAD_OPERATION;
 }
 
+CN_PUBLIC cs_error_t coronet_replica_retain(coronet_group_t group, uint64_t len)
+{
+	struct cn_replica_base *r;
+	const cs_error_t err = find(group, &r);
+
+	if (err != CS_OK || r->config.directory == NULL) {
+		return err != CS_OK ? err : CS_ERR_BAD_OPERATION;
+	}
+	cn_replica_durable_retain(r, len);
+	return CS_OK;
+}
+
 /* Sessions and timers. */
 
 _Thread_local struct cn_sessions *cn_replay_sessions;

@@ -255,6 +255,11 @@ cs_error_t cn_replica_durable_stored(struct cn_replica_base *r, uint64_t index)
 	return cn_durable_stored(protocol_of(r), index);
 }
 
+void cn_replica_durable_retain(struct cn_replica_base *r, uint64_t len)
+{
+	cn_durable_retain(protocol_of(r), len);
+}
+
 struct cn_sessions *cn_replica_durable_sessions(struct cn_replica_base *r)
 {
 	return cn_durable_sessions(protocol_of(r));

@@ -84,6 +84,9 @@ CN_MUST_CHECK cs_error_t cn_replica_durable_read(struct cn_replica_base *r, uint
 /** @param r durable. @return as coronet_replica_stored(). @role owner of r */
 CN_MUST_CHECK cs_error_t cn_replica_durable_stored(struct cn_replica_base *r, uint64_t index);
 
+/** As coronet_replica_retain(). @param r durable. @role owner of r */
+void cn_replica_durable_retain(struct cn_replica_base *r, uint64_t len);
+
 /** @param r durable. @return its sessions. @role owner of r */
 struct cn_sessions *cn_replica_durable_sessions(struct cn_replica_base *r);
 

@@ -6,6 +6,7 @@
 #include "ipc-shm/replication/consensus/calls.h"
 #include "ipc-shm/replication/consensus/digest.h"
 #include "ipc-shm/replication/consensus/reports.h"
+#include "ipc-shm/replication/consensus/retention.h"
 #include "rings/base/assert.h"
 #include "rings/base/mutant.h"
 
@@ -44,6 +45,7 @@ struct cn_durable {
 	struct cn_durable_digests digests;
 	struct cn_durable_direct direct;
 	struct cn_durable_service service;
+	struct cn_durable_retention retention;
 };
 
 static inline bool cn_durable_alive(const struct cn_durable *d)

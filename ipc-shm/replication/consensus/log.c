@@ -370,6 +370,7 @@ static void change(struct cn_durable *d)
 	struct cn_durable_log *log = &d->log;
 	struct cn_store_request *r = &log->io.request;
 
+	log->appends_first = false;
 	/* The state goes first: a mark before any repair, a group's id before its entries. */
 	if (memcmp(&log->state, &log->stored, sizeof log->state) != 0) {
 		r->state = log->state;
@@ -377,6 +378,7 @@ static void change(struct cn_durable *d)
 	} else if (log->phase == CN_LOG_DIVERGED) {
 		cn_durable_fail(d, CORONET_REASON_DIVERGED, "the group has lost committed entries");
 	} else if (d->snapshot.file == CN_FILE_WHOLE) {
+		log->appends_first = true;
 		cn_durable_submit(d, &log->io, CN_STORE_SNAPSHOT_COMMIT, installed);
 	} else if (d->catch_up.match == CN_MATCH_TRUNCATING && cn_durable_in_epoch(d) &&
 		   d->election.vote >= CN_VOTE_STORED && log->last.index > d->catch_up.lo) {
@@ -388,27 +390,45 @@ static void change(struct cn_durable *d)
 	}
 }
 
+/** The most log before the snapshot that those who need some of it may hold [bytes]. */
+static uint64_t cap_of_holds(struct cn_durable *d)
+{
+	const uint64_t index = d->log.snapshot.point.index;
+	const uint64_t len =
+		cn_durable_unneeded(d) < index ? cn_durable_hold_limit(d) : d->config.retention;
+
+	return cn_durable_unneeded_by_voters(d) < index ? CN_MAX(len, cn_durable_retention_limit(d))
+							: len;
+}
+
 static bool trim(struct cn_durable *d)
 {
 	struct cn_durable_log *log = &d->log;
 	uint64_t index = log->snapshot.point.index;
 
-	if (index > log->trimmed && !log->full) {
-		uint64_t unneeded = cn_durable_unneeded(d);
+	if (index <= log->trimmed) {
+		return false;
+	}
+	if (d->retention.noted_for != index) {
+		cn_durable_note_positions(d);
+	}
+	if (!log->full) {
+		const uint64_t by_peers = cn_durable_unneeded(d);
 
-		index = CN_MIN(index, unneeded);
+		index = CN_MIN(index, CN_MIN(by_peers, cn_durable_unneeded_by_voters(d)));
 	}
 	if (index > log->trimmed) {
 		log->trimmed = log->io.request.index = index;
 		log->io.request.keep = d->config.retention;
-	} else if (CN_MAX(log->trimmed, log->capped) < log->snapshot.point.index &&
+	} else if ((log->capped < log->snapshot.point.index || cap_of_holds(d) < log->cap) &&
 		   !CN_MUTANT(durable_holds_any_log)) {
 		/* A peer that never catches up must not fill this disk. */
 		log->capped = log->io.request.index = log->snapshot.point.index;
-		log->io.request.keep = cn_durable_hold_limit(d);
+		log->cap = log->io.request.keep = cap_of_holds(d);
 	} else {
 		return false;
 	}
+	log->appends_first = true;
 	cn_durable_submit(d, &log->io, CN_STORE_TRIM, trimmed);
 	return true;
 }
@@ -426,6 +446,7 @@ static bool check_files(struct cn_durable *d)
 		!cn_durable_reached(d, log->check_at)) {
 		return false;
 	}
+	cn_durable_note_positions(d);
 	cn_durable_submit(d, &log->io, CN_STORE_CHECK, checked);
 	return true;
 }
@@ -450,8 +471,8 @@ void cn_durable_log_tick(struct cn_durable *d)
 	if (check_files(d)) {
 		return;
 	}
-	/* A snapshot's commit and the trim take several syncs each: no write waits for both. */
-	if (log->io.request.op == CN_STORE_SNAPSHOT_COMMIT && may_try(d)) {
+	/* A snapshot's commit and a trim take several syncs each: no write waits for two. */
+	if (log->appends_first && may_try(d)) {
 		change(d);
 	}
 	if (!log->io.open && !trim(d) && may_try(d)) {

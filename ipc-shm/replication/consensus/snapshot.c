@@ -99,6 +99,7 @@ static void step_done(struct cn_durable *d, const struct cn_store_request *r)
 	d->snapshot.n_written += r->op == CN_STORE_SNAPSHOT_WRITE;
 	if (r->result == CN_STORE_FULL) {
 		d->snapshot.full = d->snapshot.received;
+		cn_durable_release_voters(d);
 	} else if (r->result == CN_STORE_OK && r->op == CN_STORE_SNAPSHOT_WRITE) {
 		d->snapshot.full = false;
 	}
@@ -183,6 +184,14 @@ bool cn_durable_snapshot_is_due(const struct cn_durable *d)
 
 	if (d->log.phase == CN_LOG_CREATING) {
 		return true;
+	}
+	/* A received snapshot is a second copy of a state that the program keeps itself. */
+	if (d->config.own_state && d->log.snapshot.point.index != 0 &&
+		!(d->log.snapshot.flags & CN_SNAPSHOT_EXTERNAL) &&
+		!CN_MUTANT(durable_keeps_received)) {
+		return d->apply.last_write != 0 &&
+		       d->apply.point.index >= d->log.snapshot.point.index &&
+		       d->apply.point.index <= d->log.safe;
 	}
 	/* Once the program has stored a write, a start with index 0 must show as a lost state. */
 	if ((d->log.snapshot.flags & CN_SNAPSHOT_EXTERNAL) && d->apply.stored != 0 &&

@@ -118,9 +118,11 @@ struct cn_durable_log {
 	uint64_t safe;       /**< the entries up to here are on this disk and committed */
 	uint64_t committed;  /**< the same, by the state file or a report; applies nothing */
 	uint64_t capped;     /**< the snapshot at which the log held for peers was last limited */
+	uint64_t cap;        /**< and that limit [bytes] */
 	uint64_t trimmed;    /**< the index of the last TRIM */
 	bool diverged;       /**< from the history, in any run since the last append */
 	bool appending;      /**< the cache's and fetched entries continue this log */
+	bool appends_first;  /**< the last change was a snapshot's commit, or a trim */
 	bool full;           /**< or short of descriptors or memory */
 	int error;           /**< the errno of the last request that failed, or 0 */
 	cn_ns check_at;      /**< of the next CN_STORE_CHECK */

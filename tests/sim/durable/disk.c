@@ -88,10 +88,31 @@ bool disk_recover(struct slot *s)
 	return done;
 }
 
+/** A disk that has had a fault, or lacks syncs, may hold less than it has reported. */
+static void check_trim(const struct slot *s, const struct cn_store_request *r)
+{
+	const struct cn_voters *voters = cn_durable_known_voters(s->d);
+
+	for (uint32_t i = 0; i < voters->n && run.retains && !s->was_full && !s->harmed; i++) {
+		const struct slot *voter = &run.slots[voters->ids[i] - 1];
+		const uint64_t next = voter->reached.index + 1;
+
+		if (!run.no_sync && !voter->harmed && !voter->spare && s->d->log.first <= next &&
+			next < r->first) {
+			VIOLATE("D15", "replica %u trims entry %lu, which replica %u lacks",
+				s->node->id, next, voters->ids[i]);
+		}
+	}
+}
+
 /** Keeps the book of what each disk has had, for the predicates. */
 static void account(struct slot *s, const struct cn_store_request *r)
 {
 	run.marks[MARK_DISK_FULL] += r->result == CN_STORE_FULL;
+	s->was_full |= cn_store_is_shortage(r->error);
+	if (r->result == CN_STORE_OK && r->op == CN_STORE_TRIM) {
+		check_trim(s, r);
+	}
 	if (r->result == CN_STORE_OK && r->op == CN_STORE_STATE) {
 		s->promised = r->state.promise;
 	}

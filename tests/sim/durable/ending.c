@@ -190,6 +190,29 @@ static bool settle_all(void)
 	return settle(false);
 }
 
+static bool keeps_received_snapshot(const struct slot *s)
+{
+	const struct cn_snapshot_info *snapshot = &s->d->log.snapshot;
+
+	return snapshot->point.index != 0 && !(snapshot->flags & CN_SNAPSHOT_EXTERNAL) &&
+	       s->d->apply.last_write != 0 && s->d->apply.stored >= s->d->apply.last_write;
+}
+
+static void check_received_snapshots(void)
+{
+	for (const struct slot *s = run.slots; s < run.slots + run.n_slots; s++) {
+		uint32_t n_tokens = 0;
+
+		for (; n_tokens < SETTLE_TOKENS && s->d != NULL && keeps_received_snapshot(s);
+			n_tokens++) {
+			ending_wait(1);
+		}
+		if (n_tokens == SETTLE_TOKENS) {
+			VIOLATE("D16", "replica %u keeps a received snapshot", s->node->id);
+		}
+	}
+}
+
 void ending_run(void)
 {
 	if (!settle(true)) {
@@ -220,6 +243,9 @@ void ending_run(void)
 		run.marks[MARK_CREATED] += run.created;
 		if (run.compares) {
 			compare_end();
+		}
+		if (run.own_state) {
+			check_received_snapshots();
 		}
 	}
 }

@@ -111,6 +111,9 @@ static void process_start(struct slot *s)
 	s->noted_serial = 0;
 	program_start(s, &config);
 	s->d = cn_durable_init(memory[s->idx], &config, &host);
+	if (run.retains) {
+		cn_durable_retain(s->d, UINT64_MAX);
+	}
 	if (has_service) {
 		service_start(s);
 	}
@@ -320,6 +323,7 @@ static void draw_replicas(const struct cn_sim_options *o)
 	run.old_ppm = chance(CN_PPM / 4) ? (uint32_t)below(CN_PPM / 2) : 0;
 	run.old_ring_ppm = chance(CN_PPM / 3) ? CN_PPM >> below(2) : 0;
 	run.retention = chance(CN_PPM / 2) ? 0 : cn_rng_scale(&run.rng, 1u << 20);
+	run.retains = o->seed % 3 == 0;
 	run.strikes = (uint32_t)(chance(CN_PPM / 2) ? cn_rng_u64(&run.rng) & cn_rng_u64(&run.rng)
 						    : cn_rng_u64(&run.rng)) &
 		      ((1u << N_STRIKES) - 1);

@@ -23,7 +23,9 @@
  * ever applied. D9: a stop that `ok-to-stop` allows leaves a group that writes. D10: one wrong
  * clock does not move the log's time. D11: slow disks cause no elections. D12: no second group
  * begins. D13: a check names the replica that differs, and no other. D14: while the sequencer and a
- * majority are sound and reach each other, commits go on, whatever the other nodes do.
+ * majority are sound and reach each other, commits go on, whatever the other nodes do. D15: within
+ * the program's limit, a trim spares what another voter lacks. D16: with own_state, no received
+ * snapshot stays beside a state that is stored.
  */
 #ifndef CN_SIM_DURABLE_RUN_H
 #define CN_SIM_DURABLE_RUN_H
@@ -138,6 +140,7 @@ struct slot {
 	uint32_t n_submitted, n_executed, n_taken;
 	cn_ns disk_delay, disk_slow_until;
 	bool tear_power;             /**< the crash that is armed is a power failure */
+	bool was_full;               /**< a request has ever met a shortage */
 	bool harmed;                 /**< its disk has ever had a fault that may mark it */
 	bool suspect;                /**< and no repair has been seen since */
 	uint64_t promised, answered; /**< the last epoch that it has stored, and answered */
@@ -172,6 +175,7 @@ struct run {
 	struct cn_durable_limits limits;
 	uint64_t retention;
 	bool no_sync, own_state, created, resized;
+	bool retains;     /**< the programs allow any log for absent voters */
 	bool compares;    /**< `coronet replica check` runs */
 	bool harsh;       /**< a majority's disks may be harmed */
 	bool donor_hangs; /**< the first that is asked after the other faults, for good */

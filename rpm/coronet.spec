@@ -24,6 +24,7 @@ BuildRequires:  pkgconfig(libqb) pkgconfig(libssl) pkgconfig(libxxhash)
 %{?with_dpdk:BuildRequires: clang pkgconfig(libbpf) pkgconfig(libdpdk)}
 %{?with_rdma:BuildRequires: pkgconfig(libibverbs) pkgconfig(librdmacm)}
 Requires:       systemd
+%{?with_disk:Recommends: procps-ng socat}
 
 %description
 Coronet gives processes on several machines the same messages and membership

@@ -4,6 +4,7 @@
 
 #include "apps/disk/server.h"
 
+#include <endian.h>
 #include <errno.h>
 #include <time.h>
 
@@ -30,6 +31,8 @@ struct request {
 
 static TAILQ_HEAD(, request) open_writes = TAILQ_HEAD_INITIALIZER(open_writes);
 static uint64_t n_tickets;
+/** A CONNECT for a first write is open. No fence orders two of one server, so they take turns. */
+static bool is_taking;
 
 static uint64_t now_ms(void)
 {
@@ -61,17 +64,30 @@ static bool await_poll(const struct request *request)
 	       still_waits(request->client);
 }
 
+static int refuse_superseded(void)
+{
+	nbdkit_error("a write is refused, since a later client has the disk; connect again to take "
+		     "it back");
+	return -EPERM;
+}
+
 static int submit(
 	const struct request *request, struct cn_record record, struct cn_submission *submission)
 {
+	const struct cn_connection *client = request->client;
 	const bool is_write = record.kind == CN_RECORD_WRITE;
+	const bool takes_disk = record.kind >= CN_RECORD_CONNECT && record.client == 0;
 
 	do {
-		if (is_write) {
-			record.kind = request->client->id != 0 ? CN_RECORD_WRITE : CN_RECORD_EXTENT;
+		/* If another server's client takes the disk after this check, its fence shows. */
+		if (takes_disk && cn_copy.exclusive_since > client->opened) {
+			return refuse_superseded();
 		}
-		record.client = request->client->id;
-		record.seen = request->client->seen;
+		if (is_write) {
+			record.kind = client->id != 0 ? CN_RECORD_WRITE : CN_RECORD_EXTENT;
+		}
+		record.client = record.kind < CN_RECORD_CONNECT ? client->id : record.client;
+		record.seen = client->seen;
 		if (cn_nbd_server_submit(record, submission)) {
 			return 0;
 		}
@@ -83,39 +99,58 @@ static int submit(
 static int await_verdict(
 	struct request *request, struct cn_record record, struct cn_submission *submission)
 {
-	while (submission->number != 0 || submission->verdict == CN_RECORD_FENCED) {
-		if (submission->number != 0 ? !await_poll(request)
-					    : !still_waits(request->client) ||
-						      submit(request, record, submission) != 0) {
-			cn_nbd_server_abandon(submission);
-			return -ESHUTDOWN;
+	int rc = 0;
+
+	while (rc == 0 && (submission->number != 0 || submission->verdict == CN_RECORD_FENCED)) {
+		if (submission->number != 0) {
+			rc = await_poll(request) ? 0 : -ESHUTDOWN;
+		} else {
+			rc = still_waits(request->client) ? submit(request, record, submission)
+							  : -ESHUTDOWN;
 		}
+	}
+	if (rc != 0) {
+		cn_nbd_server_abandon(submission);
+		return rc;
 	}
 	request->progress_ms = now_ms();
 	if (submission->verdict == CN_RECORD_SUPERSEDED) {
-		nbdkit_error("a write is refused, since a later client has the disk; connect again "
-			     "to take it back");
-		return -EPERM;
+		return refuse_superseded();
 	}
 	return submission->verdict == CN_RECORD_ACCEPTED ? 0 : -ENOSPC;
 }
 
-static int fence(struct request *request)
+/** Logs a CONNECT, and sets *ret to its index if it is accepted. */
+static int fence(struct request *request, struct cn_record record, uint64_t *ret)
 {
-	const struct cn_record record = {
-		.kind = cn_settings.exclusive ? CN_RECORD_CONNECT_EXCLUSIVE : CN_RECORD_CONNECT};
-	struct cn_connection *client = request->client;
 	struct cn_submission submission = {0};
 	int rc;
 
-	client->is_fencing = true;
+	request->client->is_fencing = true;
 	rc = submit(request, record, &submission);
 	rc = rc != 0 ? rc : await_verdict(request, record, &submission);
-	client->is_fencing = false;
+	request->client->is_fencing = false;
 	pthread_cond_broadcast(&cn_nbd_server.polled);
-	if (rc == 0 && client->id == 0) {
-		client->id = submission.index;
-	}
+	*ret = rc == 0 ? submission.index : 0;
+	return rc;
+}
+
+/** A client that only looks takes nothing away, so this precedes its first write. */
+static int take_disk(struct request *request)
+{
+	struct cn_connection *client = request->client;
+	const uint64_t opened = htole64(client->opened);
+	const struct cn_record exclusive = {
+		.kind = CN_RECORD_CONNECT_EXCLUSIVE, .len = sizeof opened, .data = &opened};
+	int rc;
+
+	is_taking = true;
+	rc = fence(request,
+		cn_settings.exclusive ? exclusive : (struct cn_record){.kind = CN_RECORD_CONNECT},
+		&client->id);
+	is_taking = false;
+	client->is_stale =
+		rc == 0 && cn_settings.exclusive && cn_staleness_has_changed(&client->reads);
 	return rc;
 }
 
@@ -126,44 +161,113 @@ static bool has_earlier_writes(const struct cn_connection *client)
 	       TAILQ_FIRST(&open_writes)->ticket <= client->last_ticket;
 }
 
-/** A client that stood by takes over with its first write, so that write fences once more. */
 static int admit(struct request *request, bool writes)
 {
+	const struct cn_record only_fences = {
+		.kind = CN_RECORD_CONNECT, .client = CN_RECORD_NO_CLIENT};
 	struct cn_connection *client = request->client;
 	int rc = 0;
 
-	while (!cn_nbd_server.is_admitted || client->is_fencing || has_earlier_writes(client)) {
-		if (!await_poll(request)) {
-			return -ESHUTDOWN;
+	while (rc == 0) {
+		const bool fences = cn_copy.applied.state.size != 0 && !client->is_read_only;
+		const bool takes = fences && writes && client->id == 0;
+
+		if (!cn_nbd_server.is_admitted || client->is_fencing ||
+			has_earlier_writes(client) || (takes && is_taking)) {
+			rc = await_poll(request) ? 0 : -ESHUTDOWN;
+		} else if (fences && client->opened == 0) {
+			rc = fence(request, only_fences, &client->opened);
+		} else if (takes) {
+			rc = take_disk(request);
+		} else if (writes && client->is_stale) {
+			nbdkit_error(
+				"a write is refused, since another client has overwritten what "
+				"this one had read; that one is barred now, so connect again");
+			return -EPERM;
+		} else {
+			break;
 		}
-	}
-	if (cn_copy.applied.state.size != 0 && !client->is_read_only &&
-		(client->id == 0 || (writes && !client->has_written))) {
-		rc = fence(request);
-		client->has_written = writes && rc == 0;
 	}
 	return rc;
 }
 
-int cn_connection_open(struct cn_connection *client)
+static uint64_t count_setbacks(void)
+{
+	return cn_nbd_server.n_failed_reads + cn_copy.n_restores;
+}
+
+/** Waits until the volume has every write that has returned on any node. */
+static int await_fresh_volume(const struct request *request)
+{
+	uint64_t number;
+
+	while (coronet_replica_read(cn_nbd_server.group, &number) != CS_OK) {
+		if (!await_poll(request)) {
+			return -ESHUTDOWN;
+		}
+	}
+	while (cn_nbd_server.last_read < number) {
+		if (!await_poll(request)) {
+			return -ESHUTDOWN;
+		}
+	}
+	return 0;
+}
+
+static int freeze(struct request *request)
+{
+	uint64_t n_setbacks;
+	int rc;
+
+	do {
+		rc = admit(request, false);
+		n_setbacks = count_setbacks();
+		rc = rc != 0 ? rc : await_fresh_volume(request);
+	} while (rc == 0 && count_setbacks() != n_setbacks);
+	return rc != 0 ? rc : cn_freeze_begin(&request->client->frozen, cn_copy_size());
+}
+
+/** @return 0 if the client may go on */
+static int greet(struct cn_connection *client)
 {
 	const bool is_exclusive = cn_settings.exclusive && !client->is_read_only;
-	struct request request = {
-		.client = client, .progress_ms = now_ms(), .is_optional = !is_exclusive};
+	struct request request = {.client = client,
+		.progress_ms = now_ms(),
+		.is_optional = !is_exclusive && !client->is_frozen};
+	const int rc = client->is_frozen ? freeze(&request) : admit(&request, false);
+
+	if (is_exclusive && rc == 0 && client->opened == 0) {
+		nbdkit_error("exclusive=true needs an upgraded disk; start all its nodes, in a "
+			     "release after 0.3.0");
+		return -EPERM;
+	}
+	return request.is_optional ? 0 : rc;
+}
+
+int cn_connection_open(struct cn_connection *client)
+{
 	int rc;
 
 	pthread_mutex_lock(&cn_nbd_server.lock);
 	client->last_ticket = n_tickets;
 	client->seen = cn_copy.applied.index;
-	rc = admit(&request, false);
+	cn_nbd_server.n_clients++;
+	rc = cn_nbd_server.is_ending ? -ESHUTDOWN : greet(client);
+	cn_nbd_server.n_clients -= rc != 0;
 	client->size = cn_copy_size() > cn_settings.size ? cn_copy_size() : cn_settings.size;
+	client->size = client->is_frozen ? client->frozen.size : client->size;
 	pthread_mutex_unlock(&cn_nbd_server.lock);
-	if (is_exclusive && rc == 0 && client->id == 0) {
-		nbdkit_error("exclusive=true needs an upgraded disk; start all its nodes, in a "
-			     "release after 0.3.0");
-		return -EPERM;
+	return rc;
+}
+
+void cn_connection_close(struct cn_connection *client)
+{
+	pthread_mutex_lock(&cn_nbd_server.lock);
+	cn_nbd_server.n_clients--;
+	if (client->is_frozen) {
+		cn_freeze_end(&client->frozen);
 	}
-	return is_exclusive ? rc : 0;
+	pthread_mutex_unlock(&cn_nbd_server.lock);
 }
 
 /** Takes the next record off the front of a range. */
@@ -233,24 +337,6 @@ int cn_connection_write(struct cn_connection *client, struct cn_record range)
 	return rc;
 }
 
-/** Waits until the volume has every write that has returned on any node. */
-static int await_fresh_volume(const struct request *request)
-{
-	uint64_t number;
-
-	while (coronet_replica_read(cn_nbd_server.group, &number) != CS_OK) {
-		if (!await_poll(request)) {
-			return -ESHUTDOWN;
-		}
-	}
-	while (cn_nbd_server.last_read < number) {
-		if (!await_poll(request)) {
-			return -ESHUTDOWN;
-		}
-	}
-	return 0;
-}
-
 /** Takes the lock, and calls inspect() without it on a fresh volume; again after a restore. */
 static int inspect_fresh(struct cn_connection *client,
 	bool (*inspect)(void *buf, size_t len, uint64_t offset), void *buf, size_t len,
@@ -264,12 +350,15 @@ static int inspect_fresh(struct cn_connection *client,
 	pthread_mutex_lock(&cn_nbd_server.lock);
 	do {
 		rc = admit(&request, false);
-		n_setbacks = cn_nbd_server.n_failed_reads + cn_copy.n_restores;
+		n_setbacks = count_setbacks();
 		rc = rc != 0 ? rc : await_fresh_volume(&request);
+		if (client->id == 0) {
+			cn_staleness_note_read(&client->reads, cn_copy.applied.index, offset, len);
+		}
 		pthread_mutex_unlock(&cn_nbd_server.lock);
 		is_whole = rc != 0 || inspect(buf, len, offset);
 		pthread_mutex_lock(&cn_nbd_server.lock);
-	} while (rc == 0 && cn_nbd_server.n_failed_reads + cn_copy.n_restores != n_setbacks);
+	} while (rc == 0 && count_setbacks() != n_setbacks);
 	pthread_mutex_unlock(&cn_nbd_server.lock);
 	if (!is_whole) {
 		cn_disk_exit(CN_EXIT_FAILED, "cannot read the volume: it is too short; remove it, "
@@ -278,16 +367,44 @@ static int inspect_fresh(struct cn_connection *client,
 	return rc;
 }
 
+/** Completes what was just read from the volume. It needs no majority. */
+static int overlay_frozen(struct cn_connection *client, void *buf, size_t len, uint64_t offset)
+{
+	bool is_intact;
+
+	pthread_mutex_lock(&cn_nbd_server.lock);
+	is_intact = cn_freeze_overlay(&client->frozen, buf, len, offset);
+	pthread_mutex_unlock(&cn_nbd_server.lock);
+	return is_intact ? 0 : -EIO;
+}
+
 int cn_connection_read(struct cn_connection *client, void *buf, uint32_t len, uint64_t offset)
 {
+	if (client->is_frozen) {
+		return cn_volume_read(buf, len, offset) ? overlay_frozen(client, buf, len, offset)
+							: -EIO;
+	}
 	return inspect_fresh(client, cn_volume_read, buf, len, offset);
 }
 
 /** Where the runs end: a hole, data, a hole, and so on. A run may be empty. */
 struct runs {
+	const struct cn_frozen *frozen; /**< or NULL */
 	size_t n, cap;
 	uint64_t ends[RUNS_MAX];
 };
+
+static uint64_t end_of_run(const struct runs *runs, uint64_t at, uint64_t end)
+{
+	/* Data that is trimmed meanwhile still gets a length, so that the answer has one. */
+	const uint64_t behind = (at | 511) + 1;
+
+	if (runs->frozen != NULL) {
+		return runs->n % 2 == 0 ? cn_freeze_next_data(runs->frozen, at, end)
+					: cn_freeze_next_hole(runs->frozen, behind, end);
+	}
+	return runs->n % 2 == 0 ? cn_volume_next_data(at, end) : cn_volume_next_hole(behind, end);
+}
 
 static bool find_runs(void *buf, size_t len, uint64_t offset)
 {
@@ -295,10 +412,7 @@ static bool find_runs(void *buf, size_t len, uint64_t offset)
 	uint64_t at = offset;
 
 	for (runs->n = 0; runs->n < runs->cap && at < offset + len; runs->n++) {
-		/* Data that is trimmed meanwhile still gets a length, so that the answer has one.
-		 */
-		at = runs->n % 2 == 0 ? cn_volume_next_data(at, offset + len)
-				      : cn_volume_next_hole((at | 511) + 1, offset + len);
+		at = end_of_run(runs, at, offset + len);
 		runs->ends[runs->n] = at;
 	}
 	return true;
@@ -308,8 +422,15 @@ int cn_connection_map(struct cn_connection *client, uint32_t len, uint64_t offse
 	struct nbdkit_extents *extents)
 {
 	struct runs runs = {.cap = only_first ? 2 : RUNS_MAX};
-	int rc = inspect_fresh(client, find_runs, &runs, len, offset);
+	int rc;
 
+	if (client->is_frozen) {
+		runs.frozen = &client->frozen;
+		(void)find_runs(&runs, len, offset);
+		rc = overlay_frozen(client, NULL, 0, offset);
+	} else {
+		rc = inspect_fresh(client, find_runs, &runs, len, offset);
+	}
 	for (size_t i = 0; i < runs.n && rc == 0; offset = runs.ends[i++]) {
 		const uint32_t type = i % 2 == 0 ? NBDKIT_EXTENT_HOLE | NBDKIT_EXTENT_ZERO : 0;
 

@@ -6,32 +6,41 @@
 #ifndef CN_DISK_CONNECTION_H
 #define CN_DISK_CONNECTION_H
 
+#include "apps/disk/freeze.h"
 #include "apps/disk/record.h"
 #include "apps/disk/settings.h"
+#include "apps/disk/staleness.h"
 
 /** One connection. The server's lock guards what changes. */
 struct cn_connection {
-	bool is_read_only; /**< and so it fences nobody */
-	bool has_written;
+	bool is_read_only;    /**< and so it fences nobody */
+	bool is_frozen;       /**< it reads `frozen` */
 	bool is_fencing;      /**< one of its requests is logging a CONNECT */
-	uint64_t id;          /**< cn_record.client; 0 until its CONNECT is accepted */
+	bool is_stale;        /**< it took the disk after `reads` had changed, and may not write */
+	uint64_t opened;      /**< the index of its fence; 0 until that is accepted */
+	uint64_t id;          /**< cn_record.client; 0 until it first writes */
 	uint64_t seen;        /**< cn_record.seen */
 	uint64_t last_ticket; /**< of the writes that this node had begun when it connected */
 	uint64_t size;        /**< of the disk when it connected [bytes] */
+	struct cn_read_set reads; /**< before its first write */
+	struct cn_frozen frozen;
 };
 
 /**
- * Fences the earlier clients. If that takes long, it is left to the first request, unless the disk
- * is exclusive.
+ * Fences the writes that earlier clients have left behind, or freezes the disk. If the fence takes
+ * long, it is left to the first request, unless the disk is exclusive.
  *
- * @param client zero but for `is_read_only`
+ * @param client zero but for `is_read_only` and `is_frozen`
  * @return -EPERM: the disk cannot be exclusive yet
  * @role any
  */
 int cn_connection_open(struct cn_connection *client);
 
+/** Ends a connection that was opened. @role any */
+void cn_connection_close(struct cn_connection *client);
+
 /**
- * Commits a WRITE or an ALLOCATE of any length.
+ * Commits a WRITE or an ALLOCATE of any length. The first one takes an exclusive disk.
  *
  * @return -EPERM: a later client has the disk; -ENOSPC
  * @role any

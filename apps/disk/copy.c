@@ -2,6 +2,9 @@
 /* The replica's state machine; see copy.h. */
 #include "apps/disk/copy.h"
 
+#include "apps/disk/freeze.h"
+#include "apps/disk/staleness.h"
+
 #include <endian.h>
 #include <inttypes.h>
 #include <string.h>
@@ -33,6 +36,7 @@ static void put_range(struct cn_record record)
 		cn_copy.is_clipped = true;
 		record.len = record.offset < size ? size - record.offset : 0;
 	}
+	cn_freeze_save(record.offset, record.len);
 	cn_volume_apply(&record);
 }
 
@@ -58,6 +62,10 @@ enum cn_record_verdict cn_copy_apply(const struct coronet_write *write)
 		follow_size();
 	} else if (verdict == CN_RECORD_ACCEPTED && record.kind <= CN_RECORD_ALLOCATE) {
 		put_range(record);
+		cn_staleness_note_write(write->index, record.offset, record.len);
+	} else if (verdict == CN_RECORD_ACCEPTED && record.kind == CN_RECORD_CONNECT_EXCLUSIVE &&
+		   record.client == 0) {
+		cn_copy.exclusive_since = cn_record_opened(&record, write->index);
 	} else if (verdict == CN_RECORD_INVALID && record.kind != CN_RECORD_SIZE) {
 		nbdkit_error("%s: write %" PRIu64 " does not fit the disk, and is dropped; check "
 			     "size= and group= on node %" PRIu32,
@@ -103,7 +111,7 @@ static long snapshot_read(void *context, void *buf)
 		return chunk.len == 0 ? 0 : -1;
 	}
 	snapshot.offset = chunk.offset + chunk.len;
-	snapshot.is_in_data = !cn_volume_is_zero(data, chunk.len);
+	snapshot.is_in_data = !cn_disk_is_zero(data, chunk.len);
 	chunk.data = snapshot.is_in_data ? data : NULL;
 	return (long)cn_record_encode(&chunk, buf);
 }
@@ -123,6 +131,7 @@ static void restore_begin(void *context)
 	if (cn_copy.origin == CN_VOLUME_UNKNOWN) {
 		cn_volume_set_aside();
 	}
+	cn_freeze_lose_all();
 	cn_copy = (struct cn_copy){
 		.origin = CN_VOLUME_CHECKPOINTED, .n_restores = cn_copy.n_restores + 1};
 	cn_volume_write_checkpoint(&cn_copy.applied);
@@ -172,7 +181,7 @@ static bool digest(void *context, uint64_t part, uint64_t *ret, uint64_t *ret_ne
 		sum *= 0xBF58476D1CE4E5B9u;
 		sum ^= sum >> 32;
 	}
-	if (cn_volume_is_zero(words, len)) {
+	if (cn_disk_is_zero(words, len)) {
 		next = cn_volume_next_data(next, size);
 	}
 	*ret = sum;
@@ -183,6 +192,9 @@ static bool digest(void *context, uint64_t part, uint64_t *ret, uint64_t *ret_ne
 void cn_copy_restored(uint64_t index)
 {
 	cn_copy.applied.index = index;
+	cn_copy.exclusive_since =
+		cn_copy.applied.state.is_exclusive ? cn_copy.applied.state.first_client : 0;
+	cn_staleness_note_write(index, 0, cn_copy_size());
 }
 
 void cn_copy_open(struct coronet_replica_config *config)

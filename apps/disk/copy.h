@@ -16,6 +16,8 @@ extern struct cn_copy {
 	struct cn_checkpoint applied;
 	enum cn_volume_origin origin; /**< CN_VOLUME_CHECKPOINTED from the first record on */
 	uint64_t n_restores;
+	/** When the last client to take the disk exclusively had connected, at the latest. */
+	uint64_t exclusive_since;
 	/**
 	 * An extent lay beyond the volume while the log had no size, so either node may be wrong.
 	 * Until the log tells, this copy is not checkpointed and not given to others.

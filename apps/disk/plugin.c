@@ -10,6 +10,8 @@
 
 /** Clients of this export cannot write, and take the disk from nobody. */
 #define READ_ONLY_EXPORT "readonly"
+/** Likewise, and each reads the disk as it was when it connected. */
+#define SNAPSHOT_EXPORT "snapshot"
 
 static int to_nbdkit(int rc)
 {
@@ -28,12 +30,20 @@ static void *disk_open(int readonly)
 		nbdkit_error("no memory for a client");
 		return NULL;
 	}
-	client->is_read_only = readonly || (name != NULL && strcmp(name, READ_ONLY_EXPORT) == 0);
+	client->is_frozen = name != NULL && strcmp(name, SNAPSHOT_EXPORT) == 0;
+	client->is_read_only = readonly || client->is_frozen ||
+			       (name != NULL && strcmp(name, READ_ONLY_EXPORT) == 0);
 	if (cn_connection_open(client) != 0) {
 		free(client);
 		return NULL;
 	}
 	return client;
+}
+
+static void disk_close(void *handle)
+{
+	cn_connection_close(handle);
+	free(handle);
 }
 
 static int64_t disk_get_size(void *handle)
@@ -46,10 +56,12 @@ static int disk_can_write(void *handle)
 	return !((const struct cn_connection *)handle)->is_read_only;
 }
 
-/** A second connection would take an exclusive disk from the first. */
+/** A second connection would take an exclusive disk from the first, or freeze it anew. */
 static int disk_can_multi_conn(void *handle)
 {
-	return !cn_settings.exclusive || !disk_can_write(handle);
+	const struct cn_connection *client = handle;
+
+	return !client->is_frozen && (!cn_settings.exclusive || client->is_read_only);
 }
 
 static int disk_can_fua(void *handle)
@@ -109,9 +121,10 @@ static struct nbdkit_plugin plugin = {.name = "coronet",
 	.config_help =
 		"dir=DIR         (required) this node's volume and log; it must exist\n"
 		"size=SIZE       (required) of the disk, such as 10G; the same on all nodes\n"
+		"device=PATH     a block device for the volume, in the place of a file in dir\n"
 		"group=NAME      tells the disks of a cluster apart (disk)\n"
 		"replicas=N      with how many nodes the disk begins (3)\n"
-		"exclusive=true  only the latest client may write\n"
+		"exclusive=true  only the latest client that has written may write\n"
 		"grow=true       a larger size= enlarges the disk on all nodes\n"
 		"upgrade=false   keep the log readable for the plugin of 0.3.0",
 	.config = cn_settings_parse,
@@ -120,7 +133,7 @@ static struct nbdkit_plugin plugin = {.name = "coronet",
 	.after_fork = cn_nbd_server_start,
 	.cleanup = cn_nbd_server_stop,
 	.open = disk_open,
-	.close = free,
+	.close = disk_close,
 	.get_size = disk_get_size,
 	.can_write = disk_can_write,
 	.can_fua = disk_can_fua,

@@ -64,6 +64,14 @@ bool cn_record_decode(const void *bytes, size_t len, struct cn_record *ret)
 	return true;
 }
 
+uint64_t cn_record_opened(const struct cn_record *record, uint64_t index)
+{
+	if (record->data != NULL && record->len == sizeof index) {
+		copy_words(&index, record->data, sizeof index);
+	}
+	return index;
+}
+
 void cn_record_encode_state(const struct cn_disk_state *state, void *ret)
 {
 	copy_words(ret, state, sizeof *state);

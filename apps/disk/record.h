@@ -13,6 +13,9 @@
 #define CN_RECORD_HEADER_MAX 48u /**< [bytes] */
 #define CN_DISK_STATE_LEN    56u /**< encoded [bytes] */
 
+/** cn_record.client of a CONNECT that only fences, and takes the disk from nobody. */
+#define CN_RECORD_NO_CLIENT UINT64_MAX
+
 /** The numbers are stored. */
 enum cn_record_kind {
 	CN_RECORD_EXTENT = 0,   /**< the only kind of 0.3.0: a write that no fence stops */
@@ -30,7 +33,7 @@ struct cn_record {
 	uint64_t offset, len; /**< [bytes] */
 	uint64_t server;      /**< the sending process's random number */
 	uint64_t seen;    /**< an index that the server had applied while the client still waited */
-	uint64_t client;  /**< the index of the client's first CONNECT; 0 in that record */
+	uint64_t client;  /**< the index of the CONNECT before its first write; 0 in that record */
 	const void *data; /**< [len], or NULL */
 };
 
@@ -60,6 +63,13 @@ bool cn_record_decode(const void *bytes, size_t len, struct cn_record *ret);
 /** Moves the state on by the record at this index of the log. @return the verdict @role any */
 enum cn_record_verdict cn_record_judge(
 	struct cn_disk_state *state, const struct cn_record *record, uint64_t index);
+
+/**
+ * @param index of the record, a CONNECT_EXCLUSIVE
+ * @return the index at which its client had connected: the record's data, if it has any
+ * @role any
+ */
+uint64_t cn_record_opened(const struct cn_record *record, uint64_t index);
 
 /** Writes CN_DISK_STATE_LEN bytes. @role any */
 void cn_record_encode_state(const struct cn_disk_state *state, void *ret);

@@ -6,6 +6,8 @@
 
 #include <limits.h>
 #include <poll.h>
+#include <signal.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -21,6 +23,7 @@ static TAILQ_HEAD(, cn_submission) submissions = TAILQ_HEAD_INITIALIZER(submissi
 static uint64_t server_id;
 static pthread_t poller, checkpointer;
 static bool is_running;
+static atomic_bool is_terminated;
 
 bool cn_nbd_server_submit(struct cn_record record, struct cn_submission *submission)
 {
@@ -132,6 +135,27 @@ static int settle_size(void)
 	return fd;
 }
 
+static void note_termination(int number)
+{
+	(void)number;
+	atomic_store(&is_terminated, true);
+}
+
+/**
+ * nbdkit would answer its clients with errors, which they pass on to their file systems. A lost
+ * connection they can make again, and a write that has returned needs nothing of this process.
+ */
+static void terminate(void)
+{
+	if (cn_nbd_server.n_clients != 0) {
+		cn_upgrade_leave();
+		(void)coronet_leave(cn_nbd_server.group);
+		_exit(0);
+	}
+	cn_nbd_server.is_ending = true;
+	nbdkit_shutdown();
+}
+
 static void *poll_replica(void *arg)
 {
 	struct pollfd fds[] = {{.events = POLLIN}, {.events = POLLIN}};
@@ -140,6 +164,9 @@ static void *poll_replica(void *arg)
 	pthread_mutex_lock(&cn_nbd_server.lock);
 	(void)coronet_fd(cn_nbd_server.group, &fds[0].fd);
 	while (is_running) {
+		if (atomic_load(&is_terminated) && !cn_nbd_server.is_ending) {
+			terminate();
+		}
 		if (coronet_replica_poll(cn_nbd_server.group, 0, &n) != CS_OK) {
 			cn_disk_exit(CN_EXIT_FAILED, "the replica has ended: %s",
 				coronet_replica_explain(cn_nbd_server.group));
@@ -166,6 +193,8 @@ static void *take_checkpoints(void *arg)
 		pthread_mutex_unlock(&cn_nbd_server.lock);
 		cn_volume_sync();
 		pthread_mutex_lock(&cn_nbd_server.lock);
+		(void)coronet_replica_retain(
+			cn_nbd_server.group, cn_volume_data_len()); /* cannot fail */
 		if (cn_copy.n_restores == synced.n_restores && !synced.is_clipped &&
 			(synced.applied.index != stored.applied.index ||
 				synced.n_restores != stored.n_restores)) {
@@ -232,6 +261,9 @@ int cn_nbd_server_start(void)
 	if (getentropy(&server_id, sizeof server_id) != 0) {
 		cn_disk_exit(CN_EXIT_FAILED, "the kernel gives no random numbers");
 	}
+	/* A start may trim the log before the first checkpoint. */
+	(void)coronet_replica_retain(cn_nbd_server.group, cn_volume_data_len());
+	(void)signal(SIGTERM, note_termination);
 	is_running = true;
 	if (pthread_create(&poller, NULL, poll_replica, NULL) != 0 ||
 		pthread_create(&checkpointer, NULL, take_checkpoints, NULL) != 0) {

@@ -22,7 +22,7 @@ struct cn_submission {
 	TAILQ_ENTRY(cn_submission) link;
 };
 
-/** Only server.c changes it. */
+/** Only server.c changes it, but for `n_clients`. */
 extern struct cn_nbd_server {
 	pthread_mutex_t lock;
 	pthread_cond_t polled; /**< signalled at least every 100 ms */
@@ -31,6 +31,8 @@ extern struct cn_nbd_server {
 	bool is_admitted;   /**< and this node's size is not in doubt */
 	uint64_t last_read; /**< the number of the latest read that has ended */
 	uint64_t n_failed_reads;
+	uint64_t n_clients;
+	bool is_ending; /**< so no client may connect */
 } cn_nbd_server;
 
 /** Checks the volume and the daemon while errors still reach the terminal. @return 0 @role any */

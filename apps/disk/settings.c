@@ -2,6 +2,7 @@
 /* The plugin's parameters; see settings.h. */
 #include "apps/disk/settings.h"
 
+#include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -22,6 +23,10 @@ int cn_settings_parse(const char *key, const char *value)
 	if (strcmp(key, "dir") == 0) {
 		cn_settings.dir = nbdkit_absolute_path(value);
 		return cn_settings.dir != NULL ? 0 : -1;
+	}
+	if (strcmp(key, "device") == 0) {
+		cn_settings.device = nbdkit_absolute_path(value);
+		return cn_settings.device != NULL ? 0 : -1;
 	}
 	if (strcmp(key, "size") == 0) {
 		const int64_t size = nbdkit_parse_size(value);
@@ -72,4 +77,26 @@ void cn_disk_exit(enum cn_exit_status status, const char *format, ...)
 	va_end(args);
 	nbdkit_error("%s: %s", cn_settings.dir, text);
 	_exit((int)status);
+}
+
+void cn_disk_require(bool has_succeeded, const char *what)
+{
+	if (!has_succeeded) {
+		cn_disk_exit(CN_EXIT_FAILED, "cannot %s: %s", what, strerror(errno));
+	}
+}
+
+uint64_t cn_disk_seek(int fd, uint64_t offset, int whence, uint64_t end)
+{
+	const off_t found = lseek(fd, (off_t)offset, whence);
+
+	cn_disk_require(found >= 0 || errno == ENXIO, "find the volume's holes");
+	return found >= 0 ? cn_disk_min((uint64_t)found, end) : end;
+}
+
+bool cn_disk_is_zero(const void *data, size_t len)
+{
+	const uint8_t *bytes = data;
+
+	return len == 0 || (bytes[0] == 0 && memcmp(bytes, bytes + 1, len - 1) == 0);
 }

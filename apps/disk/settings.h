@@ -2,7 +2,8 @@
 /*
  * The replicated disk is a plugin for nbdkit. Each node keeps the volume in a file, and any node
  * serves it. A write returns once a majority has it on disk, and no read is stale. docs/disk.md is
- * the manual. This file has the plugin's parameters, and the ways in which a node ends.
+ * the manual. This file has the plugin's parameters, the ways in which a node ends, and what all
+ * other files use.
  */
 #ifndef CN_DISK_SETTINGS_H
 #define CN_DISK_SETTINGS_H
@@ -19,6 +20,7 @@
 /** Constant once nbdkit has passed all parameters. */
 extern struct cn_settings {
 	const char *dir;
+	const char *device; /**< NULL: the volume is a file in `dir` */
 	const char *group;
 	uint64_t size; /**< [bytes] */
 	uint32_t replicas;
@@ -41,5 +43,19 @@ int cn_settings_check(void);
 /** Logs "DIR: ..." and ends this node. The others go on without it. @role any */
 __attribute__((noreturn, format(printf, 2, 3))) void cn_disk_exit(
 	enum cn_exit_status status, const char *format, ...);
+
+/** Ends this node with "cannot WHAT: " and errno, unless a call has succeeded. @role any */
+void cn_disk_require(bool has_succeeded, const char *what);
+
+/** @return where lseek() finds SEEK_DATA or SEEK_HOLE, or else `end` @role any */
+uint64_t cn_disk_seek(int fd, uint64_t offset, int whence, uint64_t end);
+
+/** @return true if all len bytes are zero @role any */
+bool cn_disk_is_zero(const void *data, size_t len);
+
+static inline uint64_t cn_disk_min(uint64_t a, uint64_t b)
+{
+	return a < b ? a : b;
+}
 
 #endif

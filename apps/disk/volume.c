@@ -2,6 +2,8 @@
 /* The files `volume` and `index`; see volume.h. */
 #include "apps/disk/volume.h"
 
+#include "apps/disk/device.h"
+
 #include <dirent.h>
 #include <endian.h>
 #include <errno.h>
@@ -16,6 +18,8 @@
 #include <unistd.h>
 
 #define ZEROS_LEN 65536u
+/** A device erases only whole blocks, which are no longer than this [bytes]. */
+#define DEVICE_BLOCK 4096u
 /** Space that writes leave free, for the log's next segments [bytes]. */
 #define SPACE_RESERVE (32u << 20)
 
@@ -30,11 +34,15 @@ static int dir_fd, volume_fd, index_fd;
 static pthread_mutex_t name_lock = PTHREAD_MUTEX_INITIALIZER;
 static bool is_new; /**< this run has made the volume */
 
-static void require(bool has_succeeded, const char *what)
+static bool is_device(void)
 {
-	if (!has_succeeded) {
-		cn_disk_exit(CN_EXIT_FAILED, "cannot %s: %s", what, strerror(errno));
-	}
+	return cn_settings.device != NULL;
+}
+
+/** @return where an offset of the volume is in its file or device */
+static uint64_t place_of(uint64_t offset)
+{
+	return is_device() ? CN_DEVICE_START + offset : offset;
 }
 
 static void write_all(int fd, const void *data, size_t len, uint64_t offset)
@@ -43,42 +51,29 @@ static void write_all(int fd, const void *data, size_t len, uint64_t offset)
 		const ssize_t n = pwrite(
 			fd, (const uint8_t *)data + done, len - done, (off_t)(offset + done));
 
-		require(n > 0, fd == volume_fd ? "write the volume" : "write the index");
+		cn_disk_require(n > 0, fd == volume_fd ? "write the volume" : "write the index");
 		done += (size_t)n;
 	}
 }
 
 bool cn_volume_read(void *buf, size_t len, uint64_t offset)
 {
-	const ssize_t n = pread(volume_fd, buf, len, (off_t)offset);
+	const ssize_t n = pread(volume_fd, buf, len, (off_t)place_of(offset));
 
-	require(n >= 0, "read the volume");
+	cn_disk_require(n >= 0, "read the volume");
 	return (size_t)n == len;
 }
 
-bool cn_volume_is_zero(const void *data, size_t len)
-{
-	const uint8_t *bytes = data;
-
-	return len == 0 || (bytes[0] == 0 && memcmp(bytes, bytes + 1, len - 1) == 0);
-}
-
-static uint64_t seek_before(uint64_t offset, int whence, uint64_t end)
-{
-	const off_t found = lseek(volume_fd, (off_t)offset, whence);
-
-	require(found >= 0 || errno == ENXIO, "find the volume's holes");
-	return found >= 0 && (uint64_t)found < end ? (uint64_t)found : end;
-}
-
+/** A device shows no holes. */
 uint64_t cn_volume_next_data(uint64_t offset, uint64_t end)
 {
-	return seek_before(offset, SEEK_DATA, end);
+	return is_device() ? cn_disk_min(offset, end)
+			   : cn_disk_seek(volume_fd, offset, SEEK_DATA, end);
 }
 
 uint64_t cn_volume_next_hole(uint64_t offset, uint64_t end)
 {
-	return seek_before(offset, SEEK_HOLE, end);
+	return is_device() ? end : cn_disk_seek(volume_fd, offset, SEEK_HOLE, end);
 }
 
 /** Moves *offset to the next piece that is not all zeros. @return its length; 0: there is none */
@@ -86,10 +81,10 @@ static size_t find_nonzero(uint64_t *offset, uint64_t end)
 {
 	static uint8_t piece[ZEROS_LEN];
 
-	while ((*offset = cn_volume_next_data(*offset, end)) < end) {
+	while (*offset < end && (*offset = cn_volume_next_data(*offset, end)) < end) {
 		const size_t len = end - *offset < ZEROS_LEN ? end - *offset : ZEROS_LEN;
 
-		if (!cn_volume_read(piece, len, *offset) || !cn_volume_is_zero(piece, len)) {
+		if (!cn_volume_read(piece, len, *offset) || !cn_disk_is_zero(piece, len)) {
 			return len;
 		}
 		*offset += len;
@@ -97,19 +92,35 @@ static size_t find_nonzero(uint64_t *offset, uint64_t end)
 	return 0;
 }
 
-static void punch_hole(uint64_t offset, uint64_t len)
+static void overwrite_nonzero(uint64_t offset, uint64_t end)
 {
 	static uint8_t zeros[ZEROS_LEN];
-	const uint64_t end = offset + len;
 
-	if (fallocate(volume_fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, (off_t)offset,
-		    (off_t)len) == 0) {
+	for (size_t n; (n = find_nonzero(&offset, end)) != 0; offset += n) {
+		write_all(volume_fd, zeros, n, place_of(offset));
+	}
+}
+
+/** @param mode of fallocate(), which leaves zeros */
+static void erase(uint64_t offset, uint64_t len, int mode)
+{
+	const uint64_t unit = is_device() ? DEVICE_BLOCK : 1;
+	const uint64_t from = (offset + unit - 1) / unit * unit;
+	const uint64_t to = (offset + len) / unit * unit;
+
+	if (from < to && fallocate(volume_fd, mode | FALLOC_FL_KEEP_SIZE, (off_t)place_of(from),
+				 (off_t)(to - from)) == 0) {
+		overwrite_nonzero(offset, from);
+		overwrite_nonzero(to, offset + len);
 		return;
 	}
-	require(errno == EOPNOTSUPP || errno == ENOSYS, "write the volume");
-	for (size_t n; (n = find_nonzero(&offset, end)) != 0; offset += n) {
-		write_all(volume_fd, zeros, n, offset);
-	}
+	cn_disk_require(from >= to || errno == EOPNOTSUPP || errno == ENOSYS, "write the volume");
+	overwrite_nonzero(offset, offset + len);
+}
+
+static void punch_hole(uint64_t offset, uint64_t len)
+{
+	erase(offset, len, FALLOC_FL_PUNCH_HOLE);
 }
 
 void cn_volume_apply(const struct cn_record *record)
@@ -117,7 +128,11 @@ void cn_volume_apply(const struct cn_record *record)
 	int error;
 
 	if (record->data != NULL || record->len == 0) {
-		write_all(volume_fd, record->data, record->len, record->offset);
+		write_all(volume_fd, record->data, record->len, place_of(record->offset));
+		return;
+	}
+	if (is_device() && record->kind == CN_RECORD_ALLOCATE) {
+		erase(record->offset, record->len, FALLOC_FL_ZERO_RANGE);
 		return;
 	}
 	punch_hole(record->offset, record->len);
@@ -131,13 +146,19 @@ void cn_volume_apply(const struct cn_record *record)
 	}
 }
 
-bool cn_volume_has_space(uint64_t offset, uint64_t len)
+uint64_t cn_volume_free_space(void)
 {
 	struct statvfs fs;
+
+	return fstatvfs(dir_fd, &fs) != 0 || fs.f_blocks == 0 ? UINT64_MAX
+							      : (uint64_t)fs.f_bavail * fs.f_frsize;
+}
+
+bool cn_volume_has_space(uint64_t offset, uint64_t len)
+{
 	struct stat st;
 
-	if (fstatvfs(volume_fd, &fs) != 0 || fs.f_blocks == 0 ||
-		(uint64_t)fs.f_bavail * fs.f_frsize >= len + SPACE_RESERVE) {
+	if (is_device() || cn_volume_free_space() >= len + SPACE_RESERVE) {
 		return true;
 	}
 	/* Preallocated ranges look like holes to lseek(). */
@@ -147,7 +168,15 @@ bool cn_volume_has_space(uint64_t offset, uint64_t len)
 
 void cn_volume_resize(uint64_t size)
 {
-	require(ftruncate(volume_fd, (off_t)size) == 0, "set the volume's size");
+	if (!is_device()) {
+		cn_disk_require(ftruncate(volume_fd, (off_t)size) == 0, "set the volume's size");
+		return;
+	}
+	cn_device_require(size);
+	if (size > cn_device_len()) {
+		punch_hole(cn_device_len(), size - cn_device_len());
+	}
+	cn_device_set_len(size);
 }
 
 void cn_volume_sync(void)
@@ -155,13 +184,17 @@ void cn_volume_sync(void)
 	struct stat opened;
 	struct stat named;
 
-	require(fdatasync(volume_fd) == 0, "sync the volume");
+	cn_disk_require(fdatasync(volume_fd) == 0, "sync the volume");
+	if (is_device()) {
+		return;
+	}
 	pthread_mutex_lock(&name_lock);
-	require(fstat(volume_fd, &opened) == 0, "sync the volume");
+	cn_disk_require(fstat(volume_fd, &opened) == 0, "sync the volume");
 	if (fstatat(dir_fd, "volume", &named, 0) == 0 ? named.st_ino != opened.st_ino
 						      : errno == ENOENT) {
 		/* The checkpoint must not vouch for a file that has taken the volume's place. */
-		require(ftruncate(index_fd, 0) == 0 && fsync(index_fd) == 0, "write the index");
+		cn_disk_require(
+			ftruncate(index_fd, 0) == 0 && fsync(index_fd) == 0, "write the index");
 		cn_disk_exit(CN_EXIT_FAILED, "the volume was deleted or replaced while in use; "
 					     "start nbdkit again, and the other nodes fill it");
 	}
@@ -178,7 +211,7 @@ void cn_volume_write_checkpoint(const struct cn_checkpoint *checkpoint)
 
 void cn_volume_sync_checkpoint(void)
 {
-	require(fdatasync(index_fd) == 0, "sync the index");
+	cn_disk_require(fdatasync(index_fd) == 0, "sync the index");
 }
 
 void cn_volume_refuse_image(void)
@@ -194,7 +227,9 @@ void cn_volume_refuse_image(void)
 
 void cn_volume_refuse_size(uint64_t size)
 {
-	if (is_new) {
+	if (is_new && is_device()) {
+		cn_device_set_len(0);
+	} else if (is_new) {
 		(void)unlinkat(dir_fd, "volume", 0); /* or else the next start says so */
 	}
 	cn_disk_exit(CN_EXIT_REFUSED,
@@ -211,7 +246,7 @@ static bool replica_has(const char *prefix)
 	bool found = false;
 
 	if (dir == NULL) {
-		require(errno == ENOENT, "open replica/");
+		cn_disk_require(errno == ENOENT, "open replica/");
 		return false;
 	}
 	for (const struct dirent *entry; !found && (entry = readdir(dir)) != NULL;) {
@@ -221,11 +256,21 @@ static bool replica_has(const char *prefix)
 	return found;
 }
 
+uint64_t cn_volume_data_len(void)
+{
+	struct stat st;
+
+	if (is_device()) {
+		return cn_device_len();
+	}
+	return fstat(volume_fd, &st) == 0 ? (uint64_t)st.st_blocks * 512 : 0;
+}
+
 static int open_in_dir(const char *name)
 {
 	const int fd = openat(dir_fd, name, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 
-	require(fd >= 0, "open the volume");
+	cn_disk_require(fd >= 0, "open the volume");
 	return fd;
 }
 
@@ -233,16 +278,22 @@ void cn_volume_set_aside(void)
 {
 	int fd;
 
+	if (is_device()) {
+		cn_disk_exit(CN_EXIT_REFUSED,
+			"device=%s has data, but no index; if the other nodes have the disk, erase "
+			"it with `blkdiscard -z`, and they fill it again",
+			cn_settings.device);
+	}
 	pthread_mutex_lock(&name_lock);
 	errno = EEXIST;
-	require(faccessat(dir_fd, "volume.unknown", F_OK, 0) != 0 &&
-			renameat(dir_fd, "volume", dir_fd, "volume.unknown") == 0,
+	cn_disk_require(faccessat(dir_fd, "volume.unknown", F_OK, 0) != 0 &&
+				renameat(dir_fd, "volume", dir_fd, "volume.unknown") == 0,
 		"rename a volume without an index to volume.unknown");
 	nbdkit_error("%s: the volume has no index, and is filled again; delete volume.unknown "
 		     "unless you need its old content",
 		cn_settings.dir);
 	fd = open_in_dir("volume");
-	require(dup3(fd, volume_fd, O_CLOEXEC) >= 0 && close(fd) == 0 && fsync(dir_fd) == 0,
+	cn_disk_require(dup3(fd, volume_fd, O_CLOEXEC) >= 0 && close(fd) == 0 && fsync(dir_fd) == 0,
 		"create the volume");
 	pthread_mutex_unlock(&name_lock);
 }
@@ -261,35 +312,53 @@ static void check_length(uint64_t len, uint64_t logged_size)
 	}
 }
 
+/** @return the volume's length */
+static uint64_t open_volume(void)
+{
+	struct stat st;
+
+	if (is_device()) {
+		volume_fd = cn_device_open(dir_fd);
+		return cn_device_len();
+	}
+	if (fstatat(dir_fd, "device", &st, 0) == 0 && st.st_size != 0) {
+		cn_disk_exit(CN_EXIT_REFUSED,
+			"its volume is a block device; set device=, or remove the file `device`, "
+			"and the other nodes fill a new volume");
+	}
+	volume_fd = open_in_dir("volume");
+	cn_disk_require(fstat(volume_fd, &st) == 0, "open the volume");
+	cn_disk_require(lseek(volume_fd, (off_t)cn_settings.size, SEEK_SET) >= 0,
+		"have a file of that size=");
+	return (uint64_t)st.st_size;
+}
+
 enum cn_volume_origin cn_volume_open(struct cn_checkpoint *ret)
 {
 	struct stored_checkpoint stored = {0};
 	uint64_t offset = 0;
 	ssize_t index_len;
-	struct stat st;
+	uint64_t len;
 
 	dir_fd = open(cn_settings.dir, O_DIRECTORY | O_CLOEXEC);
-	require(dir_fd >= 0, "open the volume");
+	cn_disk_require(dir_fd >= 0, "open the volume");
 	if (flock(dir_fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
 		cn_disk_exit(CN_EXIT_FAILED, "another process uses it; stop that one first");
 	}
 	index_fd = open_in_dir("index");
-	volume_fd = open_in_dir("volume");
+	len = open_volume();
 	index_len = pread(index_fd, &stored, sizeof stored, 0);
-	require(index_len >= 0 && fstat(volume_fd, &st) == 0 && fsync(dir_fd) == 0,
-		"open the volume");
-	require(lseek(volume_fd, (off_t)cn_settings.size, SEEK_SET) >= 0,
-		"have a file of that size=");
+	cn_disk_require(index_len >= 0 && fsync(dir_fd) == 0, "open the volume");
 	*ret = (struct cn_checkpoint){le64toh(stored.index), cn_record_decode_state(stored.state)};
 	/* A checkpoint at index 0 is that of an unfinished restore, whose data is worthless. */
-	if (st.st_size != 0 && (ret->index != 0 || index_len == 0)) {
-		check_length((uint64_t)st.st_size, ret->state.size);
+	if (len != 0 && (ret->index != 0 || index_len == 0)) {
+		check_length(len, ret->state.size);
 	}
-	if (st.st_size != 0 && ret->index != 0) {
+	if (len != 0 && ret->index != 0) {
 		return CN_VOLUME_CHECKPOINTED;
 	}
 	*ret = (struct cn_checkpoint){0};
-	if (index_len == 0 && find_nonzero(&offset, (uint64_t)st.st_size) != 0) {
+	if (index_len == 0 && find_nonzero(&offset, len) != 0) {
 		if (!replica_has("replica.state")) {
 			cn_volume_refuse_image();
 		}
@@ -302,12 +371,12 @@ enum cn_volume_origin cn_volume_open(struct cn_checkpoint *ret)
 		}
 		cn_volume_set_aside(); /* the log begins with an empty disk */
 	}
-	is_new = st.st_size == 0;
+	is_new = len == 0;
 	if (index_len != 0) {
 		cn_volume_resize(0);
 	}
-	require(fsync(volume_fd) == 0 && ftruncate(index_fd, 0) == 0 && fsync(index_fd) == 0 &&
-			fsync(dir_fd) == 0,
+	cn_disk_require(fsync(volume_fd) == 0 && ftruncate(index_fd, 0) == 0 &&
+				fsync(index_fd) == 0 && fsync(dir_fd) == 0,
 		"create the volume");
 	cn_volume_resize(cn_settings.size);
 	return CN_VOLUME_EMPTY;

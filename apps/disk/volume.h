@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * This node's copy of the disk: the raw image `volume`, and the file `index` with the checkpoint up
- * to which that image is synced. Records can be applied twice, so the image may be further. A call
- * that cannot write ends the node.
+ * This node's copy of the disk: the raw image `volume` or a block device, and the file `index` with
+ * the checkpoint up to which that image is synced. Records can be applied twice, so the image may
+ * be further. A call that cannot write ends the node.
  */
 #ifndef CN_DISK_VOLUME_H
 #define CN_DISK_VOLUME_H
@@ -54,6 +54,12 @@ uint64_t cn_volume_next_hole(uint64_t offset, uint64_t end);
 /** @return false if filling this range's holes would leave the log too little space @role any */
 bool cn_volume_has_space(uint64_t offset, uint64_t len);
 
+/** @return of the directory's file system [bytes]; UINT64_MAX if it does not tell @role any */
+uint64_t cn_volume_free_space(void);
+
+/** @return of all that is no hole [bytes] @role owner */
+uint64_t cn_volume_data_len(void);
+
 /** Syncs the image, and ends the node if the file was deleted or replaced. @role any */
 void cn_volume_sync(void);
 
@@ -62,8 +68,5 @@ void cn_volume_write_checkpoint(const struct cn_checkpoint *checkpoint);
 
 /** Makes the last checkpoint survive a power failure. @role any */
 void cn_volume_sync_checkpoint(void);
-
-/** @return true if all len bytes are zero @role any */
-bool cn_volume_is_zero(const void *data, size_t len);
 
 #endif

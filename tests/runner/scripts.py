@@ -25,6 +25,7 @@ OTHER_SUITE = {
     "integration/test_quickstart.py": "quickstart",
     "integration/test_quickstart_root.py": "quickstart",
     "vm/test_dlm.py": "vm-drivers",
+    "vm/test_nbd.py": "vm-drivers",
     "vm/test_dpdk.py": "vm-drivers",
     "vm/test_vm.py": "vm-drivers",
     "vm/test_xdp.py": "vm-drivers",

@@ -281,6 +281,7 @@ MUTANTS = {
     "durable_restart_drops_hold": "D15",
     "durable_holds_useless_log": "the_log_for_an_absent_voter_has_a_limit",
     "durable_holds_on_full_disk": "a_full_disk_ends_the_wait_for_a_voter",
+    "durable_holds_all_room": "the_log_for_an_absent_voter_leaves_room",
     "durable_keeps_received": "D16",
     "direct_tail_unprobed": "a_lost_tail_is_retransmitted",
     "direct_loss_ignored": "a_short_queue_drops_little",

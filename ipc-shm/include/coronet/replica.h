@@ -92,8 +92,8 @@ cs_error_t coronet_replica_stored(coronet_group_t group, uint64_t index);
 
 /**
  * Sets how much older log is kept for a voter that is absent or behind, so that it gets only what
- * it has missed. Pass the size of the state, or less if the disk is short of room, whenever that
- * changes. Until then it is the length of the last snapshot, or 0 with `own_state`.
+ * it has missed. Pass the size of the state whenever that changes. Until then it is the length
+ * of the last snapshot, or 0 with `own_state`. That log never takes more room than it leaves free.
  *
  * @param len [bytes] on the disk
  * @return CS_OK; CS_ERR_BAD_OPERATION: not durable

@@ -11,12 +11,22 @@ void cn_durable_retain(struct cn_durable *d, uint64_t len)
 	d->retention.limit = len;
 }
 
+void cn_durable_note_free_space(struct cn_durable *d, uint64_t len)
+{
+	/* The directory holds one snapshot, and needs room for the next. */
+	const uint64_t snapshots = 2 * d->log.snapshot_len;
+	const uint64_t room = len + d->log.disk_len;
+
+	d->retention.has_share = !CN_MUTANT(durable_holds_all_room);
+	d->retention.share = (room - CN_MIN(room, snapshots)) / 2;
+}
+
 uint64_t cn_durable_retention_limit(const struct cn_durable *d)
 {
-	if (d->retention.has_limit) {
-		return d->retention.limit;
-	}
-	return d->config.own_state ? 0 : d->log.snapshot_len;
+	const struct cn_durable_retention *r = &d->retention;
+	const uint64_t state_len = d->config.own_state ? 0 : d->log.snapshot_len;
+
+	return CN_MIN(r->has_limit ? r->limit : state_len, r->has_share ? r->share : UINT64_MAX);
 }
 
 static struct cn_durable_retained position_of(const struct cn_durable *d, uint32_t id)

@@ -13,7 +13,8 @@ struct cn_durable_retained {
 };
 
 struct cn_durable_retention {
-	bool has_limit;
+	bool has_limit, has_share;
+	uint64_t share;     /**< half of the room that the log could take [bytes] */
 	uint64_t limit;     /**< of coronet_replica_retain() [bytes] */
 	uint64_t noted_for; /**< the snapshot's index when `voters` were last noted */
 	uint32_t n;

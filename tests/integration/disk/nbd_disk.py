@@ -39,8 +39,8 @@ class Disk:
     def socket(self, node):
         return os.path.join(self.cluster.dir, f"nbd{node}")
 
-    def uri(self, node):
-        return "nbd+unix://?socket=" + self.socket(node)
+    def uri(self, node, export=""):
+        return f"nbd+unix:///{export}?socket={self.socket(node)}"
 
     def command(self, node, size=None):
         return ["nbdkit", "-f", "-U", self.socket(node), self.plugins.get(node, self.plugin),
@@ -80,6 +80,20 @@ class Disk:
             self.servers.pop(node).wait()
             with contextlib.suppress(FileNotFoundError):
                 os.unlink(self.socket(node))
+
+
+@contextlib.contextmanager
+def loop_device(path, size):
+    """Yields the name of a block device that is backed by a new, sparse file."""
+    if not os.access("/dev/loop-control", os.W_OK):
+        raise vsrun.NotRun("loop devices need root")
+    with open(path, "wb") as f:
+        f.truncate(size)
+    name = subprocess.check_output(["losetup", "--find", "--show", path], text=True).strip()
+    try:
+        yield name
+    finally:
+        subprocess.run(["losetup", "--detach", name], check=True)
 
 
 def part(function, size, start=NODES, **cluster):

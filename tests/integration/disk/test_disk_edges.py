@@ -101,7 +101,42 @@ def only_the_latest_client_writes(disk, _args):
         latest.write(0, b"node %d" % node)
         earlier, latest = latest, connect(disk, node)
         latest.expect(0, b"node %d" % node)
+        latest.write(8, b"taken")
         earlier.write(0, b"late", errno.EPERM)
+
+
+def looking_takes_nothing_away(disk, _args):
+    """Node 3 is not exclusive itself."""
+    disk.parameters = {1: ["exclusive=true"], 2: ["exclusive=true"]}
+    disk.start(*NODES)
+    idle, writer = connect(disk, 2), connect(disk, 1)
+    for node in NODES:
+        for *command, after in (("nbdinfo", "--list", []), ("nbdinfo", []), ("nbdcopy", ["null:"]),
+                                ("nbdinfo", "--map", []), ("qemu-img", "info", [])):
+            writer.write(0, b"before")
+            subprocess.run([*command, disk.uri(node), *after], capture_output=True, check=True)
+            writer.write(0, b"behind")
+    idle.write(0, b"late", errno.EPERM)
+    earlier, later = connect(disk, 1), connect(disk, 2)
+    for client in earlier, later:
+        client.write(0, b"in turn")
+    earlier.write(0, b"late", errno.EPERM)
+
+
+def a_stale_reader_may_not_write(disk, _args):
+    disk.parameters = dict.fromkeys(NODES, ["exclusive=true"])
+    disk.start(*NODES)
+    first, second = connect(disk, 1), connect(disk, 2)
+    second.expect(0, b"\0")
+    first.write(MIB, b"elsewhere")
+    second.write(0, b"second")
+    third = connect(disk, 3)
+    third.expect(0, b"second")
+    second.write(0, b"change")
+    for client in third, third, second:
+        client.write(0, b"stale!", errno.EPERM)
+    everywhere(disk, 0, b"change")
+    connect(disk, 3).write(0, b"again")
 
 
 @contextlib.contextmanager
@@ -234,10 +269,44 @@ def shutdown_and_no_daemon(disk, _args):
     client.write(SIZE, b"z", errno.ENOSPC)  # nbdkit answers this itself, so it has read both
     time.sleep(0.2)
     disk.servers[1].send_signal(signal.SIGTERM)
-    expect_equal("the open write's error", client.error(), errno.ESHUTDOWN)
+    expect_equal("the answer to the open write", client.socket.recv(16), b"")
+    expect_equal("nbdkit's status", disk.servers[1].wait(60), 0)
     done = disk.cluster.run(2, [word for word in disk.command(2) if word != "-f"], check=False,
                             env=disk.cluster.nodes[2].kind.load_env())
     expect(done.returncode != 0 and "does coronetd run?" in done.stderr, f"without -f: {done}")
+
+
+def a_snapshot_stands_still(disk, _args):
+    """Its copy goes by the holes that it shows, which the writer moves meanwhile."""
+    def has_client(node):
+        files = pathlib.Path(f"/proc/{disk.servers[node].pid}/fd").iterdir()
+        return any("frozen" in os.path.realpath(file) for file in files)
+
+    client, data = connect(disk, 1), os.urandom(MIB)
+    client.write(MIB + 512, data)
+    frozen, image = connect(disk, 2, b"snapshot"), os.path.join(disk.cluster.dir, "image")
+    # qemu-nbd holds one connection open, and passes its holes on.
+    held = os.path.join(disk.cluster.dir, "held")
+    disk.cluster.popen(3, ["qemu-nbd", "-r", "-f", "raw", "-k", held, disk.uri(3, "snapshot")])
+    vsrun.wait_for(lambda: os.path.exists(held) and has_client(3), 60, "no snapshot is held")
+    client.request(nbd.TRIM, 0, length=MIB + 70000)
+    client.write(2 * MIB, b"x" * MIB)
+    everywhere(disk, 2 * MIB, b"x")
+    before = bytes(MIB + 512) + data + bytes(MIB)
+    frozen.expect(0, before)
+    subprocess.run(["nbdcopy", f"nbd+unix://?socket={held}", image], check=True)
+    expect(pathlib.Path(image).read_bytes().startswith(before), "the copy has changed")
+    frozen.write(0, b"x", errno.EPERM)
+    subprocess.run(["nbdcopy", disk.uri(2, "snapshot"), image], check=True)
+    expect(pathlib.Path(image).read_bytes()[MIB:3 * MIB]
+           == bytes(70000) + data[70000 - 512:MIB - 512] + b"x" * MIB, "a later snapshot is old")
+
+
+def a_snapshot_without_room(disk, _args):
+    client = start_on(disk, "-t", "tmpfs", "-o", "size=90M")
+    frozen = connect(disk, 1, b"snapshot")
+    client.write(0, b"goes on")
+    frozen.request(nbd.READ, 0, errno.EIO, length=512)
 
 
 def old_plugin(disk, args):
@@ -349,11 +418,13 @@ def main():
         part(holes_are_shown, 1 << 40, totem=TOTEM),
         *(part(function, SIZE, totem=quick) for function in (
             only_a_waiting_client_passes_a_fence, two_writers_beside_new_clients,
-            zeroing_keeps_its_space, shutdown_and_no_daemon)),
+            zeroing_keeps_its_space, shutdown_and_no_daemon, a_snapshot_stands_still)),
         part(writes_before_a_disconnect, SIZE, totem=TOTEM),
         *(part(function, SIZE, (), totem=quick) for function in (
+            looking_takes_nothing_away, a_stale_reader_may_not_write,
             only_the_latest_client_writes, another_size_is_refused, an_image_is_refused,
             trimming_without_holes, a_request_for_too_much_space, upgraded_node_by_node,
+            *[a_snapshot_without_room] * args.full,
             *[an_adopted_image_without_an_index, an_old_node_with_another_size,
               snapshots_between_releases] * args.full))])
 

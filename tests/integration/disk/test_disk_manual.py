@@ -12,6 +12,7 @@ import shutil
 import signal
 import subprocess
 import sys
+import threading
 
 import harness
 import isolate
@@ -19,6 +20,7 @@ import netns
 import vsrun
 from checks import expect, expect_equal
 from nbd_client import Client
+from nbd_disk import loop_device
 
 sys.path.append(os.path.join(harness.ROOT, "tests", "interop"))
 import machines  # noqa: E402
@@ -102,6 +104,9 @@ class Site:
         self.shell(node, f"""flock /var/lib/{self.unit["StateDirectory"]} true
                              rm -r /run/{self.unit["RuntimeDirectory"]}""")
 
+    def step(self, node, command):
+        self.shell(node, command)
+
     def follow(self, heading):
         steps = re.findall(r"(?m)^    (?:each|node(\d))# (.*(?:\n {8}.*)*)", section(heading))
         expect(steps, f"no commands under {heading}")
@@ -112,7 +117,7 @@ class Site:
                 if re.fullmatch("systemctl (enable --now|restart) coronet-disk@data", command):
                     self.start_unit(node)
                 else:
-                    self.shell(node, command)
+                    self.step(node, command)
 
 
 def the_unit(args):
@@ -152,6 +157,54 @@ def adopting(args):
         for node in NODES:
             site.client(node).expect(10 * GIB - len(data), data)
             site.client(node).expect(0, b"written")
+
+
+def backup(args):
+    """A writer puts a rising number at the start of the data, and then at its end."""
+    def write():
+        while not ended.is_set():
+            counts.append(counts[-1] + 1)
+            for offset in 0, length:
+                client.write(offset, counts[-1].to_bytes(8, "big"))
+
+    length, counts, ended = 24 << 20, [0], threading.Event()
+    with Site(args) as site:
+        site.start_daemons()
+        site.follow("Starting a disk")
+        client = site.client(1)
+        client.write(4096, os.urandom(length - 4096))
+        writer = threading.Thread(target=write)
+        writer.start()
+        try:
+            for _ in range(3):
+                vsrun.wait_for(lambda n=len(counts): len(counts) > n + 1, 60, "no writes")
+                returned = counts[-2]
+                site.follow("Taking a backup")
+                with open(site.path(3, "/srv/data.img"), "rb") as f:
+                    first, last = (int.from_bytes(os.pread(f.fileno(), 8, offset), "big")
+                                   for offset in (0, length))
+                expect(returned <= last <= first <= last + 1,
+                       f"the backup has {first} and {last}; {returned} had returned")
+        finally:
+            ended.set()
+            writer.join()
+
+
+def block_device(args):
+    with contextlib.ExitStack() as stack, Site(args) as site:
+        site.start_daemons()
+        for node in NODES:
+            device = stack.enter_context(loop_device(f"{site.cluster.dir}/lv{node}", GIB + 2**20))
+            site.shell(node, f"""cp -a /dev/null {device} /srv
+                mount -t tmpfs none /dev
+                mkdir /dev/vg0
+                cp -a /srv/null /dev
+                cp -a /srv/loop* /dev/vg0/data""")
+        site.follow("On a block device")
+        site.client(1).write(GIB - 7, b"written")
+        for node in NODES:
+            site.client(node).expect(GIB - 7, b"written")
+            expect_equal("the device's end", site.shell(node, "tail -c 7 /dev/vg0/data"), "written")
 
 
 def without_the_package(args):
@@ -205,44 +258,106 @@ def under_pacemaker(args):
         yield site, hosts
 
 
+class Load:
+    """fio on node 4. It cannot connect again, so the manual's client does that for it."""
+
+    def __init__(self, site):
+        options = re.search(r"(?m)^    qemu-io (.*)$", section("Failover under Pacemaker"))[1]
+        self.site, self.socket, self.n_jobs = site, f"{site.cluster.dir}/load", 0
+        site.cluster.popen(4, ["qemu-nbd", "-t", "-k", self.socket, *options.split()])
+        vsrun.wait_for(lambda: os.path.exists(self.socket), 60, "qemu-nbd does not listen")
+
+    def fio(self, job, *options):
+        return subprocess.Popen(
+            ["fio", "--name=disk", "--ioengine=nbd", f"--uri=nbd+unix://?socket={self.socket}",
+             "--rw=randwrite", "--bs=16k", "--iodepth=8", "--verify=crc32c", "--verify_fatal=1",
+             "--verify_state_save=0", "--minimal", f"--offset={job * 8}m", "--size=8m", *options],
+            stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+
+    @staticmethod
+    def finish(job):
+        out = job.communicate(timeout=400)[0]
+        expect(job.returncode == 0, f"fio: {out[:600]}")
+
+    @contextlib.contextmanager
+    def running(self, node):
+        """Writes and verifies a new range, and then all earlier ones. `node` shows the start."""
+        def used():
+            return self.site.path(node, "/var/lib/coronet-disk/data/volume").stat().st_blocks
+
+        before, job = used(), self.fio(self.n_jobs, "--rate=,4m")
+        vsrun.wait_for(lambda: used() > before or job.poll() is not None, 120, "fio does not write")
+        expect(job.poll() is None, "fio has ended before the fault")
+        yield
+        self.finish(job)
+        for earlier in range(self.n_jobs):
+            self.finish(self.fio(earlier, "--verify_only"))
+        self.n_jobs += 1
+
+
+def restart_behind_the_export(args):
+    def agent(action):
+        return site.cluster.run(1, [str(site.find("disk-export")), action], check=False, env={
+            "OCF_RESKEY_disk": "data", "OCF_RESKEY_ip": ADDRESS}).returncode
+
+    with Site(args, (*NODES, 4)) as site:
+        site.start_daemons()
+        for node in NODES:
+            site.shell(node, "echo 'OPTIONS=\"size=1G exclusive=true\"' >"
+                       + site.unit["EnvironmentFile"])
+            site.start_unit(node)
+        expect_equal("a start without the address", agent("start"), 1)
+        site.shell(1, f"ip addr add {ADDRESS}/24 dev eth0")
+        expect_equal("the agent's start", agent("start"), 0)
+        load = Load(site)
+        for how in signal.SIGTERM, signal.SIGKILL:
+            with load.running(2):
+                site.stop_unit(1, how)
+                expect_equal("the monitor without the service", agent("monitor"), 1)
+                site.start_unit(1)
+            expect_equal("the monitor", agent("monitor"), 0)
+        expect_equal("the stop", [agent("stop"), agent("stop"), agent("monitor")], [0, 0, 7])
+        vsrun.wait_for(lambda: "10809" not in site.shell(1, "ss -tn state established"), 60,
+                       "a client's connection outlives the export")
+
+
 def failover(args):
-    """One client lives through the end of a disk service, and then of a whole node."""
+    """One client lives through a restart and the end of a disk service, a move, and the end of a
+    whole node."""
     def exporter():
         found = []
         vsrun.wait_for(lambda: found.extend((hosts.crm_mon(1) or [(), {}])[1].get("export", ()))
                        or found, 120, lambda: hosts.log_tail(1))
         return int(found[0].removeprefix("node"))
 
-    def io(command, wanted):
-        print(command, file=client.stdin, flush=True)
-        answer = client.stdout.readline()
-        expect(f"{wanted} 65536/65536" in answer, f"{command}: {answer}")
-        client.stdout.readline()
-
     with under_pacemaker(args) as (site, hosts):
         site.follow("Failover under Pacemaker")
-        first = exporter()
+        exporter()
         command = re.search(r"(?m)^    (qemu-io .*)$", section("Failover under Pacemaker"))[1]
-        client = site.cluster.popen(4, ["timeout", "400", *command.split()], text=True,
-                                    stdin=subprocess.PIPE, stdout=subprocess.PIPE)
-        io("write -P 1 0 64k", "wrote")
-        site.stop_unit(first, signal.SIGKILL)
-        vsrun.wait_for(lambda: exporter() != first, 120, "the export does not move")
-        io("write -P 2 64k 64k", "wrote")
-        site.start_unit(first)
-        site.shell(first, "crm_resource --cleanup")
-        second = exporter()
-        site.cluster.cable(second, 0, False)
-        hosts.crash(second)
-        io("write -P 3 128k 64k", "wrote")
-        for i in range(3):
-            io(f"read -P {i + 1} {64 * i}k 64k", "read")
+        site.shell(4, f"{command} -c 'write 1G 4k'")
+        load = Load(site)
+        with load.running(node := exporter()):
+            site.stop_unit(node)
+            site.start_unit(node)
+        site.shell(node, "crm_resource --cleanup")
+        with load.running(node := exporter()):
+            site.stop_unit(node, signal.SIGKILL)
+        site.start_unit(node)
+        site.shell(node, "crm_resource --cleanup")
+        with load.running(node := exporter()):
+            site.shell(node, "crm_resource --move --resource data")
+        site.shell(node, "crm_resource --clear --resource data")
+        vsrun.wait_for(lambda: exporter() != node, 120, "the export does not move")
+        with load.running(node := exporter()):
+            site.cluster.cable(node, 0, False)
+            hosts.crash(node)
 
 
 def main():
     args = vsrun.arguments(__doc__)
     vsrun.parts(args, [(part.__name__.replace("_", " "), part) for part in (
-        starting_and_growing, adopting, without_the_package, *[the_unit, failover] * args.full)])
+        starting_and_growing, adopting, without_the_package, restart_behind_the_export,
+        *[the_unit, backup, block_device, failover] * args.full)])
 
 
 if __name__ == "__main__":

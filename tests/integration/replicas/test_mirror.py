@@ -282,7 +282,8 @@ def main():
     parts = [("promotion", promotion), ("long log", long_log)]
     if args.full:
         parts += [(f"{name}, own state", lambda a, p=part: p(a, own=1)) for name, part in parts]
-    vsrun.parts(args, [*parts, ("full disk", full_disk), ("lost writes", lost_writes)])
+        parts.append(("full disk", full_disk))
+    vsrun.parts(args, [*parts, ("lost writes", lost_writes)])
 
 
 if __name__ == "__main__":

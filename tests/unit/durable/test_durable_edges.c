@@ -628,6 +628,15 @@ static void the_log_for_an_absent_voter_has_a_limit(void **state)
 	assert_in_range(cn_bed_status(a).disk_len, 0, 5 * bed.limits.log_min);
 }
 
+static void the_log_for_an_absent_voter_leaves_room(void **state)
+{
+	(void)state;
+	keep_log_for_c();
+	cn_durable_note_free_space(a->d, 100 * 10000);
+	cn_bed_run(CN_SEC(2));
+	assert_in_range(cn_bed_status(a).disk_len, 0, 5 * bed.limits.log_min);
+}
+
 static void a_full_disk_ends_the_wait_for_a_voter(void **state)
 {
 	(void)state;
@@ -770,6 +779,7 @@ int main(int argc, char **argv)
 		TEST(the_log_that_is_held_for_a_peer_has_a_bound),
 		TEST(an_absent_voter_gets_only_the_log),
 		TEST(the_log_for_an_absent_voter_has_a_limit),
+		TEST(the_log_for_an_absent_voter_leaves_room),
 		TEST(a_full_disk_ends_the_wait_for_a_voter),
 		TEST(a_rejected_snapshot_is_fetched_with_backoff),
 		TEST(a_sole_voter_offers_its_snapshot_again),

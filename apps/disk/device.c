@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The label of a block device; see device.h. */
+#include "apps/disk/device.h"
+
+#include <endian.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define LABEL_MAGIC "CORONETV"
+#define SCAN_LEN    (1u << 20)
+
+/** In one sector, so that it cannot tear; little-endian. */
+static struct label {
+	char magic[8];
+	uint64_t id, len;
+} label;
+
+static int device_fd;
+
+static uint64_t device_capacity(void)
+{
+	const off_t end = lseek(device_fd, 0, SEEK_END);
+
+	cn_disk_require(end >= 0, "find the device's size");
+	return (uint64_t)end;
+}
+
+void cn_device_require(uint64_t len)
+{
+	const uint64_t capacity = device_capacity();
+
+	if (capacity < CN_DEVICE_START || len > capacity - CN_DEVICE_START) {
+		cn_disk_exit(CN_EXIT_REFUSED,
+			"device=%s has %" PRIu64 " bytes, but needs %" PRIu64
+			" for the disk and 1 MiB for its label; enlarge it",
+			cn_settings.device, capacity, len);
+	}
+}
+
+uint64_t cn_device_len(void)
+{
+	return le64toh(label.len);
+}
+
+void cn_device_set_len(uint64_t len)
+{
+	label.len = htole64(len);
+	cn_disk_require(fdatasync(device_fd) == 0 &&
+				pwrite(device_fd, &label, sizeof label, 0) == sizeof label &&
+				fdatasync(device_fd) == 0,
+		"write the device's label");
+}
+
+static void require_blank_device(void)
+{
+	static uint8_t piece[SCAN_LEN];
+	ssize_t n;
+
+	for (uint64_t offset = 0; (n = pread(device_fd, piece, SCAN_LEN, (off_t)offset)) != 0;
+		offset += (uint64_t)n) {
+		cn_disk_require(n > 0, "read the device");
+		if (!cn_disk_is_zero(piece, (size_t)n)) {
+			cn_disk_exit(CN_EXIT_REFUSED,
+				"device=%s has data in MiB %" PRIu64
+				", and is not this node's volume; name another, or erase it with "
+				"`blkdiscard -z`",
+				cn_settings.device, offset / SCAN_LEN);
+		}
+	}
+}
+
+int cn_device_open(int dir_fd)
+{
+	uint64_t id = 0;
+	struct stat st;
+	int id_fd;
+
+	if (faccessat(dir_fd, "volume", F_OK, 0) == 0) {
+		cn_disk_exit(CN_EXIT_REFUSED,
+			"it has the file `volume`; omit device=, or move that "
+			"file away, and the other nodes fill the device");
+	}
+	device_fd = open(cn_settings.device, O_RDWR | O_EXCL | O_CLOEXEC);
+	if (device_fd < 0 || fstat(device_fd, &st) != 0) {
+		cn_disk_exit(CN_EXIT_FAILED, "cannot open device=%s: %s", cn_settings.device,
+			errno == EBUSY ? "it is mounted, or in use" : strerror(errno));
+	}
+	if (!S_ISBLK(st.st_mode)) {
+		cn_disk_exit(CN_EXIT_REFUSED, "device=%s is no block device", cn_settings.device);
+	}
+	cn_device_require(cn_settings.size);
+	id_fd = openat(dir_fd, "device", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	cn_disk_require(id_fd >= 0 && pread(id_fd, &id, sizeof id, 0) >= 0 &&
+				pread(device_fd, &label, sizeof label, 0) == sizeof label,
+		"read the device's label");
+	if (memcmp(label.magic, LABEL_MAGIC, sizeof label.magic) != 0 || label.id != id) {
+		require_blank_device();
+		memcpy(label.magic, LABEL_MAGIC, sizeof label.magic);
+		cn_disk_require(getentropy(&label.id, sizeof label.id) == 0 &&
+					pwrite(id_fd, &label.id, sizeof id, 0) == sizeof id &&
+					fsync(id_fd) == 0 && fsync(dir_fd) == 0,
+			"write the file `device`");
+		cn_device_set_len(0);
+	}
+	(void)close(id_fd);
+	cn_device_require(cn_device_len());
+	return device_fd;
+}

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The last write to each slot; see staleness.h. */
+#include "apps/disk/staleness.h"
+
+#define TRACKED_LEN 4096u /**< of a block [bytes] */
+
+static uint64_t written_at[CN_STALENESS_SLOTS];
+
+static uint64_t count_slots(uint64_t offset, uint64_t len)
+{
+	const uint64_t n = (offset % TRACKED_LEN + len + TRACKED_LEN - 1) / TRACKED_LEN;
+
+	return n < CN_STALENESS_SLOTS ? n : CN_STALENESS_SLOTS;
+}
+
+void cn_staleness_note_write(uint64_t index, uint64_t offset, uint64_t len)
+{
+	for (uint64_t i = 0, n = count_slots(offset, len); i < n; i++) {
+		written_at[(offset / TRACKED_LEN + i) % CN_STALENESS_SLOTS] = index;
+	}
+}
+
+void cn_staleness_note_read(struct cn_read_set *set, uint64_t index, uint64_t offset, uint64_t len)
+{
+	set->since = set->since != 0 ? set->since : index;
+	for (uint64_t i = 0, n = count_slots(offset, len); i < n; i++) {
+		const uint64_t slot = (offset / TRACKED_LEN + i) % CN_STALENESS_SLOTS;
+
+		set->slots[slot / 64] |= UINT64_C(1) << slot % 64;
+	}
+}
+
+bool cn_staleness_has_changed(const struct cn_read_set *set)
+{
+	for (uint64_t slot = 0; slot < CN_STALENESS_SLOTS; slot++) {
+		if ((set->slots[slot / 64] >> slot % 64 & 1) && written_at[slot] > set->since) {
+			return true;
+		}
+	}
+	return false;
+}

@@ -1,0 +1,182 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""What the replicated disk stores: the log for a node that is away, the room of a refill, and
+volumes on block devices."""
+
+import contextlib
+import os
+import pathlib
+import shutil
+import subprocess
+import time
+from argparse import Namespace
+
+import harness  # noqa: F401
+import nbd_client as nbd
+import vsrun
+from checks import expect
+from nbd_disk import Disk, loop_device, part
+from test_disk_edges import connect, everywhere, expect_end, start_on
+
+MIB = 1 << 20
+SIZE = 16 * MIB
+RECORDS_PER_MIB = 5
+TOTEM = {"token": 3000, "token_coefficient": 0}
+
+
+def write(client: nbd.Client, mebibytes: int, span: int) -> bytes:
+    """Writes so many MiB, round and round in the first `span`. Returns what each has."""
+    data = os.urandom(MIB)
+    for i in range(mebibytes):
+        client.write(i % span * MIB, data)
+    return data
+
+
+def wait_for_all(disk: Disk) -> None:
+    connect(disk, 1).write(0, b"x")
+    everywhere(disk, 0, b"x")
+
+
+def room(disk: Disk, node: int, pattern: str) -> int:
+    """Of some files in the node's directory [MiB]."""
+    folder = pathlib.Path(f"/proc/{disk.cluster.nodes[node].holder.pid}/root{disk.dir(node)}")
+    total = 0
+    for file in folder.glob(pattern):
+        with contextlib.suppress(FileNotFoundError):
+            total += file.stat().st_size
+    return total // MIB
+
+
+def wait_for_snapshots(disk: Disk, mebibytes: int) -> None:
+    """Until nodes 1 and 2 may trim the first so many MiB that were written."""
+    def index(file: pathlib.Path) -> int:
+        with contextlib.suppress(FileNotFoundError), file.open("rb") as f:
+            return int.from_bytes(f.read(216)[208:], "little")
+        return 0
+
+    vsrun.wait_for(lambda: all(
+        any(index(file) > mebibytes * RECORDS_PER_MIB
+            for file in pathlib.Path(disk.dir(node)).glob("replica/snapshot-*"))
+        for node in (1, 2)), 60, "the others take no snapshot")
+
+
+def received(disk: Disk, node: int) -> int:
+    """By the node's interface [bytes]."""
+    lines = disk.cluster.run(node, ["cat", "/proc/net/dev"]).stdout
+    return int(lines.split("eth0:")[1].split()[0])
+
+
+def a_node_gets_what_it_missed(disk: Disk, _args: Namespace) -> str:
+    """Both others restart meanwhile, as in a round of reboots that one node is slow to finish."""
+    filled, missed = 600, 191
+    write(connect(disk, 1), filled, filled)
+    wait_for_all(disk)
+    disk.kill(3)
+    data = write(connect(disk, 1), missed, 1)
+    wait_for_snapshots(disk, filled + missed - 70)
+    time.sleep(1)  # for a trim, which must not come
+    for node in 1, 2:
+        disk.kill_servers(node)
+        disk.start(node)
+    start = received(disk, 3)
+    disk.start(3)
+    everywhere(disk, 0, data)
+    length = received(disk, 3) - start
+    expect(length < 1.5 * missed * MIB, f"{length} bytes for {missed} MiB")
+    vsrun.wait_for(lambda: room(disk, 1, "replica/segment-*") < missed, 60, "the log is kept")
+    return f"{length / 1e6:.0f} MB for {missed * MIB / 1e6:.0f} MB of writes"
+
+
+def a_refill_leaves_no_copy(disk: Disk, _args: Namespace) -> None:
+    """The log for node 3 outgrows the volume's data."""
+    for turn in range(2):
+        wait_for_all(disk)
+        disk.kill_servers(3)
+        data = write(connect(disk, 1), 130, SIZE // MIB)
+        wait_for_snapshots(disk, 130 * turn + 60)
+        vsrun.wait_for(lambda: all(room(disk, n, "replica/segment-*") <= 112 for n in (1, 2)), 60,
+                       "the log is kept")
+        disk.start(3)
+        everywhere(disk, SIZE - MIB, data)
+        vsrun.wait_for(lambda: room(disk, 3, "replica/snapshot-*") == 0, 20, "the snapshot stays")
+    disk.kill_servers(1, 3)
+    disk.start(3)
+    everywhere(disk, 0, data)
+
+
+def the_log_leaves_room(disk: Disk, _args: Namespace) -> None:
+    """The volume has more data than the file system has free space, and the log would too."""
+    client = start_on(disk, "-t", "tmpfs", "-o", "size=1100M")
+    client.request(nbd.ZERO, 0, length=600 * MIB, flags=nbd.NO_HOLE)
+    disk.kill_servers(3)
+    for _ in range(11):
+        write(client, 50, 1)
+        vsrun.wait_for(lambda: room(disk, 1, "replica/segment-*") < 350, 20, "the log is kept")
+
+
+def on_devices(disk: Disk, args: Namespace) -> None:
+    """Nodes 1 and 2 have devices, with room to grow."""
+    def use(node: int, device: str, *more: str) -> None:
+        disk.parameters[node] = [f"device={device}", *more]
+        disk.start(node)
+
+    def refused(device: str, says: str) -> None:
+        before = pathlib.Path(device).read_bytes()
+        use(1, device)
+        expect_end(disk, 1, says)
+        expect(pathlib.Path(device).read_bytes() == before, f"{device} has changed")
+
+    with contextlib.ExitStack() as stack:
+        first, second, other, small = (
+            stack.enter_context(loop_device(f"{disk.cluster.dir}/device{i}", size))
+            for i, size in enumerate((3 * SIZE, 3 * SIZE, 3 * SIZE, SIZE)))
+        with open(other, "r+b") as f:
+            os.pwrite(f.fileno(), b"somebody's", 3 * SIZE - 10)
+        refused(other, "has data in MiB 47")
+        refused(small, "1 MiB for its label")
+        refused(__file__, "no block device")
+        use(1, first)
+        use(2, second)
+        disk.start(3)
+        client, data = connect(disk, 1), os.urandom(MIB)
+        client.write(0, data * 3)
+        client.request(nbd.TRIM, 100, length=MIB)
+        client.request(nbd.ZERO, 2 * MIB, length=MIB - 1, flags=nbd.NO_HOLE)
+        content = data[:100] + bytes(MIB) + data[100:] + bytes(MIB - 1) + data[-1:]
+        everywhere(disk, 0, content)
+        disk.kill_servers(1)
+        refused(second, "mounted, or in use")
+        disk.kill_servers(2)
+        refused(second, "is not this node's volume")
+        disk.parameters[1] = []
+        disk.start(1)
+        expect_end(disk, 1, "set device=")
+        with open(first, "r+b") as f:
+            os.pwrite(f.fileno(), b"beyond", 2 * SIZE)
+        use(1, first)
+        use(2, second, f"size={2 * SIZE}", "grow=true")
+        vsrun.wait_for(lambda: connect(disk, 1).size == 2 * SIZE, 60, "the disk does not grow")
+        everywhere(disk, 0, content.ljust(2 * SIZE, b"\0"))
+        disk.kill_servers(1)
+        if args.full:
+            write(connect(disk, 2), 200, 1)
+            connect(disk, 2).write(0, content)
+        subprocess.run(["blkdiscard", "-f", "-z", other], capture_output=True, check=True)
+        use(1, other)
+        everywhere(disk, 0, content)
+        disk.cluster.run(1, [f"{args.build}/apps/coronet/coronet", "replica", "check", "disk"])
+        disk.kill_servers(1)
+        shutil.rmtree(disk.dir(1))
+        refused(other, "blkdiscard -z")
+
+
+def main() -> None:
+    args = vsrun.arguments(__doc__)
+    vsrun.parts(args, [part(on_devices, SIZE, (), totem=TOTEM),
+                       *[part(a_node_gets_what_it_missed, 4 << 30, totem=TOTEM),
+                         part(a_refill_leaves_no_copy, SIZE, totem=TOTEM),
+                         part(the_log_leaves_room, 600 * MIB, (), totem=TOTEM)] * args.full])
+
+
+if __name__ == "__main__":
+    main()

@@ -6,6 +6,7 @@ if dep_cmocka.found()
   subdir('sim')
   subdir('unit/sim')
   subdir('unit/durable')
+  subdir('sim/load')
   subdir('fuzz')
   subdir('integration/ipc')
 endif

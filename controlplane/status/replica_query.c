@@ -86,6 +86,8 @@ const char *cn_replica_query_warning_name(uint32_t warning)
 		[CN_WARNING_CLOCK] = "replica_clock",
 		[CN_WARNING_DIFFERS] = "replica_differs",
 		[CN_WARNING_FALLBACK] = "replica_path",
+		[CN_WARNING_KEY_FILE] = "replica_key_file",
+		[CN_WARNING_LOOPBACK] = "replica_listen",
 	};
 
 	return warning < CN_WARNING_N ? names[warning] : "replica";

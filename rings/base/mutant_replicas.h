@@ -165,9 +165,25 @@
 	X(failover_backlog_is_life, "a client notices a dead replica only behind its backlog") \
 	X(failover_query_retried_for_ever, "a slow query goes from replica to replica") \
 	X(failover_no_backoff, "clients retry an absent group at full speed") \
+	X(failover_no_jitter, "clients that have failed together retry together") \
 	X(failover_one_refusal_is_final, "one replica's refusal ends a client") \
 	X(failover_any_group, "a client takes any group that has its key") \
 	X(failover_position_is_index, "a follower goes on in another history") \
+	X(load_applies_without_end, "a tick applies for as long as that takes") \
+	X(load_admits_all, "requests enter the log faster than apply() takes them") \
+	X(load_ignores_peers, "the fastest replica sets the pace, and the others fall behind") \
+	X(load_first_takes_all, "a client waits until another's backlog is in the log") \
+	X(load_program_takes_all, "a replica's own writes crowd its clients out") \
+	X(load_ignores_replies, "requests are admitted although their replies will not fit") \
+	X(load_ping_behind_calls, "a PING is not read while requests wait") \
+	X(load_keeps_read_replies, "a session keeps the memory of replies that were read") \
+	X(load_queries_first, "slow queries leave no time for other work") \
+	X(load_queries_by_count, "a client's slow queries take the time of another's fast ones") \
+	X(load_handshakes_last, "a slow poll does one step of a handshake") \
+	X(load_crowd_expires, "sessions expire while their clients queue to fail over") \
+	X(load_restart_renews, "an outage of its replica renews a dead client's session") \
+	X(load_no_renewal, "the absences of a live client's replica add up") \
+	X(load_refusal_attracts, "a replica that refuses clients looks idle to a balancer") \
 	X(service_stuck_serves, "a replica that is cut off without knowing keeps its clients") \
 	X(service_orphans_stay, "only its owner ends a session") \
 	X(service_outage_counts, "the group's outage counts as the client's silence")

@@ -28,12 +28,13 @@ PLAYS = {"G": "sim_scale", "T": "sim_token_loss"}
 # Predicates of the programs that have the command line of seeds.c.
 SWARMS = {"Q": "sim_quorum", "R": "sim_replica", "D": "sim_durable", "V": "sim_service",
           "M": "sim_narrow", "K": "sim_knet", "N": "sim_links", "S": "sim_store",
-          "B": "sim_mirror"}
+          "B": "sim_mirror", "W": "load/sim_load"}
 # Directed plays of durable replicas stand in MUTANTS by their names, in place of a predicate.
 EDGES = "tests/unit/durable/test_durable_edges"
 DIRECT = "tests/unit/durable/test_durable_direct"
 SERVICE = "tests/unit/durable/test_durable_service"
 FAILOVER = "tests/unit/durable/test_service_failover"
+LOAD = "tests/unit/durable/test_service_load"
 
 # name in mutant.h: the predicate that must be among those violated
 MUTANTS = {
@@ -338,9 +339,25 @@ MUTANTS = {
     "failover_backlog_is_life": "busy_client_leaves_a_dead_replica",
     "failover_query_retried_for_ever": "endless_query_fails_alone",
     "failover_no_backoff": "clients_back_off_apart",
+    "failover_no_jitter": "clients_back_off_apart",
     "failover_one_refusal_is_final": "client_passes_another_group_over",
     "failover_any_group": "client_passes_another_group_over",
     "failover_position_is_index": "position_names_its_history",
+    "load_applies_without_end": "backlog_causes_no_election",
+    "load_admits_all": "eager_clients_delay_nobody",
+    "load_ignores_peers": "W3",
+    "load_first_takes_all": "eager_clients_delay_nobody",
+    "load_program_takes_all": "eager_program_delays_no_client_for_long",
+    "load_ignores_replies": "replies_may_grow_at_once",
+    "load_ping_behind_calls": "reader_of_long_replies_gets_backpressure",
+    "load_keeps_read_replies": "read_replies_hold_no_memory",
+    "load_queries_first": "slow_queries_leave_time_for_requests",
+    "load_queries_by_count": "fast_queries_get_their_share_of_time",
+    "load_handshakes_last": "crowd_fails_over_to_busy_programs",
+    "load_crowd_expires": "crowd_may_take_longer_than_its_timeout",
+    "load_restart_renews": "dead_session_ends_despite_restarts",
+    "load_no_renewal": "live_session_outlasts_restarts",
+    "load_refusal_attracts": "balancer_passes_a_cut_off_replica_over",
     "service_stuck_serves": "idle_client_leaves_a_hung_daemon",
     "service_orphans_stay": "orphan_expires",
     "service_outage_counts": "outage_expires_nothing",
@@ -383,7 +400,7 @@ def build(path):
              "tests/sim/sim_narrow", "tests/sim/sim_token_loss", EDGES, DIRECT, SERVICE, FAILOVER,
              "tests/sim/sim_knet", "tests/sim/sim_links", "tests/sim/sim_quorum",
              "tests/sim/sim_store", "tests/sim/sim_scale", "tests/sim/sim_service",
-             "tests/sim/sim_mirror"]
+             "tests/sim/sim_mirror", "tests/sim/load/sim_load", LOAD]
     for step in (setup, ninja, [os.path.join(path, "tests", "sim", "sim_dassert")]):
         code, out = call(step)
         if code != 0:
@@ -435,7 +452,7 @@ def judge(sound, path, name, first_seeds):
     """Whether the fault was caught, and a line about where. Notes a new seed in first_seeds."""
     predicate = MUTANTS[name]
     if predicate.islower():
-        plays = {"direct": DIRECT, "service": SERVICE, "failover": FAILOVER}
+        plays = {"direct": DIRECT, "service": SERVICE, "failover": FAILOVER, "load": LOAD}
         program = plays.get(name.split("_")[0], EDGES)
         out = call([os.path.join(path, program), name, predicate])[1]
         return f"[  FAILED  ] {predicate}" in out, predicate

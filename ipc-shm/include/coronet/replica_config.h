@@ -153,10 +153,12 @@ struct coronet_replica_config {
 
 	/**
 	 * Where a durable replica serves the clients of coronet/client.h, within its poll:
-	 * "HOST:PORT", "[IPV6]:PORT", or ":PORT" for all addresses. It implies `service`.
+	 * "HOST:PORT", "[IPV6]:PORT", or ":PORT" for all addresses. Of a name it takes up to 16
+	 * addresses. It implies `service`.
 	 */
 	const char *listen;
-	/** The clients' key, from `coronet replica keygen`. */
+	/** The clients' key, from `coronet replica keygen`. Both files are read again each second.
+	 */
 	const char *key_file;
 	/** Optional. A second key, whose clients may only query and follow. */
 	const char *read_key_file;

@@ -16,6 +16,8 @@ dep_service_text = declare_dependency(
 libcoronet = shared_library('coronet',
   'coronet.c',
   service_client_io,
+  'service/listen_keys.c',
+  'service/listen_ports.c',
   'service/listener.c',
   group_core,
   'group_daemon.c',

@@ -225,7 +225,7 @@ static void describe(const struct cn_replica_base *r, struct cn_durable_status *
 
 	cn_durable_describe(protocol_of(r), ret);
 	if (listener != NULL) {
-		cn_server_describe(&listener->server, &ret->service);
+		cn_service_listener_describe(listener, ret);
 	}
 }
 

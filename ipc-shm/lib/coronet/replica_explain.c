@@ -231,6 +231,15 @@ static void warn(struct text t, const struct cn_replica_base *r, const struct cn
 				: "The states differed at the last check, and none had a majority. "
 				  "Start the wrong replicas without their files");
 		break;
+	case CN_WARNING_KEY_FILE:
+		add(t, "The earlier keys stay in use. %s", s->service_fault);
+		break;
+	case CN_WARNING_LOOPBACK:
+		add(t,
+			"Only this host can connect: `listen` is %s, a loopback address. Give "
+			"another address, or :PORT.",
+			s->service_fault);
+		break;
 	case CN_WARNING_FALLBACK:
 		add(t,
 			"Direct datagrams do not pass to or from node %u, so the ring orders the "

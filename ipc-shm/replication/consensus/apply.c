@@ -5,9 +5,6 @@
  */
 #include "ipc-shm/replication/consensus/parts.h"
 
-/** Entries that one tick applies from the cache, so that appends and records are not held up. */
-#define APPLY_MAX 4096u
-
 uint64_t cn_durable_held(const struct cn_durable *d)
 {
 	return CN_MAX(d->apply.point.index, d->apply.skip_to);
@@ -35,6 +32,7 @@ bool cn_durable_roll_back(struct cn_durable *d, uint64_t index)
 	}
 	d->history.commit = CN_MIN(d->history.commit, index);
 	d->log.safe = CN_MIN(d->log.safe, index);
+	d->apply.limit = CN_MIN(d->apply.limit, index);
 	if (cn_durable_held(d) > index) {
 		d->n_rollbacks++;
 		cn_durable_discard_state(d);
@@ -73,6 +71,7 @@ static void deliver(struct cn_durable *d, const struct cn_entry *e, bool is_own)
 	if (is_own && e->kind == CN_ENTRY_WRITE) {
 		w.number = e->number - d->window.n_ops_done;
 	}
+	d->pace.n_calls++;
 	d->service.sessions.applying = &w;
 	d->config.apply(d->config.context, &w);
 	d->service.sessions.applying = NULL;
@@ -114,6 +113,7 @@ static void arrived(struct cn_durable *d, const struct cn_store_request *r)
 {
 	(void)r;
 	d->apply.arrived = true;
+	d->apply.used = 0;
 }
 
 static void read_disk(struct cn_durable *d, enum cn_store_op op, uint64_t index, size_t cap)
@@ -131,14 +131,18 @@ static void apply_read(struct cn_durable *d, const struct cn_store_request *r)
 {
 	struct cn_durable_apply *a = &d->apply;
 
-	for (size_t at = 0; at < r->len && cn_durable_alive(d);) {
-		const struct cn_entry *e = (const void *)(a->buf + at);
+	while (a->used < r->len && cn_durable_alive(d)) {
+		const struct cn_entry *e = (const void *)(a->buf + a->used);
 
 		if (e->index != a->point.index + 1 || e->index > CN_MIN(a->limit, d->log.safe)) {
 			break;
 		}
+		if (!cn_durable_pace_next(d)) {
+			a->arrived = true;
+			break;
+		}
 		apply_entry(d, e);
-		at += cn_entry_size(e->len);
+		a->used += cn_entry_size(e->len);
 	}
 }
 
@@ -147,15 +151,14 @@ static void apply_log(struct cn_durable *d)
 	struct cn_durable_apply *a = &d->apply;
 	struct cn_durable_queue *cache = &d->history.cache;
 
-	for (uint32_t n = 0; a->point.index < d->log.safe && cn_durable_alive(d); n++) {
+	while (a->point.index < d->log.safe && cn_durable_alive(d)) {
 		cn_durable_queue_release(cache, a->point.index);
 		if (!cn_durable_queue_has(cache, a->point.index + 1)) {
 			a->limit = d->log.safe;
 			read_disk(d, CN_STORE_READ, a->point.index + 1, d->host.limits.batch);
 			return;
 		}
-		if (n == APPLY_MAX) {
-			cn_durable_wake(d, d->now);
+		if (!cn_durable_pace_next(d)) {
 			return;
 		}
 		apply_entry(d, cn_durable_queue_front(cache));
@@ -300,11 +303,12 @@ void cn_durable_apply_tick(struct cn_durable *d)
 			apply_read(d, r);
 		}
 	}
-	if (!a->io.open && cn_durable_alive(d) &&
+	if (!a->io.open && !a->arrived && cn_durable_alive(d) &&
 		(a->phase == CN_STATE_STALE || a->point.index < d->log.snapshot.point.index)) {
 		renew(d);
 	}
-	if (!a->io.open && a->phase == CN_STATE_WHOLE) {
+	if (!a->io.open && !a->arrived && a->phase == CN_STATE_WHOLE) {
 		apply_log(d);
 	}
+	cn_durable_pace_end(d);
 }

@@ -16,6 +16,8 @@ struct cn_durable_window {
 	uint64_t n_sent, n_delivered;
 	uint64_t n_written, n_ever_sent, n_done;
 	uint64_t n_ops, n_ops_done; /**< among those; the program's numbers leave them out */
+	uint64_t n_calls;           /**< open operations that are clients' requests or closes, */
+	size_t calls_cost;          /**< and their part of `cost` */
 };
 
 /** reads.c */

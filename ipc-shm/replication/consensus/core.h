@@ -5,6 +5,7 @@
 
 #include "ipc-shm/replication/consensus/calls.h"
 #include "ipc-shm/replication/consensus/digest.h"
+#include "ipc-shm/replication/consensus/pace.h"
 #include "ipc-shm/replication/consensus/reports.h"
 #include "ipc-shm/replication/consensus/retention.h"
 #include "rings/base/assert.h"
@@ -32,6 +33,7 @@ struct cn_durable {
 	struct cn_durable_window window;
 	struct cn_durable_reads reads;
 	struct cn_durable_apply apply;
+	struct cn_durable_pace pace;
 	struct cn_durable_log log;
 	struct cn_durable_catch_up catch_up;
 	struct cn_durable_receiver receiver;

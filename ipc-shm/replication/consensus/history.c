@@ -79,7 +79,8 @@ static void publish(struct cn_durable *d)
 		.serial = before.serial,
 		.n_served = d->donor.n_served,
 		.flags = (cn_durable_offers_datagrams(d) ? CN_RECORD_HAS_DATAGRAMS : 0) |
-			 (cn_durable_sequences(d) ? CN_RECORD_SEQUENCES : 0)};
+			 (cn_durable_sequences(d) ? CN_RECORD_SEQUENCES : 0) |
+			 (d->pace.lags ? CN_RECORD_LAGS : 0)};
 
 	cn_assert(log->stored.promise == r.epoch);
 	if (CN_MUTANT(durable_publishes_unsynced) && log->appending &&

@@ -61,6 +61,7 @@ void cn_durable_service_init(struct cn_durable *d)
 
 	*all = CN_SESSIONS_EMPTY;
 	d->service.hold_index = UINT64_MAX;
+	d->pace.allowance = CN_PACE_FIRST_ALLOWANCE;
 	if (index == 0 || d->config.sessions_len == 0) {
 		return;
 	}
@@ -173,7 +174,17 @@ struct cn_durable_standing cn_durable_standing(const struct cn_durable *d)
 		.first = d->log.first,
 		.applied = d->apply.point.index,
 		.n_reads_done = d->reads.service.n_done,
+		.allowance = d->pace.allowance,
+		.yields = d->now < d->pace.yields_until,
+		.lags = d->pace.lags,
+		.is_busy = d->window.cost != 0 || cn_durable_has_open_read(d) ||
+			   d->apply.point.index < d->history.head.index,
 		.identity = &d->log.state};
+}
+
+uint64_t cn_durable_n_open_calls(const struct cn_durable *d)
+{
+	return d->window.n_calls;
 }
 
 bool cn_durable_peer_serves(struct cn_durable *d, uint64_t incarnation)

@@ -28,6 +28,10 @@ struct cn_durable_standing {
 	uint64_t first;   /**< the lowest index of its log */
 	uint64_t applied; /**< an index */
 	uint64_t n_reads_done;
+	uint64_t allowance; /**< own operations that apply() works off in a few milliseconds */
+	bool yields;        /**< to a peer that lags, so clients' backlogs wait */
+	bool lags;          /**< its apply() is behind the commit */
+	bool is_busy;       /**< it has own writes or reads open, or entries to apply */
 	const struct cn_store_state *identity;
 };
 
@@ -43,6 +47,9 @@ void cn_durable_observe(struct cn_durable *d, const struct cn_durable_observer *
 /** @return what only a tick or an event changes. @role owner */
 struct cn_durable_standing cn_durable_standing(const struct cn_durable *d);
 
+/** @return how many own requests and closes are not applied yet. @role owner */
+uint64_t cn_durable_n_open_calls(const struct cn_durable *d);
+
 /** @return whether another replica is in the view, and says that it works. @role owner */
 bool cn_durable_peer_serves(struct cn_durable *d, uint64_t incarnation);
 
@@ -50,7 +57,7 @@ bool cn_durable_peer_serves(struct cn_durable *d, uint64_t incarnation);
 uint64_t cn_durable_group_time(const struct cn_durable *d);
 
 /**
- * Takes an operation, once sessions have begun. Operations leave half of the window to the program.
+ * Takes an operation, once sessions have begun. Requests leave half of the window to the program.
  *
  * @return as cn_durable_write()
  * @role owner

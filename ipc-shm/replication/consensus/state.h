@@ -225,7 +225,8 @@ struct cn_durable_apply {
 	struct cn_buffer image; /**< of its sessions, until that is whole */
 	struct cn_durable_io io;
 	uint8_t *buf;
-	bool arrived;   /**< `io` is complete, and `buf` not yet used */
+	bool arrived;   /**< `io` is complete, and `buf` not yet used up */
+	size_t used;    /**< of the entries in `buf` [bytes] */
 	uint64_t limit; /**< `safe` when the log was read */
 };
 

@@ -178,7 +178,11 @@ struct cn_durable_msg {
 	size_t len;
 };
 
-enum cn_durable_record_flag { CN_RECORD_HAS_DATAGRAMS = 1, CN_RECORD_SEQUENCES = 2 };
+enum cn_durable_record_flag {
+	CN_RECORD_HAS_DATAGRAMS = 1,
+	CN_RECORD_SEQUENCES = 2,
+	CN_RECORD_LAGS = 4 /**< the apply() of a service is behind the commit; see pace.h */
+};
 
 /** The sender's log equals the history of `epoch` up to `logged`, and is on its disk. */
 struct cn_durable_record {

@@ -8,6 +8,9 @@
 /** Writes are sent without waiting for a tick once they fill a message so far [bytes]. */
 #define MESSAGE_LEN ((size_t)32 << 10)
 
+/** However slow apply() is, a program beside clients may have so many writes open. */
+#define PROGRAM_OPEN_MIN 128u
+
 /** In the window, a write is as long as on the wire. */
 static size_t size_at(const struct cn_durable_ring *ring, uint64_t *offset)
 {
@@ -74,6 +77,32 @@ static bool has_room(const struct cn_durable *d, size_t cost)
 		       2 * (w->cost + cost) * d->history.voters.n <= d->host.limits.cache);
 }
 
+/** @return whether a client has asked for the operation, and apply() gets it */
+static bool is_call(const struct cn_service_op *op)
+{
+	return op->kind == CN_OP_REQUEST ||
+	       (op->kind == CN_OP_END && op->cause == CORONET_SESSION_CLOSED);
+}
+
+/**
+ * Clients' calls leave half of the window to the program, and a program beside clients a quarter to
+ * them. So either has room, and so have the operations that keep a session alive.
+ */
+static bool has_share(const struct cn_durable *d, const struct cn_service_op *op, size_t cost)
+{
+	const struct cn_durable_window *w = &d->window;
+
+	if (op != NULL) {
+		return has_room(d, is_call(op) ? CN_MAX(cost, w->calls_cost) : cost);
+	}
+	if (cn_sessions_count(&d->service.sessions) == 0 || CN_MUTANT(load_program_takes_all)) {
+		return has_room(d, cost);
+	}
+	return has_room(d, cost + w->cost / 3) &&
+	       (w->n_written - w->n_ops) - (w->n_done - w->n_ops_done) <
+		       CN_MAX(d->pace.allowance, PROGRAM_OPEN_MIN);
+}
+
 /** Puts a write into the window; with `op`, an operation and its data. */
 static cs_error_t take(
 	struct cn_durable *d, const struct cn_service_op *op, const void *data, size_t len)
@@ -90,8 +119,7 @@ static cs_error_t take(
 	if (len > d->host.limits.batch - sizeof(struct cn_entry) - op_len) {
 		return CS_ERR_TOO_BIG;
 	}
-	if (cn_durable_reason(d) != CORONET_REASON_NONE ||
-		!has_room(d, op != NULL ? CN_MAX(cost, w->cost) : cost)) {
+	if (cn_durable_reason(d) != CORONET_REASON_NONE || !has_share(d, op, cost)) {
 		return CS_ERR_TRY_AGAIN;
 	}
 	head = cn_durable_ring_push(&w->ring, size);
@@ -104,6 +132,8 @@ static cs_error_t take(
 		head->len |= CN_DURABLE_WRITE_OP;
 		memcpy(head + 1, op, sizeof *op);
 		w->n_ops++;
+		w->n_calls += is_call(op);
+		w->calls_cost += is_call(op) ? cost : 0;
 	}
 	if (len != 0) {
 		memcpy((uint8_t *)(head + 1) + op_len, data, len);
@@ -153,6 +183,11 @@ void cn_durable_finish_write(struct cn_durable *d, cs_error_t result)
 	}
 	if (head->len & CN_DURABLE_WRITE_OP) {
 		w->n_ops_done++;
+		if (is_call((const void *)(head + 1))) {
+			cn_assert(w->n_calls != 0);
+			w->n_calls--;
+			w->calls_cost -= cn_entry_size((uint32_t)head->len);
+		}
 	} else if (d->config.done != NULL && cn_durable_alive(d)) {
 		d->config.done(d->config.context, w->n_done - w->n_ops_done, result);
 	}

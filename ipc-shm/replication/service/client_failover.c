@@ -28,6 +28,20 @@ static uint32_t doublings(const struct cn_service_client *c)
 	return CN_MIN(c->n_failures / c->n_addresses, DOUBLINGS_MAX);
 }
 
+/**
+ * Clients that have failed together must not return together. Nor may they give up together: a
+ * replica with a long queue would always shake hands with one that is just leaving.
+ *
+ * @return up to half of a time, which differs between clients and attempts
+ */
+static cn_ns jitter(const struct cn_service_client *c, cn_ns time)
+{
+	const uint64_t seed[] = {c->attach.client, c->attach.attempt};
+
+	return CN_MUTANT(failover_no_jitter) ? 0
+					     : time / 2048 * (cn_hash32(seed, sizeof seed) % 1024);
+}
+
 /* Hearing the replica. */
 
 /** A slow path gets more time, but a dead address must not use up the session's. */
@@ -113,15 +127,13 @@ static bool is_final(struct cn_service_client *c, cn_ns now, cs_error_t error)
 			       now - c->refused_at >= CN_CLIENT_REFUSED_FOR_GOOD(timeout_of(c))));
 }
 
-/** The jitter keeps clients that have failed together from returning together. */
 static cn_ns backoff(const struct cn_service_client *c)
 {
 	const cn_ns longest = cn_ns_min(
 		CN_CLIENT_FIRST_BACKOFF << (CN_MUTANT(failover_no_backoff) ? 0 : doublings(c)),
 		CN_CLIENT_LONGEST_BACKOFF(timeout_of(c)));
-	const uint64_t seed[] = {c->attach.client, c->attach.attempt};
 
-	return longest - cn_hash32(seed, sizeof seed) % (longest / 2);
+	return longest - jitter(c, longest);
 }
 
 static void end_connection(
@@ -223,7 +235,7 @@ static void greet(struct cn_service_client *c, cn_ns now)
 
 	c->phase = CN_PHASE_GREETING;
 	c->attach.attempt++;
-	c->deadline = now + patience(c);
+	c->deadline = now + patience(c) + (doublings(c) != 0 ? jitter(c, patience(c)) : 0);
 	c->pinged_at = now;
 	cn_service_put(&c->output,
 		&(struct cn_service_frame){.len = sizeof hello, .kind = CN_SERVICE_HELLO}, &hello);

@@ -6,8 +6,6 @@
  */
 #include "ipc-shm/replication/service/server_parts.h"
 
-#define PAUSE_MIN CN_MS(1)
-#define PAUSE_MAX CN_MS(20)
 /** The pause behind a turn is so many times as long as the turn. */
 #define PAUSE_FACTOR 3u
 
@@ -75,7 +73,7 @@ static void start(struct cn_service_connection *c)
 		return;
 	}
 	s->is_exporting = true;
-	s->next_export_at = s->now + (1 + PAUSE_FACTOR) * (s->host.clock(s->host.env) - s->now);
+	s->next_export_at = s->now + (1 + PAUSE_FACTOR) * (cn_server_clock(s) - s->now);
 	feed->phase = CN_FEED_SNAPSHOT;
 	put(c, (struct cn_service_frame){.len = sizeof info, .kind = CN_SERVICE_SNAPSHOT}, &info);
 }
@@ -170,10 +168,10 @@ static bool can_go_on(struct cn_server *s, const struct cn_service_connection *c
 
 static cn_ns pause_after(const struct cn_server *s, cn_ns began)
 {
-	const cn_ns now = s->host.clock(s->host.env);
+	const cn_ns now = cn_server_clock(s);
 
 	/* A long turn is more likely a process that did not run. */
-	return now + cn_ns_min(PAUSE_FACTOR * (now - began), PAUSE_MAX);
+	return now + cn_ns_min(PAUSE_FACTOR * (now - began), CN_SERVER_FEED_PAUSE_MAX);
 }
 
 void cn_server_feed(struct cn_server *s)
@@ -189,7 +187,7 @@ void cn_server_feed(struct cn_server *s)
 	}
 	CN_LIST_FOREACH_SAFE (struct cn_service_connection, c, &s->following, following) {
 		if (can_go_on(s, c) && cn_server_reached(s, s->feed_at)) {
-			began = began != CN_NEVER ? began : s->host.clock(s->host.env);
+			began = began != CN_NEVER ? began : cn_server_clock(s);
 			if (c->feed.phase == CN_FEED_CONFIRMING) {
 				start(c);
 			} else if (c->feed.phase == CN_FEED_SNAPSHOT) {
@@ -206,7 +204,7 @@ void cn_server_feed(struct cn_server *s)
 	}
 	if (began != CN_NEVER) {
 		s->feed_at = pause_after(s, began);
-		s->feed_at = CN_MAX(s->feed_at, began + PAUSE_MIN);
+		s->feed_at = CN_MAX(s->feed_at, began + CN_SERVER_FEED_PAUSE_MIN);
 		(void)cn_server_reached(s, s->feed_at);
 	}
 	if (s->is_exporting && !is_exporting) {

@@ -1,7 +1,7 @@
 # The protocol between durable replicas and clients outside the ring. It is sans-I/O.
 service_lib = static_library('service',
-  'client.c', 'client_failover.c', 'client_input.c', 'feed.c', 'frame.c', 'server.c',
-  'server_input.c', 'server_output.c', 'timeouts.c',
+  'admission.c', 'client.c', 'client_failover.c', 'client_input.c', 'expiry.c', 'feed.c',
+  'frame.c', 'queries.c', 'server.c', 'server_input.c', 'server_output.c', 'timeouts.c',
   include_directories: replica_inc,
   gnu_symbol_visibility: 'hidden',
   pic: true)

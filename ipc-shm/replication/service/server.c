@@ -29,12 +29,15 @@ uint64_t cn_server_ask_read(struct cn_server *s)
 
 void cn_server_accept(struct cn_server *s, struct cn_service_connection *c)
 {
+	cn_assert(c->server == NULL && c->phase == CN_CONNECTION_NEW);
 	c->server = s;
 	c->timeout = s->host.limits.greeting;
 	cn_list_init(&c->active);
 	cn_list_init(&c->stalled);
 	cn_list_init(&c->attaching);
+	cn_list_init(&c->requesting);
 	cn_list_init(&c->querying);
+	cn_list_init(&c->answerable);
 	cn_list_init(&c->following);
 	cn_list_add_tail(&s->all, &c->all);
 	cn_list_add_tail(&s->unwelcome, &c->unwelcome);
@@ -60,7 +63,9 @@ static void retire(struct cn_service_connection *c)
 {
 	struct cn_server *s = c->server;
 
+	cn_assert(s->n_clients != 0 || !cn_list_empty(&c->unwelcome));
 	if (c->session != NULL) {
+		cn_assert(c->session->local.connection == c);
 		c->session->local.connection = NULL;
 		c->session = NULL;
 	}
@@ -74,8 +79,13 @@ static void retire(struct cn_service_connection *c)
 	cn_server_enlist(&s->unwelcome, &c->unwelcome);
 	cn_list_del(&c->stalled);
 	cn_list_del(&c->attaching);
-	cn_list_del(&c->querying);
+	cn_server_delist_counted(&s->n_requesting, &c->requesting);
+	cn_server_delist_counted(&s->n_querying, &c->querying);
+	cn_list_del(&c->answerable);
 	cn_list_del(&c->following);
+	cn_server_dequeue(s, &c->requests, c->requests.len);
+	cn_server_dequeue(s, &c->queries, c->queries.len);
+	cn_buffer_free(&c->requests);
 	cn_buffer_free(&c->queries);
 }
 
@@ -102,8 +112,9 @@ void cn_server_goodbye(struct cn_service_connection *c, enum cn_service_goodbye 
 void cn_server_drop(struct cn_service_connection *c, bool refused)
 {
 	c->server->n_refused += refused && c->phase != CN_CONNECTION_CLOSING;
-	c->server->n_connections--;
 	retire(c);
+	cn_assert(c->server->n_connections > c->server->n_clients);
+	c->server->n_connections--;
 	cn_list_del(&c->all);
 	cn_list_del(&c->unwelcome);
 	cn_list_del(&c->active);
@@ -126,6 +137,7 @@ static void session_changed(struct cn_service_session *session)
 {
 	struct cn_service_connection *c = session->local.connection;
 
+	cn_assert(c->phase == CN_CONNECTION_ATTACHED && c->session == session);
 	if (session->state.end != 0) {
 		cn_server_goodbye(c, (enum cn_service_goodbye)session->state.end);
 	} else if (session->state.attachment != c->attachment) {
@@ -142,8 +154,11 @@ static void applied(
 	struct cn_server *s = env;
 
 	cn_server_keep_entry(s, entry);
-	if (op != NULL && op->kind == CN_OP_ATTACH && is_own) {
-		cn_server_on_attach(s, op, outcome);
+	if (op != NULL && op->kind == CN_OP_ATTACH) {
+		s->n_returned += op->session != 0 && outcome == CN_OUTCOME_APPLIED;
+		if (is_own) {
+			cn_server_on_attach(s, op, outcome);
+		}
 	} else if (op != NULL && op->kind == CN_OP_TIMER) {
 		s->n_timers_open -= is_own && s->n_timers_open != 0;
 		s->timers_due_at = CN_NEVER;
@@ -172,13 +187,15 @@ void cn_server_init(struct cn_server *s, struct cn_durable *replica,
 	s->sessions = cn_durable_sessions(replica);
 	s->sessions->changed = session_changed;
 	s->n_outage_sweeps = CN_SERVER_OUTAGE_SWEEPS;
-	s->timers_due_at = s->log_read_at = CN_NEVER;
+	s->timers_due_at = s->log_read_at = s->swept_at = CN_NEVER;
 	cn_list_init(&s->all);
 	cn_list_init(&s->unwelcome);
 	cn_list_init(&s->active);
 	cn_list_init(&s->stalled);
 	cn_list_init(&s->attaching);
+	cn_list_init(&s->requesting);
 	cn_list_init(&s->querying);
+	cn_list_init(&s->answerable);
 	cn_list_init(&s->following);
 	cn_durable_ring_init(&s->recent.ring, recent, host->limits.recent);
 	cn_durable_observe(replica, &(struct cn_durable_observer){s, applied, discarded});
@@ -189,10 +206,44 @@ void cn_server_fini(struct cn_server *s)
 	while (!cn_list_empty(&s->all)) {
 		cn_server_drop(CN_CONNECTION_OF(s->all.next, all), false);
 	}
+	cn_assert(s->n_connections == 0 && s->n_clients == 0 && s->n_followers == 0);
+	cn_assert(s->n_requesting == 0 && s->n_querying == 0 && s->queued_len == 0);
 	cn_durable_observe(s->replica, &(struct cn_durable_observer){0});
 }
 
-/** Those that have waited longest get the room in the window, each for the input that it has. */
+bool cn_server_probe(struct cn_server *s)
+{
+	/* Only a read tells a replica without clients that it is cut off; the next probe shows it.
+	 */
+	(void)cn_server_ask_read(s);
+	return s->n_outage_sweeps < CN_SERVER_OUTAGE_SWEEPS &&
+	       s->n_clients < s->host.limits.clients;
+}
+
+/* A step. */
+
+void cn_server_expect_handshakes(struct cn_server *s, cn_ns now)
+{
+	s->handshakes_since = s->has_handshakes ? s->handshakes_since : now;
+	s->has_handshakes = true;
+}
+
+/** Handshakes get as much time as all else has had since they began to wait. */
+static void shake_hands(struct cn_server *s)
+{
+	const cn_ns sweep = s->host.limits.sweep;
+	const cn_ns began = cn_server_clock(s);
+	const cn_ns waited = CN_MUTANT(load_handshakes_last) ? 0 : began - s->handshakes_since;
+	const cn_ns until = began + cn_ns_min(CN_MAX(waited, CN_SERVER_HANDSHAKE_SLICE_MIN(sweep)),
+					    CN_SERVER_HANDSHAKE_SLICE_MAX(sweep));
+
+	do {
+		s->has_handshakes = s->host.shake_hands(s->host.env);
+		s->handshakes_since = cn_server_clock(s);
+	} while (s->has_handshakes && s->handshakes_since < until);
+}
+
+/** Those that have waited longest get the room in the window. */
 static void resume_stalled(struct cn_server *s)
 {
 	while (!cn_list_empty(&s->stalled)) {
@@ -201,7 +252,7 @@ static void resume_stalled(struct cn_server *s)
 		if (!cn_server_read_frames(c)) {
 			return;
 		}
-		cn_server_notify(c, true);
+		cn_server_notify(c, false);
 	}
 }
 
@@ -213,18 +264,25 @@ static void serve_active(struct cn_server *s)
 	cn_list_add_tail(&s->active, &end);
 	while (s->active.next != &end) {
 		struct cn_service_connection *c = CN_CONNECTION_OF(s->active.next, active);
-		const bool has_more = cn_server_write_frames(c);
 		bool was_full;
 
+		if (c->phase == CN_CONNECTION_ATTACHED) {
+			cn_server_write_replies(c);
+		}
 		(void)cn_server_read_frames(c);
+		if (c->phase == CN_CONNECTION_ATTACHED) {
+			cn_server_consider_requests(c);
+		}
 		was_full = !cn_server_has_room(c);
 		cn_list_del(&c->active);
-		if (c->input.failed || c->output.failed || c->queries.failed) {
+		if (c->input.failed || c->output.failed || c->requests.failed ||
+			c->queries.failed) {
 			cn_server_drop(c, true);
 			continue;
 		}
 		cn_server_transmit(c);
-		if ((has_more || was_full) && cn_server_has_room(c)) {
+		cn_server_consider_queries(c);
+		if (was_full && cn_server_has_room(c)) {
 			cn_server_notify(c, false);
 		}
 	}
@@ -240,7 +298,6 @@ cn_ns cn_server_step(struct cn_server *s, cn_ns now)
 	}
 	s->now = now;
 	s->wake_at = CN_NEVER;
-	s->answer_until = 0;
 	s->standing = cn_durable_standing(s->replica);
 	s->n_outage_sweeps = s->standing.serves ? 0 : s->n_outage_sweeps;
 	if (s->standing.n_reads_done != n_reads_done) {
@@ -250,10 +307,15 @@ cn_ns cn_server_step(struct cn_server *s, cn_ns now)
 	}
 	cn_server_fire_timers(s);
 	cn_server_sweep(s);
+	if (s->has_handshakes) {
+		shake_hands(s);
+	}
 	resume_stalled(s);
 	serve_active(s);
+	cn_server_admit(s);
 	cn_server_feed(s);
-	return cn_list_empty(&s->active) ? s->wake_at : now;
+	cn_server_answer(s); /* last: it may take long, and the replies have left */
+	return cn_list_empty(&s->active) && !s->has_handshakes ? s->wake_at : now;
 }
 
 void cn_server_describe(const struct cn_server *s, struct cn_service_report *ret)

@@ -3,6 +3,11 @@
  * A replica's side of the service: it turns clients' frames into entries and reads, sends replies
  * and the log, and writes the entries of timers and of expired sessions. Sans-I/O: the host owns
  * the sockets, and calls cn_server_step() before and after each cn_durable_tick().
+ *
+ * Under load three rules hold. Signs of life never wait behind data: calls that cannot be handled
+ * yet are queued, and the frames behind them are read (server_input.c). Requests enter the log in
+ * turns, and only as fast as apply() and their client's reading go (admission.c). And handshakes,
+ * queries and apply() each get a slice of a poll's time (server.c, queries.c, consensus/pace.h).
  */
 #ifndef CN_SERVICE_SERVER_H
 #define CN_SERVICE_SERVER_H
@@ -10,6 +15,7 @@
 #include "ipc-shm/replication/consensus/queue.h"
 #include "ipc-shm/replication/consensus/service.h"
 #include "ipc-shm/replication/service/frame.h"
+#include "ipc-shm/replication/service/times.h"
 #include "rings/base/list.h"
 
 struct cn_server_limits {
@@ -17,18 +23,35 @@ struct cn_server_limits {
 	uint32_t followers; /**< among them */
 	uint32_t unwelcome; /**< other connections; the oldest gives way to a new one */
 	size_t output;      /**< nothing is added to a connection's longer output [bytes] */
+	size_t queued;      /**< calls of one connection that wait [bytes]; beyond `output`, */
+	size_t all_queued;  /**< only while those of all connections are below this */
 	size_t recent;  /**< applied entries that are kept for followers [bytes]; a power of 2 */
 	cn_ns sweep;    /**< between two checks of all timeouts */
 	cn_ns greeting; /**< for the handshake and HELLO; a GOODBYE; a snapshot's chunk */
 };
 
-#define CN_SERVER_LIMITS \
-	((struct cn_server_limits){16384, 64, 1024, 256u << 10, 16u << 20, CN_MS(100), CN_SEC(5)})
+/** `queued` is more than a client of libcoronet can have open. */
+#define CN_SERVER_LIMITS                             \
+	((struct cn_server_limits){.clients = 16384, \
+		.followers = 64,                     \
+		.unwelcome = 1024,                   \
+		.output = 256u << 10,                \
+		.queued = 9u << 20,                  \
+		.all_queued = 64u << 20,             \
+		.recent = 16u << 20,                 \
+		.sweep = CN_SERVER_SWEEP,            \
+		.greeting = CN_SERVER_GREETING})
 
-/** The host allocates it with zeros, and touches only the first three fields. */
+/** The host allocates it with zeros, and touches only the first four fields. */
 struct cn_service_connection {
 	struct cn_buffer input, output;
 	bool read_only; /**< by its key; set before the first input */
+	/**
+	 * The replica is not ready, and the host keeps the socket until it is told to close it,
+	 * even if the client has hung up. A balancer that counts connections then prefers other
+	 * replicas.
+	 */
+	bool lingers;
 
 	struct cn_server *server;
 	enum {
@@ -38,7 +61,8 @@ struct cn_service_connection {
 		CN_CONNECTION_ATTACHED,
 		CN_CONNECTION_CLOSING /**< input is dropped, while the GOODBYE leaves */
 	} phase;
-	struct cn_list all, unwelcome, active, stalled, attaching, querying, following;
+	struct cn_list all, unwelcome, active, stalled, attaching, requesting, querying, answerable,
+		following;
 	cn_ns timeout;
 	cn_ns silence; /**< since the last input; NEW and CLOSING: since the phase began */
 	cn_ns blocked; /**< since the socket last took output */
@@ -46,11 +70,23 @@ struct cn_service_connection {
 	uint64_t client, attempt;           /**< of its ATTACH */
 	struct cn_service_session *session; /**< while it is ATTACHED */
 	uint64_t attachment;
-	bool is_closed;                 /**< its END is written */
-	uint64_t n_written, n_reported; /**< requests */
-	uint64_t n_sent, n_read;        /**< replies */
-	uint64_t sent_len;              /**< of the former, as `read_len` counts */
-	struct cn_buffer queries;       /**< that wait, with what each waits for */
+	bool is_closed;     /**< its CLOSE has come */
+	bool needs_renewal; /**< the other replicas may be counting its session's silence */
+	bool is_backlogged; /**< its next call finds no room to wait, so its socket is not read */
+	bool is_ack_due;    /**< a PING has brought news that the log lacks */
+	uint64_t n_received, n_written, n_reported; /**< requests */
+	uint64_t n_attached; /**< of those, applied before this connection; none reports fewer */
+	uint64_t n_sent, n_read; /**< replies */
+	uint64_t sent_len;       /**< of the former, as `read_len` counts */
+
+	struct cn_buffer requests; /**< the frames of those that wait, and a CLOSE */
+	size_t reserve;            /**< for the replies to each open request [bytes] */
+	uint64_t n_measured;       /**< requests whose replies that allows for */
+	uint64_t n_swept;          /**< requests that had come at the last sweep */
+	bool was_held;             /**< a request has waited since then */
+
+	struct cn_buffer queries; /**< that wait, with what each waits for */
+	cn_ns query_at;           /**< until then the other connections' queries come first */
 
 	struct cn_service_feed {
 		enum { CN_FEED_OFF, CN_FEED_CONFIRMING, CN_FEED_SNAPSHOT, CN_FEED_LOG } phase;
@@ -62,7 +98,7 @@ struct cn_service_connection {
 	} feed;
 };
 
-/** No operation may call back into the server. */
+/** No operation but shake_hands() may call back into the server. */
 struct cn_server_host {
 	struct cn_server_limits limits;
 	const char *name; /**< [CORONET_NAME_MAX] the group's, padded with NULs */
@@ -71,6 +107,11 @@ struct cn_server_host {
 	void (*transmit)(struct cn_service_connection *c);
 	/** The server has forgotten the connection. */
 	void (*close)(struct cn_service_connection *c);
+	/**
+	 * Accepts a connection, or does a step of a handshake.  Returns false if nothing more is to
+	 * do.
+	 */
+	bool (*shake_hands)(void *env);
 	void *env;
 	cn_ns (*clock)(void *env);
 };
@@ -80,18 +121,29 @@ struct cn_server {
 	struct cn_durable *replica;
 	struct cn_sessions *sessions;
 	cn_ns now, wake_at, sweep_at;
-	cn_ns answer_until;                  /**< 0 before the step's first answer */
 	struct cn_durable_standing standing; /**< at the start of the step */
 	uint32_t n_outage_sweeps;            /**< since the replica last served */
 	uint64_t swept_index;                /**< that was applied at the last sweep */
+	cn_ns swept_at;
+	uint32_t n_returned;     /**< sessions of the group that have failed over since then */
+	uint32_t n_crowd_sweeps; /**< for which more are expected */
+
+	bool has_handshakes;    /**< the host has said so, and not found otherwise since */
+	cn_ns handshakes_since; /**< they have waited */
+	cn_ns queries_at;       /**< until then other work comes first */
+	size_t queued_len;      /**< of all connections' calls that wait [bytes] */
 
 	struct cn_list all;
 	struct cn_list unwelcome; /**< NEW or CLOSING, oldest first */
 	struct cn_list active;    /**< they have input or output to handle */
-	struct cn_list stalled;   /**< their next frame waits for the replica, in this order */
-	struct cn_list attaching; /**< their ATTACH is under way */
+	struct cn_list
+		stalled; /**< their HELLO, ATTACH or ACK waits for the replica, in this order */
+	struct cn_list attaching;  /**< their ATTACH is under way */
+	struct cn_list requesting; /**< their requests wait for their turn, in this order */
 	struct cn_list querying;
+	struct cn_list answerable; /**< their first query waits only for its turn, in this order */
 	struct cn_list following;
+	uint32_t n_requesting, n_querying;
 	uint32_t n_connections, n_clients, n_followers;
 	uint32_t n_readers; /**< clients with the read key */
 	uint64_t n_refused;
@@ -121,6 +173,12 @@ void cn_server_init(struct cn_server *s, struct cn_durable *replica,
 /** Closes all connections. It comes before cn_durable_fini(). @role owner */
 void cn_server_fini(struct cn_server *s);
 
+/** The host's shake_hands() has work. @role owner */
+void cn_server_expect_handshakes(struct cn_server *s, cn_ns now);
+
+/** @return whether a new client would be welcomed; for a balancer's health check. @role owner */
+bool cn_server_probe(struct cn_server *s);
+
 /** Takes a new connection. @role owner */
 void cn_server_accept(struct cn_server *s, struct cn_service_connection *c);
 
@@ -130,7 +188,7 @@ void cn_server_notify(struct cn_service_connection *c, bool has_input);
 /** Forgets a connection, and has the host close it; `refused` counts it. @role owner */
 void cn_server_drop(struct cn_service_connection *c, bool refused);
 
-/** Backpressure: no more is read while a whole frame waits. @role owner */
+/** Backpressure: no more is read while a whole frame finds no room. @role owner */
 static inline bool cn_server_wants_input(const struct cn_service_connection *c)
 {
 	return cn_service_scan(&c->input) == CN_SCAN_INCOMPLETE;

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A client's frames, which are untrusted. One that cannot be handled yet holds up those behind it.
+/*
+ * A client's frames, which are untrusted. Requests and queries that cannot be handled yet are
+ * queued, so that a PING behind them is heard.
  */
 #include "ipc-shm/replication/service/server_parts.h"
 
 enum handling {
 	TAKEN,
 	STALLED,   /**< it waits for the replica */
-	BACKLOGGED /**< it waits for the connection's earlier queries */
+	BACKLOGGED /**< it waits for room among the connection's earlier calls */
 };
 
 static enum handling refuse(struct cn_service_connection *c, enum cn_service_goodbye why)
@@ -37,9 +39,11 @@ static enum handling on_hello(struct cn_service_connection *c, const struct cn_s
 		return refuse(c, CN_GOODBYE_FULL);
 	}
 	if (!s->standing.serves) {
-		return s->n_outage_sweeps < CN_SERVER_OUTAGE_SWEEPS
-			       ? STALLED
-			       : refuse(c, CN_GOODBYE_NOT_READY);
+		if (s->n_outage_sweeps < CN_SERVER_OUTAGE_SWEEPS) {
+			return STALLED;
+		}
+		c->lingers = !CN_MUTANT(load_refusal_attracts);
+		return refuse(c, CN_GOODBYE_NOT_READY);
 	}
 	s->n_clients++;
 	s->n_readers += c->read_only;
@@ -79,31 +83,66 @@ static enum handling on_attach(struct cn_service_connection *c, const struct cn_
 	return TAKEN;
 }
 
-/** Writes a REQUEST, ACK or END for the connection's session. */
-static enum handling write_op(struct cn_service_connection *c, const struct cn_service_frame *f,
-	enum cn_service_op_kind kind)
+/** Beyond a small share of its own, a connection's calls wait in memory that all share. */
+static bool may_queue(const struct cn_service_connection *c)
 {
-	cs_error_t err;
+	const struct cn_server *s = c->server;
+	const size_t len = c->requests.len + c->queries.len;
 
-	if (c->phase != CN_CONNECTION_ATTACHED || f->serial > c->n_sent ||
-		(kind == CN_OP_REQUEST && f->number != c->n_written + 1) ||
-		(kind != CN_OP_ACK && c->is_closed)) {
+	return len < s->host.limits.output ||
+	       (len < s->host.limits.queued && s->queued_len < s->host.limits.all_queued &&
+		       !CN_MUTANT(load_ping_behind_calls));
+}
+
+static void queue(struct cn_service_connection *c, struct cn_buffer *calls, const void *head,
+	size_t head_len, const struct cn_service_frame *f)
+{
+	const size_t len = calls->len;
+
+	cn_buffer_add_record(calls, head, head_len, f + 1, f->len);
+	c->server->queued_len += calls->len - len;
+}
+
+/** Takes the count of replies that the client has read. @return false if that cannot be */
+static bool take_serial(struct cn_service_connection *c, const struct cn_service_frame *f)
+{
+	if (c->phase != CN_CONNECTION_ATTACHED || f->serial > c->n_sent) {
+		return false;
+	}
+	if (f->serial > c->n_read) {
+		c->n_read = f->serial;
+		c->is_ack_due = true;
+		c->blocked = 0; /* it reads, however slowly its socket's buffers drain */
+	}
+	return true;
+}
+
+/** Takes a REQUEST or a CLOSE. */
+static enum handling on_call(struct cn_service_connection *c, const struct cn_service_frame *f)
+{
+	const bool closes = f->kind == CN_SERVICE_CLOSE;
+
+	if (!take_serial(c, f) || c->is_closed || (!closes && f->number != c->n_received + 1)) {
 		return refuse(c, c->read_only ? CN_GOODBYE_READ_ONLY : CN_GOODBYE_MALFORMED);
 	}
-	err = cn_server_write(c->server,
-		&(struct cn_service_op){.kind = kind,
-			.cause = kind == CN_OP_END ? CORONET_SESSION_CLOSED : 0,
-			.session = c->session->state.id,
-			.attachment = c->attachment,
-			.number = f->number,
-			.n_read = CN_MUTANT(service_sent_is_read) ? c->n_sent : f->serial},
-		f + 1, f->len);
-	if (err != CS_OK) {
-		return err == CS_ERR_TOO_BIG ? refuse(c, CN_GOODBYE_MALFORMED) : STALLED;
+	if (!may_queue(c)) {
+		return BACKLOGGED;
 	}
-	c->n_read = CN_MAX(c->n_read, f->serial);
-	c->n_written += kind == CN_OP_REQUEST;
-	c->is_closed |= kind == CN_OP_END;
+	c->n_received += !closes;
+	c->is_closed = closes;
+	if (!cn_server_admit_now(c, f) && c->phase == CN_CONNECTION_ATTACHED) {
+		queue(c, &c->requests, f, sizeof *f, f);
+	}
+	return TAKEN;
+}
+
+static enum handling on_ping(struct cn_service_connection *c, const struct cn_service_frame *f)
+{
+	if (f->serial > c->n_read && !take_serial(c, f)) {
+		return refuse(c, c->read_only ? CN_GOODBYE_READ_ONLY : CN_GOODBYE_MALFORMED);
+	}
+	c->is_ack_due |= c->needs_renewal;
+	cn_server_pong(c);
 	return TAKEN;
 }
 
@@ -111,13 +150,13 @@ static enum handling on_query(struct cn_service_connection *c, const struct cn_s
 {
 	struct cn_server *s = c->server;
 
-	if (c->queries.len >= s->host.limits.output) {
+	if (!may_queue(c)) {
 		return BACKLOGGED;
 	}
-	cn_buffer_add_record(&c->queries,
-		&(struct cn_server_query){f->number, f->len, cn_server_ask_read(s), c->n_written},
-		sizeof(struct cn_server_query), f + 1, f->len);
-	cn_server_enlist(&s->querying, &c->querying);
+	queue(c, &c->queries,
+		&(struct cn_server_query){f->number, f->len, cn_server_ask_read(s), c->n_received},
+		sizeof(struct cn_server_query), f);
+	cn_server_enlist_counted(&s->querying, &s->n_querying, &c->querying);
 	return TAKEN;
 }
 
@@ -149,19 +188,14 @@ static enum handling on_frame(struct cn_service_connection *c, const struct cn_s
 	case CN_SERVICE_ATTACH:
 		return on_attach(c, f);
 	case CN_SERVICE_REQUEST:
-		return write_op(c, f, CN_OP_REQUEST);
+	case CN_SERVICE_CLOSE:
+		return on_call(c, f);
 	case CN_SERVICE_QUERY:
 		return on_query(c, f);
 	case CN_SERVICE_FOLLOW:
 		return on_follow(c, f);
 	case CN_SERVICE_PING:
-		if (f->serial > c->n_read && write_op(c, f, CN_OP_ACK) == STALLED) {
-			return STALLED;
-		}
-		cn_server_pong(c);
-		return TAKEN;
-	case CN_SERVICE_CLOSE:
-		return write_op(c, f, CN_OP_END);
+		return on_ping(c, f);
 	default:
 		return refuse(c, CN_GOODBYE_MALFORMED);
 	}
@@ -169,7 +203,6 @@ static enum handling on_frame(struct cn_service_connection *c, const struct cn_s
 
 bool cn_server_read_frames(struct cn_service_connection *c)
 {
-	const size_t len = c->input.len;
 	enum handling handling = TAKEN;
 
 	while (handling == TAKEN && c->phase != CN_CONNECTION_CLOSING) {
@@ -185,13 +218,15 @@ bool cn_server_read_frames(struct cn_service_connection *c)
 		handling = on_frame(c, cn_service_front(&c->input));
 		if (handling == TAKEN) {
 			cn_service_pop(&c->input);
-			cn_list_del(&c->stalled);
 		}
 	}
+	c->is_backlogged = handling == BACKLOGGED;
 	if (c->phase == CN_CONNECTION_CLOSING) {
 		cn_buffer_clear(&c->input);
-	} else if (handling == STALLED) {
+	} else if (handling == STALLED || !cn_server_acknowledge(c)) {
 		cn_server_enlist(&c->server->stalled, &c->stalled);
+		return false;
 	}
-	return c->input.len != len;
+	cn_list_del(&c->stalled);
+	return true;
 }

@@ -1,10 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What a client gets for its calls: its session, replies, the count of applied requests, answers.
- */
+/* What a client gets for its calls: its session, replies, and the count of applied requests. */
 #include "ipc-shm/replication/service/server_parts.h"
-
-/** For query() in one step; after it, each connection gets one answer. */
-#define ANSWER_TIME CN_MS(1)
 
 static const struct cn_service_reply *next_reply(const struct cn_service_connection *c)
 {
@@ -24,11 +20,14 @@ static void attach(struct cn_service_connection *c, struct cn_service_session *s
 			c, state->end != 0 ? CN_GOODBYE_OVERFLOW : CN_GOODBYE_OTHER_HISTORY);
 		return;
 	}
+	cn_assert(c->phase == CN_CONNECTION_ATTACHING && session->local.connection == NULL);
+	cn_assert(state->owner == c->server->standing.incarnation);
 	session->local.connection = c;
 	c->session = session;
 	c->phase = CN_CONNECTION_ATTACHED;
 	c->attachment = state->attachment;
-	c->n_written = state->n_applied;
+	c->n_attached = state->n_applied;
+	cn_server_begin_admission(c);
 	c->n_read = state->n_read;
 	c->sent_len = state->read_len;
 	for (c->n_sent = state->n_read; c->n_sent < n_received; c->n_sent++) {
@@ -77,10 +76,16 @@ void cn_server_pong(struct cn_service_connection *c)
 	}
 }
 
-static void write_replies(struct cn_service_connection *c)
+void cn_server_write_replies(struct cn_service_connection *c)
 {
 	const struct cn_service_session_state *state = &c->session->state;
+	uint64_t n_complete = state->n_applied;
 
+	cn_assert(c->attachment == state->attachment && state->end == 0);
+	cn_assert(state->n_read <= c->n_sent && c->n_sent <= state->n_replies);
+	if (!cn_server_has_room(c)) {
+		return;
+	}
 	while (c->n_sent < state->n_replies && cn_server_has_room(c)) {
 		const struct cn_service_reply *reply = next_reply(c);
 
@@ -93,54 +98,16 @@ static void write_replies(struct cn_service_connection *c)
 				.index = reply->index},
 			reply + 1);
 	}
-	/* With room left, the replies of all those requests are on their way. */
-	if (c->n_reported != state->n_applied && cn_server_has_room(c)) {
-		c->n_reported = state->n_applied;
+	/* A request is complete once its replies are on their way, whatever later ones wait for. */
+	if (c->n_sent < state->n_replies) {
+		n_complete = next_reply(c)->request - (next_reply(c)->request != 0);
+	}
+	if (c->n_reported < n_complete && c->n_attached <= n_complete) {
+		c->n_reported = n_complete;
 		cn_service_put(&c->output,
 			&(struct cn_service_frame){.kind = CN_SERVICE_APPLIED,
 				.number = c->n_reported,
 				.index = c->server->standing.applied},
 			NULL);
 	}
-}
-
-/** @return true if time has run out */
-static bool write_answers(struct cn_service_connection *c)
-{
-	struct cn_server *s = c->server;
-
-	while (c->queries.len != 0 && cn_server_has_room(c) &&
-		cn_durable_error(s->replica) == CS_OK) {
-		const struct cn_server_query *q = (const void *)c->queries.data;
-		struct cn_service_frame f = {.kind = CN_SERVICE_ANSWER,
-			.number = q->number,
-			.index = s->standing.applied};
-
-		if ((q->read > s->standing.n_reads_done && !CN_MUTANT(service_stale_query)) ||
-			(q->n_requests > c->n_reported && !CN_MUTANT(service_query_overtakes))) {
-			return false;
-		}
-		if (s->answer_until == 0) {
-			s->answer_until = s->host.clock(s->host.env) + ANSWER_TIME;
-		}
-		f.code = (uint16_t)cn_durable_query(
-			s->replica, q + 1, (size_t)q->len, s->scratch, &f.len);
-		cn_service_put(&c->output, &f, s->scratch);
-		cn_buffer_consume(&c->queries, sizeof *q + cn_buffer_padded((size_t)q->len));
-		if (c->queries.len != 0 && s->host.clock(s->host.env) >= s->answer_until) {
-			return true;
-		}
-	}
-	if (c->queries.len == 0) {
-		cn_list_del(&c->querying);
-	}
-	return false;
-}
-
-bool cn_server_write_frames(struct cn_service_connection *c)
-{
-	if (c->phase == CN_CONNECTION_ATTACHED) {
-		write_replies(c);
-	}
-	return write_answers(c);
 }

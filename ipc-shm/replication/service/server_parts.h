@@ -11,9 +11,6 @@
 
 #define CN_CONNECTION_OF(node, list) CN_CONTAINER_OF(node, struct cn_service_connection, list)
 
-/** An election is over within so many sweeps; after them the clients try another replica. */
-#define CN_SERVER_OUTAGE_SWEEPS 3u
-
 /** A query that waits; its data follows. */
 struct cn_server_query {
 	uint64_t number, len;
@@ -34,6 +31,39 @@ static inline bool cn_server_has_room(const struct cn_service_connection *c)
 	return c->output.len < c->server->host.limits.output && !c->output.failed;
 }
 
+static inline cn_ns cn_server_clock(const struct cn_server *s)
+{
+	return s->host.clock(s->host.env);
+}
+
+/** Adds a node at the end of a list whose length is *n, unless it is in it. */
+static inline void cn_server_enlist_counted(struct cn_list *list, uint32_t *n, struct cn_list *node)
+{
+	*n += cn_list_empty(node);
+	cn_server_enlist(list, node);
+}
+
+/** Takes a node out of a list whose length is *n, if it is in it. */
+static inline void cn_server_delist_counted(uint32_t *n, struct cn_list *node)
+{
+	cn_assert(cn_list_empty(node) || *n != 0);
+	*n -= !cn_list_empty(node);
+	cn_list_del(node);
+}
+
+/** Drops len bytes of `requests` or `queries`. */
+static inline void cn_server_dequeue(struct cn_server *s, struct cn_buffer *calls, size_t len)
+{
+	cn_assert(len <= s->queued_len);
+	cn_buffer_consume(calls, len);
+	s->queued_len -= len;
+}
+
+static inline cn_ns cn_server_stand_in_delay(const struct cn_server *s)
+{
+	return s->standing.leads ? 0 : CN_SERVER_STAND_IN_SWEEPS * s->host.limits.sweep;
+}
+
 /* server.c */
 
 /** @return whether the time has come; if not, the step is repeated then. @role owner */
@@ -50,7 +80,8 @@ void cn_server_transmit(struct cn_service_connection *c);
 
 /* server_input.c */
 
-/** Handles frames until one has to wait. @return whether it has taken any. @role owner */
+/** Handles frames until one has to wait. @return false if the connection is `stalled`. @role owner
+ */
 bool cn_server_read_frames(struct cn_service_connection *c);
 
 /* server_output.c */
@@ -60,8 +91,35 @@ void cn_server_on_attach(
 	struct cn_server *s, const struct cn_service_op *op, enum cn_sessions_outcome outcome);
 /** Shows the client that the replica lives. @role owner */
 void cn_server_pong(struct cn_service_connection *c);
-/** Adds replies and answers to the output. @return true if time has run out. @role owner */
-bool cn_server_write_frames(struct cn_service_connection *c);
+/** Adds the session's replies to the output, and the count of applied requests. @role owner */
+void cn_server_write_replies(struct cn_service_connection *c);
+
+/* admission.c */
+
+/** Starts with a session of whose replies nothing is known. @role owner */
+void cn_server_begin_admission(struct cn_service_connection *c);
+/** Writes a REQUEST or CLOSE that may go at once. @return whether it has. @role owner */
+bool cn_server_admit_now(struct cn_service_connection *c, const struct cn_service_frame *f);
+/** Has the connection wait for its turn, if its next request may go. @role owner */
+void cn_server_consider_requests(struct cn_service_connection *c);
+/** Writes the waiting requests that the replica has room for, in turns. @role owner */
+void cn_server_admit(struct cn_server *s);
+/** Writes the ACK that is due, if any. @return false if that has to wait. @role owner */
+bool cn_server_acknowledge(struct cn_service_connection *c);
+/** A session that was idle for a sweep may ask for other replies next. @role owner */
+void cn_server_sweep_admission(struct cn_service_connection *c);
+
+/* queries.c */
+
+/** Has the connection wait for its turn, if its first query can be answered. @role owner */
+void cn_server_consider_queries(struct cn_service_connection *c);
+/** Answers queries for a slice of time, in turns. @role owner */
+void cn_server_answer(struct cn_server *s);
+
+/* expiry.c */
+
+/** Counts the sessions' silence, and ends those that have expired. @role owner */
+void cn_server_sweep_sessions(struct cn_server *s, cn_ns elapsed);
 
 /* feed.c */
 

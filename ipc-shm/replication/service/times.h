@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * All times of the service. A client's are given by its `session_timeout_ms` and `failover_ms`, or
- * are fractions of these; the comments have the values for the defaults, 10 s and 500 ms.
+ * are fractions of these; the comments have the values for the defaults, 10 s and 500 ms. A
+ * replica's are in sweeps, which take 100 ms; the simulator makes them shorter.
  */
 #ifndef CN_SERVICE_TIMES_H
 #define CN_SERVICE_TIMES_H
@@ -27,5 +28,40 @@
 #define CN_CLIENT_RESOLVE_INTERVAL CN_SEC(1)
 /** A session whose client all replicas have refused for so long has expired: 20 s. */
 #define CN_CLIENT_REFUSED_FOR_GOOD(timeout) (2 * (timeout))
+
+/* A replica. */
+
+#define CN_SERVER_SWEEP CN_MS(100)
+/** For the handshake and HELLO; for a GOODBYE; for a snapshot's chunk. */
+#define CN_SERVER_GREETING CN_SEC(5)
+
+/** Between two readings of the key files. */
+#define CN_SERVER_KEYS_INTERVAL CN_SEC(1)
+
+/** A connection's turn at query(), and a step's time for all queries: 1 ms. */
+#define CN_SERVER_QUERY_SLICE(sweep) ((sweep) / 100)
+/** Behind a longer query, others wait as long while there is other work, but at most 100 ms. */
+#define CN_SERVER_QUERY_PAUSE_MAX(sweep) (sweep)
+/** The same for its own connection's next query, while other connections have some: 1 s. */
+#define CN_SERVER_QUERY_DEBT_MAX(sweep) (10 * (sweep))
+/** A step's time for handshakes is what all else has taken since the last: 0.1 to 20 ms. */
+#define CN_SERVER_HANDSHAKE_SLICE_MIN(sweep) ((sweep) / 1000)
+#define CN_SERVER_HANDSHAKE_SLICE_MAX(sweep) ((sweep) / 5)
+/** Between two turns of the followers. */
+#define CN_SERVER_FEED_PAUSE_MIN CN_MS(1)
+#define CN_SERVER_FEED_PAUSE_MAX CN_MS(20)
+
+/** An election is over within so many sweeps; after them the clients try another replica. */
+#define CN_SERVER_OUTAGE_SWEEPS 3u
+/** Replicas that do not lead wait so many sweeps longer, so that few entries are void. */
+#define CN_SERVER_STAND_IN_SWEEPS 2u
+/** A replica that has not run for so many sweeps may have counted as failed. */
+#define CN_SERVER_LAPSE_SWEEPS 10u
+/** A crowd of clients counts as still failing over for so many sweeps. */
+#define CN_SERVER_CROWD_SWEEPS 3u
+/** Meanwhile a session without a connection has so many times its timeout. */
+#define CN_SERVER_CROWD_FACTOR 4u
+/** However late a sweep is, it counts as at most this much of a session's silence: 1.25 s. */
+#define CN_SERVER_SILENCE_STEP_MAX(timeout) ((timeout) / 8)
 
 #endif

@@ -10,36 +10,57 @@
 
 #define CAP_MIN ((size_t)256)
 
-void *cn_buffer_reserve(struct cn_buffer *b, size_t len)
+/** Spare room when len bytes are moved, so that each byte moves at most four times. */
+static size_t slack(size_t len)
 {
-	const size_t start = b->memory != NULL ? (size_t)(b->data - b->memory) : 0;
-	/* Room for as much again as is moved, so that each byte moves about once. */
-	const size_t cap = CN_MAX(CAP_MIN, start % 8 + 2 * b->len + len);
-	uint8_t *memory = b->memory;
+	return CN_MIN(len, CN_BUFFER_SPARE / 2 + len / 4);
+}
 
-	if (b->failed) {
-		return NULL;
-	}
-	if (memory != NULL && b->len != 0 && start + b->len + len <= b->cap) {
-		return b->data + b->len;
-	}
-	if (memory == NULL || cap > b->cap) {
-		memory = malloc(cap);
-	}
+/** Moves the bytes to the start of new memory, or with `cap` of the present. @return false: none */
+static bool move(struct cn_buffer *b, size_t cap)
+{
+	const size_t start = (uintptr_t)b->data % 8;
+	uint8_t *memory = cap == b->cap ? b->memory : malloc(cap);
+
 	if (memory == NULL) {
-		b->failed = true;
-		return NULL;
+		return false;
 	}
+	cn_assert(start + b->len <= cap);
 	if (b->len != 0) {
-		memmove(memory + start % 8, b->data, b->len);
+		memmove(memory + start, b->data, b->len);
 	}
 	if (memory != b->memory) {
 		free(b->memory);
 		b->memory = memory;
 		b->cap = cap;
 	}
-	b->data = memory + start % 8;
-	return b->data + b->len;
+	b->data = memory + start;
+	return true;
+}
+
+void *cn_buffer_reserve(struct cn_buffer *b, size_t len)
+{
+	if (b->failed) {
+		return NULL;
+	}
+	if (b->len == 0 || (size_t)(b->data - b->memory) + b->len + len > b->cap) {
+		const size_t cap = CN_MAX(CAP_MIN, 8 + b->len + slack(b->len) + len);
+
+		b->failed = !move(b, CN_MAX(cap, b->cap));
+	}
+	return b->failed ? NULL : b->data + b->len;
+}
+
+void cn_buffer_trim(struct cn_buffer *b)
+{
+	if (b->cap <= cn_buffer_held_max(b->len) || b->failed) {
+		return;
+	}
+	if (b->len == 0 && (uintptr_t)b->data % 8 == 0) {
+		cn_buffer_free(b);
+	} else {
+		(void)move(b, 8 + b->len + b->len / 4); /* or else it keeps its memory */
+	}
 }
 
 void cn_buffer_add(struct cn_buffer *b, const void *data, size_t len)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * A queue of bytes that grows on demand and is contiguous. Each byte keeps its alignment to 8, and
- * stays in place until the next cn_buffer_reserve() or cn_buffer_add(), even if it is consumed.
+ * stays in place until the buffer next grows or is trimmed, even if the byte is consumed.
  */
 #ifndef CN_BUFFER_H
 #define CN_BUFFER_H
@@ -9,6 +9,9 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+
+/** Memory that a trimmed buffer may keep, however short it is [bytes]. */
+#define CN_BUFFER_SPARE ((size_t)8192)
 
 /** All zero is an empty one. */
 struct cn_buffer {
@@ -34,6 +37,15 @@ void cn_buffer_consume(struct cn_buffer *b, size_t len);
 
 /** Drops all bytes; the next is aligned. @role owner */
 void cn_buffer_clear(struct cn_buffer *b);
+
+/** Gives back the memory beyond cn_buffer_held_max(). @role owner */
+void cn_buffer_trim(struct cn_buffer *b);
+
+/** @return the most memory of a trimmed buffer with len bytes [bytes]. @role any */
+static inline size_t cn_buffer_held_max(size_t len)
+{
+	return CN_BUFFER_SPARE + len + len / 2;
+}
 
 /** Frees the memory, and leaves an empty buffer. @role owner */
 void cn_buffer_free(struct cn_buffer *b);

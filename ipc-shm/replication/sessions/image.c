@@ -46,6 +46,7 @@ bool cn_sessions_save(const struct cn_sessions *all, struct cn_buffer *ret)
 		cn_buffer_add_record(
 			ret, &s->state, sizeof s->state, s->unread.data, s->unread.len);
 	}
+	cn_assert(!ret->failed && ret->len % 8 == 0);
 	checksum = XXH3_64bits(ret->data, ret->len);
 	cn_buffer_add(ret, &checksum, sizeof checksum);
 	return true;
@@ -80,6 +81,7 @@ static bool load_session(struct cn_sessions *all, struct cn_rd *r)
 		}
 	}
 	all->unread_len += s->unread.len;
+	cn_buffer_trim(&s->unread);
 	return cn_rd_ok(r) && s->state.n_read <= s->state.n_replies &&
 	       (s->state.end == 0 || s->state.end == CORONET_SESSION_OVERFLOW) &&
 	       s->state.id <= all->state.index &&

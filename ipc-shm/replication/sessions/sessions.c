@@ -14,9 +14,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-/** A session without unread replies keeps a buffer up to this size [bytes]. */
-#define IDLE_BUFFER_MAX 4096u
-
 /* The table. */
 
 /** @return the place of the first session whose id is not lower */
@@ -89,6 +86,7 @@ void cn_sessions_reset(struct cn_sessions *all)
 static void notify(const struct cn_sessions *all, struct cn_service_session *s)
 {
 	if (s->local.connection != NULL) {
+		cn_assert(all->changed != NULL);
 		all->changed(s);
 	}
 }
@@ -100,18 +98,21 @@ static void drop_read(struct cn_sessions *all, struct cn_service_session *s, uin
 	for (; s->state.n_read < CN_MIN(n_read, s->state.n_replies); s->state.n_read++) {
 		const size_t size = cn_service_reply_size((const void *)s->unread.data);
 
+		cn_assert(size <= all->unread_len);
 		cn_buffer_consume(&s->unread, size);
 		s->state.read_len += size;
 		all->unread_len -= size;
 	}
-	if (s->unread.len == 0 && s->unread.cap > IDLE_BUFFER_MAX) {
-		cn_buffer_free(&s->unread);
+	cn_assert((s->unread.len == 0) == (s->state.n_read == s->state.n_replies));
+	if (!CN_MUTANT(load_keeps_read_replies)) {
+		cn_buffer_trim(&s->unread);
 	}
 }
 
 /** The session takes no more replies, and its client is told why. */
 static void stop_replies(struct cn_sessions *all, struct cn_service_session *s, uint32_t cause)
 {
+	cn_assert(cause >= CORONET_SESSION_CLOSED && cause <= CORONET_SESSION_OVERFLOW);
 	s->state.end = cause;
 	notify(all, s);
 	drop_read(all, s, UINT64_MAX);
@@ -153,6 +154,11 @@ cs_error_t cn_sessions_reply(struct cn_sessions *all, uint64_t id, const void *d
 	}
 	s->state.n_replies++;
 	all->unread_len += cn_service_reply_size(&reply);
+	if (reply.request != 0) {
+		cn_assert(reply.request == s->state.n_applied);
+		s->local.reply_len += cn_service_reply_size(&reply);
+		s->local.most_reply_len = CN_MAX(s->local.most_reply_len, s->local.reply_len);
+	}
 	notify(all, s);
 	if (s->unread.len > all->limits.unread) {
 		stop_replies(all, s, CORONET_SESSION_OVERFLOW);
@@ -160,6 +166,7 @@ cs_error_t cn_sessions_reply(struct cn_sessions *all, uint64_t id, const void *d
 	while (all->unread_len > all->limits.all_unread) {
 		stop_replies(all, with_most_unread(all), CORONET_SESSION_OVERFLOW);
 	}
+	cn_assert(s->unread.len <= all->limits.unread && s->unread.len <= all->unread_len);
 	return s->state.end == 0 ? CS_OK : CS_ERR_NOT_EXIST;
 }
 
@@ -214,6 +221,9 @@ static enum cn_sessions_outcome attach(
 	if (s == NULL) {
 		return CN_OUTCOME_FULL;
 	}
+	/* A later connection fences all earlier ones, and an id is never used again. */
+	cn_assert(s->state.attachment < entry->index && s->state.id <= entry->index);
+	cn_assert(cn_sessions_find(all, s->state.id) == s);
 	if (a->client != s->state.attach.client) {
 		s->state.held_since = entry->index;
 	}
@@ -230,7 +240,8 @@ static void end(struct cn_sessions *all, struct cn_service_session *s, uint32_t 
 	const size_t offset = place_of(all, s->state.id) * sizeof(void *);
 
 	stop_replies(all, s, cause);
-	cn_assert(s->local.connection == NULL);
+	cn_assert(s->local.connection == NULL && s->unread.len == 0);
+	cn_assert(cn_sessions_at(all, offset / sizeof(void *)) == s);
 	if (s->state.attach.name[0] != '\0') {
 		all->state.name_ended[bucket_of(&s->state.attach)] = all->state.index;
 	}
@@ -250,13 +261,16 @@ static bool advance(struct cn_sessions *all, const struct cn_service_op *op)
 		(op->kind == CN_OP_REQUEST && op->number != s->state.n_applied + 1)) {
 		return false;
 	}
+	cn_assert(op->kind == CN_OP_REQUEST || op->kind == CN_OP_ACK || op->kind == CN_OP_END);
 	drop_read(all, s, op->n_read);
-	if (op->kind == CN_OP_REQUEST) {
-		s->state.n_applied++;
-		notify(all, s);
-	} else if (op->kind == CN_OP_END) {
+	if (op->kind == CN_OP_END) {
 		end(all, s, op->cause);
+		return true;
 	}
+	s->state.n_applied += op->kind == CN_OP_REQUEST;
+	s->local.reply_len = 0;
+	s->local.has_spoken = true;
+	notify(all, s);
 	return true;
 }
 
@@ -267,6 +281,7 @@ static void note_void(struct cn_sessions *all, uint64_t index)
 	struct cn_index_range *ranges = (void *)all->voids.data;
 	const size_t n = all->voids.len / sizeof *ranges;
 
+	cn_assert(index == all->state.index);
 	if (n != 0 && ranges[n - 1].last + 1 == index) {
 		ranges[n - 1].last = index;
 		return;
@@ -302,6 +317,7 @@ enum cn_sessions_outcome cn_sessions_apply(struct cn_sessions *all, const struct
 	const struct cn_service_op *op = cn_service_op_of(entry);
 	bool counts;
 
+	cn_assert(all->applying == NULL);
 	if (entry->index <= all->state.index) {
 		return cn_sessions_is_void(all, entry->index) ? CN_OUTCOME_STALE
 							      : CN_OUTCOME_APPLIED;

@@ -57,10 +57,14 @@ struct cn_service_session_state {
 struct cn_service_session {
 	struct cn_service_session_state state;
 	struct cn_buffer unread;
-	/** The server's; not replicated, and zero after each ATTACH. */
+	/** For the server; not replicated, and zero after each ATTACH. */
 	struct cn_service_session_local {
 		struct cn_service_connection *connection;
+		size_t reply_len;      /**< of the replies to its last request [bytes] */
+		size_t most_reply_len; /**< of any request since the server has cleared this */
+		bool has_spoken;       /**< an operation has counted since it has cleared this */
 		cn_ns silence;
+		cn_ns owner_serves_for; /**< without a break */
 		bool end_written;
 	} local;
 };

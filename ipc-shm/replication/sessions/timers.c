@@ -5,6 +5,7 @@
  */
 #include "ipc-shm/replication/sessions/sessions.h"
 
+#include "rings/base/assert.h"
 #include "rings/base/hash.h"
 #include "rings/base/mutant.h"
 
@@ -44,12 +45,15 @@ static void sift(const struct cn_sessions *all, size_t i, struct cn_service_time
 /** The buffer must have room. */
 static void push(struct cn_sessions *all, struct cn_service_timer timer)
 {
+	cn_assert(all->timers.data + all->timers.len + sizeof timer <=
+		  all->timers.memory + all->timers.cap);
 	all->timers.len += sizeof timer;
 	sift(all, count(all) - 1, timer);
 }
 
 static void take_out(struct cn_sessions *all, size_t i)
 {
+	cn_assert(i < count(all));
 	all->timers.len -= sizeof(struct cn_service_timer);
 	sift(all, i, heap_of(all)[count(all)]);
 }

@@ -99,6 +99,8 @@ struct state program_initial(const struct slot *s);
 void service_begin(void);
 void service_configure(const struct slot *s, struct coronet_replica_config *config);
 void service_start(struct slot *s);
+/** Until then the process is in a callback or a handshake. */
+cn_ns service_busy_until(const struct slot *s);
 void service_stop(struct slot *s, bool power_failure);
 cn_ns service_step(struct slot *s);
 /** Applies a write that is not plain. @return its place in run.writes, if this is the first time */

@@ -54,8 +54,7 @@ static uint64_t wall_clock(void *env)
 
 static cn_ns monotonic_clock(void *env)
 {
-	(void)env;
-	return run.sim->now;
+	return CN_MAX(run.sim->now, service_busy_until(env));
 }
 
 static void process_start(struct slot *s)
@@ -248,8 +247,8 @@ static void turn(void *env, uint64_t arg)
 		return;
 	}
 	s->turn_at = CN_NEVER;
-	if (run.sim->now < s->idle_until) {
-		process_wake(s, s->idle_until);
+	if (run.sim->now < CN_MAX(s->idle_until, service_busy_until(s))) {
+		process_wake(s, service_busy_until(s));
 		return;
 	}
 	if (s->d == NULL && (!s->spare || run.n_acked != 0)) {

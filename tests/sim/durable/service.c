@@ -16,6 +16,7 @@ struct event {
 struct cn_sim_port ports[SLOTS_MAX];
 static CN_TRACE_VEC(struct event) events;
 static struct cn_sessions_limits limits;
+static uint32_t cost_ppm;
 static struct cn_buffer saved[SLOTS_MAX];
 
 /** @return how many such events there are; *ret is the value of the nth */
@@ -58,6 +59,15 @@ static void record(struct slot *s, bool is_first, cs_error_t err, struct event e
 	}
 }
 
+/** Most callbacks are quick, and a few outlast all timeouts. */
+static void spend(const struct slot *s)
+{
+	if (cost_ppm != 0 && !is_healed() && chance(cost_ppm)) {
+		cn_sim_port_spend(&ports[s->idx],
+			cn_rng_scale(&run.rng, run.sim->opt.token * (chance(CN_PPM / 20) ? 8 : 1)));
+	}
+}
+
 static void apply_request(struct slot *s, const struct coronet_write *w, bool is_first)
 {
 	struct cn_sessions *all = cn_durable_sessions(s->d);
@@ -89,6 +99,7 @@ uint32_t service_apply(struct slot *s, const struct coronet_write *w, bool is_fi
 {
 	uint64_t due = UINT64_MAX;
 
+	spend(s);
 	if (w->kind == CORONET_WRITE_REQUEST) {
 		apply_request(s, w, is_first);
 		return ((const struct request *)w->data)->id;
@@ -115,6 +126,7 @@ static long query(void *context, const void *data, size_t len, void *answer)
 	const struct slot *s = context;
 
 	cn_assert(s->whole);
+	spend(s);
 	memcpy(answer, &s->state.count, sizeof s->state.count);
 	memcpy((uint64_t *)answer + 1, data, len);
 	return (long)(sizeof s->state.count + len);
@@ -140,12 +152,20 @@ void service_start(struct slot *s)
 		.followers = 4 + (uint32_t)below(4),
 		.unwelcome = 4 + (uint32_t)below(8),
 		.output = (size_t)256 << below(6),
+		.queued = (size_t)256 << below(8),
+		.all_queued = (size_t)1024 << below(8),
 		.recent = (size_t)1024 << below(4),
 		.sweep = run.limits.first_timeout / 4,
 		.greeting = 5 * run.limits.first_timeout};
 
 	cn_durable_sessions(s->d)->limits = limits;
 	cn_sim_port_open(&ports[s->idx], s->d, &server, (size_t)512 << below(5), &run.sim->now);
+	ports[s->idx].handshake_cost = cost_ppm != 0 ? below(run.sim->opt.token / 8) : 0;
+}
+
+cn_ns service_busy_until(const struct slot *s)
+{
+	return ports[s->idx].busy_until;
 }
 
 void service_stop(struct slot *s, bool power_failure)
@@ -162,6 +182,7 @@ cn_ns service_step(struct slot *s)
 void service_begin(void)
 {
 	limits = CN_SESSIONS_LIMITS;
+	cost_ppm = chance(CN_PPM / 2) ? (uint32_t)cn_rng_scale(&run.rng, CN_PPM / 4) : 0;
 	if (chance(CN_PPM / 4)) {
 		limits = (struct cn_sessions_limits){.sessions = 4,
 			.timers = 4,

@@ -27,6 +27,7 @@ static void free_if_closed(struct cn_sim_socket *s)
 static void host_transmit(struct cn_service_connection *c)
 {
 	struct cn_sim_socket *s = (struct cn_sim_socket *)c;
+	size_t len;
 
 	if (s->port->is_foreign && !s->is_welcomed && c->phase == CN_CONNECTION_WELCOMED) {
 		struct cn_service_welcome *w = (void *)(c->output.data + c->output.len - sizeof *w);
@@ -36,7 +37,11 @@ static void host_transmit(struct cn_service_connection *c)
 		w->group[1] = ~w->group[1];
 	}
 	s->is_welcomed |= c->phase == CN_CONNECTION_WELCOMED;
-	(void)move(&c->output, &s->down, s->port->window - s->down.len);
+	len = move(&c->output, &s->down, s->port->window - s->down.len);
+	if (len != 0 && cn_sim_port_clock(s->port) > *s->port->now) {
+		s->early_len = (*s->port->now < s->early_until ? s->early_len : 0) + len;
+		s->early_until = cn_sim_port_clock(s->port);
+	}
 	/* One frame, or one read of the log, may go beyond the limit. */
 	cn_assert(c->output.len <= c->server->host.limits.output + 2 * CN_ENTRY_SIZE_MAX);
 }
@@ -57,12 +62,39 @@ cn_ns cn_sim_port_clock(const struct cn_sim_port *port)
 
 void cn_sim_port_spend(struct cn_sim_port *port, cn_ns time)
 {
-	port->busy_until = cn_sim_port_clock(port) + time;
+	if (time != 0) {
+		port->busy_until = cn_sim_port_clock(port) + time;
+	}
 }
 
 static cn_ns host_clock(void *env)
 {
 	return cn_sim_port_clock(env);
+}
+
+static void accept_socket(struct cn_sim_socket *s)
+{
+	cn_list_del(&s->link);
+	cn_list_add_tail(&s->port->sockets, &s->link);
+	cn_server_accept(s->port->server, &s->connection);
+}
+
+static bool host_shake_hands(void *env)
+{
+	struct cn_sim_port *port = env;
+	struct cn_sim_socket *s = CN_CONTAINER_OF(port->arrivals.next, struct cn_sim_socket, link);
+
+	if (cn_list_empty(&port->arrivals)) {
+		return false;
+	}
+	if (s->client_closed) {
+		cn_sim_port_spend(port, port->handshake_cost / 16);
+		host_close(&s->connection);
+	} else {
+		cn_sim_port_spend(port, port->handshake_cost);
+		accept_socket(s);
+	}
+	return !cn_list_empty(&port->arrivals);
 }
 
 void cn_sim_port_open(struct cn_sim_port *port, struct cn_durable *d,
@@ -75,9 +107,10 @@ void cn_sim_port_open(struct cn_sim_port *port, struct cn_durable *d,
 		.now = now};
 	cn_assert(port->server != NULL);
 	cn_list_init(&port->sockets);
+	cn_list_init(&port->arrivals);
 	cn_server_init(port->server, d,
-		&(struct cn_server_host){
-			*limits, name, host_transmit, host_close, port, host_clock},
+		&(struct cn_server_host){*limits, name, host_transmit, host_close, host_shake_hands,
+			port, host_clock},
 		port->server + 1);
 }
 
@@ -88,6 +121,10 @@ void cn_sim_port_close(struct cn_sim_port *port, bool power_failure)
 	}
 	CN_LIST_FOREACH (struct cn_sim_socket, socket, &port->sockets, link) {
 		socket->down_hangs |= power_failure;
+	}
+	CN_LIST_FOREACH_SAFE (struct cn_sim_socket, socket, &port->arrivals, link) {
+		socket->down_hangs |= power_failure;
+		host_close(&socket->connection);
 	}
 	cn_server_fini(port->server);
 	free(port->server);
@@ -111,9 +148,12 @@ cn_ns cn_sim_port_step(struct cn_sim_port *port, size_t max)
 		}
 		if (move(&s->up, &c->input, max) != 0) {
 			cn_server_notify(c, true);
-		} else if (s->client_closed && s->up.len == 0) {
+		} else if (s->client_closed && s->up.len == 0 && !c->lingers) {
 			cn_server_drop(c, false);
 		}
+	}
+	if (!cn_list_empty(&port->arrivals)) {
+		cn_server_expect_handshakes(port->server, *port->now);
 	}
 	return cn_server_step(port->server, *port->now);
 }
@@ -124,8 +164,10 @@ struct cn_sim_socket *cn_sim_connect(struct cn_sim_port *port)
 
 	if (s != NULL) {
 		s->port = port;
-		cn_list_add_tail(&port->sockets, &s->link);
-		cn_server_accept(port->server, &s->connection);
+		cn_list_add_tail(&port->arrivals, &s->link);
+		if (port->handshake_cost == 0) {
+			accept_socket(s);
+		}
 	}
 	return s;
 }
@@ -145,13 +187,16 @@ void cn_sim_caller_receive(struct cn_sim_caller *c, cn_ns now, size_t max)
 	struct cn_sim_socket *s = c->socket;
 	const enum cn_service_reading reading = cn_service_client_reading(p);
 
-	if (reading == CN_READ_NOTHING || (s != NULL && s->down_hangs) ||
-		(s != NULL && s->port != NULL && now < s->port->busy_until)) {
+	if (reading == CN_READ_NOTHING || (s != NULL && s->down_hangs)) {
 		return;
 	}
-	if (s != NULL && move(&s->down, &p->input, reading == CN_READ_ALL ? SIZE_MAX : max) != 0) {
+	max = reading == CN_READ_ALL ? SIZE_MAX : max;
+	if (s != NULL && now < s->early_until) {
+		max = CN_MIN(max, s->down.len - CN_MIN(s->down.len, s->early_len));
+	}
+	if (s != NULL && move(&s->down, &p->input, max) != 0) {
 		cn_service_client_hear(p, now);
-	} else if (s == NULL || s->port == NULL) {
+	} else if (s == NULL || (s->port == NULL && s->down.len == 0)) {
 		cn_service_client_lose(p, now, CS_ERR_TRY_AGAIN, "closed");
 	}
 }

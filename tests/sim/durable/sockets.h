@@ -14,6 +14,8 @@ struct cn_sim_socket {
 	struct cn_sim_port *port; /**< NULL once the server has closed it */
 	struct cn_list link;
 	struct cn_buffer up, down; /**< on their way to the server, and to the client */
+	size_t early_len;          /**< the end of `down` was written behind a callback, */
+	cn_ns early_until;         /**< which returns only then */
 	bool is_welcomed, client_closed;
 	bool up_hangs, down_hangs; /**< nothing arrives, not even a close */
 };
@@ -21,10 +23,12 @@ struct cn_sim_socket {
 struct cn_sim_port {
 	struct cn_server *server; /**< NULL: connections are refused */
 	struct cn_list sockets;
-	size_t window; /**< that a socket holds in each direction [bytes] */
+	struct cn_list arrivals; /**< sockets that are not accepted yet */
+	cn_ns handshake_cost;    /**< of each; 0: a connection is accepted at once */
+	size_t window;           /**< that a socket holds in each direction [bytes] */
 	const cn_ns *now;
 	bool is_foreign;  /**< it greets as a replica of another group */
-	cn_ns busy_until; /**< its process is in a callback, and its clients hear nothing */
+	cn_ns busy_until; /**< its process is in a callback */
 };
 
 struct cn_sim_caller {

@@ -500,6 +500,21 @@ static cn_ns turn(struct cn_bed_replica *r)
 	return cn_durable_error(r->d) == CS_OK ? cn_ns_min(next, r->report_at) : CN_NEVER;
 }
 
+static cn_ns turn_alone(struct cn_bed_replica *r)
+{
+	struct cn_sim_port *port = &bed.ports[r - bed.replicas];
+	cn_ns next;
+
+	if (r->d == NULL || !r->cut_off || !r->runs_alone) {
+		return CN_NEVER;
+	}
+	if (bed.now < port->busy_until) {
+		return port->busy_until;
+	}
+	next = cn_durable_tick(r->d, bed.now);
+	return cn_ns_min(next, cn_sim_port_step(port, SIZE_MAX));
+}
+
 void cn_bed_run(cn_ns duration)
 {
 	cn_ns end = bed.now + duration;
@@ -513,6 +528,9 @@ void cn_bed_run(cn_ns duration)
 		cn_bed_deliver_datagrams(bed.now);
 		for (struct cn_bed_replica *r = awake(bed.replicas); r < END; r = awake(r + 1)) {
 			next = cn_ns_min(next, turn(r));
+		}
+		for (struct cn_bed_replica *r = bed.replicas; r < END; r++) {
+			next = cn_ns_min(next, turn_alone(r));
 		}
 		next = cn_ns_min(next, cn_bed_next_datagram());
 		if (!busy && next > end) {

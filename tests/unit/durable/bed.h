@@ -46,8 +46,9 @@ struct cn_bed_replica {
 	uint64_t hangs_at;     /**< not 0: it hangs once its log has this index */
 	bool polls_seldom;     /**< only at multiples of link.batch */
 	bool cut_off;
-	bool is_old; /**< it has no datagrams and refuses direct proposals, as release 0.3.0 */
-	bool defers; /**< ordered messages wait in `deferred` until this is cleared */
+	bool runs_alone; /**< while it is cut off, it still ticks and has its port */
+	bool is_old;     /**< it has no datagrams and refuses direct proposals, as release 0.3.0 */
+	bool defers;     /**< ordered messages wait in `deferred` until this is cleared */
 	struct cn_bed_message *deferred;
 	struct cn_bed_link link;
 	int64_t clock_offset;

@@ -24,7 +24,8 @@ static void apply(void *context, const struct coronet_write *w)
 	r->time_ns = w->time_ns;
 	service.n_applied[r - bed.replicas][w->kind]++;
 	service.cause = w->kind == CORONET_WRITE_SESSION_END ? w->cause : service.cause;
-	if (w->len != sizeof *request) {
+	spend(r, w->kind == CORONET_WRITE_TIMER ? service.timer_cost : 0);
+	if (w->len < sizeof *request) {
 		return;
 	}
 	spend(r, request->cost);
@@ -112,7 +113,11 @@ void cn_bed_client_poll(struct cn_bed_client *c)
 			memcpy(&c->count, e.data, sizeof c->count);
 		}
 	}
-	(void)cn_sim_caller_transmit(&c->caller, bed.now, bed.ports);
+	while (c->is_eager && cn_service_client_call(p, CN_SERVICE_REQUEST, &c->request,
+				      sizeof c->request, NULL) == CS_OK) {
+	}
+	(void)cn_sim_caller_transmit(&c->caller, bed.now,
+		bed.ports + (c->balancer != NULL ? c->balancer() - bed.replicas : 0));
 }
 
 void cn_bed_serve(cn_ns duration)

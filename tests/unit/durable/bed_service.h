@@ -23,6 +23,10 @@ struct cn_bed_client {
 	bool sends_only;  /**< it reads nothing, but pings and never fails over */
 	cn_ns event_cost; /**< not 0: it takes one event of a poll, and works on it for so long */
 	cn_ns busy_until;
+	bool is_eager; /**< it keeps as many `request`s open as it may */
+	struct cn_bed_request request;
+	const struct cn_bed_replica *(*balancer)(
+		void);       /**< optional: its one address leads there */
 	uint64_t n_timeouts; /**< answers that are a failure */
 	uint64_t n_replies, n_done, n_answers, n_writes, n_chunks;
 	uint64_t count; /**< of the last reply or answer */
@@ -31,6 +35,7 @@ struct cn_bed_client {
 struct cn_bed_service {
 	struct cn_bed_client clients[CN_BED_CLIENTS];
 	bool has_costs;          /**< callbacks take the time that the clients name */
+	cn_ns timer_cost;        /**< that apply() takes for a timer */
 	uint32_t n_clients;      /**< the others were never started */
 	uint32_t n_slow_queries; /**< that query() has run */
 	/** What each replica has applied since the bed was opened, by enum coronet_write_kind. */

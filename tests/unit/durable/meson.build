@@ -22,5 +22,8 @@ test('durable_service', executable('test_durable_service', 'test_durable_service
 test('service_failover', executable('test_service_failover', 'test_service_failover.c',
     '../../sim/mutants.c', dependencies: [dep_unit, dep_durable_bed]),
   env: {'MALLOC_PERTURB_': '0'}, suite: 'unit', timeout: 120)
+test('service_load', executable('test_service_load', 'test_service_load.c',
+    '../../sim/mutants.c', dependencies: [dep_unit, dep_durable_bed]),
+  env: {'MALLOC_PERTURB_': '0'}, suite: 'unit', timeout: 120)
 test('durable_sessions', executable('test_sessions', 'test_sessions.c',
     dependencies: [dep_unit, dep_durable]), suite: 'unit')

@@ -85,8 +85,8 @@ static inline int close_service(void **state)
 	return 0;
 }
 
-#define PLAY(f)                                                               \
-	cmocka_unit_test_setup_teardown(f, without_datagrams, close_service), \
-		cmocka_unit_test_teardown(f, close_service)
+/* A play in direct epochs, or in both modes. */
+#define DIRECT_PLAY(f) cmocka_unit_test_teardown(f, close_service)
+#define PLAY(f)        cmocka_unit_test_setup_teardown(f, without_datagrams, close_service), DIRECT_PLAY(f)
 
 #endif

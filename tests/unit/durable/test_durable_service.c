@@ -434,7 +434,7 @@ static void clients_leave_the_program_room(void **state)
 		CS_OK) {
 	}
 	cn_bed_serve(MOMENT);
-	assert_false(cn_list_empty(&bed.ports[0].server->stalled));
+	assert_false(cn_list_empty(&bed.ports[0].server->requesting));
 	write_some(a, 4, CORONET_WRITE_MAX);
 	cn_bed_serve(CN_SEC(5));
 	assert_int_equal(x->n_done, 32);

@@ -10,7 +10,6 @@
 static void begin_with_backlog(void)
 {
 	begin_service();
-	bed.ports[0].window = 1u << 20;
 	x->event_cost = CN_MS(10);
 	for (uint32_t i = 0; i < 1500; i++) {
 		submit(x, REQUEST(0));
@@ -228,7 +227,7 @@ int main(int argc, char **argv)
 		PLAY(busy_client_stays_with_a_sound_replica),
 		PLAY(handshake_does_not_wait_for_dones),
 		PLAY(backlog_comes_before_the_final_error),
-		cmocka_unit_test_teardown(slow_follower_leaves_a_hung_replica, close_service),
+		DIRECT_PLAY(slow_follower_leaves_a_hung_replica),
 		PLAY(slow_query_is_answered),
 		PLAY(endless_query_fails_alone),
 		PLAY(clients_back_off_apart),

@@ -1,55 +1,79 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A replica's sockets for clients; see listener.h. */
+/*
+ * A replica's sockets for clients; see listener.h. The server decides when there is time for
+ * handshakes. Until then epoll reports a port or a new connection only once, so that a crowd of
+ * them does not hide the clients that are being served.
+ */
 #include "ipc-shm/lib/coronet/service/listener.h"
 
 #include "rings/base/clock.h"
 #include "rings/base/descriptor.h"
 
 #include <errno.h>
+#include <poll.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
-/** Sockets that one poll handles. */
-#define BATCH 64
-/** Handshakes that one poll moves on; each takes as long as dozens of requests. */
-#define HANDSHAKES_MAX 2u
+/** Sockets that one poll handles: the least, and one more for each such time since the last. */
+#define BATCH_MIN   64u
+#define BATCH_MAX   1024u
+#define SOCKET_TIME CN_US(20)
+
+#define READABLE (EPOLLIN | EPOLLRDHUP)
+/** How a balancer's health check begins. No TLS record and no frame does. */
+#define PROBE "GET /ready "
 
 struct connection {
 	struct cn_service_connection base;
 	struct cn_tls tls;
-	uint32_t events; /**< that epoll watches */
+	enum { AWAITS_FIRST_BYTES, SHAKES_HANDS, OPEN } stage;
+	uint32_t events;      /**< that epoll watches; in `handshakes`, that it has reported */
+	struct cn_list ready; /**< in `handshakes` */
 };
 
-static int epoll_of(const struct connection *c)
+static struct cn_service_listener *listener_of(const struct connection *c)
 {
-	return ((const struct cn_service_listener *)c->base.server->host.env)->epoll_fd;
+	return c->base.server->host.env;
 }
 
-static bool watch(int epoll_fd, int op, int fd, uint32_t events, struct connection *c)
+static bool watch(struct connection *c, int op, uint32_t events)
 {
-	return epoll_ctl(epoll_fd, op, fd,
-		       &(struct epoll_event){.events = events, .data.ptr = c}) == 0;
+	c->events = events;
+	return epoll_ctl(listener_of(c)->epoll_fd, op, c->tls.fd,
+		       &(struct epoll_event){.events = events, .data.u64 = (uintptr_t)c}) == 0;
 }
 
-/* The server's host. */
+/** A port's event has its number, which is no address of a connection. */
+static bool watch_port(const struct cn_service_listener *l, int op, unsigned i)
+{
+	return epoll_ctl(l->epoll_fd, op, l->ports.fds[i],
+		       &(struct epoll_event){.events = EPOLLIN | EPOLLONESHOT, .data.u64 = i}) == 0;
+}
+
+/* Connections that are open. */
 
 static void host_transmit(struct cn_service_connection *base)
 {
 	struct connection *c = (struct connection *)base;
+	const uint32_t watched = c->events;
 	uint32_t events;
 
-	cn_tls_send(&c->tls, &base->output);
-	events = (cn_server_wants_input(base) ? EPOLLIN | EPOLLRDHUP : 0) |
-		 (c->tls.is_blocked || c->tls.error != CS_OK ? EPOLLOUT : 0);
-	if (events != c->events && watch(epoll_of(c), EPOLL_CTL_MOD, c->tls.fd, events, c)) {
-		c->events = events;
+	if (c->stage != OPEN) {
+		return;
 	}
+	cn_tls_send(&c->tls, &base->output);
 	/* A close with unread input would reset the connection, and destroy the GOODBYE. */
-	if (base->phase == CN_CONNECTION_CLOSING && base->output.len == 0) {
+	if (base->phase == CN_CONNECTION_CLOSING && base->output.len == 0 && !base->lingers) {
 		cn_tls_shut_down(&c->tls); /* or else the timeout closes it */
+	}
+	events = (cn_server_wants_input(base) && !base->lingers ? READABLE : 0) |
+		 (c->tls.is_blocked || c->tls.error != CS_OK ? EPOLLOUT : 0);
+	if (events != watched && !watch(c, EPOLL_CTL_MOD, events)) {
+		c->events = watched;
 	}
 }
 
@@ -58,7 +82,8 @@ static void host_close(struct cn_service_connection *base)
 	struct connection *c = (struct connection *)base;
 
 	/* A child of fork() would keep the socket in the set. */
-	(void)watch(epoll_of(c), EPOLL_CTL_DEL, c->tls.fd, 0, NULL);
+	(void)watch(c, EPOLL_CTL_DEL, 0);
+	cn_list_del(&c->ready);
 	cn_tls_close(&c->tls);
 	free(c);
 }
@@ -69,31 +94,8 @@ static cn_ns host_clock(void *env)
 	return cn_clock_now();
 }
 
-/* Polling. */
-
-static void accept_one(struct cn_service_listener *l, cn_ns now)
-{
-	struct connection *c = calloc(1, sizeof *c);
-	const int fd = c != NULL ? accept4(l->fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC) : -1;
-
-	if (fd < 0) {
-		/* Without descriptors or memory, the port stays readable. */
-		if (errno != EAGAIN && errno != ECONNABORTED &&
-			watch(l->epoll_fd, EPOLL_CTL_MOD, l->fd, 0, NULL)) {
-			l->paused_until = now + l->server.host.limits.sweep;
-		}
-		free(c);
-		return;
-	}
-	cn_tls_open(&c->tls, fd, &l->keys, true);
-	cn_server_accept(&l->server, &c->base);
-	c->events = EPOLLIN | EPOLLRDHUP;
-	if (c->tls.error != CS_OK || !watch(l->epoll_fd, EPOLL_CTL_ADD, fd, c->events, c)) {
-		cn_server_drop(&c->base, true);
-	}
-}
-
-static void receive(struct connection *c, uint32_t events)
+/** @return false if the connection is gone */
+static bool receive(struct connection *c, uint32_t events)
 {
 	const size_t len = c->base.input.len;
 
@@ -104,109 +106,176 @@ static void receive(struct connection *c, uint32_t events)
 	if (c->base.input.len == len &&
 		(c->tls.error != CS_OK || (events & (EPOLLERR | EPOLLHUP)))) {
 		cn_server_drop(&c->base, c->tls.error == CS_ERR_SECURITY);
-	} else {
-		cn_server_notify(&c->base, c->base.input.len != len);
+		return false;
 	}
+	cn_server_notify(&c->base, c->base.input.len != len);
+	return true;
+}
+
+/* New connections. */
+
+/** Answers a health check in HTTP, which needs no key. @return false if it is none */
+static bool answer_probe(struct connection *c)
+{
+	char request[2048];
+	const char *answer;
+
+	if (recv(c->tls.fd, request, sizeof PROBE - 1, MSG_PEEK) != sizeof PROBE - 1 ||
+		memcmp(request, PROBE, sizeof PROBE - 1) != 0) {
+		return false;
+	}
+	answer = cn_server_probe(c->base.server)
+			 ? "HTTP/1.0 200 OK\r\nContent-Length: 6\r\n\r\nready\n"
+			 : "HTTP/1.0 503 Service Unavailable\r\nContent-Length: 10\r\n\r\nnot "
+			   "ready\n";
+	/* Unread input would reset the connection. If either call fails, the check does. */
+	(void)recv(c->tls.fd, request, sizeof request, 0);
+	(void)send(c->tls.fd, answer, strlen(answer), MSG_NOSIGNAL);
+	return true;
+}
+
+static void step_handshake(struct connection *c, uint32_t events)
+{
+	/* When thousands fail over at once, many give up in the port's backlog. */
+	if (c->stage == AWAITS_FIRST_BYTES &&
+		(answer_probe(c) || (c->tls.ssl != NULL && (events & EPOLLRDHUP)))) {
+		cn_server_drop(&c->base, false);
+		return;
+	}
+	if (!receive(c, events)) {
+		return;
+	}
+	c->stage = c->tls.ssl == NULL || c->tls.is_secure ? OPEN : SHAKES_HANDS;
+	if (!watch(c, EPOLL_CTL_MOD,
+		    c->stage == OPEN
+			    ? READABLE
+			    : READABLE | EPOLLONESHOT | (c->tls.is_blocked ? EPOLLOUT : 0))) {
+		cn_server_drop(&c->base, true);
+	}
+}
+
+/** Leaves a port to epoll; or, since it stays readable without descriptors or memory, to a pause.
+ */
+static void rest_port(struct cn_service_listener *l, unsigned i, bool is_empty)
+{
+	l->callers &= ~(1u << i);
+	if (!is_empty || !watch_port(l, EPOLL_CTL_MOD, i)) {
+		l->paused |= 1u << i;
+		l->paused_until = cn_clock_now() + l->server.host.limits.sweep;
+	}
+}
+
+static void accept_one(struct cn_service_listener *l, unsigned i)
+{
+	struct connection *c = calloc(1, sizeof *c);
+	struct pollfd socket = {-1, POLLIN | POLLRDHUP, 0};
+
+	if (c != NULL) {
+		socket.fd = accept4(l->ports.fds[i], NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+	}
+	if (socket.fd < 0) {
+		rest_port(l, i, errno == EAGAIN || errno == ECONNABORTED);
+		free(c);
+		return;
+	}
+	cn_list_init(&c->ready);
+	cn_tls_open(&c->tls, socket.fd, &l->keys.keys, true);
+	cn_server_accept(&l->server, &c->base);
+	if (c->tls.error != CS_OK || !watch(c, EPOLL_CTL_ADD, READABLE | EPOLLONESHOT)) {
+		cn_server_drop(&c->base, true);
+	} else if (poll(&socket, 1, 0) == 1) {
+		/* Accepting faster than handshakes go would push the oldest of those out. */
+		step_handshake(c, (uint32_t)socket.revents);
+	}
+}
+
+_Static_assert(POLLRDHUP == EPOLLRDHUP && POLLERR == EPOLLERR && POLLHUP == EPOLLHUP,
+	"step_handshake() takes the events of either");
+
+/** Handshakes that have begun come before new ones. */
+static bool host_shake_hands(void *env)
+{
+	struct cn_service_listener *l = env;
+
+	if (!cn_list_empty(&l->handshakes)) {
+		struct connection *c =
+			CN_CONTAINER_OF(l->handshakes.next, struct connection, ready);
+
+		cn_list_del(&c->ready);
+		step_handshake(c, c->events);
+	} else if (l->callers != 0) {
+		do {
+			l->last_port = (l->last_port + 1) % l->ports.n;
+		} while (!(l->callers >> l->last_port & 1));
+		accept_one(l, l->last_port);
+	}
+	return !cn_list_empty(&l->handshakes) || l->callers != 0;
 }
 
 size_t cn_service_listener_poll(struct cn_service_listener *l, cn_ns now)
 {
-	struct epoll_event events[BATCH];
-	const int n = l->epoll_fd >= 0 ? epoll_wait(l->epoll_fd, events, BATCH, 0) : 0;
-	unsigned n_handshakes = 0;
-	bool has_caller = false;
+	struct epoll_event events[BATCH_MAX];
+	const int max = (int)CN_MIN(BATCH_MIN + (now - l->polled_at) / SOCKET_TIME, BATCH_MAX);
+	const int n = l->epoll_fd >= 0 ? epoll_wait(l->epoll_fd, events, max, 0) : 0;
 
-	if (l->paused_until != 0 && now >= l->paused_until &&
-		watch(l->epoll_fd, EPOLL_CTL_MOD, l->fd, EPOLLIN, NULL)) {
-		l->paused_until = 0;
+	l->polled_at = now;
+	cn_listen_keys_refresh(&l->keys, now);
+	if (l->paused != 0 && now >= l->paused_until) {
+		l->callers |= l->paused;
+		l->paused = 0;
 	}
 	for (int i = 0; i < n; i++) {
 		struct connection *c = events[i].data.ptr;
 
-		if (c == NULL) {
-			has_caller = true;
-		} else if (c->tls.ssl != NULL && !c->tls.has_sent &&
-			   (events[i].events & EPOLLRDHUP)) {
-			/* When thousands fail over at once, many give up in the port's backlog. */
-			cn_server_drop(&c->base, false);
-		} else if (c->tls.ssl == NULL || c->tls.is_secure ||
-			   n_handshakes++ < HANDSHAKES_MAX) {
-			receive(c, events[i].events);
+		if (events[i].data.u64 < CN_LISTEN_PORTS_MAX) {
+			l->callers |= 1u << events[i].data.u64;
+		} else if (c->stage == OPEN) {
+			(void)receive(c, events[i].events);
+		} else {
+			cn_assert(cn_list_empty(&c->ready));
+			c->events = events[i].events;
+			cn_list_add_tail(&l->handshakes, &c->ready);
 		}
 	}
-	/* This comes last, since it may close a connection of the batch. */
-	if (has_caller && n_handshakes <= HANDSHAKES_MAX) {
-		accept_one(l, now);
+	if (!cn_list_empty(&l->handshakes) || l->callers != 0) {
+		cn_server_expect_handshakes(&l->server, now);
 	}
 	return n > 0 ? (size_t)n : 0;
 }
 
+void cn_service_listener_describe(
+	const struct cn_service_listener *l, struct cn_durable_status *ret)
+{
+	const char *fault = l->keys.fault[0] != '\0' ? l->keys.fault : l->loopback;
+
+	cn_server_describe(&l->server, &ret->service);
+	if (fault[0] != '\0' && ret->warning == CN_WARNING_NONE) {
+		ret->warning = fault == l->loopback ? CN_WARNING_LOOPBACK : CN_WARNING_KEY_FILE;
+		ret->service_fault = fault;
+	}
+}
+
 /* Opening. */
 
-static cs_error_t read_keys(struct cn_service_listener *l, const struct cn_replica_base *r)
+static cs_error_t open_ports(struct cn_service_listener *l, const char *address, struct cn_group *g)
 {
-	const struct coronet_replica_config *c = &r->config;
-	struct cn_group *g = r->group;
+	const cs_error_t err = cn_listen_ports_open(address, &l->ports, g->why, sizeof g->why);
+	bool is_watched;
 
-	if ((c->key_file != NULL &&
-		    !cn_service_keys_read(c->key_file, &l->keys.full, g->why, sizeof g->why)) ||
-		(c->read_key_file != NULL && !cn_service_keys_read(c->read_key_file,
-						     &l->keys.read_only, g->why, sizeof g->why))) {
-		return CS_ERR_ACCESS;
+	if (err != CS_OK) {
+		return err;
 	}
-	for (unsigned i = 0; i < l->keys.full.n; i++) {
-		if (cn_service_keys_find(&l->keys.read_only, l->keys.full.at[i].identity) != NULL) {
-			return cn_replica_refuse(g, CS_ERR_INVALID_PARAM,
-				"`key_file` and `read_key_file` hold the same key.");
-		}
-	}
-	return CS_OK;
-}
-
-/** @return the listening socket, or -errno */
-static int listen_at(const struct addrinfo *a)
-{
-	const int fd = socket(a->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-	int rc;
-
-	if (fd < 0) {
-		return -errno;
-	}
-	(void)setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &(int){0}, sizeof(int)); /* not for IPv4 */
-	if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int)) == 0 &&
-		bind(fd, a->ai_addr, a->ai_addrlen) == 0 && listen(fd, SOMAXCONN) == 0) {
-		return fd;
-	}
-	rc = -errno;
-	(void)close(fd); /* nothing to flush */
-	return rc;
-}
-
-static cs_error_t open_port(struct cn_service_listener *l, const char *address, struct cn_group *g)
-{
-	struct addrinfo *list;
-
-	if (cn_tls_resolve(address, &list, g->why, sizeof g->why) != CS_OK) {
-		return CS_ERR_INVALID_PARAM;
-	}
-	/* The wildcard of IPv6 covers IPv4 too, so it is tried first. */
-	for (int pass = address[0] == ':' ? 0 : 1; pass < 2; pass++) {
-		for (const struct addrinfo *a = list;
-			a != NULL && l->fd < 0 && l->fd != -EADDRINUSE; a = a->ai_next) {
-			l->fd = pass == 1 || a->ai_family == AF_INET6 ? listen_at(a) : l->fd;
-		}
-	}
-	freeaddrinfo(list);
-	if (l->fd < 0) {
-		errno = -l->fd;
-		return cn_replica_refuse(g, l->fd == -EADDRINUSE ? CS_ERR_BUSY : CS_ERR_ACCESS,
-			"The replica cannot listen on %s: %m.", address);
+	if (l->ports.is_loopback_by_name) {
+		(void)snprintf(l->loopback, sizeof l->loopback, "%s", address);
 	}
 	l->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
-	return l->epoll_fd >= 0 && watch(l->epoll_fd, EPOLL_CTL_ADD, l->fd, EPOLLIN, NULL)
-		       ? CS_OK
-		       : cn_replica_refuse(
-				 g, CS_ERR_NO_RESOURCES, "The replica gets no epoll set: %m.");
+	is_watched = l->epoll_fd >= 0;
+	for (unsigned i = 0; i < l->ports.n && is_watched; i++) {
+		is_watched = watch_port(l, EPOLL_CTL_ADD, i);
+	}
+	return is_watched ? CS_OK
+			  : cn_replica_refuse(
+				    g, CS_ERR_NO_RESOURCES, "The replica gets no epoll set: %m.");
 }
 
 /** Clients leave a quarter of the process's descriptors to the log and the program. */
@@ -233,18 +302,22 @@ cs_error_t cn_service_listener_open(struct cn_replica_base *r, struct cn_durable
 	if (l == NULL) {
 		return CS_ERR_NO_MEMORY;
 	}
-	l->epoll_fd = l->fd = -1;
+	l->epoll_fd = -1;
+	cn_list_init(&l->handshakes);
 	cn_server_init(&l->server, protocol,
 		&(struct cn_server_host){.limits = limits,
 			.name = name,
 			.transmit = host_transmit,
 			.close = host_close,
+			.shake_hands = host_shake_hands,
 			.env = l,
 			.clock = host_clock},
 		l->recent);
-	err = read_keys(l, r);
-	return err == CS_OK && r->config.listen != NULL ? open_port(l, r->config.listen, r->group)
-							: err;
+	err = cn_listen_keys_open(&r->config, &l->keys);
+	if (err != CS_OK) {
+		return cn_replica_refuse(r->group, err, "%s", l->keys.fault);
+	}
+	return r->config.listen != NULL ? open_ports(l, r->config.listen, r->group) : CS_OK;
 }
 
 void cn_service_listener_close(struct cn_service_listener *l)
@@ -252,9 +325,9 @@ void cn_service_listener_close(struct cn_service_listener *l)
 	if (l == NULL) {
 		return;
 	}
-	cn_descriptor_close(&l->fd);
+	cn_listen_ports_close(&l->ports);
 	cn_server_fini(&l->server);
 	cn_descriptor_close(&l->epoll_fd);
-	explicit_bzero(&l->keys, sizeof l->keys);
+	cn_listen_keys_close(&l->keys);
 	free(l);
 }

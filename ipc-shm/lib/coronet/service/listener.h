@@ -4,14 +4,21 @@
 #define CN_SERVICE_LISTENER_H
 
 #include "ipc-shm/lib/coronet/replica_kind.h"
-#include "ipc-shm/lib/coronet/service/tls.h"
+#include "ipc-shm/lib/coronet/service/listen_keys.h"
+#include "ipc-shm/lib/coronet/service/listen_ports.h"
 #include "ipc-shm/replication/service/server.h"
 
 struct cn_service_listener {
 	int epoll_fd; /**< readable when a socket has work; -1 without `listen` */
-	int fd;
-	cn_ns paused_until; /**< not 0: accepting has failed */
-	struct cn_tls_keys keys;
+	struct cn_listen_ports ports;
+	uint32_t callers;   /**< a bit for each port that may have a connection to accept */
+	uint32_t paused;    /**< and for each at which that has failed, */
+	cn_ns paused_until; /**< and when it is tried again */
+	unsigned last_port; /**< at which one was accepted */
+	cn_ns polled_at;
+	struct cn_list handshakes; /**< connections whose next step can be done, in this order */
+	struct cn_listen_keys keys;
+	char loopback[80]; /**< `listen`, if only this host can reach it though it has a name */
 	struct cn_server server;
 	uint64_t recent[];
 };
@@ -30,7 +37,12 @@ CN_MUST_CHECK cs_error_t cn_service_listener_open(struct cn_replica_base *r,
 /** Closes all, once the disk's thread has ended. Takes NULL. @role owner */
 void cn_service_listener_close(struct cn_service_listener *l);
 
-/** Accepts and receives, without waiting. @return the number of sockets with work. @role owner */
+/** Fills in the service's part of the replica's status. @role owner */
+void cn_service_listener_describe(
+	const struct cn_service_listener *l, struct cn_durable_status *ret);
+
+/** Receives, without waiting; handshakes are left to the server's step. @return the number of
+ * sockets with work. @role owner */
 size_t cn_service_listener_poll(struct cn_service_listener *l, cn_ns now);
 
 #endif

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The keys that a replica accepts from clients. They follow its key files while it runs. */
+#ifndef CN_LISTEN_KEYS_H
+#define CN_LISTEN_KEYS_H
+
+#include "ipc-shm/lib/coronet/service/tls.h"
+#include "rings/base/time.h"
+
+#include <coronet/replica_config.h>
+
+/** All zero: cleartext. */
+struct cn_listen_keys {
+	struct cn_tls_keys keys;
+	char *path,
+		*read_path; /**< absolute, since the program may change its directory; or NULL */
+	cn_ns read_at;      /**< the files are read again then */
+	char fault[320];    /**< why the last reading has left the keys as they were; or empty */
+};
+
+/**
+ * Reads the key files of a configuration.
+ *
+ * @param ret also after a failure, for cn_listen_keys_close()
+ * @return as coronet_replicate(); `fault` says more
+ * @role any
+ */
+CN_MUST_CHECK cs_error_t cn_listen_keys_open(
+	const struct coronet_replica_config *config, struct cn_listen_keys *ret);
+
+/** Reads the files again, if that is due. Unless both are good, nothing changes. @role owner */
+void cn_listen_keys_refresh(struct cn_listen_keys *k, cn_ns now);
+
+/** Frees it, and wipes the keys. @role owner */
+void cn_listen_keys_close(struct cn_listen_keys *k);
+
+#endif

@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Measures apply(); see pace.h. */
+#include "ipc-shm/replication/consensus/parts.h"
+
+/** Entries that one tick applies, so that appends and records are not held up. */
+#define ENTRIES_MAX 4096u
+/** While apply() is fast, the clock is read only behind so many entries. */
+#define CLOCK_STRIDE 16u
+/** The measure fades beyond so many calls, or slices. */
+#define MEMORY_CALLS  4096u
+#define MEMORY_SLICES 32u
+/** The allowance is the work of so many slices, syncs and idle times. */
+#define QUEUE_SLICES 8u
+#define QUEUE_SYNCS  3u
+#define QUEUE_IDLES  8u
+/** A replica lags from so many slices of work on, beyond a few calls; and until it has a third. */
+#define LAG_SLICES 24u
+#define LAG_CALLS  6u
+/** A longer idle time is an outage [slices]. */
+#define IDLE_SLICES_MAX 50u
+/** Clients' calls wait for a peer at most so long at a time [slices]. */
+#define YIELD_SLICES_MAX 40u
+
+/** 1 ms. */
+static cn_ns slice(const struct cn_durable *d)
+{
+	return d->host.limits.first_timeout / 1000;
+}
+
+bool cn_durable_pace_next(struct cn_durable *d)
+{
+	struct cn_durable_pace *p = &d->pace;
+	const uint32_t n = p->n_entries;
+
+	if (n == 0) {
+		p->began = d->host.clock(d->host.env);
+	} else if (n == ENTRIES_MAX ||
+		   ((n % CLOCK_STRIDE == 0 || p->time * CLOCK_STRIDE >= p->n * slice(d)) &&
+			   d->host.clock(d->host.env) - p->began >= slice(d) &&
+			   !CN_MUTANT(load_applies_without_end))) {
+		cn_durable_wake(d, d->now);
+		return false;
+	}
+	p->n_entries++;
+	return true;
+}
+
+/** On a long link or slow disks, more must be under way to keep apply() busy. */
+static void time_commit(struct cn_durable *d, cn_ns spent)
+{
+	struct cn_durable_pace *p = &d->pace;
+
+	if (p->timed_index != 0 && d->log.safe >= p->timed_index) {
+		const cn_ns idle = d->now - cn_ns_min(d->now, p->timed_since);
+
+		p->idle = (3 * p->idle + cn_ns_min(idle, IDLE_SLICES_MAX * slice(d))) / 4;
+		p->timed_index = 0;
+	}
+	if (p->timed_index == 0 && d->history.head.index > d->log.safe) {
+		p->timed_index = d->history.head.index;
+		p->timed_since = d->now;
+	}
+	p->timed_since += spent;
+}
+
+static void note_calls(struct cn_durable *d, cn_ns spent)
+{
+	struct cn_durable_pace *p = &d->pace;
+	const cn_ns queue =
+		QUEUE_SLICES * slice(d) +
+		CN_MAX(QUEUE_SYNCS * cn_ns_min(d->health.sync_ns, d->host.limits.first_timeout),
+			QUEUE_IDLES * p->idle);
+
+	while (p->n > MEMORY_CALLS || (p->n != 0 && p->time > MEMORY_SLICES * slice(d))) {
+		p->n /= 2;
+		p->time = p->n != 0 ? p->time / 2 : 0;
+	}
+	p->n += p->n_calls;
+	p->time += spent;
+	/* A few calls say little, so the allowance grows with their number. */
+	p->allowance = CN_MIN(1 + queue * p->n / (p->time + 1), CN_PACE_FIRST_ALLOWANCE + 4 * p->n);
+}
+
+static void judge_lag(struct cn_durable *d)
+{
+	struct cn_durable_pace *p = &d->pace;
+	const uint64_t n_left = d->log.safe - CN_MIN(d->log.safe, d->apply.point.index);
+	const uint64_t n = (p->lags ? 3 : 1) * n_left;
+
+	p->lags = n > LAG_CALLS && n * (p->time / (p->n + 1)) > LAG_SLICES * slice(d);
+}
+
+static bool has_peer_that_lags(const struct cn_durable *d)
+{
+	for (uint32_t i = 0; i < d->group.n_peers; i++) {
+		if (d->group.peers[i].record.flags & CN_RECORD_LAGS) {
+			return !CN_MUTANT(load_ignores_peers);
+		}
+	}
+	return false;
+}
+
+static void count_debt(struct cn_durable *d, cn_ns spent)
+{
+	struct cn_durable_pace *p = &d->pace;
+	const cn_ns elapsed = d->now - cn_ns_min(d->now, p->debt_at);
+	const cn_ns queue = QUEUE_SLICES * slice(d);
+	const cn_ns longest = YIELD_SLICES_MAX * slice(d);
+
+	p->debt_at = d->now;
+	if (!has_peer_that_lags(d)) {
+		p->debt = p->yields_until = 0;
+		return;
+	}
+	/* The time in apply() is part of what has elapsed at the next tick, so it counts twice. */
+	p->debt = cn_ns_min(p->debt - cn_ns_min(p->debt, elapsed), longest) + 2 * spent;
+	/* Other writes may keep apply() busy for good, so between two pauses calls get a turn. */
+	if (p->debt > queue && d->now >= p->yields_until + queue) {
+		p->yields_until = d->now + cn_ns_min(p->debt, longest);
+	}
+	(void)cn_durable_reached(d, p->yields_until);
+}
+
+void cn_durable_pace_end(struct cn_durable *d)
+{
+	struct cn_durable_pace *p = &d->pace;
+	const cn_ns spent = p->n_calls != 0 ? d->host.clock(d->host.env) - p->began : 0;
+
+	if (d->config.service) {
+		time_commit(d, spent);
+		judge_lag(d);
+		count_debt(d, spent);
+	}
+	if (p->n_calls != 0) {
+		note_calls(d, spent);
+	}
+	p->n_entries = p->n_calls = 0;
+}

@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Ends the sessions of dead clients. Each replica counts the time in which it has served since its
+ * last evidence of the client; an outage pauses that count, and never resets it.
+ *
+ * For the session's owner, evidence is any input. The others do not hear the client, so they count
+ * only while the owner does not serve. For them, evidence is an operation of the session, or an
+ * owner that has served for a whole timeout and kept the session. An owner that may have been
+ * missed therefore writes an operation when it next hears the client.
+ */
+#include "ipc-shm/replication/service/server_parts.h"
+
+/** Sessions that fail over within one sweep are a crowd from so many on. */
+#define CROWD_MIN 2u
+/** A sweep ends so many allowances of sessions, which takes apply() about a third of it. */
+#define END_ALLOWANCES 4u
+
+/** @return whether the replica, which serves, counts this sweep as the client's silence */
+static bool counts(struct cn_server *s, struct cn_service_session *session, cn_ns step)
+{
+	struct cn_service_session_local *local = &session->local;
+
+	if (session->state.owner == s->standing.incarnation) {
+		return true;
+	}
+	if (local->has_spoken ||
+		local->owner_serves_for > CN_MS(session->state.attach.timeout_ms)) {
+		local->has_spoken = false;
+		local->silence = 0;
+	}
+	if (cn_durable_peer_serves(s->replica, session->state.owner) ||
+		CN_MUTANT(service_orphans_stay)) {
+		local->owner_serves_for += step;
+		local->silence = CN_MUTANT(load_restart_renews) ? 0 : local->silence;
+		return false;
+	}
+	local->owner_serves_for = 0;
+	return true;
+}
+
+/** @return whether it has written the session's end */
+static bool sweep_session(
+	struct cn_server *s, struct cn_service_session *session, cn_ns elapsed, bool may_end)
+{
+	const struct cn_service_session_state *state = &session->state;
+	struct cn_service_session_local *local = &session->local;
+	const bool is_own = state->owner == s->standing.incarnation;
+	const cn_ns timeout = state->end != 0 ? 0 : CN_MS(state->attach.timeout_ms);
+	/* A replica that was frozen must first read what its clients have sent meanwhile. */
+	const cn_ns step = cn_ns_min(
+		elapsed, CN_MAX(s->host.limits.sweep, CN_SERVER_SILENCE_STEP_MAX(timeout)));
+	const bool may_be_queueing = s->n_crowd_sweeps != 0 && local->connection == NULL &&
+				     !CN_MUTANT(load_crowd_expires);
+
+	cn_assert(local->connection == NULL || (is_own && local->connection->session == session));
+	if (!s->standing.serves && !CN_MUTANT(service_outage_counts)) {
+		local->silence = CN_MUTANT(load_restart_renews) ? 0 : local->silence;
+		return false;
+	}
+	if (!counts(s, session, step)) {
+		return false;
+	}
+	if (local->silence < timeout + (is_own ? 0 : cn_server_stand_in_delay(s))) {
+		local->silence += may_be_queueing ? step / CN_SERVER_CROWD_FACTOR : step;
+		return false;
+	}
+	if (local->end_written || !may_end) {
+		return false;
+	}
+	local->end_written = cn_server_write(s,
+				     &(struct cn_service_op){.kind = CN_OP_END,
+					     .cause = state->end != 0 ? (uint32_t)state->end
+								      : CORONET_SESSION_EXPIRED,
+					     .session = state->id,
+					     .attachment = state->attachment},
+				     NULL, 0) == CS_OK;
+	return local->end_written;
+}
+
+void cn_server_sweep_sessions(struct cn_server *s, cn_ns elapsed)
+{
+	uint64_t n_ends = 0;
+
+	s->n_crowd_sweeps = s->n_returned >= CROWD_MIN
+				    ? CN_SERVER_CROWD_SWEEPS
+				    : s->n_crowd_sweeps - (s->n_crowd_sweeps != 0);
+	s->n_returned = 0;
+	for (size_t i = 0; i < cn_sessions_count(s->sessions); i++) {
+		n_ends += sweep_session(s, cn_sessions_at(s->sessions, i), elapsed,
+			n_ends < END_ALLOWANCES * s->standing.allowance);
+	}
+}

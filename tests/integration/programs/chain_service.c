@@ -5,8 +5,9 @@
  * the request before. Each eighth request sets a timer. chain_check.py has the same rules.
  *
  * Its arguments are those of ledger.c, with the names dir, retention, no_sync, own, conf, engines,
- * trace, listen, key and read_key. With `replay` it only replays the directory, and prints the
- * state.
+ * trace, listen, key, read_key, apply_us (for each request) and reply_len (of its reply, at least).
+ * A query with data takes so many milliseconds. With `replay` it only replays the directory, and
+ * prints the state.
  */
 #include "apps/examples/console.h"
 #include "tests/integration/programs/chain.h"
@@ -22,7 +23,7 @@
 static coronet_group_t group;
 static struct chain state, frozen;
 static unsigned n_read, n_restored;
-static uint64_t stored;
+static uint64_t stored, apply_us, reply_len;
 
 static void reply(uint64_t session, size_t len)
 {
@@ -47,7 +48,10 @@ static void apply(void *context, const struct coronet_write *write)
 	if (write->kind != CORONET_WRITE_REQUEST) {
 		return;
 	}
-	reply(write->session, write->len);
+	reply(write->session, write->len > reply_len ? write->len : reply_len);
+	if (apply_us != 0) {
+		(void)usleep((useconds_t)apply_us);
+	}
 	state.previous = write->session;
 	if (write->request % 8 == 0) {
 		require(coronet_replica_wake_at(group, write->time_ns + CN_MS(write->index % 200),
@@ -66,8 +70,10 @@ static void done(void *context, uint64_t number, cs_error_t result)
 static long query(void *context, const void *data, size_t len, void *answer)
 {
 	(void)context;
-	(void)data;
-	(void)len;
+	if (len != 0) {
+		TRACE("query", *(const uint64_t *)data);
+		(void)poll(NULL, 0, (int)*(const uint64_t *)data);
+	}
 	memcpy(answer, &state, sizeof state);
 	return sizeof state;
 }
@@ -188,6 +194,8 @@ int main(int argc, char **argv)
 	options = argv + 4;
 	open_trace(text("trace"));
 	config.replicas = (uint32_t)strtoul(argv[3], NULL, 10);
+	apply_us = number_of("apply_us");
+	reply_len = number_of("reply_len");
 	config.directory = text("dir");
 	config.retention = number_of("retention");
 	config.no_sync = number_of("no_sync") != 0;

@@ -98,10 +98,11 @@ def malformed(g):
 
 
 def never_reads(g):
-    """Its session ends at 16 MiB of replies. A follower that does not read is dropped too."""
+    """Its requests wait at 16 MiB of replies. Once no more can wait, its session ends.
+    A follower that does not read is dropped too."""
     raw = Raw(g, hello() + attach(1))
     session = raw.read(ATTACHED)[0]
-    for number in range(1, 131):
+    for number in range(1, 230):
         raw.socket.sendall(frame(REQUEST, bytes(131072), number=number))
     vsrun.wait_for(lambda: g.model().ends.get(session) == OVERFLOW, PATIENCE, "the session lasts")
     raw.is_told("replies were unread")

@@ -18,6 +18,8 @@
 
 static coronet_client_t clients[SESSIONS_MAX];
 static size_t n_clients;
+static size_t unserved[SESSIONS_MAX], n_unserved;
+static bool is_unserved[SESSIONS_MAX];
 static bool queries;
 
 static void check(coronet_client_t client, cs_error_t rc)
@@ -41,6 +43,28 @@ static void poll_client(coronet_client_t client, int timeout_ms)
 	}
 }
 
+static bool is_served(coronet_client_t client)
+{
+	struct coronet_client_info info;
+
+	check(client, coronet_client_status(client, &info));
+	return info.replica != 0;
+}
+
+/** A client that fails over is polled each time, as its descriptor would ask for each step. */
+static void poll_unserved(void)
+{
+	size_t n_left = 0;
+
+	for (size_t i = 0; i < n_unserved; i++) {
+		poll_client(clients[unserved[i]], 0);
+		is_unserved[unserved[i]] = !is_served(clients[unserved[i]]);
+		unserved[n_left] = unserved[i];
+		n_left += is_unserved[unserved[i]];
+	}
+	n_unserved = n_left;
+}
+
 /** Polls the idle clients in turn, evenly spread. */
 static void poll_idle(void)
 {
@@ -51,7 +75,12 @@ static void poll_idle(void)
 	for (due = CN_MAX(due, now - IDLE_INTERVAL); due < now; due += IDLE_INTERVAL / n_clients) {
 		next = (next + 1) % n_clients;
 		poll_client(clients[next], 0);
+		if (!is_unserved[next] && !is_served(clients[next])) {
+			is_unserved[next] = true;
+			unserved[n_unserved++] = next;
+		}
 	}
+	poll_unserved();
 }
 
 void contender_open(void)
@@ -91,6 +120,6 @@ void contender_poll(int timeout_ms)
 		poll_client(clients[0], timeout_ms);
 	} else {
 		poll_idle();
-		(void)usleep((useconds_t)timeout_ms * 1000);
+		(void)usleep(n_unserved != 0 ? 0 : (useconds_t)timeout_ms * 1000);
 	}
 }

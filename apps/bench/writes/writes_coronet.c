@@ -9,9 +9,12 @@
 #include <coronet/coronet.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 static coronet_group_t group;
 static uint64_t state_len, unread;
+/** The option of that name: apply() sleeps for so long over a client's request. */
+static useconds_t apply_us;
 
 static void apply(void *context, const struct coronet_write *write)
 {
@@ -19,6 +22,9 @@ static void apply(void *context, const struct coronet_write *write)
 	if (write->kind == CORONET_WRITE_REQUEST) {
 		(void)coronet_replica_reply(
 			group, write->session, &write->index, sizeof write->index);
+		if (apply_us != 0) {
+			(void)usleep(apply_us);
+		}
 	}
 	writes_committed();
 }
@@ -117,6 +123,7 @@ void contender_open(void)
 	struct coronet_replica_status status = {0};
 
 	state_len = strtoull(writes_option("state", "8"), NULL, 10);
+	apply_us = (useconds_t)strtoul(writes_option("apply_us", "0"), NULL, 10);
 	if (config.replicas == 1) {
 		check(coronet_replica_create(writes_option("group", "writes"), config.directory));
 	}

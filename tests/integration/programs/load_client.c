@@ -7,9 +7,9 @@
  * The names are to, key, timeout_ms and sessions. Each session makes `count` calls, of which `open`
  * are open at a time: requests, or with `query_ms` queries that take so long. With `event_ms` it
  * polls for one event, and works on it for so long. With `keep` no reply counts as read until the
- * last has come, and that one never. It prints "connected", and behind the last call "done", the
- * failed answers, and the most writes between two of a session's replies. At the end of its input
- * each session must still have a request done.
+ * last has come, and that one never. It prints "connected", and behind the last call "complete",
+ * the failed answers, and the most writes between two of a session's replies. At the end of its
+ * input each session must still have a request done.
  */
 #include "tests/integration/programs/chain.h"
 
@@ -120,7 +120,7 @@ int main(int argc, char **argv)
 	while (!has_input()) {
 		if (work_all(count, text("query_ms") != NULL) && !is_done) {
 			is_done = true;
-			printf("done %" PRIu64 " %" PRIu64 "\n", n_failed, longest_gap);
+			printf("complete %" PRIu64 " %" PRIu64 "\n", n_failed, longest_gap);
 		}
 	}
 	require(is_done, "the input has ended before the calls");

@@ -88,6 +88,7 @@ const char *cn_replica_query_warning_name(uint32_t warning)
 		[CN_WARNING_FALLBACK] = "replica_path",
 		[CN_WARNING_KEY_FILE] = "replica_key_file",
 		[CN_WARNING_LOOPBACK] = "replica_listen",
+		[CN_WARNING_TLS] = "replica_tls",
 	};
 
 	return warning < CN_WARNING_N ? names[warning] : "replica";

@@ -47,6 +47,7 @@ enum cn_replica_warning {
 	CN_WARNING_FALLBACK = 8,   /**< its datagrams do not reach a peer, so epochs are ordered */
 	CN_WARNING_KEY_FILE = 9,   /**< a key file has become bad, so the earlier keys apply */
 	CN_WARNING_LOOPBACK = 10,  /**< the name of `listen` has only loopback addresses */
+	CN_WARNING_TLS = 11,       /**< the host's OpenSSL forbids the clients' handshake */
 	CN_WARNING_N
 };
 

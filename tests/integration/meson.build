@@ -33,6 +33,7 @@ executable('chain_service', 'programs/chain_service.c', '../../apps/examples/con
 executable('chain_client', 'programs/chain_client.c', include_directories: root_inc,
   dependencies: dep_libcoronet)
 executable('client_probe', 'programs/client_probe.c', include_directories: root_inc,
+  dependencies: dep_libcoronet)
 executable('load_client', 'programs/load_client.c', include_directories: root_inc,
   dependencies: dep_libcoronet)
 executable('service_sample', 'programs/service_sample.c',

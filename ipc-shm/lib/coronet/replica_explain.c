@@ -234,6 +234,9 @@ static void warn(struct text t, const struct cn_replica_base *r, const struct cn
 	case CN_WARNING_KEY_FILE:
 		add(t, "The earlier keys stay in use. %s", s->service_fault);
 		break;
+	case CN_WARNING_TLS:
+		add(t, "No client can connect: %s.", s->service_fault);
+		break;
 	case CN_WARNING_LOOPBACK:
 		add(t,
 			"Only this host can connect: `listen` is %s, a loopback address. Give "

@@ -64,7 +64,7 @@ struct cn_durable_status {
 	/** The voters of a group that the node remembers, if the directory is empty. */
 	struct cn_durable_ids remembered;
 	bool outdated;               /**< no log that is here reaches `commit` */
-	const char *service_fault;   /**< the subject of a warning about `listen` or a key file */
+	const char *service_fault;   /**< the subject of a warning about `listen`, keys or TLS */
 	const char *failed_callback; /**< its name, or NULL */
 	bool waits_for_disk;         /**< `wait_ns` is long enough for the peers to know at once */
 	enum cn_durable_difference difference;

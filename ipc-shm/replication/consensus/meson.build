@@ -1,9 +1,9 @@
 # The protocol of durable replicas. It is sans-I/O, so the simulator links it too.
 durable_lib = static_library('durable',
   'apply.c', 'catch_up.c', 'comparison.c', 'digest.c', 'donor.c', 'durable.c', 'election.c',
-  'group.c', 'health.c', 'history.c', 'log.c', 'median.c', 'pace.c', 'queue.c', 'reads.c', 'receiver.c',
-  'recover.c', 'reports.c', 'snapshot.c', 'status.c', 'tally.c', 'voters.c', 'wire.c', 'writes.c',
-  'export.c', 'retention.c', 'service.c',
+  'group.c', 'health.c', 'history.c', 'log.c', 'median.c', 'pace.c', 'queue.c', 'reads.c',
+  'receiver.c', 'recover.c', 'reports.c', 'snapshot.c', 'status.c', 'tally.c', 'voters.c',
+  'wire.c', 'writes.c', 'export.c', 'retention.c', 'service.c',
   'direct/choice.c', 'direct/connection.c', 'direct/datagram.c', 'direct/fallback.c',
   'direct/follower.c', 'direct/sequencer.c', 'direct/stream.c', 'direct/throttle.c',
   include_directories: replica_inc,

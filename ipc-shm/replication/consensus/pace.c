@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Measures apply(); see pace.h. */
+/* Times apply() and commits, and derives the slice, the allowance and the lag of pace.h. */
 #include "ipc-shm/replication/consensus/parts.h"
 
 /** Entries that one tick applies, so that appends and records are not held up. */

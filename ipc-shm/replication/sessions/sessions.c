@@ -317,7 +317,6 @@ enum cn_sessions_outcome cn_sessions_apply(struct cn_sessions *all, const struct
 	const struct cn_service_op *op = cn_service_op_of(entry);
 	bool counts;
 
-	cn_assert(all->applying == NULL);
 	if (entry->index <= all->state.index) {
 		return cn_sessions_is_void(all, entry->index) ? CN_OUTCOME_STALE
 							      : CN_OUTCOME_APPLIED;

@@ -245,6 +245,20 @@ def host_name(args):
                        lambda: f"not one finding: {warnings(g)}")
 
 
+def forbidden_tls(args):
+    """A replica whose OpenSSL allows no TLS 1.3 still votes."""
+    with Chain(args, rate=0) as g:
+        conf = g.dir / "openssl.cnf"
+        conf.write_text("openssl_conf = a\n[a]\nssl_conf = b\n[b]\nsystem_default = c\n"
+                        "[c]\nMaxProtocol = TLSv1.2\n", "ascii")
+        usual = g.environment
+        g.environment = lambda n: usual(n) | ({"OPENSSL_CONF": str(conf)} if n == 1 else {})
+        g.start()
+        g.whole()
+        vsrun.wait_for(lambda: warnings(g).count('"replica_tls"') == 1, PATIENCE,
+                       lambda: f"not one finding: {warnings(g)}")
+
+
 def main():
     args = vsrun.arguments(__doc__)
     limit = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
@@ -253,7 +267,7 @@ def main():
     if args.full:
         parts += [("busy client", busy_client), ("crowd", crowd), ("restarts", restarts),
                   ("read replies", read_replies), ("backoff", backoff), ("host name", host_name),
-                  ("balancer", lambda a: balancer(a, False)),
+                  ("forbidden TLS", forbidden_tls), ("balancer", lambda a: balancer(a, False)),
                   ("health checks", lambda a: balancer(a, True))]
     vsrun.parts(args, parts)
 

@@ -86,7 +86,8 @@ static inline int close_service(void **state)
 }
 
 /* A play in direct epochs, or in both modes. */
-#define DIRECT_PLAY(f) cmocka_unit_test_teardown(f, close_service)
-#define PLAY(f)        cmocka_unit_test_setup_teardown(f, without_datagrams, close_service), DIRECT_PLAY(f)
+#define DIRECT_PLAY(f)  cmocka_unit_test_teardown(f, close_service)
+#define ORDERED_PLAY(f) cmocka_unit_test_setup_teardown(f, without_datagrams, close_service)
+#define PLAY(f)         ORDERED_PLAY(f), DIRECT_PLAY(f)
 
 #endif

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 /** Symbolic links stay, since replacing one is a way to replace the file. @return false: memory */
@@ -21,6 +22,13 @@ static bool make_absolute(const char *path, char **ret)
 	}
 	free(directory);
 	return path == NULL || *ret != NULL;
+}
+
+static bool is_file(const char *path)
+{
+	struct stat st;
+
+	return stat(path, &st) == 0 && S_ISREG(st.st_mode);
 }
 
 static cs_error_t read_both(struct cn_listen_keys *k, struct cn_tls_keys *ret)
@@ -62,12 +70,18 @@ cs_error_t cn_listen_keys_open(
 		(void)snprintf(ret->fault, sizeof ret->fault, "There is no memory.");
 		return CS_ERR_NO_MEMORY;
 	}
-	return ret->path != NULL ? read_files(ret) : CS_OK;
+	if (ret->path == NULL) {
+		return CS_OK;
+	}
+	ret->is_forbidden = !cn_tls_is_allowed(ret->prohibition, sizeof ret->prohibition);
+	ret->follows_files =
+		is_file(ret->path) && (ret->read_path == NULL || is_file(ret->read_path));
+	return read_files(ret);
 }
 
 void cn_listen_keys_refresh(struct cn_listen_keys *k, cn_ns now)
 {
-	if (k->path != NULL && now >= k->read_at) {
+	if (k->follows_files && now >= k->read_at) {
 		k->read_at = now + CN_SERVER_KEYS_INTERVAL;
 		(void)read_files(k); /* `fault` tells */
 	}

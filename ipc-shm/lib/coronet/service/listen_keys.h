@@ -13,8 +13,12 @@ struct cn_listen_keys {
 	struct cn_tls_keys keys;
 	char *path,
 		*read_path; /**< absolute, since the program may change its directory; or NULL */
+	bool follows_files; /**< a key that has come through a pipe cannot be read again */
 	cn_ns read_at;      /**< the files are read again then */
 	char fault[320];    /**< why the last reading has left the keys as they were; or empty */
+	/** The host's OpenSSL forbids the handshake. The replica can still vote, so it runs. */
+	bool is_forbidden;
+	char prohibition[256];
 };
 
 /**

@@ -246,12 +246,19 @@ size_t cn_service_listener_poll(struct cn_service_listener *l, cn_ns now)
 void cn_service_listener_describe(
 	const struct cn_service_listener *l, struct cn_durable_status *ret)
 {
-	const char *fault = l->keys.fault[0] != '\0' ? l->keys.fault : l->loopback;
-
 	cn_server_describe(&l->server, &ret->service);
-	if (fault[0] != '\0' && ret->warning == CN_WARNING_NONE) {
-		ret->warning = fault == l->loopback ? CN_WARNING_LOOPBACK : CN_WARNING_KEY_FILE;
-		ret->service_fault = fault;
+	if (ret->warning != CN_WARNING_NONE) {
+		return;
+	}
+	if (l->keys.is_forbidden) {
+		ret->warning = CN_WARNING_TLS;
+		ret->service_fault = l->keys.prohibition;
+	} else if (l->keys.fault[0] != '\0') {
+		ret->warning = CN_WARNING_KEY_FILE;
+		ret->service_fault = l->keys.fault;
+	} else if (l->loopback[0] != '\0') {
+		ret->warning = CN_WARNING_LOOPBACK;
+		ret->service_fault = l->loopback;
 	}
 }
 

@@ -14,16 +14,30 @@ import vsrun
 
 sys.path.append(os.path.join(release.ROOT, "tests", "integration", "replicas"))
 
-from chain import Chain  # noqa: E402
+from chain import FIRST_HOST, PATIENCE, Chain  # noqa: E402
+from checks import expect  # noqa: E402
+
+# Prints the index of its request, once it has followed that.
+PROGRAM = """
+import coronet, sys
+with coronet.Client(sys.argv[1], key_file=sys.argv[2], connect_timeout=60, failover=20,
+                    session_timeout=120) as client:
+    for _ in range(int(sys.argv[3])):
+        client.query()
+    assert client.status().connections == 1
+    index = int.from_bytes(client.call(bytes(8))[:8], sys.byteorder)
+    print(next(client.follow(index)).index)
+"""
+
+
+def built(args, name, *more):
+    return args.old.compile(release.test_program(args.source, name),
+                            ["libcoronet-node", "libcoronet", "libcorosync_common"],
+                            f"-I{args.source}", *more)
 
 
 def upgrade(args):
     """The release's programs. One client has the release's library, and the other today's."""
-    def built(name, *more):
-        return args.old.compile(release.test_program(args.source, name),
-                                ["libcoronet-node", "libcoronet", "libcorosync_common"],
-                                f"-I{args.source}", *more)
-
     def restart(*nodes):
         group.kill(*nodes)
         group.cluster.kill(*nodes)
@@ -33,8 +47,8 @@ def upgrade(args):
         group.whole()
 
     with Chain(args, hosts=2, kind=args.new.kind()) as group:
-        group.program = built("chain_service", f"{args.source}/apps/examples/console.c")
-        group.client_program = built("chain_client")
+        group.program = built(args, "chain_service", f"{args.source}/apps/examples/console.c")
+        group.client_program = built(args, "chain_client")
         for place in (*group.nodes, group.hosts[0]):
             group.cluster.nodes[place].kind = args.old.kind()
         group.start()
@@ -62,11 +76,58 @@ def python(args):
         os.remove(f"{top}/python")
 
 
+def followers(args, replicas, clients):
+    """One version's mirror, `dump --follow` and Python program beside the other's replicas, through
+    a failover. The program sends and gets enough for each side to update its traffic key."""
+    def command(*argv):
+        out = group.dir / argv[0]
+        with open(out, "wb") as f:
+            process = group.cluster.popen(
+                FIRST_HOST, [clients.program("coronet"), "replica", *map(str, argv), "--key",
+                             group.read_key], stdout=f, stderr=f)
+        return process, out
+
+    with Chain(args, kind=replicas.kind(), rate=0) as group:
+        group.program = built(args, "chain_service", f"{args.source}/apps/examples/console.c")
+        group.cluster.nodes[FIRST_HOST].kind = clients.kind()
+        group.start()
+        running = [command("mirror", group.addresses(), group.dir / "copy", "--timeout=60"),
+                   command("dump", group.addresses(), "--follow", "--timeout=60")]
+        vsrun.wait_for(lambda: "follows it" in running[0][1].read_text(), PATIENCE, "no mirror")
+        package = f"{args.source if clients is args.old else release.ROOT}/python"
+        for lost in ((), (1,)):
+            group.kill(*lost)
+            last = group.cluster.run(
+                FIRST_HOST, ["/usr/bin/python3", "-B", "-c", PROGRAM, group.addresses(), group.key,
+                             "0" if lost else "4200"], env={"PYTHONPATH": package}).stdout.strip()
+        vsrun.wait_for(lambda: f'"index": {last},' in running[1][1].read_text(), PATIENCE,
+                       "dump does not get the last request")
+        for process, out in running:
+            expect(process.poll() is None, f"{out.name} has ended: {out.read_text()[-600:]}")
+            process.kill()
+            process.wait()
+        group.cluster.run(FIRST_HOST, [clients.program("coronet"), "replica", "mirror", "--once",
+                                       group.addresses(), f"{group.dir}/copy", "--key", group.key])
+        for tree in (replicas, clients):
+            done = tree.run("coronet", "replica", "dump", f"{group.dir}/copy")
+            expect(done.returncode == 0 and f'"index": {last},' in done.stdout,
+                   f"{tree.name} reads the mirror: {done}")
+
+
+def old_followers(args):
+    return followers(args, replicas=args.new, clients=args.old)
+
+
+def old_replicas(args):
+    return followers(args, replicas=args.old, clients=args.new)
+
+
 def main():
     args = release.arguments(__doc__)
     vsrun.parts(args, [(f"{version}: {part.__name__}",
                         lambda a, v=version, p=part: p(release.beside(a, v)))
-                       for version in release.since("0.4.0") for part in (upgrade, python)])
+                       for version in release.since("0.4.0")
+                       for part in (upgrade, python, old_followers, old_replicas)])
 
 
 if __name__ == "__main__":

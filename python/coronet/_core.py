@@ -60,6 +60,7 @@ class BaseClient(ABC):
         """The rest of the constructor."""
 
     def _core_of(self, handle: Handle) -> Core:
+        self._follower_settings = replace(self._follower_settings, group=handle.group)
         return Core(handle, self._max_unread, self._settings.name is not None)
 
 

@@ -107,6 +107,7 @@ class Handle:
         self._pointer = ffi.gc(client[0], free)
         self._check(lib.coronet_client_fd(self._client, fd))
         self.fd: int = fd[0]
+        self.group = os.fsdecode(ffi.string(lib.coronet_client_group(self._client)))
 
     @property
     def is_inherited(self) -> bool:

@@ -69,6 +69,7 @@ cs_error_t coronet_client_poll(coronet_client_t, int, struct coronet_client_even
 cs_error_t coronet_client_keep(coronet_client_t, uint64_t);
 cs_error_t coronet_client_fd(coronet_client_t, int *);
 cs_error_t coronet_client_status(coronet_client_t, struct coronet_client_info *);
+const char *coronet_client_group(coronet_client_t);
 const char *coronet_client_explain(coronet_client_t);
 cs_error_t coronet_client_shutdown(coronet_client_t, bool);
 cs_error_t coronet_disconnect(coronet_client_t, bool);

@@ -63,24 +63,30 @@ class Poller:
             self._serving.discard(threading.get_ident())
 
     def _step(self, had_events: bool) -> bool:
+        """Returns whether to go on without waiting."""
+        with self.changed:
+            has_events = self._core.poll()
+            if has_events or not had_events or self._core.error:
+                self.changed.notify_all()
+            if not (closing := self._closing) or (
+                    not self._core.is_idle() and time.monotonic() < closing.deadline):
+                return has_events
+        self._disconnect(closing.keep_session)
+        return True
+
+    def _disconnect(self, keep_session: bool) -> None:
         with contextlib.ExitStack() as stack:
             with self.changed:
-                has_events = self._core.poll()
-                if has_events or not had_events or self._core.error:
-                    self.changed.notify_all()
-                closing = self._closing
-                if not (closing and self.latch) or (
-                        not self._core.is_idle() and time.monotonic() < closing.deadline):
-                    return has_events
+                if not self.latch:
+                    return
                 stack.enter_context(self._disconnecting)
-                disconnect = self._core.stop(closing.keep_session)
+                disconnect = self._core.stop(keep_session)
                 self.latch = None
                 self.changed.notify_all()
             try:
                 disconnect()
             except Error as error:
                 self._failures.append(error)
-        return True
 
     def _sleep(self, latch: Latch) -> None:
         fds = () if self._core.error else (self._core.handle.fd,)

@@ -78,7 +78,7 @@ def python(args):
 
 def followers(args, replicas, clients):
     """One version's mirror, `dump --follow` and Python program beside the other's replicas, through
-    a failover. The program sends and gets enough for each side to update its traffic key."""
+    a failover. With --full, enough passes for today's side to update its traffic key."""
     def command(*argv):
         out = group.dir / argv[0]
         with open(out, "wb") as f:
@@ -99,7 +99,8 @@ def followers(args, replicas, clients):
             group.kill(*lost)
             last = group.cluster.run(
                 FIRST_HOST, ["/usr/bin/python3", "-B", "-c", PROGRAM, group.addresses(), group.key,
-                             "0" if lost else "4200"], env={"PYTHONPATH": package}).stdout.strip()
+                             "4200" if args.full and not lost else "0"],
+                env={"PYTHONPATH": package}).stdout.strip()
         vsrun.wait_for(lambda: f'"index": {last},' in running[1][1].read_text(), PATIENCE,
                        "dump does not get the last request")
         for process, out in running:

@@ -14,6 +14,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
 /** A log of this length, and of the snapshot's, is replaced by a new snapshot [bytes]. */
@@ -29,7 +30,8 @@ struct source {
 
 struct mirror {
 	const struct cn_replica_args *args;
-	uint64_t log_len; /**< LOG_LEN */
+	char group_name[CORONET_NAME_MAX + 1]; /**< that the first client has reached */
+	uint64_t log_len;                      /**< LOG_LEN */
 	struct cn_mirror_dir dir;
 	struct source log, fresh; /**< of the current copy, and of the next */
 	uint64_t fetched;         /**< of the next copy's snapshot [bytes] */
@@ -79,8 +81,11 @@ static bool open_source(struct mirror *m)
 	const bool is_first = !m->dir.is_locked;
 	const struct cn_service_welcome *group;
 	struct source *s = &m->fresh;
-	const cs_error_t err = cn_replica_cmd_connect(m->args, &s->remote);
+	struct cn_replica_args args = *m->args;
+	cs_error_t err;
 
+	args.group = is_first ? args.group : m->group_name;
+	err = cn_replica_cmd_connect(&args, &s->remote);
 	if (err != CS_OK) {
 		m->refresh_at = cn_clock_now() + CN_SEC(60);
 		/* A name or a key file that fails now must not end the log's client. */
@@ -91,6 +96,7 @@ static bool open_source(struct mirror *m)
 		return false;
 	}
 	group = &s->remote.protocol->welcome;
+	memcpy(m->group_name, group->name, sizeof group->name);
 	if (is_first ? !cn_mirror_open(m->args->directory, group, &m->dir)
 		     : !cn_mirror_check_group(&m->dir, group)) {
 		return false;

@@ -204,6 +204,13 @@ cs_error_t coronet_client_fd(coronet_client_t client, int *fd);
 cs_error_t coronet_client_status(coronet_client_t client, struct coronet_client_info *info);
 
 /**
+ * Gives the name of the group that the client has reached, as the `group` of further clients.
+ *
+ * @return never NULL. Valid until the client is freed
+ */
+const char *coronet_client_group(coronet_client_t client);
+
+/**
  * Says in a sentence, for a log, why the client has no replica or has ended.
  *
  * @return never NULL; empty if all is well. Valid until the next call on this client

@@ -37,9 +37,10 @@ def package():
     return __import__("coronet")
 
 
-def connect(kind="Client", **settings):
+def connect(kind="Client", to=None, **settings):
     patient = {"connect_timeout": PATIENCE, "session_timeout": 2 * PATIENCE, "failover": 5}
-    return getattr(package(), kind)(sys.argv[2], key_file=sys.argv[3], **{**patient, **settings})
+    return getattr(package(), kind)(to or sys.argv[2], key_file=sys.argv[3],
+                                    **{**patient, **settings})
 
 
 @contextlib.contextmanager
@@ -63,6 +64,51 @@ def next_after(position):
             print(attempt().position)
         except package().HistoryChanged as error:
             print(error)
+
+
+def follower_of_own_group(other):
+    """Once the client has connected, its first address begins to lead to another group."""
+    import socket
+    import threading
+
+    def relay(source, target):
+        with contextlib.suppress(OSError):
+            while data := source.recv(65536):
+                target.sendall(data)
+
+    def forward():
+        while True:
+            ends = (first.accept()[0], socket.create_connection(other.split(":")))
+            for pair in (ends, ends[::-1]):
+                threading.Thread(target=relay, args=pair, daemon=True).start()
+
+    with connect(to=f"127.0.0.1:7102,{sys.argv[2]}") as client:
+        index = int.from_bytes(client.call(b"own")[:8], sys.byteorder)
+        first = socket.create_server(("127.0.0.1", 7102))
+        threading.Thread(target=forward, daemon=True).start()
+        expect_equal("the followed write", next(client.follow(index)).data, b"own")
+
+
+def unanswered_query():
+    """A replica of this program's own greets, and then says nothing."""
+    import socket
+    import struct
+    import threading
+
+    def greet():
+        while True:
+            peers.append(port.accept()[0])
+            welcome = struct.pack("=IIQQ272s", 1, 1, 1, 1, b"silent")
+            peers[-1].sendall(struct.pack("=IHH24x", len(welcome), 32, 0) + welcome)
+
+    port, peers = socket.create_server(("127.0.0.1", 0)), []
+    threading.Thread(target=greet, daemon=True).start()
+    with package().Client(f"127.0.0.1:{port.getsockname()[1]}", cleartext=True, read_only=True,
+                          failover=0.05, session_timeout=0.2, connect_timeout=PATIENCE) as client:
+        try:
+            client.query()
+        except package().QueryTimeout:
+            print("timed out")
 
 
 def signal_at_each_line(stride):

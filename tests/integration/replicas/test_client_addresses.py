@@ -10,6 +10,8 @@ import subprocess
 
 import harness  # noqa: F401
 import lone_service
+import python_programs
+import vsrun
 from chain import PATIENCE, PORT
 from checks import expect_equal
 from console import Console
@@ -19,13 +21,14 @@ from test_mirror import Command
 def typed_lists(g):
     """Only the last address serves."""
     good, closed = g.addresses(), f"{g.ip(1)}:1"
-    for between in (",\n", "\r\n", ",\t", " ; ", "\r", ",\u00a0", "\u200b,", "  # the old one\n"):
+    for between in (",\n", "\r\n", ",\t", " ; ", "\r", ",\u00a0", "\u200b,", "  # the old one\n",
+                    "', \""):
         client = g.connect(to=f"\ufeff{closed}{between}{good}\n", read_only=1)
         expect_equal("threads for numeric addresses", client.ask("threads"), "none")
         client.close()
     for bad, cause in (("node", "port is missing"), ("node: 7100", "port is missing"),
                        ("[::1]", "port is missing"), ("node:71OO", "not such a number"),
-                       ("node:65536", "not such a number"), ("'node:7100'", "quotes"),
+                       ("node:65536", "not such a number"),
                        ("tcp://node:7100", "scheme"), ("::1:7100", "brackets"),
                        ("a:7100|b:7100", "commas"), ("[node:7100", "ASCII letters"),
                        ("node\u20131:7100", "ASCII letters"), ("[::g]:7100", "no IPv6 address"),
@@ -83,28 +86,42 @@ def silent_name_server(g):
             client.works().close()
 
 
-def mirror_without_name(g):
-    """The mirror cannot make its second connection, for a new snapshot, and follows on."""
-    with private_resolver(g, "files") as hosts:
-        hosts.write_text(f"{g.ip(1)} brief\n")
-        mirror = Command(g, "mirror", g.dir / "mirror", to=f"brief:{PORT}",
-                         prefix=("nsenter", f"--mount=/proc/{os.getpid()}/ns/mnt", "--net=/proc/"
-                                 f"{os.getpid()}/ns/net")).says("follows it")
-        hosts.write_text("")
-        g.call(count=600, size=131072)
-        mirror.says("cannot be resolved")
-        g.restart()
-        mirror.says("serves now").kill()
-
-
-def other_group(g):
-    """The first address serves an order book, with the same keys."""
-    g.admin(1, "create", "order_book", f"{g.dir}/book")
+def start_book(g):
+    """Another group, with the same keys."""
+    if not (g.dir / "book").exists():
+        g.admin(1, "create", "order_book", f"{g.dir}/book")
     book = Console("the book", g.cluster.popen(
         1, [f"{g.build}/apps/examples/order_book", "1", "--dir", f"{g.dir}/book",
             "--listen", ":7101", "--key", g.key, "--read-key", g.read_key],
         text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE))
-    index = book.wait_ready(1)["index"]
+    book.wait_ready(1)
+    return book
+
+
+def second_connection(g):
+    """A mirror connects again for a new snapshot, and finds no name, or another group first."""
+    book = start_book(g)
+    here = ("nsenter", f"--target={os.getpid()}", "--mount", "--net")
+    with private_resolver(g, "files") as hosts:
+        hosts.write_text(f"{g.ip(1)} brief\n")
+        mirrors = [Command(g, "mirror", g.dir / f"mirror{n}", to=to, prefix=here).says("follows it")
+                   for n, to in enumerate((f"brief:{PORT}", f"book:7101,{g.addresses()}"))]
+        hosts.write_text(f"{g.ip(1)} book\n")
+        first = set((g.dir / "mirror1").glob("snapshot-*"))
+        g.call(count=600, size=131072)
+        mirrors[0].says("cannot be resolved")
+        vsrun.wait_for(lambda: set((g.dir / "mirror1").glob("snapshot-*")) - first, PATIENCE,
+                       mirrors[1].text)
+        g.restart()
+        mirrors[0].says("serves now")
+    for process in (*mirrors, book):
+        process.kill()
+
+
+def other_group(g):
+    """The first address leads to another group."""
+    book = start_book(g)
+    index = book.status()["index"]
     other = f"{g.ip(1)}:7101"
     both = f"{other},{g.addresses()}"
     g.refuses("CS_ERR_FAILED_OPERATION", "another group", to=other, group="ledger")
@@ -116,6 +133,7 @@ def other_group(g):
     g.start()
     for client in clients:
         client.works().close()
+    python_programs.run(g, "follower_of_own_group", other)
     Command(g, "dump", "--follow", "--group=ledger", to=both).says('"request"').kill()
     Command(g, "mirror", g.dir / "backup", "--once", "--group=ledger", "--timeout", PATIENCE,
             to=both).ends(0)
@@ -125,4 +143,4 @@ def other_group(g):
 
 if __name__ == "__main__":
     lone_service.main(__doc__, typed_lists, changing_names, silent_name_server, other_group,
-                      full=[mirror_without_name])
+                      full=[second_connection])

@@ -37,13 +37,13 @@ def text_of(path):
 def saved_files(g):
     key, other = text_of(g.key).strip(), text_of(g.keygen("unknown")).strip()
     for good in (f"\ufeff{key}\r\n", f"# orders, {'x' * 600}\n\n\t{key}\u00a0# new\r",
-                 key[:22] + key[22:].upper(), f"{other}\n{key}\n"):
+                 key[:22] + key[22:].upper(), f'"{key}"', f"{other}\n{key}\n"):
         g.connect(key=g.secret("saved", good), read_only=1).close()
     for bad, cause in ((key.encode("utf-16"), "UTF-16"), (key.encode("utf-16-be"), "UTF-16"),
                        (f"\n{key[:76]}\n{key[76:]}", "line 2 has a key that is cut short"),
                        (f"{key}\r\n{other[:30]}", "line 2 has a key that is cut short"),
                        (f"{key}\n\0\0{other}", "is not text"), ("", "has no key"),
-                       (f'"{key}"', "line 1 has text that"), (key + other, "other than 64"),
+                       (f"KEY={key}", "line 1 has text that"), (key + other, "other than 64"),
                        (f"{key}\n" * 3, "line 3 has a third key"), (key + " " * 5000, "longer")):
         probe = lone_service.Probe(g, key=g.secret("saved", bad))
         line = probe.next_line("its connect")

@@ -29,7 +29,7 @@ def write(g, count):
 def next_after(g, position):
     """What each kind of follower gets first: a position, or its error."""
     client = g.connect(read_only=1)
-    in_c = client.ask(f"follow {position}")
+    in_c = client.ask(f'follow "{position}"')
     client.kill()
     live = Command(g, "dump", "--follow", "--after", position).says("\n")
     live.process.kill()

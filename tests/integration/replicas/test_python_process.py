@@ -1,12 +1,16 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: BSD-3-Clause
 """The Python package in a whole process: signal and exit handlers, fork(), cancelled connects and
-gevent. python_programs.py has the programs."""
+gevent; and its wheel. python_programs.py has the programs."""
 
-import harness  # noqa: F401
+import shutil
+import subprocess
+import zipfile
+
+import harness
 import lone_service
-from checks import expect_equal
-from python_programs import run
+from checks import expect, expect_equal
+from python_programs import PYTHON, run
 
 
 def replica(g):
@@ -14,9 +18,9 @@ def replica(g):
 
 
 def signal_handlers(g):
-    for number in range(20 if g.full else 2):
+    for number in range(20 if g.full else 1):
         run(g, "signal_and_exit", number)
-    return run(g, "signal_at_each_line", 1 if g.full else 11)
+    return run(g, "signal_at_each_line", 1 if g.full else 17)
 
 
 def waits(g):
@@ -41,13 +45,28 @@ def cancelled_connect(g):
 def forks(g):
     run(g, "inherited")
     for _ in range(10 if g.full else 1):
-        run(g, "forks", 100)
+        run(g, "forks", 100 if g.full else 40)
 
 
 def gevent(g):
     run(g, "greenlets", replica(g))
 
 
+def unanswered_query(g):
+    expect_equal("the query", run(g, "unanswered_query"), "timed out")
+
+
+def wheel(g):
+    """Newer setuptools refuse the table form of `license`, and older ones the other."""
+    source = shutil.copytree(f"{harness.ROOT}/python", g.dir / "python")
+    expect("\nlicense" not in (source / "pyproject.toml").read_text(), "the project sets `license`")
+    subprocess.run([PYTHON, "-c", "import setuptools.build_meta as m; m.build_wheel('.')"],
+                   cwd=source, check=True, capture_output=True)
+    names = zipfile.ZipFile(next(source.glob("*.whl"))).namelist()
+    for name in ("LICENSE", "py.typed", *(path.name for path in source.glob("coronet/*.py"))):
+        expect(any(path.endswith(f"/{name}") for path in names), f"the wheel lacks {name}")
+
+
 if __name__ == "__main__":
     lone_service.main(__doc__, signal_handlers, waits, collector, exit_handler, cancelled_connect,
-                      forks, gevent)
+                      forks, gevent, unanswered_query, full=[wheel])

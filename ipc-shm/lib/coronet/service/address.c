@@ -52,8 +52,8 @@ static const char *split(char *text, struct cn_service_address *ret)
 	const char *host = text;
 	unsigned long port;
 
-	if (strpbrk(text, "\"'") != NULL || strstr(text, "://") != NULL) {
-		return "leave out quotes, and a scheme such as tcp://";
+	if (strstr(text, "://") != NULL) {
+		return "leave out the scheme";
 	}
 	if (colon == NULL || strchr(colon, ']') != NULL || colon[1] == '\0') {
 		return "the port is missing";

@@ -37,6 +37,7 @@ struct coronet_client {
 	char refusal[320];
 	struct cn_address_target refuser;
 	char cause[320], why[1792];
+	char group[CORONET_NAME_MAX + 1]; /**< for coronet_client_group() */
 };
 
 /**

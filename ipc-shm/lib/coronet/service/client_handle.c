@@ -156,6 +156,16 @@ CN_PUBLIC cs_error_t coronet_client_status(
 	return CS_OK;
 }
 
+CN_PUBLIC const char *coronet_client_group(coronet_client_t client)
+{
+	if (client == NULL) {
+		return "";
+	}
+	(void)snprintf(client->group, sizeof client->group, "%.*s", (int)CORONET_NAME_MAX,
+		client->protocol.welcome.name);
+	return client->group;
+}
+
 CN_PUBLIC const char *coronet_client_explain(coronet_client_t client)
 {
 	const struct cn_service_client *p = client != NULL ? &client->protocol : NULL;

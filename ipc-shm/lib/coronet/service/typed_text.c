@@ -20,7 +20,7 @@ static size_t separator_len(const char *text)
 			return strlen(wide[i]);
 		}
 	}
-	return text[0] != '\0' && strchr(",; \t\r\n\v\f", text[0]) != NULL;
+	return text[0] != '\0' && strchr(",;\"' \t\r\n\v\f", text[0]) != NULL;
 }
 
 bool cn_typed_next(struct cn_typed_word *word)

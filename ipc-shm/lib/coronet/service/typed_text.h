@@ -15,8 +15,8 @@ struct cn_typed_word {
 #define CN_TYPED_START(string) ((struct cn_typed_word){string, 0, 1})
 
 /**
- * Moves on to the next word. Between words are commas, semicolons, white space of ASCII and UTF-8,
- * byte order marks, and comments from `#` to the end of the line.
+ * Moves on to the next word. Between words are commas, semicolons, quotes, white space of ASCII and
+ * UTF-8, byte order marks, and comments from `#` to the end of the line.
  *
  * @return false at the end of the string
  * @role any

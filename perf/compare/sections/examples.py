@@ -16,7 +16,7 @@ from faults import VOTES
 from machine import peak_mb
 from nbd_disk import Disk
 from results import Figures
-from section import CORONET, Ratio, Run, Section, Skipped, Void
+from section import BASELINE, CORONET, Ratio, Run, Section, Skipped, Void
 from testbed import Setup, Testbed, split_batches
 
 # Each write is followed by a flush, since the replicated disk has no writes that are not durable.
@@ -49,22 +49,30 @@ def serve_file(replicated: Disk, path: Path) -> str:
     return f"nbd+unix://?socket={socket}"
 
 
-def disk(run: Run) -> None:
+def disk_turn(run: Run, system: str, build: str) -> None:
+    """Each system has the machine to itself, since a disk writes its volume out later."""
     size = (16 if run.options.quick else 256) << 20
-    timed = f"--time_based --runtime={round(run.seconds(1) * 1e3)}ms"
-    try:
-        with tempfile.TemporaryDirectory(dir=run.options.dir) as folder, \
-                Disk(run.options.build, size, folder) as replicated:
-            split_batches(replicated.cluster)
+    timed = f"--time_based --runtime={round(run.seconds(2) * 1e3)}ms"
+    with run.attempt(JOBS, system), tempfile.TemporaryDirectory(dir=run.options.dir) as folder, \
+            Disk(build, size, folder) as replicated:
+        split_batches(replicated.cluster)
+        if system == "file":
+            uri = serve_file(replicated, Path(folder, "plain"))
+        else:
             replicated.start(*THREE)
-            uris = {"file": serve_file(replicated, Path(folder, "plain")),
-                    CORONET: replicated.uri(1)}
-            for uri in uris.values():
-                fio(uri, "--rw=write --bs=1m --end_fsync=1")  # allocates the files
-            for case, job in JOBS.items():
-                for _ in run.turns(3):
-                    for system, uri in uris.items():
-                        run.record(case, system, partial(fio, uri, f"{job} {timed}"))
+            uri = replicated.uri(1)
+        fio(uri, "--rw=write --bs=1m --end_fsync=1")  # allocates the files, and trims the log
+        for case, job in JOBS.items():
+            run.record(case, system, partial(fio, uri, f"{job} {timed}"))
+
+
+def disk(run: Run) -> None:
+    try:
+        for _ in run.turns(3):
+            for system, build in {"file": run.options.build, **run.builds()}.items():
+                if any(run.wants(case, system) for case in JOBS):
+                    os.sync()
+                    disk_turn(run, system, build)
     except vsrun.NotRun as reason:
         raise Skipped(f"it {reason}") from None
 
@@ -126,8 +134,9 @@ def transfer(run: Run) -> None:
                     run.sheet.add(case, system, figures)
 
 
-DISK = Section("disk", "fio on the replicated disk, beside nbdkit's file plugin", disk, 35,
-               {"file": "file plugin", CORONET: "replicated"},
-               (Ratio("replicated is", other="file"),))
+DISK = Section("disk", "fio on the replicated disk, beside nbdkit's file plugin", disk, 60,
+               {"file": "file plugin", BASELINE: "baseline", CORONET: "replicated"},
+               (Ratio("replicated is", other="file"),
+                Ratio("against the baseline", other=BASELINE)))
 TRANSFER = Section("transfer", "a state transfer whose donor is killed halfway", transfer, 25,
                    {system: f"{rate:,} writes/s" for system, rate in WRITE_RATES.items()})

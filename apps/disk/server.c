@@ -203,11 +203,14 @@ static void *take_checkpoints(void *arg)
 		}
 		pthread_mutex_unlock(&cn_nbd_server.lock);
 		cn_volume_sync_checkpoint();
-		sleep(1);
 		pthread_mutex_lock(&cn_nbd_server.lock);
+		/* At once: a log that outgrows its spare segments has to make and delete files. */
 		if (cn_copy.n_restores == stored.n_restores) {
 			(void)coronet_replica_stored(cn_nbd_server.group, stored.applied.index);
 		}
+		pthread_mutex_unlock(&cn_nbd_server.lock);
+		sleep(1);
+		pthread_mutex_lock(&cn_nbd_server.lock);
 	}
 	pthread_mutex_unlock(&cn_nbd_server.lock);
 	return arg;

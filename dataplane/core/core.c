@@ -553,12 +553,15 @@ void cn_core_run(struct cn_core *c)
 	cn_core_begin(c);
 	while (!c->quit) {
 		cn_ns now = cn_clock_now();
+		uint64_t datagrams = c->stats.direct_rx + c->stats.direct_tx;
 		uint32_t work = cn_core_step(c, now);
 		/* No message follows a heartbeat, so those are no reason to busy-poll. */
 		uint32_t heartbeats = work != 0 ? cn_detect_heartbeats(c) : 0;
 
 		if (work > heartbeats) {
-			cn_idle_worked(&waiter, &c->conf, now, work - heartbeats);
+			datagrams = c->stats.direct_rx + c->stats.direct_tx - datagrams;
+			cn_idle_worked(&waiter, &c->conf, now,
+				cn_idle_units(work - heartbeats, datagrams));
 		} else if (work == 0 && !c->quit) {
 			c->stats.sleeps +=
 				cn_idle_wait(&waiter, &c->conf, now, cn_core_deadline(c));

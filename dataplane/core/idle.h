@@ -46,6 +46,19 @@ struct cn_idle_waiter {
 	cn_ns bulk_until;   /**< when bulk traffic counts as over */
 };
 
+/** A stream's datagrams are full and come in short bursts, so each counts as so many requests. */
+#define CN_IDLE_DATAGRAM_UNITS 16u
+
+/**
+ * @param work what a turn has found; the datagrams that it has sent or delivered are among that
+ * @return its units for cn_idle_worked()
+ * @role any
+ */
+static inline uint32_t cn_idle_units(uint32_t work, uint64_t datagrams)
+{
+	return work + (uint32_t)datagrams * (CN_IDLE_DATAGRAM_UNITS - 1);
+}
+
 /** Tells the waiter that the turn which began at `now` found so many units of work. @role data */
 void cn_idle_worked(
 	struct cn_idle_waiter *w, const struct cn_core_conf *conf, cn_ns now, uint32_t work);

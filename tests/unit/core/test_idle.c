@@ -517,6 +517,19 @@ static void idle_wait__real_time_and_bulk__sleeps_demoted_until_it_is_over(void 
 	assert_int_equal(own_policy, SCHED_RR);
 }
 
+static void idle_wait__real_time_and_a_burst_of_datagrams__sleeps_demoted(void **state)
+{
+	struct rt_loop *rt = *state;
+
+	rt->w.linger.alone_at = CN_NEVER;
+	cn_idle_worked(&rt->w, &rt->lp.conf, rt->now, cn_idle_units(4, 4)); /* a lone write */
+	assert_true(rt_idle(rt, CN_US(1)));
+	assert_int_equal(own_policy, SCHED_RR);
+	cn_idle_worked(&rt->w, &rt->lp.conf, rt->now, cn_idle_units(8, 8));
+	assert_true(rt_idle(rt, CN_US(1)));
+	assert_int_equal(own_policy, SCHED_OTHER);
+}
+
 static void idle_worked__never_idle__is_real_time_again(void **state)
 {
 	struct rt_loop *rt = *state;
@@ -572,6 +585,7 @@ int main(void)
 		RT_TEST(idle_wait__real_time_and_a_long_polling_time__polls_through_the_gaps),
 		RT_TEST(idle_wait__real_time_and_backed_off__stays_real_time),
 		RT_TEST(idle_wait__real_time_and_bulk__sleeps_demoted_until_it_is_over),
+		RT_TEST(idle_wait__real_time_and_a_burst_of_datagrams__sleeps_demoted),
 		RT_TEST(idle_worked__never_idle__is_real_time_again),
 		RT_TEST(demotion__thread_gets_no_cpu__the_watchdog_promotes_it_once),
 		RT_TEST(demotion__timer_expires_before_it__the_watchdog_comes_again),

@@ -119,6 +119,9 @@
 	X(direct_beside_old_replica, "epochs are direct beside release 0.3.0") \
 	X(direct_failed_sequencer_stays, "a sequencer that failed is named again") \
 	X(direct_never_resigns, "a sequencer stays without a working disk") \
+	X(direct_stops_unannounced, "a sequencer stops without handing over") \
+	X(direct_hand_over_elects_twice, "the leave after a hand-over causes another election") \
+	X(direct_voter_leaves_unnoticed, "no election follows the leave of a resigned sequencer") \
 	X(direct_never_takes_over, "the sequencer does not follow the writer") \
 	X(direct_never_throttles, "writers on full links leave a returning voter no room") \
 	X(direct_throttles_for_good, "a voter that cannot catch up slows the writers") \

@@ -59,6 +59,9 @@ static void layer_close(struct cn_group *g)
 {
 	struct cn_replica_base *r = g->layer_env;
 
+	if (r->kind->hand_over != NULL) {
+		r->kind->hand_over(r);
+	}
 	r->group = NULL;
 	r->kind->stop(r);
 	if (!r->polling) {

@@ -23,6 +23,9 @@
 
 /** About a fast disk's sync. Each commit would otherwise wake a replica two or three times. */
 #define BUSY_POLL CN_US(300)
+/** A sequencer that leaves waits so long at most for its successor. */
+#define HAND_OVER_MAX   CN_SEC(1)
+#define HAND_OVER_SLEEP CN_US(20)
 
 _Static_assert(CN_DURABLE_REQUESTS_MAX < CN_DISK_QUEUE_MAX, "the disk's queue never fills");
 _Static_assert(CORONET_NAME_MAX == CN_STORE_NAME_MAX, "a directory holds any group's name");
@@ -229,6 +232,32 @@ static void describe(const struct cn_replica_base *r, struct cn_durable_status *
 	}
 }
 
+/** @return true if no more is to be waited for: a successor works, or another member has left */
+static bool ends_hand_over(const struct coronet_event *e, uint64_t epoch)
+{
+	return e->type == CN_GROUP_EVENT_PROGRESS ? cn_durable_is_successor(e->data, e->len, epoch)
+						  : e->type == CORONET_VIEW && e->view->n_left != 0;
+}
+
+static void hand_over(struct cn_replica_base *r)
+{
+	const uint64_t epoch = cn_durable_hand_over(protocol_of(r));
+	const cn_ns until = cn_clock_now() + HAND_OVER_MAX;
+	struct coronet_event e;
+	size_t n = 0;
+
+	if (epoch == 0 || r->polling) {
+		return;
+	}
+	/* An embedded node runs only while it is polled, and the others may share this disk. */
+	while (cn_group_poll(r->group, &e, 1, &n) == CS_OK && cn_clock_now() < until &&
+		(n == 0 || !ends_hand_over(&e, epoch))) {
+		if (n == 0) {
+			(void)nanosleep(&(struct timespec){.tv_nsec = HAND_OVER_SLEEP}, NULL);
+		}
+	}
+}
+
 static void stop(struct cn_replica_base *r)
 {
 	cn_durable_stop(protocol_of(r));
@@ -238,8 +267,9 @@ static void destroy(struct cn_replica_base *base)
 {
 	struct replica *r = (struct replica *)base;
 
-	cn_disk_thread_close(r->disk); /* first: open requests refer to the protocol's memory */
-	cn_service_listener_close(r->listener);
+	cn_disk_thread_drain(r->disk);          /* open requests refer to the memory of the rest */
+	cn_service_listener_close(r->listener); /* so that clients do not wait for the disk */
+	cn_disk_thread_close(r->disk);
 	cn_buffer_free(&r->image);
 	if (r->protocol != NULL) {
 		cn_durable_fini(r->protocol);
@@ -395,6 +425,7 @@ cs_error_t cn_replica_durable_open(struct cn_group *g, const struct coronet_repl
 		.error = final_error,
 		.write = take_write,
 		.describe = describe,
+		.hand_over = hand_over,
 		.stop = stop,
 		.destroy = destroy};
 	size_t path_size = strlen(config->directory) + 1;

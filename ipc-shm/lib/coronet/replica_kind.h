@@ -53,6 +53,8 @@ struct cn_replica_ops {
 	cs_error_t (*write)(struct cn_replica_base *r, const void *data, size_t len, uint64_t *ret);
 	/** In memory, only `base` and `is_copy` are set. */
 	void (*describe)(const struct cn_replica_base *r, struct cn_durable_status *ret);
+	/** Optional. Comes just before stop(), while the replica still has its group. */
+	void (*hand_over)(struct cn_replica_base *r);
 	/** Makes the replica inert; it may be called from a callback. */
 	void (*stop)(struct cn_replica_base *r);
 	void (*destroy)(struct cn_replica_base *r);

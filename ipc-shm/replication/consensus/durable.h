@@ -105,6 +105,18 @@ struct cn_durable *cn_durable_init(void *memory, const struct coronet_replica_co
  */
 void cn_durable_stop(struct cn_durable *d);
 
+/**
+ * For a planned stop, just before cn_durable_stop(). A sequencer proposes an epoch without itself,
+ * so that the others do not wait for it to leave.
+ *
+ * @return that epoch; 0 if it is no sequencer, or the others could not go on
+ * @role owner
+ */
+uint64_t cn_durable_hand_over(struct cn_durable *d);
+
+/** @return true if this record is of a sequencer in that epoch or a later one. @role any */
+bool cn_durable_is_successor(const void *record, size_t len, uint64_t epoch);
+
 /** Stops the replica, and releases its streams and an open snapshot of the program's. @role owner
  */
 void cn_durable_fini(struct cn_durable *d);

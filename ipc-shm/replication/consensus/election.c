@@ -243,7 +243,7 @@ static void answer(struct cn_durable *d)
 	}
 }
 
-static void propose(struct cn_durable *d)
+void cn_durable_propose(struct cn_durable *d)
 {
 	struct cn_durable_election *e = &d->election;
 	struct cn_durable_msg m = {
@@ -330,6 +330,6 @@ void cn_durable_election_tick(struct cn_durable *d)
 		answer(d);
 	}
 	if (d->election.due) {
-		propose(d);
+		cn_durable_propose(d);
 	}
 }

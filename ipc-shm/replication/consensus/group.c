@@ -55,13 +55,13 @@ void cn_durable_view(struct cn_durable *d, const struct coronet_view *view)
 
 	for (uint32_t i = 0; i < g->n_peers; i++) {
 		if (cn_durable_has_left(view, g->peers[i].member)) {
+			if (!cn_direct_has_handed_over(d, &g->peers[i])) {
+				cn_durable_call_election(d);
+			}
 			cn_direct_disconnect(d, &g->peers[i]);
 		} else {
 			g->peers[n++] = g->peers[i];
 		}
-	}
-	if (n != g->n_peers) {
-		cn_durable_call_election(d);
 	}
 	g->n_peers = n;
 	/* Members that keep joining must not put an open election off for good. */

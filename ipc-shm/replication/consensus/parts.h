@@ -55,6 +55,8 @@ void cn_durable_group_tick(struct cn_durable *d);
 bool cn_durable_note_epoch(struct cn_durable *d, uint64_t epoch);
 /** Has this replica propose, unless another does first. @role owner */
 void cn_durable_call_election(struct cn_durable *d);
+/** Sends the proposal that is due, if there is room. @role owner */
+void cn_durable_propose(struct cn_durable *d);
 /** Leaves the election, or its epoch. @role owner */
 void cn_durable_end_epoch(struct cn_durable *d);
 /** Follows a proposal if it wins. @role owner */

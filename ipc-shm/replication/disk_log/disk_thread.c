@@ -12,6 +12,7 @@
 #include "rings/wake/thread.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <semaphore.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -289,6 +290,15 @@ struct cn_store_request *cn_disk_thread_take(struct cn_disk_thread *disk)
 		return NULL;
 	}
 	return disk->queue[disk->taken++ % CN_DISK_QUEUE_MAX];
+}
+
+void cn_disk_thread_drain(struct cn_disk_thread *disk)
+{
+	while (disk != NULL && disk->taken != atomic_load(&disk->submitted)) {
+		if (cn_disk_thread_take(disk) == NULL && cn_disk_thread_arm(disk)) {
+			(void)poll(&(struct pollfd){.fd = disk->eventfd, .events = POLLIN}, 1, -1);
+		}
+	}
 }
 
 bool cn_disk_thread_arm(struct cn_disk_thread *disk)

@@ -36,6 +36,9 @@ void cn_disk_thread_submit(struct cn_disk_thread *disk, struct cn_store_request 
  */
 struct cn_store_request *cn_disk_thread_take(struct cn_disk_thread *disk);
 
+/** Waits for all open requests, and drops their completions. Takes NULL. @role owner */
+void cn_disk_thread_drain(struct cn_disk_thread *disk);
+
 /**
  * Call it before sleeping on cn_disk_thread_fd(): it clears the descriptor, and has the next
  * completion make it readable.

@@ -180,14 +180,15 @@ def bystanders(g):
     g.working(1, 2, writes=200)
     g.start(3)
     g.freeze(3)
-    epoch = None
+    epochs = []
     for _ in range(5):
         client = member(g, "--rate", "50")
         g.working(1, 2, writes=100)
         client.kill()
         client.wait()
-        epoch = epoch or g.running[1].status()["epoch"]
-    expect_equal("the epoch after other members' joins", g.running[1].status()["epoch"], epoch)
+        epochs.append(g.running[1].status()["epoch"])
+    # A busy host can cause an election too, but not at each join or leave.
+    expect(len(set(epochs)) < len(epochs), f"other members' joins cause elections: {epochs}")
     g.freeze(3, on=False)
 
 

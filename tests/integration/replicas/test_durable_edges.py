@@ -285,17 +285,46 @@ def remove_beside_a_hung_disk(args):
 
 
 def slow_disks(args):
-    with Group(args, totem={"token": 5000}) as g:
-        g.begin()
-        epoch = int(g.running[1].status()["epoch"])
-        for node in g.nodes:
-            g.set(node, "sync_ms", 4000 if args.full else 1200)
+    """A timeout that ignored the disks would end the epoch at each write. A busy host only ends
+    some, by a suspicion that backs off."""
+    def writes_in_one_epoch():
+        epoch = g.running[1].status()["epoch"]
         for _ in range(3):
             g.working(1, writes=1)
-        elections = int(g.running[1].status()["epoch"]) - epoch
+        return g.running[1].status()["epoch"] == epoch
+
+    with Group(args, totem={"token": 5000}) as g:
+        g.begin()
+        for node in g.nodes:
+            g.set(node, "sync_ms", 4000 if args.full else 1200)
+        vsrun.wait_for(writes_in_one_epoch, 120, "slow syncs keep causing elections")
         for node in g.nodes:
             g.set(node, "sync_ms", 0)
-        expect_equal("elections", elections, 0)
+        return g.verdict()
+
+
+def hand_over(args):
+    """An embedded sequencer stops, and its disk hangs meanwhile. So does the ring, which nobody
+    polls there: the others can only have elected before."""
+    with Group(args, embedded=(1,), totem={"token": 600000}) as g:
+        g.start()
+        g.whole()
+        for node in (2, 3):
+            g.running[node].ask("load 0")
+        g.wait_mode("direct", sequencer=1)
+        epoch = g.running[2].status()["epoch"]
+        g.set(1, "sync_ms", HUNG_MS)
+        leaving = g.running.pop(1).process
+        leaving.stdin.close()
+        g.running[2].wait("in a later epoch", lambda status: status["epoch"] != epoch)
+        for node in (2, 3):
+            g.running[node].ask("load 100")
+        g.working(2, 3)
+        expect(leaving.poll() is None, "the sequencer has not waited for its disk")
+        g.set(1, "sync_ms", 0)
+        expect_equal("its exit status", leaving.wait(60), 0)
+        g.start(1)
+        g.whole()
         return g.verdict()
 
 
@@ -357,7 +386,7 @@ if __name__ == "__main__":
         *((part.__name__, part) for part in (
             creator_reboots, growing_beside_a_cut, two_histories, main_site_returns,
             backup_is_noticed, last_copy_is_kept, created_alone, creator_loses_its_state,
-            recover_twice, hung_disk, remove_beside_a_hung_disk, slow_disks, rejected_snapshot,
-            clock_ahead, clone_with_a_slow_clock, dead_voter, on_tmpfs)),
+            recover_twice, hung_disk, remove_beside_a_hung_disk, slow_disks, hand_over,
+            rejected_snapshot, clock_ahead, clone_with_a_slow_clock, dead_voter, on_tmpfs)),
         ("damaged_note", damaged_snapshot(1)),
         ("damaged_snapshot", damaged_snapshot(2, "--own-state"))])

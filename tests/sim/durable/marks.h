@@ -16,6 +16,7 @@
 	X(SKIP, "followers that fell behind the sequencer's buffer") \
 	X(OVERTAKEN, "ticks in which a message waited for its election") \
 	X(MAJORITY, "replicas that failed beside a working majority and a stalled ring") \
+	X(HANDED_OVER, "sequencers that handed over") \
 	X(TRUNCATED, "logs truncated") \
 	X(FETCHED, "entries fetched from a peer") \
 	X(SNAPSHOT, "own snapshots") \

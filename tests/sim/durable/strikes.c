@@ -140,6 +140,9 @@ static void hit(struct slot *s, enum strike kind)
 {
 	note(s, "STRIKE %u", kind);
 	if (kind == STRIKE_KILL) {
+		if (s->d != NULL && chance(CN_PPM / 2)) {
+			run.marks[MARK_HANDED_OVER] += cn_durable_hand_over(s->d) != 0;
+		}
 		process_end(s, false);
 	} else if (kind == STRIKE_TEAR && s->d != NULL) {
 		s->tear_power = chance(CN_PPM / 2) && may_lose_power(s);

@@ -584,6 +584,41 @@ static void a_sequencer_resigns(void **state)
 	}
 }
 
+/** A stays a member for a while, as it does while it closes its directory. */
+static void a_sequencer_that_stops_hands_over(void **state)
+{
+	uint64_t next;
+
+	(void)state;
+	begin_direct();
+	assert_int_equal(cn_durable_hand_over(b->d), 0);
+	next = cn_durable_hand_over(a->d);
+	a->hangs = true;
+	assert_int_equal(cn_durable_write(c->d, "open", 4, NULL), CS_OK);
+	cn_bed_run(0);
+	assert_int_equal(c->n_done, 1);
+	assert_true(cn_durable_is_successor(b->record, sizeof b->record, next));
+	assert_false(cn_durable_is_successor(c->record, sizeof c->record, next));
+	cn_bed_stop(a);
+	assert_int_equal(load(c, 1, 10), 10);
+	assert_int_equal(epoch(), next);
+	assert_int_equal(cn_durable_hand_over(b->d), 0); /* C alone is no majority */
+}
+
+static void a_resigned_sequencer_is_missed_when_it_leaves(void **state)
+{
+	(void)state;
+	begin_direct();
+	cn_bed_stop(c);
+	cn_bed_run(CN_MS(10));
+	cn_direct_depose(a->d);
+	cn_bed_run(CN_MS(10));
+	assert_sequencer(b, b);
+	cn_bed_stop(a);
+	cn_bed_run(CN_MS(10));
+	assert_reason(b, NO_MAJORITY);
+}
+
 static void the_sequencer_follows_a_sole_writer(void **state)
 {
 	(void)state;
@@ -721,6 +756,8 @@ int main(int argc, char **argv)
 		DIRECT(an_idle_sequencer_yields_to_one_of_two_writers),
 		DIRECT(a_far_sequencer_stays),
 		DIRECT(a_sequencer_resigns),
+		DIRECT(a_sequencer_that_stops_hands_over),
+		DIRECT(a_resigned_sequencer_is_missed_when_it_leaves),
 		DIRECT(the_sequencer_follows_a_sole_writer),
 		DIRECT(a_replaced_group_ends_without_reports),
 		DIRECT(epochs_are_ordered_while_an_old_replica_runs),

@@ -10,6 +10,7 @@
  *   follower.c             reading the streams
  *   throttle.c             room on full links for a voter that returns
  *   choice.c               the mode and the sequencer of the next epoch, and when to call for one
+ *   hand_over.c            a sequencer that stops as planned
  *   fallback.c             ordered epochs while the network does not carry a stream
  */
 #ifndef CN_DURABLE_DIRECT_H
@@ -159,6 +160,11 @@ uint64_t cn_direct_choose(const struct cn_durable *d, const struct cn_voters *vo
 void cn_direct_depose(struct cn_durable *d);
 /** Calls an election if another mode or sequencer is due. @role owner */
 void cn_direct_choice_tick(struct cn_durable *d);
+
+/* hand_over.c */
+
+/** @return true if the present election does without this peer, at its request. @role owner */
+bool cn_direct_has_handed_over(const struct cn_durable *d, const struct cn_durable_peer *p);
 
 /* fallback.c */
 

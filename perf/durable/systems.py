@@ -109,6 +109,9 @@ class System:
         answer = self.running[host].ask(f"load {size} {window}")
         return {name: int(value) for name, value in fields(answer).items()}
 
+    def settle(self) -> None:
+        """Brings the logs into the state that they have after long use."""
+
     def measure(self, size: int, window: int, seconds: float) -> dict[str, int]:
         """The figures of the leader's writes, after a warm-up."""
         return self.measure_at([self.leader()], size, window, seconds)
@@ -127,10 +130,27 @@ class System:
         return {name: sum(report[name] for report in reports) // len(hosts) for name in reports[0]}
 
 
-class Coronet(System):
-    """Durable replicas beside daemons."""
+class Replicas(System):
+    """Coronet's durable replicas."""
 
     program = "writes-coronet"
+
+    def settle(self) -> None:
+        """Writes until every log is trimmed twice. The first snapshot leaves it all retained."""
+        left, until = dict.fromkeys(HOSTS, 3), time.monotonic() + 120
+        self.load(1, 65536, 64)
+        while max(left.values()) > 0:
+            if time.monotonic() > until:
+                raise ConsoleError(f"{self.program}: the logs are not trimmed")
+            time.sleep(0.05)
+            for host in HOSTS:
+                left[host] -= self.running[host].report()["snapshots"]
+        self.load(1, 65536, 0)
+        time.sleep(1)  # after a full load, threads do not busy-poll for so long
+
+
+class Coronet(Replicas):
+    """Durable replicas beside daemons."""
 
     def prepare(self) -> None:
         self.cluster.start()
@@ -189,15 +209,21 @@ class OnXdp(Coronet):
 class Default(Coronet):
     """Durable replicas on the ring that `coronet init` configures."""
 
+    init_options: tuple[str, ...] = ()
+
     def prepare(self) -> None:
-        configure_by_init(self.cluster, HOSTS, init_command(self.build))
+        configure_by_init(self.cluster, HOSTS, init_command(self.build, *self.init_options))
         super().prepare()
 
 
-class Embedded(System):
-    """Durable replicas, each with its node in its process."""
+class LatencyProfile(Default):
+    """The same with `--profile latency`."""
 
-    program = "writes-coronet"
+    init_options = ("--profile", "latency")
+
+
+class Embedded(Replicas):
+    """Durable replicas, each with its node in its process."""
 
     def options_of(self, host: int) -> dict[str, object]:
         node = self.cluster.nodes[host]
@@ -267,10 +293,17 @@ class EtcdService(Etcd):
                                        **options | ({"tls": 1} if tls else {})))
 
 
+class Floor(System):
+    """Three bare processes that append in lockstep: the limit of a replicated log."""
+
+    program = "writes-floor"
+
+    def start(self) -> None:
+        self.running[1] = self.spawn(1)
+        self.running[1].report()
+
+
 class Disk(System):
     """Three processes that write to the disk at once. The figures are those of one."""
 
     program = "writes-disk"
-
-    def measure(self, size: int, window: int, seconds: float) -> dict[str, int]:
-        return self.measure_at(list(HOSTS), size, window, seconds)

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 static coronet_group_t group;
+static struct coronet_node *node; /**< NULL beside a daemon */
 static uint64_t state_len, unread;
 /** The option of that name: apply() sleeps for so long over a client's request. */
 static useconds_t apply_us;
@@ -92,7 +93,6 @@ static void join(void)
 		.config_file = writes_option("conf", NULL),
 		.engine_dir = writes_option("engines", NULL)};
 	const char *name = writes_option("group", "writes");
-	struct coronet_node *node;
 	char why[256];
 
 	if (options.config_file == NULL) {
@@ -101,6 +101,15 @@ static void join(void)
 		check(coronet_node_join(node, name, &group));
 	} else {
 		writes_fail("the node", why);
+	}
+}
+
+/** The end of the input is a planned stop. */
+static void leave(void)
+{
+	(void)coronet_leave(group);
+	if (node != NULL) {
+		(void)coronet_node_close(node);
 	}
 }
 
@@ -129,6 +138,7 @@ void contender_open(void)
 	}
 	join();
 	check(coronet_replicate(group, &config));
+	(void)atexit(leave); /* or else the end of the process leaves */
 	while (status.state != CORONET_REPLICA_READY) {
 		contender_poll(10);
 		check(coronet_replica_status(group, &status));

@@ -2,7 +2,7 @@
 """Every section of the benchmark by its name, in the order in which they run."""
 
 from sections import (aeron, bypass, clients, corosync, examples, failover, instructions, large,
-                      locks, majority, overload, pacing, replicas, service, xdp)
+                      leader, locks, majority, overload, pacing, replicas, service, xdp)
 
 SECTIONS = {section.name: section for section in (
     corosync.DEFAULT, corosync.LATENCY, corosync.LOAD, corosync.NODES, corosync.THROUGHPUT,
@@ -13,6 +13,6 @@ SECTIONS = {section.name: section for section in (
     pacing.PACING, locks.LOCKS,
     *failover.SECTIONS, large.LARGE,
     # These come last: a disk is busy for a while after they have ended.
-    examples.TRANSFER, service.REQUESTS, service.BYSTANDERS, overload.OVERLOAD,
-    replicas.WRITES, replicas.PAUSES,
-    majority.MAJORITY, replicas.RESTARTS, examples.DISK)}
+    examples.TRANSFER, service.REQUESTS, service.BYSTANDERS, overload.OVERLOAD, replicas.WRITES,
+    replicas.VARIANTS, replicas.PAUSES, majority.MAJORITY, leader.LEADER, replicas.RESTARTS,
+    examples.DISK)}

@@ -19,6 +19,9 @@ from section import BASELINE, CORONET, P50, P99, Columns, Ratio, Run, Section
 from systems import HOSTS, System
 
 SMALL, LARGE, BLOCK, MIB = 128, 65536, 4096, 1 << 20
+# 1,024 entries of SMALL bytes, as the log has them [bytes].
+MANY_BATCH = 50 * BLOCK
+LIMIT = "limit"
 ONE, MANY, BULK = "one in flight", "1,024 in flight", "writes of 64 KiB"
 UNSYNCED = "one in flight, without a sync"
 RATE, BANDWIDTH, PAUSE = "[1/s]", "[MB/s]", "[ms]"
@@ -35,7 +38,8 @@ def installed(run: Run) -> dict[str, type[System]]:
     """The contenders that can run here."""
     run.program(f"perf/{systems.Coronet.program}")
     found: dict[str, type[System]] = {CORONET: systems.Coronet, "embedded": systems.Embedded,
-                                      "default": systems.Default, "disk": systems.Disk}
+                                      "default": systems.Default, "disk": systems.Disk,
+                                      LIMIT: systems.Floor}
     if os.path.exists(os.path.join(run.options.build, "perf", systems.Raft.program)):
         found["libraft"] = systems.Raft
     else:
@@ -48,8 +52,10 @@ def installed(run: Run) -> dict[str, type[System]]:
 
 
 def write_figures(system: System, case: str, seconds: float) -> Figures:
-    """The bare disk writes a block where the others write 128 bytes, and 1 MiB for 64 KiB."""
-    bare = isinstance(system, systems.Disk)
+    """The limit appends what a log would at best: a block, all 1,024 entries at once, or 1 MiB."""
+    bare = isinstance(system, systems.Floor)
+    if case == MANY and bare:
+        return {RATE: system.measure(MANY_BATCH, 1, seconds)["per_second"] * 1024}
     if case == MANY:
         return {RATE: system.measure(SMALL, 1024, seconds)["per_second"]}
     if case == BULK:
@@ -59,41 +65,56 @@ def write_figures(system: System, case: str, seconds: float) -> Figures:
     return {P50: report["p50_us"], P99: report["p99_us"]}
 
 
-def writes(run: Run) -> None:
-    disk, tmpfs = run.options.dir, os.path.join(isolate.directory(), "tmpfs")
-    os.mkdir(tmpfs)
-    subprocess.run(["mount", "-t", "tmpfs", "tmpfs", tmpfs], check=True)
-    kinds, builds = installed(run), {}
-    try:
-        netns.CoronetXdp.of_build(run.options.build)
-        kinds |= {"xdp": systems.OnXdp, "xdp-embedded": systems.EmbeddedOnXdp}
-    except NotRun as reason:
-        run.note(f"AF_XDP was left out: {reason}.")
-    if run.options.baseline:
-        kinds[BASELINE], builds[BASELINE] = systems.Coronet, run.options.baseline
-    starts: list[tuple[str, str, dict[str, object], list[str]]] = [
-        (CORONET, disk, {}, [ONE, MANY, BULK]),
-        (BASELINE, disk, {}, [ONE, MANY, BULK]),
-        ("embedded", disk, {}, [ONE, MANY, BULK]),
-        ("xdp", disk, {}, [ONE, MANY]),
-        ("xdp-embedded", disk, {}, [ONE, MANY]),
-        ("default", disk, {}, [ONE]),
-        ("libraft", disk, {}, [ONE, MANY, BULK]),
-        ("etcd", disk, {"patient": 1}, [ONE, MANY, BULK]),
-        ("disk", disk, {}, [ONE, BULK]),
-        (CORONET, disk, {"no_sync": 1}, [UNSYNCED]),
-        (BASELINE, disk, {"no_sync": 1}, [UNSYNCED]),
-        ("embedded", disk, {"no_sync": 1}, [UNSYNCED]),
-        ("libraft", tmpfs, {}, [UNSYNCED])]
+# A system, the folder of its logs, its options, and its cases.
+Start = tuple[str, str, dict[str, object], list[str]]
+
+
+def take_turns(run: Run, kinds: dict[str, type[System]], starts: list[Start]) -> None:
+    builds = run.builds()
+    kinds = kinds | dict.fromkeys(builds, systems.Coronet)
     for _ in run.turns(3):
         for name, folder, options, cases in starts:
             todo = [case for case in cases if run.wants(case, name)]
             if name in kinds and todo:
                 build = builds.get(name, run.options.build)
                 with run.attempt(todo, name), kinds[name](build, folder, **options) as system:
+                    if UNSYNCED not in todo and not run.options.quick:
+                        system.settle()
                     for case in todo:
                         seconds = max(run.seconds(0.4 if case == UNSYNCED else 0.8), 0.3)
                         run.record(case, name, partial(write_figures, system, case, seconds))
+
+
+def writes(run: Run) -> None:
+    disk, cases = run.options.dir, [ONE, MANY, BULK]
+    take_turns(run, installed(run), [
+        (LIMIT, disk, {}, cases),
+        (CORONET, disk, {}, cases),
+        (BASELINE, disk, {}, cases),
+        ("libraft", disk, {}, cases),
+        ("embedded", disk, {}, cases),
+        ("default", disk, {}, [ONE]),
+        ("etcd", disk, {"patient": 1}, cases)])
+
+
+def variants(run: Run) -> None:
+    disk, tmpfs = run.options.dir, os.path.join(isolate.directory(), "tmpfs")
+    os.mkdir(tmpfs)
+    subprocess.run(["mount", "-t", "tmpfs", "tmpfs", tmpfs], check=True)
+    kinds = installed(run)
+    try:
+        netns.CoronetXdp.of_build(run.options.build)
+        kinds |= {"xdp": systems.OnXdp, "xdp-embedded": systems.EmbeddedOnXdp}
+    except NotRun as reason:
+        run.note(f"AF_XDP was left out: {reason}.")
+    take_turns(run, kinds, [
+        ("xdp", disk, {}, [ONE, MANY]),
+        ("libraft", disk, {}, [ONE, MANY]),
+        ("xdp-embedded", disk, {}, [ONE, MANY]),
+        (CORONET, disk, {"no_sync": 1}, [UNSYNCED]),
+        (BASELINE, disk, {"no_sync": 1}, [UNSYNCED]),
+        ("embedded", disk, {"no_sync": 1}, [UNSYNCED]),
+        ("libraft", tmpfs, {}, [UNSYNCED])])
 
 
 Fault = Callable[[System, int], None]
@@ -203,14 +224,19 @@ def restarts(run: Run) -> None:
             run.record(f"a snapshot of {megabytes} MB", CORONET, partial(restart, run, megabytes))
 
 
+AGAINST_LIBRAFT = (Ratio("Coronet against libraft", other="libraft"),
+                   Ratio("the same, embedded", "embedded", "libraft"))
 WRITES = Section(
-    "durable", "acknowledged writes beside libraft, etcd and the bare disk", writes, 140,
-    {"disk": "the disk", "etcd": "etcd", "libraft": "libraft", CORONET: "Coronet",
-     "embedded": "Coronet, embedded", "xdp": "AF_XDP", "xdp-embedded": "AF_XDP, embedded",
-     "default": "Coronet, `coronet init`", BASELINE: "baseline"},
-    (Ratio("Coronet against libraft", other="libraft"),
-     Ratio("the same, embedded", "embedded", "libraft"),
-     Ratio("on AF_XDP", "xdp", "libraft"),
+    "durable", "acknowledged writes beside libraft, etcd and the disk's limit", writes, 125,
+    {LIMIT: "the limit", "etcd": "etcd", "libraft": "libraft", CORONET: "Coronet",
+     "embedded": "Coronet, embedded", "default": "Coronet, `coronet init`", BASELINE: "baseline"},
+    (*AGAINST_LIBRAFT, Ratio("Coronet against the limit", other=LIMIT),
+     Ratio("against the baseline", other=BASELINE)))
+VARIANTS = Section(
+    "durable-variants", "acknowledged writes on AF_XDP, and without a sync", variants, 80,
+    {"libraft": "libraft", CORONET: "Coronet", "embedded": "Coronet, embedded", "xdp": "AF_XDP",
+     "xdp-embedded": "AF_XDP, embedded", BASELINE: "baseline"},
+    (*AGAINST_LIBRAFT, Ratio("on AF_XDP", "xdp", "libraft"),
      Ratio("on AF_XDP, embedded", "xdp-embedded", "libraft"),
      Ratio("against the baseline", other=BASELINE)))
 PAUSES = Section(

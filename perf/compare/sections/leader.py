@@ -1,0 +1,79 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""How long durable writes pause when their leader stops as planned, or falls silent."""
+
+import signal
+import time
+from dataclasses import dataclass
+from functools import partial
+
+import systems
+from results import SATURATED, Figures
+from section import BASELINE, CORONET, Run, Section
+from sections.replicas import PAUSE, SMALL, Fault, installed
+from systems import HOSTS, System
+
+EMBEDDED, PROFILE, ETCD = "embedded", "profile", "etcd"
+
+
+def stop_program(system: System, host: int) -> None:
+    """Coronet's program calls coronet_leave(), and closes its node if it has one."""
+    if isinstance(system, systems.Etcd):
+        system.servers[host].send_signal(signal.SIGTERM)
+    else:
+        stdin = system.running[host].process.stdin
+        assert stdin is not None
+        stdin.close()
+
+
+@dataclass(frozen=True)
+class Case:
+    fault: Fault
+    seconds: float  # within which all systems go on
+    systems: tuple[str, ...]
+    no_sync: bool = False
+
+
+CASES = {
+    "no fault": Case(lambda system, host: None, 0.3, (ETCD, CORONET)),
+    "its program stops": Case(stop_program, 0.3, (ETCD, BASELINE, CORONET, EMBEDDED)),
+    "its program stops, without a sync": Case(stop_program, 0.3, (BASELINE, CORONET), True),
+    "its daemon stops": Case(lambda system, host: system.cluster.stop(host), 0.3,
+                             (BASELINE, CORONET)),
+    "its host falls silent": Case(lambda system, host: system.cluster.silence(host, 0), 4,
+                                  (ETCD, CORONET, PROFILE))}
+
+
+def pause(system: System, case: Case) -> Figures:
+    """A sole writer becomes the sequencer, and stays that while it writes."""
+    victim = system.leader()
+    witness = max(set(HOSTS) - {victim})
+    for host in victim, witness:
+        system.load(host, SMALL, 1)
+        time.sleep(0.5)
+    system.running[witness].report()
+    case.fault(system, victim)
+    time.sleep(case.seconds)
+    longest = system.running[witness].report()["pause_us"] / 1e3
+    time.sleep(0.2)
+    return {PAUSE: longest if system.running[witness].report()["writes"] else SATURATED}
+
+
+def leader(run: Run) -> None:
+    def measure(name: str, case: Case) -> Figures:
+        options = {"no_sync": 1} if case.no_sync else {}
+        with kinds[name](builds.get(name, run.options.build), run.options.dir, **options) as system:
+            return pause(system, case)
+
+    builds = run.builds()
+    kinds = installed(run) | {PROFILE: systems.LatencyProfile}
+    kinds |= dict.fromkeys(builds, systems.Coronet)
+    for _ in run.turns(3):
+        for title, case in CASES.items():
+            for name in case.systems:
+                if name in kinds:
+                    run.record(title, name, partial(measure, name, case))
+
+
+LEADER = Section("leader", "the pause when the leader stops as planned, or falls silent", leader,
+                 100, {ETCD: "etcd", BASELINE: "baseline", CORONET: "Coronet",
+                       EMBEDDED: "Coronet, embedded", PROFILE: "Coronet, latency profile"})

@@ -41,7 +41,12 @@ bool execute(struct run *run, struct cn_store_request request)
 		run->stored = run->wanted;
 		run->refused = request.op == CN_STORE_APPEND ? 0 : run->refused;
 	} else {
-		expect(run, run->request.result == CN_STORE_FULL ? run->is_full : run->is_damaged,
+		const bool is_covered_hole = run->lost_cache && request.op == CN_STORE_READ &&
+					     request.index <= run->stored.snapshot.index;
+
+		expect(run,
+			run->request.result == CN_STORE_FULL ? run->is_full
+							     : run->is_damaged || is_covered_hole,
 			"S3", "a request is turned down without a cause");
 		if (request.op == CN_STORE_APPEND && strstr(run->request.text, "offset") != NULL) {
 			run->refused = run->points[run->wanted.last].chain;
@@ -399,7 +404,9 @@ void stop(struct run *run, enum ending ending)
 	cn_store_close(run->store);
 	run->store = NULL;
 	endings[ending](run->disk);
-	run->may_be_marked |= ending != KILL && (run->no_sync || run->was_unsynced);
+	if (ending != KILL && (run->no_sync || run->was_unsynced)) {
+		run->may_be_marked = run->lost_cache = true;
+	}
 	run->was_unsynced |= run->no_sync;
 }
 

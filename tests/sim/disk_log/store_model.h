@@ -42,6 +42,7 @@ struct run {
 	bool no_sync;
 	bool converts;
 	bool was_unsynced; /**< no store with syncs has loaded since one without */
+	bool lost_cache; /**< without syncs, so segments that the snapshot covers may have holes */
 	bool may_be_marked;
 	bool must_be_marked;
 	bool is_damaged;  /**< the files may have damage that nobody has met yet */

@@ -25,6 +25,14 @@ def stop_program(system: System, host: int) -> None:
         stdin.close()
 
 
+def stop_daemon(system: System, host: int) -> None:
+    system.cluster.stop(host)
+
+
+def silence(system: System, host: int) -> None:
+    system.cluster.silence(host, 0)
+
+
 @dataclass(frozen=True)
 class Case:
     fault: Fault
@@ -37,10 +45,8 @@ CASES = {
     "no fault": Case(lambda system, host: None, 0.3, (ETCD, CORONET)),
     "its program stops": Case(stop_program, 0.3, (ETCD, BASELINE, CORONET, EMBEDDED)),
     "its program stops, without a sync": Case(stop_program, 0.3, (BASELINE, CORONET), True),
-    "its daemon stops": Case(lambda system, host: system.cluster.stop(host), 0.3,
-                             (BASELINE, CORONET)),
-    "its host falls silent": Case(lambda system, host: system.cluster.silence(host, 0), 4,
-                                  (ETCD, CORONET, PROFILE))}
+    "its daemon stops": Case(stop_daemon, 0.3, (BASELINE, CORONET)),
+    "its host falls silent": Case(silence, 4, (ETCD, CORONET, PROFILE))}
 
 
 def pause(system: System, case: Case) -> Figures:

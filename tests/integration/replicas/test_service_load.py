@@ -145,7 +145,7 @@ def crowd(args):
     """500 idle sessions fail over to replicas that answer queries of 50 ms."""
     with service(args) as g:
         idle = Load(g, sessions=500, timeout_ms=10000)
-        askers = [Load(g, to=g.addresses(node), count=1 << 30, open=4, query_ms=50)
+        askers = [Load(g, to=g.addresses(node), count=1 << 30, open=1000, query_ms=50)
                   for node in (2, 3)]
         g.kill(1)
         vsrun.wait_for(lambda: sum(r["service"]["clients"] for r in g.shown(2)
@@ -240,7 +240,7 @@ def host_name(args):
             g.cluster.run(node, ["mount", "--bind", str(hosts), "/etc/hosts"])
         g.start()
         g.whole()
-        g.call(to=g.addresses(2), connect_ms=10000)
+        Load(g, to=g.addresses(2), connect_ms=10000).kill()
         vsrun.wait_for(lambda: warnings(g).count('"replica_listen"') == 1, PATIENCE,
                        lambda: f"not one finding: {warnings(g)}")
 

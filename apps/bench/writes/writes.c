@@ -39,6 +39,7 @@ static struct {
 	uint64_t n_failed, n_snapshots;
 	struct cn_histogram latency; /**< of the acknowledged writes */
 } meter;
+static uint64_t epoch;
 /** Read once a poll, by the first callback: a clock for each write would cost more than some do. */
 static cn_ns polled_at;
 
@@ -87,6 +88,11 @@ void writes_committed(void)
 	meter.last_commit = poll_time();
 }
 
+void writes_epoch(uint64_t number)
+{
+	epoch = number;
+}
+
 void writes_snapshot_done(void)
 {
 	meter.n_snapshots++;
@@ -103,8 +109,8 @@ static void print_figures(void)
 		printf(" %s_us=%" PRIu64, cn_histogram_reported[i].key,
 			cn_histogram_percentile(h, cn_histogram_reported[i].ppm) / 1000);
 	}
-	printf(" max_us=%" PRIu64 " pause_us=%" PRIu64 " snapshots=%" PRIu64 "\n", h->max / 1000,
-		meter.pause / 1000, meter.n_snapshots);
+	printf(" max_us=%" PRIu64 " pause_us=%" PRIu64 " snapshots=%" PRIu64 " epoch=%" PRIu64 "\n",
+		h->max / 1000, meter.pause / 1000, meter.n_snapshots, epoch);
 }
 
 static void execute(const char *line)

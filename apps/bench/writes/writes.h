@@ -26,6 +26,9 @@ void writes_ended(bool acknowledged);
 /** This process has seen a write committed, whoever made it. @role owner */
 void writes_committed(void);
 
+/** The group's present epoch, for those that count its elections. @role owner */
+void writes_epoch(uint64_t number);
+
 /** This process has written a snapshot. @role owner */
 void writes_snapshot_done(void);
 

@@ -14,7 +14,8 @@
 static coronet_group_t group;
 static struct coronet_node *node; /**< NULL beside a daemon */
 static uint64_t state_len, unread;
-/** The option of that name: apply() sleeps for so long over a client's request. */
+/** The option of that name: apply() sleeps for so long over a client's request, and the
+ * report has the epoch. */
 static useconds_t apply_us;
 
 static void apply(void *context, const struct coronet_write *write)
@@ -160,5 +161,11 @@ bool contender_write(const void *data, size_t len)
 
 void contender_poll(int timeout_ms)
 {
+	struct coronet_replica_status status;
+
 	check(coronet_replica_poll(group, timeout_ms, NULL));
+	if (apply_us != 0) {
+		check(coronet_replica_status(group, &status));
+		writes_epoch(status.epoch);
+	}
 }

@@ -28,7 +28,7 @@ def group(system: Service) -> dict[str, Any]:
 
 
 def epoch(system: Service) -> int:
-    return int(max(replica["epoch"] for replica in group(system)["replicas"]))
+    return max(system.running[host].report()["epoch"] for host in HOSTS)
 
 
 def overloaded(run: Run) -> Figures:

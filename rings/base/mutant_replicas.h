@@ -175,6 +175,7 @@
 	X(load_applies_without_end, "a tick applies for as long as that takes") \
 	X(load_admits_all, "requests enter the log faster than apply() takes them") \
 	X(load_ignores_peers, "the fastest replica sets the pace, and the others fall behind") \
+	X(load_yields_to_hung_peer, "a replica that lagged before it hung halves the rate") \
 	X(load_first_takes_all, "a client waits until another's backlog is in the log") \
 	X(load_program_takes_all, "a replica's own writes crowd its clients out") \
 	X(load_ignores_replies, "requests are admitted although their replies will not fit") \

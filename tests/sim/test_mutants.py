@@ -349,6 +349,7 @@ MUTANTS = {
     "load_applies_without_end": "backlog_causes_no_election",
     "load_admits_all": "eager_clients_delay_nobody",
     "load_ignores_peers": "W3",
+    "load_yields_to_hung_peer": "hung_peer_slows_nobody",
     "load_first_takes_all": "eager_clients_delay_nobody",
     "load_program_takes_all": "eager_program_delays_no_client_for_long",
     "load_ignores_replies": "replies_may_grow_at_once",

@@ -4,7 +4,7 @@
 
 /** Entries that one tick applies, so that appends and records are not held up. */
 #define ENTRIES_MAX 4096u
-/** While apply() is fast, the clock is read only behind so many entries. */
+/** While apply() is fast, a replica without clients reads the clock only behind so many entries. */
 #define CLOCK_STRIDE 16u
 /** The measure fades beyond so many calls, or slices. */
 #define MEMORY_CALLS  4096u
@@ -34,10 +34,10 @@ bool cn_durable_pace_next(struct cn_durable *d)
 
 	if (n == 0) {
 		p->began = d->host.clock(d->host.env);
-	} else if (n == ENTRIES_MAX ||
-		   ((n % CLOCK_STRIDE == 0 || p->time * CLOCK_STRIDE >= p->n * slice(d)) &&
-			   d->host.clock(d->host.env) - p->began >= slice(d) &&
-			   !CN_MUTANT(load_applies_without_end))) {
+	} else if (n == ENTRIES_MAX || ((d->config.service || n % CLOCK_STRIDE == 0 ||
+						p->time * CLOCK_STRIDE >= p->n * slice(d)) &&
+					       d->host.clock(d->host.env) - p->began >= slice(d) &&
+					       !CN_MUTANT(load_applies_without_end))) {
 		cn_durable_wake(d, d->now);
 		return false;
 	}
@@ -63,13 +63,19 @@ static void time_commit(struct cn_durable *d, cn_ns spent)
 	p->timed_since += spent;
 }
 
+/** A slow disk commits as much work at once. */
+static cn_ns syncs(const struct cn_durable *d)
+{
+	return QUEUE_SYNCS * cn_ns_min(d->health.sync_ns, d->host.limits.first_timeout);
+}
+
 static void note_calls(struct cn_durable *d, cn_ns spent)
 {
 	struct cn_durable_pace *p = &d->pace;
-	const cn_ns queue =
-		QUEUE_SLICES * slice(d) +
-		CN_MAX(QUEUE_SYNCS * cn_ns_min(d->health.sync_ns, d->host.limits.first_timeout),
-			QUEUE_IDLES * p->idle);
+	const cn_ns least = QUEUE_SLICES * slice(d);
+	const cn_ns commit = CN_MAX(syncs(d), QUEUE_IDLES * p->idle);
+	/* In debt, apply() is meant to fall idle. */
+	const cn_ns queue = p->debt > least ? least : least + commit;
 
 	while (p->n > MEMORY_CALLS || (p->n != 0 && p->time > MEMORY_SLICES * slice(d))) {
 		p->n /= 2;
@@ -87,13 +93,17 @@ static void judge_lag(struct cn_durable *d)
 	const uint64_t n_left = d->log.safe - CN_MIN(d->log.safe, d->apply.point.index);
 	const uint64_t n = (p->lags ? 3 : 1) * n_left;
 
-	p->lags = n > LAG_CALLS && n * (p->time / (p->n + 1)) > LAG_SLICES * slice(d);
+	p->lags = n > LAG_CALLS && n * (p->time / (p->n + 1)) > LAG_SLICES * slice(d) + syncs(d);
 }
 
+/** A peer that hangs keeps its flag, but logs nothing. */
 static bool has_peer_that_lags(const struct cn_durable *d)
 {
 	for (uint32_t i = 0; i < d->group.n_peers; i++) {
-		if (d->group.peers[i].record.flags & CN_RECORD_LAGS) {
+		const struct cn_durable_record *r = &d->group.peers[i].record;
+
+		if ((r->flags & CN_RECORD_LAGS) && (cn_durable_keeps_up(d, r->logged) ||
+							   CN_MUTANT(load_yields_to_hung_peer))) {
 			return !CN_MUTANT(load_ignores_peers);
 		}
 	}
@@ -114,11 +124,13 @@ static void count_debt(struct cn_durable *d, cn_ns spent)
 	}
 	/* The time in apply() is part of what has elapsed at the next tick, so it counts twice. */
 	p->debt = cn_ns_min(p->debt - cn_ns_min(p->debt, elapsed), longest) + 2 * spent;
-	/* Other writes may keep apply() busy for good, so between two pauses calls get a turn. */
-	if (p->debt > queue && d->now >= p->yields_until + queue) {
+	/* Other writes may keep apply() busy for good, so between two pauses calls get one turn. */
+	if (p->yields_until != 0 && cn_durable_reached(d, p->yields_until)) {
+		p->yields_until = 0;
+	} else if (p->yields_until == 0 && p->debt > queue) {
 		p->yields_until = d->now + cn_ns_min(p->debt, longest);
+		cn_durable_wake(d, p->yields_until);
 	}
-	(void)cn_durable_reached(d, p->yields_until);
 }
 
 void cn_durable_pace_end(struct cn_durable *d)

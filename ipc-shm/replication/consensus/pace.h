@@ -33,7 +33,7 @@ struct cn_durable_pace {
 	bool lags;
 	cn_ns debt; /**< time in apply() beside a peer that lags, less the idle time since */
 	cn_ns debt_at;
-	cn_ns yields_until; /**< clients' backlogs wait, to pay that debt */
+	cn_ns yields_until; /**< not 0: clients' backlogs wait, to pay that debt */
 
 	uint64_t allowance; /**< own writes that may be open; at least 1 */
 };

@@ -175,7 +175,7 @@ struct cn_durable_standing cn_durable_standing(const struct cn_durable *d)
 		.applied = d->apply.point.index,
 		.n_reads_done = d->reads.service.n_done,
 		.allowance = d->pace.allowance,
-		.yields = d->now < d->pace.yields_until,
+		.yields = d->pace.yields_until != 0,
 		.lags = d->pace.lags,
 		.is_busy = d->window.cost != 0 || cn_durable_has_open_read(d) ||
 			   d->apply.point.index < d->history.head.index,

@@ -95,7 +95,9 @@ static enum admission judge(const struct cn_service_connection *c)
 	const bool is_last_resort = session->unread.len == 0 || c->is_backlogged;
 
 	cn_assert(session->state.n_applied <= c->n_written && c->n_written <= c->n_received);
-	if (n_all >= s->standing.allowance && !CN_MUTANT(load_admits_all)) {
+	/* While the replica yields, only lone calls come here, and one may go beyond the allowance.
+	 */
+	if (n_all >= s->standing.allowance + s->standing.yields && !CN_MUTANT(load_admits_all)) {
 		return WAITS_FOR_REPLICA;
 	}
 	if (CN_MUTANT(load_ignores_replies)) {

@@ -72,7 +72,7 @@ cs_error_t cn_service_client_call(struct cn_service_client *c, enum cn_service_f
 	}
 	c->heard_at = cn_service_client_expects_input(c) ? c->heard_at : CN_NEVER;
 	calls->n_made++;
-	if (kind == CN_SERVICE_REQUEST || !cn_service_client_has_suspect_query(c)) {
+	if (kind == CN_SERVICE_REQUEST || c->suspicion < CN_QUERIES_ALONE) {
 		send_frame(c, &f, data);
 	}
 	if (ret_number != NULL) {
@@ -159,9 +159,8 @@ void cn_service_client_send_queries(struct cn_service_client *c)
 
 	cn_assert(c->phase == CN_PHASE_READY);
 	cn_buffer_add(&c->output, open->data,
-		cn_service_client_has_suspect_query(c)
-			? cn_service_frame_size(cn_service_front(open))
-			: open->len);
+		c->suspicion == CN_QUERIES_ALONE ? cn_service_frame_size(cn_service_front(open))
+						 : open->len);
 }
 
 void cn_service_client_resend(struct cn_service_client *c, uint64_t n_applied)

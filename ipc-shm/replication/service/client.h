@@ -69,6 +69,9 @@ struct cn_service_client {
 	cn_ns deadline; /**< of the next attempt; or of an answer, if one is due */
 	cn_ns heard_at; /**< or began to expect input; CN_NEVER until the next tick */
 	cn_ns pinged_at;
+	/** The host may set it: no DONE is reported during a handshake, which so needs fewer polls.
+	 */
+	bool defers_events;
 	bool is_told_the_end; /**< the connection is gone, and `input` ends with a final GOODBYE */
 
 	/** The host may set it: replicas of a group with another name are passed over. */
@@ -81,11 +84,17 @@ struct cn_service_client {
 	uint64_t session;
 	struct cn_service_calls requests, queries;
 	uint64_t last_suspect_query; /**< the last that was open when a replica fell silent */
-	uint32_t n_query_timeouts;   /**< replicas that have, over the first open query alone */
-	uint64_t n_applied;          /**< requests whose DONE may be reported */
-	uint64_t n_replies, n_read;  /**< given to the caller; and before the present poll */
-	uint64_t keep;               /**< of coronet_client_keep() */
-	size_t unacknowledged_len;   /**< of replies since a PING last had all as read [bytes] */
+	/** How the queries up to that one are sent. Each silent replica moves it on. */
+	enum {
+		CN_QUERIES_TRUSTED,
+		CN_QUERIES_AWAITED, /**< the client waits longer for them */
+		CN_QUERIES_ALONE,   /**< and sends them one by one, to find the slow one */
+		CN_QUERIES_FAILED   /**< the first is to be reported as timed out */
+	} suspicion;
+	uint64_t n_applied;         /**< requests whose DONE may be reported */
+	uint64_t n_replies, n_read; /**< given to the caller; and before the present poll */
+	uint64_t keep;              /**< of coronet_client_keep() */
+	size_t unacknowledged_len;  /**< of replies since a PING last had all as read [bytes] */
 	struct cn_service_follower follower;
 };
 

@@ -50,7 +50,7 @@ static cn_ns patience(const struct cn_service_client *c)
 	const cn_ns timeout = timeout_of(c);
 
 	return CN_MAX(c->failover,
-		c->phase == CN_PHASE_READY && cn_service_client_has_suspect_query(c)
+		c->phase == CN_PHASE_READY && c->suspicion != CN_QUERIES_TRUSTED
 			? CN_CLIENT_LONG_WAIT(timeout)
 			: cn_ns_min(c->failover << doublings(c), CN_CLIENT_PING_INTERVAL(timeout)));
 }
@@ -195,7 +195,12 @@ void cn_service_client_hang_up(struct cn_service_client *c, cn_ns now, enum cn_s
 			    (why == CN_GOODBYE_CLOSED || why == CN_GOODBYE_ENDED);
 
 	if (why == CN_GOODBYE_OTHER_GROUP) {
-		end_connection(c, now, note_refusal(c, now, v->error), v->error, v->text);
+		/* A name may get a new address, and a balancer another backend. */
+		const bool for_good =
+			note_refusal(c, now, v->error) &&
+			(c->n_connections == 0 || now - c->refused_at >= timeout_of(c));
+
+		end_connection(c, now, for_good, v->error, v->text);
 		return;
 	}
 	c->refusal = CS_OK;
@@ -210,9 +215,9 @@ static void time_out(struct cn_service_client *c, cn_ns now)
 
 	cn_service_client_lose(c, now, CS_ERR_TRY_AGAIN, CN_CLIENT_NO_ANSWER);
 	if (suspects) {
-		c->n_query_timeouts += cn_service_client_has_suspect_query(c);
+		cn_assert(c->suspicion != CN_QUERIES_FAILED);
+		c->suspicion++;
 		c->last_suspect_query = c->queries.n_made;
-		cn_assert(c->n_query_timeouts <= CN_CLIENT_QUERY_TRIES);
 	}
 }
 

@@ -130,11 +130,15 @@ static enum cn_service_goodbye on_feed(struct cn_service_client *c,
 
 static void finish_query(struct cn_service_client *c)
 {
-	const bool was_alone = cn_service_client_has_suspect_query(c);
+	const bool was_alone = c->suspicion >= CN_QUERIES_ALONE;
 
 	cn_assert(c->queries.n_done < c->queries.n_made);
 	c->queries.n_done++;
-	c->n_query_timeouts = 0;
+	if (c->queries.n_done >= c->last_suspect_query) {
+		c->suspicion = CN_QUERIES_TRUSTED;
+	} else if (was_alone) {
+		c->suspicion = CN_QUERIES_ALONE;
+	}
 	cn_service_pop(&c->queries.frames);
 	if (was_alone && c->phase == CN_PHASE_READY) {
 		cn_service_client_send_queries(c);
@@ -194,7 +198,7 @@ static enum cn_service_goodbye on_frame(struct cn_service_client *c,
 /** @return false if no DONE and no failure of a query is due */
 static bool next_own_event(struct cn_service_client *c, struct coronet_client_event *ret)
 {
-	if (c->n_query_timeouts == CN_CLIENT_QUERY_TRIES) {
+	if (c->suspicion == CN_QUERIES_FAILED) {
 		*ret = (struct coronet_client_event){.type = CORONET_CLIENT_ANSWER,
 			.result = CS_ERR_TIMEOUT,
 			.number = c->queries.n_done + 1,
@@ -202,7 +206,7 @@ static bool next_own_event(struct cn_service_client *c, struct coronet_client_ev
 		finish_query(c);
 		return true;
 	}
-	if (c->requests.n_done == c->n_applied) {
+	if (!cn_service_client_has_own_event(c)) {
 		return false;
 	}
 	cn_service_pop(&c->requests.frames);
@@ -217,7 +221,7 @@ static bool next_own_event(struct cn_service_client *c, struct coronet_client_ev
 static bool reads_frames(const struct cn_service_client *c)
 {
 	return !cn_service_client_has_own_event(c) ||
-	       (c->phase != CN_PHASE_READY && c->n_query_timeouts != CN_CLIENT_QUERY_TRIES);
+	       (c->phase != CN_PHASE_READY && c->suspicion != CN_QUERIES_FAILED);
 }
 
 bool cn_service_client_next(struct cn_service_client *c, cn_ns now,

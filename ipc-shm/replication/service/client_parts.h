@@ -10,8 +10,6 @@
 #include <string.h>
 
 #define CN_CLIENT_NO_ANSWER "the replica does not answer"
-/** A query fails once so many replicas have fallen silent over it alone. */
-#define CN_CLIENT_QUERY_TRIES 2u
 
 static inline bool cn_service_client_expects_input(const struct cn_service_client *c)
 {
@@ -25,23 +23,20 @@ static inline bool cn_service_client_reads_ahead(const struct cn_service_client 
 	return c->session != 0 && !c->is_told_the_end && !CN_MUTANT(failover_backlog_is_life);
 }
 
-/** Queries that were open when a replica fell silent are sent one by one, to find a slow one. */
-static inline bool cn_service_client_has_suspect_query(const struct cn_service_client *c)
-{
-	return c->queries.n_done < c->last_suspect_query;
-}
-
 /** @return whether an event is due that no frame stands for: a DONE, or a query's failure. */
 static inline bool cn_service_client_has_own_event(const struct cn_service_client *c)
 {
-	return c->requests.n_done < c->n_applied || c->n_query_timeouts == CN_CLIENT_QUERY_TRIES;
+	return (c->requests.n_done < c->n_applied &&
+		       !(c->defers_events && cn_service_client_is_up(c) &&
+			       c->phase != CN_PHASE_READY)) ||
+	       c->suspicion == CN_QUERIES_FAILED;
 }
 
 /* client.c */
 
 /** Tells the replica that the client lives, and which replies it has read. @role owner */
 void cn_service_client_ping(struct cn_service_client *c);
-/** Sends the open queries, which this connection lacks; of suspects the first. @role owner */
+/** Sends the open queries, which this connection lacks; with CN_QUERIES_ALONE one. @role owner */
 void cn_service_client_send_queries(struct cn_service_client *c);
 /** Sends what is open on a connection that has become ready. @role owner */
 void cn_service_client_resend(struct cn_service_client *c, uint64_t n_applied);

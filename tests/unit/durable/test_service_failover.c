@@ -121,6 +121,18 @@ static void endless_query_fails_alone(void **state)
 	assert_works(x);
 }
 
+static void one_failover_keeps_queries_pipelined(void **state)
+{
+	(void)state;
+	begin_service();
+	a->hangs = true;
+	for (uint32_t i = 0; i < 500; i++) {
+		ask(x, 0);
+	}
+	cn_bed_serve(CN_SEC(1));
+	assert_int_equal(x->n_answers, 500);
+}
+
 /* An absent group. */
 
 static void clients_back_off_apart(void **state)
@@ -160,6 +172,20 @@ static void client_passes_another_group_over(void **state)
 	cn_bed_serve(CN_SEC(1));
 	assert_works(x);
 	assert_int_equal(of(x)->welcome.replica, 3);
+}
+
+static void running_client_waits_for_its_group(void **state)
+{
+	(void)state;
+	begin_service();
+	for (uint32_t seconds = 1; seconds <= 3; seconds += 2) {
+		bed.ports[0].is_foreign = bed.ports[1].is_foreign = bed.ports[2].is_foreign = true;
+		cn_sim_caller_hang_up(&x->caller);
+		cn_bed_serve(CN_SEC(seconds));
+		bed.ports[2].is_foreign = false;
+		cn_bed_serve(CN_MS(300));
+		assert_int_equal(of(x)->error, seconds == 1 ? CS_OK : CS_ERR_FAILED_OPERATION);
+	}
 }
 
 static void client_of_no_listed_group_ends(void **state)
@@ -230,8 +256,10 @@ int main(int argc, char **argv)
 		DIRECT_PLAY(slow_follower_leaves_a_hung_replica),
 		PLAY(slow_query_is_answered),
 		PLAY(endless_query_fails_alone),
+		PLAY(one_failover_keeps_queries_pipelined),
 		PLAY(clients_back_off_apart),
 		PLAY(client_passes_another_group_over),
+		PLAY(running_client_waits_for_its_group),
 		PLAY(client_of_no_listed_group_ends),
 		PLAY(refused_client_ends_with_its_session),
 		PLAY(position_names_its_history),

@@ -86,6 +86,28 @@ static void apply_stays_busy_on_slow_disks(void **state)
 	assert_in_range(x->n_done, 16000, 20000);
 }
 
+static void hung_peer_slows_nobody(void **state)
+{
+	uint64_t n_done;
+
+	(void)state;
+	begin_service();
+	x->request = REQUEST(.cost = CN_MS(1));
+	x->is_eager = true;
+	cn_bed_serve(CN_MS(200));
+	cn_sim_port_spend(&bed.ports[2], CN_MS(500));
+	while (!c->d->pace.lags && bed.now < CN_SEC(5)) {
+		cn_bed_serve(1);
+	}
+	cn_bed_serve(CN_MS(20));
+	assert_true(c->d->pace.lags);
+	c->hangs = true;
+	cn_bed_serve(CN_SEC(3));
+	n_done = x->n_done;
+	cn_bed_serve(CN_SEC(1));
+	assert_in_range(x->n_done - n_done, 900, 1010);
+}
+
 /** A burst that was admitted while apply() was fast. */
 static void backlog_causes_no_election(void **state)
 {
@@ -376,6 +398,7 @@ int main(int argc, char **argv)
 	const struct CMUnitTest tests[] = {
 		PLAY(eager_clients_delay_nobody),
 		PLAY(apply_stays_busy_on_slow_disks),
+		PLAY(hung_peer_slows_nobody),
 		PLAY(backlog_causes_no_election),
 		PLAY(eager_program_delays_no_client_for_long),
 		PLAY(slow_timers_delay_no_client),

@@ -225,14 +225,22 @@ size_t cn_client_connection_run(
 {
 	struct cn_service_client *p = &c->protocol;
 	const bool connects = p->n_connections == 0;
+	cn_ns now = cn_clock_now();
+	/* A caller that works for long between polls would otherwise need one for each round trip.
+	 */
+	const cn_ns defers_until = cn_ns_min(deadline, now + p->failover);
 
-	for (;;) {
-		const cn_ns now = cn_clock_now();
-		const size_t n = receive(c, now, events, max);
+	for (;; now = cn_clock_now()) {
 		struct pollfd socket;
 		cn_ns wait;
+		size_t n;
 
+		p->defers_events = now < defers_until;
+		n = receive(c, now, events, max);
 		transmit(c, now);
+		if (p->defers_events && p->requests.n_done < p->n_applied) {
+			c->wake_at = cn_ns_min(c->wake_at, n != 0 ? now : defers_until);
+		}
 		if (n != 0 || now >= deadline || p->phase == CN_PHASE_ENDED ||
 			(connects && (p->n_connections != 0 ||
 					     cn_address_list_is_unresolved(&c->addresses, true)))) {

@@ -187,7 +187,7 @@ enum cn_service_reading {
 };
 
 /** @return how much. @role owner */
-enum cn_service_reading cn_service_client_reading(const struct cn_service_client *c);
+enum cn_service_reading cn_service_client_reading(const struct cn_service_client *c, cn_ns now);
 
 /** The replica's host has answered, if only with a part of a handshake or a frame. @role owner */
 void cn_service_client_hear(struct cn_service_client *c, cn_ns now);

@@ -60,16 +60,18 @@ static bool has_backlog(const struct cn_service_client *c)
 	return cn_service_scan(&c->input) != CN_SCAN_INCOMPLETE;
 }
 
-enum cn_service_reading cn_service_client_reading(const struct cn_service_client *c)
+enum cn_service_reading cn_service_client_reading(const struct cn_service_client *c, cn_ns now)
 {
+	const bool is_due = c->deadline != CN_NEVER ||
+			    now - cn_ns_min(now, c->heard_at) >= CN_CLIENT_PROBE_AFTER(c->failover);
+
 	if (!cn_service_client_is_up(c)) {
 		return CN_READ_NOTHING;
 	}
 	if (!has_backlog(c)) {
 		return CN_READ_SOME;
 	}
-	return cn_service_client_reads_ahead(c) && c->deadline != CN_NEVER &&
-			       c->input.len < READ_AHEAD_MAX
+	return cn_service_client_reads_ahead(c) && is_due && c->input.len < READ_AHEAD_MAX
 		       ? CN_READ_ALL
 		       : CN_READ_NOTHING;
 }

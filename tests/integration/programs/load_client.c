@@ -6,6 +6,20 @@
  *
  * The names are to, key, timeout_ms and sessions. Each session makes `count` calls, of which `open`
  * are open at a time: requests, or with `query_ms` queries that take so long. With `event_ms` it
+ * polls for one event, and works on it for so long; with `done_ms` only on a DONE. With `keep` no
+ * reply counts as read until the last has come, and that one never.
+ *
+ * It prints "connected". Behind the last call it prints "complete", the failed answers, and the
+ * most writes between two of a session's replies. At the end of its input each session must still
+ * have a request done.
+ */
+/*
+ * Clients of chain_service.c that are many, eager or slow. It uses only calls of release 0.4.0.
+ *
+ *     load_client NAME=VALUE...
+ *
+ * The names are to, key, timeout_ms and sessions. Each session makes `count` calls, of which `open`
+ * are open at a time: requests, or with `query_ms` queries that take so long. With `event_ms` it
  * polls for one event, and works on it for so long. With `keep` no reply counts as read until the
  * last has come, and that one never. It prints "connected", and behind the last call "complete",
  * the failed answers, and the most writes between two of a session's replies. At the end of its
@@ -46,7 +60,7 @@ static bool work(struct session *s, uint64_t count, bool queries)
 {
 	const uint64_t query_ms = number_of("query_ms");
 	const uint64_t open = text("open") != NULL ? number_of("open") : 1;
-	const int event_ms = (int)number_of("event_ms");
+	const int event_ms = (int)(number_of("event_ms") + number_of("done_ms"));
 	struct coronet_client_event events[256];
 	size_t n = 0;
 
@@ -54,12 +68,13 @@ static bool work(struct session *s, uint64_t count, bool queries)
 		check(s, (queries ? coronet_query : coronet_submit)(
 				 s->client, &query_ms, sizeof query_ms, NULL));
 	}
-	check(s, coronet_client_poll(
-			 s->client, n_sessions == 1 ? 10 : 0, events, event_ms != 0 ? 1 : 256, &n));
+	check(s, coronet_client_poll(s->client, n_sessions == 1 ? 500 : 0, events,
+			 event_ms != 0 ? 1 : 256, &n));
 	for (size_t i = 0; i < n; i++) {
 		take(s, &events[i]);
 	}
-	if (n != 0 && event_ms != 0) {
+	if (n != 0 && event_ms != 0 &&
+		(text("done_ms") == NULL || events[0].type == CORONET_CLIENT_DONE)) {
 		(void)poll(NULL, 0, event_ms);
 	}
 	return s->n_done >= count;

@@ -141,6 +141,18 @@ def busy_client(args):
             load.end()
 
 
+def slow_poller(args):
+    """It works on each DONE for over half of its timeout, so a failover has one poll."""
+    with service(args) as g:
+        load = Load(g, count=6, open=6, done_ms=3000, timeout_ms=5500)
+        vsrun.wait_for(lambda: sum(map(len, g.model().requests.values())) == 6, PATIENCE,
+                       "no requests")
+        time.sleep(0.5)
+        g.kill(1)
+        load.done()
+        load.end()
+
+
 def crowd(args):
     """500 idle sessions fail over to replicas that answer queries of 50 ms."""
     with service(args) as g:
@@ -265,7 +277,8 @@ def main():
     resource.setrlimit(resource.RLIMIT_NOFILE, (limit, limit))
     parts = [("eager clients", eager_clients), ("callbacks", callbacks)]
     if args.full:
-        parts += [("busy client", busy_client), ("crowd", crowd), ("restarts", restarts),
+        parts += [("busy client", busy_client), ("slow poller", slow_poller), ("crowd", crowd),
+                  ("restarts", restarts),
                   ("read replies", read_replies), ("backoff", backoff), ("host name", host_name),
                   ("forbidden TLS", forbidden_tls), ("balancer", lambda a: balancer(a, False)),
                   ("health checks", lambda a: balancer(a, True))]

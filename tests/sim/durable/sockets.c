@@ -185,7 +185,7 @@ void cn_sim_caller_receive(struct cn_sim_caller *c, cn_ns now, size_t max)
 {
 	struct cn_service_client *p = &c->protocol;
 	struct cn_sim_socket *s = c->socket;
-	const enum cn_service_reading reading = cn_service_client_reading(p);
+	const enum cn_service_reading reading = cn_service_client_reading(p, now);
 
 	if (reading == CN_READ_NOTHING || (s != NULL && s->down_hangs)) {
 		return;

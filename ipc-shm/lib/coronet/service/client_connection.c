@@ -156,14 +156,14 @@ static void read_socket(struct coronet_client *c, cn_ns now)
 {
 	struct cn_service_client *p = &c->protocol;
 	enum cn_service_reading reading =
-		c->stage == CN_ATTEMPT_OPEN ? cn_service_client_reading(p) : CN_READ_NOTHING;
+		c->stage == CN_ATTEMPT_OPEN ? cn_service_client_reading(p, now) : CN_READ_NOTHING;
 
 	while (reading != CN_READ_NOTHING) {
 		const size_t len = p->input.len;
 
 		cn_tls_receive(&c->tls, &p->input);
 		reading = reading == CN_READ_ALL && p->input.len != len
-				  ? cn_service_client_reading(p)
+				  ? cn_service_client_reading(p, now)
 				  : CN_READ_NOTHING;
 	}
 	if (cn_service_client_is_up(p) && c->tls.has_heard) {
@@ -179,9 +179,19 @@ static size_t receive(
 	struct cn_service_client *p = &c->protocol;
 	const bool was_up = cn_service_client_is_up(p);
 	struct coronet_write *writes = (void *)c->writes.data;
+	const bool is_behind = p->session != 0 && p->phase == CN_PHASE_READY &&
+			       (p->requests.n_done < p->n_applied ||
+				       cn_service_scan(&p->input) != CN_SCAN_INCOMPLETE);
 	size_t n = 0;
 
 	read_socket(c, now);
+	/* A failover begins in this poll, since the caller may work for long on the next event. */
+	if (is_behind && c->tls.error != CS_OK) {
+		cn_service_client_lose(p, now, c->tls.error, cause_of_loss(c));
+		if (!cn_service_client_is_up(p)) {
+			return 0;
+		}
+	}
 	while (n < max &&
 		cn_service_client_next(p, now, &events[n], writes != NULL ? &writes[n] : NULL)) {
 		n++;

@@ -186,7 +186,7 @@ void cn_durable_on_entries(struct cn_durable *d, const struct cn_durable_msg *m)
 	if (!cn_durable_epoch_is(d, m->fetch.epoch)) {
 		return;
 	}
-	d->election.moved |= m->len != 0; /* the majority may be waiting for this replica */
+	cn_durable_note_progress(d, m->len != 0); /* the majority may be waiting for this replica */
 	if (m->fetch.to != d->host.incarnation || m->fetch.index != c->asked) {
 		return;
 	}
@@ -241,8 +241,7 @@ static void ask(struct cn_durable *d)
 		c->repeated = c->asked == index;
 		c->backoff += c->repeated && c->backoff < BACKOFF_MAX;
 		c->asked = index;
-		c->deadline = d->now +
-			      cn_durable_paced(d, d->host.limits.first_timeout / 4 << c->backoff);
+		c->deadline = d->now + cn_durable_paced(d, CN_TIME_FETCH(d) << c->backoff);
 		cn_durable_wake(d, c->deadline);
 	}
 }

@@ -150,4 +150,10 @@ static inline bool cn_durable_same_member(struct coronet_member a, struct corone
 	return a.node == b.node && a.pid == b.pid;
 }
 
+/** If the group has moved on, the election's timeout starts again. */
+static inline void cn_durable_note_progress(struct cn_durable *d, bool has_moved)
+{
+	d->election.moved |= has_moved;
+}
+
 #endif

@@ -67,7 +67,7 @@ static void count_served(struct cn_durable *d)
 {
 	if (cn_durable_in_direct_epoch(d)) {
 		d->donor.n_served++;
-		d->election.moved = true;
+		cn_durable_note_progress(d, true);
 		cn_durable_wake(d, d->now);
 	}
 }

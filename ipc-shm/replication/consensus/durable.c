@@ -59,7 +59,7 @@ struct cn_durable *cn_durable_init(void *memory, const struct coronet_replica_co
 	d->snapshot.chunks = carve(&rest, CN_DURABLE_CHUNKS * (size_t)CORONET_CHUNK_MAX);
 	cn_assert(rest == (uint8_t *)memory + cn_durable_size(limits));
 	d->apply.skip_to = d->apply.stored = config->own_state ? config->state_index : 0;
-	d->election.timeout = limits->first_timeout;
+	d->election.timeout = CN_TIME_ELECTION(d);
 	d->election.deadline = CN_NEVER;
 	cn_durable_service_init(d);
 	return d;
@@ -278,6 +278,9 @@ void cn_durable_message(
 cn_ns cn_durable_tick(struct cn_durable *d, cn_ns now)
 {
 	/*
+	 * The order is for speed. Safety does not rest on it, since a disk or an event can come
+	 * between any two steps' work: each step checks its own conditions.
+	 *
 	 * What a commit waits for comes first: the order, the append, and the record. The first
 	 * two have a second turn for what the later steps have sent and decided.
 	 */

@@ -8,8 +8,6 @@
  */
 #include "ipc-shm/replication/consensus/parts.h"
 
-/** The timeout doubles up to this multiple of the first. */
-#define TIMEOUT_GROWTH 8u
 /** No group holds so many elections while one replica is away. */
 #define EPOCH_LEAP_MAX ((uint64_t)1 << 32)
 /** Bits of a rank for the epoch and the index of a log; the result stays below any clock. */
@@ -79,7 +77,7 @@ void cn_durable_on_propose(struct cn_durable *d, const struct cn_durable_msg *m,
 	e->mode = direct ? CN_MODE_DIRECT : CN_MODE_ORDERED;
 	e->sequencer = direct ? m->propose.sequencer : 0;
 	e->passed_over = direct ? m->propose.passed_over : 0;
-	d->direct.choice.called = d->direct.choice.volunteers = false;
+	cn_direct_note_proposal(d);
 	e->begins_service = m->header.kind == CN_DURABLE_PROPOSE_SERVICE;
 	e->n_ballots = 0;
 	e->moved = true;
@@ -212,14 +210,14 @@ static bool may_answer(struct cn_durable *d)
 	}
 	/* A sole voter's answer decides at once, so the other members are heard first. */
 	return CN_MAX(d->reports.n, d->election.n_ballots) + 1 >= g->n_members ||
-	       cn_durable_reached(d, g->joined_at + d->host.limits.first_timeout / 2);
+	       cn_durable_reached(d, g->joined_at + CN_TIME_HEAR_MEMBERS(d));
 }
 
 static void answer(struct cn_durable *d)
 {
 	struct cn_durable_election *e = &d->election;
 	const struct cn_store_state *s = &d->log.stored;
-	bool patient = d->now - d->group.changed_at >= d->host.limits.first_timeout / 2;
+	bool patient = d->now - d->group.changed_at >= CN_TIME_HEAR_MEMBERS(d);
 	struct cn_durable_msg m = {.answer = {.epoch = e->epoch,
 					   .proposer = e->proposer,
 					   .group = {s->group[0], s->group[1]},
@@ -269,7 +267,6 @@ void cn_durable_propose(struct cn_durable *d)
 static void watch(struct cn_durable *d)
 {
 	struct cn_durable_election *e = &d->election;
-	cn_ns first = d->host.limits.first_timeout;
 	bool open = !cn_durable_serving(d) || d->history.commit < d->history.head.index ||
 		    d->reads.round == CN_ROUND_ORDERED || d->direct.overtaken;
 	cn_ns allowance = open && e->phase != CN_ELECTION_NONE ? cn_durable_disk_allowance(d) : 0;
@@ -277,16 +274,16 @@ static void watch(struct cn_durable *d)
 	if (cn_durable_serving(d)) {
 		e->ever_served = true;
 		e->served_at = d->now;
-		e->timeout = first;
+		e->timeout = CN_TIME_ELECTION(d);
 	}
 	if (!open) {
 		e->deadline = CN_NEVER;
 	} else if (e->moved || e->deadline == CN_NEVER) {
 		e->deadline = d->now + e->timeout;
 		e->overslept = false;
-	} else if (d->now >= e->deadline + allowance + first / 4 && !e->overslept) {
+	} else if (d->now >= e->deadline + allowance + CN_TIME_OVERSLEPT(d) && !e->overslept) {
 		/* This process did not run, and the progress may be among its unread events. */
-		e->deadline = d->now + first / 4;
+		e->deadline = d->now + CN_TIME_OVERSLEPT(d);
 		e->overslept = true;
 	} else if (d->now >= e->deadline + allowance) {
 		e->overslept = false;
@@ -294,10 +291,10 @@ static void watch(struct cn_durable *d)
 			cn_durable_fail(d, CORONET_REASON_OTHER_GROUP,
 				"the running replicas are of another group with the same name");
 		}
-		e->timeout = cn_ns_min(2 * e->timeout, TIMEOUT_GROWTH * first);
+		e->timeout = cn_ns_min(2 * e->timeout, CN_TIME_ELECTION_MAX(d));
 		e->deadline = d->now + e->timeout;
 		if (!CN_MUTANT(durable_never_times_out)) {
-			cn_direct_depose(d);
+			cn_direct_depose(d); /* an ordered epoch has no sequencer, and only ends */
 		}
 	}
 	e->moved = false;
@@ -314,8 +311,27 @@ static bool can_date_epoch(const struct cn_durable *d)
 
 	return e->phase != CN_ELECTION_NONE && e->time_ns == 0 && e->highest == e->epoch &&
 	       e->proposer != d->host.incarnation &&
-	       (!e->ever_served || d->now - e->served_at > 2 * d->host.limits.first_timeout) &&
+	       (!e->ever_served || d->now - e->served_at > CN_TIME_UNDATED_EPOCH(d)) &&
 	       cn_durable_epoch_timestamp(d) != 0 && !CN_MUTANT(durable_undated_epoch);
+}
+
+void cn_durable_advance_vote(struct cn_durable *d, enum cn_durable_vote from)
+{
+	cn_assert(d->election.vote == from && (from == CN_VOTE_DUE || from == CN_VOTE_STORING));
+	d->election.vote = from == CN_VOTE_DUE ? CN_VOTE_STORING : CN_VOTE_STORED;
+}
+
+void cn_durable_decide(struct cn_durable *d, const struct cn_voters *voters)
+{
+	struct cn_durable_election *e = &d->election;
+
+	cn_assert(e->phase == CN_ELECTION_OPEN);
+	e->phase = CN_ELECTION_DECIDED;
+	e->obstacle = CORONET_REASON_NONE;
+	e->moved = true;
+	if (e->mode == CN_MODE_DIRECT && e->sequencer == 0) {
+		e->sequencer = cn_direct_choose(d, voters);
+	}
 }
 
 void cn_durable_election_tick(struct cn_durable *d)

@@ -181,8 +181,9 @@ void cn_durable_progress(
 	/* The majority may be waiting for a transfer, or committing by a set beyond our head. */
 	if (cn_durable_in_direct_epoch(d) && r.epoch == d->election.epoch &&
 		!CN_MUTANT(direct_transfer_unseen)) {
-		d->election.moved |= r.n_served != p->record.n_served ||
-				     r.logged > CN_MAX(p->record.logged, d->history.head.index);
+		cn_durable_note_progress(
+			d, r.n_served != p->record.n_served ||
+				   r.logged > CN_MAX(p->record.logged, d->history.head.index));
 	}
 	p->record = r;
 }

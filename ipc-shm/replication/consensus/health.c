@@ -8,16 +8,10 @@
 
 /** Syncs that one step can take: a promise, a new segment and an append. */
 #define STEP_SYNCS 8u
-/** Syncs count with at most so many first timeouts, so that a hung disk delays nothing for good. */
-#define SYNC_TIMEOUTS_MAX 8u
-/** The wait after a failure doubles so often, from an eighth of the first timeout. */
+/** The wait after a failure doubles so often. */
 #define BACKOFF_DOUBLINGS 6u
-/** A callback that is not called again counts as failing for so many first timeouts. */
-#define CALLBACK_TIMEOUTS 30u
 /** With own_state, a log of so many times `log_min` without a snapshot is a warning. */
 #define UNSTORED_FACTOR 16u
-/** A skew of so many first timeouts is a warning. */
-#define SKEW_TIMEOUTS 2u
 
 void cn_durable_time_request(struct cn_durable *d, const struct cn_store_request *r)
 {
@@ -46,8 +40,7 @@ static cn_ns step_time(const struct cn_durable *d, cn_ns sync)
 {
 	return CN_MUTANT(durable_fixed_timeouts)
 		       ? 0
-		       : STEP_SYNCS *
-				 cn_ns_min(sync, SYNC_TIMEOUTS_MAX * d->host.limits.first_timeout);
+		       : STEP_SYNCS * cn_ns_min(sync, CN_TIME_SYNC_MAX(d));
 }
 
 cn_ns cn_durable_paced(const struct cn_durable *d, cn_ns timeout)
@@ -68,7 +61,7 @@ cn_ns cn_durable_disk_allowance(const struct cn_durable *d)
 
 cn_ns cn_durable_backoff(const struct cn_durable *d, uint32_t n_failures)
 {
-	return d->host.limits.first_timeout / 8
+	return CN_TIME_CALLBACK_RETRY(d)
 	       << (CN_MUTANT(durable_no_backoff) ? 0 : CN_MIN(n_failures, BACKOFF_DOUBLINGS));
 }
 
@@ -86,19 +79,19 @@ bool cn_durable_keeps_up(const struct cn_durable *d, uint64_t index)
 void cn_durable_health_tick(struct cn_durable *d)
 {
 	struct cn_durable_health *h = &d->health;
-	const cn_ns first = d->host.limits.first_timeout;
+	const cn_ns lag = CN_TIME_KEEP_UP(d);
 
 	if (h->overdue != d->history.group_commit && cn_durable_reached(d, h->next_at)) {
 		h->overdue = h->next_overdue;
 		h->next_overdue = d->history.group_commit;
-		h->next_at = d->now + cn_durable_paced(d, first);
+		h->next_at = d->now + cn_durable_paced(d, lag);
 		cn_durable_wake(d, h->next_at);
 	}
 	/* The report of a hung disk must not wait for another event. */
-	if (d->n_open != 0 && cn_durable_reached(d, h->busy_since + first / 4)) {
-		(void)cn_durable_reached(d, h->busy_since + cn_durable_paced(d, first) + 1);
+	if (d->n_open != 0 && cn_durable_reached(d, h->busy_since + CN_TIME_DISK_WAIT(d))) {
+		(void)cn_durable_reached(d, h->busy_since + cn_durable_paced(d, lag) + 1);
 	}
-	if (d->now - h->failed_at > CALLBACK_TIMEOUTS * first) {
+	if (d->now - h->failed_at > CN_TIME_CALLBACK_FAILURE(d)) {
 		h->failed_callback = NULL;
 	}
 }
@@ -106,14 +99,14 @@ void cn_durable_health_tick(struct cn_durable *d)
 /** @return why a replica that has caught up is no copy all the same, or CN_WARNING_NONE */
 static enum cn_replica_warning slowness(const struct cn_durable *d)
 {
-	const cn_ns first = d->host.limits.first_timeout;
+	const cn_ns lag = CN_TIME_KEEP_UP(d);
 
-	if (waited(d) > first && waited(d) > cn_durable_paced(d, first)) {
+	if (waited(d) > lag && waited(d) > cn_durable_paced(d, lag)) {
 		return CN_WARNING_DISK;
 	}
 	/* A program that reads its events late does not know how far the commit is. */
 	if (cn_durable_reason(d) == CORONET_REASON_NONE &&
-		(!cn_durable_keeps_up(d, d->apply.point.index) || d->reports.echo_ns > first)) {
+		(!cn_durable_keeps_up(d, d->apply.point.index) || d->reports.echo_ns > lag)) {
 		return CN_WARNING_BEHIND;
 	}
 	return CN_WARNING_NONE;
@@ -121,7 +114,7 @@ static enum cn_replica_warning slowness(const struct cn_durable *d)
 
 static enum cn_replica_warning lesser_warning(const struct cn_durable *d, int64_t skew_ns)
 {
-	const int64_t tolerance = (int64_t)(SKEW_TIMEOUTS * d->host.limits.first_timeout);
+	const int64_t tolerance = (int64_t)CN_TIME_CLOCK_SKEW(d);
 
 	if (d->health.failed_callback != NULL) {
 		return CN_WARNING_CALLBACK;
@@ -142,7 +135,7 @@ void cn_durable_describe_health(const struct cn_durable *d, struct cn_durable_st
 	ret->skew_ns = (int64_t)(ret->clock_ns - cn_durable_majority_clock(d, ret->clock_ns));
 	ret->sync_ns = d->health.sync_ns;
 	ret->wait_ns = waited(d);
-	ret->waits_for_disk = ret->wait_ns >= d->host.limits.first_timeout / 4;
+	ret->waits_for_disk = ret->wait_ns >= CN_TIME_DISK_WAIT(d);
 	ret->failed_callback = d->health.failed_callback;
 	ret->difference = cn_durable_own_difference(d);
 	ret->unreached_node = d->direct.fallback.node;

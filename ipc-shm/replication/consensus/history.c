@@ -44,12 +44,7 @@ void cn_durable_begin_epoch(
 	h->base = h->head = *base;
 	h->voters = *voters;
 	h->n_reads = 0;
-	d->election.phase = CN_ELECTION_DECIDED;
-	d->election.obstacle = CORONET_REASON_NONE;
-	d->election.moved = true;
-	if (d->election.mode == CN_MODE_DIRECT && d->election.sequencer == 0) {
-		d->election.sequencer = cn_direct_choose(d, voters);
-	}
+	cn_durable_decide(d, voters);
 	cn_direct_begin_epoch(d);
 	d->counters.elections++;
 	cn_durable_rematch(d);
@@ -140,7 +135,7 @@ void cn_durable_history_tick(struct cn_durable *d)
 	/* An earlier epoch's entry can still be replaced, until this epoch's first follows it. */
 	if (index > h->commit && (index > h->base.index || CN_MUTANT(durable_commits_old_epoch))) {
 		h->commit = index;
-		d->election.moved = true;
+		cn_durable_note_progress(d, true);
 	}
 	if (d->catch_up.match == CN_MATCH_EQUAL) {
 		d->log.safe = CN_MAX(d->log.safe, CN_MIN(h->commit, d->log.last.index));

@@ -24,7 +24,7 @@ struct cn_durable_limits {
 	size_t batch;        /**< of one read of the log [bytes]; the longest entry must fit */
 	uint64_t log_min;    /**< log that is applied between two snapshots, at least [bytes] */
 	bool counts_padding; /**< the log counts with its length on disk, not that of its entries */
-	cn_ns first_timeout; /**< for an election without progress; it doubles up to 8 times that */
+	cn_ns first_timeout; /**< the unit of the timers in times.h */
 	/* Powers of 2 [bytes]. */
 	size_t stream;      /**< a peer's stream; the same at all, and twice the longest message */
 	size_t sequenced;   /**< the sequencer's stream; at least twice that */

@@ -9,8 +9,6 @@
 
 /** Failures of the disk, without a repair between them, that end the replica. */
 #define FAILURES_MAX 4u
-/** A failure that has set no mark needs no repair, and counts for so many first timeouts. */
-#define FAILURE_TIMEOUTS 60u
 /** Set in the stored commit index of a log that has diverged. */
 #define COMMITTED_DIVERGED ((uint64_t)1 << 63)
 
@@ -64,7 +62,7 @@ void cn_durable_disk_failed(struct cn_durable *d)
 		return;
 	}
 	if (d->log.phase == CN_LOG_OPEN && d->log.state.mark == CN_MARK_NONE &&
-		d->now - d->log.failed_at > FAILURE_TIMEOUTS * d->host.limits.first_timeout) {
+		d->now - d->log.failed_at > CN_TIME_DISK_FAILURE(d)) {
 		d->log.n_failures = 0;
 	}
 	d->log.failed_at = d->now;
@@ -76,7 +74,7 @@ void cn_durable_disk_failed(struct cn_durable *d)
 	/* Loading again finds out what is left, and sets the mark. */
 	d->log.phase = CN_LOG_UNLOADED;
 	d->log.retry_at = CN_NEVER;
-	d->direct.choice.passed_over = d->host.incarnation;
+	cn_direct_pass_over_self(d);
 	cn_durable_end_epoch(d);
 	cn_durable_rematch(d);
 	cn_durable_receiver_give_up(d);
@@ -183,7 +181,7 @@ static void state_stored(struct cn_durable *d, const struct cn_store_request *r)
 	}
 	d->log.stored = r->state;
 	if (d->election.vote == CN_VOTE_STORING && r->state.promise == d->election.epoch) {
-		d->election.vote = CN_VOTE_STORED;
+		cn_durable_advance_vote(d, CN_VOTE_STORING);
 	}
 }
 
@@ -319,9 +317,9 @@ static void update_state(struct cn_durable *d)
 		log->appending = false;
 		log->state.promise = d->election.epoch;
 		log->state.committed = committed(d);
-		d->election.vote = CN_VOTE_STORING;
+		cn_durable_advance_vote(d, CN_VOTE_DUE);
 		if (CN_MUTANT(durable_promises_again) && log->stored.promise == d->election.epoch) {
-			d->election.vote = CN_VOTE_STORED;
+			cn_durable_advance_vote(d, CN_VOTE_STORING);
 		}
 	}
 	if (!cn_durable_follows(d)) {
@@ -346,7 +344,7 @@ static bool may_try(struct cn_durable *d)
 		const uint32_t doublings =
 			log->full && log->phase == CN_LOG_UNLOADED ? FAILURES_MAX : log->n_failures;
 
-		log->retry_at = d->now + (d->host.limits.first_timeout / 16 << doublings);
+		log->retry_at = d->now + (CN_TIME_DISK_RETRY(d) << doublings);
 	}
 	return cn_durable_reached(d, log->retry_at);
 }
@@ -439,7 +437,7 @@ static bool check_files(struct cn_durable *d)
 	struct cn_durable_log *log = &d->log;
 
 	if (log->check_at == CN_NEVER) {
-		log->check_at = d->now + d->host.limits.first_timeout;
+		log->check_at = d->now + CN_TIME_DISK_CHECK(d);
 	}
 	/* An election must not wait for the sync of an idle log's check. */
 	if (d->election.vote == CN_VOTE_STORING || d->election.vote == CN_VOTE_DUE ||

@@ -2,9 +2,6 @@
 /* The wall clock and the sync time of a majority, from the voters' reports. */
 #include "ipc-shm/replication/consensus/parts.h"
 
-/** A clock that is so many first timeouts behind the log loses a tie. */
-#define CLOCK_BEHIND_TIMEOUTS 10u
-
 /** One value of each voter that has reported, ascending. */
 struct samples {
 	uint32_t n;
@@ -65,9 +62,7 @@ uint64_t cn_durable_majority_clock(const struct cn_durable *d, uint64_t own)
 	}
 	/* In a tie the earlier clock wins, since the log's time cannot be taken back. */
 	lower = s.at[(s.n - 1) / 2];
-	return lower + CLOCK_BEHIND_TIMEOUTS * d->host.limits.first_timeout < d->log.last.time_ns
-		       ? s.at[s.n / 2]
-		       : lower;
+	return lower + CN_TIME_CLOCK_BEHIND(d) < d->log.last.time_ns ? s.at[s.n / 2] : lower;
 }
 
 uint64_t cn_durable_timestamp(const struct cn_durable *d)
@@ -76,8 +71,8 @@ uint64_t cn_durable_timestamp(const struct cn_durable *d)
 	const uint64_t majority = cn_durable_majority_clock(d, own);
 	const uint64_t distance = own > majority ? own - majority : majority - own;
 
-	return distance <= d->host.limits.first_timeout || CN_MUTANT(durable_own_clock) ? own
-											: majority;
+	return distance <= CN_TIME_CLOCK_TRUSTED(d) || CN_MUTANT(durable_own_clock) ? own
+										    : majority;
 }
 
 uint64_t cn_durable_epoch_timestamp(const struct cn_durable *d)

@@ -21,12 +21,6 @@
 /** Clients' calls wait for a peer at most so long at a time [slices]. */
 #define YIELD_SLICES_MAX 40u
 
-/** 1 ms. */
-static cn_ns slice(const struct cn_durable *d)
-{
-	return d->host.limits.first_timeout / 1000;
-}
-
 bool cn_durable_pace_next(struct cn_durable *d)
 {
 	struct cn_durable_pace *p = &d->pace;
@@ -34,10 +28,11 @@ bool cn_durable_pace_next(struct cn_durable *d)
 
 	if (n == 0) {
 		p->began = d->host.clock(d->host.env);
-	} else if (n == ENTRIES_MAX || ((d->config.service || n % CLOCK_STRIDE == 0 ||
-						p->time * CLOCK_STRIDE >= p->n * slice(d)) &&
-					       d->host.clock(d->host.env) - p->began >= slice(d) &&
-					       !CN_MUTANT(load_applies_without_end))) {
+	} else if (n == ENTRIES_MAX ||
+		   ((d->config.service || n % CLOCK_STRIDE == 0 ||
+			    p->time * CLOCK_STRIDE >= p->n * CN_TIME_APPLY_SLICE(d)) &&
+			   d->host.clock(d->host.env) - p->began >= CN_TIME_APPLY_SLICE(d) &&
+			   !CN_MUTANT(load_applies_without_end))) {
 		cn_durable_wake(d, d->now);
 		return false;
 	}
@@ -53,7 +48,9 @@ static void time_commit(struct cn_durable *d, cn_ns spent)
 	if (p->timed_index != 0 && d->log.safe >= p->timed_index) {
 		const cn_ns idle = d->now - cn_ns_min(d->now, p->timed_since);
 
-		p->idle = (3 * p->idle + cn_ns_min(idle, IDLE_SLICES_MAX * slice(d))) / 4;
+		p->idle =
+			(3 * p->idle + cn_ns_min(idle, IDLE_SLICES_MAX * CN_TIME_APPLY_SLICE(d))) /
+			4;
 		p->timed_index = 0;
 	}
 	if (p->timed_index == 0 && d->history.head.index > d->log.safe) {
@@ -66,18 +63,19 @@ static void time_commit(struct cn_durable *d, cn_ns spent)
 /** A slow disk commits as much work at once. */
 static cn_ns syncs(const struct cn_durable *d)
 {
-	return QUEUE_SYNCS * cn_ns_min(d->health.sync_ns, d->host.limits.first_timeout);
+	return QUEUE_SYNCS * cn_ns_min(d->health.sync_ns, CN_TIME_KEEP_UP(d));
 }
 
 static void note_calls(struct cn_durable *d, cn_ns spent)
 {
 	struct cn_durable_pace *p = &d->pace;
-	const cn_ns least = QUEUE_SLICES * slice(d);
+	const cn_ns least = QUEUE_SLICES * CN_TIME_APPLY_SLICE(d);
 	const cn_ns commit = CN_MAX(syncs(d), QUEUE_IDLES * p->idle);
 	/* In debt, apply() is meant to fall idle. */
 	const cn_ns queue = p->debt > least ? least : least + commit;
 
-	while (p->n > MEMORY_CALLS || (p->n != 0 && p->time > MEMORY_SLICES * slice(d))) {
+	while (p->n > MEMORY_CALLS ||
+		(p->n != 0 && p->time > MEMORY_SLICES * CN_TIME_APPLY_SLICE(d))) {
 		p->n /= 2;
 		p->time = p->n != 0 ? p->time / 2 : 0;
 	}
@@ -93,7 +91,8 @@ static void judge_lag(struct cn_durable *d)
 	const uint64_t n_left = d->log.safe - CN_MIN(d->log.safe, d->apply.point.index);
 	const uint64_t n = (p->lags ? 3 : 1) * n_left;
 
-	p->lags = n > LAG_CALLS && n * (p->time / (p->n + 1)) > LAG_SLICES * slice(d) + syncs(d);
+	p->lags = n > LAG_CALLS &&
+		  n * (p->time / (p->n + 1)) > LAG_SLICES * CN_TIME_APPLY_SLICE(d) + syncs(d);
 }
 
 /** A peer that hangs keeps its flag, but logs nothing. */
@@ -114,8 +113,8 @@ static void count_debt(struct cn_durable *d, cn_ns spent)
 {
 	struct cn_durable_pace *p = &d->pace;
 	const cn_ns elapsed = d->now - cn_ns_min(d->now, p->debt_at);
-	const cn_ns queue = QUEUE_SLICES * slice(d);
-	const cn_ns longest = YIELD_SLICES_MAX * slice(d);
+	const cn_ns queue = QUEUE_SLICES * CN_TIME_APPLY_SLICE(d);
+	const cn_ns longest = YIELD_SLICES_MAX * CN_TIME_APPLY_SLICE(d);
 
 	p->debt_at = d->now;
 	if (!has_peer_that_lags(d)) {

@@ -4,6 +4,7 @@
 #define CN_DURABLE_PARTS_H
 
 #include "ipc-shm/replication/consensus/core.h"
+#include "ipc-shm/replication/consensus/times.h"
 
 /* durable.c */
 
@@ -65,6 +66,10 @@ void cn_durable_on_propose(struct cn_durable *d, const struct cn_durable_msg *m,
 void cn_durable_on_answer(struct cn_durable *d, const struct cn_durable_msg *m);
 /** Answers, proposes, and watches for progress. @role owner */
 void cn_durable_election_tick(struct cn_durable *d);
+/** The promise is being stored, or has been. @role owner */
+void cn_durable_advance_vote(struct cn_durable *d, enum cn_durable_vote from);
+/** The open election has a result, with these voters. @role owner */
+void cn_durable_decide(struct cn_durable *d, const struct cn_voters *voters);
 
 /* tally.c */
 

@@ -90,10 +90,15 @@ void cn_durable_reads_tick(struct cn_durable *d)
 	}
 	if (r->round == CN_ROUND_ORDERED && is_confirmed(d)) {
 		r->round = CN_ROUND_CONFIRMED;
-		d->election.moved = true;
+		cn_durable_note_progress(d, true);
 	}
 	if (r->round == CN_ROUND_CONFIRMED && d->apply.phase == CN_STATE_WHOLE &&
 		d->apply.point.index >= r->index) {
+		cn_assert(cn_durable_epoch_is(d, r->epoch) && r->rank != 0);
+		cn_assert(r->service.n_done <= r->service.n_sent &&
+			  r->service.n_sent <= r->service.n_asked);
+		cn_assert(r->program.n_done <= r->program.n_sent &&
+			  r->program.n_sent <= r->program.n_asked);
 		r->service.n_done = r->service.n_sent;
 		while (r->program.n_done < r->program.n_sent && cn_durable_alive(d)) {
 			d->config.readable(d->config.context, ++r->program.n_done, CS_OK);

@@ -46,7 +46,7 @@ void cn_durable_on_chunk(struct cn_durable *d, const struct cn_durable_msg *m)
 	struct cn_durable_receiver *r = &d->receiver;
 	const struct cn_durable_chunk *c = &m->chunk;
 
-	d->election.moved = true; /* the majority may be waiting for this transfer */
+	cn_durable_note_progress(d, true); /* the majority may be waiting for this transfer */
 	if (!is_ours(d, c->to, c->transfer)) {
 		return;
 	}
@@ -108,6 +108,7 @@ static void begin(struct cn_durable *d)
 	if (!cn_durable_file_idle(d)) {
 		return;
 	}
+	cn_assert(r->phase == CN_RECEIVER_IDLE && donor->incarnation != d->host.incarnation);
 	r->pull.to = donor->incarnation;
 	r->pull.transfer++;
 	r->pull.n_received = 0;
@@ -124,6 +125,7 @@ static void go_on(struct cn_durable *d)
 	struct cn_durable_receiver *r = &d->receiver;
 	uint64_t limit = r->pull.n_received + cn_durable_file_room(d);
 
+	cn_assert(r->phase == CN_RECEIVER_ACTIVE && r->pull.n_received <= r->pull.limit);
 	if (r->heard) {
 		r->heard = false;
 		r->deadline = d->now + cn_durable_paced(d, CN_MS(d->config.timeout_ms));

@@ -157,7 +157,7 @@ static bool leads(const struct cn_durable *d)
 static bool is_stuck(const struct cn_durable *d)
 {
 	const cn_ns waited = d->now - d->service.waits_since;
-	const cn_ns limit = d->host.limits.first_timeout / 2;
+	const cn_ns limit = CN_TIME_STUCK(d);
 
 	return waited > limit && waited > cn_durable_paced(d, limit) &&
 	       !CN_MUTANT(service_stuck_serves);

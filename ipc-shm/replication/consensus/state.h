@@ -56,11 +56,13 @@ struct cn_durable_ballot {
 	struct cn_durable_answer answer;
 };
 
-/** election.c */
+/** A replica's part in an election. */
+enum cn_durable_vote { CN_VOTE_NONE, CN_VOTE_DUE, CN_VOTE_STORING, CN_VOTE_STORED, CN_VOTE_SENT };
+
+/** election.c; tally.c names the `obstacle`. */
 struct cn_durable_election {
 	enum { CN_ELECTION_NONE, CN_ELECTION_OPEN, CN_ELECTION_DECIDED } phase;
-	/** This replica's part in it. */
-	enum { CN_VOTE_NONE, CN_VOTE_DUE, CN_VOTE_STORING, CN_VOTE_STORED, CN_VOTE_SENT } vote;
+	enum cn_durable_vote vote;
 	uint64_t epoch, proposer, time_ns; /**< of the winning proposal */
 	uint64_t group[2];                 /**< likewise; zero for the founding of a group */
 	enum cn_replica_mode mode;         /**< likewise */

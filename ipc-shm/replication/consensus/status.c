@@ -48,7 +48,7 @@ static enum coronet_replica_reason without_epoch(const struct cn_durable *d)
 		if (2 * cn_durable_voters_present(d) <= cn_durable_known_voters(d)->n) {
 			return CORONET_REASON_NO_MAJORITY;
 		}
-		return steady > d->host.limits.first_timeout + cn_durable_disk_allowance(d)
+		return steady > CN_TIME_ELECTION(d) + cn_durable_disk_allowance(d)
 			       ? CORONET_REASON_FORGOTTEN
 			       : CORONET_REASON_ELECTION;
 	}

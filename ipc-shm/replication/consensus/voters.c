@@ -10,9 +10,6 @@
  */
 #include "ipc-shm/replication/consensus/parts.h"
 
-/** A request that is not repeated is forgotten after so many first timeouts. */
-#define REQUEST_TIMEOUTS 3u
-
 bool cn_durable_is_voter(const struct cn_voters *voters, uint32_t id)
 {
 	for (uint32_t i = 0; i < voters->n; i++) {
@@ -233,7 +230,7 @@ void cn_durable_voters_tick(struct cn_durable *d)
 		return;
 	}
 	if (w->expires == CN_NEVER) {
-		w->expires = d->now + REQUEST_TIMEOUTS * d->host.limits.first_timeout;
+		w->expires = d->now + CN_TIME_ADMIN_REQUEST(d);
 	}
 	if (d->now >= w->expires) {
 		w->request.id = 0;

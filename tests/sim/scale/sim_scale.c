@@ -3,10 +3,11 @@
  * sim_scale: reports what the phases of scale_play.h cost at growing sizes, and checks:
  *
  *   G1  each phase ends in the right ring, after few others; also with slow CPUs, and with loss
- *   G2  a node's datagrams for a change, beside its periodic heartbeats, grow no faster than the
- * cluster G3  an idle node sends less than 3 Mbit/s for 384 nodes, and in proportion for fewer G4
- * a silent host costs totem.token, and at most a tenth more G5  slow CPUs make a change take
- * longer, but add little to its datagrams G6  loss adds less than twice totem.token to a change
+ *   G2  a node's datagrams for a change, beside its heartbeats, grow no faster than the cluster
+ *   G3  an idle node sends less than 3 Mbit/s for 384 nodes, and in proportion for fewer
+ *   G4  a silent host costs totem.token, and at most a tenth more
+ *   G5  slow CPUs make a change take longer, but add little to its datagrams
+ *   G6  loss adds less than twice totem.token to a change
  */
 #include "rings/base/assert.h"
 #include "tests/sim/mutants.h"

@@ -9,15 +9,8 @@
 
 /** Unanswered pings that depose a sequencer. Each takes a tick, so an own pause does not count. */
 #define PINGS_MAX 8u
-/** Pings in a first timeout: while an own write or read is open, and otherwise. */
-#define PING_RATE_WAITING 160u
-#define PING_RATE_IDLE    4u
-/** After so many first timeouts with a working sequencer, the pings have their first pace again. */
-#define TRUST_TIMEOUTS 4u
-/** A writer takes over from an idle sequencer after so many messages, and this share of a first
- * timeout. */
+/** A writer takes over from an idle sequencer after so many messages, and CN_TIME_TAKEOVER. */
 #define TAKEOVER_MESSAGES 32u
-#define TAKEOVER_SHARE    16u
 /** The waits before a suspicion and before a takeover double so often. */
 #define DOUBLINGS_MAX 5u
 
@@ -39,6 +32,7 @@ static uint64_t incumbent(const struct cn_durable *d)
 	for (uint32_t i = 0; i < d->group.n_peers; i++) {
 		const struct cn_durable_record *r = &d->group.peers[i].record;
 
+		/* Among records of one epoch, prefer the sequencer's. */
 		if (r->epoch + ((r->flags & CN_RECORD_SEQUENCES) != 0) > latest->epoch) {
 			latest = r;
 		}
@@ -80,6 +74,36 @@ uint64_t cn_direct_choose(const struct cn_durable *d, const struct cn_voters *vo
 	return best->incarnation;
 }
 
+void cn_direct_note_proposal(struct cn_durable *d)
+{
+	d->direct.choice.called = d->direct.choice.volunteers = false;
+}
+
+void cn_direct_reset_choice(struct cn_durable *d)
+{
+	struct cn_direct_choice *c = &d->direct.choice;
+
+	cn_assert(d->election.phase == CN_ELECTION_DECIDED);
+	c->passed_over = c->n_own_writes = c->n_pings = 0;
+	c->quiet_since = d->host.clock(d->host.env);
+}
+
+void cn_direct_note_writer(struct cn_durable *d, uint64_t incarnation)
+{
+	struct cn_direct_choice *c = &d->direct.choice;
+
+	if (incarnation == d->election.sequencer) {
+		c->n_own_writes = 0;
+	} else if (incarnation == d->host.incarnation && c->n_own_writes++ == 0) {
+		c->writer_since = d->now;
+	}
+}
+
+void cn_direct_pass_over_self(struct cn_durable *d)
+{
+	d->direct.choice.passed_over = d->host.incarnation;
+}
+
 static void call_election(struct cn_durable *d)
 {
 	d->direct.choice.called = true;
@@ -111,7 +135,7 @@ static bool should_resign(const struct cn_durable *d)
 static bool should_take_over(const struct cn_durable *d)
 {
 	const struct cn_direct_choice *c = &d->direct.choice;
-	const cn_ns wait = d->host.limits.first_timeout / TAKEOVER_SHARE << c->n_takeovers;
+	const cn_ns wait = CN_TIME_TAKEOVER(d) << c->n_takeovers;
 
 	return c->n_own_writes >= TAKEOVER_MESSAGES && d->now >= c->writer_since + wait &&
 	       cn_durable_reason(d) == CORONET_REASON_NONE && !should_resign(d) &&
@@ -122,8 +146,8 @@ static cn_ns ping_interval(const struct cn_durable *d, const struct cn_durable_p
 {
 	const cn_ns rtt = sequencer != NULL ? sequencer->connection.out[CN_STREAM_UNICAST].rtt : 0;
 	const bool waits = d->window.n_done != d->window.n_written || cn_durable_has_open_read(d);
-	const cn_ns idle = d->host.limits.first_timeout / PING_RATE_IDLE;
-	const cn_ns waiting = d->host.limits.first_timeout / PING_RATE_WAITING + rtt / 2;
+	const cn_ns idle = CN_TIME_PING_IDLE(d);
+	const cn_ns waiting = CN_TIME_PING_WAITING(d) + rtt / 2;
 
 	return waits && rtt != 0 ? cn_ns_min(waiting << d->direct.choice.n_suspicions, idle)
 				 : idle << d->direct.choice.n_suspicions;
@@ -150,7 +174,7 @@ static void watch_sequencer(struct cn_durable *d)
 		reaches_sequencer(c, &sequencer->connection.out[CN_STREAM_UNICAST])) {
 		c->n_pings = 0;
 		c->quiet_since = d->now;
-		if (d->now - c->suspected_at > TRUST_TIMEOUTS * d->host.limits.first_timeout) {
+		if (d->now - c->suspected_at > CN_TIME_TRUST(d)) {
 			c->n_suspicions = 0;
 		}
 	}

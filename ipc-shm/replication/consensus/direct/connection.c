@@ -16,7 +16,7 @@ void cn_direct_configure(struct cn_durable *d)
 	d->direct.limits = (struct cn_stream_limits){.buffer = d->host.limits.stream,
 		.segment = max >= CN_DURABLE_DATAGRAM_MIN ? max - CN_DATAGRAM_DATA_HEAD : 0,
 		.ack_delay = d->host.limits.ack_delay,
-		.probe_max = d->host.limits.first_timeout / 4};
+		.probe_max = CN_TIME_PROBE_MAX(d)};
 }
 
 void cn_direct_connect(struct cn_durable *d, struct cn_durable_peer *p)

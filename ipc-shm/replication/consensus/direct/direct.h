@@ -55,9 +55,9 @@ struct cn_direct_connection {
 /** sequencer.c. Offsets go on from one epoch to the next. */
 struct cn_direct_sequencer {
 	struct cn_stream_buffer buffer;
-	uint64_t start, end;                   /**< of this epoch's stream */
-	uint64_t consumed;                     /**< by the sequencer itself */
-	uint64_t committed;                    /**< all entries before this offset are */
+	uint64_t start, end; /**< of this epoch's stream */
+	uint64_t consumed;   /**< by the sequencer itself */
+	uint64_t committed;  /**< stream offset below which every entry is committed */
 	uint64_t checkpoint, checkpoint_index; /**< the next value of that, and its last entry */
 	uint64_t serial;
 	uint32_t n_submitters;
@@ -92,7 +92,7 @@ struct cn_durable_direct {
 	uint64_t timestamp;             /**< of the last datagram */
 	uint64_t n_unicast;             /**< bytes ever queued; a new stream starts there */
 	uint8_t *scratch;               /**< for a message that wraps */
-	cn_ns late;                     /**< the last tick came so long after it was due */
+	cn_ns late;                     /**< how late the last tick ran */
 	bool unflushed;
 	bool overtaken;                   /**< a message waits for its epoch's decision */
 	uint64_t n_submitted, n_followed; /**< the last serials in this epoch */
@@ -158,6 +158,14 @@ enum cn_durable_kind cn_direct_propose(struct cn_durable *d, struct cn_durable_p
 uint64_t cn_direct_choose(const struct cn_durable *d, const struct cn_voters *voters);
 /** Calls an election that passes the sequencer over. @role owner */
 void cn_direct_depose(struct cn_durable *d);
+/** A proposal has won, which ends this replica's own call for one. @role owner */
+void cn_direct_note_proposal(struct cn_durable *d);
+/** A new epoch's sequencer starts without suspicion. @role owner */
+void cn_direct_reset_choice(struct cn_durable *d);
+/** A message with a replica's writes was ordered; the only writer takes over. @role owner */
+void cn_direct_note_writer(struct cn_durable *d, uint64_t incarnation);
+/** This replica's disk has failed, so it proposes another sequencer next. @role owner */
+void cn_direct_pass_over_self(struct cn_durable *d);
 /** Calls an election if another mode or sequencer is due. @role owner */
 void cn_direct_choice_tick(struct cn_durable *d);
 

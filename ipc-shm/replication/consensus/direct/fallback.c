@@ -10,20 +10,17 @@
 
 /** Reports that must arrive during one stall. Two may just enclose a pause of either process. */
 #define STALLED_REPORTS 3u
-/** The first and the longest fallback [first timeouts]. Each failed retry costs another stall. */
-#define DURATION_MIN    30u
-#define DURATION_MAX    1920u
+/** A fallback that recurs lasts so many times longer, since each failed retry costs a stall. */
 #define DURATION_FACTOR 4u
 
 static void fall_back(struct cn_durable *d, uint32_t node, cn_ns now)
 {
 	struct cn_direct_fallback *f = &d->direct.fallback;
-	const cn_ns first = d->host.limits.first_timeout;
-	const bool recurs = f->duration != 0 && now < f->until + DURATION_MAX * first;
+	const bool recurs = f->duration != 0 && now < f->until + CN_TIME_FALLBACK_MAX(d);
 
 	cn_assert(f->node == 0 && node != 0);
-	f->duration = recurs ? cn_ns_min(f->duration * DURATION_FACTOR, DURATION_MAX * first)
-			     : DURATION_MIN * first;
+	f->duration = recurs ? cn_ns_min(f->duration * DURATION_FACTOR, CN_TIME_FALLBACK_MAX(d))
+			     : CN_TIME_FALLBACK_MIN(d);
 	f->until = now + f->duration;
 	f->node = node;
 	d->counters.fallbacks++;
@@ -34,7 +31,7 @@ static void fall_back(struct cn_durable *d, uint32_t node, cn_ns now)
 static bool count_report(const struct cn_durable *d, struct cn_stream_stall *stall, cn_ns now)
 {
 	/* Reports that have queued up arrive together, and count as one. */
-	if (stall->retried && now >= stall->reported_at + d->host.limits.first_timeout / 2) {
+	if (stall->retried && now >= stall->reported_at + CN_TIME_STALL_REPORT(d)) {
 		stall->retried = false;
 		stall->reported_at = now;
 		stall->n_reports++;

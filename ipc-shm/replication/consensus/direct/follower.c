@@ -31,19 +31,13 @@ static void take_position(struct cn_durable *d, const struct cn_durable_position
 static void note_origin(struct cn_durable *d, const struct cn_durable_header *header)
 {
 	struct cn_durable_peer *p = cn_durable_peer(d, header->incarnation);
-	struct cn_direct_choice *c = &d->direct.choice;
 
 	if (p != NULL) {
 		p->connection.awaited_index = d->history.head.index;
 		p->connection.awaited_reads = d->history.n_reads;
 	}
-	if (header->kind != CN_DURABLE_WRITES) {
-		return;
-	}
-	if (header->incarnation == d->election.sequencer) {
-		c->n_own_writes = 0;
-	} else if (header->incarnation == d->host.incarnation && c->n_own_writes++ == 0) {
-		c->writer_since = d->now;
+	if (header->kind == CN_DURABLE_WRITES) {
+		cn_direct_note_writer(d, header->incarnation);
 	}
 }
 

@@ -13,9 +13,7 @@ void cn_direct_begin_epoch(struct cn_durable *d)
 	struct cn_direct_sequencer *s = &d->direct.sequencer;
 
 	d->direct.n_submitted = d->direct.n_followed = 0;
-	d->direct.choice.passed_over = d->direct.choice.n_own_writes = 0;
-	d->direct.choice.n_pings = 0;
-	d->direct.choice.quiet_since = d->host.clock(d->host.env);
+	cn_direct_reset_choice(d);
 	d->direct.throttle = (struct cn_direct_throttle){0};
 	s->start = s->consumed = s->committed = s->checkpoint = s->end;
 	s->serial = s->checkpoint_index = s->n_submitters = 0;

@@ -6,16 +6,9 @@
  */
 #include "ipc-shm/replication/consensus/parts.h"
 
-/** Periods of measurement in a first timeout. */
-#define PERIOD_RATE 4u
 /** Periods in a row without a gain that begin the help, and that end it. */
 #define PERIODS_BEFORE  2u
 #define PERIODS_IN_VAIN 8u
-
-static cn_ns period(const struct cn_durable *d)
-{
-	return d->host.limits.first_timeout / PERIOD_RATE;
-}
 
 uint64_t cn_direct_released(const struct cn_durable *d)
 {
@@ -26,7 +19,8 @@ uint64_t cn_direct_released(const struct cn_durable *d)
 	if (t->budget == 0) {
 		return end;
 	}
-	allowed = t->budget * cn_ns_min(d->now - t->since, period(d)) / period(d);
+	allowed = t->budget * cn_ns_min(d->now - t->since, CN_TIME_THROTTLE_PERIOD(d)) /
+		  CN_TIME_THROTTLE_PERIOD(d);
 	return CN_MIN(end, t->sent + (allowed & ~(uint64_t)7));
 }
 
@@ -83,7 +77,7 @@ void cn_direct_throttle_tick(struct cn_durable *d)
 		t->backlogged += d->now - t->sampled_at;
 	}
 	t->sampled_at = d->now;
-	if (d->now < t->since + period(d) || !cn_durable_serving(d)) {
+	if (d->now < t->since + CN_TIME_THROTTLE_PERIOD(d) || !cn_durable_serving(d)) {
 		return;
 	}
 	for (uint32_t i = 0; i < d->group.n_peers && t->commit != 0; i++) {

@@ -232,7 +232,12 @@ static void describe(const struct cn_replica_base *r, struct cn_durable_status *
 	}
 }
 
-/** @return true if no more is to be waited for: a successor works, or another member has left */
+/**
+ * Any member's leave, also a non-voter's, makes the others elect again. That election can choose
+ * this replica, whose last record is a sequencer's, and then no successor comes until it leaves.
+ *
+ * @return true if no more is to be waited for: a successor works, or another member has left
+ */
 static bool ends_hand_over(const struct coronet_event *e, uint64_t epoch)
 {
 	return e->type == CN_GROUP_EVENT_PROGRESS ? cn_durable_is_successor(e->data, e->len, epoch)

@@ -47,10 +47,13 @@
 	X(reuse_any_length, "a short segment is reused as a whole one") \
 	X(reuse_of_earlier_run, "a segment is reused whose end this run has not seen") \
 	X(reuse_of_changed_file, "a spare is reused although somebody has changed it") \
+	X(reuse_of_cut_file, "a segment is reused although it was cut while it was the last") \
 	X(reuse_of_linked_file, "a segment is reused although a backup has a link to it") \
+	X(reuse_of_linked_spare, "a spare is reused although it was linked after its preparation") \
 	X(reuse_unbounded, "every trimmed segment is kept as a spare") \
 	X(spares_outlast_loading, "loading leaves the spares of an earlier run") \
 	X(spares_fill_disk, "spares are kept on a full disk") \
+	X(spares_refill_disk, "the trim that follows a full disk leaves spares") \
 	X(reuse_in_old_version, "segments are reused in a directory of version 1 or 2") \
 	X(converts_unasked, "a start raises the directory's version") \
 	X(mirror_replaces_early, "a backup is replaced before the new snapshot has its log") \

@@ -278,8 +278,8 @@ enum cn_io cn_log_trim(struct cn_store *store, uint64_t index, uint64_t keep)
 	cn_assert(store->segments[n].first <= store->snapshot.point.index + 1);
 	store->state.state.first_segment = store->segments[n].number;
 	io = cn_store_write_state(store);
-	for (size_t i = 0; i < n && io == CN_IO_OK; i++) {
-		cn_reuse_offer(store, &store->segments[i]);
+	if (io == CN_IO_OK) {
+		cn_reuse_offer(store, n);
 	}
 	cn_log_keep_segments(store, n, store->n_segments - n);
 	if (io == CN_IO_OK) {

@@ -26,15 +26,19 @@ static bool has_room(const struct cn_store *store, uint64_t n_added)
 	       n_added - CN_MIN(spares->n_taken, n_prepared) < CN_SPARES_MAX;
 }
 
-/** What lies behind the last batch must be known, and short enough to be zeroed in one step. */
+/**
+ * What lies behind the last batch must be known, and short enough to be zeroed in one step. A file
+ * that was cut while it was the last segment has a valid stamp, but with another length.
+ */
 static bool qualifies(const struct cn_store *store, const struct cn_segment *segment)
 {
 	return (segment->len == store->options.segment_len || CN_MUTANT(reuse_any_length)) &&
+	       (segment->stamp.len == segment->len || CN_MUTANT(reuse_of_cut_file)) &&
 	       (segment->clean_end != 0 || CN_MUTANT(reuse_of_earlier_run)) &&
 	       segment->len - segment->clean_end <= CN_BATCH_SPAN_MAX;
 }
 
-void cn_reuse_offer(struct cn_store *store, const struct cn_segment *segment)
+static void offer(struct cn_store *store, const struct cn_segment *segment)
 {
 	struct cn_spares *spares = &store->maintenance.spares;
 	const uint64_t n_added = atomic_load_explicit(&spares->n_added, memory_order_relaxed);
@@ -59,10 +63,32 @@ void cn_reuse_offer(struct cn_store *store, const struct cn_segment *segment)
 	atomic_store_explicit(&spares->n_added, n_added + 1, memory_order_release);
 }
 
+void cn_reuse_offer(struct cn_store *store, size_t n)
+{
+	struct cn_spares *spares = &store->maintenance.spares;
+
+	for (size_t i = 0; i < n && (!spares->lacks_space || CN_MUTANT(spares_refill_disk)); i++) {
+		offer(store, &store->segments[i]);
+	}
+	spares->lacks_space = false;
+}
+
 static bool is_unchanged(
 	const struct cn_store *store, const char *name, const struct cn_spare_segment *spare)
 {
 	return cn_store_has_stamp(store, name, spare->stamp) || CN_MUTANT(reuse_of_changed_file);
+}
+
+/** A backup can link a spare at any time, and that leaves the stamp as it is. */
+static bool has_one_name(struct cn_fs *fs, const char *name)
+{
+	const int file = fs->open(fs, name, 0);
+	const bool has_one = file >= 0 && !fs->has_second_name(fs, file);
+
+	if (file >= 0) {
+		fs->close(fs, file);
+	}
+	return has_one || CN_MUTANT(reuse_of_linked_spare);
 }
 
 uint64_t cn_reuse_take(struct cn_store *store, const char *name)
@@ -79,7 +105,7 @@ uint64_t cn_reuse_take(struct cn_store *store, const char *name)
 		if (!spare->is_usable) {
 			continue;
 		}
-		if (is_unchanged(store, old_name, spare) &&
+		if (is_unchanged(store, old_name, spare) && has_one_name(store->fs, old_name) &&
 			store->fs->rename(store->fs, old_name, name) == 0) {
 			return cn_format_file_key(store->state.salt, spare->number);
 		}
@@ -105,11 +131,17 @@ void cn_reuse_drop(struct cn_store *store)
 	(void)store->fs->list(store->fs, discard_if_spare, store); /* the next call tries again */
 }
 
+void cn_reuse_make_room(struct cn_store *store)
+{
+	store->maintenance.spares.lacks_space = true;
+	cn_reuse_drop(store);
+}
+
 bool cn_reuse_is_due(const struct cn_store *store)
 {
 	const struct cn_spares *spares = &store->maintenance.spares;
 
-	/* Pairs with the release in cn_reuse_offer(). */
+	/* Pairs with the release in offer(). */
 	return atomic_load_explicit(&spares->n_added, memory_order_acquire) !=
 	       atomic_load_explicit(&spares->n_prepared, memory_order_relaxed);
 }

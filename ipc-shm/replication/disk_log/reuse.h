@@ -33,10 +33,11 @@ struct cn_spares {
 	_Atomic uint64_t n_added;    /**< by requests */
 	_Atomic uint64_t n_prepared; /**< by maintenance */
 	uint64_t n_taken;            /**< or dropped, by requests; may be ahead of n_prepared */
+	bool lacks_space;            /**< by requests: the disk was full since the last trim */
 };
 
-/** Makes a spare of a segment that the state file no longer names, if it qualifies. @role owner */
-void cn_reuse_offer(struct cn_store *store, const struct cn_segment *segment);
+/** Makes spares of the first n segments, which are trimmed, if they qualify. @role owner */
+void cn_reuse_offer(struct cn_store *store, size_t n);
 
 /**
  * Gives a prepared spare this name.
@@ -48,6 +49,9 @@ uint64_t cn_reuse_take(struct cn_store *store, const char *name);
 
 /** Hands all spares, also those of earlier runs, to maintenance for deletion. @role owner */
 void cn_reuse_drop(struct cn_store *store);
+
+/** The disk is full: drops the spares, and lets the next trim leave none. @role owner */
+void cn_reuse_make_room(struct cn_store *store);
 
 /** @return true if a spare waits for cn_reuse_prepare() @role any */
 bool cn_reuse_is_due(const struct cn_store *store);

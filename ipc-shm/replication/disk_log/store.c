@@ -286,7 +286,7 @@ void cn_store_execute(struct cn_store *store, struct cn_store_request *request)
 				       : cn_store_say(store, CN_IO_REFUSED, NULL,
 						 "it is open for reading, or has no identity yet"));
 		if (request->result != CN_STORE_OK && lacks_space(store)) {
-			cn_reuse_drop(store);
+			cn_reuse_make_room(store);
 		}
 	}
 	if (request->op == CN_STORE_LOAD) {

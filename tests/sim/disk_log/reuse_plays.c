@@ -137,6 +137,27 @@ static void harm_spares(uint64_t seed)
 	end(run);
 }
 
+/** The last segment is cut, and trimmed before a check notices. */
+static void cut_last_segment(uint64_t seed)
+{
+	struct run *run = begin_with_cycles("cut", seed, 1);
+	struct cn_fs *fs = cn_simfs_fs(run->disk);
+	char name[CN_FILE_NAME_MAX];
+	struct cn_fs_stamp stamp;
+	uint64_t number;
+
+	fill_log(run, 8 + below(run, 8));
+	number = take_census(run).last_segment;
+	cn_format_name(CN_FILE_SEGMENT, number, name);
+	run->may_be_marked = run->is_damaged = true;
+	cn_assert(cn_simfs_truncate_file(run->disk, name));
+	(void)(fill_log(run, 8) && trim_all(run));
+	cn_format_name(CN_FILE_SPARE, number, name);
+	expect(run, fs->stamp(fs, name, -1, &stamp) < 0 || stamp.len == SEGMENT_LEN, "S11",
+		"a spare is too short");
+	end(run);
+}
+
 /** Sectors that fall back to their old contents are a hole, as zeros are. */
 static void lose_batches_over_old_contents(uint64_t seed)
 {
@@ -155,10 +176,45 @@ static void link_segments(uint64_t seed)
 	struct run *run = begin_with_cycles("links", seed, 1);
 
 	fill_log(run, 20);
-	cn_simfs_link_segments(run->disk);
+	cn_simfs_link_files(run->disk, "segment-");
 	cycle(run);
 	finish_maintenance(run);
 	expect(run, !cn_simfs_has_harmed_link(run->disk), "S10", "a backup is harmed");
+	end(run);
+}
+
+static void link_prepared_spares(uint64_t seed)
+{
+	struct run *run = begin_with_cycles("linked_spares", seed, 0);
+
+	fill_log(run, 30);
+	trim_all(run);
+	finish_maintenance(run);
+	cn_assert(take_census(run).n_spares != 0);
+	cn_simfs_link_files(run->disk, "spare-");
+	fill_log(run, 16);
+	finish_maintenance(run);
+	expect(run, !cn_simfs_has_harmed_link(run->disk), "S10", "a backup is harmed");
+	end(run);
+}
+
+/** The trim that follows a full disk is there to make room. Later ones leave spares again. */
+static void trim_for_room(uint64_t seed)
+{
+	struct run *run = begin_with_cycles("room", seed, 0);
+
+	fill_log(run, 30);
+	run->is_full = true;
+	cn_simfs_set_full(run->disk, true);
+	take_snapshot(run);
+	cn_assert(run->request.result == CN_STORE_FULL);
+	cn_simfs_set_full(run->disk, false);
+	run->is_full = false;
+	trim_all(run);
+	expect(run, take_census(run).n_spares == 0, "S11", "a trim frees nothing on a full disk");
+	fill_log(run, 30);
+	trim_all(run);
+	expect(run, take_census(run).n_spares != 0, "S11", "a full disk has ended the reuse");
 	end(run);
 }
 
@@ -242,7 +298,8 @@ static uint64_t convert(uint64_t seed, uint64_t version)
 uint64_t play_reuse(uint64_t seed)
 {
 	static void (*const plays[])(uint64_t) = {restart_between_trims, harm_spares,
-		leave_ends_unused, lose_batches_over_old_contents, link_segments, run_out_of_space};
+		leave_ends_unused, lose_batches_over_old_contents, link_segments, run_out_of_space,
+		link_prepared_spares, trim_for_room, cut_last_segment};
 
 	if (seed % 5 == 2) {
 		plays[seed / 5 % CN_ARRAY_LEN(plays)](seed);

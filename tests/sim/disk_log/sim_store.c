@@ -12,7 +12,7 @@
  *   S8   a change of the voters survives a power failure, also without syncs
  *   S9   a trimmed file that still has its segment's name is as it was
  *   S10  a file with a second name is neither overwritten nor cut
- *   S11  spares are bounded, and go at each loading and on a full disk
+ *   S11  spares are bounded and of full length, and go at each loading and on a full disk
  *   S12  a directory keeps its version and reuses nothing until it is converted, and then does
  */
 #include "ipc-shm/replication/disk_log/reuse.h"

@@ -617,12 +617,12 @@ void cn_simfs_fail_sync(struct cn_simfs *sim, uint64_t n)
 	sim->syncs_left = n;
 }
 
-void cn_simfs_link_segments(struct cn_simfs *sim)
+void cn_simfs_link_files(struct cn_simfs *sim, const char *prefix)
 {
 	for (size_t i = 0; i < sim->cached.n; i++) {
 		const struct link *link = &sim->cached.links[i];
 
-		link->inode->has_link |= strstr(link->name, "segment-") == link->name;
+		link->inode->has_link |= strstr(link->name, prefix) == link->name;
 	}
 }
 

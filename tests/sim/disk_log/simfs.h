@@ -81,8 +81,8 @@ void cn_simfs_back_up(struct cn_simfs *sim);
 bool cn_simfs_zero_range(struct cn_simfs *sim, const char *prefix);
 bool cn_simfs_restore_file(struct cn_simfs *sim, const char *prefix);
 
-/** Gives each segment a second name outside the directory, as `cp -al` does. */
-void cn_simfs_link_segments(struct cn_simfs *sim);
+/** Gives each file with this prefix a second name outside the directory, as `cp -al` does. */
+void cn_simfs_link_files(struct cn_simfs *sim, const char *prefix);
 
 /** True if such a file was cut, or its header overwritten. */
 bool cn_simfs_has_harmed_link(const struct cn_simfs *sim);

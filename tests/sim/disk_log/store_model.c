@@ -41,8 +41,9 @@ bool execute(struct run *run, struct cn_store_request request)
 		run->stored = run->wanted;
 		run->refused = request.op == CN_STORE_APPEND ? 0 : run->refused;
 	} else {
-		const bool is_covered_hole = run->lost_cache && request.op == CN_STORE_READ &&
-					     request.index <= run->stored.snapshot.index;
+		const bool is_covered_hole =
+			request.op == CN_STORE_READ && run->request.result == CN_STORE_GONE &&
+			request.index <= CN_MIN(run->lost_up_to, run->stored.snapshot.index);
 
 		expect(run,
 			run->request.result == CN_STORE_FULL ? run->is_full
@@ -397,16 +398,19 @@ void stop(struct run *run, enum ending ending)
 		[KILL] = cn_simfs_kill,
 		[LOST_CACHE] = cn_simfs_lose_cache,
 		[CLEAN_STOP] = cn_simfs_power_fail};
+	const bool is_exposed = ending != KILL && (run->no_sync || run->was_unsynced);
 
 	if (ending == CLEAN_STOP) {
 		cn_store_finish(run->store);
 	}
+	/* A clean stop syncs everything, unless the store or the disk has failed first. */
+	if (is_exposed && !(ending == CLEAN_STOP && works(run))) {
+		run->lost_up_to = run->stored.last;
+	}
 	cn_store_close(run->store);
 	run->store = NULL;
 	endings[ending](run->disk);
-	if (ending != KILL && (run->no_sync || run->was_unsynced)) {
-		run->may_be_marked = run->lost_cache = true;
-	}
+	run->may_be_marked |= is_exposed;
 	run->was_unsynced |= run->no_sync;
 }
 

@@ -42,12 +42,13 @@ struct run {
 	bool no_sync;
 	bool converts;
 	bool was_unsynced; /**< no store with syncs has loaded since one without */
-	bool lost_cache; /**< without syncs, so segments that the snapshot covers may have holes */
 	bool may_be_marked;
 	bool must_be_marked;
 	bool is_damaged;  /**< the files may have damage that nobody has met yet */
 	bool is_full;     /**< or short of descriptors */
 	uint64_t refused; /**< the last chain of a batch whose write has met a shortage */
+	/** The log's end at the last loss of unsynced pages: holes may lie up to this index. */
+	uint64_t lost_up_to;
 	struct model stored;
 	struct model wanted; /**< if the open request succeeds */
 	struct cn_log_point points[INDEX_MAX];

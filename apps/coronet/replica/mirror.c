@@ -174,12 +174,16 @@ static bool refuse_other_history(struct mirror *m)
 /** @return false if the mirror cannot go on after this error of a client */
 static bool lose_source(struct mirror *m, struct source *s, cs_error_t err)
 {
+	/* An unrelated group gives the same error, but says nothing about the own one's history. */
+	const bool is_other_history = err == CS_ERR_FAILED_OPERATION &&
+				      s->remote.protocol->refusal != CS_ERR_FAILED_OPERATION;
+
 	(void)cn_replica_cmd_fail("%s%s", coronet_client_explain(s->remote.client),
 		err == CS_ERR_NO_SECTIONS ? " Fetching a new snapshot." : "");
 	close_source(s);
 	if (s == &m->fresh) {
 		cn_mirror_drop_next(&m->dir);
-	} else if (err == CS_ERR_FAILED_OPERATION) {
+	} else if (is_other_history) {
 		return refuse_other_history(m);
 	}
 	return err == CS_ERR_NO_SECTIONS;

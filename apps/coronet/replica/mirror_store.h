@@ -60,7 +60,7 @@ void cn_mirror_drop_next(struct cn_mirror_dir *dir);
 /** Replaces the current copy by the next. @return false: the disk has either. @role owner */
 CN_MUST_CHECK bool cn_mirror_replace(struct cn_mirror_dir *dir);
 
-/** Links the current copy into a subdirectory (mirror_keep.c). @return false if not @role owner */
+/** Keeps the current copy in a subdirectory (mirror_keep.c). @return false if not @role owner */
 CN_MUST_CHECK bool cn_mirror_keep(const struct cn_mirror_dir *dir);
 
 #endif

@@ -214,11 +214,40 @@ def trim(g):
     vsrun.wait_for(lambda: oldest() != before, PATIENCE, "the log is not trimmed")
 
 
+def keep_beside_older_copies(g, path, older):
+    """Only the oldest mirror that has kept its name goes, and so does an unfinished copy."""
+    for name in "kept-0-1", "kept-0-9", "kept-0-10", "kept-0-11", "kept-0-2.mine", "kept.tmp":
+        shutil.copytree(older, path / name)
+    replica(g, "recover", "--yes", "--id=1", path / "kept-0-1", says="group of one")
+    no_links = ("env", "LSAN_OPTIONS=detect_leaks=0", "strace", "-o", "/dev/null",
+                "-e", "trace=linkat", "-e", "inject=linkat:error=EPERM")
+    Command(g, "mirror", path, "--once", prefix=no_links).ends(0, "kept-0-9 is deleted")
+    expect_equal("the older copies", sorted(p.name for p in path.glob("kept-0-*")),
+                 ["kept-0-1", "kept-0-10", "kept-0-11", "kept-0-2.mine"])
+
+
+def another_group(args):
+    """A running mirror's address comes to lead to an unrelated group."""
+    with Chain(args, nodes=1, rate=0) as g:
+        path = g.dir / "mirror"
+        g.admin(1, "create", "ledger", g.directory(1))
+        g.start()
+        g.call()
+        mirror = Command(g, "mirror", path).says("follows it")
+        g.kill(1)
+        shutil.move(g.directory(1), g.dir / "old")
+        g.admin(1, "create", "ledger", g.directory(1))
+        g.start()
+        mirror.ends(2, "another group")
+        expect(not (path / "mirror.diverged").exists(), mirror.text())
+
+
 def lost_writes(args):
-    """A group with no_sync loses writes that three backups have. The first runs before the trim
-    and after it, the second only after it, and the third with the operator's word."""
+    """A group with no_sync loses writes that four backups have. The first runs before the trim
+    and after it, the second only after it, the third with the operator's word, and the fourth
+    without hard links."""
     with Chain(args, nodes=1, rate=0, disks=True, options={"retention": 1, "no_sync": 1}) as g:
-        paths = warned, unaware, trusting = [g.dir / f"backup{i}" for i in range(3)]
+        paths = warned, unaware, trusting, linkless = [g.dir / f"backup{i}" for i in range(4)]
         g.admin(1, "create", "ledger", g.directory(1))
         g.start()
         g.call()
@@ -237,8 +266,10 @@ def lost_writes(args):
             Command(g, "mirror", warned, "--once", option).ends(2, "another history")
         Command(g, "mirror", unaware, "--once").ends(0, "keeps the old copy")
         Command(g, "mirror", trusting, "--once", "--assume-synced").ends(0)
-        expect_equal("the kept copies", [len(list(p.glob("kept-*"))) for p in paths], [0, 1, 0])
-        for path in warned, next(unaware.glob("kept-*")):
+        keep_beside_older_copies(g, linkless, warned)
+        expect_equal("the kept copies", [len(list(p.glob("kept*"))) for p in paths], [0, 1, 0, 5])
+        kept = next(unaware.glob("kept-*"))
+        for path in warned, kept, linkless / kept.name:
             replica(g, "verify", path, says="is sound")
             expect_equal(f"the log of {path}", dump(g, path), had)
             replica(g, "recover", "--yes", "--id=1", path, says="group of one")
@@ -282,7 +313,7 @@ def main():
     parts = [("promotion", promotion), ("long log", long_log)]
     if args.full:
         parts += [(f"{name}, own state", lambda a, p=part: p(a, own=1)) for name, part in parts]
-        parts.append(("full disk", full_disk))
+        parts += [("full disk", full_disk), ("another group", another_group)]
     vsrun.parts(args, [*parts, ("lost writes", lost_writes)])
 
 

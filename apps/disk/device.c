@@ -98,6 +98,14 @@ int cn_device_open(int dir_fd)
 				pread(device_fd, &label, sizeof label, 0) == sizeof label,
 		"read the device's label");
 	if (memcmp(label.magic, LABEL_MAGIC, sizeof label.magic) != 0 || label.id != id) {
+		/* Even a blank device may only have got the name of the right one. */
+		if (id != 0) {
+			cn_disk_exit(CN_EXIT_REFUSED,
+				"device=%s is not this node's volume; check the name, which a "
+				"reboot can change. If the device was replaced or erased, remove "
+				"the file `device`, and the other nodes fill it",
+				cn_settings.device);
+		}
 		require_blank_device();
 		memcpy(label.magic, LABEL_MAGIC, sizeof label.magic);
 		cn_disk_require(getentropy(&label.id, sizeof label.id) == 0 &&

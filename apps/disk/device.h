@@ -13,8 +13,8 @@
 #define CN_DEVICE_START (1u << 20)
 
 /**
- * Opens device= for this process alone. Labels it if it holds only zeros, and ends the node if it
- * has other data and is not this directory's.
+ * Opens device= for this process alone. Labels it if it holds only zeros and the directory has no
+ * device yet. Ends the node at any other device than the directory's.
  *
  * @return its descriptor
  * @role owner

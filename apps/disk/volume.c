@@ -281,7 +281,7 @@ void cn_volume_set_aside(void)
 	if (is_device()) {
 		cn_disk_exit(CN_EXIT_REFUSED,
 			"device=%s has data, but no index; if the other nodes have the disk, erase "
-			"it with `blkdiscard -z`, and they fill it again",
+			"it with `blkdiscard -z`, remove the file `device`, and they fill it again",
 			cn_settings.device);
 	}
 	pthread_mutex_lock(&name_lock);

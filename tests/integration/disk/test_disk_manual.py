@@ -296,9 +296,9 @@ class Load:
 
 
 def restart_behind_the_export(args):
-    def agent(action):
+    def agent(action, address=ADDRESS):
         return site.cluster.run(1, [str(site.find("disk-export")), action], check=False, env={
-            "OCF_RESKEY_disk": "data", "OCF_RESKEY_ip": ADDRESS}).returncode
+            "OCF_RESKEY_disk": "data", "OCF_RESKEY_ip": address}).returncode
 
     with Site(args, (*NODES, 4)) as site:
         site.start_daemons()
@@ -319,6 +319,13 @@ def restart_behind_the_export(args):
         expect_equal("the stop", [agent("stop"), agent("stop"), agent("monitor")], [0, 0, 7])
         vsrun.wait_for(lambda: "10809" not in site.shell(1, "ss -tn state established"), 60,
                        "a client's connection outlives the export")
+        site.shell(1, f"""sysctl -qw net.ipv6.conf.eth0.disable_ipv6=0
+            ip addr add fe80::1/64 dev eth0 nodad && ip addr add fd00::1/64 dev eth0 nodad
+            printf 'fd00::1 six\\n{ADDRESS} four\\n' > /run/hosts
+            mount --bind /run/hosts /etc/hosts""")
+        for address in "four", "six", "fd00::1", "fe80::1%eth0":
+            expect_equal(f"the agent at {address}",
+                         [agent(action, address) for action in ("start", "stop")], [0, 0])
 
 
 def failover(args):

@@ -162,6 +162,11 @@ def on_devices(disk: Disk, args: Namespace) -> None:
             write(connect(disk, 2), 200, 1)
             connect(disk, 2).write(0, content)
         subprocess.run(["blkdiscard", "-f", "-z", other], capture_output=True, check=True)
+        files = [pathlib.Path(disk.dir(1), name) for name in ("device", "index")]
+        stored = [file.read_bytes() for file in files]
+        refused(other, "remove the file `device`")
+        expect([file.read_bytes() for file in files] == stored, "the real device is forgotten")
+        files[0].unlink()
         use(1, other)
         everywhere(disk, 0, content)
         disk.cluster.run(1, [f"{args.build}/apps/coronet/coronet", "replica", "check", "disk"])

@@ -15,7 +15,7 @@ from console import Console
 from machine import peak_mb
 from paths import ROOT
 from results import Figures
-from section import CORONET, P50, P99, Columns, Ratio, Run, Section, Void
+from section import BASELINE, CORONET, P50, P99, Columns, Ratio, Run, Section, Void
 from sections.replicas import ELECTION_S, MANY, ONE, PAUSE, RATE, SMALL, installed
 from systems import CLIENT, HOSTS, Service, System
 
@@ -62,6 +62,15 @@ def coronet_turn(run: Run, system: Service) -> None:
     run.record(KILLED, CORONET, partial(pause, system, 1, 0.5))
 
 
+def baseline_turn(run: Run, system: Service) -> None:
+    """As for Coronet, own writes come between the samples, since they move the sequencer."""
+    system.connect()
+    for case, window in WINDOWS.items():
+        both = [(sample(run, system, 1, window), sample(run, system, CLIENT, window))
+                for _ in pairs(run)]
+        run.sheet.add(case, BASELINE, medians([client for _, client in both]))
+
+
 def etcd_turn(run: Run, system: systems.EtcdService, with_kill: bool) -> None:
     """Through the kill the client stays with a follower, so it need not even reconnect."""
     leader = system.leader()
@@ -80,6 +89,9 @@ def requests(run: Run) -> None:
     for turn in run.turns(3):
         with run.attempt(WINDOWS, CORONET), Service(build, folder) as ours:
             coronet_turn(run, ours)
+        if run.options.baseline:
+            with run.attempt(WINDOWS, BASELINE), Service(run.options.baseline, folder) as old:
+                baseline_turn(run, old)
         if has_etcd:
             with run.attempt(WINDOWS, "etcd"), systems.EtcdService(build, folder) as theirs:
                 etcd_turn(run, theirs, turn == 0)
@@ -143,7 +155,8 @@ def bystanders(run: Run) -> None:
 REQUESTS = Section(
     "service", "requests from another host over TLS, beside etcd", requests, 70,
     {"etcd": "etcd", "etcd-cleartext": "etcd without TLS", OWN: "a replica's own write",
-     CORONET: "Coronet"},
-    (Ratio("against etcd", other="etcd"), Ratio("against the own write", other=OWN)))
+     BASELINE: "baseline", CORONET: "Coronet"},
+    (Ratio("against etcd", other="etcd"), Ratio("against the own write", other=OWN),
+     Ratio("against the baseline", other=BASELINE)))
 BYSTANDERS = Section("bystanders", "a request's time beside idle sessions, and beside a mirror",
                      bystanders, 75, {CORONET: "Coronet"}, columns=Columns.FIGURES)

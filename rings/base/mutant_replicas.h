@@ -147,9 +147,10 @@
 	X(durable_holds_any_log, "the log that is held for a peer has no bound") \
 	X(durable_trims_for_absent, "no log is kept for an absent voter") \
 	X(durable_restart_drops_hold, "a restart forgets that a voter is absent") \
-	X(durable_holds_useless_log, "log is kept for a voter that needs a snapshot anyway") \
-	X(durable_holds_on_full_disk, "log is kept for a voter although a snapshot has no room") \
-	X(durable_holds_all_room, "log is kept for a voter whatever the free space is") \
+	X(retention_holds_useless_log, "log is kept for a voter that needs a snapshot anyway") \
+	X(retention_holds_on_full_disk, "log is kept for a voter although a snapshot has no room") \
+	X(retention_holds_all_room, "log is kept for a voter whatever the free space is") \
+	X(retention_stale_positions, "a voter's position from before a received snapshot counts") \
 	X(durable_keeps_received, "a received snapshot stays beside the program's own state") \
 	X(service_begins_beside_old, "sessions begin beside a replica that does not know them") \
 	X(service_begins_without_all, "sessions begin while a voter is away") \

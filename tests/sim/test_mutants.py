@@ -35,6 +35,7 @@ DIRECT = "tests/unit/durable/test_durable_direct"
 SERVICE = "tests/unit/durable/test_durable_service"
 FAILOVER = "tests/unit/durable/test_service_failover"
 LOAD = "tests/unit/durable/test_service_load"
+RETENTION = "tests/unit/durable/test_durable_retention"
 
 # name in mutant.h: the predicate that must be among those violated
 MUTANTS = {
@@ -283,9 +284,10 @@ MUTANTS = {
     "durable_holds_any_log": "the_log_that_is_held_for_a_peer_has_a_bound",
     "durable_trims_for_absent": "D15",
     "durable_restart_drops_hold": "D15",
-    "durable_holds_useless_log": "the_log_for_an_absent_voter_has_a_limit",
-    "durable_holds_on_full_disk": "a_full_disk_ends_the_wait_for_a_voter",
-    "durable_holds_all_room": "the_log_for_an_absent_voter_leaves_room",
+    "retention_holds_useless_log": "the_log_for_an_absent_voter_has_a_limit",
+    "retention_holds_on_full_disk": "a_full_disk_ends_the_wait_for_a_voter",
+    "retention_holds_all_room": "the_log_for_an_absent_voter_leaves_room",
+    "retention_stale_positions": "a_received_snapshot_outdates_positions",
     "durable_keeps_received": "D16",
     "direct_tail_unprobed": "a_lost_tail_is_retransmitted",
     "direct_loss_ignored": "a_short_queue_drops_little",
@@ -407,7 +409,7 @@ def build(path):
              "tests/sim/sim_narrow", "tests/sim/sim_token_loss", EDGES, DIRECT, SERVICE, FAILOVER,
              "tests/sim/sim_knet", "tests/sim/sim_links", "tests/sim/sim_quorum",
              "tests/sim/sim_store", "tests/sim/sim_scale", "tests/sim/sim_service",
-             "tests/sim/sim_mirror", "tests/sim/load/sim_load", LOAD]
+             "tests/sim/sim_mirror", "tests/sim/load/sim_load", LOAD, RETENTION]
     for step in (setup, ninja, [os.path.join(path, "tests", "sim", "sim_dassert")]):
         code, out = call(step)
         if code != 0:
@@ -459,7 +461,8 @@ def judge(sound, path, name, first_seeds):
     """Whether the fault was caught, and a line about where. Notes a new seed in first_seeds."""
     predicate = MUTANTS[name]
     if predicate.islower():
-        plays = {"direct": DIRECT, "service": SERVICE, "failover": FAILOVER, "load": LOAD}
+        plays = {"direct": DIRECT, "service": SERVICE, "failover": FAILOVER, "load": LOAD,
+                 "retention": RETENTION}
         program = plays.get(name.split("_")[0], EDGES)
         out = call([os.path.join(path, program), name, predicate])[1]
         return f"[  FAILED  ] {predicate}" in out, predicate

@@ -17,7 +17,7 @@ void cn_durable_note_free_space(struct cn_durable *d, uint64_t len)
 	const uint64_t snapshots = 2 * d->log.snapshot_len;
 	const uint64_t room = len + d->log.disk_len;
 
-	d->retention.has_share = !CN_MUTANT(durable_holds_all_room);
+	d->retention.has_share = !CN_MUTANT(retention_holds_all_room);
 	d->retention.share = (room - CN_MIN(room, snapshots)) / 2;
 }
 
@@ -44,7 +44,8 @@ static struct cn_durable_retained position_of(const struct cn_durable *d, uint32
 			return r->voters[i];
 		}
 	}
-	/* It has been away since before this process began, so it may need the whole log. */
+	/* It has been away since before this process or its log began, so it may need all of that.
+	 */
 	return (struct cn_durable_retained){
 		id, CN_MUTANT(durable_restart_drops_hold) ? 0 : d->log.first};
 }
@@ -66,9 +67,17 @@ void cn_durable_note_positions(struct cn_durable *d)
 	r->noted_for = d->log.snapshot.point.index;
 }
 
+void cn_durable_forget_positions(struct cn_durable *d)
+{
+	if (!CN_MUTANT(retention_stale_positions)) {
+		d->retention.n = 0;
+		d->retention.noted_for = 0;
+	}
+}
+
 void cn_durable_release_voters(struct cn_durable *d)
 {
-	for (uint32_t i = 0; i < d->retention.n && !CN_MUTANT(durable_holds_on_full_disk); i++) {
+	for (uint32_t i = 0; i < d->retention.n && !CN_MUTANT(retention_holds_on_full_disk); i++) {
 		d->retention.voters[i].next = 0;
 	}
 }
@@ -85,7 +94,7 @@ uint64_t cn_durable_unneeded_by_voters(const struct cn_durable *d)
 		const uint64_t next = r->voters[i].next;
 
 		/* One whose next entry is gone needs a snapshot, whatever else is kept. */
-		if (next != 0 && (next >= d->log.first || CN_MUTANT(durable_holds_useless_log))) {
+		if (next != 0 && (next >= d->log.first || CN_MUTANT(retention_holds_useless_log))) {
 			index = CN_MIN(index, next - 1);
 		}
 	}

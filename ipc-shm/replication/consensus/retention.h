@@ -27,6 +27,9 @@ void cn_durable_note_positions(struct cn_durable *d);
 /** The disk is full, so nothing is kept for a voter until it is heard again. @role owner */
 void cn_durable_release_voters(struct cn_durable *d);
 
+/** A snapshot has come. The voters may have gone on while this replica was behind. @role owner */
+void cn_durable_forget_positions(struct cn_durable *d);
+
 /** @return the highest index that no voter needs from this log. @role owner */
 uint64_t cn_durable_unneeded_by_voters(const struct cn_durable *d);
 

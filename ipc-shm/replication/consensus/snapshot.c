@@ -161,6 +161,7 @@ void cn_durable_file_committed(struct cn_durable *d, bool ok)
 	s->n_failures = 0;
 	if (s->received) {
 		d->counters.snapshots_fetched++;
+		cn_durable_forget_positions(d);
 		s->base_len = d->apply.applied_len;
 		cn_durable_rematch(d);
 		return;

@@ -116,8 +116,10 @@ static void account(struct slot *s, const struct cn_store_request *r)
 	if (r->result == CN_STORE_OK && r->op == CN_STORE_STATE) {
 		s->promised = r->state.promise;
 	}
+	/* A load also finds an append that was on the disk before a crash cut it short. */
 	if (r->result != CN_STORE_OK ||
-		(r->op != CN_STORE_APPEND && r->op != CN_STORE_SNAPSHOT_COMMIT)) {
+		(r->op != CN_STORE_APPEND && r->op != CN_STORE_SNAPSHOT_COMMIT &&
+			r->op != CN_STORE_LOAD)) {
 		return;
 	}
 	if (r->last.epoch > s->reached.epoch ||

@@ -594,61 +594,6 @@ static void the_log_that_is_held_for_a_peer_has_a_bound(void **state)
 	assert_in_range(cn_bed_status(b).disk_len, 0, 5 * bed.limits.log_min);
 }
 
-static void an_absent_voter_gets_only_the_log(void **state)
-{
-	(void)state;
-	begin(3);
-	a->n_copies = b->n_copies = 20000; /* the state is longer than what C misses */
-	cn_bed_stop(c);
-	cn_bed_run(0);
-	write_some(a, 30, 10000);
-	assert_true(a->n_snapshots != 0);
-	start(c);
-	cn_bed_run(CN_SEC(2));
-	assert_int_equal(c->n_applied, 40);
-	assert_int_equal(cn_bed_status(c).counters.snapshots_fetched, 0);
-}
-
-static void keep_log_for_c(void)
-{
-	begin(3);
-	cn_durable_retain(a->d, UINT64_MAX);
-	cn_bed_stop(c);
-	cn_bed_run(0);
-	write_some(a, 200, 10000);
-	assert_true(cn_bed_status(a).disk_len > 200 * 10000);
-}
-
-static void the_log_for_an_absent_voter_has_a_limit(void **state)
-{
-	(void)state;
-	keep_log_for_c();
-	cn_durable_retain(a->d, 100 * 10000);
-	cn_bed_run(CN_SEC(2));
-	assert_in_range(cn_bed_status(a).disk_len, 0, 5 * bed.limits.log_min);
-}
-
-static void the_log_for_an_absent_voter_leaves_room(void **state)
-{
-	(void)state;
-	keep_log_for_c();
-	cn_durable_note_free_space(a->d, 100 * 10000);
-	cn_bed_run(CN_SEC(2));
-	assert_in_range(cn_bed_status(a).disk_len, 0, 5 * bed.limits.log_min);
-}
-
-static void a_full_disk_ends_the_wait_for_a_voter(void **state)
-{
-	(void)state;
-	keep_log_for_c();
-	a->refuses_snapshots = true;
-	write_some(a, 20, 10000);
-	cn_simfs_set_full(a->fs, true);
-	a->refuses_snapshots = false;
-	cn_bed_run(CN_SEC(20));
-	assert_in_range(cn_bed_status(a).disk_len, 0, 8 * bed.limits.log_min);
-}
-
 /* Callbacks that fail. */
 
 static void a_rejected_snapshot_is_fetched_with_backoff(void **state)
@@ -777,10 +722,6 @@ int main(int argc, char **argv)
 		TEST(no_change_rests_on_a_hung_disk),
 		TEST(writes_go_at_the_pace_of_slow_disks),
 		TEST(the_log_that_is_held_for_a_peer_has_a_bound),
-		TEST(an_absent_voter_gets_only_the_log),
-		TEST(the_log_for_an_absent_voter_has_a_limit),
-		TEST(the_log_for_an_absent_voter_leaves_room),
-		TEST(a_full_disk_ends_the_wait_for_a_voter),
 		TEST(a_rejected_snapshot_is_fetched_with_backoff),
 		TEST(a_sole_voter_offers_its_snapshot_again),
 		TEST(a_refused_snapshot_is_a_warning),

@@ -189,6 +189,7 @@
 	X(load_queries_by_count, "a client's slow queries take the time of another's fast ones") \
 	X(load_handshakes_last, "a slow poll does one step of a handshake") \
 	X(load_crowd_expires, "sessions expire while their clients queue to fail over") \
+	X(load_crowd_unforeseen, "a crowd gets more time only once its first sessions are back") \
 	X(load_restart_renews, "an outage of its replica renews a dead client's session") \
 	X(load_no_renewal, "the absences of a live client's replica add up") \
 	X(load_refusal_attracts, "a replica that refuses clients looks idle to a balancer") \

@@ -364,6 +364,7 @@ MUTANTS = {
     "load_queries_by_count": "fast_queries_get_their_share_of_time",
     "load_handshakes_last": "crowd_fails_over_to_busy_programs",
     "load_crowd_expires": "crowd_may_take_longer_than_its_timeout",
+    "load_crowd_unforeseen": "crowd_may_be_late_as_a_whole",
     "load_restart_renews": "dead_session_ends_despite_restarts",
     "load_no_renewal": "live_session_outlasts_restarts",
     "load_refusal_attracts": "balancer_passes_a_cut_off_replica_over",

@@ -10,8 +10,9 @@
  */
 #include "ipc-shm/replication/service/server_parts.h"
 
-/** Sessions that fail over within one sweep are a crowd from so many on. */
-#define CROWD_MIN 2u
+/** A crowd is failing over if so many sessions have within a sweep, or have lost their owner. */
+#define CROWD_RETURNED 2u
+#define CROWD_ORPHANS  256u
 /** A sweep ends so many allowances of sessions, which takes apply() about a third of it. */
 #define END_ALLOWANCES 4u
 
@@ -35,6 +36,7 @@ static bool counts(struct cn_server *s, struct cn_service_session *session, cn_n
 		return false;
 	}
 	local->owner_serves_for = 0;
+	s->n_orphans++;
 	return true;
 }
 
@@ -79,12 +81,15 @@ static bool sweep_session(
 
 void cn_server_sweep_sessions(struct cn_server *s, cn_ns elapsed)
 {
+	/* Thousands of handshakes take seconds before the first of their ATTACHes shows. */
+	const bool is_crowded =
+		s->n_returned >= CROWD_RETURNED ||
+		(s->n_orphans >= CROWD_ORPHANS && !CN_MUTANT(load_crowd_unforeseen));
 	uint64_t n_ends = 0;
 
-	s->n_crowd_sweeps = s->n_returned >= CROWD_MIN
-				    ? CN_SERVER_CROWD_SWEEPS
-				    : s->n_crowd_sweeps - (s->n_crowd_sweeps != 0);
-	s->n_returned = 0;
+	s->n_crowd_sweeps =
+		is_crowded ? CN_SERVER_CROWD_SWEEPS : s->n_crowd_sweeps - (s->n_crowd_sweeps != 0);
+	s->n_returned = s->n_orphans = 0;
 	for (size_t i = 0; i < cn_sessions_count(s->sessions); i++) {
 		n_ends += sweep_session(s, cn_sessions_at(s->sessions, i), elapsed,
 			n_ends < END_ALLOWANCES * s->standing.allowance);

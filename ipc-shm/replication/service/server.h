@@ -126,7 +126,8 @@ struct cn_server {
 	uint64_t swept_index;                /**< that was applied at the last sweep */
 	cn_ns swept_at;
 	uint32_t n_returned;     /**< sessions of the group that have failed over since then */
-	uint32_t n_crowd_sweeps; /**< for which more are expected */
+	uint32_t n_orphans;      /**< and those whose owner did not serve then */
+	uint32_t n_crowd_sweeps; /**< for which more failovers are expected */
 
 	bool has_handshakes;    /**< the host has said so, and not found otherwise since */
 	cn_ns handshakes_since; /**< they have waited */

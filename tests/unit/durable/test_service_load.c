@@ -313,6 +313,24 @@ static void crowd_may_take_longer_than_its_timeout(void **state)
 	assert_int_equal(APPLIED(b, SESSION_END), 1);
 }
 
+/** Its clients share a process, which is busy with all their handshakes. A dead crowd still ends.
+ */
+static void crowd_may_be_late_as_a_whole(void **state)
+{
+	(void)state;
+	begin_service();
+	start_crowd(CROWD, a, 1000);
+	cn_bed_stop(a);
+	for (uint32_t i = 0; i < CROWD; i++) {
+		crowd[i].busy_until = bed.now + CN_SEC(2);
+		crowd[i].polls = i < 100;
+	}
+	cn_bed_serve(CN_SEC(3));
+	assert_int_equal(APPLIED(b, SESSION_END), 0);
+	cn_bed_serve(CN_SEC(4));
+	assert_int_equal(APPLIED(b, SESSION_END), CROWD - 100);
+}
+
 /* Dead and live clients of a replica that comes and goes. */
 
 static void dead_session_ends_despite_restarts(void **state)
@@ -411,6 +429,7 @@ int main(int argc, char **argv)
 		PLAY(crowd_fails_over_beside_slow_queries),
 		PLAY(crowd_fails_over_to_busy_programs),
 		PLAY(crowd_may_take_longer_than_its_timeout),
+		PLAY(crowd_may_be_late_as_a_whole),
 		PLAY(dead_session_ends_despite_restarts),
 		PLAY(live_session_outlasts_restarts),
 		PLAY(dead_session_ends_despite_slow_polls),

@@ -28,7 +28,7 @@ PLAYS = {"G": "sim_scale", "T": "sim_token_loss"}
 # Predicates of the programs that have the command line of seeds.c.
 SWARMS = {"Q": "sim_quorum", "R": "sim_replica", "D": "sim_durable", "V": "sim_service",
           "M": "sim_narrow", "K": "sim_knet", "N": "sim_links", "S": "sim_store",
-          "B": "sim_mirror", "W": "load/sim_load"}
+          "C": "sim_mirror", "W": "load/sim_load"}
 # Directed plays of durable replicas stand in MUTANTS by their names, in place of a predicate.
 EDGES = "tests/unit/durable/test_durable_edges"
 DIRECT = "tests/unit/durable/test_durable_direct"
@@ -244,16 +244,16 @@ MUTANTS = {
     "durable_publishes_unmatched": "D1",
     "durable_keeps_conflict": "D7",
     "durable_donor_kept": "D5",
-    "mirror_replaces_early": "B1",
-    "mirror_goes_back": "B2",
-    "mirror_chain_unchecked": "B2",
-    "mirror_trusts_gap": "B2",
-    "mirror_trusts_index": "B3",
-    "mirror_forgets_fork": "B5",
-    "mirror_any_group": "B2",
-    "mirror_files_unsynced": "B1",
-    "mirror_commit_unsynced": "B1",
-    "mirror_copies_confused": "B1",
+    "mirror_replaces_early": "C1",
+    "mirror_goes_back": "C2",
+    "mirror_chain_unchecked": "C2",
+    "mirror_trusts_gap": "C2",
+    "mirror_trusts_index": "C3",
+    "mirror_forgets_fork": "C5",
+    "mirror_any_group": "C2",
+    "mirror_files_unsynced": "C1",
+    "mirror_commit_unsynced": "C1",
+    "mirror_copies_confused": "C1",
     "durable_trims_unstored": "D1",
     "durable_reads_alone": "D4",
     "durable_read_at_commit": "D4",

@@ -36,8 +36,10 @@ static uint32_t doublings(const struct cn_service_client *c)
  */
 static cn_ns jitter(const struct cn_service_client *c, cn_ns time)
 {
-	const uint64_t seed[] = {c->attach.client, c->attach.attempt};
+	uint8_t seed[2 * sizeof(uint64_t)];
 
+	memcpy(seed, &c->attach.client, sizeof(uint64_t));
+	memcpy(seed + sizeof(uint64_t), &c->attach.attempt, sizeof(uint64_t));
 	return CN_MUTANT(failover_no_jitter) ? 0
 					     : time / 2048 * (cn_hash32(seed, sizeof seed) % 1024);
 }

@@ -3,11 +3,11 @@
  * `coronet replica mirror` on the simulated disk, again and again on one directory, beside a model
  * of a group. After each run the directory is loaded as `verify` would.
  *
- *   B1  a backup that was whole stays whole, whatever ends the run
- *   B2  it keeps each entry that it had, and its group; or else a kept copy has them
- *   B3  after status 0 it is whole, and has all that the group had before the run
- *   B4  a run that nothing disturbs succeeds on the group's history, and leaves no second copy
- *   B5  a backup that was refused for its history is not replaced later
+ *   C1  a backup that was whole stays whole, whatever ends the run
+ *   C2  it keeps each entry that it had, and its group; or else a kept copy has them
+ *   C3  after status 0 it is whole, and has all that the group had before the run
+ *   C4  a run that nothing disturbs succeeds on the group's history, and leaves no second copy
+ *   C5  a backup that was refused for its history is not replaced later
  */
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/replica/mirror_store.h"
@@ -116,9 +116,9 @@ static void expect_nothing_lost(const struct backup *now)
 		has_all |= cn_group_leads_to(&had->last, &world.kept[i]);
 	}
 	if (had->is_whole) {
-		expect(now->is_whole, "B1", "a whole backup has become damaged or unfinished");
-		expect(!now->is_whole || has_all, "B2", "the backup has lost entries");
-		expect(now->group == had->group, "B2", "the backup is of another group now");
+		expect(now->is_whole, "C1", "a whole backup has become damaged or unfinished");
+		expect(!now->is_whole || has_all, "C2", "the backup has lost entries");
+		expect(now->group == had->group, "C2", "the backup is of another group now");
 	}
 }
 
@@ -129,7 +129,7 @@ bool fake_cn_mirror_replace(struct cn_mirror_dir *dir)
 
 	expect_nothing_lost(&current);
 	world.had = current;
-	expect(!world.is_refused, "B5", "a backup is replaced although it was refused");
+	expect(!world.is_refused, "C5", "a backup is replaced although it was refused");
 	world.marks[REPLACED]++;
 	return real_cn_mirror_replace(dir);
 }
@@ -275,12 +275,12 @@ static uint64_t run(enum cn_group_mood mood, bool once, uint64_t step)
 	expect(status != CN_CMD_OK || (after.is_whole && after.group == cn_group_id() &&
 					      (n_losses != cn_group_n_losses() ||
 						      cn_group_leads_to(&head, &after.last))),
-		"B3", "status 0, but the backup is not whole, or not the group's");
+		"C3", "status 0, but the backup is not whole, or not the group's");
 	if (is_calm) {
 		(void)world.calls.list(cn_simfs_fs(world.disk), count_snapshots, &n_snapshots);
-		expect(status == CN_CMD_OK || !is_same || world.was_foreign, "B4",
+		expect(status == CN_CMD_OK || !is_same || world.was_foreign, "C4",
 			"a backup fails without a cause");
-		expect(n_snapshots == 1 || before.group != cn_group_id(), "B4",
+		expect(n_snapshots == 1 || before.group != cn_group_id(), "C4",
 			"a second copy is left");
 		world.is_refused = status != CN_CMD_OK && !is_same;
 		world.marks[REFUSED] += world.is_refused;

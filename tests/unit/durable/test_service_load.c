@@ -14,13 +14,13 @@ static uint64_t n_elections(void)
 	return a->d->counters.elections + b->d->counters.elections + c->d->counters.elections;
 }
 
-/** @return how long a client waits until a count of its own grows; at most 20 s */
+/** @return how long a client waits until a count of its own grows; at most 250 ms */
 static cn_ns wait_for(const uint64_t *count)
 {
 	const uint64_t before = *count;
 	const cn_ns began = bed.now;
 
-	while (*count == before && bed.now < began + CN_SEC(20)) {
+	while (*count == before && bed.now < began + CN_MS(250)) {
 		cn_bed_serve(1);
 	}
 	return bed.now - began;
@@ -31,7 +31,7 @@ static cn_ns longest_request(struct cn_bed_client *client)
 {
 	cn_ns longest = 0;
 
-	for (uint32_t i = 0; i < 20 && longest < CN_SEC(1); i++) {
+	for (uint32_t i = 0; i < 20 && longest < CN_MS(250); i++) {
 		cn_ns wait;
 
 		submit(client, REQUEST(0));

@@ -48,7 +48,7 @@ _coronet() {
 	--profile) _coronet_words default latency; return ;;
 	--config | --key) _coronet_paths -f; return ;;
 	--root) _coronet_paths -d; return ;;
-	--from | --id | --since | --timeout) return ;;
+	--after | --from | --group | --id | --since | --timeout) return ;;
 	-n | --count | --device | --interval | --listen | --name | --poll-core) return ;;
 	esac
 	case $command in

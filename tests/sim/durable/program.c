@@ -30,6 +30,7 @@ void program_restart_history(uint64_t epoch)
 	}
 	for (uint32_t i = 0; i < run.n_slots; i++) {
 		run.slots[i].owes = 0;
+		run.slots[i].last_number = 0; /* only a write tells where the new history begins */
 	}
 }
 

@@ -36,8 +36,10 @@ static struct cn_durable_retained position_of(const struct cn_durable *d, uint32
 
 	/* Entries beyond the commit may be replaced, and would then be fetched again. */
 	if (record != NULL && cn_durable_serving(d)) {
-		return (struct cn_durable_retained){
-			id, CN_MIN(record->logged, d->history.commit) + 1};
+		const uint64_t next = CN_MIN(record->logged, d->history.commit) + 1;
+
+		/* A voter that takes part is beyond its record, or is being sent a snapshot. */
+		return (struct cn_durable_retained){id, CN_MAX(next, d->log.first)};
 	}
 	for (uint32_t i = 0; i < r->n; i++) {
 		if (r->voters[i].id == id) {

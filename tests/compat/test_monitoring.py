@@ -178,7 +178,7 @@ def knet_links(seen):
                        totem=vsrun.QUICK, extra=release.VOTEQUORUM) as c:
         c.start()
         c.wait_ring([1, 2])
-        seen.state(c, "knet", lambda status: settled(status) and all(
+        seen.state(c, "knet", lambda status: measured(status) and all(
             link["local"] or link.get("connected") and link.get("mtu") for link in status["link"]),
             members=2)
         seen.names(c, "knet")

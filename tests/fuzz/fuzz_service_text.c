@@ -11,10 +11,13 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	char *text = strndup(size != 0 ? (const char *)data : "", size);
+	char *text = calloc(1, size + 1);
 	struct cn_log_point point;
 
 	cn_assert(text != NULL);
+	if (size != 0) {
+		memcpy(text, data, size);
+	}
 	for (struct cn_typed_word word = CN_TYPED_START(text); cn_typed_next(&word);) {
 		struct cn_service_address address;
 		char why[256] = "";

@@ -67,8 +67,9 @@ cs_error_t coronet_replica_create(const char *name, const char *directory);
  * @param len    [bytes] 0 to CORONET_WRITE_MAX
  * @param number if not NULL, set to 1 for this replica's first write, and so on
  * @return CS_OK; CS_ERR_TRY_AGAIN: backpressure (512 KiB of own writes are under way, or
- *   4 MiB if durable; a loading replica's backlog is short), or the replica is not ready:
- *   poll, then try again; CS_ERR_TOO_BIG; CS_ERR_BAD_OPERATION: not a replica
+ *   4 MiB if durable; beside sessions 3 MiB, or over 128 writes that apply() is slow to take; a
+ *   loading replica's backlog is short), or the replica is not ready: poll, then try again;
+ *   CS_ERR_TOO_BIG; CS_ERR_BAD_OPERATION: not a replica
  */
 cs_error_t coronet_replica_write(
 	coronet_group_t group, const void *data, size_t len, uint64_t *number);

@@ -2,7 +2,6 @@
 """A service that is offered more than its apply() can take, and a crowd that fails over."""
 
 import json
-import resource
 import time
 from functools import partial
 from typing import Any
@@ -10,6 +9,7 @@ from typing import Any
 from results import Figures
 from section import CORONET, Columns, Run, Section, Void
 from sections.replicas import SMALL
+from sections.service import all_descriptors
 from systems import CLIENT, HOSTS, Service
 
 APPLY_US = 1000
@@ -76,15 +76,11 @@ def crowd(run: Run, count: int) -> Figures:
 
 
 def overload(run: Run) -> None:
-    limits = resource.getrlimit(resource.RLIMIT_NOFILE)
-    resource.setrlimit(resource.RLIMIT_NOFILE, (limits[1], limits[1]))
-    try:
+    with all_descriptors():
         for _ in run.turns(3):
             run.record("apply() takes 1 ms", CORONET, partial(overloaded, run))
         count = 1000 if run.options.quick else 10000
         run.record(f"{count:,} sessions lose their replica", CORONET, partial(crowd, run, count))
-    finally:
-        resource.setrlimit(resource.RLIMIT_NOFILE, limits)
 
 
 OVERLOAD = Section("overload", "a service under overload, and a crowd's failover", overload, 80,

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Requests from a host outside the ring, beside a replica's own writes and beside etcd."""
 
+import contextlib
 import os
 import resource
 import signal
@@ -8,6 +9,7 @@ import statistics
 import subprocess
 import sys
 import time
+from collections.abc import Iterator
 from functools import partial
 
 import systems
@@ -140,16 +142,23 @@ def far_mirror(run: Run) -> Figures:
         return figures
 
 
-def bystanders(run: Run) -> None:
+@contextlib.contextmanager
+def all_descriptors() -> Iterator[None]:
+    """Processes that start meanwhile may open as many files as the hard limit allows."""
     limits = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (limits[1], limits[1]))
     try:
+        yield
+    finally:
+        resource.setrlimit(resource.RLIMIT_NOFILE, limits)
+
+
+def bystanders(run: Run) -> None:
+    with all_descriptors():
         for turn in run.turns(3):
             run.record("a mirror 40 ms away", CORONET, partial(far_mirror, run))
             for count in (1000, 10000) if turn == 0 and not run.options.quick else (1000,):
                 run.record(f"{count:,} idle sessions", CORONET, partial(idle_sessions, run, count))
-    finally:
-        resource.setrlimit(resource.RLIMIT_NOFILE, limits)
 
 
 REQUESTS = Section(

@@ -3,7 +3,7 @@ status_lib = static_library('status', 'matrix_query.c', 'replica_query.c', 'stat
   'status_page.c',
   include_directories: root_inc)
 dep_status = declare_dependency(link_with: status_lib, include_directories: root_inc,
-  dependencies: dep_membership) # for the names of states and causes
+  dependencies: [dep_membership, dep_replica_report]) # the former names states and causes
 
 # The daemon's side. Unit tests compile the sources with a log and a loader of their own.
 status_collect_src = files('link_stats.c', 'matrix_collect.c', 'matrix_quality.c',

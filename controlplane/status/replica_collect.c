@@ -31,6 +31,16 @@ static bool add_voters(
 	return true;
 }
 
+static void add_sections(
+	struct cn_status_sections *all, uint32_t idx, const struct cn_report_sections *sections)
+{
+	struct cn_status_span *span = &all->of[idx];
+
+	span->at = idx != 0 ? span[-1].at + span[-1].len : 0;
+	span->len = (uint32_t)cn_report_sections_encode(sections, all->bytes + span->at);
+	all->len = span->at + span->len;
+}
+
 static void add(void *env, const struct cn_known_replica *known)
 {
 	struct collector *c = env;
@@ -54,6 +64,7 @@ static void add(void *env, const struct cn_known_replica *known)
 		all->n = c->first;
 		return;
 	}
+	add_sections(&c->s->sections, all->n, &r->sections);
 	c->s->replica_health[all->n] =
 		(struct cn_status_replica_health){.sync_ns = CN_MAX(r->sync_ns, r->wait_ns),
 			.skew_ns = r->skew_ns,

@@ -67,6 +67,16 @@ const struct cn_status_replica_health *cn_replica_query_health(
 	return &s->replica_health[r - s->replicas.replica];
 }
 
+void cn_replica_query_sections(const struct cn_status *s, const struct cn_status_replica *r,
+	struct cn_report_sections *ret)
+{
+	const struct cn_status_span span = s->sections.of[r - s->replicas.replica];
+	const uint32_t at = CN_MIN(span.at, s->sections.len);
+
+	cn_report_sections_decode(
+		s->sections.bytes + at, CN_MIN(span.len, s->sections.len - at), ret);
+}
+
 uint32_t cn_replica_query_warning(const struct cn_status *s, const struct cn_status_replica *r)
 {
 	return cn_replica_query_condition(s, r) != CN_REPLICA_UNRESPONSIVE

@@ -92,6 +92,10 @@ uint64_t cn_replica_query_lag(const struct cn_status *s, const struct cn_replica
 const struct cn_status_replica_health *cn_replica_query_health(
 	const struct cn_status *s, const struct cn_status_replica *r);
 
+/** Decodes the sections of a replica's report: all zero if it has none. @role any */
+void cn_replica_query_sections(const struct cn_status *s, const struct cn_status_replica *r,
+	struct cn_report_sections *ret);
+
 /** @return the warning of a replica that responds; a later release may have others. @role any */
 uint32_t cn_replica_query_warning(const struct cn_status *s, const struct cn_status_replica *r);
 

@@ -7,6 +7,7 @@
 #include "controlplane/engines/quorum_device.h"
 #include "controlplane/membership/membership.h"
 #include "controlplane/status/replica_query.h"
+#include "controlplane/status/status_page.h"
 #include "rings/base/printable.h"
 #include "rings/base/time.h"
 
@@ -17,9 +18,10 @@
 
 void cn_status_init(struct cn_status *s)
 {
-	/* Unused strings and paths stay untouched, so that their pages take no memory. */
+	/* Unused strings, paths and sections stay untouched, so that their pages take no memory. */
 	memset((char *)s + CN_STATUS_FIELDS, 0, CN_STATUS_PATHS - CN_STATUS_FIELDS);
-	memset((char *)s + CN_STATUS_PATHS_END, 0, sizeof *s - CN_STATUS_PATHS_END);
+	memset((char *)s + CN_STATUS_PATHS_END, 0, CN_STATUS_SECTIONS - CN_STATUS_PATHS_END);
+	memset((char *)s + CN_STATUS_SECTIONS_END, 0, sizeof *s - CN_STATUS_SECTIONS_END);
 	s->version = CN_STATUS_VERSION;
 	s->size = sizeof *s;
 	s->strings[0] = '\0';
@@ -78,6 +80,7 @@ static const char *check_scalars(const struct cn_status *s)
 		AT_MOST(n_peers, CN_NODES_MAX),
 		AT_MOST(device, CN_DEVICE_N - 1),
 		AT_MOST(lacking_device.n, CN_NODES_MAX),
+		AT_MOST(sections.len, CN_STATUS_SECTIONS_CAP),
 	};
 #undef AT_MOST
 

@@ -196,20 +196,8 @@ struct cn_status {
 	uint8_t narrow_links[CN_NODES_MAX]; /**< a bit for each of `knet` that shortens frames */
 
 	struct cn_status_bypass bypass[CN_STATUS_LINKS];
+	struct cn_status_sections sections; /**< see cn_replica_query_sections() */
 };
-
-/** Where the fields behind the strings begin. */
-#define CN_STATUS_FIELDS offsetof(struct cn_status, written_ns)
-/** Where the paths begin and end. Those beyond n_peers^2 are never touched, to save memory. */
-#define CN_STATUS_PATHS     offsetof(struct cn_status, path)
-#define CN_STATUS_PATHS_END (CN_STATUS_PATHS + sizeof(((struct cn_status *)0)->path))
-/** The size of the first struct of this version. */
-#define CN_STATUS_SIZE_MIN 300848u
-
-_Static_assert(offsetof(struct cn_status, recent) +
-			       CN_STATUS_RECENT_CAP * sizeof(struct cn_status_recent) ==
-		       CN_STATUS_SIZE_MIN,
-	"append new fields, or raise CN_STATUS_VERSION");
 
 /** Makes an empty status: no ring, no quorum, no strings. @role owner */
 void cn_status_init(struct cn_status *s);

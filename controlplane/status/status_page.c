@@ -16,6 +16,7 @@
 _Static_assert(sizeof(struct cn_status_page) > TEXT_PAGE_SIZE, "0.1.0 can read the notice");
 _Static_assert(STATUS == 256 && STRINGS % sizeof(uint64_t) == 0, "copied in words");
 _Static_assert(CN_STATUS_PATHS % sizeof(uint64_t) == 0, "copied in words");
+_Static_assert(CN_STATUS_SECTIONS % sizeof(uint64_t) == 0, "copied in words");
 
 /**
  * Copies the words that hold bytes [begin, end). Each is released after the writer's odd sequence
@@ -33,7 +34,7 @@ static void copy(struct cn_status *to, const struct cn_status *from, size_t begi
 	}
 }
 
-/** Copies what lies behind the strings and below `end`, but for the paths that are not in use. */
+/** Copies what lies behind the strings and below `end`, but for unused paths and sections. */
 static void copy_fields(struct cn_status *to, const struct cn_status *from, size_t end)
 {
 	size_t n;
@@ -41,7 +42,10 @@ static void copy_fields(struct cn_status *to, const struct cn_status *from, size
 	copy(to, from, CN_STATUS_FIELDS, CN_MIN(CN_STATUS_PATHS, end));
 	n = CN_MIN(to->n_peers, CN_NODES_MAX); /* only this thread writes `to` */
 	copy(to, from, CN_STATUS_PATHS, CN_MIN(CN_STATUS_PATHS + n * n * sizeof to->path[0], end));
-	copy(to, from, CN_STATUS_PATHS_END, end);
+	copy(to, from, CN_STATUS_PATHS_END, CN_MIN(CN_STATUS_SECTIONS, end));
+	n = CN_MIN(to->sections.len, CN_STATUS_SECTIONS_CAP);
+	copy(to, from, CN_STATUS_SECTIONS, CN_MIN(CN_STATUS_SECTIONS + n, end));
+	copy(to, from, CN_STATUS_SECTIONS_END, end);
 }
 
 void cn_status_page_init(struct cn_status_page *p)

@@ -16,6 +16,22 @@
 /** Its zero byte keeps it from occurring in the text that a daemon of 0.1.0 has on this page. */
 #define CN_STATUS_PAGE_MAGIC 0x53004e43u
 
+/** Where the fields behind the strings begin. */
+#define CN_STATUS_FIELDS offsetof(struct cn_status, written_ns)
+/** Where the paths begin and end. Those beyond n_peers^2 are never touched, to save memory. */
+#define CN_STATUS_PATHS     offsetof(struct cn_status, path)
+#define CN_STATUS_PATHS_END (CN_STATUS_PATHS + sizeof(((struct cn_status *)0)->path))
+/** The same for the bytes of the sections. */
+#define CN_STATUS_SECTIONS     offsetof(struct cn_status, sections.bytes)
+#define CN_STATUS_SECTIONS_END (CN_STATUS_SECTIONS + CN_STATUS_SECTIONS_CAP)
+/** The size of the first struct of this version. */
+#define CN_STATUS_SIZE_MIN 300848u
+
+_Static_assert(offsetof(struct cn_status, recent) +
+			       CN_STATUS_RECENT_CAP * sizeof(struct cn_status_recent) ==
+		       CN_STATUS_SIZE_MIN,
+	"append new fields, or raise CN_STATUS_VERSION");
+
 /** The page. All up to status.size is the same in every version. */
 struct cn_status_page {
 	/** What the `coronet` of 0.1.0 takes for the status: a line that says it is too old. */

@@ -13,6 +13,8 @@
 /** Most replicas that are listed, and most voters in all their distinct sets. */
 #define CN_STATUS_REPLICAS_CAP 512u
 #define CN_STATUS_VOTERS_CAP   2048u
+/** Bytes for the sections of all reports. */
+#define CN_STATUS_SECTIONS_CAP (CN_STATUS_REPLICAS_CAP * (size_t)CN_REPORT_SECTIONS_MAX)
 
 /** Members without a comment are those of struct cn_replica_report. */
 struct cn_status_replica {
@@ -49,6 +51,16 @@ struct cn_status_replica_health {
 	struct cn_service_report service;
 };
 _Static_assert(sizeof(struct cn_status_replica_health) == 64, "layout of the status page");
+
+/** The sections of the reports, encoded, so that a new section leaves this layout as it is. */
+struct cn_status_sections {
+	uint32_t len; /**< bytes in use */
+	uint32_t padding;
+	struct cn_status_span {
+		uint32_t at, len;
+	} of[CN_STATUS_REPLICAS_CAP]; /**< indexed as cn_status_replicas.replica */
+	uint8_t bytes[CN_STATUS_SECTIONS_CAP];
+};
 
 struct cn_status_replicas {
 	uint32_t is_listed; /**< 0: this daemon does not know of replicas */

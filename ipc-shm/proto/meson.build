@@ -1,5 +1,5 @@
 # A replica's report: the library writes it, and the cpg engine reads it.
-replica_report_lib = static_library('replica_report', 'replica_report.c',
+replica_report_lib = static_library('replica_report', 'replica_report.c', 'report_sections.c',
   include_directories: root_inc,
   gnu_symbol_visibility: 'hidden',
   pic: true)

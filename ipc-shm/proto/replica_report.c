@@ -7,7 +7,7 @@
 #define FLAG_DURABLE  0x1u
 #define FLAG_COPY     0x2u
 #define FLAG_EXTENDED 0x4u /**< the fields from `commit` on follow the sentence */
-#define FLAG_SERVICE  0x8u /**< `service` comes last */
+#define FLAG_SERVICE  0x8u /**< `service` follows those */
 
 #define HOST_IS_BIG_ENDIAN (__BYTE_ORDER__ == __ORDER_BIG_ENDIAN__)
 
@@ -81,7 +81,7 @@ static void get_service(struct cn_rd *rd, struct cn_service_report *s)
 
 size_t cn_replica_report_encode(const struct cn_replica_report *r, uint8_t *dst)
 {
-	struct cn_wr w = cn_wr_init(dst, CN_REPLICA_REPORT_MAX);
+	struct cn_wr w = cn_wr_init(dst, CN_REPLICA_REPORT_FIXED_MAX);
 	const bool extended = r->clock_ns != 0;
 	const bool has_service = r->service.state != CN_SERVICE_OFF;
 	uint8_t why_len = 0;
@@ -114,7 +114,7 @@ size_t cn_replica_report_encode(const struct cn_replica_report *r, uint8_t *dst)
 	if (has_service) {
 		put_service(&w, &r->service);
 	}
-	return (size_t)(w.p - dst);
+	return (size_t)(w.p - dst) + cn_report_sections_encode(&r->sections, w.p);
 }
 
 bool cn_replica_report_decode(const uint8_t *data, size_t len, struct cn_replica_report *ret)
@@ -160,6 +160,7 @@ bool cn_replica_report_decode(const uint8_t *data, size_t len, struct cn_replica
 	if (!cn_rd_ok(&rd)) {
 		return false;
 	}
+	cn_report_sections_decode(data + len - cn_rd_left(&rd), cn_rd_left(&rd), &r.sections);
 	*ret = r;
 	return true;
 }

@@ -2,12 +2,14 @@
 /*
  * The status that a replica reports for the administrator. It travels as an ordered message of kind
  * CN_NATIVE_KIND_REPORT, which every daemon takes for its status page and passes on to the group's
- * durable replicas. The encoding is little-endian; a later version may append fields. Pure.
+ * durable replicas. The encoding is little-endian. New fields go into the sections at its end
+ * (report_sections.h), which releases up to 0.4.0 ignore. Pure.
  */
 #ifndef CN_REPLICA_REPORT_H
 #define CN_REPLICA_REPORT_H
 
 #include "ipc-shm/proto/commit_point.h"
+#include "ipc-shm/proto/report_sections.h"
 #include "rings/base/bits.h"
 #include "rings/base/time.h"
 
@@ -23,8 +25,10 @@
 #define CN_REPLICA_REPORT_VOTERS 32u
 /** Bytes of the sentence, with its terminator. */
 #define CN_REPLICA_REPORT_WHY 200u
+/** Longest encoding without the sections [bytes]. A daemon of release 0.4.0 keeps no more. */
+#define CN_REPLICA_REPORT_FIXED_MAX (192u + 4u * CN_REPLICA_REPORT_VOTERS + CN_REPLICA_REPORT_WHY)
 /** Longest encoding [bytes]. */
-#define CN_REPLICA_REPORT_MAX (192u + 4u * CN_REPLICA_REPORT_VOTERS + CN_REPLICA_REPORT_WHY)
+#define CN_REPLICA_REPORT_MAX (CN_REPLICA_REPORT_FIXED_MAX + CN_REPORT_SECTIONS_MAX)
 
 /** The values of enum coronet_replica_state. */
 enum cn_replica_report_state {
@@ -109,6 +113,8 @@ struct cn_replica_report {
 	uint8_t mode;                  /**< enum cn_replica_mode */
 	uint32_t sequencer;            /**< that replica's id, or 0 */
 	struct cn_service_report service;
+
+	struct cn_report_sections sections;
 };
 
 /**

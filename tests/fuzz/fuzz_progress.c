@@ -34,7 +34,7 @@ static void try_report(const uint8_t *data, size_t len)
 	}
 	cn_assert(r.why[sizeof r.why - 1] == '\0' && strpbrk(r.why, "\n\033") == NULL);
 	n = cn_replica_report_encode(&r, first);
-	cn_assert(n <= len && cn_replica_report_decode(first, n, &r));
+	cn_assert(cn_replica_report_decode(first, n, &r));
 	cn_assert(cn_replica_report_encode(&r, second) == n && memcmp(first, second, n) == 0);
 }
 

@@ -2,6 +2,8 @@ test('ipc_attach', executable('test_attach', 'test_attach.c',
   dependencies: [dep_unit, dep_ipc_proto, dep_threads]), suite: 'unit')
 test('ipc_reply', executable('test_reply', 'test_reply.c', link_args: '-Wl,--wrap=poll',
   dependencies: [dep_unit, dep_ipc_proto, dep_threads]), suite: 'unit')
+test('ipc_report_sections', executable('test_report_sections', 'test_report_sections.c',
+  dependencies: [dep_unit, dep_replica_report]), suite: 'unit')
 foreach name : ['flow', 'port', 'report', 'server']
   test('ipc_' + name, executable('test_' + name, 'test_' + name + '.c',
     dependencies: [dep_unit, dep_ipc_server]), suite: 'unit')

@@ -1,0 +1,115 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The sections of a replica's report; see report_sections.h. */
+#include "ipc-shm/proto/report_sections.h"
+
+#include "rings/base/bits.h"
+#include "rings/base/bytes.h"
+
+/* Numbers in a body. */
+
+/** LEB128: seven bits a byte, the lowest first, so at most 10 bytes. */
+static void put_number(struct cn_wr *w, uint64_t v)
+{
+	for (; v >= 0x80; v >>= 7) {
+		cn_wr_u8(w, (uint8_t)(v | 0x80));
+	}
+	cn_wr_u8(w, (uint8_t)v);
+}
+
+static uint64_t get_number(struct cn_rd *rd)
+{
+	uint64_t v = 0;
+	uint8_t byte = 0x80;
+
+	for (uint32_t shift = 0; shift < 64 && (byte & 0x80) != 0; shift += 7) {
+		byte = cn_rd_u8(rd);
+		v |= (uint64_t)(byte & 0x7f) << shift;
+	}
+	return v;
+}
+
+/* The sections. */
+
+static void put_times(struct cn_wr *w, const struct cn_report_sections *s)
+{
+	for (const struct cn_time_histogram *h = s->times; h < s->times + CN_TIME_N; h++) {
+		put_number(w, h->sum);
+		for (uint32_t i = 0; i < CN_TIME_BUCKETS; i++) {
+			put_number(w, h->count[i]);
+		}
+	}
+}
+
+static void get_times(struct cn_rd *rd, struct cn_report_sections *s)
+{
+	for (struct cn_time_histogram *h = s->times; h < s->times + CN_TIME_N; h++) {
+		h->sum = get_number(rd);
+		for (uint32_t i = 0; i < CN_TIME_BUCKETS; i++) {
+			h->count[i] = get_number(rd);
+		}
+	}
+}
+
+/** `get` reads zeros beyond the end of the body that was sent. */
+static const struct section {
+	enum cn_report_section_type type;
+	void (*put)(struct cn_wr *w, const struct cn_report_sections *s);
+	void (*get)(struct cn_rd *rd, struct cn_report_sections *s);
+} sections[] = {
+	{CN_SECTION_TIMES, put_times, get_times},
+};
+
+/* Framing. */
+
+size_t cn_report_sections_encode(const struct cn_report_sections *s, uint8_t *dst)
+{
+	struct cn_wr all = cn_wr_init(dst, CN_REPORT_SECTIONS_MAX);
+
+	for (size_t i = 0; i < CN_ARRAY_LEN(sections); i++) {
+		uint8_t body[CN_REPORT_SECTION_MAX];
+		struct cn_wr w = cn_wr_init(body, sizeof body);
+		size_t len;
+
+		sections[i].put(&w, s);
+		len = (size_t)(w.p - body);
+		while (len != 0 && body[len - 1] == 0) {
+			len--;
+		}
+		if (len != 0) {
+			cn_wr_u8(&all, (uint8_t)sections[i].type);
+			cn_wr_u8(&all, (uint8_t)len);
+			cn_wr_u8(&all, (uint8_t)(len >> 8));
+			cn_wr_copy(&all, body, len);
+		}
+	}
+	return (size_t)(all.p - dst);
+}
+
+static void get_section(
+	const struct section *kind, const uint8_t *data, size_t len, struct cn_report_sections *s)
+{
+	uint8_t body[CN_REPORT_SECTION_MAX] = {0};
+	struct cn_rd rd = cn_rd_init(body, sizeof body, __BYTE_ORDER__ == __ORDER_BIG_ENDIAN__);
+
+	memcpy(body, data, CN_MIN(len, sizeof body));
+	kind->get(&rd, s);
+}
+
+void cn_report_sections_decode(const uint8_t *data, size_t len, struct cn_report_sections *ret)
+{
+	struct cn_rd rd = cn_rd_init(data, len, false);
+
+	memset(ret, 0, sizeof *ret);
+	while (cn_rd_left(&rd) != 0) {
+		const uint8_t type = cn_rd_u8(&rd);
+		const uint8_t low = cn_rd_u8(&rd);
+		const size_t body_len = low | (size_t)cn_rd_u8(&rd) << 8;
+		const uint8_t *body = cn_rd_take(&rd, body_len);
+
+		for (size_t i = 0; body != NULL && i < CN_ARRAY_LEN(sections); i++) {
+			if (sections[i].type == type) {
+				get_section(&sections[i], body, body_len, ret);
+			}
+		}
+	}
+}

@@ -32,9 +32,9 @@ static uint64_t get_number(struct cn_rd *rd)
 
 static void put_times(struct cn_wr *w, const struct cn_report_sections *s)
 {
-	for (const struct cn_time_histogram *h = s->times; h < s->times + CN_TIME_N; h++) {
-		put_number(w, h->sum);
-		for (uint32_t i = 0; i < CN_TIME_BUCKETS; i++) {
+	for (const struct cn_durations *h = s->times; h < s->times + CN_TIME_N; h++) {
+		put_number(w, h->sum_ns);
+		for (uint32_t i = 0; i < CN_DURATIONS_BUCKETS; i++) {
 			put_number(w, h->count[i]);
 		}
 	}
@@ -42,11 +42,34 @@ static void put_times(struct cn_wr *w, const struct cn_report_sections *s)
 
 static void get_times(struct cn_rd *rd, struct cn_report_sections *s)
 {
-	for (struct cn_time_histogram *h = s->times; h < s->times + CN_TIME_N; h++) {
-		h->sum = get_number(rd);
-		for (uint32_t i = 0; i < CN_TIME_BUCKETS; i++) {
+	for (struct cn_durations *h = s->times; h < s->times + CN_TIME_N; h++) {
+		h->sum_ns = get_number(rd);
+		for (uint32_t i = 0; i < CN_DURATIONS_BUCKETS; i++) {
 			h->count[i] = get_number(rd);
 		}
+	}
+}
+
+static void put_activity(struct cn_wr *w, const struct cn_report_sections *s)
+{
+	put_number(w, s->activity.is_known);
+	put_number(w, s->activity.epoch);
+	put_number(w, s->activity.commits);
+	put_number(w, s->activity.commits_per_1000_s);
+	/* The causes stay last, so that a later release can add one. */
+	for (uint32_t i = 0; i < CN_ELECT_N; i++) {
+		put_number(w, s->activity.elections[i]);
+	}
+}
+
+static void get_activity(struct cn_rd *rd, struct cn_report_sections *s)
+{
+	s->activity.is_known = get_number(rd) != 0;
+	s->activity.epoch = get_number(rd);
+	s->activity.commits = get_number(rd);
+	s->activity.commits_per_1000_s = get_number(rd);
+	for (uint32_t i = 0; i < CN_ELECT_N; i++) {
+		s->activity.elections[i] = get_number(rd);
 	}
 }
 
@@ -57,6 +80,7 @@ static const struct section {
 	void (*get)(struct cn_rd *rd, struct cn_report_sections *s);
 } sections[] = {
 	{CN_SECTION_TIMES, put_times, get_times},
+	{CN_SECTION_ACTIVITY, put_activity, get_activity},
 };
 
 /* Framing. */

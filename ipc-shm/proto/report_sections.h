@@ -12,8 +12,9 @@
 #ifndef CN_REPORT_SECTIONS_H
 #define CN_REPORT_SECTIONS_H
 
-#include "rings/base/time.h"
+#include "rings/base/durations.h"
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -24,22 +25,46 @@
 /** The numbers travel. */
 enum cn_report_section_type {
 	CN_SECTION_TIMES = 1,
+	CN_SECTION_ACTIVITY = 9,
 };
 
-/** The last bucket has no upper bound. */
-#define CN_TIME_BUCKETS 20u
-
-/** Durations since the replica's start. */
-struct cn_time_histogram {
-	cn_ns sum;
-	uint64_t count[CN_TIME_BUCKETS]; /**< not cumulative */
+enum cn_replica_time {
+	CN_TIME_COMMIT, /**< from an own write, or an own client's request, until it is applied */
+	CN_TIME_SYNC,   /**< of a synced write to the directory */
+	CN_TIME_APPLY,  /**< of a call of apply() */
+	CN_TIME_N
 };
 
-enum cn_replica_time { CN_TIME_COMMIT, CN_TIME_SYNC, CN_TIME_APPLY, CN_TIME_N };
+/** Why a replica has called an election. The numbers travel. */
+enum cn_election_cause {
+	CN_ELECT_OTHER = 0,
+	CN_ELECT_RING = 1,      /**< the ring's membership has changed */
+	CN_ELECT_JOIN = 2,      /**< a replica has joined, or the group is being founded */
+	CN_ELECT_LEAVE = 3,     /**< a replica has left */
+	CN_ELECT_TIMEOUT = 4,   /**< something was open, and nothing moved */
+	CN_ELECT_SUSPICION = 5, /**< the sequencer did not answer */
+	CN_ELECT_RESIGN = 6,    /**< the sequencer lags, is full or was removed */
+	CN_ELECT_HAND_OVER = 7, /**< the sequencer has stopped as planned */
+	CN_ELECT_TAKEOVER = 8,  /**< a writer replaces an idle sequencer */
+	CN_ELECT_MODE = 9,      /**< between direct and ordered epochs */
+	CN_ELECT_DISK = 10,     /**< the directory was loaded again after a failure */
+	CN_ELECT_N
+};
+
+/** Of a durable replica, since its start. */
+struct cn_replica_activity {
+	bool is_known;
+	uint64_t epoch;              /**< the last that it saw begin */
+	uint64_t commits;            /**< calls of apply() since it was first ready */
+	uint64_t commits_per_1000_s; /**< their rate in about the last second */
+	/** Those that it has called, so the sum over the replicas is the group's. */
+	uint64_t elections[CN_ELECT_N];
+};
 
 /** All zero from a replica of release 0.4.0 or older. */
 struct cn_report_sections {
-	struct cn_time_histogram times[CN_TIME_N];
+	struct cn_durations times[CN_TIME_N]; /**< of a durable replica, since its start */
+	struct cn_replica_activity activity;
 };
 
 /**

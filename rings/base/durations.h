@@ -30,14 +30,22 @@ static inline cn_ns cn_durations_bound(uint32_t bucket)
 	return bounds[bucket];
 }
 
-/** Counts one duration. @role owner */
-static inline void cn_durations_add(struct cn_durations *d, cn_ns duration)
+/** @return the bucket that counts a duration. @role any */
+static inline uint32_t cn_durations_bucket(cn_ns duration)
 {
 	uint32_t bucket = 0;
 
 	while (duration > cn_durations_bound(bucket)) {
 		bucket++;
 	}
+	return bucket;
+}
+
+/** Counts one duration. @role owner */
+static inline void cn_durations_add(struct cn_durations *d, cn_ns duration)
+{
+	const uint32_t bucket = cn_durations_bucket(duration);
+
 	CN_FIGURE_ADD(d->count[bucket], 1);
 	CN_FIGURE_ADD(d->sum_ns, duration);
 }

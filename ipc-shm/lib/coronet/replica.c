@@ -345,6 +345,9 @@ static void report(const struct cn_replica_base *r, cn_ns now)
 	out.durable = durable;
 	out.caveat = r->caveat;
 	out.disk_free = durable ? cn_replica_durable_free_space(r) : 0;
+	if (durable) {
+		cn_replica_durable_report_meter(r, &out.sections);
+	}
 	cn_replica_explain(r, &s, out.why, sizeof out.why);
 	cn_group_report(r->group, &out, now);
 }

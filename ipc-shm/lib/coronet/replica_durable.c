@@ -324,6 +324,12 @@ uint64_t cn_replica_durable_free_space(const struct cn_replica_base *r)
 		       : 0;
 }
 
+void cn_replica_durable_report_meter(
+	const struct cn_replica_base *r, struct cn_report_sections *ret)
+{
+	cn_durable_report_meter(protocol_of(r), ret);
+}
+
 /* Opening. */
 
 /** @param rc the -errno of opening a directory */

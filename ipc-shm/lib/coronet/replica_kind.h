@@ -101,6 +101,9 @@ extern _Thread_local struct cn_sessions *cn_replay_sessions;
 
 /** @param r durable. @return the room on its file system [bytes]. @role owner of r */
 uint64_t cn_replica_durable_free_space(const struct cn_replica_base *r);
+/** See cn_durable_report_meter(). @role owner */
+void cn_replica_durable_report_meter(
+	const struct cn_replica_base *r, struct cn_report_sections *ret);
 
 /**
  * Sends head and body as one message.

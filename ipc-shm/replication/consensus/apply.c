@@ -85,7 +85,9 @@ static void apply_entry(struct cn_durable *d, const struct cn_entry *e)
 
 	cn_assert(e->index == a->point.index + 1);
 	if (CN_UNLIKELY(d->digests.n_open != 0)) {
+		cn_meter_lap(d, d->host.clock(d->host.env));
 		cn_durable_take_digests(d);
+		cn_meter_lap(d, d->host.clock(d->host.env)); /* a digest is no time in apply() */
 		if (!cn_durable_alive(d)) {
 			return;
 		}
@@ -187,7 +189,7 @@ static void begin_restore(struct cn_durable *d)
 	 */
 	if (d->window.n_done < d->window.n_ever_sent && cn_durable_epoch_is(d, d->window.epoch)) {
 		cn_durable_end_epoch(d);
-		cn_durable_call_election(d);
+		cn_durable_call_election(d, CN_ELECT_OTHER);
 	}
 	/* The snapshot may hold own writes, which then never come through apply(). */
 	while (d->window.n_done < d->window.n_ever_sent && !CN_MUTANT(durable_resends_blindly)) {

@@ -5,6 +5,7 @@
 
 #include "ipc-shm/replication/consensus/calls.h"
 #include "ipc-shm/replication/consensus/digest.h"
+#include "ipc-shm/replication/consensus/meter.h"
 #include "ipc-shm/replication/consensus/pace.h"
 #include "ipc-shm/replication/consensus/reports.h"
 #include "ipc-shm/replication/consensus/retention.h"
@@ -48,6 +49,7 @@ struct cn_durable {
 	struct cn_durable_direct direct;
 	struct cn_durable_service service;
 	struct cn_durable_retention retention;
+	struct cn_durable_meter meter;
 };
 
 static inline bool cn_durable_alive(const struct cn_durable *d)

@@ -213,6 +213,8 @@ uint64_t cn_durable_summary(const struct cn_durable_status *s);
 /** Fills in a report, except for `ring`, `disk_free` and `why`. @role any */
 void cn_durable_report(
 	const struct cn_durable_status *s, uint32_t replicas, struct cn_replica_report *ret);
+/** Fills in the sections with times and activity. Call it for each report. @role owner */
+void cn_durable_report_meter(struct cn_durable *d, struct cn_report_sections *ret);
 
 /** Asserts the invariants of the whole replica. @role owner */
 void cn_durable_check(const struct cn_durable *d);

@@ -31,8 +31,9 @@ bool cn_durable_note_epoch(struct cn_durable *d, uint64_t epoch)
 	return true;
 }
 
-void cn_durable_call_election(struct cn_durable *d)
+void cn_durable_call_election(struct cn_durable *d, enum cn_election_cause cause)
 {
+	d->meter.due = d->election.due ? d->meter.due : cause;
 	d->election.due = true;
 	d->election.due_above = CN_MAX(d->election.highest, d->log.state.promise);
 }
@@ -58,13 +59,13 @@ void cn_durable_on_propose(struct cn_durable *d, const struct cn_durable_msg *m,
 	 */
 	if (direct && !cn_durable_offers_datagrams(d)) {
 		cn_durable_end_epoch(d);
-		cn_durable_call_election(d);
+		cn_durable_call_election(d, CN_ELECT_MODE);
 		return;
 	}
 	/* The sender has not seen the present election, or is in no group and follows its own. */
 	if (!wins || (cn_durable_established(d) && !cn_durable_is_group(m->header.group))) {
 		if (wins || new_sender) {
-			cn_durable_call_election(d);
+			cn_durable_call_election(d, CN_ELECT_JOIN);
 		}
 		return;
 	}
@@ -78,6 +79,7 @@ void cn_durable_on_propose(struct cn_durable *d, const struct cn_durable_msg *m,
 	e->sequencer = direct ? m->propose.sequencer : 0;
 	e->passed_over = direct ? m->propose.passed_over : 0;
 	cn_direct_note_proposal(d);
+	cn_meter_count_election(d);
 	e->begins_service = m->header.kind == CN_DURABLE_PROPOSE_SERVICE;
 	e->n_ballots = 0;
 	e->moved = true;
@@ -87,7 +89,7 @@ void cn_durable_on_propose(struct cn_durable *d, const struct cn_durable_msg *m,
 	} else {
 		/* The refusal is a proposal, which names the promise by exceeding it. */
 		e->vote = CN_VOTE_NONE;
-		cn_durable_call_election(d);
+		cn_durable_call_election(d, CN_ELECT_OTHER);
 	}
 }
 
@@ -237,7 +239,7 @@ static void answer(struct cn_durable *d)
 	/* This replica has logged an entry since the proposal, so the group exists. */
 	if (e->phase == CN_ELECTION_OPEN && cn_durable_established(d) &&
 		!cn_durable_is_group(e->group)) {
-		cn_durable_call_election(d);
+		cn_durable_call_election(d, CN_ELECT_JOIN);
 	}
 }
 
@@ -257,6 +259,7 @@ void cn_durable_propose(struct cn_durable *d)
 		    &m)) {
 		e->highest = m.propose.epoch;
 		e->due = false;
+		cn_meter_note_proposal(d, m.propose.epoch);
 	}
 }
 
@@ -294,7 +297,8 @@ static void watch(struct cn_durable *d)
 		e->timeout = cn_ns_min(2 * e->timeout, CN_TIME_ELECTION_MAX(d));
 		e->deadline = d->now + e->timeout;
 		if (!CN_MUTANT(durable_never_times_out)) {
-			cn_direct_depose(d); /* an ordered epoch has no sequencer, and only ends */
+			/* An ordered epoch has no sequencer, and only ends. */
+			cn_direct_depose(d, CN_ELECT_TIMEOUT);
 		}
 	}
 	e->moved = false;
@@ -341,7 +345,7 @@ void cn_durable_election_tick(struct cn_durable *d)
 	}
 	watch(d);
 	if (can_date_epoch(d)) {
-		cn_durable_call_election(d);
+		cn_durable_call_election(d, CN_ELECT_JOIN);
 	} else if (d->election.vote == CN_VOTE_STORED && may_answer(d)) {
 		answer(d);
 	}

@@ -32,10 +32,13 @@ void cn_durable_transitional(struct cn_durable *d)
 
 void cn_durable_regular(struct cn_durable *d)
 {
+	const enum cn_election_cause cause =
+		d->group.link == CN_LINK_JOINING ? CN_ELECT_JOIN : CN_ELECT_RING;
+
 	d->group.link = CN_LINK_REGULAR;
 	cn_direct_configure(d);
 	cn_durable_end_epoch(d);
-	cn_durable_call_election(d);
+	cn_durable_call_election(d, cause);
 }
 
 bool cn_durable_has_left(const struct coronet_view *view, struct coronet_member member)
@@ -56,7 +59,9 @@ void cn_durable_view(struct cn_durable *d, const struct coronet_view *view)
 	for (uint32_t i = 0; i < g->n_peers; i++) {
 		if (cn_durable_has_left(view, g->peers[i].member)) {
 			if (!cn_direct_has_handed_over(d, &g->peers[i])) {
-				cn_durable_call_election(d);
+				cn_durable_call_election(d, CN_ELECT_LEAVE);
+			} else {
+				cn_meter_count_hand_over(d, g->peers[i].incarnation);
 			}
 			cn_direct_disconnect(d, &g->peers[i]);
 		} else {

@@ -19,6 +19,7 @@ void cn_durable_time_request(struct cn_durable *d, const struct cn_store_request
 
 	if (r->op == CN_STORE_APPEND || r->op == CN_STORE_STATE) {
 		d->health.sync_ns = now - d->health.busy_since;
+		cn_durations_add(&d->meter.times[CN_TIME_SYNC], d->health.sync_ns);
 	} else if (r->op == CN_STORE_CHECK) {
 		/* An idle replica forgets a slow sync by degrees: a check has less to write. */
 		d->health.sync_ns = CN_MAX(now - d->health.busy_since, d->health.sync_ns / 2);

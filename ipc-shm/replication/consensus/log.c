@@ -171,7 +171,7 @@ static void loaded(struct cn_durable *d, const struct cn_store_request *r)
 	if (d->apply.phase == CN_STATE_UNKNOWN) {
 		meet_state(d);
 	}
-	cn_durable_call_election(d);
+	cn_durable_call_election(d, d->counters.disk_failures != 0 ? CN_ELECT_DISK : CN_ELECT_JOIN);
 }
 
 static void state_stored(struct cn_durable *d, const struct cn_store_request *r)

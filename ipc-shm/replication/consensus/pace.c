@@ -21,18 +21,26 @@
 /** Clients' calls wait for a peer at most so long at a time [slices]. */
 #define YIELD_SLICES_MAX 40u
 
+static bool slice_is_over(struct cn_durable *d)
+{
+	const cn_ns now = d->host.clock(d->host.env);
+
+	cn_meter_lap(d, now);
+	return now - d->pace.began >= CN_TIME_APPLY_SLICE(d) &&
+	       !CN_MUTANT(load_applies_without_end);
+}
+
 bool cn_durable_pace_next(struct cn_durable *d)
 {
 	struct cn_durable_pace *p = &d->pace;
 	const uint32_t n = p->n_entries;
 
 	if (n == 0) {
-		p->began = d->host.clock(d->host.env);
+		p->began = d->meter.lap_began = d->host.clock(d->host.env);
 	} else if (n == ENTRIES_MAX ||
 		   ((d->config.service || n % CLOCK_STRIDE == 0 ||
 			    p->time * CLOCK_STRIDE >= p->n * CN_TIME_APPLY_SLICE(d)) &&
-			   d->host.clock(d->host.env) - p->began >= CN_TIME_APPLY_SLICE(d) &&
-			   !CN_MUTANT(load_applies_without_end))) {
+			   slice_is_over(d))) {
 		cn_durable_wake(d, d->now);
 		return false;
 	}
@@ -135,8 +143,12 @@ static void count_debt(struct cn_durable *d, cn_ns spent)
 void cn_durable_pace_end(struct cn_durable *d)
 {
 	struct cn_durable_pace *p = &d->pace;
-	const cn_ns spent = p->n_calls != 0 ? d->host.clock(d->host.env) - p->began : 0;
+	const cn_ns now = p->n_calls != 0 ? d->host.clock(d->host.env) : 0;
+	const cn_ns spent = p->n_calls != 0 ? now - p->began : 0;
 
+	if (p->n_calls != 0 || d->meter.n_timed != d->window.n_done) {
+		cn_meter_end_slice(d, now);
+	}
 	if (d->config.service) {
 		time_commit(d, spent);
 		judge_lag(d);

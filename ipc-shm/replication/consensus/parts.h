@@ -55,7 +55,7 @@ void cn_durable_group_tick(struct cn_durable *d);
 /** Notes an epoch that a peer has named. @return false if it is implausibly high. @role owner */
 bool cn_durable_note_epoch(struct cn_durable *d, uint64_t epoch);
 /** Has this replica propose, unless another does first. @role owner */
-void cn_durable_call_election(struct cn_durable *d);
+void cn_durable_call_election(struct cn_durable *d, enum cn_election_cause cause);
 /** Sends the proposal that is due, if there is room. @role owner */
 void cn_durable_propose(struct cn_durable *d);
 /** Leaves the election, or its epoch. @role owner */

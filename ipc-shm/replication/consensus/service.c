@@ -42,7 +42,7 @@ void cn_durable_service_tick(struct cn_durable *d)
 	if (cn_durable_service_is_due(d) && cn_durable_current(d) && !d->election.begins_service &&
 		d->service.proposed_in != d->election.epoch) {
 		d->service.proposed_in = d->election.epoch;
-		cn_durable_call_election(d);
+		cn_durable_call_election(d, CN_ELECT_OTHER);
 	}
 	/* A slow mirror must not keep the replica from its own snapshots. */
 	if (d->snapshot.reader == CN_READER_MIRROR && !CN_MUTANT(service_mirror_holds_log) &&

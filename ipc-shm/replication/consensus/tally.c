@@ -199,7 +199,7 @@ static void bootstrap(struct cn_durable *d)
 			set_group(d, cn_durable_is_group(e->group) ? e->group : fresh);
 			d->log.state.founders = founders;
 		}
-		cn_durable_call_election(d);
+		cn_durable_call_election(d, CN_ELECT_JOIN);
 	}
 }
 

@@ -138,6 +138,9 @@ static cs_error_t take(
 	if (len != 0) {
 		memcpy((uint8_t *)(head + 1) + op_len, data, len);
 	}
+	if (w->n_sent == w->n_written) {
+		cn_meter_stamp_write(d);
+	}
 	w->cost += cost;
 	w->n_written++;
 	return CS_OK;

@@ -17,6 +17,9 @@ test('durable_check', executable('test_durable_check', 'test_durable_check.c',
 test('durable_direct', executable('test_durable_direct', 'test_durable_direct.c',
     '../../sim/mutants.c', dependencies: [dep_unit, dep_durable_bed]),
   env: {'MALLOC_PERTURB_': '0'}, suite: 'unit', timeout: 120)
+test('durable_meter', executable('test_durable_meter', 'test_durable_meter.c',
+    '../../sim/mutants.c', dependencies: [dep_unit, dep_durable_bed]),
+  env: {'MALLOC_PERTURB_': '0'}, suite: 'unit', timeout: 120)
 test('durable_stream', executable('test_stream', 'test_stream.c',
     dependencies: [dep_unit, dep_durable]), suite: 'unit')
 test('durable_service', executable('test_durable_service', 'test_durable_service.c',

@@ -237,7 +237,7 @@ static void the_sequencer_keeps_what_is_not_committed(void **state)
 
 static void hold_election(void)
 {
-	cn_durable_call_election(a->d);
+	cn_durable_call_election(a->d, CN_ELECT_OTHER);
 	cn_bed_run(0);
 }
 
@@ -611,7 +611,7 @@ static void a_resigned_sequencer_is_missed_when_it_leaves(void **state)
 	begin_direct();
 	cn_bed_stop(c);
 	cn_bed_run(CN_MS(10));
-	cn_direct_depose(a->d);
+	cn_direct_depose(a->d, CN_ELECT_OTHER);
 	cn_bed_run(CN_MS(10));
 	assert_sequencer(b, b);
 	cn_bed_stop(a);

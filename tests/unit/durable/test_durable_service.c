@@ -317,7 +317,7 @@ static void idle_client_leaves_a_hung_daemon(void **state)
 	begin_service();
 	a->defers = true;
 	bed.loses = is_for_a;
-	cn_direct_depose(b->d);
+	cn_direct_depose(b->d, CN_ELECT_OTHER);
 	cn_bed_serve(CN_SEC(2));
 	assert_int_not_equal(of(x)->welcome.replica, 1);
 	assert_works(x);

@@ -41,7 +41,7 @@ static void unknown_type__skipped(void **state)
 
 	(void)state;
 	cn_report_sections_decode(data, sizeof data, &got);
-	assert_int_equal(got.times[0].sum, 129);
+	assert_int_equal(got.times[0].sum_ns, 129);
 	assert_int_equal(got.times[0].count[0], 7);
 	assert_int_equal(got.times[0].count[1], 0);
 }
@@ -54,7 +54,7 @@ static void longer_body__known_fields_are_read(void **state)
 	(void)state;
 	memset(data + 3, 5, sizeof data - 3);
 	cn_report_sections_decode(data, sizeof data, &got);
-	assert_int_equal(got.times[CN_TIME_N - 1].count[CN_TIME_BUCKETS - 1], 5);
+	assert_int_equal(got.times[CN_TIME_N - 1].count[CN_DURATIONS_BUCKETS - 1], 5);
 }
 
 static void longest_report_cut_anywhere_in_its_sections__fixed_fields_stay(void **state)
@@ -75,7 +75,7 @@ static void longest_report_cut_anywhere_in_its_sections__fixed_fields_stay(void 
 	for (size_t cut = KEPT_BY_0_4_0; cut <= len; cut++) {
 		assert_true(cn_replica_report_decode(buf, cut, &got));
 		assert_int_equal(got.service.refused, 157);
-		assert_int_equal(got.sections.times[0].sum, cut == len ? UINT64_MAX : 0);
+		assert_int_equal(got.sections.times[0].sum_ns, cut == len ? UINT64_MAX : 0);
 	}
 }
 

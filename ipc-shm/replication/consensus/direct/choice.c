@@ -104,16 +104,16 @@ void cn_direct_pass_over_self(struct cn_durable *d)
 	d->direct.choice.passed_over = d->host.incarnation;
 }
 
-static void call_election(struct cn_durable *d)
+static void call_election(struct cn_durable *d, enum cn_election_cause cause)
 {
 	d->direct.choice.called = true;
-	cn_durable_call_election(d);
+	cn_durable_call_election(d, cause);
 }
 
-void cn_direct_depose(struct cn_durable *d)
+void cn_direct_depose(struct cn_durable *d, enum cn_election_cause cause)
 {
 	d->direct.choice.passed_over = d->election.sequencer;
-	call_election(d);
+	call_election(d, cause);
 }
 
 /** Only if the others commit without this replica can one of them do better. */
@@ -186,7 +186,7 @@ static void watch_sequencer(struct cn_durable *d)
 	if (c->n_pings++ == PINGS_MAX && !CN_MUTANT(direct_never_suspects)) {
 		c->n_suspicions += c->n_suspicions < DOUBLINGS_MAX;
 		c->suspected_at = d->now;
-		cn_direct_depose(d);
+		cn_direct_depose(d, CN_ELECT_SUSPICION);
 	} else if (sequencer != NULL) {
 		sequencer->connection.out[CN_STREAM_UNICAST].probe_at = 0;
 	}
@@ -204,20 +204,20 @@ void cn_direct_choice_tick(struct cn_durable *d)
 		/* The proposer alone knows why the epoch is ordered. */
 		if (e->proposer == d->host.incarnation && cn_durable_in_epoch(d) &&
 			all_have_datagrams(d)) {
-			call_election(d);
+			call_election(d, CN_ELECT_MODE);
 		}
 	} else if (!all_have_datagrams(d)) {
-		call_election(d);
+		call_election(d, CN_ELECT_MODE);
 	} else if (!cn_durable_in_epoch(d)) {
 		return;
 	} else if (e->sequencer == d->host.incarnation) {
 		if (should_resign(d)) {
-			cn_direct_depose(d);
+			cn_direct_depose(d, CN_ELECT_RESIGN);
 		}
 	} else if (should_take_over(d)) {
 		c->n_takeovers += c->n_takeovers < DOUBLINGS_MAX;
 		c->volunteers = true;
-		call_election(d);
+		call_election(d, CN_ELECT_TAKEOVER);
 	} else if (cn_durable_is_voter(&d->history.voters, d->log.state.replica)) {
 		watch_sequencer(d);
 	}

@@ -16,6 +16,7 @@
 #ifndef CN_DURABLE_DIRECT_H
 #define CN_DURABLE_DIRECT_H
 
+#include "ipc-shm/proto/replica_report.h"
 #include "ipc-shm/replication/consensus/direct/datagram.h"
 
 struct cn_durable_peer;
@@ -157,7 +158,7 @@ enum cn_durable_kind cn_direct_propose(struct cn_durable *d, struct cn_durable_p
 /** @return the sequencer of a decided election that named none. @role owner */
 uint64_t cn_direct_choose(const struct cn_durable *d, const struct cn_voters *voters);
 /** Calls an election that passes the sequencer over. @role owner */
-void cn_direct_depose(struct cn_durable *d);
+void cn_direct_depose(struct cn_durable *d, enum cn_election_cause cause);
 /** A proposal has won, which ends this replica's own call for one. @role owner */
 void cn_direct_note_proposal(struct cn_durable *d);
 /** A new epoch's sequencer starts without suspicion. @role owner */

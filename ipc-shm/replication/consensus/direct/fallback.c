@@ -24,7 +24,7 @@ static void fall_back(struct cn_durable *d, uint32_t node, cn_ns now)
 	f->until = now + f->duration;
 	f->node = node;
 	d->counters.fallbacks++;
-	cn_durable_call_election(d);
+	cn_durable_call_election(d, CN_ELECT_MODE);
 }
 
 /** Counts a report against a stream. @return whether the stream has stalled for long enough */
@@ -69,6 +69,6 @@ void cn_direct_fallback_tick(struct cn_durable *d)
 	if (f->node != 0 && cn_durable_reached(d, f->until) &&
 		!CN_MUTANT(direct_falls_back_for_good)) {
 		f->node = 0;
-		cn_durable_call_election(d); /* the proposal tells the peers */
+		cn_durable_call_election(d, CN_ELECT_MODE); /* the proposal tells the peers */
 	}
 }

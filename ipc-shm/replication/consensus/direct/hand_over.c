@@ -25,7 +25,7 @@ uint64_t cn_durable_hand_over(struct cn_durable *d)
 		return 0;
 	}
 	d->now = d->host.clock(d->host.env);
-	cn_direct_depose(d);
+	cn_direct_depose(d, CN_ELECT_HAND_OVER);
 	cn_durable_propose(d);
 	return d->election.due ? 0 : d->election.highest;
 }

@@ -73,6 +73,7 @@ meson install -C out --no-rebuild --quiet --destdir %{buildroot}
 cp -r LICENSE docs/*.md docs/img docs/reference %{buildroot}%{_datadir}/doc/coronet
 install -Dm644 rpm/00-corosync.conf -t %{buildroot}%{units}/coronetd.service.d
 install -Dm644 rpm/logrotate %{buildroot}%{_sysconfdir}/logrotate.d/coronet-corosync
+install -Dm644 rpm/sysconfig %{buildroot}%{_sysconfdir}/sysconfig/corosync
 install -m644 docs/man/corosync-*.8 %{buildroot}%{_mandir}/man8
 install -Dm644 python/coronet/*.py python/coronet/py.typed -t %{buildroot}%{python3_sitelib}/coronet
 cd %{buildroot}
@@ -129,6 +130,8 @@ fi
 %dir %{_sysconfdir}/corosync/uidgid.d
 %{_sysconfdir}/ld.so.conf.d/*
 %config(noreplace) %{_sysconfdir}/logrotate.d/*
+# Corosync's package owns this file too. Unless ours does, the swap renames it to .rpmsave.
+%config(noreplace) %{_sysconfdir}/sysconfig/corosync
 %{_sbindir}/corosync*
 %{units}/corosync.service
 %{units}/coronetd.service.d

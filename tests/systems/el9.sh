@@ -49,3 +49,4 @@ test -z "$(find . -xtype l)"
 export LD_LIBRARY_PATH=usr/lib64/coronet
 usr/sbin/corosync -v | grep -F "$(rpm -qp --queryformat '%{VERSION}' "$1")"
 usr/bin/coronet --version
+"$tree/tests/systems/rpm_swap.sh" "$top/swap" ../RPMS/*/coronet-corosync-[0-9]*.rpm

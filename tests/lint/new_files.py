@@ -10,6 +10,7 @@ Exit status: 0 clean, 1 findings, 77 a linter is not installed.
 """
 
 import argparse
+import collections
 import concurrent.futures
 import json
 import os
@@ -131,12 +132,18 @@ def lint(root, cache, linter, path, arguments):
     return f"{path}: refused by {linter}\n{done.stdout.decode(errors='replace').rstrip()}"
 
 
-def without_clean_python(root, checks):
-    """Drops the checks by flake8 if one run of it passes all their files: it is slow to start."""
-    paths = [path for linter, path, _ in checks if linter == "flake8"]
-    if paths and lint(root, None, "flake8", "", ["--jobs=1", *paths]) is None:
-        return [check for check in checks if check[0] != "flake8"]
-    return checks
+def without_clean_python(root, cache, checks):
+    """Python's linters are slow to start, so each first gets many files at once, and the checks of
+    those that pass are dropped. mypy takes one folder at a time, in which modules' names differ."""
+    batches = collections.defaultdict(list)
+    for linter, path, _ in checks:
+        if linter in ("flake8", "mypy"):
+            batches[linter, os.path.dirname(path) if linter == "mypy" else ""].append(path)
+    clean = set()
+    for (linter, _), paths in batches.items():
+        if lint(root, cache, linter, "", ["--jobs=1"] * (linter == "flake8") + paths) is None:
+            clean.update((linter, path) for path in paths)
+    return [check for check in checks if check[:2] not in clean]
 
 
 def options():
@@ -179,7 +186,7 @@ def main():
             concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         checks = list(commands(args, files))
         problems += filter(None, pool.map(lambda check: lint(args.root, cache, *check),
-                                          without_clean_python(args.root, checks)))
+                                          without_clean_python(args.root, cache, checks)))
     counts = [f"{linter} {sum(check[0] == linter for check in checks)}" for linter in args.linter]
     return tree.finish("new files", problems, ", ".join(counts))
 

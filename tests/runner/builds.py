@@ -44,13 +44,13 @@ class Build:
 CHECKED = ("-Dbuildtype=debugoptimized", "-Dc_args=-g1", "-Dwerror=true", "-Ddassert=on")
 OPTIMIZED = ("-Dbuildtype=release", "-Dwerror=true")
 # -O1 -g1 halves the time to compile and adds a tenth to the time to run.
-SANITIZED = ("-Doptimization=1", "-Ddebug=true", "-Dc_args=-g1", "-Ddassert=on",
-             "-Db_sanitize=address,undefined")
+QUICK_TO_COMPILE = ("-Doptimization=1", "-Ddebug=true", "-Dc_args=-g1", "-Ddassert=on")
+SANITIZED = (*QUICK_TO_COMPILE, "-Db_sanitize=address,undefined")
 
 GCC = Build("gcc", "gcc", CHECKED)
 ASAN = Build("asan", "gcc", SANITIZED, slowdown=4)
-TSAN = Build("tsan", "gcc", (*CHECKED, "-Db_sanitize=thread"), slowdown=10,
-             needs_fixed_addresses=True)
+TSAN = Build("tsan", "gcc", (*QUICK_TO_COMPILE, "-Dwerror=true", "-Db_sanitize=thread"),
+             slowdown=10, needs_fixed_addresses=True)
 LIBFUZZER = Build("libfuzzer", "clang", (*SANITIZED, "-Dfuzz=true", "-Db_lundef=false"),
                   only=re.compile("^libfuzzer_"), needs_fixed_addresses=True)
 CLANG = Build("clang", "clang", OPTIMIZED)

@@ -40,7 +40,8 @@ sim_replica = executable('sim_replica', 'replica/sim_replica.c', 'replica/replic
   link_args: ['-Wl,--wrap=cn_observe_conf,--wrap=cn_observe_message,--wrap=cn_observe_event'],
   dependencies: [dep_sim, dep_replica])
 # A sanitizer needs each path once, and makes a seed take several times as long.
-seeds = get_option('b_sanitize') != 'none' ? ['--seeds', '40'] : []
+sanitized = get_option('b_sanitize') != 'none'
+seeds = sanitized ? ['--seeds', '40'] : []
 test('sim_replica', sim_replica, args: seeds, suite: 'sim', timeout: 3600)
 
 sim_narrow = executable('sim_narrow', 'scenario/sim_narrow.c', 'scenario/scenario.c', 'seeds.c',
@@ -77,7 +78,8 @@ dep_simfs = declare_dependency(link_with: simfs_lib, dependencies: dep_store)
 sim_store = executable('sim_store', 'disk_log/sim_store.c', 'disk_log/store_model.c',
   'disk_log/reuse_plays.c', 'mutants.c', 'seeds.c',
   dependencies: [dep_simfs, dep_sim_check])
-test('sim_store', sim_store, env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 300)
+test('sim_store', sim_store, args: sanitized ? ['--seeds', '200'] : [],
+  env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 300)
 
 mirror_wrap = []
 foreach name : ['clock_gettime', 'cn_fs_posix_close', 'cn_fs_posix_open', 'cn_mirror_keep',
@@ -88,6 +90,7 @@ endforeach
 test('sim_mirror', executable('sim_mirror', 'mirror/group.c', 'mirror/sim_mirror.c', 'mutants.c',
     'seeds.c', link_args: mirror_wrap,
     dependencies: [dep_simfs, dep_sim_check, dep_coronet_replica]),
+  args: sanitized ? ['--seeds', '64'] : [],
   env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 600)
 
 dep_sim_sockets = declare_dependency(dependencies: dep_service,

@@ -8,19 +8,8 @@ permissions:
   contents: read
 jobs:
   tests:
-    runs-on: ubuntu-latest
-    timeout-minutes: 90
-    container:
-      image: debian:12
-      # The tests make namespaces and loop devices, and reserve hugepages.
-      options: --privileged --init --shm-size=2g --volume /dev:/dev
-    steps:
-      - name: Install git, so that the checkout is a clone
-        run: |
-          apt-get update
-          apt-get install --yes --no-install-recommends ca-certificates git
-          git config --system --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/checkout@v4
-        with:
-          fetch-depth: 0 # the suite compat builds the releases
-      - run: .ci/run
+    uses: ./.github/workflows/run.yml
+    with:
+      name: ci
+      command: .ci/run
+      minutes: 90

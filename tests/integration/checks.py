@@ -1,9 +1,13 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """How a test script checks, and how it runs and reports its parts. Shared by all folders."""
 
+import os
 import sys
 import time
 import traceback
+
+import failed_files
+import isolate
 
 EXIT_NOT_RUN = 77
 
@@ -52,7 +56,7 @@ def run_parts(named, only=None, errors=(), after=None):
 
     errors: exceptions besides Failed whose text says enough without a traceback.
     after: called after each part, with whether it failed."""
-    ran, failed, missing = [], [], []
+    ran, failed, missing = [], {}, []
     for name, part in named:
         if only and only not in name:
             continue
@@ -62,9 +66,15 @@ def run_parts(named, only=None, errors=(), after=None):
         else:
             ran.append(name)
             if error:
-                failed.append(name)
+                failed[name] = error
+                if isolate.MARK in os.environ:
+                    failed_files.keep(isolate.directory(), name)
         if after:
             after(name in failed)
+    # A report quotes only the end of the output, from which later parts would push a failure.
+    for name, error in failed.items():
+        if name != ran[-1]:
+            print(f"again:  {name}: {' / '.join(str(error).splitlines()[:3]) or repr(error):.400}")
     print(f"ran {len(ran)} parts: {', '.join(ran)}"
           + (f"; FAILED: {', '.join(failed)}" if failed else ""))
     if missing and not failed:

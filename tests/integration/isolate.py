@@ -15,6 +15,8 @@ import signal
 import sys
 import tempfile
 
+import failed_files
+
 MARK = "CORONET_ISOLATED_DIR"
 
 CLONE_NEWNS = 0x00020000
@@ -52,6 +54,8 @@ def enter():
     path = tempfile.mkdtemp(prefix="coronet-")
     try:
         status = _run_inside(path)
+        if status not in (0, 77):
+            failed_files.keep(path, "at-exit")
     finally:
         shutil.rmtree(path, ignore_errors=True)
     sys.exit(status)

@@ -6,6 +6,8 @@ packages it installs and how .ci/run adds up the tiers."""
 
 import io
 import os
+import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -107,6 +109,53 @@ def tables():
     return problems
 
 
+def schedule():
+    """The scheduled workflow names every suite that its runner can install, and no other."""
+    with open(os.path.join(builds.ROOT, ".github/workflows/scheduled.yml"), encoding="utf-8") as f:
+        text = f.read()
+    named = {*" ".join(re.findall(r"(?m)^ {10}- (.*)", text)).split(),
+             *re.findall(r"--suite (\w+)", text), "el9"}
+    return [f"scheduled.yml and the runner disagree on {s}" for s in named ^ set(suites.SUITES)]
+
+
+FAILING_SCRIPT = """
+import os, shutil, sys
+sys.path.insert(0, sys.argv[1])
+import checks, isolate
+os.environ[isolate.MARK] = folder = sys.argv[2]
+
+def part(text, passes):
+    os.mkdir(folder)
+    with open(folder + "/node.log", "w") as log:
+        log.write("x" * (3 << 20) + text)
+    checks.expect(passes, "the cause")
+
+checks.run_parts([("a, b", lambda: part("bad", False)),
+                  *[(f"fine {i}", lambda: part("good", True)) for i in range(20)]],
+                 after=lambda _: shutil.rmtree(folder))
+"""
+
+
+def failed_part():
+    """The end of a failed part's log is kept, and the summary has its cause behind later parts."""
+    report = Report(io.StringIO())
+    with tempfile.TemporaryDirectory() as tmp:
+        run = session.Session(report, tmp, jobs=1, full=False)
+        run.check("sim", builds.GCC, "parts",
+                  [sys.executable, "-B", "-c", FAILING_SCRIPT,
+                   os.path.join(builds.ROOT, "tests/integration"), os.path.join(tmp, "world")])
+        run.close()
+        kept = {str(path.relative_to(tmp)): (path.stat().st_size, path.read_text()[-3:])
+                for path in pathlib.Path(tmp).glob("failed/**/*.log")}
+    problems = []
+    if kept != {"failed/sim-gcc-parts/a-b/node.log": (1 << 20, "bad")}:
+        problems.append(f"the files of a failed part are kept as {kept}")
+    report.write_summary(["sim"])
+    if "a, b: the cause" not in report.file.getvalue().partition("FAILED sim/gcc parts")[2]:
+        problems.append("the summary lacks the cause of a failed part")
+    return problems
+
+
 def fake(folder, name, body):
     """Writes a shell script that stands in for a program."""
     path = os.path.join(folder, name)
@@ -185,7 +234,7 @@ def ci_hugepages():
 def main():
     """Exit status 0 if each case ends as it should."""
     problems = (outcomes() + phases() + background() + summary() + tables() + installation()
-                + ci_total() + ci_failures() + ci_hugepages())
+                + schedule() + failed_part() + ci_total() + ci_failures() + ci_hugepages())
     print("\n".join(problems))
     return 1 if problems else 0
 

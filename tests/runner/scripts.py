@@ -20,6 +20,7 @@ OTHER_SUITE = {
     "sim/test_swarm.py": "swarm",
     "integration/test_many_nodes.py": "large",
     "sim/test_scale.py": "large",
+    "sim/test_new_seeds.py": "seeds",
     "integration/replicas/test_full_links.py": "perf",
     "integration/monitoring/test_serve_page.py": "browser",
     "integration/test_quickstart.py": "quickstart",

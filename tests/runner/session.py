@@ -178,11 +178,16 @@ class Session:
     def _check(self, suite, build, name, command, nice=0):
         self.report.write(f"  {suite}/{build.name}: {name} ...")
         started = time.monotonic()
-        status, output = self._execute([*build.prefix(), *command], "--full" in command, nice)
-        with open(os.path.join(self.out, f"{suite}-{build.name}-{name}.log"), "w",
-                  encoding="utf-8") as f:
+        stem = f"{suite}-{build.name}-{name}"
+        kept = os.path.join(self.out, "failed", stem)
+        shutil.rmtree(kept, ignore_errors=True)
+        status, output = self._execute([*build.prefix(), *command], "--full" in command, nice,
+                                       CORONET_TEST_KEEP=kept)
+        with open(os.path.join(self.out, stem + ".log"), "w", encoding="utf-8") as f:
             f.write(output)
         state = {0: PASSED, SKIPPED: NOT_RUN}.get(status, FAILED)
+        if state == FAILED and os.path.isdir(kept):
+            output += f"its files are in {kept}\n"
         result = Result(suite, build.name, name, state, time.monotonic() - started, output)
         if state == PASSED:
             self.report.write(result.describe() if self.full else result.describe().split("\n")[0],

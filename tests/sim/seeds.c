@@ -30,7 +30,7 @@ static int usage(const char *name)
 {
 	(void)fprintf(stderr,
 		"usage: %s [--first N] [--step N] [--seeds N | --full] [--until PREDICATE]\n"
-		"           [--mutant NAME]\n"
+		"           [--no-coverage] [--mutant NAME]\n"
 		"       %s --seed N [--transcript] [--mutant NAME]\n"
 		"Exit status 0: nothing is wrong, or with --until, a seed violates PREDICATE.\n",
 		name, name);
@@ -85,13 +85,15 @@ int cn_seeds_main(int argc, char **argv, const struct cn_seeds_program *program)
 		{"first", required_argument, NULL, 'f'}, {"seeds", required_argument, NULL, 'n'},
 		{"until", required_argument, NULL, 'u'}, {"mutant", required_argument, NULL, 'x'},
 		{"transcript", no_argument, NULL, 't'}, {"full", no_argument, NULL, 'l'},
-		{"step", required_argument, NULL, 'p'}, {NULL, 0, NULL, 0}};
+		{"step", required_argument, NULL, 'p'}, {"no-coverage", no_argument, NULL, 'c'},
+		{NULL, 0, NULL, 0}};
 	const char *full = getenv("CORONET_TEST_FULL");
 	const uint64_t n_full = program->n_full != 0 ? program->n_full : SEEDS_FULL;
 	uint64_t n_seeds = full != NULL && strcmp(full, "1") == 0 ? n_full : program->n_seeds;
 	uint64_t marks[MARKS_MAX] = {0};
 	const char *until = NULL;
 	bool verbose = false;
+	bool judges_coverage = true;
 	uint32_t n_failed = 0;
 	struct cn_check check;
 	int c;
@@ -111,6 +113,8 @@ int cn_seeds_main(int argc, char **argv, const struct cn_seeds_program *program)
 			until = optarg;
 		} else if (c == 't') {
 			verbose = true;
+		} else if (c == 'c') {
+			judges_coverage = false;
 		} else if (c != 'x' || !cn_sim_mutant_choose(optarg)) {
 			return usage(program->name);
 		}
@@ -127,10 +131,9 @@ int cn_seeds_main(int argc, char **argv, const struct cn_seeds_program *program)
 		printf("%s is %sviolated\n", until, n_failed != 0 ? "" : "not ");
 		return n_failed == 0;
 	}
-	n_failed += step == 1 && n_seeds >= program->n_seeds ? report_marks(program, marks, n_seeds)
-							     : 0;
-	if (program->judge_rates != NULL && step == 1 && n_seeds >= program->n_seeds) {
-		n_failed += program->judge_rates(marks);
+	if (step == 1 && n_seeds >= program->n_seeds) {
+		n_failed += judges_coverage ? report_marks(program, marks, n_seeds) : 0;
+		n_failed += program->judge_rates != NULL ? program->judge_rates(marks) : 0;
 	}
 	printf("%s: %" PRIu64 " seeds, %" PRIu32 " failures\n", n_failed != 0 ? "FAILED" : "ok",
 		n_seeds, n_failed);

@@ -20,10 +20,11 @@ SHRINKS = "CHANGES=2 WRITES=0 LOST_DISKS=0 LOG_MAX=4"
 CREATED = "RISING_EPOCHS FIRST_SET=1 CHANGES=1 LOST_DISKS=0 ELECTIONS=2 LOG_MAX=4"
 DIRECT_GROWS = "DIRECT FIRST_SET=1 CHANGES=2 WRITES=1"
 DIRECT_READS = "DIRECT READS=1 WRITES=1"
-SHORT = ("", "ELECTIONS=2 CHANGES=2 LOG_MAX=4", "ELECTIONS=2 " + GROWS,
-         "RISING_EPOCHS CHANGES=1 WRITES=0", "FOUNDING", CREATED + " REBOOTS=1",
-         CREATED + " BACKUPS=1", "DIRECT", "DIRECT OLD=4", DIRECT_GROWS, DIRECT_READS)
-LONG = (GROWS, "LOG_MAX=4 WRITES=2", "CHANGES=1 WRITES=0 LOG_MAX=4", SHRINKS,
+SHORT = ("", "FOUNDING", "DIRECT", DIRECT_READS)
+LONG = ("ELECTIONS=2 CHANGES=2 LOG_MAX=4", "ELECTIONS=2 " + GROWS,
+        "RISING_EPOCHS CHANGES=1 WRITES=0", CREATED + " REBOOTS=1", CREATED + " BACKUPS=1",
+        "DIRECT OLD=4", DIRECT_GROWS,
+        GROWS, "LOG_MAX=4 WRITES=2", "CHANGES=1 WRITES=0 LOG_MAX=4", SHRINKS,
         "RISING_EPOCHS LOST_DISKS=0 BACKUPS=1", DIRECT_READS + " CHANGES=1")
 
 # Each rule, and bounds within which its absence shows.
@@ -61,6 +62,8 @@ RULES = {
     "READ_AT_HEAD": DIRECT_READS,
     "READ_ECHO": DIRECT_READS,
 }
+# One rule for each of SHORT, to show that a fault can be found within those bounds.
+SHORT_RULES = ("SYNC_BEFORE_ANSWERING", "ALL_FOUNDERS", "END_AT_PROMISE", "READ_ECHO")
 
 
 def search(settings, optimize):
@@ -84,7 +87,7 @@ def search(settings, optimize):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--build", help="(not used)")
-    parser.add_argument("--full", action="store_true", help="also within wider bounds")
+    parser.add_argument("--full", action="store_true", help="every rule, and wider bounds")
     parser.add_argument("--only", choices=list(RULES), action="append", help="only this rule")
     args = parser.parse_args()
     if shutil.which("spin") is None:
@@ -96,7 +99,7 @@ def main():
         print(f"all rules, {bounds or 'default bounds'}: {error or 'safe'}; {states} states",
               flush=True)
         failed |= error is not None
-    for rule in args.only or RULES:
+    for rule in args.only or (RULES if args.full else SHORT_RULES):
         error, states = search(f"WITHOUT_{rule} {RULES[rule]}", "-O0")
         lost = error is not None and re.match(r"assertion violated \(+acknowledged", error)
         print(f"without {rule}: {'unsafe' if lost else f'FAILED: {error}'}; {states} states",

@@ -25,6 +25,9 @@ CASES = [*(("lease", f"{grantor} RESTARTS SLOW PAUSES {holder}", None)
          *(("lease", f"WITHOUT={rule} {faults}", "overlap") for rule, faults in RULES.items()),
          ("lease_echo", "", None), ("lease_echo", "NO_ECHO", "held"),
          ("lease_echo", "NO_GAP", "new_ring")]
+# Without --full: fewer faults at once, and one rule that shows within each of those bounds.
+SHORT_CASES = [("lease", "ALONE", None), ("lease", "WITHOUT=OLD_MEMBERS ALONE", "overlap"),
+               ("lease", "OUTSIDER", None), ("lease", "WITHOUT=CLAIM OUTSIDER", "overlap")]
 
 
 def verify(model, settings):
@@ -52,12 +55,13 @@ def is_as_expected(model, settings, assertion):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--build", help="(not used)")
-    parser.add_argument("--full", action="store_true", help="(not used)")
-    parser.parse_args()
+    parser.add_argument("--full", action="store_true", help="every rule, and all faults at once")
+    args = parser.parse_args()
     if shutil.which("spin") is None:
         print("spin is not installed")
         return 77
-    return int(sum(not is_as_expected(*case) for case in CASES) != 0)
+    cases = CASES if args.full else SHORT_CASES
+    return int(sum(not is_as_expected(*case) for case in cases) != 0)
 
 
 if __name__ == "__main__":

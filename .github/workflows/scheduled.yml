@@ -1,0 +1,39 @@
+# SPDX-License-Identifier: BSD-3-Clause
+# What a commit's CI has no time for. Its seeds are fixed, so new ones are tried here.
+name: Scheduled
+on:
+  schedule:
+    - cron: "17 2 * * 1-6" # new seeds
+    - cron: "17 2 * * 0" # the full tier too
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  seeds:
+    uses: ./.github/workflows/run.yml
+    with:
+      name: seeds
+      command: tests/run --full --suite seeds
+      minutes: 180
+  full:
+    if: github.event.schedule != '17 2 * * 1-6'
+    strategy:
+      fail-fast: false
+      matrix:
+        # A job may take six hours. el9 is left out: it needs micromamba, which Debian 12 lacks.
+        suites:
+          - lint unit model sim integration tidy spin
+          - swarm mutants fuzz large
+          - asan tsan
+          - hostile faults diagnosis dpdk system monitoring browser
+          - replicas disk compat
+          - interop parity bench
+          - quickstart vm vm-drivers
+          - clang options arm64-syntax arm64
+          - debian13 packages
+          - perf
+    uses: ./.github/workflows/run.yml
+    with:
+      name: ${{ matrix.suites }}
+      command: tests/run --full $(printf -- '--suite %s ' ${{ matrix.suites }})
+      minutes: 360

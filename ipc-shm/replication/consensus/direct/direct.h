@@ -16,8 +16,8 @@
 #ifndef CN_DURABLE_DIRECT_H
 #define CN_DURABLE_DIRECT_H
 
-#include "ipc-shm/proto/replica_report.h"
 #include "ipc-shm/replication/consensus/direct/datagram.h"
+#include "ipc-shm/replication/consensus/meter.h"
 
 struct cn_durable_peer;
 

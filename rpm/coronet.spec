@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-# For Enterprise Linux 9. docs/install.md has the commands, and says what is tested.
+# For Enterprise Linux 9. docs/reference/packages.md has the commands, and says what is tested.
 %bcond_with disk
 %bcond_with dpdk
 %bcond_with rdma

@@ -5,7 +5,7 @@ executable('text_log', 'text_log.c', dependencies: dep_libcpg)
 executable('order_book', 'order_book.c', 'console.c', dependencies: dep_libcoronet)
 executable('block_store', 'block_store.c', 'console.c', dependencies: dep_libcoronet)
 
-# apps/disk as one file, which builds outside the tree by the command in docs/disk.md.
+# apps/disk as one file; docs/reference/disk.md has the command that builds it.
 disk_in_one_file = custom_target('replicated_disk.c', input: disk_sources,
   output: 'replicated_disk.c',
   command: [find_program('sed'), '/^#include "/d', '@INPUT@'],

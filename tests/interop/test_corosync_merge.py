@@ -207,7 +207,7 @@ def splits_of(letters, transport):
 
     Not all apart where two corosyncs use multicast. They may then form a ring without the third
     node, and one's next JOIN may reach the other in RECOVERY while it handles the token: it aborts
-    in orf_token_rtr() (docs/migration.md)."""
+    in orf_token_rtr() (docs/reference/corosync.md)."""
     splits = [[[n], [m for m in NODES if m != n]] for n in NODES]
     if transport == "udp" and letters.count("c") > 1:
         return splits

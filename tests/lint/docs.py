@@ -15,7 +15,7 @@ import sys
 import tree
 
 STATISTICS_PAGE = "docs/reference/statistics.md"
-OPTIONS_PAGE = "docs/install.md"
+OPTIONS_PAGE = "docs/reference/packages.md"
 MESSAGES_PAGE = "docs/reference/log-messages.md"
 DECISIONS_PAGE = "docs/internals/decisions/README.md"
 OURS = ("apps", "controlplane", "dataplane", "ipc-shm", "rings")

@@ -72,7 +72,7 @@ bool restarted; /* the grantor's daemon is another than that of the holder's rin
 /* The observer. */
 byte overlap;
 bool outvoted; /* the grantor has had its quorum */
-bool excepted; /* one of the cases in which docs/pacemaker.md promises only the long bound */
+bool excepted; /* one of the cases in which docs/reference/fencing.md promises only the long bound */
 
 #ifdef OUTSIDER
 #define COUNTS(stance) (stance == CHOOSES || (stance == HEARS && RULE(LOST_CLAIM)))

@@ -25,7 +25,8 @@ from nbd_disk import loop_device
 sys.path.append(os.path.join(harness.ROOT, "tests", "interop"))
 import machines  # noqa: E402
 
-MANUAL = pathlib.Path(harness.ROOT, "docs/disk.md").read_text(encoding="utf-8")
+MANUAL = "".join(pathlib.Path(harness.ROOT, page).read_text(encoding="utf-8")
+                 for page in ("docs/disk.md", "docs/reference/disk.md"))
 NODES = (1, 2, 3)
 GIB = 1 << 30
 ADDRESS = f"{netns.PREFIX}.100"

@@ -7,7 +7,7 @@ import plot
 from cpg_load import MEGABYTES, MESSAGES, SIZES
 from results import Cell, Results, Sheet, number, split_unit
 from section import CORONET, COROSYNC, P50, P99
-from sections import aeron, corosync, failover, large, replicas
+from sections import aeron, corosync, failover, large, leader, replicas
 from tables import Table, factor, times_better, verdict
 
 SERIES = {COROSYNC: plot.Series("Corosync", "orange"), CORONET: plot.Series("Coronet", "blue"),
@@ -40,23 +40,27 @@ class Pair:
         return times_better(ours, theirs, self.figure)
 
 
-HEADLINE = [
+# The README begins with these: their ratios are far beyond what two runs differ by.
+FIRST_SCREEN = [
+    Pair("Small messages", "64 B, to two receivers", "default", corosync.ONE_SENDER["64 B"].name,
+         MESSAGES),
+    Pair("A peer's answer", "64 B, median", "default", corosync.ANSWER.name, P50),
+    Pair("A daemon is killed", "time without delivery", "failover", failover.KILLED_BY_DEFAULT,
+         failover.PAUSE)]
+
+FURTHER = [
+    Pair("Large messages", "64 KB, to two receivers", "default", corosync.ONE_SENDER["64 KB"].name,
+         MEGABYTES),
+    Pair("A host falls silent", "time without delivery", "failover",
+         failover.on(3, failover.SILENT), failover.PAUSE),
+    Pair("A client's durable request", "128 B, TLS, median", "service", replicas.ONE, P50, "etcd"),
+    Pair("A durable write", "128 B, median", "durable", replicas.ONE, P50, "libraft"),
     Pair("AF_XDP: an answer", "64 B, daemon, median", "xdp", aeron.ROUND_TRIP, P50,
          "aeron-driver", "daemon"),
     Pair("AF_XDP: an answer", "64 B, embedded, median", "xdp", aeron.ROUND_TRIP, P50, "aeron",
-         "embedded"),
-    Pair("AF_XDP: messages", "1 KB, daemon", "xdp", "1 KB", MESSAGES, "aeron-driver", "daemon"),
-    Pair("A peer's answer", "64 B, median", "default", corosync.ANSWER.name, P50),
-    Pair("Small messages", "64 B, to two receivers", "default", corosync.ONE_SENDER["64 B"].name,
-         MESSAGES),
-    Pair("Large messages", "64 KB, to two receivers", "default", corosync.ONE_SENDER["64 KB"].name,
-         MEGABYTES),
-    Pair("A durable write", "128 B, median", "durable", replicas.ONE, P50, "libraft", "default"),
-    Pair("A client's durable request", "128 B, TLS, median", "service", replicas.ONE, P50, "etcd"),
-    Pair("A daemon is killed", "time without delivery", "failover", failover.KILLED_BY_DEFAULT,
-         failover.PAUSE),
-    Pair("A host falls silent", "time without delivery", "failover",
-         failover.on(3, failover.SILENT), failover.PAUSE)]
+         "embedded")]
+
+HEADLINE = FIRST_SCREEN + FURTHER
 
 # The peers' strongest cases. Each title is a sentence, which is shown while the peer is ahead.
 CONTESTED = [
@@ -71,16 +75,18 @@ CONTESTED = [
     Pair("libraft commits a lone write {} faster than replicas behind daemons", "",
          "durable", replicas.ONE, P50, "libraft"),
     Pair("At the 99th percentile, libraft commits a lone write {} faster", "",
-         "durable", replicas.ONE, P99, "libraft")]
+         "durable", replicas.ONE, P99, "libraft"),
+    Pair("When the leader's host falls silent, etcd commits again {} sooner, with default timeouts",
+         "", "leader", leader.SILENT, replicas.PAUSE, "etcd")]
 
 
 def unit(figure: str) -> str:
     return split_unit(figure)[1].replace("us", "µs")
 
 
-def headline(results: Results) -> Table:
+def headline(results: Results, pairs: list[Pair]) -> Table:
     lines = [["", "Coronet", "the peer", "Coronet is"]]
-    for pair in HEADLINE:
+    for pair in pairs:
         theirs, ours = pair.cells(results)
         if ours.median:
             peer = f"{SERIES[pair.peer].title}: {theirs} {unit(pair.figure)}"

@@ -24,7 +24,6 @@ from sections import SECTIONS
 
 RESULT = "perf/results/performance.json"
 PAGE, FURTHER, IMAGES = "docs/performance.md", "docs/reference/measurements.md", "docs/img"
-BEGIN, END = "<!-- headline: begin -->\n", "<!-- headline: end -->"
 
 
 def require_whole(found: Results) -> None:
@@ -44,7 +43,8 @@ def template(page: str) -> str:
 def section_block(name: str, found: Results, said: set[str]) -> str:
     """A section's table, and those of its remarks that no earlier section has `said`."""
     sheet = found[name]
-    table = tables.markdown(tables.cells(SECTIONS[name], sheet)) if sheet.samples else ""
+    table = (tables.markdown(tables.narrowed(tables.cells(SECTIONS[name], sheet)))
+             if sheet.samples else "")
     remarks = [remark for remark in tables.remarks(sheet) if remark not in said]
     if sheet.stalls.get("longest_ms"):
         remarks.append(f"The host's own stalls: {stalls.text(sheet.stalls)}.")
@@ -60,6 +60,24 @@ def origins(found: Results) -> str:
                             *([", ".join(names), *origin] for origin, names in sections.items())])
 
 
+def readme(root: Path, found: Results, machine: str) -> str:
+    """README.md, with the text between each pair of markers written anew."""
+    first = (f"{tables.markdown(charts.headline(found, charts.FIRST_SCREEN))}\n\n"
+             "Three nodes with encryption, in network namespaces that share "
+             f"{machine.partition(',')[0]}. [More figures](#speed).")
+    further = (f"{tables.markdown(charts.headline(found, charts.FURTHER))}\n\n"
+               f"The peers are ahead here:\n\n{charts.peers_ahead(found)}")
+    text = (root / "README.md").read_text(encoding="utf-8")
+    for name, block in (("headline", first), ("further figures", further)):
+        begin, end = f"<!-- {name}: begin -->\n", f"<!-- {name}: end -->"
+        head, _, rest = text.partition(begin)
+        if end not in rest:
+            raise ValueError(f"README.md has no markers for the {name}")
+        remark = "\n\n† varied by more than 15 %." * ("†" in block)
+        text = f"{head}{begin}{block}{remark}\n{rest[rest.index(end):]}"
+    return text
+
+
 def pages(root: Path, found: Results) -> dict[str, str]:
     """The text of each file that is written, by its path."""
     plots = {name: svg for name, (_, draw) in charts.CHARTS.items() if (svg := draw(found))}
@@ -71,26 +89,14 @@ def pages(root: Path, found: Results) -> dict[str, str]:
         # A section that has not run is left out, with a sentence that introduces it by a colon.
         for name in SECTIONS.keys() - found.keys():
             text = re.sub(r"(?m)^((.+\n)*.+:\n\n)?{{" + name + "}}\n\n", "", text)
+        text = re.sub(r"(?m)^### .*\n\n(?=##)", "", text)  # a heading of only such sections
         blocks = {"machine": machine, "origins": origins(found), "ahead": charts.peers_ahead(found),
                   **{f"{name}.svg": f"![{title}]({folder}/{name}.svg)" * (name in plots)
                      for name, (title, _) in charts.CHARTS.items()}}
         return re.sub(r"{{(.*?)}}", lambda m: blocks[m[1]] if m[1] in blocks
                       else section_block(m[1], found, said), text)
 
-    head, begin, rest = (root / "README.md").read_text(encoding="utf-8").partition(BEGIN)
-    if END not in rest:
-        raise ValueError("README.md has no markers for the headline")
-    headline = (f"{tables.markdown(charts.headline(found))}\n\n"
-                f"The hosts are network namespaces that share {machine.partition(',')[0]}. "
-                "Their devices are virtual (veth), and carry one\npacket at a time. The AF_XDP "
-                "rows are of two nodes in the clear, with hugepages; Aeron uses kernel sockets.\n"
-                "The others are of three nodes on kernel sockets, encrypted except for libraft, "
-                "the silent host, and\nthe replicas' own traffic behind a client's request. "
-                "Under Corosync's name a silent host\ngets Corosync's timeouts by default. "
-                f"[Performance]({PAGE}) has the method and all figures.")
-    headline += " † varied by more than 15 %.\n" if "†" in headline else "\n"
-    return {PAGE: fill(PAGE), FURTHER: fill(FURTHER),
-            "README.md": head + begin + headline + rest[rest.index(END):],
+    return {PAGE: fill(PAGE), FURTHER: fill(FURTHER), "README.md": readme(root, found, machine),
             **{f"{IMAGES}/{name}.svg": svg for name, svg in plots.items()}}
 
 

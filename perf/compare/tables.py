@@ -8,6 +8,7 @@ from section import Columns, Ratio, Section
 
 # Its first line has the columns' titles.
 Table = list[list[str]]
+COLUMNS_MAX = 6
 
 
 def joined(parts: Iterable[object]) -> str:
@@ -77,6 +78,12 @@ def remarks(sheet: Sheet) -> list[str]:
     """The sentences below a table."""
     return (sheet.notes + [f"Not measured: {sheet.skipped}."] * bool(sheet.skipped)
             + [f"This section has not come to its end: {sheet.failed}."] * bool(sheet.failed))
+
+
+def narrowed(table: Table) -> Table:
+    """The table, turned if it has too many columns for a screen and fewer rows than that."""
+    is_wide = len(table[0]) > max(COLUMNS_MAX, len(table))
+    return list(map(list, zip(*table))) if is_wide else table
 
 
 def markdown(table: Table) -> str:

@@ -166,7 +166,7 @@ class Publishing(unittest.TestCase):
             self.assertIn(part, self.text(publish.PAGE) + self.text(publish.FURTHER))
         plot = ElementTree.fromstring(self.text("docs/img/headline.svg"))
         _, theirs, ours, *_ = (float(rect.get("width")) for rect in plot.findall("{*}rect"))
-        self.assertAlmostEqual(theirs / ours, 4, places=2)
+        self.assertAlmostEqual(ours / theirs, 4, places=2)  # the first pair is a rate
 
     def test_a_loss_is_called_one(self):
         found = made_up_result()
@@ -181,6 +181,10 @@ class Publishing(unittest.TestCase):
         del found["misbehaving"]
         self.store_and_publish(found)
         self.assertNotIn("misbehaving", self.text(publish.FURTHER))
+        self.assertIn("Soaks", self.text(publish.FURTHER))
+        del found["soak"], found["alarms"]
+        self.store_and_publish(found)
+        self.assertNotIn("Soaks", self.text(publish.FURTHER))
 
     def test_the_pages_have_each_section_once(self):
         template = publish.template(publish.PAGE) + publish.template(publish.FURTHER)

@@ -13,6 +13,7 @@ from sections.replicas import PAUSE, SMALL, Fault, installed
 from systems import HOSTS, System
 
 EMBEDDED, PROFILE, ETCD = "embedded", "profile", "etcd"
+SILENT = "its host falls silent"
 
 
 def stop_program(system: System, host: int) -> None:
@@ -46,7 +47,7 @@ CASES = {
     "its program stops": Case(stop_program, 0.3, (ETCD, BASELINE, CORONET, EMBEDDED)),
     "its program stops, without a sync": Case(stop_program, 0.3, (BASELINE, CORONET), True),
     "its daemon stops": Case(stop_daemon, 0.3, (BASELINE, CORONET)),
-    "its host falls silent": Case(silence, 4, (ETCD, CORONET, PROFILE))}
+    SILENT: Case(silence, 4, (ETCD, CORONET, PROFILE))}
 
 
 def pause(system: System, case: Case) -> Figures:

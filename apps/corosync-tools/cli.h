@@ -2,7 +2,7 @@
 /*
  * The conventions that Corosync's tools share on the command line: how they read numbers, print
  * bytes, report errors and wait for a busy daemon. Scripts parse their output, so every text but
- * the help is an interface; docs/tools.md lists where ours differ from Corosync 3.1.7.
+ * the help is an interface; docs/reference/tools.md lists where ours differ from Corosync 3.1.7.
  */
 #ifndef CN_TOOLS_CLI_H
 #define CN_TOOLS_CLI_H

@@ -21,14 +21,14 @@ SAMPLE = re.compile(r"# TYPE (coronet_\w+) (counter|gauge)\n(coronet_\w+) (\d+)\
 
 def readme(run):
     """What the manual shows of status and top has the lines that they have."""
-    with open(os.path.join(ROOT, "docs/operations.md"), encoding="utf-8") as f:
+    with open(os.path.join(ROOT, "docs/reference/status.md"), encoding="utf-8") as f:
         status, top = f.read().split("    $ coronet status")[1].split("    $ coronet top\n")
     for command, shown, key in ((["status"], status, r"([a-z][^:\n]*): "),
                                 (["top", "--count", "1"], top, r"([a-z]+(?: [a-z]+)*)(?::|  )")):
         there = set(re.findall(rf"^    {key}", shown.split("\n## ")[0], re.M))
         real = set(re.findall(rf"^{key}", coronet(run, *command), re.M)) - SOMETIMES
         if there != real:
-            raise vsrun.Failed(f"operations.md: {command[0]} is not its output: {there ^ real}")
+            raise vsrun.Failed(f"status.md: {command[0]} is not its output: {there ^ real}")
 
 
 def prometheus(run):

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Our six tools beside Debian's: each shell line runs twice against the same daemon, with either
 set first in PATH, and must give the same output, errors and exit status. The differences that
-docs/tools.md lists are checked one by one. Parts of test_tools.py; without --full, only every
-third row of a table runs."""
+docs/reference/tools.md lists are checked one by one. Parts of test_tools.py; without --full, only
+every third row of a table runs."""
 
 import os
 import re

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The suite's measurements. Every time is taken on the first host's clock alone.
-docs/benchmark.md describes the results."""
+docs/reference/benchmark.md describes the results."""
 
 import argparse
 import secrets

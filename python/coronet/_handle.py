@@ -176,7 +176,7 @@ class Handle:
         self._check(self._lib.coronet_client_position(ffi.addressof(event), text))
         w = event.write
         return Write(w.index, Kind(w.kind), _bytes(w), w.time_ns, w.session, w.request, w.tag,
-                     Cause(w.cause) if w.cause else None, ffi.string(text).decode())
+                     Cause(w.cause) if w.cause else None, ffi.string(text).decode(), w.version)
 
     def poll(self) -> list[Reply | Done]:
         """The next events, for a handle that does not follow. If there are none, wait for `fd`."""

@@ -36,6 +36,7 @@ struct coronet_write {
     uint64_t index, number, time_ns;
     uint32_t kind, cause;
     uint64_t session, request, tag;
+    uint32_t version;
 };
 struct coronet_client_config {
     size_t size;

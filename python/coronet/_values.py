@@ -25,6 +25,7 @@ class Cause(enum.Enum):
     CLOSED = 1
     EXPIRED = 2
     OVERFLOW = 3
+    REVOKED = 4
 
 
 @dataclass(frozen=True, order=True)
@@ -51,6 +52,7 @@ class Write:
     cause: Cause | None  # of a session's end
     # Names this write in this history. Store it, and go on with follow(after=position).
     position: str = field(default="", compare=False)
+    version: int = 0  # of the service's logic, by whose rules the write was applied
 
 
 @dataclass(frozen=True)

@@ -154,6 +154,18 @@
 	X(durable_keeps_received, "a received snapshot stays beside the program's own state") \
 	X(service_begins_beside_old, "sessions begin beside a replica that does not know them") \
 	X(service_begins_without_all, "sessions begin while a voter is away") \
+	X(identities_any_resumes, "a client takes over the session of another identity") \
+	X(identities_begin_without_all, "identities begin while a voter is away") \
+	X(upgrade_beside_old, "an upgrade is proposed beside a replica that refuses it") \
+	X(upgrade_by_majority, "an upgrade's election does not wait for all voters' ranges") \
+	X(upgrade_ignores_ranges, "the version is raised beyond a voter's range") \
+	X(upgrade_plan_outdated, "a founder that was away raises the version unasked") \
+	X(upgrade_feeds_old_followers, "a follower that knows no versions gets new writes") \
+	X(version_of_program, "a write has the program's highest version, not the group's") \
+	X(version_of_today_for_followers, "followers get old writes with the present version") \
+	X(version_outside_range, "a replica goes on with a version that its program lacks") \
+	X(version_joiner_needs_old_rules, "a new replica ends at old entries of its peers") \
+	X(version_adds_unchecked, "a replica is added before it has checked its range") \
 	X(service_unfenced, "entries of a replaced connection still count") \
 	X(service_revives_session, "a session that has ended is begun again") \
 	X(service_late_attach, "an earlier connection takes the session back") \

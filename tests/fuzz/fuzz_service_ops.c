@@ -26,7 +26,7 @@ static void try_entry(struct cn_sessions *all, const struct cn_entry *header, co
 		cn_assert((write.kind == CORONET_WRITE_PLAIN) == (op == NULL));
 		cn_assert(write.kind != CORONET_WRITE_SESSION_END ||
 			  (write.cause >= CORONET_SESSION_CLOSED &&
-				  write.cause <= CORONET_SESSION_OVERFLOW));
+				  write.cause <= CORONET_SESSION_REVOKED));
 	}
 	cn_fuzz_sessions_apply(all, entry);
 	free(entry);

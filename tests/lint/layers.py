@@ -135,6 +135,8 @@ EXCEPTIONS = [
      "replicas read each other's reports; pure"),
     ("ipc-shm/replication/sessions", "ipc-shm/replication/disk_log/entry.h",
      "the layout of entries; pure"),
+    ("ipc-shm/replication/sessions", "ipc-shm/replication/disk_log/request.h",
+     "the header of a snapshot; no code"),
     ("ipc-shm/replication/service", "ipc-shm/replication/disk_log/request.h",
      "a mirror gets a snapshot's description; no code"),
     ("ipc-shm/replication/service", "ipc-shm/proto/commit_point.h",

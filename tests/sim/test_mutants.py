@@ -36,6 +36,7 @@ SERVICE = "tests/unit/durable/test_durable_service"
 FAILOVER = "tests/unit/durable/test_service_failover"
 LOAD = "tests/unit/durable/test_service_load"
 RETENTION = "tests/unit/durable/test_durable_retention"
+UPGRADE = "tests/unit/durable/test_service_upgrade"
 
 # name in mutant.h: the predicate that must be among those violated
 MUTANTS = {
@@ -329,6 +330,18 @@ MUTANTS = {
     "lost_token_waits": "G6",
     "service_begins_beside_old": "sessions_wait_for_an_old_replica",
     "service_begins_without_all": "sessions_wait_for_an_absent_voter",
+    "identities_any_resumes": "session_keeps_its_identity",
+    "identities_begin_without_all": "identities_wait_for_all_voters",
+    "upgrade_beside_old": "upgrade_is_refused_beside_an_old_release",
+    "upgrade_by_majority": "upgrade_needs_every_voters_range",
+    "upgrade_ignores_ranges": "upgrade_needs_every_voters_range",
+    "upgrade_plan_outdated": "late_founder_raises_nothing",
+    "upgrade_feeds_old_followers": "old_follower_ends_at_the_upgrade",
+    "version_of_program": "old_writes_keep_their_version",
+    "version_of_today_for_followers": "old_writes_keep_their_version",
+    "version_outside_range": "old_program_ends_before_the_new_rules",
+    "version_joiner_needs_old_rules": "empty_replica_needs_no_old_rules",
+    "version_adds_unchecked": "add_waits_for_the_check_of_the_range",
     "service_unfenced": "late_request_is_fenced",
     "service_revives_session": "expired_session_gets_an_error",
     "service_late_attach": "late_attach_is_void",
@@ -410,7 +423,7 @@ def build(path):
              "tests/sim/sim_narrow", "tests/sim/sim_token_loss", EDGES, DIRECT, SERVICE, FAILOVER,
              "tests/sim/sim_knet", "tests/sim/sim_links", "tests/sim/sim_quorum",
              "tests/sim/sim_store", "tests/sim/sim_scale", "tests/sim/sim_service",
-             "tests/sim/sim_mirror", "tests/sim/load/sim_load", LOAD, RETENTION]
+             "tests/sim/sim_mirror", "tests/sim/load/sim_load", LOAD, RETENTION, UPGRADE]
     for step in (setup, ninja, [os.path.join(path, "tests", "sim", "sim_dassert")]):
         code, out = call(step)
         if code != 0:
@@ -463,7 +476,8 @@ def judge(sound, path, name, first_seeds):
     predicate = MUTANTS[name]
     if predicate.islower():
         plays = {"direct": DIRECT, "service": SERVICE, "failover": FAILOVER, "load": LOAD,
-                 "retention": RETENTION}
+                 "retention": RETENTION, "upgrade": UPGRADE, "version": UPGRADE,
+                 "identities": UPGRADE}
         program = plays.get(name.split("_")[0], EDGES)
         out = call([os.path.join(path, program), name, predicate])[1]
         return f"[  FAILED  ] {predicate}" in out, predicate

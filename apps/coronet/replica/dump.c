@@ -22,6 +22,11 @@ static void print_data(const struct coronet_write *write)
 
 static void print_write(const struct coronet_write *write)
 {
+	static const char *const causes[] = {[CORONET_SESSION_CLOSED] = "closed",
+		[CORONET_SESSION_EXPIRED] = "expired",
+		[CORONET_SESSION_OVERFLOW] = "overflow",
+		[CORONET_SESSION_REVOKED] = "revoked"};
+
 	if (write->kind == CORONET_WRITE_PLAIN) {
 		(void)printf("\"write\"");
 		print_data(write);
@@ -31,10 +36,7 @@ static void print_write(const struct coronet_write *write)
 		print_data(write);
 	} else if (write->kind == CORONET_WRITE_SESSION_END) {
 		(void)printf("\"session_end\", \"session\": %" PRIu64 ", \"cause\": \"%s\"",
-			write->session,
-			write->cause == CORONET_SESSION_CLOSED    ? "closed"
-			: write->cause == CORONET_SESSION_EXPIRED ? "expired"
-								  : "overflow");
+			write->session, causes[write->cause]);
 	} else {
 		(void)printf("\"timer\", \"tag\": %" PRIu64, write->tag);
 	}
@@ -63,7 +65,7 @@ static void print_operation(const struct cn_service_op *op)
 	}
 }
 
-static void print_entry(const struct cn_entry *entry, enum cn_entry_fate fate)
+static void print_entry(const struct cn_entry *entry, enum cn_entry_fate fate, uint32_t version)
 {
 	static const char *const is_void[] = {
 		[CN_FATE_APPLIED] = "false", [CN_FATE_VOID] = "true", [CN_FATE_UNKNOWN] = "null"};
@@ -77,6 +79,14 @@ static void print_entry(const struct cn_entry *entry, enum cn_entry_fate fate)
 		entry->index, entry->epoch, cn_replica_cmd_time(entry->time_ns, time));
 	if (cn_service_write_of(entry, &write)) {
 		print_write(&write);
+		if (version != 0) {
+			(void)printf(", \"version\": %" PRIu32, version);
+		}
+	} else if (entry->kind == CN_ENTRY_UPGRADE) {
+		const struct cn_upgrade *upgrade = cn_entry_data(entry);
+
+		(void)printf("\"upgrade\", \"version\": %" PRIu32 ", \"previous\": %" PRIu32,
+			upgrade->version, upgrade->previous);
 	} else if (entry->kind == CN_ENTRY_SERVICE) {
 		print_operation(cn_service_op_of(entry));
 	} else if (entry->kind == CN_ENTRY_VOTERS) {
@@ -166,7 +176,7 @@ static int dump(struct cn_replica_reader *reader, const struct cn_replica_args *
 		if (entry == NULL) {
 			return cn_replica_cmd_fail("%s", dir->text);
 		}
-		print_entry(entry, fate);
+		print_entry(entry, fate, cn_sessions_version_at(&reader->sessions, index));
 		if (is_redirected) {
 			cn_replica_cmd_progress("writing entries", index - first, last - first);
 		}
@@ -198,7 +208,8 @@ static int follow(const struct cn_replica_args *args)
 		cn_replica_cmd_report_outage(&remote);
 		err = coronet_client_poll(remote.client, 100, events, CN_ARRAY_LEN(events), &n);
 		for (size_t i = 0; err == CS_OK && i < n; i++) {
-			print_entry(cn_service_entry_of(events[i].write), CN_FATE_APPLIED);
+			print_entry(cn_service_entry_of(events[i].write), CN_FATE_APPLIED,
+				events[i].write->version);
 		}
 	}
 	if (err != CS_OK) {
@@ -232,8 +243,8 @@ int cn_replica_cmd_dump(const struct cn_replica_args *args)
 		    args->target, (struct cn_store_options){.read_only = true}, &dir)) {
 		return CN_CMD_FAILED;
 	}
-	status = cn_replica_reader_open(&dir, &reader) ? dump(&reader, args, &after)
-						       : cn_replica_cmd_fail("%s", dir.text);
+	status = cn_replica_reader_open(&dir, false, &reader) ? dump(&reader, args, &after)
+							      : cn_replica_cmd_fail("%s", dir.text);
 	cn_sessions_reset(&reader.sessions);
 	cn_offline_close(&dir);
 	return status;

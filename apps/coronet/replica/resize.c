@@ -29,7 +29,8 @@ struct change {
 static bool is_settled(const struct change *change)
 {
 	return change->is_alone || change->reply.outcome == CN_DURABLE_DONE ||
-	       change->reply.outcome == CN_DURABLE_LIMIT;
+	       change->reply.outcome == CN_DURABLE_LIMIT ||
+	       change->reply.outcome == CN_DURABLE_OLD_RELEASE;
 }
 
 static cs_error_t send_request(const struct change *change)
@@ -113,6 +114,12 @@ static int conclude(const struct change *change)
 		return cn_replica_cmd_fail(
 			"%s: a group has 1 to %u voters, and this one has %" PRIu32, name,
 			CN_VOTERS_MAX, change->reply.voters.n);
+	case CN_DURABLE_OLD_RELEASE:
+		return cn_replica_cmd_fail(
+			"%s: replica %" PRIu32
+			" runs Coronet 0.4.0 or earlier, which cannot follow a group with versions "
+			"or certificates; upgrade its library",
+			name, id);
 	case 0:
 		return cn_replica_cmd_fail(
 			change->is_alone ? "%s: this group has no members; see coronet groups"

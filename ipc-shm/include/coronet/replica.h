@@ -146,7 +146,8 @@ cs_error_t coronet_replica_sessions(coronet_group_t group, const void **data, si
  *   from a callback. These are final, so leave the group: CS_ERR_INVALID_PARAM: the running
  *   replicas have another value of `replicas`, or this one lacks `service` or `sessions`;
  *   CS_ERR_NO_SPACE: that many run already; CS_ERR_EXIST: its id is in use; CS_ERR_ACCESS: the
- *   disk has failed, or has another history; CS_ERR_NO_MEMORY: for a session, reply or timer
+ *   disk has failed, or has another history; CS_ERR_NO_MEMORY: for a session, reply or timer;
+ *   CS_ERR_VERSION: the group, the log or the snapshot has a version that the program lacks
  */
 cs_error_t coronet_replica_poll(coronet_group_t group, int timeout_ms, size_t *n);
 

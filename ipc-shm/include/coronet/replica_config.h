@@ -26,9 +26,10 @@ enum coronet_write_kind {
 
 /** Why a session has ended. */
 enum coronet_session_end {
-	CORONET_SESSION_CLOSED = 1,  /**< by coronet_disconnect() */
-	CORONET_SESSION_EXPIRED = 2, /**< its client was silent for the session's timeout */
-	CORONET_SESSION_OVERFLOW = 3 /**< its client has left too many replies unread */
+	CORONET_SESSION_CLOSED = 1,   /**< by coronet_disconnect() */
+	CORONET_SESSION_EXPIRED = 2,  /**< its client was silent for the session's timeout */
+	CORONET_SESSION_OVERFLOW = 3, /**< its client has left too many replies unread */
+	CORONET_SESSION_REVOKED = 4   /**< by an administrator, or by the access rules */
 };
 
 /** A change of the state. It and its data are valid during apply() only. */
@@ -45,6 +46,7 @@ struct coronet_write {
 	uint64_t session; /**< of a request or a session's end; never used again. Else 0 */
 	uint64_t request; /**< its number in that session, from coronet_submit(). Else 0 */
 	uint64_t tag;     /**< of a timer */
+	uint32_t version; /**< of the rules that this write is to be applied with */
 };
 
 /**
@@ -179,6 +181,12 @@ struct coronet_replica_config {
 	 */
 	const void *sessions;
 	size_t sessions_len; /**< [bytes] */
+	/**
+	 * The versions of a service's logic that apply() and restore_chunk() implement. A new group
+	 * begins at its founders' highest common version, and `coronet replica upgrade` raises it.
+	 * A replica that meets another version ends. They need `listen` or `service`.
+	 */
+	uint32_t min_version, max_version;
 };
 
 #ifdef __cplusplus

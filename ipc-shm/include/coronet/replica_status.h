@@ -41,7 +41,8 @@ enum coronet_replica_reason {
 		34, /**< the directory is another group's, or a replaced one's */
 	CORONET_REASON_DISK_ERROR = 35, /**< a file cannot be opened, read, written or synced */
 	CORONET_REASON_DIVERGED = 36,   /**< it has committed writes that the group has lost */
-	CORONET_REASON_NO_MEMORY = 37   /**< for a session, a reply or a timer */
+	CORONET_REASON_NO_MEMORY = 37,  /**< for a session, a reply or a timer */
+	CORONET_REASON_VERSION = 38     /**< it has met a version that the program lacks */
 };
 
 struct coronet_replica_status {

@@ -14,9 +14,10 @@
 #define CATCH_UP_RATE_MIN 1000000u
 /** Between two attempts to join again. */
 #define REJOIN_INTERVAL CN_MS(10)
-/** The size of the settings in programs that were built against 0.2.0 and 0.3.0 [bytes]. */
+/** The size of the settings in programs that were built against 0.2.0 to 0.4.0 [bytes]. */
 #define CONFIG_SIZE_0_2 offsetof(struct coronet_replica_config, directory)
 #define CONFIG_SIZE_0_3 offsetof(struct coronet_replica_config, digest)
+#define CONFIG_SIZE_0_4 (offsetof(struct coronet_replica_config, sessions_len) + sizeof(size_t))
 
 bool cn_replica_send_parts(struct cn_group *g, uint8_t kind, enum coronet_guarantee guarantee,
 	const struct cn_replica_part parts[2])
@@ -91,6 +92,12 @@ static const char *service_fault_of(const struct coronet_replica_config *c)
 	if (c->service && c->directory == NULL) {
 		return "`listen` and `service` need a `directory`.";
 	}
+	if (c->min_version > c->max_version) {
+		return "`min_version` is above `max_version`.";
+	}
+	if (c->max_version != 0 && !c->service) {
+		return "`max_version` needs `listen` or `service`.";
+	}
 	if (c->sessions_len != 0 && (c->sessions == NULL || !c->service || !c->own_state)) {
 		return "`sessions_len` needs `sessions`, `own_state`, and `listen` or `service`.";
 	}
@@ -153,8 +160,9 @@ CN_PUBLIC cs_error_t coronet_replicate(
 	if (g == NULL) {
 		return CS_ERR_BAD_HANDLE;
 	}
-	if (config == NULL || (config->size != sizeof c && config->size != CONFIG_SIZE_0_2 &&
-				      config->size != CONFIG_SIZE_0_3)) {
+	if (config == NULL ||
+		(config->size != sizeof c && config->size != CONFIG_SIZE_0_2 &&
+			config->size != CONFIG_SIZE_0_3 && config->size != CONFIG_SIZE_0_4)) {
 		return cn_replica_refuse(g, CS_ERR_INVALID_PARAM,
 			"The settings' `size` is not one that this library knows.");
 	}

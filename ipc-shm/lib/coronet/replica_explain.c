@@ -181,6 +181,29 @@ static void forgotten(struct text t, const struct cn_durable_status *s)
 					     : "Start the other replicas");
 }
 
+static void version_conflict(struct text t, const struct coronet_replica_config *config,
+	struct cn_version_conflict conflict)
+{
+	static const char *const places[] = {[CN_VERSION_OF_GROUP] = "The group has",
+		[CN_VERSION_OF_LOG] = "The log has writes of",
+		[CN_VERSION_OF_SNAPSHOT] = "The snapshot has",
+		[CN_VERSION_OF_FOUNDER] = "The founders have no version in common: one ends at"};
+
+	add(t, "%s version %" PRIu32 ", and this program implements %" PRIu32 " to %" PRIu32 ". ",
+		places[conflict.place], conflict.version, config->min_version, config->max_version);
+	if (conflict.place == CN_VERSION_OF_FOUNDER) {
+		add(t, "Start programs whose ranges overlap.");
+	} else if (conflict.version > config->max_version) {
+		add(t, "Start a newer program, with that version.");
+	} else {
+		add(t,
+			"Start one that also has version %" PRIu32
+			". After `coronet replica upgrade` and `coronet replica snapshot`, this "
+			"one can run.",
+			conflict.version);
+	}
+}
+
 static double seconds(uint64_t ns)
 {
 	return (double)ns / (double)CN_SEC(1);
@@ -314,6 +337,9 @@ static bool durable(
 			"The group has lost committed writes that %s has. Keep it. To go on from "
 			"it, run `coronet replica recover`; to join without them, move it aside.",
 			r->config.directory);
+		return false;
+	case CORONET_REASON_VERSION:
+		version_conflict(t, &r->config, s->conflict);
 		return false;
 	case CORONET_REASON_OLD_NODE:
 		add(t, "The daemon of this node is too old for durable replicas. Upgrade it.");

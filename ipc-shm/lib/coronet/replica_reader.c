@@ -27,7 +27,30 @@ static bool load_image(struct cn_replica_reader *r, uint64_t len)
 	return ok;
 }
 
-bool cn_replica_reader_open(struct cn_offline *dir, struct cn_replica_reader *ret)
+/** Without an image, the log tells the versions: each upgrade names the version before it. */
+static bool scan_upgrades(struct cn_replica_reader *r)
+{
+	const struct cn_store_found *found = &r->dir->found;
+
+	for (uint64_t index = found->first; index <= found->last.index; index++) {
+		const struct cn_entry *entry = cn_offline_entry(r->dir, index);
+
+		if (entry == NULL) {
+			return false;
+		}
+		if (entry->kind == CN_ENTRY_UPGRADE) {
+			const struct cn_upgrade *upgrade = cn_entry_data(entry);
+
+			cn_sessions_upgrade(&r->sessions, 0, upgrade->previous);
+			cn_sessions_upgrade(&r->sessions, index, upgrade->version);
+		}
+	}
+	cn_sessions_upgrade(
+		&r->sessions, 0, (uint32_t)found->snapshot.protocol[CN_SNAPSHOT_VERSION]);
+	return true;
+}
+
+bool cn_replica_reader_open(struct cn_offline *dir, bool at_snapshot, struct cn_replica_reader *ret)
 {
 	const struct cn_snapshot_info *snapshot = &dir->found.snapshot;
 
@@ -39,23 +62,27 @@ bool cn_replica_reader_open(struct cn_offline *dir, struct cn_replica_reader *re
 			.buf = dir->buf,
 			.cap = CN_STORE_CHUNK_MAX}};
 	if (!(snapshot->flags & CN_SNAPSHOT_SERVICE)) {
+		cn_sessions_adopt_version(&ret->sessions, snapshot);
 		return true;
 	}
-	if (dir->found.first == 1 || (snapshot->flags & CN_SNAPSHOT_EXTERNAL)) {
-		ret->next = dir->found.first == 1 ? 1 : UINT64_MAX;
+	if (dir->found.first == 1 && !at_snapshot) {
+		ret->next = 1;
 		return true;
+	}
+	if (snapshot->flags & CN_SNAPSHOT_EXTERNAL) {
+		ret->next = UINT64_MAX;
+		return !(snapshot->flags & CN_SNAPSHOT_UPGRADED) || scan_upgrades(ret);
 	}
 	return load_image(ret, snapshot->protocol[CN_SNAPSHOT_IMAGE_LEN]);
 }
 
 static enum cn_entry_fate track(struct cn_replica_reader *r, const struct cn_entry *entry)
 {
-	const struct cn_service_op *op = cn_service_op_of(entry);
 	struct coronet_write write;
 	bool is_new;
 	bool is_void;
 
-	if (op != NULL && op->kind != CN_OP_BEGIN && !cn_sessions_begun(&r->sessions)) {
+	if (cn_service_continues(entry) && !cn_sessions_begun(&r->sessions)) {
 		r->next = UINT64_MAX; /* a recovery has done without the snapshot */
 	}
 	is_new = entry->index >= r->next;

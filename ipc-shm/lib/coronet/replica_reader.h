@@ -16,14 +16,15 @@ struct cn_replica_reader {
 };
 
 /**
- * Loads the sessions, before any entry of the directory is read. Unless the log begins at index 1,
- * ret->chunk then reads the program's part of the snapshot.
+ * Loads the sessions, before any entry of the directory is read. With `at_snapshot`, or unless the
+ * log begins at index 1, ret->chunk then reads the program's part of the snapshot.
  *
  * @param ret also after a failure; free it with cn_sessions_reset()
  * @return false, with the directory's text
  * @role owner
  */
-CN_MUST_CHECK bool cn_replica_reader_open(struct cn_offline *dir, struct cn_replica_reader *ret);
+CN_MUST_CHECK bool cn_replica_reader_open(
+	struct cn_offline *dir, bool at_snapshot, struct cn_replica_reader *ret);
 
 /** @param index higher with each call. @return as cn_offline_entry(). @role owner */
 const struct cn_entry *cn_replica_reader_entry(

@@ -9,11 +9,64 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+static struct cn_version_range range_of(const struct coronet_replica_config *config)
+{
+	return config->size > offsetof(struct coronet_replica_config, max_version)
+		       ? (struct cn_version_range){config->min_version, config->max_version}
+		       : (struct cn_version_range){0};
+}
+
+/** @return whether the program has this version; if not, the directory's text says so */
+static bool has_version(struct cn_offline *dir, const struct coronet_replica_config *config,
+	uint64_t index, uint64_t version)
+{
+	const struct cn_version_range range = range_of(config);
+
+	if (version >= range.min && version <= range.max) {
+		return true;
+	}
+	(void)snprintf(dir->text, sizeof dir->text,
+		"%s: index %" PRIu64 " has version %" PRIu64
+		", and this program implements %" PRIu32 " to %" PRIu32
+		"; use one that has that version",
+		config->directory, index, version, range.min, range.max);
+	return false;
+}
+
+/** @return whether the log begins at index 1 with rules that the program lacks and can do without
+ */
+static bool skips_old_rules(struct cn_offline *dir, const struct coronet_replica_config *config)
+{
+	const struct cn_snapshot_info *snapshot = &dir->found.snapshot;
+	uint32_t version = 0;
+
+	if (dir->found.first != 1 || config->state_index != 0 ||
+		(snapshot->flags & CN_SNAPSHOT_EXTERNAL)) {
+		return false;
+	}
+	for (uint64_t i = 1; version < range_of(config).min && i <= snapshot->point.index; i++) {
+		const struct cn_entry *entry = cn_offline_entry(dir, i);
+		struct coronet_write write;
+
+		if (entry == NULL || cn_service_write_of(entry, &write)) {
+			return true;
+		}
+		if (entry->kind == CN_ENTRY_UPGRADE) {
+			version = ((const struct cn_upgrade *)cn_entry_data(entry))->version;
+		}
+	}
+	return false;
+}
+
 static cs_error_t restore(struct cn_replica_reader *r, const struct coronet_replica_config *config)
 {
 	struct cn_offline *dir = r->dir;
 	struct cn_store_request chunk = r->chunk;
 
+	if (!has_version(
+		    dir, config, chunk.index, dir->found.snapshot.protocol[CN_SNAPSHOT_VERSION])) {
+		return CS_ERR_VERSION;
+	}
 	config->restore_begin(config->context);
 	for (;;) {
 		if (!cn_offline_execute(dir, &chunk)) {
@@ -87,6 +140,10 @@ static cs_error_t apply(struct cn_replica_reader *r, const struct coronet_replic
 				config->directory, index);
 			return CS_ERR_NOT_EXIST;
 		}
+		write.version = cn_sessions_version_at(&r->sessions, index);
+		if (!has_version(r->dir, config, index, write.version)) {
+			return CS_ERR_VERSION;
+		}
 		cn_replay_sessions = &r->sessions;
 		r->sessions.applying = &write;
 		config->apply(config->context, &write);
@@ -102,7 +159,8 @@ static cs_error_t replay(
 	const struct cn_store_found *found = &dir->found;
 	const struct cn_snapshot_info *snapshot = &found->snapshot;
 	const bool restores =
-		config->restore_begin != NULL && config->state_index < found->first - 1;
+		config->restore_begin != NULL &&
+		(config->state_index < found->first - 1 || skips_old_rules(dir, config));
 	const uint64_t done =
 		restores ? snapshot->point.index : CN_MAX(config->state_index, found->first - 1);
 	struct cn_replica_reader reader;
@@ -126,7 +184,7 @@ static cs_error_t replay(
 			config->directory, done, last, found->last.index);
 		return CS_ERR_NOT_EXIST;
 	}
-	if (cn_replica_reader_open(dir, &reader)) {
+	if (cn_replica_reader_open(dir, restores, &reader)) {
 		err = restores ? restore(&reader, config) : adopt_sessions(&reader, config);
 	}
 	err = err != CS_OK ? err : apply(&reader, config, done + 1, last);

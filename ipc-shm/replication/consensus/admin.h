@@ -9,6 +9,7 @@
 #define CN_DURABLE_ADMIN_H
 
 #include "ipc-shm/replication/consensus/durable.h"
+#include "ipc-shm/replication/consensus/upgrade_wire.h"
 
 /** Longest request or reply [bytes]. */
 #define CN_DURABLE_ADMIN_MAX 256u
@@ -18,11 +19,17 @@
 /** Likewise: `coronet replica recover` has appended the set, and an epoch's first entry before. */
 #define CN_VOTERS_RECOVERED 2u
 
-enum cn_durable_change { CN_DURABLE_ADD = 1, CN_DURABLE_REMOVE = 2 };
+/** The last two are answered with a struct cn_upgrade_reply. */
+enum cn_durable_change {
+	CN_DURABLE_ADD = 1,
+	CN_DURABLE_REMOVE = 2,
+	CN_DURABLE_UPGRADE = 3,
+	CN_DURABLE_SNAPSHOT = 4
+};
 
 struct cn_durable_request {
 	uint32_t change; /**< enum cn_durable_change */
-	uint32_t id;     /**< of the replica; not zero */
+	uint32_t id;     /**< of the replica, and not zero; or a version, and 0 for the highest */
 	uint64_t nonce;  /**< comes back in the replies */
 };
 
@@ -32,7 +39,8 @@ enum cn_durable_outcome {
 	CN_DURABLE_ABSENT,      /**< add: no replica with that id follows the group; start it */
 	CN_DURABLE_CATCHING_UP, /**< add: that replica is at `index` of `committed` */
 	CN_DURABLE_NO_MAJORITY, /**< too few of the new set are running and sound */
-	CN_DURABLE_LIMIT        /**< the set would be empty, or larger than CN_VOTERS_MAX */
+	CN_DURABLE_LIMIT,       /**< the set would be empty, or larger than CN_VOTERS_MAX */
+	CN_DURABLE_OLD_RELEASE  /**< add: that replica cannot follow a group that is upgraded */
 };
 
 struct cn_durable_reply {

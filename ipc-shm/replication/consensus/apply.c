@@ -47,6 +47,7 @@ void cn_durable_adopt(struct cn_durable *d, const struct cn_snapshot_info *info)
 	d->apply.voters = info->voters;
 	d->apply.last_write = info->protocol[CN_SNAPSHOT_LAST_WRITE];
 	d->snapshot.base_len = d->apply.applied_len;
+	cn_sessions_adopt_version(&d->service.sessions, info);
 }
 
 cs_error_t cn_durable_stored(struct cn_durable *d, uint64_t index)
@@ -71,6 +72,8 @@ static void deliver(struct cn_durable *d, const struct cn_entry *e, bool is_own)
 	if (is_own && e->kind == CN_ENTRY_WRITE) {
 		w.number = e->number - d->window.n_ops_done;
 	}
+	w.version =
+		CN_MUTANT(version_of_program) ? d->config.max_version : d->service.sessions.version;
 	d->pace.n_calls++;
 	d->service.sessions.applying = &w;
 	d->config.apply(d->config.context, &w);
@@ -97,7 +100,8 @@ static void apply_entry(struct cn_durable *d, const struct cn_entry *e)
 	if (e->kind == CN_ENTRY_VOTERS) {
 		memcpy(&a->voters, cn_entry_data(e), sizeof a->voters);
 	}
-	if (e->kind == CN_ENTRY_WRITE || e->kind == CN_ENTRY_SERVICE) {
+	if (e->kind == CN_ENTRY_WRITE || e->kind == CN_ENTRY_SERVICE ||
+		e->kind == CN_ENTRY_UPGRADE) {
 		a->last_write = e->index;
 	}
 	if (cn_durable_apply_to_sessions(d, e) && e->index > a->skip_to) {
@@ -109,6 +113,16 @@ static void apply_entry(struct cn_durable *d, const struct cn_entry *e)
 	if (is_own) {
 		cn_durable_finish_write(d, CS_OK);
 	}
+}
+
+/** The common case costs no call. */
+static bool version_admits(struct cn_durable *d, const struct cn_entry *e)
+{
+	const uint32_t version = d->service.sessions.version;
+
+	return CN_LIKELY(e->kind != CN_ENTRY_UPGRADE && version >= d->config.min_version &&
+			 version <= d->config.max_version) ||
+	       cn_durable_version_admits(d, e);
 }
 
 static void arrived(struct cn_durable *d, const struct cn_store_request *r)
@@ -139,6 +153,10 @@ static void apply_read(struct cn_durable *d, const struct cn_store_request *r)
 		if (e->index != a->point.index + 1 || e->index > CN_MIN(a->limit, d->log.safe)) {
 			break;
 		}
+		if (!version_admits(d, e)) {
+			a->arrived = a->point.index >= d->log.snapshot.point.index;
+			break;
+		}
 		if (!cn_durable_pace_next(d)) {
 			a->arrived = true;
 			break;
@@ -160,7 +178,7 @@ static void apply_log(struct cn_durable *d)
 			read_disk(d, CN_STORE_READ, a->point.index + 1, d->host.limits.batch);
 			return;
 		}
-		if (!cn_durable_pace_next(d)) {
+		if (!version_admits(d, cn_durable_queue_front(cache)) || !cn_durable_pace_next(d)) {
 			return;
 		}
 		apply_entry(d, cn_durable_queue_front(cache));
@@ -182,6 +200,11 @@ static void begin_restore(struct cn_durable *d)
 {
 	struct cn_durable_apply *a = &d->apply;
 
+	if (d->log.snapshot.point.index != 0 &&
+		!cn_durable_expect_version(
+			d, d->log.snapshot.protocol[CN_SNAPSHOT_VERSION], CN_VERSION_OF_SNAPSHOT)) {
+		return;
+	}
 	cn_durable_snapshot_close(d);
 	/*
 	 * Writes of this epoch may lie behind the snapshot. The state shows their outcome only once

@@ -9,6 +9,7 @@
 #include "ipc-shm/replication/consensus/pace.h"
 #include "ipc-shm/replication/consensus/reports.h"
 #include "ipc-shm/replication/consensus/retention.h"
+#include "ipc-shm/replication/consensus/versions.h"
 #include "rings/base/assert.h"
 #include "rings/base/mutant.h"
 
@@ -50,6 +51,7 @@ struct cn_durable {
 	struct cn_durable_service service;
 	struct cn_durable_retention retention;
 	struct cn_durable_meter meter;
+	struct cn_durable_versions versions;
 };
 
 static inline bool cn_durable_alive(const struct cn_durable *d)
@@ -109,6 +111,12 @@ static inline bool cn_durable_current(const struct cn_durable *d)
 {
 	return cn_durable_in_epoch(d) && d->apply.phase == CN_STATE_WHOLE &&
 	       d->apply.point.index > d->history.base.index;
+}
+
+/** The state also has the upgrade or the beginning of sessions that this epoch may have. */
+static inline bool cn_durable_has_opening(const struct cn_durable *d)
+{
+	return cn_durable_current(d) && d->apply.point.index >= d->history.opened;
 }
 
 static inline bool cn_durable_has_open_read(const struct cn_durable *d)

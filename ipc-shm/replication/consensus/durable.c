@@ -100,6 +100,7 @@ void cn_durable_fail(struct cn_durable *d, enum coronet_replica_reason reason, c
 	}
 	d->error = reason == CORONET_REASON_SETTINGS    ? CS_ERR_INVALID_PARAM
 		   : reason == CORONET_REASON_IN_USE    ? CS_ERR_EXIST
+		   : reason == CORONET_REASON_VERSION   ? CS_ERR_VERSION
 		   : reason == CORONET_REASON_NO_MEMORY ? CS_ERR_NO_MEMORY
 							: CS_ERR_ACCESS;
 	d->final_reason = reason;
@@ -128,7 +129,7 @@ struct cn_durable_header cn_durable_header(const struct cn_durable *d, enum cn_d
 		.flags = (cn_durable_has_history(d) ? CN_DURABLE_HAS_HISTORY : 0) |
 			 (cn_durable_serving(d) ? CN_DURABLE_SERVING : 0) |
 			 (cn_durable_offers_datagrams(d) ? CN_DURABLE_HAS_DATAGRAMS : 0) |
-			 (d->config.service ? CN_DURABLE_HAS_SERVICE : 0),
+			 (d->config.service ? CN_DURABLE_HAS_SERVICE : 0) | CN_DURABLE_HAS_UPGRADES,
 		.id = d->log.state.replica,
 		.incarnation = d->host.incarnation};
 
@@ -264,13 +265,18 @@ void cn_durable_message(
 	}
 	if (!cn_durable_wire_decode(data, len, &m)) {
 		d->n_refused++;
+	} else if (m.header.kind == CN_DURABLE_REQUEST && m.request.change == CN_DURABLE_UPGRADE) {
+		cn_durable_on_upgrade_request(d, &m.request);
+	} else if (m.header.kind == CN_DURABLE_REQUEST && m.request.change == CN_DURABLE_SNAPSHOT) {
+		cn_durable_on_snapshot_request(d, &m.request);
 	} else if (m.header.kind == CN_DURABLE_REQUEST) {
 		cn_durable_on_request(d, &m);
 	} else if (m.header.kind == CN_DURABLE_CHECK) {
 		cn_durable_on_check(d, &m);
 	} else if (m.header.kind == CN_DURABLE_VERDICTS) {
 		cn_durable_on_verdicts(d, &m);
-	} else if (m.header.kind != CN_DURABLE_DIGEST) {
+	} else if (m.header.kind != CN_DURABLE_DIGEST &&
+		   m.header.kind != CN_DURABLE_UPGRADE_REPLY) {
 		on_replica_message(d, sender, &m);
 	}
 }
@@ -286,9 +292,10 @@ cn_ns cn_durable_tick(struct cn_durable *d, cn_ns now)
 	 */
 	static void (*const steps[])(struct cn_durable *) = {cn_direct_read_streams,
 		cn_direct_sequencer_tick, cn_durable_catch_up_tick, cn_durable_log_tick,
-		cn_durable_history_tick, cn_durable_apply_tick, cn_durable_writes_tick,
-		cn_durable_reads_tick, cn_durable_reports_tick, cn_durable_group_tick,
-		cn_durable_service_tick, cn_direct_fallback_tick, cn_direct_choice_tick,
+		cn_durable_history_tick, cn_durable_apply_tick, cn_durable_version_range_tick,
+		cn_durable_writes_tick, cn_durable_reads_tick, cn_durable_reports_tick,
+		cn_durable_group_tick, cn_durable_service_tick, cn_durable_upgrade_tick,
+		cn_durable_snapshot_request_tick, cn_direct_fallback_tick, cn_direct_choice_tick,
 		cn_durable_election_tick, cn_durable_voters_tick, cn_durable_donor_tick,
 		cn_durable_receiver_tick, cn_durable_snapshot_tick, cn_durable_digest_tick,
 		cn_direct_sequencer_tick, cn_durable_log_tick, cn_durable_health_tick,

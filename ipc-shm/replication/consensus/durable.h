@@ -45,6 +45,22 @@ enum cn_durable_difference {
 	CN_DIFFERENCE_ODD = 2        /**< a majority of the voters has another digest */
 };
 
+/** The versions of a service's logic that a program implements. */
+struct cn_version_range {
+	uint32_t min, max;
+};
+
+/** Where a replica has met a version outside its program's range. */
+struct cn_version_conflict {
+	enum cn_version_place {
+		CN_VERSION_OF_GROUP,
+		CN_VERSION_OF_LOG,
+		CN_VERSION_OF_SNAPSHOT,
+		CN_VERSION_OF_FOUNDER /**< the highest version of one; another lacks it */
+	} place;
+	uint32_t version;
+};
+
 /** All that a status, a report or a sentence about a replica needs. */
 struct cn_durable_status {
 	struct coronet_replica_status base; /**< complete, with `reason` */
@@ -68,7 +84,8 @@ struct cn_durable_status {
 	const char *failed_callback; /**< its name, or NULL */
 	bool waits_for_disk;         /**< `wait_ns` is long enough for the peers to know at once */
 	enum cn_durable_difference difference;
-	uint32_t unreached_node; /**< the cause of the present fallback, or 0 */
+	struct cn_version_conflict conflict; /**< with CORONET_REASON_VERSION */
+	uint32_t unreached_node;             /**< the cause of the present fallback, or 0 */
 	/* As in struct cn_replica_report. */
 	struct cn_commit_point commit;
 	uint64_t clock_ns;

@@ -80,7 +80,10 @@ void cn_durable_on_propose(struct cn_durable *d, const struct cn_durable_msg *m,
 	e->passed_over = direct ? m->propose.passed_over : 0;
 	cn_direct_note_proposal(d);
 	cn_meter_count_election(d);
-	e->begins_service = m->header.kind == CN_DURABLE_PROPOSE_SERVICE;
+	e->upgrades = m->header.kind == CN_DURABLE_PROPOSE_UPGRADE;
+	e->plan = e->upgrades ? m->propose.upgrade : (struct cn_upgrade_plan){0};
+	e->begins_service =
+		m->header.kind == CN_DURABLE_PROPOSE_SERVICE || (e->plan.flags & CN_UPGRADE_BEGINS);
 	e->n_ballots = 0;
 	e->moved = true;
 	e->due &= epoch <= e->due_above;
@@ -151,6 +154,9 @@ void cn_durable_on_answer(struct cn_durable *d, const struct cn_durable_msg *m)
 		.incarnation = m->header.incarnation,
 		.has_history = (m->header.flags & CN_DURABLE_HAS_HISTORY) != 0,
 		.answer = m->answer};
+	if (m->len != 0) {
+		memcpy(&b->range, m->data, sizeof b->range);
+	}
 	refuse_twin(d, b);
 	if (e->phase == CN_ELECTION_OPEN) {
 		cn_durable_tally(d);
@@ -219,6 +225,7 @@ static void answer(struct cn_durable *d)
 {
 	struct cn_durable_election *e = &d->election;
 	const struct cn_store_state *s = &d->log.stored;
+	const struct cn_version_range range = {d->config.min_version, d->config.max_version};
 	bool patient = d->now - d->group.changed_at >= CN_TIME_HEAR_MEMBERS(d);
 	struct cn_durable_msg m = {.answer = {.epoch = e->epoch,
 					   .proposer = e->proposer,
@@ -230,7 +237,9 @@ static void answer(struct cn_durable *d)
 					   .flags = (may_found(d) ? CN_DURABLE_MAY_FOUND : 0) |
 						    (patient ? CN_DURABLE_PATIENT : 0),
 					   .voters = *cn_durable_or_founders(d, &d->log.voters[0]),
-					   .founders = s->founders}};
+					   .founders = s->founders},
+		.data = (const uint8_t *)&range,
+		.len = e->upgrades ? sizeof range : 0};
 
 	cn_assert(e->vote == CN_VOTE_STORED && s->promise == e->epoch);
 	if (cn_durable_send(d, CN_DURABLE_ANSWER, &m)) {
@@ -253,10 +262,13 @@ void cn_durable_propose(struct cn_durable *d)
 		cn_durable_service_is_due(d) &&
 		(cn_durable_epoch_is(d, d->service.proposed_in) ||
 			(!cn_durable_has_history(d) && !cn_durable_in_epoch(d)));
+	const enum cn_durable_kind kind =
+		cn_durable_plan_upgrade(d, begins_service, &m.propose.upgrade)
+			? CN_DURABLE_PROPOSE_UPGRADE
+		: begins_service ? CN_DURABLE_PROPOSE_SERVICE
+				 : cn_direct_propose(d, &m.propose);
 
-	if (cn_durable_send(d,
-		    begins_service ? CN_DURABLE_PROPOSE_SERVICE : cn_direct_propose(d, &m.propose),
-		    &m)) {
+	if (cn_durable_send(d, kind, &m)) {
 		e->highest = m.propose.epoch;
 		e->due = false;
 		cn_meter_note_proposal(d, m.propose.epoch);

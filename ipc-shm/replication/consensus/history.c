@@ -33,9 +33,11 @@ void cn_durable_begin_epoch(
 	struct cn_durable *d, const struct cn_log_point *base, const struct cn_voters *voters)
 {
 	struct cn_durable_history *h = &d->history;
+	struct cn_upgrade upgrade;
+	const bool upgrades = cn_durable_decide_upgrade(d, base, voters, &upgrade);
 
 	cn_assert(d->election.phase == CN_ELECTION_OPEN);
-	if (!cn_durable_roll_back(d, base->index)) {
+	if (!cn_durable_alive(d) || !cn_durable_roll_back(d, base->index)) {
 		return;
 	}
 	if (!cn_durable_same_point(&h->head, base)) {
@@ -50,12 +52,17 @@ void cn_durable_begin_epoch(
 	cn_durable_rematch(d);
 	cn_durable_number(d,
 		&(struct cn_entry){.kind = CN_ENTRY_EPOCH, .time_ns = d->election.time_ns}, NULL);
-	if (d->election.begins_service) {
+	if (upgrades) {
+		cn_durable_number(d,
+			&(struct cn_entry){.kind = CN_ENTRY_UPGRADE, .len = sizeof upgrade},
+			&upgrade);
+	} else if (cn_durable_begins_service(d, base)) {
 		const struct cn_service_op op = {.kind = CN_OP_BEGIN};
 
 		cn_durable_number(
 			d, &(struct cn_entry){.kind = CN_ENTRY_SERVICE, .len = sizeof op}, &op);
 	}
+	h->opened = h->head.index;
 }
 
 static void publish(struct cn_durable *d)
@@ -75,7 +82,8 @@ static void publish(struct cn_durable *d)
 		.n_served = d->donor.n_served,
 		.flags = (cn_durable_offers_datagrams(d) ? CN_RECORD_HAS_DATAGRAMS : 0) |
 			 (cn_durable_sequences(d) ? CN_RECORD_SEQUENCES : 0) |
-			 (d->pace.lags ? CN_RECORD_LAGS : 0)};
+			 (d->pace.lags ? CN_RECORD_LAGS : 0) |
+			 (cn_durable_version_is_unchecked(d) ? CN_RECORD_UNCHECKED : 0)};
 
 	cn_assert(log->stored.promise == r.epoch);
 	if (CN_MUTANT(durable_publishes_unsynced) && log->appending &&

@@ -169,6 +169,7 @@ static void loaded(struct cn_durable *d, const struct cn_store_request *r)
 		  !cn_durable_established(d);
 	log->phase = creates || is_ahead_of_recovery(d) ? CN_LOG_CREATING : CN_LOG_OPEN;
 	if (d->apply.phase == CN_STATE_UNKNOWN) {
+		d->versions.loaded = log->last.index;
 		meet_state(d);
 	}
 	cn_durable_call_election(d, d->counters.disk_failures != 0 ? CN_ELECT_DISK : CN_ELECT_JOIN);

@@ -56,6 +56,10 @@ void cn_durable_on_chunk(struct cn_durable *d, const struct cn_durable_msg *m)
 		cn_durable_receiver_give_up(d);
 		return;
 	}
+	if (!cn_durable_version_admits_snapshot(d, &c->snapshot)) {
+		cn_durable_receiver_give_up(d);
+		return;
+	}
 	if (c->n_before == 0) {
 		cn_durable_file_begin(d, &c->snapshot, true);
 	}

@@ -39,7 +39,7 @@ void cn_durable_service_tick(struct cn_durable *d)
 		d->service.waits_since = d->now;
 	}
 	/* Only a current state shows that the history lacks the first entry. */
-	if (cn_durable_service_is_due(d) && cn_durable_current(d) && !d->election.begins_service &&
+	if (cn_durable_service_is_due(d) && cn_durable_has_opening(d) &&
 		d->service.proposed_in != d->election.epoch) {
 		d->service.proposed_in = d->election.epoch;
 		cn_durable_call_election(d, CN_ELECT_OTHER);
@@ -96,8 +96,9 @@ bool cn_durable_apply_to_sessions(struct cn_durable *d, const struct cn_entry *e
 	const struct cn_durable_observer *o = &d->service.observer;
 	enum cn_sessions_outcome outcome;
 
-	if (e->kind == CN_ENTRY_SERVICE) {
-		const bool is_first = e->writer == 0 && e->index > d->apply.skip_to;
+	if (e->kind == CN_ENTRY_SERVICE || e->kind == CN_ENTRY_UPGRADE) {
+		const bool is_first =
+			e->writer == 0 && e->index > d->apply.skip_to && !cn_service_continues(e);
 
 		if (!cn_durable_expect_service(d, !is_first)) {
 			return false;

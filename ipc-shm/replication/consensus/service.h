@@ -41,6 +41,16 @@ struct cn_sessions *cn_durable_sessions(struct cn_durable *d);
 /** @return as coronet_replica_sessions(). @role owner */
 CN_MUST_CHECK cs_error_t cn_durable_save_sessions(struct cn_durable *d, struct cn_buffer *ret);
 
+/**
+ * Has identities begin by themselves, once all voters take part in an epoch and no replica in the
+ * view runs release 0.4.0. Call it before the first tick, so that a new group has them at once.
+ * cn_sessions_has_identities() tells when they have begun; an upgrade of the logic begins them too.
+ * From then on the replicas and followers of 0.4.0 are kept out.
+ *
+ * @role owner
+ */
+void cn_durable_want_identities(struct cn_durable *d);
+
 /** Sets the one observer. @role owner */
 void cn_durable_observe(struct cn_durable *d, const struct cn_durable_observer *observer);
 
@@ -59,7 +69,9 @@ uint64_t cn_durable_group_time(const struct cn_durable *d);
 /**
  * Takes an operation, once sessions have begun. Requests leave half of the window to the program.
  *
- * @return as cn_durable_write()
+ * @param data of an ATTACH: a struct cn_service_attach, or a struct cn_service_claim
+ * @return as cn_durable_write(); CS_ERR_NOT_SUPPORTED: cn_service_op_needs_identities(), and they
+ *   have not begun
  * @role owner
  */
 CN_MUST_CHECK cs_error_t cn_durable_write_op(

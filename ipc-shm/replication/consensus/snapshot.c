@@ -9,10 +9,13 @@
 /** What a snapshot of the present state is of. */
 static struct cn_snapshot_info describe(const struct cn_durable *d)
 {
+	const struct cn_sessions *all = &d->service.sessions;
 	struct cn_snapshot_info info = {
 		.point = d->apply.point, .voters = *cn_durable_or_founders(d, &d->apply.voters)};
 
-	info.flags = cn_sessions_begun(&d->service.sessions) ? CN_SNAPSHOT_SERVICE : 0;
+	info.flags = (cn_sessions_begun(all) ? CN_SNAPSHOT_SERVICE : 0) |
+		     (cn_sessions_upgraded(all) ? CN_SNAPSHOT_UPGRADED : 0);
+	info.protocol[CN_SNAPSHOT_VERSION] = all->version;
 	info.protocol[CN_SNAPSHOT_LAST_WRITE] = d->apply.last_write;
 	if (d->log.phase == CN_LOG_CREATING) {
 		/* A brought state takes the place of the log, so that others must fetch it. */
@@ -22,6 +25,12 @@ static struct cn_snapshot_info describe(const struct cn_durable *d)
 		info.voters = (struct cn_voters){
 			.index = d->log.voters[0].index, .n = 1, .ids = {d->log.state.replica}};
 		info.protocol[CN_SNAPSHOT_LAST_WRITE] = d->apply.skip_to;
+		/* A created group has one founder, and so begins at that program's highest version.
+		 */
+		if (d->log.last.index == 0 && d->config.max_version != 0) {
+			info.flags |= CN_SNAPSHOT_UPGRADED;
+			info.protocol[CN_SNAPSHOT_VERSION] = d->config.max_version;
+		}
 	}
 	return info;
 }
@@ -183,7 +192,7 @@ bool cn_durable_snapshot_is_due(const struct cn_durable *d)
 	uint64_t log_len = d->apply.applied_len - d->snapshot.base_len +
 			   (d->host.limits.counts_padding ? d->log.padding : 0);
 
-	if (d->log.phase == CN_LOG_CREATING) {
+	if (d->log.phase == CN_LOG_CREATING || cn_durable_snapshot_is_requested(d)) {
 		return true;
 	}
 	/* A received snapshot is a second copy of a state that the program keeps itself. */

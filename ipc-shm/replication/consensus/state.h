@@ -26,6 +26,7 @@ struct cn_durable_peer {
 	bool has_history;   /**< by the last of those */
 	bool has_datagrams; /**< likewise, or else by its record */
 	bool has_service;   /**< by that message */
+	bool has_upgrades;  /**< likewise */
 	struct cn_durable_record record;
 	/* What it has asked of this replica as its donor; `to` is zero once that is served. */
 	struct cn_durable_fetch fetch;
@@ -54,6 +55,7 @@ struct cn_durable_ballot {
 	uint64_t incarnation;
 	bool has_history;
 	struct cn_durable_answer answer;
+	struct cn_version_range range; /**< in an upgrade's election */
 };
 
 /** A replica's part in an election. */
@@ -68,6 +70,8 @@ struct cn_durable_election {
 	enum cn_replica_mode mode;         /**< likewise */
 	uint64_t sequencer, passed_over;   /**< likewise; the decision fills in the first */
 	bool begins_service;               /**< likewise */
+	bool upgrades;                     /**< likewise */
+	struct cn_upgrade_plan plan;       /**< likewise, or zero */
 	uint64_t highest;                  /**< epoch seen anywhere */
 	bool due;                          /**< this replica is to propose, */
 	uint64_t due_above;                /**< unless a higher epoch than this is proposed first */
@@ -86,6 +90,7 @@ struct cn_durable_history {
 	struct cn_log_point base; /**< the entry before the epoch's first */
 	struct cn_log_point head; /**< the last entry that was numbered */
 	struct cn_voters voters;  /**< in force at the head */
+	uint64_t opened;          /**< the index of the last entry that the election has added */
 	uint64_t commit;
 	uint64_t group_commit; /**< by the records alone: it may lie beyond the head, and applies
 				  nothing */

@@ -70,9 +70,10 @@ enum coronet_replica_reason cn_durable_reason(const struct cn_durable *d)
 	if (d->log.full || (d->receiver.wanted && d->snapshot.full)) {
 		return CORONET_REASON_DISK_FULL;
 	}
-	/* A write just before sessions begin could set no timer. */
+	/* A write just before sessions begin could set no timer, and would have version 0. */
 	if (CN_LIKELY(cn_durable_current(d) && !d->receiver.wanted &&
-		      !cn_durable_service_is_due(d))) {
+		      !cn_durable_service_is_due(d) &&
+		      d->service.sessions.version >= d->config.min_version)) {
 		return cn_durable_is_voter(&d->history.voters, d->log.state.replica)
 			       ? CORONET_REASON_NONE
 			       : CORONET_REASON_NOT_ADDED;
@@ -152,6 +153,7 @@ void cn_durable_describe(const struct cn_durable *d, struct cn_durable_status *r
 		.text = d->text,
 		.disk_error = d->log.error,
 		.commit = d->reports.known,
+		.conflict = d->versions.conflict,
 		.counters = d->counters};
 	ret->base = (struct coronet_replica_status){
 		.state = reason == CORONET_REASON_NONE          ? CORONET_REPLICA_READY

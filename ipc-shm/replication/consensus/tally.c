@@ -109,6 +109,10 @@ static void elect(struct cn_durable *d)
 
 	if (best != NULL && 2 * count(d, &best->voters, ANY) > best->voters.n &&
 		has_intact_quorum(d, &best->voters, SOUND)) {
+		if (cn_durable_awaits_ranges(d, best)) {
+			d->election.obstacle = CORONET_REASON_NONE;
+			return;
+		}
 		/* The replicas that have answered did not know of a commit that they lack. */
 		d->n_rollbacks += cn_durable_same_group(best->group, d->reports.known.group) &&
 				  !cn_durable_reaches_commit(d, &best->last, &best->voters);

@@ -109,6 +109,19 @@ static bool progress_of(const struct cn_durable *d, uint32_t id, uint64_t *ret)
 	return found;
 }
 
+/** @return whether the replica with this id runs a release that cannot follow the group */
+static bool is_kept_out(const struct cn_durable *d, uint32_t id)
+{
+	for (uint32_t i = 0; i < d->group.n_peers; i++) {
+		const struct cn_durable_peer *p = &d->group.peers[i];
+
+		if (p->id == id && p->spoke && !p->has_upgrades) {
+			return cn_sessions_upgraded(&d->service.sessions);
+		}
+	}
+	return false;
+}
+
 /** Whether a majority of this set keeps up, and has logged this index. */
 static bool majority_has(const struct cn_durable *d, const struct cn_voters *voters, uint64_t index)
 {
@@ -133,10 +146,18 @@ static enum cn_durable_outcome judge(
 		return CN_DURABLE_LIMIT;
 	}
 	if (request->change == CN_DURABLE_ADD && !CN_MUTANT(durable_adds_absent)) {
+		const struct cn_durable_record *r = cn_durable_record_of(d, request->id);
+
 		if (!progress_of(d, request->id, ret_index)) {
 			return CN_DURABLE_ABSENT;
 		}
-		if (cn_durable_record_of(d, request->id) == NULL ||
+		if (is_kept_out(d, request->id)) {
+			return CN_DURABLE_OLD_RELEASE;
+		}
+		/* The version changes only with the epoch, so a record vouches for its sender's
+		 * range. */
+		if (r == NULL ||
+			((r->flags & CN_RECORD_UNCHECKED) && !CN_MUTANT(version_adds_unchecked)) ||
 			*ret_index < CN_MAX(d->config_request.commit, d->history.base.index + 1)) {
 			return CN_DURABLE_CATCHING_UP;
 		}

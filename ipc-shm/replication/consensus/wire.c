@@ -10,6 +10,8 @@ _Static_assert(sizeof(struct cn_durable_chunk) == 240, "wire layout");
 _Static_assert(sizeof(struct cn_durable_reply) == 176, "wire layout");
 _Static_assert(sizeof(struct cn_durable_digest) == 344, "wire layout");
 _Static_assert(sizeof(struct cn_durable_verdict) == 16, "wire layout");
+_Static_assert(sizeof(struct cn_durable_propose) == 64, "wire layout");
+_Static_assert(sizeof(struct cn_upgrade_reply) == 184, "wire layout");
 _Static_assert(offsetof(struct cn_durable_msg, propose) == 32, "wire layout");
 
 size_t cn_durable_wire_head_len(enum cn_durable_kind kind)
@@ -31,9 +33,11 @@ size_t cn_durable_wire_head_len(enum cn_durable_kind kind)
 		[CN_DURABLE_CHECK] = sizeof(struct cn_durable_check_request),
 		[CN_DURABLE_DIGEST] = sizeof(struct cn_durable_digest),
 		[CN_DURABLE_VERDICTS] = 0,
-		[CN_DURABLE_PROPOSE_DIRECT] = sizeof(struct cn_durable_propose),
+		[CN_DURABLE_PROPOSE_DIRECT] = offsetof(struct cn_durable_propose, upgrade),
 		[CN_DURABLE_POSITION] = sizeof(struct cn_durable_position),
 		[CN_DURABLE_PROPOSE_SERVICE] = offsetof(struct cn_durable_propose, sequencer),
+		[CN_DURABLE_PROPOSE_UPGRADE] = sizeof(struct cn_durable_propose),
+		[CN_DURABLE_UPGRADE_REPLY] = sizeof(struct cn_upgrade_reply),
 	};
 
 	return sizeof(struct cn_durable_header) + lens[kind];
@@ -130,6 +134,14 @@ static bool valid_verdicts(const struct cn_durable_msg *m)
 	return m->len / sizeof v <= (size_t)CN_DURABLE_VERDICTS_MAX;
 }
 
+static bool valid_request(const struct cn_durable_request *r)
+{
+	if (r->change == CN_DURABLE_UPGRADE || r->change == CN_DURABLE_SNAPSHOT) {
+		return r->nonce != 0;
+	}
+	return r->id != 0 && (r->change == CN_DURABLE_ADD || r->change == CN_DURABLE_REMOVE);
+}
+
 static bool valid_sender(const struct cn_durable_header *h)
 {
 	return (h->id != 0 && h->incarnation != 0) || h->kind == CN_DURABLE_REQUEST ||
@@ -146,27 +158,33 @@ static bool valid_body(const struct cn_durable_msg *m)
 	case CN_DURABLE_CHUNK:
 		return m->len <= CORONET_CHUNK_MAX && valid_point(&m->chunk.snapshot.point) &&
 		       valid_voters(&m->chunk.snapshot.voters, 1) &&
-		       (m->chunk.snapshot.flags & ~(uint64_t)CN_SNAPSHOT_SERVICE) == 0;
+		       (m->chunk.snapshot.flags &
+			       ~(uint64_t)(CN_SNAPSHOT_SERVICE | CN_SNAPSHOT_UPGRADED)) == 0;
 	case CN_DURABLE_POSITION:
 		return m->len == 0 && valid_point(&m->position.head) &&
 		       valid_voters(&m->position.voters, 1);
 	case CN_DURABLE_PROPOSE:
 	case CN_DURABLE_PROPOSE_DIRECT:
 	case CN_DURABLE_PROPOSE_SERVICE:
+	case CN_DURABLE_PROPOSE_UPGRADE:
 		return m->len == 0 && valid_number(m->propose.epoch);
 	case CN_DURABLE_ANSWER:
-		return m->len == 0 && valid_answer(&m->answer);
+		return (m->len == 0 || m->len == sizeof(struct cn_version_range)) &&
+		       valid_answer(&m->answer);
 	case CN_DURABLE_VOTERS:
 		return m->len == 0 && valid_voters(&m->change.voters, 1);
 	case CN_DURABLE_FETCH:
 		return m->len == 0 && valid_number(m->fetch.index);
 	case CN_DURABLE_REQUEST:
-		return m->len == 0 && m->request.id != 0 &&
-		       (m->request.change == CN_DURABLE_ADD ||
-			       m->request.change == CN_DURABLE_REMOVE);
+		return m->len == 0 && valid_request(&m->request);
+	case CN_DURABLE_UPGRADE_REPLY:
+		return m->len == 0 && valid_voters(&m->upgrade_reply.voters, 0) &&
+		       m->upgrade_reply.outcome != 0 &&
+		       m->upgrade_reply.outcome < CN_UPGRADE_N_OUTCOMES;
 	case CN_DURABLE_REPLY:
 		return m->len == 0 && valid_voters(&m->reply.voters, 1) &&
-		       m->reply.outcome >= CN_DURABLE_DONE && m->reply.outcome <= CN_DURABLE_LIMIT;
+		       m->reply.outcome >= CN_DURABLE_DONE &&
+		       m->reply.outcome <= CN_DURABLE_OLD_RELEASE;
 	case CN_DURABLE_DIGEST:
 		return m->len == 0 && valid_digest(&m->digest);
 	case CN_DURABLE_VERDICTS:
@@ -222,5 +240,16 @@ bool cn_durable_reply_decode(const void *data, size_t len, struct cn_durable_rep
 		return false;
 	}
 	*ret = m.reply;
+	return true;
+}
+
+bool cn_upgrade_reply_decode(const void *data, size_t len, struct cn_upgrade_reply *ret)
+{
+	struct cn_durable_msg m;
+
+	if (!cn_durable_wire_decode(data, len, &m) || m.header.kind != CN_DURABLE_UPGRADE_REPLY) {
+		return false;
+	}
+	*ret = m.upgrade_reply;
 	return true;
 }

@@ -38,13 +38,15 @@ enum cn_durable_kind {
 	CN_DURABLE_PROPOSE_DIRECT, /**< release 0.3.0 refuses it, and so stays out of the epoch */
 	CN_DURABLE_POSITION,
 	CN_DURABLE_PROPOSE_SERVICE, /**< of an ordered epoch whose second entry begins sessions */
+	CN_DURABLE_PROPOSE_UPGRADE, /**< likewise, for an upgrade; release 0.4.0 refuses it */
+	CN_DURABLE_UPGRADE_REPLY,
 	CN_DURABLE_N_KINDS
 };
 
 static inline bool cn_durable_is_proposal(enum cn_durable_kind kind)
 {
 	return kind == CN_DURABLE_PROPOSE || kind == CN_DURABLE_PROPOSE_DIRECT ||
-	       kind == CN_DURABLE_PROPOSE_SERVICE;
+	       kind == CN_DURABLE_PROPOSE_SERVICE || kind == CN_DURABLE_PROPOSE_UPGRADE;
 }
 
 /** How a kind travels in a direct epoch. In an ordered one, all take the ring. */
@@ -58,7 +60,8 @@ enum cn_durable_sender_flag {
 	CN_DURABLE_HAS_HISTORY = 1,   /**< the sender has entries, or may have had some */
 	CN_DURABLE_SERVING = 2,       /**< the sender's epoch has committed its first entry */
 	CN_DURABLE_HAS_DATAGRAMS = 4, /**< the sender can take part in direct epochs */
-	CN_DURABLE_HAS_SERVICE = 8    /**< its program knows sessions and timers */
+	CN_DURABLE_HAS_SERVICE = 8,   /**< its program knows sessions and timers */
+	CN_DURABLE_HAS_UPGRADES = 16  /**< its library knows versions and identities */
 };
 
 struct cn_durable_header {
@@ -75,8 +78,9 @@ struct cn_durable_propose {
 	uint64_t epoch;
 	uint64_t time_ns; /**< for the epoch's first entry */
 	/* Incarnations, of PROPOSE_DIRECT only. */
-	uint64_t sequencer;   /**< 0: one of those that answer first, */
-	uint64_t passed_over; /**< if possible not this one */
+	uint64_t sequencer;             /**< 0: one of those that answer first, */
+	uint64_t passed_over;           /**< if possible not this one */
+	struct cn_upgrade_plan upgrade; /**< of PROPOSE_UPGRADE only */
 };
 
 enum cn_durable_answer_flag {
@@ -85,7 +89,7 @@ enum cn_durable_answer_flag {
 	CN_DURABLE_PATIENT = 2 /**< members that are silent have had time to speak */
 };
 
-/** A stored promise, and what the sender's directory holds. */
+/** A stored promise, and what the directory holds. An upgrade's has a cn_version_range as data. */
 struct cn_durable_answer {
 	uint64_t epoch;
 	uint64_t proposer;
@@ -171,6 +175,7 @@ struct cn_durable_msg {
 		struct cn_durable_chunk chunk;
 		struct cn_durable_request request;
 		struct cn_durable_reply reply;
+		struct cn_upgrade_reply upgrade_reply;
 		struct cn_durable_check_request check;
 		struct cn_durable_digest digest;
 	};
@@ -181,7 +186,8 @@ struct cn_durable_msg {
 enum cn_durable_record_flag {
 	CN_RECORD_HAS_DATAGRAMS = 1,
 	CN_RECORD_SEQUENCES = 2,
-	CN_RECORD_LAGS = 4 /**< the apply() of a service is behind the commit; see pace.h */
+	CN_RECORD_LAGS = 4,     /**< the apply() of a service is behind the commit; see pace.h */
+	CN_RECORD_UNCHECKED = 8 /**< a non-voter has yet to compare its versions with the group's */
 };
 
 /** The sender's log equals the history of `epoch` up to `logged`, and is on its disk. */

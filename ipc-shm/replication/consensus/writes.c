@@ -169,6 +169,10 @@ cs_error_t cn_durable_write_op(
 	struct cn_durable *d, const struct cn_service_op *op, const void *data, size_t len)
 {
 	cn_assert(cn_sessions_begun(&d->service.sessions));
+	if (cn_service_op_needs_identities(op, len) &&
+		!cn_sessions_has_identities(&d->service.sessions)) {
+		return CS_ERR_NOT_SUPPORTED;
+	}
 	return take(d, op, data, len);
 }
 

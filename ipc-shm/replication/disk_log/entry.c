@@ -32,6 +32,9 @@ const struct cn_entry *cn_entry_at(const void *data, size_t len)
 
 		return entry->len == sizeof *voters && voters->n <= CN_VOTERS_MAX ? entry : NULL;
 	}
+	if (entry->kind == CN_ENTRY_UPGRADE) {
+		return entry->len == sizeof(struct cn_upgrade) ? entry : NULL;
+	}
 	return entry->kind >= CN_ENTRY_WRITE && entry->kind <= CN_ENTRY_SERVICE ? entry : NULL;
 }
 

@@ -18,6 +18,7 @@ enum cn_entry_kind {
 	CN_ENTRY_EPOCH = 2,   /**< the first entry of an epoch; the store ignores its data */
 	CN_ENTRY_VOTERS = 3,  /**< the data is a struct cn_voters */
 	CN_ENTRY_SERVICE = 4, /**< an operation on sessions or timers; the store ignores its data */
+	CN_ENTRY_UPGRADE = 5, /**< the data is a struct cn_upgrade; release 0.4.0 refuses it */
 };
 
 /** An entry's header, aligned to 8; the data follows it. */
@@ -53,6 +54,13 @@ struct cn_voters {
 	uint32_t ids[CN_VOTERS_MAX]; /**< [n] ascending, then zeros */
 };
 _Static_assert(sizeof(struct cn_voters) == 144, "layout on disk");
+
+/** A change of the version of a service's logic. Both are equal if only identities begin. */
+struct cn_upgrade {
+	uint32_t version, previous;
+	uint64_t begins; /**< not zero: sessions begin with this entry */
+};
+_Static_assert(sizeof(struct cn_upgrade) == 16, "layout on disk");
 
 /** Room that an entry with len bytes of data takes [bytes]. */
 static inline size_t cn_entry_size(uint32_t len)

@@ -43,6 +43,10 @@ struct cn_store_state {
 #define CN_SNAPSHOT_SERVICE 2u
 /** The field of cn_snapshot_info.protocol with the length of that image [bytes]. */
 #define CN_SNAPSHOT_IMAGE_LEN 1
+/** The group has versions or identities. Release 0.4.0 refuses such a snapshot. */
+#define CN_SNAPSHOT_UPGRADED 4u
+/** The field of cn_snapshot_info.protocol with the version of the service's logic. */
+#define CN_SNAPSHOT_VERSION 2
 
 /** What a snapshot is of. */
 struct cn_snapshot_info {

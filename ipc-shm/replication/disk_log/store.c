@@ -140,16 +140,26 @@ static bool is_allowed(const struct cn_store *store, enum cn_store_op op)
 		       op == CN_STORE_CHECK);
 }
 
-/** Release 0.3.0 would take sessions for damage, so the version keeps it out before they come. */
+/** @return whether the request stores an entry of this kind, or a snapshot with this flag */
+static bool stores(const struct cn_store_request *r, enum cn_entry_kind kind, uint64_t flag)
+{
+	return r->op == CN_STORE_APPEND
+		       ? cn_log_has_kind(r->data, r->len, kind)
+		       : r->op == CN_STORE_SNAPSHOT_BEGIN && (r->snapshot.flags & flag);
+}
+
+/** A release takes unknown entries for damage, so the version keeps it out before they come. */
 static enum cn_io raise_version(struct cn_store *store, const struct cn_store_request *r)
 {
-	if (store->state.version >= CN_FORMAT_SESSIONS ||
-		!(r->op == CN_STORE_APPEND ? cn_log_has_kind(r->data, r->len, CN_ENTRY_SERVICE)
-					   : r->op == CN_STORE_SNAPSHOT_BEGIN &&
-						     (r->snapshot.flags & CN_SNAPSHOT_SERVICE))) {
+	if (store->state.version < CN_FORMAT_UPGRADES &&
+		stores(r, CN_ENTRY_UPGRADE, CN_SNAPSHOT_UPGRADED)) {
+		store->state.version = CN_FORMAT_UPGRADES;
+	} else if (store->state.version < CN_FORMAT_SESSIONS &&
+		   stores(r, CN_ENTRY_SERVICE, CN_SNAPSHOT_SERVICE)) {
+		store->state.version = CN_FORMAT_SESSIONS;
+	} else {
 		return CN_IO_OK;
 	}
-	store->state.version = CN_FORMAT_SESSIONS;
 	return cn_store_write_state(store);
 }
 

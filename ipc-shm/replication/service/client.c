@@ -88,6 +88,7 @@ static void send_follow(struct cn_service_client *c)
 	send_frame(c,
 		&(struct cn_service_frame){.kind = CN_SERVICE_FOLLOW,
 			.code = with_snapshot ? CN_START_WITH_SNAPSHOT : CN_START_AT_INDEX,
+			.number = CN_FOLLOW_KNOWS_VERSIONS,
 			.index = c->follower.next},
 		NULL);
 }

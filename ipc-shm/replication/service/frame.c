@@ -28,8 +28,9 @@ const struct cn_service_verdict *cn_service_verdict_of(uint32_t code)
 			VERDICT(CS_ERR_EXIST, "another client has resumed the session"),
 		[CN_GOODBYE_EXISTS] = VERDICT(
 			CS_ERR_EXIST, "a session has this name; resume it, or choose another"),
-		[CN_GOODBYE_MALFORMED] = VERDICT(
-			CS_ERR_MESSAGE_ERROR, "a frame is malformed, too long, or out of place"),
+		[CN_GOODBYE_MALFORMED] =
+			VERDICT(CS_ERR_MESSAGE_ERROR, "a frame is malformed, too long or out of "
+						      "place, or the follower knows no versions"),
 		[CN_GOODBYE_VERSION] = VERDICT(CS_ERR_VERSION,
 			"the two sides speak different protocols, versions or byte orders"),
 		[CN_GOODBYE_READ_ONLY] = VERDICT(

@@ -65,6 +65,9 @@ _Static_assert(sizeof(struct cn_service_welcome) == 296, "wire layout");
 /** The code of FOLLOW. */
 enum cn_service_start { CN_START_AT_INDEX, CN_START_WITH_SNAPSHOT };
 
+/** In the `number` of FOLLOW: the client reads each entry's version from ENTRY's `number`. */
+#define CN_FOLLOW_KNOWS_VERSIONS 1u
+
 /** Why a connection ends: the code of GOODBYE. */
 enum cn_service_goodbye {
 	CN_GOODBYE_NONE,

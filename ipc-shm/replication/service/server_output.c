@@ -49,7 +49,8 @@ void cn_server_on_attach(
 		[CN_OUTCOME_ENDED] = CN_GOODBYE_ENDED,
 		[CN_OUTCOME_TAKEN] = CN_GOODBYE_TAKEN,
 		[CN_OUTCOME_EXISTS] = CN_GOODBYE_EXISTS,
-		[CN_OUTCOME_FULL] = CN_GOODBYE_FULL};
+		[CN_OUTCOME_FULL] = CN_GOODBYE_FULL,
+		[CN_OUTCOME_DENIED] = CN_GOODBYE_EXISTS};
 	const struct cn_service_attach *a = (const void *)(op + 1);
 
 	CN_LIST_FOREACH (struct cn_service_connection, c, &s->attaching, attaching) {

@@ -9,9 +9,14 @@
 
 #include <xxhash.h>
 
-#define IMAGE_VERSION 1u
+/* A group keeps the first version while release 0.4.0 can take part. */
+#define IMAGE_FIRST    1u
+#define IMAGE_UPGRADED 2u
 
-/** The timers, the void ranges, each session with its replies, and a checksum follow. */
+/**
+ * The timers, the void ranges, each session with its replies, and a checksum follow. IMAGE_UPGRADED
+ * has the upgrades and their length before the sessions, and an identity behind each state.
+ */
 struct header {
 	uint64_t version;
 	uint64_t timers_len, voids_len; /**< [bytes] */
@@ -23,28 +28,37 @@ _Static_assert(sizeof(struct cn_service_session_state) == 168, "layout on disk")
 
 bool cn_sessions_save(const struct cn_sessions *all, struct cn_buffer *ret)
 {
-	const struct header header = {
-		IMAGE_VERSION, all->timers.len, all->voids.len, cn_sessions_count(all), all->state};
+	const bool upgraded = cn_sessions_upgraded(all);
+	const uint64_t upgrades_len = all->upgrades.len;
+	const struct header header = {upgraded ? IMAGE_UPGRADED : IMAGE_FIRST, all->timers.len,
+		all->voids.len, cn_sessions_count(all), all->state};
 	uint64_t checksum;
 
 	cn_buffer_clear(ret);
 	if (all->failed || !cn_sessions_begun(all)) {
 		return !all->failed;
 	}
-	if (cn_buffer_reserve(
-		    ret, sizeof header + all->timers.len + all->voids.len + all->unread_len +
-				 cn_sessions_count(all) * sizeof(struct cn_service_session_state) +
-				 sizeof checksum) == NULL) {
+	if (cn_buffer_reserve(ret,
+		    sizeof header + all->timers.len + all->voids.len + all->unread_len +
+			    sizeof upgrades_len + all->upgrades.len +
+			    cn_sessions_count(all) * (sizeof(struct cn_service_session_state) +
+							     sizeof(struct cn_service_identity)) +
+			    sizeof checksum) == NULL) {
 		return false;
 	}
 	cn_buffer_add(ret, &header, sizeof header);
 	cn_buffer_add(ret, all->timers.data, all->timers.len);
 	cn_buffer_add(ret, all->voids.data, all->voids.len);
+	if (upgraded) {
+		cn_buffer_add(ret, &upgrades_len, sizeof upgrades_len);
+		cn_buffer_add(ret, all->upgrades.data, all->upgrades.len);
+	}
 	for (size_t i = 0; i < cn_sessions_count(all); i++) {
 		const struct cn_service_session *s = cn_sessions_at(all, i);
 
-		cn_buffer_add_record(
-			ret, &s->state, sizeof s->state, s->unread.data, s->unread.len);
+		cn_buffer_add(ret, &s->state, sizeof s->state);
+		cn_buffer_add_record(ret, &s->identity, upgraded ? sizeof s->identity : 0,
+			s->unread.data, s->unread.len);
 	}
 	cn_assert(!ret->failed && ret->len % 8 == 0);
 	checksum = XXH3_64bits(ret->data, ret->len);
@@ -61,6 +75,26 @@ static bool load_array(struct cn_rd *r, uint64_t len, size_t item_size, struct c
 	return !ret->failed;
 }
 
+static bool load_upgrades(struct cn_sessions *all, struct cn_rd *r)
+{
+	const uint64_t len = cn_rd_u64(r);
+	struct cn_version_start last = {0};
+
+	while (all->upgrades.len < len) {
+		const size_t len_before = all->upgrades.len;
+		struct cn_version_start start;
+
+		cn_rd_copy(r, &start, sizeof start);
+		cn_sessions_upgrade(all, start.index, (uint32_t)start.version);
+		if (!cn_rd_ok(r) || all->upgrades.len == len_before || start.version > UINT32_MAX ||
+			start.index <= last.index || start.index > all->state.index) {
+			return false;
+		}
+		last = start;
+	}
+	return len != 0 && all->upgrades.len == len;
+}
+
 static bool load_session(struct cn_sessions *all, struct cn_rd *r)
 {
 	const size_t n = cn_sessions_count(all);
@@ -70,6 +104,9 @@ static bool load_session(struct cn_sessions *all, struct cn_rd *r)
 		return false;
 	}
 	cn_rd_copy(r, &s->state, sizeof s->state);
+	if (cn_sessions_upgraded(all)) {
+		cn_rd_copy(r, &s->identity, sizeof s->identity);
+	}
 	for (uint64_t serial = s->state.n_read; serial < s->state.n_replies; serial++) {
 		struct cn_service_reply reply;
 
@@ -97,9 +134,11 @@ bool cn_sessions_load(struct cn_sessions *all, const void *image, size_t len)
 	cn_sessions_reset(all);
 	cn_rd_copy(&r, &header, sizeof header);
 	all->state = header.state;
-	ok = header.version == IMAGE_VERSION && header.state.index != 0 &&
+	ok = (header.version == IMAGE_FIRST || header.version == IMAGE_UPGRADED) &&
+	     header.state.index != 0 &&
 	     load_array(&r, header.timers_len, sizeof(struct cn_service_timer), &all->timers) &&
-	     load_array(&r, header.voids_len, sizeof(struct cn_index_range), &all->voids);
+	     load_array(&r, header.voids_len, sizeof(struct cn_index_range), &all->voids) &&
+	     (header.version == IMAGE_FIRST || load_upgrades(all, &r));
 	for (uint64_t i = 0; ok && i < header.n_sessions; i++) {
 		ok = load_session(all, &r);
 	}

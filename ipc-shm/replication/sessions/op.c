@@ -11,13 +11,36 @@ const struct cn_service_op *cn_service_op_of(const struct cn_entry *entry)
 		return NULL;
 	}
 	if (op->kind == CN_OP_ATTACH) {
-		return entry->len == sizeof *op + sizeof(struct cn_service_attach) ? op : NULL;
+		const size_t len = entry->len - sizeof *op;
+
+		return len == sizeof(struct cn_service_attach) ||
+				       len == sizeof(struct cn_service_claim)
+			       ? op
+			       : NULL;
 	}
 	if (op->kind == CN_OP_END &&
-		(op->cause < CORONET_SESSION_CLOSED || op->cause > CORONET_SESSION_OVERFLOW)) {
+		(op->cause < CORONET_SESSION_CLOSED || op->cause > CORONET_SESSION_REVOKED)) {
 		return NULL;
 	}
 	return op->kind == CN_OP_REQUEST || entry->len == sizeof *op ? op : NULL;
+}
+
+bool cn_service_continues(const struct cn_entry *entry)
+{
+	const struct cn_upgrade *upgrade = cn_entry_data(entry);
+	const struct cn_service_op *op = cn_service_op_of(entry);
+
+	return entry->kind == CN_ENTRY_UPGRADE ? upgrade->begins == 0
+					       : op != NULL && op->kind != CN_OP_BEGIN;
+}
+
+const struct cn_service_identity *cn_service_identity_of(const struct cn_entry *entry)
+{
+	static const struct cn_service_identity nobody;
+	const struct cn_service_op *op = cn_entry_data(entry);
+	const struct cn_service_claim *claim = (const void *)(op + 1);
+
+	return entry->len == sizeof *op + sizeof *claim ? &claim->identity : &nobody;
 }
 
 bool cn_service_write_of(const struct cn_entry *entry, struct coronet_write *ret)

@@ -13,7 +13,7 @@
 /** The numbers are stored. */
 enum cn_service_op_kind {
 	CN_OP_BEGIN = 1,   /**< precedes all others; it alone has no writer */
-	CN_OP_ATTACH = 2,  /**< a struct cn_service_attach follows */
+	CN_OP_ATTACH = 2,  /**< a struct cn_service_attach follows, or a cn_service_claim */
 	CN_OP_REQUEST = 3, /**< the request follows */
 	CN_OP_ACK = 4,
 	CN_OP_END = 5,
@@ -49,6 +49,21 @@ struct cn_service_attach {
 };
 _Static_assert(sizeof(struct cn_service_attach) == 96, "layout on disk and wire");
 
+#define CN_SESSION_IDENTITY_MAX 64u /**< [bytes] */
+
+/** Who a session is: the name in its client's certificate. */
+struct cn_service_identity {
+	char name[CN_SESSION_IDENTITY_MAX]; /**< padded with NULs, and may have none; empty: nobody
+					     */
+};
+
+/** The data of an ATTACH with an identity. The server adds that; no client can send it. */
+struct cn_service_claim {
+	struct cn_service_attach attach;
+	struct cn_service_identity identity;
+};
+_Static_assert(sizeof(struct cn_service_claim) == 160, "layout on disk");
+
 static inline bool cn_session_timeout_is_valid(uint32_t ms)
 {
 	return ms >= 100 && ms <= 86400000;
@@ -57,7 +72,28 @@ static inline bool cn_session_timeout_is_valid(uint32_t ms)
 /** @return the entry's operation; NULL if it has none, or a malformed one. @role any */
 const struct cn_service_op *cn_service_op_of(const struct cn_entry *entry);
 
-/** @return whether apply() gets such an entry unless it is void; and then *ret. @role any */
+/** @return whether the entry needs sessions that an earlier one has begun. @role any */
+bool cn_service_continues(const struct cn_entry *entry);
+
+/** @return the identity of a well-formed ATTACH; an empty one if it has none. @role any */
+const struct cn_service_identity *cn_service_identity_of(const struct cn_entry *entry);
+
+/**
+ * @param len of the data behind the operation [bytes]
+ * @return whether the operation needs cn_sessions_has_identities(): release 0.4.0 would skip it
+ * @role any
+ */
+static inline bool cn_service_op_needs_identities(const struct cn_service_op *op, size_t len)
+{
+	return op->kind == CN_OP_ATTACH
+		       ? len == sizeof(struct cn_service_claim)
+		       : op->kind == CN_OP_END && op->cause == CORONET_SESSION_REVOKED;
+}
+
+/**
+ * @return whether apply() gets such an entry unless it is void; and then *ret, without `version`
+ * @role any
+ */
 bool cn_service_write_of(const struct cn_entry *entry, struct coronet_write *ret);
 
 #endif

@@ -80,6 +80,7 @@ void cn_sessions_reset(struct cn_sessions *all)
 	cn_buffer_free(&all->table);
 	cn_buffer_free(&all->timers);
 	cn_buffer_free(&all->voids);
+	cn_buffer_free(&all->upgrades);
 	*all = (struct cn_sessions){.limits = all->limits, .changed = all->changed};
 }
 
@@ -112,7 +113,7 @@ static void drop_read(struct cn_sessions *all, struct cn_service_session *s, uin
 /** The session takes no more replies, and its client is told why. */
 static void stop_replies(struct cn_sessions *all, struct cn_service_session *s, uint32_t cause)
 {
-	cn_assert(cause >= CORONET_SESSION_CLOSED && cause <= CORONET_SESSION_OVERFLOW);
+	cn_assert(cause >= CORONET_SESSION_CLOSED && cause <= CORONET_SESSION_REVOKED);
 	s->state.end = cause;
 	notify(all, s);
 	drop_read(all, s, UINT64_MAX);
@@ -183,7 +184,8 @@ static size_t bucket_of(const struct cn_service_attach *a)
  * client whose ATTACH is stale tries again.
  */
 static enum cn_sessions_outcome judge_attach(const struct cn_sessions *all,
-	const struct cn_service_op *op, const struct cn_service_session *s)
+	const struct cn_service_op *op, const struct cn_service_identity *identity,
+	const struct cn_service_session *s)
 {
 	const struct cn_service_attach *a = (const void *)(op + 1);
 	bool stale;
@@ -197,6 +199,9 @@ static enum cn_sessions_outcome judge_attach(const struct cn_sessions *all,
 		}
 		stale = a->name[0] != '\0' && a->seen < all->state.name_ended[bucket_of(a)] &&
 			!CN_MUTANT(service_late_creation);
+	} else if (memcmp(identity, &s->identity, sizeof *identity) != 0 &&
+		   !CN_MUTANT(identities_any_resumes)) {
+		return CN_OUTCOME_DENIED;
 	} else if (a->client == s->state.attach.client) {
 		stale = a->attempt <= s->state.attach.attempt && !CN_MUTANT(service_late_attach);
 	} else if (op->session != 0 || !a->resume) {
@@ -212,7 +217,8 @@ static enum cn_sessions_outcome attach(
 {
 	const struct cn_service_attach *a = (const void *)(op + 1);
 	struct cn_service_session *s = cn_sessions_find_claimed(all, op);
-	const enum cn_sessions_outcome outcome = judge_attach(all, op, s);
+	const struct cn_service_identity *identity = cn_service_identity_of(entry);
+	const enum cn_sessions_outcome outcome = judge_attach(all, op, identity, s);
 
 	if (outcome != CN_OUTCOME_APPLIED) {
 		return outcome;
@@ -228,6 +234,7 @@ static enum cn_sessions_outcome attach(
 		s->state.held_since = entry->index;
 	}
 	s->state.attach = *a;
+	s->identity = *identity;
 	s->state.attachment = entry->index;
 	s->state.owner = entry->writer;
 	notify(all, s);
@@ -256,8 +263,11 @@ static void end(struct cn_sessions *all, struct cn_service_session *s, uint32_t 
 static bool advance(struct cn_sessions *all, const struct cn_service_op *op)
 {
 	struct cn_service_session *s = cn_sessions_find(all, op->session);
+	const bool revokes = op->kind == CN_OP_END && op->cause == CORONET_SESSION_REVOKED;
 
-	if (s == NULL || (op->attachment != s->state.attachment && !CN_MUTANT(service_unfenced)) ||
+	if (s == NULL ||
+		(op->attachment != s->state.attachment && !revokes &&
+			!CN_MUTANT(service_unfenced)) ||
 		(op->kind == CN_OP_REQUEST && op->number != s->state.n_applied + 1)) {
 		return false;
 	}
@@ -324,12 +334,23 @@ enum cn_sessions_outcome cn_sessions_apply(struct cn_sessions *all, const struct
 	if (entry->kind != CN_ENTRY_SERVICE) {
 		if (entry->kind == CN_ENTRY_WRITE && cn_sessions_begun(all)) {
 			all->state.index = all->state.delivered = entry->index;
+		} else if (entry->kind == CN_ENTRY_UPGRADE) {
+			const struct cn_upgrade *upgrade = cn_entry_data(entry);
+
+			all->state.index = entry->index;
+			cn_sessions_upgrade(all, entry->index, upgrade->version);
 		}
 		return CN_OUTCOME_APPLIED;
 	}
 	all->state.index = entry->index;
 	if (op == NULL || op->kind == CN_OP_BEGIN) {
 		return op != NULL ? CN_OUTCOME_APPLIED : CN_OUTCOME_STALE;
+	}
+	/* With `no_sync`, the history can lose the upgrade that the writer had seen. */
+	if (!cn_sessions_upgraded(all) &&
+		cn_service_op_needs_identities(op, entry->len - sizeof *op)) {
+		note_void(all, entry->index);
+		return CN_OUTCOME_STALE;
 	}
 	if (op->kind == CN_OP_ATTACH) {
 		return attach(all, entry, op);

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The replicated state that the library keeps beside the program's: sessions, unread replies,
- * timers, and which entries were void. It is a function of the log and of the calls that apply()
- * makes, and so the same at every replica. Sans-I/O; docs/internals/service.md has the rules.
+ * timers, which entries were void, and the version of the program's logic. It is a function of the
+ * log and of the calls that apply() makes, and so the same at every replica. Sans-I/O;
+ * docs/internals/service.md has the rules.
  */
 #ifndef CN_SESSIONS_H
 #define CN_SESSIONS_H
 
+#include "ipc-shm/replication/disk_log/request.h"
 #include "ipc-shm/replication/sessions/buffer.h"
 #include "ipc-shm/replication/sessions/op.h"
 #include "rings/base/bits.h"
@@ -32,7 +34,8 @@ enum cn_sessions_outcome {
 	CN_OUTCOME_ENDED,
 	CN_OUTCOME_TAKEN,
 	CN_OUTCOME_EXISTS,
-	CN_OUTCOME_FULL
+	CN_OUTCOME_FULL,
+	CN_OUTCOME_DENIED /**< the session is of another identity; none differs from any */
 };
 
 /** The header of an unread reply; data and padding follow. */
@@ -56,6 +59,7 @@ struct cn_service_session_state {
 
 struct cn_service_session {
 	struct cn_service_session_state state;
+	struct cn_service_identity identity; /**< of its first ATTACH, and so of all */
 	struct cn_buffer unread;
 	/** For the server; not replicated, and zero after each ATTACH. */
 	struct cn_service_session_local {
@@ -77,6 +81,11 @@ struct cn_index_range {
 	uint64_t first, last;
 };
 
+/** The entries from this index on have this version. */
+struct cn_version_start {
+	uint64_t index, version;
+};
+
 struct cn_sessions_state {
 	uint64_t index;     /**< of the last write or operation; 0: sessions have not begun */
 	uint64_t delivered; /**< the last of those that apply() gets */
@@ -91,8 +100,11 @@ struct cn_sessions {
 	struct cn_buffer table;  /**< pointers to the sessions, by ascending id */
 	struct cn_buffer timers; /**< a binary heap of struct cn_service_timer */
 	struct cn_buffer voids;  /**< struct cn_index_range, ascending */
-	size_t unread_len;       /**< of all sessions [bytes] */
-	bool failed;             /**< memory was short, so the state is wrong */
+	/** Of struct cn_version_start, ascending. Empty while release 0.4.0 can take part. */
+	struct cn_buffer upgrades;
+	uint32_t version;  /**< of the last of them, or 0 */
+	size_t unread_len; /**< of all sessions [bytes] */
+	bool failed;       /**< memory was short, so the state is wrong */
 	/** The caller sets it while apply() runs. */
 	const struct coronet_write *applying;
 	/** Optional. A session with a connection has changed, or is about to lose it. */
@@ -104,6 +116,21 @@ struct cn_sessions {
 static inline bool cn_sessions_begun(const struct cn_sessions *all)
 {
 	return all->state.index != 0;
+}
+
+static inline bool cn_sessions_upgraded(const struct cn_sessions *all)
+{
+	return all->upgrades.len != 0;
+}
+
+/**
+ * Whether identities have begun; see cn_durable_want_identities(). Only then may a server write an
+ * ATTACH with an identity, or an END with CORONET_SESSION_REVOKED. Any replica may write that END,
+ * and it counts whatever its `attachment` is, so a client cannot evade it by connecting again.
+ */
+static inline bool cn_sessions_has_identities(const struct cn_sessions *all)
+{
+	return cn_sessions_begun(all) && cn_sessions_upgraded(all);
 }
 
 static inline size_t cn_sessions_count(const struct cn_sessions *all)
@@ -164,6 +191,17 @@ size_t cn_sessions_due_timers(
 
 /** Applies a TIMER of an entry with this time. @return false if it is void. @role owner */
 bool cn_sessions_fire(struct cn_sessions *all, const struct cn_service_op *op, uint64_t time_ns);
+
+/* versions.c */
+
+/** Notes an upgrade at an index above all earlier ones. The version never falls. @role owner */
+void cn_sessions_upgrade(struct cn_sessions *all, uint64_t index, uint32_t version);
+
+/** Notes the version in a snapshot's header, unless the state knows its own. @role owner */
+void cn_sessions_adopt_version(struct cn_sessions *all, const struct cn_snapshot_info *info);
+
+/** @return the version of an entry that the state has. @role owner */
+uint32_t cn_sessions_version_at(const struct cn_sessions *all, uint64_t index);
 
 /* image.c */
 

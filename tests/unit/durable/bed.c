@@ -136,6 +136,10 @@ static bool host_send(void *env, const void *head, size_t head_len, const void *
 	uint8_t *data = order(((struct cn_bed_replica *)env)->self, head_len + len);
 
 	memcpy(data, head, head_len);
+	if (((struct cn_bed_replica *)env)->lacks_upgrades) {
+		data[offsetof(struct cn_durable_header, flags)] &=
+			(uint8_t)~CN_DURABLE_HAS_UPGRADES;
+	}
 	if (len != 0) {
 		memcpy(data + head_len, body, len);
 	}
@@ -207,6 +211,15 @@ void cn_bed_open(uint32_t replicas)
 	}
 }
 
+static bool refuses(const struct cn_bed_replica *r, const struct cn_bed_message *m)
+{
+	const uint8_t kind = ((const uint8_t *)m->data)[offsetof(struct cn_durable_header, kind)];
+
+	return (r->is_old && kind == CN_DURABLE_PROPOSE_DIRECT) ||
+	       (r->lacks_upgrades &&
+		       (kind >= CN_DURABLE_PROPOSE_UPGRADE || kind == CN_DURABLE_REQUEST));
+}
+
 static void deliver_to(struct cn_bed_replica *r, const struct cn_bed_message *m)
 {
 	struct cn_bed_message **end = &r->deferred;
@@ -221,7 +234,7 @@ static void deliver_to(struct cn_bed_replica *r, const struct cn_bed_message *m)
 		(*end)->next = NULL;
 	} else if (m->is_report) {
 		cn_durable_hear(r->d, m->sender, m->data, m->len);
-	} else if (!r->is_old || ((const uint8_t *)m->data)[2] != CN_DURABLE_PROPOSE_DIRECT) {
+	} else if (!refuses(r, m)) {
 		cn_durable_message(r->d, m->sender, m->data, m->len);
 	}
 }
@@ -230,6 +243,7 @@ static void deliver_one(const struct cn_bed_message *m)
 {
 	struct cn_replica_report report;
 	struct cn_durable_reply reply;
+	struct cn_upgrade_reply upgrade_reply;
 
 	if (m->is_report && bed.has_no_reports) {
 		return;
@@ -242,6 +256,8 @@ static void deliver_one(const struct cn_bed_message *m)
 	}
 	if (cn_durable_reply_decode(m->data, m->len, &reply)) {
 		bed.reply = reply;
+	} else if (cn_upgrade_reply_decode(m->data, m->len, &upgrade_reply)) {
+		bed.upgrade_replies[m->sender.node - 1] = upgrade_reply;
 	}
 	for (struct cn_bed_replica *r = awake(bed.replicas); r < END; r = awake(r + 1)) {
 		deliver_to(r, m);
@@ -338,6 +354,9 @@ void cn_bed_start(struct cn_bed_replica *r)
 	r->n_requests = 0;
 	memset(r->record, 0, sizeof r->record);
 	r->d = cn_durable_init(memory, &r->config, &host);
+	if (r->wants_identities) {
+		cn_durable_want_identities(r->d);
+	}
 	if (r->config.service) {
 		cn_sim_port_open(
 			&bed.ports[r - bed.replicas], r->d, &bed.server_limits, 1u << 20, &bed.now);

@@ -48,7 +48,9 @@ struct cn_bed_replica {
 	bool cut_off;
 	bool runs_alone; /**< while it is cut off, it still ticks and has its port */
 	bool is_old;     /**< it has no datagrams and refuses direct proposals, as release 0.3.0 */
-	bool defers;     /**< ordered messages wait in `deferred` until this is cleared */
+	bool lacks_upgrades; /**< it neither announces nor takes them, as release 0.4.0 */
+	bool wants_identities;
+	bool defers; /**< ordered messages wait in `deferred` until this is cleared */
 	struct cn_bed_message *deferred;
 	struct cn_bed_link link;
 	int64_t clock_offset;
@@ -58,6 +60,7 @@ struct cn_bed_replica {
 
 	uint64_t n_applied, frozen, n_done, n_unknown;
 	uint64_t time_ns; /**< of the last write that it has applied */
+	uint32_t version; /**< likewise */
 	uint32_t n_restores, n_snapshots;
 	uint32_t n_copies; /**< a snapshot repeats the state so often */
 	uint32_t n_chunks_sent;
@@ -75,7 +78,8 @@ struct cn_durable_bed {
 	bool has_no_reports;
 	bool reports_late; /**< a joiner proposes before it has heard the others */
 	struct cn_bed_message *first, *last, *held;
-	struct cn_durable_reply reply; /**< the last that was sent */
+	struct cn_durable_reply reply;                            /**< the last that was sent */
+	struct cn_upgrade_reply upgrade_replies[CN_BED_REPLICAS]; /**< likewise, of each */
 	struct cn_replica_report kept; /**< by all nodes; a restart of their daemons zeroes it */
 	struct cn_bed_datagram *datagrams;
 	/** Optional. Sees and may change each datagram that arrives. @return true to drop it */

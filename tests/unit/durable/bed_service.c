@@ -22,6 +22,7 @@ static void apply(void *context, const struct coronet_write *w)
 
 	reply[0] = ++r->n_applied;
 	r->time_ns = w->time_ns;
+	r->version = w->version;
 	service.n_applied[r - bed.replicas][w->kind]++;
 	service.cause = w->kind == CORONET_WRITE_SESSION_END ? w->cause : service.cause;
 	spend(r, w->kind == CORONET_WRITE_TIMER ? service.timer_cost : 0);
@@ -108,6 +109,8 @@ void cn_bed_client_poll(struct cn_bed_client *c)
 		c->n_done += e.type == CORONET_CLIENT_DONE;
 		c->n_answers += e.type == CORONET_CLIENT_ANSWER;
 		c->n_writes += e.type == CORONET_CLIENT_WRITE;
+		c->versions = e.type == CORONET_CLIENT_WRITE ? 10 * c->versions + write.version
+							     : c->versions;
 		c->n_chunks += e.type == CN_CLIENT_CHUNK;
 		if (e.type < CORONET_CLIENT_WRITE && e.len >= sizeof c->count) {
 			memcpy(&c->count, e.data, sizeof c->count);

@@ -29,7 +29,8 @@ struct cn_bed_client {
 		void);       /**< optional: its one address leads there */
 	uint64_t n_timeouts; /**< answers that are a failure */
 	uint64_t n_replies, n_done, n_answers, n_writes, n_chunks;
-	uint64_t count; /**< of the last reply or answer */
+	uint64_t versions; /**< of the writes that it has followed, as decimal digits */
+	uint64_t count;    /**< of the last reply or answer */
 };
 
 struct cn_bed_service {

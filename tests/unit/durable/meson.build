@@ -33,3 +33,6 @@ test('service_load', executable('test_service_load', 'test_service_load.c',
   env: {'MALLOC_PERTURB_': '0'}, suite: 'unit', timeout: 120)
 test('durable_sessions', executable('test_sessions', 'test_sessions.c',
     dependencies: [dep_unit, dep_durable]), suite: 'unit')
+test('service_upgrade', executable('test_service_upgrade', 'test_service_upgrade.c',
+    '../../sim/mutants.c', dependencies: [dep_unit, dep_durable_bed]),
+  env: {'MALLOC_PERTURB_': '0'}, suite: 'unit', timeout: 120)

@@ -201,8 +201,9 @@ void cn_direct_choice_tick(struct cn_durable *d)
 		return;
 	}
 	if (e->mode == CN_MODE_ORDERED) {
-		/* The proposer alone knows why the epoch is ordered. */
+		/* The proposer alone knows why the epoch is ordered. An upgrade commits first. */
 		if (e->proposer == d->host.incarnation && cn_durable_in_epoch(d) &&
+			(!e->upgrades || d->history.commit >= d->history.opened) &&
 			all_have_datagrams(d)) {
 			call_election(d, CN_ELECT_MODE);
 		}

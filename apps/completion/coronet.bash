@@ -46,7 +46,7 @@ _coronet() {
 	case $option in
 	--transport) _coronet_words knet udpu udp dpdk rdma; return ;;
 	--profile) _coronet_words default latency; return ;;
-	--config | --key) _coronet_paths -f; return ;;
+	--ca | --cert | --config | --key | --private-key) _coronet_paths -f; return ;;
 	--root) _coronet_paths -d; return ;;
 	--after | --from | --group | --id | --since | --timeout) return ;;
 	-n | --count | --device | --interval | --listen | --name | --poll-core) return ;;
@@ -62,9 +62,10 @@ _coronet() {
 		--transport' ;;
 	ok-to-stop) options='--wait' ;;
 	rdma) verbs='stats status' ;;
-	replica) options='--after --assume-synced --cleartext --follow --from --group --id --key
-		--once --own-state --since --timeout --yes'
-		verbs='add check convert create dump keygen mirror recover remove verify' ;;
+	replica) options='--after --assume-synced --ca --cert --cleartext --follow --from --group
+		--id --json --key --once --own-state --private-key --since --timeout --yes'
+		verbs='add check convert create dump end-session keygen mirror recover remove sessions
+		verify' ;;
 	serve) options='--listen' ;;
 	stats) options='--prometheus' ;;
 	top) options='--all --count --interval' ;;

@@ -25,5 +25,6 @@ shared_module('notice', 'notice.c',
   gnu_symbol_visibility: 'hidden',
   link_args: ['-Wl,-z,defs', '-Wl,-z,now'])
 install_data('hello_cpg.c', 'text_log.c', 'order_book.c', 'block_store.c', 'console.c', 'console.h',
-  'gateway.py', 'drop_copy.py', 'notice.c', '../../controlplane/engines/engine_assert.c',
+  'gateway.py', 'Gateway.java', 'drop_copy.py', 'notice.c',
+  '../../controlplane/engines/engine_assert.c',
   install_dir: get_option('datadir') / 'doc' / 'coronet' / 'examples')

@@ -28,6 +28,30 @@ static struct cn_replica_logged find(const struct cn_replica_log *l, uint64_t ke
 	return (struct cn_replica_logged){0};
 }
 
+/** Logs the new refusals of this node's replica. @return the count of its lines */
+static uint64_t log_refusals(struct cn_replica_log *l, const struct cn_status *s, const char *group,
+	const struct cn_status_replica *r, uint64_t n_logged)
+{
+	struct cn_report_sections sections;
+	const struct cn_refusal_report *all = &sections.refusals;
+
+	cn_replica_query_sections(s, r, &sections);
+	/* A process that has made another replica counts from zero again. */
+	n_logged = n_logged <= all->n_lines ? n_logged : 0;
+	for (uint64_t n = all->n_lines - CN_MIN(all->n_lines - n_logged, CN_REFUSAL_LINES);
+		n < all->n_lines; n++) {
+		const struct cn_refusal *line = &all->lines[n % CN_REFUSAL_LINES];
+
+		if (cn_ratelimit_admit(&l->refusal_limit, s->written_ns, CN_REPLICA_LOG_PERIOD,
+			    CN_REPLICA_LOG_LINES)) {
+			cn_log(CN_LOG_CPG, LOG_WARNING,
+				"Replica of group %s refused %u connection%s from %s.", group,
+				line->count, line->count == 1 ? "" : "s", line->text);
+		}
+	}
+	return all->n_lines;
+}
+
 static struct cn_replica_logged log_replica(struct cn_replica_log *l, const struct cn_status *s,
 	const char *group, const struct cn_status_replica *r)
 {
@@ -51,6 +75,9 @@ static struct cn_replica_logged log_replica(struct cn_replica_log *l, const stru
 			r->node, r->pid, cn_replica_query_name(condition),
 			(unsigned long long)r->index, why[0] != '\0' ? " " : "", why);
 	}
+	if (r->node == s->node_id) {
+		now.n_refusal_lines = log_refusals(l, s, group, r, before.n_refusal_lines);
+	}
 	if (now.rollbacks > before.rollbacks) {
 		cn_log(CN_LOG_CPG, LOG_ERR,
 			"Replica of group %s on node %u (process %u): the group has gone on from "
@@ -72,6 +99,13 @@ void cn_replica_log_status(struct cn_replica_log *l, const struct cn_status *s)
 		cn_log(CN_LOG_CPG, LOG_WARNING,
 			"Replicas changed %u more times in the last minute. coronet groups shows "
 			"how they stand.",
+			n_omitted);
+	}
+	n_omitted = cn_ratelimit_take_omitted(&l->refusal_limit, s->written_ns);
+	if (n_omitted != 0) {
+		cn_log(CN_LOG_CPG, LOG_WARNING,
+			"Replicas refused clients for %u more hosts or causes in the last minute. "
+			"coronet groups shows the latest.",
 			n_omitted);
 	}
 	/* Reports need the ring: around its change they are late through no fault of a replica. */

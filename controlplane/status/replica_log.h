@@ -17,6 +17,7 @@
 struct cn_replica_logged {
 	uint64_t key; /**< a hash of its group, node and process */
 	uint64_t rollbacks;
+	uint64_t n_refusal_lines;
 	uint32_t reason;
 	uint32_t warning;
 	uint32_t condition; /**< enum cn_replica_condition */
@@ -25,6 +26,7 @@ struct cn_replica_logged {
 /** All zero at first. The fields are private. */
 struct cn_replica_log {
 	struct cn_ratelimit limit;
+	struct cn_ratelimit refusal_limit; /**< apart, so that strangers cannot hide a change */
 	uint32_t n;
 	struct cn_replica_logged replica[CN_STATUS_REPLICAS_CAP];
 };

@@ -75,7 +75,8 @@ enum cn_native_option {
 
 /** Kinds that do not belong to one layer. */
 enum cn_native_kind {
-	CN_NATIVE_KIND_REPLICA = 1,   /**< the protocol of replicas without a directory */
+	CN_NATIVE_KIND_REPLICA = 1, /**< the protocol of replicas without a directory */
+	/* 2 and 3 are of durable replicas: CN_DURABLE_KIND and CN_SESSION_LIST_KIND. */
 	CN_NATIVE_KIND_REPORT = 254,  /**< replica_report.h */
 	CN_NATIVE_KIND_PROGRESS = 255 /**< a progress record, where it cannot bypass the order */
 };

@@ -5,6 +5,9 @@
 #include "rings/base/bits.h"
 #include "rings/base/bytes.h"
 
+/** The highest that takes five bytes, so that all lines fit a section [s]. */
+#define REFUSAL_TIME_MAX (((uint64_t)1 << 35) - 1)
+
 /* Numbers in a body. */
 
 /** LEB128: seven bits a byte, the lowest first, so at most 10 bytes. */
@@ -73,6 +76,46 @@ static void get_activity(struct cn_rd *rd, struct cn_report_sections *s)
 	}
 }
 
+static void put_refusals(struct cn_wr *w, const struct cn_report_sections *s)
+{
+	put_number(w, s->refusals.n_lines);
+	for (uint32_t i = 0; i < CN_REFUSAL_LINES; i++) {
+		const struct cn_refusal *line = &s->refusals.lines[i];
+		size_t len = 0;
+
+		while (len < sizeof line->text - 1 && line->text[len] != '\0') {
+			len++;
+		}
+		put_number(w, line->count);
+		put_number(w, CN_MIN(line->time_s, REFUSAL_TIME_MAX));
+		cn_wr_u8(w, (uint8_t)len);
+		cn_wr_copy(w, line->text, len);
+	}
+}
+
+static void get_refusals(struct cn_rd *rd, struct cn_report_sections *s)
+{
+	s->refusals.n_lines = get_number(rd);
+	for (uint32_t i = 0; i < CN_REFUSAL_LINES; i++) {
+		struct cn_refusal *line = &s->refusals.lines[i];
+		uint64_t time_s;
+		size_t len;
+
+		line->count = (uint32_t)get_number(rd);
+		time_s = get_number(rd);
+		line->time_s = CN_MIN(time_s, REFUSAL_TIME_MAX);
+		len = cn_rd_u8(rd);
+		memset(line->text, 0, sizeof line->text);
+		for (size_t at = 0; at < len; at++) {
+			const uint8_t c = cn_rd_u8(rd);
+
+			if (at < sizeof line->text - 1) {
+				line->text[at] = (char)(c >= ' ' && c < 0x7f ? c : '?');
+			}
+		}
+	}
+}
+
 /** `get` reads zeros beyond the end of the body that was sent. */
 static const struct section {
 	enum cn_report_section_type type;
@@ -81,6 +124,7 @@ static const struct section {
 } sections[] = {
 	{CN_SECTION_TIMES, put_times, get_times},
 	{CN_SECTION_ACTIVITY, put_activity, get_activity},
+	{CN_SECTION_REFUSALS, put_refusals, get_refusals},
 };
 
 /* Framing. */

@@ -25,6 +25,7 @@
 /** The numbers travel. */
 enum cn_report_section_type {
 	CN_SECTION_TIMES = 1,
+	CN_SECTION_REFUSALS = 5,
 	CN_SECTION_ACTIVITY = 9,
 };
 
@@ -61,10 +62,26 @@ struct cn_replica_activity {
 	uint64_t elections[CN_ELECT_N];
 };
 
+#define CN_REFUSAL_LINES    4u
+#define CN_REFUSAL_TEXT_MAX 176u /**< with its NUL [bytes] */
+
+/** Clients of one host that a replica has refused for one cause. */
+struct cn_refusal {
+	uint32_t count;                 /**< since the last such line */
+	uint64_t time_s;                /**< of the last, since 1970 */
+	char text[CN_REFUSAL_TEXT_MAX]; /**< its address and the cause */
+};
+
+struct cn_refusal_report {
+	uint64_t n_lines;                          /**< since the replica's start */
+	struct cn_refusal lines[CN_REFUSAL_LINES]; /**< the last; line n is at n % their number */
+};
+
 /** All zero from a replica of release 0.4.0 or older. */
 struct cn_report_sections {
 	struct cn_durations times[CN_TIME_N]; /**< of a durable replica, since its start */
 	struct cn_replica_activity activity;
+	struct cn_refusal_report refusals;
 };
 
 /**

@@ -20,8 +20,10 @@ from ._values import Reply, Status
 REPLY_OVERHEAD = 256  # what a Reply takes besides its data [bytes]
 
 
-def _absolute(path: str | os.PathLike[str]) -> str:
+def _absolute(path: str | os.PathLike[str] | None) -> str | None:
     """follow() connects later, perhaps in another working directory."""
+    if path is None:
+        return None
     name = os.fsdecode(path)
     return name if os.path.isabs(name) else os.path.join(os.getcwd(), name)
 
@@ -33,7 +35,10 @@ class BaseClient(ABC):
                  key_file: str | os.PathLike[str] | None = None, cleartext: bool = False,
                  name: str | None = None, resume: bool = False, read_only: bool = False,
                  session_timeout: float = 10, failover: float = 0.5, connect_timeout: float = 5,
-                 max_unread: int = 64 << 20, group: str | None = None) -> None:
+                 max_unread: int = 64 << 20, group: str | None = None,
+                 cert_file: str | os.PathLike[str] | None = None,
+                 private_key_file: str | os.PathLike[str] | None = None,
+                 ca_file: str | os.PathLike[str] | None = None) -> None:
         """Times are in seconds.
 
         addresses: "HOST:PORT" of the replicas, as a list or separated by commas or white space
@@ -45,11 +50,12 @@ class BaseClient(ABC):
         connect_timeout: the longest wait for a replica when connecting and closing
         max_unread: the most bytes of replies that may wait for receive()
         group: the name of the replicas' group; those of any other are passed over
+        cert_file, private_key_file, ca_file: PEM files for mutual TLS, instead of `key_file`
         """
         self._settings = Settings(
             addresses if isinstance(addresses, str) else "\n".join(addresses),
-            None if key_file is None else _absolute(key_file), name, cleartext, read_only, resume,
-            session_timeout, failover, connect_timeout, group)
+            _absolute(key_file), name, cleartext, read_only, resume, session_timeout, failover,
+            connect_timeout, group, *map(_absolute, (cert_file, private_key_file, ca_file)))
         # A follower has a connection of its own, which is polled only at its consumer's pace.
         self._follower_settings = replace(self._settings, read_only=True, name=None, resume=False)
         self._max_unread = max_unread

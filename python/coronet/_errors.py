@@ -15,7 +15,8 @@ class Unavailable(Error, ConnectionError):
 
 
 class AccessDenied(Error, PermissionError):
-    """The key cannot be used or is not accepted, or the client may only read."""
+    """A key or certificate cannot be used or is not accepted, the client may only read, or the
+    session belongs to another identity."""
 
 
 class SessionEnded(Error):

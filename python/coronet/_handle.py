@@ -42,6 +42,9 @@ class Settings:
     failover: float
     connect_timeout: float
     group: str | None
+    cert_file: str | None
+    private_key_file: str | None
+    ca_file: str | None
 
 
 class Done(NamedTuple):

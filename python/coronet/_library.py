@@ -43,7 +43,7 @@ struct coronet_client_config {
     const char *addresses, *key_file, *name;
     bool cleartext, read_only, resume;
     uint32_t session_timeout_ms, failover_ms, connect_timeout_ms;
-    const char *group;
+    const char *group, *cert_file, *private_key_file, *ca_file;
 };
 struct coronet_client_event {
     uint32_t type;

@@ -168,6 +168,12 @@
 	X(version_adds_unchecked, "a replica is added before it has checked its range") \
 	X(service_unfenced, "entries of a replaced connection still count") \
 	X(service_revives_session, "a session that has ended is begun again") \
+	X(access_never_revokes, "a session outlasts its name in all access files") \
+	X(access_keeps_readers, "a reader's connection outlasts its name in the access file") \
+	X(access_stale_rules_revoke, "a replica with older rules ends another's session") \
+	X(access_spares_absent, "a session without a connection outlasts its name") \
+	X(access_spares_orphans, "only its owner revokes a session") \
+	X(access_answer_to_stranger, "an ATTACH is answered to another identity's connection") \
 	X(service_late_attach, "an earlier connection takes the session back") \
 	X(service_late_resume, "a dead client takes the session from its successor") \
 	X(service_late_creation, "a dead client brings back the name of an ended session") \

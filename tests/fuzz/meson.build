@@ -21,7 +21,7 @@ fuzz_targets = {
   'progress': {'deps': [dep_cpg_wire, dep_replica_report], 'mutations': 50000},
   'service_frames': {'deps': [dep_service], 'mutations': 20000, 'runs': 5000},
   'service_ops': {'deps': [dep_service], 'mutations': 20000, 'runs': 3000},
-  'service_text': {'deps': [dep_service_text], 'mutations': 20000, 'runs': 10000},
+  'service_text': {'deps': [dep_service, dep_service_text], 'mutations': 20000, 'runs': 10000},
   'sessions_image': {'deps': [dep_service], 'mutations': 20000, 'runs': 10000},
   'services': {'deps': [dep_reload, dep_cfg_wire, dep_cmap_wire], 'mutations': 100000},
   'store': {'deps': [dep_simfs, dep_store_sample], 'mutations': 1000, 'runs': 500},

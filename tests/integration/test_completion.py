@@ -58,7 +58,7 @@ def coronet(args):
     for command in commands:
         text = usage(args, "coronet/coronet", command)
         options(["coronet", command], text)
-        verbs = re.findall(rf"(?m)^(?:usage:)? +coronet {command} ([a-z]+)\b", text)
+        verbs = re.findall(rf"(?m)^(?:usage:)? +coronet {command} ([a-z][a-z-]*)\b", text)
         if verbs:
             expect(["coronet", command, ""], verbs)
     named = re.search(r"--transport NAME +(.*) \(", usage(args, "coronet/coronet", "init"))[1]

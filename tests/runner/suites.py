@@ -233,7 +233,7 @@ SUITES = {suite.name: suite for suite in (
           packages_full=CLUSTER),
     Suite("hostile", "slow", "real daemons against hostile clients and packets", CLUSTER),
     Suite("replicas", "slow", "the order book and the block store through faults; Python clients",
-          (*CLUSTER, "python"), packages_full=("balancer",)),
+          (*CLUSTER, "python"), packages_full=("balancer", "java")),
     Suite("disk", "slow", "the nbdkit plugin under qemu-io, nbdcopy and fio, through faults",
           (*CLUSTER, "disk", "nbd"), packages_full=("failover",)),
     Suite("faults", "slow", "real daemons with failing disks, stuck threads, each form of UDP",

@@ -35,6 +35,7 @@ DIRECT = "tests/unit/durable/test_durable_direct"
 SERVICE = "tests/unit/durable/test_durable_service"
 FAILOVER = "tests/unit/durable/test_service_failover"
 LOAD = "tests/unit/durable/test_service_load"
+ACCESS = "tests/unit/durable/test_service_access"
 RETENTION = "tests/unit/durable/test_durable_retention"
 UPGRADE = "tests/unit/durable/test_service_upgrade"
 
@@ -344,6 +345,12 @@ MUTANTS = {
     "version_adds_unchecked": "add_waits_for_the_check_of_the_range",
     "service_unfenced": "late_request_is_fenced",
     "service_revives_session": "expired_session_gets_an_error",
+    "access_never_revokes": "V8",
+    "access_keeps_readers": "removed_reader_is_disconnected",
+    "access_stale_rules_revoke": "new_name_outlives_older_rules",
+    "access_spares_absent": "absent_client_loses_its_session",
+    "access_spares_orphans": "orphan_is_revoked_at_once",
+    "access_answer_to_stranger": "copied_numbers_get_no_session",
     "service_late_attach": "late_attach_is_void",
     "service_late_resume": "late_resume_is_void",
     "service_late_creation": "late_creation_is_void",
@@ -423,7 +430,7 @@ def build(path):
              "tests/sim/sim_narrow", "tests/sim/sim_token_loss", EDGES, DIRECT, SERVICE, FAILOVER,
              "tests/sim/sim_knet", "tests/sim/sim_links", "tests/sim/sim_quorum",
              "tests/sim/sim_store", "tests/sim/sim_scale", "tests/sim/sim_service",
-             "tests/sim/sim_mirror", "tests/sim/load/sim_load", LOAD, RETENTION, UPGRADE]
+             "tests/sim/sim_mirror", "tests/sim/load/sim_load", LOAD, RETENTION, UPGRADE, ACCESS]
     for step in (setup, ninja, [os.path.join(path, "tests", "sim", "sim_dassert")]):
         code, out = call(step)
         if code != 0:
@@ -477,7 +484,7 @@ def judge(sound, path, name, first_seeds):
     if predicate.islower():
         plays = {"direct": DIRECT, "service": SERVICE, "failover": FAILOVER, "load": LOAD,
                  "retention": RETENTION, "upgrade": UPGRADE, "version": UPGRADE,
-                 "identities": UPGRADE}
+                 "identities": UPGRADE, "access": ACCESS}
         program = plays.get(name.split("_")[0], EDGES)
         out = call([os.path.join(path, program), name, predicate])[1]
         return f"[  FAILED  ] {predicate}" in out, predicate

@@ -6,6 +6,7 @@
 #include "rings/base/ids.h"
 
 #include <inttypes.h>
+#include <time.h>
 
 /** Most replicas of one group whose causes are spelled out. */
 #define CAUSES_MAX 5u
@@ -77,6 +78,39 @@ static void print_service(const struct cn_service_report *service, FILE *out)
 	}
 }
 
+/** Copies the replica's last refusals, the oldest first. @return their number */
+static size_t refusals_of(const struct cn_status *s, const struct cn_status_replica *r,
+	struct cn_refusal ret[CN_REFUSAL_LINES])
+{
+	struct cn_report_sections sections;
+	size_t n;
+
+	cn_replica_query_sections(s, r, &sections);
+	n = (size_t)CN_MIN(sections.refusals.n_lines, CN_REFUSAL_LINES);
+	for (size_t i = 0; i < n; i++) {
+		ret[i] = sections.refusals
+				 .lines[(sections.refusals.n_lines - n + i) % CN_REFUSAL_LINES];
+	}
+	return n;
+}
+
+static void print_refusals(const struct cn_status *s, const struct cn_status_replica *r, FILE *out)
+{
+	struct cn_refusal lines[CN_REFUSAL_LINES];
+	const size_t n = refusals_of(s, r, lines);
+
+	for (size_t i = 0; i < n; i++) {
+		char when[32] = "";
+		struct tm tm;
+
+		if (gmtime_r(&(time_t){(time_t)lines[i].time_s}, &tm) != NULL) {
+			(void)strftime(when, sizeof when, "%FT%TZ", &tm);
+		}
+		(void)fprintf(out, "\n%18s%s refused %u from %s", "", when, lines[i].count,
+			lines[i].text);
+	}
+}
+
 static void print_replica(const struct cn_status *s, const struct cn_replica_group *g,
 	const struct cn_status_replica *r, FILE *out)
 {
@@ -102,6 +136,7 @@ static void print_replica(const struct cn_status *s, const struct cn_replica_gro
 	if (condition == CN_REPLICA_IS_READY) {
 		print_service(&cn_replica_query_health(s, r)->service, out);
 	}
+	print_refusals(s, r, out);
 	if (caveat[0] != '\0') {
 		(void)fprintf(out, "\n%18sThe directory is on %s.", "", caveat);
 	}
@@ -200,6 +235,23 @@ static json_t *service_json(const struct cn_service_report *service)
 	return entry;
 }
 
+static json_t *refusals_json(const struct cn_status *s, const struct cn_status_replica *r)
+{
+	struct cn_refusal lines[CN_REFUSAL_LINES];
+	const size_t n = refusals_of(s, r, lines);
+	json_t *all = json_array();
+
+	for (size_t i = 0; i < n; i++) {
+		json_t *entry = json_object();
+
+		cn_json_set_number(entry, "time_s", lines[i].time_s);
+		cn_json_set_number(entry, "count", lines[i].count);
+		cn_json_set_string(entry, "text", lines[i].text);
+		json_array_append_new(all, entry);
+	}
+	return all;
+}
+
 static void add_report(json_t *entry, const struct cn_status *s, const struct cn_replica_group *g,
 	const struct cn_status_replica *r)
 {
@@ -228,6 +280,7 @@ static void add_report(json_t *entry, const struct cn_status *s, const struct cn
 	}
 	if (health->service.state != CN_SERVICE_OFF) {
 		json_object_set_new(entry, "service", service_json(&health->service));
+		json_object_set_new(entry, "refusals", refusals_json(s, r));
 	}
 	json_object_set_new(
 		entry, "voters", cn_json_ids(&s->replicas.voter[r->voters_at], r->replicas));

@@ -16,18 +16,23 @@
 static const struct option options[] = {
 	{"after", required_argument, NULL, 'A'},
 	{"assume-synced", no_argument, NULL, 'a'},
+	{"ca", required_argument, NULL, 'T'},
+	{"cert", required_argument, NULL, 'C'},
 	{"cleartext", no_argument, NULL, 'c'},
 	{"follow", no_argument, NULL, 'F'},
 	{"from", required_argument, NULL, 'f'},
 	{"group", required_argument, NULL, 'g'},
 	{"id", required_argument, NULL, 'i'},
+	{"json", no_argument, NULL, 'j'},
 	{"key", required_argument, NULL, 'k'},
 	{"once", no_argument, NULL, '1'},
 	{"own-state", no_argument, NULL, 'o'},
+	{"private-key", required_argument, NULL, 'P'},
 	{"since", required_argument, NULL, 's'},
 	{"timeout", required_argument, NULL, 't'},
 	{"yes", no_argument, NULL, 'y'},
-	/* Abbreviations that release 0.3.0 accepts. */
+	/* Abbreviations that earlier releases accept. */
+	{"c", no_argument, NULL, 'c'},
 	{"f", required_argument, NULL, 'f'},
 	{"o", no_argument, NULL, 'o'},
 	{0},
@@ -36,8 +41,8 @@ static const struct option options[] = {
 static const struct verb {
 	const char *name;
 	int (*run)(const struct cn_replica_args *args);
-	const char *options;                           /**< their letters in the table above */
-	enum second { NOTHING, ID, DIRECTORY } second; /**< its second argument */
+	const char *options; /**< their letters in the table above */
+	enum second { NOTHING, ID, SESSION, DIRECTORY } second; /**< its second argument */
 } verbs[] = {
 	{"create", cn_replica_cmd_create, "", DIRECTORY},
 	{"add", cn_replica_cmd_add, "t", ID},
@@ -45,10 +50,12 @@ static const struct verb {
 	{"check", cn_replica_cmd_check, "t", NOTHING},
 	{"verify", cn_replica_cmd_verify, "", NOTHING},
 	{"convert", cn_replica_cmd_convert, "", NOTHING},
-	{"dump", cn_replica_cmd_dump, "AcFfgkst", NOTHING},
+	{"dump", cn_replica_cmd_dump, "ACFPTcfgkst", NOTHING},
 	{"recover", cn_replica_cmd_recover, "ioy", NOTHING},
 	{"keygen", cn_replica_cmd_keygen, "", NOTHING},
-	{"mirror", cn_replica_cmd_mirror, "1acgkt", DIRECTORY},
+	{"mirror", cn_replica_cmd_mirror, "1CPTacgkt", DIRECTORY},
+	{"sessions", cn_replica_cmd_sessions, "jt", NOTHING},
+	{"end-session", cn_replica_cmd_end_session, "t", SESSION},
 };
 
 static bool parse_number(const char *what, const char *text, uint64_t max, uint64_t *ret)
@@ -129,6 +136,18 @@ static bool parse_option(int letter, struct cn_replica_args *args)
 	case 'c':
 		args->cleartext = true;
 		return true;
+	case 'C':
+		args->cert_file = optarg;
+		return true;
+	case 'P':
+		args->private_key_file = optarg;
+		return true;
+	case 'T':
+		args->ca_file = optarg;
+		return true;
+	case 'j':
+		args->json = true;
+		return true;
 	case 'F':
 		args->follow = true;
 		return true;
@@ -171,13 +190,21 @@ static int run(const struct verb *verb, int argc, char **argv)
 		}
 	}
 	if (argc - optind != (verb->second != NOTHING ? 2 : 1) ||
-		(verb->second == ID && !parse_id(argv[optind + 1], &args.id))) {
+		(verb->second == ID && !parse_id(argv[optind + 1], &args.id)) ||
+		(verb->second == SESSION &&
+			!parse_number("SESSION", argv[optind + 1], INT64_MAX, &args.session))) {
 		return CN_CMD_USAGE;
 	}
-	if ((args.key_file != NULL) + args.cleartext !=
+	if ((args.cert_file != NULL) != (args.private_key_file != NULL) ||
+		(args.cert_file != NULL) != (args.ca_file != NULL)) {
+		(void)cn_replica_cmd_fail(
+			"--cert, --private-key and --ca go together; --key is for a shared key");
+		return CN_CMD_USAGE;
+	}
+	if ((args.key_file != NULL) + (args.cert_file != NULL) + args.cleartext !=
 		(args.follow || verb->run == cn_replica_cmd_mirror)) {
 		(void)cn_replica_cmd_fail("mirror and dump --follow, and only they, need either "
-					  "--key or --cleartext");
+					  "--key or --cleartext, or else --cert");
 		return CN_CMD_USAGE;
 	}
 	args.target = argv[optind];

@@ -16,7 +16,10 @@ cs_error_t cn_replica_cmd_connect(const struct cn_replica_args *args, struct cn_
 		.read_only = true,
 		.failover_ms = FAILOVER_MS,
 		.connect_timeout_ms = (uint32_t)(args->timeout_ns / CN_MS(1)),
-		.group = args->group};
+		.group = args->group,
+		.cert_file = args->cert_file,
+		.private_key_file = args->private_key_file,
+		.ca_file = args->ca_file};
 	char why[1024];
 	cs_error_t err;
 

@@ -17,15 +17,18 @@ struct cn_replica_args {
 	const char *target;    /**< a group, a path, or addresses */
 	const char *directory; /**< after a group or addresses */
 	const char *key_file;
+	const char *cert_file, *private_key_file, *ca_file;
 	const char *group; /**< that the addresses must lead to, or NULL */
 	const char *after; /**< a position, or NULL */
 	uint32_t id;
+	uint64_t session;
 	cn_ns timeout_ns;
 	uint64_t from;     /**< index; 0: the log's first */
 	uint64_t since_ns; /**< since 1970 */
 	bool assume_synced;
 	bool cleartext;
 	bool follow;
+	bool json;
 	bool once;
 	bool own_state;
 	bool yes;
@@ -54,6 +57,12 @@ int cn_replica_cmd_dump(const struct cn_replica_args *args);
 
 /** `coronet replica recover`. @return see above @role any */
 int cn_replica_cmd_recover(const struct cn_replica_args *args);
+
+/** `coronet replica sessions`. @return see above @role any */
+int cn_replica_cmd_sessions(const struct cn_replica_args *args);
+
+/** `coronet replica end-session`. @return see above @role any */
+int cn_replica_cmd_end_session(const struct cn_replica_args *args);
 
 /** `coronet replica keygen`. @return see above @role any */
 int cn_replica_cmd_keygen(const struct cn_replica_args *args);

@@ -58,6 +58,12 @@ struct coronet_client_config {
 	uint32_t connect_timeout_ms;
 	/** Optional: the name of the replicas' group. Those of any other are passed over. */
 	const char *group;
+	/**
+	 * Mutual TLS instead of `key_file`. PEM files: the client's certificate with any
+	 * intermediates, its private key, and the replicas' CAs; read again for each connection. A
+	 * replica's certificate must name its host as `addresses` does.
+	 */
+	const char *cert_file, *private_key_file, *ca_file;
 };
 
 enum coronet_client_event_type {
@@ -107,10 +113,11 @@ struct coronet_client_info {
  * @param config copied
  * @param why    [why_len] if not NULL, set to a sentence with the cause of a failure
  * @return CS_OK; CS_ERR_INVALID_PARAM; CS_ERR_NAME_NOT_FOUND: no host resolves; CS_ERR_TIMEOUT: no
- *   replica is ready, or has room; CS_ERR_ACCESS: the key file cannot be used, or its key only
- *   reads; CS_ERR_SECURITY: the replicas do not accept the key; CS_ERR_EXIST: a session has that
- *   name; CS_ERR_NOT_EXIST: the session to resume has ended; CS_ERR_FAILED_OPERATION: all
- *   replicas are of another `group`; CS_ERR_VERSION; CS_ERR_NO_MEMORY
+ *   replica is ready, or has room; CS_ERR_ACCESS: a file cannot be used, the client may only read
+ *   or is not listed, or the session is another identity's; CS_ERR_SECURITY: a key or certificate
+ *   is not accepted; CS_ERR_EXIST: a session has that name; CS_ERR_NOT_EXIST: the session to resume
+ *   has ended; CS_ERR_FAILED_OPERATION: all replicas are of another `group`; CS_ERR_VERSION;
+ *   CS_ERR_NO_MEMORY
  */
 cs_error_t coronet_connect(const struct coronet_client_config *config, coronet_client_t *client,
 	char *why, size_t why_len);

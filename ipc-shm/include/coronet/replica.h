@@ -44,8 +44,8 @@ extern "C" {
  * @return CS_OK; CS_ERR_INVALID_PARAM: a callback is missing, or a setting is out of range;
  *   CS_ERR_EXIST: it is a replica already; CS_ERR_BAD_OPERATION: it has polled an event, or
  *   has a claim open; CS_ERR_NO_MEMORY; CS_ERR_BUSY: the directory or the port is in use;
- *   CS_ERR_ACCESS: one of them, or a key file, cannot be used; CS_ERR_NOT_SUPPORTED: the daemon is
- *   too old. See coronet_replica_explain()
+ *   CS_ERR_ACCESS: one of them, or a file for `listen`, cannot be used; CS_ERR_NOT_SUPPORTED: the
+ * daemon is too old. See coronet_replica_explain()
  */
 cs_error_t coronet_replicate(coronet_group_t group, const struct coronet_replica_config *config);
 
@@ -112,6 +112,16 @@ cs_error_t coronet_replica_retain(coronet_group_t group, uint64_t len);
  */
 cs_error_t coronet_replica_reply(
 	coronet_group_t group, uint64_t session, const void *data, size_t len);
+
+/**
+ * Within apply(): tells who a session is, also in the write of that session's end. That is the
+ * common name of its client's certificate: up to 64 bytes of UTF-8 without control characters.
+ *
+ * @param identity [CORONET_IDENTITY_MAX] set to a string; empty for a shared key or `cleartext`
+ * @return the same at every replica: CS_OK; CS_ERR_NOT_EXIST: there is no such session;
+ *   CS_ERR_BAD_OPERATION: not within apply(), or no `service`
+ */
+cs_error_t coronet_replica_identity(coronet_group_t group, uint64_t session, char *identity);
 
 /**
  * Within apply(): has one write of kind CORONET_WRITE_TIMER applied at all replicas, with a

@@ -15,6 +15,7 @@ extern "C" {
 #define CORONET_WRITE_MAX    262144u /**< longest write [bytes] */
 #define CORONET_CHUNK_MAX    65536u  /**< longest chunk of a snapshot [bytes] */
 #define CORONET_REQUEST_MAX  131072u /**< longest request, reply, query and answer [bytes] */
+#define CORONET_IDENTITY_MAX 65u     /**< room for a session's identity, with its NUL [bytes] */
 
 /** Where a write comes from. A replica without `listen` and `service` gets only the first kind. */
 enum coronet_write_kind {
@@ -187,6 +188,14 @@ struct coronet_replica_config {
 	 * A replica that meets another version ends. They need `listen` or `service`.
 	 */
 	uint32_t min_version, max_version;
+	/**
+	 * Mutual TLS, beside `key_file` or instead of it; see docs/service-security.md. PEM files:
+	 * the replica's certificate with any intermediates, its private key, and the clients' CAs.
+	 * They and `access_file` go together, and are read again when they change.
+	 */
+	const char *cert_file, *private_key_file, *ca_file;
+	/** Lines of `write NAME` or `read NAME`, for the common names of clients' certificates. */
+	const char *access_file;
 };
 
 #ifdef __cplusplus

@@ -4,18 +4,24 @@ group_core = files('group.c', 'group_descriptor.c', 'group_large.c', 'group_laye
   'group_poll.c', 'group_table.c', 'group_view.c')
 # The client of a replicated service, which `coronet replica` has built in too.
 service_client_io = files('alarm.c', 'service/address.c', 'service/address_list.c',
-  'service/client_connection.c', 'service/client_handle.c', 'service/client_life.c',
-  'service/fork_guard.c', 'service/key_file.c', 'service/lookup.c', 'service/position.c',
-  'service/tls.c', 'service/typed_text.c')
+  'service/certificates.c', 'service/client_connection.c', 'service/client_handle.c',
+  'service/client_life.c', 'service/fork_guard.c', 'service/key_file.c', 'service/lookup.c',
+  'service/position.c', 'service/tls.c', 'service/tls_peer.c', 'service/typed_text.c',
+  'service/watched_files.c')
+service_access_file = files('service/access_file.c')
+service_refusals = files('service/refusals.c')
 dep_libssl = [dependency('libssl', version: '>=3.0'), dep_libcrypto]
 dep_service_text = declare_dependency(
-  sources: files('service/address.c', 'service/fork_guard.c', 'service/position.c',
-    'service/typed_text.c'),
+  sources: files('service/access_file.c', 'service/address.c', 'service/fork_guard.c',
+    'service/position.c', 'service/typed_text.c'),
   include_directories: client_inc,
   dependencies: dep_libcrypto)
 libcoronet = shared_library('coronet',
   'coronet.c',
   service_client_io,
+  service_access_file,
+  service_refusals,
+  'service/listen_clients.c',
   'service/listen_keys.c',
   'service/listen_ports.c',
   'service/listener.c',

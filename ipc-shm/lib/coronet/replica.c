@@ -89,6 +89,9 @@ static cs_error_t find(coronet_group_t group, struct cn_replica_base **ret)
 /** @return what is wrong with the settings for clients, or NULL */
 static const char *service_fault_of(const struct coronet_replica_config *c)
 {
+	const int n_tls_files = (c->cert_file != NULL) + (c->private_key_file != NULL) +
+				(c->ca_file != NULL) + (c->access_file != NULL);
+
 	if (c->service && c->directory == NULL) {
 		return "`listen` and `service` need a `directory`.";
 	}
@@ -101,10 +104,14 @@ static const char *service_fault_of(const struct coronet_replica_config *c)
 	if (c->sessions_len != 0 && (c->sessions == NULL || !c->service || !c->own_state)) {
 		return "`sessions_len` needs `sessions`, `own_state`, and `listen` or `service`.";
 	}
-	if (c->listen != NULL && ((c->key_file != NULL) == c->cleartext ||
-					 (c->cleartext && c->read_key_file != NULL))) {
-		return "`listen` needs either a `key_file`, from `coronet replica keygen`, or "
-		       "`cleartext` and no key.";
+	if (n_tls_files != 0 && n_tls_files != 4) {
+		return "`cert_file`, `private_key_file`, `ca_file` and `access_file` go together. "
+		       "`key_file` is for a shared key.";
+	}
+	if (c->listen != NULL && ((c->key_file != NULL || n_tls_files != 0) == c->cleartext ||
+					 (c->key_file == NULL && c->read_key_file != NULL))) {
+		return "`listen` needs either a `key_file`, from `coronet replica keygen`, or a "
+		       "`cert_file`, or both; or `cleartext` and no key.";
 	}
 	return NULL;
 }
@@ -273,6 +280,21 @@ CN_PUBLIC cs_error_t coronet_replica_reply(
 	return err == CS_OK ? cn_sessions_reply(all, session, data, len) : err;
 }
 
+CN_PUBLIC cs_error_t coronet_replica_identity(
+	coronet_group_t group, uint64_t session, char *identity)
+{
+	struct cn_sessions *all;
+	cs_error_t err;
+
+	_Static_assert(CORONET_IDENTITY_MAX == CN_SESSION_IDENTITY_MAX + 1, "with its NUL");
+	if (identity == NULL) {
+		return CS_ERR_INVALID_PARAM;
+	}
+	identity[0] = '\0';
+	err = find_sessions(group, &all);
+	return err == CS_OK ? cn_sessions_identity(all, session, identity) : err;
+}
+
 CN_PUBLIC cs_error_t coronet_replica_wake_at(coronet_group_t group, uint64_t time_ns, uint64_t tag)
 {
 	struct cn_sessions *all;
@@ -357,6 +379,9 @@ static void report(const struct cn_replica_base *r, cn_ns now)
 		cn_replica_durable_report_meter(r, &out.sections);
 	}
 	cn_replica_explain(r, &s, out.why, sizeof out.why);
+	if (r->config.service) {
+		out.sections.refusals = *cn_replica_durable_refusals(r);
+	}
 	cn_group_report(r->group, &out, now);
 }
 

@@ -125,12 +125,18 @@ static cn_ns host_clock(void *env)
 
 static void event(struct cn_replica_base *r, const struct coronet_event *e, cn_ns now)
 {
+	struct cn_service_listener *listener = ((struct replica *)r)->listener;
 	struct cn_durable *d = protocol_of(r);
 
 	(void)now;
 	switch (e->type) {
 	case CN_GROUP_EVENT_KIND + CN_DURABLE_KIND:
 		cn_durable_message(d, e->sender, e->data, e->len);
+		break;
+	case CN_GROUP_EVENT_KIND + CN_SESSION_LIST_KIND:
+		if (listener != NULL) {
+			cn_server_take_list_request(&listener->server, e->data, e->len);
+		}
 		break;
 	case CN_GROUP_EVENT_DIRECT:
 		cn_durable_datagram(d, e->sender, e->data, e->len);
@@ -303,6 +309,11 @@ void cn_replica_durable_retain(struct cn_replica_base *r, uint64_t len)
 struct cn_sessions *cn_replica_durable_sessions(struct cn_replica_base *r)
 {
 	return cn_durable_sessions(protocol_of(r));
+}
+
+const struct cn_refusal_report *cn_replica_durable_refusals(const struct cn_replica_base *r)
+{
+	return &((const struct replica *)r)->listener->refusals.report;
 }
 
 cs_error_t cn_replica_durable_image(struct cn_replica_base *r, const void **ret, size_t *ret_len)

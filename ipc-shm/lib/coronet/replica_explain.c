@@ -209,6 +209,23 @@ static double seconds(uint64_t ns)
 	return (double)ns / (double)CN_SEC(1);
 }
 
+static void warn_of_listener(struct text t, const struct cn_durable_status *s)
+{
+	if (s->warning == CN_WARNING_KEY_FILE || s->warning == CN_WARNING_ACCESS_FILE) {
+		add(t, "The earlier %s stay in use. %s",
+			s->warning == CN_WARNING_KEY_FILE ? "keys" : "rules", s->service_fault);
+	} else if (s->warning == CN_WARNING_TLS) {
+		add(t, "No client can connect: %s.", s->service_fault);
+	} else if (s->warning == CN_WARNING_LOOPBACK) {
+		add(t,
+			"Only this host can connect: `listen` is %s, a loopback address. Give "
+			"another address, or :PORT.",
+			s->service_fault);
+	} else {
+		add(t, "%s", s->service_fault);
+	}
+}
+
 static void warn(struct text t, const struct cn_replica_base *r, const struct cn_durable_status *s)
 {
 	switch (s->warning) {
@@ -255,16 +272,11 @@ static void warn(struct text t, const struct cn_replica_base *r, const struct cn
 				  "Start the wrong replicas without their files");
 		break;
 	case CN_WARNING_KEY_FILE:
-		add(t, "The earlier keys stay in use. %s", s->service_fault);
-		break;
+	case CN_WARNING_ACCESS_FILE:
+	case CN_WARNING_CERTIFICATE:
 	case CN_WARNING_TLS:
-		add(t, "No client can connect: %s.", s->service_fault);
-		break;
 	case CN_WARNING_LOOPBACK:
-		add(t,
-			"Only this host can connect: `listen` is %s, a loopback address. Give "
-			"another address, or :PORT.",
-			s->service_fault);
+		warn_of_listener(t, s);
 		break;
 	case CN_WARNING_FALLBACK:
 		add(t,

@@ -92,6 +92,9 @@ void cn_replica_durable_retain(struct cn_replica_base *r, uint64_t len);
 /** @param r durable. @return its sessions. @role owner of r */
 struct cn_sessions *cn_replica_durable_sessions(struct cn_replica_base *r);
 
+/** @param r with `service`. @return the clients that it has last refused. @role owner of r */
+const struct cn_refusal_report *cn_replica_durable_refusals(const struct cn_replica_base *r);
+
 /** @param r durable. @return as coronet_replica_sessions(). @role owner of r */
 CN_MUST_CHECK cs_error_t cn_replica_durable_image(
 	struct cn_replica_base *r, const void **ret, size_t *ret_len);

@@ -207,7 +207,8 @@ void cn_service_client_hang_up(struct cn_service_client *c, cn_ns now, enum cn_s
 		end_connection(c, now, for_good, v->error, v->text);
 		return;
 	}
-	c->refusal = CS_OK;
+	/* The handshake has worked, but a replica that is not ready has not judged the client. */
+	c->refusal = c->refusal == CS_ERR_ACCESS ? c->refusal : CS_OK;
 	lose(c, now, closed ? CS_OK : v->error, v->text);
 }
 

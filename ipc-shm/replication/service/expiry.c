@@ -40,6 +40,20 @@ static bool counts(struct cn_server *s, struct cn_service_session *session, cn_n
 	return true;
 }
 
+bool cn_server_end_session(struct cn_server *s, struct cn_service_session *session, uint32_t cause)
+{
+	if (session->local.end_written) {
+		return false;
+	}
+	session->local.end_written = cn_server_write(s,
+					     &(struct cn_service_op){.kind = CN_OP_END,
+						     .cause = cause,
+						     .session = session->state.id,
+						     .attachment = session->state.attachment},
+					     NULL, 0) == CS_OK;
+	return session->local.end_written;
+}
+
 /** @return whether it has written the session's end */
 static bool sweep_session(
 	struct cn_server *s, struct cn_service_session *session, cn_ns elapsed, bool may_end)
@@ -55,6 +69,9 @@ static bool sweep_session(
 				     !CN_MUTANT(load_crowd_expires);
 
 	cn_assert(local->connection == NULL || (is_own && local->connection->session == session));
+	if (cn_server_must_revoke(s, session)) {
+		return may_end && cn_server_end_session(s, session, CORONET_SESSION_REVOKED);
+	}
 	if (!s->standing.serves && !CN_MUTANT(service_outage_counts)) {
 		local->silence = CN_MUTANT(load_restart_renews) ? 0 : local->silence;
 		return false;
@@ -66,17 +83,8 @@ static bool sweep_session(
 		local->silence += may_be_queueing ? step / CN_SERVER_CROWD_FACTOR : step;
 		return false;
 	}
-	if (local->end_written || !may_end) {
-		return false;
-	}
-	local->end_written = cn_server_write(s,
-				     &(struct cn_service_op){.kind = CN_OP_END,
-					     .cause = state->end != 0 ? (uint32_t)state->end
-								      : CORONET_SESSION_EXPIRED,
-					     .session = state->id,
-					     .attachment = state->attachment},
-				     NULL, 0) == CS_OK;
-	return local->end_written;
+	return may_end && cn_server_end_session(s, session,
+				  state->end != 0 ? (uint32_t)state->end : CORONET_SESSION_EXPIRED);
 }
 
 void cn_server_sweep_sessions(struct cn_server *s, cn_ns elapsed)

@@ -56,6 +56,24 @@ const struct cn_service_verdict *cn_service_verdict_of(uint32_t code)
 						  "has outlasted its `retention`"),
 		[CN_GOODBYE_OTHER_GROUP] = VERDICT(CS_ERR_FAILED_OPERATION,
 			"the replica belongs to another group, or to another history of it"),
+		[CN_GOODBYE_REVOKED] = VERDICT(CS_ERR_NOT_EXIST,
+			"the session is revoked, by an administrator or by the access file"),
+		[CN_GOODBYE_UNLISTED] = VERDICT(CS_ERR_ACCESS,
+			"the certificate's common name is not in the replica's access file"),
+		[CN_GOODBYE_READER] =
+			VERDICT(CS_ERR_ACCESS, "this name only reads; set read_only, or give it "
+					       "`write` in the access file"),
+		[CN_GOODBYE_OTHER_IDENTITY] = VERDICT(CS_ERR_ACCESS,
+			"the session belongs to another identity; only that one can resume it"),
+		[CN_GOODBYE_NO_IDENTITY] = VERDICT(CS_ERR_ACCESS,
+			"the certificate needs exactly one common name, of 1 to 64 bytes without "
+			"control characters"),
+		[CN_GOODBYE_SERVER_CERTIFICATE] =
+			VERDICT(CS_ERR_ACCESS, "the certificate would pass as the replica's, or is "
+					       "a CA; it needs just clientAuth and CA:FALSE"),
+		[CN_GOODBYE_IDENTITIES_NOT_BEGUN] = VERDICT(CS_ERR_TRY_AGAIN,
+			"sessions with certificates begin only when all voters run, and no replica "
+			"has release 0.4.0"),
 	};
 
 	return &verdicts[code < CN_GOODBYE_N ? code : 0];

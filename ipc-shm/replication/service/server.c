@@ -89,6 +89,14 @@ static void retire(struct cn_service_connection *c)
 	cn_buffer_free(&c->queries);
 }
 
+static void note_refusal(struct cn_service_connection *c, enum cn_service_goodbye why)
+{
+	c->server->n_refused++;
+	if (c->server->host.refused != NULL) {
+		c->server->host.refused(c, why);
+	}
+}
+
 void cn_server_goodbye(struct cn_service_connection *c, enum cn_service_goodbye why)
 {
 	const struct cn_service_verdict *v = cn_service_verdict_of(why);
@@ -96,9 +104,11 @@ void cn_server_goodbye(struct cn_service_connection *c, enum cn_service_goodbye 
 	if (c->phase == CN_CONNECTION_CLOSING) {
 		return;
 	}
-	c->server->n_refused += why == CN_GOODBYE_MALFORMED || why == CN_GOODBYE_VERSION ||
-				why == CN_GOODBYE_READ_ONLY || why == CN_GOODBYE_FULL ||
-				why == CN_GOODBYE_NOT_READING;
+	if (v->error == CS_ERR_ACCESS || why == CN_GOODBYE_MALFORMED || why == CN_GOODBYE_VERSION ||
+		why == CN_GOODBYE_FULL || why == CN_GOODBYE_NOT_READING ||
+		why == CN_GOODBYE_REVOKED || why == CN_GOODBYE_IDENTITIES_NOT_BEGUN) {
+		note_refusal(c, why);
+	}
 	cn_service_put(&c->output,
 		&(struct cn_service_frame){.len = (uint32_t)v->len,
 			.kind = CN_SERVICE_GOODBYE,
@@ -111,7 +121,9 @@ void cn_server_goodbye(struct cn_service_connection *c, enum cn_service_goodbye 
 
 void cn_server_drop(struct cn_service_connection *c, bool refused)
 {
-	c->server->n_refused += refused && c->phase != CN_CONNECTION_CLOSING;
+	if (refused && c->phase != CN_CONNECTION_CLOSING) {
+		note_refusal(c, CN_GOODBYE_NONE);
+	}
 	retire(c);
 	cn_assert(c->server->n_connections > c->server->n_clients);
 	c->server->n_connections--;
@@ -138,7 +150,9 @@ static void session_changed(struct cn_service_session *session)
 	struct cn_service_connection *c = session->local.connection;
 
 	cn_assert(c->phase == CN_CONNECTION_ATTACHED && c->session == session);
-	if (session->state.end != 0) {
+	if (session->state.end == CORONET_SESSION_REVOKED) {
+		cn_server_goodbye(c, CN_GOODBYE_REVOKED);
+	} else if (session->state.end != 0) {
 		cn_server_goodbye(c, (enum cn_service_goodbye)session->state.end);
 	} else if (session->state.attachment != c->attachment) {
 		cn_server_goodbye(c, CN_GOODBYE_TAKEN);
@@ -157,7 +171,7 @@ static void applied(
 	if (op != NULL && op->kind == CN_OP_ATTACH) {
 		s->n_returned += op->session != 0 && outcome == CN_OUTCOME_APPLIED;
 		if (is_own) {
-			cn_server_on_attach(s, op, outcome);
+			cn_server_on_attach(s, entry, outcome);
 		}
 	} else if (op != NULL && op->kind == CN_OP_TIMER) {
 		s->n_timers_open -= is_own && s->n_timers_open != 0;
@@ -314,6 +328,9 @@ cn_ns cn_server_step(struct cn_server *s, cn_ns now)
 	serve_active(s);
 	cn_server_admit(s);
 	cn_server_feed(s);
+	if (s->n_list_requests != 0) {
+		cn_server_list_sessions(s);
+	}
 	cn_server_answer(s); /* last: it may take long, and the replies have left */
 	return cn_list_empty(&s->active) && !s->has_handshakes ? s->wake_at : now;
 }

@@ -14,7 +14,9 @@
 
 #include "ipc-shm/replication/consensus/queue.h"
 #include "ipc-shm/replication/consensus/service.h"
+#include "ipc-shm/replication/service/access.h"
 #include "ipc-shm/replication/service/frame.h"
+#include "ipc-shm/replication/service/session_list.h"
 #include "ipc-shm/replication/service/times.h"
 #include "rings/base/list.h"
 
@@ -42,10 +44,14 @@ struct cn_server_limits {
 		.sweep = CN_SERVER_SWEEP,            \
 		.greeting = CN_SERVER_GREETING})
 
-/** The host allocates it with zeros, and touches only the first four fields. */
+/** The host allocates it with zeros, and touches only the fields before `server`. */
 struct cn_service_connection {
 	struct cn_buffer input, output;
-	bool read_only; /**< by its key; set before the first input */
+	char address[CN_CLIENT_ADDRESS_MAX]; /**< for people */
+	/* The host sets these three before the first input. */
+	bool read_only; /**< by its key; with an identity the server sets it, by the access rules */
+	struct cn_service_identity identity;
+	enum cn_service_goodbye objection; /**< to its certificate, which answers its HELLO */
 	/**
 	 * The replica is not ready, and the host keeps the socket until it is told to close it,
 	 * even if the client has hung up. A balancer that counts connections then prefers other
@@ -115,7 +121,14 @@ struct cn_server_host {
 	bool (*shake_hands)(void *env);
 	void *env;
 	cn_ns (*clock)(void *env);
+	/** Optional. For the log; `why` is CN_GOODBYE_NONE if the connection is just dropped. */
+	void (*refused)(struct cn_service_connection *c, enum cn_service_goodbye why);
+	/** For cn_server_take_list_request(): sends a message to the group; false: no room. */
+	bool (*send_page)(void *env, const struct cn_session_page *page, size_t len);
 };
+
+/** Administrators' requests that can wait at a time; others are repeated. */
+#define CN_SERVER_LIST_REQUESTS 8u
 
 struct cn_server {
 	struct cn_server_host host;
@@ -147,8 +160,16 @@ struct cn_server {
 	struct cn_list following;
 	uint32_t n_requesting, n_querying;
 	uint32_t n_connections, n_clients, n_followers;
-	uint32_t n_readers; /**< clients with the read key */
+	uint32_t n_readers; /**< clients that may only read */
 	uint64_t n_refused;
+
+	const struct cn_access *access; /**< NULL: the replica judges no identities */
+	uint64_t access_serial;         /**< counts its changes */
+	struct cn_server_list_request {
+		struct cn_session_list_request request;
+		uint64_t read; /**< that must be done */
+	} list_requests[CN_SERVER_LIST_REQUESTS];
+	uint32_t n_list_requests;
 
 	size_t n_timers_open; /**< own entries */
 	cn_ns timers_due_at;  /**< since when one is due and none has fired; or CN_NEVER */
@@ -174,6 +195,12 @@ void cn_server_init(struct cn_server *s, struct cn_durable *replica,
 
 /** Closes all connections. It comes before cn_durable_fini(). @role owner */
 void cn_server_fini(struct cn_server *s);
+
+/** The access rules are new. They stay in place until the next such call. @role owner */
+void cn_server_set_access(struct cn_server *s, const struct cn_access *access);
+
+/** Takes an untrusted message of CN_SESSION_LIST_KIND. @role owner */
+void cn_server_take_list_request(struct cn_server *s, const void *data, size_t len);
 
 /** The host's shake_hands() has work. @role owner */
 void cn_server_expect_handshakes(struct cn_server *s, cn_ns now);

@@ -17,6 +17,14 @@ static enum handling refuse(struct cn_service_connection *c, enum cn_service_goo
 	return TAKEN;
 }
 
+static enum handling refuse_write(struct cn_service_connection *c, enum cn_service_goodbye why)
+{
+	if (c->read_only) {
+		why = c->identity.name[0] != '\0' ? CN_GOODBYE_READER : CN_GOODBYE_READ_ONLY;
+	}
+	return refuse(c, why);
+}
+
 static enum handling on_hello(struct cn_service_connection *c, const struct cn_service_frame *f)
 {
 	const struct cn_service_hello *hello = (const void *)(f + 1);
@@ -26,6 +34,7 @@ static enum handling on_hello(struct cn_service_connection *c, const struct cn_s
 		.replica = identity->replica,
 		.group = {identity->group[0], identity->group[1]},
 		.founders = identity->founders};
+	const enum cn_service_goodbye objection = cn_server_authorize(c);
 
 	if (f->kind != CN_SERVICE_HELLO || hello->version != CN_SERVICE_VERSION ||
 		memcmp(hello->magic, CN_SERVICE_MAGIC, sizeof hello->magic) != 0) {
@@ -33,6 +42,9 @@ static enum handling on_hello(struct cn_service_connection *c, const struct cn_s
 	}
 	if (!cn_session_timeout_is_valid(hello->timeout_ms)) {
 		return refuse(c, CN_GOODBYE_MALFORMED);
+	}
+	if (objection != CN_GOODBYE_NONE) {
+		return refuse(c, objection);
 	}
 	if (s->n_clients == s->host.limits.clients ||
 		(c->read_only && 2 * s->n_readers >= s->host.limits.clients)) {
@@ -63,16 +75,21 @@ static enum handling on_hello(struct cn_service_connection *c, const struct cn_s
 static enum handling on_attach(struct cn_service_connection *c, const struct cn_service_frame *f)
 {
 	const struct cn_service_attach *a = (const void *)(f + 1);
+	const bool has_identity = c->identity.name[0] != '\0';
 	struct cn_server *s = c->server;
 
 	if (c->phase != CN_CONNECTION_WELCOMED || !cn_session_timeout_is_valid(a->timeout_ms)) {
 		return refuse(c, CN_GOODBYE_MALFORMED);
 	}
 	if (c->read_only || !cn_sessions_begun(s->sessions)) {
-		return refuse(c, c->read_only ? CN_GOODBYE_READ_ONLY : CN_GOODBYE_NOT_BEGUN);
+		return refuse_write(c, CN_GOODBYE_NOT_BEGUN);
+	}
+	if (has_identity && !cn_sessions_has_identities(s->sessions)) {
+		return refuse(c, CN_GOODBYE_IDENTITIES_NOT_BEGUN);
 	}
 	if (cn_server_write(s, &(struct cn_service_op){.kind = CN_OP_ATTACH, .session = f->index},
-		    a, sizeof *a) != CS_OK) {
+		    &(struct cn_service_claim){*a, c->identity},
+		    has_identity ? sizeof(struct cn_service_claim) : sizeof *a) != CS_OK) {
 		return STALLED;
 	}
 	c->phase = CN_CONNECTION_ATTACHING;
@@ -123,7 +140,7 @@ static enum handling on_call(struct cn_service_connection *c, const struct cn_se
 	const bool closes = f->kind == CN_SERVICE_CLOSE;
 
 	if (!take_serial(c, f) || c->is_closed || (!closes && f->number != c->n_received + 1)) {
-		return refuse(c, c->read_only ? CN_GOODBYE_READ_ONLY : CN_GOODBYE_MALFORMED);
+		return refuse_write(c, CN_GOODBYE_MALFORMED);
 	}
 	if (!may_queue(c)) {
 		return BACKLOGGED;
@@ -139,7 +156,7 @@ static enum handling on_call(struct cn_service_connection *c, const struct cn_se
 static enum handling on_ping(struct cn_service_connection *c, const struct cn_service_frame *f)
 {
 	if (f->serial > c->n_read && !take_serial(c, f)) {
-		return refuse(c, c->read_only ? CN_GOODBYE_READ_ONLY : CN_GOODBYE_MALFORMED);
+		return refuse_write(c, CN_GOODBYE_MALFORMED);
 	}
 	c->is_ack_due |= c->needs_renewal;
 	cn_server_pong(c);

@@ -43,18 +43,24 @@ static void attach(struct cn_service_connection *c, struct cn_service_session *s
 }
 
 void cn_server_on_attach(
-	struct cn_server *s, const struct cn_service_op *op, enum cn_sessions_outcome outcome)
+	struct cn_server *s, const struct cn_entry *entry, enum cn_sessions_outcome outcome)
 {
 	static const enum cn_service_goodbye goodbyes[] = {[CN_OUTCOME_STALE] = CN_GOODBYE_STALE,
 		[CN_OUTCOME_ENDED] = CN_GOODBYE_ENDED,
 		[CN_OUTCOME_TAKEN] = CN_GOODBYE_TAKEN,
 		[CN_OUTCOME_EXISTS] = CN_GOODBYE_EXISTS,
 		[CN_OUTCOME_FULL] = CN_GOODBYE_FULL,
-		[CN_OUTCOME_DENIED] = CN_GOODBYE_EXISTS};
+		[CN_OUTCOME_DENIED] = CN_GOODBYE_OTHER_IDENTITY};
+	const struct cn_service_op *op = cn_service_op_of(entry);
 	const struct cn_service_attach *a = (const void *)(op + 1);
 
 	CN_LIST_FOREACH (struct cn_service_connection, c, &s->attaching, attaching) {
-		if (c->client != a->client || c->attempt != a->attempt) {
+		/* Any follower can read a client's numbers in the log, and so they prove nothing.
+		 */
+		if (c->client != a->client || c->attempt != a->attempt ||
+			(memcmp(&c->identity, cn_service_identity_of(entry), sizeof c->identity) !=
+					0 &&
+				!CN_MUTANT(access_answer_to_stranger))) {
 			continue;
 		}
 		cn_list_del(&c->attaching);

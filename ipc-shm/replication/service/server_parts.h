@@ -88,7 +88,7 @@ bool cn_server_read_frames(struct cn_service_connection *c);
 
 /** Answers the connection that an own ATTACH was for. @role owner */
 void cn_server_on_attach(
-	struct cn_server *s, const struct cn_service_op *op, enum cn_sessions_outcome outcome);
+	struct cn_server *s, const struct cn_entry *entry, enum cn_sessions_outcome outcome);
 /** Shows the client that the replica lives. @role owner */
 void cn_server_pong(struct cn_service_connection *c);
 /** Adds the session's replies to the output, and the count of applied requests. @role owner */
@@ -116,9 +116,24 @@ void cn_server_consider_queries(struct cn_service_connection *c);
 /** Answers queries for a slice of time, in turns. @role owner */
 void cn_server_answer(struct cn_server *s);
 
+/* revocation.c */
+
+/** Sets `read_only` by the access rules. @return why it is refused, if it is. @role owner */
+enum cn_service_goodbye cn_server_authorize(struct cn_service_connection *c);
+/** Once in a sweep. @return whether this replica is to end the session for its name. @role owner */
+bool cn_server_must_revoke(struct cn_server *s, struct cn_service_session *session);
+
+/* session_list.c */
+
+/** Answers the administrators' requests whose reads are done. @role owner */
+void cn_server_list_sessions(struct cn_server *s);
+
 /* expiry.c */
 
-/** Counts the sessions' silence, and ends those that have expired. @role owner */
+/** Writes a session's end, unless that is written. @return whether it has. @role owner */
+bool cn_server_end_session(struct cn_server *s, struct cn_service_session *session, uint32_t cause);
+/** Counts the sessions' silence, and ends those that have expired or lost their right. @role owner
+ */
 void cn_server_sweep_sessions(struct cn_server *s, cn_ns elapsed);
 
 /* feed.c */

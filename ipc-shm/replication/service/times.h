@@ -37,6 +37,14 @@
 
 /** Between two readings of the key files. */
 #define CN_SERVER_KEYS_INTERVAL CN_SEC(1)
+/** Between two checks whether certificates or the access file have changed. */
+#define CN_SERVER_FILES_INTERVAL CN_MS(500)
+/** Between two readings of such files while they are bad and do not change. */
+#define CN_SERVER_FILES_RETRY CN_SEC(5)
+/** A refusal stays in the report for so long; a daemon reads reports each second. */
+#define CN_SERVER_REFUSAL_SHOWN CN_SEC(2)
+/** Between two lines about the refusals of one host for one cause. */
+#define CN_SERVER_REFUSAL_REPEAT CN_SEC(60)
 
 /** A connection's turn at query(), and a step's time for all queries: 1 ms. */
 #define CN_SERVER_QUERY_SLICE(sweep) ((sweep) / 100)
@@ -57,6 +65,8 @@
 #define CN_SERVER_STAND_IN_SWEEPS 2u
 /** A replica that has not run for so many sweeps may have counted as failed. */
 #define CN_SERVER_LAPSE_SWEEPS 10u
+/** A session without a serving owner, whose name a replica has never had, ends after 10 s. */
+#define CN_SERVER_UNLISTED_SWEEPS 100u
 /** A crowd of clients counts as still failing over for so many sweeps. */
 #define CN_SERVER_CROWD_SWEEPS 3u
 /** Meanwhile a session without a connection has so many times its timeout. */

@@ -92,6 +92,22 @@ static void notify(const struct cn_sessions *all, struct cn_service_session *s)
 	}
 }
 
+cs_error_t cn_sessions_identity(const struct cn_sessions *all, uint64_t id, char *ret)
+{
+	const struct coronet_write *write = all->applying;
+	const struct cn_service_session *s = cn_sessions_find(all, id);
+
+	ret[0] = ret[CN_SESSION_IDENTITY_MAX] = '\0';
+	if (write == NULL) {
+		return CS_ERR_BAD_OPERATION;
+	}
+	if (s == NULL && (write->kind != CORONET_WRITE_SESSION_END || write->session != id)) {
+		return CS_ERR_NOT_EXIST;
+	}
+	memcpy(ret, s != NULL ? &s->identity : &all->ended, CN_SESSION_IDENTITY_MAX);
+	return CS_OK;
+}
+
 /* Replies. */
 
 static void drop_read(struct cn_sessions *all, struct cn_service_session *s, uint64_t n_read)
@@ -252,6 +268,7 @@ static void end(struct cn_sessions *all, struct cn_service_session *s, uint32_t 
 	if (s->state.attach.name[0] != '\0') {
 		all->state.name_ended[bucket_of(&s->state.attach)] = all->state.index;
 	}
+	all->ended = s->identity;
 	all->table.len -= sizeof(void *);
 	memmove(all->table.data + offset, all->table.data + offset + sizeof(void *),
 		all->table.len - offset);

@@ -70,6 +70,9 @@ struct cn_service_session {
 		cn_ns silence;
 		cn_ns owner_serves_for; /**< without a break */
 		bool end_written;
+		uint64_t access_serial; /**< of the rules by which it `may_write` */
+		bool may_write, has_had_right;
+		uint32_t n_unlisted_sweeps;
 	} local;
 };
 
@@ -102,9 +105,10 @@ struct cn_sessions {
 	struct cn_buffer voids;  /**< struct cn_index_range, ascending */
 	/** Of struct cn_version_start, ascending. Empty while release 0.4.0 can take part. */
 	struct cn_buffer upgrades;
-	uint32_t version;  /**< of the last of them, or 0 */
-	size_t unread_len; /**< of all sessions [bytes] */
-	bool failed;       /**< memory was short, so the state is wrong */
+	uint32_t version;                 /**< of the last of them, or 0 */
+	size_t unread_len;                /**< of all sessions [bytes] */
+	bool failed;                      /**< memory was short, so the state is wrong */
+	struct cn_service_identity ended; /**< of the last session that has, for apply() */
 	/** The caller sets it while apply() runs. */
 	const struct coronet_write *applying;
 	/** Optional. A session with a connection has changed, or is about to lose it. */
@@ -176,6 +180,9 @@ bool cn_sessions_is_void(const struct cn_sessions *all, uint64_t index);
 
 /** @return as coronet_replica_reply(). @role owner */
 cs_error_t cn_sessions_reply(struct cn_sessions *all, uint64_t id, const void *data, size_t len);
+
+/** @return as coronet_replica_identity(). @role owner */
+cs_error_t cn_sessions_identity(const struct cn_sessions *all, uint64_t id, char *ret);
 
 /* timers.c */
 

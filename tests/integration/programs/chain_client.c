@@ -4,10 +4,11 @@
  *
  *     chain_client NAME=VALUE...
  *
- * The names are trace, to (addresses), key, name, timeout_ms (of the session), connect_ms, pause_ms
- * (between bursts of calls), size (of a request), count (of requests, after which it ends) and
- * follow (an index). It resumes its session, or begins one. At SIGUSR1 it stops submitting. At
- * SIGTERM it waits until no timer is pending and it has followed all, and disconnects.
+ * The names are trace, to (addresses), key, cert, private_key, ca, name, timeout_ms (of the
+ * session), connect_ms, pause_ms (between bursts of calls), size (of a request), count (of
+ * requests, after which it ends) and follow (an index). It resumes its session, or begins one. At
+ * SIGUSR1 it stops submitting. At SIGTERM it waits until no timer is pending and it has followed
+ * all, and disconnects.
  */
 #include "tests/integration/programs/chain.h"
 
@@ -133,7 +134,10 @@ static coronet_client_t connect_or_exit(void)
 	struct coronet_client_config config = {.size = sizeof config,
 		.addresses = text("to"),
 		.key_file = text("key"),
-		.cleartext = text("key") == NULL,
+		.cert_file = text("cert"),
+		.private_key_file = text("private_key"),
+		.ca_file = text("ca"),
+		.cleartext = text("key") == NULL && text("cert") == NULL,
 		.name = text("name"),
 		.session_timeout_ms = (uint32_t)number_of("timeout_ms"),
 		.connect_timeout_ms = (uint32_t)number_of("connect_ms")};

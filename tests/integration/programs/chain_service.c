@@ -5,7 +5,8 @@
  * the request before. Each eighth request sets a timer. chain_check.py has the same rules.
  *
  * Its arguments are those of ledger.c, with the names dir, retention, no_sync, own, conf, engines,
- * trace, listen, key, read_key, apply_us (for each request) and reply_len (of its reply, at least).
+ * trace, listen, key, read_key, cert, private_key, ca, access, who (a file for the identities of
+ * writes), apply_us (for each request) and reply_len (of its reply, at least).
  * A query with data takes so many milliseconds. With `replay` it only replays the directory, and
  * prints the state.
  */
@@ -35,12 +36,27 @@ static void reply(uint64_t session, size_t len)
 	require(rc == CS_OK || rc == CS_ERR_NOT_EXIST, "a reply is refused");
 }
 
+static void note_identity(const struct coronet_write *write)
+{
+	char who[CORONET_IDENTITY_MAX];
+	FILE *f = console_must(fopen(text("who"), "ae"));
+
+	require(coronet_replica_identity(group, write->index + 1, who) == CS_ERR_NOT_EXIST &&
+			coronet_replica_identity(group, write->session, who) == CS_OK,
+		"an identity is wrong");
+	(void)fprintf(f, "%" PRIu64 " %u %s\n", write->session, write->cause, who);
+	require(fclose(f) == 0, "the file of identities");
+}
+
 static void apply(void *context, const struct coronet_write *write)
 {
 	(void)context;
 	require(write->index > state.index, "the index does not grow");
 	state.index = write->index;
 	state.hash = (state.hash + write->index) * 1000003 + trace_write(write);
+	if (write->session != 0 && text("who") != NULL) {
+		note_identity(write);
+	}
 	state.n_timers -= write->kind == CORONET_WRITE_TIMER;
 	if (state.previous != 0 && state.previous != write->session) {
 		reply(state.previous, 0);
@@ -202,7 +218,12 @@ int main(int argc, char **argv)
 	config.listen = text("listen");
 	config.key_file = text("key");
 	config.read_key_file = text("read_key");
-	config.cleartext = config.listen != NULL && config.key_file == NULL;
+	config.cert_file = text("cert");
+	config.private_key_file = text("private_key");
+	config.ca_file = text("ca");
+	config.access_file = text("access");
+	config.cleartext =
+		config.listen != NULL && config.key_file == NULL && config.cert_file == NULL;
 	if (text("own") != NULL) {
 		load_own(text("own"), &config);
 	}

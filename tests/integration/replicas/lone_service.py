@@ -20,7 +20,8 @@ class Probe(Console):
     def __init__(self, g, env=None, **settings):
         settings = {"to": g.addresses(), "key": g.key, "connect_ms": 1000 * PATIENCE,
                     "timeout_ms": 2000 * PATIENCE, **settings}
-        argv = [g.probe_program, *(f"{name}={value}" for name, value in settings.items())]
+        argv = [g.probe_program, *(f"{name}={value}" for name, value in settings.items()
+                                   if value is not None)]
         super().__init__(f"the client with {settings}", subprocess.Popen(
             argv, env={**os.environ, **(env or {})}, cwd=g.dir, stdin=subprocess.PIPE,
             stdout=subprocess.PIPE, text=True, errors="replace"))

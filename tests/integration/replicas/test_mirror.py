@@ -27,12 +27,13 @@ FOLLOWED = ("write", "request", "session_end", "timer")
 class Command:
     """`coronet replica` on a host outside the cluster, with the key that only reads."""
 
-    def __init__(self, g, verb, *argv, prefix=(), to=None):
+    def __init__(self, g, verb, *argv, prefix=(), to=None, credentials=None):
         self.out, self.err = (g.dir / f"{name}{time.monotonic_ns()}" for name in ("out", "err"))
         with open(self.out, "wb") as out, open(self.err, "wb") as err:
             self.process = g.cluster.popen(
                 FIRST_HOST, [*prefix, f"{g.build}/apps/coronet/coronet", "replica", verb,
-                             to or g.addresses(), "--key", g.read_key, *map(str, argv)],
+                             to or g.addresses(),
+                             *map(str, (*(credentials or ("--key", g.read_key)), *argv))],
                 stdout=out, stderr=err)
 
     def text(self):

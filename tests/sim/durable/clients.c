@@ -16,6 +16,7 @@ struct client {
 	uint32_t ids[OPEN_MAX]; /**< by the request's number */
 	uint64_t n_replied;     /**< the last request that has its reply */
 	uint64_t followed;      /**< the index of the last write; 0: none yet */
+	bool steals;            /**< it tries to resume another identity's session */
 	bool has_called;        /**< since the faults have ended */
 };
 
@@ -27,8 +28,12 @@ static void start(struct client *c)
 	const cn_ns token = run.sim->opt.token;
 	const bool named = c - clients >= 2;
 	const cn_ns timeout = cn_rng_range(&run.rng, 8, 40) * token;
-	const struct coronet_client_config config = {.name = named ? name : NULL,
-		.resume = named && c->resumes,
+	const bool steals =
+		access_is_on() && c == clients + 1 && !is_healed() && chance(CN_PPM / 3);
+	const struct coronet_client_config config = {.name = named    ? name
+							     : steals ? "c"
+								      : NULL,
+		.resume = (named && c->resumes) || steals,
 		.read_only = c == clients,
 		.session_timeout_ms = (uint32_t)CN_MAX(timeout / CN_MS(1), 100u),
 		.failover_ms = (uint32_t)(2 * token / CN_MS(1) + 1)};
@@ -36,7 +41,9 @@ static void start(struct client *c)
 	*c = (struct client){.phase = CONNECTING,
 		.session = c->session,
 		.n_read = c->n_read,
-		.resumes = config.resume};
+		.resumes = config.resume,
+		.steals = steals};
+	c->caller.identity.name[0] = access_is_on() ? name[0] : '\0';
 	cn_service_client_init(&c->caller.protocol, &config, run.n_slots, cn_rng_u64(&run.rng));
 	c->caller.protocol.address = (uint32_t)below(run.n_slots);
 }
@@ -52,6 +59,7 @@ static void connected(struct client *c)
 {
 	struct cn_service_client *p = &c->caller.protocol;
 
+	EXPECT(!c->steals, "V8", "another identity resumes session %lu", p->session);
 	EXPECT(p->requests.n_made == service_n_requests(p->session), "V1",
 		"session %lu resumes at request %lu", p->session, p->requests.n_made);
 	c->n_read = p->session == c->session ? c->n_read : 0;
@@ -76,6 +84,9 @@ static void ended(struct client *c)
 
 	if (p->error == CS_ERR_NO_SECTIONS) {
 		run.marks[MARK_TRIMMED]++;
+	} else if (c->steals || p->error == CS_ERR_ACCESS) {
+		EXPECT(c->steals || access_may_refuse(c->caller.identity.name[0]), "V6",
+			"the client of session %lu is refused: %s", c->session, p->why);
 	} else if (p->error == CS_ERR_EXIST) {
 		EXPECT(by_name && !c->resumes, "V6", "session %lu is taken", c->session);
 		c->resumes = true;
@@ -139,7 +150,8 @@ static void submit(struct client *c)
 {
 	struct cn_service_client *p = &c->caller.protocol;
 	const struct request r = {.id = run.writes.n,
-		.padding_len = run.writes.n * 7 % 100,
+		.padding_len = (uint16_t)(run.writes.n * 7 % 100),
+		.identity = c->caller.identity.name[0],
 		.other = clients[run.writes.n % CLIENTS].session,
 		.delay = chance(CN_PPM / 4) ? below(8 * run.sim->opt.token) : 0};
 	uint64_t number;
@@ -231,6 +243,9 @@ static void turn(void *env, uint64_t arg)
 
 	if (run.sim->closing || c->phase == DEAD) {
 		return;
+	}
+	if (c->steals && is_healed()) {
+		stop(c); /* as its connect's timeout would */
 	}
 	if (c->phase == STOPPED) {
 		start(c);

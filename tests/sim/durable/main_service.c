@@ -24,7 +24,7 @@ int main(int argc, char **argv)
 		&(struct cn_seeds_program){.name = "sim_service",
 			.n_seeds = 50,
 			.n_marks = CN_ARRAY_LEN(marks),
-			.n_rare = 2,
+			.n_rare = 3,
 			.marks = marks,
 			.run = run_seed});
 }

@@ -49,7 +49,7 @@
 	X(UNKNOWN, "writes reported as unknown after a snapshot") \
 	X(ROLLBACK, "runs with a reported loss, without syncs") \
 	X(WAITED, "runs that needed a recovery, with too many replicas marked")
-/** The same for sim_service; the last two only in a long swarm. */
+/** The same for sim_service; the last three only in a long swarm. */
 #define SERVICE_MARKS(X) \
 	X(DONE, "requests done") \
 	X(ANSWERED, "queries answered") \
@@ -62,6 +62,7 @@
 	X(CLOSED, "sessions closed") \
 	X(EXPIRED, "sessions expired") \
 	X(OVERFLOW, "sessions that ended with too many unread replies") \
+	X(REVOKED, "sessions revoked") \
 	X(TRIMMED, "followers whose writes were trimmed")
 /* clang-format on */
 

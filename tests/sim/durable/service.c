@@ -100,6 +100,9 @@ uint32_t service_apply(struct slot *s, const struct coronet_write *w, bool is_fi
 	uint64_t due = UINT64_MAX;
 
 	spend(s);
+	if (w->session != 0) {
+		access_check_write(s, w);
+	}
 	if (w->kind == CORONET_WRITE_REQUEST) {
 		apply_request(s, w, is_first);
 		return ((const struct request *)w->data)->id;
@@ -161,6 +164,7 @@ void service_start(struct slot *s)
 	cn_durable_sessions(s->d)->limits = limits;
 	cn_sim_port_open(&ports[s->idx], s->d, &server, (size_t)512 << below(5), &run.sim->now);
 	ports[s->idx].handshake_cost = cost_ppm != 0 ? below(run.sim->opt.token / 8) : 0;
+	access_start(s);
 }
 
 cn_ns service_busy_until(const struct slot *s)
@@ -190,6 +194,7 @@ void service_begin(void)
 			.unread = 2000,
 			.all_unread = 2000 + below(3000)};
 	}
+	access_begin();
 	clients_begin();
 }
 
@@ -217,6 +222,10 @@ static bool comes_true(bool (*condition)(void))
 void service_end(void)
 {
 	EXPECT(comes_true(clients_are_done), "V7", "a client makes no progress");
+	if (access_is_on()) {
+		access_remove_names();
+		EXPECT(comes_true(access_is_enforced), "V8", "a session outlasts its name");
+	}
 	clients_kill();
 	EXPECT(comes_true(all_is_over), "V7", "a session or a timer is left");
 	for (uint32_t i = 0; i < events.n && all_is_over(); i++) {
@@ -234,6 +243,7 @@ void service_close(void)
 	for (uint32_t i = 0; i < SLOTS_MAX; i++) {
 		cn_buffer_free(&saved[i]);
 	}
+	access_close();
 	free(events.at);
 	memset(&events, 0, sizeof events);
 }

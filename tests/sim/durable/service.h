@@ -5,12 +5,14 @@
  *
  *   service.c the replicas' side, and what the history says of sessions and timers
  *   clients.c the clients, and the predicates on what they see
+ *   access.c  the replicas' access files, and the predicates on identities
  *
  * D3 covers requests too. V1: a request that is done is in the history, and a resumed session tells
  * exactly how many are. V2: a session gets each reply once and in order, before its request is
  * done, and loses no unread one in a crash. V3: no answer is stale. V4: each timer fires once, and
  * not early. V5: a follower gets the history. V6: no client ends without a cause. V7: after the
- * faults all calls complete, all timers fire, and dead clients' sessions end.
+ * faults all calls complete, all timers fire, and dead clients' sessions end. V8: a session has the
+ * identity of all its clients, and is revoked if, and only if, that has lost its right.
  */
 #ifndef CN_SIM_DURABLE_SERVICE_H
 #define CN_SIM_DURABLE_SERVICE_H
@@ -20,7 +22,8 @@
 
 struct request {
 	uint32_t id;          /**< in run.writes */
-	uint32_t padding_len; /**< of its replies [bytes] */
+	uint16_t padding_len; /**< of its replies [bytes] */
+	char identity;        /**< of its client; 0: none */
 	uint64_t other;       /**< a session that gets a reply too */
 	cn_ns delay;          /**< of a timer; 0: none */
 };
@@ -36,6 +39,19 @@ uint64_t service_reply_index(uint64_t session, uint64_t serial);
 uint64_t service_n_requests(uint64_t session);
 /** Whether the history has ended the session, or dropped its replies. */
 bool service_has_ended(uint64_t session);
+
+bool access_is_on(void);
+/** Whether a replica's file has ever denied this identity its right. */
+bool access_may_refuse(char identity);
+void access_begin(void);
+void access_start(struct slot *s);
+/** Checks a request or a session's end. */
+void access_check_write(struct slot *s, const struct coronet_write *w);
+/** Takes two names' rights away at all replicas, for good. */
+void access_remove_names(void);
+/** Whether no replica has a session of those names. */
+bool access_is_enforced(void);
+void access_close(void);
 
 void clients_begin(void);
 /** Whether all have their calls completed, and have followed to the end. */

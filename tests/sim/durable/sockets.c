@@ -97,6 +97,15 @@ static bool host_shake_hands(void *env)
 	return !cn_list_empty(&port->arrivals);
 }
 
+static bool host_send_page(void *env, const struct cn_session_page *page, size_t len)
+{
+	struct cn_sim_port *port = env;
+
+	port->n_pages++;
+	port->n_rows = (len - offsetof(struct cn_session_page, rows)) / sizeof *page->rows;
+	return true;
+}
+
 void cn_sim_port_open(struct cn_sim_port *port, struct cn_durable *d,
 	const struct cn_server_limits *limits, size_t window, const cn_ns *now)
 {
@@ -110,7 +119,7 @@ void cn_sim_port_open(struct cn_sim_port *port, struct cn_durable *d,
 	cn_list_init(&port->arrivals);
 	cn_server_init(port->server, d,
 		&(struct cn_server_host){*limits, name, host_transmit, host_close, host_shake_hands,
-			port, host_clock},
+			port, host_clock, .send_page = host_send_page},
 		port->server + 1);
 }
 
@@ -214,7 +223,10 @@ cn_ns cn_sim_caller_transmit(struct cn_sim_caller *c, cn_ns now, struct cn_sim_p
 		c->socket = cn_sim_connect(&ports[p->address]);
 	}
 	if (c->socket != NULL && c->socket->port != NULL) {
-		c->socket->connection.read_only = c->has_read_key;
+		if (c->socket->connection.phase == CN_CONNECTION_NEW) {
+			c->socket->connection.read_only = c->has_read_key;
+			c->socket->connection.identity = c->identity;
+		}
 		(void)move(&p->output, &c->socket->up, c->socket->port->window - c->socket->up.len);
 	}
 	return next;

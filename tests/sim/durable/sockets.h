@@ -27,8 +27,9 @@ struct cn_sim_port {
 	cn_ns handshake_cost;    /**< of each; 0: a connection is accepted at once */
 	size_t window;           /**< that a socket holds in each direction [bytes] */
 	const cn_ns *now;
-	bool is_foreign;  /**< it greets as a replica of another group */
-	cn_ns busy_until; /**< its process is in a callback */
+	bool is_foreign;        /**< it greets as a replica of another group */
+	cn_ns busy_until;       /**< its process is in a callback */
+	size_t n_pages, n_rows; /**< of the list of sessions that it has sent; of the last */
 };
 
 struct cn_sim_caller {
@@ -36,6 +37,7 @@ struct cn_sim_caller {
 	struct cn_sim_socket *socket;
 	uint64_t attempt;
 	bool has_read_key;
+	struct cn_service_identity identity; /**< in its certificate; empty: it has a key */
 };
 
 void cn_sim_port_open(struct cn_sim_port *port, struct cn_durable *d,

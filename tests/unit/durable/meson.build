@@ -28,6 +28,9 @@ test('durable_service', executable('test_durable_service', 'test_durable_service
 test('service_failover', executable('test_service_failover', 'test_service_failover.c',
     '../../sim/mutants.c', dependencies: [dep_unit, dep_durable_bed]),
   env: {'MALLOC_PERTURB_': '0'}, suite: 'unit', timeout: 120)
+test('service_access', executable('test_service_access', 'test_service_access.c',
+    service_access_file, '../../sim/mutants.c', dependencies: [dep_unit, dep_durable_bed]),
+  env: {'MALLOC_PERTURB_': '0'}, suite: 'unit', timeout: 120)
 test('service_load', executable('test_service_load', 'test_service_load.c',
     '../../sim/mutants.c', dependencies: [dep_unit, dep_durable_bed]),
   env: {'MALLOC_PERTURB_': '0'}, suite: 'unit', timeout: 120)

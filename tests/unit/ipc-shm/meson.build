@@ -46,3 +46,5 @@ dep_group_bed = declare_dependency(sources: [files('group_bed.c'), group_core],
 test('ipc_group', executable('test_group', 'test_group.c',
   link_args: '-Wl,--wrap=calloc,--wrap=realloc', dependencies: [dep_unit, dep_group_bed]),
   suite: 'unit')
+test('access', executable('test_access', 'test_access.c', service_access_file, service_refusals,
+    dependencies: [dep_unit, dep_replica_report, dep_service]), suite: 'unit')

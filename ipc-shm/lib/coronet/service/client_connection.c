@@ -34,7 +34,7 @@ static void open_socket(struct coronet_client *c, unsigned key)
 		return;
 	}
 	cn_tls_open(&c->tls, socket(to->sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0),
-		&c->keys, false);
+		&c->keys, c->addresses.hosts[c->target.host].address.host);
 	c->tls.key = key;
 	if (c->tls.error == CS_OK && connect(c->tls.fd, to, sizeof c->target.to) != 0 &&
 		errno != EINPROGRESS) {
@@ -67,6 +67,9 @@ static void read_keys_again(struct coronet_client *c)
 	if (c->key_file != NULL && cn_service_keys_read(c->key_file, &c->keys.full, c->key_fault,
 					   sizeof c->key_fault)) {
 		c->key_fault[0] = '\0';
+	}
+	if (cn_watched_files_changed(&c->keys.certificates.files)) {
+		cn_certificates_reload(&c->keys.certificates);
 	}
 }
 
@@ -117,19 +120,36 @@ static bool try_next_key(struct coronet_client *c)
 	return true;
 }
 
+static void explain_handshake(struct coronet_client *c)
+{
+	const struct cn_tls *t = &c->tls;
+	const bool is_certified = c->keys.certificates.context != NULL;
+	char fault[160];
+
+	if (t->peer.verify_error != 0) {
+		(void)snprintf(c->cause, sizeof c->cause, "the replica's certificate %s",
+			cn_tls_peer_fault(&t->peer, false, fault, sizeof fault));
+	} else if (is_certified && cn_tls_peer_objection(t->alert) != NULL) {
+		(void)snprintf(c->cause, sizeof c->cause,
+			"the replica refuses this client's certificate, which %s",
+			cn_tls_peer_objection(t->alert));
+	} else if (cn_tls_is_allowed(c->cause, sizeof c->cause)) {
+		(void)snprintf(c->cause, sizeof c->cause,
+			"the TLS handshake has failed (%s): the replica %s, or its OpenSSL forbids "
+			"the handshake",
+			t->reason != NULL ? t->reason : "no reason",
+			is_certified ? "takes no certificates"
+				     : "has another key, only certificates, or `cleartext`");
+	}
+}
+
 static const char *cause_of_loss(struct coronet_client *c)
 {
 	if (c->target.to.any.sa_family == AF_UNSPEC) {
 		return "the name has no address";
 	}
 	if (c->tls.error == CS_ERR_SECURITY) {
-		if (cn_tls_is_allowed(c->cause, sizeof c->cause)) {
-			(void)snprintf(c->cause, sizeof c->cause,
-				"the TLS handshake has failed (%s): the replica has another key, "
-				"or "
-				"`cleartext`, or its OpenSSL forbids the handshake",
-				c->tls.reason != NULL ? c->tls.reason : "no reason");
-		}
+		explain_handshake(c);
 		return c->cause;
 	}
 	if (c->tls.reason != NULL) {
@@ -137,7 +157,7 @@ static const char *cause_of_loss(struct coronet_client *c)
 		return c->cause;
 	}
 	if (c->tls.ssl == NULL && c->tls.has_sent && c->protocol.phase == CN_PHASE_GREETING) {
-		return "the replica has hung up at once; it may expect a key";
+		return "the replica has hung up at once; it may expect a key or a certificate";
 	}
 	return c->tls.cause != 0 ? strerror_r(c->tls.cause, c->cause, sizeof c->cause)
 				 : "the replica has hung up";
@@ -145,6 +165,12 @@ static const char *cause_of_loss(struct coronet_client *c)
 
 static void note_refusal(struct coronet_client *c)
 {
+	const struct cn_service_client *p = &c->protocol;
+
+	/* That one replica is not ready says less than that another denies access. */
+	if (p->refusal == CS_ERR_ACCESS && p->n_refusals == 0) {
+		return;
+	}
 	(void)snprintf(c->refusal, sizeof c->refusal, "%s", c->protocol.why);
 	c->refuser = c->target;
 }

@@ -172,11 +172,14 @@ CN_PUBLIC const char *coronet_client_explain(coronet_client_t client)
 	char place[336];
 	char more[96] = "";
 	char names[352] = "";
+	const char *fault;
 	bool is_refused;
 
 	if (p == NULL || p->phase == CN_PHASE_READY) {
 		return "";
 	}
+	fault = client->key_fault[0] != '\0' ? client->key_fault
+					     : client->keys.certificates.files.fault;
 	is_refused = client->refusal[0] != '\0';
 	cn_address_list_name(&client->addresses, is_refused ? &client->refuser : &client->lost,
 		place, sizeof place);
@@ -189,7 +192,9 @@ CN_PUBLIC const char *coronet_client_explain(coronet_client_t client)
 	(void)snprintf(client->why, sizeof client->why, "%s%s: %s%s.%s%s%s%s",
 		p->phase == CN_PHASE_ENDED ? "" : "No replica serves this client. ", place,
 		is_refused ? client->refusal : p->why, more, names[0] != '\0' ? " " : "", names,
-		client->key_fault[0] != '\0' ? " The old key stays in use: " : "",
-		client->key_fault);
+		fault[0] == '\0'             ? ""
+		: fault == client->key_fault ? " The old key stays in use: "
+					     : " The old certificates stay in use: ",
+		fault);
 	return client->why;
 }

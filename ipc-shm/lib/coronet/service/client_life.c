@@ -27,8 +27,13 @@ static const char *fault_of(const struct coronet_client_config *c)
 	if (c->addresses == NULL) {
 		return "`addresses` is empty.";
 	}
-	if ((c->key_file != NULL) == c->cleartext) {
-		return "Set either `key_file` or `cleartext`.";
+	if ((c->cert_file != NULL) != (c->private_key_file != NULL) ||
+		(c->cert_file != NULL) != (c->ca_file != NULL)) {
+		return "`cert_file`, `private_key_file` and `ca_file` go together. `key_file` is "
+		       "for a shared key.";
+	}
+	if ((c->key_file != NULL) + (c->cert_file != NULL) + c->cleartext != 1) {
+		return "Set either `key_file` or `cleartext`, or else `cert_file`.";
 	}
 	if (c->name != NULL ? c->read_only || strlen(c->name) - 1 >= CORONET_SESSION_NAME_MAX
 			    : c->resume) {
@@ -67,7 +72,6 @@ static const char *read_config(
 static cs_error_t read_keys(struct coronet_client *c, const char *path)
 {
 	struct stat st;
-	char *directory;
 
 	if (!cn_service_keys_read(path, &c->keys.full, c->why, sizeof c->why)) {
 		return CS_ERR_ACCESS;
@@ -75,13 +79,17 @@ static cs_error_t read_keys(struct coronet_client *c, const char *path)
 	if (stat(path, &st) == 0 && !S_ISREG(st.st_mode)) {
 		return CS_OK;
 	}
-	directory = path[0] != '/' ? getcwd(NULL, 0) : NULL;
-	if (asprintf(&c->key_file, "%s%s%s", directory != NULL ? directory : "",
-		    directory != NULL ? "/" : "", path) < 0) {
-		c->key_file = NULL;
-	}
-	free(directory);
-	return c->key_file != NULL ? CS_OK : CS_ERR_NO_MEMORY;
+	return cn_path_make_absolute(path, &c->key_file) ? CS_OK : CS_ERR_NO_MEMORY;
+}
+
+static cs_error_t read_certificates(
+	struct coronet_client *c, const struct coronet_client_config *config)
+{
+	const cs_error_t err = cn_certificates_open(config->cert_file, config->private_key_file,
+		config->ca_file, &c->keys.certificates);
+
+	(void)snprintf(c->why, sizeof c->why, "%s", c->keys.certificates.files.fault);
+	return err;
 }
 
 /* Connecting. */
@@ -92,7 +100,8 @@ static cs_error_t prepare(struct coronet_client *c, const struct coronet_client_
 		cn_address_list_open(&c->addresses, config->addresses, c->why, sizeof c->why);
 	uint64_t random;
 
-	err = err == CS_OK && !config->cleartext ? read_keys(c, config->key_file) : err;
+	err = err == CS_OK && config->key_file != NULL ? read_keys(c, config->key_file) : err;
+	err = err == CS_OK && config->cert_file != NULL ? read_certificates(c, config) : err;
 	if (err != CS_OK) {
 		return err;
 	}
@@ -128,7 +137,7 @@ static cs_error_t await_replica(struct coronet_client *c)
 	if (p->n_connections != 0 || p->error != CS_OK) {
 		return p->error;
 	}
-	/* Those that have answered have all refused the client's key or version. */
+	/* Those that have answered have all refused the client's key, certificate or version. */
 	return p->refusal != CS_OK && p->refusal != CS_ERR_FAILED_OPERATION ? p->refusal
 									    : CS_ERR_TIMEOUT;
 }
@@ -140,6 +149,7 @@ static void destroy(struct coronet_client *c)
 	cn_address_list_close(&c->addresses);
 	cn_service_client_fini(&c->protocol);
 	cn_buffer_free(&c->writes);
+	cn_certificates_close(&c->keys.certificates);
 	explicit_bzero(&c->keys, sizeof c->keys);
 	free(c->key_file);
 	free(c);

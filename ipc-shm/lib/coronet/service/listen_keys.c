@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Reads a replica's key files; see listen_keys.h. */
+/* Reads a replica's keys, certificates and access file; see listen_keys.h. */
 #include "ipc-shm/lib/coronet/service/listen_keys.h"
 
 #include "ipc-shm/replication/service/times.h"
@@ -8,21 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
-
-/** Symbolic links stay, since replacing one is a way to replace the file. @return false: memory */
-static bool make_absolute(const char *path, char **ret)
-{
-	char *directory = path != NULL && path[0] != '/' ? getcwd(NULL, 0) : NULL;
-
-	if (directory == NULL) {
-		*ret = path != NULL ? strdup(path) : NULL;
-	} else if (asprintf(ret, "%s/%s", directory, path) < 0) {
-		*ret = NULL;
-	}
-	free(directory);
-	return path == NULL || *ret != NULL;
-}
 
 static bool is_file(const char *path)
 {
@@ -55,41 +40,112 @@ static cs_error_t read_files(struct cn_listen_keys *k)
 	const cs_error_t err = read_both(k, &keys);
 
 	if (err == CS_OK) {
-		k->keys = keys;
+		k->keys.full = keys.full;
+		k->keys.read_only = keys.read_only;
 	}
 	explicit_bzero(&keys, sizeof keys);
+	return err;
+}
+
+static bool read_access(struct cn_listen_keys *k)
+{
+	struct cn_watched_files *w = &k->access_file;
+	struct cn_file_text file;
+	char why[192] = "can be changed by all users; run chmod o-w on it";
+	bool ok = cn_watched_files_read(w, 0, "access file", &file);
+
+	if (ok && ((file.mode & S_IWOTH) ||
+			  !cn_access_parse(file.text, file.len, &k->access, why, sizeof why))) {
+		ok = cn_watched_files_blame(w, 0, "access file", why);
+	}
+	if (ok) {
+		w->fault[0] = '\0';
+	}
+	cn_file_text_free(&file);
+	return ok;
+}
+
+static cs_error_t open_certificates(
+	const struct coronet_replica_config *config, struct cn_listen_keys *k)
+{
+	struct cn_certificates *c = &k->keys.certificates;
+	cs_error_t err = cn_certificates_open(
+		config->cert_file, config->private_key_file, config->ca_file, c);
+
+	if (err == CS_OK && !cn_watched_files_open(&config->access_file, 1, &k->access_file)) {
+		err = CS_ERR_NO_MEMORY;
+	}
+	err = err == CS_OK && !read_access(k) ? CS_ERR_ACCESS : err;
+	(void)snprintf(k->fault, sizeof k->fault, "%s",
+		c->files.fault[0] != '\0' ? c->files.fault : k->access_file.fault);
 	return err;
 }
 
 cs_error_t cn_listen_keys_open(
 	const struct coronet_replica_config *config, struct cn_listen_keys *ret)
 {
+	cs_error_t err;
+
 	*ret = (struct cn_listen_keys){0};
-	if (!make_absolute(config->key_file, &ret->path) ||
-		!make_absolute(config->read_key_file, &ret->read_path)) {
+	if (!cn_path_make_absolute(config->key_file, &ret->path) ||
+		!cn_path_make_absolute(config->read_key_file, &ret->read_path)) {
 		(void)snprintf(ret->fault, sizeof ret->fault, "There is no memory.");
 		return CS_ERR_NO_MEMORY;
 	}
-	if (ret->path == NULL) {
+	if (ret->path == NULL && config->cert_file == NULL) {
 		return CS_OK;
 	}
 	ret->is_forbidden = !cn_tls_is_allowed(ret->prohibition, sizeof ret->prohibition);
+	err = config->cert_file != NULL ? open_certificates(config, ret) : CS_OK;
+	if (err != CS_OK || ret->path == NULL) {
+		return err;
+	}
 	ret->follows_files =
 		is_file(ret->path) && (ret->read_path == NULL || is_file(ret->read_path));
 	return read_files(ret);
 }
 
-void cn_listen_keys_refresh(struct cn_listen_keys *k, cn_ns now)
+static void refresh_certificates(struct cn_listen_keys *k, cn_ns now)
+{
+	struct cn_certificates *c = &k->keys.certificates;
+	const char *lapse;
+
+	if (cn_watched_files_due(&c->files, now)) {
+		cn_certificates_reload(c);
+	}
+	lapse = cn_certificates_lapse(c);
+	if (c->files.fault[0] != '\0') {
+		(void)snprintf(k->certificate_fault, sizeof k->certificate_fault,
+			"The earlier certificates stay in use%s. %s",
+			lapse != NULL ? ", and are not valid now" : "", c->files.fault);
+	} else {
+		(void)snprintf(k->certificate_fault, sizeof k->certificate_fault,
+			lapse != NULL ? "Clients refuse the certificate in `cert_file`, which %s."
+				      : "%s",
+			lapse != NULL ? lapse : "");
+	}
+}
+
+bool cn_listen_keys_refresh(struct cn_listen_keys *k, cn_ns now)
 {
 	if (k->follows_files && now >= k->read_at) {
 		k->read_at = now + CN_SERVER_KEYS_INTERVAL;
 		(void)read_files(k); /* `fault` tells */
 	}
+	if (k->keys.certificates.context == NULL || now < k->check_at) {
+		return false;
+	}
+	k->check_at = now + CN_SERVER_FILES_INTERVAL;
+	refresh_certificates(k, now);
+	return cn_watched_files_due(&k->access_file, now) && read_access(k);
 }
 
 void cn_listen_keys_close(struct cn_listen_keys *k)
 {
 	free(k->path);
 	free(k->read_path);
+	cn_certificates_close(&k->keys.certificates);
+	cn_watched_files_close(&k->access_file);
+	cn_access_free(&k->access);
 	explicit_bzero(k, sizeof *k);
 }

@@ -6,6 +6,7 @@
  */
 #include "ipc-shm/lib/coronet/service/listener.h"
 
+#include "ipc-shm/lib/coronet/service/listen_clients.h"
 #include "rings/base/clock.h"
 #include "rings/base/descriptor.h"
 
@@ -94,6 +95,24 @@ static cn_ns host_clock(void *env)
 	return cn_clock_now();
 }
 
+static void host_refused(struct cn_service_connection *base, enum cn_service_goodbye why)
+{
+	const struct connection *c = (struct connection *)base;
+	char cause[CN_REFUSAL_TEXT_MAX];
+
+	cn_listen_client_cause(&c->tls, why, cause, sizeof cause);
+	cn_refusals_note(&listener_of(c)->refusals, base->address, cause,
+		cn_clock_read(CLOCK_REALTIME) / CN_SEC(1));
+}
+
+static bool host_send_page(void *env, const struct cn_session_page *page, size_t len)
+{
+	const struct cn_service_listener *l = env;
+
+	return cn_replica_send_parts(l->group, CN_SESSION_LIST_KIND, CORONET_AGREED,
+		(struct cn_replica_part[]){{page, len}, {NULL, 0}});
+}
+
 /** @return false if the connection is gone */
 static bool receive(struct connection *c, uint32_t events)
 {
@@ -102,7 +121,6 @@ static bool receive(struct connection *c, uint32_t events)
 	if (cn_server_wants_input(&c->base)) {
 		cn_tls_receive(&c->tls, &c->base.input);
 	}
-	c->base.read_only = c->tls.is_read_only;
 	if (c->base.input.len == len &&
 		(c->tls.error != CS_OK || (events & (EPOLLERR | EPOLLHUP)))) {
 		cn_server_drop(&c->base, c->tls.error == CS_ERR_SECURITY);
@@ -146,6 +164,9 @@ static void step_handshake(struct connection *c, uint32_t events)
 		return;
 	}
 	c->stage = c->tls.ssl == NULL || c->tls.is_secure ? OPEN : SHAKES_HANDS;
+	if (c->stage == OPEN) {
+		cn_listen_client_identify(&c->tls, &c->base);
+	}
 	if (!watch(c, EPOLL_CTL_MOD,
 		    c->stage == OPEN
 			    ? READABLE
@@ -169,9 +190,12 @@ static void accept_one(struct cn_service_listener *l, unsigned i)
 {
 	struct connection *c = calloc(1, sizeof *c);
 	struct pollfd socket = {-1, POLLIN | POLLRDHUP, 0};
+	struct sockaddr_storage from;
+	socklen_t from_len = sizeof from;
 
 	if (c != NULL) {
-		socket.fd = accept4(l->ports.fds[i], NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+		socket.fd = accept4(l->ports.fds[i], (struct sockaddr *)&from, &from_len,
+			SOCK_NONBLOCK | SOCK_CLOEXEC);
 	}
 	if (socket.fd < 0) {
 		rest_port(l, i, errno == EAGAIN || errno == ECONNABORTED);
@@ -179,7 +203,8 @@ static void accept_one(struct cn_service_listener *l, unsigned i)
 		return;
 	}
 	cn_list_init(&c->ready);
-	cn_tls_open(&c->tls, socket.fd, &l->keys.keys, true);
+	cn_tls_open(&c->tls, socket.fd, &l->keys.keys, NULL);
+	cn_listen_client_address((struct sockaddr *)&from, from_len, c->base.address);
 	cn_server_accept(&l->server, &c->base);
 	if (c->tls.error != CS_OK || !watch(c, EPOLL_CTL_ADD, READABLE | EPOLLONESHOT)) {
 		cn_server_drop(&c->base, true);
@@ -219,7 +244,10 @@ size_t cn_service_listener_poll(struct cn_service_listener *l, cn_ns now)
 	const int n = l->epoll_fd >= 0 ? epoll_wait(l->epoll_fd, events, max, 0) : 0;
 
 	l->polled_at = now;
-	cn_listen_keys_refresh(&l->keys, now);
+	if (cn_listen_keys_refresh(&l->keys, now)) {
+		cn_server_set_access(&l->server, &l->keys.access);
+	}
+	cn_refusals_tick(&l->refusals, now);
 	if (l->paused != 0 && now >= l->paused_until) {
 		l->callers |= l->paused;
 		l->paused = 0;
@@ -246,11 +274,25 @@ size_t cn_service_listener_poll(struct cn_service_listener *l, cn_ns now)
 void cn_service_listener_describe(
 	const struct cn_service_listener *l, struct cn_durable_status *ret)
 {
+	/* A report has one warning. These can last for weeks, and must not hide a failed
+	 * revocation. */
+	const bool is_minor = ret->warning == CN_WARNING_CLOCK ||
+			      ret->warning == CN_WARNING_FALLBACK ||
+			      ret->warning == CN_WARNING_UNSTORED;
+	const bool has_bad_file =
+		l->keys.access_file.fault[0] != '\0' || l->keys.certificate_fault[0] != '\0';
+
 	cn_server_describe(&l->server, &ret->service);
-	if (ret->warning != CN_WARNING_NONE) {
+	if (ret->warning != CN_WARNING_NONE && !(is_minor && has_bad_file)) {
 		return;
 	}
-	if (l->keys.is_forbidden) {
+	if (l->keys.access_file.fault[0] != '\0') {
+		ret->warning = CN_WARNING_ACCESS_FILE;
+		ret->service_fault = l->keys.access_file.fault;
+	} else if (l->keys.certificate_fault[0] != '\0') {
+		ret->warning = CN_WARNING_CERTIFICATE;
+		ret->service_fault = l->keys.certificate_fault;
+	} else if (l->keys.is_forbidden) {
 		ret->warning = CN_WARNING_TLS;
 		ret->service_fault = l->keys.prohibition;
 	} else if (l->keys.fault[0] != '\0') {
@@ -310,6 +352,7 @@ cs_error_t cn_service_listener_open(struct cn_replica_base *r, struct cn_durable
 		return CS_ERR_NO_MEMORY;
 	}
 	l->epoll_fd = -1;
+	l->group = r->group;
 	cn_list_init(&l->handshakes);
 	cn_server_init(&l->server, protocol,
 		&(struct cn_server_host){.limits = limits,
@@ -318,11 +361,17 @@ cs_error_t cn_service_listener_open(struct cn_replica_base *r, struct cn_durable
 			.close = host_close,
 			.shake_hands = host_shake_hands,
 			.env = l,
-			.clock = host_clock},
+			.clock = host_clock,
+			.refused = host_refused,
+			.send_page = host_send_page},
 		l->recent);
 	err = cn_listen_keys_open(&r->config, &l->keys);
 	if (err != CS_OK) {
 		return cn_replica_refuse(r->group, err, "%s", l->keys.fault);
+	}
+	if (r->config.cert_file != NULL) {
+		cn_durable_want_identities(protocol);
+		cn_server_set_access(&l->server, &l->keys.access);
 	}
 	return r->config.listen != NULL ? open_ports(l, r->config.listen, r->group) : CS_OK;
 }

@@ -6,6 +6,7 @@
 #include "ipc-shm/lib/coronet/replica_kind.h"
 #include "ipc-shm/lib/coronet/service/listen_keys.h"
 #include "ipc-shm/lib/coronet/service/listen_ports.h"
+#include "ipc-shm/lib/coronet/service/refusals.h"
 #include "ipc-shm/replication/service/server.h"
 
 struct cn_service_listener {
@@ -19,6 +20,8 @@ struct cn_service_listener {
 	struct cn_list handshakes; /**< connections whose next step can be done, in this order */
 	struct cn_listen_keys keys;
 	char loopback[80]; /**< `listen`, if only this host can reach it though it has a name */
+	struct cn_refusals refusals;
+	struct cn_group *group;
 	struct cn_server server;
 	uint64_t recent[];
 };

@@ -24,9 +24,11 @@
  */
 #define KEY_RECORDS     4096u
 #define KEY_RECORDS_MAX (1u << 24)
+/** In the chain of a peer, each of which costs the check of a signature. */
+#define INTERMEDIATES_MAX 8
 
 static pthread_once_t once = PTHREAD_ONCE_INIT;
-/** Shared by the process's connections, and never freed; NULL if OpenSSL refuses the settings. */
+/** For all sides without certificates, and never freed; NULL if OpenSSL refuses the settings. */
 static SSL_CTX *context;
 static const char *context_reason;
 static BIO_METHOD *socket_method;
@@ -127,6 +129,7 @@ static unsigned find_key(SSL *ssl, const char *identity, unsigned char *secret, 
 	struct cn_tls *t = SSL_get_app_data(ssl);
 	const struct cn_service_key *key = cn_service_keys_find(&t->keys->read_only, identity);
 
+	t->has_offered_key = true;
 	/* A client may offer several identities, and has to prove only one. */
 	t->is_read_only |= key != NULL;
 	key = key != NULL ? key : cn_service_keys_find(&t->keys->full, identity);
@@ -137,43 +140,81 @@ static unsigned find_key(SSL *ssl, const char *identity, unsigned char *secret, 
 	return sizeof key->secret;
 }
 
-static void make_context(void)
+static int verify_peer(X509_STORE_CTX *chain, void *env)
 {
-	SSL_CTX *c;
+	SSL *ssl = X509_STORE_CTX_get_ex_data(chain, SSL_get_ex_data_X509_STORE_CTX_idx());
+	struct cn_tls *t = SSL_get_app_data(ssl);
 
-	ERR_clear_error();
-	c = SSL_CTX_new(TLS_method());
-	socket_method = BIO_meth_new(BIO_TYPE_SOURCE_SINK, "coronet");
-	if (c == NULL || socket_method == NULL || !BIO_meth_set_read(socket_method, bio_read) ||
-		!BIO_meth_set_write(socket_method, bio_write) ||
-		!BIO_meth_set_ctrl(socket_method, bio_control) ||
-		!SSL_CTX_set_min_proto_version(c, TLS1_3_VERSION) ||
+	(void)env;
+	return cn_tls_peer_verify(ssl, chain, &t->peer);
+}
+
+/* Contexts. */
+
+static SSL_CTX *new_context(void)
+{
+	SSL_CTX *c = SSL_CTX_new(TLS_method());
+
+	if (c == NULL || !SSL_CTX_set_min_proto_version(c, TLS1_3_VERSION) ||
 		!SSL_CTX_set_num_tickets(c, 0) ||
 		!SSL_CTX_set_ciphersuites(c, "TLS_AES_128_GCM_SHA256") ||
 		/* A stranger must not choose a key exchange that takes milliseconds. */
 		(!SSL_CTX_set1_groups_list(c, (char[]){"X25519:P-256"}) &&
 			!SSL_CTX_set1_groups_list(c, (char[]){"P-256"}))) {
-		context_reason = take_reason();
 		SSL_CTX_free(c);
-		return;
+		return NULL;
 	}
-	SSL_CTX_set_psk_client_callback(c, offer_key);
 	SSL_CTX_set_psk_server_callback(c, find_key);
 	(void)SSL_CTX_set_session_cache_mode(c, SSL_SESS_CACHE_OFF);
 	(void)SSL_CTX_set_read_ahead(c, 1);
 	(void)SSL_CTX_set_mode(c, SSL_MODE_ENABLE_PARTIAL_WRITE |
 					  SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER |
 					  SSL_MODE_RELEASE_BUFFERS);
-	context = c;
+	return c;
+}
+
+SSL_CTX *cn_tls_new_certified_context(void)
+{
+	SSL_CTX *c = new_context();
+
+	/* A server that verifies takes a pre-shared key only if it has a session id context. */
+	if (c == NULL || !SSL_CTX_set_session_id_context(c, (const unsigned char *)"coronet", 7) ||
+		/* Any certificate in the CA file is a root of trust, also an intermediate. */
+		!X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(c), X509_V_FLAG_PARTIAL_CHAIN)) {
+		SSL_CTX_free(c);
+		return NULL;
+	}
+	SSL_CTX_set_verify(c, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
+	SSL_CTX_set_verify_depth(c, INTERMEDIATES_MAX);
+	SSL_CTX_set_cert_verify_callback(c, verify_peer, NULL);
+	(void)SSL_CTX_set_mode(c, SSL_MODE_NO_AUTO_CHAIN);
+	return c;
+}
+
+static void make_context(void)
+{
+	ERR_clear_error();
+	socket_method = BIO_meth_new(BIO_TYPE_SOURCE_SINK, "coronet");
+	if (socket_method != NULL && BIO_meth_set_read(socket_method, bio_read) &&
+		BIO_meth_set_write(socket_method, bio_write) &&
+		BIO_meth_set_ctrl(socket_method, bio_control)) {
+		context = new_context();
+	}
+	if (context != NULL) {
+		SSL_CTX_set_psk_client_callback(context, offer_key);
+	} else {
+		context_reason = take_reason();
+	}
 }
 
 /** @return a side of a connection without its transport, or NULL */
 static SSL *new_side(struct cn_tls *t, bool is_server)
 {
+	SSL_CTX *certified = t->keys->certificates.context;
 	SSL *ssl;
 
 	(void)pthread_once(&once, make_context);
-	ssl = context != NULL ? SSL_new(context) : NULL;
+	ssl = context != NULL ? SSL_new(certified != NULL ? certified : context) : NULL;
 	if (ssl == NULL || !SSL_set_app_data(ssl, t)) {
 		SSL_free(ssl);
 		return NULL;
@@ -202,20 +243,21 @@ static void leave(const struct cn_tls *t)
 	}
 }
 
-void cn_tls_open(struct cn_tls *t, int fd, const struct cn_tls_keys *keys, bool is_server)
+void cn_tls_open(struct cn_tls *t, int fd, const struct cn_tls_keys *keys, const char *host)
 {
+	const bool is_certified = keys->certificates.context != NULL;
 	BIO *bio;
 
 	*t = (struct cn_tls){.fd = fd, .keys = keys, .error = CS_OK};
 	if (fd < 0 || setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int)) != 0) {
 		fail(t, CS_ERR_TRY_AGAIN, errno);
 	}
-	if (t->error != CS_OK || keys->full.n == 0) {
+	if (t->error != CS_OK || (keys->full.n == 0 && !is_certified)) {
 		return;
 	}
 	t->pid = getpid();
 	cn_fork_guard_enter(CN_GUARD_OPENSSL);
-	t->ssl = new_side(t, is_server);
+	t->ssl = new_side(t, host == NULL);
 	bio = t->ssl != NULL ? BIO_new(socket_method) : NULL;
 	if (bio != NULL) {
 		BIO_set_data(bio, t);
@@ -223,6 +265,11 @@ void cn_tls_open(struct cn_tls *t, int fd, const struct cn_tls_keys *keys, bool 
 	} else {
 		fail(t, context != NULL ? CS_ERR_TRY_AGAIN : CS_ERR_SECURITY,
 			context != NULL ? ENOMEM : EPROTONOSUPPORT);
+		ERR_clear_error();
+	}
+	if (bio != NULL && is_certified && host != NULL && !cn_tls_peer_expect(t->ssl, host)) {
+		fail(t, CS_ERR_SECURITY, EINVAL);
+		t->peer.verify_error = X509_V_ERR_HOSTNAME_MISMATCH;
 		ERR_clear_error();
 	}
 	cn_fork_guard_leave(CN_GUARD_OPENSSL);
@@ -236,7 +283,14 @@ static int checked(struct cn_tls *t, int rc, cs_error_t error)
 	if (rc <= 0 && outcome == SSL_ERROR_ZERO_RETURN) {
 		fail(t, CS_ERR_TRY_AGAIN, 0);
 	} else if (rc <= 0 && outcome != SSL_ERROR_WANT_READ && outcome != SSL_ERROR_WANT_WRITE) {
-		fail(t, error, EPROTO);
+		const int alert = ERR_GET_REASON(ERR_peek_error()) - SSL_AD_REASON_OFFSET;
+
+		t->alert = ERR_GET_LIB(ERR_peek_error()) == ERR_LIB_SSL && alert > 0 ? alert : 0;
+		/* In TLS 1.3 a client's handshake is complete before its certificate is checked. */
+		fail(t,
+			t->alert != 0 && t->peer.has_certificate && !t->has_data ? CS_ERR_SECURITY
+										 : error,
+			EPROTO);
 		t->reason = take_reason();
 	}
 	return rc;
@@ -280,8 +334,9 @@ static bool shake_hands(struct cn_tls *t)
 {
 	if (t->error == CS_OK && t->ssl != NULL && !t->is_secure &&
 		checked(t, SSL_do_handshake(t->ssl), CS_ERR_SECURITY) == 1) {
-		/* A peer with a certificate completes a handshake without the key. */
-		t->is_secure = SSL_session_reused(t->ssl) == 1;
+		/* A side with only a key also completes a handshake with any certificate. */
+		t->is_secure = SSL_session_reused(t->ssl) == 1 ||
+			       (t->peer.has_certificate && t->peer.verify_error == X509_V_OK);
 		if (!t->is_secure) {
 			fail(t, CS_ERR_SECURITY, EPROTO);
 			t->reason = "the peer has shown a certificate instead of the key";
@@ -305,6 +360,7 @@ void cn_tls_receive(struct cn_tls *t, struct cn_buffer *input)
 		n = t->ssl == NULL
 			    ? receive_raw(t, record, RECORD_MAX)
 			    : checked(t, SSL_read(t->ssl, record, RECORD_MAX), CS_ERR_TRY_AGAIN);
+		t->has_data |= n > 0;
 		cn_buffer_add(input, record, n > 0 ? (size_t)n : 0);
 	}
 	leave(t);

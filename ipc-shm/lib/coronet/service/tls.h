@@ -1,23 +1,27 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A non-blocking TCP connection under TLS 1.3 with a pre-shared key, or in cleartext. OpenSSL never
- * keeps a whole record back, so the socket's readiness says all.
+ * A non-blocking TCP connection under TLS 1.3, with a pre-shared key or with certificates on both
+ * sides; or in cleartext. OpenSSL never keeps a whole record back, so the socket's readiness says
+ * all.
  */
 #ifndef CN_TLS_H
 #define CN_TLS_H
 
+#include "ipc-shm/lib/coronet/service/certificates.h"
 #include "ipc-shm/lib/coronet/service/key_file.h"
+#include "ipc-shm/lib/coronet/service/tls_peer.h"
 #include "ipc-shm/replication/sessions/buffer.h"
 
 #include <corosync/corotypes.h>
 #include <netdb.h>
 
 /**
- * One side's keys. Without any, the connection is in cleartext. A handshake copies its key, so the
- * owner may replace keys between any two calls.
+ * One side's keys and certificates; only a server may have both. Without any, the connection is in
+ * cleartext. A handshake copies what it uses, so the owner may replace them between any two calls.
  */
 struct cn_tls_keys {
 	struct cn_service_keys full, read_only;
+	struct cn_certificates certificates;
 };
 
 /** It must stay in place while it is open. */
@@ -29,9 +33,11 @@ struct cn_tls {
 	pid_t pid;    /**< of the owner; a child of fork() must not end the stream */
 	uint32_t n_records; /**< sent under the present traffic key */
 	bool has_shut_down;
-	bool is_secure;    /**< the handshake is complete */
-	bool is_read_only; /**< the client has shown such a key */
-	bool is_blocked;   /**< the socket had no room: wait until it is writable */
+	bool is_secure;       /**< the handshake is complete */
+	bool is_read_only;    /**< the client has shown such a key */
+	bool has_offered_key; /**< the client has, whether or not the server knows that key */
+	bool has_data;        /**< has arrived, so the peer has accepted the handshake */
+	bool is_blocked;      /**< the socket had no room: wait until it is writable */
 	bool has_sent;
 	bool has_heard; /**< the peer's host has answered; the owner clears it */
 	size_t budget;  /**< that the present call may still take from the socket [bytes] */
@@ -39,10 +45,25 @@ struct cn_tls {
 	cs_error_t error;
 	int cause;          /**< the errno of that end, or 0 */
 	const char *reason; /**< OpenSSL's words for that end, or NULL */
+	int alert;          /**< by which the peer has ended it, or 0 */
+	struct cn_tls_peer peer;
 };
 
-/** Takes over a socket, which may still be connecting; -1 stands for errno. @role owner */
-void cn_tls_open(struct cn_tls *t, int fd, const struct cn_tls_keys *keys, bool is_server);
+/**
+ * Takes over a socket, which may still be connecting; -1 stands for errno.
+ *
+ * @param host that a client has dialled; NULL for a server
+ * @role owner
+ */
+void cn_tls_open(struct cn_tls *t, int fd, const struct cn_tls_keys *keys, const char *host);
+
+/**
+ * Within CN_GUARD_OPENSSL: makes a context that demands the peer's certificate.
+ *
+ * @return NULL, with OpenSSL's error
+ * @role any
+ */
+struct ssl_ctx_st *cn_tls_new_certified_context(void);
 
 /**
  * Tells the peer that all is sent; receiving goes on. If that sets `is_blocked`, call it again.

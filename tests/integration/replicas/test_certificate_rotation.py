@@ -1,0 +1,155 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""Three replicas with certificates: all certificates and the CA are replaced under load, and no
+session ends. With --full, the example in Java submits exactly once through failovers."""
+
+import json
+import os
+import re
+import shutil
+import subprocess
+
+import harness  # noqa: F401
+import netns
+import pki
+import vsrun
+from chain import FIRST_HOST, PATIENCE, Chain
+from checks import expect, expect_equal
+from test_direct import hugepage_settings
+
+
+class CertifiedChain(Chain):
+    """Each replica and client has a folder of files that are replaced as Kubernetes does it."""
+
+    def __init__(self, args, **settings):
+        super().__init__(args, **settings)
+        self.ca = pki.Certificate(self.dir, "first root")
+        self.options.update(key=None, read_key=None)
+        self.issue(self.ca)
+        self.trust(self.ca)
+        for node in self.nodes:
+            pki.mount(self.folder(node), access="".join(f"write host{h}\n" for h in self.hosts))
+        for host in self.hosts:
+            self.client_options[host].update(self.files(host), key=None)
+
+    def folder(self, place):
+        return self.dir / f"secrets{place}"
+
+    def files(self, place):
+        return {path.name: path for path in self.folder(place).glob("[a-z]*")}
+
+    def launch(self, node, **options):
+        return super().launch(node, **self.files(node), **options)
+
+    def issue(self, ca):
+        for place in (*self.nodes, *self.hosts):
+            new = pki.Certificate(self.dir, f"host{place}", issuer=ca, hosts=(self.ip(place),),
+                                  usages=(pki.SERVER if place in self.nodes else pki.CLIENT,))
+            pki.mount(self.folder(place), cert=new.chain, private_key=new.key_file.read_text())
+
+    def trust(self, *authorities):
+        for place in (*self.nodes, *self.hosts):
+            pki.mount(self.folder(place), ca="".join(ca.pem for ca in authorities))
+
+    def await_answer(self, holder, ca, words):
+        """Waits until each replica gives a client with these files this outcome."""
+        def outcome(node):
+            return self.cluster.popen(FIRST_HOST, [
+                f"{self.build}/tests/integration/client_probe", f"to={self.addresses(node)}",
+                f"cert={holder.cert_file}", f"private_key={holder.key_file}", f"ca={ca.cert_file}",
+                "read_only=1"], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                text=True).communicate(timeout=PATIENCE)[0]
+
+        for node in self.nodes:
+            vsrun.wait_for(lambda n=node: words in outcome(n), PATIENCE, lambda n=node: outcome(n))
+
+    def sessions(self):
+        return json.loads(self.admin(1, "sessions", "--json", "ledger"))["sessions"]
+
+
+def rotation(args, **settings):
+    """The manual's three steps. A replica restarts behind each, so that its clients move."""
+    with CertifiedChain(args, hosts=3, client={"pause_ms": 10}, **settings) as g:
+        g.start()
+        g.start_clients()
+        g.whole()
+        before = g.sessions()
+        expect(all(row["address"].startswith(g.ip(int(row["identity"][4:]))) for row in before),
+               f"the list lacks connections: {before}")
+        root = pki.Certificate(g.dir, "second root")
+        middle = pki.Certificate(g.dir, "middle", issuer=root, is_ca=True)
+        old, new = (pki.Certificate(g.dir, f"host{FIRST_HOST}", issuer=ca) for ca in (g.ca, middle))
+        for node, step, probe in ((1, lambda: g.trust(g.ca, root), (new, g.ca, "success")),
+                                  (2, lambda: g.issue(middle), (old, root, "success")),
+                                  (3, lambda: g.trust(root), (old, root, "is from no CA"))):
+            step()
+            g.await_answer(*probe)
+            g.kill(node)
+            g.start(node)
+            g.whole()
+        expect_equal("the sessions", [(row["session"], row["identity"]) for row in g.sessions()],
+                     [(row["session"], row["identity"]) for row in before])
+        expect_equal("the ends of sessions", g.model().ends, {})
+        return g.verdict()
+
+
+def java(args):
+    """One replica hangs behind a request's commit, the next before one; then one is killed."""
+    if not shutil.which("java"):
+        raise vsrun.NotRun("there is no java")
+    with CertifiedChain(args, rate=0) as g:
+        files, out = g.files(FIRST_HOST), g.dir / "java.out"
+        pki.openssl("pkcs12", "-export", "-in", files["cert"], "-inkey", files["private_key"],
+                    "-passout", "pass:secret", "-out", g.dir / "gateway.p12")
+        g.start(1, apply_us=2 * PATIENCE * 10**6)
+        g.start(2, 3)
+        for console in g.running.values():
+            console.wait_ready(3)
+        with open(out, "wb") as f:
+            client = g.cluster.popen(FIRST_HOST, [
+                "java", os.path.join(harness.ROOT, "apps", "examples", "Gateway.java"),
+                g.addresses(), str(g.dir / "gateway.p12"), "secret", str(files["ca"])],
+                stdin=subprocess.PIPE, stdout=f, stderr=f, bufsize=0)
+
+        def submit(first, last, done):
+            client.stdin.write(b"".join(b"%08d\n" % n for n in range(first, last + 1)))
+            vsrun.wait_for(lambda: b"\ndone %d\n" % done in out.read_bytes(), PATIENCE,
+                           lambda: str(out.read_bytes()[-2000:]))
+
+        def serving():
+            return json.loads(g.admin(2, "sessions", "--json", "ledger"))["sessions"][0]["replica"]
+
+        submit(1, 10, 10)
+        g.kill(1)
+        g.start(1)
+        g.running[1].wait_ready(3)
+        g.freeze(frozen := serving())
+        submit(11, 20, 20)
+        g.freeze(frozen, on=False)
+        g.running[frozen].wait_ready(3)
+        victim = serving()
+        submit(21, 2000, 30)
+        g.kill(victim)
+        client.stdin.close()
+        expect(client.wait(PATIENCE) == 0, lambda: str(out.read_bytes()[-2000:]))
+        model, text = g.model(), out.read_bytes()
+        (session, requests), = model.requests.items()
+        expect_equal("the requests", [write.value.to_bytes(8, "little") for write in requests],
+                     [b"%08d" % n for n in range(1, 2001)])
+        serials = [int(n) for n in re.findall(rb"^reply (\d+): ", text, re.MULTILINE)]
+        expect(len(serials) >= 2000 and serials == list(range(1, len(serials) + 1)), "the replies")
+        expect_equal("the session's end", model.ends, {session: 1})
+        return f"2000 requests, {text.count(b'gateway: ')} lost connections"
+
+
+def main():
+    args = vsrun.arguments(__doc__)
+    parts = [("udpu", rotation)]
+    if args.full:
+        parts += [("java", java), ("hugepages", lambda a: rotation(
+            a, kind=netns.CoronetDpdk.of_build(a.build), **hugepage_settings()))]
+    vsrun.parts(args, parts)
+
+
+if __name__ == "__main__":
+    main()

@@ -279,6 +279,8 @@ MUTANTS = {
     "durable_slow_is_copy": "D9",
     "durable_change_unproven": "no_change_rests_on_a_hung_disk",
     "durable_fixed_timeouts": "writes_go_at_the_pace_of_slow_disks",
+    "durable_suspects_at_any_cost": "a_stall_shorter_than_an_election_deposes_nobody",
+    "durable_chunks_delay_log": "snapshots_on_slow_disks_cause_no_election",
     "durable_no_backoff": "a_rejected_snapshot_is_fetched_with_backoff",
     "durable_rejects_for_good": "a_sole_voter_offers_its_snapshot_again",
     "durable_own_clock": "D10",

@@ -249,11 +249,23 @@ static void take(struct cn_durable *d)
 	}
 }
 
+/**
+ * The disk works in order. If each of the log's requests waited behind four chunks of a slow disk,
+ * a commit would take more syncs than the election's timeout allows.
+ */
+static bool may_add_chunk(const struct cn_durable *d)
+{
+	const bool slow =
+		d->health.sync_ns >= CN_TIME_DISK_WAIT(d) && !CN_MUTANT(durable_chunks_delay_log);
+
+	return cn_durable_file_room(d) > (slow ? CN_DURABLE_CHUNKS - 1 : 0);
+}
+
 static void copy(struct cn_durable *d)
 {
 	struct cn_durable_snapshot *s = &d->snapshot;
 
-	while (s->file == CN_FILE_OPEN && cn_durable_file_room(d) != 0) {
+	while (s->file == CN_FILE_OPEN && may_add_chunk(d)) {
 		long len = cn_durable_snapshot_read(d, next_chunk(s));
 
 		if (len < 0) {

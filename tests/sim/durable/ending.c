@@ -152,18 +152,30 @@ uint64_t ending_n_incidents(void)
 	return n;
 }
 
+/** @return the epoch, less the elections that follow from the network and not from the disks */
+static uint64_t epochs_but_for_mode(void)
+{
+	uint64_t n = run.slots[0].d->election.epoch;
+
+	for (const struct slot *s = run.slots; s < run.slots + run.n_slots; s++) {
+		n -= s->d != NULL ? s->d->meter.activity.elections[CN_ELECT_MODE] : 0;
+	}
+	return n;
+}
+
 static void slow_all_disks(void)
 {
-	const uint64_t epoch = run.slots[0].d->election.epoch;
+	const uint64_t before = epochs_but_for_mode();
 	const uint64_t n_incidents = ending_n_incidents();
 	const uint64_t ring = run.slots[0].node->ring.seq;
 
 	run.marks[MARK_SLOW]++;
 	run.sync_time = run.limits.first_timeout + below(3 * run.limits.first_timeout);
 	if (settle(true) && ending_n_incidents() == n_incidents &&
-		run.slots[0].node->ring.seq == ring && run.slots[0].d->election.epoch > epoch + 1) {
+		run.slots[0].node->ring.seq == ring &&
+		(int64_t)(epochs_but_for_mode() - before) > 1) {
 		VIOLATE("D11", "slow disks have cost %lu elections",
-			run.slots[0].d->election.epoch - epoch);
+			epochs_but_for_mode() - before);
 	}
 	run.sync_time = 0;
 }

@@ -482,6 +482,21 @@ static void report(struct cn_bed_replica *r)
 	bed.last->is_report = true;
 }
 
+static void complete_requests(struct cn_bed_replica *r)
+{
+	uint32_t n = 0;
+
+	for (; n < r->n_requests && (n == 0 || !r->disk_is_serial); n++) {
+		cn_store_execute(r->store, r->requests[n]);
+		cn_durable_complete(r->d, r->requests[n]);
+	}
+	r->n_requests -= n;
+	for (uint32_t i = 0; i < r->n_requests; i++) {
+		r->requests[i] = r->requests[n + i];
+	}
+	r->completes_at = r->n_requests != 0 ? bed.now + r->disk_delay : r->completes_at;
+}
+
 static cn_ns turn(struct cn_bed_replica *r)
 {
 	cn_ns next = bed.ports[r - bed.replicas].busy_until;
@@ -493,11 +508,7 @@ static cn_ns turn(struct cn_bed_replica *r)
 		return bed.now + r->link.batch - bed.now % r->link.batch;
 	}
 	if (bed.now >= r->completes_at) {
-		for (uint32_t i = 0; i < r->n_requests; i++) {
-			cn_store_execute(r->store, r->requests[i]);
-			cn_durable_complete(r->d, r->requests[i]);
-		}
-		r->n_requests = 0;
+		complete_requests(r);
 	}
 	while (cn_store_maintain(r->store)) {
 	}

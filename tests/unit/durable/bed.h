@@ -41,6 +41,7 @@ struct cn_bed_replica {
 	uint32_t n_requests;
 	cn_ns disk_delay;      /**< from a request to its completion */
 	cn_ns completes_at;    /**< the open requests */
+	bool disk_is_serial;   /**< only the oldest completes then, as with the disk's thread */
 	bool hangs;            /**< it misses all events */
 	bool hangs_at_request; /**< it hangs once it waits for the disk */
 	uint64_t hangs_at;     /**< not 0: it hangs once its log has this index */

@@ -580,6 +580,50 @@ static void writes_go_at_the_pace_of_slow_disks(void **state)
 	write_slowly(b, CN_SEC(4));
 }
 
+static void a_stall_shorter_than_an_election_deposes_nobody(void **state)
+{
+	uint64_t epoch;
+
+	(void)state;
+	begin(3);
+	write_some(b, 1, 8); /* so that B knows the round trip */
+	a->disk_delay = b->disk_delay = c->disk_delay = CN_MS(1200);
+	write_some(a, 1, 8);
+	cn_bed_run(CN_SEC(5));
+	epoch = cn_bed_status(b).base.epoch;
+	a->hangs = true;
+	write_some(b, 1, 8);
+	cn_bed_run(CN_MS(400));
+	a->hangs = false;
+	cn_bed_run(CN_SEC(5));
+	assert_int_equal(b->n_done, 2);
+	assert_int_equal(cn_bed_status(b).base.epoch, epoch);
+	a->hangs = true;
+	write_some(b, 1, 8);
+	cn_bed_run(CN_MS(2600));
+	assert_int_equal(cn_bed_status(b).base.reason, CORONET_REASON_ELECTION);
+}
+
+static void snapshots_on_slow_disks_cause_no_election(void **state)
+{
+	uint64_t epoch;
+
+	(void)state;
+	begin(3);
+	epoch = cn_bed_status(a).base.epoch;
+	for (struct cn_bed_replica *r = a; r <= c; r++) {
+		r->disk_delay = CN_SEC(3);
+		r->disk_is_serial = true;
+		r->n_copies = 40;
+	}
+	for (uint32_t i = 0; i < 60; i++) {
+		write_some(a, 1, 40000);
+		cn_bed_run(CN_SEC(10));
+	}
+	assert_in_range(cn_bed_status(a).counters.snapshots_taken, 2, 60);
+	assert_int_equal(cn_bed_status(a).base.epoch, epoch);
+}
+
 static void the_log_that_is_held_for_a_peer_has_a_bound(void **state)
 {
 	(void)state;
@@ -721,6 +765,8 @@ int main(int argc, char **argv)
 		TEST(a_disk_that_falls_behind_is_no_copy),
 		TEST(no_change_rests_on_a_hung_disk),
 		TEST(writes_go_at_the_pace_of_slow_disks),
+		DIRECT(a_stall_shorter_than_an_election_deposes_nobody),
+		TEST(snapshots_on_slow_disks_cause_no_election),
 		TEST(the_log_that_is_held_for_a_peer_has_a_bound),
 		TEST(a_rejected_snapshot_is_fetched_with_backoff),
 		TEST(a_sole_voter_offers_its_snapshot_again),

@@ -9,6 +9,8 @@
 
 /** Unanswered pings that depose a sequencer. Each takes a tick, so an own pause does not count. */
 #define PINGS_MAX 8u
+/** What an election costs: a promise, and the epoch's first entry. */
+#define ELECTION_SYNCS 2u
 /** A writer takes over from an idle sequencer after so many messages, and CN_TIME_TAKEOVER. */
 #define TAKEOVER_MESSAGES 32u
 /** The waits before a suspicion and before a takeover double so often. */
@@ -164,6 +166,15 @@ static bool reaches_sequencer(struct cn_direct_choice *c, const struct cn_stream
 	return heard && (takes_data || CN_MUTANT(direct_pings_suffice));
 }
 
+/** On slow disks, a short stall of the sequencer is cheaper than its replacement. */
+static bool is_worth_an_election(const struct cn_durable *d)
+{
+	const cn_ns sync = cn_ns_min(cn_durable_majority_sync(d), CN_TIME_SYNC_MAX(d));
+
+	return d->now - d->direct.choice.first_ping_at >= ELECTION_SYNCS * sync ||
+	       CN_MUTANT(durable_suspects_at_any_cost);
+}
+
 static void watch_sequencer(struct cn_durable *d)
 {
 	struct cn_direct_choice *c = &d->direct.choice;
@@ -183,7 +194,11 @@ static void watch_sequencer(struct cn_durable *d)
 	}
 	c->quiet_since = d->now;
 	cn_durable_wake(d, d->now + interval);
-	if (c->n_pings++ == PINGS_MAX && !CN_MUTANT(direct_never_suspects)) {
+	if (c->n_pings++ == 0) {
+		c->first_ping_at = d->now;
+	}
+	if (c->n_pings > PINGS_MAX && is_worth_an_election(d) &&
+		!CN_MUTANT(direct_never_suspects)) {
 		c->n_suspicions += c->n_suspicions < DOUBLINGS_MAX;
 		c->suspected_at = d->now;
 		cn_direct_depose(d, CN_ELECT_SUSPICION);

@@ -75,6 +75,7 @@ struct cn_direct_choice {
 	bool heard;           /**< of the working sequencer, since the last tick */
 	uint32_t n_pings;     /**< unanswered */
 	cn_ns quiet_since;    /**< the last ping, or word of the sequencer */
+	cn_ns first_ping_at;  /**< of the unanswered ones */
 	uint64_t received;    /**< of the stream to the sequencer, at the last tick */
 	uint32_t n_suspicions, n_takeovers;
 	cn_ns suspected_at;

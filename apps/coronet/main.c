@@ -73,6 +73,7 @@ static const struct command {
 		"       coronet replica remove GROUP ID     take its vote away\n"
 		"       coronet replica create GROUP DIR    begin a group from one replica\n"
 		"       coronet replica check GROUP         compare the replicas' states\n"
+		"       coronet replica retire GROUP        stop reporting it as absent\n"
 		"       coronet replica verify DIRECTORY    check a stopped replica's files\n"
 		"       coronet replica convert DIRECTORY   give them the latest format\n"
 		"       coronet replica dump DIRECTORY      print its log as JSON lines\n"

@@ -16,7 +16,8 @@ dep_jansson = dependency('jansson', version: '>=2.11')
 coronet_status_lib = static_library('coronet_status',
   'diagnose/diagnose.c', 'diagnose/diagnose_paths.c', 'diagnose/diagnose_peers.c',
   'diagnose/diagnose_links.c', 'diagnose/diagnose_votes.c',
-  'diagnose/diagnose_replicas.c', 'groups/replica_output.c', 'groups/stop_check.c',
+  'diagnose/diagnose_replicas.c', 'groups/activity.c', 'groups/replica_output.c',
+  'groups/stop_check.c',
   'diagnose/findings.c', 'status/fold.c', 'status/gcm_output.c', 'status/json.c',
   'status/links_output.c',
   'status/matrix_output.c',
@@ -30,7 +31,7 @@ subdir('serve')
 
 coronet_exe = executable('coronet', 'main.c', coronet_cmd_conf, coronet_doctor,
   coronet_dpdk_ports, coronet_rdma_status, coronet_render,
-  'groups/cmd_groups.c', 'groups/cmd_ok_to_stop.c',
+  'groups/cmd_groups.c', 'groups/cmd_ok_to_stop.c', 'replica/retire.c',
   'setup/cmd_config.c', 'setup/cmd_enable.c', 'setup/cmd_init.c', 'setup/init_conf.c',
   'status/cmd_status.c', 'status/cmd_transport.c',
   'stats/cmd_stats.c', 'stats/cmd_top.c', 'stats/keyboard.c', coronet_pages, coronet_top_members,

@@ -26,6 +26,7 @@
 #include "controlplane/status/detector_log.h"
 #include "controlplane/status/device_log.h"
 #include "controlplane/status/drop_log.h"
+#include "controlplane/status/group_registry.h"
 #include "controlplane/status/link_log.h"
 #include "controlplane/status/local_links.h"
 #include "controlplane/status/replica_log.h"
@@ -120,6 +121,7 @@ struct cn_control {
 	struct cn_local_links local_links;
 	struct cn_link_log link_log;
 	struct cn_replica_log replica_log;
+	struct cn_group_registry group_registry;
 	uint64_t n_failures; /**< rings that the detector has ended for a failure */
 	struct cn_matrix_history history;
 	struct cn_status collected; /**< the next content of the status page */

@@ -12,7 +12,7 @@ status_log_src = files('detector_log.c', 'device_log.c', 'drop_log.c', 'link_log
   'membership_log.c', 'wrong_key.c')
 status_collect_deps = [dep_config, dep_loader, dep_log, dep_state_files, dep_status]
 status_collect_lib = static_library('status_collect', status_collect_src, status_log_src,
-  'local_links.c', 'replica_collect.c', 'replica_log.c',
+  'group_registry.c', 'local_links.c', 'replica_collect.c', 'replica_log.c',
   include_directories: root_inc,
   dependencies: status_collect_deps)
 dep_status_collect = declare_dependency(link_with: status_collect_lib,

@@ -247,3 +247,17 @@ bool cn_replica_query_next(const struct cn_status *s, struct cn_replica_group *g
 	find_mode(s, g);
 	return true;
 }
+
+struct cn_replica_group cn_replica_query_absent(const struct cn_status *s, uint32_t idx)
+{
+	const struct cn_status_absent_group *g = &s->absent.group[idx];
+
+	return (struct cn_replica_group){.name = cn_status_str(s, (struct cn_status_str){g->name}),
+		.begin = s->replicas.replica,
+		.end = s->replicas.replica,
+		.absent_voters = cn_status_str(s, (struct cn_status_str){g->voters}),
+		.durable = true,
+		.replicas = g->n_voters,
+		.majority = g->n_voters / 2 + 1,
+		.refuses_writes = true};
+}

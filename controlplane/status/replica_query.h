@@ -25,6 +25,8 @@ struct cn_replica_group {
 	const char *name;
 	const struct cn_status_replica *begin;
 	const struct cn_status_replica *end;
+	/** Only if it is absent: the ids of its last voters, with commas between them. */
+	const char *absent_voters;
 	bool durable;
 	uint32_t replicas; /**< when all run; 0: none has said so */
 	const uint32_t
@@ -58,6 +60,9 @@ bool cn_replica_query_is_valid(const struct cn_status_replicas *all);
  * @role any
  */
 bool cn_replica_query_next(const struct cn_status *s, struct cn_replica_group *g);
+
+/** @param idx below s->absent.n. @return a group that has no replica left. @role any */
+struct cn_replica_group cn_replica_query_absent(const struct cn_status *s, uint32_t idx);
 
 /**
  * While the voters are being changed, the replicas name different sets. This is of the worst.

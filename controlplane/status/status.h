@@ -197,6 +197,7 @@ struct cn_status {
 
 	struct cn_status_bypass bypass[CN_STATUS_LINKS];
 	struct cn_status_sections sections; /**< see cn_replica_query_sections() */
+	struct cn_status_absent absent;
 };
 
 /** Makes an empty status: no ring, no quorum, no strings. @role owner */

@@ -16,6 +16,9 @@
 /** Bytes for the sections of all reports. */
 #define CN_STATUS_SECTIONS_CAP (CN_STATUS_REPLICAS_CAP * (size_t)CN_REPORT_SECTIONS_MAX)
 
+/** Most durable groups that are recorded, and so can be absent. */
+#define CN_STATUS_ABSENT_CAP 256u
+
 /** Members without a comment are those of struct cn_replica_report. */
 struct cn_status_replica {
 	uint64_t reported_ns; /**< 0: it has never reported, and the report's members are 0 */
@@ -69,6 +72,17 @@ struct cn_status_replicas {
 	uint32_t n_voters;
 	struct cn_status_replica replica[CN_STATUS_REPLICAS_CAP]; /**< [n] by group, node and pid */
 	uint32_t voter[CN_STATUS_VOTERS_CAP];                     /**< [n_voters] */
+};
+
+/** The recorded durable groups that have no replica in the ring (group_registry.h). */
+struct cn_status_absent {
+	uint32_t n;
+	struct cn_status_absent_group {
+		uint32_t name;   /**< offset in the strings */
+		uint32_t voters; /**< likewise: their ids, with commas between them */
+		uint32_t n_voters;
+	} group[CN_STATUS_ABSENT_CAP]; /**< [n] */
+	uint32_t padding;
 };
 
 #endif

@@ -64,6 +64,12 @@ class Upgraded(Ledgers):
             with open(f"/proc/{self.running[node].process.pid}/maps", encoding="utf-8") as f:
                 expect(f"{tree.libdir}/libcoronet" in f.read(), "another library runs")
 
+    def see_each_other(self):
+        """Each daemon reads the reports of all replicas, although today's are longer."""
+        for node in self.nodes:
+            vsrun.wait_for(lambda at=node: self.group(at).get("copies") == len(self.nodes),
+                           release.PATIENCE, f"node {node} does not list all copies")
+
     def check_beside_0_3_0(self):
         """Node 2 has that release's program, and node 3 its library too."""
         done = self.coronet(1, "replica", "check", f"--timeout={release.PATIENCE}", "ledger")
@@ -81,6 +87,7 @@ def node_by_node(args, **options):
             group.working(*group.running)
             group.start_as(args.new, node)
             group.whole()
+            group.see_each_other()
             if node == 2 and args.old.name == "0.3.0":
                 group.check_beside_0_3_0()
                 group.wait_mode("ordered")

@@ -64,6 +64,15 @@ void cn_diagnose_replicas(const struct cn_status *s, struct cn_findings *f)
 				g.name);
 		}
 	}
+	for (uint32_t i = 0; i < s->absent.n; i++) {
+		const struct cn_replica_group g = cn_replica_query_absent(s, i);
+
+		cn_findings_add(f, "absent",
+			"Group \"%s\" is absent: none of its replicas (voters %s) runs on any node "
+			"of this ring. Start them. If the group is no longer needed, run coronet "
+			"replica retire with its name.",
+			g.name, g.absent_voters);
+	}
 	if (s->replicas.n_omitted != 0) {
 		cn_findings_add(f, "copies",
 			"%u replicas cannot be judged, because the status lists at most %u. Ask "

@@ -2,10 +2,13 @@
 /* The replicas as text and as JSON; see replica_output.h. */
 #include "apps/coronet/groups/replica_output.h"
 
+#include "apps/coronet/groups/activity.h"
 #include "ipc-shm/replication/disk_log/fs_caveat.h"
 #include "rings/base/ids.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
 #include <time.h>
 
 /** Most replicas of one group whose causes are spelled out. */
@@ -154,6 +157,13 @@ void cn_replica_output_print(const struct cn_status *s, FILE *out)
 		for (const struct cn_status_replica *r = g.begin; r < g.end; r++) {
 			print_replica(s, &g, r, out);
 		}
+		cn_activity_print(s, &g, out);
+	}
+	for (uint32_t i = 0; i < s->absent.n; i++) {
+		const struct cn_replica_group g = cn_replica_query_absent(s, i);
+
+		(void)fprintf(out, "\nReplicas of %s (durable): ABSENT, none runs; voters %s\n",
+			g.name, g.absent_voters);
 	}
 	if (s->replicas.n_omitted != 0) {
 		(void)fprintf(out, "\n%u more replicas are not shown: the limit is %u.\n",
@@ -282,6 +292,7 @@ static void add_report(json_t *entry, const struct cn_status *s, const struct cn
 		json_object_set_new(entry, "service", service_json(&health->service));
 		json_object_set_new(entry, "refusals", refusals_json(s, r));
 	}
+	cn_activity_add_replica(entry, s, r);
 	json_object_set_new(
 		entry, "voters", cn_json_ids(&s->replicas.voter[r->voters_at], r->replicas));
 }
@@ -317,12 +328,32 @@ static json_t *group_json(const struct cn_status *s, const struct cn_replica_gro
 	if (g->durable) {
 		cn_json_set_string(entry, "mode", cn_replica_query_mode_name(g->mode));
 		cn_json_set_number(entry, "sequencer", g->sequencer);
+		cn_activity_add_group(entry, s, g);
 	}
 	for (const struct cn_status_replica *r = g->begin; r < g->end; r++) {
 		json_array_append_new(replicas, replica_json(s, g, r));
 	}
 	json_object_set_new(entry, "replicas", replicas);
 	return entry;
+}
+
+static json_t *absent_json(const struct cn_status *s)
+{
+	json_t *groups = json_array();
+
+	for (uint32_t i = 0; i < s->absent.n; i++) {
+		const struct cn_replica_group g = cn_replica_query_absent(s, i);
+		json_t *voters = json_array();
+
+		for (const char *at = g.absent_voters; *at != '\0'; at += *at == ',') {
+			json_array_append_new(
+				voters, json_integer((uint32_t)strtoul(at, NULL, 10)));
+			at += strcspn(at, ",");
+		}
+		json_array_append_new(groups,
+			json_pack("{s:o, s:o}", "group", cn_json_string(g.name), "voters", voters));
+	}
+	return groups;
 }
 
 void cn_replica_output_json(const struct cn_status *s, json_t *doc)
@@ -333,5 +364,6 @@ void cn_replica_output_json(const struct cn_status *s, json_t *doc)
 		json_array_append_new(groups, group_json(s, &g));
 	}
 	json_object_set_new(doc, "replica_groups", groups);
+	json_object_set_new(doc, "absent_groups", absent_json(s));
 	cn_json_set_number(doc, "replicas_omitted", s->replicas.n_omitted);
 }

@@ -10,7 +10,7 @@
 /** Prints a table for each group of replicas, with an empty line before it. @role any */
 void cn_replica_output_print(const struct cn_status *s, FILE *out);
 
-/** Sets the keys `replica_groups` and `replicas_omitted` of a document. @role any */
+/** Sets `replica_groups`, `absent_groups` and `replicas_omitted` in a document. @role any */
 void cn_replica_output_json(const struct cn_status *s, json_t *doc);
 
 /**

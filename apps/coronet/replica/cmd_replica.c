@@ -48,6 +48,7 @@ static const struct verb {
 	{"add", cn_replica_cmd_add, "t", ID},
 	{"remove", cn_replica_cmd_remove, "t", ID},
 	{"check", cn_replica_cmd_check, "t", NOTHING},
+	{"retire", cn_replica_cmd_retire, "t", NOTHING},
 	{"verify", cn_replica_cmd_verify, "", NOTHING},
 	{"convert", cn_replica_cmd_convert, "", NOTHING},
 	{"dump", cn_replica_cmd_dump, "ACFPTcfgkst", NOTHING},

@@ -64,6 +64,9 @@ int cn_replica_cmd_sessions(const struct cn_replica_args *args);
 /** `coronet replica end-session`. @return see above @role any */
 int cn_replica_cmd_end_session(const struct cn_replica_args *args);
 
+/** `coronet replica retire`. @return see above @role any */
+int cn_replica_cmd_retire(const struct cn_replica_args *args);
+
 /** `coronet replica keygen`. @return see above @role any */
 int cn_replica_cmd_keygen(const struct cn_replica_args *args);
 

@@ -88,15 +88,27 @@ groups:
         annotations:
           summary: "coronetd on {{ $labels.instance }} cannot write a file. Check its disk."
 
+      - alert: CoronetGroupAbsent
+        expr: coronet_group_absent == 1 and on(instance) coronet_quorate == 1
+        for: 15s
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            No replica of {{ $labels.group }} runs. Start them, or run coronet replica retire.
+
       - alert: CoronetGroupRefusesWrites
-        expr: coronet_group_refuses_writes == 1 and on(instance) coronet_quorate == 1
+        expr: >-
+          coronet_group_refuses_writes == 1 and on(instance) coronet_quorate == 1
+          unless coronet_group_absent == 1
         for: 15s
         labels: {severity: critical}
         annotations:
           summary: "The group {{ $labels.group }} refuses writes. coronet groups says why."
 
       - alert: CoronetGroupLacksCopies
-        expr: coronet_group_copies + coronet_group_unknown_replicas < coronet_group_replicas
+        expr: >-
+          coronet_group_copies + coronet_group_unknown_replicas < coronet_group_replicas
+          unless coronet_group_absent == 1
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -125,3 +137,48 @@ groups:
           summary: >-
             The replica of {{ $labels.group }} on node {{ $labels.node }} may have no room for its
             next snapshot. Free some space.
+
+      # Every node exports every replica's series, so the rules below take each replica once.
+      - alert: CoronetCommitsSlow
+        expr: >-
+          max by (job, group, node) (histogram_quantile(0.99,
+            rate(coronet_replica_commit_duration_seconds_bucket[5m]))) > 0.1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            1 % of the writes to {{ $labels.group }} on node {{ $labels.node }} take more than
+            100 ms. Compare the times of sync and apply.
+
+      - alert: CoronetSyncsSlow
+        expr: >-
+          max by (job, group, node) (histogram_quantile(0.99,
+            rate(coronet_replica_sync_duration_seconds_bucket[5m]))) > 0.1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            1 % of the syncs of {{ $labels.group }} on node {{ $labels.node }} take more than
+            100 ms. Check that disk.
+
+      - alert: CoronetApplySlow
+        # A count, since a quantile would hide one slow call among millions.
+        expr: >-
+          max by (job, group, node) (
+            increase(coronet_replica_apply_duration_seconds_bucket{le="+Inf"}[10m]) - ignoring(le)
+            increase(coronet_replica_apply_duration_seconds_bucket{le="0.5"}[10m])) > 0.5
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            A call of apply() of {{ $labels.group }} on node {{ $labels.node }} took more than
+            500 ms, and held up all writes there.
+
+      - alert: CoronetElectionsFrequent
+        expr: >-
+          sum by (job, group, cause) (max without (instance) (increase(
+            coronet_replica_elections_total{cause=~"timeout|suspicion|resign|disk"}[10m]))) > 5
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            The group {{ $labels.group }} keeps holding elections, with the cause
+            {{ $labels.cause }}. Run coronet groups.

@@ -6,6 +6,7 @@
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/serve/documents.h"
 #include "apps/coronet/serve/embedded.h"
+#include "apps/coronet/serve/group_timeline.h"
 #include "apps/coronet/serve/http.h"
 #include "apps/coronet/serve/listener.h"
 #include "apps/coronet/serve/metrics.h"
@@ -35,6 +36,7 @@ struct server {
 	int signal_fd;
 	struct cn_reader reader;
 	struct cn_timeline timeline;
+	struct cn_group_timelines groups;
 	char reported[sizeof((struct cn_reader *)0)->error]; /**< the last error; empty: none */
 };
 
@@ -73,8 +75,10 @@ static bool render_status(const void *form, FILE *body)
 static bool render_timeline(const void *server, FILE *body)
 {
 	const struct server *s = server;
+	json_t *doc = cn_documents_timeline(&s->timeline, epoch_ns(), cn_clock_now());
 
-	print_json(cn_documents_timeline(&s->timeline, epoch_ns(), cn_clock_now()), body);
+	json_object_set_new(doc, "groups", cn_group_timelines_json(&s->groups, epoch_ns()));
+	print_json(doc, body);
 	return true;
 }
 
@@ -147,6 +151,9 @@ static void run(struct server *s)
 		if (cn_reader_run(&s->reader, now)) {
 			cn_timeline_add(
 				&s->timeline, s->reader.up ? s->reader.counters : NULL, now);
+			if (s->reader.up) {
+				cn_group_timelines_add(&s->groups, &s->reader.status, now);
+			}
 			cn_http_invalidate(s->http);
 			report_change(s);
 		}

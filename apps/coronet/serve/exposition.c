@@ -40,15 +40,29 @@ void cn_exposition_family(FILE *out, const char *name, const char *help)
 	print_head(out, name, counter ? "counter" : "gauge", help);
 }
 
+/** Writes a sample up to its value. @param bound NULL, or the label `le` of a bucket */
+static void print_series(FILE *out, const char *name, const char *suffix,
+	const struct cn_label *labels, const char *bound)
+{
+	char separator = '{';
+
+	(void)fprintf(out, "coronet_%s%s", name, suffix);
+	for (const struct cn_label *l = labels; l != NULL && l->name != NULL; l++) {
+		(void)fprintf(out, "%c%s=\"", separator, l->name);
+		print_label_value(out, l->value);
+		(void)fputc('"', out);
+		separator = ',';
+	}
+	if (bound != NULL) {
+		(void)fprintf(out, "%cle=\"%s\"", separator, bound);
+	}
+	(void)fputs(bound != NULL || separator == ',' ? "} " : " ", out);
+}
+
 void cn_exposition_sample(FILE *out, const char *name, const struct cn_label *labels, double value)
 {
-	(void)fprintf(out, "coronet_%s", name);
-	for (const struct cn_label *l = labels; l != NULL && l->name != NULL; l++) {
-		(void)fprintf(out, "%c%s=\"", l == labels ? '{' : ',', l->name);
-		print_label_value(out, l->value);
-		(void)fputs(l[1].name == NULL ? "\"}" : "\"", out);
-	}
-	(void)fprintf(out, " %.15g\n", value);
+	print_series(out, name, "", labels, NULL);
+	(void)fprintf(out, "%.15g\n", value);
 }
 
 void cn_exposition_single(FILE *out, const char *name, const char *help, double value)
@@ -72,13 +86,16 @@ void cn_exposition_stat(
 	(void)fprintf(out, "coronet_%s %" PRIu64 "\n", metric, value);
 }
 
-void cn_exposition_histogram(
-	FILE *out, const char *name, const char *help, const struct cn_durations *d)
+void cn_exposition_histogram_family(FILE *out, const char *name, const char *help)
 {
-	const struct cn_durations copy = cn_durations_read(d);
+	print_head(out, name, "histogram", help);
+}
+
+void cn_exposition_buckets(
+	FILE *out, const char *name, const struct cn_label *labels, const struct cn_durations *d)
+{
 	uint64_t n = 0;
 
-	print_head(out, name, "histogram", help);
 	for (uint32_t i = 0; i < CN_DURATIONS_BUCKETS; i++) {
 		char bound[16] = "+Inf";
 
@@ -86,9 +103,21 @@ void cn_exposition_histogram(
 			(void)snprintf(
 				bound, sizeof bound, "%g", (double)cn_durations_bound(i) / 1e9);
 		}
-		n += copy.count[i];
-		(void)fprintf(out, "coronet_%s_bucket{le=\"%s\"} %" PRIu64 "\n", name, bound, n);
+		n += d->count[i];
+		print_series(out, name, "_bucket", labels, bound);
+		(void)fprintf(out, "%" PRIu64 "\n", n);
 	}
-	(void)fprintf(out, "coronet_%s_sum %.9f\n", name, (double)copy.sum_ns / 1e9);
-	(void)fprintf(out, "coronet_%s_count %" PRIu64 "\n", name, n);
+	print_series(out, name, "_sum", labels, NULL);
+	(void)fprintf(out, "%.9f\n", (double)d->sum_ns / 1e9);
+	print_series(out, name, "_count", labels, NULL);
+	(void)fprintf(out, "%" PRIu64 "\n", n);
+}
+
+void cn_exposition_histogram(
+	FILE *out, const char *name, const char *help, const struct cn_durations *d)
+{
+	const struct cn_durations copy = cn_durations_read(d);
+
+	cn_exposition_histogram_family(out, name, help);
+	cn_exposition_buckets(out, name, NULL, &copy);
 }

@@ -33,6 +33,13 @@ void cn_exposition_single(FILE *out, const char *name, const char *help, double 
 void cn_exposition_stat(
 	FILE *out, const char *name, const char *help, bool is_counter, uint64_t value);
 
+/** Begins a family of histograms. @role any */
+void cn_exposition_histogram_family(FILE *out, const char *name, const char *help);
+
+/** Writes one histogram of the current family, in seconds. @role any */
+void cn_exposition_buckets(
+	FILE *out, const char *name, const struct cn_label *labels, const struct cn_durations *d);
+
 /** Writes a whole histogram, in seconds. @param d may be written meanwhile. @role any */
 void cn_exposition_histogram(
 	FILE *out, const char *name, const char *help, const struct cn_durations *d);

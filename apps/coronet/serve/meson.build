@@ -3,7 +3,7 @@ dep_microhttpd = dependency('libmicrohttpd', version: '>=0.9.72')
 
 serve_page = files('web/changes.js', 'web/charts.js', 'web/dom.js', 'web/format.js',
   'web/icon.svg', 'web/index.html', 'web/main.js', 'web/matrix.js', 'web/nodes.js', 'web/ring.js',
-  'web/replicas.js', 'web/style.css', 'web/summary.js')
+  'web/commits.js', 'web/replicas.js', 'web/style.css', 'web/summary.js')
 serve_embedded = custom_target('serve_embedded',
   input: ['embed.py', meson.project_source_root() / 'docs/reference/statistics.md', serve_page],
   output: 'embedded.c',
@@ -14,9 +14,11 @@ serve_lib = static_library('coronet_serve',
   'cmd_serve.c',
   'documents.c',
   'exposition.c',
+  'group_timeline.c',
   'http.c',
   'listener.c',
   'metrics.c',
+  'metrics_activity.c',
   'metrics_peers.c',
   'metrics_replicas.c',
   'privileges.c',

@@ -8,6 +8,7 @@
 #include "apps/coronet/diagnose/diagnose.h"
 #include "apps/coronet/serve/embedded.h"
 #include "apps/coronet/serve/exposition.h"
+#include "apps/coronet/serve/metrics_activity.h"
 #include "apps/coronet/serve/metrics_peers.h"
 #include "apps/coronet/serve/metrics_replicas.h"
 #include "apps/coronet/stats/counters.h"
@@ -155,6 +156,7 @@ void cn_metrics_print(const struct cn_reader *r, enum cn_detail detail, cn_ns no
 	print_latencies(r, out);
 	cn_metrics_peers_print(r, detail, out);
 	cn_metrics_replicas_print(&r->status, out);
+	cn_metrics_activity_print(&r->status, detail, out);
 	cn_counters_each(&r->pages, print_counter, out);
 	cn_status_metrics(&r->status, now, print_gauge, out);
 }

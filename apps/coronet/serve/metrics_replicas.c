@@ -12,7 +12,7 @@ struct family {
 	const char *help;
 };
 
-enum { SIZE, MAJORITY, COPIES, UNKNOWN, REFUSES, ROLLBACKS, DIRECT, SEQUENCER, N_OF_GROUP };
+enum { SIZE, MAJORITY, COPIES, UNKNOWN, REFUSES, ABSENT, ROLLBACKS, DIRECT, SEQUENCER, N_OF_GROUP };
 
 static const struct family of_group[N_OF_GROUP] = {
 	[SIZE] = {"group_replicas", "Replicas that the group has when all run."},
@@ -20,6 +20,8 @@ static const struct family of_group[N_OF_GROUP] = {
 	[COPIES] = {"group_copies", "Replicas that respond and can be part of a majority."},
 	[UNKNOWN] = {"group_unknown_replicas", "Replicas whose library sends no reports."},
 	[REFUSES] = {"group_refuses_writes", "1 if the group cannot acknowledge a write."},
+	[ABSENT] = {"group_absent",
+		"1 if no replica of a durable group runs, until it is retired."},
 	[ROLLBACKS] = {"group_rollbacks",
 		"Times that its running replicas saw the group go on from an older state."},
 	[DIRECT] = {"group_direct", "1 if a sequencer orders the writes, and not the ring."},
@@ -58,6 +60,7 @@ static void print_group(const struct cn_replica_group *g, unsigned family, FILE 
 		[COPIES] = g->n_copies,
 		[UNKNOWN] = g->n_unreported,
 		[REFUSES] = g->refuses_writes,
+		[ABSENT] = g->absent_voters != NULL,
 		[ROLLBACKS] = g->rollbacks,
 		[DIRECT] = g->mode == CN_MODE_DIRECT,
 		[SEQUENCER] = g->sequencer};
@@ -104,8 +107,7 @@ static void print_replica(const struct cn_status *s, const struct cn_replica_gro
 		values[family]);
 }
 
-/** Names can differ in unprintable bytes alone, and a series that came twice would be refused. */
-static bool next_distinct(const struct cn_status *s, struct cn_replica_group *g)
+bool cn_metrics_replicas_next(const struct cn_status *s, struct cn_replica_group *g)
 {
 	while (cn_replica_query_next(s, g)) {
 		const struct cn_status_replica *r = s->replicas.replica;
@@ -125,13 +127,18 @@ void cn_metrics_replicas_print(const struct cn_status *s, FILE *out)
 {
 	for (unsigned i = 0; i < N_OF_GROUP; i++) {
 		cn_exposition_family(out, of_group[i].name, of_group[i].help);
-		for (struct cn_replica_group g = {0}; next_distinct(s, &g);) {
+		for (struct cn_replica_group g = {0}; cn_metrics_replicas_next(s, &g);) {
+			print_group(&g, i, out);
+		}
+		for (uint32_t idx = 0; idx < s->absent.n; idx++) {
+			const struct cn_replica_group g = cn_replica_query_absent(s, idx);
+
 			print_group(&g, i, out);
 		}
 	}
 	for (unsigned i = 0; i < N_OF_REPLICA; i++) {
 		cn_exposition_family(out, of_replica[i].name, of_replica[i].help);
-		for (struct cn_replica_group g = {0}; next_distinct(s, &g);) {
+		for (struct cn_replica_group g = {0}; cn_metrics_replicas_next(s, &g);) {
 			for (const struct cn_status_replica *r = g.begin; r < g.end; r++) {
 				print_replica(s, &g, r, i, out);
 			}

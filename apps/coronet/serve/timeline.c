@@ -4,43 +4,17 @@
  */
 #include "apps/coronet/serve/timeline.h"
 
-/** Estimates as Prometheus does: linear within a bucket, and never above the highest bound. */
-static double quantile_ns(const struct cn_durations *d, uint64_t n, double share)
-{
-	double rank = share * (double)n;
-	double lower = 0;
-
-	for (uint32_t i = 0; i < CN_DURATIONS_BUCKETS - 1; i++) {
-		double upper = (double)cn_durations_bound(i);
-		double count = (double)d->count[i];
-
-		if (rank <= count) {
-			return lower + (upper - lower) * rank / count;
-		}
-		rank -= count;
-		lower = upper;
-	}
-	return lower;
-}
+#include "apps/coronet/groups/activity.h"
 
 static void set_latency(
 	struct cn_timeline_point *p, const struct cn_durations *from, const struct cn_durations *to)
 {
-	struct cn_durations between = {.sum_ns = to->sum_ns - from->sum_ns};
-	uint64_t n = 0;
+	const struct cn_durations between = cn_activity_between(from, to);
+	const struct cn_time_figures figures = cn_activity_figures(&between);
 
-	for (uint32_t i = 0; i < CN_DURATIONS_BUCKETS; i++) {
-		if (to->count[i] < from->count[i] || to->sum_ns < from->sum_ns) {
-			return; /* the daemon was restarted */
-		}
-		between.count[i] = to->count[i] - from->count[i];
-		n += between.count[i];
-	}
-	if (n != 0) {
-		p->latency_mean_us = (double)between.sum_ns / (double)n / 1e3;
-		p->latency_p99_us = quantile_ns(&between, n, 0.99) / 1e3;
-		p->latency_max_us = quantile_ns(&between, n, 1) / 1e3;
-	}
+	p->latency_mean_us = figures.mean_us;
+	p->latency_p99_us = figures.p99_us;
+	p->latency_max_us = figures.max_us;
 }
 
 void cn_timeline_add(struct cn_timeline *t, const struct cn_senders_page *page, cn_ns now)

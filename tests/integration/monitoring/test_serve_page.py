@@ -12,7 +12,9 @@ import vsrun
 from chromium import Page
 from clusterconf import Knet
 from checks import expect
+from chain import Chain
 from served import Server
+from test_service_load import Load
 
 NAME = "<img src=x onerror=alert(1)>"
 
@@ -146,6 +148,42 @@ def replicas(args):
             check_events(page, server)
 
 
+def service(args):
+    """The ring is all but idle beside a busy service, so the page must show the commits."""
+    with Chain(args, rate=0, options={"apply_us": 30}) as g, \
+            Server(args.build, g.cluster.nodes[1].run_dir) as server:
+        g.start()
+        g.whole()
+        load = Load(g, count=10 ** 9, open=4)
+        named = layerrun.member(args.build, g.cluster, 1, NAME)
+        named.ask("report 4 1 1 3 5120 0 0")
+        with Page(server.url) as page:
+            page.wait_text("#figures", "Committed")
+            for chart in ("#commits", "#commit-time", "#sync-apply"):
+                page.wait_text(f"{chart} .line", "")
+            vsrun.wait_for(lambda: any(point["commits"] > 20 for point in
+                                       server.json("/timeline.json")["groups"][0]["points"]), 90,
+                           "the requests are not counted as commits")
+            g.kill(3)
+            page.wait_text("#replicas .group", " leave")
+            g.start(3)
+            named.kill()
+            page.wait_text("#replicas .group", f"{NAME}durableabsent")
+            expect(not page.texts("main script, main img"), "a name has become an element")
+            g.admin(1, "retire", NAME)
+            page.wait_text("#verdict", "Healthy")
+            if args.full:  # the charts fill
+                vsrun.wait_for(lambda: len(server.json("/timeline.json")["points"]) > 40, 120,
+                               "the timeline does not grow")
+            screenshots(args, page, "service")
+            load.kill()
+            g.kill(*g.nodes)
+            page.wait_text("#verdict", "Group absent")
+            page.wait_text("#commits .legend", "committed0")
+            screenshots(args, page, "absent")
+            check_events(page, server)
+
+
 def size(nodes):
     def part(args):
         with served.cluster(args, nodes) as run:
@@ -182,5 +220,5 @@ if __name__ == "__main__":
     os.umask(0o022)
     vsrun.parts(vsrun.arguments(__doc__),
                 [("faults", faults), ("names", names), ("similar", similar_names),
-                 ("links", links), ("replicas", replicas), ("folded", folded), size(1), size(12),
-                 size(32)])
+                 ("links", links), ("replicas", replicas), ("service", service), ("folded", folded),
+                 size(1), size(12), size(32)])

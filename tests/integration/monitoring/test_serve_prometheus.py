@@ -16,10 +16,12 @@ import layerrun
 import served
 import vsrun
 from checks import expect
+from ledger import Ledgers
 from served import Server
 from test_serve import NAME, NAME_SHOWN, ROOT
 
 RULES = os.path.join(ROOT, "apps/coronet/serve/alerts.yml")
+RULE_TESTS = os.path.join(ROOT, "tests/integration/monitoring/alerts_test.yml")
 PROMETHEUS = "127.0.0.1:9090"  # in the test's own namespace
 
 
@@ -39,12 +41,45 @@ def lint(run, server):
                   if re.search(r"coronet_\w+", line)[0] not in old)
     status, said = promtool("check", "metrics", text=new)
     expect(status == 0 and "coronet_quorate 1" in new, f"promtool check metrics: {said}")
-    status, said = promtool("check", "rules", RULES)
-    expect(status == 0, f"promtool check rules: {said}")
-    with open(RULES, encoding="utf-8") as f:
-        unknown = [name for name in re.findall(r"\bcoronet_\w+", f.read())
-                   if not re.search(rf"^{name}[ {{]", text, re.M)]
-    expect(not unknown, f"the rules use series that do not exist: {unknown}")
+    return text
+
+
+def need_prometheus():
+    if not shutil.which("prometheus") or not shutil.which("promtool"):
+        raise vsrun.NotRun("prometheus and promtool are not installed")
+
+
+def rules(_args):
+    need_prometheus()
+    for argv in (("check", "rules", RULES), ("test", "rules", RULE_TESTS)):
+        status, said = promtool(*argv)
+        expect(status == 0, f"promtool {argv[0]} rules: {said}")
+
+
+def durable(args):
+    """Only real replicas have these series. scrape() has the findings and the slow readers."""
+    need_prometheus()
+    with Ledgers(args, rate=100, extra=served.VOTEQUORUM) as g, \
+            Server(args.build, g.cluster.nodes[1].run_dir) as server:
+        prometheus = start_prometheus(g.cluster.dir, server)
+        try:
+            g.start()
+            g.whole()
+            wait_query("max by (group) (rate(coronet_replica_commits_total[1m])) > 0")
+            for time in ("commit", "sync", "apply"):
+                wait_query("histogram_quantile(0.99, "
+                           f"rate(coronet_replica_{time}_duration_seconds_bucket[1m])) > 0")
+            text = lint(g, server)
+            with open(RULES, encoding="utf-8") as f:
+                unknown = [name for name in re.findall(r"\bcoronet_\w+", f.read())
+                           if not re.search(rf"^{name}[ {{]", text, re.M)
+                           and name not in ("coronet_findings", "coronet_slow_readers")]
+            expect(not unknown, f"the rules use series that do not exist: {unknown}")
+            g.kill(*g.nodes)
+            wait_query('ALERTS{alertname="CoronetGroupAbsent", group="ledger"}')
+        finally:
+            prometheus.kill()
+            prometheus.wait()
 
 
 def start_prometheus(folder, server):
@@ -76,8 +111,7 @@ def wait_query(expression):
 
 
 def scrape(args):
-    if not shutil.which("prometheus") or not shutil.which("promtool"):
-        raise vsrun.NotRun("prometheus and promtool are not installed")
+    need_prometheus()
     with served.cluster(args) as run, Server(args.build, run.cluster.nodes[1].run_dir) as server:
         prometheus = start_prometheus(run.cluster.dir, server)
         try:
@@ -111,4 +145,5 @@ def scrape(args):
 
 if __name__ == "__main__":
     os.umask(0o022)
-    vsrun.parts(vsrun.arguments(__doc__), [("scrape", scrape)])
+    vsrun.parts(vsrun.arguments(__doc__),
+                [("rules", rules), ("scrape", scrape), ("durable", durable)])

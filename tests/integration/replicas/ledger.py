@@ -273,10 +273,32 @@ class Ledgers:
 
     def wait_mode(self, mode, **more):
         """Waits until `coronet groups` shows this mode, and these further keys of the group."""
-        def shown():
-            groups = json.loads(self.coronet(1, "groups", "--json").stdout)["replica_groups"]
-            return groups and {"mode": mode, **more}.items() <= groups[0].items()
-        vsrun.wait_for(shown, 60, f"the group is not {mode} with {more}")
+        wanted = {"mode": mode, **more}
+        vsrun.wait_for(lambda: wanted.items() <= self.group().items(), 60,
+                       f"the group is not {mode} with {more}")
+
+    def group(self, node=1):
+        """The group's entry in `coronet groups --json`; empty if it has none."""
+        groups = json.loads(self.coronet(node, "groups", "--json").stdout)["replica_groups"]
+        return groups[0] if groups else {}
+
+    def fresh_replicas(self, *nodes):
+        """The entries of these replicas (default: all that run), by reports from after the call."""
+        nodes, since, found = nodes or tuple(self.running), time.monotonic(), []
+
+        def have_reported():
+            # The status itself may be a second old.
+            age_ms = 1000 * (time.monotonic() - since - 1)
+            found[:] = [r for r in self.group(nodes[0]).get("replicas", ())
+                        if r["node"] in nodes and r.get("report_age_ms", age_ms) < age_ms]
+            return len(found) == len(nodes)
+        vsrun.wait_for(have_reported, 60, lambda: f"of the replicas {nodes}, only {found} report")
+        return found
+
+    def elections(self, *causes, at=()):
+        """The elections with these causes that the replicas `at` have called so far. A busy host
+        causes some too, but those have the causes `suspicion`, `timeout` or `ring`."""
+        return sum(r["elections"][cause] for r in self.fresh_replicas(*at) for cause in causes)
 
     def silent(self, *nodes, seconds=0.5):
         """Failed if one of these replicas acknowledges a write in the next seconds."""

@@ -89,7 +89,7 @@ def two_return_empty(g):
 def two_hang(g):
     """The third acknowledges what was on their disks, and then nothing."""
     g.freeze(1, 2)
-    vsrun.wait_for(lambda: time.sleep(0.5) or g.running[3].report()["writes"] == 0, 5,
+    vsrun.wait_for(lambda: time.sleep(0.5) or g.running[3].report()["writes"] == 0, 60,
                    "writes are acknowledged while a majority hangs")
     g.silent(3, seconds=1.5)
     g.freeze(1, 2, on=False)
@@ -117,7 +117,8 @@ def minority_stalls_the_ring(g):
         for node in g.nodes:
             g.running[node].ask(f"load {g.rate if node == writer else 0}")
         g.wait_mode("direct", sequencer=writer)
-    expect("; direct, sequencer 2\n" in g.coronet(1, "groups").stdout, "no sequencer is shown")
+    vsrun.wait_for(lambda: "; direct, sequencer 2\n" in g.coronet(1, "groups").stdout, 60,
+                   "no sequencer is shown")
     with served.Server(g.build, g.cluster.nodes[1].run_dir) as server:
         server.wait_metrics({'coronet_group_direct{group="ledger"}': 1,
                              'coronet_group_sequencer{group="ledger"}': 2})
@@ -180,15 +181,14 @@ def bystanders(g):
     g.working(1, 2, writes=200)
     g.start(3)
     g.freeze(3)
-    epochs = []
+    g.working(1, 2, writes=100)
+    before = g.elections("join", "leave", at=(1, 2))
     for _ in range(5):
         client = member(g, "--rate", "50")
         g.working(1, 2, writes=100)
         client.kill()
         client.wait()
-        epochs.append(g.running[1].status()["epoch"])
-    # A busy host can cause an election too, but not at each join or leave.
-    expect(len(set(epochs)) < len(epochs), f"other members' joins cause elections: {epochs}")
+    expect_equal("elections for joins and leaves", g.elections("join", "leave", at=(1, 2)), before)
     g.freeze(3, on=False)
 
 

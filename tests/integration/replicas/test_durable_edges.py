@@ -285,19 +285,16 @@ def remove_beside_a_hung_disk(args):
 
 
 def slow_disks(args):
-    """A timeout that ignored the disks would end the epoch at each write. A busy host only ends
-    some, by a suspicion that backs off."""
-    def writes_in_one_epoch():
-        epoch = g.running[1].status()["epoch"]
-        for _ in range(3):
-            g.working(1, writes=1)
-        return g.running[1].status()["epoch"] == epoch
-
+    """A timeout that ignored the disks would end the epoch at each write."""
     with Group(args, totem={"token": 5000}) as g:
         g.begin()
         for node in g.nodes:
             g.set(node, "sync_ms", 4000 if args.full else 1200)
-        vsrun.wait_for(writes_in_one_epoch, 120, "slow syncs keep causing elections")
+        g.working(1, writes=1)
+        before = g.elections("timeout")
+        for _ in range(3):
+            g.working(1, writes=1)
+        expect_equal("elections by a timeout", g.elections("timeout"), before)
         for node in g.nodes:
             g.set(node, "sync_ms", 0)
         return g.verdict()

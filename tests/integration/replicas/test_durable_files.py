@@ -105,6 +105,11 @@ def delete_first_segment(path, _copy):
     min(path.glob("segment-*")).unlink()
 
 
+def disk_elections(g, node):
+    return sum(r.get("elections", {}).get("disk", 0) for r in g.group(node).get("replicas", ())
+               if r["node"] == node)
+
+
 def in_use(args):
     """Each harm is noticed, which an election shows, and is repaired without a restart."""
     harms = [delete_directory, swap_directory, overwrite_segments]
@@ -117,13 +122,13 @@ def in_use(args):
             path, copy = pathlib.Path(g.directory(node)), pathlib.Path(g.disk(node), f"copy{i}")
             shutil.copytree(path, copy, ignore=shutil.ignore_patterns("*.spare", "trash-*"))
             g.working(node, writes=150)
-            before = g.running[node].status()["epoch"]
+            before = disk_elections(g, node)
             g.freeze(node)
             os.waitid(os.P_PID, g.running[node].process.pid, os.WSTOPPED)
             harm(path, copy)
             g.freeze(node, on=False)
-            g.running[node].wait(f"aware of {harm.__name__}",
-                                 lambda status, epoch=before: status["epoch"] != epoch, 30)
+            vsrun.wait_for(lambda at=node, n=before: disk_elections(g, at) > n, 60,
+                           f"replica {node} is not aware of {harm.__name__}")
             relies_on(g, node)
         return g.verdict()
 

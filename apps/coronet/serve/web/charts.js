@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Line charts of the timeline. A dashed line marks a change of membership.
+// Line charts of the timeline. In those of the ring, a dashed line marks a change of membership.
 
 import { html, svg } from "./dom.js";
 import { bytes, clock, count, duration } from "./format.js";
@@ -37,7 +37,7 @@ const GAP_MS = 2500;
  * An axis from zero to a round number.
  * @param {number[]} values @returns {Axis}
  */
-function linear(values) {
+export function linear(values) {
   const most = Math.max(2, ...values);
   const power = 10 ** Math.floor(Math.log10(most));
   const top = power * ([1, 2, 3, 4, 6, 8].find((step) => step * power >= most) || 10);
@@ -48,7 +48,7 @@ function linear(values) {
  * An axis of whole decades, on which one stall does not flatten all other latencies.
  * @param {number[]} values positive @returns {Axis}
  */
-function logarithmic(values) {
+export function logarithmic(values) {
   const low = Math.floor(Math.log10(Math.min(...values)));
   const decades = Math.max(Math.ceil(Math.log10(Math.max(...values))) - low, 1);
   return {
@@ -59,7 +59,7 @@ function logarithmic(values) {
 
 /**
  * Splits a series where it has gaps.
- * @param {Point[]} points @param {keyof Point} key
+ * @param {ChartPoint[]} points @param {string} key
  */
 function runsOf(points, key) {
   /** @type {[number, number][][]} */
@@ -87,7 +87,7 @@ function curve(run) {
   ];
 }
 
-/** @param {Chart} chart @param {Point | undefined} point */
+/** @param {Chart} chart @param {ChartPoint | undefined} point */
 function legend({ format, series }, point) {
   return html("div", { class: "legend" }, ...series.map(([label, key], index) => {
     const value = point ? point[key] : null;
@@ -97,11 +97,12 @@ function legend({ format, series }, point) {
 }
 
 /**
- * @param {Chart} chart @param {Timeline} timeline @param {Change[]} changes
+ * @param {Chart} chart @param {{time_ms: number, points: ChartPoint[]}} timeline
+ * @param {number[]} events Unix times of the dashed lines [ms]
  * @param {number} width [px]
  * @param {number | null} pointer [px] selects the point that the legend shows; null: the latest
  */
-export function chartView(chart, timeline, changes, width, pointer) {
+export function chartView(chart, timeline, events, width, pointer) {
   const now = timeline.time_ms;
   const age = timeline.points.length === 0 ? 0 : now - timeline.points[0].time_ms;
   const minutes = Math.min(Math.floor(age / MINUTE_MS) + 1, MINUTES_MAX);
@@ -120,8 +121,7 @@ export function chartView(chart, timeline, changes, width, pointer) {
     svg("text", { x: LEFT - 6, y: y(value) + 4, "text-anchor": "end" },
       value === 0 ? "0" : chart.format(value)),
   ]);
-  const marks = changes.filter((change) => x(change.time_ms) >= LEFT)
-    .map((change) => vertical("change", change.time_ms));
+  const marks = events.filter((ms) => x(ms) >= LEFT).map((ms) => vertical("change", ms));
   const curves = runs.map((series, index) => svg("g", { class: `series-${index}` },
     ...series.flatMap((run) => curve(run.map(([ms, value]) => [x(ms), y(value)])))));
 

@@ -4,6 +4,7 @@
 
 import { changeList } from "./changes.js";
 import { CHARTS, chartView } from "./charts.js";
+import { GROUP_CHARTS, chartedGroups, groupOptions, newEpochs } from "./commits.js";
 import { byId, update } from "./dom.js";
 import { matrixView } from "./matrix.js";
 import { listNodes, nameOf, nodeTable } from "./nodes.js";
@@ -26,14 +27,32 @@ let shown = null;
 let pointer = null;
 
 const showAll = /** @type {HTMLInputElement} */ (byId("show-all"));
+const charted = /** @type {HTMLSelectElement} */ (byId("charted"));
+
+/** @param {Record<string, Chart>} charts @param {ChartPoint[]} points @param {number[]} events */
+function draw(charts, points, events) {
+  const time_ms = shown === null ? 0 : shown.timeline.time_ms;
+  for (const [id, chart] of Object.entries(charts)) {
+    const box = byId(id);
+    update(box, chartView(chart, { time_ms, points }, events, box.clientWidth, pointer));
+  }
+}
 
 function showCharts() {
   if (shown === null) {
     return;
   }
-  for (const [id, chart] of Object.entries(CHARTS)) {
-    const box = byId(id);
-    update(box, chartView(chart, shown.timeline, shown.status.changes, box.clientWidth, pointer));
+  const groups = chartedGroups(shown.status, shown.timeline);
+  const group = groups.find((each) => each.group === charted.value) || groups[0];
+
+  for (const card of document.querySelectorAll(".commit-card")) {
+    card.toggleAttribute("hidden", group === undefined);
+  }
+  draw(CHARTS, shown.timeline.points, shown.status.changes.map((change) => change.time_ms));
+  if (group !== undefined) {
+    update(charted, groupOptions(groups));
+    charted.value = group.group;
+    draw(GROUP_CHARTS, group.points, newEpochs(group));
   }
 }
 
@@ -59,8 +78,8 @@ function showStatus(status, timeline) {
   update(byId("identity"), [document.createTextNode(identity)]);
   update(byId("figures"), figures(status, latest));
   update(byId("findings"), findings(status));
-  byId("replica-card").hidden = status.replica_groups.length === 0;
-  update(byId("replicas"), replicaTable(status, nodes));
+  byId("replica-card").hidden = status.replica_groups.length + status.absent_groups.length === 0;
+  update(byId("replicas"), replicaTable(status, nodes, timeline.groups));
   update(byId("ring"), ringView(status, nodes, latest));
   update(byId("matrix"), matrixView(status, nodes));
   update(byId("changes"), changeList(status, nodes));
@@ -99,7 +118,7 @@ async function refresh() {
   }
 }
 
-for (const box of Object.keys(CHARTS).map(byId)) {
+for (const box of Object.keys({ ...CHARTS, ...GROUP_CHARTS }).map(byId)) {
   box.addEventListener("pointermove", (event) => {
     pointer = event.clientX - box.getBoundingClientRect().left;
     showCharts();
@@ -114,5 +133,6 @@ showAll.addEventListener("change", () => {
     update(byId("nodes"), nodeTable(shown.status, listNodes(shown.status), showAll.checked));
   }
 });
+charted.addEventListener("change", showCharts);
 window.addEventListener("resize", showCharts);
 refresh();

@@ -2,7 +2,7 @@
 // The table of replicas: a line for each group, and below it one for each of its replicas.
 
 import { html } from "./dom.js";
-import { bytes, count } from "./format.js";
+import { bytes, count, duration } from "./format.js";
 import { nameOf } from "./nodes.js";
 
 /** A lag of so many writes is highlighted. */
@@ -16,6 +16,8 @@ const TONES = {
   unresponsive: "bad",
   unknown: "quiet",
 };
+
+const FIGURES = ["Index", "Lag", "Commit p99", "Sync p99", "Apply p99", "On disk", "Free"];
 
 const KINDS = { direct: "durable, direct", ordered: "durable, ordered", none: "durable" };
 
@@ -45,13 +47,28 @@ function sessions(group) {
     : "sessions begin when all voters run with a service";
 }
 
-/** @param {number | undefined} value @param {(value: number) => string} format */
-function figure(value, format, classes = "number") {
-  return html("td", { class: classes }, value === undefined ? "–" : format(value));
+/** @param {ReplicaGroup} group */
+function activity({ commits_per_second: rate, epoch, elections }) {
+  if (rate === undefined) {
+    return "";
+  }
+  const causes = Object.entries(elections || {}).filter(([, n]) => n !== 0)
+    .map(([cause, n]) => `${n} ${cause.replace("_", "-")}`);
+  return [`${count(rate)} commits/s`, `epoch ${epoch}`,
+    causes.length !== 0 && `elections: ${causes.join(", ")}`].filter(Boolean).join(" · ");
 }
 
-/** @param {Replica} replica @param {ReplicaGroup} group @param {Map<number, ClusterNode>} nodes */
-function row(replica, group, nodes) {
+/** @param {number | null | undefined} value @param {(value: number) => string} format */
+function figure(value, format, classes = "number") {
+  return html("td", { class: classes }, value === undefined || value === null ? "–" : format(value));
+}
+
+/**
+ * @param {Replica} replica @param {ReplicaGroup} group @param {Map<number, ClusterNode>} nodes
+ * @param {ReplicaTimes[]} allTimes
+ */
+function row(replica, group, nodes, allTimes) {
+  const times = allTimes.find(({ node, pid }) => node === replica.node && pid === replica.pid);
   const role = group.sequencer && replica.id === group.sequencer ? "sequencer" : "";
   const clients = replica.service ? `, clients: ${count(replica.service.clients)}` : "";
   const loaded = replica.state === "loading" && replica.loaded_bytes;
@@ -63,28 +80,52 @@ function row(replica, group, nodes) {
       html("small", {}, loaded ? `${bytes(loaded)} so far` : role)),
     figure(replica.index, (index) => index.toLocaleString("en")),
     figure(replica.lag, count, (replica.lag || 0) >= LAGGING ? "number lagging" : "number"),
+    figure(times?.commit_p99_us, duration),
+    figure(times?.sync_p99_us, duration),
+    figure(times?.apply_p99_us, duration),
     figure(replica.disk_bytes, bytes),
     figure(replica.disk_free_bytes, bytes),
     html("td", { class: "why" }, replica.why));
 }
 
-/** @param {ReplicaGroup} group @param {Map<number, ClusterNode>} nodes */
-function section(group, nodes) {
-  const [tone, text] = verdict(group);
-  const heading = html("tr", { class: "group" },
-    html("td", { class: "name" }, group.group,
-      html("small", {}, group.durable ? KINDS[group.mode || "none"] : "in memory")),
-    html("td", { class: `dot ${tone}`, colspan: 6 }, text, html("small", {}, sessions(group))));
-  return html("tbody", {}, heading,
-    ...group.replicas.map((replica) => row(replica, group, nodes)));
+/**
+ * @param {string} name @param {string} kind @param {[string, string]} state
+ * @param {string[]} notes
+ */
+function heading(name, kind, [tone, text], notes) {
+  return html("tr", { class: "group" },
+    html("td", { class: "name" }, name, html("small", {}, kind)),
+    html("td", { class: `dot ${tone}`, colspan: FIGURES.length + 2 }, text,
+      html("small", {}, notes.filter(Boolean).join(" · "))));
 }
 
-/** @param {Status} status @param {Map<number, ClusterNode>} nodes */
-export function replicaTable(status, nodes) {
+/**
+ * @param {ReplicaGroup} group @param {Map<number, ClusterNode>} nodes
+ * @param {GroupTimeline[]} timelines
+ */
+function section(group, nodes, timelines) {
+  const times = timelines.find((each) => each.group === group.group)?.replicas ?? [];
+  return html("tbody", {},
+    heading(group.group, group.durable ? KINDS[group.mode || "none"] : "in memory", verdict(group),
+      [activity(group), sessions(group)]),
+    ...group.replicas.map((replica) => row(replica, group, nodes, times)));
+}
+
+/** @param {AbsentGroup} group */
+function absentSection({ group, voters }) {
+  return html("tbody", {}, heading(group, "durable", ["bad", "absent: no replica runs"],
+    [`voters ${voters.join(", ")}`]));
+}
+
+/**
+ * @param {Status} status @param {Map<number, ClusterNode>} nodes
+ * @param {GroupTimeline[]} timelines
+ */
+export function replicaTable(status, nodes, timelines) {
   const head = html("tr", {},
     ...["Group and node", "State"].map((title) => html("th", {}, title)),
-    ...["Index", "Lag", "On disk", "Free"].map((title) => html("th", { class: "number" }, title)),
+    ...FIGURES.map((title) => html("th", { class: "number" }, title)),
     html("th", { class: "why" }, "Why"));
-  return [html("table", {}, html("thead", {}, head),
-    ...status.replica_groups.map((group) => section(group, nodes)))];
+  return [html("table", {}, html("thead", {}, head), ...status.absent_groups.map(absentSection),
+    ...status.replica_groups.map((group) => section(group, nodes, timelines)))];
 }

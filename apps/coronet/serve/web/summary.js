@@ -6,7 +6,7 @@ import { count, duration, plural } from "./format.js";
 
 /** Kinds of findings that mean a node, a path or a group is out of service, or data is lost. */
 const SEVERE = new Set(["interface", "forming", "quorum", "missing", "link", "writes",
-  "rollback"]);
+  "rollback", "absent"]);
 
 /** @typedef {{tone: string, title: string, text: string}} Verdict */
 
@@ -20,6 +20,10 @@ export function judge(status) {
     const text = status.votes === null ? "This node may not run services."
       : `${plural(status.votes, "vote")} present, ${status.quorum_votes} needed.`;
     return { tone: "bad", title: "No quorum", text };
+  }
+  if (status.absent_groups.length !== 0) {
+    const groups = plural(status.absent_groups.length, "durable group");
+    return { tone: "bad", title: "Group absent", text: `No replica runs for ${groups}.` };
   }
   if (status.diagnose.findings.length !== 0) {
     return { tone: "warn", title: "Degraded", text: `The ring delivers messages, with ${found}.` };
@@ -42,11 +46,14 @@ export function figures(status, latest) {
   const members = status.member.length;
   const [latency, unit = ""] =
     (latest && latest.latency_mean_us ? duration(latest.latency_mean_us) : "–").split(" ");
+  const rates = status.replica_groups.flatMap((group) => group.commits_per_second ?? []);
+  const commits = rates.reduce((sum, rate) => sum + rate, 0);
   return [
     figure("Members", String(members), `of ${members + status.missing.length}`),
     status.votes === null ? figure("Votes", "–", "not counted")
       : figure("Votes", String(status.votes),
         `of ${status.expected_votes}, quorum ${status.quorum_votes}`),
+    ...(rates.length === 0 ? [] : [figure("Committed", count(commits), "writes/s")]),
     figure("Delivered", latest ? count(latest.delivered) : "–", "msg/s"),
     figure("Mean latency", latency, unit),
   ];

@@ -22,6 +22,7 @@ interface Status {
   senders: { node: number; messages_per_second: number; bytes_per_second: number }[];
   changes: Change[];
   replica_groups: ReplicaGroup[];
+  absent_groups: AbsentGroup[];
   diagnose: { findings: { kind: string; text: string }[] };
 }
 
@@ -83,7 +84,16 @@ interface ReplicaGroup {
   mode?: "direct" | "ordered" | "none";
   sequencer?: number;
   rollbacks: number;
+  /** Only if its replicas measure. */
+  epoch?: number;
+  commits_per_second?: number;
+  elections?: Record<string, number>;
   replicas: Replica[];
+}
+
+interface AbsentGroup {
+  group: string;
+  voters: number[];
 }
 
 interface Replica {
@@ -118,10 +128,30 @@ interface Change {
 interface Timeline {
   time_ms: number;
   points: Point[];
+  groups: GroupTimeline[];
 }
 
-interface Point {
+interface ChartPoint {
   time_ms: number;
+  [series: string]: number | null;
+}
+
+interface GroupTimeline {
+  group: string;
+  points: (ChartPoint & { epoch: number })[];
+  replicas: ReplicaTimes[];
+}
+
+/** Between a replica's last two reports. */
+interface ReplicaTimes {
+  node: number;
+  pid: number;
+  commit_p99_us: number | null;
+  sync_p99_us: number | null;
+  apply_p99_us: number | null;
+}
+
+interface Point extends ChartPoint {
   delivered: number;
   sent: number;
   rx_bytes: number;
@@ -152,7 +182,7 @@ interface Axis {
 interface Chart {
   format: (value: number) => string;
   axis: (values: number[]) => Axis;
-  series: [label: string, key: keyof Point][];
+  series: [label: string, key: string][];
 }
 
 /** Text, an element, or nothing. */

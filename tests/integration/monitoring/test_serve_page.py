@@ -25,7 +25,7 @@ def screenshots(args, page, name):
     os.makedirs(os.path.dirname(path), exist_ok=True)
     page.screenshot(f"{path}-phone.png", width=390)
     expect(page.evaluate("document.documentElement.scrollWidth") <= 390, f"{name}: too wide")
-    clipped = page.evaluate("""[...document.querySelectorAll("#findings, #matrix th")]
+    clipped = page.evaluate("""[...document.querySelectorAll("#findings, #matrix th, #replicas")]
         .filter((e) => e.scrollHeight > e.clientHeight + 1 || e.scrollWidth > e.clientWidth + 1)
         .map((e) => e.textContent)""")
     expect(not clipped, f"{name}: clipped on a phone: {clipped}")

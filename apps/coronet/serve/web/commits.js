@@ -19,8 +19,7 @@ export const GROUP_CHARTS = {
   "sync-apply": {
     format: duration,
     axis: logarithmic,
-    series: [["sync p99", "sync_p99_us"], ["apply p99", "apply_p99_us"],
-      ["apply max ≤", "apply_max_us"]],
+    series: [["sync", "sync_p99_us"], ["apply", "apply_p99_us"], ["max ≤", "apply_max_us"]],
   },
 };
 

@@ -58,9 +58,13 @@ function activity({ commits_per_second: rate, epoch, elections }) {
     causes.length !== 0 && `elections: ${causes.join(", ")}`].filter(Boolean).join(" · ");
 }
 
-/** @param {number | null | undefined} value @param {(value: number) => string} format */
-function figure(value, format, classes = "number") {
-  return html("td", { class: classes }, value === undefined || value === null ? "–" : format(value));
+/**
+ * @param {string} label shown on a phone, where the table has no head
+ * @param {number | null | undefined} value @param {(value: number) => string} format
+ */
+function figure(label, value, format, classes = "number") {
+  return html("td", { class: classes, "data-label": label },
+    value === undefined || value === null ? "–" : format(value));
 }
 
 /**
@@ -78,13 +82,13 @@ function row(replica, group, nodes, allTimes) {
       html("small", {}, `process ${replica.pid}${clients}`)),
     html("td", { class: `dot ${tone}` }, replica.state.replace("_", " "),
       html("small", {}, loaded ? `${bytes(loaded)} so far` : role)),
-    figure(replica.index, (index) => index.toLocaleString("en")),
-    figure(replica.lag, count, (replica.lag || 0) >= LAGGING ? "number lagging" : "number"),
-    figure(times?.commit_p99_us, duration),
-    figure(times?.sync_p99_us, duration),
-    figure(times?.apply_p99_us, duration),
-    figure(replica.disk_bytes, bytes),
-    figure(replica.disk_free_bytes, bytes),
+    figure("Index", replica.index, (index) => index.toLocaleString("en")),
+    figure("Lag", replica.lag, count, (replica.lag || 0) >= LAGGING ? "number lagging" : "number"),
+    figure("Commit p99", times?.commit_p99_us, duration),
+    figure("Sync p99", times?.sync_p99_us, duration),
+    figure("Apply p99", times?.apply_p99_us, duration),
+    figure("On disk", replica.disk_bytes, bytes),
+    figure("Free", replica.disk_free_bytes, bytes),
     html("td", { class: "why" }, replica.why));
 }
 

@@ -54,8 +54,8 @@ export function figures(status, latest) {
       : figure("Votes", String(status.votes),
         `of ${status.expected_votes}, quorum ${status.quorum_votes}`),
     ...(rates.length === 0 ? [] : [figure("Committed", count(commits), "writes/s")]),
-    figure("Delivered", latest ? count(latest.delivered) : "–", "msg/s"),
-    figure("Mean latency", latency, unit),
+    figure("Ring messages", latest ? count(latest.delivered) : "–", "msg/s"),
+    figure("Ring latency", latency, unit),
   ];
 }
 

@@ -141,7 +141,7 @@
 	X(durable_change_unproven, "the set changes to one whose disks take no writes") \
 	X(durable_fixed_timeouts, "timeouts ignore how long the disks take") \
 	X(durable_suspects_at_any_cost, "a short stall deposes a sequencer on slow disks") \
-	X(durable_chunks_delay_log, "a slow disk takes four chunks before each request of the log") \
+	X(durable_chunks_delay_log, "the log waits behind four chunks of a slow disk") \
 	X(durable_no_backoff, "a failing callback is called again at once") \
 	X(durable_rejects_for_good, "a snapshot that was rejected once is not offered again") \
 	X(durable_own_clock, "entries take their time from one clock") \

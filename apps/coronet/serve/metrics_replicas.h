@@ -14,6 +14,7 @@ void cn_metrics_replicas_print(const struct cn_status *s, FILE *out);
  * As cn_replica_query_next(), but skips a name that has come before. Names can differ in
  * unprintable bytes alone, and a series that came twice would be refused.
  *
+ * @return false: there is none
  * @role any
  */
 bool cn_metrics_replicas_next(const struct cn_status *s, struct cn_replica_group *g);

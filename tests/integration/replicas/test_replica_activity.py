@@ -83,8 +83,9 @@ def absent(args: argparse.Namespace) -> None:
         done = g.coronet(4, "diagnose")
         expect(done.returncode == 1 and 'Group "ledger" is absent' in done.stdout, done)
         g.cluster.wait_log(1, "Group ledger has no replica")
-        server.wait_metrics({f'coronet_group_{name}{{group="ledger"}}': value for name, value in
-                             {"absent": 1, "copies": 0, "replicas": 3, "refuses_writes": 1}.items()})
+        values = {"absent": 1, "copies": 0, "replicas": 3, "refuses_writes": 1}
+        server.wait_metrics({f'coronet_group_{name}{{group="ledger"}}': value
+                             for name, value in values.items()})
         retire(g, 4, "visited", 2, "no durable group")
         g.cluster.stop(3)
         g.cluster.wait_ring([1, 2, 4])

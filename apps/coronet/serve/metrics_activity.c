@@ -58,17 +58,26 @@ static void print_replica(const struct cn_status *s, const char *group,
 	}
 }
 
-void cn_metrics_activity_print(const struct cn_status *s, enum cn_detail detail, FILE *out)
+static void print_family(
+	const struct cn_status *s, enum cn_detail detail, unsigned family, FILE *out)
 {
-	for (unsigned i = 0; i < N_FAMILIES; i++) {
-		(i < CN_TIME_N ? cn_exposition_histogram_family : cn_exposition_family)(
-			out, families[i].name, families[i].help);
-		for (struct cn_replica_group g = {0}; cn_metrics_replicas_next(s, &g);) {
-			for (const struct cn_status_replica *r = g.begin; r < g.end; r++) {
-				if (detail == CN_DETAIL_ALL || r->node == s->node_id) {
-					print_replica(s, g.name, r, i, out);
-				}
+	if (family < CN_TIME_N) {
+		cn_exposition_histogram_family(out, families[family].name, families[family].help);
+	} else {
+		cn_exposition_family(out, families[family].name, families[family].help);
+	}
+	for (struct cn_replica_group g = {0}; cn_metrics_replicas_next(s, &g);) {
+		for (const struct cn_status_replica *r = g.begin; r < g.end; r++) {
+			if (detail == CN_DETAIL_ALL || r->node == s->node_id) {
+				print_replica(s, g.name, r, family, out);
 			}
 		}
+	}
+}
+
+void cn_metrics_activity_print(const struct cn_status *s, enum cn_detail detail, FILE *out)
+{
+	for (unsigned family = 0; family < N_FAMILIES; family++) {
+		print_family(s, detail, family, out);
 	}
 }

@@ -68,7 +68,7 @@ static void print_family(
 	}
 	for (struct cn_replica_group g = {0}; cn_metrics_replicas_next(s, &g);) {
 		for (const struct cn_status_replica *r = g.begin; r < g.end; r++) {
-			if (detail == CN_DETAIL_ALL || r->node == s->node_id) {
+			if (!cn_fold_applies(s, detail) || r->node == s->node_id) {
 				print_replica(s, g.name, r, family, out);
 			}
 		}

@@ -7,7 +7,7 @@
 
 #include <stdio.h>
 
-/** @param detail if it is folded, only the replicas of this node are written. @role any */
+/** A folded output has only the replicas of this node. @role any */
 void cn_metrics_activity_print(const struct cn_status *s, enum cn_detail detail, FILE *out);
 
 #endif

@@ -2,8 +2,10 @@
 """The engine's work in instructions, which shows gains that are smaller than the spread of times.
 Host 1 runs under callgrind. The other hosts are then much faster, so it hardly polls in vain."""
 
+import os
 import re
 import shutil
+import subprocess
 import time
 from collections.abc import Callable
 from functools import partial
@@ -68,10 +70,15 @@ def daemon(run: Run, load: str, build: str) -> Count:
     return counter, int(line["sent"])
 
 
-def durable(run: Run, in_flight: int, build: str) -> Count:
+def durable(run: Run, in_flight: int, build: str, listens: bool = False) -> Count:
+    """A replica that listens for clients reads the clock behind each call of apply()."""
     counter = Counter("coronet_replica_write", "coronet_replica_poll")
     group = systems.Embedded(build, run.options.dir, no_sync=1)
     group.tools[1] = counter.command
+    if listens:
+        key = os.path.join(group.base, "key")
+        subprocess.run([group.tool, "replica", "keygen", key], check=True, capture_output=True)
+        group.options |= {"listen": ":7100", "key": key}
     with group:
         group.measure_at([1], 128, in_flight, run.seconds(SAMPLE_S) / 2)  # as a warm-up
         counter.tell(group.pid(1), "zero")
@@ -100,7 +107,9 @@ def instructions(run: Run) -> None:
     nodes = {"embedded, memif": memif, "embedded, knet with AES-GCM": gcm, "daemon, udpu": daemon}
     cases = {**{f"{node}: {title}": partial(count, run, load)
                 for node, count in nodes.items() for title, load in LOADS.items()},
-             **{f"a durable write, {n} in flight": partial(durable, run, n) for n in (1, 256)}}
+             **{f"a durable write, {n} in flight": partial(durable, run, n) for n in (1, 256)},
+             "a durable write, 256 in flight, with `listen`": partial(durable, run, 256,
+                                                                      listens=True)}
     for _ in run.turns(1):
         for case, count_of in cases.items():
             for system, build in run.builds().items():

@@ -39,3 +39,5 @@ test('apps_serve', executable('test_serve', 'test_serve.c', coronet_pages, coron
 test('disk_record', executable('test_disk_record', 'test_disk_record.c',
   '../../../apps/disk/record.c', include_directories: root_inc, dependencies: dep_unit),
   suite: 'unit')
+test('apps_activity', executable('test_activity', 'test_activity.c',
+  dependencies: [dep_unit, dep_coronet_serve]), suite: 'unit')

@@ -77,6 +77,31 @@ void cn_replica_query_sections(const struct cn_status *s, const struct cn_status
 		s->sections.bytes + at, CN_MIN(span.len, s->sections.len - at), ret);
 }
 
+struct cn_logic_report cn_replica_query_logic(
+	const struct cn_status *s, const struct cn_status_replica *r)
+{
+	struct cn_report_sections sections;
+
+	cn_replica_query_sections(s, r, &sections);
+	if (sections.logic.verdict >= CN_REPLIES_N ||
+		cn_replica_query_condition(s, r) == CN_REPLICA_UNRESPONSIVE) {
+		sections.logic.verdict = CN_REPLIES_UNKNOWN;
+	}
+	return sections.logic;
+}
+
+uint32_t cn_replica_query_version(const struct cn_status *s, const struct cn_replica_group *g)
+{
+	uint32_t version = 0;
+
+	for (const struct cn_status_replica *r = g->begin; r < g->end; r++) {
+		const struct cn_logic_report logic = cn_replica_query_logic(s, r);
+
+		version = CN_MAX(version, logic.version);
+	}
+	return version;
+}
+
 uint32_t cn_replica_query_warning(const struct cn_status *s, const struct cn_status_replica *r)
 {
 	return cn_replica_query_condition(s, r) != CN_REPLICA_UNRESPONSIVE
@@ -122,14 +147,16 @@ const char *cn_replica_query_why(const struct cn_status *s, const struct cn_stat
 
 /* A group. */
 
-/** A replica whose state differs still votes, but must not be what a stop relies on. */
+/** A replica that differs, or may yet, still votes, but must not be what a stop relies on. */
 static bool passes(
 	const struct cn_status *s, const struct cn_status_replica *r, struct cn_replica_filter f)
 {
 	return cn_replica_query_is_copy(s, r) &&
 	       (f.since_ns == 0 || (r->reported_ns >= f.since_ns && r->ring == s->ring_seq)) &&
-	       (f.without == NULL || (cn_replica_query_warning(s, r) != CN_WARNING_DIFFERS &&
-					     !cn_ids_has(f.without->id, f.without->n, r->node)));
+	       (f.without == NULL ||
+		       (cn_replica_query_warning(s, r) != CN_WARNING_DIFFERS &&
+			       cn_replica_query_logic(s, r).verdict != CN_REPLIES_PENDING &&
+			       !cn_ids_has(f.without->id, f.without->n, r->node)));
 }
 
 /** Counts the copies in the set that one replica names. An id that runs twice counts once. */

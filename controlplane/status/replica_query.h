@@ -101,6 +101,13 @@ const struct cn_status_replica_health *cn_replica_query_health(
 void cn_replica_query_sections(const struct cn_status *s, const struct cn_status_replica *r,
 	struct cn_report_sections *ret);
 
+/** @return a service's version and verdict; a silent replica's verdict is unknown. @role any */
+struct cn_logic_report cn_replica_query_logic(
+	const struct cn_status *s, const struct cn_status_replica *r);
+
+/** @return the highest version of the logic that any replica's state has. @role any */
+uint32_t cn_replica_query_version(const struct cn_status *s, const struct cn_replica_group *g);
+
 /** @return the warning of a replica that responds; a later release may have others. @role any */
 uint32_t cn_replica_query_warning(const struct cn_status *s, const struct cn_status_replica *r);
 

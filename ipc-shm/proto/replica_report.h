@@ -47,7 +47,7 @@ enum cn_replica_warning {
 	CN_WARNING_CALLBACK = 4,   /**< the program fails to save or restore a snapshot */
 	CN_WARNING_UNSTORED = 5,   /**< own_state: the log grows, as the program stores nothing */
 	CN_WARNING_CLOCK = 6,      /**< its clock differs from the majority's */
-	CN_WARNING_DIFFERS = 7,    /**< its state has failed `coronet replica check` */
+	CN_WARNING_DIFFERS = 7,    /**< its state has failed a check, or its replies differ */
 	CN_WARNING_FALLBACK = 8,   /**< its datagrams do not reach a peer, so epochs are ordered */
 	CN_WARNING_KEY_FILE = 9,   /**< a key file has become bad, so the earlier keys apply */
 	CN_WARNING_LOOPBACK = 10,  /**< the name of `listen` has only loopback addresses */

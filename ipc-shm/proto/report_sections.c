@@ -116,12 +116,77 @@ static void get_refusals(struct cn_rd *rd, struct cn_report_sections *s)
 	}
 }
 
+static void put_logic(struct cn_wr *w, const struct cn_report_sections *s)
+{
+	put_number(w, s->logic.verdict);
+	put_number(w, s->logic.version);
+	put_number(w, s->logic.min_version);
+	put_number(w, s->logic.max_version);
+	put_number(w, s->logic.first);
+	put_number(w, s->logic.last);
+}
+
+static void get_logic(struct cn_rd *rd, struct cn_report_sections *s)
+{
+	s->logic.verdict = (uint32_t)get_number(rd);
+	s->logic.version = (uint32_t)get_number(rd);
+	s->logic.min_version = (uint32_t)get_number(rd);
+	s->logic.max_version = (uint32_t)get_number(rd);
+	s->logic.first = get_number(rd);
+	s->logic.last = get_number(rd);
+}
+
+static void put_spans(struct cn_wr *w, const struct cn_report_sections *s)
+{
+	const struct cn_spans_report *r = &s->spans;
+
+	put_number(w, r->run);
+	put_number(w, r->from);
+	put_number(w, r->epoch);
+	cn_wr_u8(w, (uint8_t)r->n_peers);
+	cn_wr_u8(w, (uint8_t)r->n_sums);
+	for (uint32_t i = 0; i < r->n_peers; i++) {
+		put_number(w, r->peers[i].id);
+		put_number(w, r->peers[i].run);
+		cn_wr_u8(w, (uint8_t)r->peers[i].match);
+	}
+	for (uint32_t i = 0; i < r->n_sums; i++) {
+		put_number(w, r->sums[i].index);
+		put_number(w, r->sums[i].sum);
+	}
+}
+
+static void get_spans(struct cn_rd *rd, struct cn_report_sections *s)
+{
+	struct cn_spans_report *r = &s->spans;
+
+	r->run = (uint32_t)get_number(rd);
+	r->from = get_number(rd);
+	r->epoch = get_number(rd);
+	r->n_peers = cn_rd_u8(rd);
+	r->n_sums = cn_rd_u8(rd);
+	if (r->n_peers > CN_SPANS_PEERS_MAX || r->n_sums > CN_SPANS_SUMS_MAX) {
+		*r = (struct cn_spans_report){0};
+	}
+	for (uint32_t i = 0; i < r->n_peers; i++) {
+		r->peers[i].id = (uint32_t)get_number(rd);
+		r->peers[i].run = (uint32_t)get_number(rd);
+		r->peers[i].match = cn_rd_u8(rd);
+	}
+	for (uint32_t i = 0; i < r->n_sums; i++) {
+		r->sums[i].index = get_number(rd);
+		r->sums[i].sum = get_number(rd);
+	}
+}
+
 /** `get` reads zeros beyond the end of the body that was sent. */
 static const struct section {
 	enum cn_report_section_type type;
 	void (*put)(struct cn_wr *w, const struct cn_report_sections *s);
 	void (*get)(struct cn_rd *rd, struct cn_report_sections *s);
 } sections[] = {
+	{CN_SECTION_LOGIC, put_logic, get_logic},
+	{CN_SECTION_SPANS, put_spans, get_spans},
 	{CN_SECTION_TIMES, put_times, get_times},
 	{CN_SECTION_ACTIVITY, put_activity, get_activity},
 	{CN_SECTION_REFUSALS, put_refusals, get_refusals},

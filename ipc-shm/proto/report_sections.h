@@ -12,6 +12,7 @@
 #ifndef CN_REPORT_SECTIONS_H
 #define CN_REPORT_SECTIONS_H
 
+#include "ipc-shm/proto/report_logic.h"
 #include "rings/base/durations.h"
 
 #include <stdbool.h>
@@ -20,11 +21,13 @@
 
 /** Longest body of one section, and longest encoding of all sections together [bytes]. */
 #define CN_REPORT_SECTION_MAX  768u
-#define CN_REPORT_SECTIONS_MAX 2048u
+#define CN_REPORT_SECTIONS_MAX 2816u
 
 /** The numbers travel. */
 enum cn_report_section_type {
 	CN_SECTION_TIMES = 1,
+	CN_SECTION_LOGIC = 2,
+	CN_SECTION_SPANS = 3,
 	CN_SECTION_REFUSALS = 5,
 	CN_SECTION_ACTIVITY = 9,
 };
@@ -79,6 +82,8 @@ struct cn_refusal_report {
 
 /** All zero from a replica of release 0.4.0 or older. */
 struct cn_report_sections {
+	struct cn_logic_report logic;
+	struct cn_spans_report spans;
 	struct cn_durations times[CN_TIME_N]; /**< of a durable replica, since its start */
 	struct cn_replica_activity activity;
 	struct cn_refusal_report refusals;

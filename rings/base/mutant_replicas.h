@@ -168,6 +168,11 @@
 	X(version_outside_range, "a replica goes on with a version that its program lacks") \
 	X(version_joiner_needs_old_rules, "a new replica ends at old entries of its peers") \
 	X(version_adds_unchecked, "a replica is added before it has checked its range") \
+	X(spans_ignore_timers, "the hash of a span leaves the timers out") \
+	X(spans_miss_the_replay, "a replica offers no sum where a peer's replay begins") \
+	X(spans_majority_need_not_agree, "a replica is the odd one although all differ") \
+	X(spans_never_pending, "a new process counts for a stop before its replies are compared") \
+	X(spans_odd_is_copy, "a replica whose replies differ counts for a stop") \
 	X(service_unfenced, "entries of a replaced connection still count") \
 	X(service_revives_session, "a session that has ended is begun again") \
 	X(access_never_revokes, "a session outlasts its name in all access files") \

@@ -4,6 +4,7 @@
 
 import os
 import shutil
+import subprocess
 import sys
 import tempfile
 
@@ -123,12 +124,67 @@ def old_replicas(args):
     return followers(args, replicas=args.old, clients=args.new)
 
 
+def kept_out(args):
+    """Node 3 and the clients' host have the release. The others' program has a second version."""
+    def start(node, tree, **options):
+        group.cluster.nodes[node].kind = tree.kind()
+        group.program = old_program if tree is args.old else new_program
+        group.start(node, max_version=None if tree is args.old else 1, **options)
+
+    def stop(node):
+        group.kill(node)
+        group.cluster.kill(node)
+
+    def follow(*argv):
+        return group.cluster.popen(
+            FIRST_HOST, [args.old.program("coronet"), "replica", *argv, "--key", group.read_key,
+                         "--timeout=60"], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+
+    with Chain(args, kind=args.new.kind(), rate=20) as group:
+        new_program = group.program
+        old_program = built(args, "chain_service", f"{args.source}/apps/examples/console.c")
+        group.cluster.nodes[FIRST_HOST].kind = args.old.kind()
+        for node, tree in (3, args.old), (1, args.new), (2, args.new):
+            start(node, tree)
+        group.whole()
+        done = group.coronet(1, "replica", "upgrade", "--timeout=60", "ledger")
+        expect("replica 3 runs Coronet 0.4.0" in done.stderr, str(done))
+        stop(3)
+        shutil.copytree(group.directory(3), group.dir / "before")
+        start(3, args.new)
+        group.whole()
+        dump = follow("dump", group.addresses(), "--follow")
+        dump.stdout.readline()
+        group.admin(1, "upgrade", "--timeout=60", "ledger")
+        vsrun.wait_for(lambda: group.model().log[-1].version == 1, PATIENCE, "no new write")
+        first = next(write.index for write in group.model().log if write.version == 1)
+        for process in (dump, follow("dump", group.addresses(), "--follow", f"--from={first}"),
+                        follow("mirror", group.addresses(), f"{group.dir}/copy", "--once")):
+            out, errors = process.communicate(timeout=PATIENCE)
+            expect(process.returncode != 0 and "malformed" in errors
+                   and f'"index": {first},' not in out, f"{process.args}: {errors}")
+        stop(3)
+        done = args.old.run("coronet", "replica", "verify", group.directory(3))
+        expect("later format" in done.stderr or "later" in done.stdout, str(done))
+        start(3, args.old, dir=group.dir / "before")
+        group.running[3].wait("refusing", lambda status: int(status["refused"]) > 0)
+        for node in 1, 2:
+            vsrun.wait_for(lambda n=node, before=group.last_write(f"replica{node}"):
+                           group.last_write(f"replica{n}") > before + 20, PATIENCE, "no progress")
+        expect(int(group.running[3].status()["logged"]) < first, "the release logs new writes")
+        group.admin(1, "remove", "--timeout=60", "ledger", "3")
+        done = group.coronet(1, "replica", "add", "--timeout=60", "ledger", "3")
+        expect("replica 3 runs Coronet 0.4.0" in done.stderr, str(done))
+        group.model()  # fails if a replica has applied a write with another version
+
+
 def main():
     args = release.arguments(__doc__)
     vsrun.parts(args, [(f"{version}: {part.__name__}",
                         lambda a, v=version, p=part: p(release.beside(a, v)))
                        for version in release.since("0.4.0")
-                       for part in (upgrade, python, old_followers, old_replicas)])
+                       for part in (upgrade, python, old_followers, old_replicas, kept_out)
+                       if part is not kept_out or version == "0.4.0"])
 
 
 if __name__ == "__main__":

@@ -167,6 +167,8 @@ PURE_EXCEPTIONS = [
     ("ipc-shm/replication/sessions/buffer.c", "stdlib.h", "memory grows with the clients"),
     ("ipc-shm/replication/sessions/sessions.c", "stdlib.h", "same"),
     ("ipc-shm/replication/sessions/image.c", "xxhash.h", "it only computes"),
+    ("ipc-shm/replication/sessions/sessions.c", "xxhash.h", "same"),
+    ("ipc-shm/replication/sessions/timers.c", "xxhash.h", "same"),
     ("rings/base/clock.h", "time.h", "the one clock; pure.sh refuses protocol code that reads it"),
     ("rings/base/descriptor.h", "unistd.h", "pure.sh refuses protocol code that closes one"),
     ("rings/base/key_name.h", "stdarg.h", "only the control plane and clients name keys"),

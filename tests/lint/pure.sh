@@ -27,6 +27,8 @@ catch_up.c.o  cn_entry_follows  same
 client_input.c.o  cn_entry_at       same
 client_input.c.o  cn_entry_follows  same
 image.c.o     XXH3_64bits  it only computes
+sessions.c.o  XXH3_64bits_withSeed  same
+timers.c.o    XXH3_64bits_withSeed  same
 buffer.c.o    malloc    the memory of a service grows with its clients
 buffer.c.o    free      same
 sessions.c.o  calloc    same

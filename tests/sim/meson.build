@@ -100,13 +100,14 @@ sim_durable_lib = static_library('sim_durable', 'durable/admin.c', 'durable/clie
   'durable/compare.c', 'durable/datagrams.c', 'durable/disk.c', 'durable/ending.c',
   'durable/link.c', 'durable/operator.c', 'durable/program.c', 'durable/reports.c',
   'durable/access.c', 'durable/run.c', 'durable/service.c', 'durable/strikes.c', 'seeds.c',
-  service_access_file,
+  'durable/upgrade.c', service_access_file,
   dependencies: sim_durable_deps)
 foreach name, main : {'sim_durable': 'main.c', 'sim_service': 'main_service.c'}
   test(name, executable(name, 'durable' / main,
       link_whole: sim_durable_lib,
       link_args: ['-Wl,--wrap=cn_observe_conf,--wrap=cn_observe_event',
-        '-Wl,--wrap=cn_direct_put,--wrap=cn_direct_unicast,--wrap=cn_durable_history_tick'],
+        '-Wl,--wrap=cn_direct_put,--wrap=cn_direct_unicast,--wrap=cn_durable_history_tick',
+        '-Wl,--wrap=cn_durable_decide_upgrade'],
       dependencies: sim_durable_deps),
     args: seeds, env: {'MALLOC_PERTURB_': '0'}, suite: 'sim', timeout: 3600)
 endforeach

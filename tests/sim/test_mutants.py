@@ -336,15 +336,20 @@ MUTANTS = {
     "identities_any_resumes": "session_keeps_its_identity",
     "identities_begin_without_all": "identities_wait_for_all_voters",
     "upgrade_beside_old": "upgrade_is_refused_beside_an_old_release",
-    "upgrade_by_majority": "upgrade_needs_every_voters_range",
+    "upgrade_by_majority": "V10",
     "upgrade_ignores_ranges": "upgrade_needs_every_voters_range",
     "upgrade_plan_outdated": "late_founder_raises_nothing",
     "upgrade_feeds_old_followers": "old_follower_ends_at_the_upgrade",
-    "version_of_program": "old_writes_keep_their_version",
-    "version_of_today_for_followers": "old_writes_keep_their_version",
+    "version_of_program": "V9",
+    "version_of_today_for_followers": "V9",
     "version_outside_range": "old_program_ends_before_the_new_rules",
     "version_joiner_needs_old_rules": "empty_replica_needs_no_old_rules",
     "version_adds_unchecked": "add_waits_for_the_check_of_the_range",
+    "spans_ignore_timers": "odd_replica_is_named_until_it_is_put_back",
+    "spans_miss_the_replay": "difference_in_a_long_replay_is_found",
+    "spans_majority_need_not_agree": "all_differ_and_nobody_is_named",
+    "spans_never_pending": "V11",
+    "spans_odd_is_copy": "V11",
     "service_unfenced": "late_request_is_fenced",
     "service_revives_session": "expired_session_gets_an_error",
     "access_never_revokes": "V8",
@@ -486,7 +491,7 @@ def judge(sound, path, name, first_seeds):
     if predicate.islower():
         plays = {"direct": DIRECT, "service": SERVICE, "failover": FAILOVER, "load": LOAD,
                  "retention": RETENTION, "upgrade": UPGRADE, "version": UPGRADE,
-                 "identities": UPGRADE, "access": ACCESS}
+                 "identities": UPGRADE, "spans": UPGRADE, "access": ACCESS}
         program = plays.get(name.split("_")[0], EDGES)
         out = call([os.path.join(path, program), name, predicate])[1]
         return f"[  FAILED  ] {predicate}" in out, predicate

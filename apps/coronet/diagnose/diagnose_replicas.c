@@ -2,6 +2,7 @@
 /* The findings about groups of replicas; see diagnose_replicas.h. */
 #include "apps/coronet/diagnose/diagnose_replicas.h"
 
+#include "apps/coronet/groups/logic_output.h"
 #include "apps/coronet/groups/replica_output.h"
 
 /** The log that a replica writes between two snapshots, and a spare segment [bytes]. */
@@ -52,7 +53,12 @@ static void check_replica(const struct cn_status *s, const struct cn_replica_gro
 void cn_diagnose_replicas(const struct cn_status *s, struct cn_findings *f)
 {
 	for (struct cn_replica_group g = {0}; cn_replica_query_next(s, &g);) {
+		const struct cn_phrase undecided = cn_logic_output_undecided(s, &g);
+
 		check_copies(s, &g, f);
+		if (undecided.text[0] != '\0') {
+			cn_findings_add(f, "replies", "%s", undecided.text);
+		}
 		for (const struct cn_status_replica *r = g.begin; r < g.end; r++) {
 			check_replica(s, &g, r, f);
 		}

@@ -184,7 +184,8 @@ static int conclude(enum cn_stop_answer answer, const struct cn_stop_question *q
 {
 	switch (answer) {
 	case CN_STOP_YES:
-		(void)printf("It is safe to stop %s.\n", cn_status_text_nodes(&q->nodes).text);
+		(void)printf(
+			"It is safe to stop %s.\n%s", cn_status_text_nodes(&q->nodes).text, why);
 		return CN_CMD_OK;
 	case CN_STOP_NO:
 		(void)printf("Do not stop %s.\n%s", cn_status_text_nodes(&q->nodes).text, why);

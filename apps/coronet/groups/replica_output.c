@@ -3,6 +3,7 @@
 #include "apps/coronet/groups/replica_output.h"
 
 #include "apps/coronet/groups/activity.h"
+#include "apps/coronet/groups/logic_output.h"
 #include "ipc-shm/replication/disk_log/fs_caveat.h"
 #include "rings/base/ids.h"
 
@@ -51,6 +52,9 @@ static void print_heading(const struct cn_status *s, const struct cn_replica_gro
 	for (uint32_t i = 0; voter < g->end && i < voter->replicas; i++) {
 		(void)fprintf(out, "%s %u", i == 0 ? "; voters" : "",
 			s->replicas.voter[voter->voters_at + i]);
+	}
+	if (cn_replica_query_version(s, g) != 0) {
+		(void)fprintf(out, "; version %u", cn_replica_query_version(s, g));
 	}
 	if (g->mode == CN_MODE_DIRECT) {
 		(void)fprintf(out, "; direct, sequencer %u", g->sequencer);
@@ -138,6 +142,7 @@ static void print_replica(const struct cn_status *s, const struct cn_replica_gro
 	/* Only a current state tells whether sessions have begun. */
 	if (condition == CN_REPLICA_IS_READY) {
 		print_service(&cn_replica_query_health(s, r)->service, out);
+		cn_logic_output_print(s, r, out);
 	}
 	print_refusals(s, r, out);
 	if (caveat[0] != '\0') {
@@ -217,8 +222,10 @@ struct cn_phrase cn_replica_output_causes(
 	for (const struct cn_status_replica *r = g->begin; r < g->end && n < CAUSES_MAX; r++) {
 		enum cn_replica_condition condition = cn_replica_query_condition(s, r);
 		const char *why = cn_replica_query_why(s, r);
+		const bool is_pending = cn_replica_query_logic(s, r).verdict == CN_REPLIES_PENDING;
 
-		if ((condition != CN_REPLICA_IS_READY || r->is_copy == 0 ||
+		why = why[0] == '\0' && is_pending ? "Its replies are being compared." : why;
+		if ((condition != CN_REPLICA_IS_READY || r->is_copy == 0 || is_pending ||
 			    cn_replica_query_warning(s, r) == CN_WARNING_DIFFERS) &&
 			!is_non_voter(g, r)) {
 			cn_phrase_append(&p, " Process %u on node %u (%s)%s%s", r->pid, r->node,
@@ -291,6 +298,7 @@ static void add_report(json_t *entry, const struct cn_status *s, const struct cn
 	if (health->service.state != CN_SERVICE_OFF) {
 		json_object_set_new(entry, "service", service_json(&health->service));
 		json_object_set_new(entry, "refusals", refusals_json(s, r));
+		cn_logic_output_json(s, r, json_object_get(entry, "service"));
 	}
 	cn_activity_add_replica(entry, s, r);
 	json_object_set_new(
@@ -328,6 +336,7 @@ static json_t *group_json(const struct cn_status *s, const struct cn_replica_gro
 	if (g->durable) {
 		cn_json_set_string(entry, "mode", cn_replica_query_mode_name(g->mode));
 		cn_json_set_number(entry, "sequencer", g->sequencer);
+		cn_json_set_number(entry, "version", cn_replica_query_version(s, g));
 		cn_activity_add_group(entry, s, g);
 	}
 	for (const struct cn_status_replica *r = g->begin; r < g->end; r++) {

@@ -2,6 +2,7 @@
 /* Whether nodes may be stopped; see stop_check.h. */
 #include "apps/coronet/groups/stop_check.h"
 
+#include "apps/coronet/groups/logic_output.h"
 #include "apps/coronet/groups/replica_output.h"
 #include "controlplane/engines/quorum_device.h"
 #include "rings/base/ids.h"
@@ -43,6 +44,31 @@ static enum cn_stop_answer check_quorum(
 	return CN_STOP_NO;
 }
 
+/** The replicas of a group, by what the comparison of their replies has found. */
+struct replies {
+	bool stops_odd, stops_other;
+	bool keeps_suspect; /**< one that stays differs from the majority, or is being compared */
+};
+
+static struct replies replies_of(const struct cn_status *s, const struct cn_replica_group *g,
+	const struct cn_stop_question *q)
+{
+	struct replies ret = {0};
+
+	for (const struct cn_status_replica *r = g->begin; r < g->end; r++) {
+		const uint32_t verdict = cn_replica_query_logic(s, r).verdict;
+
+		if (cn_ids_has(q->nodes.id, q->nodes.n, r->node)) {
+			ret.stops_odd |= verdict == CN_REPLIES_DIFFER;
+			ret.stops_other |= verdict != CN_REPLIES_DIFFER;
+		} else if (r->is_copy != 0) {
+			ret.keeps_suspect |=
+				verdict == CN_REPLIES_DIFFER || verdict == CN_REPLIES_PENDING;
+		}
+	}
+	return ret;
+}
+
 static enum cn_stop_answer check_group(const struct cn_status *s, const struct cn_replica_group *g,
 	const struct cn_stop_question *q, FILE *out)
 {
@@ -50,6 +76,7 @@ static enum cn_stop_answer check_group(const struct cn_status *s, const struct c
 	uint32_t left = cn_replica_query_copies(s, g,
 		(struct cn_replica_filter){.since_ns = q->since_ns, .without = &q->nodes},
 		&majority);
+	const struct replies replies = replies_of(s, g, q);
 	uint32_t n_unknown = 0;
 
 	if (g->is_split) {
@@ -57,7 +84,22 @@ static enum cn_stop_answer check_group(const struct cn_status *s, const struct c
 			out, "Group \"%s\" has two histories. Run coronet diagnose.\n", g->name);
 		return CN_STOP_NO;
 	}
+	/* A large group has copies to spare, but its rolling upgrade must halt all the same. */
+	if (left >= majority && replies.stops_other && replies.keeps_suspect) {
+		(void)fprintf(out, "Group \"%s\" may have a replica with other rules.%s\n", g->name,
+			cn_replica_output_causes(s, g).text);
+		return CN_STOP_NO;
+	}
 	if (left >= majority) {
+		(void)fputs(cn_logic_output_doubts(s, g).text, out);
+		return CN_STOP_YES;
+	}
+	/* Wrong rules must always be removable, even if the group then waits for its majority. */
+	if (replies.stops_odd && !replies.stops_other) {
+		(void)fprintf(out,
+			"Group \"%s\" will lack a majority until the replica whose replies differ "
+			"is back.\n",
+			g->name);
 		return CN_STOP_YES;
 	}
 	for (const struct cn_status_replica *r = g->begin; r < g->end; r++) {

@@ -21,7 +21,7 @@ struct cn_stop_question {
  * Tells whether the ring keeps quorum, and every group its majority, without the nodes.
  *
  * @param s   valid, and of a ring that has been synchronised since q->since_ns
- * @param out gets a line for each objection
+ * @param out gets a line for each objection, and for each doubt that blocks nothing
  * @return the answer
  * @role any
  */

@@ -42,11 +42,14 @@ static const struct verb {
 	const char *name;
 	int (*run)(const struct cn_replica_args *args);
 	const char *options; /**< their letters in the table above */
-	enum second { NOTHING, ID, SESSION, DIRECTORY } second; /**< its second argument */
+	/** Its second argument; a version is optional. */
+	enum second { NOTHING, ID, SESSION, DIRECTORY, VERSION } second;
 } verbs[] = {
 	{"create", cn_replica_cmd_create, "", DIRECTORY},
 	{"add", cn_replica_cmd_add, "t", ID},
 	{"remove", cn_replica_cmd_remove, "t", ID},
+	{"upgrade", cn_replica_cmd_upgrade, "t", VERSION},
+	{"snapshot", cn_replica_cmd_snapshot, "t", NOTHING},
 	{"check", cn_replica_cmd_check, "t", NOTHING},
 	{"retire", cn_replica_cmd_retire, "t", NOTHING},
 	{"verify", cn_replica_cmd_verify, "", NOTHING},
@@ -111,12 +114,12 @@ static bool parse_time(const char *text, uint64_t *ret_ns)
 	return true;
 }
 
-static bool parse_id(const char *text, uint32_t *ret)
+static bool parse_u32(const char *what, const char *text, uint32_t *ret)
 {
-	uint64_t id = 0;
-	const bool ok = parse_number("ID", text, UINT32_MAX, &id);
+	uint64_t number = 0;
+	const bool ok = parse_number(what, text, UINT32_MAX, &number);
 
-	*ret = (uint32_t)id;
+	*ret = (uint32_t)number;
 	return ok;
 }
 
@@ -156,7 +159,7 @@ static bool parse_option(int letter, struct cn_replica_args *args)
 		args->group = optarg;
 		return true;
 	case 'i':
-		return parse_id(optarg, &args->id);
+		return parse_u32("ID", optarg, &args->id);
 	case 'k':
 		args->key_file = optarg;
 		return true;
@@ -182,6 +185,7 @@ static bool parse_option(int letter, struct cn_replica_args *args)
 static int run(const struct verb *verb, int argc, char **argv)
 {
 	struct cn_replica_args args = {.timeout_ns = CN_SEC(TIMEOUT_DEFAULT_S)};
+	enum second second;
 	int letter;
 
 	opterr = 0;
@@ -190,10 +194,12 @@ static int run(const struct verb *verb, int argc, char **argv)
 			return CN_CMD_USAGE;
 		}
 	}
-	if (argc - optind != (verb->second != NOTHING ? 2 : 1) ||
-		(verb->second == ID && !parse_id(argv[optind + 1], &args.id)) ||
-		(verb->second == SESSION &&
-			!parse_number("SESSION", argv[optind + 1], INT64_MAX, &args.session))) {
+	second = verb->second == VERSION && argc - optind == 1 ? NOTHING : verb->second;
+	if (argc - optind != (second != NOTHING ? 2 : 1) ||
+		(second == ID && !parse_u32("ID", argv[optind + 1], &args.id)) ||
+		(second == SESSION &&
+			!parse_number("SESSION", argv[optind + 1], INT64_MAX, &args.session)) ||
+		(second == VERSION && !parse_u32("VERSION", argv[optind + 1], &args.version))) {
 		return CN_CMD_USAGE;
 	}
 	if ((args.cert_file != NULL) != (args.private_key_file != NULL) ||

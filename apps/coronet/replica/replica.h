@@ -21,6 +21,7 @@ struct cn_replica_args {
 	const char *group; /**< that the addresses must lead to, or NULL */
 	const char *after; /**< a position, or NULL */
 	uint32_t id;
+	uint32_t version; /**< 0: the highest that all voters have */
 	uint64_t session;
 	cn_ns timeout_ns;
 	uint64_t from;     /**< index; 0: the log's first */
@@ -42,6 +43,12 @@ int cn_replica_cmd_add(const struct cn_replica_args *args);
 
 /** `coronet replica remove`. @return see above @role any */
 int cn_replica_cmd_remove(const struct cn_replica_args *args);
+
+/** `coronet replica upgrade`. @return see above @role any */
+int cn_replica_cmd_upgrade(const struct cn_replica_args *args);
+
+/** `coronet replica snapshot`. @return see above @role any */
+int cn_replica_cmd_snapshot(const struct cn_replica_args *args);
 
 /** `coronet replica check`. @return see above @role any */
 int cn_replica_cmd_check(const struct cn_replica_args *args);

@@ -12,7 +12,19 @@ struct family {
 	const char *help;
 };
 
-enum { SIZE, MAJORITY, COPIES, UNKNOWN, REFUSES, ABSENT, ROLLBACKS, DIRECT, SEQUENCER, N_OF_GROUP };
+enum {
+	SIZE,
+	MAJORITY,
+	COPIES,
+	UNKNOWN,
+	REFUSES,
+	ABSENT,
+	ROLLBACKS,
+	DIRECT,
+	SEQUENCER,
+	VERSION,
+	N_OF_GROUP
+};
 
 static const struct family of_group[N_OF_GROUP] = {
 	[SIZE] = {"group_replicas", "Replicas that the group has when all run."},
@@ -26,12 +38,25 @@ static const struct family of_group[N_OF_GROUP] = {
 		"Times that its running replicas saw the group go on from an older state."},
 	[DIRECT] = {"group_direct", "1 if a sequencer orders the writes, and not the ring."},
 	[SEQUENCER] = {"group_sequencer", "Id of the replica that orders the writes, or 0."},
+	[VERSION] = {"group_version", "Version of the service's logic, or 0."},
 };
 
 /** Those from DISK on exist for durable replicas only, and from SYNC on since release 0.4.0. */
 enum { STATE, INDEX, LAG, DISK, DISK_FREE, SYNC, SKEW, WARNING, DIFFERS };
 /** These exist for replicas with a service only. */
-enum { BEGUN = DIFFERS + 1, SESSIONS, TIMERS, UNREAD, CLIENTS, FOLLOWERS, REFUSED, N_OF_REPLICA };
+enum {
+	BEGUN = DIFFERS + 1,
+	SESSIONS,
+	TIMERS,
+	UNREAD,
+	CLIENTS,
+	FOLLOWERS,
+	REFUSED,
+	MIN_VERSION,
+	MAX_VERSION,
+	UNDECIDED,
+	N_OF_REPLICA
+};
 
 static const struct family of_replica[N_OF_REPLICA] = {
 	[STATE] = {"replica_state", "1 for the state that the replica is in."},
@@ -42,7 +67,8 @@ static const struct family of_replica[N_OF_REPLICA] = {
 	[SYNC] = {"replica_sync_seconds", "Time of the replica's last sync, or of one that hangs."},
 	[SKEW] = {"replica_clock_skew_seconds", "Lead of the replica's clock over its group's."},
 	[WARNING] = {"replica_warning", "1 if coronet diagnose has a warning of the replica."},
-	[DIFFERS] = {"replica_differs", "1 if the replica's state differed at its last check."},
+	[DIFFERS] = {"replica_differs",
+		"1 if the replica's state differed at a check, or its replies do."},
 	[BEGUN] = {"replica_sessions_begun", "1 once sessions and timers have begun."},
 	[SESSIONS] = {"replica_sessions", "Sessions of the group."},
 	[TIMERS] = {"replica_timers", "Pending timers of the group."},
@@ -51,9 +77,13 @@ static const struct family of_replica[N_OF_REPLICA] = {
 	[FOLLOWERS] = {"replica_followers", "Clients that follow this replica's log."},
 	[REFUSED] = {"replica_refused_clients_total",
 		"Connections with a bad key or frame, beyond a limit, or not reading."},
+	[MIN_VERSION] = {"replica_min_version", "Lowest version that the program implements."},
+	[MAX_VERSION] = {"replica_max_version", "Highest version that the program implements."},
+	[UNDECIDED] = {"replica_replies_undecided", "1 if replies differ, and no majority agrees."},
 };
 
-static void print_group(const struct cn_replica_group *g, unsigned family, FILE *out)
+static void print_group(
+	const struct cn_status *s, const struct cn_replica_group *g, unsigned family, FILE *out)
 {
 	const uint64_t values[N_OF_GROUP] = {[SIZE] = g->replicas,
 		[MAJORITY] = g->majority,
@@ -63,7 +93,8 @@ static void print_group(const struct cn_replica_group *g, unsigned family, FILE 
 		[ABSENT] = g->absent_voters != NULL,
 		[ROLLBACKS] = g->rollbacks,
 		[DIRECT] = g->mode == CN_MODE_DIRECT,
-		[SEQUENCER] = g->sequencer};
+		[SEQUENCER] = g->sequencer,
+		[VERSION] = cn_replica_query_version(s, g)};
 
 	cn_exposition_sample(out, of_group[family].name,
 		(const struct cn_label[]){{"group", g->name}, {0}}, (double)values[family]);
@@ -73,6 +104,7 @@ static void print_replica(const struct cn_status *s, const struct cn_replica_gro
 	const struct cn_status_replica *r, unsigned family, FILE *out)
 {
 	const struct cn_status_replica_health *health = cn_replica_query_health(s, r);
+	const struct cn_logic_report logic = cn_replica_query_logic(s, r);
 	const double values[N_OF_REPLICA] = {[STATE] = 1,
 		[INDEX] = (double)r->index,
 		[LAG] = (double)cn_replica_query_lag(s, g, r),
@@ -88,7 +120,10 @@ static void print_replica(const struct cn_status *s, const struct cn_replica_gro
 		[UNREAD] = health->service.unread_bytes,
 		[CLIENTS] = health->service.clients,
 		[FOLLOWERS] = health->service.followers,
-		[REFUSED] = (double)health->service.refused};
+		[REFUSED] = (double)health->service.refused,
+		[MIN_VERSION] = logic.min_version,
+		[MAX_VERSION] = logic.max_version,
+		[UNDECIDED] = logic.verdict == CN_REPLIES_UNDECIDED};
 	char node[sizeof "4294967295"];
 	char pid[sizeof "4294967295"];
 
@@ -128,12 +163,12 @@ void cn_metrics_replicas_print(const struct cn_status *s, FILE *out)
 	for (unsigned i = 0; i < N_OF_GROUP; i++) {
 		cn_exposition_family(out, of_group[i].name, of_group[i].help);
 		for (struct cn_replica_group g = {0}; cn_metrics_replicas_next(s, &g);) {
-			print_group(&g, i, out);
+			print_group(s, &g, i, out);
 		}
-		for (uint32_t idx = 0; idx < s->absent.n; idx++) {
+		for (uint32_t idx = 0; i != VERSION && idx < s->absent.n; idx++) {
 			const struct cn_replica_group g = cn_replica_query_absent(s, idx);
 
-			print_group(&g, i, out);
+			print_group(s, &g, i, out);
 		}
 	}
 	for (unsigned i = 0; i < N_OF_REPLICA; i++) {

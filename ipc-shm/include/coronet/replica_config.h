@@ -185,7 +185,7 @@ struct coronet_replica_config {
 	/**
 	 * The versions of a service's logic that apply() and restore_chunk() implement. A new group
 	 * begins at its founders' highest common version, and `coronet replica upgrade` raises it.
-	 * A replica that meets another version ends. They need `listen` or `service`.
+	 * A replica that meets another version ends. Both need `listen` or `service`.
 	 */
 	uint32_t min_version, max_version;
 	/**

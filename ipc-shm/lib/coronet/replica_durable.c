@@ -339,6 +339,7 @@ void cn_replica_durable_report_meter(
 	const struct cn_replica_base *r, struct cn_report_sections *ret)
 {
 	cn_durable_report_meter(protocol_of(r), ret);
+	cn_durable_report_logic(protocol_of(r), ret);
 }
 
 /* Opening. */

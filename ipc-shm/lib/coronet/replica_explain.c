@@ -226,6 +226,25 @@ static void warn_of_listener(struct text t, const struct cn_durable_status *s)
 	}
 }
 
+static void differs(struct text t, const struct cn_durable_status *s)
+{
+	if (s->replies.verdict == CN_REPLIES_DIFFER) {
+		add(t,
+			"Its replies or timers at indexes %" PRIu64 " to %" PRIu64
+			" differ from the majority's. "
+			"Put the previous program back; new rules need a new version. If that "
+			"fails, start it without its files.",
+			s->replies.first, s->replies.last);
+		return;
+	}
+	add(t, "%s, and run `coronet replica check` again.",
+		s->difference == CN_DIFFERENCE_ODD
+			? "The state differed from the majority's at the last check. Start "
+			  "this replica without its files"
+			: "The states differed at the last check, and none had a majority. "
+			  "Start the wrong replicas without their files");
+}
+
 static void warn(struct text t, const struct cn_replica_base *r, const struct cn_durable_status *s)
 {
 	switch (s->warning) {
@@ -264,12 +283,7 @@ static void warn(struct text t, const struct cn_replica_base *r, const struct cn
 			(double)s->skew_ns / (double)CN_SEC(1));
 		break;
 	case CN_WARNING_DIFFERS:
-		add(t, "%s, and run `coronet replica check` again.",
-			s->difference == CN_DIFFERENCE_ODD
-				? "The state differed from the majority's at the last check. Start "
-				  "this replica without its files"
-				: "The states differed at the last check, and none had a majority. "
-				  "Start the wrong replicas without their files");
+		differs(t, s);
 		break;
 	case CN_WARNING_KEY_FILE:
 	case CN_WARNING_ACCESS_FILE:

@@ -20,6 +20,7 @@ void cn_durable_discard_state(struct cn_durable *d)
 	d->snapshot.planned = false;
 	cn_durable_skip_digests(d);
 	cn_durable_discard_sessions(d);
+	cn_spans_end_run(d);
 }
 
 bool cn_durable_roll_back(struct cn_durable *d, uint64_t index)
@@ -104,8 +105,12 @@ static void apply_entry(struct cn_durable *d, const struct cn_entry *e)
 		e->kind == CN_ENTRY_UPGRADE) {
 		a->last_write = e->index;
 	}
+	d->service.sessions.output = e->index;
 	if (cn_durable_apply_to_sessions(d, e) && e->index > a->skip_to) {
 		deliver(d, e, is_own);
+	}
+	if (d->config.service && e->index > a->skip_to) {
+		cn_spans_add(d, e->index, d->service.sessions.output - e->index);
 	}
 	if (CN_UNLIKELY(d->service.sessions.failed)) {
 		cn_durable_fail(d, CORONET_REASON_NO_MEMORY, "");

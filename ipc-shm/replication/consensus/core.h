@@ -9,6 +9,7 @@
 #include "ipc-shm/replication/consensus/pace.h"
 #include "ipc-shm/replication/consensus/reports.h"
 #include "ipc-shm/replication/consensus/retention.h"
+#include "ipc-shm/replication/consensus/spans.h"
 #include "ipc-shm/replication/consensus/versions.h"
 #include "rings/base/assert.h"
 #include "rings/base/mutant.h"
@@ -52,6 +53,7 @@ struct cn_durable {
 	struct cn_durable_retention retention;
 	struct cn_durable_meter meter;
 	struct cn_durable_versions versions;
+	struct cn_durable_spans spans;
 };
 
 static inline bool cn_durable_alive(const struct cn_durable *d)

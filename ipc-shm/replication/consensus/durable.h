@@ -85,7 +85,9 @@ struct cn_durable_status {
 	bool waits_for_disk;         /**< `wait_ns` is long enough for the peers to know at once */
 	enum cn_durable_difference difference;
 	struct cn_version_conflict conflict; /**< with CORONET_REASON_VERSION */
-	uint32_t unreached_node;             /**< the cause of the present fallback, or 0 */
+	struct cn_logic_report replies;      /**< without the versions */
+	uint64_t n_span_changes;
+	uint32_t unreached_node; /**< the cause of the present fallback, or 0 */
 	/* As in struct cn_replica_report. */
 	struct cn_commit_point commit;
 	uint64_t clock_ns;
@@ -232,6 +234,9 @@ void cn_durable_report(
 	const struct cn_durable_status *s, uint32_t replicas, struct cn_replica_report *ret);
 /** Fills in the sections with times and activity. Call it for each report. @role owner */
 void cn_durable_report_meter(struct cn_durable *d, struct cn_report_sections *ret);
+
+/** Fills in the sections with the version, and with the hashes for the peers. @role owner */
+void cn_durable_report_logic(const struct cn_durable *d, struct cn_report_sections *ret);
 
 /** Asserts the invariants of the whole replica. @role owner */
 void cn_durable_check(const struct cn_durable *d);

@@ -139,12 +139,16 @@ void cn_durable_describe_health(const struct cn_durable *d, struct cn_durable_st
 	ret->waits_for_disk = ret->wait_ns >= CN_TIME_DISK_WAIT(d);
 	ret->failed_callback = d->health.failed_callback;
 	ret->difference = cn_durable_own_difference(d);
+	ret->replies = d->spans.verdict;
+	ret->n_span_changes =
+		d->config.service ? d->spans.n_changes + d->service.sessions.version : 0;
 	ret->unreached_node = d->direct.fallback.node;
 	ret->warning = slowness(d);
 	ret->is_copy &= ret->warning == CN_WARNING_NONE || CN_MUTANT(durable_slow_is_copy);
 	if (d->group.foreign_serves && cn_durable_serving(d)) {
 		ret->warning = CN_WARNING_TWO_GROUPS;
-	} else if (ret->difference != CN_DIFFERENCE_NONE) {
+	} else if (ret->difference != CN_DIFFERENCE_NONE ||
+		   (ret->replies.verdict == CN_REPLIES_DIFFER && !CN_MUTANT(spans_odd_is_copy))) {
 		ret->warning = CN_WARNING_DIFFERS;
 	} else if (ret->warning == CN_WARNING_NONE) {
 		ret->warning = lesser_warning(d, ret->skew_ns);

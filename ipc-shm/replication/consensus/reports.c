@@ -88,6 +88,7 @@ void cn_durable_hear(
 		all->echo_at = d->host.clock(d->host.env);
 	} else if (r.id != 0 && r.clock_ns != 0) {
 		hear_peer(d, sender, &r);
+		cn_spans_hear(d, &r);
 		cn_direct_on_report(d, sender);
 	}
 }

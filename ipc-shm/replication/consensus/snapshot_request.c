@@ -12,11 +12,17 @@ void cn_durable_on_snapshot_request(struct cn_durable *d, const struct cn_durabl
 	}
 }
 
+/** Behind a snapshot without a write, an empty own state would count as lost. */
+static bool is_empty(const struct cn_durable *d)
+{
+	return d->apply.last_write == 0 && d->apply.point.index >= d->versions.snapshot_index;
+}
+
 bool cn_durable_snapshot_is_requested(const struct cn_durable *d)
 {
 	const struct cn_durable_versions *v = &d->versions;
 
-	return v->snapshot.outcome == CN_UPGRADE_UNDER_WAY &&
+	return v->snapshot.outcome == CN_UPGRADE_UNDER_WAY && !is_empty(d) &&
 	       v->snapshot_index > d->log.snapshot.point.index &&
 	       v->snapshot_index <= d->apply.point.index && d->apply.point.index <= d->log.safe;
 }
@@ -43,7 +49,8 @@ void cn_durable_snapshot_request_tick(struct cn_durable *d)
 		if (v->snapshot_index == 0 && cn_durable_has_opening(d)) {
 			v->snapshot_index = d->history.commit;
 		}
-		if (v->snapshot_index != 0 && stored->point.index >= v->snapshot_index) {
+		if (v->snapshot_index != 0 &&
+			(stored->point.index >= v->snapshot_index || is_empty(d))) {
 			v->snapshot.outcome = CN_UPGRADE_DONE;
 			v->snapshot.reply_is_due = true;
 		}
@@ -52,8 +59,7 @@ void cn_durable_snapshot_request_tick(struct cn_durable *d)
 		cn_version_request_reply(d, &v->snapshot,
 			(struct cn_upgrade_reply){.outcome = outcome_of(d),
 				.id = d->log.state.replica,
-				.range = {d->config.min_version, d->config.max_version},
-				.version = (uint32_t)stored->protocol[CN_SNAPSHOT_VERSION],
-				.index = stored->point.index});
+				.is_empty = is_empty(d),
+				.version = (uint32_t)stored->protocol[CN_SNAPSHOT_VERSION]});
 	}
 }

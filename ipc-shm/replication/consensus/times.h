@@ -71,6 +71,8 @@
 #define CN_TIME_APPLY_SLICE(d) CN_TIME_SHARE(d, 1, 1000)
 /** A service whose own write or read has not moved for 500 ms does not serve. */
 #define CN_TIME_STUCK(d) CN_TIME_SHARE(d, 1, 2)
+/** A replica that has started waits 5 s for its peers' hashes of replies and timers. */
+#define CN_TIME_COMPARE_REPLIES(d) CN_TIME_SHARE(d, 5, 1)
 
 /* Wall clocks. */
 

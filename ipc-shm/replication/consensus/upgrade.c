@@ -175,7 +175,9 @@ static uint32_t judge_ranges(const struct cn_durable *d, const struct cn_voters 
 			highest = CN_MAX(highest, b->range.max);
 		}
 	}
-	cn_assert(oldest != NULL);
+	if (oldest == NULL) {
+		return e->plan.from; /* only a malformed answer names such a set */
+	}
 	if (e->plan.flags & CN_UPGRADE_HIGHEST) {
 		to = CN_MAX(oldest->range.max, e->plan.from);
 	}

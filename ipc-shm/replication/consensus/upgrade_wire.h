@@ -39,9 +39,8 @@ struct cn_upgrade_reply {
 	uint32_t outcome; /**< enum cn_upgrade_outcome */
 	uint32_t id;      /**< the replica that the outcome is about */
 	struct cn_version_range range;
-	uint32_t version; /**< of the sender's state, or of its snapshot */
-	uint32_t reserved;
-	uint64_t index; /**< of that snapshot */
+	uint32_t version;  /**< of the sender's state, or of its snapshot */
+	uint32_t is_empty; /**< not zero: the group has no write, and so needs no snapshot */
 	struct cn_voters voters;
 };
 

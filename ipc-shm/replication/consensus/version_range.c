@@ -50,7 +50,7 @@ bool cn_durable_version_admits(struct cn_durable *d, const struct cn_entry *e)
 	/* Peers keep old entries behind their snapshots. Those must not keep a new replica out. */
 	if (version < d->config.min_version && d->versions.loaded == 0 &&
 		!CN_MUTANT(version_joiner_needs_old_rules)) {
-		if (cn_durable_serving(d)) {
+		if (cn_durable_serving(d) && d->log.snapshot.point.index < e->index) {
 			cn_durable_want_snapshot(d, CN_MAX(e->index, present_since(d)));
 		}
 		return false;

@@ -11,7 +11,7 @@ _Static_assert(sizeof(struct cn_durable_reply) == 176, "wire layout");
 _Static_assert(sizeof(struct cn_durable_digest) == 344, "wire layout");
 _Static_assert(sizeof(struct cn_durable_verdict) == 16, "wire layout");
 _Static_assert(sizeof(struct cn_durable_propose) == 64, "wire layout");
-_Static_assert(sizeof(struct cn_upgrade_reply) == 184, "wire layout");
+_Static_assert(sizeof(struct cn_upgrade_reply) == 176, "wire layout");
 _Static_assert(offsetof(struct cn_durable_msg, propose) == 32, "wire layout");
 
 size_t cn_durable_wire_head_len(enum cn_durable_kind kind)

@@ -13,6 +13,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <xxhash.h>
 
 /* The table. */
 
@@ -159,6 +160,7 @@ cs_error_t cn_sessions_reply(struct cn_sessions *all, uint64_t id, const void *d
 	if (len > CORONET_REQUEST_MAX) {
 		return CS_ERR_TOO_BIG;
 	}
+	all->output = XXH3_64bits_withSeed(data, len, all->output + id);
 	if (s == NULL || s->state.end != 0) {
 		return CS_ERR_NOT_EXIST;
 	}

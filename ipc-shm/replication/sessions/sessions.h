@@ -109,6 +109,8 @@ struct cn_sessions {
 	size_t unread_len;                /**< of all sessions [bytes] */
 	bool failed;                      /**< memory was short, so the state is wrong */
 	struct cn_service_identity ended; /**< of the last session that has, for apply() */
+	/** The hash of the replies and timers that apply() has asked for; the caller resets it. */
+	uint64_t output;
 	/** The caller sets it while apply() runs. */
 	const struct coronet_write *applying;
 	/** Optional. A session with a connection has changed, or is about to lose it. */

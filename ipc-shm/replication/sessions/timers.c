@@ -9,6 +9,8 @@
 #include "rings/base/hash.h"
 #include "rings/base/mutant.h"
 
+#include <xxhash.h>
+
 static struct cn_service_timer *heap_of(const struct cn_sessions *all)
 {
 	return (void *)all->timers.data;
@@ -87,6 +89,10 @@ cs_error_t cn_sessions_wake_at(struct cn_sessions *all, uint64_t time_ns, uint64
 {
 	if (all->applying == NULL || !cn_sessions_begun(all)) {
 		return CS_ERR_BAD_OPERATION;
+	}
+	if (!CN_MUTANT(spans_ignore_timers)) {
+		all->output = XXH3_64bits_withSeed(
+			(uint64_t[]){time_ns, tag}, 2 * sizeof tag, all->output);
 	}
 	if (count(all) >= all->limits.timers) {
 		return CS_ERR_NO_SPACE;

@@ -52,7 +52,7 @@ static inline uint64_t trace_write(const struct coronet_write *w)
 	const uint64_t value =
 		w->len >= 8 ? ((const uint64_t *)w->data)[w->len / 8 - 1] : w->tag + w->cause;
 
-	TRACE("write", w->index, w->kind, w->session, w->request, value, w->time_ns);
+	TRACE("write", w->index, w->kind, w->session, w->request, value, w->time_ns, w->version);
 	return value;
 }
 

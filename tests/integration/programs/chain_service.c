@@ -7,8 +7,9 @@
  * Its arguments are those of ledger.c, with the names dir, retention, no_sync, own, conf, engines,
  * trace, listen, key, read_key, cert, private_key, ca, access, who (a file for the identities of
  * writes), apply_us (for each request) and reply_len (of its reply, at least).
- * A query with data takes so many milliseconds. With `replay` it only replays the directory, and
- * prints the state.
+ * Each version from min_version to max_version hashes in its own way; `rules` changes that without
+ * a version. A query with data takes so many milliseconds. With `replay` it only replays the
+ * directory, and prints the state.
  */
 #include "apps/examples/console.h"
 #include "tests/integration/programs/chain.h"
@@ -24,7 +25,7 @@
 static coronet_group_t group;
 static struct chain state, frozen;
 static unsigned n_read, n_restored;
-static uint64_t stored, apply_us, reply_len;
+static uint64_t stored, apply_us, reply_len, rules;
 
 static void reply(uint64_t session, size_t len)
 {
@@ -53,7 +54,8 @@ static void apply(void *context, const struct coronet_write *write)
 	(void)context;
 	require(write->index > state.index, "the index does not grow");
 	state.index = write->index;
-	state.hash = (state.hash + write->index) * 1000003 + trace_write(write);
+	state.hash = (state.hash + write->index) * (1000003 + 2 * (write->version + rules)) +
+		     trace_write(write);
 	if (write->session != 0 && text("who") != NULL) {
 		note_identity(write);
 	}
@@ -212,6 +214,9 @@ int main(int argc, char **argv)
 	config.replicas = (uint32_t)strtoul(argv[3], NULL, 10);
 	apply_us = number_of("apply_us");
 	reply_len = number_of("reply_len");
+	rules = number_of("rules");
+	config.min_version = (uint32_t)number_of("min_version");
+	config.max_version = (uint32_t)number_of("max_version");
 	config.directory = text("dir");
 	config.retention = number_of("retention");
 	config.no_sync = number_of("no_sync") != 0;

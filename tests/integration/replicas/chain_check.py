@@ -10,7 +10,8 @@ import collections
 import harness  # noqa: F401
 from checks import expect
 
-Write = collections.namedtuple("Write", "index kind session request value time")
+Write = collections.namedtuple("Write", "index kind session request value time version",
+                               defaults=[0])
 PLAIN, REQUEST, END, TIMER = range(4)
 CLOSED, EXPIRED = 1, 2
 
@@ -41,7 +42,8 @@ class Model:
             self._apply(write)
 
     def _apply(self, write):
-        self._hash = ((self._hash + write.index) * 1000003 + write.value) % 2**64
+        factor = 1000003 + 2 * write.version
+        self._hash = ((self._hash + write.index) * factor + write.value) % 2**64
         self.hashes[write.index] = self._hash
         expect(write.session not in self.ends, f"applied after its session's end: {write}")
         if self._previous not in (0, write.session) and self._previous not in self.ends:

@@ -17,6 +17,7 @@ struct client {
 	uint64_t n_replied;     /**< the last request that has its reply */
 	uint64_t followed;      /**< the index of the last write; 0: none yet */
 	bool steals;            /**< it tries to resume another identity's session */
+	uint32_t version;       /**< of a mirror's last entry */
 	bool has_called;        /**< since the faults have ended */
 };
 
@@ -111,8 +112,27 @@ static void check_write(struct client *c, const struct coronet_write *w)
 			run.history.at[i].time_ns == w->time_ns &&
 			(w->len == 0 || *(const uint32_t *)w->data == run.history.at[i].id),
 		"V5", "a follower gets index %lu behind %lu", w->index, c->followed);
+	EXPECT(w->version == service_version_at(w->index), "V9",
+		"a follower gets index %lu with version %u", w->index, w->version);
 	c->followed = w->index;
 	run.marks[MARK_FOLLOWED]++;
+}
+
+/** A replay of the mirror takes its versions from the snapshot and the upgrades behind it. */
+static void check_mirrored(struct client *c, const struct coronet_client_event *e)
+{
+	const struct cn_snapshot_info *snapshot = e->data;
+	const struct cn_entry *entry = e->data;
+
+	if (e->type == CN_CLIENT_SNAPSHOT) {
+		c->version = (uint32_t)snapshot->protocol[CN_SNAPSHOT_VERSION];
+	} else if (e->type == CN_CLIENT_ENTRY && entry->kind == CN_ENTRY_UPGRADE) {
+		c->version = ((const struct cn_upgrade *)cn_entry_data(entry))->version;
+	} else if (e->type == CN_CLIENT_ENTRY && entry->kind == CN_ENTRY_WRITE) {
+		EXPECT(c->version == service_version_at(entry->index), "V9",
+			"a mirror has index %lu with version %u", entry->index, c->version);
+	}
+	run.marks[MARK_MIRRORED] += e->type == CN_CLIENT_CHUNK && e->len == 0;
 }
 
 static void check_event(struct client *c, const struct coronet_client_event *e)
@@ -120,7 +140,9 @@ static void check_event(struct client *c, const struct coronet_client_event *e)
 	const uint64_t *words = e->data;
 
 	if (e->type == CORONET_CLIENT_REPLY) {
-		EXPECT(words[0] == e->index &&
+		EXPECT(words[0] >> 32 == service_version_at(e->index), "V9",
+			"reply %lu of session %lu was made by other rules", e->serial, c->session);
+		EXPECT((uint32_t)words[0] == e->index &&
 				e->index == service_reply_index(c->session, e->serial),
 			"V2", "reply %lu of session %lu is another", e->serial, c->session);
 		c->n_replied = CN_MAX(c->n_replied, e->number);
@@ -142,7 +164,7 @@ static void check_event(struct client *c, const struct coronet_client_event *e)
 	} else if (e->type == CORONET_CLIENT_WRITE) {
 		check_write(c, e->write);
 	} else {
-		run.marks[MARK_MIRRORED] += e->type == CN_CLIENT_CHUNK && e->len == 0;
+		check_mirrored(c, e);
 	}
 }
 

@@ -236,6 +236,10 @@ void ending_run(void)
 		return;
 	}
 	if (has_service) {
+		upgrade_end();
+		if (!settle_all()) {
+			return;
+		}
 		service_end();
 		if (!settle_all()) {
 			return;

@@ -210,6 +210,7 @@ static void watch_message(struct slot *s, struct cn_durable_msg m)
 		strikes_aim(s, 2);
 	} else if (m.header.kind == CN_DURABLE_ANSWER) {
 		check_answer(s, &m.answer);
+		upgrade_note_answer(s, m.answer.epoch);
 		strikes_aim(s, 16);
 	} else if (m.header.kind == CN_DURABLE_FETCH) {
 		strikes_aim_at_donor(m.fetch.to);

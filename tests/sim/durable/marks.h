@@ -59,6 +59,10 @@
 	X(FAILOVER, "connections that failed with open calls") \
 	X(VOID, "processes that knew of void entries") \
 	X(RESUMED, "sessions resumed") \
+	X(UPGRADED, "runs that ended at version 2") \
+	X(PUT_BACK, "old programs that were put back before the upgrade") \
+	X(OUT_OF_RANGE, "replicas that ended at a version that they lack") \
+	X(HALTED, "upgrades without a version that halted at their first node") \
 	X(CLOSED, "sessions closed") \
 	X(EXPIRED, "sessions expired") \
 	X(OVERFLOW, "sessions that ended with too many unread replies") \

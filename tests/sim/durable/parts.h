@@ -111,6 +111,20 @@ void service_save(struct slot *s);
 void service_end(void);
 void service_close(void);
 
+/* upgrade.c, if has_service */
+void upgrade_begin(uint64_t seed);
+void upgrade_configure(const struct slot *s, struct coronet_replica_config *config);
+void upgrade_start(struct slot *s);
+/** Checks a write's version. @return the rules that the program applies it with */
+uint64_t upgrade_rules(const struct slot *s, const struct coronet_write *w);
+void upgrade_note_answer(struct slot *s, uint64_t epoch);
+/** Checks that a verdict on the replies has a cause. */
+void upgrade_watch(const struct slot *s);
+/** @return whether the replica has ended with CORONET_REASON_VERSION for a cause */
+bool upgrade_excuses(const struct slot *s);
+/** Completes the upgrade, or tries one without a version, once all replicas work. */
+void upgrade_end(void);
+
 /* admin.c */
 void admin_begin(void);
 /** Checks a set that this replica offers. */

@@ -54,7 +54,7 @@ static void check_state(const struct slot *s)
 	}
 }
 
-static void extend_history(const struct slot *s, uint32_t id, uint64_t time_ns)
+static void extend_history(const struct slot *s, uint32_t id, uint32_t version, uint64_t time_ns)
 {
 	struct write *w = &run.writes.at[id];
 
@@ -78,7 +78,7 @@ static void extend_history(const struct slot *s, uint32_t id, uint64_t time_ns)
 		VIOLATE("D10", "index %lu has the time of a wrong clock", s->state.index);
 	}
 	*CN_TRACE_PUSH(&run.history) =
-		(struct fact){id, s->d->apply.point.epoch, time_ns, s->state};
+		(struct fact){id, version, s->d->apply.point.epoch, time_ns, s->state};
 	w->ordinal = run.history.n;
 }
 
@@ -96,6 +96,13 @@ static void apply(void *context, const struct coronet_write *w)
 	s->state.hash = cn_hash(s->state.hash, w->data, w->len);
 	s->state.hash = cn_hash(s->state.hash, &w->time_ns, sizeof w->time_ns);
 	s->state.hash = cn_hash(s->state.hash, &w->sender, sizeof w->sender);
+	if (has_service) {
+		const uint64_t rules = upgrade_rules(s, w);
+
+		/* No session has the id 0, so only the hashes of spans show this reply. */
+		(void)cn_sessions_reply(cn_durable_sessions(s->d), 0, &rules, sizeof rules);
+		s->state.hash = cn_hash(s->state.hash, &w->version, sizeof w->version);
+	}
 	if (is_in_history(s)) {
 		s->owes = CN_MAX(s->owes, w->index);
 		if (run.history.n == 0) {
@@ -107,7 +114,7 @@ static void apply(void *context, const struct coronet_write *w)
 	id = w->kind == CORONET_WRITE_PLAIN ? *(const uint32_t *)w->data
 					    : service_apply(s, w, is_first);
 	if (is_first) {
-		extend_history(s, id, w->time_ns);
+		extend_history(s, id, w->version, w->time_ns);
 	}
 	check_state(s);
 	if (w->number != 0) {

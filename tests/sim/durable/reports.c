@@ -21,6 +21,7 @@ void reports_send(struct slot *s)
 	cn_durable_describe(s->d, &status);
 	if (cn_durable_summary(&status) != s->summary || run.sim->now >= s->report_at) {
 		cn_durable_report(&status, run.replicas, &report);
+		cn_durable_report_logic(s->d, &report.sections);
 		if (!link_send(s, tag, sizeof tag, buf, cn_replica_report_encode(&report, buf))) {
 			return;
 		}
@@ -93,7 +94,16 @@ bool reports_allow_stop(const struct slot *victim, cn_ns since)
 	status.quorum = CN_STATUS_QUORUM_UNCOUNTED;
 	all->is_listed = 1;
 	for (const struct slot *s = run.slots; s < run.slots + run.n_slots; s++) {
+		struct cn_status_span *span = &status.sections.of[all->n];
+
 		status.members.id[status.members.n++] = s->node->id;
+		span->at = status.sections.len;
+		span->len = (uint32_t)cn_report_sections_encode(
+			&s->report.sections, status.sections.bytes + span->at);
+		status.sections.len += span->len;
+		status.replica_health[all->n].warning = s->report.warning == CN_WARNING_DIFFERS
+								? CN_WARNING_DIFFERS
+								: CN_WARNING_NONE;
 		all->replica[all->n++] = (struct cn_status_replica){
 			.reported_ns =
 				s->d != NULL && s->reported_at >= since ? status.written_ns : 1,

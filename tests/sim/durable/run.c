@@ -166,6 +166,9 @@ static void watch(struct slot *s)
 		strikes_aim(s, 1);
 	}
 	s->was_marked |= marked;
+	if (has_service) {
+		upgrade_watch(s);
+	}
 	if (d->n_refused != 0 && !run.recovered) {
 		VIOLATE("D7", "replica %u refuses a message", s->node->id);
 	}
@@ -177,8 +180,12 @@ static void process_fails(struct slot *s)
 	const bool diverged = reason == CORONET_REASON_DIVERGED;
 	const bool replaced = reason == CORONET_REASON_OTHER_GROUP && is_replaced(s);
 
-	if (diverged ? !run.no_sync || run.n_restarts == 0
-		     : !replaced && (!s->harmed || reason != CORONET_REASON_DISK_ERROR)) {
+	if (reason == CORONET_REASON_VERSION) {
+		if (!upgrade_excuses(s)) {
+			VIOLATE("V10", "replica %u ends at a version without a cause", s->node->id);
+		}
+	} else if (diverged ? !run.no_sync || run.n_restarts == 0
+			    : !replaced && (!s->harmed || reason != CORONET_REASON_DISK_ERROR)) {
 		VIOLATE(diverged ? "D1" : "D7", "replica %u ends: %s", s->node->id, s->d->text);
 	}
 	run.marks[MARK_REPLACED] += replaced;
@@ -389,6 +396,7 @@ void cn_durable_run(uint64_t seed, bool verbose, uint64_t *marks, struct cn_chec
 	}
 	if (has_service) {
 		service_begin();
+		upgrade_begin(seed);
 	}
 	while (run.sim->now < o.heal_at && run.sim->check.n == 0) {
 		cn_sim_until(run.sim, run.sim->now + o.token);

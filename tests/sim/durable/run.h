@@ -80,7 +80,7 @@ struct write {
 
 /** A write of the history. */
 struct fact {
-	uint32_t id;
+	uint32_t id, version;
 	uint64_t epoch, time_ns;
 	struct state after;
 };

@@ -40,6 +40,16 @@ uint64_t service_reply_index(uint64_t session, uint64_t serial)
 	return index;
 }
 
+uint32_t service_version_at(uint64_t index)
+{
+	uint32_t n = run.history.n;
+
+	while (n != 0 && run.history.at[n - 1].after.index > index) {
+		n--;
+	}
+	return n != 0 ? run.history.at[n - 1].version : 0;
+}
+
 uint64_t service_n_requests(uint64_t session)
 {
 	return count(REQUEST, session, 0, &(uint64_t){0});
@@ -72,7 +82,7 @@ static void apply_request(struct slot *s, const struct coronet_write *w, bool is
 {
 	struct cn_sessions *all = cn_durable_sessions(s->d);
 	const struct request *r = w->data;
-	const uint64_t reply[16] = {w->index};
+	const uint64_t reply[16] = {w->index + ((uint64_t)w->version << 32)};
 	const uint64_t to[] = {r->other, w->session};
 
 	EXPECT(!is_first || w->request == service_n_requests(w->session) + 1, "V1",
@@ -139,6 +149,7 @@ void service_configure(const struct slot *s, struct coronet_replica_config *conf
 {
 	config->service = true;
 	config->query = query;
+	upgrade_configure(s, config);
 	config->sessions = saved[s->idx].data;
 	config->sessions_len = saved[s->idx].len;
 }
@@ -162,6 +173,7 @@ void service_start(struct slot *s)
 		.greeting = 5 * run.limits.first_timeout};
 
 	cn_durable_sessions(s->d)->limits = limits;
+	upgrade_start(s);
 	cn_sim_port_open(&ports[s->idx], s->d, &server, (size_t)512 << below(5), &run.sim->now);
 	ports[s->idx].handshake_cost = cost_ppm != 0 ? below(run.sim->opt.token / 8) : 0;
 	access_start(s);

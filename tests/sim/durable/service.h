@@ -6,13 +6,17 @@
  *   service.c the replicas' side, and what the history says of sessions and timers
  *   clients.c the clients, and the predicates on what they see
  *   access.c  the replicas' access files, and the predicates on identities
+ *   upgrade.c new rules, with and without a version
  *
  * D3 covers requests too. V1: a request that is done is in the history, and a resumed session tells
  * exactly how many are. V2: a session gets each reply once and in order, before its request is
  * done, and loses no unread one in a crash. V3: no answer is stale. V4: each timer fires once, and
  * not early. V5: a follower gets the history. V6: no client ends without a cause. V7: after the
  * faults all calls complete, all timers fire, and dead clients' sessions end. V8: a session has the
- * identity of all its clients, and is revoked if, and only if, that has lost its right.
+ * identity of all its clients, and is revoked if, and only if, that has lost its right. V9: a
+ * write's version is within its program's range, and the same in each replay, reply, follower and
+ * mirror. V10: the version rises only with each voter's answer, and does rise then. V11: replies
+ * are found to differ just if the rules do, and `ok-to-stop` then lets only that replica stop.
  */
 #ifndef CN_SIM_DURABLE_SERVICE_H
 #define CN_SIM_DURABLE_SERVICE_H
@@ -36,6 +40,8 @@ extern struct cn_sim_port ports[SLOTS_MAX];
 
 /** @return the index of the write that made a session's reply, or 0 */
 uint64_t service_reply_index(uint64_t session, uint64_t serial);
+/** @return the version of the history's write at this index, or of the last one before */
+uint32_t service_version_at(uint64_t index);
 uint64_t service_n_requests(uint64_t session);
 /** Whether the history has ended the session, or dropped its replies. */
 bool service_has_ended(uint64_t session);

@@ -477,6 +477,7 @@ static void report(struct cn_bed_replica *r)
 	r->summary = cn_durable_summary(&status);
 	r->report_at = bed.now + CN_REPLICA_REPORT_INTERVAL;
 	cn_durable_report(&status, r->config.replicas, &out);
+	cn_durable_report_logic(r->d, &out.sections);
 	len = cn_replica_report_encode(&out, buf);
 	memcpy(order(r->self, len), buf, len);
 	bed.last->is_report = true;

@@ -31,9 +31,11 @@ static void apply(void *context, const struct coronet_write *w)
 	}
 	spend(r, request->cost);
 	(void)cn_sessions_reply(all, request->to != 0 ? request->to : w->session, reply,
-		sizeof *reply + (size_t)(request->reply_len % CORONET_REQUEST_MAX));
+		sizeof *reply +
+			(size_t)((request->reply_len + r->odd_reply) % CORONET_REQUEST_MAX));
 	if (request->delay != 0) {
-		(void)cn_sessions_wake_at(all, w->time_ns + request->delay, w->index);
+		(void)cn_sessions_wake_at(
+			all, w->time_ns + request->delay, w->index + r->odd_timer);
 	}
 }
 

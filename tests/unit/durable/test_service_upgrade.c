@@ -303,6 +303,24 @@ static void snapshot_lets_old_rules_go(void **state)
 	assert_int_equal(a->n_applied, 3);
 }
 
+static void own_state_without_a_write_outlives_the_request(void **state)
+{
+	(void)state;
+	open_with(0, 0);
+	for (struct cn_bed_replica *r = a; r <= c; r++) {
+		r->config.service = false;
+		r->config.own_state = true;
+	}
+	start_all();
+	assert_upgrade(1, NO_SESSIONS);
+	assert_int_equal(ask_for(CN_DURABLE_SNAPSHOT, 0).outcome, CN_UPGRADE_DONE);
+	for (struct cn_bed_replica *r = a; r <= c; r++) {
+		cn_bed_stop(r);
+	}
+	start_all();
+	assert_writes_have(0);
+}
+
 static void new_program_ends_at_its_own_old_log(void **state)
 {
 	(void)state;
@@ -395,6 +413,104 @@ static void own_state_keeps_the_version(void **state)
 	cn_buffer_free(&image);
 }
 
+/* New rules without a version. */
+
+#define assert_verdict(r, name) \
+	assert_int_equal(cn_bed_status(r).replies.verdict, CN_REPLIES_##name)
+
+/** Writes so many entries without a reply or a timer. */
+static void write_many(uint32_t n)
+{
+	for (uint32_t i = 0; i < n; i++) {
+		assert_int_equal(cn_durable_write(a->d, "", 0, NULL), CS_OK);
+		if (i % 100 == 0) {
+			cn_bed_run(0);
+		}
+	}
+	cn_bed_serve(MOMENT);
+}
+
+static void odd_replica_is_named_until_it_is_put_back(void **state)
+{
+	(void)state;
+	begin_service();
+	cn_bed_serve(CN_SEC(2));
+	assert_verdict(c, UNCOMPARED);
+	submit(x, REQUEST(.delay = CN_SEC(60)));
+	cn_bed_serve(CN_SEC(2));
+	assert_verdict(c, AGREE);
+	c->odd_timer = 1;
+	restart(c, 0, 0);
+	assert_verdict(c, DIFFER);
+	assert_int_equal(cn_bed_status(c).warning, CN_WARNING_DIFFERS);
+	assert_verdict(a, AGREE);
+	cn_bed_stop(a);
+	cn_bed_serve(CN_SEC(2));
+	assert_verdict(c, DIFFER);
+	c->odd_timer = 0;
+	restart(c, 0, 0);
+	assert_verdict(b, AGREE);
+	assert_verdict(c, AGREE);
+}
+
+/** The one request lies far behind the start of A and B, and far before the end of the log. */
+static void difference_in_a_long_replay_is_found(void **state)
+{
+	(void)state;
+	begin_service();
+	for (struct cn_bed_replica *r = a; r <= c; r++) {
+		r->d->host.limits.log_min = UINT32_MAX;
+	}
+	write_many(2 * CN_SPAN_LEN);
+	assert_int_equal(ask_for(CN_DURABLE_SNAPSHOT, 0).outcome, CN_UPGRADE_DONE);
+	write_many(CN_SPAN_LEN);
+	assert_works(x);
+	write_many(2 * CN_SPANS_RECENT);
+	c->odd_reply = 1;
+	restart(c, 0, 0);
+	assert_verdict(c, DIFFER);
+	assert_int_equal(cn_bed_status(c).replies.first, 3 * CN_SPAN_LEN + 1);
+}
+
+static void all_differ_and_nobody_is_named(void **state)
+{
+	(void)state;
+	begin_service();
+	b->odd_reply = 1;
+	c->odd_reply = 2;
+	assert_works(x);
+	cn_bed_serve(CN_SEC(2));
+	for (struct cn_bed_replica *r = a; r <= c; r++) {
+		assert_verdict(r, UNDECIDED);
+		assert_int_equal(cn_bed_status(r).warning, CN_WARNING_NONE);
+	}
+}
+
+static void replica_without_a_replay_is_compared_later(void **state)
+{
+	(void)state;
+	begin_service();
+	assert_works(x);
+	assert_int_equal(ask_for(CN_DURABLE_SNAPSHOT, 0).outcome, CN_UPGRADE_DONE);
+	c->odd_reply = 1;
+	restart(c, 0, 0);
+	assert_verdict(c, UNCOMPARED);
+	assert_works(x);
+	cn_bed_serve(CN_SEC(2));
+	assert_verdict(c, DIFFER);
+}
+
+static void new_process_waits_for_the_hashes_only_so_long(void **state)
+{
+	(void)state;
+	begin_service();
+	bed.has_no_reports = true;
+	restart(c, 0, 0);
+	assert_verdict(c, PENDING);
+	cn_bed_serve(CN_SEC(5));
+	assert_verdict(c, UNCOMPARED);
+}
+
 /* Identities. */
 
 static cs_error_t attach_as(const char *identity, uint64_t client, bool resume)
@@ -473,12 +589,18 @@ int main(int argc, char **argv)
 		PLAY(old_program_ends_before_the_new_rules),
 		PLAY(old_program_takes_no_new_snapshot),
 		PLAY(snapshot_lets_old_rules_go),
+		PLAY(own_state_without_a_write_outlives_the_request),
 		PLAY(new_program_ends_at_its_own_old_log),
 		PLAY(older_backup_passes_through_both_versions),
 		PLAY(empty_replica_needs_no_old_rules),
 		PLAY(add_waits_for_the_check_of_the_range),
 		PLAY(recovery_keeps_the_version),
 		PLAY(own_state_keeps_the_version),
+		PLAY(odd_replica_is_named_until_it_is_put_back),
+		PLAY(difference_in_a_long_replay_is_found),
+		PLAY(all_differ_and_nobody_is_named),
+		PLAY(replica_without_a_replay_is_compared_later),
+		PLAY(new_process_waits_for_the_hashes_only_so_long),
 		PLAY(identities_wait_for_all_voters),
 		PLAY(session_keeps_its_identity),
 	};

@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* What a replica concludes from its own comparisons of spans, and from those of its peers. */
+#include "ipc-shm/replication/consensus/parts.h"
+
+const struct cn_spans_finding *cn_spans_finding_of(
+	const struct cn_spans_report *report, uint32_t id, uint32_t run)
+{
+	for (uint32_t i = 0; i < report->n_peers; i++) {
+		if (report->peers[i].id == id && report->peers[i].run == run) {
+			return &report->peers[i];
+		}
+	}
+	return NULL;
+}
+
+static uint32_t match_by(const struct cn_spans_peer *judge, uint32_t id, uint32_t run)
+{
+	const struct cn_spans_finding *finding = cn_spans_finding_of(&judge->heard, id, run);
+
+	return finding != NULL ? finding->match : CN_SPANS_UNMATCHED;
+}
+
+/** @return whether a majority differs from this replica, and agrees with that peer */
+static bool leads_majority(const struct cn_durable *d, const struct cn_spans_peer *leader)
+{
+	const struct cn_durable_spans *s = &d->spans;
+	uint32_t n = 0;
+
+	for (const struct cn_spans_peer *p = s->peers; p < s->peers + s->n_peers; p++) {
+		const uint32_t match =
+			p != leader ? match_by(leader, p->id, p->heard.run) : CN_SPANS_EQUAL;
+
+		n += p->match == CN_SPANS_DIFFERENT &&
+		     cn_durable_is_voter(&d->history.voters, p->id) &&
+		     (match == CN_SPANS_SILENT || match == CN_SPANS_EQUAL ||
+			     CN_MUTANT(spans_majority_need_not_agree));
+	}
+	return 2 * n > d->history.voters.n;
+}
+
+static bool is_settled(const struct cn_durable_spans *s, uint32_t id)
+{
+	for (const struct cn_spans_peer *p = s->peers; p < s->peers + s->n_peers; p++) {
+		if (p->id == id) {
+			return p->is_settled;
+		}
+	}
+	return false;
+}
+
+/** Without this, a script could stop the next node between a start and the first comparison. */
+static bool is_pending(const struct cn_durable *d)
+{
+	if (d->now >= d->spans.pending_until || CN_MUTANT(spans_never_pending)) {
+		return false;
+	}
+	for (const struct cn_durable_peer *p = d->group.peers;
+		p < d->group.peers + d->group.n_peers; p++) {
+		if (p->has_upgrades && p->has_service &&
+			cn_durable_is_voter(&d->history.voters, p->id) &&
+			!is_settled(&d->spans, p->id)) {
+			return true;
+		}
+	}
+	return false;
+}
+
+struct cn_logic_report cn_spans_judge(const struct cn_durable *d)
+{
+	const struct cn_durable_spans *s = &d->spans;
+	struct cn_logic_report ret = {.verdict = CN_REPLIES_UNCOMPARED};
+
+	for (const struct cn_spans_peer *p = s->peers; p < s->peers + s->n_peers; p++) {
+		if (!cn_durable_is_voter(&d->history.voters, p->id)) {
+			continue;
+		}
+		if (p->match == CN_SPANS_DIFFERENT && leads_majority(d, p)) {
+			return (struct cn_logic_report){
+				.verdict = CN_REPLIES_DIFFER, .first = p->lo + 1, .last = p->hi};
+		}
+		/* The peer may yet find that it is the one that differs. */
+		if (p->match == CN_SPANS_DIFFERENT && p->verdict != CN_REPLIES_DIFFER &&
+			p->verdict != CN_REPLIES_PENDING &&
+			match_by(p, d->log.state.replica, s->run) == CN_SPANS_DIFFERENT) {
+			ret = (struct cn_logic_report){
+				.verdict = CN_REPLIES_UNDECIDED, .first = p->lo + 1, .last = p->hi};
+		} else if (p->match == CN_SPANS_EQUAL && ret.verdict == CN_REPLIES_UNCOMPARED) {
+			ret.verdict = CN_REPLIES_AGREE;
+		}
+	}
+	return is_pending(d) ? (struct cn_logic_report){.verdict = CN_REPLIES_PENDING} : ret;
+}

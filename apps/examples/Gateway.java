@@ -100,14 +100,15 @@ public class Gateway {
     void connect(URI address) throws IOException, Ended {
         socket = (SSLSocket) tls.createSocket();
         var parameters = socket.getSSLParameters();
-        parameters.setEndpointIdentificationAlgorithm("HTTPS"); // or any client could pose as one
+        // Without this check of the host, a client's certificate could pass as a replica's.
+        parameters.setEndpointIdentificationAlgorithm("HTTPS");
         socket.setSSLParameters(parameters);
         socket.setTcpNoDelay(true);
         socket.setSoTimeout(FAILOVER_MS);
         socket.connect(new InetSocketAddress(address.getHost(), address.getPort()), FAILOVER_MS);
 
-        send(HELLO, 0, 0, 0,
-            buffer(16).put("CORONET\0".getBytes(UTF_8)).putInt(1).putInt(SESSION_TIMEOUT_MS).array());
+        send(HELLO, 0, 0, 0, buffer(16).put("CORONET\0".getBytes(UTF_8)).putInt(1)
+            .putInt(SESSION_TIMEOUT_MS).array());
         Frame welcome = await(WELCOME);
         byte[] id = Arrays.copyOfRange(welcome.data, 8, 24);
         if (groupId != null && !Arrays.equals(groupId, id))
@@ -152,15 +153,15 @@ public class Gateway {
                 .forEach(line -> lines.add(Optional.of(line)));
             lines.add(Optional.empty());
         });
-        for (String[] addresses = args[0].split(","); ; Thread.sleep(200 + new Random().nextInt(200))) {
-            for (String address : addresses) {
+        for (var jitter = new Random(); ; Thread.sleep(200 + jitter.nextInt(200))) {
+            for (String address : args[0].split(",")) {
                 try {
                     gateway.connect(URI.create("tcp://" + address));
                     gateway.work(lines);
                 } catch (IOException error) {
                     System.err.println("gateway: " + address + ": " + error);
                     if (!gateway.socket.isClosed())
-                        gateway.socket.setSoTimeout(0); // or close() waits for a replica that hangs
+                        gateway.socket.setSoTimeout(0); // or close() waits for a hung replica
                     gateway.socket.close();
                 } catch (Ended error) {
                     System.err.println("gateway: " + error.getMessage());

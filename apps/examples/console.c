@@ -162,6 +162,14 @@ bool console_options(const char *replicas, char **argv, struct coronet_replica_c
 			config->key_file = *++argv;
 		} else if (strcmp(*argv, "--read-key") == 0 && may_serve) {
 			config->read_key_file = *++argv;
+		} else if (strcmp(*argv, "--cert") == 0 && may_serve) {
+			config->cert_file = *++argv;
+		} else if (strcmp(*argv, "--private-key") == 0 && may_serve) {
+			config->private_key_file = *++argv;
+		} else if (strcmp(*argv, "--ca") == 0 && may_serve) {
+			config->ca_file = *++argv;
+		} else if (strcmp(*argv, "--access") == 0 && may_serve) {
+			config->access_file = *++argv;
 		} else if (strcmp(*argv, "--no-sync") == 0) {
 			config->no_sync = true;
 		} else if (strcmp(*argv, "--bootstrap") == 0) {

@@ -28,10 +28,12 @@ struct console_service {
 	"  --no-sync    with --dir: acknowledge without waiting for the disk\n"                    \
 	"  --bootstrap  without --dir: start a new group with a majority of the replicas\n"
 /** Those of a service that has query(). */
-#define CONSOLE_ALL_OPTIONS                                     \
-	CONSOLE_OPTIONS                                         \
-	"  --listen [HOST]:PORT --key FILE [--read-key FILE]\n" \
-	"               with --dir: serve clients; `coronet replica keygen` makes a key\n"
+#define CONSOLE_ALL_OPTIONS                                                                \
+	CONSOLE_OPTIONS                                                                    \
+	"  --listen [HOST]:PORT --key FILE [--read-key FILE]\n"                            \
+	"               with --dir: serve clients; `coronet replica keygen` makes a key\n" \
+	"  --cert FILE --private-key FILE --ca FILE --access FILE\n"                       \
+	"               beside --key or instead of it: mutual TLS\n"
 
 /** Puts REPLICAS and the options from argv[0] on into the settings. False if one is bad. */
 bool console_options(const char *replicas, char **argv, struct coronet_replica_config *config);

@@ -15,6 +15,7 @@ import vsrun
 
 sys.path.append(os.path.join(release.ROOT, "tests", "integration", "replicas"))
 
+import pki  # noqa: E402
 from chain import FIRST_HOST, PATIENCE, Chain  # noqa: E402
 from checks import expect  # noqa: E402
 
@@ -178,12 +179,27 @@ def kept_out(args):
         group.model()  # fails if a replica has applied a write with another version
 
 
+def beside_certificates(args):
+    """The release's client keeps its key at a port that also takes certificates."""
+    with Chain(args, kind=args.new.kind(), rate=0) as group:
+        group.client_program = built(args, "chain_client")
+        group.cluster.nodes[FIRST_HOST].kind = args.old.kind()
+        own = pki.Certificate(group.dir, "replica")
+        pki.mount(group.dir / "rules", access="# nobody")
+        group.start(cert=own.cert_file, private_key=own.key_file, ca=own.cert_file,
+                    access=group.dir / "rules" / "access")
+        group.call(count=10)
+        refused = group.call(check=False, key=group.keygen("wrong"))
+        expect("CS_ERR_SECURITY" in refused.stderr, str(refused))
+
+
 def main():
     args = release.arguments(__doc__)
     vsrun.parts(args, [(f"{version}: {part.__name__}",
                         lambda a, v=version, p=part: p(release.beside(a, v)))
                        for version in release.since("0.4.0")
-                       for part in (upgrade, python, old_followers, old_replicas, kept_out)
+                       for part in (upgrade, python, old_followers, old_replicas, kept_out,
+                                    *[beside_certificates] * args.full)
                        if part is not kept_out or version == "0.4.0"])
 
 

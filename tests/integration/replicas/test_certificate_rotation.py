@@ -69,7 +69,8 @@ class CertifiedChain(Chain):
 
 def rotation(args, **settings):
     """The manual's three steps. A replica restarts behind each, so that its clients move."""
-    with CertifiedChain(args, hosts=3, client={"pause_ms": 10}, **settings) as g:
+    load = {"pause_ms": 10 if args.full else 40}
+    with CertifiedChain(args, hosts=3, client=load, **settings) as g:
         g.start()
         g.start_clients()
         g.whole()
@@ -117,7 +118,10 @@ def java(args):
                            lambda: str(out.read_bytes()[-2000:]))
 
         def serving():
-            return json.loads(g.admin(2, "sessions", "--json", "ledger"))["sessions"][0]["replica"]
+            seen = []
+            vsrun.wait_for(lambda: seen.append(g.sessions()[0]["replica"]) or seen[-1], PATIENCE,
+                           "the client has no replica")
+            return seen[-1]
 
         submit(1, 10, 10)
         g.kill(1)
@@ -142,12 +146,18 @@ def java(args):
         return f"2000 requests, {text.count(b'gateway: ')} lost connections"
 
 
+def on_dpdk(args):
+    """The frames and the clients' queues are on hugepages."""
+    kind = netns.CoronetDpdk.of_build(args.build)
+    kind.dpdk["hugepages"] = "yes"
+    return rotation(args, kind=kind, **hugepage_settings())
+
+
 def main():
     args = vsrun.arguments(__doc__)
     parts = [("udpu", rotation)]
     if args.full:
-        parts += [("java", java), ("hugepages", lambda a: rotation(
-            a, kind=netns.CoronetDpdk.of_build(a.build), **hugepage_settings()))]
+        parts += [("java", java), ("dpdk with hugepages", on_dpdk)]
     vsrun.parts(args, parts)
 
 

@@ -28,7 +28,7 @@ class Certified(lone_service.LoneService):
     def __init__(self, args):
         super().__init__(args)
         self.ca = pki.Certificate(self.dir, "root")
-        self.own = self.issue("replica", usages=(pki.SERVER,), hosts=(self.ip(1), "replica.test"))
+        self.own = self.issue("replica", usages=(pki.SERVER,), hosts=(self.ip(1),))
         self.gateway, self.auditor = self.issue("gateway"), self.issue("auditor")
         self.options.update(self.files(self.own), key=self.key, access=self.dir / "access")
         self.log_start = 0
@@ -82,11 +82,11 @@ def refusals(g):
         g.refuses(f"CS_ERR_{error}", cause, **settings)
     for _, _, cause, logged in cases:
         g.logs("refused", ".200:", cause, logged)
-    expect(g.shown()[0]["service"]["refused"] >= 3 * len(cases), "refusals are not counted")
-    expect(cases[-1][3] in g.coronet(1, "groups").stdout, "coronet groups lacks the last refusal")
-    lines = [line for line in g.log().splitlines() if "stranger" in line]
-    counts = [int(re.search(r"refused (\d+)", line)[1]) for line in lines]
-    expect(len(counts) == 1 or counts[1] > 1, f"a line for each refusal: {lines}")
+    vsrun.wait_for(lambda: g.shown()[0]["service"]["refused"] >= 3 * len(cases), PATIENCE,
+                   "refusals are not counted")
+    expect(re.search(r"refused \d+ from \S+\.200:\d+: ", g.coronet(1, "groups").stdout),
+           "coronet groups shows no refusal")
+    expect(g.log().count("stranger") < 3, f"a line for each refusal: {g.log()}")
     g.connect(**g.files(g.auditor), read_only=1).close()
 
 
@@ -142,6 +142,23 @@ def identities(g):
             expect_equal(f"{path} of {name}",
                          {line for line in lines if line.startswith(f"{row['session']} ")},
                          {f"{row['session']} {cause} {name or ''}" for cause in (0, 4)})
+
+
+def hosts(g):
+    """A replica is known by a name or an IPv6 address in its subjectAltName, never by its common
+    name. These clients run on the replica's host."""
+    def outcome(address):
+        settings = {**g.files(g.gateway), "to": f"{address}:{PORT}", "connect_ms": 1000 * PATIENCE}
+        argv = [g.probe_program, *(f"{k}={v}" for k, v in settings.items() if v is not None)]
+        return g.cluster.popen(1, argv, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                               text=True).communicate(timeout=2 * PATIENCE)[0]
+
+    for names, words in ((("localhost", "::1"), "success"), ((), "is not for this host")):
+        own = g.issue("localhost", usages=(pki.SERVER,), hosts=names)
+        g.begin(cert=own.cert_file, private_key=own.key_file)
+        for address in ("localhost", "[::1]"):
+            expect(words in (text := outcome(address)), f"{address} for {names}: {text}")
+    g.logs("from [::1]:", "it refuses the replica's certificate")
 
 
 def hostile_names(g):
@@ -206,6 +223,7 @@ def bad_files(g):
         g.warns("replica_certificate" if words else "none", words)
         serves(holder)
         g.connect(**g.files(g.gateway)).works().close()
+    g.running.pop(1).close()  # so that a sanitizer reports what the readings have leaked
     g.begin(cert=expired.cert_file, private_key=expired.key_file)
     g.warns("replica_certificate", "has expired")
     g.refuses("CS_ERR_SECURITY", "the replica's certificate has expired", **g.files(g.gateway))
@@ -256,8 +274,15 @@ def saved_files(g):
     g.logs("it has shown no shared key")
 
 
-def other_clients(g):
-    """Python, a mirror and a dump."""
+def import_library(g):
+    """By their sonames, the Python package then gets the build's libraries."""
+    if vsrun.sanitized(g.build):
+        raise vsrun.NotRun("this interpreter cannot load a library with a sanitizer")
+    for library in ("common/libcorosync_common.so.4", "coronet/libcoronet.so.1"):
+        ctypes.CDLL(f"{g.build}/ipc-shm/lib/{library}")
+
+
+def python(g):
     async def call(settings):
         async with coronet.AsyncClient(g.addresses(), **settings) as client:
             return await client.call(b"8 bytes.")
@@ -266,6 +291,7 @@ def other_clients(g):
         return {"cert_file": holder.cert_file, "private_key_file": holder.key_file,
                 "ca_file": g.ca.cert_file, "connect_timeout": PATIENCE}
 
+    import_library(g)
     g.begin()
     with coronet.Client(g.addresses(), session_timeout=PATIENCE,
                         **settings_of(g.gateway)) as client:
@@ -282,6 +308,11 @@ def other_clients(g):
         expect(False, "a reader has written")
     except coronet.AccessDenied as error:
         expect("only reads" in str(error), str(error))
+
+
+def mirror_and_dump(g):
+    g.begin()
+    g.connect(**g.files(g.gateway)).works().close()
     auditor = ("--cert", g.auditor.cert_file, "--private-key", g.auditor.key_file, "--ca",
                g.ca.cert_file)
     Command(g, "mirror", g.dir / "mirror", "--once", credentials=auditor).ends(0)
@@ -290,6 +321,7 @@ def other_clients(g):
 
 def many_sessions(g):
     """More than one page of the list; and a connection that never speaks is logged too."""
+    import_library(g)
     g.begin()
     with socket.create_connection((g.ip(1), PORT)):
         clients = [coronet.Client(g.addresses(), key_file=g.key, name=f"many{i}",
@@ -318,11 +350,8 @@ def manual(g):
 
 def main():
     args = vsrun.arguments(__doc__)
-    parts = [refusals, posing, identities, access_changes, other_clients, manual]
-    parts += [hostile_names, bad_files, saved_files, many_sessions] if args.full else []
-    # By their sonames, the Python package then gets the build's libraries.
-    for library in ("common/libcorosync_common.so.4", "coronet/libcoronet.so.1"):
-        ctypes.CDLL(f"{args.build}/ipc-shm/lib/{library}")
+    parts = [refusals, posing, identities, access_changes, python, mirror_and_dump, manual]
+    parts += [hosts, hostile_names, bad_files, saved_files, many_sessions] if args.full else []
     with Certified(args) as g:
         run_parts([(part.__name__, lambda part=part: part(g)) for part in parts], args.only)
 

@@ -35,12 +35,14 @@ static uint64_t stamp_of(const struct cn_watched_files *w)
 
 	for (unsigned i = 0; w->can_change && i < CN_WATCHED_FILES_MAX && w->paths[i] != NULL;
 		i++) {
-		struct stat st = {0};
-		const int rc = stat(w->paths[i], &st);
-		const uint64_t facts[] = {(uint64_t)rc, st.st_dev, st.st_ino, (uint64_t)st.st_size,
-			(uint64_t)st.st_ctim.tv_sec, (uint64_t)st.st_ctim.tv_nsec};
+		struct stat st;
 
-		stamp = cn_hash(stamp, facts, sizeof facts);
+		if (stat(w->paths[i], &st) == 0) {
+			stamp = cn_hash(stamp, &st.st_dev, sizeof st.st_dev);
+			stamp = cn_hash(stamp, &st.st_ino, sizeof st.st_ino);
+			stamp = cn_hash(stamp, &st.st_size, sizeof st.st_size);
+			stamp = cn_hash(stamp, &st.st_ctim, sizeof st.st_ctim);
+		}
 	}
 	return stamp;
 }

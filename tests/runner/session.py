@@ -25,6 +25,9 @@ from report import FAILED, NOT_RUN, PASSED, Result
 SKIPPED = 77
 # Limit of one command [s]; it only ends a hang.
 TIMEOUT, TIMEOUT_FULL = 3600, 7200
+# A meson test's timeout, 30 s by default, also only ends a hang. On a busy host a test that
+# computes for 10 s can take minutes.
+MESON_TIMEOUT_FACTOR = 20
 SANITIZER_ENV = {
     "ASAN_OPTIONS": "detect_leaks=1:strict_string_checks=1:detect_stack_use_after_return=1",
     "UBSAN_OPTIONS": "halt_on_error=1:print_stacktrace=1",
@@ -138,7 +141,7 @@ class Session:
         log = os.path.join(path, "meson-logs", base + ".json")
         if os.path.exists(log):
             os.remove(log)
-        scale = build.slowdown * (10 if self.full else 3)
+        scale = build.slowdown * MESON_TIMEOUT_FACTOR
         _, output = self._execute(
             [*build.prefix(), "meson", "test", "-C", path, "--no-rebuild", "--logbase", base,
              "-t", str(scale), "--num-processes", str(self.jobs), "--suite", meson_suite, *names],

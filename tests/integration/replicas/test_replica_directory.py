@@ -72,7 +72,7 @@ def sound(args):
                                  ("--since", "2025-12-31", 4), ("--since", "2027-01-01", 15)):
         expect_equal(f"{option} {value}", dump(args, path, option, value), entries[first - 4:])
     dump(args, path, "--from", 3, status=2, says="begins at index 4")
-    manual = (ROOT / "docs/replica-operations.md").read_text(encoding="utf-8")
+    manual = (ROOT / "docs/reference/replica-commands.md").read_text(encoding="utf-8")
     expect_equal("the manual's example", [json.loads(line) for line in manual.splitlines()
                                           if line.startswith('    {"index"')], entries[5:8])
     replica(args, "recover", path, status=2, says="nothing is changed")

@@ -6,6 +6,7 @@
   - the tables of statistics and of build options are what the source says
     (docs.py --write renews them);
   - each log message of the daemon stands in docs/reference/log-messages.md;
+  - no section is empty, and no table is too wide for a screen;
   - no file speaks of the place where it was written: machine paths, trackers, package mirrors."""
 
 import os
@@ -56,6 +57,11 @@ FORBIDDEN_IN_DOCS = [(re.compile(r"(?i)\b(this|last|next|work|working) sessions?
 # The patterns above, and what self-tests plant.
 SPEAKS_OF_IT = {"tests/lint/docs.py"}
 
+TABLE_COLUMNS_MAX = 8
+# Of a table's row as it is displayed, in the README and the user's pages [characters]. The
+# reference may have whole paragraphs in its cells.
+ROW_MAX = 160
+
 LINK = re.compile(r"\[[^\]\n]*\]\(([^)\s]+)\)")
 SOURCE_NAME = re.compile(r"`([a-z0-9_/-]+\.(?:c|h|cc|py|sh))`")
 PAGE_NAME = re.compile(r"\bdocs/[\w/-]+\.md")
@@ -86,6 +92,21 @@ def check_links(root, path, text):
             problems.append(f"{path}: {target} leads nowhere")
         elif part and full.endswith(".md") and part not in anchors(tree.read(root, full)):
             problems.append(f"{path}: {target}: no such heading")
+    return problems
+
+
+def check_shape(path, text):
+    """Problems with the sections and tables of one document."""
+    plain = re.sub(r"```.*?```", "code", text, flags=re.DOTALL)
+    problems = [f"{path}: the section {title} is empty" for level, title, following
+                in re.findall(r"(?m)^(#+) (.*)\s*(?=^(#+) |\Z)", plain)
+                if len(following) <= len(level)]
+    for row in re.findall(r"(?m)^\|.*", plain):
+        shown = re.sub(r"\]\([^)]*\)|[\[`*]", "", row)
+        if row.startswith("|--") and row.count("|") - 1 > TABLE_COLUMNS_MAX:
+            problems.append(f"{path}: a table has more than {TABLE_COLUMNS_MAX} columns")
+        elif len(shown) > ROW_MAX and os.path.dirname(path) in ("", "docs"):
+            problems.append(f"{path}: a row is too wide, so make its table a list: {shown:.40}")
     return problems
 
 
@@ -237,6 +258,7 @@ def main():
     pages = tree.files(args.root, ".md", all_files=True)
     for path in pages:
         problems += check_links(args.root, path, tree.read(args.root, path))
+        problems += check_shape(path, tree.read(args.root, path))
     problems += check_names(args.root, pages) + check_words(args.root)
     problems += check_decisions(args.root, pages)
     return tree.finish("docs", problems, f"{len(pages)} pages")

@@ -119,6 +119,12 @@ static void in_memory(struct text t, const struct cn_replica_base *r, uint32_t r
 static void new_group(
 	struct text t, const struct cn_replica_base *r, const struct cn_durable_status *s)
 {
+	if (s->base.replicas != 0) {
+		add(t, "A new group gets its first version when all its voters run.");
+		add_ids(t, "Missing", &s->voters, &s->present);
+		add(t, " Start them, or run `coronet replica remove`.");
+		return;
+	}
 	if (s->remembered.n != 0) {
 		add(t, "The directory is empty, but this node knows the group.");
 		add_ids(t, "Missing", &s->remembered, &s->present);

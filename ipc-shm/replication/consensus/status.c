@@ -95,6 +95,11 @@ enum coronet_replica_reason cn_durable_reason(const struct cn_durable *d)
 	if (d->receiver.wanted || d->catch_up.asked != 0 || d->apply.io.open) {
 		return CORONET_REASON_CATCHING_UP;
 	}
+	/* A founder has gone before the group got its first version. */
+	if (cn_durable_has_opening(d) && d->service.sessions.version < d->config.min_version &&
+		cn_durable_voters_present(d) < d->history.voters.n) {
+		return CORONET_REASON_NEW_GROUP;
+	}
 	return CORONET_REASON_ELECTION;
 }
 

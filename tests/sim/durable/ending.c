@@ -51,7 +51,9 @@ static enum standing standing(void)
 		n_live += live >> (voters->ids[i] - 1) & 1;
 		n_sound += sound >> (voters->ids[i] - 1) & 1;
 	}
-	if (2 * n_live <= voters->n) {
+	/* A group gets its first version only from all its founders. */
+	if (2 * n_live <= voters->n || (n_live < voters->n && best->apply.last_write == 0 &&
+					       best->config.min_version != 0)) {
 		return TOO_FEW;
 	}
 	return 2 * n_sound >= voters->n + (voters->flags & CN_VOTERS_CHANGING) ? ENOUGH

@@ -248,11 +248,14 @@ static void forget_the_version(void)
 	since = run.sim->now;
 	for (uint32_t i = 0; i < 16 * COMPARE_TOKENS && ending_n_incidents() <= n_incidents; i++) {
 		cn_sim_until(run.sim, run.sim->now + run.sim->opt.token / 16);
+		if (odd->d != NULL && odd->d->counters.snapshots_fetched != 0) {
+			break; /* the peers have trimmed their logs, so there is no replay */
+		}
 		EXPECT((run.n_slots > 4 && !odd->report.is_copy) || odd->reported_at < since ||
 				!reports_allow_stop(next, since),
 			"V11", "the upgrade may go on behind replica %u", odd->node->id);
 	}
-	if (ending_n_incidents() == n_incidents) {
+	if (ending_n_incidents() == n_incidents && odd->d->counters.snapshots_fetched == 0) {
 		EXPECT(odd->report.warning == CN_WARNING_DIFFERS && reports_allow_stop(odd, since),
 			"V11", "replica %u is not named, or may not be stopped", odd->node->id);
 		run.marks[MARK_HALTED]++;

@@ -104,6 +104,23 @@ static void founders_without_a_common_version_end(void **state)
 	assert_writes_have(2);
 }
 
+/** The founders have elected once, but C had no sessions then, and is now gone. */
+static void first_version_waits_for_all_founders(void **state)
+{
+	(void)state;
+	open_with(1, 1);
+	set_range(c, 0, 0);
+	c->config.service = false;
+	start_all();
+	cn_bed_stop(c);
+	cn_bed_serve(CN_SEC(1));
+	assert_reason(a, NEW_GROUP);
+	assert_int_equal(cn_durable_write(a->d, "", 0, NULL), CS_ERR_TRY_AGAIN);
+	assert_int_equal(request(CN_DURABLE_REMOVE, 3), CN_DURABLE_DONE);
+	cn_bed_serve(CN_SEC(1));
+	assert_writes_have(1);
+}
+
 static void created_group_has_its_founders_version(void **state)
 {
 	(void)state;
@@ -576,6 +593,7 @@ int main(int argc, char **argv)
 	const struct CMUnitTest tests[] = {
 		PLAY(founders_take_the_highest_common_version),
 		PLAY(founders_without_a_common_version_end),
+		PLAY(first_version_waits_for_all_founders),
 		PLAY(created_group_has_its_founders_version),
 		PLAY(group_without_versions_keeps_the_old_formats),
 		PLAY(late_founder_raises_nothing),

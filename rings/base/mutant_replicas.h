@@ -177,6 +177,7 @@
 	X(service_revives_session, "a session that has ended is begun again") \
 	X(access_never_revokes, "a session outlasts its name in all access files") \
 	X(access_keeps_readers, "a reader's connection outlasts its name in the access file") \
+	X(access_serves_until_the_end, "a removed name is served until its session has ended") \
 	X(access_stale_rules_revoke, "a replica with older rules ends another's session") \
 	X(access_spares_absent, "a session without a connection outlasts its name") \
 	X(access_spares_orphans, "only its owner revokes a session") \

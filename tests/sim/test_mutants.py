@@ -354,6 +354,7 @@ MUTANTS = {
     "service_revives_session": "expired_session_gets_an_error",
     "access_never_revokes": "V8",
     "access_keeps_readers": "removed_reader_is_disconnected",
+    "access_serves_until_the_end": "removed_writer_is_not_served_meanwhile",
     "access_stale_rules_revoke": "new_name_outlives_older_rules",
     "access_spares_absent": "absent_client_loses_its_session",
     "access_spares_orphans": "orphan_is_revoked_at_once",

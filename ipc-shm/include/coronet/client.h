@@ -181,8 +181,9 @@ cs_error_t coronet_client_position(const struct coronet_client_event *event, cha
  *   CS_ERR_NOT_EXIST: the session has ended; CS_ERR_EXIST: another client has resumed it;
  *   CS_ERR_NO_SECTIONS: the writes to follow are trimmed; CS_ERR_FAILED_OPERATION: the group has
  *   another history, as after `coronet replica recover`; CS_ERR_MESSAGE_ERROR: a frame was
- *   malformed; CS_ERR_SECURITY, CS_ERR_ACCESS, CS_ERR_VERSION: all replicas have refused the client
- *   until its session had expired; CS_ERR_NO_MEMORY. See coronet_client_explain()
+ *   malformed; CS_ERR_SECURITY, CS_ERR_ACCESS, CS_ERR_VERSION: the replicas have refused a client
+ *   with a session or a certificate for twice `session_timeout_ms`; CS_ERR_NO_MEMORY. See
+ *   coronet_client_explain()
  */
 cs_error_t coronet_client_poll(coronet_client_t client, int timeout_ms,
 	struct coronet_client_event *events, size_t max, size_t *n);

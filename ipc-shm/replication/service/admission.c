@@ -95,6 +95,10 @@ static enum admission judge(const struct cn_service_connection *c)
 	const bool is_last_resort = session->unread.len == 0 || c->is_backlogged;
 
 	cn_assert(session->state.n_applied <= c->n_written && c->n_written <= c->n_received);
+	/* The client's name has lost the right to write, so the session is about to end. */
+	if (c->read_only) {
+		return WAITS_FOR_CLIENT;
+	}
 	/* While the replica yields, only lone calls come here, and one may go beyond the allowance.
 	 */
 	if (n_all >= s->standing.allowance + s->standing.yields && !CN_MUTANT(load_admits_all)) {

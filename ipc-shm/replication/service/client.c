@@ -19,7 +19,8 @@ void cn_service_client_init(struct cn_service_client *c, const struct coronet_cl
 		.attach = {.client = random,
 			.timeout_ms = config->session_timeout_ms,
 			.resume = config->resume},
-		.read_only = config->read_only};
+		.read_only = config->read_only,
+		.has_certificate = config->cert_file != NULL};
 	for (size_t i = 0; config->name != NULL && config->name[i] != '\0'; i++) {
 		c->attach.name[i] = config->name[i];
 	}
@@ -174,6 +175,7 @@ void cn_service_client_resend(struct cn_service_client *c, uint64_t n_applied)
 	c->deadline = CN_NEVER;
 	c->n_connections++;
 	c->n_refusals = 0;
+	c->refusers = 0;
 	/* The applied ones stay open until their replies have come. */
 	while (open.len != 0 && cn_service_front(&open)->number <= n_applied) {
 		cn_service_pop(&open);

@@ -58,12 +58,14 @@ struct cn_service_client {
 	struct cn_buffer input, output;
 
 	uint32_t address, n_addresses;
-	uint32_t n_failures; /**< connections that have ended since one was of use, */
-	uint32_t n_refusals; /**< the last of them, if they were for the key, version or group, */
-	cn_ns refused_at;    /**< and when the first of those was */
-	cs_error_t refusal;  /**< the last such error, until a replica accepts the client's key */
-	uint64_t trimmed;    /**< a bit for each address that lacks the next entry, */
-	cn_ns trimmed_at;    /**< and when the first has said so */
+	uint32_t n_failures;   /**< connections that have ended since one was of use, */
+	uint32_t n_refusals;   /**< the last of them, if they were for the key, version or group, */
+	cn_ns refused_at;      /**< and when the first of those was */
+	cs_error_t refusal;    /**< the last such error, until a replica accepts the client's key */
+	uint64_t refusers;     /**< a bit for each address whose last answer was a refusal, */
+	cn_ns half_refused_at; /**< and since when those are at least half of the addresses */
+	uint64_t trimmed;      /**< a bit for each address that lacks the next entry, */
+	cn_ns trimmed_at;      /**< and when the first has said so */
 	uint64_t n_connections;
 	cn_ns failover;
 	cn_ns deadline; /**< of the next attempt; or of an answer, if one is due */
@@ -80,6 +82,7 @@ struct cn_service_client {
 	struct cn_service_attach attach;
 	uint64_t seen; /**< the highest index that a replica has named as applied */
 	bool read_only;
+	bool has_certificate;
 	enum { CN_CLOSE_NONE, CN_CLOSE_DUE, CN_CLOSE_SENT } closing;
 	uint64_t session;
 	struct cn_service_calls requests, queries;

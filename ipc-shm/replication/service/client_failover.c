@@ -107,6 +107,22 @@ static bool note_refusal(struct cn_service_client *c, cn_ns now, cs_error_t erro
 	       CN_MUTANT(failover_one_refusal_is_final);
 }
 
+static bool half_refuse(const struct cn_service_client *c)
+{
+	return 2 * (uint32_t)__builtin_popcountll(c->refusers) >= c->n_addresses;
+}
+
+/**
+ * A name is removed, or a certificate expires, on purpose. So that client ends even without a
+ * session, and does not wait for a replica that is down.
+ */
+static bool is_shut_out(struct cn_service_client *c, cn_ns now)
+{
+	c->half_refused_at = half_refuse(c) ? c->half_refused_at : now;
+	c->refusers |= (uint64_t)1 << c->address;
+	return now - c->half_refused_at >= CN_CLIENT_REFUSED_FOR_GOOD(timeout_of(c));
+}
+
 /** A replica that is away gets the session's timeout to come back with its log. */
 static bool is_trimmed_everywhere(struct cn_service_client *c, cn_ns now)
 {
@@ -121,8 +137,12 @@ static bool is_final(struct cn_service_client *c, cn_ns now, cs_error_t error)
 {
 	if (!is_refusal(error)) {
 		c->n_refusals = 0;
+		c->refusers &= ~((uint64_t)1 << c->address);
 		return error == CS_ERR_NO_SECTIONS ? is_trimmed_everywhere(c, now)
 						   : error != CS_ERR_TRY_AGAIN;
+	}
+	if (c->has_certificate && is_shut_out(c, now)) {
+		return true;
 	}
 	/* Settings can be mended while a client runs, but not once its session has expired. */
 	return note_refusal(c, now, error) &&
@@ -234,7 +254,7 @@ void cn_service_client_set_addresses(struct cn_service_client *c, uint32_t n, ui
 	c->n_addresses = n;
 	c->address = next;
 	c->lost_address = c->lost_address < n ? c->lost_address : next;
-	c->trimmed = 0;
+	c->trimmed = c->refusers = 0;
 	c->n_refusals = 0;
 }
 

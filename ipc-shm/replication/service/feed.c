@@ -156,7 +156,7 @@ static bool can_go_on(struct cn_server *s, const struct cn_service_connection *c
 {
 	const struct cn_service_feed *feed = &c->feed;
 
-	if (!s->standing.ready || !cn_server_has_room(c)) {
+	if (!s->standing.ready || !cn_server_has_room(c) || c->is_unlisted) {
 		return false;
 	}
 	if (feed->phase != CN_FEED_LOG) {

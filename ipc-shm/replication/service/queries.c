@@ -16,7 +16,7 @@ static bool is_answerable(const struct cn_service_connection *c)
 	const struct cn_server_query *q = (const void *)c->queries.data;
 	const struct cn_server *s = c->server;
 
-	return c->queries.len != 0 && cn_server_has_room(c) &&
+	return c->queries.len != 0 && cn_server_has_room(c) && !c->is_unlisted &&
 	       (q->read <= s->standing.n_reads_done || CN_MUTANT(service_stale_query)) &&
 	       (q->n_requests <= c->n_reported || CN_MUTANT(service_query_overtakes));
 }

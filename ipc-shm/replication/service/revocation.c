@@ -28,17 +28,24 @@ enum cn_service_goodbye cn_server_authorize(struct cn_service_connection *c)
 	c->server->n_readers -= is_counted && c->read_only;
 	c->read_only = right != CN_RIGHT_WRITE;
 	c->server->n_readers += is_counted && c->read_only;
-	return right == CN_RIGHT_NONE ? CN_GOODBYE_UNLISTED : CN_GOODBYE_NONE;
+	c->is_unlisted = right == CN_RIGHT_NONE;
+	return c->is_unlisted ? CN_GOODBYE_UNLISTED : CN_GOODBYE_NONE;
 }
 
 void cn_server_set_access(struct cn_server *s, const struct cn_access *access)
 {
 	s->access = access;
 	s->access_serial++;
-	/* A connection with a session learns of its end once that is committed. */
 	CN_LIST_FOREACH (struct cn_service_connection, c, &s->all, all) {
-		if (c->phase == CN_CONNECTION_WELCOMED && !CN_MUTANT(access_keeps_readers) &&
-			cn_server_authorize(c) != CN_GOODBYE_NONE) {
+		const bool has_session =
+			c->phase == CN_CONNECTION_ATTACHING || c->phase == CN_CONNECTION_ATTACHED;
+
+		if (has_session && !CN_MUTANT(access_serves_until_the_end)) {
+			/* Its rights change now, and the session's end follows with a commit. */
+			(void)cn_server_authorize(c);
+			cn_server_notify(c, false);
+		} else if (c->phase == CN_CONNECTION_WELCOMED && !CN_MUTANT(access_keeps_readers) &&
+			   cn_server_authorize(c) != CN_GOODBYE_NONE) {
 			cn_server_goodbye(c, CN_GOODBYE_UNLISTED);
 		}
 	}

@@ -77,6 +77,7 @@ struct cn_service_connection {
 	struct cn_service_session *session; /**< while it is ATTACHED */
 	uint64_t attachment;
 	bool is_closed;     /**< its CLOSE has come */
+	bool is_unlisted;   /**< its name is removed, so it only waits for its session's end */
 	bool needs_renewal; /**< the other replicas may be counting its session's silence */
 	bool is_backlogged; /**< its next call finds no room to wait, so its socket is not read */
 	bool is_ack_due;    /**< a PING has brought news that the log lacks */

@@ -118,7 +118,7 @@ void cn_server_answer(struct cn_server *s);
 
 /* revocation.c */
 
-/** Sets `read_only` by the access rules. @return why it is refused, if it is. @role owner */
+/** Sets `read_only` and `is_unlisted`. @return why it is refused, if it is. @role owner */
 enum cn_service_goodbye cn_server_authorize(struct cn_service_connection *c);
 /** Once in a sweep. @return whether this replica is to end the session for its name. @role owner */
 bool cn_server_must_revoke(struct cn_server *s, struct cn_service_session *session);

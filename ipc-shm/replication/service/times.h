@@ -26,7 +26,7 @@
 #define CN_CLIENT_LOOKUP_CHECK(age) cn_ns_min((age) / 4, CN_MS(50))
 /** The least time between two look-ups of a name. */
 #define CN_CLIENT_RESOLVE_INTERVAL CN_SEC(1)
-/** A session whose client all replicas have refused for so long has expired: 20 s. */
+/** A client that is refused for so long gives up, since its session has expired: 20 s. */
 #define CN_CLIENT_REFUSED_FOR_GOOD(timeout) (2 * (timeout))
 
 /* A replica. */

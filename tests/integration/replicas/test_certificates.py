@@ -4,6 +4,7 @@
 logged, and the files as people save and replace them."""
 
 import asyncio
+import contextlib
 import ctypes
 import json
 import pathlib
@@ -21,6 +22,7 @@ from checks import expect, expect_equal, run_parts
 from test_mirror import Command
 
 RULES = "write gateway\nwrite other\nread auditor\n"
+UNLISTED = "not in the replica's access file"
 HOSTILE = '<b x="1">\\ \'%s # é'
 
 
@@ -69,7 +71,7 @@ def refusals(g):
         (g.files(g.issue("gateway", days=(-2, -1))), "SECURITY", "has expired", '"gateway"'),
         (g.files(g.issue("gateway", issuer=pki.Certificate(g.dir, "root"))), "SECURITY",
          "is from no CA in", '"gateway"'),
-        (g.files(g.issue("stranger")), "ACCESS", "not in the replica's access file", '"stranger"'),
+        (g.files(g.issue("stranger")), "ACCESS", UNLISTED, '"stranger"'),
         (g.files(g.auditor), "ACCESS", "only reads", '"auditor"'),
         ({"key": g.keygen("wrong")}, "SECURITY", "key", "its shared key is not in")]
     if g.full:
@@ -101,6 +103,8 @@ def posing(g):
         g.refuses("CS_ERR_ACCESS", "would pass as the replica's",
                   **g.files(g.issue("gateway", usages=usages, hosts=(g.ip(1),))))
     g.refuses("CS_ERR_ACCESS", "is a CA", **g.files(g.issue("gateway", is_ca=True)))
+    g.logs(f"would pass as the replica's for {g.ip(1)};")
+    g.logs("its certificate is a CA")
     for impostor, cause in ((elsewhere, "is not for this host"),
                             (g.issue(g.ip(1), usages=()), "is not for this host"),
                             (g.issue("gateway", hosts=(g.ip(1),)), "is not for servers")):
@@ -194,7 +198,7 @@ def access_changes(g):
     demoted.works()
     g.secret("access", "write gateway\nread other\n")
     demoted.says("CS_ERR_NOT_EXIST", "revoked").close()
-    reader.explains("not in the replica's access file")
+    reader.explains(UNLISTED)
     vsrun.wait_for(lambda: "other" not in [row["identity"] for row in g.sessions()], PATIENCE,
                    "the session without a connection stays")
     writer.works().close()
@@ -274,6 +278,19 @@ def saved_files(g):
     g.logs("it has shown no shared key")
 
 
+def long_files(g):
+    """OpenSSL takes seconds for thousands of certificates, which the replica's poll has not."""
+    g.begin(ca=g.secret("ca", g.ca.pem * 500))
+    g.secret("ca", g.ca.pem * 501)
+    g.warns("replica_certificate", "has more than 500 certificates")
+    g.refuses("CS_ERR_ACCESS", "has more than 10 certificates",
+              **g.files(g.gateway, cert=g.secret("long", g.gateway.pem + g.ca.pem * 10)))
+    subprocess.run(["openssl", "s_client", "-connect", g.addresses(), "-cert", g.gateway.cert_file,
+                    "-key", g.gateway.key_file, "-cert_chain", g.secret("long", g.ca.pem * 150),
+                    "-ign_eof"], input=b"", capture_output=True, check=False, timeout=PATIENCE)
+    g.logs("no usable certificate", "excessive message size")
+
+
 def import_library(g):
     """By their sonames, the Python package then gets the build's libraries."""
     if vsrun.sanitized(g.build):
@@ -319,6 +336,40 @@ def mirror_and_dump(g):
     Command(g, "dump", "--follow", credentials=auditor).says("session_end").kill()
 
 
+def removed_followers(g):
+    """Each says why, and ends by itself."""
+    import_library(g)
+    g.begin()
+    g.connect(**g.files(g.gateway)).works().close()
+    files = g.files(g.auditor)
+    options = ("--cert", files["cert"], "--private-key", files["private_key"], "--ca", files["ca"])
+    commands = [Command(g, "mirror", g.dir / "removed", credentials=options),
+                Command(g, "dump", "--follow", credentials=options)]
+    probe = g.connect(**files, read_only=1, timeout_ms=3000)
+    probe.ask("follow")
+    outcome = "the stream ends in silence"
+    with contextlib.suppress(coronet.AccessDenied), coronet.Client(  # close() may raise it too
+            g.addresses(), read_only=True, session_timeout=3, connect_timeout=PATIENCE,
+            cert_file=files["cert"], private_key_file=files["private_key"],
+            ca_file=files["ca"]) as client:
+        writes = client.follow()
+        next(writes)
+        vsrun.wait_for(lambda: [r.get("service", {}).get("followers") for r in g.shown()] == [4],
+                       PATIENCE, lambda: str(g.shown()))
+        g.secret("access", "write gateway\n")
+        try:
+            list(writes)
+        except coronet.AccessDenied as error:
+            outcome = str(error)
+    expect(UNLISTED in outcome, outcome)
+    while "CS_ERR" not in (line := probe.next_line("its end")):
+        pass
+    expect("CS_ERR_ACCESS" in line and UNLISTED in line, line)
+    probe.close()
+    for command in commands:
+        command.ends(2, UNLISTED)
+
+
 def many_sessions(g):
     """More than one page of the list; and a connection that never speaks is logged too."""
     import_library(g)
@@ -351,7 +402,9 @@ def manual(g):
 def main():
     args = vsrun.arguments(__doc__)
     parts = [refusals, posing, identities, access_changes, python, mirror_and_dump, manual]
-    parts += [hosts, hostile_names, bad_files, saved_files, many_sessions] if args.full else []
+    if args.full:
+        parts += [hosts, hostile_names, bad_files, saved_files, long_files, removed_followers,
+                  many_sessions]
     with Certified(args) as g:
         run_parts([(part.__name__, lambda part=part: part(g)) for part in parts], args.only)
 

@@ -201,6 +201,87 @@ static void removed_reader_is_disconnected(void **state)
 	assert_int_equal(y->n_writes, 1);
 }
 
+/** The session's end waits for the disks, and the name's rights do not. */
+static void removed_writer_is_not_served_meanwhile(void **state)
+{
+	(void)state;
+	begin_with_rules();
+	assert_int_equal(cn_service_client_follow(of(x), CORONET_FOLLOW_NEW), CS_OK);
+	connect_as(y, "other", a, LONG());
+	a->disk_delay = b->disk_delay = c->disk_delay = SWEEPS(3);
+	submit(y, REQUEST(0));
+	cn_bed_serve(CN_MS(10));
+	set_all_rules("write other");
+	ask(x, 0);
+	submit(x, REQUEST(0));
+	cn_bed_serve(SWEEPS(20));
+	assert_told(x, CN_GOODBYE_REVOKED);
+	assert_int_equal(x->n_answers, 0);
+	assert_int_equal(x->n_writes, 0);
+	assert_int_equal(x->n_done, 1);
+}
+
+static void name_that_returns_in_time_is_served_again(void **state)
+{
+	(void)state;
+	begin_with_rules();
+	port_of(a)->server->sweep_at += SWEEPS(2);
+	set_rules(a, "write other");
+	ask(x, 0);
+	submit(x, REQUEST(0));
+	cn_bed_serve(MOMENT);
+	set_rules(a, ALL_RULES);
+	cn_bed_serve(MOMENT);
+	assert_int_equal(x->n_answers, 1);
+	assert_int_equal(x->n_done, 2);
+}
+
+/** Y follows with a timeout of 1 s, and waits for the mending of its name for twice as long. */
+static void refuse_follower(void)
+{
+	connect_as(y, "auditor", b,
+		CONFIG(.read_only = true, .session_timeout_ms = 1000, .cert_file = "auditor.pem"));
+	assert_int_equal(cn_service_client_follow(of(y), CORONET_FOLLOW_NEW), CS_OK);
+	set_rules(a, "write gateway");
+	set_rules(b, "write gateway");
+}
+
+static void removed_follower_ends(void **state)
+{
+	(void)state;
+	begin_with_rules();
+	refuse_follower();
+	for (uint32_t seconds = 1; seconds <= 3; seconds++) {
+		set_all_rules("write gateway");
+		cn_bed_serve(CN_SEC(seconds == 3 ? 3 : 1));
+		set_all_rules(ALL_RULES);
+		cn_bed_serve(CN_MS(500));
+		assert_int_equal(of(y)->error, seconds == 3 ? CS_ERR_ACCESS : CS_OK);
+	}
+	assert_told(y, CN_GOODBYE_UNLISTED);
+}
+
+static void removed_follower_ends_while_a_replica_is_down(void **state)
+{
+	(void)state;
+	begin_with_rules();
+	cn_bed_stop(c);
+	refuse_follower();
+	cn_bed_serve(CN_SEC(4));
+	assert_told(y, CN_GOODBYE_UNLISTED);
+}
+
+static void one_refusal_in_an_outage_ends_no_follower(void **state)
+{
+	(void)state;
+	begin_with_rules();
+	refuse_follower();
+	cn_bed_stop(b);
+	cn_bed_stop(c);
+	cn_bed_serve(CN_SEC(5));
+	assert_int_equal(of(y)->error, CS_OK);
+}
+
 static void new_name_outlives_older_rules(void **state)
 {
 	(void)state;
@@ -311,6 +392,11 @@ int main(int argc, char **argv)
 		PLAY(removed_name_loses_its_sessions),
 		PLAY(absent_client_loses_its_session),
 		PLAY(removed_reader_is_disconnected),
+		PLAY(removed_writer_is_not_served_meanwhile),
+		PLAY(name_that_returns_in_time_is_served_again),
+		PLAY(removed_follower_ends),
+		PLAY(removed_follower_ends_while_a_replica_is_down),
+		PLAY(one_refusal_in_an_outage_ends_no_follower),
 		PLAY(new_name_outlives_older_rules),
 		PLAY(orphan_is_revoked_at_once),
 		PLAY(name_is_removed_while_all_are_down),

@@ -11,6 +11,9 @@
 #include <string.h>
 #include <sys/stat.h>
 
+/** A replica parses its CA file within one poll: 0.15 s for so many, but 7 s for 7,000. */
+#define AUTHORITIES_MAX 500
+
 enum file { CERT, PRIVATE_KEY, CA, N_FILES };
 
 static const char *const file_names[N_FILES] = {"certificate file", "private key file", "CA file"};
@@ -74,9 +77,17 @@ static bool read_certificates(struct reading *r, enum file file, STACK_OF(X509) 
 	const struct cn_file_text *t = &r->texts[file];
 	const int n = CN_MAX(count(t, "BEGIN CERTIFICATE-") + count(t, "BEGIN TRUSTED CERTIFICATE"),
 		count(t, "END CERTIFICATE-"));
-	BIO *bio = BIO_new_mem_buf(t->text, (int)t->len);
+	const int max = file == CA ? AUTHORITIES_MAX : CN_CHAIN_MAX;
+	char predicate[80];
 	X509 *next;
+	BIO *bio;
 
+	if (n > max) {
+		(void)snprintf(predicate, sizeof predicate,
+			"has more than %d certificates; keep only those that are needed", max);
+		return blame(r, file, predicate);
+	}
+	bio = BIO_new_mem_buf(t->text, (int)t->len);
 	*ret = sk_X509_new_null();
 	while (bio != NULL &&
 		(next = PEM_read_bio_X509_AUX(bio, NULL, no_password, NULL)) != NULL) {

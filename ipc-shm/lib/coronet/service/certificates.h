@@ -8,6 +8,9 @@
 #include <corosync/corotypes.h>
 #include <time.h>
 
+/** Certificates in a chain, with its root. Each costs the check of a signature. */
+#define CN_CHAIN_MAX 10
+
 /** All zero: none. */
 struct cn_certificates {
 	struct cn_watched_files files;

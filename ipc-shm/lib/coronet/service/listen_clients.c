@@ -32,9 +32,10 @@ void cn_listen_client_identify(const struct cn_tls *t, struct cn_service_connect
 	if (!t->peer.has_certificate) {
 		return;
 	}
-	if (t->peer.name_fault != NULL || t->peer.passes_as_replica) {
-		ret->objection = t->peer.name_fault != NULL ? CN_GOODBYE_NO_IDENTITY
-							    : CN_GOODBYE_SERVER_CERTIFICATE;
+	if (t->peer.name_fault != NULL) {
+		ret->objection = CN_GOODBYE_NO_IDENTITY;
+	} else if (t->peer.is_ca || t->peer.replica_host[0] != '\0') {
+		ret->objection = CN_GOODBYE_SERVER_CERTIFICATE;
 	} else {
 		memcpy(ret->identity.name, t->peer.name, sizeof ret->identity.name);
 	}
@@ -59,8 +60,8 @@ static void explain_handshake(const struct cn_tls *t, char *ret, size_t cap)
 	} else {
 		(void)snprintf(ret, cap, "it has shown no %s in TLS 1.3 (%s)",
 			t->keys->certificates.context == NULL ? "shared key"
-			: t->keys->full.n == 0                ? "certificate"
-							      : "certificate or shared key",
+			: t->keys->full.n == 0                ? "usable certificate"
+							      : "usable certificate or shared key",
 			t->reason != NULL ? t->reason : "no reason");
 	}
 }
@@ -71,6 +72,14 @@ static void explain(const struct cn_tls *t, enum cn_service_goodbye why, char *r
 		explain_handshake(t, ret, cap);
 	} else if (why == CN_GOODBYE_NO_IDENTITY) {
 		(void)snprintf(ret, cap, "its certificate's common name %s", t->peer.name_fault);
+	} else if (why == CN_GOODBYE_SERVER_CERTIFICATE && t->peer.is_ca) {
+		(void)snprintf(ret, cap, "its certificate is a CA; it needs CA:FALSE");
+	} else if (why == CN_GOODBYE_SERVER_CERTIFICATE) {
+		(void)snprintf(ret, cap,
+			"its certificate would pass as the replica's for %s; leave out that host, "
+			"or "
+			"serverAuth",
+			t->peer.replica_host);
 	} else {
 		(void)snprintf(ret, cap, "%s",
 			why != CN_GOODBYE_NONE

@@ -24,8 +24,8 @@
  */
 #define KEY_RECORDS     4096u
 #define KEY_RECORDS_MAX (1u << 24)
-/** In the chain of a peer, each of which costs the check of a signature. */
-#define INTERMEDIATES_MAX 8
+/** OpenSSL parses all of a stranger's chain, in up to 20 ms for so much [bytes]. */
+#define CLIENT_CHAIN_MAX (32 << 10)
 
 static pthread_once_t once = PTHREAD_ONCE_INIT;
 /** For all sides without certificates, and never freed; NULL if OpenSSL refuses the settings. */
@@ -185,7 +185,7 @@ SSL_CTX *cn_tls_new_certified_context(void)
 		return NULL;
 	}
 	SSL_CTX_set_verify(c, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
-	SSL_CTX_set_verify_depth(c, INTERMEDIATES_MAX);
+	SSL_CTX_set_verify_depth(c, CN_CHAIN_MAX - 2);
 	SSL_CTX_set_cert_verify_callback(c, verify_peer, NULL);
 	(void)SSL_CTX_set_mode(c, SSL_MODE_NO_AUTO_CHAIN);
 	return c;
@@ -218,6 +218,9 @@ static SSL *new_side(struct cn_tls *t, bool is_server)
 	if (ssl == NULL || !SSL_set_app_data(ssl, t)) {
 		SSL_free(ssl);
 		return NULL;
+	}
+	if (is_server) {
+		(void)SSL_set_max_cert_list(ssl, CLIENT_CHAIN_MAX);
 	}
 	(is_server ? SSL_set_accept_state : SSL_set_connect_state)(ssl);
 	return ssl;

@@ -67,21 +67,35 @@ static bool is_valid_for(X509 *certificate, const GENERAL_NAME *name)
 		       (size_t)ASN1_STRING_length(name->d.dNSName), 0, NULL) == 1;
 }
 
-/**
- * A gateway on a replica's host may have been given a server's certificate for that host. And
- * `openssl req -x509` makes a CA unless it is told otherwise, whose holder can issue any name.
- */
-static bool passes_as(X509 *client, const X509 *replica)
+/** @param name a host name or an IP address */
+static void print_host(const GENERAL_NAME *name, char *ret, size_t cap)
 {
-	GENERAL_NAMES *hosts = X509_get_ext_d2i(replica, NID_subject_alt_name, NULL, NULL);
-	bool passes = false;
+	const ASN1_STRING *host = name->type == GEN_DNS ? name->d.dNSName : name->d.iPAddress;
+	const int len = ASN1_STRING_length(host);
 
-	for (int i = 0; i < sk_GENERAL_NAME_num(hosts); i++) {
-		passes |= is_valid_for(client, sk_GENERAL_NAME_value(hosts, i));
+	if (name->type == GEN_DNS) {
+		(void)snprintf(ret, cap, "%.*s", len, ASN1_STRING_get0_data(host));
+	} else if ((len != 4 && len != 16) ||
+		   inet_ntop(len == 4 ? AF_INET : AF_INET6, ASN1_STRING_get0_data(host), ret,
+			   (socklen_t)cap) == NULL) {
+		(void)snprintf(ret, cap, "an address");
+	}
+}
+
+/** A gateway on a replica's host may have been given a server's certificate for that host. */
+static void find_replica_host(X509 *client, const X509 *replica, struct cn_tls_peer *ret)
+{
+	GENERAL_NAMES *hosts = X509_check_purpose(client, X509_PURPOSE_SSL_SERVER, 0) == 1
+				       ? X509_get_ext_d2i(replica, NID_subject_alt_name, NULL, NULL)
+				       : NULL;
+
+	for (int i = 0; i < sk_GENERAL_NAME_num(hosts) && ret->replica_host[0] == '\0'; i++) {
+		if (is_valid_for(client, sk_GENERAL_NAME_value(hosts, i))) {
+			print_host(sk_GENERAL_NAME_value(hosts, i), ret->replica_host,
+				sizeof ret->replica_host);
+		}
 	}
 	GENERAL_NAMES_free(hosts);
-	return X509_check_ca(client) != 0 ||
-	       (passes && X509_check_purpose(client, X509_PURPOSE_SSL_SERVER, 0) == 1);
 }
 
 int cn_tls_peer_verify(SSL *ssl, X509_STORE_CTX *chain, struct cn_tls_peer *ret)
@@ -93,7 +107,11 @@ int cn_tls_peer_verify(SSL *ssl, X509_STORE_CTX *chain, struct cn_tls_peer *ret)
 		.verify_error = rc > 0 ? X509_V_OK : X509_STORE_CTX_get_error(chain)};
 	if (SSL_is_server(ssl)) {
 		read_name(certificate, ret);
-		ret->passes_as_replica = rc > 0 && passes_as(certificate, SSL_get_certificate(ssl));
+	}
+	if (SSL_is_server(ssl) && rc > 0) {
+		/* `openssl req -x509` makes a CA unless it is told otherwise. */
+		ret->is_ca = X509_check_ca(certificate) != 0;
+		find_replica_host(certificate, SSL_get_certificate(ssl), ret);
 	}
 	return rc;
 }

@@ -22,8 +22,8 @@ struct cn_tls_peer {
 	char name[CN_SESSION_IDENTITY_MAX]; /**< the start of its common name, padded with NULs */
 	size_t name_len;                    /**< of all of that [bytes] */
 	const char *name_fault; /**< why that name is no identity, as a predicate; or NULL */
-	bool passes_as_replica; /**< other clients would take it, or one that it issues, for this
-				   replica */
+	bool is_ca;             /**< so its holder can issue any name, also a replica's */
+	char replica_host[48];  /**< at which others would take it for this replica; or empty */
 };
 
 /** Has a client accept only a certificate for this host. @return false: it is none. @role owner */

@@ -14,6 +14,7 @@ from clusterconf import Knet
 from checks import expect
 from chain import Chain
 from served import Server
+from test_certificates import Certified
 from test_service_load import Load
 
 NAME = "<img src=x onerror=alert(1)>"
@@ -184,6 +185,20 @@ def service(args):
             check_events(page, server)
 
 
+def refusals(args):
+    """A stranger chooses the name in its certificate."""
+    with Certified(args) as g, Server(args.build, g.cluster.nodes[1].run_dir) as server:
+        g.begin()
+        g.refuses("access file", **g.files(g.issue(f"</td>{NAME}&amp;")))
+        g.refuses("has expired", **g.files(g.issue("<script>" + "x" * 56, days=(-2, -1))))
+        with Page(server.url) as page:
+            page.wait_text("#replicas .refusals", f'"</td>{NAME}&amp;": the certificate')
+            page.wait_text("#replicas .refusals", '"<script>xx')
+            expect(not page.texts("main script, main img"), "a name has become an element")
+            screenshots(args, page, "refusals")
+            check_events(page, server)
+
+
 def size(nodes):
     def part(args):
         with served.cluster(args, nodes) as run:
@@ -221,4 +236,4 @@ if __name__ == "__main__":
     vsrun.parts(vsrun.arguments(__doc__),
                 [("faults", faults), ("names", names), ("similar", similar_names),
                  ("links", links), ("replicas", replicas), ("service", service), ("folded", folded),
-                 size(1), size(12), size(32)])
+                 ("refusals", refusals), size(1), size(12), size(32)])

@@ -2,7 +2,7 @@
 // The table of replicas: a line for each group, and below it one for each of its replicas.
 
 import { html } from "./dom.js";
-import { bytes, count, duration } from "./format.js";
+import { bytes, clock, count, duration } from "./format.js";
 import { nameOf } from "./nodes.js";
 
 /** A lag of so many writes is highlighted. */
@@ -92,6 +92,13 @@ function row(replica, group, nodes, allTimes) {
     html("td", { class: "why" }, replica.why));
 }
 
+/** A row with the clients that a replica has refused last, if any. @param {Replica} replica */
+function refusals({ refusals: lines = [] }) {
+  return lines.length === 0 ? [] : [html("tr", { class: "refusals" },
+    html("td", { colspan: FIGURES.length + 3 }, ...lines.map(({ time_s, count: n, text }) =>
+      html("div", {}, `${clock(1000 * time_s)} refused ${count(n)} from ${text}`))))];
+}
+
 /**
  * @param {string} name @param {string} kind @param {[string, string]} state
  * @param {string[]} notes
@@ -112,7 +119,7 @@ function section(group, nodes, timelines) {
   return html("tbody", {},
     heading(group.group, group.durable ? KINDS[group.mode || "none"] : "in memory", verdict(group),
       [activity(group), sessions(group)]),
-    ...group.replicas.map((replica) => row(replica, group, nodes, times)));
+    ...group.replicas.flatMap((each) => [row(each, group, nodes, times), ...refusals(each)]));
 }
 
 /** @param {AbsentGroup} group */

@@ -111,6 +111,7 @@ interface Replica {
   disk_bytes?: number;
   disk_free_bytes?: number;
   service?: { begun: boolean; sessions: number; timers: number; clients: number };
+  refusals?: { time_s: number; count: number; text: string }[];
 }
 
 interface Change {

@@ -84,16 +84,20 @@ function row(replica, group, nodes, allTimes) {
       html("small", {}, loaded ? `${bytes(loaded)} so far` : role)),
     figure("Index", replica.index, (index) => index.toLocaleString("en")),
     figure("Lag", replica.lag, count, (replica.lag || 0) >= LAGGING ? "number lagging" : "number"),
-    figure("Commit p99", times?.commit_p99_us, duration),
-    figure("Sync p99", times?.sync_p99_us, duration),
-    figure("Apply p99", times?.apply_p99_us, duration),
+    figure("Commit p99", times && times.commit_p99_us, duration),
+    figure("Sync p99", times && times.sync_p99_us, duration),
+    figure("Apply p99", times && times.apply_p99_us, duration),
     figure("On disk", replica.disk_bytes, bytes),
     figure("Free", replica.disk_free_bytes, bytes),
     html("td", { class: "why" }, replica.why));
 }
 
-/** A row with the clients that a replica has refused last, if any. @param {Replica} replica */
-function refusals({ refusals: lines = [] }) {
+/**
+ * A row with the clients that a replica has refused last, if any.
+ * @param {Replica} replica
+ */
+function refusals(replica) {
+  const lines = replica.refusals || [];
   return lines.length === 0 ? [] : [html("tr", { class: "refusals" },
     html("td", { colspan: FIGURES.length + 3 }, ...lines.map(({ time_s, count: n, text }) =>
       html("div", {}, `${clock(1000 * time_s)} refused ${count(n)} from ${text}`))))];
@@ -115,7 +119,8 @@ function heading(name, kind, [tone, text], notes) {
  * @param {GroupTimeline[]} timelines
  */
 function section(group, nodes, timelines) {
-  const times = timelines.find((each) => each.group === group.group)?.replicas ?? [];
+  const timeline = timelines.find((each) => each.group === group.group);
+  const times = timeline ? timeline.replicas : [];
   return html("tbody", {},
     heading(group.group, group.durable ? KINDS[group.mode || "none"] : "in memory", verdict(group),
       [activity(group), sessions(group)]),

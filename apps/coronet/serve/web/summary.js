@@ -46,7 +46,8 @@ export function figures(status, latest) {
   const members = status.member.length;
   const [latency, unit = ""] =
     (latest && latest.latency_mean_us ? duration(latest.latency_mean_us) : "–").split(" ");
-  const rates = status.replica_groups.flatMap((group) => group.commits_per_second ?? []);
+  const rates = status.replica_groups.flatMap(
+    ({ commits_per_second: rate }) => typeof rate === "number" ? [rate] : []);
   const commits = rates.reduce((sum, rate) => sum + rate, 0);
   return [
     figure("Members", String(members), `of ${members + status.missing.length}`),

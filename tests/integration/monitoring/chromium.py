@@ -36,7 +36,17 @@ class Page:
         self.tab = self.call("Target.attachToTarget", flatten=True, **target)
         for domain in ("Log", "Network", "Page", "Runtime"):
             self.call(f"{domain}.enable")
-        self.call("Page.navigate", url=url)
+        vsrun.wait_for(lambda: self._load(url), 90, "the network keeps changing")
+
+    def _load(self, url):
+        """Chromium drops its requests when an interface gets an address, as those of a new cluster
+        do for a few seconds. Returns whether the page and its scripts have escaped that."""
+        self.events.clear()
+        outcome = self.call("Page.navigate", url=url)
+        vsrun.wait_for(lambda: self.evaluate("document.URL != 'about:blank' && "
+                                             "document.readyState == 'complete'"), 90,
+                       "the page does not load")
+        return "ERR_NETWORK_CHANGED" not in json.dumps([outcome, self.events])
 
     def __enter__(self):
         return self

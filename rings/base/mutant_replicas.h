@@ -157,6 +157,7 @@
 	X(service_begins_beside_old, "sessions begin beside a replica that does not know them") \
 	X(service_begins_without_all, "sessions begin while a voter is away") \
 	X(identities_any_resumes, "a client takes over the session of another identity") \
+	X(identities_rename, "a session takes the name of another identity's session") \
 	X(identities_begin_without_all, "identities begin while a voter is away") \
 	X(upgrade_beside_old, "an upgrade is proposed beside a replica that refuses it") \
 	X(upgrade_by_majority, "an upgrade's election does not wait for all voters' ranges") \

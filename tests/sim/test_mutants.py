@@ -334,6 +334,7 @@ MUTANTS = {
     "service_begins_beside_old": "sessions_wait_for_an_old_replica",
     "service_begins_without_all": "sessions_wait_for_an_absent_voter",
     "identities_any_resumes": "session_keeps_its_identity",
+    "identities_rename": "session_keeps_its_name",
     "identities_begin_without_all": "identities_wait_for_all_voters",
     "upgrade_beside_old": "upgrade_is_refused_beside_an_old_release",
     "upgrade_by_majority": "V10",

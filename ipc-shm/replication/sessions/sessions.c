@@ -237,9 +237,14 @@ static enum cn_sessions_outcome attach(
 	struct cn_service_session *s = cn_sessions_find_claimed(all, op);
 	const struct cn_service_identity *identity = cn_service_identity_of(entry);
 	const enum cn_sessions_outcome outcome = judge_attach(all, op, identity, s);
+	struct cn_service_attach claimed = *a;
 
 	if (outcome != CN_OUTCOME_APPLIED) {
 		return outcome;
+	}
+	/* A renamed session would hide another identity's. Release 0.4.0 takes the new name. */
+	if (s != NULL && cn_sessions_has_identities(all) && !CN_MUTANT(identities_rename)) {
+		memcpy(claimed.name, s->state.attach.name, sizeof claimed.name);
 	}
 	s = s != NULL ? s : cn_sessions_add(all, entry->index);
 	if (s == NULL) {
@@ -251,7 +256,7 @@ static enum cn_sessions_outcome attach(
 	if (a->client != s->state.attach.client) {
 		s->state.held_since = entry->index;
 	}
-	s->state.attach = *a;
+	s->state.attach = claimed;
 	s->identity = *identity;
 	s->state.attachment = entry->index;
 	s->state.owner = entry->writer;

@@ -588,6 +588,29 @@ static void session_keeps_its_identity(void **state)
 	assert_int_equal(service.cause, CORONET_SESSION_REVOKED);
 }
 
+/* A claim by name finds the newest session, so a rename would deny the name's owner its resume. */
+static void session_keeps_its_name(void **state)
+{
+	struct cn_service_claim claim = {
+		.attach = {.client = 2, .attempt = 1, .timeout_ms = 60000}, .identity = {"other"}};
+	struct cn_service_op op = {.kind = CN_OP_ATTACH};
+
+	(void)state;
+	open_with(0, 0);
+	a->wants_identities = true;
+	start_all();
+	assert_int_equal(attach_as("gateway", 1, false), CS_OK);
+	assert_int_equal(cn_durable_write_op(a->d, &op, &claim, sizeof claim), CS_OK);
+	cn_bed_serve(MOMENT);
+	op.session = cn_sessions_at(SESSIONS(b), 1)->state.id;
+	claim.attach.attempt++;
+	claim.attach.name[0] = 's';
+	assert_int_equal(cn_durable_write_op(a->d, &op, &claim, sizeof claim), CS_OK);
+	assert_int_equal(attach_as("gateway", 3, true), CS_OK);
+	assert_int_equal(cn_sessions_at(SESSIONS(b), 1)->state.attach.attempt, 2);
+	assert_int_equal(cn_sessions_at(SESSIONS(b), 0)->state.attach.client, 3);
+}
+
 int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
@@ -621,6 +644,7 @@ int main(int argc, char **argv)
 		PLAY(new_process_waits_for_the_hashes_only_so_long),
 		PLAY(identities_wait_for_all_voters),
 		PLAY(session_keeps_its_identity),
+		PLAY(session_keeps_its_name),
 	};
 
 	return choose_play(argc, argv) ? cmocka_run_group_tests(tests, NULL, NULL) : 2;

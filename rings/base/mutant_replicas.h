@@ -130,6 +130,7 @@
 	X(direct_throttles_for_good, "a voter that cannot catch up slows the writers") \
 	X(direct_delay_ignored, "a long queue does not shrink a stream's window") \
 	X(direct_throttles_free_links, "a returning voter slows writers whose links have room") \
+	X(direct_slow_disk_falls_back, "a slow disk is taken for a stream that stands still") \
 	X(direct_never_falls_back, "epochs stay direct although a stream stands still") \
 	X(direct_falls_back_for_good, "datagrams are not tried again after a fallback") \
 	X(direct_pings_suffice, "a sequencer that gets no writes is kept") \

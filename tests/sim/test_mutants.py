@@ -316,6 +316,7 @@ MUTANTS = {
     "direct_throttles_for_good": "a_voter_that_cannot_catch_up_is_left_behind",
     "direct_delay_ignored": "a_long_queue_shrinks_the_window",
     "direct_throttles_free_links": "a_paced_voter_slows_nobody_on_free_links",
+    "direct_slow_disk_falls_back": "D11",
     "direct_never_falls_back": "epochs_are_ordered_while_datagrams_do_not_pass",
     "direct_falls_back_for_good": "epochs_are_ordered_while_datagrams_do_not_pass",
     "direct_pings_suffice": "a_sequencer_that_gets_only_pings_is_replaced",

@@ -154,20 +154,34 @@ uint64_t ending_n_incidents(void)
 	return n;
 }
 
-/** @return the epoch, less the elections that follow from the network and not from the disks */
-static uint64_t epochs_but_for_mode(void)
+/** Earlier faults of the network may have begun a fallback, whose end calls an election. */
+static bool a_fallback_ends_soon(void)
 {
-	uint64_t n = run.slots[0].d->election.epoch;
+	const cn_ns soon = run.sim->now + (SETTLE_TOKENS + 1) * run.sim->opt.token;
 
 	for (const struct slot *s = run.slots; s < run.slots + run.n_slots; s++) {
-		n -= s->d != NULL ? s->d->meter.activity.elections[CN_ELECT_MODE] : 0;
+		if (s->d != NULL && s->d->direct.fallback.node != 0 &&
+			s->d->direct.fallback.until <= soon) {
+			return true;
+		}
+	}
+	return false;
+}
+
+static uint64_t n_fallbacks(void)
+{
+	uint64_t n = 0;
+
+	for (const struct slot *s = run.slots; s < run.slots + run.n_slots; s++) {
+		n += s->d != NULL ? s->d->counters.fallbacks : 0;
 	}
 	return n;
 }
 
 static void slow_all_disks(void)
 {
-	const uint64_t before = epochs_but_for_mode();
+	const uint64_t epoch = run.slots[0].d->election.epoch;
+	const uint64_t fallbacks = n_fallbacks();
 	const uint64_t n_incidents = ending_n_incidents();
 	const uint64_t ring = run.slots[0].node->ring.seq;
 
@@ -175,9 +189,9 @@ static void slow_all_disks(void)
 	run.sync_time = run.limits.first_timeout + below(3 * run.limits.first_timeout);
 	if (settle(true) && ending_n_incidents() == n_incidents &&
 		run.slots[0].node->ring.seq == ring &&
-		(int64_t)(epochs_but_for_mode() - before) > 1) {
-		VIOLATE("D11", "slow disks have cost %lu elections",
-			epochs_but_for_mode() - before);
+		(run.slots[0].d->election.epoch > epoch + 1 || n_fallbacks() != fallbacks)) {
+		VIOLATE("D11", "slow disks have cost %lu elections and %lu fallbacks",
+			run.slots[0].d->election.epoch - epoch, n_fallbacks() - fallbacks);
 	}
 	run.sync_time = 0;
 }
@@ -202,6 +216,16 @@ static bool settle_all(void)
 	run.marks[MARK_WAITED]++;
 	operator_recover();
 	return settle(false);
+}
+
+static void try_slow_disks(void)
+{
+	while (a_fallback_ends_soon() && run.sim->n_events < run.sim->max_events) {
+		if (!settle_all()) { /* which takes time */
+			return;
+		}
+	}
+	slow_all_disks();
 }
 
 static bool keeps_received_snapshot(const struct slot *s)
@@ -250,7 +274,7 @@ void ending_run(void)
 	if (run.own_state && chance(CN_PPM / 2)) {
 		lose_own_state(&run.slots[below(run.n_founders)]);
 	} else if (chance(CN_PPM / 6)) {
-		slow_all_disks();
+		try_slow_disks();
 	} else if (chance(CN_PPM / 6)) {
 		operator_recover();
 	} else if (chance(CN_PPM / 2)) {

@@ -228,18 +228,20 @@ def n_connects(g):
 
 
 def backoff(args):
+    """A client pauses after each round of its 3 addresses: for up to 5 ms at first, and after 8
+    doublings for 0.5 to 1 s. The time encloses both counts, so a slow host only eases the bound."""
     with service(args) as g:
         load = Load(g, timeout_ms=10000)
         load.done()
         g.kill(2, 3)
-        time.sleep(4)
-        before, began = n_connects(g), time.monotonic()
-        time.sleep(4)
-        rate = (n_connects(g) - before) / (time.monotonic() - began)
-        expect(rate < 8, f"{rate:.1f} attempts a second")
+        began, before = time.monotonic(), n_connects(g)
+        vsrun.wait_for(lambda: n_connects(g) - before >= 3 * 14, PATIENCE, "the client gives up")
+        attempts = n_connects(g) - before
+        seconds = time.monotonic() - began
+        expect(attempts <= 3 * (10 + 2 * seconds), f"{attempts} attempts in {seconds:.1f} s")
         g.start(2)
         load.end()
-        return f"{rate:.1f} attempts a second"
+        return f"{attempts} attempts in {seconds:.1f} s"
 
 
 def host_name(args):

@@ -176,6 +176,39 @@ static void a_sequencer_with_a_slow_disk_resigns(void **state)
 	expect_elections(CN_ELECT_RESIGN, 1);
 }
 
+static void a_reloaded_directory_names_the_disk(void **state)
+{
+	(void)state;
+	begin_three();
+	cn_simfs_fail_sync(c->fs, 0);
+	submit(a, 1);
+	cn_bed_run(CN_SEC(2));
+	assert_int_equal(c->d->counters.disk_failures, 1);
+	expect_elections(CN_ELECT_DISK, 1);
+}
+
+static bool lose_to_c(struct cn_bed_replica *to, void *data, size_t len)
+{
+	(void)data;
+	(void)len;
+	return to == c;
+}
+
+static void a_fallback_and_its_end_are_changes_of_the_mode(void **state)
+{
+	(void)state;
+	begin_three();
+	bed.loses = lose_to_c;
+	submit(a, 1);
+	cn_bed_run(CN_SEC(5));
+	assert_int_equal(cn_bed_status(b).mode, CN_MODE_ORDERED);
+	assert_int_equal(elections(CN_ELECT_MODE), 1);
+	mark();
+	bed.loses = NULL;
+	cn_bed_run(CN_SEC(40));
+	expect_elections(CN_ELECT_MODE, a->d->counters.fallbacks + c->d->counters.fallbacks);
+}
+
 /* Times. */
 
 static void each_write_is_timed_from_its_own_start(void **state)
@@ -261,6 +294,8 @@ int main(void)
 		DIRECT(a_planned_stop_is_counted_by_one_survivor),
 		DIRECT(the_only_writer_takes_over),
 		DIRECT(a_sequencer_with_a_slow_disk_resigns),
+		TEST(a_reloaded_directory_names_the_disk),
+		DIRECT(a_fallback_and_its_end_are_changes_of_the_mode),
 		DIRECT(each_write_is_timed_from_its_own_start),
 		DIRECT(one_slow_apply_among_fast_ones_is_seen),
 		DIRECT(calls_of_equal_length_share_a_bucket),

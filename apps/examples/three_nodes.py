@@ -9,6 +9,7 @@ each with its own daemon, runtime directory and clients.
 import argparse
 import contextlib
 import glob
+import json
 import hashlib
 import json
 import os
@@ -226,6 +227,22 @@ def demonstrate(nodes, conf):
     publish(nodes, SECOND_TEXTS, "second")
 
 
+def tidy_up(nodes: list[Node], conf: str) -> None:
+    """Retires a demonstration's groups, whose replicas have ended, and restarts killed nodes."""
+    def coronet(*words: str) -> bytes:
+        return subprocess.run([os.path.join(nodes[1].build, "apps/coronet/coronet"), *words],
+                              env=nodes[1].env, capture_output=True, check=False).stdout
+
+    listed = json.loads(coronet("groups", "--json"))
+    for group in listed["replica_groups"] + listed["absent_groups"]:
+        coronet("replica", "retire", group["group"])
+    for node in nodes:
+        if node.daemon.poll() is not None:
+            node.start(conf)
+            node.watch()
+            node.change(lambda _: True, 0)
+
+
 def keep(nodes, base, build):
     title("The ring keeps running; stop it with ^C")
     say(f"Live page of node 1: {nodes[0].serve()}")
@@ -286,6 +303,7 @@ def main(demonstration=demonstrate, token=400, coefficient=100, argv=None):
         demonstration(nodes, conf)
         title(f"Done in {time.monotonic() - began:.1f} s")
         if args.keep:
+            tidy_up(nodes, conf)
             keep(nodes, base, build)
     except (Failed, subprocess.TimeoutExpired) as e:
         failed = str(e)

@@ -3,7 +3,7 @@
 #include "apps/coronet/cmd.h"
 #include "apps/coronet/replica/replica.h"
 #include "apps/coronet/stats/pages.h"
-#include "controlplane/status/group_key.h"
+#include "controlplane/engines/group_key.h"
 #include "controlplane/status/replica_query.h"
 #include "rings/base/clock.h"
 #include "rings/base/printable.h"

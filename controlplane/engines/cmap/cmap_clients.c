@@ -2,9 +2,13 @@
 /*
  * Requests to the maps, answers, and events; see cmap_clients.h. An iteration is a question for the
  * keys behind one, so that nothing of it is kept here.
+ *
+ * A program that lists, tracks or deletes all shared keys expects only its own. So the daemons'
+ * records of durable groups are left out, unless the client names their prefix.
  */
 #include "controlplane/engines/cmap/cmap_clients.h"
 
+#include "controlplane/engines/group_key.h"
 #include "controlplane/engines/map_write.h"
 #include "ipc-shm/proto/cmap.h"
 #include "rings/base/assert.h"
@@ -29,6 +33,7 @@ struct tracker {
 	struct client *client;
 	uint64_t id;     /**< the library's */
 	uint64_t map_id; /**< the map's */
+	bool wants_groups;
 };
 
 /** A request, taken apart. */
@@ -213,6 +218,9 @@ static void ask_next(const struct client *k, const struct asked *a)
 		uint32_t key_len = (uint32_t)strlen(key);
 		struct cn_rep_cmap_key e = {
 			.len = v.len, .type = (uint8_t)v.type, .key_len = (uint16_t)key_len};
+		if (cn_group_key_has_form(key) && !cn_group_key_has_prefix(a->key)) {
+			continue;
+		}
 		if (CN_REP_CMAP_KEY_BYTES(key_len) > sizeof buf - len) {
 			break;
 		}
@@ -247,10 +255,14 @@ static void told(void *arg, const struct cn_map_change *c)
 		.new_len = c->now.len,
 		.old_type = c->old.type,
 		.old_len = c->old.len};
-	uint8_t *at = api->event_claim(t->client->c, CN_EVENT_CMAP_NOTIFY,
+	uint8_t *at;
+
+	if (cn_group_key_has_form(c->key) && !t->wants_groups) {
+		return;
+	}
+	at = api->event_claim(t->client->c, CN_EVENT_CMAP_NOTIFY,
 		(uint32_t)sizeof n + CN_EVENT_CMAP_PAD(key_len + 1) +
 			CN_EVENT_CMAP_PAD(c->now.len) + CN_EVENT_CMAP_PAD(c->old.len));
-
 	if (at == NULL) {
 		return; /* the client is being cut off */
 	}
@@ -286,6 +298,7 @@ static int ask_track(struct client *k, const struct asked *a)
 	}
 	t->client = k;
 	t->id = a->head.id;
+	t->wants_groups = cn_group_key_has_prefix(a->key);
 	what.arg = t;
 	rc = k->map->ops->track(k->map, &what, &t->map_id);
 	if (rc != 0) {

@@ -4,8 +4,12 @@
 replicas are all gone. tests/unit/durable/test_durable_meter.c has the exact figures."""
 
 import argparse
+import itertools
 import json
 import os
+import subprocess
+import sys
+from pathlib import Path
 from typing import Any
 
 import harness  # noqa: F401
@@ -55,9 +59,17 @@ def wait_absent(g: Ledgers, nodes: tuple[int, ...], wanted: list[Any]) -> None:
                        lambda n=node: f"node {n} shows {shown(n)} as absent, not {wanted}")
 
 
+def cmapctl(g: Ledgers, *words: str) -> list[str]:
+    return [os.path.join(g.build, "apps", "corosync-tools", "corosync-cmapctl"), *words]
+
+
+def keys(g: Ledgers, node: int, prefix: str) -> list[str]:
+    lines = g.cluster.run(node, cmapctl(g, prefix), check=False).stdout.splitlines()
+    return [line.split()[0] for line in lines]
+
+
 def recorded(g: Ledgers, node: int) -> list[str]:
-    cmapctl = os.path.join(g.build, "apps", "corosync-tools", "corosync-cmapctl")
-    return g.cluster.run(node, [cmapctl, "shared.coronet."], check=False).stdout.splitlines()
+    return keys(g, node, "shared.coronet.groups.")
 
 
 def retire(g: Ledgers, node: int, name: str, status: int, words: str) -> None:
@@ -120,6 +132,54 @@ def absent_through_restarts(args: argparse.Namespace) -> None:
         vsrun.wait_for(lambda: recorded(g, 1), 60, "a group that returns is not recorded again")
 
 
+def unseen_by_programs(args: argparse.Namespace) -> None:
+    """A program that tracks, lists or deletes all shared keys meets only its own."""
+    own = "shared.coronet.groups.own"
+    with Ledgers(args, rate=50, extra=ledger.QUORUM) as g:
+        events, numbers = Path(g.cluster.dir, "events"), itertools.count()
+
+        def tracked(key: str) -> bool:
+            g.cluster.run(1, cmapctl(g, "-s", key, "u32", str(next(numbers))), check=False)
+            return key in events.read_text("ascii")
+
+        g.cluster.start(*g.nodes)
+        g.cluster.wait_ring(g.nodes)
+        with events.open("wb") as out:
+            tracker = g.cluster.popen(1, ["stdbuf", "-oL", *cmapctl(g, "-T", "shared.")],
+                                      stdin=subprocess.PIPE, stdout=out)
+        try:
+            vsrun.wait_for(lambda: tracked("shared.first"), 60, "the tracker sees nothing")
+            begin(g)
+            record = recorded(g, 1)
+            vsrun.wait_for(lambda: tracked(own), 60, "the tracker misses a program's key")
+        finally:
+            tracker.kill()
+            tracker.communicate()
+        expect(record[0] not in events.read_text("ascii"), "the record is tracked")
+        expect_equal("the keys", keys(g, 1, "shared."), [own, "shared.first"])
+        g.kill(*g.nodes)
+        g.cluster.run(1, cmapctl(g, "-D", "shared."))
+        expect_equal("the keys that are left", recorded(g, 1), record)
+
+
+def after_quickstart(args: argparse.Namespace) -> None:
+    """`./quickstart --orderbook --keep` leaves no absent group on its page."""
+    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)  # of the test's own namespace
+    script = Path(__file__).parents[3] / "apps/examples/three_books.py"
+    coronet = os.path.join(args.build, "apps/coronet/coronet")
+    with subprocess.Popen([sys.executable, "-B", script, "--build", args.build, "--keep"],
+                          stdout=subprocess.PIPE, text=True) as demo:
+        try:
+            export = next(line for line in demo.stdout or () if "CORONET_RUNTIME_DIR=" in line)
+            env = dict([export.split()[1].split("=", 1)])
+            done = subprocess.run([coronet, "replica", "retire", "order_book"], env=env, text=True,
+                                  capture_output=True, check=False)
+            expect("no durable group" in done.stderr, done)
+        finally:
+            demo.terminate()
+            demo.communicate()
+
+
 def never_begun(args: argparse.Namespace) -> None:
     """One replica of three waits for the others, and ends."""
     with Ledgers(args, rate=0) as g:
@@ -134,6 +194,7 @@ if __name__ == "__main__":
     os.umask(0o022)
     arguments = vsrun.arguments(__doc__)
     vsrun.parts(arguments, [
-        ("measured", measured), ("absent", absent),
-        *[("never begun", never_begun), ("absent through restarts", absent_through_restarts)]
+        ("measured", measured), ("absent", absent), ("unseen by programs", unseen_by_programs),
+        *[("never begun", never_begun), ("absent through restarts", absent_through_restarts),
+          ("after quickstart", after_quickstart)]
         * bool(arguments.full or arguments.only)])

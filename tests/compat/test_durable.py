@@ -112,6 +112,27 @@ def all_at_once(args, **options):
         return group.verdict()
 
 
+def record(args):
+    """One upgraded daemon records the group. Older daemons keep the record, through a rollback."""
+    with Upgraded(args) as group:
+        cmapctl = os.path.join(args.build, "apps/corosync-tools/corosync-cmapctl")
+
+        def wait_recorded():
+            for node in group.nodes:
+                vsrun.wait_for(lambda at=node: "1,2,3 ledger" in group.cluster.run(
+                    at, [cmapctl, "shared.coronet.groups."], check=False).stdout,
+                               release.PATIENCE, f"node {node} lacks the record")
+
+        group.start()  # so that the directories have the release's format
+        group.whole()
+        for tree in (args.new, args.old):
+            group.crash(3)
+            group.start_as(tree, 3)
+            group.whole()
+            wait_recorded()
+        return group.verdict()
+
+
 def fallback(args):
     """One replica of today leads those of 0.4.0 to ordered epochs, where no datagram passes."""
     with Upgraded(args, size=5000) as group:
@@ -221,7 +242,9 @@ def main():
                        if part is node_by_node or version == release.NEWEST or args.full]
                 + [("0.3.0: sessions", lambda a: sessions(release.beside(a, "0.3.0"))),
                    ("0.4.0: conversion", lambda a: conversion(release.beside(a, "0.4.0"))),
-                   ("0.4.0: fallback", lambda a: fallback(release.beside(a, "0.4.0")))])
+                   ("0.4.0: fallback", lambda a: fallback(release.beside(a, "0.4.0")))]
+                + [(f"{version}: record", lambda a, v=version: record(release.beside(a, v)))
+                   for version in release.since("0.3.0") if args.full])
 
 
 if __name__ == "__main__":

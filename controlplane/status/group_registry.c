@@ -244,5 +244,11 @@ void cn_group_registry_update(
 	}
 	registry->n_watches = n;
 	memcpy(registry->watches, watches, n * sizeof watches[0]);
-	record_groups(registry, keys, s, n);
+	/*
+	 * Without a quorum provider each side of a partition may write, and a merge keeps the keys
+	 * of one. A record must not make the other side lose what a program has written there.
+	 */
+	if (s->quorum != CN_STATUS_QUORUM_UNCOUNTED || s->members.n >= s->n_nodes) {
+		record_groups(registry, keys, s, n);
+	}
 }

@@ -29,6 +29,7 @@ static struct world {
 	struct cn_group_registry registry;
 	cn_ns now;
 	struct group running[2];
+	uint32_t quorum, n_missing; /**< as in the status; configured nodes outside the ring */
 	int write_result;
 	uint32_t n_writes, n_answered, n_lines;
 	cn_map_done_fn done;
@@ -94,6 +95,9 @@ static void pass(uint32_t seconds)
 		cn_status_init(&status);
 		status.written_ns = w.now += CN_SEC(1);
 		status.state = CN_STATE_OPERATIONAL;
+		status.quorum = w.quorum;
+		status.members.n = 1;
+		status.n_nodes = 1 + w.n_missing;
 		status.node_id = status.replicas.is_listed = 1;
 		for (size_t g = 0; g < CN_ARRAY_LEN(w.running) && w.running[g].name != NULL; g++) {
 			list(w.running[g]);
@@ -203,6 +207,25 @@ static void full_shared_keys_are_logged_once(void **state)
 	assert_non_null(cn_map_str(keys, cn_group_key("orders").text));
 }
 
+/** A merge keeps the keys of the side that has written last, and must not lose a program's. */
+static void a_partition_without_a_quorum_provider_records_nothing(void **state)
+{
+	(void)state;
+	w.quorum = CN_STATUS_QUORUM_UNCOUNTED;
+	w.n_missing = 1;
+	w.running[0] = (struct group){"orders", 3};
+	pass(5);
+	assert_int_equal(w.n_writes, 0);
+	w.n_missing = 0;
+	pass(5);
+	assert_int_equal(w.n_writes, 1);
+	w.quorum = CN_STATUS_QUORUM_YES;
+	w.n_missing = 1;
+	w.running[0].n_voters = 2;
+	pass(5);
+	assert_int_equal(w.n_writes, 2);
+}
+
 #define TEST(fn) cmocka_unit_test_setup_teardown(fn, setup, teardown)
 
 int main(void)
@@ -214,6 +237,7 @@ int main(void)
 		TEST(malformed_records_are_passed_over),
 		TEST(only_records_count_towards_the_limit),
 		TEST(full_shared_keys_are_logged_once),
+		TEST(a_partition_without_a_quorum_provider_records_nothing),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

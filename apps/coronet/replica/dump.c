@@ -65,7 +65,8 @@ static void print_operation(const struct cn_service_op *op)
 	}
 }
 
-static void print_entry(const struct cn_entry *entry, enum cn_entry_fate fate, uint32_t version)
+/** @param version of a write, or CN_SNAPSHOT_VERSION_LOST */
+static void print_entry(const struct cn_entry *entry, enum cn_entry_fate fate, uint64_t version)
 {
 	static const char *const is_void[] = {
 		[CN_FATE_APPLIED] = "false", [CN_FATE_VOID] = "true", [CN_FATE_UNKNOWN] = "null"};
@@ -79,8 +80,10 @@ static void print_entry(const struct cn_entry *entry, enum cn_entry_fate fate, u
 		entry->index, entry->epoch, cn_replica_cmd_time(entry->time_ns, time));
 	if (cn_service_write_of(entry, &write)) {
 		print_write(&write);
-		if (version != 0) {
-			(void)printf(", \"version\": %" PRIu32, version);
+		if (version == CN_SNAPSHOT_VERSION_LOST) {
+			(void)printf(", \"version\": null");
+		} else if (version != 0) {
+			(void)printf(", \"version\": %" PRIu64, version);
 		}
 	} else if (entry->kind == CN_ENTRY_UPGRADE) {
 		const struct cn_upgrade *upgrade = cn_entry_data(entry);
@@ -176,7 +179,9 @@ static int dump(struct cn_replica_reader *reader, const struct cn_replica_args *
 		if (entry == NULL) {
 			return cn_replica_cmd_fail("%s", dir->text);
 		}
-		print_entry(entry, fate, cn_sessions_version_at(&reader->sessions, index));
+		print_entry(entry, fate,
+			reader->lacks_versions ? CN_SNAPSHOT_VERSION_LOST
+					       : cn_sessions_version_at(&reader->sessions, index));
 		if (is_redirected) {
 			cn_replica_cmd_progress("writing entries", index - first, last - first);
 		}

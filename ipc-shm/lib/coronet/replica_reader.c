@@ -31,6 +31,7 @@ static bool load_image(struct cn_replica_reader *r, uint64_t len)
 static bool scan_upgrades(struct cn_replica_reader *r)
 {
 	const struct cn_store_found *found = &r->dir->found;
+	const uint64_t version = found->snapshot.protocol[CN_SNAPSHOT_VERSION];
 
 	for (uint64_t index = found->first; index <= found->last.index; index++) {
 		const struct cn_entry *entry = cn_offline_entry(r->dir, index);
@@ -45,8 +46,13 @@ static bool scan_upgrades(struct cn_replica_reader *r)
 			cn_sessions_upgrade(&r->sessions, index, upgrade->version);
 		}
 	}
-	cn_sessions_upgrade(
-		&r->sessions, 0, (uint32_t)found->snapshot.protocol[CN_SNAPSHOT_VERSION]);
+	if (cn_sessions_upgraded(&r->sessions)) {
+		return true;
+	}
+	if (found->snapshot.flags & CN_SNAPSHOT_UPGRADED) {
+		cn_sessions_upgrade(&r->sessions, 0, (uint32_t)version);
+	}
+	r->lacks_versions = version == CN_SNAPSHOT_VERSION_LOST;
 	return true;
 }
 
@@ -61,6 +67,9 @@ bool cn_replica_reader_open(struct cn_offline *dir, bool at_snapshot, struct cn_
 			.index = snapshot->point.index,
 			.buf = dir->buf,
 			.cap = CN_STORE_CHUNK_MAX}};
+	if (snapshot->protocol[CN_SNAPSHOT_VERSION] == CN_SNAPSHOT_VERSION_LOST) {
+		return scan_upgrades(ret);
+	}
 	if (!(snapshot->flags & CN_SNAPSHOT_SERVICE)) {
 		cn_sessions_adopt_version(&ret->sessions, snapshot);
 		return true;
@@ -71,7 +80,7 @@ bool cn_replica_reader_open(struct cn_offline *dir, bool at_snapshot, struct cn_
 	}
 	if (snapshot->flags & CN_SNAPSHOT_EXTERNAL) {
 		ret->next = UINT64_MAX;
-		return !(snapshot->flags & CN_SNAPSHOT_UPGRADED) || scan_upgrades(ret);
+		return scan_upgrades(ret);
 	}
 	return load_image(ret, snapshot->protocol[CN_SNAPSHOT_IMAGE_LEN]);
 }

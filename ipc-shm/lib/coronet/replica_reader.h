@@ -12,6 +12,7 @@ struct cn_replica_reader {
 	struct cn_offline *dir;
 	struct cn_sessions sessions;
 	uint64_t next; /**< the first entry that `sessions` lack; UINT64_MAX: they are not known */
+	bool lacks_versions; /**< neither the snapshot nor the log tells them; `sessions` say 0 */
 	struct cn_store_request chunk; /**< reads the snapshot; see cn_replica_reader_open() */
 };
 

@@ -33,8 +33,7 @@ static bool has_version(struct cn_offline *dir, const struct coronet_replica_con
 	return false;
 }
 
-/** @return whether the log begins at index 1 with rules that the program lacks and can do without
- */
+/** @return whether a whole log begins below the program's range, before the snapshot */
 static bool skips_old_rules(struct cn_offline *dir, const struct coronet_replica_config *config)
 {
 	const struct cn_snapshot_info *snapshot = &dir->found.snapshot;
@@ -104,6 +103,7 @@ static cs_error_t adopt_sessions(
 			"`sessions` is not what coronet_replica_sessions() gave at state_index");
 		return CS_ERR_INVALID_PARAM;
 	}
+	r->lacks_versions = false;
 	r->next = CN_MAX(r->sessions.state.index, config->state_index) + 1;
 	return CS_OK;
 }
@@ -137,6 +137,13 @@ static cs_error_t apply(struct cn_replica_reader *r, const struct coronet_replic
 				"%s: it does not tell whether entry %" PRIu64
 				" was applied; begin at "
 				"the snapshot, or with own_state give `sessions`",
+				config->directory, index);
+			return CS_ERR_NOT_EXIST;
+		}
+		if (r->lacks_versions && range_of(config).max != 0) {
+			(void)snprintf(r->dir->text, sizeof r->dir->text,
+				"%s: it does not tell the version of entry %" PRIu64
+				" since its recovery; give `sessions`",
 				config->directory, index);
 			return CS_ERR_NOT_EXIST;
 		}

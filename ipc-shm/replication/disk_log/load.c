@@ -498,6 +498,9 @@ static bool salvage_snapshot(struct cn_store *store)
 	store->snapshot = (struct cn_snapshot_info){.point = first.segment.previous,
 		.voters = store->state.state.founders,
 		.flags = CN_SNAPSHOT_EXTERNAL};
+	if (store->state.version >= CN_FORMAT_UPGRADES) {
+		store->snapshot.protocol[CN_SNAPSHOT_VERSION] = CN_SNAPSHOT_VERSION_LOST;
+	}
 	return true;
 }
 

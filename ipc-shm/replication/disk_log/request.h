@@ -47,6 +47,8 @@ struct cn_store_state {
 #define CN_SNAPSHOT_UPGRADED 4u
 /** The field of cn_snapshot_info.protocol with the version of the service's logic. */
 #define CN_SNAPSHOT_VERSION 2
+/** In that field: a recovery has done without the snapshot that named the version. */
+#define CN_SNAPSHOT_VERSION_LOST UINT64_MAX
 
 /** What a snapshot is of. */
 struct cn_snapshot_info {

@@ -3,7 +3,7 @@
  * Prints what coronet_replica_replay() does, on one line, for test_replica_directory.py.
  *
  * usage: replica_replay DIRECTORY STATE_INDEX LAST
- * restore|reject|writes|0.3.0|bad_sessions|no_sessions
+ * restore|reject|writes|0.3.0|bad_sessions|no_sessions|versions
  */
 #include <coronet/coronet.h>
 #include <inttypes.h>
@@ -13,6 +13,7 @@
 
 static const char *const names[CS_ERR_SECURITY + 1] = {[CS_OK] = "CS_OK",
 	[CS_ERR_ACCESS] = "CS_ERR_ACCESS",
+	[CS_ERR_VERSION] = "CS_ERR_VERSION",
 	[CS_ERR_BUSY] = "CS_ERR_BUSY",
 	[CS_ERR_INVALID_PARAM] = "CS_ERR_INVALID_PARAM",
 	[CS_ERR_NOT_SUPPORTED] = "CS_ERR_NOT_SUPPORTED",
@@ -31,6 +32,9 @@ static void apply(void *context, const struct coronet_write *write)
 
 	(void)context;
 	printf("%" PRIu64 "%s ", write->index, is_right ? "" : "(wrong)");
+	if (write->version != 0) {
+		printf("(version %" PRIu32 ") ", write->version);
+	}
 	if (write->session != 0 && coronet_replica_reply(0, write->session, "", 0) != CS_OK) {
 		printf("(ended) ");
 	}
@@ -77,6 +81,8 @@ int main(int argc, char **argv)
 	} else if (strcmp(argv[4], "bad_sessions") == 0) {
 		config.sessions = names;
 		config.sessions_len = sizeof names;
+	} else if (strcmp(argv[4], "versions") == 0) {
+		config.max_version = 3;
 	} else if (strcmp(argv[4], "no_sessions") == 0) {
 		config.sessions = names; /* an empty image, as before sessions begin */
 	}

@@ -208,6 +208,43 @@ def service(args):
         replica(args, "recover", "--yes", path)
 
 
+def versions_in(args, path):
+    return [entry.get("version", 0) for entry in dump(args, path) if "data" in entry]
+
+
+def upgraded(args):
+    for path in sample("3-upgraded"), service_sample(args, "upgraded"):
+        replica(args, "verify", path, says="is sound")
+        entries = dump(args, path)
+        expect_equal("the entries", [(entry["kind"], entry["version"]) for entry in entries], [
+            ("request", 1), ("write", 1), ("upgrade", 2), ("request", 2), ("upgrade", 3),
+            ("write", 3), ("session_end", 3)])
+        expect_equal("the end", (entries[-1]["cause"], entries[-1]["void"]), ("revoked", False))
+        expect_replay(args, "begin first end 7 (version 2) 9 (version 3) 10 (version 3) (ended) "
+                      "CS_OK", path, 0, 0, "versions")
+        expect_replay(args, "CS_ERR_VERSION", path, 0, 0, "restore")
+
+
+def upgraded_own_state(args):
+    """The directory has no image of the sessions, which lists the versions."""
+    def lose_snapshot():
+        flip(max(path.glob("snapshot-*")), 100)
+        replica(args, "recover", "--own-state", "--yes", path)
+
+    path = service_sample(args, "late")
+    for _ in "with its note", "after a recovery without it":
+        expect_equal("the versions", versions_in(args, path), [0, 0, 1])
+        expect_replay(args, "5 7 (version 1) CS_OK", path, 4, 0, "versions")
+        expect_replay(args, "5 CS_ERR_VERSION", path, 4, 0, "restore")
+        lose_snapshot()
+    path = service_sample(args, "early")
+    expect_equal("the versions", versions_in(args, path), [1, 1, 1])
+    lose_snapshot()
+    expect_equal("the lost versions", versions_in(args, path), [None] * 3)
+    expect_replay(args, f"CS_ERR_NOT_EXIST {path}: it does not tell the version", path, 4, 0,
+                  "versions")
+
+
 def unfinished_mirror(args):
     path = service_sample(args, "unfinished")
     refused(args, path, "the copy is unfinished", ("verify",))
@@ -282,5 +319,5 @@ def wrong_arguments(args):
 
 if __name__ == "__main__":
     vsrun.parts(vsrun.arguments(__doc__), [(part.__name__, part) for part in (
-        sound, damaged, foreign, recovered, replayed, service, unfinished_mirror, reused,
-        converted, keygen, wrong_arguments)])
+        sound, damaged, foreign, recovered, replayed, service, upgraded, upgraded_own_state,
+        unfinished_mirror, reused, converted, keygen, wrong_arguments)])
